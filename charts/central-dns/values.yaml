@@ -1,4 +1,4 @@
-# Name of the release's objects. Default: RELEASE-central-dns.
+# Name of the release's objects. Default: RELEASE-CHART.
 # @schema {maxLength: 45}
 fullnameOverride: ""
 
@@ -15,15 +15,15 @@ landscape:
   # Zones below the base domains in which all clusters can publish names, also the same ones.
   # @schema {uniqueItems: true, items: {type: string, minLength: 1}}
   sharedZones: []
-  # Addresses at which the clusters reach CoreDNS, for the NS records of every zone.
+  # Addresses at which the clusters reach CoreDNS, for every zone's NS records.
   # @schema {items: {type: string, pattern: "^[0-9a-fA-F:.]+$"}}
   nameServers: []
 
 server:
-  # Seconds for which answers are cached. This is also the highest TTL in an answer.
+  # Seconds for which answers are cached, and their highest TTL.
   # @schema {minimum: 1, maximum: 86400}
   maxTTLSeconds: 1
-  # Seconds for which cached answers are still returned while etcd is down.
+  # Seconds for which the cache answers while etcd is down.
   # @schema {minimum: 1, maximum: 86400}
   staleForSeconds: 3600
   # Answer names without records from wildcards such as *.apps.example.org.
@@ -32,30 +32,30 @@ server:
   # name, so let only the clusters reach it.
   # @schema {items: {type: string, pattern: "^[0-9a-fA-F:.\\[\\]]+$"}}
   upstreams: []
-  # Secret with a server certificate (tls.crt, tls.key), to serve DNS also over TLS on port 853 and HTTPS on port 443. A renewed
-  # certificate is loaded without a restart.
+  # Secret with a server certificate (tls.crt, tls.key), to serve DNS also over TLS on port 853 and HTTPS on port 443. A renewal needs no
+  # restart.
   # @schema {maxLength: 253}
   tlsSecret: ""
   # Domain for ACME challenges (dns-01): _acme-challenge.web.BASE-DOMAIN is an alias of web in this domain.
   # @schema {pattern: "^([a-z0-9_]([a-z0-9_-]*[a-z0-9_])?(\\.[a-z0-9_]([a-z0-9_-]*[a-z0-9_])?)*)?$"}
   acmeDomain: ""
   # Zones served from a file instead of etcd. They must be outside the landscape, or directly below a base domain. A change is
-  # loaded within two minutes if the serial in the SOA record increases.
+  # loaded within two minutes if its serial increases.
   # @schema {items: {type: object, additionalProperties: false, required: [zone, contents], properties: {zone: {type: string, pattern: "^[a-z0-9_]([a-z0-9_-]*[a-z0-9_])?(\\.[a-z0-9_]([a-z0-9_-]*[a-z0-9_])?)*$", description: "The zone, such as example.net."}, contents: {type: string, minLength: 1, description: "Content of the zone file, with its SOA record."}}}}
   zoneFiles: []
 
 coredns:
   image:
-    # Repository of CoreDNS's image.
+    # CoreDNS's image repository.
     # @schema {minLength: 1}
     repository: docker.io/coredns/coredns
-    # Tag of CoreDNS's image, 1.15.0 or newer.
+    # CoreDNS's image tag, 1.15.0 or newer.
     # @schema {minLength: 1}
     tag: 1.15.0
-    # Digest of CoreDNS's image, used instead of the tag.
+    # Image digest, which overrides the tag.
     # @schema {pattern: "^(sha256:[0-9a-f]{64})?$"}
     digest: ""
-    # Pull policy of CoreDNS's image.
+    # Image pull policy.
     # @schema {enum: [Always, IfNotPresent, Never]}
     pullPolicy: IfNotPresent
   # Number of CoreDNS replicas.
@@ -77,14 +77,13 @@ coredns:
   affinity: {}
 
 service:
-  # Type of the Service for DNS queries, on port 53 (UDP and TCP).
+  # Type of the Service for port 53 (UDP and TCP).
   # @schema {enum: [LoadBalancer, NodePort, ClusterIP]}
   type: LoadBalancer
-  # Annotations of the Service. Most clouds have some for a permanent and for an internal address.
+  # Annotations of the Service. Most clouds have some for permanent and internal addresses.
   # @schema {additionalProperties: {type: string}}
   annotations: {}
-  # Address of the Service, if the load balancer supports this field. It must not change, because the clusters forward queries to
-  # it.
+  # The Service's address, if the load balancer supports that. It must not change: the clusters forward to it.
   # @schema {pattern: "^[0-9a-fA-F:.]*$"}
   loadBalancerIP: ""
   # Class of the load balancer. Default: the cluster's.
@@ -101,22 +100,22 @@ etcd:
   # @schema {items: {type: string, pattern: "^https://[^/]+:[0-9]+$"}}
   endpoints: []
   image:
-    # Repository of etcd's image.
+    # etcd's image repository.
     # @schema {minLength: 1}
     repository: gcr.io/etcd-development/etcd
-    # Tag of etcd's image, v3.5.8 or newer.
+    # etcd's image tag, v3.5.8 or newer.
     # @schema {minLength: 1}
     tag: v3.6.8
-    # Digest of etcd's image, used instead of the tag.
+    # Image digest, which overrides the tag.
     # @schema {pattern: "^(sha256:[0-9a-f]{64})?$"}
     digest: ""
-    # Pull policy of etcd's image.
+    # Image pull policy.
     # @schema {enum: [Always, IfNotPresent, Never]}
     pullPolicy: IfNotPresent
-  # Number of etcd members. Do not change it after the installation: etcd has its own procedure (etcdctl member add).
+  # Number of etcd members. Do not change it later: etcd has its own procedure (etcdctl member add).
   # @schema {enum: [1, 3, 5]}
   replicas: 3
-  # Storage of each member. After the installation, enlarge the volume claims instead.
+  # Storage of each member. Later, enlarge the volume claims instead.
   # @schema {kubernetes: PersistentVolumeClaimSpec}
   storage:
     accessModes: [ReadWriteOnce]
@@ -139,7 +138,7 @@ etcd:
   # @schema {kubernetes: Affinity}
   affinity: {}
   service:
-    # Type of the Service to which the clusters' webhooks write, on port 2379.
+    # Type of the Service for the clusters' webhooks (port 2379).
     # @schema {enum: [LoadBalancer, NodePort, ClusterIP]}
     type: ClusterIP
     # Annotations of that Service.
@@ -156,8 +155,7 @@ tls:
   # Secret with CoreDNS's client certificate. Its common name must be CoreDNS's user in etcd: skydns.coredns for path /skydns.
   # Default: RELEASE-central-dns-coredns.
   coreDNSSecret: ""
-  # Secret with a client certificate with the common name root, for the Job that creates the users. Default:
-  # RELEASE-central-dns-root.
+  # Secret with the setup Job's client certificate, whose common name is root. Default: RELEASE-central-dns-root.
   rootSecret: ""
   certManager:
     # Create these three Secrets with cert-manager.
@@ -179,28 +177,26 @@ tls:
     duration: 2160h
 
 check:
-  # Before an installation or upgrade, run a Job that checks the landscape. If it is invalid, Helm fails and nothing changes.
-  # Disable this if hooks are not allowed. Requires setup.enabled.
+  # Check the landscape in a Job before installations and upgrades. If it is invalid, Helm fails and nothing changes. Disable this if hooks
+  # are forbidden. Requires setup.enabled.
   enabled: true
 
 setup:
-  # After each installation and upgrade, run a Job that creates users, permissions and the zones' own keys in etcd. Otherwise, run
-  # "corednsconfig central-setup" yourself (docs/central-dns.md).
+  # Run "corednsconfig central-setup" (docs/central-dns.md) in a Job after installations and upgrades. Otherwise, run it yourself.
   enabled: true
   image:
-    # Repository of corednsconfig's image, such as registry.example.org/spokedns/corednsconfig. Required: build and push
-    # the image first (docs/install.md).
+    # Image repository, such as registry.example.org/spokedns/corednsconfig. Required: push the image first (docs/install.md).
     repository: ""
     # Tag of corednsconfig's image. Default: the chart's appVersion.
     tag: ""
-    # Digest of corednsconfig's image, used instead of the tag.
+    # Image digest, which overrides the tag.
     # @schema {pattern: "^(sha256:[0-9a-f]{64})?$"}
     digest: ""
-    # Pull policy of corednsconfig's image.
+    # Image pull policy.
     # @schema {enum: [Always, IfNotPresent, Never]}
     pullPolicy: IfNotPresent
-  # Secret with passwords of etcd users, in keys with the users' names, such as skydns.cluster.workload01. Other users log in with
-  # a certificate of that common name, and their earlier passwords stop working. Default: existing passwords are kept.
+  # Secret with passwords of etcd users, by user name, such as skydns.cluster.workload01. Other users log in with a certificate of that
+  # common name, and their earlier passwords stop working. Default: existing passwords are kept.
   passwordsSecret: ""
   # CPU and memory of the Job.
   # @schema {kubernetes: ResourceRequirements}
@@ -216,7 +212,7 @@ imagePullSecrets: []
 # @schema {additionalProperties: {type: string}}
 podLabels: {}
 
-# Security context of the pods. Settings that pod security "restricted" requires are always added.
+# Security context of the pods, besides what pod security "restricted" requires.
 # @schema {kubernetes: PodSecurityContext}
 podSecurityContext:
   runAsUser: 65532
@@ -227,7 +223,7 @@ podSecurityContext:
 priorityClassName: ""
 
 podDisruptionBudget:
-  # Create PodDisruptionBudgets, so that drains of nodes stop one pod of CoreDNS and one of etcd at a time.
+  # Create PodDisruptionBudgets, so that node drains stop one pod of CoreDNS and one of etcd at a time.
   enabled: true
 
 networkPolicy:
@@ -265,7 +261,7 @@ prometheusRule:
   # URL of the runbooks. {alert} is replaced with the alert's name; without it, the name is appended. Empty: no links.
   # @schema {pattern: "^(https?://.*)?$"}
   runbookURL: https://github.com/spokedns/spokedns/blob/main/docs/runbooks/{alert}.md
-  # Alert if a certificate from cert-manager expires within this number of days.
+  # Alert this many days before a certificate from cert-manager expires.
   # @schema {type: integer, minimum: 1}
   certificateDays: 14
 

@@ -1,17 +1,16 @@
-# Name of the release's objects. Default: RELEASE-corednsconfig.
+# Name of the release's objects. Default: RELEASE-CHART.
 # @schema {maxLength: 45}
 fullnameOverride: ""
 
 image:
-  # Repository of corednsconfig's image, such as registry.example.org/spokedns/corednsconfig. Required: build and push
-  # the image first (docs/install.md).
+  # Image repository, such as registry.example.org/spokedns/corednsconfig. Required: push the image first (docs/install.md).
   repository: ""
   # Tag of the image. Default: the chart's appVersion.
   tag: ""
-  # Digest of the image, used instead of the tag.
+  # Image digest, which overrides the tag.
   # @schema {pattern: "^(sha256:[0-9a-f]{64})?$"}
   digest: ""
-  # Pull policy of the image.
+  # Image pull policy.
   # @schema {enum: [Always, IfNotPresent, Never]}
   pullPolicy: IfNotPresent
 
@@ -23,8 +22,8 @@ imagePullSecrets: []
 # @schema {minimum: 1, maximum: 10}
 replicas: 2
 
-# Where corednsconfig finds clusters. The permissions depend on this: with ClusterAPI and OpenMCP, corednsconfig can read Secrets
-# in all namespaces, because their kubeconfigs are there.
+# Where corednsconfig finds clusters. With ClusterAPI and OpenMCP, it can read Secrets in all namespaces, because their kubeconfigs are
+# there.
 # @schema {minItems: 1, uniqueItems: true, items: {type: string, enum: [Local, Kubeconfig, ClusterAPI, OpenMCP]}}
 sources: [Local, Kubeconfig]
 
@@ -37,11 +36,10 @@ local:
   # Namespaces of this cluster's own DNS, for source Local.
   # @schema {minItems: 1, uniqueItems: true, items: {type: string, enum: [kube-system, openshift-dns]}}
   dnsNamespaces: [kube-system]
-  # Mode of the DNSForwardings that the permissions in this cluster are for: Plan reads, Apply writes.
+  # Permissions in this cluster, by the DNSForwardings' mode: Plan reads, Apply writes.
   # @schema {enum: [Plan, Apply]}
   mode: Apply
-  # Their rollout.loadGate. With Off, corednsconfig cannot create trial pods, with which it could act as any ServiceAccount of the
-  # DNS namespaces.
+  # Their rollout.loadGate. Off removes the risky permission to create trial pods (docs/landscape.md).
   # @schema {enum: [Auto, Require, "Off"]}
   loadGate: Auto
   # Permissions to install external-dns in this cluster, as printed by "corednsconfig rights --forwarding=FILE --chart-values".
@@ -50,30 +48,30 @@ local:
   installRights: []
 
 removal:
-  # Before the release is uninstalled, delete its DNSForwardings, and wait until their forwarding rules are removed. Otherwise, do
-  # this yourself: only a running corednsconfig can remove the rules.
+  # Before uninstalling, delete the release's DNSForwardings, and wait until their rules are removed. Otherwise, do this yourself
+  # (docs/landscape.md).
   enabled: true
   # Timeout of this removal. The uninstallation then fails and can be repeated.
   # @schema {pattern: "^([0-9]+(ms|s|m|h))+$"}
   patience: 10m
 
-# Name of the Lease for leader election.
+# Lease for leader election.
 # @schema {pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"}
 lease: spokedns-corednsconfig
 
-# Annotation that a Cluster object gets with the base domain, once its cluster resolves it.
+# Annotation with the base domain, on Cluster objects whose clusters resolve it.
 # @schema {minLength: 1}
 annotation: dns.openmcp.cloud/base-domain
 
-# Interval between two listings of the clusters.
+# Interval between listings of the clusters.
 # @schema {pattern: "^([0-9]+(ms|s|m|h))+$"}
 discover: 30s
 
-# Interval between two checks of a cluster that has not changed.
+# Interval between checks of an unchanged cluster.
 # @schema {pattern: "^([0-9]+(ms|s|m|h))+$"}
 resync: 10m
 
-# Clusters configured at the same time.
+# Clusters configured at once.
 # @schema {minimum: 1}
 parallel: 50
 
@@ -111,7 +109,7 @@ logLevel: info
 # @schema {enum: [text, json]}
 logFormat: text
 
-# CPU and memory.
+# CPU and memory of each pod.
 # @schema {kubernetes: ResourceRequirements}
 resources:
   requests: {cpu: 50m, memory: 64Mi}
@@ -139,7 +137,7 @@ podLabels: {}
 # @schema {additionalProperties: {type: string}}
 podAnnotations: {}
 
-# Security context of the pods. Settings that pod security "restricted" requires are always added.
+# Security context of the pods, besides what pod security "restricted" requires.
 # @schema {kubernetes: PodSecurityContext}
 podSecurityContext:
   runAsUser: 65532
@@ -161,17 +159,17 @@ tolerations: []
 affinity: {}
 
 podDisruptionBudget:
-  # Create a PodDisruptionBudget, so that drains of nodes stop one pod at a time.
+  # Create a PodDisruptionBudget, so that node drains stop one pod at a time.
   enabled: true
 
 networkPolicy:
-  # Create a NetworkPolicy that allows only connections to metrics and probes.
+  # Create a NetworkPolicy that exposes only metrics and probes.
   enabled: true
   # Who may read metrics. Default: every pod in the cluster.
   # @schema {kubernetes: "[]NetworkPolicyPeer"}
   metricsFrom: []
 
-# DNSForwardings to create, as NAME: SPEC. In mode Plan, their status shows what would change.
+# DNSForwardings to create, as NAME: SPEC.
 # @schema {additionalProperties: {type: object}}
 forwardings: {}
 
@@ -197,7 +195,7 @@ prometheusRule:
   # Additional labels of every alert.
   # @schema {additionalProperties: {type: string}}
   alertLabels: {}
-  # Alert if a cluster's client certificate expires within this number of days.
+  # Alert this many days before a cluster's client certificate expires.
   # @schema {type: integer, minimum: 1}
   certificateDays: 14
   # URL of the runbooks. {alert} is replaced with the alert's name; without it, the name is appended. Empty: no links.

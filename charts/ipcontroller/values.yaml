@@ -1,17 +1,16 @@
-# Name of the release's objects. Default: RELEASE-ipcontroller.
+# Name of the release's objects. Default: RELEASE-CHART.
 # @schema {maxLength: 50}
 fullnameOverride: ""
 
 image:
-  # Repository of ipcontroller's image, such as registry.example.org/spokedns/ipcontroller. Required: build and push the image
-  # first (docs/install.md).
+  # Image repository, such as registry.example.org/spokedns/ipcontroller. Required: push the image first (docs/install.md).
   repository: ""
   # Tag of the image. Default: the chart's appVersion.
   tag: ""
-  # Digest of the image, used instead of the tag.
+  # Image digest, which overrides the tag.
   # @schema {pattern: "^(sha256:[0-9a-f]{64})?$"}
   digest: ""
-  # Pull policy of the image.
+  # Image pull policy.
   # @schema {enum: [Always, IfNotPresent, Never]}
   pullPolicy: IfNotPresent
 
@@ -27,13 +26,12 @@ replicas: 2
 # @schema {pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"}
 configMap: spokedns-wan-ip
 
-# Name of the Lease for leader election.
+# Lease for leader election.
 # @schema {pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"}
 lease: spokedns-ipcontroller
 
 ipv4:
-  # How the IPv4 address is detected: echo (address providers on the Internet report it), service (status of a Service), node
-  # (ExternalIP of the nodes), interface, static, or off.
+  # How the IPv4 address is detected: echo queries address providers, service reads a Service's status, and node the nodes' ExternalIP.
   # @schema {enum: [echo, service, node, interface, static, "off"]}
   mode: echo
   # Address providers for mode echo, as PROVIDER[/NAME]=URL. Default: Cloudflare, Google, Cisco, Amazon and ipify.
@@ -79,8 +77,7 @@ ipv6:
 # @schema {minimum: 1}
 need: 3
 
-# The site's router, which is queried for its IPv4 address: natpmp://ADDRESS, upnp+http://ADDRESS:PORT/PATH or
-# ssdp://ADDRESS:1900. Default: none.
+# Router to query for the site's IPv4 address: natpmp://ADDRESS, upnp+http://ADDRESS:PORT/PATH or ssdp://ADDRESS:1900. Default: none.
 # @schema {pattern: "^((natpmp|upnp\\+http|ssdp)://.+)?$"}
 router: ""
 
@@ -92,7 +89,7 @@ names: []
 # @schema {items: {type: string, pattern: "^[0-9a-fA-F:.\\[\\]]+$"}}
 nameServers: []
 
-# Use the node's network, for modes that read its interfaces. Pod security "restricted" does not allow this.
+# Use the node's network, for modes that read its interfaces. Pod security "restricted" forbids this.
 hostNetwork: false
 
 # Additional flags.
@@ -128,7 +125,7 @@ serviceAccount:
   annotations: {}
 
 rbac:
-  # Create the RBAC objects. To create them yourself, see docs/wan-ip.md.
+  # Create the RBAC objects. Otherwise, see docs/wan-ip.md.
   create: true
 
 service:
@@ -155,7 +152,7 @@ podLabels: {}
 # @schema {additionalProperties: {type: string}}
 podAnnotations: {}
 
-# Security context of the pods. Settings that pod security "restricted" requires are always added.
+# Security context of the pods, besides what pod security "restricted" requires.
 # @schema {kubernetes: PodSecurityContext}
 podSecurityContext:
   runAsUser: 65532
@@ -177,11 +174,11 @@ tolerations: []
 affinity: {}
 
 podDisruptionBudget:
-  # Create a PodDisruptionBudget, so that drains of nodes stop one pod at a time.
+  # Create a PodDisruptionBudget, so that node drains stop one pod at a time.
   enabled: true
 
 networkPolicy:
-  # Create a NetworkPolicy that allows only connections to the port of the page, metrics and probes.
+  # Create a NetworkPolicy that exposes only the page, metrics and probes.
   enabled: true
   # Who may connect to it. Default: every pod in the cluster; with another service.type than ClusterIP, all clients.
   # @schema {kubernetes: "[]NetworkPolicyPeer"}

@@ -1,4 +1,4 @@
-# Name of the release's objects. Default: RELEASE-nameserver.
+# Name of the release's objects. Default: RELEASE-CHART.
 # @schema {maxLength: 45}
 fullnameOverride: ""
 
@@ -9,10 +9,10 @@ image:
   # Tag of the image.
   # @schema {minLength: 1}
   tag: "9.20"
-  # Digest of the image, used instead of the tag.
+  # Image digest, which overrides the tag.
   # @schema {pattern: "^(sha256:[0-9a-f]{64})?$"}
   digest: ""
-  # Pull policy of the image.
+  # Image pull policy.
   # @schema {enum: [Always, IfNotPresent, Never]}
   pullPolicy: IfNotPresent
 
@@ -25,11 +25,11 @@ imagePullSecrets: []
 replicas: 2
 
 # Server that accepts updates: the First of these; an additional Hidden one, which only the others query; or None, if the primary
-# is a DNSServer elsewhere. Do not change it later, because the role of a DNSServer is immutable.
+# is a DNSServer elsewhere. Do not change it later, because a DNSServer's role is immutable.
 # @schema {enum: [First, Hidden, None]}
 primary: First
 
-# DNSZones to create on these servers, as ZONE: SPEC. Only nameServers is required in the spec.
+# DNSZones to create on these servers, as ZONE: SPEC. Only nameServers is required.
 # @schema {additionalProperties: {type: object, required: [nameServers], properties: {nameServers: {type: array, minItems: 1}}}}
 zones: {}
 
@@ -73,40 +73,40 @@ control:
 
 kubectl:
   image:
-    # Image with which a Job creates the keys. Only used with helm template and Argo CD.
+    # Image of the Job that creates keys with helm template and Argo CD.
     # @schema {minLength: 1}
     repository: registry.k8s.io/kubectl
     # Tag of that image.
     # @schema {minLength: 1}
     tag: v1.37.0
 
-# Additional statements for the options block of named.conf.
+# Additional statements for named.conf's options block.
 options: ""
 
 # Additional statements for named.conf, such as logging.
 statements: ""
 
-# Number of BIND's threads. BIND's own default is one for each core of the node, each with its own memory.
+# Number of BIND's threads. BIND's own default is one per core, each with its own memory.
 # @schema {minimum: 1}
 threads: 2
 
-# Storage of each server. After the installation, enlarge the volume claims instead.
+# Storage of each server. Later, enlarge the volume claims instead.
 # @schema {kubernetes: PersistentVolumeClaimSpec}
 storage:
   accessModes: [ReadWriteOnce]
   resources: {requests: {storage: 1Gi}}
 
 service:
-  # Type of the Service for DNS queries, on port 53 (UDP and TCP).
+  # Type of the Service for port 53 (UDP and TCP).
   # @schema {enum: [LoadBalancer, NodePort, ClusterIP]}
   type: LoadBalancer
   # Annotations of the Service. Most clouds have one for a permanent address.
   # @schema {additionalProperties: {type: string}}
   annotations: {}
-  # Cluster IP of the Service. Default: assigned by Kubernetes.
+  # The Service's cluster IP. Default: assigned by Kubernetes.
   # @schema {pattern: "^[0-9a-fA-F:.]*$"}
   clusterIP: ""
-  # Address of the Service, if the load balancer supports this field.
+  # The Service's address, if the load balancer supports that.
   # @schema {pattern: "^[0-9a-fA-F:.]*$"}
   loadBalancerIP: ""
   # Class of the load balancer. Default: the cluster's.
@@ -117,11 +117,11 @@ service:
   # Local preserves the clients' addresses, and sends queries only to nodes with a server.
   # @schema {enum: [Cluster, Local]}
   externalTrafficPolicy: Cluster
-  # Whether the Service has an IPv4 address, an IPv6 address or both. Default: one of them.
+  # Whether the Service has one IP family (default) or both.
   # @schema {enum: ["", SingleStack, PreferDualStack, RequireDualStack]}
   ipFamilyPolicy: ""
 
-# CPU and memory of each server.
+# CPU and memory of each pod.
 # @schema {kubernetes: ResourceRequirements}
 resources:
   requests: {cpu: 50m, memory: 64Mi}
@@ -139,7 +139,7 @@ podLabels: {}
 # @schema {additionalProperties: {type: string}}
 podAnnotations: {}
 
-# Security context of the pods. Settings that pod security "restricted" requires are always added.
+# Security context of the pods, besides what pod security "restricted" requires.
 # @schema {kubernetes: PodSecurityContext}
 podSecurityContext:
   runAsUser: 65532
@@ -162,7 +162,7 @@ tolerations: []
 affinity: {}
 
 podDisruptionBudget:
-  # Create a PodDisruptionBudget, so that drains of nodes stop one pod at a time.
+  # Create a PodDisruptionBudget, so that node drains stop one pod at a time.
   enabled: true
 
 networkPolicy:
@@ -171,6 +171,6 @@ networkPolicy:
   # Who may connect to the control channel, which also requires its key. Default: zonecontroller in any namespace.
   # @schema {kubernetes: "[]NetworkPolicyPeer"}
   controlFrom: []
-  # Additional ingress rules, such as for the port of a sidecar.
+  # Additional ingress rules, such as for a sidecar's port.
   # @schema {kubernetes: "[]NetworkPolicyIngressRule"}
   ingress: []

@@ -3,11 +3,11 @@ install:
   webhook: true
   # Install ipcontroller, which detects this site's public addresses.
   ipcontroller: false
-  # Install corednsconfig, which adds forwarding rules for the landscape's zones to every cluster.
+  # Install corednsconfig, which makes every cluster forward the landscape's zones.
   corednsconfig: false
-  # Install zonecontroller, for zones and records as objects, on BIND, Knot DNS and similar servers.
+  # Install zonecontroller, for zones and records as objects.
   zonecontroller: false
-  # Install the central DNS of a landscape (a fleet of clusters).
+  # Install a landscape's central DNS.
   centralDNS: false
   # Install name servers for public clients. Requires zonecontroller.
   publicDNS: false

@@ -1,4 +1,4 @@
-# Name of the release's objects. Default: RELEASE-webhook.
+# Name of the release's objects. Default: RELEASE-CHART.
 # @schema {maxLength: 50}
 fullnameOverride: ""
 
@@ -12,21 +12,20 @@ companion:
   podLabels:
     app.kubernetes.io/name: external-dns
 
-# Number of pods, each with external-dns and the webhook. One writes, the others are on standby, if possible on other nodes. A
-# PodDisruptionBudget lets drains of nodes stop only one at a time.
+# Number of pods. One writes, the others are on standby, if possible on other nodes. A PodDisruptionBudget lets node drains stop only one at
+# a time.
 # @schema {type: integer, minimum: 1}
 replicas: 1
 
 image:
-  # Repository of the webhook's image, such as registry.example.org/spokedns/webhook. Required: build and push the
-  # image first (docs/install.md).
+  # Image repository, such as registry.example.org/spokedns/webhook. Required: push the image first (docs/install.md).
   repository: ""
   # Tag of the image. Default: the chart's appVersion.
   tag: ""
-  # Digest of the image, used instead of the tag.
+  # Image digest, which overrides the tag.
   # @schema {pattern: "^(sha256:[0-9a-f]{64})?$"}
   digest: ""
-  # Pull policy of the image.
+  # Image pull policy.
   # @schema {enum: [Always, IfNotPresent, Never]}
   pullPolicy: IfNotPresent
 
@@ -40,19 +39,17 @@ imagePullSecrets: []
 # @schema {additionalProperties: false, properties: {views: {type: [array, object], minItems: 1, items: {type: object}, minProperties: 1, additionalProperties: {type: [object, "null"], propertyNames: {not: {const: name}}}}, targets: {type: object, additionalProperties: {properties: {static: {items: {type: string}}}}}, overrides: {type: object}, names: {type: object}, heartbeat: {type: boolean}, dryRun: {type: boolean}, rails: {type: object}, failover: {type: boolean}, kubernetes: {type: object}, log: {type: object}}}
 config: {}
 
-# DNS services without a backend of their own (docs/backends/services.md). Each gets a container, and a view selects it with
+# DNS services without a backend of their own (docs/backends/services.md). Each gets a container. Views select one with
 # backend.chain.provider.
 # @schema {propertyNames: {pattern: "^[a-z0-9]([-a-z0-9]{0,40}[a-z0-9])?$"}, additionalProperties: {type: object, additionalProperties: false, dependencies: {port: [image]}, properties: {args: {type: array, items: {type: string, pattern: "^-"}, description: "Flags for the service."}, env: {$ref: "#/properties/webhook/properties/env"}, envFrom: {$ref: "#/properties/webhook/properties/envFrom"}, secrets: {$ref: "#/properties/secrets"}, resources: {$ref: "#/properties/webhook/properties/resources"}, image: {type: string, minLength: 1, description: "Image of another webhook, with its tag."}, port: {type: integer, minimum: 1, maximum: 65535, not: {enum: [7979, 7980, 8080, 8887]}, description: "Port of that webhook. Default: 8888."}}}}
 providers: {}
 
 check:
-  # Before an installation or upgrade, run a Job that checks the configuration and the keys in it. If they are wrong, Helm
-  # fails and nothing changes. Also adds the pod of helm test. Disable this if hooks are not allowed.
+  # Check the configuration and its keys in a Job before installations and upgrades (docs/install.md). Also adds the pod of helm test.
   enabled: true
 
 webhook:
-  # Address of the web pages with all names and zones. Default: the port of metrics. 127.0.0.1:7981 restricts them to users who
-  # can forward a port to the pod.
+  # Address of the web pages. Default: the metrics port. 127.0.0.1:7981 restricts them to users who can forward a port to the pod.
   # @schema {pattern: "^(.*:[0-9]{1,5})?$"}
   pagesListen: ""
   # Additional flags of the webhook, such as --idle-wait=0s and others for the section server, which config cannot have.
@@ -64,13 +61,13 @@ webhook:
   # Secrets and ConfigMaps whose keys become environment variables of the webhook.
   # @schema {kubernetes: "[]EnvFromSource"}
   envFrom: []
-  # CPU and memory of the webhook. The request is sufficient for 10,000 names, and the limit for 100,000 (docs/performance.md).
+  # CPU and memory of the webhook. For sizing, see docs/performance.md.
   # @schema {kubernetes: ResourceRequirements}
   resources:
     requests: {cpu: 50m, memory: 160Mi}
     limits: {memory: 512Mi}
 
-# Secrets to mount, with files that the configuration names. Renewed files are read without a restart.
+# Secrets to mount, with files that the configuration names. Renewed files need no restart.
 # @schema {items: {type: object, additionalProperties: false, required: [secretName, mountPath], properties: {secretName: {type: string, minLength: 1, description: "Name of the Secret."}, mountPath: {type: string, pattern: "^/", description: "Directory in the webhook's container."}, optional: {type: boolean, description: "Start even if the Secret does not exist."}, items: {type: array, description: "Keys to mount, and their file names. Default: all keys.", items: {type: object, additionalProperties: false, required: [key, path], properties: {key: {type: string}, path: {type: string}}}}}}}
 secrets: []
 
@@ -93,26 +90,26 @@ identity:
 
 externalDNS:
   image:
-    # Repository of external-dns's image.
+    # external-dns's image repository.
     # @schema {minLength: 1}
     repository: registry.k8s.io/external-dns/external-dns
-    # Tag of external-dns's image, v0.20.0 or newer.
+    # external-dns's image tag, v0.20.0 or newer.
     tag: v0.24.0
-    # Digest of external-dns's image, used instead of the tag.
+    # Image digest, which overrides the tag.
     # @schema {pattern: "^(sha256:[0-9a-f]{64})?$"}
     digest: ""
-    # Pull policy of external-dns's image.
+    # Image pull policy.
     # @schema {enum: [Always, IfNotPresent, Never]}
     pullPolicy: IfNotPresent
-  # Types of objects whose names are published. The permissions of both containers depend on them.
+  # Types of objects whose names are published. They determine the pod's permissions.
   # @schema {minItems: 1, uniqueItems: true, items: {type: string, enum: [service, ingress, node, pod, crd, gateway-httproute, gateway-grpcroute, gateway-tlsroute, gateway-tcproute, gateway-udproute, istio-gateway, istio-virtualservice, traefik-proxy, contour-httpproxy, openshift-route, f5-virtualserver, f5-transportserver, ambassador-host, kong-tcpingress, gloo-proxy, skipper-routegroup]}}
   sources: [ingress, service]
   # sync creates, updates and deletes records; upsert-only never deletes; create-only only creates.
   # @schema {enum: [sync, upsert-only, create-only]}
   policy: sync
-  # Minimum interval between two synchronizations. The webhook starts one when an object or a zone changes, and otherwise after
-  # ten seconds (--max-wait), or up to five minutes in a large cluster without changes (--idle-wait). If the DNS service limits
-  # requests, use 1m or more, or set the backend's cache.
+  # Minimum interval between synchronizations. The webhook starts one when an object or a zone changes, and otherwise after ten seconds
+  # (--max-wait), or up to five minutes in a large cluster without changes (--idle-wait). If the DNS service limits requests, use 1m or
+  # more, or set the backend's cache.
   # @schema {pattern: "^([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$"}
   interval: 900ms
   # Also synchronize five seconds after an object has changed. Useful only with a long interval.
@@ -120,19 +117,16 @@ externalDNS:
   # Where external-dns stores which records it owns. crd requires v0.23 or newer, and its CRD DNSRecord.
   # @schema {enum: [txt, noop, dynamodb, aws-sd, crd]}
   registry: txt
-  # Owner ID of this cluster in ownership records. It must be unique among the clusters that write to the same zones. Required
-  # with registry txt and crd.
+  # This cluster's ID in ownership records. It must be unique among the clusters of a zone. Required with registry txt and crd.
   # @schema {pattern: "^[^\\s,=\"]*$"}
   txtOwnerId: ""
-  # Prefix in the names of ownership records. The default also works for the zone's own name.
+  # Prefix of ownership records' names. The default also works for the zone's own name.
   txtPrefix: _owner-%{record_type}.
-  # Suffix of the first label in the names of ownership records. If it is set, txtPrefix must be empty.
+  # Suffix of the first label in ownership records' names. Requires an empty txtPrefix.
   txtSuffix: ""
-  # Replacement for the asterisk in the names of ownership records. With wildcardLabel of backend etcd, it must be neither "any"
-  # nor that label.
+  # Replacement for the asterisk in ownership records' names. With wildcardLabel of backend etcd, it must be neither "any" nor that label.
   txtWildcardReplacement: any
-  # Secret whose entry "key" encrypts the ownership records, so that the zones do not show namespaces: 32 bytes, or their Base64 form.
-  # external-dns and the webhook both get it. Use one key for all clusters of a zone.
+  # Secret whose entry "key" encrypts the ownership records (docs/several-clusters.md): 32 bytes, or their Base64 form.
   # @schema {pattern: "^[a-z0-9.-]*$"}
   txtEncryptSecret: ""
   # Record types that external-dns manages.
@@ -151,14 +145,14 @@ externalDNS:
   # --external-dns-namespace= to webhook.extraArgs until they are gone.
   # @schema {pattern: "^([a-z0-9]([-a-z0-9]*[a-z0-9])?)?$"}
   namespace: ""
-  # Publish only Ingresses of these classes. Default: all. The webhook's rules can match classes, too.
+  # Publish only Ingresses of these classes. Default: all.
   # @schema {items: {type: string, minLength: 1}}
   ingressClasses: []
   # Publish only Services of these types. Default: all.
   # @schema {uniqueItems: true, items: {type: string, enum: [ClusterIP, NodePort, LoadBalancer, ExternalName]}}
   serviceTypes: []
   gateway:
-    # Publish only Routes of the Gateway with this name. Default: all.
+    # Publish only this Gateway's Routes. Default: all.
     name: ""
     # Publish only Routes of Gateways in this namespace. Default: all.
     # @schema {pattern: "^([a-z0-9]([-a-z0-9]*[a-z0-9])?)?$"}
@@ -190,8 +184,7 @@ externalDNS:
     requests: {cpu: 20m, memory: 192Mi}
     limits: {memory: 1536Mi}
 
-# Delete all records that external-dns owns. Set this before you uninstall the release, or the records are kept. helm upgrade
-# --wait returns when all are deleted.
+# Delete all records that external-dns owns, which uninstalling would keep. helm upgrade --wait returns when all are deleted.
 drain: false
 
 serviceAccount:
@@ -208,7 +201,7 @@ serviceAccount:
   labels: {}
 
 rbac:
-  # Create the RBAC objects. To create them yourself, see docs/kubernetes.md.
+  # Create the RBAC objects. Otherwise, see docs/kubernetes.md.
   create: true
   # Additional rules of the ClusterRole, for sources whose permissions the chart does not know.
   # @schema {kubernetes: "[]PolicyRule"}
@@ -222,7 +215,7 @@ podLabels: {}
 # @schema {additionalProperties: {type: string}}
 podAnnotations: {}
 
-# Security context of the pods. Settings that pod security "restricted" requires are always added.
+# Security context of the pods, besides what pod security "restricted" requires.
 # @schema {kubernetes: PodSecurityContext}
 podSecurityContext:
   runAsUser: 65532
@@ -233,7 +226,7 @@ podSecurityContext:
 # @schema {kubernetes: "[]Volume"}
 extraVolumes: []
 
-# Additional volume mounts of the webhook's container.
+# Additional volume mounts of the webhook.
 # @schema {kubernetes: "[]VolumeMount"}
 extraVolumeMounts: []
 
@@ -244,7 +237,7 @@ extraContainers: []
 # PriorityClass of the pods.
 priorityClassName: ""
 
-# Seconds that the pod has to finish its work when it is stopped.
+# Seconds in which a stopping pod must finish.
 # @schema {type: integer, minimum: 0}
 terminationGracePeriodSeconds: 30
 
@@ -261,12 +254,11 @@ tolerations: []
 affinity: {}
 
 podDisruptionBudget:
-  # Create a PodDisruptionBudget for a single replica, too. It does not block drains of nodes.
+  # Create a PodDisruptionBudget for a single replica, too. It does not block node drains.
   enabled: false
 
 networkPolicy:
-  # Create a NetworkPolicy that allows only connections to the ports of metrics and probes. The webhook protocol is on loopback
-  # only.
+  # Create a NetworkPolicy that exposes only metrics and probes. The webhook protocol is on loopback only.
   enabled: true
   # Who may read metrics. Default: every pod in the cluster.
   # @schema {kubernetes: "[]NetworkPolicyPeer"}
@@ -306,10 +298,10 @@ prometheusRule:
   # URL of the runbooks. {alert} is replaced with the alert's name; without it, the name is appended. Empty: no links.
   # @schema {pattern: "^(https?://.*)?$"}
   runbookURL: https://github.com/spokedns/spokedns/blob/main/docs/runbooks/{alert}.md
-  # Alert if the webhook has not listed all zones for this number of seconds.
+  # Alert if the webhook has not listed all zones for this many seconds.
   # @schema {type: integer, minimum: 1}
   syncedWithinSeconds: 300
-  # Alert if a certificate expires within this number of days.
+  # Alert this many days before a certificate expires.
   # @schema {type: integer, minimum: 1}
   certificateDays: 14
 
@@ -324,8 +316,7 @@ dashboard:
   # @schema {additionalProperties: {type: string}}
   annotations: {}
 
-# ExternalSecrets to create, which fetch Secrets from a store. name is also the Secret's name, data has its keys. Requires the
-# CRDs of External Secrets.
+# ExternalSecrets to create. name is also the Secret's name, data has its keys. Requires the CRDs of External Secrets.
 # @schema {items: {type: object, additionalProperties: false, required: [name, secretStoreRef, data], properties: {name: {type: string, minLength: 1, description: "Name of the ExternalSecret and its Secret."}, refreshInterval: {type: string, description: "Refresh interval. Default: 1h."}, secretStoreRef: {type: object, additionalProperties: false, required: [name], properties: {name: {type: string}, kind: {type: string, enum: [SecretStore, ClusterSecretStore]}}}, data: {type: array, minItems: 1, items: {type: object, additionalProperties: false, required: [secretKey, remoteRef], properties: {secretKey: {type: string}, remoteRef: {type: object, additionalProperties: false, required: [key], properties: {key: {type: string}, property: {type: string}, version: {type: string}}}}}}}}}
 externalSecrets: []
 

@@ -1,17 +1,16 @@
-# Name of the release's objects. Default: RELEASE-zonecontroller.
+# Name of the release's objects. Default: RELEASE-CHART.
 # @schema {maxLength: 45}
 fullnameOverride: ""
 
 image:
-  # Repository of zonecontroller's image, such as registry.example.org/spokedns/zonecontroller. Required: build and push
-  # the image first (docs/install.md).
+  # Image repository, such as registry.example.org/spokedns/zonecontroller. Required: push the image first (docs/install.md).
   repository: ""
   # Tag of the image. Default: the chart's appVersion.
   tag: ""
-  # Digest of the image, used instead of the tag.
+  # Image digest, which overrides the tag.
   # @schema {pattern: "^(sha256:[0-9a-f]{64})?$"}
   digest: ""
-  # Pull policy of the image.
+  # Image pull policy.
   # @schema {enum: [Always, IfNotPresent, Never]}
   pullPolicy: IfNotPresent
 
@@ -32,23 +31,23 @@ serverNamespaces: []
 rotatedSecrets: []
 
 removal:
-  # Before the release is uninstalled, remove zonecontroller's finalizers, so that you can delete DNSZones and DNSServers later.
-  # Published records are kept in any case.
+  # Before uninstalling, remove zonecontroller's finalizers, so that you can delete DNSZones and DNSServers later. Published records always
+  # stay.
   enabled: true
 
-# Name of the Lease for leader election.
+# Lease for leader election.
 # @schema {pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"}
 lease: spokedns-zonecontroller
 
-# Zones synchronized at the same time.
+# Zones synchronized at once.
 # @schema {minimum: 1}
 parallel: 16
 
-# Interval between two queries for the serial of a zone. A lost zone is detected within it.
+# Interval between queries for a zone's serial. A lost zone is detected within it.
 # @schema {pattern: "^([0-9]+(ms|s|m|h))+$"}
 poll: 2s
 
-# Interval between two checks of a server and its Secrets. A new key is used within it.
+# Interval between checks of a server and its Secrets. A new key is used within it.
 # @schema {pattern: "^([0-9]+(ms|s|m|h))+$"}
 probe: 10s
 
@@ -59,8 +58,7 @@ transfer:
   # Address at which servers reach this port, as HOST or HOST:PORT. Default: the pod's.
   advertise: ""
 
-# Use the nodes' network, for servers outside the cluster that can reach nodes but not pods. Pod security "restricted" does not
-# allow this.
+# Use the nodes' network, for servers outside the cluster that can reach nodes but not pods. Pod security "restricted" forbids this.
 hostNetwork: false
 
 # Additional flags.
@@ -79,7 +77,7 @@ logLevel: info
 # @schema {enum: [text, json]}
 logFormat: text
 
-# CPU and memory.
+# CPU and memory of each pod.
 # @schema {kubernetes: ResourceRequirements}
 resources:
   requests: {cpu: 50m, memory: 64Mi}
@@ -107,7 +105,7 @@ podLabels: {}
 # @schema {additionalProperties: {type: string}}
 podAnnotations: {}
 
-# Security context of the pods. Settings that pod security "restricted" requires are always added.
+# Security context of the pods, besides what pod security "restricted" requires.
 # @schema {kubernetes: PodSecurityContext}
 podSecurityContext:
   runAsUser: 65532
@@ -129,11 +127,11 @@ tolerations: []
 affinity: {}
 
 podDisruptionBudget:
-  # Create a PodDisruptionBudget, so that drains of nodes stop one pod at a time.
+  # Create a PodDisruptionBudget, so that node drains stop one pod at a time.
   enabled: true
 
 networkPolicy:
-  # Create a NetworkPolicy that allows only connections to metrics and probes, and zone transfers.
+  # Create a NetworkPolicy that exposes only metrics, probes and zone transfers.
   enabled: true
   # Who may read metrics. Default: every pod in the cluster.
   # @schema {kubernetes: "[]NetworkPolicyPeer"}

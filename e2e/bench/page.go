@@ -12,7 +12,7 @@ const (
 	pageHead = `# Performance
 
 The same work is done by external-dns's own providers (peer), by the shortest program that can do it (limit), and by spokedns
-(ours). The ratio says how many times as fast ours is as the peer. A sentence in italics explains a distance from the limit.
+(ours). The ratio is the peer's time divided by ours. Italics explain a distance from the limit.
 `
 	workColumns = `
 | work | peer | limit | ours | ratio |
@@ -60,7 +60,7 @@ Times are the slowest of the run.
 - Peer and ours take turns; times are medians.
 - For an Ingress's address, external-dns runs with ` + "`--interval=900ms` and without `--events`" + ` in both cases. With its default
   settings and ` + "`--events`" + `, external-dns alone waits up to 5 seconds longer.
-- A name has an address and an ownership record, which are two records.
+- Each name has an address record and an ownership record.
 - The peer lists fewer names if 100,000 would take it minutes. The ratio then understates the difference.
 - The limit does the same work without any safety checks. It is not tuned, so ours can be slightly faster. For a new object, it is
   external-dns's own part: the time between the existing records and its requests, with a webhook that does nothing.
@@ -71,7 +71,7 @@ Times are the slowest of the run.
   second for each name in use.
 - Memory is resident memory, two seconds after a synchronization. The kernel can drop the pages of the program file.
   Only in the row of the hub's address does the webhook have the chart's memory limit, with which it collects garbage later.
-- The page of each [backend](backends.md) has the number of requests to its service.
+- Each [backend's page](backends.md) counts the requests to its service.
 
 `
 )
