@@ -46,6 +46,7 @@ func TestDoctorFindsMistakesThatExternalDNSDoesNotReport(t *testing.T) {
 		}
 	}
 	s.awaitOutput(quickDoctor, `WARN .* override.*"soon"`)
+	s.awaitOutput("spokedns explain "+s.name("override"), `has the annotation webhook-ttl="soon"`)
 	s.awaitOutput(quickDoctor, "WARN .* waiting.* has no usable address")
 	s.awaitOutput("spokedns explain "+s.name("stroe"), "store requests the similar name "+s.name("store"))
 	s.awaitOutput("spokedns explain "+s.name("new.apps"), `the zone has the wildcard \*\.apps`)

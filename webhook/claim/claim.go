@@ -143,6 +143,8 @@ type Claim struct {
 	// the Gateways of one host. Parents are all Gateways that a Route or VirtualService names, even if they do not exist. Both fields are only
 	// set with watch.Keep.Gateways.
 	Gateways, Parents []Gateway
+	// OnlyInTLS are the Hosts that an Ingress only has in spec.tls, sorted.
+	OnlyInTLS []string
 	// HasDefaultClass is true for an Ingress that has no class of its own.
 	HasDefaultClass bool
 	// HostClasses are the GatewayClasses that serve each host, if they differ between the hosts of a Route. Otherwise it is nil.

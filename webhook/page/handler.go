@@ -192,6 +192,11 @@ func explain(r *http.Request, s Source) (Explanation, error) {
 		}
 	}
 	e.Views = s.Explain(host)
+	for _, b := range health.Backends {
+		if !slices.ContainsFunc(e.Views, func(n view.Name) bool { return n.View == b.View }) {
+			e.WithoutZone = append(e.WithoutZone, b.View)
+		}
+	}
 	switch {
 	case len(e.Views) > 0:
 	case health.Standby != "":

@@ -47,6 +47,8 @@ type Explanation struct {
 	Standby string      `json:"standby,omitempty"` // set if another replica is the leader, and has more information
 	Unread  string      `json:"unread,omitempty"`  // why the objects that request the name could not be read
 	Views   []view.Name `json:"views"`             // the name in each view that has a zone for it
+
+	WithoutZone []string `json:"viewsWithoutZone,omitempty"` // the other views, which have no zone for the name
 }
 
 // Hosts is the JSON of /objects/{kind}/{namespace}/{name}: the host names that an object requests.

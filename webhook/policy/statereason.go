@@ -57,7 +57,12 @@ func adviceWithoutAddress(c *claim.Claim) string {
 	case claim.Source(c.Kind) == "traefik-proxy":
 		return "Traefik's routers never get one: add the annotation target, or rewrite it by a rule with evenWithoutAddress"
 	case c.ServiceType == "ClusterIP":
-		return "Unless it is headless and has ready pods, give it the type LoadBalancer, or use the annotation internal-hostname"
+		return "If it is headless, no ready pod matches its selector. " +
+			"Otherwise, its type is ClusterIP: give it the type LoadBalancer, or use the annotation internal-hostname"
+	case c.ServiceType == "NodePort":
+		return "With externalTrafficPolicy: Local, a running pod must match its selector"
+	case c.Pending && (c.Kind == "ingress" || c.Kind == "service"):
+		return "Check its status, which the controller of its class or load balancer must set, or rewrite it by a rule with evenWithoutAddress"
 	case c.Pending:
 		return "Check its status, or rewrite it by a rule with evenWithoutAddress"
 	}

@@ -7,6 +7,7 @@ import (
 
 	"sigs.k8s.io/external-dns/endpoint"
 
+	"github.com/spokedns/spokedns/internal/shell"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
@@ -38,6 +39,9 @@ func (k *knowledge) hasOwnRecord(v *zones.View, host string) bool {
 
 // hints returns what users can change if a name is missing.
 func (k *knowledge) hints(n *Name) (all []string) {
+	if n.State == Foreign && n.Owner == "" {
+		return []string{"it was created by hand, by a DNSRecord or by another program: change or delete it there"}
+	}
 	if n.State != Dropped && n.State != Unasked && n.State != Leaving {
 		return nil
 	}
@@ -48,23 +52,31 @@ func (k *knowledge) hints(n *Name) (all []string) {
 			all = append(all, k.config.Policy.Mismatches(n.View, c, n.Host)...)
 		}
 	}
-	if wildcard := k.wildcardFor(n); wildcard != "" {
-		all = append(all, "the zone has the wildcard "+wildcard+", which can answer for this name")
+	if wildcard := k.wildcardHint(n); wildcard != "" {
+		all = append(all, wildcard)
 	}
-	if sources := k.unreadSources(); len(n.Claims) == 0 && len(sources) > 0 {
+	sources := k.unreadSources()
+	if former, isKnown := claim.ParseRef(n.Object); isKnown {
+		sources = slices.DeleteFunc(sources, func(source string) bool { return source != claim.Source(former.Kind) })
+	}
+	if len(n.Claims) == 0 && len(sources) > 0 {
 		all = append(all,
-			"if an object should request it, run `spokedns doctor`, which checks annotations. Those of a Deployment or Pod are not read",
+			"if an object should request it, run `spokedns doctor`, which checks annotations and DNSRecords",
+			"the annotation hostname belongs on a Service, Ingress or route, not on a Deployment or Pod",
 			"the object's source may be missing (in the chart: webhook.externalDNS.sources), such as "+strings.Join(sources, ", "))
 	}
 	return all
 }
 
-// wildcardFor returns the closest wildcard above a name without records, or "".
-func (k *knowledge) wildcardFor(n *Name) string {
+// wildcardHint describes the closest wildcard above a name without records, or returns "".
+func (k *knowledge) wildcardHint(n *Name) string {
 	for name := n.Host; name != n.Zone && name != "" && len(n.Records) == 0; {
 		_, name, _ = strings.Cut(name, ".")
 		if k.firstRecord(k.views.ByName[n.View], "*."+name) != nil {
-			return "*." + name
+			return "the zone has the wildcard *." + name + ", which can answer for this name"
+		}
+		if objects := k.claims("*." + name); len(objects) > 0 {
+			return objects[0].String() + " requests a wildcard that this view lacks: see `spokedns explain " + shell.Quote("*."+name) + "`"
 		}
 	}
 	return ""

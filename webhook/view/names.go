@@ -87,7 +87,7 @@ type Name struct {
 	History  []Change    `json:"history,omitempty"`  // recent changes, the latest first
 	Answers  []Answer    `json:"answers,omitempty"`  // the responses of the DNS servers, if Ask has queried them
 
-	Hints []string `json:"hints,omitempty"` // which rules, filters or sources keep the name out of the view; only from Explain
+	Hints []string `json:"hints,omitempty"` // which rules, filters, sources or annotations cause the state; only from Explain
 
 	DeletionBlocked bool `json:"deletionBlocked,omitempty"` // the deletion limit keeps its records
 	RecordsUnknown  bool `json:"recordsUnknown,omitempty"`  // its zone cannot be read
@@ -209,7 +209,7 @@ func (p *Provider) Explain(host string) []Name {
 	for _, v := range p.views.All {
 		if zone, isInUse := p.zones.Zoning().ZoneOf(v, host); zone != "" {
 			n := k.name(v, zone, host)
-			n.Hints, n.RecordsUnknown = k.hints(&n), !isInUse
+			n.Hints, n.RecordsUnknown = append(k.hints(&n), origins(k.claims(host), host)...), !isInUse
 			names = append(names, n)
 		}
 	}
@@ -405,7 +405,7 @@ func (k *knowledge) stateByRules(v *zones.View, host string, exists bool) (s Sta
 		return Dropped, cmp.Or(d.detail, "the rule's target has no address of this family (IPv4 or IPv6), so there is nothing to publish")
 	}
 	return Waiting, "external-dns creates the record in its next synchronization. " +
-		"If it does not, check its --managed-record-types and --domain-filter"
+		"If it does not, check its --managed-record-types and --domain-filter. `spokedns doctor` checks all its flags"
 }
 
 // stateOf returns the state of a name whose deletion is pending.

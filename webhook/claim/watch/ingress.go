@@ -74,24 +74,27 @@ func readIngress(r *reader, m *meta, spec *ingressSpec, status *loadBalancer) ob
 	published := status.targets()
 	c.Targets = firstNonNil(r.targetAnnotation(m), published)
 	if !r.ignored(m) {
-		var defined []string
+		var defined, inTLS []string
 		for _, rule := range spec.Rules {
 			defined = append(defined, rule.Host)
 		}
 		for _, tls := range spec.TLS {
-			defined = append(defined, tls.Hosts...)
+			inTLS = append(inTLS, tls.Hosts...)
 		}
 		annotated := r.hostnames(m, "hostname")
 		if source, ok := r.annotation(m, "ingress-hostname-source"); ok {
 			source = strings.ToLower(source)
 			if source != "defined-hosts-only" {
-				defined = nil
+				defined, inTLS = nil, nil
 			}
 			if source != "annotation-only" {
 				annotated = nil
 			}
 		}
 		c.Hosts = hosts(append(defined, annotated...)...)
+		if further := slices.DeleteFunc(hosts(inTLS...), c.Names); len(further) > 0 {
+			c.Hosts, c.OnlyInTLS = merge(c.Hosts, further), further
+		}
 		c.Pending = c.Targets == nil
 		r.setWithoutAddress(c)
 		r.setIngressServices(c, spec)

@@ -88,7 +88,7 @@ func (s *State) isProblem(n *view.Name) bool {
 // examplesOf returns the lines about the names in a state.
 func (s *State) examplesOf(state view.State) []Result {
 	names := slices.DeleteFunc(slices.Clone(s.Examples), func(n view.Name) bool { return n.State != state || !s.isProblem(&n) })
-	return linesAbout(names, fmt.Sprintf(" (%d in all views)", s.Counts[state]))
+	return linesAbout(names, fmt.Sprintf(" (%d in this state)", s.Counts[state]))
 }
 
 func (s *State) checkDoubtful() []Result { return linesAbout(s.Doubtful, "") }
@@ -109,6 +109,9 @@ func linesAbout(names []view.Name, count string) (all []Result) {
 		line := Result{
 			Status: Warning, View: n.View, Zone: n.Zone, Check: "names", Message: n.Host + ": " + n.State.Text() + count + ": " + why,
 			Fix: "`spokedns explain " + shell.Quote(n.Host) + "` has the details",
+		}
+		if strings.Contains(n.Host, "/") { // explain would take it for an object
+			line.Fix = "correct the name in its object"
 		}
 		if n.State == view.Failed {
 			line.Status = Failed

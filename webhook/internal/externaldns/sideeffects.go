@@ -16,6 +16,7 @@ func (s *Selection) SideEffects() (all []string) {
 		{c.DryRun, "--dry-run is not passed on to webhooks, and prevents no change. For a dry run, set webhook.config.dryRun"},
 		{c.Once, "--once ends it after one synchronization"},
 		{c.Policy == "create-only", "--policy=create-only lets it update and delete no record"},
+		{c.Policy == "upsert-only", "--policy=upsert-only lets it delete no record, unlike sync"},
 		{c.Registry == "noop", "--registry=noop lets it change the records of other programs"},
 		{c.Interval > time.Minute && !c.UpdateEvents, fmt.Sprintf("--interval delays changes by up to %s", c.Interval)},
 		{c.TXTCacheInterval > 0, fmt.Sprintf("--txt-cache-interval hides changes in the zones for up to %s", c.TXTCacheInterval)},

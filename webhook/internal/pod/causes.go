@@ -22,7 +22,8 @@ func (p *Pod) PossibleCauses(ctx context.Context, errors string) []Problem {
 	if mentions("timeout", "timed out", "deadline exceeded", "no response", "no answer") {
 		in.suspectNetworkPolicies(ctx)
 	}
-	if mentions("BADSIG", "BADKEY") && len(inNamespace[workload](ctx, in, "/apis/apps/v1", "statefulsets", nameServerLabel)) > 0 {
+	isKeyRejected := mentions("BADSIG", "BADKEY", "does not accept key")
+	if isKeyRejected && len(inNamespace[workload](ctx, in, "/apis/apps/v1", "statefulsets", nameServerLabel)) > 0 {
 		in.add("release", Problem{
 			Severity: Suspicious, Message: "the name servers in this namespace only read their keys when they start",
 			Fix: "if a key was replaced, run `kubectl -n " + p.Namespace + " rollout restart statefulset --selector " + nameServerLabel +
@@ -32,7 +33,7 @@ func (p *Pod) PossibleCauses(ctx context.Context, errors string) []Problem {
 	if mentions("no such host", "forbidden", "Unauthorized") {
 		in.add("release", Problem{
 			Severity: Suspicious, Message: "a Service, role or service account of the release may be missing",
-			Fix: p.showsDifferences() + ". helm upgrade restores that",
+			Fix: p.showsDifferences() + ". helm upgrade restores that; after an edit with kubectl, Helm 4 needs --force-conflicts",
 		})
 	}
 	return in.problems

@@ -89,7 +89,8 @@ func (in *inspection) checkSecrets(ctx context.Context, pods []corev1.Pod) {
 				known = append(known, name)
 				in.add("release", Problem{
 					Message: "secret/" + name + " does not exist, and pod " + pods[i].Name + " needs it for each start",
-					Fix:     "restore it, or correct its name in the values. An upgrade creates the missing keys of the release's own name servers",
+					Fix: "restore it, or correct its name in the values. For the release's own name servers, " +
+						"an upgrade without --wait creates a new key, and doctor then prints the command that restarts them",
 				})
 			}
 		}

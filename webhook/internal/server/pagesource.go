@@ -109,6 +109,7 @@ func (s objectPageSource) Hosts(ctx context.Context, object claim.Ref) ([]string
 		}
 		return nil, fmt.Errorf("%s requests names, but no Gateway accepts it: %s", object, cmp.Or(why, "check its Accepted condition"))
 	default:
-		return nil, page.NotFound(fmt.Sprintf("%s requests no host name in its spec, or by external-dns's annotation hostname", object))
+		return nil, page.NotFound(object.String() + " requests no host name that external-dns reads, in its spec or by the annotation hostname. " +
+			"`spokedns doctor` checks its annotations")
 	}
 }

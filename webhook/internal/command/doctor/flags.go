@@ -26,9 +26,6 @@ func (d *doctor) checkFlags(r *report) {
 	for _, effect := range selection.SideEffects() {
 		r.add(warning, "flags", effect, "unless that is intended, change the flag (in the chart: webhook.externalDNS)")
 	}
-	if selection.Policy() == "upsert-only" {
-		r.add(passed, "flags", "external-dns deletes no record, because its --policy is upsert-only instead of sync", "")
-	}
 }
 
 // checkOmitted reports the names that objects request in a zone, but that external-dns omits.

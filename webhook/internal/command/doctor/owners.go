@@ -199,7 +199,7 @@ func (z *zone) checkObjectsExist(own []owners.Owned, registry ownership.Registry
 	if missing := z.missingObjects(own, registry); len(missing) > 0 {
 		z.add(warning, "owners", fmt.Sprintf("none of the objects for which owner ID %q has published names exists here, such as %s. "+
 			"If another cluster has the same ID, this one can delete its names", registry.Owner(), slices.Min(missing)),
-			copiedIDFix+"restore the objects first")
+			"unless these objects were just deleted, "+copiedIDFix+"restore the objects first")
 	}
 }
 

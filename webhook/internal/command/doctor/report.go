@@ -43,6 +43,13 @@ func oneLine(text string) string {
 	return strings.Join(strings.FieldsFunc(text, unicode.IsControl), " ")
 }
 
+func asSentence(text string) string {
+	if strings.HasSuffix(text, "?") {
+		return text
+	}
+	return strings.TrimSuffix(text, ".") + "."
+}
+
 // write prints the report as text or json. It returns the exit status 1 if a check has failed.
 func (r *report) write(to io.Writer, format string) (err error) {
 	for i, c := range r.Checks {
@@ -55,7 +62,7 @@ func (r *report) write(to io.Writer, format string) (err error) {
 			word = strings.ToUpper(word)
 		}
 		if c.Fix != "" {
-			c.Message = strings.TrimSuffix(c.Message, ".") + ". Fix: " + c.Fix
+			c.Message = asSentence(c.Message) + " Fix: " + c.Fix
 		}
 		if format == "text" {
 			fmt.Fprintf(table, "%s\t%s %s\t%s\t%s\n", word, cmp.Or(c.View, "cluster"), c.Zone, c.Check, c.Message)
@@ -83,7 +90,7 @@ func fixFor(err error, kind string) string {
 	case backend.Denied:
 		advice = "check the server and the credentials, and grant them the permissions for this zone"
 		if kind == "rfc2136" {
-			advice += ". It must be a primary, must have loaded the current key, and must allow updates, transfers and queries"
+			advice += ". It must be a primary, must have loaded the key in the view's tsig, and must allow updates, transfers and queries"
 		}
 	case backend.Rejected:
 		advice = "check that the zone exists, and that the settings name its server, subscription or project"

@@ -1,0 +1,59 @@
+package view
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+)
+
+// maxOrigins is the number of objects that origins describes.
+const maxOrigins = 10
+
+// origins describes the parts of a host's objects that are easy to overlook as the cause of its records.
+func origins(objects []*claim.Claim, host string) (all []string) {
+	hasOtherTargets := func(c *claim.Claim) bool { return !slices.Equal(c.TargetsOf(host), objects[0].TargetsOf(host)) }
+	differ := slices.ContainsFunc(objects, hasOtherTargets)
+	for _, c := range objects[:min(len(objects), maxOrigins)] {
+		facts := annotationFacts(c)
+		if targets := c.TargetsOf(host); differ && len(targets) > 0 {
+			facts = append(facts, fmt.Sprintf("is one of %d objects with this name, and requests %s", len(objects), strings.Join(targets, " ")))
+		}
+		if slices.Contains(c.OnlyInTLS, host) {
+			facts = append(facts, "has this name only in spec.tls")
+		}
+		switch {
+		case c.ServiceType == "NodePort" && c.Targets == nil:
+			facts = append(facts, "has the type NodePort, so it requests the addresses of nodes")
+		case c.HasDefaultClass && c.IngressClass != "":
+			facts = append(facts, "has no class, so the default class "+c.IngressClass+" applies")
+		}
+		for _, fact := range facts {
+			all = append(all, c.String()+" "+fact)
+		}
+	}
+	return all
+}
+
+func annotationFacts(c *claim.Claim) (facts []string) {
+	effects := map[string]string{
+		"target":            ", which external-dns uses instead of its status",
+		"internal-hostname": ", whose names get the cluster IP",
+		"ttl":               "", "set-identifier": "", "webhook-target": "", "webhook-view": "", "webhook-ttl": "",
+	}
+	if strings.HasPrefix(claim.Source(c.Kind), "gateway-") || c.Kind == "crd" {
+		delete(effects, "target")
+	}
+	if c.Kind != "service" {
+		delete(effects, "internal-hostname")
+	}
+	for _, key := range slices.Sorted(maps.Keys(c.Annotations)) {
+		prefix, name, _ := strings.Cut(key, "/")
+		if effect, affectsRecords := effects[name]; affectsRecords && strings.HasPrefix(prefix, "external-dns.") {
+			facts = append(facts, fmt.Sprintf("has the annotation %s=%.100q%s", name, c.Annotations[key], effect))
+		}
+	}
+	return facts
+}
