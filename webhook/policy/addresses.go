@@ -115,7 +115,7 @@ func (r *run) onlyAllowedAliases(v *view, recs []rec, kind string) []string {
 	}
 	for i := range r.requests {
 		mayHaveAddress := len(r.requests[i].unclaimed) > 0 || slices.ContainsFunc(r.targetsOf(i), isAddress)
-		if !r.dropped(i) && mayHaveAddress && !r.lacksUsableTarget(v, i) {
+		if !r.dropped(i) && !r.requests[i].isAbsent() && mayHaveAddress && !r.lacksUsableTarget(v, i) {
 			return nil
 		}
 	}

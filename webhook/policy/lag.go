@@ -60,6 +60,9 @@ func (r *run) unexplained(report claim.Report, values []string) (former, unknown
 		if req.claim.Causes(report) {
 			return true
 		}
+		if r.facts.Interrupted != "" { // the value can also be that of a change which the webhook has missed
+			return false
+		}
 		mayHaveIt := req.claim.Kind == report.Kind && req.claim.Names(report.Host) && req.mayHaveAnyAddress(report.Host)
 		// A node can have the address that the same Service had as a load balancer. The former address of another Service stays suspect.
 		return mayHaveIt && (claim.LostTargets(r.facts.Claims, req.claim.Ref) || !claim.Formerly(r.facts.Claims, report))

@@ -19,8 +19,12 @@ func (req *request) isPaused() bool {
 }
 
 func (req *request) pauseReason() string {
-	return refText(req.claim) + " is paused by its annotation webhook-pause " + strconv.Quote(req.texts.pause) +
+	reason := refText(req.claim) + " is paused by its annotation webhook-pause " + strconv.Quote(req.texts.pause) +
 		", so the records stay as they are until you remove it"
+	if req.danglingEdit != nil {
+		reason += "; " + req.danglingEdit.String()
+	}
+	return reason
 }
 
 // pausedBy returns an object that pauses the current host in the current view, or nil.

@@ -147,6 +147,9 @@ func (p *publisher) describe(req *request, record *retention.Record) (o retentio
 	if o.Result == retention.Wanted && o.State == retention.Reported {
 		o.Ruling = p.rulingOfHost(record.Type)
 	}
+	if o.Result != retention.Excluded && record.Type == "" {
+		o.Values = slices.Concat(o.Values, p.rewrittenValues(req))
+	}
 	o.HasPlaceholder = req.role == placeholder
 	if o.Result != retention.Excluded && (o.State == retention.Outdated || o.HasPlaceholder) && r.heldFor != "" {
 		o.Ruling = heldBecause(r.heldFor)
@@ -158,6 +161,16 @@ func (p *publisher) describe(req *request, record *retention.Record) (o retentio
 		o.IsPaused, o.Reason = true, req.pauseReason()
 	}
 	return o, true
+}
+
+// rewrittenValues returns the addresses to which the view may rewrite an object. A dropped object can have the same ones of its own.
+func (p *publisher) rewrittenValues(req *request) (values []string) {
+	for _, o := range p.run.possible(p.view, req, nil) {
+		if o.action == Rewrite {
+			values = append(values, p.run.valuesOf(o.answer)...)
+		}
+	}
+	return values
 }
 
 func (r *run) isReverted(record *retention.Record) bool {

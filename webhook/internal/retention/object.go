@@ -8,7 +8,7 @@ type Object struct {
 	State State
 	Ruling
 	Own    bool     // the record was published for this object
-	Values []string // the object's own values for the record, as far as they are known
+	Values []string // the object's own values for the record and those of its target, as far as they are known
 	// HasPlaceholder means that the rules decide about the object, although external-dns omits it for lack of an address.
 	HasPlaceholder bool
 	IsPaused       bool // it has the annotation webhook-pause

@@ -183,6 +183,19 @@ func excludedHistories() map[string]*history {
 			withView("internal", toHubEvenWithoutAddress()).withObjects(public, ingress("o2", www)).
 			where(func(h *history) { h.Config.Names.Exclusive, h.Objects[1].Namespace = true, "b" }).
 			then(step{Delete: "o1", Wait: time.Minute}, step{Put: new(ingress("o1", www))}),
+		"a CNAME stays beside a forbidden address until external-dns reports an allowed one": withRules().
+			where(func(h *history) { h.Config.Views[0].Addresses = []string{"private"} }).
+			withObjects(ingress("o1", www, "lb1.example.net"), ingress("o2", www, "198.51.100.1")).
+			then(begin(externalDNSLags, ""), step{Put: new(ingress("o3", www, "10.2.0.4"))}),
+		"an address that the webhook has missed is not taken for that of a node": withRules().withSources("service").
+			withObjects(ingress("o1", www).ofKind("service"), ingress("o2", www).ofKind("service")).
+			where(func(h *history) { h.Objects[1].NodePort = true }).
+			then(step{Begin: &fault{apiDown, ""}, Wait: 25 * time.Second},
+				step{Put: new(ingress("o1", www, "10.1.0.200").ofKind("service").annotated("webhook-target", "10.5.0.99")), Wait: time.Millisecond}),
+		"a held name keeps the address of its target, although a dropped object has the same": withRules(dropInternal(), toHub()).
+			where(func(h *history) { h.Installation.NoRegistry = true }).
+			withObjects(public, ingress("o2", www, "203.0.113.10").ofClass("nginx-internal")).
+			then(begin(externalDNSLags, ""), step{Put: new(ingress("o1", www, "10.1.0.7"))}),
 		"a dropped object does not replace the default target": withRules().where(forcesDefault).
 			withObjects(public, ingress("o2", www, "10.1.0.2").excluded()),
 		"the default target of a dropped object is not published for one without an address": withRules().where(forcesDefault).
