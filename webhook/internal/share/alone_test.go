@@ -67,7 +67,6 @@ func TestARecordThatIsCreatedWhileTheNameBecomesSharedIsSharedToo(t *testing.T) 
 		}
 	}
 	blue.maintain()
-	blue.maintain()
 	z := w.zone(blue.registry)
 	if find(z.Names[host].Answer, address.Key) < 0 || z.ownerIn(text.Key) != Owner {
 		t.Errorf("the AAAA record is not shared:\n%s", w)

@@ -149,12 +149,14 @@ func (z *Zone) changesFor(unit []backend.Change, policies map[string]Policy) (_ 
 	host := unit[0].Group()
 	policy, isDecided := policies[host]
 	n := z.Names[host]
+	var unshared []backend.RRset
 	if n == nil {
 		if !policy.Share {
 			return unit, nil
 		}
-		if existing := z.unshared(host); len(existing) > 0 || !createsName(unit) {
-			return ifUnchanged(existing, unit), nil // HeartbeatMonitor.Due shares existing records
+		unshared = z.unshared(host)
+		if !addsRecord(unit, unshared) {
+			return ifUnchanged(unshared, unit), nil // HeartbeatMonitor.Due shares existing records
 		}
 	}
 	if err := z.CanPublish(host, policy); err != nil {
@@ -164,7 +166,7 @@ func (z *Zone) changesFor(unit []backend.Change, policies map[string]Policy) (_ 
 		n = z.newName(host)
 	}
 	own := n.recordsOf(z.registry.Owner())
-	records := slices.Clone(own.Records)
+	records := slices.Concat(own.Records, unshared)
 	for _, c := range unit {
 		i := find(records, c.Key())
 		var existing *backend.RRset
@@ -188,6 +190,9 @@ func (z *Zone) changesFor(unit []backend.Change, policies map[string]Policy) (_ 
 		return nil, backend.ErrAlone
 	}
 	own.Records = sortedByKey(records)
+	if len(unshared) > 0 { // records that are published already are not treated like those of a cluster that joins
+		n.Clusters = n.replacing(ClusterRecords{Cluster: own.Cluster, Priority: policy.Priority, Records: unshared})
+	}
 	switch {
 	case policy.Share:
 		own = n.withExclusion(own, nil, policy)
@@ -201,7 +206,11 @@ func (z *Zone) changesFor(unit []backend.Change, policies map[string]Policy) (_ 
 		}
 		clusters = n.keepingOut(clusters, func(cluster string) bool { return z.presence != nil && z.presence[cluster] != Running })
 	}
-	return z.replaceClusters(n, clusters)
+	written, err := z.replaceClusters(n, clusters)
+	if len(written) == 0 {
+		return nil, err
+	}
+	return ifUnchanged(unshared, written), nil
 }
 
 // newName returns a name that this cluster begins to share: with the records of other clusters from the TXT record, and this cluster's
@@ -225,10 +234,12 @@ func ifUnchanged(existing []backend.RRset, changes []backend.Change) []backend.C
 	return changes
 }
 
-// createsName reports whether the changes create the first records of a host. An ownership record alone belongs to existing records.
-func createsName(unit []backend.Change) bool {
-	return !slices.ContainsFunc(unit, func(c backend.Change) bool { return c.Old != nil }) &&
-		slices.ContainsFunc(unit, func(c backend.Change) bool { return c.Key().Name == c.Group() })
+// addsRecord reports whether the changes create a record of a host, and change no others than the existing ones of this cluster. They must
+// then share the name themselves: HeartbeatMonitor.Due may do so at the same time, and has no precondition for a record that it never saw.
+func addsRecord(unit []backend.Change, existing []backend.RRset) bool {
+	creates := func(c backend.Change) bool { return c.Old == nil && c.Key().Name == c.Group() }
+	changesOther := func(c backend.Change) bool { return c.Old != nil && find(existing, c.Key()) < 0 }
+	return slices.ContainsFunc(unit, creates) && !slices.ContainsFunc(unit, changesOther)
 }
 
 // replacing returns the records of all clusters, with the entry of own.Cluster replaced by own, or removed if own has no records.

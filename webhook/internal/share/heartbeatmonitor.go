@@ -173,10 +173,6 @@ func (z *Zone) sharedNameChanges(lost []string, policies map[string]Policy, fail
 		if n.Err != nil || !policy.Share && len(own.Records) == 0 {
 			continue
 		}
-		if added := z.shareLeftOver(n); len(added) > 0 {
-			changes = append(changes, added...)
-			continue
-		}
 		if decided && !policy.Share {
 			changes = append(changes, z.stopSharing(n, lost)...)
 			continue
@@ -221,29 +217,6 @@ func (z *Zone) sharedNameChanges(lost []string, policies map[string]Policy, fail
 		}
 	}
 	return changes
-}
-
-// shareLeftOver returns the changes that add records which this cluster still has on its own to those that it shares. external-dns can
-// create a record of another type at the moment when a name becomes shared, and no precondition prevents that.
-func (z *Zone) shareLeftOver(n *Name) []backend.Change {
-	own := n.recordsOf(z.registry.Owner())
-	leftOver := slices.DeleteFunc(z.unshared(n.Host), func(r backend.RRset) bool {
-		return find(own.Records, r.Key) >= 0 || find(n.Answer, r.Key) >= 0
-	})
-	if len(leftOver) == 0 || len(own.Records) == 0 {
-		return nil
-	}
-	own.Records = sortedByKey(slices.Concat(own.Records, leftOver))
-	if _, canCoexist := merge(n.Host, nil, own.Records); !canCoexist {
-		return nil
-	}
-	existing := *n
-	existing.Answer = slices.Concat(n.Answer, leftOver)
-	written, err := z.replaceClusters(&existing, n.replacing(own))
-	if err != nil {
-		return nil
-	}
-	return ifUnchanged(leftOver, written)
 }
 
 // stopSharing returns the changes of a name that this cluster's rules no longer share. While another cluster is running, the name keeps the
