@@ -47,6 +47,8 @@ func TestDoctorFindsMistakesThatExternalDNSDoesNotReport(t *testing.T) {
 	}
 	s.awaitOutput(quickDoctor, `WARN .* override.*"soon"`)
 	s.awaitOutput("spokedns explain "+s.name("override"), `has the annotation webhook-ttl="soon"`)
+	s.nsupdate("A", "override", "10.7.7.7")
+	s.awaitOutput("spokedns explain "+s.name("override"), "external-dns has undone that")
 	s.awaitOutput(quickDoctor, "WARN .* waiting.* has no usable address")
 	s.awaitOutput("spokedns explain "+s.name("stroe"), "store requests the similar name "+s.name("store"))
 	s.awaitOutput("spokedns explain "+s.name("new.apps"), `the zone has the wildcard \*\.apps`)

@@ -40,7 +40,7 @@ func (k *knowledge) hasOwnRecord(v *zones.View, host string) bool {
 // hints returns what users can change if a name is missing.
 func (k *knowledge) hints(n *Name) (all []string) {
 	if n.State == Foreign && n.Owner == "" {
-		return []string{"it was created by hand, by a DNSRecord or by another program: change or delete it there"}
+		return []string{"it was created by hand, by a DNSRecord, by the nameServers of a DNSZone, or by another program: change it there"}
 	}
 	if n.State != Dropped && n.State != Unasked && n.State != Leaving {
 		return nil

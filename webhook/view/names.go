@@ -209,7 +209,8 @@ func (p *Provider) Explain(host string) []Name {
 	for _, v := range p.views.All {
 		if zone, isInUse := p.zones.Zoning().ZoneOf(v, host); zone != "" {
 			n := k.name(v, zone, host)
-			n.Hints, n.RecordsUnknown = append(k.hints(&n), origins(k.claims(host), host)...), !isInUse
+			n.Hints = slices.Concat(k.hints(&n), origins(k.claims(host), host), undoneEdits(n.History))
+			n.RecordsUnknown = !isInUse
 			names = append(names, n)
 		}
 	}

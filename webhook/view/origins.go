@@ -27,6 +27,8 @@ func origins(objects []*claim.Claim, host string) (all []string) {
 		switch {
 		case c.ServiceType == "NodePort" && c.Targets == nil:
 			facts = append(facts, "has the type NodePort, so it requests the addresses of nodes")
+		case c.ServiceType == "ExternalName":
+			facts = append(facts, "has the type ExternalName, so it requests a CNAME for its externalName")
 		case c.HasDefaultClass && c.IngressClass != "":
 			facts = append(facts, "has no class, so the default class "+c.IngressClass+" applies")
 		}
@@ -56,4 +58,18 @@ func annotationFacts(c *claim.Claim) (facts []string) {
 		}
 	}
 	return facts
+}
+
+// undoneEdits describes the last change of a name, if it has replaced values that this process had not written.
+func undoneEdits(history []Change) []string {
+	if len(history) == 0 || len(history[0].New) == 0 {
+		return nil
+	}
+	last, earlier := history[0], history[1:]
+	i := slices.IndexFunc(earlier, func(c Change) bool { return c.Type == last.Type && c.SetID == last.SetID })
+	if i < 0 || slices.Equal(earlier[i].New, last.Old) {
+		return nil
+	}
+	return []string{"a person or another program has changed the record in the zone, and external-dns has undone that. " +
+		"To change it, use the annotation target; to keep a manual edit, webhook-pause"}
 }

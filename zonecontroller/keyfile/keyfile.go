@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"encoding/base64"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -59,6 +60,10 @@ func Parse(data map[string][]byte) (Key, error) {
 	}
 	name, err := backend.Name(k.Name)
 	switch {
+	case k == Key{} && len(data) > 0 && data[entryKey] == nil:
+		return Key{}, &setting.Error{Field: entryName, Want: fmt.Sprintf(
+			"the Secret must have the entry key with a key statement, or the entries name and secret, but has %q", slices.Sorted(maps.Keys(data)),
+		)}
 	case k.Name == "":
 		return Key{}, &setting.Error{
 			Field: field(entryName),

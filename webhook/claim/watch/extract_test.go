@@ -112,6 +112,7 @@ status: {loadBalancer: {ingress: [{ip: 10.0.0.1, hostname: LB.example.net}, {ip:
 				Hosts: []string{
 					"*.wild.example.org", "new.example.org", "old.example.org", "old2.example.org", "rule.example.org", "tls.example.org",
 				},
+				OnlyInTLS:    []string{"tls.example.org"},
 				IngressClass: "nginx", Targets: []string{"10.0.0.1", "2001:db8::1", "lb.example.net"},
 			}},
 		"ingress: legacy class, target annotation, annotated hosts only": {`

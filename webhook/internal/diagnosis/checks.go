@@ -88,7 +88,7 @@ func (s *State) isProblem(n *view.Name) bool {
 // examplesOf returns the lines about the names in a state.
 func (s *State) examplesOf(state view.State) []Result {
 	names := slices.DeleteFunc(slices.Clone(s.Examples), func(n view.Name) bool { return n.State != state || !s.isProblem(&n) })
-	return linesAbout(names, fmt.Sprintf(" (%d in this state)", s.Counts[state]))
+	return linesAbout(names, fmt.Sprintf(" (%d in this state)", max(s.Counts[state], len(names)))) // the counts can be a little older
 }
 
 func (s *State) checkDoubtful() []Result { return linesAbout(s.Doubtful, "") }

@@ -67,9 +67,9 @@ func (s *Selection) ExcludedBy(c *claim.Claim, host string) string {
 		return "--target-net-filter or --exclude-target-net"
 	case s.config.IgnoreHostnameAnnotation && strings.Contains(annotation(c, "hostname")+annotation(c, "internal-hostname"), host):
 		return "--ignore-hostname-annotation"
-	case c.Kind == "ingress" && s.config.IgnoreIngressRulesSpec:
+	case c.Kind == "ingress" && s.config.IgnoreIngressRulesSpec && !slices.Contains(c.OnlyInTLS, host):
 		return "--ignore-ingress-rules-spec"
-	case c.Kind == "ingress" && s.config.IgnoreIngressTLSSpec:
+	case s.config.IgnoreIngressTLSSpec && slices.Contains(c.OnlyInTLS, host):
 		return "--ignore-ingress-tls-spec"
 	}
 	return ""

@@ -3,9 +3,12 @@ package pod
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/spokedns/spokedns/internal/shell"
 )
 
 // maxOfAKind is the number of objects of one kind whose conditions are reported.
@@ -14,7 +17,10 @@ const maxOfAKind = 5
 // conditioned is an object of zonecontroller.
 type conditioned struct {
 	Metadata metav1.ObjectMeta
-	Status   struct{ Conditions []metav1.Condition }
+	Status   struct {
+		Conditions []metav1.Condition
+		FQDN       string // of a DNSRecord
+	}
 }
 
 // checkConditions reports what zonecontroller says about the release's servers and zones, and about the records of all namespaces.
@@ -39,7 +45,7 @@ func (in *inspection) addConditions(kind string, objects []conditioned) {
 		if state := o.trouble(); state != "" {
 			all = append(all, Problem{
 				Severity: Suspicious, Message: fmt.Sprintf("%s/%s/%s %s", kind, o.Metadata.Namespace, o.Metadata.Name, state),
-				Fix: hasDetails("kubectl -n " + o.Metadata.Namespace + " describe " + kind + "s.dns.spokedns.io " + o.Metadata.Name),
+				Fix: o.fix(kind, state),
 			})
 		}
 	}
@@ -47,6 +53,14 @@ func (in *inspection) addConditions(kind string, objects []conditioned) {
 		all = append(all[:maxOfAKind], Problem{Severity: Suspicious, Message: fmt.Sprintf("%d more of kind %s have a problem", more, kind)})
 	}
 	in.add("status", all...)
+}
+
+func (o *conditioned) fix(kind, trouble string) string {
+	if o.Status.FQDN != "" && strings.Contains(trouble, "exists in DNS") {
+		return "first run `spokedns explain " + shell.Quote(o.Status.FQDN) + "`. If it names an object, that would restore a deleted record: " +
+			"remove the name from the object, or delete the DNSRecord"
+	}
+	return hasDetails("kubectl -n " + o.Metadata.Namespace + " describe " + kind + "s.dns.spokedns.io " + o.Metadata.Name)
 }
 
 // trouble describes the status of an object that does not work as specified, or returns "".

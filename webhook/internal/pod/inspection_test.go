@@ -60,6 +60,7 @@ func TestManualFields(t *testing.T) {
 	expectTexts(t, func(entries *[]metav1.ManagedFieldsEntry) string { return fmt.Sprint(manualFields(*entries)) }, map[string]string{
 		`[{manager: helm, fieldsV1: {"f:data": {}}}, {manager: kubectl-edit}]`:                     "",
 		`[{manager: kubectl-patch, fieldsV1: {"f:metadata": {}, "f:spec": {"f:replicas": {}}}}]`:   "",
+		`[{operation: Apply, fieldsV1: &a {"f:a": {}}}, {manager: kubectl-edit, fieldsV1: *a}]`:    "",
 		`[{manager: kubectl-set, fieldsV1: {"f:containers": {"k:{}": {".": {}, "f:image": {}}}}}]`: ".containers.image",
 	})
 }

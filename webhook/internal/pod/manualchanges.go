@@ -43,18 +43,37 @@ func manualFields(entries []metav1.ManagedFieldsEntry) (paths []string) {
 		if !isManual || entry.Subresource != "" {
 			continue
 		}
-		var fields fieldSet
-		text, _ := json.Marshal(entry.FieldsV1) // it was read as JSON
-		if json.Unmarshal(text, &fields) == nil {
-			delete(fields, "f:metadata")
-			paths = append(paths, fields.paths("")...)
+		fields := fieldsOf(entry)
+		delete(fields, "f:metadata")
+		for _, other := range entries {
+			if other.Operation == metav1.ManagedFieldsOperationApply { // it shares a field if it has applied the same value
+				fields.remove(fieldsOf(other))
+			}
 		}
+		paths = append(paths, fields.paths("")...)
 	}
 	return slices.Compact(slices.DeleteFunc(paths, func(path string) bool { return path == "" || path == ".spec.replicas" }))
 }
 
 // fieldSet is the format FieldsV1 of managedFields.
 type fieldSet map[string]fieldSet
+
+func fieldsOf(entry metav1.ManagedFieldsEntry) (fields fieldSet) {
+	text, err := json.Marshal(entry.FieldsV1)
+	if err != nil || json.Unmarshal(text, &fields) != nil {
+		return nil
+	}
+	return fields
+}
+
+func (s fieldSet) remove(others fieldSet) {
+	for key, below := range others {
+		s[key].remove(below)
+		if len(s[key]) == 0 {
+			delete(s, key)
+		}
+	}
+}
 
 func (s fieldSet) paths(parent string) (all []string) {
 	if len(s) == 0 {

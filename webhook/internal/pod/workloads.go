@@ -67,6 +67,7 @@ func serviceProblems(s *corev1.Service, pods []corev1.Pod) []Problem {
 	switch {
 	case len(pods) > 0 && !slices.ContainsFunc(pods, isSelected):
 		problem.Message = fmt.Sprintf("service/%s selects no pod with %s", s.Name, selector)
+		problem.Severity = Broken
 	case s.Spec.Type == corev1.ServiceTypeLoadBalancer && len(s.Status.LoadBalancer.Ingress)+len(s.Spec.ExternalIPs) == 0:
 		problem.Message = "the load balancer of service/" + s.Name + " has no address, so clients can only use its node port"
 	default:

@@ -8,10 +8,13 @@ import (
 	"strings"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/claim/watch"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/backendkind"
+	"github.com/spokedns/spokedns/webhook/internal/pod"
 	"github.com/spokedns/spokedns/webhook/internal/server"
 	"github.com/spokedns/spokedns/webhook/zonesource"
 )
@@ -39,7 +42,10 @@ func (d *doctor) checkCluster(ctx context.Context, r *report) (zones map[string]
 		return nil
 	}
 	d.cluster = cluster
-	if err := cluster.ReadEdits(ctx); err != nil {
+	isInPod := s.Invocation.Config == pod.Config
+	if err := cluster.ReadEdits(ctx); apierrors.IsForbidden(err) && isInPod {
+		r.add(failed, "objects", err.Error(), "allow the webhook to get and update its Lease. "+restoreRoles)
+	} else if err != nil {
 		r.add(skipped, "rules", "the rules are not compared with earlier ones, because the webhook's Lease cannot be read: "+err.Error(), "")
 	}
 	go func() { _ = cluster.Watcher().Run(ctx) }() // it returns no error when ctx ends

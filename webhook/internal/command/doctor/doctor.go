@@ -145,7 +145,7 @@ func (d *doctor) check(ctx context.Context) *report {
 		parts = append(parts, r)
 		opened, err := opener.OpenAll([]config.View{v}, nil, metrics, d.settings.Log)
 		if err != nil {
-			r.add(failed, "access", err.Error(), "correct the setting, or run `spokedns doctor` without flags to use the files of the pod")
+			r.add(failed, "access", err.Error(), d.fixForSettings())
 			continue
 		}
 		defer backendkind.Close(opened, nil, d.settings.Log)
@@ -163,6 +163,14 @@ func (d *doctor) check(ctx context.Context) *report {
 	}
 	all.Checks = append(d.checkLeader(ctx, all.Checks), all.Checks...)
 	return all
+}
+
+// fixForSettings returns what users can do if a backend cannot be opened.
+func (d *doctor) fixForSettings() string {
+	if d.settings.Invocation.Config == pod.Config {
+		return "correct the setting, or the Secret that webhook.secrets mounts there. The name of a file is that of an entry in the Secret"
+	}
+	return "correct the setting, or run `spokedns doctor` without flags to use the files of the pod"
 }
 
 // zonesOf returns a view's zones from the configuration and from DNSZones. If the view uses neither, it requests them from the provider.

@@ -24,7 +24,7 @@ func (d *doctor) checkRules(r *report) {
 			return edit.Rule.Path == value.Rule.Path && edit.Condition == value.Condition
 		}
 		if !slices.ContainsFunc(dangling, isReported) {
-			r.add(warning, "rules", value.Problem(), "correct the value, unless it is meant for objects that do not exist yet")
+			r.add(warning, "rules", value.Problem(), "correct the rule or the objects, unless the value is meant for objects that do not exist yet")
 		}
 	}
 }

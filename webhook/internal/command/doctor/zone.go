@@ -29,6 +29,7 @@ func (z *zone) check(ctx context.Context) {
 	z.checkDelegation(ctx)
 	z.checkOwners(ctx)
 	z.checkHidden()
+	z.checkAddresses()
 	z.checkCNAMEs()
 	z.checkOmitted()
 	switch {
