@@ -8,7 +8,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
-// Doubtful returns the first requested names that have a problem, although their state is often normal. Their objects contradict each other,
+// Doubtful returns the first requested names with a problem, although their state is often normal. Their objects contradict each other,
 // have ignored settings, or are not reported by external-dns without a known filter.
 func (p *Provider) Doubtful(limit int) (names []Name) {
 	k, zoning := p.knowledge(), p.zones.Zoning()

@@ -4,13 +4,14 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"github.com/spokedns/spokedns/internal/shell"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/spokedns/spokedns/internal/shell"
 )
 
 // stdin is the name of the standard input in problems.

@@ -56,7 +56,7 @@ func (in *inspection) addConditions(kind string, objects []conditioned) {
 }
 
 func (o *conditioned) fix(kind, trouble string) string {
-	if o.Status.FQDN != "" && strings.Contains(trouble, "exists in DNS") {
+	if o.Status.FQDN != "" && strings.Contains(trouble, "delete it in DNS") {
 		return "first run `spokedns explain " + shell.Quote(o.Status.FQDN) + "`. If it names an object, that would restore a deleted record: " +
 			"remove the name from the object, or delete the DNSRecord"
 	}

@@ -109,7 +109,7 @@ func (s objectPageSource) Hosts(ctx context.Context, object claim.Ref) ([]string
 		}
 		return nil, fmt.Errorf("%s requests names, but no Gateway accepts it: %s", object, cmp.Or(why, "check its Accepted condition"))
 	default:
-		return nil, page.NotFound(object.String() + " requests no host name that external-dns reads, in its spec or by the annotation hostname. " +
+		return nil, page.NotFound(object.String() + " requests no host name that external-dns reads, in its spec or annotations. " +
 			"`spokedns doctor` checks its annotations")
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/spokedns/spokedns/internal/spelling"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/config"
-	"github.com/spokedns/spokedns/webhook/internal/command/doctor/metadata"
+	"github.com/spokedns/spokedns/webhook/internal/diagnosis/metadata"
 	"github.com/spokedns/spokedns/webhook/internal/externaldns"
 )
 
