@@ -23,6 +23,9 @@ type HeartbeatMonitor struct {
 	silentAt       time.Time            // when the heartbeat of this cluster's owner ID was last found expired
 	lost           []string             // clusters without a heartbeat for Timeout, sorted
 	failedHosts    map[string]time.Time // when this cluster lost the ready pods of a host, if that is within failureWindow
+
+	// needsCurrentListing is true if a cluster seems lost, but the cache may lack its heartbeat. A heartbeat of this one renews the cache.
+	needsCurrentListing bool
 }
 
 // failureWindow is the time within which clusters count as having failed together. It includes the time to notice each other's failure.
@@ -120,6 +123,7 @@ func (m *HeartbeatMonitor) check(z *Zone, now time.Time) {
 		next[cluster] = last
 	}
 	m.lastHeartbeats, m.checkedAt, m.lost = next, now, nil
+	m.needsCurrentListing = false
 	if last, ok := next[own]; !ok || last.value == "" || now.Sub(last.since) > m.Timeout {
 		// This cluster cannot write its own heartbeat. The cause may also affect the other clusters.
 		for cluster, h := range next {
@@ -139,7 +143,12 @@ func (m *HeartbeatMonitor) check(z *Zone, now time.Time) {
 		}
 	}
 	for _, cluster := range slices.Sorted(maps.Keys(next)) {
-		if cluster != own && now.Sub(next[cluster].since) > timeout {
+		deadline := next[cluster].since.Add(timeout)
+		switch {
+		case cluster == own || !now.After(deadline):
+		case m.IsCached && next[own].since.Before(deadline):
+			m.needsCurrentListing = true
+		default:
 			m.lost = append(m.lost, cluster)
 		}
 	}
@@ -287,7 +296,7 @@ func (m *HeartbeatMonitor) heartbeatChange(z *Zone, now time.Time) []backend.Cha
 	all := slices.Clone(z.heartbeats.newer)
 	for cluster, h := range m.lastHeartbeats {
 		value := h.value
-		if cluster == z.registry.Owner() && (value == "" || now.Sub(h.since) >= m.Interval()) {
+		if cluster == z.registry.Owner() && (value == "" || m.needsCurrentListing || now.Sub(h.since) >= m.Interval()) {
 			value = encode(heartbeatHeader, heartbeat{cluster, now.UTC().Format(time.RFC3339)})
 		}
 		if value != "" {

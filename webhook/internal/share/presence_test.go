@@ -109,3 +109,32 @@ func TestAnOldCachedListingLeavesNoClusterOut(t *testing.T) {
 		}
 	}
 }
+
+func TestACachedListingExcludesNoClusterThatHasReturned(t *testing.T) {
+	for _, returns := range []bool{true, false} {
+		w := newZone(t)
+		for _, name := range []string{"blue", "green"} {
+			w.clusters = append(w.clusters, &cluster{
+				world: w, registry: registryOf(name), monitor: HeartbeatMonitor{Timeout: DefaultTimeout, IsCached: true},
+				wants: map[string]string{"www.example.org": "203.0.113.1"}, running: true,
+			})
+		}
+		blue, green := w.clusters[0], w.clusters[1]
+		w.runFor(time.Minute)
+		green.running = false
+		w.runFor(DefaultTimeout)
+		cachedZone := w.zone(blue.registry)
+		if returns {
+			green.maintain()
+		}
+		blue.monitor.Due(cachedZone, blue.policies(), w.now)
+		if lost := blue.monitor.Lost(); len(lost) > 0 {
+			t.Errorf("%q is lost by a listing from before its timeout", lost)
+		}
+		blue.maintain()
+		blue.maintain()
+		if lost := blue.monitor.Lost(); (len(lost) == 0) != returns {
+			t.Errorf("green returns: %t, but lost are %q", returns, lost)
+		}
+	}
+}
