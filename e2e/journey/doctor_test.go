@@ -36,7 +36,7 @@ func TestDoctorFindsMistakesThatExternalDNSDoesNotReport(t *testing.T) {
 		"store: .*targets is ignored: it must be external-dns.kubernetes.io/target",
 		`ignored: .*controller is "nginx"`,
 		"staging.*: excluded by external-dns's --exclude-domains=",
-		"dangling.*: it is a CNAME for missing",
+		"dangling.*: its CNAME record points to missing",
 		"ipv6.*: external-dns does not manage the requested type AAAA",
 		"store.*: clients also get an AAAA record",
 		"--dry-run .* prevents no change",

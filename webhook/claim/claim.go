@@ -145,6 +145,8 @@ type Claim struct {
 	Gateways, Parents []Gateway
 	// OnlyInTLS are the Hosts that an Ingress only has in spec.tls, sorted.
 	OnlyInTLS []string
+	// IsTerminating is true for an object that was deleted, and waits for its finalizers.
+	IsTerminating bool
 	// HasDefaultClass is true for an Ingress that has no class of its own.
 	HasDefaultClass bool
 	// HostClasses are the GatewayClasses that serve each host, if they differ between the hosts of a Route. Otherwise it is nil.

@@ -102,7 +102,11 @@ func facts(n view.Name) []fact {
 }
 
 func record(r view.Record) string {
-	return r.Type + " " + strings.Join(r.Values, " ") + ", " + settings(r)
+	separator := " "
+	if slices.ContainsFunc(r.Values, func(value string) bool { return strings.Contains(value, " ") }) {
+		separator = " | "
+	}
+	return r.Type + " " + strings.Join(r.Values, separator) + ", " + settings(r)
 }
 
 // settings describes the TTL, the set identifier and the properties of a record.

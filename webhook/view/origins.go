@@ -21,6 +21,9 @@ func origins(objects []*claim.Claim, host string) (all []string) {
 		if targets := c.TargetsOf(host); differ && len(targets) > 0 {
 			facts = append(facts, fmt.Sprintf("is one of %d objects with this name, and requests %s", len(objects), strings.Join(targets, " ")))
 		}
+		if c.IsTerminating {
+			facts = append(facts, "was deleted, but requests the name until its finalizers are removed")
+		}
 		if slices.Contains(c.OnlyInTLS, host) {
 			facts = append(facts, "has this name only in spec.tls")
 		}
@@ -41,7 +44,8 @@ func origins(objects []*claim.Claim, host string) (all []string) {
 
 func annotationFacts(c *claim.Claim) (facts []string) {
 	effects := map[string]string{
-		"target":            ", which external-dns uses instead of its status",
+		"target": ", which external-dns uses instead of its status. " +
+			"A rule with rewrite replaces it, unless the object has webhook-target=keep",
 		"internal-hostname": ", whose names get the cluster IP",
 		"ttl":               "", "set-identifier": "", "webhook-target": "", "webhook-view": "", "webhook-ttl": "",
 	}

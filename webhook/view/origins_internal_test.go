@@ -13,12 +13,13 @@ func TestOrigins(t *testing.T) {
 	for want, objects := range map[string][]*claim.Claim{
 		"": {{Ref: claim.Ref{Kind: "httproute"}, Annotations: annotations}, {}},
 		`target="10.0.0.1", which external-dns uses instead of its status`: {{Annotations: annotations}},
+		"until its finalizers are removed":                                 {{IsTerminating: true}},
 		"has this name only in spec.tls":                                   {{OnlyInTLS: []string{host}}},
 		"the addresses of nodes":                                           {{ServiceType: "NodePort"}},
 		"the default class public applies":                                 {{IngressClass: "public", HasDefaultClass: true}},
 		"is one of 2 objects with this name, and requests 10.0.0.2":        {{}, {Targets: []string{"10.0.0.2"}}},
 	} {
-		if got := origins(objects, host); len(got) != min(1, len(want)) || !strings.HasSuffix(strings.Join(got, ""), want) {
+		if got := origins(objects, host); len(got) != min(1, len(want)) || !strings.Contains(strings.Join(got, ""), want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

@@ -63,6 +63,7 @@ type meta struct {
 	Name              string            `json:"name"`
 	Namespace         string            `json:"namespace"`
 	CreationTimestamp time.Time         `json:"creationTimestamp"`
+	DeletionTimestamp time.Time         `json:"deletionTimestamp"`
 	Labels            map[string]string `json:"labels"`
 	Annotations       map[string]string `json:"annotations"`
 }
@@ -72,10 +73,11 @@ func (m *meta) key() key { return key{intern(m.Namespace), m.Name} }
 // base returns a claim with the metadata of an object.
 func (r *reader) base(kind string, m *meta) *claim.Claim {
 	return &claim.Claim{
-		Ref:         claim.Ref{Kind: kind, Namespace: intern(m.Namespace), Name: m.Name},
-		Labels:      filter(m.Labels, func(k string) bool { return r.keep.Label != nil && r.keep.Label(k) }),
-		Annotations: r.annotations(m),
-		Created:     m.CreationTimestamp,
+		Ref:           claim.Ref{Kind: kind, Namespace: intern(m.Namespace), Name: m.Name},
+		Labels:        filter(m.Labels, func(k string) bool { return r.keep.Label != nil && r.keep.Label(k) }),
+		Annotations:   r.annotations(m),
+		Created:       m.CreationTimestamp,
+		IsTerminating: !m.DeletionTimestamp.IsZero(),
 	}
 }
 

@@ -22,7 +22,7 @@ func (p *Pod) PossibleCauses(ctx context.Context, errors string) []Problem {
 	if mentions("timeout", "timed out", "deadline exceeded", "no response", "no answer") {
 		in.suspectNetworkPolicies(ctx)
 	}
-	isKeyRejected := mentions("BADSIG", "BADKEY", "does not accept key")
+	isKeyRejected := mentions("BADSIG", "BADKEY", "does not accept key") && !mentions("key statement") // no server starts with an invalid key
 	if isKeyRejected && len(inNamespace[workload](ctx, in, "/apis/apps/v1", "statefulsets", nameServerLabel)) > 0 {
 		in.add("release", Problem{
 			Severity: Suspicious, Message: "the name servers in this namespace only read their keys when they start",
@@ -30,10 +30,11 @@ func (p *Pod) PossibleCauses(ctx context.Context, errors string) []Problem {
 				"`. Otherwise, compare tsig.name, tsig.secretFile and webhook.secrets with the Secret of that server",
 		})
 	}
-	if mentions("no such host", "forbidden", "Unauthorized") {
+	isExplained := mentions("permissions are missing", "has no node", "is scaled to 0")
+	if mentions("no such host", "forbidden", "Unauthorized") && !isExplained {
 		in.add("release", Problem{
 			Severity: Suspicious, Message: "a Service, role or service account of the release may be missing",
-			Fix: p.showsDifferences() + ". helm upgrade restores that; after an edit with kubectl, Helm 4 needs --force-conflicts",
+			Fix: p.restoresObjects(),
 		})
 	}
 	return in.problems

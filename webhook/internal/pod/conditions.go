@@ -11,28 +11,33 @@ import (
 	"github.com/spokedns/spokedns/internal/shell"
 )
 
+const zonesGroup = "/apis/dns.spokedns.io/v1alpha1"
+
 // maxOfAKind is the number of objects of one kind whose conditions are reported.
 const maxOfAKind = 5
 
 // conditioned is an object of zonecontroller.
 type conditioned struct {
 	Metadata metav1.ObjectMeta
-	Status   struct {
+	Spec     struct { // of a DNSRecord
+		Name, Type string
+		Values     []string
+	}
+	Status struct {
 		Conditions []metav1.Condition
-		FQDN       string // of a DNSRecord
+		FQDN, Zone string // of a DNSRecord
 	}
 }
 
 // checkConditions reports what zonecontroller says about the release's servers and zones, and about the records of all namespaces.
 func (in *inspection) checkConditions(ctx context.Context) {
-	const group = "/apis/dns.spokedns.io/v1alpha1"
-	servers := inNamespace[conditioned](ctx, in, group, "dnsservers", "")
+	servers := inNamespace[conditioned](ctx, in, zonesGroup, "dnsservers", "")
 	in.addConditions("dnsserver", servers)
-	in.addConditions("dnszone", inNamespace[conditioned](ctx, in, group, "dnszones", ""))
+	in.addConditions("dnszone", inNamespace[conditioned](ctx, in, zonesGroup, "dnszones", ""))
 	if len(servers) == 0 {
 		return
 	}
-	records, err := listAll[conditioned](ctx, in.api, group+"/dnsrecords", "")
+	records, err := listAll[conditioned](ctx, in.api, zonesGroup+"/dnsrecords", "")
 	if err != nil {
 		in.unread = append(in.unread, "dnsrecords")
 	}

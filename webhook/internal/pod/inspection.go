@@ -43,10 +43,11 @@ func (p *Pod) Problems(ctx context.Context) []Problem {
 	defer cancel()
 	in := &inspection{Pod: p}
 	pods := in.pods(ctx)
-	in.checkWorkloads(ctx)
+	in.checkWorkloads(ctx, pods)
 	in.checkPods(ctx, pods)
 	in.checkServices(ctx, pods)
 	in.checkSecrets(ctx, pods)
+	in.checkRoles(ctx)
 	in.checkManualChanges(ctx)
 	in.checkConditions(ctx)
 	in.checkLog(ctx)
@@ -72,7 +73,11 @@ func (in *inspection) pods(ctx context.Context) []corev1.Pod {
 
 // ofRelease returns the objects of the release. group is the path of their API.
 func ofRelease[T any](ctx context.Context, in *inspection, group, resource string) []T {
-	return inNamespace[T](ctx, in, group, resource, instanceLabel+"="+in.release()+",app.kubernetes.io/part-of=spokedns")
+	return inNamespace[T](ctx, in, group, resource, in.selector())
+}
+
+func (p *Pod) selector() string {
+	return instanceLabel + "=" + p.release() + ",app.kubernetes.io/part-of=spokedns"
 }
 
 // inNamespace returns objects in the namespace of the release.

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 )
@@ -82,4 +83,23 @@ func TestOnlyRepeatedWarningsAreReported(t *testing.T) {
 	if got, want := repeatedWarnings(log), []string{`the label "a" is too long`, "as JSON"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
+}
+
+func TestUnpairedRoles(t *testing.T) {
+	const role, binding = `{metadata: {name: a}}`, `{metadata: {name: a}, roleRef: {name: a}}`
+	expectTexts(t, func(objects *[]rbacv1.RoleBinding) string { return fmt.Sprint(unpairedRoles(*objects)) }, map[string]string{
+		"[" + role + ", " + binding + "]": "", "[" + role + "]": "has no binding", "[" + binding + "]": "does not exist",
+	})
+}
+
+func TestOnlyAnOutdatedPodBlocksAStatefulSet(t *testing.T) {
+	pods := []corev1.Pod{{ObjectMeta: metav1.ObjectMeta{
+		Name: "dns-0", Labels: map[string]string{"controller-revision-hash": "old"},
+		OwnerReferences: []metav1.OwnerReference{{UID: "a", Controller: new(true)}},
+	}}}
+	expectTexts(t, func(w *workload) string { return fmt.Sprint(w.blockingPods(pods)) }, map[string]string{
+		`{metadata: {uid: a}, status: {updateRevision: new}}`: "delete pod dns-0",
+		`{metadata: {uid: a}, status: {updateRevision: old}}`: "",
+		`{metadata: {uid: b}, status: {updateRevision: new}}`: "",
+	})
 }

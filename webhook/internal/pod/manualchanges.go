@@ -36,6 +36,10 @@ func (p *Pod) showsDifferences() string {
 	return fmt.Sprintf("`helm -n %s get manifest %s | kubectl -n %[1]s diff -f -` shows what was changed or deleted", p.Namespace, p.release())
 }
 
+func (p *Pod) restoresObjects() string {
+	return p.showsDifferences() + ". helm upgrade restores that; after an edit with kubectl, Helm 4 needs --force-conflicts"
+}
+
 // manualFields returns the paths of the fields that a person has set last, except for metadata and the number of replicas.
 func manualFields(entries []metav1.ManagedFieldsEntry) (paths []string) {
 	for _, entry := range entries {

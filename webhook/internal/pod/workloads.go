@@ -20,8 +20,9 @@ type workload struct {
 		Paused   bool
 	}
 	Status struct {
-		Replicas   int
-		Conditions []appsv1.DeploymentCondition
+		Replicas       int
+		Conditions     []appsv1.DeploymentCondition
+		UpdateRevision string // of a StatefulSet
 	}
 }
 
@@ -45,10 +46,26 @@ func (w *workload) problems(kind string) []Problem {
 	return nil
 }
 
-func (in *inspection) checkWorkloads(ctx context.Context) {
+// blockingPods returns the broken pods of a StatefulSet's former revisions. Kubernetes can wait for them to become ready forever.
+func (w *workload) blockingPods(pods []corev1.Pod) (all []Problem) {
+	for i := range pods {
+		p := &pods[i]
+		isOutdated := p.Labels[appsv1.StatefulSetRevisionLabel] != w.Status.UpdateRevision
+		if metav1.IsControlledBy(p, &w.Metadata) && isOutdated && !isReady(p) {
+			all = append(all, Problem{
+				Severity: Suspicious, Message: "pod " + p.Name + " still has former values, and may not be replaced while it is not ready",
+				Fix: "run `kubectl -n " + p.Namespace + " delete pod " + p.Name + "`",
+			})
+		}
+	}
+	return all
+}
+
+func (in *inspection) checkWorkloads(ctx context.Context, pods []corev1.Pod) {
 	for _, kind := range []string{"deployment", "statefulset"} {
 		for _, w := range ofRelease[workload](ctx, in, "/apis/apps/v1", kind+"s") {
 			in.add("pods", w.problems(kind)...)
+			in.add("pods", w.blockingPods(pods)...)
 		}
 	}
 }

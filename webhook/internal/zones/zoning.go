@@ -71,7 +71,7 @@ func (m Membership) Recently(zone ViewZone) string {
 	if m.Found == nil {
 		return fmt.Sprintf("zone %s of view %s can be read again only since %s", zone.Zone, zone.View.Name, Stamp(m.Since))
 	}
-	return fmt.Sprintf("zone %s has joined view %s only now", zone.Zone, zone.View.Name)
+	return fmt.Sprintf("zone %s has joined view %s only now, as it does after each start or outage", zone.Zone, zone.View.Name)
 }
 
 // The states of a zone in metrics.

@@ -30,7 +30,7 @@ func (z *zone) check(ctx context.Context) {
 	z.checkOwners(ctx)
 	z.checkHidden()
 	z.checkAddresses()
-	z.checkCNAMEs()
+	z.checkRecords()
 	z.checkOmitted()
 	switch {
 	case !z.StoresText():

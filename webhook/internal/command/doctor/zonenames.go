@@ -55,7 +55,24 @@ func (d *doctor) whyNoZone(v config.View) string {
 	if v.ZonesFrom == nil || d.cluster == nil {
 		return "no zone of the view was found"
 	}
-	return fmt.Sprintf("zonesFrom (%s) selects no usable DNSZone%s", v.ZonesFrom, suggestValue(v.ZonesFrom, d.cluster.ZoneObjects()))
+	unused := d.unusedZoneObjects()
+	text := fmt.Sprintf("zonesFrom (%s) selects no usable DNSZone%s", v.ZonesFrom, suggestValue(v.ZonesFrom, unused))
+	for _, o := range unused[:min(len(unused), maxUnusedNamed)] {
+		text += fmt.Sprintf("; no view selects DNSZone %s/%s, so check its labels", o.Namespace, o.Name)
+	}
+	return text
+}
+
+// maxUnusedNamed is the number of DNSZones that whyNoZone names.
+const maxUnusedNamed = 3
+
+// unusedZoneObjects returns the DNSZones that no view selects. That of another view is not what a view was meant to select.
+func (d *doctor) unusedZoneObjects() []zonesource.Object {
+	byView, _ := d.cluster.FoundZones() // checkCluster reports the error
+	used := slices.Concat(slices.Collect(maps.Values(byView))...)
+	return slices.DeleteFunc(slices.Clone(d.cluster.ZoneObjects()), func(o zonesource.Object) bool {
+		return slices.ContainsFunc(used, func(z zonesource.Zone) bool { return z.Object == o.Namespace+"/"+o.Name })
+	})
 }
 
 // suggestValue returns the end of a message with the closest value for a namespace or label that no DNSZone has, or "".

@@ -84,7 +84,9 @@ func Run(ctx context.Context, version string, args []string, stdout, stderr io.W
 		)
 	}
 	e.Plugin = e.Plugin || e.isOnlyInCluster(ctx)
-	if found, _ := e.findPod(ctx); found != nil && !found.ServesPagesAt(e.Port) { // e.ask reports the error
+	found, _ := e.findPod(ctx) // e.ask reports the error
+	defer e.printDNSRecords(ctx, found, stdout)
+	if found != nil && !found.ServesPagesAt(e.Port) {
 		return e.runInPod(ctx, found, stdout, stderr)
 	}
 	began := time.Now()

@@ -1,0 +1,92 @@
+package doctor
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+)
+
+// checkRecords warns of records that a server accepts, but that clients cannot use.
+func (z *zone) checkRecords() { brokenRecords(z.zone, z.records).report(z.report, warning, "records") }
+
+// zoneIndex has what the records of a zone say about the targets of other records.
+type zoneIndex struct {
+	zone    string
+	exists  map[string]bool // a delegation counts as a wildcard
+	aliases map[string]string
+}
+
+// brokenRecords returns the mistakes that a zone shows by itself.
+func brokenRecords(zone string, records []backend.RRset) findings {
+	index := zoneIndex{zone: zone, exists: map[string]bool{}, aliases: map[string]string{}}
+	for _, r := range records {
+		index.exists[r.Name] = true
+		if r.Type == "DNAME" || (r.Type == "NS" && r.Name != zone) {
+			index.exists["*."+r.Name] = true
+		}
+		if r.Type == "CNAME" && len(r.Values) == 1 {
+			index.aliases[r.Name] = targetIn(r.Values[0])
+		}
+	}
+	found := findings{}
+	for _, r := range records {
+		switch {
+		case r.Type == "TXT":
+			found.add(r.Name, checkPolicies(r.Values))
+		case strings.Contains(r.Name, "."+zone+"."+zone):
+			found.add(r.Name, "the name has its zone twice")
+		case slices.Contains([]string{"CNAME", "MX", "SRV", "NS"}, r.Type):
+			for _, value := range r.Values {
+				if why := index.checkTarget(r.Key, targetIn(value)); why != "" {
+					found.add(r.Name, "its "+r.Type+" record points to "+targetIn(value)+", which "+why)
+				}
+			}
+		}
+	}
+	return found
+}
+
+// targetIn returns the host name at the end of a value, or "" for the root.
+func targetIn(value string) string {
+	return strings.TrimSuffix(value[strings.LastIndex(value, " ")+1:], ".")
+}
+
+// checkTarget returns why a record cannot have a target, or "".
+func (index zoneIndex) checkTarget(record backend.Key, target string) string {
+	isInCluster := !strings.Contains(target, ".") || strings.HasSuffix(target, ".svc") || strings.HasSuffix(target, ".cluster.local")
+	isInZone := backend.InZone(target, index.zone)
+	switch {
+	case target == "" || strings.HasPrefix(record.Name, "_acme-challenge."): // the target of a challenge only exists for minutes
+	case record.Type != "CNAME" && index.aliases[target] != "":
+		return "is a CNAME, and must have addresses instead (RFC 2181 §10.3)"
+	case index.aliases[target] == record.Name:
+		return "leads back to it"
+	case isInZone && !index.answers(target):
+		return "this zone of the view does not have"
+	case !isInZone && isInCluster:
+		return "clients outside the cluster cannot resolve"
+	}
+	return ""
+}
+
+// answers reports whether a name, or a wildcard above it, exists.
+func (index zoneIndex) answers(name string) bool {
+	for _, parent, hasParent := strings.Cut(name, "."); hasParent; _, parent, hasParent = strings.Cut(parent, ".") {
+		if index.exists["*."+parent] {
+			return true
+		}
+	}
+	return index.exists[name]
+}
+
+// checkPolicies returns why mail servers ignore the SPF or DMARC policy in some TXT values, or "".
+func checkPolicies(values []string) string {
+	for _, version := range []string{"v=spf1", "v=DMARC1"} {
+		isPolicy := func(value string) bool { return strings.HasPrefix(value, version) }
+		if first := slices.IndexFunc(values, isPolicy); first >= 0 && slices.ContainsFunc(values[first+1:], isPolicy) {
+			return "it has several TXT values with " + version + ", so mail servers use none: merge them"
+		}
+	}
+	return ""
+}

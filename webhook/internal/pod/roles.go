@@ -1,0 +1,49 @@
+package pod
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	rbacv1 "k8s.io/api/rbac/v1"
+)
+
+// checkRoles reports a deleted role or binding. A running program keeps its watches, and may only notice that at its next start.
+func (in *inspection) checkRoles(ctx context.Context) {
+	var all []rbacv1.RoleBinding // a role is read like a binding without roleRef
+	for _, resource := range []string{"roles", "clusterroles", "rolebindings", "clusterrolebindings"} {
+		found, err := listAll[rbacv1.RoleBinding](ctx, in.api, "/apis/rbac.authorization.k8s.io/v1/"+resource, in.selector())
+		if err != nil {
+			in.unread = append(in.unread, resource)
+			return
+		}
+		all = append(all, found...)
+	}
+	all = slices.DeleteFunc(all, func(o rbacv1.RoleBinding) bool { // other namespaces can have a release of the same name
+		return o.Namespace != in.Namespace && !strings.HasPrefix(o.Name, in.Namespace+":")
+	})
+	for _, message := range unpairedRoles(all) {
+		in.add("release", Problem{Severity: Suspicious, Message: message, Fix: in.restoresObjects()})
+	}
+}
+
+// unpairedRoles describes the roles without a binding, and the bindings without their role.
+func unpairedRoles(objects []rbacv1.RoleBinding) (all []string) {
+	exists, isBound := map[string]bool{}, map[string]bool{}
+	for _, o := range objects {
+		if o.RoleRef.Name == "" {
+			exists[o.Name] = true
+		} else {
+			isBound[o.RoleRef.Name] = true
+		}
+	}
+	for _, o := range objects {
+		switch role := o.RoleRef.Name; {
+		case role == "" && !isBound[o.Name]:
+			all = append(all, "permissions are missing, because the role "+o.Name+" has no binding")
+		case role == o.Name && !exists[role]:
+			all = append(all, "permissions are missing, because the role "+role+" does not exist")
+		}
+	}
+	return all
+}
