@@ -195,7 +195,7 @@ func doctorChecksBIND(t *testing.T) {
 		"unknown.org":  {"fail delegation: zone org does not delegate it"},
 		"more.org":     {"warn delegation: other NS records"},
 		"absent.org":   {"fail access: absent.org"},
-		"owned.org":    {`fail owners: prefix "x-"`, "ok owners: it is unknown whether it still runs"},
+		"owned.org":    {`fail owners: prefix "x-"`, "ok owners: it is unknown whether it still runs", "warn zones: (10.0.0.3)"},
 	} {
 		cmd := doctorCommand(t, doctorConfig(t, "public", zone, doctorBIND, ""), "--timeout=4s")
 		if zone != "good.org" {

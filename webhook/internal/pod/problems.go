@@ -12,7 +12,8 @@ import (
 // podProblem is why a pod is not ready. It is Suspicious while nothing has failed yet.
 type podProblem struct {
 	Problem
-	crashed string // the container whose log has the reason, if any
+	crashed  string // the container whose log has the reason, if any
+	previous string // the flag that selects this log, also if the container runs again
 }
 
 // checkPods reports the pods that are not ready, and those of failed hooks, whose output a GitOps controller does not show.
@@ -43,7 +44,7 @@ func (p *Pod) detailOf(ctx context.Context, name string, problem podProblem) str
 	var text []byte
 	switch {
 	case problem.crashed != "":
-		text, _ = p.kubectl(ctx, "logs", name, "--container="+problem.crashed, "--tail=3").Output()
+		text, _ = p.kubectl(ctx, "logs", name, "--container="+problem.crashed, "--tail=3", problem.previous).Output()
 		return lastLines(string(text))
 	case problem.Severity == Suspicious:
 		text, _ = p.kubectl(ctx, "get", "events", "--field-selector=type=Warning,reason!=Unhealthy,involvedObject.name="+name,
@@ -83,9 +84,10 @@ func problemOf(p *corev1.Pod) podProblem {
 		switch waiting := c.State.Waiting; {
 		case c.Ready:
 		case exit != nil:
-			return podProblem{crashed: c.Name, Problem: Problem{
+			previous := fmt.Sprint("--previous=", c.State.Running != nil)
+			return podProblem{crashed: c.Name, previous: previous, Problem: Problem{
 				Message: fmt.Sprintf("%s has exited with status %d (%s)", subject, exit.ExitCode, exit.Reason),
-				Fix:     hasDetails("kubectl -n " + p.Namespace + " logs " + p.Name + " -c " + c.Name + " --tail=20"),
+				Fix:     hasDetails("kubectl -n " + p.Namespace + " logs " + p.Name + " -c " + c.Name + " --tail=20 " + previous),
 			}}
 		case waiting != nil && waiting.Message != "":
 			return podProblem{Problem: Problem{Message: subject + " cannot start: " + waiting.Message, Fix: describe}}

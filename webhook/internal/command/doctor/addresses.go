@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
@@ -18,10 +17,10 @@ func (z *zone) checkAddresses() {
 		for _, value := range r.Values {
 			address, _ := netip.ParseAddr(value)
 			if !slices.Contains(allowed, value) && !address.IsLoopback() { // many zones have a name for localhost
-				found.add(r.Name+" ("+value+")", fmt.Sprintf("the view has addresses: %s, which does not include this one. Correct it in the "+
-					"zone, in its DNSRecord, or in the nameServers of the DNSZone", strings.Join(z.View.Addresses, ", ")))
+				found.add(r.Name+" ("+value+")", "the view only allows addresses: "+strings.Join(z.View.Addresses, ", "))
 			}
 		}
 	}
-	found.report(z.report, warning, "zones")
+	found.report(z.report, warning, "zones",
+		"correct the view's addresses, or the record: in the zone, in its DNSRecord, or in the nameServers of the DNSZone")
 }

@@ -20,10 +20,10 @@ func (f findings) add(subject, problem string) {
 }
 
 // report adds a line for each problem.
-func (f findings) report(r *report, s status, check string) {
+func (f findings) report(r *report, s status, check, fix string) {
 	for i, problem := range slices.Sorted(maps.Keys(f)) {
 		if i == maxFindings {
-			r.add(s, check, fmt.Sprintf("%d more lines of this check are not shown", len(f)-i), "")
+			r.add(s, check, fmt.Sprintf("%d more lines of this check are not shown", len(f)-i), fix)
 			return
 		}
 		subjects := slices.Compact(slices.Sorted(slices.Values(f[problem])))
@@ -31,6 +31,6 @@ func (f findings) report(r *report, s status, check string) {
 		if len(subjects) > 1 {
 			subject += fmt.Sprintf(" and %d more", len(subjects)-1)
 		}
-		r.add(s, check, subject+": "+problem, "")
+		r.add(s, check, subject+": "+problem, fix)
 	}
 }

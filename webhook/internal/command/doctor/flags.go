@@ -50,8 +50,8 @@ func (z *zone) checkOmitted() {
 			}
 		}
 	}
-	byFilter.report(z.report, passed, "flags")
-	byFlag.report(z.report, warning, "flags")
+	byFilter.report(z.report, passed, "flags", "")
+	byFlag.report(z.report, warning, "flags", "unless that is intended, change the flag")
 }
 
 // whyOmitted returns which flag keeps external-dns from publishing what an object requests for a host, or "".

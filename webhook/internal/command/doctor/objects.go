@@ -41,7 +41,7 @@ func (d *doctor) checkObjects(r *report) {
 			found.add(c.String(), mistake)
 		}
 	}
-	found.report(r, warning, "objects")
+	found.report(r, warning, "objects", "correct the object")
 }
 
 // missingClass describes the class of an Ingress without an address, if that class does not exist. Some controllers need no IngressClass.

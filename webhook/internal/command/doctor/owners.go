@@ -107,10 +107,10 @@ func (z *zone) checkOtherFamily(all []owners.Owned, own string) {
 	found := findings{}
 	for _, r := range z.records {
 		if zones.IsAddressOrCNAME(r.Type) && r.SetID == "" && r.Attrs == nil && isOwnName[r.Name] && !hasOwner[r.Key] {
-			found.add(r.Name, "clients also get an "+r.Type+" record that has no owner, and is never updated. Delete it, unless it is intended")
+			found.add(r.Name, "clients also get an "+r.Type+" record that has no owner, and is never updated")
 		}
 	}
-	found.report(z.report, warning, "owners")
+	found.report(z.report, warning, "owners", "delete it, unless it is intended")
 }
 
 // checkEncryption reports whether the webhook can read all ownership records.

@@ -8,7 +8,9 @@ import (
 )
 
 // checkRecords warns of records that a server accepts, but that clients cannot use.
-func (z *zone) checkRecords() { brokenRecords(z.zone, z.records).report(z.report, warning, "records") }
+func (z *zone) checkRecords() {
+	brokenRecords(z.zone, z.records).report(z.report, warning, "records", "correct the record, or the object or rule that requests it")
+}
 
 // zoneIndex has what the records of a zone say about the targets of other records.
 type zoneIndex struct {
