@@ -316,7 +316,8 @@ func doctorChecksTheCluster(t *testing.T, s *stack.Stack) {
 	config = doctorConfig(t, "public", "owned.org", doctorBIND, "externalDNS: {txtOwnerID: green}\n"+
 		"externalDNSFilters: {sources: [ingress, service, crd]}\ntargets: {site: {wanIP: {}}, lb: {service: {namespace: a, name: b}}}")
 	wantDoctor(t, doctorCommand(t, config, "--kubeconfig="+limited), "fail objects: watch services", "fail objects: watch namespaces",
-		"fail objects: remove the source crd", "fail target: site: ", "fail target: lb: ", "warn owners: takeover --from-owner=blue")
+		"fail objects: remove the source crd", "fail target: site: ", "fail target: lb: ", "warn owners: takeover --from-owner=blue",
+		"warn zones: (10.0.0.3)")
 	takeoverDeletesOnlyWhatIsCertain(t, api)
 	doctorListsTheSpokes(t, api)
 	takeoverRefusesARunningSpoke(t, api)
