@@ -158,7 +158,7 @@ func (round *decisionRound) sharedRuling(hash uint64, d *policy.Decision) *rulin
 		r = &ruling{action: d.Action, rule: d.Rule, outcome: strings.Clone(d.Outcome())}
 		if d.Detail != nil {
 			r.detail, r.doubts = strings.Clone(d.Detail.String()), d.Detail.Ignored
-			r.hasConflict = d.Detail.Conflict != "" && len(r.dropped) == 0 // an internal and a public object often have one name
+			r.hasConflict = d.Detail.Conflict != "" && len(d.Detail.Dropped) == 0 // an internal and a public object often have one name
 			for _, ref := range d.Detail.Dropped {
 				ref, _ = claim.ParseRef(strings.Clone(ref.String()))
 				r.dropped = append(r.dropped, ref)
