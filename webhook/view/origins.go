@@ -43,6 +43,9 @@ func origins(objects []*claim.Claim, host string) (all []string) {
 }
 
 func annotationFacts(c *claim.Claim) (facts []string) {
+	if len(c.Annotations) == 0 { // plan explains every name, and most objects have none
+		return nil
+	}
 	effects := map[string]string{
 		"target": ", which external-dns uses instead of its status. " +
 			"A rule with rewrite replaces it, unless the object has webhook-target=keep",

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spokedns/spokedns/internal/spelling"
 	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/externaldns"
 )
 
 // Keys are the labels and annotations that an installation reads.
@@ -99,7 +100,7 @@ func (k Keys) checkAnnotation(c *claim.Claim, key string) string {
 	}
 	prefix, name := k.split(key)
 	known := spelling.Nearest(name, names())
-	isStandard := prefix == "external-dns.kubernetes.io/" || prefix == "external-dns.alpha.kubernetes.io/"
+	isStandard := prefix == externaldns.Prefix || prefix == externaldns.AlphaPrefix
 	if isOverride(name) && !isStandard {
 		known = name
 	}
