@@ -21,6 +21,15 @@ const (
 	trialTimeout = 15 * time.Second
 	// reportedFailure is the number of the failed trial that is reported. Earlier ones can precede the start of a provider.
 	reportedFailure = 3
+	// outageConfirmation is how long trials must look like an outage of the service, if there is a reason to suspect this pod instead.
+	// A single timeout, or a moment in which the leader does not respond, says nothing about the credentials.
+	outageConfirmation = time.Minute
+)
+
+// The results of a trial in which a view cannot be read, but nothing shows that this pod is the cause.
+var (
+	errServiceOutage  = errors.New("the service seems to have an outage")
+	errProviderOutage = errors.New("the service behind a provider seems to have an outage") // rejected credentials can look the same
 )
 
 // replacementCheck keeps a new replica unready while it would work worse than the leader, so that Kubernetes keeps the old pod. Once the
@@ -42,31 +51,39 @@ func (c *replacementCheck) err() error {
 	case c.passed.Load() || c.leaderAddress == nil || c.leaderAddress() == "":
 		return nil
 	default:
-		return errors.New("this replica has not tried its credentials yet")
+		return errors.New("this replica has not confirmed its credentials yet")
 	}
 }
 
-// run repeats try until it succeeds, this replica is the leader, or ctx ends. It reports a lasting failure once.
+// run repeats try until it succeeds, shows an outage, this replica is the leader, or ctx ends. It reports a lasting failure once.
 func (c *replacementCheck) run(ctx context.Context, leads func() bool, try func(leader string) error, report func(error)) {
 	defer c.passed.Store(true)
-	failures := 0
+	failures, suspectedAt := 0, time.Now()
 	for ctx.Err() == nil && !leads() {
 		leader := c.leaderAddress()
 		if leader == "" {
 			listwatch.Wait(ctx, candidacyInterval)
 			continue
 		}
-		err := try(leader)
-		if err == nil {
+		switch err := try(leader); {
+		case err == nil:
 			return
+		case errors.Is(err, errServiceOutage) && failures == 0:
+			return
+		case errors.Is(err, errServiceOutage), errors.Is(err, errProviderOutage):
+			if time.Since(suspectedAt) >= outageConfirmation {
+				return
+			}
+		default:
+			err = fmt.Errorf("this replica is not ready, so that it does not replace the leader: %w", err)
+			c.failure.Store(&err)
+			suspectedAt = time.Now()
+			failures++
+			if failures == reportedFailure {
+				report(err)
+			}
 		}
-		err = fmt.Errorf("this replica is not ready, so that it does not replace the leader: %w", err)
-		c.failure.Store(&err)
-		failures++
-		if failures == reportedFailure {
-			report(err)
-		}
-		listwatch.Wait(ctx, min(time.Duration(failures)*time.Second, standbyReadInterval))
+		listwatch.Wait(ctx, min(time.Duration(max(1, failures))*time.Second, standbyReadInterval))
 	}
 }
 
@@ -90,13 +107,15 @@ func (s *Server) startReplacementCheck(ctx context.Context) {
 	})
 }
 
-// tryViews reads from the service of each view, and returns the errors with which this replica must not replace the leader.
+// tryViews reads from the service of each view, and returns the errors with which this replica must not replace the leader. If there are
+// only other errors, it returns errProviderOutage or errServiceOutage.
 func (s *Server) tryViews(ctx context.Context, leader string) error {
 	found, _ := s.FoundZones() // Ready reports the error
 	s.mu.Lock()
 	backends := slices.Clone(s.backends)
 	s.mu.Unlock()
 	errs := make([]error, len(backends))
+	outages := make([]error, len(backends))
 	var all sync.WaitGroup
 	for i, b := range backends {
 		all.Go(func() {
@@ -105,13 +124,24 @@ func (s *Server) tryViews(ctx context.Context, leader string) error {
 				return
 			}
 			inLeader := viewsOfLeader(ctx, leader)[b.View.Name]
-			if blocksReplacement(err, backendkind.UsesSidecar(b.View.Backend.Settings), inLeader) {
+			switch usesSidecar := backendkind.UsesSidecar(b.View.Backend.Settings); {
+			case blocksReplacement(err, usesSidecar, inLeader):
 				errs[i] = fmt.Errorf("view %s: %w", b.View.Name, err)
+			case usesSidecar:
+				outages[i] = errProviderOutage
+			default:
+				outages[i] = errServiceOutage
 			}
 		})
 	}
 	all.Wait()
-	return errors.Join(errs...)
+	if err := errors.Join(errs...); err != nil {
+		return err
+	}
+	if slices.Contains(outages, errProviderOutage) {
+		return errProviderOutage
+	}
+	return errors.Join(outages...)
 }
 
 // readOneZone reads the first zone of a view, or the list in which the view finds its zones. found are its zones from DNSZones.

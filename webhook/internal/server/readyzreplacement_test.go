@@ -91,6 +91,37 @@ func TestAReplacementWaitsUntilItWorksOrLeads(t *testing.T) {
 	}
 }
 
+func TestOneUnclearTrialDoesNotReplaceTheLeader(t *testing.T) {
+	denied := errors.New("denied")
+	for name, c := range map[string]struct {
+		results              []error // the last one is repeated
+		isReadySoon, isReady bool
+	}{
+		"a timeout between rejections":         {[]error{denied, denied, errServiceOutage, denied}, false, false},
+		"a provider is slow to be rejected":    {[]error{errProviderOutage, denied, errProviderOutage, denied}, false, false},
+		"a provider is slow once":              {[]error{errProviderOutage, nil}, true, true},
+		"the service is unreachable":           {[]error{errServiceOutage}, true, true},
+		"a provider starts during an outage":   {[]error{denied, errProviderOutage}, false, true},
+		"the service behind a provider is off": {[]error{errProviderOutage}, false, true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			check := replacementCheck{leaderAddress: func() string { return "leader" }}
+			trials := 0
+			try := func(string) error {
+				trials++
+				return c.results[min(trials, len(c.results))-1]
+			}
+			go check.run(t.Context(), func() bool { return false }, try, func(error) {})
+			time.Sleep(outageConfirmation / 2)
+			isReadySoon := check.err() == nil
+			time.Sleep(time.Hour)
+			if isReady := check.err() == nil; isReadySoon != c.isReadySoon || isReady != c.isReady {
+				t.Errorf("%s: ready soon: %t, and in the end: %t", name, isReadySoon, isReady)
+			}
+		})
+	}
+}
+
 func TestAReplacementReadsTheViewsOfTheLeader(t *testing.T) {
 	z := &readyzHandler{
 		ready:    func() ([]string, error) { return nil, nil },
