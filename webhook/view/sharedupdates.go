@@ -57,10 +57,17 @@ func (p *Provider) trySharedUpdate(ctx context.Context, relist bool, attemptsLef
 	viewOf := func(u *sharedUpdate) *zones.View { return u.View }
 	zones.InParallel(updates, viewOf, func(u *sharedUpdate) {
 		u.err = work.Caught(func() (err error) {
+			zone := refresh{}
+			zone.addZone(u.ViewZone)
+			if isFirstAttempt && u.needsCurrentListing {
+				if err = zone.run(ctx)[u.ViewZone]; err == nil {
+					u.result = sharedOvertaken
+				}
+				return err
+			}
 			u.result, err = p.writeShared(ctx, u.ViewZone, u.changes, snapshot)
-			if written := (refresh{}); err == nil { // the next update needs the changes of the other clusters
-				written.addZone(u.ViewZone)
-				err = written.run(ctx)[u.ViewZone]
+			if err == nil { // the next update needs the changes of the other clusters
+				err = zone.run(ctx)[u.ViewZone]
 			}
 			return err
 		})()
@@ -88,6 +95,9 @@ type sharedUpdate struct {
 	changes []backend.Change
 	result  sharedResult
 	err     error
+
+	// needsCurrentListing is true if a name becomes shared, and the cache may lack one of its records. No precondition would cover that one.
+	needsCurrentListing bool
 }
 
 // sharedResult is how a sharedUpdate has ended.
@@ -96,7 +106,7 @@ type sharedResult int
 const (
 	// sharedSent means that the changes were made, or got no response. An outage can end at any time, and an update must then follow at once.
 	sharedSent sharedResult = iota
-	// sharedOvertaken means that another cluster has changed the same names first.
+	// sharedOvertaken means that another cluster has changed the same names first, or may have.
 	sharedOvertaken
 	// sharedRefused means that the same changes would probably fail again.
 	sharedRefused
@@ -118,7 +128,10 @@ func (p *Provider) dueSharedUpdates(ctx context.Context, snapshot *zones.Snapsho
 		changes := monitor.Due(content.Shared, policies, time.Now())
 		p.watches.Record(ctx, p.log, content.View.Name, content.Zone, monitor)
 		if len(changes) > 0 {
-			updates = append(updates, &sharedUpdate{ViewZone: content.ViewZone, monitor: monitor, changes: changes})
+			updates = append(updates, &sharedUpdate{
+				ViewZone: content.ViewZone, monitor: monitor, changes: changes,
+				needsCurrentListing: monitor.IsCached && content.Shared.BeginsSharing(changes),
+			})
 		}
 	}
 	return updates

@@ -19,6 +19,14 @@ func returningHistories() map[string]*fleetHistory {
 			Spokes: []spokeSettings{withWWW(blue, "10"), withWWW(green, "20")},
 			Steps:  []fleetStep{{In: blue, Delete: www}, {In: green, Delete: www}},
 		},
+		"the second priority deletes its object while the first is silent, and that one returns without the name": {
+			Spokes: []spokeSettings{withWWW(red, "true"), withWWW(green, "20")},
+			Steps: []fleetStep{
+				{In: red, Disconnect: []int{internalServer}, Wait: 45 * time.Second},
+				{In: green, Delete: www},
+				{In: red, Put: &app{Host: www, Class: onlyPublic}, Wait: 12 * time.Second},
+			},
+		},
 		"a cluster has stopped sharing, and deleted its object": {Spokes: both, Steps: []fleetStep{
 			{In: green, Share: "false", Wait: time.Minute}, {In: blue, Delete: www, Wait: 10 * time.Second}, {In: green, Delete: www},
 		}},
@@ -78,6 +86,13 @@ func ownerHistories() map[string]*fleetHistory {
 		"the cache lacks a CNAME that was just taken over": {
 			Spokes: []spokeSettings{{Name: blue, Share: "20", Apps: []app{{Host: www, Address: "CNAME"}}}, {Name: green, Cached: true, Share: "10"}},
 			Steps:  []fleetStep{{In: blue, Stop: true, Wait: untilLost}, {In: green, Put: &app{Host: www}, TakeOver: &takeOver{From: blue}}},
+		},
+		"the cache lacks one of the records of a name that becomes shared": {
+			Spokes: []spokeSettings{
+				{Name: red, Cached: true, Latency: 900 * time.Millisecond, Apps: []app{{Host: www}}},
+				{Name: blue, Apps: []app{{Host: www, Address: "dual-stack"}}},
+			},
+			Steps: []fleetStep{{In: red, Share: "true"}, {In: red, TakeOver: &takeOver{From: blue}}},
 		},
 		"a cluster copies the owner ID of the second priority": {
 			Settings: exclusive, Spokes: []spokeSettings{withWWW(blue, "10"), withWWW(green, "20")}, Steps: []fleetStep{{In: green, Copy: true}},

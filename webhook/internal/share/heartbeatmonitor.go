@@ -82,7 +82,8 @@ func (m *HeartbeatMonitor) Due(z *Zone, policies map[string]Policy, now time.Tim
 // withdrawals returns the changes that remove this cluster's records where they are neither wanted nor in the answer, and the hosts of such
 // records. Clients notice nothing, whereas the records could get into the answer while they wait for external-dns to delete them.
 //
-// If no other cluster of a name is known to run, the records are left to external-dns, whose deletion then removes the whole name.
+// If no other cluster of a name is known to run, the records are left to external-dns, whose deletion then removes the whole name. Until
+// then they are excluded, so that a cluster which returns and leaves the name does not put them into the answer.
 func (m *HeartbeatMonitor) withdrawals(z *Zone) (changes []backend.Change, unwanted map[string]bool) {
 	if m.IsUnwanted == nil {
 		return nil, nil
@@ -95,10 +96,16 @@ func (m *HeartbeatMonitor) withdrawals(z *Zone) (changes []backend.Change, unwan
 			continue
 		}
 		unwanted[host] = true
-		if others, _ := z.remaining(n.replacing(ClusterRecords{Cluster: own.Cluster})); len(others) > 0 {
-			written, _ := z.replaceClusters(n, others) // no error is possible: the records were read from such a TXT record
-			changes = append(changes, written...)
+		clusters, _ := z.remaining(n.replacing(ClusterRecords{Cluster: own.Cluster}))
+		if len(clusters) == 0 && own.Excluded {
+			continue
 		}
+		if len(clusters) == 0 {
+			own.Excluded = true
+			clusters = n.replacing(own)
+		}
+		written, _ := z.replaceClusters(n, clusters) // no error is possible: the records were read from such a TXT record
+		changes = append(changes, written...)
 	}
 	return changes, unwanted
 }

@@ -148,6 +148,14 @@ func (z *Zone) lookup(host string) *Name {
 // Shared reports whether the zone has shared names or heartbeats.
 func (z *Zone) Shared() bool { return len(z.Names) > 0 || z.heartbeats.txt != nil }
 
+// BeginsSharing reports whether some changes store the records of a name that is not shared yet.
+func (z *Zone) BeginsSharing(changes []backend.Change) bool {
+	return slices.ContainsFunc(changes, func(c backend.Change) bool {
+		host, hasClusterRecords := HostOf(c.Key().Name)
+		return hasClusterRecords && c.New != nil && z.Names[host] == nil
+	})
+}
+
 // withoutOthers returns the listing with only this cluster's records of shared names.
 func (z *Zone) withoutOthers() []backend.RRset {
 	hidden, own := map[backend.Key]bool{}, make([]backend.RRset, 0, len(z.listed))
