@@ -22,9 +22,12 @@ func TestDoctorFindsMistakesThatExternalDNSDoesNotReport(t *testing.T) {
 	apply("dangling", nil, s.name("missing"))
 	apply("ipv6", nil, "2001:db8::1")
 	apply("waiting", nil)
+	s.apply(service{name: "mail", hosts: []string{"mail"}, at: []string{"10.1.0.5"}, externalIPs: []string{"10.1.0.6"}})
+	s.apply(ingress{name: "previews", class: "nginx", hosts: []string{"*.preview"}, at: []string{"10.1.0.7"}})
 	flags := []string{"--exclude-domains=" + s.name("staging"), "--exclude-record-types=AAAA", "--dry-run"}
 	s.start(setup{views: []view{{name: "internal", backend: s.bind(), rules: "- {action: keep}"}}}, stack.ExternalDNSConfig{ExtraArgs: flags})
 	dns.answers("store", "A", "10.1.0.1")
+	dns.answers("mail", "A", "10.1.0.6")
 	dns.answers("ignored", "A")
 	dns.answers("staging", "A")
 	dns.answers("ipv6", "AAAA")
@@ -39,6 +42,7 @@ func TestDoctorFindsMistakesThatExternalDNSDoesNotReport(t *testing.T) {
 		"dangling.*: its CNAME record points to missing",
 		"ipv6.*: external-dns does not manage the requested type AAAA",
 		"store.*: clients also get an AAAA record",
+		"mail: external-dns uses its spec.externalIPs",
 		"--dry-run .* prevents no change",
 	} {
 		if !regexp.MustCompile("WARN .*" + want).MatchString(report) {
@@ -52,4 +56,8 @@ func TestDoctorFindsMistakesThatExternalDNSDoesNotReport(t *testing.T) {
 	s.awaitOutput(quickDoctor, "WARN .* waiting.* has no usable address")
 	s.awaitOutput("spokedns explain "+s.name("stroe"), "store requests the similar name "+s.name("store"))
 	s.awaitOutput("spokedns explain "+s.name("new.apps"), `the zone has the wildcard \*\.apps`)
+	s.awaitOutput("spokedns explain "+s.name("preview"), "previews requests .* which only covers the names below")
+
+	s.reload(setup{views: []view{{name: "internal", backend: s.bind(), rules: "- {action: keep}", addresses: "public"}}})
+	s.awaitOutput(quickDoctor, "WARN .* the view is called internal, but")
 }

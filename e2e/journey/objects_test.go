@@ -79,6 +79,7 @@ func (c ingressClass) object(*site) runtime.Object {
 type service struct {
 	name        string
 	hosts, at   []string
+	externalIPs []string
 	annotations map[string]string
 }
 
@@ -87,8 +88,9 @@ func (v service) object(s *site) runtime.Object {
 		TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "Service"},
 		ObjectMeta: s.meta(v.name, v.annotations),
 		Spec: corev1.ServiceSpec{
-			Type:  corev1.ServiceTypeLoadBalancer,
-			Ports: []corev1.ServicePort{{Name: "main", Port: 443, Protocol: corev1.ProtocolTCP}},
+			Type:        corev1.ServiceTypeLoadBalancer,
+			ExternalIPs: v.externalIPs,
+			Ports:       []corev1.ServicePort{{Name: "main", Port: 443, Protocol: corev1.ProtocolTCP}},
 		},
 	}
 	var hosts []string

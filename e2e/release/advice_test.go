@@ -74,3 +74,17 @@ func (h *suite) newOwnerID() {
 	h.awaitReady(release.OnPremises)
 	h.contains(h.spokedns("spokedns takeover --from-owner=renamed"+in), "to owner datacenter-1 now")
 }
+
+// childZoneAndEditedRole makes two mistakes that the running webhook cannot notice, and undoes them.
+func (h *suite) childZoneAndEditedRole() {
+	const role = "clusterrole/" + release.Fresh + ":dns-webhook:external-dns"
+	h.paste(release.Fresh, `kubectl -n dns create -f - <<END
+---
+{apiVersion: dns.spokedns.io/v1alpha1, kind: DNSZone, metadata: {name: child}, spec: {zoneName: `+shop+`,
+  serverSelector: {matchLabels: {none: none}}, nameServers: [{hostname: ns1.example.org}]}}
+END`)
+	h.kubectlInFresh("patch", role, "--type=json", `--patch=[{"op": "add", "path": "/rules/0/verbs/0", "value": "get"}]`)
+	h.contains(h.spokedns("spokedns doctor -n "+release.Fresh), "/child ("+shop+") hides", "external-dns was edited with kubectl: .rules")
+	h.kubectlInFresh("patch", role, "--type=json", `--patch=[{"op": "remove", "path": "/rules/0/verbs/0"}]`)
+	h.kubectlInFresh("delete", "dnszone", "child")
+}

@@ -102,7 +102,7 @@ func (h *suite) allPassHelmTest() {
 // helmReportsProblems runs tests that each have a namespace to themselves.
 func (h *suite) helmReportsProblems() {
 	h.runParallel(map[string]func(*suite){
-		"wrong key": (*suite).wrongKey, "new key": (*suite).newKey,
+		"wrong key": (*suite).wrongKey, "new key": func(h *suite) { h.newKey(); h.childZoneAndEditedRole() },
 		"private pages and a new owner ID": func(h *suite) { h.privatePages(); h.newOwnerID() },
 		"quota and long names":             func(h *suite) { h.quota(); h.longNames() }, "GitOps": (*suite).gitOps,
 		"broken provider": (*suite).brokenProvider,

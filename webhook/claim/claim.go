@@ -147,6 +147,8 @@ type Claim struct {
 	OnlyInTLS []string
 	// IsTerminating is true for an object that was deleted, and waits for its finalizers.
 	IsTerminating bool
+	// HidesLoadBalancer is true for a Service that publishes its spec.externalIPs instead of the different address of its load balancer.
+	HidesLoadBalancer bool
 	// HasDefaultClass is true for an Ingress that has no class of its own.
 	HasDefaultClass bool
 	// HostClasses are the GatewayClasses that serve each host, if they differ between the hosts of a Route. Otherwise it is nil.

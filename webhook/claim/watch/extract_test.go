@@ -170,7 +170,7 @@ kind: Service
 metadata: {name: s, namespace: a, annotations: {external-dns.kubernetes.io/hostname: s.example.org}}
 spec: {type: LoadBalancer, externalIPs: [192.0.2.7], selector: {app: x}}
 status: {loadBalancer: {ingress: [{ip: 10.0.0.1}]}}`,
-			"service/a/s", claim.Claim{Hosts: []string{"s.example.org"}, Targets: []string{"192.0.2.7"}}},
+			"service/a/s", claim.Claim{Hosts: []string{"s.example.org"}, Targets: []string{"192.0.2.7"}, HidesLoadBalancer: true}},
 		"service: external name": {`
 apiVersion: v1
 kind: Service

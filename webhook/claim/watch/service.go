@@ -2,6 +2,7 @@ package watch
 
 import (
 	"cmp"
+	"slices"
 
 	"k8s.io/apimachinery/pkg/labels"
 
@@ -60,6 +61,9 @@ func readService(r *reader, m *meta, spec *serviceSpec, status *loadBalancer) ob
 		r.setServices(c, []serviceRef{{Name: m.Name}})
 	}
 	c.Pending = spec.Type == "LoadBalancer" && public == nil
+	if len(spec.ExternalIPs) > 0 && slices.Equal(public, external) {
+		c.HidesLoadBalancer = slices.ContainsFunc(status.targets(), func(address string) bool { return !slices.Contains(public, address) })
+	}
 	if !r.ignored(m) {
 		perHost := map[string][]string{}
 		for _, h := range hosts(r.hostnames(m, "hostname")...) {

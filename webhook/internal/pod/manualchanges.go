@@ -19,16 +19,19 @@ func (in *inspection) checkManualChanges(ctx context.Context) {
 		{"/apis/apps/v1", "deployments"},
 		{"/apis/apps/v1", "statefulsets"},
 		{"/apis/networking.k8s.io/v1", "networkpolicies"},
-		{"/apis/rbac.authorization.k8s.io/v1", "roles"},
 	} {
 		for _, o := range ofRelease[metav1.PartialObjectMetadata](ctx, in, r.group, r.resource) {
-			if fields := manualFields(o.ManagedFields); len(fields) > 0 {
-				in.add("release", Problem{
-					Severity: Suspicious, Message: fmt.Sprintf("%s/%s was edited with kubectl: %.200s", r.resource, o.Name, strings.Join(fields, ", ")),
-					Fix: "unless that was undone, undo it, or move it into the values. " + in.showsDifferences(),
-				})
-			}
+			in.addManualChange(r.resource, &o.ObjectMeta)
 		}
+	}
+}
+
+func (in *inspection) addManualChange(resource string, o *metav1.ObjectMeta) {
+	if fields := manualFields(o.ManagedFields); len(fields) > 0 {
+		in.add("release", Problem{
+			Severity: Suspicious, Message: fmt.Sprintf("%s/%s was edited with kubectl: %.200s", resource, o.Name, strings.Join(fields, ", ")),
+			Fix: "unless that was undone, undo it, or move it into the values. " + in.showsDifferences(),
+		})
 	}
 }
 

@@ -2,13 +2,12 @@ package pod
 
 import (
 	"context"
-	"slices"
 	"strings"
 
 	rbacv1 "k8s.io/api/rbac/v1"
 )
 
-// checkRoles reports a deleted role or binding. A running program keeps its watches, and may only notice that at its next start.
+// checkRoles reports a deleted or edited role or binding. A running program keeps its watches, and may only notice that at its next start.
 func (in *inspection) checkRoles(ctx context.Context) {
 	var all []rbacv1.RoleBinding // a role is read like a binding without roleRef
 	for _, resource := range []string{"roles", "clusterroles", "rolebindings", "clusterrolebindings"} {
@@ -17,11 +16,14 @@ func (in *inspection) checkRoles(ctx context.Context) {
 			in.unread = append(in.unread, resource)
 			return
 		}
-		all = append(all, found...)
+		for _, o := range found {
+			isOfRelease := o.Namespace == in.Namespace || strings.HasPrefix(o.Name, in.Namespace+":") // another one can have the same name
+			if isOfRelease {
+				all = append(all, o)
+				in.addManualChange(resource, &o.ObjectMeta)
+			}
+		}
 	}
-	all = slices.DeleteFunc(all, func(o rbacv1.RoleBinding) bool { // other namespaces can have a release of the same name
-		return o.Namespace != in.Namespace && !strings.HasPrefix(o.Name, in.Namespace+":")
-	})
 	for _, message := range unpairedRoles(all) {
 		in.add("release", Problem{Severity: Suspicious, Message: message, Fix: in.restoresObjects()})
 	}

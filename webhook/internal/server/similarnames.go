@@ -14,11 +14,18 @@ const maxSimilar = 3
 // similarNames describes the requested names that may be meant to be a host.
 func similarNames(host string, objects claim.Facts) (all []string) {
 	for other := range claim.Hosts(objects) {
-		if isSimilar(host, other) {
-			requesters := objects.ByHost(other)
-			i := max(0, slices.IndexFunc(requesters, func(c *claim.Claim) bool { return c.Names(other) }))
-			all = append(all, requesters[i].String()+" requests the similar name "+other)
+		var requested string
+		switch {
+		case other == "*."+host:
+			requested = other + ", which only covers the names below " + host
+		case isSimilar(host, other):
+			requested = "the similar name " + other
+		default:
+			continue
 		}
+		requesters := objects.ByHost(other)
+		i := max(0, slices.IndexFunc(requesters, func(c *claim.Claim) bool { return c.Names(other) }))
+		all = append(all, requesters[i].String()+" requests "+requested)
 	}
 	slices.Sort(all)
 	return all[:min(len(all), maxSimilar)]

@@ -21,6 +21,24 @@ func (z *zone) checkHidden() {
 	}
 }
 
+// checkChildZones warns of requested names that belong into the zone of a DNSZone which no view selects. A server that has both zones
+// answers from the child, also without NS records in the parent.
+func (z *zone) checkChildZones() {
+	if z.cluster == nil {
+		return
+	}
+	for _, o := range z.unusedZoneObjects() {
+		child, err := backend.Name(o.Zone)
+		if err != nil || child == z.zone || !backend.InZone(child, z.zone) {
+			continue
+		}
+		if hidden := z.requested(namesHiddenBy(backend.RRset{Key: backend.Key{Name: child}}, z.records)); len(hidden) > 0 {
+			z.add(warning, "zones", "on servers with both zones, DNSZone "+o.Namespace+"/"+o.Name+" ("+child+") hides "+describe(hidden),
+				"give it the labels that the view's zonesFrom selects, or delete it")
+		}
+	}
+}
+
 // namesHiddenBy returns the names with addresses at or below a delegation, except for its glue.
 func namesHiddenBy(cut backend.RRset, records []backend.RRset) (names []string) {
 	for _, r := range records {

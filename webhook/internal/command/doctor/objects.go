@@ -37,7 +37,7 @@ func (d *doctor) checkObjects(r *report) {
 		if d.rules.FilteredBy(c, "") != "" {
 			continue
 		}
-		for _, mistake := range append(keys.Mistakes(c), missingClass(c, classes), d.whyUnserved(c)) {
+		for _, mistake := range append(keys.Mistakes(c), missingClass(c, classes), hiddenLoadBalancer(c), d.whyUnserved(c)) {
 			found.add(c.String(), mistake)
 		}
 	}
@@ -54,6 +54,14 @@ func missingClass(c *claim.Claim, classes []string) string {
 		return "it has no address and no ingressClassName, and no IngressClass is the default"
 	}
 	return "it has no address, and its IngressClass " + c.IngressClass + " does not exist" + spelling.Suggest(c.IngressClass, classes)
+}
+
+// hiddenLoadBalancer describes a Service whose names do not get the address of its load balancer, or returns "".
+func hiddenLoadBalancer(c *claim.Claim) string {
+	if !c.HidesLoadBalancer || len(c.Hosts) == 0 {
+		return ""
+	}
+	return "external-dns uses its spec.externalIPs, and ignores the address of its load balancer"
 }
 
 // whyUnserved returns why no Gateway accepts a route, or "".

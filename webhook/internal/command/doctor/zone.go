@@ -29,6 +29,7 @@ func (z *zone) check(ctx context.Context) {
 	z.checkDelegation(ctx)
 	z.checkOwners(ctx)
 	z.checkHidden()
+	z.checkChildZones()
 	z.checkAddresses()
 	z.checkRecords()
 	z.checkOmitted()
@@ -87,6 +88,9 @@ func (z *zone) checkZoneKind() {
 	}
 	const intended = ". If this is intended, set addresses: [public, private] in the view"
 	switch {
+	case z.HasInternalName() && z.IsForInternet() && !z.AllowsPrivate():
+		z.add(warning, "zones", "the view is called "+z.view+", but its addresses excludes all names with private addresses",
+			"remove addresses from this view, or set it to [public, private]")
 	case z.hosting.Public && z.IsInternal():
 		z.add(warning, "zones", "the view is internal, but the zone is public, so its names are visible on the Internet", use("private")+intended)
 	case z.hosting.Private && z.IsForInternet() && !z.AllowsPrivate():
