@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Shadowed returns a *Fault for each line that has names in the wanted zones and no effect any more: once these zones
+// Shadowed returns a *Fault for each line that applied to the wanted zones and no longer does: once these zones
 // have blocks of their own, CoreDNS sends their queries only to those. It also returns one, with the reason Bypass, for
 // each line that keeps such queries from these blocks. src must be valid.
 func Shadowed(src []byte, p Process, want []Forward) []*Fault {
@@ -28,16 +28,24 @@ func Shadowed(src []byte, p Process, want []Forward) []*Fault {
 			if f := b.bypass(d, want); f != nil {
 				found = append(found, f)
 			}
-			for _, l := range d.subjects() {
-				for _, word := range l.Words {
-					if zone, relation := relatedZone(d.name, word, lostZones); zone != "" {
-						found = append(found, &Fault{File: l.first.file, Line: l.first.line, Reason: Shadow,
-							Text: fmt.Sprintf(
-								"%s: %s %s zone %s, whose queries now go to the upstreams, so this line has no effect",
-								d.name, word, relation, zone,
-							)})
-					}
-				}
+			if named := d.lostNames(lostZones); len(named) > 0 {
+				found = append(found, named...)
+			} else if f := d.lostGeneralEffect(lostZones); f != nil {
+				found = append(found, f)
+			}
+		}
+	}
+	return found
+}
+
+// lostNames returns a fault for each name of a directive that is in one of these zones, or above one.
+func (d directive) lostNames(lostZones []string) (found []*Fault) {
+	for _, l := range d.subjects() {
+		for _, word := range l.Words {
+			if zone, relation := relatedZone(d.name, word, lostZones); zone != "" {
+				found = append(found, &Fault{File: l.first.file, Line: l.first.line, Reason: Shadow, Text: fmt.Sprintf(
+					"%s: %s %s zone %s, whose queries now go to the upstreams, so this line has no effect", d.name, word, relation, zone,
+				)})
 			}
 		}
 	}

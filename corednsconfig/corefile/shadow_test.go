@@ -91,6 +91,27 @@ func TestShadowedZonesOfAnyPlugin(t *testing.T) {
 	}
 }
 
+func TestLinesForAllZonesNoLongerApply(t *testing.T) {
+	for warns, lines := range map[bool][]string{
+		true: {
+			"template ANY AAAA {\nrcode NOERROR\n}", "template IN AAAA .", "template IN AAAA {\nmatch .*\n}",
+			"rewrite stop type AAAA A", "rewrite stop {\ntype AAAA A\n}", "rewrite ttl regex (.*) 5", "rewrite name prefix old- new-",
+			"rewrite edns0 subnet set 24 56", "acl {\nfilter type AAAA\n}", "dns64 64:ff9b::/96",
+		},
+		false: {
+			"template ANY AAAA other.test", "template IN A {\nmatch other[.]test\n}", "rewrite name regex (.*)[.]other[.]test {1}.example",
+			"rewrite name suffix .other.test .example", "acl other.test {\nblock\n}", "loadbalance", "log",
+		},
+	} {
+		for _, line := range lines {
+			got := strings.Join(shadowed(t, ".:53 {\n"+line+"\n}\n", "home.test"), "\n")
+			if strings.Contains(got, "no longer applies to home.test") != warns {
+				t.Errorf("%q: got %q, want a warning: %t", line, got, warns)
+			}
+		}
+	}
+}
+
 func TestAutopathBypassesOurBlocks(t *testing.T) {
 	const verified = "kubernetes cluster.local {\npods verified\n}\n"
 	for _, c := range []struct {
