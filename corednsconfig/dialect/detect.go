@@ -13,6 +13,9 @@ import (
 
 // Detect finds out how the cluster's DNS can forward additional zones. It is pure. The error is an *[Unsupported].
 func Detect(f Facts) (*Dialect, error) {
+	if f.HasEKSAutoMode && len(running(f.Pods)) == 0 {
+		return nil, unsupported(External, "no pod serves the cluster's DNS, and %s", autoModeAdvice)
+	}
 	service := f.Service()
 	if service == nil {
 		return nil, unsupported(NoClusterDNS, "no Service for DNS: there must be %s/%s, or one with label %s=%s in %s, or %s/%s",
@@ -22,6 +25,9 @@ func Detect(f Facts) (*Dialect, error) {
 		return nil, unsupported(External, "Service %s/%s selects no pods, so the DNS server is elsewhere", service.Namespace, service.Name)
 	}
 	d := &Dialect{facts: f}
+	if f.HasEKSAutoMode {
+		d.warnings = append(d.warnings, "the rules only apply to other nodes, because "+autoModeAdvice)
+	}
 	d.findNodeLocal()
 	if err := d.cloudDNS(); err != nil {
 		return nil, err

@@ -24,10 +24,11 @@ func (d *Dialect) findNodeLocal() {
 		d.warnings = append(d.warnings, "there is a DNS cache on the nodes, and it is unknown whether it forwards the zones: "+err.Error())
 		return
 	}
-	server.Selector = map[string]string{appLabel: nodeLocalApp}
+	server.Selector = nodeCacheSelector(pods[0])
 	proc, _ := dnsProcess(server.Template)
 	local, _ := proc.flag("localip")
 	server.Addresses = addresses(append(strings.Split(local, ","), server.Site.Bind...))
+	server.Addresses = slices.DeleteFunc(server.Addresses, netip.Addr.IsUnspecified) // no client can query 0.0.0.0
 	d.NodeLocal = server
 }
 

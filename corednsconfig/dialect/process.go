@@ -218,7 +218,7 @@ func mountedConfigMaps(p corev1.Pod) []string {
 	if hasVolume(p.Spec, stubConfigMap) {
 		names = append(names, stubConfigMap)
 	}
-	if isGKEImage(proc.container.Image) && p.Labels[appLabel] != nodeLocalApp {
+	if isGKEImage(proc.container.Image) && !runsNodeCache(p) {
 		return names
 	}
 	for _, m := range proc.mounts() {

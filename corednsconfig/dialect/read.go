@@ -29,12 +29,13 @@ func Read(ctx context.Context, r client.Reader) (Facts, error) {
 	if f.Service() == nil && rd.get(&corev1.Namespace{}, "", openshiftNamespace, "", "namespaces") {
 		f.Services = append(f.Services, rd.services(openshiftNamespace)...)
 	}
+	f.HasEKSAutoMode = rd.hasEKSAutoMode()
 	service := f.Service()
 	if service == nil || rd.err != nil {
 		return f, rd.err
 	}
 	f.Pods = rd.pods(service.Namespace, service.Spec.Selector)
-	f.NodeLocalPods = rd.pods(systemNamespace, map[string]string{appLabel: nodeLocalApp})
+	f.NodeLocalPods = rd.nodeCachePods()
 	rd.configMaps(&f, f.Pods, false)
 	rd.configMaps(&f, f.NodeLocalPods, true)
 	if service.Namespace == openshiftNamespace {

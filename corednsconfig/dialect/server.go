@@ -74,7 +74,8 @@ func serverOfPod(f Facts, pod corev1.Pod) (*Server, error) {
 		Container: proc.container.Name,
 		file:      &corefile.File{},
 	}
-	if proc.isKubeDNS() || pod.Labels[appLabel] != nodeLocalApp && f.gkeMark(pod) != "" {
+	isClusterDNSOfGKE := !runsNodeCache(pod) && f.gkeMark(pod) != ""
+	if proc.isKubeDNS() || isClusterDNSOfGKE {
 		return s, nil
 	}
 	if err := s.followCorefile(f, proc); err != nil {
