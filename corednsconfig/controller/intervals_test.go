@@ -40,6 +40,25 @@ func TestChecksAreRegularAndRetriesBackOff(t *testing.T) {
 	})
 }
 
+func TestACorrectedClusterIsConfiguredWithinAMinute(t *testing.T) {
+	for _, behavior := range []string{"refuse", "unsupported"} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newFixture(t, numbered(1)...)
+			cluster := w.clusters["kubeconfig/dns/c000"]
+			cluster.behavior, cluster.applyTime = behavior, callTime
+			w.start(forwarding("landscape", zone))
+			time.Sleep(time.Hour + time.Minute)
+			w.mu.Lock()
+			cluster.behavior = ""
+			w.mu.Unlock()
+			time.Sleep(time.Minute)
+			if w.configured() != 1 {
+				t.Errorf("%s: a minute after the correction: %s", behavior, w.states("landscape"))
+			}
+		})
+	}
+}
+
 // gaps returns the intervals between the first calls of one kind to a cluster, rounded to ten seconds.
 func (w *fixture) gaps(name, what string) string {
 	var last time.Time

@@ -254,7 +254,7 @@ func (j *job) engine(ctx context.Context, e Engine) (*rollout.Report, error) {
 		}
 	case fullCheck:
 		report, err = e.Check(ctx, j.target(), j.wish)
-		needsApply := report.Drifted || report.FailedInPod()
+		needsApply := report.Drifted || report.NeedsTrialPods()
 		if err != nil || !needsApply || report.RolledBack != "" {
 			return &report, err
 		}

@@ -22,10 +22,11 @@ import (
 // The delay before the next attempt doubles after each failure. It is three times as long for clusters that do not resolve the
 // zones yet, or whose owners must correct the configuration.
 const (
-	firstRetry     = 10 * time.Second
-	lastRetry      = 5 * time.Minute
-	notReadyFactor = 3
-	forbiddenRetry = 30 * time.Second
+	firstRetry      = 10 * time.Second
+	lastRetry       = 5 * time.Minute
+	notReadyFactor  = 3
+	forbiddenRetry  = 30 * time.Second
+	correctionRetry = 30 * time.Second
 )
 
 // recordResult adds the result of a job to the statuses, and returns the time until the next one.
@@ -99,7 +100,7 @@ func (c *Controller) recordResult(r request, j *job, now time.Time) time.Duratio
 			}
 		}
 	}
-	again := c.opts.Resync
+	again := min(c.opts.Resync, j.untilCorrectionIsNoticed())
 	switch {
 	case left:
 		again = min(again, c.retries.When(r))
@@ -110,6 +111,24 @@ func (c *Controller) recordResult(r request, j *job, now time.Time) time.Duratio
 	}
 	s.nextCheck = now.Add(again)
 	return c.untilNextCheck(s, now)
+}
+
+// untilCorrectionIsNoticed returns the longest time until a job is repeated, if somebody has to correct the cluster first. That time is
+// short if the job only reads a few objects.
+func (j *job) untilCorrectionIsNoticed() time.Duration {
+	isRefused := false
+	for _, plan := range j.plans {
+		isRefused = isRefused || !plan.Is(rollout.Supported) || isFalse(plan.Report, rollout.Validated)
+	}
+	switch {
+	case j.report != nil && j.report.Condition(rollout.Validated).Reason == rollout.KeptElsewhere:
+		return correctionRetry
+	case isRefused && len(j.revisions) == 0:
+		return correctionRetry
+	case isRefused:
+		return lastRetry
+	}
+	return math.MaxInt64
 }
 
 func (c *Controller) record(name, id string) (*forwarding, *v1alpha1.ClusterStatus) {

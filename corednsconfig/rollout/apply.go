@@ -39,7 +39,7 @@ func (r *rollout) apply(ctx context.Context) error {
 			r.cluster.log.Info("continuing an interrupted rollout")
 			return r.verify(ctx, r.dns, assumedHealthy())
 		}
-		if err := r.observe(ctx); err != nil || !r.report.FailedInPod() {
+		if err := r.observe(ctx); err != nil || !r.report.NeedsTrialPods() {
 			return err
 		}
 		return r.checkClients(ctx)

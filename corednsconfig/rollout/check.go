@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"strings"
 	"time"
 
@@ -11,7 +12,7 @@ import (
 )
 
 // Check reports whether the desired rules are written, loaded and resolving, and whether there is a conflict. It changes
-// nothing. If its Report is Drifted or has the reason ClientsFailing or UpstreamUnusable, call Apply.
+// nothing. If its Report is Drifted or NeedsTrialPods, call Apply.
 func (e *Engine) Check(ctx context.Context, c Cluster, w Wish) (Report, error) {
 	return e.withCluster(ctx, c, w, func(r *rollout) error {
 		if err := r.plan(); err != nil {
@@ -67,6 +68,9 @@ func (r *rollout) reportResolving(ctx context.Context, seen round) error {
 			r.report.LoadedReplicas = r.report.Replicas
 			r.report.setRunning("Answering", "the replicas have no metrics, and answer the forwarded zones")
 		}
+		r.replicaAnswers = got.byReplica
+		wereCompared := r.state.ComparedAnswers != "" && r.wish.Gate != GateOff
+		r.report.HasNewAnswers = wereCompared && r.state.ComparedAnswers != digestOf(got.byReplica)
 		r.reportClients()
 	}
 	return ctx.Err()
@@ -77,6 +81,7 @@ type resolution struct {
 	failed     []string // one message per name
 	rtt        time.Duration
 	allQueried bool // every replica was queried for every name
+	byReplica  map[string]answers
 }
 
 // complete reports whether every replica resolves every name.
@@ -88,18 +93,22 @@ const maxParallelQuestions = 10
 
 // resolve sends each query to all replicas, until one fails.
 func resolve(ctx context.Context, a *access, seen round, all []question) resolution {
-	answers := make([]resolution, len(all))
+	results := make([]resolution, len(all))
 	var queries errgroup.Group
 	queries.SetLimit(maxParallelQuestions)
 	for i, q := range all {
 		queries.Go(func() error {
-			answers[i] = queryReplicas(ctx, a, seen, q)
+			results[i] = queryReplicas(ctx, a, seen, q)
 			return nil
 		})
 	}
 	_ = queries.Wait()
-	out := resolution{allQueried: len(seen.Replicas) > 0}
-	for _, got := range answers {
+	out := resolution{allQueried: len(seen.Replicas) > 0, byReplica: map[string]answers{}}
+	for _, got := range results {
+		for replica, byName := range got.byReplica {
+			maps.Copy(byName, out.byReplica[replica])
+			out.byReplica[replica] = byName
+		}
 		out.queried += got.queried
 		out.failed = append(out.failed, got.failed...)
 		out.allQueried = out.allQueried && got.allQueried
@@ -110,7 +119,7 @@ func resolve(ctx context.Context, a *access, seen round, all []question) resolut
 
 // queryReplicas sends one query to all replicas, until one fails.
 func queryReplicas(ctx context.Context, a *access, seen round, q question) resolution {
-	out := resolution{allQueried: true}
+	out := resolution{allQueried: true, byReplica: map[string]answers{}}
 	for _, r := range seen.Replicas {
 		if !r.queryable() {
 			out.allQueried = false
@@ -127,6 +136,7 @@ func queryReplicas(ctx context.Context, a *access, seen round, q question) resol
 			break
 		}
 		out.rtt = p.RTT
+		out.byReplica["pod "+r.pod.Name] = answers{q.Name: p.Answer}
 	}
 	return out
 }

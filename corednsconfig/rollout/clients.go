@@ -3,6 +3,7 @@ package rollout
 import (
 	"context"
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -19,11 +20,22 @@ import (
 // ClientsFailing is the reason of the condition Resolving after that test has failed. Only Apply repeats it, because it creates a pod.
 const ClientsFailing = "ClientsFailing"
 
+// trialFindings are the stored results of the last tests in trial pods. An empty text means that nothing has failed.
+type trialFindings struct {
+	Unanswered        string `json:"unanswered,omitempty"` // by the addresses that clients use
+	UnusableUpstreams string `json:"unusableUpstreams,omitempty"`
+	OtherAnswers      string `json:"otherAnswers,omitempty"`
+	ComparedAnswers   string `json:"comparedAnswers,omitempty"` // the digest of the replicas' answers at that time
+}
+
 // FailedInPod reports whether Resolving is False because of a test that only Apply repeats.
 func (r Report) FailedInPod() bool {
 	reason := r.Condition(Resolving).Reason
-	return reason == ClientsFailing || reason == UpstreamUnusable
+	return reason == ClientsFailing || reason == UpstreamUnusable || reason == OtherAnswer
 }
+
+// NeedsTrialPods reports whether Apply has to repeat these tests.
+func (r Report) NeedsTrialPods() bool { return r.FailedInPod() || r.HasNewAnswers }
 
 // checkClients queries every address that clients use and every upstream, stores the failures, and updates the condition Resolving.
 // If no pod can run, the result remains unknown. Failures never lead to a rollback, because the replicas respond.
@@ -40,6 +52,7 @@ func (r *rollout) checkClients(ctx context.Context) error {
 		addrs = slices.Concat(addrs, r.dns.NodeLocal.Addresses)
 	}
 	why := make([]string, len(addrs))
+	got := make([]answers, len(addrs))
 	var all sync.WaitGroup
 	for i, addr := range addrs {
 		all.Go(func() {
@@ -48,19 +61,28 @@ func (r *rollout) checkClients(ctx context.Context) error {
 				r.cluster.log.Info("the path from clients to cluster DNS was not checked", "address", addr, "err", err)
 				return
 			}
-			why[i] = clientProblem(addr, f)
+			why[i], got[i] = clientProblem(addr, f), f.Answers
 		})
 	}
-	unusable := r.upstreamProblems(parent)
+	unusable, byUpstream := r.queryUpstreams(parent)
 	all.Wait()
 	if err := parent.Err(); err != nil {
 		return err
 	}
-	unanswered := joinProblems(why)
-	if unanswered == r.state.Unanswered && unusable == r.state.UnusableUpstreams {
+	byServer := map[string]answers{}
+	maps.Copy(byServer, r.replicaAnswers)
+	for i, addr := range addrs {
+		byServer[addr.String()] = got[i]
+	}
+	found := trialFindings{
+		Unanswered: joinProblems(why), UnusableUpstreams: unusable,
+		OtherAnswers: r.otherAnswers(byServer, byUpstream), ComparedAnswers: digestOf(r.replicaAnswers),
+	}
+	r.report.HasNewAnswers = false
+	if found == r.state.trialFindings {
 		return nil
 	}
-	r.state.Unanswered, r.state.UnusableUpstreams = unanswered, unusable
+	r.state.trialFindings = found
 	r.reportClients()
 	return r.state.save(parent, r.cluster)
 }
@@ -76,6 +98,9 @@ func (r *rollout) reportClients() {
 	case r.state.UnusableUpstreams != "" && r.wish.Gate != GateOff:
 		r.report.setFalse(Resolving, UpstreamUnusable,
 			"the zones resolve, but not at every upstream: %s. Repair it, or correct spec.rules[].upstreams", r.state.UnusableUpstreams)
+	case r.state.OtherAnswers != "" && r.wish.Gate != GateOff:
+		r.report.setFalse(Resolving, OtherAnswer, "another server answers the zones: %s. If this lasts, a replica has not loaded the rules, "+
+			"or a DNS cache on the nodes or another server block takes the queries", r.state.OtherAnswers)
 	case r.report.FailedInPod():
 		r.report.setTrue(Resolving, "Resolving", "clients get responses again")
 	}

@@ -43,7 +43,7 @@ func TestClientTrialForwardsAllQueries(t *testing.T) {
 }
 
 func TestClientFailuresAreReportedAndCleared(t *testing.T) {
-	v := &rollout{report: newReport(), state: &state{Unanswered: "10.96.0.10 does not answer"}}
+	v := &rollout{report: newReport(), state: &state{trialFindings: trialFindings{Unanswered: "10.96.0.10 does not answer"}}}
 	v.report.setTrue(Resolving, "Resolving", "answered")
 	v.reportClients()
 	if c := v.report.Condition(Resolving); c.Reason != ClientsFailing || v.report.Is(Resolving) {

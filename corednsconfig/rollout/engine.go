@@ -71,6 +71,8 @@ type rollout struct {
 	configMaps []corev1.ConfigMap // mounted by its pods
 	change     dialect.Change     // the planned change
 	state      *state             // stored in the cluster
+
+	replicaAnswers map[string]answers // of the last queries for the forwarded zones
 }
 
 func (r *rollout) notify(reason EventReason, format string, args ...any) {

@@ -47,6 +47,7 @@ type trialResult struct {
 	Output string // the log of a CoreDNS that did not load it
 	// Results of the queries for a cluster name, a missing name, and the forwarded zones.
 	Cluster, Negative, Forwarded probe
+	Answers                      answers // for the forwarded zones
 }
 
 type verdict string
@@ -168,24 +169,30 @@ func examineTrial(ctx context.Context, t trial, dial dialer, ended func(context.
 		return f // it runs, but does not respond at the port of cluster DNS
 	}
 	f.Negative, _ = query(ctx, dial, noSuchService(t.Domain))
-	f.Forwarded = queryAll(ctx, dial, t.Forwarded)
+	f.Forwarded, f.Answers = queryAll(ctx, dial, t.Forwarded)
 	return f
 }
 
-// queryAll returns the result of the first query that fails.
-func queryAll(ctx context.Context, dial dialer, all []question) probe {
+// queryAll returns the result of the first query that fails, and the answers of the others.
+func queryAll(ctx context.Context, dial dialer, all []question) (probe, answers) {
+	results := make([]probe, len(all))
 	var queries errgroup.Group
 	queries.SetLimit(maxParallelQuestions)
-	for _, q := range all {
+	for i, q := range all {
 		queries.Go(func() error {
-			if result, _ := query(ctx, dial, q); !result.OK {
-				return errors.New(result.Why)
+			if results[i], _ = query(ctx, dial, q); !results[i].OK {
+				return errors.New(results[i].Why)
 			}
 			return nil
 		})
 	}
-	if err := queries.Wait(); err != nil {
-		return probe{Why: err.Error()}
+	err := queries.Wait()
+	byName := answers{}
+	for i, q := range all {
+		byName[q.Name] = results[i].Answer
 	}
-	return probe{OK: true}
+	if err != nil {
+		return probe{Why: err.Error()}, byName
+	}
+	return probe{OK: true}, byName
 }

@@ -73,10 +73,13 @@ func (r *rollout) detect(ctx context.Context) error {
 	return nil
 }
 
+// KeptElsewhere is the reason of the condition Validated if another corednsconfig manages the cluster.
+const KeptElsewhere = "KeptElsewhere"
+
 // plan plans the change and runs the static check.
 func (r *rollout) plan() error {
 	if manager := r.state.managedElsewhere(r.platform); manager != "" {
-		r.report.setFalse(Validated, "KeptElsewhere",
+		r.report.setFalse(Validated, KeptElsewhere,
 			"%s: must be selected in only one of the two; if the other no longer exists, delete Secret %s/%s in the cluster",
 			manager, r.dns.Cluster.Namespace, SecretName)
 		r.report.setFalse(Applied, "Refused", "%s", manager)

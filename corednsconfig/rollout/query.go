@@ -50,9 +50,10 @@ func forwarded(zone, name string, rrtype uint16) question {
 
 // probe is the result of a query. It is neither OK nor has a reason if the query could not be sent.
 type probe struct {
-	OK  bool
-	Why string
-	RTT time.Duration
+	OK     bool
+	Why    string
+	RTT    time.Duration
+	Answer string // see answerIn
 }
 
 type dialer func(ctx context.Context) (net.Conn, error)
@@ -77,7 +78,7 @@ func query(ctx context.Context, dial dialer, q question) (probe, error) {
 		return probe{Why: err.Error()}, err
 	}
 	if q.Accept(reply) {
-		return probe{OK: true, RTT: time.Since(start)}, nil
+		return probe{OK: true, RTT: time.Since(start), Answer: answerIn(reply, q.Name)}, nil
 	}
 	message := dns.RcodeToString[reply.Rcode]
 	if reply.Rcode == dns.RcodeSuccess && len(reply.Answer) == 0 {

@@ -135,6 +135,8 @@ type Report struct {
 	Changed bool
 	// Drifted reports whether the configuration differs from the desired one, so that Apply would write it.
 	Drifted bool
+	// HasNewAnswers reports whether the replicas' answers have changed since Apply has compared them with those of the upstreams.
+	HasNewAnswers bool
 	// RolledBack is why this candidate was rolled back, by this call or an earlier one; empty: it was not.
 	RolledBack string
 	// Converged is the time until all replicas had loaded the change; 0: not in this call.

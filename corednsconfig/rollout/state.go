@@ -52,10 +52,7 @@ type state struct {
 	Rejected *rejectedWish `json:"rejected,omitempty"`
 	Entries  []entry       `json:"entries,omitempty"`
 	Loaded   time.Time     `json:"loaded,omitzero"` // when all replicas had loaded Wish
-	// Unanswered describes the last failures of queries to the addresses that clients use; empty: none.
-	Unanswered string `json:"unanswered,omitempty"`
-	// UnusableUpstreams describes the last failures of queries to single upstreams; empty: none.
-	UnusableUpstreams string `json:"unusableUpstreams,omitempty"`
+	trialFindings
 
 	// Secret is the last known version of the Secret. Without a ResourceVersion, it does not exist.
 	Secret corev1.Secret `json:"-"`

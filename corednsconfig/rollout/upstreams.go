@@ -19,53 +19,55 @@ const UpstreamUnusable = "UpstreamUnusable"
 // maxUpstreamTrials is how many of these pods run in a cluster at the same time.
 const maxUpstreamTrials = 4
 
-// upstreamProblems returns a message for each upstream that does not answer one of its zones.
-func (r *rollout) upstreamProblems(ctx context.Context) string {
+// queryUpstreams returns a message for each upstream that does not answer one of its zones, and the answers of all.
+func (r *rollout) queryUpstreams(ctx context.Context) (string, map[netip.AddrPort]answers) {
 	if len(r.dns.Cluster.Addresses) == 0 {
-		return ""
+		return "", nil
 	}
 	queries := r.questionsByUpstream()
 	upstreams := slices.SortedFunc(maps.Keys(queries), netip.AddrPort.Compare)
 	problems := make([]string, len(upstreams))
+	got := make([]answers, len(upstreams))
 	var trials errgroup.Group
 	trials.SetLimit(maxUpstreamTrials)
 	for i, upstream := range upstreams {
 		trials.Go(func() error {
-			problems[i] = r.upstreamProblem(ctx, upstream, queries[upstream])
+			problems[i], got[i] = r.queryUpstream(ctx, upstream, queries[upstream])
 			return nil
 		})
 	}
 	_ = trials.Wait()
-	return joinProblems(problems)
+	byUpstream := map[netip.AddrPort]answers{}
+	for i, upstream := range upstreams {
+		byUpstream[upstream] = got[i]
+	}
+	return joinProblems(problems), byUpstream
 }
 
-// questionsByUpstream omits rules with a single upstream, which the replicas have already queried.
 func (r *rollout) questionsByUpstream() map[netip.AddrPort][]question {
 	queries := map[netip.AddrPort][]question{}
 	for _, q := range r.questions() {
-		upstreams := upstreamsOf(r.wish.Forwards, q.Zone)
-		if len(upstreams) == 1 {
-			continue
-		}
-		for _, upstream := range upstreams {
+		for _, upstream := range upstreamsOf(r.wish.Forwards, q.Zone) {
 			queries[upstream] = append(queries[upstream], q)
 		}
 	}
 	return queries
 }
 
-func (r *rollout) upstreamProblem(ctx context.Context, upstream netip.AddrPort, queries []question) string {
+func (r *rollout) queryUpstream(ctx context.Context, upstream netip.AddrPort, queries []question) (problem string, _ answers) {
 	ctx, cancel := context.WithTimeout(ctx, r.opts.Trial)
 	defer cancel()
 	result, err := r.tryInPod(ctx, r.upstreamTrial(upstream, queries))
 	if err != nil || !result.Cluster.OK {
 		r.cluster.log.Info("an upstream was not checked", "upstream", upstream, "err", err, "because", result.Cluster.Why)
-		return ""
+		return "", nil
 	}
-	if result.Forwarded.OK {
-		return ""
+	// The replicas have shown that a zone's only upstream works. A NetworkPolicy may keep other pods from it.
+	hasAlternative := func(q question) bool { return len(upstreamsOf(r.wish.Forwards, q.Zone)) > 1 }
+	if !result.Forwarded.OK && slices.ContainsFunc(queries, hasAlternative) {
+		problem = fmt.Sprintf("upstream %s: %s", upstream, result.Forwarded.Why)
 	}
-	return fmt.Sprintf("upstream %s: %s", upstream, result.Forwarded.Why)
+	return problem, result.Answers
 }
 
 // upstreamTrial returns a configuration that forwards the queries to one upstream, and all others to the cluster's DNS.

@@ -287,6 +287,7 @@ func (h *podCluster) clientsFail(t *testing.T) {
 	}
 	want(t, r, map[string]string{rollout.Resolving: "False/ClientsFailing"})
 	port("53")
+	h.answersFromElsewhere(t, e)
 	err = stack.Eventually(t.Context(), time.Minute, func(context.Context) error {
 		if r, err = e.Apply(t.Context(), h.cluster(), h.desired()); err == nil && !r.Is(rollout.Resolving) {
 			err = errors.New(r.Condition(rollout.Resolving).Message)
@@ -299,6 +300,29 @@ func (h *podCluster) clientsFail(t *testing.T) {
 	if r, err = e.Remove(t.Context(), h.cluster()); err != nil {
 		t.Fatalf("%v\n%s", err, show(r))
 	}
+}
+
+// answersFromElsewhere sends the queries of pods to a server with the public zone, like an unknown cache on the node.
+func (h *podCluster) answersFromElsewhere(t *testing.T, e *rollout.Engine) {
+	t.Helper()
+	public := startUpstream(t, netip.AddrPortFrom(h.HostIP, 10054), map[string]string{
+		"kubernetes.default.svc.cluster.local": "10.96.0.1", "app.w1." + baseDomain: "203.0.113.1",
+	})
+	nft := func(command string) {
+		if _, err := h.Exec(t.Context(), "nft", command); err != nil {
+			t.Fatal(err)
+		}
+	}
+	nft("add table ip elsewhere")
+	defer nft("delete table ip elsewhere")
+	nft("add chain ip elsewhere queries { type nat hook prerouting priority -110; }")
+	nft(fmt.Sprintf("add rule ip elsewhere queries ip daddr %s udp dport 53 dnat to %s", h.DNSIP, public.addr))
+	r, err := e.Apply(t.Context(), h.cluster(), h.desired())
+	if err != nil {
+		t.Fatalf("%v\n%s", err, show(r))
+	}
+	t.Log(show(r))
+	want(t, r, map[string]string{rollout.Loaded: "True", rollout.Resolving: "False/OtherAnswer"})
 }
 
 // customKey uses a Corefile that imports coredns-custom. The Corefile itself must not change.
