@@ -106,6 +106,22 @@ func TestBINDAcceptsTheConfiguration(t *testing.T) {
 	})
 }
 
+// The name of a classless reverse zone (RFC 2317) has a slash, which is invalid in the names of files and objects.
+func TestZoneNamesCanHaveASlash(t *testing.T) {
+	r := render(t, chartDir(t, "nameserver"), "testdata/nameserver/least.yaml",
+		"--set-json", `secondaryZones={"0/25.0.0.10.in-addr.arpa": ["10.0.0.53"], "example.com": ["10.0.0.53"]}`,
+		"--set-json", `zones={"128/25.0.0.10.in-addr.arpa": {"nameServers": [{"hostname": "ns1.example.net"}]}}`)
+	conf := all[corev1.ConfigMap](r, "ConfigMap")[0].Data["named.conf"]
+	for _, want := range []string{`file "0%2F25.0.0.10.in-addr.arpa.db";`, `file "example.com.db";`} {
+		if !strings.Contains(conf, want) {
+			t.Errorf("named.conf lacks %s:\n%s", want, conf)
+		}
+	}
+	if z := get[v1alpha1.DNSZone](r, "DNSZone", "edge-nameserver-128-25.0.0.10.in-addr.arpa"); !strings.HasPrefix(z.Spec.ZoneName, "128/25.") {
+		t.Errorf("zoneName is %q", z.Spec.ZoneName)
+	}
+}
+
 func TestTheNameserverChartRefusesWrongValues(t *testing.T) {
 	expectRejected(t, "nameserver", "testdata/nameserver/least.yaml", []wrong{
 		{`image.repository=`, "repository"},

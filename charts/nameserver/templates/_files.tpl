@@ -26,7 +26,7 @@ named.conf: |
   };
   {{- range $zone, $primaries := .Values.secondaryZones }}
   zone {{ $zone | quote }} {
-      type secondary; file {{ printf "%s.db" $zone | quote }};
+      type secondary; file {{ printf "%s.db" $zone | replace "/" "%2F" | quote }};
       primaries { {{ join "; " $primaries }}; };
       max-refresh-time 60;                        # a notification reaches one of the servers
   };

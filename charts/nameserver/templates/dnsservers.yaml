@@ -38,7 +38,7 @@ spec:
 apiVersion: dns.spokedns.io/v1alpha1
 kind: DNSZone
 metadata:
-  name: {{ $name }}-{{ $zone }}
+  name: {{ $name }}-{{ replace "/" "-" $zone }}
   namespace: {{ $.Release.Namespace | toYaml }}
   labels:
     {{- include "nameserver.labels" (list $ "") | nindent 4 }}

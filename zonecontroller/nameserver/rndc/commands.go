@@ -78,6 +78,10 @@ func configCommand(verb string, z Zone, conf []clause.Statement) (string, error)
 	if err != nil {
 		return "", err
 	}
+	name, _, _ := strings.Cut(args, " ")
+	if strings.Contains(name, "/") { // these commands have the syntax of named.conf, in which a slash ends a word
+		args = `"` + name + `"` + strings.TrimPrefix(args, name)
+	}
 	block, err := clause.Block(conf...)
 	if err != nil {
 		return "", fmt.Errorf("zone %s: %w", z.Name, err)
