@@ -77,8 +77,14 @@ func testBINDAcceptsAllCommands(t *testing.T, v stack.BINDVersion) {
 		if err := step.do(); err != nil {
 			t.Errorf("%s: %v", step.name, err)
 		}
-		if got := step.then(); got != step.want {
-			t.Errorf("after %s: %q, want %q", step.name, got, step.want)
+		hasEffect := func(context.Context) error { // BIND responds to thaw before it has loaded the zone
+			if got := step.then(); got != step.want {
+				return fmt.Errorf("after %s: %q, want %q", step.name, got, step.want)
+			}
+			return nil
+		}
+		if err := stack.Eventually(ctx, stack.Patience, hasEffect); err != nil {
+			t.Error(err)
 		}
 	}
 	if err := c.Retransfer(ctx, z); err == nil {
