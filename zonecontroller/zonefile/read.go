@@ -34,7 +34,7 @@ type Content struct {
 	Keys []*dns.DNSKEY   // if the zone is signed
 	Left []Left          // records that DNS servers would not load
 
-	Warnings []string // about input that has a clear meaning, but that BIND reads differently or rejects
+	Warnings []string // about input that is probably a mistake, or that BIND reads differently or rejects
 }
 
 // Read parses a zone file (RFC 1035 §5) like BIND, including $TTL, $GENERATE and units of time. Errors have the file
@@ -82,6 +82,7 @@ type reader struct {
 	groups              int // number of all groups
 	left                []Left
 	warnings            []string
+	targets             []relativeTarget
 }
 
 type record struct {
@@ -275,6 +276,7 @@ func (r *reader) content() (Content, error) {
 		return Content{}, err
 	}
 	r.replaceUnset()
+	r.warnOfMissingDots()
 	c := Content{Zone: zone, Left: r.left, Warnings: r.warnings}
 	automatic := slices.ContainsFunc(r.records, func(r record) bool {
 		soa, ok := r.RR.(*dns.SOA)

@@ -242,3 +242,33 @@ func TestEscapedNames(t *testing.T) {
 		t.Errorf("%v, want %v", got.Sets, want)
 	}
 }
+
+func TestCloudAliasesAreSkipped(t *testing.T) {
+	for _, line := range []string{"shop 60 AWS ALIAS A lb.example.net. Z123 false", "shop 60 AZURE ALIAS CNAME /subscriptions/1/profiles/a"} {
+		c, err := parse(start+line+"\n TXT AWS ALIAS\n", "example.org", nil)
+		if err != nil || len(c.Left) != 1 || c.Left[0].Key.String() != "shop.example.org ALIAS" || len(c.Sets) != 3 {
+			t.Errorf("%s: %+v, %v", line, c, err)
+		}
+	}
+}
+
+func TestTargetsWithoutAFinalDotGetAWarning(t *testing.T) {
+	for lines, want := range map[string]string{
+		"www CNAME shop.example.com":                   `db:4: "shop.example.com" has no final dot`,
+		"@ MX 10 mail.example.org":                     `"mail.example.org.example.org."`,
+		"@ HTTPS 1 lb.example.net alpn=h2":             `"lb.example.net.example.org."`,
+		"www CNAME shop.example.com.":                  "",
+		"www CNAME shop":                               "",
+		"www TXT example.com":                          "",
+		"1 CNAME 1.0/25":                               "",
+		"www CNAME shop.EU\n*.eu A 192.0.2.1":          "",
+		"www CNAME shop.eu\neu NS ns.example.net.":     "",
+		"$ORIGIN .\nwww.example.org CNAME example.com": "",
+	} {
+		c, err := parse(start+lines+"\n", "example.org", nil)
+		got := strings.Join(c.Warnings, "\n")
+		if err != nil || !strings.Contains(got, want) || (got == "") != (want == "") {
+			t.Errorf("%s: got %q, %v; want %q", lines, got, err, want)
+		}
+	}
+}

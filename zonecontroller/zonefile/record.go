@@ -31,6 +31,12 @@ func (r *reader) record(p *position, e entry) error {
 		return errors.New("must have a name at the beginning of the line, because there is none before it")
 	}
 	h, values, err := readHead(words)
+	if err != nil && isCloudAlias(words) {
+		key := backend.Key{Name: strings.TrimSuffix(p.owner, "."), Type: "ALIAS"}
+		why := "only the cloud's DNS service can answer an alias: replace it with a CNAME, or with the addresses of its target"
+		r.left = append(r.left, Left{key, fmt.Sprintf("%s:%d: %s", p.file, p.line, why)})
+		return nil
+	}
 	if unknown, ok := errors.AsType[*unknownType](err); ok && unknown.alone {
 		key := backend.Key{Name: strings.TrimSuffix(p.owner, "."), Type: unknown.text}
 		r.left = append(r.left, Left{key, fmt.Sprintf("%s:%d: %v that DNS servers hand out", p.file, p.line, err)})
@@ -47,7 +53,14 @@ func (r *reader) record(p *position, e entry) error {
 		}
 		value.WriteString(v.String())
 	}
+	r.noteTarget(p, h.typ, values)
 	return r.add(p, p.owner, h, value.String(), r.group)
+}
+
+// isCloudAlias reports whether the words after a name are an alias in an export of Route 53 (by cli53) or Azure DNS.
+func isCloudAlias(words []word) bool {
+	i := slices.Index(words, word{text: "ALIAS"})
+	return i > 0 && slices.Contains([]string{"AWS", "AZURE"}, words[i-1].text)
 }
 
 // absolute returns an absolute name with a trailing dot.
