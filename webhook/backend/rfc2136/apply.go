@@ -145,10 +145,13 @@ func (r *run) probe(ctx context.Context, code wire.Rcode) error {
 	r.probed = true
 	r.message.Reset()
 	answer, err := r.send(ctx, r.message)
-	if err == nil && answer == code {
-		err = r.responseError("update", code)
+	if err != nil || answer != code {
+		return err
 	}
-	return err
+	if code == wire.Refused {
+		return fmt.Errorf("%w, or the zone is frozen", r.responseError("update", code))
+	}
+	return r.responseError("update", code)
 }
 
 // resolve handles a message of n units in which a prerequisite failed: it reads the zone and compares all pending units with it. If the

@@ -61,8 +61,12 @@ func (s *session) responseError(action string, code wire.Rcode) error {
 	return &responseError{kind, text}
 }
 
+// maxRecordsPerType is BIND's default limit for the records of an RRset.
+const maxRecordsPerType = 100
+
 // unitResponseError explains the response code for a unit (changes that are made together) that was alone in its message. If a name is not
-// a valid host name, BIND responds with REFUSED, as for a key without permission.
+// a valid host name, BIND responds with REFUSED, as for a key without permission. For too many records, it responds with SERVFAIL,
+// as for a full disk.
 func (s *session) unitResponseError(u *unit, code wire.Rcode) error {
 	if code == wire.Refused {
 		for _, c := range u.changes {
@@ -70,6 +74,12 @@ func (s *session) unitResponseError(u *unit, code wire.Rcode) error {
 				return &responseError{backend.Rejected, fmt.Sprintf("refused by %s (REFUSED): %s is no host name, "+
 					"and BIND accepts such names only if the zone has `check-names ignore;`", s.server.addr, name)}
 			}
+		}
+	}
+	for _, c := range u.changes {
+		if code == wire.ServFail && c.New != nil && len(c.New.Values) > maxRecordsPerType {
+			return &responseError{backend.Rejected, fmt.Sprintf("refused by %s (SERVFAIL): %s has %d records, "+
+				"and BIND accepts only %d unless `max-records-per-type` is raised", s.server.addr, c.Key(), len(c.New.Values), maxRecordsPerType)}
 		}
 	}
 	return s.responseError("update", code)
