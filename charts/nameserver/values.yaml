@@ -59,7 +59,7 @@ tsig:
   # Secret with the key statement for updates and transfers in the entry "key". Default: the first installation creates one, which
   # is kept.
   existingSecret: ""
-  # Secret with additional key statements in the entry "key", for secondaryZones.
+  # Secret with additional key statements in the entry "key", for secondaryZones and updateKeys. Restart the servers after a change.
   moreSecret: ""
 
 control:

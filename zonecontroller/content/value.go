@@ -4,7 +4,10 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strconv"
 	"strings"
+
+	"github.com/miekg/dns"
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
@@ -25,6 +28,10 @@ func Types() []string {
 // Value returns the canonical form of a value in a DNSRecord, as defined by backend.Canonical or rfc2136.Presentation.
 // target is the name in a value of type CNAME, MX, NAPTR, NS, PTR or SRV, and otherwise "".
 func Value(typ, value string) (canonical, target string, err error) {
+	if typ == "PTR" && strings.Contains(value, `\`) {
+		canonical, err = serviceInstance(value)
+		return canonical, canonical, err
+	}
 	switch typ {
 	case "TXT":
 		text := backend.Text(value)
@@ -45,6 +52,34 @@ func Value(typ, value string) (canonical, target string, err error) {
 		err = checkDigest(value, canonical)
 	}
 	return canonical, "", err
+}
+
+// serviceInstance parses a PTR value whose first label is free text with escapes, as in DNS-SD (RFC 6763 §4.1.1).
+func serviceInstance(value string) (string, error) {
+	instance, service, _ := strings.Cut(value, ".")
+	service, err := hostname(service)
+	if err == nil && hasOnlyDecimalEscapes(instance) {
+		header := dns.RR_Header{Name: "x.", Rrtype: dns.TypePTR, Class: dns.ClassINET}
+		sets, err := rfc2136.Sets("x", []dns.RR{&dns.PTR{Hdr: header, Ptr: instance + "." + service + "."}})
+		i := slices.IndexFunc(sets, func(set backend.RRset) bool { return set.Type == "PTR" })
+		if err == nil && i >= 0 {
+			return sets[i].Values[0], nil
+		}
+	}
+	return "", fmt.Errorf(`%q: must be a complete name with escapes only in its first label, as in front\032desk._ipp._tcp.example.org`, value)
+}
+
+// hasOnlyDecimalEscapes reports whether each backslash is followed by the three digits of a byte.
+func hasOnlyDecimalEscapes(label string) bool {
+	for _, rest := range strings.Split(label, `\`)[1:] {
+		if len(rest) < 3 {
+			return false
+		}
+		if _, err := strconv.ParseUint(rest[:3], 10, 8); err != nil {
+			return false
+		}
+	}
+	return true
 }
 
 // checkDigest rejects a DS value whose digest has the wrong length for its type. A server would reject the whole update.

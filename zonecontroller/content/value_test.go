@@ -69,3 +69,19 @@ func FuzzFQDN(f *testing.F) {
 		}
 	})
 }
+
+func TestPTRValuesCanNameServiceInstances(t *testing.T) {
+	for value, want := range map[string]string{
+		`Front\032Desk._ipp._tcp.Example.org.`:      `front\032desk._ipp._tcp.example.org`,
+		`\065\046b.example.org`:                     `a\046b.example.org`,
+		`a\032b`:                                    "",
+		`a\300.example.org`:                         "",
+		`a\.b.example.org`:                          "",
+		`a.b\032c.example.org`:                      "",
+		strings.Repeat(`\032`, 64) + ".example.org": "",
+	} {
+		if got, _, err := content.Value("PTR", value); got != want || (err != nil) != (want == "") {
+			t.Errorf("%s: got %q, %v; want %q", value, got, err, want)
+		}
+	}
+}

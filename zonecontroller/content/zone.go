@@ -76,6 +76,8 @@ func Zone(z *v1alpha1.DNSZone) ([]backend.RRset, []Fault) {
 	if _, err := Members(z); err != nil {
 		addFault("", "%v", err)
 	}
+	_, keyFaults := UpdateKeys(z)
+	faults = append(faults, keyFaults...)
 	if len(faults) > 0 {
 		return nil, faults
 	}

@@ -44,6 +44,36 @@ func (d *desired) hiddenText() string {
 	return hiddenBy(keys[0], d.hidden[keys[0]]) + more
 }
 
+// hiddenForeignText describes the RRsets of other programs that child zones hide, or returns "".
+func (p *plan) hiddenForeignText(primaries []*primary) string {
+	if len(p.children) == 0 {
+		return ""
+	}
+	hidden := map[backend.Key]*v1alpha1.DNSZone{}
+	for _, s := range primaries {
+		maps.Copy(hidden, p.children.Hide(p.soa.Name, withoutDelegations(s.live)))
+	}
+	keys := slices.DeleteFunc(slices.SortedFunc(maps.Keys(hidden), content.CompareKeys), p.ours)
+	if len(keys) == 0 {
+		return ""
+	}
+	child := hidden[keys[0]]
+	keys = slices.DeleteFunc(keys, func(key backend.Key) bool { return hidden[key] != child })
+	return fmt.Sprintf("the zone %s of DNSZone %s hides records of other programs: %s; let these programs write to that zone, "+
+		"check that it has the records, and delete them in %s", child.Spec.ZoneName, keyOf(child), listKeys(keys), p.soa.Name)
+}
+
+// withoutDelegations omits NS records, DS records and glue, which a parent zone needs even at and below the name of a child zone.
+func withoutDelegations(sets []backend.RRset) []backend.RRset {
+	isGlue := map[backend.Key]bool{}
+	for i := range sets {
+		maps.Copy(isGlue, glue(sets[i].Name, sets[i:i+1]))
+	}
+	return slices.DeleteFunc(slices.Clone(sets), func(set backend.RRset) bool {
+		return set.Type == "NS" || set.Type == "DS" || isGlue[set.Key]
+	})
+}
+
 func hiddenBy(key backend.Key, z *v1alpha1.DNSZone) string {
 	return fmt.Sprintf(
 		"%s is answered from the zone %s of DNSZone %s on the same server: put the record into that zone, or delete that DNSZone",

@@ -61,8 +61,8 @@ type DNS interface {
 	Close() error
 }
 
-// Server is a DNS server. The controller also uses the methods Retransfer and Controls of *nameserver.Server, and Connections and
-// Verbatim of *rfc2136.Zones, if they exist.
+// Server is a DNS server. The controller also uses the methods Retransfer, Controls, EnsureAndReport and CheckFrozen of
+// *nameserver.Server, and Connections and Verbatim of *rfc2136.Zones, if they exist.
 type Server struct {
 	Nameserver
 	DNS DNS

@@ -63,7 +63,8 @@ func (e *Events) record(r *v1alpha1.DNSRecord, note string) {
 func (e *Events) write(o runtime.Object, reason, note string) {
 	kind := corev1.EventTypeNormal
 	switch reason {
-	case EventLost, EventBehind, EventDiffer, EventOrphaned, EventNotAccepted, EventRecord, EventNewKeys, EventUnsigned, EventRefused:
+	case EventLost, EventBehind, EventDiffer, EventOrphaned, EventNotAccepted, EventRecord, EventNewKeys, EventUnsigned, EventRefused,
+		EventKeysRemoved:
 		kind = corev1.EventTypeWarning
 	}
 	e.recorder.Eventf(o, nil, kind, reason, "Publish", "%s", note)

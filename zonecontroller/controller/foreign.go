@@ -122,6 +122,9 @@ func (r *reconciliation) copyForEmpty(
 	others := slices.Clone(secondaries)
 	for _, l := range leaving {
 		others = append(others, &l.zoneServer)
+		if l.role == v1alpha1.Primary {
+			l.beforeFill, _, _ = l.copyOf(ctx) // handOver reports errors
+		}
 	}
 	from := r.findCopy(ctx, primaries, others)
 	for _, p := range primaries {
@@ -130,7 +133,12 @@ func (r *reconciliation) copyForEmpty(
 	if len(withForeign(primaries)) > 0 {
 		return from
 	}
-	return r.withArchive(ctx, from, primaries)
+	from = r.withArchive(ctx, from, primaries)
+	isNewZone := r.state.serial == 0 && from.live == nil && from.err == nil
+	if isNewZone {
+		return r.copyFromParent(ctx, primaries)
+	}
+	return from
 }
 
 // findCopy returns the content of another primary, or else the latest copy on one of the other servers. A secondary keeps lost

@@ -99,6 +99,9 @@ func (r *reconciliation) unreplaced(primaries, serving []*primary) error {
 // read returns the content of a leaving server, with unreplaced as the error. Both results are nil if the server has nothing to keep.
 func (l *leavingServer) read(ctx context.Context, unreplaced error) ([]backend.RRset, error) {
 	live, soa, err := l.copyOf(ctx)
+	if err != nil || rfc2136.Newer(l.serial, soa.Serial) {
+		l.resetAt = l.now
+	}
 	gone := (*rfc2136.NotServed)(nil)
 	switch {
 	case err == nil:
@@ -128,13 +131,10 @@ func (l *leavingServer) handOver(ctx context.Context, plan *plan, serving []*pri
 		return exact.err
 	}
 	foreign := foreignSets(exact.live, plan.ours)
-	// An unchanged RRset is copied only once, because later edits or deletions on the new primary are intended.
-	pending := maps.Clone(foreign)
-	maps.DeleteFunc(pending, func(key backend.Key, set *backend.RRset) bool { return sameValues(l.handedOver[key], set) })
 	var lacking []backend.Key
 	busy := false
 	for _, p := range serving {
-		keys, copied, err := p.takeOver(ctx, l, pending)
+		keys, copied, err := p.takeOver(ctx, plan, l, foreign)
 		if err != nil {
 			return err
 		}
@@ -168,10 +168,10 @@ func (p *primary) has(key backend.Key) bool {
 	return slices.ContainsFunc(p.live, func(s backend.RRset) bool { return s.Key == key })
 }
 
-// takeOver copies RRsets from a leaving primary to p. It returns the RRsets that p still lacks, and whether it has sent any changes.
-// Existing values are only replaced if they were copied from the leaving primary before.
+// takeOver makes on p what other programs have changed on a leaving primary, whose foreign RRsets are sets. It returns the RRsets that
+// still differ, and whether it has sent any changes.
 func (p *primary) takeOver(
-	ctx context.Context, from *leavingServer, sets map[backend.Key]*backend.RRset,
+	ctx context.Context, plan *plan, from *leavingServer, sets map[backend.Key]*backend.RRset,
 ) (lacking []backend.Key, copied bool, err error) {
 	zone := p.zone.Spec.ZoneName
 	live, soa, err := transfer(ctx, p.conn.DNS, zone)
@@ -181,17 +181,9 @@ func (p *primary) takeOver(
 	if err != nil {
 		return nil, false, fmt.Errorf("%s: %w", p.name, err)
 	}
-	has := allSets(live)
-	changes := restoration(has, sets)
-	for key, set := range sets {
-		switch old := has[key]; {
-		case old == nil || sameValues(old, set):
-		case sameValues(from.handedOver[key], old):
-			changes = append(changes, backend.Change{Old: old, New: set})
-		default:
-			lacking = append(lacking, key)
-		}
-	}
+	has := foreignSets(live, plan.ours)
+	from.updateShared(p, sets, has)
+	changes, lacking := handOverChanges(sets, has, from.handedOver, from.sharedWith(p))
 	if len(changes) == 0 {
 		return lacking, false, nil
 	}
@@ -201,7 +193,45 @@ func (p *primary) takeOver(
 		}
 		lacking = append(lacking, e.Key)
 	}
+	for _, c := range changes {
+		switch {
+		case slices.Contains(lacking, c.Key()):
+		case c.New == nil:
+			delete(has, c.Key())
+			p.Log.Info("record deleted, because another program has deleted it on the former primary",
+				"server", p.name, "former", from.name, "record", c.Key().String(), "values", c.Old.Values)
+		default:
+			has[c.Key()] = c.New
+		}
+	}
+	from.updateShared(p, sets, has)
 	return lacking, true, nil
+}
+
+// handOverChanges returns the changes for the foreign RRsets of a selected primary, and the RRsets that conflict with those of a leaving
+// primary. Values are only replaced if they were handed over before, and only deleted if both primaries had them.
+func handOverChanges(leaving, selected, handedOver, shared map[backend.Key]*backend.RRset) ([]backend.Change, []backend.Key) {
+	// An unchanged RRset is copied only once, because later edits or deletions on the new primary are intended.
+	pending := maps.Clone(leaving)
+	maps.DeleteFunc(pending, func(key backend.Key, set *backend.RRset) bool { return sameValues(handedOver[key], set) })
+	for _, set := range deletedOn(selected, leaving, shared) {
+		delete(pending, set.Key)
+	}
+	changes := restoration(selected, pending)
+	var conflicts []backend.Key
+	for key, set := range pending {
+		switch old := selected[key]; {
+		case old == nil || sameValues(old, set):
+		case sameValues(handedOver[key], old):
+			changes = append(changes, backend.Change{Old: old, New: set})
+		default:
+			conflicts = append(conflicts, key)
+		}
+	}
+	for _, set := range deletedOn(leaving, selected, shared) {
+		changes = append(changes, backend.Change{Old: set})
+	}
+	return content.Units(changes), conflicts
 }
 
 // distinguish returns errSameServer if p and a leaving primary with the same serial are one server. Comparing addresses is not enough,

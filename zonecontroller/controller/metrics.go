@@ -94,7 +94,7 @@ func (m *Metrics) Collect(metrics chan<- prometheus.Metric) {
 	gauge(m.zones, sum.zones)
 	for _, reason := range []string{
 		ReasonServersFailing, ReasonPrimariesDiffer, ReasonZoneRefused, ReasonLedger, v1alpha1.ReasonHidden,
-		v1alpha1.ReasonDuplicateZone, ReasonRestoring, ReasonHeld,
+		v1alpha1.ReasonDuplicateZone, ReasonRestoring, ReasonHeld, ReasonFrozen, ReasonUnknownKey,
 	} {
 		gauge(m.degraded, sum.degraded[reason], reason)
 	}

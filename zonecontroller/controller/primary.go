@@ -206,6 +206,10 @@ func (c *Controller) lockFilling(zone string) (unlock func()) {
 func (r *reconciliation) setStates(primaries []*primary) (healed bool) {
 	for _, p := range primaries {
 		r.state.noteSerial(p.serial)
+		if isFrozen(p.err) && !p.lost {
+			p.set(v1alpha1.Serving, p.err.Error(), p.now)
+			continue
+		}
 		if p.err != nil {
 			p.setFailed(p.err)
 			continue

@@ -93,6 +93,10 @@ func (p *primary) apply(ctx context.Context, plan *plan, changes []backend.Chang
 		}
 	}
 	err := p.conn.DNS.Apply(ctx, p.zone.Spec.ZoneName, changes)
+	if frozen := p.frozenError(ctx, err); frozen != nil {
+		p.err = frozen
+		return false
+	}
 	for _, e := range backend.Errors(err) {
 		if e.Key == (backend.Key{}) {
 			p.err = e

@@ -21,6 +21,8 @@ const (
 	ReasonLedger          = "Ledger"          // Degraded: the ledger cannot be written, so no new records are published
 	ReasonRestoring       = "Restoring"       // Degraded: DNSRecords are missing after a restore, and their records are still kept
 	ReasonHeld            = "Held"            // Degraded: an edit is probably a mistake, so what it would remove is kept
+	ReasonFrozen          = "Frozen"          // Degraded: an administrator has suspended updates on a primary, and changes are waiting
+	ReasonUnknownKey      = "UnknownKey"      // Degraded: a primary does not have a key of updateKeys
 )
 
 // Reasons of a DNSRecord's condition Ready. Package content returns further reasons for invalid records.
@@ -58,11 +60,12 @@ const (
 	EventLost        = "Lost"        // a server no longer serves the zone
 	EventBehind      = "Behind"      // a secondary does not receive changes
 	EventDiffer      = "PrimariesDiffer"
-	EventLeft        = "Left"     // the zone was removed from a server
-	EventOrphaned    = "Orphaned" // the removal was given up, and the server still has the zone
-	EventArchived    = "Archived" // the records of other programs were saved before the zone was removed
-	EventNewKeys     = "NewKeys"  // a primary signs with keys that the parent zone cannot know
-	EventUnsigned    = "Unsigned" // signing was switched off
+	EventLeft        = "Left"        // the zone was removed from a server
+	EventOrphaned    = "Orphaned"    // the removal was given up, and the server still has the zone
+	EventArchived    = "Archived"    // the records of other programs were saved before the zone was removed
+	EventNewKeys     = "NewKeys"     // a primary signs with keys that the parent zone cannot know
+	EventUnsigned    = "Unsigned"    // signing was switched off
+	EventKeysRemoved = "KeysRemoved" // TSIG keys have lost their access to the zone
 	EventRefused     = "ServersFailing"
 	EventNotAccepted = "NotAccepted"
 	EventRecord      = "NotPublished" // a record cannot be published

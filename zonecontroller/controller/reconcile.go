@@ -173,6 +173,7 @@ func (r *reconciliation) serve(ctx context.Context) (result, error) {
 		r.writeStatus(r.status(selected, []readiness{{reason: ReasonLedger, message: text}}, ""))
 		return result{}, fmt.Errorf("write the ledger: %w", err)
 	}
+	r.noteShared(plan, primaries, leaving)
 	r.restore(ctx, plan, primaries, secondaries)
 	forEach(primaries, func(p *primary) { p.publish(ctx, plan, settings, r.state.serial) })
 	r.state.notePublished(plan, primaries)

@@ -164,6 +164,8 @@ func (p *plan) readiness(key backend.Key, primaries []*primary) readiness {
 // readiness returns the result for an RRset on one primary.
 func (p *primary) readiness(key backend.Key) readiness {
 	failed, wrong := p.failed[key], p.wrong[key]
+	mayHaveChanged := p.toVerify[key] || p.serial == 0 || p.lost
+	isVerified := p.updated && p.toVerify[key] && wrong == nil // then p.err is about other RRsets
 	switch {
 	case failed != nil && backend.KindOf(failed) == backend.Conflict:
 		return readiness{reason: v1alpha1.ReasonConflict, message: fmt.Sprintf("%s: %v", p.name, failed)}
@@ -171,7 +173,9 @@ func (p *primary) readiness(key backend.Key) readiness {
 		return readiness{reason: ReasonServerUnreachable, message: fmt.Sprintf("%s: %v", p.name, failed)}
 	case failed != nil:
 		return readiness{reason: ReasonRefused, message: fmt.Sprintf("%s: %v", p.name, failed)}
-	case p.err != nil && (p.toVerify[key] || p.serial == 0 || p.lost): // otherwise its answers have not changed
+	case isFrozen(p.err) && mayHaveChanged:
+		return readiness{reason: ReasonRefused, message: fmt.Sprintf("%s: %v", p.name, p.err)}
+	case p.err != nil && mayHaveChanged && !isVerified:
 		return readiness{reason: ReasonServerUnreachable, message: fmt.Sprintf("%s: %v", p.name, p.err)}
 	case wrong != nil:
 		return readiness{reason: ReasonNotAnswered, message: fmt.Sprintf("%s accepted it, but does not answer it: %v", p.name, wrong)}

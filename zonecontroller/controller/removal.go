@@ -35,6 +35,8 @@ type leavingServer struct {
 	ledger    types.UID
 	successor *successor // may be nil
 	catalog   string     // catalog zone because of which the server keeps the zone
+
+	beforeFill []backend.RRset // the content of a primary before the zone was created on other primaries in this reconciliation
 }
 
 // remove removes a zone that is being deleted from all servers, and then its finalizer.

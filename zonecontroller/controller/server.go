@@ -124,12 +124,15 @@ func describe(s *v1alpha1.DNSServer, h nameserver.Health, err error, zones int, 
 	if h.Control != nil {
 		problems = append(problems, controlled)
 	}
-	if s.DeletionTimestamp != nil {
-		addProblem(ReasonInUse, "it is being deleted, and still has %d zones", zones)
-	}
 	ready := readiness{ready: true, reason: ReasonUsable, message: "zones can be on it"}
 	if len(problems) > 0 {
 		ready = problems[0]
+	}
+	if s.DeletionTimestamp != nil {
+		ready = readiness{reason: ReasonInUse, message: fmt.Sprintf("it is being deleted, and still has %d zones", zones)}
+		for _, p := range problems {
+			ready.message += "; " + p.message
+		}
 	}
 	setCondition(&status.Conditions, s.Generation, now, v1alpha1.Reachable, reachable)
 	setCondition(&status.Conditions, s.Generation, now, v1alpha1.Controlled, controlled)

@@ -13,6 +13,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
+	"github.com/spokedns/spokedns/zonecontroller/content"
 	"github.com/spokedns/spokedns/zonecontroller/nameserver"
 )
 
@@ -148,6 +149,7 @@ func newSettings(z *v1alpha1.DNSZone, primaries []*primary, secondaries []*zoneS
 		Zone: z.Spec.ZoneName, DNSSECPolicy: z.Spec.DNSSECPolicy,
 		AllowTransfer: slices.Clone(z.Spec.AllowTransfer), AlsoNotify: slices.Clone(z.Spec.AlsoNotify),
 	}}
+	s.UpdateKeys, _ = content.UpdateKeys(z) // the zone is accepted
 	invalidate := func(at time.Time) {
 		if at.After(s.invalidatedAt) {
 			s.invalidatedAt = at
@@ -192,9 +194,9 @@ func (s *serverState) hasSettings(want *settings) bool {
 }
 
 // settingsAreFresh reports whether the settings were written recently, and after they were last invalidated: host names
-// can get other addresses, and users can edit zones on the server.
+// can get other addresses, and users can edit zones on the server. They can also add a missing key at any time.
 func (s *serverState) settingsAreFresh(want *settings, now time.Time) bool {
-	return now.Sub(s.settingsAt) < resync && !want.invalidatedAt.After(s.settingsAt)
+	return now.Sub(s.settingsAt) < resync && !want.invalidatedAt.After(s.settingsAt) && len(s.unknownKeys) == 0
 }
 
 // errControlPaused is returned instead of waiting for a control channel that does not respond, which would delay every
@@ -222,7 +224,7 @@ func (s *zoneServer) ensure(ctx context.Context, want *settings, first nameserve
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.Call)
 	defer cancel()
-	changed, err := s.conn.Ensure(ctx, want.ZoneConfig, first)
+	changed, err := s.writeSettings(ctx, want, first)
 	if err != nil {
 		if !errors.As(err, new(*nameserver.Unsupported)) && classify(err) == unreachable {
 			s.conn.controlFailed(s.now)

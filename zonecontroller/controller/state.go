@@ -59,8 +59,9 @@ type serverState struct {
 	behind    time.Time
 	refreshAt time.Time // when to trigger the secondary's next refresh
 	// settings were last written to the server by this process.
-	settings   *nameserver.ZoneConfig
-	settingsAt time.Time // when the settings were written
+	settings    *nameserver.ZoneConfig
+	settingsAt  time.Time // when the settings were written
+	unknownKeys []string  // the keys of updateKeys that the server did not have then
 	// incomplete: the zone was created while no server with the RRsets of other programs could be read.
 	incomplete bool
 	// lost: the server has served the zone, and does not any more.
@@ -74,6 +75,9 @@ type serverState struct {
 	handedOver map[backend.Key]*backend.RRset
 	ds         []string  // the last known keys of a primary, as DS records
 	keptAt     time.Time // when a leaving server last had to keep the zone
+
+	shared  map[types.NamespacedName]sharedSets // of a primary, with each other primary
+	resetAt time.Time                           // when the zone was last created or found damaged on a primary
 
 	location     checkpoint.Location
 	formerReadAt time.Time // when the zone was last requested from the server's former address

@@ -22,6 +22,9 @@ func (p *plan) problems(selected selection, primaries []*primary) []readiness {
 	var all []readiness
 	add := func(reason, text string) { all = append(all, readiness{reason: reason, message: text}) }
 	for _, s := range primaries {
+		if isFrozen(s.err) {
+			add(ReasonFrozen, fmt.Sprintf("%s: %v", s.name, s.err))
+		}
 		for _, key := range p.own {
 			if err := s.failed[key]; err != nil {
 				add(ReasonZoneRefused, fmt.Sprintf("%s: %v", s.name, err))
@@ -55,6 +58,12 @@ func (p *plan) problems(selected selection, primaries []*primary) []readiness {
 	}
 	for _, text := range selected.taken {
 		add(v1alpha1.ReasonDuplicateZone, text)
+	}
+	if text := p.hiddenForeignText(primaries); text != "" {
+		add(v1alpha1.ReasonHidden, text)
+	}
+	for _, s := range primaries {
+		all = append(all, s.keyProblems()...)
 	}
 	return all
 }
@@ -122,7 +131,7 @@ func (r *reconciliation) status(selected selection, problems []readiness, undele
 	case serving < wanted:
 		r.condition(
 			status, v1alpha1.Ready, false, ReasonNotServing,
-			fmt.Sprintf("%d of %d servers serve it; %s", serving, wanted, strings.Join(slices.Concat(failing, underway), "; ")),
+			strings.Join(slices.Concat([]string{r.state.servingText()}, failing, underway), "; "),
 		)
 	case (reason == ReasonZoneRefused || reason == ReasonLedger) && !problems[0].ready:
 		r.condition(status, v1alpha1.Ready, false, reason, strings.Join(texts, "; "))
@@ -136,6 +145,21 @@ func (r *reconciliation) status(selected selection, problems []readiness, undele
 	}
 	status.Ready = fmt.Sprintf("%d/%d", serving, wanted)
 	return status
+}
+
+// servingText says how many servers serve the zone. That is unknown for a server that has served it, and now denies the controller access.
+func (z *zoneState) servingText() string {
+	serving, wanted := z.count()
+	unknown := 0
+	for _, s := range z.servers {
+		if s.state == v1alpha1.Failed && s.answer == denied && s.serial != 0 {
+			unknown++
+		}
+	}
+	if unknown == 0 {
+		return fmt.Sprintf("%d of %d servers serve it", serving, wanted)
+	}
+	return fmt.Sprintf("%d of %d servers refuse the controller's requests, but may still answer clients", unknown, wanted)
 }
 
 // withoutPrimary returns the condition Ready of a zone whose servers include no primary.
@@ -215,6 +239,6 @@ func (z *zoneState) incomplete(primaries []*primary, problems []readiness) bool 
 	return slices.ContainsFunc(z.sorted(), func(s *serverState) bool { return s.state != v1alpha1.Serving }) ||
 		slices.ContainsFunc(primaries, func(p *primary) bool { return len(p.failed)+len(p.wrong) > 0 }) ||
 		slices.ContainsFunc(problems, func(p readiness) bool {
-			return p.reason == ReasonZoneRefused || p.reason == ReasonServersFailing || p.reason == ReasonLedger
+			return slices.Contains([]string{ReasonZoneRefused, ReasonServersFailing, ReasonLedger, ReasonFrozen, ReasonUnknownKey}, p.reason)
 		})
 }

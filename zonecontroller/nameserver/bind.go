@@ -31,7 +31,7 @@ func (b *bind) status(ctx context.Context) (string, error) {
 const maxSteps = 12
 
 // ensure inspects the zone and performs the next step, until the zone is as specified.
-func (b *bind) ensure(ctx context.Context, z ZoneConfig, content Content) (changed bool, err error) {
+func (b *bind) ensure(ctx context.Context, z ZoneConfig, content Content, keys *KeyReport) (changed bool, err error) {
 	p, err := b.s.resolve(ctx, z)
 	if err != nil {
 		return false, fmt.Errorf("%s: zone %s: %w", b.s.cfg.Name, z.Zone, err)
@@ -71,6 +71,7 @@ func (b *bind) ensure(ctx context.Context, z ZoneConfig, content Content) (chang
 			}
 			return changed, b.withRemedy(z.Zone, err)
 		}
+		keys.noteReplaced(keysIn(current.conf), z, b.s.cfg.TSIG)
 		// The server does the rest by itself.
 		switch next {
 		case add:

@@ -152,6 +152,11 @@ func zoneStatements(file string, z ZoneConfig, role v1alpha1.Role, key keyfile.K
 	if key.Name != "" {
 		transfer = append(transfer, clause.Of("key", key.Name))
 	}
+	if role == v1alpha1.Primary {
+		for _, name := range transferKeys(z) {
+			transfer = append(transfer, clause.Of("key", name))
+		}
+	}
 	for _, a := range p.allowTransfer {
 		transfer = append(transfer, clause.Of(a.String()))
 	}
@@ -176,7 +181,7 @@ func zoneStatements(file string, z ZoneConfig, role v1alpha1.Role, key keyfile.K
 		}
 		return out
 	}
-	out = append(out, clause.Of("type", "primary"), clause.Of("allow-update").With(clause.Of("key", key.Name)))
+	out = append(out, clause.Of("type", "primary"), updatePermissions(z, key))
 	if z.DNSSECPolicy != "" {
 		out = append(out, signing(z.DNSSECPolicy)...)
 	}

@@ -91,7 +91,7 @@ func (o knotZone) ours() bool {
 	return len(o.section["comment"]) == 1 && strings.HasPrefix(o.section["comment"][0], knotMark)
 }
 
-func (k *knotd) ensure(ctx context.Context, z ZoneConfig, content Content) (bool, error) {
+func (k *knotd) ensure(ctx context.Context, z ZoneConfig, content Content, keys *KeyReport) (bool, error) {
 	p, err := k.s.resolve(ctx, z)
 	if err != nil {
 		return false, fmt.Errorf("%s: zone %s: %w", k.s.cfg.Name, z.Zone, err)
@@ -115,6 +115,10 @@ func (k *knotd) ensure(ctx context.Context, z ZoneConfig, content Content) (bool
 	if f := current.section["file"]; len(f) == 1 {
 		file = f[0]
 	}
+	z.UpdateKeys, keys.Unknown, err = k.splitKeys(ctx, z.UpdateKeys)
+	if err != nil {
+		return false, err
+	}
 	desired := newKnotConf(file, z, k.s.cfg.Role, k.s.cfg.TSIG, p)
 	if k.s.cfg.Role == v1alpha1.Primary && current.policy() != "" && z.DNSSECPolicy == "" {
 		return false, &policyRefused{&Unsupported{k.s.cfg.Name, z.Zone,
@@ -131,9 +135,14 @@ func (k *knotd) ensure(ctx context.Context, z ZoneConfig, content Content) (bool
 		return false, nil
 	}
 	if !desired.same(current.section) {
+		allowed, err := k.keysIn(ctx, current.section["acl"])
+		if err != nil {
+			return false, err
+		}
 		if err := k.change(ctx, current, desired); err != nil {
 			return true, err
 		}
+		keys.noteReplaced(allowed, z, k.s.cfg.TSIG)
 	}
 	if k.s.cfg.Role == v1alpha1.Secondary && current.state.Is != Serving {
 		if err := k.retransfer(ctx, z.Zone); err != nil {

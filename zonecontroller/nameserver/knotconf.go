@@ -65,6 +65,12 @@ func newKnotConf(file string, z ZoneConfig, role v1alpha1.Role, key keyfile.Key,
 	default:
 		allow("key", "key", []string{key.Name}, "transfer")
 	}
+	if role == v1alpha1.Primary {
+		acls = append(acls, c.allowUpdates(z.UpdateKeys)...)
+		if names := transferKeys(z); len(names) > 0 {
+			allow("readers", "key", names, "transfer")
+		}
+	}
 	var hosts, primaries []string
 	for _, a := range p.allowTransfer {
 		hosts = append(hosts, a.String())

@@ -73,6 +73,8 @@ type ZoneConfig struct {
 	AllowTransfer []string   // addresses, networks and host names that may transfer it without the TSIG key
 	AlsoNotify    []string   // addresses and host names that are notified of changes, with or without a port
 	DNSSECPolicy  string     // in the server's configuration; empty: not signed
+	// UpdateKeys are the keys of other programs on a primary. All their names must be full and canonical.
+	UpdateKeys []v1alpha1.UpdateKey
 	// Floor is ignored.
 	//
 	// Deprecated: the content of a primary is kept, whatever its serial. Raise the serial by an update.
@@ -110,7 +112,9 @@ type Health struct {
 
 // controller creates zones on one type of server.
 type controller interface {
-	ensure(ctx context.Context, z ZoneConfig, content Content) (changed bool, err error)
+	ensure(ctx context.Context, z ZoneConfig, content Content, keys *KeyReport) (changed bool, err error)
+	// thawCommand returns the command that ends the freeze of a zone, or "" if the zone is not frozen.
+	thawCommand(ctx context.Context, zone string) (string, error)
 	refresh(ctx context.Context, zone string) error
 	retransfer(ctx context.Context, zone string) error
 	remove(ctx context.Context, zone string) error
@@ -192,20 +196,26 @@ func isBuiltInEmpty(zone string, soa rfc2136.SOA) bool { return soa.Serial == 0 
 // a primary. Errors are *Unsupported, *Denied, *ClockSkew, *Unreachable, *Unfetched, or those of the server. If the server refuses
 // the DNSSEC policy for an existing zone, the zone keeps its policy, and gets the other settings.
 func (s *Server) Ensure(ctx context.Context, z ZoneConfig, content Content) (changed bool, err error) {
+	changed, _, err = s.EnsureAndReport(ctx, z, content)
+	return changed, err
+}
+
+// EnsureAndReport is like Ensure, and also returns the keys that have no access to the zone. The report is valid even after an error.
+func (s *Server) EnsureAndReport(ctx context.Context, z ZoneConfig, content Content) (changed bool, keys KeyReport, err error) {
 	if z.Zone, err = backend.Name(z.Zone); err != nil {
-		return false, err
+		return false, keys, err
 	}
 	if z.DNSSECPolicy == "none" { // BIND would drop the signatures at once, and resolvers reject the zone
 		z.DNSSECPolicy = ""
 	}
-	changed, err = s.control.ensure(ctx, z, content)
+	changed, err = s.control.ensure(ctx, z, content, &keys)
 	if refused, ok := errors.AsType[*policyRefused](err); ok {
 		z.DNSSECPolicy = refused.inForce
 		var other error
-		changed, other = s.control.ensure(ctx, z, content)
+		changed, other = s.control.ensure(ctx, z, content, &keys)
 		err = cmp.Or(other, err)
 	}
-	return changed, s.explain(ctx, err)
+	return changed, keys, s.explain(ctx, err)
 }
 
 // Refresh tells a secondary to check its primaries for a new serial, or a primary to notify its secondaries again. It has

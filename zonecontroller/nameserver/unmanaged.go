@@ -13,7 +13,7 @@ import (
 // them and checks them.
 type unmanaged struct{ s *Server }
 
-func (e *unmanaged) ensure(ctx context.Context, z ZoneConfig, _ Content) (bool, error) {
+func (e *unmanaged) ensure(ctx context.Context, z ZoneConfig, _ Content, _ *KeyReport) (bool, error) {
 	name, catalog := e.s.cfg.Name, e.s.cfg.Control.Catalog
 	if catalog != "" {
 		if err := e.s.awaitZone(ctx, z.Zone, e.s.cfg.Timeout); err != nil {

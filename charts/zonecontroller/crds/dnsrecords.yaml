@@ -190,11 +190,11 @@ spec:
                 which cannot be delegated (RFC 4592 §4.2)'''
               rule: '!(self.type in [''NS'', ''DS'']) || !self.name.startsWith(''*'')'
             - fieldPath: .values
-              messageExpression: '''"'' + self.values.filter(v, !(v.size() <= 254
-                && v.matches(''^([A-Za-z0-9_]([-A-Za-z0-9_/]{0,61}[A-Za-z0-9_])?[.])+([A-Za-z0-9_]([-A-Za-z0-9_/]{0,61}[A-Za-z0-9_])?)?$'')))[0]
+              messageExpression: '''"'' + self.values.filter(v, !(self.type == ''PTR''
+                && v.contains(r''\'') || v.size() <= 254 && v.matches(''^([A-Za-z0-9_]([-A-Za-z0-9_/]{0,61}[A-Za-z0-9_])?[.])+([A-Za-z0-9_]([-A-Za-z0-9_/]{0,61}[A-Za-z0-9_])?)?$'')))[0]
                 + ''": must be a complete name, for example host.example.org.'''
               rule: '!(self.type in [''CNAME'', ''NS'', ''PTR'']) || self.values.all(v,
-                v.size() <= 254 && v.matches(''^([A-Za-z0-9_]([-A-Za-z0-9_/]{0,61}[A-Za-z0-9_])?[.])+([A-Za-z0-9_]([-A-Za-z0-9_/]{0,61}[A-Za-z0-9_])?)?$''))'
+                self.type == ''PTR'' && v.contains(r''\'') || v.size() <= 254 && v.matches(''^([A-Za-z0-9_]([-A-Za-z0-9_/]{0,61}[A-Za-z0-9_])?[.])+([A-Za-z0-9_]([-A-Za-z0-9_/]{0,61}[A-Za-z0-9_])?)?$''))'
             - fieldPath: .values
               messageExpression: '''"'' + self.values.filter(v, !(v.matches(''^[0-9]{1,5}
                 (([A-Za-z0-9_]([-A-Za-z0-9_/]{0,61}[A-Za-z0-9_])?[.])+([A-Za-z0-9_]([-A-Za-z0-9_/]{0,61}[A-Za-z0-9_])?)?|[.])$'')

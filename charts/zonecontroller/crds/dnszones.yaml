@@ -489,6 +489,93 @@ spec:
                 maximum: 2147483647
                 minimum: 1
                 type: integer
+              updateKeys:
+                description: |-
+                  UpdateKeys lists the TSIG keys of other programs, and what each may change. It only applies to primaries on which the controller
+                  has created the zone.
+                items:
+                  description: UpdateKey allows another program to change records
+                    with its own TSIG key.
+                  properties:
+                    name:
+                      description: Name is the name of the key in the configuration
+                        of the primaries. It is not the name of a Secret.
+                      maxLength: 253
+                      type: string
+                      x-kubernetes-validations:
+                      - messageExpression: '''"'' + self + ''": must be the name of
+                          a TSIG key on the servers, for example cert-manager'''
+                        rule: self.matches('^[A-Za-z0-9_][-A-Za-z0-9_.]*$')
+                    names:
+                      description: Names lists the exact names that the key may change.
+                        They are relative to the zone, unless they end with a dot;
+                        "@" is the apex.
+                      items:
+                        maxLength: 254
+                        type: string
+                        x-kubernetes-validations:
+                        - messageExpression: '''"'' + self + ''": must be @ or a name
+                            in lower case without wildcards, for example _acme-challenge.www'''
+                          rule: self.matches('^(@|[-a-z0-9_/.]+)$')
+                      maxItems: 64
+                      type: array
+                      x-kubernetes-list-type: set
+                    subdomains:
+                      description: Subdomains lists names that the key may change
+                        together with all names below them.
+                      items:
+                        maxLength: 254
+                        type: string
+                        x-kubernetes-validations:
+                        - messageExpression: '''"'' + self + ''": must be @ or a name
+                            in lower case without wildcards, for example _acme-challenge.www'''
+                          rule: self.matches('^(@|[-a-z0-9_/.]+)$')
+                      maxItems: 64
+                      type: array
+                      x-kubernetes-list-type: set
+                    transfer:
+                      description: Transfer also allows the key to read the whole
+                        zone from the primaries, as external-dns must.
+                      type: boolean
+                    types:
+                      description: Types lists the record types that the key may change.
+                        ANY allows all, even the zone's SOA and NS records if the
+                        names include them.
+                      items:
+                        enum:
+                        - A
+                        - AAAA
+                        - CAA
+                        - CNAME
+                        - DHCID
+                        - DS
+                        - HTTPS
+                        - MX
+                        - NAPTR
+                        - NS
+                        - PTR
+                        - SRV
+                        - SSHFP
+                        - SVCB
+                        - TLSA
+                        - TXT
+                        - ANY
+                        type: string
+                      minItems: 1
+                      type: array
+                      x-kubernetes-list-type: set
+                  required:
+                  - name
+                  - types
+                  type: object
+                  x-kubernetes-validations:
+                  - message: 'allows nothing: must have names or subdomains; the subdomain
+                      @ is the whole zone'
+                    rule: (has(self.names) && self.names.size() > 0) || (has(self.subdomains)
+                      && self.subdomains.size() > 0)
+                maxItems: 128
+                type: array
+                x-kubernetes-list-type: atomic
               zoneName:
                 description: ZoneName is the zone's name, forward ("example.org")
                   or reverse ("2.0.192.in-addr.arpa").

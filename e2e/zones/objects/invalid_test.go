@@ -105,6 +105,14 @@ func invalidZones() map[string]invalidSpec {
 	}
 	const expression = "{matchExpressions: [{key: tier, operator: %s}]}"
 	cases := map[string]invalidSpec{
+		"key without names": {minimal + "updateKeys: [{name: k, types: [A]}]", []string{"spec.updateKeys[0]", "must have names or subdomains"}},
+		"key without types": {minimal + "updateKeys: [{name: k, names: [a]}]", []string{"spec.updateKeys[0].types", "Required"}},
+		"key name": {
+			minimal + "updateKeys: [{name: 'a; b', names: [a], types: [A]}]", []string{"spec.updateKeys[0].name", `"a; b": must be the name`},
+		},
+		"key with a wildcard": {
+			minimal + "updateKeys: [{name: k, names: ['a.*'], types: [A]}]", []string{"spec.updateKeys[0].names[0]", `"a.*": must be @ or`},
+		},
 		"no SOA": {
 			"zoneName: example.org\nnameServers: [{hostname: ns1.example.net}]\nserverSelector: {matchLabels: {a: b}}",
 			[]string{"spec.soa", "Required"},

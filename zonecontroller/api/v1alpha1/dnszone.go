@@ -101,6 +101,13 @@ type DNSZoneSpec struct {
 	// +kubebuilder:validation:items:MaxLength=64
 	// +kubebuilder:validation:XValidation:rule="self.all(a, isIP(a) || (a.matches('^[0-9.]+:[1-9][0-9]{0,4}$') && isIP(a.split(':')[0]) && int(a.split(':')[1]) <= 65535) || (a.matches('^[[][0-9A-Fa-f:]+[]]:[1-9][0-9]{0,4}$') && isIP(a.split(']')[0].substring(1)) && int(a.split(']:')[1]) <= 65535))",messageExpression="'\"' + self.filter(a, !(isIP(a) || (a.matches('^[0-9.]+:[1-9][0-9]{0,4}$') && isIP(a.split(':')[0]) && int(a.split(':')[1]) <= 65535) || (a.matches('^[[][0-9A-Fa-f:]+[]]:[1-9][0-9]{0,4}$') && isIP(a.split(']')[0].substring(1)) && int(a.split(']:')[1]) <= 65535)))[0] + '\": must be an IP address, with or without a port: 10.0.0.54, 10.0.0.54:5353 or [2001:db8::54]:5353'"
 	AlsoNotify []string `json:"alsoNotify,omitempty"`
+	// UpdateKeys lists the TSIG keys of other programs, and what each may change. It only applies to primaries on which the controller
+	// has created the zone.
+	//
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=128
+	UpdateKeys []UpdateKey `json:"updateKeys,omitempty"`
 
 	// RecordsFrom selects DNSRecords without spec.zone from all allowed namespaces. A record must match at least one selector.
 	//

@@ -48,6 +48,7 @@
       dnssecPolicy: default
       allowTransfer: [192.0.2.60]
       alsoNotify: [192.0.2.60]
+      updateKeys: [{name: cert-manager, names: [_acme-challenge], subdomains: [lab], types: [TXT], transfer: true}]
       recordsFrom: [{selector: {matchLabels: {dns: public}, matchExpressions: [{key: stage, operator: In, values: [live]}]}}]
       recordNamespaces: [team]
       recordNames: [{namespaces: [team], names: [app]}]

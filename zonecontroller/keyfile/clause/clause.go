@@ -111,7 +111,8 @@ func word(b *strings.Builder, w string, quoted bool) error {
 			return fmt.Errorf("%q cannot be in a server's configuration: byte %q", w, c)
 		}
 	}
-	if quoted || !Plain(w) {
+	isNameWithSlash := strings.HasSuffix(w, ".") && strings.Contains(w, "/") // without quotes, only a network can have a slash
+	if quoted || isNameWithSlash || !Plain(w) {
 		w = `"` + w + `"`
 	}
 	b.WriteString(w)

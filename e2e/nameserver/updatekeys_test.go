@@ -1,0 +1,167 @@
+package nameserver
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
+	objects "github.com/spokedns/spokedns/zonecontroller/content"
+	"github.com/spokedns/spokedns/zonecontroller/nameserver"
+	"github.com/spokedns/spokedns/zonecontroller/nameserver/knot"
+)
+
+// sharedPrimary is a primary that also has the keys "acme" and "spoke".
+type sharedPrimary struct {
+	*nameserver.Server
+	addr   string
+	isKnot bool
+	tool   func(args ...string) (string, error) // rndc or knotc
+}
+
+func namedKey(name string) stack.TSIGKey {
+	return stack.TSIGKey{Name: name, Algorithm: "hmac-sha256", Secret: strings.Repeat(name[:4], 11)}
+}
+
+// onEachPrimary runs a test on each version of BIND, and on Knot.
+func onEachPrimary(t *testing.T, test func(*testing.T, sharedPrimary)) {
+	keys := []stack.TSIGKey{namedKey("controller"), namedKey("acme"), namedKey("spoke")}
+	stack.OnEachBIND(t, func(t *testing.T, v stack.BINDVersion) {
+		b := startBIND(t, stack.ForTest(t), stack.BINDConfig{Version: v, Keys: keys})
+		tool := func(args ...string) (string, error) { return rndcTool(t, b, args...) }
+		test(t, sharedPrimary{Server: open(t, b, v1alpha1.Primary, startSeed(t)), addr: b.Addr, tool: tool})
+	})
+	t.Run("Knot", func(t *testing.T) {
+		more := "key:\n"
+		for _, k := range keys {
+			more += fmt.Sprintf("  - id: %s\n    algorithm: %s\n    secret: %s\n", k.Name, k.Algorithm, k.Secret)
+		}
+		k, err := stack.ForTest(t).Knot(t.Context(), stack.KnotConfig{More: more})
+		if err != nil {
+			t.Fatal(err)
+		}
+		program, err := stack.System("knotc", "knot")
+		if err != nil {
+			t.Fatal(err)
+		}
+		s := newServer(t, nameserver.Config{
+			Name: k.Addr, Role: v1alpha1.Primary, Address: k.Addr, TSIG: key(k.Key), Seed: startSeed(t),
+			Control: nameserver.Control{Knot: &nameserver.Knot{Socket: k.Socket, Program: program}},
+		})
+		tool := func(args ...string) (string, error) { return knot.New(program, k.Socket).Run(t.Context(), args...) }
+		test(t, sharedPrimary{Server: s, addr: k.Addr, isKnot: true, tool: tool})
+	})
+}
+
+// client returns the server as a program with a key uses it.
+func (p sharedPrimary) client(t *testing.T, keyName string) *nameserver.Server {
+	return newServer(t, nameserver.Config{Address: p.addr, TSIG: key(namedKey(keyName))})
+}
+
+// configure applies the settings of a zone, and checks the report, and that a second call changes nothing.
+func (p sharedPrimary) configure(t *testing.T, z nameserver.ZoneConfig, want nameserver.KeyReport) {
+	t.Helper()
+	_, got, err := p.EnsureAndReport(t.Context(), z, content(z.Zone, 1, 1))
+	if diff := cmp.Diff(want, got); err != nil || diff != "" {
+		t.Fatalf("%v\n%s", err, diff)
+	}
+	if changed, err := p.Ensure(t.Context(), z, noContent(t)); changed || err != nil {
+		t.Fatalf("Ensure again: %t, %v; want false, nil", changed, err)
+	}
+}
+
+func TestUpdateKeys(t *testing.T) { onEachPrimary(t, testUpdateKeys) }
+
+func testUpdateKeys(t *testing.T, p sharedPrimary) {
+	const zone = "example.org"
+	set := func(name, typ, value string) *backend.RRset {
+		return &backend.RRset{Key: backend.Key{Name: name + "." + zone, Type: typ}, TTL: time.Minute, Values: []string{value}}
+	}
+	check := func(keyName string, allowed bool, old, next *backend.RRset) {
+		t.Helper()
+		change := backend.Change{Old: old, New: next}
+		err := p.client(t, keyName).DNS().Apply(t.Context(), zone, []backend.Change{change})
+		if allowed && err != nil {
+			t.Errorf("key %s cannot change %s: %v", keyName, change.Key(), err)
+		}
+		isRefused := backend.KindOf(err) == backend.Denied || strings.Contains(fmt.Sprint(err), "REFUSED")
+		if !allowed && !isRefused {
+			t.Errorf("key %s changes %s: %v, want it denied", keyName, change.Key(), err)
+		}
+	}
+	p.configure(t, nameserver.ZoneConfig{Zone: zone}, nameserver.KeyReport{})
+	var report nameserver.KeyReport
+	if p.isKnot {
+		report.Unknown = []string{"misspelled"}
+	}
+	p.configure(t, nameserver.ZoneConfig{Zone: zone, UpdateKeys: []v1alpha1.UpdateKey{
+		{Name: "acme", Names: []string{"_acme-challenge." + zone, "_acme-challenge.host0." + zone}, Types: []string{"TXT"}},
+		{Name: "spoke", Subdomains: []string{"spoke." + zone}, Types: []string{"ANY"}, Transfer: true},
+		{Name: "spoke", Subdomains: []string{"0/25." + zone}, Types: append(objects.Types(), "DHCID")},
+		{Name: "misspelled", Names: []string{zone}, Types: []string{"TXT"}, Transfer: true},
+	}}, report)
+
+	challenge, host := set("_acme-challenge.host0", "TXT", "token"), set("host0", "A", "10.0.0.0")
+	check("acme", true, nil, challenge)
+	check("acme", false, host, set("host0", "A", "10.0.0.9"))
+	check("acme", false, host, nil)
+	check("acme", false, nil, set("_acme-challenge", "A", "10.0.0.9"))
+	check("acme", false, nil, set("below._acme-challenge", "TXT", "token"))
+	if err := errors.Join(p.DNS().Answers(t.Context(), zone, []backend.RRset{*challenge, *host})...); err != nil {
+		t.Error(err)
+	}
+	check("acme", true, challenge, nil)
+	check("spoke", true, nil, set("spoke", "A", "10.0.0.9"))
+	check("spoke", true, nil, set("a.b.spoke", "TXT", "text"))
+	check("spoke", true, nil, set("1.0/25", "PTR", "host.example.net"))
+	check("spoke", false, nil, set("other-spoke", "A", "10.0.0.9"))
+	for name, allowed := range map[string]bool{"acme": false, "spoke": true} {
+		if _, _, err := p.client(t, name).DNS().Transfer(t.Context(), zone); (err == nil) != allowed {
+			t.Errorf("transfer with key %s: %v, want allowed: %t", name, err, allowed)
+		}
+	}
+	if err := update(t.Context(), p.Server, zone); err != nil {
+		t.Errorf("with the controller's key: %v", err)
+	}
+
+	removed := []string{"acme", "spoke", "misspelled"}
+	removed = slices.DeleteFunc(removed, func(name string) bool { return slices.Contains(report.Unknown, name) })
+	p.configure(t, nameserver.ZoneConfig{Zone: zone}, nameserver.KeyReport{Removed: removed})
+	check("acme", false, nil, challenge)
+}
+
+func TestFrozenZone(t *testing.T) { onEachPrimary(t, testFrozenZone) }
+
+func testFrozenZone(t *testing.T, p sharedPrimary) {
+	const zone = "0/25.0.0.10.in-addr.arpa" // a slash (RFC 2317) must work in all commands
+	p.configure(t, nameserver.ZoneConfig{Zone: zone}, nameserver.KeyReport{})
+	freeze := []string{"freeze", zone}
+	if p.isKnot {
+		freeze = []string{"-b", "zone-freeze", zone}
+	}
+	if out, err := p.tool(freeze...); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	err := p.CheckFrozen(t.Context(), zone)
+	frozen, isFrozen := errors.AsType[*nameserver.Frozen](err)
+	if !isFrozen {
+		t.Fatalf("got %v, want a frozen zone", err)
+	}
+	if out, err := p.tool(strings.Fields(frozen.Command)[1:]...); err != nil {
+		t.Fatalf("%s: %v: %s", frozen.Command, err, out)
+	}
+	thawed := func(ctx context.Context) error {
+		return errors.Join(p.CheckFrozen(ctx, zone), update(ctx, p.Server, zone))
+	}
+	if err := stack.Eventually(t.Context(), stack.Patience, thawed); err != nil {
+		t.Error(err)
+	}
+}

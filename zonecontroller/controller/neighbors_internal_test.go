@@ -1,0 +1,103 @@
+package controller
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
+	"github.com/spokedns/spokedns/zonecontroller/nameserver"
+)
+
+// The zone moves from a to b, which both have the record of another program.
+func TestMoveDistinguishesDeletionsFromLosses(t *testing.T) {
+	const kept, deleted = "pc A=192.0.2.7; www A=192.0.2.1", "www A=192.0.2.1"
+	write := func(s *fakeServer, values ...string) {
+		s.write(example, "pc."+example, "A", values...)
+		time.Sleep(editSettled)
+	}
+	lose := func(s *fakeServer) {
+		s.set(func() { s.up = false })
+		write(s)
+		s.set(func() { s.up = true })
+		time.Sleep(editSettled)
+	}
+	for name, c := range map[string]struct {
+		event func(a, b *fakeServer)
+		want  string
+	}{
+		"deleted on the old primary": {func(a, _ *fakeServer) { write(a) }, deleted},
+		"deleted on the new primary": {func(_, b *fakeServer) { write(b) }, deleted},
+		"lost on the old primary":    {func(a, _ *fakeServer) { lose(a) }, kept},
+		"lost on the new primary":    {func(_, b *fakeServer) { lose(b) }, kept},
+		"added again":                {func(a, b *fakeServer) { write(a); write(b); write(b, "192.0.2.7") }, kept},
+		"a conflict is resolved":     {func(a, _ *fakeServer) { write(a, "192.0.2.8"); write(a) }, kept},
+		"changed on the new primary": {func(a, b *fakeServer) { write(a); write(b, "192.0.2.8") }, "pc A=192.0.2.8; " + deleted},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				w, a, _ := newServedFixture(t)
+				write(a, "192.0.2.7")
+				b := w.server("b", v1alpha1.Primary)
+				time.Sleep(editSettled)
+				c.event(a, b)
+				w.selectServers("b")
+				w.want(c.want, b)
+				w.want("-", a)
+			})
+		})
+	}
+}
+
+func TestChildZoneStartsWithForeignRecords(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const lab, shop = "lab." + example, "shop." + example
+		w := newFixture(t)
+		a := w.server("a", v1alpha1.Primary, func(s *v1alpha1.DNSServer) { s.Spec.AllowedNamespaces = []string{"*"} })
+		w.create(zoneObject("zone", example), recordObject("ours.lab", "zone", "A", "192.0.2.1"))
+		w.start(0, false)
+		time.Sleep(editSettled)
+		a.write(example, lab, "CNAME", "host.example.net")
+		a.write(example, "pc."+lab, "A", "192.0.2.7")
+		a.write(example, "pc."+shop, "A", "192.0.2.8")
+		w.create(zoneObject("lab", lab), tenant(zoneObject("shop", shop)))
+		time.Sleep(editSettled)
+		if got := a.records(lab); got != "pc A=192.0.2.7" {
+			t.Errorf("the child zone has %q", got)
+		}
+		if got := a.records(shop); got != "" {
+			t.Errorf("a zone outside of childNamespaces has %q", got)
+		}
+		w.wantDegraded("lab.example.org CNAME, pc.lab.example.org A")
+
+		a.write(lab, "pc."+lab, "A")
+		a.set(func() { delete(a.zones, lab) })
+		time.Sleep(editSettled)
+		if got := a.records(lab); got != "" {
+			t.Errorf("a deleted record is back after a loss: %q", got)
+		}
+	})
+}
+
+func TestWrongKeyIsNotReportedAsAnOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, a, c := newServedFixture(t)
+		a.set(func() { a.denied = true })
+		c.set(func() { c.denied = true })
+		time.Sleep(editSettled)
+		w.wantCondition(zoneObject("zone", example), v1alpha1.Ready, "False NotServing", "2 of 2 servers refuse", "may still answer clients")
+	})
+}
+
+func TestUnreachableServerReportsItsDeletion(t *testing.T) {
+	server := &v1alpha1.DNSServer{ObjectMeta: metav1.ObjectMeta{DeletionTimestamp: new(metav1.Now())}}
+	status := describe(server, nameserver.Health{}, errors.New("no route"), 1, time.Now())
+	if c := meta.FindStatusCondition(status.Conditions, v1alpha1.Ready); c.Reason != ReasonInUse || !strings.Contains(c.Message, "no route") {
+		t.Errorf("Ready is %+v", c)
+	}
+}
