@@ -165,6 +165,21 @@ func TestEtcdNeedsValidCredentialsAndARoleForTheZone(t *testing.T) {
 	requireZone(t, b, etcdZone)
 }
 
+func TestEtcdRejectedClientCertificateIsNamed(t *testing.T) {
+	e := startEtcd(t, stack.EtcdConfig{NoSync: true, TLS: true})
+	b := openEtcd(t, etcd.Config{Endpoints: []string{e.Endpoint}, TLS: clienttls.Files{CAFile: e.CAFile}, Timeout: time.Second})
+	err := stack.Eventually(t.Context(), stack.Patience, func(ctx context.Context) error {
+		_, err := b.List(ctx, etcdZone)
+		if got := fmt.Sprint(err); !strings.Contains(got, `(tls.certFile is ""): remote error: tls: certificate required`) {
+			return fmt.Errorf("the error does not name the certificate: %s", got)
+		}
+		return nil
+	})
+	if err != nil {
+		t.Error(err)
+	}
+}
+
 func TestEtcdOverTLS(t *testing.T) {
 	s := stack.ForTest(t)
 	e, err := s.Etcd(t.Context(), stack.EtcdConfig{NoSync: true, TLS: true, RootPassword: "root-secret"})

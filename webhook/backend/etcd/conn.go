@@ -1,10 +1,8 @@
 package etcd
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"net"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -155,34 +153,3 @@ const leaderRetryDelay = 20 * time.Millisecond
 
 // lacksLeader reports whether a member rejected a request because it has no leader.
 func lacksLeader(err error) bool { return isAny(err, rpctypes.ErrNoLeader) }
-
-// handshake provides TLS credentials with three additions: it reads the files before every handshake, because gRPC reconnects by itself.
-// It stores the last error, which gRPC only returns after a request has timed out. And it supports certificates for another name than
-// that in the URL.
-type handshake struct {
-	credentials.TransportCredentials
-	cfg    Config
-	failed *atomic.Pointer[error]
-}
-
-// ClientHandshake implements credentials.TransportCredentials.
-func (h handshake) ClientHandshake(ctx context.Context, authority string, raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
-	conn, info, err := h.connect(ctx, authority, raw)
-	if h.failed.Store(nil); err != nil {
-		h.failed.Store(&err)
-	}
-	return conn, info, err
-}
-
-func (h handshake) connect(ctx context.Context, authority string, raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
-	tls, err := h.cfg.tls()
-	if err != nil {
-		return nil, nil, err
-	}
-	return credentials.NewTLS(tls).ClientHandshake(ctx, cmp.Or(h.cfg.TLS.ServerName, authority), raw)
-}
-
-// Clone implements credentials.TransportCredentials.
-func (h handshake) Clone() credentials.TransportCredentials {
-	return handshake{h.TransportCredentials.Clone(), h.cfg, h.failed}
-}

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/tlserror"
 )
 
 // wrap classifies an etcd error and adds how to fix it.
@@ -40,12 +41,21 @@ func (b *Backend) classify(err error) (backend.Kind, error) {
 	case errors.Is(err, context.Canceled), errors.Is(err, errReading):
 		return backend.Temporary, err
 	case errors.Is(err, context.DeadlineExceeded), status.Code(err) == codes.Unavailable, status.Code(err) == codes.DeadlineExceeded:
-		if cause := b.dialer.failed.Load(); cause != nil {
-			return backend.Temporary, &backend.Unreachable{Server: servers, Err: fmt.Errorf("no connection to %s: %w: %w", servers, *cause, err)}
-		}
-		return backend.Temporary, &backend.Unreachable{Server: servers, Err: fmt.Errorf("no answer from %s: %w", servers, err)}
+		return backend.Temporary, &backend.Unreachable{Server: servers, Err: b.whyUnreachable(servers, err)}
 	}
 	return backend.Temporary, err
+}
+
+// whyUnreachable adds the error of the last TLS handshake to that of a request.
+func (b *Backend) whyUnreachable(servers string, err error) error {
+	cause := b.dialer.failed.Load()
+	switch {
+	case cause == nil:
+		return fmt.Errorf("no answer from %s: %w", servers, err)
+	case tlserror.IsRemote(*cause):
+		return fmt.Errorf("no answer from %s, which rejects this client (tls.certFile is %q): %w: %w", servers, b.cfg.TLS.CertFile, *cause, err)
+	}
+	return fmt.Errorf("no connection to %s: %w: %w", servers, *cause, err)
 }
 
 // loginFailed reports whether etcd no longer accepts the user with this password.

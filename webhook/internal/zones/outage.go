@@ -1,6 +1,7 @@
 package zones
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/tlserror"
 )
 
 // outages tracks the DNS servers that do not respond. It logs each outage once, even if it affects several views, zones and
@@ -70,8 +72,11 @@ func (o *outages) begin(ctx context.Context, log *slog.Logger, zone ViewZone, er
 		delete(o.unread, zone) // the outage is the more recent reason
 	}
 	for _, server := range slices.Sorted(maps.Keys(down)) {
-		if _, known := o.current[server]; !known {
-			o.current[server] = outage{now, down[server]}
+		previous, known := o.current[server]
+		// A server that restarts with an invalid certificate first does not respond at all.
+		hasNewReason := tlserror.Is(down[server]) && !tlserror.Is(previous.why)
+		if !known || hasNewReason {
+			o.current[server] = outage{cmp.Or(previous.since, now), down[server]}
 			log.WarnContext(ctx, "DNS server unreachable: its zones keep their records until it responds, and all other zones continue",
 				"server", server, "view", zone.View.Name, "error", down[server])
 		}
