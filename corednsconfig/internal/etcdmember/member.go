@@ -1,0 +1,63 @@
+package etcdmember
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// member is what etcd's flags say about the member that is started.
+type member struct {
+	peerURL string
+	names   map[string]string // of all members, by peer URL
+	walDir  string
+
+	caFile, certFile, keyFile string // for connections to peers
+}
+
+// parseMember reads etcd's flags.
+func parseMember(args []string) (member, error) {
+	flags := map[string]string{}
+	for _, arg := range args {
+		name, value, _ := strings.Cut(arg, "=")
+		flags[name] = value
+	}
+	var errs []error
+	required := func(name string) string {
+		if flags[name] == "" {
+			errs = append(errs, fmt.Errorf("etcd's flag %s is missing: must be given as %[1]s=VALUE", name))
+		}
+		return flags[name]
+	}
+	m := member{
+		peerURL:  required("--initial-advertise-peer-urls"),
+		names:    map[string]string{},
+		walDir:   cmp.Or(flags["--wal-dir"], filepath.Join(required("--data-dir"), "member", "wal")),
+		caFile:   required("--peer-trusted-ca-file"),
+		certFile: required("--peer-cert-file"),
+		keyFile:  required("--peer-key-file"),
+	}
+	for entry := range strings.SplitSeq(required("--initial-cluster"), ",") {
+		name, url, _ := strings.Cut(entry, "=")
+		m.names[url] = name
+	}
+	if len(errs) == 0 && m.names[m.peerURL] == "" {
+		return m, fmt.Errorf("etcd's flag --initial-advertise-peer-urls is %q: must be one URL of --initial-cluster", m.peerURL)
+	}
+	return m, errors.Join(errs...)
+}
+
+// hasData reports whether the member has a write-ahead log. With one, etcd ignores the flags about the initial cluster.
+func (m member) hasData() (bool, error) {
+	files, err := os.ReadDir(m.walDir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	}
+	isLog := func(file fs.DirEntry) bool { return filepath.Ext(file.Name()) == ".wal" }
+	return slices.ContainsFunc(files, isLog), err
+}
