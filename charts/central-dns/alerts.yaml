@@ -33,6 +33,12 @@ alerts:
     for: 5m
     severity: warning
     summary: A member of etcd is down.
+  # The revision starts at 1, and increases with each change of users and roles.
+  - alert: SpokednsCentralEtcdWithoutUsers
+    expr: 'max(etcd_debugging_auth_revision{ {{- $etcd -}} }) == 1'
+    for: 5m
+    severity: critical
+    summary: etcd has no users, as after a loss of its data. Authentication is off, so each cluster can change all names.
   - alert: SpokednsCentralEtcdFull
     expr: 'max(etcd_mvcc_db_total_size_in_bytes{ {{- $etcd -}} }) > 0.8 * {{ int64 .Values.etcd.quotaBytes }}'
     for: 10m

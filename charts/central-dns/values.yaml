@@ -3,7 +3,7 @@
 fullnameOverride: ""
 
 landscape:
-  # Path of all keys in etcd, with one segment.
+  # Key prefix in etcd, with one segment.
   # @schema {pattern: "^/[a-z0-9_-]+$"}
   path: /skydns
   # Base domains and reverse zones that CoreDNS serves. Required.
@@ -15,15 +15,15 @@ landscape:
   # Zones below the base domains in which all clusters can publish names, also the same ones.
   # @schema {uniqueItems: true, items: {type: string, minLength: 1}}
   sharedZones: []
-  # Addresses at which the clusters reach CoreDNS, for every zone's NS records.
+  # CoreDNS's addresses, for every zone's NS records.
   # @schema {items: {type: string, pattern: "^[0-9a-fA-F:.]+$"}}
   nameServers: []
 
 server:
-  # Seconds for which answers are cached, and their highest TTL.
+  # Highest TTL and cache time of answers.
   # @schema {minimum: 1, maximum: 86400}
   maxTTLSeconds: 1
-  # Seconds for which the cache answers while etcd is down.
+  # How long the cache answers while etcd is down.
   # @schema {minimum: 1, maximum: 86400}
   staleForSeconds: 3600
   # Answer names without records from wildcards such as *.apps.example.org.
@@ -86,7 +86,7 @@ service:
   # The Service's address, if the load balancer supports that. It must not change: the clusters forward to it.
   # @schema {pattern: "^[0-9a-fA-F:.]*$"}
   loadBalancerIP: ""
-  # Class of the load balancer. Default: the cluster's.
+  # Load balancer class. Default: the cluster's.
   loadBalancerClass: ""
   # Networks that may send queries. Default: all that the load balancer admits.
   # @schema {items: {type: string, pattern: "^[0-9a-fA-F:.]+/[0-9]+$"}}
@@ -112,15 +112,17 @@ etcd:
     # Image pull policy.
     # @schema {enum: [Always, IfNotPresent, Never]}
     pullPolicy: IfNotPresent
-  # Number of etcd members. Do not change it later: etcd has its own procedure (etcdctl member add).
+  # Number of etcd members. Do not change it later.
   # @schema {enum: [1, 3, 5]}
   replicas: 3
+  # Let a member with an empty volume join again. Requires setup.enabled, and this release's setup.image.
+  rejoin: true
   # Storage of each member. Later, enlarge the volume claims instead.
   # @schema {kubernetes: PersistentVolumeClaimSpec}
   storage:
     accessModes: [ReadWriteOnce]
     resources: {requests: {storage: 8Gi}}
-  # Maximum size of the database, in bytes.
+  # Maximum database size.
   # @schema {minimum: 1048576}
   quotaBytes: 2147483648
   # CPU and memory of each member.
@@ -152,21 +154,23 @@ tls:
   # Secret with etcd's certificate, for server and client authentication (tls.crt, tls.key, ca.crt). Default:
   # RELEASE-central-dns-etcd.
   etcdSecret: ""
-  # Secret with CoreDNS's client certificate. Its common name must be CoreDNS's user in etcd: skydns.coredns for path /skydns.
+  # Secret with CoreDNS's client certificate. Its common name is its user: skydns.coredns for path /skydns.
   # Default: RELEASE-central-dns-coredns.
   coreDNSSecret: ""
-  # Secret with the setup Job's client certificate, whose common name is root. Default: RELEASE-central-dns-root.
+  # Secret with a client certificate whose common name is root. Default: RELEASE-central-dns-root.
   rootSecret: ""
+  # CA certificates (PEM) to trust instead of the Secrets' ca.crt.
+  trustedCAs: ""
   certManager:
     # Create these three Secrets with cert-manager.
     enabled: false
     issuerRef:
       # Issuer of the certificates. Use its CA for nothing else: etcd accepts every client with a certificate from it.
       name: ""
-      # Kind of the issuer.
+      # Its kind.
       # @schema {enum: [Issuer, ClusterIssuer]}
       kind: Issuer
-    # Additional names in etcd's certificate, at which the clusters reach it.
+    # Additional names in etcd's certificate.
     # @schema {items: {type: string, minLength: 1}}
     dnsNames: []
     # Additional addresses in etcd's certificate.
@@ -177,8 +181,7 @@ tls:
     duration: 2160h
 
 check:
-  # Check the landscape in a Job before installations and upgrades. If it is invalid, Helm fails and nothing changes. Disable this if hooks
-  # are forbidden. Requires setup.enabled.
+  # Reject an invalid landscape in a Job, before Helm changes anything. Disable this if hooks are forbidden. Requires setup.enabled.
   enabled: true
 
 setup:
@@ -223,7 +226,7 @@ podSecurityContext:
 priorityClassName: ""
 
 podDisruptionBudget:
-  # Create PodDisruptionBudgets, so that node drains stop one pod of CoreDNS and one of etcd at a time.
+  # Let node drains stop only one CoreDNS and one etcd pod at a time.
   enabled: true
 
 networkPolicy:
@@ -232,7 +235,7 @@ networkPolicy:
   # Who may read metrics. Default: every pod in the cluster.
   # @schema {kubernetes: "[]NetworkPolicyPeer"}
   metricsFrom: []
-  # Clients that may connect to etcd, besides CoreDNS and the Job. Default: all; they need a certificate.
+  # Clients of etcd besides the chart's pods. Default: all; they need a certificate.
   # @schema {kubernetes: "[]NetworkPolicyPeer"}
   etcdClients: []
 

@@ -9,6 +9,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/spokedns/spokedns/corednsconfig/central"
 	"github.com/spokedns/spokedns/e2e/alerttest"
 	"github.com/spokedns/spokedns/e2e/stack"
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -86,6 +87,21 @@ func TestCachedAnswersSurviveEtcdOutage(t *testing.T) {
 	}))
 	c.coreDNS.Kill()
 	down.Fires()
+}
+
+func TestAlertForEtcdWithoutUsers(t *testing.T) {
+	t.Parallel()
+	c := &centralDNS{T: t, Stack: stack.ForTest(t)}
+	etcd, err := c.Etcd(t.Context(), stack.EtcdConfig{NoSync: true})
+	c.must(err)
+	noUsers := alerttest.Watch(t, "central-dns", "SpokednsCentralEtcdWithoutUsers", etcd.Endpoint)
+	noUsers.Fires()
+	client, err := etcd.Client()
+	c.must(err)
+	defer client.Close()
+	_, err = central.Enable(t.Context(), client, rootPassword)
+	c.must(err)
+	noUsers.Silent()
 }
 
 // etcd loses its quorum, because a second member never starts. Then the first one exits, too.

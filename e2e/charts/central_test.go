@@ -126,6 +126,7 @@ func TestTheCentralDNSChartRefusesWrongValues(t *testing.T) {
 		{`tls.certManager.enabled=true`, "tls.certManager.issuerRef.name"},
 		{`tls.certManager.issuerRef.kind=issuer`, "kind"},
 		{`tls.certManager.duration=90d`, "duration"},
+		{`tls.trustedCAs=ca.crt`, "must be only certificates"},
 		{`tls.secret=a`, "secret"},
 		{`setup.image.repository=`, "setup.image.repository"},
 		{`setup.passwords=a`, "passwords"},

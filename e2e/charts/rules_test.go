@@ -97,6 +97,7 @@ func TestAlertsFireWhenTheyShould(t *testing.T) {
 			{"SpokednsCentralDNSConfigurationRefused", `coredns_reload_failed_total{job="center-metrics", %s}`, "0+1x120", "7x120"},
 			{"SpokednsCentralEtcdWithoutLeader", `etcd_server_has_leader{job="center-etcd-members", %s}`, "0x120", "1x120"},
 			{"SpokednsCentralEtcdMemberDown", `up{job="center-etcd-members", %s}`, "0x120", "1x120"},
+			{"SpokednsCentralEtcdWithoutUsers", `etcd_debugging_auth_revision{job="center-etcd-members", %s}`, "1x120", "9x120"},
 			{"SpokednsCentralEtcdFull", `etcd_mvcc_db_total_size_in_bytes{job="center-etcd-members", %s}`, "2e9x120", "1e9x120"},
 			{
 				"SpokednsCentralCertificateExpires", `certmanager_certificate_expiration_timestamp_seconds{name="center-etcd", %s}`,

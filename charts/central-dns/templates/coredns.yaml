@@ -21,6 +21,10 @@ spec:
         {{- with .Values.podLabels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
+      {{- with include "central.trustAnnotation" . }}
+      annotations:
+        {{ . }}
+      {{- end }}
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -82,7 +86,7 @@ spec:
               - {key: zone.{{ .zone }}, path: zones/{{ .zone }}}
               {{- end }}
         - name: etcd-client
-          secret: {secretName: {{ include "central.coreDNSSecret" . }}, defaultMode: 0440}
+          {{- include "central.tlsVolume" (list . (include "central.coreDNSSecret" .)) | nindent 10 }}
         {{- with .Values.server.tlsSecret }}
         - name: dns-tls
           secret: {secretName: {{ . }}, defaultMode: 0440}

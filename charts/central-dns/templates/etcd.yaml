@@ -1,6 +1,7 @@
 {{- if not .Values.etcd.endpoints }}
 {{- $name := include "central.fullname" . }}
 {{- $who := list . "etcd" }}
+{{- $rejoins := and .Values.etcd.rejoin .Values.setup.enabled (gt (int .Values.etcd.replicas) 1) }}
 {{- $members := list }}
 {{- range $i, $host := (include "central.members" . | fromJson).hosts }}
 {{- $members = append $members (printf "%s-etcd-%d=https://%s:2380" $name $i $host) }}
@@ -27,6 +28,10 @@ spec:
         {{- with .Values.podLabels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
+      annotations:
+        kubectl.kubernetes.io/default-container: etcd
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: program
+        {{- include "central.trustAnnotation" . | nindent 8 }}
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -39,11 +44,33 @@ spec:
       {{- with .Values.priorityClassName }}
       priorityClassName: {{ . | toYaml }}
       {{- end }}
+      {{- if $rejoins }}
+      initContainers:
+        - name: copy-program
+          image: {{ include "central.setupImage" . }}
+          imagePullPolicy: {{ .Values.setup.image.pullPolicy }}
+          args: [copy-program, /opt/spokedns/corednsconfig]
+          securityContext:
+            {{- include "central.securityContext" . | nindent 12 }}
+          resources:
+            {{- toYaml .Values.etcd.resources | nindent 12 }}
+          volumeMounts:
+            - {name: program, mountPath: /opt/spokedns}
+      {{- end }}
       containers:
         - name: etcd
           image: {{ include "central.image" (dict "repository" .Values.etcd.image.repository "tag" .Values.etcd.image.tag "digest" .Values.etcd.image.digest) }}
           imagePullPolicy: {{ .Values.etcd.image.pullPolicy }}
-          command: [/usr/local/bin/etcd]
+          command:
+            {{- if $rejoins }}
+            # If the volume is empty, this decides whether etcd starts a new cluster or joins the existing one.
+            - /opt/spokedns/corednsconfig
+            - central-member
+            - --root-cert-file=/etc/etcd-root/tls.crt
+            - --root-key-file=/etc/etcd-root/tls.key
+            - --
+            {{- end }}
+            - /usr/local/bin/etcd
           args:
             - --name=$(POD_NAME)
             - --data-dir=/var/lib/etcd/data
@@ -53,7 +80,6 @@ spec:
             - --initial-advertise-peer-urls=https://$(POD_NAME).{{ $name }}-etcd-members.{{ .Release.Namespace }}.svc:2380
             - --initial-cluster={{ join "," $members }}
             - --initial-cluster-token={{ .Release.Namespace }}-{{ $name }}
-            - --initial-cluster-state=new
             - --listen-metrics-urls=http://0.0.0.0:2381
             # Clients must have a certificate from the CA. Without a password, its common name is the user.
             - --client-cert-auth
@@ -70,6 +96,11 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            # For etcdctl in this container.
+            - {name: ETCDCTL_ENDPOINTS, value: "https://$(POD_NAME).{{ $name }}-etcd-members.{{ .Release.Namespace }}.svc:2379"}
+            - {name: ETCDCTL_CACERT, value: /etc/etcd-tls/ca.crt}
+            - {name: ETCDCTL_CERT, value: /etc/etcd-root/tls.crt}
+            - {name: ETCDCTL_KEY, value: /etc/etcd-root/tls.key}
           ports:
             - {name: client, containerPort: 2379, protocol: TCP}
             - {name: peer, containerPort: 2380, protocol: TCP}
@@ -93,9 +124,18 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /var/lib/etcd}
             - {name: tls, mountPath: /etc/etcd-tls, readOnly: true}
+            - {name: etcd-root, mountPath: /etc/etcd-root, readOnly: true}
+            {{- if $rejoins }}
+            - {name: program, mountPath: /opt/spokedns, readOnly: true}
+            {{- end }}
       volumes:
         - name: tls
-          secret: {secretName: {{ include "central.etcdSecret" . }}, defaultMode: 0440}
+          {{- include "central.tlsVolume" (list . (include "central.etcdSecret" .)) | nindent 10 }}
+        - name: etcd-root
+          secret: {secretName: {{ include "central.rootSecret" . }}, defaultMode: 0440, optional: true}
+        {{- if $rejoins }}
+        - {name: program, emptyDir: {}}
+        {{- end }}
       {{- with .Values.etcd.nodeSelector }}
       nodeSelector:
         {{- toYaml . | nindent 8 }}
@@ -199,6 +239,9 @@ spec:
         - podSelector:
             matchLabels:
               {{- include "central.selector" (list $ "setup") | nindent 14 }}
+        - podSelector:
+            matchLabels:
+              {{- include "central.selector" $who | nindent 14 }}
         {{- toYaml . | nindent 8 }}
       {{- end }}
     - ports:

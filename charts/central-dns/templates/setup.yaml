@@ -23,6 +23,10 @@ spec:
         {{- with .Values.podLabels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
+      {{- with include "central.trustAnnotation" . }}
+      annotations:
+        {{ . }}
+      {{- end }}
     spec:
       restartPolicy: OnFailure
       automountServiceAccountToken: false
@@ -69,7 +73,7 @@ spec:
             name: {{ $name }}
             items: [{key: central.yaml, path: central.yaml}]
         - name: etcd-root
-          secret: {secretName: {{ include "central.rootSecret" . }}, defaultMode: 0440}
+          {{- include "central.tlsVolume" (list . (include "central.rootSecret" .)) | nindent 10 }}
         {{- with .Values.setup.passwordsSecret }}
         - name: passwords
           secret: {secretName: {{ . }}, defaultMode: 0440}

@@ -34,7 +34,7 @@ etcd:
   nodeSelector: {a: b}
   tolerations: [{operator: Exists}]
   affinity: {podAffinity: {}}
-tls: {etcdSecret: a, coreDNSSecret: b, rootSecret: c, certManager: {enabled: true, issuerRef: {name: landscape, kind: ClusterIssuer}, dnsNames: [etcd.example.org], ipAddresses: [192.0.2.54]}}
+tls: {etcdSecret: a, coreDNSSecret: b, rootSecret: c, trustedCAs: "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n", certManager: {enabled: true, issuerRef: {name: landscape, kind: ClusterIssuer}, dnsNames: [etcd.example.org], ipAddresses: [192.0.2.54]}}
 setup: {image: {repository: registry.example.org/spokedns/corednsconfig, tag: v1}, passwordsSecret: passwords}
 imagePullSecrets: [{name: registry}]
 podLabels: {a: b}
