@@ -90,7 +90,7 @@ test: server-packages build ## Run the unit tests, the conformance tests and the
 	@$(MAKE) demo ONCE=1
 	$(call elapsed,tests have passed)
 
-test-all: test test-more upgrade ## Run test, check, e2e, race, oldest, the demos and upgrade (takes more than an hour)
+test-all: test test-more upgrade procedures ## Run test, check, e2e, race, oldest, the demos, upgrade and procedures (takes over an hour)
 
 # The end-to-end tests often leave processors idle. Linters and compilers use that time, because they have no timeouts.
 test-more: tools packages
@@ -154,14 +154,13 @@ conformance: server-packages ## Run the backend conformance tests on Debian's BI
 	$(call heading,conformance tests)
 	@cd e2e && GOGC=400 go test -vet=off -count=1 rfc2136_test.go
 
-# The slowest packages come first here, too. The upgrade test needs the whole machine, so test-all runs it separately.
+# The slowest packages come first here, too. The upgrade and the procedures need the whole machine, so test-all runs them separately.
 LONGEST := ./rollout ./release . ./fleet ./charts ./journey ./zones/... ./landscape ./page ./nameserver
-UPGRADE  = $(call select,TestUpgrade,e2e/release)
 .PHONY: e2e
 e2e: tools packages build ## Run the end-to-end tests: with real servers and external-dns, and with the charts in a real cluster
 	$(call heading,end-to-end tests)
 	@cd e2e && GOGC=400 go test -exec 'env -u GOGC' -vet=off -ldflags="-s -w" -count=1 -timeout 45m $(PARALLEL) \
-	  -skip $(UPGRADE) $(LONGEST) ./...
+	  -skip $(call select,TestUpgrade TestProcedures,e2e/release) $(LONGEST) ./...
 
 OLDEST_DIRS  := charts fleet zones/objects journey
 OLDEST_TESTS := TestAPI TestAPIServerAcceptsCharts TestChartPermissionsSuffice TestEveryExternalDNS TestAnswersFollowReadiness \
@@ -175,7 +174,12 @@ oldest: tools packages build ## Test CRDs, charts, permissions, names, Leases an
 .PHONY: upgrade
 upgrade: tools packages ## Test an upgrade from the last release and its rollback in a real cluster (FROM=commit: from another release)
 	$(call heading,upgrade)
-	@cd e2e && go test -vet=off -count=1 -timeout 30m -v -run $(UPGRADE) ./release
+	@cd e2e && go test -vet=off -count=1 -timeout 30m -v -run $(call select,TestUpgrade,e2e/release) ./release
+
+.PHONY: procedures
+procedures: tools packages ## Run the commands of the runbooks in a real cluster, while a client queries
+	$(call heading,procedures)
+	@cd e2e && go test -vet=off -ldflags="-s -w" -count=1 -timeout 45m -v -run $(call select,TestProcedures,e2e/release) ./release
 
 .PHONY: demo-once
 demo-once:

@@ -113,7 +113,7 @@ func (i Image) Write(w io.Writer) error {
 	}
 	image, err := mutate.ConfigFile(empty.Image, &v1.ConfigFile{
 		Architecture: runtime.GOARCH, OS: "linux",
-		Config: v1.Config{User: i.User, Env: []string{"PATH=/"}, Entrypoint: i.Entrypoint, WorkingDir: "/"},
+		Config: v1.Config{User: i.User, Env: []string{"PATH=/:/usr/local/bin"}, Entrypoint: i.Entrypoint, WorkingDir: "/"},
 		RootFS: v1.RootFS{Type: "layers"},
 	})
 	if err != nil {

@@ -1,0 +1,89 @@
+package release_test
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/spokedns/spokedns/e2e/release"
+)
+
+// centralRunbook returns the path of the runbook of an alert about the central DNS.
+func centralRunbook(alert string) string { return "docs/runbooks/SpokednsCentral" + alert + ".md" }
+
+func (h *suite) replacesEtcdMember() {
+	h.runAtCenter(h.documented(centralRunbook("EtcdMemberDown"), "`(kubectl .* delete .*?)`"))
+	h.awaitReady(release.Center)
+	if members := h.runAtCenter("etcdctl member list"); strings.Count(members, ", started,") != 3 {
+		h.Error("want three started members")
+	}
+}
+
+// rebuildsEtcd deletes the data of all members, and restores the users and the zones' own keys.
+func (h *suite) rebuildsEtcd() {
+	h.runAtCenter(h.documented(centralRunbook("EtcdWithoutLeader"), "`(kubectl .* delete .*?)`"))
+	h.awaitReady(release.Center)
+	status := h.documented(centralRunbook("EtcdWithoutUsers"), `\$ (etcdctl .*)`)
+	h.contains(h.runAtCenter(status), "Authentication Status: false")
+	metrics := h.kubectl(release.Center, "get", "--raw", "/api/v1/namespaces/center/pods/dns-central-dns-etcd-0:2381/proxy/metrics")
+	h.contains(metrics, "\netcd_debugging_auth_revision 1\n")
+
+	h.runAtCenter(h.documented(centralRunbook("EtcdWithoutUsers"), `(helm get hooks .*)`))
+	h.kubectl(release.Center, "wait", "--for=condition=Complete", "job/dns-central-dns-setup", "--timeout=5m")
+	h.contains(h.runAtCenter(status), "Authentication Status: true")
+	h.awaitAnswer(h.centralAddr(), "ns.dns.openmcp.cluster", "A", release.CentralAddress)
+	h.awaitAnswer(h.centralAddr(), frontHost, "A", frontAddress)
+}
+
+func (h *suite) defragmentsEtcd() {
+	out := h.runAtCenter(h.documented(centralRunbook("EtcdFull"), "`(etcdctl defrag.*?)`"))
+	if strings.Count(out, "Finished defragmenting") != 3 {
+		h.Error("want three defragmented members")
+	}
+}
+
+// raisesEtcdQuota fills an etcd with a small quota, and makes it accept changes again.
+func (h *suite) raisesEtcdQuota() {
+	h.runAtCenter("helm upgrade dns charts/spokedns -n dns --reuse-values --set centralDNS.etcd.quotaBytes=1048576 --wait")
+	h.eventually(func(ctx context.Context) error {
+		_, err := h.Cluster.Kubectl(ctx, strings.Repeat("x", 400_000),
+			"-n", release.Center, "exec", "-i", "dns-central-dns-etcd-0", "--", "etcdctl", "put", "filler")
+		if got := fmt.Sprint(err); !strings.Contains(got, "database space exceeded") {
+			return fmt.Errorf("etcd is not full: %s", got)
+		}
+		return nil
+	})
+	h.runAtCenter(h.documented(centralRunbook("EtcdFull"), "`(helm upgrade .*?)`"))
+	h.contains(h.runAtCenter(h.documented(centralRunbook("EtcdFull"), "`(etcdctl alarm .*?)`")), "NOSPACE")
+}
+
+func (h *suite) restoresCorefile() {
+	page := centralRunbook("DNSConfigurationRefused")
+	show := h.documented(page, `\$ (kubectl .* get configmap .*)`)
+	before := h.runAtCenter(show)
+	h.kubectl(release.Center, "patch", "configmap", "dns-central-dns", `--patch={"data":{"Corefile":".:1053 {\n unknown\n}\n"}}`)
+	h.runAtCenter(h.documented(page, "`(helm upgrade .*?)`") + " " + h.documented(page, "Helm 4 needs `(.*?)`"))
+	if h.runAtCenter(show) != before {
+		h.Error("the Corefile is not restored")
+	}
+}
+
+// deletesKeysOfACluster deletes the names of a cluster that has stopped. They return when it starts again.
+func (h *suite) deletesKeysOfACluster() {
+	webhook := h.pod(release.Workload, "webhook")
+	h.kubectl(release.Workload, "scale", "deploy/dns-webhook", "--replicas=0")
+	h.kubectl(release.Workload, "wait", "--for=delete", "pod/"+webhook.Name, "--timeout=5m")
+	h.runAtCenter(h.documented("docs/central-dns.md", "`(etcdctl del .*?)`"))
+	h.awaitAnswer(h.centralAddr(), frontHost, "A")
+	h.expectAnswer(h.centralAddr(), "ns.dns.openmcp.cluster", release.CentralAddress)
+	h.kubectl(release.Workload, "scale", "deploy/dns-webhook", "--replicas=1")
+}
+
+// reinstallsCentralDNS checks that the names survive an uninstallation, without a cluster that could publish them again.
+func (h *suite) reinstallsCentralDNS() {
+	for _, namespace := range []string{release.Workload, release.Center} {
+		h.paste(namespace, h.documented("docs/operating.md", `(helm uninstall dns .*)`)+" --wait --cascade=foreground")
+	}
+	h.helm(h.Args("install", h.scenarios[release.Center])...)
+	h.awaitAnswer(h.centralAddr(), frontHost, "A", frontAddress)
+}
