@@ -115,8 +115,9 @@ etcd:
   # Number of etcd members. Do not change it later.
   # @schema {enum: [1, 3, 5]}
   replicas: 3
-  # Let a member with an empty volume join again. Requires setup.enabled, and this release's setup.image.
-  rejoin: true
+  # Let a member with an empty volume join again. Requires setup.enabled. Auto: unless setup.image is pinned, and may be older.
+  # @schema {enum: [Auto, Always, Never]}
+  rejoin: Auto
   # Storage of each member. Later, enlarge the volume claims instead.
   # @schema {kubernetes: PersistentVolumeClaimSpec}
   storage:

@@ -29,6 +29,17 @@ type etcdMembers struct {
 	running                              [3]*stack.Part
 }
 
+func TestEtcdDoesNotDependOnAnImageThatMayBeOlder(t *testing.T) {
+	for values, rejoins := range map[string]bool{
+		"etcd.rejoin=Auto": true, "etcd.rejoin=Never": false, "setup.image.tag=0.1.0": false, "setup.image.tag=mine,etcd.rejoin=Always": true,
+	} {
+		text, err := manifest(t, chartDir(t, "central-dns"), "testdata/central-dns/least.yaml", "--set", values)
+		if err != nil || strings.Contains(text, "copy-program") != rejoins {
+			t.Errorf("%s: want the init container: %t (error: %v)", values, rejoins, err)
+		}
+	}
+}
+
 func TestACentralEtcdMemberJoinsAgainWithoutItsData(t *testing.T) {
 	m := newEtcdMembers(t)
 	for i := range m.running {

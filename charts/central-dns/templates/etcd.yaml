@@ -1,7 +1,10 @@
 {{- if not .Values.etcd.endpoints }}
 {{- $name := include "central.fullname" . }}
 {{- $who := list . "etcd" }}
-{{- $rejoins := and .Values.etcd.rejoin .Values.setup.enabled (gt (int .Values.etcd.replicas) 1) }}
+{{- /* The image of an earlier release lacks the command that starts a member. */}}
+{{- $hasOwnImage := and (not .Values.setup.image.digest) (has (toString (.Values.setup.image.tag | default "")) (list "" .Chart.AppVersion)) }}
+{{- $isWanted := get (dict "Auto" $hasOwnImage "Always" true "Never" false) (.Values.etcd.rejoin | default "Auto") }}
+{{- $rejoins := and $isWanted .Values.setup.enabled (gt (int .Values.etcd.replicas) 1) }}
 {{- $members := list }}
 {{- range $i, $host := (include "central.members" . | fromJson).hosts }}
 {{- $members = append $members (printf "%s-etcd-%d=https://%s:2380" $name $i $host) }}

@@ -28,6 +28,7 @@ coredns:
   affinity: {podAffinity: {}}
 service: {annotations: {a: b}, loadBalancerIP: 192.0.2.53, loadBalancerClass: example.org/internal, loadBalancerSourceRanges: [10.0.0.0/8], externalTrafficPolicy: Local}
 etcd:
+  rejoin: Always
   replicas: 1
   storage: {accessModes: [ReadWriteOnce], storageClassName: fast, resources: {requests: {storage: 1Gi}}}
   service: {type: LoadBalancer, annotations: {a: b}, loadBalancerSourceRanges: [10.0.0.0/8]}
