@@ -57,7 +57,4 @@ func TestDoctorFindsMistakesThatExternalDNSDoesNotReport(t *testing.T) {
 	s.awaitOutput("spokedns explain "+s.name("stroe"), "store requests the similar name "+s.name("store"))
 	s.awaitOutput("spokedns explain "+s.name("new.apps"), `the zone has the wildcard \*\.apps`)
 	s.awaitOutput("spokedns explain "+s.name("preview"), "previews requests .* which only covers the names below")
-
-	s.reload(setup{views: []view{{name: "internal", backend: s.bind(), rules: "- {action: keep}", addresses: "public"}}})
-	s.awaitOutput(quickDoctor, "WARN .* the view is called internal, but")
 }

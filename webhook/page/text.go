@@ -37,7 +37,8 @@ func (e Explanation) Text(w io.Writer) error {
 		}
 	}
 	for _, name := range e.WithoutZone {
-		fmt.Fprintf(&b, "\nview %s has no zone for this name: see its zones, zonesFrom or domainFilter\n", plain(name))
+		fmt.Fprintf(&b, "\nview %s has no zone for this name: see its zones or domainFilter. With zonesFrom, create a DNSZone "+
+			"(in the chart: publicDNS.zones or internalDNS.zones)\n", plain(name))
 	}
 	_, err := io.WriteString(w, b.String())
 	return err

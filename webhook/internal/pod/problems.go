@@ -85,9 +85,13 @@ func problemOf(p *corev1.Pod) podProblem {
 		case c.Ready:
 		case exit != nil:
 			previous := fmt.Sprint("--previous=", c.State.Running != nil)
+			fix := hasDetails("kubectl -n " + p.Namespace + " logs " + p.Name + " -c " + c.Name + " --tail=20 " + previous)
+			if exit.Reason == "OOMKilled" {
+				fix = "raise its memory limit, which is one of the chart's values resources.limits.memory (docs/performance.md)"
+			}
 			return podProblem{crashed: c.Name, previous: previous, Problem: Problem{
 				Message: fmt.Sprintf("%s has exited with status %d (%s)", subject, exit.ExitCode, exit.Reason),
-				Fix:     hasDetails("kubectl -n " + p.Namespace + " logs " + p.Name + " -c " + c.Name + " --tail=20 " + previous),
+				Fix:     fix,
 			}}
 		case waiting != nil && waiting.Message != "":
 			return podProblem{Problem: Problem{Message: subject + " cannot start: " + waiting.Message, Fix: describe}}
