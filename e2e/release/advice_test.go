@@ -81,6 +81,7 @@ func (h *suite) childZoneAndEditedRole() {
 	h.paste(release.Fresh, `kubectl -n dns create -f - <<END
 ---
 {apiVersion: dns.spokedns.io/v1alpha1, kind: DNSZone, metadata: {name: child}, spec: {zoneName: `+shop+`,
+  soa: {primaryNS: ns1.example.org, adminEmail: hostmaster@example.org},
   serverSelector: {matchLabels: {none: none}}, nameServers: [{hostname: ns1.example.org}]}}
 END`)
 	h.kubectlInFresh("patch", role, "--type=json", `--patch=[{"op": "add", "path": "/rules/0/verbs/0", "value": "get"}]`)
