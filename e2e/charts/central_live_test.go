@@ -44,14 +44,14 @@ func TestTheCentralDNSWorksAsRendered(t *testing.T) {
 	local := strings.NewReplacer(
 		"/etc/etcd-tls", dir+"/etcd-tls", "/etc/etcd-client", dir+"/etcd-client", "/etc/etcd-root", dir+"/etcd-root",
 		"/etc/etcd-passwords", dir+"/etcd-passwords",
-		"/etc/coredns", dir, "/etc/spokedns", dir, "/var/lib/etcd", dir, "$(POD_NAME)", "edge-central-dns-etcd-0",
+		"/etc/coredns", dir, "/etc/spokedns", dir, "/var/lib/etcd", dir,
 		"edge-central-dns-etcd-0.edge-central-dns-etcd-members.dns.svc", "127.0.0.1", "0.0.0.0", "127.0.0.1",
 		":2379", ports[0], ":2380", ports[1], ":2381", ports[2],
 		":1053", ports[3], ":5301", ports[4], ":9153", ports[5], ":8080", ports[6], ":8181", ports[7],
 	)
 	localArgs := func(args []string) (out []string) {
 		for _, a := range args {
-			out = append(out, local.Replace(local.Replace(a))) // once for the pod's name, once for the host's
+			out = append(out, local.Replace(strings.ReplaceAll(a, "$(POD_NAME)", "edge-central-dns-etcd-0")))
 		}
 		return out
 	}
