@@ -10,10 +10,6 @@ import (
 	"path/filepath"
 	"time"
 
-	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	clientv3 "go.etcd.io/etcd/client/v3"
-	"google.golang.org/grpc/connectivity"
-
 	"github.com/spokedns/spokedns/corednsconfig/etcdclient"
 )
 
@@ -76,7 +72,7 @@ func (o SetupOptions) setup(ctx context.Context, l Landscape) ([]string, error) 
 	defer client.Close()
 	changed, err := Apply(ctx, client, l, passwords)
 	if err != nil {
-		return changed, errors.Join(err, connectionError(ctx, client))
+		return changed, err
 	}
 	keys, err := Seed(ctx, client, l)
 	for _, key := range keys {
@@ -90,19 +86,6 @@ func (o SetupOptions) setup(ctx context.Context, l Landscape) ([]string, error) 
 		changed = append(changed, "turned authentication on")
 	}
 	return changed, err
-}
-
-// connectionError returns why the client has no connection, such as an expired certificate, or nil. The client's own requests wait for a
-// connection, and then report only their timeout.
-func connectionError(ctx context.Context, client *clientv3.Client) error {
-	connection := client.ActiveConnection()
-	if connection.GetState() != connectivity.TransientFailure {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
-	defer cancel()
-	_, err := pb.NewMaintenanceClient(connection).Status(ctx, &pb.StatusRequest{})
-	return err
 }
 
 // passwords reads the existing password files. It returns nil if no directory is set.

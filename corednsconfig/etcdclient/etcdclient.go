@@ -12,6 +12,10 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/connectivity"
+	"google.golang.org/grpc/status"
 
 	"github.com/spokedns/spokedns/program/secret"
 	"github.com/spokedns/spokedns/program/textfile"
@@ -60,7 +64,7 @@ func Connect(ctx context.Context, o Options, timeout time.Duration) (*clientv3.C
 	const maxResponse = 256 << 20 // bytes: 25 kB for each key of a page
 	cfg := clientv3.Config{
 		Endpoints: o.Endpoints, Username: o.Username, TLS: tlsConfig, Context: ctx, DialTimeout: timeout, Logger: zap.NewNop(),
-		MaxCallRecvMsgSize: maxResponse,
+		MaxCallRecvMsgSize: maxResponse, DialOptions: []grpc.DialOption{grpc.WithChainUnaryInterceptor(keepConnectionError)},
 	}
 	if o.PasswordFile != "" {
 		if cfg.Password, err = Password(o.PasswordFile); err != nil {
@@ -72,6 +76,18 @@ func Connect(ctx context.Context, o Options, timeout time.Duration) (*clientv3.C
 		return nil, fmt.Errorf("authenticate at %s: %w", o.Servers(), err)
 	}
 	return client, nil
+}
+
+// keepConnectionError is an interceptor for requests that time out without a connection. gRPC's error has the reason, such as an expired
+// certificate, but etcd's client would replace it by the error of the context.
+func keepConnectionError(
+	ctx context.Context, method string, request, reply any, connection *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption,
+) error {
+	err := invoke(ctx, method, request, reply, connection, opts...)
+	if status.Code(err) != codes.DeadlineExceeded || connection.GetState() == connectivity.Ready {
+		return err
+	}
+	return fmt.Errorf("%w: %s", context.DeadlineExceeded, status.Convert(err).Message())
 }
 
 // Password returns the content of a password file, without the line end.

@@ -12,10 +12,11 @@ import (
 
 	"github.com/spokedns/spokedns/corednsconfig/central"
 	"github.com/spokedns/spokedns/corednsconfig/etcdclient"
+	"github.com/spokedns/spokedns/corednsconfig/etcdlint"
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-func TestSetupNamesAnInvalidCertificate(t *testing.T) {
+func TestCommandsNameAnInvalidCertificate(t *testing.T) {
 	t.Parallel()
 	c := &centralDNS{T: t, Stack: stack.ForTest(t)}
 	etcd, err := c.Etcd(t.Context(), stack.EtcdConfig{TLS: true, NoSync: true})
@@ -25,10 +26,20 @@ func TestSetupNamesAnInvalidCertificate(t *testing.T) {
 		Options: etcdclient.Options{Endpoints: []string{etcd.Endpoint}, CertFile: etcd.CertFile, KeyFile: etcd.KeyFile},
 	}
 	c.must(os.WriteFile(options.Config, []byte(documented(t, "yaml")), 0o600))
-	c.must(stack.Eventually(t.Context(), waitTimeout, func(ctx context.Context) error {
-		if got := fmt.Sprint(central.Setup(ctx, options, io.Discard)); !strings.Contains(got, "certificate signed by unknown authority") {
-			return fmt.Errorf("the error does not name the certificate: %s", got)
-		}
-		return nil
-	}))
+	lint := etcdlint.Options{Options: options.Options, Zones: []string{base}, Timeout: time.Second}
+	lintAsUser := lint
+	lintAsUser.Username, lintAsUser.PasswordFile = "coredns", filepath.Join(c.Dir, "password")
+	c.must(os.WriteFile(lintAsUser.PasswordFile, []byte("secret"), 0o600))
+	for name, run := range map[string]func(context.Context) error{
+		"central-setup":             func(ctx context.Context) error { return central.Setup(ctx, options, io.Discard) },
+		"lint-etcd":                 func(ctx context.Context) error { return etcdlint.Run(ctx, lint, io.Discard) },
+		"lint-etcd with a password": func(ctx context.Context) error { return etcdlint.Run(ctx, lintAsUser, io.Discard) },
+	} {
+		c.must(stack.Eventually(t.Context(), waitTimeout, func(ctx context.Context) error {
+			if got := fmt.Sprint(run(ctx)); !strings.Contains(got, "certificate signed by unknown authority") {
+				return fmt.Errorf("the error of %s does not name the certificate: %s", name, got)
+			}
+			return nil
+		}))
+	}
 }
