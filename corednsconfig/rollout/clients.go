@@ -1,6 +1,7 @@
 package rollout
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -78,6 +79,9 @@ func (r *rollout) checkClients(ctx context.Context) error {
 		Unanswered: joinProblems(why), UnusableUpstreams: unusable,
 		OtherAnswers: r.otherAnswers(byServer, byUpstream), ComparedAnswers: digestOf(r.replicaAnswers),
 	}
+	if !r.knowsAnswersOfUpstreams(byUpstream) {
+		found = found.withComparisonOf(r.state.trialFindings)
+	}
 	r.report.HasNewAnswers = false
 	if found == r.state.trialFindings {
 		return nil
@@ -85,6 +89,14 @@ func (r *rollout) checkClients(ctx context.Context) error {
 	r.state.trialFindings = found
 	r.reportClients()
 	return r.state.save(parent, r.cluster)
+}
+
+// withComparisonOf returns the findings of an incomplete comparison: what an earlier one has found stays until the answers change.
+func (f trialFindings) withComparisonOf(earlier trialFindings) trialFindings {
+	if f.ComparedAnswers == earlier.ComparedAnswers {
+		f.OtherAnswers = cmp.Or(f.OtherAnswers, earlier.OtherAnswers)
+	}
+	return f
 }
 
 func joinProblems(problems []string) string {

@@ -61,6 +61,16 @@ func (r *rollout) otherAnswers(byServer map[string]answers, byUpstream map[netip
 	return joinProblems(problems)
 }
 
+// knowsAnswersOfUpstreams reports whether trial pods got an answer for every name from each of its upstreams.
+func (r *rollout) knowsAnswersOfUpstreams(byUpstream map[netip.AddrPort]answers) bool {
+	for upstream, queries := range r.questionsByUpstream() {
+		if slices.ContainsFunc(queries, func(q question) bool { return byUpstream[upstream][q.Name] == "" }) {
+			return false
+		}
+	}
+	return true
+}
+
 // hasOtherOrigin reports whether an answer has no value in common with those of the upstreams, which may return a part of their addresses
 // each time. It is false if one of the answers is unknown ("").
 func hasOtherOrigin(answer string, ofUpstreams []string) bool {

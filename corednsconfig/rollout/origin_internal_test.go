@@ -77,3 +77,13 @@ func TestACheckAsksForANewComparisonOnce(t *testing.T) {
 		}
 	})
 }
+
+func TestAnIncompleteComparisonClearsNoFinding(t *testing.T) {
+	earlier := trialFindings{OtherAnswers: "a. has 203.0.113.1", ComparedAnswers: "same"}
+	for digest, want := range map[string]string{"same": earlier.OtherAnswers, "changed": ""} {
+		found := trialFindings{ComparedAnswers: digest}
+		if got := found.withComparisonOf(earlier).OtherAnswers; got != want {
+			t.Errorf("%s answers: %q, want %q", digest, got, want)
+		}
+	}
+}
