@@ -19,8 +19,10 @@ import (
 const (
 	// trialTimeout limits how long a slow or unreachable service delays the readiness of a new replica.
 	trialTimeout = 15 * time.Second
-	// reportedFailure is the number of the failed trial that is reported. Earlier ones can precede the start of a provider.
+	// reportedFailure is the number of the first failed trial that is reported. Earlier ones can precede the start of a provider.
 	reportedFailure = 3
+	// maxReports limits the reports of different failures, because the errors of some services differ in each response.
+	maxReports = 3
 	// outageConfirmation is how long trials must look like an outage of the service, if there is a reason to suspect this pod instead.
 	// A single timeout, or a moment in which the leader does not respond, says nothing about the credentials.
 	outageConfirmation = time.Minute
@@ -55,10 +57,11 @@ func (c *replacementCheck) err() error {
 	}
 }
 
-// run repeats try until it succeeds, shows an outage, this replica is the leader, or ctx ends. It reports a lasting failure once.
+// run repeats try until it succeeds, shows an outage, this replica is the leader, or ctx ends. It reports each lasting failure once.
 func (c *replacementCheck) run(ctx context.Context, leads func() bool, try func(leader string) error, report func(error)) {
 	defer c.passed.Store(true)
 	failures, suspectedAt := 0, time.Now()
+	reported := map[string]bool{}
 	for ctx.Err() == nil && !leads() {
 		leader := c.leaderAddress()
 		if leader == "" {
@@ -79,7 +82,8 @@ func (c *replacementCheck) run(ctx context.Context, leads func() bool, try func(
 			c.failure.Store(&err)
 			suspectedAt = time.Now()
 			failures++
-			if failures == reportedFailure {
+			if failures >= reportedFailure && !reported[err.Error()] && len(reported) < maxReports {
+				reported[err.Error()] = true
 				report(err)
 			}
 		}

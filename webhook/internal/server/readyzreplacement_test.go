@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"maps"
 	"net"
@@ -89,6 +90,28 @@ func TestAReplacementWaitsUntilItWorksOrLeads(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A provider that starts slowly refuses connections before its token is rejected.
+func TestAReplacementReportsAFewDifferentFailures(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		check := replacementCheck{leaderAddress: func() string { return "leader" }}
+		trials := 0
+		try := func(string) error {
+			trials++
+			if trials <= 5 {
+				return errors.New("refused")
+			}
+			return fmt.Errorf("denied %d", trials)
+		}
+		var reports []string
+		check.run(t.Context(), func() bool { return trials == 20 }, try, func(err error) {
+			reports = append(reports, errors.Unwrap(err).Error())
+		})
+		if want := []string{"refused", "denied 6", "denied 7"}; !slices.Equal(reports, want) {
+			t.Errorf("reports %q, want %q", reports, want)
+		}
+	})
 }
 
 func TestOneUnclearTrialDoesNotReplaceTheLeader(t *testing.T) {
