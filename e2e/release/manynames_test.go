@@ -59,4 +59,6 @@ func (h *suite) publishesManyNames() {
 	h.must(api.DeleteCollection(h.Context(), metav1.DeleteOptions{}, metav1.ListOptions{LabelSelector: selector}))
 	h.awaitAnswer(h.PowerDNS.Addr, shop, "A", hub)
 	h.awaitReady(release.PowerDNS)
+	// The provider lists all zones. On a busy machine, this one would make its listings time out during the later tests.
+	h.eventually(func(ctx context.Context) error { return h.PowerDNS.DeleteZone(ctx, release.ManyNamesZone) })
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -75,6 +76,25 @@ api-key=%[5]s
 			exec.Command(program, "--config-dir="+p.Dir, "--daemon=no", "--guardian=no", "--disable-syslog", "--write-pid=no"))
 	}
 	return p, p.Restart(ctx)
+}
+
+// DeleteZone deletes a zone with its records.
+func (p *PowerDNS) DeleteZone(ctx context.Context, zone string) error {
+	request, err := http.NewRequestWithContext(ctx, http.MethodDelete, p.API+"/api/v1/servers/localhost/zones/"+zone+".", http.NoBody)
+	if err != nil {
+		return err
+	}
+	request.Header.Set("X-API-Key", p.APIKey)
+	direct := http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+	response, err := direct.Do(request)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusNoContent {
+		return fmt.Errorf("delete zone %s: %s", zone, response.Status)
+	}
+	return nil
 }
 
 // createDatabase creates the tables, the key and the zones. It grants the same permissions as pdnsutil's "set-meta ZONE
