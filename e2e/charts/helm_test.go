@@ -61,7 +61,7 @@ func helm(t *testing.T, args ...string) (string, error) {
 	home := t.TempDir()
 	cmd := exec.CommandContext(t.Context(), program, args...)
 	cmd.Env = append(os.Environ(), "HELM_CACHE_HOME="+home, "HELM_CONFIG_HOME="+home, "HELM_DATA_HOME="+home, "KUBECONFIG=")
-	cmd.Env = append(cmd.Env, "GOGC=800") // collecting garbage would take a third of its time
+	cmd.Env = append(cmd.Env, stack.RareGC)
 	var out, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &stderr
 	if err := cmd.Run(); err != nil {

@@ -3,6 +3,7 @@ package charts_test
 import (
 	"fmt"
 	"log/slog"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -14,6 +15,12 @@ import (
 	"helm.sh/helm/v4/pkg/kube"
 	helmrelease "helm.sh/helm/v4/pkg/release/v1"
 )
+
+// Helm also runs in this process, where it would spend a third of its time collecting garbage.
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(800)
+	m.Run()
+}
 
 // template is `helm template --include-crds` for Kubernetes 1.36. It uses helm as a library, because starting the CLI takes longer than
 // rendering. It supports the flags for values and --kube-version, each followed by its value.

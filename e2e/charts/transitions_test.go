@@ -91,6 +91,8 @@ func (h inProcess) upgrade(file string) error {
 	}
 	upgrade := action.NewUpgrade(h.config)
 	upgrade.Namespace, upgrade.DisableHooks, upgrade.WaitStrategy, upgrade.MaxHistory = namespace, true, kube.HookOnlyStrategy, 2
+	// These validations take most of the time, and do not depend on the previous values. acceptsEveryRelease makes them for each file.
+	upgrade.DisableOpenAPIValidation, upgrade.SkipSchemaValidation = true, true
 	_, err = upgrade.RunWithContext(h.Context(), "edge", chart, set)
 	return err
 }

@@ -113,7 +113,7 @@ func (c *Cluster) run(ctx context.Context, name Component, d *daemon) error {
 	// The daemon must outlive ctx, and exits with the node.
 	d.cmd = exec.CommandContext(context.WithoutCancel(ctx), "/bin/sh", argv...)
 	// The cluster must not inherit the caller's environment, such as proxy settings.
-	d.cmd.Env = []string{"PATH=" + nodePath, "GROUPS_TO_ENTER=" + strings.Join(c.node.cg.procsFiles(), " ")}
+	d.cmd.Env = []string{"PATH=" + nodePath, stack.RareGC, "GROUPS_TO_ENTER=" + strings.Join(c.node.cg.procsFiles(), " ")}
 	d.cmd.Stdout, d.cmd.Stderr = log, log
 	d.cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := d.cmd.Start(); err != nil {

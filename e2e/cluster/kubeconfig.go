@@ -60,6 +60,7 @@ func (c *Cluster) Kubectl(ctx context.Context, stdin string, args ...string) (st
 		return "", err
 	}
 	cmd := exec.CommandContext(ctx, program, append([]string{"--kubeconfig", c.Kubeconfig}, args...)...)
+	cmd.Env = append(cmd.Environ(), stack.RareGC)
 	cmd.Stdin = strings.NewReader(stdin)
 	out, err := output(cmd)
 	if err != nil {

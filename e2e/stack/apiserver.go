@@ -80,7 +80,7 @@ func (s *Stack) APIServer(ctx context.Context, cfg APIServerConfig) (*APIServer,
 		"--allow-privileged=true",
 	}, cfg.Flags)
 	cmd := exec.Command(program, flags...)
-	cmd.Dir = a.dir
+	cmd.Dir, cmd.Env = a.dir, append(os.Environ(), RareGC)
 	a.Part, err = s.Start(ctx, cfg.Name, a.ready(), cmd)
 	if err == nil && len(cfg.CRDs) > 0 {
 		err = a.ApplyCRDs(ctx, cfg.CRDs...)
@@ -91,7 +91,7 @@ func (s *Stack) APIServer(ctx context.Context, cfg APIServerConfig) (*APIServer,
 // Restart starts the API server again, at the same address and with its existing data. The server must have exited.
 func (a *APIServer) Restart(ctx context.Context, s *Stack) error {
 	cmd := exec.Command(a.cmd.Path, a.cmd.Args[1:]...)
-	cmd.Dir = a.dir
+	cmd.Dir, cmd.Env = a.dir, append(os.Environ(), RareGC)
 	part, err := s.Start(ctx, a.Name, a.ready(), cmd)
 	if err == nil {
 		a.Part = part

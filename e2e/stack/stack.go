@@ -192,6 +192,10 @@ func Root() string {
 	panic("start this inside a checkout of spokedns")
 }
 
+// RareGC is an environment variable for Kubernetes and its clients, which would spend a third of their time collecting garbage. The
+// programs under test keep their default.
+const RareGC = "GOGC=400"
+
 // Tool is the path of a program that `make tools` built, "etcd" for example.
 func Tool(name string) (string, error) {
 	path := filepath.Join(Root(), ".tools", name)
