@@ -91,7 +91,7 @@ func (c importCommand) readFile(zone string, log *slog.Logger) (string, []backen
 		log.Warn(warning)
 	}
 	for _, l := range read.Left {
-		log.Warn("skipped, as servers do", "record", l.Key.String(), "because", l.Why)
+		log.Warn("a record is skipped", "record", l.Key.String(), "because", l.Why)
 	}
 	var ds []string
 	for _, key := range read.Keys {

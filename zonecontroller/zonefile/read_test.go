@@ -252,11 +252,14 @@ func TestCloudAliasesAreSkipped(t *testing.T) {
 	}
 }
 
-func TestTargetsWithoutAFinalDotGetAWarning(t *testing.T) {
+func TestRecordsThatMeanSomethingElseGetAWarning(t *testing.T) {
 	for lines, want := range map[string]string{
 		"www CNAME shop.example.com":                   `db:4: "shop.example.com" has no final dot`,
 		"@ MX 10 mail.example.org":                     `"mail.example.org.example.org."`,
 		"@ HTTPS 1 lb.example.net alpn=h2":             `"lb.example.net.example.org."`,
+		"de MX 10 mx.example.de":                       `"mx.example.de.example.org."`,
+		`\052.apps A 192.0.2.1`:                        "write *",
+		`api A 192.0.2.1 ; AWS routing="FAILOVER"`:     "routing policy",
 		"www CNAME shop.example.com.":                  "",
 		"www CNAME shop":                               "",
 		"www TXT example.com":                          "",
@@ -269,6 +272,15 @@ func TestTargetsWithoutAFinalDotGetAWarning(t *testing.T) {
 		got := strings.Join(c.Warnings, "\n")
 		if err != nil || !strings.Contains(got, want) || (got == "") != (want == "") {
 			t.Errorf("%s: got %q, %v; want %q", lines, got, err, want)
+		}
+	}
+}
+
+func TestAMailboxWithoutAFinalDotGetsAWarning(t *testing.T) {
+	for mailbox, want := range map[string]int{"hostmaster.example.com": 1, "hostmaster.example.com.": 0, "hostmaster": 0, `dns\.team`: 0} {
+		c, err := parse("@ 60 SOA ns.example.net. "+mailbox+" 1 2 3 4 5\n", "example.org", nil)
+		if err != nil || len(c.Warnings) != want {
+			t.Errorf("%s: got %q, %v; want %d warnings", mailbox, c.Warnings, err, want)
 		}
 	}
 }

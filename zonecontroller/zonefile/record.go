@@ -33,7 +33,7 @@ func (r *reader) record(p *position, e entry) error {
 	h, values, err := readHead(words)
 	if err != nil && isCloudAlias(words) {
 		key := backend.Key{Name: strings.TrimSuffix(p.owner, "."), Type: "ALIAS"}
-		why := "only the cloud's DNS service can answer an alias: replace it with a CNAME, or with the addresses of its target"
+		why := "only the cloud's DNS service can answer an alias: replace it with the addresses of its target, or below the apex with a CNAME"
 		r.left = append(r.left, Left{key, fmt.Sprintf("%s:%d: %s", p.file, p.line, why)})
 		return nil
 	}
@@ -53,14 +53,11 @@ func (r *reader) record(p *position, e entry) error {
 		}
 		value.WriteString(v.String())
 	}
-	r.noteTarget(p, h.typ, values)
+	for _, target := range targetsIn(h.typ, values) {
+		r.noteTarget(p, target.text)
+	}
+	r.warnOfRoute53(p, e)
 	return r.add(p, p.owner, h, value.String(), r.group)
-}
-
-// isCloudAlias reports whether the words after a name are an alias in an export of Route 53 (by cli53) or Azure DNS.
-func isCloudAlias(words []word) bool {
-	i := slices.Index(words, word{text: "ALIAS"})
-	return i > 0 && slices.Contains([]string{"AWS", "AZURE"}, words[i-1].text)
 }
 
 // absolute returns an absolute name with a trailing dot.

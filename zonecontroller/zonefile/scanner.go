@@ -7,9 +7,10 @@ import (
 
 // entry is a line of a zone file, or several lines that parentheses join.
 type entry struct {
-	line  int  // number of its first line
-	blank bool // it starts with white space, so its name is that of the previous entry
-	words []word
+	line    int  // number of its first line
+	blank   bool // it starts with white space, so its name is that of the previous entry
+	words   []word
+	comment string // the last one, with its semicolon
 }
 
 // word is a word or a quoted string, with its escapes.
@@ -66,7 +67,7 @@ func (s *scanner) scan(e *entry) error {
 			if end < 0 {
 				end = len(s.rest)
 			}
-			s.rest = s.rest[end:]
+			e.comment, s.rest = s.rest[:end], s.rest[end:]
 		case '(':
 			depth++
 			s.rest = s.rest[1:]

@@ -14,41 +14,49 @@ type relativeTarget struct {
 	lastLabel string // in lower case
 }
 
-// noteTarget stores the name in the value of a record if its last label could be a top-level domain.
-func (r *reader) noteTarget(p *position, typ uint16, values []word) {
-	var text string
+// targetsIn returns the names in the value of a record.
+func targetsIn(typ uint16, values []word) []word {
 	switch typ {
 	case dns.TypeCNAME, dns.TypeDNAME, dns.TypeMX, dns.TypeNAPTR, dns.TypeNS, dns.TypePTR, dns.TypeSRV:
-		text = values[len(values)-1].text
+		return values[len(values)-1:]
 	case dns.TypeSOA:
-		text = values[0].text
+		return values[:min(2, len(values))]
 	case dns.TypeHTTPS, dns.TypeSVCB:
-		text = values[min(1, len(values)-1)].text
+		return values[1:min(2, len(values))]
 	}
+	return nil
+}
+
+// noteTarget stores a name in the value of a record if its last label could be a top-level domain.
+func (r *reader) noteTarget(p *position, text string) {
 	dot := strings.LastIndexByte(text, '.')
 	label := strings.ToLower(text[dot+1:])
 	isAlphabetic := len(label) > 1 && strings.Trim(label, "abcdefghijklmnopqrstuvwxyz") == ""
-	if dot > 0 && isAlphabetic && p.origin != "." {
+	hasSeveralLabels := dot > 0 && text[dot-1] != '\\'
+	if hasSeveralLabels && isAlphabetic && p.origin != "." {
 		r.targets = append(r.targets, relativeTarget{*p, text, label})
 	}
 }
 
 // warnOfMissingDots warns of relative targets in a subdomain without any record: shop.example.com is meant as a full name, unless the
-// zone has names at or below "com".
+// zone has names below "com", or delegates it.
 func (r *reader) warnOfMissingDots() {
 	if len(r.targets) == 0 {
 		return
 	}
-	exists := map[string]bool{}
+	hasNamesBelow := map[string]bool{}
 	for _, rec := range r.records {
 		name := rec.Header().Name
+		coversSubdomains := rec.Header().Rrtype == dns.TypeNS || rec.Header().Rrtype == dns.TypeDNAME
 		for _, start := range dns.Split(name) {
-			exists[name[start:]] = true
+			if start > 0 || coversSubdomains {
+				hasNamesBelow[name[start:]] = true
+			}
 		}
 	}
 	for _, t := range r.targets {
 		origin := cmp.Or(t.origin, r.zone)
-		if !exists[t.lastLabel+"."+origin] {
+		if !hasNamesBelow[t.lastLabel+"."+origin] {
 			r.warn(&t.position, "%s has no final dot, so it is read as %s, which is not in the file: add the dot if it is a full name",
 				clipped(t.text), clipped(t.text+"."+origin))
 		}
