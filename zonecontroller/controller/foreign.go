@@ -133,10 +133,18 @@ func (r *reconciliation) copyForEmpty(
 	if len(withForeign(primaries)) > 0 {
 		return from
 	}
-	from = r.withArchive(ctx, from, primaries)
 	isNewZone := r.state.serial == 0 && from.live == nil && from.err == nil
-	if isNewZone {
-		return r.copyFromParent(ctx, primaries)
+	if !isNewZone {
+		return r.withArchive(ctx, from, primaries)
+	}
+	// While a deleted child zone was in the archive, its names may have got further records in the parent zone.
+	ofParent := r.copyFromParent(ctx, primaries)
+	if ofParent.err != nil {
+		return ofParent
+	}
+	from = r.withArchive(ctx, from, primaries)
+	if from.err == nil {
+		from.live = merge(from.live, ofParent.live)
 	}
 	return from
 }

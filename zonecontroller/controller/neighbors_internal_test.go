@@ -84,6 +84,26 @@ func TestChildZoneStartsWithForeignRecords(t *testing.T) {
 	})
 }
 
+func TestSecondSplitHidesNoName(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const lab = "lab." + example
+		w := newFixture(t)
+		a := w.server("a", v1alpha1.Primary)
+		w.create(zoneObject("zone", example), zoneObject("lab", lab))
+		w.start(0, false)
+		time.Sleep(editSettled)
+		a.write(lab, "archived."+lab, "A", "192.0.2.7")
+		w.delete(zoneObject("lab", lab))
+		time.Sleep(time.Hour)
+		a.write(example, "new."+lab, "A", "192.0.2.8")
+		w.create(zoneObject("lab", lab))
+		time.Sleep(editSettled)
+		if got := a.records(lab); got != "archived A=192.0.2.7; new A=192.0.2.8" {
+			t.Errorf("the child zone has %q", got)
+		}
+	})
+}
+
 func TestWrongKeyIsNotReportedAsAnOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, a, c := newServedFixture(t)
