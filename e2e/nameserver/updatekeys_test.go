@@ -123,6 +123,14 @@ func testUpdateKeys(t *testing.T, p sharedPrimary) {
 	check("spoke", true, nil, set("a.b.spoke", "TXT", "text"))
 	check("spoke", true, nil, set("1.0/25", "PTR", "host.example.net"))
 	check("spoke", false, nil, set("other-spoke", "A", "10.0.0.9"))
+	before, outside, after := set("c.spoke", "A", "10.0.0.9"), set("d", "A", "10.0.0.9"), set("e.spoke", "A", "10.0.0.9")
+	err := p.client(t, "spoke").DNS().Apply(t.Context(), zone, []backend.Change{{New: before}, {New: outside}, {New: after}})
+	if text := fmt.Sprint(err); !strings.Contains(text, outside.Name) || !strings.Contains(text, "does not allow") {
+		t.Errorf("the error does not name the forbidden record: %v", err)
+	}
+	if err := errors.Join(p.DNS().Answers(t.Context(), zone, []backend.RRset{*before, *after})...); err != nil {
+		t.Errorf("a forbidden record affects others: %v", err)
+	}
 	for name, allowed := range map[string]bool{"acme": false, "spoke": true} {
 		if _, _, err := p.client(t, name).DNS().Transfer(t.Context(), zone); (err == nil) != allowed {
 			t.Errorf("transfer with key %s: %v, want allowed: %t", name, err, allowed)

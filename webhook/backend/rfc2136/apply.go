@@ -71,6 +71,8 @@ func (r *run) step(ctx context.Context) error {
 	switch {
 	case errors.Is(err, wire.ErrEchoed): // the zone shows whether the changes were made
 		return r.resolve(ctx, n)
+	case isBadKey(err): // Knot also responds so to a name or type that the key may not change
+		code = wire.BadKey
 	case err != nil:
 		if isSlow(err) { // the next call sends smaller messages
 			r.maxUnits = max(1, n/4)

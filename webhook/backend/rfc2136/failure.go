@@ -44,6 +44,9 @@ func (s *session) responseError(action string, code wire.Rcode) error {
 		if action != "update" {
 			text = fmt.Sprintf("refused by %s (REFUSED): it does not have zone %s or does not allow %s to transfer it", s.server.addr, s.zone, who)
 		}
+	case wire.BadKey:
+		kind = backend.Denied
+		text = fmt.Sprintf("refused by %s: it accepts %s, but does not allow it to %s this", s.server.addr, who, action)
 	case wire.NotAuth:
 		text = fmt.Sprintf("refused by %s (NOTAUTH): it is not a primary of zone %s", s.server.addr, s.zone)
 	case wire.NotZone:
@@ -146,6 +149,11 @@ func kindOf(err error) backend.Kind {
 }
 
 func isSignatureError(err error) bool { return errors.As(err, new(*wire.SignatureError)) }
+
+func isBadKey(err error) bool {
+	rejected, isRejected := errors.AsType[*wire.SignatureError](err)
+	return isRejected && rejected.Code == wire.BadKey
+}
 
 // explain adds the key and the server to an error about a signature, and the server's address if it is unreachable.
 func (s *server) explain(err error) error {
