@@ -23,7 +23,8 @@ type SetupOptions struct {
 }
 
 // Setup configures etcd as the file describes: users and roles, the keys of the zones, and finally authentication. It
-// writes one line to w for each change. It can be repeated, and must be after changes of the file or a password.
+// writes one line to w for each change, and while it waits for etcd. It can be repeated, and must be after changes of the file or a
+// password.
 func Setup(ctx context.Context, o SetupOptions, w io.Writer) error {
 	o.Timeout = cmp.Or(o.Timeout, 10*time.Minute)
 	c, err := Load(o.Config)
@@ -32,7 +33,7 @@ func Setup(ctx context.Context, o SetupOptions, w io.Writer) error {
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, o.Timeout, fmt.Errorf("etcd at %s took longer than %s", o.Servers(), o.Timeout))
 	defer cancel()
-	changed, err := o.setup(ctx, c.Landscape)
+	changed, err := o.setup(ctx, c.Landscape, w)
 	for _, line := range changed {
 		fmt.Fprintln(w, line)
 	}
@@ -54,7 +55,7 @@ func (o SetupOptions) Validate() error {
 	return err
 }
 
-func (o SetupOptions) setup(ctx context.Context, l Landscape) ([]string, error) {
+func (o SetupOptions) setup(ctx context.Context, l Landscape, w io.Writer) ([]string, error) {
 	passwords, err := o.passwords(l)
 	if err != nil {
 		return nil, err
@@ -64,6 +65,9 @@ func (o SetupOptions) setup(ctx context.Context, l Landscape) ([]string, error) 
 		if rootPassword, err = etcdclient.Password(o.PasswordFile); err != nil {
 			return nil, err
 		}
+	}
+	if err := o.awaitEtcd(ctx, w); err != nil {
+		return nil, err
 	}
 	client, err := etcdclient.Connect(ctx, o.Options, o.Timeout)
 	if err != nil {
@@ -86,6 +90,30 @@ func (o SetupOptions) setup(ctx context.Context, l Landscape) ([]string, error) 
 		changed = append(changed, "turned authentication on")
 	}
 	return changed, err
+}
+
+// awaitEtcd waits until etcd responds, if only with an error. Meanwhile, it writes the reason to w, because the timeout is long.
+func (o SetupOptions) awaitEtcd(ctx context.Context, w io.Writer) error {
+	const reportInterval = 15 * time.Second
+	anonymous := o.Options
+	anonymous.Username, anonymous.PasswordFile = "", ""
+	client, err := etcdclient.Connect(ctx, anonymous, o.Timeout)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	for {
+		attempt, cancel := context.WithTimeout(ctx, reportInterval)
+		_, err := client.MemberList(attempt)
+		cancel()
+		switch {
+		case ctx.Err() != nil:
+			return err
+		case !errors.Is(err, context.DeadlineExceeded):
+			return nil
+		}
+		fmt.Fprintf(w, "waiting for etcd at %s: %v\n", o.Servers(), err)
+	}
 }
 
 // passwords reads the existing password files. It returns nil if no directory is set.

@@ -87,7 +87,15 @@ func keepConnectionError(
 	if status.Code(err) != codes.DeadlineExceeded || connection.GetState() == connectivity.Ready {
 		return err
 	}
-	return fmt.Errorf("%w: %s", context.DeadlineExceeded, status.Convert(err).Message())
+	reason := status.Convert(err).Message()
+	// With TLS 1.3, a server rejects a certificate after the client has completed the handshake, so the client may miss the alert.
+	for _, symptom := range []string{"remote error: tls", "broken pipe", "connection reset"} {
+		if strings.Contains(reason, symptom) {
+			reason += "; etcd may have rejected the client certificate: tls-cert-file must be set, not expired, and from etcd's CA"
+			break
+		}
+	}
+	return fmt.Errorf("%w: %s", context.DeadlineExceeded, reason)
 }
 
 // Password returns the content of a password file, without the line end.

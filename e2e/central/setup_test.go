@@ -1,6 +1,7 @@
 package central_test
 
 import (
+	"bufio"
 	"context"
 	"fmt"
 	"io"
@@ -42,4 +43,16 @@ func TestCommandsNameAnInvalidCertificate(t *testing.T) {
 			return nil
 		}))
 	}
+
+	options.CAFile, options.CertFile, options.KeyFile, options.Timeout = etcd.CAFile, "", "", waitTimeout
+	reader, writer := io.Pipe()
+	defer reader.Close()
+	go func() { _ = writer.CloseWithError(central.Setup(t.Context(), options, writer)) }()
+	lines := bufio.NewScanner(reader)
+	for lines.Scan() {
+		if strings.Contains(lines.Text(), "tls-cert-file must be set") {
+			return
+		}
+	}
+	t.Errorf("central-setup does not name the missing client certificate while it waits: %v", lines.Err())
 }

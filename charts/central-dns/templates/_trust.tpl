@@ -5,7 +5,7 @@ of the pods, which they mount as ca.crt: a change replaces them one at a time.
 {{- define "central.trustAnnotation" -}}
 {{- with .Values.tls.trustedCAs -}}
 {{- if not (regexMatch `^\s*(-----BEGIN CERTIFICATE-----\r?\n[A-Za-z0-9+/=\r\n]+-----END CERTIFICATE-----[\r\n]+)+$` (printf "%s\n" .)) -}}
-{{- fail (printf "tls.trustedCAs: %q…: must be only certificates in PEM form, as from --set-file" (trunc 27 .)) -}}
+{{- fail (printf "tls.trustedCAs: %q…: must be only certificates in PEM form, as from --set-file: each complete and on its own lines, and no private key" (trunc 27 .)) -}}
 {{- end -}}
 dns.spokedns.io/trusted-cas: {{ toJson . }}
 {{- end -}}
