@@ -96,6 +96,11 @@ spec:
             - --auto-compaction-mode=periodic
             - --auto-compaction-retention=1h
             - --quota-backend-bytes={{ int64 .Values.etcd.quotaBytes }}
+          {{- if not $rejoins }}
+          # The runbook SpokednsCentralEtcdMemberDown creates this ConfigMap, to replace a member without restarting the others.
+          envFrom:
+            - configMapRef: {name: {{ $name }}-etcd-join, optional: true}
+          {{- end }}
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
