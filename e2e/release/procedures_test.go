@@ -6,7 +6,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/spokedns/spokedns/e2e/cluster"
@@ -20,48 +22,85 @@ const (
 	frontAddress = "10.3.0.1"
 )
 
-// TestProcedures runs the procedures of the manual that TestCharts and TestUpgrade do not, with the commands from the pages. After each
-// of them, a new name must be published.
+// procedure is a subtest of TestProcedures. It installs what it needs, so it can run alone.
+type procedure struct {
+	name string
+	do   func(*suite)
+}
+
+// TestProcedures runs the procedures of the manual that TestCharts and TestUpgrade do not, with the commands from the pages, while a client
+// queries. The groups share no release, and run at the same time.
 func TestProcedures(t *testing.T) {
 	h := newSuite(t)
-	h.addEtcdctl()
-	h.order = []string{release.Center, release.Workload}
-	for _, namespace := range h.order {
-		h.must(h.Install(t.Context(), h.scenarios[namespace]))
-		h.awaitReady(namespace)
-	}
-	h.publishCentrally("front")
-	for _, procedure := range []struct {
-		name       string
-		do         func(*suite)
-		losesNames bool
-	}{
-		{name: "replace-member", do: (*suite).replacesEtcdMember},
-		{name: "replace-ca", do: (*suite).replacesCentralCA},
-		{name: "rebuild-etcd", do: (*suite).rebuildsEtcd, losesNames: true},
-		{name: "defragment", do: (*suite).defragmentsEtcd},
-		{name: "restore-corefile", do: (*suite).restoresCorefile},
-		{name: "pause-name", do: (*suite).pausesAName},
-		{name: "encrypt-ownership", do: (*suite).encryptsOwnership},
-		{name: "delete-keys", do: (*suite).deletesKeysOfACluster, losesNames: true},
-		{name: "raise-quota", do: (*suite).raisesEtcdQuota},
-	} {
-		passed := t.Run(procedure.name, func(t *testing.T) {
-			h := h.on(t)
-			h.awaitSteadyAnswers()
-			lookups := h.startLookups(h.centralAddr(), frontHost)
-			procedure.do(h)
-			h.publishCentrally(procedure.name)
-			tally := h.stopLookups(lookups)
-			if !procedure.losesNames {
-				h.expectNoFailures("the central DNS", tally)
+	h.addExpandableVolumes()
+	var groups sync.WaitGroup
+	for _, group := range [][]procedure{centralProcedures(), zoneProcedures(), landscapeProcedures(), spokeProcedures(), migrations()} {
+		groups.Go(func() {
+			for _, p := range group {
+				t.Run(p.name, func(t *testing.T) { p.do(h.on(t)) })
 			}
 		})
-		if !passed {
-			h.describe()
-		}
 	}
-	t.Run("reinstall", func(t *testing.T) { h.on(t).reinstallsCentralDNS() })
+	groups.Wait()
+}
+
+func centralProcedures() []procedure {
+	return []procedure{
+		{"replace-member", keepsCentralNames((*suite).replacesEtcdMember)},
+		{"lint-etcd", keepsCentralNames((*suite).lintsEtcd)},
+		{"etcd-permissions", keepsCentralNames((*suite).grantsEtcdPermissions)},
+		{"etcd-users", keepsCentralNames((*suite).changesEtcdUsers)},
+		{"delete-guards", keepsCentralNames((*suite).deletesGuards)},
+		{"enlarge-etcd-volumes", keepsCentralNames((*suite).enlargesEtcdVolumes)},
+		{"roll-back-corefile", keepsCentralNames((*suite).rollsBackCorefile)},
+		{"replace-member-manually", keepsCentralNames((*suite).replacesEtcdMemberManually)},
+		{"replace-ca", keepsCentralNames((*suite).replacesCentralCA)},
+		{"rebuild-etcd", losesCentralNames((*suite).rebuildsEtcd)},
+		{"defragment", keepsCentralNames((*suite).defragmentsEtcd)},
+		{"restore-corefile", keepsCentralNames((*suite).restoresCorefile)},
+		{"pause-name", keepsCentralNames((*suite).pausesAName)},
+		{"encrypt-ownership", keepsCentralNames((*suite).encryptsOwnership)},
+		{"delete-keys", losesCentralNames((*suite).deletesKeysOfACluster)},
+		{"raise-quota", keepsCentralNames((*suite).raisesEtcdQuota)},
+		{"reinstall", withCentralDNS((*suite).reinstallsCentralDNS)},
+	}
+}
+
+// withCentralDNS first installs the central DNS and a cluster that publishes frontHost, unless an earlier procedure has done that.
+func withCentralDNS(do func(*suite)) func(*suite) {
+	return func(h *suite) {
+		center := h.scenarios[release.Center]
+		center.Set = append(slices.Clip(center.Set), "install.corednsconfig=false") // landscapeProcedures have their own
+		h.scenarios = map[string]release.Scenario{release.Center: center, release.Workload: h.scenarios[release.Workload]}
+		defer h.describeFailure(release.Center, release.Workload)
+		if !h.isInstalled(release.Center, release.Release) {
+			h.addEtcdctl()
+			for _, namespace := range []string{release.Center, release.Workload} {
+				h.must(h.Install(h.Context(), h.scenarios[namespace]))
+				h.awaitReady(namespace)
+			}
+		}
+		h.publishCentrally("front")
+		h.awaitSteadyAnswers()
+		do(h)
+	}
+}
+
+// losesCentralNames requires that a new name is published after the procedure.
+func losesCentralNames(do func(*suite)) func(*suite) {
+	return withCentralDNS(func(h *suite) {
+		do(h)
+		h.publishCentrally(h.procedureName())
+	})
+}
+
+// keepsCentralNames also requires that no query fails.
+func keepsCentralNames(do func(*suite)) func(*suite) {
+	return withCentralDNS(func(h *suite) {
+		defer h.keepsAnswering(h.centralAddr(), frontHost)()
+		do(h)
+		h.publishCentrally(h.procedureName())
+	})
 }
 
 // addEtcdctl adds etcdctl to etcd's image, where the official one has it. No other test needs it, so it is not among `make tools`.

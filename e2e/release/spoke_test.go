@@ -1,0 +1,91 @@
+package release_test
+
+import (
+	"github.com/spokedns/spokedns/e2e/release"
+	"github.com/spokedns/spokedns/e2e/stack"
+)
+
+const (
+	quickstartPage = "docs/quickstart.md"
+	valuesFile     = "my-values.yaml"
+	ingressAddress = "93.184.215.20"
+)
+
+// spoke is the installation of docs/quickstart.md. It reads only its own namespace, and so stands for a cluster.
+type spoke struct {
+	*terminal
+	bind *stack.Named
+}
+
+// withSpoke prepares a spoke that has a BIND to itself.
+func withSpoke(do func(*spoke)) func(*suite) {
+	return func(h *suite) {
+		s := h.newSpoke(h.procedureName(), h.newBIND("public"))
+		defer s.remove()
+		do(s)
+	}
+}
+
+// newSpoke creates the namespace, the Secret and the values.
+func (h *suite) newSpoke(namespace string, bind *stack.Named) *spoke {
+	s := &spoke{terminal: h.newTerminal(namespace), bind: bind}
+	s.addProgram("spokedns", "webhook")
+	s.useKey(bind.Key)
+	s.follow(quickstartPage, `(cp charts/.*)`)
+	s.edit(valuesFile, "192.0.2.53:53", bind.Addr,
+		"  externalDNS:\n", "  externalDNS:\n    namespace: "+namespace+"\n",
+		"  config:\n", "  config:\n    rails: {deleteAfter: 1s}\n")
+	s.follow(quickstartPage, `(kubectl create namespace .*\n.*\n.*)`,
+		"create namespace dns", "create namespace "+namespace, "externaldns.key", "tsig.key")
+	return s
+}
+
+func (s *spoke) install() {
+	s.Helper()
+	s.follow(quickstartPage, `(helm install .*)`)
+}
+
+// upgrade edits the values, and applies them.
+func (s *spoke) upgrade(replacements ...string) {
+	s.Helper()
+	s.edit(valuesFile, replacements...)
+	s.follow(upgradingPage, `(helm upgrade .*\n.* rollout status .*)`)
+}
+
+// uninstall returns when the webhook has stopped.
+func (s *spoke) uninstall() {
+	s.helm("uninstall", release.Release, "--namespace", s.namespace, "--wait", "--cascade=foreground")
+}
+
+func (s *spoke) remove() {
+	s.describeFailure(s.namespace)
+	s.kube("delete", "namespace", s.namespace, "--wait=false")
+}
+
+// request creates an Ingress, and returns its host.
+func (s *spoke) request(label string) string {
+	s.Helper()
+	host := label + "." + s.procedureName() + ".example.org"
+	s.kube("create", "ingress", label, "--class=public", "--rule="+host+"/*=web:80")
+	s.must(s.Address(s.Context(), s.namespace, "ingress/"+label, ingressAddress))
+	return host
+}
+
+// publish is like request, and waits until the host has the hub's address.
+func (s *spoke) publish(label string) string {
+	s.Helper()
+	host := s.request(label)
+	s.resolves(host, hub)
+	return host
+}
+
+func (s *spoke) resolves(host string, addresses ...string) {
+	s.Helper()
+	s.requireAnswer(s.bind.Addr, host, "A", addresses...)
+}
+
+// writeViews writes the configuration for commands that run outside the cluster.
+func (s *spoke) writeViews() {
+	s.write("views.yaml", "views: [{name: public, zones: [example.org], ttl: 10m, rules: [{action: keep}], backend: {rfc2136: "+
+		`{servers: ["`+s.bind.Addr+`"], tsig: {name: externaldns, secretFile: `+s.dir+"/tsig.key}}}}]")
+}
