@@ -187,6 +187,8 @@ func TestInvalidSettings(t *testing.T) {
 		{"user without password", func(_ *central.Landscape, s *central.Server) { s.Etcd.PasswordEnv = "" }, `must be set together with user`},
 		{"wildcards at the port of the zones", func(_ *central.Landscape, s *central.Server) { s.WildcardPort = 53 }, `wildcardPort is "53"`},
 		{"TTL below a second", func(_ *central.Landscape, s *central.Server) { s.MaxTTL = time.Millisecond }, `maxTTL is "1ms"`},
+		{"too many upstreams", func(_ *central.Landscape, s *central.Server) { s.Upstreams = slices.Repeat([]string{"10.0.0.1"}, 16) },
+			"at most 15"},
 		{"upstream is a name", func(_ *central.Landscape, s *central.Server) { s.Upstreams = []string{"dns.google"} },
 			`upstreams[0] is "dns.google"`},
 		{"certificate without its key", func(_ *central.Landscape, s *central.Server) { s.TLS.CertFile = "/tls.crt" }, `tls.keyFile is ""`},

@@ -112,6 +112,10 @@ func (s Server) Validate() error {
 			errs.add(field, d.String(), "whole seconds, from 1s to 24h")
 		}
 	}
+	const maxUpstreams = 15 // of CoreDNS's plugin forward
+	if len(s.Upstreams) > maxUpstreams {
+		errs.add("upstreams", strings.Join(s.Upstreams, " "), fmt.Sprintf("at most %d addresses", maxUpstreams))
+	}
 	for i, u := range s.Upstreams {
 		_, err := netip.ParseAddr(u)
 		if _, portErr := netip.ParseAddrPort(u); err != nil && portErr != nil {
