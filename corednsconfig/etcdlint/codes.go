@@ -96,7 +96,7 @@ func meanings() map[Code]meaning {
 		},
 		Outside: {
 			Error, "it does not answer for names outside its zones",
-			"name the zone in the Corefile, or delete the key",
+			"add --zone if CoreDNS serves the zone; otherwise add it to the Corefile, or delete the key",
 		},
 		Hidden: {
 			Error, "it looks for keys below the path first, and at the path itself only when there are none: this key is not in any answer",
