@@ -94,9 +94,9 @@ test-all: test test-more upgrade procedures ## Run test, check, e2e, race, oldes
 
 # The end-to-end tests often leave processors idle. Linters and compilers use that time, because they have no timeouts.
 test-more: tools packages
-	@nice -n 19 $(MAKE) check race-build & background=$$!; status=0; $(MAKE) e2e || status=$$?; wait $$background; exit $$status
-	@$(MAKE) -j 2 race oldest
-	@$(MAKE) demo-once
+	@nice -n 19 $(MAKE) check race-build $(DEMO:%=.tools/%) & background=$$!; \
+	  status=0; $(MAKE) e2e || status=$$?; wait $$background; exit $$status
+	@$(MAKE) -j 2 race oldest demo-once
 	$(call elapsed,checks and end-to-end tests have passed)
 
 .PHONY: build
@@ -285,7 +285,7 @@ fuzz: ## Run every fuzz target for FUZZTIME (30s each)
 	done
 
 .PHONY: bench
-bench: tools packages build ## Benchmark spokedns and comparable programs, and write docs/performance.md
+bench: tools .tools/external-dns-full packages build ## Benchmark spokedns and comparable programs, and write docs/performance.md
 	$(call heading,benchmark)
 	@cd e2e && go run ./bench $(BENCHFLAGS)
 

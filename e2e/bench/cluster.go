@@ -66,7 +66,7 @@ func (b *bench) startPod(ctx context.Context, c *cluster, w stack.WebhookConfig,
 	}
 	p := &pod{webhook: webhook, dnsStarted: time.Now()}
 	dns.Name, dns.Kubeconfig, dns.WebhookURL = b.partName("external-dns"), c.externalDNSKubeconfig, webhook.Labelled
-	p.dns, err = b.stack.ExternalDNS(ctx, dns)
+	p.dns, err = b.startExternalDNS(ctx, dns)
 	return p, err
 }
 
@@ -191,4 +191,12 @@ func awaitAddress(ctx context.Context, addr, name, address string) error {
 		}
 		return err
 	})
+}
+
+// fullBuild is the variant of external-dns that has all its libraries, like the released one.
+const fullBuild = "full"
+
+func (b *bench) startExternalDNS(ctx context.Context, c stack.ExternalDNSConfig) (*stack.ExternalDNS, error) {
+	c.Version = fullBuild
+	return b.stack.ExternalDNS(ctx, c)
 }

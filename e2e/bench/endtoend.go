@@ -119,7 +119,7 @@ func (b *bench) plan(ctx context.Context, c *cluster) (row, error) {
 	if err != nil {
 		return r, err
 	}
-	program, err := stack.Tool("external-dns-v0.24")
+	program, err := stack.Tool("external-dns-" + fullBuild)
 	if err != nil {
 		return r, err
 	}
@@ -180,7 +180,7 @@ func (b *bench) upstreamLatency(ctx context.Context, c *cluster) (samples, error
 	if err != nil {
 		return nil, err
 	}
-	dns, err := b.stack.ExternalDNS(ctx, stack.ExternalDNSConfig{
+	dns, err := b.startExternalDNS(ctx, stack.ExternalDNSConfig{
 		Name: "external-dns-peer", Kubeconfig: c.externalDNSKubeconfig, Sources: []string{"ingress"}, Owner: "bench", NoPrefix: true,
 		Provider: stack.RFC2136Provider(&stack.Server{Addr: addr, Key: benchKey()}, appsZone),
 	})

@@ -98,7 +98,7 @@ func (b *bench) externalDNSPartOf(
 	webhook := &noopWebhook{changed: make(chan time.Duration, 100), body: []byte("[]")}
 	server := httptest.NewServer(webhook)
 	defer server.Close()
-	dns, err := b.stack.ExternalDNS(ctx, stack.ExternalDNSConfig{
+	dns, err := b.startExternalDNS(ctx, stack.ExternalDNSConfig{
 		Name: b.partName("external-dns"), Kubeconfig: c.externalDNSKubeconfig, WebhookURL: server.URL, Sources: []string{source},
 		ExtraArgs: []string{"--webhook-provider-max-body-size=0"}, // as in the chart
 	})
