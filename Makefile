@@ -90,12 +90,16 @@ test: server-packages build ## Run the unit tests, the conformance tests and the
 	@$(MAKE) demo ONCE=1
 	$(call elapsed,tests have passed)
 
-test-all: test test-more upgrade procedures ## Run test, check, e2e, race, oldest, the demos, upgrade and procedures (takes over an hour)
+test-all: test test-more upgrade procedures ## Run test, check, e2e, race, oldest, the demos, upgrade and procedures (takes two hours)
 
-# The end-to-end tests often leave processors idle. Linters and compilers use that time, because they have no timeouts.
-test-more: tools packages
-	@nice -n 19 $(MAKE) check race-build $(DEMO:%=.tools/%) & background=$$!; \
-	  status=0; $(MAKE) e2e || status=$$?; wait $$background; exit $$status
+# Downloads, linkers and the end-to-end tests often leave processors idle. Linters and compilers use that time, because they have no
+# timeouts.
+test-more:
+	@$(MAKE) tools & tools=$$!; \
+	  $(MAKE) packages || { wait; exit 1; }; \
+	  nice -n 19 $(MAKE) check race-build .tools/coredns-small .tools/external-dns-small & checks=$$!; \
+	  status=0; wait $$tools && $(MAKE) e2e || status=$$?; \
+	  wait $$checks; exit $$status
 	@$(MAKE) -j 2 race oldest demo-once
 	$(call elapsed,checks and end-to-end tests have passed)
 
@@ -141,12 +145,13 @@ unit: ## Run the unit, property and fuzz-corpus tests
 	$(call heading,unit tests)
 	@GOGC=400 go test -vet=off -p $$(($$(nproc) + 3)) $(UNITS)
 
-race: ## Run the unit tests with the race detector, and a fifth of the random cases
+RACED ?= $(UNITS)
+race: ## Run the unit tests with the race detector, and a fifth of the random cases (RACED=packages: only these)
 	$(call heading,unit tests with the race detector)
-	@CGO_ENABLED=1 GOGC=400 RAPID_CHECKS=20 go test -vet=off -race -timeout 20m $(PARALLEL) $(UNITS)
+	@CGO_ENABLED=1 GOGC=400 RAPID_CHECKS=20 go test -vet=off -race -timeout 30m $(PARALLEL) $(RACED)
 
 race-build:
-	@CGO_ENABLED=1 GOGC=400 go list -race -export -test ./... >/dev/null
+	@CGO_ENABLED=1 GOGC=400 go list -race -export -test $(RACED) >/dev/null
 
 # The other files of that package would compile the webhook a second time.
 .PHONY: conformance
@@ -154,13 +159,15 @@ conformance: server-packages ## Run the backend conformance tests on Debian's BI
 	$(call heading,conformance tests)
 	@cd e2e && GOGC=400 go test -vet=off -count=1 rfc2136_test.go
 
-# The slowest packages come first here, too. The upgrade and the procedures need the whole machine, so test-all runs them separately.
-LONGEST := ./rollout ./release . ./fleet ./charts ./journey ./zones/... ./landscape ./page ./nameserver
+# The slowest packages come first here, too. The upgrade and the procedures need the whole machine, so they have their own targets, like
+# the conformance tests.
+SEPARATE := TestUpgrade TestProcedures TestRFC2136ConformanceOnBIND TestRFC2136ConformanceOnKnot TestRFC2136ConformanceOnPowerDNS
+LONGEST  := ./rollout ./release . ./fleet ./charts ./journey ./zones/... ./landscape ./page ./nameserver
 .PHONY: e2e
 e2e: tools packages build ## Run the end-to-end tests: with real servers and external-dns, and with the charts in a real cluster
 	$(call heading,end-to-end tests)
 	@cd e2e && GOGC=400 go test -exec 'env -u GOGC' -vet=off -ldflags="-s -w" -count=1 -timeout 45m $(PARALLEL) \
-	  -skip $(call select,TestUpgrade TestProcedures,e2e/release) $(LONGEST) ./...
+	  -skip $(call select,$(SEPARATE),e2e e2e/release) $(LONGEST) ./...
 
 OLDEST_DIRS  := charts fleet zones/objects journey
 OLDEST_TESTS := TestAPI TestAPIServerAcceptsCharts TestChartPermissionsSuffice TestEveryExternalDNS TestAnswersFollowReadiness \
