@@ -60,7 +60,7 @@ func (p *plan) hiddenForeignText(primaries []*primary) string {
 	child := hidden[keys[0]]
 	keys = slices.DeleteFunc(keys, func(key backend.Key) bool { return hidden[key] != child })
 	return fmt.Sprintf("the zone %s of DNSZone %s hides records of other programs: %s; let these programs write to that zone, "+
-		"check that it has the records, and delete them in %s", child.Spec.ZoneName, keyOf(child), listKeys(keys), p.soa.Name)
+		"check that it has their current values, and delete them in %s", child.Spec.ZoneName, keyOf(child), listKeys(keys), p.soa.Name)
 }
 
 // withoutDelegations omits NS records, DS records and glue, which a parent zone needs even at and below the name of a child zone.

@@ -54,6 +54,19 @@ func TestMoveDistinguishesDeletionsFromLosses(t *testing.T) {
 	}
 }
 
+func TestAMoveAnnouncesDeletions(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, a, _ := newServedFixture(t)
+		a.write(example, "pc."+example, "A", "192.0.2.7")
+		w.server("b", v1alpha1.Primary)
+		time.Sleep(editSettled)
+		a.write(example, "pc."+example, "A")
+		time.Sleep(editSettled)
+		w.wantDegraded("pc.example.org A")
+		w.wantDegraded("a move deletes")
+	})
+}
+
 func TestChildZoneStartsWithForeignRecords(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const lab, shop = "lab." + example, "shop." + example

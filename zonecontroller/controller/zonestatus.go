@@ -53,7 +53,8 @@ func (p *plan) problems(selected selection, primaries []*primary) []readiness {
 	if differ := differences(foreign); len(differ) > 0 {
 		add(
 			ReasonPrimariesDiffer,
-			fmt.Sprintf("the primaries have different records of other programs: %s; change them so that they are the same", listKeys(differ)),
+			fmt.Sprintf("the primaries have different records of other programs: %s; change them so that they are the same: "+
+				"a move deletes what was deleted on one of them", listKeys(differ)),
 		)
 	}
 	for _, text := range selected.taken {
