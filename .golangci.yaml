@@ -67,6 +67,7 @@ linters:
           list-mode: lax
           allow:
             - github.com/spokedns/spokedns/webhook/backend/apicall
+            - github.com/spokedns/spokedns/webhook/backend/internal
             - github.com/spokedns/spokedns/webhook/backend/listing
             - github.com/spokedns/spokedns/webhook/backend/rfc2136/internal
           deny: [{pkg: github.com/spokedns/spokedns/webhook/backend/, desc: "backends must not import each other"}]
@@ -240,6 +241,10 @@ linters:
           deny: [{pkg: github.com/spokedns/spokedns/webhook/backend/, desc: "only webhook/internal/backendkind may import backends"}]
         commands:
           files: ["**/webhook/internal/command/*/*.go", "!$test"]
+          list-mode: lax
+          allow:
+            - github.com/spokedns/spokedns/webhook/internal/command/internal
+            - github.com/spokedns/spokedns/webhook/internal/command/doctor/metadata
           deny:
             - {pkg: github.com/spokedns/spokedns/webhook/backend/, desc: "only webhook/internal/backendkind may import backends"}
             - {pkg: github.com/spokedns/spokedns/webhook/internal/command/, desc: "commands must not import each other"}

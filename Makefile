@@ -138,7 +138,7 @@ PARALLEL := -p $$(($$(nproc) + 1))
 
 # The slowest packages come first, so that no core is idle at the end.
 UNITS := ./webhook/view ./zonecontroller/controller ./corednsconfig/controller ./webhook/backend/route53 ./ipcontroller ./webhook \
-         ./webhook/backend/... ./webhook/internal/robustness ./webhook/internal/server ./...
+         ./webhook/backend/... ./webhook/internal/simulation ./webhook/internal/server ./...
 
 .PHONY: unit race race-build
 unit: ## Run the unit, property and fuzz-corpus tests
@@ -260,14 +260,14 @@ SIMULATIONS ?= TestRandomHistoriesKeepAllProperties TestRandomFleetsKeepAllPrope
 .PHONY: simulate
 simulate: ## Run HISTORIES random histories each of one cluster and of several, on all cores (SEED=n: the first seed, by default random)
 	$(call heading,simulation)
-	@go test -vet=off -c -o bin/robustness ./webhook/internal/robustness
+	@go test -vet=off -c -o bin/simulation ./webhook/internal/simulation
 	@first=$(or $(SEED),$$(($$(od -An -N4 -tu4 /dev/urandom) * 1000 + 1))); end=$$((first + $(HISTORIES))); \
 	  echo "to repeat these histories: make simulate SEED=$$first HISTORIES=$(HISTORIES)"; \
 	  for seed in $$(seq $$first 1000 $$((end - 1))); do echo -first=$$seed -histories=$$((end - seed < 1000 ? end - seed : 1000)); done | \
-	  xargs -t -L 1 -P $$(nproc) bin/robustness -test.run $(call select,$(SIMULATIONS),webhook/internal/robustness)
+	  xargs -t -L 1 -P $$(nproc) bin/simulation -test.run $(call select,$(SIMULATIONS),webhook/internal/simulation)
 	$(call elapsed,$(HISTORIES) histories of each kind have passed)
 
-EDITED := webhook/internal/robustness zonecontroller/controller corednsconfig/controller
+EDITED := webhook/internal/simulation zonecontroller/controller corednsconfig/controller
 .PHONY: edits
 edits: ## Apply and revert all generated edits of the webhook's configuration and of the objects (SEED=n: other typing errors)
 	$(call heading,edits)

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/spokedns/spokedns/webhook/internal/answer"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/answer"
 )
 
 // runningDemo is a demo that runs in this process.

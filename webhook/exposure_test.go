@@ -11,7 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/spokedns/spokedns/webhook/internal/command/plan"
-	"github.com/spokedns/spokedns/webhook/internal/preview"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/preview"
 )
 
 // twoGateways has a public and an internal Gateway of one class, for the Gateway API and for Istio, and objects of each kind for both.

@@ -21,8 +21,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/gandi/ganditest"
 	"github.com/spokedns/spokedns/webhook/backend/route53/route53test"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
-	"github.com/spokedns/spokedns/webhook/internal/manifest"
-	"github.com/spokedns/spokedns/webhook/internal/simulation"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/manifest"
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
@@ -213,7 +213,7 @@ func clusterWith(t *testing.T, hosts []string) (kubeconfig string) {
 }
 
 // publisher is a webhook that writes to the backend's zones, with its external-dns.
-type publisher struct{ *simulation.Simulation }
+type publisher struct{ *dryrun.Simulation }
 
 func startPublisher(t *testing.T, kubeconfig string) publisher {
 	t.Helper()
@@ -225,7 +225,7 @@ func startPublisher(t *testing.T, kubeconfig string) publisher {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := simulation.Settings{Invocation: in, Flags: chartFlags(), Log: slog.New(slog.DiscardHandler)}
+	r := dryrun.Settings{Invocation: in, Flags: chartFlags(), Log: slog.New(slog.DiscardHandler)}
 	if err := r.UseCluster(f); err != nil {
 		t.Fatal(err)
 	}

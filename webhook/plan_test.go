@@ -15,7 +15,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/internal/command/plan"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
-	"github.com/spokedns/spokedns/webhook/internal/preview"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/preview"
 )
 
 // shop has manifests with a public name, an internal name, and a name in another zone.

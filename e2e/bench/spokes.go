@@ -28,7 +28,7 @@ func (b *bench) spokes(ctx context.Context) ([]row, error) {
 	spokes := max(b.n/250, 1)
 	names, changes := 125*spokes, 5*spokes
 	test := exec.CommandContext(ctx, "go", "test", "-count=1", "-timeout=1h", "-run=TestSpokesWithTheExamples",
-		"./webhook/internal/manyspokes", "-args", "-results="+dir,
+		"./webhook/internal/simulation/manyspokes", "-args", "-results="+dir,
 		"-period=1h", fmt.Sprint("-spokes=", spokes), fmt.Sprint("-names=", names), fmt.Sprint("-changes=", changes))
 	test.Dir, test.Stdout, test.Stderr = stack.Root(), b.progress, b.progress
 	if err := test.Run(); err != nil {

@@ -9,7 +9,7 @@ import (
 
 	"sigs.k8s.io/external-dns/endpoint"
 
-	"github.com/spokedns/spokedns/webhook/internal/private"
+	"github.com/spokedns/spokedns/webhook/internal/base/privateip"
 	"github.com/spokedns/spokedns/webhook/setting"
 )
 
@@ -77,7 +77,7 @@ func (s *addressSet) allows(target string) bool {
 	if err != nil {
 		return true
 	}
-	if isPrivate := private.Address(addr); isPrivate && s.private || !isPrivate && s.public {
+	if isPrivate := privateip.Is(addr); isPrivate && s.private || !isPrivate && s.public {
 		return true
 	}
 	return slices.ContainsFunc(s.ranges, func(p netip.Prefix) bool { return p.Contains(addr.Unmap()) })

@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/private"
+	"github.com/spokedns/spokedns/webhook/internal/base/privateip"
 )
 
 // answer contains the values of a name: IPv4 and IPv6 addresses, or one host name. Lists are canonical, sorted and without duplicates.
@@ -150,7 +150,7 @@ func hostPart(s string) string {
 // isPrivate reports whether a target is a private address.
 func isPrivate(target string) bool {
 	addr, err := netip.ParseAddr(target)
-	return err == nil && private.Address(addr)
+	return err == nil && privateip.Is(addr)
 }
 
 // sorted returns the values sorted and without duplicates, in place.

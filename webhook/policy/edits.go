@@ -8,7 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/ruleedit"
+	"github.com/spokedns/spokedns/webhook/internal/decision/ruleedit"
 	"github.com/spokedns/spokedns/webhook/setting"
 )
 

@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/ruleedit"
+	"github.com/spokedns/spokedns/webhook/internal/decision/ruleedit"
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/ruleedit"
+	"github.com/spokedns/spokedns/webhook/internal/decision/ruleedit"
 )
 
 // inventory implements ruleedit.Objects.

@@ -5,7 +5,7 @@ import (
 
 	"sigs.k8s.io/external-dns/endpoint"
 
-	"github.com/spokedns/spokedns/webhook/internal/retention"
+	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 )
 
 // findPublished sets request.published for an object that awaits an address while the view still publishes the host.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spokedns/spokedns/program/pattern"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/retention"
+	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 )
 
 // certainty is how certain it is that a condition is true. Several conditions together have the lowest of their certainties.

@@ -13,8 +13,8 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/health"
-	"github.com/spokedns/spokedns/webhook/internal/private"
+	"github.com/spokedns/spokedns/webhook/internal/base/privateip"
+	"github.com/spokedns/spokedns/webhook/internal/decision/health"
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
@@ -206,7 +206,7 @@ func TestRewrittenNamesHaveNoPrivateAddress(t *testing.T) {
 			}
 			for _, e := range r.Endpoints {
 				for _, target := range e.Targets {
-					if addr := netip.MustParseAddr(target); rewritten && private.Address(addr) {
+					if addr := netip.MustParseAddr(target); rewritten && privateip.Is(addr) {
 						t.Fatalf("%s is published though an object is rewritten: %v", target, r.Decisions)
 					}
 					for _, o := range all {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/spokedns/spokedns/internal/spelling"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/retention"
+	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 )
 
 // request is a claim that requests one host name.

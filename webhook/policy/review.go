@@ -7,7 +7,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/retention"
+	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 )
 
 // Review returns why an existing record is kept or deleted that is not in the result of Adjust. in are the endpoints that external-dns has

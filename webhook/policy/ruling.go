@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spokedns/spokedns/webhook/internal/retention"
+	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 )
 
 // excludedReason is the reason for the record of an object that a rule or an annotation keeps out of a view.

@@ -7,7 +7,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/intree"
+	"github.com/spokedns/spokedns/webhook/internal/compat/intree"
 )
 
 // This file decides what is unknown about an object whose kind cannot be read. A name that depends on none of it is not held.

@@ -6,7 +6,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/retention"
+	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
 )
 
 // IncludesWithoutAddress reports whether a rule publishes objects that have no address.

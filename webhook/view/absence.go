@@ -9,7 +9,7 @@ import (
 
 	"github.com/spokedns/spokedns/internal/shell"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 

@@ -16,10 +16,10 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/deletion"
-	"github.com/spokedns/spokedns/webhook/internal/insync"
-	"github.com/spokedns/spokedns/webhook/internal/work"
-	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/insync"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
@@ -134,7 +134,7 @@ func (a *adjusting) decide(ctx context.Context, parts iter.Seq[requestPart], res
 		}
 		a.noteDecisions(result)
 		var logging errgroup.Group
-		logging.Go(work.Caught(func() error {
+		logging.Go(parallel.Caught(func() error {
 			a.round.add(ctx, a.log, result.Decisions)
 			return nil
 		}))

@@ -6,8 +6,8 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/work"
-	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
@@ -82,8 +82,8 @@ func (p *Provider) unpublishedOf(decisions []policy.Decision, refused []refusal)
 
 // found calls look for each index below n, in parallel, and returns the names that look adds, with their states.
 func (k *knowledge) found(n int, look func(i int, add func(at *zones.ViewZone, host string, exists bool))) [][]listed {
-	parts, states := make([][]listed, work.Chunks(n)), States()
-	_ = work.InChunks(n, func(chunk, from, to int) {
+	parts, states := make([][]listed, parallel.Chunks(n)), States()
+	_ = parallel.InChunks(n, func(chunk, from, to int) {
 		part := make([]listed, 0, (to-from)/2) // about half of the items are ownership records, or already listed
 		for i := from; i < to; i++ {
 			look(i, func(at *zones.ViewZone, host string, exists bool) {

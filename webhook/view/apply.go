@@ -12,10 +12,10 @@ import (
 	"sigs.k8s.io/external-dns/plan"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/history"
-	"github.com/spokedns/spokedns/webhook/internal/share"
-	"github.com/spokedns/spokedns/webhook/internal/work"
-	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/history"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
 // maxBatch is how many changes a backend gets at a time. After each batch, an Apply whose time is over stops and reports what is missing.
@@ -170,7 +170,7 @@ func (p *Provider) runJob(ctx context.Context, j *job, zone *share.Zone, out *ou
 			changes[i] = backend.Change{Old: zones.Stored(x.old), New: x.new, Unit: x.unit, Guard: x.guard}
 		}
 		start := time.Now()
-		err := work.Caught(func() error {
+		err := parallel.Caught(func() error {
 			if out.merged {
 				return withoutConflicts(part, zone.Send(ctx, log, j.view.Backend, changes))
 			}

@@ -13,8 +13,8 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/deletion"
-	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
 // crdRegistry is the state for an external-dns that does not read the zones (--registry=crd). Without it, external-dns would take ownership

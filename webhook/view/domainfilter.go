@@ -8,7 +8,7 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
 // Filter returns the zones of all views as external-dns's domain filter. external-dns requests it only at startup, so if zones can be added

@@ -9,10 +9,10 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/deletion"
-	"github.com/spokedns/spokedns/webhook/internal/exclusive"
-	"github.com/spokedns/spokedns/webhook/internal/work"
-	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
+	"github.com/spokedns/spokedns/webhook/internal/decision/exclusive"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
 // refusal is an endpoint that its view cannot publish.
@@ -31,8 +31,8 @@ func (a *adjusting) fitAll(
 	in []*endpoint.Endpoint, before []refusal, requested func() map[deletion.Key]bool,
 ) ([]*endpoint.Endpoint, []refusal, error) {
 	fitted := make([]*endpoint.Endpoint, len(in))
-	refusals := make([][]refusal, work.Chunks(len(in)))
-	err := work.InChunks(len(in), func(chunk, from, to int) {
+	refusals := make([][]refusal, parallel.Chunks(len(in)))
+	err := parallel.InChunks(len(in), func(chunk, from, to int) {
 		for i := from; i < to; i++ {
 			e, r := a.fit(in[i], requested)
 			if fitted[i] = e; r != nil {

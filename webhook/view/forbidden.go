@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
 // check returns why a change must not be made, or nil.

@@ -6,9 +6,9 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/deletion"
-	"github.com/spokedns/spokedns/webhook/internal/work"
-	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
 // besideSuffix ends the set identifier of an address that external-dns is to create beside a record of another program, such as SPF.
@@ -75,7 +75,7 @@ func mayJoin(typ string, foreign *backend.RRset, zone string) bool {
 // need the suffix, and a registry outside the zone, which the configuration may fail to mention, would store it. A further address cannot
 // wait, because external-dns would delete the one that it replaces.
 func (a *adjusting) separateFromForeign(out []*endpoint.Endpoint) error {
-	return work.InChunks(len(out), func(_, from, to int) {
+	return parallel.InChunks(len(out), func(_, from, to int) {
 		for _, e := range out[from:to] {
 			if !a.snapshot.MayHaveNonAddress(e.DNSName) {
 				continue

@@ -7,9 +7,9 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/deletion"
-	"github.com/spokedns/spokedns/webhook/internal/work"
-	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/policy"
 )
@@ -22,8 +22,8 @@ func (a *adjusting) handOver(out []*endpoint.Endpoint) error {
 	if !readsNamespaces || !a.compare || a.config.DryRun {
 		return nil
 	}
-	found := make([][]*endpoint.Endpoint, work.Chunks(len(out)))
-	err := work.InChunks(len(out), func(chunk, from, to int) {
+	found := make([][]*endpoint.Endpoint, parallel.Chunks(len(out)))
+	err := parallel.InChunks(len(out), func(chunk, from, to int) {
 		for _, e := range out[from:to] {
 			if a.hasOutdatedNamespace(e) {
 				found[chunk] = append(found[chunk], e)

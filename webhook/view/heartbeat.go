@@ -9,9 +9,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/internal/share"
-	"github.com/spokedns/spokedns/webhook/internal/work"
-	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
 // heartbeats is the state of this installation's own heartbeats. The keys of its maps are a view and a zone.
@@ -89,7 +89,7 @@ func (p *Provider) dueHeartbeats(ctx context.Context, snapshot *zones.Snapshot) 
 
 func (p *Provider) writeHeartbeat(ctx context.Context, u *sharedUpdate, snapshot *zones.Snapshot) {
 	p.heartbeats.announcer(u.ViewZone).Attempted(time.Now())
-	err := work.Caught(func() (err error) {
+	err := parallel.Caught(func() (err error) {
 		if u.result, err = p.writeShared(ctx, u.ViewZone, u.changes, snapshot); u.result == sharedOvertaken {
 			return errors.New("another program has written this record")
 		}

@@ -6,7 +6,7 @@ import (
 
 	"sigs.k8s.io/external-dns/endpoint"
 
-	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
 // Labelled are the existing records with the labels in their ownership records; see Provider.Labelled.

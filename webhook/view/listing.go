@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 
 	"sigs.k8s.io/external-dns/endpoint"
 

@@ -14,11 +14,11 @@ import (
 	"github.com/spokedns/spokedns/internal/shell"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/deletion"
-	"github.com/spokedns/spokedns/webhook/internal/intree"
-	"github.com/spokedns/spokedns/webhook/internal/retention"
-	"github.com/spokedns/spokedns/webhook/internal/work"
-	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
+	"github.com/spokedns/spokedns/webhook/internal/compat/intree"
+	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
@@ -233,7 +233,7 @@ func (p *Provider) Ask(ctx context.Context, names []Name) {
 		if types = slices.Compact(types); len(types) == 0 {
 			types = []string{endpoint.RecordTypeA}
 		}
-		queries.Go(work.Caught(func() error {
+		queries.Go(parallel.Caught(func() error {
 			for _, a := range asker.Ask(ctx, n.Zone, n.Host, types) {
 				answer := Answer{Server: a.Server}
 				for _, r := range a.RRsets {

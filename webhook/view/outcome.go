@@ -9,7 +9,7 @@ import (
 	"sync"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
 // failure is an error of one or more changes.

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/internal/exclusive"
-	"github.com/spokedns/spokedns/webhook/internal/share"
-	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/internal/decision/exclusive"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
 // Owner is an owner ID that has names or a heartbeat in a zone of a view.

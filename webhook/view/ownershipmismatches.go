@@ -16,8 +16,8 @@ import (
 
 	"github.com/spokedns/spokedns/internal/shell"
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/work"
-	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
@@ -79,8 +79,8 @@ func (d *difference) state(seed maphash.Seed) uint64 {
 
 // findDifferences compares what external-dns requests with the existing records.
 func (a *adjusting) findDifferences(out []*endpoint.Endpoint) ([]difference, error) {
-	found := make([][]difference, work.Chunks(len(out)))
-	err := work.InChunks(len(out), func(chunk, from, to int) {
+	found := make([][]difference, parallel.Chunks(len(out)))
+	err := parallel.InChunks(len(out), func(chunk, from, to int) {
 		for _, e := range out[from:to] {
 			if d, differs := a.differenceOf(e); differs {
 				found[chunk] = append(found[chunk], d)

@@ -10,7 +10,7 @@ import (
 
 	"github.com/spokedns/spokedns/internal/shell"
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/insync"
-	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/insync"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 

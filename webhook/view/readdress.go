@@ -15,9 +15,9 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/deletion"
-	"github.com/spokedns/spokedns/webhook/internal/private"
-	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/internal/base/privateip"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
@@ -189,7 +189,7 @@ func sameAddressKind(from, to []string) bool {
 			if err != nil {
 				return nil
 			}
-			kinds = append(kinds, fmt.Sprint(addr.Is4(), private.Address(addr)))
+			kinds = append(kinds, fmt.Sprint(addr.Is4(), privateip.Is(addr)))
 		}
 		slices.Sort(kinds)
 		return slices.Compact(kinds)

@@ -6,7 +6,7 @@ import (
 
 	"sigs.k8s.io/external-dns/endpoint"
 
-	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
 // Records lists all zones of all views. It fails if one of them cannot be listed, because external-dns would create the missing records

@@ -11,9 +11,9 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/exclusive"
-	"github.com/spokedns/spokedns/webhook/internal/work"
-	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
+	"github.com/spokedns/spokedns/webhook/internal/decision/exclusive"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
@@ -54,7 +54,7 @@ func (r refresh) run(ctx context.Context) map[zones.ViewZone]error {
 	viewOf := func(at zones.ViewZone) *zones.View { return at.View }
 	zones.InParallel(slices.Collect(maps.Keys(r)), viewOf, func(at zones.ViewZone) {
 		cache, _ := at.View.Backend.(backend.Refresher)
-		err := work.Caught(func() error { return cache.Refresh(ctx, at.Zone, slices.Collect(maps.Keys(r[at]))) })()
+		err := parallel.Caught(func() error { return cache.Refresh(ctx, at.Zone, slices.Collect(maps.Keys(r[at]))) })()
 		if err != nil {
 			mu.Lock()
 			defer mu.Unlock()

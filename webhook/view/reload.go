@@ -7,9 +7,9 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/spokedns/spokedns/webhook/internal/deletion"
-	"github.com/spokedns/spokedns/webhook/internal/history"
-	"github.com/spokedns/spokedns/webhook/internal/share"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/history"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
 )
 
 // lasting is the state that survives a reload: a Provider shares it with its successors. Each part has its own lock. The locks are taken in

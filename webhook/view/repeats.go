@@ -9,8 +9,8 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/spokedns/spokedns/webhook/internal/deletion"
-	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
 // repeats finds changes that external-dns requests again although they were made: another program reverts them, or the backend lists other

@@ -6,8 +6,8 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/deletion"
-	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 

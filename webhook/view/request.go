@@ -12,7 +12,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/idn"
-	"github.com/spokedns/spokedns/webhook/internal/insync"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/insync"
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 

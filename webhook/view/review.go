@@ -9,9 +9,9 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/deletion"
-	"github.com/spokedns/spokedns/webhook/internal/retention"
-	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 

@@ -10,9 +10,9 @@ import (
 	"sigs.k8s.io/external-dns/endpoint"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/deletion"
-	"github.com/spokedns/spokedns/webhook/internal/work"
-	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
 // inServiceForm replaces endpoints by the form in which the view's service will store them, if the service defines that (see
@@ -28,7 +28,7 @@ func (p *Provider) inServiceForm(
 	var mu sync.Mutex
 	var calls errgroup.Group
 	for _, q := range pending {
-		calls.Go(work.Caught(func() error {
+		calls.Go(parallel.Caught(func() error {
 			sets, err := q.adjuster.Adjust(ctx, q.zone, q.sets)
 			no, err := q.refusals(p, err, snapshot)
 			if err != nil {

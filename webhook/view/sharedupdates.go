@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/share"
-	"github.com/spokedns/spokedns/webhook/internal/work"
-	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
 // UpdateSharedNames updates shared names without external-dns: it writes this cluster's heartbeat, and excludes clusters without a
@@ -56,7 +56,7 @@ func (p *Provider) trySharedUpdate(ctx context.Context, relist bool, attemptsLef
 	updates := p.dueSharedUpdates(ctx, snapshot, after)
 	viewOf := func(u *sharedUpdate) *zones.View { return u.View }
 	zones.InParallel(updates, viewOf, func(u *sharedUpdate) {
-		u.err = work.Caught(func() (err error) {
+		u.err = parallel.Caught(func() (err error) {
 			zone := refresh{}
 			zone.addZone(u.ViewZone)
 			if isFirstAttempt && u.needsCurrentListing {

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
 // runInOrder makes the changes of jobs. The ownership record of a zone's apex can be in the parent zone, so that no backend can change it

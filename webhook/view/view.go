@@ -18,9 +18,9 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/deletion"
-	"github.com/spokedns/spokedns/webhook/internal/work"
-	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/zonesource"
@@ -147,7 +147,7 @@ type Provider struct {
 	occupiedReadAt      map[rrsetKey]time.Time      // see refreshOccupied
 
 	plannedWith atomic.Pointer[zones.Snapshot] // what external-dns has received last, until its next Apply
-	survey      work.Fresh[[][]listed]         // the states of all names
+	survey      parallel.Fresh[[][]listed]     // the states of all names
 }
 
 // New returns a Provider. It does no network I/O.

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
 // hostsWithoutAddress returns policy.Facts.WithoutAddress: the hosts that rules may publish without an address, and published hosts whose

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend/azuredns/azurednstest"
-	"github.com/spokedns/spokedns/webhook/internal/hosted/hostedtest"
+	"github.com/spokedns/spokedns/webhook/backend/internal/hosted/hostedtest"
 )
 
 func TestTheCacheAgreesWithTheService(t *testing.T) {

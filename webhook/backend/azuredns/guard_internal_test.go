@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/write"
+	"github.com/spokedns/spokedns/webhook/backend/internal/write"
 )
 
 // Without an ETag, a write could overwrite changes of others. So the record set is read again.

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/spokedns/spokedns/internal/sleep"
-	"github.com/spokedns/spokedns/webhook/internal/hosted"
+	"github.com/spokedns/spokedns/webhook/backend/internal/hosted"
 )
 
 // pace limits the rate of requests. Azure Resource Manager limits the reads, writes and deletes of a subscription with token buckets, and

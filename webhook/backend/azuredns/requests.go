@@ -12,7 +12,7 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/runtime"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/hosted"
+	"github.com/spokedns/spokedns/webhook/backend/internal/hosted"
 )
 
 // pageSize is the largest number of elements in a page: "Invalid $top value: '1001'. It must be a number between '1' and '1000'."

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/hosted"
+	"github.com/spokedns/spokedns/webhook/backend/internal/hosted"
 )
 
 // zoneList contains every zone of a kind that the credentials can read.

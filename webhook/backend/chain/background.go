@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/internal/sleep"
-	"github.com/spokedns/spokedns/webhook/internal/term"
+	"github.com/spokedns/spokedns/webhook/internal/base/leaderterm"
 )
 
 // finishTime is how long running changes and repairs may continue after the backend was closed, or this replica has stopped being the
@@ -40,7 +40,7 @@ func (b *background) start(caller context.Context, do func(context.Context)) (st
 		b.running.Go(func() {
 			ctx, cancel := context.WithCancelCause(b.ctx)
 			defer cancel(nil)
-			defer context.AfterFunc(term.Of(caller), func() {
+			defer context.AfterFunc(leaderterm.Of(caller), func() {
 				_ = sleep.For(ctx, finishTime) // ends early if the work has finished
 				cancel(errors.New("another replica is the leader"))
 			})()

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend/chain"
 	"github.com/spokedns/spokedns/webhook/backend/chain/chaintest"
-	"github.com/spokedns/spokedns/webhook/internal/hosted/hostedtest"
+	"github.com/spokedns/spokedns/webhook/backend/internal/hosted/hostedtest"
 )
 
 func TestTheCacheAgreesWithTheService(t *testing.T) {

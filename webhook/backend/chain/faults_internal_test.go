@@ -10,7 +10,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/chain/chaintest"
-	"github.com/spokedns/spokedns/webhook/internal/term"
+	"github.com/spokedns/spokedns/webhook/internal/base/leaderterm"
 )
 
 const testZone = "zone.example"
@@ -138,7 +138,7 @@ func TestAFormerLeaderStopsRepairing(t *testing.T) {
 		p.DeletesFirst, p.RefuseWrite = true, failFor(time.Hour, "")
 		b, _ := openOn(t, Config{}, toPeer(p, immediately))
 		leading, stop := context.WithCancel(t.Context())
-		if b.Apply(term.With(t.Context(), leading), testZone, update(p, address("www", "192.0.2.1"), "192.0.2.2")) == nil {
+		if b.Apply(leaderterm.With(t.Context(), leading), testZone, update(p, address("www", "192.0.2.1"), "192.0.2.2")) == nil {
 			t.Error("no error")
 		}
 		stop()

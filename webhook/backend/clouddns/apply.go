@@ -7,8 +7,8 @@ import (
 	"google.golang.org/api/dns/v1"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/hosted"
-	"github.com/spokedns/spokedns/webhook/internal/write"
+	"github.com/spokedns/spokedns/webhook/backend/internal/hosted"
+	"github.com/spokedns/spokedns/webhook/backend/internal/write"
 )
 
 const (

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/internal/hosted/hostedtest"
+	"github.com/spokedns/spokedns/webhook/backend/internal/hosted/hostedtest"
 )
 
 func TestTheCacheAgreesWithTheService(t *testing.T) {

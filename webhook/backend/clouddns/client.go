@@ -20,8 +20,8 @@ import (
 	"google.golang.org/api/option"
 
 	"github.com/spokedns/spokedns/webhook/backend/apicall"
+	"github.com/spokedns/spokedns/webhook/backend/internal/hosted"
 	"github.com/spokedns/spokedns/webhook/clienttls"
-	"github.com/spokedns/spokedns/webhook/internal/hosted"
 	"github.com/spokedns/spokedns/webhook/setting"
 )
 

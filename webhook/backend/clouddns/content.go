@@ -11,7 +11,7 @@ import (
 	"google.golang.org/api/dns/v1"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/write"
+	"github.com/spokedns/spokedns/webhook/backend/internal/write"
 )
 
 type (

@@ -16,7 +16,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/apicall"
-	"github.com/spokedns/spokedns/webhook/internal/hosted"
+	"github.com/spokedns/spokedns/webhook/backend/internal/hosted"
 )
 
 // meaning is the reason why a request failed.

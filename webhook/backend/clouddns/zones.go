@@ -12,7 +12,7 @@ import (
 	"google.golang.org/api/dns/v1"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/hosted"
+	"github.com/spokedns/spokedns/webhook/backend/internal/hosted"
 )
 
 // managedZone is a zone in Cloud DNS.

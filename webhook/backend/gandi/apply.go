@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/hosted"
-	"github.com/spokedns/spokedns/webhook/internal/write"
+	"github.com/spokedns/spokedns/webhook/backend/internal/hosted"
+	"github.com/spokedns/spokedns/webhook/backend/internal/write"
 )
 
 const (

@@ -21,9 +21,9 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/apicall"
+	"github.com/spokedns/spokedns/webhook/backend/internal/hosted"
+	"github.com/spokedns/spokedns/webhook/backend/internal/write"
 	"github.com/spokedns/spokedns/webhook/backend/listing"
-	"github.com/spokedns/spokedns/webhook/internal/hosted"
-	"github.com/spokedns/spokedns/webhook/internal/write"
 	"github.com/spokedns/spokedns/webhook/setting"
 )
 

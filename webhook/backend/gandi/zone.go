@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/write"
+	"github.com/spokedns/spokedns/webhook/backend/internal/write"
 )
 
 // Find implements hosted.Service. It returns the domain that contains a zone: the zone itself, or the nearest name above it that the

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/write"
+	"github.com/spokedns/spokedns/webhook/backend/internal/write"
 )
 
 // Config contains the zones and their limits.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/write"
+	"github.com/spokedns/spokedns/webhook/backend/internal/write"
 )
 
 // raw is empty: a record set has no data other than its values.

@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/hosted"
+	"github.com/spokedns/spokedns/webhook/backend/internal/hosted"
 )
 
 // Adjust implements backend.Adjuster, without network I/O. A CNAME of an AWS resource, or with the property alias, becomes an alias of type

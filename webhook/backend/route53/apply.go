@@ -14,8 +14,8 @@ import (
 	"github.com/aws/smithy-go"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/hosted"
-	"github.com/spokedns/spokedns/webhook/internal/write"
+	"github.com/spokedns/spokedns/webhook/backend/internal/hosted"
+	"github.com/spokedns/spokedns/webhook/backend/internal/write"
 )
 
 // Batches implements hosted.Service. Route 53 accepts one request for a zone at a time (API reference, PriorRequestNotComplete).

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/internal/hosted/hostedtest"
 	"github.com/spokedns/spokedns/webhook/backend/route53"
 	"github.com/spokedns/spokedns/webhook/backend/route53/route53test"
-	"github.com/spokedns/spokedns/webhook/internal/hosted/hostedtest"
 )
 
 func TestTheCacheAgreesWithTheService(t *testing.T) {

@@ -20,7 +20,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/spokedns/spokedns/webhook/backend/apicall"
-	"github.com/spokedns/spokedns/webhook/internal/hosted"
+	"github.com/spokedns/spokedns/webhook/backend/internal/hosted"
 )
 
 // Budgets contains a rate limiter for each AWS account. Backends that are opened from one Budgets share their account's limiter. The zero

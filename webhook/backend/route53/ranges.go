@@ -10,7 +10,7 @@ import (
 	service "github.com/aws/aws-sdk-go-v2/service/route53"
 	"github.com/aws/aws-sdk-go-v2/service/route53/types"
 
-	"github.com/spokedns/spokedns/webhook/internal/hosted"
+	"github.com/spokedns/spokedns/webhook/backend/internal/hosted"
 )
 
 var _ hosted.RangeReader[*types.ResourceRecordSet] = writer{}

@@ -13,7 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/route53/types"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/hosted"
+	"github.com/spokedns/spokedns/webhook/backend/internal/hosted"
 )
 
 // hostedZone is a zone in Route 53.

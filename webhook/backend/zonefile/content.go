@@ -12,7 +12,7 @@ import (
 
 	"github.com/spokedns/spokedns/program/textfile"
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/write"
+	"github.com/spokedns/spokedns/webhook/backend/internal/write"
 )
 
 // minimalZone describes the records that a file must have before the first change. They name the zone's servers, which this webhook does

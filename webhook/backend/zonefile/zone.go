@@ -15,7 +15,7 @@ import (
 	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/program/textfile"
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/write"
+	"github.com/spokedns/spokedns/webhook/backend/internal/write"
 )
 
 // settleTime is how long a changed file must stay the same before it is parsed, because another program may still be writing it.

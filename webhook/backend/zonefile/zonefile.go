@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/internal/write"
 	"github.com/spokedns/spokedns/webhook/backend/listing"
-	"github.com/spokedns/spokedns/webhook/internal/write"
 )
 
 // Backend implements backend.Backend for a directory of zone files.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/internal/private"
+	"github.com/spokedns/spokedns/webhook/internal/base/privateip"
 )
 
 // IsForInternet reports whether the view is for clients on the Internet, according to its addresses, or otherwise its name.
@@ -33,7 +33,7 @@ func (o Opened) AllowsPrivate() bool { return slices.ContainsFunc(o.View.Address
 
 func isPrivateRange(text string) bool {
 	if prefix, err := netip.ParsePrefix(text); err == nil {
-		return prefix.Bits() > 0 && private.Address(prefix.Addr())
+		return prefix.Bits() > 0 && privateip.Is(prefix.Addr())
 	}
 	return strings.EqualFold(text, "private")
 }

@@ -15,6 +15,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/backendkind"
 )
 
+// ChartConfig is the configuration file in a pod of the chart.
+const ChartConfig = "/etc/spokedns/config.yaml"
+
 // Pod is how a rendered chart starts the webhook.
 type Pod struct {
 	Name   string // the name of the configuration in messages

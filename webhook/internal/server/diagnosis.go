@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/internal/diagnosis"
+	"github.com/spokedns/spokedns/webhook/internal/server/diagnosis"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 

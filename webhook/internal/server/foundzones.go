@@ -8,7 +8,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/backendkind"
-	"github.com/spokedns/spokedns/webhook/internal/zonefinder"
+	"github.com/spokedns/spokedns/webhook/internal/server/zonefinder"
 	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/zonesource"
 	"github.com/spokedns/spokedns/webhook/zonesource/follow"

@@ -6,8 +6,8 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/config"
-	"github.com/spokedns/spokedns/webhook/internal/health"
-	"github.com/spokedns/spokedns/webhook/internal/ready"
+	"github.com/spokedns/spokedns/webhook/internal/decision/health"
+	"github.com/spokedns/spokedns/webhook/internal/server/ready"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 

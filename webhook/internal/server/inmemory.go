@@ -7,7 +7,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/config"
-	"github.com/spokedns/spokedns/webhook/internal/probe"
+	"github.com/spokedns/spokedns/webhook/internal/server/probe"
 )
 
 // Network replaces the connections of a Server to DNS services and to the addresses that it checks.

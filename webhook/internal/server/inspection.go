@@ -10,8 +10,8 @@ import (
 
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
 	"github.com/spokedns/spokedns/program/election"
-	"github.com/spokedns/spokedns/webhook/internal/ruleedit"
-	"github.com/spokedns/spokedns/webhook/internal/statelease"
+	"github.com/spokedns/spokedns/webhook/internal/decision/ruleedit"
+	"github.com/spokedns/spokedns/webhook/internal/server/statelease"
 	"github.com/spokedns/spokedns/webhook/zonesource"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/claim/watch"
 	"github.com/spokedns/spokedns/webhook/config"
-	"github.com/spokedns/spokedns/webhook/internal/ruleedit"
+	"github.com/spokedns/spokedns/webhook/internal/decision/ruleedit"
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 

@@ -23,8 +23,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/extdns"
-	"github.com/spokedns/spokedns/webhook/internal/statelease"
-	"github.com/spokedns/spokedns/webhook/internal/term"
+	"github.com/spokedns/spokedns/webhook/internal/base/leaderterm"
+	"github.com/spokedns/spokedns/webhook/internal/server/statelease"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
@@ -137,7 +137,7 @@ func (l *leadership) begin(ctx context.Context) (_ context.Context, done func(),
 		return ctx, func() {}, nil
 	}
 	l.calls.Add(1)
-	ctx, cancel := context.WithCancelCause(term.With(ctx, l.term))
+	ctx, cancel := context.WithCancelCause(leaderterm.With(ctx, l.term))
 	stop := context.AfterFunc(l.term, func() { cancel(errLeaseLost) })
 	return ctx, func() { stop(); cancel(nil); l.calls.Done() }, nil
 }

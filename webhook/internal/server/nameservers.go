@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/delegation"
+	"github.com/spokedns/spokedns/webhook/internal/server/delegation"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim/watch"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
-	"github.com/spokedns/spokedns/webhook/internal/zonecopy"
+	"github.com/spokedns/spokedns/webhook/internal/server/zonecopy"
 )
 
 // Originals are the zones that a simulation copies. The zero value selects the zones of the backends.

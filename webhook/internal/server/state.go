@@ -11,8 +11,8 @@ import (
 	"github.com/spokedns/spokedns/listwatch"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/backendkind"
-	"github.com/spokedns/spokedns/webhook/internal/probe"
-	"github.com/spokedns/spokedns/webhook/internal/statelease"
+	"github.com/spokedns/spokedns/webhook/internal/server/probe"
+	"github.com/spokedns/spokedns/webhook/internal/server/statelease"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 

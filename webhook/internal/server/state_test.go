@@ -9,8 +9,8 @@ import (
 
 	"github.com/spokedns/spokedns/program/election"
 	"github.com/spokedns/spokedns/webhook/config"
-	"github.com/spokedns/spokedns/webhook/internal/probe"
-	"github.com/spokedns/spokedns/webhook/internal/statelease"
+	"github.com/spokedns/spokedns/webhook/internal/server/probe"
+	"github.com/spokedns/spokedns/webhook/internal/server/statelease"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 

@@ -1,69 +1,101 @@
 package simulation
 
 import (
+	"cmp"
+	"context"
+	"flag"
 	"log/slog"
-	"net/http"
-	"net/http/httptest"
-	"strings"
+	"os"
+	"runtime"
+	"runtime/debug"
+	"slices"
 	"testing"
-
-	"github.com/spokedns/spokedns/webhook/config"
-	"github.com/spokedns/spokedns/webhook/internal/backendkind"
-	"github.com/spokedns/spokedns/webhook/internal/commandline"
-	"github.com/spokedns/spokedns/webhook/internal/manifest"
-	"github.com/spokedns/spokedns/webhook/policy"
+	"testing/synctest"
+	"time"
 )
 
-// configWithDetection returns a configuration that publishes a site's address, and allows the webhook to detect it.
-func configWithDetection(t *testing.T) string {
+var (
+	firstSeed = flag.Uint64("first", 1, "seed of the first history")
+	histories = flag.Uint64("histories", 0, "number of histories of each kind; 0: as in make test")
+	failures  = flag.Int("failures", 1, "number of failing histories after which the simulation stops")
+	noShrink  = flag.Bool("quick", false, "do not shrink failing histories")
+	only      = flag.String("property", "", "report only the violations of this property")
+	trace     = flag.Bool("trace", false, "repeat a shrunk history with the webhook's log and all changes of zones")
+)
+
+func TestRandomHistoriesKeepAllProperties(t *testing.T) {
+	runSeeds(t, cmp.Or(*histories, defaultHistories), generate, simulate)
+}
+
+func TestRandomFleetsKeepAllProperties(t *testing.T) {
+	runSeeds(t, cmp.Or(*histories, defaultHistories/5), generateFleet, simulateFleet)
+}
+
+// runSeeds runs the histories of a number of seeds, and reports the failing ones after it has shrunk them.
+func runSeeds[T any, H anyHistory[T]](
+	t *testing.T, count uint64, generate func(seed uint64) H, simulate func(*testing.T, H, *slog.Logger) []violation,
+) {
 	t.Helper()
-	source := httptest.NewTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
-		t.Error("the simulation queried a source for the WAN address")
-	}))
-	t.Cleanup(source.Close)
-	return strings.ReplaceAll(`
-views:
-  - name: public
-    zones: [example.org]
-    backend: {memory: {}}
-    rules: [{action: rewrite, target: site}]
-targets: {site: {wanIP: {namespace: dns, detect: {sources: ["a=URL", "b=URL", "c=URL"]}}}}
-`, "URL", source.URL)
-}
-
-// A simulation runs on the user's machine, so it would detect that machine's address instead of the site's.
-func TestASimulationDetectsNoAddress(t *testing.T) {
-	const manifests = "apiVersion: networking.k8s.io/v1\nkind: Ingress\nmetadata: {name: web}\nspec: {rules: [{host: www.example.org}]}\n"
-	objects, problems := manifest.Read(manifest.Input{Paths: []string{"-"}, Stdin: strings.NewReader(manifests)})
-	if len(problems) > 0 {
-		t.Fatal(problems)
-	}
-	f, err := config.Decode("config.yaml", []byte(configWithDetection(t)), backendkind.All())
-	if err != nil {
-		t.Fatal(err)
-	}
-	settings := Settings{Invocation: &commandline.Invocation{}, Cluster: objects.Config(), Log: slog.New(slog.DiscardHandler)}
-	s, err := settings.Start(t.Context(), f)
-	if err != nil {
-		t.Fatal(err)
-	}
-	s.Stop()
-}
-
-// Outside a pod, a simulation reads the WAN address in external-dns's namespace, unless the target has a namespace.
-func TestWANIPNamespaceDefaultsToThatOfExternalDNS(t *testing.T) {
-	for podNamespace, want := range map[string]string{"": "edge", "dns": ""} {
-		t.Setenv("POD_NAMESPACE", podNamespace)
-		settings := Settings{}
-		if err := settings.UseFlagsOf(t.Context(), Like{Namespace: "edge"}); err != nil {
-			t.Fatal(err)
+	t.Setenv("POD_NAMESPACE", "dns")
+	defer debug.SetGCPercent(debug.SetGCPercent(400)) // the heap is small, and would be collected several times for each history
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))   // the goroutines mostly wait for each other
+	silent, reported := slog.New(slog.DiscardHandler), 0
+	for seed := *firstSeed; seed < *firstSeed+count && reported < *failures; seed++ {
+		h := generate(seed)
+		found := simulate(t, h, silent)
+		if len(found) == 0 || *only != "" && string(found[0].property) != *only {
+			continue
 		}
-		f := settings.Effective(&config.File{Targets: map[string]policy.Target{
-			"site": {WANIP: &policy.WANIP{Detect: &policy.Detect{}}}, "named": {WANIP: &policy.WANIP{Namespace: "wan"}},
-		}})
-		site, named := f.Targets["site"].WANIP, f.Targets["named"].WANIP
-		if site.Namespace != want || site.Detect != nil || named.Namespace != "wan" {
-			t.Errorf("in namespace %q: %+v and %+v, want namespaces %q and wan, and no detection", podNamespace, site, named, want)
+		reported++
+		first := found[0]
+		if *noShrink {
+			t.Errorf("seed %d violates %q: %s", seed, first.property, first.message)
+			continue
+		}
+		h = shrink(h, func(smaller H) bool {
+			found := simulate(t, smaller, silent)
+			if len(found) > 0 && found[0].property == first.property {
+				first = found[0]
+				return true
+			}
+			return false
+		})
+		t.Errorf("seed %d violates %q: %s\n%s", seed, first.property, first.message, h)
+		if *trace {
+			simulate(t, h, slog.New(slog.NewTextHandler(os.Stdout, nil)))
 		}
 	}
+}
+
+// simulate runs a history, and returns the violations of properties.
+func simulate(t *testing.T, h *history, log *slog.Logger) (found []violation) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithCancel(t.Context())
+		defer time.Sleep(time.Minute) // for goroutines that only notice the end after a timer
+		defer cancel()
+		s := &settler{cluster: newCluster(ctx, h, log), hosts: h.hosts()}
+		r := &run{cluster: s.cluster, hosts: s.hosts}
+		steps := slices.Concat([]step{{Wait: 3 * time.Second}}, h.Steps, []step{{}})
+		for i, w := range h.worlds() {
+			unrestricted := w.withOnlyFaults(crdMissing)
+			unrestricted.config.Names.Allow = nil
+			r.moments = append(r.moments, moment{
+				world: w, step: steps[i],
+				wanted:       s.settle(ctx, w.withOnlyFaults(crdMissing)),
+				actual:       s.settle(ctx, w.withOnlyFaults(crdMissing, addressLost, objectMissing, statusLags)),
+				unrestricted: s.settle(ctx, unrestricted),
+			})
+		}
+		r.checkUnknown()
+		if len(h.Steps) <= 2 {
+			s.checkAddressOnly(ctx, r.moments[len(h.Steps)].world)
+		}
+		r.execute(ctx, r.checkFinalState)
+		if !r.hasFailed() {
+			r.checkTwins(ctx)
+		}
+		found = s.failures
+	})
+	return found
 }

@@ -10,7 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
 
-	"github.com/spokedns/spokedns/webhook/internal/release"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/release"
 )
 
 // convertProvider returns the backend of the instance's view.

@@ -14,7 +14,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/backendkind"
-	"github.com/spokedns/spokedns/webhook/internal/externaldns"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
 )
 
 // conversion merges several instances of external-dns into the values of one Helm release.

@@ -15,9 +15,9 @@ import (
 	"github.com/spokedns/spokedns/listwatch"
 	"github.com/spokedns/spokedns/program"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
-	"github.com/spokedns/spokedns/webhook/internal/externaldns"
-	"github.com/spokedns/spokedns/webhook/internal/manifest"
-	"github.com/spokedns/spokedns/webhook/internal/release"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/manifest"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/release"
 )
 
 const about = `Print values for chart spokedns that replace your external-dns releases.

@@ -9,7 +9,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/spokedns/spokedns/webhook/internal/release"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/release"
 )
 
 var (

@@ -9,7 +9,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/spokedns/spokedns/webhook/internal/externaldns"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
 )
 
 // reference matches $(NAME) in a flag: a variable whose value is in another object, such as a Secret.

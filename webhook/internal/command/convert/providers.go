@@ -13,7 +13,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/spokedns/spokedns/webhook/internal/externaldns"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
 )
 
 // servedByExternalDNS reports whether the chart runs the instance's provider in a container of external-dns, which always has port 8888.

@@ -1,6 +1,6 @@
 package convert
 
-import "github.com/spokedns/spokedns/webhook/internal/externaldns"
+import "github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
 
 // storesOwnersElsewhere reports whether the registry is not in the zones. It then stores set identifiers, which several views would change.
 func (c *conversion) storesOwnersElsewhere() bool {

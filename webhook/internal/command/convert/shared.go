@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spokedns/spokedns/webhook/internal/externaldns"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
 )
 
 const ownRelease = "convert this instance alone, for a release of its own"

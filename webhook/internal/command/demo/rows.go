@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/preview"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/preview"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 

@@ -23,24 +23,24 @@ import (
 	"github.com/spokedns/spokedns/listwatch"
 	"github.com/spokedns/spokedns/program/httpserver"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/answer"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
-	"github.com/spokedns/spokedns/webhook/internal/manifest"
-	"github.com/spokedns/spokedns/webhook/internal/simulation"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/answer"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/manifest"
 	"github.com/spokedns/spokedns/webhook/page"
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
 // session is a running demo. It follows changes of the manifests and the configuration file, and prints how the answers change.
 type session struct {
-	*simulation.Simulation
+	*dryrun.Simulation
 	invocation  *commandline.Invocation
 	log         *slog.Logger
 	screen      wrapping
 	input       manifest.Input
 	stdin       []byte // the manifests from standard input
 	cluster     *manifest.Server
-	nameServers *simulation.NameServers
+	nameServers *dryrun.NameServers
 	manifests   *manifest.Files
 	rules       *manifest.Files // nil without a configuration file
 
@@ -83,14 +83,14 @@ func start(
 	if s.input.Previous.Count == 0 {
 		return nil, errors.New("--file: no Kubernetes object was found")
 	}
-	settings := &simulation.Settings{
+	settings := &dryrun.Settings{
 		Invocation: in, Cluster: s.cluster.Config(), Manifests: func() *manifest.Objects { return s.input.Previous },
 		EmptyZones: true, Delays: true, Flags: externalDNSFlags, Log: s.log, Address: own.Address,
 	}
 	if s.Simulation, err = settings.Start(ctx, f); err != nil {
 		return nil, err
 	}
-	s.nameServers = simulation.NewNameServers(ctx, own.Answer, true, screen)
+	s.nameServers = dryrun.NewNameServers(ctx, own.Answer, true, screen)
 	return s, nil
 }
 

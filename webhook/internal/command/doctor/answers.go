@@ -9,7 +9,7 @@ import (
 	"sync"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/delegation"
+	"github.com/spokedns/spokedns/webhook/internal/server/delegation"
 )
 
 // checkAnswers waits until the zone's name servers answer with a record.

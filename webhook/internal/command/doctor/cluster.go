@@ -14,7 +14,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim/watch"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/backendkind"
-	"github.com/spokedns/spokedns/webhook/internal/pod"
+	"github.com/spokedns/spokedns/webhook/internal/commandline"
 	"github.com/spokedns/spokedns/webhook/internal/server"
 	"github.com/spokedns/spokedns/webhook/zonesource"
 )
@@ -42,7 +42,7 @@ func (d *doctor) checkCluster(ctx context.Context, r *report) (zones map[string]
 		return nil
 	}
 	d.cluster = cluster
-	isInPod := s.Invocation.Config == pod.Config
+	isInPod := s.Invocation.Config == commandline.ChartConfig
 	if err := cluster.ReadEdits(ctx); apierrors.IsForbidden(err) && isInPod {
 		r.add(failed, "objects", err.Error(), "allow the webhook to get and update its Lease. "+restoreRoles)
 	} else if err != nil {

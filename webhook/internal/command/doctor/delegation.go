@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spokedns/spokedns/webhook/internal/delegation"
+	"github.com/spokedns/spokedns/webhook/internal/server/delegation"
 )
 
 // isPublic reports whether clients on the Internet are meant to query the zone.

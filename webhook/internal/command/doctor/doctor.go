@@ -19,12 +19,12 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/backendkind"
+	"github.com/spokedns/spokedns/webhook/internal/command/internal/pod"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
-	"github.com/spokedns/spokedns/webhook/internal/delegation"
-	"github.com/spokedns/spokedns/webhook/internal/externaldns"
-	"github.com/spokedns/spokedns/webhook/internal/pod"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
 	"github.com/spokedns/spokedns/webhook/internal/server"
-	"github.com/spokedns/spokedns/webhook/internal/simulation"
+	"github.com/spokedns/spokedns/webhook/internal/server/delegation"
 	"github.com/spokedns/spokedns/webhook/policy"
 	"github.com/spokedns/spokedns/webhook/view"
 	"github.com/spokedns/spokedns/webhook/zonesource"
@@ -51,14 +51,14 @@ type flags struct {
 	Output   string         `short:"o" env:"-" group:"Command" default:"text" enum:"text,json" placeholder:"FORMAT" help:"Form of the answer: text or json."`
 	URL      string         `name:"url" env:"-" group:"Command" placeholder:"URL" help:"Address of a running webhook's pages. Without a configuration, only that webhook is asked."`
 	pod.Selection
-	simulation.Like
+	dryrun.Like
 }
 
 // doctor is one run of the command.
 type doctor struct {
 	*flags
 	file      *config.File
-	settings  *simulation.Settings
+	settings  *dryrun.Settings
 	rules     *policy.Policy
 	selection *externaldns.Selection // nil if the flags of external-dns are unknown
 	resolver  *delegation.Resolver
@@ -84,7 +84,7 @@ func Run(ctx context.Context, version string, args []string, stdout, stderr io.W
 	if release != nil {
 		return own.checkRelease(ctx, release, args, externalDNSFlags, stdout)
 	}
-	d := &doctor{flags: own, settings: &simulation.Settings{Invocation: in, Flags: externalDNSFlags, Log: slog.New(slog.DiscardHandler)}}
+	d := &doctor{flags: own, settings: &dryrun.Settings{Invocation: in, Flags: externalDNSFlags, Log: slog.New(slog.DiscardHandler)}}
 	if err := d.configure(ctx); err != nil {
 		return err
 	}
@@ -167,7 +167,7 @@ func (d *doctor) check(ctx context.Context) *report {
 
 // fixForSettings returns what users can do if a backend cannot be opened.
 func (d *doctor) fixForSettings() string {
-	if d.settings.Invocation.Config == pod.Config {
+	if d.settings.Invocation.Config == commandline.ChartConfig {
 		return "correct the setting, or the Secret that webhook.secrets mounts there. The name of a file is that of an entry in the Secret"
 	}
 	return "correct the setting, or run `spokedns doctor` without flags to use the files of the pod"

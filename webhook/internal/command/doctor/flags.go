@@ -6,7 +6,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/externaldns"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 

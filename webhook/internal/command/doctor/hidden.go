@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
 // checkHidden warns of requested names that the zone has in vain, because NS records delegate their domain to other servers.

@@ -15,8 +15,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/internal/diagnosis"
-	"github.com/spokedns/spokedns/webhook/internal/pod"
+	"github.com/spokedns/spokedns/webhook/internal/commandline"
+	"github.com/spokedns/spokedns/webhook/internal/server/diagnosis"
 )
 
 const (
@@ -48,7 +48,7 @@ func missesReadableZone(leader, own []result) bool {
 
 func (d *doctor) askLeader(ctx context.Context) diagnosis.Report {
 	pages := d.URL
-	if pages == "" && d.settings.Invocation.Config == pod.Config {
+	if pages == "" && d.settings.Invocation.Config == commandline.ChartConfig {
 		pages = d.localURL()
 	}
 	if pages == "" {

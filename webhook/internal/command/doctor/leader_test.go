@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/internal/diagnosis"
-	"github.com/spokedns/spokedns/webhook/internal/simulation"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun"
+	"github.com/spokedns/spokedns/webhook/internal/server/diagnosis"
 )
 
 func TestTheLeaderIsOnlyAskedAgainAboutAZoneThatIsBack(t *testing.T) {
@@ -23,7 +23,7 @@ func TestTheLeaderIsOnlyAskedAgainAboutAZoneThatIsBack(t *testing.T) {
 			_ = json.NewEncoder(w).Encode(diagnosis.Report{Checks: []result{zone}})
 		}))
 		t.Cleanup(leader.Close)
-		d := &doctor{flags: &flags{URL: leader.URL, Like: simulation.Like{Timeout: time.Minute}}}
+		d := &doctor{flags: &flags{URL: leader.URL, Like: dryrun.Like{Timeout: time.Minute}}}
 		if got := d.checkLeader(t.Context(), []result{{Status: access, Check: "access", Zone: "example.org"}}); got[0].Status != want {
 			t.Errorf("access %s: got %v, want %s", access, got, want)
 		}

@@ -8,8 +8,8 @@ import (
 	"github.com/spokedns/spokedns/internal/spelling"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/config"
-	"github.com/spokedns/spokedns/webhook/internal/diagnosis/metadata"
-	"github.com/spokedns/spokedns/webhook/internal/externaldns"
+	"github.com/spokedns/spokedns/webhook/internal/command/doctor/metadata"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
 )
 
 // keysOf returns the labels and annotations that are read with a configuration.

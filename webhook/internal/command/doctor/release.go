@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spokedns/spokedns/webhook/internal/pod"
+	"github.com/spokedns/spokedns/webhook/internal/command/internal/pod"
 )
 
 // checkRelease checks the objects of a release with the user's permissions, and runs all other checks in one of its pods.

@@ -12,7 +12,7 @@ import (
 	"github.com/spokedns/spokedns/program/secret"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
-	"github.com/spokedns/spokedns/webhook/internal/diagnosis"
+	"github.com/spokedns/spokedns/webhook/internal/server/diagnosis"
 )
 
 type (

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/ruleedit"
+	"github.com/spokedns/spokedns/webhook/internal/decision/ruleedit"
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 

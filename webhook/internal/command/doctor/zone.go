@@ -6,8 +6,8 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/backendkind"
-	"github.com/spokedns/spokedns/webhook/internal/delegation"
-	"github.com/spokedns/spokedns/webhook/internal/preview"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/preview"
+	"github.com/spokedns/spokedns/webhook/internal/server/delegation"
 )
 
 // zone is a zone of a view during its checks.

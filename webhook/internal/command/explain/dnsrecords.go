@@ -7,7 +7,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/spokedns/spokedns/webhook/internal/pod"
+	"github.com/spokedns/spokedns/webhook/internal/command/internal/pod"
 )
 
 // printDNSRecords adds the DNSRecords of a host to the text output. release can be nil.

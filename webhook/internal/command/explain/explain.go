@@ -21,7 +21,7 @@ import (
 	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/program"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/pod"
+	"github.com/spokedns/spokedns/webhook/internal/command/internal/pod"
 	"github.com/spokedns/spokedns/webhook/page"
 )
 

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/internal/sleep"
+	"github.com/spokedns/spokedns/webhook/internal/command/internal/pod"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
-	"github.com/spokedns/spokedns/webhook/internal/pod"
 )
 
 // killed is the exit status of a command whose container has ended.

@@ -11,16 +11,16 @@ import (
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/config"
-	"github.com/spokedns/spokedns/webhook/internal/manifest"
-	"github.com/spokedns/spokedns/webhook/internal/preview"
-	"github.com/spokedns/spokedns/webhook/internal/release"
-	"github.com/spokedns/spokedns/webhook/internal/simulation"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/manifest"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/preview"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/release"
 )
 
 // base is what --diff compares with: old manifests, an old configuration or release, both or neither.
 type base struct {
 	manifests, config *oldPath // nil if they are not given
-	settings          simulation.Settings
+	settings          dryrun.Settings
 	file              *config.File      // the old configuration; nil if it is empty or invalid
 	objects           *manifest.Objects // nil without manifests
 	plan              *preview.Plan     // the result of the base; nil until it is known
@@ -88,7 +88,7 @@ func (own *flags) hasManifests(old, current *release.Release) bool {
 }
 
 // readOld reads what --diff names. For the rest, the base has the current settings and configuration.
-func (own *flags) readOld(settings *simulation.Settings, f *config.File) (*base, error) {
+func (own *flags) readOld(settings *dryrun.Settings, f *config.File) (*base, error) {
 	old, err := own.classifyDiff(settings.Release)
 	if err != nil {
 		return nil, err
@@ -138,7 +138,7 @@ func (b *base) comparesOnlyRules() bool {
 }
 
 // complete sets the objects and the external-dns flags of the base. The objects and flags of current must already be set.
-func (b *base) complete(ctx context.Context, like simulation.Like, current *simulation.Settings) {
+func (b *base) complete(ctx context.Context, like dryrun.Like, current *dryrun.Settings) {
 	if b.settings.Cluster, b.settings.Manifests = current.Cluster, current.Manifests; b.objects != nil {
 		b.settings.UseManifests(b.objects)
 	}
@@ -152,7 +152,7 @@ func (b *base) complete(ctx context.Context, like simulation.Like, current *simu
 
 // publish publishes the base in empty zones, with which the simulation of f then continues. If only rules are compared, it instead returns
 // the zones that result from the old rules.
-func (b *base) publish(ctx context.Context, f *config.File, settings *simulation.Settings) (map[string]simulation.Zones, error) {
+func (b *base) publish(ctx context.Context, f *config.File, settings *dryrun.Settings) (map[string]dryrun.Zones, error) {
 	switch {
 	case b.manifests == nil && b.config == nil:
 		return nil, nil
@@ -168,7 +168,7 @@ func (b *base) publish(ctx context.Context, f *config.File, settings *simulation
 }
 
 // markPreexisting marks the names in a plan whose problems the base has, too.
-func (b *base) markPreexisting(ctx context.Context, p *preview.Plan, current *simulation.Settings) (err error) {
+func (b *base) markPreexisting(ctx context.Context, p *preview.Plan, current *dryrun.Settings) (err error) {
 	if b.plan == nil && p.Unpublished() > 0 {
 		b.plan, err = current.PreviewOfBase(ctx)
 	}

@@ -7,13 +7,13 @@ import (
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/config"
-	"github.com/spokedns/spokedns/webhook/internal/manifest"
-	"github.com/spokedns/spokedns/webhook/internal/preview"
-	"github.com/spokedns/spokedns/webhook/internal/simulation"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/manifest"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/preview"
 )
 
 // input returns how manifests are read for a simulation.
-func (own *flags) input(settings *simulation.Settings) manifest.Input {
+func (own *flags) input(settings *dryrun.Settings) manifest.Input {
 	in := manifest.Input{Namespace: own.Namespace}
 	if settings.Release != nil {
 		in.Release = settings.Release.Objects
@@ -23,7 +23,7 @@ func (own *flags) input(settings *simulation.Settings) manifest.Input {
 
 // readObjects sets the cluster or the manifests of a simulation. found only has the messages about the manifests; objects without errors
 // are planned. With old manifests, the old objects of an invalid file are kept.
-func (own *flags) readObjects(f *config.File, stdin io.Reader, settings *simulation.Settings, old *base) (found preview.Plan, err error) {
+func (own *flags) readObjects(f *config.File, stdin io.Reader, settings *dryrun.Settings, old *base) (found preview.Plan, err error) {
 	if len(own.File) == 0 {
 		return found, settings.UseCluster(f)
 	}

@@ -13,11 +13,11 @@ import (
 	"strings"
 
 	"github.com/spokedns/spokedns/webhook/config"
-	"github.com/spokedns/spokedns/webhook/internal/adoption"
+	"github.com/spokedns/spokedns/webhook/internal/command/internal/adoption"
+	"github.com/spokedns/spokedns/webhook/internal/command/internal/pod"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
-	"github.com/spokedns/spokedns/webhook/internal/pod"
-	"github.com/spokedns/spokedns/webhook/internal/preview"
-	"github.com/spokedns/spokedns/webhook/internal/simulation"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/preview"
 )
 
 const about = `Show what external-dns and the webhook would change in DNS, without changing it.
@@ -52,7 +52,7 @@ type flags struct {
 	All     bool           `env:"-" group:"Command" help:"Show unchanged names, and those that external-dns's filters exclude, too."`
 	Owners  []string       `name:"from-owner" env:"-" group:"Command" placeholder:"ID" help:"Plan as after a takeover of this owner's names."`
 	pod.Selection
-	simulation.Like
+	dryrun.Like
 }
 
 const (
@@ -85,7 +85,7 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	limited, cancel := context.WithTimeout(ctx, own.Timeout)
 	defer cancel()
 	// The plan has the reason for each name that fails, so the webhook's log would only repeat it.
-	settings := &simulation.Settings{Invocation: in, Flags: externalDNSFlags, Address: own.Address, Log: slog.New(slog.DiscardHandler)}
+	settings := &dryrun.Settings{Invocation: in, Flags: externalDNSFlags, Address: own.Address, Log: slog.New(slog.DiscardHandler)}
 	planned, p, err := own.simulate(limited, settings, stdin)
 	if err != nil {
 		if own.Output == "markdown" { // the comment on a pull request must not be empty
@@ -121,8 +121,8 @@ func (own *flags) needsThisComputer() bool {
 
 // simulate returns the plan, and its simulation, which the caller must stop.
 func (own *flags) simulate(
-	ctx context.Context, settings *simulation.Settings, stdin io.Reader,
-) (*simulation.Simulation, *preview.Plan, error) {
+	ctx context.Context, settings *dryrun.Settings, stdin io.Reader,
+) (*dryrun.Simulation, *preview.Plan, error) {
 	f, err := own.configuration(settings)
 	if err != nil {
 		return nil, nil, err
@@ -139,7 +139,7 @@ func (own *flags) simulate(
 		return nil, nil, err
 	}
 	if old.complete(ctx, own.Like, settings); settings.Manifests != nil {
-		simulation.AssumeAddresses([]*simulation.Settings{settings, &old.settings}, []*config.File{f, cmp.Or(old.file, f)})
+		dryrun.AssumeAddresses([]*dryrun.Settings{settings, &old.settings}, []*config.File{f, cmp.Or(old.file, f)})
 	}
 	other, err := old.publish(ctx, f, settings)
 	if err != nil {
@@ -164,7 +164,7 @@ func (own *flags) simulate(
 }
 
 // preview synchronizes a simulation, and compares the result with the zones in other. If other is nil, it compares with the initial zones.
-func (own *flags) preview(ctx context.Context, planned *simulation.Simulation, other map[string]simulation.Zones) (*preview.Plan, error) {
+func (own *flags) preview(ctx context.Context, planned *dryrun.Simulation, other map[string]dryrun.Zones) (*preview.Plan, error) {
 	var warnings []string
 	for _, owner := range own.Owners {
 		left, err := adoption.Simulate(ctx, planned, owner)
@@ -193,7 +193,7 @@ func (own *flags) preview(ctx context.Context, planned *simulation.Simulation, o
 }
 
 // configuration returns the configuration to plan with, and sets whether its zones are read.
-func (own *flags) configuration(settings *simulation.Settings) (*config.File, error) {
+func (own *flags) configuration(settings *dryrun.Settings) (*config.File, error) {
 	if err := settings.ReadRelease(own.Like); err != nil {
 		return nil, err
 	}
@@ -209,8 +209,8 @@ func (own *flags) configuration(settings *simulation.Settings) (*config.File, er
 }
 
 // answer runs DNS servers with the planned zones until ctx ends.
-func answer(ctx context.Context, address netip.AddrPort, planned *simulation.Simulation, stderr io.Writer) error {
-	servers := simulation.NewNameServers(ctx, address, false, stderr)
+func answer(ctx context.Context, address netip.AddrPort, planned *dryrun.Simulation, stderr io.Writer) error {
+	servers := dryrun.NewNameServers(ctx, address, false, stderr)
 	if err := servers.Update(planned); err != nil {
 		return err
 	}

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/owners"
-	"github.com/spokedns/spokedns/webhook/internal/share"
-	"github.com/spokedns/spokedns/webhook/internal/zones"
+	"github.com/spokedns/spokedns/webhook/internal/command/internal/owners"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 

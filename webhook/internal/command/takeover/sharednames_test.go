@@ -8,7 +8,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/memory"
-	"github.com/spokedns/spokedns/webhook/internal/adoption"
+	"github.com/spokedns/spokedns/webhook/internal/command/internal/adoption"
 )
 
 func TestTakeoverRemovesAClusterFromSharedNames(t *testing.T) {

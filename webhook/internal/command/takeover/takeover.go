@@ -20,12 +20,12 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/config"
-	"github.com/spokedns/spokedns/webhook/internal/adoption"
+	"github.com/spokedns/spokedns/webhook/internal/command/internal/adoption"
+	"github.com/spokedns/spokedns/webhook/internal/command/internal/pod"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
-	"github.com/spokedns/spokedns/webhook/internal/externaldns"
-	"github.com/spokedns/spokedns/webhook/internal/pod"
-	"github.com/spokedns/spokedns/webhook/internal/preview"
-	"github.com/spokedns/spokedns/webhook/internal/simulation"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/preview"
 )
 
 const about = `Let external-dns own existing records that were created manually, by a script or
@@ -55,12 +55,12 @@ type flags struct {
 	Stopped     bool   `env:"-" group:"Command" help:"You are sure that --from-owner does not run any more: do not wait for an hour after its last heartbeat."`
 	Yes         bool   `short:"y" env:"-" group:"Command" help:"Do not ask."`
 	pod.Selection
-	simulation.Like
+	dryrun.Like
 }
 
 // takeover lets external-dns own records. It first changes copies of the zones, to show the result.
 type takeover struct {
-	*simulation.Simulation
+	*dryrun.Simulation
 	from string // another owner ID whose names are taken, too; "" for none
 	log  *slog.Logger
 
@@ -89,7 +89,7 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	if installed != nil {
 		return installed.Simulate(ctx, "takeover", args, stdin, stdout, stderr)
 	}
-	settings := &simulation.Settings{Invocation: in, Flags: externalDNSFlags}
+	settings := &dryrun.Settings{Invocation: in, Flags: externalDNSFlags}
 	if err := settings.ReadRelease(own.Like); err != nil {
 		return err
 	}
@@ -212,7 +212,7 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 
 // ignoreFiltersOfOneView removes the filters of --like if it is an external-dns that the views replace: they select one view's objects, and
 // exclude the other owner's objects. Names without an owner are then skipped, because the filters may be what protects them.
-func (own *flags) ignoreFiltersOfOneView(settings *simulation.Settings, f *config.File, given []string, to io.Writer) {
+func (own *flags) ignoreFiltersOfOneView(settings *dryrun.Settings, f *config.File, given []string, to io.Writer) {
 	switch {
 	case !settings.OtherProvider || len(f.Views) == 1:
 	case own.FromOwner == "":

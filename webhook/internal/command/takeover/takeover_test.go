@@ -10,11 +10,11 @@ import (
 	"testing"
 
 	"github.com/spokedns/spokedns/webhook/config"
-	"github.com/spokedns/spokedns/webhook/internal/adoption"
 	"github.com/spokedns/spokedns/webhook/internal/backendkind"
+	"github.com/spokedns/spokedns/webhook/internal/command/internal/adoption"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
-	"github.com/spokedns/spokedns/webhook/internal/manifest"
-	"github.com/spokedns/spokedns/webhook/internal/simulation"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/manifest"
 )
 
 // A takeover adds ownership records for existing names, and keeps all other records.
@@ -131,7 +131,7 @@ func start(t *testing.T, content, manifests, from string, flags ...string) *take
 		t.Fatal(problems)
 	}
 	log := slog.New(slog.DiscardHandler)
-	settings := simulation.Settings{Invocation: &commandline.Invocation{}, Cluster: objects.Config(), Flags: flags, Log: log}
+	settings := dryrun.Settings{Invocation: &commandline.Invocation{}, Cluster: objects.Config(), Flags: flags, Log: log}
 	started, err := settings.Start(t.Context(), f)
 	if err != nil {
 		t.Fatal(err)

@@ -14,10 +14,10 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/config"
-	"github.com/spokedns/spokedns/webhook/internal/adoption"
-	"github.com/spokedns/spokedns/webhook/internal/owners"
-	"github.com/spokedns/spokedns/webhook/internal/share"
-	"github.com/spokedns/spokedns/webhook/internal/simulation"
+	"github.com/spokedns/spokedns/webhook/internal/command/internal/adoption"
+	"github.com/spokedns/spokedns/webhook/internal/command/internal/owners"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
 	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/view"
 )
@@ -113,7 +113,7 @@ func (t *takeover) allServersRespond(view int, zone string) (err error) {
 }
 
 // recheck reads the objects and zones again, because the confirmation can take any time. It fails unless all deletions are still right.
-func (t *takeover) recheck(ctx context.Context, settings *simulation.Settings, f *config.File, confirmed []deletion) error {
+func (t *takeover) recheck(ctx context.Context, settings *dryrun.Settings, f *config.File, confirmed []deletion) error {
 	if len(confirmed) == 0 {
 		return nil
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/spokedns/spokedns/webhook/config"
-	"github.com/spokedns/spokedns/webhook/internal/simulation"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun"
 )
 
 func TestOnlyUnrequestedRecordsOfTheOwnerAreDeleted(t *testing.T) {
@@ -54,7 +54,7 @@ func TestOnlyUnrequestedRecordsOfTheOwnerAreDeleted(t *testing.T) {
 func TestDeletionsKeepTheSourcesAndFiltersOfTheInstance(t *testing.T) {
 	const all = "--source=pod --domain-filter=a.example.org --txt-owner-id=green"
 	for deletes, want := range map[bool]string{true: all, false: "--txt-owner-id=green"} {
-		settings, own := &simulation.Settings{OtherProvider: true, Flags: strings.Fields(all)}, &flags{FromOwner: "blue", Delete: deletes}
+		settings, own := &dryrun.Settings{OtherProvider: true, Flags: strings.Fields(all)}, &flags{FromOwner: "blue", Delete: deletes}
 		own.ignoreFiltersOfOneView(settings, &config.File{Views: make([]config.View, 2)}, nil, io.Discard)
 		if got := strings.Join(settings.Flags, " "); got != want {
 			t.Errorf("--delete-unrequested=%t: the flags are %q, want %q", deletes, got, want)

@@ -1,0 +1,170 @@
+package hosted_test
+
+import (
+	"errors"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/internal/write"
+)
+
+func TestWritesAndConflictsUpdateTheListing(t *testing.T) {
+	t.Parallel()
+	withService(t, func(s *service) {
+		s.succeed(errors.Join(s.change("a", "1", "2"), s.change("b", "1", ""), s.change("c", "", "1")))
+		s.require("a=2 c=1", "write:3")
+		s.put("d", "theirs")
+		if err := s.change("d", "", "1"); backend.KindOf(err) != backend.Conflict {
+			s.t.Errorf("got %v, want a conflict", err)
+		}
+		s.require("a=2 c=1 d=theirs", "read:1 write:1")
+	})
+}
+
+func TestKeysAreReadAfterALostResponse(t *testing.T) {
+	t.Parallel()
+	withService(t, func(s *service) {
+		s.inject("write", fault{err: errDown})
+		s.inject("read", fault{err: errDown})
+		_ = s.change("a", "1", "2")
+		if sets, err := s.List(s.t.Context(), zone); !errors.Is(err, errDown) {
+			s.t.Errorf("listed %v, %v, although the result of a write is unknown", sets, err)
+		}
+		s.inject("read", fault{})
+		s.require("a=2 b=1", "read:2 write:1")
+		s.require("a=2 b=1", "")
+	})
+}
+
+func TestAnUnchangedZoneStaysTheSameSlice(t *testing.T) {
+	t.Parallel()
+	withService(t, func(s *service) {
+		s.succeed(s.change("a", "1", "2"))
+		before := s.list()
+		for _, keys := range [][]backend.Key{keys("b", "missing"), nil} {
+			s.succeed(s.Refresh(s.t.Context(), zone, keys))
+			if &s.list()[0] != &before[0] {
+				s.t.Errorf("another slice after reading %v", keys)
+			}
+		}
+	})
+}
+
+func TestARenewalNeitherDelaysNorLosesAWrite(t *testing.T) {
+	t.Parallel()
+	withService(t, func(s *service) {
+		s.put("b", "")
+		s.inject("list", fault{delay: 2 * time.Minute})
+		time.Sleep(lifetime - time.Second)
+		s.require("a=1 b=1", "list:1")
+		time.Sleep(time.Minute)
+		s.succeed(s.change("a", "1", "2"))
+		s.require("a=2 b=1", "write:1")
+		time.Sleep(time.Minute + time.Second)
+		s.require("a=2", "")
+	})
+}
+
+func TestAnExpiredListingIsNotReturned(t *testing.T) {
+	t.Parallel()
+	withService(t, func(s *service) {
+		s.put("b", "")
+		time.Sleep(lifetime)
+		s.require("a=1", "list:1")
+		s.put("a", "2")
+		s.Expire()
+		s.require("a=2", "list:1")
+	})
+}
+
+func TestAZoneThatKeepsFailingBecomesAnError(t *testing.T) {
+	t.Parallel()
+	withService(t, func(s *service) {
+		s.inject("list", fault{err: errDown})
+		for age := time.Duration(0); age < 2*lifetime; age += time.Second {
+			if _, err := s.List(s.t.Context(), zone); errors.Is(err, errDown) != (age >= lifetime*3/2) {
+				s.t.Fatalf("after %s: %v", age, err)
+			}
+			time.Sleep(time.Second)
+		}
+		if n := s.counts()["list"]; n > 60 {
+			s.t.Errorf("%d listings, want about one a minute", n)
+		}
+		s.inject("list", fault{})
+		time.Sleep(time.Minute)
+		s.require("a=1 b=1", "list:1")
+	})
+}
+
+func TestADeniedRenewalIsAnErrorAtOnce(t *testing.T) {
+	t.Parallel()
+	withService(t, func(s *service) {
+		s.inject("list", fault{err: errDenied})
+		time.Sleep(lifetime - time.Second)
+		s.require("a=1 b=1", "list:1")
+		if _, err := s.List(s.t.Context(), zone); backend.KindOf(err) != backend.Denied {
+			s.t.Errorf("got %v, want it to be denied", err)
+		}
+	})
+}
+
+func TestAThrottledListingContinues(t *testing.T) {
+	t.Parallel()
+	withService(t, func(s *service) {
+		s.inject("list", fault{err: errThrottled})
+		time.AfterFunc(5*time.Minute, func() { s.inject("list", fault{}) })
+		s.succeed(s.Refresh(s.t.Context(), zone, nil))
+	})
+}
+
+func TestRenewalsAreSpreadOverTheLifetime(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		all, renewed := make([]*service, 100), map[*service]bool{}
+		for i := range all {
+			all[i] = newService(t)
+		}
+		for range 10 {
+			time.Sleep(lifetime/10 - time.Second)
+			before := len(renewed)
+			for _, s := range all {
+				s.list()
+				if s.counts()["list"] > 0 {
+					renewed[s] = true
+				}
+			}
+			if n := len(renewed) - before; n > 40 {
+				t.Errorf("%d of 100 listings in a tenth of the time", n)
+			}
+		}
+		if len(renewed) != len(all) {
+			t.Errorf("only %d listings were renewed", len(renewed))
+		}
+	})
+}
+
+// b is the ownership record of a, and has another owner than in the cached listing.
+func TestAnOldListingDoesNotChangeAnothersRecord(t *testing.T) {
+	t.Parallel()
+	update := []backend.Change{{Old: txt("a", "1"), New: txt("a", "2")}, {Old: txt("b", "1"), New: txt("b", "1"), Unit: "a." + zone}}
+	deletion := []backend.Change{{Old: txt("a", "1")}, {Old: txt("b", "1"), Unit: "a." + zone}}
+	for _, c := range []struct {
+		scope    write.Scope
+		changes  []backend.Change
+		requests string
+	}{
+		{write.Zone, update, "read:2 write:1"}, {write.Zone, deletion, "read:2 write:1"},
+		{write.RRset, update, "read:1"}, {write.RRset, deletion, "read:2"},
+	} {
+		withService(t, func(s *service) {
+			s.scope = c.scope
+			s.put("b", "theirs")
+			if err := s.Apply(s.t.Context(), zone, c.changes); backend.KindOf(err) != backend.Conflict {
+				s.t.Errorf("got %v, want a conflict", err)
+			}
+			s.require("a=1 b=theirs", c.requests)
+		})
+	}
+}

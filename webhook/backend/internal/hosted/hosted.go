@@ -1,0 +1,237 @@
+// Package hosted implements backends for DNS services that host many zones behind an API. A Service finds, reads and writes zones, Backend
+// adds everything else that backend.Backend requires, and Zones finds a zone in the lists that a service has of its zones.
+package hosted
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/internal/write"
+	"github.com/spokedns/spokedns/webhook/backend/listing"
+)
+
+// Service is a DNS service. Z identifies one of its zones, and R is what it stores of a record set besides the RRset (see write.Record).
+type Service[Z comparable, R any] interface {
+	// Find returns the zone of this name.
+	Find(ctx context.Context, name string) (Z, error)
+	// Read finds a zone and reads all its record sets. If they have not changed, it returns last, which is nil at first.
+	Read(ctx context.Context, name string, last *write.Content[R]) (Z, *write.Content[R], error)
+	// Batches returns how to write these changes to a zone. Backend adds Op, Zone, and the ZoneState if it is nil.
+	Batches(ctx context.Context, zone *Zone[Z, R], changes []backend.Change) write.Batches[R]
+	// Classify returns what an error about a zone means, and the error as users should read it. It is not called for a *backend.Error.
+	Classify(ctx context.Context, err error) (backend.Kind, error)
+	// Close is called after the last request.
+	Close() error
+}
+
+// Backend implements backend.Backend, backend.Refresher, backend.Postponer and backend.Closer for a Service.
+type Backend[Z comparable, R any] struct {
+	service Service[Z, R]
+	ops     Ops
+	limits  backend.Limits
+	records *listing.Cache[content[Z, R]] // by name of the zone; only used without a cache
+	states  write.ZoneStates[R]           // by name of the zone
+
+	lifetime   time.Duration // of a cached listing; 0: there is no cache
+	background *background
+	mu         sync.Mutex
+	caches     map[string]*cachedZone[Z, R]
+}
+
+// Ops are the names of operations in errors.
+type Ops struct {
+	List, Apply string
+	Read        string // used when List or Apply cannot read the zone; if it is empty, List or Apply is used
+}
+
+// content is what a zone contained when it was read.
+type content[Z comparable, R any] struct {
+	*write.Content[R]
+	zone Z
+}
+
+// New returns a backend, which lists a zone about once in the time cache, or for each List if that is 0.
+func New[Z comparable, R any](service Service[Z, R], ops Ops, limits backend.Limits, cache time.Duration) *Backend[Z, R] {
+	return &Backend[Z, R]{
+		service: service, ops: ops, limits: limits, records: listing.New[content[Z, R]](0),
+		lifetime: cache, background: newBackground(), caches: map[string]*cachedZone[Z, R]{},
+	}
+}
+
+// Limits implements backend.Backend.
+func (b *Backend[Z, R]) Limits() backend.Limits { return b.limits }
+
+// Close implements backend.Closer.
+func (b *Backend[Z, R]) Close() error {
+	b.background.close()
+	return errors.Join(b.records.Close(), b.service.Close())
+}
+
+// List implements backend.Backend.
+func (b *Backend[Z, R]) List(ctx context.Context, zone string) ([]backend.RRset, error) {
+	c, err := b.read(ctx, zone)
+	if err != nil {
+		return nil, b.failure(ctx, b.ops.List, zone, err)
+	}
+	return c.Sets, nil
+}
+
+// read reads a zone, once for all callers that wait for it.
+func (b *Backend[Z, R]) read(ctx context.Context, zone string) (content[Z, R], error) {
+	if ctx.Err() != nil {
+		return content[Z, R]{}, context.Cause(ctx)
+	}
+	if z := b.cached(zone); z != nil {
+		return z.read(ctx)
+	}
+	c, err := b.records.Get(ctx, zone, func(ctx context.Context, last content[Z, R]) (content[Z, R], error) {
+		id, records, err := b.service.Read(ctx, zone, last.Content)
+		if err != nil {
+			return content[Z, R]{}, b.failure(ctx, b.ops.Read, zone, err)
+		}
+		// write.ZoneState recognizes a new listing by its address. An unchanged listing shows that our later writes were reverted.
+		return content[Z, R]{new(*records), id}, nil
+	})
+	if _, ok := errors.AsType[*backend.Error](err); err != nil && !ok {
+		err = &backend.Error{Kind: backend.Temporary, Err: err} // The caller stopped waiting. The service has not failed.
+	}
+	return c, err
+}
+
+// readNow returns a listing that began during the call.
+func (b *Backend[Z, R]) readNow(ctx context.Context, zone string) (content[Z, R], error) {
+	z := b.cached(zone)
+	if z == nil {
+		b.records.Changed(zone)
+		return b.read(ctx, zone)
+	}
+	if err := z.listNow(ctx); err != nil {
+		return content[Z, R]{}, err
+	}
+	c, _ := z.last()
+	return c, nil
+}
+
+// last returns the last listing of a zone, of any age.
+func (b *Backend[Z, R]) last(zone string) (_ content[Z, R], ok bool) {
+	if z := b.cached(zone); z != nil {
+		return z.last()
+	}
+	return b.records.Last(zone)
+}
+
+// Listed returns the RRsets of a zone when it was last listed, nil if it never was.
+func Listed[Z comparable, R any](b *Backend[Z, R], zone string) []backend.RRset {
+	if last, ok := b.last(zone); ok {
+		return last.Sets
+	}
+	return nil
+}
+
+// Apply implements backend.Backend.
+func (b *Backend[Z, R]) Apply(ctx context.Context, zone string, changes []backend.Change) error {
+	z := b.cached(zone)
+	if z == nil {
+		return b.apply(ctx, zone, changes)
+	}
+	if z.applying.Acquire(ctx, 1) != nil {
+		return backend.Unfinished(ctx, b.ops.Apply, zone, changes, 0)
+	}
+	defer z.applying.Release(1)
+	due, postponed := z.due(changes)
+	err := b.apply(ctx, zone, due)
+	z.noteResult(ctx, due, err)
+	isAboutZone := err != nil && backend.Errors(err)[0].Key == backend.Key{}
+	if postponed == nil || isAboutZone {
+		return err
+	}
+	return errors.Join(err, postponed)
+}
+
+// apply sends changes to the service.
+func (b *Backend[Z, R]) apply(ctx context.Context, zone string, changes []backend.Change) error {
+	if ctx.Err() != nil || len(changes) == 0 {
+		return backend.Unfinished(ctx, b.ops.Apply, zone, changes, 0)
+	}
+	id, err := b.service.Find(ctx, zone)
+	if err != nil {
+		return b.failure(ctx, b.ops.Apply, zone, err)
+	}
+	z := &Zone[Z, R]{ID: id, Name: zone, backend: b}
+	if last, ok := b.last(zone); ok && last.zone == id {
+		z.Listed = last.Content
+	}
+	batches := b.service.Batches(ctx, z, changes)
+	batches.Op, batches.Zone = b.ops.Apply, zone
+	if batches.ZoneState == nil {
+		batches.ZoneState = b.states.Of(zone)
+	}
+	if cache := b.cached(zone); cache != nil {
+		batches.Service, batches.Cached = recorder[Z, R]{batches.Service, cache, z}, true
+	}
+	defer b.records.Writing(zone)()
+	return batches.Apply(ctx, z.Listed, changes)
+}
+
+// failure returns err as an error about a zone, whose Op is op unless err already has an Op.
+func (b *Backend[Z, R]) failure(ctx context.Context, op, zone string, err error) *backend.Error {
+	classified, ok := errors.AsType[*backend.Error](err)
+	if !ok {
+		kind, text := b.service.Classify(ctx, err)
+		classified = &backend.Error{Kind: kind, Err: text}
+	}
+	return &backend.Error{Kind: classified.Kind, Op: cmp.Or(classified.Op, op), Zone: zone, Err: classified.Err}
+}
+
+// Zone is a zone during one Apply. It implements those methods of write.Service that are the same for most services.
+type Zone[Z comparable, R any] struct {
+	ID      Z
+	Name    string
+	Listed  *write.Content[R] // what the zone contained when it was last listed; nil: it is read before anything is written
+	backend *Backend[Z, R]
+
+	isReadOnly bool // it is used for List or Refresh instead
+}
+
+// Form implements write.Service for a service that stores RRsets within its limits unchanged.
+func (z *Zone[Z, R]) Form(c backend.Change) (backend.Change, error) {
+	return write.Formed(z.backend.limits, z.Name, c)
+}
+
+// All implements write.Service.
+func (z *Zone[Z, R]) All(ctx context.Context) (*write.Content[R], error) {
+	c, err := z.backend.readNow(ctx, z.Name)
+	if err == nil && c.zone != z.ID {
+		err = &backend.Error{Kind: backend.Temporary, Err: errors.New("another zone has this name now")}
+	}
+	return c.Content, z.Failure(ctx, err)
+}
+
+// Cost implements write.Service for a service that does not limit the size of a request.
+func (z *Zone[Z, R]) Cost(write.Edit[R]) write.Cost { return write.Cost{} }
+
+// Failure returns err, if it is not nil, as an error about the zone.
+func (z *Zone[Z, R]) Failure(ctx context.Context, err error) error {
+	if err == nil {
+		return nil
+	}
+	if z.isReadOnly {
+		return z.backend.failure(ctx, z.backend.ops.List, z.Name, err)
+	}
+	return z.backend.failure(ctx, z.backend.ops.Apply, z.Name, err)
+}
+
+// Reword returns an error that wraps err, but has another text. The texts of SDKs are often too long for users.
+func Reword(err error, text string) error { return &rewordedError{text, err} }
+
+type rewordedError struct {
+	text string
+	err  error
+}
+
+func (e *rewordedError) Error() string { return e.text }
+func (e *rewordedError) Unwrap() error { return e.err }

@@ -1,0 +1,162 @@
+package hosted
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/apicall"
+	"github.com/spokedns/spokedns/webhook/backend/internal/write"
+)
+
+// The longest delays before a failed unit is sent again. That after a temporary error is short, because an outage can end at any time.
+const (
+	maxUnitDelay      = 5 * time.Minute
+	maxTemporaryDelay = 15 * time.Second
+)
+
+// failedUnits contains the units (changes that are made together) whose last attempt has failed, by their names.
+type failedUnits[R any] map[string]*failedUnit[R]
+
+type failedUnit[R any] struct {
+	retry
+	changes  []backend.Change
+	existing map[string][]write.Record[R] // the records at its names after the attempt
+	err      error
+	at       time.Time
+}
+
+// Postponed implements backend.Postponer.
+func (b *Backend[Z, R]) Postponed(zone string, c backend.Change) *backend.Error {
+	z := b.cached(zone)
+	if z == nil {
+		return nil
+	}
+	z.mu.Lock()
+	defer z.mu.Unlock()
+	f := z.failed[c.Group()]
+	if f == nil || f.isDue() || !f.has(c) || !f.isCurrent(z.journal.current()) {
+		return nil
+	}
+	for _, e := range backend.Errors(f.err) {
+		if e.Key == c.Key() {
+			return e
+		}
+	}
+	return nil
+}
+
+// due returns the changes that are attempted now, and the last errors of the others.
+func (z *cachedZone[Z, R]) due(changes []backend.Change) (due []backend.Change, _ error) {
+	z.mu.Lock()
+	defer z.mu.Unlock()
+	var errs []error
+	for _, unit := range backend.Units(changes) {
+		if f := z.failed.find(unit, z.journal.current()); f != nil && !f.isDue() {
+			errs = append(errs, f.err)
+		} else {
+			due = append(due, unit...)
+		}
+	}
+	return due, errors.Join(errs...)
+}
+
+// find returns the last failure of a unit, or nil if its changes or the records at its names differ from that attempt.
+func (u failedUnits[R]) find(unit []backend.Change, zone *write.Content[R]) *failedUnit[R] {
+	f := u[unit[0].Group()]
+	isNew := func(c backend.Change) bool { return !f.has(c) }
+	if f == nil || len(f.changes) != len(unit) || slices.ContainsFunc(unit, isNew) || !f.isCurrent(zone) {
+		return nil
+	}
+	return f
+}
+
+func (f *failedUnit[R]) has(c backend.Change) bool {
+	return slices.ContainsFunc(f.changes, func(earlier backend.Change) bool { return sameChange(earlier, c) })
+}
+
+// isCurrent reports whether the names of the unit have the same records as after its last attempt.
+func (f *failedUnit[R]) isCurrent(zone *write.Content[R]) bool {
+	for name, records := range f.existing {
+		if !write.SameRecords(records, zone.Names[name]) {
+			return false
+		}
+	}
+	return true
+}
+
+// sameChange compares two changes. It ignores the text of a new ownership record, which differs each time if it is encrypted.
+func sameChange(a, b backend.Change) bool {
+	if a.Key() != b.Key() || !a.Old.Same(b.Old) {
+		return false
+	}
+	createsOwnership := a.Old == nil && a.New.Type == "TXT" && a.New.Name != a.Group()
+	return createsOwnership || a.New.Same(b.New) && (a.New == nil || a.New.TTL == b.New.TTL)
+}
+
+// noteResult stores which units of an Apply have failed.
+func (z *cachedZone[Z, R]) noteResult(ctx context.Context, changes []backend.Change, result error) {
+	z.mu.Lock()
+	defer z.mu.Unlock()
+	zone, now, byKey := z.journal.current(), time.Now(), errorsByKey(result)
+	maps.DeleteFunc(z.failed, func(_ string, f *failedUnit[R]) bool { return now.Sub(f.at) > 2*maxUnitDelay })
+	for _, unit := range backend.Units(changes) {
+		err := errorOf(unit, byKey)
+		if err == nil || zone == nil || apicall.Ended(err) { // units for which no time was left continue at once
+			delete(z.failed, unit[0].Group())
+			continue
+		}
+		f := cmp.Or(z.failed.find(unit, zone), &failedUnit[R]{changes: unit, existing: map[string][]write.Record[R]{}})
+		for _, c := range unit {
+			f.existing[c.Key().Name] = zone.Names[c.Key().Name]
+		}
+		longest := maxUnitDelay
+		if backend.KindOf(err) == backend.Temporary {
+			longest = maxTemporaryDelay
+		}
+		f.err, f.at = err, now
+		f.noteFailure(ctx, min(longest, z.backend.lifetime))
+		z.failed[unit[0].Group()] = f
+	}
+}
+
+// rankedError is an error with its position in the result of Apply, which has the cause of a unit's failure first.
+type rankedError struct {
+	err  backend.Error
+	rank int
+}
+
+// errorsByKey returns the errors of an Apply. One about the whole zone has the zero key.
+func errorsByKey(result error) map[backend.Key]*rankedError {
+	byKey := map[backend.Key]*rankedError{}
+	for i, e := range backend.Errors(result) {
+		ranked := &rankedError{*e, i}
+		byKey[e.Key] = ranked
+		for _, key := range e.Rest {
+			byKey[key] = ranked
+		}
+	}
+	return byKey
+}
+
+// errorOf returns an error for each failed RRset of a unit, joined.
+func errorOf(unit []backend.Change, byKey map[backend.Key]*rankedError) error {
+	var found []rankedError
+	for _, c := range unit {
+		if e := cmp.Or(byKey[c.Key()], byKey[backend.Key{}]); e != nil {
+			own := *e
+			own.err.Key, own.err.Rest = c.Key(), nil
+			found = append(found, own)
+		}
+	}
+	slices.SortStableFunc(found, func(a, b rankedError) int { return a.rank - b.rank })
+	errs := make([]error, len(found))
+	for i := range found {
+		errs[i] = &found[i].err
+	}
+	return errors.Join(errs...)
+}

@@ -1,0 +1,68 @@
+package hosted
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/internal/write"
+)
+
+// recorder is a write.Service that updates a cached listing with all that it reads and writes.
+type recorder[Z comparable, R any] struct {
+	write.Service[R]
+	cache *cachedZone[Z, R]
+	zone  *Zone[Z, R]
+}
+
+// At implements write.Service.
+func (r recorder[Z, R]) At(ctx context.Context, name string, types []string, known []write.Record[R]) ([]write.Record[R], error) {
+	began, covered := r.cache.now(), slices.Clone(types)
+	records, err := r.Service.At(ctx, name, types, known)
+	if err != nil {
+		return nil, err
+	}
+	for _, record := range slices.Concat(known, records) {
+		if record.Name != name {
+			why := fmt.Errorf("the response for %s is about another name, %q", name, record.Name)
+			return nil, r.zone.Failure(ctx, &backend.Error{Kind: backend.Temporary, Err: why})
+		}
+		covered = append(covered, record.Type)
+	}
+	covers := func(k backend.Key) bool { return slices.Contains(covered, k.Type) }
+	r.cache.update(r.zone.ID, func(j *journal[R]) { j.learn(name, fact[R]{began, covers, records}) })
+	return records, nil
+}
+
+// Send implements write.Service.
+func (r recorder[Z, R]) Send(ctx context.Context, edits []write.Edit[R]) error {
+	if err := r.Service.Send(ctx, edits); err != nil {
+		return err
+	}
+	r.cache.update(r.zone.ID, func(j *journal[R]) {
+		for _, e := range edits {
+			key := e.Key()
+			written := fact[R]{at: r.cache.now(), covers: func(k backend.Key) bool { return k == key }}
+			if e.After != nil {
+				written.records = []write.Record[R]{*e.After}
+			}
+			j.learn(key.Name, written)
+		}
+	})
+	return nil
+}
+
+// Refusal implements write.Service. Even a rejected request may have had an effect, because an earlier attempt can have succeeded.
+func (r recorder[Z, R]) Refusal(err error, edits []write.Edit[R]) write.Refusal {
+	refusal := r.Service.Refusal(err, edits)
+	if refusal.Reason == write.Late { // it was not sent
+		return refusal
+	}
+	r.cache.update(r.zone.ID, func(j *journal[R]) {
+		for _, e := range edits {
+			j.doubt(e.Key(), r.cache.now())
+		}
+	})
+	return refusal
+}

@@ -1,0 +1,221 @@
+package hosted_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/spokedns/spokedns/internal/sleep"
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/internal/hosted"
+	"github.com/spokedns/spokedns/webhook/backend/internal/write"
+	"github.com/spokedns/spokedns/webhook/backend/memory"
+)
+
+const (
+	zone     = "zone.example"
+	lifetime = 20 * time.Minute
+)
+
+var (
+	errStale     = errors.New("stale")
+	errDown      = errors.New("down")
+	errDenied    = errors.New("denied")
+	errThrottled = errors.New("throttled")
+)
+
+// service has one zone with a TXT record at each name. Its operations are "list", "read" and "write".
+type service struct {
+	*hosted.Backend[int, int]
+	t     *testing.T
+	scope write.Scope
+
+	mu       sync.Mutex
+	texts    map[string]string // by label
+	requests map[string]int
+	faults   map[string]fault
+}
+
+// fault applies to the response: the request has its effect first, unless it is denied.
+type fault struct {
+	delay time.Duration
+	err   error
+}
+
+// withService runs a test in simulated time, with a zone that has been listed.
+func withService(t *testing.T, test func(*service)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) { test(newService(t)) })
+}
+
+func newService(t *testing.T) *service {
+	t.Helper()
+	s := &service{t: t, texts: map[string]string{"a": "1", "b": "1"}, requests: map[string]int{}, faults: map[string]fault{}}
+	s.Backend = hosted.New(api{service: s}, hosted.Ops{}, memory.Everything(), lifetime)
+	t.Cleanup(func() { _ = s.Close() })
+	s.require("a=1 b=1", "list:1")
+	return s
+}
+
+func txt(label, text string) *backend.RRset {
+	if text == "" {
+		return nil
+	}
+	return &backend.RRset{Key: backend.Key{Name: label + "." + zone, Type: "TXT"}, TTL: time.Minute, Values: []string{text}}
+}
+
+func labelOf(name string) string { return strings.TrimSuffix(name, "."+zone) }
+
+func keys(labels ...string) (all []backend.Key) {
+	for _, label := range labels {
+		all = append(all, txt(label, "1").Key)
+	}
+	return all
+}
+
+// put changes a record as another program would. An empty text deletes it.
+func (s *service) put(label, text string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.texts[label] = text
+}
+
+func (s *service) inject(operation string, f fault) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.faults[operation] = f
+}
+
+// counts returns the requests since the last call.
+func (s *service) counts() map[string]int {
+	synctest.Wait()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	defer clear(s.requests)
+	return maps.Clone(s.requests)
+}
+
+func (s *service) change(label, from, to string) error {
+	return s.Apply(s.t.Context(), zone, []backend.Change{{Old: txt(label, from), New: txt(label, to)}})
+}
+
+func (s *service) succeed(err error) {
+	s.t.Helper()
+	if err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+func (s *service) list() []backend.RRset {
+	s.t.Helper()
+	sets, err := s.List(s.t.Context(), zone)
+	s.succeed(err)
+	return sets
+}
+
+// require checks the result of List, and the requests since the last check.
+func (s *service) require(records, requests string) {
+	s.t.Helper()
+	var got []string
+	for _, r := range s.list() {
+		got = append(got, labelOf(r.Name)+"="+r.Values[0])
+	}
+	slices.Sort(got)
+	if counts := fmt.Sprint(s.counts()); strings.Join(got, " ") != records || counts != "map["+requests+"]" {
+		s.t.Errorf("listed %v after %s, want %q after %q", got, counts, records, requests)
+	}
+}
+
+func (s *service) request(ctx context.Context, operation string, do func() error) (err error) {
+	s.mu.Lock()
+	s.requests[operation]++
+	f := s.faults[operation]
+	if !errors.Is(f.err, errDenied) {
+		err = do()
+	}
+	s.mu.Unlock()
+	return errors.Join(err, f.err, sleep.For(ctx, f.delay))
+}
+
+func (s *service) at(label string) []write.Record[int] {
+	if set := txt(label, s.texts[label]); set != nil {
+		return []write.Record[int]{{Key: set.Key, Set: set}}
+	}
+	return nil
+}
+
+// api implements hosted.Service and write.Service.
+type api struct {
+	*hosted.Zone[int, int]
+	service *service
+}
+
+func (api) Find(context.Context, string) (int, error) { return 1, nil }
+func (api) Close() error                              { return nil }
+func (api) Encode(*backend.RRset) int                 { return 0 }
+
+func (a api) Read(ctx context.Context, _ string, _ *write.Content[int]) (int, *write.Content[int], error) {
+	c, err := hosted.Page(ctx, func(err error) bool { return errors.Is(err, errThrottled) }, func() (*write.Content[int], error) {
+		c := write.NewContent[int](0)
+		return c, a.service.request(ctx, "list", func() error {
+			for label := range a.service.texts {
+				for _, r := range a.service.at(label) {
+					c.Add(r)
+				}
+			}
+			return nil
+		})
+	})
+	return 1, c, err
+}
+
+func (a api) Batches(_ context.Context, z *hosted.Zone[int, int], _ []backend.Change) write.Batches[int] {
+	return write.Batches[int]{Service: api{z, a.service}, Page: 1, Scope: a.service.scope}
+}
+
+func (api) Classify(_ context.Context, err error) (backend.Kind, error) {
+	if errors.Is(err, errDenied) {
+		return backend.Denied, err
+	}
+	return backend.Temporary, err
+}
+
+func (a api) At(ctx context.Context, name string, _ []string, _ []write.Record[int]) (records []write.Record[int], _ error) {
+	err := a.service.request(ctx, "read", func() error {
+		records = a.service.at(labelOf(name))
+		return nil
+	})
+	return records, a.Failure(ctx, err)
+}
+
+func (a api) Send(ctx context.Context, edits []write.Edit[int]) error {
+	return a.service.request(ctx, "write", func() error {
+		if slices.ContainsFunc(edits, func(e write.Edit[int]) bool { return !e.AppliesTo(a.service.at(labelOf(e.Key().Name))) }) {
+			return errStale
+		}
+		for _, e := range edits {
+			delete(a.service.texts, labelOf(e.Key().Name))
+			if e.After != nil {
+				a.service.texts[labelOf(e.After.Name)] = e.After.Set.Values[0]
+			}
+		}
+		return nil
+	})
+}
+
+func (api) Refusal(err error, _ []write.Edit[int]) write.Refusal {
+	switch {
+	case errors.Is(err, errStale):
+		return write.Refusal{Reason: write.Stale, Err: err}
+	case errors.Is(err, errDenied):
+		return write.Refusal{Reason: write.Forbidden, Kind: backend.Denied, Err: err}
+	}
+	return write.Refusal{Reason: write.Failed, Err: err}
+}

@@ -1,0 +1,58 @@
+package hosted_test
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/backend/internal/hosted"
+)
+
+// Lists are read when a zone is missing in them, and only as often as that can help.
+func TestFindReadsListsAgain(t *testing.T) {
+	t.Parallel()
+	errMissing := errors.New("no such zone")
+	lists := map[string][]string{"one": {"a.example"}, "two": {"b.example"}}
+	var requests []string
+	z := hosted.NewZones(time.Hour,
+		func(_ context.Context, id string) ([]string, error) {
+			requests = append(requests, id)
+			return slices.Clone(lists[id]), nil
+		},
+		func(_ context.Context, name string, list func(id string) ([]string, error)) (string, error) {
+			for _, id := range []string{"one", "two"} {
+				if names, err := list(id); err != nil || slices.Contains(names, name) {
+					return id, err
+				}
+			}
+			return "", &hosted.NotListed{Err: errMissing}
+		})
+	defer z.Close()
+	for _, step := range []struct {
+		name, want, requests string
+		change               func()
+	}{
+		{name: "a.example", want: "one", requests: "one"},
+		{name: "a.example", want: "one"},
+		{name: "b.example", want: "two", requests: "two"},
+		{name: "c.example", requests: "one two"},
+		{name: "c.example", want: "one", requests: "one", change: func() { lists["one"] = append(lists["one"], "c.example") }},
+		{name: "b.example", want: "two"},
+		{name: "b.example", want: "two", requests: "one two", change: z.Forget},
+	} {
+		if step.change != nil {
+			step.change()
+		}
+		requests = nil
+		got, err := z.Find(t.Context(), step.name)
+		if got != step.want || step.want == "" && !errors.Is(err, errMissing) || strings.Join(requests, " ") != step.requests {
+			t.Errorf("%s is in %q (%v) after requests for %q, want %q after %q", step.name, got, err, requests, step.want, step.requests)
+		}
+	}
+	if got := z.Found("c.example"); got != "one" {
+		t.Errorf("c.example was found in %q", got)
+	}
+}

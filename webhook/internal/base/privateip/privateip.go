@@ -1,0 +1,12 @@
+// Package privateip recognizes IP addresses that cannot be reached from the Internet.
+package privateip
+
+import "net/netip"
+
+// Is reports whether an address is private, or only valid on one host or link, or in the range for carrier-grade NAT (RFC 6598), which
+// VPNs also use.
+func Is(a netip.Addr) bool {
+	a = a.Unmap()
+	carrierGradeNAT := netip.PrefixFrom(netip.AddrFrom4([4]byte{100, 64}), 10)
+	return a.IsPrivate() || a.IsLoopback() || a.IsLinkLocalUnicast() || a.IsUnspecified() || carrierGradeNAT.Contains(a)
+}

@@ -1,0 +1,139 @@
+// Package metadata finds mistakes in the labels and annotations of objects, which external-dns ignores without a message. It is pure.
+package metadata
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spokedns/spokedns/internal/spelling"
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
+)
+
+// Keys are the labels and annotations that an installation reads.
+type Keys struct {
+	Prefixes            []string // of external-dns's annotations; there is at least one
+	Labels, Annotations []string // in rules
+}
+
+// Concerns reports whether a label or annotation may be meant for the installation.
+func (k Keys) Concerns(key string) bool {
+	return k.isForExternalDNS(key) || meant(key, k.Labels) != "" || meant(key, k.Annotations) != ""
+}
+
+func (k Keys) isForExternalDNS(key string) bool {
+	prefix, _ := k.split(key)
+	program, _, _ := strings.Cut(strings.TrimSuffix(prefix, "/"), ".")
+	return slices.Contains(k.Prefixes, prefix) || meant(program, []string{"external-dns"}) != ""
+}
+
+// split separates the name of an annotation from its prefix, which may wrongly end in a dot.
+func (Keys) split(key string) (prefix, name string) {
+	end := strings.LastIndex(key, "/")
+	if end < 0 {
+		end = strings.LastIndex(key, ".")
+	}
+	return key[:end+1], key[end+1:]
+}
+
+// meant returns the known word that a word is, or is without a typing error, or "".
+func meant(word string, known []string) string {
+	if slices.Contains(known, word) {
+		return word
+	}
+	for _, candidate := range known {
+		isPossible := len(word) < 2*len(candidate) && len(candidate) < 2*len(word)
+		if isPossible && spelling.IsTypo(word, candidate) {
+			return candidate
+		}
+	}
+	return ""
+}
+
+// Mistakes returns what is probably wrong with the metadata of an object.
+func (k Keys) Mistakes(c *claim.Claim) (all []string) {
+	for _, key := range slices.Sorted(maps.Keys(c.Labels)) {
+		if why := k.checkLabel(c, key); why != "" {
+			all = append(all, "the label "+key+" "+why)
+		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(c.Annotations)) {
+		if why := k.checkAnnotation(c, key); why != "" {
+			all = append(all, "the annotation "+key+" "+why)
+		}
+	}
+	return all
+}
+
+func (k Keys) checkLabel(c *claim.Claim, key string) string {
+	_, name := k.split(key)
+	switch {
+	case slices.Contains(k.Labels, key):
+		return ""
+	case k.isForExternalDNS(key) && (slices.Contains(names(), name) || isOverride(name)):
+		return "is ignored: it must be an annotation"
+	}
+	return k.checkKeyOfRules(c, key)
+}
+
+// checkKeyOfRules checks a label or annotation that no rule reads.
+func (k Keys) checkKeyOfRules(c *claim.Claim, key string) string {
+	label, annotation := meant(key, k.Labels), meant(key, k.Annotations)
+	switch {
+	case len(c.Hosts) == 0:
+	case label != "" && c.Labels[label] == "":
+		return "is ignored: the rules read the label " + label
+	case annotation != "" && c.Annotations[annotation] == "":
+		return "is ignored: the rules read the annotation " + annotation
+	}
+	return ""
+}
+
+func (k Keys) checkAnnotation(c *claim.Claim, key string) string {
+	if slices.Contains(k.Annotations, key) {
+		return ""
+	}
+	if !k.isForExternalDNS(key) {
+		return k.checkKeyOfRules(c, key)
+	}
+	prefix, name := k.split(key)
+	known := spelling.Nearest(name, names())
+	isStandard := prefix == externaldns.Prefix || prefix == externaldns.AlphaPrefix
+	if isOverride(name) && !isStandard {
+		known = name
+	}
+	effective := k.keyFor(c, known)
+	switch {
+	case known == "" || (isOverride(name) && isStandard): // it is for a provider or a filter, or the rules check it
+		return ""
+	case effective == "":
+		return "is ignored: it must be " + k.Prefixes[0] + known
+	case effective == key:
+		return checkValue(c, name, c.Annotations[key])
+	case slices.Contains(k.Prefixes, prefix) && c.Annotations[effective] != c.Annotations[key]:
+		return fmt.Sprintf("is ignored, because %s has another value: keep one of them", effective)
+	}
+	return ""
+}
+
+// keyFor returns the annotation of an object from which external-dns reads a setting, or "".
+func (k Keys) keyFor(c *claim.Claim, name string) string {
+	for _, prefix := range k.Prefixes {
+		if _, exists := c.Annotations[prefix+name]; exists {
+			return prefix + name
+		}
+	}
+	return ""
+}
+
+// names returns the annotations of external-dns that are for no particular provider.
+func names() []string {
+	return []string{
+		"access", "alias", "controller", "endpoints-type", "gateway-hostname-source", "hostname", "ingress", "ingress-hostname-source",
+		"internal-hostname", "record-type", "set-identifier", "target", "ttl",
+	}
+}
+
+func isOverride(name string) bool { return strings.HasPrefix(name, "webhook-") }

@@ -1,0 +1,77 @@
+package metadata
+
+import (
+	"fmt"
+	"net/netip"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/idn"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
+)
+
+// checkValue returns what is wrong with the value of one of external-dns's annotations, or "".
+func checkValue(c *claim.Claim, name, value string) string {
+	if want := requirement(c, name, value); want != "" {
+		return fmt.Sprintf("is %.200q: %s", value, want)
+	}
+	return ""
+}
+
+// requirement returns the requirement that a value does not meet, or "".
+func requirement(c *claim.Claim, name, value string) string {
+	isHostname := name == "hostname" || name == "internal-hostname"
+	choices := map[string][]string{
+		"access":                  {"public", "private"},
+		"endpoints-type":          {"NodeExternalIP", "HostIP"},
+		"ingress-hostname-source": {"defined-hosts-only", "annotation-only"},
+		"gateway-hostname-source": {"defined-hosts-only", "annotation-only"},
+	}[name]
+	isChosen := func(choice string) bool { return strings.EqualFold(choice, value) }
+	switch {
+	case name == "internal-hostname" && c.Kind != "service":
+		return "external-dns only reads it on a Service; use the annotation hostname"
+	case isHostname && !isListOf(value, isHost):
+		return "must be complete host names, separated by commas"
+	case name == "target" && !isListOf(value, isTarget):
+		return "must be IP addresses or a complete host name, separated by commas"
+	case name == "ttl" && externaldns.InvalidTTL(c) != "":
+		return "must be a positive number of seconds, or a duration such as 5m"
+	case name == "controller" && value != "dns-controller":
+		return "external-dns ignores the object, unless that is dns-controller or is removed"
+	case choices != nil && !slices.ContainsFunc(choices, isChosen):
+		return "must be " + strings.Join(choices, " or ")
+	case name == "ingress-hostname-source" && len(c.Hosts) == 0:
+		return "that leaves the object without a host name; remove it"
+	}
+	return ""
+}
+
+// isListOf reports whether all items of a list are valid. external-dns removes spaces, but no line breaks between the items.
+func isListOf(list string, isValid func(string) bool) bool {
+	for item := range strings.SplitSeq(strings.TrimSpace(list), ",") {
+		if item = strings.Trim(item, " "); item != "" && !isValid(item) {
+			return false
+		}
+	}
+	return true
+}
+
+var hostPattern = regexp.MustCompile(`^(\*\.)?([\w-]+\.)+[a-z][\w-]*$`)
+
+func isHost(text string) bool {
+	name, err := idn.ASCII(text)
+	if err != nil || strings.ContainsAny(text, "\r\n") {
+		return false
+	}
+	name, err = backend.Name(name)
+	return err == nil && hostPattern.MatchString(name)
+}
+
+func isTarget(text string) bool {
+	_, err := netip.ParseAddr(text)
+	return err == nil || isHost(text)
+}

@@ -1,0 +1,109 @@
+package pod
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/spokedns/spokedns/program"
+	"github.com/spokedns/spokedns/webhook/internal/commandline"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
+)
+
+// Selection has the flags of a command that runs in a pod of the release, unless it is given a configuration.
+type Selection struct {
+	Pod    string `env:"-" group:"Command" placeholder:"NAME" help:"Run in this pod of the webhook. Default without a configuration: a pod of the chart."`
+	Plugin bool   `env:"-" group:"Command" hidden:""` // started by kubectl
+}
+
+// Locate returns the pod in which a command has to run, or nil if it runs here. In a pod of the chart, it selects that configuration.
+// like is the value of --like.
+func (s Selection) Locate(ctx context.Context, in *commandline.Invocation, like, namespace string) (found *Pod, err error) {
+	if in.HasConfiguration() || like != "" {
+		return found, nil
+	}
+	if _, err := os.Stat(commandline.ChartConfig); err == nil && s == (Selection{}) {
+		in.Config = commandline.ChartConfig
+		return found, nil
+	}
+	if !in.HasFlag("--namespace") {
+		namespace = ""
+	}
+	cluster := program.Kubernetes{Kubeconfig: in.Options.Kubernetes.Kubeconfig, Context: in.Options.Kubernetes.Context}
+	found, err = Find(ctx, cluster, "spokedns-webhook/"+in.ProgramVersion, namespace, s.Pod)
+	if err != nil {
+		return nil, fmt.Errorf("no configuration is given with --config or --like, and none is found in the cluster: %w", err)
+	}
+	if in.Options.DryRun { // the pod does not get the variable DRY_RUN
+		found.args = append(slices.Clip(found.args), "--dry-run")
+	}
+	return found, nil
+}
+
+// Arguments returns the flags of the pod's webhook, followed by the user's flags without those that select the pod.
+func (p *Pod) Arguments(given []string) []string {
+	all := slices.Clone(p.args)
+	for i := 0; i < len(given); i++ {
+		name, _, hasValue := strings.Cut(given[i], "=")
+		switch name {
+		case "--plugin":
+		case "--pod", "--kubeconfig", "--kube-context":
+			if !hasValue {
+				i++
+			}
+		default:
+			all = append(all, given[i])
+		}
+	}
+	return all
+}
+
+// ExternalDNSFlags adds the flags of the pod's external-dns to the user's. hidden are those whose values are in a Secret or ConfigMap.
+func (p *Pod) ExternalDNSFlags(given []string) (all, hidden []string) {
+	// The webhook has the key itself, and a command line must not show it.
+	running := externaldns.WithValues(externaldns.WithValues(p.externalDNSFlags, "txt-encrypt-aes-key", nil), "webhook-provider-url", nil)
+	return externaldns.SplitHidden(externaldns.MergeFlags(given, running))
+}
+
+// Simulate runs plan or takeover in the pod, with the flags of its external-dns. The user's flags take precedence.
+func (p *Pod) Simulate(ctx context.Context, command string, args []string, stdin io.Reader, stdout, stderr io.Writer) error {
+	own, others := commandline.CutFlags(args)
+	others, hidden := p.ExternalDNSFlags(others)
+	if len(hidden) > 0 {
+		return fmt.Errorf("the flags %s of external-dns have values from a Secret or ConfigMap: give them after --", strings.Join(hidden, " "))
+	}
+	fmt.Fprintf(stderr, "This runs in pod %s/%s.\n", p.Namespace, p.Name)
+	return p.Exec(ctx, slices.Concat([]string{command}, p.Arguments(own), []string{"--"}, others), stdin, stdout, stderr)
+}
+
+// exitMessage is what kubectl adds to the output of a command. It would make a plan with changes look like an error.
+var exitMessage = regexp.MustCompile(`command terminated with exit code [123]\n$`)
+
+// Exec runs the webhook's program in the pod. stdin can be nil.
+func (p *Pod) Exec(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) error {
+	inPod := []string{"exec", p.Name, "--container=" + container, fmt.Sprint("--stdin=", stdin != nil), "--", "/spokedns"}
+	kubectl := p.kubectl(ctx, slices.Concat(inPod, args)...)
+	var messages bytes.Buffer
+	kubectl.Stdin, kubectl.Stdout, kubectl.Stderr = stdin, stdout, &messages
+	err := kubectl.Run()
+	fmt.Fprint(stderr, exitMessage.ReplaceAllString(messages.String(), ""))
+	if exit, ended := errors.AsType[*exec.ExitError](err); ended {
+		return commandline.ExitStatus(max(1, exit.ExitCode())) // it has printed the reason
+	}
+	return err
+}
+
+// kubectl returns a command for the pod's namespace. With kubectl, every kind of login and proxy works.
+func (p *Pod) kubectl(ctx context.Context, args ...string) *exec.Cmd {
+	selection := []string{"--context=" + p.cluster.Context, "--namespace=" + p.Namespace}
+	command := exec.CommandContext(ctx, "kubectl", slices.Concat(selection, args)...)
+	command.Env = append(os.Environ(), "KUBECONFIG="+p.cluster.Kubeconfig)
+	return command
+}

@@ -1,0 +1,36 @@
+package health_test
+
+import (
+	"errors"
+	"net/netip"
+	"testing"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/internal/decision/health"
+)
+
+// A webhook can finish its first checks before it has read the state from the API server.
+func TestResumeAfterFirstChecks(t *testing.T) {
+	one, two := netip.MustParseAddr("203.0.113.1"), netip.MustParseAddr("203.0.113.2")
+	down := errors.New("connection refused")
+	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	before := health.Group{Failures: 1}
+	before.Record(map[netip.Addr]error{one: nil, two: nil}, now)
+	before.Record(map[netip.Addr]error{one: nil, two: down}, now.Add(time.Minute))
+	now = now.Add(2 * time.Minute)
+	after := health.Group{Failures: 1}
+	after.Record(map[netip.Addr]error{one: down, two: down}, now)
+	after.Resume(before.Trackers(), now.Add(time.Second))
+	if state, _ := after.State(two, time.Minute); state != health.Down {
+		t.Errorf("an address that was down before the restart, and fails since, is %v, want %v", state, health.Down)
+	}
+	if state, _ := after.State(one, time.Minute); state == health.Down {
+		t.Error("an address is down although it has only failed together with all others")
+	}
+	after = health.Group{Failures: 1}
+	after.Record(map[netip.Addr]error{one: nil, two: nil}, now)
+	after.Resume(before.Trackers(), now.Add(time.Second))
+	if two := after.Trackers()[two]; two.InUseAt(time.Minute).Sub(now) != time.Minute {
+		t.Errorf("an address that has just recovered is in use after %v, want a minute", two.InUseAt(time.Minute).Sub(now))
+	}
+}

@@ -1,0 +1,127 @@
+package health_test
+
+import (
+	"errors"
+	"net/netip"
+	"slices"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/spokedns/spokedns/webhook/internal/decision/health"
+)
+
+const ttl = time.Minute
+
+var errNoAnswer = errors.New("no answer")
+
+// With any results and restarts, a name always keeps an address, and nothing changes if no address responds. An address that has recovered
+// returns after the time for which resolvers cache answers, unless no other is healthy. One that has never responded is kept.
+func TestGroupWithRandomResults(t *testing.T) {
+	all := []string{"203.0.113.1", "203.0.113.2", "203.0.113.3"}
+	rapid.Check(t, func(t *rapid.T) {
+		group, now := health.Group{Failures: rapid.IntRange(1, 4).Draw(t, "failures")}, time.Unix(1e9, 0)
+		published, healthy := slices.Clone(all), map[string]bool{}
+		removedAt, answered := map[string]time.Time{}, map[string]bool{}
+		for range rapid.IntRange(1, 200).Draw(t, "rounds") {
+			now = now.Add(time.Duration(rapid.SampledFrom([]int{1, 2, 2, 2, 30, 70, 600}).Draw(t, "seconds")) * time.Second)
+			if rapid.IntRange(0, 50).Draw(t, "restarts") == 0 {
+				group, answered = health.Group{Failures: group.Failures}, map[string]bool{}
+				removedAt = map[string]time.Time{}
+			}
+			if rapid.IntRange(0, 3).Draw(t, "changes") == 0 {
+				one := rapid.SampledFrom(all).Draw(t, "address")
+				healthy[one] = !healthy[one]
+			}
+			answers, anyAnswer := map[netip.Addr]error{}, false
+			for _, address := range all {
+				if answers[netip.MustParseAddr(address)] = errNoAnswer; healthy[address] {
+					answers[netip.MustParseAddr(address)], anyAnswer, answered[address] = nil, true, true
+				}
+			}
+			group.Record(answers, now)
+			state := func(address string) health.State {
+				s, _ := group.State(netip.MustParseAddr(address), ttl)
+				return s
+			}
+			next := health.Choose(all, published, state)
+			if len(next) == 0 {
+				t.Fatal("the name has lost its last address")
+			}
+			up := slices.ContainsFunc(next, func(a string) bool { return state(a) == health.Up })
+			for _, address := range all {
+				before, after := slices.Contains(published, address), slices.Contains(next, address)
+				switch {
+				case before && !after && !anyAnswer && up:
+					t.Fatalf("%s is removed, but no address responds", address)
+				case before && !after && !answered[address]:
+					t.Fatalf("%s is removed, but has never responded", address)
+				case before && !after:
+					removedAt[address] = now
+				case !before && after && !removedAt[address].IsZero() && now.Sub(removedAt[address]) < ttl && up:
+					t.Fatalf("%s returns after %v", address, now.Sub(removedAt[address]))
+				}
+			}
+			if again := health.Choose(all, next, state); !slices.Equal(again, next) {
+				t.Fatalf("the answer changes from %v to %v without new results", next, again)
+			}
+			published = next
+		}
+	})
+}
+
+func TestTracker(t *testing.T) {
+	start := time.Unix(1e9, 0)
+	var c health.Tracker
+	expect := func(after time.Duration, want health.State) {
+		t.Helper()
+		if got := c.State(start.Add(after), start, ttl); got != want {
+			t.Errorf("the state after %v is %v, want %v", after, got, want)
+		}
+	}
+	expect(0, health.Unknown)
+	c.Record(true, start)
+	expect(0, health.Unknown) // it may have recovered just before
+	expect(time.Minute, health.Up)
+	c.Record(false, start.Add(2*time.Minute))
+	expect(2*time.Minute, health.Down)
+	c.Record(true, start.Add(3*time.Minute))
+	expect(3*time.Minute, health.Recovering)
+	expect(4*time.Minute, health.Up)
+	c.Record(false, start.Add(5*time.Minute))
+	c.Record(true, start.Add(6*time.Minute))
+	expect(7*time.Minute, health.Recovering) // the second delay is longer
+	expect(8*time.Minute, health.Up)
+	c.Record(false, start.Add(80*time.Minute)) // earlier failures are forgotten
+	c.Record(true, start.Add(81*time.Minute))
+	expect(82*time.Minute, health.Up)
+}
+
+// If the webhook has no IPv6 connection, no IPv6 address is removed.
+func TestAddressFamiliesAreIndependent(t *testing.T) {
+	group, now := health.Group{Failures: 1}, time.Unix(1e9, 0)
+	v4, v6 := netip.MustParseAddr("203.0.113.1"), netip.MustParseAddr("2001:db8::1")
+	group.Record(map[netip.Addr]error{v4: nil, v6: nil}, now)
+	group.Record(map[netip.Addr]error{v4: nil, v6: errNoAnswer}, now.Add(time.Second))
+	group.Record(map[netip.Addr]error{v4: nil, v6: errNoAnswer}, now.Add(time.Hour))
+	if state, why := group.State(v6, ttl); state == health.Down || !errors.Is(why, errNoAnswer) {
+		t.Errorf("the IPv6 address is %v (%v), want that it is not down", state, why)
+	}
+}
+
+// An address that has only just begun to respond replaces a failed address without the usual delay.
+func TestRespondingAddressReplacesFailedOne(t *testing.T) {
+	group, now := health.Group{Failures: 1}, time.Unix(1e9, 0)
+	one, other, unanswered := netip.MustParseAddr("203.0.113.1"), netip.MustParseAddr("203.0.113.2"), netip.MustParseAddr("203.0.113.3")
+	group.Record(map[netip.Addr]error{one: nil, other: nil, unanswered: errNoAnswer}, now)
+	group.Record(map[netip.Addr]error{one: errNoAnswer, other: nil, unanswered: errNoAnswer}, now.Add(time.Second))
+	chosen := health.Choose([]string{one.String(), other.String(), unanswered.String()}, []string{one.String()},
+		func(address string) health.State {
+			state, _ := group.State(netip.MustParseAddr(address), ttl)
+			return state
+		})
+	if !slices.Equal(chosen, []string{other.String()}) {
+		t.Errorf("the answer has %v, want %v", chosen, other)
+	}
+}

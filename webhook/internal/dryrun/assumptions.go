@@ -1,0 +1,154 @@
+package dryrun
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/spokedns/spokedns/ipcontroller/wanip"
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/manifest"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/placeholder"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/preview"
+	"github.com/spokedns/spokedns/webhook/policy"
+)
+
+// AssumeAddresses gives a placeholder to each address that the manifests lack, and adds missing IngressClasses. Simulations that are
+// compared must be passed together, each with its configuration, and the base last.
+func AssumeAddresses(simulations []*Settings, files []*config.File) {
+	var known, ranges, classes []string
+	for _, f := range files {
+		for _, target := range f.Targets {
+			known = append(known, target.Static...)
+		}
+		for _, v := range f.Views {
+			ranges = append(ranges, v.Addresses...)
+			for _, r := range v.Rules {
+				ranges, classes = append(ranges, r.Match.TargetCIDRs...), append(classes, r.Match.IngressClasses...)
+			}
+		}
+	}
+	for _, s := range simulations {
+		known = slices.Concat(known, s.Manifests().Addresses(), externaldns.FlagValues(s.Flags, "default-targets"))
+		ranges = slices.Concat(ranges, s.targetNets())
+	}
+	set := placeholder.New(known, ranges)
+	for i, s := range simulations {
+		if s.Placeholders = set; i == 0 || s.Manifests() != simulations[0].Manifests() {
+			s.Manifests().AssumeIngressClasses(classes, simulations[len(simulations)-1].Manifests())
+			s.Manifests().AssumeAddresses(func(description string) netip.Addr {
+				return set.For(placeholder.Unknown{Description: description, Assumed: s.Address})
+			})
+		}
+		s.UseManifests(s.Manifests()) // the API server must have the added objects
+	}
+}
+
+// targetNets returns the ranges by which external-dns selects addresses.
+func (s *Settings) targetNets() []string {
+	return slices.Concat(externaldns.FlagValues(s.Flags, "target-net-filter"), externaldns.FlagValues(s.Flags, "exclude-target-net"))
+}
+
+// unknownTargets returns the targets whose addresses are in no manifest, by name.
+func (s *Settings) unknownTargets(f *config.File) map[string]placeholder.Unknown {
+	if s.Manifests == nil {
+		return nil
+	}
+	all, public := map[string]placeholder.Unknown{}, netip.MustParseAddr("198.51.100.1")
+	for name, target := range f.Targets {
+		if kind, object := target.Follows(); object != nil {
+			ref := manifest.RefOf(claim.Ref{Kind: kind, Namespace: object.Namespace, Name: object.Name})
+			if !s.Manifests().Specifies(ref) && !s.deletes(ref) {
+				all[name] = placeholder.Unknown{Description: "address of " + ref.String(), Assumed: allowedAddress(f, name, s.Address, public)}
+			}
+		}
+		site := target.WANIP
+		if site == nil {
+			continue
+		}
+		ref := manifest.Ref{Kind: "ConfigMap", Namespace: cmp.Or(site.Namespace, s.namespace), Name: cmp.Or(site.Name, wanip.DefaultName)}
+		if u := s.Manifests().Find(ref); u != nil && u.Object["data"] != nil {
+			continue
+		}
+		unknown := placeholder.Unknown{Description: "WAN address", Assumed: allowedAddress(f, name, public)}
+		if slices.Equal(site.Families, []string{"ipv6"}) {
+			unknown = placeholder.Unknown{Description: "IPv6 WAN address", Assumed: netip.MustParseAddr("2001:db8::1")}
+		}
+		if ref.Name != wanip.DefaultName {
+			unknown.Description += " in ConfigMap " + ref.Name
+		}
+		all[name] = unknown
+	}
+	return all
+}
+
+// allowedAddress returns an address to assume for a target. Every view that rewrites to the target should allow the address, as it would
+// allow the real address. The candidates are tried first. If no address suits all these views, it returns the first candidate.
+func allowedAddress(f *config.File, target string, candidates ...netip.Addr) netip.Addr {
+	rules, err := policy.New(f.Policy())
+	if err != nil { // the simulation reports it
+		return candidates[0]
+	}
+	views := slices.DeleteFunc(slices.Clone(f.Views), func(v config.View) bool {
+		return !slices.ContainsFunc(v.Rules, func(r policy.Rule) bool { return r.Target == target })
+	})
+	for _, v := range views {
+		for _, text := range v.Addresses {
+			if r, ok := placeholder.ParseRange(text); ok {
+				candidates = append(candidates, r.Addr())
+			}
+		}
+	}
+	return candidates[max(0, slices.IndexFunc(candidates, func(a netip.Addr) bool {
+		return !slices.ContainsFunc(views, func(v config.View) bool { return len(rules.Allowed(v.Name, "A", []string{a.String()})) == 0 })
+	}))]
+}
+
+// Assumptions returns a note for the objects and for each target whose address is assumed.
+func (s *Simulation) Assumptions() (notes []string) {
+	if s.settings.Manifests == nil {
+		return nil
+	}
+	if objects := s.settings.Manifests().WithAssumedAddress; len(objects) > 0 {
+		notes = append(notes, fmt.Sprintf("%s no address yet, such as %s: planned with address %s (--address)",
+			preview.Counted(len(objects), "object has", "objects have"), objects[0], s.settings.Address))
+	}
+	unknown := s.settings.unknownTargets(s.given)
+	for _, name := range slices.Sorted(maps.Keys(unknown)) {
+		notes = append(notes, fmt.Sprintf("target %s: the %s is in no manifest: planned with address %s",
+			name, unknown[name].Description, unknown[name].Assumed))
+	}
+	return notes
+}
+
+// doubtfulAssumptions returns a warning for each assumption by which a rule or a filter may decide.
+func (s *Simulation) doubtfulAssumptions() (warnings []string) {
+	if s.settings.Manifests == nil {
+		return nil
+	}
+	objects, f := s.settings.Manifests(), s.Configuration()
+	byAddress, byGateway := len(s.settings.targetNets()) > 0, f.Filters.GatewayLabelFilter != ""
+	for _, v := range f.Views {
+		byAddress = byAddress || slices.ContainsFunc(v.Addresses, func(text string) bool { return strings.ContainsAny(text, ".:") })
+		for _, r := range v.Rules {
+			byAddress = byAddress || len(r.Match.TargetCIDRs) > 0
+			byGateway = byGateway || len(r.Match.GatewayClasses) > 0 || r.Match.GatewayLabelFilter != ""
+		}
+	}
+	if byAddress && len(objects.WithAssumedAddress) > 0 {
+		warnings = append(warnings, fmt.Sprintf("rules or filters select by address, so the result for objects such as %s is only right if "+
+			"they get one like %s (--address)", objects.WithAssumedAddress[0], s.settings.Address))
+	}
+	for _, ref := range objects.AssumedGateways {
+		if byGateway {
+			warnings = append(warnings, fmt.Sprintf("rules or filters select Gateways by class or label, so the result for the routes of %s "+
+				"may be wrong: add its manifest with --file", ref))
+		}
+	}
+	return warnings
+}

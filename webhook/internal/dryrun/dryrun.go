@@ -1,0 +1,273 @@
+// Package dryrun runs this webhook and external-dns with copies of the zones, to show what they would change.
+package dryrun
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"net/netip"
+	"reflect"
+	"slices"
+	"time"
+
+	"k8s.io/client-go/rest"
+
+	"github.com/spokedns/spokedns/webhook/claim/watch"
+	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/internal/commandline"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/manifest"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/placeholder"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/preview"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/release"
+	"github.com/spokedns/spokedns/webhook/internal/server"
+	"github.com/spokedns/spokedns/webhook/policy"
+)
+
+// Settings are what simulations of several configurations have in common.
+type Settings struct {
+	Invocation *commandline.Invocation
+	Cluster    *rest.Config     // the API server with the objects; UseCluster sets it
+	EmptyZones bool             // assume empty zones instead of reading them
+	Delays     bool             // keep names as long as the configuration says; otherwise the final result is reached at once
+	Earlier    *Simulation      // continue with the zones of this simulation, which has the same configuration; nil: read them
+	Flags      []string         // flags of external-dns
+	Release    *release.Release // the rendered chart; ReadRelease sets it
+	Log        *slog.Logger
+
+	// Manifests returns the objects that the cluster has; nil for a real cluster. Kinds that the webhook does not watch are found there.
+	Manifests func() *manifest.Objects
+
+	Address      netip.Addr       // what is assumed for addresses that the manifests lack
+	Placeholders *placeholder.Set // distinguishes these addresses; AssumeAddresses sets it
+
+	Notes []string // what users must know about the flags of external-dns; UseFlagsOf adds them
+	// OtherProvider is true if UseFlagsOf has found an external-dns that does not use this webhook yet.
+	OtherProvider bool
+	// IsFormerRelease is true if Release is what ran before the planned change.
+	IsFormerRelease bool
+
+	like      Like
+	version   string // of external-dns; "": the latest
+	namespace string // where ConfigMaps of sites are, unless the configuration names a namespace; "": the namespace of this process
+
+	// The sources of all kinds that ever had host names. external-dns keeps the sources of kinds whose last object was deleted, and then
+	// deletes their names.
+	sources map[string]bool
+	// base is the simulation of the state before the planned change, which has filled the zones of Earlier. It can be nil.
+	base *Simulation
+}
+
+const (
+	pollInterval = 5 * time.Millisecond
+	// readTimeout is how long an API server can be unreachable before the simulation fails.
+	readTimeout = 5 * time.Second
+	// After settledSynchronizations without changes, external-dns has nothing left to do.
+	settledSynchronizations = 2
+	maxSynchronizations     = 6
+)
+
+// Simulation is a running webhook and external-dns. They change copies of the zones.
+type Simulation struct {
+	*server.Server
+	ExternalDNS *externaldns.ExternalDNS
+
+	settings        *Settings
+	given           *config.File    // the configuration without the effects of flags and assumptions
+	rules           *policy.Policy  // those of the configuration
+	ctx             context.Context //nolint:containedctx // external-dns is replaced when its flags change, and ends with the simulation
+	cancel          context.CancelFunc
+	flags           []string // of ExternalDNS
+	unplanned       []string // warnings about the sources that flags omits
+	stopExternalDNS context.CancelFunc
+	ownerKnown      bool   // the user has set the owner ID of external-dns
+	note            string // why external-dns did not settle
+}
+
+// UseCluster reads the objects from the cluster of the configuration.
+func (s *Settings) UseCluster(f *config.File) (err error) {
+	if s.Cluster, err = s.Invocation.APIServer(f.Kubernetes); err == nil && s.Cluster == nil {
+		err = errors.New("no objects can be seen with --no-kubernetes")
+	}
+	return err
+}
+
+// UseManifests reads the objects from manifests.
+func (s *Settings) UseManifests(objects *manifest.Objects) {
+	s.Cluster, s.Manifests = objects.Config(), func() *manifest.Objects { return objects }
+}
+
+// Start starts a simulation of a configuration, and waits until it has read all objects.
+func (s *Settings) Start(ctx context.Context, f *config.File) (*Simulation, error) {
+	given := f
+	f = s.Effective(f)
+	ctx, cancel := context.WithCancel(ctx)
+	zones := server.Originals{Empty: s.EmptyZones, Delays: s.Delays, OfCluster: s.Manifests == nil}
+	if s.Earlier != nil {
+		zones.Earlier = s.Earlier.Server
+	}
+	webhook, err := server.NewSimulated(ctx, s.Invocation, f, s.Cluster, s.Log, zones)
+	if err != nil {
+		cancel()
+		return nil, err
+	}
+	started := &Simulation{
+		Server: webhook, settings: s, given: given, ctx: ctx, cancel: cancel,
+		ownerKnown: s.Earlier != nil || s.Release != nil || f.ExternalDNS.TXTOwnerID != config.Defaults().ExternalDNS.TXTOwnerID,
+	}
+	if err := started.start(f); err != nil {
+		started.Stop()
+		return nil, err
+	}
+	return started, nil
+}
+
+func (s *Simulation) start(f *config.File) error {
+	if err := s.Use(s.ctx, f, false); err != nil {
+		return err
+	}
+	go func() { _ = s.Watcher().Run(s.ctx) }() // it returns no error when ctx ends
+	// If the sources do not follow from the objects, both programs read a cluster at the same time.
+	started := make(chan error, 1)
+	if s.settings.Manifests == nil && len(f.Filters.Sources) > 0 {
+		go func() { started <- s.UpdateExternalDNS() }()
+	} else {
+		started <- nil
+	}
+	if err := s.waitForObjects(); err != nil {
+		s.cancel()
+		<-started //nolint:errcheck // external-dns was canceled, so its error adds nothing
+		return err
+	}
+	if err := <-started; err != nil {
+		return err
+	}
+	return s.UpdateExternalDNS()
+}
+
+// Stop ends the simulation.
+func (s *Simulation) Stop() {
+	s.cancel()
+	s.Close()
+}
+
+// Effective returns the configuration with the flags of external-dns. A simulation may run at another site, so it never detects
+// addresses: it reads a site's address from the ConfigMap in the namespace of external-dns.
+func (s *Settings) Effective(f *config.File) *config.File {
+	f = s.withFlags(f)
+	f.Targets = maps.Clone(f.Targets)
+	for name, target := range f.Targets {
+		if target.WANIP != nil {
+			site := *target.WANIP
+			site.Detect, site.Namespace, target.WANIP = nil, cmp.Or(site.Namespace, s.namespace), &site
+			f.Targets[name] = target
+		}
+	}
+	for name, unknown := range s.unknownTargets(f) {
+		f.Targets[name] = policy.Target{Static: []string{s.Placeholders.For(unknown).String()}}
+	}
+	return f
+}
+
+// Reconfigure applies another configuration. After an error, the previous one is still in use.
+func (s *Simulation) Reconfigure(ctx context.Context, f *config.File) error {
+	err := s.Use(ctx, s.settings.Effective(f), false)
+	if err == nil {
+		s.given = f
+	}
+	return err
+}
+
+// UpdateExternalDNS restarts external-dns if the objects or the configuration require other flags. It also applies the targets whose
+// objects were added to the manifests, or removed.
+func (s *Simulation) UpdateExternalDNS() (err error) {
+	if f := s.settings.Effective(s.given); !reflect.DeepEqual(f.Targets, s.Configuration().Targets) {
+		if err := s.Use(s.ctx, f, false); err != nil {
+			return err
+		}
+	}
+	if s.rules, err = policy.New(s.Configuration().Policy()); err != nil {
+		return err
+	}
+	flags := s.settings.externalDNSFlags(s.Configuration(), s.Watcher().Snapshot())
+	flags, s.unplanned = s.settings.withPlannableSources(flags)
+	if slices.Equal(flags, s.flags) {
+		return nil
+	}
+	ctx, stop := context.WithCancel(s.ctx)
+	started, err := externaldns.New(ctx, flags, s.settings.version, s.settings.Cluster, s.Current())
+	if err != nil {
+		stop()
+		return err
+	}
+	if s.stopExternalDNS != nil {
+		s.stopExternalDNS()
+	}
+	s.ExternalDNS, s.flags, s.stopExternalDNS = started, flags, stop
+	return nil
+}
+
+// Synchronize lets external-dns synchronize until nothing changes any more.
+func (s *Simulation) Synchronize(ctx context.Context) error {
+	succeeded := false // the previous synchronization
+	for count, unchanged := 0, 0; unchanged < settledSynchronizations; count++ {
+		changes, err := s.ExternalDNS.Synchronize(ctx)
+		switch {
+		case changes == nil:
+			return err
+		case !changes.HasChanges() && succeeded && s.Current().Provider().Settled():
+			s.Current().Provider().EndSynchronization()
+			return nil
+		case !changes.HasChanges():
+			unchanged++
+		case count == maxSynchronizations:
+			s.note = "external-dns would change the same names in every synchronization: what it requests differs from what it reads afterwards"
+			return nil
+		default:
+			unchanged = 0 // an error is ignored: the names that could not be changed have a reason of their own
+		}
+		succeeded = err == nil
+	}
+	return nil
+}
+
+func (s *Simulation) waitForObjects() error {
+	started := time.Now()
+	for {
+		_, err := s.Ready(s.ctx)
+		if err == nil {
+			return nil
+		}
+		for _, kind := range s.Watcher().Status() {
+			if kind.State == watch.Unreachable && time.Since(started) > readTimeout {
+				return fmt.Errorf("the cluster cannot be read: %s", kind.Reason)
+			}
+		}
+		select {
+		case <-s.ctx.Done():
+			return fmt.Errorf("the cluster could not be read in time: %w", err)
+		case <-time.After(pollInterval):
+		}
+	}
+}
+
+// ResultOf returns the zones and the plan that another configuration would lead to.
+func (s *Settings) ResultOf(ctx context.Context, f *config.File) (map[string]Zones, *preview.Plan, error) {
+	other, err := s.Start(ctx, f)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer other.Stop()
+	if err := other.Synchronize(ctx); err != nil {
+		return nil, nil, err
+	}
+	zones, err := other.Zones(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	p, err := other.Preview(ctx, nil)
+	return zones, p, err
+}

@@ -1,0 +1,69 @@
+package dryrun
+
+import (
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/internal/backendkind"
+	"github.com/spokedns/spokedns/webhook/internal/commandline"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/manifest"
+	"github.com/spokedns/spokedns/webhook/policy"
+)
+
+// configWithDetection returns a configuration that publishes a site's address, and allows the webhook to detect it.
+func configWithDetection(t *testing.T) string {
+	t.Helper()
+	source := httptest.NewTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+		t.Error("the simulation queried a source for the WAN address")
+	}))
+	t.Cleanup(source.Close)
+	return strings.ReplaceAll(`
+views:
+  - name: public
+    zones: [example.org]
+    backend: {memory: {}}
+    rules: [{action: rewrite, target: site}]
+targets: {site: {wanIP: {namespace: dns, detect: {sources: ["a=URL", "b=URL", "c=URL"]}}}}
+`, "URL", source.URL)
+}
+
+// A simulation runs on the user's machine, so it would detect that machine's address instead of the site's.
+func TestASimulationDetectsNoAddress(t *testing.T) {
+	const manifests = "apiVersion: networking.k8s.io/v1\nkind: Ingress\nmetadata: {name: web}\nspec: {rules: [{host: www.example.org}]}\n"
+	objects, problems := manifest.Read(manifest.Input{Paths: []string{"-"}, Stdin: strings.NewReader(manifests)})
+	if len(problems) > 0 {
+		t.Fatal(problems)
+	}
+	f, err := config.Decode("config.yaml", []byte(configWithDetection(t)), backendkind.All())
+	if err != nil {
+		t.Fatal(err)
+	}
+	settings := Settings{Invocation: &commandline.Invocation{}, Cluster: objects.Config(), Log: slog.New(slog.DiscardHandler)}
+	s, err := settings.Start(t.Context(), f)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.Stop()
+}
+
+// Outside a pod, a simulation reads the WAN address in external-dns's namespace, unless the target has a namespace.
+func TestWANIPNamespaceDefaultsToThatOfExternalDNS(t *testing.T) {
+	for podNamespace, want := range map[string]string{"": "edge", "dns": ""} {
+		t.Setenv("POD_NAMESPACE", podNamespace)
+		settings := Settings{}
+		if err := settings.UseFlagsOf(t.Context(), Like{Namespace: "edge"}); err != nil {
+			t.Fatal(err)
+		}
+		f := settings.Effective(&config.File{Targets: map[string]policy.Target{
+			"site": {WANIP: &policy.WANIP{Detect: &policy.Detect{}}}, "named": {WANIP: &policy.WANIP{Namespace: "wan"}},
+		}})
+		site, named := f.Targets["site"].WANIP, f.Targets["named"].WANIP
+		if site.Namespace != want || site.Detect != nil || named.Namespace != "wan" {
+			t.Errorf("in namespace %q: %+v and %+v, want namespaces %q and wan, and no detection", podNamespace, site, named, want)
+		}
+	}
+}

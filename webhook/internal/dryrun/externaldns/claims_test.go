@@ -1,0 +1,277 @@
+package externaldns_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"net/netip"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	"pgregory.net/rapid"
+	"sigs.k8s.io/external-dns/endpoint"
+	upstream "sigs.k8s.io/external-dns/pkg/apis/externaldns"
+	"sigs.k8s.io/external-dns/source"
+	"sigs.k8s.io/external-dns/source/annotations"
+	"sigs.k8s.io/external-dns/source/wrappers"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/claim/watch"
+	"github.com/spokedns/spokedns/webhook/idn"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/manifest"
+)
+
+// TestClaimsMatchExternalDNS compares what external-dns and package claim read from the same objects. If external-dns published
+// a name without a claim, the rules that limit which namespaces may use it would not apply.
+func TestClaimsMatchExternalDNS(t *testing.T) {
+	annotations.SetAnnotationPrefix(annotations.DefaultAnnotationPrefix)
+	generated, items := map[string]map[string]any{}, gateways()
+	for i := range 1000 {
+		o := object(i).Example(i)
+		generated[resourceOf(o)], items = o, append(items, o)
+	}
+	list, err := json.Marshal(map[string]any{"apiVersion": "v1", "kind": "List", "items": items})
+	if err != nil {
+		t.Fatal(err)
+	}
+	objects, problems := manifest.Read(manifest.Input{Paths: []string{"-"}, Stdin: strings.NewReader(string(list))})
+	for _, p := range problems {
+		t.Fatal(p)
+	}
+	found, facts := publishedFor(t, objects), claimsOf(t, objects)
+	names := 0
+	for resource, o := range generated {
+		ref, _ := claim.ParseRef(resource)
+		c := facts.ByRef(ref)
+		if c == nil {
+			t.Fatalf("%s has no claim", resource)
+		}
+		claimed := map[string][]string{}
+		// Before v0.23, external-dns publishes the host of a listener in addition to those of the Route.
+		delete(found[resource], "*.example.org")
+		for _, host := range c.Hosts {
+			// external-dns may skip a name of a Route because of its spelling, or publish it for another Route of the same listener.
+			_, published := found[resource][host]
+			if targets := c.TargetsOf(host); len(targets) > 0 && (published || ref.Kind != "httproute") {
+				claimed[host] = targets
+			}
+		}
+		if diff := cmp.Diff(found[resource], claimed); diff != "" && len(found[resource])+len(claimed) > 0 {
+			text, _ := json.Marshal(o)
+			t.Errorf("%s\npublished by external-dns (-), claimed (+):\n%s", text, diff)
+		}
+		names += len(claimed)
+	}
+	if names < len(generated) {
+		t.Errorf("the %d objects have only %d names, want at least one name per object", len(generated), names)
+	}
+}
+
+// publishedFor returns the valid names that external-dns publishes, by object and with their targets.
+func publishedFor(t *testing.T, objects *manifest.Objects) map[string]map[string][]string {
+	t.Helper()
+	config, err := source.NewSourceConfig(&upstream.Config{
+		Sources: externaldns.Sources(claim.Kinds()), GatewayListenerSets: true,
+	}, source.WithClientGenerator(externaldns.Clients(objects.Config())))
+	if err != nil {
+		t.Fatal(err)
+	}
+	sources, err := wrappers.Build(t.Context(), config)
+	if err != nil {
+		t.Fatal(err)
+	}
+	endpoints, err := sources.Endpoints(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	all := map[string]map[string][]string{}
+	for _, e := range endpoints {
+		host, err := canonical(e.DNSName)
+		if err != nil || !slices.Contains([]string{endpoint.RecordTypeA, endpoint.RecordTypeAAAA, endpoint.RecordTypeCNAME}, e.RecordType) {
+			continue
+		}
+		resource := e.Labels[endpoint.ResourceLabelKey]
+		if all[resource] == nil {
+			all[resource] = map[string][]string{}
+		}
+		targets := all[resource][host]
+		for _, target := range e.Targets {
+			if target, err := canonical(target); err == nil {
+				targets = append(targets, target)
+			}
+		}
+		slices.Sort(targets)
+		if targets = slices.Compact(targets); len(targets) > 0 {
+			all[resource][host] = targets
+		}
+	}
+	return all
+}
+
+// canonical returns a name or an address in the form that the webhook uses.
+func canonical(name string) (string, error) {
+	if address, err := netip.ParseAddr(name); err == nil {
+		return address.String(), nil
+	}
+	ascii, err := idn.ASCII(name)
+	if err != nil {
+		return "", err
+	}
+	return backend.Name(ascii)
+}
+
+func claimsOf(t *testing.T, objects *manifest.Objects) claim.Facts {
+	t.Helper()
+	watcher, err := watch.New(watch.Config{
+		Client: objects.Config(), Logger: slog.New(slog.DiscardHandler), AnnotationPrefix: annotations.DefaultAnnotationPrefix,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	go func() { _ = watcher.Run(t.Context()) }()
+	for range 1000 {
+		if err = watcher.Synced(); err == nil {
+			return watcher.Snapshot()
+		}
+		time.Sleep(10 * time.Millisecond)
+	}
+	t.Fatal(err)
+	return nil
+}
+
+func resourceOf(o map[string]any) string {
+	metadata := o["metadata"].(map[string]any)
+	kind := strings.ToLower(o["kind"].(string))
+	if kind == "dnsendpoint" {
+		kind = "crd"
+	}
+	return fmt.Sprintf("%s/%s/%s", kind, metadata["namespace"], metadata["name"])
+}
+
+// gateways returns the Gateways to which Routes and VirtualServices refer.
+func gateways() []any {
+	all := []any{}
+	for _, text := range []string{
+		`{"apiVersion": "gateway.networking.k8s.io/v1", "kind": "Gateway", "metadata": {"name": "edge", "namespace": "infra"}, "spec": {
+			"gatewayClassName": "any", "addresses": [{"value": "192.0.2.3"}], "listeners": [
+				{"name": "web", "protocol": "HTTP", "port": 80, "hostname": "*.example.org", "allowedRoutes": {"namespaces": {"from": "All"}}}]}}`,
+		`{"apiVersion": "networking.istio.io/v1", "kind": "Gateway", "metadata": {"name": "mesh-edge", "namespace": "infra", "annotations": {
+			"external-dns.kubernetes.io/target": "192.0.2.4"}},
+			"spec": {"servers": [{"port": {"number": 80, "name": "web", "protocol": "HTTP"}, "hosts": ["*/*.example.org"]}]}}`,
+	} {
+		var o any
+		if err := json.Unmarshal([]byte(text), &o); err != nil {
+			panic(err)
+		}
+		all = append(all, o)
+	}
+	return all
+}
+
+// object generates the i-th object, of any kind and in any spelling that users may choose. No other object has its host names, because
+// external-dns reports only one of several objects with the same name.
+func object(i int) *rapid.Generator[map[string]any] {
+	return rapid.Custom(func(t *rapid.T) map[string]any {
+		list := func(name, label string, more ...string) string { // returns a list with random white space, such as "a, b\n"
+			space := rapid.SampledFrom([]string{"", "", "", " ", "\n", "\r\n", "\t", "\u00a0"})
+			var text strings.Builder
+			for k := range rapid.IntRange(0, 3).Draw(t, name) {
+				item := fmt.Sprintf("%s%d.n%d.example.org", label, k, i)
+				spellings := []string{item, item, strings.ToUpper(item), item + ".", "*." + item, "ö" + item, "_" + item, ""}
+				item = rapid.SampledFrom(append(spellings, more...)).Draw(t, "item")
+				if k > 0 {
+					text.WriteByte(',')
+				}
+				text.WriteString(space.Draw(t, "before") + item + space.Draw(t, "after"))
+			}
+			return text.String() + space.Draw(t, "end")
+		}
+		host := func(label string) string { return fmt.Sprintf("%s.n%d.example.org", label, i) }
+		annotated := map[string]any{}
+		annotate := func(name string, value string) {
+			if rapid.Bool().Draw(t, name+" given") {
+				annotated[annotations.DefaultAnnotationPrefix+name] = value
+			}
+		}
+		annotate("hostname", list("hosts", "h"))
+		annotate("internal-hostname", list("internal hosts", "i"))
+		annotate("target", list("targets", "t", "192.0.2.1", "192.0.2.2", "2001:db8::1"))
+		if rapid.IntRange(0, 4).Draw(t, "has controller annotation") == 0 {
+			controllers := []string{"dns-controller", "dns-controller\n", "DNS-Controller", "", "other"}
+			annotate("controller", rapid.SampledFrom(controllers).Draw(t, "controller"))
+		}
+		sources := rapid.SampledFrom([]string{
+			"annotation-only", "defined-hosts-only", "Annotation-Only", "defined-hosts-only\n", " annotation-only", "", "both",
+		})
+		if rapid.IntRange(0, 2).Draw(t, "has hostname source") == 0 {
+			annotate("ingress-hostname-source", sources.Draw(t, "source"))
+			annotate("gateway-hostname-source", sources.Draw(t, "source"))
+		}
+		loadBalancerStatus := map[string]any{"loadBalancer": map[string]any{
+			"ingress": []any{map[string]any{"ip": "192.0.2.9", "hostname": "lb.example.net"}},
+		}}
+		o := map[string]any{"metadata": map[string]any{"name": fmt.Sprint("o", i), "namespace": "team", "annotations": annotated}}
+		add := func(version, kind string, spec, status map[string]any) {
+			o["apiVersion"], o["kind"], o["spec"] = version, kind, spec
+			if status != nil {
+				o["status"] = status
+			}
+		}
+		match := func(matcher string) []any {
+			return []any{map[string]any{"kind": "Rule", "match": rapid.SampledFrom([]string{
+				matcher + "(`" + host("a") + "`)",
+				matcher + " ( `" + host("a") + "` )",
+				matcher + "(`" + host("a") + "`, `" + host("b") + "`) && Path(`/x`)",
+				matcher + "(`" + host("a") + "`,\n`" + host("b") + "`)",
+				matcher + "(`" + host("a") + ", " + host("b") + "`)",
+				matcher + "(`" + host("a") + "` ,`*`) || " + matcher + "(\t`" + host("B") + "`\n)",
+				"Path(`/Host(`) && " + matcher + "(`" + host("a") + "`)",
+				"!" + matcher + "(`" + host("a") + "`) || " + matcher + "Regexp(`" + host("b") + "`)",
+			}).Draw(t, "match")}}
+		}
+		switch rapid.IntRange(0, 7).Draw(t, "kind") {
+		case 0:
+			add("networking.k8s.io/v1", "Ingress", map[string]any{
+				"rules": []any{map[string]any{"host": host("rule")}}, "tls": []any{map[string]any{"hosts": []any{"*." + host("tls"), host("rule")}}},
+			}, loadBalancerStatus)
+		case 1:
+			add("v1", "Service", map[string]any{
+				"type":      rapid.SampledFrom([]string{"LoadBalancer", "ClusterIP", "ExternalName"}).Draw(t, "type"),
+				"clusterIP": "10.96.0.9", "externalName": "Else.example.net.",
+			}, loadBalancerStatus)
+		case 2:
+			add("gateway.networking.k8s.io/v1", "HTTPRoute", map[string]any{
+				"hostnames": []any{host("route"), "route.example.net"}, "parentRefs": []any{map[string]any{"name": "edge", "namespace": "infra"}},
+			}, nil)
+		case 3:
+			add("networking.istio.io/v1", "Gateway", map[string]any{
+				"selector": map[string]any{"app": "none"}, "servers": []any{map[string]any{
+					"port": map[string]any{"number": 80, "name": "web", "protocol": "HTTP"}, "hosts": []any{"*", "./" + host("server"), host("Server2")},
+				}},
+			}, nil)
+		case 4:
+			add("networking.istio.io/v1", "VirtualService", map[string]any{
+				"hosts": []any{host("virtual"), host("Virtual2")}, "gateways": []any{"mesh", "infra/mesh-edge"},
+			}, nil)
+		case 5:
+			add("traefik.io/v1alpha1", "IngressRoute", map[string]any{"routes": match("Host")}, nil)
+		case 6:
+			add("traefik.io/v1alpha1", "IngressRouteTCP", map[string]any{"routes": match("HostSNI")}, nil)
+		case 7:
+			add("externaldns.k8s.io/v1alpha1", "DNSEndpoint", map[string]any{"endpoints": []any{
+				map[string]any{
+					"dnsName":    rapid.SampledFrom([]string{host("crd"), host("CRD") + ".", host("crd") + "\n"}).Draw(t, "name"),
+					"recordType": "A", "targets": []any{"192.0.2.1"},
+				},
+				map[string]any{"dnsName": host("crd"), "recordType": "AAAA", "targets": []any{"2001:db8::1"}},
+				map[string]any{"dnsName": host("crd2"), "recordType": "CNAME", "targets": []any{"Else.example.net."}},
+			}}, nil)
+		}
+		return o
+	})
+}

@@ -1,0 +1,125 @@
+package dryrun
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spokedns/spokedns/program"
+	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/manifest"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/release"
+)
+
+// Like are the flags that select the external-dns to simulate, and limit the time for reading.
+type Like struct {
+	Object    string        `name:"like" env:"-" group:"Command" placeholder:"FILE|KIND/NAME" help:"Take the configuration and external-dns's flags from a file with the output of helm template, or only the flags from the Deployment or Pod that runs it, as deployment/external-dns."`
+	Namespace string        `short:"n" env:"-" group:"Command" default:"default" placeholder:"NAME" help:"Namespace of that object, of manifests without one, and of a site's ConfigMap."`
+	Timeout   time.Duration `env:"-" group:"Command" default:"1m" placeholder:"TIME" help:"How long reading the cluster and the zones may take."`
+}
+
+// ReadRelease sets Settings.Release, if a file is named. The configuration of the release is then used, unless flags give another one.
+func (s *Settings) ReadRelease(l Like) error {
+	if l.Object == "" || externaldns.IsObject(l.Object) {
+		return nil
+	}
+	content, err := manifest.ReadFile(l.Object)
+	if err != nil {
+		return fmt.Errorf("--like=%s: must be a file with the output of helm template, or deployment/NAME, statefulset/NAME or pod/NAME: %w",
+			l.Object, err)
+	}
+	if s.Release, err = release.Parse(l.Object, content, l.Namespace); err != nil {
+		return fmt.Errorf("--like=%s: %w", l.Object, err)
+	}
+	return nil
+}
+
+// ConfiguredByRelease reports whether the configuration is that of Settings.Release.
+func (s *Settings) ConfiguredByRelease() bool {
+	return s.Release != nil && s.Release.Webhook != nil && s.Invocation.Config == "" && s.Invocation.ForgetVariables()
+}
+
+// Configuration returns the configuration to simulate.
+func (s *Settings) Configuration() (*config.File, error) {
+	if s.ConfiguredByRelease() {
+		return s.Invocation.InPod(s.Release.Webhook)
+	}
+	return s.Invocation.Configuration()
+}
+
+// UseFlagsOf reads the flags of external-dns from the release or from the object that runs it, if one is named.
+func (s *Settings) UseFlagsOf(ctx context.Context, l Like) (err error) {
+	if _, err := program.Namespace(os.Getenv("POD_NAMESPACE"), ""); err != nil || l.Object != "" {
+		s.namespace = l.Namespace
+	}
+	var running *externaldns.Running
+	if s.like = l; s.Release != nil {
+		running, s.namespace = s.Release.ExternalDNS, s.Release.Namespace
+	} else if l.Object != "" {
+		if running, err = externaldns.FindRunning(ctx, s.Cluster, l.Namespace, l.Object); err != nil {
+			return fmt.Errorf("--like=%s in namespace %s (--namespace): %w", l.Object, l.Namespace, err)
+		}
+	}
+	if running == nil {
+		return nil
+	}
+	s.OtherProvider = running.HasOtherProvider()
+	s.useVersionOf(running)
+	for _, old := range running.Renamed {
+		s.Notes = append(
+			s.Notes,
+			fmt.Sprintf("--%s is called --%s since external-dns v0.22: rename it with the update", old, externaldns.RenamedFlags()[old]),
+		)
+	}
+	if len(running.Unknown) > 0 {
+		s.Notes = append(
+			s.Notes,
+			"ignored, because this program does not know these flags of another release of external-dns: "+running.UnknownNames(),
+		)
+	}
+	var hidden []string
+	s.Flags, hidden = externaldns.SplitHidden(externaldns.MergeFlags(s.Flags, s.withKey(running.Flags)))
+	switch {
+	case slices.ContainsFunc(hidden, func(flag string) bool { return strings.HasPrefix(flag, "--txt-") }):
+		return fmt.Errorf(
+			"--like=%s: its flags %s have values from a Secret, ConfigMap or file: give them after --",
+			l.Object,
+			strings.Join(hidden, " "),
+		)
+	case len(hidden) > 0:
+		s.Notes = append(
+			s.Notes,
+			"ignored, because their values are in a Secret, ConfigMap or file: "+strings.Join(hidden, " ")+"; put them after -- if they are needed",
+		)
+	}
+	return nil
+}
+
+// withKey replaces the encryption key in the flags of external-dns, which usually comes from a Secret, by this program's own.
+// Empty zones need no encryption.
+func (s *Settings) withKey(flags []string) []string {
+	const keyFlag = "txt-encrypt-aes-key"
+	switch key := s.Invocation.Options.ExternalDNS.TXTEncryptAESKey; {
+	case !externaldns.HasFlag(flags, keyFlag):
+	case key != "":
+		return externaldns.WithValues(flags, keyFlag, []string{key})
+	case s.EmptyZones:
+		return externaldns.WithValues(externaldns.WithValues(flags, keyFlag, nil), "txt-encrypt-enabled", nil)
+	}
+	return flags
+}
+
+// useVersionOf selects the release of external-dns that will run. One with another provider will be replaced by that of the chart.
+func (s *Settings) useVersionOf(running *externaldns.Running) {
+	willBeUpgraded := s.OtherProvider && !s.IsFormerRelease && running.Before(externaldns.Latest)
+	if !willBeUpgraded {
+		s.version = running.Release
+		return
+	}
+	s.Notes = append(s.Notes, fmt.Sprintf("external-dns %s has another provider: planned for v0.%d, which the chart installs",
+		running.Release, externaldns.Latest))
+}

@@ -1,0 +1,196 @@
+package dryrun
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/claim/watch"
+	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/manifest"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/preview"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
+	"github.com/spokedns/spokedns/webhook/ownership"
+	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/view"
+)
+
+// Names returns all names by view: the requested ones, and those that exist in the zones.
+func (s *Simulation) Names(zones map[string]Zones) (map[string][]view.Name, error) {
+	hosts := slices.AppendSeq(s.Current().Provider().Hosts(), maps.Keys(s.ExternalDNS.InvalidRecords()))
+	existed := map[[2]string]bool{} // by view and host
+	for name, z := range zones {
+		for _, r := range z.Before {
+			if !ownership.Noted(r.Type, r.Values) && !backend.Reserved(r.Name) {
+				hosts, existed[[2]string{name, r.Name}] = append(hosts, r.Name), true
+			}
+		}
+	}
+	slices.Sort(hosts)
+	hosts = slices.Compact(hosts)
+	explained := make([][]view.Name, len(hosts))
+	err := parallel.InChunks(len(hosts), func(_, from, to int) {
+		for i := from; i < to; i++ {
+			explained[i] = s.ExplainName(hosts[i])
+		}
+	})
+	names, objects := map[string][]view.Name{}, s.Watcher().Snapshot()
+	for name := range zones {
+		names[name] = make([]view.Name, 0, len(hosts))
+	}
+	for i, host := range hosts {
+		for _, n := range explained[i] {
+			if n.State != view.Unasked || existed[[2]string{n.View, host}] || len(requesters(objects, host)) > 0 {
+				names[n.View] = append(names[n.View], n)
+			}
+		}
+	}
+	return names, err
+}
+
+// requesters returns the objects that request exactly this host, whether or not a Gateway serves it.
+func requesters(objects claim.Facts, host string) []*claim.Claim {
+	return slices.DeleteFunc(slices.Clone(objects.ByHost(host)), func(c *claim.Claim) bool {
+		return !c.Names(host) && !slices.Contains(c.Unserved, host)
+	})
+}
+
+// ExplainName returns the state of a name in each view. It adds what a running webhook cannot know, because external-dns does not report
+// its flags, or what it skips and ignores.
+func (s *Simulation) ExplainName(host string) []view.Name {
+	names, invalid := s.Current().Provider().Explain(host), s.ExternalDNS.InvalidRecords()[host]
+	objects := requesters(s.Watcher().Snapshot(), host)
+	for i := range names {
+		n := &names[i]
+		switch {
+		case invalid == "":
+			s.explainObjects(n, objects)
+		case n.State == view.Unasked:
+			n.State, n.Why = view.Refused, invalid
+		case n.State == view.Leaving:
+			n.Why = invalid
+		default:
+			n.Doubts = append(slices.Clip(n.Doubts), invalid)
+		}
+	}
+	return names
+}
+
+// explainObjects adds why the objects of a name are not published as they request. If flags and rules exclude all of them, and nothing is
+// left to delete, the name is dropped.
+func (s *Simulation) explainObjects(n *view.Name, objects []*claim.Claim) {
+	// unreported means that external-dns reports no endpoint for the name.
+	unreported := n.Decision == "" || n.State == view.Unasked || n.State == view.Leaving
+	var exclusions, obstacles, ignored []string
+	decision := preview.Excluded
+	for _, c := range objects {
+		attachment := s.Watcher().Attachment(c.Ref, n.Host)
+		if why := s.exclusion(c, n.Host, attachment, unreported); why != "" {
+			if exclusions = append(exclusions, why); !unreported && len(n.Claims) > 1 {
+				n.Claims = slices.DeleteFunc(n.Claims, func(ref claim.Ref) bool { return ref == c.Ref })
+			}
+			continue
+		}
+		if unreported && s.rules.InParts(policy.Facts{}).Excludes(n.View, c, n.Host) == policy.ExcludedByRule {
+			exclusions, decision = append(exclusions, "the rules drop "+manifest.RefOf(c.Ref).String()), string(policy.Drop)
+			continue
+		}
+		if why := s.obstacle(c, n.Host, attachment); why != "" {
+			why = manifest.RefOf(c.Ref).String() + ": " + why
+			if obstacles = append(obstacles, why); !c.Names(n.Host) { // reported even if another object publishes the name
+				ignored = append(ignored, why)
+			}
+		}
+		if why := externaldns.InvalidTTL(c); why != "" {
+			ignored = append(ignored, why)
+		}
+	}
+	allExcluded := len(objects) > 0 && len(exclusions) == len(objects)
+	switch {
+	case !s.ExternalDNS.Manages(n.Host) && n.State != view.Foreign:
+		n.State, n.Decision, n.Why, n.Doubts = view.Dropped, preview.Excluded, "external-dns's domain filter excludes the name", nil
+	case allExcluded && unreported:
+		switch n.Why = strings.Join(exclusions, "; "); {
+		case n.DeletionBlocked:
+			n.Why += deletion.BlockedAdvice
+		case n.State == view.Unasked || n.State == view.Dropped:
+			n.State, n.Decision = view.Dropped, decision
+		case n.State == view.LeftAlone:
+			n.State, n.Decision, n.Why = view.Dropped, decision, n.Why+". Its records are kept, because another external-dns may publish them"
+		}
+	case n.State == view.LeftAlone && n.Owner == s.ExternalDNS.OwnerID() && s.ExternalDNS.Policy() == "create-only":
+		n.State, n.Why = view.Held, "external-dns changes no records with --policy=create-only"
+	case len(obstacles) > 0 && (unreported && n.State != view.Foreign || n.State == view.Waiting):
+		n.Why = strings.Join(obstacles, "; ")
+	default:
+		n.Doubts = slices.Concat(n.Doubts, ignored)
+	}
+}
+
+// exclusion returns why external-dns is not meant to publish a host of an object; "" if it is.
+func (s *Simulation) exclusion(c *claim.Claim, host string, attachment watch.Attachment, unreported bool) string {
+	if !c.Names(host) { // the filters apply to the Gateways that the route refers to, too
+		named := *c
+		named.HostGateways, c = map[string][]claim.Gateway{host: attachment.Named}, &named
+	}
+	by := s.rules.FilteredBy(c, host)
+	if by != "" {
+		by = asFlags(by)
+	} else if unreported {
+		by = s.ExternalDNS.ExcludedBy(c, host)
+	}
+	switch {
+	case by != "":
+		return fmt.Sprintf("external-dns's %s excludes %s", by, manifest.RefOf(c.Ref))
+	case attachment.Mesh:
+		return manifest.RefOf(c.Ref).String() + " names no Gateway"
+	}
+	return ""
+}
+
+// asFlags replaces the settings of externalDNSFilters by the flags of external-dns.
+func asFlags(settings string) string {
+	return strings.NewReplacer(
+		"externalDNSFilters.", "", "sources", "--source", "namespaces", "--namespace", "labelFilter", "--label-filter",
+		"annotationFilter", "--annotation-filter", "ingressClasses", "--ingress-class", "serviceTypes", "--service-type-filter",
+		"gatewayNamespace", "--gateway-namespace", "gatewayName", "--gateway-name", "gatewayLabelFilter", "--gateway-label-filter",
+		"listenerSets", "",
+	).Replace(settings)
+}
+
+// obstacle returns what in the objects or flags keeps external-dns from publishing a host of an object; "" if nothing is known.
+func (s *Simulation) obstacle(c *claim.Claim, host string, attachment watch.Attachment) string {
+	switch types := s.ExternalDNS.UnmanagedTypes(c, host); {
+	case attachment.ListenerSet != "" && !s.Configuration().Filters.ListenerSets:
+		return "external-dns reads ListenerSet " + attachment.ListenerSet +
+			" only with --gateway-listener-sets (in the chart: webhook.externalDNS.gateway.listenerSets)"
+	case len(types) > 0:
+		return "external-dns's --managed-record-types (in the chart: webhook.externalDNS.managedRecordTypes) lacks " + strings.Join(types, ", ")
+	case c.ServiceType == "ClusterIP" && len(c.TargetsOf(host)) == 0 && s.settings.Manifests != nil:
+		return "external-dns publishes type ClusterIP only with the annotation internal-hostname or target, or --publish-internal-services"
+	}
+	return attachment.Rejected
+}
+
+// UnknownHosts returns why objects may request names that neither the webhook nor external-dns reports now, or "".
+func (s *Simulation) UnknownHosts() string {
+	objects := s.Watcher().Snapshot()
+	for _, kind := range slices.Concat(claim.Kinds(), claim.OptionalKinds()) {
+		if watched, _ := objects.Watched(kind); !watched && slices.Contains(externaldns.FlagValues(s.flags, "source"), claim.Source(kind)) {
+			return "the webhook does not read objects of kind " + kind + ": check kubernetes.kinds"
+		}
+	}
+	for c := range claim.All(objects) {
+		switch {
+		case slices.Contains(c.Unserved, ""):
+			return c.Ref.String() + " gets its names from a Gateway that does not accept it yet"
+		case c.Pending && externaldns.HasFlag(s.flags, "fqdn-template"):
+			return c.Ref.String() + " has no address yet, and may get names from --fqdn-template"
+		}
+	}
+	return ""
+}

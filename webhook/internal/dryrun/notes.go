@@ -1,0 +1,105 @@
+package dryrun
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/preview"
+	"github.com/spokedns/spokedns/webhook/ownership"
+	"github.com/spokedns/spokedns/webhook/view"
+)
+
+// OtherOwner describes the owner ID that has the most names, if the simulated external-dns owns no name and the user has not set an owner
+// ID. Otherwise it returns "".
+func (s *Simulation) OtherOwner(zones map[string]Zones) string {
+	count, example := map[string]int{}, map[string]string{} // by owner ID
+	for _, z := range zones {
+		for _, r := range z.Before {
+			if owner := ownership.OwnerOf(r.Type, r.Values); owner != "" {
+				count[owner]++
+				example[owner] = max(example[owner], r.Name)
+			}
+		}
+	}
+	if s.ownerKnown || len(count) == 0 || count[s.ExternalDNS.OwnerID()] > 0 {
+		return ""
+	}
+	most := slices.MaxFunc(slices.Sorted(maps.Keys(count)), func(a, b string) int { return cmp.Compare(count[a], count[b]) })
+	return fmt.Sprintf("%s owned by %q (see %s), none by %q. Select your external-dns with --like=deployment/NAME, or pass its flags after --",
+		preview.Counted(count[most], "name is", "names are"), most, example[most], s.ExternalDNS.OwnerID())
+}
+
+// OutsideZones describes the requested names that are in no zone. It is "" if there are none.
+func (s *Simulation) OutsideZones() string { return s.outsideZones(nil) }
+
+// outsideZones is OutsideZones, but does not look up the names of the views again.
+func (s *Simulation) outsideZones(byView map[string][]view.Name) string {
+	isInside := map[string]bool{}
+	for _, names := range byView {
+		for i := range names {
+			isInside[names[i].Host] = true
+		}
+	}
+	count, example := 0, ""
+	for host := range claim.Hosts(s.Watcher().Snapshot()) {
+		if !isInside[host] && s.Current().Provider().Explain(host) == nil {
+			count++
+			example = max(example, host)
+		}
+	}
+	if count == 0 {
+		return ""
+	}
+	return preview.Counted(count, "name is", "names are") + " in none of the zones, such as " + example
+}
+
+// ignoredKinds describes the kinds with host names in the manifests that neither external-dns nor the webhook reads. Gateways do not count,
+// because their routes request the names.
+func (s *Simulation) ignoredKinds() (notes []string) {
+	if s.settings.Manifests == nil {
+		return nil
+	}
+	seen := map[string]bool{"gateway": true}
+	for _, object := range s.settings.Manifests().WithHosts() {
+		kind := claim.KindOf(object.Kind)
+		if seen[kind] {
+			continue
+		}
+		seen[kind] = true
+		_, why := s.Watcher().Snapshot().Watched(kind)
+		if source := claim.Source(kind); why == claim.NotWanted && !slices.Contains(externaldns.FlagValues(s.flags, "source"), source) {
+			notes = append(notes, fmt.Sprintf("objects of kind %s are ignored: add %s to kubernetes.kinds, or %s to the chart's externalDNS.sources",
+				object.Kind, kind, source))
+		}
+	}
+	return notes
+}
+
+// gatewayAnnotations returns a warning for each name that is only in the annotation of a Gateway.
+func (s *Simulation) gatewayAnnotations() (warnings []string) {
+	if s.settings.Manifests == nil {
+		return nil
+	}
+	hosts := s.settings.Manifests().GatewayHostnames()
+	for _, host := range slices.Sorted(maps.Keys(hosts)) {
+		if len(requesters(s.Watcher().Snapshot(), host)) == 0 && s.Current().Provider().Explain(host) != nil {
+			warnings = append(warnings, fmt.Sprintf("%s is not published, because external-dns does not read the hostname annotation of %s: "+
+				"put it on a route, or into spec.infrastructure.annotations for the Gateway's Service", host, hosts[host]))
+		}
+	}
+	return warnings
+}
+
+// viewsWithoutZones returns a warning for each view that has searched its service, and has found no zone.
+func (s *Simulation) viewsWithoutZones() (warnings []string) {
+	for i, v := range s.Configuration().Views {
+		if v.FindsZonesAtService() && !s.settings.EmptyZones && len(s.ZoneCopy(i).Names()) == 0 {
+			warnings = append(warnings, "view "+v.Name+" has no zone, and publishes nothing: correct its domainFilter or backend, or remove it")
+		}
+	}
+	return warnings
+}

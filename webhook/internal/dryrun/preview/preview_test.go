@@ -1,0 +1,109 @@
+package preview_test
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+	"unicode/utf8"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/preview"
+	"github.com/spokedns/spokedns/webhook/view"
+)
+
+// zone parses RRsets such as "www A 192.0.2.1".
+func zone(texts ...string) (rrsets []backend.RRset) {
+	for _, text := range texts {
+		parts := strings.SplitN(text, " ", 3)
+		rrsets = append(rrsets, backend.RRset{
+			Key: backend.Key{Name: parts[0] + ".example.org", Type: parts[1]}, TTL: time.Minute, Values: strings.Split(parts[2], "|"),
+		})
+	}
+	return rrsets
+}
+
+const ownedBy = "heritage=external-dns,external-dns/owner="
+
+func TestActions(t *testing.T) {
+	for _, c := range []struct {
+		name          string
+		state         view.State
+		before, after []backend.RRset
+		want          preview.Action // "": the name is counted in others
+	}{
+		{"created", view.Published, nil, zone("www A 192.0.2.1"), preview.Create},
+		{"deleted", view.Unasked, zone("www A 192.0.2.1"), nil, preview.Delete},
+		{"deleted, but the object's host names are unknown", view.Unasked,
+			zone("www A 192.0.2.1", "a-www TXT "+ownedBy+"old,external-dns/resource=ingress/shop/www"), nil, preview.Hold},
+		{"another address", view.Published, zone("www A 192.0.2.1"), zone("www A 192.0.2.2"), preview.Change},
+		{"one more address", view.Published, zone("www A 192.0.2.1"), zone("www A 192.0.2.1", "www AAAA 2001:db8::1"), preview.Change},
+		{"an alias instead of an address", view.Published, zone("www A 192.0.2.1"), zone("www CNAME lb.example.net"), preview.Change},
+		{"another ownership record", view.Published, zone("www A 192.0.2.1", "a-www TXT "+ownedBy+"old"),
+			zone("www A 192.0.2.1", "a-www TXT "+ownedBy+"new"), preview.ChangeOwnership},
+		{"unchanged", view.Published, zone("www A 192.0.2.1"), zone("www A 192.0.2.1"), preview.Keep},
+		{"held", view.Held, zone("www A 192.0.2.1"), zone("www A 192.0.2.1"), preview.Hold},
+		{"refused", view.Refused, nil, nil, preview.Refuse},
+		{"not owned by external-dns", view.LeftAlone, zone("www A 192.0.2.1"), zone("www A 192.0.2.1"), preview.LeaveUnowned},
+		{"failed", view.Failed, nil, nil, preview.Fail},
+		{"dropped", view.Dropped, nil, nil, preview.Drop},
+		{"no address yet", view.Unasked, nil, nil, preview.Wait},
+		{"not requested by any object", view.Foreign, zone("www A 192.0.2.1"), zone("www A 192.0.2.1"), ""},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			names, others := preview.Of([]view.Name{{Host: "www.example.org", State: c.state}}, c.before, c.after, []string{"ingress/shop/www"})
+			if c.want == "" {
+				if len(names) != 0 || others != 1 {
+					t.Errorf("got %+v and %d others, want only one other name", names, others)
+				}
+				return
+			}
+			if len(names) != 1 || names[0].Action != c.want {
+				t.Errorf("got %+v, want the action %s", names, c.want)
+			}
+		})
+	}
+}
+
+func TestMarkdownIsEscaped(t *testing.T) {
+	p := preview.Plan{Views: []preview.View{{Name: "public", Zones: []string{"example.org"}, Names: []preview.Name{{
+		Host: "_x.example.org", Action: preview.Create, Decision: "keep",
+		After: []view.Record{{Type: "TXT", Values: []string{"a|b <script> [c](d) `e`"}}},
+	}}}}}
+	var out bytes.Buffer
+	if err := p.Write(&out, "markdown", false); err != nil {
+		t.Fatal(err)
+	}
+	const want = "**DNS:** 1 to create.\n\npublic (example.org)\n\n| | name | publishes | why |\n|---|---|---|---|\n" +
+		"| create | \\_x.example.org | TXT a\\|b &lt;script> \\[c](d) \\`e\\` | keep |\n"
+	if diff := cmp.Diff(want, out.String()); diff != "" {
+		t.Errorf("markdown (-want +got):\n%s", diff)
+	}
+}
+
+func TestLongCommentFitsAndKeepsFailures(t *testing.T) {
+	p := preview.Plan{Views: []preview.View{
+		{Name: "public", Public: true},
+		{Name: "last", Names: []preview.Name{{Host: "refused.example.org", Action: preview.Refuse, Why: "ask @team about #1"}}},
+	}}
+	for i := range 5000 {
+		p.Views[0].Names = append(p.Views[0].Names, preview.Name{Host: fmt.Sprintf("n%d.example.org", i), Action: preview.Create})
+		long := strings.Repeat("&ü", 1000)
+		p.Errors, p.Warnings, p.Notes = append(p.Errors, long), append(p.Warnings, long), append(p.Notes, long)
+	}
+	var out strings.Builder
+	if err := p.Write(&out, "markdown", false); err != nil {
+		t.Fatal(err)
+	}
+	text := out.String()
+	rest := fmt.Sprintf(": %d × create.", 5000-strings.Count(text, "| create"))
+	if len(text) > 65_000 || !utf8.ValidString(text) || !strings.Contains(text, "refused.example.org") || !strings.Contains(text, rest) {
+		t.Errorf("got %d bytes, want valid text that fits, has the refused name, and %q", len(text), rest)
+	}
+	if strings.Contains(text, "@team") || strings.Contains(text, "#1") {
+		t.Error("the comment notifies a team, or refers to an issue")
+	}
+}

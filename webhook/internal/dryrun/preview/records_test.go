@@ -1,0 +1,52 @@
+package preview_test
+
+import (
+	"net/netip"
+	"strings"
+	"testing"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/placeholder"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/preview"
+	"github.com/spokedns/spokedns/webhook/view"
+)
+
+// sets parses A records of one name, such as "blue 10.1.1.1 weight=1; green 10.1.1.2".
+func sets(text string) (all []backend.RRset) {
+	for set := range strings.SplitSeq(text, "; ") {
+		words := strings.Split(set, " ")
+		r := zone("www A " + words[1])[0]
+		r.SetID, r.Attrs = words[0], map[string]string{}
+		for _, property := range words[2:] {
+			name, value, _ := strings.Cut(property, "=")
+			r.Attrs[name] = value
+		}
+		all = append(all, r)
+	}
+	return all
+}
+
+func TestPropertiesAreComparedAndShown(t *testing.T) {
+	placeholders := placeholder.New(nil, nil)
+	unknown := placeholders.For(placeholder.Unknown{Description: "unknown", Assumed: netip.MustParseAddr("10.0.0.1")}).String()
+	for _, c := range []struct{ before, after, format, want string }{
+		{"a 10.1.1.1 weight=1", "a 10.1.1.1 weight=1", "text", "Nothing to do"},
+		{"a 10.1.1.1 weight=1 x=y", "a 10.1.1.1 weight=0 x=y", "markdown", "| 10.1.1.1 (a), weight 1 → 0 |"},
+		{"a 10.1.1.1 weight=1", "a 10.1.1.1 weight=0", "json", `"weight": "0"`},
+		{"a 10.1.1.1 x=", "a 10.1.1.1 y=1\n2", "text", `x "" → not set, y not set → "1\n2"`},
+		{"a 10.1.1.1 x=1", "a 10.1.1.2 x=2", "text", "10.1.1.1 (a, x=1) → 10.1.1.2 (a, x=2)"},
+		{"a 10.1.1.1 x=1; b 10.1.1.2 x=1", "a 10.1.1.1 x=1; b 10.1.1.2 x=2", "text", "10.1.1.1 (a); 10.1.1.2 (b), x 1 → 2"},
+		{"a 10.1.1.1 x=1; b 10.1.1.2 x=1", "a 10.1.1.1 x=2; b 10.1.1.2 x=2", "text", "10.1.1.1 (a), 10.1.1.2 (b), x 1 → 2"},
+		{"a lb.test alias=true x=1", "a " + unknown + " x=1", "text", "Nothing to do"},
+		{"a lb.test alias=true x=1", "a " + unknown + " x=2", "text", "A lb.test (a), x 1 → 2"},
+		{"a 10.1.1.1", "b " + unknown, "text", "10.1.1.1 (a) → unknown (b)"},
+	} {
+		names, _ := preview.Of([]view.Name{{Host: "www.example.org", State: view.Published}}, sets(c.before), sets(c.after), nil)
+		p := preview.Plan{Views: []preview.View{{Names: names}}, Placeholders: placeholders}
+		p.IgnoreAssumedChanges(true)
+		var out strings.Builder
+		if err := p.Write(&out, c.format, false); err != nil || !strings.Contains(out.String(), c.want) {
+			t.Errorf("from %q to %q: got %s (%v), want %q", c.before, c.after, &out, err, c.want)
+		}
+	}
+}

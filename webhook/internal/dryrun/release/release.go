@@ -1,0 +1,157 @@
+// Package release finds external-dns and the configuration of the webhook in rendered manifests, such as the output of helm template.
+package release
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+
+	"github.com/spokedns/spokedns/webhook/internal/commandline"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/manifest"
+)
+
+// Release is an installation of external-dns, of the webhook, or of both.
+type Release struct {
+	manifest.Ref                      // the workload
+	Objects      *manifest.Objects    // all objects in the file
+	ExternalDNS  *externaldns.Running // nil if the file only has the configuration
+	Webhook      *commandline.Pod     // nil if external-dns runs without this webhook
+}
+
+// ParseAll returns the releases in a file, at least one. namespace is the default for objects without a namespace.
+func ParseAll(name string, content []byte, namespace string) ([]*Release, error) {
+	if err := commandline.RejectHelmValues(name, content); err != nil {
+		return nil, err
+	}
+	objects, problems := manifest.Read(manifest.Input{
+		Paths: []string{"-"}, Stdin: bytes.NewReader(content), StdinName: name, Namespace: namespace,
+	})
+	switch all := find(name, objects); {
+	case len(all) > 0:
+		return all, nil
+	case len(objects.OfKind("HelmRelease", "Application")) > 0:
+		return nil, errors.New("no Deployment there runs external-dns: for a release of Flux or Argo CD, use --like=deployment/NAME")
+	case len(problems) > 0:
+		return nil, fmt.Errorf("must be the output of helm template: %w", problems[0])
+	}
+	return nil, errors.New("no Deployment there runs external-dns: must be the output of helm template, which may have failed")
+}
+
+// Parse returns the only release in a file. namespace also selects among several releases.
+func Parse(name string, content []byte, namespace string) (*Release, error) {
+	all, err := ParseAll(name, content, namespace)
+	if err != nil {
+		return nil, err
+	}
+	for _, other := range []func(*Release) bool{
+		func(r *Release) bool { return r.Webhook == nil }, func(r *Release) bool { return r.Namespace != namespace },
+	} {
+		if rest := slices.DeleteFunc(slices.Clone(all), other); len(rest) > 0 {
+			all = rest
+		}
+	}
+	if len(all) > 1 {
+		return nil, fmt.Errorf("both %s and %s run external-dns: must have one release, or one in the namespace of --namespace",
+			all[0].Ref, all[1].Ref)
+	}
+	return all[0], nil
+}
+
+// find returns the workloads that run external-dns. If there are none, it returns the configurations that charts with companionOnly have.
+func find(file string, objects *manifest.Objects) (all []*Release) {
+	newRelease := func(u *unstructured.Unstructured) *Release {
+		return &Release{Ref: manifest.Ref{Kind: u.GetKind(), Namespace: u.GetNamespace(), Name: u.GetName()}, Objects: objects}
+	}
+	for _, u := range objects.OfKind("Deployment", "StatefulSet") {
+		var workload appsv1.Deployment
+		if runtime.DefaultUnstructuredConverter.FromUnstructured(u.Object, &workload) != nil {
+			continue
+		}
+		r, pod := newRelease(u), &workload.Spec.Template.Spec
+		if r.ExternalDNS = externaldns.RunningIn(pod); r.ExternalDNS != nil {
+			r.ExternalDNS.Metadata = workload.Spec.Template.ObjectMeta
+			r.Webhook, all = r.webhookIn(file, pod), append(all, r)
+		}
+	}
+	if len(all) > 0 {
+		return all
+	}
+	for _, u := range objects.OfKind("ConfigMap") {
+		if r := newRelease(u); u.GetLabels()["app.kubernetes.io/name"] == "spokedns-webhook" && u.GetAnnotations()["helm.sh/hook"] == "" {
+			if r.Webhook = r.configuration(file, r.Name, "config.yaml"); r.Webhook != nil {
+				all = append(all, r)
+			}
+		}
+	}
+	return all
+}
+
+// webhookIn returns the container that reads its configuration from a ConfigMap of the release, or nil.
+func (r *Release) webhookIn(file string, pod *corev1.PodSpec) *commandline.Pod {
+	for _, c := range slices.Concat(pod.InitContainers, pod.Containers) {
+		env := map[string]string{}
+		for _, e := range c.Env {
+			env[e.Name] = e.Value
+		}
+		config, given := externaldns.FlagValue(c.Args, "config")
+		if !given {
+			config = env["CONFIG"]
+		}
+		for _, mount := range c.VolumeMounts {
+			key, isMounted := PathInVolume(mount, config)
+			i := slices.IndexFunc(pod.Volumes, func(v corev1.Volume) bool { return v.Name == mount.Name && v.ConfigMap != nil })
+			if !isMounted || i < 0 {
+				continue
+			}
+			if found := r.configuration(file, pod.Volumes[i].ConfigMap.Name, key); found != nil {
+				found.Args, found.Env = c.Args, env
+				return found
+			}
+		}
+	}
+	return nil
+}
+
+// ProviderFlags returns the arguments of the other containers in the webhook's pod, by their names. These are providers behind the webhook.
+func (r *Release) ProviderFlags() map[string][]string {
+	if r == nil || r.ExternalDNS == nil || r.Webhook == nil {
+		return nil
+	}
+	flags, pod := map[string][]string{}, r.ExternalDNS.Pod
+	for _, c := range slices.Concat(pod.InitContainers, pod.Containers) {
+		isWebhook := slices.Equal(c.Args, r.Webhook.Args)
+		if c.Name != r.ExternalDNS.Container.Name && !isWebhook {
+			flags[c.Name] = c.Args
+		}
+	}
+	return flags
+}
+
+// PathInVolume returns where a file of a container is in the volume of a mount, and whether it is in that volume at all.
+func PathInVolume(mount corev1.VolumeMount, file string) (_ string, isMounted bool) {
+	below, isMounted := strings.CutPrefix(file+"/", path.Clean(mount.MountPath)+"/")
+	return path.Join(mount.SubPath, below), isMounted
+}
+
+// configuration returns a webhook with the configuration in a ConfigMap, or nil.
+func (r *Release) configuration(file, name, key string) *commandline.Pod {
+	ref := manifest.Ref{Kind: "ConfigMap", Namespace: r.Namespace, Name: name}
+	u := r.Objects.Find(ref)
+	if u == nil {
+		return nil
+	}
+	text, found, _ := unstructured.NestedString(u.Object, "data", key)
+	if !found {
+		return nil
+	}
+	return &commandline.Pod{Name: fmt.Sprintf("%s: %s: %s", file, ref, key), Config: []byte(text)}
+}

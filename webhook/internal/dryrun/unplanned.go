@@ -1,0 +1,65 @@
+package dryrun
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"sigs.k8s.io/external-dns/source/types"
+
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
+)
+
+// withPlannableSources removes the sources and resources that cannot be read from the manifests, and returns a warning for each.
+func (s *Settings) withPlannableSources(flags []string) (rest, warnings []string) {
+	if s.Manifests == nil {
+		return flags, nil
+	}
+	warn := func(flag, why string) {
+		warnings = append(warnings, fmt.Sprintf("%s is not planned, because %s: the plan assumes that it requests no names", flag, why))
+	}
+	var resources, sources []string
+	for _, resource := range externaldns.FlagValues(flags, "unstructured-resource") {
+		if s.Manifests().Serves(resource) {
+			resources = append(resources, resource)
+		} else {
+			warn("--unstructured-resource="+resource, "no manifest has such an object")
+		}
+	}
+	for _, source := range externaldns.FlagValues(flags, "source") {
+		switch {
+		case source == types.Connector || source == "cloudfoundry":
+			warn("--source="+source, "it reads another server instead of manifests")
+		case source != types.Unstructured || len(resources) > 0:
+			sources = append(sources, source)
+		}
+	}
+	if len(sources) == 0 {
+		sources = []string{"empty"}
+	}
+	rest = externaldns.WithValues(flags, "unstructured-resource", resources)
+	return externaldns.WithValues(rest, "source", sources), warnings
+}
+
+// unreadGroups returns a warning if objects may be in the API group of Traefik 2, and their names are not published.
+func (s *Simulation) unreadGroups() []string {
+	const group = "traefik.containo.us"
+	const consequence = "names of objects in the API group " + group + " are not published, because "
+	isReported := externaldns.IsOn(s.flags, "traefik-enable-legacy")
+	mayExist := isReported
+	if s.settings.Manifests != nil {
+		isRouter := func(kind schema.GroupKind) bool {
+			return kind.Group == group && strings.HasPrefix(kind.Kind, "IngressRoute")
+		}
+		mayExist = slices.ContainsFunc(s.settings.Manifests().Kinds(), isRouter)
+	}
+	watchesNewGroup, _ := s.Watcher().Snapshot().Watched("ingressroute")
+	switch {
+	case mayExist && !isReported:
+		return []string{consequence + "external-dns does not read it: move them to traefik.io"}
+	case mayExist && watchesNewGroup:
+		return []string{consequence + "the webhook looks for them in traefik.io: move them there"}
+	}
+	return nil
+}

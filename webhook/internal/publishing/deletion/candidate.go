@@ -1,0 +1,80 @@
+package deletion
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+)
+
+// Candidate is an existing record that external-dns owns but does not request: the unrequested RRsets of a Key, whose Type is a typeGroup.
+type Candidate struct {
+	Key
+	// Record describes the candidate. The caller completes it, and passes what package retention decides to SetFinding.
+	Record retention.Record
+
+	viewZone zones.ViewZone
+	rrsets   []*backend.RRset
+	pendingDeletion
+}
+
+// SetFinding sets why the record is kept or deleted.
+func (d *Candidate) SetFinding(f retention.Finding) {
+	// The strings can share the memory of a request.
+	f.Reason = strings.Clone(f.Reason)
+	f.Object, _ = claim.ParseRef(strings.Clone(f.Object.String()))
+	d.finding, d.isReplaced = f, d.Record.Replacement == retention.ReplacementRequested
+}
+
+// Zone returns the zone of the record.
+func (d *Candidate) Zone() zones.ViewZone { return d.viewZone }
+
+// Label returns the object for which the record was published, as external-dns has written it.
+func (d *Candidate) Label() string { return d.object }
+
+// newCandidate returns a candidate without RRsets. owner and object are the labels of its ownership record. The caller must hold mu.
+func (t *Tracker) newCandidate(key Key, at zones.ViewZone, owner, object string) *Candidate {
+	d := &Candidate{Key: key, viewZone: at, pendingDeletion: pendingDeletion{owner: owner, object: object}}
+	d.Record = retention.Record{
+		View: key.View, Name: key.Name, Type: key.Type, SetID: key.SetID,
+		HasOwnership: owner != "", RequestedAt: time.Unix(0, t.states.get(key).began),
+	}
+	d.Record.Object, _ = claim.ParseRef(object)
+	return d
+}
+
+func (d *Candidate) add(set *backend.RRset) {
+	d.rrsets = append(d.rrsets, set)
+	d.types = append(d.types, set.Type)
+	d.Record.Values = append(d.Record.Values, set.Values...)
+}
+
+// IsReplacedBy reports whether a record of the same name takes the place of the candidate. A name cannot have the same kind of record both
+// with and without a set identifier.
+func (d *Candidate) IsReplacedBy(typ, setID string) bool {
+	canBeSiblings := setID != d.SetID && setID != "" && d.SetID != ""
+	return (d.excludesType(typ) || typeGroup(typ) == d.Type) && !canBeSiblings
+}
+
+// excludesType reports whether the record cannot exist together with one of another type, because one of them is a CNAME.
+func (d *pendingDeletion) excludesType(typ string) bool {
+	return typ == endpoint.RecordTypeCNAME || slices.Contains(d.types, endpoint.RecordTypeCNAME)
+}
+
+// remaining returns the RRsets that the candidate has while it is kept.
+func (d *Candidate) remaining() (rrsets []*backend.RRset) {
+	for _, set := range d.rrsets {
+		rest := *set
+		rest.Values = d.finding.Remaining(set.Values)
+		if len(rest.Values) > 0 {
+			rrsets = append(rrsets, &rest)
+		}
+	}
+	return rrsets
+}

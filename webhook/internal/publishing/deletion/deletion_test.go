@@ -1,0 +1,158 @@
+package deletion
+
+import (
+	"errors"
+	"fmt"
+	"iter"
+	"log/slog"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/memory"
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+	"github.com/spokedns/spokedns/webhook/ownership"
+	"github.com/spokedns/spokedns/webhook/policy"
+)
+
+const publishedNames = 10
+
+func host(i int) string { return fmt.Sprintf("h%d.example.org", i) }
+
+// inputWith returns the input for a zone whose names were all published for ingress/shop/web.
+func inputWith(t *testing.T) (Input, *policy.Policy) {
+	t.Helper()
+	service, openErr := memory.New(memory.Config{Zones: []string{"example.org"}})
+	drop := policy.Rule{Match: policy.Match{IngressClasses: []string{"internal"}}, Action: policy.Drop}
+	rules, err := policy.New(policy.Config{Views: []policy.View{{Name: "public", Zones: []string{"example.org"}, Rules: []policy.Rule{drop}}}})
+	if err = errors.Join(openErr, err); err != nil {
+		t.Fatal(err)
+	}
+	const owner = "heritage=external-dns,external-dns/owner=me,external-dns/resource=ingress/shop/web"
+	for i := range publishedNames {
+		service.Put("example.org", backend.RRset{Key: backend.Key{Name: host(i), Type: "A"}, Values: []string{"10.0.0.1"}})
+		service.Put("example.org", backend.RRset{Key: backend.Key{Name: "a-" + host(i), Type: "TXT"}, Values: []string{owner}})
+	}
+	v := &zones.View{Name: "public", Zones: []string{"example.org"}, Backend: service}
+	in := Input{
+		Settings: Settings{Limit: Limit{Share: 0.5, Always: 2}, DeleteAfter: 30 * time.Second, KeepAddresses: time.Hour},
+		Registry: ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me"}),
+		Views:    &zones.Views{All: []*zones.View{v}, Names: []string{v.Name}, ByName: map[string]*zones.View{v.Name: v}},
+	}
+	labels := []string{"a", "b", "c", "d", "e"}
+	gauge := func(n int) *prometheus.GaugeVec {
+		return prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "gauge"}, labels[:n])
+	}
+	lister := zones.New(zones.Config{
+		Views: *in.Views, Registry: in.Registry, Log: slog.New(slog.DiscardHandler), Seen: func(*zones.Snapshot) {},
+		Metrics: &zones.Metrics{
+			Operations: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "counter"}, labels),
+			Duration:   prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "histogram"}, labels[:3]),
+			Records:    gauge(2), Zones: gauge(2), Degraded: gauge(2),
+		},
+	})
+	if in.Snapshot, err = lister.List(t.Context(), true); err != nil {
+		t.Fatal(err)
+	}
+	in.Zoning = lister.Zoning()
+	return in, rules
+}
+
+func TestEachCauseHasItsDelayAndLimit(t *testing.T) {
+	ingress := func(class string, targets ...string) *claim.Claim {
+		ref := claim.Ref{Kind: "ingress", Namespace: "shop", Name: "web"}
+		return &claim.Claim{Ref: ref, Hosts: []string{host(0)}, IngressClass: class, Targets: targets, Pending: targets == nil}
+	}
+	for name, c := range map[string]struct {
+		object           *claim.Claim
+		unwatched        bool
+		whyUnwatched     string
+		foreign, newZone bool
+		others           int // how many more names are not requested
+
+		cause       retention.Cause
+		delay       time.Duration
+		first, last Action // the action at the start, and two hours later
+	}{
+		"a rule drops the name": {
+			object: ingress("internal", "10.0.0.1"), cause: retention.ExcludedByRule, first: Delete, last: Delete,
+		},
+		"the object is deleted": {
+			cause: retention.NoObjectLeft, delay: 30 * time.Second, first: Wait, last: Delete,
+		},
+		"half of the names are deleted": {
+			others: 4, cause: retention.NoObjectLeft, delay: 30 * time.Second, first: Wait, last: Delete,
+		},
+		"most names are deleted": {
+			others: 5, cause: retention.NoObjectLeft, delay: 30 * time.Second, first: Block, last: Block,
+		},
+		"the CRD is missing": {
+			unwatched: true, cause: retention.DefinitionMissing, delay: 30 * time.Second, first: Wait, last: Delete,
+		},
+		"the object has no address": {
+			object: ingress("public"), cause: retention.ObjectIncomplete, delay: time.Hour, first: Wait, last: Delete,
+		},
+		"the object is filtered out": {
+			object: ingress("public", "10.0.0.1"), cause: retention.NotSelected, delay: 5 * time.Minute, first: Wait, last: Delete,
+		},
+		"no object can be read": {
+			unwatched: true, whyUnwatched: "forbidden", others: 9, cause: retention.Held, first: Keep, last: Keep,
+		},
+		"another program created the records": {
+			foreign: true, others: 9, cause: retention.OtherPublisher, first: Keep, last: Keep,
+		},
+		"the zone is new": {
+			newZone: true, cause: retention.NoObjectLeft, delay: 90 * time.Second, first: Wait, last: Wait,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			objects, tracker, start := claim.NewIndex(), NewTracker(), time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
+			if c.object != nil {
+				objects.Put(c.object)
+			}
+			objects.Watch("ingress", !c.unwatched, c.whyUnwatched)
+			in, rules := inputWith(t)
+			var requested []Key
+			if !c.foreign {
+				tracker.NoteExisting(in.Snapshot)
+			}
+			if c.newZone {
+				in.Zoning.Of[in.Zoning.Places[0]] = zones.Membership{Since: start}
+			}
+			for i := 1 + c.others; i < publishedNames; i++ {
+				requested = append(requested, Key{View: "public", Name: host(i), Type: "A"})
+			}
+			verdictAt := func(now time.Time) Verdict {
+				in.Now = now
+				candidates, err := tracker.Unrequested(in, requested, time.Time{})
+				for _, d := range candidates {
+					d.SetFinding(rules.InParts(policy.Facts{Claims: objects.Snapshot()}).Review(&d.Record, nil))
+				}
+				tracker.ReviewUnrequested(in, candidates)
+				tracker.DeletedBy(attempts(candidates), in.Snapshot)
+				if err != nil || len(tracker.Pending(now)) != 1+c.others {
+					t.Fatalf("%v; pending: %v", err, tracker.Pending(now))
+				}
+				return tracker.Pending(now)[0]
+			}
+			first, last := verdictAt(start), verdictAt(start.Add(2*time.Hour))
+			if first.Cause != c.cause || max(first.Until.Sub(start), 0) != c.delay || first.Action != c.first || last.Action != c.last {
+				t.Errorf("got the verdicts\n%+v\n%+v\nwant cause %v, delay %v, and actions %v and %v", first, last, c.cause, c.delay, c.first, c.last)
+			}
+		})
+	}
+}
+
+// attempts returns the changes with which external-dns deletes the candidates.
+func attempts(candidates []*Candidate) iter.Seq[Change] {
+	var changes []Change
+	for _, d := range candidates {
+		changes = append(changes, Change{ViewZone: d.viewZone, Key: d.rrsets[0].Key, Old: d.rrsets[0]})
+	}
+	return slices.Values(changes)
+}

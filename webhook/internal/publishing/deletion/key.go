@@ -1,0 +1,87 @@
+package deletion
+
+import (
+	"strings"
+
+	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+)
+
+// Key identifies the records of a view with one name, type and set identifier. Type can also be a typeGroup.
+type Key struct{ View, Name, Type, SetID string }
+
+// KeyOf returns the key of one RRset.
+func KeyOf(v *zones.View, k backend.Key) Key { return Key{v.Name, k.Name, k.Type, k.SetID} }
+
+// GroupOf returns the key that an RRset shares with the RRsets that can replace it: A, AAAA and CNAME have one key.
+func GroupOf(v *zones.View, k backend.Key) Key { return KeyOf(v, k).group() }
+
+func (k Key) group() Key { return Key{k.View, k.Name, typeGroup(k.Type), k.SetID} }
+
+// clone copies the strings of the key, so that they do not keep the much larger request in memory.
+func (k Key) clone() Key {
+	return Key{k.View, strings.Clone(k.Name), strings.Clone(k.Type), strings.Clone(k.SetID)}
+}
+
+// typeGroup returns "" for A, AAAA and CNAME, because one of them can replace another, and all other types unchanged.
+func typeGroup(typ string) string {
+	if zones.IsAddressOrCNAME(typ) {
+		return ""
+	}
+	return typ
+}
+
+// recordState is what the webhook remembers about the records of a Key, whose Type is a typeGroup.
+type recordState struct {
+	origins [3]origin // how each RRset of the group was created; see the method origin
+	types   uint8     // the RRsets of the group that the last Adjust requested; a bit for each indexOf
+	adjust  uint32    // the number of the last Adjust in which external-dns requested the record; 0 if it never did
+	began   int64     // when that Adjust began, in Unix nanoseconds
+}
+
+// origin returns the origin of the RRset with a type.
+func (s *recordState) origin(typ string) *origin { return &s.origins[indexOf(typ)] }
+
+// indexOf distinguishes the types of a typeGroup.
+func indexOf(typ string) int {
+	switch typ {
+	case endpoint.RecordTypeAAAA:
+		return 1
+	case endpoint.RecordTypeCNAME:
+		return 2
+	}
+	return 0
+}
+
+// recordStates has the states of all records, by their keys without the name, and then by name: there can be 100,000 names, but few views,
+// types and set identifiers. Keys are not replaced by hashes, because a collision could delete a record by mistake.
+type recordStates map[Key]map[string]*recordState
+
+// get returns the state of a record. For an unknown record, it returns an empty state without storing it.
+func (all recordStates) get(k Key) *recordState {
+	if state := all[Key{k.View, "", k.Type, k.SetID}][k.Name]; state != nil {
+		return state
+	}
+	return &recordState{}
+}
+
+// add returns the state of a record, and creates it if necessary. Then it clones the key, which may share the memory of a request.
+func (all recordStates) add(k Key) *recordState {
+	others := Key{k.View, "", k.Type, k.SetID}
+	state := all[others][k.Name]
+	if state != nil {
+		return state
+	}
+	state = &recordState{}
+	if all[others] == nil {
+		all[others.clone()] = map[string]*recordState{}
+	}
+	all[others][strings.Clone(k.Name)] = state
+	return state
+}
+
+func (all recordStates) remove(k Key) {
+	delete(all[Key{k.View, "", k.Type, k.SetID}], k.Name)
+}

@@ -1,0 +1,191 @@
+package deletion
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"iter"
+	"slices"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+	"github.com/spokedns/spokedns/webhook/ownership"
+)
+
+// maxDeletedRecords is the maximum size of Tracker.deletedFor.
+const maxDeletedRecords = 100_000
+
+// origin is how an existing record was created. If another external-dns has the same owner ID, ownership records cannot distinguish their
+// records, and each instance would delete the other's records. So external-dns may only delete a record that existed when the webhook first
+// read the zone, or that it has requested since.
+type origin uint8
+
+const (
+	originOther     origin = iota // created by another program, after the webhook first read the zone
+	originInitial                 // created before the webhook first read the zone
+	originRequested               // external-dns requested it
+	originManual                  // a user created it in place of a record that external-dns had requested
+)
+
+// NoteExisting stores the records of zones that the webhook reads for the first time.
+func (t *Tracker) NoteExisting(s *zones.Snapshot) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for i := range s.Contents {
+		content := &s.Contents[i]
+		zone := zoneKey{content.View.Name, content.Zone}
+		if t.readZones[zone] {
+			continue
+		}
+		t.readZones[zone] = true
+		for j := range content.RRsets {
+			r := &content.RRsets[j]
+			if zones.OwnerOf(r) != "" {
+				continue
+			}
+			if created := t.states.add(GroupOf(content.View, r.Key)).origin(r.Type); *created == originOther {
+				*created = originInitial
+			}
+		}
+	}
+}
+
+// NoteChanges stores the changes that were made. If a deleted record is created again, another program did that, unless external-dns
+// requests it.
+func (t *Tracker) NoteChanges(made iter.Seq[Change]) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for x := range made {
+		key := GroupOf(x.View, x.Key)
+		state := t.states.add(key)
+		created := state.origin(x.Key.Type)
+		if x.New != nil {
+			*created = originRequested
+			continue
+		}
+		if *created == originOther {
+			t.removedAt[key] = t.pending[key].offeredAt
+		}
+		if *created == originRequested {
+			if len(t.deletedFor) == maxDeletedRecords {
+				clear(t.deletedFor)
+			}
+			t.deletedFor[KeyOf(x.View, x.Key)] = x.Object
+		}
+		if *created = originOther; state.origins == [3]origin{} && state.adjust != t.adjusts {
+			t.states.remove(key)
+		}
+	}
+}
+
+// noteRequested stores which records external-dns requests in an Adjust. The caller must hold mu.
+func (t *Tracker) noteRequested(requested []Key, began time.Time) {
+	t.adjusts++
+	for _, key := range requested {
+		state := t.states.add(key.group())
+		if state.adjust != t.adjusts {
+			state.types = 0
+		}
+		state.types |= 1 << indexOf(key.Type)
+		*state.origin(key.Type), state.adjust, state.began = originRequested, t.adjusts, began.UnixNano()
+	}
+}
+
+// requests reports whether external-dns requested a record in its last Adjust. The caller must hold mu.
+func (t *Tracker) requests(key Key) bool { return t.states.get(key).adjust == t.adjusts }
+
+// requestsRRset is requests for a single type. The caller must hold mu.
+func (t *Tracker) requestsRRset(key Key) bool {
+	state := t.states.get(key.group())
+	return state.adjust == t.adjusts && state.types&(1<<indexOf(key.Type)) != 0
+}
+
+// originOf returns the origin of a record whose ownership record names object. If external-dns had deleted the record for the same object,
+// the record counts as restored from a backup, and not as created by another program.
+func (t *Tracker) originOf(v *zones.View, k backend.Key, object string) origin {
+	if deletedFor, deleted := t.deletedFor[KeyOf(v, k)]; deleted && object != "" && deletedFor == object {
+		return originRequested
+	}
+	return *t.states.get(GroupOf(v, k)).origin(k.Type)
+}
+
+// returnTime is the time in which another external-dns has certainly created a deleted record again.
+const returnTime = 15 * time.Minute
+
+// hasReturned reports whether a record of unknown origin is back shortly after its deletion. It then does not come from a backup, but from
+// a program that still wants it.
+func (r *review) hasReturned(key Key) bool {
+	_, removed := r.removedAt[key]
+	if removed {
+		r.removedAt[key] = r.Now
+	}
+	return removed
+}
+
+// NoteReplaced stores that a user has manually replaced a record of external-dns with the record k.
+func (t *Tracker) NoteReplaced(k Key) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	*t.states.add(k.group()).origin(k.Type) = originManual
+}
+
+// IsRequested reports whether external-dns requested a record, or one that can replace it, in its last Adjust.
+func (t *Tracker) IsRequested(k Key) bool {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	return t.requests(k.group())
+}
+
+// WasRequested reports whether external-dns has requested a record, and has not deleted it since.
+func (t *Tracker) WasRequested(k Key) bool { return t.hasOrigin(k, originRequested) }
+
+// IsForeign reports whether a record that exists now was created by another program, for example after external-dns had deleted its own.
+func (t *Tracker) IsForeign(k Key) bool { return t.hasOrigin(k, originOther) }
+
+func (t *Tracker) hasOrigin(k Key, o origin) bool {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	return *t.states.get(k.group()).origin(k.Type) == o
+}
+
+// CheckOrigin returns an error for the deletion of a record that external-dns has not created, but that has its owner ID. isReplaced
+// reports whether the name gets another record instead, such as an A record for a CNAME.
+func (t *Tracker) CheckOrigin(c Change, registry ownership.Registry, isReplaced func() bool) error {
+	if c.New != nil || c.Owner == "" || c.TakenOver {
+		return nil
+	}
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	created := t.originOf(c.View, c.Key, c.Object)
+	if created == originManual && isReplaced() {
+		return nil
+	}
+	if pending, known := t.pending[GroupOf(c.View, c.Key)]; known && created != originManual && pending.overridesOrigin(c.Key.Type) {
+		return nil
+	}
+	return created.deletionError(c.Owner, c.Object, registry.Elsewhere(c.Object))
+}
+
+// overridesOrigin reports whether package retention has decided to delete an RRset, although it knew the origin.
+func (d *pendingDeletion) overridesOrigin(typ string) bool {
+	return d.finding.MustGo() && slices.Contains(d.types, typ)
+}
+
+// deletionError returns why a record with that origin must not be deleted, or nil. elsewhere reports whether its object is outside the
+// namespace that external-dns reads.
+func (o origin) deletionError(owner, object string, elsewhere bool) error {
+	remedy := "restart this webhook"
+	switch {
+	case o == originRequested || o == originInitial && !elsewhere:
+		return nil
+	case o == originManual:
+		return errors.New("the record was replaced manually with one that external-dns had not published, " +
+			"and no object requests the name any more, so it is kept unchanged")
+	case elsewhere:
+		remedy = "start this webhook with --external-dns-namespace= (empty) until the record is deleted"
+	}
+	return fmt.Errorf("not deleted: another external-dns instance with the same owner ID %q created the record for %s. "+
+		"Give each instance its own --txt-owner-id. If there is only one instance, %s",
+		owner, cmp.Or(object, "an object that its ownership record does not name"), remedy)
+}

@@ -1,0 +1,70 @@
+package deletion
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+	"github.com/spokedns/spokedns/webhook/ownership"
+)
+
+// Refusal is the report about the blocked deletions in a zone.
+type Refusal struct {
+	View, Zone  string
+	Records     int
+	ByNamespace map[string]int
+	Message     string
+	First       bool // the last review had no Refusal for this zone
+}
+
+// Refusals returns the message of each current Refusal.
+func (t *Tracker) Refusals() []string {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	return slices.Sorted(maps.Values(t.limitMessages))
+}
+
+func (r *review) refusalIn(zone zones.ViewZone, candidates []*Candidate) (_ Refusal, found bool) {
+	refusal := Refusal{View: zone.View.Name, Zone: zone.Zone, ByNamespace: map[string]int{}}
+	var example *Candidate
+	for _, d := range candidates {
+		if r.verdict(d).isReportedAsBlocked() {
+			refusal.Records += len(d.rrsets)
+			refusal.ByNamespace[ownership.Namespace(d.object)] += len(d.rrsets)
+			if example == nil || d.finding.Cause == retention.NotSelected {
+				example = d
+			}
+		}
+	}
+	if example == nil || !r.sawDeletion {
+		return Refusal{}, false
+	}
+	refusal.First = r.limitMessages[zoneKey{refusal.View, refusal.Zone}] == ""
+	refusal.Message = fmt.Sprintf("refused to delete %d records in view %s, zone %s: that is more than %.0f%% of the records of owner %q%s. "+
+		"Example: %s: %s. If the deletion is intended, raise rails.maxDeleteShare until it is done",
+		refusal.Records, refusal.View, refusal.Zone, example.blockedShare*100, example.owner, namespaceList(refusal.ByNamespace),
+		example.Name, example.finding.Reason)
+	if r.DanglingFilter != "" && example.finding.Cause == retention.NotSelected {
+		refusal.Message = fmt.Sprintf("refused to delete %d records in view %s, zone %s%s, such as %s: %s",
+			refusal.Records, refusal.View, refusal.Zone, namespaceList(refusal.ByNamespace), example.Name, r.DanglingFilter)
+	}
+	return refusal, true
+}
+
+// maxNamed is the number of namespaces that namespaceList lists.
+const maxNamed = 5
+
+// namespaceList returns the namespaces of blocked deletions as a part of a message; "" if they are unknown.
+func namespaceList(namespaces map[string]int) string {
+	known := slices.DeleteFunc(slices.Sorted(maps.Keys(namespaces)), func(namespace string) bool { return namespace == "" })
+	if len(known) > maxNamed {
+		known = append(known[:maxNamed], fmt.Sprintf("%d more", len(known)-maxNamed))
+	}
+	if len(known) == 0 {
+		return ""
+	}
+	return ", for namespace " + strings.Join(known, ", ")
+}

@@ -1,0 +1,180 @@
+package deletion
+
+import (
+	"cmp"
+	"encoding/binary"
+	"hash/fnv"
+	"iter"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+)
+
+const (
+	// publishingTime is how long after a change of the configuration new records count as its result.
+	publishingTime = time.Hour
+	// revertTime is how long the limit does not apply to their withdrawal. Afterwards it protects them from a wrong drop rule.
+	revertTime = 30 * 24 * time.Hour
+	// maxRevertible is the largest number of hashes, so that they fit into a Lease.
+	maxRevertible = 10_000
+	hashSize      = 4
+)
+
+// Revertible are the records that changes of the configuration have published. The limit does not block their withdrawal by a later change.
+type Revertible struct {
+	Configuration string        `json:"configuration,omitempty"` // identifies that of the last synchronization
+	Previous      string        `json:"previous,omitempty"`      // identifies the one before it
+	ChangedAt     time.Time     `json:"changedAt,omitzero"`      // zero for the first configuration
+	Published     []Publication `json:"published,omitempty"`
+}
+
+// Publication is the names that one change has published in a zone.
+type Publication struct {
+	View      string    `json:"view"`
+	Zone      string    `json:"zone"`
+	ChangedAt time.Time `json:"changedAt"`
+	Previous  string    `json:"previous"` // identifies the configuration before the change
+	// Hashes has four bytes for each name, sorted. It is empty if there are too many names, and then stands for all of the zone.
+	Hashes []byte `json:"hashes,omitempty"`
+}
+
+// NoteConfiguration stores which configuration a synchronization has.
+func (t *Tracker) NoteConfiguration(id string, now time.Time) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	r := &t.revertible
+	if r.Configuration != "" && r.Configuration != id {
+		r.Previous, r.ChangedAt = r.Configuration, now
+	}
+	r.Configuration = id
+	r.Published = slices.DeleteFunc(r.Published, func(p Publication) bool { return now.Sub(p.ChangedAt) > revertTime })
+}
+
+// NotePlanned stores the new names among the changes of a zone. It reports whether Revertible may have changed.
+func (t *Tracker) NotePlanned(zone zones.ViewZone, changes iter.Seq[Change], snapshot *zones.Snapshot, now time.Time) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if now.Sub(t.revertible.ChangedAt) > publishingTime {
+		return false
+	}
+	hashes := map[uint32]bool{}
+	for c := range changes {
+		if c.New != nil && c.Old == nil && !hasGroup(snapshot, c) {
+			hashes[hashOf(GroupOf(c.View, c.Key))] = true
+		}
+	}
+	if len(hashes) > 0 {
+		t.revertible.add(zone.View.Name, zone.Zone, hashes)
+	}
+	return len(hashes) > 0
+}
+
+// hasGroup reports whether a new record only joins or replaces an existing one.
+func hasGroup(snapshot *zones.Snapshot, c Change) bool {
+	for _, existing := range snapshot.RRsets(c.View, c.Key.Name) {
+		if GroupOf(c.View, existing.Key) == GroupOf(c.View, c.Key) {
+			return true
+		}
+	}
+	return false
+}
+
+func hashOf(k Key) uint32 {
+	h := fnv.New32a()
+	_, _ = h.Write([]byte(k.Name + " " + k.Type + " " + k.SetID))
+	return h.Sum32()
+}
+
+// add adds hashes to the publication of the last change.
+func (r *Revertible) add(view, zone string, hashes map[uint32]bool) {
+	i := slices.IndexFunc(r.Published, func(p Publication) bool { return p.View == view && p.Zone == zone && p.ChangedAt.Equal(r.ChangedAt) })
+	switch {
+	case i < 0:
+		i = len(r.Published)
+		r.Published = append(r.Published, Publication{View: view, Zone: zone, ChangedAt: r.ChangedAt, Previous: r.Previous})
+	case len(r.Published[i].Hashes) == 0:
+		return
+	}
+	p := &r.Published[i]
+	maps.Copy(hashes, p.decode())
+	p.Hashes = nil // a copy that was returned may still be in use
+	for _, hash := range slices.Sorted(maps.Keys(hashes)) {
+		p.Hashes = binary.BigEndian.AppendUint32(p.Hashes, hash)
+	}
+	r.shrink()
+}
+
+// shrink discards the hashes of the largest publications until the others fit.
+func (r *Revertible) shrink() {
+	slices.SortStableFunc(r.Published, func(a, b Publication) int { return cmp.Compare(len(a.Hashes), len(b.Hashes)) })
+	size := 0
+	for i := range r.Published {
+		size += len(r.Published[i].Hashes)
+		if size > maxRevertible*hashSize {
+			r.Published[i].Hashes = nil
+		}
+	}
+}
+
+func (p *Publication) decode() map[uint32]bool {
+	hashes := map[uint32]bool{}
+	for rest := p.Hashes; len(rest) >= hashSize; rest = rest[hashSize:] {
+		hashes[binary.BigEndian.Uint32(rest)] = true
+	}
+	return hashes
+}
+
+// markReverted marks the candidates of a zone that an earlier configuration has published, and that the current one does not select.
+func (r *review) markReverted(candidates []*Candidate, zone zones.ViewZone) {
+	for _, p := range r.revertible.Published {
+		mayBeItsView := p.View == zone.View.Name || r.Views.ByName[p.View] == nil // it may have been renamed
+		if p.Zone != zone.Zone || !mayBeItsView || p.ChangedAt.Equal(r.revertible.ChangedAt) {
+			continue
+		}
+		hashes := p.decode()
+		for _, d := range candidates {
+			isUnselected := d.finding.Cause == retention.NotSelected && r.DanglingFilter == ""
+			isWithdrawn := d.finding.Cause == retention.ExcludedByRule || isUnselected
+			if isWithdrawn && (len(hashes) == 0 || hashes[hashOf(d.Key)]) {
+				d.isReverted, d.blockedShare, d.restoredShare = true, 0, 0
+			}
+		}
+	}
+}
+
+// Reverted returns policy.Facts.Reverted: whether a change has published a record, and the configuration is exactly as before that change.
+func (t *Tracker) Reverted() func(view, name, typ, setID string) bool {
+	byView := sync.OnceValue(func() map[string]map[uint32]bool {
+		hashes, current := map[string]map[uint32]bool{}, t.Revertible()
+		for _, p := range current.Published {
+			if p.Previous == current.Configuration {
+				merged := p.decode()
+				maps.Copy(merged, hashes[p.View])
+				hashes[p.View] = merged
+			}
+		}
+		return hashes
+	})
+	return func(view, name, typ, setID string) bool { return byView()[view][hashOf(Key{view, name, typ, setID})] }
+}
+
+// Revertible returns what must be stored for the next start.
+func (t *Tracker) Revertible() Revertible {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	stored := t.revertible
+	stored.Published = slices.Clone(stored.Published)
+	return stored
+}
+
+// RestoreRevertible continues with the state from before a restart, or of the previous leader.
+func (t *Tracker) RestoreRevertible(stored Revertible) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.revertible = stored
+	t.revertible.Published = slices.Clone(stored.Published)
+}

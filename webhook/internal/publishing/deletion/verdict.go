@@ -1,0 +1,126 @@
+package deletion
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/internal/decision/retention"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
+)
+
+// Action is what happens to a record that external-dns does not request.
+type Action int
+
+// The actions.
+const (
+	Keep   Action = iota // it is kept until the cause changes
+	Wait                 // it is kept until Verdict.Until
+	Block                // it is kept, because too many records would be deleted at once
+	Delete               // external-dns may delete it
+)
+
+// Verdict is the decision about a record at one time. Its Type is "" for A, AAAA and CNAME, which are decided together.
+type Verdict struct {
+	Key
+	retention.Finding
+	Action       Action
+	Since, Until time.Time // when the cause was first found, and when its delay ends; Until is zero if the delay never ends
+	Types        []string  // of the RRsets
+	IsReplaced   bool      // the name has, or is to get, another record in its place
+	IsAttempted  bool      // external-dns has requested the deletion
+	IsIgnored    bool      // external-dns could have deleted the record, and has not tried to
+
+	at time.Time
+}
+
+// BlockedAdvice follows the reason in the explanation of Block.
+const BlockedAdvice = ". The record is kept, because too many records would be deleted at once. " +
+	"If the deletion is intended, raise rails.maxDeleteShare"
+
+const policyAdvice = "Check its --policy: upsert-only and create-only never delete. Set --policy=sync, or delete the record by hand"
+
+// Explanation returns for users why the record still exists, and when it is deleted.
+func (v Verdict) Explanation() string {
+	switch {
+	case v.Action == Block:
+		return v.Reason + BlockedAdvice
+	case v.Action == Keep:
+		return v.Reason
+	case v.Action == Wait:
+		return fmt.Sprintf("%s. If that does not change, it is deleted at %s", v.Reason, zones.Stamp(v.Until))
+	case v.IsIgnored:
+		return fmt.Sprintf("%s, but external-dns does not delete its %s record. %s", v.Reason, strings.Join(v.Types, " and "), policyAdvice)
+	}
+	return v.Reason
+}
+
+// IsRecent reports whether another external-dns that shares the webhook may not have synchronized since the cause was found.
+func (v Verdict) IsRecent() bool { return v.at.Sub(v.Since) < otherInstanceGrace }
+
+// IsDelayed reports whether the delay has an end, and has not reached it.
+func (v Verdict) IsDelayed() bool { return v.at.Before(v.Until) }
+
+// IsLeftOver reports whether the rules do not allow the record, and it only exists because of the limit, or of external-dns.
+func (v Verdict) IsLeftOver() bool {
+	return v.MustGo() && (v.IsIgnored || v.Action == Block)
+}
+
+// isReportedAsBlocked reports whether a blocked deletion is worth an alert. It is not while the cause is recent and the delay is still
+// running, because the object may return.
+func (v Verdict) isReportedAsBlocked() bool {
+	return v.Action == Block && (!v.IsDelayed() || !v.IsRecent())
+}
+
+// pendingDeletion is why a record is not requested any more, and when external-dns may delete it.
+type pendingDeletion struct {
+	finding    retention.Finding
+	isReplaced bool     // see Verdict.IsReplaced
+	isReverted bool     // see markReverted
+	owner      string   // the owner ID in the ownership record
+	object     string   // the object for which the record was published, from the ownership record; "" if unknown
+	types      []string // the types of the RRsets; other RRsets of the same typeGroup can belong to another program
+
+	deleteAt      time.Time // when the delay ends; zero: the record is kept until the cause changes
+	newZone       string    // a message if the delay is longer, because the zone has just joined its view
+	restoredShare float64   // the blockedShare before the webhook's restart
+	progress
+}
+
+// progress is what has happened to a pending deletion since its cause was found.
+type progress struct {
+	since        time.Time // when the cause was first found
+	blockedShare float64   // the rails.maxDeleteShare that blocks the deletion; 0 if the deletion is not blocked
+	offeredAt    time.Time // when the record was first left out of a response, so that external-dns could delete it
+	attempted    bool      // external-dns has requested the deletion
+	announced    bool      // see Reviewed.First
+}
+
+// planTime is longer than external-dns needs between the response to an Adjust and its Apply.
+const planTime = 10 * time.Second
+
+// ignoredAt returns from when external-dns evidently does not delete the record, or zero if it has tried to, or had no opportunity.
+func (p *progress) ignoredAt() time.Time {
+	if p.offeredAt.IsZero() || p.attempted {
+		return time.Time{}
+	}
+	return p.offeredAt.Add(planTime)
+}
+
+func (d *pendingDeletion) verdict(key Key, now time.Time) Verdict {
+	v := Verdict{Key: key, Finding: d.finding, Action: Delete, Since: d.since, Until: d.deleteAt, at: now}
+	v.Types, v.IsReplaced, v.IsAttempted = d.types, d.isReplaced, d.attempted
+	v.Reason = cmp.Or(d.newZone, v.Reason)
+	v.IsIgnored = !d.ignoredAt().IsZero() && !now.Before(d.ignoredAt())
+	switch {
+	case v.IsIgnored: // the limit does not matter to an external-dns that never deletes
+	case d.blockedShare > 0:
+		v.Action = Block
+	case d.deleteAt.IsZero():
+		v.Action = Keep
+	case v.IsDelayed():
+		v.Action = Wait
+	}
+	return v
+}

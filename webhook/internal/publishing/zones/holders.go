@@ -1,0 +1,112 @@
+package zones
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/decision/exclusive"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
+)
+
+// HasOtherOwners reports whether a zone has an ownership record or a heartbeat of another cluster.
+func (s *Snapshot) HasOtherOwners() bool {
+	hasOtherCluster := func(l Content) bool { return l.Shared != nil && l.Shared.HasOtherClusters() }
+	return s.hasOtherOwner() || slices.ContainsFunc(s.Contents, hasOtherCluster)
+}
+
+func (r *Records) findOtherOwner() bool {
+	for i := range r.contents {
+		for j := range r.contents[i].RRsets {
+			if owner, found := r.ownerIn(&r.contents[i].RRsets[j]); found && owner != r.registry.Owner() {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// ownerIn returns the owner ID in an ownership record. It is "" if the record is encrypted with another key. Without any key, an encrypted
+// record is not found, because it may be ours.
+func (r *Records) ownerIn(text *backend.RRset) (owner string, found bool) {
+	owner = OwnerOf(text)
+	return owner, owner != "" || (r.registry.HasKey() && isEncrypted(text))
+}
+
+// Holders returns the clusters that have a name in a view. The caller sets IsOwn.
+func (s *Snapshot) Holders(v *View, host string) (holders []exclusive.Holder) {
+	if zone := s.SharedAt(v, host); zone != nil {
+		for _, c := range zone.Names[host].Clusters {
+			record := exclusive.Record{Key: backend.Key{Name: host}, View: v.Name, IsShared: true}
+			holders = append(holders, exclusive.Holder{Record: record, Owner: c.Cluster, Text: zone.Names[host].TextName(), Exists: true})
+		}
+		return holders
+	}
+	add := func(typ string, text *backend.RRset) {
+		owner, found := s.ownerIn(text)
+		key := backend.Key{Name: host, Type: typ, SetID: text.SetID}
+		if found && !slices.ContainsFunc(holders, func(h exclusive.Holder) bool { return h.Key == key }) {
+			holders = append(holders, exclusive.Holder{
+				Record: exclusive.Record{Key: key, View: v.Name, IsShared: owner == share.Owner},
+				Owner:  owner, Namespace: NamespaceOf(text), Text: text.Name, Exists: s.Has(v, host, typ),
+			})
+		}
+	}
+	for _, record := range s.RRsets(v, host) {
+		if text := s.OwnershipRecord(v, record.Key); text != nil && text != record {
+			add(record.Type, text)
+		}
+	}
+	// An ownership record is written before its record, and a cached listing can lack the record.
+	for _, typ := range exclusive.AddressTypes() {
+		for _, text := range s.RRsets(v, s.registry.TextName(host, typ)) {
+			add(typ, text)
+		}
+	}
+	return holders
+}
+
+// NamesByOwner returns how many names each owner ID has in a zone. A shared name counts for each of its clusters.
+func (s *Snapshot) NamesByOwner(l *Content) map[string]int {
+	counts := map[string]int{}
+	maps.Copy(counts, s.ownedNames()[l.ViewZone])
+	for _, name := range l.Shared.Names {
+		for _, c := range name.Clusters {
+			if c.Cluster != s.registry.Owner() { // Records contains this cluster's part
+				counts[c.Cluster]++
+			}
+		}
+	}
+	return counts
+}
+
+// countOwnedNames counts the names of each zone by their owner IDs.
+func (r *Records) countOwnedNames() map[ViewZone]map[string]int {
+	counts := map[ViewZone]map[string]int{}
+	for i := range r.contents {
+		counts[r.contents[i].ViewZone] = map[string]int{}
+	}
+	for l, record := range r.each() {
+		if owner := r.ownerOfRecord(l.View, record); owner != "" && r.isFirstOfOwner(l.View, record, owner) {
+			counts[l.ViewZone][owner]++
+		}
+	}
+	return counts
+}
+
+func (r *Records) ownerOfRecord(v *View, record *backend.RRset) string {
+	if OwnerOf(record) != "" {
+		return ""
+	}
+	return OwnerOf(r.OwnershipRecord(v, record.Key))
+}
+
+// isFirstOfOwner reports whether no earlier record of the same name has that owner.
+func (r *Records) isFirstOfOwner(v *View, record *backend.RRset, owner string) bool {
+	for _, other := range r.RRsets(v, record.Name) {
+		if other == record || r.ownerOfRecord(v, other) == owner {
+			return other == record
+		}
+	}
+	return false
+}

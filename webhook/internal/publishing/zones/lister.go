@@ -1,0 +1,388 @@
+// Package zones provides what is known about the zones of the views: which zones there are, their records and owners, and whether their DNS
+// servers respond.
+package zones
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
+	"github.com/spokedns/spokedns/webhook/ownership"
+	"github.com/spokedns/spokedns/webhook/zonesource"
+)
+
+// Content is one zone as its backend listed it.
+type Content struct {
+	ViewZone
+	Shared     *share.Zone                     // the complete listing, with the records of other clusters
+	RRsets     []backend.RRset                 // the records that external-dns receives
+	below      []string                        // the view's zones below this one, which have their own records
+	hasParent  bool                            // the view has a zone above this one
+	Failed     bool                            // the zone could not be listed; the records are those of the previous listing
+	LostLabels map[backend.Key]endpoint.Labels // of records whose ownership records another program has deleted
+	misnamed   misnamed
+
+	listed, selected []backend.RRset // before and after the domain filter of the view
+}
+
+// Config contains the settings and dependencies of a Lister.
+type Config struct {
+	Views Views
+	// Found returns the zones that views have in addition to those of the configuration, by the name of the view. It is nil if there are
+	// none.
+	Found    func() (map[string][]zonesource.Zone, error)
+	Registry ownership.Registry
+	Seen     func(*Snapshot) // is called with each new snapshot
+	// Foreign reports whether another program has created a record, which then never gets LostLabels; nil: this is unknown.
+	Foreign func(*View, backend.Key) bool
+	Log     *slog.Logger
+	Metrics *Metrics
+}
+
+// Lister lists the zones of the views, and keeps the last result.
+type Lister struct {
+	Config
+
+	listing     chan struct{}            // a semaphore: one goroutine lists at a time; guards activated and unread
+	activated   bool                     // a zoning has been activated
+	zoning      atomic.Pointer[Zoning]   // as of the last synchronization
+	last        atomic.Pointer[Snapshot] // nil before the first listing
+	unread      map[ViewZone]*Content    // the last listings of zones that cannot be read now
+	writes      atomic.Uint64            // the number of started and finished writes: earlier listings are outdated
+	running     atomic.Int32             // writes that are not done
+	outages     outages
+	probes      probes
+	degraded    degradedServers
+	listFailure listFailure
+
+	beforeReload atomic.Pointer[joinTimes] // see Succeed; nil once a zoning has been activated
+}
+
+// New returns a Lister that has not listed any zone yet.
+func New(c Config) *Lister {
+	z := &Lister{Config: c, listing: make(chan struct{}, 1)}
+	z.zoning.Store(static(c.Views.All))
+	return z
+}
+
+// Last returns the last snapshot, or nil before the first one.
+func (z *Lister) Last() *Snapshot { return z.last.Load() }
+
+// Zoning returns the zones of the views, as of the last synchronization.
+func (z *Lister) Zoning() *Zoning { return z.zoning.Load() }
+
+// Writing marks all snapshots as outdated, now and again when done is called after the last write.
+func (z *Lister) Writing() (done func()) {
+	z.writes.Add(1)
+	z.running.Add(1)
+	return func() {
+		z.writes.Add(1)
+		z.running.Add(-1)
+	}
+}
+
+// IsWriting reports whether a write has begun and is not done yet.
+func (z *Lister) IsWriting() bool { return z.running.Load() > 0 }
+
+// Changed reports whether a write may have changed zones since the snapshot was taken.
+func (z *Lister) Changed(since *Snapshot) bool { return since.writes != z.writes.Load() }
+
+// listFailure is the error because of which synchronizations of external-dns cannot start.
+type listFailure struct {
+	mu    sync.Mutex
+	why   error
+	since time.Time
+}
+
+// Begin lists all zones at the start of a synchronization. external-dns logs only the status of a failed request, so Notes reports the
+// error.
+func (z *Lister) Begin(ctx context.Context) (*Snapshot, error) {
+	s, err := z.List(ctx, true)
+	if isCanceled(ctx) {
+		return s, err // external-dns has disconnected
+	}
+	z.listFailure.mu.Lock()
+	defer z.listFailure.mu.Unlock()
+	switch {
+	case err == nil:
+		z.listFailure.why = nil
+	case backend.IsOutage(err): // outages reports it
+	default:
+		if z.listFailure.why == nil {
+			z.listFailure.since = time.Now()
+		}
+		z.listFailure.why = err
+	}
+	return s, err
+}
+
+// Current returns the last snapshot if nothing was written since, and lists the zones again otherwise. It always lists them if external-dns
+// does not read the zones itself. Errors are those of List.
+func (z *Lister) Current(ctx context.Context) (*Snapshot, error) {
+	if s := z.last.Load(); s != nil && !z.Changed(s) && !z.Registry.IgnoresZones() {
+		return s, nil
+	}
+	return z.List(ctx, false)
+}
+
+// Whole adds to a snapshot the zones that were skipped because they could not be read, if wanted selects them and they can be read now. It
+// is for changes that the webhook makes without external-dns, which gets these zones only in its next synchronization. The error contains
+// the zones that still cannot be read.
+func (z *Lister) Whole(ctx context.Context, s *Snapshot, wanted func(ViewZone) bool) (*Snapshot, error) {
+	var more []Content
+	for zone, m := range s.Zoning.Of {
+		if m.IsUnreadable() && wanted(zone) {
+			more = append(more, s.Zoning.content(zone))
+		}
+	}
+	round := newRound()
+	if slices.ContainsFunc(s.Contents, func(l Content) bool { return !l.Failed && wanted(l.ViewZone) }) {
+		round.markRead()
+	}
+	errs := make([]error, len(more))
+	eachZone(more, func(i int) {
+		if err := z.listOne(ctx, round, &more[i], false); err != nil {
+			more[i].Failed = true
+			errs[i] = fmt.Errorf("view %s: %w", more[i].View.Name, err)
+		}
+	})
+	more = slices.DeleteFunc(more, func(l Content) bool { return l.Failed })
+	if len(more) == 0 {
+		return s, errors.Join(errs...)
+	}
+	whole := &Snapshot{
+		writes:   s.writes,
+		Zoning:   s.Zoning,
+		ListedAt: s.ListedAt,
+		Contents: slices.Concat(s.Contents, more),
+		Sharing:  slices.Clip(s.Sharing),
+	}
+	for i := range whole.Contents[len(s.Contents):] {
+		if l := &whole.Contents[len(s.Contents)+i]; l.Shared.Shared() {
+			whole.Sharing = append(whole.Sharing, l)
+		}
+	}
+	whole.Records = recordsOf(whole.Contents, &z.Views, z.Registry)
+	return whole, errors.Join(errs...)
+}
+
+// List lists all zones. Concurrent calls wait for each other, because backends answer the second one from their caches. If some zones fail,
+// it returns the error and a snapshot of what is known, so that other views can continue; the snapshot is nil if nothing is known. With
+// renew, it also updates which zones the views have.
+func (z *Lister) List(ctx context.Context, renew bool) (*Snapshot, error) {
+	select {
+	case z.listing <- struct{}{}:
+		defer func() { <-z.listing }()
+	case <-ctx.Done():
+		return z.last.Load(), fmt.Errorf("view: wait for another list: %w", context.Cause(ctx))
+	}
+	next, last := &Snapshot{writes: z.writes.Load(), Zoning: z.zoning.Load(), ListedAt: time.Now()}, z.last.Load()
+	if renew = renew || !z.activated; renew {
+		found, err := z.find()
+		if err != nil {
+			return last, err
+		}
+		next.Zoning = found
+	}
+	for _, zone := range next.Zoning.Places {
+		next.Contents = append(next.Contents, next.Zoning.content(zone))
+	}
+	waits, err := z.listAll(ctx, next, last, renew)
+	if err != nil {
+		if next = next.completed(last); next != nil {
+			next.Records = recordsOf(next.Contents, &z.Views, z.Registry)
+		}
+		return next, err
+	}
+	next.skip(z.Views.All, waits)
+	z.assemble(next, last)
+	z.rememberUnread(next, last)
+	if last := z.zoning.Load(); renew && last != next.Zoning {
+		next.Zoning.joined(last, z.beforeReload.Load(), !z.activated, time.Now())
+	}
+	z.Seen(next)
+	z.checkPrefixes(ctx, next, last)
+	z.last.Store(next)
+	if renew {
+		z.activate(ctx, next.Zoning)
+		z.activated = true
+	}
+	return next, nil
+}
+
+// listAll lists every zone. With mayWait, a zone that cannot be read is skipped instead of returning an error, as long as another zone can
+// be read.
+func (z *Lister) listAll(ctx context.Context, s, last *Snapshot, mayWait bool) (waits map[ViewZone]string, err error) {
+	errs := make([]error, len(s.Contents))
+	stillDown := make([]string, len(s.Contents)) // why a zone is not even tried
+	why := make([]string, len(s.Contents))       // why a zone is skipped
+	var read atomic.Bool                         // at least one zone was read
+	before := z.zoning.Load()
+	mayWait = mayWait && !z.Registry.IgnoresZones() // with such a registry, external-dns would delete all records of a skipped zone
+	round := newRound()
+	eachZone(s.Contents, func(i int) {
+		l, m := &s.Contents[i], s.Zoning.Of[s.Contents[i].ViewZone]
+		if previous := last.At(l.ViewZone, i); previous != nil && previous.hasParent == l.hasParent {
+			l.Shared, l.RRsets, l.listed, l.selected = previous.Shared, previous.RRsets, previous.listed, previous.selected
+		}
+		waited := mayWait && before.Of[l.ViewZone].Waits != ""
+		if waited && z.outages.of(l.ViewZone) != nil {
+			if _, stillDown[i] = z.outages.reasonFor(l.ViewZone); stillDown[i] != "" {
+				l.Failed = true
+				return
+			}
+		}
+		isUnready := mayWait && m.Found != nil && m.Found.State == zonesource.Unready
+		mayStillHang := waited && !z.mayBeLate(l.ViewZone)
+		err := z.listOne(ctx, round, l, isUnready || mayStillHang)
+		if err == nil {
+			read.Store(true)
+			return
+		}
+		l.Failed = true
+		if mayWait && ctx.Err() == nil {
+			why[i] = m.reasonToSkip(err)
+		}
+		if why[i] == "" {
+			errs[i] = fmt.Errorf("view %s: %w", l.View.Name, err)
+		}
+	})
+	failed := slices.Clone(errs)
+	z.recordOutages(ctx, s, errs)
+	waits = map[ViewZone]string{}
+	for i, l := range s.Contents {
+		switch {
+		case stillDown[i] != "" && read.Load():
+			why[i] = stillDown[i]
+		case stillDown[i] != "":
+			errs[i] = fmt.Errorf("view %s: zone %s: %s", l.View.Name, l.Zone, stillDown[i])
+		case failed[i] != nil && mayWait && !z.Registry.Forgets() && read.Load() && ctx.Err() == nil:
+			why[i], errs[i] = errors.Unwrap(failed[i]).Error(), nil
+		}
+		if why[i] != "" {
+			waits[l.ViewZone] = why[i]
+		}
+	}
+	return waits, errors.Join(errs...)
+}
+
+// eachZone calls do with each index of contents, as InParallel does.
+func eachZone(contents []Content, do func(i int)) {
+	indexes := make([]int, len(contents))
+	for i := range indexes {
+		indexes[i] = i
+	}
+	InParallel(indexes, func(i int) *View { return contents[i].View }, do)
+}
+
+// listOne lists one zone of a round. With brief, it has only a few seconds for that, even if no other zone waits. The same applies during
+// an outage, when the listing can wait behind the retries of a write.
+func (z *Lister) listOne(ctx context.Context, round *round, l *Content, brief bool) error {
+	if z.mayBeLate(l.ViewZone) {
+		limited, cancel := round.withPatience(ctx, l.View, z.patienceWith(l.ViewZone))
+		defer cancel()
+		ctx = limited
+	}
+	if brief || z.outages.of(l.ViewZone) != nil {
+		limited, cancel := context.WithTimeout(ctx, unreadyTime)
+		defer cancel()
+		ctx = limited
+	}
+	start := time.Now()
+	err := parallel.Caught(func() error {
+		listed, err := l.View.Backend.List(ctx, l.Zone)
+		if err == nil {
+			z.read(l, listed)
+		}
+		return err
+	})()
+	err = classify(ctx, err)
+	switch {
+	case err == nil:
+	case errors.Is(context.Cause(ctx), errLate):
+		err = &backend.Error{Kind: backend.Temporary, Op: "list", Zone: l.Zone, Err: errLate}
+	case isCanceled(ctx):
+		return err
+	}
+	round.note(l.View, err)
+	if errors.Is(err, context.DeadlineExceeded) {
+		err = cmp.Or(z.outages.of(l.ViewZone), err)
+	}
+	z.Metrics.Operation(l.View, l.Zone, "list", time.Since(start), err)
+	return err
+}
+
+// Holds reports whether a name belongs to this zone, not to a zone below it. A backend without zone cuts lists the records of a child zone
+// in the parent zone, too.
+func (l *Content) Holds(name string) bool {
+	return !slices.ContainsFunc(l.below, func(child string) bool { return backend.InZone(name, child) })
+}
+
+// assemble sets the records that external-dns receives. If nothing has changed, they are the same object as before, so that callers can
+// compare pointers instead of records.
+func (z *Lister) assemble(next, last *Snapshot) {
+	changed := last == nil || len(last.Contents) != len(next.Contents)
+	if last == nil {
+		z.Metrics.Records.Reset() // the previous configuration may have had other zones
+	}
+	next.Records = recordsOf(next.Contents, &z.Views, z.Registry)
+	if last != nil {
+		next.reuseIndex(last.Records)
+	}
+	for i := range next.Contents {
+		l := &next.Contents[i]
+		before := last.At(l.ViewZone, i)
+		if before == nil {
+			before, changed = z.unread[l.ViewZone], true
+			z.Metrics.Records.WithLabelValues(l.View.Name, l.Zone).Set(float64(len(l.RRsets)))
+		}
+		if before != nil && sameSlice(l.RRsets, before.RRsets) && slices.Equal(l.below, before.below) {
+			l.LostLabels = before.LostLabels
+		} else {
+			if before != nil {
+				next.findLostLabels(l, before)
+				maps.DeleteFunc(l.LostLabels, func(k backend.Key, _ endpoint.Labels) bool { return z.Foreign != nil && z.Foreign(l.View, k) })
+			}
+			changed = true
+			z.Metrics.Records.WithLabelValues(l.View.Name, l.Zone).Set(float64(len(l.RRsets)))
+		}
+		if l.Shared.Shared() {
+			next.Sharing = append(next.Sharing, l)
+		}
+	}
+	if !changed {
+		next.Records = last.Records
+	}
+}
+
+// rememberUnread keeps the last listings of zones that cannot be read now. When they can be read again, findLostLabels compares them with
+// the new ones.
+func (z *Lister) rememberUnread(next, last *Snapshot) {
+	unread := map[ViewZone]*Content{}
+	for zone, m := range next.Zoning.Of {
+		if m.Waits == "" {
+			continue
+		}
+		if before := cmp.Or(last.At(zone, 0), z.unread[zone]); before != nil {
+			unread[zone] = before
+		}
+	}
+	z.unread = unread
+}
+
+// sameSlice reports whether two slices share their memory. Records are never modified, so both are equal then.
+func sameSlice[T any](a, b []T) bool {
+	return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0])
+}

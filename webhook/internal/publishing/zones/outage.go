@@ -1,0 +1,287 @@
+package zones
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/base/tlserror"
+)
+
+// outages tracks the DNS servers that do not respond. It logs each outage once, even if it affects several views, zones and
+// synchronizations, and once more when the server responds for every zone.
+type outages struct {
+	mu      sync.Mutex
+	current map[string]outage   // by server
+	results map[ViewZone]result // of the last request for each zone
+	unread  map[ViewZone]outage // zones that could not be listed for another reason
+}
+
+// result is the result of a request for a zone.
+type result struct {
+	unreachable []string // servers
+	time        time.Time
+	late        bool // since then, the other zones have stopped waiting for a listing
+}
+
+// isTroubled reports whether the next request will probably get no response either.
+func (r result) isTroubled() bool { return r.late || len(r.unreachable) > 0 }
+
+type outage struct {
+	since time.Time
+	why   error
+}
+
+func (o outage) String() string {
+	return "unreachable since " + Stamp(o.since)
+}
+
+// Stamp formats a time for messages.
+func Stamp(t time.Time) string { return t.UTC().Format(time.DateTime + " MST") }
+
+// note records the result of a request for a zone, and logs outages that have started or ended.
+func (o *outages) note(ctx context.Context, log *slog.Logger, zone ViewZone, err error, now time.Time) {
+	o.begin(ctx, log, zone, err, now)
+	o.end(ctx, log, now)
+}
+
+// begin records which servers responded for a zone, and logs new outages.
+func (o *outages) begin(ctx context.Context, log *slog.Logger, zone ViewZone, err error, now time.Time) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.current == nil {
+		o.current, o.results = map[string]outage{}, map[ViewZone]result{}
+	}
+	down := backend.UnreachableIn(err)
+	isInconclusive := err != nil && len(down) == 0 && backend.KindOf(err) == backend.Temporary
+	if isInconclusive {
+		last := o.results[zone]
+		last.late = last.late || errors.Is(err, errLate)
+		o.results[zone] = last
+		return
+	}
+	if backend.IsOutage(err) {
+		delete(o.unread, zone) // the outage is the more recent reason
+	}
+	for _, server := range slices.Sorted(maps.Keys(down)) {
+		previous, known := o.current[server]
+		// A server that restarts with an invalid certificate first does not respond at all.
+		hasNewReason := tlserror.Is(down[server]) && !tlserror.Is(previous.why)
+		if !known || hasNewReason {
+			o.current[server] = outage{cmp.Or(previous.since, now), down[server]}
+			log.WarnContext(ctx, "DNS server unreachable: its zones keep their records until it responds, and all other zones continue",
+				"server", server, "view", zone.View.Name, "error", down[server])
+		}
+	}
+	o.results[zone] = result{unreachable: slices.Sorted(maps.Keys(down)), time: now}
+}
+
+// listed records why a zone could not be listed although its servers respond, or that it could be.
+func (o *outages) listed(zone ViewZone, err error, now time.Time) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if err == nil || backend.IsOutage(err) {
+		delete(o.unread, zone)
+		return
+	}
+	if o.unread == nil {
+		o.unread = map[ViewZone]outage{}
+	}
+	since := now
+	if previous, again := o.unread[zone]; again {
+		since = previous.since
+	}
+	o.unread[zone] = outage{since, err}
+}
+
+// end logs the outages that are over.
+func (o *outages) end(ctx context.Context, log *slog.Logger, now time.Time) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if len(o.current) == 0 {
+		return
+	}
+	unreachable := map[string]bool{}
+	for _, a := range o.results {
+		for _, server := range a.unreachable {
+			unreachable[server] = true
+		}
+	}
+	for server, previous := range o.current {
+		if !unreachable[server] {
+			delete(o.current, server)
+			log.InfoContext(ctx, "server answers again", "server", server, "after", now.Sub(previous.since).Round(time.Second))
+		}
+	}
+}
+
+// recordOutages records the results of listing all zones. If several errors are about the same unreachable servers, it keeps only the
+// first.
+func (z *Lister) recordOutages(ctx context.Context, s *Snapshot, errs []error) {
+	now, reported, listings := time.Now(), map[string]bool{}, s.Contents
+	z.outages.only(s.Zoning.has)
+	for i, err := range errs {
+		if listings[i].Failed && (err == nil || isCanceled(ctx)) {
+			continue // the zone was skipped, or its listing was interrupted
+		}
+		z.outages.listed(listings[i].ViewZone, err, now)
+		z.outages.begin(ctx, z.Log, listings[i].ViewZone, err, now)
+		if backend.IsOutage(err) {
+			servers := strings.Join(slices.Sorted(maps.Keys(backend.UnreachableIn(err))), " ")
+			if reported[servers] {
+				errs[i] = nil
+			}
+			reported[servers] = true
+		}
+	}
+	z.outages.end(ctx, z.Log, now)
+}
+
+// only removes the zones that the views no longer have.
+func (o *outages) only(has func(ViewZone) bool) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	maps.DeleteFunc(o.results, func(zone ViewZone, _ result) bool { return !has(zone) })
+	maps.DeleteFunc(o.unread, func(zone ViewZone, _ outage) bool { return !has(zone) })
+}
+
+// of returns an error if the servers of a zone are known to be unreachable, and CheckServers will notice when they respond again.
+func (o *outages) of(zone ViewZone) error {
+	if _, probes := zone.View.Backend.(backend.Prober); !probes {
+		return nil
+	}
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	var errs []error
+	for _, server := range o.results[zone].unreachable {
+		down := &backend.Unreachable{Server: server, Err: o.current[server].why}
+		errs = append(errs, &backend.Error{Kind: backend.Temporary, Op: "list", Zone: zone.Zone, Err: down})
+	}
+	return errors.Join(errs...)
+}
+
+// unreadable is the prefix of a zone's state if its servers respond, but the zone cannot be listed.
+const unreadable = "unreadable since "
+
+// reasonFor returns since when and why a zone cannot be read, for messages.
+func (o *outages) reasonFor(zone ViewZone) (since, why string) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if failure, found := o.unread[zone]; found {
+		return unreadable + Stamp(failure.since), failure.why.Error()
+	}
+	var reasons []string
+	first := outage{}
+	for _, server := range slices.Sorted(maps.Keys(o.unreachableFor(zone))) {
+		current := o.current[server]
+		if first.why == nil || current.since.Before(first.since) {
+			first = current
+		}
+		reasons = append(reasons, current.why.Error())
+	}
+	if first.why == nil {
+		return "", ""
+	}
+	return first.String(), strings.Join(reasons, "; ")
+}
+
+// unreachableFor returns the servers that did not respond to the last request for a zone. It adds the servers that have become unreachable
+// for another zone of the same view since that request.
+func (o *outages) unreachableFor(zone ViewZone) map[string]bool {
+	unreachable := map[string]bool{}
+	for other, a := range o.results {
+		for _, server := range a.unreachable {
+			if other == zone || other.View == zone.View && o.current[server].since.After(o.results[zone].time) {
+				unreachable[server] = true
+			}
+		}
+	}
+	return unreachable
+}
+
+// notes returns a message for each outage.
+func (o *outages) notes() []string {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	var notes []string
+	for _, server := range slices.Sorted(maps.Keys(o.current)) {
+		notes = append(notes, fmt.Sprintf("DNS server %s is %s: its zones keep their records until it responds, and all other zones continue: %v",
+			server, o.current[server], o.current[server].why))
+	}
+	return notes
+}
+
+// unreadNotes returns a message for each zone that cannot be read although its servers respond.
+func (o *outages) unreadNotes() (unread []string) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for zone, failure := range o.unread {
+		unread = append(unread, fmt.Sprintf("view %s, zone %s cannot be read since %s, so its records stay as they are: %v",
+			zone.View.Name, zone.Zone, Stamp(failure.since), failure.why))
+	}
+	slices.Sort(unread)
+	return unread
+}
+
+// isTroubled reports whether a zone is late, or has an unreachable server.
+func (o *outages) isTroubled(zone ViewZone) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.results[zone].isTroubled()
+}
+
+// zonesOf returns the zones of a view for which a request has been made, in random order.
+func (o *outages) zonesOf(v *View) (troubled, others []ViewZone) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for zone, last := range o.results {
+		switch {
+		case zone.View != v:
+		case last.isTroubled():
+			troubled = append(troubled, zone)
+		default:
+			others = append(others, zone)
+		}
+	}
+	return troubled, others
+}
+
+// Answered records the result of a change, if a server is unreachable. It returns the error to report, see classify.
+func (z *Lister) Answered(ctx context.Context, zone ViewZone, err error) error {
+	err = classify(ctx, err)
+	if backend.IsOutage(err) {
+		z.outages.note(ctx, z.Log, zone, err, time.Now())
+	}
+	return err
+}
+
+// Trouble returns since when and why a zone cannot be read, for messages.
+func (z *Lister) Trouble(zone ViewZone) (since, why string) { return z.outages.reasonFor(zone) }
+
+// Notes returns a message for each problem with the zones.
+func (z *Lister) Notes() (notes []string) {
+	if last := z.last.Load(); last != nil {
+		for i := range last.Contents {
+			if l := &last.Contents[i]; l.misnamed.records > 0 {
+				notes = append(notes, fmt.Sprintf("view %s, zone %s: %s", l.View.Name, l.Zone, l.misnamed))
+			}
+		}
+	}
+	z.listFailure.mu.Lock()
+	defer z.listFailure.mu.Unlock()
+	if z.listFailure.why != nil {
+		notes = append(notes, fmt.Sprintf("changes have been paused since %s, because a zone cannot be read: %v",
+			Stamp(z.listFailure.since), z.listFailure.why))
+	} else {
+		notes = append(notes, z.outages.unreadNotes()...)
+	}
+	return append(append(notes, z.outages.notes()...), z.degradedNotes()...)
+}

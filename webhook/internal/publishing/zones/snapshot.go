@@ -1,0 +1,68 @@
+package zones
+
+import (
+	"slices"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
+)
+
+// Snapshot contains the records of all zones at one moment.
+type Snapshot struct {
+	*Records
+
+	writes   uint64 // the number of started and finished writes before it was taken
+	Zoning   *Zoning
+	ListedAt time.Time
+	Contents []Content
+	Sharing  []*Content // zones with names that several clusters publish
+}
+
+// SharedAt returns the zone in which several clusters publish a name of a view, or nil if there is none.
+func (s *Snapshot) SharedAt(v *View, host string) *share.Zone {
+	for _, l := range s.Sharing {
+		if l.View == v && l.Shared.Names[host] != nil {
+			return l.Shared
+		}
+	}
+	return nil
+}
+
+// skip removes the zones that could not be listed, and records the reasons.
+func (s *Snapshot) skip(views []*View, why map[ViewZone]string) {
+	s.Zoning = s.Zoning.withWaiting(views, why)
+	s.Contents = slices.DeleteFunc(s.Contents, func(l Content) bool { return why[l.ViewZone] != "" })
+}
+
+// completed takes the zones that could not be listed from the last snapshot. The result is sufficient to compare changes with, but not to
+// decide about records.
+func (s *Snapshot) completed(last *Snapshot) *Snapshot {
+	if last == nil {
+		return nil
+	}
+	for i := range s.Contents {
+		if l := &s.Contents[i]; l.Failed {
+			if before := last.At(l.ViewZone, i); before != nil {
+				l.Shared, l.RRsets = before.Shared, before.RRsets
+			}
+		}
+	}
+	return s
+}
+
+// At returns the listing of a zone, or nil if there is none. index is where to look first, because a zone usually has the same index in
+// successive snapshots.
+func (s *Snapshot) At(p ViewZone, index int) *Content {
+	if s == nil {
+		return nil
+	}
+	if index < len(s.Contents) && s.Contents[index].ViewZone == p {
+		return &s.Contents[index]
+	}
+	for i := range s.Contents {
+		if s.Contents[i].ViewZone == p {
+			return &s.Contents[i]
+		}
+	}
+	return nil
+}

@@ -1,0 +1,269 @@
+// Package ready finds the Services of a cluster that have ready endpoints, by watching its EndpointSlices.
+package ready
+
+import (
+	"context"
+	"log/slog"
+	"maps"
+	"net/http"
+	"sync"
+	"time"
+	"unique"
+
+	"k8s.io/client-go/rest"
+
+	"github.com/spokedns/spokedns/listwatch"
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/internal/decision/health"
+)
+
+const collection = "/apis/discovery.k8s.io/v1/endpointslices"
+
+// maxUnused is how many Services without an EndpointSlice are always kept in memory. An object may still refer to a deleted Service, which
+// is Down, unlike a Service that has never existed.
+const maxUnused = 10000
+
+// Services knows which Services have ready endpoints. It is safe for concurrent use.
+type Services struct {
+	api      *listwatch.Client
+	log      *slog.Logger
+	onChange func() // called when a Service has become ready, or is no longer
+
+	mu          sync.Mutex
+	slices      map[key]endpointSlice
+	services    map[key]*service
+	knownSince  time.Time // since when the EndpointSlices are known; zero: they are unknown
+	err         error     // why they are unknown, if that has been logged
+	deniedSince time.Time // since when the permission to read them is missing; zero: it is granted
+}
+
+// deniedGrace is how long the permission to read EndpointSlices can be missing by accident, for example during an upgrade of a chart.
+const deniedGrace = 15 * time.Second
+
+// key is the name of a Service or an EndpointSlice.
+type key struct{ namespace, name string }
+
+// endpointSlice is what is stored of an EndpointSlice.
+type endpointSlice struct {
+	service key
+	ready   bool // it has a ready endpoint. Kubernetes includes unready pods if the Service has publishNotReadyAddresses
+}
+
+// service is a Service that has, or had, EndpointSlices.
+type service struct {
+	health.Tracker
+	slices, ready int       // number of EndpointSlices, and of those with a ready endpoint
+	notifyAt      time.Time // when onChange is called, because the Service has recovered
+}
+
+// New returns Services without any information. Run reads it.
+func New(cfg *rest.Config, log *slog.Logger, onChange func()) (*Services, error) {
+	api, err := listwatch.New(cfg)
+	if err != nil {
+		return nil, err
+	}
+	return &Services{api: api, log: log, onChange: onChange, services: map[key]*service{}}, nil
+}
+
+// Run watches the EndpointSlices until the context ends.
+func (s *Services) Run(ctx context.Context) {
+	listwatch.Follow(ctx, listwatch.Following{List: s.list, Watch: s.watch, Failed: s.failed})
+}
+
+// State returns the health of the healthiest Service behind a host of an object. Objects without Services are always Up. A Service without
+// EndpointSlices is Up after a while, because otherwise a cluster that other clusters have excluded would stay excluded forever.
+func (s *Services) State(c *claim.Claim, host string, ttl time.Duration) health.State {
+	refs := c.ServicesOf(host)
+	if c.NoBackend {
+		return health.Unchecked
+	}
+	if len(refs) == 0 {
+		return health.Up
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.knownSince.IsZero() {
+		if s.treatsAllAsReady() {
+			return health.Up
+		}
+		return health.Unknown
+	}
+	now, states := time.Now(), make([]health.State, len(refs))
+	var withoutSlices health.Tracker
+	withoutSlices.Record(true, s.knownSince)
+	for i, ref := range refs {
+		svc := s.services[key{ref.Namespace, ref.Name}]
+		if svc == nil {
+			states[i] = withoutSlices.State(now, s.knownSince, ttl)
+		} else if states[i] = svc.State(now, s.knownSince, ttl); states[i] == health.Recovering {
+			s.scheduleNotification(svc, now, svc.InUseAt(ttl))
+		}
+	}
+	return health.Best(states)
+}
+
+// treatsAllAsReady reports whether all Services count as ready, because the permission to read EndpointSlices has always been missing.
+func (s *Services) treatsAllAsReady() bool {
+	return s.slices == nil && !s.deniedSince.IsZero() && time.Since(s.deniedSince) >= deniedGrace
+}
+
+// Unknown returns why the health of Services is unknown, and the consequences; "" if it is known.
+func (s *Services) Unknown() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch {
+	case s.err == nil:
+		return ""
+	case s.treatsAllAsReady():
+		return "EndpointSlices cannot be read, so rules with ready: true treat every object as ready; allow get, list and watch of " +
+			"endpointslices.discovery.k8s.io: " + s.err.Error()
+	}
+	return "EndpointSlices cannot be read at the moment, so rules with ready: true keep the published records: " + s.err.Error()
+}
+
+// scheduleNotification calls onChange at the time at which a recovered Service is in use again.
+func (s *Services) scheduleNotification(svc *service, now, inUseAt time.Time) {
+	if !svc.notifyAt.After(now) || inUseAt.Before(svc.notifyAt) {
+		svc.notifyAt = inUseAt
+		time.AfterFunc(inUseAt.Sub(now), s.onChange)
+	}
+}
+
+// list implements List of listwatch.Following.
+func (s *Services) list(ctx context.Context) (string, error) {
+	found := map[key]endpointSlice{}
+	version, err := s.api.List(ctx, collection, nil, func(read listwatch.Decode) error {
+		k, slice, err := decodeSlice(read)
+		if err == nil {
+			found[k] = slice
+		}
+		return err
+	})
+	if err != nil {
+		return "", err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, svc := range s.services {
+		svc.slices, svc.ready = 0, 0
+	}
+	s.slices = found
+	for _, slice := range found {
+		s.count(slice, 1)
+	}
+	s.listed()
+	return version, nil
+}
+
+// watch implements Watch of listwatch.Following.
+func (s *Services) watch(ctx context.Context, version string, opened func()) (string, error) {
+	onOpen := func() {
+		opened()
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if s.knownSince.IsZero() {
+			s.listed()
+		}
+		if len(s.services) > 2*len(s.slices)+maxUnused {
+			maps.DeleteFunc(s.services, func(_ key, svc *service) bool { return svc.slices == 0 })
+		}
+	}
+	return s.api.Watch(ctx, collection, nil, version, onOpen, func(kind string, read listwatch.Decode) {
+		k, slice, err := decodeSlice(read)
+		if err != nil {
+			s.log.WarnContext(ctx, "unreadable change of an EndpointSlice", "object", k.namespace+"/"+k.name, "error", err)
+			return
+		}
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		old, existed := s.slices[k]
+		if existed {
+			s.count(old, -1)
+		}
+		if kind == "DELETED" {
+			delete(s.slices, k)
+		} else {
+			s.slices[k] = slice
+			s.count(slice, 1)
+		}
+		oldChanged := existed && s.updateHealth(old.service)
+		if s.updateHealth(slice.service) || oldChanged {
+			s.onChange()
+		}
+	})
+}
+
+// count adds n to the numbers of EndpointSlices of a Service.
+func (s *Services) count(slice endpointSlice, n int) {
+	svc := s.services[slice.service]
+	if svc == nil {
+		svc = &service{}
+		s.services[slice.service] = svc
+	}
+	if svc.slices += n; slice.ready {
+		svc.ready += n
+	}
+}
+
+// listed updates all Services after the EndpointSlices were listed, or the watch has continued.
+func (s *Services) listed() {
+	s.err, s.deniedSince = nil, time.Time{}
+	if s.knownSince.IsZero() {
+		s.knownSince = time.Now()
+	}
+	changed := false
+	for k := range s.services {
+		changed = s.updateHealth(k) || changed
+	}
+	if changed {
+		s.onChange()
+	}
+}
+
+// updateHealth records whether a Service has ready endpoints now, and reports whether this has changed.
+func (s *Services) updateHealth(k key) bool {
+	svc := s.services[k]
+	return svc != nil && svc.Record(svc.ready > 0, time.Now())
+}
+
+// failed makes the health of all Services unknown, unless the interruption was brief.
+func (s *Services) failed(err error, brief bool) {
+	if brief {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !listwatch.Refused(err, http.StatusForbidden) {
+		s.deniedSince = time.Time{}
+	} else if s.deniedSince.IsZero() {
+		s.deniedSince = time.Now()
+		time.AfterFunc(deniedGrace, s.onChange)
+	}
+	if s.knownSince = (time.Time{}); s.err == nil {
+		s.log.Warn("EndpointSlices cannot be read: rules with ready: true keep the published records", "error", err,
+			"needed", "get, list and watch of endpointslices.discovery.k8s.io")
+	}
+	s.err = err
+}
+
+func decodeSlice(read listwatch.Decode) (key, endpointSlice, error) {
+	var object struct {
+		Metadata struct {
+			Name      string            `json:"name"`
+			Namespace string            `json:"namespace"`
+			Labels    map[string]string `json:"labels"`
+		} `json:"metadata"`
+		Endpoints []struct {
+			Conditions struct {
+				Ready *bool `json:"ready"`
+			} `json:"conditions"`
+		} `json:"endpoints"`
+	}
+	err := read(&object)
+	namespace := unique.Make(object.Metadata.Namespace).Value()
+	slice := endpointSlice{service: key{namespace, object.Metadata.Labels["kubernetes.io/service-name"]}}
+	for _, e := range object.Endpoints {
+		slice.ready = slice.ready || e.Conditions.Ready == nil || *e.Conditions.Ready
+	}
+	return key{namespace, object.Metadata.Name}, slice, err
+}

@@ -1,0 +1,13 @@
+// Package simulation tests the whole webhook with random configurations and random histories of objects, reloads and outages. It has only
+// tests.
+//
+// Each history runs the real server and the sources, registry and planner of external-dns, with an API server and zones in memory, in
+// simulated time. The rules are not implemented a second time: the expected records follow from the settled state, which is what a new
+// webhook publishes in empty zones. The files fleet*_test.go have a second kind of history, with several clusters on the same zones.
+//
+//	go test ./webhook/internal/simulation                              the histories of make test
+//	go test ./webhook/internal/simulation -first=5000 -histories=100   the histories of other seeds
+//	go test ./webhook/internal/simulation -first=5042 -histories=1 -trace   one history, with the webhook's log and all changes of zones
+//
+// A seed determines the history and the jitter of retries, but not the order of goroutines or of maps.
+package simulation

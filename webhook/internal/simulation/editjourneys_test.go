@@ -1,0 +1,177 @@
+package simulation
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/view"
+)
+
+// classRule is the index of the public view's rule for the class nginx.
+const classRule = 2
+
+// commit applies workingSetup with some changes in a new pod, and waits.
+func (r *editRun) commit(ctx context.Context, edits ...func(*config.File)) {
+	f := must(fileOf(workingSetup()))
+	for _, edit := range edits {
+		edit(f)
+	}
+	must(0, r.apply(ctx, f, byRestart))
+	r.settle(ctx)
+}
+
+func withClasses(classes ...string) func(*config.File) {
+	return func(f *config.File) { f.Views[0].Rules[classRule].Match.IngressClasses = classes }
+}
+
+func withFirstRule(view int, rule policy.Rule) func(*config.File) {
+	return func(f *config.File) { f.Views[view].Rules = slices.Insert(f.Views[view].Rules, 0, rule) }
+}
+
+// change changes the object of a host.
+func (r *editRun) change(host string, edit func(*object)) {
+	o := moment{world: r.world}.requesting(host)[0]
+	edit(&o)
+	r.world = r.world.after(step{Put: &o}, 0)
+	r.setWorld(r.world)
+}
+
+func (r *editRun) wantAnswer(t *testing.T, when string, at name, want ...string) {
+	t.Helper()
+	if got := r.network.servers[at.server].records().at(at.host).values(); !slices.Equal(got, want) {
+		t.Errorf("%s: %s on server %d has %v, want %v", when, at.host, at.server, got, want)
+	}
+}
+
+func hubAddresses() []string { return []string{"2001:db8::10", "203.0.113.10"} }
+
+func TestHeldNamesCanBeRemovedOnPurpose(t *testing.T) {
+	withWorkingSetup(t, func(ctx context.Context, t *testing.T, r *editRun) {
+		other := name{publicServer, "without-address.example.org"}
+		r.commit(ctx, withClasses("traefik"))
+		r.commit(ctx, withClasses("haproxy"))
+		r.wantAnswer(t, "after two edits and restarts", name{publicServer, www}, hubAddresses()...)
+
+		r.change(www, func(o *object) { o.Class = "nginx-internal" })
+		r.settle(ctx)
+		r.wantAnswer(t, "its Ingress has become internal", name{publicServer, www})
+		r.wantAnswer(t, "another Ingress has become internal", other, hubAddresses()...)
+
+		drop := policy.Rule{Match: policy.Match{Hosts: []string{other.host, "not-allowed.example.org"}}, Action: policy.Drop}
+		r.commit(ctx, withClasses("haproxy"), withFirstRule(0, drop))
+		r.wantAnswer(t, "with a drop rule", other)
+		if notes := r.webhook.Current().Provider().Notes(); len(notes) > 0 {
+			t.Errorf("nothing is held, but the notes are %q", notes)
+		}
+	})
+}
+
+func TestANewLeaderHoldsNamesThatItCannotReadAtFirst(t *testing.T) {
+	withWorkingSetup(t, func(ctx context.Context, t *testing.T, r *editRun) {
+		denied := &fault{forbidden, "ingress"}
+		r.world = r.world.after(step{Begin: denied}, 0)
+		r.setWorld(r.world)
+		r.commit(ctx, withClasses("ngnix"), func(f *config.File) {
+			f.Server.Lease = "leader"
+			f.Views[0].Rules[5].Match.Labels = map[string]string{"dsn": "public"}
+		})
+		r.world = r.world.after(step{End: denied}, 0)
+		r.settle(ctx)
+		notes := strings.Join(r.webhook.Current().Provider().Notes(), "\n")
+		if changes := r.takeChanges(); len(changes) > 0 || !strings.Contains(notes, "ngnix") || !strings.Contains(notes, "dsn=") {
+			t.Errorf("the changes are %v, and the notes %q", changes, notes)
+		}
+	})
+}
+
+func TestPublishedNamesAreStoredBeforeTheyAreWritten(t *testing.T) {
+	withWorkingSetup(t, func(ctx context.Context, t *testing.T, r *editRun) {
+		var atFirstWrite string
+		r.network.changed = func(_ int, before, after records) {
+			r.api.mu.Lock()
+			defer r.api.mu.Unlock()
+			if atFirstWrite == "" && len(after) > len(before) {
+				atFirstWrite = fmt.Sprint(r.api.leases)
+			}
+		}
+		r.commit(ctx, withClasses("nginx*"))
+		if !strings.Contains(atFirstWrite, `"hashes"`) {
+			t.Errorf("the Lease is %s", atFirstWrite)
+		}
+	})
+}
+
+func TestTheLimitOnlySparesWhatAnEditHasPublished(t *testing.T) {
+	withWorkingSetup(t, func(ctx context.Context, t *testing.T, r *editRun) {
+		const host = "app1.example.org"
+		r.commit(ctx, withClasses("nginx*"))
+		r.commit(ctx, withClasses("nginx*"))
+		r.wantAnswer(t, "the rule is too wide", name{publicServer, host}, hubAddresses()...)
+
+		r.commit(ctx, withFirstRule(1, policy.Rule{Match: policy.Match{Kinds: []string{"ingress"}}, Action: policy.Drop}))
+		r.wantAnswer(t, "the rule is corrected", name{publicServer, host})
+		r.wantAnswer(t, "the same commit drops most internal names", name{internalServer, host}, "10.1.0.1")
+	})
+}
+
+func TestAMisspelledNamespaceRemovesNothing(t *testing.T) {
+	withWorkingSetup(t, func(ctx context.Context, t *testing.T, r *editRun) {
+		r.commit(ctx, func(f *config.File) { f.ExternalDNS.Namespace, f.Filters.Namespaces = "aa", []string{"aa"} })
+		if changes := r.takeChanges(); len(changes) > 0 {
+			t.Error(changes)
+		}
+	})
+}
+
+func TestAPausedNameKeepsManualChanges(t *testing.T) {
+	withWorkingSetup(t, func(ctx context.Context, t *testing.T, r *editRun) {
+		const host = "mail.example.org"
+		public, internal := name{publicServer, host}, name{internalServer, host}
+		site := r.world.addresses["site"]
+		r.change(host, func(o *object) {
+			o.Annotations = map[string]string{string(newerPrefix) + "webhook-pause": "incident 17"}
+		})
+		r.synchronizeAfter(ctx, 5*time.Second)
+		manual := backend.RRset{Key: backend.Key{Name: host, Type: "A"}, TTL: time.Minute, Values: []string{"10.9.9.9"}}
+		r.network.servers[internalServer].Put(parentZone, manual)
+		r.world = r.world.after(step{Move: &move{"site", []string{"93.184.216.99"}}}, 0)
+		r.change(host, func(o *object) { o.Addresses = []string{"10.1.0.2"} })
+		r.settle(ctx)
+		r.wantAnswer(t, "the object has a new address", internal, "10.9.9.9")
+		r.wantAnswer(t, "the site has a new address", public, site...)
+		r.wantAnswer(t, "it is not paused", name{publicServer, "vpn.example.org"}, "93.184.216.99", "v=spf1 -all")
+
+		r.change(host, func(o *object) { o.Addresses = nil })
+		r.commit(ctx)
+		r.wantAnswer(t, "the object has no address", internal, "10.9.9.9")
+		for _, n := range r.webhook.Current().Provider().Explain(host) {
+			if n.State != view.Held || !strings.Contains(n.Why, `webhook-pause "incident 17"`) {
+				t.Errorf("view %s: the name is %s: %s", n.View, n.State, n.Why)
+			}
+		}
+
+		r.change(host, func(o *object) { o.Addresses, o.Labels = []string{"10.1.0.2"}, map[string]string{"managed": "dns"} })
+		r.settle(ctx)
+		r.wantAnswer(t, "the public view excludes it", public)
+		r.wantAnswer(t, "the public view excludes it", internal, "10.9.9.9")
+
+		r.network.servers[internalServer].Remove(parentZone, manual.Key)
+		r.settle(ctx)
+		r.wantAnswer(t, "the record is deleted by hand", internal)
+		manual.Type, manual.Values = "CNAME", []string{"status.example.net"}
+		r.network.servers[internalServer].Put(parentZone, manual)
+		r.settle(ctx)
+		r.wantAnswer(t, "the record is replaced by hand", internal, manual.Values...)
+
+		r.change(host, func(o *object) { o.Annotations = nil })
+		r.synchronizeAfter(ctx, 5*time.Second, 5*time.Second, 5*time.Second)
+		r.wantAnswer(t, "the annotation is removed", internal, "10.1.0.2")
+	})
+}

@@ -1,0 +1,637 @@
+package simulation
+
+import (
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/view"
+)
+
+// exception is a situation in which properties are not meant to hold for a name.
+type exception struct {
+	name       string // as in docs/design/simulation.md
+	properties []property
+	applies    func(*run, name) bool
+}
+
+// exceptions returns all intended exceptions.
+func exceptions() []exception {
+	return []exception{
+		{"held or refused name", []property{noMemory}, (*run).isHeld},
+		{"held or refused name", []property{noMemory, excludedWins, noEffect, independence}, (*run).isHeldAfterEdit},
+		{"held or refused name", []property{truthful}, (*run).wasJustHeld},
+		{"held or refused name", []property{noLeak, truthful}, (*run).isJustRefused},
+		{"held or refused name", []property{noEffect}, (*run).hasJustMovedWhileRefused},
+		{"deletion that is not allowed", []property{noMemory, noEffect, independence, inAddresses, excludedWins}, (*run).isBlocked},
+		{"deletion that is not allowed", []property{noMemory, noEffect, independence, inAddresses, excludedWins}, (*run).isKeptByPolicy},
+		{"incomplete object", []property{noMemory, excludedWins}, (*run).isIncomplete},
+		{"incomplete object", []property{truthful}, (*run).wasJustIncomplete},
+		{"incomplete object", []property{noGap}, (*run).isDroppedBesideIncomplete},
+		{"incomplete object", []property{noGap}, (*run).lostForLong},
+		{"incomplete object", []property{noGap}, (*run).hasRouterWithoutTarget},
+		{"incomplete object", []property{noEffect, truthful}, (*run).hasLostExcludedAddress},
+		{"no ownership records", []property{noEffect}, (*run).mayBeRecordOfExcluded},
+		{"no ownership records", []property{noGap}, (*run).mayBeRecordOfDropped},
+		{"no ownership records", []property{truthful}, (*run).mayBeUnmanaged},
+		{"no ownership records", []property{noMemory}, (*run).mayBeRecordOfRefused},
+		{"kept name follows its target", []property{noLeak, truthful}, (*run).followsTarget},
+		{"kept name follows its target", []property{noLeak, truthful}, (*run).hasJustMovedWithTarget},
+		{"deletions without limits", []property{noGap}, (*run).emptiesZones},
+		{"parent zone rejects a deletion", []property{ownershipIntact}, (*run).isLeftInParentZone},
+		{"partly known object", []property{noGap, noLeak, truthful, noEffect, independence}, (*run).hasUnreadableObjects},
+		{"partly known object", []property{noEffect}, (*run).hasSeveralUnknownAddresses},
+		{"partly known object", []property{noEffect}, (*run).getsNoDefaultTarget},
+		{"partly known object", []property{truthful}, (*run).hasJustChangedPods},
+		{"partly known object", []property{noGap}, (*run).isUntraceable},
+		{"former objects", []property{noGap, noLeak, truthful, noEffect}, (*run).restartedWhileBehind},
+		{"former objects", []property{noGap, noLeak, truthful}, (*run).reloadedWithFormerObjects},
+		{"former objects", []property{noLeak, truthful}, (*run).reloadedWhileBehind},
+		{"former objects", []property{noLeak, truthful}, (*run).hasLastAddressOfTarget},
+		{"former objects", []property{noLeak, truthful}, (*run).hasAddressOfChangedService},
+		{"former objects", []property{noGap}, (*run).isDroppedBeforeItsSuccessor},
+		{"filtered object", []property{truthful}, (*run).mayBeJustFiltered},
+		{"contested name", []property{noGap, noMemory, truthful}, (*run).hasYoungerOwner},
+		{"contested name", []property{noLeak}, withoutDroppedAddress((*run).hasYoungerOwner)},
+		{"contested name", []property{noEffect, independence}, (*run).isContested},
+		{"record of another program", []property{noMemory, noEffect, independence}, (*run).hasForeignRecord},
+		{"record of another program", []property{noMemory, noEffect, independence, inAddresses}, (*run).isRestoredWithoutObject},
+		{"record of another program", []property{excludedWins}, (*run).isRestoredAgain},
+		{"conflicting records", []property{noMemory}, (*run).hasAliasConflict},
+		{"conflicting records", []property{inAddresses, noGap, noMemory, truthful, noEffect, independence}, (*run).hasMixedSetIDs},
+		{"conflicting records", []property{noLeak}, withoutDroppedAddress((*run).hasMixedSetIDs)},
+		{"conflicting records", []property{noMemory, truthful, noEffect, independence}, (*run).hasSeveralCNAMEs},
+		{"conflicting records", []property{noLeak}, withoutDroppedAddress((*run).hasSeveralCNAMEs)},
+		{"recovering address", []property{noLeak}, withoutDroppedAddress((*run).hasUnreadyObjects)},
+		{"recovering address", []property{truthful, noEffect, independence}, (*run).isRecovering},
+		{"filtered object", []property{noEffect}, (*run).hasUnknownFilter},
+	}
+}
+
+// exception returns the name of an exception that applies now, or "". The caller must hold mu.
+func (r *run) exception(p property, at name) string {
+	for _, e := range exceptions() {
+		if slices.Contains(e.properties, p) && e.applies(r, at) {
+			return e.name
+		}
+	}
+	return ""
+}
+
+// withoutDroppedAddress limits an exception to the choice between objects that the view publishes.
+func withoutDroppedAddress(applies func(*run, name) bool) func(*run, name) bool {
+	return func(r *run, at name) bool {
+		isOfDropped := func(value string) bool { return r.isOnlyOfDroppedObjects(at, value) }
+		return applies(r, at) && !slices.ContainsFunc(r.recordsAt(at, r.elapsed()).values(), isOfDropped)
+	}
+}
+
+// isOnlyOfDroppedObjects reports whether objects of a name have had an address, and the view has always dropped them.
+func (r *run) isOnlyOfDroppedObjects(at name, address string) (found bool) {
+	for _, m := range r.moments[:r.now+1] {
+		for _, o := range m.requesting(at.host) {
+			if !slices.Contains(o.Addresses, address) {
+				continue
+			}
+			isDropped := slices.ContainsFunc(m.wanted.states[at].Dropped, func(ref claim.Ref) bool { return ref.Name == o.Name })
+			isExcluded := o.Excluded && r.excludesOn(at.server)
+			if !isDropped && !isExcluded {
+				return false
+			}
+			found = true
+		}
+	}
+	return found
+}
+
+// requesting returns the objects of a moment that may request a host.
+func (m moment) requesting(host string) []object {
+	return slices.DeleteFunc(slices.Clone(m.objects), func(o object) bool { return !slices.Contains(o.hosts(), host) })
+}
+
+// lacksAddress reports whether an object has no address, or not that of all its Gateways.
+func (m moment) lacksAddress(o object, host string) bool {
+	isLost := func(ref reference) bool {
+		hasNoListener := ref.gateway == "outer" && host == parentZone
+		isRejected := m.lost(o.Name+"/"+ref.gateway) || !slices.Contains(m.inStatus(o), ref)
+		return m.lost(ref.gateway) || m.lacks(ref.gateway) || isRejected || hasNoListener
+	}
+	return len(o.Addresses)+len(o.Gateways) == 0 || m.lost(o.Name) || slices.ContainsFunc(o.references(), isLost)
+}
+
+// lately reports whether something is true of a moment whose effects may last until now: it is recent, or has ended within this time.
+func (r *run) lately(within time.Duration, is func(moment) bool) bool {
+	first := r.seen
+	for first > 0 && r.moments[r.seen].start-r.moments[first].start < within {
+		first--
+	}
+	return slices.ContainsFunc(r.moments[first:r.now+1], is)
+}
+
+// isExplainedAs reports whether a running webhook gives a name a certain state.
+func (r *run) isExplainedAs(at name, is func(view.Name) bool) bool {
+	return slices.ContainsFunc(r.replicas, func(webhook *replica) bool {
+		return is(webhook.explain(r.moments[len(r.moments)-1].config, at.server, at.host)) ||
+			is(webhook.explain(r.moments[r.now].config, at.server, at.host))
+	})
+}
+
+// isHeld reports whether a new webhook holds or refuses the name, too. Unlike the running webhook, it has no records to keep.
+func (r *run) isHeld(at name) bool { return r.moments[r.now].holds(at) }
+
+// isHeldAfterEdit reports whether a name is held because a reloaded rule selects no object. TestEditsKeepAllProperties checks that hold.
+func (r *run) isHeldAfterEdit(at name) bool {
+	wasReloaded := slices.ContainsFunc(r.moments[:r.now+1], func(m moment) bool { return m.Reload != nil })
+	return wasReloaded && r.isExplainedAs(at, func(n view.Name) bool { return strings.Contains(n.Why, "selects no object") })
+}
+
+func (r *run) wasJustHeld(at name) bool {
+	return r.lately(0, func(m moment) bool { return m.holds(at) })
+}
+
+func (m moment) holds(at name) bool {
+	state := m.actual.states[at]
+	return state.State == view.Held || state.State == view.Refused
+}
+
+// hasLastAddressOfTarget reports whether a name has the last address of a target, because the target's object is missing, has lost its
+// address or cannot be read. A new webhook would hold the name, or use the target's current address.
+func (r *run) hasLastAddressOfTarget(at name) bool {
+	now, values := r.moments[r.now], r.recordsAt(at, r.elapsed()).values()
+	state := now.actual.states[at]
+	for target, settings := range now.config.Targets {
+		kind, source := settings.Follows()
+		if source == nil || !strings.Contains(state.Decision+state.Why, " "+target) {
+			continue
+		}
+		hadAddress := func(m moment) bool { return slices.Contains(values, m.addresses[source.Name][0]) }
+		denied := fault{forbidden, strings.Replace(kind, "gateway", "parent", 1)}
+		isUnknown := func(m moment) bool {
+			return m.lacks(source.Name) || m.lost(source.Name) || m.faults[denied] || m.has(apiDown)
+		}
+		if r.lately(0, isUnknown) && slices.ContainsFunc(r.moments[:r.now+1], hadAddress) {
+			return true
+		}
+	}
+	return false
+}
+
+// isUntraceable reports whether nothing connects a record with its object: the name comes from a template, external-dns does not report the
+// object, and no ownership record names it.
+func (r *run) isUntraceable(at name) bool {
+	hasMoved := func(o object) bool {
+		return slices.ContainsFunc(r.moments[:r.now], func(earlier moment) bool {
+			return slices.ContainsFunc(earlier.requesting(at.host), func(old object) bool { return old.Namespace != o.Namespace })
+		})
+	}
+	return r.lately(0, func(m moment) bool {
+		return slices.ContainsFunc(m.requesting(at.host), func(o object) bool {
+			return o.Templated && m.lacksAddress(o, at.host) && (r.Installation.NoRegistry || hasMoved(o))
+		})
+	})
+}
+
+// isJustRefused reports whether the DNS service refuses a name, and a change of its objects has not been synchronized yet. The name can get
+// the new address of its object at once, and external-dns may only report the other objects.
+func (r *run) isJustRefused(at name) bool {
+	return r.seen < r.now && r.lately(0, func(m moment) bool { return slices.ContainsFunc(m.requesting(at.host), object.isRefusedByService) })
+}
+
+// hasJustMovedWhileRefused reports whether an object that the DNS service refuses has got other addresses. The name only gets them if no
+// other object requests it.
+func (r *run) hasJustMovedWhileRefused(at name) bool {
+	changed := r.moments[r.now].Put
+	if changed == nil || !changed.isRefusedByService() {
+		return false
+	}
+	hadOthers := func(o object) bool { return o.Name == changed.Name && !slices.Equal(o.Addresses, changed.Addresses) }
+	return slices.ContainsFunc(r.moments[r.now-1].requesting(at.host), hadOthers)
+}
+
+// hasJustChangedPods reports whether the pods of a name have changed within server.maxWait. The webhook does not watch them.
+func (r *run) hasJustChangedPods(at name) bool {
+	podsAt := func(i int) []object {
+		return slices.DeleteFunc(r.moments[i].requesting(at.host), func(o object) bool { return o.Kind != "pod" })
+	}
+	for i := r.now; i > 0 && r.elapsed()-r.moments[i].start < r.Installation.MaxWait+r.reactionTime(); i-- {
+		if !slices.EqualFunc(podsAt(i), podsAt(i-1), func(a, b object) bool { return reflect.DeepEqual(a, b) }) {
+			return true
+		}
+	}
+	return false
+}
+
+// hasOnlyDroppedAddresses reports whether a view drops one object of a name, and all others lack their addresses.
+func (r *run) hasOnlyDroppedAddresses(at name) bool {
+	return r.lately(0, func(m moment) bool { return len(m.wanted.states[at].Dropped) > 0 && !m.actual.records[at].hasAddress() })
+}
+
+// mayBeRecordOfDropped reports whether only a dropped object has an address for a name, and nothing shows that its records are another's.
+func (r *run) mayBeRecordOfDropped(at name) bool {
+	return r.Installation.NoRegistry && r.hasOnlyDroppedAddresses(at)
+}
+
+// isDroppedBesideIncomplete reports whether a change has excluded one object of a name, while all others lack their addresses.
+func (r *run) isDroppedBesideIncomplete(at name) bool {
+	hasChanged := r.lately(0, func(m moment) bool { return m.Put != nil || m.Reload != nil || m.Restore != nil || m.Move != nil })
+	return hasChanged && r.hasOnlyDroppedAddresses(at)
+}
+
+// hasSeveralUnknownAddresses reports whether the webhook cannot tell which addresses are those of an excluded object.
+func (r *run) hasSeveralUnknownAddresses(at name) bool {
+	return r.lately(0, func(m moment) bool {
+		unknown := slices.DeleteFunc(m.requesting(at.host), func(o object) bool { return !r.hasUnknownAddresses(o) })
+		return len(unknown) > 1 && slices.ContainsFunc(unknown, func(o object) bool { return o.Excluded })
+	})
+}
+
+// getsNoDefaultTarget reports whether external-dns merges a DNSEndpoint without targets with an excluded one, and so adds no default.
+func (r *run) getsNoDefaultTarget(at name) bool {
+	return r.lately(0, func(m moment) bool {
+		all := slices.DeleteFunc(m.requesting(at.host), func(o object) bool { return o.Kind != "crd" })
+		return slices.ContainsFunc(all, r.hasUnknownAddresses) && slices.ContainsFunc(all, func(o object) bool { return o.Excluded })
+	})
+}
+
+// mayBeUnmanaged reports whether nothing shows that a record which external-dns does not delete is one of its own.
+func (r *run) mayBeUnmanaged(at name) bool {
+	forgets := func(m moment) bool {
+		return m.Restart || m.Reload != nil || m.Restore != nil || m.has(apiDown, serverDown)
+	}
+	return r.Installation.NoRegistry && r.isKeptByPolicy(at) && slices.ContainsFunc(r.moments[:r.now+1], forgets)
+}
+
+func (r *run) isBlocked(at name) bool {
+	return r.isExplainedAs(at, func(n view.Name) bool { return n.DeletionBlocked })
+}
+
+// isKeptByPolicy reports whether a name has a record that the --policy of external-dns does not allow to delete or to change.
+func (r *run) isKeptByPolicy(at name) bool {
+	if r.Installation.deletes() {
+		return false
+	}
+	actual, want := r.network.servers[at.server].records().at(at.host), r.moments[r.now].actual.records[at]
+	needsDeletion := slices.ContainsFunc(actual, func(existing backend.RRset) bool {
+		return !slices.ContainsFunc(want, func(wanted backend.RRset) bool { return wanted.Key == existing.Key })
+	})
+	return needsDeletion || (r.Installation.Policy == "create-only" && len(actual) > 0)
+}
+
+// isIncomplete reports whether a name was published, and one of its objects lacks an address, a Gateway or its class.
+func (r *run) isIncomplete(at name) bool {
+	return r.isIncompleteAt(r.moments[r.now], at)
+}
+
+// wasJustIncomplete reports whether a name was incomplete at a moment that the webhook may still treat as current.
+func (r *run) wasJustIncomplete(at name) bool {
+	return r.lately(0, func(m moment) bool { return r.isIncompleteAt(m, at) })
+}
+
+func (r *run) isIncompleteAt(m moment, at name) bool {
+	return len(r.timelines[at]) > 0 && slices.ContainsFunc(m.requesting(at.host), func(o object) bool {
+		excluded := o.Excluded && r.excludesOn(at.server) && !r.hasUnknownFilter(at)
+		lacksClass := o.Kind == "ingress" && (m.has(classMissing) || m.lacks(o.Class))
+		return !excluded && (m.lacksAddress(o, at.host) || lacksClass)
+	})
+}
+
+// followsTarget reports whether a kept name has the address of a target, which is the case if none of its values belongs to an object.
+func (r *run) followsTarget(at name) bool {
+	timeline := r.timelines[at]
+	existed := len(timeline) > 1 && timeline[len(timeline)-2].records.hasAddress()
+	reloaded := slices.ContainsFunc(r.recent()[1:], func(m moment) bool { return m.Reload != nil })
+	unsettled := func(m moment) bool {
+		return !m.actual.records[at].hasAddress() || !reloaded && m.actual.states[at].Decision != r.moments[r.now].actual.states[at].Decision
+	}
+	if !existed || !slices.ContainsFunc(r.recent(), unsettled) && !r.isIncomplete(at) {
+		return false
+	}
+	values := r.recordsAt(at, r.elapsed()).values()
+	return !slices.ContainsFunc(r.moments, func(m moment) bool {
+		return slices.ContainsFunc(m.objects, func(o object) bool {
+			return slices.ContainsFunc(o.Addresses, func(address string) bool { return slices.Contains(values, address) })
+		})
+	})
+}
+
+// hasJustMovedWithTarget reports whether the last change of a name only replaced the addresses of a target by its new ones, before the
+// first synchronization after a reload.
+func (r *run) hasJustMovedWithTarget(at name) bool {
+	timeline := r.timelines[at]
+	isReloaded := slices.ContainsFunc(r.recent()[1:], func(m moment) bool { return m.Reload != nil })
+	if !isReloaded || len(timeline) < 2 {
+		return false
+	}
+	isFrom := func(source string, c change) bool {
+		isOther := func(value string) bool {
+			return !r.lately(0, func(m moment) bool { return slices.Contains(m.addresses[source], value) })
+		}
+		return c.records.hasAddress() && !slices.ContainsFunc(c.records.values(), isOther)
+	}
+	return slices.ContainsFunc(infrastructure(world{config: r.moments[r.now].config}), func(source string) bool {
+		return isFrom(source, timeline[len(timeline)-2]) && isFrom(source, timeline[len(timeline)-1])
+	})
+}
+
+// lostForLong reports whether an address has been lost for longer than rails.keepAddresses.
+func (r *run) lostForLong(at name) bool {
+	isLost := func(m moment) bool { return m.actual != m.wanted && !m.actual.records[at].hasAddress() }
+	first := slices.IndexFunc(r.recent(), isLost)
+	if first < 0 {
+		return false
+	}
+	first += r.seen
+	for first > 0 && (isLost(r.moments[first-1]) || !r.moments[first-1].wasSeen) && slices.ContainsFunc(r.moments[:first], isLost) {
+		first--
+	}
+	return r.elapsed()-r.moments[first].start >= r.file(r.Config).Rails.KeepAddresses-r.reactionTime()
+}
+
+// mayBeJustFiltered reports whether external-dns filters objects, and an object of a name has changed its labels, annotations
+// or class in about the last minute.
+func (r *run) mayBeJustFiltered(at name) bool {
+	in := r.Installation
+	for i := 1; i <= r.now && in.LabelFilter+in.AnnotationFilter+strings.Join(in.IngressClasses, "") != ""; i++ {
+		m := r.moments[i]
+		changed := func(o object) bool {
+			same := maps.Equal(o.Labels, m.Put.Labels) && maps.Equal(o.Annotations, m.Put.Annotations) && o.Class == m.Put.Class
+			return o.Name == m.Put.Name && !same
+		}
+		recently := m.Put != nil && r.elapsed()-m.start < time.Minute+r.reactionTime()+recoveryTime
+		staysDecided := len(m.requesting(at.host)) > 1 || in.FiltersUnknown
+		if recently && staysDecided && slices.ContainsFunc(r.moments[i-1].requesting(at.host), changed) {
+			return true
+		}
+	}
+	return false
+}
+
+// contests reports whether several namespaces request an exclusive name: it belongs to the one that has published it first.
+func (r *run) contests(m moment, host string) bool {
+	all := m.requesting(host)
+	isIgnored := r.Exclusion == byRefusal || (r.Exclusion == byLabelFilter && !r.Installation.FiltersUnknown)
+	all = slices.DeleteFunc(all, func(o object) bool { return o.Excluded && isIgnored })
+	return m.config.Names.Exclusive && slices.ContainsFunc(all, func(o object) bool {
+		return o.Namespace != all[0].Namespace || (o.Kind == "pod") != (all[0].Kind == "pod") // external-dns reports pods without a namespace
+	})
+}
+
+func (r *run) isContested(at name) bool {
+	return r.lately(0, func(m moment) bool { return r.contests(m, at.host) })
+}
+
+// hasYoungerOwner reports whether a name is contested, and its history can give it another owner than the oldest object, whom a new webhook
+// chooses.
+func (r *run) hasYoungerOwner(at name) bool {
+	now := r.moments[r.now].wanted.states[at]
+	differs := func(m moment) bool {
+		then := m.wanted.states[at]
+		return len(m.faults) > 0 || m.Reload != nil || !slices.Equal(then.Denied, now.Denied) || then.Object != now.Object
+	}
+	hasPod := slices.Contains(r.Installation.Sources, "pod") // its age is unknown
+	return r.isContested(at) && (hasPod || slices.ContainsFunc(r.moments[:r.now+1], differs))
+}
+
+// hasForeignRecord reports whether another program has a record at a name, beside which external-dns does not create a wanted one.
+func (r *run) hasForeignRecord(at name) bool {
+	return slices.ContainsFunc(r.foreign, func(f foreignRecord) bool {
+		isObstructed := func(wanted backend.RRset) bool {
+			return f.Type != "TXT" || wanted.Type == "TXT" || wanted.Type == "CNAME"
+		}
+		return f.Server == at.server && f.Host == at.host && slices.ContainsFunc(r.moments[r.now].actual.records[at], isObstructed)
+	})
+}
+
+// isRestoredWithoutObject reports whether a backup has brought back a record whose object no longer requests it. The webhook cannot tell it
+// from the record of another external-dns with the same owner ID, and says so.
+func (r *run) isRestoredWithoutObject(at name) bool {
+	isRestored := func(m moment) bool { return m.Restore != nil && m.Restore.Server == at.server }
+	return slices.ContainsFunc(r.moments[:r.now+1], isRestored) && r.isExplainedAs(at, func(n view.Name) bool {
+		return strings.Contains(n.Why, "with the same owner ID")
+	})
+}
+
+// isRestoredAgain reports whether a second restore has brought back a record, as another external-dns would.
+func (r *run) isRestoredAgain(at name) bool {
+	restores := slices.DeleteFunc(slices.Clone(r.moments[:r.now+1]), func(m moment) bool { return m.Restore == nil })
+	return len(restores) > 1 && r.isRestoredWithoutObject(at)
+}
+
+// hasUnknownFilter reports whether a name has an object that external-dns filters out, and the configuration does not say so.
+func (r *run) hasUnknownFilter(at name) bool {
+	return r.Installation.FiltersUnknown && r.Exclusion == byLabelFilter && r.hasExcludedObject(at)
+}
+
+// mayBeRecordOfExcluded reports whether a name has an excluded object, and nothing shows whether its records are that object's.
+func (r *run) mayBeRecordOfExcluded(at name) bool {
+	return r.Installation.NoRegistry && r.hasExcludedObject(at)
+}
+
+// mayBeRecordOfRefused reports whether a name is held for a refused object, because nothing shows whether its records are that object's.
+func (r *run) mayBeRecordOfRefused(at name) bool {
+	return r.Installation.NoRegistry && r.isExplainedAs(at, func(n view.Name) bool { return n.State == view.Held && len(n.Denied) > 0 })
+}
+
+func (r *run) hasExcludedObject(at name) bool {
+	return r.lately(0, func(m moment) bool {
+		return slices.ContainsFunc(m.requesting(at.host), func(o object) bool { return o.Excluded })
+	})
+}
+
+// hasLostExcludedAddress reports whether an object of a name has lost the address by which a rule excludes it.
+func (r *run) hasLostExcludedAddress(at name) bool {
+	return r.Exclusion == byAddressRule && r.lately(0, func(m moment) bool {
+		return slices.ContainsFunc(m.requesting(at.host), func(o object) bool { return o.Excluded && m.lost(o.Name) })
+	})
+}
+
+// hasRouterWithoutTarget reports whether a router has lost its annotation target, and is therefore decided like one that never had it.
+func (r *run) hasRouterWithoutTarget(at name) bool {
+	return r.lately(0, func(m moment) bool {
+		all := m.requesting(at.host)
+		hasLost := slices.ContainsFunc(all, func(o object) bool { return isRouter(o.Kind) && m.lost(o.Name) })
+		isByAddress := r.file(m.config).Policy().IncludesWithoutAddress() && r.hasRuleByAddress(m, at, policy.Keep, policy.Rewrite)
+		hadOtherObject := slices.ContainsFunc(r.moments[:r.now+1], func(earlier moment) bool {
+			return slices.ContainsFunc(earlier.requesting(at.host), func(o object) bool {
+				return !slices.ContainsFunc(all, func(now object) bool { return reflect.DeepEqual(now, o) && m.lost(o.Name) })
+			})
+		})
+		hasChanged := slices.ContainsFunc(r.Steps, func(s step) bool { return s.Put != nil || s.Delete != "" || s.Reload != nil })
+		return hasLost && (isByAddress || (hadOtherObject && (hasChanged || m.has(crdMissing))))
+	})
+}
+
+// hasAddressOfChangedService reports whether a step has changed both an object of Istio and the address of its Service, and the name has
+// got that address. These are two objects, and the webhook can read either one first.
+func (r *run) hasAddressOfChangedService(at name) bool {
+	values := r.recordsAt(at, r.elapsed()).values()
+	for i := r.seen + 1; i <= r.now; i++ {
+		changed, before := r.moments[i].Put, r.moments[i-1]
+		if changed == nil || !isIstio(changed.Kind) {
+			continue
+		}
+		wasPublished := func(o object) bool {
+			return o.Name == changed.Name && slices.ContainsFunc(o.Addresses, func(address string) bool { return before.allows(at, address) })
+		}
+		isNew := func(value string) bool { return slices.Contains(changed.Addresses, value) }
+		if slices.ContainsFunc(before.requesting(at.host), wasPublished) && slices.ContainsFunc(values, isNew) {
+			return true
+		}
+	}
+	return false
+}
+
+// isDroppedBeforeItsSuccessor reports whether the view drops an object of a name, before external-dns has read its replacement.
+func (r *run) isDroppedBeforeItsSuccessor(at name) bool {
+	unread := func(m moment) bool {
+		if m.Put == nil || !slices.Contains(m.Put.hosts(), at.host) {
+			return false
+		}
+		seemsBehind := r.Installation.FiltersUnknown && len(m.Put.setIDs()) > 0 // external-dns may not read the annotation's prefix
+		return m.has(externalDNSLags) || seemsBehind
+	}
+	return len(r.moments[r.now].wanted.states[at].Dropped) > 0 && slices.ContainsFunc(r.recent(), unread)
+}
+
+// isRecovering reports whether the addresses of a name depend on health. A recovered address only returns after a delay.
+func (r *run) isRecovering(at name) bool {
+	disturbed := false
+	for _, m := range r.moments[:r.now+1] {
+		disturbed = disturbed || m.has(addressDown) || m.Move != nil || m.Reload != nil
+		checked := slices.ContainsFunc(m.wanted.records[at].values(), func(v string) bool { return slices.Contains(checkedAddresses(), v) })
+		if checked && disturbed || r.file(m.config).Policy().Readies() && len(m.requesting(at.host)) > 1 {
+			return true
+		}
+	}
+	return false
+}
+
+// hasAliasConflict reports whether a CNAME and a TXT record are requested for a name. The existing record then stays.
+func (r *run) hasAliasConflict(at name) bool {
+	m := r.moments[r.now]
+	refused := func(webhook *replica) bool {
+		return webhook.explain(m.config, at.server, at.host).State == view.Refused
+	}
+	return slices.ContainsFunc(m.requesting(at.host), func(o object) bool { return o.Text != "" }) && slices.ContainsFunc(r.replicas, refused)
+}
+
+// hasSeveralCNAMEs reports whether the kept objects of a name request different CNAMEs. It then stays with the one that has it.
+func (r *run) hasSeveralCNAMEs(at name) bool {
+	hasRivals := func(s *settled) bool {
+		isCNAME := slices.ContainsFunc(s.records[at], func(record backend.RRset) bool { return record.Type == "CNAME" })
+		why := s.states[at].Why
+		all := moment{world: s.world}.requesting(at.host)
+		hasOwnSetID := func(o object) bool { return len(o.setIDs()) > 0 }
+		losesSetIDs := !r.Installation.SetIDs && len(all) > 1 && slices.ContainsFunc(all, hasOwnSetID)
+		isConflict := strings.Contains(why, "a CNAME has one target") || strings.Contains(why, "until that object is deleted")
+		return isCNAME && (losesSetIDs || isConflict)
+	}
+	return r.lately(0, func(m moment) bool { return hasRivals(m.actual) || hasRivals(m.wanted) })
+}
+
+func (r *run) hasMixedSetIDs(at name) bool {
+	return r.lately(0, func(m moment) bool { return r.mixesSetIDs(m.world, at.host) })
+}
+
+// mixesSetIDs reports whether objects may request a host with and without a set identifier, which the DNS service rejects.
+func (h *history) mixesSetIDs(w world, host string) bool {
+	all := moment{world: w}.requesting(host)
+	return h.Installation.SetIDs && len(all) > 1 && slices.ContainsFunc(all, func(o object) bool { return len(o.setIDs()) > 0 })
+}
+
+// hasUnreadableObjects reports whether an object of an unreadable kind requests a name, whose records are labeled with another object.
+func (r *run) hasUnreadableObjects(at name) bool {
+	return r.lately(0, func(m moment) bool {
+		unreadable := func(o object) bool {
+			return m.faults[fault{forbidden, o.Kind}] || isRoute(o.Kind) && m.faults[fault{forbidden, "parent"}]
+		}
+		all := m.requesting(at.host)
+		unreported := func(o object) bool {
+			return unreadable(o) && len(o.Addresses)+len(o.Gateways) == 0 && !strings.HasSuffix(m.actual.states[at].Object, "/"+o.Name)
+		}
+		return len(all) > 1 && slices.ContainsFunc(all, unreported) ||
+			len(slices.DeleteFunc(all, func(o object) bool { return !unreadable(o) })) > 1
+	})
+}
+
+// restartedWhileBehind reports whether the webhook has started during a fault that still lasts, and so lacks a part of a name's history:
+// external-dns has not read a change of its objects, or the default class of one of them is missing.
+func (r *run) restartedWhileBehind(at name) bool {
+	read := r.moments[0]
+	for i, m := range r.moments[:r.now+1] {
+		if !m.has(externalDNSLags, apiDown) {
+			read = m
+		}
+		lasts := func(kinds ...faultKind) bool {
+			return !slices.ContainsFunc(r.moments[i:max(i, r.seen)+1], func(later moment) bool { return !later.has(kinds...) })
+		}
+		hasNoClass := func(m moment) bool {
+			return slices.ContainsFunc(m.requesting(at.host), func(o object) bool { return o.Kind == "ingress" && o.Class == "" })
+		}
+		isUnread := lasts(externalDNSLags, apiDown) && !m.hasSameObjects(read, at.host)
+		if m.Restart && (isUnread || (lasts(classMissing) && r.lately(0, hasNoClass))) {
+			return true
+		}
+	}
+	return false
+}
+
+// hasSameObjects reports whether the objects of a host and their addresses are the same at two moments.
+func (m moment) hasSameObjects(other moment, host string) bool {
+	isSameFault := maps.Equal(m.actual.faults, other.actual.faults)
+	return isSameFault && reflect.DeepEqual(m.requesting(host), other.requesting(host)) && reflect.DeepEqual(m.addresses, other.addresses)
+}
+
+// reloadedWithFormerObjects reports whether a reload happened during an API server outage in which the objects of a name had changed, or
+// before the webhook had confirmed that their CRD is gone.
+func (r *run) reloadedWithFormerObjects(at name) bool {
+	lacksCRD := func(m moment) bool {
+		return slices.ContainsFunc(m.requesting(at.host), func(o object) bool { return m.faults[fault{crdMissing, o.Kind}] })
+	}
+	return r.reloadedDuring(at, apiDown) || (r.lately(0, lacksCRD) && r.reloadedDuring(at, crdMissing))
+}
+
+// reloadedWhileBehind reports whether a reload happened while external-dns had not read a change of the objects of a name.
+func (r *run) reloadedWhileBehind(at name) bool { return r.reloadedDuring(at, externalDNSLags) }
+
+func (r *run) reloadedDuring(at name, kind faultKind) bool {
+	known := r.moments[r.seen]
+	for _, m := range r.recent() {
+		if !m.has(kind) {
+			known = m
+		}
+		if m.Reload != nil && !m.hasSameObjects(known, at.host) {
+			return true
+		}
+	}
+	return false
+}
+
+// hasUnreadyObjects reports whether one of several objects of a name was not ready. Until the delays end, any other object
+// can have the name.
+func (r *run) hasUnreadyObjects(at name) bool {
+	return r.lately(time.Minute, func(m moment) bool {
+		all := m.requesting(at.host)
+		return r.file(m.config).Policy().Readies() && len(all) > 1 && slices.ContainsFunc(all, func(o object) bool { return o.Unready })
+	})
+}
+
+// emptiesZones reports whether rails are set as before the removal of a cluster, while objects lack addresses or cannot be read.
+func (r *run) emptiesZones(at name) bool {
+	rails := r.file(r.moments[r.now].config).Rails
+	return rails.MaxDeleteShare == 1 && rails.DeleteAfter == 0 && r.lately(0, func(m moment) bool {
+		isUnknown := func(o object) bool { return m.has(forbidden) || m.lacksAddress(o, at.host) }
+		return slices.ContainsFunc(m.requesting(at.host), isUnknown)
+	})
+}
+
+// isLeftInParentZone reports whether a name is an ownership record of the child zone's name, and the parent zone has rejected updates.
+func (r *run) isLeftInParentZone(at name) bool {
+	return zoneOf(at.server, at.host) == parentZone && r.registry.Notes(at.host, childZone, "") &&
+		slices.ContainsFunc(r.moments[:r.now+1], func(m moment) bool { return m.faults[fault{updatesRejected, "zone " + parentZone}] })
+}

@@ -1,0 +1,73 @@
+package simulation
+
+import (
+	"slices"
+	"time"
+)
+
+// isTaken reports whether a cluster must not begin to publish a name, because another one has it. Clusters that share a name in one view
+// have it together in all views.
+func (f *fleet) isTaken(at name, s *spoke, shares bool) bool {
+	if n := f.stored[at]; n.parts != nil {
+		return !n.shared || !shares
+	}
+	if !f.Settings.Exclusive {
+		return false
+	}
+	hasJustHad := func(host string) bool { return time.Since(s.releasedAt[host]) < time.Second }
+	rivals := f.stored[name{1 - at.server, at.host}].owners()
+	related := []storedName{f.stored[name{1 - at.server, at.host}]}
+	if at.host == challenge {
+		related = append(related, f.stored[name{internalServer, www}], f.stored[name{publicServer, www}])
+		if ofHost := slices.Concat(related[1].owners(), related[2].owners()); !slices.Contains(ofHost, s.Name) {
+			rivals = append(rivals, ofHost...)
+		}
+	}
+	if hasJustHad(at.host) || at.host == challenge && hasJustHad(www) {
+		return false
+	}
+	return slices.ContainsFunc(rivals, func(rival string) bool {
+		return !slices.ContainsFunc(related, func(n storedName) bool { return n.has(rival) && n.has(s.Name) })
+	})
+}
+
+// reliesOnHost reports whether a cluster cannot read the other view, and need not wait for it, because it has the host of a challenge.
+func (f *fleet) reliesOnHost(s *spoke, at name) bool {
+	lacksOtherView := func(state spokeState) bool { return slices.Contains(state.unreachable, 1-at.server) }
+	return at.host == challenge && f.stored[name{at.server, www}].has(s.Name) && slices.ContainsFunc(s.recent(), lacksOtherView)
+}
+
+// sign identifies the records of one cluster on a DNS server.
+type sign struct {
+	server int
+	owner  string
+}
+
+// noteSigns stores since when a zone has shown each cluster. The caller must hold mu.
+func (f *fleet) noteSigns(server int) {
+	for _, s := range f.spokes {
+		key := sign{server, s.Name}
+		hasName := slices.ContainsFunc(f.hosts, func(host string) bool { return f.stored[name{server, host}].has(s.Name) })
+		if !hasName && len(f.heartbeatsOf(s, server)) == 0 {
+			delete(f.signs, key)
+		} else if f.signs[key].IsZero() {
+			f.signs[key] = time.Now()
+		}
+	}
+}
+
+// mayMissOthers reports whether a cluster may not have read any record of another one yet. It then works like a single cluster, which
+// neither waits for an unreadable view nor lists the zones again before it writes.
+func (f *fleet) mayMissOthers(s *spoke) bool {
+	readAt := time.Now().Add(-2*s.Latency - time.Millisecond)
+	if s.Cached && s.state().unreachable != nil {
+		readAt = s.startedAt
+	}
+	for key, since := range f.signs {
+		isUnreachable := func(state spokeState) bool { return slices.Contains(state.unreachable, key.server) }
+		if key.owner != s.Name && since.Before(readAt) && !slices.ContainsFunc(s.within(spokeReactionTime), isUnreachable) {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,119 @@
+package simulation
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/policy"
+)
+
+const (
+	internalServer, publicServer = 0, 1
+	fleetServers                 = 2
+	hubAddress                   = "203.0.113.10"
+	leaveOutAfter                = time.Minute      // the shortest valid time, because simulated time also costs CPU time
+	fleetInterval                = 10 * time.Second // external-dns's --interval
+)
+
+// historyOf returns the settings of one cluster in the form that type cluster needs.
+func (c fleetSettings) historyOf(s spokeSettings) *history {
+	in := installation{
+		Sources: []string{"ingress"}, Owner: s.Name, TXTPrefix: c.TXTPrefix, WildcardReplacement: "any",
+		Labelled: c.Labelled, Latency: s.Latency, MaxWait: s.MaxWait,
+	}
+	if c.Encrypted {
+		in.EncryptionKey, in.Labelled = strings.Repeat("k", 32), false
+	}
+	return &history{Installation: in}
+}
+
+func (s sharing) inRule() *policy.Share {
+	if priority, err := strconv.Atoi(string(s)); err == nil {
+		return &policy.Share{Mode: policy.ShareFirst, Priority: priority}
+	}
+	if s == "true" {
+		return &policy.Share{Mode: policy.ShareAll}
+	}
+	return nil
+}
+
+func (s *spoke) configuration() *config.File {
+	return s.common.fileOf(s.spokeSettings, s.state().share)
+}
+
+// fileOf returns the configuration of a cluster's webhook.
+func (c fleetSettings) fileOf(s spokeSettings, share sharing) *config.File {
+	keep := policy.Rule{Action: policy.Keep, Share: share.inRule()}
+	public := keep
+	public.Match.IngressClasses = []string{bothViews, onlyPublic}
+	if c.ToHub {
+		public.Action, public.Target = policy.Rewrite, "hub"
+	}
+	dropPublic := policy.Rule{Match: policy.Match{IngressClasses: []string{onlyPublic}}, Action: policy.Drop}
+	f := c.historyOf(s).file(configuration{
+		Views: []viewSettings{
+			{Name: "internal", Server: internalServer, Rules: []policy.Rule{dropPublic, keep}},
+			{Name: "public", Server: publicServer, Rules: []policy.Rule{public, {Action: policy.Drop}}},
+		},
+		Targets: map[string]policy.Target{"hub": {Static: []string{hubAddress}}},
+		Names:   policy.Names{Exclusive: c.Exclusive}, Overrides: policy.Overrides{Share: new(true)},
+	})
+	f.Views[internalServer].Zones, f.Rails.LeaveOutAfter, f.Heartbeat = []string{parentZone}, leaveOutAfter, c.Heartbeat
+	return f
+}
+
+// addressesOf returns the addresses of an Ingress. No other cluster has them.
+func (s *spoke) addressesOf(a app) []string {
+	number := slices.Index(spokeNames(), s.Name) + 1
+	first := fmt.Sprintf("10.%d.0.1", number)
+	switch a.Address {
+	case "second":
+		return []string{fmt.Sprintf("10.%d.0.2", number)}
+	case "dual-stack":
+		return []string{first, fmt.Sprintf("2001:db8:%d::1", number)}
+	case "CNAME":
+		return []string{s.Name + ".example.net"}
+	}
+	return []string{first}
+}
+
+// world returns the objects of the cluster.
+func (s *spoke) world() (w world) {
+	w.identity = s.identity
+	for _, a := range s.state().apps {
+		o := ingress(strings.NewReplacer("*", "any", "_", "").Replace(a.Host), a.Host, s.addressesOf(a)...)
+		o.Namespace, o.Class = cmp.Or(s.Namespace, "a"), cmp.Or(a.Class, "internal")
+		if a.Share != "" {
+			o.Annotations = map[string]string{prefix + "webhook-share": string(a.Share)}
+		}
+		w.objects = append(w.objects, o)
+	}
+	return w
+}
+
+// request is what a cluster would publish for a name if it were alone.
+type request struct {
+	values []string      // sorted; nil if it does not request the name
+	share  *policy.Share // nil if it does not share the name
+}
+
+func (r request) exists() bool { return r.values != nil }
+func (r request) shares() bool { return r.share != nil }
+
+func (s *spoke) requestIn(state spokeState, at name) request {
+	i := slices.IndexFunc(state.apps, func(a app) bool { return a.Host == at.host })
+	dropped := [fleetServers]string{internalServer: onlyPublic, publicServer: ""}[at.server]
+	if i < 0 || state.apps[i].Class == dropped {
+		return request{}
+	}
+	r := request{s.addressesOf(state.apps[i]), cmp.Or(state.apps[i].Share, state.share).inRule()}
+	if at.server == publicServer && s.common.ToHub {
+		r.values = []string{hubAddress}
+	}
+	return r
+}

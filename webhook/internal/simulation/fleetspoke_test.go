@@ -1,0 +1,140 @@
+package simulation
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"strconv"
+	"sync"
+	"testing/synctest"
+	"time"
+)
+
+// spoke is one of several clusters.
+type spoke struct {
+	*cluster
+	spokeSettings
+	common   fleetSettings
+	identity string
+	// formerHeartbeats are those that the cluster wrote before it was rebuilt.
+	formerHeartbeats [fleetServers]records
+	// releasedAt is when it last deleted its records of a host. The views of one synchronization are written in any order.
+	releasedAt      map[string]time.Time
+	startedAt       time.Time // of the webhook
+	network         *network
+	caches          [fleetServers]*cachedServer
+	webhook         *replica // nil while the cluster is stopped
+	stopExternalDNS func()
+
+	statesMu sync.Mutex
+	states   []spokeState // the current one is the last
+}
+
+func (s *spoke) allStates() []spokeState {
+	s.statesMu.Lock()
+	defer s.statesMu.Unlock()
+	return s.states
+}
+
+func (s *spoke) state() spokeState {
+	all := s.allStates()
+	return all[len(all)-1]
+}
+
+// enter changes the objects, connections and programs of the cluster.
+func (s *spoke) enter(ctx context.Context, next spokeState) {
+	if next.stopped {
+		s.stop()
+	}
+	last := s.state()
+	next.since = time.Now()
+	s.statesMu.Lock()
+	s.states = append(s.states, next)
+	s.statesMu.Unlock()
+	faults := map[fault]bool{}
+	for _, server := range next.unreachable {
+		faults[fault{serverDown, strconv.Itoa(server)}] = true
+	}
+	s.network.faults.Store(&faults)
+	if s.webhook == nil || !slices.Equal(last.apps, next.apps) {
+		s.setWorld(s.world())
+	}
+	switch {
+	case next.stopped:
+	case s.webhook == nil:
+		s.startedAt, s.webhook = time.Now(), s.startWebhook(ctx, s.network, s.configuration(), s.log)
+	case next.share != last.share:
+		must(0, s.webhook.Use(ctx, s.configuration(), false))
+	}
+	switch {
+	case next.paused:
+		s.pause()
+	case !next.stopped && s.stopExternalDNS == nil:
+		s.startExternalDNS(ctx)
+	}
+}
+
+func (s *spoke) startExternalDNS(ctx context.Context) {
+	synctest.Wait()
+	s.connect(func() http.Handler { return s.webhook.handler }, s.Latency)
+	ctx, cancel := context.WithCancel(ctx)
+	var externalDNS sync.WaitGroup
+	externalDNS.Go(func() { s.synchronize(ctx, fleetInterval) })
+	s.stopExternalDNS = func() { cancel(); externalDNS.Wait() }
+}
+
+func (s *spoke) pause() {
+	if s.stopExternalDNS != nil {
+		s.stopExternalDNS()
+		s.stopExternalDNS = nil
+	}
+}
+
+func (s *spoke) stop() {
+	if s.webhook != nil {
+		s.pause()
+		s.webhook.stop()
+		synctest.Wait()
+		s.webhook = nil
+	}
+}
+
+// spokeReactionTime is the time in which a working cluster has certainly completed a synchronization that began after a change.
+const spokeReactionTime = fleetInterval + 10*time.Second
+
+// recent returns the states that the cluster's records may still follow: the last one that it has certainly processed, and all later ones.
+func (s *spoke) recent() []spokeState {
+	all, worksUntil := s.allStates(), time.Now()
+	for i, state := range slices.Backward(all) {
+		if !state.works() {
+			worksUntil = state.since
+		} else if worksUntil.Sub(state.since) >= spokeReactionTime {
+			return all[i:]
+		}
+	}
+	return all
+}
+
+// within returns the states that the cluster has had in the last period.
+func (s *spoke) within(period time.Duration) []spokeState {
+	all := s.allStates()
+	for len(all) > 1 && time.Since(all[1].since) > period {
+		all = all[1:]
+	}
+	return all
+}
+
+// ever reports whether the cluster's request for a name meets a condition in one of the states.
+func (s *spoke) ever(states []spokeState, at name, condition func(request) bool) bool {
+	return slices.ContainsFunc(states, func(state spokeState) bool { return condition(s.requestIn(state, at)) })
+}
+
+// always reports whether the cluster's request for a name meets a condition in all of the states.
+func (s *spoke) always(states []spokeState, at name, condition func(request) bool) bool {
+	return !s.ever(states, at, func(r request) bool { return !condition(r) })
+}
+
+// mayBeSilent reports whether other clusters may lack the cluster's heartbeats, because it has not worked all the time.
+func (s *spoke) mayBeSilent() bool {
+	return slices.ContainsFunc(s.recent(), spokeState.isSilent)
+}

@@ -1,0 +1,109 @@
+package simulation
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+
+	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
+)
+
+// storedName is what a zone has for a host.
+type storedName struct {
+	answer []string // what clients get, sorted
+	shared bool
+	parts  map[string]part // by owner ID; a name that is not shared has one
+}
+
+// part is what one cluster has stored for a name.
+type part struct {
+	Values   []string // sorted
+	Priority int
+	Away     bool
+}
+
+func (n storedName) equal(other storedName) bool { return reflect.DeepEqual(n, other) }
+func (n storedName) has(owner string) bool       { return n.parts[owner].Values != nil }
+func (n storedName) owners() []string            { return slices.Sorted(maps.Keys(n.parts)) }
+
+func (n storedName) String() string {
+	if n.shared {
+		return fmt.Sprintf("%v shared by %s", n.answer, compact(n.parts))
+	}
+	return fmt.Sprintf("%v of %v", n.answer, n.owners())
+}
+
+func (all records) valuesOf(name, typ string) []string {
+	if i := slices.IndexFunc(all, func(r backend.RRset) bool { return r.Name == name && r.Type == typ }); i >= 0 {
+		return all[i].Values
+	}
+	return nil
+}
+
+// read returns what a zone has for a name, and checks that its ownership is complete. The caller must hold mu.
+func (f *fleet) read(at name, zone records) (n storedName) {
+	var owners []string
+	for _, typ := range []string{"A", "AAAA", "CNAME"} {
+		values, texts := zone.valuesOf(at.host, typ), zone.valuesOf(f.spokes[0].registry.TextName(at.host, typ), "TXT")
+		if len(texts) != min(1, len(values)) {
+			f.violated(ownershipIntact, at, "has the %s records %v with the ownership records %v", typ, values, texts)
+		}
+		for _, text := range texts {
+			owners = append(owners, must(endpoint.NewLabelsFromString(text, []byte(f.spokes[0].Installation.EncryptionKey)))[endpoint.OwnerLabelKey])
+		}
+		n.answer = append(n.answer, values...)
+	}
+	slices.Sort(n.answer)
+	entries := zone.valuesOf(strings.Replace("_shared."+at.host, ".*", "-any", 1), "TXT")
+	n.shared, owners = entries != nil, slices.Compact(owners)
+	switch {
+	case len(owners) > 1 || n.shared != slices.Contains(owners, share.Owner):
+		f.violated(ownershipIntact, at, "has the owners %v, and the records of clusters %v", owners, entries)
+	case n.shared:
+		n.parts = f.readParts(at, entries)
+	case len(owners) == 1:
+		n.parts = map[string]part{owners[0]: {Values: n.answer}}
+	}
+	return n
+}
+
+// readParts decodes the TXT values of a shared name. Like every release, it rejects fields that the first format did not have.
+func (f *fleet) readParts(at name, entries []string) map[string]part {
+	parts := map[string]part{}
+	for _, text := range entries {
+		var entry struct {
+			Cluster  string
+			Priority int
+			Away     bool
+			Records  []struct {
+				Name, Type string
+				TTL        int
+				Values     []string
+			}
+		}
+		decoder := json.NewDecoder(strings.NewReader(strings.TrimPrefix(text, "spokedns-share/1 ")))
+		decoder.DisallowUnknownFields()
+		err := decoder.Decode(&entry)
+		p, unowned := part{Priority: entry.Priority, Away: entry.Away}, 0
+		for _, r := range entry.Records {
+			if r.Name == "" {
+				p.Values = append(p.Values, r.Values...)
+				unowned++
+			} else {
+				unowned--
+			}
+		}
+		if err != nil || unowned != 0 {
+			f.violated(ownershipIntact, at, "has the invalid entry %s (error: %v)", text, err)
+		}
+		slices.Sort(p.Values)
+		parts[entry.Cluster] = p
+	}
+	return parts
+}

@@ -1,0 +1,155 @@
+package manyspokes
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"flag"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
+	"github.com/spokedns/spokedns/webhook/internal/server"
+)
+
+var (
+	spokes  = flag.Int("spokes", 2, "number of spokes")
+	names   = flag.Int("names", 40, "names of all spokes together")
+	changes = flag.Int("changes", 4, "changes of all spokes together")
+	period  = flag.Duration("period", 20*time.Minute, "simulated time in which requests are counted")
+	results = flag.String("results", "", "directory for the results, which are then not compared with any goal")
+	trace   = flag.Bool("trace", false, "print the log of the first webhook")
+)
+
+// result is what e2e/bench reads.
+type result struct {
+	PeerRequests, Requests, Throttled int
+	Ready, NewName, Repair            time.Duration // the slowest of each
+}
+
+func TestSpokesWithTheExamples(t *testing.T) {
+	t.Setenv("POD_NAMESPACE", "dns")
+	clouds := map[string]func(*testing.T, bool) *cloud{
+		"aws": newRoute53, "aws-strict": newStrictRoute53, "azure": newAzure, "google": newGoogle,
+	}
+	for name, newCloud := range clouds {
+		t.Run(name, func(t *testing.T) {
+			example, _, _ := strings.Cut(name, "-")
+			var r result
+			w, c := newWorkload(), newCloud(t, true)
+			w.fill(c)
+			synctest.Test(t, func(t *testing.T) { r = simulate(t, example, c, w) })
+			r.PeerRequests = peerRequests(t, newCloud(t, false), w)
+			t.Logf("%+v; with the start and the end: %v", r, c.counts())
+			if *results != "" {
+				must(0, os.WriteFile(filepath.Join(*results, name+".json"), must(json.Marshal(r)), 0o600))
+				return
+			}
+			// A listing of these small zones is one request, so the peer needs few, too.
+			if r.Requests > r.PeerRequests/2 || r.Throttled > 0 || r.NewName > 15*time.Second || r.Repair > 20*time.Minute || r.Ready > time.Minute {
+				t.Error("want at most half the peer's requests, none throttled, a new name in 15s, a repair in 20m, and a start in 1m")
+			}
+		})
+	}
+}
+
+// simulate starts all spokes at once. When they are ready, the changes begin, and somebody deletes a record of each spoke.
+func simulate(t *testing.T, example string, c *cloud, w workload) (r result) {
+	t.Helper()
+	ctx, cancel := context.WithCancel(t.Context())
+	defer time.Sleep(time.Minute) // for goroutines that only notice the end after a timer
+	defer cancel()
+	n := &network{cloud: c, awaited: map[ingress]chan struct{}{}}
+	var all []*spoke
+	all, r.Ready = start(ctx, t, example, n, w)
+
+	requests, throttled := c.requests(), n.throttled.Load()
+	var events sync.WaitGroup
+	newNames, repairs := make([]time.Duration, len(w.changes)), make([]time.Duration, len(all))
+	for i, change := range w.changes {
+		events.Go(func() {
+			time.Sleep(change.at)
+			s := all[cmp.Or(change.old, change.new).spoke]
+			if change.old != nil {
+				s.apply(change)
+				return
+			}
+			newNames[i] = n.timeToArrive(*change.new, func() { s.apply(change) })
+		})
+	}
+	for i, existing := range w.existing {
+		events.Go(func() {
+			time.Sleep(*period / 2 * time.Duration(i) / time.Duration(len(all)))
+			repairs[i] = n.timeToArrive(existing[0], func() { c.remove(private, existing[0].host()) })
+		})
+	}
+	time.Sleep(*period)
+	r.Requests, r.Throttled = c.requests()-requests, int(n.throttled.Load()-throttled)
+	time.Sleep(2 * time.Minute) // for the last deletions
+	events.Wait()
+	r.NewName, r.Repair = slices.Max(newNames), slices.Max(repairs)
+	w.requireHosts(t, c)
+	return r
+}
+
+// start returns when all spokes are ready.
+func start(ctx context.Context, t *testing.T, example string, n *network, w workload) (all []*spoke, took time.Duration) {
+	t.Helper()
+	begin := make(chan struct{})
+	for number, existing := range w.existing {
+		s := newSpoke(number, existing)
+		e := must(externaldns.New(ctx, flagsOf(number), "", s.api.Config(), &s.protocol))
+		all = append(all, s)
+		go func() {
+			<-begin
+			s.run(ctx, example, server.Network{Backend: n.opener(n, n.observe)}, e)
+		}()
+	}
+	close(begin)
+	began, late := time.Now(), time.After(time.Hour)
+	for _, s := range all {
+		select {
+		case <-s.ready:
+		case <-late:
+			t.Fatalf("spoke %d is not ready after an hour", s.number)
+		}
+	}
+	return all, time.Since(began)
+}
+
+// requireHosts fails unless the zones have exactly the hosts that exist after all changes.
+func (w workload) requireHosts(t *testing.T, c *cloud) {
+	t.Helper()
+	final := slices.Concat(w.existing...)
+	for _, change := range w.changes {
+		final = slices.DeleteFunc(final, func(i ingress) bool { return change.old != nil && i == *change.old })
+		if change.new != nil {
+			final = append(final, *change.new)
+		}
+	}
+	want := map[string]map[string]bool{public: {}, private: {}}
+	for _, i := range final {
+		for kind := range i.addresses() {
+			want[kind][i.host()] = true
+		}
+	}
+	for kind, hosts := range want {
+		if got := c.hosts(kind); !maps.Equal(got, hosts) {
+			t.Errorf("the %d hosts of the %s zone differ from the %d of the objects", len(got), kind, len(hosts))
+		}
+	}
+}
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}

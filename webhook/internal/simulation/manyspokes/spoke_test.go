@@ -1,0 +1,139 @@
+package manyspokes
+
+import (
+	"context"
+	"encoding/json"
+	"log/slog"
+	"maps"
+	"os"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/goccy/go-yaml"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/spokedns/spokedns/internal/sleep"
+	"github.com/spokedns/spokedns/webhook/config"
+	"github.com/spokedns/spokedns/webhook/internal/backendkind"
+	"github.com/spokedns/spokedns/webhook/internal/commandline"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/manifest"
+	"github.com/spokedns/spokedns/webhook/internal/server"
+)
+
+const txtPrefix = "_owner-%{record_type}."
+
+// flagsOf returns the flags that the chart gives external-dns.
+func flagsOf(spoke int) []string {
+	return []string{
+		"--provider=webhook", "--source=ingress", "--source=service", "--policy=sync", "--registry=txt",
+		"--txt-owner-id=" + ownerOf(spoke), "--txt-prefix=" + txtPrefix, "--txt-wildcard-replacement=any",
+	}
+}
+
+// valuesOf returns the configuration in an example with what the chart adds, and external-dns's interval.
+func valuesOf(example string, spoke int) (*config.File, time.Duration) {
+	var values struct {
+		Webhook struct {
+			Config      fields
+			ExternalDNS struct {
+				Sources  []string
+				Interval string
+			}
+		}
+	}
+	path := "../../../../charts/spokedns/examples/hub-and-spoke-" + example + ".yaml"
+	must(0, json.Unmarshal(must(yaml.YAMLToJSON(must(os.ReadFile(path)))), &values))
+	c, sources := values.Webhook.Config, values.Webhook.ExternalDNS.Sources
+	c["externalDNS"] = fields{"registry": "txt", "txtOwnerID": ownerOf(spoke), "txtPrefix": txtPrefix, "txtWildcardReplacement": "any"}
+	c["externalDNSFilters"], c["kubernetes"], c["server"] = fields{"sources": sources}, fields{"kinds": sources}, fields{"idleWait": "5m"}
+	if byName, isMap := c["views"].(fields); isMap {
+		var views []fields
+		for _, name := range slices.Sorted(maps.Keys(byName)) {
+			view, _ := byName[name].(fields)
+			view["name"] = name
+			views = append(views, view)
+		}
+		c["views"] = views
+	}
+	return must(config.Decode(path, must(json.Marshal(c)), backendkind.All())), must(time.ParseDuration(values.Webhook.ExternalDNS.Interval))
+}
+
+// spoke is a cluster with a webhook and external-dns.
+type spoke struct {
+	number   int
+	api      *manifest.Server
+	protocol protocol
+	ready    chan struct{} // closed after the first synchronization with all zones
+
+	mu      sync.Mutex
+	objects map[string]*unstructured.Unstructured
+}
+
+func newSpoke(number int, existing []ingress) *spoke {
+	s := &spoke{number: number, ready: make(chan struct{}), objects: map[string]*unstructured.Unstructured{}}
+	for _, name := range []string{"kube-system", "dns", "team"} {
+		metadata := fields{"name": name, "uid": name + ownerOf(number)}
+		s.objects[name] = &unstructured.Unstructured{Object: fields{"apiVersion": "v1", "kind": "Namespace", "metadata": metadata}}
+	}
+	for _, i := range existing {
+		s.objects[i.name()] = i.object()
+	}
+	s.api = manifest.NewServer(s.manifests())
+	return s
+}
+
+func (s *spoke) manifests() *manifest.Objects {
+	return manifest.None().With(slices.Collect(maps.Values(s.objects)))
+}
+
+func (s *spoke) apply(c change) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if c.new != nil {
+		s.objects[c.new.name()] = c.new.object()
+	} else {
+		delete(s.objects, c.old.name())
+	}
+	s.api.Replace(s.manifests())
+	s.protocol.objectsChanged.Store(true)
+}
+
+// run synchronizes until ctx ends. Like external-dns, it checks once a second whether the interval is over.
+func (s *spoke) run(ctx context.Context, example string, network server.Network, e *externaldns.ExternalDNS) {
+	log := slog.New(slog.DiscardHandler)
+	if *trace && s.number == 0 {
+		log = slog.New(slog.NewTextHandler(os.Stdout, nil))
+	}
+	f, interval := valuesOf(example, s.number)
+	webhook := must(server.New(&commandline.Invocation{}, f, s.api.Config(), log, new(slog.LevelVar)))
+	handler, stop, err := webhook.StartOn(ctx, network, f)
+	s.protocol.webhook, s.protocol.suffix = must(handler, err), suffixOf(s.number)
+	defer stop()
+	isReady := false
+	for ticks := time.Tick(time.Second); ctx.Err() == nil; <-ticks {
+		next := time.Now().Add(interval)
+		if err := s.protocol.synchronize(ctx, e); err == nil && !isReady && s.hasBothViews() {
+			if _, err := webhook.Ready(ctx); err == nil {
+				isReady = true
+				close(s.ready)
+			}
+		}
+		for time.Until(next) > time.Second {
+			<-ticks
+		}
+		_ = sleep.For(ctx, time.Until(next))
+	}
+}
+
+// hasBothViews reports whether external-dns has received records from the public and the private zone.
+func (s *spoke) hasBothViews() bool {
+	isFromPublic := map[bool]bool{}
+	for _, e := range s.protocol.own {
+		if e.RecordType == "A" {
+			isFromPublic[e.Targets[0] == firewall] = true
+		}
+	}
+	return len(isFromPublic) == 2
+}

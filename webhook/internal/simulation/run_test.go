@@ -1,0 +1,225 @@
+package simulation
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"strconv"
+	"sync"
+	"testing/synctest"
+	"time"
+
+	"github.com/spokedns/spokedns/ipcontroller/wanip"
+	"github.com/spokedns/spokedns/listwatch"
+	"github.com/spokedns/spokedns/webhook/config"
+)
+
+// moment is the period between a step and the next step.
+type moment struct {
+	world
+	step
+	start  time.Duration // since the start of the run
+	actual *settled      // the settled state for the objects as the API server has them
+	wanted *settled      // the settled state if no address, Gateway, class or status were missing
+	// unrestricted is like wanted, but without names.allow.
+	unrestricted *settled
+
+	backups [servers]backup // the zones before the step
+	seen    int             // run.seen at the start
+	wasSeen bool            // the webhook and external-dns have processed the step before the next one
+}
+
+// change contains the new records of a name, and the time at which they were written.
+type change struct {
+	at      time.Duration
+	records records
+}
+
+// run is one execution of a history.
+type run struct {
+	*cluster
+	hosts    []string
+	moments  []moment // at the start, after each step, and after all faults have ended
+	twin     bool     // the run is only compared with another one
+	network  *network
+	started  time.Time
+	duration time.Duration // is set at the end
+
+	mu        sync.Mutex
+	replicas  []*replica
+	now       int // index of the current moment
+	seen      int // index of the last moment that the webhook and external-dns have certainly processed
+	foreign   []foreignRecord
+	timelines map[name][]change
+	changedAt time.Duration // when a zone was last changed
+}
+
+func (r *run) elapsed() time.Duration { return time.Since(r.started) }
+
+// reactionTime is the time in which a change has certainly been synchronized twice, unless a fault prevents that.
+func (r *run) reactionTime() time.Duration {
+	return 2*(r.Installation.interval()+2*r.Installation.Latency) + 2*time.Second
+}
+
+// recoveryTime is the time that the webhook needs at most to notice the end of a fault.
+const recoveryTime = listwatch.LastRetry*3/2 + 5*time.Second
+
+// leader returns the replica that writes, or any replica if there is no leader.
+func (r *run) leader() *replica {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if len(r.replicas) > 1 && r.replicas[0].PageSource().Health().Standby != "" {
+		return r.replicas[1]
+	}
+	return r.replicas[0]
+}
+
+// execute runs all steps, and then calls conclude while the webhook and external-dns still run.
+func (r *run) execute(ctx context.Context, conclude func()) {
+	r.network, r.started, r.timelines = newNetwork(r.Installation), time.Now(), map[name][]change{}
+	r.network.changed = r.noteChange
+	r.api.deleteLeases()
+	r.setWorld(r.moments[0].world)
+	r.replicas = []*replica{r.startWebhook(ctx, r.network, r.file(r.Config), r.log)}
+	if r.Installation.TwoReplicas {
+		r.replicas = append(r.replicas, r.startWebhook(ctx, r.network, r.file(r.Config), r.log))
+		time.Sleep(2 * time.Second) // for the election
+	}
+	synctest.Wait()
+	r.connect(func() http.Handler { return r.leader().handler }, r.Installation.Latency)
+	synchronizing, cancel := context.WithCancel(ctx)
+	var externalDNS sync.WaitGroup
+	externalDNS.Go(func() { r.synchronize(synchronizing, r.Installation.interval()) })
+	for i := range r.moments {
+		if !r.hasFailed() {
+			r.executeStep(ctx, i)
+		}
+	}
+	if !r.hasFailed() {
+		conclude()
+	}
+	r.duration = r.elapsed()
+	cancel()
+	externalDNS.Wait()
+	for _, webhook := range r.replicas {
+		webhook.stop()
+	}
+}
+
+// executeStep executes the step of a moment, waits, and calls checkAfterStep.
+func (r *run) executeStep(ctx context.Context, i int) {
+	m := &r.moments[i]
+	r.log.Info("STEP", "number", i, "step", m.step)
+	r.mu.Lock()
+	r.now, m.start, m.seen = i, r.elapsed(), r.seen
+	for server := range m.backups {
+		m.backups[server] = r.network.servers[server].backup()
+	}
+	r.mu.Unlock()
+	r.network.faults.Store(&m.faults)
+	r.setWorld(m.world)
+	if m.Reload != nil {
+		for _, webhook := range r.replicas {
+			must(0, webhook.Use(ctx, r.file(m.config), false))
+		}
+	}
+	if m.Restart {
+		r.restart(ctx, r.file(m.config))
+	}
+	if m.Foreign != nil && r.network.servers[m.Foreign.Server].add(*m.Foreign) {
+		r.mu.Lock()
+		r.foreign, r.changedAt = append(r.foreign, *m.Foreign), r.elapsed()
+		r.mu.Unlock()
+	}
+	if m.Restore != nil {
+		r.restore(m.Restore.Server, r.moments[max(1, i-m.Restore.Age)].backups[m.Restore.Server])
+	}
+	r.wait(m.Wait)
+	if !r.twin {
+		r.checkAfterStep()
+	}
+}
+
+// restore replaces the zones of a server by a backup.
+func (r *run) restore(server int, from backup) {
+	r.network.servers[server].restore(from)
+	restored := r.network.servers[server].records()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.changedAt = r.elapsed()
+	r.foreign = slices.DeleteFunc(r.foreign, func(f foreignRecord) bool { return f.Server == server })
+	for _, record := range restored {
+		if isForeign(record.Values[0]) {
+			r.foreign = append(r.foreign, foreignRecord{server, record.Name, record.Type, record.Values[0]})
+		}
+	}
+	for _, host := range r.hosts {
+		at := name{server, host}
+		r.timelines[at] = append(r.timelines[at], change{r.elapsed(), restored.at(host)})
+	}
+}
+
+// restart replaces the leader by a new process.
+func (r *run) restart(ctx context.Context, f *config.File) {
+	leader := r.leader()
+	leader.stop()
+	synctest.Wait()
+	next := r.startWebhook(ctx, r.network, f, r.log)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.replicas[slices.Index(r.replicas, leader)] = next
+}
+
+// wait lets time pass. The extra 37 ms keep steps from coinciding with the timers of the webhook.
+func (r *run) wait(d time.Duration) {
+	beat := time.Now().Truncate(wanip.Heartbeat)
+	time.Sleep(d + 37*time.Millisecond)
+	synctest.Wait()
+	if !beat.Equal(time.Now().Truncate(wanip.Heartbeat)) {
+		r.setWorld(r.moments[r.now].world) // ipcontroller confirms the site's address
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for i := r.now; i > r.seen; i-- {
+		if r.undisturbedSince(i) && r.elapsed()-r.moments[i].start >= r.reactionTime()+r.recoveryAt(i) {
+			r.seen, r.moments[i].wasSeen = i, i == r.now
+		}
+	}
+}
+
+// undisturbedSince reports whether the webhook and external-dns have been able to read all objects, and to synchronize, since a moment.
+func (r *run) undisturbedSince(i int) bool {
+	return !slices.ContainsFunc(r.moments[i:r.now+1], func(m moment) bool {
+		responds := func(v viewSettings) bool { return !m.faults[fault{serverDown, strconv.Itoa(v.Server)}] }
+		return m.has(externalDNSLags, apiDown, forbidden) || !slices.ContainsFunc(m.config.Views, responds)
+	})
+}
+
+// recoveryAt returns how long the webhook may still be affected by earlier faults at a moment.
+func (r *run) recoveryAt(i int) time.Duration {
+	affects := func(m moment) bool {
+		return m.has(apiDown, forbidden, crdMissing, serverDown) || m.Restart || m.Restore != nil
+	}
+	if slices.ContainsFunc(r.moments[:i+1], affects) {
+		return recoveryTime
+	}
+	return 0
+}
+
+// noteChange is called after the webhook has changed a zone.
+func (r *run) noteChange(server int, before, after records) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.changedAt = r.elapsed()
+	for _, host := range r.hosts {
+		at, old, current := name{server, host}, before.at(host), after.at(host)
+		if old.String() == current.String() {
+			continue
+		}
+		r.log.Info("ZONE", "server", server, "host", host, "records", current)
+		r.timelines[at] = append(r.timelines[at], change{r.elapsed(), current})
+		if !r.twin {
+			r.checkChange(at, old, current)
+		}
+	}
+}

@@ -1,0 +1,117 @@
+package simulation
+
+import (
+	"fmt"
+	"log/slog"
+	"maps"
+	"os"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spokedns/spokedns/webhook/config"
+)
+
+// notGenerated returns the settings that no history changes, with the reasons.
+func notGenerated() map[string]string {
+	const noEffect = "it does not affect which records are published"
+	return map[string]string{
+		"views.rules.name": noEffect, "log": noEffect, "kubernetes.kubeconfig": noEffect, "kubernetes.context": noEffect,
+		"server.listen": noEffect, "server.metricsListen": noEffect, "server.pagesListen": noEffect, "server.tls": noEffect,
+		"server.basicAuth": noEffect, "server.standbyWait": noEffect, "server.singleReplica": noEffect,
+		"views.backend":                  "backendtest shows that all backends behave like the one in memory",
+		"views.domainFilter.parentZones": "it only selects the zones of a cloud; e2e/move generates it",
+		"dryRun":                         "nothing is written",
+		"kubernetes.enabled":             "without objects, decisions depend on the label that external-dns chooses at random",
+		"targets.check.https":            "only the request differs from tcp",
+		"targets.wanIP.detect":           "it queries servers on the Internet",
+	}
+}
+
+// collect adds the value of each setting in v to values, by its path without indexes and keys.
+func collect(path string, v reflect.Value, values map[string]map[string]bool) {
+	t := v.Type()
+	switch {
+	case notGenerated()[path] != "":
+	case t.Kind() == reflect.Struct:
+		for field, value := range v.Fields() {
+			name, _, _ := strings.Cut(field.Tag.Get("yaml"), ",")
+			collect(strings.Trim(path+"."+name, "."), value, values)
+		}
+	case slices.Contains([]reflect.Kind{reflect.Pointer, reflect.Slice, reflect.Map}, t.Kind()) && t.Elem().Kind() == reflect.Struct:
+		collect(path, reflect.Zero(t.Elem()), values)
+		if t.Kind() == reflect.Pointer && !v.IsNil() {
+			collect(path, v.Elem(), values)
+		} else if t.Kind() != reflect.Pointer {
+			for _, element := range v.Seq2() {
+				collect(path, element, values)
+			}
+		}
+	default:
+		if values[path] == nil {
+			values[path] = map[string]bool{}
+		}
+		values[path][fmt.Sprint(reflect.Indirect(v))] = true
+	}
+}
+
+// A new setting fails this test until the generator varies it, or notGenerated says why it does not.
+func TestEverySettingIsGenerated(t *testing.T) {
+	values := map[string]map[string]bool{}
+	collect("", reflect.ValueOf(config.File{Options: config.Defaults()}), values)
+	for seed := range uint64(600) {
+		h := generate(seed)
+		collect("", reflect.ValueOf(*h.file(h.Config)), values)
+		several := generateFleet(seed)
+		collect("", reflect.ValueOf(*several.Settings.fileOf(several.Spokes[0], "")), values)
+	}
+	for _, path := range slices.Sorted(maps.Keys(values)) {
+		if len(values[path]) < 2 {
+			t.Errorf("no history sets %s: add it to the generator, or to notGenerated", path)
+		}
+	}
+}
+
+func TestTheDesignListsEveryException(t *testing.T) {
+	page, err := os.ReadFile("../../../docs/design/simulation.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, e := range exceptions() {
+		if !strings.Contains(string(page), "| "+e.name+" |") {
+			t.Errorf("docs/design/simulation.md has no row for the exception %q", e.name)
+		}
+	}
+}
+
+func TestASeedAlwaysGivesTheSameHistory(t *testing.T) {
+	for seed := range uint64(50) {
+		if a, b := fmt.Sprint(generate(seed), generateFleet(seed)), fmt.Sprint(generate(seed), generateFleet(seed)); a != b {
+			t.Fatalf("seed %d gives\n%s\nand\n%s", seed, a, b)
+		}
+	}
+}
+
+func TestShrinkKeepsOnlyWhatFails(t *testing.T) {
+	restarts := func(h *history) bool { return slices.ContainsFunc(h.Steps, func(s step) bool { return s.Restart }) }
+	seed := uint64(1)
+	for len(generate(seed).Steps) < 4 || !restarts(generate(seed)) {
+		seed++
+	}
+	h := shrink(generate(seed), restarts)
+	if !strings.HasSuffix(h.String(), "Server: 0}]}\nstep 1: the leader restarts\n") {
+		t.Errorf("more than the restart is left:\n%s", h)
+	}
+}
+
+// A simulation that notices nothing would pass, too. Here a wrong setting makes the webhook publish what external-dns filters out.
+func TestAWrongFilterIsNoticed(t *testing.T) {
+	h := withRules(toHubEvenWithoutAddress())
+	h.Installation.LabelFilter, h.Installation.FiltersUnknown = "dns=public", true
+	h.Objects = []object{ingress("o1", www, "10.1.0.1")}
+	found := simulate(t, h, slog.New(slog.DiscardHandler))
+	if len(found) == 0 || found[0].property != addressOnly {
+		t.Errorf("the violations are %v, want one of %q", found, addressOnly)
+	}
+}

@@ -1,0 +1,156 @@
+package simulation
+
+import (
+	"context"
+	"log/slog"
+	"net/http"
+	"reflect"
+	"slices"
+	"strings"
+	"testing/synctest"
+	"time"
+
+	"github.com/spokedns/spokedns/webhook/claim"
+	"github.com/spokedns/spokedns/webhook/policy"
+	"github.com/spokedns/spokedns/webhook/view"
+)
+
+// name is a host name on a DNS server.
+type name struct {
+	server int
+	host   string
+}
+
+// settled is the settled state of a world: what a new webhook publishes in empty zones.
+type settled struct {
+	world
+	records map[name]records
+	states  map[name]view.Name
+}
+
+// hosts returns all host names that occur in the history.
+func (h *history) hosts() (all []string) {
+	for _, w := range h.worlds() {
+		for _, o := range w.objects {
+			all = append(all, o.hosts()...)
+		}
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+// hosts returns the host names that an object may request.
+func (o object) hosts() []string {
+	all := slices.Clone(o.Hosts)
+	if o.Templated {
+		all = []string{o.Name + "." + parentZone}
+	}
+	for key, value := range o.Annotations {
+		if strings.HasSuffix(key, "/hostname") {
+			all = append(all, strings.TrimSuffix(value, "."))
+		}
+	}
+	return all
+}
+
+// namesIn returns the names that the views of a configuration can have.
+func namesIn(c configuration, hosts []string) (all []name) {
+	for _, v := range c.Views {
+		for _, host := range hosts {
+			if zoneOf(v.Server, host) != "" {
+				all = append(all, name{v.Server, host})
+			}
+		}
+	}
+	return all
+}
+
+// settler computes settled states, each one once.
+type settler struct {
+	*cluster
+	hosts []string
+	known []*settled
+}
+
+// longestTTL is the longest TTL that views and objects request.
+const longestTTL = 20 * time.Second
+
+// maxSynchronizations is how many synchronizations a new webhook may need.
+const maxSynchronizations = 5
+
+func (s *settler) settle(ctx context.Context, w world) *settled {
+	if len(w.faults) == 0 {
+		w.faults = nil
+	}
+	if i := slices.IndexFunc(s.known, func(known *settled) bool { return reflect.DeepEqual(known.world, w) }); i >= 0 {
+		return s.known[i]
+	}
+	s.setWorld(w)
+	f, n := s.file(w.config), newNetwork(s.Installation)
+	f.Server.MaxWait, f.Server.Lease, f.Server.StateLease = 0, "", ""
+	webhook := s.startWebhook(ctx, n, f, slog.New(slog.DiscardHandler))
+	defer webhook.stop()
+	s.connect(func() http.Handler { return webhook.handler }, 0)
+	if time.Sleep(4 * time.Second); f.Policy().Readies() { // until then, the webhook expects external-dns to lack objects
+		time.Sleep(longestTTL + time.Second) // until then, an address may have failed just before the start
+	}
+	for count := 1; ; count++ {
+		synctest.Wait()
+		changes, err := s.externalDNS.Synchronize(ctx)
+		if err == nil && !changes.HasChanges() {
+			break
+		}
+		if count == maxSynchronizations && slices.ContainsFunc(s.hosts, func(host string) bool { return s.mixesSetIDs(w, host) }) {
+			break
+		}
+		if count == maxSynchronizations {
+			s.fail(settles, "external-dns still requests changes: %v, error: %v; objects: %s", changes, err, compact(w.objects))
+			break
+		}
+	}
+	must(s.client.Records(ctx)) // until the next synchronization, explain expects more changes
+	state := &settled{world: w, records: map[name]records{}, states: map[name]view.Name{}}
+	for _, at := range namesIn(w.config, s.hosts) {
+		state.records[at], state.states[at] = n.servers[at.server].records().at(at.host), webhook.explain(w.config, at.server, at.host)
+	}
+	s.checkAgreement(w, webhook)
+	s.known = append(s.known, state)
+	return state
+}
+
+// checkAgreement compares the host names for which external-dns has reported addresses with those that the webhook expects.
+func (s *settler) checkAgreement(w world, webhook *replica) {
+	if s.Installation.FiltersUnknown {
+		return
+	}
+	var reported, expected []string
+	for _, e := range s.client.reported {
+		if e.RecordType != "TXT" {
+			reported = append(reported, e.DNSName)
+		}
+	}
+	rules := must(policy.New(webhook.Configuration().Policy()))
+	for c := range claim.All(webhook.Watcher().Snapshot()) {
+		for _, host := range c.Hosts {
+			if len(c.TargetsOf(host)) > 0 && rules.FilteredBy(c, host) == "" {
+				expected = append(expected, host)
+			}
+		}
+	}
+	slices.Sort(reported)
+	slices.Sort(expected)
+	reported, expected = slices.Compact(reported), slices.Compact(expected)
+	isUnknown := func(o object) bool { return o.Templated || s.hasUnknownAddresses(o) }
+	reported = slices.DeleteFunc(reported, func(host string) bool {
+		return !slices.Contains(expected, host) && slices.ContainsFunc(moment{world: w}.requesting(host), isUnknown)
+	})
+	if !slices.Equal(reported, expected) {
+		s.fail(agreement, "external-dns finds %v, and the webhook %v", reported, expected)
+	}
+}
+
+// hasUnknownAddresses reports whether an object has the address of a pod or node, or the default targets, which the webhook does not know.
+func (h *history) hasUnknownAddresses(o object) bool {
+	hasDefaultTarget := o.Kind == "crd" && len(o.Addresses) == 0 && h.Installation.DefaultTarget != ""
+	return o.Kind == "pod" || o.NodePort || hasDefaultTarget
+}
