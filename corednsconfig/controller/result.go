@@ -205,9 +205,7 @@ func (fwd *forwarding) report(rec *v1alpha1.ClusterStatus, r rollout.Report) {
 		meta.RemoveStatusCondition(&rec.Conditions, v1alpha1.Warning)
 	}
 	rec.Dialect, rec.Hash, rec.RolledBack = r.Dialect, r.Hash, secret.Clipped(r.RolledBack, maxMessage)
-	//nolint:gosec // bounded
 	rec.Replicas, rec.LoadedReplicas = int32(min(r.Replicas, math.MaxInt32)), int32(min(r.LoadedReplicas, math.MaxInt32))
-	//nolint:gosec // bounded
 	rec.ProbeMilliseconds = int32(min((r.RTT+time.Millisecond-1)/time.Millisecond, math.MaxInt32))
 }
 

@@ -1,7 +1,7 @@
 package corefile
 
 import (
-	"crypto/md5" //nolint:gosec // CoreDNS before 1.9.1 reports it
+	"crypto/md5" // CoreDNS before 1.9.1 reports it
 	"crypto/sha512"
 	"encoding/hex"
 	"encoding/json"
@@ -38,7 +38,7 @@ func (f *File) Hash(v Version) (algorithm, sum string, err error) {
 		return "", "", err
 	}
 	if v.Known() && !v.AtLeast(Version{1, 9, 1}) {
-		digest := md5.Sum(data) //nolint:gosec // as above
+		digest := md5.Sum(data)
 		return "md5", hex.EncodeToString(digest[:]), nil
 	}
 	digest := sha512.Sum512(data)

@@ -107,7 +107,7 @@ func (w *otherWriter) populate(ctx context.Context, server, zone string) error {
 				name := fmt.Sprintf("n%d.%s.", i*names+k, zone)
 				rr := &dns.A{
 					Hdr: dns.RR_Header{Name: name, Rrtype: dns.TypeA, Class: dns.ClassINET, Ttl: 300},
-					A:   []byte{10, byte(i), byte(k), 1}, //nolint:gosec // small
+					A:   []byte{10, byte(i), byte(k), 1},
 				}
 				m.Insert([]dns.RR{rr})
 				w.model.wrote(server, zone, name+" A", "300 "+rr.A.String(), true)
@@ -131,7 +131,7 @@ func (w *otherWriter) catchUp(ctx context.Context, server string) {
 			serial, err = serialOf(ctx, s.Addr, zone)
 			return err
 		})
-		for i := 0; i < limit && err == nil && int32(before-serial) > 0; i++ { //nolint:gosec // serial arithmetic (RFC 1982)
+		for i := 0; i < limit && err == nil && int32(before-serial) > 0; i++ { // serial arithmetic (RFC 1982)
 			w.write(ctx, zone, "tick", fmt.Sprintf("60 %q", fmt.Sprint(i)))
 			serial, err = serialOf(ctx, s.Addr, zone)
 		}

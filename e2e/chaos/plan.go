@@ -94,7 +94,7 @@ type planned struct {
 }
 
 func newPlanner(seed uint64) *planner {
-	p := &planner{rng: rand.New(rand.NewPCG(seed, 0)), events: rand.New(rand.NewPCG(seed, 1))} //nolint:gosec // repeatable, not secret
+	p := &planner{rng: rand.New(rand.NewPCG(seed, 0)), events: rand.New(rand.NewPCG(seed, 1))}
 	for _, group := range groups() {
 		for _, zone := range group.zones {
 			p.zones = append(p.zones, &planned{name: zone, group: group.name, web: strings.HasPrefix(zone, "web."), permanent: true})

@@ -165,7 +165,7 @@ conntrack: {maxPerCore: 0, min: 0, tcpEstablishedTimeout: 0s, tcpCloseWaitTimeou
 // and no secret is sent.
 func (c *Cluster) healthy(scheme, port string) func(context.Context) error {
 	client := &http.Client{Transport: &http.Transport{
-		TLSClientConfig:   &tls.Config{InsecureSkipVerify: true}, //nolint:gosec // see above
+		TLSClientConfig:   &tls.Config{InsecureSkipVerify: true},
 		DisableKeepAlives: true,
 	}}
 	return stack.AnswersOK(client, scheme+"://"+net.JoinHostPort(c.NodeIP.String(), port)+"/healthz")

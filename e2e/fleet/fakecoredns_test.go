@@ -215,7 +215,7 @@ func (c *fakeCluster) serveDNS(pod *corev1.Pod, s io.ReadWriter) error {
 	if text, err = response.Pack(); err != nil {
 		return err
 	}
-	_, err = s.Write(append(binary.BigEndian.AppendUint16(nil, uint16(len(text))), text...)) //nolint:gosec // a message of DNS
+	_, err = s.Write(append(binary.BigEndian.AppendUint16(nil, uint16(len(text))), text...))
 	return err
 }
 

@@ -110,7 +110,7 @@ const afterHeader = 8 + 4 + 4 + 13 + 4
 
 // chunk encodes a PNG chunk.
 func chunk(kind, data string) []byte {
-	out := binary.BigEndian.AppendUint32(nil, uint32(len(data))) //nolint:gosec // a few bytes
+	out := binary.BigEndian.AppendUint32(nil, uint32(len(data)))
 	out = append(out, kind+data...)
 	return binary.BigEndian.AppendUint32(out, crc32.ChecksumIEEE(out[4:]))
 }

@@ -69,7 +69,7 @@ func newLocalCluster(t *testing.T) *localCluster {
 		t.Fatal(err)
 	}
 	l.port, l.metrics = freePort(t), freePort(t)
-	l.upstream = startUpstream(t, netip.AddrPortFrom(netip.MustParseAddr("127.0.0.1"), uint16(freePort(t))), //nolint:gosec // a port
+	l.upstream = startUpstream(t, netip.AddrPortFrom(netip.MustParseAddr("127.0.0.1"), uint16(freePort(t))),
 		map[string]string{"app.w1." + baseDomain: "172.18.201.1"})
 	l.original = strings.NewReplacer("PORT", strconv.Itoa(l.port), "METRICS", strconv.Itoa(l.metrics), "KUBECONFIG", l.server.Kubeconfig).
 		Replace(localCorefile)

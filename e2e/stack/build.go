@@ -21,7 +21,7 @@ func Program(ctx context.Context, name string) (string, error) {
 
 // build builds a program at path. The optional function adjust can change the command, for example to use another compiler.
 func build(ctx context.Context, name, path string, adjust func(*exec.Cmd) (done func(), err error)) (string, error) {
-	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil { //nolint:gosec // programs are run by others, too
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return "", err
 	}
 	lock, err := os.Create(path + ".lock")

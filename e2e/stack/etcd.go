@@ -66,7 +66,7 @@ func (s *Stack) Etcd(ctx context.Context, cfg EtcdConfig) (*Etcd, error) {
 		"--bcrypt-cost", "4", // makes password checks fast
 	}
 	for _, at := range cfg.Also {
-		url := scheme + "://" + netip.AddrPortFrom(at, uint16(clientPort)).String() //nolint:gosec // a port
+		url := scheme + "://" + netip.AddrPortFrom(at, uint16(clientPort)).String()
 		e.args[slices.Index(e.args, "--listen-client-urls")+1] += "," + url
 	}
 	if cfg.NoSync {

@@ -25,8 +25,6 @@ func WithOwnJitter(ctx context.Context, loop string) context.Context {
 
 // Jitter returns a random duration below limit, which must be positive. With a seed, it only depends on the seed and the limit: a sequence
 // of numbers would depend on the order of goroutines.
-//
-//nolint:gosec // jitter is no secret
 func Jitter(ctx context.Context, limit time.Duration) time.Duration {
 	seed, isSeeded := ctx.Value(seedKey{}).(string)
 	if !isSeeded {

@@ -46,7 +46,7 @@ func jitter(d time.Duration) time.Duration {
 	if d < 20 {
 		return d
 	}
-	return d - d/20 + rand.N(d/10) //nolint:gosec // no secret
+	return d - d/20 + rand.N(d/10)
 }
 
 // backoff returns the delay before a round that had no quorum is retried. last is the previous delay.

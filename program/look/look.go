@@ -39,7 +39,7 @@ func Page(source string, now time.Time, own template.FuncMap) (*template.Templat
 		"clock":    func(at time.Time) string { return Clock(now, at) },
 		"machine":  func(at time.Time) string { return at.UTC().Format(time.RFC3339) },
 		"sentence": Sentence,
-		"css":      func() template.CSS { return template.CSS(style) }, //nolint:gosec // our own
+		"css":      func() template.CSS { return template.CSS(style) },
 	}
 	maps.Copy(funcs, own)
 	t, err := template.New("page").Funcs(funcs).Parse(parts)

@@ -66,7 +66,7 @@ func breakAtDots(host string) template.HTML {
 			labels[i] = `<span class="whole">` + label + "</span>"
 		}
 	}
-	return template.HTML(strings.Join(labels, "<wbr>")) //nolint:gosec // escaped above
+	return template.HTML(strings.Join(labels, "<wbr>")) // escaped above
 }
 
 func render(w io.Writer, source string, now time.Time, page any) error {

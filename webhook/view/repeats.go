@@ -76,8 +76,8 @@ func (r *repeats) isReverted(text deletion.Key, namespace string) bool {
 
 // count stores a change, and returns how many times in a row it was made to its record.
 func (r *repeats) count(x *entry) uint16 {
-	record := uint32(maphash.Comparable(r.seed, deletion.KeyOf(x.view, x.key))) //nolint:gosec // a part of the hash
-	current := repeat{hash: uint16(x.hash(r.seed)), times: 1}                   //nolint:gosec // a part of the hash
+	record := uint32(maphash.Comparable(r.seed, deletion.KeyOf(x.view, x.key)))
+	current := repeat{hash: uint16(x.hash(r.seed)), times: 1}
 	if last := r.last[record]; last.hash == current.hash {
 		current.times += min(last.times, math.MaxUint16-1)
 	}

@@ -328,7 +328,7 @@ func (c *catalog) write(ctx context.Context, batch []*membership, servers []v1al
 		members = append(members, nameserver.CatalogMember(c.name, zone))
 	}
 	// A serial from the current time is higher than any earlier one, even if all primaries have lost the zone or restored a backup.
-	floor := laterSerial(nextSerial(c.serial), uint32(time.Now().Unix())) //nolint:gosec // serials wrap
+	floor := laterSerial(nextSerial(c.serial), uint32(time.Now().Unix()))
 	settings := c.newSettings(ctx, servers)
 	for _, p := range producers {
 		had := p.soa.Serial

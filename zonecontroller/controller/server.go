@@ -93,7 +93,7 @@ func (c *Controller) zonesOn(ctx context.Context, server types.NamespacedName) (
 func describe(s *v1alpha1.DNSServer, h nameserver.Health, err error, zones int, now time.Time) *v1alpha1.DNSServerStatus {
 	status := s.Status.DeepCopy()
 	status.ObservedGeneration = s.Generation
-	status.Zones = int32(zones) //nolint:gosec // a cluster holds fewer
+	status.Zones = int32(zones)
 	status.ClockSkew = nil
 	status.Version = cmp.Or(h.Version, status.Version)
 	keepSkew(s, &h)

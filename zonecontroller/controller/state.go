@@ -98,7 +98,7 @@ const (
 func newZoneState(zone *v1alpha1.DNSZone) *zoneState {
 	z := &zoneState{
 		uid: zone.UID, key: keyOf(zone), name: zone.Spec.ZoneName, status: *zone.Status.DeepCopy(),
-		servers: map[types.NamespacedName]*serverState{}, serial: uint32(zone.Status.Serial), //nolint:gosec // a serial has 32 bits
+		servers: map[types.NamespacedName]*serverState{}, serial: uint32(zone.Status.Serial),
 		catalogs: map[string]bool{},
 	}
 	z.addServers(zone.Status.Servers)
@@ -109,7 +109,7 @@ func newZoneState(zone *v1alpha1.DNSZone) *zoneState {
 func (z *zoneState) addServers(servers []v1alpha1.ZoneServer) {
 	for _, is := range servers {
 		s := &serverState{
-			name: serverName(&is), role: is.Role, state: is.State, serial: uint32(is.Serial), //nolint:gosec // as above
+			name: serverName(&is), role: is.Role, state: is.State, serial: uint32(is.Serial),
 			message: is.Message, since: is.Since.Time,
 		}
 		if s.state == v1alpha1.Behind {

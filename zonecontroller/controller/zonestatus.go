@@ -196,7 +196,7 @@ func (r *reconciliation) writeStatus(status *v1alpha1.DNSZoneStatus) {
 	status.ObservedGeneration = r.zone.Generation
 	status.Servers = r.state.serverStatuses()
 	status.Serial = int64(r.state.serial)
-	status.Records = int32(r.state.records) //nolint:gosec // a cluster holds fewer
+	status.Records = int32(r.state.records)
 	slices.SortFunc(status.Conditions, func(a, b metav1.Condition) int {
 		return cmp.Or(urgency(a)-urgency(b), strings.Compare(a.Type, b.Type))
 	})

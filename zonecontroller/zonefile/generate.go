@@ -31,7 +31,7 @@ func parseRange(text string) (numberRange, error) {
 // escapes are kept. As in BIND, an offset without width and base also applies to the following $.
 func expandTemplate(template string, n uint64) (string, error) {
 	var b strings.Builder
-	value := int64(n) //nolint:gosec // a range has 31 bits
+	value := int64(n)
 	for rest := template; rest != ""; {
 		switch {
 		case rest[0] == '\\' && len(rest) > 1:
@@ -52,7 +52,7 @@ func expandTemplate(template string, n uint64) (string, error) {
 				if err != nil || !closed {
 					return "", errModifier
 				}
-				value, form, rest = int64(n)+add, formatText, after //nolint:gosec // as above
+				value, form, rest = int64(n)+add, formatText, after
 			}
 			number, err := format(value, form)
 			if err != nil {

@@ -15,7 +15,7 @@ import (
 func scaleScenarios() []scenario {
 	return []scenario{
 		{"random zone contents", func(t *testing.T, _ Harness, z *zone) {
-			random := rand.New(rand.NewPCG(1, 1)) //nolint:gosec // the same zones in every run
+			random := rand.New(rand.NewPCG(1, 1))
 			for range 12 {
 				z.syncTo(t, randomRecords(random)...)
 			}

@@ -69,7 +69,7 @@ func parseRecord(line string) (id types.NamespacedName, set backend.RRset, ok bo
 	}
 	id.Namespace, id.Name, ok = strings.Cut(fields[0], "/")
 	ttl, err := strconv.ParseUint(fields[3], 10, 31)
-	set = backend.RRset{Key: backend.Key{Name: fields[1], Type: fields[2]}, TTL: time.Duration(ttl) * time.Second} //nolint:gosec // 31 bits
+	set = backend.RRset{Key: backend.Key{Name: fields[1], Type: fields[2]}, TTL: time.Duration(ttl) * time.Second}
 	for rest := fields[4]; rest != "" && err == nil; {
 		var quoted, value string
 		if quoted, err = strconv.QuotedPrefix(rest); err == nil {

@@ -23,10 +23,10 @@ import (
 
 // The grants of the two token endpoints.
 const (
-	grantJWT      = "urn:ietf:params:oauth:grant-type:jwt-bearer"      // RFC 7523 §2.1
-	grantExchange = "urn:ietf:params:oauth:grant-type:token-exchange"  // RFC 8693 §2.1
-	tokenJWT      = "urn:ietf:params:oauth:token-type:jwt"             //nolint:gosec // the name of a type, no secret
-	tokenAccess   = "urn:ietf:params:oauth:token-type:access_token"    //nolint:gosec // the name of a type, no secret
+	grantJWT      = "urn:ietf:params:oauth:grant-type:jwt-bearer"     // RFC 7523 §2.1
+	grantExchange = "urn:ietf:params:oauth:grant-type:token-exchange" // RFC 8693 §2.1
+	tokenJWT      = "urn:ietf:params:oauth:token-type:jwt"
+	tokenAccess   = "urn:ietf:params:oauth:token-type:access_token"
 	account       = "spokedns@platform.iam.gserviceaccount.com"        // whose key the key file holds
 	audience      = "//iam.googleapis.com/projects/1/locations/global" // of the workload identity pool
 )

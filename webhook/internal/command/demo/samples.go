@@ -21,7 +21,7 @@ const Rules = "rules.yaml"
 // Write writes the rules to a folder, and the manifests if manifests is set. It keeps existing rules, and writes nothing if there are other
 // files, because these are the user's. fresh reports whether the folder now contains exactly the samples.
 func Write(folder string, manifests bool) (fresh bool, err error) {
-	if err := os.MkdirAll(folder, 0o755); err != nil { //nolint:gosec // manifests are no secret
+	if err := os.MkdirAll(folder, 0o755); err != nil {
 		return false, err
 	}
 	existing, err := os.ReadDir(folder)
@@ -42,7 +42,7 @@ func Write(folder string, manifests bool) (fresh bool, err error) {
 		}
 		path := filepath.Join(folder, file.Name())
 		if !hasManifests && (file.Name() == Rules && !hasRules || file.Name() != Rules && manifests) {
-			if err := os.WriteFile(path, text, 0o644); err != nil { //nolint:gosec // samples are no secret
+			if err := os.WriteFile(path, text, 0o644); err != nil {
 				return false, err
 			}
 		}

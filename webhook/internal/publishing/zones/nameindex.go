@@ -40,17 +40,17 @@ func indexByName(contents []Content) map[*View]*nameIndex {
 		}
 		for j := range l.RRsets {
 			if l.Holds(l.RRsets[j].Name) {
-				x.records = append(x.records, indexedRecord{content: int32(i), rrset: int32(j)}) //nolint:gosec // a zone has fewer than 2^31 records
+				x.records = append(x.records, indexedRecord{content: int32(i), rrset: int32(j)})
 			}
 		}
 	}
 	for _, x := range views {
 		x.slots = make([]slot, len(x.records)*3/2+1) // find needs an empty slot to end its search
 		for i := range slices.Backward(x.records) {
-			_, set := x.record(int32(i) + 1) //nolint:gosec // a zone has fewer than 2^31 records
+			_, set := x.record(int32(i) + 1)
 			s, hash := x.find(set.Name)
 			x.records[i].next = s.first
-			s.hash, s.first = hash, int32(i)+1 //nolint:gosec // a zone has fewer than 2^31 records
+			s.hash, s.first = hash, int32(i)+1
 		}
 	}
 	return views
@@ -81,7 +81,7 @@ func (x *nameIndex) record(number int32) (*Content, *backend.RRset) {
 // find returns the slot of a name, or an empty one if there is none, and the slot.hash of the name.
 func (x *nameIndex) find(name string) (*slot, uint32) {
 	h, size := maphash.String(x.seed, name), uint64(len(x.slots))
-	hash := uint32(h >> 32) //nolint:gosec // a part of the hash
+	hash := uint32(h >> 32)
 	for i := h % size; ; i = (i + 1) % size {
 		s := &x.slots[i]
 		if s.first == 0 {

@@ -53,7 +53,7 @@ func get(ctx context.Context, dial Dial, u *url.URL, addr netip.Addr) error {
 			return dial(ctx, network, net.JoinHostPort(addr.String(), port))
 		},
 		// As in the kubelet's probes, the certificate is not verified: the check is only about whether the address responds.
-		TLSClientConfig: &tls.Config{InsecureSkipVerify: true, ServerName: u.Hostname()}, //nolint:gosec // see above
+		TLSClientConfig: &tls.Config{InsecureSkipVerify: true, ServerName: u.Hostname()},
 	}
 	client := http.Client{
 		Transport:     transport,
