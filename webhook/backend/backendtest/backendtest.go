@@ -3,13 +3,14 @@
 // Most tests are groups of steps (groups_*.go), and each step lists the desired records of the whole zone. The suite applies the difference
 // from List. It then requires that List returns the desired records, and that repeating the Apply changes nothing.
 //
-// The other tests are scenarios (scenarios_*.go), which cover conflicts, lost responses, concurrent writers and canceled contexts.
+// The other tests are scenarios (scenarios_*.go), which cover conflicts, guards, lost responses, concurrent writers and canceled contexts.
 // Attributes are specific to a service, so the harness provides samples of them (see Policy).
 //
 // No test is skipped. If Limits excludes a record, the backend must reject it, and the suite logs the reason.
 package backendtest
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -73,10 +74,6 @@ type scenario struct {
 }
 
 func scenarios() []scenario {
-	var all []scenario
-	all = append(all, writerScenarios()...)
-	all = append(all, failureScenarios()...)
-	all = append(all, zoneScenarios()...)
-	all = append(all, sharingScenarios()...)
-	return append(all, scaleScenarios()...)
+	return slices.Concat(writerScenarios(), failureScenarios(), unitScenarios(), ttlScenarios(), zoneScenarios(), sharingScenarios(),
+		scaleScenarios())
 }

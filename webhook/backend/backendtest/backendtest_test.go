@@ -18,7 +18,12 @@ import (
 // faults returns mistakes that the author of a backend could make. The suite must fail for each of them, and pass for "none".
 func faults() map[string]func(*faulty) {
 	return map[string]func(*faulty){
-		"none": func(*faulty) {},
+		"none":                    func(*faulty) {},
+		"ignores Guard":           stepwise(ignoresGuards),
+		"continues a failed unit": stepwise(continuesAfterFailure),
+		"ignores MinTTL":          func(f *faulty) { f.limits.MinTTL = time.Minute },
+		"ignores MaxTTL":          func(f *faulty) { f.limits.MaxTTL = time.Hour },
+		"ignores DefaultTTL":      func(f *faulty) { f.limits.DefaultTTL += time.Minute },
 		"overwrites the records of other writers": func(f *faulty) {
 			f.apply = func(ctx context.Context, zone string, changes []backend.Change) error {
 				listed, err := f.Backend.List(ctx, zone)
@@ -171,9 +176,12 @@ func distortedList(typ string, distort func(string) string) func(*faulty) {
 // faulty is a memory backend with a mistake.
 type faulty struct {
 	*memory.Backend
-	apply func(ctx context.Context, zone string, changes []backend.Change) error
-	list  func(ctx context.Context, zone string) ([]backend.RRset, error)
+	limits backend.Limits
+	apply  func(ctx context.Context, zone string, changes []backend.Change) error
+	list   func(ctx context.Context, zone string) ([]backend.RRset, error)
 }
+
+func (f *faulty) Limits() backend.Limits { return f.limits }
 
 func (f *faulty) Apply(ctx context.Context, zone string, changes []backend.Change) error {
 	return f.apply(ctx, zone, changes)
@@ -192,6 +200,16 @@ func TestSuite(t *testing.T) {
 	if fault == "" {
 		fault = "none"
 	}
+	runSuite(t, faults()[fault])
+}
+
+func TestSuiteAcceptsUnitsThatAreNotAtomic(t *testing.T) {
+	t.Parallel()
+	runSuite(t, stepwise(noMistake))
+}
+
+func runSuite(t *testing.T, modify func(*faulty)) {
+	t.Helper()
 	backendtest.Run(t, backendtest.Harness{
 		Unknown: "unknown.example",
 		Fresh: func(t *testing.T) backendtest.Subject {
@@ -199,8 +217,8 @@ func TestSuite(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			f := &faulty{Backend: b, apply: b.Apply, list: b.List}
-			faults()[fault](f)
+			f := &faulty{Backend: b, limits: b.Limits(), apply: b.Apply, list: b.List}
+			modify(f)
 			return backendtest.Subject{
 				Backend: f, Zone: "zone.example", Other: "otherzone.example",
 				Put:    func(_ *testing.T, zone string, r backend.RRset) { b.Put(zone, r) },

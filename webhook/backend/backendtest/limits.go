@@ -29,7 +29,8 @@ func requireConsistentLimits(t *testing.T, l backend.Limits) {
 			t.Errorf("ApexTypes has %s, which is not in Types", typ)
 		}
 	}
-	if l.MinTTL < 0 || l.MaxTTL != 0 && l.MaxTTL < l.MinTTL || l.DefaultTTL < l.MinTTL {
+	isMaxBelowMin := l.MaxTTL != 0 && l.MaxTTL < l.MinTTL
+	if l.MinTTL < 0 || isMaxBelowMin || l.DefaultTTL < l.MinTTL {
 		t.Errorf("TTLs: min %s, default %s, max %s", l.MinTTL, l.DefaultTTL, l.MaxTTL)
 	}
 	if !slices.Contains([]backend.Atomicity{backend.AtomicRRset, backend.AtomicUnit, backend.AtomicBatch}, l.Atomic) {

@@ -93,7 +93,7 @@ func attributeHarness(attrs []string, policies ...backendtest.Policy) backendtes
 			if err != nil {
 				t.Fatal(err)
 			}
-			f := &faulty{Backend: b, apply: b.Apply, list: b.List}
+			f := &faulty{Backend: b, limits: b.Limits(), apply: b.Apply, list: b.List}
 			fault := os.Getenv(policyFaultVariable)
 			if fault == "" {
 				fault = "none"

@@ -132,13 +132,18 @@ func (z *zone) requireConflict(t *testing.T, c backend.Change) {
 // put changes the zone as another writer.
 func (z *zone) put(t *testing.T, r backend.RRset) {
 	t.Helper()
+	z.putWithoutListing(t, r)
+	z.requireListed(t, "after another writer's change")
+}
+
+func (z *zone) putWithoutListing(t *testing.T, r backend.RRset) {
+	t.Helper()
 	if z.Put != nil {
 		z.Put(t, z.Zone, r)
 	} else {
 		z.applyAsOtherWriter(t, backend.Change{Old: z.existing(r.Key), New: &r})
 	}
 	z.want[r.Key] = r
-	z.requireListed(t, "after another writer's change")
 }
 
 // remove deletes an RRset as another writer.
