@@ -155,8 +155,8 @@ linters:
             - github.com/spokedns/spokedns/program/textfile
           deny: [{pkg: github.com/spokedns/spokedns, desc: "the caller passes the chart"}]
         helm:
-          files: ["**/*.go", "!**/corednsconfig/install/*.go", "!**/e2e/dist/*.go", "!$test"]
-          deny: [{pkg: helm.sh/helm, desc: "only corednsconfig/install and e2e/dist may use Helm"}]
+          files: ["**/*.go", "!**/corednsconfig/install/*.go", "!**/e2e/release/dist/*.go", "!$test"]
+          deny: [{pkg: helm.sh/helm, desc: "only corednsconfig/install and e2e/release/dist may use Helm"}]
         rollout:
           files: ["**/corednsconfig/rollout/*.go", "!$test"]
           list-mode: lax

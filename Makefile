@@ -51,7 +51,7 @@ elapsed = @printf '\033[1m==> %s after %d s\033[0m\n' '$(1)' $$(($$(date +%s) - 
 heading = @printf '\033[1m==> %s\033[0m\n' "$(1)"
 
 # $(call select,TestA TestB,directories) is a pattern for -run or -skip. It stops make if one of the tests does not exist.
-select = '$(or $(shell e2e/select-tests '$(1)' $(2)),$(error target $@ selects a test that does not exist))'
+select = '$(or $(shell e2e/scripts/select-tests '$(1)' $(2)),$(error target $@ selects a test that does not exist))'
 
 .PHONY: help
 help: ## Show this list
@@ -79,7 +79,7 @@ demo: export AFTER := $(DEMO)
 demo: demo-notice demo-packages $(DEMO:%=.tools/%)
 endif
 	$(call heading,build the demo)
-	@cd e2e && go build -o ../bin/demo ./demo
+	@cd e2e && go build -o ../bin/demo ./cmd/demo
 	$(call elapsed,the demo starts)
 	@exec bin/demo $(if $(WAN),-wan) $(if $(FLEET),-fleet) $(if $(ZONES),-zones) $(if $(CLUSTER),-cluster) $(if $(ONCE),-once)
 endif
@@ -124,14 +124,14 @@ ARCH     := $(shell go env GOARCH)
 .PHONY: images
 images: image-packages ## Build the images into bin/images (ONLY=webhook; REGISTRY=host/path; ARCH="amd64 arm64"; PUSH=1: push them)
 	$(call heading,images)
-	@cd e2e && go run ./images/make -programs '$(ONLY)' -registry '$(REGISTRY)' -arch '$(ARCH)' $(if $(PUSH),-push)
+	@cd e2e && go run ./release/images/make -programs '$(ONLY)' -registry '$(REGISTRY)' -arch '$(ARCH)' $(if $(PUSH),-push)
 
 PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 .PHONY: dist
 dist: .tools/helm image-packages ## Build the programs, images and charts of a release into dist/
 ## VERSION=1.2.3; REGISTRY=host/path; PLATFORMS=linux/amd64; PUSH=1: push the images and charts
 	$(call heading,release)
-	@cd e2e && go run ./dist/make -version '$(VERSION)' -platforms '$(PLATFORMS)' -registry '$(REGISTRY)' $(if $(PUSH),-push)
+	@cd e2e && go run ./release/dist/make -version '$(VERSION)' -platforms '$(PLATFORMS)' -registry '$(REGISTRY)' $(if $(PUSH),-push)
 
 # Tests spend some time waiting, so more packages run in parallel than there are cores.
 PARALLEL := -p $$(($$(nproc) + 1))
@@ -153,21 +153,21 @@ race: ## Run the unit tests with the race detector, and a fifth of the random ca
 race-build:
 	@CGO_ENABLED=1 GOGC=400 go list -race -export -test $(RACED) >/dev/null
 
-# The other files of that package would compile the webhook a second time.
+# The other files of that package would compile the clouds' backends a second time.
 .PHONY: conformance
 conformance: server-packages ## Run the backend conformance tests on Debian's BIND, Knot and PowerDNS
 	$(call heading,conformance tests)
-	@cd e2e && GOGC=400 go test -vet=off -count=1 rfc2136_test.go
+	@cd e2e && GOGC=400 go test -vet=off -count=1 backends/rfc2136_test.go
 
 # The slowest packages come first here, too. The upgrade and the procedures need the whole machine, so they have their own targets, like
 # the conformance tests.
 SEPARATE := TestUpgrade TestProcedures TestRFC2136ConformanceOnBIND TestRFC2136ConformanceOnKnot TestRFC2136ConformanceOnPowerDNS
-LONGEST  := ./rollout ./release . ./fleet ./charts ./journey ./zones/... ./landscape ./page ./nameserver
+LONGEST  := ./fleet/rollout ./release ./backends ./fleet ./charts ./journey ./zones/... ./fleet/landscape ./webhook/... ./page
 .PHONY: e2e
 e2e: tools packages build ## Run the end-to-end tests: with real servers and external-dns, and with the charts in a real cluster
 	$(call heading,end-to-end tests)
 	@cd e2e && GOGC=400 go test -exec 'env -u GOGC' -vet=off -ldflags="-s -w" -count=1 -timeout 45m $(PARALLEL) \
-	  -skip $(call select,$(SEPARATE),e2e e2e/release) $(LONGEST) ./...
+	  -skip $(call select,$(SEPARATE),e2e/backends e2e/release) $(LONGEST) ./...
 
 OLDEST_DIRS  := charts fleet zones/objects journey
 OLDEST_TESTS := TestAPI TestAPIServerAcceptsCharts TestChartPermissionsSuffice TestEveryExternalDNS TestAnswersFollowReadiness \
@@ -197,7 +197,7 @@ demo-once:
 .PHONY: check-api
 check-api: .tools/apidiff ## Check that the exported Go API is compatible with the last release
 	$(call heading,exported API)
-	@GOGC=400 e2e/check-api "$$(sed -n 's/^const Last = "\(.*\)"$$/\1/p' e2e/dist/last.go)"
+	@GOGC=400 e2e/scripts/check-api "$$(sed -n 's/^const Last = "\(.*\)"$$/\1/p' e2e/release/dist/last.go)"
 
 .PHONY: check
 check: export GOGC := 300
@@ -241,18 +241,18 @@ NAME := spokedns
 .PHONY: cluster cluster-down
 cluster: export AFTER := $(CLUSTER_TOOLS)
 cluster: node-packages $(CLUSTER_TOOLS:%=.tools/%) ## Start a local Kubernetes cluster for trying the charts (NAME=name; needs root)
-	@cd e2e && go build -o ../bin/cluster ./cluster/byhand
+	@cd e2e && go build -o ../bin/cluster ./stack/cluster/byhand
 	@bin/cluster -name $(NAME)
 
 cluster-down: ## Stop that cluster and remove its files
-	@cd e2e && go run ./cluster/byhand -name $(NAME) -down
+	@cd e2e && go run ./stack/cluster/byhand -name $(NAME) -down
 
 MINUTES ?= 5
 .PHONY: chaos
 chaos: .tools/etcd .tools/kube-apiserver .tools/external-dns-v0.24 packages ## Check that random faults lose no records (needs root)
 ## MINUTES=5; SEED=n: repeat a run; KEEP_GOING=1: continue after a loss
 	$(call heading,chaos)
-	@cd e2e && go build -o ../bin/chaos ./chaos
+	@cd e2e && go build -o ../bin/chaos ./cmd/chaos
 	@exec bin/chaos -minutes=$(MINUTES) $(if $(SEED),-seed=$(SEED)) $(if $(KEEP_GOING),-keep-going)
 
 HISTORIES ?= 100000
@@ -279,7 +279,7 @@ SCENARIOS ?= 2000
 .PHONY: compare
 compare: tools packages ## Compare converted releases with the real external-dns in SCENARIOS random scenarios (SEED=n: the first seed)
 	$(call heading,comparison with external-dns)
-	@cd e2e && go test -vet=off -ldflags="-s -w" -count=1 -timeout 0 ./move -first=$(or $(SEED),1) -seeds=$(SCENARIOS) \
+	@cd e2e && go test -vet=off -ldflags="-s -w" -count=1 -timeout 0 ./webhook/move -first=$(or $(SEED),1) -seeds=$(SCENARIOS) \
 	  -clusters=$$(($$(nproc) + 1))
 
 FUZZTIME ?= 30s
@@ -294,7 +294,7 @@ fuzz: ## Run every fuzz target for FUZZTIME (30s each)
 .PHONY: bench
 bench: tools .tools/external-dns-full packages build ## Benchmark spokedns and comparable programs, and write docs/performance.md
 	$(call heading,benchmark)
-	@cd e2e && go run ./bench $(BENCHFLAGS)
+	@cd e2e && go run ./cmd/bench $(BENCHFLAGS)
 
 .PHONY: tools
 tools: export AFTER := $(TOOLS)
@@ -302,23 +302,23 @@ tools: $(TOOLS:%=.tools/%) ## Build the pinned programs that the tests use
 
 # A tool is only rebuilt if the go.mod that pins it has changed.
 .tools/%: e2e/tools/%/go.mod
-	@e2e/build-tools $*
+	@e2e/scripts/build-tools $*
 
 .tools/%: e2e/go.mod
-	@e2e/build-tools $*
+	@e2e/scripts/build-tools $*
 
 .PHONY: packages server-packages demo-packages image-packages node-packages
 packages: ## Install the missing Debian packages that the tests use
-	@e2e/install-packages $(PACKAGES)
-	@e2e/unpack-bind
+	@e2e/scripts/install-packages $(PACKAGES)
+	@e2e/scripts/unpack-bind
 
 server-packages:
-	@e2e/install-packages $(SERVER_PACKAGES)
-	@e2e/unpack-bind
+	@e2e/scripts/install-packages $(SERVER_PACKAGES)
+	@e2e/scripts/unpack-bind
 
 node-packages:
-	@e2e/install-packages $(NODE_PACKAGES)
-	@e2e/unpack-bind
+	@e2e/scripts/install-packages $(NODE_PACKAGES)
+	@e2e/scripts/unpack-bind
 
 .PHONY: demo-notice
 demo-notice:
@@ -327,10 +327,10 @@ demo-notice:
 	    'with two cores, and 4 GB of disk space. Missing Debian packages are installed with sudo.'; fi
 
 demo-packages:
-	@e2e/install-packages $(DEMO_PACKAGES)
+	@e2e/scripts/install-packages $(DEMO_PACKAGES)
 
 image-packages:
-	@e2e/install-packages $(IMAGE_PACKAGES)
+	@e2e/scripts/install-packages $(IMAGE_PACKAGES)
 
 .PHONY: clean
 clean: ## Remove bin/, dist/ and .tools/

@@ -14,7 +14,7 @@ jobs:
       - uses: docker/login-action@v3
         with: {registry: ghcr.io, username: "${{ github.actor }}", password: "${{ github.token }}"}
       - run: make dist VERSION="${GITHUB_REF_NAME#v}" REGISTRY="ghcr.io/${GITHUB_REPOSITORY,,}" PUSH=1
-      - run: e2e/dist/flatten dist bin/assets
+      - run: e2e/release/dist/flatten dist bin/assets
       - run: |
           xargs --max-args=1 cosign sign --yes <dist/pushed
           cosign sign-blob --yes --bundle bin/assets/SHA256SUMS.sigstore.json bin/assets/SHA256SUMS

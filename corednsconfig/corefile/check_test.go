@@ -15,7 +15,7 @@ import (
 )
 
 // TestCheckFindsEveryFault checks the files of testdata/faulty. Their first line has the expected fault, and whether
-// CoreDNS 1.15.0 starts with the file. e2e/corefile tests the latter with the real CoreDNS.
+// CoreDNS 1.15.0 starts with the file. e2e/fleet/corefile tests the latter with the real CoreDNS.
 func TestCheckFindsEveryFault(t *testing.T) {
 	header := regexp.MustCompile(`^# want: (\w+) line (\d+); (?:version ([\d.]+); )?CoreDNS 1\.15\.0 (?:refuses|starts)$`)
 	paths, err := filepath.Glob("testdata/faulty/*")

@@ -1,9 +1,11 @@
 package charts_test
 
 import (
+	"io/fs"
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -89,13 +91,15 @@ func TestAlertsUseExistingSeries(t *testing.T) {
 
 // For each critical alert, a test causes the problem with the real program.
 func TestCriticalAlertsAreTestedWithRealMetrics(t *testing.T) {
-	files, err := filepath.Glob("../*/*_test.go")
+	var tested []string
+	err := filepath.WalkDir("..", func(file string, _ fs.DirEntry, err error) error {
+		if strings.HasSuffix(file, "_test.go") {
+			tested = append(tested, submatches(`alerttest\.Watch\(t, "[\w-]+", "(\w+)"`, text(t, file))...)
+		}
+		return err
+	})
 	if err != nil {
 		t.Fatal(err)
-	}
-	var tested []string
-	for _, file := range files {
-		tested = append(tested, submatches(`alerttest\.Watch\(t, "[\w-]+", "(\w+)"`, text(t, file))...)
 	}
 	for _, chart := range alertCharts() {
 		for _, a := range alerts(t, chart) {

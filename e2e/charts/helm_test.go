@@ -15,7 +15,7 @@ import (
 	"k8s.io/client-go/kubernetes/scheme"
 	"sigs.k8s.io/yaml"
 
-	"github.com/spokedns/spokedns/e2e/images"
+	"github.com/spokedns/spokedns/e2e/release/images"
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
-	"github.com/spokedns/spokedns/e2e/alerttest"
 	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/e2e/stack/alerttest"
 )
 
 // Only one of two replicas is active. The new leader continues from the status that the old one wrote.

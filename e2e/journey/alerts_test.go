@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/spokedns/spokedns/e2e/alerttest"
 	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/e2e/stack/alerttest"
 )
 
 // A webhook that works gets a wrong TSIG key, and then exits.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/spokedns/spokedns/e2e/alerttest"
 	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/e2e/stack/alerttest"
 )
 
 // For each fault in this file, the webhook must report what is wrong and where. external-dns must keep running, published records must be

@@ -8,8 +8,8 @@ import (
 
 	rbacv1 "k8s.io/api/rbac/v1"
 
-	"github.com/spokedns/spokedns/e2e/alerttest"
 	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/e2e/stack/alerttest"
 )
 
 // following returns a webhook whose target follows the Service or Gateway "edge". Of that kind, it may read only this object, as with

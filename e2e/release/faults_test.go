@@ -10,8 +10,8 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/spokedns/spokedns/e2e/cluster"
 	"github.com/spokedns/spokedns/e2e/release"
+	"github.com/spokedns/spokedns/e2e/stack/cluster"
 )
 
 // survivesCrashes kills the webhook, the central DNS and Kubernetes components in turn. No lookup may fail.

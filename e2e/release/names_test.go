@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spokedns/spokedns/e2e/cluster"
 	"github.com/spokedns/spokedns/e2e/release"
+	"github.com/spokedns/spokedns/e2e/stack/cluster"
 )
 
 func (h *suite) installScenarios() {

@@ -11,9 +11,9 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/spokedns/spokedns/e2e/cluster"
 	"github.com/spokedns/spokedns/e2e/release"
 	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/e2e/stack/cluster"
 )
 
 const (

@@ -17,10 +17,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spokedns/spokedns/e2e/cluster"
-	"github.com/spokedns/spokedns/e2e/dist"
-	"github.com/spokedns/spokedns/e2e/images"
+	"github.com/spokedns/spokedns/e2e/release/dist"
+	"github.com/spokedns/spokedns/e2e/release/images"
 	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/e2e/stack/cluster"
 	"github.com/spokedns/spokedns/internal/pki"
 )
 

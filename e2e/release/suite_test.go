@@ -16,9 +16,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 
-	"github.com/spokedns/spokedns/e2e/cluster"
 	"github.com/spokedns/spokedns/e2e/release"
 	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/e2e/stack/cluster"
 	"github.com/spokedns/spokedns/internal/pki"
 	"github.com/spokedns/spokedns/webhook/backend/gandi/ganditest"
 )
@@ -93,7 +93,7 @@ func newSuite(t *testing.T, commits ...string) *suite {
 	}
 	h.must(h.Build(t.Context()))
 	var err error
-	h.lookups, err = cluster.Program(t.Context(), t.TempDir(), "./rollout/lookups")
+	h.lookups, err = cluster.Program(t.Context(), t.TempDir(), "./fleet/rollout/lookups")
 	h.must(err)
 	lookups, err := cluster.Scratch(lookupsRef, map[string]string{"/lookups": h.lookups}, []string{"/lookups"}, "65532:65532")
 	h.must(err)

@@ -14,10 +14,10 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/spokedns/spokedns/e2e/cluster"
-	"github.com/spokedns/spokedns/e2e/dist"
 	"github.com/spokedns/spokedns/e2e/release"
+	"github.com/spokedns/spokedns/e2e/release/dist"
 	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/e2e/stack/cluster"
 )
 
 // TestUpgrade installs the last release, or the commit FROM, upgrades to this checkout as in docs/upgrading.md, and rolls back, while names

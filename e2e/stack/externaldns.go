@@ -12,7 +12,7 @@ import (
 // ExternalDNSConfig describes how one external-dns runs.
 type ExternalDNSConfig struct {
 	Name       string        // of the process and its log; default "external-dns-<Owner>"
-	Version    string        // "v0.24" (the default), "v0.20", or a variant of v0.24 from e2e/build-tools: "small" or "full"
+	Version    string        // "v0.24" (the default), "v0.20", or a variant of v0.24 from e2e/scripts/build-tools: "small" or "full"
 	Cluster    *APIServer    // the cluster whose objects it reads, with the permissions from its documentation
 	Kubeconfig string        // instead of Cluster; empty for sources that need no cluster
 	WebhookURL string        // where our webhook serves the protocol

@@ -182,7 +182,7 @@ func LastLines(file string, n int) string {
 func Root() string {
 	dir, err := os.Getwd()
 	for ; err == nil; dir = filepath.Dir(dir) {
-		if _, err := os.Stat(filepath.Join(dir, "e2e", "build-tools")); err == nil {
+		if _, err := os.Stat(filepath.Join(dir, "e2e", "go.mod")); err == nil {
 			return dir
 		}
 		if dir == filepath.Dir(dir) {

@@ -12,8 +12,8 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/spokedns/spokedns/e2e/alerttest"
 	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/e2e/stack/alerttest"
 	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 

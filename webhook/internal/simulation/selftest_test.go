@@ -21,7 +21,7 @@ func notGenerated() map[string]string {
 		"server.listen": noEffect, "server.metricsListen": noEffect, "server.pagesListen": noEffect, "server.tls": noEffect,
 		"server.basicAuth": noEffect, "server.standbyWait": noEffect, "server.singleReplica": noEffect,
 		"views.backend":                  "backendtest shows that all backends behave like the one in memory",
-		"views.domainFilter.parentZones": "it only selects the zones of a cloud; e2e/move generates it",
+		"views.domainFilter.parentZones": "it only selects the zones of a cloud; e2e/webhook/move generates it",
 		"dryRun":                         "nothing is written",
 		"kubernetes.enabled":             "without objects, decisions depend on the label that external-dns chooses at random",
 		"targets.check.https":            "only the request differs from tcp",

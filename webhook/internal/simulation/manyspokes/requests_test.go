@@ -28,7 +28,7 @@ var (
 	trace   = flag.Bool("trace", false, "print the log of the first webhook")
 )
 
-// result is what e2e/bench reads.
+// result is what e2e/cmd/bench reads.
 type result struct {
 	PeerRequests, Requests, Throttled int
 	Ready, NewName, Repair            time.Duration // the slowest of each

@@ -1,0 +1,115 @@
+package backends_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os/exec"
+	"strings"
+	"testing"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.uber.org/zap"
+
+	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/etcd"
+)
+
+// A partitioned member still responds to clients. The backend must use another member without waiting for it.
+func TestEtcdMemberWithoutALeaderIsAvoided(t *testing.T) {
+	e := startEtcd(t, stack.EtcdConfig{NoSync: true})
+	direct := openEtcd(t, etcd.Config{Endpoints: []string{e.Endpoint}})
+	b := openEtcd(t, etcd.Config{Endpoints: []string{leaderlessMember(t), e.Endpoint}, Timeout: 2 * time.Second})
+	for i := range 10 {
+		for _, zone := range []string{"example.org", "example.net"} { // both zones share the client's connections
+			theirs, ours := recordSet(fmt.Sprintf("theirs%d.%s", i, zone), "A", 60,
+				"192.0.2.1"), recordSet(fmt.Sprintf("ours%d.%s", i, zone), "A", 60, "192.0.2.2")
+			if err := direct.Apply(t.Context(), zone, []backend.Change{{New: &theirs}}); err != nil {
+				t.Fatal(err)
+			}
+			if err := b.Apply(t.Context(), zone, []backend.Change{{New: &ours}}); err != nil {
+				t.Errorf("apply %d to %s: %v", i, zone, err)
+			}
+			sets, err := b.List(t.Context(), zone)
+			if err != nil || len(sets) != 2*(i+1) {
+				t.Errorf("list %d of %s: %d RRsets, %v", i, zone, len(sets), err)
+			}
+		}
+	}
+}
+
+// leaderlessMember is the endpoint of an etcd whose only peer is gone.
+func leaderlessMember(t *testing.T) (endpoint string) {
+	t.Helper()
+	program, err := stack.Tool("etcd")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := stack.ForTest(t)
+	var urls, cluster []string
+	for i := range 4 {
+		port, err := stack.FreePort()
+		if err != nil {
+			t.Fatal(err)
+		}
+		urls = append(urls, fmt.Sprintf("http://127.0.0.1:%d", port))
+		if i%2 == 1 {
+			cluster = append(cluster, fmt.Sprintf("m%d=%s", i/2, urls[i]))
+		}
+	}
+	var members [2]*stack.Part
+	for i := range members {
+		client, peer := urls[2*i], urls[2*i+1]
+		members[i], err = s.Start(t.Context(), fmt.Sprintf("m%d", i), func(context.Context) error { return nil }, exec.Command(program,
+			"--name", fmt.Sprintf("m%d", i), "--data-dir", t.TempDir(), "--log-level", "warn", "--unsafe-no-fsync",
+			"--listen-client-urls", client, "--advertise-client-urls", client, "--listen-peer-urls", peer,
+			"--initial-advertise-peer-urls", peer, "--initial-cluster", strings.Join(cluster, ",")))
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	client, err := clientv3.New(clientv3.Config{Endpoints: urls[:1], Logger: zap.NewNop()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	write := func(ctx context.Context) error {
+		ctx, cancel := context.WithTimeout(clientv3.WithRequireLeader(ctx), time.Second)
+		defer cancel()
+		_, err := client.Txn(ctx).Then(clientv3.OpPut("x", "x")).Commit()
+		return err
+	}
+	eventually(t, write)
+	members[1].Kill()
+	eventually(t, func(ctx context.Context) error {
+		if err := write(ctx); !errors.Is(err, rpctypes.ErrNoLeader) {
+			return fmt.Errorf("%s does not know that it has no leader: %w", urls[0], err)
+		}
+		return nil
+	})
+	return urls[0]
+}
+
+func TestEtcdSlowZoneIsListedDespiteCallerTimeouts(t *testing.T) {
+	e := startEtcd(t, stack.EtcdConfig{NoSync: true})
+	changes, _ := etcdHosts(2000)
+	write(t, openEtcd(t, etcd.Config{Endpoints: []string{e.Endpoint}}), changes...)
+	slow := startProxy(t, strings.TrimPrefix(e.Endpoint, "http://"))
+	slow.seen = func(int64) { time.Sleep(10 * time.Millisecond) }
+	b := openEtcd(t, etcd.Config{Endpoints: []string{"http://" + slow.addr}, Timeout: 10 * time.Second})
+	for range 30 {
+		ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
+		sets, err := b.List(ctx, etcdZone)
+		cancel()
+		if err == nil && len(sets) == len(changes) {
+			return
+		}
+		if sets != nil || backend.KindOf(err) != backend.Temporary {
+			t.Fatalf("%d RRsets and %v, want a temporary error alone", len(sets), err)
+		}
+	}
+	t.Error("the zone is never listed")
+}

@@ -1,0 +1,185 @@
+// Package backends_test tests the backends with real DNS servers, and with fakes of the clouds. It also tests both sides of the webhook
+// protocol with the code of external-dns: the backend chain, and our handler.
+package backends_test
+
+import (
+	"context"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/miekg/dns"
+
+	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/backendtest"
+	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
+)
+
+// dnsServer is a real server under test, with a pool of empty zones.
+type dnsServer struct {
+	addr  string
+	key   stack.TSIGKey
+	zones []string
+}
+
+// zoneNames are n names of zones for one server.
+func zoneNames(n int) []string {
+	names := make([]string, n)
+	for i := range names {
+		names[i] = fmt.Sprintf("z%03d.example.org", i)
+	}
+	return names
+}
+
+// conformanceZones is enough for two zones in every test of the suite.
+const conformanceZones = 400
+
+// backendTimeout is for PowerDNS, which needs seconds for a thousand changes when the machine is busy.
+const backendTimeout = time.Minute
+
+func TestRFC2136ConformanceOnBIND(t *testing.T) {
+	t.Parallel()
+	stack.OnEachBIND(t, func(t *testing.T, v stack.BINDVersion) {
+		t.Parallel()
+		n := startNamed(t, stack.NamedConfig{Zones: zoneNames(conformanceZones), Version: v})
+		conform(t, &dnsServer{n.Addr, n.Key, zoneNames(conformanceZones)}, rfc2136.Config{})
+	})
+}
+
+func TestRFC2136ConformanceOnKnot(t *testing.T) {
+	t.Parallel()
+	k, err := stack.ForTest(t).Knot(t.Context(), stack.KnotConfig{Zones: zoneNames(conformanceZones)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	conform(t, &dnsServer{k.Addr, k.Key, zoneNames(conformanceZones)}, rfc2136.Config{})
+}
+
+func TestRFC2136ConformanceOnPowerDNS(t *testing.T) {
+	t.Parallel()
+	p, err := stack.ForTest(t).PowerDNS(t.Context(), "", zoneNames(conformanceZones)...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	conform(t, &dnsServer{p.Addr, p.Key, zoneNames(conformanceZones)}, rfc2136.Config{})
+}
+
+func startNamed(t *testing.T, c stack.NamedConfig) *stack.Named {
+	t.Helper()
+	n, err := stack.ForTest(t).Named(t.Context(), c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return n
+}
+
+func conform(t *testing.T, s *dnsServer, c rfc2136.Config) {
+	t.Helper()
+	backendtest.Run(t, s.harness(c))
+}
+
+func (s *dnsServer) harness(c rfc2136.Config) backendtest.Harness {
+	c.Timeout = backendTimeout
+	return backendtest.Harness{
+		Unknown: "unknown.example",
+		Fresh: func(t *testing.T) backendtest.Subject {
+			t.Helper()
+			if len(s.zones) < 2 {
+				t.Fatal("no zones left: raise conformanceZones")
+			}
+			zone, other := s.zones[0], s.zones[1]
+			s.zones = s.zones[2:]
+			subject := backendtest.Subject{
+				Backend: s.open(t, c), Zone: zone, Other: other,
+				Reopen: func(t *testing.T) backend.Backend { return s.open(t, c) },
+				Verify: func(t *testing.T, zone string, want []backend.RRset) { s.verify(t, want) },
+			}
+			if s.key.Name != "" { // else only a backend can write
+				subject.Put = func(t *testing.T, zone string, r backend.RRset) { s.put(t, zone, r) }
+				subject.Remove = func(t *testing.T, zone string, k backend.Key) { s.put(t, zone, backend.RRset{Key: k}) }
+			}
+			return subject
+		},
+	}
+}
+
+// open returns a backend for c. The address and the key default to those of the server.
+func (s *dnsServer) open(t *testing.T, c rfc2136.Config) *rfc2136.Backend {
+	t.Helper()
+	if c.Servers == nil {
+		c.Servers = []string{s.addr}
+	}
+	if c.TSIG.Name == "" && !c.GSSTSIG.Enabled {
+		c.TSIG = rfc2136.TSIG{Name: s.key.Name, Algorithm: s.key.Algorithm, Secret: s.key.Secret}
+	}
+	b, err := rfc2136.New(c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := b.Close(); err != nil {
+			t.Error(err)
+		}
+	})
+	return b
+}
+
+// put replaces an RRset directly on the server, as nsupdate would. It deletes the RRset if r has no values.
+func (s *dnsServer) put(t *testing.T, zone string, r backend.RRset) {
+	t.Helper()
+	m := new(dns.Msg).SetUpdate(dns.Fqdn(zone))
+	code := dns.StringToType[r.Type]
+	m.RemoveRRset([]dns.RR{&dns.ANY{Hdr: dns.RR_Header{Name: dns.Fqdn(r.Name), Rrtype: code}}})
+	for _, v := range r.Values {
+		m.Insert([]dns.RR{parseRecord(t, r, v)})
+	}
+	s.update(t, m)
+}
+
+// update sends a signed UPDATE message.
+func (s *dnsServer) update(t *testing.T, m *dns.Msg) {
+	t.Helper()
+	m.SetTsig(dns.Fqdn(s.key.Name), dns.Fqdn(s.key.Algorithm), 300, time.Now().Unix())
+	c := dns.Client{Net: "tcp", Timeout: 5 * time.Second, TsigSecret: map[string]string{dns.Fqdn(s.key.Name): s.key.Secret}}
+	in, _, err := c.ExchangeContext(t.Context(), m, s.addr)
+	if err != nil {
+		t.Fatalf("as another writer: %v", err)
+	}
+	if in.Rcode != dns.RcodeSuccess {
+		t.Fatalf("as another writer: %s", dns.RcodeToString[in.Rcode])
+	}
+}
+
+func parseRecord(t *testing.T, r backend.RRset, value string) dns.RR {
+	t.Helper()
+	if r.Type == "TXT" {
+		text := ""
+		for _, c := range []byte(value) {
+			text += fmt.Sprintf(`\%03d`, c)
+		}
+		hdr := dns.RR_Header{Name: dns.Fqdn(r.Name), Rrtype: dns.TypeTXT, Class: dns.ClassINET, Ttl: uint32(r.TTL.Seconds())}
+		return &dns.TXT{Hdr: hdr, Txt: []string{text}}
+	}
+	rr, err := dns.NewRR(fmt.Sprintf("%s. %d IN %s %s", r.Name, uint32(r.TTL.Seconds()), r.Type, value))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return rr
+}
+
+// verify queries the server and compares the answers with want.
+func (s *dnsServer) verify(t *testing.T, want []backend.RRset) {
+	t.Helper()
+	for _, r := range want {
+		if err := stack.EventuallyAnswers(t.Context(), s.addr, r.Name, r.Type, r.Values...); err != nil {
+			t.Fatal(err)
+		}
+		if len(r.Values) == 0 || r.TTL == 0 {
+			continue
+		}
+		if ttl, err := stack.QueryTTL(context.WithoutCancel(t.Context()), s.addr, r.Name, r.Type); err != nil || ttl != r.TTL {
+			t.Fatalf("%s is answered with TTL %s (%v), want %s", r.Key, ttl, err, r.TTL)
+		}
+	}
+}

@@ -1,0 +1,83 @@
+package backends_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"sigs.k8s.io/external-dns/endpoint"
+	"sigs.k8s.io/external-dns/pkg/apis/externaldns"
+	"sigs.k8s.io/external-dns/plan"
+	upstream "sigs.k8s.io/external-dns/provider/webhook"
+
+	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/webhook/backend"
+)
+
+// The webhook edits a hand-written zone file. CoreDNS serves both the new and the existing records.
+func TestCoreDNSAnswersFromZoneFiles(t *testing.T) {
+	const zoneFile = `$TTL 1h
+@	SOA	ns1 hostmaster (
+		2024010100 ; serial
+		2h 1h 2w 1h )
+	NS	ns1
+ns1	A	127.0.0.1
+www	A	192.0.2.1 ; the shop
+	TXT	"theirs"
+`
+	s := stack.ForTest(t)
+	zones := t.TempDir()
+	if err := os.WriteFile(filepath.Join(zones, "db.example.org"), []byte(zoneFile), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	coredns, err := s.CoreDNS(t.Context(), stack.CoreDNSConfig{Zones: []string{"example.org"}, Files: zones})
+	if err != nil {
+		t.Fatal(err)
+	}
+	program, err := stack.Program(t.Context(), "webhook")
+	if err != nil {
+		t.Fatal(err)
+	}
+	webhook, err := s.Webhook(t.Context(), stack.WebhookConfig{Program: program, ConfigYAML: fmt.Sprintf(
+		"views: [{name: internal, zones: [example.org], backend: {file: {directory: %q}}, rules: [{action: keep}]}]\n"+
+			"kubernetes: {enabled: false}\nrails: {deleteAfter: 0s}\n", zones)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	client, err := upstream.New(t.Context(), &externaldns.Config{
+		WebhookProviderURL: webhook.API, WebhookProviderReadTimeout: stack.Patience, WebhookProviderWriteTimeout: stack.Patience,
+	}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	long := strings.Repeat(`a "long"; text \ `, 40)
+	have := func(name, typ string, values ...string) *endpoint.Endpoint {
+		return endpoint.NewEndpointWithTTL(name+".example.org", typ, 60, values...)
+	}
+	answers := (&dnsServer{addr: coredns.Addr}).verify
+	theirs := []backend.RRset{recordSet("www.example.org", "TXT", 3600, "theirs"), recordSet("ns1.example.org", "A", 3600, "127.0.0.1")}
+
+	old := []*endpoint.Endpoint{endpoint.NewEndpointWithTTL("www.example.org", "A", 3600, "192.0.2.1")}
+	if err := client.ApplyChanges(t.Context(), &plan.Changes{
+		UpdateOld: old, UpdateNew: []*endpoint.Endpoint{have("www", "A", "192.0.2.8", "192.0.2.9")},
+		Create: []*endpoint.Endpoint{
+			have("alias", "CNAME", "www.example.org"), have("*.apps", "AAAA", "2001:db8::1"), have("text", "TXT", long),
+			have("mail", "MX", "10 mx.example.net"), have("_sip._tcp", "SRV", "1 2 5060 www.example.org."),
+		},
+	}); err != nil {
+		t.Fatal(err)
+	}
+	answers(t, append(theirs,
+		recordSet("www.example.org", "A", 60, "192.0.2.8", "192.0.2.9"), recordSet("alias.example.org", "CNAME", 60, "www.example.org"),
+		recordSet("any.apps.example.org", "AAAA", 60, "2001:db8::1"), recordSet("text.example.org", "TXT", 60, long),
+		recordSet("mail.example.org", "MX", 60, "10 mx.example.net"), recordSet("_sip._tcp.example.org", "SRV", 60, "1 2 5060 www.example.org")))
+
+	if err := client.ApplyChanges(
+		t.Context(), &plan.Changes{Delete: []*endpoint.Endpoint{have("alias", "CNAME", "www.example.org")}},
+	); err != nil {
+		t.Fatal(err)
+	}
+	answers(t, append(theirs, recordSet("alias.example.org", "CNAME", 0)))
+}

@@ -1,0 +1,164 @@
+// Command bench compares the speed of spokedns with external-dns's own providers, and with the shortest program that does the
+// same work. It prints the results and writes them to docs/performance.md.
+//
+// external-dns's providers are linked as libraries. BIND, etcd, CoreDNS and the API server are real ones on loopback.
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/sirupsen/logrus" //nolint:depguard // external-dns's providers log through it
+
+	"github.com/spokedns/spokedns/e2e/stack"
+)
+
+func main() {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	if err := run(ctx, os.Args[1:], os.Stdout, os.Stderr); err != nil && !errors.Is(err, flag.ErrHelp) {
+		fmt.Fprintln(os.Stderr, "bench:", err)
+		os.Exit(1)
+	}
+}
+
+// bench is one run of the program.
+type bench struct {
+	n        int          // names in most rows; each has an address and an ownership record
+	large    int          // names in the rows about large zones
+	repeats  int          // of work that takes less than about ten seconds
+	full     bool         // external-dns's providers list the large zones, too, which takes minutes
+	stack    *stack.Stack // servers of the current subject
+	parts    int          // number of names that partName has returned
+	progress io.Writer
+}
+
+// subject is a group of rows that are measured on the same servers.
+type subject struct {
+	name    string
+	measure func(b *bench, ctx context.Context) ([]row, error)
+}
+
+func subjects() []subject {
+	return []subject{
+		{"endtoend", (*bench).endToEnd},
+		{"sharing", (*bench).sharing},
+		{"central", (*bench).central},
+		{"failover", (*bench).failover},
+		{"traefik", (*bench).traefik},
+		{"readiness", (*bench).readiness},
+		{"process", (*bench).process},
+		{"hub", (*bench).hub},
+		{"list", (*bench).list},
+		{"rfc2136", (*bench).rfc2136},
+		{"etcd", (*bench).etcd},
+		{"zones", (*bench).zones},
+		{"spokes", (*bench).spokes},
+	}
+}
+
+func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
+	b := &bench{progress: stderr}
+	fs := flag.NewFlagSet("bench", flag.ContinueOnError)
+	fs.SetOutput(stderr)
+	fs.IntVar(&b.n, "n", 10_000, "names in most rows")
+	fs.IntVar(&b.large, "large", 100_000, "names in the rows about large zones")
+	fs.IntVar(&b.repeats, "repeats", 3, "how often work is repeated that takes less than about ten seconds")
+	fs.BoolVar(&b.full, "full", false, "let external-dns's own providers list the large zones, too, which takes minutes")
+	only := fs.String("only", "", "comma-separated subjects to measure: "+strings.Join(names(), ", "))
+	quick := fs.Bool("quick", false, "measure a tenth of everything once, to test the benchmark")
+	out := fs.String("o", filepath.Join(stack.Root(), "docs", "performance.md"), "file for the result of a run of all subjects")
+	if err := fs.Parse(args); err != nil {
+		return err
+	}
+	if *quick {
+		b.n, b.large, b.repeats = b.n/10, b.large/10, 1
+	}
+	chosen, err := choose(*only)
+	if err != nil {
+		return err
+	}
+	logrus.SetOutput(io.Discard) // external-dns's providers log a line for each record
+
+	dir, err := os.MkdirTemp("", "spokedns-bench-")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = os.RemoveAll(dir) }()
+	rows, err := b.measure(ctx, dir, chosen)
+	if err != nil {
+		return err
+	}
+	r := report{
+		date: time.Now(), command: "go run ./cmd/bench " + strings.Join(args, " "), machine: describeMachine(ctx), rows: rows,
+	}
+	fmt.Fprint(stdout, r.text())
+	if *only == "" && !*quick {
+		return os.WriteFile(*out, []byte(r.markdown()), 0o644)
+	}
+	return nil
+}
+
+// measure runs the subjects one after the other, each with its own servers.
+func (b *bench) measure(ctx context.Context, dir string, chosen []subject) ([]row, error) {
+	var rows []row
+	for _, s := range chosen {
+		b.logf("%s", s.name)
+		subjectDir := filepath.Join(dir, s.name)
+		if err := os.Mkdir(subjectDir, 0o700); err != nil {
+			return nil, err
+		}
+		b.stack = stack.New(subjectDir)
+		measured, err := s.measure(b, ctx)
+		b.stack.Close()
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", s.name, err)
+		}
+		rows = append(rows, measured...)
+	}
+	return rows, nil
+}
+
+// partName returns a new name for a server and its log.
+func (b *bench) partName(kind string) string {
+	b.parts++
+	return fmt.Sprintf("%s-%d", kind, b.parts)
+}
+
+// logf reports progress.
+func (b *bench) logf(format string, args ...any) {
+	fmt.Fprintf(b.progress, "%s  "+format+"\n", append([]any{time.Now().Format(time.TimeOnly)}, args...)...)
+}
+
+func names() []string {
+	var all []string
+	for _, s := range subjects() {
+		all = append(all, s.name)
+	}
+	return all
+}
+
+func choose(only string) ([]subject, error) {
+	if only == "" {
+		return subjects(), nil
+	}
+	var chosen []subject
+	for name := range strings.SplitSeq(only, ",") {
+		i := slices.Index(names(), name)
+		if i < 0 {
+			return nil, fmt.Errorf("-only: no subject %q; must be one of: %s", name, strings.Join(names(), ", "))
+		}
+		chosen = append(chosen, subjects()[i])
+	}
+	return chosen, nil
+}

@@ -1,0 +1,238 @@
+package landscape_test
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
+	"github.com/spokedns/spokedns/e2e/fleet/landscape"
+	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/e2e/stack/cluster"
+)
+
+// fleet is a landscape in which a client in each cluster continuously queries that cluster's own names.
+type fleet struct {
+	*testing.T
+	*landscape.Landscape
+	lookups string // path of the client
+	clients map[string]*cluster.Lookups
+}
+
+// A fault in one cluster does not block changes to the other, and needs no manual restart. Lookups may fail only while CoreDNS itself is
+// down.
+func TestOneClusterIsBroken(t *testing.T) {
+	f := newFleet(t)
+	f.forwardZones(first)
+	f.awaitState("local", v1alpha1.StateReady, "")
+	f.awaitState(east, v1alpha1.StateReady, "")
+
+	f.Run("the management cluster is changed last even after a restart", func(t *testing.T) {
+		f := f.in(t)
+		f.Controller.Kill()
+		f.must(f.RunController(t.Context()))
+		f.forwardZones(first, second)
+		f.awaitInCorefile(landscape.East, second)
+		if strings.Contains(corefile(t, f.Landscape, landscape.West), second) {
+			t.Error("the management cluster was changed before the other one")
+		}
+		// CoreDNS is killed before it reloads, so it starts with the new Corefile.
+		time.Sleep(5 * time.Second)
+		f.expectNoFailedLookups(landscape.East)
+		f.killCoreDNS(landscape.East)
+		f.awaitRestartOfCoreDNS(landscape.East)
+		resolves(t, f.Landscape, landscape.East, landscape.ClusterName, "10.96.0.1")
+		f.startLookups(landscape.East)
+		f.awaitState("local", v1alpha1.StateReady, "")
+		f.awaitState(east, v1alpha1.StateReady, "")
+	})
+	f.Run("a typo in a Corefile blocks only its cluster", func(t *testing.T) {
+		f := f.in(t)
+		valid := corefile(t, f.Landscape, landscape.East)
+		f.setCorefile(landscape.East, strings.Replace(valid, "loadbalance", "loadbalanse", 1))
+		f.forwardZones(first, second, third)
+		f.awaitState("local", v1alpha1.StateReady, "")
+		wrong := corefile(t, f.Landscape, landscape.East)
+		before, _, _ := strings.Cut(wrong, "loadbalanse")
+		line := 1 + strings.Count(before, "\n")
+		f.awaitState(east, v1alpha1.StateRefused, fmt.Sprintf("Corefile:%d", line))
+		if strings.Contains(wrong, third) {
+			t.Error("something was written into a Corefile that does not load")
+		}
+		plan, err := f.Plan(t.Context(), landscape.East, third)
+		if err != nil || !strings.Contains(plan, "not tested yet") || !strings.Contains(plan, "+") || strings.Contains(plan, "\n-"+first) {
+			t.Errorf("the plan of one more zone removes others, or claims to be tested: %v\n%s", err, plan)
+		}
+		f.setCorefile(landscape.East, strings.Replace(wrong, "loadbalanse", "loadbalance", 1))
+		f.awaitState(east, v1alpha1.StateReady, "")
+		f.awaitInCorefile(landscape.East, third)
+	})
+	f.expectNoFailedLookups(landscape.West)
+	f.expectNoFailedLookups(landscape.East)
+}
+
+// east is the controller's name for the cluster East.
+const east = "kubeconfig/" + landscape.Platform + "/" + landscape.East
+
+// The zones, all of which the central DNS answers.
+const (
+	first  = landscape.West + "." + landscape.Base
+	second = landscape.East + "." + landscape.Base
+	third  = landscape.Shared
+)
+
+func newFleet(t *testing.T) *fleet {
+	t.Helper()
+	f := &fleet{T: t, Landscape: landscape.New(t.TempDir()), clients: map[string]*cluster.Lookups{}}
+	t.Cleanup(f.Close)
+	for _, step := range []func(context.Context) error{f.Build, f.StartClusters, f.StartCentral, f.StartController} {
+		f.must(step(t.Context()))
+	}
+	var err error
+	f.lookups, err = cluster.Program(t.Context(), t.TempDir(), "./fleet/rollout/lookups")
+	f.must(err)
+	for _, name := range landscape.Names() {
+		f.startLookups(name)
+	}
+	return f
+}
+
+func (f *fleet) in(t *testing.T) *fleet { return &fleet{t, f.Landscape, f.lookups, f.clients} }
+
+func (f *fleet) must(err error) {
+	f.Helper()
+	if err != nil {
+		f.Fatal(err)
+	}
+}
+
+// forwardZones applies a DNSForwarding for these zones.
+func (f *fleet) forwardZones(all ...string) {
+	f.Helper()
+	manifest := strings.Replace(f.Forwarding(), "zones: ["+landscape.Base+"]", "zones: ["+strings.Join(all, ", ")+"]", 1)
+	_, err := f.Clusters[landscape.West].Kubectl(f.Context(), manifest, "apply", "--filename", "-")
+	f.must(err)
+}
+
+// awaitState waits until a cluster has the state, and a condition with the message. If the message is empty, the cluster must have the
+// current revision instead.
+func (f *fleet) awaitState(name string, state v1alpha1.State, message string) {
+	f.Helper()
+	err := stack.Eventually(f.Context(), rolloutTimeout, func(ctx context.Context) error {
+		out, err := f.Clusters[landscape.West].Kubectl(ctx, "", "get", "dnsforwarding", "landscape", "--output=json")
+		if err != nil {
+			return err
+		}
+		var now v1alpha1.DNSForwarding
+		if err := json.Unmarshal([]byte(out), &now); err != nil {
+			return err
+		}
+		at := slices.IndexFunc(now.Status.Clusters, func(c v1alpha1.ClusterStatus) bool { return c.Name == name })
+		if at < 0 || now.Status.ObservedGeneration != now.Generation {
+			return fmt.Errorf("the status does not include %s yet", name)
+		}
+		got := now.Status.Clusters[at]
+		matches := message == "" && got.Revision == now.Status.Revision
+		for _, c := range got.Conditions {
+			matches = matches || message != "" && strings.Contains(c.Message, message)
+		}
+		if got.State != state || !matches {
+			return fmt.Errorf("%s is %s, want %s with %q: %+v", name, got.State, state, message, got)
+		}
+		return nil
+	})
+	if err != nil {
+		f.Fatalf("%v\n%s", err, f.Controller.LogTail(30))
+	}
+}
+
+// awaitInCorefile waits until a cluster's Corefile has a text.
+func (f *fleet) awaitInCorefile(name, text string) {
+	f.Helper()
+	f.must(stack.Eventually(f.Context(), rolloutTimeout, func(ctx context.Context) error {
+		now, err := f.Corefile(ctx, name)
+		if err == nil && !strings.Contains(now, text) {
+			err = fmt.Errorf("the Corefile of %s has no %s:\n%s", name, text, now)
+		}
+		return err
+	}))
+}
+
+// setCorefile writes a cluster's Corefile, as its owner does.
+func (f *fleet) setCorefile(name, text string) {
+	f.Helper()
+	patch, err := json.Marshal(map[string]any{"data": map[string]string{"Corefile": text}})
+	f.must(err)
+	_, err = f.Clusters[name].Kubectl(f.Context(), "", "patch", "configmap", "coredns",
+		"--namespace=kube-system", "--type=merge", "--patch="+string(patch))
+	f.must(err)
+}
+
+// killCoreDNS ends every process of cluster DNS in the node at once; the kubelet starts them again.
+func (f *fleet) killCoreDNS(name string) {
+	f.Helper()
+	out, err := f.Clusters[name].Exec(f.Context(), "ctr", "--namespace", "k8s.io", "tasks", "list")
+	f.must(err)
+	killed := 0
+	for task := range strings.Lines(out) {
+		pid := strings.Fields(task)[1]
+		if what, err := f.Clusters[name].Exec(f.Context(), "cat", "/proc/"+pid+"/cmdline"); err == nil && strings.Contains(what, "coredns") {
+			_, err := f.Clusters[name].Exec(f.Context(), "kill", "-KILL", pid)
+			f.must(err)
+			killed++
+		}
+	}
+	if killed == 0 {
+		f.Fatalf("no CoreDNS runs in %s:\n%s", name, out)
+	}
+}
+
+// awaitRestartOfCoreDNS waits until all replicas are ready again. One answer does not show that: a new process responds before
+// kube-proxy has learned that its pod is not ready, and the Service then has no endpoints for a moment.
+func (f *fleet) awaitRestartOfCoreDNS(name string) {
+	f.Helper()
+	f.must(stack.Eventually(f.Context(), rolloutTimeout, func(ctx context.Context) error {
+		pods, err := f.Clusters[name].Kubectl(ctx, "", "get", "pods", "--namespace=kube-system", "--selector=k8s-app=kube-dns",
+			`--output=jsonpath={range .items[*].status.containerStatuses[*]}ready={.ready} restarts={.restartCount};{end}`)
+		if err == nil && (pods == "" || strings.Contains(pods, "ready=false") || strings.Contains(pods, "restarts=0")) {
+			err = fmt.Errorf("the pods of CoreDNS have %s", pods)
+		}
+		return err
+	}))
+	// kube-proxy may still have to apply the moment in which no replica was ready.
+	f.must(stack.Eventually(f.Context(), waitTimeout, func(ctx context.Context) error {
+		client, err := f.Clusters[name].AskNames(ctx, f.lookups, "-least=600")
+		if err != nil {
+			return err
+		}
+		tally, err := client.Stop()
+		if err == nil && len(tally.Failed) > 0 {
+			err = errors.New(tally.Failed[0])
+		}
+		return err
+	}))
+}
+
+// startLookups queries a cluster's own names continuously, until expectNoFailedLookups is called.
+func (f *fleet) startLookups(name string) {
+	f.Helper()
+	clients, err := f.Clusters[name].AskNames(context.WithoutCancel(f.Context()), f.lookups)
+	f.must(err)
+	f.clients[name] = clients
+}
+
+// expectNoFailedLookups stops the client, and fails the test if any lookup failed.
+func (f *fleet) expectNoFailedLookups(name string) {
+	f.Helper()
+	t, err := f.clients[name].Stop()
+	f.must(err)
+	f.Logf("%s: %d lookups, %d failed, slowest %s", name, t.Asked, len(t.Failed), t.Worst.Round(time.Microsecond))
+	if len(t.Failed) > 0 {
+		f.Errorf("in %s lookups failed: %v", name, t.Failed)
+	}
+}

@@ -1,0 +1,368 @@
+// Package rollout tests that corednsconfig/rollout does not break a cluster's DNS. It uses clusters with running pods, and an API server
+// with a local CoreDNS process.
+package rollout
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/netip"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/miekg/dns"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/rest"
+
+	"github.com/spokedns/spokedns/corednsconfig/corefile"
+	"github.com/spokedns/spokedns/corednsconfig/dialect"
+	"github.com/spokedns/spokedns/corednsconfig/rollout"
+	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/e2e/stack/cluster"
+)
+
+const baseDomain = "openmcp.cluster"
+
+// podCluster is a cluster with running pods and an upstream DNS server.
+type podCluster struct {
+	*cluster.Cluster
+	api      kubernetes.Interface
+	account  *rest.Config // has only the documented permissions
+	upstream *upstream
+	lookups  string // path of the program
+}
+
+func newPodCluster(t *testing.T) *podCluster {
+	t.Helper()
+	h := &podCluster{Cluster: cluster.Start(t, cluster.Options{Name: "rollout"})}
+	t.Log(h.Summary())
+	var err error
+	if h.api, err = kubernetes.NewForConfig(h.Config); err != nil {
+		t.Fatal(err)
+	}
+	h.account = account(t, h.Config, h.api, "corednsconfig", slices.Concat(dialect.ReadRights(),
+		dialect.WriteRights(dialect.Corefile, false),
+		dialect.WriteRights(dialect.CustomConfigMap, false),
+		[]dialect.Right{inKubeSystem(rollout.Rules())}))
+	// This is the node's resolver. It makes queries for other names fail immediately.
+	startUpstream(t, netip.AddrPortFrom(h.HostIP, 53), nil)
+	h.upstream = startUpstream(t, netip.AddrPortFrom(h.HostIP, 10053), map[string]string{"app.w1." + baseDomain: "172.18.201.1"})
+	if h.lookups, err = cluster.Program(t.Context(), t.TempDir(), "./fleet/rollout/lookups"); err != nil {
+		t.Fatal(err)
+	}
+	return h
+}
+
+func (h *podCluster) cluster() rollout.Cluster {
+	return rollout.Cluster{Name: h.Name, Config: h.account}
+}
+
+func (h *podCluster) desired() rollout.Wish {
+	return rollout.Wish{
+		Forwards: []corefile.Forward{{Zones: []string{baseDomain}, Upstreams: []netip.AddrPort{h.upstream.addr}}},
+		Probe:    []string{"app.w1." + baseDomain},
+	}
+}
+
+func (h *podCluster) corefile(t *testing.T) string {
+	t.Helper()
+	cm, err := h.api.CoreV1().ConfigMaps("kube-system").Get(t.Context(), "coredns", metav1.GetOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return cm.Data["Corefile"]
+}
+
+func (h *podCluster) setCorefile(t *testing.T, text string) {
+	t.Helper()
+	maps := h.api.CoreV1().ConfigMaps("kube-system")
+	cm, err := maps.Get(t.Context(), "coredns", metav1.GetOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	cm.Data["Corefile"] = text
+	if _, err := maps.Update(t.Context(), cm, metav1.UpdateOptions{FieldManager: "kubectl-edit"}); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// startLookups queries cluster names continuously from the node.
+func (h *podCluster) startLookups(t *testing.T, options ...string) (stop func() cluster.Tally) {
+	t.Helper()
+	lookups, err := h.AskNames(t.Context(), h.lookups, options...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return func() cluster.Tally {
+		t.Helper()
+		tally, err := lookups.Stop()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return tally
+	}
+}
+
+// resolve queries the cluster DNS from the node.
+func (h *podCluster) resolve(ctx context.Context, name string) (string, error) {
+	return h.Exec(ctx, "dig", "+short", "+time=2", "+tries=1", "@"+h.DNSIP.String(), name)
+}
+
+// upstream is a DNS server with a few addresses, and a SOA for the base domain.
+type upstream struct {
+	addr    netip.AddrPort
+	servers []*dns.Server
+}
+
+func startUpstream(t *testing.T, addr netip.AddrPort, addresses map[string]string) *upstream {
+	t.Helper()
+	u := &upstream{addr: addr}
+	handler := dns.HandlerFunc(func(w dns.ResponseWriter, req *dns.Msg) {
+		reply := new(dns.Msg).SetReply(req)
+		name := req.Question[0].Name
+		soa, err := dns.NewRR(baseDomain + ". 30 IN SOA ns. host. 1 7200 1800 86400 30")
+		if err != nil {
+			panic(err)
+		}
+		for known, ip := range addresses {
+			if dns.Fqdn(known) == name && req.Question[0].Qtype == dns.TypeA {
+				rr, err := dns.NewRR(name + " 30 IN A " + ip)
+				if err != nil {
+					panic(err)
+				}
+				reply.Answer = append(reply.Answer, rr)
+			}
+		}
+		switch {
+		case len(reply.Answer) > 0, name == secondZone+".":
+		case name == baseDomain+".":
+			reply.Answer = append(reply.Answer, soa)
+		default:
+			reply.Rcode = dns.RcodeNameError
+			reply.Ns = append(reply.Ns, soa)
+		}
+		_ = w.WriteMsg(reply)
+	})
+	for _, network := range []string{"udp", "tcp"} {
+		started := make(chan struct{})
+		s := &dns.Server{Addr: addr.String(), Net: network, Handler: handler, NotifyStartedFunc: func() { close(started) }}
+		failed := make(chan error, 1)
+		go func() { failed <- s.ListenAndServe() }()
+		select {
+		case <-started:
+		case err := <-failed:
+			t.Fatalf("DNS server on %s: %v", addr, err)
+		}
+		u.servers = append(u.servers, s)
+	}
+	t.Cleanup(u.stop)
+	return u
+}
+
+func (u *upstream) stop() {
+	for _, s := range u.servers {
+		_ = s.Shutdown()
+	}
+	u.servers = nil
+}
+
+// newEngine logs to the test.
+func newEngine(t *testing.T, opts rollout.Options) *rollout.Engine {
+	t.Helper()
+	opts.Log = slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelDebug}))
+	e, err := rollout.New(opts)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return e
+}
+
+func show(r rollout.Report) string {
+	text := fmt.Sprintf("dialect %s, hash %.16s…, %d of %d replicas, RTT %s, "+
+		"changed %t, drifted %t, rolled back %q, converged %s, restored %s",
+		r.Dialect, r.Hash, r.LoadedReplicas, r.Replicas, r.RTT, r.Changed, r.Drifted, r.RolledBack, r.Converged, r.Restored)
+	for _, c := range r.Conditions {
+		text += fmt.Sprintf("\n  %-9s %-7s %-18s %s", c.Type, c.Status, c.Reason, c.Message)
+	}
+	return text
+}
+
+// want fails the test unless the conditions have the given status, or status and reason ("False/RolledBack").
+func want(t *testing.T, r rollout.Report, conditions map[string]string) {
+	t.Helper()
+	for kind, expected := range conditions {
+		c := r.Condition(kind)
+		if got := string(c.Status); got != expected && got+"/"+c.Reason != expected {
+			t.Errorf("%s: got %s/%s (%s), want %s", kind, got, c.Reason, c.Message, expected)
+		}
+	}
+	if t.Failed() {
+		t.Log(show(r))
+	}
+}
+
+// TestCluster rolls out to a cluster with two replicas of CoreDNS and the stock reload interval.
+func TestCluster(t *testing.T) {
+	h := newPodCluster(t)
+	t.Run("no lookup fails during a valid edit and its removal", h.goodEdit)
+	t.Run("the load gate refuses", h.loadGateRefuses)
+	t.Run("rolls back", h.rollsBack)
+	t.Run("a broken Service is reported", h.clientsFail)
+	t.Run("an imported ConfigMap is edited instead of the Corefile", h.customKey)
+}
+
+func (h *podCluster) goodEdit(t *testing.T) {
+	original := h.corefile(t)
+	e := newEngine(t, rollout.Options{})
+	p, err := e.Plan(t.Context(), h.cluster(), h.desired())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Logf("plan: %s\n%s", show(p.Report), p.Diff)
+	stop := h.startLookups(t, "-least=2000")
+	start := time.Now()
+	r, err := e.Apply(t.Context(), h.cluster(), h.desired())
+	if err != nil {
+		t.Fatalf("%v\n%s", err, show(r))
+	}
+	t.Logf("Apply took %s: %s", time.Since(start).Round(time.Millisecond), show(r))
+	want(t, r, map[string]string{
+		rollout.Detected: "True", rollout.Supported: "True", rollout.Validated: "True/LoadGate", rollout.Applied: "True",
+		rollout.Loaded: "True", rollout.Resolving: "True", rollout.Conflict: "False", rollout.Degraded: "False",
+	})
+	if got, err := h.resolve(t.Context(), "app.w1."+baseDomain); err != nil || got != "172.18.201.1\n" {
+		t.Errorf("app.w1.%s: %q, %v", baseDomain, got, err)
+	}
+	if r, err = e.Check(t.Context(), h.cluster(), h.desired()); err != nil {
+		t.Fatal(err)
+	}
+	want(t, r, map[string]string{rollout.Applied: "True", rollout.Loaded: "True", rollout.Resolving: "True", rollout.Degraded: "False"})
+	start = time.Now()
+	if r, err = e.Remove(t.Context(), h.cluster()); err != nil {
+		t.Fatalf("%v\n%s", err, show(r))
+	}
+	t.Logf("Remove took %s: %s", time.Since(start).Round(time.Millisecond), show(r))
+	want(t, r, map[string]string{rollout.Applied: "False/Removed", rollout.Loaded: "True", rollout.Degraded: "False"})
+	tally := stop()
+	t.Logf("%d lookups of cluster names during Apply and Remove, %d failed, slowest %s", tally.Asked, len(tally.Failed), tally.Worst)
+	if len(tally.Failed) > 0 {
+		t.Errorf("lookups failed: %v", tally.Failed)
+	}
+	if got := h.corefile(t); got != original {
+		t.Errorf("the original was not restored:\n%s", got)
+	}
+}
+
+// clientsFail breaks the Service kube-dns, so that the replicas respond but pods cannot reach them.
+func (h *podCluster) clientsFail(t *testing.T) {
+	port := func(target string) {
+		t.Helper()
+		patch := `[{"op":"replace","path":"/spec/ports/0/targetPort","value":` + target + `}]`
+		_, err := h.Kubectl(t.Context(), "", "--namespace", "kube-system", "patch", "service", "kube-dns", "--type=json", "--patch", patch)
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	e := newEngine(t, rollout.Options{Notify: onWritten(h.refreshMounts)})
+	port("5399")
+	defer port("53")
+	r, err := e.Apply(t.Context(), h.cluster(), h.desired())
+	if err != nil {
+		t.Fatalf("%v\n%s", err, show(r))
+	}
+	t.Log(show(r))
+	want(t, r, map[string]string{
+		rollout.Applied:   "True",
+		rollout.Loaded:    "True",
+		rollout.Resolving: "False/ClientsFailing",
+		rollout.Degraded:  "False",
+	})
+	if r, err = e.Check(t.Context(), h.cluster(), h.desired()); err != nil {
+		t.Fatal(err)
+	}
+	want(t, r, map[string]string{rollout.Resolving: "False/ClientsFailing"})
+	port("53")
+	h.answersFromElsewhere(t, e)
+	err = stack.Eventually(t.Context(), time.Minute, func(context.Context) error {
+		if r, err = e.Apply(t.Context(), h.cluster(), h.desired()); err == nil && !r.Is(rollout.Resolving) {
+			err = errors.New(r.Condition(rollout.Resolving).Message)
+		}
+		return err
+	})
+	if err != nil {
+		t.Error(err)
+	}
+	if r, err = e.Remove(t.Context(), h.cluster()); err != nil {
+		t.Fatalf("%v\n%s", err, show(r))
+	}
+}
+
+// answersFromElsewhere sends the queries of pods to a server with the public zone, like an unknown cache on the node.
+func (h *podCluster) answersFromElsewhere(t *testing.T, e *rollout.Engine) {
+	t.Helper()
+	public := startUpstream(t, netip.AddrPortFrom(h.HostIP, 10054), map[string]string{
+		"kubernetes.default.svc.cluster.local": "10.96.0.1", "app.w1." + baseDomain: "203.0.113.1",
+	})
+	nft := func(command string) {
+		if _, err := h.Exec(t.Context(), "nft", command); err != nil {
+			t.Fatal(err)
+		}
+	}
+	nft("add table ip elsewhere")
+	defer nft("delete table ip elsewhere")
+	nft("add chain ip elsewhere queries { type nat hook prerouting priority -110; }")
+	nft(fmt.Sprintf("add rule ip elsewhere queries ip daddr %s udp dport 53 dnat to %s", h.DNSIP, public.addr))
+	r, err := e.Apply(t.Context(), h.cluster(), h.desired())
+	if err != nil {
+		t.Fatalf("%v\n%s", err, show(r))
+	}
+	t.Log(show(r))
+	want(t, r, map[string]string{rollout.Loaded: "True", rollout.Resolving: "False/OtherAnswer"})
+}
+
+// customKey uses a Corefile that imports coredns-custom. The Corefile itself must not change.
+func (h *podCluster) customKey(t *testing.T) {
+	h.setCorefile(t, strings.Replace(h.corefile(t), "    reload\n", "    reload 5s 1s\n", 1)+"import /etc/coredns/custom/*.server\n")
+	original := h.corefile(t)
+	patch := `{"spec":{"template":{"spec":{
+		"volumes":[{"name":"custom","configMap":{"name":"coredns-custom","optional":true}}],
+		"containers":[{"name":"coredns","volumeMounts":[{"name":"custom","mountPath":"/etc/coredns/custom","readOnly":true}]}]}}}}`
+	if _, err := h.Kubectl(t.Context(), "", "--namespace", "kube-system", "patch", "deployment", "coredns", "--patch", patch); err != nil {
+		t.Fatal(err)
+	}
+	if err := h.awaitCoreDNS(t); err != nil {
+		t.Fatal(err)
+	}
+	e := newEngine(t, rollout.Options{Notify: onWritten(h.refreshMounts)})
+	stop := h.startLookups(t)
+	r, err := e.Apply(t.Context(), h.cluster(), h.desired())
+	if err != nil {
+		t.Fatalf("%v\n%s", err, show(r))
+	}
+	t.Log(show(r))
+	want(t, r, map[string]string{
+		rollout.Supported: "True/custom-configmap", rollout.Validated: "True/LoadGate", rollout.Applied: "True",
+		rollout.Loaded: "True", rollout.Resolving: "True", rollout.Conflict: "False", rollout.Degraded: "False",
+	})
+	if h.corefile(t) != original {
+		t.Error("the owner's Corefile was touched")
+	}
+	if r, err = e.Remove(t.Context(), h.cluster()); err != nil {
+		t.Fatalf("%v\n%s", err, show(r))
+	}
+	want(t, r, map[string]string{rollout.Applied: "False/Removed", rollout.Loaded: "True", rollout.Degraded: "False"})
+	tally := stop()
+	t.Logf("%d lookups, %d failed, slowest %s", tally.Asked, len(tally.Failed), tally.Worst)
+	if len(tally.Failed) > 0 {
+		t.Errorf("lookups failed: %v", tally.Failed)
+	}
+	cm, err := h.api.CoreV1().ConfigMaps("kube-system").Get(t.Context(), "coredns-custom", metav1.GetOptions{})
+	if err == nil && len(cm.Data) > 0 || err != nil && !apierrors.IsNotFound(err) {
+		t.Errorf("left behind: %v, %v", cm.Data, err)
+	}
+}

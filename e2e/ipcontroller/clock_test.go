@@ -1,0 +1,109 @@
+package ipcontroller_test
+
+import (
+	"fmt"
+	"syscall"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/spokedns/spokedns/e2e/stack"
+	"github.com/spokedns/spokedns/ipcontroller/wanip"
+)
+
+// seedConfigMap creates the ConfigMap as a previous leader would have written it at the given time.
+func (h *harness) seedConfigMap(at time.Time, epoch int64) {
+	h.Helper()
+	found := wanip.Finding{Status: wanip.Verified, Addr: first, DetectedAt: at, VerifiedAt: at, ChangedAt: at}
+	cm, err := wanip.Encode(wanip.State{
+		IPv4: found, WrittenAt: at, Sequence: 70, Leader: wanip.Leader{Holder: "gone", Node: "node-of-gone", Epoch: epoch},
+		History: []wanip.Change{{Sequence: 60, At: at, Family: wanip.IPv4, Addr: third}, {Sequence: 65, At: at, Family: wanip.IPv4, Addr: first}},
+	})
+	h.must(err)
+	cm.Name, cm.Namespace = wanip.DefaultName, h.ns
+	_, err = h.client.CoreV1().ConfigMaps(h.ns).Create(h.ctx, cm, metav1.CreateOptions{})
+	h.must(err)
+}
+
+// The new leader keeps the previous leader's address and history, but not its timestamps. An epoch in the ConfigMap that is higher than
+// that of the Lease must not block the new leader.
+func TestNewLeaderRecoversFromWrongClock(t *testing.T) {
+	t.Parallel()
+	for name, off := range map[string]time.Duration{"ahead": 48 * time.Hour, "behind": -40 * 365 * 24 * time.Hour, "right": 0} {
+		for _, moved := range []bool{false, true} {
+			t.Run(fmt.Sprintf("%s, moved %t", name, moved), func(t *testing.T) {
+				t.Parallel()
+				h := newHarness(t, stack.SiteConfig{})
+				h.seedConfigMap(time.Now().Add(off), 40)
+				now := first
+				if moved {
+					now = second
+					h.site.Set(now)
+				}
+				began := time.Now().Add(-time.Second)
+				a := h.replica("a")
+				h.awaitWriter("a")
+				h.awaitPublished(now)
+				h.until("new times", func() error {
+					s := h.state()
+					if d := s.IPv4.DetectedAt; d.Before(began) || d.After(time.Now().Add(time.Second)) {
+						return fmt.Errorf("detected at %s", d)
+					}
+					return nil
+				})
+				s := h.state()
+				want := []wanip.Change{{Sequence: 60, Addr: third}, {Sequence: 65, Addr: first}}
+				if moved {
+					want = append(want, wanip.Change{Sequence: s.Sequence, Addr: second})
+				}
+				for i, c := range s.History {
+					if len(s.History) != len(want) || c.Addr != want[i].Addr || i < 2 && c.Sequence != want[i].Sequence {
+						t.Errorf("history %+v", s.History)
+					}
+				}
+				if s.Sequence <= 70 || s.Epoch <= 40 {
+					t.Errorf("sequence %d after 70, epoch %d after 40", s.Sequence, s.Epoch)
+				}
+				h.awaitRaw(a, func(raw stack.Raw) bool {
+					return raw.IPv4.Usable && raw.IPv4.IP == now.String() && raw.IPv4.Age >= 0 && raw.IPv4.Age <= 60
+				})
+				h.checkOnlyPublished(wanip.IPv4, first, now)
+			})
+		}
+	}
+}
+
+// The leader is paused for longer than the lease duration, like a frozen virtual machine, and then resumes.
+func TestFrozenLeaderCannotWriteAfterResuming(t *testing.T) {
+	t.Parallel()
+	h := newHarness(t, stack.SiteConfig{})
+	a := h.replica("a")
+	h.awaitPublished(first)
+	b := h.replica("b")
+	h.must(a.Freeze())
+	h.site.Set(second)
+	h.awaitWriter("b")
+	h.awaitPublished(second)
+	taken := h.state()
+	h.site.Set(third) // a will try to write this change when it resumes
+	h.must(a.Signal(syscall.SIGCONT))
+	h.awaitPublished(third)
+	h.awaitMetric(a, is(0), "spokedns_wan_ip_leader")
+	h.awaitRaw(a, func(raw stack.Raw) bool { return raw.Leader == "b" && raw.IPv4.IP == third.String() })
+	if leading, err := b.Leading(h.ctx); !leading || err != nil {
+		t.Errorf("b leads: %t, %v", leading, err)
+	}
+	after := false
+	for _, cm := range h.seen() {
+		s, err := wanip.Decode(cm)
+		if err != nil {
+			t.Errorf("%v", err)
+		}
+		after = after || s.Holder == "b"
+		if after && (s.Holder != "b" || s.Epoch != taken.Epoch) {
+			t.Errorf("%s has written with epoch %d, after b's %d", s.Holder, s.Epoch, taken.Epoch)
+		}
+	}
+	h.checkOnlyPublished(wanip.IPv4, first, second, third)
+}

@@ -1,0 +1,276 @@
+// Package dist builds the files of a release: the programs, their images, the charts, a bill of materials and the checksums.
+// Installing from these files needs no checkout.
+//
+// The same commit, Go, buildah and helm make the same files, byte for byte.
+package dist
+
+import (
+	"bytes"
+	"compress/gzip"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/spokedns/spokedns/e2e/release/images"
+)
+
+// Options are the source, the platforms and the destination of a release.
+type Options struct {
+	Root      string   // the checkout
+	Dir       string   // the output directory, which is replaced when the release is complete
+	Platforms []string // GOOS/GOARCH of the programs; images are built only for Linux
+	Registry  string   // the host and path of the images
+	Source    images.Source
+}
+
+// Make builds a release: programs/, images/, charts/, the bill of materials, and SHA256SUMS.
+func Make(ctx context.Context, o Options) ([]images.Image, error) {
+	if err := CheckPlatforms(ctx, o.Platforms); err != nil {
+		return nil, err
+	}
+	dir := o.Dir
+	o.Dir += ".new"
+	defer func() { _ = os.RemoveAll(o.Dir) }() // after a failure
+	built, err := o.make(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for i := range built {
+		built[i].Archive = filepath.Join(dir, "images", filepath.Base(built[i].Archive))
+	}
+	return built, errors.Join(os.RemoveAll(dir), os.Rename(o.Dir, dir))
+}
+
+// CheckPlatforms reports platforms for which Go cannot build.
+func CheckPlatforms(ctx context.Context, platforms []string) error {
+	if len(platforms) == 0 {
+		return errors.New("PLATFORMS: must be set, for example to linux/amd64")
+	}
+	known, err := exec.CommandContext(ctx, "go", "tool", "dist", "list").Output()
+	if err != nil {
+		return fmt.Errorf("ask Go for its platforms: %w", err)
+	}
+	for _, platform := range platforms {
+		if !slices.Contains(strings.Fields(string(known)), platform) {
+			return fmt.Errorf("PLATFORMS: %q: must be a system and an architecture of Go, such as linux/amd64 or darwin/arm64", platform)
+		}
+	}
+	return nil
+}
+
+func (o Options) make(ctx context.Context) ([]images.Image, error) {
+	work := filepath.Join(o.Dir, "work")
+	if err := errors.Join(os.RemoveAll(o.Dir), os.MkdirAll(work, 0o755)); err != nil {
+		return nil, err
+	}
+	if err := copySource(o.Root, work, o.Source.Release); err != nil {
+		return nil, err
+	}
+	if err := relocate(work, o.Registry); err != nil {
+		return nil, err
+	}
+	if err := o.charts(ctx, work); err != nil {
+		return nil, err
+	}
+	build := images.Options{Root: work, Dir: work, Registry: o.Registry, Source: o.Source}
+	var err error
+	if build.Programs, err = images.Programs(work); err != nil {
+		return nil, err
+	}
+	for _, platform := range o.Platforms {
+		if arch, ok := strings.CutPrefix(platform, "linux/"); ok {
+			build.Architectures = append(build.Architectures, arch)
+		}
+	}
+	built, err := o.images(ctx, build)
+	if err != nil {
+		return nil, err
+	}
+	executables, err := o.programs(ctx, build)
+	if err != nil {
+		return nil, err
+	}
+	bom, err := images.Materials(o.Source, executables...)
+	if err != nil {
+		return nil, err
+	}
+	if err := os.WriteFile(filepath.Join(o.Dir, o.withVersion("spokedns")+".cdx.json"), bom, 0o644); err != nil {
+		return nil, err
+	}
+	if err := os.RemoveAll(work); err != nil {
+		return nil, err
+	}
+	return built, writeChecksums(o.Dir)
+}
+
+// copySource copies the source of the programs, images and charts, and writes the version into the copy. The chart that corednsconfig
+// embeds therefore uses the images of the same release.
+func copySource(root, dir, version string) error {
+	entries, err := os.ReadDir(root)
+	if err != nil {
+		return err
+	}
+	for _, entry := range entries {
+		from, to := filepath.Join(root, entry.Name()), filepath.Join(dir, entry.Name())
+		switch {
+		case slices.Contains([]string{".git", ".tools", "bin", "dist", "dist.new", "e2e"}, entry.Name()):
+		case entry.IsDir():
+			err = os.CopyFS(to, os.DirFS(from))
+		default:
+			err = copyFile(from, to)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return writeVersion(dir, version)
+}
+
+// unsetImage is an image in a chart's values whose repository has no default.
+var unsetImage = regexp.MustCompile(`(image:\n(?: +#.*\n)* +repository: )""`)
+
+// relocate makes the images of this release's registry the default of the charts, and names them in the examples.
+func relocate(dir, registry string) error {
+	if registry == images.Registry {
+		return nil
+	}
+	return filepath.WalkDir(filepath.Join(dir, "charts"), func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return err
+		}
+		text, err := os.ReadFile(path)
+		if err != nil {
+			return err
+		}
+		text = bytes.ReplaceAll(text, []byte(images.Registry), []byte(registry))
+		if program := programOf(filepath.Base(filepath.Dir(path))); filepath.Base(path) == "values.yaml" {
+			text = unsetImage.ReplaceAll(text, []byte("${1}"+registry+"/"+program))
+		}
+		return os.WriteFile(path, text, 0o644)
+	})
+}
+
+// programOf is the program that a chart runs, whose image is the default.
+func programOf(chart string) string {
+	if chart == "central-dns" {
+		return "corednsconfig" // which prepares etcd
+	}
+	return chart
+}
+
+func copyFile(from, to string) error {
+	content, err := os.ReadFile(from)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(to, content, 0o644)
+}
+
+// withVersion appends the release's version to a file name.
+func (o Options) withVersion(name string) string { return name + "-" + o.Source.Release }
+
+// images builds the images, if there are any for these platforms.
+func (o Options) images(ctx context.Context, build images.Options) ([]images.Image, error) {
+	if len(build.Architectures) == 0 {
+		return nil, nil
+	}
+	built, err := images.Build(ctx, build)
+	if err != nil {
+		return nil, err
+	}
+	dir := filepath.Join(o.Dir, "images")
+	if err := os.Mkdir(dir, 0o755); err != nil {
+		return nil, err
+	}
+	for i, image := range built {
+		built[i].Archive = filepath.Join(dir, o.withVersion(image.Program)+".tar")
+		if err := os.Rename(image.Archive, built[i].Archive); err != nil {
+			return nil, err
+		}
+	}
+	return built, nil
+}
+
+// programs writes an archive for each program and platform, and returns the paths of the executables. Those for Linux are the same
+// files as in the images.
+func (o Options) programs(ctx context.Context, build images.Options) (executables []string, err error) {
+	for _, platform := range o.Platforms {
+		system, arch, _ := strings.Cut(platform, "/")
+		for _, program := range build.Programs {
+			executable := build.Executable(program, arch)
+			if system != "linux" {
+				executable = filepath.Join(build.Dir, "bin", system, arch, program)
+				if err := build.Compile(ctx, program, system, arch, executable); err != nil {
+					return nil, fmt.Errorf("%s for %s: %w", program, platform, err)
+				}
+			}
+			executables = append(executables, executable)
+			files := filepath.Join(build.Dir, "programs", o.withVersion(program)+"-"+system+"-"+arch)
+			if err := linkFiles(files, map[string]string{
+				program: executable, "LICENSE": filepath.Join(build.Root, "LICENSE"), "README.md": filepath.Join(build.Root, "README.md"),
+			}); err != nil {
+				return nil, err
+			}
+			if err := o.archive(filepath.Join("programs", filepath.Base(files)+".tar.gz"), files); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return executables, nil
+}
+
+// linkFiles creates a directory with hard links to the files.
+func linkFiles(dir string, files map[string]string) error {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return err
+	}
+	for name, from := range files {
+		if err := os.Link(from, filepath.Join(dir, name)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// archive writes the contents of dir to a compressed tar file of the release.
+func (o Options) archive(name, dir string) error {
+	path := filepath.Join(o.Dir, name)
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		return err
+	}
+	out, err := os.Create(path)
+	if err != nil {
+		return err
+	}
+	zipped := gzip.NewWriter(out)
+	return errors.Join(images.WriteTar(zipped, dir, o.Source.Time), zipped.Close(), out.Close())
+}
+
+// writeChecksums writes SHA256SUMS in the format of sha256sum.
+func writeChecksums(dir string) error {
+	var list strings.Builder
+	err := filepath.WalkDir(dir, func(path string, entry os.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return err
+		}
+		content, err := os.ReadFile(path)
+		if err != nil {
+			return err
+		}
+		name, err := filepath.Rel(dir, path)
+		fmt.Fprintf(&list, "%x  %s\n", sha256.Sum256(content), name)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(dir, "SHA256SUMS"), []byte(list.String()), 0o644)
+}

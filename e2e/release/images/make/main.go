@@ -1,0 +1,77 @@
+// Command make implements `make images`: it builds the images of this checkout, prints their sizes, and optionally pushes them.
+package main
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"os"
+	"os/signal"
+	"runtime"
+	"strings"
+	"syscall"
+
+	"github.com/spokedns/spokedns/e2e/release/images"
+	"github.com/spokedns/spokedns/e2e/stack"
+)
+
+func main() {
+	programs := flag.String("programs", "", "comma-separated programs to build (default: all)")
+	architectures := flag.String("arch", runtime.GOARCH, "comma-separated architectures of the images, as in GOARCH")
+	registry := flag.String("registry", images.Registry, "host and path of the images")
+	push := flag.Bool("push", false, "push the images to the registry, too")
+	flag.Parse()
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	err := run(ctx, list(*programs), list(*architectures), *registry, *push)
+	stop()
+	if err != nil {
+		fmt.Fprintf(os.Stderr, "images: %v\n", err)
+		os.Exit(1)
+	}
+}
+
+func list(text string) []string {
+	return strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ' ' })
+}
+
+func run(ctx context.Context, programs, architectures []string, registry string, push bool) (err error) {
+	registry = strings.TrimSuffix(registry, "/")
+	if err := images.CheckRegistry(registry, push); err != nil {
+		return err
+	}
+	root := stack.Root()
+	if len(programs) == 0 {
+		if programs, err = images.Programs(root); err != nil {
+			return err
+		}
+	}
+	source, err := images.SourceOf(ctx, root, os.Getenv)
+	if err != nil {
+		return err
+	}
+	built, err := images.Build(ctx, images.Options{
+		Root: root, Dir: root, Programs: programs, Architectures: architectures,
+		Registry: registry, Source: source,
+	})
+	if err != nil {
+		return err
+	}
+	for _, image := range built {
+		fmt.Printf("%s\n", image.Refs[0])
+		fmt.Printf("    also %s\n    %s\n", image.Refs[1], image.Digest)
+		for _, arch := range architectures {
+			fmt.Printf("    %-6s %5.1f MB compressed\n", arch, float64(image.Sizes[arch])/1e6)
+		}
+	}
+	if !push {
+		fmt.Printf("archives and bills of materials are in bin/images; PUSH=1 REGISTRY=... pushes\n")
+		return nil
+	}
+	for _, image := range built {
+		if err := image.Push(ctx); err != nil {
+			return err
+		}
+		fmt.Printf("pushed %s and %s\n", image.Refs[0], image.Refs[1])
+	}
+	return nil
+}

@@ -1,0 +1,372 @@
+package webhook_test
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/miekg/dns"
+	rbacv1 "k8s.io/api/rbac/v1"
+
+	"github.com/spokedns/spokedns/e2e/stack"
+)
+
+const (
+	doctorProgram = "SPOKEDNS_TEST_DOCTOR" // is set in the process that has its own network namespace
+	doctorSecret  = "c3Bva2VkbnMgc3Bva2VkbnMgc3Bva2VkbnMgc3Bva2U="
+	rootServer    = "198.51.100.1"
+	orgServer     = "198.51.100.2"
+	firstServer   = "198.51.100.3"
+	secondServer  = "198.51.100.4"
+)
+
+// TestDoctor makes mistakes on purpose. It runs in a network namespace with its own root zone, whose servers need port 53.
+func TestDoctor(t *testing.T) {
+	if os.Getenv(doctorProgram) == "" {
+		t.Parallel()
+		again := exec.CommandContext(t.Context(), "unshare", "--net", "sh", "-ec",
+			`ip link set lo up; for i in 1 2 3 4 5; do ip address add 198.51.100.$i/32 dev lo; done
+			exec "$0" -test.run='^TestDoctor$' -test.v`,
+			os.Args[0])
+		again.Env = append(os.Environ(), doctorProgram+"="+stack.WebhookProgram(t))
+		out, err := again.CombinedOutput()
+		if t.Logf("%s", out); err != nil {
+			t.Fatal(err)
+		}
+		return
+	}
+	s := stack.ForTest(t)
+	startZonesForDoctor(t, s)
+	t.Run("BIND", doctorChecksBIND)
+	t.Run("delegations", func(t *testing.T) { doctorAgreesWithAResolver(t, s) })
+	t.Run("kind of zone", doctorChecksTheKindOfZone)
+	t.Run("secondaries", func(t *testing.T) { explainWaitsForSecondaries(t, s) })
+	t.Run("interruption", doctorDeletesItsRecordAfterAnInterruption)
+	t.Run("clouds", doctorChecksClouds)
+	t.Run("etcd", func(t *testing.T) { doctorChecksEtcd(t, s) })
+	t.Run("provider", func(t *testing.T) { doctorChecksAProvider(t, s) })
+	t.Run("cluster", func(t *testing.T) { doctorChecksTheCluster(t, s) })
+}
+
+// doctorZone is a zone of a BIND: its statements, and its records besides the SOA record.
+type doctorZone struct{ statements, records string }
+
+func startZonesForDoctor(t *testing.T, s *stack.Stack) {
+	t.Helper()
+	named, err := stack.System("named", "bind9")
+	if err != nil {
+		t.Fatal(err)
+	}
+	start := func(address string, zones map[string]doctorZone) {
+		addGeneratedDelegations(address, zones)
+		addSecondaries(address, zones)
+		dir := t.TempDir()
+		conf := fmt.Sprintf(`key k { algorithm hmac-sha256; secret %q; }; controls {};
+			options { directory %q; pid-file none; session-keyfile none; listen-on { %s; }; listen-on-v6 { none; }; recursion no;
+			dnssec-validation no; notify explicit; notify-delay 0; notify-source %[3]s; also-notify { %s; }; allow-transfer { any; }; };`,
+			doctorSecret, dir, address, secondServer)
+		for name, z := range zones {
+			if z.records != "" {
+				file := stack.TempFile(t, "zone", []byte("$TTL 60\n@ SOA a. b. 1 60 60 600 60\n"+z.records))
+				z.statements += fmt.Sprintf("type primary; file %q;", file)
+			}
+			conf += fmt.Sprintf("zone %q { %s };\n", name, z.statements)
+		}
+		serves := func(ctx context.Context) error {
+			for name := range zones {
+				m, err := dns.ExchangeContext(ctx, new(dns.Msg).SetQuestion(dns.Fqdn(name), dns.TypeNS), address+":53")
+				if err != nil || len(m.Answer) == 0 {
+					return errors.Join(err, errors.New(name+" is not served"))
+				}
+			}
+			return nil
+		}
+		cmd := exec.Command(named, "-g", "-n", "1", "-c", stack.TempFile(t, "conf", []byte(conf)))
+		if _, err := s.Start(t.Context(), address, serves, cmd); err != nil {
+			t.Fatal(err)
+		}
+	}
+	const one, both, writable = "@ NS one.test.\n", "@ NS one.test.\n@ NS two.test.\n", "allow-update { key k; };"
+	const owned = "www A 10.0.0.1\na-www TXT heritage=external-dns,external-dns/owner=blue\n" +
+		"old A 10.0.0.2\nx-a-old TXT heritage=external-dns,external-dns/owner=default\n" +
+		"*.y A 10.0.0.3\nany.y A 10.0.0.4\na-any.y TXT heritage=external-dns,external-dns/owner=default\n"
+	const key = "@ DNSKEY 257 3 15 " + doctorSecret + "\n" // doctor compares digests, and checks no signatures
+	start(firstServer, map[string]doctorZone{
+		"good.org": {writable, both}, "stale.org": {writable, both}, "lame.org": {writable, both}, "readonly.org": {"", one},
+		"moved.org": {writable, one}, "unknown.org": {writable, one}, "more.org": {writable, both}, "owned.org": {writable, one + owned},
+		"glueless.org": {writable, "@ NS ns\nns A " + firstServer + "\n"}, "alias.org": {writable, one}, "sub.more.org": {writable, one},
+		"limited.org": {"update-policy { grant k subdomain apps.limited.org. ANY; };", one},
+		"signed.org":  {writable, one + key}, "bogus.org": {writable, one + key}, "spokes.org": {writable, one + recordsOfSpokes()},
+	})
+	start(secondServer, map[string]doctorZone{
+		"good.org": {"type secondary; primaries { " + firstServer + "; };", ""}, "stale.org": {"", both},
+	})
+	var ds *dns.DS
+	if err := stack.Eventually(t.Context(), time.Minute, func(ctx context.Context) error {
+		m, err := dns.ExchangeContext(ctx, new(dns.Msg).SetQuestion("signed.org.", dns.TypeDNSKEY), firstServer+":53")
+		if err != nil || len(m.Answer) == 0 {
+			return errors.Join(err, errors.New("no key"))
+		}
+		ds = m.Answer[0].(*dns.DNSKEY).ToDS(dns.SHA256)
+		return nil
+	}); err != nil {
+		t.Fatal(err)
+	}
+	org := "@ NS org.test.\nglueless NS ns.glueless\nalias NS alias.test.\nlimited NS one.test.\n" +
+		ds.String() + "\n" + strings.Replace(ds.String(), "signed", "bogus", 1) + "\n"
+	for server, zones := range map[string]string{"one": "good stale lame readonly more owned signed bogus", "two": "good stale lame moved"} {
+		for zone := range strings.FieldsSeq(zones) {
+			org += zone + " NS " + server + ".test.\n"
+		}
+	}
+	start(orgServer, map[string]doctorZone{"org": {"", org + "example NS ns1-01.azure-dns.com.\nexample NS ns2-01.azure-dns.net.\n"}})
+	start(rootServer, map[string]doctorZone{".": {"", fmt.Sprintf(
+		"@ NS root.test.\norg NS org.test.\nroot.test A %s\norg.test A %s\none.test A %s\ntwo.test A %s\nalias.test CNAME one.test.\n",
+		rootServer, orgServer, firstServer, secondServer)}})
+}
+
+func doctorCommand(t *testing.T, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(t.Context(), os.Getenv(doctorProgram), "doctor", "--write", "--below=", "--resolver="+rootServer)
+	cmd.Args = append(cmd.Args, args...)
+	cmd.Env = []string{"HOME=" + t.TempDir()}
+	return cmd
+}
+
+// wantDoctor checks that doctor fails and warns exactly as expected. Each expectation is "STATUS CHECK: TEXT IN MESSAGE OR FIX".
+func wantDoctor(t *testing.T, cmd *exec.Cmd, want ...string) {
+	t.Helper()
+	cmd.Args = append(cmd.Args, "--output=json")
+	out, err := cmd.CombinedOutput()
+	var report struct {
+		Checks []struct{ Status, Check, Message, Fix string }
+	}
+	if err := json.Unmarshal(out, &report); err != nil {
+		t.Fatalf("%v:\n%s", err, out)
+	}
+	missing, fails := slices.Clone(want), false
+	for _, c := range report.Checks {
+		matches := func(expectation string) bool {
+			text, ok := strings.CutPrefix(expectation, c.Status+" "+c.Check+": ")
+			return ok && strings.Contains(c.Message+" "+c.Fix, text)
+		}
+		t.Log(c)
+		if (c.Status == "fail" || c.Status == "warn") && (!slices.ContainsFunc(want, matches) || c.Fix == "") {
+			t.Errorf("unexpected, or without a fix: %+v", c)
+		}
+		missing, fails = slices.DeleteFunc(missing, matches), fails || c.Status == "fail"
+	}
+	if len(missing) > 0 || fails != (err != nil) {
+		t.Errorf("got %v, and the report lacks %q", err, missing)
+	}
+}
+
+const doctorBIND = `rfc2136: {servers: ["` + firstServer + `:53"], tsig: {name: k, secret: "` + doctorSecret + `"}}`
+
+// doctorConfig returns the flag for a configuration with one view.
+func doctorConfig(t *testing.T, addresses, zone, backend, more string) string {
+	t.Helper()
+	return "--config=" + stack.TempFile(t, "config.yaml",
+		fmt.Appendf(nil, "views: [{name: v, addresses: %s, zones: [%s], backend: {%s}}]\n%s", addresses, zone, backend, more))
+}
+
+func doctorChecksBIND(t *testing.T) {
+	for zone, want := range map[string][]string{
+		"good.org":     {"ok delegation: one.test, two.test", "ok answers: two.test", "ok write: deleted"},
+		"signed.org":   {"ok dnssec: one.test"},
+		"bogus.org":    {"fail dnssec: no DS record"},
+		"stale.org":    {"fail answers: missing on two.test", "ok write: deleted"},
+		"lame.org":     {"fail delegation: two.test (" + secondServer + "): it does not serve"},
+		"glueless.org": {"fail delegation: no glue"},
+		"alias.org":    {"warn delegation: other NS records", "fail delegation: is a CNAME"},
+		"sub.more.org": {"fail delegation: zone more.org does not delegate it"},
+		"limited.org":  {"fail write: --below"},
+		"readonly.org": {"fail write: REFUSED"},
+		"moved.org":    {"fail delegation: set the NS records to one.test"},
+		"unknown.org":  {"fail delegation: zone org does not delegate it"},
+		"more.org":     {"warn delegation: other NS records"},
+		"absent.org":   {"fail access: absent.org"},
+		"owned.org":    {`fail owners: prefix "x-"`, "ok owners: it is unknown whether it still runs", "warn zones: (10.0.0.3)"},
+	} {
+		cmd := doctorCommand(t, doctorConfig(t, "public", zone, doctorBIND, ""), "--timeout=4s")
+		if zone != "good.org" {
+			cmd.Args = append(cmd.Args, "--wait=0s")
+		}
+		wantDoctor(t, cmd, want...)
+	}
+	wantDoctor(t, doctorCommand(t, doctorConfig(t, "public", "limited.org", doctorBIND, ""), "--below=Apps.limited.org."), "ok write: .apps.")
+	twoPrimaries := strings.Replace(doctorBIND, `"]`, `", "`+secondServer+`:53"]`, 1)
+	wantDoctor(t, doctorCommand(t, doctorConfig(t, "private", "stale.org", twoPrimaries, ""), "--wait=0s"),
+		"fail write: server "+secondServer, "fail answers: two.test")
+	wantDoctor(t, doctorCommand(t, doctorConfig(t, "private", "unknown.org", doctorBIND, "")), "skip delegation: internal", "ok answers: one")
+	wantDoctor(t, doctorCommand(t, doctorConfig(t, "public", "moved.org", doctorBIND, "dryRun: true"), "--resolver=127.0.0.1:1"),
+		"skip delegation: cannot be checked", "skip write: dryRun")
+	wantDoctor(t, doctorCommand(t, doctorConfig(t, "public", "good.org", strings.Replace(doctorBIND, "c3B", "AAA", 1), "")),
+		"fail access: TSIG")
+}
+
+func doctorDeletesItsRecordAfterAnInterruption(t *testing.T) {
+	config := doctorConfig(t, "public", "stale.org", doctorBIND, "")
+	exists := func(ctx context.Context) error {
+		if values, err := stack.Query(ctx, firstServer+":53", "_spokedns-doctor-37a8eec1.stale.org", "TXT"); len(values) == 0 {
+			return errors.Join(err, errors.New("the test record does not exist"))
+		}
+		return nil
+	}
+	for _, signal := range []os.Signal{os.Interrupt, syscall.SIGHUP, os.Kill} {
+		cmd := doctorCommand(t, config, "--wait=10m")
+		if err := errors.Join(cmd.Start(), stack.Eventually(t.Context(), time.Minute, exists), cmd.Process.Signal(signal)); err != nil {
+			t.Fatal(err)
+		}
+		if cmd.Wait() == nil {
+			t.Errorf("%s: doctor reports success", signal)
+		}
+		if signal == os.Kill {
+			wantDoctor(t, doctorCommand(t, config, "--wait=0s"), "fail answers: two.test")
+		}
+		if exists(t.Context()) == nil {
+			t.Errorf("%s: the test record is left", signal)
+		}
+	}
+}
+
+// Zone org delegates example.org to Azure, whose name servers do not exist here.
+func doctorChecksClouds(t *testing.T) {
+	for _, c := range []struct {
+		dropIn
+		identity, delegation, mistake string
+	}{
+		{onAzure(t), "as the managed identity ", "fail delegation: no address", "AZURE_SUBSCRIPTION_ID=44444444-4444-4444-4444-444444444444"},
+		{onGoogle(t), "gserviceaccount.com", "fail delegation: googledomains", "GCP_PROJECT_ID=another-project"},
+		{onAWS(t), "as arn:aws:", "fail delegation: awsdns", "AWS_HOSTED_ZONE_ID=Z0OTHER"},
+		{onGandi(t), "as the owner", "fail delegation: gandi.net", "API_KEY=wrong"},
+	} {
+		if aws := c.hosts["route53.amazonaws.com"]; aws != nil {
+			c.hosts["sts.us-east-1.amazonaws.com"] = aws
+		}
+		internet, err := stack.NewDivert(t.TempDir(), c.hosts)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(internet.Close)
+		before, right, wrong := len(c.records()), doctorCommand(t), doctorCommand(t)
+		right.Env = slices.Concat(right.Env, internet.Env(), c.env)
+		wrong.Env = append(slices.Clone(right.Env), c.mistake)
+		wantDoctor(t, right, "ok access: "+c.identity, c.delegation, "ok write: deleted")
+		wantDoctor(t, wrong, "fail access: "+c.identity)
+		if after := c.records(); len(after) != before {
+			t.Errorf("records are left: %v", after)
+		}
+	}
+}
+
+func doctorChecksEtcd(t *testing.T, s *stack.Stack) {
+	etcd, err := s.Etcd(t.Context(), stack.EtcdConfig{RootPassword: "right", NoSync: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for password, want := range map[string]string{"right": "ok write: deleted", "wrong": "fail access: credentials"} {
+		backend := fmt.Sprintf("etcd: {endpoints: [%q], username: root, password: %s}", etcd.Endpoint, password)
+		wantDoctor(t, doctorCommand(t, doctorConfig(t, "private", "example.org", backend, "")), want)
+	}
+}
+
+func doctorChecksAProvider(t *testing.T, s *stack.Stack) {
+	config := doctorConfig(t, "public", "", `chain: {url: "`+stack.WebhookServerURL+`"}`, "")
+	wantDoctor(t, doctorCommand(t, config, "--timeout=1s"), "fail access: whether it runs")
+	externalDNS, err := stack.Tool("external-dns-v0.24")
+	if err != nil {
+		t.Fatal(err)
+	}
+	bind := &stack.Server{Addr: firstServer + ":53", Key: stack.TSIGKey{Name: "k", Algorithm: "hmac-sha256", Secret: doctorSecret}}
+	args := append(stack.RFC2136Provider(bind, "good.org"), "--webhook-server", "--source=fake", "--policy=sync")
+	if _, err := s.Start(t.Context(), "provider", stack.AnswersOK(http.DefaultClient, stack.WebhookServerURL),
+		exec.Command(externalDNS, args...)); err != nil {
+		t.Fatal(err)
+	}
+	config = doctorConfig(t, "public", "good.org", `chain: {url: "`+stack.WebhookServerURL+`"}`, "")
+	wantDoctor(t, doctorCommand(t, config), "ok answers: two.test", "ok write: deleted")
+	config = doctorConfig(t, "private", "good.org", "chain: {provider: pihole}", "externalDNS: {registry: noop}")
+	wantDoctor(t, doctorCommand(t, config), "skip write: TXT")
+}
+
+func doctorChecksTheCluster(t *testing.T, s *stack.Stack) {
+	api, err := s.APIServer(t.Context(), stack.APIServerConfig{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	limited, err := api.Identity(t.Context(), "limited", []rbacv1.PolicyRule{
+		{APIGroups: []string{"networking.k8s.io"}, Resources: []string{"*"}, Verbs: []string{"get", "list", "watch"}},
+	})
+	const www = "{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: www}, spec: {rules: [{host: www.owned.org}]}}"
+	if err := errors.Join(err, api.ApplyYAML(t.Context(), "---\n"+www)); err != nil {
+		t.Fatal(err)
+	}
+	config := doctorConfig(t, "public", "good.org", doctorBIND, "targets: {hub: {static: [203.0.113.10]}}")
+	wantDoctor(t, doctorCommand(t, config, "--kubeconfig="+api.Kubeconfig), "ok objects: ingresses", "ok target: hub has 203.0.113.10")
+	config = doctorConfig(t, "public", "owned.org", doctorBIND, "externalDNS: {txtOwnerID: green}\n"+
+		"externalDNSFilters: {sources: [ingress, service, crd]}\ntargets: {site: {wanIP: {}}, lb: {service: {namespace: a, name: b}}}")
+	wantDoctor(t, doctorCommand(t, config, "--kubeconfig="+limited), "fail objects: watch services", "fail objects: watch namespaces",
+		"fail objects: remove the source crd", "fail target: site: ", "fail target: lb: ", "warn owners: takeover --from-owner=blue",
+		"warn zones: (10.0.0.3)")
+	takeoverDeletesOnlyWhatIsCertain(t, api)
+	doctorListsTheSpokes(t, api)
+	takeoverRefusesARunningSpoke(t, api)
+	takeoverShowsThatANameBecomesPublic(t, api)
+}
+
+// prompt answers the question of a command when it is printed.
+type prompt struct {
+	text   []byte
+	answer func()
+}
+
+func (p *prompt) Write(b []byte) (int, error) {
+	if p.text = append(p.text, b...); bytes.HasSuffix(p.text, []byte("[y/N] ")) {
+		p.answer()
+	}
+	return len(b), nil
+}
+
+func takeoverDeletesOnlyWhatIsCertain(t *testing.T, api *stack.APIServer) {
+	ingress := func(host string) {
+		const object = "---\n{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: new}, spec: {rules: [{host: %s.owned.org}]}}"
+		if err := api.ApplyYAML(t.Context(), fmt.Sprintf(object, host)); err != nil {
+			t.Error(err)
+		}
+	}
+	for _, c := range []struct{ config, flag, hostAtPrompt, answer, want string }{
+		{"", "", "new", "n", "nothing was written"},
+		{"", "", "old", "y", "have changed meanwhile"},
+		{"", "--exclude-domains=old.owned.org", "new", "y", "domain filter"},
+		{"", "--fqdn-template={{.Name}}.owned.org", "new", "y", "has no address yet"},
+		{"kubernetes: {kinds: [service]}", "", "new", "y", "kind ingress"},
+		{"", "", "new", "y", "Deleted 1 name "},
+	} {
+		ingress("new")
+		config := doctorConfig(t, "public", "owned.org", doctorBIND, "externalDNS: {txtOwnerID: green, txtWildcardReplacement: any}\n"+c.config)
+		cmd := exec.CommandContext(t.Context(), os.Getenv(doctorProgram), "takeover", "--kubeconfig="+api.Kubeconfig, "--from-owner=default",
+			"--delete-unrequested", config, "--", "--source=ingress", cmp.Or(c.flag, "--policy=sync"))
+		stdin, err := cmd.StdinPipe()
+		if err != nil {
+			t.Fatal(err)
+		}
+		out := &prompt{answer: func() { ingress(c.hostAtPrompt); fmt.Fprintln(stdin, c.answer) }}
+		cmd.Stdout, cmd.Stderr = out, out
+		status := cmd.Run()
+		left, err := stack.Query(t.Context(), firstServer+":53", "old.owned.org", "A")
+		if err != nil || (len(left) == 0) != strings.HasPrefix(c.want, "Deleted") || !bytes.Contains(out.text, []byte(c.want)) {
+			t.Errorf("%+v: the command returns %v, and the name has %v, %v:\n%s", c, status, left, err, out.text)
+		}
+	}
+}

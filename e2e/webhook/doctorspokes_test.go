@@ -1,0 +1,100 @@
+package webhook_test
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+	"time"
+
+	"sigs.k8s.io/external-dns/endpoint"
+
+	"github.com/spokedns/spokedns/e2e/stack"
+)
+
+func heartbeatLabels(owner string) string {
+	hash := sha256.Sum256([]byte(owner))
+	return fmt.Sprintf("_clusters._%x", hash[:6])
+}
+
+// recordsOfSpokes returns the records of zone spokes.org. Each owner has one name, which is called like its ID.
+func recordsOfSpokes() string {
+	var zone strings.Builder
+	for _, owner := range []string{"running", "silent", "older", "encrypted"} {
+		labels := endpoint.Labels{endpoint.OwnerLabelKey: owner, endpoint.ResourceLabelKey: "ingress/shop/" + owner}
+		fmt.Fprintf(&zone, "%s A 10.0.0.1\na-%[1]s TXT %s\n", owner, labels.Serialize(true, owner == "encrypted", []byte(ownershipKey)))
+	}
+	for owner, age := range map[string]time.Duration{"running": 0, "silent": 25 * time.Hour} {
+		fmt.Fprintf(&zone, "%s TXT \"spokedns-cluster/2 owner=%s cluster=0a1b version=1.2.3 at=%s\"\n",
+			heartbeatLabels(owner), owner, time.Now().Add(-age).UTC().Format(time.RFC3339))
+	}
+	return zone.String()
+}
+
+const ownershipKey = "01234567890123456789012345678901"
+
+func doctorListsTheSpokes(t *testing.T, api *stack.APIServer) {
+	const silent = "warn owners: --from-owner=silent --delete-unrequested"
+	for settings, want := range map[string][]string{
+		"txtOwnerID: new": {"warn owners: the webhook has no key", `ok owners: version "1.2.3", last seen`, "ok owners: writes no heartbeat"},
+		"txtOwnerID: running, txtEncryptAESKey: '" + ownershipKey + "'": {
+			"warn owners: that of another cluster", "warn owners: ingress/shop/running", "warn owners: not encrypted yet",
+			`ok owners: "encrypted" has`,
+		},
+		"txtOwnerID: encrypted, txtEncryptAESKey: '" + ownershipKey + "'": {
+			"warn owners: such as ingress/shop/encrypted", "warn owners: no current heartbeat",
+		},
+	} {
+		config := doctorConfig(t, "private", "spokes.org", doctorBIND, "heartbeat: true\nexternalDNS: {"+settings+"}")
+		wantDoctor(t, doctorCommand(t, config, "--kubeconfig="+api.Kubeconfig), append(want, silent)...)
+	}
+}
+
+// Only the internal view has the name. An Ingress here requests it in both.
+func takeoverShowsThatANameBecomesPublic(t *testing.T, api *stack.APIServer) {
+	const ingress = "---\n{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: new}, spec: {rules: [{host: older.spokes.org}]}}"
+	if err := api.ApplyYAML(t.Context(), ingress); err != nil {
+		t.Fatal(err)
+	}
+	const view = "zones: [spokes.org], rules: [{action: rewrite, target: hub, evenWithoutAddress: true}]"
+	config := stack.TempFile(t, "config.yaml", fmt.Appendf(nil, `
+names: {exclusive: true}
+externalDNS: {txtOwnerID: new}
+targets: {hub: {static: [203.0.113.10]}}
+views: [{name: public, addresses: public, backend: {memory: {}}, %[1]s}, {name: internal, backend: {%s}, %[1]s}]`, view, doctorBIND))
+	out, status := exec.CommandContext(t.Context(), os.Getenv(doctorProgram), "takeover", "--kubeconfig="+api.Kubeconfig,
+		"--from-owner=older", "--config="+config, "--", "--source=ingress").CombinedOutput()
+	if !strings.Contains(string(out), "1 name becomes PUBLIC") {
+		t.Errorf("the command returns %v, and does not warn:\n%s", status, out)
+	}
+}
+
+func takeoverRefusesARunningSpoke(t *testing.T, api *stack.APIServer) {
+	config := doctorConfig(t, "private", "spokes.org", doctorBIND, "externalDNS: {txtOwnerID: new}")
+	for _, c := range []struct {
+		owner, flag, want string
+		left              int
+	}{
+		{"running", "--stopped=false", "is still running", 2},
+		{"running", "--stopped", "Deleted 1 name", 0},
+		{"silent", "--stopped=false", "Deleted 1 name", 0},
+		{"encrypted", "--stopped=false", "No names", 1},
+		{"encrypted", "--external-dns-txt-encrypt-aes-key=" + ownershipKey, "Deleted 1 name", 0},
+	} {
+		out, status := exec.CommandContext(t.Context(), os.Getenv(doctorProgram), "takeover", "--kubeconfig="+api.Kubeconfig,
+			"--from-owner="+c.owner, "--delete-unrequested", "--yes", c.flag, config).CombinedOutput()
+		var left []string
+		for typ, labels := range map[string]string{"A": c.owner, "TXT": heartbeatLabels(c.owner)} {
+			values, err := stack.Query(t.Context(), firstServer+":53", labels+".spokes.org", typ)
+			if err != nil {
+				t.Fatal(err)
+			}
+			left = append(left, values...)
+		}
+		if len(left) != c.left || !strings.Contains(string(out), c.want) {
+			t.Errorf("%+v: the command returns %v, and leaves %q:\n%s", c, status, left, out)
+		}
+	}
+}

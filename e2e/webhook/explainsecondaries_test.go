@@ -1,0 +1,83 @@
+package webhook_test
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net/http"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/spokedns/spokedns/e2e/stack"
+)
+
+const secondaryAt = "@ NS ns\nns A "
+
+// secondaries has the address of each zone's only name server, the zone on the second server, and whether explain must fail.
+var secondaries = map[string]struct {
+	address string
+	zone    doctorZone
+	fails   bool
+}{
+	"transferred.net": {secondServer, doctorZone{statements: "type secondary; primaries { " + firstServer + "; };"}, false},
+	"missing.net":     {secondServer, doctorZone{records: secondaryAt + secondServer + "\n"}, true},
+	"old.net":         {secondServer, doctorZone{records: secondaryAt + secondServer + "\nwww A 203.0.113.9\n"}, true},
+	"same.net":        {secondServer, doctorZone{records: secondaryAt + secondServer + "\nwww A 203.0.113.1\n"}, false},
+	"other-view.net":  {secondServer, doctorZone{records: secondaryAt + "10.0.0.53\nwww A 10.0.0.1\n"}, false},
+	"refused.net":     {address: secondServer},
+	"unreachable.net": {address: silentAddress},
+}
+
+func addSecondaries(server string, zones map[string]doctorZone) {
+	for name, c := range secondaries {
+		if server == firstServer {
+			zones[name] = doctorZone{"allow-update { key k; };", secondaryAt + c.address + "\n"}
+		} else if server == secondServer && c.zone != (doctorZone{}) {
+			zones[name] = c.zone
+		}
+	}
+}
+
+// explainWaitsForSecondaries runs in the network namespace of TestDoctor.
+func explainWaitsForSecondaries(t *testing.T, s *stack.Stack) {
+	const protocol, pages = "127.0.0.1:18888", "127.0.0.1:18080"
+	zones := slices.Sorted(maps.Keys(secondaries))
+	config := doctorConfig(t, "public", strings.Join(zones, ","), doctorBIND, "externalDNS: {registry: noop}")
+	cmd := exec.Command(os.Getenv(doctorProgram), config, "--no-kubernetes", "--listen="+protocol, "--metrics-listen="+pages)
+	if _, err := s.Start(t.Context(), "hidden-primary", stack.AnswersOK(http.DefaultClient, "http://"+pages+"/readyz"), cmd); err != nil {
+		t.Fatal(err)
+	}
+	var endpoints []string
+	for _, zone := range zones {
+		endpoints = append(endpoints, `{"dnsName": "www.`+zone+`", "recordType": "A", "targets": ["203.0.113.1"]}`)
+	}
+	desired := "[" + strings.Join(endpoints, ",") + "]"
+	for _, call := range [][3]string{
+		{"GET", "records"}, {"POST", "adjustendpoints", desired}, {"POST", "records", `{"create": ` + desired + "}"},
+		{"GET", "records"}, {"POST", "adjustendpoints", desired},
+	} {
+		request, _ := http.NewRequestWithContext(t.Context(), call[0], "http://"+protocol+"/"+call[1], strings.NewReader(call[2]))
+		request.Header.Set("Content-Type", "application/external.dns.webhook+json;version=1")
+		response, err := http.DefaultClient.Do(request)
+		if err != nil || response.StatusCode >= http.StatusBadRequest {
+			t.Fatal(call, response, err)
+		}
+		response.Body.Close()
+	}
+	for zone, c := range secondaries {
+		if err := stack.Eventually(t.Context(), 30*time.Second, func(ctx context.Context) error {
+			explain := exec.CommandContext(ctx, os.Getenv(doctorProgram), "explain", "www."+zone, "--url=http://"+pages, "--wait=1ns")
+			out, err := explain.CombinedOutput()
+			if (err != nil) != c.fails || strings.Contains(string(out), "check the zone transfers") != c.fails {
+				return fmt.Errorf("%s: %s:\n%s", zone, explain.ProcessState, out)
+			}
+			return nil
+		}); err != nil {
+			t.Error(err)
+		}
+	}
+}

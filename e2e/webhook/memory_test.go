@@ -1,0 +1,75 @@
+package webhook_test
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/miekg/dns"
+
+	"github.com/spokedns/spokedns/e2e/stack"
+)
+
+// runWithMemoryLimit runs a program that must fail, and returns its output. GOMEMLIMIT is 256 MiB, and the hard limit is 320 MiB.
+func runWithMemoryLimit(t *testing.T, name string, args ...string) string {
+	t.Helper()
+	path, err := stack.Program(t.Context(), name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), stack.Patience)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, "prlimit", append([]string{fmt.Sprintf("--data=%d", 320<<20), path}, args...)...)
+	cmd.Env = append(os.Environ(), "GOMEMLIMIT=256MiB")
+	output, err := cmd.CombinedOutput()
+	if err == nil || cmd.ProcessState.ExitCode() != 1 { // out of memory, the Go runtime exits with 2
+		t.Errorf("%s: %v: %.2000s", name, err, output)
+	}
+	return string(output)
+}
+
+func TestDeeplyNestedConfigurationFailsWithinTheMemoryLimit(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "config.yaml")
+	if err := os.WriteFile(file, []byte(strings.Repeat("[", 50_000)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if output := runWithMemoryLimit(t, "webhook", "--check", "--config="+file); !strings.Contains(output, file+": line 1: too complex") {
+		t.Errorf("unexpected output: %.2000s", output)
+	}
+}
+
+func TestEndlessZoneTransferFailsWithinTheMemoryLimit(t *testing.T) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	served := &dns.Server{Listener: l, Handler: dns.HandlerFunc(endlessZone)}
+	go func() { _ = served.ActivateAndServe() }()
+	t.Cleanup(func() { _ = served.Shutdown() })
+	output := runWithMemoryLimit(t, "zonecontroller", "import", "--server="+l.Addr().String(), "--zone=example.org", "--selector=a=b")
+	if !strings.Contains(output, l.Addr().String()+" has sent ") || !strings.Contains(output, "a zone may use 85 MiB") {
+		t.Errorf("unexpected output: %.2000s", output)
+	}
+}
+
+// endlessZone answers every query with an SOA record, and continues a zone transfer until the client disconnects.
+func endlessZone(w dns.ResponseWriter, q *dns.Msg) {
+	m := new(dns.Msg).SetReply(q)
+	m.Answer = []dns.RR{&dns.SOA{Hdr: header("example.org.", dns.TypeSOA), Ns: "ns.example.org.", Mbox: "hostmaster.example.org.", Serial: 1}}
+	for i := 0; w.WriteMsg(m) == nil && q.Question[0].Qtype == dns.TypeAXFR; {
+		m.Answer = m.Answer[:0]
+		for range 1000 {
+			m.Answer = append(m.Answer, &dns.A{Hdr: header(fmt.Sprintf("h%d.example.org.", i), dns.TypeA), A: net.IPv4(192, 0, 2, 1)})
+			i++
+		}
+	}
+}
+
+func header(name string, typ uint16) dns.RR_Header {
+	return dns.RR_Header{Name: name, Rrtype: typ, Class: dns.ClassINET, Ttl: 60}
+}

@@ -1,0 +1,199 @@
+package webhook_test
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+
+	"sigs.k8s.io/yaml"
+
+	"github.com/spokedns/spokedns/e2e/stack"
+)
+
+// planSteps returns the commands of docs/plan.md that plan a pull request and comment on it, by service.
+func planSteps(t *testing.T) map[string][]string {
+	t.Helper()
+	page, err := os.ReadFile(filepath.Join(stack.Root(), "docs", "plan.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	steps := map[string][]string{}
+	for _, block := range strings.Split(string(page), "```yaml\n")[1:] {
+		text, _, _ := strings.Cut(block, "```")
+		var pipeline struct {
+			Jobs struct {
+				DNS struct{ Steps []struct{ Run string } }
+			}
+			DNS struct {
+				Script []string
+				After  []string `json:"after_script"`
+			}
+		}
+		if err := yaml.Unmarshal([]byte(text), &pipeline); err != nil {
+			t.Fatalf("%v in\n%s", err, text)
+		}
+		for _, step := range pipeline.Jobs.DNS.Steps {
+			if strings.HasPrefix(step.Run, "bash ") {
+				steps["GitHub"] = append(steps["GitHub"], step.Run)
+			}
+		}
+		steps["GitLab"] = slices.Concat(steps["GitLab"], pipeline.DNS.Script, pipeline.DNS.After)
+	}
+	if len(steps["GitHub"]) != 2 || len(steps["GitLab"]) != 2 {
+		t.Fatalf("the page has the steps %q, want two for each service", steps)
+	}
+	return steps
+}
+
+// pullRequest is a fake of the comments in the APIs of GitHub and GitLab.
+type pullRequest struct {
+	mu       sync.Mutex
+	comments []struct{ author, body string }
+}
+
+const ciAuthor = "github-actions[bot]"
+
+func (p *pullRequest) add(author, body string) {
+	p.comments = append(p.comments, struct{ author, body string }{author, body})
+}
+
+func (p *pullRequest) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	var sent struct{ Body string }
+	_ = json.NewDecoder(r.Body).Decode(&sent) // GET has no body
+	list := func(object, field string) http.HandlerFunc {
+		return func(w http.ResponseWriter, r *http.Request) {
+			page, _ := strconv.Atoi(r.FormValue("page"))
+			found := []any{}
+			for id := (page - 1) * 100; id < min(page*100, len(p.comments)); id++ {
+				found = append(found, map[string]any{"id": id, "body": p.comments[id].body, object: map[string]any{field: p.comments[id].author}})
+			}
+			_ = json.NewEncoder(w).Encode(found)
+		}
+	}
+	create := func(http.ResponseWriter, *http.Request) { p.add(ciAuthor, sent.Body) }
+	replace := func(_ http.ResponseWriter, r *http.Request) {
+		id, _ := strconv.Atoi(r.PathValue("id"))
+		p.comments[id].body = sent.Body
+	}
+	routes := http.NewServeMux()
+	if r.Header.Get("Authorization") == "Bearer secret" {
+		routes.HandleFunc("GET /repos/org/apps/issues/7/comments", list("user", "login"))
+		routes.HandleFunc("POST /repos/org/apps/issues/7/comments", create)
+		routes.HandleFunc("PATCH /repos/org/apps/issues/comments/{id}", replace)
+	} else if r.Header.Get("Private-Token") == "secret" {
+		routes.HandleFunc("GET /user", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintf(w, `{"username": %q}`, ciAuthor) })
+		routes.HandleFunc("GET /projects/3/merge_requests/7/notes", list("author", "username"))
+		routes.HandleFunc("POST /projects/3/merge_requests/7/notes", create)
+		routes.HandleFunc("PUT /projects/3/merge_requests/7/notes/{id}", replace)
+	}
+	routes.ServeHTTP(w, r)
+}
+
+// ciRepository returns the files of a repository with values for the chart, a kustomization and a chart.
+func ciRepository() map[string]string {
+	return map[string]string{
+		"my-values.yaml": `webhook:
+  image: {repository: registry.example.org/webhook}
+  networkPolicy: {enabled: false}
+  externalDNS: {sources: [ingress], txtOwnerId: one}
+  config:
+    views: [{name: public, zones: [example.org], backend: {rfc2136: {servers: ["127.0.0.1:1"], tsig: {name: k, secretFile: /none}}}}]
+`,
+		"apps/shop/shop.yaml": `apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata: {name: shop, annotations: {external-dns.kubernetes.io/webhook-view: public}}
+spec: {rules: [{host: base.example.org}]}
+`,
+		"apps/shop/kustomization.yaml": `resources: [shop.yaml]
+patches: [{target: {kind: Ingress}, patch: '[{"op": "replace", "path": "/spec/rules/0/host", "value": "shop.example.org"}]'}]
+`,
+		"apps/wiki/Chart.yaml":  "{apiVersion: v2, name: wiki, version: 1.0.0}\n",
+		"apps/wiki/values.yaml": "host: wiki.example.org\n",
+		"apps/wiki/templates/ingress.yaml": "apiVersion: networking.k8s.io/v1\nkind: Ingress\nmetadata: {name: wiki, labels: {a: b}}\n" +
+			"spec:\n  rules:\n    - host: {{ .Values.host }}\n",
+	}
+}
+
+// TestPlanInCI runs the jobs of docs/plan.md for several changes in one checkout.
+func TestPlanInCI(t *testing.T) {
+	program, errProgram := stack.Program(t.Context(), "webhook")
+	helm, errHelm := stack.Tool("helm")
+	if err := errors.Join(errProgram, errHelm); err != nil {
+		t.Fatal(err)
+	}
+	for service, steps := range planSteps(t) {
+		t.Run(service, func(t *testing.T) {
+			dir, pr := t.TempDir(), &pullRequest{}
+			for range 60 {
+				pr.add(ciAuthor, "of another workflow")
+				pr.add("reviewer", "<!-- spokedns plan: dns --> quoted")
+			}
+			others, api := slices.Clone(pr.comments), httptest.NewServer(pr)
+			defer api.Close()
+			run := func(script string) (string, error) {
+				cmd := exec.CommandContext(t.Context(), "bash", "-e", "-c", script)
+				cmd.Dir = dir
+				cmd.Env = append(os.Environ(), "PATH="+filepath.Dir(helm)+":"+os.Getenv("PATH"), "HOME="+dir, "no_proxy=*", "ROOT="+stack.Root(),
+					"BASE=HEAD", "SPOKEDNS=.spokedns", "GH_TOKEN=secret", "GITHUB_API_URL="+api.URL, "GITHUB_REPOSITORY=org/apps", "PULL_REQUEST=7",
+					"GITLAB_TOKEN=secret", "CI_API_V4_URL="+api.URL, "CI_PROJECT_ID=3", "CI_MERGE_REQUEST_IID=7")
+				out, err := cmd.CombinedOutput()
+				return string(out), err
+			}
+			write := func(old, changed string) {
+				for name, text := range ciRepository() {
+					path, text := filepath.Join(dir, name), strings.Replace(text, old, changed, 1)
+					if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600)); err != nil {
+						t.Fatal(err)
+					}
+				}
+			}
+			write("", "")
+			if out, err := run(`git init --quiet; git add .; git -c user.name=a -c user.email=a@example.org commit --quiet --message=old
+				mkdir -p .spokedns/bin; cp -R "$ROOT/charts" "$ROOT/docs" .spokedns; cp "$ROOT/docs/examples/ci/dns-plan.sh" .
+				ln -s ` + program + ` .spokedns/bin/webhook`); err != nil {
+				t.Fatalf("%v\n%s", err, out)
+			}
+			for _, c := range []struct {
+				old, changed, comment string
+				fails                 bool
+			}{
+				{"shop.example.org", "new.example.org", "1 to create, 1 to delete", false},
+				{"wiki.example.org", "new.example.org", "1 to create, 1 to delete", false},
+				{"", "", "Nothing to do", false},
+				{"zones:", "ttl: 77s, zones:", "2 to change", false},
+				{"txtOwnerId:", "labelFilter: a=b, txtOwnerId:", "--label-filter excludes Ingress default/shop", false},
+				{"txtOwnerId: one", "txtOwnerId: two", "spokedns takeover -n dns --from-owner=one", true},
+				{"zones:", "rules: [{action: rewrite, target: none}], zones:", "**Error:** release.yaml: ConfigMap dns/dns-webhook", true},
+				{"[shop.yaml]", "[none.yaml]", "could not be rendered", true},
+				{"view: public", "view: pubic", "1 held", true},
+			} {
+				write(c.old, c.changed)
+				out, err := run(steps[0])
+				if out, err := run(steps[1]); err != nil {
+					t.Fatalf("the comment: %v\n%s", err, out)
+				}
+				pr.mu.Lock()
+				last := len(pr.comments) - 1
+				if (err != nil) != c.fails || !strings.Contains(pr.comments[last].body, c.comment) {
+					t.Errorf("%s: got %v, want an error: %t, and %q in the comment:\n%s", c.changed, err, c.fails, c.comment, out)
+				}
+				if !slices.Equal(pr.comments[:last], others) {
+					t.Errorf("%s: the job has changed another comment, or added a second one", c.changed)
+				}
+				pr.mu.Unlock()
+			}
+		})
+	}
+}
