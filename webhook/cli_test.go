@@ -42,8 +42,9 @@ func TestHelpAndVersion(t *testing.T) {
 		args []string
 		want string // words that the help must contain; a word with the prefix ! must be absent
 	}{
-		{[]string{"--help"}, "--config=FILE [CUSTOM_IP] (default [METRICS_LISTEN] [BACKEND, [ETCD_ENDPOINTS]"},
-		{[]string{"help"}, "--config=FILE --etcd-endpoints"},
+		{[]string{"--help"}, "--config=FILE --help=GROUP !--etcd-endpoints"},
+		{[]string{"--help=all"}, "--config=FILE [CUSTOM_IP] (default [METRICS_LISTEN] [BACKEND, [ETCD_ENDPOINTS]"},
+		{[]string{"help"}, "--config=FILE --help=GROUP !--etcd-endpoints"},
 		{[]string{"plan", "--help"}, "--file=PATH --config=FILE !restart !--custom-ip !--etcd-endpoints"},
 		{[]string{"help", "demo"}, "--once !--custom-ip"},
 		{[]string{"help", "takeover"}, "--from-owner !--custom-ip"},

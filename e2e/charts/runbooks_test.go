@@ -221,7 +221,7 @@ func TestRunbooksUseFlagsThatExist(t *testing.T) {
 				case "helm", "corednsconfig", "zonecontroller":
 					known = helpOf(words[0], sub[0], "--help")
 				default:
-					known = helpOf(words[0], "--help")
+					known = helpOf(words[0], "--help=all")
 				}
 				for _, flag := range submatches(`(?:^|\s)(--[a-z][a-z-]+|-[a-zA-Z]\b)`, " "+strings.Join(words, " ")) {
 					if strings.Contains(command, " -- ") && !strings.Contains(strings.Split(command, " -- ")[0], flag) {

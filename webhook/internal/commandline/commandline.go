@@ -65,7 +65,7 @@ func Parse(c Command, args []string, stdout, stderr io.Writer) (*Invocation, err
 		}
 	}
 	if c.Name == "spokedns" {
-		if args, err = selectHelp(p.Model, args, stdout); err != nil {
+		if args, err = selectHelp(p.Model, args); err != nil {
 			return nil, err
 		}
 	}

@@ -3,8 +3,6 @@ package commandline
 import (
 	"fmt"
 	"go/doc/comment"
-	"io"
-	"io/fs"
 	"slices"
 	"strings"
 
@@ -15,8 +13,8 @@ import (
 )
 
 // selectHelp hides the flags that the webhook's own help omits, and returns the arguments with --help instead of --help=GROUP. Without a
-// group, a terminal gets only the first flags. A pipe gets all, because scripts search the help for flags and variables.
-func selectHelp(app *kong.Application, args []string, stdout io.Writer) ([]string, error) {
+// group, the help has only the first flags.
+func selectHelp(app *kong.Application, args []string) ([]string, error) {
 	var groups []string
 	for _, f := range app.Flags {
 		if group := helpGroup(f); group != "" && !slices.Contains(groups, group) {
@@ -25,23 +23,23 @@ func selectHelp(app *kong.Application, args []string, stdout io.Writer) ([]strin
 	}
 	groups = append(groups, "all")
 	hint := "--help=GROUP lists the flags of one group or backend: " + strings.Join(groups, ", ") + "."
-	app.Help += "\n\n" + strings.TrimSpace(string((&comment.Printer{TextWidth: 80}).Text(new(comment.Parser).Parse(hint))))
+	app.Help += "\n\n" + wrap(hint)
 
-	selected := "all"
-	if isTerminal(stdout) {
-		selected = ""
-	}
+	selected := ""
 	args = slices.Clone(args)
 	for i, arg := range args {
 		if group, ok := strings.CutPrefix(arg, "--help="); ok && group != "true" && group != "1" {
 			if !slices.Contains(groups, group) {
 				return nil, fmt.Errorf("--help: %q: no such group%s", secret.Shown("--help", group), spelling.Suggest(group, groups))
 			}
-			selected, args[i], app.Help = group, "--help", ""
+			selected = group
+			args[i] = "--help"
+			app.Help = ""
 		}
 	}
 	for _, f := range app.Flags {
-		f.Hidden = f.Hidden || selected != "all" && selected != helpGroup(f)
+		isSelected := selected == "all" || selected == helpGroup(f)
+		f.Hidden = f.Hidden || !isSelected
 	}
 	return args, nil
 }
@@ -54,11 +52,10 @@ func helpGroup(f *kong.Flag) string {
 	return strings.ToLower(strings.TrimPrefix(f.Group.Key, "Backend "))
 }
 
-func isTerminal(w io.Writer) bool {
-	file, ok := w.(fs.File)
-	if !ok {
-		return false
-	}
-	info, err := file.Stat()
-	return err == nil && info.Mode()&fs.ModeCharDevice != 0
+// wrap breaks a paragraph into lines that fit a terminal.
+func wrap(paragraph string) string {
+	var parser comment.Parser
+	printer := comment.Printer{TextWidth: 80}
+	lines := printer.Text(parser.Parse(paragraph))
+	return strings.TrimSpace(string(lines))
 }

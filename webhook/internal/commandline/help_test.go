@@ -2,19 +2,9 @@ package commandline
 
 import (
 	"io"
-	"io/fs"
-	"os"
 	"strings"
 	"testing"
 )
-
-// terminal is an output that is a character device.
-type terminal struct {
-	fs.File
-	strings.Builder
-}
-
-func (*terminal) Stat() (fs.FileInfo, error) { return os.Stat(os.DevNull) }
 
 func TestHelpListsOneGroup(t *testing.T) {
 	command := Command{Name: "spokedns", Flags: &struct{}{}}
@@ -27,7 +17,7 @@ func TestHelpListsOneGroup(t *testing.T) {
 		{"--help=safety", "--max-delete-share", "--etcd-endpoints", 80},
 		{"--help=all", "--route53-region", "--help=GROUP", 1000},
 	} {
-		var out terminal
+		var out strings.Builder
 		in, err := Parse(command, []string{c.arg}, &out, io.Discard)
 		help := out.String()
 		if in != nil || err != nil || !strings.Contains(help, c.has) || strings.Contains(help, c.lacks) ||
@@ -35,7 +25,7 @@ func TestHelpListsOneGroup(t *testing.T) {
 			t.Errorf("%+v: %v\n%s", c, err, help)
 		}
 	}
-	if in, err := Parse(command, []string{"--dry-run"}, &terminal{}, io.Discard); err != nil || !in.Options.DryRun {
+	if in, err := Parse(command, []string{"--dry-run"}, io.Discard, io.Discard); err != nil || !in.Options.DryRun {
 		t.Errorf("a flag that the help omits has no effect: %v", err)
 	}
 	if _, err := Parse(command, []string{"--help=rfc2163"}, io.Discard, io.Discard); err == nil || !strings.Contains(err.Error(), "rfc2136") {
