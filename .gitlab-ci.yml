@@ -1,4 +1,4 @@
-# Schedule a nightly pipeline to run `make test-all`.
+# Schedule a nightly pipeline to run the job `nightly`.
 default: {image: "golang:1.27-bookworm"}
 variables:
   GIT_DEPTH: 0
@@ -12,18 +12,21 @@ variables:
     - unshare --mount true || { echo "Set PRIVILEGED_RUNNER to the tag of a runner with privileged containers." >&2; exit 1; }
 
 test:
-  rules: [{if: $CI_COMMIT_TAG == null && $CI_PIPELINE_SOURCE != "schedule"}]
+  rules: [{if: $CI_COMMIT_TAG != null || $CI_PIPELINE_SOURCE != "schedule"}]
   timeout: 3 hours
-  script: [make test]
+  script: [make test check]
 
-test-all:
+nightly:
   extends: .privileged
   rules: [{if: $CI_COMMIT_TAG == null && $CI_PIPELINE_SOURCE == "schedule"}]
-  script: [make test-all]
+  parallel:
+    matrix: [{TARGET: [test-all, govulncheck, fuzz, new-seeds]}]
+  script: [make $TARGET]
 
 release:
   extends: .privileged
   rules: [{if: $CI_COMMIT_TAG =~ /^v/}]
+  needs: [test]
   id_tokens: {SIGSTORE_ID_TOKEN: {aud: sigstore}}
   script:
     - go install github.com/sigstore/cosign/v3/cmd/cosign@v3.1.6

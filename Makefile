@@ -208,10 +208,12 @@ check: .tools/$(LINT) check-api ## Check the API, formatting, linter rules and g
 	@go vet ./... && .tools/$(LINT) run ./...
 	@cd e2e && go vet ./... && ../.tools/$(LINT) run ./...
 ifdef GOVULNDB
-	@go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 -db "$(GOVULNDB)" ./...
-else
-	@echo "To also check for known vulnerabilities, set GOVULNDB=https://vuln.go.dev"
+	@$(MAKE) govulncheck
 endif
+
+.PHONY: govulncheck
+govulncheck: ## Check for known vulnerabilities (GOVULNDB=URL: use another database)
+	@go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 -db "$(or $(GOVULNDB),https://vuln.go.dev)" ./...
 
 .PHONY: fmt
 fmt: .tools/$(LINT) ## Format the code
@@ -282,13 +284,20 @@ compare: tools packages ## Compare converted releases with the real external-dns
 	@cd e2e && go test -vet=off -ldflags="-s -w" -count=1 -timeout 0 ./webhook/move -first=$(or $(SEED),1) -seeds=$(SCENARIOS) \
 	  -clusters=$$(($$(nproc) + 1))
 
+.PHONY: new-seeds
+new-seeds: HISTORIES = 5000
+new-seeds: SCENARIOS = 100
+new-seeds: ## Run the property tests, simulate, edits and compare with new random cases (SEED=n: repeat a run)
+	@seed=$(or $(SEED),$$(($$(od -An -N4 -tu4 /dev/urandom) + 1))); echo "to repeat these cases: make new-seeds SEED=$$seed"; \
+	  $(MAKE) --keep-going unit simulate edits compare RAPID_SEED=$$seed SEED=$$seed HISTORIES=$(HISTORIES) SCENARIOS=$(SCENARIOS)
+
+# A pipeline keeps no files, so the input of a failure is printed.
 FUZZTIME ?= 30s
 .PHONY: fuzz
 fuzz: ## Run every fuzz target for FUZZTIME (30s each)
-	@for pkg in $$(go list ./...); do \
-	  for f in $$(go test -list '^Fuzz' $$pkg | grep '^Fuzz' || true); do \
-	    echo "==> $$pkg $$f"; go test -run '^$$' -fuzz "^$$f$$" -fuzztime $(FUZZTIME) $$pkg; \
-	  done; \
+	@git grep -o '^func Fuzz[A-Za-z0-9_]*' -- '*_test.go' | while IFS=': ' read -r file _ target; do \
+	  dir=$$(dirname $$file); echo "==> $$dir $$target"; \
+	  go test -C $$dir -vet=off -run '^$$' -fuzz "^$$target$$" -fuzztime $(FUZZTIME) || { tail -v $$dir/testdata/fuzz/$$target/*; exit 1; }; \
 	done
 
 .PHONY: bench

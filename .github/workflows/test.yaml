@@ -2,15 +2,15 @@ name: test
 on:
   push: {branches: [main]}
   pull_request:
-  schedule: [{cron: "17 2 * * *"}]
+  workflow_call:
 permissions: {contents: read}
 jobs:
   test:
     runs-on: ubuntu-latest
-    timeout-minutes: 180
-    container: {image: "golang:1.27-bookworm", options: --privileged}
+    timeout-minutes: 90
+    container: {image: "golang:1.27-bookworm"}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with: {fetch-depth: 0}
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: make ${{ github.event_name == 'schedule' && 'test-all' || 'test' }}
+      - run: make test check

@@ -1,0 +1,18 @@
+name: nightly
+on:
+  schedule: [{cron: "17 2 * * *"}]
+  workflow_dispatch:
+permissions: {contents: read}
+jobs:
+  nightly:
+    strategy:
+      fail-fast: false
+      matrix: {target: [test-all, govulncheck, fuzz, new-seeds]}
+    runs-on: ubuntu-latest
+    timeout-minutes: 180
+    container: {image: "golang:1.27-bookworm", options: --privileged}
+    steps:
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
+        with: {fetch-depth: 0}
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: make ${{ matrix.target }}
