@@ -56,7 +56,9 @@ func RejectHelmValues(name string, content []byte) error {
 	var top struct{ Views, Kind, Config, Webhook any }
 	const maxSize = 1 << 20 // Helm stores the values in a Secret
 	isYAML := len(content) <= maxSize && yaml.Unmarshal(content, &top) == nil
-	if !isYAML || top.Views != nil || top.Kind != nil || top.Config == nil && top.Webhook == nil {
+	isConfigOrManifest := top.Views != nil || top.Kind != nil
+	hasValues := top.Config != nil || top.Webhook != nil
+	if !isYAML || isConfigOrManifest || !hasValues {
 		return nil
 	}
 	chart := "spokedns"

@@ -215,24 +215,26 @@ func (in *Invocation) fileless() (*config.File, error) {
 // filelessGiven lists the flags and variables that are set instead of a file. Variables that a backend
 // shares with the tools of its cloud do not count: AWS_REGION is in every pod of some clusters.
 func (in *Invocation) filelessGiven() []string {
-	var out []string
-	meant := func(string) bool { return true }
-	var visit func(v reflect.Value)
-	visit = func(v reflect.Value) {
-		if by := in.given[v.Addr().Interface()]; by != "" && meant(by) {
-			out = append(out, by)
-		} else if v.Kind() == reflect.Struct {
-			for field, value := range v.Fields() {
-				if field.IsExported() {
-					visit(value)
-				}
-			}
+	classic := in.givenWithin(reflect.ValueOf(&in.Classic).Elem(), func(string) bool { return true })
+	backends := in.givenWithin(reflect.ValueOf(&in.Backends).Elem(), ours)
+	return append(classic, backends...)
+}
+
+// givenWithin lists the flags and variables that count, and that have set a value or one of its fields.
+func (in *Invocation) givenWithin(v reflect.Value, counts func(by string) bool) []string {
+	if by := in.given[v.Addr().Interface()]; by != "" && counts(by) {
+		return []string{by}
+	}
+	if v.Kind() != reflect.Struct {
+		return nil
+	}
+	var given []string
+	for field, value := range v.Fields() {
+		if field.IsExported() {
+			given = append(given, in.givenWithin(value, counts)...)
 		}
 	}
-	visit(reflect.ValueOf(&in.Classic).Elem())
-	meant = ours
-	visit(reflect.ValueOf(&in.Backends).Elem())
-	return out
+	return given
 }
 
 // ours reports whether a flag or variable of a backend is specific to this program.
