@@ -68,10 +68,15 @@ func main() {
 
 // arguments returns the arguments of the program. As `kubectl dns explain` or `doctor`, it looks for the webhook in the cluster.
 func arguments(command []string) []string {
-	if args := command[1:]; filepath.Base(command[0]) == "kubectl-dns" && len(args) > 0 && (args[0] == "explain" || args[0] == "doctor") {
+	args := command[1:]
+	isPlugin := filepath.Base(command[0]) == "kubectl-dns"
+	if !isPlugin || len(args) == 0 {
+		return args
+	}
+	if args[0] == "explain" || args[0] == "doctor" {
 		return slices.Insert(slices.Clone(args), 1, "--plugin")
 	}
-	return command[1:]
+	return args
 }
 
 // run runs a command, or the webhook itself, until ctx ends.
