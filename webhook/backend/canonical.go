@@ -10,7 +10,11 @@ import (
 
 // InZone reports whether a canonical name is the zone's apex or a subdomain of it.
 func InZone(name, zone string) bool {
-	return name == zone || strings.HasSuffix(name, zone) && name[len(name)-len(zone)-1] == '.'
+	if name == zone {
+		return true
+	}
+	labels, found := strings.CutSuffix(name, zone)
+	return found && strings.HasSuffix(labels, ".")
 }
 
 // Name returns the canonical form of a domain name: lower case, no trailing dot, "*" for "\052". A name must have 1 to 253 bytes and a
@@ -82,7 +86,9 @@ func Canonical(r RRset) (RRset, error) {
 	if err != nil {
 		return RRset{}, err
 	}
-	r.Name, r.Type = name, strings.ToUpper(r.Type)
+	r.Name = name
+	r.Type = strings.ToUpper(r.Type)
+
 	values := make([]string, 0, len(r.Values))
 	form := r.Type
 	if r.Alias() {
@@ -172,6 +178,7 @@ func canonicalNAPTR(v string) (string, error) {
 	if rest != "" {
 		return bad()
 	}
+
 	for i, f := range fields[:2] {
 		u, err := strconv.ParseUint(f, 10, 16)
 		if err != nil {

@@ -78,6 +78,31 @@ func (l Limits) Clamp(ttl time.Duration) time.Duration {
 // Check returns an error if the service cannot store the RRset in the zone. The backend wraps it in an *Error of the kind Rejected. Check
 // does not read the zone, and expects canonical values.
 func (l Limits) Check(zone string, r RRset) error {
+	if err := l.checkKey(zone, r); err != nil {
+		return err
+	}
+	if err := l.checkValueCount(r); err != nil {
+		return err
+	}
+	for a := range r.Attrs {
+		if !l.HasAttr(a) {
+			return fmt.Errorf("property %q is not supported", a)
+		}
+	}
+	if r.Type == "TXT" {
+		if err := l.checkTextLength(r); err != nil {
+			return err
+		}
+	}
+	if l.Refuse != nil {
+		return l.Refuse(zone, r)
+	}
+	return nil
+}
+
+// checkKey checks the name, the type and the set identifier.
+func (l Limits) checkKey(zone string, r RRset) error {
+	atApex := r.Name == zone
 	switch {
 	case !InZone(r.Name, zone):
 		return fmt.Errorf("the name is not in zone %s", zone)
@@ -86,16 +111,22 @@ func (l Limits) Check(zone string, r RRset) error {
 			return fmt.Errorf("type %s is not supported: %s", r.Type, why)
 		}
 		return fmt.Errorf("type %s is not supported; supported types: %s", r.Type, strings.Join(l.Types, ", "))
-	case r.Name == zone && l.ApexTypes == nil && r.Type == "CNAME":
+	case atApex && l.ApexTypes == nil && r.Type == "CNAME":
 		return fmt.Errorf("a CNAME cannot be at the zone's own name (RFC 1034 §3.6.2); use addresses")
-	case r.Name == zone && l.ApexTypes == nil && r.Type == "NS":
+	case atApex && l.ApexTypes == nil && r.Type == "NS":
 		return fmt.Errorf("the NS records at the zone's own name are managed by the DNS service")
-	case r.Name == zone && l.ApexTypes != nil && !slices.Contains(l.ApexTypes, r.Type):
+	case atApex && l.ApexTypes != nil && !slices.Contains(l.ApexTypes, r.Type):
 		return fmt.Errorf("type %s cannot be at the zone's own name; supported types: %s", r.Type, strings.Join(l.ApexTypes, ", "))
 	case strings.HasPrefix(r.Name, "*.") && !l.Wildcard:
 		return fmt.Errorf("wildcard names are not supported")
 	case r.SetID != "" && !l.SetIDs:
 		return fmt.Errorf("set identifiers are not supported")
+	}
+	return nil
+}
+
+func (l Limits) checkValueCount(r RRset) error {
+	switch {
 	case len(r.Values) == 0:
 		return fmt.Errorf("no values")
 	case l.MaxValues > 0 && len(r.Values) > l.MaxValues:
@@ -105,24 +136,18 @@ func (l Limits) Check(zone string, r RRset) error {
 	case r.Alias() && len(r.Values) > 1:
 		return fmt.Errorf("an alias has one value, not %d", len(r.Values))
 	}
-	for a := range r.Attrs {
-		if !l.HasAttr(a) {
-			return fmt.Errorf("property %q is not supported", a)
-		}
+	return nil
+}
+
+func (l Limits) checkTextLength(r RRset) error {
+	limit := l.MaxText
+	if limit == 0 {
+		limit = 65000
 	}
-	if r.Type == "TXT" {
-		limit := l.MaxText
-		if limit == 0 {
-			limit = 65000
+	for _, v := range r.Values {
+		if len(v) > limit {
+			return fmt.Errorf("a TXT value of %d bytes, at most %d can be stored", len(v), limit)
 		}
-		for _, v := range r.Values {
-			if len(v) > limit {
-				return fmt.Errorf("a TXT value of %d bytes, at most %d can be stored", len(v), limit)
-			}
-		}
-	}
-	if l.Refuse != nil {
-		return l.Refuse(zone, r)
 	}
 	return nil
 }

@@ -74,7 +74,8 @@ func quote(text string, keepUTF8 bool) string {
 		case c == '"' || c == '\\':
 			b.WriteByte('\\')
 			b.WriteByte(c)
-		case c < ' ' || c == 0x7f || c >= 0x80 && !keepUTF8:
+		case c < ' ' || c == 0x7f, // control bytes
+			c >= utf8.RuneSelf && !keepUTF8:
 			b.Write([]byte{'\\', '0' + c/100, '0' + c/10%10, '0' + c%10})
 		default:
 			b.WriteByte(c)

@@ -29,10 +29,12 @@ func Units(changes []Change) [][]Change {
 func Sequence(unit []Change) []Change {
 	swapped := map[string]bool{} // names at which a CNAME is created or deleted
 	for _, c := range unit {
-		if c.Key().Type == "CNAME" && (c.Old == nil) != (c.New == nil) {
+		createsOrDeletes := (c.Old == nil) != (c.New == nil)
+		if c.Key().Type == "CNAME" && createsOrDeletes {
 			swapped[c.Key().Name] = true
 		}
 	}
+
 	step := func(c Change) int {
 		ownership := c.Key().Type == "TXT" && c.Unit != "" && c.Key().Name != c.Unit
 		switch {
@@ -47,6 +49,7 @@ func Sequence(unit []Change) []Change {
 		}
 		return 4
 	}
+
 	ordered := slices.Clone(unit)
 	slices.SortStableFunc(ordered, func(a, b Change) int { return step(a) - step(b) })
 	return ordered
