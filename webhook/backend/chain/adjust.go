@@ -27,6 +27,7 @@ func (b *Backend) Adjust(ctx context.Context, zone string, sets []backend.RRset)
 		}
 		q.byName[s.Name] = append(q.byName[s.Name], endpointOf(&s))
 	}
+
 	d := &delivery{send: func(names []string) error { return q.send(ctx, names) }}
 	d.run(names, search{})
 	if err := q.checkComplete(d); err != nil {
@@ -66,18 +67,19 @@ func (q *adjustRequest) send(ctx context.Context, names []string) error {
 
 // checkComplete returns an error if it is unknown for some names how the other webhook will store them.
 func (q *adjustRequest) checkComplete(d *delivery) error {
-	zone := func(err error) error {
+	zoneError := func(err error) error {
 		return &backend.Error{Kind: kindOf(err), Op: opAdjust, Zone: q.zone, Err: err}
 	}
 	untried := slices.ContainsFunc(d.queue, func(g group) bool { return len(g.units) > 0 })
 	if d.end != nil && !errors.Is(d.end, errRejectsAll) {
-		return zone(d.end)
+		return zoneError(d.end)
 	}
 	for _, err := range d.rejected {
 		// If the other webhook accepts some records, an error response to a single record is about that record. If it accepts none, the
 		// status decides: a server error is not about the record.
-		if !d.delivered && (untried || kindOf(err) != backend.Rejected) {
-			return zone(err)
+		inconclusive := untried || kindOf(err) != backend.Rejected
+		if !d.delivered && inconclusive {
+			return zoneError(err)
 		}
 	}
 	return nil
@@ -93,6 +95,7 @@ func (q *adjustRequest) result(d *delivery) ([]backend.RRset, error) {
 	if last, listed := q.backend.records.Last(allZones); listed {
 		existing = last.in(q.zone)
 	}
+
 	for i := range q.results {
 		r, err := q.results[i].rrset()
 		requested := q.requested[nameKeyOf(r.Key)]
@@ -103,22 +106,26 @@ func (q *adjustRequest) result(d *delivery) ([]backend.RRset, error) {
 			causes[nameKeyOf(r.Key)] = err
 			continue
 		}
-		same := slices.IndexFunc(requested, func(s backend.RRset) bool { return s.Type == r.Type })
-		if requested[max(same, 0)].TTL == 0 {
+		origin := slices.IndexFunc(requested, func(s backend.RRset) bool { return s.Type == r.Type })
+		if origin < 0 {
+			converted[nameKeyOf(r.Key)] = true
+			origin = 0
+		}
+		if requested[origin].TTL == 0 {
 			r.TTL = 0
 		}
 		got[r.Key] = true
-		converted[nameKeyOf(r.Key)] = converted[nameKeyOf(r.Key)] || same < 0
 		r = q.backend.config.withoutUnread(r, existing.sets)
 		out = append(out, q.backend.stored.formOf(existing.find(r.Key), r))
 	}
+
 	var errs []error
-	for o, requested := range q.requested {
+	for name, requested := range q.requested {
 		for _, s := range requested {
-			if got[s.Key] || converted[o] {
+			if got[s.Key] || converted[name] {
 				continue
 			}
-			err := cmp.Or(d.rejected[s.Name], causes[o], errNotReturned)
+			err := cmp.Or(d.rejected[s.Name], causes[name], errNotReturned)
 			errs = append(errs, &backend.Error{Kind: backend.Rejected, Op: opAdjust, Zone: q.zone, Key: s.Key, Err: err})
 		}
 	}

@@ -27,6 +27,7 @@ func (b *Backend) Apply(ctx context.Context, zone string, changes []backend.Chan
 		return &backend.Error{Kind: backend.Temporary, Op: opApply, Zone: zone,
 			Err: fmt.Errorf("wait for another change, which may still be running: %w", context.Cause(ctx))}
 	}
+
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	a := b.newApplyCall(zone, filter, changes, &b.zoneState(zone).attempts, stop)
@@ -34,16 +35,7 @@ func (b *Backend) Apply(ctx context.Context, zone string, changes []backend.Chan
 	started := b.background.start(ctx, func(background context.Context) {
 		var r *repair
 		err := backend.Caught(func() {
-			a.cancelRepairs()
-			began := time.Now()
-			listing, err := b.content(ctx, began)
-			if err != nil {
-				a.progress.Store(&progress{untried: changes, end: err, noResults: true})
-				return
-			}
-			a.run(ctx, background, listing.in(zone))
-			r = a.repair()
-			r.try(background, began)
+			r = a.runAndRepair(ctx, background)
 		})
 		b.peer.applying.Release(1)
 		done <- err
@@ -55,6 +47,7 @@ func (b *Backend) Apply(ctx context.Context, zone string, changes []backend.Chan
 		b.peer.applying.Release(1)
 		return &backend.Error{Kind: backend.Temporary, Op: opApply, Zone: zone, Err: errClosed}
 	}
+
 	select {
 	case err = <-done:
 	case <-ctx.Done():
@@ -99,10 +92,28 @@ func (b *Backend) newApplyCall(zone string, f *filter, all []backend.Change, ear
 	return a
 }
 
+// runAndRepair lists the records, sends the changes, and tries once to repair what they have left incomplete. It returns that repair, or
+// nil if the listing fails.
+func (a *applyCall) runAndRepair(ctx, background context.Context) *repair {
+	a.cancelRepairs()
+	began := time.Now()
+	listing, err := a.backend.content(ctx, began)
+	if err != nil {
+		a.progress.Store(&progress{untried: a.all, end: err, noResults: true})
+		return nil
+	}
+	a.run(ctx, background, listing.in(a.zone))
+
+	r := a.repair()
+	r.try(background, began)
+	return r
+}
+
 // run sends the changes until ctx ends. A running request continues until background ends.
 func (a *applyCall) run(ctx, background context.Context, existing existingRecords) {
 	a.decideUnits(existing)
-	last, postponed := a.attempts.search, a.postpone(time.Now())
+	last := a.attempts.search
+	postponed := a.postpone(time.Now())
 	a.delivery = delivery{
 		send:      func(units []string) error { return a.send(ctx, background, units) },
 		remaining: a.remaining,
@@ -149,7 +160,8 @@ func (a *applyCall) remaining(units []string) []string {
 func (a *applyCall) fit(units []string) int {
 	changes := 0
 	for i, name := range units {
-		if changes += len(a.pending[name].writes); i > 0 && changes > a.backend.pace.changes {
+		changes += len(a.pending[name].writes)
+		if i > 0 && changes > a.backend.pace.changes {
 			return i
 		}
 	}
@@ -176,7 +188,7 @@ func (a *applyCall) result(ctx context.Context) error {
 	p := a.progress.Load()
 	var untried []error
 	switch {
-	case len(p.untried) == 0:
+	case len(p.untried) == 0: // p.errs is complete
 	case ctx.Err() != nil:
 		untried = []error{backend.Unfinished(ctx, opApply, a.zone, p.untried, len(a.all)-len(p.untried))}
 	case p.end == nil: // after a panic, which Apply reports

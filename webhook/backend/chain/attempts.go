@@ -34,7 +34,8 @@ type failure struct {
 // noteFailures postpones the units that are still pending after a request, in two cases: the request was accepted but the listing does not
 // show their changes, or only one unit is left and the rejection took more than half of the timeout.
 func (a *applyCall) noteFailures(sent []string, err error, took time.Duration) {
-	left, notListed := a.remaining(sent), errors.Is(err, errNotListed)
+	left := a.remaining(sent)
+	notListed := errors.Is(err, errNotListed)
 	slowlyRejected := concernsRecord(err) && len(left) == 1 && took > a.backend.config.Timeout/2
 	for _, name := range sent {
 		if a.pending[name] == nil {
@@ -44,10 +45,14 @@ func (a *applyCall) noteFailures(sent []string, err error, took time.Duration) {
 	if !notListed && !slowlyRejected {
 		return
 	}
+
 	for _, name := range left {
-		u, f := a.pending[name], a.attempts.failures[name]
+		u := a.pending[name]
+		f := a.attempts.failures[name]
 		// If many units fail, the cause is probably a rate limit. So a unit's delay then only grows if each attempt deletes records of it.
-		if f.missing != u.missing() || !notListed || len(left) > minChanges && !u.hasLostRecords(a.existing) {
+		failedAgain := f.missing == u.missing() && notListed
+		rateLimited := failedAgain && len(left) > minChanges && !u.hasLostRecords(a.existing)
+		if !failedAgain || rateLimited {
 			f.times = 0
 		}
 		delay := min(delayFactor*took<<min(f.times, 10), maxDelay)
@@ -57,7 +62,7 @@ func (a *applyCall) noteFailures(sent []string, err error, took time.Duration) {
 		if a.attempts.failures == nil {
 			a.attempts.failures = map[string]failure{}
 		}
-		a.attempts.failures[name] = failure{u.missing(), err, f.times + 1, time.Now().Add(delay)}
+		a.attempts.failures[name] = failure{missing: u.missing(), err: err, times: f.times + 1, until: time.Now().Add(delay)}
 	}
 }
 
@@ -66,7 +71,9 @@ func (a *applyCall) postpone(now time.Time) map[string]bool {
 	names := map[string]bool{}
 	maps.DeleteFunc(a.attempts.failures, func(_ string, f failure) bool { return now.Sub(f.until) > maxDelay })
 	for _, name := range a.remaining(a.order) {
-		if u, f := a.pending[name], a.attempts.failures[name]; now.Before(f.until) && f.missing == u.missing() {
+		u := a.pending[name]
+		f := a.attempts.failures[name]
+		if now.Before(f.until) && f.missing == u.missing() {
 			err := fmt.Errorf("%w; the next attempt is at %s", f.err, f.until.UTC().Format(time.DateTime+" MST"))
 			a.errs = append(a.errs, a.errorsOf(u.open(), err)...)
 			names[name] = true

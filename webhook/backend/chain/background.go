@@ -36,18 +36,20 @@ func newBackground() *background {
 func (b *background) start(caller context.Context, do func(context.Context)) (started bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if !b.closed {
-		b.running.Go(func() {
-			ctx, cancel := context.WithCancelCause(b.ctx)
-			defer cancel(nil)
-			defer context.AfterFunc(leaderterm.Of(caller), func() {
-				_ = sleep.For(ctx, finishTime) // ends early if the work has finished
-				cancel(errors.New("another replica is the leader"))
-			})()
-			do(ctx)
-		})
+	if b.closed {
+		return false
 	}
-	return !b.closed
+	b.running.Go(func() {
+		ctx, cancel := context.WithCancelCause(b.ctx)
+		defer cancel(nil)
+		stop := context.AfterFunc(leaderterm.Of(caller), func() {
+			_ = sleep.For(ctx, finishTime) // ends early if the work has finished
+			cancel(errors.New("another replica is the leader"))
+		})
+		defer stop()
+		do(ctx)
+	})
+	return true
 }
 
 // close waits for all work, and cancels it after finishTime.
@@ -55,7 +57,8 @@ func (b *background) close() {
 	b.mu.Lock()
 	b.closed = true
 	b.mu.Unlock()
-	defer time.AfterFunc(finishTime, func() { b.cancel(errClosed) }).Stop()
+	timer := time.AfterFunc(finishTime, func() { b.cancel(errClosed) })
+	defer timer.Stop()
 	b.running.Wait()
 	b.cancel(errClosed)
 }

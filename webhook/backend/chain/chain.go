@@ -153,19 +153,20 @@ func (b *Backend) filter(ctx context.Context) (*filter, error) {
 
 // filterFor returns the domain filter if it includes the zone. If a cached filter does not, it is requested again.
 func (b *Backend) filterFor(ctx context.Context, op, zone string) (*filter, error) {
-	_, known := b.filters.Last(allZones)
+	_, cached := b.filters.Last(allZones)
 	for {
 		f, err := b.filter(ctx)
 		if err != nil {
 			return nil, &backend.Error{Kind: kindOf(err), Op: op, Zone: zone, Err: err}
 		}
-		switch err := f.checkZone(zone); {
+		err = f.checkZone(zone)
+		switch {
 		case err == nil:
 			return f, nil
-		case !known:
+		case !cached:
 			return nil, &backend.Error{Kind: backend.Rejected, Op: op, Zone: zone, Err: err}
 		}
-		known = false
+		cached = false
 		b.filters.Changed(allZones)
 	}
 }

@@ -60,16 +60,18 @@ func newClient(c Config, peers *Peers, observe apicall.Observer) (*client, error
 		transport.DialContext = peers.Dial
 	}
 	base := c.URL
-	switch u, _ := url.Parse(c.URL); {
-	case u == nil:
+	u, _ := url.Parse(c.URL)
+	if u == nil {
 		return nil, &setting.Error{Field: "url", Want: wantURL("")}
-	case u.Scheme == "unix":
+	}
+	if u.Scheme == "unix" {
 		base = "http://localhost" // only for the Host header; the dialer uses the socket
 		transport.Proxy = nil
 		transport.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) {
 			return new(net.Dialer).DialContext(ctx, "unix", u.Path)
 		}
 	}
+
 	tlsTransport, err := c.TLS.Transport(transport)
 	if err != nil {
 		return nil, setting.Under("tls", err)
@@ -116,6 +118,7 @@ func (c *client) send(ctx context.Context, what call, body any) (int, http.Heade
 		return 0, nil, nil, contextCause(ctx, err)
 	}
 	defer resp.Body.Close()
+
 	limit := what.limit
 	if resp.StatusCode != what.want {
 		limit = maxError
@@ -186,31 +189,7 @@ func invalidBody(body []byte, want string, err error) error {
 
 // decodeEach parses a JSON list of endpoints, or null. It handles one endpoint at a time, so that a long list needs less memory.
 func decodeEach(body []byte, each func(*endpoint)) error {
-	dec := json.NewDecoder(bytes.NewReader(body))
-	err := func() error {
-		begin, err := dec.Token()
-		if err != nil {
-			return err
-		}
-		if begin == json.Delim('[') {
-			for dec.More() {
-				var e endpoint
-				if err := dec.Decode(&e); err != nil {
-					return err
-				}
-				each(&e)
-			}
-			if _, err := dec.Token(); err != nil {
-				return err
-			}
-		} else if begin != nil {
-			return errors.New("it is no list")
-		}
-		if _, err := dec.Token(); !errors.Is(err, io.EOF) {
-			return errors.New("there is more content after the list")
-		}
-		return nil
-	}()
+	err := decodeList(body, each)
 	if errors.Is(err, io.EOF) {
 		err = io.ErrUnexpectedEOF
 	}
@@ -220,10 +199,38 @@ func decodeEach(body []byte, each func(*endpoint)) error {
 	return nil
 }
 
+// decodeList is decodeEach without the explanation of errors.
+func decodeList(body []byte, each func(*endpoint)) error {
+	dec := json.NewDecoder(bytes.NewReader(body))
+	begin, err := dec.Token()
+	if err != nil {
+		return err
+	}
+	if begin == json.Delim('[') {
+		for dec.More() {
+			var e endpoint
+			if err := dec.Decode(&e); err != nil {
+				return err
+			}
+			each(&e)
+		}
+		if _, err := dec.Token(); err != nil {
+			return err
+		}
+	} else if begin != nil {
+		return errors.New("it is no list")
+	}
+	if _, err := dec.Token(); !errors.Is(err, io.EOF) {
+		return errors.New("there is more content after the list")
+	}
+	return nil
+}
+
 // excerpt returns the beginning of a text in one line.
 func excerpt(b []byte) string {
 	const most = 200
-	text := strings.Join(strings.Fields(strings.ToValidUTF8(string(b[:min(len(b), most)]), "?")), " ")
+	beginning := strings.ToValidUTF8(string(b[:min(len(b), most)]), "?")
+	text := strings.Join(strings.Fields(beginning), " ")
 	if len(b) > most {
 		text += "…"
 	}

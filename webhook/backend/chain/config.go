@@ -52,18 +52,33 @@ func (c Config) Validate() error {
 		errs.Add("url", c.URL, want)
 	}
 	errs.CheckDurations(map[string]time.Duration{"timeout": c.Timeout, "cache": c.Cache})
+	c.validateLogin(&errs)
+	c.validateTLS(&errs)
+	c.validateTypes(&errs)
+	return errors.Join(errs...)
+}
+
+func (c Config) validateLogin(errs *setting.Errors) {
+	hasPassword := c.Password != "" || c.PasswordFile != ""
 	switch {
 	case c.Password != "" && c.PasswordFile != "":
 		errs.Add("passwordFile", c.PasswordFile, "set either password or passwordFile, not both")
-	case c.Username == "" && (c.Password != "" || c.PasswordFile != ""):
+	case c.Username == "" && hasPassword:
 		errs.Add("username", "", "must be the user of the password")
-	case c.Username != "" && c.Password == "" && c.PasswordFile == "":
+	case c.Username != "" && !hasPassword:
 		errs.Add("password", "", "set password or passwordFile for user "+c.Username)
 	}
-	errs = append(errs, setting.Under("tls", c.TLS.Validate()))
-	if c.TLS != (clienttls.Files{}) && (c.URL != "" || c.Provider != "") && !strings.HasPrefix(c.URL, "https://") {
+}
+
+func (c Config) validateTLS(errs *setting.Errors) {
+	*errs = append(*errs, setting.Under("tls", c.TLS.Validate()))
+	hasServer := c.URL != "" || c.Provider != ""
+	if c.TLS != (clienttls.Files{}) && hasServer && !strings.HasPrefix(c.URL, "https://") {
 		errs.Add("tls", "", "has no effect without an https:// url")
 	}
+}
+
+func (c Config) validateTypes(errs *setting.Errors) {
 	for i, typ := range c.Types {
 		if !slices.Contains(allTypes(), typ) {
 			errs.Add(fmt.Sprintf("types[%d]", i), typ, "must be one of "+strings.Join(allTypes(), ", "))
@@ -74,7 +89,6 @@ func (c Config) Validate() error {
 			errs.Add("types", strings.Join(c.Types, ", "), "must include "+typ+", which external-dns needs")
 		}
 	}
-	return errors.Join(errs...)
 }
 
 // wantURL returns what the URL must be, or "" if s is valid.
@@ -91,11 +105,13 @@ func wantURL(s string) string {
 		return "must be unix:// and the absolute path of the socket, for example unix:///run/webhook/provider.sock"
 	case u.Scheme == "unix":
 		return ""
-	case u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "":
+	case !isHTTP(u) || u.Hostname() == "":
 		return "must be http://host:port, https://host:port or unix:///path/of.sock, " + example
 	}
 	return ""
 }
+
+func isHTTP(u *url.URL) bool { return u.Scheme == "http" || u.Scheme == "https" }
 
 func (c Config) withDefaults() Config {
 	c = setting.WithDefaults(c)

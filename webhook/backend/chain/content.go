@@ -34,7 +34,8 @@ func (b *Backend) read(body []byte) (*records, error) {
 		case err != nil:
 			r.unreadable[set.Key] = err.Error()
 		default:
-			if r.sets = append(r.sets, set); set.Type == "TXT" {
+			r.sets = append(r.sets, set)
+			if set.Type == "TXT" {
 				r.texts.add(set.Key, e.Targets)
 			}
 		}
@@ -42,6 +43,7 @@ func (b *Backend) read(body []byte) (*records, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	slices.SortStableFunc(r.sets, func(x, y backend.RRset) int { return compareKeys(x.Key, y.Key) })
 	joined := r.sets[:0]
 	for _, set := range r.sets {
@@ -61,8 +63,10 @@ func join(a, b backend.RRset) backend.RRset {
 	values := slices.Concat(a.Values, b.Values)
 	slices.Sort(values)
 	a.Values = slices.Compact(values)
-	if a.TTL == 0 || b.TTL != 0 && b.TTL < a.TTL {
+	if a.TTL == 0 {
 		a.TTL = b.TTL
+	} else if b.TTL != 0 {
+		a.TTL = min(a.TTL, b.TTL)
 	}
 	if len(b.Attrs) == 0 {
 		return a
@@ -123,7 +127,9 @@ func (r *records) zone(name string) []backend.RRset {
 func setsOf(sets []backend.RRset, zone string) []backend.RRset {
 	out := make([]backend.RRset, 0, len(sets))
 	for i := range sets {
-		if s := &sets[i]; backend.InZone(s.Name, zone) && (s.Type != "NS" || s.Name != zone) {
+		s := &sets[i]
+		isApexNS := s.Type == "NS" && s.Name == zone
+		if backend.InZone(s.Name, zone) && !isApexNS {
 			out = append(out, *s)
 		}
 	}

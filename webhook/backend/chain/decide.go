@@ -62,22 +62,29 @@ func (a *applyCall) decideUnit(u *unit) []*backend.Error {
 		}
 	}
 	if len(refused) == 0 {
-		for _, w := range u.writes {
-			flattened := w.Key().Name == a.zone && a.backend.limits.Flattens()
-			if w.New != nil && !hasValidAlias(u, a.existing.at(w.New.Name), w.New.Name, flattened) {
-				refused = append(refused, &backend.Error{Kind: backend.Conflict, Key: w.Key(), Err: backend.ErrAlone})
-			}
-		}
+		refused = a.aliasConflicts(u)
 	}
 	if len(refused) == 0 {
 		return nil
 	}
+
 	u.writes = nil
 	first := refused[0]
 	for _, c := range u.changes {
 		if !slices.ContainsFunc(refused, func(e *backend.Error) bool { return e.Key == c.Key() }) {
 			err := fmt.Errorf("not changed, because %s was rejected", first.Key)
 			refused = append(refused, &backend.Error{Kind: first.Kind, Key: c.Key(), Err: err})
+		}
+	}
+	return refused
+}
+
+// aliasConflicts returns an error for each write that would leave a CNAME beside other records.
+func (a *applyCall) aliasConflicts(u *unit) (refused []*backend.Error) {
+	for _, w := range u.writes {
+		flattened := w.Key().Name == a.zone && a.backend.limits.Flattens()
+		if w.New != nil && !hasValidAlias(u, a.existing.at(w.New.Name), w.New.Name, flattened) {
+			refused = append(refused, &backend.Error{Kind: backend.Conflict, Key: w.Key(), Err: backend.ErrAlone})
 		}
 	}
 	return refused
@@ -117,10 +124,12 @@ func hasValidAlias(u *unit, existing []backend.RRset, name string, flattened boo
 			after[w.Key()] = w.New != nil
 		}
 	}
+
 	aliases, others := 0, 0
 	for key, exists := range after {
 		switch {
 		case !exists:
+			continue
 		case key.Type == "CNAME":
 			aliases++
 		case !backend.Coexist("CNAME", key.Type, flattened):

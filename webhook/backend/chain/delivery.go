@@ -32,6 +32,8 @@ type group struct {
 	suspected bool // the units were part of a rejected request
 }
 
+func suspectedGroup(units []string) group { return group{units: units, suspected: true} }
+
 // search is the state of the search for invalid units. The next delivery continues with it, because a slow service may only get one
 // request in each synchronization.
 type search struct {
@@ -65,16 +67,19 @@ func (d *delivery) run(units []string, last search) (next search) {
 	assign := func(names []string) (assigned []string) {
 		for _, u := range names {
 			if unassigned[u] {
-				assigned, unassigned[u] = append(assigned, u), false
+				assigned = append(assigned, u)
+				unassigned[u] = false
 			}
 		}
 		return assigned
 	}
+
 	suspects := assign(last.suspects)
 	for _, g := range last.groups {
-		d.queue = append(d.queue, group{assign(g), true})
+		d.queue = append(d.queue, suspectedGroup(assign(g)))
 	}
 	d.queue = slices.Insert(d.queue, 0, group{units: assign(units)})
+
 	d.sendQueue()
 	next.suspects = d.sendSuspects(suspects)
 	next.suspects = append(next.suspects, d.suspects...)
@@ -88,7 +93,8 @@ func (d *delivery) run(units []string, last search) (next search) {
 
 // sendSuspects sends units individually, and returns those that it has not tried.
 func (d *delivery) sendSuspects(suspects []string) (rest []string) {
-	for accepted, rejected := 0, 0; d.end == nil && len(suspects) > 0; {
+	accepted, rejected := 0, 0
+	for d.end == nil && len(suspects) > 0 {
 		if rejected == suspectsAtATime {
 			d.end = errLater
 			break
@@ -96,12 +102,15 @@ func (d *delivery) sendSuspects(suspects []string) (rest []string) {
 		if d.delivered {
 			d.fruitless = 0 // rejections of suspects are expected
 		}
-		n, first := 1, suspects[0]
+		n := 1
+		first := suspects[0]
 		if accepted == sampleSize {
 			n = len(suspects) // the earlier rejections were probably caused by an outage
 		}
-		d.queue, suspects = []group{{suspects[:n], true}}, suspects[n:]
-		if d.sendQueue(); d.rejected[first] == nil {
+		d.queue = []group{suspectedGroup(suspects[:n])}
+		suspects = suspects[n:]
+		d.sendQueue()
+		if d.rejected[first] == nil {
 			accepted++
 		} else {
 			rejected++
@@ -114,7 +123,8 @@ func (d *delivery) sendSuspects(suspects []string) (rest []string) {
 func (d *delivery) sendQueue() {
 	for d.end == nil && len(d.queue) > 0 {
 		g := d.queue[0]
-		if g.units = d.stillOpen(g.units); len(g.units) == 0 {
+		g.units = d.stillOpen(g.units)
+		if len(g.units) == 0 {
 			d.queue = d.queue[1:]
 			continue
 		}
@@ -126,7 +136,8 @@ func (d *delivery) sendQueue() {
 		if d.fit != nil {
 			n = d.fit(g.units)
 		}
-		d.queue[0].units, g.units = g.units[n:], g.units[:n]
+		d.queue[0].units = g.units[n:]
+		g.units = g.units[:n]
 		d.sendGroup(g)
 	}
 }
@@ -135,8 +146,11 @@ func (d *delivery) sendQueue() {
 func (d *delivery) sendGroup(g group) {
 	err := d.send(g.units)
 	left := d.stillOpen(g.units)
-	if d.fruitless++; err == nil || len(left) < len(g.units) {
-		d.delivered, d.fruitless, d.alone = true, 0, 0
+	d.fruitless++
+	if err == nil || len(left) < len(g.units) {
+		d.delivered = true
+		d.fruitless = 0
+		d.alone = 0
 	}
 	switch {
 	case err == nil:
@@ -147,23 +161,39 @@ func (d *delivery) sendGroup(g group) {
 		}
 		return
 	case !concernsRecord(err):
-		d.queue, d.end = slices.Insert(d.queue, 0, group{left, g.suspected}), err
+		d.queue = slices.Insert(d.queue, 0, group{left, g.suspected})
+		d.end = err
 		return
 	}
+
 	d.rejections++
 	switch {
-	case len(left) == 0:
+	case len(left) == 0: // no unit is left to search
 	case len(left) == 1:
-		d.rejected[left[0]], d.suspects = err, append(d.suspects, left[0])
-		// A service that has accepted changes may have reached its rate limit. Then only Apply stops, because its next call continues the search.
-		if d.alone++; d.alone >= sampleSize && (!d.delivered || d.remaining != nil && d.fruitless > sampleSize) {
+		d.rejected[left[0]] = err
+		d.suspects = append(d.suspects, left[0])
+		d.alone++
+		if d.rejectsAll() {
 			d.end = errRejectsAll
 		}
 	case !g.suspected || d.fruitless > sampleSize:
 		d.queue = slices.Insert(d.queue, 0, sample(left)...)
 	default: // at the end of the queue, so that large groups come first, and most units are applied early
-		d.queue = append(d.queue, group{left[:len(left)/2], true}, group{left[len(left)/2:], true})
+		middle := len(left) / 2
+		d.queue = append(d.queue, suspectedGroup(left[:middle]), suspectedGroup(left[middle:]))
 	}
+}
+
+// rejectsAll reports whether so many single units were rejected in a row that further requests would fail, too.
+func (d *delivery) rejectsAll() bool {
+	if d.alone < sampleSize {
+		return false
+	}
+	if !d.delivered {
+		return true
+	}
+	// A service that has accepted changes may have reached its rate limit. Then only Apply stops, because its next call continues the search.
+	return d.remaining != nil && d.fruitless > sampleSize
 }
 
 func (d *delivery) stillOpen(units []string) []string {
@@ -176,9 +206,10 @@ func (d *delivery) stillOpen(units []string) []string {
 // sample splits two or more units into groups: the first, the middle and the last unit each alone, and then all other units together.
 func sample(units []string) []group {
 	middle, last := len(units)/2, len(units)-1
-	groups := []group{{units[:1], true}}
+	groups := []group{suspectedGroup(units[:1])}
 	if middle < last {
-		groups = append(groups, group{units[middle : middle+1], true})
+		groups = append(groups, suspectedGroup(units[middle:middle+1]))
 	}
-	return append(groups, group{units[last:], true}, group{slices.Concat(units[1:middle], units[min(middle+1, last):last]), true})
+	others := slices.Concat(units[1:middle], units[min(middle+1, last):last])
+	return append(groups, suspectedGroup(units[last:]), suspectedGroup(others))
 }

@@ -75,10 +75,11 @@ const writeTimeoutFlag = "--webhook-provider-write-timeout"
 
 // adviceAfter returns what users can do about a request without a response.
 func adviceAfter(err error, what call, took time.Duration) string {
+	wasClosed := errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
 	switch {
 	case errors.As(err, new(timeoutError)) && what == listRecords():
 		return ". If the listing needs more time, raise timeout. Without the chart, also raise the provider's " + writeTimeoutFlag
-	case (errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)) && took >= time.Second:
+	case wasClosed && took >= time.Second:
 		return fmt.Sprintf(". It has closed the connection after %s: raise its own timeout, in external-dns %s",
 			took.Round(time.Second), writeTimeoutFlag)
 	}
@@ -91,7 +92,8 @@ func mayContinue(err error) bool {
 		return answered.status == http.StatusGatewayTimeout
 	}
 	op, ok := errors.AsType[*net.OpError](err)
-	return err != nil && (!ok || op.Op != "dial")
+	neverConnected := ok && op.Op == "dial"
+	return err != nil && !neverConnected
 }
 
 // isOutage reports whether a request that reads has failed because the other webhook or its DNS service does not respond.
@@ -99,7 +101,10 @@ func isOutage(err error) bool {
 	if answered, ok := errors.AsType[*statusError](err); ok {
 		return answered.status >= http.StatusInternalServerError
 	}
-	return errors.As(err, new(stillWriting)) || errors.As(err, new(*noResponse)) && kindOf(err) == backend.Temporary
+	if errors.As(err, new(stillWriting)) {
+		return true
+	}
+	return errors.As(err, new(*noResponse)) && kindOf(err) == backend.Temporary
 }
 
 // protocolError reports that the server does not support our version of the protocol.

@@ -32,16 +32,15 @@ type wireFilter struct {
 
 func (w wireFilter) read() (*filter, error) {
 	f := &filter{}
-	if w.RegexInclude+w.RegexExclude == "" {
-		var err, err2 error
-		f.include, err = suffixes(slices.Concat(w.Include, w.Filters))
-		f.exclude, err2 = suffixes(w.Exclude)
-		return f, errors.Join(err, err2)
+	var includeErr, excludeErr error
+	if w.RegexInclude == "" && w.RegexExclude == "" {
+		f.include, includeErr = suffixes(slices.Concat(w.Include, w.Filters))
+		f.exclude, excludeErr = suffixes(w.Exclude)
+		return f, errors.Join(includeErr, excludeErr)
 	}
 	if len(w.Include)+len(w.Exclude)+len(w.Filters) > 0 {
 		return nil, errors.New("its domain filter has both names and regular expressions")
 	}
-	var includeErr, excludeErr error
 	if w.RegexInclude != "" {
 		f.regexInclude, includeErr = regexp.Compile(w.RegexInclude)
 	}
@@ -82,10 +81,14 @@ func (f *filter) matches(name string) bool {
 		if unicode, err := idna.New().ToUnicode(name); err == nil {
 			name = unicode // external-dns matches the Unicode form
 		}
-		return (f.regexExclude == nil || !f.regexExclude.MatchString(name)) && (f.regexInclude == nil || f.regexInclude.MatchString(name))
+		if f.regexExclude != nil && f.regexExclude.MatchString(name) {
+			return false
+		}
+		return f.regexInclude == nil || f.regexInclude.MatchString(name)
 	}
 	within := func(suffix string) bool { return isWithin(name, suffix) }
-	return (len(f.include) == 0 || slices.ContainsFunc(f.include, within)) && !slices.ContainsFunc(f.exclude, within)
+	included := len(f.include) == 0 || slices.ContainsFunc(f.include, within)
+	return included && !slices.ContainsFunc(f.exclude, within)
 }
 
 func isWithin(name, suffix string) bool {

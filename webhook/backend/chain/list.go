@@ -67,26 +67,33 @@ func (b *Backend) listSince(ctx context.Context, zone string, since time.Time) (
 // content returns all records of the other webhook, from a listing after the last write. The listing is no older than since, unless a new
 // listing would take longer than ctx permits. Without this exception, a slow provider could never be read or written.
 func (b *Backend) content(ctx context.Context, since time.Time) (content, error) {
-	now, last := time.Now(), b.lastListing.Load()
+	now := time.Now()
+	last := b.lastListing.Load()
 	if last != nil && last.err == nil && last.writes == b.peer.writes.Load() {
 		if last.began.After(since) {
 			return last.content, nil
 		}
 		deadline, limited := ctx.Deadline()
-		if age := now.Sub(last.ended()); limited && deadline.Sub(now) < 2*last.took && age <= maxListingAge {
+		cannotWait := limited && deadline.Sub(now) < 2*last.took
+		age := now.Sub(last.ended())
+		if cannotWait && age <= maxListingAge {
 			if age > maxListingAge/2 {
 				b.startListing(ctx)
 			}
 			return last.content, nil
 		}
 	}
+
+	lastFailed := last != nil && last.err != nil
 	for {
 		c, err := b.records.Get(ctx, allZones, b.list)
 		switch {
-		case err != nil && ctx.Err() != nil && last != nil && last.err != nil: // all callers may time out before they see last.err
+		case err != nil && ctx.Err() != nil && lastFailed: // all callers may time out before they see last.err
 			return content{}, fmt.Errorf("%w; the previous listing failed: %w", err, last.err)
-		case err != nil || !c.ended().Before(now) && c.writes == b.peer.writes.Load():
+		case err != nil:
 			return c, err
+		case !c.ended().Before(now) && c.writes == b.peer.writes.Load():
+			return c, nil
 		}
 	}
 }

@@ -29,7 +29,8 @@ func (p pace) after(changes int, took time.Duration, made bool) pace {
 	if made && changes <= minChanges {
 		p.smallest = took
 	}
-	fit := int(min(float64(p.goal())/float64(max(took, 1)), maxGrowth) * float64(changes))
+	growth := float64(p.goal()) / float64(max(took, 1))
+	fit := int(min(growth, maxGrowth) * float64(changes))
 	switch {
 	case took > p.goal():
 		p.changes = max(minChanges, min(p.changes, fit))

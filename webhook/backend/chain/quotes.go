@@ -50,7 +50,8 @@ func (t *listedTexts) spelling(learned spelling) spelling {
 // because such a provider could split the values at their spaces.
 func (t *listedTexts) keep(key backend.Key, e endpoint) endpoint {
 	for _, listed := range t.byKey[key] {
-		if i := slices.Index(e.Targets, backend.QuoteText(backend.Text(listed))); i >= 0 && t.anyQuoted {
+		quoted := backend.QuoteText(backend.Text(listed))
+		if i := slices.Index(e.Targets, quoted); i >= 0 && t.anyQuoted {
 			e.Targets[i] = listed
 		}
 	}
@@ -59,9 +60,9 @@ func (t *listedTexts) keep(key backend.Key, e endpoint) endpoint {
 
 // learnSpelling notes whether the provider has removed the quotes of a record that a request has created.
 func (r *sentRequest) learnSpelling(texts *listedTexts) {
-	if b := r.call.backend; !texts.anyQuoted && slices.ContainsFunc(r.writes, func(w write) bool {
-		return w.current == nil && texts.byKey[w.Key()] != nil
-	}) {
+	b := r.call.backend
+	createdText := func(w write) bool { return w.current == nil && texts.byKey[w.Key()] != nil }
+	if !texts.anyQuoted && slices.ContainsFunc(r.writes, createdText) {
 		b.spelling = cmp.Or(b.spelling, inQuotes)
 	}
 }
@@ -75,8 +76,10 @@ func (a *applyCall) tryOtherSpelling(ctx context.Context, names []string, used s
 	if a.existing.texts.anyQuoted || len(left) == 0 {
 		return errNotListed
 	}
+
 	before := a.backend.spelling
-	if a.backend.spelling = asListed; used == asListed {
+	a.backend.spelling = asListed
+	if used == asListed {
 		a.backend.spelling = inQuotes
 	}
 	if err := a.write(ctx, ctx, left, everyWrite); err != nil {

@@ -21,7 +21,8 @@ const firstDelay = 10 * time.Minute
 // isPostponed reports whether it is too early for another attempt. During each attempt, resolvers may cache that the name does not
 // exist. So the delay is doubled each time, up to a week.
 func (r rejection) isPostponed(wants string, now time.Time) bool {
-	return r.Wants == wants && now.Sub(r.At) < firstDelay<<min(max(r.Times-1, 0), 10)
+	doublings := min(max(r.Times-1, 0), 10)
+	return r.Wants == wants && now.Sub(r.At) < firstDelay<<doublings
 }
 
 // next returns the state after another rejection.
@@ -49,7 +50,8 @@ func (r *rejectionStore) get(unit string) rejection {
 func (r *rejectionStore) set(unit string, latest rejection) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.units[unit] = latest; latest.Times == 0 {
+	r.units[unit] = latest
+	if latest.Times == 0 {
 		delete(r.units, unit)
 	}
 }

@@ -56,14 +56,16 @@ func (a *applyCall) repair() *repair {
 func (a *applyCall) cancelRepairs() {
 	repairing := a.backend.zoneState(a.zone).repairing
 	maps.DeleteFunc(repairing, func(name string, r *repair) bool {
+		if r.ended.Load() {
+			return true
+		}
 		u := a.pending[name]
-		return r.ended.Load() || u != nil && u.desired() == ""
+		return u != nil && u.desired() == ""
 	})
 }
 
 // repairs returns the changes after which the name of a partly applied unit has records again, each with an ownership record.
 func (u *unit) repairs(existing existingRecords) (changes []backend.Change) {
-	isRecord := func(c backend.Change) bool { return !isOwnership(c) }
 	if u.replaced == nil || !slices.ContainsFunc(u.changes, isRecord) {
 		return nil
 	}
@@ -73,37 +75,67 @@ func (u *unit) repairs(existing existingRecords) (changes []backend.Change) {
 		}
 		return changes
 	}
-	hasWanted := map[string]bool{} // names with one of the wanted records
-	wanted := map[string]bool{}
-	created, undeleted := false, false
+	return u.restorations(existing)
+}
+
+// partialResult describes how far the changes of a unit were made.
+type partialResult struct {
+	wanted    map[string]bool // names for which records are wanted
+	hasWanted map[string]bool // names with one of the wanted records
+	created   bool            // a new record exists, other than an ownership record
+	undeleted bool            // a record to be deleted still exists, other than an ownership record
+}
+
+func (u *unit) resultIn(existing existingRecords) partialResult {
+	result := partialResult{wanted: map[string]bool{}, hasWanted: map[string]bool{}}
 	for _, c := range u.changes {
-		if exists := existing.find(c.Key()) != nil; c.New != nil {
-			wanted[c.New.Name], hasWanted[c.New.Name] = true, hasWanted[c.New.Name] || exists
-			created = created || isRecord(c) && exists && u.replaced[c.Key()] == nil
-		} else {
-			undeleted = undeleted || isRecord(c) && exists
+		exists := existing.find(c.Key()) != nil
+		if c.New == nil {
+			if exists && isRecord(c) {
+				result.undeleted = true
+			}
+			continue
+		}
+		result.wanted[c.New.Name] = true
+		if !exists {
+			continue
+		}
+		result.hasWanted[c.New.Name] = true
+		if isRecord(c) && u.replaced[c.Key()] == nil {
+			result.created = true
 		}
 	}
+	return result
+}
+
+// restorations returns the changes that restore the lost records of a unit, and add its missing ownership records.
+func (u *unit) restorations(existing existingRecords) (changes []backend.Change) {
+	result := u.resultIn(existing)
+	needsOwners := result.undeleted
 	var owners []backend.Change
 	for _, c := range u.changes {
 		before := u.replaced[c.Key()]
+		current := existing.find(c.Key())
 		restore := backend.Change{New: before, Unit: c.Unit}
 		switch {
-		case hasLostText(before, existing.find(c.Key()), c.New):
-			changes = append(changes, backend.Change{Old: existing.find(c.Key()), New: before, Unit: c.Unit})
-		case existing.find(c.Key()) != nil:
-		case before == nil && c.New != nil && isOwnership(c) && created:
-			changes = append(changes, backend.Change{New: c.New, Unit: c.Unit})
+		case current != nil:
+			if hasLostText(before, current, c.New) {
+				changes = append(changes, backend.Change{Old: current, New: before, Unit: c.Unit})
+			}
 		case before == nil:
+			if c.New != nil && isOwnership(c) && result.created {
+				changes = append(changes, backend.Change{New: c.New, Unit: c.Unit})
+			}
 		case c.New != nil:
 			changes = append(changes, restore)
 		case isOwnership(c):
 			owners = append(owners, restore)
-		case wanted[before.Name] && !hasWanted[before.Name]: // it was deleted for a record of another type
-			changes, undeleted = append(changes, restore), true
+		case result.wanted[before.Name] && !result.hasWanted[before.Name]: // it was deleted for a record of another type
+			changes = append(changes, restore)
+			needsOwners = true
 		}
 	}
-	if undeleted {
+	if needsOwners {
 		changes = append(changes, owners...)
 	}
 	return changes
@@ -112,11 +144,13 @@ func (u *unit) repairs(existing existingRecords) (changes []backend.Change) {
 // hasLostText reports whether an update has deleted TXT values without creating any of their replacements. A remaining address can serve in
 // place of a deleted address, but the remaining TXT values have other purposes.
 func hasLostText(before, now, wanted *backend.RRset) bool {
+	if before == nil || now == nil || wanted == nil || now.Type != "TXT" {
+		return false
+	}
 	hasMore := func(x, y *backend.RRset) bool {
 		return slices.ContainsFunc(x.Values, func(value string) bool { return !slices.Contains(y.Values, value) })
 	}
-	return before != nil && now != nil && wanted != nil && now.Type == "TXT" &&
-		hasMore(before, now) && hasMore(wanted, now) && !hasMore(now, before)
+	return hasMore(before, now) && hasMore(wanted, now) && !hasMore(now, before)
 }
 
 // try makes one attempt with a listing that is no older than since. The caller must hold peer.applying.
@@ -124,11 +158,14 @@ func (r *repair) try(background context.Context, since time.Time) {
 	if len(r.units) == 0 {
 		return
 	}
-	b, zone := r.call.backend, r.call.zone
+	b := r.call.backend
+	zone := r.call.zone
 	listing, err := b.content(background, since)
-	if r.err = err; err != nil {
+	r.err = err
+	if err != nil {
 		return
 	}
+
 	existing := listing.in(zone)
 	var changes []backend.Change
 	r.units = slices.DeleteFunc(r.units, func(u unitRepair) bool {
@@ -137,11 +174,17 @@ func (r *repair) try(background context.Context, since time.Time) {
 	for _, u := range r.units {
 		changes = append(changes, u.changes...)
 	}
+
 	ctx, stop := context.WithCancelCause(background)
 	defer stop(nil)
 	a := b.newApplyCall(zone, r.call.filter, changes, &r.attempts, stop)
 	a.run(ctx, background, existing)
 	r.err = a.result(ctx)
+	r.keepRetryable()
+}
+
+// keepRetryable removes the units for which the last attempt had no temporary error.
+func (r *repair) keepRetryable() {
 	again := map[backend.Key]bool{} // the zero key means all changes
 	for _, e := range backend.Errors(r.err) {
 		for _, key := range append(e.Rest, e.Key) {
@@ -165,15 +208,20 @@ func (u unitRepair) isOutdated(existing existingRecords) bool {
 // repeat retries the repair after temporary errors. Other changes can be made between the attempts.
 func (r *repair) repeat(ctx context.Context) {
 	defer r.ended.Store(true)
-	b, began, timeout := r.call.backend, time.Now(), r.call.backend.config.Timeout
-	for pause := timeout / checksPerTimeout; len(r.units) > 0 && time.Since(began) < repairTime; pause = min(2*pause, timeout) {
+	b := r.call.backend
+	began := time.Now()
+	timeout := r.call.backend.config.Timeout
+	pause := timeout / checksPerTimeout
+	for len(r.units) > 0 && time.Since(began) < repairTime {
 		if sleep.For(ctx, pause) != nil || b.peer.applying.Acquire(ctx, 1) != nil {
 			break
 		}
 		if err := backend.Caught(func() { r.try(ctx, time.Now()) }); err != nil {
-			r.units, r.err = nil, err
+			r.units = nil
+			r.err = err
 		}
 		b.peer.applying.Release(1)
+		pause = min(2*pause, timeout)
 	}
 	if r.err != nil {
 		b.log.WarnContext(ctx, "a failed change has deleted records or left them without an ownership record, and this could not be repaired",

@@ -38,17 +38,21 @@ func (a *applyCall) send(ctx, background context.Context, names []string) (err e
 	if u := a.onlyAlias(names); u != nil && slices.Contains(a.attempts.search.suspects, u.name) {
 		return a.deleteFirst(ctx, background, u)
 	}
+
 	aliases := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !a.pending[name].changesAlias() })
 	used := a.existing.texts.spelling(a.backend.spelling)
-	if err = a.write(ctx, background, names, everyWrite); errors.Is(err, errNotListed) {
+	err = a.write(ctx, background, names, everyWrite)
+	if errors.Is(err, errNotListed) {
 		err = a.tryOtherSpelling(background, names, used)
 	}
 	if errors.Is(err, errNotListed) && len(a.remaining(aliases)) > 0 {
 		// If a CNAME replaces an address, providers that create before they delete silently lose the CNAME.
-		if err = a.write(background, background, aliases, everyWrite); err == nil && len(a.remaining(names)) > 0 {
+		err = a.write(background, background, aliases, everyWrite)
+		if err == nil && len(a.remaining(names)) > 0 {
 			err = errNotListed
 		}
 	}
+
 	if u := a.onlyAlias(a.remaining(names)); u != nil && concernsRecord(err) && ctx.Err() == nil {
 		return a.deleteFirst(ctx, background, u)
 	}
@@ -77,7 +81,8 @@ func (a *applyCall) deleteFirst(ctx, background context.Context, u *unit) error 
 		return err
 	}
 	err := a.write(background, background, []string{u.name}, everyWrite)
-	rejections, next := a.backend.zoneState(a.zone).rejections, rejection{}
+	rejections := a.backend.zoneState(a.zone).rejections
+	next := rejection{}
 	if err != nil {
 		next = rejections.get(u.name).next(u.desired(), time.Now())
 	}
@@ -93,11 +98,16 @@ func (a *applyCall) write(ctx, background context.Context, names []string, selec
 	for _, name := range a.remaining(names) {
 		u := a.pending[name]
 		r.awaited[name] = !u.changesAlias()
-		r.writes = append(r.writes, slices.DeleteFunc(slices.Clone(u.writes), func(w write) bool { return !selected(w) })...)
+		for _, w := range u.writes {
+			if selected(w) {
+				r.writes = append(r.writes, w)
+			}
+		}
 	}
 	if len(r.writes) == 0 {
 		return nil
 	}
+
 	if err := r.post(ctx, background); err != nil {
 		return err
 	}
@@ -110,6 +120,7 @@ func (a *applyCall) write(ctx, background context.Context, names []string, selec
 	if mayContinue(r.err) {
 		r.took = time.Since(r.began)
 	}
+
 	made := len(r.open()) == 0
 	a.backend.pace = a.backend.pace.after(len(r.writes), r.took, made)
 	switch {
@@ -141,7 +152,8 @@ func (r *sentRequest) post(ctx, background context.Context) error {
 		return err
 	}
 	defer end()
-	defer time.AfterFunc(timeout, func() { r.call.stop(stillWriting(timeout)) }).Stop()
+	timer := time.AfterFunc(timeout, func() { r.call.stop(stillWriting(timeout)) })
+	defer timer.Stop()
 	for _, w := range r.writes {
 		r.call.pending[w.Group()].saveReplaced(w)
 	}
@@ -153,13 +165,17 @@ func (r *sentRequest) post(ctx, background context.Context) error {
 
 // quietTime returns how long incomplete records must stay unchanged until the request counts as finished.
 func (r *sentRequest) quietTime() time.Duration {
-	a, open := r.call, r.open()
-	switch timeout := a.backend.config.Timeout; {
+	a := r.call
+	open := r.open()
+	timeout := a.backend.config.Timeout
+	isAwaited := func(w write) bool { return w.New == nil || r.awaited[w.Group()] }
+	hasLostRecord := func(w write) bool { return w.current != nil && a.existing.find(w.Key()) == nil }
+	switch {
 	case mayContinue(r.err):
 		return quietTimeouts * timeout
-	case r.err != nil, !slices.ContainsFunc(open, func(w write) bool { return w.New == nil || r.awaited[w.Group()] }):
+	case r.err != nil, !slices.ContainsFunc(open, isAwaited):
 		return a.backend.lag // names may have no answer until the next request
-	case slices.ContainsFunc(open, func(w write) bool { return w.current != nil && a.existing.find(w.Key()) == nil }):
+	case slices.ContainsFunc(open, hasLostRecord):
 		return lostTimeouts * timeout
 	default: // some services list a change only after a few seconds
 		return timeout
@@ -168,30 +184,32 @@ func (r *sentRequest) quietTime() time.Duration {
 
 // awaitResult lists the records until all writes are made, or the other webhook has stopped making them. It only fails if ctx ends.
 func (r *sentRequest) awaitResult(ctx context.Context) error {
-	a, timeout := r.call, r.call.backend.config.Timeout
-	last, since, incomplete := a.existing, time.Now(), false
+	a := r.call
+	timeout := r.call.backend.config.Timeout
+	last := a.existing
+	since := time.Now()
+	incomplete := false
 	for pause := timeout / checksPerTimeout; ; pause = min(2*pause, timeout/2) {
 		listing, err := a.backend.content(ctx, time.Now())
 		if err != nil {
 			a.stop(fmt.Errorf("cannot check the result of the last request: %w", err))
 		} else {
 			existing := listing.in(a.zone)
-			r.noteStored(ctx, existing)
-			r.learnSpelling(&existing.texts)
-			a.decideUnits(existing)
-			a.publish(nil)
+			r.noteListing(ctx, existing)
 			if len(r.open()) == 0 {
 				if r.err == nil && incomplete {
 					a.backend.lag = max(a.backend.lag, time.Since(r.began)-r.took)
 				}
 				return nil
 			}
+
 			changed := r.differ(last, existing)
 			if changed {
-				last, since = existing, time.Now()
+				last = existing
+				since = time.Now()
 			}
-			// Some providers continue after an error response, so a second listing must confirm their progress.
-			if incomplete = true; time.Since(since) >= r.quietTime() && (!changed || r.err == nil && r.quietTime() == 0) {
+			incomplete = true
+			if r.hasStopped(since, changed) {
 				return nil
 			}
 			if mayContinue(r.err) {
@@ -202,6 +220,26 @@ func (r *sentRequest) awaitResult(ctx context.Context) error {
 			return err
 		}
 	}
+}
+
+// noteListing learns from a listing after the request, and updates the pending units and the progress.
+func (r *sentRequest) noteListing(ctx context.Context, existing existingRecords) {
+	r.noteStored(ctx, existing)
+	r.learnSpelling(&existing.texts)
+	r.call.decideUnits(existing)
+	r.call.publish(nil)
+}
+
+// hasStopped reports whether the other webhook no longer works on the request. changed means that the latest listing has shown progress.
+func (r *sentRequest) hasStopped(lastProgress time.Time, changed bool) bool {
+	if time.Since(lastProgress) < r.quietTime() {
+		return false
+	}
+	if !changed {
+		return true
+	}
+	// Some providers continue after an error response, so a second listing must confirm their progress.
+	return r.err == nil && r.quietTime() == 0
 }
 
 // open returns the writes of the request that are still necessary.
@@ -222,14 +260,26 @@ func (r *sentRequest) noteStored(ctx context.Context, existing existingRecords) 
 	b := r.call.backend
 	var others []write
 	for _, w := range r.writes {
-		switch listed := existing.find(w.Key()); {
-		case listed == nil:
+		listed := existing.find(w.Key())
+		if listed == nil {
 			b.stored.forget(w.Key())
-		case w.New == nil || r.err != nil && identical(listed, w.current) || b.stored.accepts(listed, w.New):
-		case b.stored.note(w.New, listed, r.err == nil, identical(listed, w.current)) && !isOwnership(w.Change):
+			continue
+		}
+		if w.New == nil {
+			continue
+		}
+		accepted := r.err == nil
+		unchanged := identical(listed, w.current)
+		notWritten := !accepted && unchanged
+		if notWritten || b.stored.accepts(listed, w.New) {
+			continue
+		}
+		differs := b.stored.note(w.New, listed, accepted, unchanged)
+		if differs && !isOwnership(w.Change) {
 			others = append(others, write{w.Change, listed})
 		}
 	}
+
 	if len(others) > 0 {
 		b.log.WarnContext(ctx, "the service has stored records with another TTL, other properties or fewer values; they are not written again",
 			"zone", r.call.zone, "records", len(others), "example", others[0].Key().String(),

@@ -28,17 +28,27 @@ type storedForm struct {
 
 // confirmationDelay returns how long a form is accepted after a number of writes without effect; 0: for ever.
 func confirmationDelay(attempts int) time.Duration {
-	return map[int]time.Duration{1: time.Minute, 2: time.Hour}[attempts]
+	switch attempts {
+	case 1:
+		return time.Minute
+	case 2:
+		return time.Hour
+	}
+	return 0
 }
 
 // hasSettings reports whether a record has the TTL and the properties of a wanted one. A wanted TTL of 0 matches every TTL.
 func hasSettings(r, wanted *backend.RRset) bool {
-	return (wanted.TTL == 0 || r.TTL == wanted.TTL) && maps.Equal(r.Attrs, wanted.Attrs)
+	hasTTL := wanted.TTL == 0 || r.TTL == wanted.TTL
+	return hasTTL && maps.Equal(r.Attrs, wanted.Attrs)
 }
 
 // hasValues reports whether a record has the wanted values, as far as the service stores them. The caller must hold mu.
 func (s *storedForms) hasValues(r, wanted *backend.RRset) bool {
-	return slices.Equal(r.Values, wanted.Values) || !s.allValues && slices.Equal(r.Values, wanted.Values[:1])
+	if slices.Equal(r.Values, wanted.Values) {
+		return true
+	}
+	return !s.allValues && slices.Equal(r.Values, wanted.Values[:1])
 }
 
 // note stores the result of a write, and reports whether listed is another form of the written record. accepted means that the other
@@ -48,17 +58,26 @@ func (s *storedForms) note(written, listed *backend.RRset, accepted, unchanged b
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	complete := slices.Equal(listed.Values, written.Values)
-	s.allValues = s.allValues || complete && len(written.Values) > 1
-	if complete && hasSettings(listed, written) || !complete && (!accepted || !s.hasValues(listed, written)) {
+	if complete {
+		if len(written.Values) > 1 {
+			s.allValues = true
+		}
+		differs = !hasSettings(listed, written)
+	} else {
+		differs = accepted && s.hasValues(listed, written)
+	}
+	if !differs {
 		return false
 	}
+
 	if s.byKey == nil {
 		s.byKey = map[backend.Key]storedForm{}
 	}
 	form := storedForm{written: *written, listed: *listed}
 	if unchanged {
-		if form.attempts = 1; identical(new(s.byKey[written.Key].written), written) {
-			form.attempts += s.byKey[written.Key].attempts
+		form.attempts = 1
+		if previous := s.byKey[written.Key]; identical(&previous.written, written) {
+			form.attempts += previous.attempts
 		}
 	}
 	if delay := confirmationDelay(form.attempts); delay > 0 {
@@ -73,14 +92,20 @@ func (s *storedForms) accepts(existing, wanted *backend.RRset) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	form, known := s.byKey[wanted.Key]
-	known = known && (form.until.IsZero() || time.Now().Before(form.until))
-	if !known || existing == nil || !hasSettings(&form.written, wanted) || !hasSettings(existing, &form.listed) {
+	expired := !form.until.IsZero() && !time.Now().Before(form.until)
+	if !known || expired || existing == nil {
+		return false
+	}
+	if !hasSettings(&form.written, wanted) || !hasSettings(existing, &form.listed) {
 		return false
 	}
 	// The stored TTL and properties are also accepted with other values, such as a failover writes. Missing values are only accepted if the
 	// wanted values are the same as the written values.
-	return slices.Equal(existing.Values, wanted.Values) || slices.Equal(form.written.Values, wanted.Values) && s.hasValues(existing, wanted) &&
-		slices.Equal(existing.Values, form.listed.Values)
+	if slices.Equal(existing.Values, wanted.Values) {
+		return true
+	}
+	wasWritten := slices.Equal(form.written.Values, wanted.Values)
+	return wasWritten && s.hasValues(existing, wanted) && slices.Equal(existing.Values, form.listed.Values)
 }
 
 // forget removes the form of a record that no longer exists.

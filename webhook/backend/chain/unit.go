@@ -29,12 +29,22 @@ func isOwnership(c backend.Change) bool {
 	return c.Key().Type == "TXT" && c.Key().Name != c.Group()
 }
 
+// isRecord reports whether a change is about any other record than an ownership record.
+func isRecord(c backend.Change) bool { return !isOwnership(c) }
+
 // changesAlias reports whether a CNAME is created or deleted together with other changes at its name.
 func (u *unit) changesAlias() bool {
-	return slices.ContainsFunc(u.writes, func(alias write) bool {
-		return alias.Key().Type == "CNAME" && (alias.current == nil) != (alias.New == nil) &&
-			slices.ContainsFunc(u.writes, func(w write) bool { return w.Key().Name == alias.Key().Name && w.Key() != alias.Key() })
-	})
+	for _, alias := range u.writes {
+		createsOrDeletes := (alias.current == nil) != (alias.New == nil)
+		if alias.Key().Type != "CNAME" || !createsOrDeletes {
+			continue
+		}
+		sharesName := func(w write) bool { return w.Key().Name == alias.Key().Name && w.Key() != alias.Key() }
+		if slices.ContainsFunc(u.writes, sharesName) {
+			return true
+		}
+	}
+	return false
 }
 
 // desired describes the desired records.
@@ -63,7 +73,8 @@ func (u *unit) missing() string {
 // open returns the changes that are not made yet, and the deletions that a repair may undo.
 func (u *unit) open() []backend.Change {
 	return slices.DeleteFunc(slices.Clone(u.changes), func(c backend.Change) bool {
-		return !u.needs(c.Key()) && (c.New != nil || u.replaced[c.Key()] == nil)
+		mayBeUndone := c.New == nil && u.replaced[c.Key()] != nil
+		return !u.needs(c.Key()) && !mayBeUndone
 	})
 }
 
@@ -85,8 +96,12 @@ func (u *unit) saveReplaced(w write) {
 // isHalfMade reports whether current may result from a partly applied request: the change was sent, and each value is an old or new value.
 func (u *unit) isHalfMade(c *backend.Change, current *backend.RRset) bool {
 	before, sent := u.replaced[c.Key()]
+	if !sent {
+		return false
+	}
 	has := func(r *backend.RRset, value string) bool { return r != nil && slices.Contains(r.Values, value) }
-	return sent && (current == nil || !slices.ContainsFunc(current.Values, func(v string) bool { return !has(before, v) && !has(c.New, v) }))
+	isUnexpected := func(v string) bool { return !has(before, v) && !has(c.New, v) }
+	return current == nil || !slices.ContainsFunc(current.Values, isUnexpected)
 }
 
 // hasLostRecords reports whether a request has deleted an RRset of the unit while desired records are still missing.

@@ -103,9 +103,10 @@ var errNoTargets = errors.New("it has no targets")
 
 // rrset converts an endpoint. After an error, the result still has a key, as far as the key could be read.
 func (e *endpoint) rrset() (backend.RRset, error) {
+	seconds := min(max(e.RecordTTL, 0), int64(backend.MaxTTL/time.Second))
 	r := backend.RRset{
 		Key: backend.Key{Name: e.DNSName, Type: strings.ToUpper(e.RecordType), SetID: e.SetIdentifier},
-		TTL: time.Duration(min(max(e.RecordTTL, 0), int64(backend.MaxTTL/time.Second))) * time.Second,
+		TTL: time.Duration(seconds) * time.Second,
 	}
 	name, err := canonicalName(e.DNSName)
 	if err != nil {
@@ -115,17 +116,19 @@ func (e *endpoint) rrset() (backend.RRset, error) {
 	if len(e.Targets) == 0 {
 		return r, errNoTargets
 	}
+
 	for _, p := range e.ProviderSpecific {
 		if r.Attrs == nil {
 			r.Attrs = make(map[string]string, len(e.ProviderSpecific))
 		}
 		r.Attrs[p.Name] = p.Value
 	}
+
 	r.Values = e.Targets
 	switch r.Type {
 	case "TXT":
 		r.Values = mapValues(e.Targets, backend.Text)
-	case "A", "AAAA":
+	case "A", "AAAA": // the targets are used unchanged
 	default:
 		r.Values = mapValues(e.Targets, asciiHost)
 	}
@@ -138,8 +141,9 @@ func (e *endpoint) rrset() (backend.RRset, error) {
 
 // asciiHost converts the host at the end of a value to A-labels. Invalid hosts are returned unchanged and rejected by Canonical.
 func asciiHost(v string) string {
-	cut := strings.LastIndexByte(strings.TrimSpace(v), ' ') + 1
-	head, host := strings.TrimSpace(v)[:cut], strings.TrimSpace(v)[cut:]
+	trimmed := strings.TrimSpace(v)
+	cut := strings.LastIndexByte(trimmed, ' ') + 1
+	head, host := trimmed[:cut], trimmed[cut:]
 	if !strings.ContainsFunc(host, func(r rune) bool { return r >= 0x80 }) {
 		return v
 	}
