@@ -27,7 +27,8 @@ const (
 
 // respondToApply executes changes, and returns the status of the response as soon as there is one. The caller must hold mu.
 func (p *Peer) respondToApply(ctx context.Context, c Changes) int {
-	if p.applying++; p.applying > 1 {
+	p.applying++
+	if p.applying > 1 {
 		p.faults.Overlapping++
 	}
 	var gateway <-chan time.Time
@@ -43,9 +44,11 @@ func (p *Peer) respondToApply(ctx context.Context, c Changes) int {
 	}
 	go p.Do(func() {
 		status := p.apply(ctx, c, respond)
-		p.applying, p.listed = p.applying-1, false
+		p.applying--
+		p.listed = false
 		respond(status)
 	})
+
 	p.mu.Unlock()
 	defer p.mu.Lock()
 	select {
@@ -65,12 +68,15 @@ func (p *Peer) apply(ctx context.Context, c Changes, respond func(status int)) i
 		p.faults.WithoutListing++
 		return http.StatusInternalServerError
 	}
+
 	p.sleep(p.RequestTime)
-	steps, held, written := p.steps(c), p.held, p.written
+	steps := p.steps(c)
+	held, written := p.held, p.written
 	if p.AllOrNothing {
 		p.sleep(time.Duration(len(steps)) * p.ChangeTime)
 		held, written = maps.Clone(held), maps.Clone(written)
 	}
+
 	failed := 0
 	for _, s := range steps {
 		if !p.AllOrNothing {
@@ -86,6 +92,7 @@ func (p *Peer) apply(ctx context.Context, c Changes, respond func(status int)) i
 			p.held, p.written = held, written
 			return status
 		case p.HidesErrors:
+			continue
 		case p.RespondsOnError:
 			respond(status)
 		case p.ContinuesOnError:
@@ -124,11 +131,14 @@ func (p *Peer) rejects(s step) int {
 		return 0
 	}
 	if time.Since(p.minute) >= time.Minute {
-		p.minute, p.changes = time.Now(), 0
+		p.minute = time.Now()
+		p.changes = 0
 	}
-	if p.changes++; p.ChangesPerMinute > 0 && p.changes > p.ChangesPerMinute {
+	p.changes++
+	if p.ChangesPerMinute > 0 && p.changes > p.ChangesPerMinute {
 		return http.StatusInternalServerError // external-dns has no other status
 	}
+
 	status := p.refuses(s.Endpoint)
 	if status == 0 && p.RefuseWrite != nil {
 		status = p.RefuseWrite(s.Endpoint)
@@ -155,7 +165,8 @@ func (p *Peer) execute(s step) {
 	case reflect.DeepEqual(p.written[k].Endpoint, s.Endpoint):
 		p.faults.Repeated++
 	}
-	p.held[k], p.written[k] = s.Endpoint, lastWrite{s.Endpoint, time.Now()}
+	p.held[k] = s.Endpoint
+	p.written[k] = lastWrite{s.Endpoint, time.Now()}
 	if p.Store != nil {
 		p.held[k] = p.Store(s.Endpoint) // under the requested key, because the service ignores the spelling
 	}

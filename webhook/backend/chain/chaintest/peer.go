@@ -185,9 +185,13 @@ func (p *Peer) sorted() []Endpoint {
 
 // ServeHTTP implements http.Handler.
 func (p *Peer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	asked, began := r.Method+" "+r.URL.Path, time.Now()
+	asked := r.Method + " " + r.URL.Path
+	began := time.Now()
 	var replace func(http.ResponseWriter, *http.Request) bool
-	p.Do(func() { p.requests[asked]++; replace = p.Replace })
+	p.Do(func() {
+		p.requests[asked]++
+		replace = p.Replace
+	})
 	if replace != nil && replace(w, r) {
 		return // Replace runs without the lock, because it may hang and must not block other requests
 	}
@@ -218,7 +222,8 @@ func (p *Peer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		status := p.respondToApply(r.Context(), c)
 		p.abortIfLate(began)
 		if p.ForgetsReply {
-			p.ForgetsReply, status = false, http.StatusInternalServerError
+			p.ForgetsReply = false
+			status = http.StatusInternalServerError
 		}
 		w.WriteHeader(status)
 	default:
@@ -248,7 +253,9 @@ func (p *Peer) reply(w http.ResponseWriter, eps []Endpoint) {
 
 func (p *Peer) list() []Endpoint {
 	all := slices.DeleteFunc(p.sorted(), func(e Endpoint) bool {
-		return e.RecordType == p.Unlisted && p.Unlisted != "" || p.ListsAfter > 0 && time.Since(p.written[keyOf(e)].at) < p.ListsAfter
+		unlisted := e.RecordType == p.Unlisted && p.Unlisted != ""
+		tooRecent := p.ListsAfter > 0 && time.Since(p.written[keyOf(e)].at) < p.ListsAfter
+		return unlisted || tooRecent
 	})
 	if p.EachValue {
 		var each []Endpoint
