@@ -83,7 +83,8 @@ func (a *apply) run(ctx context.Context, units [][]backend.Change) {
 		}
 		a.retries = nil
 		a.round(ctx, units, attempt)
-		if units = a.retries; len(units) > 0 && ctx.Err() == nil {
+		units = a.retries
+		if len(units) > 0 && ctx.Err() == nil {
 			if err := a.zone.refresh(ctx, a.conn); err != nil {
 				a.fail(slices.Concat(units...), err)
 				break
@@ -115,9 +116,13 @@ func (a *apply) round(ctx context.Context, units [][]backend.Change, attempt int
 	g.SetLimit(inFlight)
 	send := func(b *batch) {
 		if len(b.plans) > 0 {
-			g.Go(func() error { a.commit(ctx, b); return nil })
+			g.Go(func() error {
+				a.commit(ctx, b)
+				return nil
+			})
 		}
 	}
+
 	current := newBatch()
 	for _, unit := range units {
 		if a.isStopped(ctx) {
@@ -136,8 +141,12 @@ func (a *apply) round(ctx context.Context, units [][]backend.Change, attempt int
 			a.succeed(0, p)
 			continue
 		}
+
 		if p.large() {
-			g.Go(func() error { a.commitLarge(ctx, p); return nil })
+			g.Go(func() error {
+				a.commitLarge(ctx, p)
+				return nil
+			})
 			continue
 		}
 		// After two conflicts with other writers, a unit gets its own transaction, so that it does not delay others.
@@ -195,6 +204,7 @@ func (a *apply) commitLarge(ctx context.Context, p *plan) {
 	if _, _, bytes := p.size(); bytes > maxBytes {
 		size = 4 // for very long TXT values
 	}
+
 	rev := p.rev
 	for ops := range slices.Chunk(p.operations(guards), size) {
 		var compares []*pb.Compare

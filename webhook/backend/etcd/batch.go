@@ -66,15 +66,19 @@ func (b *batch) add(p *plan) {
 			ops--
 		}
 	}
-	b.compares, b.ops, b.bytes = b.compares+compares, b.ops+ops, b.bytes+bytes
+	b.compares += compares
+	b.ops += ops
+	b.bytes += bytes
 }
 
 // transaction returns the conditions and operations of the plans. It is called by the sending goroutine, so that several batches are
 // built concurrently.
 func (b *batch) transaction() ([]*pb.Compare, []*pb.RequestOp) {
-	compares, ops := make([]*pb.Compare, 0, b.compares), make([]*pb.RequestOp, 0, b.ops)
+	compares := make([]*pb.Compare, 0, b.compares)
+	ops := make([]*pb.RequestOp, 0, b.ops)
 	for _, p := range b.plans {
-		compares, ops = p.compares(compares), p.operations(ops)
+		compares = p.compares(compares)
+		ops = p.operations(ops)
 	}
 	l := b.plans[0].layout
 	for name, exists := range b.guards {

@@ -38,13 +38,31 @@ func (c Config) Places() []string {
 // Validate reports every invalid setting as a *setting.Error. It does not read files or connect.
 func (c Config) Validate() error {
 	var errs setting.Errors
+	c.validateEndpoints(&errs)
+	if c.Prefix != "" && !isOneSegment(c.Prefix) {
+		errs.Add("prefix", c.Prefix,
+			"must be one segment, for example /skydns, because CoreDNS removes one segment from the keys to get the names")
+	}
+	c.validateLogin(&errs)
+	errs = append(errs, setting.Under("tls", c.TLS.Validate()))
+	if c.TLS != (clienttls.Files{}) && len(c.Endpoints) > 0 && strings.HasPrefix(c.Endpoints[0], "http://") {
+		errs.Add("tls", "", "has no effect without https:// endpoints")
+	}
+	if c.WildcardLabel != "" && !isUnderscoreLabel(c.WildcardLabel) {
+		errs.Add("wildcardLabel", c.WildcardLabel, "must be a label that no host can have: it begins with an underscore, for example _wildcard")
+	}
+	errs.CheckDurations(map[string]time.Duration{"timeout": c.Timeout})
+	errs.CheckTTL("defaultTTL", c.DefaultTTL)
+	return errors.Join(errs...)
+}
+
+func (c Config) validateEndpoints(errs *setting.Errors) {
 	if len(c.Endpoints) == 0 {
 		errs.Add("endpoints", "", "must contain at least one URL, for example http://127.0.0.1:2379")
 	}
 	for i, e := range c.Endpoints {
 		u, err := url.Parse(e)
-		if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || u.Port() == "" ||
-			strings.Trim(u.Path, "/") != "" || u.User != nil {
+		if err != nil || !isEndpoint(u) {
 			errs.Add(fmt.Sprintf("endpoints[%d]", i), e, "must be http://host:port or https://host:port, for example https://etcd.internal:2379")
 			continue
 		}
@@ -52,28 +70,41 @@ func (c Config) Validate() error {
 			errs.Add(fmt.Sprintf("endpoints[%d]", i), e, "must have the same scheme as all other endpoints: http or https")
 		}
 	}
-	if p := c.Prefix; p != "" && (!strings.HasPrefix(p, "/") || len(p) == 1 || strings.Contains(p[1:], "/")) {
-		errs.Add("prefix", p, "must be one segment, for example /skydns, because CoreDNS removes one segment from the keys to get the names")
-	}
+}
+
+func (c Config) validateLogin(errs *setting.Errors) {
+	hasPassword := c.Password != "" || c.PasswordFile != ""
 	switch {
 	case c.Password != "" && c.PasswordFile != "":
 		errs.Add("passwordFile", c.PasswordFile, "set either password or passwordFile, not both")
-	case c.Username == "" && (c.Password != "" || c.PasswordFile != ""):
+	case c.Username == "" && hasPassword:
 		errs.Add("username", "", "must be the user of the password")
-	case c.Username != "" && c.Password == "" && c.PasswordFile == "":
+	case c.Username != "" && !hasPassword:
 		errs.Add("password", "", "set password or passwordFile for user "+c.Username)
 	}
-	errs = append(errs, setting.Under("tls", c.TLS.Validate()))
-	if c.TLS != (clienttls.Files{}) && len(c.Endpoints) > 0 && strings.HasPrefix(c.Endpoints[0], "http://") {
-		errs.Add("tls", "", "has no effect without https:// endpoints")
-	}
+}
+
+// isEndpoint reports whether a URL has the form http://host:port or https://host:port.
+func isEndpoint(u *url.URL) bool {
+	isHTTP := u.Scheme == "http" || u.Scheme == "https"
+	hasHostAndPort := u.Hostname() != "" && u.Port() != ""
+	hasPath := strings.Trim(u.Path, "/") != ""
+	return isHTTP && hasHostAndPort && !hasPath && u.User == nil
+}
+
+// isOneSegment reports whether a path has the form /segment.
+func isOneSegment(path string) bool {
+	segment, absolute := strings.CutPrefix(path, "/")
+	return absolute && segment != "" && !strings.Contains(segment, "/")
+}
+
+// isUnderscoreLabel reports whether a label is valid and has the form _name.
+func isUnderscoreLabel(label string) bool {
 	const labelCharacters = "abcdefghijklmnopqrstuvwxyz0123456789-_"
-	if l := c.WildcardLabel; l != "" && (l[0] != '_' || len(l) < 2 || len(l) > 63 || strings.Trim(l, labelCharacters) != "") {
-		errs.Add("wildcardLabel", l, "must be a label that no host can have: it begins with an underscore, for example _wildcard")
+	if len(label) < 2 || len(label) > 63 {
+		return false
 	}
-	errs.CheckDurations(map[string]time.Duration{"timeout": c.Timeout})
-	errs.CheckTTL("defaultTTL", c.DefaultTTL)
-	return errors.Join(errs...)
+	return label[0] == '_' && strings.Trim(label, labelCharacters) == ""
 }
 
 // password returns the password. The file is read for every login, so a change needs no restart.

@@ -72,6 +72,7 @@ func (d *dialer) dial() (*conn, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	// After an outage, requests succeed again within one or two seconds.
 	reconnect := grpc.ConnectParams{MinConnectTimeout: d.cfg.Timeout, Backoff: backoff.Config{
 		BaseDelay: 100 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second,
@@ -142,7 +143,8 @@ func (c *conn) commit(ctx context.Context, cmps []*pb.Compare, ops []*pb.Request
 	for {
 		resp, err := clientv3.RetryKVClient(c.Client).Txn(ctx, &pb.TxnRequest{Compare: cmps, Success: ops},
 			grpc.WaitForReady(true), grpc.MaxCallSendMsgSize(maxRequest))
-		if err = clientv3.ContextError(ctx, err); !lacksLeader(err) || sleep.For(ctx, leaderRetryDelay) != nil {
+		err = clientv3.ContextError(ctx, err)
+		if !lacksLeader(err) || sleep.For(ctx, leaderRetryDelay) != nil {
 			return resp, err
 		}
 	}

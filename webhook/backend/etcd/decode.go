@@ -59,7 +59,8 @@ func (f *fields) next(name string) bool {
 	if len(b) < len(name) || string(b[:len(name)]) != name {
 		return false
 	}
-	f.rest, f.first = b[len(name):], false
+	f.rest = b[len(name):]
+	f.first = false
 	return true
 }
 
@@ -101,6 +102,7 @@ func (f *fields) boolean(name string) bool {
 		return false
 	}
 	b, ok := bytes.CutPrefix(f.rest, []byte("true"))
-	f.rest, f.unusual = b, f.unusual || !ok
+	f.rest = b
+	f.unusual = f.unusual || !ok
 	return true
 }

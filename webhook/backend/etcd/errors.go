@@ -75,6 +75,8 @@ func isAny(err error, known ...error) bool {
 
 // tooLarge reports whether a request failed because of its size or its combination of operations, at the server or in the client.
 func tooLarge(err error) bool {
-	return isAny(err, rpctypes.ErrRequestTooLarge, rpctypes.ErrTooManyOps, rpctypes.ErrDuplicateKey) ||
-		status.Code(err) == codes.ResourceExhausted && strings.Contains(err.Error(), "larger than max")
+	if isAny(err, rpctypes.ErrRequestTooLarge, rpctypes.ErrTooManyOps, rpctypes.ErrDuplicateKey) {
+		return true
+	}
+	return status.Code(err) == codes.ResourceExhausted && strings.Contains(err.Error(), "larger than max")
 }

@@ -20,10 +20,11 @@ func (a *apply) removeGuards(ctx context.Context) {
 			var compares []*pb.Compare
 			var ops []*pb.RequestOp
 			for _, name := range names {
-				key, dir := a.zone.guardKey(name), a.zone.path(name)
-				for _, empty := range []span{{dir + "/", key}, {key + "\x00", dir + "0"}} {
-					compares = append(compares, empty.isEmpty())
-				}
+				key := a.zone.guardKey(name)
+				dir := a.zone.path(name)
+				before := span{first: dir + "/", end: key}
+				after := span{first: key + "\x00", end: dir + "0"} // "0" is the byte after "/"
+				compares = append(compares, before.isEmpty(), after.isEmpty())
 				ops = append(ops, deleteOp(key))
 			}
 			if _, err := a.conn.commit(ctx, compares, ops); err != nil {
@@ -40,6 +41,7 @@ func (z *zone) idleGuards(names []string) [][]string {
 	if z.replica == nil {
 		return nil
 	}
+
 	depths := map[int][]string{}
 	seen := map[string]bool{}
 	consider := func(name string) {
@@ -53,8 +55,10 @@ func (z *zone) idleGuards(names []string) [][]string {
 		consider(name)
 		z.forEachParent(name, typeA, consider)
 	}
+
+	const maxDepth = 128 // no name has more labels
 	var out [][]string
-	for depth := 128; depth >= 0; depth-- {
+	for depth := maxDepth; depth >= 0; depth-- {
 		if len(depths[depth]) > 0 {
 			out = append(out, depths[depth])
 		}

@@ -65,7 +65,7 @@ func idSpan(path string) span { return span{path + "/" + idMark + "a", path + "/
 
 // dir returns the path below which the keys of a name's records of type t are stored.
 func (l layout) dir(name string, t rrType) string {
-	if name == l.zone && (t == typeA || t == typeAAAA) {
+	if name == l.zone && t.isAddress() {
 		return l.path(name) + apexPath
 	}
 	return l.path(name)
@@ -88,7 +88,11 @@ type valueHash [10]byte
 func hash(t rrType, value string) valueHash {
 	const digits = "0123456789abcdefghijklmnopqrstuv"
 	var buf [256]byte
-	sum := sha256.Sum256(append(append(append(buf[:0], t.String()...), ' '), value...))
+	text := append(buf[:0], t.String()...)
+	text = append(text, ' ')
+	text = append(text, value...)
+	sum := sha256.Sum256(text)
+
 	var h valueHash
 	for i := range h {
 		h[i] = digits[sum[i]&31]
@@ -101,8 +105,8 @@ func (l layout) stripCount(name string, t rrType) int {
 	switch {
 	case t == typePTR:
 		return 0
-	case name == l.zone && (t == typeA || t == typeAAAA):
-		return 3
+	case name == l.zone && t.isAddress():
+		return 3 // apexPath and the ID
 	}
 	return 1
 }
@@ -110,7 +114,7 @@ func (l layout) stripCount(name string, t rrType) int {
 // forEachParent calls f with every name above the record, up to the zone's apex. Each of these names needs a guard.
 func (l layout) forEachParent(name string, t rrType, f func(above string)) {
 	if name == l.zone {
-		if t == typeA || t == typeAAAA {
+		if t.isAddress() {
 			f("dns." + l.zone)
 			f(l.zone)
 		}
@@ -135,6 +139,7 @@ func (l layout) parseKey(key string) (name, id string, ok bool) {
 		}
 		rest, id = rest[:i], rest[i+1:]
 	}
+
 	b := make([]byte, 0, 64)
 	for end := len(rest); end >= 0; {
 		start := strings.LastIndexByte(rest[:end], '/') + 1

@@ -43,6 +43,29 @@ const maxText = 60_000
 
 // validateRRset returns an error if CoreDNS could not return the RRset, or would return something else.
 func (c Config) validateRRset(zone string, r backend.RRset) error {
+	if err := c.validateName(zone, r); err != nil {
+		return err
+	}
+	text := 0
+	for _, v := range r.Values {
+		text += len(v)
+		if r.Type == "TXT" && text > maxText {
+			return fmt.Errorf("TXT values of %d bytes and more, at most %d fit into a response", text, maxText)
+		}
+		if err := validateValue(zone, r.Name, typeOf(r.Type), v); err != nil {
+			return err
+		}
+	}
+	if r.Type == "PTR" && !isReverse(r.Name) {
+		return fmt.Errorf("CoreDNS would return it for queries of the name above, except in in-addr.arpa and ip6.arpa")
+	}
+	if r.Type == "PTR" && len(r.Values) > 1 {
+		return fmt.Errorf("CoreDNS finds PTR records at one key only, so there must be one, not %d", len(r.Values))
+	}
+	return nil
+}
+
+func (c Config) validateName(zone string, r backend.RRset) error {
 	labels := strings.Split(r.Name, ".")
 	wild := c.WildcardLabel != "" && labels[0] == "*"
 	if wild {
@@ -59,21 +82,6 @@ func (c Config) validateRRset(zone string, r backend.RRset) error {
 		return fmt.Errorf("the labels of a name are the segments of a key, which cannot hold a slash")
 	case backend.InZone(r.Name, "apex.dns."+zone):
 		return fmt.Errorf("CoreDNS keeps the zone's own addresses at apex.dns.%s", zone)
-	}
-	text := 0
-	for _, v := range r.Values {
-		if text += len(v); r.Type == "TXT" && text > maxText {
-			return fmt.Errorf("TXT values of %d bytes and more, at most %d fit into a response", text, maxText)
-		}
-		if err := validateValue(zone, r.Name, typeOf(r.Type), v); err != nil {
-			return err
-		}
-	}
-	if r.Type == "PTR" && !isReverse(r.Name) {
-		return fmt.Errorf("CoreDNS would return it for queries of the name above, except in in-addr.arpa and ip6.arpa")
-	}
-	if r.Type == "PTR" && len(r.Values) > 1 {
-		return fmt.Errorf("CoreDNS finds PTR records at one key only, so there must be one, not %d", len(r.Values))
 	}
 	return nil
 }

@@ -50,12 +50,14 @@ func (r *replica) plan(unit []backend.Change, rev int64, limits backend.Limits) 
 	}
 	large := isLarge(unit)
 	for _, c := range unit {
-		name, t := c.Key().Name, typeOf(c.Key().Type)
+		name := c.Key().Name
+		t := typeOf(c.Key().Type)
 		if c.New != nil && limits.Clamp(c.New.TTL) != c.New.TTL {
 			wanted := *c.New
 			wanted.TTL = limits.Clamp(wanted.TTL)
 			c.New = &wanted
 		}
+
 		items := r.names[name].ofType(t)
 		existing := currentSet(name, t, items)
 		write, err := backend.Decide(existing, c)
@@ -65,8 +67,12 @@ func (r *replica) plan(unit []backend.Change, rev int64, limits backend.Limits) 
 		if err != nil {
 			return nil, &rejection{backend.Conflict, c.Key(), err}
 		}
+
 		// Keys of other programs are replaced even if they have the same values.
-		if write || c.New != nil && !allExact(items) {
+		if !write && c.New != nil {
+			write = !allExact(items)
+		}
+		if write {
 			if err := w.replace(name, t, c.New); err != nil {
 				return nil, &rejection{backend.Rejected, c.Key(), err}
 			}

@@ -59,18 +59,21 @@ func (l layout) read(key string, value []byte, mod int64, leased bool) (parsedKe
 	if id == idMark {
 		return parsedKey{name: name, guard: true}, nil
 	}
+
 	hint := typeNone
 	if id != "" {
 		hint = typeOfID(id)
 	}
 	var r parsedKey
-	if r.name = l.owner(name, id, &s); r.name == "" {
+	r.name = l.owner(name, id, &s)
+	if r.name == "" {
 		return parsedKey{}, errNoName
 	}
 	records, n, err := s.records(r.name, hint)
 	if err != nil {
 		return parsedKey{}, err
 	}
+
 	ttl := cmp.Or(s.TTL, serverTTL)
 	r.n = n
 	for i, rec := range records[:n] {
@@ -93,13 +96,14 @@ func (l layout) markOwn(it *item, name, pathName, id string, s *service) {
 		if id != "" || pathName != name {
 			return
 		}
-	case name == l.zone && (it.typ == typeA || it.typ == typeAAAA):
+	case name == l.zone && it.typ.isAddress():
 		if !strings.HasPrefix(pathName, "apex.dns.") {
 			return
 		}
 	case pathName != name:
 		return
 	}
+
 	if it.typ != typePTR {
 		h, ok := strings.CutPrefix(id, idMark)
 		if ok {
@@ -110,6 +114,7 @@ func (l layout) markOwn(it *item, name, pathName, id string, s *service) {
 		}
 		copy(it.hash[:], h)
 	}
+
 	it.key = ""
 	want, err := l.service(name, it.typ, it.value, s.TTL)
 	if err == nil && *s == want {
@@ -130,12 +135,8 @@ func (l layout) owner(name, id string, s *service) string {
 		}
 		name = l.recordName(name)
 	}
-	if s.Host != "" && strings.HasSuffix(name, l.zone) {
-		prefix := name[:len(name)-len(l.zone)]
-		if prefix == "apex.dns." ||
-			id == "" && s.TargetStrip == 0 && strings.HasSuffix(prefix, ".apex.dns.") && strings.Count(prefix, ".") == 3 {
-			return l.zone
-		}
+	if s.Host != "" && l.isApexPath(name, id, s) {
+		return l.zone
 	}
 	if !backend.InZone(name, l.zone) {
 		return ""
@@ -143,16 +144,36 @@ func (l layout) owner(name, id string, s *service) string {
 	return name
 }
 
+// isApexPath reports whether a name from a key's path stands for the zone's apex. It is apex.dns, or one label below that if the key has
+// neither an ID nor targetstrip.
+func (l layout) isApexPath(name, id string, s *service) bool {
+	prefix, found := strings.CutSuffix(name, l.zone)
+	switch {
+	case !found:
+		return false
+	case prefix == "apex.dns.":
+		return true
+	case id != "" || s.TargetStrip != 0:
+		return false
+	}
+	_, parent, _ := strings.Cut(prefix, ".")
+	return parent == "apex.dns."
+}
+
 // canonicalName reports whether the name is in canonical form, with a fast path for ordinary names.
 func canonicalName(name string) bool {
 	plain := true
 	for i := range len(name) {
-		c := name[i]
-		plain = plain && ('a' <= c && c <= 'z' || '0' <= c && c <= '9' || c == '-' || c == '_' || c == '.')
+		plain = plain && isPlainByte(name[i])
 	}
 	if plain && len(name) <= 63 {
 		return true
 	}
 	n, err := backend.Name(name)
 	return err == nil && n == name
+}
+
+func isPlainByte(c byte) bool {
+	isLetter := 'a' <= c && c <= 'z'
+	return isLetter || isDigit(c) || c == '-' || c == '_' || c == '.'
 }

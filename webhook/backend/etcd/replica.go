@@ -59,6 +59,7 @@ func (r *replica) add(key string, value []byte, mod int64, leased bool) {
 		r.guards[got.name] = struct{}{}
 		return
 	}
+
 	e := r.names[got.name]
 	if e == nil {
 		e = &entry{}
@@ -74,7 +75,9 @@ func (r *replica) add(key string, value []byte, mod int64, leased bool) {
 			r.foreignKeys[it.key] = got.name
 		}
 	}
-	if first := &got.items[0]; got.n == 2 && first.form == unreliable && first.typ != typeA && first.typ != typeAAAA && !leased {
+
+	hasHostAndText := got.n == 2
+	if host := &got.items[0]; hasHostAndText && host.form == unreliable && !host.typ.isAddress() && !leased {
 		r.unanswered = append(r.unanswered, key)
 	}
 	r.markDirty(got.name)
@@ -98,11 +101,15 @@ func (r *replica) remove(key string) {
 		return
 	}
 	name, id, ok := r.parseKey(key)
-	switch {
-	case !ok:
-	case id == idMark:
+	if !ok {
+		return
+	}
+	if id == idMark {
 		delete(r.guards, name)
-	case !r.removeAt(name, key) && name == "apex.dns."+r.zone:
+		return
+	}
+	removed := r.removeAt(name, key)
+	if !removed && name == "apex.dns."+r.zone {
 		r.removeAt(r.zone, key)
 	}
 }
@@ -136,7 +143,8 @@ func (r *replica) markDirty(name string) {
 func (r *replica) countBelow(name string, n int) {
 	for name != r.zone {
 		name = name[strings.IndexByte(name, '.')+1:]
-		if r.below[name] += n; r.below[name] == 0 {
+		r.below[name] += n
+		if r.below[name] == 0 {
 			delete(r.below, name)
 		}
 	}
@@ -148,10 +156,11 @@ func (r *replica) needsGuard(name string) bool {
 		return true
 	}
 	e := r.names[r.zone]
-	if e == nil || name != r.zone && name != "dns."+r.zone {
+	if e == nil {
 		return false
 	}
-	return slices.ContainsFunc(e.items, func(it item) bool { return it.typ == typeA || it.typ == typeAAAA })
+	isAboveApexPath := name == r.zone || name == "dns."+r.zone
+	return isAboveApexPath && slices.ContainsFunc(e.items, func(it item) bool { return it.typ.isAddress() })
 }
 
 // currentSet returns the RRset of items of one type, or nil without items.
@@ -194,7 +203,8 @@ func (e *entry) ofType(t rrType) []item {
 func (r *replica) rrsets() []backend.RRset {
 	u := update{replica: r, list: r.list}
 	if r.dirty == nil {
-		u.list, u.copied = make([]backend.RRset, 0, len(r.names)), true
+		u.list = make([]backend.RRset, 0, len(r.names))
+		u.copied = true
 		for name := range r.names {
 			u.rewrite(name)
 		}
@@ -254,6 +264,7 @@ func (u *update) rewrite(name string) {
 		}
 		n++
 	}
+
 	u.freeIndexes = append(u.freeIndexes, e.indexes[n:]...)
 	e.indexes = e.indexes[:n]
 	if len(e.items) == 0 {

@@ -33,6 +33,8 @@ func (t rrType) String() string {
 	return [...]string{"", "A", "AAAA", "CNAME", "MX", "PTR", "SRV", "TXT", "fill"}[t]
 }
 
+func (t rrType) isAddress() bool { return t == typeA || t == typeAAAA }
+
 // idPrefix returns the type's prefix in an ID (the last segment of a key), after idMark.
 func (t rrType) idPrefix() string {
 	return [...]string{"-", "a-", "aaaa-", "cname-", "mx-", "ptr-", "srv-", "txt-", "fill-"}[t]

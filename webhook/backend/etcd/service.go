@@ -59,7 +59,8 @@ func (l layout) service(name string, t rrType, value string, ttl uint32) (servic
 		return service{Host: value, TTL: ttl}, nil
 	case typeMX:
 		n, host, err := splitNumbers(value, 1)
-		s.Priority, s.Mail = mailOffset+n[0], true
+		s.Priority = mailOffset + n[0]
+		s.Mail = true
 		s.setTarget("$mx.", host)
 		return s, err
 	case typeSRV:
@@ -69,7 +70,9 @@ func (l layout) service(name string, t rrType, value string, ttl uint32) (servic
 		return s, err
 	case typeFill:
 		n, _, err := splitNumbers(value+" .", 2)
-		s.Host, s.Priority, s.Weight = name, n[0], n[1]
+		s.Host = name
+		s.Priority = n[0]
+		s.Weight = n[1]
 		return s, err
 	}
 	return s, nil
@@ -83,9 +86,11 @@ func guard(name string) service {
 
 // setTarget sets host as the target of a mail or service record, but not as an alias.
 func (s *service) setTarget(label, host string) {
-	s.Host, s.TargetStrip = label+host, 1
+	s.Host = label + host
+	s.TargetStrip = 1
 	if host == "." {
-		s.Host, s.TargetStrip = host, 0
+		s.Host = host
+		s.TargetStrip = 0
 	}
 }
 
@@ -144,7 +149,11 @@ func (s *service) isAnswered(t rrType) bool {
 		return true
 	}
 	_, err := netip.ParseAddr(s.Host)
-	return t == typePTR || (t == typeTXT) == (err != nil)
+	hostIsAddress := err == nil
+	if t == typeTXT {
+		return !hostIsAddress
+	}
+	return t == typePTR || hostIsAddress
 }
 
 func (s *service) hostRecord(name string, hint rrType) (record, error) {
@@ -152,34 +161,20 @@ func (s *service) hostRecord(name string, hint rrType) (record, error) {
 		return record{typeFill, strconv.Itoa(s.Priority) + " " + strconv.Itoa(s.Weight)}, nil
 	}
 	if a, err := netip.ParseAddr(s.Host); err == nil && a.Zone() == "" {
-		if a = a.Unmap(); s.Mail {
+		if s.Mail {
 			return record{}, errIgnored // CoreDNS generates a mail host
-		} else if a.Is4() {
+		}
+		a = a.Unmap()
+		if a.Is4() {
 			return record{typeA, a.String()}, nil
 		}
 		return record{typeAAAA, a.String()}, nil
 	}
-	t := hint
-	switch {
-	case s.Mail:
-		t = typeMX
-	case hint == typeSRV || hint == typeCNAME:
-	case s.Port > 0:
-		t = typeSRV
-	case isReverse(name):
-		t = typePTR
-	default:
-		t = typeCNAME
-	}
-	host := s.Host
-	if t == typeMX || t == typeSRV {
-		host = stripLabels(host, s.TargetStrip)
-	}
-	if host != "." || t != typeMX && t != typeSRV {
-		var err error
-		if host, err = backend.Name(host); err != nil {
-			return record{}, fmt.Errorf("its host is no address and no name: %w", err)
-		}
+
+	t := s.typeOfHostName(name, hint)
+	host, err := s.target(t)
+	if err != nil {
+		return record{}, fmt.Errorf("its host is no address and no name: %w", err)
 	}
 	priority := cmp.Or(s.Priority, serverPriority)
 	switch t {
@@ -190,6 +185,33 @@ func (s *service) hostRecord(name string, hint rrType) (record, error) {
 		return record{t, answerNumber(priority) + " " + answerNumber(weight) + " " + answerNumber(s.Port) + " " + host}, nil
 	}
 	return record{t, host}, nil
+}
+
+// typeOfHostName returns the type of a record whose host is a name.
+func (s *service) typeOfHostName(name string, hint rrType) rrType {
+	switch {
+	case s.Mail:
+		return typeMX
+	case hint == typeSRV || hint == typeCNAME:
+		return hint
+	case s.Port > 0:
+		return typeSRV
+	case isReverse(name):
+		return typePTR
+	}
+	return typeCNAME
+}
+
+// target returns the canonical name to which a record of that type points.
+func (s *service) target(t rrType) (string, error) {
+	if t != typeMX && t != typeSRV {
+		return backend.Name(s.Host)
+	}
+	host := stripLabels(s.Host, s.TargetStrip)
+	if host == "." {
+		return host, nil
+	}
+	return backend.Name(host)
 }
 
 // answerNumber formats a number like CoreDNS in an answer.
@@ -216,7 +238,9 @@ func (s *service) encode() string {
 		if len(b) > 1 {
 			b = append(b, ',')
 		}
-		b = append(append(append(b, '"'), n...), '"', ':')
+		b = append(b, '"')
+		b = append(b, n...)
+		b = append(b, '"', ':')
 	}
 	text := func(n, v string) {
 		if v != "" {
@@ -230,6 +254,7 @@ func (s *service) encode() string {
 			b = strconv.AppendInt(b, v, 10)
 		}
 	}
+
 	text("host", s.Host)
 	num("port", int64(s.Port))
 	num("priority", int64(s.Priority))

@@ -23,7 +23,8 @@ func escapeText(text string) (string, error) {
 	var b strings.Builder
 	for i := 0; i < len(text); {
 		unit, n := escapeAt(text, i)
-		if room := stringLength - b.Len()%stringLength; len(unit) > room && unit[0] == '\\' {
+		room := stringLength - b.Len()%stringLength
+		if len(unit) > room && unit[0] == '\\' {
 			if room > 1 {
 				return "", errText
 			}

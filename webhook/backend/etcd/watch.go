@@ -87,7 +87,9 @@ func (z *zone) waitFor(ctx context.Context, c *conn, rev int64) error {
 	defer cancel()
 	for {
 		z.mu.Lock()
-		loaded, discarded, changed := z.rev >= rev, z.replica == nil, z.changed
+		loaded := z.rev >= rev
+		discarded := z.replica == nil
+		changed := z.changed
 		z.mu.Unlock()
 		switch {
 		case discarded:
@@ -137,6 +139,7 @@ func (z *zone) read(c *conn) (rev int64, err error) {
 	if rev, loaded := z.revision(); loaded { // another call has loaded it
 		return rev, nil
 	}
+
 	start := time.Now()
 	var r *replica
 	var cluster uint64
@@ -148,9 +151,13 @@ func (z *zone) read(c *conn) (rev int64, err error) {
 	}
 	z.log.Debug("read the zone from etcd", "zone", z.zone, "names", len(r.names), "revision", rev, "took", time.Since(start))
 	r.logUnanswered()
+
 	watching, stop := context.WithCancel(z.lifetime)
 	z.mu.Lock()
-	z.replica, z.rev, z.cluster, z.stop = r, rev, cluster, stop
+	z.replica = r
+	z.rev = rev
+	z.cluster = cluster
+	z.stop = stop
 	z.notify()
 	z.mu.Unlock()
 	go z.follow(watching, c, r)
@@ -172,6 +179,7 @@ func (z *zone) readPages(c *conn) (r *replica, rev int64, cluster uint64, err er
 		}()
 		return out
 	}
+
 	for next := fetch(s.first, 0); next != nil; {
 		p := <-next
 		if p.err != nil {
@@ -182,7 +190,8 @@ func (z *zone) readPages(c *conn) (r *replica, rev int64, cluster uint64, err er
 		}
 		next = nil
 		if p.More && len(p.Kvs) > 0 {
-			next = fetch(string(p.Kvs[len(p.Kvs)-1].Key)+"\x00", rev)
+			last := p.Kvs[len(p.Kvs)-1]
+			next = fetch(string(last.Key)+"\x00", rev)
 		}
 		if r == nil {
 			r = newReplica(z.layout, z.log, int(p.Count))

@@ -39,8 +39,11 @@ func (w *writer) replace(name string, t rrType, set *backend.RRset) error {
 		w.forEachParent(name, t, w.requireGuard)
 	}
 	e := w.names[name]
-	if err := w.write(name, dir, t, e.ofType(t), values(set), set); err != nil || t != typeSRV {
+	if err := w.write(name, dir, t, e.ofType(t), values(set), set); err != nil {
 		return err
+	}
+	if t != typeSRV {
+		return nil
 	}
 	return w.write(name, dir, typeFill, e.ofType(typeFill), weightFills(set), set)
 }
@@ -62,6 +65,7 @@ func (w *writer) write(name, dir string, t rrType, items []item, values []string
 			existing[w.keyOfItem(name, &items[i])] = &items[i]
 		}
 	}
+
 	for _, v := range values {
 		key := w.keyFor(name, dir, t, v)
 		ttl := uint32(set.TTL / time.Second)
@@ -82,6 +86,7 @@ func (w *writer) write(name, dir string, t rrType, items []item, values []string
 			w.plan.absent = append(w.plan.absent, key)
 		}
 	}
+
 	for key, it := range existing {
 		if err := w.delete(name, key, it); err != nil {
 			return err
@@ -133,7 +138,8 @@ func weightFills(set *backend.RRset) []string {
 	sums := map[int]int{}
 	for _, v := range values(set) {
 		if n, _, err := splitNumbers(v, 3); err == nil {
-			sums[storedNumber(n[0])] += storedNumber(n[1])
+			priority, weight := n[0], n[1]
+			sums[storedNumber(priority)] += storedNumber(weight)
 		}
 	}
 	var out []string
