@@ -70,6 +70,7 @@ func (c *Cache[T]) Get(ctx context.Context, name string, list func(ctx context.C
 		defer c.mu.Unlock()
 		return z.last, nil
 	}
+
 	f := z.flight
 	if f == nil {
 		if err := c.ctx.Err(); err != nil {
@@ -120,10 +121,13 @@ func (c *Cache[T]) run(z *zone[T], f *flight[T], last T, list func(context.Conte
 	if err != nil || z.writes > 0 { // the result can contain a part of the changes
 		return
 	}
-	z.last, z.listed = content, true
-	z.until, z.once = began.Add(c.lifetime), false
+	z.last = content
+	z.listed = true
+	z.until = began.Add(c.lifetime)
+	z.once = false
 	if f.waiting == 0 && time.Until(z.until) <= 0 {
-		z.until, z.once = time.Now().Add(resultRetention), true
+		z.until = time.Now().Add(resultRetention)
+		z.once = true
 	}
 }
 
@@ -158,7 +162,11 @@ func (c *Cache[T]) Writing(name string) (done func()) {
 	}
 }
 
-func (z *zone[T]) changed() { z.until, z.once, z.flight = time.Time{}, false, nil }
+func (z *zone[T]) changed() {
+	z.until = time.Time{}
+	z.once = false
+	z.flight = nil
+}
 
 // Close cancels the listings in progress and waits for them.
 func (c *Cache[T]) Close() error {
