@@ -42,7 +42,8 @@ func (z *zone) set(k backend.Key, r *backend.RRset) {
 	if r != nil {
 		records = append(records, record{Key: k, Set: r})
 	}
-	if z.names[k.Name] = records; len(records) == 0 {
+	z.names[k.Name] = records
+	if len(records) == 0 {
 		delete(z.names, k.Name)
 	}
 	z.listed = nil
