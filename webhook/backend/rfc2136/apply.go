@@ -67,6 +67,7 @@ func (r *run) step(ctx context.Context) error {
 	if n == 0 {
 		return nil
 	}
+
 	code, err := r.send(ctx, r.message)
 	switch {
 	case errors.Is(err, wire.ErrEchoed): // the zone shows whether the changes were made
@@ -79,21 +80,14 @@ func (r *run) step(ctx context.Context) error {
 		}
 		return err
 	case code == wire.NoError:
-		r.lastChange.note(r.pending[:n], time.Now())
-		for _, u := range r.pending[:n] {
-			r.made += len(u.changes)
-		}
-		r.pending = r.pending[n:]
-		r.limit = max(1, min(2*r.limit, len(r.pending)))
-		if r.maxUnits *= 2; r.maxUnits > wire.MaxMessage {
-			r.maxUnits = 0
-		}
+		r.noteAccepted(n)
 		return nil
 	case code.Prerequisite():
 		return r.resolve(ctx, n)
 	case concernsZone(code):
 		return r.responseError("update", code)
 	}
+
 	if err := r.probe(ctx, code); err != nil {
 		return err
 	}
@@ -103,6 +97,20 @@ func (r *run) step(ctx context.Context) error {
 	}
 	r.rejectNextFor(r.unitResponseError(r.pending[0], code))
 	return nil
+}
+
+// noteAccepted removes the first n pending units, which the server has accepted, and doubles the limits for the next message.
+func (r *run) noteAccepted(n int) {
+	r.lastChange.note(r.pending[:n], time.Now())
+	for _, u := range r.pending[:n] {
+		r.made += len(u.changes)
+	}
+	r.pending = r.pending[n:]
+	r.limit = max(1, min(2*r.limit, len(r.pending)))
+	r.maxUnits *= 2
+	if r.maxUnits > wire.MaxMessage {
+		r.maxUnits = 0
+	}
 }
 
 // fill adds the first pending units to the message and returns their number. Units that are too large for any message are rejected.
@@ -117,13 +125,13 @@ func (r *run) fill() int {
 			n++
 			continue
 		}
-		size := r.message.Len() - capacity
+		excess := r.message.Len() - capacity
 		r.message.Rollback(start)
 		if n > 0 {
 			break
 		}
 		if err == nil {
-			err = fmt.Errorf("the change needs %d bytes more than the 64 KiB of one UPDATE message", size)
+			err = fmt.Errorf("the change needs %d bytes more than the 64 KiB of one UPDATE message", excess)
 		}
 		r.rejectNext(&rejection{r.pending[0].changes[0].Key(), backend.Rejected, err})
 	}
@@ -182,12 +190,18 @@ func (r *run) resolve(ctx context.Context, n int) error {
 			return err
 		}
 	}
+	r.decidePending(n)
+	return nil
+}
+
+// decidePending compares all pending units with the zone's copy. It counts a failed attempt for the first n of them.
+func (r *run) decidePending(n int) {
 	units := r.pending
 	r.pending = nil
 	for i, u := range units {
-		todo, v := decide(u, r.copy)
-		if v != nil {
-			r.report(u, v)
+		todo, rejected := decide(u, r.copy)
+		if rejected != nil {
+			r.report(u, rejected)
 			continue
 		}
 		r.made += len(u.changes) - len(todo)
@@ -198,7 +212,6 @@ func (r *run) resolve(ctx context.Context, n int) error {
 			r.pending = append(r.pending, &unit{changes: todo, decided: true, tries: u.tries})
 		}
 	}
-	return nil
 }
 
 // rejectNext removes the first pending unit and reports the error.
@@ -260,13 +273,15 @@ func abortCause(err error) error {
 
 // abort reports all pending changes as failed.
 func (r *run) abort(err error) {
-	kind, cause, rest := kindOf(err), r.server.explain(err), changesOf(r.pending)
+	kind := kindOf(err)
+	cause := r.server.explain(err)
+	rest := changesOf(r.pending)
 	if errors.As(err, new(*responseError)) || kind != backend.Temporary {
 		r.errs = append(r.errs, &aborted{&backend.Error{Kind: kind, Op: opUpdate, Zone: r.zone, Err: cause}, err})
 		return
 	}
-	r.errs = append(r.errs, &aborted{backend.Unreached(opUpdate, r.zone, rest,
-		fmt.Errorf("%d of %d changes made, this one is the next: %w", r.made, r.made+len(rest), cause)), err})
+	cause = fmt.Errorf("%d of %d changes made, this one is the next: %w", r.made, r.made+len(rest), cause)
+	r.errs = append(r.errs, &aborted{backend.Unreached(opUpdate, r.zone, rest, cause), err})
 }
 
 func changesOf(units []*unit) []backend.Change {

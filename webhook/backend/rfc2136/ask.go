@@ -33,6 +33,7 @@ func (q *querier) answer(ctx context.Context, zone, name string, types []string)
 			questions = append(questions, question{queryName(name), t, wire.ClassIN})
 		}
 	}
+
 	var errs []error
 	for i, r := range q.query(ctx, questions) {
 		asked := questions[i]
@@ -61,7 +62,8 @@ func (q *querier) answer(ctx context.Context, zone, name string, types []string)
 // Inspect implements backend.Inspector.
 func (b *Backend) Inspect(ctx context.Context, zone string) (h backend.Hosting, err error) {
 	for _, answer := range b.Ask(ctx, zone, zone, []string{"NS"}) {
-		if err = errors.Join(err, answer.Err); len(answer.RRsets) > 0 {
+		err = errors.Join(err, answer.Err)
+		if len(answer.RRsets) > 0 {
 			return backend.Hosting{NameServers: answer.RRsets[0].Values}, nil
 		}
 	}

@@ -76,11 +76,17 @@ func (c Config) Validate() error {
 			errs = append(errs, &setting.Error{Field: field, Value: s, Want: "is named twice"})
 		}
 	}
-	for _, d := range []struct {
+
+	durations := []struct {
 		field string
 		value time.Duration
 		most  time.Duration
-	}{{"timeout", c.Timeout, time.Hour}, {"minTTL", c.MinTTL, backend.MaxTTL}, {"defaultTTL", c.DefaultTTL, backend.MaxTTL}} {
+	}{
+		{"timeout", c.Timeout, time.Hour},
+		{"minTTL", c.MinTTL, backend.MaxTTL},
+		{"defaultTTL", c.DefaultTTL, backend.MaxTTL},
+	}
+	for _, d := range durations {
 		if d.value < 0 || d.value > d.most {
 			want := fmt.Sprintf("must be a duration from 0s to %s", d.most)
 			errs = append(errs, &setting.Error{Field: d.field, Value: d.value.String(), Want: want})

@@ -19,9 +19,9 @@ type rejection struct {
 // permittedUnits returns the units of changes that are valid for the zone, and errors about the others.
 func permittedUnits(l backend.Limits, zone string, changes []backend.Change) (units []*unit, errs []error) {
 	for _, changes := range backend.Units(changes) {
-		permitted, v := checkUnit(l, zone, changes)
-		if v != nil {
-			errs = append(errs, v.errors(zone, changes)...)
+		permitted, rejected := checkUnit(l, zone, changes)
+		if rejected != nil {
+			errs = append(errs, rejected.errors(zone, changes)...)
 		} else if len(permitted) > 0 {
 			units = append(units, &unit{changes: permitted})
 		}
@@ -52,11 +52,14 @@ func checkUnit(l backend.Limits, zone string, changes []backend.Change) ([]backe
 		}
 		u.add(c)
 	}
+
 	for _, c := range u.changes {
 		if c.New == nil && c.Old.Type == "NS" && c.Old.Name == zone {
 			return nil, &rejection{c.Key(), backend.Rejected, errNSDeleted}
 		}
-		if alias := u.find(c.Key().Name, "CNAME"); c.New != nil && c.New.Type != "CNAME" && alias != nil && alias.New != nil {
+		alias := u.find(c.Key().Name, "CNAME")
+		writesAlias := alias != nil && alias.New != nil
+		if writesAlias && c.New != nil && c.New.Type != "CNAME" {
 			return nil, &rejection{c.Key(), backend.Conflict, backend.ErrAlone}
 		}
 	}
@@ -91,7 +94,8 @@ func decide(u *unit, existing *zoneCopy) ([]backend.Change, *rejection) {
 func conflictingType(u *unit, existing *zoneCopy, created backend.Key) string {
 	for _, t := range existing.scope.types {
 		other := t.String()
-		if (created.Type == "CNAME") == (other == "CNAME") || existing.find(created.Name, t) == nil {
+		canCoexist := (created.Type == "CNAME") == (other == "CNAME")
+		if canCoexist || existing.find(created.Name, t) == nil {
 			continue
 		}
 		if c := u.find(created.Name, other); c == nil || c.New != nil {

@@ -40,8 +40,11 @@ func limitForDirectory(name string, l *backend.Limits) {
 	l.MaxText = 255 // a single string
 	l.Missing["NAPTR"] = "Samba has no such records"
 	l.Refuse = func(_ string, r backend.RRset) error {
+		if r.Type != "MX" && r.Type != "SRV" {
+			return nil
+		}
 		for _, v := range r.Values {
-			if (r.Type == "MX" || r.Type == "SRV") && strings.HasSuffix(v, " .") {
+			if strings.HasSuffix(v, " .") {
 				return errors.New("a record without a host name would be lost by Samba")
 			}
 		}

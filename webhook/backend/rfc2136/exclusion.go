@@ -43,7 +43,8 @@ func (p *primaries) activeServers() []int {
 	defer p.mu.Unlock()
 	servers := make([]int, 0, len(p.excluded))
 	for i := range p.excluded {
-		if p.excluded[i] == nil && (p.backend.replicas == 0 || i == p.activeReplica) {
+		isStandby := p.backend.replicas != 0 && i != p.activeReplica
+		if p.excluded[i] == nil && !isStandby {
 			servers = append(servers, i)
 		}
 	}
@@ -55,9 +56,9 @@ func (p *primaries) activeServers() []int {
 // has ended, nothing is excluded and the result is empty. The caller holds p.mu.
 func (p *primaries) excludeFailed(ctx context.Context, asked []int, errs []error) (active []int) {
 	asked = slices.DeleteFunc(slices.Clone(asked), func(i int) bool { return p.excluded[i] != nil }) // excluded by another call
-	active = slices.DeleteFunc(slices.Clone(asked), func(i int) bool { return errs[i] != nil })
+	active = serversWhere(asked, func(i int) bool { return errs[i] == nil })
 	if len(active) == 0 {
-		active = slices.DeleteFunc(slices.Clone(asked), func(i int) bool { return !errors.Is(errs[i], errRolledBack) })
+		active = serversWhere(asked, func(i int) bool { return errors.Is(errs[i], errRolledBack) })
 	}
 	if len(active) < len(asked) && ctx.Err() != nil {
 		return nil
@@ -75,6 +76,11 @@ func (p *primaries) excludeFailed(ctx context.Context, asked []int, errs []error
 	return active
 }
 
+// serversWhere returns the servers that match, in a new slice.
+func serversWhere(servers []int, matches func(i int) bool) []int {
+	return slices.DeleteFunc(slices.Clone(servers), func(i int) bool { return !matches(i) })
+}
+
 // finishRound excludes the servers that failed as a whole while others succeeded, and stores the successful changes for all excluded
 // servers. It returns the servers that became active again during the round and were not written to.
 func (p *primaries) finishRound(ctx context.Context, units []*unit, errs []error, done []bool) (missing []int) {
@@ -83,17 +89,20 @@ func (p *primaries) finishRound(ctx context.Context, units []*unit, errs []error
 	var asked []int
 	failed := make([]error, len(errs))
 	for i := range done {
-		if failed[i] = abortCause(errs[i]); done[i] {
+		failed[i] = abortCause(errs[i])
+		if done[i] {
 			asked = append(asked, i)
 		} else if p.backend.replicas == 0 && p.excluded[i] == nil { // replicas get the changes by replication instead
 			missing = append(missing, i)
 		}
 	}
 	p.excludeFailed(ctx, asked, failed)
+
 	var excluded []*exclusion
 	for i, a := range p.excluded {
 		if a != nil {
-			excluded, errs[i] = append(excluded, a), nil
+			excluded = append(excluded, a)
+			errs[i] = nil
 		}
 	}
 	if len(excluded) == 0 {
@@ -136,44 +145,53 @@ func (p *primaries) restore(ctx context.Context, i int) {
 // catchUp writes the missed changes to a server and ends its exclusion.
 func (p *primaries) catchUp(ctx context.Context, i int) error {
 	s := p.sessions[i]
-	if err := s.withLock(ctx, func() error {
+	err := s.withLock(ctx, func() error {
 		s.lastChange = lastChange{} // the server may have lost that change
 		err := s.refresh(ctx)
 		s.rolledBack = false
 		return err
-	}); err != nil {
+	})
+	if err != nil {
 		return err
 	}
+
 	var others []backend.RRset
 	if p.backend.applied.Load() {
 		others = p.agreedContent(ctx)
 	}
-	return s.withLock(ctx, func() error {
-		for {
-			missedChanges := p.takeMissed(i)
-			changes := catchUpChanges(s.copy, others, missedChanges)
-			if len(changes) == 0 {
-				if p.endExclusion(i) {
-					return nil
-				}
-				continue
+	return s.withLock(ctx, func() error { return p.writeMissed(ctx, i, others) })
+}
+
+// writeMissed writes to a server until it misses no more changes, and ends its exclusion. others is what the active servers agree on. The
+// caller has locked the session.
+func (p *primaries) writeMissed(ctx context.Context, i int, others []backend.RRset) error {
+	s := p.sessions[i]
+	for {
+		missedChanges := p.takeMissed(i)
+		changes := catchUpChanges(s.copy, others, missedChanges)
+		if len(changes) == 0 {
+			if p.endExclusion(i) {
+				return nil
 			}
-			var units []*unit
-			for _, changes := range backend.Units(changes) {
-				units = append(units, &unit{changes: changes})
-			}
-			// A conflict with existing records does not keep the server excluded: List reports these records, and the next Apply returns
-			// the error.
-			if err := cmp.Or(abortCause(s.apply(ctx, units)), context.Cause(ctx)); err != nil {
-				p.returnMissed(i, missedChanges)
-				return err
-			}
-			if err := s.refresh(ctx); err != nil {
-				return err
-			}
-			others = nil // later changes are in missedChanges
+			continue
 		}
-	})
+
+		var units []*unit
+		for _, changes := range backend.Units(changes) {
+			units = append(units, &unit{changes: changes})
+		}
+		// A conflict with existing records does not keep the server excluded: List reports these records, and the next Apply returns
+		// the error.
+		applyErr := s.apply(ctx, units)
+		if err := cmp.Or(abortCause(applyErr), context.Cause(ctx)); err != nil {
+			p.returnMissed(i, missedChanges)
+			return err
+		}
+		if err := s.refresh(ctx); err != nil {
+			return err
+		}
+		others = nil // later changes are in missedChanges
+	}
 }
 
 // agreedContent returns the RRsets of the active servers, merged by agree. For a server that does not respond, it uses the last copy.

@@ -35,6 +35,7 @@ func (s *session) responseError(action string, code wire.Rcode) error {
 	if s.server.unsignedQueries && action != "update" {
 		who = "this address"
 	}
+
 	kind := backend.Rejected
 	var text string
 	switch code {
@@ -120,12 +121,19 @@ func invalidHostName(r *backend.RRset) string {
 // isHost reports whether the labels are letters, digits and inner hyphens (RFC 952, RFC 1123 §2.1).
 func isHost(name string) bool {
 	for label := range strings.SplitSeq(name, ".") {
-		invalid := func(c rune) bool { return c != '-' && (c < '0' || c > '9') && (c < 'a' || c > 'z') }
+		invalid := func(c rune) bool { return !isHostCharacter(c) }
 		if label == "" || strings.ContainsFunc(label, invalid) || label[0] == '-' || label[len(label)-1] == '-' {
 			return false
 		}
 	}
 	return true
+}
+
+// isHostCharacter reports whether c is a lower-case letter, a digit or a hyphen.
+func isHostCharacter(c rune) bool {
+	isLetter := 'a' <= c && c <= 'z'
+	isDigit := '0' <= c && c <= '9'
+	return isLetter || isDigit || c == '-'
 }
 
 // concernsZone reports whether the code is about the zone, not about one of its records.

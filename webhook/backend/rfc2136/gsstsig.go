@@ -41,13 +41,15 @@ func (c Config) validateGSSTSIG() error {
 		}
 		return errors.Join(errs...)
 	}
+
 	if c.TSIG.Name != "" {
 		errs.Add("enabled", "true", "use either GSS-TSIG or a TSIG key, not both")
 	}
 	if g.Username == "" || strings.Contains(g.Username, "@") {
 		errs.Add("username", g.Username, "must be the name of a user without the realm, for example svc-dns")
 	}
-	switch given := slices.DeleteFunc([]string{g.Password, g.PasswordFile, g.KeytabFile}, func(s string) bool { return s == "" }); {
+	given := slices.DeleteFunc([]string{g.Password, g.PasswordFile, g.KeytabFile}, func(s string) bool { return s == "" })
+	switch {
 	case len(given) == 0:
 		errs.Add("passwordFile", "", "must be set, or password or keytabFile")
 	case len(given) > 1:
@@ -58,16 +60,24 @@ func (c Config) validateGSSTSIG() error {
 			errs.Add(fmt.Sprintf("kdcs[%d]", i), k, "must be host or host:port, for example dc1.example.org")
 		}
 	}
-	if _, err := backend.Name(g.ServerName); g.ServerName != "" && (err != nil || len(c.Servers) > 1) {
-		errs.Add("serverName", g.ServerName, "must be the host name of the only server; if there are several, use their host names in servers")
+	g.validateServerName(&errs, c.Servers)
+	return errors.Join(errs...)
+}
+
+// validateServerName checks that each server has a host name for its service principal.
+func (g GSSTSIG) validateServerName(errs *setting.Errors, servers []string) {
+	if g.ServerName != "" {
+		if _, err := backend.Name(g.ServerName); err != nil || len(servers) > 1 {
+			errs.Add("serverName", g.ServerName, "must be the host name of the only server; if there are several, use their host names in servers")
+		}
+		return
 	}
-	for _, s := range c.Servers {
-		if host, _, err := net.SplitHostPort(s); err == nil && net.ParseIP(host) != nil && g.ServerName == "" {
+	for _, s := range servers {
+		if host, _, err := net.SplitHostPort(s); err == nil && net.ParseIP(host) != nil {
 			errs.Add("serverName", "", fmt.Sprintf("must be the host name of %s, because Kerberos tickets are for names, "+
 				"not for addresses; or use the host name in servers", host))
 		}
 	}
-	return errors.Join(errs...)
 }
 
 func withPort(kdc string) string {
@@ -94,6 +104,7 @@ func (g GSSTSIG) user() (*client.Client, error) {
 		}
 		conf.Realms = append(conf.Realms, given) // the last entry of a realm is used
 	}
+
 	plain := client.DisablePAFXFAST(true) // Active Directory does not accept this library's FAST pre-authentication
 	if g.KeytabFile != "" {
 		keys, err := g.keytab(realm)
@@ -102,13 +113,15 @@ func (g GSSTSIG) user() (*client.Client, error) {
 		}
 		return client.NewWithKeytab(g.Username, realm, keys, conf, plain), nil
 	}
+
 	password := g.Password
 	if g.PasswordFile != "" {
 		b, err := textfile.Read(g.PasswordFile)
 		if err != nil {
 			return nil, &setting.Error{Field: "passwordFile", Value: g.PasswordFile, Want: err.Error()}
 		}
-		if password = strings.TrimRight(string(b), "\r\n"); password == "" {
+		password = strings.TrimRight(string(b), "\r\n")
+		if password == "" {
 			return nil, &setting.Error{Field: "passwordFile", Value: g.PasswordFile, Want: "must contain the user's password"}
 		}
 	}
@@ -127,6 +140,7 @@ func (g GSSTSIG) keytab(realm string) (*keytab.Keytab, error) {
 	if keys.Unmarshal(b) != nil { // the error is not reported, because it contains the keys
 		return nil, wrong("must be a keytab: this file is not one, or is incomplete")
 	}
+
 	var principals []string
 	for _, e := range keys.Entries {
 		principals = append(principals, e.Principal.String())

@@ -36,6 +36,7 @@ func (g GSSTSIG) conf() (*config.Config, error) {
 	if err != nil {
 		return nil, &setting.Error{Field: "configFile", Value: path, Want: "must be a readable krb5.conf: " + err.Error()}
 	}
+
 	for realm, kdcs := range parsed.kdcs {
 		conf.Realms = append(conf.Realms, config.Realm{Realm: realm, KDC: kdcs})
 	}
@@ -81,10 +82,14 @@ func readIncludes(directive, path string) []string {
 
 // isPartOfConf reports whether a file of an included directory is used, in contrast to backups of editors and packages.
 func isPartOfConf(name string) bool {
-	invalid := func(c rune) bool {
-		return c != '-' && c != '_' && (c < '0' || c > '9') && (c < 'a' || c > 'z') && (c < 'A' || c > 'Z')
+	if strings.HasSuffix(name, ".conf") {
+		return name[0] != '.'
 	}
-	return !strings.ContainsFunc(name, invalid) || strings.HasSuffix(name, ".conf") && name[0] != '.'
+	invalid := func(c rune) bool {
+		isUpper := 'A' <= c && c <= 'Z'
+		return !isHostCharacter(c) && !isUpper && c != '_'
+	}
+	return !strings.ContainsFunc(name, invalid)
 }
 
 // krb5Conf contains the settings of a krb5.conf that are needed for a login. Its other settings differ between implementations and are
@@ -110,14 +115,18 @@ var errBraces = errors.New("its braces do not match")
 
 // read adds the settings of a text. If a setting occurs twice, the first value is used.
 func (k *krb5Conf) read(text string, include func(directive, path string) []string) error {
-	section, previous := []string{""}, "" // the section and its open blocks; the last name before a brace
+	section := []string{""} // the section and its open blocks
+	previous := ""          // the last name before a brace
 	for line := range strings.Lines(text) {
 		if comment := strings.IndexAny(line, "#;"); comment >= 0 {
 			line = line[:comment]
 		}
 		name, value, _ := strings.Cut(line, "=")
-		name, value = strings.TrimSpace(name), strings.Trim(value, "\" \t\r\n")
+		name = strings.TrimSpace(name)
+		value = strings.Trim(value, "\" \t\r\n")
 		directive, path, _ := strings.Cut(name, " ")
+		isInclude := directive == "include" || directive == "includedir"
+
 		switch {
 		case strings.HasPrefix(name, "["):
 			if len(section) > 1 {
@@ -133,7 +142,7 @@ func (k *krb5Conf) read(text string, include func(directive, path string) []stri
 			section = append(section, name)
 		case name == "{":
 			section = append(section, previous)
-		case include != nil && (directive == "include" || directive == "includedir"):
+		case include != nil && isInclude:
 			for _, text := range include(directive, strings.TrimSpace(path)) {
 				if err := k.read(text, nil); err != nil {
 					return fmt.Errorf("%s: %w", name, err)
@@ -155,6 +164,7 @@ func (k *krb5Conf) set(section []string, name, value string) {
 	case len(section) == 2 && section[0] == "realms" && name == "kdc":
 		k.kdcs[section[1]] = append(k.kdcs[section[1]], withPort(value))
 	case len(section) != 1 || section[0] != "libdefaults":
+		return
 	case name == "default_realm":
 		k.realm = cmp.Or(k.realm, value)
 	case name == "clockskew":

@@ -37,7 +37,8 @@ func (w *lastChange) note(units []*unit, now time.Time) {
 // request in memory.
 func (w *lastChange) change(c backend.Change, now time.Time) {
 	if k := c.Key(); k.Name != w.key.Name || k.Type != w.key.Type {
-		w.key, w.before = backend.Key{Name: strings.Clone(k.Name), Type: k.Type}, clonedValues(c.Old)
+		w.key = backend.Key{Name: strings.Clone(k.Name), Type: k.Type}
+		w.before = clonedValues(c.Old)
 	}
 	w.at = now
 	if slices.Equal(w.before, clonedValues(c.New)) {

@@ -16,7 +16,8 @@ import (
 func catchUpChanges(existing *zoneCopy, others []backend.RRset, missedChanges map[backend.Key]backend.Change) []backend.Change {
 	var changes []backend.Change
 	replace := func(old, wanted *backend.RRset, unit string) {
-		if !old.Same(wanted) || old != nil && old.TTL != wanted.TTL {
+		ttlDiffers := old != nil && wanted != nil && old.TTL != wanted.TTL
+		if !old.Same(wanted) || ttlDiffers {
 			changes = append(changes, backend.Change{Old: old, New: wanted, Unit: unit})
 		}
 	}
@@ -26,6 +27,7 @@ func catchUpChanges(existing *zoneCopy, others []backend.RRset, missedChanges ma
 	if len(others) == 0 {
 		return changes
 	}
+
 	ownedByOthers, ownedHere := ownedSets(others), ownedSets(existing.sets)
 	for i := range others {
 		wanted := &others[i]
@@ -52,16 +54,17 @@ func ownedSets(sets []backend.RRset) map[backend.Key]string {
 			continue
 		}
 		owned[text.Key] = text.Name
-		word := 0
+		wordStart := 0
 		for i, c := range []byte(text.Name) {
 			if c != '-' && c != '.' && c != '_' {
 				continue
 			}
-			if t, ok := wire.TypeOf(strings.ToUpper(text.Name[word:i])); ok {
+			if t, ok := wire.TypeOf(strings.ToUpper(text.Name[wordStart:i])); ok {
 				record := backend.Key{Name: text.Name[i+1:], Type: t.String()}
-				owned[record], owned[text.Key] = record.Name, record.Name
+				owned[record] = record.Name
+				owned[text.Key] = record.Name
 			}
-			word = i + 1
+			wordStart = i + 1
 		}
 	}
 	return owned
@@ -80,6 +83,7 @@ func successfulChanges(units []*unit, err error) []backend.Change {
 			failed[k] = true
 		}
 	}
+
 	var all []backend.Change
 	for _, u := range units {
 		for _, c := range u.changes {

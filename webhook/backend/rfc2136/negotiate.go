@@ -46,7 +46,9 @@ func (s *server) negotiate(ctx context.Context, conn net.Conn, service string, t
 	if err != nil {
 		return nil, err
 	}
-	id, name, now := uint16(rand.Uint32()), fmt.Sprintf("%016x.spokedns", rand.Uint64()), time.Now()
+	id := uint16(rand.Uint32())
+	name := fmt.Sprintf("%016x.spokedns", rand.Uint64())
+	now := time.Now()
 	msg, err := wire.AppendToken(nil, id, name, token, now)
 	if err != nil {
 		return nil, err
@@ -55,6 +57,7 @@ func (s *server) negotiate(ctx context.Context, conn net.Conn, service string, t
 	if err != nil {
 		return nil, s.transportError(ctx, "begin a GSS context with", err, false)
 	}
+
 	answer, err := wire.ReadToken(b, id, name)
 	switch {
 	case err != nil:
@@ -90,7 +93,8 @@ func (s *server) exchange(ctx context.Context, conn net.Conn, msg []byte) ([]byt
 	_ = conn.SetDeadline(time.Now().Add(s.timeout))
 	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
 	defer stop()
-	if _, err := conn.Write(append(binary.BigEndian.AppendUint16(nil, uint16(len(msg))), msg...)); err != nil {
+	length := binary.BigEndian.AppendUint16(nil, uint16(len(msg)))
+	if _, err := conn.Write(append(length, msg...)); err != nil {
 		return nil, err
 	}
 	answer, err := receive(conn, nil)

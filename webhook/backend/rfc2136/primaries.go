@@ -45,14 +45,16 @@ func (p *primaries) query(ctx context.Context, query func(i int, s *session) err
 		if err == nil {
 			return active, nil
 		}
-		if errs = append(errs, err); len(errs) > p.backend.replicas || ctx.Err() != nil {
+		errs = append(errs, err)
+		if len(errs) > p.backend.replicas || ctx.Err() != nil {
 			return nil, errors.Join(errs...)
 		}
 	}
 }
 
 func (p *primaries) queryOnce(ctx context.Context, query func(i int, s *session) error) ([]int, error) {
-	asked, errs := p.activeServers(), make([]error, len(p.sessions))
+	asked := p.activeServers()
+	errs := make([]error, len(p.sessions))
 	p.each(asked, func(i int, s *session) {
 		errs[i] = s.query(ctx, func() error { return query(i, s) })
 	})
@@ -61,6 +63,7 @@ func (p *primaries) queryOnce(ctx context.Context, query func(i int, s *session)
 	if active := p.excludeFailed(ctx, asked, errs); len(active) > 0 {
 		return active, nil
 	}
+
 	if p.backend.replicas > 0 && p.activeReplica == asked[0] && ctx.Err() == nil {
 		p.activeReplica = (p.activeReplica + 1) % len(p.sessions)
 	}
@@ -103,6 +106,7 @@ func (p *primaries) list(ctx context.Context) ([]backend.RRset, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	copies := make([][]backend.RRset, 0, len(active))
 	for _, i := range active {
 		copies = append(copies, all[i])
@@ -117,7 +121,10 @@ func (p *primaries) list(ctx context.Context) ([]backend.RRset, error) {
 }
 
 func sameSlice(a, b []backend.RRset) bool {
-	return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0])
+	if len(a) != len(b) {
+		return false
+	}
+	return len(a) == 0 || &a[0] == &b[0]
 }
 
 // apply writes to every active server and stores the changes for the excluded ones.
@@ -125,8 +132,10 @@ func (p *primaries) apply(ctx context.Context, units []*unit) error {
 	if len(units) == 0 {
 		return nil
 	}
-	errs, done := make([]error, len(p.sessions)), make([]bool, len(p.sessions))
-	for servers := p.activeServers(); len(servers) > 0; servers = p.finishRound(ctx, units, errs, done) {
+	errs := make([]error, len(p.sessions))
+	done := make([]bool, len(p.sessions))
+	servers := p.activeServers()
+	for len(servers) > 0 {
 		p.each(servers, func(i int, s *session) {
 			done[i] = true
 			if err := s.acquire(ctx); err != nil {
@@ -136,6 +145,7 @@ func (p *primaries) apply(ctx context.Context, units []*unit) error {
 			defer s.release()
 			errs[i] = s.apply(ctx, p.unitsFor(s, units))
 		})
+		servers = p.finishRound(ctx, units, errs, done)
 	}
 	return errors.Join(errs...)
 }
@@ -149,6 +159,7 @@ func (p *primaries) unitsFor(s *session, units []*unit) []*unit {
 	p.mu.Lock()
 	disputed := p.disputed
 	p.mu.Unlock()
+
 	out := make([]*unit, 0, len(units))
 	for _, u := range units {
 		own := &unit{changes: make([]backend.Change, 0, len(u.changes))}
@@ -173,18 +184,9 @@ func agree(copies [][]backend.RRset) (agreed []backend.RRset, disputed map[backe
 	if len(copies) == 1 {
 		return copies[0], nil
 	}
-	byKey := make(map[backend.Key][]*backend.RRset, len(copies[0]))
-	for n, sets := range copies {
-		for i := range sets {
-			all := byKey[sets[i].Key]
-			if all == nil {
-				all = make([]*backend.RRset, len(copies))
-				byKey[sets[i].Key] = all
-			}
-			all[n] = &sets[i]
-		}
-	}
-	agreed, disputed = make([]backend.RRset, 0, len(byKey)), map[backend.Key]backend.RRset{}
+	byKey := groupByKey(copies)
+	agreed = make([]backend.RRset, 0, len(byKey))
+	disputed = map[backend.Key]backend.RRset{}
 	for key, all := range byKey {
 		first := all[0]
 		differs := func(r *backend.RRset) bool { return r == nil || !r.Same(first) || r.TTL != first.TTL }
@@ -192,10 +194,12 @@ func agree(copies [][]backend.RRset) (agreed []backend.RRset, disputed map[backe
 			agreed = append(agreed, *first)
 			continue
 		}
+
 		union := backend.RRset{Key: key}
 		same := true
 		for _, r := range all {
-			if same = same && r.Same(first); r != nil {
+			same = same && r.Same(first)
+			if r != nil {
 				union.Values = append(union.Values, r.Values...)
 			}
 		}
@@ -207,4 +211,20 @@ func agree(copies [][]backend.RRset) (agreed []backend.RRset, disputed map[backe
 		agreed = append(agreed, union)
 	}
 	return agreed, disputed
+}
+
+// groupByKey returns the versions of each RRset, indexed like copies. A version is nil if that copy lacks the RRset.
+func groupByKey(copies [][]backend.RRset) map[backend.Key][]*backend.RRset {
+	byKey := make(map[backend.Key][]*backend.RRset, len(copies[0]))
+	for n, sets := range copies {
+		for i := range sets {
+			all := byKey[sets[i].Key]
+			if all == nil {
+				all = make([]*backend.RRset, len(copies))
+				byKey[sets[i].Key] = all
+			}
+			all[n] = &sets[i]
+		}
+	}
+	return byKey
 }

@@ -68,6 +68,7 @@ func (c Config) open() ([]*server, error) {
 	if _, err := c.TLS.config(); err != nil {
 		return nil, setting.Under("tls", err)
 	}
+
 	memoryLimit := zoneMemoryLimit(grant.Memory())
 	var servers []*server
 	for _, addr := range c.Servers {
@@ -79,7 +80,8 @@ func (c Config) open() ([]*server, error) {
 			retryInterval: 3 * time.Second,
 		}
 		if c.ActiveDirectory != "" {
-			s.unsignedQueries, s.maxContextAge = true, directoryContextAge
+			s.unsignedQueries = true
+			s.maxContextAge = directoryContextAge
 		}
 		s.newKey = keys(s)
 		if c.TLS.Enabled {
@@ -147,7 +149,8 @@ func (b *Backend) Apply(ctx context.Context, zone string, changes []backend.Chan
 	b.applied.Store(true)
 	defer b.listings.Writing(zone)()
 	units, errs := permittedUnits(b.limits, zone, changes)
-	return errors.Join(append(errs, b.primaries(zone).apply(ctx, units))...)
+	errs = append(errs, b.primaries(zone).apply(ctx, units))
+	return errors.Join(errs...)
 }
 
 // Close stops listings and attempts to restore servers, and closes the connections. Apply still works afterwards and connects again.

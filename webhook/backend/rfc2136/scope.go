@@ -30,7 +30,7 @@ func (sc *scope) wants(zone string, r *wire.Record) bool {
 	if sc.whole {
 		return !madeByServer(r.Type)
 	}
-	return r.Type.HasText() && r.Plain && (r.Type != wire.NS || r.Name != zone)
+	return r.Type.HasText() && r.Plain && !ownNS(zone, r.Name, r.Type)
 }
 
 // zoneScope is the scope for managing whole zones.

@@ -21,7 +21,8 @@ func (t TSIG) secretOf(text string) ([]byte, error) {
 		return nil, fmt.Errorf("must be one key, as tsig-keygen prints it, or its secret in base64: %w", err)
 	}
 	name, err := backend.Name(key.Name)
-	if mine, _ := backend.Name(t.Name); err != nil || name != mine {
+	configured, _ := backend.Name(t.Name)
+	if err != nil || name != configured {
 		return nil, fmt.Errorf("it holds the key %q: set tsig.name to that name, or use a file with key %q", key.Name, t.Name)
 	}
 	if algorithm := (TSIG{Algorithm: key.Algorithm}).algorithm(); algorithm != t.algorithm() {

@@ -95,7 +95,8 @@ func (s *session) query(ctx context.Context, use func() error) error {
 		}
 		err := use()
 		if failed, ok := errors.AsType[net.Error](err); ok && failed.Timeout() && ctx.Err() == nil {
-			s.timeout, s.timeoutAt = err, time.Now()
+			s.timeout = err
+			s.timeoutAt = time.Now()
 		}
 		return err
 	})
@@ -126,29 +127,34 @@ type answer struct {
 // the GSS context.
 func (s *session) request(ctx context.Context, build func(b []byte, id uint16) ([]byte, error)) (*answer, error) {
 	for {
-		kept := s.conn != nil && s.answered
+		reused := s.hasAnswered()
 		a, err := s.requestAfterHandshake(ctx, build)
-		if err == nil && (!kept || s.renewed || !a.unverified) {
-			return a, nil
-		}
-		if err == nil {
-			if err := s.renew(ctx); err != nil {
-				return nil, err
+		if err != nil {
+			s.close()
+			if reused && ctx.Err() == nil && isStale(err) {
+				continue
 			}
-			s.renewed = true
-			continue
-		}
-		s.close()
-		if !kept || ctx.Err() != nil || !isStale(err) {
 			return nil, err
 		}
+
+		needsNewKey := reused && !s.renewed && a.unverified
+		if !needsNewKey {
+			return a, nil
+		}
+		if err := s.renew(ctx); err != nil {
+			return nil, err
+		}
+		s.renewed = true
 	}
 }
+
+// hasAnswered reports whether there is a connection on which a response was received.
+func (s *session) hasAnswered() bool { return s.conn != nil && s.answered }
 
 // requestAfterHandshake is requestOnce, but sends a small query first on a new TLS connection. BIND 9.18 closes the connection if it
 // receives the end of the handshake together with a message of nearly 64 KiB.
 func (s *session) requestAfterHandshake(ctx context.Context, build func(b []byte, id uint16) ([]byte, error)) (*answer, error) {
-	if s.server.tls != nil && (s.conn == nil || !s.answered) {
+	if s.server.tls != nil && !s.hasAnswered() {
 		if _, err := s.requestOnce(ctx, s.soaQuery); err != nil {
 			return nil, err
 		}
@@ -158,7 +164,7 @@ func (s *session) requestAfterHandshake(ctx context.Context, build func(b []byte
 
 // keyFor returns the key that signs the message, or nil.
 func (s *server) keyFor(msg []byte, key *wire.Key) *wire.Key {
-	if s.unsignedQueries && msg[2]>>3&15 == wire.OpQuery {
+	if s.unsignedQueries && wire.OpcodeOf(msg) == wire.OpQuery {
 		return nil
 	}
 	return key
@@ -173,19 +179,21 @@ func (s *session) requestOnce(ctx context.Context, build func(b []byte, id uint1
 		return nil, err
 	}
 	id := uint16(rand.Uint32())
-	msg, err := build(append(s.out[:0], 0, 0), id)
+	framed, err := build(append(s.out[:0], 0, 0), id) // two bytes are reserved for the length
 	if err != nil {
 		return nil, err
 	}
-	signed, verifier := s.server.keyFor(msg[2:], s.key).Sign(msg[2:], time.Now())
-	s.out = append(msg[:2], signed...)
+	length, msg := framed[:2], framed[2:]
+	signed, verifier := s.server.keyFor(msg, s.key).Sign(msg, time.Now())
+	s.out = append(length, signed...)
 	binary.BigEndian.PutUint16(s.out, uint16(len(signed)))
+
 	stop := s.setDeadline(ctx)
 	defer stop()
 	if _, err := s.conn.Write(s.out); err != nil {
 		return nil, s.transportError(ctx, "send to", err)
 	}
-	a := &answer{session: s, id: id, opcode: signed[2] >> 3 & 15, verifier: verifier}
+	a := &answer{session: s, id: id, opcode: wire.OpcodeOf(signed), verifier: verifier}
 	return a, a.next(ctx)
 }
 
@@ -216,13 +224,18 @@ func (a *answer) next(ctx context.Context) error {
 		return fmt.Errorf("%s sent something else instead of the response", s.server.addr)
 	}
 	s.answered = true
+
 	err = a.verifier.Verify(a.Message, time.Now())
-	if err != nil && (a.Header.Rcode == wire.NoError || isSignatureError(err)) {
+	if err == nil {
+		a.unverified = false
+		return nil
+	}
+	if a.Header.Rcode == wire.NoError || isSignatureError(err) {
 		s.close()
 		return err
 	}
 	// Error responses may be unsigned: some servers cannot sign a response to a message that they could not parse.
-	a.unverified = err != nil && (a.Header.Rcode == wire.Refused || a.Header.Rcode == wire.NotAuth)
+	a.unverified = a.Header.Rcode == wire.Refused || a.Header.Rcode == wire.NotAuth
 	return nil
 }
 
@@ -263,11 +276,15 @@ func (s *session) renew(ctx context.Context) error {
 			return err
 		}
 	}
+
 	conn, key, err := s.server.dial(ctx)
 	if err != nil {
 		return err
 	}
-	s.conn, s.key, s.in, s.answered = conn, key, bufio.NewReaderSize(conn, wire.MaxMessage), false
+	s.conn = conn
+	s.key = key
+	s.in = bufio.NewReaderSize(conn, wire.MaxMessage)
+	s.answered = false
 	return nil
 }
 
@@ -302,9 +319,9 @@ func (s *server) dialServer(ctx context.Context) (net.Conn, error) {
 func (s *session) setDeadline(ctx context.Context) (stop func()) {
 	conn := s.conn
 	_ = conn.SetDeadline(time.Now().Add(s.server.timeout))
-	ended := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
+	unregister := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
 	return func() {
-		if !ended() { // ctx has ended, and the function above could still expire the deadline during a later request
+		if !unregister() { // ctx has ended, and the function above could still expire the deadline during a later request
 			s.close()
 		}
 	}
@@ -318,7 +335,8 @@ type transportError struct {
 }
 
 func (s *session) transportError(ctx context.Context, doing string, err error) error {
-	return s.server.transportError(ctx, doing, err, s.conn != nil && (ctx.Err() != nil || errors.Is(err, os.ErrDeadlineExceeded)))
+	timedOut := ctx.Err() != nil || errors.Is(err, os.ErrDeadlineExceeded)
+	return s.server.transportError(ctx, doing, err, s.conn != nil && timedOut)
 }
 
 func (s *server) transportError(ctx context.Context, doing string, err error, slow bool) error {
@@ -346,7 +364,10 @@ func isTransport(err error) bool {
 
 // isStale reports whether an old connection or key may be the cause of the error.
 func isStale(err error) bool {
-	return isSignatureError(err) || isTransport(err) && !errors.Is(err, os.ErrDeadlineExceeded)
+	if isSignatureError(err) {
+		return true
+	}
+	return isTransport(err) && !errors.Is(err, os.ErrDeadlineExceeded)
 }
 
 // isSlow reports whether a server received a message but did not respond in time.

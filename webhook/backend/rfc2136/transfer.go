@@ -32,13 +32,17 @@ func (s *session) read(ctx context.Context) error {
 	if current == s.copy.version {
 		return nil
 	}
+
 	if current.Serial != s.copy.version.Serial {
 		forward := Newer(current.Serial, s.copy.version.Serial)
 		err = s.transfer(ctx, s.copy)
 		if isTransport(err) {
 			return err
 		}
-		if err == nil && (s.copy.version == current || forward && Newer(s.copy.version.Serial, current.Serial)) {
+		if err == nil && s.copy.version == current {
+			return nil
+		}
+		if err == nil && forward && Newer(s.copy.version.Serial, current.Serial) {
 			return nil // a version later than current means that another client has changed the zone since the SOA query
 		}
 	}
@@ -77,18 +81,41 @@ func (s *session) transfer(ctx context.Context, base *zoneCopy) (err error) {
 		}
 	}()
 	t := &transfer{zone: s.zone, scope: s.scope, base: base}
-	kind, since := wire.AXFR, (*wire.Version)(nil)
+	kind := wire.AXFR
+	var since *wire.Version
 	if base != nil {
-		kind, since = wire.IXFR, &base.version
+		kind = wire.IXFR
+		since = &base.version
 		t.patch = newPatch(base)
 	}
 	if s.copy != nil {
 		t.size = len(s.copy.sets)
 	}
+
 	a, err := s.request(ctx, func(b []byte, id uint16) ([]byte, error) { return wire.AppendQuery(b, id, s.zone, kind, since) })
 	if err != nil {
 		return err
 	}
+	if err := s.readTransfer(ctx, a, t); err != nil {
+		return err
+	}
+
+	next := t.result()
+	if s.copy != nil && Newer(s.copy.version.Serial, next.version.Serial) {
+		s.rolledBack = true
+		s.lastChange = lastChange{} // the restored zone does not contain the last change
+	}
+	if t.full != nil {
+		next.reuse(s.copy)
+		s.lastFullTransfer = time.Now()
+	}
+	s.copy = next
+	s.copyConn = s.conn
+	return nil
+}
+
+// readTransfer passes the records of all messages of the response to t, and checks that the last message is signed.
+func (s *session) readTransfer(ctx context.Context, a *answer, t *transfer) error {
 	var r wire.Records
 	for {
 		if a.Header.Rcode != wire.NoError {
@@ -105,32 +132,20 @@ func (s *session) transfer(ctx context.Context, base *zoneCopy) (err error) {
 		if err := r.Err(); err != nil {
 			return err
 		}
+
 		if t.phase == opening {
 			return s.transferUnsupported()
 		}
 		if t.complete() {
-			break
+			return a.verifier.Complete()
 		}
-		if memory := t.memory(); s.server.memoryLimit > 0 && memory > s.server.memoryLimit {
+		if s.server.memoryLimit > 0 && t.memory() > s.server.memoryLimit {
 			return &tooLarge{s.server.addr, s.zone, t.count, s.server.memoryLimit}
 		}
 		if err := a.read(ctx); err != nil {
 			return fmt.Errorf("the transfer was cut after %d records: %w", t.count, err)
 		}
 	}
-	if err := a.verifier.Complete(); err != nil {
-		return err
-	}
-	next := t.result()
-	if s.copy != nil && Newer(s.copy.version.Serial, next.version.Serial) {
-		s.rolledBack, s.lastChange = true, lastChange{} // the restored zone does not contain the last change
-	}
-	if t.full != nil {
-		next.reuse(s.copy)
-		s.lastFullTransfer = time.Now()
-	}
-	s.copy, s.copyConn = next, s.conn
-	return nil
 }
 
 // transfer processes the records of an AXFR (RFC 5936 §2.2) or IXFR (RFC 1995 §4) response in order.
@@ -223,7 +238,8 @@ func (t *transfer) boundary(v wire.Version) error {
 	switch t.phase {
 	case opening:
 		t.target = v
-		if t.phase = choosing; t.base == nil {
+		t.phase = choosing
+		if t.base == nil {
 			t.fill()
 		}
 	case choosing:
@@ -238,7 +254,8 @@ func (t *transfer) boundary(v wire.Version) error {
 		}
 		t.phase = finished
 	case removing:
-		t.stepTarget, t.phase = v, adding
+		t.stepTarget = v
+		t.phase = adding
 	case adding:
 		switch {
 		case t.stepTarget == t.target && v == t.target:
@@ -267,4 +284,7 @@ func (t *transfer) memory() int {
 	return 0
 }
 
-func (t *transfer) fill() { t.full, t.phase = newZoneCopy(t.zone, t.scope, t.size), filling }
+func (t *transfer) fill() {
+	t.full = newZoneCopy(t.zone, t.scope, t.size)
+	t.phase = filling
+}

@@ -56,15 +56,22 @@ func (u *unit) encode(m *wire.Update, existing *zoneCopy, sc *scope) error {
 		} else if err := requireOld(m, t, c.Old, existing); err != nil {
 			return err
 		}
+
 		if isUnchanged(c) || ownNS(m.Zone(), c.Old.Name, t) {
 			continue
 		}
-		if keep[i] = keptValues(c, t, existing); len(keep[i]) == 0 {
+		keep[i] = keptValues(c, t, existing)
+		if len(keep[i]) == 0 {
 			m.DeleteRRset(c.Old.Name, t)
 		} else if err := deleteRecords(m, c.Old.Name, t, without(c.Old.Values, keep[i])); err != nil {
 			return err
 		}
 	}
+	return u.encodeNew(m, keep)
+}
+
+// encodeNew adds the new records of the unit to the message. keep has the values of each change that are not written again.
+func (u *unit) encodeNew(m *wire.Update, keep [][]string) error {
 	var data []byte
 	for i, c := range u.changes {
 		if c.New == nil || isUnchanged(c) {
@@ -103,11 +110,15 @@ func isUnchanged(c backend.Change) bool {
 // one name. It returns nil if a server could silently fail to delete a single record: PowerDNS compares names in records case-sensitively
 // but TXT values case-insensitively, and a TXT record may be split into strings in an unusual way.
 func keptValues(c backend.Change, t wire.Type, existing *zoneCopy) []string {
-	if t != wire.A && t != wire.AAAA && t != wire.TXT || c.Old == nil || c.New == nil {
+	isAddressOrText := t == wire.A || t == wire.AAAA || t == wire.TXT
+	if !isAddressOrText || c.Old == nil || c.New == nil {
 		return nil
 	}
-	if len(c.Old.Values)+len(c.New.Values) == 2 || c.Old.TTL != c.New.TTL ||
-		existing != nil && existing.unusual[key{c.Old.Name, t}] != nil {
+	replacesOnlyValue := len(c.Old.Values)+len(c.New.Values) == 2
+	if replacesOnlyValue || c.Old.TTL != c.New.TTL {
+		return nil
+	}
+	if existing != nil && existing.unusual[key{c.Old.Name, t}] != nil {
 		return nil
 	}
 	fresh := without(c.New.Values, c.Old.Values)
@@ -192,8 +203,10 @@ func (u *unit) requireAbsent(m *wire.Update, i int, t wire.Type, sc *scope) {
 	createdHere := func(c backend.Change) bool { return c.Key().Name == name && c.Old == nil }
 	first := slices.IndexFunc(u.changes, createdHere) == i
 	nothingReplaced := !slices.ContainsFunc(u.changes, func(c backend.Change) bool { return c.Key().Name == name && c.Old != nil })
+	assumedNew := !u.decided && name != m.Zone()
+	needsUnusedName := t == wire.CNAME || assumedNew
 	switch {
-	case nothingReplaced && (t == wire.CNAME || !u.decided && name != m.Zone()):
+	case nothingReplaced && needsUnusedName:
 		// The first attempt assumes that the name is new, which needs one prerequisite instead of one for each type. If this is wrong,
 		// the unit is decided again with the existing records.
 		if first {

@@ -65,6 +65,7 @@ func (c *zoneCopy) load(r *wire.Record) error {
 	if err := c.keepUnusual(k, r, value); err != nil {
 		return err
 	}
+
 	i, ok := c.index[k]
 	if !ok {
 		if len(c.sets) == cap(c.sets) {
@@ -86,7 +87,8 @@ func (c *zoneCopy) load(r *wire.Record) error {
 
 // keepUnusual stores the wire data of all records of an RRset if any record's data cannot be derived from its value.
 func (c *zoneCopy) keepUnusual(k key, r *wire.Record, value string) (err error) {
-	data, stored := r.Unusual(), c.unusual[k]
+	data := r.Unusual()
+	stored := c.unusual[k]
 	switch {
 	case data == nil && stored == nil:
 		return nil
@@ -121,7 +123,8 @@ func (c *zoneCopy) finish(v wire.Version, soa backend.RRset) *zoneCopy {
 		c.sets = append(c.sets, soa)
 	}
 	c.sets = slices.Clone(c.sets) // releases unused capacity, up to half of the memory
-	c.version, c.multiValue = v, nil
+	c.version = v
+	c.multiValue = nil
 	return c
 }
 
@@ -166,7 +169,8 @@ var errDiverged = errors.New("the difference does not fit the copy of the zone")
 func newPatch(base *zoneCopy) *patch {
 	p := &patch{base: base, edits: map[key]*backend.RRset{}, sets: make(chan []backend.RRset, 1)}
 	go func() {
-		p.sets <- append(make([]backend.RRset, 0, len(base.sets)+len(base.sets)/32+64), base.sets...)
+		roomForNew := len(base.sets)/32 + 64
+		p.sets <- append(make([]backend.RRset, 0, len(base.sets)+roomForNew), base.sets...)
 	}()
 	return p
 }
@@ -181,11 +185,13 @@ func (p *patch) edit(r *wire.Record) (*backend.RRset, string, error) {
 	if p.base.unusual[k] != nil || r.Unusual() != nil {
 		return nil, "", errDiverged
 	}
+
 	e := p.edits[k]
 	if e == nil {
 		e = &backend.RRset{Key: backend.Key{Name: r.Name, Type: r.Type.String()}}
 		if old := p.base.find(r.Name, r.Type); old != nil {
-			e.TTL, e.Values = old.TTL, slices.Clone(old.Values)
+			e.TTL = old.TTL
+			e.Values = slices.Clone(old.Values)
 		}
 		p.edits[k] = e
 	}
@@ -219,7 +225,8 @@ func (p *patch) add(r *wire.Record) error {
 	if slices.Contains(e.Values, value) {
 		return errDiverged
 	}
-	e.TTL, e.Values = seconds(r.TTL), append(e.Values, value)
+	e.TTL = seconds(r.TTL)
+	e.Values = append(e.Values, value)
 	return nil
 }
 
@@ -233,7 +240,8 @@ func (p *patch) put(set backend.RRset) {
 // commit returns the later version of the zone. RRsets that were returned to callers do not change. The base must not be used
 // afterwards.
 func (p *patch) commit(v wire.Version) *zoneCopy {
-	c, sets := p.base, <-p.sets
+	c := p.base
+	sets := <-p.sets
 	for k, e := range p.edits {
 		i, exists := c.index[k]
 		switch {

@@ -56,7 +56,9 @@ func NewZones(c Config) (*Zones, error) {
 // zoneLimits returns the limits for managing whole zones.
 func zoneLimits(c Config, sc *scope) backend.Limits {
 	l := c.Limits()
-	l.Types, l.ApexTypes, l.Missing = nil, nil, map[string]string{}
+	l.Types = nil
+	l.ApexTypes = nil
+	l.Missing = map[string]string{}
 	l.Attrs = []string{AttrData}
 	for t := range dns.TypeToString {
 		if t := wire.Type(t); madeByServer(t) {
@@ -82,7 +84,8 @@ func (z *Zones) Transfer(ctx context.Context, zone string) ([]backend.RRset, SOA
 	err := z.withSession(ctx, zone, func(s *session) error {
 		err := s.refresh(ctx)
 		if err == nil {
-			sets, soa = s.copy.sets, SOA(s.copy.version)
+			sets = s.copy.sets
+			soa = SOA(s.copy.version)
 		}
 		return err
 	})
@@ -102,6 +105,7 @@ func (z *Zones) Apply(ctx context.Context, zone string, changes []backend.Change
 	if len(units)+len(soaChanges) == 0 {
 		return errors.Join(errs...)
 	}
+
 	started := false
 	err := z.withSession(ctx, zone, func(s *session) error {
 		started = true

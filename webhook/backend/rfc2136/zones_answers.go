@@ -39,6 +39,7 @@ func (z *Zones) Answers(ctx context.Context, zone string, want []backend.RRset) 
 		}
 		questions[i] = question{queryName(r.Name), t, wire.ClassIN}
 	}
+
 	replies := z.querier.query(ctx, questions)
 	var unexpected []unexpectedAnswer
 	for i, r := range want {
@@ -128,10 +129,11 @@ func readAnswer(zone string, q question, msg []byte) (rrsetAnswer, error) {
 	if err := r.ResetAll(msg); err != nil {
 		return rrsetAnswer{}, err
 	}
+
 	var found [wire.Additional + 1]rrsetAnswer // by section
 	delegated := ""                            // the child zone of a referral
 	for r.Next() {
-		if r.Section == wire.Authority && r.Type == wire.NS && r.Name != zone && backend.InZone(r.Name, zone) && backend.InZone(q.name, r.Name) {
+		if isReferralFor(&r, zone, q.name) {
 			delegated = r.Name
 		}
 		if r.Name != q.name || r.Type != q.typ {
@@ -142,10 +144,13 @@ func readAnswer(zone string, q question, msg []byte) (rrsetAnswer, error) {
 			return rrsetAnswer{}, err
 		}
 		section := &found[r.Section]
-		section.values, section.ttl = append(section.values, string(value)), seconds(r.TTL)
+		section.values = append(section.values, string(value))
+		section.ttl = seconds(r.TTL)
 	}
+
 	var got rrsetAnswer
-	switch refers := h.Rcode == wire.NoError && h.Counts[1] == 0 && delegated != ""; {
+	refers := h.Rcode == wire.NoError && h.Counts[wire.AnswerCount] == 0 && delegated != ""
+	switch {
 	case h.Authority:
 		got = found[wire.Answer]
 	case refers && delegated == q.name && q.typ == wire.NS:
@@ -155,15 +160,27 @@ func readAnswer(zone string, q question, msg []byte) (rrsetAnswer, error) {
 	default:
 		return rrsetAnswer{rcode: h.Rcode}, r.Err()
 	}
-	got.rcode, got.authority = h.Rcode, true
+	got.rcode = h.Rcode
+	got.authority = true
 	slices.Sort(got.values)
 	got.values = slices.Compact(got.values)
 	return got, r.Err()
 }
 
+// isReferralFor reports whether the current record delegates a child zone that contains the name.
+func isReferralFor(r *wire.Records, zone, name string) bool {
+	if r.Section != wire.Authority || r.Type != wire.NS {
+		return false
+	}
+	isChildZone := r.Name != zone && backend.InZone(r.Name, zone)
+	return isChildZone && backend.InZone(name, r.Name)
+}
+
 // matches reports whether the answer equals the RRset.
 func (a rrsetAnswer) matches(want backend.RRset) bool {
-	if !a.authority || a.rcode != wire.NoError && (a.rcode != wire.NXDomain || len(want.Values) > 0) {
+	absentAsWanted := a.rcode == wire.NXDomain && len(want.Values) == 0
+	rcodeMatches := a.rcode == wire.NoError || absentAsWanted
+	if !a.authority || !rcodeMatches {
 		return false
 	}
 	if want.Type == "SOA" && len(want.Values) == 1 && len(a.values) == 1 {
@@ -171,7 +188,8 @@ func (a rrsetAnswer) matches(want backend.RRset) bool {
 		soa, wantErr := ParseSOA(want.Values[0])
 		return err == nil && wantErr == nil && got.Same(soa) && !Newer(soa.Serial, got.Serial)
 	}
-	return slices.Equal(a.values, want.Values) && (len(want.Values) == 0 || want.TTL == 0 || a.ttl == want.TTL)
+	ttlMatches := len(want.Values) == 0 || want.TTL == 0 || a.ttl == want.TTL
+	return slices.Equal(a.values, want.Values) && ttlMatches
 }
 
 // mismatch describes the answer and the expected RRset.

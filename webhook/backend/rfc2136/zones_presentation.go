@@ -26,6 +26,7 @@ func Presentation(typ, value string) (string, error) {
 		}
 		value = r.Values[0]
 	}
+
 	data, err := wire.AppendData(nil, t, value)
 	if err != nil {
 		return "", err

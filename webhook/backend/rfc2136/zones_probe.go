@@ -31,6 +31,7 @@ func (z *Zones) Probe(ctx context.Context) (Identity, error) {
 	zone := z.lastQueried
 	z.mu.Unlock()
 	replies := z.querier.query(ctx, []question{{"version.bind", wire.TXT, wire.ClassChaos}, {zone, wire.SOA, wire.ClassIN}})
+
 	var id Identity
 	for _, r := range replies {
 		var refused *wire.SignatureError
@@ -76,6 +77,7 @@ func (z *Zones) DS(ctx context.Context, zone string) ([]string, error) {
 	if err := m.Unpack(r.message); err != nil {
 		return nil, z.failed("rfc2136: keys of", zone, err)
 	}
+
 	var ds []string
 	for _, rr := range m.Answer {
 		key, ok := rr.(*dns.DNSKEY)
@@ -100,6 +102,7 @@ func (z *Zones) SOA(ctx context.Context, zone string) (SOA, error) {
 	if err := z.served("rfc2136: authority of", zone, r); err != nil {
 		return SOA{}, err
 	}
+
 	var records wire.Records
 	if err := records.Reset(r.message); err != nil {
 		return SOA{}, z.failed("rfc2136: authority of", zone, err)

@@ -88,12 +88,14 @@ func (q *querier) connection(ctx context.Context) (c *queryConn, kept bool, err 
 		return nil, false, q.server.transportError(ctx, "connect to", err, false)
 	}
 	defer q.sem.Release(1)
-	if c = q.conn.Load(); c != nil {
+	c = q.conn.Load()
+	if c != nil {
 		if alive, kept := c.state(); alive && !c.key.Ended(time.Now()) {
 			return c, kept, nil
 		}
 		c.close(net.ErrClosed) // pending queries are retried on the new connection
 	}
+
 	conn, key, err := q.server.dial(ctx)
 	if err != nil {
 		return nil, false, err
@@ -176,6 +178,7 @@ func (c *queryConn) query(ctx context.Context, questions []question, replies []r
 	if err != nil {
 		c.close(err)
 	}
+
 	select {
 	case <-b.done:
 		return
@@ -199,7 +202,7 @@ func (c *queryConn) register(questions []question, replies []reply) (ids []uint1
 			continue
 		}
 		id := uint16(rand.Uint32())
-		for _, taken := c.pending[id]; taken; _, taken = c.pending[id] {
+		for c.pending[id] != nil {
 			id++
 		}
 		msg, err := wire.AppendQuestion(nil, id, q.name, q.typ, q.class)
@@ -208,12 +211,15 @@ func (c *queryConn) register(questions []question, replies []reply) (ids []uint1
 			continue
 		}
 		q.name, _, _, _ = wire.ReadQuestion(msg) // in the form in which it is read from the response
+
 		key := c.server.keyFor(msg, c.key)
 		if q.class != wire.ClassIN { // Knot does not sign responses about its version
 			key = nil
 		}
 		signed, verifier := key.Sign(msg, now)
-		out = append(binary.BigEndian.AppendUint16(out, uint16(len(signed))), signed...)
+		out = binary.BigEndian.AppendUint16(out, uint16(len(signed)))
+		out = append(out, signed...)
+
 		replies[i] = reply{sent: now}
 		c.pending[id] = &pendingQuery{question: q, verifier: verifier, reply: &replies[i], batch: b}
 		ids = append(ids, id)
@@ -270,12 +276,14 @@ func (c *queryConn) deliver(msg []byte) error {
 	if a.reply == nil {
 		return nil
 	}
+
 	*a.reply = reply{message: msg, header: h, sent: a.reply.sent, received: now}
 	if err = a.verify(msg, h, now); err != nil {
 		*a.reply = reply{err: err, sent: a.reply.sent, received: now}
 	}
 	a.reply.signed = a.verifier.Signed()
-	if a.batch.left--; a.batch.left == 0 {
+	a.batch.left--
+	if a.batch.left == 0 {
 		close(a.batch.done)
 	}
 	if isSignatureError(err) { // the server would also reject the next query
@@ -286,7 +294,7 @@ func (c *queryConn) deliver(msg []byte) error {
 
 // answers reports whether a message repeats the question. An error response may lack it if the server could not parse the query.
 func (a *pendingQuery) answers(msg []byte, h wire.Header) bool {
-	if h.Counts[0] == 0 {
+	if h.Counts[wire.QuestionCount] == 0 {
 		return h.Rcode != wire.NoError
 	}
 	name, typ, class, err := wire.ReadQuestion(msg)

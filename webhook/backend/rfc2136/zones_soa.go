@@ -69,7 +69,9 @@ func readSOAChange(zone string, c backend.Change) (a soaChange, err error) {
 		return a, errSOAName
 	case c.New == nil:
 		return a, errSOADeleted
-	case len(c.New.Values) != 1 || c.Old != nil && len(c.Old.Values) != 1:
+	case len(c.New.Values) != 1:
+		return a, errSOAValues
+	case c.Old != nil && len(c.Old.Values) != 1:
 		return a, errSOAValues
 	}
 	if c.Old != nil {
@@ -92,12 +94,15 @@ func (a soaChange) decide(existing SOA, ttl uint32) (write *SOA, err error) {
 	if matches && ttl == a.ttl && !Newer(a.new.Serial, existing.Serial) {
 		return nil, nil
 	}
-	if !matches && (a.oldUnknown || !existing.Same(a.old)) {
+	matchesOld := !a.oldUnknown && existing.Same(a.old)
+	if !matches && !matchesOld {
 		return nil, backend.ErrConflict
 	}
+
 	s := a.new
 	if !Newer(s.Serial, existing.Serial) {
-		if s.Serial = existing.Serial + 1; s.Serial == 0 { // servers interpret 0 as missing
+		s.Serial = existing.Serial + 1
+		if s.Serial == 0 { // servers interpret 0 as missing
 			s.Serial = 1
 		}
 	}
@@ -126,6 +131,7 @@ func (s *session) applySOA(ctx context.Context, a soaChange) error {
 		if err != nil || write == nil {
 			return err
 		}
+
 		data, err := wire.AppendData(nil, wire.SOA, write.Value())
 		if err != nil {
 			return err
