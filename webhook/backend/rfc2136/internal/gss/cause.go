@@ -18,9 +18,12 @@ type Refused struct {
 
 func (e *Refused) Error() string { return e.text }
 
+// cause explains the errors whose text contains match.
+type cause struct{ match, explanation string }
+
 // causes returns the explanations of KDC errors, by their code or by the text of the Kerberos library.
-func causes() [][2]string {
-	return [][2]string{
+func causes() []cause {
+	return []cause{
 		{"KRB_AP_ERR_SKEW", "the clocks of the KDC and of this machine differ too much"},
 		{"clock skew", "the clocks of the KDC and of this machine differ too much"},
 		{"KDC_ERR_PREAUTH_FAILED", wrongSecret},
@@ -50,12 +53,12 @@ const wrongSecret = "the KDC has another password for USER"
 func explain(err error, user, service string) error {
 	text := err.Error()
 	for _, c := range causes() {
-		if strings.Contains(text, c[0]) {
-			message := strings.NewReplacer("USER", user, "SERVICE", service).Replace(c[1])
-			if strings.Contains(c[0], "_ERR_") {
-				message += " (" + c[0] + ")"
+		if strings.Contains(text, c.match) {
+			message := strings.NewReplacer("USER", user, "SERVICE", service).Replace(c.explanation)
+			if strings.Contains(c.match, "_ERR_") {
+				message += " (" + c.match + ")"
 			}
-			return &Refused{message, c[1] == wrongSecret}
+			return &Refused{text: message, secret: c.explanation == wrongSecret}
 		}
 	}
 	if _, reason, ok := strings.Cut(text, "communication error with KDC via TCP: "); ok {

@@ -51,11 +51,13 @@ func (t *Ticket) Begin() (c *Context, token []byte, err error) {
 	if c.proof, err = types.NewAuthenticator(t.realm, t.user); err != nil {
 		return nil, nil, err
 	}
+
 	// No channel bindings, and the flags that DNS servers require (RFC 4121 §4.1.1, RFC 3645 §3.1.1).
 	sum := binary.LittleEndian.AppendUint32(nil, 16)
 	sum = append(sum, make([]byte, 16)...)
 	sum = binary.LittleEndian.AppendUint32(sum, gssapi.ContextFlagMutual|gssapi.ContextFlagReplay|gssapi.ContextFlagInteg)
 	c.proof.Cksum = types.Checksum{CksumType: chksumtype.GSSAPI, Checksum: sum}
+
 	apReq, err := messages.NewAPReq(t.message, t.key, c.proof)
 	if err != nil {
 		return nil, nil, err
@@ -81,6 +83,7 @@ func (c *Context) finish(token []byte) error {
 		}
 		return rejection
 	}
+
 	_, b, ok := bytes.Cut(token, []byte(reply))
 	if !ok {
 		return errors.New("the server's token is not a Kerberos token")
@@ -100,9 +103,11 @@ func (c *Context) finish(token []byte) error {
 	if part.CTime.Unix() != c.proof.CTime.Unix() || part.Cusec != c.proof.Cusec {
 		return errors.New("the server's token is for another request")
 	}
+
 	key := c.ticket.key
 	if part.Subkey.KeyType != 0 {
-		key, c.flags = part.Subkey, gssapi.MICTokenFlagAcceptorSubkey
+		key = part.Subkey
+		c.flags = gssapi.MICTokenFlagAcceptorSubkey
 	}
 	c.sequence = uint64(c.proof.SeqNumber)
 	return c.derive(key)
@@ -147,8 +152,16 @@ func (c *Context) Sign(digest hash.Hash) []byte {
 // Verify reports whether the token is the server's signature of the message. The sequence number is not checked, because TSIG binds the
 // messages of a response to each other and to the request.
 func (c *Context) Verify(digest hash.Hash, token []byte) bool {
-	return len(token) == c.Size() && token[0] == 4 && token[1] == 4 && token[2]&gssapi.MICTokenFlagSentByAcceptor != 0 &&
-		hmac.Equal(token, c.seal(digest, slices.Clone(token[:micHeader])))
+	if len(token) != c.Size() {
+		return false
+	}
+	isMIC := token[0] == 4 && token[1] == 4
+	isFromServer := token[2]&gssapi.MICTokenFlagSentByAcceptor != 0
+	if !isMIC || !isFromServer {
+		return false
+	}
+	header := slices.Clone(token[:micHeader])
+	return hmac.Equal(token, c.seal(digest, header))
 }
 
 func (c *Context) seal(digest hash.Hash, header []byte) []byte {

@@ -63,7 +63,12 @@ func (t *Tickets) Get(ctx context.Context) (ticket *Ticket, kept bool, err error
 		defer t.sem.Release(1)
 		return t.cached, true, nil
 	}
-	results := make(chan func() (*Ticket, bool, error), 1)
+
+	type result struct {
+		ticket *Ticket
+		err    error
+	}
+	results := make(chan result, 1)
 	go func() {
 		defer t.sem.Release(1)
 		var ticket *Ticket
@@ -72,11 +77,11 @@ func (t *Tickets) Get(ctx context.Context) (ticket *Ticket, kept bool, err error
 			return err
 		})
 		t.cached = ticket
-		results <- func() (*Ticket, bool, error) { return ticket, false, err }
+		results <- result{ticket, err}
 	}()
 	select {
-	case result := <-results:
-		return result()
+	case fetched := <-results:
+		return fetched.ticket, false, fetched.err
 	case <-ctx.Done():
 		return nil, false, fmt.Errorf("no ticket for %s yet: %w", t.service, context.Cause(ctx))
 	}
@@ -96,7 +101,9 @@ func (t *Tickets) fetch(now time.Time) (*Ticket, error) {
 	if err := t.login.refused.check(user.Credentials, now); err != nil {
 		return nil, err
 	}
-	realm, name := user.Credentials.Domain(), user.Credentials.CName()
+
+	realm := user.Credentials.Domain()
+	name := user.Credentials.CName()
 	fail := func(err error) error { return explain(err, name.PrincipalNameString()+"@"+realm, t.service) }
 	request, err := messages.NewASReqForTGT(realm, user.Config, name)
 	if err != nil {
@@ -106,11 +113,13 @@ func (t *Tickets) fetch(now time.Time) (*Ticket, error) {
 	if err != nil {
 		return nil, t.login.refused.note(user.Credentials, now, fail(err))
 	}
+
 	service := types.NewPrincipalName(nametype.KRB_NT_PRINCIPAL, t.service)
 	_, reply, err := user.TGSREQGenerateAndExchange(service, realm, login.Ticket, login.DecryptedEncPart.Key, false)
 	if err != nil {
 		return nil, fail(err)
 	}
+
 	ticket := &Ticket{message: reply.Ticket, key: reply.DecryptedEncPart.Key, realm: realm, user: name, until: reply.DecryptedEncPart.EndTime}
 	if !now.Before(ticket.until) {
 		return nil, &Refused{fmt.Sprintf("the ticket for %s has expired as it comes, at %s: "+
