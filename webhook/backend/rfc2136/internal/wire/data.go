@@ -29,10 +29,12 @@ func AppendData(b []byte, t Type, value string) ([]byte, error) {
 		return appendNumbersAndName(b, t, value, 3)
 	case TXT:
 		for len(value) > 255 {
-			b = append(append(b, 255), value[:255]...)
+			b = append(b, 255)
+			b = append(b, value[:255]...)
 			value = value[255:]
 		}
-		return append(append(b, byte(len(value))), value...), nil
+		b = append(b, byte(len(value)))
+		return append(b, value...), nil
 	case NAPTR:
 		return appendOtherData(b, t, dns.Fqdn(value)) // the replacement name is absolute
 	}
@@ -98,7 +100,9 @@ func appendNumbersAndNameText(b, msg []byte, off int, t Type, numbers int) ([]by
 		return nil, errData(t)
 	}
 	for range numbers {
-		b = append(strconv.AppendUint(b, uint64(binary.BigEndian.Uint16(msg[off:])), 10), ' ')
+		number := binary.BigEndian.Uint16(msg[off:])
+		b = strconv.AppendUint(b, uint64(number), 10)
+		b = append(b, ' ')
 		off += 2
 	}
 	b, next, _, err := appendNameText(b, msg, off)
@@ -131,7 +135,14 @@ func appendText(b, data []byte) ([]byte, error) {
 func isUsualSplit(data []byte) bool {
 	first := true
 	for len(data) > 256 && data[0] == 255 {
-		data, first = data[256:], false
+		data = data[256:]
+		first = false
 	}
-	return len(data) > 0 && len(data) == 1+int(data[0]) && (data[0] > 0 || first)
+	if len(data) == 0 {
+		return false
+	}
+	length := int(data[0])
+	isLast := len(data) == 1+length
+	isRedundant := length == 0 && !first
+	return isLast && !isRedundant
 }

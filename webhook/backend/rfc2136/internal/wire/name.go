@@ -10,6 +10,12 @@ import (
 // maxName is the maximum length of a name in wire format, including the root label (RFC 1035 §2.3.4).
 const maxName = 255
 
+// The first byte of a label is its length, up to maxLabel. That of a compression pointer has the bits of pointerMark (RFC 1035 §4.1.4).
+const (
+	maxLabel    = 63
+	pointerMark = 0xc0
+)
+
 var (
 	errTruncated   = errors.New("the message ends in the middle of a record")
 	errPointer     = errors.New("a compressed name has an invalid pointer")
@@ -37,25 +43,27 @@ func AppendName(b []byte, name string) ([]byte, error) {
 // appendLabels appends the labels of a name, without the root label.
 func appendLabels(b []byte, name string) ([]byte, error) {
 	for rest := name; rest != ""; {
-		length := len(b)
+		sizeAt := len(b)
 		b = append(b, 0)
 		i := 0
 		for ; i < len(rest) && rest[i] != '.'; i++ {
 			c := rest[i]
 			if c == '\\' {
 				var n int
-				if c, n = unescape(rest[i:]); n == 0 {
+				c, n = unescape(rest[i:])
+				if n == 0 {
 					return nil, fmt.Errorf("%q is not a domain name: a backslash without its digits", name)
 				}
 				i += n - 1
 			}
 			b = append(b, c)
 		}
-		size := len(b) - length - 1
-		if size == 0 || size > 63 || i == len(rest)-1 {
+		size := len(b) - sizeAt - 1
+		hasFinalDot := i == len(rest)-1
+		if size == 0 || size > maxLabel || hasFinalDot {
 			return nil, fmt.Errorf("%q is not a domain name: each label has 1 to 63 bytes", name)
 		}
-		b[length] = byte(size)
+		b[sizeAt] = byte(size)
 		rest = rest[min(i+1, len(rest)):]
 	}
 	return b, nil
@@ -66,9 +74,9 @@ func unescape(s string) (c byte, n int) {
 	switch {
 	case len(s) < 2:
 		return 0, 0
-	case s[1] < '0' || s[1] > '9':
+	case !isDigit(s[1]):
 		return s[1], 2
-	case len(s) < 4 || s[2] < '0' || s[2] > '9' || s[3] < '0' || s[3] > '9':
+	case len(s) < 4 || !isDigit(s[2]) || !isDigit(s[3]):
 		return 0, 0
 	}
 	v := int(s[1]-'0')*100 + int(s[2]-'0')*10 + int(s[3]-'0')
@@ -78,12 +86,17 @@ func unescape(s string) (c byte, n int) {
 	return byte(v), 4
 }
 
+func isDigit(c byte) bool { return '0' <= c && c <= '9' }
+
 // appendNameText appends the canonical text of the name at off in msg, including compressed labels, and returns the offset after the
 // name. plain is false if the text contains escape sequences.
 func appendNameText(b, msg []byte, off int) (text []byte, next int, plain bool, err error) {
-	start, length, low := len(b), 0, off
+	start := len(b)
+	length := 0
+	low := off
 	plain = true
-	for next = -1; ; {
+	next = -1 // unknown until the first pointer or the root label
+	for {
 		if off >= len(msg) {
 			return nil, 0, false, errTruncated
 		}
@@ -97,7 +110,7 @@ func appendNameText(b, msg []byte, off int) (text []byte, next int, plain bool, 
 				b = append(b, '.')
 			}
 			return b, next, plain, nil
-		case c >= 0xc0:
+		case c >= pointerMark:
 			if off+1 >= len(msg) {
 				return nil, 0, false, errTruncated
 			}
@@ -105,19 +118,20 @@ func appendNameText(b, msg []byte, off int) (text []byte, next int, plain bool, 
 				next = off + 2
 			}
 			// A pointer refers to an earlier offset (RFC 1035 §4.1.4). Decreasing offsets prevent loops.
-			target := (c&0x3f)<<8 | int(msg[off+1])
+			target := (c&^pointerMark)<<8 | int(msg[off+1])
 			if target >= low {
 				return nil, 0, false, errPointer
 			}
 			off, low = target, target
-		case c > 63:
+		case c > maxLabel:
 			return nil, 0, false, errPointer
 		default:
 			end := off + 1 + c
 			if end > len(msg) {
 				return nil, 0, false, errTruncated
 			}
-			if length += 1 + c; length >= maxName {
+			length += 1 + c
+			if length >= maxName {
 				return nil, 0, false, errNameTooLong
 			}
 			label := msg[off+1 : end]
@@ -162,9 +176,9 @@ func skipName(msg []byte, off int) (int, error) {
 		switch c := int(msg[off]); {
 		case c == 0:
 			return off + 1, nil
-		case c >= 0xc0:
+		case c >= pointerMark:
 			return off + 2, nil
-		case c > 63:
+		case c > maxLabel:
 			return 0, errPointer
 		default:
 			off += 1 + c

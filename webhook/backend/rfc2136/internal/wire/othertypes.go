@@ -60,8 +60,10 @@ func parseOther(t Type, value string) (dns.RR, error) {
 		}
 		rr, err = parseLine(line, ".")
 	}
-	if n := minFields(t); err == nil && (rr == nil || len(strings.Fields(value)) < n) {
-		err = fmt.Errorf("must have at least %d fields", max(n, 1))
+	if err == nil {
+		if n := minFields(t); rr == nil || len(strings.Fields(value)) < n {
+			err = fmt.Errorf("must have at least %d fields", max(n, 1))
+		}
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%q is not a value of type %s: %w", value, t, err)
@@ -114,7 +116,9 @@ func readOther(t Type, msg []byte, off, end int) otherData {
 	f := otherData{raw: msg[off:end], data: msg[off:end], malformed: true}
 	if rr := unpack(t, msg, off, end); rr != nil {
 		f.malformed = strings.HasSuffix(rr.String(), " ") // the last field is missing
-		if packed, err := pack(rr); err == nil && (bytes.Equal(packed, f.raw) || mayBeCompressed(t)) {
+		packed, err := pack(rr)
+		isEquivalent := bytes.Equal(packed, f.raw) || mayBeCompressed(t)
+		if err == nil && isEquivalent {
 			f.raw = packed
 			lowerNames(reflect.ValueOf(rr).Elem())
 			if f.data, err = pack(rr); err != nil {
@@ -168,11 +172,13 @@ func pack(rr dns.RR) ([]byte, error) {
 // from the one that was sent.
 func lowerNames(rr reflect.Value) {
 	for i := range rr.NumField() {
-		f, v := rr.Type().Field(i), rr.Field(i)
+		f := rr.Type().Field(i)
+		v := rr.Field(i)
 		switch {
 		case f.Anonymous:
 			lowerNames(v)
 		case !strings.HasSuffix(f.Tag.Get("dns"), "domain-name"):
+			continue
 		case v.Kind() == reflect.String:
 			v.SetString(dns.CanonicalName(v.String()))
 		case v.Kind() == reflect.Slice:

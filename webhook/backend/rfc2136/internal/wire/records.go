@@ -74,14 +74,18 @@ func (r *Records) Reset(msg []byte) error {
 		return err
 	}
 	off := headerLen
-	for range h.Counts[0] {
+	for range h.Counts[QuestionCount] {
 		if off, err = skipName(msg, off); err != nil {
 			return err
 		}
-		off += 4
+		off += questionFieldsLen
 	}
-	r.msg, r.next, r.left = msg, off, int(h.Counts[1])
-	r.Section, r.all, r.more = Answer, false, [2]int{}
+	r.msg = msg
+	r.next = off
+	r.left = int(h.Counts[AnswerCount])
+	r.Section = Answer
+	r.all = false
+	r.more = [2]int{}
 	return nil
 }
 
@@ -91,7 +95,8 @@ func (r *Records) ResetAll(msg []byte) error {
 		return err
 	}
 	h, err := ReadHeader(msg)
-	r.all, r.more = true, [2]int{int(h.Counts[2]), int(h.Counts[3])}
+	r.all = true
+	r.more = [2]int{int(h.Counts[AuthorityCount]), int(h.Counts[AdditionalCount])}
 	return err
 }
 
@@ -99,7 +104,8 @@ func (r *Records) ResetAll(msg []byte) error {
 func (r *Records) Next() bool {
 	for {
 		for r.left == 0 && r.more != [2]int{} {
-			r.left, r.more = r.more[0], [2]int{r.more[1]}
+			r.left = r.more[0]
+			r.more = [2]int{r.more[1]}
 			r.Section++
 		}
 		if r.left == 0 || r.err != nil {
@@ -129,12 +135,16 @@ func (r *Records) read() error {
 	if string(text) != r.Name { // consecutive records with one name share its string
 		r.Name = string(text)
 	}
-	if off+10 > len(r.msg) {
+
+	if off+recordFieldsLen > len(r.msg) {
 		return errTruncated
 	}
-	head := r.msg[off : off+10]
-	r.Plain, r.Type, r.TTL = plain, Type(binary.BigEndian.Uint16(head)), binary.BigEndian.Uint32(head[4:])
-	r.Record.msg, r.off = r.msg, off+10
+	head := r.msg[off : off+recordFieldsLen]
+	r.Plain = plain
+	r.Type = Type(binary.BigEndian.Uint16(head))
+	r.TTL = binary.BigEndian.Uint32(head[4:])
+	r.Record.msg = r.msg
+	r.off = off + recordFieldsLen
 	r.end = r.off + int(binary.BigEndian.Uint16(head[8:]))
 	if r.end > len(r.msg) {
 		return errTruncated
@@ -155,7 +165,7 @@ func ReadQuestion(msg []byte) (name string, t Type, class uint16, err error) {
 	if err != nil {
 		return "", 0, 0, err
 	}
-	if off+4 > len(msg) {
+	if off+questionFieldsLen > len(msg) {
 		return "", 0, 0, errTruncated
 	}
 	return string(text), Type(binary.BigEndian.Uint16(msg[off:])), binary.BigEndian.Uint16(msg[off+2:]), nil

@@ -91,7 +91,7 @@ func (k *Key) Overhead() int {
 	if k == nil {
 		return 0
 	}
-	return len(k.name) + 10 + len(k.algorithm) + 16 + k.signer.Size()
+	return len(k.name) + recordFieldsLen + len(k.algorithm) + 16 + k.signer.Size()
 }
 
 // Sign appends the signature to an unsigned message and returns a Verifier for the response.
@@ -117,8 +117,15 @@ func (k *Key) Sign(msg []byte, now time.Time) ([]byte, *Verifier) {
 	msg = append(msg, sum...)
 	msg = binary.BigEndian.AppendUint16(msg, id)
 	msg = append(msg, 0, 0, 0, 0) // no error, no other data
-	binary.BigEndian.PutUint16(msg[10:], binary.BigEndian.Uint16(msg[10:])+1)
+	addToAdditionalCount(msg, 1)
 	return msg, &Verifier{key: k, mac: sum}
+}
+
+// addToAdditionalCount changes the number of additional records, which is the last field of a message's header.
+func addToAdditionalCount(msg []byte, n int) {
+	field := msg[headerLen-2:]
+	count := int(binary.BigEndian.Uint16(field))
+	binary.BigEndian.PutUint16(field, uint16(count+n))
 }
 
 // digestVariables hashes the TSIG variables (RFC 8945 §4.3.3).
@@ -198,7 +205,8 @@ func (v *Verifier) Verify(msg []byte, now time.Time) error {
 		return err
 	}
 	if sig == nil {
-		if v.unsigned++; !v.started || v.unsigned > maxUnsigned {
+		v.unsigned++
+		if !v.started || v.unsigned > maxUnsigned {
 			return errUnsigned
 		}
 		v.hash.Write(msg)
@@ -209,7 +217,8 @@ func (v *Verifier) Verify(msg []byte, now time.Time) error {
 
 // Complete returns an error unless the last message was signed, as required at the end of a response.
 func (v *Verifier) Complete() error {
-	if v.key != nil && (!v.started || v.unsigned > 0) {
+	lastWasSigned := v.started && v.unsigned == 0
+	if v.key != nil && !lastWasSigned {
 		return errUnsigned
 	}
 	return nil
@@ -228,7 +237,8 @@ func (v *Verifier) check(msg []byte, sig *dns.TSIG, start int, now time.Time) er
 	if code := Rcode(sig.Error); code != NoError {
 		e := &SignatureError{Code: code}
 		if code == BadTime && len(other) == 6 {
-			e.Server = time.Unix(int64(binary.BigEndian.Uint64(append([]byte{0, 0}, other...))), 0)
+			seconds := binary.BigEndian.Uint64(append([]byte{0, 0}, other...))
+			e.Server = time.Unix(int64(seconds), 0)
 		}
 		return e
 	}
@@ -238,9 +248,10 @@ func (v *Verifier) check(msg []byte, sig *dns.TSIG, start int, now time.Time) er
 	if !v.started && bytes.Equal(mac, v.mac) {
 		return ErrEchoed
 	}
+
 	head := bytes.Clone(msg[:headerLen])
 	binary.BigEndian.PutUint16(head, sig.OrigId)
-	binary.BigEndian.PutUint16(head[10:], binary.BigEndian.Uint16(head[10:])-1)
+	addToAdditionalCount(head, -1)
 	v.hash.Write(head)
 	v.hash.Write(msg[headerLen:start])
 	if v.started {
@@ -251,11 +262,16 @@ func (v *Verifier) check(msg []byte, sig *dns.TSIG, start int, now time.Time) er
 	if !v.key.signer.Verify(v.hash, mac) {
 		return errForged
 	}
+
 	signed := time.Unix(int64(sig.TimeSigned), 0)
 	if off := now.Sub(signed).Abs(); off > time.Duration(sig.Fudge)*time.Second {
 		return fmt.Errorf("the response was signed at a time that differs by %s from this machine's clock", off.Round(time.Second))
 	}
-	v.mac, v.hash, v.started, v.unsigned, v.signed = mac, nil, true, 0, signed
+	v.mac = mac
+	v.hash = nil
+	v.started = true
+	v.unsigned = 0
+	v.signed = signed
 	return nil
 }
 
@@ -271,17 +287,19 @@ func findSignature(msg []byte) (sig *dns.TSIG, start int, err error) {
 	if err != nil {
 		return nil, 0, err
 	}
-	if h.Counts[3] == 0 {
+	if h.Counts[AdditionalCount] == 0 {
 		return nil, 0, nil
 	}
+
 	off := headerLen
-	for range h.Counts[0] {
+	for range h.Counts[QuestionCount] {
 		if off, err = skipName(msg, off); err != nil {
 			return nil, 0, err
 		}
-		off += 4
+		off += questionFieldsLen
 	}
-	for range int(h.Counts[1]) + int(h.Counts[2]) + int(h.Counts[3]) - 1 {
+	records := int(h.Counts[AnswerCount]) + int(h.Counts[AuthorityCount]) + int(h.Counts[AdditionalCount])
+	for range records - 1 {
 		if off, err = skipRecord(msg, off); err != nil {
 			return nil, 0, err
 		}
@@ -297,10 +315,10 @@ func skipRecord(msg []byte, off int) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	if off+10 > len(msg) {
+	if off+recordFieldsLen > len(msg) {
 		return 0, errTruncated
 	}
-	off += 10 + int(binary.BigEndian.Uint16(msg[off+8:]))
+	off += recordFieldsLen + int(binary.BigEndian.Uint16(msg[off+8:]))
 	if off > len(msg) {
 		return 0, errTruncated
 	}

@@ -33,7 +33,7 @@ type Mark struct {
 
 // NewUpdate returns an empty message for a zone.
 func NewUpdate(zone string) (*Update, error) {
-	head, err := AppendName(make([]byte, headerLen, headerLen+maxName+4), zone)
+	head, err := AppendName(make([]byte, headerLen, headerLen+maxName+questionFieldsLen), zone)
 	if err != nil {
 		return nil, err
 	}
@@ -64,7 +64,8 @@ func (u *Update) Mark() Mark {
 func (u *Update) Rollback(m Mark) {
 	u.pre = section{u.pre.b[:m.preLen], m.preCount}
 	u.changes = section{u.changes.b[:m.changesLen], m.changesCount}
-	u.owners, u.err = u.owners[:0], nil
+	u.owners = u.owners[:0]
+	u.err = nil
 }
 
 // Message appends the message to b.
@@ -132,13 +133,14 @@ func (u *Update) add(s *section, name string, t Type, class uint16, ttl uint32, 
 // appendOwner appends a name of the zone, with pointers to the same name in the prerequisites or to the zone section.
 func (u *Update) appendOwner(s *section, name string) ([]byte, error) {
 	if name == u.zone {
-		return append(s.b, 0xc0, headerLen), nil
+		return append(s.b, pointerMark, headerLen), nil
 	}
 	for _, o := range u.owners {
 		if o.name == name {
-			return append(s.b, 0xc0|byte(o.offset>>8), byte(o.offset)), nil
+			return append(s.b, pointerMark|byte(o.offset>>8), byte(o.offset)), nil
 		}
 	}
+
 	below := len(name) - len(u.zone) - 1
 	if below < 1 || name[below] != '.' || name[below+1:] != u.zone {
 		return AppendName(s.b, name)
@@ -148,13 +150,14 @@ func (u *Update) appendOwner(s *section, name string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(b)-start+len(u.head)-headerLen-4 > maxName {
+	zoneLen := len(u.head) - headerLen - questionFieldsLen
+	if len(b)-start+zoneLen > maxName {
 		return nil, errNameTooLong
 	}
 	if offset := len(u.head) + start; s == &u.pre && offset < maxPointer {
 		u.owners = append(u.owners, owner{name, offset})
 	}
-	return append(b, 0xc0, headerLen), nil
+	return append(b, pointerMark, headerLen), nil
 }
 
 // maxPointer is the first offset that is too large for a compression pointer (RFC 1035 §4.1.4).

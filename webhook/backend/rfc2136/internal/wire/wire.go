@@ -58,7 +58,8 @@ func TypeOf(mnemonic string) (t Type, ok bool) {
 	code, ok := dns.StringToType[mnemonic]
 	if digits, numbered := strings.CutPrefix(mnemonic, "TYPE"); numbered && !ok {
 		n, err := strconv.ParseUint(digits, 10, 16)
-		code, ok = uint16(n), err == nil && Type(n).String() == mnemonic
+		code = uint16(n)
+		ok = err == nil && Type(n).String() == mnemonic
 	}
 	return Type(code), ok
 }
@@ -89,6 +90,12 @@ const MaxMessage = 65535
 // headerLen is the length of a message header, and therefore the offset of the first question's name.
 const headerLen = 12
 
+// Lengths of the fixed fields after a name.
+const (
+	questionFieldsLen = 4  // type and class
+	recordFieldsLen   = 10 // type, class, TTL and the length of the data
+)
+
 // Header contains the relevant fields of a message header.
 type Header struct {
 	ID        uint16
@@ -100,11 +107,22 @@ type Header struct {
 	Counts    [4]uint16 // question, answer, authority, additional; in an UPDATE: zone, prerequisite, update, additional
 }
 
+// Indexes of Header.Counts.
+const (
+	QuestionCount = iota
+	AnswerCount
+	AuthorityCount
+	AdditionalCount
+)
+
 // Opcodes.
 const (
 	OpQuery  = 0
 	OpUpdate = 5
 )
+
+// OpcodeOf returns the opcode of a message, which must have a header.
+func OpcodeOf(msg []byte) uint8 { return msg[2] >> 3 & 15 }
 
 // ReadHeader parses the header of a message.
 func ReadHeader(msg []byte) (Header, error) {
@@ -114,7 +132,7 @@ func ReadHeader(msg []byte) (Header, error) {
 	h := Header{
 		ID:        binary.BigEndian.Uint16(msg),
 		Response:  msg[2]&0x80 != 0,
-		Opcode:    msg[2] >> 3 & 15,
+		Opcode:    OpcodeOf(msg),
 		Authority: msg[2]&0x04 != 0,
 		Truncated: msg[2]&0x02 != 0,
 		Rcode:     Rcode(msg[3] & 15),
