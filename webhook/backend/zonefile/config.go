@@ -28,7 +28,8 @@ func (c Config) Validate() error {
 	if c.Directory == "" {
 		errs.Add("directory", "", "must be the directory of the zone files, for example /zones")
 	}
-	if c.Name != "" && (strings.Count(c.Name, "*") != 1 || strings.Contains(c.Name, "/")) {
+	isFilePattern := strings.Count(c.Name, "*") == 1 && !strings.Contains(c.Name, "/")
+	if c.Name != "" && !isFilePattern {
 		errs.Add("name", c.Name, "must be a file name with one * in the place of the zone, for example "+defaultName)
 	}
 	return errors.Join(errs...)

@@ -51,13 +51,16 @@ func (z *zone) parse(file []byte) (*content, error) {
 	if err := size.Add(0, uint64(len(text))); err != nil {
 		return nil, fmt.Errorf("%w: %s: %w", errContent, z.path, err)
 	}
+
 	c := &content{file: file}
 	rest := strings.NewReader(text) // the parser reads single bytes up to the end of each record, so its position is known
 	parser := dns.NewZoneParser(rest, dns.Fqdn(z.name), z.path)
 	parser.SetDefaultTTL(0)
-	offset, names := 0, nameChecker{zone: z}
+	offset := 0
+	names := nameChecker{zone: z}
 	var mistake error
 	var soaNames []string // names with SOA records
+
 	for rr, ok := parser.Next(); ok; rr, ok = parser.Next() {
 		r := record{RR: rr}
 		end := len(text) - rest.Len()
@@ -66,11 +69,10 @@ func (z *zone) parse(file []byte) (*content, error) {
 		if mistake == nil {
 			mistake = names.check(r)
 		}
-		if name, err := backend.Name(rr.Header().Name); err == nil && backend.InZone(name, z.name) && rr.Header().Class == dns.ClassINET {
-			r.key = backend.Key{Name: name, Type: dns.Type(rr.Header().Rrtype).String()}
-		}
+		r.key = z.keyOf(rr.Header())
 		if soa, ok := rr.(*dns.SOA); ok {
-			soaNames, c.serial = append(soaNames, r.key.Name), soa.Serial
+			soaNames = append(soaNames, r.key.Name)
+			c.serial = soa.Serial
 			if soa.Hdr.Ttl == 0 { // without $TTL, the SOA's minimum field is the default TTL
 				soa.Hdr.Ttl = soa.Minttl
 				parser.SetDefaultTTL(soa.Minttl)
@@ -86,16 +88,28 @@ func (z *zone) parse(file []byte) (*content, error) {
 		}
 		c.records = append(c.records, r)
 	}
-	switch err := parser.Err(); {
-	case err != nil:
+
+	if err := parser.Err(); err != nil {
 		return nil, z.explain(err, text)
-	case !slices.Equal(soaNames, []string{z.name}) && mistake != nil:
-		return nil, mistake
-	case !slices.Equal(soaNames, []string{z.name}):
+	}
+	if !slices.Equal(soaNames, []string{z.name}) {
+		if mistake != nil {
+			return nil, mistake
+		}
 		return nil, fmt.Errorf("%w: %s has %d SOA records, and not just that of %s; %s", errContent, z.path, len(soaNames), z.name, minimalZone)
 	}
-	c.trailer, c.Content = text[offset:], z.sets(c.records)
+	c.trailer = text[offset:]
+	c.Content = z.sets(c.records)
 	return c, nil
+}
+
+// keyOf returns the key of a record, or the zero key if the record cannot be queried in the zone.
+func (z *zone) keyOf(header *dns.RR_Header) backend.Key {
+	name, err := backend.Name(header.Name)
+	if err != nil || !backend.InZone(name, z.name) || header.Class != dns.ClassINET {
+		return backend.Key{}
+	}
+	return backend.Key{Name: name, Type: dns.Type(header.Rrtype).String()}
 }
 
 // splitText splits the text up to the end of a record into the lines before it and its own lines.
@@ -121,18 +135,21 @@ func (z *zone) sets(records []record) *write.Content[raw] {
 		}
 		ttl := time.Duration(r.Header().Ttl) * time.Second
 		if sets[r.key] == nil {
-			sets[r.key], keys = &entry{Key: r.key, Set: &backend.RRset{Key: r.key, TTL: ttl}}, append(keys, r.key)
+			sets[r.key] = &entry{Key: r.key, Set: &backend.RRset{Key: r.key, TTL: ttl}}
+			keys = append(keys, r.key)
 		}
 		value := strings.TrimPrefix(r.String(), r.Header().String())
 		if r.key.Type == "TXT" {
 			value = backend.Text(value)
 		}
 		e := sets[r.key]
-		e.Set.TTL, e.Set.Values = min(e.Set.TTL, ttl), append(e.Set.Values, value)
+		e.Set.TTL = min(e.Set.TTL, ttl)
+		e.Set.Values = append(e.Set.Values, value)
 		if r.text == "" {
 			e.Foreign = errors.New("$GENERATE creates it; not changed")
 		}
 	}
+
 	c := write.NewContent[raw](len(keys))
 	for _, key := range keys {
 		e := *sets[key]
@@ -141,7 +158,8 @@ func (z *zone) sets(records []record) *write.Content[raw] {
 			err = z.limits.Check(z.name, set)
 		}
 		e.Foreign = cmp.Or(e.Foreign, err)
-		if e.Set = &set; e.Foreign != nil {
+		e.Set = &set
+		if e.Foreign != nil {
 			e.Set = nil
 		}
 		c.Add(e)

@@ -30,14 +30,15 @@ func (z *zone) applyEdits(c *content, edits []edit, serial uint32) (*content, er
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errUnfit, err)
 	}
+
 	changed := map[backend.Key]bool{{Name: z.name, Type: "SOA"}: true}
 	for _, e := range edits {
 		changed[e.Key()] = true
-		got := next.find(e.Key())
-		if (got == nil) != (e.After == nil) || got != nil && (!got.Same(e.After.Set) || got.TTL != e.After.Set.TTL) {
+		if !next.shows(e) {
 			return nil, errUnfit
 		}
 	}
+
 	others := func(c *content) []record {
 		return slices.DeleteFunc(slices.Clone(c.records), func(r record) bool { return changed[r.key] })
 	}
@@ -48,6 +49,15 @@ func (z *zone) applyEdits(c *content, edits []edit, serial uint32) (*content, er
 	return next, nil
 }
 
+// shows reports whether the content has the result of an edit.
+func (c *content) shows(e edit) bool {
+	got := c.find(e.Key())
+	if e.After == nil {
+		return got == nil
+	}
+	return got != nil && got.Same(e.After.Set) && got.TTL == e.After.Set.TTL
+}
+
 // render returns the text with the edits. A changed RRset is written in place of its first old record, and a new RRset at the end.
 func (c *content) render(edits []edit, serial uint32) string {
 	wanted := make(map[backend.Key]string, len(edits))
@@ -55,7 +65,8 @@ func (c *content) render(edits []edit, serial uint32) string {
 		wanted[e.Key()] = recordLines(e.After)
 	}
 	var b strings.Builder
-	defaultTTL, moved := false, false // defaultTTL: a $TTL was seen; moved: the preceding record was changed or deleted
+	defaultTTL := false // a $TTL was seen
+	moved := false      // the preceding record was changed or deleted
 	for _, r := range c.records {
 		b.WriteString(r.before)
 		defaultTTL = defaultTTL || ttlDirective.MatchString(r.before)
@@ -69,18 +80,31 @@ func (c *content) render(edits []edit, serial uint32) string {
 			text = r.text
 		}
 		if r.key.Type == "SOA" {
-			if at := soaSerial.FindStringSubmatchIndex(text); at != nil {
-				text = fmt.Sprint(text[:at[2]], serial, text[at[3]:])
-			}
+			text = withSerial(text, serial)
 		}
 		b.WriteString(text)
-		moved = changed || moved && r.text == ""
+		if changed {
+			moved = true
+		} else if r.text != "" {
+			moved = false
+		}
 	}
+
 	b.WriteString(c.trailer)
 	for _, e := range edits {
 		b.WriteString(wanted[e.Key()])
 	}
 	return b.String()
+}
+
+// withSerial replaces the serial in the text of an SOA record.
+func withSerial(text string, serial uint32) string {
+	match := soaSerial.FindStringSubmatchIndex(text)
+	if match == nil {
+		return text
+	}
+	start, end := match[2], match[3] // of the first group
+	return fmt.Sprint(text[:start], serial, text[end:])
 }
 
 // explicitText returns the text of a record with its own name and TTL, so that it does not depend on the previous record.
@@ -89,7 +113,8 @@ func (r record) explicitText(defaultTTL bool) string {
 	if !defaultTTL && !ttlOfRecord.MatchString(r.text) {
 		head = fmt.Sprint(head, " ", r.Header().Ttl)
 	}
-	return head + r.text[max(strings.IndexAny(r.text, " \t"), 0):]
+	nameEnd := max(strings.IndexAny(r.text, " \t"), 0)
+	return head + r.text[nameEnd:]
 }
 
 // recordLines returns an RRset's records with complete names and TTLs, so that their meaning does not depend on their position.

@@ -30,16 +30,20 @@ func (c *nameChecker) check(r record) error {
 		c.line++
 		line, _, _ = strings.Cut(line, ";")
 		if words := strings.Fields(line); len(words) > 1 && strings.EqualFold(words[0], "$ORIGIN") {
-			if c.origin, c.originLine = "", c.line; zonetext.LacksDot(words[1], c.name) {
+			c.origin = ""
+			c.originLine = c.line
+			if zonetext.LacksDot(words[1], c.name) {
 				c.origin = words[1]
 			}
 		}
 	}
+
 	if doubled := c.origin + "." + c.name; c.origin != "" && dns.IsSubDomain(dns.Fqdn(doubled), r.Header().Name) {
 		return fmt.Errorf("%w: %s:%d: $ORIGIN %s has no trailing dot, so it means %s: add the dot",
 			errContent, c.path, c.originLine, c.origin, doubled)
 	}
-	if name := r.text[:max(0, strings.IndexAny(r.text, " \t"))]; zonetext.EndsWithAt(name) {
+	nameEnd := max(0, strings.IndexAny(r.text, " \t"))
+	if name := r.text[:nameEnd]; zonetext.EndsWithAt(name) {
 		return fmt.Errorf("%w: %s:%d: %s: @ only means the origin if it is the whole name: remove the .@",
 			errContent, c.path, c.line+1, secret.Clipped(name, maxQuoted))
 	}
@@ -56,8 +60,9 @@ func (z *zone) explain(err error, text string) error {
 		return fmt.Errorf("%w: %w", errContent, isYAML)
 	}
 	if found := badAddress.FindStringSubmatch(err.Error()); found != nil {
-		mistake := cmp.Or(zonetext.HostAsAddress(dns.StringToType[found[1]], found[2]), "is not a valid address for an "+found[1]+" record")
-		return fmt.Errorf("%w: %s:%s: %q %s", errContent, z.path, found[3], secret.Clipped(found[2], maxQuoted), mistake)
+		typ, value, line := found[1], found[2], found[3]
+		mistake := cmp.Or(zonetext.HostAsAddress(dns.StringToType[typ], value), "is not a valid address for an "+typ+" record")
+		return fmt.Errorf("%w: %s:%s: %q %s", errContent, z.path, line, secret.Clipped(value, maxQuoted), mistake)
 	}
 	if strings.Contains(err.Error(), "$INCLUDE") {
 		return fmt.Errorf("%w; the whole zone must be in one file, because no other is read or written", err)

@@ -78,7 +78,8 @@ func copyPermissions(next *os.File, path string) error {
 		if err != nil {
 			_ = next.Chown(-1, int(owner.Gid))
 		}
-		if err != nil && original.Mode()&0o004 == 0 {
+		readableForAll := original.Mode()&0o004 != 0
+		if err != nil && !readableForAll {
 			return fmt.Errorf("keep the owner of %s: %w; run the webhook as user %d, or make the file readable for everyone", path, err, owner.Uid)
 		}
 	}
@@ -92,7 +93,8 @@ func lock(ctx context.Context, path string) (*os.File, error) {
 		if err != nil {
 			return nil, err
 		}
-		if err = syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err == nil {
+		err = syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
+		if err == nil {
 			locked, _ := f.Stat()
 			if current, err := os.Lstat(path); err == nil && os.SameFile(locked, current) {
 				return f, nil

@@ -13,7 +13,8 @@ type Size struct{ records, text uint64 }
 // Add adds records and bytes of text, including those of included files and generated records. It returns an error if the zone exceeds a
 // limit.
 func (s *Size) Add(records, text uint64) error {
-	s.records, s.text = s.records+records, s.text+text
+	s.records += records
+	s.text += text
 	switch {
 	case s.records > maxRecords:
 		return fmt.Errorf("the zone has more than %d records, which is the maximum", maxRecords)

@@ -37,7 +37,8 @@ type zone struct {
 
 // read returns the current content of the file.
 func (z *zone) read(ctx context.Context) (*content, error) {
-	for last := []byte(nil); ; {
+	var last []byte
+	for {
 		file, err := textfile.Raw(z.path)
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil, fmt.Errorf("%w; %s", err, minimalZone)

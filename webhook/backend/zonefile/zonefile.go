@@ -82,5 +82,6 @@ func (b *Backend) Apply(ctx context.Context, name string, changes []backend.Chan
 }
 
 func (b *Backend) zone(op, name string) *zone {
-	return &zone{b, op, name, filepath.Join(b.cfg.Directory, strings.Replace(b.cfg.Name, "*", name, 1))}
+	file := strings.Replace(b.cfg.Name, "*", name, 1)
+	return &zone{Backend: b, op: op, name: name, path: filepath.Join(b.cfg.Directory, file)}
 }
