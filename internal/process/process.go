@@ -8,7 +8,9 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"math"
 	"slices"
+	"time"
 
 	"github.com/go-logr/logr"
 	"github.com/prometheus/client_golang/prometheus"
@@ -47,6 +49,7 @@ func Run(ctx context.Context, commandLine interface{ Logger(io.Writer) *slog.Log
 func Arguments(args []string) []string {
 	switch {
 	case len(args) == 0:
+		return args
 	case args[0] == "version":
 		return []string{"--version"}
 	case args[0] == "help":
@@ -82,27 +85,49 @@ func (c Controller) Run(
 	logger := logr.FromSlogHandler(c.Status.Log.Handler())
 	ctrl.SetLogger(logger)
 	klog.SetLogger(logger)
-	o := c.Manager
-	o.Scheme, o.Logger, o.Metrics = runtime.NewScheme(), logger, server.Options{BindAddress: "0"}
-	for _, add := range c.Types {
-		if err := add(o.Scheme); err != nil {
-			return err
-		}
+
+	o, err := c.managerOptions(logger)
+	if err != nil {
+		return err
 	}
-	o.LeaderElection, o.LeaderElectionReleaseOnCancel = true, true
-	o.LeaseDuration, o.RenewDeadline, o.RetryPeriod = &c.Election.LeaseDuration, &c.Election.RenewDeadline, &c.Election.RetryPeriod
 	m, err := manager.New(cfg, o)
 	if err != nil {
 		return err
 	}
-	c.Status.Manager, c.Status.Registry = m, prometheus.NewRegistry()
+
+	c.Status.Manager = m
+	c.Status.Registry = prometheus.NewRegistry()
 	served, err := c.Status.Serve(ctx, cancel)
 	if err != nil {
 		return err
 	}
-	if err = setup(ctx, m, c.Status.Registry); err == nil {
+
+	err = setup(ctx, m, c.Status.Registry)
+	if err == nil {
 		err = m.Start(ctx)
 	}
 	cancel()
 	return errors.Join(err, <-served)
+}
+
+// managerOptions returns the controller's own options together with the common ones.
+func (c Controller) managerOptions(logger logr.Logger) (manager.Options, error) {
+	o := c.Manager
+	o.Logger = logger
+	o.Metrics = server.Options{BindAddress: "0"}
+	o.Scheme = runtime.NewScheme()
+	for _, add := range c.Types {
+		if err := add(o.Scheme); err != nil {
+			return o, err
+		}
+	}
+
+	o.LeaderElection = true
+	o.LeaderElectionReleaseOnCancel = true
+	o.RenewDeadline = &c.Election.RenewDeadline
+	o.RetryPeriod = &c.Election.RetryPeriod
+	// A Lease has whole seconds. client-go would round down, so that another replica could lead before the leader has stopped.
+	seconds := math.Ceil(c.Election.LeaseDuration.Seconds())
+	o.LeaseDuration = new(time.Duration(seconds) * time.Second)
+	return o, nil
 }
