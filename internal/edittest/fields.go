@@ -14,14 +14,20 @@ func fieldEdits(setup Setup, index int, random *rand.Rand) (edits []Edit) {
 		add := func(operation Operation, value any) {
 			edited := object
 			edited.Fields, _ = n.with(value).(map[string]any)
-			edits = append(edits, Edit{operation, object, n.path, n.field, n.value, value, []Setup{setup.replacing(index, edited)}})
+			edits = append(edits, Edit{
+				Operation: operation, Object: object, Path: n.path, Field: n.field, Old: n.value, New: value,
+				Steps: []Setup{setup.replacing(index, edited)},
+			})
 		}
+
 		add(Remove, nil)
 		if labels, isMap := n.value.(map[string]any); isMap && n.hasFreeKeys() {
 			for _, key := range slices.Sorted(maps.Keys(labels)) {
-				add(MisspellKey, withKey(withKey(labels, key, nil), misspelledWord(key, random), labels[key]))
+				otherLabels := withKey(labels, key, nil)
+				add(MisspellKey, withKey(otherLabels, misspelledWord(key, random), labels[key]))
 			}
 		}
+
 		if !n.isScalar() {
 			continue
 		}

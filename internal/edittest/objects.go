@@ -10,12 +10,14 @@ const restoreOrders = 6
 
 // objectEdits returns the edits of a whole object. A new name sorts before the old one or after it, because names often break ties.
 func objectEdits(setup Setup, index int) []Edit {
-	object, without := setup[index], setup.replacing(index)
+	object := setup[index]
+	without := setup.replacing(index)
 	edits := []Edit{{Operation: Recreate, Object: object, Steps: []Setup{without, setup}}}
 	for _, name := range []string{"0-" + object.Name, object.Name + "-new"} {
 		twin := object
 		twin.Name = name
-		both, renamed := setup.replacing(index, object, twin), setup.replacing(index, twin)
+		both := setup.replacing(index, object, twin)
+		renamed := setup.replacing(index, twin)
 		edits = append(edits,
 			Edit{Operation: Copy, Object: object, New: name, Steps: []Setup{both}},
 			Edit{Operation: Rename, Object: object, Path: "in two steps", New: name, Steps: []Setup{both, renamed}},

@@ -32,6 +32,7 @@ func missingFields(isScalar map[string]bool, at string, schema reflect.Type) (mi
 	case schema.Kind() != reflect.Struct:
 		return nil
 	}
+
 	for field := range schema.Fields() {
 		name, options, _ := strings.Cut(cmp.Or(field.Tag.Get("json"), field.Tag.Get("yaml")), ",")
 		_, isSet := isScalar[join(at, name)]
@@ -39,6 +40,7 @@ func missingFields(isScalar map[string]bool, at string, schema reflect.Type) (mi
 		case options == "inline":
 			missing = append(missing, missingFields(isScalar, at, field.Type)...)
 		case name == "" || name == "-":
+			continue
 		case isSet:
 			missing = append(missing, missingFields(isScalar, join(at, name), field.Type)...)
 		default:

@@ -17,7 +17,8 @@ type node struct {
 
 // nodesOf returns all values of an object, each before those that it contains.
 func nodesOf(o Object) []node {
-	return node{value: o.Fields, with: func(fields any) any { return fields }}.descendants()
+	root := node{value: o.Fields, with: func(fields any) any { return fields }}
+	return root.descendants()
 }
 
 func (n node) descendants() (all []node) {

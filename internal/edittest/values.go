@@ -45,7 +45,8 @@ func misspelledWord(text string, random *rand.Rand) string {
 		if !isLetter(text[i]) || !isLetter(text[i+1]) || text[i] == text[i+1] {
 			continue
 		}
-		before, first, second, after := text[:i], text[i:i+1], text[i+1:i+2], text[i+2:]
+		before, after := text[:i], text[i+2:]
+		first, second := text[i:i+1], text[i+1:i+2]
 		typos = append(typos, before+second+first+after, before+first+after, before+first+first+second+after)
 	}
 	if len(typos) == 0 {
