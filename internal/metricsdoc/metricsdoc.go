@@ -26,7 +26,8 @@ func (r recorder) MustRegister(all ...prometheus.Collector) {
 		close(descs)
 		for desc := range descs {
 			if m := description.FindStringSubmatch(desc.String()); m != nil {
-				r.labels[m[1]] = Words(m[2])
+				name, labelList := m[1], m[2]
+				r.labels[name] = Words(labelList)
 			}
 		}
 	}
@@ -67,8 +68,11 @@ func Section(t testing.TB, page, heading string) string {
 // Explained returns the labels and the type of each metric in the Markdown tables of a text.
 func Explained(text string) (labels map[string][]string, types map[string]string) {
 	labels, types = map[string][]string{}, map[string]string{}
-	for _, row := range regexp.MustCompile("(?m)^\\| `(spokedns_\\w+)` \\| (\\w+) \\|([^|]*)\\|").FindAllStringSubmatch(text, -1) {
-		labels[row[1]], types[row[1]] = Words(row[3]), row[2]
+	tableRow := regexp.MustCompile("(?m)^\\| `(spokedns_\\w+)` \\| (\\w+) \\|([^|]*)\\|")
+	for _, row := range tableRow.FindAllStringSubmatch(text, -1) {
+		name, metricType, labelList := row[1], row[2], row[3]
+		labels[name] = Words(labelList)
+		types[name] = metricType
 	}
 	return labels, types
 }
