@@ -9,10 +9,12 @@ import (
 
 // Nearest returns the known word that is most similar to word, or "" if none is similar.
 func Nearest(word string, known []string) string {
-	nearest, maxEdits := "", len(word)/3+1
+	nearest := ""
+	maxEdits := len(word)/3 + 1
 	for _, k := range known {
 		if edits := Edits(strings.ToLower(word), strings.ToLower(k)); edits <= maxEdits {
-			nearest, maxEdits = k, edits-1
+			nearest = k
+			maxEdits = edits - 1
 		}
 	}
 	return nearest
@@ -50,10 +52,28 @@ func Edits(a, b string) int {
 // IsTypo reports whether a name is very probably meant to be another one: it differs in case, by one letter, or in the order of two
 // letters. Names that differ in a number or in a suffix such as "-b" are usually intended.
 func IsTypo(name, known string) bool {
-	a, b := withoutNumber(strings.ToLower(name)), withoutNumber(strings.ToLower(known))
-	sorted := func(s string) string { return string(slices.Sorted(slices.Values([]byte(s)))) }
+	if name == known {
+		return false
+	}
+	if strings.EqualFold(name, known) {
+		return true
+	}
+
+	const minLength = 4
+	a := withoutNumber(strings.ToLower(name))
+	b := withoutNumber(strings.ToLower(known))
+	if len(b) < minLength {
+		return false
+	}
 	edits := Edits(a, b)
-	return name != known && (strings.EqualFold(name, known) || len(b) > 3 && (edits == 1 || edits == 2 && sorted(a) == sorted(b)))
+	isSwapped := edits == 2 && sortLetters(a) == sortLetters(b)
+	return edits == 1 || isSwapped
+}
+
+func sortLetters(word string) string {
+	letters := []byte(word)
+	slices.Sort(letters)
+	return string(letters)
 }
 
 var numberSuffix = regexp.MustCompile(`(-?\d+|-\w)$`)
