@@ -42,11 +42,16 @@ func format(text string) (what, remedy string) {
 			return f.what, f.remedy
 		}
 	}
-	switch letters := strings.ReplaceAll(start, "\x00", ""); {
+
+	letters := strings.ReplaceAll(start, "\x00", "")
+	hasManyZeros := len(letters) > 0 && 3*len(letters) <= 2*len(start)
+	switch {
 	case strings.ContainsFunc(letters, isControl):
-	case len(letters) > 0 && 3*len(letters) <= 2*len(start) && !strings.Contains(start, "\x00\x00\x00\x00"):
+		return "binary data", export
+	case hasManyZeros && !strings.Contains(start, "\x00\x00\x00\x00"):
 		return "text in UTF-32, or in UTF-16 without a byte-order mark", "convert it to UTF-8"
 	case len(letters) < len(start):
+		return "binary data", export
 	case markup.MatchString(start):
 		return "HTML or XML", export
 	case bindConfig.MatchString(start):
@@ -54,7 +59,6 @@ func format(text string) (what, remedy string) {
 	default:
 		return "", ""
 	}
-	return "binary data", export
 }
 
 var (

@@ -15,10 +15,11 @@ func Joined(rr dns.RR) string {
 	if !ok || len(txt.Txt) < 2 {
 		return ""
 	}
-	name, last := strings.TrimSuffix(dns.CanonicalName(txt.Hdr.Name), "."), len(txt.Txt)-1
-	short := func(s string) bool { return len(escape.ReplaceAllString(s, ".")) < 255 }
-	same := txt.Txt[last] != "" && !slices.ContainsFunc(txt.Txt[:last], short)
-	if same || strings.Contains(name, "._domainkey.") || joinedByReaders.MatchString(strings.Join(txt.Txt, "")) {
+	name := strings.TrimSuffix(dns.CanonicalName(txt.Hdr.Name), ".")
+	last := len(txt.Txt) - 1
+	isShort := func(s string) bool { return len(escape.ReplaceAllString(s, ".")) < 255 }
+	staysTheSame := txt.Txt[last] != "" && !slices.ContainsFunc(txt.Txt[:last], isShort)
+	if staysTheSame || strings.Contains(name, "._domainkey.") || joinedByReaders.MatchString(strings.Join(txt.Txt, "")) {
 		return ""
 	}
 	return name + " TXT: the strings of a record are joined into one, because objects and exports cannot keep them apart. That breaks " +

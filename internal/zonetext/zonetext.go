@@ -13,7 +13,8 @@ import (
 // CheckYAML returns an error if a file is a YAML mapping, like the zones of octoDNS.
 func CheckYAML(name, text string) error {
 	var fields map[string]any
-	if isYAML := yaml.Unmarshal([]byte(text), &fields) == nil && len(fields) > 0; !isYAML {
+	isYAML := yaml.Unmarshal([]byte(text), &fields) == nil && len(fields) > 0
+	if !isYAML {
 		return nil
 	}
 	return fmt.Errorf("%s is YAML, not a zone file: must have the format of BIND's zone files. Tools such as octoDNS can write it", name)
@@ -22,7 +23,8 @@ func CheckYAML(name, text string) error {
 // HostAsAddress describes the mistake if the invalid value of an A or AAAA record is a host name. It returns "" otherwise.
 func HostAsAddress(recordType uint16, value string) string {
 	isHost := strings.ContainsFunc(value, unicode.IsLetter) && !strings.ContainsAny(value, ": /")
-	if !isHost || recordType != dns.TypeA && recordType != dns.TypeAAAA {
+	needsAddress := recordType == dns.TypeA || recordType == dns.TypeAAAA
+	if !isHost || !needsAddress {
 		return ""
 	}
 	return fmt.Sprintf("is a host name: an %s record has an address, and a CNAME record a host name", dns.Type(recordType))
