@@ -45,7 +45,8 @@ type commandLine struct {
 // parse reads flags and environment variables. It returns nil if it has printed the help or the version.
 func parse(args []string, stdout, stderr io.Writer) (*commandLine, error) {
 	c := &commandLine{}
-	p, err := program.Flags{Name: "ipcontroller", About: about, Version: program.Version(version), Stdout: stdout, Stderr: stderr}.Parser(c)
+	flags := program.Flags{Name: "ipcontroller", About: about, Version: program.Version(version), Stdout: stdout, Stderr: stderr}
+	p, err := flags.Parser(c)
 	if err != nil {
 		return nil, err
 	}

@@ -56,6 +56,7 @@ func newController(c *commandLine, cluster *rest.Config, log *slog.Logger) (*con
 	if err != nil {
 		return nil, err
 	}
+
 	plans, err := c.Detect.Plans(objects{core})
 	if err != nil {
 		return nil, err
@@ -64,6 +65,7 @@ func newController(c *commandLine, cluster *rest.Config, log *slog.Logger) (*con
 	if err != nil {
 		return nil, err
 	}
+
 	p := &controller{
 		settings: c, log: log, reader: reader,
 		configMaps: core.ConfigMaps(c.Namespace),
@@ -96,14 +98,16 @@ func (p *controller) run(ctx context.Context) error {
 		return fmt.Errorf("listen: %w", err)
 	}
 	p.log.Info("listening", "address", listener.Addr().String())
+
 	server := httpserver.New(p.handler(), p.log)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var all sync.WaitGroup
-	var served error
+	var serveErr error
 	all.Go(func() {
-		if served = server.Serve(listener); errors.Is(served, http.ErrServerClosed) {
-			served = nil
+		serveErr = server.Serve(listener)
+		if errors.Is(serveErr, http.ErrServerClosed) {
+			serveErr = nil
 		}
 		cancel()
 	})
@@ -111,11 +115,12 @@ func (p *controller) run(ctx context.Context) error {
 	all.Go(func() { p.events.run(ctx) })
 	all.Go(func() { p.follow(ctx) })
 	all.Go(func() { p.records.follow(ctx, p.reader.Snapshot) })
+
 	p.election.Run(ctx)
 	cancel()
 	server.Close()
 	all.Wait()
-	return served
+	return serveErr
 }
 
 func (p *controller) leading() bool { return p.epoch.Load() > 0 }

@@ -66,17 +66,21 @@ func (e *events) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case event := <-e.queue:
-			limited, cancel := context.WithTimeout(ctx, eventTimeout)
-			if cm, err := e.configMaps.Get(limited, e.settings.ConfigMap, metav1.GetOptions{}); err == nil {
-				event.Regarding.UID = cm.UID // `kubectl describe` finds Events by UID
-			}
-			_, err := e.client.Create(limited, event, metav1.CreateOptions{})
-			cancel()
-			e.metrics.events.WithLabelValues(event.Reason, result(err)).Inc()
-			if err != nil {
-				e.log.Warn("cannot write an Event", "reason", event.Reason, "error", err)
-			}
+			e.send(ctx, event)
 		}
+	}
+}
+
+func (e *events) send(ctx context.Context, event *eventsv1.Event) {
+	limited, cancel := context.WithTimeout(ctx, eventTimeout)
+	if cm, err := e.configMaps.Get(limited, e.settings.ConfigMap, metav1.GetOptions{}); err == nil {
+		event.Regarding.UID = cm.UID // `kubectl describe` finds Events by UID
+	}
+	_, err := e.client.Create(limited, event, metav1.CreateOptions{})
+	cancel()
+	e.metrics.events.WithLabelValues(event.Reason, result(err)).Inc()
+	if err != nil {
+		e.log.Warn("cannot write an Event", "reason", event.Reason, "error", err)
 	}
 }
 
@@ -97,6 +101,7 @@ func (e *events) report(r detect.Report) {
 	if e == nil || !r.Round {
 		return
 	}
+
 	e.mu.Lock()
 	e.lost[r.Family]++
 	if confirmed(r) {
@@ -104,13 +109,15 @@ func (e *events) report(r detect.Report) {
 	}
 	lost := e.lost[r.Family]
 	e.mu.Unlock()
+
 	if lost >= lostAfter {
 		note := fmt.Sprintf("%s: %s; the address stays %s", r.Family, reasonOf(r), address(r))
 		e.emit(corev1.EventTypeWarning, "QuorumLost", fmt.Sprint(r.Family, r.Status), note)
 	}
 	if r.Status == detect.Verified {
 		for _, a := range r.Answers {
-			if name := a.Source.Name; slices.Contains(r.Dissenters, a.Source) {
+			if slices.Contains(r.Dissenters, a.Source) {
+				name := a.Source.Name
 				e.emit(corev1.EventTypeWarning, "SourceDisagrees", name, fmt.Sprintf("%s says %s, but %s", name, a.Addr, r.Reason))
 			}
 		}
@@ -139,6 +146,7 @@ func (e *events) emit(kind, reason, subject, note string) {
 		return
 	}
 	e.sent[key] = now
+
 	note = secret.Clipped(note, maxNote)
 	event := &eventsv1.Event{
 		ObjectMeta:          metav1.ObjectMeta{GenerateName: e.settings.ConfigMap + "-", Namespace: e.settings.Namespace},

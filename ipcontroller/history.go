@@ -64,7 +64,8 @@ func reference(status wanip.Status, votes wanip.Votes, published netip.Addr) net
 		if providers[s.Addr] == nil {
 			providers[s.Addr] = map[string]bool{}
 		}
-		if providers[s.Addr][s.Operator] = true; s.Addr.IsValid() && len(providers[s.Addr]) >= votes.Agree {
+		providers[s.Addr][s.Operator] = true
+		if s.Addr.IsValid() && len(providers[s.Addr]) >= votes.Agree {
 			return s.Addr
 		}
 	}
@@ -93,15 +94,26 @@ func (h *history) addFinding(family wanip.Family, f wanip.Finding) {
 func (h *history) addMark(family wanip.Family, name string, at time.Time, mark page.Mark) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	key, cell := sourceName{family, name}, at.Unix()/int64(cellTime/time.Second)
+	key := sourceName{family, name}
+	cell := cellOf(at)
 	if h.marks[key] == nil {
 		h.marks[key] = map[int64]page.Mark{}
 	}
-	old := h.marks[key][cell]
-	if old == "" || mark == page.Bad || mark == page.Other && old == page.Good {
+	if replacesMark(mark, h.marks[key][cell]) {
 		h.marks[key][cell] = mark
 	}
 	maps.DeleteFunc(h.marks[key], func(c int64, _ page.Mark) bool { return c <= cell-cells })
+}
+
+// cellOf returns the number of the cell that contains a time.
+func cellOf(at time.Time) int64 { return at.Unix() / int64(cellTime/time.Second) }
+
+// replacesMark reports whether a cell shows a new result instead of the old one.
+func replacesMark(mark, old page.Mark) bool {
+	if old == "" || mark == page.Bad {
+		return true
+	}
+	return mark == page.Other && old == page.Good
 }
 
 // day returns the results of a source in the last day, oldest first.
@@ -109,9 +121,9 @@ func (h *history) day(family wanip.Family, name string, now time.Time) []page.Ma
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	out := make([]page.Mark, cells)
-	last := now.Unix() / int64(cellTime/time.Second)
+	first := cellOf(now) - cells + 1
 	for i := range out {
-		out[i] = h.marks[sourceName{family, name}][last-cells+1+int64(i)]
+		out[i] = h.marks[sourceName{family, name}][first+int64(i)]
 	}
 	return out
 }
@@ -142,7 +154,8 @@ func (h *history) newProblem(r detect.Report) string {
 
 // confirmed reports whether enough sources agreed in a round.
 func confirmed(r detect.Report) bool {
-	return r.Status == detect.Verified || r.Status == detect.Fixed || r.Status == detect.Holding && r.Agreed >= r.Need
+	awaitsNextRound := r.Status == detect.Holding && r.Agreed >= r.Need
+	return r.Status == detect.Verified || r.Status == detect.Fixed || awaitsNextRound
 }
 
 // reasonOf returns the reason for a round's result, with up to three different errors of its sources.

@@ -30,16 +30,19 @@ func (p *controller) lead(ctx context.Context, epoch int64) error {
 	writer := wanip.NewWriter(wanip.WriterConfig{
 		ConfigMaps: p.configMaps, Name: p.settings.ConfigMap, Leader: self, Families: families, Logger: p.log,
 	})
+
 	p.epoch.Store(epoch + 1)
 	defer p.epoch.Store(0)
 	previous, err := p.claim(ctx, writer)
 	if err != nil {
 		return err
 	}
+
 	ctx, cancel := context.WithCancel(ctx)
 	var all sync.WaitGroup
 	defer all.Wait()
 	defer cancel()
+
 	reports := make(chan wanip.Report, maxPending)
 	handle := func(r detect.Report) {
 		p.handleReport(r)
@@ -51,6 +54,7 @@ func (p *controller) lead(ctx context.Context, epoch int64) error {
 		case <-ctx.Done():
 		}
 	}
+
 	inherited := previous.Holder != self.Holder || previous.Node != self.Node
 	for _, d := range p.detectors {
 		start := detect.Start{Addr: previous.Of(d.Family()).Addr, Inherited: inherited}
@@ -63,7 +67,7 @@ func (p *controller) lead(ctx context.Context, epoch int64) error {
 func (p *controller) claim(ctx context.Context, writer *wanip.Writer) (wanip.State, error) {
 	for retry := firstRetry; ; retry = min(2*retry, lastRetry) {
 		previous, err := writer.Claim(ctx)
-		if final(ctx, err) || err == nil {
+		if isFinal(ctx, err) || err == nil {
 			return previous, err
 		}
 		p.metrics.writes.WithLabelValues(result(err)).Inc()
@@ -72,8 +76,8 @@ func (p *controller) claim(ctx context.Context, writer *wanip.Writer) (wanip.Sta
 	}
 }
 
-// final reports whether an error makes further attempts useless.
-func final(ctx context.Context, err error) bool {
+// isFinal reports whether an error makes further attempts useless.
+func isFinal(ctx context.Context, err error) bool {
 	var fenced *wanip.FencedError
 	return err != nil && (ctx.Err() != nil || errors.As(err, &fenced))
 }
@@ -94,10 +98,15 @@ func (p *controller) write(ctx context.Context, writer *wanip.Writer, reports <-
 		case r := <-reports:
 			received = append(received, r)
 		case now := <-check.C:
-			if now.Before(notBefore) || lastErr == nil && p.reader.Snapshot(now).Problem == "" {
+			if now.Before(notBefore) {
+				continue
+			}
+			isUpToDate := lastErr == nil && p.reader.Snapshot(now).Problem == ""
+			if isUpToDate {
 				continue
 			}
 		}
+
 		var changes []wanip.Change
 		changes, lastErr = writer.Write(ctx, received...)
 		p.metrics.writes.WithLabelValues(result(lastErr)).Inc()
@@ -105,14 +114,17 @@ func (p *controller) write(ctx context.Context, writer *wanip.Writer, reports <-
 			p.metrics.changes.WithLabelValues(c.Family.String()).Inc()
 			p.events.addressChanged(c, writer.State())
 		}
+
 		switch {
-		case final(ctx, lastErr):
+		case isFinal(ctx, lastErr):
 			return lastErr
 		case lastErr == nil:
-			notBefore, retry = time.Time{}, firstRetry
+			notBefore = time.Time{}
+			retry = firstRetry
 		default:
 			p.log.Warn("writing the WAN address", "error", lastErr)
-			notBefore, retry = time.Now().Add(retry), min(2*retry, lastRetry)
+			notBefore = time.Now().Add(retry)
+			retry = min(2*retry, lastRetry)
 		}
 	}
 }

@@ -33,6 +33,7 @@ func newMetrics(r prometheus.Registerer) *metrics {
 		return prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: name, Help: help,
 			Buckets: []float64{.005, .01, .025, .05, .1, .25, .5, 1, 2, 3}}, labels)
 	}
+
 	m := &metrics{
 		duration: histogram("spokedns_wan_ip_discovery_duration_seconds", "Time of a round of detection.", "family"),
 		lookup:   histogram("spokedns_wan_ip_lookup_duration_seconds", "Response time of a source.", "family", "source"),
@@ -47,6 +48,7 @@ func newMetrics(r prometheus.Registerer) *metrics {
 			"method", "endpoint", "status"),
 		responseTime: histogram("spokedns_endpoint_request_duration_seconds", "Time to answer a request over HTTP.", "method", "endpoint"),
 	}
+
 	info := prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "spokedns_build_info", Help: "Always 1."}, []string{"version"})
 	info.WithLabelValues(program.Version(version)).Set(1)
 	r.MustRegister(m.duration, m.lookup, m.failures, m.rounds, m.changes, m.writes, m.events, m.requests, m.responseTime, info,
@@ -98,13 +100,16 @@ func (g gauges) Collect(out chan<- prometheus.Metric) {
 		description := prometheus.NewDesc(name, help, labels, nil)
 		out <- prometheus.MustNewConstMetric(description, prometheus.GaugeValue, value, labelValues...)
 	}
+
 	now := time.Now()
 	snapshot := g.reader.Snapshot(now)
 	gauge(boolValue(g.leading()), "spokedns_wan_ip_leader", "1 while this replica leads.", nil)
 	gauge(boolValue(snapshot.State.BehindCGNAT), "spokedns_wan_ip_behind_cgnat",
 		"1 while the router's address is not the one the Internet sees.", nil)
+
 	for _, family := range wanip.Families() {
-		f, r := family.String(), snapshot.Of(family)
+		f := family.String()
+		r := snapshot.Of(family)
 		if r.Kind == wanip.Absent {
 			continue
 		}
@@ -121,14 +126,15 @@ func (g gauges) Collect(out chan<- prometheus.Metric) {
 			}
 		}
 	}
+
 	if !g.leading() {
 		return
 	}
 	for _, d := range g.detectors {
 		for _, s := range d.States() {
 			if !s.Last.At.IsZero() {
-				ok := s.Failed == 0 && !s.Differs && s.Suspended.IsZero()
-				gauge(boolValue(ok), "spokedns_wan_ip_source_healthy", "1 while a source answers, and as the others do; the leader knows.",
+				isHealthy := s.Failed == 0 && !s.Differs && s.Suspended.IsZero()
+				gauge(boolValue(isHealthy), "spokedns_wan_ip_source_healthy", "1 while a source answers, and as the others do; the leader knows.",
 					[]string{"family", "source"}, d.Family().String(), s.Source.Name)
 			}
 		}

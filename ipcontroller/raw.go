@@ -60,10 +60,18 @@ type rawRecord struct {
 func (p *controller) raw(w http.ResponseWriter, _ *http.Request) {
 	now := time.Now()
 	snapshot := p.reader.Snapshot(now)
-	out := rawState{WAN: rawOf(snapshot, wanip.IPv4, now), IPv6: rawOf(snapshot, wanip.IPv6, now),
-		Leader: snapshot.State.Holder, Problem: snapshot.Problem, Record: rawRecordsOf(p.records.known())}
+	out := rawState{
+		WAN:     rawOf(snapshot, wanip.IPv4, now),
+		IPv6:    rawOf(snapshot, wanip.IPv6, now),
+		Leader:  snapshot.State.Holder,
+		Problem: snapshot.Problem,
+		Record:  rawRecordsOf(p.records.known()),
+	}
 	for _, f := range []rawFamily{out.WAN, out.IPv6} {
-		if f.At != nil && (out.PollDate == nil || f.At.After(*out.PollDate)) {
+		if f.At == nil {
+			continue
+		}
+		if out.PollDate == nil || f.At.After(*out.PollDate) {
 			out.PollDate = f.At
 		}
 	}
@@ -75,24 +83,25 @@ func rawOf(s wanip.Snapshot, family wanip.Family, now time.Time) rawFamily {
 	reading := s.Of(family)
 	out := rawFamily{Usable: reading.Kind == wanip.Known, Status: string(s.State.Of(family).Status), Problem: reading.Why}
 	if out.Usable {
-		out.IP, out.At = new(reading.Addr.String()), new(reading.At.UTC())
+		out.IP = new(reading.Addr.String())
+		out.At = new(reading.At.UTC())
 		out.Age = new(math.Round(now.Sub(reading.At).Seconds()*10) / 10)
 	}
 	return out
 }
 
 func rawRecordsOf(records []page.Record) (out rawRecords) {
-	marks := map[page.Mark]*bool{page.Good: new(true), page.Other: new(false)}
+	inSync := map[page.Mark]*bool{page.Good: new(true), page.Other: new(false)}
 	for i, r := range records {
 		addrs := append([]netip.Addr{}, r.Addrs...) // [] in JSON if there are none, not null
-		out.Names = append(out.Names, rawRecord{Name: r.Name, Server: r.Server, InSync: marks[r.Mark], Addrs: addrs, Problem: r.Why})
+		out.Names = append(out.Names, rawRecord{Name: r.Name, Server: r.Server, InSync: inSync[r.Mark], Addrs: addrs, Problem: r.Why})
 		if i == 0 {
 			ipv4 := slices.DeleteFunc(slices.Clone(addrs), netip.Addr.Is6)
 			out.Data = &rawRRset{Name: r.Name, Type: "A", TTL: int(r.TTL.Seconds()), Values: ipv4}
 		}
 	}
 	if len(records) > 0 {
-		out.InSync = marks[page.Worst(records)]
+		out.InSync = inSync[page.Worst(records)]
 	}
 	return out
 }

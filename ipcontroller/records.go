@@ -43,6 +43,7 @@ func (f recordFlags) queries() (out []page.Record, err error) {
 			errs = append(errs, fmt.Errorf("--name-servers: %q: must be an address, such as 192.0.2.53 or 192.0.2.53:5353", s))
 		}
 	}
+
 	if len(f.Names) > 0 && len(servers) == 0 {
 		own, err := dns.ClientConfigFromFile("/etc/resolv.conf")
 		if err != nil {
@@ -52,6 +53,7 @@ func (f recordFlags) queries() (out []page.Record, err error) {
 			servers = append(servers, net.JoinHostPort(s, own.Port))
 		}
 	}
+
 	for _, name := range f.Names {
 		name = strings.ToLower(strings.TrimSuffix(name, "."))
 		if len(validation.IsDNS1123Subdomain(name)) > 0 {
@@ -110,32 +112,40 @@ type lookup struct {
 // page.Other if not. The mark is empty if a query failed or an address of the site is unknown, unless the answer for the other
 // family is certainly wrong.
 func compare(r page.Record, responses map[wanip.Family]lookup, site wanip.Snapshot) page.Record {
-	wrong, right, unknown := false, false, false
+	var wrong, right, unknown bool
 	for _, family := range wanip.Families() {
-		response, expected := responses[family], site.Of(family)
+		response := responses[family]
+		expected := site.Of(family)
 		r.Addrs = append(r.Addrs, response.addrs...)
-		if len(response.addrs) > 0 && (r.TTL == 0 || response.ttl < r.TTL) {
+		hasLowestTTL := r.TTL == 0 || response.ttl < r.TTL
+		if len(response.addrs) > 0 && hasLowestTTL {
 			r.TTL = response.ttl
 		}
 		switch {
 		case expected.Kind == wanip.Absent:
+			continue
 		case response.err != nil:
-			unknown, r.Why = true, response.err.Error()
+			unknown = true
+			r.Why = response.err.Error()
 		case expected.Kind == wanip.Unknown:
-			unknown, r.Why = true, expected.Why
+			unknown = true
+			r.Why = expected.Why
 		case slices.ContainsFunc(response.addrs, func(a netip.Addr) bool { return a != expected.Addr }):
 			wrong = true
 		case len(response.addrs) > 0:
 			right = true
 		}
 	}
+
 	switch {
 	case unknown && !wrong:
 		r.Mark = ""
 	case right && !wrong:
-		r.Mark, r.Why = page.Good, ""
+		r.Mark = page.Good
+		r.Why = ""
 	default:
-		r.Mark, r.Why = page.Other, ""
+		r.Mark = page.Other
+		r.Why = ""
 	}
 	return r
 }
@@ -145,7 +155,11 @@ const queryTimeout = 3 * time.Second
 
 // lookUp queries a name server for the addresses of a name. It retries over TCP if the response is truncated.
 func lookUp(ctx context.Context, server, name string, family wanip.Family) (r lookup) {
-	query := new(dns.Msg).SetQuestion(dns.Fqdn(name), map[wanip.Family]uint16{wanip.IPv4: dns.TypeA, wanip.IPv6: dns.TypeAAAA}[family])
+	recordType := dns.TypeA
+	if family == wanip.IPv6 {
+		recordType = dns.TypeAAAA
+	}
+	query := new(dns.Msg).SetQuestion(dns.Fqdn(name), recordType)
 	client := dns.Client{Timeout: queryTimeout}
 	response, _, err := client.ExchangeContext(ctx, query, server)
 	if err == nil && response.Truncated {
@@ -155,6 +169,7 @@ func lookUp(ctx context.Context, server, name string, family wanip.Family) (r lo
 	if err != nil {
 		return lookup{err: err}
 	}
+
 	for _, rr := range response.Answer {
 		var ip net.IP
 		switch rr := rr.(type) {
@@ -172,10 +187,12 @@ func lookUp(ctx context.Context, server, name string, family wanip.Family) (r lo
 		r.addrs = append(r.addrs, addr)
 		r.ttl = time.Duration(rr.Header().Ttl) * time.Second
 	}
+
+	isNegativeAnswer := response.Authoritative && len(response.Answer) == 0
 	switch {
 	case response.Rcode != dns.RcodeSuccess && response.Rcode != dns.RcodeNameError:
 		r.err = fmt.Errorf("the name server responds with %s", dns.RcodeToString[response.Rcode])
-	case len(r.addrs) == 0 && !response.RecursionAvailable && (len(response.Answer) > 0 || !response.Authoritative):
+	case len(r.addrs) == 0 && !response.RecursionAvailable && !isNegativeAnswer:
 		r.err = errors.New("the name server refers to another one")
 	}
 	return r

@@ -42,17 +42,20 @@ func (p *controller) ready(w http.ResponseWriter, _ *http.Request) {
 // any number of time series.
 func (m *metrics) measured(next http.Handler, known func(path string) bool) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		method, endpoint, start := "other", "other", time.Now()
+		start := time.Now()
+		method, endpoint := "other", "other"
 		if r.Method == http.MethodGet || r.Method == http.MethodHead {
 			method = r.Method
 		}
 		if known(r.URL.Path) {
 			endpoint = r.URL.Path
 		}
+
 		w.Header().Set("Cache-Control", "no-store") // every response shows the current state
 		w.Header().Set("X-Content-Type-Options", "nosniff")
 		recorder := &statusRecorder{ResponseWriter: w, status: http.StatusOK}
 		next.ServeHTTP(recorder, r)
+
 		m.requests.WithLabelValues(method, endpoint, strconv.Itoa(recorder.status)).Inc()
 		m.responseTime.WithLabelValues(method, endpoint).Observe(time.Since(start).Seconds())
 	})

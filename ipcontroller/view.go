@@ -32,7 +32,8 @@ func (p *controller) view(now time.Time) page.View {
 		v.Notes = []string{"The router's address is not the one the Internet sees: the site is behind another NAT."}
 	}
 	for _, family := range wanip.Families() {
-		if f := s.State.Of(family); f.Managed() || s.Of(family).Kind == wanip.Known || v.Leading && p.detects(family) {
+		isDetectedHere := v.Leading && p.detects(family)
+		if s.State.Of(family).Managed() || s.Of(family).Kind == wanip.Known || isDetectedHere {
 			v.Families = append(v.Families, p.family(family, s, now))
 		}
 	}
@@ -46,7 +47,8 @@ func (p *controller) detects(family wanip.Family) bool {
 
 // family returns what the page shows of one address family.
 func (p *controller) family(family wanip.Family, s wanip.Snapshot, now time.Time) page.Family {
-	reading, f := s.Of(family), s.State.Of(family)
+	reading := s.Of(family)
+	f := s.State.Of(family)
 	out := page.Family{
 		Name: fmt.Sprintf("IPv%d", family), Believed: reading.Kind == wanip.Known, Why: reading.Why,
 		Status: string(f.Status), Confirmed: f.DetectedAt, Changed: f.ChangedAt, Agree: f.Votes.Agree, Asked: f.Votes.Asked,
@@ -54,7 +56,9 @@ func (p *controller) family(family wanip.Family, s wanip.Snapshot, now time.Time
 	}
 	switch {
 	case out.Believed:
-		out.Addr, out.Confirmed, out.Until = reading.Addr.String(), reading.At, reading.At.Add(wanip.StaleAfter)
+		out.Addr = reading.Addr.String()
+		out.Confirmed = reading.At
+		out.Until = reading.At.Add(wanip.StaleAfter)
 	case f.Addr.IsValid():
 		out.Addr = f.Addr.String()
 	}
@@ -81,17 +85,7 @@ func spans(s wanip.State, family wanip.Family, now time.Time) (out []page.Span) 
 // sources returns the latest result of each source: on the leader from its own lookups, on other replicas from the leader's last round.
 func (p *controller) sources(family wanip.Family, f wanip.Finding, now time.Time) (out []page.Source) {
 	if !p.leading() {
-		for _, s := range f.Votes.Sources {
-			source := page.Source{
-				Name: s.Name, Operator: s.Operator, Says: s.Error, Mark: markOf(s.Addr, f.Addr), RTT: s.RTT, At: f.VerifiedAt,
-				Cells: p.history.day(family, s.Name, now),
-			}
-			if s.Addr.IsValid() {
-				source.Says = s.Addr.String()
-			}
-			out = append(out, source)
-		}
-		return out
+		return p.leadersSources(family, f, now)
 	}
 	for _, d := range p.detectors {
 		if d.Family() != family {
@@ -106,12 +100,30 @@ func (p *controller) sources(family wanip.Family, f wanip.Finding, now time.Time
 			case s.Last.At.IsZero():
 				source.Says = "not asked yet"
 			case s.Last.Err != nil:
-				source.Says, source.Mark = s.Last.Err.Error(), page.Bad
+				source.Says = s.Last.Err.Error()
+				source.Mark = page.Bad
 			default:
-				source.Says, source.Mark, source.RTT = s.Last.Addr.String(), markOf(s.Last.Addr, f.Addr), s.Last.RTT
+				source.Says = s.Last.Addr.String()
+				source.Mark = markOf(s.Last.Addr, f.Addr)
+				source.RTT = s.Last.RTT
 			}
 			out = append(out, source)
 		}
+	}
+	return out
+}
+
+// leadersSources returns the results of the leader's last round.
+func (p *controller) leadersSources(family wanip.Family, f wanip.Finding, now time.Time) (out []page.Source) {
+	for _, s := range f.Votes.Sources {
+		source := page.Source{
+			Name: s.Name, Operator: s.Operator, Says: s.Error, Mark: markOf(s.Addr, f.Addr), RTT: s.RTT, At: f.VerifiedAt,
+			Cells: p.history.day(family, s.Name, now),
+		}
+		if s.Addr.IsValid() {
+			source.Says = s.Addr.String()
+		}
+		out = append(out, source)
 	}
 	return out
 }
