@@ -52,52 +52,57 @@ type Decision struct {
 // Addr is the previous address unless another one is verified, so a decision never removes an address.
 func Agree(answers []Answer, previous netip.Addr, rules Rules) Decision {
 	d := Decision{Status: Holding, Addr: previous, Need: rules.Need}
-	named := map[string][]netip.Addr{} // the distinct addresses that each provider has reported
+	reported := map[string][]netip.Addr{} // the distinct addresses that each provider has reported
 	asked := map[string]bool{}
 	for _, a := range answers {
 		if a.Source.Via == ViaRouter {
 			continue
 		}
 		asked[a.Source.Operator] = true
-		if vote(a, rules.Family) && !slices.Contains(named[a.Source.Operator], a.Addr) {
-			named[a.Source.Operator] = append(named[a.Source.Operator], a.Addr)
+		if hasValidAddress(a, rules.Family) && !slices.Contains(reported[a.Source.Operator], a.Addr) {
+			reported[a.Source.Operator] = append(reported[a.Source.Operator], a.Addr)
 		}
 	}
 	d.Asked = len(asked)
-	tallies := count(named)
+
+	tallies := count(reported)
 	var lead, other tally // the leading address, and the most reported other address
 	for i, t := range tallies {
 		if i == 0 {
 			lead = t
-		} else if t.named > other.named {
+		} else if t.reported > other.reported {
 			other = t
 		}
 	}
 	d.Agreed = lead.votes
-	d.sortSources(answers, named, rules.Family, lead.addr)
+	d.sortSources(answers, reported, rules.Family, lead.addr)
+
 	switch {
 	case len(tallies) == 0:
 		d.Reason = fmt.Sprintf("none of %d providers reported an address", d.Asked)
-	case other.named >= minDissenters:
+	case other.reported >= minDissenters:
 		d.Status = Ambiguous
-		d.Reason = fmt.Sprintf("%d of %d providers report %s, but %d report %s", lead.named, d.Asked, lead.addr, other.named, other.addr)
+		d.Reason = fmt.Sprintf("%d of %d providers report %s, but %d report %s",
+			lead.reported, d.Asked, lead.addr, other.reported, other.addr)
 	case lead.votes < rules.Need:
 		d.Reason = fmt.Sprintf("%d of %d providers agree on %s, and %d are needed", lead.votes, d.Asked, lead.addr, rules.Need)
 	default:
-		d.Status, d.Addr = Verified, lead.addr
+		d.Status = Verified
+		d.Addr = lead.addr
 		d.Reason = fmt.Sprintf("%d of %d providers agree on %s", lead.votes, d.Asked, lead.addr)
 	}
 	return d
 }
 
 // sortSources adds each source that can vote to Voters, Dissenters or Silent.
-func (d *Decision) sortSources(answers []Answer, named map[string][]netip.Addr, family Family, lead netip.Addr) {
+func (d *Decision) sortSources(answers []Answer, reported map[string][]netip.Addr, family Family, lead netip.Addr) {
 	for _, a := range answers {
 		switch {
 		case a.Source.Via == ViaRouter:
-		case !vote(a, family):
+			continue
+		case !hasValidAddress(a, family):
 			d.Silent = append(d.Silent, a.Source)
-		case a.Addr == lead && len(named[a.Source.Operator]) == 1:
+		case a.Addr == lead && len(reported[a.Source.Operator]) == 1:
 			d.Voters = append(d.Voters, a.Source)
 		default:
 			d.Dissenters = append(d.Dissenters, a.Source)
@@ -108,31 +113,33 @@ func (d *Decision) sortSources(answers []Answer, named map[string][]netip.Addr, 
 	}
 }
 
-// vote reports whether an answer has a valid address.
-func vote(a Answer, family Family) bool { return a.Err == nil && check(a.Addr, family) == nil }
+// hasValidAddress reports whether an answer has a valid address.
+func hasValidAddress(a Answer, family Family) bool {
+	return a.Err == nil && check(a.Addr, family) == nil
+}
 
 // tally counts the providers that report an address.
 type tally struct {
-	addr  netip.Addr
-	votes int // providers that reported only this address
-	named int // providers that reported this address, alone or among other addresses
+	addr     netip.Addr
+	votes    int // providers that reported only this address
+	reported int // providers that reported this address, alone or among other addresses
 }
 
 // count returns the reported addresses, the one with the most votes first.
-func count(named map[string][]netip.Addr) []tally {
-	by := map[netip.Addr]tally{}
-	for _, addrs := range named {
+func count(reported map[string][]netip.Addr) []tally {
+	byAddress := map[netip.Addr]tally{}
+	for _, addrs := range reported {
 		for _, a := range addrs {
-			t := by[a]
+			t := byAddress[a]
 			t.addr = a
-			t.named++
+			t.reported++
 			if len(addrs) == 1 {
 				t.votes++
 			}
-			by[a] = t
+			byAddress[a] = t
 		}
 	}
-	return slices.SortedFunc(maps.Values(by), func(a, b tally) int {
-		return cmp.Or(cmp.Compare(b.votes, a.votes), cmp.Compare(b.named, a.named), a.addr.Compare(b.addr))
+	return slices.SortedFunc(maps.Values(byAddress), func(a, b tally) int {
+		return cmp.Or(cmp.Compare(b.votes, a.votes), cmp.Compare(b.reported, a.reported), a.addr.Compare(b.addr))
 	})
 }

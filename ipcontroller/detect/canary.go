@@ -52,11 +52,13 @@ func (w *watch) sendCanary(ctx context.Context) {
 		w.confirm(w.routerAnswer)
 		return
 	}
+
 	s := w.pick(now)
 	if s == nil {
 		w.nextCanary = w.nextCanaryTime(now)
 		return
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
 	a := w.ask(ctx, s)
@@ -77,7 +79,8 @@ func (w *watch) sendCanary(ctx context.Context) {
 		w.budget.refund(now)
 		w.nextCanary = w.nextCanaryTime(a.At)
 	default:
-		if w.missed++; w.missed >= min(maxMissed, len(w.sources)) {
+		w.missed++
+		if w.missed >= min(maxMissed, len(w.sources)) {
 			w.missed = 0
 			w.roundNow()
 			return
@@ -100,27 +103,28 @@ func (w *watch) confirm(a Answer) {
 // pick returns the next source that is fit and whose provider has query budget left. If no source is fit, it chooses among all sources that
 // are not paused. It returns nil if no source can be queried now.
 func (w *watch) pick(now time.Time) *source {
-	for _, fit := range []func(*source) bool{
-		func(s *source) bool { return s.fit(now) },
-		func(s *source) bool { return !s.paused(now) },
-	} {
-		found := false
-		for range w.sources {
-			s := w.sources[w.canaryIndex%len(w.sources)]
-			w.canaryIndex++
-			if !fit(s) {
-				continue
-			}
-			if w.budget.spend(now, s.Identity()) {
-				return s
-			}
-			found = true
-		}
-		if found {
-			return nil // waits until a fit source has budget again, instead of using an unfit source
-		}
+	isFit := func(s *source) bool { return s.fit(now) }
+	if s, anyFit := w.nextWithBudget(now, isFit); anyFit {
+		return s // waits until a fit source has budget again, instead of using an unfit source
 	}
-	return nil
+	s, _ := w.nextWithBudget(now, func(s *source) bool { return !s.paused(now) })
+	return s
+}
+
+// nextWithBudget returns the next eligible source whose provider has query budget left, or nil. It counts the query.
+func (w *watch) nextWithBudget(now time.Time, isEligible func(*source) bool) (_ *source, anyEligible bool) {
+	for range w.sources {
+		s := w.sources[w.canaryIndex%len(w.sources)]
+		w.canaryIndex++
+		if !isEligible(s) {
+			continue
+		}
+		if w.budget.spend(now, s.Identity()) {
+			return s, true
+		}
+		anyEligible = true
+	}
+	return nil, anyEligible
 }
 
 // routerConfirms reports whether the latest answer of the router is recent and has the published address.
@@ -140,7 +144,10 @@ func (w *watch) lookUpRouter(ctx context.Context) Answer {
 // routerDown reports whether the router supports our queries, but has no address or does not respond now. Both usually end with a new
 // address.
 func (w *watch) routerDown() bool {
-	return w.routerAnswer.Err != nil && (w.routerAddr.IsValid() || errors.Is(w.routerAnswer.Err, errDisconnected))
+	if w.routerAnswer.Err == nil {
+		return false
+	}
+	return w.routerAddr.IsValid() || errors.Is(w.routerAnswer.Err, errDisconnected)
 }
 
 // interruptible returns an action that ends early if a router that is down reports a new address. Without a connection, queries to
@@ -151,7 +158,9 @@ func (w *watch) interruptible(action func(context.Context)) func(context.Context
 	}
 	return func(ctx context.Context) {
 		ctx, cancel := context.WithCancel(ctx)
-		before, wait, moved := w.routerAddr, time.Until(w.nextRouter), make(chan Answer, 1)
+		before := w.routerAddr
+		wait := time.Until(w.nextRouter)
+		moved := make(chan Answer, 1)
 		go func() {
 			defer close(moved)
 			for ; sleep.For(ctx, wait) == nil; wait = w.plan.RouterEvery {
@@ -176,19 +185,23 @@ func (w *watch) noteRouter(a Answer) {
 	const maxWait = time.Minute
 	w.routerAnswer = a
 	if a.Err != nil && !w.routerDown() { // the router may not support our queries, so back off
-		w.routerWait = min(max(2*w.routerWait, w.plan.RouterEvery), max(maxWait, w.plan.RouterEvery))
+		doubled := min(2*w.routerWait, maxWait)
+		w.routerWait = max(doubled, w.plan.RouterEvery)
 		w.nextRouter = a.At.Add(w.routerWait)
 		return
 	}
-	w.routerWait, w.nextRouter = 0, a.At.Add(w.plan.RouterEvery)
+	w.routerWait = 0
+	w.nextRouter = a.At.Add(w.plan.RouterEvery)
 	if a.Err != nil {
 		return
 	}
+
 	moved := w.routerAddr.IsValid() && a.Addr != w.routerAddr
 	w.routerAddr = a.Addr
 	// If the router's address is not public, a change only shows that the site's address may have changed, too.
 	fresh := check(a.Addr, w.plan.Family) == nil && a.Addr != w.triedAddr
-	if a.Addr != w.state.Current && (fresh || moved) && !w.state.Waiting() {
+	suggestsChange := fresh || moved
+	if a.Addr != w.state.Current && suggestsChange && !w.state.Waiting() {
 		w.triedAddr = a.Addr
 		w.roundNow()
 	}

@@ -22,22 +22,26 @@ type Confirming struct {
 // current address.
 func (c Confirming) Next(d Decision, rounds int, router netip.Addr) (Confirming, Decision) {
 	if d.Status != Verified {
-		c.Candidate, c.Seen = netip.Addr{}, 0
+		c.Candidate = netip.Addr{}
+		c.Seen = 0
 		d.Addr = c.Current
 		return c, d
 	}
 	if d.Addr == c.Current {
 		return Confirming{Current: c.Current}, d
 	}
+
 	if d.Addr != c.Candidate {
-		c.Candidate, c.Seen = d.Addr, 0
+		c.Candidate = d.Addr
+		c.Seen = 0
 	}
 	c.Seen++
 	need := c.need(rounds, router)
 	if c.Seen >= need {
 		return Confirming{Current: d.Addr}, d
 	}
-	d.Status, d.Addr = Holding, c.Current
+	d.Status = Holding
+	d.Addr = c.Current
 	d.Reason += fmt.Sprintf(", seen in %d of %d rounds", c.Seen, need)
 	return c, d
 }

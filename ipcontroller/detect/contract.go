@@ -14,7 +14,8 @@ import (
 func (r Report) WAN() wanip.Report {
 	out := wanip.Report{Family: r.Family, At: r.At, Status: r.Status, Mode: r.plan.Mode}
 	if r.Status == Verified || r.Status == Fixed {
-		out.Addr, out.Quorum = r.Addr, r.Round
+		out.Addr = r.Addr
+		out.Quorum = r.Round
 		if r.plan.PrefixBits > 0 {
 			out.Prefix = netip.PrefixFrom(r.Addr, r.plan.PrefixBits).Masked()
 		}
@@ -22,6 +23,7 @@ func (r Report) WAN() wanip.Report {
 	if !r.Round {
 		return out
 	}
+
 	out.Votes = wanip.Votes{Agree: r.Agreed, Asked: r.Asked}
 	for _, a := range r.Answers {
 		if a.Source.Via == ViaRouter {

@@ -35,7 +35,13 @@ func network(base string, f Family) string { return fmt.Sprintf("%s%d", base, ui
 
 // isOf reports whether a belongs to the family. An IPv4-mapped IPv6 address belongs to neither.
 func isOf(f Family, a netip.Addr) bool {
-	return f == IPv4 && a.Is4() || f == IPv6 && a.Is6() && !a.Is4In6()
+	switch f {
+	case IPv4:
+		return a.Is4()
+	case IPv6:
+		return a.Is6() && !a.Is4In6()
+	}
+	return false
 }
 
 // Via is the protocol or origin of an answer. It is used to detect proxies, and to limit the queries that leave the site.

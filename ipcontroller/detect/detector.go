@@ -100,6 +100,7 @@ func (d *Detector) ask(ctx context.Context, s *source) Answer {
 	if left > 0 {
 		return Answer{Source: s.Identity(), At: time.Now(), Err: &Error{Kind: Suspended, RetryAfter: left}}
 	}
+
 	a := Ask(ctx, s.Source, d.plan.Family)
 	s.mu.Lock()
 	s.last = a
@@ -109,6 +110,7 @@ func (d *Detector) ask(ctx context.Context, s *source) Answer {
 		s.failed = 0
 	}
 	s.mu.Unlock()
+
 	if d.observe != nil {
 		d.observe(d.plan.Family, a)
 	}
@@ -123,27 +125,31 @@ const grace = 250 * time.Millisecond
 func (d *Detector) round(ctx context.Context, all []*source, known []Answer, hurry bool) []Answer {
 	ctx, cancel := context.WithTimeoutCause(ctx, Timeout, errors.New("no answer within "+Timeout.String()))
 	defer cancel()
-	ctx, enough := context.WithCancelCause(ctx)
-	defer enough(nil)
+	ctx, cancelRest := context.WithCancelCause(ctx)
+	defer cancelRest(nil)
+
 	results := make(chan Answer, len(all))
 	for _, s := range all {
 		go func() { results <- d.ask(ctx, s) }()
 	}
+
 	answers := slices.Clone(known)
 	for range all {
 		answers = append(answers, <-results)
-		if hurry && d.settled(answers, len(all)+len(known)-len(answers)) {
+		outstanding := len(all) + len(known) - len(answers)
+		if hurry && d.settled(answers, outstanding) {
 			hurry = false
-			defer time.AfterFunc(grace, func() { enough(errors.New("not needed: the others agree")) }).Stop()
+			timer := time.AfterFunc(grace, func() { cancelRest(errors.New("not needed: the others agree")) })
+			defer timer.Stop()
 		}
 	}
 	return answers
 }
 
 // settled reports whether the address is verified regardless of the answers that are still outstanding.
-func (d *Detector) settled(answers []Answer, open int) bool {
+func (d *Detector) settled(answers []Answer, outstanding int) bool {
 	decision := Agree(answers, netip.Addr{}, d.rules())
-	return decision.Status == Verified && len(decision.Dissenters)+open < minDissenters
+	return decision.Status == Verified && len(decision.Dissenters)+outstanding < minDissenters
 }
 
 func (d *Detector) rules() Rules { return Rules{Family: d.plan.Family, Need: d.plan.Need} }
@@ -171,7 +177,8 @@ func (d *Detector) Settle(ctx context.Context) (decision Decision) {
 		if d.plan.Static {
 			return d.fixed(answers)
 		}
-		c, decision = c.Next(Agree(answers, netip.Addr{}, d.rules()), d.plan.Rounds, routerAnswer(answers).Addr)
+		agreement := Agree(answers, netip.Addr{}, d.rules())
+		c, decision = c.Next(agreement, d.plan.Rounds, routerAnswer(answers).Addr)
 		if !c.Waiting() || sleep.For(ctx, d.plan.Confirm) != nil {
 			break
 		}
@@ -183,7 +190,8 @@ func (d *Detector) Settle(ctx context.Context) (decision Decision) {
 func (d *Detector) fixed(answers []Answer) Decision {
 	decision := Agree(answers, netip.Addr{}, d.rules())
 	if decision.Status == Verified {
-		decision.Status, decision.Reason = Fixed, "configured, not detected"
+		decision.Status = Fixed
+		decision.Reason = "configured, not detected"
 	}
 	return decision
 }

@@ -49,6 +49,7 @@ func (s *DNS) Lookup(ctx context.Context, family Family) (netip.Addr, error) {
 	if err != nil {
 		return netip.Addr{}, networkError(err)
 	}
+
 	var reply []byte
 	switch s.Carrier {
 	case TLS:
@@ -64,6 +65,7 @@ func (s *DNS) Lookup(ctx context.Context, family Family) (netip.Addr, error) {
 	if err != nil {
 		return netip.Addr{}, err
 	}
+
 	m, err := answer(reply, query)
 	if err != nil {
 		return netip.Addr{}, err
@@ -102,6 +104,7 @@ func (s *DNS) overTLS(ctx context.Context, family Family, query []byte) ([]byte,
 	}
 	defer conn.Close()
 	defer interrupt(ctx, conn)()
+
 	framed := dns.Conn{Conn: conn}
 	if _, err := framed.Write(query); err != nil {
 		return nil, lookupError(ctx, err)
@@ -141,12 +144,14 @@ func answer(reply []byte, query *dns.Msg) (*dns.Msg, error) {
 	if m.Id != query.Id || !m.Response {
 		return nil, fail(Untrusted, "not the reply to our query")
 	}
-	asked := query.Question[0]
-	if len(m.Question) != 1 || !strings.EqualFold(m.Question[0].Name, asked.Name) ||
-		m.Question[0].Qtype != asked.Qtype || m.Question[0].Qclass != asked.Qclass {
+	if len(m.Question) != 1 || !sameQuestion(m.Question[0], query.Question[0]) {
 		return nil, fail(Untrusted, "not the reply to our question")
 	}
 	return m, nil
+}
+
+func sameQuestion(a, b dns.Question) bool {
+	return strings.EqualFold(a.Name, b.Name) && a.Qtype == b.Qtype && a.Qclass == b.Qclass
 }
 
 // readReply returns the address in a DNS response. It ignores the additional TXT value in which Google reports the client's subnet.
@@ -157,6 +162,7 @@ func readReply(m *dns.Msg, family Family) (netip.Addr, error) {
 	if m.Truncated {
 		return netip.Addr{}, fail(NotAddress, "the reply is truncated")
 	}
+
 	var texts []string
 	for _, rr := range m.Answer {
 		switch rr := rr.(type) {
@@ -183,11 +189,13 @@ func overUDP(ctx context.Context, family Family, server string, query []byte, wa
 		return nil, lookupError(ctx, err)
 	}
 	defer conn.Close()
+
 	buf := make([]byte, maxBody)
 	for ; ; wait *= 2 {
 		if _, err := conn.Write(query); err != nil {
 			return nil, lookupError(ctx, err)
 		}
+
 		until := time.Now().Add(wait)
 		if d, ok := ctx.Deadline(); ok && d.Before(until) {
 			until = d
@@ -196,24 +204,31 @@ func overUDP(ctx context.Context, family Family, server string, query []byte, wa
 			return nil, networkError(err)
 		}
 		// interrupt comes after SetReadDeadline, which would otherwise overwrite the deadline that interrupt sets.
-		done := interrupt(ctx, conn)
-		for {
-			n, err := conn.Read(buf)
-			if err == nil && valid(buf[:n]) {
-				done()
-				return buf[:n], nil
-			}
-			if late, ok := errors.AsType[net.Error](err); ok && late.Timeout() {
-				break
-			}
-			if err != nil {
-				done()
-				return nil, lookupError(ctx, err)
-			}
+		stop := interrupt(ctx, conn)
+		reply, err := readValid(conn, buf, valid)
+		stop()
+		if err == nil {
+			return reply, nil
 		}
-		done()
+
+		if netErr, ok := errors.AsType[net.Error](err); !ok || !netErr.Timeout() {
+			return nil, lookupError(ctx, err)
+		}
 		if ctx.Err() != nil {
 			return nil, fail(NoAnswer, "%w", context.Cause(ctx))
+		}
+	}
+}
+
+// readValid reads datagrams into buf until one is valid.
+func readValid(conn net.Conn, buf []byte, valid func([]byte) bool) ([]byte, error) {
+	for {
+		n, err := conn.Read(buf)
+		if err != nil {
+			return nil, err
+		}
+		if valid(buf[:n]) {
+			return buf[:n], nil
 		}
 	}
 }

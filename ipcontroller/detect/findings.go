@@ -44,31 +44,49 @@ func findNAT(router, verified netip.Addr) []Finding {
 // findProxy detects a proxy: all sources over HTTPS report one address, and all sources over DNS and STUN report another address. Each
 // address needs at least two providers, because a single provider may be wrong.
 func findProxy(answers []Answer) []Finding {
-	addrs := map[bool][]netip.Addr{} // by whether the source uses HTTPS
-	providers := map[bool][]string{}
+	var https, others answerGroup
 	for _, a := range answers {
 		if KindOf(a.Err) == Proxied {
 			return []Finding{{Trait: BehindProxy, Detail: fmt.Sprintf("%s: %v", a.Source.Name, a.Err)}}
 		}
-		web := a.Source.Via == ViaHTTPS
 		if a.Err != nil || !a.Source.Via.external() {
 			continue
 		}
-		if !slices.Contains(addrs[web], a.Addr) {
-			addrs[web] = append(addrs[web], a.Addr)
-		}
-		if !slices.Contains(providers[web], a.Source.Operator) {
-			providers[web] = append(providers[web], a.Source.Operator)
+		if a.Source.Via == ViaHTTPS {
+			https.add(a)
+		} else {
+			others.add(a)
 		}
 	}
-	if len(addrs[true]) != 1 || len(addrs[false]) != 1 || addrs[true][0] == addrs[false][0] ||
-		len(providers[true]) < 2 || len(providers[false]) < 2 {
+	if !https.agrees() || !others.agrees() {
 		return nil
 	}
-	return []Finding{{Trait: BehindProxy, Addrs: sorted(addrs[true][0], addrs[false][0]),
-		Detail: fmt.Sprintf("all over HTTPS see %s, all over DNS and STUN see %s: a proxy, or routes by port",
-			addrs[true][0], addrs[false][0])}}
+
+	proxied, direct := https.addrs[0], others.addrs[0]
+	if proxied == direct {
+		return nil
+	}
+	detail := fmt.Sprintf("all over HTTPS see %s, all over DNS and STUN see %s: a proxy, or routes by port", proxied, direct)
+	return []Finding{{Trait: BehindProxy, Addrs: sorted(proxied, direct), Detail: detail}}
 }
+
+// answerGroup has the distinct addresses and providers of some answers.
+type answerGroup struct {
+	addrs     []netip.Addr
+	providers []string
+}
+
+func (g *answerGroup) add(a Answer) {
+	if !slices.Contains(g.addrs, a.Addr) {
+		g.addrs = append(g.addrs, a.Addr)
+	}
+	if !slices.Contains(g.providers, a.Source.Operator) {
+		g.providers = append(g.providers, a.Source.Operator)
+	}
+}
+
+// agrees reports whether there are several providers, and all report the same address.
+func (g *answerGroup) agrees() bool { return len(g.addrs) == 1 && len(g.providers) >= 2 }
 
 // sightings contains the addresses reported in each round (a query of all sources) and canary (a query of one source), oldest first.
 type sightings []sighting
@@ -85,7 +103,8 @@ const sightingRetention = 30 * time.Minute
 func (s sightings) add(at time.Time, answers []Answer) sightings {
 	n := sighting{at: at, by: map[netip.Addr][]string{}}
 	for _, a := range answers {
-		if a.Err == nil && a.Source.Via.external() && at.Sub(a.At) <= 2*Timeout && !slices.Contains(n.by[a.Addr], a.Source.Operator) {
+		isNewSighting := a.Err == nil && a.Source.Via.external() && at.Sub(a.At) <= 2*Timeout
+		if isNewSighting && !slices.Contains(n.by[a.Addr], a.Source.Operator) {
 			n.by[a.Addr] = append(n.by[a.Addr], a.Source.Operator)
 		}
 	}
@@ -104,7 +123,8 @@ const settled = 12
 
 // settled reports whether the latest answers all have the same address.
 func (s sightings) settled() bool {
-	answers, only := 0, netip.Addr{}
+	answers := 0
+	only := netip.Addr{}
 	for _, n := range slices.Backward(s) {
 		for a, providers := range n.by {
 			if only.IsValid() && a != only {
@@ -126,21 +146,23 @@ func (s sightings) findEgresses() []Finding {
 	if s.settled() {
 		return nil
 	}
-	by := map[netip.Addr]map[string]bool{}
+
+	providersOf := map[netip.Addr]map[string]bool{}
 	for _, n := range s {
 		for a, providers := range n.by {
-			if by[a] == nil {
-				by[a] = map[string]bool{}
+			if providersOf[a] == nil {
+				providersOf[a] = map[string]bool{}
 			}
 			for _, provider := range providers {
-				by[a][provider] = true
+				providersOf[a][provider] = true
 			}
 		}
 	}
-	maps.DeleteFunc(by, func(_ netip.Addr, providers map[string]bool) bool { return len(providers) < minDissenters })
+	maps.DeleteFunc(providersOf, func(_ netip.Addr, providers map[string]bool) bool { return len(providers) < minDissenters })
+
 	var several []netip.Addr
-	for a := range by {
-		for b := range by {
+	for a := range providersOf {
+		for b := range providersOf {
 			if b != a && (s.alternates(a, b) || s.alternates(b, a)) {
 				several = append(several, a)
 				break

@@ -41,6 +41,7 @@ func (s *IGD) Lookup(ctx context.Context, family Family) (netip.Addr, error) {
 	defer cancel()
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if len(s.services) == 0 {
 		found, err := s.describe(ctx)
 		if err != nil {
@@ -48,6 +49,7 @@ func (s *IGD) Lookup(ctx context.Context, family Family) (netip.Addr, error) {
 		}
 		s.services = found
 	}
+
 	var errs []error
 	for _, service := range s.services {
 		a, err := service.ask(ctx)
@@ -79,6 +81,7 @@ func (s *IGD) describe(ctx context.Context) ([]igdService, error) {
 		}
 		at = found
 	}
+
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, at, nil)
 	if err != nil {
 		return nil, networkError(err)
@@ -87,6 +90,7 @@ func (s *IGD) describe(ctx context.Context) ([]igdService, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var root struct {
 		Base   string `xml:"URLBase"`
 		Device device `xml:"device"`
@@ -94,6 +98,7 @@ func (s *IGD) describe(ctx context.Context) ([]igdService, error) {
 	if err := xml.Unmarshal([]byte(body), &root); err != nil {
 		return nil, fail(NotAddress, "expected the description of a device, got %s", excerpt(body))
 	}
+
 	base := req.URL
 	if root.Base != "" {
 		if base, err = base.Parse(root.Base); err != nil {
@@ -112,10 +117,7 @@ func (s *IGD) describe(ctx context.Context) ([]igdService, error) {
 func connections(d device, base *url.URL, host string) []igdService {
 	var found []igdService
 	for _, service := range d.Services {
-		switch service.Type {
-		case "urn:schemas-upnp-org:service:WANIPConnection:1", "urn:schemas-upnp-org:service:WANIPConnection:2",
-			"urn:schemas-upnp-org:service:WANPPPConnection:1":
-		default:
+		if !isWANConnection(service.Type) {
 			continue
 		}
 		control, err := base.Parse(strings.TrimSpace(service.Control))
@@ -128,6 +130,15 @@ func connections(d device, base *url.URL, host string) []igdService {
 		found = append(found, connections(inner, base, host)...)
 	}
 	return found
+}
+
+func isWANConnection(serviceType string) bool {
+	switch serviceType {
+	case "urn:schemas-upnp-org:service:WANIPConnection:1", "urn:schemas-upnp-org:service:WANIPConnection:2",
+		"urn:schemas-upnp-org:service:WANPPPConnection:1":
+		return true
+	}
+	return false
 }
 
 // ask calls GetExternalIPAddress of the service.
@@ -160,6 +171,7 @@ func readSOAP(body string) (netip.Addr, error) {
 	if envelope.Fault != "" {
 		return netip.Addr{}, fail(Refused, "the router responds with %s", excerpt(envelope.Fault))
 	}
+
 	text := strings.TrimSpace(envelope.Address)
 	if text == "" {
 		return netip.Addr{}, fail(NoAnswer, "%w", errDisconnected)

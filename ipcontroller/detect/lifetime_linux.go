@@ -8,7 +8,6 @@ import (
 
 // lifetimes returns the lifetimes of all IPv6 addresses from the kernel by netlink, because /proc/net/if_inet6 does not contain them.
 func lifetimes() (map[netip.Addr]lifetime, error) {
-	const cacheInfo, local, address = 6, syscall.IFA_LOCAL, syscall.IFA_ADDRESS // from linux/if_addr.h
 	raw, err := syscall.NetlinkRIB(syscall.RTM_GETADDR, syscall.AF_INET6)
 	if err != nil {
 		return nil, err
@@ -17,6 +16,7 @@ func lifetimes() (map[netip.Addr]lifetime, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	known := map[netip.Addr]lifetime{}
 	for i := range messages {
 		if messages[i].Header.Type != syscall.RTM_NEWADDR {
@@ -26,24 +26,31 @@ func lifetimes() (map[netip.Addr]lifetime, error) {
 		if err != nil {
 			return nil, err
 		}
-		var own, peer netip.Addr // on a point-to-point link, IFA_ADDRESS is the address of the peer
-		var of lifetime
-		for _, a := range attributes {
-			switch {
-			case a.Attr.Type == local:
-				own, _ = netip.AddrFromSlice(a.Value)
-			case a.Attr.Type == address:
-				peer, _ = netip.AddrFromSlice(a.Value)
-			case a.Attr.Type == cacheInfo && len(a.Value) >= 12:
-				of = lifetime{
-					learnt: binary.NativeEndian.Uint32(a.Value[8:]), preferred: binary.NativeEndian.Uint32(a.Value),
-				}
-			}
-		}
-		if !own.IsValid() {
-			own = peer
-		}
-		known[own] = of
+		addr, times := readAddressAttributes(attributes)
+		known[addr] = times
 	}
 	return known, nil
+}
+
+// readAddressAttributes returns the address in a netlink message, and its lifetime.
+func readAddressAttributes(attributes []syscall.NetlinkRouteAttr) (netip.Addr, lifetime) {
+	var own, peer netip.Addr // on a point-to-point link, IFA_ADDRESS is the address of the peer
+	var times lifetime
+	for _, a := range attributes {
+		switch {
+		case a.Attr.Type == syscall.IFA_LOCAL:
+			own, _ = netip.AddrFromSlice(a.Value)
+		case a.Attr.Type == syscall.IFA_ADDRESS:
+			peer, _ = netip.AddrFromSlice(a.Value)
+		case a.Attr.Type == syscall.IFA_CACHEINFO && len(a.Value) >= 12:
+			times = lifetime{
+				learnt:    binary.NativeEndian.Uint32(a.Value[8:]), // cstamp in linux/if_addr.h
+				preferred: binary.NativeEndian.Uint32(a.Value),
+			}
+		}
+	}
+	if !own.IsValid() {
+		own = peer
+	}
+	return own, times
 }

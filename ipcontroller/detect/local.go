@@ -43,23 +43,25 @@ func (s *Addresses) Lookup(ctx context.Context, family Family) (netip.Addr, erro
 	if err != nil {
 		return netip.Addr{}, networkError(err)
 	}
-	var fit []netip.Addr
+
+	var public []netip.Addr
 	var refused error
 	for _, a := range all {
 		a = a.Unmap()
 		if err := check(a, family); err == nil {
-			if !slices.Contains(fit, a) {
-				fit = append(fit, a)
+			if !slices.Contains(public, a) {
+				public = append(public, a)
 			}
 		} else if isOf(family, a) {
 			refused = err
 		}
 	}
+
 	switch {
-	case len(fit) == 1:
-		return fit[0], nil
-	case len(fit) > 1:
-		return netip.Addr{}, fail(NotAddress, "expected one public address, got %s", join(sorted(fit...)))
+	case len(public) == 1:
+		return public[0], nil
+	case len(public) > 1:
+		return netip.Addr{}, fail(NotAddress, "expected one public address, got %s", join(sorted(public...)))
 	case refused != nil:
 		return netip.Addr{}, refused
 	}
@@ -87,12 +89,15 @@ func (s *Interface) Lookup(_ context.Context, family Family) (netip.Addr, error)
 	if err != nil {
 		return netip.Addr{}, networkError(err)
 	}
+
 	found = slices.DeleteFunc(found, func(a ifaddr) bool {
-		return check(a.addr, family) != nil || s.Within.IsValid() && !s.Within.Contains(a.addr)
+		isOutside := s.Within.IsValid() && !s.Within.Contains(a.addr)
+		return check(a.addr, family) != nil || isOutside
 	})
 	if len(found) == 0 {
 		return netip.Addr{}, fail(NoAnswer, "interface %s has no stable public %s address", s.Name, family)
 	}
+
 	if family == IPv6 && len(found) > 1 && s.InetSix == "" {
 		known, err := lifetimes()
 		if err != nil {
@@ -117,7 +122,8 @@ func stable(found []ifaddr) netip.Addr {
 		}
 		prefixes[a.prefix()] = lifetime{min(p.learnt, a.learnt), max(p.preferred, a.preferred)}
 	}
-	return slices.MinFunc(found, func(a, b ifaddr) int {
+
+	best := slices.MinFunc(found, func(a, b ifaddr) int {
 		if a.permanent != b.permanent {
 			if a.permanent {
 				return -1
@@ -131,7 +137,8 @@ func stable(found []ifaddr) netip.Addr {
 			}
 		}
 		return a.addr.Compare(b.addr)
-	}).addr
+	})
+	return best.addr
 }
 
 // ifaddr is an address of an interface that is not temporary.
@@ -178,7 +185,8 @@ func (s *Interface) v6() ([]ifaddr, error) {
 	}
 	defer f.Close()
 	var found []ifaddr
-	for scan := bufio.NewScanner(f); scan.Scan(); {
+	scan := bufio.NewScanner(f)
+	for scan.Scan() {
 		if a, ok := readInetSix(scan.Text(), s.Name); ok {
 			found = append(found, a)
 		}
@@ -191,16 +199,28 @@ func (s *Interface) v6() ([]ifaddr, error) {
 // succeeded.
 func readInetSix(line, name string) (ifaddr, bool) {
 	// Flags from linux/if_addr.h, of which the file contains the lower eight bits.
-	const temporary, optimistic, dadFailed, deprecated, tentative, permanent = 0x01, 0x04, 0x08, 0x20, 0x40, 0x80
-	f := strings.Fields(line)
-	if len(f) != 6 || f[5] != name || len(f[0]) != 32 {
+	const (
+		temporary  = 0x01
+		optimistic = 0x04
+		dadFailed  = 0x08
+		deprecated = 0x20
+		tentative  = 0x40
+		permanent  = 0x80
+	)
+	fields := strings.Fields(line)
+	if len(fields) != 6 {
 		return ifaddr{}, false
 	}
-	flags, err := strconv.ParseUint(f[4], 16, 32)
+	hexAddress, hexFlags, interfaceName := fields[0], fields[4], fields[5]
+	if interfaceName != name || len(hexAddress) != 32 {
+		return ifaddr{}, false
+	}
+
+	flags, err := strconv.ParseUint(hexFlags, 16, 32)
 	if err != nil || flags&(temporary|optimistic|dadFailed|deprecated|tentative) != 0 {
 		return ifaddr{}, false
 	}
-	raw, err := hex.DecodeString(f[0])
+	raw, err := hex.DecodeString(hexAddress)
 	addr, _ := netip.AddrFromSlice(raw)
 	return ifaddr{addr: addr, permanent: flags&permanent != 0}, err == nil
 }

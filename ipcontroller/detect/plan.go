@@ -44,20 +44,22 @@ const changesPerHour = 2
 // at least Canary, and longer if the budget requires it. The budget reserves queries for rounds that confirm a change, and a tenth of the
 // rest for retrying failed canaries with another source.
 func (p Plan) pace(providers int) time.Duration {
-	operators, most := map[string]int{}, 0 // number of sources by external provider, and the highest such number
+	operators := map[string]int{} // number of sources by external provider
+	maxSources := 0               // the highest such number
 	for _, s := range p.Sources {
 		if id := s.Identity(); id.Via.external() {
 			operators[id.Operator]++
-			most = max(most, operators[id.Operator])
+			maxSources = max(maxSources, operators[id.Operator])
 		}
 	}
-	if most == 0 {
+	if maxSources == 0 {
 		return p.Canary
 	}
+
 	if providers == 0 {
 		providers = len(operators) // if no provider is suitable, all providers are used
 	}
-	reserved := min(changesPerHour*p.Rounds*most, p.PerOperator/2)
+	reserved := min(changesPerHour*p.Rounds*maxSources, p.PerOperator/2)
 	left := max(p.PerOperator-reserved, 1) * providers
 	return max(p.Canary, time.Hour*11/10/time.Duration(left))
 }

@@ -78,36 +78,32 @@ func (c Config) plans(trust Trust, cluster Cluster) (plans []Plan, err error) {
 	var w settingErrors
 	p := Plan{Need: c.Need, Rounds: c.Rounds, Canary: c.Canary, Audit: c.Audit, Confirm: c.Confirm, RouterEvery: c.RouterEvery,
 		PerOperator: c.PerOperator}.withDefaults()
-	for _, s := range []struct {
-		field string
-		d     time.Duration
-	}{{"canary", p.Canary}, {"audit", p.Audit}, {"confirm", p.Confirm}, {"routerEvery", p.RouterEvery}} {
-		if s.d < 100*time.Millisecond {
-			w.add(s.field, s.d.String(), "must be at least 100ms")
-		}
-	}
-	if p.Rounds < 1 || p.Rounds > 10 {
-		w.add("rounds", strconv.Itoa(p.Rounds), "must be from 1 to 10")
-	}
+	p.checkTiming(&w)
 	var router Source
 	if c.Router != "" {
 		if router, err = parseRouter(c.Router); err != nil {
 			w.add("router", c.Router, err.Error())
 		}
 	}
+
 	c.IPv4.needsMode(&w, IPv4)
 	c.IPv6.needsMode(&w, IPv6)
-	c.IPv4.Mode, c.IPv6.Mode = cmp.Or(c.IPv4.Mode, ModeEcho), cmp.Or(c.IPv6.Mode, ModeOff)
+	c.IPv4.Mode = cmp.Or(c.IPv4.Mode, ModeEcho)
+	c.IPv6.Mode = cmp.Or(c.IPv6.Mode, ModeOff)
 	if c.IPv4.Mode == ModeOff && c.IPv6.Mode == ModeOff {
 		w.add("ipv4.mode", c.IPv4.Mode, "must not be off for both families")
 	}
+
 	v4, v6 := p, p
-	v4.Family, v6.Family, v6.Mode = IPv4, IPv6, c.IPv6.storedMode()
+	v4.Family = IPv4
+	v6.Family = IPv6
+	v6.Mode = c.IPv6.storedMode()
 	if c.IPv4.Mode == ModeEcho {
 		v4.Router = router
 	}
 	c.IPv4.plan(&w, &v4, trust, cluster)
 	c.IPv6.plan(&w, &v6, trust, cluster)
+
 	if c.IPv4.Mode != ModeOff {
 		plans = append(plans, v4)
 	}
@@ -120,6 +116,22 @@ func (c Config) plans(trust Trust, cluster Cluster) (plans []Plan, err error) {
 	return plans, nil
 }
 
+// checkTiming reports invalid intervals, and an invalid number of rounds.
+func (p Plan) checkTiming(w *settingErrors) {
+	checkInterval := func(field string, d time.Duration) {
+		if d < 100*time.Millisecond {
+			w.add(field, d.String(), "must be at least 100ms")
+		}
+	}
+	checkInterval("canary", p.Canary)
+	checkInterval("audit", p.Audit)
+	checkInterval("confirm", p.Confirm)
+	checkInterval("routerEvery", p.RouterEvery)
+	if p.Rounds < 1 || p.Rounds > 10 {
+		w.add("rounds", strconv.Itoa(p.Rounds), "must be from 1 to 10")
+	}
+}
+
 // needsMode reports a setting that requires a mode if no mode is set.
 func (c FamilyConfig) needsMode(w *settingErrors, f Family) {
 	if c.Mode != "" {
@@ -129,8 +141,11 @@ func (c FamilyConfig) needsMode(w *settingErrors, f Family) {
 		field, mode string
 		given       bool
 	}{
-		{"address", ModeStatic, c.Address != ""}, {"service", ModeService, c.Service != ""}, {"hostID", ModePrefix, c.HostID != ""},
-		{"interface", ModeInterface, c.Interface != ""}, {"sources", ModeEcho, f == IPv6 && len(c.Sources) > 0},
+		{"address", ModeStatic, c.Address != ""},
+		{"service", ModeService, c.Service != ""},
+		{"hostID", ModePrefix, c.HostID != ""},
+		{"interface", ModeInterface, c.Interface != ""},
+		{"sources", ModeEcho, f == IPv6 && len(c.Sources) > 0},
 	} {
 		if s.given {
 			w.add(f.String()+".mode", "", fmt.Sprintf("must be %s, because %s.%s is set", s.mode, f, s.field))
@@ -155,27 +170,14 @@ func (c FamilyConfig) storedMode() wanip.Mode {
 // plan sets the sources of a family's plan, and reports its invalid settings.
 func (c FamilyConfig) plan(w *settingErrors, p *Plan, trust Trust, cluster Cluster) {
 	at := p.Family.String() + "."
-	var within netip.Prefix
-	if c.Within != "" {
-		var err error
-		if within, err = netip.ParsePrefix(c.Within); err != nil || !isOf(p.Family, within.Addr()) {
-			w.add(at+"within", c.Within, fmt.Sprintf("must be a prefix of %s addresses", p.Family))
-		}
-	}
 	id := Identity{Name: c.Mode, Operator: "site", Via: ViaLocal}
-	device := &Interface{ID: id, Name: c.Interface, Within: within.Masked()}
+	device := &Interface{ID: id, Name: c.Interface, Within: c.within(w, p.Family)}
 	switch c.Mode {
-	case ModeOff:
+	case ModeOff: // no sources
 	case ModeEcho:
 		p.Sources = c.providers(w, *p, trust)
 	case ModeService:
-		namespace, name, ok := strings.Cut(c.Service, "/")
-		if !ok || namespace == "" || name == "" || strings.Contains(name, "/") {
-			w.add(at+"service", c.Service, "must be NAMESPACE/NAME, for example ingress/gateway")
-		}
-		p.Sources = []Source{&Addresses{ID: id, List: func(ctx context.Context) ([]netip.Addr, error) {
-			return cluster.ServiceAddresses(ctx, namespace, name)
-		}}}
+		p.Sources = []Source{c.serviceSource(w, p.Family, id, cluster)}
 	case ModeNode:
 		p.Sources = []Source{&Addresses{ID: id, List: func(ctx context.Context) ([]netip.Addr, error) {
 			return cluster.NodeAddresses(ctx)
@@ -186,29 +188,10 @@ func (c FamilyConfig) plan(w *settingErrors, p *Plan, trust Trust, cluster Clust
 		}
 		p.Sources = []Source{device}
 	case ModeStatic:
-		a, err := netip.ParseAddr(c.Address)
-		if err == nil {
-			err = check(a, p.Family)
-		}
-		switch prefix, isPrefix := netip.ParsePrefix(c.Address); {
-		case c.Address == "":
-			w.add(at+"address", "", "must be the address, because the mode is static")
-		case isPrefix == nil:
-			w.add(at+"address", c.Address, fmt.Sprintf("must be the address alone, without /%d", prefix.Bits()))
-		case err != nil:
-			w.add(at+"address", c.Address, fmt.Sprintf("must be a public %s address: %v", p.Family, err))
-		}
-		p.Sources, p.Static = []Source{&Static{ID: id, Addr: a}}, true
+		p.Sources = []Source{&Static{ID: id, Addr: c.staticAddress(w, p.Family)}}
+		p.Static = true
 	case ModePrefix:
-		host, err := netip.ParseAddr(c.HostID)
-		switch {
-		case p.Family != IPv6:
-			w.add(at+"mode", c.Mode, "must be another mode for IPv4, which has no host ids")
-		case err != nil || !host.Is6() || host.Zone() != "":
-			w.add(at+"hostID", c.HostID, "must be the lower bits of an IPv6 address, for example ::53")
-		case c.PrefixBits < 0 || c.PrefixBits > 127:
-			w.add(at+"prefixBits", strconv.Itoa(c.PrefixBits), "must be from 1 to 127, for example 64")
-		}
+		host := c.hostID(w, p.Family)
 		p.PrefixBits = cmp.Or(c.PrefixBits, 64) // the default is the prefix length of a subnet (RFC 4291)
 		p.Sources = []Source{device}
 		if c.Interface == "" {
@@ -225,6 +208,63 @@ func (c FamilyConfig) plan(w *settingErrors, p *Plan, trust Trust, cluster Clust
 	}
 }
 
+// within returns the prefix that interface addresses must be in, and reports an invalid one.
+func (c FamilyConfig) within(w *settingErrors, family Family) netip.Prefix {
+	if c.Within == "" {
+		return netip.Prefix{}
+	}
+	prefix, err := netip.ParsePrefix(c.Within)
+	if err != nil || !isOf(family, prefix.Addr()) {
+		w.add(family.String()+".within", c.Within, fmt.Sprintf("must be a prefix of %s addresses", family))
+	}
+	return prefix.Masked()
+}
+
+// serviceSource returns the source of mode service, and reports an invalid name.
+func (c FamilyConfig) serviceSource(w *settingErrors, family Family, id Identity, cluster Cluster) Source {
+	namespace, name, ok := strings.Cut(c.Service, "/")
+	if !ok || namespace == "" || name == "" || strings.Contains(name, "/") {
+		w.add(family.String()+".service", c.Service, "must be NAMESPACE/NAME, for example ingress/gateway")
+	}
+	return &Addresses{ID: id, List: func(ctx context.Context) ([]netip.Addr, error) {
+		return cluster.ServiceAddresses(ctx, namespace, name)
+	}}
+}
+
+// staticAddress returns the address of mode static, and reports an invalid one.
+func (c FamilyConfig) staticAddress(w *settingErrors, family Family) netip.Addr {
+	at := family.String() + "."
+	a, err := netip.ParseAddr(c.Address)
+	if err == nil {
+		err = check(a, family)
+	}
+	prefix, prefixErr := netip.ParsePrefix(c.Address)
+	switch {
+	case c.Address == "":
+		w.add(at+"address", "", "must be the address, because the mode is static")
+	case prefixErr == nil:
+		w.add(at+"address", c.Address, fmt.Sprintf("must be the address alone, without /%d", prefix.Bits()))
+	case err != nil:
+		w.add(at+"address", c.Address, fmt.Sprintf("must be a public %s address: %v", family, err))
+	}
+	return a
+}
+
+// hostID returns the host part of the address in mode prefix, and reports the invalid settings of that mode.
+func (c FamilyConfig) hostID(w *settingErrors, family Family) netip.Addr {
+	at := family.String() + "."
+	host, err := netip.ParseAddr(c.HostID)
+	switch {
+	case family != IPv6:
+		w.add(at+"mode", c.Mode, "must be another mode for IPv4, which has no host ids")
+	case err != nil || !host.Is6() || host.Zone() != "":
+		w.add(at+"hostID", c.HostID, "must be the lower bits of an IPv6 address, for example ::53")
+	case c.PrefixBits < 0 || c.PrefixBits > 127:
+		w.add(at+"prefixBits", strconv.Itoa(c.PrefixBits), "must be from 1 to 127, for example 64")
+	}
+	return host
+}
+
 // providers returns the external sources, and reports too few providers, duplicate names and an hourly query limit that is too low.
 func (c FamilyConfig) providers(w *settingErrors, p Plan, trust Trust) (sources []Source) {
 	at := p.Family.String() + "."
@@ -232,7 +272,10 @@ func (c FamilyConfig) providers(w *settingErrors, p Plan, trust Trust) (sources 
 	if len(texts) == 0 {
 		texts = defaultSources(p.Family)
 	}
-	names, providers, most := map[string]bool{}, map[string]int{}, 0
+
+	names := map[string]bool{}
+	providers := map[string]int{}
+	maxSources := 0
 	for i, text := range texts {
 		field := fmt.Sprintf("%ssources[%d]", at, i)
 		s, err := parseSource(text, trust)
@@ -246,23 +289,27 @@ func (c FamilyConfig) providers(w *settingErrors, p Plan, trust Trust) (sources 
 		}
 		names[id.Name] = true
 		providers[id.Operator]++
-		most = max(most, providers[id.Operator])
+		maxSources = max(maxSources, providers[id.Operator])
 		sources = append(sources, s)
 	}
-	switch least := min(3, len(providers)/2+1); {
+
+	minNeed := min(3, len(providers)/2+1)
+	switch {
 	case len(sources) < len(texts): // the number of providers is unknown until all sources are valid
 	case len(providers) < 3:
 		w.add(at+"sources", strings.Join(c.Sources, " "),
 			"must be sources of at least 3 providers: if 2 of 2 differ, it is unknown which one is right")
 		return sources
-	case p.Need < least || p.Need > len(providers):
+	case p.Need < minNeed || p.Need > len(providers):
 		w.add("need", strconv.Itoa(p.Need),
-			fmt.Sprintf("must be from %d to %d with the %d providers of %s", least, len(providers), len(providers), p.Family))
+			fmt.Sprintf("must be from %d to %d with the %d providers of %s", minNeed, len(providers), len(providers), p.Family))
 	}
+
 	audits := int(math.Ceil(float64(time.Hour) / float64(max(p.Audit, time.Second))))
-	if least := (audits+changesPerHour*p.Rounds)*most + 2; p.PerOperator < least {
+	minQueries := (audits+changesPerHour*p.Rounds)*maxSources + 2
+	if p.PerOperator < minQueries {
 		w.add("perOperator", strconv.Itoa(p.PerOperator),
-			fmt.Sprintf("must be at least %d with an audit every %s, or audits must be less frequent", least, p.Audit))
+			fmt.Sprintf("must be at least %d with an audit every %s, or audits must be less frequent", minQueries, p.Audit))
 	}
 	return sources
 }

@@ -25,6 +25,21 @@ type PortMap struct {
 	nonce [12]byte // identifies the mapping
 }
 
+// A message of both protocols begins with a version and an opcode. The fourth byte of a PCP response is its result code.
+const (
+	natPMPVersion = 0
+	natPMPAddress = 0 // opcode
+	pcpVersion    = 2
+	pcpMap        = 1    // opcode
+	responseBit   = 0x80 // set in the opcode of a response
+
+	resultSuccess            = 0
+	resultUnsupportedVersion = 1
+
+	pcpHeaderSize = 24
+	pcpMapSize    = 60
+)
+
 // Identity implements Source.
 func (s *PortMap) Identity() Identity { return s.ID }
 
@@ -36,35 +51,57 @@ func (s *PortMap) Lookup(ctx context.Context, family Family) (netip.Addr, error)
 	}
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
-	const first = 250 * time.Millisecond
-	reply, err := overUDP(ctx, family, s.Server, []byte{0, 0}, first, func(b []byte) bool {
-		return len(b) >= 8 && b[0] == 0 && b[1] == 128 || len(b) >= 4 && b[0] == 2 && b[3] == 1
-	})
+
+	const firstRetry = 250 * time.Millisecond
+	reply, err := overUDP(ctx, family, s.Server, []byte{natPMPVersion, natPMPAddress}, firstRetry, answersNATPMP)
 	if err != nil {
 		return netip.Addr{}, err
 	}
-	if reply[0] == 0 {
+	if version := reply[0]; version == natPMPVersion {
 		return readNATPMP(reply)
 	}
+
 	request, err := s.mapping(ctx)
 	if err != nil {
 		return netip.Addr{}, err
 	}
-	reply, err = overUDP(ctx, family, s.Server, request, first, func(b []byte) bool {
-		// An error response may omit the mapping's nonce, a success contains it.
-		return len(b) >= 24 && b[0] == 2 && b[1] == 0x81 &&
-			(b[3] != 0 || len(b) >= 60 && bytes.Equal(b[24:36], s.nonce[:]))
-	})
+	reply, err = overUDP(ctx, family, s.Server, request, firstRetry, s.answersMapping)
 	if err != nil {
 		return netip.Addr{}, err
 	}
 	return readPCP(reply)
 }
 
+// answersNATPMP reports whether a packet is the response to a request for the address, even from a router that supports only PCP.
+func answersNATPMP(b []byte) bool {
+	if len(b) < 4 {
+		return false
+	}
+	version, opcode, result := b[0], b[1], b[3]
+	if version == pcpVersion {
+		return result == resultUnsupportedVersion
+	}
+	return len(b) >= 8 && version == natPMPVersion && opcode == responseBit|natPMPAddress
+}
+
+// answersMapping reports whether a packet is the response to the request for a port mapping.
+func (s *PortMap) answersMapping(b []byte) bool {
+	if len(b) < pcpHeaderSize {
+		return false
+	}
+	version, opcode, result := b[0], b[1], b[3]
+	if version != pcpVersion || opcode != responseBit|pcpMap {
+		return false
+	}
+	// An error response may omit the mapping's nonce, a success contains it.
+	hasNonce := len(b) >= pcpMapSize && bytes.HasPrefix(b[pcpHeaderSize:], s.nonce[:])
+	return result != resultSuccess || hasNonce
+}
+
 // readNATPMP returns the address in a NAT-PMP response (RFC 6886, section 3.2).
 func readNATPMP(b []byte) (netip.Addr, error) {
 	switch code := binary.BigEndian.Uint16(b[2:4]); code {
-	case 0:
+	case resultSuccess:
 	case 2:
 		return netip.Addr{}, fail(Refused, "the router has NAT-PMP switched off")
 	case 3:
@@ -89,15 +126,21 @@ func (s *PortMap) mapping(ctx context.Context) ([]byte, error) {
 	if err := conn.Close(); err != nil {
 		return nil, networkError(err)
 	}
-	const discard, udp, lifetime = 9, 17, 120
-	b := make([]byte, 60)
-	b[0], b[1] = 2, 1
+
+	const (
+		discardPort = 9
+		udp         = 17
+		lifetime    = 120
+	)
+	b := make([]byte, pcpMapSize)
+	b[0], b[1] = pcpVersion, pcpMap
 	binary.BigEndian.PutUint32(b[4:], lifetime)
-	client, anywhere := own.As16(), netip.IPv4Unspecified().As16()
+	client := own.As16()
+	anywhere := netip.IPv4Unspecified().As16()
 	copy(b[8:], client[:])
-	copy(b[24:], s.nonce[:])
+	copy(b[pcpHeaderSize:], s.nonce[:])
 	b[36] = udp
-	binary.BigEndian.PutUint16(b[40:], discard)
+	binary.BigEndian.PutUint16(b[40:], discardPort)
 	copy(b[44:], anywhere[:])
 	return b, nil
 }
@@ -105,7 +148,7 @@ func (s *PortMap) mapping(ctx context.Context) ([]byte, error) {
 // readPCP returns the address in a PCP response (RFC 6887, sections 7.2 and 11.1).
 func readPCP(b []byte) (netip.Addr, error) {
 	switch code := b[3]; code {
-	case 0:
+	case resultSuccess:
 	case 2:
 		return netip.Addr{}, fail(Refused, "the router does not allow port mappings (PCP error 2)")
 	case 7:

@@ -24,25 +24,31 @@ import (
 
 // parseSource parses the configuration of a source.
 func parseSource(text string, trust Trust) (Source, error) {
-	who, where, ok := strings.Cut(text, "=")
-	provider, name, named := strings.Cut(who, "/")
+	fullName, rawURL, ok := strings.Cut(text, "=")
+	provider, name, named := strings.Cut(fullName, "/")
 	if !named {
 		name = provider
 	}
-	if lower := strings.ToLower(who); ok && lower != who && validName.MatchString(strings.ReplaceAll(lower, "/", "")) {
+	lower := strings.ToLower(fullName)
+	if ok && lower != fullName && validName.MatchString(strings.ReplaceAll(lower, "/", "")) {
 		return nil, errors.New("must have the name in lower case: " + lower)
 	}
 	if !ok || !validName.MatchString(provider) || !validName.MatchString(name) {
 		return nil, errors.New("must be PROVIDER=URL or PROVIDER/NAME=URL, for example ipify=https://api.ipify.org/")
 	}
-	u, err := url.Parse(where)
+
+	u, err := url.Parse(rawURL)
 	if err != nil || u.Hostname() == "" || u.User != nil {
 		return nil, errors.New("must have a URL after the =, for example https://api.ipify.org/")
 	}
 	if known := providerOf(u.Hostname()); known != "" && known != provider {
 		return nil, fmt.Errorf("must have %s as its provider, who runs %s: a provider has one vote", known, u.Hostname())
 	}
-	id := Identity{Name: name, Operator: provider, Via: ViaHTTPS}
+	return sourceAt(u, Identity{Name: name, Operator: provider, Via: ViaHTTPS}, trust)
+}
+
+// sourceAt returns the type of source that the scheme of a URL selects. It modifies the URL.
+func sourceAt(u *url.URL, id Identity, trust Trust) (Source, error) {
 	fragment := u.Fragment
 	u.Fragment, u.RawFragment = "", ""
 	kind, carrier, _ := strings.Cut(u.Scheme, "+")
@@ -50,6 +56,7 @@ func parseSource(text string, trust Trust) (Source, error) {
 	case "https", "json+https", "trace+https", "dns+https":
 		u.Scheme = "https"
 	}
+
 	switch kind {
 	case "https":
 		return &Text{ID: id, URL: u.String(), Trust: trust}, nil
@@ -72,6 +79,7 @@ func parseSource(text string, trust Trust) (Source, error) {
 			return &STUN{ID: id, Server: withPort(u, "3478")}, nil
 		}
 	}
+
 	if u.Scheme == "http" || strings.HasSuffix(u.Scheme, "+http") {
 		return nil, errors.New("must be https: with http, any machine on the way could change the answer")
 	}
@@ -90,12 +98,15 @@ func (s *DNS) read(u *url.URL, question string) error {
 	default:
 		return errors.New("must be dns+https, dns+tls or dns+udp")
 	}
-	name, kind, more := strings.Cut(question, "/")
+
+	name, kind, hasType := strings.Cut(question, "/")
 	s.Name = name
-	if more {
-		kind, class, chaos := strings.Cut(kind, "/")
-		s.Text, s.Chaos = true, chaos
-		if kind != "TXT" || chaos && class != "CH" {
+	if hasType {
+		kind, class, hasClass := strings.Cut(kind, "/")
+		s.Text = true
+		s.Chaos = hasClass
+		isUnknownClass := hasClass && class != "CH"
+		if kind != "TXT" || isUnknownClass {
 			return errors.New("must have the question as NAME, NAME/TXT or NAME/TXT/CH")
 		}
 	}
@@ -147,10 +158,12 @@ func providerOf(host string) string {
 		"opendns.com": "cisco", "umbrella.com": "cisco", "208.67.222.222": "cisco", "208.67.220.220": "cisco",
 		"ipify.org": "ipify",
 	}
-	for domain := strings.ToLower(strings.TrimSuffix(host, ".")); domain != ""; _, domain, _ = strings.Cut(domain, ".") {
+	domain := strings.ToLower(strings.TrimSuffix(host, "."))
+	for domain != "" {
 		if provider := known[domain]; provider != "" {
 			return provider
 		}
+		_, domain, _ = strings.Cut(domain, ".")
 	}
 	return ""
 }

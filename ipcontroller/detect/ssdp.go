@@ -25,6 +25,7 @@ func search(ctx context.Context, address string) (string, error) {
 		return "", networkError(err)
 	}
 	defer conn.Close()
+
 	deadline := time.Now().Add(Timeout / 2) // the rest of the time is for the description and the query
 	if d, ok := ctx.Deadline(); ok && d.Before(deadline) {
 		deadline = d
@@ -33,13 +34,15 @@ func search(ctx context.Context, address string) (string, error) {
 		return "", networkError(err)
 	}
 	defer interrupt(ctx, conn)()
+
 	for _, version := range []string{"2", "1"} {
-		ask := "M-SEARCH * HTTP/1.1\r\nHOST: " + address + "\r\nMAN: \"ssdp:discover\"\r\nMX: 1\r\n" +
+		request := "M-SEARCH * HTTP/1.1\r\nHOST: " + address + "\r\nMAN: \"ssdp:discover\"\r\nMX: 1\r\n" +
 			"ST: urn:schemas-upnp-org:device:InternetGatewayDevice:" + version + "\r\n\r\n"
-		if _, err := conn.WriteTo([]byte(ask), to); err != nil {
+		if _, err := conn.WriteTo([]byte(request), to); err != nil {
 			return "", networkError(err)
 		}
 	}
+
 	buf := make([]byte, maxBody)
 	for {
 		n, from, err := conn.ReadFrom(buf)
@@ -64,7 +67,8 @@ func location(answer []byte, from net.Addr) string {
 		return ""
 	}
 	host, err := netip.ParseAddr(u.Hostname())
-	if sender, ok := from.(*net.UDPAddr); err != nil || !ok || host != sender.AddrPort().Addr().Unmap() {
+	sender, ok := from.(*net.UDPAddr)
+	if err != nil || !ok || host != sender.AddrPort().Addr().Unmap() {
 		return ""
 	}
 	return u.String()

@@ -31,12 +31,9 @@ func (s *STUN) Lookup(ctx context.Context, family Family) (netip.Addr, error) {
 		return netip.Addr{}, err
 	}
 	if binary.BigEndian.Uint16(raw) == bindingError {
-		code, ok := attribute(raw, errorCode)
-		if !ok || len(code) < 4 {
-			return netip.Addr{}, fail(Refused, "the server answers with an error it does not name")
-		}
-		return netip.Addr{}, fail(Refused, "the server says %d %s", 100*int(code[2]&7)+int(code[3]), excerpt(string(code[4:])))
+		return netip.Addr{}, bindingRefusal(raw)
 	}
+
 	mapped, _ := attribute(raw, xorMappedAddress)
 	if len(mapped) != 8 && len(mapped) != 20 {
 		return netip.Addr{}, fail(NotAddress, "expected an XOR-MAPPED-ADDRESS of 8 or 20 bytes, got %d", len(mapped))
@@ -51,6 +48,16 @@ func (s *STUN) Lookup(ctx context.Context, family Family) (netip.Addr, error) {
 	return addr, nil
 }
 
+// bindingRefusal returns the error in an error response.
+func bindingRefusal(response []byte) error {
+	code, ok := attribute(response, errorCode)
+	if !ok || len(code) < 4 {
+		return fail(Refused, "the server answers with an error it does not name")
+	}
+	class, number, reason := code[2]&7, code[3], code[4:]
+	return fail(Refused, "the server says %d %s", 100*int(class)+int(number), excerpt(string(reason)))
+}
+
 // Message types and attributes of RFC 8489. A message has a header of 20 bytes with type, length, magic cookie and transaction ID,
 // followed by attributes with type, length and value, padded to four bytes.
 const (
@@ -60,13 +67,14 @@ const (
 	errorCode        = 0x0009
 	xorMappedAddress = 0x0020
 	legacyXORMapped  = 0x8020 // XOR-MAPPED-ADDRESS of servers that are older than RFC 5389
+	magicCookie      = 0x2112A442
 	stunHeader       = 20
 )
 
 func bindingRequest() []byte {
 	request := make([]byte, stunHeader)
 	binary.BigEndian.PutUint16(request, binding)
-	binary.BigEndian.PutUint32(request[4:], 0x2112A442)
+	binary.BigEndian.PutUint32(request[4:], magicCookie)
 	rand.Read(request[8:])
 	return request
 }
@@ -76,22 +84,28 @@ func answersBinding(packet, request []byte) bool {
 	if len(packet) < stunHeader || !bytes.Equal(packet[4:stunHeader], request[4:stunHeader]) {
 		return false
 	}
-	typ, length := binary.BigEndian.Uint16(packet), int(binary.BigEndian.Uint16(packet[2:]))
-	return (typ == bindingSuccess || typ == bindingError) && len(packet) >= stunHeader+length
+	typ := binary.BigEndian.Uint16(packet)
+	length := int(binary.BigEndian.Uint16(packet[2:]))
+	isResponse := typ == bindingSuccess || typ == bindingError
+	return isResponse && len(packet) >= stunHeader+length
 }
 
 // attribute returns the value of the first attribute with a type.
 func attribute(message []byte, wanted uint16) (value []byte, ok bool) {
 	rest := message[stunHeader : stunHeader+int(binary.BigEndian.Uint16(message[2:]))]
 	for len(rest) >= 4 {
-		typ, length := binary.BigEndian.Uint16(rest), int(binary.BigEndian.Uint16(rest[2:]))
-		if rest = rest[4:]; length > len(rest) {
+		typ := binary.BigEndian.Uint16(rest)
+		length := int(binary.BigEndian.Uint16(rest[2:]))
+		rest = rest[4:]
+		if length > len(rest) {
 			return nil, false
 		}
-		if typ == wanted || typ == legacyXORMapped && wanted == xorMappedAddress {
+		isLegacyForm := typ == legacyXORMapped && wanted == xorMappedAddress
+		if typ == wanted || isLegacyForm {
 			return rest[:length], true
 		}
-		rest = rest[min(len(rest), (length+3)&^3):]
+		paddedLength := (length + 3) &^ 3
+		rest = rest[min(len(rest), paddedLength):]
 	}
 	return nil, false
 }

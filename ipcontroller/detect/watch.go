@@ -54,6 +54,7 @@ func (d *Detector) Run(ctx context.Context, from Start, report func(Report)) {
 	if d.router != nil {
 		w.nextRouter = w.nextRound
 	}
+
 	for ctx.Err() == nil {
 		at, do := w.next()
 		if sleep.For(ctx, time.Until(at)) == nil {
@@ -76,7 +77,10 @@ func (w *watch) next() (time.Time, func(context.Context)) {
 
 // roundNow schedules a round for now. The answers that are the reason for it become part of the round.
 func (w *watch) roundNow(answers ...Answer) {
-	w.nextRound, w.nextCanary, w.urgent, w.canaryAnswers = time.Now(), time.Time{}, true, answers
+	w.nextRound = time.Now()
+	w.nextCanary = time.Time{}
+	w.urgent = true
+	w.canaryAnswers = answers
 }
 
 // makeRound queries all sources, decides, reports, and schedules the next actions. It skips providers whose hourly query budget is used up.
@@ -90,7 +94,7 @@ func (w *watch) makeRound(ctx context.Context) {
 		id := s.Identity()
 		providers[id.Operator] = true
 		switch {
-		case slices.ContainsFunc(known, func(a Answer) bool { return a.Source == id }):
+		case slices.ContainsFunc(known, func(a Answer) bool { return a.Source == id }): // takes part without a new query
 		case s.paused(start) || w.budget.spend(start, id):
 			ask = append(ask, s)
 		default:
@@ -103,6 +107,7 @@ func (w *watch) makeRound(ctx context.Context) {
 		w.nextRound = start.Add(w.plan.Confirm) // checks the budget again, without any query
 		return
 	}
+
 	if w.router != nil {
 		ask = append(ask, w.router)
 	}
@@ -125,7 +130,9 @@ func (w *watch) reusable(now time.Time) (out []Answer) {
 	}
 	for _, s := range w.sources {
 		s.mu.Lock()
-		if a := s.last; a.Err == nil && !a.At.IsZero() && a.Addr == w.state.Current && now.Sub(a.At) <= w.plan.recent() {
+		a := s.last
+		confirmsAddress := a.Err == nil && !a.At.IsZero() && a.Addr == w.state.Current
+		if confirmsAddress && now.Sub(a.At) <= w.plan.recent() {
 			out = append(out, a)
 		}
 		s.mu.Unlock()
@@ -139,7 +146,8 @@ func (w *watch) decide(answers []Answer, start time.Time) {
 	before := w.state.Current
 	router := routerAnswer(answers)
 	if w.plan.Static {
-		if w.published = w.fixed(answers); w.published.Status == Fixed {
+		w.published = w.fixed(answers)
+		if w.published.Status == Fixed {
 			w.state = Confirming{Current: w.published.Addr}
 		}
 		w.published.Addr = w.state.Current
@@ -150,45 +158,59 @@ func (w *watch) decide(answers []Answer, start time.Time) {
 		}
 		w.state, w.published = w.state.Next(raw, rounds, router.Addr)
 	}
+
 	w.updateFindings(answers, router, now)
+	w.scheduleAfterRound(answers, start, now)
+	w.report(Report{Decision: w.published, Family: w.plan.Family, At: now, Round: true, Answers: answers, Findings: w.findings,
+		Changed: w.state.Current != before, Previous: before, plan: w.plan})
+}
+
+// scheduleAfterRound schedules the next round and canary, after a round that began at start.
+func (w *watch) scheduleAfterRound(answers []Answer, start, now time.Time) {
 	switch {
 	case w.published.Status == Verified || w.published.Status == Fixed:
 		if w.nextCanary.IsZero() { // otherwise the round was an audit, and the scheduled canary is kept
 			w.nextCanary = w.nextCanaryTime(now)
 		}
-		w.wait, w.missed, w.urgent = 0, 0, false
+		w.wait = 0
+		w.missed = 0
+		w.urgent = false
 		w.nextRound = now.Add(w.plan.Audit + rand.N(w.plan.Audit/10))
 		if w.plan.Static { // no canary confirms a static address, so rounds must keep it from becoming stale
 			w.nextRound = now.Add(min(w.plan.Audit, wanip.Heartbeat/2))
 		}
 	case w.state.Waiting():
-		w.wait, w.urgent = 0, true
-		w.nextRound, w.nextCanary = start.Add(w.plan.Confirm), time.Time{}
+		w.wait = 0
+		w.urgent = true
+		w.nextRound = start.Add(w.plan.Confirm)
+		w.nextCanary = time.Time{}
 	default:
-		w.wait, w.urgent = backoff(w.wait), true
-		w.nextRound, w.nextCanary = now.Add(jitter(w.wait)), time.Time{}
+		w.wait = backoff(w.wait)
+		w.urgent = true
+		w.nextRound = now.Add(jitter(w.wait))
+		w.nextCanary = time.Time{}
 		if noResponse(answers) {
 			// The site is probably offline. The next response of a canary starts a round at once.
 			w.nextCanary = w.nextCanaryTime(now)
 		}
 	}
-	w.report(Report{Decision: w.published, Family: w.plan.Family, At: now, Round: true, Answers: answers, Findings: w.findings,
-		Changed: w.state.Current != before, Previous: before, plan: w.plan})
 }
 
 // keepIfBothInUse keeps the old address if the site uses both the old and the new address. With two Internet connections, each provider
 // sees either address, and both stay valid. An address change during a round looks the same. In both cases, a change needs additional
 // rounds in which no provider reports the old address.
 func (w *watch) keepIfBothInUse(d Decision, answers []Answer, before netip.Addr) (_ Decision, rounds int) {
-	const more = 2
+	const extraRounds = 2
 	if d.Status != Verified || d.Addr == before || !w.seen.divided(before, d.Addr) {
 		return d, w.plan.Rounds
 	}
-	if slices.ContainsFunc(answers, func(a Answer) bool { return a.Err == nil && a.Addr == before && a.Source.Via.external() }) {
+	reportsOldAddress := func(a Answer) bool { return a.Err == nil && a.Addr == before && a.Source.Via.external() }
+	if slices.ContainsFunc(answers, reportsOldAddress) {
 		d.Reason += fmt.Sprintf(", but the site has %s as well", before)
-		d.Status, d.Addr = Ambiguous, before
+		d.Status = Ambiguous
+		d.Addr = before
 	}
-	return d, w.plan.Rounds + more
+	return d, w.plan.Rounds + extraRounds
 }
 
 // updateFindings detects NAT, a proxy and several Internet connections from the answers of a round.
