@@ -49,6 +49,7 @@ func Start(ca *CA, host string) (*Operator, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	o := &Operator{}
 	o.done, o.cancel = context.WithCancel(context.Background())
 	var lc net.ListenConfig
@@ -61,12 +62,14 @@ func Start(ca *CA, host string) (*Operator, error) {
 	if err := errors.Join(errs[:]...); err != nil {
 		return nil, err
 	}
-	o.web, o.dot = tls.NewListener(o.web, config), tls.NewListener(o.dot, config)
+	o.web = tls.NewListener(o.web, config)
+	o.dot = tls.NewListener(o.dot, config)
+
 	o.server = &http.Server{Handler: http.HandlerFunc(o.serveHTTP), ReadHeaderTimeout: 10 * time.Second, ErrorLog: quiet()}
 	o.serving.Go(func() { o.server.Serve(o.web) }) //nolint:errcheck // ends with Close
 	o.serving.Go(o.serveDoT)
-	o.serving.Go(func() { serve(o.dns, func(query []byte) [][]byte { return o.replies(query, o.answerDNS) }) })
-	o.serving.Go(func() { serve(o.stun, func(query []byte) [][]byte { return o.replies(query, o.answerSTUN) }) })
+	o.serving.Go(func() { o.serveUDP(o.dns, o.answerDNS) })
+	o.serving.Go(func() { o.serveUDP(o.stun, o.answerSTUN) })
 	return o, nil
 }
 
@@ -82,7 +85,12 @@ func (o *Operator) Close() {
 
 // Say sets the address that is reported, and removes all simulated errors.
 func (o *Operator) Say(a netip.Addr) {
-	o.locked(func() { o.addr, o.http, o.packets, o.delay = a, nil, nil, 0 })
+	o.locked(func() {
+		o.addr = a
+		o.http = nil
+		o.packets = nil
+		o.delay = 0
+	})
 }
 
 // Delay sets a delay before each response.
@@ -121,7 +129,10 @@ func (o *Operator) STUN() string { return o.stun.LocalAddr().String() }
 // query counts a query, waits for the delay, and returns the current settings.
 func (o *Operator) query() (netip.Addr, http.HandlerFunc, func([]byte) [][]byte) {
 	var delay time.Duration
-	o.locked(func() { o.asked++; delay = o.delay })
+	o.locked(func() {
+		o.asked++
+		delay = o.delay
+	})
 	_ = sleep.For(o.done, delay)
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -129,10 +140,10 @@ func (o *Operator) query() (netip.Addr, http.HandlerFunc, func([]byte) [][]byte)
 }
 
 func (o *Operator) serveHTTP(w http.ResponseWriter, r *http.Request) {
-	addr, other, _ := o.query()
+	addr, override, _ := o.query()
 	switch {
-	case other != nil:
-		other(w, r)
+	case override != nil:
+		override(w, r)
 	case r.URL.Path == "/json":
 		w.Header().Set("Content-Type", "application/json")
 		fmt.Fprintf(w, `{"ip":%q,"client":{"address":%q}}`, addr, addr)
@@ -154,13 +165,17 @@ func (o *Operator) serveHTTP(w http.ResponseWriter, r *http.Request) {
 
 // replies returns the packets to send for a query.
 func (o *Operator) replies(query []byte, answer func([]byte, netip.Addr) []byte) [][]byte {
-	addr, _, other := o.query()
+	addr, _, override := o.query()
 	reply := answer(query, addr)
 	switch {
 	case reply == nil:
 		return nil
-	case other != nil:
-		return other(reply)
+	case override != nil:
+		return override(reply)
 	}
 	return [][]byte{reply}
+}
+
+func (o *Operator) serveUDP(conn net.PacketConn, answer func([]byte, netip.Addr) []byte) {
+	serve(conn, func(query []byte) [][]byte { return o.replies(query, answer) })
 }

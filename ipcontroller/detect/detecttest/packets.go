@@ -56,7 +56,8 @@ func (o *Operator) serveDoT() {
 				return
 			}
 			for _, p := range o.replies(query, o.answerDNS) {
-				conn.Write(append(binary.BigEndian.AppendUint16(nil, uint16(len(p))), p...)) //nolint:errcheck // the client has disconnected
+				length := binary.BigEndian.AppendUint16(nil, uint16(len(p)))
+				conn.Write(append(length, p...)) //nolint:errcheck // the client has disconnected
 			}
 		})
 	}
@@ -70,7 +71,9 @@ func (o *Operator) answerDNS(query []byte, addr netip.Addr) []byte {
 		return nil
 	}
 	q := m.Questions[0]
-	m.Response, m.Answers, m.Additionals = true, nil, nil
+	m.Response = true
+	m.Answers = nil
+	m.Additionals = nil
 	add := func(body dnsmessage.ResourceBody) {
 		m.Answers = append(m.Answers, dnsmessage.Resource{Header: dnsmessage.ResourceHeader{Name: q.Name, Class: q.Class}, Body: body})
 	}

@@ -58,10 +58,21 @@ func (r *Router) Close() {
 }
 
 // Say sets the external address. With 0.0.0.0, the router is disconnected.
-func (r *Router) Say(a netip.Addr) { r.locked(func() { r.addr, r.http, r.pcpCode = a, nil, 0 }) }
+func (r *Router) Say(a netip.Addr) {
+	r.locked(func() {
+		r.addr = a
+		r.http = nil
+		r.pcpCode = 0
+	})
+}
 
 // PCPOnly makes the router respond to NAT-PMP like a server that supports only PCP (RFC 6887, appendix A), and to PCP with a result code.
-func (r *Router) PCPOnly(code byte) { r.locked(func() { r.pcpOnly, r.pcpCode = true, code }) }
+func (r *Router) PCPOnly(code byte) {
+	r.locked(func() {
+		r.pcpOnly = true
+		r.pcpCode = code
+	})
+}
 
 // AnswerHTTP replaces the responses to UPnP requests.
 func (r *Router) AnswerHTTP(h http.HandlerFunc) { r.locked(func() { r.http = h }) }
@@ -87,27 +98,45 @@ func (r *Router) SSDP() string { return r.ssdp.LocalAddr().String() }
 // Description returns the URL of the device's description.
 func (r *Router) Description() string { return "http://" + r.web.Addr().String() + "/rootDesc.xml" }
 
+// Offsets and values in the messages of NAT-PMP and PCP.
+const (
+	versionAt = 0
+	opcodeAt  = 1
+	resultAt  = 3
+
+	pcpVersion         = 2
+	pcpMap             = 1
+	responseBit        = 0x80
+	unsupportedVersion = 1
+	networkFailure     = 3
+)
+
 // answerPortMap responds to NAT-PMP (RFC 6886, section 3.2) and PCP (RFC 6887, section 11.3).
 func (r *Router) answerPortMap(b []byte) [][]byte {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	isNATPMP := len(b) == 2 && b[versionAt] == 0 && b[opcodeAt] == 0
+	isPCP := len(b) == 60 && b[versionAt] == pcpVersion && b[opcodeAt] == pcpMap
 	switch {
-	case len(b) == 2 && b[0] == 0 && b[1] == 0 && r.pcpOnly:
+	case isNATPMP && r.pcpOnly:
 		reply := make([]byte, 24)
-		reply[0], reply[1], reply[3] = 2, 0x80, 1
+		reply[versionAt] = pcpVersion
+		reply[opcodeAt] = responseBit
+		reply[resultAt] = unsupportedVersion
 		return [][]byte{reply}
-	case len(b) == 2 && b[0] == 0 && b[1] == 0:
+	case isNATPMP:
 		reply := make([]byte, 12)
-		reply[1] = 128
+		reply[opcodeAt] = responseBit
 		if r.addr.IsUnspecified() {
-			binary.BigEndian.PutUint16(reply[2:], 3)
+			binary.BigEndian.PutUint16(reply[2:], networkFailure)
 		}
 		a := r.addr.As4()
 		copy(reply[8:], a[:])
 		return [][]byte{reply}
-	case len(b) == 60 && b[0] == 2 && b[1] == 1:
+	case isPCP:
 		reply := append([]byte(nil), b...)
-		reply[1], reply[3] = 0x81, r.pcpCode
+		reply[opcodeAt] = responseBit | pcpMap
+		reply[resultAt] = r.pcpCode
 		clear(reply[8:24])
 		a := r.addr.As16()
 		copy(reply[44:60], a[:])
@@ -127,11 +156,11 @@ func (r *Router) answerSearch(b []byte) [][]byte {
 
 func (r *Router) serveHTTP(w http.ResponseWriter, req *http.Request) {
 	r.mu.Lock()
-	addr, other := r.addr, r.http
+	addr, override := r.addr, r.http
 	r.mu.Unlock()
 	switch {
-	case other != nil:
-		other(w, req)
+	case override != nil:
+		override(w, req)
 	case req.Method == http.MethodGet && req.URL.Path == "/rootDesc.xml":
 		//nolint:lll // XML as a router sends it
 		fmt.Fprint(w, `<?xml version="1.0"?><root xmlns="urn:schemas-upnp-org:device-1-0"><device>
