@@ -52,11 +52,11 @@ type bar struct {
 }
 
 const (
-	bandHeight = 36 // height of the address bands above the rows, in pixels
-	rowHeight  = 24
-	footHeight = 22
-	ticks      = 6 * time.Hour
-	minWidth   = 0.7 // minimum width of a band, in percent
+	bandHeight   = 36 // height of the address bands above the rows, in pixels
+	rowHeight    = 24
+	footHeight   = 22
+	tickInterval = 6 * time.Hour
+	minWidth     = 0.7 // minimum width of a band, in percent
 
 	charWidth    = 7.4 // width of a character in a label, in pixels
 	narrowScreen = 230 // width of the chart on a phone, in pixels
@@ -65,12 +65,14 @@ const (
 
 // draw returns the layout of the chart.
 func draw(f Family, now time.Time) picture {
-	p := picture{Foot: bandHeight + rowHeight*len(f.Sources) + 16, Height: bandHeight + rowHeight*len(f.Sources) + footHeight}
-	for at := now.UTC().Truncate(ticks); now.Sub(at) < Day; at = at.Add(-ticks) {
+	bottom := bandHeight + rowHeight*len(f.Sources)
+	p := picture{Foot: bottom + 16, Height: bottom + footHeight}
+	for at := now.UTC().Truncate(tickInterval); now.Sub(at) < Day; at = at.Add(-tickInterval) {
 		if x := place(now, at); x > 2 && x < 94 { // other labels would be cut off, or overlap with "now"
 			p.Ticks = append(p.Ticks, tick{X: x, Label: at.Format("15:04"), Wide: x < 8 || x > 78})
 		}
 	}
+
 	tints := map[string]int{}
 	var description []string
 	for i, s := range f.Spans {
@@ -84,9 +86,11 @@ func draw(f Family, now time.Time) picture {
 			b.Title = fmt.Sprintf("%s since %s UTC", s.Addr, look.Clock(now, s.From))
 		}
 		description = append(description, b.Title)
+
 		pixels := charWidth*float64(len(s.Addr)) + 16
 		if b.W*wideScreen >= 100*pixels {
-			b.Label, b.Wide = s.Addr, b.W*narrowScreen < 100*pixels
+			b.Label = s.Addr
+			b.Wide = b.W*narrowScreen < 100*pixels
 		}
 		p.Bands = append(p.Bands, b)
 		if i > 0 && b.X > 0 {
@@ -96,6 +100,7 @@ func draw(f Family, now time.Time) picture {
 	if len(f.Spans) == 0 {
 		description = append(description, "No address yet")
 	}
+
 	for i, s := range f.Sources {
 		top := bandHeight + rowHeight*i
 		r := row{Y: top + rowHeight/2 - 1, Bars: bars(s.Cells, top, now)}
@@ -115,23 +120,25 @@ func bars(cells []Mark, top int, now time.Time) (out []bar) {
 	first := now.Truncate(length).Add(-length * time.Duration(len(cells)-1))
 	heights := map[Mark]int{Good: 8, Other: 14, Bad: 20}
 	for i := 0; i < len(cells); {
-		n := i
-		for n < len(cells) && cells[n] == cells[i] {
-			n++
+		end := i
+		for end < len(cells) && cells[end] == cells[i] {
+			end++
 		}
 		if mark := cells[i]; mark != "" {
-			from, to := first.Add(length*time.Duration(i)), first.Add(length*time.Duration(n))
+			from := first.Add(length * time.Duration(i))
+			to := first.Add(length * time.Duration(end))
 			if to.After(now) {
 				to = now
 			}
-			x, h := place(now, from), heights[mark]
+			x := place(now, from)
+			h := heights[mark]
 			out = append(out, bar{
 				X: x, W: max(round(place(now, to)-x), 0.3), Y: top + (rowHeight-h)/2, H: h, Mark: mark,
 				Title: fmt.Sprintf("%s, %s to %s UTC",
 					Source{Mark: mark}.word(), look.Minute(now, from), until(now, from, to)),
 			})
 		}
-		i = n
+		i = end
 	}
 	return out
 }

@@ -205,7 +205,15 @@ func (s Source) word() string {
 
 // word describes the state of a record, so that it does not depend on colors alone.
 func (r Record) word() string {
-	return map[Mark]string{Good: "in sync", Other: "not in sync", "": "not known"}[r.Mark]
+	switch r.Mark {
+	case Good:
+		return "in sync"
+	case Other:
+		return "not in sync"
+	case "":
+		return "not known"
+	}
+	return ""
 }
 
 // says returns the addresses in DNS, or why they are unknown.
