@@ -22,23 +22,36 @@ func Samples(now time.Time) map[string]page.View {
 	holding.Notes = nil
 	holding.Families = holding.Families[:1]
 	f := &holding.Families[0]
-	f.Status, f.Agree, f.Confirmed, f.Until = "Holding", 1, now.Add(-7*time.Minute), now.Add(3*time.Minute)
+	f.Status = "Holding"
+	f.Agree = 1
+	f.Confirmed = now.Add(-7 * time.Minute)
+	f.Until = now.Add(3 * time.Minute)
 	for i := range f.Sources[1:] {
 		s := &f.Sources[i+1]
-		s.Says, s.Mark, s.RTT, s.Resting = "no-answer: no answer within 3s", page.Bad, 0, time.Time{}
-		s.At, s.Cells = now.Add(-4*time.Second), cells(map[int]page.Mark{95: page.Bad})
+		s.Says = "no-answer: no answer within 3s"
+		s.Mark = page.Bad
+		s.RTT = 0
+		s.Resting = time.Time{}
+		s.At = now.Add(-4 * time.Second)
+		s.Cells = cells(map[int]page.Mark{95: page.Bad})
 	}
 
 	ambiguous := Site(now)
-	ambiguous.Leading, ambiguous.Notes = false, nil
+	ambiguous.Leading = false
+	ambiguous.Notes = nil
 	f = &ambiguous.Families[0]
-	f.Status, f.Agree = "Ambiguous", 2
-	f.Sources[1].Says, f.Sources[1].Mark = Liar, page.Other
+	f.Status = "Ambiguous"
+	f.Agree = 2
+	f.Sources[1].Says = Liar
+	f.Sources[1].Mark = page.Other
 
 	stale := Site(now)
 	stale.Problem = "ConfigMap dns/spokedns-wan-ip cannot be followed: connection refused"
 	f = &stale.Families[0]
-	f.Believed, f.Status, f.Confirmed, f.Until = false, "Holding", now.Add(-14*time.Minute), now.Add(-4*time.Minute)
+	f.Believed = false
+	f.Status = "Holding"
+	f.Confirmed = now.Add(-14 * time.Minute)
+	f.Until = now.Add(-4 * time.Minute)
 	f.Why = IPv4 + " is stale: last confirmed 14m0s ago (Holding)"
 	f.Sources = nil // another replica is the leader, and its results cannot be read
 	stale.Families[1] = page.Family{Name: "IPv6", Status: "Holding", Why: "no IPv6 address has been agreed on yet (Holding)"}
