@@ -32,39 +32,38 @@ func decode(cm *corev1.ConfigMap) (s State, err error) {
 	if cm == nil {
 		return s, fmt.Errorf("there is no ConfigMap")
 	}
-	switch sum, ok := cm.Annotations[annotationSum]; {
-	case cm.Annotations[annotationSchema] == "":
-		return s, fmt.Errorf("annotation %s is missing: this is not what the ipcontroller writes", annotationSchema)
-	case cm.Annotations[annotationSchema] != Schema:
-		return s, fmt.Errorf("annotation %s: %q: must be %q", annotationSchema, cm.Annotations[annotationSchema], Schema)
-	case !ok:
-		return s, fmt.Errorf("annotation %s is missing: this is not what the ipcontroller writes", annotationSum)
-	case sum != checksum(cm):
-		return s, fmt.Errorf("edited by hand: it does not match its checksum in annotation %s", annotationSum)
+	if err := checkIntegrity(cm); err != nil {
+		return s, err
 	}
-	s.Holder, s.Node = cm.Annotations[annotationHolder], cm.Annotations[annotationNode]
+
+	s.Holder = cm.Annotations[annotationHolder]
+	s.Node = cm.Annotations[annotationNode]
 	s.BehindCGNAT = cm.Annotations[annotationCGNAT] == "true"
 	if s.Epoch, err = parseCount(cm.Annotations, annotationEpoch); err != nil {
 		return s, err
 	}
+
 	if s.Sequence, err = parseCount(cm.Data, keySequence); err != nil {
 		return s, err
 	}
 	if s.Sequence < 1 {
 		return s, fmt.Errorf("%s: %d: must be 1 or more", keySequence, s.Sequence)
 	}
+
 	if s.WrittenAt, err = parseTime(cm.Data, keyTimestamp); err != nil {
 		return s, err
 	}
 	if s.WrittenAt.IsZero() {
 		return s, fmt.Errorf("%s is missing", keyTimestamp)
 	}
+
 	if err := parseJSON(cm.Data, keyHistory, &s.History); err != nil {
 		return s, err
 	}
 	if err := validateHistory(s.History); err != nil {
 		return s, fmt.Errorf("%s: %w", keyHistory, err)
 	}
+
 	for _, f := range Families() {
 		found, err := decodeFinding(cm.Data, f)
 		if err != nil {
@@ -73,6 +72,22 @@ func decode(cm *corev1.ConfigMap) (s State, err error) {
 		s.set(f, found)
 	}
 	return s, nil
+}
+
+// checkIntegrity returns an error unless a ConfigMap has the known schema and matches its checksum.
+func checkIntegrity(cm *corev1.ConfigMap) error {
+	sum, hasSum := cm.Annotations[annotationSum]
+	switch {
+	case cm.Annotations[annotationSchema] == "":
+		return fmt.Errorf("annotation %s is missing: this is not what the ipcontroller writes", annotationSchema)
+	case cm.Annotations[annotationSchema] != Schema:
+		return fmt.Errorf("annotation %s: %q: must be %q", annotationSchema, cm.Annotations[annotationSchema], Schema)
+	case !hasSum:
+		return fmt.Errorf("annotation %s is missing: this is not what the ipcontroller writes", annotationSum)
+	case sum != checksum(cm):
+		return fmt.Errorf("edited by hand: it does not match its checksum in annotation %s", annotationSum)
+	}
+	return nil
 }
 
 func decodeFinding(data map[string]string, family Family) (f Finding, err error) {
@@ -91,6 +106,7 @@ func decodeFinding(data map[string]string, family Family) (f Finding, err error)
 	if err := parseJSON(data, name+suffixSources, &f.Votes); err != nil {
 		return f, err
 	}
+
 	if family == IPv6 {
 		f.Mode = Mode(data[keyMode])
 		if v, ok := data[keyPrefix]; ok {
@@ -110,7 +126,8 @@ func validateHistory(history []Change) error {
 		return fmt.Errorf("%d changes: must be at most %d", len(history), HistoryLength)
 	}
 	for i, c := range history {
-		if !c.Addr.IsValid() || c.Family != FamilyOf(c.Addr) || i > 0 && c.Sequence < history[i-1].Sequence {
+		isOutOfOrder := i > 0 && c.Sequence < history[i-1].Sequence
+		if !c.Addr.IsValid() || c.Family != FamilyOf(c.Addr) || isOutOfOrder {
 			return fmt.Errorf("change %d: must have rising sequences and addresses of their families", i)
 		}
 	}

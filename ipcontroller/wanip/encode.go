@@ -76,18 +76,23 @@ func encodeInto(cm *corev1.ConfigMap, s State) error {
 	if err := s.Validate(); err != nil {
 		return fmt.Errorf("wanip: encode: %w", err)
 	}
+
 	data := map[string]string{
-		keyTimestamp: formatTime(s.WrittenAt),
-		keySequence:  strconv.FormatInt(s.Sequence, 10),
-		keyCurrentIP: formatValid(s.IPv4.Addr), keyDetectedAt: formatTime(s.IPv4.DetectedAt),
-		keyMode: string(s.IPv6.Mode), keyPrefix: formatValid(s.IPv6.Prefix),
+		keyTimestamp:  formatTime(s.WrittenAt),
+		keySequence:   strconv.FormatInt(s.Sequence, 10),
+		keyCurrentIP:  formatValid(s.IPv4.Addr),
+		keyDetectedAt: formatTime(s.IPv4.DetectedAt),
+		keyMode:       string(s.IPv6.Mode),
+		keyPrefix:     formatValid(s.IPv6.Prefix),
 	}
 	var err error
 	if data[keyHistory], err = encodeJSON(s.History); err != nil {
 		return err
 	}
+
 	for _, f := range Families() {
-		name, found := f.String(), s.Of(f)
+		name := f.String()
+		found := s.Of(f)
 		data[name] = formatValid(found.Addr)
 		data[name+suffixStatus] = string(found.Status)
 		for suffix, at := range found.times() {
@@ -100,15 +105,17 @@ func encodeInto(cm *corev1.ConfigMap, s State) error {
 			return err
 		}
 	}
-	notes := map[string]string{
+
+	annotationValues := map[string]string{
 		annotationSchema: Schema, annotationHolder: s.Holder, annotationNode: s.Node,
 		annotationEpoch: strconv.FormatInt(s.Epoch, 10),
 	}
 	if s.BehindCGNAT {
-		notes[annotationCGNAT] = "true"
+		annotationValues[annotationCGNAT] = "true"
 	}
+
 	cm.Data = overwrite(cm.Data, data, keys())
-	cm.Annotations = overwrite(cm.Annotations, notes, annotations())
+	cm.Annotations = overwrite(cm.Annotations, annotationValues, annotations())
 	cm.Annotations[annotationSum] = checksum(cm)
 	return nil
 }
@@ -146,43 +153,45 @@ func checksum(cm *corev1.ConfigMap) string {
 
 // Validate returns an error if a State must not be written.
 func (s State) Validate() error {
-	var wrong []error
-	bad := func(format string, args ...any) { wrong = append(wrong, fmt.Errorf(format, args...)) }
+	var errs []error
+	reject := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
 	if s.WrittenAt.IsZero() {
-		bad("the time of writing is missing")
+		reject("the time of writing is missing")
 	}
 	if s.Sequence < 1 || s.Sequence > maxSequence {
-		bad("sequence %d: must be 1 or more", s.Sequence)
+		reject("sequence %d: must be 1 or more", s.Sequence)
 	}
 	if s.Epoch < 0 || s.Epoch > maxSequence {
-		bad("epoch %d: must be 0 or more", s.Epoch)
+		reject("epoch %d: must be 0 or more", s.Epoch)
 	}
 	if len(s.History) > HistoryLength {
-		bad("%d changes in the history: must be at most %d", len(s.History), HistoryLength)
+		reject("%d changes in the history: must be at most %d", len(s.History), HistoryLength)
 	}
 	if s.IPv4.Prefix.IsValid() || s.IPv4.Mode != "" {
-		bad("ipv4: a prefix and a mode are for IPv6")
+		reject("ipv4: a prefix and a mode are for IPv6")
 	}
 	for _, f := range Families() {
 		if err := s.Of(f).validate(f); err != nil {
-			bad("%w", err)
+			reject("%w", err)
 		}
 	}
-	return errors.Join(wrong...)
+	return errors.Join(errs...)
 }
 
 // validate returns an error if the state of an address family is inconsistent. Encode and Decode both call it.
 func (f Finding) validate(family Family) error {
 	switch f.Status {
-	case Verified, Static, Holding, Ambiguous:
+	case Verified, Static, Holding, Ambiguous: // valid
 	case "":
-		if f.Addr.IsValid() || f.hasTimes() || !f.Votes.empty() || f.Prefix.IsValid() || f.Mode != "" {
+		hasContent := f.Addr.IsValid() || f.hasTimes() || !f.Votes.empty() || f.Prefix.IsValid() || f.Mode != ""
+		if hasContent {
 			return fmt.Errorf("%s_status is missing", family)
 		}
 		return nil
 	default:
 		return fmt.Errorf("%s_status: %q: must be %s, %s, %s or %s", family, f.Status, Verified, Holding, Ambiguous, Static)
 	}
+
 	if f.Problem != "" {
 		return fmt.Errorf("%s: %s", family, f.Problem)
 	}
@@ -192,6 +201,7 @@ func (f Finding) validate(family Family) error {
 		}
 		return f.validatePrefix()
 	}
+
 	if FamilyOf(f.Addr) != family {
 		return fmt.Errorf("%s: %s is no %s address", family, f.Addr, family.displayName())
 	}

@@ -35,6 +35,7 @@ type observation struct {
 func (s observation) clockProblem(now time.Time) string {
 	switch {
 	case !s.observed || !s.Addr.IsValid():
+		return ""
 	case s.DetectedAt.Sub(now) > Skew:
 		return clockAhead
 	case s.renewed && s.seen.Sub(s.DetectedAt) > StaleAfter:
@@ -64,8 +65,10 @@ func (s observation) at(f Family, now time.Time) Reading {
 	}
 	r := s.Finding.at(f, now)
 	if problem := s.clockProblem(now); s.renewed && problem != "" {
-		if r = s.Finding.at(f, s.DetectedAt); r.Kind == Known {
-			r.At, r.Why = s.seen, problem
+		r = s.Finding.at(f, s.DetectedAt)
+		if r.Kind == Known {
+			r.At = s.seen
+			r.Why = problem
 		}
 	}
 	if age := now.Sub(s.seen); r.Kind == Known && age > StaleAfter {
@@ -78,23 +81,33 @@ func (s observation) at(f Family, now time.Time) Reading {
 func (m *memory) configMapRead(s State, problem error, now time.Time) {
 	m.saveValid(now)
 	newer := s.Sequence == m.state.Sequence+1 && now.Sub(m.readAt) <= StaleAfter // false for a restored backup
-	m.state, m.problem, m.read, m.readAt = s, "", true, now
+	m.state = s
+	m.problem = ""
+	m.read = true
+	m.readAt = now
 	if problem != nil {
 		m.problem = problem.Error()
 	}
+
 	for _, f := range Families() {
-		old, good, found := &m.current[index(f)], &m.lastValid[index(f)], s.Of(f)
+		old := &m.current[index(f)]
+		lastValid := &m.lastValid[index(f)]
+		found := s.Of(f)
+
 		replaced := !old.DetectedAt.IsZero() && !found.DetectedAt.Equal(old.DetectedAt)
 		next := observation{Finding: found, seen: now, observed: true, renewed: newer && replaced}
-		for _, known := range []*observation{old, good} {
+		for _, known := range []*observation{old, lastValid} {
 			if known.observed && found.Addr == known.Addr && found.DetectedAt.Equal(known.DetectedAt) { // the same Finding as before
-				next.seen, next.renewed = known.seen, known.renewed
+				next.seen = known.seen
+				next.renewed = known.renewed
 				break
 			}
 		}
 		*old = next
-		if found.Addr.IsValid() && found.Addr != good.Addr && FamilyOf(found.Addr) == f && Public(found.Addr) == nil {
-			*good = observation{} // the site no longer has the last valid address, even if the clocks differ
+
+		isNewAddress := found.Addr.IsValid() && found.Addr != lastValid.Addr
+		if isNewAddress && FamilyOf(found.Addr) == f && Public(found.Addr) == nil {
+			*lastValid = observation{} // the site no longer has the last valid address, even if the clocks differ
 		}
 	}
 }
@@ -112,7 +125,8 @@ func (m *memory) clockProblem(now time.Time) string {
 // configMapMissing stores that the ConfigMap does not exist, with the text that describes this.
 func (m *memory) configMapMissing(problem string, now time.Time) {
 	m.saveValid(now)
-	m.problem, m.read = problem, true
+	m.problem = problem
+	m.read = true
 	m.current = [2]observation{}
 }
 
@@ -149,14 +163,19 @@ func (m *memory) reading(f Family, now time.Time) Reading {
 		why = current.Why
 	}
 	why = joinReasons(why, m.watchProblem)
+
 	last := m.lastValid[index(f)]
 	old := last.at(f, now)
-	if old.Kind == Known || old.Kind == Absent && now.Sub(last.until) <= StaleAfter {
-		old.Origin, old.Why = FromMemory, why
+	wasRecentlyAbsent := old.Kind == Absent && now.Sub(last.until) <= StaleAfter
+	if old.Kind == Known || wasRecentlyAbsent {
+		old.Origin = FromMemory
+		old.Why = why
 		return old
 	}
+
 	if own := m.fallback[index(f)].at(f, now); own.Kind == Known {
-		own.Origin, own.Why = FromFallback, why
+		own.Origin = FromFallback
+		own.Why = why
 		return own
 	}
 	if failed := m.fallbackErrors[index(f)]; failed != "" {

@@ -17,6 +17,7 @@ func Public(a netip.Addr) error {
 	if a.Zone() != "" {
 		return fmt.Errorf("%s has a zone: it is of one link only (RFC 4007)", a)
 	}
+
 	var found special
 	narrowest := -1
 	for _, r := range specials() { // blocks overlap, and the smallest is the most specific
@@ -28,7 +29,7 @@ func Public(a netip.Addr) error {
 	if narrowest >= 0 {
 		return fmt.Errorf("%s is %s (%s)", a, found.what, found.document)
 	}
-	if a.Is6() && a.As16()[0]>>5 != 0b001 {
+	if a.Is6() && !netip.MustParsePrefix("2000::/3").Contains(a) {
 		return fmt.Errorf("%s is outside 2000::/3, the only global unicast addresses assigned (RFC 4291)", a)
 	}
 	return nil

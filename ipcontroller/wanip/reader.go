@@ -124,6 +124,7 @@ func (r *Reader) Run(ctx context.Context) error {
 	if r.config.Fallback != nil {
 		all.Go(func() { r.fallBack(ctx) })
 	}
+
 	check := time.NewTicker(checkInterval)
 	defer check.Stop()
 	for {
@@ -164,6 +165,7 @@ func (r *Reader) watch(ctx context.Context, version string, opened func()) (stri
 		case err != nil:
 			r.watchFailed(fmt.Errorf("read a change: %w", err))
 		case cm.Name != r.config.Name:
+			return
 		case kind == "DELETED":
 			r.configMapRead(nil)
 		default:
@@ -212,8 +214,9 @@ func (r *Reader) updateMemory(change func(*memory, time.Time)) {
 	change(m, now)
 	after := problem()
 	r.mu.Unlock()
+
 	switch {
-	case before == after:
+	case before == after: // already logged
 	case after == "":
 		r.config.Logger.Info("reading the WAN address", "configmap", r.fullName)
 	default:
@@ -228,7 +231,8 @@ func (r *Reader) notify() {
 	defer r.notifyMu.Unlock()
 	s := r.Snapshot(time.Now())
 	readings := []Reading{s.IPv4, s.IPv6}
-	if slices.EqualFunc(r.notified[:], readings, func(a, b Reading) bool { return a.Kind == b.Kind && a.Addr == b.Addr }) {
+	sameAddress := func(a, b Reading) bool { return a.Kind == b.Kind && a.Addr == b.Addr }
+	if slices.EqualFunc(r.notified[:], readings, sameAddress) {
 		return
 	}
 	r.notified = [2]Reading(readings)

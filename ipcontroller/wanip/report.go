@@ -30,13 +30,15 @@ const maxError = 200
 // can replace the address, but cannot remove it.
 func (f Finding) After(r Report) (Finding, error) {
 	at := r.At.UTC().Truncate(time.Millisecond)
-	f.Status, f.Problem = r.Status, ""
+	f.Status = r.Status
+	f.Problem = ""
 	if r.Family == IPv6 && r.Mode != "" {
 		f.Mode = r.Mode
 	}
 	if !r.Votes.empty() {
 		f.Votes = sanitizeVotes(r.Votes)
 	}
+
 	switch r.Status {
 	case Verified, Static:
 		proven := r.Quorum || r.Status == Static
@@ -46,7 +48,9 @@ func (f Finding) After(r Report) (Finding, error) {
 		case r.Addr != f.Addr && !proven:
 			return f, fmt.Errorf("%s: %s is new and has no quorum", r.Family, r.Addr)
 		case r.Addr != f.Addr:
-			f.Addr, f.ChangedAt, f.Prefix = r.Addr, at, netip.Prefix{}
+			f.Addr = r.Addr
+			f.ChangedAt = at
+			f.Prefix = netip.Prefix{}
 		}
 		if r.Family == IPv6 && r.Prefix.IsValid() {
 			f.Prefix = r.Prefix
@@ -68,7 +72,8 @@ func sanitizeVotes(v Votes) Votes {
 	v.Sources = slices.Clone(v.Sources)
 	for i := range v.Sources {
 		s := &v.Sources[i]
-		s.Name, s.Operator = strings.ToValidUTF8(s.Name, "?"), strings.ToValidUTF8(s.Operator, "?")
+		s.Name = strings.ToValidUTF8(s.Name, "?")
+		s.Operator = strings.ToValidUTF8(s.Operator, "?")
 		s.Error = strings.ToValidUTF8(s.Error[:min(len(s.Error), maxError)], "?")
 	}
 	return v
@@ -78,10 +83,12 @@ func sanitizeVotes(v Votes) Votes {
 // the address in base is kept. Address changes are added to the history.
 func Next(base State, found map[Family]Finding, cgnat bool, by Leader, now time.Time) State {
 	next := base
-	next.Leader, next.BehindCGNAT = by, cgnat
+	next.Leader = by
+	next.BehindCGNAT = cgnat
 	next.WrittenAt = now.UTC().Truncate(time.Millisecond)
 	next.Sequence = base.Sequence + 1
 	next.History = slices.Clone(base.History)
+
 	for _, f := range Families() {
 		finding, managed := found[f]
 		if !managed {

@@ -122,6 +122,7 @@ func (w *Writer) Write(ctx context.Context, reports ...Report) ([]Change, error)
 	if !w.claimed {
 		return nil, errors.New("wanip: write: not before a claim")
 	}
+
 	var rejected []error
 	for _, r := range reports {
 		old, managed := w.found[r.Family]
@@ -135,6 +136,7 @@ func (w *Writer) Write(ctx context.Context, reports ...Report) ([]Change, error)
 			w.found[r.Family] = found
 		}
 	}
+
 	if err := w.writeIfDue(ctx); err != nil {
 		return nil, errors.Join(append(rejected, err)...)
 	}
@@ -203,6 +205,7 @@ func (w *Writer) attempt(ctx context.Context) (conflict bool, err error) {
 	if !w.claimed {
 		w.inherit()
 	}
+
 	base := w.known
 	base.Sequence = max(base.Sequence, sequenceOf(cm))
 	now := time.Now()
@@ -214,6 +217,7 @@ func (w *Writer) attempt(ctx context.Context) (conflict bool, err error) {
 	if why == "" {
 		return false, nil
 	}
+
 	if err := encodeInto(cm, next); err != nil {
 		return false, err
 	}
@@ -229,6 +233,7 @@ func (w *Writer) attempt(ctx context.Context) (conflict bool, err error) {
 	if err != nil {
 		return conflict, fmt.Errorf("wanip: write %s: %w", w.config.Name, err)
 	}
+
 	w.known = next
 	if why == repair {
 		w.repaired = now
@@ -253,6 +258,7 @@ func (w *Writer) read(ctx context.Context) (*corev1.ConfigMap, State, error) {
 	case err != nil:
 		return nil, State{}, fmt.Errorf("wanip: read %s: %w", w.config.Name, err)
 	}
+
 	stored, err := Decode(cm)
 	if err != nil {
 		w.config.Logger.Warn("the ConfigMap is invalid or was edited manually; writing it again", "configmap", w.config.Name, "error", err)
@@ -263,6 +269,7 @@ func (w *Writer) read(ctx context.Context) (*corev1.ConfigMap, State, error) {
 		w.fenced = &FencedError{Own: w.config.Leader, Stored: stored.Leader}
 		return nil, State{}, w.fenced
 	}
+
 	last := w.known
 	w.known = stored
 	for _, f := range Families() { // if a family is invalid, its last valid Finding is kept
