@@ -43,7 +43,7 @@ type Client struct {
 func New(cfg *rest.Config) (*Client, error) {
 	cfg = rest.CopyConfig(cfg)
 	cfg.Timeout = 0 // a client timeout would also end watches; each request has a timeout of its own
-	doer, err := rest.HTTPClientFor(cfg)
+	httpClient, err := rest.HTTPClientFor(cfg)
 	if err != nil {
 		return nil, err
 	}
@@ -51,7 +51,7 @@ func New(cfg *rest.Config) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Client{doer, base}, nil
+	return &Client{httpClient, base}, nil
 }
 
 // Refusal is an error response of the API server.
@@ -108,6 +108,7 @@ func (c *Client) page(ctx context.Context, path string, query url.Values, each f
 		return page{}, err
 	}
 	defer body.Close()
+
 	err = fields(json.NewDecoder(body), func(name string, d *json.Decoder) error {
 		switch name {
 		case "metadata":
@@ -143,19 +144,24 @@ func (c *Client) Watch(
 	}
 	defer body.Close()
 	opened()
-	for events := json.NewDecoder(body); ; {
+
+	events := json.NewDecoder(body)
+	for {
 		var e struct {
 			Type   string          `json:"type"`
 			Object json.RawMessage `json:"object"`
 		}
-		if err := events.Decode(&e); errors.Is(err, io.EOF) {
+		err := events.Decode(&e)
+		if errors.Is(err, io.EOF) {
 			return version, nil
-		} else if err != nil {
+		}
+		if err != nil {
 			return version, fmt.Errorf("read the stream of changes: %w", err)
 		}
 		if e.Type == "ERROR" {
 			return version, refusal(0, e.Object)
 		}
+
 		var object struct { // a bookmark event contains only the resource version
 			Metadata struct {
 				ResourceVersion string `json:"resourceVersion"`
@@ -180,6 +186,7 @@ func (c *Client) Get(ctx context.Context, path string, into any) error {
 		return err
 	}
 	defer body.Close()
+
 	limited := &io.LimitedReader{R: body, N: maxObjectSize}
 	err = json.NewDecoder(limited).Decode(into)
 	if limited.N <= 0 {
@@ -205,6 +212,7 @@ func (c *Client) open(ctx context.Context, path string, query url.Values) (io.Re
 	if err != nil {
 		return nil, err
 	}
+
 	// A captive portal or a proxy may respond to every request with 200 and a web page.
 	kind := resp.Header.Get("Content-Type")
 	if resp.StatusCode == http.StatusOK && strings.HasPrefix(kind, "application/json") {

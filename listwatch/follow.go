@@ -30,34 +30,43 @@ type Following struct {
 
 // Follow lists all objects, then watches them, until the context ends. It retries failed attempts.
 func Follow(ctx context.Context, f Following) {
-	retry, version := firstRetry, ""
+	retry := firstRetry
+	version := ""
 	var connected time.Time // when a watch was last known to be open
 	for ctx.Err() == nil {
 		var err error
-		open, listing, started := false, version == "", time.Now()
+		open := false
+		listing := version == ""
+		started := time.Now()
 		if listing {
 			version, err = f.List(ctx)
 		} else {
 			version, err = f.Watch(ctx, version, func() { open = true })
 		}
+
 		if open {
 			connected = time.Now()
 		}
 		if time.Since(started) > LastRetry {
 			retry = firstRetry
 		}
+
 		switch {
-		case ctx.Err() != nil, err == nil && (listing || time.Since(started) > time.Second):
+		case ctx.Err() != nil:
+			return
+		case err == nil && (listing || time.Since(started) > time.Second):
 			continue
 		case err == nil: // the watch ended immediately, so the next one begins after a delay
 		case Refused(err, http.StatusGone):
 			version = "" // the server no longer has the changes since that version
 		default:
-			f.Failed(err, !connected.IsZero() && time.Since(connected) < Patience)
+			brief := !connected.IsZero() && time.Since(connected) < Patience
+			f.Failed(err, brief)
 			if Refused(err, http.StatusForbidden, http.StatusUnauthorized) {
 				version = "" // objects may have been deleted while they could not be read
 			}
 		}
+
 		Wait(ctx, retry+sleep.Jitter(ctx, retry/2))
 		retry = min(2*retry, LastRetry)
 	}
