@@ -55,7 +55,7 @@ type Config struct {
 // without controller-runtime use Election. It also gives each term an epoch: a leaseTransitions higher than in all earlier terms.
 type Election struct {
 	c             Config
-	floor         int64                 // the lowest possible next epoch
+	minEpoch      int64                 // the lowest possible next epoch
 	lease         *coordinationv1.Lease // the last known version of the Lease
 	seen          time.Time             // when this version was first read
 	mu            sync.Mutex
@@ -76,11 +76,13 @@ func (e *Election) Run(ctx context.Context) {
 		if epoch > 0 {
 			e.leadTerm(ctx, epoch, began)
 		}
+
 		period := e.c.Times.RetryPeriod
 		if err == nil && epoch == 0 {
 			period /= 2 // a standby polls twice as often, because after a release no replica leads until the next attempt
 		}
-		_ = sleep.For(ctx, e.wait(time.Now(), period-sleep.Jitter(ctx, period/5+1)))
+		period -= sleep.Jitter(ctx, period/5+1)
+		_ = sleep.For(ctx, e.wait(time.Now(), period))
 	}
 }
 
@@ -100,10 +102,11 @@ func (e *Election) wait(now time.Time, period time.Duration) time.Duration {
 func (e *Election) acquire(ctx context.Context) (epoch int64, began time.Time, err error) {
 	ctx, cancel := context.WithTimeout(ctx, e.c.Times.RenewDeadline/2)
 	defer cancel()
+
 	lease, err := e.c.Leases.Get(ctx, e.c.Name, metav1.GetOptions{})
 	began = time.Now()
 	if apierrors.IsNotFound(err) {
-		epoch = max(1, e.floor)
+		epoch = max(1, e.minEpoch)
 		lease = &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Name: e.c.Name}}
 		e.setHolder(lease, epoch, began)
 		lease, err = e.c.Leases.Create(ctx, lease, metav1.CreateOptions{})
@@ -112,7 +115,7 @@ func (e *Election) acquire(ctx context.Context) (epoch int64, began time.Time, e
 		if !e.available(began) {
 			return 0, began, nil
 		}
-		epoch = max(transitionsOf(lease)+1, e.floor)
+		epoch = max(transitionsOf(lease)+1, e.minEpoch)
 		lease = lease.DeepCopy()
 		e.setHolder(lease, epoch, began)
 		lease, err = e.c.Leases.Update(ctx, lease, metav1.UpdateOptions{})
@@ -135,8 +138,11 @@ func transitionsOf(lease *coordinationv1.Lease) int64 {
 // setHolder writes this replica into the Lease as its holder.
 func (e *Election) setHolder(lease *coordinationv1.Lease, epoch int64, now time.Time) {
 	at := metav1.NewMicroTime(now)
-	lease.Spec.HolderIdentity, lease.Spec.LeaseDurationSeconds = &e.c.Identity, new(int32(math.Ceil(e.c.Times.LeaseDuration.Seconds())))
-	lease.Spec.AcquireTime, lease.Spec.RenewTime, lease.Spec.LeaseTransitions = &at, &at, new(int32(epoch))
+	lease.Spec.HolderIdentity = &e.c.Identity
+	lease.Spec.LeaseDurationSeconds = new(int32(math.Ceil(e.c.Times.LeaseDuration.Seconds())))
+	lease.Spec.AcquireTime = &at
+	lease.Spec.RenewTime = &at
+	lease.Spec.LeaseTransitions = new(int32(epoch))
 	if e.c.Address != "" {
 		metav1.SetMetaDataAnnotation(&lease.ObjectMeta, addressAnnotation, e.c.Identity+" "+e.c.Address)
 	}
@@ -145,7 +151,8 @@ func (e *Election) setHolder(lease *coordinationv1.Lease, epoch int64, now time.
 // storeLease stores the Lease. Its times are from another machine's clock, so expiry is measured from when this version was first read.
 func (e *Election) storeLease(lease *coordinationv1.Lease) {
 	if e.lease == nil || e.lease.ResourceVersion != lease.ResourceVersion {
-		e.lease, e.seen = lease, time.Now()
+		e.lease = lease
+		e.seen = time.Now()
 	}
 	holder := value(lease.Spec.HolderIdentity)
 	e.mu.Lock()
@@ -153,7 +160,8 @@ func (e *Election) storeLease(lease *coordinationv1.Lease) {
 	if holder != e.leader && holder != "" && holder != e.c.Identity {
 		e.c.Log.Info("following", "leader", holder, "until", "it stops, or does not renew the Lease for "+e.c.Times.LeaseDuration.String())
 	}
-	e.leader, e.leaderAddress = holder, lease.Annotations[addressAnnotation]
+	e.leader = holder
+	e.leaderAddress = lease.Annotations[addressAnnotation]
 }
 
 // available reports whether the Lease can be taken: it has no holder, it has expired, or its holder is this replica before a restart.
@@ -180,7 +188,7 @@ func (e *Election) duration() time.Duration {
 
 // leadTerm leads until ctx ends, the Lease is lost, or Lead returns. It stops the work first, and then releases the Lease.
 func (e *Election) leadTerm(ctx context.Context, epoch int64, began time.Time) {
-	e.floor = max(e.floor, epoch+1) // epochs must increase even if a user deletes the Lease, and with it leaseTransitions
+	e.minEpoch = max(e.minEpoch, epoch+1) // epochs must increase even if a user deletes the Lease, and with it leaseTransitions
 	work, stop := context.WithCancelCause(ctx)
 	done := make(chan error, 1)
 	go func() { done <- e.c.Lead(work, epoch) }()
@@ -189,9 +197,10 @@ func (e *Election) leadTerm(ctx context.Context, epoch int64, began time.Time) {
 	if lost != nil {
 		err = <-done
 	}
+
 	var later interface{ Term() int64 }
 	if errors.As(err, &later) {
-		e.floor = max(e.floor, later.Term()+1)
+		e.minEpoch = max(e.minEpoch, later.Term()+1)
 	}
 	e.c.Log.Info("leading no longer", "epoch", epoch, "why", cmp.Or(err, lost))
 	e.release(context.WithoutCancel(ctx), epoch)
@@ -199,31 +208,33 @@ func (e *Election) leadTerm(ctx context.Context, epoch int64, began time.Time) {
 
 // renewUntilLost keeps renewing the Lease. If the term ends while Lead still runs, lost is the reason. Otherwise ended is Lead's result.
 func (e *Election) renewUntilLost(ctx context.Context, epoch int64, renewed time.Time, done <-chan error) (lost, ended error) {
-	again := time.NewTicker(e.c.Times.RetryPeriod)
-	defer again.Stop()
+	ticker := time.NewTicker(e.c.Times.RetryPeriod)
+	defer ticker.Stop()
 	for {
 		select {
 		case ended = <-done:
 			return nil, ended
 		case <-ctx.Done():
 			return context.Cause(ctx), nil
-		case <-again.C:
+		case <-ticker.C:
 		}
+
 		now := time.Now()
-		last := renewed.Add(e.c.Times.RenewDeadline)
+		deadline := renewed.Add(e.c.Times.RenewDeadline)
 		if e.c.Sole {
-			last = now.Add(e.c.Times.RenewDeadline)
+			deadline = now.Add(e.c.Times.RenewDeadline)
 		}
-		request, cancel := context.WithDeadlineCause(ctx, last, errors.New("no response before the timeout"))
+		request, cancel := context.WithDeadlineCause(ctx, deadline, errors.New("no response before the timeout"))
 		ours, err := e.renew(request, epoch, now)
 		cancel()
+
 		switch {
 		case !ours:
 			return fmt.Errorf("the Lease now belongs to %q", value(e.lease.Spec.HolderIdentity)), nil
 		case err == nil:
 			renewed = now
 		case e.c.Sole: // recordResult logs once that the Lease cannot be renewed
-		case ctx.Err() == nil && !time.Now().Before(last):
+		case ctx.Err() == nil && !time.Now().Before(deadline):
 			return fmt.Errorf("the lease could not be renewed for %s: %w", e.c.Times.RenewDeadline, err), nil
 		}
 		e.recordResult(err)
@@ -239,15 +250,19 @@ func (e *Election) renew(ctx context.Context, epoch int64, now time.Time) (ours 
 		lease.Spec.RenewTime = new(metav1.NewMicroTime(now))
 		return e.c.Leases.Update(ctx, lease, metav1.UpdateOptions{})
 	}
+
 	lease, err := update()
 	if apierrors.IsConflict(err) { // the response to an earlier renewal was lost, or the Lease was annotated, or it has another holder
-		if lease, err = e.c.Leases.Get(ctx, e.c.Name, metav1.GetOptions{}); err == nil {
-			if e.storeLease(lease); !e.holds(epoch) {
+		lease, err = e.c.Leases.Get(ctx, e.c.Name, metav1.GetOptions{})
+		if err == nil {
+			e.storeLease(lease)
+			if !e.holds(epoch) {
 				return false, errors.New("another program has written it")
 			}
 			lease, err = update()
 		}
 	}
+
 	if apierrors.IsNotFound(err) {
 		e.lease = &coordinationv1.Lease{}
 		return false, err
@@ -272,7 +287,8 @@ func (e *Election) release(ctx context.Context, epoch int64) {
 			return
 		}
 		lease := e.lease.DeepCopy()
-		lease.Spec.HolderIdentity, lease.Spec.LeaseDurationSeconds = new(""), new(int32(1))
+		lease.Spec.HolderIdentity = new("")
+		lease.Spec.LeaseDurationSeconds = new(int32(1))
 		lease, err := e.c.Leases.Update(ctx, lease, metav1.UpdateOptions{})
 		if apierrors.IsConflict(err) {
 			lease, err = e.c.Leases.Get(ctx, e.c.Name, metav1.GetOptions{})
@@ -295,7 +311,8 @@ func (e *Election) recordResult(err error) {
 	if e.lastErr == nil && err != nil {
 		e.c.Log.Warn("leader election: cannot read or update the Lease; retrying", "lease", e.c.Name, "error", err)
 	}
-	e.accessed, e.lastErr = e.accessed || err == nil, err
+	e.accessed = e.accessed || err == nil
+	e.lastErr = err
 }
 
 // Leader returns the identity of the leader, as far as is known, or "" if there is no leader.
