@@ -25,23 +25,28 @@ func cgroupLimit(root fs.FS) (lowest uint64) {
 	if err != nil {
 		return 0
 	}
+
 	for line := range strings.Lines(string(groups)) { // "4:memory:/path" in version 1, "0::/path" in version 2
 		parts := strings.SplitN(strings.TrimSpace(line), ":", 3)
 		if len(parts) < 3 {
 			continue
 		}
+		controllers, ownGroup := parts[1], parts[2]
 		dir, file := "sys/fs/cgroup", "memory.max"
-		if parts[1] != "" {
+		if controllers != "" {
 			dir, file = "sys/fs/cgroup/memory", "memory.limit_in_bytes"
-			if !slices.Contains(strings.Split(parts[1], ","), "memory") {
+			if !slices.Contains(strings.Split(controllers, ","), "memory") {
 				continue
 			}
 		}
+
 		// The limits of parent groups apply, too. They are not visible in a container, whose own group may be the root.
-		for group := path.Join("/", parts[2]); ; group = path.Dir(group) {
+		for group := path.Join("/", ownGroup); ; group = path.Dir(group) {
 			text, _ := fs.ReadFile(root, path.Join(dir, group, file)) // without the file, there is no limit
 			limit, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64)
-			if err == nil && limit < 1<<60 && (lowest == 0 || limit < lowest) { // version 1 has a very high number for "no limit"
+			isLimited := err == nil && limit < 1<<60 // version 1 has a very high number for "no limit"
+			isLowest := lowest == 0 || limit < lowest
+			if isLimited && isLowest {
 				lowest = limit
 			}
 			if group == "/" {
