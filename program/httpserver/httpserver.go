@@ -37,7 +37,8 @@ func New(handler http.Handler, log *slog.Logger) *http.Server {
 func check(r *http.Request) error {
 	local := onLoopback(r)
 	reads := r.Method == http.MethodGet || r.Method == http.MethodHead
-	if origin := r.Header.Get("Origin"); origin != "" && (local || !reads) {
+	allowsOrigin := reads && !local
+	if origin := r.Header.Get("Origin"); origin != "" && !allowsOrigin {
 		return fmt.Errorf("the request was sent by the web page %.100q: requests with the header Origin are not allowed", origin)
 	}
 	if local && !isLocal(r.Host) {
