@@ -17,57 +17,99 @@ var (
 // OneKey parses a text with a single key: `key "name" { algorithm hmac-sha256; secret "…"; };`. Other statements, such as
 // the options from rndc-confgen, are ignored. Errors never contain the secret.
 func OneKey(text string) (Key, error) {
-	var keys []Key
-	var statement []string // words of the current statement, at top level and in the block of a key
-	inKey, depth := false, 0
-	for words := Read(text); ; {
-		next := words.Next
-		if inKey && len(statement) == 1 && strings.EqualFold(statement[0], "secret") {
-			next = func() (Kind, string, error) { return words.next() } // two slashes in base64 do not start a comment
-		}
-		kind, word, err := next()
+	p := keyParser{words: Read(text)}
+	for {
+		kind, word, err := p.nextToken()
 		if err != nil {
 			return Key{}, err
 		}
 		switch kind {
 		case Word:
-			if inKey || depth == 0 {
-				statement = append(statement, word)
-			}
-			continue
+			p.addWord(word)
 		case Open:
-			if depth == 0 && len(statement) > 0 && strings.EqualFold(statement[0], "key") {
-				if len(statement) != 2 {
-					return Key{}, errors.New("the statement names no key")
-				}
-				keys, inKey = append(keys, Key{Name: statement[1]}), true
-			}
-			depth++
+			err = p.openBlock()
 		case Semicolon:
-			if inKey {
-				keys[len(keys)-1].set(statement)
-			}
+			p.endStatement()
 		case Shut:
-			if depth--; depth < 0 {
-				return Key{}, errBraces
-			}
-			if len(statement) > 0 {
-				return Key{}, errSemicolon
-			}
-			inKey = inKey && depth > 0
+			err = p.closeBlock()
 		case End:
-			switch {
-			case depth > 0:
-				return Key{}, errBraces
-			case len(keys) != 1:
-				return Key{}, fmt.Errorf("%d keys are in it", len(keys))
-			case len(statement) > 0:
-				return Key{}, errSemicolon
-			}
-			return keys[0], nil
+			return p.onlyKey()
 		}
-		statement = nil
+		if err != nil {
+			return Key{}, err
+		}
 	}
+}
+
+// keyParser collects the keys of a text, token by token.
+type keyParser struct {
+	words     *Words
+	keys      []Key
+	statement []string // words of the current statement, at top level and in the block of a key
+	inKey     bool
+	depth     int // number of open blocks
+}
+
+func (p *keyParser) nextToken() (Kind, string, error) {
+	expectsSecret := p.inKey && len(p.statement) == 1 && strings.EqualFold(p.statement[0], "secret")
+	if expectsSecret {
+		return p.words.next() // two slashes in base64 do not start a comment
+	}
+	return p.words.Next()
+}
+
+func (p *keyParser) addWord(word string) {
+	if p.inKey || p.depth == 0 {
+		p.statement = append(p.statement, word)
+	}
+}
+
+func (p *keyParser) openBlock() error {
+	beginsKey := p.depth == 0 && len(p.statement) > 0 && strings.EqualFold(p.statement[0], "key")
+	if beginsKey {
+		if len(p.statement) != 2 {
+			return errors.New("the statement names no key")
+		}
+		p.keys = append(p.keys, Key{Name: p.statement[1]})
+		p.inKey = true
+	}
+	p.depth++
+	p.statement = nil
+	return nil
+}
+
+func (p *keyParser) endStatement() {
+	if p.inKey {
+		p.keys[len(p.keys)-1].set(p.statement)
+	}
+	p.statement = nil
+}
+
+func (p *keyParser) closeBlock() error {
+	if p.depth == 0 {
+		return errBraces
+	}
+	if len(p.statement) > 0 {
+		return errSemicolon
+	}
+	p.depth--
+	if p.depth == 0 {
+		p.inKey = false
+	}
+	return nil
+}
+
+// onlyKey returns the result at the end of the text.
+func (p *keyParser) onlyKey() (Key, error) {
+	switch {
+	case p.depth > 0:
+		return Key{}, errBraces
+	case len(p.keys) != 1:
+		return Key{}, fmt.Errorf("%d keys are in it", len(p.keys))
+	case len(p.statement) > 0:
+		return Key{}, errSemicolon
+	}
+	return p.keys[0], nil
 }
 
 func (k *Key) set(option []string) {

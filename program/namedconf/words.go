@@ -38,13 +38,21 @@ func (w *Words) next(comments ...string) (Kind, string, error) {
 	if w.rest == "" {
 		return End, "", nil
 	}
-	switch c := w.rest[0]; c {
-	case '{', '}', ';':
+
+	switch w.rest[0] {
+	case '{':
 		w.rest = w.rest[1:]
-		return map[byte]Kind{'{': Open, '}': Shut, ';': Semicolon}[c], "", nil
+		return Open, "", nil
+	case '}':
+		w.rest = w.rest[1:]
+		return Shut, "", nil
+	case ';':
+		w.rest = w.rest[1:]
+		return Semicolon, "", nil
 	case '"':
 		return w.quoted()
 	}
+
 	i := strings.IndexAny(w.rest, " \t\r\n{};\"#")
 	if i < 0 {
 		i = len(w.rest)
