@@ -33,7 +33,8 @@ func (p Pattern) Match(s string) bool {
 	}
 	// Taking the first match of each part leaves the most text for the remaining parts.
 	for _, part := range p.parts[1:last] {
-		if _, s, ok = strings.Cut(s, part); !ok {
+		_, s, ok = strings.Cut(s, part)
+		if !ok {
 			return false
 		}
 	}
