@@ -34,7 +34,8 @@ func HideInURLs(message string) string {
 // hideInCommand hides a command line from its first credential on, because only the shell knows where that ends.
 func hideInCommand(line string) string {
 	if at := credentialInCommand.FindStringSubmatchIndex(line); at != nil {
-		return line[:at[3]] + Hidden
+		endOfGroup := at[3]
+		return line[:endOfGroup] + Hidden
 	}
 	return line
 }
