@@ -34,34 +34,16 @@ type Server struct {
 // Serve starts the server, which runs until ctx ends. After an error of the listener, it calls cancel, and sends the error
 // to the channel.
 func (s *Server) Serve(ctx context.Context, cancel func()) (<-chan error, error) {
-	info := prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "spokedns_build_info", Help: "Always 1."}, []string{"version"})
-	info.WithLabelValues(s.Version).Set(1)
-	leader := prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: s.Leader, Help: "1 on the replica that leads."}, func() float64 {
-		select {
-		case <-s.Manager.Elected():
-			return 1
-		default:
-			return 0
-		}
-	})
-	s.Registry.MustRegister(info, leader, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	s.registerMetrics()
+
 	var lc net.ListenConfig
 	listener, err := lc.Listen(ctx, "tcp", s.Address)
 	if err != nil {
 		return nil, fmt.Errorf("listen: %w", err)
 	}
 	s.Log.Info("listening", "address", listener.Addr().String())
-	mux := http.NewServeMux()
-	mux.Handle("GET /metrics", promhttp.HandlerFor(s.Registry, promhttp.HandlerOpts{}))
-	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("ok\n")) })
-	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) {
-		if err := s.ready(r.Context(), s.Manager.GetAPIReader()); err != nil {
-			http.Error(w, err.Error(), http.StatusServiceUnavailable)
-			return
-		}
-		_, _ = w.Write([]byte("ok\n"))
-	})
-	server := httpserver.New(mux, s.Log)
+
+	server := httpserver.New(s.handler(), s.Log)
 	served := make(chan error, 1)
 	go func() {
 		err := server.Serve(listener)
@@ -73,6 +55,34 @@ func (s *Server) Serve(ctx context.Context, cancel func()) (<-chan error, error)
 	}()
 	context.AfterFunc(ctx, func() { _ = server.Close() })
 	return served, nil
+}
+
+func (s *Server) registerMetrics() {
+	info := prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "spokedns_build_info", Help: "Always 1."}, []string{"version"})
+	info.WithLabelValues(s.Version).Set(1)
+	leader := prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: s.Leader, Help: "1 on the replica that leads."}, func() float64 {
+		select {
+		case <-s.Manager.Elected():
+			return 1
+		default:
+			return 0
+		}
+	})
+	s.Registry.MustRegister(info, leader, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+}
+
+func (s *Server) handler() http.Handler {
+	mux := http.NewServeMux()
+	mux.Handle("GET /metrics", promhttp.HandlerFor(s.Registry, promhttp.HandlerOpts{}))
+	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("ok\n")) })
+	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) {
+		if err := s.ready(r.Context(), s.Manager.GetAPIReader()); err != nil {
+			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+			return
+		}
+		_, _ = w.Write([]byte("ok\n"))
+	})
+	return mux
 }
 
 // ready returns an error if the objects of Kind cannot be listed.
