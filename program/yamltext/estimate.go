@@ -29,6 +29,12 @@ type level struct {
 	before memory // estimate for the text before the anchor
 }
 
+// Columns with a special meaning for estimator.end.
+const (
+	atBracket     = 0 // ends the level that a bracket has opened
+	insideBracket = 1 // ends all levels inside the innermost bracket
+)
+
 // estimator processes a text token by token.
 type estimator struct {
 	open     []level
@@ -51,7 +57,8 @@ func estimate(text string, limit int) (int, *TooDeep) {
 			return s.total.bytes(), nil
 		}
 		for _, t := range tokens {
-			if s.add(t); s.total.bytes() > limit {
+			s.add(t)
+			if s.total.bytes() > limit {
 				return s.total.bytes(), &TooDeep{t.Position.Line, len(s.open)}
 			}
 		}
@@ -67,29 +74,33 @@ func (s *estimator) add(t *token.Token) {
 			s.entry = t.Position.Column
 		}
 	}
+
 	s.total.values++
 	s.total.paths += s.path()
+
 	switch t.Type {
 	case token.SequenceStartType, token.MappingStartType:
 		s.begin(level{path: s.path() + len("[1000]")})
 		s.brackets++
 	case token.SequenceEndType, token.MappingEndType:
-		s.end(1)
+		s.end(insideBracket)
 		if s.brackets > 0 {
 			s.brackets--
-			s.end(0)
+			s.end(atBracket)
 		}
 	case token.CollectEntryType:
 		if s.brackets > 0 {
-			s.end(1)
+			s.end(insideBracket)
 		}
 	case token.SequenceEntryType:
 		s.beginEntry(2*t.Position.Column+1, len("[1000]")) // a list can start at the column of its key
 	case token.MappingValueType:
 		s.total.paths += s.beginEntry(2*s.entry, len(s.last.Value)+len(".")) // for each key, the parser copies the earlier keys
 	case token.DocumentHeaderType:
-		s.open, s.brackets = nil, 0
+		s.open = nil
+		s.brackets = 0
 	}
+
 	switch s.last.Type {
 	case token.AnchorType:
 		s.begin(level{column: s.column(), path: s.path(), anchor: t.Value, before: s.total})
@@ -104,7 +115,7 @@ func (s *estimator) add(t *token.Token) {
 // beginEntry ends the previous entry of a list or mapping, and begins the next entry. It returns the number of earlier entries.
 func (s *estimator) beginEntry(column, pathLength int) (index int) {
 	if s.brackets > 0 {
-		s.end(1)
+		s.end(insideBracket)
 		column = math.MaxInt
 	} else if before := s.end(column); before.column == column {
 		index = before.index + 1
@@ -127,7 +138,8 @@ func (s *estimator) end(column int) (ended level) {
 		if last.anchor != "" {
 			s.anchors[last.anchor] = memory{s.total.values - last.before.values, s.total.paths - last.before.paths}
 		}
-		if s.open = s.open[:len(s.open)-1]; column == 0 {
+		s.open = s.open[:len(s.open)-1]
+		if column == atBracket {
 			break
 		}
 	}
