@@ -34,13 +34,16 @@ func (s *Server) assumedZones(f *config.File) map[string][]zonesource.Zone {
 
 // probableZones returns the domains of a filter, or the second-level domains of the requested names that it selects.
 func (s *Server) probableZones(filter zonesource.DomainFilter) (names []string) {
-	if s.watcher == nil || (len(filter.Include) > 0 && !filter.ParentZones) {
+	listsZones := len(filter.Include) > 0 && !filter.ParentZones
+	if s.watcher == nil || listsZones {
 		return filter.Domains()
 	}
 	selected := filter.Names()
 	for host := range claim.Hosts(s.watcher.Snapshot()) {
-		if labels := strings.Split(strings.TrimPrefix(host, "*."), "."); selected.Match(host) {
-			names = append(names, strings.Join(labels[max(0, len(labels)-2):], "."))
+		if selected.Match(host) {
+			labels := strings.Split(strings.TrimPrefix(host, "*."), ".")
+			lastTwo := labels[max(0, len(labels)-2):]
+			names = append(names, strings.Join(lastTwo, "."))
 		}
 	}
 	return names

@@ -65,7 +65,8 @@ func (h *diagnosisHandler) beside(pages http.Handler) http.Handler {
 func (h *diagnosisHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Cache-Control", "no-store")
-	_ = json.NewEncoder(w).Encode(diagnosis.Judge(h.state(r.Context()))) // fails only if the client has disconnected
+	report := diagnosis.Judge(h.state(r.Context()))
+	_ = json.NewEncoder(w).Encode(report) // fails only if the client has disconnected
 }
 
 func (h *diagnosisHandler) state(ctx context.Context) *diagnosis.State {
@@ -77,12 +78,15 @@ func (h *diagnosisHandler) state(ctx context.Context) *diagnosis.State {
 	if err := s.reloader.Err(); err != nil {
 		state.ReloadError = err.Error()
 	}
+
 	source := s.PageSource()
 	if source == nil {
 		return state
 	}
 	p := s.Current().Provider()
-	state.DryRun, state.Health, state.Zones = s.Configuration().DryRun, source.Health(), p.ZoneHealth()
+	state.DryRun = s.Configuration().DryRun
+	state.Health = source.Health()
+	state.Zones = p.ZoneHealth()
 	state.Warnings = slices.Concat(state.Warnings, p.Warnings(), s.targets.Notes())
 	for _, reported := range diagnosis.ReportedStates() {
 		listing := p.Names(view.Query{State: reported})

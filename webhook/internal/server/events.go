@@ -80,6 +80,7 @@ func createEvent(ctx context.Context, cfg *rest.Config, object watch.Object, typ
 	if err != nil {
 		return err
 	}
+
 	const maxMessage = 1024 // bytes, a limit of the API server
 	now := time.Now().UTC().Format(time.RFC3339)
 	body, err := json.Marshal(map[string]any{
@@ -98,6 +99,7 @@ func createEvent(ctx context.Context, cfg *rest.Config, object watch.Object, typ
 	if err != nil {
 		return err
 	}
+
 	url := base.JoinPath("api", "v1", "namespaces", object.Namespace, "events").String()
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(body))
 	if err != nil {
@@ -109,6 +111,7 @@ func createEvent(ctx context.Context, cfg *rest.Config, object watch.Object, typ
 		return err
 	}
 	defer resp.Body.Close()
+
 	if resp.StatusCode == http.StatusCreated {
 		return nil
 	}

@@ -42,7 +42,8 @@ func (s *Server) moveRecords(ctx context.Context, limit *rate.Limiter) {
 		return allowed
 	}
 	for attempt := range failoverAttempts {
-		if s.whileLeading(ctx, func(ctx context.Context) error { return s.tryMoveRecords(ctx, allow) }) == nil {
+		err := s.whileLeading(ctx, func(ctx context.Context) error { return s.tryMoveRecords(ctx, allow) })
+		if err == nil {
 			return
 		}
 		select {
@@ -91,7 +92,8 @@ func (s *Server) whileLeading(ctx context.Context, do func(context.Context) erro
 		return nil
 	}
 	defer done()
-	if panicked := backend.Caught(func() { err = do(ctx) }); panicked != nil { // the webhook must continue to serve external-dns
+	panicked := backend.Caught(func() { err = do(ctx) })
+	if panicked != nil { // the webhook must continue to serve external-dns
 		s.log.ErrorContext(ctx, "internal error", "error", panicked)
 		return panicked
 	}
@@ -102,7 +104,8 @@ func (s *Server) whileLeading(ctx context.Context, do func(context.Context) erro
 // pauses for as long as the update took. If an update fails, external-dns's next synchronization makes the changes, and reports errors.
 func (s *Server) publishNewAddresses(ctx context.Context) {
 	for ctx.Err() == nil {
-		changed, start := s.watcher.Changes().Next, time.Now()
+		changed := s.watcher.Changes().Next
+		start := time.Now()
 		records := 0
 		err := s.whileLeading(ctx, func(ctx context.Context) (err error) {
 			records, err = s.Current().Readdress(ctx)

@@ -52,7 +52,8 @@ func (s *Server) zonesFromObjects(f *config.File) (foundZones, error) {
 		s.zoneSource = source
 		go source.Run(s.background)
 	}
-	source, views := s.zoneSource, f.ZoneViews()
+	source := s.zoneSource
+	views := f.ZoneViews()
 	return func() (map[string][]zonesource.Zone, error) {
 		objects, err := source.Objects()
 		if err != nil {
@@ -67,12 +68,14 @@ func (s *Server) zonesAtServices(ctx context.Context, f *config.File, backends [
 	if s.copies != nil && s.copies.Empty {
 		return func() (map[string][]zonesource.Zone, error) { return s.assumedZones(f), nil }, nil
 	}
+
 	finder := zonefinder.New(findingViews(backends))
 	if s.copies != nil { // a plan must not omit a view
 		finder.Await(ctx)
 		found, err := finder.Zones(ctx)
 		return func() (map[string][]zonesource.Zone, error) { return found, nil }, err
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, zoneListTimeout)
 	defer cancel()
 	finder.Await(ctx)
@@ -90,16 +93,18 @@ func findingViews(backends []backendkind.Opened) []zonefinder.View {
 	var fixed, finding []zonefinder.View
 	for _, b := range backends {
 		service, canFind := b.Backend.(backend.ZoneFinder)
-		v, zones := zonefinder.View{Name: b.View.Name, Kind: b.View.Backend.Kind, Service: service}, b.View.CanonicalZones()
-		isRival := func(other backendkind.Opened) bool {
+		v := zonefinder.View{Name: b.View.Name, Kind: b.View.Backend.Kind, Service: service}
+		zones := b.View.CanonicalZones()
+		findsAtSameKind := func(other backendkind.Opened) bool {
 			return other.View.FindsZonesAtService() && other.View.Backend.Kind == v.Kind
 		}
 		switch {
 		case canFind && b.View.FindsZonesAtService():
 			v.Selects = b.View.DomainFilter.Zones()
 			finding = append(finding, v)
-		case canFind && slices.ContainsFunc(backends, isRival):
-			v.IsFixed, v.Selects = true, func(zone string) bool { return slices.Contains(zones, zone) }
+		case canFind && slices.ContainsFunc(backends, findsAtSameKind):
+			v.IsFixed = true
+			v.Selects = func(zone string) bool { return slices.Contains(zones, zone) }
 			fixed = append(fixed, v)
 		}
 	}

@@ -20,7 +20,9 @@ func (s *Server) updateHealthChecks(f *config.File) error {
 	if err := s.targets.Use(s.background, s.withCurrentAddresses(f.Targets)); err != nil {
 		return err
 	}
-	needed, running := f.Policy().Readies(), s.stopReadyServices != nil
+
+	needed := f.Policy().Readies()
+	running := s.stopReadyServices != nil
 	switch {
 	case running && !needed:
 		s.readyServices.Store(nil)

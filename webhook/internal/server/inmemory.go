@@ -21,8 +21,11 @@ type Network struct {
 // StartOn starts a new Server like Run, but without sockets, so that it can run in simulated time. It returns the handler for the requests
 // of external-dns. After ctx has ended, the caller calls stop.
 func (s *Server) StartOn(ctx context.Context, network Network, f *config.File) (protocol http.Handler, stop func(), err error) {
-	s.opener.Replace, s.targets.Dial, s.idleWaitPerRecord = network.Backend, network.Dial, network.IdleWaitPerRecord
-	if stop, err = s.start(ctx, f, nil, ""); err != nil {
+	s.opener.Replace = network.Backend
+	s.targets.Dial = network.Dial
+	s.idleWaitPerRecord = network.IdleWaitPerRecord
+	stop, err = s.start(ctx, f, nil, "")
+	if err != nil {
 		return nil, nil, err
 	}
 	return s.protocolHandler(ctx, f.Server, ""), stop, nil

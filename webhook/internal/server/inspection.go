@@ -25,10 +25,19 @@ func (s *Server) TargetAddresses(name string) (addresses []string, problem strin
 	if !isSite {
 		return s.Configuration().Targets[name].Static, ""
 	}
-	for i, r := range []wanip.Reading{site.IPv4, site.IPv6} {
-		switch used := []bool{t.v4, t.v6}[i]; {
-		case !used || r.Kind == wanip.Absent:
-		case r.Kind == wanip.Known:
+
+	var readings []wanip.Reading
+	if t.v4 {
+		readings = append(readings, site.IPv4)
+	}
+	if t.v6 {
+		readings = append(readings, site.IPv6)
+	}
+	for _, r := range readings {
+		switch r.Kind {
+		case wanip.Absent:
+			continue
+		case wanip.Known:
 			addresses = append(addresses, r.Addr.String())
 		default:
 			problem = cmp.Or(problem, r.Why)
@@ -65,14 +74,17 @@ func (s *Server) ReadEdits(ctx context.Context) error {
 	if name == "" {
 		return nil
 	}
+
 	leases, err := s.leases()
 	if err != nil {
 		return err
 	}
-	text, err := (&statelease.Lease{Leases: leases, Name: name}).Read(ctx)
+	lease := &statelease.Lease{Leases: leases, Name: name}
+	text, err := lease.Read(ctx)
 	if err != nil || text == "" {
 		return err
 	}
+
 	var stored savedState
 	if err := json.Unmarshal([]byte(text), &stored); err != nil {
 		return err

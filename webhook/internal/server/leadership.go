@@ -88,7 +88,8 @@ func (l *leadership) useElection(c election.Config, prepare func(context.Context
 		forget()
 		return nil
 	}
-	l.election, l.termStarted = election.New(c), make(chan struct{})
+	l.election = election.New(c)
+	l.termStarted = make(chan struct{})
 }
 
 // standby returns why this replica may not write, or nil if it may.
@@ -103,7 +104,11 @@ func (l *leadership) standbyLocked() error {
 	if l.stateUnread {
 		return errStateUnread
 	}
-	if l.election == nil || l.term != nil && l.term.Err() == nil {
+	if l.election == nil {
+		return nil
+	}
+	isLeader := l.term != nil && l.term.Err() == nil
+	if isLeader {
 		return nil
 	}
 	return &standbyError{l.election.Leader()}
@@ -136,16 +141,23 @@ func (l *leadership) begin(ctx context.Context) (_ context.Context, done func(),
 	if l.election == nil {
 		return ctx, func() {}, nil
 	}
+
 	l.calls.Add(1)
 	ctx, cancel := context.WithCancelCause(leaderterm.With(ctx, l.term))
 	stop := context.AfterFunc(l.term, func() { cancel(errLeaseLost) })
-	return ctx, func() { stop(); cancel(nil); l.calls.Done() }, nil
+	done = func() {
+		stop()
+		cancel(nil)
+		l.calls.Done()
+	}
+	return ctx, done, nil
 }
 
 // await returns when this replica may write, or ctx ends.
 func (l *leadership) await(ctx context.Context) {
 	l.mu.Lock()
-	started, standby := l.termStarted, l.standbyLocked()
+	started := l.termStarted
+	standby := l.standbyLocked()
 	l.mu.Unlock()
 	if standby == nil {
 		return
@@ -162,9 +174,12 @@ func (l *leadership) runTerm(ctx context.Context) {
 	l.term = ctx
 	close(l.termStarted)
 	l.mu.Unlock()
+
 	<-ctx.Done()
+
 	l.mu.Lock()
-	l.term, l.termStarted = nil, make(chan struct{})
+	l.term = nil
+	l.termStarted = make(chan struct{})
 	l.mu.Unlock()
 	l.calls.Wait()
 }
@@ -187,15 +202,18 @@ func (s *Server) setUpLeases(settings config.Server, pagesAddress string) error 
 		s.log.Warn("blocked deletions are lost at a restart: set server.stateLease to the name of a Lease")
 		return nil
 	}
+
 	leases, err := s.leases()
 	if err != nil {
 		return err
 	}
 	s.state.Lease = &statelease.Lease{Leases: leases, Name: stateLease}
 	if settings.Lease == "" {
-		s.leadership.stateUnread, s.leadership.termStarted = true, make(chan struct{})
+		s.leadership.stateUnread = true
+		s.leadership.termStarted = make(chan struct{})
 		return nil
 	}
+
 	host, _ := os.Hostname()
 	identity := cmp.Or(os.Getenv("POD_NAME"), host+"_"+rand.Text()[:8])
 	if stateLease == settings.Lease {
@@ -229,7 +247,10 @@ func (s *Server) joinElection(ctx context.Context) (leave func()) {
 		}
 	})
 	all.Go(func() { s.readZonesOnStandby(ctx) })
-	return func() { cancel(); all.Wait() }
+	return func() {
+		cancel()
+		all.Wait()
+	}
 }
 
 // readZonesOnStandby reads the zones from time to time while another replica is the leader, until ctx ends.
@@ -252,6 +273,7 @@ func (s *Server) prepareTerm(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("read the state of the former leader: %w", err)
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	_, _, p, err := s.assemble(ctx, s.Configuration(), s.backends)
@@ -264,6 +286,7 @@ func (s *Server) prepareTerm(ctx context.Context) error {
 		}
 	}
 	s.restore(p, s.backends, before)
+
 	views := new(view.Switch)
 	views.Replace(p)
 	s.views.Store(views)

@@ -55,6 +55,7 @@ func listen(ctx context.Context, s config.Server, log *slog.Logger) (*listeners,
 			},
 		})
 	}
+
 	operations, err := lc.Listen(ctx, "tcp", s.MetricsListen)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("listen for metrics and probes: %w", err), protocol.Close())
@@ -66,6 +67,7 @@ func listen(ctx context.Context, s config.Server, log *slog.Logger) (*listeners,
 			return nil, errors.Join(fmt.Errorf("listen for pages: %w", err), l.close())
 		}
 	}
+
 	if a, ok := protocol.Addr().(*net.TCPAddr); ok && !a.IP.IsLoopback() && s.BasicAuth.PasswordFile == "" {
 		log.Warn("every program that reaches the protocol's address can change the zones: listen on 127.0.0.1, or set a password",
 			"address", a.String())
@@ -111,19 +113,24 @@ func (l *listeners) serve(ctx context.Context, protocol http.Handler, operations
 		go func() { failed <- s.Serve(on) }()
 		return s
 	}
+
 	if l.pages != nil {
-		defer start(l.pages, pages).Close()
+		pagesServer := start(l.pages, pages)
+		defer pagesServer.Close()
 		operations.Handle(l.replicaPath+"/*", http.StripPrefix(l.replicaPath, pages))
 	} else {
 		operations.NotFound(pages.ServeHTTP)
 	}
-	defer start(l.operations, operations).Close()
+	operationsServer := start(l.operations, operations)
+	defer operationsServer.Close()
 	server := start(l.protocol, protocol)
+
 	select {
 	case err := <-failed:
 		return errors.Join(err, server.Close())
 	case <-ctx.Done():
 	}
+
 	l.log.Info("stopping: no new requests are accepted, running ones are completed first")
 	limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), drainTimeout)
 	defer cancel()

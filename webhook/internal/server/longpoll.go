@@ -56,6 +56,7 @@ func (l *longPoll) wait(request context.Context) {
 	l.mu.Lock()
 	maxWait := l.maxWait
 	l.mu.Unlock()
+
 	start := time.Now()
 	if l.standbyWait > maxWait {
 		l.waitOnStandby(request)
@@ -66,13 +67,18 @@ func (l *longPoll) wait(request context.Context) {
 			l.shortenWait(time.Since(start))
 		}
 	}()
+
 	running, cancel := context.WithCancel(request)
 	defer cancel()
-	defer context.AfterFunc(l.background, cancel)()
+	stop := context.AfterFunc(l.background, cancel)
+	defer stop()
 	ctx, cancelWait := context.WithTimeout(running, maxWait)
 	defer cancelWait()
 	l.awaitLeadership(ctx)
-	p, changes, events := l.provider(), l.changes(), l.events()
+
+	p := l.provider()
+	changes := l.changes()
+	events := l.events()
 	if p != nil {
 		p.EndSynchronization()
 	}
@@ -80,6 +86,7 @@ func (l *longPoll) wait(request context.Context) {
 		l.countUnchanged(true, events)
 		return
 	}
+
 	isLate := func(listing time.Duration) bool { return time.Since(start) > requestBudget-3*listing }
 	if idleWait := l.idleWaitOf(p, events); idleWait > maxWait && ctx.Err() == nil {
 		ctx, cancelWait = context.WithDeadline(running, start.Add(idleWait))
@@ -97,7 +104,8 @@ func (l *longPoll) idleWaitOf(p *view.Provider, events uint64) time.Duration {
 	if l.unchanged < idleRounds || events != l.lastEvents || !p.Settled() {
 		return 0
 	}
-	idleWait := min(l.idleWait, time.Duration(p.LastLabelled().Len())*cmp.Or(l.perRecord, idleWaitPerRecord))
+	perRecord := cmp.Or(l.perRecord, idleWaitPerRecord)
+	idleWait := min(l.idleWait, time.Duration(p.LastLabelled().Len())*perRecord)
 	if l.unchanged == idleRounds && idleWait > l.maxWait {
 		l.log.Info("nothing changes, so external-dns synchronizes less often until an object or a zone changes", "every", idleWait)
 	}
@@ -111,7 +119,8 @@ func (l *longPoll) countUnchanged(changed bool, events uint64) {
 	if changed || events != l.lastEvents {
 		l.unchanged = 0
 	}
-	if l.lastEvents = events; !changed {
+	l.lastEvents = events
+	if !changed {
 		l.unchanged++
 	}
 }
@@ -122,7 +131,9 @@ func (l *longPoll) awaitChange(ctx context.Context, p *view.Provider, changes cl
 	// A check can begin a millisecond before the deadline. It is canceled then, because a timeout would count as a failed listing.
 	checking, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
-	defer context.AfterFunc(ctx, cancel)()
+	stop := context.AfterFunc(ctx, cancel)
+	defer stop()
+
 	_, took := p.CheckZones(checking) // the first result is ignored, because external-dns itself has just changed the zones
 	records := p.LastLabelled()
 	l.prepareResponse(records)
@@ -137,10 +148,15 @@ func (l *longPoll) awaitChange(ctx context.Context, p *view.Provider, changes cl
 			return true
 		case <-time.After(max(zoneCheckInterval, pollCostFactor*took)):
 		}
+
 		var moved bool
 		moved, took = p.CheckZones(checking)
-		if changed := moved && ctx.Err() == nil || l.provider() != p || !p.Quiet(changes.Version); changed || isLate(took) {
-			return changed
+		zoneChanged := moved && ctx.Err() == nil
+		if zoneChanged || l.provider() != p || !p.Quiet(changes.Version) {
+			return true
+		}
+		if isLate(took) {
+			return false
 		}
 	}
 }
@@ -155,7 +171,8 @@ func onlyUnreported(before, now claim.Changes) bool {
 func (l *longPoll) waitOnStandby(request context.Context) {
 	ctx, cancel := context.WithTimeout(request, l.standbyWait)
 	defer cancel()
-	defer context.AfterFunc(l.background, cancel)()
+	stop := context.AfterFunc(l.background, cancel)
+	defer stop()
 	l.awaitLeadership(ctx)
 }
 
@@ -164,8 +181,10 @@ func (l *longPoll) waitOnStandby(request context.Context) {
 func (l *longPoll) shortenWait(waited time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if maxWait := waited / 2; waited >= minTimeout && maxWait < max(l.maxWait, l.idleWait) {
-		l.maxWait, l.idleWait = min(l.maxWait, maxWait), min(l.idleWait, maxWait)
+	maxWait := waited / 2
+	if waited >= minTimeout && maxWait < max(l.maxWait, l.idleWait) {
+		l.maxWait = min(l.maxWait, maxWait)
+		l.idleWait = min(l.idleWait, maxWait)
 		l.log.Warn("external-dns timed out while the webhook held its request open; requests are answered earlier from now on. "+
 			"To avoid this, raise its --webhook-provider-read-timeout, or lower the webhook's --max-wait and --idle-wait",
 			"waited", waited, "maxWait", l.maxWait, "idleWait", l.idleWait)

@@ -50,7 +50,8 @@ func (s *Server) zoneOf(n *view.Name, all []view.Name) delegation.Zone {
 	for _, b := range s.backends {
 		primary, answersQueries := b.Backend.(backend.Asker)
 		if b.View.Name == n.View {
-			zone.Primary, zone.IsPublic = primary, b.IsForInternet()
+			zone.Primary = primary
+			zone.IsPublic = b.IsForInternet()
 		} else if answersQueries && hasZone[b.View.Name] {
 			zone.OtherViews = append(zone.OtherViews, primary)
 		}

@@ -70,7 +70,8 @@ func (e *objectEvents) report(ctx context.Context, events []objectEvent) {
 		var errs []error
 		for _, event := range due {
 			if !e.isForbidden(event.object.Namespace) {
-				errs = append(errs, e.noteForbidden(event.object.Namespace, e.create(ctx, event)))
+				err := e.create(ctx, event)
+				errs = append(errs, e.noteForbidden(event.object.Namespace, err))
 			}
 		}
 		if err := errors.Join(errs...); err != nil {
@@ -111,9 +112,12 @@ func (e *objectEvents) due(events []objectEvent, now time.Time) []objectEvent {
 	for _, event := range slices.Concat(events, e.delayed) {
 		key := event
 		key.why = ""
-		switch _, created := e.created[key]; {
+		_, created := e.created[key]
+		switch {
 		case created:
+			continue
 		case event.object.Namespace == "" || event.object.Name == "": // a node, or an unknown object
+			continue
 		case len(due) < maxEventsPerCall:
 			e.created[key] = now
 			due = append(due, event)
@@ -137,6 +141,7 @@ func refusalEvents(refused []policy.Refusal) []objectEvent {
 		}
 		hosts[p] = append(hosts[p], r.Host)
 	}
+
 	var events []objectEvent
 	for _, p := range pairs {
 		names := listHosts(hosts[p])
@@ -155,6 +160,7 @@ func refusalEvents(refused []policy.Refusal) []objectEvent {
 				p.claim.Name, p.claim.Namespace, names),
 		})
 	}
+
 	slices.SortFunc(events, func(a, b objectEvent) int {
 		return cmp.Or(a.object.Compare(b.object), strings.Compare(a.message, b.message))
 	})
@@ -179,6 +185,7 @@ func noticeEvents(notices []view.Notice) []objectEvent {
 		view.Dropped:   {typ: eventNormal, reason: reasonDropped, message: "Not published in this view"},
 		view.Unasked:   {typ: eventNormal, reason: "NameOutsideZones", message: "Not published, because it is in none of the zones"},
 	}
+
 	type key struct {
 		object claim.Ref
 		view   string
@@ -190,6 +197,7 @@ func noticeEvents(notices []view.Notice) []objectEvent {
 		firstWhy string
 		why      string
 	}
+
 	var groups []group
 	indexes := map[key]int{} // every name can have a notice in every synchronization, so this must be fast
 	for i := range notices {
@@ -198,7 +206,7 @@ func noticeEvents(notices []view.Notice) []objectEvent {
 		index, found := indexes[k]
 		if !found {
 			indexes[k] = len(groups)
-			groups = append(groups, group{k, []string{n.Host}, n.Why, n.Why})
+			groups = append(groups, group{key: k, hosts: []string{n.Host}, firstWhy: n.Why, why: n.Why})
 			continue
 		}
 		g := &groups[index]
@@ -209,10 +217,12 @@ func noticeEvents(notices []view.Notice) []objectEvent {
 			g.why = "among other reasons, " + g.firstWhy
 		}
 	}
+
 	events := make([]objectEvent, len(groups))
 	for i, g := range groups {
 		event := templates[g.state]
-		event.object, event.why = g.object, g.why
+		event.object = g.object
+		event.why = g.why
 		if g.view != "" {
 			event.message += " (view " + g.view + ")"
 		}

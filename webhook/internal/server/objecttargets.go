@@ -58,7 +58,8 @@ func (s *Server) withCurrentAddresses(targets map[string]policy.Target) map[stri
 		if _, object := target.Follows(); object == nil {
 			continue
 		}
-		if target.Static = s.objectTargets.Addresses(name).Values; len(target.Static) == 0 || familyOf(target.Static[0]) == hostName {
+		target.Static = s.objectTargets.Addresses(name).Values
+		if len(target.Static) == 0 || familyOf(target.Static[0]) == hostName {
 			target.Check = nil
 		}
 		targets[name] = target
@@ -76,7 +77,8 @@ const (
 )
 
 func familyOf(value string) family {
-	switch addr, err := netip.ParseAddr(value); {
+	addr, err := netip.ParseAddr(value)
+	switch {
 	case err != nil:
 		return hostName
 	case addr.Is4():

@@ -17,11 +17,12 @@ import (
 
 // PageSource returns what the web pages show, or nil before the first configuration is applied.
 func (s *Server) PageSource() page.Source {
-	p, f := s.Current().Provider(), s.Configuration()
+	p := s.Current().Provider()
+	f := s.Configuration()
 	if p == nil || f == nil {
 		return nil
 	}
-	source := pageSource{p, s, f, s.leadership.standby()}
+	source := pageSource{Provider: p, server: s, file: f, standby: s.leadership.standby()}
 	if s.watcher == nil {
 		return source
 	}
@@ -68,7 +69,9 @@ func (s objectPageSource) Explain(host string) []view.Name {
 	names := s.pageSource.Explain(host)
 	similar := sync.OnceValue(func() []string { return similarNames(host, s.watcher.Snapshot()) })
 	for i := range names {
-		if n := &names[i]; len(n.Claims) == 0 && (n.State == view.Unasked || n.State == view.Leaving) {
+		n := &names[i]
+		isUnrequested := n.State == view.Unasked || n.State == view.Leaving
+		if len(n.Claims) == 0 && isUnrequested {
 			n.Hints = slices.Concat(similar(), n.Hints)
 		}
 	}
@@ -96,8 +99,8 @@ func (s objectPageSource) Hosts(ctx context.Context, object claim.Ref) ([]string
 			if why == claim.NotWanted {
 				why += ". In the chart, add " + claim.Source(object.Kind) + " to webhook.externalDNS.sources"
 			}
-			return nil, page.NotFound(fmt.Sprintf("%s: the webhook does not watch objects of this kind: %s",
-				object, cmp.Or(why, "the kind must be one of "+strings.Join(claim.Kinds(), ", "))))
+			why = cmp.Or(why, "the kind must be one of "+strings.Join(claim.Kinds(), ", "))
+			return nil, page.NotFound(fmt.Sprintf("%s: the webhook does not watch objects of this kind: %s", object, why))
 		}
 		return nil, page.NotFound(fmt.Sprintf("%s does not exist, or requests no host name", object))
 	case len(c.Hosts) > 0:

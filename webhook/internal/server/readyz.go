@@ -52,7 +52,8 @@ func (z *readyzHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		return
 	}
-	_, _ = io.WriteString(w, strings.Join(append([]string{"ok"}, notes...), "\n")+"\n")
+	lines := append([]string{"ok"}, notes...)
+	_, _ = io.WriteString(w, strings.Join(lines, "\n")+"\n")
 }
 
 // check returns why an additional requirement of a probe is not met, or nil if it is.

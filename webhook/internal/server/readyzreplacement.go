@@ -60,7 +60,8 @@ func (c *replacementCheck) err() error {
 // run repeats try until it succeeds, shows an outage, this replica is the leader, or ctx ends. It reports each lasting failure once.
 func (c *replacementCheck) run(ctx context.Context, leads func() bool, try func(leader string) error, report func(error)) {
 	defer c.passed.Store(true)
-	failures, suspectedAt := 0, time.Now()
+	failures := 0
+	suspectedAt := time.Now()
 	reported := map[string]bool{}
 	for ctx.Err() == nil && !leads() {
 		leader := c.leaderAddress()
@@ -68,7 +69,9 @@ func (c *replacementCheck) run(ctx context.Context, leads func() bool, try func(
 			listwatch.Wait(ctx, candidacyInterval)
 			continue
 		}
-		switch err := try(leader); {
+
+		err := try(leader)
+		switch {
 		case err == nil:
 			return
 		case errors.Is(err, errServiceOutage) && failures == 0:
@@ -87,7 +90,9 @@ func (c *replacementCheck) run(ctx context.Context, leads func() bool, try func(
 				report(err)
 			}
 		}
-		listwatch.Wait(ctx, min(time.Duration(max(1, failures))*time.Second, standbyReadInterval))
+
+		backoff := time.Duration(max(1, failures)) * time.Second
+		listwatch.Wait(ctx, min(backoff, standbyReadInterval))
 	}
 }
 
@@ -118,6 +123,7 @@ func (s *Server) tryViews(ctx context.Context, leader string) error {
 	s.mu.Lock()
 	backends := slices.Clone(s.backends)
 	s.mu.Unlock()
+
 	errs := make([]error, len(backends))
 	outages := make([]error, len(backends))
 	var all sync.WaitGroup
@@ -128,7 +134,8 @@ func (s *Server) tryViews(ctx context.Context, leader string) error {
 				return
 			}
 			inLeader := viewsOfLeader(ctx, leader)[b.View.Name]
-			switch usesSidecar := backendkind.UsesSidecar(b.View.Backend.Settings); {
+			usesSidecar := backendkind.UsesSidecar(b.View.Backend.Settings)
+			switch {
 			case blocksReplacement(err, usesSidecar, inLeader):
 				errs[i] = fmt.Errorf("view %s: %w", b.View.Name, err)
 			case usesSidecar:
@@ -139,6 +146,7 @@ func (s *Server) tryViews(ctx context.Context, leader string) error {
 		})
 	}
 	all.Wait()
+
 	if err := errors.Join(errs...); err != nil {
 		return err
 	}

@@ -51,6 +51,7 @@ func (r *recordsResponse) get(ctx context.Context, labelled bool) ([]byte, error
 func (r *recordsResponse) prepare(records view.Labelled) {
 	switch size := r.lastSize.Load(); {
 	case size == 0:
+		return
 	case max(int(size), bytesPerRecord*records.Len()) < largeResponse:
 		r.encode(records, r.labelled.Load())
 	default:
@@ -67,10 +68,12 @@ func (r *recordsResponse) encode(records view.Labelled, labelled bool) []byte {
 	if last := r.encoded.Load(); last != nil && last.records.Same(records) {
 		return last.body
 	}
+
 	lastSize := int(r.lastSize.Load())
 	capacity := max(bytesPerRecord*records.Len(), lastSize+lastSize/64)
 	body := extdns.AppendAll(make([]byte, 0, capacity), records.All())
 	r.lastSize.Store(int64(len(body)))
+
 	kept := &encodedResponse{records, body}
 	if len(body) >= largeResponse {
 		kept = nil

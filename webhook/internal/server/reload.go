@@ -50,6 +50,7 @@ func (s *Server) useLocked(ctx context.Context, f *config.File, reopen bool) err
 	if err != nil {
 		return err
 	}
+
 	reusable := s.backends
 	if reopen {
 		reusable = nil
@@ -59,6 +60,7 @@ func (s *Server) useLocked(ctx context.Context, f *config.File, reopen bool) err
 		return err
 	}
 	s.resumeBackends(backends, backendStates(s.backends))
+
 	f, rules, p, err := s.assemble(ctx, f, backends)
 	previous := s.Configuration()
 	if err == nil && previous == nil {
@@ -71,9 +73,12 @@ func (s *Server) useLocked(ctx context.Context, f *config.File, reopen bool) err
 		backendkind.Close(backends, s.backends, s.log)
 		return err
 	}
-	s.keepFields(f, rules, cmp.Or(s.Current().Provider(), p).Edits().Rules)
+
+	edits := cmp.Or(s.Current().Provider(), p).Edits()
+	s.keepFields(f, rules, edits.Rules)
 	s.logLevel.Set(f.Log.SlogLevel())
-	s.retire(s.Current().Replace(p), s.backends, backends)
+	idle := s.Current().Replace(p)
+	s.retire(idle, s.backends, backends)
 	s.file.Store(f)
 	s.backends = backends
 	s.warnAfterUse(ctx, previous, f, p)
@@ -84,7 +89,11 @@ func (s *Server) useLocked(ctx context.Context, f *config.File, reopen bool) err
 // configurations, in which the same name may mean another target.
 func (s *Server) useTargets(f *config.File, sites map[string]siteTarget) error {
 	before := s.targetsOf.Swap(f)
-	err := errors.Join(s.sites.update(s.background, sites), s.objectTargets.Use(s.background, f.Targets), s.updateHealthChecks(f))
+	err := errors.Join(
+		s.sites.update(s.background, sites),
+		s.objectTargets.Use(s.background, f.Targets),
+		s.updateHealthChecks(f),
+	)
 	if err != nil && before != nil {
 		sites, _ = s.sites.targetsOf(before) // this configuration was valid when it was applied
 		s.targetsOf.Store(nil)               // a failed rollback is not rolled back
@@ -98,7 +107,10 @@ func ifTargetsOf[T any](s *Server, f *config.File, read func(target string) T) f
 	return func(target string) (unknown T) {
 		before := s.targetsOf.Load()
 		value := read(target)
-		if before != nil && before == s.targetsOf.Load() && (before == f || reflect.DeepEqual(before.Targets[target], f.Targets[target])) {
+		if before == nil || before != s.targetsOf.Load() {
+			return unknown
+		}
+		if before == f || reflect.DeepEqual(before.Targets[target], f.Targets[target]) {
 			return value
 		}
 		return unknown
@@ -124,7 +136,8 @@ func (s *Server) assemble(
 // retire closes the backends in old that are not in kept, after the calls of the replaced configuration and of all earlier configurations
 // have ended. idle is closed when the calls of the replaced configuration have ended.
 func (s *Server) retire(idle <-chan struct{}, old, kept []backendkind.Opened) {
-	earlier, retired := s.retired, make(chan struct{})
+	earlier := s.retired
+	retired := make(chan struct{})
 	s.retired = retired
 	go func() {
 		defer close(retired)
@@ -151,6 +164,7 @@ func (s *Server) warnAfterUse(ctx context.Context, previous, f *config.File, p *
 		needsRestart("log.format", previous.Log.Format != f.Log.Format)
 	}
 	needsRestart("names.allow", s.watcher != nil && f.Names.ReadsLabels() && !s.watcher.FollowsNamespaces())
+
 	if outdated := p.DomainFilterOutdated(); outdated != "" {
 		s.log.Warn(outdated)
 		s.createPodEvent(ctx, eventWarning, "DomainFilterOutdated", outdated)

@@ -79,6 +79,7 @@ func Run(ctx context.Context, in *commandline.Invocation, f *config.File, conten
 	level.Set(f.Log.SlogLevel())
 	log := program.Logger(stderr, f.Log.Format, level)
 	log.Info("starting", "version", in.ProgramVersion, "config", in.Config)
+
 	api, err := in.APIServer(f.Kubernetes)
 	if err != nil {
 		return err
@@ -111,6 +112,7 @@ func New(in *commandline.Invocation, f *config.File, api *rest.Config, log *slog
 	s.objectTargets = objecttarget.New(api, log, func() { notify(s.objectTargetChanged) })
 	s.views.Store(new(view.Switch))
 	s.targets = probe.New(log, s.sites.signal)
+
 	registry.MustRegister(
 		collectors.NewGoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
@@ -123,6 +125,7 @@ func New(in *commandline.Invocation, f *config.File, api *rest.Config, log *slog
 	if api == nil {
 		return s, nil
 	}
+
 	s.objectEvents = newObjectEvents(log, s.createObjectEvent)
 	var err error
 	s.watcher, err = watch.New(watch.Config{
@@ -159,8 +162,10 @@ func (s *Server) run(ctx context.Context, f *config.File, content []byte) error 
 		return errors.Join(err, l.close())
 	}
 	defer stop()
+
 	diagnosis := newDiagnosisHandler(ctx, s)
-	pages := s.leadership.leaderPages(diagnosis.beside(page.Handler(s.PageSource, s.invocation.ProgramVersion)))
+	ownPages := diagnosis.beside(page.Handler(s.PageSource, s.invocation.ProgramVersion))
+	pages := s.leadership.leaderPages(ownPages)
 	protocol := diagnosis.observe(s.protocolHandler(ctx, f.Server, password))
 	return l.serve(ctx, protocol, operationsHandler(s.registry, &s.readyz), pages)
 }
@@ -174,6 +179,7 @@ func (s *Server) start(ctx context.Context, f *config.File, content []byte, page
 	if err := s.useFirst(ctx, f); err != nil {
 		return nil, err
 	}
+
 	s.startBackgroundWork(ctx, content)
 	leaveElection := s.joinElection(ctx)
 	s.readyz.ready = func() ([]string, error) {
@@ -182,6 +188,7 @@ func (s *Server) start(ctx context.Context, f *config.File, content []byte, page
 	}
 	s.startReplacementCheck(ctx)
 	s.readyz.drained = func() error { return s.Current().Provider().Drained() }
+
 	return func() {
 		s.saveState(context.WithoutCancel(ctx))
 		leaveElection()
@@ -204,6 +211,7 @@ func (s *Server) startBackgroundWork(ctx context.Context, content []byte) {
 	if s.invocation.Config != "" {
 		go s.watchConfiguration(ctx, s.reloader)
 	}
+
 	if s.watcher != nil {
 		go func() { _ = s.watcher.Run(ctx) }() // it returns no error when ctx ends
 		go s.publishNewAddresses(ctx)
@@ -231,7 +239,7 @@ func (s *Server) protocolHandler(ctx context.Context, settings config.Server, pa
 		BudgetAfterWait: max(settings.StandbyWait, settings.IdleWait) > settings.MaxWait,
 	}
 	if settings.MaxWait > 0 && s.watcher != nil {
-		options.Wait = (&longPoll{
+		poll := &longPoll{
 			provider:        func() *view.Provider { return s.Current().Provider() },
 			changes:         s.watcher.Changes,
 			events:          s.watcher.Events,
@@ -243,7 +251,8 @@ func (s *Server) protocolHandler(ctx context.Context, settings config.Server, pa
 			idleWait:        settings.IdleWait,
 			perRecord:       s.idleWaitPerRecord,
 			standbyWait:     settings.StandbyWait,
-		}).wait
+		}
+		options.Wait = poll.wait
 	}
 	return s.readyz.observe(extdns.Handler(provider, options, s.log))
 }
@@ -259,6 +268,7 @@ func (s *Server) newProvider(
 	if err := backendkind.CheckSharing(f, backends); err != nil {
 		return nil, err
 	}
+
 	c := view.Config{
 		Policy:         rules,
 		Found:          found,
@@ -287,6 +297,7 @@ func (s *Server) newProvider(
 			BackendName: v.Backend.Kind,
 		})
 	}
+
 	if s.copies != nil {
 		c.Thorough = true
 		if s.copies.OfCluster {
@@ -297,24 +308,33 @@ func (s *Server) newProvider(
 		}
 	} else {
 		c.DryRun = f.DryRun
-		c.Heartbeat, c.Version, c.Cluster = f.Heartbeat, s.invocation.ProgramVersion, s.ClusterID
+		c.Heartbeat = f.Heartbeat
+		c.Version = s.invocation.ProgramVersion
+		c.Cluster = s.ClusterID
 		c.Save = s.saveState
 		c.Warn = func(ctx context.Context, reason, message string) {
 			s.createPodEvent(ctx, eventWarning, reason, message)
 		}
 	}
+
 	if f.Failover {
 		c.Moves = ifTargetsOf(s, f, s.addressMoves)
 	}
 	if f.Policy().Readies() {
-		c.Ready, c.ReadyUnknown = s.endpointHealth, s.endpointsUnknown
+		c.Ready = s.endpointHealth
+		c.ReadyUnknown = s.endpointsUnknown
 	}
 	if s.watcher != nil {
-		c.Claims, c.Changes, c.Interrupted = s.watcher, s.watcher.Changes, s.watcher.Interrupted
-		c.NamespaceLabels, c.IngressClasses, c.LastDefaultClass = s.watcher.NamespaceLabels, s.watcher.IngressClasses, s.watcher.LastDefaultClass
+		c.Claims = s.watcher
+		c.Changes = s.watcher.Changes
+		c.Interrupted = s.watcher.Interrupted
+		c.NamespaceLabels = s.watcher.NamespaceLabels
+		c.IngressClasses = s.watcher.IngressClasses
+		c.LastDefaultClass = s.watcher.LastDefaultClass
 	}
 	if s.objectEvents != nil {
-		c.Refused, c.Tell = s.objectEvents.reportRefusals, s.objectEvents.reportNotices
+		c.Refused = s.objectEvents.reportRefusals
+		c.Tell = s.objectEvents.reportNotices
 	}
 	return view.New(c)
 }
@@ -355,12 +375,14 @@ func (s *Server) Ready(ctx context.Context) (notes []string, err error) {
 	if p == nil {
 		return nil, errors.New("waiting for a service to say which zones it serves")
 	}
+
 	var errs []error
 	if s.watcher != nil {
 		errs = append(errs, s.watcher.Synced())
 	}
 	outdated, unread := s.objectTargets.Status()
-	notes, errs = slices.Concat(p.Notes(), s.targets.Notes(), outdated), append(errs, unread)
+	notes = slices.Concat(p.Notes(), s.targets.Notes(), outdated)
+	errs = append(errs, unread)
 	if unknown := s.endpointsUnknown(); unknown != "" {
 		notes = append(notes, unknown)
 	}

@@ -32,7 +32,7 @@ func (c *zoneCopies) of(view int, b backend.Backend) backend.Backend {
 	switch {
 	case c == nil:
 		return b
-	case c.byBackend[b] != nil:
+	case c.byBackend[b] != nil: // already copied
 	case c.Earlier != nil:
 		c.byBackend[b] = zonecopy.New(c.Earlier.ZoneCopy(view).Backend())
 	case c.Empty:
@@ -51,7 +51,9 @@ func NewSimulated(
 	if err != nil {
 		return nil, err
 	}
-	s.background, s.objectEvents, s.opener.AssumeEmpty = ctx, nil, zones.Empty || zones.Earlier != nil
+	s.background = ctx
+	s.objectEvents = nil
+	s.opener.AssumeEmpty = zones.Empty || zones.Earlier != nil
 	s.copies = &zoneCopies{Originals: zones, byBackend: map[backend.Backend]*zonecopy.Backend{}}
 	go s.followObjectTargets(ctx)
 	return s, nil

@@ -78,7 +78,8 @@ func (r *siteReader) remember(addrs ...netip.Addr) {
 	defer r.mu.Unlock()
 	for _, addr := range addrs {
 		if addr.IsValid() {
-			r.seen = append(slices.DeleteFunc(r.seen, func(a netip.Addr) bool { return a == addr }), addr)
+			r.seen = slices.DeleteFunc(r.seen, func(a netip.Addr) bool { return a == addr })
+			r.seen = append(r.seen, addr)
 		}
 	}
 	r.seen = r.seen[max(0, len(r.seen)-maxSeenAddresses):]
@@ -139,6 +140,7 @@ func (s *sites) targetsOf(f *config.File) (map[string]siteTarget, error) {
 		if err != nil {
 			return nil, &setting.Error{Field: field + ".detect", Want: err.Error()}
 		}
+
 		uses := func(f wanip.Family) bool {
 			return len(settings.Families) == 0 || slices.Contains(settings.Families, f.String())
 		}
@@ -180,7 +182,8 @@ func fallbackID(d *policy.Detect) string {
 func (s *sites) update(ctx context.Context, targets map[string]siteTarget) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	needed, added := map[source]bool{}, map[source]*siteReader{}
+	needed := map[source]bool{}
+	added := map[source]*siteReader{}
 	for _, t := range targets {
 		needed[t.source] = true
 		if s.readers[t.source] != nil || added[t.source] != nil {
@@ -192,12 +195,14 @@ func (s *sites) update(ctx context.Context, targets map[string]siteTarget) error
 		}
 		added[t.source] = r
 	}
+
 	for from, r := range added {
 		var readerCtx context.Context
 		readerCtx, r.stop = context.WithCancel(ctx)
 		s.readers[from] = r
 		go func() { _ = r.Run(readerCtx) }() // it returns no error when its context ends
 	}
+
 	s.targets = targets
 	for from, r := range s.readers {
 		if !needed[from] {
@@ -218,13 +223,17 @@ func (s *sites) newReader(t siteTarget) (*siteReader, error) {
 			other.mu.Unlock()
 		}
 	}
+
 	c := wanip.ReaderConfig{
 		Client:    s.cluster,
 		Namespace: t.namespace,
 		Name:      t.name,
 		Plain:     t.plain,
 		Logger:    s.log,
-		Changed:   func() { r.rememberCurrent(); s.signal() },
+		Changed: func() {
+			r.rememberCurrent()
+			s.signal()
+		},
 	}
 	if t.fallback != "" {
 		c.Fallback = detect.Fallback(detect.New(t.detect, func(detect.Family, detect.Answer) {}))

@@ -55,12 +55,15 @@ func (s *Server) readState(ctx context.Context) (savedState, error) {
 	if err != nil {
 		return savedState{}, err
 	}
+
 	if text == "" && time.Since(s.state.syncedAt) < 2*leaseCheckInterval {
 		// The Lease was deleted, which also ends the term of the leader. This replica still knows the Lease's content.
-		text, s.state.text = s.state.text, ""
+		text = s.state.text
+		s.state.text = ""
 	} else {
 		s.state.text = text
 	}
+
 	var state savedState
 	if text == "" {
 		return state, nil
@@ -128,14 +131,19 @@ func (s *Server) keepStateSaved(ctx context.Context) {
 	if s.leadership.election == nil {
 		s.resumeAfterRestart(ctx)
 	}
-	for listwatch.Wait(ctx, saveInterval); ctx.Err() == nil; listwatch.Wait(ctx, saveInterval) {
+	for {
+		listwatch.Wait(ctx, saveInterval)
+		if ctx.Err() != nil {
+			return
+		}
 		s.saveState(ctx)
 	}
 }
 
 // resumeAfterRestart tries to read the state until that succeeds or ctx ends. Then this replica may write.
 func (s *Server) resumeAfterRestart(ctx context.Context) {
-	for logged := false; ctx.Err() == nil; logged = true {
+	logged := false
+	for ctx.Err() == nil {
 		before, err := s.readState(ctx)
 		if err == nil {
 			s.resume(before)
@@ -143,6 +151,7 @@ func (s *Server) resumeAfterRestart(ctx context.Context) {
 			return
 		}
 		if !logged {
+			logged = true
 			s.log.WarnContext(ctx, "nothing is published until the state from before the restart is read", "lease", s.state.Name, "error", err)
 		}
 		listwatch.Wait(ctx, saveInterval)
@@ -159,9 +168,11 @@ func (s *Server) saveState(ctx context.Context) {
 		s.readStateOnStandby(ctx)
 		return
 	}
+
 	s.mu.Lock()
-	current := savedState{p.BlockedDeletions(), s.targets.State(), backendStates(s.backends), p.Edits()}
+	current := savedState{Deletions: p.BlockedDeletions(), Targets: s.targets.State(), Backends: backendStates(s.backends), Edits: p.Edits()}
 	s.mu.Unlock()
+
 	s.state.mu.Lock()
 	defer s.state.mu.Unlock()
 	text, err := json.Marshal(current)
@@ -169,10 +180,14 @@ func (s *Server) saveState(ctx context.Context) {
 	if err != nil || unchanged || time.Since(s.state.failedAt) < saveRetryDelay {
 		return
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, leaseTimes().RenewDeadline/2)
 	defer cancel()
-	if err = s.state.Write(ctx, string(text)); err == nil {
-		s.state.text, s.state.syncedAt, s.state.failedAt = string(text), time.Now(), time.Time{}
+	err = s.state.Write(ctx, string(text))
+	if err == nil {
+		s.state.text = string(text)
+		s.state.syncedAt = time.Now()
+		s.state.failedAt = time.Time{}
 		return
 	}
 	if s.state.failedAt.IsZero() {
@@ -192,6 +207,7 @@ func (s *Server) readStateOnStandby(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, leaseTimes().RenewDeadline/2)
 	defer cancel()
 	if text, err := s.state.Read(ctx); err == nil && text != "" {
-		s.state.text, s.state.syncedAt = text, time.Now()
+		s.state.text = text
+		s.state.syncedAt = time.Now()
 	}
 }

@@ -27,7 +27,8 @@ const (
 func withListedZones(ctx context.Context, f *config.File, backends []backendkind.Opened) (*config.File, error) {
 	ctx, cancel := context.WithTimeout(ctx, zoneListTimeout)
 	defer cancel()
-	complete, changed := *f, false
+	complete := *f
+	changed := false
 	complete.Views = slices.Clone(f.Views)
 	for i := range complete.Views {
 		v := &complete.Views[i]
@@ -45,7 +46,8 @@ func withListedZones(ctx context.Context, f *config.File, backends []backendkind
 				Want:  "must have zones, because the backend does not list its own",
 			}
 		}
-		v.Zones, changed = zones, true
+		v.Zones = zones
+		changed = true
 	}
 	if !changed {
 		return f, nil
@@ -57,7 +59,9 @@ func withListedZones(ctx context.Context, f *config.File, backends []backendkind
 // starts later, useFirst retries in the background. Until then, external-dns gets the status 503.
 func (s *Server) useFirst(ctx context.Context, f *config.File) error {
 	err := s.Use(ctx, f, false)
-	if backendErr, ok := errors.AsType[*backend.Error](err); !ok || backendErr.Kind != backend.Temporary {
+	backendErr, ok := errors.AsType[*backend.Error](err)
+	isTemporary := ok && backendErr.Kind == backend.Temporary
+	if !isTemporary {
 		return err
 	}
 	s.log.Warn("waiting for a service before anything is published", "error", err)
