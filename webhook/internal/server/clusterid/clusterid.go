@@ -47,7 +47,8 @@ func (r *Reader) Read(ctx context.Context) (string, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.id == "" {
-		r.id, r.err, r.retryAt = id, err, time.Now().Add(retryDelay)
+		r.id, r.err = id, err
+		r.retryAt = time.Now().Add(retryDelay)
 	}
 	return r.id, r.err
 }
