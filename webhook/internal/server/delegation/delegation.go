@@ -25,14 +25,17 @@ func (in *Internet) Find(ctx context.Context, zone string) (*Delegation, error) 
 	if err != nil {
 		return nil, err
 	}
+
 	d := &Delegation{Parent: parent.String()}
 	child := parent.referral(response)
 	if child.zone != dns.Fqdn(zone) {
 		d.ParentServers = in.withAddresses(ctx, parent.servers)
 		return d, nil
 	}
+
 	d.Hidden = response.Authoritative
-	if response, err = in.ask(ctx, parent, zone, dns.TypeDS); err != nil {
+	response, err = in.ask(ctx, parent, zone, dns.TypeDS)
+	if err != nil {
 		return nil, fmt.Errorf("the DS records: %w", err)
 	}
 	if response.Rcode == dns.RcodeNameError { // a server with both zones answers this query from the parent

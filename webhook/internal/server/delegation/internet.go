@@ -44,8 +44,10 @@ func (r *Resolver) Internet(ctx context.Context) (*Internet, error) {
 	for _, ns := range roots[:min(len(roots), parallelServers)] {
 		in.roots = append(in.roots, r.Server(ctx, ns.Ns, addressesIn(response.Extra)))
 	}
+
 	response, err = anyOf(in.roots).query(ctx, question(".", dns.TypeSOA), checkAuthority)
-	if isResponse(err) || (err == nil && response.RecursionAvailable) {
+	offersRecursion := err == nil && response.RecursionAvailable
+	if isResponse(err) || offersRecursion {
 		return nil, ErrRedirected
 	}
 	if err != nil {
@@ -94,13 +96,16 @@ func (c cut) referral(response *dns.Msg) (child cut) {
 // ask queries the servers of a zone, until one of them answers, or refers to a zone that is closer to the name.
 func (in *Internet) ask(ctx context.Context, at cut, name string, typ uint16) (response *dns.Msg, err error) {
 	check := func(response *dns.Msg) error {
-		if child := at.referral(response).zone; len(child) > len(at.zone) && dns.IsSubDomain(child, dns.Fqdn(name)) {
+		child := at.referral(response).zone
+		isCloser := len(child) > len(at.zone) && dns.IsSubDomain(child, dns.Fqdn(name))
+		if isCloser {
 			return checkCode(response)
 		}
 		return checkAuthority(response)
 	}
 	for servers := range slices.Chunk(at.servers, parallelServers) {
-		if response, err = anyOf(in.withAddresses(ctx, servers)).query(ctx, question(name, typ), check); err == nil {
+		response, err = anyOf(in.withAddresses(ctx, servers)).query(ctx, question(name, typ), check)
+		if err == nil {
 			return response, nil
 		}
 	}
@@ -164,7 +169,8 @@ func (in *Internet) lookUp(ctx context.Context, name string) Server {
 		}
 		return alias
 	}
-	if response, err = in.ask(ctx, at, name, dns.TypeAAAA); err == nil {
+	response, err = in.ask(ctx, at, name, dns.TypeAAAA)
+	if err == nil {
 		records = append(records, response.Answer...)
 	}
 	s := ServerIn(name, addressesIn(records))

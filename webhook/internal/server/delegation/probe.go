@@ -53,6 +53,7 @@ func (in *Internet) Probe(ctx context.Context, zone string, d *Delegation, recor
 			}
 		}
 	}
+
 	var running sync.WaitGroup
 	for i := range all {
 		if all[i].Err == nil {
@@ -82,7 +83,8 @@ func stateWithoutAddress(problem error) State {
 func (in *Internet) probe(ctx context.Context, zone string, d *Delegation, p *Probe) {
 	address := p.Server.addresses[0].Addr()
 	if privateip.Is(address) {
-		p.State, p.Err = Dead, errors.New("the address is private, so resolvers on the Internet cannot reach it")
+		p.State = Dead
+		p.Err = errors.New("the address is private, so resolvers on the Internet cannot reach it")
 		return
 	}
 	p.HasKey, p.Err = p.Server.hasKeyFor(ctx, zone, d.DS)
@@ -92,9 +94,11 @@ func (in *Internet) probe(ctx context.Context, zone string, d *Delegation, p *Pr
 	case errors.Is(p.Err, ErrNotServed):
 		p.State = Lame
 	case !in.reachesFamilyOf(ctx, address):
-		p.State, p.Err = NotTested, errors.New("this computer does not reach the Internet with that IP version")
+		p.State = NotTested
+		p.Err = errors.New("this computer does not reach the Internet with that IP version")
 	case p.isOutdatedGlue:
-		p.State, p.Err = Dead, fmt.Errorf("the glue differs from the zone's own address records, and does not work: %w", p.Err)
+		p.State = Dead
+		p.Err = fmt.Errorf("the glue differs from the zone's own address records, and does not work: %w", p.Err)
 	default:
 		p.State = Unreachable
 	}

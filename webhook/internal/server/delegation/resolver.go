@@ -20,7 +20,8 @@ type Resolver struct{ recursive Server }
 
 // NewResolver returns a Resolver that asks an address, with or without a port. "" is the resolver of this machine.
 func NewResolver(address string) (*Resolver, error) {
-	if system, err := dns.ClientConfigFromFile("/etc/resolv.conf"); address == "" && err == nil && len(system.Servers) > 0 {
+	system, err := dns.ClientConfigFromFile("/etc/resolv.conf")
+	if address == "" && err == nil && len(system.Servers) > 0 {
 		address = system.Servers[0]
 	}
 	parsed, err := netip.ParseAddrPort(address)

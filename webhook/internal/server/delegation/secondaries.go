@@ -36,6 +36,7 @@ func (r *Resolver) Outdated(ctx context.Context, z Zone, published []backend.RRs
 			reasons[s.String()] = reason
 		}
 	}
+
 	for _, set := range z.recordsAt(ctx, z.Primary, z.Name, "NS") {
 		for _, name := range set.Values {
 			running.Go(func() {
@@ -74,7 +75,8 @@ func (z Zone) versionAt(ctx context.Context, primary backend.Asker, nameServer s
 	for _, set := range z.recordsAt(ctx, primary, z.Name, "SOA") {
 		if fields := strings.Fields(set.Values[0]); len(fields) > 2 {
 			serial, _ := strconv.ParseUint(fields[2], 10, 32) // the backend has formatted it
-			v.primary, v.serial = dns.CanonicalName(fields[0]), uint32(serial)
+			v.primary = dns.CanonicalName(fields[0])
+			v.serial = uint32(serial)
 		}
 	}
 	if backend.InZone(nameServer, z.Name) {
@@ -92,7 +94,8 @@ func (z Zone) versionOf(ctx context.Context, s Server) (v version, _ error) {
 		return v, errResolver
 	}
 	for _, soa := range recordsOf[*dns.SOA](response.Answer) {
-		v.primary, v.serial = dns.CanonicalName(soa.Ns), soa.Serial
+		v.primary = dns.CanonicalName(soa.Ns)
+		v.serial = soa.Serial
 	}
 	if !backend.InZone(s.Name, z.Name) {
 		return v, nil
@@ -112,15 +115,18 @@ func (z Zone) whyOutdated(ctx context.Context, s Server, published []backend.RRs
 	if err != nil {
 		return ""
 	}
+
 	current := z.versionAt(ctx, z.Primary, s.Name)
 	isCopyOf := func(other backend.Asker) bool { return z.versionAt(ctx, other, s.Name) == served }
 	isSameView := served.primary == current.primary && served.addresses == current.addresses
 	if !isSameView || served == current || slices.ContainsFunc(z.OtherViews, isCopyOf) {
 		return ""
 	}
+
 	isBehind := int32(served.serial-current.serial) < 0 // RFC 1982
 	for _, set := range published {
-		if answer, err := s.answer(ctx, set.Name, dns.StringToType[set.Type]); err == nil && lacks(answer, set, isBehind) {
+		answer, err := s.answer(ctx, set.Name, dns.StringToType[set.Type])
+		if err == nil && lacks(answer, set, isBehind) {
 			return fmt.Sprintf("its copy of the zone has serial %d, and the primary has %d%s", served.serial, current.serial, advice)
 		}
 	}
@@ -139,5 +145,6 @@ func lacks(answer []dns.RR, set backend.RRset, isBehind bool) bool {
 	slices.Sort(values)
 	isComparable := slices.Contains([]string{"A", "AAAA", "CNAME"}, set.Type)
 	isEqual := isComparable && slices.Equal(values, slices.Sorted(slices.Values(set.Values)))
-	return len(answer) == 0 || (isBehind && !isEqual)
+	isOutdated := isBehind && !isEqual
+	return len(answer) == 0 || isOutdated
 }

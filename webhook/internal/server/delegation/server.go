@@ -94,6 +94,7 @@ func (s Server) query(ctx context.Context, q *dns.Msg, check func(*dns.Msg) erro
 			replies <- reply{response, err}
 		}()
 	}
+
 	err := errors.New("no address was found")
 	for range s.addresses {
 		r := <-replies
@@ -168,12 +169,19 @@ func (s Server) Texts(ctx context.Context, name string) (values []string, _ erro
 // hasKeyFor reports whether a key of the zone matches one of the DS records.
 func (s Server) hasKeyFor(ctx context.Context, zone string, all []*dns.DS) (bool, error) {
 	records, err := s.answer(ctx, zone, dns.TypeDNSKEY)
-	return slices.ContainsFunc(recordsOf[*dns.DNSKEY](records), func(key *dns.DNSKEY) bool {
-		return slices.ContainsFunc(all, func(ds *dns.DS) bool {
-			own := key.ToDS(ds.DigestType)
-			return own != nil && own.KeyTag == ds.KeyTag && own.Algorithm == ds.Algorithm && strings.EqualFold(own.Digest, ds.Digest)
-		})
-	}), err
+	for _, key := range recordsOf[*dns.DNSKEY](records) {
+		for _, ds := range all {
+			if matchesDS(key, ds) {
+				return true, err
+			}
+		}
+	}
+	return false, err
+}
+
+func matchesDS(key *dns.DNSKEY, ds *dns.DS) bool {
+	own := key.ToDS(ds.DigestType)
+	return own != nil && own.KeyTag == ds.KeyTag && own.Algorithm == ds.Algorithm && strings.EqualFold(own.Digest, ds.Digest)
 }
 
 func recordsOf[T dns.RR](records []dns.RR) (all []T) {
