@@ -44,8 +44,8 @@ func (s *State) alerts() []alert {
 	deletes := len(s.Health.Stopped) == 0
 	denied := slices.Concat(s.where("errors_total", isDenied), s.where("api_requests_total", isDenied))
 	return []alert{
-		{"SpokednsNotSynced", Failed, "the zones are not read", whole(isStale), false},
-		{"SpokednsSoftErrors", Warning, "synchronizations fail", whole(s.isFailing()), false},
+		{"SpokednsNotSynced", Failed, "the zones are not read", wholeWebhookIf(isStale), false},
+		{"SpokednsSoftErrors", Warning, "synchronizations fail", wholeWebhookIf(s.isFailing()), false},
 		{"SpokednsErrors", Warning, "requests to a DNS service fail", s.where("errors_total", hasIncreased), works},
 		{"SpokednsDegraded", Warning, "a server is down or outdated", s.where("degraded", isPositive), false},
 		{"SpokednsDeletionsRefused", Failed, "deletions are blocked", s.where("deletions_refused_total", hasIncreased), deletes},
@@ -68,16 +68,16 @@ func (s *State) alerts() []alert {
 	}
 }
 
-func (s *State) where(metric string, is func(Series) bool) (found []Series) {
+func (s *State) where(metric string, matches func(Series) bool) (found []Series) {
 	for _, m := range s.Metrics {
-		if m.Name == metric && is(m) {
+		if m.Name == metric && matches(m) {
 			found = append(found, m)
 		}
 	}
 	return found
 }
 
-func whole(fires bool) []Series {
+func wholeWebhookIf(fires bool) []Series {
 	if fires {
 		return []Series{{}}
 	}

@@ -36,10 +36,13 @@ func (s *State) checkZones() (all []Result) {
 		r := Result{Status: Passed, View: z.View, Zone: z.Zone, Check: "zone", Message: "the running webhook reads it"}
 		switch {
 		case z.Error != "":
-			r.Status, r.Message = Failed, "for the running webhook, it is "+z.Since+": "+z.Error
+			r.Status = Failed
+			r.Message = "for the running webhook, it is " + z.Since + ": " + z.Error
 			r.Fix = "see the check access. If that passes and this lasts, restart the pod, which may have former credentials"
 		case z.Waits != "":
-			r.Status, r.Message, r.Fix = Warning, "nothing is published in it: "+z.Waits, "see "+runbook("SpokednsZonesWait")
+			r.Status = Warning
+			r.Message = "nothing is published in it: " + z.Waits
+			r.Fix = "see " + runbook("SpokednsZonesWait")
 		case s.cannotList() || s.lastListing().IsZero():
 			continue
 		}
@@ -88,7 +91,8 @@ func (s *State) isProblem(n *view.Name) bool {
 // examplesOf returns the lines about the names in a state.
 func (s *State) examplesOf(state view.State) []Result {
 	names := slices.DeleteFunc(slices.Clone(s.Examples), func(n view.Name) bool { return n.State != state || !s.isProblem(&n) })
-	return linesAbout(names, fmt.Sprintf(" (%d in this state)", max(s.Counts[state], len(names)))) // the counts can be a little older
+	count := max(s.Counts[state], len(names)) // the counts can be a little older
+	return linesAbout(names, fmt.Sprintf(" (%d in this state)", count))
 }
 
 func (s *State) checkDoubtful() []Result { return linesAbout(s.Doubtful, "") }
@@ -106,6 +110,7 @@ func linesAbout(names []view.Name, count string) (all []Result) {
 			continue
 		}
 		reasons = append(reasons, reason)
+
 		line := Result{
 			Status: Warning, View: n.View, Zone: n.Zone, Check: "names", Message: n.Host + ": " + n.State.Text() + count + ": " + why,
 			Fix: "`spokedns explain " + shell.Quote(n.Host) + "` has the details",

@@ -48,7 +48,8 @@ func (s *State) cannotList() bool {
 func (s *State) isFailing() bool {
 	apply, adjust := s.lastCall(extdns.CallApply), s.lastCall(extdns.CallAdjust)
 	isCurrent := apply.At.After(adjust.At) || s.Counts[view.Failed] > 0
-	return s.cannotList() || hasFailed(adjust) || (hasFailed(apply) && isCurrent)
+	cannotApply := hasFailed(apply) && isCurrent
+	return s.cannotList() || hasFailed(adjust) || cannotApply
 }
 
 func (s *State) ago(t time.Time) time.Duration { return s.Now.Sub(t).Round(time.Second) }
@@ -69,11 +70,15 @@ func (s *State) checkSynchronization() Result {
 	case silence > maxSilence:
 		r.Message = fmt.Sprintf("external-dns has sent no request for %s, so no record is updated", silence)
 	case s.isFailing():
-		r.Message, r.Fix = "the last synchronization has failed", "see the following lines, or the log of the webhook"
+		r.Message = "the last synchronization has failed"
+		r.Fix = "see the following lines, or the log of the webhook"
 	case silence > usualSilence:
-		r.Status, r.Message = Warning, fmt.Sprintf("external-dns has sent no request for %s", silence)
+		r.Status = Warning
+		r.Message = fmt.Sprintf("external-dns has sent no request for %s", silence)
 	default:
-		r.Status, r.Message, r.Fix = Passed, fmt.Sprintf("external-dns synchronized %s ago", s.ago(s.lastCall(extdns.CallAdjust).At)), ""
+		r.Status = Passed
+		r.Message = fmt.Sprintf("external-dns synchronized %s ago", s.ago(s.lastCall(extdns.CallAdjust).At))
+		r.Fix = ""
 	}
 	return r
 }
