@@ -39,7 +39,9 @@ func New(cluster *rest.Config, log *slog.Logger, onChange func()) *Targets {
 func (t *Targets) Use(ctx context.Context, targets map[string]policy.Target) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	readers, byName := map[claim.Ref]*reader{}, map[string]*reader{}
+
+	readers := map[claim.Ref]*reader{}
+	byName := map[string]*reader{}
 	for name, target := range targets {
 		kind, object := target.Follows()
 		if object == nil {
@@ -59,6 +61,7 @@ func (t *Targets) Use(ctx context.Context, targets map[string]policy.Target) err
 		}
 		byName[name] = readers[ref]
 	}
+
 	for ref, r := range readers {
 		if t.readers[ref] == nil {
 			var readerCtx context.Context

@@ -62,14 +62,20 @@ func (o *object) values() []string {
 			all = append(all, a.Value)
 		}
 	}
+
 	var addresses, hosts []string
 	for _, value := range all {
-		if addr, err := netip.ParseAddr(value); err == nil && addr.Zone() == "" && !addr.IsUnspecified() {
-			addresses = append(addresses, addr.Unmap().String())
-		} else if name, bad := backend.Name(value); err != nil && bad == nil && policy.IsHostName(name) {
+		if addr, err := netip.ParseAddr(value); err == nil {
+			if addr.Zone() == "" && !addr.IsUnspecified() {
+				addresses = append(addresses, addr.Unmap().String())
+			}
+			continue
+		}
+		if name, err := backend.Name(value); err == nil && policy.IsHostName(name) {
 			hosts = append(hosts, name)
 		}
 	}
+
 	if len(addresses) == 0 && len(hosts) > 0 {
 		return []string{slices.Min(hosts)}
 	}
@@ -122,18 +128,25 @@ func (r *reader) run(ctx context.Context) {
 
 // store stores the addresses of the object, which is nil if it does not exist. If it has no address, the previous addresses are kept.
 func (r *reader) store(ctx context.Context, o *object) {
-	values, missing := []string(nil), "does not exist"
+	var values []string
+	missing := "does not exist"
 	if o != nil {
-		values, missing = o.values(), "has no address"
+		values = o.values()
+		missing = "has no address"
 	}
+
 	r.mu.Lock()
 	changed := len(values) > 0 && !slices.Equal(values, r.current.Values)
-	if r.missing = missing; len(values) > 0 {
-		r.current.Values, r.missing = values, ""
-		r.seen = append(slices.DeleteFunc(r.seen, func(v string) bool { return slices.Contains(values, v) }), values...)
+	r.missing = missing
+	if len(values) > 0 {
+		r.current.Values = values
+		r.missing = ""
+		r.seen = slices.DeleteFunc(r.seen, func(v string) bool { return slices.Contains(values, v) })
+		r.seen = append(r.seen, values...)
 		r.seen = r.seen[max(0, len(r.seen)-maxSeen):]
 	}
 	r.mu.Unlock()
+
 	r.report(ctx, "")
 	if changed {
 		r.log.InfoContext(ctx, "the object of a target has new addresses", "object", r.ref.String(), "addresses", values)
