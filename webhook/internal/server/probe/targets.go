@@ -65,26 +65,20 @@ func (t *Targets) Use(ctx context.Context, targets map[string]policy.Target) err
 	defer t.mu.Unlock()
 	added := map[string]*checkedTarget{}
 	for name, settings := range targets {
-		if settings.Check == nil || t.byName[name] != nil && reflect.DeepEqual(t.byName[name].Target, settings) {
+		if settings.Check == nil {
 			continue
 		}
-		target := &checkedTarget{Target: settings, warned: map[netip.Addr]bool{}}
-		var err error
-		if target.probe, err = newProbe(*settings.Check, t.Dial); err != nil {
-			return fmt.Errorf("targets.%s.check: %w", name, err)
+		isUnchanged := t.byName[name] != nil && reflect.DeepEqual(t.byName[name].Target, settings)
+		if isUnchanged {
+			continue
 		}
-		for _, text := range settings.Static {
-			addr, err := netip.ParseAddr(text)
-			if err != nil {
-				return fmt.Errorf("targets.%s.static: %w", name, err)
-			}
-			if addr = addr.Unmap(); !slices.Contains(target.addresses, addr) {
-				target.addresses = append(target.addresses, addr)
-			}
+		target, err := t.newTarget(name, settings)
+		if err != nil {
+			return err
 		}
-		target.group = t.newGroup(name, target)
 		added[name] = target
 	}
+
 	for name, target := range t.byName {
 		if targets[name].Check == nil || added[name] != nil {
 			target.stop()
@@ -98,6 +92,27 @@ func (t *Targets) Use(ctx context.Context, targets map[string]policy.Target) err
 		go t.run(targetCtx, name, target)
 	}
 	return nil
+}
+
+// newTarget returns a target whose checks do not run yet. The caller must hold mu.
+func (t *Targets) newTarget(name string, settings policy.Target) (*checkedTarget, error) {
+	target := &checkedTarget{Target: settings, warned: map[netip.Addr]bool{}}
+	var err error
+	if target.probe, err = newProbe(*settings.Check, t.Dial); err != nil {
+		return nil, fmt.Errorf("targets.%s.check: %w", name, err)
+	}
+	for _, text := range settings.Static {
+		addr, err := netip.ParseAddr(text)
+		if err != nil {
+			return nil, fmt.Errorf("targets.%s.static: %w", name, err)
+		}
+		addr = addr.Unmap()
+		if !slices.Contains(target.addresses, addr) {
+			target.addresses = append(target.addresses, addr)
+		}
+	}
+	target.group = t.newGroup(name, target)
+	return target, nil
 }
 
 // newGroup returns the group for a new or changed target, with the known state of its addresses. This is taken from the previous target
@@ -177,6 +192,7 @@ func (t *Targets) run(ctx context.Context, name string, target *checkedTarget) {
 		if ctx.Err() != nil {
 			return
 		}
+
 		t.mu.Lock()
 		changed := target.group.Record(answers, time.Now())
 		for addr, err := range target.group.NeverAnswered() {
@@ -187,6 +203,7 @@ func (t *Targets) run(ctx context.Context, name string, target *checkedTarget) {
 			}
 		}
 		t.mu.Unlock()
+
 		if changed {
 			t.onChange()
 		}
@@ -246,6 +263,7 @@ func (t *Targets) Choose(name string, v4 bool, existing []string, ttl time.Durat
 		}
 	}
 	t.mu.Unlock()
+
 	if slices.ContainsFunc(existing, func(s string) bool { return !slices.Contains(all, s) }) {
 		return nil
 	}
