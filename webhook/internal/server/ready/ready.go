@@ -80,6 +80,7 @@ func (s *Services) State(c *claim.Claim, host string, ttl time.Duration) health.
 	if len(refs) == 0 {
 		return health.Up
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.knownSince.IsZero() {
@@ -88,14 +89,19 @@ func (s *Services) State(c *claim.Claim, host string, ttl time.Duration) health.
 		}
 		return health.Unknown
 	}
-	now, states := time.Now(), make([]health.State, len(refs))
+
+	now := time.Now()
+	states := make([]health.State, len(refs))
 	var withoutSlices health.Tracker
 	withoutSlices.Record(true, s.knownSince)
 	for i, ref := range refs {
 		svc := s.services[key{ref.Namespace, ref.Name}]
 		if svc == nil {
 			states[i] = withoutSlices.State(now, s.knownSince, ttl)
-		} else if states[i] = svc.State(now, s.knownSince, ttl); states[i] == health.Recovering {
+			continue
+		}
+		states[i] = svc.State(now, s.knownSince, ttl)
+		if states[i] == health.Recovering {
 			s.scheduleNotification(svc, now, svc.InUseAt(ttl))
 		}
 	}
@@ -142,6 +148,7 @@ func (s *Services) list(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, svc := range s.services {
@@ -168,12 +175,14 @@ func (s *Services) watch(ctx context.Context, version string, opened func()) (st
 			maps.DeleteFunc(s.services, func(_ key, svc *service) bool { return svc.slices == 0 })
 		}
 	}
+
 	return s.api.Watch(ctx, collection, nil, version, onOpen, func(kind string, read listwatch.Decode) {
 		k, slice, err := decodeSlice(read)
 		if err != nil {
 			s.log.WarnContext(ctx, "unreadable change of an EndpointSlice", "object", k.namespace+"/"+k.name, "error", err)
 			return
 		}
+
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		old, existed := s.slices[k]
@@ -200,14 +209,16 @@ func (s *Services) count(slice endpointSlice, n int) {
 		svc = &service{}
 		s.services[slice.service] = svc
 	}
-	if svc.slices += n; slice.ready {
+	svc.slices += n
+	if slice.ready {
 		svc.ready += n
 	}
 }
 
 // listed updates all Services after the EndpointSlices were listed, or the watch has continued.
 func (s *Services) listed() {
-	s.err, s.deniedSince = nil, time.Time{}
+	s.err = nil
+	s.deniedSince = time.Time{}
 	if s.knownSince.IsZero() {
 		s.knownSince = time.Now()
 	}
@@ -239,7 +250,8 @@ func (s *Services) failed(err error, brief bool) {
 		s.deniedSince = time.Now()
 		time.AfterFunc(deniedGrace, s.onChange)
 	}
-	if s.knownSince = (time.Time{}); s.err == nil {
+	s.knownSince = time.Time{}
+	if s.err == nil {
 		s.log.Warn("EndpointSlices cannot be read: rules with ready: true keep the published records", "error", err,
 			"needed", "get, list and watch of endpointslices.discovery.k8s.io")
 	}
