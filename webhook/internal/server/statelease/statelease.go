@@ -53,7 +53,8 @@ func (l *Lease) Read(ctx context.Context) (text string, err error) {
 // Write replaces the text. It creates the Lease if it does not exist.
 func (l *Lease) Write(ctx context.Context, text string) (err error) {
 	if size := len(text); size > maxSize {
-		if text = compress(text); len(text) > maxSize {
+		text = compress(text)
+		if len(text) > maxSize {
 			return fmt.Errorf("the state has %d bytes, compressed %d, and an annotation takes %d", size, len(text), maxSize)
 		}
 	}
@@ -76,7 +77,10 @@ func (l *Lease) tryWrite(ctx context.Context, value string) error {
 	if err != nil {
 		return err
 	}
-	if holder := lease.Spec.HolderIdentity; l.Holder != "" && (holder == nil || *holder != l.Holder) {
+
+	holder := lease.Spec.HolderIdentity
+	isHolder := holder != nil && *holder == l.Holder
+	if l.Holder != "" && !isHolder {
 		return errLost
 	}
 	if lease.Annotations[annotation] == value {
