@@ -100,10 +100,13 @@ func (b *Backend) zone(ctx context.Context, name string) (*zone, error) {
 	if z := b.zones[name]; z != nil {
 		return z, nil
 	}
+
 	original, err := b.source.List(ctx, name)
-	if b.unread[name] = err; err != nil {
+	b.unread[name] = err
+	if err != nil {
 		return nil, err
 	}
+
 	current, err := memory.New(memory.Config{Zones: []string{name}, Limits: b.source.Limits()})
 	if err != nil {
 		return nil, err
