@@ -89,12 +89,14 @@ func (f *Finder) request(ctx context.Context, s *search) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if err == nil {
-		s.zones, s.unknown = zones, nil
+		s.zones = zones
+		s.unknown = nil
 	} else if s.unknown != nil { // later failures also affect the listings of the zones, which report them
 		s.unknown = err
 	}
 	close(s.running)
-	s.running, s.endedAt = nil, time.Now()
+	s.running = nil
+	s.endedAt = time.Now()
 }
 
 // Zones returns the zones by view, and updates them in the background. The error names the views whose zones are still unknown. Each of
@@ -108,6 +110,7 @@ func (f *Finder) Zones(ctx context.Context) (map[string][]zonesource.Zone, error
 	for i, s := range f.views {
 		switch {
 		case s.IsFixed:
+			continue
 		case s.unknown == nil:
 			found[s.Name] = s.assign(f.views[:i])
 		default:
@@ -122,6 +125,7 @@ func (f *Finder) Zones(ctx context.Context) (map[string][]zonesource.Zone, error
 func (s *search) conflict(kind string, zone backend.HostedZone) string {
 	switch {
 	case kind != s.Kind:
+		return ""
 	case s.unknown != nil && s.Selects(zone.Name):
 		return "view " + s.Name + " may have the same zone, but its zones cannot be found: " + s.unknown.Error()
 	case slices.Contains(s.zones, zone):
@@ -136,7 +140,8 @@ func (s *search) assign(earlier []*search) (zones []zonesource.Zone) {
 		z := zonesource.Zone{Name: hosted.Name, State: zonesource.Ready}
 		for _, other := range earlier {
 			if why := other.conflict(s.Kind, hosted); why != "" {
-				z.State, z.Why = zonesource.Refused, why
+				z.State = zonesource.Refused
+				z.Why = why
 			}
 		}
 		zones = append(zones, z)
