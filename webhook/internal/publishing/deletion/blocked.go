@@ -59,7 +59,11 @@ func (r *review) shareBeforeRestart(d *Candidate) (share float64) {
 			continue
 		}
 		same := before.Zone == d.viewZone.Zone && before.Owner == d.owner && before.Namespace == ownership.Namespace(d.object)
-		if same && (before.View == d.View || r.Views.ByName[before.View] == nil) {
+		if !same {
+			continue
+		}
+		mayBeItsView := before.View == d.View || r.Views.ByName[before.View] == nil
+		if mayBeItsView {
 			share = max(share, before.Share)
 		}
 	}
@@ -76,25 +80,30 @@ func (r *review) recentlyRead(zone zoneKey) bool {
 // updateBlocked stores which deletions are blocked now. Blocks are kept in zones that are unreadable, or have only just become readable.
 func (r *review) updateBlocked(candidates []*Candidate) {
 	next := map[blockedKey]Blocked{}
-	readSince, reviewed := map[zoneKey]time.Time{}, map[string]bool{}
+	readSince := map[zoneKey]time.Time{}
+	reviewed := map[string]bool{}
 	for i := range r.Snapshot.Contents {
 		content := &r.Snapshot.Contents[i]
 		zone := zoneKey{content.View.Name, content.Zone}
-		if readSince[zone] = r.Now; !r.readSince[zone].IsZero() {
+		readSince[zone] = r.Now
+		if !r.readSince[zone].IsZero() {
 			readSince[zone] = r.readSince[zone]
 		}
 		if !r.recentlyRead(zone) {
 			reviewed[content.Zone] = true
 		}
 	}
+
 	for key, before := range r.blocked {
 		zone := zoneKey{before.View, before.Zone}
 		current := !readSince[zone].IsZero() && !r.recentlyRead(zone)
 		renamed := r.Views.ByName[before.View] == nil && reviewed[before.Zone]
-		if !r.complete || !current && !renamed {
+		isSuperseded := current || renamed
+		if !r.complete || !isSuperseded {
 			next[key] = before
 		}
 	}
+
 	for _, d := range candidates {
 		share := max(d.blockedShare, d.restoredShare)
 		if share == 0 {
@@ -106,7 +115,9 @@ func (r *review) updateBlocked(candidates []*Candidate) {
 		}
 		next[blocked.key()] = blocked
 	}
-	if r.blocked = next; r.complete {
+
+	r.blocked = next
+	if r.complete {
 		r.readSince = readSince
 	}
 }

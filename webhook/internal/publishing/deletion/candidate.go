@@ -29,7 +29,8 @@ func (d *Candidate) SetFinding(f retention.Finding) {
 	// The strings can share the memory of a request.
 	f.Reason = strings.Clone(f.Reason)
 	f.Object, _ = claim.ParseRef(strings.Clone(f.Object.String()))
-	d.finding, d.isReplaced = f, d.Record.Replacement == retention.ReplacementRequested
+	d.finding = f
+	d.isReplaced = d.Record.Replacement == retention.ReplacementRequested
 }
 
 // Zone returns the zone of the record.
@@ -59,7 +60,8 @@ func (d *Candidate) add(set *backend.RRset) {
 // with and without a set identifier.
 func (d *Candidate) IsReplacedBy(typ, setID string) bool {
 	canBeSiblings := setID != d.SetID && setID != "" && d.SetID != ""
-	return (d.excludesType(typ) || typeGroup(typ) == d.Type) && !canBeSiblings
+	competesForName := d.excludesType(typ) || typeGroup(typ) == d.Type
+	return competesForName && !canBeSiblings
 }
 
 // excludesType reports whether the record cannot exist together with one of another type, because one of them is a CNAME.

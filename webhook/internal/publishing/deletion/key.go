@@ -20,6 +20,8 @@ func GroupOf(v *zones.View, k backend.Key) Key { return KeyOf(v, k).group() }
 
 func (k Key) group() Key { return Key{k.View, k.Name, typeGroup(k.Type), k.SetID} }
 
+func (k Key) withoutName() Key { return Key{k.View, "", k.Type, k.SetID} }
+
 // clone copies the strings of the key, so that they do not keep the much larger request in memory.
 func (k Key) clone() Key {
 	return Key{k.View, strings.Clone(k.Name), strings.Clone(k.Type), strings.Clone(k.SetID)}
@@ -61,7 +63,7 @@ type recordStates map[Key]map[string]*recordState
 
 // get returns the state of a record. For an unknown record, it returns an empty state without storing it.
 func (all recordStates) get(k Key) *recordState {
-	if state := all[Key{k.View, "", k.Type, k.SetID}][k.Name]; state != nil {
+	if state := all[k.withoutName()][k.Name]; state != nil {
 		return state
 	}
 	return &recordState{}
@@ -69,19 +71,19 @@ func (all recordStates) get(k Key) *recordState {
 
 // add returns the state of a record, and creates it if necessary. Then it clones the key, which may share the memory of a request.
 func (all recordStates) add(k Key) *recordState {
-	others := Key{k.View, "", k.Type, k.SetID}
-	state := all[others][k.Name]
+	withoutName := k.withoutName()
+	state := all[withoutName][k.Name]
 	if state != nil {
 		return state
 	}
 	state = &recordState{}
-	if all[others] == nil {
-		all[others.clone()] = map[string]*recordState{}
+	if all[withoutName] == nil {
+		all[withoutName.clone()] = map[string]*recordState{}
 	}
-	all[others][strings.Clone(k.Name)] = state
+	all[withoutName][strings.Clone(k.Name)] = state
 	return state
 }
 
 func (all recordStates) remove(k Key) {
-	delete(all[Key{k.View, "", k.Type, k.SetID}], k.Name)
+	delete(all[k.withoutName()], k.Name)
 }

@@ -23,56 +23,69 @@ func (d *pendingDeletion) isLimited() bool {
 	return !d.deleteAt.IsZero() && !d.isReplaced && !d.isReverted && d.newZone == ""
 }
 
+// limitGroup identifies the deletions of a zone that count towards the limit together.
+type limitGroup struct {
+	owner      string
+	incomplete bool // the cause is ObjectIncomplete, which is often temporary, so these records must not block other deletions
+}
+
 // applyLimit blocks deletions in a zone if they are more than rails.maxDeleteShare of the records with the same owner ID: external-dns also
 // requests deletions if it has lost its permissions or its cluster. If the objects of a single namespace are gone, only that namespace is
 // blocked. A blocked deletion stays blocked, because the number of deletions falls while objects are restored one by one.
 func (r *review) applyLimit(candidates []*Candidate, zone zones.ViewZone) {
 	limit := r.Limit
-	type group struct {
-		owner      string
-		incomplete bool // the cause is ObjectIncomplete, which is often temporary, so these records must not block other deletions
-	}
-	groups := map[group][]*Candidate{}
+	groups := map[limitGroup][]*Candidate{}
 	for _, d := range candidates {
 		if max(d.blockedShare, d.restoredShare) < limit.Share {
 			d.blockedShare, d.restoredShare = 0, 0 // the limit was raised to allow the deletion
 		}
 		otherMayRequest := d.finding.Cause == retention.NotSelected && r.verdict(d).IsDelayed() && r.verdict(d).IsRecent()
 		if !otherMayRequest && d.isLimited() {
-			key := group{d.owner, d.finding.Cause == retention.ObjectIncomplete}
+			key := limitGroup{d.owner, d.finding.Cause == retention.ObjectIncomplete}
 			groups[key] = append(groups[key], d)
 		}
 	}
+
 	content := r.Snapshot.At(zone, 0)
 	if limit.Share >= 1 || content == nil {
 		return
 	}
 	for key, grouped := range groups {
-		deletions, filtered := map[string]int{}, 0
-		for _, d := range grouped {
-			deletions[ownership.Namespace(d.object)] += len(d.rrsets)
-			if d.finding.Cause == retention.NotSelected {
-				filtered += len(d.rrsets)
-			}
+		r.limitDeletionsOf(key, grouped, content)
+	}
+}
+
+// limitDeletionsOf blocks the deletions of one group that exceed the limit.
+func (r *review) limitDeletionsOf(key limitGroup, grouped []*Candidate, content *zones.Content) {
+	limit := r.Limit
+	deletions := map[string]int{}
+	filtered := 0
+	for _, d := range grouped {
+		deletions[ownership.Namespace(d.object)] += len(d.rrsets)
+		if d.finding.Cause == retention.NotSelected {
+			filtered += len(d.rrsets)
 		}
-		if sumOf(deletions) <= limit.Always && filtered == 0 {
+	}
+	if sumOf(deletions) <= limit.Always && filtered == 0 {
+		return
+	}
+
+	existing, total := r.Snapshot.OwnedBy(content, key.owner, func(set *backend.RRset) bool {
+		return r.requests(GroupOf(content.View, set.Key))
+	})
+	if existing == nil {
+		total += sumOf(deletions)
+	}
+	blocked := limit.blocked(deletions, existing, total)
+	blockFiltered := len(blocked) > 0 || r.DanglingFilter != "" || float64(filtered) > limit.Share*float64(total)
+
+	for _, d := range grouped {
+		if key.incomplete && r.verdict(d).IsDelayed() {
 			continue
 		}
-		existing, total := r.Snapshot.OwnedBy(content, key.owner, func(set *backend.RRset) bool {
-			return r.requests(GroupOf(zone.View, set.Key))
-		})
-		if existing == nil {
-			total += sumOf(deletions)
-		}
-		blocked := limit.blocked(deletions, existing, total)
-		blockFiltered := len(blocked) > 0 || r.DanglingFilter != "" || float64(filtered) > limit.Share*float64(total)
-		for _, d := range grouped {
-			if key.incomplete && r.verdict(d).IsDelayed() {
-				continue
-			}
-			if d.finding.Cause == retention.NotSelected && blockFiltered || slices.Contains(blocked, ownership.Namespace(d.object)) {
-				d.blockedShare = limit.Share
-			}
+		isBlockedAsFiltered := d.finding.Cause == retention.NotSelected && blockFiltered
+		if isBlockedAsFiltered || slices.Contains(blocked, ownership.Namespace(d.object)) {
+			d.blockedShare = limit.Share
 		}
 	}
 }
@@ -90,6 +103,7 @@ func (l Limit) blocked(deletions, records map[string]int, total int) (blocked []
 	if !exceeds(otherDeletions, total) {
 		return nil
 	}
+
 	all := slices.SortedFunc(maps.Keys(deletions), func(a, b string) int {
 		return cmp.Or(cmp.Compare(deletions[b], deletions[a]), strings.Compare(a, b))
 	})

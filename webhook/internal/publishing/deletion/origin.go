@@ -44,7 +44,8 @@ func (t *Tracker) NoteExisting(s *zones.Snapshot) {
 			if zones.OwnerOf(r) != "" {
 				continue
 			}
-			if created := t.states.add(GroupOf(content.View, r.Key)).origin(r.Type); *created == originOther {
+			state := t.states.add(GroupOf(content.View, r.Key))
+			if created := state.origin(r.Type); *created == originOther {
 				*created = originInitial
 			}
 		}
@@ -73,7 +74,9 @@ func (t *Tracker) NoteChanges(made iter.Seq[Change]) {
 			}
 			t.deletedFor[KeyOf(x.View, x.Key)] = x.Object
 		}
-		if *created = originOther; state.origins == [3]origin{} && state.adjust != t.adjusts {
+		*created = originOther
+		hasNoKnownOrigin := state.origins == [3]origin{}
+		if hasNoKnownOrigin && state.adjust != t.adjusts {
 			t.states.remove(key)
 		}
 	}
@@ -88,7 +91,9 @@ func (t *Tracker) noteRequested(requested []Key, began time.Time) {
 			state.types = 0
 		}
 		state.types |= 1 << indexOf(key.Type)
-		*state.origin(key.Type), state.adjust, state.began = originRequested, t.adjusts, began.UnixNano()
+		*state.origin(key.Type) = originRequested
+		state.adjust = t.adjusts
+		state.began = began.UnixNano()
 	}
 }
 
@@ -161,7 +166,8 @@ func (t *Tracker) CheckOrigin(c Change, registry ownership.Registry, isReplaced 
 	if created == originManual && isReplaced() {
 		return nil
 	}
-	if pending, known := t.pending[GroupOf(c.View, c.Key)]; known && created != originManual && pending.overridesOrigin(c.Key.Type) {
+	pending, known := t.pending[GroupOf(c.View, c.Key)]
+	if known && created != originManual && pending.overridesOrigin(c.Key.Type) {
 		return nil
 	}
 	return created.deletionError(c.Owner, c.Object, registry.Elsewhere(c.Object))
@@ -177,7 +183,9 @@ func (d *pendingDeletion) overridesOrigin(typ string) bool {
 func (o origin) deletionError(owner, object string, elsewhere bool) error {
 	remedy := "restart this webhook"
 	switch {
-	case o == originRequested || o == originInitial && !elsewhere:
+	case o == originRequested:
+		return nil
+	case o == originInitial && !elsewhere:
 		return nil
 	case o == originManual:
 		return errors.New("the record was replaced manually with one that external-dns had not published, " +

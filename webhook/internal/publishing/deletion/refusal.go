@@ -42,6 +42,7 @@ func (r *review) refusalIn(zone zones.ViewZone, candidates []*Candidate) (_ Refu
 	if example == nil || !r.sawDeletion {
 		return Refusal{}, false
 	}
+
 	refusal.First = r.limitMessages[zoneKey{refusal.View, refusal.Zone}] == ""
 	refusal.Message = fmt.Sprintf("refused to delete %d records in view %s, zone %s: that is more than %.0f%% of the records of owner %q%s. "+
 		"Example: %s: %s. If the deletion is intended, raise rails.maxDeleteShare until it is done",

@@ -33,11 +33,14 @@ func (t *Tracker) DeletedBy(changes iter.Seq[Change], snapshot *zones.Snapshot) 
 			byName[c.Key.Name] = slices.DeleteFunc(deleted, func(d *Candidate) bool { return d.IsReplacedBy(c.Key.Type, c.Key.SetID) })
 		}
 	}
-	for _, d := range slices.Concat(slices.Collect(maps.Values(byName))...) {
+
+	deletions := slices.Concat(slices.Collect(maps.Values(byName))...)
+	for _, d := range deletions {
 		if t.hasReplacement(d, snapshot) {
 			continue
 		}
-		all, t.sawDeletion = append(all, d), true
+		all = append(all, d)
+		t.sawDeletion = true
 		before, known := t.pending[d.Key]
 		isUnrequested := func(set *backend.RRset) bool { return !t.requestsRRset(KeyOf(d.viewZone.View, set.Key)) }
 		switch {
@@ -83,7 +86,13 @@ func (t *Tracker) hasReplacement(d *Candidate, snapshot *zones.Snapshot) bool {
 	for _, existing := range snapshot.RRsets(d.viewZone.View, d.Name) {
 		key := KeyOf(d.viewZone.View, existing.Key)
 		isDeleted := key.SetID == d.SetID && slices.Contains(d.types, key.Type)
-		if !isDeleted && (key.group() == d.Key || (t.requestsRRset(key) && d.IsReplacedBy(key.Type, key.SetID))) {
+		if isDeleted {
+			continue
+		}
+		if key.group() == d.Key {
+			return true
+		}
+		if t.requestsRRset(key) && d.IsReplacedBy(key.Type, key.SetID) {
 			return true
 		}
 	}
@@ -134,7 +143,8 @@ func (t *Tracker) ReviewChanges(in Input, candidates []*Candidate) (map[Key]Verd
 		d.isReplaced = false // DeletedBy has found no replacement, so the limit applies
 	}
 	r := &review{Tracker: t, Input: in}
-	refusals, verdicts := r.decide(candidates), map[Key]Verdict{}
+	refusals := r.decide(candidates)
+	verdicts := map[Key]Verdict{}
 	for _, d := range candidates {
 		v := r.verdict(d)
 		if v.Cause == retention.Replaced && !t.hasOnlyUnmanagedFamily(d, in.Snapshot) {

@@ -48,7 +48,8 @@ func (t *Tracker) NoteConfiguration(id string, now time.Time) {
 	defer t.mu.Unlock()
 	r := &t.revertible
 	if r.Configuration != "" && r.Configuration != id {
-		r.Previous, r.ChangedAt = r.Configuration, now
+		r.Previous = r.Configuration
+		r.ChangedAt = now
 	}
 	r.Configuration = id
 	r.Published = slices.DeleteFunc(r.Published, func(p Publication) bool { return now.Sub(p.ChangedAt) > revertTime })
@@ -136,11 +137,13 @@ func (r *review) markReverted(candidates []*Candidate, zone zones.ViewZone) {
 			continue
 		}
 		hashes := p.decode()
+		hasPublished := func(k Key) bool { return len(hashes) == 0 || hashes[hashOf(k)] }
 		for _, d := range candidates {
 			isUnselected := d.finding.Cause == retention.NotSelected && r.DanglingFilter == ""
 			isWithdrawn := d.finding.Cause == retention.ExcludedByRule || isUnselected
-			if isWithdrawn && (len(hashes) == 0 || hashes[hashOf(d.Key)]) {
-				d.isReverted, d.blockedShare, d.restoredShare = true, 0, 0
+			if isWithdrawn && hasPublished(d.Key) {
+				d.isReverted = true
+				d.blockedShare, d.restoredShare = 0, 0
 			}
 		}
 	}
@@ -149,7 +152,8 @@ func (r *review) markReverted(candidates []*Candidate, zone zones.ViewZone) {
 // Reverted returns policy.Facts.Reverted: whether a change has published a record, and the configuration is exactly as before that change.
 func (t *Tracker) Reverted() func(view, name, typ, setID string) bool {
 	byView := sync.OnceValue(func() map[string]map[uint32]bool {
-		hashes, current := map[string]map[uint32]bool{}, t.Revertible()
+		hashes := map[string]map[uint32]bool{}
+		current := t.Revertible()
 		for _, p := range current.Published {
 			if p.Previous == current.Configuration {
 				merged := p.decode()
@@ -159,7 +163,10 @@ func (t *Tracker) Reverted() func(view, name, typ, setID string) bool {
 		}
 		return hashes
 	})
-	return func(view, name, typ, setID string) bool { return byView()[view][hashOf(Key{view, name, typ, setID})] }
+	return func(view, name, typ, setID string) bool {
+		hashes := byView()[view]
+		return hashes[hashOf(Key{view, name, typ, setID})]
+	}
 }
 
 // Revertible returns what must be stored for the next start.

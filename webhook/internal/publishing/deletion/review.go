@@ -22,13 +22,14 @@ func (r *review) decide(candidates []*Candidate) (refusals []Refusal) {
 		r.setDelay(d)
 		byZone[d.viewZone] = append(byZone[d.viewZone], d)
 	}
-	for zone, some := range byZone {
-		r.markReverted(some, zone)
-		r.applyLimit(some, zone)
-		if refusal, found := r.refusalIn(zone, some); found {
+	for zone, inZone := range byZone {
+		r.markReverted(inZone, zone)
+		r.applyLimit(inZone, zone)
+		if refusal, found := r.refusalIn(zone, inZone); found {
 			refusals = append(refusals, refusal)
 		}
 	}
+
 	if r.complete {
 		clear(r.pending)
 		clear(r.limitMessages)
@@ -47,7 +48,8 @@ func (r *review) decide(candidates []*Candidate) (refusals []Refusal) {
 // store remembers a candidate for the next review, and when that review is due.
 func (r *review) store(d *Candidate) {
 	r.pending[d.Key] = d.pendingDeletion
-	if r.verdict(d).Action == Wait && (r.nextDue.IsZero() || d.deleteAt.Before(r.nextDue)) {
+	isEarliest := r.nextDue.IsZero() || d.deleteAt.Before(r.nextDue)
+	if r.verdict(d).Action == Wait && isEarliest {
 		r.nextDue = d.deleteAt
 	}
 }
@@ -55,7 +57,8 @@ func (r *review) store(d *Candidate) {
 func (r *review) setDelay(d *Candidate) {
 	before, known := r.pending[d.Key]
 	d.progress = progress{since: r.Now}
-	switch hasNoObject := !before.finding.HasObject() && !d.finding.HasObject(); {
+	hasNoObject := !before.finding.HasObject() && !d.finding.HasObject()
+	switch {
 	case known && before.finding.Cause == d.finding.Cause && before.newZone == "":
 		d.progress = before.progress
 	case known && hasNoObject: // the objects may be restored one by one, after their CRD
@@ -66,6 +69,7 @@ func (r *review) setDelay(d *Candidate) {
 	if !known && r.recentlyRead(zoneKey{d.View, d.viewZone.Zone}) {
 		d.restoredShare = r.shareBeforeRestart(d)
 	}
+
 	wait, expires := r.delay(d.finding.Cause)
 	if expires {
 		d.deleteAt = d.since.Add(wait)
@@ -73,9 +77,11 @@ func (r *review) setDelay(d *Candidate) {
 	// The names of a zone that has just joined can be missing from a request. That is no reason to doubt an exclusion or a replacement.
 	zone := r.Zoning.Of[d.viewZone]
 	if expires && r.Now.Sub(zone.Since) < zones.Settled && !d.finding.MustGo() {
-		d.progress, d.newZone = progress{since: zone.Since}, zone.Recently(d.viewZone)
+		d.progress = progress{since: zone.Since}
+		d.newZone = zone.Recently(d.viewZone)
 		d.deleteAt = zone.Since.Add(zones.Settled + wait)
 	}
+
 	if d.blockedShare == 0 && d.isLimited() {
 		d.blockedShare = d.restoredShare
 	}

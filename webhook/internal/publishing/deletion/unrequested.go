@@ -28,7 +28,8 @@ func (t *Tracker) Unrequested(in Input, requested []Key, began time.Time) ([]*Ca
 	defer t.mu.Unlock()
 	t.noteRequested(requested, began)
 	maps.DeleteFunc(t.removedAt, func(_ Key, at time.Time) bool { return in.Now.Sub(at) > returnTime })
-	return (&review{Tracker: t, Input: in}).unrequested()
+	r := &review{Tracker: t, Input: in}
+	return r.unrequested()
 }
 
 // ReviewUnrequested decides when external-dns may delete the candidates of Unrequested, which must have their findings.
@@ -56,11 +57,13 @@ func (r *review) respond(d *Candidate) Reviewed {
 		if d.offeredAt.IsZero() {
 			d.offeredAt = r.Now
 		}
-	case showsPolicy, showsUnfinished, d.isReplaced:
+	case showsPolicy, showsUnfinished, d.isReplaced: // the record is left out of the response, but does not count as offered
 	default:
 		d.offeredAt = time.Time{}
-		out.Kept, out.Announce = d.remaining(), !out.IsRecent() && out.Action != Block
+		out.Kept = d.remaining()
+		out.Announce = !out.IsRecent() && out.Action != Block
 	}
+
 	out.Announce = out.Announce || out.IsLeftOver()
 	out.First = out.Announce && !d.announced && out.Action != Block // a Refusal reports all blocked deletions together
 	d.announced = d.announced || out.First
@@ -97,7 +100,8 @@ func (r *review) ownCandidates(content *zones.Content, rrsets []*backend.RRset) 
 		before := r.pending[key]
 		known := slices.Contains(before.types, set.Type)
 		state := r.states.get(key)
-		wasRequested := state.adjust == r.adjusts-1 || (state.adjust == r.adjusts && *state.origin(set.Type) == originRequested)
+		isFormerTypeOfGroup := state.adjust == r.adjusts && *state.origin(set.Type) == originRequested
+		wasRequested := state.adjust == r.adjusts-1 || isFormerTypeOfGroup
 		if !known && r.Registry.OwnsAllRecords() && !wasRequested {
 			continue // without ownership records, external-dns owns what it has requested; it may not manage the type of other records
 		}
@@ -107,21 +111,27 @@ func (r *review) ownCandidates(content *zones.Content, rrsets []*backend.RRset) 
 		if zone, _ := r.Snapshot.Zoning.ZoneOf(content.View, set.Name); zone != content.Zone {
 			continue // some backends list the records of a child zone in its parent, too
 		}
-		d, labels := byKey[key], r.Snapshot.Labels(content, set.Key)
+
+		d := byKey[key]
+		labels := r.Snapshot.Labels(content, set.Key)
 		if d == nil {
 			owner, object := before.owner, before.object
 			if labels != nil {
 				owner, object = labels[endpoint.OwnerLabelKey], labels[endpoint.ResourceLabelKey]
 			}
 			d = r.newCandidate(key, content.ViewZone, owner, object)
-			byKey[key], candidates = d, append(candidates, d)
+			byKey[key] = d
+			candidates = append(candidates, d)
 		}
 		d.add(set)
+
 		if d.owner == "" || labels[ownership.TakenOver] != "" {
 			continue
 		}
-		if err := r.originOf(content.View, set.Key, d.object).deletionError(d.owner, d.object, r.Registry.Elsewhere(d.object)); err != nil {
-			d.Record.Foreign, d.Record.HasReturned = err.Error(), r.hasReturned(key)
+		created := r.originOf(content.View, set.Key, d.object)
+		if err := created.deletionError(d.owner, d.object, r.Registry.Elsewhere(d.object)); err != nil {
+			d.Record.Foreign = err.Error()
+			d.Record.HasReturned = r.hasReturned(key)
 		}
 	}
 	return candidates
@@ -129,7 +139,8 @@ func (r *review) ownCandidates(content *zones.Content, rrsets []*backend.RRset) 
 
 // isOwned reports whether external-dns's registry treats a record as its own.
 func (r *review) isOwned(v *zones.View, set *backend.RRset) bool {
-	switch owner := zones.OwnerOf(r.Snapshot.OwnershipRecord(v, set.Key)); {
+	owner := zones.OwnerOf(r.Snapshot.OwnershipRecord(v, set.Key))
+	switch {
 	case r.Registry.IgnoresZones():
 		return owner == r.Registry.Owner() || r.Wrote(v, set)
 	case owner != "":

@@ -70,7 +70,8 @@ func (v Verdict) IsLeftOver() bool {
 // isReportedAsBlocked reports whether a blocked deletion is worth an alert. It is not while the cause is recent and the delay is still
 // running, because the object may return.
 func (v Verdict) isReportedAsBlocked() bool {
-	return v.Action == Block && (!v.IsDelayed() || !v.IsRecent())
+	objectMayReturn := v.IsDelayed() && v.IsRecent()
+	return v.Action == Block && !objectMayReturn
 }
 
 // pendingDeletion is why a record is not requested any more, and when external-dns may delete it.
@@ -110,7 +111,9 @@ func (p *progress) ignoredAt() time.Time {
 
 func (d *pendingDeletion) verdict(key Key, now time.Time) Verdict {
 	v := Verdict{Key: key, Finding: d.finding, Action: Delete, Since: d.since, Until: d.deleteAt, at: now}
-	v.Types, v.IsReplaced, v.IsAttempted = d.types, d.isReplaced, d.attempted
+	v.Types = d.types
+	v.IsReplaced = d.isReplaced
+	v.IsAttempted = d.attempted
 	v.Reason = cmp.Or(d.newZone, v.Reason)
 	v.IsIgnored = !d.ignoredAt().IsZero() && !now.Before(d.ignoredAt())
 	switch {
