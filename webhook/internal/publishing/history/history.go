@@ -73,12 +73,16 @@ func (h *History) Note(view, host string, c Change) {
 		h.lastValues = values
 	}
 	last := &storedChange{commonFields: h.commonFieldsOf(c), earlier: h.lastChange(name), unixTime: c.Time.Unix(), values: h.lastValues}
+
 	if h.recent[name] == nil && len(h.recent) == maxRecentNames {
-		h.recent, h.older, h.changes = map[uint64]*storedChange{}, h.recent, 0
+		h.older = h.recent
+		h.recent = map[uint64]*storedChange{}
+		h.changes = 0
 	}
 	h.changes -= h.recent[name].keep(maxChangesPerName)
 	h.changes += last.keep(maxChangesPerName)
 	h.recent[name] = last
+
 	if h.changes > maxRecentChanges {
 		for _, c := range h.recent {
 			c.keep(1)
@@ -111,7 +115,8 @@ func (h *History) lastChange(name uint64) *storedChange {
 // keep removes all but the last n changes of a name, and returns how many changes are left.
 func (c *storedChange) keep(n int) (kept int) {
 	for ; c != nil; c = c.earlier {
-		if kept++; kept == n {
+		kept++
+		if kept == n {
 			c.earlier = nil
 		}
 	}
