@@ -56,7 +56,10 @@ func Predictable(claims claim.Facts) bool {
 	}
 	for c := range claim.All(claims) {
 		for _, host := range c.Hosts {
-			if hasUnknownTargets(c, host) || c.Kind == "service" && slices.ContainsFunc(c.TargetsOf(host), isName) {
+			if hasUnknownTargets(c, host) {
+				return false
+			}
+			if c.Kind == "service" && slices.ContainsFunc(c.TargetsOf(host), isName) {
 				return false
 			}
 		}
@@ -83,11 +86,13 @@ func outdated(endpoints iter.Seq[*Endpoint], claims claim.Facts, changes []claim
 	if len(found) == 0 {
 		return nil
 	}
+
 	for e := range endpoints {
 		if targets, ok := found[e.Host]; ok {
 			found[e.Host] = append(targets, e.Targets...)
 		}
 	}
+
 	for host, targets := range found {
 		var requested []string
 		for _, c := range claims.ByHost(host) {
