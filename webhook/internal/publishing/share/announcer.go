@@ -37,8 +37,9 @@ func (a *Announcer) Due(z *Zone, listedAt time.Time, own Installation, isWanted 
 	}
 
 	isCurrent := !isOfOther && existing.Version == own.Version && own.LastSeen.Sub(existing.LastSeen).Abs() < intervalOf(own.Owner)
+	otherMayRun := isOfOther && listedAt.Sub(a.other.since) < InstallationTimeout
 	switch {
-	case own.LastSeen.Before(a.retryAt), isOfOther && listedAt.Sub(a.other.since) < InstallationTimeout:
+	case own.LastSeen.Before(a.retryAt), otherMayRun:
 		return nil
 	case isWanted && !isCurrent:
 		return []backend.Change{{Old: existing.txt, New: own.encode(z.name)}}
@@ -51,7 +52,8 @@ func (a *Announcer) Due(z *Zone, listedAt time.Time, own Installation, isWanted 
 // Attempted delays the next change, so that a failure or another program cannot cause many writes. The wait for another cluster begins
 // again, because the cause of a failure may affect that one, too.
 func (a *Announcer) Attempted(now time.Time) {
-	a.other, a.retryAt = lastHeartbeat{}, now.Add(time.Minute)
+	a.other = lastHeartbeat{}
+	a.retryAt = now.Add(time.Minute)
 }
 
 // intervalOf returns the time between two heartbeats: 15 to 20 minutes, so that clusters that start together do not write together.

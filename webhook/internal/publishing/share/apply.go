@@ -17,29 +17,37 @@ const batchAfterConflict = 100
 // Apply makes the changes that the cluster's external-dns requests. A change of a shared name changes this cluster's records in the
 // TXT record, and the answer that follows from the records of all clusters.
 func (z *Zone) Apply(ctx context.Context, log *slog.Logger, b backend.Backend, changes []backend.Change, policies map[string]Policy) error {
-	if !slices.ContainsFunc(changes, func(c backend.Change) bool { return z.Names[c.Group()] != nil || policies[c.Group()].Share }) {
+	isShared := func(c backend.Change) bool { return z.Names[c.Group()] != nil || policies[c.Group()].Share }
+	if !slices.ContainsFunc(changes, isShared) {
 		return b.Apply(ctx, z.name, changes)
 	}
+
 	var failed []error
 	conflicts := map[string]conflict{} // the last conflict of each host
 	units := z.rotated(backend.Units(changes))
-	for current, size := z, len(units); ; {
+	current := z
+	size := len(units)
+	for {
 		retry, errs := current.apply(ctx, log, b, units[:size], policies)
-		failed, units = append(failed, errs...), units[size:]
+		failed = append(failed, errs...)
+		units = units[size:]
 		for _, c := range retry {
 			host := c.unit[0].Group()
 			if last, ok := conflicts[host]; ok && slices.Equal(last.txtValues, c.txtValues) {
 				failed = append(failed, errorFor(c.unit, c.err)) // no other cluster has caused this conflict: the TXT record is the same
 				continue
 			}
-			conflicts[host], units = c, append(units, c.unit)
+			conflicts[host] = c
+			units = append(units, c.unit)
 		}
 		if len(units) == 0 {
 			return errors.Join(failed...)
 		}
+
 		listed, err := z.listAgain(ctx, b)
 		if err != nil {
-			return errors.Join(append(failed, errorFor(slices.Concat(units...), backend.Errors(err)[0]))...)
+			failed = append(failed, errorFor(slices.Concat(units...), backend.Errors(err)[0]))
+			return errors.Join(failed...)
 		}
 		size = min(batchAfterConflict, len(units))
 		hosts := make(map[string]bool, size) // only this batch is parsed: other hosts will have changed again when their batch is written
@@ -82,7 +90,9 @@ func (z *Zone) apply(
 			}
 			failed = append(failed, errorFor(unit, &backend.Error{Kind: kind, Op: "share: update", Zone: z.name, Err: err}))
 		}
-		if writes = append(writes, written...); len(written) > 0 && &written[0] != &unit[0] {
+		writes = append(writes, written...)
+		isRewritten := len(written) > 0 && &written[0] != &unit[0]
+		if isRewritten {
 			for _, w := range written {
 				shared[w.Key()] = unit
 			}
@@ -91,28 +101,30 @@ func (z *Zone) apply(
 	if len(writes) == 0 {
 		return nil, failed
 	}
-	met := map[string]bool{}
+
+	handled := map[string]bool{}
 	for _, e := range z.Send(ctx, log, b, writes) {
-		var plain []backend.Key
+		var unsharedKeys []backend.Key
 		for _, key := range append([]backend.Key{e.Key}, e.Rest...) {
 			unit := shared[key]
 			if unit == nil {
-				plain = append(plain, key)
+				unsharedKeys = append(unsharedKeys, key)
 				continue
 			}
 			host := unit[0].Group()
 			switch {
-			case met[host]:
+			case handled[host]:
+				continue
 			case e.Kind == backend.Conflict:
 				retry = append(retry, conflict{unit, z.txtValues(host), e})
 			default:
 				failed = append(failed, errorFor(unit, e))
 			}
-			met[host] = true
+			handled[host] = true
 		}
-		if len(plain) > 0 {
+		if len(unsharedKeys) > 0 {
 			others := *e
-			others.Key, others.Rest = plain[0], plain[1:]
+			others.Key, others.Rest = unsharedKeys[0], unsharedKeys[1:]
 			failed = append(failed, &others)
 		}
 	}
@@ -137,15 +149,16 @@ func (z *Zone) txtValues(host string) []string {
 
 // errorFor returns an error about the changes that external-dns requested, instead of the changes that were written for them.
 func errorFor(unit []backend.Change, e *backend.Error) *backend.Error {
-	said := backend.Unreached(e.Op, e.Zone, unit, e.Err)
-	if said.Kind = e.Kind; e.Key != (backend.Key{}) && e.Key != said.Key {
-		said.Err = fmt.Errorf("%s: %w", e.Key, e.Err)
+	reported := backend.Unreached(e.Op, e.Zone, unit, e.Err)
+	reported.Kind = e.Kind
+	if e.Key != (backend.Key{}) && e.Key != reported.Key {
+		reported.Err = fmt.Errorf("%s: %w", e.Key, e.Err)
 	}
-	return said
+	return reported
 }
 
 // changesFor returns the changes to write for the requested changes of a host. If the host is not shared, they are the same slice.
-func (z *Zone) changesFor(unit []backend.Change, policies map[string]Policy) (_ []backend.Change, err error) {
+func (z *Zone) changesFor(unit []backend.Change, policies map[string]Policy) ([]backend.Change, error) {
 	host := unit[0].Group()
 	policy, isDecided := policies[host]
 	n := z.Names[host]
@@ -165,31 +178,17 @@ func (z *Zone) changesFor(unit []backend.Change, policies map[string]Policy) (_ 
 	if n == nil {
 		n = z.newName(host)
 	}
+
 	own := n.recordsOf(z.registry.Owner())
-	records := slices.Concat(own.Records, unshared)
-	for _, c := range unit {
-		i := find(records, c.Key())
-		var existing *backend.RRset
-		if i >= 0 {
-			existing = &records[i]
-		}
-		write, err := backend.Decide(existing, c)
-		switch {
-		case err != nil:
-			return nil, err
-		case !write:
-		case c.New == nil:
-			records = slices.Delete(records, i, i+1)
-		case i >= 0:
-			records[i] = *c.New
-		default:
-			records = append(records, *c.New)
-		}
+	records, err := withChanges(slices.Concat(own.Records, unshared), unit)
+	if err != nil {
+		return nil, err
 	}
 	if _, canCoexist := merge(host, nil, records); !canCoexist { // the changes were planned with an older listing
 		return nil, backend.ErrAlone
 	}
 	own.Records = sortedByKey(records)
+
 	if len(unshared) > 0 { // records that are published already are not treated like those of a cluster that joins
 		n.Clusters = n.replacing(ClusterRecords{Cluster: own.Cluster, Priority: policy.Priority, Records: unshared})
 	}
@@ -199,6 +198,7 @@ func (z *Zone) changesFor(unit []backend.Change, policies map[string]Policy) (_ 
 	case isDecided && n.hasReplacement(own, z.goneClusters()):
 		own.Excluded = true // stopSharing would do that seconds later. Until then, a new CNAME could displace the other clusters
 	}
+
 	clusters := n.replacing(own)
 	if len(own.Records) == 0 {
 		if clusters, err = z.remaining(clusters); err != nil {
@@ -213,12 +213,38 @@ func (z *Zone) changesFor(unit []backend.Change, policies map[string]Policy) (_ 
 	return ifUnchanged(unshared, written), nil
 }
 
+// withChanges makes the changes of a unit in records, which it overwrites. It returns an error if a precondition is not met.
+func withChanges(records []backend.RRset, unit []backend.Change) ([]backend.RRset, error) {
+	for _, c := range unit {
+		i := find(records, c.Key())
+		var existing *backend.RRset
+		if i >= 0 {
+			existing = &records[i]
+		}
+		write, err := backend.Decide(existing, c)
+		switch {
+		case err != nil:
+			return nil, err
+		case !write:
+			continue
+		case c.New == nil:
+			records = slices.Delete(records, i, i+1)
+		case i >= 0:
+			records[i] = *c.New
+		default:
+			records = append(records, *c.New)
+		}
+	}
+	return records, nil
+}
+
 // newName returns a name that this cluster begins to share: with the records of other clusters from the TXT record, and this cluster's
 // existing records as the answer. Records of this cluster in the TXT record are outdated, because they are not published at the name.
 func (z *Zone) newName(host string) *Name {
 	n := &Name{Host: host, Answer: z.unshared(host)}
 	if unanswered := z.unanswered[host]; unanswered != nil {
-		n.Clusters, n.txt = unanswered.replacing(ClusterRecords{Cluster: z.registry.Owner()}), unanswered.txt
+		n.Clusters = unanswered.replacing(ClusterRecords{Cluster: z.registry.Owner()})
+		n.txt = unanswered.txt
 	}
 	return n
 }
@@ -273,7 +299,7 @@ func (z *Zone) answerChanges(host string, oldTXT, newTXT *backend.RRset, oldAnsw
 	for i := range newAnswer {
 		r := &newAnswer[i]
 		existing := z.existing(r.Key)
-		if existing != nil && existing.Same(r) && (r.TTL == 0 || existing.TTL == r.TTL) {
+		if isUpToDate(existing, r) {
 			continue
 		}
 		if existing != nil && !z.mayReplace(host, existing, oldAnswer) {
@@ -289,6 +315,14 @@ func (z *Zone) answerChanges(host string, oldTXT, newTXT *backend.RRset, oldAnsw
 	return changes
 }
 
+// isUpToDate reports whether a record exists with the desired values, and with the desired TTL if there is one.
+func isUpToDate(existing, desired *backend.RRset) bool {
+	if existing == nil || !existing.Same(desired) {
+		return false
+	}
+	return desired.TTL == 0 || existing.TTL == desired.TTL
+}
+
 // mayReplace reports whether an existing record of a host, or one of its ownership records, is in the old answer and belongs to all
 // clusters or to this one, according to its ownership record.
 func (z *Zone) mayReplace(host string, existing *backend.RRset, oldAnswer []backend.RRset) bool {
@@ -299,11 +333,13 @@ func (z *Zone) mayReplace(host string, existing *backend.RRset, oldAnswer []back
 		if txt.Name == host || txt.SetID != existing.SetID {
 			return false
 		}
-		about := existing.Name == txt.Name
+		describesRecord := existing.Name == txt.Name
 		if existing.Name == host {
-			about = z.registry.Notes(txt.Name, host, existing.Type) || existing.Attrs != nil && z.registry.Notes(txt.Name, host, "CNAME")
+			describesAlias := existing.Attrs != nil && z.registry.Notes(txt.Name, host, "CNAME")
+			describesRecord = z.registry.Notes(txt.Name, host, existing.Type) || describesAlias
 		}
 		owner := z.ownerIn(txt.Key)
-		return about && (owner == Owner || owner == z.registry.Owner())
+		isOurs := owner == Owner || owner == z.registry.Owner()
+		return describesRecord && isOurs
 	})
 }

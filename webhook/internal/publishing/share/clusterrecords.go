@@ -50,7 +50,8 @@ func answerAndSources(host string, clusters []ClusterRecords) (answer []backend.
 	for _, p := range chosen {
 		if p.Priority == lowest {
 			if merged, ok := merge(host, answer, p.Records); ok {
-				answer, sources = merged, append(sources, p.Cluster)
+				answer = merged
+				sources = append(sources, p.Cluster)
 			}
 		}
 	}
@@ -72,7 +73,7 @@ func merge(host string, answer, records []backend.RRset) (merged []backend.RRset
 		case i < 0:
 			merged = append(merged, r)
 			continue
-		case merged[i].Same(&r):
+		case merged[i].Same(&r): // only the TTL can differ
 		case r.Type == "CNAME" || r.Attrs != nil || merged[i].Attrs != nil:
 			return nil, false
 		default:
@@ -80,7 +81,8 @@ func merge(host string, answer, records []backend.RRset) (merged []backend.RRset
 			slices.Sort(values)
 			merged[i].Values = slices.Compact(values)
 		}
-		if r.TTL != 0 && (merged[i].TTL == 0 || r.TTL < merged[i].TTL) {
+		isShortest := merged[i].TTL == 0 || r.TTL < merged[i].TTL
+		if r.TTL != 0 && isShortest {
 			merged[i].TTL = r.TTL
 		}
 	}
@@ -91,8 +93,11 @@ func merge(host string, answer, records []backend.RRset) (merged []backend.RRset
 func (n *Name) InAnswer(cluster string) bool {
 	for _, r := range n.recordsOf(cluster).Records {
 		i := find(n.Answer, r.Key)
+		if i < 0 {
+			return false
+		}
 		missing := func(value string) bool { return !slices.Contains(n.Answer[i].Values, value) }
-		if i < 0 || r.Name == n.Host && slices.ContainsFunc(r.Values, missing) {
+		if r.Name == n.Host && slices.ContainsFunc(r.Values, missing) {
 			return false
 		}
 	}

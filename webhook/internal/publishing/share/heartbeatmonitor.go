@@ -88,7 +88,8 @@ func (m *HeartbeatMonitor) withdrawals(z *Zone) (changes []backend.Change, unwan
 	if m.IsUnwanted == nil {
 		return nil, nil
 	}
-	z, unwanted = z.WithPresence(m.Presence()), map[string]bool{}
+	z = z.WithPresence(m.Presence())
+	unwanted = map[string]bool{}
 	for _, host := range z.hosts() {
 		n := z.Names[host]
 		own := n.recordsOf(z.registry.Owner())
@@ -113,6 +114,46 @@ func (m *HeartbeatMonitor) withdrawals(z *Zone) (changes []backend.Change, unwan
 // check finds the clusters with shared records whose last heartbeat is too old. The running cluster with the lowest owner ID excludes their
 // records first. Each further cluster waits one Interval longer.
 func (m *HeartbeatMonitor) check(z *Zone, now time.Time) {
+	m.readHeartbeats(z, now)
+	m.checkedAt = now
+	m.lost = nil
+	m.needsCurrentListing = false
+
+	own := z.registry.Owner()
+	if last, ok := m.lastHeartbeats[own]; !ok || last.value == "" || now.Sub(last.since) > m.Timeout {
+		// This cluster cannot write its own heartbeat. The cause may also affect the other clusters.
+		for cluster, h := range m.lastHeartbeats {
+			if cluster != own {
+				m.lastHeartbeats[cluster] = lastHeartbeat{value: h.value, since: now}
+			}
+		}
+		return
+	}
+	if m.IsCached && now.Sub(m.lastHeartbeats[own].since) > 2*m.Interval() {
+		return // the listing is too old to show that a heartbeat is missing
+	}
+
+	timeout := m.Timeout
+	for cluster, h := range m.lastHeartbeats {
+		if cluster < own && now.Sub(h.since) <= m.Timeout {
+			timeout += m.Interval()
+		}
+	}
+	for _, cluster := range slices.Sorted(maps.Keys(m.lastHeartbeats)) {
+		deadline := m.lastHeartbeats[cluster].since.Add(timeout)
+		switch {
+		case cluster == own || !now.After(deadline):
+			continue
+		case m.IsCached && m.lastHeartbeats[own].since.Before(deadline):
+			m.needsCurrentListing = true
+		default:
+			m.lost = append(m.lost, cluster)
+		}
+	}
+}
+
+// readHeartbeats updates lastHeartbeats from a listing of the zone.
+func (m *HeartbeatMonitor) readHeartbeats(z *Zone, now time.Time) {
 	own := z.registry.Owner()
 	if now.Sub(m.checkedAt) > m.Interval() { // heartbeats of other clusters may have been missed since the last check
 		maps.DeleteFunc(m.lastHeartbeats, func(cluster string, _ lastHeartbeat) bool { return cluster != own })
@@ -121,7 +162,7 @@ func (m *HeartbeatMonitor) check(z *Zone, now time.Time) {
 	for cluster := range z.clusters() {
 		last, known := m.lastHeartbeats[cluster]
 		if value := z.heartbeats.values[cluster]; !known || last.value != value {
-			last = lastHeartbeat{value, now, known && value != ""}
+			last = lastHeartbeat{value: value, since: now, renewed: known && value != ""}
 			// The cluster's own heartbeat was written by the same clock, and may be much older than this check.
 			if writtenAt := z.heartbeats.lastOf(cluster); cluster == own && !writtenAt.After(now) {
 				last.since = writtenAt
@@ -129,41 +170,13 @@ func (m *HeartbeatMonitor) check(z *Zone, now time.Time) {
 		}
 		next[cluster] = last
 	}
-	m.lastHeartbeats, m.checkedAt, m.lost = next, now, nil
-	m.needsCurrentListing = false
-	if last, ok := next[own]; !ok || last.value == "" || now.Sub(last.since) > m.Timeout {
-		// This cluster cannot write its own heartbeat. The cause may also affect the other clusters.
-		for cluster, h := range next {
-			if cluster != own {
-				next[cluster] = lastHeartbeat{value: h.value, since: now}
-			}
-		}
-		return
-	}
-	if m.IsCached && now.Sub(next[own].since) > 2*m.Interval() {
-		return // the listing is too old to show that a heartbeat is missing
-	}
-	timeout := m.Timeout
-	for cluster, h := range next {
-		if cluster < own && now.Sub(h.since) <= m.Timeout {
-			timeout += m.Interval()
-		}
-	}
-	for _, cluster := range slices.Sorted(maps.Keys(next)) {
-		deadline := next[cluster].since.Add(timeout)
-		switch {
-		case cluster == own || !now.After(deadline):
-		case m.IsCached && next[own].since.Before(deadline):
-			m.needsCurrentListing = true
-		default:
-			m.lost = append(m.lost, cluster)
-		}
-	}
+	m.lastHeartbeats = next
 }
 
 // clusters returns the clusters with records of shared names. If some of these records cannot be read, all clusters with a heartbeat count.
 func (z *Zone) clusters() map[string]bool {
-	found, unreadable := map[string]bool{}, false
+	found := map[string]bool{}
+	unreadable := false
 	for _, n := range z.Names {
 		unreadable = unreadable || n.Err != nil
 		for _, p := range n.Clusters {
@@ -186,26 +199,35 @@ func (z *Zone) sharedNameChanges(lost []string, policies map[string]Policy, fail
 		n := z.Names[host]
 		policy, decided := policies[host]
 		own := n.recordsOf(z.registry.Owner())
-		if n.Err != nil || !policy.Share && len(own.Records) == 0 {
+		takesPart := policy.Share || len(own.Records) > 0
+		if n.Err != nil || !takesPart {
 			continue
 		}
 		if decided && !policy.Share {
 			changes = append(changes, z.stopSharing(n, lost)...)
 			continue
 		}
+
 		_, policy.failedRecently = failed[host]
 		clusters := n.reviewed(z.registry.Owner(), lost, policy)
 		if clusters == nil {
 			changes = append(changes, z.repairs(n)...)
 			continue
 		}
-		if !own.Excluded && (&Name{Clusters: clusters}).recordsOf(own.Cluster).Excluded {
+		updated := Name{Clusters: clusters}
+		if !own.Excluded && updated.recordsOf(own.Cluster).Excluded {
 			failed[host] = now
 		}
 		if written, err := z.replaceClusters(n, clusters); err == nil { // no error is possible: the records were read from such a TXT record
 			changes = append(changes, written...)
 		}
 	}
+	changes = append(changes, z.beginSharing(lost, policies)...)
+	return append(changes, z.removeLeftovers(policies)...)
+}
+
+// beginSharing returns the changes of the existing names that this cluster's rules share, and that are not shared yet.
+func (z *Zone) beginSharing(lost []string, policies map[string]Policy) (changes []backend.Change) {
 	for _, host := range slices.Sorted(maps.Keys(policies)) {
 		policy := policies[host]
 		if !policy.Share || z.Names[host] != nil || z.CanPublish(host, policy) != nil {
@@ -217,11 +239,17 @@ func (z *Zone) sharedNameChanges(lost []string, policies map[string]Policy, fail
 		} else if existing := n.Answer; len(existing) > 0 {
 			own := ClusterRecords{Cluster: z.registry.Owner(), Priority: policy.Priority, Records: existing}
 			n.Clusters = n.replacing(own)
-			if written, err := z.replaceClusters(n, n.replacing(n.withExclusion(own, lost, policy))); err == nil {
+			clusters := n.replacing(n.withExclusion(own, lost, policy))
+			if written, err := z.replaceClusters(n, clusters); err == nil {
 				changes = append(changes, ifUnchanged(existing, written)...)
 			}
 		}
 	}
+	return changes
+}
+
+// removeLeftovers returns the changes that remove this cluster from the TXT records of names that are not shared any more.
+func (z *Zone) removeLeftovers(policies map[string]Policy) (changes []backend.Change) {
 	for _, host := range slices.Sorted(maps.Keys(z.unanswered)) {
 		n := z.unanswered[host]
 		if len(n.recordsOf(z.registry.Owner()).Records) == 0 || policies[host].Share {
@@ -255,18 +283,27 @@ func (z *Zone) stopSharing(n *Name, lost []string) []backend.Change {
 func (z *Zone) lacksOwnership(n *Name) bool {
 	// The ownership record of a zone's apex can be in the parent zone. Then it is not part of the answer, and cannot be repaired.
 	inZone := slices.ContainsFunc(n.Answer, func(r backend.RRset) bool { return r.Name != n.Host })
-	return inZone && len(n.recordsOf(z.registry.Owner()).Records) > 0 && !slices.ContainsFunc(n.Answer, func(r backend.RRset) bool {
+	if !inZone || len(n.recordsOf(z.registry.Owner()).Records) == 0 {
+		return false
+	}
+	isUnexpected := func(r backend.RRset) bool {
 		existing := z.existing(r.Key)
-		return (existing != nil) != (r.Name == n.Host) || existing != nil && !existing.Same(&r)
-	})
+		if r.Name != n.Host { // an ownership record
+			return existing != nil
+		}
+		return existing == nil || !existing.Same(&r)
+	}
+	return !slices.ContainsFunc(n.Answer, isUnexpected)
 }
 
 // reviewed returns the records of all clusters, with lost clusters excluded, and with this cluster updated as its rules and pods require.
 // It returns nil if nothing has changed.
 func (n *Name) reviewed(own string, lost []string, policy Policy) []ClusterRecords {
-	clusters, changed := slices.Clone(n.Clusters), false
+	clusters := slices.Clone(n.Clusters)
+	changed := false
 	anyRemains := slices.ContainsFunc(clusters, func(p ClusterRecords) bool {
-		return p.Cluster == own || !p.Excluded && !slices.Contains(lost, p.Cluster)
+		isInUse := !p.Excluded && !slices.Contains(lost, p.Cluster)
+		return p.Cluster == own || isInUse
 	})
 	for i := range clusters {
 		p := &clusters[i]
@@ -303,7 +340,8 @@ func (m *HeartbeatMonitor) heartbeatChange(z *Zone, now time.Time) []backend.Cha
 	all := slices.Clone(z.heartbeats.newer)
 	for cluster, h := range m.lastHeartbeats {
 		value := h.value
-		if cluster == z.registry.Owner() && (value == "" || m.needsCurrentListing || now.Sub(h.since) >= m.Interval()) {
+		isDue := value == "" || m.needsCurrentListing || now.Sub(h.since) >= m.Interval()
+		if cluster == z.registry.Owner() && isDue {
 			value = encode(heartbeatHeader, heartbeat{cluster, now.UTC().Format(time.RFC3339)})
 		}
 		if value != "" {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -61,9 +60,12 @@ func (m *HeartbeatMonitors) IsPaused(view, zone string, readableSince, now time.
 
 // FailedRecently reports whether HeartbeatMonitor.FailedRecently is true for any zone.
 func (m *HeartbeatMonitors) FailedRecently(now time.Time) bool {
-	return slices.ContainsFunc(slices.Collect(maps.Values(m.monitors)), func(monitor *HeartbeatMonitor) bool {
-		return monitor.FailedRecently(now)
-	})
+	for _, monitor := range m.monitors {
+		if monitor.FailedRecently(now) {
+			return true
+		}
+	}
+	return false
 }
 
 // Monitor returns the monitor of a zone, with this timeout.
@@ -95,7 +97,8 @@ func (m *HeartbeatMonitors) Notes() (notes []string) {
 func (m *HeartbeatMonitors) Record(ctx context.Context, log *slog.Logger, view, zone string, monitor *HeartbeatMonitor) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	key, lost := viewZone{view, zone}, monitor.Lost()
+	key := viewZone{view, zone}
+	lost := monitor.Lost()
 	m.checks[key] = zoneCheck{monitor.Presence(), monitor.checkedAt.Add(monitor.Interval())}
 	for _, cluster := range lost {
 		if !slices.Contains(m.lost[key], cluster) {
@@ -107,7 +110,8 @@ func (m *HeartbeatMonitors) Record(ctx context.Context, log *slog.Logger, view, 
 			log.InfoContext(ctx, "cluster back: its addresses are in shared names again", "cluster", cluster, "view", view, "zone", zone)
 		}
 	}
-	if m.lost[key] = lost; len(lost) == 0 {
+	m.lost[key] = lost
+	if len(lost) == 0 {
 		delete(m.lost, key)
 	}
 }

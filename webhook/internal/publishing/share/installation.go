@@ -35,7 +35,8 @@ const (
 
 // PresenceAt returns what the age of the heartbeat shows. Gone means that it is older than SilentAfter.
 func (i Installation) PresenceAt(now time.Time) Presence {
-	switch age := now.Sub(i.LastSeen); {
+	age := now.Sub(i.LastSeen)
+	switch {
 	case i.LastSeen.IsZero():
 		return Unknown
 	case age < InstallationTimeout:
@@ -88,8 +89,11 @@ func (z *Zone) OwnInstallation() (_ Installation, found bool) {
 func (z *Zone) Installations() map[string]Installation {
 	all := maps.Clone(z.installations)
 	for owner := range z.heartbeats.values {
-		if i, at := all[owner], z.heartbeats.lastOf(owner); at.After(i.LastSeen) {
-			i.Owner, i.LastSeen = owner, at
+		i := all[owner]
+		at := z.heartbeats.lastOf(owner)
+		if at.After(i.LastSeen) {
+			i.Owner = owner
+			i.LastSeen = at
 			all[owner] = i
 		}
 	}

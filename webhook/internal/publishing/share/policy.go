@@ -41,7 +41,8 @@ func (p Policy) podState(records []backend.RRset) health.State {
 // share that priority, because the cause may be the same, or the probes may be wrong. The first cluster that has ready pods again is then
 // in use at once.
 func (n *Name) withExclusion(own ClusterRecords, lost []string, policy Policy) ClusterRecords {
-	before, others := n.recordsOf(own.Cluster), n.replacing(ClusterRecords{Cluster: own.Cluster})
+	before := n.recordsOf(own.Cluster)
+	others := n.replacing(ClusterRecords{Cluster: own.Cluster})
 	otherInUse := slices.ContainsFunc(others, func(p ClusterRecords) bool { return !p.Excluded && !slices.Contains(lost, p.Cluster) })
 	inUse := len(others) == 0
 	switch policy.podState(own.Records) {
@@ -52,10 +53,12 @@ func (n *Name) withExclusion(own ClusterRecords, lost []string, policy Policy) C
 	case health.Recovering:
 		inUse = !before.Excluded || !otherInUse
 	}
-	if own.Excluded = !inUse; inUse || otherInUse {
+	own.Excluded = !inUse
+	if inUse || otherInUse {
 		own.Priority = policy.Priority
 		return own
 	}
+
 	if !before.Excluded {
 		own.Priority = policy.Priority
 	}
@@ -75,6 +78,10 @@ func (n *Name) withExclusion(own ClusterRecords, lost []string, policy Policy) C
 // hasReplacement reports whether another running cluster is in the answer once this cluster has stopped sharing the name.
 func (n *Name) hasReplacement(own ClusterRecords, lost []string) bool {
 	return slices.ContainsFunc(n.Clusters, func(p ClusterRecords) bool {
-		return p.Cluster != own.Cluster && !slices.Contains(lost, p.Cluster) && (!p.Excluded || own.Excluded && p.Priority < own.Priority)
+		if p.Cluster == own.Cluster || slices.Contains(lost, p.Cluster) {
+			return false
+		}
+		precedesOwn := own.Excluded && p.Priority < own.Priority
+		return !p.Excluded || precedesOwn
 	})
 }

@@ -47,8 +47,8 @@ func (z *Zone) WithPresence(presence map[string]Presence) *Zone {
 
 // goneClusters returns the clusters whose presence is Gone.
 func (z *Zone) goneClusters() (gone []string) {
-	for cluster, is := range z.presence {
-		if is == Gone {
+	for cluster, presence := range z.presence {
+		if presence == Gone {
 			gone = append(gone, cluster)
 		}
 	}
@@ -63,10 +63,12 @@ var errUndecided = errors.New("the deletion is postponed")
 func (z *Zone) remaining(clusters []ClusterRecords) ([]ClusterRecords, error) {
 	var late []string
 	for _, p := range clusters {
-		switch is := z.presence[p.Cluster]; {
-		case z.presence == nil || is == Running || is == Unknown && !p.Excluded:
+		presence := z.presence[p.Cluster]
+		seemsToRun := presence == Unknown && !p.Excluded
+		switch {
+		case z.presence == nil || presence == Running || seemsToRun:
 			return clusters, nil
-		case is != Gone:
+		case presence != Gone:
 			late = append(late, p.Cluster)
 		}
 	}

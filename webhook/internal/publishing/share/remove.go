@@ -40,18 +40,23 @@ func (z *Zone) Remove(cluster string, requested func(host string) bool) ([]Remov
 				r.Records = append(r.Records, record)
 			}
 		}
+
 		rest := Name{Clusters: n.replacing(ClusterRecords{Cluster: cluster})}
 		if requested(host) && len(n.recordsOf(own).Records) == 0 {
-			r.Taken, gone.Cluster, gone.Records = true, own, z.ownRecords(host, gone)
+			r.Taken = true
+			gone.Records = z.ownRecords(host, gone)
+			gone.Cluster = own
 			rest.Clusters = rest.replacing(gone)
 		}
 		if !requested(host) && !n.uses(own) { // this cluster's webhook has not withdrawn its unused records yet
 			rest.Clusters = rest.replacing(ClusterRecords{Cluster: own})
 		}
 		rest.Clusters = n.keepingOut(rest.Clusters, func(other string) bool {
-			isWantedHere, last := other == own && requested(host), z.Heartbeat(other)
+			isWantedHere := other == own && requested(host)
+			last := z.Heartbeat(other)
 			return !isWantedHere && !last.IsZero() && last.Before(z.Heartbeat(cluster))
 		})
+
 		for _, p := range rest.Clusters {
 			if !r.Taken || p.Cluster != own {
 				r.Others = append(r.Others, p.Cluster)
@@ -78,19 +83,19 @@ func Changes(removals []Removal) (changes []backend.Change) {
 const takenOverLabel = ",external-dns/" + ownership.TakenOver + "=true"
 
 // ownRecords returns the records of another cluster with ownership records of this cluster's external-dns.
-func (z *Zone) ownRecords(host string, of ClusterRecords) (records []backend.RRset) {
-	for _, r := range of.Records {
+func (z *Zone) ownRecords(host string, former ClusterRecords) (records []backend.RRset) {
+	for _, r := range former.Records {
 		if r.Name != host {
 			continue
 		}
 		text := backend.RRset{TTL: r.TTL, Values: []string{z.registry.Text()}}
 		text.Key = backend.Key{Name: z.registry.TextName(host, r.Type), Type: "TXT", SetID: r.SetID}
-		for _, t := range of.Records {
-			about := t.Name != host && t.SetID == r.SetID && z.registry.Notes(t.Name, host, r.Type)
-			if about && ownership.OwnerOf(t.Type, t.Values) == of.Cluster {
+		for _, t := range former.Records {
+			describesRecord := t.Name != host && t.SetID == r.SetID && z.registry.Notes(t.Name, host, r.Type)
+			if describesRecord && ownership.OwnerOf(t.Type, t.Values) == former.Cluster {
 				text.Values = slices.Clone(t.Values)
 				for i, value := range text.Values { // keep the object in the ownership record: it is the same if only the owner ID has changed
-					text.Values[i] = strings.Replace(value, "/owner="+of.Cluster, "/owner="+z.registry.Owner(), 1)
+					text.Values[i] = strings.Replace(value, "/owner="+former.Cluster, "/owner="+z.registry.Owner(), 1)
 				}
 			}
 		}

@@ -83,6 +83,7 @@ func encodeClusters(host string, clusters []ClusterRecords, read ...ClusterRecor
 			txt.Values = append(txt.Values, p.txt)
 			continue
 		}
+
 		stored := clusterJSON{Cluster: p.Cluster, Priority: p.Priority, Away: p.Excluded}
 		for _, r := range p.Records {
 			if slices.ContainsFunc(r.Values, func(v string) bool { return !utf8.ValidString(v) }) {
@@ -118,6 +119,7 @@ func decodeClusters(host string, txt *backend.RRset, registry ownership.Registry
 			clusters = append(clusters, before[i])
 			continue
 		}
+
 		var stored clusterJSON
 		if err := decode(recordsHeader, value, &stored); err != nil {
 			return nil, err
@@ -130,21 +132,31 @@ func decodeClusters(host string, txt *backend.RRset, registry ownership.Registry
 				TTL: time.Duration(r.TTL) * time.Second, Values: r.Values, Attrs: r.Attrs,
 			})
 		}
-		invalid := func(r backend.RRset) bool {
-			return r.Type == "" || len(r.Values) == 0 || r.Name != host && (r.Type != "TXT" || !registry.Notes(r.Name, host, ""))
-		}
+		invalid := func(r backend.RRset) bool { return !isRecordOf(host, r, registry) }
 		if p.Cluster == "" || len(p.Records) == 0 || slices.ContainsFunc(p.Records, invalid) {
 			return nil, fmt.Errorf("%q lacks a cluster, records, or their type and values, or is about another name", value)
 		}
 		clusters = append(clusters, p)
 	}
-	slices.SortFunc(clusters, func(a, b ClusterRecords) int { return strings.Compare(a.Cluster, b.Cluster) })
+
+	slices.SortFunc(clusters, byCluster)
 	for i := range clusters[1:] {
 		if clusters[i].Cluster == clusters[i+1].Cluster {
 			return nil, fmt.Errorf("cluster %q is in it twice", clusters[i].Cluster)
 		}
 	}
 	return clusters, nil
+}
+
+// isRecordOf reports whether r is complete, and is a record of a host or one of its ownership records.
+func isRecordOf(host string, r backend.RRset, registry ownership.Registry) bool {
+	if r.Type == "" || len(r.Values) == 0 {
+		return false
+	}
+	if r.Name == host {
+		return true
+	}
+	return r.Type == "TXT" && registry.Notes(r.Name, host, "")
 }
 
 func decode(header, value string, to any) error {

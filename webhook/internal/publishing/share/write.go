@@ -31,7 +31,9 @@ func (z *Zone) Send(ctx context.Context, log *slog.Logger, b backend.Backend, ch
 			failed[key] = true
 		}
 	}
-	units, logged := backend.Units(changes), 0
+
+	units := backend.Units(changes)
+	logged := 0
 	for i, unit := range units {
 		const maxLogged = 100
 		if logged == maxLogged {
@@ -56,6 +58,7 @@ func (z *Zone) mergedFrom(unit []backend.Change) (others []string, answer []stri
 		host, ok := HostOf(c.Key().Name)
 		switch {
 		case c.New == nil:
+			continue
 		case ok && host == unit[0].Group():
 			clusters, _ := decodeClusters(host, c.New, z.registry, z.lookup(host).clusters())
 			for _, p := range clusters {

@@ -61,7 +61,8 @@ type Zone struct {
 // same slice as before. Names in subzones are skipped, even if the service lists them here.
 func ReadZone(name string, listed []backend.RRset, registry ownership.Registry, last *Zone, subzones ...string) *Zone {
 	z := parseZone(name, listed, registry, last, subzones, nil)
-	if z != last && (z.Shared() || len(z.installations) > 0) {
+	hasSharedRecords := z.Shared() || len(z.installations) > 0
+	if z != last && hasSharedRecords {
 		z.Own = z.withoutOthers()
 		if last != nil && slices.EqualFunc(z.Own, last.Own, func(a, b backend.RRset) bool { return a.TTL == b.TTL && a.Same(&b) }) {
 			z.Own = last.Own
@@ -101,25 +102,19 @@ func sameSlice(a, b []backend.RRset) bool { return len(a) == len(b) && (len(a) =
 // readTXT reads a TXT record with heartbeats or with the records of clusters. It ignores a TXT record that has an ownership record, because
 // an object has requested that TXT record.
 func (z *Zone) readTXT(txt *backend.RRset, last *Zone, only map[string]bool) {
-	host, ok := HostOf(txt.Name)
+	host, isOfHost := HostOf(txt.Name)
 	inSubzone := func(zone string) bool { return backend.InZone(host, zone) }
 	switch {
-	case ok && only != nil && !only[host]:
+	case isOfHost && only != nil && !only[host]: // the caller does not need this host
 	case strings.HasPrefix(txt.Name, heartbeatsLabel+"._") && txt.Name != heartbeatsLabel+"."+z.name:
 		if i, isValid := decodeInstallation(txt, z.name); isValid {
 			z.installations[i.Owner] = i
 		}
-	case z.ownerIn(backend.Key{Name: z.registry.TextName(txt.Name, txt.Type), Type: "TXT"}) != "":
+	case z.ownerIn(backend.Key{Name: z.registry.TextName(txt.Name, txt.Type), Type: "TXT"}) != "": // an object has requested it
 	case txt.Name == heartbeatsLabel+"."+z.name && hasKind(txt, heartbeatKind):
 		z.heartbeats = decodeHeartbeats(txt)
-	case ok && hasKind(txt, recordsKind) && !slices.ContainsFunc(z.subzones, inSubzone):
-		n := &Name{Host: host, txt: txt}
-		before := last.lookup(host)
-		if before != nil && slices.Equal(before.txt.Values, txt.Values) {
-			n.Clusters, n.Err, n.Answer = before.Clusters, before.Err, before.Answer
-		} else if n.Clusters, n.Err = decodeClusters(host, txt, z.registry, before.clusters()); n.Err == nil {
-			n.Answer = computeAnswer(host, n.Clusters)
-		}
+	case isOfHost && hasKind(txt, recordsKind) && !slices.ContainsFunc(z.subzones, inSubzone):
+		n := z.readName(host, txt, last.lookup(host))
 		if z.isShared(n) {
 			z.Names[host] = n
 		} else {
@@ -128,13 +123,28 @@ func (z *Zone) readTXT(txt *backend.RRset, last *Zone, only map[string]bool) {
 	}
 }
 
+// readName reads the TXT record with the clusters' records of a host. before is the previous result, or nil.
+func (z *Zone) readName(host string, txt *backend.RRset, before *Name) *Name {
+	n := &Name{Host: host, txt: txt}
+	if before != nil && slices.Equal(before.txt.Values, txt.Values) {
+		n.Clusters, n.Err, n.Answer = before.Clusters, before.Err, before.Answer
+		return n
+	}
+	n.Clusters, n.Err = decodeClusters(host, txt, z.registry, before.clusters())
+	if n.Err == nil {
+		n.Answer = computeAnswer(host, n.Clusters)
+	}
+	return n
+}
+
 // isShared reports whether the name has an ownership record with the owner ID Owner. That ownership record can be part of the answer, or be
 // left over from an interrupted change of the record type.
 func (z *Zone) isShared(n *Name) bool {
-	return slices.ContainsFunc(n.Answer, func(r backend.RRset) bool { return r.Name != n.Host && z.ownerIn(r.Key) == Owner }) ||
-		slices.ContainsFunc(ownership.Types(), func(typ string) bool {
-			return z.ownerIn(backend.Key{Name: z.registry.TextName(n.Host, typ), Type: "TXT"}) == Owner
-		})
+	isSharedOwnership := func(r backend.RRset) bool { return r.Name != n.Host && z.ownerIn(r.Key) == Owner }
+	hasSharedOwnership := func(typ string) bool {
+		return z.ownerIn(backend.Key{Name: z.registry.TextName(n.Host, typ), Type: "TXT"}) == Owner
+	}
+	return slices.ContainsFunc(n.Answer, isSharedOwnership) || slices.ContainsFunc(ownership.Types(), hasSharedOwnership)
 }
 
 // lookup returns the clusters' records of a host, whether they are published or not. z may be nil.
@@ -158,7 +168,8 @@ func (z *Zone) BeginsSharing(changes []backend.Change) bool {
 
 // withoutOthers returns the listing with only this cluster's records of shared names.
 func (z *Zone) withoutOthers() []backend.RRset {
-	hidden, own := map[backend.Key]bool{}, make([]backend.RRset, 0, len(z.listed))
+	hidden := map[backend.Key]bool{}
+	own := make([]backend.RRset, 0, len(z.listed))
 	if z.heartbeats.txt != nil {
 		hidden[z.heartbeats.txt.Key] = true
 	}
