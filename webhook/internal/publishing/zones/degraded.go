@@ -1,6 +1,7 @@
 package zones
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -16,7 +17,14 @@ import (
 // when it is in use again.
 type degradedServers struct {
 	mu       sync.Mutex
-	reported map[[2]string]missingServer // by view and server
+	reported map[viewServer]missingServer // by view and server
+}
+
+// viewServer is a server of a view.
+type viewServer struct{ view, server string }
+
+func (s viewServer) compare(other viewServer) int {
+	return cmp.Or(cmp.Compare(s.view, other.view), cmp.Compare(s.server, other.server))
 }
 
 // missingServer is a server that is excluded from zones of a view.
@@ -43,11 +51,11 @@ func (zone ViewZone) excludedServers() []backend.Absence {
 }
 
 // missingServers returns the excluded servers of all views, by view and server.
-func (z *Lister) missingServers() map[[2]string]missingServer {
-	missing := map[[2]string]missingServer{}
+func (z *Lister) missingServers() map[viewServer]missingServer {
+	missing := map[viewServer]missingServer{}
 	for zone := range z.zoning.Load().Of {
 		for _, a := range zone.excludedServers() {
-			key := [2]string{zone.View.Name, a.Server}
+			key := viewServer{zone.View.Name, a.Server}
 			server, known := missing[key]
 			if !known || a.Since.Before(server.Since) {
 				server.Absence = a
@@ -60,21 +68,22 @@ func (z *Lister) missingServers() map[[2]string]missingServer {
 }
 
 // report logs the servers that were excluded since the last call, and those that are in use again.
-func (d *degradedServers) report(ctx context.Context, log *slog.Logger, m *Metrics, current func() map[[2]string]missingServer) {
+func (d *degradedServers) report(ctx context.Context, log *slog.Logger, m *Metrics, current func() map[viewServer]missingServer) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	missing := current()
 	counts := map[[2]string]int{}
 	for key, server := range missing {
-		if counts[key] = server.zones; d.reported[key].zones == 0 {
+		counts[[2]string{key.view, key.server}] = server.zones
+		if d.reported[key].zones == 0 {
 			log.WarnContext(ctx, "degraded: a primary server is excluded until it responds and has received the missed changes",
-				"view", key[0], "server", key[1], "zones", server.zones, "error", server.Err)
+				"view", key.view, "server", key.server, "zones", server.zones, "error", server.Err)
 		}
 	}
 	for key, server := range d.reported {
 		if missing[key].zones == 0 {
 			log.InfoContext(ctx, "a primary server has received the missed changes and is in use again",
-				"view", key[0], "server", key[1], "after", time.Since(server.Since).Round(time.Second))
+				"view", key.view, "server", key.server, "after", time.Since(server.Since).Round(time.Second))
 		}
 	}
 	d.reported = missing
@@ -85,8 +94,8 @@ func (d *degradedServers) report(ctx context.Context, log *slog.Logger, m *Metri
 func (z *Lister) degradedNotes() []string {
 	var notes []string
 	missing := z.missingServers()
-	for _, key := range slices.SortedFunc(maps.Keys(missing), func(a, b [2]string) int { return slices.Compare(a[:], b[:]) }) {
-		notes = append(notes, fmt.Sprintf("view %s is %s", key[0], missing[key]))
+	for _, key := range slices.SortedFunc(maps.Keys(missing), viewServer.compare) {
+		notes = append(notes, fmt.Sprintf("view %s is %s", key.view, missing[key]))
 	}
 	return notes
 }

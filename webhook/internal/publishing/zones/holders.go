@@ -11,7 +11,7 @@ import (
 
 // HasOtherOwners reports whether a zone has an ownership record or a heartbeat of another cluster.
 func (s *Snapshot) HasOtherOwners() bool {
-	hasOtherCluster := func(l Content) bool { return l.Shared != nil && l.Shared.HasOtherClusters() }
+	hasOtherCluster := func(content Content) bool { return content.Shared != nil && content.Shared.HasOtherClusters() }
 	return s.hasOtherOwner() || slices.ContainsFunc(s.Contents, hasOtherCluster)
 }
 
@@ -30,7 +30,10 @@ func (r *Records) findOtherOwner() bool {
 // record is not found, because it may be ours.
 func (r *Records) ownerIn(text *backend.RRset) (owner string, found bool) {
 	owner = OwnerOf(text)
-	return owner, owner != "" || (r.registry.HasKey() && isEncrypted(text))
+	if owner != "" {
+		return owner, true
+	}
+	return "", r.registry.HasKey() && isEncrypted(text)
 }
 
 // Holders returns the clusters that have a name in a view. The caller sets IsOwn.
@@ -42,6 +45,7 @@ func (s *Snapshot) Holders(v *View, host string) (holders []exclusive.Holder) {
 		}
 		return holders
 	}
+
 	add := func(typ string, text *backend.RRset) {
 		owner, found := s.ownerIn(text)
 		key := backend.Key{Name: host, Type: typ, SetID: text.SetID}
@@ -67,10 +71,10 @@ func (s *Snapshot) Holders(v *View, host string) (holders []exclusive.Holder) {
 }
 
 // NamesByOwner returns how many names each owner ID has in a zone. A shared name counts for each of its clusters.
-func (s *Snapshot) NamesByOwner(l *Content) map[string]int {
+func (s *Snapshot) NamesByOwner(content *Content) map[string]int {
 	counts := map[string]int{}
-	maps.Copy(counts, s.ownedNames()[l.ViewZone])
-	for _, name := range l.Shared.Names {
+	maps.Copy(counts, s.ownedNames()[content.ViewZone])
+	for _, name := range content.Shared.Names {
 		for _, c := range name.Clusters {
 			if c.Cluster != s.registry.Owner() { // Records contains this cluster's part
 				counts[c.Cluster]++
@@ -86,9 +90,9 @@ func (r *Records) countOwnedNames() map[ViewZone]map[string]int {
 	for i := range r.contents {
 		counts[r.contents[i].ViewZone] = map[string]int{}
 	}
-	for l, record := range r.each() {
-		if owner := r.ownerOfRecord(l.View, record); owner != "" && r.isFirstOfOwner(l.View, record, owner) {
-			counts[l.ViewZone][owner]++
+	for content, record := range r.each() {
+		if owner := r.ownerOfRecord(content.View, record); owner != "" && r.isFirstOfOwner(content.View, record, owner) {
+			counts[content.ViewZone][owner]++
 		}
 	}
 	return counts

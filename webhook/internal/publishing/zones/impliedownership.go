@@ -16,20 +16,24 @@ func impliedOwnership(registry ownership.Registry, zone string, records []backen
 		return nil
 	}
 	var apex []*backend.RRset
-	untypedName, untyped := registry.UntypedTextName(zone), map[string]backend.RRset{} // by set identifier
+	untypedName := registry.UntypedTextName(zone)
+	untyped := map[string]backend.RRset{} // by set identifier
 	for i := range records {
-		if r := &records[i]; r.Name == untypedName && OwnerOf(r) == registry.Owner() {
+		r := &records[i]
+		if r.Name == untypedName && OwnerOf(r) == registry.Owner() {
 			untyped[r.SetID] = *r
 		} else if r.Name == zone {
 			apex = append(apex, r)
 		}
 	}
+
 	for _, r := range apex {
 		// For external-dns, that format does not cover AAAA records. But it creates an alias with both types.
 		isItsAlias := func(a *backend.RRset) bool { return a.Type == endpoint.RecordTypeA && slices.Equal(a.Values, r.Values) }
 		isCovered := r.Type != endpoint.RecordTypeAAAA || slices.ContainsFunc(apex, isItsAlias)
 		if text, found := untyped[r.SetID]; found && isCovered && IsAddressOrCNAME(r.Type) {
-			text.Name, text.Values = registry.TextName(zone, r.Type), []string{firstOwnershipValue(&text)}
+			text.Name = registry.TextName(zone, r.Type)
+			text.Values = []string{firstOwnershipValue(&text)}
 			implied = append(implied, text)
 		}
 	}
@@ -39,5 +43,8 @@ func impliedOwnership(registry ownership.Registry, zone string, records []backen
 // ImpliesOwnership reports whether our ownership record in the format without a record type covers a record, or will once it exists.
 func (r *Records) ImpliesOwnership(v *View, record *backend.RRset) bool {
 	text := r.ownershipRecordAt(v, r.registry.UntypedTextName(record.Name), record.SetID)
-	return text != nil && OwnerOf(text) == r.registry.Owner() && (record.Type != endpoint.RecordTypeAAAA || record.Alias())
+	if text == nil || OwnerOf(text) != r.registry.Owner() {
+		return false
+	}
+	return record.Type != endpoint.RecordTypeAAAA || record.Alias()
 }

@@ -24,8 +24,10 @@ func (r *Records) Labelled() iter.Seq[*endpoint.Endpoint] {
 // withLabelsOf yields the records with the labels in these ownership records, which it omits. owners is nil, or the result of findOwners.
 func (r *Records) withLabelsOf(owners []*backend.RRset) iter.Seq[*endpoint.Endpoint] {
 	return func(yield func(*endpoint.Endpoint) bool) {
-		e, labels, rest := &endpoint.Endpoint{}, endpoint.Labels{}, owners
-		for l, set := range r.each() {
+		e := &endpoint.Endpoint{}
+		labels := endpoint.Labels{}
+		rest := owners
+		for content, set := range r.each() {
 			var owner *backend.RRset
 			if owners != nil {
 				owner, rest = rest[0], rest[1:]
@@ -34,7 +36,7 @@ func (r *Records) withLabelsOf(owners []*backend.RRset) iter.Seq[*endpoint.Endpo
 				continue
 			}
 			*e = endpoint.Endpoint{}
-			r.fill(e, l, set)
+			r.fill(e, content, set)
 			if owner != nil {
 				e.Labels = labels
 				clear(labels)
@@ -49,7 +51,8 @@ func (r *Records) withLabelsOf(owners []*backend.RRset) iter.Seq[*endpoint.Endpo
 
 // firstOwnershipValue returns the TXT value that external-dns reads.
 func firstOwnershipValue(owner *backend.RRset) string {
-	return owner.Values[slices.IndexFunc(owner.Values, func(v string) bool { return ownership.Of(v) != "" })]
+	i := slices.IndexFunc(owner.Values, func(v string) bool { return ownership.Of(v) != "" })
+	return owner.Values[i]
 }
 
 // findOwners returns the ownership record of every record, in the order of Records.each. The entry for an ownership record is that record
@@ -59,26 +62,28 @@ func (r *Records) findOwners() (owners []*backend.RRset, ok bool) {
 		return nil, false
 	}
 	owners = make([]*backend.RRset, 0, r.Len())
-	for l, set := range r.each() {
+	for content, set := range r.each() {
 		if OwnerOf(set) != "" {
-			if !r.resolved(l.View, set) {
+			if !r.resolved(content.View, set) {
 				return nil, false
 			}
 			owners = append(owners, set)
 			continue
 		}
-		if set.Type == endpoint.RecordTypeTXT && slices.ContainsFunc(set.Values, func(v string) bool {
-			return ownership.Sealed(v) || ownership.ReadLabels(endpoint.Labels{}, v)
-		}) {
+		if set.Type == endpoint.RecordTypeTXT && slices.ContainsFunc(set.Values, resemblesOwnership) {
 			return nil, false // the registry may mistake this TXT record for an ownership record, and ignore the real ownership record
 		}
-		owner := r.ownershipRecordAt(l.View, r.registry.TextName(set.Name, set.Type), set.SetID)
-		if owner == nil && len(l.LostLabels[set.Key]) > 0 {
+		owner := r.ownershipRecordAt(content.View, r.registry.TextName(set.Name, set.Type), set.SetID)
+		if owner == nil && len(content.LostLabels[set.Key]) > 0 {
 			return nil, false
 		}
 		owners = append(owners, owner)
 	}
 	return owners, true
+}
+
+func resemblesOwnership(value string) bool {
+	return ownership.Sealed(value) || ownership.ReadLabels(endpoint.Labels{}, value)
 }
 
 // resolved reports whether an ownership record describes an existing record, or a name without records.

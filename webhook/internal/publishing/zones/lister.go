@@ -147,8 +147,9 @@ func (z *Lister) Whole(ctx context.Context, s *Snapshot, wanted func(ViewZone) b
 			more = append(more, s.Zoning.content(zone))
 		}
 	}
+
 	round := newRound()
-	if slices.ContainsFunc(s.Contents, func(l Content) bool { return !l.Failed && wanted(l.ViewZone) }) {
+	if slices.ContainsFunc(s.Contents, func(content Content) bool { return !content.Failed && wanted(content.ViewZone) }) {
 		round.markRead()
 	}
 	errs := make([]error, len(more))
@@ -158,10 +159,11 @@ func (z *Lister) Whole(ctx context.Context, s *Snapshot, wanted func(ViewZone) b
 			errs[i] = fmt.Errorf("view %s: %w", more[i].View.Name, err)
 		}
 	})
-	more = slices.DeleteFunc(more, func(l Content) bool { return l.Failed })
+	more = slices.DeleteFunc(more, func(content Content) bool { return content.Failed })
 	if len(more) == 0 {
 		return s, errors.Join(errs...)
 	}
+
 	whole := &Snapshot{
 		writes:   s.writes,
 		Zoning:   s.Zoning,
@@ -169,9 +171,10 @@ func (z *Lister) Whole(ctx context.Context, s *Snapshot, wanted func(ViewZone) b
 		Contents: slices.Concat(s.Contents, more),
 		Sharing:  slices.Clip(s.Sharing),
 	}
-	for i := range whole.Contents[len(s.Contents):] {
-		if l := &whole.Contents[len(s.Contents)+i]; l.Shared.Shared() {
-			whole.Sharing = append(whole.Sharing, l)
+	added := whole.Contents[len(s.Contents):]
+	for i := range added {
+		if content := &added[i]; content.Shared.Shared() {
+			whole.Sharing = append(whole.Sharing, content)
 		}
 	}
 	whole.Records = recordsOf(whole.Contents, &z.Views, z.Registry)
@@ -188,8 +191,11 @@ func (z *Lister) List(ctx context.Context, renew bool) (*Snapshot, error) {
 	case <-ctx.Done():
 		return z.last.Load(), fmt.Errorf("view: wait for another list: %w", context.Cause(ctx))
 	}
-	next, last := &Snapshot{writes: z.writes.Load(), Zoning: z.zoning.Load(), ListedAt: time.Now()}, z.last.Load()
-	if renew = renew || !z.activated; renew {
+
+	next := &Snapshot{writes: z.writes.Load(), Zoning: z.zoning.Load(), ListedAt: time.Now()}
+	last := z.last.Load()
+	renew = renew || !z.activated
+	if renew {
 		found, err := z.find()
 		if err != nil {
 			return last, err
@@ -199,18 +205,21 @@ func (z *Lister) List(ctx context.Context, renew bool) (*Snapshot, error) {
 	for _, zone := range next.Zoning.Places {
 		next.Contents = append(next.Contents, next.Zoning.content(zone))
 	}
+
 	waits, err := z.listAll(ctx, next, last, renew)
 	if err != nil {
-		if next = next.completed(last); next != nil {
+		next = next.completed(last)
+		if next != nil {
 			next.Records = recordsOf(next.Contents, &z.Views, z.Registry)
 		}
 		return next, err
 	}
+
 	next.skip(z.Views.All, waits)
 	z.assemble(next, last)
 	z.rememberUnread(next, last)
-	if last := z.zoning.Load(); renew && last != next.Zoning {
-		next.Zoning.joined(last, z.beforeReload.Load(), !z.activated, time.Now())
+	if active := z.zoning.Load(); renew && active != next.Zoning {
+		next.Zoning.joined(active, z.beforeReload.Load(), !z.activated, time.Now())
 	}
 	z.Seen(next)
 	z.checkPrefixes(ctx, next, last)
@@ -225,57 +234,77 @@ func (z *Lister) List(ctx context.Context, renew bool) (*Snapshot, error) {
 // listAll lists every zone. With mayWait, a zone that cannot be read is skipped instead of returning an error, as long as another zone can
 // be read.
 func (z *Lister) listAll(ctx context.Context, s, last *Snapshot, mayWait bool) (waits map[ViewZone]string, err error) {
-	errs := make([]error, len(s.Contents))
-	stillDown := make([]string, len(s.Contents)) // why a zone is not even tried
-	why := make([]string, len(s.Contents))       // why a zone is skipped
-	var read atomic.Bool                         // at least one zone was read
 	before := z.zoning.Load()
 	mayWait = mayWait && !z.Registry.IgnoresZones() // with such a registry, external-dns would delete all records of a skipped zone
 	round := newRound()
+	attempts := make([]listAttempt, len(s.Contents))
+	errs := make([]error, len(s.Contents))
 	eachZone(s.Contents, func(i int) {
-		l, m := &s.Contents[i], s.Zoning.Of[s.Contents[i].ViewZone]
-		if previous := last.At(l.ViewZone, i); previous != nil && previous.hasParent == l.hasParent {
-			l.Shared, l.RRsets, l.listed, l.selected = previous.Shared, previous.RRsets, previous.listed, previous.selected
+		content := &s.Contents[i]
+		if previous := last.At(content.ViewZone, i); previous != nil && previous.hasParent == content.hasParent {
+			content.Shared, content.RRsets = previous.Shared, previous.RRsets
+			content.listed, content.selected = previous.listed, previous.selected
 		}
-		waited := mayWait && before.Of[l.ViewZone].Waits != ""
-		if waited && z.outages.of(l.ViewZone) != nil {
-			if _, stillDown[i] = z.outages.reasonFor(l.ViewZone); stillDown[i] != "" {
-				l.Failed = true
-				return
-			}
-		}
-		isUnready := mayWait && m.Found != nil && m.Found.State == zonesource.Unready
-		mayStillHang := waited && !z.mayBeLate(l.ViewZone)
-		err := z.listOne(ctx, round, l, isUnready || mayStillHang)
-		if err == nil {
-			read.Store(true)
-			return
-		}
-		l.Failed = true
-		if mayWait && ctx.Err() == nil {
-			why[i] = m.reasonToSkip(err)
-		}
-		if why[i] == "" {
-			errs[i] = fmt.Errorf("view %s: %w", l.View.Name, err)
+		attempts[i] = z.tryList(ctx, round, content, s.Zoning.Of[content.ViewZone], before.Of[content.ViewZone], mayWait)
+		if err := attempts[i].err; err != nil {
+			errs[i] = fmt.Errorf("view %s: %w", content.View.Name, err)
 		}
 	})
-	failed := slices.Clone(errs)
 	z.recordOutages(ctx, s, errs)
+
+	anyRead := slices.ContainsFunc(s.Contents, func(content Content) bool { return !content.Failed })
+	maySkipFailed := mayWait && !z.Registry.Forgets() && anyRead
 	waits = map[ViewZone]string{}
-	for i, l := range s.Contents {
+	for i, content := range s.Contents {
+		attempt := attempts[i]
+		why := attempt.skipped
 		switch {
-		case stillDown[i] != "" && read.Load():
-			why[i] = stillDown[i]
-		case stillDown[i] != "":
-			errs[i] = fmt.Errorf("view %s: zone %s: %s", l.View.Name, l.Zone, stillDown[i])
-		case failed[i] != nil && mayWait && !z.Registry.Forgets() && read.Load() && ctx.Err() == nil:
-			why[i], errs[i] = errors.Unwrap(failed[i]).Error(), nil
+		case attempt.stillDown != "" && anyRead:
+			why = attempt.stillDown
+		case attempt.stillDown != "":
+			errs[i] = fmt.Errorf("view %s: zone %s: %s", content.View.Name, content.Zone, attempt.stillDown)
+		case attempt.err != nil && maySkipFailed && ctx.Err() == nil:
+			why = attempt.err.Error()
+			errs[i] = nil
 		}
-		if why[i] != "" {
-			waits[l.ViewZone] = why[i]
+		if why != "" {
+			waits[content.ViewZone] = why
 		}
 	}
 	return waits, errors.Join(errs...)
+}
+
+// listAttempt is why a zone was not read. At most one field is set.
+type listAttempt struct {
+	stillDown string // why a zone is not even tried
+	skipped   string // why a zone is skipped
+	err       error
+}
+
+// tryList lists one zone for listAll, or marks it as failed. before is its membership in the last synchronization.
+func (z *Lister) tryList(ctx context.Context, round *round, content *Content, m, before Membership, mayWait bool) listAttempt {
+	waited := mayWait && before.Waits != ""
+	if waited && z.outages.of(content.ViewZone) != nil {
+		if _, why := z.outages.reasonFor(content.ViewZone); why != "" {
+			content.Failed = true
+			return listAttempt{stillDown: why}
+		}
+	}
+
+	isUnready := mayWait && m.Found != nil && m.Found.State == zonesource.Unready
+	mayStillHang := waited && !z.mayBeLate(content.ViewZone)
+	err := z.listOne(ctx, round, content, isUnready || mayStillHang)
+	if err == nil {
+		return listAttempt{}
+	}
+
+	content.Failed = true
+	if mayWait && ctx.Err() == nil {
+		if why := m.reasonToSkip(err); why != "" {
+			return listAttempt{skipped: why}
+		}
+	}
+	return listAttempt{err: err}
 }
 
 // eachZone calls do with each index of contents, as InParallel does.
@@ -289,38 +318,41 @@ func eachZone(contents []Content, do func(i int)) {
 
 // listOne lists one zone of a round. With brief, it has only a few seconds for that, even if no other zone waits. The same applies during
 // an outage, when the listing can wait behind the retries of a write.
-func (z *Lister) listOne(ctx context.Context, round *round, l *Content, brief bool) error {
-	if z.mayBeLate(l.ViewZone) {
-		limited, cancel := round.withPatience(ctx, l.View, z.patienceWith(l.ViewZone))
+func (z *Lister) listOne(ctx context.Context, round *round, content *Content, brief bool) error {
+	if z.mayBeLate(content.ViewZone) {
+		limited, cancel := round.withPatience(ctx, content.View, z.patienceWith(content.ViewZone))
 		defer cancel()
 		ctx = limited
 	}
-	if brief || z.outages.of(l.ViewZone) != nil {
+	if brief || z.outages.of(content.ViewZone) != nil {
 		limited, cancel := context.WithTimeout(ctx, unreadyTime)
 		defer cancel()
 		ctx = limited
 	}
+
 	start := time.Now()
 	err := parallel.Caught(func() error {
-		listed, err := l.View.Backend.List(ctx, l.Zone)
+		listed, err := content.View.Backend.List(ctx, content.Zone)
 		if err == nil {
-			z.read(l, listed)
+			z.read(content, listed)
 		}
 		return err
 	})()
 	err = classify(ctx, err)
-	switch {
-	case err == nil:
-	case errors.Is(context.Cause(ctx), errLate):
-		err = &backend.Error{Kind: backend.Temporary, Op: "list", Zone: l.Zone, Err: errLate}
-	case isCanceled(ctx):
-		return err
+	if err != nil {
+		switch {
+		case errors.Is(context.Cause(ctx), errLate):
+			err = &backend.Error{Kind: backend.Temporary, Op: "list", Zone: content.Zone, Err: errLate}
+		case isCanceled(ctx):
+			return err
+		}
 	}
-	round.note(l.View, err)
+
+	round.note(content.View, err)
 	if errors.Is(err, context.DeadlineExceeded) {
-		err = cmp.Or(z.outages.of(l.ViewZone), err)
+		err = cmp.Or(z.outages.of(content.ViewZone), err)
 	}
-	z.Metrics.Operation(l.View, l.Zone, "list", time.Since(start), err)
+	z.Metrics.Operation(content.View, content.Zone, "list", time.Since(start), err)
 	return err
 }
 
@@ -341,25 +373,28 @@ func (z *Lister) assemble(next, last *Snapshot) {
 	if last != nil {
 		next.reuseIndex(last.Records)
 	}
+
 	for i := range next.Contents {
-		l := &next.Contents[i]
-		before := last.At(l.ViewZone, i)
+		content := &next.Contents[i]
+		before := last.At(content.ViewZone, i)
 		if before == nil {
-			before, changed = z.unread[l.ViewZone], true
-			z.Metrics.Records.WithLabelValues(l.View.Name, l.Zone).Set(float64(len(l.RRsets)))
+			before = z.unread[content.ViewZone]
+			changed = true
+			z.Metrics.Records.WithLabelValues(content.View.Name, content.Zone).Set(float64(len(content.RRsets)))
 		}
-		if before != nil && sameSlice(l.RRsets, before.RRsets) && slices.Equal(l.below, before.below) {
-			l.LostLabels = before.LostLabels
+		if before != nil && sameSlice(content.RRsets, before.RRsets) && slices.Equal(content.below, before.below) {
+			content.LostLabels = before.LostLabels
 		} else {
 			if before != nil {
-				next.findLostLabels(l, before)
-				maps.DeleteFunc(l.LostLabels, func(k backend.Key, _ endpoint.Labels) bool { return z.Foreign != nil && z.Foreign(l.View, k) })
+				next.findLostLabels(content, before)
+				isForeign := func(k backend.Key, _ endpoint.Labels) bool { return z.Foreign != nil && z.Foreign(content.View, k) }
+				maps.DeleteFunc(content.LostLabels, isForeign)
 			}
 			changed = true
-			z.Metrics.Records.WithLabelValues(l.View.Name, l.Zone).Set(float64(len(l.RRsets)))
+			z.Metrics.Records.WithLabelValues(content.View.Name, content.Zone).Set(float64(len(content.RRsets)))
 		}
-		if l.Shared.Shared() {
-			next.Sharing = append(next.Sharing, l)
+		if content.Shared.Shared() {
+			next.Sharing = append(next.Sharing, content)
 		}
 	}
 	if !changed {

@@ -32,25 +32,27 @@ type indexedRecord struct {
 func indexByName(contents []Content) map[*View]*nameIndex {
 	views := map[*View]*nameIndex{}
 	for i := range contents {
-		l := &contents[i]
-		x := views[l.View]
+		content := &contents[i]
+		x := views[content.View]
 		if x == nil {
-			x = &nameIndex{contents: contents, seed: maphash.MakeSeed(), records: make([]indexedRecord, 0, len(l.RRsets))}
-			views[l.View] = x
+			x = &nameIndex{contents: contents, seed: maphash.MakeSeed(), records: make([]indexedRecord, 0, len(content.RRsets))}
+			views[content.View] = x
 		}
-		for j := range l.RRsets {
-			if l.Holds(l.RRsets[j].Name) {
+		for j := range content.RRsets {
+			if content.Holds(content.RRsets[j].Name) {
 				x.records = append(x.records, indexedRecord{content: int32(i), rrset: int32(j)})
 			}
 		}
 	}
+
 	for _, x := range views {
 		x.slots = make([]slot, len(x.records)*3/2+1) // find needs an empty slot to end its search
 		for i := range slices.Backward(x.records) {
 			_, set := x.record(int32(i) + 1)
 			s, hash := x.find(set.Name)
 			x.records[i].next = s.first
-			s.hash, s.first = hash, int32(i)+1
+			s.hash = hash
+			s.first = int32(i) + 1
 		}
 	}
 	return views
@@ -74,13 +76,14 @@ func sameNames(a, b Content) bool {
 // record returns the record with a number, and its zone.
 func (x *nameIndex) record(number int32) (*Content, *backend.RRset) {
 	r := &x.records[number-1]
-	l := &x.contents[r.content]
-	return l, &l.RRsets[r.rrset]
+	content := &x.contents[r.content]
+	return content, &content.RRsets[r.rrset]
 }
 
 // find returns the slot of a name, or an empty one if there is none, and the slot.hash of the name.
 func (x *nameIndex) find(name string) (*slot, uint32) {
-	h, size := maphash.String(x.seed, name), uint64(len(x.slots))
+	h := maphash.String(x.seed, name)
+	size := uint64(len(x.slots))
 	hash := uint32(h >> 32)
 	for i := h % size; ; i = (i + 1) % size {
 		s := &x.slots[i]
@@ -99,6 +102,9 @@ func (x *nameIndex) find(name string) (*slot, uint32) {
 // each yields the records with a name, each with its zone.
 func (x *nameIndex) each(name string, yield func(*Content, *backend.RRset) bool) {
 	s, _ := x.find(name)
-	for number := s.first; number > 0 && yield(x.record(number)); number = x.records[number-1].next {
+	for number := s.first; number > 0; number = x.records[number-1].next {
+		if !yield(x.record(number)) {
+			return
+		}
 	}
 }

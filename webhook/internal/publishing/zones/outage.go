@@ -58,8 +58,10 @@ func (o *outages) begin(ctx context.Context, log *slog.Logger, zone ViewZone, er
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.current == nil {
-		o.current, o.results = map[string]outage{}, map[ViewZone]result{}
+		o.current = map[string]outage{}
+		o.results = map[ViewZone]result{}
 	}
+
 	down := backend.UnreachableIn(err)
 	isInconclusive := err != nil && len(down) == 0 && backend.KindOf(err) == backend.Temporary
 	if isInconclusive {
@@ -68,6 +70,7 @@ func (o *outages) begin(ctx context.Context, log *slog.Logger, zone ViewZone, er
 		o.results[zone] = last
 		return
 	}
+
 	if backend.IsOutage(err) {
 		delete(o.unread, zone) // the outage is the more recent reason
 	}
@@ -110,8 +113,8 @@ func (o *outages) end(ctx context.Context, log *slog.Logger, now time.Time) {
 		return
 	}
 	unreachable := map[string]bool{}
-	for _, a := range o.results {
-		for _, server := range a.unreachable {
+	for _, last := range o.results {
+		for _, server := range last.unreachable {
 			unreachable[server] = true
 		}
 	}
@@ -126,16 +129,20 @@ func (o *outages) end(ctx context.Context, log *slog.Logger, now time.Time) {
 // recordOutages records the results of listing all zones. If several errors are about the same unreachable servers, it keeps only the
 // first.
 func (z *Lister) recordOutages(ctx context.Context, s *Snapshot, errs []error) {
-	now, reported, listings := time.Now(), map[string]bool{}, s.Contents
+	now := time.Now()
+	reported := map[string]bool{}
+	listings := s.Contents
 	z.outages.only(s.Zoning.has)
 	for i, err := range errs {
-		if listings[i].Failed && (err == nil || isCanceled(ctx)) {
+		hasNoResult := err == nil || isCanceled(ctx)
+		if listings[i].Failed && hasNoResult {
 			continue // the zone was skipped, or its listing was interrupted
 		}
 		z.outages.listed(listings[i].ViewZone, err, now)
 		z.outages.begin(ctx, z.Log, listings[i].ViewZone, err, now)
 		if backend.IsOutage(err) {
-			servers := strings.Join(slices.Sorted(maps.Keys(backend.UnreachableIn(err))), " ")
+			down := backend.UnreachableIn(err)
+			servers := strings.Join(slices.Sorted(maps.Keys(down)), " ")
 			if reported[servers] {
 				errs[i] = nil
 			}
@@ -197,9 +204,10 @@ func (o *outages) reasonFor(zone ViewZone) (since, why string) {
 // for another zone of the same view since that request.
 func (o *outages) unreachableFor(zone ViewZone) map[string]bool {
 	unreachable := map[string]bool{}
-	for other, a := range o.results {
-		for _, server := range a.unreachable {
-			if other == zone || other.View == zone.View && o.current[server].since.After(o.results[zone].time) {
+	for other, last := range o.results {
+		for _, server := range last.unreachable {
+			isLaterInView := other.View == zone.View && o.current[server].since.After(o.results[zone].time)
+			if other == zone || isLaterInView {
 				unreachable[server] = true
 			}
 		}
@@ -245,6 +253,7 @@ func (o *outages) zonesOf(v *View) (troubled, others []ViewZone) {
 	for zone, last := range o.results {
 		switch {
 		case zone.View != v:
+			continue
 		case last.isTroubled():
 			troubled = append(troubled, zone)
 		default:
@@ -283,5 +292,6 @@ func (z *Lister) Notes() (notes []string) {
 	} else {
 		notes = append(notes, z.outages.unreadNotes()...)
 	}
-	return append(append(notes, z.outages.notes()...), z.degradedNotes()...)
+	notes = append(notes, z.outages.notes()...)
+	return append(notes, z.degradedNotes()...)
 }

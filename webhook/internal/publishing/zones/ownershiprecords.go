@@ -142,13 +142,17 @@ func (r *Records) OwnedBy(l *Content, owner string, requested func(*backend.RRse
 	byNamespace = map[string]int{}
 	others := 0
 	for i := range l.RRsets {
-		if k := l.RRsets[i].Key; OwnerOf(&l.RRsets[i]) != "" {
+		set := &l.RRsets[i]
+		if OwnerOf(set) != "" {
 			continue
-		} else if record := r.OwnershipRecord(l.View, k); owner != "" && OwnerOf(record) == owner {
-			byNamespace[ownership.Namespace(LabelsOf(record)[endpoint.ResourceLabelKey])]++
+		}
+		record := r.OwnershipRecord(l.View, set.Key)
+		if owner != "" && OwnerOf(record) == owner {
+			object := LabelsOf(record)[endpoint.ResourceLabelKey]
+			byNamespace[ownership.Namespace(object)]++
 			total++
 		}
-		if requested(&l.RRsets[i]) {
+		if requested(set) {
 			others++
 		}
 	}
@@ -171,12 +175,14 @@ func (r *Records) findLostLabels(l, before *Content) {
 	}
 	restore := func(k backend.Key, labels endpoint.Labels) {
 		for content, set := range r.RRsets(l.View, k.Name) {
-			matches := set.SetID == k.SetID && (set.Type == k.Type || k.Type == "") && OwnerOf(set) == ""
+			coversType := set.Type == k.Type || k.Type == ""
+			matches := set.SetID == k.SetID && coversType && OwnerOf(set) == ""
 			if content == l && matches && r.OwnershipRecord(l.View, set.Key) == nil && wasOurs(set) {
 				l.LostLabels[set.Key] = labels
 			}
 		}
 	}
+
 	for k, labels := range before.LostLabels {
 		restore(k, labels)
 	}

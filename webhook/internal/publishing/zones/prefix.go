@@ -22,21 +22,24 @@ func (m misnamed) String() string {
 }
 
 // findMisnamed finds the records of a zone whose ownership records do not have the names that the settings of external-dns produce.
-func (r *Records) findMisnamed(l *Content) (found misnamed) {
-	for i := range l.RRsets {
-		k := l.RRsets[i].Key
-		record := r.OwnershipRecord(l.View, k)
-		if record == nil || r.registry.Doubts(OwnerOf(record)) || OwnerOf(&l.RRsets[i]) != "" ||
-			record.Name == r.registry.TextName(k.Name, k.Type) {
+func (r *Records) findMisnamed(content *Content) (found misnamed) {
+	for i := range content.RRsets {
+		k := content.RRsets[i].Key
+		record := r.OwnershipRecord(content.View, k)
+		if record == nil || r.registry.Doubts(OwnerOf(record)) || OwnerOf(&content.RRsets[i]) != "" {
 			continue
 		}
-		isOfOldApex := k.Name == l.Zone && record.Name == r.registry.UntypedTextName(k.Name)
-		isOfOldAlias := l.RRsets[i].Alias() && record.Name == r.registry.TextName(k.Name, endpoint.RecordTypeCNAME)
+		if record.Name == r.registry.TextName(k.Name, k.Type) {
+			continue
+		}
+		isOfOldApex := k.Name == content.Zone && record.Name == r.registry.UntypedTextName(k.Name)
+		isOfOldAlias := content.RRsets[i].Alias() && record.Name == r.registry.TextName(k.Name, endpoint.RecordTypeCNAME)
 		if isOfOldApex || isOfOldAlias {
 			continue // external-dns still reads these forms
 		}
 		found.records++
-		found.prefix, found.example = ownership.Prefix(record.Name, k.Name, k.Type), max(found.example, record.Name)
+		found.prefix = ownership.Prefix(record.Name, k.Name, k.Type)
+		found.example = max(found.example, record.Name)
 	}
 	return found
 }
@@ -45,14 +48,20 @@ func (r *Records) findMisnamed(l *Content) (found misnamed) {
 // they are gone.
 func (z *Lister) checkPrefixes(ctx context.Context, next, last *Snapshot) {
 	for i := range next.Contents {
-		l := &next.Contents[i]
-		before := last.At(l.ViewZone, i)
-		if before != nil && (before.misnamed.records == 0 || sameSlice(before.RRsets, l.RRsets)) {
-			l.misnamed = before.misnamed
+		content := &next.Contents[i]
+		before := last.At(content.ViewZone, i)
+		if before != nil && !needsAnotherPrefixCheck(before, content) {
+			content.misnamed = before.misnamed
 			continue
 		}
-		if l.misnamed = next.findMisnamed(l); l.misnamed.records > 0 && (before == nil || before.misnamed != l.misnamed) {
-			z.Log.WarnContext(ctx, l.misnamed.String(), "view", l.View.Name, "zone", l.Zone)
+		content.misnamed = next.findMisnamed(content)
+		isNew := before == nil || before.misnamed != content.misnamed
+		if content.misnamed.records > 0 && isNew {
+			z.Log.WarnContext(ctx, content.misnamed.String(), "view", content.View.Name, "zone", content.Zone)
 		}
 	}
+}
+
+func needsAnotherPrefixCheck(before, now *Content) bool {
+	return before.misnamed.records > 0 && !sameSlice(before.RRsets, now.RRsets)
 }

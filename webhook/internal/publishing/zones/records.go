@@ -35,9 +35,11 @@ type Records struct {
 
 func recordsOf(contents []Content, views *Views, registry ownership.Registry) *Records {
 	r := &Records{contents: contents, views: views, registry: registry}
-	r.unresolved, r.owners = sync.OnceValue(r.unresolvedOwnership), sync.OnceValues(r.findOwners)
+	r.unresolved = sync.OnceValue(r.unresolvedOwnership)
+	r.owners = sync.OnceValues(r.findOwners)
 	r.types = sync.OnceValue(r.newTypeFilter)
-	r.hasOtherOwner, r.ownedNames = sync.OnceValue(r.findOtherOwner), sync.OnceValue(r.countOwnedNames)
+	r.hasOtherOwner = sync.OnceValue(r.findOtherOwner)
+	r.ownedNames = sync.OnceValue(r.countOwnedNames)
 	return r
 }
 
@@ -75,10 +77,11 @@ func (r *Records) Len() (n int) {
 
 // Endpoints returns all records. It allocates them as one block, because a hundred thousand allocations cost more than filling them.
 func (r *Records) Endpoints() []*endpoint.Endpoint {
-	block, all := make([]endpoint.Endpoint, r.Len()), make([]*endpoint.Endpoint, 0, r.Len())
-	for l, set := range r.each() {
+	block := make([]endpoint.Endpoint, r.Len())
+	all := make([]*endpoint.Endpoint, 0, r.Len())
+	for content, set := range r.each() {
 		e := &block[len(all)]
-		r.fill(e, l, set)
+		r.fill(e, content, set)
 		all = append(all, e)
 	}
 	return all
@@ -91,9 +94,10 @@ func (r *Records) All() iter.Seq[*endpoint.Endpoint] { return r.withLabelsOf(nil
 func (r *Records) each() iter.Seq2[*Content, *backend.RRset] {
 	return func(yield func(*Content, *backend.RRset) bool) {
 		for i := range r.contents {
-			l := &r.contents[i]
-			for j := range l.RRsets {
-				if set := &l.RRsets[j]; l.Holds(set.Name) && !yield(l, set) {
+			content := &r.contents[i]
+			for j := range content.RRsets {
+				set := &content.RRsets[j]
+				if content.Holds(set.Name) && !yield(content, set) {
 					return
 				}
 			}
@@ -102,13 +106,13 @@ func (r *Records) each() iter.Seq2[*Content, *backend.RRset] {
 }
 
 // fill makes e the endpoint of a record. It adds labels if external-dns does not find the ownership record of this record.
-func (r *Records) fill(e *endpoint.Endpoint, l *Content, set *backend.RRset) {
-	Fill(e, set, r.views.SetID(l.View, set.SetID))
-	e.Labels = l.LostLabels[set.Key]
+func (r *Records) fill(e *endpoint.Endpoint, content *Content, set *backend.RRset) {
+	Fill(e, set, r.views.SetID(content.View, set.SetID))
+	e.Labels = content.LostLabels[set.Key]
 	if typeInOwnershipName(set.Type) || OwnerOf(set) != "" {
 		return
 	}
-	if record := r.OwnershipRecord(l.View, set.Key); record != nil && record.Name == r.registry.TextName(set.Name, set.Type) {
+	if record := r.OwnershipRecord(content.View, set.Key); record != nil && record.Name == r.registry.TextName(set.Name, set.Type) {
 		e.Labels = LabelsOf(record)
 	}
 }
@@ -124,9 +128,9 @@ func (r *Records) RRsets(v *View, name string) iter.Seq2[*Content, *backend.RRse
 
 // Published implements policy.Facts. The caller may modify the endpoints.
 func (r *Records) Published(view, host string) (found []*endpoint.Endpoint) {
-	for l, set := range r.RRsets(r.views.ByName[view], host) {
+	for content, set := range r.RRsets(r.views.ByName[view], host) {
 		e := &endpoint.Endpoint{}
-		r.fill(e, l, set)
+		r.fill(e, content, set)
 		found = append(found, e)
 	}
 	slices.SortFunc(found, func(a, b *endpoint.Endpoint) int { // a backend can list them in another order each time

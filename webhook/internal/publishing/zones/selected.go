@@ -11,17 +11,19 @@ import (
 )
 
 // read sets the records of a zone from a listing. They stay the same slices as long as the listing does.
-func (z *Lister) read(l *Content, listed []backend.RRset) {
-	if !sameSlice(l.listed, listed) {
-		l.listed, l.selected = listed, Selected(listed, l.View.Names, z.Registry)
+func (z *Lister) read(content *Content, listed []backend.RRset) {
+	if !sameSlice(content.listed, listed) {
+		content.selected = Selected(listed, content.View.Names, z.Registry)
+		content.listed = listed
 	}
-	before := l.Shared
-	l.Shared = share.ReadZone(l.Zone, l.selected, z.Registry, before, l.below...)
-	if before != nil && sameSlice(before.Own, l.Shared.Own) {
+	before := content.Shared
+	content.Shared = share.ReadZone(content.Zone, content.selected, z.Registry, before, content.below...)
+	if before != nil && sameSlice(before.Own, content.Shared.Own) {
 		return
 	}
-	if l.RRsets = decrypted(l.Shared.Own, l.RRsets, z.Registry); !l.hasParent && z.Registry.Written() {
-		l.RRsets = append(slices.Clip(l.RRsets), impliedOwnership(z.Registry, l.Zone, l.RRsets)...)
+	content.RRsets = decrypted(content.Shared.Own, content.RRsets, z.Registry)
+	if !content.hasParent && z.Registry.Written() {
+		content.RRsets = append(slices.Clip(content.RRsets), impliedOwnership(z.Registry, content.Zone, content.RRsets)...)
 	}
 }
 

@@ -20,9 +20,9 @@ type Snapshot struct {
 
 // SharedAt returns the zone in which several clusters publish a name of a view, or nil if there is none.
 func (s *Snapshot) SharedAt(v *View, host string) *share.Zone {
-	for _, l := range s.Sharing {
-		if l.View == v && l.Shared.Names[host] != nil {
-			return l.Shared
+	for _, content := range s.Sharing {
+		if content.View == v && content.Shared.Names[host] != nil {
+			return content.Shared
 		}
 	}
 	return nil
@@ -31,7 +31,7 @@ func (s *Snapshot) SharedAt(v *View, host string) *share.Zone {
 // skip removes the zones that could not be listed, and records the reasons.
 func (s *Snapshot) skip(views []*View, why map[ViewZone]string) {
 	s.Zoning = s.Zoning.withWaiting(views, why)
-	s.Contents = slices.DeleteFunc(s.Contents, func(l Content) bool { return why[l.ViewZone] != "" })
+	s.Contents = slices.DeleteFunc(s.Contents, func(content Content) bool { return why[content.ViewZone] != "" })
 }
 
 // completed takes the zones that could not be listed from the last snapshot. The result is sufficient to compare changes with, but not to
@@ -41,9 +41,9 @@ func (s *Snapshot) completed(last *Snapshot) *Snapshot {
 		return nil
 	}
 	for i := range s.Contents {
-		if l := &s.Contents[i]; l.Failed {
-			if before := last.At(l.ViewZone, i); before != nil {
-				l.Shared, l.RRsets = before.Shared, before.RRsets
+		if content := &s.Contents[i]; content.Failed {
+			if before := last.At(content.ViewZone, i); before != nil {
+				content.Shared, content.RRsets = before.Shared, before.RRsets
 			}
 		}
 	}
@@ -52,15 +52,15 @@ func (s *Snapshot) completed(last *Snapshot) *Snapshot {
 
 // At returns the listing of a zone, or nil if there is none. index is where to look first, because a zone usually has the same index in
 // successive snapshots.
-func (s *Snapshot) At(p ViewZone, index int) *Content {
+func (s *Snapshot) At(zone ViewZone, index int) *Content {
 	if s == nil {
 		return nil
 	}
-	if index < len(s.Contents) && s.Contents[index].ViewZone == p {
+	if index < len(s.Contents) && s.Contents[index].ViewZone == zone {
 		return &s.Contents[index]
 	}
 	for i := range s.Contents {
-		if s.Contents[i].ViewZone == p {
+		if s.Contents[i].ViewZone == zone {
 			return &s.Contents[i]
 		}
 	}

@@ -1,12 +1,10 @@
 package zones
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"maps"
 	"slices"
-	"strings"
 	"text/tabwriter"
 )
 
@@ -14,9 +12,7 @@ import (
 // updated.
 func (z *Lister) WriteTable(w io.Writer) error {
 	zoning := z.Zoning()
-	zones := slices.SortedFunc(maps.Keys(zoning.Of), func(a, b ViewZone) int {
-		return cmp.Or(cmp.Compare(slices.Index(z.Views.All, a.View), slices.Index(z.Views.All, b.View)), strings.Compare(a.Zone, b.Zone))
-	})
+	zones := slices.SortedFunc(maps.Keys(zoning.Of), byViewAndName(z.Views.All))
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "VIEW\tZONE\tSTATE\tFROM\tREASON")
 	for _, zone := range zones {

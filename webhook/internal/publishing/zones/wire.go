@@ -16,9 +16,10 @@ import (
 // If the endpoint is invalid, it returns the reason, and an RRset that has only the key, as far as that is valid.
 func (v *View) RRsetOf(e *endpoint.Endpoint, id string) (backend.RRset, error) {
 	name, err := idn.ASCII(e.DNSName)
+	seconds := min(max(e.RecordTTL, 0), endpoint.TTL(backend.MaxTTL/time.Second))
 	r := backend.RRset{
 		Key:   backend.Key{Name: name, Type: e.RecordType, SetID: id},
-		TTL:   time.Duration(min(max(e.RecordTTL, 0), endpoint.TTL(backend.MaxTTL/time.Second))) * time.Second,
+		TTL:   time.Duration(seconds) * time.Second,
 		Attrs: v.attrsOf(e.ProviderSpecific),
 	}
 	if err != nil {

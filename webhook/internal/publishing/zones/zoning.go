@@ -41,7 +41,8 @@ type Membership struct {
 
 // IsUnreadable reports whether the zone is only skipped because it could not be listed.
 func (m Membership) IsUnreadable() bool {
-	return m.Waits != "" && (m.Found == nil || m.Found.State == zonesource.Ready)
+	shouldBeReady := m.Found == nil || m.Found.State == zonesource.Ready
+	return m.Waits != "" && shouldBeReady
 }
 
 // hasObject reports whether a DNSZone adds the zone to its view.
@@ -119,7 +120,7 @@ func (z *Zoning) order(views []*View) {
 		if m.Waits == "" {
 			z.Places = append(z.Places, p)
 		}
-		for _, rest, _ := strings.Cut(p.Zone, "."); rest != ""; _, rest, _ = strings.Cut(rest, ".") {
+		for rest := parentOf(p.Zone); rest != ""; rest = parentOf(rest) {
 			if around := (ViewZone{p.View, rest}); z.has(around) {
 				z.inside[around] = append(z.inside[around], p.Zone)
 			}
@@ -128,9 +129,21 @@ func (z *Zoning) order(views []*View) {
 	for _, zones := range z.inside {
 		slices.Sort(zones)
 	}
-	slices.SortFunc(z.Places, func(a, b ViewZone) int {
-		return cmp.Or(cmp.Compare(slices.Index(views, a.View), slices.Index(views, b.View)), strings.Compare(a.Zone, b.Zone))
-	})
+	slices.SortFunc(z.Places, byViewAndName(views))
+}
+
+// byViewAndName returns a function that orders zones as their views are ordered, and then by name.
+func byViewAndName(views []*View) func(a, b ViewZone) int {
+	return func(a, b ViewZone) int {
+		byView := cmp.Compare(slices.Index(views, a.View), slices.Index(views, b.View))
+		return cmp.Or(byView, strings.Compare(a.Zone, b.Zone))
+	}
+}
+
+// parentOf returns a name without its first label.
+func parentOf(name string) string {
+	_, parent, _ := strings.Cut(name, ".")
+	return parent
 }
 
 // with returns a Zoning in which found, by the name of the view, replaces the zones that were found before.
@@ -186,7 +199,8 @@ func (z *Zoning) joined(last *Zoning, beforeReload *joinTimes, isFirst bool, now
 		if m.Waits != "" {
 			continue
 		}
-		if m.Since = now; last.serves(p) {
+		m.Since = now
+		if last.serves(p) {
 			m.Since = last.Of[p].Since
 		} else if since, ok := beforeReload.of(p); ok {
 			m.Since = since
@@ -235,7 +249,8 @@ func (z *Zoning) serves(p ViewZone) bool {
 
 // ZoneOf is like ZoneAround, but returns no zone for a name that the domain filter of the view excludes.
 func (z *Zoning) ZoneOf(v *View, name string) (zone string, ok bool) {
-	if zone, ok = z.ZoneAround(v, name); zone != "" && !v.Names.Match(name) {
+	zone, ok = z.ZoneAround(v, name)
+	if zone != "" && !v.Names.Match(name) {
 		return "", false
 	}
 	return zone, ok
@@ -243,7 +258,7 @@ func (z *Zoning) ZoneOf(v *View, name string) (zone string, ok bool) {
 
 // content returns a zone without its records.
 func (z *Zoning) content(zone ViewZone) Content {
-	_, above, _ := strings.Cut(zone.Zone, ".")
+	above := parentOf(zone.Zone)
 	parent, _ := z.ZoneAround(zone.View, above)
 	return Content{ViewZone: zone, below: z.inside[zone], hasParent: parent != ""}
 }
@@ -251,8 +266,8 @@ func (z *Zoning) content(zone ViewZone) Content {
 // ZoneAround returns the longest zone of the view that contains name. ok is false if there is none, or if that zone is not updated: the
 // name does not belong to the parent zone then.
 func (z *Zoning) ZoneAround(v *View, name string) (zone string, ok bool) {
-	for rest := name; rest != ""; _, rest, _ = strings.Cut(rest, ".") {
-		if m, is := z.Of[ViewZone{v, rest}]; is {
+	for rest := name; rest != ""; rest = parentOf(rest) {
+		if m, isZone := z.Of[ViewZone{v, rest}]; isZone {
 			return rest, m.Waits == ""
 		}
 	}
@@ -282,8 +297,10 @@ func (z *Lister) activate(ctx context.Context, next *Zoning) {
 	if last == next {
 		return
 	}
+
 	for zone := range last.Of {
-		if m, has := next.Of[zone]; last.serves(zone) && !next.serves(zone) {
+		m, has := next.Of[zone]
+		if last.serves(zone) && !next.serves(zone) {
 			z.Metrics.Records.DeleteLabelValues(zone.View.Name, zone.Zone)
 			if !has || m.Found != nil {
 				z.Log.InfoContext(ctx, "the view no longer has the zone; the zone's records are kept unchanged",
@@ -291,28 +308,45 @@ func (z *Lister) activate(ctx context.Context, next *Zoning) {
 			}
 		}
 	}
+
 	for zone, m := range next.Of {
-		switch before, had := last.Of[zone]; {
-		case m.Found == nil && m.Waits != "" && before.Waits == "":
-			if since, _ := z.Trouble(zone); strings.HasPrefix(since, unreadable) { // unreachable servers are logged elsewhere
-				z.Log.WarnContext(ctx, "zone cannot be read: its records stay as they are, and the other zones continue", "view", zone.View.Name,
-					"zone", zone.Zone, "error", m.Waits)
-			}
-		case m.Found == nil && m.Waits == "" && before.Waits != "":
-			z.Log.InfoContext(ctx, "zone can be read again", "view", zone.View.Name, "zone", zone.Zone)
-		case m.Found == nil:
-		case m.Waits == "" && !last.serves(zone):
-			if _, stayed := beforeReload.of(zone); !stayed {
-				z.Log.InfoContext(ctx, "zone joined the view", "view", zone.View.Name, "zone", zone.Zone, "object", m.Found.Object)
-			}
-		case m.Waits == "":
-		// Waits is not compared, because it can contain an error whose text changes.
-		case !had || before.Waits == "" || m.Found.State != before.Found.State || m.Found.Why != before.Found.Why:
-			z.Log.WarnContext(ctx, "zone not in use: its existing records are kept unchanged, and no new ones are created",
-				"view", zone.View.Name, "zone", zone.Zone, "object", m.Found.Object, "reason", m.Waits)
+		if m.Found == nil {
+			z.logConfiguredZone(ctx, zone, m, last.Of[zone])
+		} else {
+			z.logFoundZone(ctx, zone, m, last, beforeReload)
 		}
 	}
 	z.Metrics.countZones(z.Views.All, next)
+}
+
+// logConfiguredZone logs if a zone of the configuration has become unreadable, or readable again.
+func (z *Lister) logConfiguredZone(ctx context.Context, zone ViewZone, m, before Membership) {
+	switch {
+	case m.Waits != "" && before.Waits == "":
+		if since, _ := z.Trouble(zone); strings.HasPrefix(since, unreadable) { // unreachable servers are logged elsewhere
+			z.Log.WarnContext(ctx, "zone cannot be read: its records stay as they are, and the other zones continue", "view", zone.View.Name,
+				"zone", zone.Zone, "error", m.Waits)
+		}
+	case m.Waits == "" && before.Waits != "":
+		z.Log.InfoContext(ctx, "zone can be read again", "view", zone.View.Name, "zone", zone.Zone)
+	}
+}
+
+// logFoundZone logs if a zone that is not in the configuration has joined its view, or has a new reason not to be in use.
+func (z *Lister) logFoundZone(ctx context.Context, zone ViewZone, m Membership, last *Zoning, beforeReload *joinTimes) {
+	before, had := last.Of[zone]
+	switch {
+	case m.Waits == "" && !last.serves(zone):
+		if _, stayed := beforeReload.of(zone); !stayed {
+			z.Log.InfoContext(ctx, "zone joined the view", "view", zone.View.Name, "zone", zone.Zone, "object", m.Found.Object)
+		}
+	case m.Waits == "":
+		return
+	// Waits is not compared, because it can contain an error whose text changes.
+	case !had || before.Waits == "" || m.Found.State != before.Found.State || m.Found.Why != before.Found.Why:
+		z.Log.WarnContext(ctx, "zone not in use: its existing records are kept unchanged, and no new ones are created",
+			"view", zone.View.Name, "zone", zone.Zone, "object", m.Found.Object, "reason", m.Waits)
+	}
 }
 
 // Departed returns a function that returns an error if a zone has left its view since the last synchronization, so that a change in it must
@@ -332,7 +366,8 @@ func (z *Lister) Departed() func(ViewZone) error {
 			return nil
 		}
 		still := slices.ContainsFunc(found[zone.View.Name], func(f zonesource.Zone) bool {
-			return f.Name == zone.Zone && (f.State == zonesource.Ready || f.State == zonesource.Unready)
+			isMember := f.State == zonesource.Ready || f.State == zonesource.Unready
+			return f.Name == zone.Zone && isMember
 		})
 		if still {
 			return nil
