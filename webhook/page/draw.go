@@ -102,7 +102,15 @@ func mark(s view.State) string {
 
 // ownerMark returns the color of an owner's state.
 func ownerMark(s view.OwnerState) string {
-	return map[view.OwnerState]string{view.OwnerRunning: good, view.OwnerLate: other, view.OwnerSilent: bad}[s]
+	switch s {
+	case view.OwnerRunning:
+		return good
+	case view.OwnerLate:
+		return other
+	case view.OwnerSilent:
+		return bad
+	}
+	return ""
 }
 
 // ShowsOwners reports whether there is more to say about owners than that all names are this cluster's.
@@ -142,10 +150,11 @@ func (a All) Last() int { return a.Before + len(a.Listing.Names) }
 // Link returns the URL of the first page with the current filters, but with the filter key set to value. An empty value removes the filter.
 func (a All) Link(key, value string) string {
 	q := url.Values{}
-	for k, v := range map[string]string{
+	filters := map[string]string{
 		"q": a.Query.Text, "view": a.Query.View, "zone": a.Query.Zone, "state": string(a.Query.State), "namespace": a.Query.Namespace,
 		"owner": a.Query.Owner,
-	} {
+	}
+	for k, v := range filters {
 		if v != "" {
 			q.Set(k, v)
 		}
@@ -153,7 +162,8 @@ func (a All) Link(key, value string) string {
 	if a.Query.Limit != 0 {
 		q.Set("limit", strconv.Itoa(a.Query.Limit))
 	}
-	if q.Del(key); value != "" {
+	q.Del(key)
+	if value != "" {
 		q.Set(key, value)
 	}
 	return "?" + q.Encode()
@@ -163,8 +173,11 @@ func (a All) Link(key, value string) string {
 func (o One) Mood() string {
 	worst := good
 	for _, n := range o.Views {
-		if m := mark(n.State); m == bad || m == other && worst == good {
-			worst = m
+		switch mark(n.State) {
+		case bad:
+			return bad
+		case other:
+			worst = other
 		}
 	}
 	if o.Problem != "" {
@@ -180,7 +193,8 @@ func brief(records []view.Record) string {
 	n := 0
 	for _, r := range records {
 		for i, v := range r.Values {
-			if n++; n > maxValues {
+			n++
+			if n > maxValues {
 				continue
 			}
 			if i == 0 {

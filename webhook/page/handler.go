@@ -63,10 +63,12 @@ func Handler(source func() Source, version string) http.Handler {
 		answer(w, http.StatusOK, Names{s.Health(), s.Names(q)})
 	})
 	serve("/name/{name...}", func(w http.ResponseWriter, r *http.Request, s Source) {
-		status, one := http.StatusOK, One{Now: time.Now(), Version: version}
+		status := http.StatusOK
+		one := One{Now: time.Now(), Version: version}
 		var err error
 		if one.Explanation, err = explain(r, s); err != nil {
-			status, one.Problem = statusOf(err), err.Error()
+			status = statusOf(err)
+			one.Problem = err.Error()
 		}
 		look.Serve(w, status, func(b *bytes.Buffer) error { return one.Render(b) })
 	})
@@ -184,6 +186,7 @@ func explain(r *http.Request, s Source) (Explanation, error) {
 			e.Unread = err.Error()
 		}
 	}
+
 	health := s.Health()
 	e.Standby = health.Standby
 	for _, call := range health.Calls {
@@ -191,26 +194,34 @@ func explain(r *http.Request, s Source) (Explanation, error) {
 			e.Asked = call.At.UTC()
 		}
 	}
+
 	e.Views = s.Explain(host)
 	for _, b := range health.Backends {
 		if !slices.ContainsFunc(e.Views, func(n view.Name) bool { return n.View == b.View }) {
 			e.WithoutZone = append(e.WithoutZone, b.View)
 		}
 	}
-	switch {
-	case len(e.Views) > 0:
-	case health.Standby != "":
-		return e, errors.New(health.Standby)
-	case slices.ContainsFunc(s.Zones(), func(zone string) bool { return backend.InZone(host, zone) }):
-		return e, NotFound(host + " is in no zone of the views, because their domainFilter excludes it")
-	default:
-		return e, outside(s, host+" is in no zone of the views")
+	if len(e.Views) == 0 {
+		return e, whyInNoView(s, host, health)
 	}
+
 	ctx, cancel := context.WithTimeout(r.Context(), queryTimeout)
 	defer cancel()
 	s.Ask(ctx, e.Views)
 	askNameServers(r, s, e.Views)
 	return e, nil
+}
+
+// whyInNoView returns the error for a host name that no view can explain.
+func whyInNoView(s Source, host string, health view.Health) error {
+	switch {
+	case health.Standby != "":
+		return errors.New(health.Standby)
+	case slices.ContainsFunc(s.Zones(), func(zone string) bool { return backend.InZone(host, zone) }):
+		return NotFound(host + " is in no zone of the views, because their domainFilter excludes it")
+	default:
+		return outside(s, host+" is in no zone of the views")
+	}
 }
 
 // hostOf returns the canonical form of a host name that a user has entered.
@@ -261,11 +272,13 @@ func query(given url.Values) (q view.Query, err error) {
 		case "after":
 			q.After = value
 		case "state":
-			if q.State = view.State(value); value != "" && !slices.Contains(view.States(), q.State) {
+			q.State = view.State(value)
+			if value != "" && !slices.Contains(view.States(), q.State) {
 				return q, fmt.Errorf("state: %q: must be one of %q", value, view.States())
 			}
 		case "limit":
-			if q.Limit, err = strconv.Atoi(value); err != nil || q.Limit < 1 || q.Limit > maxNames {
+			q.Limit, err = strconv.Atoi(value)
+			if err != nil || q.Limit < 1 || q.Limit > maxNames {
 				return q, fmt.Errorf("limit: %q: must be a number from 1 to %d", value, maxNames)
 			}
 		default:

@@ -29,7 +29,7 @@ func (e Explanation) Missing() []string {
 					missing = append(missing, "view "+n.View+": "+a.Server+" "+why)
 				}
 			}
-		case view.Dropped:
+		case view.Dropped: // see Excluded
 		default:
 			missing = append(missing, reason(n))
 		}
@@ -40,9 +40,9 @@ func (e Explanation) Missing() []string {
 // Denied returns the reasons why an object is not allowed to use the name. The name may be published for another object.
 func (e Explanation) Denied(object claim.Ref) (reasons []string) {
 	for _, n := range e.Views {
-		for _, no := range n.Denied {
-			if no.Object == object {
-				reasons = append(reasons, "view "+n.View+": not allowed: "+no.Why)
+		for _, denial := range n.Denied {
+			if denial.Object == object {
+				reasons = append(reasons, "view "+n.View+": not allowed: "+denial.Why)
 			}
 		}
 	}

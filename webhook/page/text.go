@@ -52,54 +52,80 @@ type fact struct {
 
 // facts describes the state of a name in a view.
 func facts(n view.Name) []fact {
-	why, records, shared, owner := fact{name: "why"}, fact{name: "records"}, fact{name: "shared by"}, fact{name: "owner"}
-	answers, decided, objects, changes := fact{name: "answers"}, fact{name: "decided"}, fact{name: "objects"}, fact{name: "changes"}
+	var why, shared, objects, changes []string
 	if n.Why != "" {
-		why.lines = []string{n.Why}
+		why = []string{n.Why}
 	}
-	why.lines = append(why.lines, n.Hints...)
-	for _, r := range n.Records {
-		records.lines = append(records.lines, record(r))
-	}
-	if n.RecordsUnknown {
-		records.lines = []string{"unknown, because the zone is not read now"}
-	} else if len(n.Records) == 0 {
-		records.lines = []string{"nothing"}
-	}
-	switch {
-	case n.Owner != "" && n.Object != "":
-		owner.lines = []string{n.Owner + ", for " + n.Object}
-	case n.Owner != "":
-		owner.lines = []string{n.Owner}
-	}
+	why = append(why, n.Hints...)
 	for _, p := range n.Parts {
-		shared.lines = append(shared.lines, p.Cluster+": "+part(p))
-	}
-	for _, a := range n.Answers {
-		for _, r := range a.Records {
-			answers.lines = append(answers.lines, a.Server+": "+record(r))
-		}
-		if a.Problem != "" {
-			answers.lines = append(answers.lines, a.Server+": "+a.Problem)
-		} else if len(a.Records) == 0 {
-			answers.lines = append(answers.lines, a.Server+": nothing")
-		}
-	}
-	if n.Decision != "" {
-		decided.lines = []string{n.Decision + ", since " + stamp(n.Since)}
-		if n.RuleText != "" {
-			for line := range strings.SplitSeq(n.RuleText, "\n") {
-				decided.lines = append(decided.lines, "  "+line)
-			}
-		}
+		shared = append(shared, p.Cluster+": "+part(p))
 	}
 	for _, c := range n.Claims {
-		objects.lines = append(objects.lines, Kubectl(c))
+		objects = append(objects, Kubectl(c))
 	}
 	for _, c := range n.History {
-		changes.lines = append(changes.lines, stamp(c.Time)+" "+changed(c))
+		changes = append(changes, stamp(c.Time)+" "+changed(c))
 	}
-	return []fact{why, records, shared, owner, answers, decided, objects, changes}
+	return []fact{
+		{"why", why},
+		{"records", recordLines(n)},
+		{"shared by", shared},
+		{"owner", ownerLines(n)},
+		{"answers", answerLines(n)},
+		{"decided", decisionLines(n)},
+		{"objects", objects},
+		{"changes", changes},
+	}
+}
+
+func recordLines(n view.Name) (lines []string) {
+	if n.RecordsUnknown {
+		return []string{"unknown, because the zone is not read now"}
+	}
+	if len(n.Records) == 0 {
+		return []string{"nothing"}
+	}
+	for _, r := range n.Records {
+		lines = append(lines, record(r))
+	}
+	return lines
+}
+
+func ownerLines(n view.Name) []string {
+	switch {
+	case n.Owner == "":
+		return nil
+	case n.Object == "":
+		return []string{n.Owner}
+	}
+	return []string{n.Owner + ", for " + n.Object}
+}
+
+func answerLines(n view.Name) (lines []string) {
+	for _, a := range n.Answers {
+		for _, r := range a.Records {
+			lines = append(lines, a.Server+": "+record(r))
+		}
+		if a.Problem != "" {
+			lines = append(lines, a.Server+": "+a.Problem)
+		} else if len(a.Records) == 0 {
+			lines = append(lines, a.Server+": nothing")
+		}
+	}
+	return lines
+}
+
+func decisionLines(n view.Name) []string {
+	if n.Decision == "" {
+		return nil
+	}
+	lines := []string{n.Decision + ", since " + stamp(n.Since)}
+	if n.RuleText != "" {
+		for line := range strings.SplitSeq(n.RuleText, "\n") {
+			lines = append(lines, "  "+line)
+		}
+	}
+	return lines
 }
 
 func record(r view.Record) string {
