@@ -28,10 +28,12 @@ func (s *Source) Names(q view.Query) view.Listing {
 	l := view.Listing{At: s.Now, States: map[view.State]int{}, All: map[view.State]int{}, Names: []view.Name{}}
 	for _, n := range s.Known {
 		l.All[n.State]++
-		if q.View != "" && n.View != q.View || !strings.Contains(n.Host, q.Text) {
+		isOfOtherView := q.View != "" && n.View != q.View
+		if isOfOtherView || !strings.Contains(n.Host, q.Text) {
 			continue
 		}
-		if l.States[n.State]++; q.State == "" || n.State == q.State {
+		l.States[n.State]++
+		if q.State == "" || n.State == q.State {
 			l.Names = append(l.Names, n)
 		}
 	}
@@ -155,7 +157,6 @@ func Site(now time.Time) *Source {
 	}
 }
 
-func change(at time.Time, op string, old, now []string, why string) (c view.Change) {
-	c.Time, c.Op, c.Type, c.Old, c.New, c.Why, c.By = at, op, "A", old, now, why, "dns"
-	return c
+func change(at time.Time, op string, old, now []string, why string) view.Change {
+	return view.Change{Time: at, Op: op, Type: "A", Old: old, New: now, Why: why, By: "dns"}
 }
