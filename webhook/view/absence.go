@@ -1,7 +1,6 @@
 package view
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -33,7 +32,10 @@ func (k *knowledge) isExcluded(v *zones.View, host string) bool {
 func (k *knowledge) hasOwnRecord(v *zones.View, host string) bool {
 	return slices.ContainsFunc(k.existingRecords(v, host), func(e *endpoint.Endpoint) bool {
 		owner := k.snapshot.LabelsOf(v.Name, host, e.RecordType)[endpoint.OwnerLabelKey]
-		return !k.config.Registry.Written() || (owner != "" && !k.config.Registry.Doubts(owner))
+		if !k.config.Registry.Written() {
+			return true
+		}
+		return owner != "" && !k.config.Registry.Doubts(owner)
 	})
 }
 
@@ -45,6 +47,7 @@ func (k *knowledge) hints(n *Name) (all []string) {
 	if n.State != Dropped && n.State != Unasked && n.State != Leaving {
 		return nil
 	}
+
 	for _, c := range k.claims(n.Host) {
 		if field := k.config.Policy.FilteredBy(c, n.Host); field != "" {
 			all = append(all, filterHint(c, field))
@@ -55,6 +58,7 @@ func (k *knowledge) hints(n *Name) (all []string) {
 	if wildcard := k.wildcardHint(n); wildcard != "" {
 		all = append(all, wildcard)
 	}
+
 	sources := k.unreadSources()
 	if former, isKnown := claim.ParseRef(n.Object); isKnown {
 		sources = slices.DeleteFunc(sources, func(source string) bool { return source != claim.Source(former.Kind) })
@@ -70,7 +74,10 @@ func (k *knowledge) hints(n *Name) (all []string) {
 
 // wildcardHint describes the closest wildcard above a name without records, or returns "".
 func (k *knowledge) wildcardHint(n *Name) string {
-	for name := n.Host; name != n.Zone && name != "" && len(n.Records) == 0; {
+	if len(n.Records) > 0 {
+		return ""
+	}
+	for name := n.Host; name != n.Zone && name != ""; {
 		_, name, _ = strings.Cut(name, ".")
 		if k.firstRecord(k.views.ByName[n.View], "*."+name) != nil {
 			return "the zone has the wildcard *." + name + ", which can answer for this name"
@@ -88,10 +95,14 @@ func filterHint(c *claim.Claim, field string) string {
 	if name == "sources" {
 		return c.String() + " needs the source " + claim.Source(c.Kind) + " (in the chart: webhook.externalDNS.sources)"
 	}
-	if strings.HasPrefix(name, "gateway") {
+	switch {
+	case strings.HasPrefix(name, "gateway"):
 		name = "gateway"
+	case name == "namespaces":
+		name = "namespace"
+	case name == "listenerSets":
+		name = "gateway.listenerSets"
 	}
-	name = cmp.Or(map[string]string{"namespaces": "namespace", "listenerSets": "gateway.listenerSets"}[name], name)
 	return field + " excludes " + c.String() + " (in the chart: webhook.externalDNS." + name + ")"
 }
 

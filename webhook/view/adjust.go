@@ -27,7 +27,8 @@ import (
 // backends will list it: otherwise external-dns would plan the same changes again and again.
 func (p *Provider) Adjust(ctx context.Context, in []*endpoint.Endpoint) ([]*endpoint.Endpoint, error) {
 	out := make([]*endpoint.Endpoint, 0, len(in))
-	err := p.AdjustParts(ctx, func(yield func([]*endpoint.Endpoint, error) bool) { yield(in, nil) }, func(part []*endpoint.Endpoint) {
+	onePart := func(yield func([]*endpoint.Endpoint, error) bool) { yield(in, nil) }
+	err := p.AdjustParts(ctx, onePart, func(part []*endpoint.Endpoint) {
 		for _, e := range part {
 			out = append(out, e.DeepCopy())
 		}
@@ -89,6 +90,7 @@ func (p *Provider) adjust(ctx context.Context, in *request, respond func([]*endp
 	p.acceptEdits(ctx, claims)
 	outdated := p.noteInSync(in.all(), claims, time.Now())
 	p.addresses.noteSynchronization(claims)
+
 	withoutAddress := p.hostsWithoutAddress(claims, snapshot)
 	names := in.len + len(withoutAddress)
 	a := &adjusting{
@@ -106,6 +108,7 @@ func (p *Provider) adjust(ctx context.Context, in *request, respond func([]*endp
 		return err
 	}
 	respond(kept)
+
 	if p.config.Registry.Written() && p.externalDNS.mayMigrate(snapshot, p.deletions.IsRequested, time.Now()) {
 		p.inSyncVersion.Store(nil) // external-dns may have to write ownership records
 	}
@@ -117,7 +120,8 @@ func (p *Provider) adjust(ctx context.Context, in *request, respond func([]*endp
 		p.viewsChanged.Store(false)
 		stable := !p.config.OtherSources && len(kept) == 0 && !a.awaitsDeletion && !slices.ContainsFunc(a.special, dependsOnMoreThanObjects)
 		// Predictable and allDecided read all objects, so they run on demand, and external-dns does not have to wait for them.
-		p.settled.Store(new(sync.OnceValue(func() bool { return stable && insync.Predictable(claims) && p.allDecided(claims) })))
+		settled := sync.OnceValue(func() bool { return stable && insync.Predictable(claims) && p.allDecided(claims) })
+		p.settled.Store(&settled)
 	}
 	return nil
 }
@@ -145,6 +149,7 @@ func (a *adjusting) decide(ctx context.Context, parts iter.Seq[requestPart], res
 			return errors.Join(failed, err)
 		}
 	}
+
 	decided := &result{
 		siteTargets: a.siteTargetsOf(a.special, a.snapshot), shares: a.policies, unpublished: a.unpublishedOf(a.special, a.refused),
 	}
@@ -190,7 +195,10 @@ func (a *adjusting) publish(ctx context.Context, decided []*endpoint.Endpoint, l
 		return err
 	}
 	out, notOwned := a.withoutRefused(out, a.snapshot)
-	a.refused = append(append(append(a.refused, rejected...), notStorable...), notOwned...)
+	a.refused = append(a.refused, rejected...)
+	a.refused = append(a.refused, notStorable...)
+	a.refused = append(a.refused, notOwned...)
+
 	if a.compare {
 		differences, err := a.findDifferences(out)
 		if err != nil {
@@ -202,6 +210,7 @@ func (a *adjusting) publish(ctx context.Context, decided []*endpoint.Endpoint, l
 		v, setID, _ := a.views.ViewOf(e.SetIdentifier)
 		a.requested = append(a.requested, deletion.Key{View: v.Name, Name: e.DNSName, Type: e.RecordType, SetID: setID})
 	}
+
 	if err := a.handOver(out); err != nil {
 		return err
 	}
@@ -277,7 +286,8 @@ func (p *Provider) keepable(snapshot *zones.Snapshot) func(view, name string) []
 			return e.Labels != nil || mayBeEncrypted || snapshot.OwnershipRecord(v, key) != nil
 		}
 		all := snapshot.Published(view, name)
-		if told && (len(all) < 2 || !slices.ContainsFunc(all, hasOwner)) {
+		mayDisplaceOwned := func() bool { return len(all) > 1 && slices.ContainsFunc(all, hasOwner) }
+		if told && !mayDisplaceOwned() {
 			return all
 		}
 		return slices.DeleteFunc(all, func(e *endpoint.Endpoint) bool { return !hasOwner(e) })
@@ -289,8 +299,10 @@ func refusalsOf(decisions []policy.Decision) []policy.Refusal {
 	var all []policy.Refusal
 	last := ""
 	for i := range decisions {
-		if d := &decisions[i]; d.Detail != nil && len(d.Detail.Refused) > 0 && d.Host != last {
-			all, last = append(all, d.Detail.Refused...), d.Host
+		d := &decisions[i]
+		if d.Detail != nil && len(d.Detail.Refused) > 0 && d.Host != last {
+			all = append(all, d.Detail.Refused...)
+			last = d.Host
 		}
 	}
 	return all

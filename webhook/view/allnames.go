@@ -21,29 +21,33 @@ type listed struct {
 // allNames returns every name that has a record in a zone of the views, or that an object requests there, and its state.
 func (p *Provider) allNames() [][]listed {
 	k := p.knowledge()
-	names, zoning := [][]listed{}, k.zones.Zoning()
+	names := [][]listed{}
+	zoning := k.zones.Zoning()
 	if k.snapshot != nil {
 		for i := range k.snapshot.Contents {
 			content := &k.snapshot.Contents[i]
-			names = append(names, k.found(len(content.RRsets), func(i int, add func(at *zones.ViewZone, host string, exists bool)) {
+			existing := k.collectNames(len(content.RRsets), func(i int, add addName) {
 				if r := &content.RRsets[i]; k.firstRecord(content.View, r.Name) == r {
 					add(&content.ViewZone, r.Name, true)
 				}
-			})...)
+			})
+			names = append(names, existing...)
 		}
 	}
+
 	hosts := slices.Collect(claim.Hosts(k.facts))
 	if p.config.Claims == nil {
 		hosts = p.result.Load().unpublished
 	}
-	return append(names, k.found(len(hosts), func(i int, add func(at *zones.ViewZone, host string, exists bool)) {
+	missing := k.collectNames(len(hosts), func(i int, add addName) {
 		for _, v := range k.views.All {
 			if zone, _ := zoning.ZoneOf(v, hosts[i]); zone != "" && k.firstRecord(v, hosts[i]) == nil {
 				at := v.In(zone)
 				add(&at, hosts[i], false)
 			}
 		}
-	})...)
+	})
+	return append(names, missing...)
 }
 
 // firstRecord returns the first existing record of a name that is not an ownership record, or nil.
@@ -80,13 +84,17 @@ func (p *Provider) unpublishedOf(decisions []policy.Decision, refused []refusal)
 	return unpublished
 }
 
-// found calls look for each index below n, in parallel, and returns the names that look adds, with their states.
-func (k *knowledge) found(n int, look func(i int, add func(at *zones.ViewZone, host string, exists bool))) [][]listed {
-	parts, states := make([][]listed, parallel.Chunks(n)), States()
+// addName adds a host name in a zone to a list. exists reports whether it has records.
+type addName func(at *zones.ViewZone, host string, exists bool)
+
+// collectNames calls visit for each index below n, in parallel, and returns the names that visit adds, with their states.
+func (k *knowledge) collectNames(n int, visit func(i int, add addName)) [][]listed {
+	parts := make([][]listed, parallel.Chunks(n))
+	states := States()
 	_ = parallel.InChunks(n, func(chunk, from, to int) {
 		part := make([]listed, 0, (to-from)/2) // about half of the items are ownership records, or already listed
 		for i := from; i < to; i++ {
-			look(i, func(at *zones.ViewZone, host string, exists bool) {
+			visit(i, func(at *zones.ViewZone, host string, exists bool) {
 				state, _ := k.state(*at, host, exists)
 				part = append(part, listed{at, host, uint8(slices.Index(states, state))})
 			})

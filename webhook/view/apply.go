@@ -36,7 +36,8 @@ func (p *Provider) Apply(ctx context.Context, changes *plan.Changes) error {
 // ApplyParts is Apply for changes that arrive in parts. Each part is only valid until the next one is requested. If parts yields an error,
 // the changes are incomplete, and none is made.
 func (p *Provider) ApplyParts(ctx context.Context, parts iter.Seq2[*plan.Changes, error]) error {
-	inSyncVersion, done := p.inSyncVersion.Swap(nil), p.progress.noteApply()
+	inSyncVersion := p.inSyncVersion.Swap(nil)
+	done := p.progress.noteApply()
 	complete, err := p.apply(ctx, parts)
 	done(complete)
 	if err == nil {
@@ -55,17 +56,22 @@ func (p *Provider) apply(ctx context.Context, parts iter.Seq2[*plan.Changes, err
 		}
 	}
 	entries, err := p.entriesOf(parts)
-	if len(entries) == 0 || err != nil {
-		return err == nil, err
+	if err != nil {
+		return false, err
+	}
+	if len(entries) == 0 {
+		return true, nil
 	}
 	if p.viewsChanged.Load() {
 		return false, errViewsChanged
 	}
+
 	p.ownershipMismatches.forgetRequested(entries)
 	p.externalDNS.noteOwners(ctx, p.log, entries)
 	if p.config.Moves != nil {
 		p.decisionLog.warnOfOwner(ctx, p.log, p.config.Registry, entries, p.result.Load().siteTargets)
 	}
+
 	snapshot, err := p.zones.Current(ctx)
 	if snapshot == nil {
 		return false, err
@@ -93,13 +99,17 @@ func (p *Provider) carryOut(ctx context.Context, entries []*entry, snapshot *zon
 	entries = withoutImpliedOwnership(entries, p.config.Registry, snapshot)
 	p.restrictAddresses(entries)
 	refuseUnits(entries)
-	jobs, checkOwnership := p.jobsOf(entries, &out), checkOwnershipRecords(entries, snapshot)
+
+	jobs := p.jobsOf(entries, &out)
+	checkOwnership := checkOwnershipRecords(entries, snapshot)
+	checkNotOwned := func(x *entry) error { return x.notOwned }
 	hasOwnership := unitsWith(entries, func(x *entry) bool { return x.registry })
 	keepBackedOff(entries, jobs, &out)
 	keepForbidden(jobs, backend.Conflict, &out, p.checkOrigin)
 	keepForbidden(jobs, backend.Conflict, &out, func(*job) check { return checkOwnership })
-	keepForbidden(jobs, backend.Conflict, &out, func(*job) check { return func(x *entry) error { return x.notOwned } })
+	keepForbidden(jobs, backend.Conflict, &out, func(*job) check { return checkNotOwned })
 	keepForbidden(jobs, backend.Rejected, &out, func(j *job) check { return p.checkDeletions(ctx, j, hasOwnership, snapshot) })
+
 	for _, j := range jobs {
 		j.useExistingOwnership(snapshot)
 	}
@@ -120,8 +130,15 @@ func (p *Provider) write(ctx context.Context, entries []*entry, jobs []*job, sna
 			p.noteAttempts(entries, out, snapshot)
 		}
 	}
+
 	// Heartbeats are not reported, because they would hide that no name changes.
-	unreported := func(x *entry) bool { return !out.failed(x) && (x.changesNothing() || out.merged && x.registry) }
+	unreported := func(x *entry) bool {
+		if out.failed(x) {
+			return false
+		}
+		isSharedBookkeeping := out.merged && x.registry
+		return x.changesNothing() || isSharedBookkeeping
+	}
 	return p.report(ctx, slices.DeleteFunc(entries, unreported), out)
 }
 
@@ -159,7 +176,8 @@ func (p *Provider) run(ctx context.Context, jobs []*job, snapshot *zones.Snapsho
 
 // runJob makes the changes of one zone in batches.
 func (p *Provider) runJob(ctx context.Context, j *job, zone *share.Zone, out *outcome) {
-	policies, log := p.sharePolicies(j.view), p.log.With("view", j.view.Name)
+	policies := p.sharePolicies(j.view)
+	log := p.log.With("view", j.view.Name)
 	for part := range batches(j.entries) {
 		if err := context.Cause(ctx); err != nil {
 			out.addLate(part, err)
@@ -203,20 +221,26 @@ func batches(entries []*entry) iter.Seq[[]*entry] {
 
 // byUnit returns the entries so that the entries of each unit are adjacent. Units are in the order of their first entries.
 func byUnit(entries []*entry) []*entry {
-	numbers, unitOf := make(map[string]int, len(entries)/2), make([]int, len(entries))
+	numbers := make(map[string]int, len(entries)/2)
+	unitOf := make([]int, len(entries))
 	var next []int // the size of each unit, and then the position of its next entry
 	for i, x := range entries {
 		n, ok := numbers[x.unit]
 		if !ok {
-			n, numbers[x.unit], next = len(next), len(next), append(next, 0)
+			n = len(next)
+			numbers[x.unit] = n
+			next = append(next, 0)
 		}
 		unitOf[i] = n
 		next[n]++
 	}
+
 	position := 0
 	for n, size := range next {
-		next[n], position = position, position+size
+		next[n] = position
+		position += size
 	}
+
 	sorted := make([]*entry, len(entries))
 	for i, x := range entries {
 		sorted[next[unitOf[i]]] = x
@@ -276,8 +300,8 @@ func (p *Provider) report(ctx context.Context, entries []*entry, out *outcome) e
 	if !out.merged { // the decisionLog only explains changes of external-dns; the caller of UpdateSharedNames logs the error
 		p.decisionLog.logFailures(ctx, p.log, entries, out)
 	}
-	for x, miss := range out.entries {
-		p.config.Metrics.changed(x.view, x.zone, x.op(), miss.result, 1)
+	for x, failed := range out.entries {
+		p.config.Metrics.changed(x.view, x.zone, x.op(), failed.result, 1)
 	}
 	return out.err(len(entries))
 }
@@ -288,7 +312,9 @@ func (p *Provider) logMade(ctx context.Context, entries []*entry, out *outcome) 
 		level = slog.LevelDebug
 		p.log.InfoContext(ctx, "changes applied", "made", len(entries)-out.missing(), "of", len(entries))
 	}
-	logged, reasons, now := p.log.Enabled(ctx, level), p.knowledge(), time.Now()
+	logged := p.log.Enabled(ctx, level)
+	reasons := p.knowledge()
+	now := time.Now()
 	type series struct {
 		view     *zones.View
 		zone, op string

@@ -57,7 +57,13 @@ func (x *entry) op() string {
 // changesNothing reports whether the record is not changed: its deletion is postponed, or it already has its new state. With
 // --migrate-from-txt-owner, external-dns requests such updates of all its records.
 func (x *entry) changesNothing() bool {
-	return x.kept || x.old != nil && zones.Stored(x.old).Same(x.new) && (x.new.TTL == 0 || x.old.TTL == x.new.TTL)
+	if x.kept {
+		return true
+	}
+	if x.old == nil || !zones.Stored(x.old).Same(x.new) {
+		return false
+	}
+	return x.new.TTL == 0 || x.old.TTL == x.new.TTL
 }
 
 // rrsetKey is an RRset of a view.
@@ -82,14 +88,10 @@ func (p *Provider) entriesOf(parts iter.Seq2[*plan.Changes, error]) ([]*entry, e
 		if err != nil {
 			return nil, err
 		}
-		for _, list := range []struct {
-			role      role
-			endpoints []*endpoint.Endpoint
-		}{{roleDeleted, part.Delete}, {roleOld, part.UpdateOld}, {roleNew, part.UpdateNew}, {roleNew, part.Create}} {
-			for _, e := range list.endpoints {
-				in.add(e, list.role)
-			}
-		}
+		in.addAll(part.Delete, roleDeleted)
+		in.addAll(part.UpdateOld, roleOld)
+		in.addAll(part.UpdateNew, roleNew)
+		in.addAll(part.Create, roleNew)
 	}
 	// An UpdateOld without its UpdateNew is no request to delete.
 	in.entries = slices.DeleteFunc(in.entries, func(x *entry) bool { return x.refused == nil && x.new == nil && !x.removed })
@@ -104,6 +106,12 @@ const (
 	roleDeleted             // Delete
 	roleNew                 // UpdateNew and Create
 )
+
+func (in *intake) addAll(endpoints []*endpoint.Endpoint, as role) {
+	for _, e := range endpoints {
+		in.add(e, as)
+	}
+}
 
 func (in *intake) add(e *endpoint.Endpoint, as role) {
 	if e == nil {
@@ -122,6 +130,7 @@ func (in *intake) add(e *endpoint.Endpoint, as role) {
 		})
 		return
 	}
+
 	r, err := v.RRsetOf(e, setID)
 	if err != nil {
 		if name, bad := backend.Name(r.Name); bad == nil {
@@ -131,18 +140,9 @@ func (in *intake) add(e *endpoint.Endpoint, as role) {
 	x := in.entry(v, r.Key)
 	in.detach(&r, x)
 	setClone(&x.unit, unitOf(e, r.Name))
-	if owner := e.Labels[endpoint.OwnerLabelKey]; owner != "" {
-		setClone(&x.owner, owner)
-	}
-	if as == roleNew && in.provider.config.Policy.Exclusive() {
-		setClone(&x.namespace, ownership.Namespace(e.Labels[endpoint.ResourceLabelKey]))
-	}
-	if as == roleDeleted {
-		x.takenOver = x.takenOver || e.Labels[ownership.TakenOver] != ""
-		setClone(&x.object, e.Labels[endpoint.ResourceLabelKey])
-	}
-	x.registry = x.registry || e.Labels[endpoint.OwnedRecordLabelKey] != ""
+	in.readLabels(x, e, as)
 	x.removed = x.removed || as == roleDeleted
+
 	zone, inside := in.zoning.ZoneOf(v, r.Name)
 	if x.registry && v.Names.Match(x.unit) {
 		zone, inside = in.zoning.ZoneAround(v, r.Name)
@@ -162,6 +162,21 @@ func (in *intake) add(e *endpoint.Endpoint, as role) {
 	case x.old == nil:
 		x.old = &r
 	}
+}
+
+// readLabels adds to an entry what the labels of one of its endpoints say.
+func (in *intake) readLabels(x *entry, e *endpoint.Endpoint, as role) {
+	if owner := e.Labels[endpoint.OwnerLabelKey]; owner != "" {
+		setClone(&x.owner, owner)
+	}
+	if as == roleNew && in.provider.config.Policy.Exclusive() {
+		setClone(&x.namespace, ownership.Namespace(e.Labels[endpoint.ResourceLabelKey]))
+	}
+	if as == roleDeleted {
+		x.takenOver = x.takenOver || e.Labels[ownership.TakenOver] != ""
+		setClone(&x.object, e.Labels[endpoint.ResourceLabelKey])
+	}
+	x.registry = x.registry || e.Labels[endpoint.OwnedRecordLabelKey] != ""
 }
 
 func (in *intake) inZone(v *zones.View, name string) bool {
@@ -202,15 +217,16 @@ func setClone(to *string, text string) {
 
 // entry returns the entry of a key, and creates it if necessary.
 func (in *intake) entry(v *zones.View, key backend.Key) *entry {
-	others := rrsetKey{v, backend.Key{Type: key.Type, SetID: key.SetID}}
-	byName := in.byKey[others]
+	withoutName := rrsetKey{v, backend.Key{Type: key.Type, SetID: key.SetID}}
+	byName := in.byKey[withoutName]
 	x := byName[key.Name]
 	if x == nil {
 		key.Name, key.Type, key.SetID = strings.Clone(key.Name), strings.Clone(key.Type), strings.Clone(key.SetID)
 		x = &entry{view: v, key: key}
 		if byName == nil {
-			byName, others.Type, others.SetID = map[string]*entry{}, key.Type, key.SetID
-			in.byKey[others] = byName
+			byName = map[string]*entry{}
+			withoutName.Type, withoutName.SetID = key.Type, key.SetID
+			in.byKey[withoutName] = byName
 		}
 		byName[key.Name] = x
 		in.entries = append(in.entries, x)

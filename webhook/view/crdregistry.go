@@ -77,6 +77,48 @@ func (p *Provider) currentRecords(ctx context.Context) (*zones.Snapshot, error) 
 // withoutMade returns the changes that have not been made yet. Creations of records that external-dns already owns become updates. If some
 // changes affect records that it does not own, they get notOwned, and only the changes of their host names are returned.
 func (p *Provider) withoutMade(entries []*entry, snapshot *zones.Snapshot) []*entry {
+	existing := existingRRsets(entries, snapshot)
+	p.crdRegistry.mu.Lock()
+	defer p.crdRegistry.mu.Unlock()
+
+	notOwned := map[hostKey]bool{}
+	entries = slices.DeleteFunc(entries, func(x *entry) bool {
+		if x.refused != nil {
+			return x.removed && x.new == nil && x.zone == "" // records outside the view's zones are not deleted
+		}
+		r := existing[rrsetKey{x.view, x.key}]
+		id := deletion.KeyOf(x.view, x.key)
+		ours := r != nil && p.isWrittenOrMarked(x.view, r, snapshot)
+		_, refused := p.crdRegistry.refusedCreates[id]
+		old, err := x.oldState(r, ours, refused)
+		switch {
+		case errors.Is(err, errAfterAll):
+			delete(p.crdRegistry.refusedCreates, id)
+			x.notOwned = err
+		case err != nil:
+			x.notOwned = fmt.Errorf("%w (--registry=crd). Delete it, or hand it over to external-dns with TXT %s %q",
+				err, p.config.Registry.TextName(x.key.Name, x.key.Type), p.config.Registry.Text())
+		default:
+			x.old = old
+			isAlreadyDeleted := r == nil && x.new == nil
+			if old != nil && !isAlreadyDeleted {
+				p.crdRegistry.written[contentOf(x.view, old)] = true // if the call fails, external-dns requests the record as a creation
+			}
+			write, err := backend.Decide(r, backend.Change{Old: x.old, New: x.new})
+			return !write && err == nil
+		}
+		notOwned[hostKey{x.view.Name, x.unit}] = true
+		return false
+	})
+
+	if !slices.ContainsFunc(entries, func(x *entry) bool { return x.notOwned != nil }) {
+		return entries
+	}
+	return slices.DeleteFunc(entries, func(x *entry) bool { return x.refused != nil || !notOwned[hostKey{x.view.Name, x.unit}] })
+}
+
+// existingRRsets returns the existing RRset of each change, which is nil if there is none.
+func existingRRsets(entries []*entry, snapshot *zones.Snapshot) map[rrsetKey]*backend.RRset {
 	existing := map[rrsetKey]*backend.RRset{}
 	for _, x := range entries {
 		existing[rrsetKey{x.view, x.key}] = nil
@@ -90,60 +132,35 @@ func (p *Provider) withoutMade(entries []*entry, snapshot *zones.Snapshot) []*en
 			}
 		}
 	}
-	p.crdRegistry.mu.Lock()
-	defer p.crdRegistry.mu.Unlock()
-	notOwned := map[hostKey]bool{}
-	entries = slices.DeleteFunc(entries, func(x *entry) bool {
-		if x.refused != nil {
-			return x.removed && x.new == nil && x.zone == "" // records outside the view's zones are not deleted
-		}
-		r, id := existing[rrsetKey{x.view, x.key}], deletion.KeyOf(x.view, x.key)
-		ours := r != nil && (p.crdRegistry.written[contentOf(x.view, r)] ||
-			p.config.Registry.Marks(r.Name, r.Type, snapshot.TextsOf(x.view, r.SetID)))
-		_, refused := p.crdRegistry.refusedCreates[id]
-		old, err := x.oldState(r, ours, refused)
-		switch {
-		case errors.Is(err, errAfterAll):
-			delete(p.crdRegistry.refusedCreates, id)
-			x.notOwned = err
-		case err != nil:
-			x.notOwned = fmt.Errorf("%w (--registry=crd). Delete it, or hand it over to external-dns with TXT %s %q",
-				err, p.config.Registry.TextName(x.key.Name, x.key.Type), p.config.Registry.Text())
-		default:
-			if x.old = old; old != nil && (r != nil || x.new != nil) {
-				p.crdRegistry.written[contentOf(x.view, old)] = true // if the call fails, external-dns requests the record as a creation
-			}
-			write, err := backend.Decide(r, backend.Change{Old: x.old, New: x.new})
-			return !write && err == nil
-		}
-		notOwned[hostKey{x.view.Name, x.unit}] = notOwned[hostKey{x.view.Name, x.unit}] || x.notOwned != nil
-		return false
-	})
-	if !slices.ContainsFunc(entries, func(x *entry) bool { return x.notOwned != nil }) {
-		return entries
-	}
-	return slices.DeleteFunc(entries, func(x *entry) bool { return x.refused != nil || !notOwned[hostKey{x.view.Name, x.unit}] })
+	return existing
+}
+
+// isWrittenOrMarked reports whether this process has written an RRset, or an ownership record gives it to external-dns. The caller must
+// hold crdRegistry.mu.
+func (p *Provider) isWrittenOrMarked(v *zones.View, r *backend.RRset, snapshot *zones.Snapshot) bool {
+	return p.crdRegistry.written[contentOf(v, r)] || p.config.Registry.Marks(r.Name, r.Type, snapshot.TextsOf(v, r.SetID))
 }
 
 // noteAttempts stores the records that were written. If the backend's response was lost, a record counts as written.
 func (p *Provider) noteAttempts(entries []*entry, out *outcome, snapshot *zones.Snapshot) {
-	o := &p.crdRegistry
-	o.mu.Lock()
-	defer o.mu.Unlock()
+	registry := &p.crdRegistry
+	registry.mu.Lock()
+	defer registry.mu.Unlock()
 	for _, x := range entries {
 		if x.refused != nil || x.notOwned != nil {
 			continue
 		}
 		if x.old != nil && !out.failed(x) {
-			delete(o.written, contentOf(x.view, x.old))
+			delete(registry.written, contentOf(x.view, x.old))
 		}
-		if x.new != nil && (!out.failed(x) || out.unsure[x]) {
-			o.written[contentOf(x.view, x.new)] = true
+		if x.new != nil && out.mayBeMade(x) {
+			registry.written[contentOf(x.view, x.new)] = true
 		}
 	}
 	for _, f := range out.failures {
-		if x := f.entry; f.kind == backend.Conflict && x.op() == "create" {
-			o.refusedCreates[deletion.KeyOf(x.view, x.key)] = p.nameHash(x.view, x.key, snapshot)
+		x := f.entry
+		if f.kind == backend.Conflict && x.op() == "create" {
+			registry.refusedCreates[deletion.KeyOf(x.view, x.key)] = p.nameHash(x.view, x.key, snapshot)
 		}
 	}
 }
@@ -169,7 +186,7 @@ func (p *Provider) withoutRefused(out []*endpoint.Endpoint, snapshot *zones.Snap
 		return out, nil
 	}
 	var refused []refusal
-	return slices.DeleteFunc(out, func(e *endpoint.Endpoint) bool {
+	out = slices.DeleteFunc(out, func(e *endpoint.Endpoint) bool {
 		v, setID, _ := p.views.ViewOf(e.SetIdentifier)
 		key := backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: setID}
 		id := deletion.KeyOf(v, key)
@@ -180,5 +197,6 @@ func (p *Provider) withoutRefused(out []*endpoint.Endpoint, snapshot *zones.Snap
 		}
 		delete(p.crdRegistry.refusedCreates, id)
 		return false
-	}), refused
+	})
+	return out, refused
 }

@@ -154,17 +154,19 @@ func (round *decisionRound) sharedRuling(hash uint64, d *policy.Decision) *rulin
 	if r != nil {
 		return r
 	}
-	if r = round.rulingsBefore[hash]; r == nil {
+	r = round.rulingsBefore[hash]
+	if r == nil {
 		r = &ruling{action: d.Action, rule: d.Rule, outcome: strings.Clone(d.Outcome())}
 		if d.Detail != nil {
-			r.detail, r.doubts = strings.Clone(d.Detail.String()), d.Detail.Ignored
+			r.detail = strings.Clone(d.Detail.String())
+			r.doubts = d.Detail.Ignored
 			r.hasConflict = d.Detail.Conflict != "" && len(d.Detail.Dropped) == 0 // an internal and a public object often have one name
 			for _, ref := range d.Detail.Dropped {
 				ref, _ = claim.ParseRef(strings.Clone(ref.String()))
 				r.dropped = append(r.dropped, ref)
 			}
-			for _, no := range d.Detail.Refused {
-				r.denied = append(r.denied, Denial{no.Claim.Ref, strings.Clone(no.String())})
+			for _, refused := range d.Detail.Refused {
+				r.denied = append(r.denied, Denial{refused.Claim.Ref, strings.Clone(refused.String())})
 			}
 		}
 	}
@@ -181,13 +183,12 @@ func (round *decisionRound) add(ctx context.Context, log *slog.Logger, decisions
 		if d.Detail != nil && d.Detail.Failing != "" {
 			round.failing[d.View]++
 		}
+
 		h := newHash(round.seed).addRuling(d)
-		key, latest := round.hostHash(d.View, d.Host), decision{ruling: round.sharedRuling(h.Sum64(), d), since: round.start}
+		key := round.hostHash(d.View, d.Host)
+		latest := decision{ruling: round.sharedRuling(h.Sum64(), d), since: round.start}
 		latest.contentHash = h.addClaims(d).Sum64()
-		before, known := round.before.decisions[key]
-		if !known {
-			before, known = round.before.previousDecisions[key]
-		}
+		before, known := round.before.decision(key)
 		isNew := !known || before.contentHash != latest.contentHash
 		excludes := d.Action == policy.Drop || d.Rule == policy.NoAddress
 		if isNew && excludes && d.Rule != policy.Refused && len(round.dropped) < maxDroppedNotices {
@@ -197,8 +198,10 @@ func (round *decisionRound) add(ctx context.Context, log *slog.Logger, decisions
 			latest.since = before.since
 		}
 		round.current[key] = latest
+
+		mayLog := round.changed < maxLogLines || debug
 		switch {
-		case isNew && (round.changed < maxLogLines || debug):
+		case isNew && mayLog:
 			log.Log(ctx, levelOf(d), "decision", "decision", d.String())
 			round.changed++
 		case isNew:
@@ -233,12 +236,17 @@ func (round *decisionRound) end(ctx context.Context, log *slog.Logger, m *Metric
 
 // levelOf returns slog.LevelWarn for decisions that users should check.
 func levelOf(d *policy.Decision) slog.Level {
-	hasProblem := d.Detail != nil &&
-		(d.Detail.Reason != "" || d.Detail.Conflict != "" || d.Detail.Failing != "" || len(d.Detail.Refused) > 0)
-	if d.Action == policy.Hold || hasProblem {
+	if d.Action == policy.Hold || hasProblem(d) {
 		return slog.LevelWarn
 	}
 	return slog.LevelInfo
+}
+
+func hasProblem(d *policy.Decision) bool {
+	if d.Detail == nil {
+		return false
+	}
+	return d.Detail.Reason != "" || d.Detail.Conflict != "" || d.Detail.Failing != "" || len(d.Detail.Refused) > 0
 }
 
 // logRefusals counts the endpoints that cannot be published. It logs an endpoint unless its reason is the same as in the last call.
@@ -250,6 +258,7 @@ func (l *decisionLog) logRefusals(ctx context.Context, log *slog.Logger, m *Metr
 		key := l.hostHash(r.view.Name, r.key.Name)
 		current[key] = joinReasons(current[key], r.key.Type+": "+r.err.Error())
 	}
+
 	counts := map[[2]string]int{}
 	changed := 0
 	for _, r := range refusals {
@@ -257,7 +266,8 @@ func (l *decisionLog) logRefusals(ctx context.Context, log *slog.Logger, m *Metr
 		if key := l.hostHash(r.view.Name, r.key.Name); current[key] == l.refusals[key] {
 			continue
 		}
-		if changed++; changed <= maxLogLines {
+		changed++
+		if changed <= maxLogLines {
 			log.WarnContext(ctx, "record not published",
 				"view", r.view.Name, "record", r.key.String(), "reason", r.err, "keepsPublished", len(r.kept) > 0)
 		}
@@ -265,6 +275,7 @@ func (l *decisionLog) logRefusals(ctx context.Context, log *slog.Logger, m *Metr
 	if changed > maxLogLines {
 		log.WarnContext(ctx, "more records are not published than are shown", "refused", changed, "shown", maxLogLines)
 	}
+
 	for key, reason := range l.refusals {
 		if _, stillApplies := l.previousDecisions[key]; stillApplies && current[key] == "" {
 			current[key] = reason
@@ -289,19 +300,8 @@ func joinReasons(reasons, another string) string {
 func (l *decisionLog) logFailures(ctx context.Context, log *slog.Logger, entries []*entry, out *outcome) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	earlier := l.failedChanges
-	if l.failedChanges = make(map[uint64]string, len(out.entries)); !out.all && len(earlier) > 0 {
-		maps.Copy(l.failedChanges, earlier)
-		for _, x := range entries {
-			delete(l.failedChanges, l.hostHash(x.view.Name, x.unit))
-		}
-	}
-	for x, miss := range out.entries {
-		if x.view != nil {
-			key := l.hostHash(x.view.Name, x.unit)
-			l.failedChanges[key] = joinReasons(l.failedChanges[key], miss.why)
-		}
-	}
+	l.noteFailedChanges(entries, out)
+
 	failures := out.failures
 	current := make(map[uint64]struct{}, len(failures))
 	changed := 0
@@ -312,8 +312,11 @@ func (l *decisionLog) logFailures(ctx context.Context, log *slog.Logger, entries
 		level := slog.LevelWarn
 		if _, known := l.loggedFailures[key]; known || backend.IsOutage(f.err) || errors.Is(f.err, errCompanion) {
 			level = slog.LevelDebug
-		} else if changed++; changed > maxLogLines {
-			continue
+		} else {
+			changed++
+			if changed > maxLogLines {
+				continue
+			}
 		}
 		log.Log(ctx, level, "change failed", "view", f.viewName(), "zone", f.entry.zone, "op", f.entry.op(),
 			"record", record, "kind", f.kind.String(), "error", f.err)
@@ -321,14 +324,34 @@ func (l *decisionLog) logFailures(ctx context.Context, log *slog.Logger, entries
 	if changed > maxLogLines {
 		log.WarnContext(ctx, "more changes failed than are shown", "failed", changed, "shown", maxLogLines)
 	}
+
 	if out.all || len(l.failedChanges) == 0 {
-		l.loggedFailures, l.failureNote = current, ""
+		l.loggedFailures = current
+		l.failureNote = ""
 	}
 	l.applied = l.applied || out.all || len(failures) > 0
 	if len(failures) > 0 && !backend.IsOutage(failures[0].err) { // package zones reports outages
 		f := failures[0]
 		l.failureNote = fmt.Sprintf("%d changes failed in the last synchronization, such as to %s %s in view %s: %v",
 			out.missing(), f.entry.op(), f.entry.key, f.viewName(), f.err)
+	}
+}
+
+// noteFailedChanges stores why the changes of each name have failed. The caller must hold mu.
+func (l *decisionLog) noteFailedChanges(entries []*entry, out *outcome) {
+	earlier := l.failedChanges
+	l.failedChanges = make(map[uint64]string, len(out.entries))
+	if !out.all && len(earlier) > 0 {
+		maps.Copy(l.failedChanges, earlier)
+		for _, x := range entries {
+			delete(l.failedChanges, l.hostHash(x.view.Name, x.unit))
+		}
+	}
+	for x, failed := range out.entries {
+		if x.view != nil {
+			key := l.hostHash(x.view.Name, x.unit)
+			l.failedChanges[key] = joinReasons(l.failedChanges[key], failed.why)
+		}
 	}
 }
 
@@ -359,7 +382,8 @@ func (l *decisionLog) logDryRun(ctx context.Context, log *slog.Logger, jobs []*j
 	current := map[uint64]struct{}{}
 	for _, job := range jobs {
 		for _, x := range job.entries {
-			key, level := x.hash(l.seed), slog.LevelInfo
+			key := x.hash(l.seed)
+			level := slog.LevelInfo
 			current[key] = struct{}{}
 			if _, known := l.dryRunChanges[key]; known {
 				level = slog.LevelDebug

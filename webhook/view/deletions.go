@@ -41,13 +41,16 @@ func (a *adjusting) recordsToKeep(ctx context.Context, began time.Time) (endpoin
 	a.review(ctx, candidates, a.in, a.known, a.snapshot)
 	reviewed, refusals := a.deletions.ReviewUnrequested(in, candidates)
 	a.reportRefusals(ctx, refusals)
+
 	for _, k := range reviewed {
 		for _, r := range k.Kept {
 			e := &endpoint.Endpoint{Labels: endpoint.Labels{endpoint.ResourceLabelKey: k.Label}}
 			zones.Fill(e, r, a.views.SetID(a.views.ByName[k.View], r.SetID))
 			endpoints = append(endpoints, e)
 		}
-		a.awaitsDeletion = a.awaitsDeletion || (k.MustGo() && !k.IsIgnored)
+		if k.MustGo() && !k.IsIgnored {
+			a.awaitsDeletion = true
+		}
 		if k.Announce {
 			state := Held
 			if k.IsLeftOver() {
@@ -105,9 +108,11 @@ func (p *Provider) checkDeletions(ctx context.Context, j *job, hasOwnership func
 	p.review(ctx, undecided, &request{registry: p.config.Registry}, p.facts(claims, snapshot), snapshot)
 	verdicts, refusals := p.deletions.ReviewChanges(p.deletionInput(snapshot), candidates)
 	p.reportRefusals(ctx, refusals)
+
 	reported := false
 	return func(x *entry) error {
-		switch v, isDeletion := verdicts[deletion.GroupOf(x.view, x.key)]; {
+		v, isDeletion := verdicts[deletion.GroupOf(x.view, x.key)]
+		switch {
 		case x.registry:
 			return nil
 		case !isDeletion || v.Action == deletion.Delete:

@@ -11,7 +11,8 @@ import (
 // Doubtful returns the first requested names with a problem, although their state is often normal. Their objects contradict each other,
 // have ignored settings, or are not reported by external-dns without a known filter.
 func (p *Provider) Doubtful(limit int) (names []Name) {
-	k, zoning := p.knowledge(), p.zones.Zoning()
+	k := p.knowledge()
+	zoning := p.zones.Zoning()
 	rules := p.config.Policy.InParts(policy.Facts{Claims: k.facts, NamespaceLabels: p.config.NamespaceLabels})
 	for _, host := range slices.Sorted(claim.Hosts(k.facts)) {
 		for _, v := range p.views.All {

@@ -49,7 +49,8 @@ func (o *externalDNSProcess) restarted(filter []string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.domainFilter = filter
-	o.owners, o.chosen = nil, time.Time{}
+	o.owners = nil
+	o.chosen = time.Time{}
 }
 
 // noteOwners stores the owner IDs in changes that external-dns requests, and warns of IDs that are probably mistakes. The next Adjust
@@ -57,7 +58,8 @@ func (o *externalDNSProcess) restarted(filter []string) {
 func (o *externalDNSProcess) noteOwners(ctx context.Context, log *slog.Logger, entries []*entry) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.labelled, o.chosen = nil, time.Time{}
+	o.labelled = nil
+	o.chosen = time.Time{}
 	for _, x := range entries {
 		if x.owner != "" && !o.owners[x.owner] {
 			owners := map[string]bool{x.owner: true}
@@ -115,7 +117,26 @@ func (o *externalDNSProcess) mayMigrate(snapshot *zones.Snapshot, isRequested fu
 		return false
 	}
 	o.chosen = now
-	names, count := labelledNames{}, map[string]int{}
+
+	names := o.namesOfOtherOwners(snapshot, isRequested)
+	var before labelledNames
+	if o.labelled != nil {
+		before = *o.labelled
+	}
+	if maps.Equal(before, names) {
+		return false
+	}
+	o.labelled = nil
+	if len(names) > 0 {
+		o.labelled = &names
+	}
+	return true
+}
+
+// namesOfOtherOwners returns up to perOwner requested names for each owner ID that external-dns has not used. The caller must hold mu.
+func (o *externalDNSProcess) namesOfOtherOwners(snapshot *zones.Snapshot, isRequested func(deletion.Key) bool) labelledNames {
+	names := labelledNames{}
+	count := map[string]int{}
 	for i := range snapshot.Contents {
 		content := &snapshot.Contents[i]
 		for j := range content.RRsets {
@@ -133,13 +154,7 @@ func (o *externalDNSProcess) mayMigrate(snapshot *zones.Snapshot, isRequested fu
 			}
 		}
 	}
-	if o.labelled != nil && maps.Equal(*o.labelled, names) || o.labelled == nil && len(names) == 0 {
-		return false
-	}
-	if o.labelled = &names; len(names) == 0 {
-		o.labelled = nil
-	}
-	return true
+	return names
 }
 
 // label adds ownership.MayMigrate to a record whose name has been chosen.
@@ -147,7 +162,8 @@ func (n *labelledNames) label(views *zones.Views, e *endpoint.Endpoint) {
 	if n == nil {
 		return
 	}
-	if v, _, _ := views.ViewOf(e.SetIdentifier); !(*n)[hostKey{v.Name, e.DNSName}] {
+	v, _, _ := views.ViewOf(e.SetIdentifier)
+	if !(*n)[hostKey{v.Name, e.DNSName}] {
 		return
 	}
 	labels := endpoint.Labels{ownership.MayMigrate: "true"}

@@ -72,7 +72,8 @@ type siteTargets map[hostKey]string
 // siteOf returns the site target of a decision. A held name keeps its last target, so that a failover still replaces a dead address.
 // A paused name does not, because the operator may have chosen that address.
 func (t siteTargets) siteOf(d *policy.Decision) string {
-	if d.Site == "" && d.Action == policy.Hold && d.Detail != nil && d.Detail.Reason != "" && !d.Detail.Paused {
+	lacksInformation := d.Action == policy.Hold && d.Detail != nil && d.Detail.Reason != "" && !d.Detail.Paused
+	if d.Site == "" && lacksInformation {
 		return t[hostKey{d.View, d.Host}]
 	}
 	return d.Site
@@ -96,9 +97,11 @@ func siteNames(decisions []policy.Decision, last siteTargets) siteTargets {
 	if n == same && n == len(last) {
 		return last
 	}
+
 	names := make(siteTargets, n)
 	for i := range decisions {
-		if d := &decisions[i]; last.siteOf(d) != "" {
+		d := &decisions[i]
+		if last.siteOf(d) != "" {
 			names[hostKey{d.View, strings.Clone(d.Host)}] = last.siteOf(d)
 		}
 	}
@@ -112,9 +115,11 @@ func (p *Provider) siteTargetsOf(decisions []policy.Decision, snapshot *zones.Sn
 	if len(snapshot.Zoning.Places) < len(snapshot.Zoning.Of) {
 		all := maps.Clone(names)
 		for at, target := range last {
-			if v := p.views.ByName[at.view]; v == nil {
+			v := p.views.ByName[at.view]
+			if v == nil {
 				continue
-			} else if zone, inside := snapshot.Zoning.ZoneOf(v, at.name); zone != "" && !inside {
+			}
+			if zone, inside := snapshot.Zoning.ZoneOf(v, at.name); zone != "" && !inside {
 				all[at] = target
 			}
 		}
@@ -149,6 +154,7 @@ func (p *Provider) failOver(ctx context.Context, allow func() bool) (Moved, erro
 			moves[target] = p.config.Moves(target)
 		}
 	}
+
 	snapshot, listErr := p.listedWithZonesOf(ctx, names)
 	if snapshot == nil {
 		return Moved{}, listErr
@@ -162,6 +168,7 @@ func (p *Provider) failOver(ctx context.Context, allow func() bool) (Moved, erro
 		moved.Put = true
 		return moved, nil
 	}
+
 	err := p.carryOut(ctx, entries, snapshot, false)
 	if p.config.DryRun {
 		moved.Records = 0
@@ -211,8 +218,11 @@ func (p *Provider) recordsToMove(snapshot *zones.Snapshot, names siteTargets, mo
 		content := &snapshot.Contents[i]
 		for j := range content.RRsets {
 			r := &content.RRsets[j]
-			values := moves[names[hostKey{content.View.Name, r.Name}]].of(r.Type).of(r)
-			if values = p.config.Policy.Allowed(content.View.Name, r.Type, values); len(values) == 0 || slices.Equal(values, r.Values) {
+			target := names[hostKey{content.View.Name, r.Name}]
+			move := moves[target].of(r.Type)
+			values := move.of(r)
+			values = p.config.Policy.Allowed(content.View.Name, r.Type, values)
+			if len(values) == 0 || slices.Equal(values, r.Values) {
 				continue
 			}
 			if zone, _ := snapshot.Zoning.ZoneOf(content.View, r.Name); zone != content.Zone {

@@ -35,7 +35,8 @@ func (a *adjusting) fitAll(
 	err := parallel.InChunks(len(in), func(chunk, from, to int) {
 		for i := from; i < to; i++ {
 			e, r := a.fit(in[i], requested)
-			if fitted[i] = e; r != nil {
+			fitted[i] = e
+			if r != nil {
 				refusals[chunk] = append(refusals[chunk], *r)
 			}
 		}
@@ -43,6 +44,7 @@ func (a *adjusting) fitAll(
 	if err != nil {
 		return nil, nil, err
 	}
+
 	fitted = slices.DeleteFunc(fitted, func(e *endpoint.Endpoint) bool { return e == nil })
 	refused := slices.Concat(refusals...)
 	a.withoutExcluded(before)
@@ -95,7 +97,8 @@ func hasAddressBeside(before []*endpoint.Endpoint, cname *endpoint.Endpoint) boo
 // fit returns e in the form in which its view stores it, which usually is e itself, or why the view cannot publish it. Both are nil if no
 // view is responsible for it.
 func (a *adjusting) fit(e *endpoint.Endpoint, requested func() map[deletion.Key]bool) (*endpoint.Endpoint, *refusal) {
-	p, snapshot := a.Provider, a.snapshot
+	p := a.Provider
+	snapshot := a.snapshot
 	v, setID, ok := p.views.ViewOf(e.SetIdentifier)
 	if !ok {
 		return nil, nil // the configuration does not have this view
@@ -104,6 +107,7 @@ func (a *adjusting) fit(e *endpoint.Endpoint, requested func() map[deletion.Key]
 	if !limits.SetIDs {
 		setID = ""
 	}
+
 	r, err := v.RRsetOf(e, setID)
 	label := "invalid"
 	if err == nil {
@@ -111,33 +115,22 @@ func (a *adjusting) fit(e *endpoint.Endpoint, requested func() map[deletion.Key]
 		if !inside {
 			return nil, nil // external-dns sends every name it finds, whatever the zones are
 		}
-		err, label = limits.Check(zone, r), "unsupported"
+		label = "unsupported"
+		err = limits.Check(zone, r)
 	}
 	if err == nil {
-		if err = p.config.Registry.CheckNameLength(r.Name, r.Type); err != nil && snapshot.Has(v, r.Name, r.Type) {
-			err = nil // the ownership record of an existing record may have another prefix
-		}
 		label = "invalid"
+		err = a.checkNameLength(v, r.Key)
 	}
 	if err == nil {
-		err, label = p.nameConflict(v, &r, snapshot, requested), "taken"
-	}
-	if err == nil {
-		err = a.policies.sharedByOthers(v, r.Name, snapshot)
-	}
-	if err == nil && a.others != nil {
-		record := exclusive.Record{Key: r.Key, View: v.Name, IsShared: a.policies[v.Name][r.Name].Share}
-		err = a.others.checkRequested(record, e.Labels[endpoint.ResourceLabelKey])
+		label = "taken"
+		err = a.checkAvailable(v, &r, e.Labels, requested)
 	}
 	if err == nil {
 		r.TTL = v.ClampAdjusted(r.TTL)
-		stored := endpoint.Endpoint{Labels: e.Labels}
-		if zones.Fill(&stored, &r, p.views.SetID(v, setID)); stored.Key() != e.Key() {
-			return new(stored), nil
-		}
-		e.RecordTTL, e.Targets, e.ProviderSpecific = stored.RecordTTL, stored.Targets, stored.ProviderSpecific // requested may read e's key
-		return e, nil
+		return inStoredForm(e, &r, p.views.SetID(v, setID)), nil
 	}
+
 	if name, bad := backend.Name(r.Name); bad == nil {
 		r.Name = name
 		if _, inside := snapshot.Zoning.ZoneOf(v, name); !inside {
@@ -146,6 +139,41 @@ func (a *adjusting) fit(e *endpoint.Endpoint, requested func() map[deletion.Key]
 	}
 	refused := p.refuse(v, e, r.Key, label, err, snapshot, requested)
 	return nil, &refused
+}
+
+// checkNameLength returns an error if the name of a new record is too long to have an ownership record.
+func (a *adjusting) checkNameLength(v *zones.View, key backend.Key) error {
+	err := a.config.Registry.CheckNameLength(key.Name, key.Type)
+	if err != nil && !a.snapshot.Has(v, key.Name, key.Type) { // the ownership record of an existing record may have another prefix
+		return err
+	}
+	return nil
+}
+
+// checkAvailable returns an error if other records or other clusters have the name of r. labels are those of its endpoint.
+func (a *adjusting) checkAvailable(v *zones.View, r *backend.RRset, labels endpoint.Labels, requested func() map[deletion.Key]bool) error {
+	if err := a.nameConflict(v, r, a.snapshot, requested); err != nil {
+		return err
+	}
+	if err := a.policies.sharedByOthers(v, r.Name, a.snapshot); err != nil {
+		return err
+	}
+	if a.others == nil {
+		return nil
+	}
+	record := exclusive.Record{Key: r.Key, View: v.Name, IsShared: a.policies[v.Name][r.Name].Share}
+	return a.others.checkRequested(record, labels[endpoint.ResourceLabelKey])
+}
+
+// inStoredForm returns r as an endpoint with the labels of e. If the key stays the same, it modifies and returns e.
+func inStoredForm(e *endpoint.Endpoint, r *backend.RRset, setID string) *endpoint.Endpoint {
+	stored := endpoint.Endpoint{Labels: e.Labels}
+	zones.Fill(&stored, r, setID)
+	if stored.Key() != e.Key() {
+		return new(stored)
+	}
+	e.RecordTTL, e.Targets, e.ProviderSpecific = stored.RecordTTL, stored.Targets, stored.ProviderSpecific // requestedIn may read e's key
+	return e
 }
 
 // refuse returns the refusal of e by v, with the existing records that are kept instead.
@@ -157,9 +185,12 @@ func (p *Provider) refuse(
 	if errors.Is(err, errReserved) {
 		return r
 	}
+	isFormerAddress := func(typ string) bool {
+		areAddresses := zones.IsAddressOrCNAME(typ) && zones.IsAddressOrCNAME(key.Type)
+		return areAddresses && !requested()[deletion.Key{View: v.Name, Name: key.Name, Type: typ}]
+	}
 	for _, existing := range p.keepable(snapshot)(v.Name, key.Name) {
-		inPlace := replaces(existing.RecordType, key.Type) || zones.IsAddressOrCNAME(existing.RecordType) && zones.IsAddressOrCNAME(key.Type) &&
-			!requested()[deletion.Key{View: v.Name, Name: key.Name, Type: existing.RecordType}]
+		inPlace := replaces(existing.RecordType, key.Type) || isFormerAddress(existing.RecordType)
 		if inPlace && !zones.IsOwnershipText(existing) && existing.SetIdentifier == p.views.SetID(v, key.SetID) {
 			existing.Labels = e.Labels
 			r.kept = append(r.kept, existing)
@@ -176,8 +207,11 @@ func byKey(a, b *endpoint.Endpoint) int {
 // replaces reports whether a record of type requested replaces an existing one: both have the same type, or a CNAME replaces addresses. An
 // existing address can also be the reason why the CNAME is refused, at the zone's apex.
 func replaces(existing, requested string) bool {
-	return existing == requested || requested == endpoint.RecordTypeCNAME &&
-		(existing == endpoint.RecordTypeA || existing == endpoint.RecordTypeAAAA)
+	if existing == requested {
+		return true
+	}
+	isAddress := existing == endpoint.RecordTypeA || existing == endpoint.RecordTypeAAAA
+	return isAddress && requested == endpoint.RecordTypeCNAME
 }
 
 // mergeDuplicates merges endpoints with the same key, which are adjacent. They have lost set identifiers that the view cannot store. A name
@@ -185,7 +219,8 @@ func replaces(existing, requested string) bool {
 func (a *adjusting) mergeDuplicates(eps []*endpoint.Endpoint) []*endpoint.Endpoint {
 	out := eps[:0]
 	for _, e := range eps {
-		switch last := len(out) - 1; {
+		last := len(out) - 1
+		switch {
 		case last < 0 || byKey(out[last], e) != 0:
 			out = append(out, e)
 		case e.RecordType != endpoint.RecordTypeCNAME:

@@ -49,10 +49,12 @@ func keepForbidden(jobs []*job, kind backend.Kind, out *outcome, checkOf func(*j
 	}
 	reasons := map[set]error{}
 	fail := func(x *entry, err error) {
-		if x.kept = errors.Is(err, errPostponed); !x.kept {
+		x.kept = errors.Is(err, errPostponed)
+		if !x.kept {
 			out.fail(x, kind, err)
 		}
 	}
+
 	for _, j := range jobs {
 		forbids := checkOf(j)
 		for _, x := range j.entries {
@@ -62,6 +64,7 @@ func keepForbidden(jobs []*job, kind backend.Kind, out *outcome, checkOf func(*j
 			}
 		}
 	}
+
 	for _, j := range jobs {
 		j.entries = slices.DeleteFunc(j.entries, func(x *entry) bool {
 			err := reasons[set{x.unitKey(), x.key.SetID}]

@@ -40,6 +40,7 @@ func (p *Provider) neighborhoodOf(v *zones.View, k backend.Key, snapshot *zones.
 	for content, existing := range snapshot.RRsets(v, k.Name) {
 		switch {
 		case existing.SetID != k.SetID || zones.OwnerOf(existing) != "":
+			continue
 		case existing.Type == k.Type:
 			return unobstructed, nil
 		case p.isOwnID(snapshot.Labels(content, existing.Key)[endpoint.OwnerLabelKey]):

@@ -22,6 +22,7 @@ func (a *adjusting) handOver(out []*endpoint.Endpoint) error {
 	if !readsNamespaces || !a.compare || a.config.DryRun {
 		return nil
 	}
+
 	found := make([][]*endpoint.Endpoint, parallel.Chunks(len(out)))
 	err := parallel.InChunks(len(out), func(chunk, from, to int) {
 		for _, e := range out[from:to] {
@@ -34,7 +35,9 @@ func (a *adjusting) handOver(out []*endpoint.Endpoint) error {
 	if err != nil || len(moved) == 0 {
 		return err
 	}
-	kept, objects := a.keptUnchanged(), a.known.Claims
+
+	kept := a.keptUnchanged()
+	objects := a.known.Claims
 	for _, e := range moved {
 		v, _, _ := a.views.ViewOf(e.SetIdentifier)
 		name := hostKey{v.Name, e.DNSName}

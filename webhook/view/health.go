@@ -44,10 +44,11 @@ func (p *Provider) Health() Health {
 	if err := p.Ready(); err != nil {
 		h.Notes = append(h.Notes, "the list of zones cannot be read: "+err.Error())
 	}
-	of := p.zones.Zoning().Of
+
+	memberships := p.zones.Zoning().Of
 	for _, v := range p.views.All {
 		b := BackendHealth{View: v.Name, Kind: v.BackendName}
-		for at, m := range of {
+		for at, m := range memberships {
 			if at.View != v {
 				continue
 			}
@@ -55,7 +56,9 @@ func (p *Provider) Health() Health {
 			if m.Waits != "" {
 				b.Waits++
 			}
-			if since, why := p.zones.Trouble(at); since != "" && (b.Broken == "" || since < b.Broken) {
+			since, why := p.zones.Trouble(at)
+			isEarliest := b.Broken == "" || since < b.Broken
+			if since != "" && isEarliest {
 				b.Broken, b.Why = since, why
 			}
 		}

@@ -26,16 +26,27 @@ type heartbeats struct {
 // hasHeartbeats reports whether the last listing of a zone has a heartbeat with this owner ID.
 func (p *Provider) hasHeartbeats() bool {
 	snapshot := p.zones.Last()
-	return p.config.Cluster != nil && snapshot != nil && slices.ContainsFunc(snapshot.Contents, func(l zones.Content) bool {
+	if p.config.Cluster == nil || snapshot == nil {
+		return false
+	}
+	return slices.ContainsFunc(snapshot.Contents, func(l zones.Content) bool {
 		_, found := l.Shared.OwnInstallation()
 		return found
 	})
 }
 
+// managesHeartbeats reports whether there are heartbeats to write or to remove.
+func (p *Provider) managesHeartbeats() bool {
+	if p.config.Cluster == nil || p.config.DryRun {
+		return false
+	}
+	return p.config.Heartbeat || p.hasHeartbeats()
+}
+
 // updateHeartbeats writes the heartbeats that are due, or removes them if they are turned off.
 func (p *Provider) updateHeartbeats(ctx context.Context) error {
 	snapshot := p.zones.Last()
-	if p.config.Cluster == nil || p.config.DryRun || (!p.config.Heartbeat && !p.hasHeartbeats()) {
+	if !p.managesHeartbeats() {
 		p.heartbeats.forget(func(hostKey) bool { return true })
 		return nil
 	}
@@ -66,6 +77,7 @@ func (p *Provider) dueHeartbeats(ctx context.Context, snapshot *zones.Snapshot) 
 	own := share.Installation{Owner: p.config.Registry.Owner(), Cluster: cluster, Version: p.config.Version, LastSeen: time.Now()}
 	isDrained := p.config.rails().EmptiesZones() && p.recordsDrained() == nil
 	p.heartbeats.forget(func(zone hostKey) bool { return snapshot.At(p.views.ByName[zone.view].In(zone.name), 0) == nil })
+
 	for i := range snapshot.Contents {
 		content := &snapshot.Contents[i]
 		if content.Failed {
@@ -77,7 +89,8 @@ func (p *Provider) dueHeartbeats(ctx context.Context, snapshot *zones.Snapshot) 
 		}
 		changes := p.heartbeats.announcer(content.ViewZone).Due(content.Shared, snapshot.ListedAt, own, p.config.Heartbeat && !isDrained)
 		existing, _ := content.Shared.OwnInstallation()
-		switch why := p.whyOwnerIDIsInUse(ctx, content); {
+		why := p.whyOwnerIDIsInUse(ctx, content)
+		switch {
 		case len(changes) > 0:
 			updates = append(updates, &sharedUpdate{ViewZone: content.ViewZone, changes: changes})
 		case why != "", time.Since(existing.LastSeen) < share.ShortestInterval:
@@ -90,7 +103,8 @@ func (p *Provider) dueHeartbeats(ctx context.Context, snapshot *zones.Snapshot) 
 func (p *Provider) writeHeartbeat(ctx context.Context, u *sharedUpdate, snapshot *zones.Snapshot) {
 	p.heartbeats.announcer(u.ViewZone).Attempted(time.Now())
 	err := parallel.Caught(func() (err error) {
-		if u.result, err = p.writeShared(ctx, u.ViewZone, u.changes, snapshot); u.result == sharedOvertaken {
+		u.result, err = p.writeShared(ctx, u.ViewZone, u.changes, snapshot)
+		if u.result == sharedOvertaken {
 			return errors.New("another program has written this record")
 		}
 		return err
@@ -111,7 +125,8 @@ func (p *Provider) whyOwnerIDIsInUse(ctx context.Context, content *zones.Content
 	if !found {
 		return ""
 	}
-	switch cluster, err := p.config.Cluster(ctx); {
+	cluster, err := p.config.Cluster(ctx)
+	switch {
 	case err != nil && p.config.Heartbeat:
 		return "nothing is deleted, because the heartbeat of this owner ID may be that of another cluster: " + err.Error()
 	case err != nil, cluster == existing.Cluster:
@@ -131,13 +146,16 @@ const (
 
 // noteHeartbeat stores the problem with the heartbeat of a zone, which is "" if there is none, and warns when a problem begins.
 func (p *Provider) noteHeartbeat(ctx context.Context, at zones.ViewZone, reason, problem string) {
-	key, message := hostKey{at.View.Name, at.Zone}, fmt.Sprintf("view %s, zone %s: %s", at.View.Name, at.Zone, problem)
+	key := hostKey{at.View.Name, at.Zone}
+	message := fmt.Sprintf("view %s, zone %s: %s", at.View.Name, at.Zone, problem)
 	p.heartbeats.mu.Lock()
 	_, hadProblem := p.heartbeats.problems[key]
-	if p.heartbeats.problems[key] = message; problem == "" {
+	p.heartbeats.problems[key] = message
+	if problem == "" {
 		delete(p.heartbeats.problems, key)
 	}
 	p.heartbeats.mu.Unlock()
+
 	if hadProblem || problem == "" {
 		return
 	}

@@ -19,7 +19,7 @@ type Labelled struct {
 }
 
 func (p *Provider) labelled(s *zones.Snapshot) Labelled {
-	return Labelled{&p.views, s.Records, p.ownershipMismatches.currentReplaced(), p.externalDNS.toLabel(), false}
+	return Labelled{views: &p.views, records: s.Records, replaced: p.ownershipMismatches.currentReplaced(), names: p.externalDNS.toLabel()}
 }
 
 // label adds the labels that are not in a record's ownership record.
@@ -71,7 +71,8 @@ func (l Labelled) All() iter.Seq[*endpoint.Endpoint] {
 	}
 	return func(yield func(*endpoint.Endpoint) bool) {
 		for e := range all {
-			if l.label(e); !yield(e) {
+			l.label(e)
+			if !yield(e) {
 				return
 			}
 		}

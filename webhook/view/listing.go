@@ -26,6 +26,14 @@ type Query struct {
 	Limit     int    // host names per page; the default is DefaultLimit
 }
 
+// selectsZone reports whether a zone matches View and Zone.
+func (q *Query) selectsZone(at zones.ViewZone) bool {
+	if q.View != "" && q.View != at.View.Name {
+		return false
+	}
+	return q.Zone == "" || q.Zone == at.Zone
+}
+
 // DefaultLimit is how many host names are on a page.
 const DefaultLimit = 50
 
@@ -56,12 +64,14 @@ func (p *Provider) Names(q Query) Listing {
 			if !k.fits(n, &q, named) {
 				continue
 			}
-			if counts[n.state]++; q.State == "" || q.State == states[n.state] {
+			counts[n.state]++
+			if q.State == "" || q.State == states[n.state] {
 				chosen.add(n)
 			}
 		}
 	}
 	chosen.cut()
+
 	out := Listing{
 		At: now, Found: chosen.found, Before: chosen.before, Owners: k.owners(&q),
 		States: map[State]int{}, All: map[State]int{}, Names: make([]Name, len(chosen.names)),
@@ -104,7 +114,8 @@ func (p *page) add(n *listed) {
 	case p.last != "" && n.host > p.last:
 		p.more = true
 	default:
-		if p.names = append(p.names, n); len(p.names) > p.room+4*p.limit {
+		p.names = append(p.names, n)
+		if len(p.names) > p.room+4*p.limit {
 			p.cut()
 		}
 	}
@@ -115,13 +126,17 @@ func (p *page) cut() {
 	slices.SortFunc(p.names, func(a, b *listed) int {
 		return cmp.Or(strings.Compare(a.host, b.host), cmp.Compare(slices.Index(p.views, a.View), slices.Index(p.views, b.View)))
 	})
+
 	hosts := 0
 	for i, n := range p.names {
 		if i > 0 && n.host == p.names[i-1].host {
 			continue
 		}
-		if hosts++; hosts > p.limit {
-			p.names, p.last, p.more = p.names[:i], p.names[i-1].host, true
+		hosts++
+		if hosts > p.limit {
+			p.last = p.names[i-1].host
+			p.names = p.names[:i]
+			p.more = true
 			break
 		}
 	}
@@ -131,7 +146,9 @@ func (p *page) cut() {
 // fits reports whether a name matches all fields of the query but State. named are the hosts that objects in Query.Namespace request.
 func (k *knowledge) fits(n *listed, q *Query, named map[string]bool) bool {
 	switch {
-	case q.View != "" && n.View.Name != q.View, q.Zone != "" && n.Zone != q.Zone, q.Text != "" && !strings.Contains(n.host, q.Text):
+	case !q.selectsZone(*n.ViewZone):
+		return false
+	case q.Text != "" && !strings.Contains(n.host, q.Text):
 		return false
 	case q.Owner != "" && !k.hasOwner(n, q.Owner):
 		return false

@@ -59,26 +59,38 @@ func (p *Provider) nameConflict(v *zones.View, r *backend.RRset, snapshot *zones
 	if strings.HasSuffix(r.SetID, besideSuffix) {
 		return errReservedSetID
 	}
-	if !zones.IsAddressOrCNAME(r.Type) && !snapshot.Has(v, r.Name, r.Type) && snapshot.Has(v, r.Name, endpoint.RecordTypeCNAME) &&
-		requested()[deletion.Key{View: v.Name, Name: r.Name, Type: endpoint.RecordTypeCNAME}] && !isFlattened(v, r.Name, snapshot) {
+	if isNewBesideCNAME(v, r, snapshot, requested) {
 		return errBesideAlias
 	}
 	if err := p.blockedReplacement(v, r, snapshot, requested); err != nil {
 		return err
 	}
+
 	separate := p.config.Registry.HasUnderscoreNames()
 	if !separate && r.Type != endpoint.RecordTypeCNAME && r.Type != endpoint.RecordTypeTXT {
 		return nil
 	}
 	for name, typ := range p.config.Registry.NotedAt(r.Name) {
-		hasRecord := func() bool {
+		displacesOwnership := func() bool {
+			if snapshot.Has(v, r.Name, r.Type) {
+				return false
+			}
 			return snapshot.Has(v, name, typ) || requested()[deletion.Key{View: v.Name, Name: name, Type: typ}]
 		}
-		if separate || !snapshot.Has(v, r.Name, r.Type) && hasRecord() {
+		if separate || displacesOwnership() {
 			return fmt.Errorf("the name is reserved for the ownership record of %s %s; choose another name", name, typ)
 		}
 	}
 	return nil
+}
+
+// isNewBesideCNAME reports whether r is a new record that neither replaces the requested CNAME at its name, nor can exist beside it.
+func isNewBesideCNAME(v *zones.View, r *backend.RRset, snapshot *zones.Snapshot, requested func() map[deletion.Key]bool) bool {
+	if zones.IsAddressOrCNAME(r.Type) || snapshot.Has(v, r.Name, r.Type) {
+		return false
+	}
+	cname := deletion.Key{View: v.Name, Name: r.Name, Type: endpoint.RecordTypeCNAME}
+	return snapshot.Has(v, cname.Name, cname.Type) && requested()[cname] && !isFlattened(v, r.Name, snapshot)
 }
 
 // blockedReplacement returns an error if r would replace an address or CNAME of another type, and external-dns would delete the old record
@@ -93,19 +105,8 @@ func (p *Provider) blockedReplacement(
 	if exists && !p.isForeignBesideOtherFamily(v, r.Key, snapshot) {
 		return nil
 	}
-	var replaced, foreign *backend.RRset
-	for _, existing := range snapshot.RRsets(v, r.Name) {
-		switch isAddress := zones.IsAddressOrCNAME(existing.Type); {
-		case existing.SetID != r.SetID || zones.OwnerOf(existing) != "":
-		case p.config.Registry.Written() && snapshot.OwnershipRecord(v, existing.Key) == nil:
-			if isAddress || (r.Type == endpoint.RecordTypeCNAME && !isFlattened(v, r.Name, snapshot)) {
-				foreign = existing
-			}
-		case exists && requested()[deletion.Key{View: v.Name, Name: r.Name, Type: existing.Type}]: // existing stays; r is just not updated
-		case isAddress:
-			replaced = existing
-		}
-	}
+
+	replaced, foreign := p.displacedBy(v, r, exists, snapshot, requested)
 	if replaced == nil {
 		return nil
 	}
@@ -122,6 +123,33 @@ func (p *Provider) blockedReplacement(
 		}
 	}
 	return nil
+}
+
+// displacedBy returns the existing address or CNAME that r would replace, and a record without an owner that prevents the creation of r.
+// Each can be nil. exists reports whether the name has a record with the type of r.
+func (p *Provider) displacedBy(
+	v *zones.View, r *backend.RRset, exists bool, snapshot *zones.Snapshot, requested func() map[deletion.Key]bool,
+) (replaced, foreign *backend.RRset) {
+	for _, existing := range snapshot.RRsets(v, r.Name) {
+		isAddress := zones.IsAddressOrCNAME(existing.Type)
+		switch {
+		case existing.SetID != r.SetID || zones.OwnerOf(existing) != "":
+			continue
+		case p.config.Registry.Written() && snapshot.OwnershipRecord(v, existing.Key) == nil:
+			if isAddress || mustBeAlone(v, r, snapshot) {
+				foreign = existing
+			}
+		case exists && requested()[deletion.Key{View: v.Name, Name: r.Name, Type: existing.Type}]: // existing stays; r is just not updated
+		case isAddress:
+			replaced = existing
+		}
+	}
+	return replaced, foreign
+}
+
+// mustBeAlone reports whether r is a CNAME that allows no other record at its name.
+func mustBeAlone(v *zones.View, r *backend.RRset, snapshot *zones.Snapshot) bool {
+	return r.Type == endpoint.RecordTypeCNAME && !isFlattened(v, r.Name, snapshot)
 }
 
 // isForeignBesideOtherFamily reports whether external-dns does not own an existing A or AAAA record, and its name has the other type, too.

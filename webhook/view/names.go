@@ -192,8 +192,10 @@ func (p *Provider) knowledge() knowledge {
 			k.verdicts[host] = v
 		}
 	}
+
 	p.ownershipMismatches.mu.Lock()
-	k.mismatches, k.differingHosts = p.ownershipMismatches.reported, maps.Clone(p.ownershipMismatches.differing)
+	k.mismatches = p.ownershipMismatches.reported
+	k.differingHosts = maps.Clone(p.ownershipMismatches.differing)
 	p.ownershipMismatches.mu.Unlock()
 	k.publishedObjects, k.outdatedHosts = p.progress.lastComplete(time.Now())
 	if p.config.Claims != nil {
@@ -230,9 +232,11 @@ func (p *Provider) Ask(ctx context.Context, names []Name) {
 		for _, r := range n.Records {
 			types = append(types, r.Type)
 		}
-		if types = slices.Compact(types); len(types) == 0 {
+		types = slices.Compact(types)
+		if len(types) == 0 {
 			types = []string{endpoint.RecordTypeA}
 		}
+
 		queries.Go(parallel.Caught(func() error {
 			for _, a := range asker.Ask(ctx, n.Zone, n.Host, types) {
 				answer := Answer{Server: a.Server}
@@ -252,30 +256,39 @@ func (p *Provider) Ask(ctx context.Context, names []Name) {
 
 // name returns the state of a name in a zone of a view.
 func (k *knowledge) name(v *zones.View, zone, host string) Name {
-	existing, claims := k.existingRecords(v, host), k.claims(host)
+	existing := k.existingRecords(v, host)
+	claims := k.claims(host)
 	n := Name{View: v.Name, Host: host, Zone: zone}
 	for _, c := range k.history.Of(v.Name, host) {
 		n.History = append(n.History, Change(c))
 	}
+
 	n.State, n.Why = k.state(v.In(zone), host, len(existing) > 0)
 	n.DeletionBlocked = n.State == Failed && k.verdicts[k.decisionLog.hostHash(v.Name, host)].Action == deletion.Block
 	if d, decided := k.decision(v, host); decided {
-		n.Since, n.Decision, n.Rule, n.Doubts, n.Denied = time.Unix(d.since, 0).UTC(), d.outcome, max(d.rule, -1)+1, d.doubts, d.denied
+		n.Since = time.Unix(d.since, 0).UTC()
+		n.Decision = d.outcome
+		n.Rule = max(d.rule, -1) + 1
+		n.Doubts = d.doubts
+		n.Denied = d.denied
 		n.Dropped = d.dropped
 	}
 	for _, c := range claims {
 		n.Claims = append(n.Claims, c.Ref)
 	}
+
 	for _, e := range existing {
 		_, setID, _ := k.views.ViewOf(e.SetIdentifier)
 		n.Records = append(n.Records, recordOfEndpoint(e, setID))
-		if labels := k.snapshot.LabelsOf(v.Name, host, e.RecordType); n.Owner == "" {
+		labels := k.snapshot.LabelsOf(v.Name, host, e.RecordType)
+		if n.Owner == "" {
 			n.Owner, n.Object = labels[endpoint.OwnerLabelKey], labels[endpoint.ResourceLabelKey]
 		}
 	}
 	if k.snapshot != nil {
 		n.share(k.snapshot.SharedAt(v, host))
 	}
+
 	if n.State == Published && n.Owner != "" && len(n.Parts) == 0 && k.config.Registry.Doubts(n.Owner) {
 		n.Why = strings.TrimPrefix(n.Why+"; only the external-dns with the owner ID "+n.Owner+" updates it. "+
 			"If that no longer runs, use `spokedns takeover --from-owner="+shell.Quote(n.Owner)+"`", "; ")
@@ -350,7 +363,8 @@ func (k *knowledge) stateByLastSynchronization(at zones.ViewZone, host string, e
 		return s, why
 	}
 	since, trouble := k.zones.Trouble(at)
-	switch problem := "zone " + at.Zone + " is " + since + ": " + trouble; {
+	problem := "zone " + at.Zone + " is " + since + ": " + trouble
+	switch {
 	case since == "":
 		return s, why
 	case s == Published:
@@ -367,21 +381,40 @@ func (k *knowledge) stateByRules(v *zones.View, host string, exists bool) (s Sta
 			return Waiting, "zone " + zone + " waits: " + zoning.Of[v.In(zone)].Waits
 		}
 	}
-	changed := k.decisions != nil && !k.config.Thorough && (k.outdatedHosts[host] || objectsDiffer(host, k.publishedObjects, k.facts))
+
+	changed := k.hasChangedObjects(host)
 	key := k.decisionLog.hostHash(v.Name, host)
-	r, isPending := k.verdicts[key]
-	otherMayRequest := r.Cause == retention.NotSelected && r.IsRecent() && !k.config.rails().EmptiesZones() && !k.config.Thorough
-	isPending = isPending && exists && !changed && !otherMayRequest
-	if why := k.failedChanges[key]; why != "" && (!isPending || r.Action == deletion.Delete) {
-		return Failed, why
-	}
-	if isPending {
-		return stateOf(r), r.Explanation()
-	}
-	d, decided := k.reasons.decision(key)
+	verdict, hasVerdict := k.verdicts[key]
+	isPending := hasVerdict && exists && !changed && !k.otherMayRequest(verdict)
+	isKept := isPending && verdict.Action != deletion.Delete
 	switch {
+	case k.failedChanges[key] != "" && !isKept:
+		return Failed, k.failedChanges[key]
+	case isPending:
+		return stateOf(verdict), verdict.Explanation()
 	case changed:
 		return Waiting, "external-dns has not synchronized since an object that requests the name has changed"
+	}
+	return k.stateByDecision(v, host, key, exists)
+}
+
+// hasChangedObjects reports whether an object that requests a host has changed since the last synchronization.
+func (k *knowledge) hasChangedObjects(host string) bool {
+	if k.decisions == nil || k.config.Thorough {
+		return false
+	}
+	return k.outdatedHosts[host] || objectsDiffer(host, k.publishedObjects, k.facts)
+}
+
+// otherMayRequest reports whether another external-dns that shares the webhook may still request a record whose deletion is pending.
+func (k *knowledge) otherMayRequest(v deletion.Verdict) bool {
+	return v.Cause == retention.NotSelected && v.IsRecent() && !k.config.rails().EmptiesZones() && !k.config.Thorough
+}
+
+// stateByDecision returns the state that follows from the last decision about a name. key is its decisionLog.hostHash.
+func (k *knowledge) stateByDecision(v *zones.View, host string, key uint64, exists bool) (s State, why string) {
+	d, decided := k.reasons.decision(key)
+	switch {
 	case !decided:
 		return k.stateOfUnrequested(v, host)
 	case d.action == policy.Hold:
@@ -433,7 +466,8 @@ func (k *knowledge) stateOfUnrequested(v *zones.View, host string) (s State, why
 	if k.decisions == nil {
 		return Waiting, "external-dns has not synchronized since the webhook started. If this stays, check external-dns's log"
 	}
-	existing, owner := k.existingRecords(v, host), ""
+	existing := k.existingRecords(v, host)
+	owner := ""
 	for _, e := range existing {
 		owner = cmp.Or(owner, k.snapshot.LabelsOf(v.Name, host, e.RecordType)[endpoint.OwnerLabelKey])
 	}
@@ -450,7 +484,8 @@ func (k *knowledge) stateOfUnrequested(v *zones.View, host string) (s State, why
 
 // stateOfMissing returns the state of a name that has no records, and that external-dns does not request.
 func (k *knowledge) stateOfMissing(v *zones.View, host string) (s State, why string) {
-	switch found := k.findingFor(v, host); {
+	found := k.findingFor(v, host)
+	switch {
 	case found.Cause == retention.NotSelected && k.lacksAddress(found.Object, host):
 		return Dropped, found.Reason
 	case found.Cause == retention.ExcludedByRule:

@@ -19,7 +19,7 @@ type Notice struct {
 
 // noticesOf returns notices about names that are held, have ignored settings, are in no zone, or are newly excluded by a rule.
 func noticesOf(decisions []policy.Decision, outside []policy.Outside, dropped []policy.Decision) (notices []Notice) {
-	about := func(d *policy.Decision, s State, why string) {
+	notifyObjects := func(d *policy.Decision, s State, why string) {
 		for _, c := range d.Claims {
 			notices = append(notices, Notice{c.Ref, d.View, d.Host, s, why})
 		}
@@ -28,10 +28,11 @@ func noticesOf(decisions []policy.Decision, outside []policy.Outside, dropped []
 		d := &decisions[i]
 		switch {
 		case d.Detail == nil:
+			continue
 		case d.Action == policy.Hold:
-			about(d, Held, d.Detail.Reason)
+			notifyObjects(d, Held, d.Detail.Reason)
 		case len(d.Detail.Ignored) > 0 && d.Action != policy.Drop:
-			about(d, Published, strings.Join(d.Detail.Ignored, "; "))
+			notifyObjects(d, Published, strings.Join(d.Detail.Ignored, "; "))
 		}
 	}
 	for _, o := range outside {
@@ -43,7 +44,7 @@ func noticesOf(decisions []policy.Decision, outside []policy.Outside, dropped []
 		if d.Rule == policy.NoAddress {
 			why += "; " + d.Detail.Note
 		}
-		about(d, Dropped, why)
+		notifyObjects(d, Dropped, why)
 	}
 	return notices
 }

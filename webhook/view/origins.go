@@ -50,7 +50,11 @@ func annotationFacts(c *claim.Claim) (facts []string) {
 		"target": ", which external-dns uses instead of its status. " +
 			"A rule with rewrite replaces it, unless the object has webhook-target=keep",
 		"internal-hostname": ", whose names get the cluster IP",
-		"ttl":               "", "set-identifier": "", "webhook-target": "", "webhook-view": "", "webhook-ttl": "",
+		"ttl":               "",
+		"set-identifier":    "",
+		"webhook-target":    "",
+		"webhook-view":      "",
+		"webhook-ttl":       "",
 	}
 	if strings.HasPrefix(claim.Source(c.Kind), "gateway-") || c.Kind == "crd" {
 		delete(effects, "target")

@@ -49,6 +49,7 @@ func (o *otherClusters) checkRequested(record exclusive.Record, object string) e
 	case result == exclusive.Occupied: // the record stays in the response, which takeover and --migrate-from-txt-owner need
 		o.noteOccupied(holders)
 	case !o.config.Policy.Exclusive():
+		return nil
 	case result == exclusive.Refused:
 		o.noteOccupied(holders)
 		return errOfAnotherCluster(rival)
@@ -155,7 +156,8 @@ func (o *otherClusters) noteOccupied(holders []exclusive.Holder) {
 func (o *otherClusters) noteContested(record exclusive.Record, object string, rival exclusive.Holder) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	host, why := strings.Clone(record.Name), fmt.Sprintf("%s. Remove the name from one of the two clusters", rival)
+	host := strings.Clone(record.Name)
+	why := fmt.Sprintf("%s. Remove the name from one of the two clusters", rival)
 	o.contested[hostKey{record.View, host}] = why
 	o.notices = notice(o.notices, object, record.View, host, Foreign, why)
 }
@@ -171,7 +173,8 @@ func (o *otherClusters) addTo(ctx context.Context, r *result) {
 		return
 	}
 	r.contested, r.occupied = o.contested, o.occupied
-	before, logged := o.result.Load().contested, 0
+	before := o.result.Load().contested
+	logged := 0
 	for at, why := range o.contested {
 		if before[at] != why && logged < maxLogLines {
 			logged++

@@ -95,31 +95,44 @@ func (o *outcome) add(ctx context.Context, part []*entry, err error) {
 		o.unsure = map[*entry]bool{}
 	}
 	for _, e := range backend.Errors(err) {
-		about := part // an error without a known key applies to all entries
+		affected := part // an error without a known key applies to all entries
 		if x := byKey[e.Key]; x != nil {
-			about = []*entry{x}
+			affected = []*entry{x}
 			for _, key := range e.Rest {
 				if x := byKey[key]; x != nil {
-					about = append(about, x)
+					affected = append(affected, x)
 				}
 			}
 		}
+
 		result := resultOf(e.Kind)
-		if ctx.Err() != nil && (errors.Is(e, context.Cause(ctx)) || errors.Is(e, ctx.Err())) {
-			o.late, result = true, resultLate
+		if isCausedByEndOf(ctx, e) {
+			o.late = true
+			result = resultLate
 		}
 		why := failedChange{result, e.Error()}
-		for _, x := range about {
+		for _, x := range affected {
 			o.mark(x, why)
 			if e.Kind == backend.Temporary {
 				o.unsure[x] = true
 			}
 		}
-		o.failures = append(o.failures, &failure{about[0], e.Kind, e})
+		o.failures = append(o.failures, &failure{affected[0], e.Kind, e})
 	}
 }
 
+// isCausedByEndOf reports whether ctx has ended, and err is the result of that.
+func isCausedByEndOf(ctx context.Context, err error) bool {
+	if ctx.Err() == nil {
+		return false
+	}
+	return errors.Is(err, context.Cause(ctx)) || errors.Is(err, ctx.Err())
+}
+
 func (o *outcome) failed(x *entry) bool { return o.entries[x].result != "" }
+
+// mayBeMade reports whether a change was made, or its response was lost.
+func (o *outcome) mayBeMade(x *entry) bool { return !o.failed(x) || o.unsure[x] }
 
 // isRefused reports whether a change has failed for another reason than a missing response, so that it would probably fail again.
 func (o *outcome) isRefused() bool {
@@ -143,12 +156,14 @@ func (o *outcome) err(total int) error {
 	if o.late {
 		b.WriteString("; the next call continues")
 	}
+
 	n := 0
 	for _, f := range o.failures {
 		if errors.Is(f.err, errCompanion) {
 			continue // the failure of the other record has the reason
 		}
-		if n++; n > maxShownFailures {
+		n++
+		if n > maxShownFailures {
 			continue
 		}
 		b.WriteString("; ")
@@ -163,6 +178,7 @@ func (o *outcome) err(total int) error {
 	if n > maxShownFailures {
 		fmt.Fprintf(&b, "; and %d more, see the log", n-maxShownFailures)
 	}
+
 	if server := o.outage(); server != "" {
 		return &backend.Unreachable{Server: server, Err: errors.New(b.String())}
 	}

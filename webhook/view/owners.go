@@ -38,9 +38,12 @@ const (
 // owners returns the owners of the zones that a query selects.
 func (k *knowledge) owners(q *Query) []Owner {
 	all := []Owner{}
-	for i := 0; k.snapshot != nil && i < len(k.snapshot.Contents); i++ {
+	if k.snapshot == nil {
+		return all
+	}
+	for i := range k.snapshot.Contents {
 		content := &k.snapshot.Contents[i]
-		if (q.View == "" || q.View == content.View.Name) && (q.Zone == "" || q.Zone == content.Zone) {
+		if q.selectsZone(content.ViewZone) {
 			all = append(all, k.ownersOf(content, k.snapshot)...)
 		}
 	}
@@ -52,7 +55,8 @@ func (p *Provider) ownersOf(content *zones.Content, snapshot *zones.Snapshot) (a
 	states := map[share.Presence]OwnerState{
 		share.Unknown: OwnerUnknown, share.Running: OwnerRunning, share.Late: OwnerLate, share.Gone: OwnerSilent,
 	}
-	names, installations := snapshot.NamesByOwner(content), content.Shared.Installations()
+	names := snapshot.NamesByOwner(content)
+	installations := content.Shared.Installations()
 	ids := slices.AppendSeq(slices.Collect(maps.Keys(names)), maps.Keys(installations))
 	slices.Sort(ids)
 	for _, id := range slices.Compact(ids) {
@@ -83,7 +87,8 @@ func (p *Provider) silentOwners() (silent []Owner) {
 	isGone := func(i share.Installation) bool { return i.PresenceAt(snapshot.ListedAt) == share.Gone }
 	for i := range snapshot.Contents {
 		content := &snapshot.Contents[i]
-		if slices.ContainsFunc(slices.Collect(maps.Values(content.Shared.Installations())), isGone) { // counting names takes time
+		installations := slices.Collect(maps.Values(content.Shared.Installations()))
+		if slices.ContainsFunc(installations, isGone) { // counting names takes time
 			silent = append(silent, p.ownersOf(content, snapshot)...)
 		}
 	}

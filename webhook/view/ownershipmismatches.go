@@ -93,7 +93,8 @@ func (a *adjusting) findDifferences(out []*endpoint.Endpoint) ([]difference, err
 // differenceOf compares a requested record with the existing records of its name. A record of another cluster differs even if it has the
 // same values, as all names behind one hub have.
 func (a *adjusting) differenceOf(e *endpoint.Endpoint) (d difference, differs bool) {
-	p, snapshot := a.Provider, a.snapshot
+	p := a.Provider
+	snapshot := a.snapshot
 	v, setID, _ := p.views.ViewOf(e.SetIdentifier)
 	key := backend.Key{Name: e.DNSName, Type: e.RecordType, SetID: setID}
 	isOfOther := a.others.owns(v, key)
@@ -104,10 +105,11 @@ func (a *adjusting) differenceOf(e *endpoint.Endpoint) (d difference, differs bo
 	if len(published) == 0 {
 		return d, false
 	}
+
 	d = difference{view: v, setID: setID, object: e.Labels[endpoint.ResourceLabelKey], requestedType: e.RecordType}
 	for _, s := range published {
 		switch {
-		case s.SetIdentifier != e.SetIdentifier:
+		case s.SetIdentifier != e.SetIdentifier: // external-dns plans it separately
 		case s.RecordType == e.RecordType && s.Targets.Same(e.Targets) && !isOfOther:
 			return d, false
 		case replaces(s.RecordType, e.RecordType), replaces(e.RecordType, s.RecordType):
@@ -117,11 +119,13 @@ func (a *adjusting) differenceOf(e *endpoint.Endpoint) (d difference, differs bo
 	if d.existing != nil {
 		return d, true
 	}
+
 	found, foreign := p.neighborhoodOf(v, key, snapshot)
 	if found != obstructed && found != firstAddress {
 		return d, false
 	}
-	d.neighborhood, d.existing = found, &endpoint.Endpoint{}
+	d.neighborhood = found
+	d.existing = &endpoint.Endpoint{}
 	zones.Fill(d.existing, foreign, e.SetIdentifier)
 	return d, true
 }
@@ -132,12 +136,14 @@ func (u *ownershipMismatches) report(
 ) (notices []Notice) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	differing, reasons := make(map[uint64]mismatch, len(differences)), make(map[uint64]string, len(u.reported))
+	differing := make(map[uint64]mismatch, len(differences))
+	reasons := make(map[uint64]string, len(u.reported))
 	var repeated []difference
 	for _, d := range differences {
-		id, state := d.id(u.seed), d.state(u.seed)
+		id := d.id(u.seed)
+		state := d.state(u.seed)
 		first, again := differing[id]
-		differing[id] = mismatch{cmp.Or(first.existing, state), append(first.requested, strings.Clone(d.requestedType))}
+		differing[id] = mismatch{existing: cmp.Or(first.existing, state), requested: append(first.requested, strings.Clone(d.requestedType))}
 		if again {
 			continue
 		}
@@ -148,8 +154,11 @@ func (u *ownershipMismatches) report(
 			reasons[id] = why
 		}
 	}
-	u.differing, u.replaced = differing, replaced{}
-	counts, logged := map[[2]string]int{}, 0
+	u.differing = differing
+
+	u.replaced = replaced{}
+	counts := map[[2]string]int{}
+	logged := 0
 	for _, d := range repeated {
 		reason, why, labels := d.explain(snapshot, r)
 		counts[[2]string{d.view.Name, reason}]++
@@ -158,10 +167,12 @@ func (u *ownershipMismatches) report(
 		}
 		id := d.id(u.seed)
 		notices = notice(notices, d.object, d.view.Name, d.existing.DNSName, LeftAlone, why)
-		if reasons[id] = why; u.reported[id] != "" {
+		reasons[id] = why
+		if u.reported[id] != "" {
 			continue
 		}
-		if logged++; logged <= maxLogLines {
+		logged++
+		if logged <= maxLogLines {
 			log.WarnContext(ctx, "external-dns does not update this record, because it does not own it: "+why,
 				"view", d.view.Name, "record", d.existing.DNSName+" "+d.existing.RecordType, "values", []string(d.existing.Targets))
 		}
@@ -169,11 +180,14 @@ func (u *ownershipMismatches) report(
 	if logged > maxLogLines {
 		log.WarnContext(ctx, "more records that external-dns does not own are outdated than are shown", "names", logged, "shown", maxLogLines)
 	}
-	u.reported, u.notes = reasons, nil
+
+	u.reported = reasons
+	u.notes = nil
 	byName := func(a, b [2]string) int { return slices.Compare(a[:], b[:]) }
 	for _, key := range slices.SortedFunc(maps.Keys(counts), byName) {
+		view, reason := key[0], key[1]
 		u.notes = append(u.notes, fmt.Sprintf("view %s: %d names have records that external-dns does not own (%s). "+
-			"`spokedns explain NAME` says how to correct each one", key[0], counts[key], key[1]))
+			"`spokedns explain NAME` says how to correct each one", view, counts[key], reason))
 	}
 	zones.Replace(m.leftAlone, counts)
 	return notices
@@ -234,8 +248,10 @@ func (u *ownershipMismatches) forgetRequested(entries []*entry) {
 // forgetType removes one difference of a name. Its other records can belong to another program, or be kept by --policy=create-only.
 func (u *ownershipMismatches) forgetType(id uint64, typ string) {
 	m := u.differing[id]
-	switch i := slices.Index(m.requested, typ); {
+	i := slices.Index(m.requested, typ)
+	switch {
 	case i < 0:
+		return
 	case len(m.requested) == 1:
 		delete(u.differing, id)
 	default:

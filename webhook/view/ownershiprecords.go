@@ -28,22 +28,31 @@ func (j *job) useExistingOwnership(snapshot *zones.Snapshot) {
 				existing = r
 			}
 		}
-		owner, told := zones.OwnerOf(existing), x.old != nil && snapshot.Told.Load()
-		same := owner != "" && (owner == zones.OwnerOf(x.old) || owner == zones.OwnerOf(x.new))
 		switch {
 		case existing == nil && x.new != nil:
 			x.old = nil
-		case existing == nil:
-		case same || told && (owner != "" || slices.ContainsFunc(existing.Values, ownership.Sealed)):
+		case existing != nil && x.mayReplaceOwnership(existing, snapshot):
 			x.old = existing
 		}
 	}
 }
 
+// mayReplaceOwnership reports whether an existing TXT record has the owner of the change, or is an ownership record that external-dns
+// has read.
+func (x *entry) mayReplaceOwnership(existing *backend.RRset, snapshot *zones.Snapshot) bool {
+	wasRead := x.old != nil && snapshot.Told.Load()
+	owner := zones.OwnerOf(existing)
+	if owner == "" {
+		return wasRead && slices.ContainsFunc(existing.Values, ownership.Sealed)
+	}
+	return wasRead || owner == zones.OwnerOf(x.old) || owner == zones.OwnerOf(x.new)
+}
+
 // checkOwnershipRecords returns a function that returns an error for new records with an existing ownership record of another owner:
 // external-dns would not replace the ownership record, and could never change the new records again.
 func checkOwnershipRecords(entries []*entry, snapshot *zones.Snapshot) check {
-	written, creates := map[rrsetKey]bool{}, slices.ContainsFunc(entries, func(x *entry) bool { return x.old == nil })
+	written := map[rrsetKey]bool{}
+	creates := slices.ContainsFunc(entries, func(x *entry) bool { return x.old == nil })
 	for _, x := range entries {
 		if creates && x.registry && x.new != nil && x.old != nil {
 			written[rrsetKey{x.view, x.key}] = true
@@ -92,7 +101,8 @@ func withoutImpliedOwnership(entries []*entry, registry ownership.Registry, snap
 	}
 	implied := map[rrsetKey]bool{}
 	for _, x := range entries {
-		if record := cmp.Or(x.new, x.old); record != nil && x.key.Name == x.zone && snapshot.ImpliesOwnership(x.view, record) {
+		record := cmp.Or(x.new, x.old)
+		if record != nil && x.key.Name == x.zone && snapshot.ImpliesOwnership(x.view, record) {
 			text := backend.Key{Name: registry.TextName(x.key.Name, x.key.Type), Type: endpoint.RecordTypeTXT, SetID: x.key.SetID}
 			implied[rrsetKey{x.view, text}] = true
 		}

@@ -34,7 +34,11 @@ func (g *progress) noteAdjust(facts claim.Facts, requested int, outdated []strin
 	g.synchronizationStarted()
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.adjusted, g.adjustedAt, g.requested, g.hasChanges, g.outdatedHosts = facts, now, requested, false, map[string]bool{}
+	g.adjusted = facts
+	g.adjustedAt = now
+	g.requested = requested
+	g.hasChanges = false
+	g.outdatedHosts = map[string]bool{}
 	for _, host := range outdated {
 		g.outdatedHosts[strings.Clone(host)] = true
 	}
@@ -52,7 +56,8 @@ func (g *progress) synchronizationStarted() {
 
 // canComplete is false while changes are being made, or if it is unknown which changes were made.
 func (g *progress) canComplete() bool {
-	return g.applying == 0 && !g.adjustedAt.IsZero() && (g.adjusted != nil || !g.hasChanges)
+	hasUnknownChanges := g.adjusted == nil && g.hasChanges
+	return g.applying == 0 && !g.adjustedAt.IsZero() && !hasUnknownChanges
 }
 
 // noteApply is called at the start of an Apply, and done at its end. failuresKnown reports whether the names of all failed changes are
@@ -61,7 +66,8 @@ func (g *progress) noteApply() (done func(failuresKnown bool)) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.applying++
-	g.hasChanges, g.idle = true, false
+	g.hasChanges = true
+	g.idle = false
 	return func(failuresKnown bool) {
 		g.mu.Lock()
 		defer g.mu.Unlock()
@@ -93,10 +99,18 @@ func (p *Provider) EndSynchronization() { p.progress.synchronizationStarted() }
 // Drained returns why external-dns may still have records to delete after all its sources were removed, or nil if it has deleted all
 // records, and the webhook its heartbeats.
 func (p *Provider) Drained() error {
-	if err := p.recordsDrained(); err != nil || !p.hasHeartbeats() {
+	if err := p.recordsDrained(); err != nil {
 		return err
 	}
-	return errors.New(strings.Join(append([]string{"the heartbeat of this owner ID still exists"}, p.heartbeats.notes()...), ": "))
+	if p.hasHeartbeats() {
+		return errorWithNotes("the heartbeat of this owner ID still exists", p.heartbeats.notes())
+	}
+	return nil
+}
+
+func errorWithNotes(message string, notes []string) error {
+	parts := append([]string{message}, notes...)
+	return errors.New(strings.Join(parts, ": "))
 }
 
 func (p *Provider) recordsDrained() error {
@@ -104,7 +118,7 @@ func (p *Provider) recordsDrained() error {
 	idle := p.progress.idle
 	p.progress.mu.Unlock()
 	if !idle {
-		return errors.New(strings.Join(append([]string{"external-dns has not deleted all its records yet"}, p.decisionLog.notes()...), ": "))
+		return errorWithNotes("external-dns has not deleted all its records yet", p.decisionLog.notes())
 	}
 	for _, b := range p.Health().Backends {
 		if b.Broken != "" || b.Waits > 0 {
@@ -128,7 +142,8 @@ func objectsDiffer(host string, since, now claim.Facts) bool {
 			if !c.Names(host) {
 				continue
 			}
-			if requested = true; !c.Awaits(host) {
+			requested = true
+			if !c.Awaits(host) {
 				addressed = append(addressed, c)
 			}
 		}

@@ -23,7 +23,8 @@ func (p *Provider) Quiet(version uint64) bool {
 // zone or the configuration does. It is false if a name is held, shared or waits for its deletion, or if its addresses come from a site, a
 // health check, pods, nodes or a DNS query of external-dns.
 func (p *Provider) Settled() bool {
-	settled, last := p.settled.Load(), p.zones.Last()
+	settled := p.settled.Load()
+	last := p.zones.Last()
 	return settled != nil && last != nil && last.Told.Load() && (*settled)()
 }
 
@@ -35,7 +36,8 @@ func dependsOnMoreThanObjects(d policy.Decision) bool {
 // allDecided reports whether the last Adjust has decided about every host name in the zones for which external-dns should report records.
 // Otherwise external-dns may be behind, and nothing shows when it has caught up.
 func (p *Provider) allDecided(facts claim.Facts) bool {
-	decisions, zoning := p.decisionLog.currentReasons().decisions, p.zones.Zoning()
+	decisions := p.decisionLog.currentReasons().decisions
+	zoning := p.zones.Zoning()
 	for c := range claim.All(facts) {
 		for _, host := range c.Hosts {
 			undecided := func(v *zones.View) bool {
@@ -69,13 +71,17 @@ func (p *Provider) noteInSync(in iter.Seq[*insync.Endpoint], facts claim.Facts, 
 // CheckZones lists the zones, and reports whether one has changed, was added or removed, or cannot be read. took is the time that this
 // needed. Changed records are not reported while the webhook writes: a synchronization would slow down a failover, and repeat its changes.
 func (p *Provider) CheckZones(ctx context.Context) (changed bool, took time.Duration) {
-	start, last := time.Now(), p.zones.Last()
+	start := time.Now()
+	last := p.zones.Last()
 	snapshot, err := p.zones.List(ctx, true)
 	p.config.Metrics.ended("list", err)
 	hasOtherZones := err == nil && last != nil && !slices.Equal(snapshot.Zoning.Places, last.Zoning.Places)
 	if hasOtherZones {
 		p.inSyncVersion.Store(nil) // the last synchronization has decided nothing about the names of a zone that is back
 	}
-	changed = err != nil || last == nil || hasOtherZones || (snapshot.Records != last.Records && !p.zones.IsWriting())
+	if err != nil || last == nil || hasOtherZones {
+		return true, time.Since(start)
+	}
+	changed = snapshot.Records != last.Records && !p.zones.IsWriting()
 	return changed, time.Since(start)
 }

@@ -13,7 +13,6 @@ import (
 	"golang.org/x/time/rate"
 	"sigs.k8s.io/external-dns/endpoint"
 
-	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/base/privateip"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/deletion"
@@ -60,7 +59,8 @@ func (a *addresses) forget() {
 func (a *addresses) noteSynchronization(facts claim.Facts) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.synchronized = facts; a.facts == nil {
+	a.synchronized = facts
+	if a.facts == nil {
 		a.facts = facts
 	}
 }
@@ -77,23 +77,26 @@ func (a *addresses) sameClass(now *claim.Claim, host string) bool {
 	return then != nil && then.IngressClass == now.IngressClass && slices.Equal(then.ClassesOf(host), now.ClassesOf(host))
 }
 
+// claimPair is the former and the current state of an object.
+type claimPair struct{ old, now *claim.Claim }
+
 // changedClaims returns all objects as of the last call, and the former and the current state of each object that has changed since.
-func (a *addresses) changedClaims(changes claim.Changes, facts claim.Facts) (before claim.Facts, pairs [][2]*claim.Claim) {
+func (a *addresses) changedClaims(changes claim.Changes, facts claim.Facts) (before claim.Facts, pairs []claimPair) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	before = a.facts
-	n := changes.Version - a.version
+	newChanges := changes.Version - a.version
 	a.facts, a.version = facts, changes.Version
 	add := func(now *claim.Claim) {
 		if old := before.ByRef(now.Ref); old != nil && old != now {
-			pairs = append(pairs, [2]*claim.Claim{old, now})
+			pairs = append(pairs, claimPair{old, now})
 		}
 	}
 	switch {
-	case before == nil:
-	case n <= uint64(len(changes.Recent)):
+	case before == nil: // there is nothing to compare with
+	case newChanges <= uint64(len(changes.Recent)):
 		refs := map[claim.Ref]bool{}
-		for _, c := range changes.Recent[len(changes.Recent)-int(n):] {
+		for _, c := range changes.Recent[len(changes.Recent)-int(newChanges):] {
 			if now := facts.ByRef(c.Ref); now != nil && !refs[c.Ref] {
 				refs[c.Ref] = true
 				add(now)
@@ -115,12 +118,14 @@ func (p *Provider) Readdress(ctx context.Context) (int, error) {
 	if !p.canReaddress() {
 		return 0, nil
 	}
-	changes, facts := p.config.Changes(), p.config.Claims.Snapshot()
+	changes := p.config.Changes()
+	facts := p.config.Claims.Snapshot()
 	before, pairs := p.addresses.changedClaims(changes, facts)
 	formerEndpoints, newEndpoints := p.addresses.changedEndpoints(pairs, facts)
 	if len(formerEndpoints) == 0 || p.config.Registry.IgnoresZones() {
 		return 0, nil
 	}
+
 	snapshot, err := p.listed(ctx)
 	if snapshot == nil {
 		return 0, err
@@ -139,20 +144,25 @@ func (p *Provider) canReaddress() bool {
 
 // changedEndpoints returns the endpoints that external-dns creates for names with changed addresses, with the former and with the new
 // addresses. Names that several objects request are left to external-dns.
-func (a *addresses) changedEndpoints(pairs [][2]*claim.Claim, facts claim.Facts) (formerEndpoints, newEndpoints []*endpoint.Endpoint) {
+func (a *addresses) changedEndpoints(pairs []claimPair, facts claim.Facts) (formerEndpoints, newEndpoints []*endpoint.Endpoint) {
 	a.forget()
 	for _, pair := range pairs {
-		old, now := pair[0], pair[1]
+		old, now := pair.old, pair.now
 		if hasNewTargetAnnotation(old, now) {
 			continue
 		}
 		for _, host := range now.Hosts {
 			from, to := old.TargetsOf(host), now.TargetsOf(host)
-			if !old.Names(host) || slices.Equal(from, to) || !sameAddressKind(from, to) || !a.sameClass(now, host) ||
-				!sameRecord(old, now, host) {
+			hasNewAddress := old.Names(host) && !slices.Equal(from, to)
+			if !hasNewAddress {
 				continue
 			}
-			if slices.ContainsFunc(facts.ByHost(host), func(c *claim.Claim) bool { return c != now && c.Names(host) }) || !a.allow(host) {
+			isOtherwiseSame := sameAddressKind(from, to) && a.sameClass(now, host) && sameRecord(old, now, host)
+			if !isOtherwiseSame {
+				continue
+			}
+			isOtherRequester := func(c *claim.Claim) bool { return c != now && c.Names(host) }
+			if slices.ContainsFunc(facts.ByHost(host), isOtherRequester) || !a.allow(host) {
 				continue
 			}
 			formerEndpoints = append(formerEndpoints, endpointsFor(now.Ref, host, from)...)
@@ -199,14 +209,14 @@ func sameAddressKind(from, to []string) bool {
 
 func endpointsFor(ref claim.Ref, host string, targets []string) (eps []*endpoint.Endpoint) {
 	for _, typ := range []string{endpoint.RecordTypeA, endpoint.RecordTypeAAAA} {
-		var of []string
+		var ofType []string
 		for _, t := range targets {
 			if netip.MustParseAddr(t).Is4() == (typ == endpoint.RecordTypeA) {
-				of = append(of, t)
+				ofType = append(ofType, t)
 			}
 		}
-		if len(of) > 0 {
-			eps = append(eps, endpoint.NewEndpoint(host, typ, of...).WithLabel(endpoint.ResourceLabelKey, ref.String()))
+		if len(ofType) > 0 {
+			eps = append(eps, endpoint.NewEndpoint(host, typ, ofType...).WithLabel(endpoint.ResourceLabelKey, ref.String()))
 		}
 	}
 	return eps
@@ -224,6 +234,7 @@ func (p *Provider) addressChanges(
 	if err != nil {
 		return nil, err
 	}
+
 	formerTargets := map[endpoint.EndpointKey]endpoint.Targets{}
 	for _, e := range former.Endpoints {
 		formerTargets[e.Key()] = e.Targets
@@ -244,7 +255,7 @@ func (p *Provider) addressChange(e *endpoint.Endpoint, formerTargets endpoint.Ta
 	if !ok || slices.Equal(formerTargets, e.Targets) { // !ok: the name is in no zone of any view
 		return nil
 	}
-	if _, adjusts := v.Backend.(backend.Adjuster); adjusts {
+	if hasAdjuster(v) {
 		return nil
 	}
 	zone, inside := snapshot.Zoning.ZoneOf(v, e.DNSName)
@@ -252,6 +263,7 @@ func (p *Provider) addressChange(e *endpoint.Endpoint, formerTargets endpoint.Ta
 	if !inside || !requested {
 		return nil
 	}
+
 	for _, existing := range snapshot.Published(v.Name, e.DNSName) {
 		if existing.RecordType != e.RecordType || existing.SetIdentifier != e.SetIdentifier || !slices.Equal(existing.Targets, formerTargets) {
 			continue

@@ -31,7 +31,8 @@ func (r refresh) add(zoning *zones.Zoning, v *zones.View, key backend.Key) {
 	if _, invalid := backend.Name(key.Name); invalid != nil || !inUse || !usesCache(v) {
 		return
 	}
-	switch keys, hasZone := r[v.In(zone)]; {
+	keys, hasZone := r[v.In(zone)]
+	switch {
 	case !hasZone:
 		r[v.In(zone)] = map[backend.Key]bool{key: true}
 	case keys != nil:
@@ -54,7 +55,8 @@ func (r refresh) run(ctx context.Context) map[zones.ViewZone]error {
 	viewOf := func(at zones.ViewZone) *zones.View { return at.View }
 	zones.InParallel(slices.Collect(maps.Keys(r)), viewOf, func(at zones.ViewZone) {
 		cache, _ := at.View.Backend.(backend.Refresher)
-		err := parallel.Caught(func() error { return cache.Refresh(ctx, at.Zone, slices.Collect(maps.Keys(r[at]))) })()
+		keys := slices.Collect(maps.Keys(r[at]))
+		err := parallel.Caught(func() error { return cache.Refresh(ctx, at.Zone, keys) })()
 		if err != nil {
 			mu.Lock()
 			defer mu.Unlock()
@@ -76,15 +78,8 @@ func (p *Provider) refreshedFor(
 	if !hasRivals && !slices.ContainsFunc(p.views.All, usesCache) {
 		return snapshot, nil
 	}
-	needed := refresh{}
-	for _, x := range entries {
-		if x.refused == nil && (p.sharePolicies(x.view)[x.unit].Share || snapshot.SharedAt(x.view, x.unit) != nil) {
-			needed.addZone(x.view.In(x.zone))
-		}
-		if x.createsRecord() && p.config.Policy.Exclusive() {
-			p.addOwnershipRecords(needed, snapshot.Zoning, x.unit)
-		}
-	}
+
+	needed := p.refreshNeededBy(entries, snapshot)
 	// Even without a cache, the snapshot is as old as the synchronization. A precondition does not cover the other views.
 	mayBeOvertaken := hasRivals && slices.ContainsFunc(entries, (*entry).createsRecord)
 	if len(needed) == 0 && !mayBeOvertaken {
@@ -95,8 +90,10 @@ func (p *Provider) refreshedFor(
 	ctx, cancel := withHalfTime(ctx)
 	defer cancel()
 	listed, err := p.zones.List(ctx, false)
-	for _, at := range slices.AppendSeq(slices.Clone(snapshot.Zoning.Places), maps.Keys(needed)) {
-		if content := listed.At(at, 0); listed == snapshot || content == nil || content.Failed {
+	allZones := slices.AppendSeq(slices.Clone(snapshot.Zoning.Places), maps.Keys(needed))
+	for _, at := range allZones {
+		content := listed.At(at, 0)
+		if listed == snapshot || content == nil || content.Failed {
 			outdated[at] = errors.Join(outdated[at], err)
 		}
 	}
@@ -104,6 +101,23 @@ func (p *Provider) refreshedFor(
 		return snapshot, outdated
 	}
 	return listed, outdated
+}
+
+// refreshNeededBy returns what must be read again to know who has the new and the shared names among some changes.
+func (p *Provider) refreshNeededBy(entries []*entry, snapshot *zones.Snapshot) refresh {
+	isShared := func(x *entry) bool {
+		return p.sharePolicies(x.view)[x.unit].Share || snapshot.SharedAt(x.view, x.unit) != nil
+	}
+	needed := refresh{}
+	for _, x := range entries {
+		if x.refused == nil && isShared(x) {
+			needed.addZone(x.view.In(x.zone))
+		}
+		if x.createsRecord() && p.config.Policy.Exclusive() {
+			p.addOwnershipRecords(needed, snapshot.Zoning, x.unit)
+		}
+	}
+	return needed
 }
 
 // addOwnershipRecords adds the records that show whether another cluster has the addresses of a name or of its host, in all views.
@@ -143,9 +157,12 @@ const occupiedReadInterval = time.Minute
 // refreshOccupied reads the records that keep requested names from being published: at once, and then regularly. A name that moves to this
 // cluster would otherwise be missing until the next complete listing.
 func (p *Provider) refreshOccupied(ctx context.Context) error {
-	needed, readAt, now := refresh{}, map[rrsetKey]time.Time{}, time.Now()
+	needed := refresh{}
+	readAt := map[rrsetKey]time.Time{}
+	now := time.Now()
 	for record := range p.result.Load().occupied {
-		if readAt[record] = p.occupiedReadAt[record]; now.Sub(readAt[record]) >= occupiedReadInterval {
+		readAt[record] = p.occupiedReadAt[record]
+		if now.Sub(readAt[record]) >= occupiedReadInterval {
 			readAt[record] = now
 			needed.add(p.zones.Zoning(), record.view, record.Key)
 		}
@@ -154,5 +171,6 @@ func (p *Provider) refreshOccupied(ctx context.Context) error {
 	if len(needed) == 0 {
 		return nil
 	}
-	return errors.Join(slices.Collect(maps.Values(needed.run(ctx)))...)
+	failed := needed.run(ctx)
+	return errors.Join(slices.Collect(maps.Values(failed))...)
 }

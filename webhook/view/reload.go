@@ -48,10 +48,12 @@ func (p *Provider) succeed(old *Provider) {
 	}
 	old.passResultTo(p)
 	p.zones.Succeed(old.zones, moved)
+
 	// With a single view, set identifiers do not contain the view's name.
 	single := len(p.views.Names) == 1 || len(old.views.Names) == 1
-	p.viewsChanged.Store(old.viewsChanged.Load() || slices.ContainsFunc(old.views.Names, moved) ||
-		single && !slices.Equal(p.views.Names, old.views.Names))
+	setIDsChanged := single && !slices.Equal(p.views.Names, old.views.Names)
+	p.viewsChanged.Store(old.viewsChanged.Load() || slices.ContainsFunc(old.views.Names, moved) || setIDsChanged)
+
 	for _, view := range old.views.Names {
 		if moved(view) || p.views.ByName[view] == nil {
 			p.deletions.Forget(view)

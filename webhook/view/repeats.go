@@ -45,7 +45,8 @@ func (r *repeats) note(ctx context.Context, log *slog.Logger, m *Metrics, entrie
 		r.last = make(map[uint32]repeat, len(entries))
 		r.reverted = map[deletion.Key]string{}
 	}
-	named := 0
+
+	repeated := 0
 	for _, x := range entries {
 		if out.failed(x) {
 			continue
@@ -59,7 +60,8 @@ func (r *repeats) note(ctx context.Context, log *slog.Logger, m *Metrics, entrie
 			r.reverted[deletion.KeyOf(x.view, x.key)] = zones.NamespaceOf(x.new)
 		}
 		m.repeated.WithLabelValues(x.view.Name, x.zone).Inc()
-		if named++; named <= maxLogLines {
+		repeated++
+		if repeated <= maxLogLines {
 			log.WarnContext(ctx, "external-dns requests the same change again and again: "+
 				"another program reverts it, or two sources request different values", append(x.logAttributes(), "times", times)...)
 		}

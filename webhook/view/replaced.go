@@ -31,20 +31,26 @@ func (d *difference) ownershipRecord(
 	snapshot *zones.Snapshot, r ownership.Registry,
 ) (text *backend.RRset, matches bool, labels endpoint.Labels) {
 	k := backend.Key{Name: d.existing.DNSName, Type: d.existing.RecordType, SetID: d.setID}
-	if text = snapshot.OwnershipRecord(d.view, k); text != nil {
+	text = snapshot.OwnershipRecord(d.view, k)
+	if text != nil {
 		return text, true, nil
 	}
-	for _, k.Type = range types(k.Type != endpoint.RecordTypeCNAME) {
-		if text = snapshot.OwnershipRecord(d.view, k); text == nil {
+
+	replacedTypes := types(k.Type != endpoint.RecordTypeCNAME)
+	for _, typ := range replacedTypes {
+		k.Type = typ
+		text = snapshot.OwnershipRecord(d.view, k)
+		if text == nil {
 			continue
 		}
-		itself := func(name string) []string {
+		valuesAt := func(name string) []string {
 			if text.Name == name {
 				return text.Values
 			}
 			return nil
 		}
-		if labels = zones.LabelsOf(text); !r.Owns(k.Name, k.Type, itself) || labels[endpoint.ResourceLabelKey] != d.object {
+		labels = zones.LabelsOf(text)
+		if !r.Owns(k.Name, k.Type, valuesAt) || labels[endpoint.ResourceLabelKey] != d.object {
 			labels = nil
 		}
 		return text, false, labels

@@ -45,7 +45,8 @@ type rareFields struct {
 
 // add copies endpoints into the request, with their names in ASCII.
 func (r *request) add(endpoints []*endpoint.Endpoint) {
-	block, targets := make([]reported, 0, len(endpoints)), make([]string, 0, len(endpoints))
+	block := make([]reported, 0, len(endpoints))
+	targets := make([]string, 0, len(endpoints))
 	for _, e := range endpoints {
 		if e == nil {
 			continue
@@ -53,8 +54,12 @@ func (r *request) add(endpoints []*endpoint.Endpoint) {
 		host, _ := idn.ASCII(e.DNSName) // fit reports the error
 		targets = append(targets, e.Targets...)
 		x := reported{typ: e.RecordType, ttl: e.RecordTTL, bucket: r.bucketOf(host)}
-		x.Host, x.Object, x.Targets = host, e.Labels[endpoint.ResourceLabelKey], slices.Clip(targets[len(targets)-len(e.Targets):])
-		hasOtherLabels := len(e.Labels) > 1 || len(e.Labels) == 1 && x.Object == ""
+		x.Host = host
+		x.Object = e.Labels[endpoint.ResourceLabelKey]
+		x.Targets = slices.Clip(targets[len(targets)-len(e.Targets):])
+
+		hasOnlyObjectLabel := len(e.Labels) == 1 && x.Object != ""
+		hasOtherLabels := len(e.Labels) > 0 && !hasOnlyObjectLabel
 		if hasOtherLabels || e.SetIdentifier != "" || len(e.ProviderSpecific) > 0 {
 			x.rare = &rareFields{setID: e.SetIdentifier, properties: slices.Clone(e.ProviderSpecific)}
 		}
@@ -63,7 +68,8 @@ func (r *request) add(endpoints []*endpoint.Endpoint) {
 		}
 		block = append(block, x)
 	}
-	r.blocks, r.len = append(r.blocks, block), r.len+len(block)
+	r.blocks = append(r.blocks, block)
+	r.len += len(block)
 }
 
 // lastBucket contains the host names that could also be names of ownership records. To check them, nameConflict needs the records that are
@@ -80,7 +86,8 @@ func (r *request) bucketOf(host string) uint32 {
 			return lastBucket
 		}
 	}
-	return max(crc32.ChecksumIEEE(unsafe.Slice(unsafe.StringData(host), len(host))), lastBucket+1)
+	hostBytes := unsafe.Slice(unsafe.StringData(host), len(host))
+	return max(crc32.ChecksumIEEE(hostBytes), lastBucket+1)
 }
 
 // all yields the endpoints in the order of the request.
@@ -98,7 +105,8 @@ func (r *request) all() iter.Seq[*insync.Endpoint] {
 
 // byHost returns the endpoints of some canonical host names.
 func (r *request) byHost(hosts []string) map[string][]*reported {
-	buckets, found := make(map[uint32]bool, len(hosts)), map[string][]*reported{}
+	buckets := make(map[uint32]bool, len(hosts))
+	found := map[string][]*reported{}
 	for _, host := range hosts {
 		buckets[r.bucketOf(host)] = true
 	}
@@ -117,7 +125,8 @@ func (r *request) byHost(hosts []string) map[string][]*reported {
 
 func endpointsOf(all []*reported) (endpoints []*endpoint.Endpoint) {
 	for _, x := range all {
-		endpoints = append(endpoints, (&reusedEndpoint{objectLabel: endpoint.Labels{}}).set(x))
+		e := &reusedEndpoint{objectLabel: endpoint.Labels{}}
+		endpoints = append(endpoints, e.set(x))
 	}
 	return endpoints
 }
@@ -144,6 +153,7 @@ func (r *request) parts(size int, withoutAddress []string) iter.Seq[requestPart]
 		n := partOf(r.bucketOf(host))
 		hosts[n] = append(hosts[n], host)
 	}
+
 	return func(yield func(requestPart) bool) {
 		var reused []*reusedEndpoint
 		var endpoints []*endpoint.Endpoint
@@ -160,7 +170,7 @@ func (r *request) parts(size int, withoutAddress []string) iter.Seq[requestPart]
 					endpoints = append(endpoints, reused[len(endpoints)].set(&block[i]))
 				}
 			}
-			if !yield(requestPart{endpoints, hosts[n], n == count-1}) {
+			if !yield(requestPart{endpoints: endpoints, withoutAddress: hosts[n], last: n == count-1}) {
 				return
 			}
 		}
@@ -181,7 +191,8 @@ func (e *reusedEndpoint) set(x *reported) *endpoint.Endpoint {
 		SetIdentifier: rare.setID, ProviderSpecific: rare.properties, Labels: rare.labels,
 	}
 	if e.Labels == nil && x.Object != "" {
-		e.objectLabel[endpoint.ResourceLabelKey], e.Labels = x.Object, e.objectLabel
+		e.objectLabel[endpoint.ResourceLabelKey] = x.Object
+		e.Labels = e.objectLabel
 	}
 	return &e.Endpoint
 }

@@ -17,9 +17,15 @@ func (p *Provider) setResult(r *result) {
 	p.resultMu.Lock()
 	defer p.resultMu.Unlock()
 	p.result.Store(r)
-	for next := p.successor.Load(); next != nil && next.result.Load().inherited; p, next = next, next.successor.Load() {
-		r = r.afterReload(&p.config, &next.config)
+	current := p
+	for {
+		next := current.successor.Load()
+		if next == nil || !next.result.Load().inherited {
+			return
+		}
+		r = r.afterReload(&current.config, &next.config)
 		next.result.Store(r)
+		current = next
 	}
 }
 
@@ -44,7 +50,8 @@ func (r *result) afterReload(before, after *Config) *result {
 				next.siteTargets[at] = target
 			}
 		}
-		if after.Policy.Shares() && (before.Ready == nil || after.Ready != nil) {
+		losesReadiness := before.Ready != nil && after.Ready == nil
+		if after.Policy.Shares() && !losesReadiness {
 			next.shares[v.Name] = r.shares[v.Name]
 		}
 	}

@@ -24,7 +24,8 @@ func (p *Provider) review(ctx context.Context, candidates []*deletion.Candidate,
 	for i, d := range candidates {
 		hosts[i] = d.Name
 	}
-	reported, rules := in.byHost(hosts), p.config.Policy.InParts(facts)
+	reported := in.byHost(hosts)
+	rules := p.config.Policy.InParts(facts)
 	for _, d := range candidates {
 		d.Record.OwnerIDInUse = p.whyOwnerIDIsInUse(ctx, s.At(d.Zone(), 0))
 		d.SetFinding(rules.Review(&d.Record, endpointsOf(reported[d.Name])))
@@ -36,7 +37,9 @@ func (a *adjusting) describe(candidates []*deletion.Candidate) {
 	if len(candidates) == 0 {
 		return
 	}
-	sources, read, byName := retention.Sources{}, retention.Progress{}, map[hostKey][]*deletion.Candidate{}
+	sources := retention.Sources{}
+	read := retention.Progress{}
+	byName := map[hostKey][]*deletion.Candidate{}
 	for e := range a.in.all() {
 		sources.Add(e.Object)
 		read.Add(a.known.Claims, e.Object, e.Targets)
@@ -46,10 +49,12 @@ func (a *adjusting) describe(candidates []*deletion.Candidate) {
 		d.Record.Filter = sources.FilterOf(d.Label(), a.config.rails().EmptiesZones())
 		byName[hostKey{d.View, d.Name}] = append(byName[hostKey{d.View, d.Name}], d)
 	}
+
 	for _, r := range a.refused {
 		for _, d := range byName[hostKey{r.view.Name, r.key.Name}] {
 			if r.wouldReplace(d) {
-				d.Record.Replacement, d.Record.Refusal = retention.ReplacementNotStorable, r.key.Type+": "+r.err.Error()
+				d.Record.Replacement = retention.ReplacementNotStorable
+				d.Record.Refusal = r.key.Type + ": " + r.err.Error()
 			}
 		}
 	}
@@ -81,7 +86,9 @@ func (a *adjusting) withoutExcluded(refused []refusal) {
 	if len(hosts) == 0 {
 		return
 	}
-	reported, rules := a.in.byHost(hosts), a.config.Policy.InParts(a.known)
+
+	reported := a.in.byHost(hosts)
+	rules := a.config.Policy.InParts(a.known)
 	for i := range refused {
 		r := &refused[i]
 		r.kept = slices.DeleteFunc(r.kept, func(e *endpoint.Endpoint) bool {

@@ -20,30 +20,37 @@ import (
 func (p *Provider) inServiceForm(
 	ctx context.Context, in []*endpoint.Endpoint, snapshot *zones.Snapshot,
 ) ([]*endpoint.Endpoint, []refusal, error) {
-	if !slices.ContainsFunc(p.views.All, func(v *zones.View) bool { _, special := v.Backend.(backend.Adjuster); return special }) {
+	if !slices.ContainsFunc(p.views.All, hasAdjuster) {
 		return in, nil, nil
 	}
-	pending, rest := p.adjustments(in, snapshot)
-	out, refused := rest, []refusal(nil)
+
+	pending, out := p.adjustments(in, snapshot)
+	var refused []refusal
 	var mu sync.Mutex
 	var calls errgroup.Group
-	for _, q := range pending {
+	for _, a := range pending {
 		calls.Go(parallel.Caught(func() error {
-			sets, err := q.adjuster.Adjust(ctx, q.zone, q.sets)
-			no, err := q.refusals(p, err, snapshot)
+			sets, err := a.adjuster.Adjust(ctx, a.zone, a.sets)
+			rejected, err := a.refusals(p, err, snapshot)
 			if err != nil {
 				return err
 			}
-			answer := q.endpoints(p, sets)
+			answer := a.endpoints(p, sets)
 			mu.Lock()
 			defer mu.Unlock()
-			out, refused = append(out, answer...), append(refused, no...)
+			out = append(out, answer...)
+			refused = append(refused, rejected...)
 			return nil
 		}))
 	}
 	err := calls.Wait()
 	slices.SortStableFunc(out, byKey) // the order of the responses is random
 	return out, refused, err
+}
+
+func hasAdjuster(v *zones.View) bool {
+	_, adjusts := v.Backend.(backend.Adjuster)
+	return adjusts
 }
 
 // adjustment is a call of backend.Adjuster for one zone.
@@ -63,14 +70,15 @@ func (p *Provider) adjustments(in []*endpoint.Endpoint, snapshot *zones.Snapshot
 	byPlace := map[zones.ViewZone]*adjustment{}
 	for _, e := range in {
 		v, setID, ok := p.views.ViewOf(e.SetIdentifier)
-		adjuster, special := backend.Adjuster(nil), false
+		var adjuster backend.Adjuster
 		if ok {
-			adjuster, special = v.Backend.(backend.Adjuster)
+			adjuster, _ = v.Backend.(backend.Adjuster)
 		}
-		if !special {
+		if adjuster == nil {
 			rest = append(rest, e)
 			continue
 		}
+
 		if !v.Backend.Limits().SetIDs {
 			setID = ""
 		}
@@ -83,16 +91,17 @@ func (p *Provider) adjustments(in []*endpoint.Endpoint, snapshot *zones.Snapshot
 		if r.TTL == 0 {
 			r.TTL = v.TTL // the service may raise the TTL
 		}
-		q := byPlace[v.In(zone)]
-		if q == nil {
-			q = &adjustment{view: v, adjuster: adjuster, zone: zone, from: map[answerKey]*endpoint.Endpoint{}}
-			byPlace[v.In(zone)] = q
-			pending = append(pending, q)
+
+		a := byPlace[v.In(zone)]
+		if a == nil {
+			a = &adjustment{view: v, adjuster: adjuster, zone: zone, from: map[answerKey]*endpoint.Endpoint{}}
+			byPlace[v.In(zone)] = a
+			pending = append(pending, a)
 		}
-		q.sets = append(q.sets, r)
+		a.sets = append(a.sets, r)
 		for _, typ := range []string{r.Type, ""} {
-			if k := (answerKey{r.Name, r.SetID, typ}); q.from[k] == nil {
-				q.from[k] = e
+			if k := (answerKey{r.Name, r.SetID, typ}); a.from[k] == nil {
+				a.from[k] = e
 			}
 		}
 	}
@@ -100,23 +109,23 @@ func (p *Provider) adjustments(in []*endpoint.Endpoint, snapshot *zones.Snapshot
 }
 
 // source returns the endpoint of a returned RRset, or nil if there is none.
-func (q *adjustment) source(k backend.Key) *endpoint.Endpoint {
-	if e := q.from[answerKey{k.Name, k.SetID, k.Type}]; e != nil {
+func (a *adjustment) source(k backend.Key) *endpoint.Endpoint {
+	if e := a.from[answerKey{k.Name, k.SetID, k.Type}]; e != nil {
 		return e
 	}
-	return q.from[answerKey{k.Name, k.SetID, ""}]
+	return a.from[answerKey{k.Name, k.SetID, ""}]
 }
 
 // endpoints converts the returned RRsets to endpoints, with the labels of the original ones.
-func (q *adjustment) endpoints(p *Provider, sets []backend.RRset) []*endpoint.Endpoint {
+func (a *adjustment) endpoints(p *Provider, sets []backend.RRset) []*endpoint.Endpoint {
 	block := make([]endpoint.Endpoint, len(sets))
 	out := make([]*endpoint.Endpoint, 0, len(sets))
 	for i := range sets {
-		e := q.source(sets[i].Key)
+		e := a.source(sets[i].Key)
 		if e == nil {
 			continue
 		}
-		zones.Fill(&block[i], &sets[i], p.views.SetID(q.view, sets[i].SetID))
+		zones.Fill(&block[i], &sets[i], p.views.SetID(a.view, sets[i].SetID))
 		block[i].Labels = e.Labels
 		out = append(out, &block[i])
 	}
@@ -124,24 +133,24 @@ func (q *adjustment) endpoints(p *Provider, sets []backend.RRset) []*endpoint.En
 }
 
 // refusals converts the error of a call to refusals. It returns an error if err does not name the rejected records.
-func (q *adjustment) refusals(p *Provider, err error, snapshot *zones.Snapshot) ([]refusal, error) {
+func (a *adjustment) refusals(p *Provider, err error, snapshot *zones.Snapshot) ([]refusal, error) {
 	if err == nil {
 		return nil, nil
 	}
 	var out []refusal
 	records := map[deletion.Key]bool{}
-	for i := range q.sets {
-		records[deletion.Key{View: q.view.Name, Name: q.sets[i].Name, Type: q.sets[i].Type}] = true
+	for i := range a.sets {
+		records[deletion.Key{View: a.view.Name, Name: a.sets[i].Name, Type: a.sets[i].Type}] = true
 	}
 	for _, e := range backend.Errors(err) {
 		if e.Kind != backend.Rejected || e.Key == (backend.Key{}) {
 			return nil, err
 		}
-		requested := q.source(e.Key)
+		requested := a.source(e.Key)
 		if requested == nil {
 			return nil, errors.Join(errors.New("a rejected change that was not requested"), err)
 		}
-		out = append(out, p.refuse(q.view, requested, e.Key, "unsupported", e.Err, snapshot, func() map[deletion.Key]bool { return records }))
+		out = append(out, p.refuse(a.view, requested, e.Key, "unsupported", e.Err, snapshot, func() map[deletion.Key]bool { return records }))
 	}
 	return out, nil
 }

@@ -42,18 +42,25 @@ func (p *Provider) addSharePolicies(policies policiesByView, decisions []policy.
 	for i := range decisions {
 		d := &decisions[i]
 		v := p.views.ByName[d.View]
-		if last, decided := p.result.Load().shares[d.View][d.Host]; d.Action == policy.Hold && decided && last.Ready != nil {
+		last, decided := p.result.Load().shares[d.View][d.Host]
+		if d.Action == policy.Hold && decided && last.Ready != nil {
 			policies[v.Name][strings.Clone(d.Host)] = last
 			continue
 		}
 		isPublished := d.Action == policy.Keep || d.Action == policy.Rewrite
-		if !isPublished || backend.Reserved(d.Host) || d.Share == nil && snapshot.SharedAt(v, d.Host) == nil {
+		if !isPublished || backend.Reserved(d.Host) {
 			continue
 		}
+		isShared := d.Share != nil || snapshot.SharedAt(v, d.Host) != nil
+		if !isShared {
+			continue
+		}
+
 		sharePolicy := share.Policy{Share: d.Share != nil && v.Backend.Limits().Unshared == ""} // an annotation can set Share in any view
 		host := strings.Clone(d.Host)                                                           // d.Host shares the memory of a request
 		if sharePolicy.Share {
-			sharePolicy.Priority, sharePolicy.Ready = d.Share.Priority, p.readinessOf(d.Behind, host)
+			sharePolicy.Priority = d.Share.Priority
+			sharePolicy.Ready = p.readinessOf(d.Behind, host)
 		}
 		policies[v.Name][host] = sharePolicy
 	}
@@ -66,7 +73,8 @@ func (p *Provider) readinessOf(refs []claim.Ref, host string) func(time.Duration
 	}
 	claims, ready := p.config.Claims, p.config.Ready // the function can outlive p
 	return func(ttl time.Duration) health.State {
-		facts, states := claims.Snapshot(), make([]health.State, len(refs))
+		facts := claims.Snapshot()
+		states := make([]health.State, len(refs))
 		for i, ref := range refs {
 			if c := facts.ByRef(ref); c != nil {
 				states[i] = ready(c, host, ttl)
@@ -81,7 +89,7 @@ func (n *Name) share(z *share.Zone) {
 	if z == nil {
 		return
 	}
-	at := func(records []backend.RRset) (here []Record) {
+	ofHost := func(records []backend.RRset) (here []Record) {
 		for _, r := range records {
 			if r.Name == n.Host {
 				here = append(here, RecordOf(r))
@@ -89,12 +97,16 @@ func (n *Name) share(z *share.Zone) {
 		}
 		return here
 	}
+
 	shared := z.Names[n.Host]
-	n.Records = at(shared.Answer)
-	counted := slices.ContainsFunc(shared.Clusters, func(p share.ClusterRecords) bool { return !p.Excluded })
+	n.Records = ofHost(shared.Answer)
+	anyInUse := slices.ContainsFunc(shared.Clusters, func(p share.ClusterRecords) bool { return !p.Excluded })
 	for _, p := range shared.Clusters {
 		answered := shared.InAnswer(p.Cluster)
-		n.Parts = append(n.Parts, Part{p.Cluster, p.Priority, p.Excluded && (counted || !answered), answered, at(p.Records)})
+		isLastResort := answered && !anyInUse
+		n.Parts = append(n.Parts, Part{
+			Cluster: p.Cluster, Priority: p.Priority, Away: p.Excluded && !isLastResort, Answered: answered, Records: ofHost(p.Records),
+		})
 	}
 }
 

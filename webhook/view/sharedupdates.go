@@ -22,9 +22,9 @@ func (p *Provider) UpdateSharedNames(ctx context.Context) error {
 }
 
 func (p *Provider) updateSharedNames(ctx context.Context) error {
-	const more = 5 // maximum number of retries: clusters whose pods fail together write the same names at the same time
-	overtaken, err := p.trySharedUpdate(ctx, false, more)
-	for attemptsLeft := more - 1; overtaken; attemptsLeft-- {
+	const maxRetries = 5 // maximum number of retries: clusters whose pods fail together write the same names at the same time
+	overtaken, err := p.trySharedUpdate(ctx, false, maxRetries)
+	for attemptsLeft := maxRetries - 1; overtaken; attemptsLeft-- {
 		overtaken, err = p.trySharedUpdate(ctx, true, attemptsLeft)
 	}
 	return err
@@ -33,11 +33,13 @@ func (p *Provider) updateSharedNames(ctx context.Context) error {
 // trySharedUpdate is one attempt of UpdateSharedNames, with the last snapshot or, if relist is set, a new one. overtaken reports whether
 // another cluster has changed the same names in the meantime, so that another attempt is useful.
 func (p *Provider) trySharedUpdate(ctx context.Context, relist bool, attemptsLeft int) (overtaken bool, _ error) {
-	after := cmp.Or(p.config.LeaveOutAfter, share.DefaultTimeout)
-	snapshot, interval := p.zones.Last(), min(after, share.DefaultTimeout)/8
+	timeout := cmp.Or(p.config.LeaveOutAfter, share.DefaultTimeout)
+	snapshot := p.zones.Last()
+	interval := min(timeout, share.DefaultTimeout) / 8
 	if p.config.DryRun || !p.mayShareNames(snapshot) {
 		return false, nil
 	}
+
 	var errs []error
 	isFirstAttempt := !relist
 	relist = relist || snapshot == nil || time.Since(snapshot.ListedAt) > interval ||
@@ -53,32 +55,21 @@ func (p *Provider) trySharedUpdate(ctx context.Context, relist bool, attemptsLef
 		}
 		snapshot = listed
 	}
-	updates := p.dueSharedUpdates(ctx, snapshot, after)
+
+	updates := p.dueSharedUpdates(ctx, snapshot, timeout)
 	viewOf := func(u *sharedUpdate) *zones.View { return u.View }
 	zones.InParallel(updates, viewOf, func(u *sharedUpdate) {
-		u.err = parallel.Caught(func() (err error) {
-			zone := refresh{}
-			zone.addZone(u.ViewZone)
-			if isFirstAttempt && u.needsCurrentListing {
-				if err = zone.run(ctx)[u.ViewZone]; err == nil {
-					u.result = sharedOvertaken
-				}
-				return err
-			}
-			u.result, err = p.writeShared(ctx, u.ViewZone, u.changes, snapshot)
-			if err == nil { // the next update needs the changes of the other clusters
-				err = zone.run(ctx)[u.ViewZone]
-			}
-			return err
-		})()
+		u.err = parallel.Caught(func() error { return p.runSharedUpdate(ctx, u, snapshot, isFirstAttempt) })()
 	})
+
 	for _, u := range updates {
 		errs = append(errs, u.err)
 		expectsConflicts := attemptsLeft > 0 && u.monitor.FailedRecently(time.Now())
-		wasOutdated := !relist || isFirstAttempt && usesCache(u.View)
+		wasCached := isFirstAttempt && usesCache(u.View)
+		wasOutdated := !relist || wasCached
 		mayRetry := wasOutdated || expectsConflicts
 		switch {
-		case u.result == sharedSent:
+		case u.result == sharedSent: // needs neither a retry nor a pause
 		case u.result == sharedOvertaken && mayRetry:
 			overtaken = true
 		default:
@@ -86,6 +77,25 @@ func (p *Provider) trySharedUpdate(ctx context.Context, relist bool, attemptsLef
 		}
 	}
 	return overtaken, errors.Join(errs...)
+}
+
+// runSharedUpdate writes the changes of one zone, refreshes its cached listing, and sets u.result.
+func (p *Provider) runSharedUpdate(ctx context.Context, u *sharedUpdate, snapshot *zones.Snapshot, isFirstAttempt bool) (err error) {
+	zone := refresh{}
+	zone.addZone(u.ViewZone)
+	if isFirstAttempt && u.needsCurrentListing {
+		if err := zone.run(ctx)[u.ViewZone]; err != nil {
+			return err
+		}
+		u.result = sharedOvertaken
+		return nil
+	}
+
+	u.result, err = p.writeShared(ctx, u.ViewZone, u.changes, snapshot)
+	if err != nil {
+		return err
+	}
+	return zone.run(ctx)[u.ViewZone] // the next update needs the changes of the other clusters
 }
 
 // sharedUpdate is an update of the shared names in one zone.
@@ -120,7 +130,8 @@ func (p *Provider) dueSharedUpdates(ctx context.Context, snapshot *zones.Snapsho
 		}
 		monitor := p.watches.Monitor(content.View.Name, content.Zone, timeout)
 		monitor.IsCached = usesCache(content.View)
-		wasJustSilent, policies := monitor.WasJustSilent(content.Shared, time.Now()), p.sharePolicies(content.View)
+		wasJustSilent := monitor.WasJustSilent(content.Shared, time.Now())
+		policies := p.sharePolicies(content.View)
 		if wasJustSilent && policies == nil && p.awaitsObjects() {
 			continue // after a heartbeat, the other clusters would use stored records whose objects may be gone
 		}
@@ -160,7 +171,8 @@ func (p *Provider) mayShareNames(snapshot *zones.Snapshot) bool {
 func (p *Provider) writeShared(
 	ctx context.Context, at zones.ViewZone, changes []backend.Change, snapshot *zones.Snapshot,
 ) (sharedResult, error) {
-	entries, out := make([]*entry, len(changes)), &outcome{merged: true}
+	entries := make([]*entry, len(changes))
+	out := &outcome{merged: true}
 	for i, c := range changes {
 		r := cmp.Or(c.New, c.Old)
 		entries[i] = &entry{

@@ -19,8 +19,10 @@ func (p *Provider) runInOrder(ctx context.Context, jobs []*job, snapshot *zones.
 		p.run(ctx, jobs, snapshot, out)
 		return
 	}
+
 	p.run(ctx, p.jobsOf(first, out), snapshot, out)
 	failed := failedUnits(first, out)
+
 	var records []*entry
 	for _, j := range jobs {
 		j.entries = withoutUnits(j.entries, failed, out)
@@ -28,12 +30,15 @@ func (p *Provider) runInOrder(ctx context.Context, jobs []*job, snapshot *zones.
 	}
 	p.run(ctx, jobs, snapshot, out)
 	maps.Copy(failed, failedUnits(records, out))
+
 	last = withoutUnits(last, failed, out)
 	for _, x := range first {
 		mayBeMade := func(record *entry) bool {
-			return record.unitKey() == x.unitKey() && (!out.failed(record) || out.unsure[record])
+			return record.unitKey() == x.unitKey() && out.mayBeMade(record)
 		}
-		if err := failed[x.unitKey()]; err != nil && x.op() != "update" && !out.failed(x) && !slices.ContainsFunc(records, mayBeMade) {
+		err := failed[x.unitKey()]
+		mayUndo := err != nil && x.op() != "update" && !out.failed(x)
+		if mayUndo && !slices.ContainsFunc(records, mayBeMade) {
 			out.fail(x, backend.Conflict, err)
 			last = append(last, &entry{view: x.view, zone: x.zone, key: x.key, old: x.new, new: x.old, unit: x.unit, registry: true})
 		}
@@ -58,9 +63,10 @@ func takeSeparateOwnership(jobs []*job, zoning *zones.Zoning) (first, last []*en
 		})
 	}
 	for _, x := range all {
-		if slices.ContainsFunc(all, func(other *entry) bool {
+		writesSameName := func(other *entry) bool {
 			return other.new != nil && other.view == x.view && other.key.Name == x.key.Name
-		}) {
+		}
+		if slices.ContainsFunc(all, writesSameName) {
 			first = append(first, x)
 		} else {
 			last = append(last, x)

@@ -22,12 +22,14 @@ import (
 func (p *Provider) unwantedIn(
 	ctx context.Context, zone *zones.Content, snapshot *zones.Snapshot, wasJustSilent bool,
 ) func(host string, records []backend.RRset) bool {
-	v, registry := zone.View, p.config.Registry
+	v := zone.View
+	registry := p.config.Registry
 	if !wasJustSilent && p.whyOwnerIDIsInUse(ctx, zone) != "" {
 		return nil // the records may be those of a running cluster with the same owner ID
 	}
 	withoutObject := sync.OnceValue(p.recordsWithoutObject)
 	hasLostObject := sync.OnceValue(func() lostObject { return p.lostObjectIn(v, snapshot) })
+
 	return func(host string, records []backend.RRset) bool {
 		var objects []claim.Ref
 		isUnrequested := true
@@ -35,7 +37,8 @@ func (p *Provider) unwantedIn(
 			r := &records[i]
 			switch {
 			case r.Name != host:
-				object, _ := claim.ParseRef(ownership.Labels(registry.Decrypt(r.Values[0]))[endpoint.ResourceLabelKey])
+				labels := ownership.Labels(registry.Decrypt(r.Values[0]))
+				object, _ := claim.ParseRef(labels[endpoint.ResourceLabelKey])
 				objects = append(objects, object)
 			case p.deletions.IsForeign(deletion.KeyOf(v, r.Key)):
 				return false
@@ -44,8 +47,11 @@ func (p *Provider) unwantedIn(
 				isUnrequested = isUnrequested && !p.deletions.IsRequested(key) && withoutObject()[key]
 			}
 		}
+		if isUnrequested {
+			return true
+		}
 		mayWant := func(object claim.Ref) bool { return !hasLostObject()(host, object) }
-		return isUnrequested || len(objects) > 0 && !slices.ContainsFunc(objects, mayWant)
+		return len(objects) > 0 && !slices.ContainsFunc(objects, mayWant)
 	}
 }
 
@@ -81,7 +87,8 @@ func (p *Provider) lostObjectIn(v *zones.View, snapshot *zones.Snapshot) lostObj
 			return false // the host may come from a template, which only external-dns knows
 		}
 		return !slices.ContainsFunc(facts.Claims.ByHost(host), func(c *claim.Claim) bool {
-			return (c.Names(host) || c.Wants(host)) && rules.Excludes(v.Name, c, host) != policy.ExcludedByRule
+			requestsHost := c.Names(host) || c.Wants(host)
+			return requestsHost && rules.Excludes(v.Name, c, host) != policy.ExcludedByRule
 		})
 	}
 }

@@ -158,7 +158,9 @@ func New(c Config) (*Provider, error) {
 	if c.Log == nil || c.Metrics == nil || c.Policy == nil {
 		return nil, errors.New("view: Log, Metrics and Policy are needed")
 	}
-	c.MaxDeleteShare, c.MinDeletes = cmp.Or(c.MaxDeleteShare, 0.5), cmp.Or(c.MinDeletes, 20)
+
+	c.MaxDeleteShare = cmp.Or(c.MaxDeleteShare, 0.5)
+	c.MinDeletes = cmp.Or(c.MinDeletes, 20)
 	p := &Provider{
 		config: c, views: zones.Views{ByName: map[string]*zones.View{}}, log: c.Log,
 		lasting: newLasting(), partSize: defaultPartSize,
@@ -166,15 +168,17 @@ func New(c Config) (*Provider, error) {
 	p.result.Store(&result{})
 	seed := maphash.MakeSeed() // one seed for all three, because the type knowledge looks up a name in their maps with one hash
 	p.decisionLog.seed, p.repeats.seed, p.ownershipMismatches.seed = seed, seed, seed
+
 	for i := range c.Views {
 		v := (*zones.View)(&c.Views[i])
-		if v.Backend == nil || len(v.Zones) == 0 && c.Found == nil {
+		lacksZones := len(v.Zones) == 0 && c.Found == nil
+		if v.Backend == nil || lacksZones {
 			return nil, fmt.Errorf("view %q: a backend and at least one zone are needed", v.Name)
 		}
 		if p.views.ByName[v.Name] != nil {
 			return nil, fmt.Errorf("view %q exists twice", v.Name)
 		}
-		if _, adjusts := v.Backend.(backend.Adjuster); adjusts {
+		if hasAdjuster(v) {
 			p.partSize = math.MaxInt // one part: only a response for all records of a zone shows whether an error is about a single record
 		}
 		p.views.ByName[v.Name] = v
@@ -187,6 +191,7 @@ func New(c Config) (*Provider, error) {
 	if c.Found != nil {
 		p.filter = nil
 	}
+
 	p.zones = zones.New(zones.Config{
 		Views: p.views, Found: c.Found, Registry: c.Registry, Log: c.Log, Metrics: c.Metrics.zones,
 		Seen: func(s *zones.Snapshot) {

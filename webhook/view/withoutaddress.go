@@ -13,13 +13,20 @@ import (
 func (p *Provider) hostsWithoutAddress(facts claim.Facts, snapshot *zones.Snapshot) (hosts []string) {
 	for c := range claim.Pending(facts) {
 		for _, host := range c.Hosts {
-			published := func(v *zones.View) bool { return len(snapshot.Published(v.Name, host)) > 0 }
-			lost := !c.LacksAddress(host) && c.Awaits(host) && !p.config.rails().EmptiesZones() && slices.ContainsFunc(p.views.All, published)
-			if (lost || c.LacksAddress(host)) && p.config.Policy.FilteredBy(c, host) == "" {
+			isWithoutAddress := c.LacksAddress(host) || p.hasLostAddress(c, host, snapshot)
+			if isWithoutAddress && p.config.Policy.FilteredBy(c, host) == "" {
 				hosts = append(hosts, host)
 			}
 		}
 	}
 	slices.Sort(hosts)
 	return slices.Compact(hosts)
+}
+
+// hasLostAddress reports whether an object waits for an address of a host that is published, and may stay so.
+func (p *Provider) hasLostAddress(c *claim.Claim, host string, snapshot *zones.Snapshot) bool {
+	if !c.Awaits(host) || p.config.rails().EmptiesZones() {
+		return false
+	}
+	return slices.ContainsFunc(p.views.All, func(v *zones.View) bool { return len(snapshot.Published(v.Name, host)) > 0 })
 }
