@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/internal/sleep"
+	"github.com/spokedns/spokedns/zonecontroller/api/v1alpha1"
 )
 
 // unmanaged is a server on which zones are created by its administrator or by a catalog zone. This package only waits for
@@ -30,7 +31,7 @@ func (e *unmanaged) ensure(ctx context.Context, z ZoneConfig, _ Content, _ *KeyR
 	}
 	remedy := "add the zone to the server's configuration as a primary that allows the TSIG key to update and transfer " +
 		"it, or set spec.control of the DNSServer"
-	if len(z.Primaries) > 0 {
+	if e.s.cfg.Role != v1alpha1.Primary && len(z.Primaries) > 0 { // a primary gets the list, too, and is in it
 		remedy = fmt.Sprintf(
 			"add the zone to the server's configuration as a secondary of %v, or set spec.control of the DNSServer",
 			addresses(z.Primaries),
