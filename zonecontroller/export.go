@@ -58,6 +58,7 @@ func (c exportCommand) declared(ctx context.Context, s process.Streams) (string,
 	if err := api.List(ctx, &records); err != nil {
 		return "", nil, err
 	}
+
 	own, faults := content.Zone(z)
 	if len(faults) > 0 {
 		return "", nil, fmt.Errorf("DNSZone %s/%s: %w", z.Namespace, z.Name, faults[0])
@@ -71,6 +72,7 @@ func (c exportCommand) declared(ctx context.Context, s process.Streams) (string,
 			own[i].Values = []string{value}
 		}
 	}
+
 	wanted, invalid := content.Records(z, records.Items)
 	for id, f := range invalid {
 		s.Log.Warn("skipped", "DNSRecord", id.String(), "because", f.Error())

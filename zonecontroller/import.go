@@ -77,15 +77,11 @@ func (c importCommand) readFile(zone string, log *slog.Logger) (string, []backen
 	if err != nil {
 		return "", nil, err
 	}
-	read, err := zonefile.Read(zonefile.Source{Name: c.File, Text: string(text), Zone: zone, Include: func(name string) ([]byte, error) {
-		if !filepath.IsAbs(name) {
-			name = filepath.Join(c.Directory, name)
-		}
-		return textfile.Read(name)
-	}})
+	read, err := zonefile.Read(zonefile.Source{Name: c.File, Text: string(text), Zone: zone, Include: c.readIncluded})
 	if err != nil {
 		return "", nil, err
 	}
+
 	warnOfJournal(log, c.File, read)
 	for _, warning := range read.Warnings {
 		log.Warn(warning)
@@ -93,6 +89,7 @@ func (c importCommand) readFile(zone string, log *slog.Logger) (string, []backen
 	for _, l := range read.Left {
 		log.Warn("a record is skipped", "record", l.Key.String(), "because", l.Why)
 	}
+
 	var ds []string
 	for _, key := range read.Keys {
 		if d := key.ToDS(dns.SHA256); d != nil && key.Flags&dns.SEP != 0 {
@@ -103,4 +100,12 @@ func (c importCommand) readFile(zone string, log *slog.Logger) (string, []backen
 		warnSigned(log, read.Zone, ds)
 	}
 	return read.Zone, read.Sets, nil
+}
+
+// readIncluded reads the file of an $INCLUDE directive.
+func (c importCommand) readIncluded(name string) ([]byte, error) {
+	if !filepath.IsAbs(name) {
+		name = filepath.Join(c.Directory, name)
+	}
+	return textfile.Read(name)
 }

@@ -18,7 +18,7 @@ import (
 // to the zone file only after up to 15 minutes.
 func warnOfJournal(log *slog.Logger, file string, read zonefile.Content) {
 	path := file + ".jnl"
-	if info, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) || err == nil && (!info.Mode().IsRegular() || info.Size() == 0) {
+	if !mayHaveContent(path) {
 		return
 	}
 	remedy := "run `rndc sync " + read.Zone + "` and import again, or import from the server with --server"
@@ -38,6 +38,15 @@ func warnOfJournal(log *slog.Logger, file string, read zonefile.Content) {
 	}
 }
 
+// mayHaveContent reports false if a path is known to be missing, empty, or no regular file.
+func mayHaveContent(path string) bool {
+	info, err := os.Stat(path)
+	if err != nil {
+		return !errors.Is(err, fs.ErrNotExist)
+	}
+	return info.Mode().IsRegular() && info.Size() != 0
+}
+
 // lastSerial returns the serial of a zone after the last change in its journal.
 func lastSerial(path string) (uint32, error) {
 	f, err := os.Open(path)
@@ -49,7 +58,8 @@ func lastSerial(path string) (uint32, error) {
 		Format      [16]byte
 		First, Last struct{ Serial, Offset uint32 }
 	}
-	switch err := binary.Read(f, binary.BigEndian, &header); {
+	err = binary.Read(f, binary.BigEndian, &header)
+	switch {
 	case err != nil && !errors.Is(err, io.ErrUnexpectedEOF):
 		return 0, err
 	case !strings.HasPrefix(string(header.Format[:]), zonetext.JournalMagic):

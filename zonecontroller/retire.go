@@ -47,7 +47,8 @@ const (
 	leaseHolder = "zonecontroller retire"
 	// retireTimeout is how long the Lease is held while finalizers are removed, and shutdownTimeout while the replicas are
 	// stopped afterwards.
-	retireTimeout, shutdownTimeout = 5 * time.Minute, 30 * time.Second
+	retireTimeout   = 5 * time.Minute
+	shutdownTimeout = 30 * time.Second
 )
 
 // retire takes the Lease first, because a leader would add the finalizers again.
@@ -62,6 +63,7 @@ func (r retireCommand) retire(ctx context.Context, api client.Client, s process.
 			return ctx.Err()
 		}
 	}
+
 	var zones v1alpha1.DNSZoneList
 	var servers v1alpha1.DNSServerList
 	if err := errors.Join(api.List(ctx, &zones), api.List(ctx, &servers)); err != nil {
@@ -77,6 +79,7 @@ func (r retireCommand) retire(ctx context.Context, api client.Client, s process.
 	if err := errors.Join(errs...); err != nil {
 		return err
 	}
+
 	s.Log.Info("the controller can be uninstalled; published records are kept", "zones", len(zones.Items), "servers", len(servers.Items))
 	_, err = r.takeLease(ctx, api, shutdownTimeout)
 	return err
@@ -90,13 +93,13 @@ func (r retireCommand) takeLease(ctx context.Context, api client.Client, duratio
 		if client.IgnoreNotFound(err) != nil {
 			return 0, fmt.Errorf("read Lease %s/%s: %w", r.Namespace, r.Lease, err)
 		}
-		var previousDuration time.Duration
-		if spec := l.Spec; spec.HolderIdentity != nil && *spec.HolderIdentity != "" && *spec.HolderIdentity != leaseHolder &&
-			spec.LeaseDurationSeconds != nil {
-			previousDuration = time.Duration(*spec.LeaseDurationSeconds) * time.Second
-		}
-		holder, seconds, now := leaseHolder, int32(duration/time.Second), metav1.NowMicro()
-		l.Spec.HolderIdentity, l.Spec.LeaseDurationSeconds, l.Spec.AcquireTime, l.Spec.RenewTime = &holder, &seconds, &now, &now
+
+		previousDuration := durationOfOtherHolder(l.Spec)
+		now := metav1.NowMicro()
+		l.Spec.HolderIdentity = new(leaseHolder)
+		l.Spec.LeaseDurationSeconds = new(int32(duration / time.Second))
+		l.Spec.AcquireTime = &now
+		l.Spec.RenewTime = &now
 		if err == nil {
 			err = api.Update(ctx, l)
 		} else {
@@ -111,6 +114,15 @@ func (r retireCommand) takeLease(ctx context.Context, api client.Client, duratio
 			return 0, fmt.Errorf("take Lease %s/%s: %w", r.Namespace, r.Lease, err)
 		}
 	}
+}
+
+// durationOfOtherHolder returns the duration of a Lease that a replica holds, and otherwise 0.
+func durationOfOtherHolder(spec coordinationv1.LeaseSpec) time.Duration {
+	hasOtherHolder := spec.HolderIdentity != nil && *spec.HolderIdentity != "" && *spec.HolderIdentity != leaseHolder
+	if !hasOtherHolder || spec.LeaseDurationSeconds == nil {
+		return 0
+	}
+	return time.Duration(*spec.LeaseDurationSeconds) * time.Second
 }
 
 func removeFinalizer(ctx context.Context, api client.Client, o client.Object) error {

@@ -82,7 +82,8 @@ func (c *runCommand) Run(ctx context.Context, s process.Streams) error {
 	if err != nil {
 		return err
 	}
-	cfg.QPS, cfg.Burst = c.QPS, int(2*c.QPS)
+	cfg.QPS = c.QPS
+	cfg.Burst = int(2 * c.QPS)
 	s.Log.Info("starting", "version", program.Version(version), "namespace", c.Namespace)
 	return process.Controller{
 		Status: status.Server{
@@ -121,7 +122,9 @@ func (c *runCommand) setup(ctx context.Context, m manager.Manager, metrics prome
 	}
 	reconciler := controller.New(m.GetClient(), controller.Options{
 		Dial: func(n nameserver.Config) (controller.Server, error) {
-			n.Seed, n.Timeout, n.Log = contents, c.Call, log
+			n.Seed = contents
+			n.Timeout = c.Call
+			n.Log = log
 			s, err := nameserver.New(n)
 			if err != nil {
 				return controller.Server{}, err

@@ -36,6 +36,7 @@ func (s source) transfer(ctx context.Context, zone string, log *slog.Logger) ([]
 		}
 		cfg.TSIG = rfc2136.TSIG{Name: key.Name, Algorithm: key.Algorithm, Secret: key.Secret}
 	}
+
 	server, err := rfc2136.NewZones(cfg)
 	if err != nil {
 		return nil, setting.Under("--server", err)
@@ -45,6 +46,7 @@ func (s source) transfer(ctx context.Context, zone string, log *slog.Logger) ([]
 	if err != nil {
 		return nil, err
 	}
+
 	if err := warnOfJoinedStrings(ctx, log, server, zone, sets); err != nil {
 		log.Warn("it is unknown whether TXT records have several strings; if so, they are joined into one", "zone", zone, "error", err)
 	}
@@ -63,9 +65,8 @@ func warnOfJoinedStrings(ctx context.Context, log *slog.Logger, server *rfc2136.
 	if err != nil {
 		return err
 	}
-	records, err := seed.Records(zone, slices.DeleteFunc(slices.Clone(exact), func(set backend.RRset) bool {
-		return set.Type != "TXT" && set.Type != "SOA"
-	}))
+	textsAndSOA := slices.DeleteFunc(slices.Clone(exact), func(set backend.RRset) bool { return set.Type != "TXT" && set.Type != "SOA" })
+	records, err := seed.Records(zone, textsAndSOA)
 	for _, rr := range records {
 		if joined := zonetext.Joined(rr); joined != "" {
 			log.Warn(joined)
