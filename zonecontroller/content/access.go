@@ -86,11 +86,16 @@ func parentOf(z Claim, above []Claim) (parent Claim) {
 		if !isBelow(z.Spec.ZoneName, o.Spec.ZoneName) || earlier(o, z) >= 0 {
 			continue
 		}
-		if parent.DNSZone == nil || cmp.Or(len(parent.Spec.ZoneName)-len(o.Spec.ZoneName), earlier(o, parent)) < 0 {
+		if parent.DNSZone == nil || closestFirst(o, parent) < 0 {
 			parent = o
 		}
 	}
 	return parent
+}
+
+// closestFirst orders the zones above a name: longer names first, and then earlier claims.
+func closestFirst(a, b Claim) int {
+	return cmp.Or(len(b.Spec.ZoneName)-len(a.Spec.ZoneName), earlier(a, b))
 }
 
 func isBelow(name, zone string) bool { return name != zone && backend.InZone(name, zone) }
@@ -98,10 +103,9 @@ func isBelow(name, zone string) bool { return name != zone && backend.InZone(nam
 // allowedClaims returns the claims that are allowed to use their names. This depends only on zones above, so shorter names
 // come first.
 func allowedClaims(s *v1alpha1.DNSServer, claims []Claim) []Claim {
+	shortestFirst := func(a, b Claim) int { return len(a.Spec.ZoneName) - len(b.Spec.ZoneName) }
 	var admitted []Claim
-	for _, c := range slices.SortedStableFunc(slices.Values(claims), func(a, b Claim) int {
-		return len(a.Spec.ZoneName) - len(b.Spec.ZoneName)
-	}) {
+	for _, c := range slices.SortedStableFunc(slices.Values(claims), shortestFirst) {
 		if c.There || checkAccess(s, c, admitted) == nil {
 			admitted = append(admitted, c)
 		}

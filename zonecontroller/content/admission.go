@@ -61,6 +61,12 @@ func (a *admission) admit(e *entry) *Fault {
 			return f
 		}
 	}
+	a.add(e)
+	return nil
+}
+
+// add adds a valid entry to its RRset, and to the indexes with which later entries are checked.
+func (a *admission) add(e *entry) {
 	a.parts[e.id] = backend.RRset{Key: e.key, TTL: e.ttl, Values: e.values}
 	set := a.sets[e.key]
 	if set == nil {
@@ -71,9 +77,11 @@ func (a *admission) admit(e *entry) *Fault {
 	set.of = append(set.of, e.id)
 	for _, v := range e.values {
 		if !slices.Contains(set.values, v) {
-			set.values, set.size = append(set.values, v), set.size+len(v)
+			set.values = append(set.values, v)
+			set.size += len(v)
 		}
 	}
+
 	if a.first[e.key.Name] == nil {
 		a.first[e.key.Name] = e
 	}
@@ -88,7 +96,6 @@ func (a *admission) admit(e *entry) *Fault {
 	if e.key.Type == "NS" {
 		a.delegated[e.key.Name] = append(a.delegated[e.key.Name], e.targets...)
 	}
-	return nil
 }
 
 // checkOwn rejects records that the DNSZone specifies itself.
@@ -110,7 +117,7 @@ func (a *admission) checkOwn(e *entry) *Fault {
 			v1alpha1.ReasonZonesOwn, "spec.name",
 			"%s is the address of a name server of the zone: specify it in spec.nameServers of the DNSZone", e.key,
 		)
-	case e.key.Type == "CNAME" && (a.own[backend.Key{Name: e.key.Name, Type: "A"}] || a.own[backend.Key{Name: e.key.Name, Type: "AAAA"}]):
+	case e.key.Type == "CNAME" && a.hasOwnAddress(e.key.Name):
 		return fault(
 			v1alpha1.ReasonZonesOwn, "spec.name",
 			"%s is a name server of the zone with its addresses: choose another name for the CNAME", e.key.Name,
@@ -119,9 +126,15 @@ func (a *admission) checkOwn(e *entry) *Fault {
 	return nil
 }
 
+// hasOwnAddress reports whether the DNSZone specifies glue for a name.
+func (a *admission) hasOwnAddress(name string) bool {
+	return a.own[backend.Key{Name: name, Type: "A"}] || a.own[backend.Key{Name: name, Type: "AAAA"}]
+}
+
 // checkTolerated rejects published values whose namespace may no longer use the name, once an allowed object has the same RRset.
 func (a *admission) checkTolerated(e *entry) *Fault {
-	if first := a.first[e.key.Name]; e.precedence == tolerated && a.sets[e.key] != nil && first.precedence != tolerated {
+	first := a.first[e.key.Name]
+	if e.precedence == tolerated && a.sets[e.key] != nil && first.precedence != tolerated {
 		return fault(v1alpha1.ReasonNameNotAllowed, "spec.name", "spec.recordNames of the DNSZone give %s to %s", e.key.Name, first.id)
 	}
 	return nil
@@ -134,7 +147,8 @@ func (a *admission) checkCNAME(e *entry) *Fault {
 		return nil
 	}
 	const rule = "a CNAME cannot have other records at its name (RFC 1034 §3.6.2)"
-	switch alias := first.key.Type == "CNAME"; {
+	alias := first.key.Type == "CNAME"
+	switch {
 	case alias && e.key.Type == "CNAME" && !slices.Equal(first.values, e.values):
 		return fault(
 			v1alpha1.ReasonNameTaken, "spec.values",
@@ -174,7 +188,8 @@ func (a *admission) checkDelegated(e *entry) *Fault {
 	}
 	for cut := range nameAndParents(e.key.Name, a.zone) {
 		servers := a.delegated[cut]
-		if servers == nil || cut == e.key.Name && (e.key.Type == "NS" || e.key.Type == "DS") || isGlue(e, servers) {
+		isDelegation := cut == e.key.Name && (e.key.Type == "NS" || e.key.Type == "DS")
+		if servers == nil || isDelegation || isGlue(e, servers) {
 			continue
 		}
 		return fault(v1alpha1.ReasonDelegated, "spec.name",

@@ -20,21 +20,25 @@ func (b Below) Hide(zone string, sets []backend.RRset) map[backend.Key]*v1alpha1
 	}
 	cuts := referrals(sets)
 	for i := range sets {
-		var by *v1alpha1.DNSZone
-		for name := range nameAndParents(sets[i].Name, zone) {
-			if by == nil {
-				by = b[name]
-			}
-			if by != nil && cuts[name] != nil {
-				by = nil
-				break
-			}
-		}
-		if by != nil {
-			hidden[sets[i].Key] = by
+		if child := b.hiding(sets[i].Name, zone, cuts); child != nil {
+			hidden[sets[i].Key] = child
 		}
 	}
 	return hidden
+}
+
+// hiding returns the closest child zone that contains a name, or nil if there is none, or the parent zone delegates it.
+func (b Below) hiding(name, zone string, cuts map[string][]string) *v1alpha1.DNSZone {
+	var child *v1alpha1.DNSZone
+	for domain := range nameAndParents(name, zone) {
+		if child == nil {
+			child = b[domain]
+		}
+		if child != nil && cuts[domain] != nil {
+			return nil
+		}
+	}
+	return child
 }
 
 // Undelegated returns the zones directly below the parent zone that lack a correct delegation in it, sorted by name. If

@@ -51,6 +51,7 @@ func Changes(wanted []backend.RRset, ours func(backend.Key) bool, live []backend
 	d.apex = apexOf(wanted, live)
 	d.ours = func(k backend.Key) bool { return d.isApex(k) || ours(k) }
 	d.owners = readOwners(live, func(k backend.Key) bool { return d.wanted[k] != nil || d.ours(k) })
+
 	for i := range live {
 		d.keepOrDelete(&live[i])
 	}
@@ -78,7 +79,8 @@ type difference struct {
 
 // isApex reports whether a key identifies the SOA or the NS records at the apex.
 func (d *difference) isApex(k backend.Key) bool {
-	return k.Type == "SOA" || k.Type == "NS" && k.Name == d.apex
+	isApexNS := k.Type == "NS" && k.Name == d.apex
+	return k.Type == "SOA" || isApexNS
 }
 
 // keepOrDelete handles an existing RRset that is not wanted.
@@ -129,7 +131,7 @@ func (d *difference) planWanted(set *backend.RRset) {
 			return
 		}
 		d.changes = append(d.changes, backend.Change{New: set})
-	case existing.Same(set) && existing.TTL == set.TTL:
+	case existing.Same(set) && existing.TTL == set.TTL: // up to date
 	case existing.Same(set) || d.ours(set.Key):
 		d.changes = append(d.changes, backend.Change{Old: existing, New: set})
 	default:
@@ -154,13 +156,17 @@ func (d *difference) hiddenByDelegation(set *backend.RRset) *backend.Key {
 			}
 		}
 	}
+
 	var first *backend.Key
 	for _, k := range d.below[set.Name] {
 		glue := isAddressType(k.Type) && slices.Contains(set.Values, k.Name)
-		if glue || k.Type == "DS" && k.Name == set.Name || first != nil && CompareKeys(*first, k) < 0 {
+		isDelegationDS := k.Type == "DS" && k.Name == set.Name
+		if glue || isDelegationDS {
 			continue
 		}
-		first = &k
+		if first == nil || CompareKeys(*first, k) >= 0 {
+			first = &k
+		}
 	}
 	return first
 }

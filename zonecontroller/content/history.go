@@ -38,18 +38,24 @@ func (h History) Records(z *v1alpha1.DNSZone, recs []v1alpha1.DNSRecord) (Wanted
 	if len(zoneFaults) > 0 {
 		return Wanted{}, faults // there is no valid zone
 	}
+
 	entries := h.entries(z, newAdmission(own, 0), recs, faults)
 	// Repeat after an object falls back to its published version, because that can conflict with entries that are already accepted.
 	for {
 		slices.SortFunc(entries, compareEntries)
-		a, refused, repeat := newAdmission(own, len(entries)), map[types.NamespacedName]Fault{}, false
+		a := newAdmission(own, len(entries))
+		refused := map[types.NamespacedName]Fault{}
+		repeat := false
 		for i, e := range entries {
 			f := a.admit(e)
 			if f == nil {
 				continue
 			}
-			if last := h.entry(z, e.id); last != nil && (e.precedence == edited || e.precedence == fresh) {
-				entries[i], faults[e.id], repeat = last, *f, true
+			isUnpublished := e.precedence == edited || e.precedence == fresh
+			if last := h.entry(z, e.id); last != nil && isUnpublished {
+				entries[i] = last
+				faults[e.id] = *f
+				repeat = true
 			} else {
 				refused[e.id] = *f
 			}
@@ -85,8 +91,10 @@ func (h History) entries(z *v1alpha1.DNSZone, a *admission, recs []v1alpha1.DNSR
 		case last.Name == e.key.Name:
 			e.precedence = edited
 		}
-		entries, valid[e.id] = append(entries, e), true
+		entries = append(entries, e)
+		valid[e.id] = true
 	}
+
 	for id := range h.Published {
 		if valid[id] {
 			continue

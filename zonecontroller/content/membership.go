@@ -38,13 +38,17 @@ func Members(z *v1alpha1.DNSZone) (contains func(*v1alpha1.DNSRecord) bool, err 
 		}
 		selectors = append(selectors, selector)
 	}
-	id, deleted := idOf(z), z.DeletionTimestamp != nil
+
+	id := idOf(z)
+	deleted := z.DeletionTimestamp != nil
 	return func(r *v1alpha1.DNSRecord) bool {
 		if zone := ZoneOf(r); zone.Name != "" {
 			return zone == id
 		}
-		return !deleted && len(selectors) > 0 && Allows(z.Namespace, z.Spec.RecordNamespaces, r.Namespace) &&
-			slices.ContainsFunc(selectors, func(s labels.Selector) bool { return s.Matches(labels.Set(r.Labels)) })
+		if deleted || len(selectors) == 0 || !Allows(z.Namespace, z.Spec.RecordNamespaces, r.Namespace) {
+			return false
+		}
+		return slices.ContainsFunc(selectors, func(s labels.Selector) bool { return s.Matches(labels.Set(r.Labels)) })
 	}, err
 }
 

@@ -28,14 +28,16 @@ func fqdn(zone, name string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	switch absolute := strings.HasSuffix(name, "."); {
+	absolute := strings.HasSuffix(name, ".")
+	switch {
 	case absolute && !backend.InZone(n, zone):
 		return "", &outsideError{name: name, zone: zone}
 	case !absolute && backend.InZone(n, zone):
 		return "", fmt.Errorf("%q is relative and would be %s.%s: use %q, or %q with a dot at the end", name, n, zone, relative(n, zone), n+".")
 	case !absolute:
 		const longest = 253 // RFC 1035 §2.3.4, as text
-		if n += "." + zone; len(n) > longest {
+		n += "." + zone
+		if len(n) > longest {
 			return "", fmt.Errorf("%q is %d bytes with the zone's name: must be at most %d", name, len(n), longest)
 		}
 	}
@@ -50,16 +52,22 @@ func fqdn(zone, name string) (string, error) {
 func checkSpelling(original, name string) error {
 	edge := true // at the start or end of a label, dashes and slashes are invalid
 	for i := range len(name) {
-		c, ends := name[i], i+1 == len(name) || name[i+1] == '.'
-		switch {
-		case 'a' <= c && c <= 'z', '0' <= c && c <= '9', c == '_', c == '.':
-		case (c == '-' || c == '/') && !edge && !ends:
-		default:
+		c := name[i]
+		endsLabel := i+1 == len(name) || name[i+1] == '.'
+		isInnerSeparator := (c == '-' || c == '/') && !edge && !endsLabel
+		if !isInnerSeparator && !isValidAnywhere(c) {
 			return fmt.Errorf("%q: must be labels of letters, digits, underscores, and dashes or slashes between them", original)
 		}
 		edge = c == '.'
 	}
 	return nil
+}
+
+// isValidAnywhere reports whether a character may be at any position of a name.
+func isValidAnywhere(c byte) bool {
+	isLetter := 'a' <= c && c <= 'z'
+	isDigit := '0' <= c && c <= '9'
+	return isLetter || isDigit || c == '_' || c == '.'
 }
 
 // outsideError is the error for a name outside the zone.

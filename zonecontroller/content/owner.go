@@ -64,6 +64,7 @@ func readOwners(live []backend.RRset, known func(backend.Key) bool) *owners {
 	if len(texts) == 0 {
 		return o
 	}
+
 	existing := byKey(live)
 	for _, t := range texts {
 		o.byName[t.Text] = &t
@@ -111,7 +112,8 @@ func withoutAffixes(name string) (backend.Key, bool) {
 func withAffixes(name string) []backend.Key {
 	var keys []backend.Key
 	for i := range len(name) {
-		if i > 0 && name[i-1] != '.' && name[i-1] != '-' && name[i-1] != '_' {
+		startsWord := i == 0 || name[i-1] == '.' || name[i-1] == '-' || name[i-1] == '_'
+		if !startsWord {
 			continue
 		}
 		typ, rest, _ := strings.Cut(name[i:], "-")
@@ -125,6 +127,7 @@ func withAffixes(name string) []backend.Key {
 				}
 			}
 		}
+
 		typ, rest, _ = strings.Cut(name[i:], ".")
 		if rest != "" && isType(typ) { // edns-a.www.example.org
 			keys = append(keys, backend.Key{Name: rest, Type: strings.ToUpper(typ)})

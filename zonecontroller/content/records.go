@@ -92,60 +92,75 @@ func (a *admission) read(z *v1alpha1.DNSZone, r *v1alpha1.DNSRecord) (*entry, *F
 		return nil, fault(v1alpha1.ReasonNamespaceNotAllowed, "spec.zone",
 			"DNSZone %s does not allow DNSRecords of the namespace %q: add it to its spec.recordNamespaces", idOf(z), r.Namespace)
 	}
-	invalid := func(field string, err error) (*entry, *Fault) {
-		return nil, fault(v1alpha1.ReasonInvalid, field, "%v", err)
+	name, f := a.readName(z, r)
+	if f != nil {
+		return nil, f
 	}
+
 	typ := strings.ToUpper(r.Spec.Type)
-	name, err := fqdn(a.zone, r.Spec.Name)
-	if errors.As(err, new(*outsideError)) {
-		return nil, fault(v1alpha1.ReasonOutsideZone, "spec.name", "%v", err)
-	}
-	if err != nil {
-		return invalid("spec.name", err)
-	}
-	if backend.Reserved(name) {
-		return invalid(
-			"spec.name",
-			fmt.Errorf("%q: is reserved for the records in which clusters store what they share; choose another name", r.Spec.Name),
-		)
-	}
-	if want, ok := allowsName(z, r.Namespace, name); !ok {
-		return nil, fault(v1alpha1.ReasonNameNotAllowed, "spec.name",
-			"%q is not allowed for DNSRecords of the namespace %q by spec.recordNames of DNSZone %s: %s",
-			r.Spec.Name, r.Namespace, idOf(z), want)
-	}
 	e := &entry{id: idOf(r), created: r.CreationTimestamp.Time, key: backend.Key{Name: name, Type: typ}, ttl: a.ttl, answered: Answered(r)}
 	if ZoneOf(r).Name == "" {
 		in := In(idOf(z), r)
 		e.answered = in.Ready && in.ObservedGeneration == r.Generation
 	}
 	if r.Spec.TTL != nil {
-		if e.ttl, err = parseTTL(*r.Spec.TTL); err != nil {
-			return invalid("spec.ttl", err)
+		ttl, err := parseTTL(*r.Spec.TTL)
+		if err != nil {
+			return nil, invalidField("spec.ttl", err)
 		}
+		e.ttl = ttl
 	}
+
 	if len(r.Spec.Values) == 0 {
-		return invalid("spec.values", errors.New("must have at least one value"))
+		return nil, invalidField("spec.values", errors.New("must have at least one value"))
 	}
 	for i, text := range r.Spec.Values {
 		value, _, err := Value(typ, text)
 		if err != nil {
-			return invalid(fmt.Sprintf("spec.values[%d]", i), err)
+			return nil, invalidField(fmt.Sprintf("spec.values[%d]", i), err)
 		}
 		e.values = append(e.values, value)
 	}
 	e.targets = targetsOf(typ, e.values)
 	slices.Sort(e.values)
 	e.values = slices.Compact(e.values)
+
 	switch {
 	case typ == "CNAME" && len(e.values) > 1:
-		return invalid("spec.values", fmt.Errorf("%d names: must be one, because a CNAME has one value (RFC 1034 §3.6.2)", len(e.values)))
+		return nil, invalidField("spec.values",
+			fmt.Errorf("%d names: must be one, because a CNAME has one value (RFC 1034 §3.6.2)", len(e.values)))
 	case typ == "DS" && name == a.zone:
-		return invalid("spec.name", fmt.Errorf("%q: the DS records of the zone %s itself must be in its parent zone", r.Spec.Name, a.zone))
+		return nil, invalidField("spec.name",
+			fmt.Errorf("%q: the DS records of the zone %s itself must be in its parent zone", r.Spec.Name, a.zone))
 	case (typ == "NS" || typ == "DS") && name[0] == '*':
-		return invalid("spec.name", fmt.Errorf("%q: must not be a wildcard, which cannot be delegated (RFC 4592 §4.2)", r.Spec.Name))
+		return nil, invalidField("spec.name", fmt.Errorf("%q: must not be a wildcard, which cannot be delegated (RFC 4592 §4.2)", r.Spec.Name))
 	}
 	return e, nil
+}
+
+// readName returns the full name of a DNSRecord, if it is valid and allowed.
+func (a *admission) readName(z *v1alpha1.DNSZone, r *v1alpha1.DNSRecord) (string, *Fault) {
+	name, err := fqdn(a.zone, r.Spec.Name)
+	if errors.As(err, new(*outsideError)) {
+		return "", fault(v1alpha1.ReasonOutsideZone, "spec.name", "%v", err)
+	}
+	if err != nil {
+		return "", invalidField("spec.name", err)
+	}
+	if backend.Reserved(name) {
+		return "", fault(v1alpha1.ReasonInvalid, "spec.name",
+			"%q: is reserved for the records in which clusters store what they share; choose another name", r.Spec.Name)
+	}
+	if want, ok := allowsName(z, r.Namespace, name); !ok {
+		return "", fault(v1alpha1.ReasonNameNotAllowed, "spec.name",
+			"%q is not allowed for DNSRecords of the namespace %q by spec.recordNames of DNSZone %s: %s",
+			r.Spec.Name, r.Namespace, idOf(z), want)
+	}
+	return name, nil
+}
+
+func invalidField(field string, err error) *Fault {
+	return fault(v1alpha1.ReasonInvalid, field, "%v", err)
 }
 
 // allowsName reports whether DNSRecords of a namespace may use a name in a zone, and otherwise what would be valid.

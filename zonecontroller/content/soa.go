@@ -14,13 +14,15 @@ func SOA(desired, live string, floor uint32) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if next.Serial == 0 || floor != 0 && rfc2136.Newer(floor, next.Serial) {
+	isBelowFloor := floor != 0 && rfc2136.Newer(floor, next.Serial)
+	if next.Serial == 0 || isBelowFloor {
 		next.Serial = floor
 	}
 	if live == "" {
 		next.Serial = max(next.Serial, 1)
 		return next.Value(), nil
 	}
+
 	current, err := rfc2136.ParseSOA(live)
 	if err != nil {
 		return "", err

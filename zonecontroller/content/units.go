@@ -13,22 +13,23 @@ import (
 //   - changes of A, AAAA and NS records, if one of them is deleted, because another one may replace it;
 //   - the NS records of a delegation and its DS records.
 func Units(changes []backend.Change) []backend.Change {
-	alias, gone := map[string]bool{}, map[string]bool{}
+	changesCNAME, losesAddressOrNS := map[string]bool{}, map[string]bool{}
 	for _, c := range changes {
 		switch k := c.Key(); {
 		case k.Type == "CNAME" && (c.Old == nil || c.New == nil):
-			alias[k.Name] = true
+			changesCNAME[k.Name] = true
 		case isAddressOrNS(k.Type) && c.New == nil:
-			gone[k.Name] = true
+			losesAddressOrNS[k.Name] = true
 		}
 	}
+
 	changes = slices.Clone(changes)
 	for i := range changes {
 		k := changes[i].Key()
 		switch {
-		case alias[k.Name]:
+		case changesCNAME[k.Name]:
 			k.Type = "CNAME"
-		case gone[k.Name] && (isAddressOrNS(k.Type) || k.Type == "DS"):
+		case losesAddressOrNS[k.Name] && (isAddressOrNS(k.Type) || k.Type == "DS"):
 			k.Type = "A"
 		case k.Type == "DS":
 			k.Type = "NS"
@@ -48,19 +49,21 @@ func Together(changes []backend.Change, pairs [][2]backend.Key) {
 	for _, c := range changes {
 		units[c.Key()] = c.Unit
 	}
-	last := func(unit string) string {
+	mergedUnit := func(unit string) string {
 		for joined[unit] != "" {
 			unit = joined[unit]
 		}
 		return unit
 	}
+
 	for _, pair := range pairs {
-		if a, b := last(units[pair[0]]), last(units[pair[1]]); a != "" && b != "" && a != b {
+		a, b := mergedUnit(units[pair[0]]), mergedUnit(units[pair[1]])
+		if a != "" && b != "" && a != b {
 			joined[a] = b
 		}
 	}
 	for i := range changes {
-		changes[i].Unit = last(changes[i].Unit)
+		changes[i].Unit = mergedUnit(changes[i].Unit)
 	}
 }
 

@@ -48,7 +48,8 @@ func Value(typ, value string) (canonical, target string, err error) {
 	if !slices.Contains(Types(), typ) {
 		return "", "", fmt.Errorf("%q is not a supported record type: must be one of %s", typ, strings.Join(Types(), ", "))
 	}
-	if canonical, err = rfc2136.Presentation(typ, value); err == nil && typ == "DS" {
+	canonical, err = rfc2136.Presentation(typ, value)
+	if err == nil && typ == "DS" {
 		err = checkDigest(value, canonical)
 	}
 	return canonical, "", err
@@ -85,9 +86,11 @@ func hasOnlyDecimalEscapes(label string) bool {
 // checkDigest rejects a DS value whose digest has the wrong length for its type. A server would reject the whole update.
 func checkDigest(value, canonical string) error {
 	fields := strings.Fields(canonical)
-	size, known := map[string]int{"1": 20, "2": 32, "3": 32, "4": 48, "5": 32, "6": 32}[fields[2]] // as IANA lists them
-	if got := len(fields[3]) / 2; known && got != size {
-		return fmt.Errorf("%q: the digest has %d bytes: must be %d, as digests of type %s have", value, got, size, fields[2])
+	digestType, digest := fields[2], fields[3]
+	sizes := map[string]int{"1": 20, "2": 32, "3": 32, "4": 48, "5": 32, "6": 32} // as IANA lists them
+	size, known := sizes[digestType]
+	if got := len(digest) / 2; known && got != size {
+		return fmt.Errorf("%q: the digest has %d bytes: must be %d, as digests of type %s have", value, got, size, digestType)
 	}
 	return nil
 }
@@ -118,7 +121,8 @@ func targetValue(typ, value string) (canonical, target string, err error) {
 	if canonical, err = canonicalValue(typ, value); err != nil {
 		return "", "", fmt.Errorf("%w, as in %q", err, example(typ))
 	}
-	if target = targetOf(canonical); target != "." {
+	target = targetOf(canonical)
+	if target != "." {
 		err = checkSpelling(value, target)
 	}
 	return canonical, target, err
@@ -144,7 +148,8 @@ func isAddress(s string) bool {
 	address, _, _ := strings.Cut(s, "/")
 	_, err := netip.ParseAddr(address)
 	dot := strings.LastIndexByte(s, '.')
-	return err == nil || dot >= 0 && dot+1 < len(s) && strings.Trim(s[dot+1:], "0123456789/:") == ""
+	endsInDigits := dot >= 0 && dot+1 < len(s) && strings.Trim(s[dot+1:], "0123456789/:") == ""
+	return err == nil || endsInDigits
 }
 
 func example(typ string) string {

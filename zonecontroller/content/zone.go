@@ -26,6 +26,7 @@ func Zone(z *v1alpha1.DNSZone) ([]backend.RRset, []Fault) {
 		addFault("spec.zoneName", "%v, for example example.org", err)
 		return nil, faults
 	}
+
 	ttlOf := func(field string, seconds *int64, fallback time.Duration) time.Duration {
 		if seconds == nil {
 			return fallback
@@ -41,6 +42,7 @@ func Zone(z *v1alpha1.DNSZone) ([]backend.RRset, []Fault) {
 	soa := backend.RRset{Key: backend.Key{Name: zone, Type: "SOA"}, TTL: soaTTL, Values: []string{soaValue(&z.Spec.SOA, addFault)}}
 	ns := backend.RRset{Key: backend.Key{Name: zone, Type: "NS"}, TTL: ttl}
 	sets := []backend.RRset{soa}
+
 	for i, server := range z.Spec.NameServers {
 		field := fmt.Sprintf("spec.nameServers[%d]", i)
 		host, err := hostname(server.Hostname)
@@ -53,6 +55,7 @@ func Zone(z *v1alpha1.DNSZone) ([]backend.RRset, []Fault) {
 			continue
 		}
 		ns.Values = append(ns.Values, host)
+
 		glue := glueOf(&server, field, addFault)
 		switch inside := backend.InZone(host, zone); {
 		case inside && len(glue) == 0:
@@ -70,6 +73,7 @@ func Zone(z *v1alpha1.DNSZone) ([]backend.RRset, []Fault) {
 			sets = append(sets, set)
 		}
 	}
+
 	if len(z.Spec.NameServers) == 0 {
 		addFault("spec.nameServers", "must have at least one name server")
 	}
@@ -137,6 +141,7 @@ func soaValue(s *v1alpha1.SOA, addFault func(field, format string, args ...any))
 	if err != nil {
 		addFault("spec.soa.adminEmail", "%v", err)
 	}
+
 	serial := int64(0)
 	if s.Serial != nil {
 		serial = *s.Serial
@@ -165,11 +170,14 @@ func mailbox(email string) (string, error) {
 	local, domain, ok := strings.Cut(strings.ToLower(email), "@")
 	if !ok {
 		if i := firstDot(local); i > 0 {
-			local, domain, ok = unescapedDots(local[:i]), local[i+1:], true
+			local, domain = unescapedDots(local[:i]), local[i+1:]
+			ok = true
 		}
 	}
 	host, err := backend.Name(domain)
-	if !ok || err != nil || local == "" || len(local) > 63 || strings.Trim(local, localPart) != "" || strings.Contains(host, "*") {
+	isValidLocal := local != "" && len(local) <= 63 && strings.Trim(local, localPart) == ""
+	isValidHost := err == nil && !strings.Contains(host, "*")
+	if !ok || !isValidLocal || !isValidHost {
 		return "", fmt.Errorf("%q is not an e-mail address: must be one like hostmaster@example.org", email)
 	}
 	return strings.ReplaceAll(local, ".", `\046`) + "." + host, nil // rfc2136.SOA escapes dots in this way
