@@ -49,6 +49,7 @@ func (r *reconciliation) archiveCopy(ctx context.Context, l *leavingServer) bool
 		}
 		return false
 	}
+
 	exact := l.verbatim(ctx, live)
 	foreign := slices.DeleteFunc(slices.Clone(exact.live), func(set backend.RRset) bool {
 		isApexNS := set.Type == "NS" && set.Name == r.state.name
@@ -58,6 +59,7 @@ func (r *reconciliation) archiveCopy(ctx context.Context, l *leavingServer) bool
 	if l.err != nil || len(foreign) == 0 {
 		return true
 	}
+
 	slices.SortFunc(foreign, func(a, b backend.RRset) int { return content.CompareKeys(a.Key, b.Key) })
 	saved, err := r.archive.Save(ctx, l.origin(), soa.Serial, foreign)
 	l.err = err
@@ -85,7 +87,8 @@ func (r *reconciliation) withArchive(ctx context.Context, from peerCopy, primari
 	if len(copies) > 0 {
 		from.err = nil // a secondary that is down has nothing newer than the last primary had
 	}
-	from.live, from.archived = merge(from.live, sets), copies
+	from.live = merge(from.live, sets)
+	from.archived = copies
 	return from
 }
 

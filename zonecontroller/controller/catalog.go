@@ -86,7 +86,8 @@ func (r *reconciliation) addToCatalogs(ctx context.Context, primaries []*primary
 	served := slices.ContainsFunc(primaries, func(p *primary) bool { return p.err == nil })
 	filled := slices.ContainsFunc(primaries, func(p *primary) bool { return p.filled })
 	for _, name := range catalogsOf(secondaries) {
-		if !served || r.state.catalogs[name] && !filled {
+		isListed := r.state.catalogs[name] && !filled
+		if !served || isListed {
 			continue
 		}
 		err := r.catalog(name).change(ctx, r.state.membership(true), r.servers)
@@ -105,7 +106,7 @@ func (r *reconciliation) removeFromCatalogs(ctx context.Context, leaving []*leav
 	leaving = slices.DeleteFunc(slices.Clone(leaving), func(l *leavingServer) bool { return l.err != nil || l.successor != nil })
 	for _, l := range leaving {
 		switch name := catalogOf(l.object); {
-		case name == "":
+		case name == "": // it uses no catalog zone
 		case slices.Contains(inUse, name):
 			l.catalog = name
 		default:
@@ -125,7 +126,8 @@ func (r *reconciliation) removeFromCatalogs(ctx context.Context, leaving []*leav
 		_, producers := catalogMembers(name, zones, r.servers)
 		for _, l := range leaving {
 			// The last producer keeps the catalog zone, because secondaries must read that it is empty.
-			if l.role == v1alpha1.Primary && l.err == nil && len(producers) > 0 && !producers[l.name] && zoneConflict(name, zones, l.name) == nil {
+			isReplaced := len(producers) > 0 && !producers[l.name]
+			if l.role == v1alpha1.Primary && l.err == nil && isReplaced && zoneConflict(name, zones, l.name) == nil {
 				l.err = r.catalog(name).removeFrom(ctx, l)
 			}
 		}
@@ -244,8 +246,13 @@ const notifyEvery = time.Second
 // secondary that was down during the change would otherwise only check for changes after the SOA's refresh time, an hour.
 func (r *reconciliation) notifyAgain(ctx context.Context) {
 	for i := range r.servers {
-		s, name := r.state.servers[keyOf(&r.servers[i])], catalogOf(&r.servers[i])
-		if name != "" && s != nil && (s.state == v1alpha1.Provisioned || s.state == v1alpha1.Leaving) && s.since.Before(r.now) {
+		s := r.state.servers[keyOf(&r.servers[i])]
+		name := catalogOf(&r.servers[i])
+		if name == "" || s == nil {
+			continue
+		}
+		awaitsCatalog := s.state == v1alpha1.Provisioned || s.state == v1alpha1.Leaving
+		if awaitsCatalog && s.since.Before(r.now) {
 			r.catalog(name).notifyAgain(ctx)
 		}
 	}
@@ -293,17 +300,33 @@ func (c *catalog) write(ctx context.Context, batch []*membership, servers []v1al
 			names[name] = true
 		}
 	}
-	var errs []error
-	var producers []*producer
+
+	producers, unread, errs := c.readProducers(ctx, names, zones, servers)
+	maps.Copy(allowed, c.retainedMembers(ctx, zones, producers))
+	var members []backend.RRset
+	for zone := range c.members(allowed, producers, unread, batch) {
+		members = append(members, nameserver.CatalogMember(c.name, zone))
+	}
+
+	errs = append(errs, c.updateProducers(ctx, producers, members, servers)...)
+	return errors.Join(errs...)
+}
+
+// readProducers transfers the catalog zone from the named servers. unread means that the results may lack members.
+func (c *catalog) readProducers(
+	ctx context.Context, names map[types.NamespacedName]bool, zones []v1alpha1.DNSZone, servers []v1alpha1.DNSServer,
+) (producers []*producer, unread bool, errs []error) {
 	// A producer with an unknown or lower serial may be restored from a backup that lacks members, while secondaries have a higher serial.
-	known, unread := c.serial, !c.isAhead
+	known := c.serial
+	unread = !c.isAhead
 	for i := range servers {
 		p := &producer{name: keyOf(&servers[i])}
 		if !names[p.name] {
 			continue
 		}
 		if err := zoneConflict(c.name, zones, p.name); err != nil {
-			errs, unread = append(errs, fmt.Errorf("%s: %w", p.name, err)), true
+			errs = append(errs, fmt.Errorf("%s: %w", p.name, err))
+			unread = true
 			continue
 		}
 		p.conn = c.connections.get(ctx, &servers[i])
@@ -311,22 +334,28 @@ func (c *catalog) write(ctx context.Context, batch []*membership, servers []v1al
 			unread = true
 			continue // it is updated when it can be reached again
 		}
+
+		var err error
 		p.live, p.soa, err = transfer(ctx, p.conn.DNS, c.name)
 		if err != nil && classify(err) != notServed {
-			errs, unread = append(errs, fmt.Errorf("%s: %w", p.name, err)), true
+			errs = append(errs, fmt.Errorf("%s: %w", p.name, err))
+			unread = true
 			continue
 		}
 		if rfc2136.Newer(known, p.soa.Serial) {
-			c.isAhead, unread = false, true
+			c.isAhead = false
+			unread = true
 		}
 		c.serial = laterSerial(c.serial, p.soa.Serial)
 		producers = append(producers, p)
 	}
-	maps.Copy(allowed, c.retainedMembers(ctx, zones, producers))
-	var members []backend.RRset
-	for zone := range c.members(allowed, producers, unread, batch) {
-		members = append(members, nameserver.CatalogMember(c.name, zone))
-	}
+	return producers, unread, errs
+}
+
+// updateProducers gives all producers the members and the same serial.
+func (c *catalog) updateProducers(
+	ctx context.Context, producers []*producer, members []backend.RRset, servers []v1alpha1.DNSServer,
+) (errs []error) {
 	// A serial from the current time is higher than any earlier one, even if all primaries have lost the zone or restored a backup.
 	floor := laterSerial(nextSerial(c.serial), uint32(time.Now().Unix()))
 	settings := c.newSettings(ctx, servers)
@@ -336,10 +365,13 @@ func (c *catalog) write(ctx context.Context, batch []*membership, servers []v1al
 			errs = append(errs, fmt.Errorf("%s: %w", p.name, err))
 			continue
 		}
-		if c.serial = laterSerial(c.serial, p.soa.Serial); p.soa.Serial != had && !c.isAhead {
-			c.serial, c.isAhead = laterSerial(c.serial, floor), true
+		c.serial = laterSerial(c.serial, p.soa.Serial)
+		if p.soa.Serial != had && !c.isAhead {
+			c.serial = laterSerial(c.serial, floor)
+			c.isAhead = true
 		}
 	}
+
 	for _, p := range producers { // all producers need the same serial
 		if p.live == nil || !rfc2136.Newer(c.serial, p.soa.Serial) {
 			continue
@@ -348,13 +380,14 @@ func (c *catalog) write(ctx context.Context, batch []*membership, servers []v1al
 			errs = append(errs, fmt.Errorf("%s: %w", p.name, err))
 		}
 	}
-	return errors.Join(errs...)
+	return errs
 }
 
 // members returns the new set of member zones: the existing members that are still allowed, with the requested changes. If no primary has
 // the catalog zone, or a primary could not be read, all allowed zones are members, because secondaries delete unlisted zones.
 func (c *catalog) members(allowed map[string]bool, producers []*producer, unread bool, batch []*membership) map[string]bool {
-	members, found := map[string]bool{}, false
+	members := map[string]bool{}
+	found := false
 	for _, p := range producers {
 		found = found || p.live != nil
 		for i := range p.live {
@@ -393,7 +426,8 @@ func (c *catalog) updatePrimary(
 		_, err := p.conn.Ensure(ctx, *settings, func(context.Context) ([]backend.RRset, error) {
 			return append(nameserver.CatalogZone(c.name, floor), members...), nil
 		})
-		if err != nil && (p.live == nil || !errors.As(err, new(*nameserver.Unsupported))) {
+		isUsableUnchanged := p.live != nil && errors.As(err, new(*nameserver.Unsupported))
+		if err != nil && !isUsableUnchanged {
 			return err
 		}
 		c.settings[p.name] = settings
@@ -401,6 +435,7 @@ func (c *catalog) updatePrimary(
 			return err
 		}
 	}
+
 	entries := map[backend.Key]bool{} // true for entries that we created; other entries are kept
 	for i := range p.live {
 		_, entries[p.live[i].Key] = memberOf(c.name, &p.live[i])

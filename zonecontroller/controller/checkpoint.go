@@ -32,15 +32,19 @@ func (r *reconciliation) openCheckpoint(ctx context.Context) error {
 	} else if err := r.Ledger.Load(ctx, saved.Ledger); err != nil {
 		return fmt.Errorf("load the ledger: %w", err)
 	}
+
 	z := r.state
-	z.checkpoint, z.versions, z.signing.Signing = c, c.Records(), saved.Signing
+	z.checkpoint = c
+	z.versions = c.Records()
+	z.signing.Signing = saved.Signing
 	if !c.Exists() {
 		z.signing.Announced = r.zone.Status.DSRecords
 	}
 	if lacksStatus(r.zone) {
 		z.addServers(serversOf(saved))
 		for _, s := range z.servers {
-			if s.since = r.now; s.role == v1alpha1.Primary {
+			s.since = r.now
+			if s.role == v1alpha1.Primary {
 				z.noteSerial(s.serial)
 			}
 		}
@@ -149,6 +153,7 @@ func (a awaited) remaining(present map[types.NamespacedName]bool, now time.Time)
 	for id := range present {
 		namespaces[id.Namespace] = true
 	}
+
 	for _, id := range a.objects {
 		end := rest.arrival.Add(awaitNamespace)
 		if namespaces[id.Namespace] {
@@ -157,7 +162,8 @@ func (a awaited) remaining(present map[types.NamespacedName]bool, now time.Time)
 		if present[id] || !now.Before(end) {
 			continue
 		}
-		if rest.objects = append(rest.objects, id); until.IsZero() || end.Before(until) {
+		rest.objects = append(rest.objects, id)
+		if until.IsZero() || end.Before(until) {
 			until = end
 		}
 	}

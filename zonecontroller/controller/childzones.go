@@ -18,7 +18,10 @@ func childZones(below []v1alpha1.DNSZone, selected selection) content.Below {
 	children := content.Below{}
 	for i := range below {
 		z := &below[i]
-		if o := children[z.Spec.ZoneName]; slices.ContainsFunc(servedOn(z), selected.has) && (o == nil || content.Older(z, o) < 0) {
+		if !slices.ContainsFunc(servedOn(z), selected.has) {
+			continue
+		}
+		if other := children[z.Spec.ZoneName]; other == nil || content.Older(z, other) < 0 {
 			children[z.Spec.ZoneName] = z
 		}
 	}
@@ -30,9 +33,10 @@ func childZones(below []v1alpha1.DNSZone, selected selection) content.Below {
 func (d *desired) hiddenText() string {
 	keys := slices.SortedFunc(maps.Keys(d.hidden), content.CompareKeys)
 	keys = slices.DeleteFunc(keys, func(key backend.Key) bool {
-		by, records := d.hidden[key].Namespace, d.records[key]
-		others := func(r types.NamespacedName) bool { return r.Namespace != by }
-		return by != d.zone.Namespace && len(records) > 0 && !slices.ContainsFunc(records, others)
+		childNamespace := d.hidden[key].Namespace
+		records := d.records[key]
+		isElsewhere := func(r types.NamespacedName) bool { return r.Namespace != childNamespace }
+		return childNamespace != d.zone.Namespace && len(records) > 0 && !slices.ContainsFunc(records, isElsewhere)
 	})
 	if len(keys) == 0 {
 		return ""
@@ -95,7 +99,8 @@ func (d *desired) undelegated(zone string, primaries []*primary) string {
 	if len(zones) == 0 {
 		return ""
 	}
-	z, more := zones[0], ""
+	z := zones[0]
+	more := ""
 	if len(zones) > 1 {
 		more = fmt.Sprintf(", and so for %d more zones", len(zones)-1)
 	}

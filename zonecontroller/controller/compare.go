@@ -20,7 +20,8 @@ func toCompare(primaries []*primary, secondaries []*zoneServer) []*zoneServer {
 	}
 	restart := primaries[0].conn.recoveredAt()
 	return slices.DeleteFunc(slices.Clone(secondaries), func(s *zoneServer) bool {
-		return s.err != nil || s.serial == 0 || !s.diverged && s.comparedAt.After(restart)
+		isKnownEqual := !s.diverged && s.comparedAt.After(restart)
+		return s.err != nil || s.serial == 0 || isKnownEqual
 	})
 }
 
@@ -40,28 +41,37 @@ func compareCopies(ctx context.Context, primaries []*primary, secondaries []*zon
 	if len(due) == 0 || primaries[0].rolledBack {
 		return
 	}
-	p := primaries[0]
 	for _, s := range due {
-		if s.readSerial(ctx); s.serial != p.serial {
-			continue
-		}
-		live, soa, err := s.copyOf(ctx)
-		s.conn.DNS.Forget(s.zone.Spec.ZoneName)
-		if !refuses(err) && (err != nil || soa.Serial != p.serial) {
-			continue
-		}
-		var differ []backend.Key
-		if err == nil {
-			differ = differences([]map[backend.Key]*backend.RRset{allSets(p.live), allSets(live)})
-		}
-		switch {
-		case len(differ) == 0:
-		case s.diverged:
-			s.warning = fmt.Errorf("it has the serial of the primary, but other records: %s; let it transfer the whole zone, "+
-				"with `rndc retransfer` or `knotc zone-retransfer`", listKeys(differ))
-		default:
-			p.rolledBack, p.settings = true, nil
-		}
-		s.comparedAt, s.diverged = time.Now(), len(differ) > 0
+		s.compareWith(ctx, primaries[0])
 	}
+}
+
+// compareWith compares the copy on a secondary with the primary, if both have the same serial.
+func (s *zoneServer) compareWith(ctx context.Context, p *primary) {
+	s.readSerial(ctx)
+	if s.serial != p.serial {
+		return
+	}
+	live, soa, err := s.copyOf(ctx)
+	s.conn.DNS.Forget(s.zone.Spec.ZoneName)
+	isComparable := err == nil && soa.Serial == p.serial
+	if !isComparable && !refuses(err) {
+		return
+	}
+
+	var differ []backend.Key
+	if err == nil {
+		differ = differences([]map[backend.Key]*backend.RRset{allSets(p.live), allSets(live)})
+	}
+	switch {
+	case len(differ) == 0: // the copy is equal, or may not be transferred
+	case s.diverged:
+		s.warning = fmt.Errorf("it has the serial of the primary, but other records: %s; let it transfer the whole zone, "+
+			"with `rndc retransfer` or `knotc zone-retransfer`", listKeys(differ))
+	default:
+		p.rolledBack = true
+		p.settings = nil
+	}
+	s.comparedAt = time.Now()
+	s.diverged = len(differ) > 0
 }

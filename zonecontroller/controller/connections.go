@@ -75,9 +75,11 @@ func (c *connections) refresh(ctx context.Context, s *v1alpha1.DNSServer) (conn 
 	if old != nil && old.uid == s.UID && old.version == version && sameError(old.err, err) {
 		return old, false
 	}
-	if old != nil && old.isOf(s) && old.Nameserver != nil && err != nil && !errors.As(err, new(*content.Fault)) {
+	isOldUsable := old != nil && old.isOf(s) && old.Nameserver != nil
+	if isOldUsable && err != nil && !errors.As(err, new(*content.Fault)) {
 		return old, false // the API server could not be reached, and the keys are probably unchanged
 	}
+
 	conn = &connection{uid: s.UID, version: version, config: config, err: err}
 	if err == nil {
 		if conn.Server, err = c.dial(config); err != nil {
@@ -97,7 +99,10 @@ func (c *connection) endpoint() nameserver.Endpoint {
 }
 
 func sameError(a, b error) bool {
-	return a == nil && b == nil || a != nil && b != nil && a.Error() == b.Error()
+	if a == nil || b == nil {
+		return a == nil && b == nil
+	}
+	return a.Error() == b.Error()
 }
 
 // close closes the connections after the current requests.
@@ -135,7 +140,8 @@ func (c *connections) usable() map[types.NamespacedName]*connection {
 func (c *connection) controlFailed(now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.controlAfter = now.Add(min(time.Second<<min(c.controlFailures, 5), 30*time.Second))
+	backoff := time.Second << min(c.controlFailures, 5)
+	c.controlAfter = now.Add(min(backoff, 30*time.Second))
 	c.controlFailures++
 }
 
@@ -164,7 +170,8 @@ func (c *connection) refreshZone(ctx context.Context, log *slog.Logger, zone str
 func (c *connection) controlWorked() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.controlAfter, c.controlFailures = time.Time{}, 0
+	c.controlAfter = time.Time{}
+	c.controlFailures = 0
 }
 
 // markDown stores that the server could not be reached, and markUp that it was reached. Both report whether this has
@@ -182,9 +189,12 @@ func (c *connection) markUp() bool {
 	defer c.mu.Unlock()
 	changed := c.down != nil
 	if changed {
-		c.recovered, c.handled = time.Now(), c.opened()
+		c.recovered = time.Now()
+		c.handled = c.opened()
 	}
-	c.down, c.controlAfter, c.controlFailures = nil, time.Time{}, 0
+	c.down = nil
+	c.controlAfter = time.Time{}
+	c.controlFailures = 0
 	return changed
 }
 
@@ -206,7 +216,8 @@ func (c *connection) mayHaveRestarted() bool {
 	if c.polled != before || c.polled <= max(c.handled, 1) {
 		return false
 	}
-	c.recovered, c.handled = time.Now(), c.polled
+	c.recovered = time.Now()
+	c.handled = c.polled
 	return true
 }
 

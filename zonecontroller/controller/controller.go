@@ -124,8 +124,11 @@ type Controller struct {
 
 // New returns a Controller. The client reads from a cache, and writes to the API server.
 func New(c client.Client, opts Options) *Controller {
-	opts.Zones, opts.Writers = cmp.Or(opts.Zones, 16), cmp.Or(opts.Writers, 4)
-	opts.Poll, opts.Probe, opts.Call = cmp.Or(opts.Poll, 2*time.Second), cmp.Or(opts.Probe, 10*time.Second), cmp.Or(opts.Call, 30*time.Second)
+	opts.Zones = cmp.Or(opts.Zones, 16)
+	opts.Writers = cmp.Or(opts.Writers, 4)
+	opts.Poll = cmp.Or(opts.Poll, 2*time.Second)
+	opts.Probe = cmp.Or(opts.Probe, 10*time.Second)
+	opts.Call = cmp.Or(opts.Call, 30*time.Second)
 	if opts.Channel == nil {
 		opts.Channel = openChannel
 	}
@@ -170,8 +173,10 @@ func nameOfZone(o client.Object) []string { return []string{o.(*v1alpha1.DNSZone
 
 func namesAboveZone(o client.Object) []string {
 	var names []string
-	for _, name, below := strings.Cut(o.(*v1alpha1.DNSZone).Spec.ZoneName, "."); below; _, name, below = strings.Cut(name, ".") {
-		names = append(names, name)
+	_, parent, hasParent := strings.Cut(o.(*v1alpha1.DNSZone).Spec.ZoneName, ".")
+	for hasParent {
+		names = append(names, parent)
+		_, parent, hasParent = strings.Cut(parent, ".")
 	}
 	return names
 }
@@ -187,21 +192,20 @@ func (c *Controller) SetupWithManager(ctx context.Context, m manager.Manager) er
 	}
 	changed := builder.WithPredicates(predicate.GenerationChangedPredicate{}) // includes the start of a deletion
 	relabeled := builder.WithPredicates(predicate.Or[client.Object](predicate.GenerationChangedPredicate{}, predicate.LabelChangedPredicate{}))
+
 	err := builder.ControllerManagedBy(m).Named("dnszone").
 		For(&v1alpha1.DNSZone{}, changed).
 		Watches(&v1alpha1.DNSZone{}, handler.EnqueueRequestsFromMapFunc(c.relatedZones), builder.WithPredicates(placementChanged{})).
 		Watches(&v1alpha1.DNSRecord{}, handler.EnqueueRequestsFromMapFunc(c.zonesOfRecord), relabeled).
 		Watches(&v1alpha1.DNSZone{}, handler.EnqueueRequestsFromMapFunc(recordsOfZone), changed).
 		Watches(&v1alpha1.DNSServer{}, handler.EnqueueRequestsFromMapFunc(c.zonesOfServer), relabeled).
-		WatchesRawSource(source.TypedChannel(c.triggers, handler.TypedEnqueueRequestsFromMapFunc(
-			func(_ context.Context, zone types.NamespacedName) []reconcile.Request {
-				return []reconcile.Request{{NamespacedName: zone}}
-			}))).
+		WatchesRawSource(source.TypedChannel(c.triggers, handler.TypedEnqueueRequestsFromMapFunc(requestZone))).
 		WithOptions(controller.Options{MaxConcurrentReconciles: c.opts.Zones, RateLimiter: limits()}).
 		Complete(c)
 	if err != nil {
 		return err
 	}
+
 	err = builder.ControllerManagedBy(m).Named("dnsserver").
 		For(&v1alpha1.DNSServer{}, relabeled).
 		WithOptions(controller.Options{MaxConcurrentReconciles: c.opts.Zones, RateLimiter: limits()}).
@@ -210,6 +214,10 @@ func (c *Controller) SetupWithManager(ctx context.Context, m manager.Manager) er
 		return err
 	}
 	return m.Add(manager.RunnableFunc(c.Work))
+}
+
+func requestZone(_ context.Context, zone types.NamespacedName) []reconcile.Request {
+	return []reconcile.Request{{NamespacedName: zone}}
 }
 
 // Work polls servers and writes statuses until ctx ends. The manager calls it.
@@ -238,9 +246,9 @@ func (placementChanged) Update(e event.UpdateEvent) bool {
 func (c *Controller) relatedZones(ctx context.Context, o client.Object) []reconcile.Request {
 	z := o.(*v1alpha1.DNSZone)
 	zones, err := c.listUpward(ctx, z.Spec.ZoneName)
-	below, err2 := c.listZones(ctx, client.MatchingFields{byZoneAbove: z.Spec.ZoneName})
+	below, belowErr := c.listZones(ctx, client.MatchingFields{byZoneAbove: z.Spec.ZoneName})
 	below = slices.DeleteFunc(below, func(o v1alpha1.DNSZone) bool { return o.Namespace == z.Namespace })
-	return c.requests(z, append(zones, below...), errors.Join(err, err2))
+	return c.requests(z, append(zones, below...), errors.Join(err, belowErr))
 }
 
 // requests returns a reconcile request for each zone, except for the zone in but. It logs err, the error from listing the zones.
@@ -292,8 +300,9 @@ func (c *Controller) zonesOfServer(ctx context.Context, o client.Object) []recon
 	zones, err := c.listZones(ctx)
 	zones = slices.DeleteFunc(zones, func(z v1alpha1.DNSZone) bool {
 		selected, err := choose(&z, []v1alpha1.DNSServer{*server})
-		return !isOn(&z, keyOf(server)) && !c.memory.has(&z, keyOf(server)) && catalogOf(server) != z.Spec.ZoneName &&
-			(err != nil || len(selected.servers)+len(selected.forbidden) == 0)
+		matches := err == nil && len(selected.servers)+len(selected.forbidden) > 0
+		isOnServer := isOn(&z, keyOf(server)) || c.memory.has(&z, keyOf(server))
+		return !matches && !isOnServer && catalogOf(server) != z.Spec.ZoneName
 	})
 	return c.requests(&v1alpha1.DNSZone{}, zones, err)
 }

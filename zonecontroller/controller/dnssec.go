@@ -38,8 +38,8 @@ func (r *reconciliation) holdPolicy() []readiness {
 
 // notePolicy stores a policy that all primaries have accepted.
 func (z *zoneState) notePolicy(policy string, primaries []*primary) {
-	if len(primaries) > 0 && !z.hasLeavingPrimary() &&
-		!slices.ContainsFunc(primaries, func(p *primary) bool { return !p.updated || p.warning != nil }) {
+	mayLackPolicy := func(p *primary) bool { return !p.updated || p.warning != nil }
+	if len(primaries) > 0 && !z.hasLeavingPrimary() && !slices.ContainsFunc(primaries, mayLackPolicy) {
 		z.signing.Policy = policy
 	}
 }
@@ -57,25 +57,21 @@ func (r *reconciliation) readKeys(ctx context.Context, primaries []*primary) []s
 		}
 		return known.Announced
 	}
-	forEach(primaries, func(p *primary) {
-		if p.err != nil {
-			return
-		}
-		ds, err := p.keys(ctx)
-		if p.err = err; err == nil && len(ds) == 0 {
-			p.unsigned, p.settings = errUnsigned, nil
-		} else if err == nil {
-			p.ds = ds
-		}
-	})
+
+	forEach(primaries, func(p *primary) { p.readKeys(ctx) })
 	var all []string
-	complete, leftAt := len(primaries) > 0, r.now
+	complete := len(primaries) > 0
+	leftAt := r.now
 	for _, p := range primaries {
-		all, complete = append(all, p.ds...), complete && len(p.ds) > 0
+		all = append(all, p.ds...)
+		complete = complete && len(p.ds) > 0
 	}
 	for _, s := range r.state.servers {
 		if s.role == v1alpha1.Primary && s.state == v1alpha1.Leaving {
-			complete, leftAt = false, slices.MinFunc([]time.Time{leftAt, s.since}, time.Time.Compare)
+			complete = false
+			if s.since.Before(leftAt) {
+				leftAt = s.since
+			}
 		}
 	}
 	if !complete {
@@ -83,13 +79,32 @@ func (r *reconciliation) readKeys(ctx context.Context, primaries []*primary) []s
 	}
 	slices.Sort(all)
 	all = slices.Compact(all)
+
 	added := slices.DeleteFunc(slices.Clone(all), func(ds string) bool { return slices.Contains(r.state.status.DSRecords, ds) })
 	if !subset(added, known.Announced) && len(known.Announced) > 0 {
 		r.Events.zone(r.zone, EventNewKeys, "a primary has new keys; resolvers reject its signatures until the parent zone has these DS "+
 			"records: %q", added)
 	}
-	*known = known.announce(all, r.now, leftAt.Add(-time.Duration(r.zone.Spec.TTL)*time.Second), r.state.hasLeavingPrimary())
+	deadline := leftAt.Add(-time.Duration(r.zone.Spec.TTL) * time.Second)
+	*known = known.announce(all, r.now, deadline, r.state.hasLeavingPrimary())
 	return all
+}
+
+// readKeys stores the DS records of the primary's keys, or that it has none.
+func (p *primary) readKeys(ctx context.Context) {
+	if p.err != nil {
+		return
+	}
+	ds, err := p.keys(ctx)
+	switch {
+	case err != nil:
+		p.err = err
+	case len(ds) == 0:
+		p.unsigned = errUnsigned
+		p.settings = nil
+	default:
+		p.ds = ds
+	}
 }
 
 // announce returns the state after the status lists the DS records in all. A DS record is announced (assumed to be in the parent zone) once
@@ -99,8 +114,10 @@ func (s signing) announce(all []string, now, deadline time.Time, leaving bool) s
 	next.Announced = nil
 	for _, ds := range all {
 		since, isListed := s.listed[ds]
+		hasWaited := isListed && !since.After(deadline)
+		needsNoWait := !leaving && !shareKey(all, s.Announced)
 		switch {
-		case slices.Contains(s.Announced, ds), isListed && !since.After(deadline), !leaving && !shareKey(all, s.Announced):
+		case slices.Contains(s.Announced, ds), hasWaited, needsNoWait:
 			next.Announced = append(next.Announced, ds)
 		case isListed && !leaving:
 			next.listed[ds] = since
@@ -114,13 +131,17 @@ func (s signing) announce(all []string, now, deadline time.Time, leaving bool) s
 // trusts reports whether the parent zone is assumed to have the DS records for all keys of a primary, or needs no DS records.
 func (r *reconciliation) trusts(p *primary) bool {
 	announced := r.state.signing.Announced
-	return len(announced) == 0 || !nameserver.Signs(r.zone.Spec.DNSSECPolicy) || len(p.ds) > 0 && subset(p.ds, announced)
+	if len(announced) == 0 || !nameserver.Signs(r.zone.Spec.DNSSECPolicy) {
+		return true
+	}
+	return len(p.ds) > 0 && subset(p.ds, announced)
 }
 
 // followSigner returns the settings for secondaries. Secondaries of a signed zone keep transferring from primaries with the same keys,
 // because resolvers reject signatures of keys that they have not cached, or that the parent zone does not know yet.
 func (r *reconciliation) followSigner(want *settings, all []string, primaries []*primary) *settings {
-	followed, known := *want, &r.state.signing
+	followed := *want
+	known := &r.state.signing
 	if !nameserver.Signs(r.zone.Spec.DNSSECPolicy) {
 		return &followed
 	}
@@ -132,8 +153,10 @@ func (r *reconciliation) followSigner(want *settings, all []string, primaries []
 	if i < 0 || want.frozen {
 		return &followed
 	}
+
 	signer := primaries[i]
-	if known.Signer = signer.name.String(); len(signer.ds) > 0 {
+	known.Signer = signer.name.String()
+	if len(signer.ds) > 0 {
 		followed.keys = signer.ds
 	}
 	followed.Primaries = nil

@@ -91,7 +91,8 @@ func (e *Events) withinLimit(now time.Time) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if now.Sub(e.minute) >= time.Minute {
-		e.minute, e.count = now, 0
+		e.minute = now
+		e.count = 0
 	}
 	e.count++
 	return e.count <= maxRecordEvents

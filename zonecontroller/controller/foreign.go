@@ -98,7 +98,8 @@ func merge(sets, more []backend.RRset) []backend.RRset {
 	if len(more) == 0 {
 		return sets
 	}
-	all, typesAt := slices.Clone(sets), map[string][]string{}
+	all := slices.Clone(sets)
+	typesAt := map[string][]string{}
 	for _, set := range sets {
 		typesAt[set.Name] = append(typesAt[set.Name], set.Type)
 	}
@@ -133,6 +134,7 @@ func (r *reconciliation) copyForEmpty(
 	if len(withForeign(primaries)) > 0 {
 		return from
 	}
+
 	isNewZone := r.state.serial == 0 && from.live == nil && from.err == nil
 	if !isNewZone {
 		return r.withArchive(ctx, from, primaries)
@@ -155,20 +157,12 @@ func (r *reconciliation) findCopy(ctx context.Context, primaries []*primary, oth
 	if peers := withForeign(primaries); len(peers) > 0 {
 		return peers[0].verbatim(ctx, peers[0].live)
 	}
-	latest := func(a, b *zoneServer) int {
-		switch {
-		case a.serial == b.serial:
-			return 0
-		case rfc2136.Newer(a.serial, b.serial):
-			return -1
-		}
-		return 1
-	}
+
 	if i := slices.IndexFunc(others, func(s *zoneServer) bool { return s.diverged }); i >= 0 {
 		others = slices.Concat(others[i:], others[:i]) // prefer it: other secondaries with its serial have lost the RRsets, too
 	}
 	var unavailable error
-	for _, s := range slices.SortedStableFunc(slices.Values(others), latest) {
+	for _, s := range slices.SortedStableFunc(slices.Values(others), latestSerialFirst) {
 		if s.serial == 0 {
 			continue // it never had the zone
 		}
@@ -177,11 +171,13 @@ func (r *reconciliation) findCopy(ctx context.Context, primaries []*primary, oth
 			r.state.noteSerial(soa.Serial)
 			return s.verbatim(ctx, live)
 		}
+		isTemporary := classify(err) == unreachable || errors.As(err, new(*failure))
 		// Do not wait for a deselected primary: handOver copies its RRsets when it is reachable again.
-		if unavailable == nil && s.state != v1alpha1.Leaving && (classify(err) == unreachable || errors.As(err, new(*failure))) {
+		if unavailable == nil && s.state != v1alpha1.Leaving && isTemporary {
 			unavailable = fmt.Errorf("%s: %w", s.name, err)
 		}
 	}
+
 	if unavailable == nil {
 		return peerCopy{}
 	}
@@ -192,12 +188,23 @@ func (r *reconciliation) findCopy(ctx context.Context, primaries []*primary, oth
 	return peerCopy{}
 }
 
+func latestSerialFirst(a, b *zoneServer) int {
+	switch {
+	case a.serial == b.serial:
+		return 0
+	case rfc2136.Newer(a.serial, b.serial):
+		return -1
+	}
+	return 1
+}
+
 // verbatim returns the server's RRsets in the form in which another server gets exactly the same records.
 func (s *zoneServer) verbatim(ctx context.Context, live []backend.RRset) (exact peerCopy) {
 	exact.live = live
-	if server, can := s.conn.DNS.(interface {
+	server, can := s.conn.DNS.(interface {
 		Verbatim(ctx context.Context, zone string, sets []backend.RRset) ([]backend.RRset, error)
-	}); can {
+	})
+	if can {
 		exact.live, exact.err = server.Verbatim(ctx, s.zone.Spec.ZoneName, live)
 	}
 	return exact
@@ -215,22 +222,25 @@ func (s *zoneServer) copyOf(ctx context.Context) ([]backend.RRset, rfc2136.SOA, 
 
 // restore finds the foreign RRsets that primaries have lost.
 func (r *reconciliation) restore(ctx context.Context, plan *plan, primaries []*primary, secondaries []*zoneServer) {
-	peers := len(withForeign(primaries)) > 0
+	hasPeers := len(withForeign(primaries)) > 0
 	unavailable := slices.ContainsFunc(primaries, func(p *primary) bool { return p.live == nil })
 	for _, p := range primaries {
 		if p.err == nil && p.inherited != nil && !p.filled {
 			p.toRestore = restoration(foreignSets(p.live, plan.ours), foreignSets(merge(p.live, p.inherited), plan.ours))
 			continue
 		}
-		if p.err != nil || !p.rolledBack && !p.incomplete {
+		mayLackRecords := p.rolledBack || p.incomplete
+		if p.err != nil || !mayLackRecords {
 			continue
 		}
-		if !peers && !p.rolledBack { // the secondaries have already transferred its content
+		if !hasPeers && !p.rolledBack { // the secondaries have already transferred its content
 			p.incomplete = unavailable
 			continue
 		}
+
 		from := r.findCopy(ctx, primaries, secondaries)
-		if p.err = from.err; p.err != nil {
+		p.err = from.err
+		if p.err != nil {
 			continue
 		}
 		p.toRestore = restoration(foreignSets(p.live, plan.ours), foreignSets(from.live, plan.ours))

@@ -33,9 +33,14 @@ func (r *reconciliation) handOver(
 	}
 	serving := slices.DeleteFunc(slices.Clone(primaries), func(p *primary) bool { return p.err != nil })
 	unreplaced := r.unreplaced(primaries, serving)
-	want.frozen = want.frozen || unreplaced != nil && (len(primaries) == 0 || r.state.hasLeavingPrimary())
+	if unreplaced != nil {
+		needsReplacement := len(primaries) == 0 || r.state.hasLeavingPrimary()
+		want.frozen = want.frozen || needsReplacement
+	}
+
 	for _, l := range leaving {
 		deleted := l.object.DeletionTimestamp != nil
+		deletedWithoutPrimary := deleted && len(primaries) == 0
 		mistake := r.whyServerIsHeld(l.object)
 		var err error
 		switch {
@@ -46,29 +51,19 @@ func (r *reconciliation) handOver(
 			if unreplaced == nil {
 				problems = []readiness{{reason: ReasonHeld, message: "a server was deselected, probably by mistake"}}
 			}
-		case deleted && len(primaries) == 0 && r.zone.Spec.DeletionPolicy == v1alpha1.Retain:
+		case deletedWithoutPrimary && r.zone.Spec.DeletionPolicy == v1alpha1.Retain:
 			delete(r.state.servers, l.name)
 			continue
-		case deleted && len(primaries) == 0:
+		case deletedWithoutPrimary: // there is nothing to wait for
 		case l.role == v1alpha1.Primary:
 			err = l.handOver(ctx, plan, serving, unreplaced)
-		case deleted:
-		case unreplaced != nil:
-			_, err = l.read(ctx, unreplaced)
-		case slices.ContainsFunc(secondaries, func(s *zoneServer) bool { return s.serial == 0 }):
-			_, err = l.read(ctx, keepError{errors.New("it keeps the zone until the new secondaries have it")})
+		case !deleted:
+			err = l.checkSecondaryReplaced(ctx, secondaries, unreplaced)
 		}
 		if err == nil {
 			err = l.checkDistinct(ctx, selected)
 		}
-		switch {
-		case errors.Is(err, errSameServer):
-			delete(r.state.servers, l.name)
-		case errors.As(err, new(keepError)) && !deleted:
-			l.keptAt = r.now
-			l.set(v1alpha1.Leaving, err.Error(), r.now)
-		default:
-			l.err = cmp.Or(err, l.err)
+		if r.noteHandOver(l, err) {
 			released = append(released, l)
 		}
 	}
@@ -78,12 +73,41 @@ func (r *reconciliation) handOver(
 	return released, problems
 }
 
+// noteHandOver stores the result of a server's handover, and reports whether the removal of the zone from it continues.
+func (r *reconciliation) noteHandOver(l *leavingServer, err error) (isReleased bool) {
+	switch {
+	case errors.Is(err, errSameServer):
+		delete(r.state.servers, l.name)
+		return false
+	case errors.As(err, new(keepError)) && l.object.DeletionTimestamp == nil:
+		l.keptAt = r.now
+		l.set(v1alpha1.Leaving, err.Error(), r.now)
+		return false
+	}
+	l.err = cmp.Or(err, l.err)
+	return true
+}
+
+// checkSecondaryReplaced returns why a leaving secondary must keep the zone, or nil.
+func (l *leavingServer) checkSecondaryReplaced(ctx context.Context, secondaries []*zoneServer, unreplaced error) (err error) {
+	switch {
+	case unreplaced != nil:
+		_, err = l.read(ctx, unreplaced)
+	case slices.ContainsFunc(secondaries, func(s *zoneServer) bool { return s.serial == 0 }):
+		_, err = l.read(ctx, keepError{errors.New("it keeps the zone until the new secondaries have it")})
+	}
+	return err
+}
+
 // ownKeysAfter is how long a promoted secondary may still answer with the keys of its former primary.
 const ownKeysAfter = 5 * time.Second
 
 // unreplaced returns why no selected primary can replace a leaving server, or nil.
 func (r *reconciliation) unreplaced(primaries, serving []*primary) error {
-	trusted := func(p *primary) bool { return r.trusts(p) && (len(p.ds) == 0 || r.now.Sub(p.since) >= ownKeysAfter) }
+	trusted := func(p *primary) bool {
+		mayHaveFormerKeys := len(p.ds) > 0 && r.now.Sub(p.since) < ownKeysAfter
+		return r.trusts(p) && !mayHaveFormerKeys
+	}
 	switch {
 	case len(primaries) == 0:
 		return keepError{errors.New("it keeps the zone unchanged until a primary is selected, or the DNSZone is deleted")}
@@ -102,7 +126,7 @@ func (l *leavingServer) read(ctx context.Context, unreplaced error) ([]backend.R
 	if err != nil || rfc2136.Newer(l.serial, soa.Serial) {
 		l.resetAt = l.now
 	}
-	gone := (*rfc2136.NotServed)(nil)
+	var gone *rfc2136.NotServed
 	switch {
 	case err == nil:
 		l.serial = soa.Serial
@@ -130,6 +154,7 @@ func (l *leavingServer) handOver(ctx context.Context, plan *plan, serving []*pri
 	if exact.err != nil {
 		return exact.err
 	}
+
 	foreign := foreignSets(exact.live, plan.ours)
 	var lacking []backend.Key
 	busy := false
@@ -138,17 +163,20 @@ func (l *leavingServer) handOver(ctx context.Context, plan *plan, serving []*pri
 		if err != nil {
 			return err
 		}
-		lacking, busy = append(lacking, keys...), busy || copied
+		lacking = append(lacking, keys...)
+		busy = busy || copied
 		for i := range live {
 			if key := live[i].Key; p.failed[key] != nil && plan.has(key) && !p.has(key) {
 				lacking = append(lacking, key)
 			}
 		}
 	}
+
 	for _, key := range lacking {
 		delete(foreign, key)
 	}
-	switch l.handedOver = foreign; {
+	l.handedOver = foreign
+	switch {
 	case len(lacking) > 0:
 		slices.SortFunc(lacking, content.CompareKeys)
 		return keepError{fmt.Errorf("it keeps the zone unchanged, because a selected primary refuses these records or has other values: %s; "+
@@ -181,12 +209,14 @@ func (p *primary) takeOver(
 	if err != nil {
 		return nil, false, fmt.Errorf("%s: %w", p.name, err)
 	}
+
 	has := foreignSets(live, plan.ours)
 	from.updateShared(p, sets, has)
 	changes, lacking := handOverChanges(sets, has, from.handedOver, from.sharedWith(p))
 	if len(changes) == 0 {
 		return lacking, false, nil
 	}
+
 	for _, e := range backend.Errors(p.conn.DNS.Apply(ctx, zone, changes)) {
 		if e.Key == (backend.Key{}) || e.Kind == backend.Temporary {
 			return nil, false, fmt.Errorf("%s: %w", p.name, e)
@@ -195,7 +225,7 @@ func (p *primary) takeOver(
 	}
 	for _, c := range changes {
 		switch {
-		case slices.Contains(lacking, c.Key()):
+		case slices.Contains(lacking, c.Key()): // rejected
 		case c.New == nil:
 			delete(has, c.Key())
 			p.Log.Info("record deleted, because another program has deleted it on the former primary",
@@ -217,11 +247,12 @@ func handOverChanges(leaving, selected, handedOver, shared map[backend.Key]*back
 	for _, set := range deletedOn(selected, leaving, shared) {
 		delete(pending, set.Key)
 	}
+
 	changes := restoration(selected, pending)
 	var conflicts []backend.Key
 	for key, set := range pending {
 		switch old := selected[key]; {
-		case old == nil || sameValues(old, set):
+		case old == nil || sameValues(old, set): // created above, or equal
 		case sameValues(handedOver[key], old):
 			changes = append(changes, backend.Change{Old: old, New: set})
 		default:

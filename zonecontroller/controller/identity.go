@@ -33,6 +33,7 @@ func placeOf(s *v1alpha1.DNSServer) string {
 	address := canonicalAddress(s.Spec.Address, "53")
 	switch control := s.Spec.Control; {
 	case control == nil:
+		return ""
 	case control.RNDC != nil:
 		return strings.TrimSpace(address + " " + canonicalAddress(control.RNDC.Address, rndc.DefaultPort) + " " + control.RNDC.View)
 	case control.Knot != nil:
@@ -48,7 +49,8 @@ func isSameServer(a, b *v1alpha1.DNSServer) bool { return placeOf(a) != "" && pl
 type aliases []v1alpha1.DNSServer
 
 func aliasesOf(s *v1alpha1.DNSServer, all []v1alpha1.DNSServer) aliases {
-	same, place := aliases{*s}, placeOf(s)
+	same := aliases{*s}
+	place := placeOf(s)
 	for i := range all {
 		if other := &all[i]; place != "" && keyOf(other) != keyOf(s) && placeOf(other) == place {
 			same = append(same, *other)

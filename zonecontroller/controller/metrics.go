@@ -114,14 +114,14 @@ func (m *memory) totals() totals {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	sum := totals{zones: len(m.zones), servers: map[v1alpha1.ZoneState]int{}, degraded: map[string]int{}}
-	for _, k := range m.zones {
-		sum.ready += k.ready
-		sum.records += k.records
-		sum.published += k.published
-		if c := meta.FindStatusCondition(k.status.Conditions, v1alpha1.Degraded); c != nil && c.Status == metav1.ConditionTrue {
+	for _, z := range m.zones {
+		sum.ready += z.ready
+		sum.records += z.records
+		sum.published += z.published
+		if c := meta.FindStatusCondition(z.status.Conditions, v1alpha1.Degraded); c != nil && c.Status == metav1.ConditionTrue {
 			sum.degraded[c.Reason]++
 		}
-		for _, s := range k.servers {
+		for _, s := range z.servers {
 			sum.servers[s.state]++
 		}
 	}

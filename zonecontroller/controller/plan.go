@@ -54,6 +54,7 @@ func (r *reconciliation) plan(ctx context.Context, selected selection, primaries
 	if len(zones) == 0 && source != nil {
 		zones = append(zones, source)
 	}
+
 	history := content.History{Published: r.state.versions, Held: r.held, Refused: map[types.NamespacedName]content.Fault{}}
 	children := childZones(r.below, selected)
 	var p *plan
@@ -61,6 +62,7 @@ func (r *reconciliation) plan(ctx context.Context, selected selection, primaries
 	for p == nil || r.correct(history, p, zones) {
 		p, changes = r.compare(newDesired(r.zone, r.records, history, children), zones)
 	}
+
 	moves := p.moves(r.state.versions)
 	for i, s := range read {
 		s.changes = slices.DeleteFunc(changes[i], func(c backend.Change) bool { return p.withheld[c.Key()] != nil })

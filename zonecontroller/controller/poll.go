@@ -62,8 +62,9 @@ func (c *Controller) pollServer(ctx context.Context, server types.NamespacedName
 		}
 		queries.Go(func() error { return c.pollZone(pollCtx, server, conn, zone) })
 	}
-	switch err := queries.Wait(); {
-	case ctx.Err() != nil:
+	err := queries.Wait()
+	switch {
+	case ctx.Err() != nil: // the controller is stopping
 	case err != nil && conn.markDown(err):
 		c.opts.Log.Warn("server cannot be reached", "server", server, "error", err)
 		c.reconcileAll(ctx, server)
@@ -94,6 +95,7 @@ func (c *Controller) pollZone(ctx context.Context, server types.NamespacedName, 
 		c.reconcileAll(ctx, server)
 		return nil
 	}
+
 	changed := false
 	c.memory.update(zone, func() { changed = zone.updateFromPoll(zone.servers[server], is, soa.Serial, time.Now()) })
 	if changed {
@@ -111,13 +113,17 @@ func (z *zoneState) updateFromPoll(s *serverState, is answer, serial uint32, now
 	case z.refused: // the DNSZone is not accepted, so only its status is updated
 		return s.serial != 0 && s.state != v1alpha1.Pending && s.serves() != (is == served)
 	}
-	same := is == s.answer && (is != served || serial == s.serial && !s.unread)
+
+	isContentKnown := serial == s.serial && !s.unread
+	same := is == s.answer && (is != served || isContentKnown)
 	if is != served && s.role == v1alpha1.Secondary {
 		s.settings = nil // the server has lost the settings together with the zone
 	}
-	if is != served || s.answer != served || s.role != v1alpha1.Secondary {
+	isServingSecondary := is == served && s.answer == served && s.role == v1alpha1.Secondary
+	if !isServingSecondary {
 		return !same
 	}
+
 	fetched := s.state == v1alpha1.Serving && rfc2136.Newer(serial, s.serial) && !rfc2136.Newer(serial, z.serial)
 	if !same && !fetched {
 		return true
@@ -134,7 +140,7 @@ func (c *Controller) serial(ctx context.Context, conn *connection, zone string) 
 
 // reconcileAll requests the reconciliation of all zones on a server.
 func (c *Controller) reconcileAll(ctx context.Context, server types.NamespacedName) {
-	for _, k := range c.memory.on(server) {
-		c.reconcileSoon(ctx, k.key)
+	for _, zone := range c.memory.on(server) {
+		c.reconcileSoon(ctx, zone.key)
 	}
 }

@@ -42,19 +42,20 @@ func (r *reconciliation) readPrimaries(ctx context.Context, primaries []*primary
 		if p.err != nil {
 			return
 		}
-		if p.read(ctx); refuses(p.err) && p.ensure(ctx, want, noContent) == nil {
+		p.read(ctx)
+		if refuses(p.err) && p.ensure(ctx, want, noContent) == nil {
 			p.err = nil
 			p.read(ctx)
 		}
 	})
 	compareCopies(ctx, primaries, secondaries)
-	whole := true
+	noneLost := true
 	for _, p := range primaries {
 		r.state.noteSerial(p.serial)
 		r.noteLoss(p)
-		whole = whole && !p.lost
+		noneLost = noneLost && !p.lost
 	}
-	if whole {
+	if noneLost {
 		r.state.waitingSince = time.Time{}
 	}
 }
@@ -70,8 +71,11 @@ func (p *primary) read(ctx context.Context) {
 	case err != nil:
 		p.noteError(err)
 	default:
-		p.live, p.answer, p.unread = live, served, false
-		if p.rolledBack = p.serial != 0 && rfc2136.Newer(p.serial, soa.Serial); p.rolledBack {
+		p.live = live
+		p.answer = served
+		p.unread = false
+		p.rolledBack = p.serial != 0 && rfc2136.Newer(p.serial, soa.Serial)
+		if p.rolledBack {
 			p.settings = nil // the settings may be old, too
 		} else {
 			p.serial = soa.Serial
@@ -112,29 +116,28 @@ func (r *reconciliation) fill(
 	if len(empty) == 0 {
 		return false
 	}
-	defer r.lockFilling(r.state.name)()
-	foreign, err := foreignSets(from.live, plan.ours), from.err
+	unlock := r.lockFilling(r.state.name)
+	defer unlock()
+
+	foreign := foreignSets(from.live, plan.ours)
+	err := from.err
 	var sets []backend.RRset
 	if err == nil {
-		floor := uint32(0)
-		if r.state.serial != 0 { // the new serial must be higher than all earlier ones
-			forEach(secondaries, func(s *zoneServer) { s.readSerial(ctx) })
-			for _, s := range secondaries {
-				r.state.noteSerial(s.serial)
-			}
-			floor = nextSerial(r.state.serial)
-		}
+		floor := r.lowestFirstSerial(ctx, secondaries)
 		sets, err = r.firstContent(plan, foreign, floor)
 	}
 	first := func(ctx context.Context) ([]backend.RRset, error) { return sets, r.claim(ctx, plan, sets) }
+
 	forEach(empty, func(p *primary) {
-		if p.err = err; p.err == nil {
+		p.err = err
+		if p.err == nil {
 			p.err = p.create(ctx, want, r.state, first)
 		}
 		if p.err != nil {
 			return
 		}
-		if p.read(ctx); p.err == nil && p.live == nil {
+		p.read(ctx)
+		if p.err == nil && p.live == nil {
 			p.err = errors.New("the server accepted the zone and does not answer for it yet")
 		}
 		if p.err == nil {
@@ -143,11 +146,24 @@ func (r *reconciliation) fill(
 			p.incomplete = from.live == nil && r.state.serial != 0
 		}
 	})
+
 	for _, p := range empty {
 		r.state.noteSerial(p.serial)
 		filled = filled || p.filled
 	}
 	return filled
+}
+
+// lowestFirstSerial returns the lowest serial with which the zone may be created, or 0 for a new zone.
+func (r *reconciliation) lowestFirstSerial(ctx context.Context, secondaries []*zoneServer) uint32 {
+	if r.state.serial == 0 {
+		return 0
+	}
+	forEach(secondaries, func(s *zoneServer) { s.readSerial(ctx) })
+	for _, s := range secondaries {
+		r.state.noteSerial(s.serial)
+	}
+	return nextSerial(r.state.serial) // the new serial must be higher than all earlier ones
 }
 
 // create creates the zone on a primary. If that fails for a zone that was served with another DNSSEC policy, it retries with the former
@@ -157,7 +173,8 @@ func (p *primary) create(ctx context.Context, want *settings, zone *zoneState, f
 	former := *want
 	former.DNSSECPolicy = zone.signing.Policy
 	unknown := former.DNSSECPolicy == "" && len(zone.signing.Announced) > 0
-	if errors.As(err, new(*nameserver.Unsupported)) && zone.serial != 0 && former.DNSSECPolicy != want.DNSSECPolicy && !unknown {
+	hadOtherPolicy := zone.serial != 0 && former.DNSSECPolicy != want.DNSSECPolicy && !unknown
+	if errors.As(err, new(*nameserver.Unsupported)) && hadOtherPolicy {
 		return p.ensure(ctx, &former, first)
 	}
 	return err

@@ -18,6 +18,7 @@ func (p *primary) publish(ctx context.Context, plan *plan, want *settings, highe
 	p.warning = p.ensure(ctx, want, noContent)
 	ctx, cancel := context.WithTimeout(ctx, p.Call)
 	defer cancel()
+
 	floor := highest
 	if p.rolledBack {
 		floor = nextSerial(floor)
@@ -26,8 +27,10 @@ func (p *primary) publish(ctx context.Context, plan *plan, want *settings, highe
 	if err != nil {
 		p.failed[plan.soa.Key] = err
 	}
+
 	// Secondaries may still have lost RRsets until they transfer a higher serial.
-	if p.apply(ctx, plan, p.toRestore); p.err != nil {
+	p.apply(ctx, plan, p.toRestore)
+	if p.err != nil {
 		if p.restoreFirst {
 			return
 		}
@@ -38,11 +41,14 @@ func (p *primary) publish(ctx context.Context, plan *plan, want *settings, highe
 		p.err = err
 	}
 	p.updated = p.apply(ctx, plan, p.changes)
+
 	p.logDeletions()
-	if changes := slices.Concat(p.toRestore, soa, p.changes); len(changes) > 0 {
+	changes := slices.Concat(p.toRestore, soa, p.changes)
+	if len(changes) > 0 {
 		p.Metrics.changed(changes, p.failed, p.err)
 		if soa, err := p.conn.DNS.SOA(ctx, p.zone.Spec.ZoneName); err == nil && !rfc2136.Newer(p.serial, soa.Serial) {
-			p.serial, p.unread = soa.Serial, rfc2136.Newer(soa.Serial, nextSerial(p.serial))
+			p.unread = rfc2136.Newer(soa.Serial, nextSerial(p.serial))
+			p.serial = soa.Serial
 		}
 	}
 	p.verify(ctx, plan)
@@ -74,8 +80,11 @@ func soaChange(live []backend.RRset, want *backend.RRset, floor uint32) ([]backe
 		next = *want
 	}
 	value, err := content.SOA(next.Values[0], live[i].Values[0], floor)
-	if err != nil || value == live[i].Values[0] && next.TTL == live[i].TTL {
+	if err != nil {
 		return nil, err
+	}
+	if value == live[i].Values[0] && next.TTL == live[i].TTL {
+		return nil, nil
 	}
 	next.Values = []string{value}
 	return []backend.Change{{Old: &live[i], New: &next}}, nil
@@ -116,13 +125,14 @@ func (p *primary) verify(ctx context.Context, plan *plan) {
 	for key := range p.toVerify {
 		set := plan.sets[plan.index[key]]
 		switch {
-		case plan.withheld[key] != nil || p.failed[key] != nil || plan.hidden[key] != nil:
+		case plan.withheld[key] != nil || p.failed[key] != nil || plan.hidden[key] != nil: // no answer is expected
 		case plan.referrals[key]:
 			referred = append(referred, set)
 		default:
 			queries = append(queries, set)
 		}
 	}
+
 	if len(queries) > 0 {
 		for i, err := range p.conn.DNS.Answers(ctx, p.zone.Spec.ZoneName, queries) {
 			if err != nil {
@@ -130,14 +140,18 @@ func (p *primary) verify(ctx context.Context, plan *plan) {
 			}
 		}
 	}
-	if len(referred) == 0 {
-		return
+	if len(referred) > 0 {
+		p.verifyByTransfer(ctx, referred)
 	}
+}
+
+func (p *primary) verifyByTransfer(ctx context.Context, referred []backend.RRset) {
 	live, _, err := p.conn.DNS.Transfer(ctx, p.zone.Spec.ZoneName)
 	has := allSets(live)
 	for i := range referred {
 		key := referred[i].Key
-		if set := has[key]; err != nil {
+		set := has[key]
+		if err != nil {
 			p.wrong[key] = err
 		} else if set == nil || !sameSet(set, &referred[i]) {
 			p.wrong[key] = fmt.Errorf("%s: the server's records differ from the DNSRecord. Check whether another program changes them", key)
@@ -152,7 +166,8 @@ func (r *reconciliation) pruneLedger(ctx context.Context, plan *plan, primaries 
 		return
 	}
 	stale := slices.DeleteFunc(r.Ledger.Keys(r.state.ledger()), plan.has)
-	if stale = append(stale, plan.takenOver...); len(stale) == 0 {
+	stale = append(stale, plan.takenOver...)
+	if len(stale) == 0 {
 		return
 	}
 	if err := r.Ledger.Strike(ctx, r.state.ledger(), stale); err != nil {

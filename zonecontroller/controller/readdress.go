@@ -60,8 +60,11 @@ func (r *reconciliation) readFormerMachines(ctx context.Context, primaries []*pr
 		}
 		if p.formerErr == nil || r.now.Sub(p.formerReadAt) >= formerRetry {
 			former := r.readFormer(ctx, p)
-			p.inherited, p.formerErr, p.formerReadAt = former.live, former.err, r.now
+			p.inherited = former.live
+			p.formerErr = former.err
+			p.formerReadAt = r.now
 		}
+
 		until := p.location.LeftAt.Add(orphanTime(r.zone))
 		p.awaitsFormer = p.formerErr != nil && r.now.Before(until) && !r.state.isServedBeside(p.serverState)
 		if p.awaitsFormer {
@@ -91,6 +94,7 @@ func (r *reconciliation) readFormer(ctx context.Context, p *primary) peerCopy {
 		return peerCopy{err: conn.err}
 	}
 	defer conn.close()
+
 	former := zoneServer{task: r.task, conn: conn}
 	brief, cancel := context.WithTimeout(ctx, formerTimeout)
 	defer cancel()
@@ -112,7 +116,8 @@ func (r *reconciliation) noteLocations(primaries []*primary, secondaries []*zone
 		if p.hasNewAddress() && !p.location.LeftAt.IsZero() {
 			r.Events.zone(r.zone, EventOrphaned, "%s is another machine now; the server at %s keeps the zone", p.name, p.location.Address)
 		}
-		p.location, p.formerErr = locationOf(p.object), nil
+		p.location = locationOf(p.object)
+		p.formerErr = nil
 	}
 	for _, s := range secondaries {
 		if s.serves() {

@@ -66,21 +66,10 @@ func (c *Controller) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if err != nil {
 		return reconcile.Result{}, fmt.Errorf("read DNSZone: %w", err)
 	}
+
 	r.state = c.memory.begin(r.zone)
 	var end result
-	defer func() {
-		if end.gone {
-			c.memory.forget(req.NamespacedName)
-			return
-		}
-		if end.manyChanges {
-			r.state.pauseUntil = time.Now().Add(min(10*time.Since(r.now), maxPause))
-		}
-		c.memory.end(r.state)
-		if r.state.chosen {
-			c.reconcileSoon(ctx, noZone)
-		}
-	}()
+	defer func() { r.storeState(ctx, req.NamespacedName, end) }()
 	if err := r.load(ctx); err != nil {
 		r.reportUnread(err)
 		return reconcile.Result{}, err
@@ -94,11 +83,27 @@ func (c *Controller) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if err != nil {
 		return reconcile.Result{}, err
 	}
+
 	wait := r.state.next(end)
 	if !end.due.IsZero() {
 		wait = min(wait, max(time.Until(end.due), time.Millisecond))
 	}
 	return reconcile.Result{RequeueAfter: wait}, nil
+}
+
+// storeState keeps the zone's state for its next reconciliation, unless the zone is gone.
+func (r *reconciliation) storeState(ctx context.Context, zone types.NamespacedName, end result) {
+	if end.gone {
+		r.memory.forget(zone)
+		return
+	}
+	if end.manyChanges {
+		r.state.pauseUntil = time.Now().Add(min(10*time.Since(r.now), maxPause))
+	}
+	r.memory.end(r.state)
+	if r.state.chosen {
+		r.reconcileSoon(ctx, noZone)
+	}
 }
 
 // resync is the interval between reconciliations of a zone without problems.
@@ -116,7 +121,8 @@ func (z *zoneState) next(end result) time.Duration {
 		return resync
 	}
 	z.tries++
-	return min(500*time.Millisecond<<min(z.tries-1, 6), 30*time.Second)
+	backoff := 500 * time.Millisecond << min(z.tries-1, 6)
+	return min(backoff, 30*time.Second)
 }
 
 // load reads the objects, the checkpoint and the ledger.
@@ -154,6 +160,7 @@ func (r *reconciliation) serve(ctx context.Context) (result, error) {
 	if err != nil {
 		return result{}, err
 	}
+
 	primaries, secondaries := r.openServers(ctx, selected)
 	leaving := r.openLeaving(ctx)
 	settings := newSettings(r.zone, primaries, secondaries)
@@ -163,6 +170,7 @@ func (r *reconciliation) serve(ctx context.Context) (result, error) {
 	if err := r.register(ctx); err != nil {
 		return result{}, err
 	}
+
 	from := r.copyForEmpty(ctx, primaries, secondaries, leaving)
 	plan, err := r.plan(ctx, selected, primaries, from.live)
 	if err == nil && r.fill(ctx, plan, settings, from, primaries, secondaries) {
@@ -173,6 +181,7 @@ func (r *reconciliation) serve(ctx context.Context) (result, error) {
 		r.writeStatus(r.status(selected, []readiness{{reason: ReasonLedger, message: text}}, ""))
 		return result{}, fmt.Errorf("write the ledger: %w", err)
 	}
+
 	r.noteShared(plan, primaries, leaving)
 	r.restore(ctx, plan, primaries, secondaries)
 	forEach(primaries, func(p *primary) { p.publish(ctx, plan, settings, r.state.serial) })
@@ -181,6 +190,7 @@ func (r *reconciliation) serve(ctx context.Context) (result, error) {
 	keys := r.readKeys(ctx, primaries)
 	healed := r.setStates(primaries)
 	r.reportRecords(plan, primaries)
+
 	unlisted := r.addToCatalogs(ctx, primaries, secondaries)
 	released, heldServers := r.handOver(ctx, plan, settings, primaries, secondaries, leaving)
 	followed := r.followSigner(settings, keys, primaries)
@@ -190,6 +200,7 @@ func (r *reconciliation) serve(ctx context.Context) (result, error) {
 	r.pruneLedger(ctx, plan, primaries)
 	r.dropArchived(ctx, from.archived, primaries)
 	r.noteLocations(primaries, secondaries)
+
 	problems := slices.Concat(
 		plan.problems(selected, primaries), unlisted, warnings(secondaries...), absent.problems(r.state.awaited.objects),
 		heldPolicy, heldRecords, heldServers, unread, r.saveCheckpoint(ctx),
@@ -198,8 +209,11 @@ func (r *reconciliation) serve(ctx context.Context) (result, error) {
 	status := r.status(selected, problems, plan.undelegated(r.state.name, primaries))
 	status.DSRecords = keys
 	r.writeStatus(status)
+
+	hasServerLeft := len(r.state.servers) < len(primaries)+len(secondaries)+len(leaving)
 	return result{
-		again: healed || overtaken || len(r.state.servers) < len(primaries)+len(secondaries)+len(leaving), due: absent.until,
+		again:       healed || overtaken || hasServerLeft,
+		due:         absent.until,
 		incomplete:  absent.moving || len(r.held) > 0 || r.state.incomplete(primaries, problems) || awaitsComparison(primaries, secondaries),
 		manyChanges: slices.ContainsFunc(primaries, func(p *primary) bool { return len(p.changes) > maxListed }),
 	}, ctx.Err()

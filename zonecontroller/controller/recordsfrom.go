@@ -106,10 +106,11 @@ func (m *memory) lastStatus(zone types.NamespacedName, r *v1alpha1.DNSRecord) v1
 // reportSelectedRecords updates the statuses of records without spec.zone.
 func (c *Controller) reportSelectedRecords(ctx context.Context, now time.Time) (reconcile.Result, error) {
 	records, err := c.listRecords(ctx, noZone)
-	selectors, err2 := c.selectingZones(ctx)
-	if err := errors.Join(err, err2); err != nil {
+	selectors, zonesErr := c.selectingZones(ctx)
+	if err := errors.Join(err, zonesErr); err != nil {
 		return reconcile.Result{}, err
 	}
+
 	early := false
 	for i := range records {
 		r := &records[i]
@@ -156,10 +157,14 @@ func (c *Controller) zonesWith(r *v1alpha1.DNSRecord, selectors []selectingZone)
 
 // summary combines the results of all zones. The record is ready if it is ready in each of them.
 func summary(in []v1alpha1.RecordZone) v1alpha1.RecordZone {
-	is := in[max(0, slices.IndexFunc(in, func(z v1alpha1.RecordZone) bool { return !z.Ready }))]
+	is := in[0]
+	if i := slices.IndexFunc(in, func(z v1alpha1.RecordZone) bool { return !z.Ready }); i >= 0 {
+		is = in[i]
+	}
 	if !is.Ready && len(in) > 1 {
 		is.Message = clip(is.Name + ": " + is.Message)
 	}
-	is.Name, is.FQDN = "", in[0].FQDN
+	is.Name = ""
+	is.FQDN = in[0].FQDN
 	return is
 }

@@ -25,7 +25,9 @@ type readiness struct {
 func statusOf(r *v1alpha1.DNSRecord) v1alpha1.RecordZone {
 	s := v1alpha1.RecordZone{ObservedGeneration: r.Status.ObservedGeneration, FQDN: r.Status.FQDN}
 	if c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.Ready); c != nil {
-		s.Ready, s.Reason, s.Message = c.Status == metav1.ConditionTrue, c.Reason, c.Message
+		s.Ready = c.Status == metav1.ConditionTrue
+		s.Reason = c.Reason
+		s.Message = c.Message
 	}
 	return s
 }
@@ -66,6 +68,7 @@ func (c *Controller) reportNoZone(ctx context.Context, zone types.NamespacedName
 	if err != nil {
 		return err
 	}
+
 	hints := map[string]string{} // by namespace
 	message := fmt.Sprintf("there is no DNSZone %s: create it, or specify another one in spec.zone; a record that this DNSRecord has "+
 		"in another zone stays until then, unless you delete the DNSRecord", zone)
@@ -113,7 +116,9 @@ func (r *reconciliation) reportAllRecords(answered bool, is readiness) {
 // part of the status yet are stored.
 func (r *reconciliation) reportWith(evaluate func(record *v1alpha1.DNSRecord, before v1alpha1.RecordZone) (is readiness, fqdn string)) {
 	reported := map[types.UID]v1alpha1.RecordZone{}
-	r.state.records, r.state.ready, r.state.chosen = 0, 0, false
+	r.state.records = 0
+	r.state.ready = 0
+	r.state.chosen = false
 	for i := range r.records {
 		record := &r.records[i]
 		if record.DeletionTimestamp != nil {
@@ -128,12 +133,14 @@ func (r *reconciliation) reportWith(evaluate func(record *v1alpha1.DNSRecord, be
 		if is.ready {
 			r.state.ready++
 		}
+
 		chosen := content.ZoneOf(record) == noZone
 		if !chosen {
 			r.reportRecord(record, before, next, r.state.name, r.now)
 		}
 		if next != statusIn(r.state.key, record) {
-			reported[record.UID], r.state.chosen = next, r.state.chosen || chosen
+			reported[record.UID] = next
+			r.state.chosen = r.state.chosen || chosen
 		}
 	}
 	r.state.reported = reported

@@ -46,7 +46,8 @@ func (r *reconciliation) whyServerIsHeld(s *v1alpha1.DNSServer) string {
 	for i := range r.servers {
 		all = append(all, &r.servers[i])
 	}
-	references, applied := serverReferences(r.zone), r.state.checkpoint.Zone().ServerReferences
+	references := serverReferences(r.zone)
+	applied := r.state.checkpoint.Zone().ServerReferences
 	return cmp.Or(references.Unresolved(applied, all).Explain("DNSServer", s), references.Misspelled(applied, s))
 }
 
@@ -67,6 +68,7 @@ func (r *reconciliation) holdRecords(ctx context.Context) ([]readiness, error) {
 	if err != nil || len(left) == 0 {
 		return nil, err
 	}
+
 	var list v1alpha1.DNSRecordList
 	if err := r.client.List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {
 		return nil, fmt.Errorf("list DNSRecords: %w", err)
@@ -79,7 +81,9 @@ func (r *reconciliation) holdRecords(ctx context.Context) ([]readiness, error) {
 			selectable = append(selectable, record)
 		}
 	}
-	references, applied := recordReferences(r.zone), r.state.checkpoint.Zone().RecordReferences
+
+	references := recordReferences(r.zone)
+	applied := r.state.checkpoint.Zone().RecordReferences
 	namespaces := namespaceReferences(r.zone).Unresolved(applied, all)
 	selectors := references.Unresolved(applied, selectable)
 	r.held = map[types.NamespacedName]bool{}

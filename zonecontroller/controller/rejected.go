@@ -18,8 +18,10 @@ func (r *reconciliation) reject(ctx context.Context, fault *content.Fault) resul
 	message := fault.Error()
 	ofRecords := fmt.Sprintf("DNSZone %s is not accepted: %s", r.state.key, message)
 	r.reportAllRecords(answered, readiness{reason: ReasonZoneNotReady, message: ofRecords})
+
 	status := r.state.status.DeepCopy()
-	if serving, wanted := r.state.count(); status.Ready != "" {
+	if status.Ready != "" {
+		serving, wanted := r.state.count()
 		status.Ready = fmt.Sprintf("%d/%d", serving, wanted)
 	}
 	r.condition(status, v1alpha1.Accepted, false, fault.Reason, message)
@@ -37,10 +39,13 @@ func (r *reconciliation) reject(ctx context.Context, fault *content.Fault) resul
 func (r *reconciliation) observe(ctx context.Context) (answered bool) {
 	var servers []*zoneServer
 	for i := range r.servers {
-		if s := r.state.servers[keyOf(&r.servers[i])]; s != nil && s.serial != 0 && s.state != v1alpha1.Leaving && s.state != v1alpha1.Pending {
+		s := r.state.servers[keyOf(&r.servers[i])]
+		hasServed := s != nil && s.serial != 0
+		if hasServed && s.state != v1alpha1.Leaving && s.state != v1alpha1.Pending {
 			servers = append(servers, new(r.server(ctx, s, &r.servers[i])))
 		}
 	}
+
 	forEach(servers, func(s *zoneServer) {
 		if s.err == nil {
 			_, s.err = s.soa(ctx)

@@ -55,6 +55,7 @@ func (r *reconciliation) remove(ctx context.Context) (result, error) {
 		r.writeStatus(r.removalStatus())
 		return result{incomplete: true}, ctx.Err()
 	}
+
 	if err := r.Ledger.Drop(ctx, r.state.ledger()); err != nil {
 		return result{}, fmt.Errorf("drop the ledger: %w", err)
 	}
@@ -84,7 +85,7 @@ func (r *reconciliation) openLeaving(ctx context.Context) (leaving []*leavingSer
 // secondaries may still transfer from the removed primary. release returns true if the remaining servers must raise their serial above the
 // serial of a removed primary.
 func (r *reconciliation) release(ctx context.Context, leaving []*leavingServer, secondaries []*zoneServer) (overtake bool) {
-	of := func(role v1alpha1.Role) []*leavingServer {
+	withRole := func(role v1alpha1.Role) []*leavingServer {
 		return slices.DeleteFunc(slices.Clone(leaving), func(l *leavingServer) bool { return l.role != role || l.err != nil })
 	}
 	deleteOurs := func(l *leavingServer) {
@@ -99,18 +100,20 @@ func (r *reconciliation) release(ctx context.Context, leaving []*leavingServer, 
 			l.err = l.removeZone(ctx)
 		}
 	}
+
 	r.archiveLastCopies(ctx, leaving)
 	if r.zone.DeletionTimestamp != nil {
-		forEach(of(v1alpha1.Primary), deleteOurs)
+		forEach(withRole(v1alpha1.Primary), deleteOurs)
 	}
 	r.removeFromCatalogs(ctx, leaving, secondaries)
-	forEach(of(v1alpha1.Secondary), removeZone)
-	forEach(of(v1alpha1.Primary), removeZone)
+	forEach(withRole(v1alpha1.Secondary), removeZone)
+	forEach(withRole(v1alpha1.Primary), removeZone)
 	if r.zone.DeletionTimestamp == nil {
-		forEach(of(v1alpha1.Primary), deleteOurs)
-		for _, l := range of(v1alpha1.Primary) { // its secondaries must accept the serials of the remaining primaries
+		forEach(withRole(v1alpha1.Primary), deleteOurs)
+		for _, l := range withRole(v1alpha1.Primary) { // its secondaries must accept the serials of the remaining primaries
 			if rfc2136.Newer(l.serial, r.state.serial) {
-				r.state.serial, overtake = nextSerial(l.serial), true
+				r.state.serial = nextSerial(l.serial)
+				overtake = true
 			}
 		}
 	}
@@ -198,14 +201,17 @@ func (l *leavingServer) deleteOwnRecords(ctx context.Context) error {
 		l.noteError(err)
 		return err
 	}
+
 	needed := glue(l.zone.Spec.ZoneName, live)
-	changes, _ := content.Changes(nil, func(key backend.Key) bool { return !needed[key] && l.Ledger.Has(l.ledger, key) }, live)
+	isDeletable := func(key backend.Key) bool { return !needed[key] && l.Ledger.Has(l.ledger, key) }
+	changes, _ := content.Changes(nil, isDeletable, live)
 	if l.successor != nil {
 		changes = l.changesForSuccessor(changes)
 	}
 	if len(changes) == 0 {
 		return nil
 	}
+
 	err = l.conn.DNS.Apply(ctx, l.zone.Spec.ZoneName, changes)
 	l.Metrics.changed(changes, nil, err)
 	if soa, err := l.conn.DNS.SOA(ctx, l.zone.Spec.ZoneName); err == nil {
@@ -227,7 +233,8 @@ func glue(zone string, live []backend.RRset) map[backend.Key]bool {
 			continue
 		}
 		for _, host := range live[i].Values {
-			keys[backend.Key{Name: host, Type: "A"}], keys[backend.Key{Name: host, Type: "AAAA"}] = true, true
+			keys[backend.Key{Name: host, Type: "A"}] = true
+			keys[backend.Key{Name: host, Type: "AAAA"}] = true
 		}
 	}
 	return keys

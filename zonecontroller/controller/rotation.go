@@ -50,7 +50,8 @@ func (c *Controller) rotate(ctx context.Context, s *v1alpha1.DNSServer, now time
 	defer cancel()
 	after := s.Spec.Control.RNDC.RotateAfter.Duration
 	err := c.rotateKey(ctx, types.NamespacedName{Namespace: s.Namespace, Name: s.Spec.Control.RNDC.Key.Name}, after, now)
-	switch f, isFault := errors.AsType[*content.Fault](err); {
+	f, isFault := errors.AsType[*content.Fault](err)
+	switch {
 	case isFault:
 		return readiness{reason: f.Reason, message: f.Message}
 	case apierrors.IsForbidden(err):
@@ -73,6 +74,7 @@ func (c *Controller) rotateKey(ctx context.Context, name types.NamespacedName, a
 	if err != nil {
 		return err
 	}
+
 	since := secret.CreationTimestamp.Time
 	if at, err := time.Parse(time.RFC3339, secret.Annotations[keySince]); err == nil {
 		since = at
@@ -90,6 +92,7 @@ func (c *Controller) rotateKey(ctx context.Context, name types.NamespacedName, a
 			return err
 		}
 	}
+
 	if next.Changes {
 		metav1.SetMetaDataAnnotation(&secret.ObjectMeta, keySince, now.UTC().Format(time.RFC3339))
 	}
@@ -147,6 +150,7 @@ func (c *Controller) await(ctx context.Context, channels []nameserver.RNDC, t *k
 		if err != nil {
 			return err
 		}
+
 		to.Key = t.Await
 		probe, err := c.opts.Channel(to)
 		if err == nil {
@@ -159,6 +163,7 @@ func (c *Controller) await(ctx context.Context, channels []nameserver.RNDC, t *k
 		case refused == t.Refused:
 			continue
 		}
+
 		// named then reads its keys again, including those in included files.
 		if err := control.Reconfig(ctx); err != nil {
 			return err

@@ -28,31 +28,40 @@ func (s *zoneServer) follow(ctx context.Context, want *settings, latest uint32, 
 		s.setFailed(s.err)
 		return
 	}
-	sources := slices.ContainsFunc(primaries, func(p *primary) bool { return p.live != nil })
-	if s.serial == 0 && s.controlled() && len(primaries) > 0 && !sources { // its first transfer would be awaited until the timeout
+	hasSource := slices.ContainsFunc(primaries, func(p *primary) bool { return p.live != nil })
+	if s.serial == 0 && s.controlled() && len(primaries) > 0 && !hasSource { // its first transfer would be awaited until the timeout
 		s.set(v1alpha1.Pending, "waiting until a primary has the zone", s.now)
 		return
 	}
 	unchanged := s.hasSettings(want) && s.settingsAreFresh(want, s.now)
-	if s.state == v1alpha1.Serving && unchanged && !s.diverged && s.message == "" && len(want.keys) == 0 {
+	isHealthy := s.state == v1alpha1.Serving && !s.diverged && s.message == ""
+	if isHealthy && unchanged && len(want.keys) == 0 {
 		return
 	}
 	if s.controlled() {
 		s.warning = cmp.Or(s.ensure(ctx, want, noContent), s.warning)
 	} else {
-		s.settings, s.settingsAt = &want.ZoneConfig, s.now
+		s.settings = &want.ZoneConfig
+		s.settingsAt = s.now
 	}
+	s.catchUp(ctx, want, latest, primaries, !unchanged)
+}
+
+// catchUp queries a secondary, triggers a transfer if it needs one, and sets its state.
+func (s *zoneServer) catchUp(ctx context.Context, want *settings, latest uint32, primaries []*primary, hasNewSettings bool) {
 	ctx, cancel := context.WithTimeout(ctx, s.Call)
 	defer cancel()
 	soa, err := s.conn.DNS.SOA(ctx, s.zone.Spec.ZoneName)
-	switch s.answer = classify(err); {
+	s.answer = classify(err)
+	switch {
 	case err == nil:
 		s.noteAnswer(soa.Serial, latest, s.now)
-		if !s.behind.IsZero() && !unchanged {
+		if !s.behind.IsZero() && hasNewSettings {
 			s.refresh(ctx, primaries)
 		}
 		rejected := s.checkKeys(ctx, want)
-		if s.diverged || rejected != nil && s.behind.IsZero() {
+		staysRejected := rejected != nil && s.behind.IsZero()
+		if s.diverged || staysRejected {
 			s.retransfer(ctx, want, primaries)
 		}
 		s.setFollowing(latest, want, rejected)
@@ -80,7 +89,8 @@ func (s *serverState) noteAnswer(serial, latest uint32, now time.Time) {
 	case fetched || !rfc2136.Newer(latest, serial):
 		s.behind = time.Time{}
 	case s.behind.IsZero():
-		s.behind, s.refreshAt = now, now.Add(refreshAfter)
+		s.behind = now
+		s.refreshAt = now.Add(refreshAfter)
 	}
 }
 
@@ -92,7 +102,8 @@ func (s *serverState) refreshDue(now time.Time) bool {
 // refresh makes a secondary transfer the latest serial, and schedules the retry. If the secondary has no control channel, the primaries
 // send a NOTIFY instead.
 func (s *zoneServer) refresh(ctx context.Context, primaries []*primary) {
-	s.refreshAt = s.now.Add(min(max(s.now.Sub(s.behind), time.Second), maxRefreshInterval))
+	backoff := max(s.now.Sub(s.behind), time.Second)
+	s.refreshAt = s.now.Add(min(backoff, maxRefreshInterval))
 	if s.controlled() {
 		s.conn.refreshZone(ctx, s.Log, s.zone.Spec.ZoneName)
 		return
@@ -115,8 +126,10 @@ func (s *zoneServer) retransfer(ctx context.Context, want *settings, primaries [
 // setFollowing sets the state of a secondary that answers for the zone. It is serving after it had the latest serial once.
 // A short delay after each change does not affect the state, unless resolvers reject its answers in the meantime.
 func (s *zoneServer) setFollowing(latest uint32, want *settings, rejected error) {
-	switch late := s.now.Sub(s.behind) >= behindAfter; {
-	case rejected != nil && (s.state == v1alpha1.Failed || s.state == v1alpha1.Provisioned && s.now.Sub(s.since) >= refreshAfter):
+	late := s.now.Sub(s.behind) >= behindAfter
+	isTransferOverdue := s.state == v1alpha1.Provisioned && s.now.Sub(s.since) >= refreshAfter
+	switch {
+	case rejected != nil && (s.state == v1alpha1.Failed || isTransferOverdue):
 		s.setFailed(rejected)
 	case rejected != nil:
 		s.set(v1alpha1.Provisioned, "waiting for a transfer with the keys of a primary", s.now)

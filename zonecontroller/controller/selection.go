@@ -36,6 +36,7 @@ func choose(z *v1alpha1.DNSZone, servers []v1alpha1.DNSServer) (selection, error
 		s := &servers[i]
 		switch {
 		case s.DeletionTimestamp != nil || !selector.Matches(labels.Set(s.Labels)):
+			continue
 		case !content.Allows(s.Namespace, s.Spec.AllowedNamespaces, z.Namespace):
 			c.forbidden = append(c.forbidden, keyOf(s).String())
 		default:
@@ -79,10 +80,20 @@ func (c *selection) admit(z *v1alpha1.DNSZone, on map[types.NamespacedName]*serv
 // omitDuplicateServers removes secondaries that are the same server as a primary of the zone, selected or not. A server has a zone
 // in one role, and a DNSServer's role is changed by creating another object.
 func (c *selection) omitDuplicateServers(all []v1alpha1.DNSServer, on map[types.NamespacedName]*serverState) {
+	isAlsoPrimary := func(s *v1alpha1.DNSServer) bool {
+		for i := range all {
+			other := &all[i]
+			if other.Spec.Role != v1alpha1.Primary || !isSameServer(s, other) {
+				continue
+			}
+			if on[keyOf(other)] != nil || c.has(keyOf(other)) {
+				return true
+			}
+		}
+		return false
+	}
 	c.servers = slices.DeleteFunc(slices.Clone(c.servers), func(s *v1alpha1.DNSServer) bool {
-		return s.Spec.Role == v1alpha1.Secondary && slices.ContainsFunc(all, func(o v1alpha1.DNSServer) bool {
-			return o.Spec.Role == v1alpha1.Primary && isSameServer(s, &o) && (on[keyOf(&o)] != nil || c.has(keyOf(&o)))
-		})
+		return s.Spec.Role == v1alpha1.Secondary && isAlsoPrimary(s)
 	})
 }
 
@@ -95,7 +106,8 @@ func claimsOn(server aliases, zones []v1alpha1.DNSZone) []content.Claim {
 		z := &zones[i]
 		there := server.include(func(name types.NamespacedName) bool { return isOn(z, name) })
 		selected, err := choose(z, server)
-		if there || err == nil && z.DeletionTimestamp == nil && len(selected.servers) > 0 {
+		selectsServer := err == nil && z.DeletionTimestamp == nil && len(selected.servers) > 0
+		if there || selectsServer {
 			all = append(all, content.Claim{DNSZone: z, There: there})
 		}
 	}

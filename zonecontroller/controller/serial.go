@@ -4,7 +4,10 @@ import "github.com/spokedns/spokedns/webhook/backend/rfc2136"
 
 // laterSerial returns the later of two serials (RFC 1982). 0 means that a serial is unknown.
 func laterSerial(a, b uint32) uint32 {
-	if a == 0 || b != 0 && rfc2136.Newer(b, a) {
+	if a == 0 {
+		return b
+	}
+	if b != 0 && rfc2136.Newer(b, a) {
 		return b
 	}
 	return a
@@ -24,7 +27,8 @@ func (z *zoneState) overtake(secondaries []*zoneServer) {
 	ahead := false
 	for _, s := range secondaries {
 		if s.serial != 0 && rfc2136.Newer(s.serial, z.serial) && z.overtakes < maxOvertakes {
-			z.serial, ahead = nextSerial(s.serial), true
+			z.serial = nextSerial(s.serial)
+			ahead = true
 		}
 	}
 	if ahead {

@@ -36,6 +36,7 @@ func (c *Controller) ReconcileServer(ctx context.Context, req reconcile.Request)
 	if err != nil {
 		return reconcile.Result{}, fmt.Errorf("read DNSServer: %w", err)
 	}
+
 	conn, changed := c.connections.refresh(ctx, &s)
 	zones, err := c.zonesOn(ctx, req.NamespacedName)
 	if err != nil {
@@ -53,6 +54,17 @@ func (c *Controller) ReconcileServer(ctx context.Context, req reconcile.Request)
 			return reconcile.Result{}, err
 		}
 	}
+
+	c.updateServerStatus(ctx, &s, conn, len(zones))
+	wait := c.opts.Probe
+	if s.DeletionTimestamp != nil {
+		wait = min(wait, time.Second) // its zones are being removed
+	}
+	return reconcile.Result{RequeueAfter: wait}, nil
+}
+
+// updateServerStatus probes a server, rotates its control key if that is due, and writes its status.
+func (c *Controller) updateServerStatus(ctx context.Context, s *v1alpha1.DNSServer, conn *connection, zones int) {
 	var health nameserver.Health
 	failed := conn.err
 	if failed == nil {
@@ -60,21 +72,17 @@ func (c *Controller) ReconcileServer(ctx context.Context, req reconcile.Request)
 		health, failed = conn.Probe(probing)
 		cancel()
 	}
+
 	now := time.Now()
-	status := describe(&s, health, failed, len(zones), now)
+	status := describe(s, health, failed, zones, now)
 	if control := s.Spec.Control; control == nil || control.RNDC == nil || control.RNDC.RotateAfter == nil {
 		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.KeyCurrent)
-	} else if conn.err == nil && s.DeletionTimestamp == nil && c.rotationDue(&s, now) {
-		setCondition(&status.Conditions, s.Generation, now, v1alpha1.KeyCurrent, c.rotate(ctx, &s, now))
+	} else if conn.err == nil && s.DeletionTimestamp == nil && c.rotationDue(s, now) {
+		setCondition(&status.Conditions, s.Generation, now, v1alpha1.KeyCurrent, c.rotate(ctx, s, now))
 	}
 	if !equality.Semantic.DeepEqual(*status, s.Status) {
-		c.statuses.write(serverKind, &s, status)
+		c.statuses.write(serverKind, s, status)
 	}
-	wait := c.opts.Probe
-	if s.DeletionTimestamp != nil {
-		wait = min(wait, time.Second) // its zones are being removed
-	}
-	return reconcile.Result{RequeueAfter: wait}, nil
 }
 
 // zonesOn returns the zones that exist on a server, or will.
@@ -100,12 +108,14 @@ func describe(s *v1alpha1.DNSServer, h nameserver.Health, err error, zones int, 
 	if h.Skew.Abs() >= noticedSkew {
 		status.ClockSkew = &metav1.Duration{Duration: h.Skew.Round(time.Second)}
 	}
+
 	var problems []readiness // the first one is the reason of Ready
 	addProblem := func(reason, format string, args ...any) {
 		problems = append(problems, readiness{reason: reason, message: fmt.Sprintf(format, args...)})
 	}
 	reachable := readiness{ready: true, reason: ReasonAnswers, message: "it answers"}
-	switch f, isFault := errors.AsType[*content.Fault](err); {
+	f, isFault := errors.AsType[*content.Fault](err)
+	switch {
 	case isFault:
 		addProblem(f.Reason, "%v", f)
 		reachable = readiness{reason: f.Reason, message: "it was not queried"}
@@ -124,6 +134,7 @@ func describe(s *v1alpha1.DNSServer, h nameserver.Health, err error, zones int, 
 	if h.Control != nil {
 		problems = append(problems, controlled)
 	}
+
 	ready := readiness{ready: true, reason: ReasonUsable, message: "zones can be on it"}
 	if len(problems) > 0 {
 		ready = problems[0]

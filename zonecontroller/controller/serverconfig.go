@@ -25,9 +25,9 @@ func readConfig(ctx context.Context, secrets client.Reader, s *v1alpha1.DNSServe
 	c = nameserver.Config{Name: keyOf(s).String(), Role: s.Spec.Role}
 	version = generation(s)
 	address := func(field, address, port string) string {
-		full, wrong := withPort(address, port)
-		if wrong != nil && err == nil {
-			err = &content.Fault{Reason: ReasonInvalidServer, Field: field, Message: wrong.Error()}
+		full, fieldErr := withPort(address, port)
+		if fieldErr != nil && err == nil {
+			err = &content.Fault{Reason: ReasonInvalidServer, Field: field, Message: fieldErr.Error()}
 		}
 		return full
 	}
@@ -35,14 +35,15 @@ func readConfig(ctx context.Context, secrets client.Reader, s *v1alpha1.DNSServe
 		if err != nil {
 			return keyfile.Key{}
 		}
-		k, secret, wrong := readKey(ctx, secrets, s.Namespace, ref.Name)
-		version += secret + ";"
-		if f, ok := errors.AsType[*content.Fault](wrong); ok {
+		k, secretVersion, fieldErr := readKey(ctx, secrets, s.Namespace, ref.Name)
+		version += secretVersion + ";"
+		if f, ok := errors.AsType[*content.Fault](fieldErr); ok {
 			f.Field = field
 		}
-		err = wrong
+		err = fieldErr
 		return k
 	}
+
 	c.Address = address("spec.address", s.Spec.Address, "53")
 	c.TransferAddress = c.Address
 	if s.Spec.TransferAddress != "" {
@@ -52,7 +53,7 @@ func readConfig(ctx context.Context, secrets client.Reader, s *v1alpha1.DNSServe
 		c.TSIG = key("spec.tsig", *s.Spec.TSIG)
 	}
 	switch control := s.Spec.Control; {
-	case control == nil:
+	case control == nil: // zones are created outside the controller
 	case control.RNDC != nil:
 		c.Control.RNDC = &nameserver.RNDC{
 			View: control.RNDC.View, Address: address("spec.control.rndc.address", control.RNDC.Address, "953"),

@@ -43,7 +43,8 @@ func (r *reconciliation) openServers(ctx context.Context, selected selection) (p
 		}
 		if state.state == "" || state.state == v1alpha1.Leaving { // it is new, or selected again
 			state.set(v1alpha1.Pending, "", r.now)
-			state.settings, state.behind = nil, time.Time{}
+			state.settings = nil
+			state.behind = time.Time{}
 		}
 		state.role = object.Spec.Role
 		s := r.server(ctx, state, object)
@@ -89,7 +90,8 @@ func (s *zoneServer) soa(ctx context.Context) (rfc2136.SOA, error) {
 // noteError stores a DNS error. A server that cannot be reached is not used until the poll reaches it again.
 func (s *zoneServer) noteError(err error) {
 	s.err = err
-	if s.answer = classify(err); s.answer == unreachable && s.conn.markDown(err) {
+	s.answer = classify(err)
+	if s.answer == unreachable && s.conn.markDown(err) {
 		s.Log.Warn("server cannot be reached", "server", s.name, "error", err)
 	}
 }
@@ -103,7 +105,8 @@ func transfer(ctx context.Context, server DNS, zone string) ([]backend.RRset, rf
 	_, soaErr := server.SOA(ctx, zone)
 	if classify(soaErr) == notServed {
 		return nil, soa, soaErr
-	} else if soaErr == nil && classify(err) == unreachable {
+	}
+	if soaErr == nil && classify(err) == unreachable {
 		err = &failure{err}
 	}
 	return nil, soa, err
@@ -150,6 +153,7 @@ func newSettings(z *v1alpha1.DNSZone, primaries []*primary, secondaries []*zoneS
 		AllowTransfer: slices.Clone(z.Spec.AllowTransfer), AlsoNotify: slices.Clone(z.Spec.AlsoNotify),
 	}}
 	s.UpdateKeys, _ = content.UpdateKeys(z) // the zone is accepted
+
 	invalidate := func(at time.Time) {
 		if at.After(s.invalidatedAt) {
 			s.invalidatedAt = at
@@ -213,7 +217,8 @@ func noContent(context.Context) ([]backend.RRset, error) {
 func (s *zoneServer) ensure(ctx context.Context, want *settings, first nameserver.Content) error {
 	configured := s.hasSettings(want)
 	frozen := want.frozen && s.role == v1alpha1.Secondary && s.serial != 0 && s.answer != notServed
-	if frozen || configured && s.settingsAreFresh(want, s.now) {
+	isCurrent := configured && s.settingsAreFresh(want, s.now)
+	if frozen || isCurrent {
 		return nil
 	}
 	if !s.conn.controlDue(s.now) {
@@ -235,7 +240,9 @@ func (s *zoneServer) ensure(ctx context.Context, want *settings, first nameserve
 		s.settings = nil // the settings may be partly applied
 		return err
 	}
-	s.settings, s.settingsAt = &want.ZoneConfig, s.now
+
+	s.settings = &want.ZoneConfig
+	s.settingsAt = s.now
 	s.conn.controlWorked()
 	if changed {
 		s.Log.Info("zone provisioned", "zone", s.zone.Spec.ZoneName, "server", s.name)

@@ -53,6 +53,7 @@ func (r *reconciliation) readParent(ctx context.Context, p *primary, parent *v1a
 		}
 		return setsForChild(parent.Spec.ZoneName, live, children, r.zone), err
 	}
+
 	before, err := read()
 	if len(before) == 0 {
 		return nil, err
@@ -65,6 +66,7 @@ func (r *reconciliation) readParent(ctx context.Context, p *primary, parent *v1a
 		return nil, err
 	}
 	foreign := foreignSets(before, func(key backend.Key) bool { return r.Ledger.Has(saved.Ledger, key) })
+
 	// The parent zone is reconciled concurrently. An RRset that has just left its ledger looks foreign, but is gone at the second read.
 	after, err := read()
 	if err != nil {

@@ -158,7 +158,8 @@ func (s *serverState) serves() bool { return s.state == v1alpha1.Serving || s.st
 
 func (s *serverState) set(state v1alpha1.ZoneState, message string, now time.Time) {
 	if s.state != state {
-		s.state, s.since = state, now
+		s.state = state
+		s.since = now
 	}
 	s.message = message
 }
@@ -224,7 +225,8 @@ func (m *memory) waitForZone(key types.NamespacedName, now time.Time) time.Durat
 	defer m.mu.Unlock()
 	since, missed := m.missing[key]
 	if !missed {
-		m.missing[key], since = now, now
+		m.missing[key] = now
+		since = now
 	}
 	return missingGrace - now.Sub(since)
 }

@@ -22,11 +22,13 @@ func (r *reconciliation) successor(ctx context.Context, server *v1alpha1.DNSServ
 	same := aliasesOf(server, r.servers)
 	others := claimsOn(same, r.above)
 	for _, o := range others {
-		if o.Spec.ZoneName != r.state.name || o.UID == r.zone.UID || o.DeletionTimestamp != nil || content.Fenced(server, o, others) != nil {
+		isCandidate := o.Spec.ZoneName == r.state.name && o.UID != r.zone.UID && o.DeletionTimestamp == nil
+		if !isCandidate || content.Fenced(server, o, others) != nil {
 			continue
 		}
 		_, faults := content.Zone(o.DNSZone)
-		if servers, err := choose(o.DNSZone, r.servers); err == nil && len(faults) == 0 && same.include(servers.has) {
+		servers, err := choose(o.DNSZone, r.servers)
+		if err == nil && len(faults) == 0 && same.include(servers.has) {
 			return r.loadSuccessor(ctx, o.DNSZone)
 		}
 	}

@@ -19,17 +19,20 @@ func clip(text string) string {
 // withoutLocalAddress removes our own address from errors of connections: "read tcp 10.0.0.7:43210->10.0.0.53:53: …". The
 // port differs in every attempt, so the status would be written each time.
 func withoutLocalAddress(text string) string {
-	for from := 0; ; {
-		arrow := strings.Index(text[from:], "->") + from
-		if arrow < from {
+	from := 0
+	for {
+		offset := strings.Index(text[from:], "->")
+		if offset < 0 {
 			return text
 		}
+		arrow := from + offset
 		begin := strings.LastIndexAny(text[:arrow], " (\"") + 1
 		if _, err := netip.ParseAddrPort(text[begin:arrow]); err != nil {
 			from = arrow + len("->")
 			continue
 		}
-		text, from = text[:begin]+text[arrow+len("->"):], begin
+		text = text[:begin] + text[arrow+len("->"):]
+		from = begin
 	}
 }
 

@@ -35,6 +35,7 @@ func (r *reconciliation) forgetDeleted(ctx context.Context) (kept absence, err e
 	for _, id := range r.state.awaited.objects {
 		present[id] = true
 	}
+
 	for id := range r.state.versions {
 		if present[id] || r.held[id] {
 			continue
@@ -72,14 +73,16 @@ func (r *reconciliation) correct(history content.History, p *plan, zones [][]bac
 			continue
 		}
 		if is := p.obstacle(key); is != nil {
-			history.Refused[id], corrected = content.Fault{Reason: is.reason, Message: is.message}, true
+			history.Refused[id] = content.Fault{Reason: is.reason, Message: is.message}
+			corrected = true
 		}
 	}
 	// Without a checkpoint, only the status tells which RRset a refused object has published.
 	for i := range r.records {
 		id := keyOf(&r.records[i])
 		_, known := history.Published[id]
-		if _, refused := p.faults[id]; known || !refused || len(zones) == 0 {
+		_, refused := p.faults[id]
+		if known || !refused || len(zones) == 0 {
 			continue
 		}
 		key := backend.Key{Name: r.state.lastStatus(&r.records[i]).FQDN, Type: strings.ToUpper(r.records[i].Spec.Type)}
@@ -87,7 +90,8 @@ func (r *reconciliation) correct(history content.History, p *plan, zones [][]bac
 			continue
 		}
 		if at := slices.IndexFunc(zones[0], func(s backend.RRset) bool { return s.Key == key }); at >= 0 {
-			history.Published[id], corrected = zones[0][at], true
+			history.Published[id] = zones[0][at]
+			corrected = true
 		}
 	}
 	return corrected

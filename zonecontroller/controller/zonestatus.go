@@ -31,9 +31,7 @@ func (p *plan) problems(selected selection, primaries []*primary) []readiness {
 			}
 		}
 		// Report rejected deletions, and rejected restores of other programs' RRsets, here: they have no DNSRecord with a status.
-		if keys := slices.DeleteFunc(slices.SortedFunc(maps.Keys(s.failed), content.CompareKeys), func(key backend.Key) bool {
-			return p.has(key) || key.Type == "SOA" || backend.KindOf(s.failed[key]) != backend.Rejected
-		}); len(keys) > 0 {
+		if keys := p.rejectedWithoutObject(s); len(keys) > 0 {
 			add(ReasonServersFailing, fmt.Sprintf("%s does not delete or restore %s: %v", s.name, listKeys(keys), s.failed[keys[0]]))
 		}
 		all = append(all, warnings(&s.zoneServer)...)
@@ -46,6 +44,7 @@ func (p *plan) problems(selected selection, primaries []*primary) []readiness {
 	if text := p.hiddenText(); text != "" {
 		add(v1alpha1.ReasonHidden, text)
 	}
+
 	var foreign []map[backend.Key]*backend.RRset
 	for _, s := range withForeign(primaries) {
 		foreign = append(foreign, foreignSets(s.live, p.ours))
@@ -57,6 +56,7 @@ func (p *plan) problems(selected selection, primaries []*primary) []readiness {
 				"a move deletes what was deleted on one of them", listKeys(differ)),
 		)
 	}
+
 	for _, text := range selected.taken {
 		add(v1alpha1.ReasonDuplicateZone, text)
 	}
@@ -69,10 +69,19 @@ func (p *plan) problems(selected selection, primaries []*primary) []readiness {
 	return all
 }
 
+// rejectedWithoutObject returns the sorted RRsets that no object specifies, and whose changes a primary has rejected.
+func (p *plan) rejectedWithoutObject(s *primary) []backend.Key {
+	failed := slices.SortedFunc(maps.Keys(s.failed), content.CompareKeys)
+	return slices.DeleteFunc(failed, func(key backend.Key) bool {
+		return p.has(key) || key.Type == "SOA" || backend.KindOf(s.failed[key]) != backend.Rejected
+	})
+}
+
 // reportProblems logs new problems, and creates the Events for those that need a person.
 func (r *reconciliation) reportProblems(problems []readiness) {
 	known := meta.FindStatusCondition(r.state.status.Conditions, v1alpha1.Degraded)
-	if len(problems) > 0 && (known == nil || known.Status != metav1.ConditionTrue || known.ObservedGeneration != r.zone.Generation) {
+	isReported := known != nil && known.Status == metav1.ConditionTrue && known.ObservedGeneration == r.zone.Generation
+	if len(problems) > 0 && !isReported {
 		r.Log.Warn("zone is not served as specified", "zone", r.state.key, "reason", problems[0].reason, "problem", problems[0].message)
 	}
 	for _, p := range problems {
@@ -98,54 +107,71 @@ func (r *reconciliation) status(selected selection, problems []readiness, undele
 	status := r.state.status.DeepCopy()
 	r.condition(status, v1alpha1.Accepted, true, ReasonAccepted, "no problems were found")
 	serving, wanted := r.state.count()
-	hasPrimary, kept := false, false
-	var failing, underway, texts []string
-	for _, s := range r.state.sorted() {
-		if s.state == v1alpha1.Leaving {
-			if kept = kept || s.keptAt.Equal(r.now); s.message != "" {
-				underway = append(underway, fmt.Sprintf("%s still has the zone: %s", s.name, s.message))
-			}
-			continue
-		}
-		hasPrimary = hasPrimary || s.role == v1alpha1.Primary
-		text := fmt.Sprintf("%s is %s: %s", s.name, s.state, s.message)
-		switch s.state {
-		case v1alpha1.Serving:
-		case v1alpha1.Failed:
-			failing = append(failing, text)
-		default:
-			underway = append(underway, text)
-		}
-	}
+	servers := r.summarizeServers()
 	reason := ReasonServersFailing
 	if len(problems) > 0 {
 		reason = problems[0].reason
 	}
+	var texts []string
 	for _, p := range problems {
 		texts = append(texts, p.message)
 	}
+
 	switch {
-	case !hasPrimary:
+	case !servers.hasPrimary:
 		is := selected.withoutPrimary(r.zone.Namespace)
-		r.condition(status, v1alpha1.Ready, false, is.reason, strings.Join(slices.Concat([]string{is.message}, failing, underway), "; "))
+		r.condition(status, v1alpha1.Ready, false, is.reason, servers.text(is.message))
 		texts = slices.Insert(texts, 0, is.message)
 	case serving < wanted:
-		r.condition(
-			status, v1alpha1.Ready, false, ReasonNotServing,
-			strings.Join(slices.Concat([]string{r.state.servingText()}, failing, underway), "; "),
-		)
+		r.condition(status, v1alpha1.Ready, false, ReasonNotServing, servers.text(r.state.servingText()))
 	case (reason == ReasonZoneRefused || reason == ReasonLedger) && !problems[0].ready:
 		r.condition(status, v1alpha1.Ready, false, reason, strings.Join(texts, "; "))
 	default:
 		r.condition(status, v1alpha1.Ready, true, ReasonServing, fmt.Sprintf("all %d servers serve it", wanted)+undelegated)
 	}
-	if all := slices.Concat(failing, texts, underway); len(all) > 0 && (serving > 0 || kept) {
+
+	all := slices.Concat(servers.failing, texts, servers.underway)
+	isServed := serving > 0 || servers.kept
+	if len(all) > 0 && isServed {
 		r.condition(status, v1alpha1.Degraded, true, reason, strings.Join(all, "; "))
 	} else {
 		r.condition(status, v1alpha1.Degraded, false, ReasonAsWished, "the served zones have no problems")
 	}
 	status.Ready = fmt.Sprintf("%d/%d", serving, wanted)
 	return status
+}
+
+// serverSummary is what the states of a zone's servers mean for its conditions.
+type serverSummary struct {
+	hasPrimary bool     // a primary is selected
+	kept       bool     // a leaving server has to keep the zone
+	failing    []string // messages about failed servers
+	underway   []string // messages about servers that are getting the zone, or leaving it
+}
+
+// text appends the messages about the servers to a first one.
+func (s serverSummary) text(first string) string {
+	return strings.Join(slices.Concat([]string{first}, s.failing, s.underway), "; ")
+}
+
+func (r *reconciliation) summarizeServers() (sum serverSummary) {
+	for _, s := range r.state.sorted() {
+		if s.state == v1alpha1.Leaving {
+			sum.kept = sum.kept || s.keptAt.Equal(r.now)
+			if s.message != "" {
+				sum.underway = append(sum.underway, fmt.Sprintf("%s still has the zone: %s", s.name, s.message))
+			}
+			continue
+		}
+		sum.hasPrimary = sum.hasPrimary || s.role == v1alpha1.Primary
+		text := fmt.Sprintf("%s is %s: %s", s.name, s.state, s.message)
+		if s.state == v1alpha1.Failed {
+			sum.failing = append(sum.failing, text)
+		} else if s.state != v1alpha1.Serving {
+			sum.underway = append(sum.underway, text)
+		}
+	}
+	return sum
 }
 
 // servingText says how many servers serve the zone. That is unknown for a server that has served it, and now denies the controller access.
@@ -237,9 +263,12 @@ func setCondition(conditions *[]metav1.Condition, generation int64, now time.Tim
 
 // incomplete reports whether there are problems that another attempt may solve.
 func (z *zoneState) incomplete(primaries []*primary, problems []readiness) bool {
-	return slices.ContainsFunc(z.sorted(), func(s *serverState) bool { return s.state != v1alpha1.Serving }) ||
-		slices.ContainsFunc(primaries, func(p *primary) bool { return len(p.failed)+len(p.wrong) > 0 }) ||
-		slices.ContainsFunc(problems, func(p readiness) bool {
-			return slices.Contains([]string{ReasonZoneRefused, ReasonServersFailing, ReasonLedger, ReasonFrozen, ReasonUnknownKey}, p.reason)
-		})
+	isNotServing := func(s *serverState) bool { return s.state != v1alpha1.Serving }
+	hasFailedRecords := func(p *primary) bool { return len(p.failed)+len(p.wrong) > 0 }
+	isRetried := func(p readiness) bool {
+		return slices.Contains([]string{ReasonZoneRefused, ReasonServersFailing, ReasonLedger, ReasonFrozen, ReasonUnknownKey}, p.reason)
+	}
+	return slices.ContainsFunc(z.sorted(), isNotServing) ||
+		slices.ContainsFunc(primaries, hasFailedRecords) ||
+		slices.ContainsFunc(problems, isRetried)
 }
