@@ -68,7 +68,13 @@ func (a *Archive) Save(ctx context.Context, from Origin, serial uint32, sets []b
 	}
 	parts := encode(sets)
 	sum := sha256.Sum256(fmt.Append(nil, from, parts))
-	saved := Copy{from, fmt.Sprintf("%s-%x", indexName, sum[:10]), len(parts), serial, time.Now().Add(Retention).Truncate(time.Second)}
+	saved := Copy{
+		Origin:  from,
+		Name:    fmt.Sprintf("%s-%x", indexName, sum[:10]),
+		Parts:   len(parts),
+		Serial:  serial,
+		Expires: time.Now().Add(Retention).Truncate(time.Second),
+	}
 	// The index is written first, so that the parts of an interrupted call expire, too.
 	if err := a.saveIndex(ctx, slices.Insert(a.without(saved), 0, saved)); err != nil {
 		return Copy{}, err

@@ -39,7 +39,8 @@ func (a *Archive) saveIndex(ctx context.Context, copies []Copy) error {
 	} else {
 		err = a.write(ctx, indexName, string(text))
 	}
-	a.copies, a.loaded = copies, err == nil
+	a.copies = copies
+	a.loaded = err == nil
 	return err
 }
 
