@@ -106,7 +106,10 @@ func (s *Store) Zone(ctx context.Context, z *v1alpha1.DNSZone) (Zone, error) {
 func (s *Store) read(ctx context.Context, z *v1alpha1.DNSZone, all bool) (*Checkpoint, error) {
 	sum := sha256.Sum256([]byte(z.Namespace + "/" + z.Name + "/" + z.Spec.ZoneName))
 	c := &Checkpoint{store: s, prefix: fmt.Sprintf("spokedns-checkpoint-%x", sum[:16]), zone: Zone{UID: z.UID, Ledger: z.UID}}
-	for i := 0; s.client != nil && (all || i == 0); i++ {
+	if s.client == nil {
+		return c, nil
+	}
+	for i := 0; all || i == 0; i++ {
 		cm := c.object(i)
 		err := s.client.Get(ctx, client.ObjectKeyFromObject(cm), cm)
 		if apierrors.IsNotFound(err) {
@@ -143,7 +146,8 @@ func (c *Checkpoint) Save(ctx context.Context, zone Zone, records Records) error
 		c.parts = []*part{{records: Records{}, changed: true}}
 	}
 	if !reflect.DeepEqual(zone, c.zone) {
-		c.zone, c.parts[0].changed = zone, true
+		c.zone = zone
+		c.parts[0].changed = true
 	}
 	c.distribute(records)
 	for i, p := range c.parts {
@@ -165,21 +169,28 @@ func (c *Checkpoint) distribute(records Records) {
 		for id, old := range p.records {
 			next, wanted := records[id]
 			wanted = wanted && !placed[id]
-			if wanted && old.Key == next.Key && old.TTL == next.TTL && slices.Equal(old.Values, next.Values) {
+			isUnchanged := old.Key == next.Key && old.TTL == next.TTL && slices.Equal(old.Values, next.Values)
+			if wanted && isUnchanged {
 				placed[id] = true
 				continue
 			}
 			delete(p.records, id)
-			p.size, p.changed = p.size-sizeOf(id, old), true
+			p.size -= sizeOf(id, old)
+			p.changed = true
 			if wanted && p.add(id, next) {
 				placed[id] = true
 			}
 		}
 	}
+
 	i := 0
 	for id, next := range records {
-		for !placed[id] && !c.parts[i].add(id, next) {
-			if i++; i == len(c.parts) {
+		if placed[id] {
+			continue
+		}
+		for !c.parts[i].add(id, next) {
+			i++
+			if i == len(c.parts) {
 				c.parts = append(c.parts, &part{records: Records{}})
 			}
 		}
@@ -192,7 +203,9 @@ func (p *part) add(id types.NamespacedName, set backend.RRset) bool {
 	if size > partSize && len(p.records) > 0 {
 		return false
 	}
-	p.records[id], p.size, p.changed = set, size, true
+	p.records[id] = set
+	p.size = size
+	p.changed = true
 	return true
 }
 
@@ -211,7 +224,8 @@ func (c *Checkpoint) write(ctx context.Context, i int) error {
 	if cm.Data, err = c.encode(i); err != nil {
 		return err
 	}
-	if err = c.store.client.Update(ctx, cm); apierrors.IsNotFound(err) {
+	err = c.store.client.Update(ctx, cm)
+	if apierrors.IsNotFound(err) {
 		err = c.store.client.Create(ctx, cm)
 	}
 	return err

@@ -56,7 +56,8 @@ func (c *Checkpoint) decode(data map[string]string) error {
 		if !ok {
 			return fmt.Errorf("line %.100q of %s is not what was written; %s", line, recordsKey, remedy)
 		}
-		p.records[id], p.size = set, p.size+sizeOf(id, set)
+		p.records[id] = set
+		p.size += sizeOf(id, set)
 	}
 	c.parts = append(c.parts, p)
 	return nil
@@ -67,15 +68,18 @@ func parseRecord(line string) (id types.NamespacedName, set backend.RRset, ok bo
 	if len(fields) < 5 {
 		return id, set, false
 	}
-	id.Namespace, id.Name, ok = strings.Cut(fields[0], "/")
-	ttl, err := strconv.ParseUint(fields[3], 10, 31)
-	set = backend.RRset{Key: backend.Key{Name: fields[1], Type: fields[2]}, TTL: time.Duration(ttl) * time.Second}
-	for rest := fields[4]; rest != "" && err == nil; {
+	object, name, typ, seconds, values := fields[0], fields[1], fields[2], fields[3], fields[4]
+
+	id.Namespace, id.Name, ok = strings.Cut(object, "/")
+	ttl, err := strconv.ParseUint(seconds, 10, 31)
+	set = backend.RRset{Key: backend.Key{Name: name, Type: typ}, TTL: time.Duration(ttl) * time.Second}
+	for rest := values; rest != "" && err == nil; {
 		var quoted, value string
 		if quoted, err = strconv.QuotedPrefix(rest); err == nil {
 			value, err = strconv.Unquote(quoted)
 		}
-		set.Values, rest = append(set.Values, value), strings.TrimPrefix(rest[len(quoted):], " ")
+		set.Values = append(set.Values, value)
+		rest = strings.TrimPrefix(rest[len(quoted):], " ")
 	}
 	return id, set, ok && err == nil && len(set.Values) > 0
 }
