@@ -27,7 +27,7 @@ type List []Reference
 func ToNamespaces(field string, names []string) (list List) {
 	for _, name := range names {
 		if name != "*" {
-			list = append(list, to(field, name, func(o metav1.Object) []string { return []string{o.GetNamespace()} }))
+			list = append(list, to(field, name, namespaceOf))
 		}
 	}
 	return list
@@ -53,12 +53,16 @@ func InSelector(field string, s metav1.LabelSelector) (list List) {
 		return list
 	}
 	matches := func(o metav1.Object) bool { return selector.Matches(labels.Set(o.GetLabels())) }
-	return append(list, Reference{field, selector.String(), matches, func(metav1.Object) []string { return nil }})
+	noCandidates := func(metav1.Object) []string { return nil }
+	return append(list, Reference{field, selector.String(), matches, noCandidates})
 }
 
 func to(field, value string, candidates func(metav1.Object) []string) Reference {
-	return Reference{field, value, func(o metav1.Object) bool { return slices.Contains(candidates(o), value) }, candidates}
+	matches := func(o metav1.Object) bool { return slices.Contains(candidates(o), value) }
+	return Reference{field, value, matches, candidates}
 }
+
+func namespaceOf(o metav1.Object) []string { return []string{o.GetNamespace()} }
 
 func keysOf(o metav1.Object) []string { return slices.Sorted(maps.Keys(o.GetLabels())) }
 
@@ -93,7 +97,8 @@ func (l List) Explain(kind string, left metav1.Object) string {
 	if len(l) == 0 {
 		return ""
 	}
-	r, hint := l[0], ""
+	r := l[0]
+	hint := ""
 	if nearest := spelling.Nearest(r.value, r.candidates(left)); nearest != "" {
 		hint = " (did you mean " + nearest + "?)"
 	}
