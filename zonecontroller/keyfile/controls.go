@@ -26,7 +26,8 @@ func (c Controls) With(k Key, beside string) (Controls, error) {
 		if !hasKey(l.names, beside) {
 			continue
 		}
-		if accepted = true; !hasKey(l.names, k.Name) {
+		accepted = true
+		if !hasKey(l.names, k.Name) {
 			edits = append(edits, edit{l.begin, l.begin, fmt.Sprintf(" %q;", k.Name)})
 		}
 	}
@@ -100,51 +101,78 @@ type foundKeys struct {
 var errStatements = errors.New("must be complete statements, each with a semicolon at its end")
 
 // read finds the key statements, and the lists of keys in the controls statement.
-func (c Controls) read() (found foundKeys, err error) {
+func (c Controls) read() (foundKeys, error) {
 	words := namedconf.Read(string(c))
-	var statement []string // words of the current statement, outside braces
-	last, statementBegin, elementBegin, depth := "", 0, 0, 0
-	inList := false
+	var f keyFinder
 	for {
 		kind, word, err := words.Next()
 		if err != nil {
-			return found, err
+			return f.found, err
 		}
 		end := len(c) - words.Left()
+
 		switch kind {
 		case namedconf.Word:
-			if depth == 0 {
-				statement = append(statement, word)
+			if f.depth == 0 {
+				f.statement = append(f.statement, word)
 			}
 		case namedconf.Open:
-			depth++
-			if inList = depth == 2 && len(statement) > 0 && strings.EqualFold(statement[0], "controls") && strings.EqualFold(last, "keys"); inList {
-				found.lists = append(found.lists, list{begin: end})
-			}
+			f.openBlock(end)
 		case namedconf.Shut:
-			if depth--; depth < 0 {
-				return found, errStatements
+			if f.depth == 0 {
+				return f.found, errStatements
 			}
-			inList = false
+			f.depth--
+			f.inList = false
 		case namedconf.Semicolon:
-			if inList {
-				l := &found.lists[len(found.lists)-1]
-				l.names = append(l.names, name{last, elementBegin, end})
-			}
-			if depth == 0 {
-				if len(statement) == 2 && strings.EqualFold(statement[0], "key") {
-					found.keys = append(found.keys, name{statement[1], statementBegin, end})
-				}
-				statement, statementBegin = nil, end
-			}
+			f.endElement(end)
 		case namedconf.End:
-			if depth != 0 || len(statement) > 0 {
-				return found, errStatements
+			if f.depth != 0 || len(f.statement) > 0 {
+				return f.found, errStatements
 			}
-			return found, nil
+			return f.found, nil
 		}
-		if last = word; kind != namedconf.Word {
-			elementBegin = end
+
+		f.lastWord = word
+		if kind != namedconf.Word {
+			f.elementBegin = end
 		}
 	}
+}
+
+// keyFinder is the state of Controls.read.
+type keyFinder struct {
+	found          foundKeys
+	statement      []string // words of the current statement, outside braces
+	lastWord       string
+	statementBegin int
+	elementBegin   int
+	depth          int
+	inList         bool
+}
+
+// openBlock handles an opening brace that ends at a position.
+func (f *keyFinder) openBlock(end int) {
+	f.depth++
+	inControls := len(f.statement) > 0 && strings.EqualFold(f.statement[0], "controls")
+	f.inList = inControls && f.depth == 2 && strings.EqualFold(f.lastWord, "keys")
+	if f.inList {
+		f.found.lists = append(f.found.lists, list{begin: end})
+	}
+}
+
+// endElement handles a semicolon that ends at a position.
+func (f *keyFinder) endElement(end int) {
+	if f.inList {
+		l := &f.found.lists[len(f.found.lists)-1]
+		l.names = append(l.names, name{f.lastWord, f.elementBegin, end})
+	}
+	if f.depth > 0 {
+		return
+	}
+	if len(f.statement) == 2 && strings.EqualFold(f.statement[0], "key") {
+		f.found.keys = append(f.found.keys, name{f.statement[1], f.statementBegin, end})
+	}
+	f.statement = nil
+	f.statementBegin = end
 }

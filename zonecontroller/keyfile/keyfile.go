@@ -37,8 +37,10 @@ const defaultAlgorithm = "hmac-sha256"
 
 // Keys in the data of a Secret.
 const (
-	entryName, entryAlgorithm, entrySecret = "name", "algorithm", "secret"
-	entryKey                               = "key"
+	entryName      = "name"
+	entryAlgorithm = "algorithm"
+	entrySecret    = "secret"
+	entryKey       = "key"
 )
 
 // Parse reads a key from the data of a Secret. The data has either the entries name, algorithm (default hmac-sha256) and secret in base64,
@@ -56,8 +58,10 @@ func Parse(data map[string][]byte) (Key, error) {
 		if err != nil {
 			return Key{}, &setting.Error{Want: fmt.Sprintf("must be one key statement as tsig-keygen prints it: %v", err)}
 		}
-		k, field = Key(parsed), func(string) string { return "" }
+		k = Key(parsed)
+		field = func(string) string { return "" }
 	}
+
 	name, err := backend.Name(k.Name)
 	switch {
 	case k == Key{} && len(data) > 0 && data[entryKey] == nil:
@@ -76,6 +80,7 @@ func Parse(data map[string][]byte) (Key, error) {
 		}
 	}
 	k.Name = name
+
 	k.Algorithm = cmp.Or(k.Algorithm, defaultAlgorithm)
 	k.Algorithm = strings.ToLower(strings.TrimSuffix(k.Algorithm, "."))
 	if !slices.Contains(Algorithms(), k.Algorithm) {

@@ -17,8 +17,9 @@ import (
 //	previous  Wait until all clients use the current key. Then remove this key from all servers, and from the Secret.
 //	neither   Wait until the current key is too old.
 const (
-	entryControls            = "control.conf" // included by named, see Controls
-	entryNext, entryPrevious = "next", "previous"
+	entryControls = "control.conf" // included by named, see Controls
+	entryNext     = "next"
+	entryPrevious = "previous"
 )
 
 // Ages has the times that Rotate needs.
@@ -46,17 +47,22 @@ func Rotate(data map[string][]byte, ages Ages) (*Turn, error) {
 		return nil, err
 	}
 	t := &Turn{Data: maps.Clone(data), Used: key}
-	controls, age := Controls(data[entryControls]), ages.Now.Sub(ages.Since)
+	controls := Controls(data[entryControls])
+	age := ages.Now.Sub(ages.Since)
+
 	var newControls Controls
 	switch {
 	case data[entryNext] != nil:
 		next, parseErr := Parse(map[string][]byte{entryKey: data[entryNext]})
-		if newControls, err = controls.With(next, key.Name); newControls == controls {
-			t.Await, t.Changes = next, true
+		newControls, err = controls.With(next, key.Name)
+		if newControls == controls {
+			t.Await = next
+			t.Changes = true
 			for _, entry := range []string{entryName, entryAlgorithm, entrySecret, entryNext} {
 				delete(t.Data, entry)
 			}
-			t.Data[entryKey], t.Data[entryPrevious] = []byte(next.Statement()), []byte(key.Statement())
+			t.Data[entryKey] = []byte(next.Statement())
+			t.Data[entryPrevious] = []byte(key.Statement())
 		}
 		err = errors.Join(parseErr, err)
 	case data[entryPrevious] != nil:
@@ -64,8 +70,10 @@ func Rotate(data map[string][]byte, ages Ages) (*Turn, error) {
 			return nil, nil
 		}
 		previous, parseErr := Parse(map[string][]byte{entryKey: data[entryPrevious]})
-		if newControls, err = controls.Without(previous.Name); newControls == controls {
-			t.Await, t.Refused = previous, true
+		newControls, err = controls.Without(previous.Name)
+		if newControls == controls {
+			t.Await = previous
+			t.Refused = true
 			delete(t.Data, entryPrevious)
 		}
 		err = errors.Join(parseErr, err)
