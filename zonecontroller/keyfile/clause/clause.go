@@ -128,6 +128,7 @@ func Plain(w string) bool {
 	for _, c := range []byte(w) {
 		switch {
 		case 'a' <= c && c <= 'z', 'A' <= c && c <= 'Z', '0' <= c && c <= '9', strings.IndexByte("._:/!-", c) >= 0:
+			continue
 		default:
 			return false
 		}
