@@ -69,7 +69,9 @@ func (l *Ledger) put(ctx context.Context, zone types.UID, i int, s *shard, keys 
 		return l.failed("write", zone, i, err)
 	}
 	cm := l.object(zone, i)
-	cm.BinaryData, cm.ResourceVersion = map[string][]byte{dataKey: stored}, s.version
+	cm.BinaryData = map[string][]byte{dataKey: stored}
+	cm.ResourceVersion = s.version
+
 	var conflict bool
 	if s.version == "" {
 		err = l.client.Create(ctx, cm)
@@ -85,11 +87,13 @@ func (l *Ledger) put(ctx context.Context, zone types.UID, i int, s *shard, keys 
 	case !conflict:
 		return l.failed("write", zone, i, err)
 	}
+
 	current, readErr := l.read(ctx, zone, i)
 	if readErr != nil {
 		return readErr
 	}
-	if s.version = current.version; current.version != "" {
+	s.version = current.version
+	if current.version != "" {
 		s.keys = current.keys
 	}
 	return l.failed("write", zone, i, fmt.Errorf("%w: %w", errConflict, err))

@@ -80,19 +80,24 @@ func decode(zone string, i int, stored []byte) (map[backend.Key]struct{}, error)
 	if len(text) == maxDecoded || in.Len() > 0 {
 		return nil, errors.New("it is longer than its content")
 	}
+
 	first, rest, _ := strings.Cut(string(text), "\n")
 	if want := header(zone, i); first != want {
 		return nil, fmt.Errorf("it begins with %.100q, and must begin with %q", first, want)
 	}
+
 	keys := map[backend.Key]struct{}{}
 	before := ""
 	for line := range strings.Lines(rest) {
 		name, typ, found := strings.Cut(strings.TrimSuffix(line, "\n"), " ")
 		k := backend.Key{Name: name, Type: typ}
-		if !found || !strings.HasSuffix(line, "\n") || checkKey(k) != nil || shardOf(k) != i || line <= before {
+		isRRset := found && strings.HasSuffix(line, "\n") && checkKey(k) == nil
+		isInPlace := shardOf(k) == i && line > before
+		if !isRRset || !isInPlace {
 			return nil, fmt.Errorf("line %.100q is no RRset of this part, or not in its place", line)
 		}
-		keys[k], before = struct{}{}, line
+		keys[k] = struct{}{}
+		before = line
 	}
 	return keys, nil
 }

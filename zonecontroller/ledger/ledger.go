@@ -94,7 +94,8 @@ func (l *Ledger) load(ctx context.Context, uid types.UID, z *zone) error {
 		return err
 	})
 	if err == nil {
-		z.shards, z.loaded = read, true
+		z.shards = read
+		z.loaded = true
 	}
 	return err
 }
@@ -212,7 +213,8 @@ func (l *Ledger) Drop(ctx context.Context, uid types.UID) error {
 	if err != nil {
 		return err
 	}
-	z.shards, z.loaded = [shards]shard{}, false
+	z.shards = [shards]shard{}
+	z.loaded = false
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	delete(l.zones, uid)
