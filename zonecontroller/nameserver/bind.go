@@ -39,6 +39,7 @@ func (b *bind) ensure(ctx context.Context, z ZoneConfig, content Content, keys *
 	desired := func(file string) []clause.Statement { return zoneStatements(file, z, b.s.cfg.Role, b.s.cfg.TSIG, p) }
 	f := contentTransfer{bind: b, z: z, content: content, desired: desired}
 	defer f.release()
+
 	for range maxSteps {
 		current, err := b.inspect(ctx, z.Zone)
 		if err != nil {
@@ -63,26 +64,40 @@ func (b *bind) ensure(ctx context.Context, z ZoneConfig, content Content, keys *
 				return changed, err
 			}
 		}
+
 		changed = true
 		if err := b.do(ctx, next, &f, current); err != nil {
-			inForce, _ := clause.Find(current.conf, "dnssec-policy")
-			if rndc.Is(err, rndc.NotFound) && (next == promote || isPrimary(current.conf)) && isNewPolicy(z.DNSSECPolicy, inForce.Value()) {
-				return changed, refusePolicy(b.s.cfg.Name, z, next != promote, inForce.Value(), err)
-			}
-			return changed, b.withRemedy(z.Zone, err)
+			return changed, b.stepError(next, z, current, err)
 		}
 		keys.noteReplaced(keysIn(current.conf), z, b.s.cfg.TSIG)
-		// The server does the rest by itself.
-		switch next {
-		case add:
-			_ = b.s.awaitZone(ctx, z.Zone, min(b.s.cfg.Timeout, 2*time.Second)) // after a timeout, the next step is fetch
-		case promote, fetch:
-			if err := b.s.awaitZone(ctx, z.Zone, b.s.cfg.Timeout); err != nil {
-				return changed, &Unfetched{b.s.cfg.Name, z.Zone, addresses(z.Primaries), err}
-			}
+		if err := b.awaitStep(ctx, next, z); err != nil {
+			return changed, err
 		}
 	}
 	return changed, fmt.Errorf("%s: zone %s is being changed by another program or user at the same time", b.s.cfg.Name, z.Zone)
+}
+
+// stepError explains why a step has failed.
+func (b *bind) stepError(failed step, z ZoneConfig, current bindZone, err error) error {
+	inForce, _ := clause.Find(current.conf, "dnssec-policy")
+	configuresPrimary := failed == promote || isPrimary(current.conf)
+	if rndc.Is(err, rndc.NotFound) && configuresPrimary && isNewPolicy(z.DNSSECPolicy, inForce.Value()) {
+		return refusePolicy(b.s.cfg.Name, z, failed != promote, inForce.Value(), err)
+	}
+	return b.withRemedy(z.Zone, err)
+}
+
+// awaitStep waits for the zone after the steps where the server does the rest by itself.
+func (b *bind) awaitStep(ctx context.Context, done step, z ZoneConfig) error {
+	switch done {
+	case add:
+		_ = b.s.awaitZone(ctx, z.Zone, min(b.s.cfg.Timeout, 2*time.Second)) // after a timeout, the next step is fetch
+	case promote, fetch:
+		if err := b.s.awaitZone(ctx, z.Zone, b.s.cfg.Timeout); err != nil {
+			return &Unfetched{b.s.cfg.Name, z.Zone, addresses(z.Primaries), err}
+		}
+	}
+	return nil
 }
 
 func (b *bind) do(ctx context.Context, next step, f *contentTransfer, current bindZone) error {
@@ -107,10 +122,8 @@ func (b *bind) do(ctx context.Context, next step, f *contentTransfer, current bi
 		b.s.cfg.Log.WarnContext(ctx,
 			"the server cannot read the journal of the zone; it continues with the zone's file, and the journal is kept there",
 			"server", b.s.cfg.Name, "zone", f.z.Zone, "file", fileOf(current.conf), "answer", current.loadError)
-		return b.rndc.ModZone(
-			ctx, zone,
-			withExistingState(f.desired(fileOf(current.conf)), append([]clause.Statement{journal}, current.conf...), f.z),
-		)
+		withJournal := append([]clause.Statement{journal}, current.conf...)
+		return b.rndc.ModZone(ctx, zone, withExistingState(f.desired(fileOf(current.conf)), withJournal, f.z))
 	case add:
 		return ignore(b.rndc.AddZone(ctx, zone, f.desired(newFile(f.z.Zone, b.view))), rndc.Exists)
 	case modify:
@@ -149,23 +162,20 @@ func (b *bind) configuration(ctx context.Context, zone string) ([]clause.Stateme
 // inspect reads the state of the zone.
 func (b *bind) inspect(ctx context.Context, zone string) (bindZone, error) {
 	conf, err := b.configuration(ctx, zone)
-	if err != nil && !rndc.Is(err, rndc.Failure) || err == nil && conf == nil {
+	if rndc.Is(err, rndc.Failure) {
+		return b.inspectUnshown(ctx, zone, err)
+	}
+	if err != nil || conf == nil {
 		return bindZone{}, err
 	}
-	soa, soaErr := b.s.dns.SOA(ctx, zone)
-	switch {
-	case err == nil:
-	case soaErr != nil:
-		return bindZone{}, err
-	case isBuiltInEmpty(zone, soa):
-		return bindZone{}, &Unsupported{b.s.cfg.Name, zone, "the server serves this zone empty by itself (RFC 6303)",
-			fmt.Sprintf("set `disable-empty-zone \"%s\";` in the options of its configuration", zone)}
-	default: // without allow-new-zones, the server does not show the zones of its own configuration
-		return bindZone{conf: []clause.Statement{}, serving: true}, nil
-	}
+
+	_, soaErr := b.s.dns.SOA(ctx, zone)
 	f := bindZone{conf: conf, serving: soaErr == nil}
-	if err := b.s.dnsError(soaErr); err != nil || b.s.cfg.Role != v1alpha1.Primary || !ours(fileOf(conf), zone, b.view) {
+	if err := b.s.dnsError(soaErr); err != nil {
 		return f, err
+	}
+	if b.s.cfg.Role != v1alpha1.Primary || !ours(fileOf(conf), zone, b.view) {
+		return f, nil
 	}
 	if !isPrimary(conf) {
 		if !f.serving {
@@ -173,6 +183,7 @@ func (b *bind) inspect(ctx context.Context, zone string) (bindZone, error) {
 		}
 		return f, err
 	}
+
 	status, err := b.rndc.ZoneStatus(ctx, b.zone(zone))
 	f.unapplied = err == nil && status["type"] == "secondary"
 	if f.serving {
@@ -183,6 +194,20 @@ func (b *bind) inspect(ctx context.Context, zone string) (bindZone, error) {
 	}
 	f.serving = b.serves(ctx, zone) // it may have loaded the zone in the meantime
 	return f, ignore(err, rndc.NotLoaded, rndc.NotFound)
+}
+
+// inspectUnshown reads the state of a zone whose configuration the server does not show, with the error showErr.
+func (b *bind) inspectUnshown(ctx context.Context, zone string, showErr error) (bindZone, error) {
+	soa, err := b.s.dns.SOA(ctx, zone)
+	switch {
+	case err != nil:
+		return bindZone{}, showErr
+	case isBuiltInEmpty(zone, soa):
+		return bindZone{}, &Unsupported{b.s.cfg.Name, zone, "the server serves this zone empty by itself (RFC 6303)",
+			fmt.Sprintf("set `disable-empty-zone \"%s\";` in the options of its configuration", zone)}
+	default: // without allow-new-zones, the server does not show the zones of its own configuration
+		return bindZone{conf: []clause.Statement{}, serving: true}, nil
+	}
 }
 
 // serves queries the server for the zone.
@@ -266,9 +291,12 @@ func notOurs(server, zone string, serving bool) error {
 
 // withRemedy adds the necessary changes of the server's configuration to an error.
 func (b *bind) withRemedy(zone string, err error) error {
-	var rejected *rndc.Error
-	if errors.As(err, &rejected) && rejected.Result == rndc.NotFound &&
-		(rejected.Command == "addzone" || strings.Contains(rejected.Text, "configure_zone")) {
+	rejected, isRejected := errors.AsType[*rndc.Error](err)
+	if !isRejected {
+		return err
+	}
+	isAboutConfiguration := rejected.Command == "addzone" || strings.Contains(rejected.Text, "configure_zone")
+	if rejected.Result == rndc.NotFound && isAboutConfiguration {
 		return &Unsupported{
 			b.s.cfg.Name, zone, err.Error(),
 			"check that the view, the dnssec-policy and the keys of DNSServer and DNSZone have the same names in the server's configuration",

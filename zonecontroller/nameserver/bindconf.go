@@ -33,7 +33,9 @@ func newFile(zone, view string) string {
 // filePrefix returns the part of the file name that identifies the zone. It is readable, and has no special characters.
 func filePrefix(zone, view string) string {
 	legible := strings.Map(func(r rune) rune {
-		if 'a' <= r && r <= 'z' || '0' <= r && r <= '9' || r == '-' || r == '.' {
+		isLetter := 'a' <= r && r <= 'z'
+		isDigit := '0' <= r && r <= '9'
+		if isLetter || isDigit || r == '-' || r == '.' {
 			return r
 		}
 		return '_'
@@ -72,11 +74,12 @@ func (s *Server) resolve(ctx context.Context, z ZoneConfig) (p peers, err error)
 			return nil
 		}
 		all, lookupErr := s.addrsOf(ctx, hostport)
-		if notFound := (*net.DNSError)(nil); !errors.As(lookupErr, &notFound) || !notFound.IsNotFound {
+		if dnsErr, ok := errors.AsType[*net.DNSError](lookupErr); !ok || !dnsErr.IsNotFound {
 			err = lookupErr
 		}
 		return all
 	}
+
 	for _, e := range z.Primaries {
 		primaryAddrs, err := s.addrsOf(ctx, e.Addr)
 		if err != nil {
@@ -100,10 +103,12 @@ func (s *Server) resolve(ctx context.Context, z ZoneConfig) (p peers, err error)
 			p.allowTransfer = append(p.allowTransfer, netip.PrefixFrom(a.Addr(), a.Addr().BitLen()))
 		}
 	}
+
 	byAddr := func(a, b peer) int { return cmp.Or(a.addr.Compare(b.addr), cmp.Compare(a.key, b.key)) }
 	slices.SortFunc(p.alsoNotify, byAddr)
 	slices.SortFunc(p.allowTransfer, func(a, b netip.Prefix) int { return cmp.Compare(a.String(), b.String()) })
-	p.alsoNotify, p.allowTransfer = slices.Compact(p.alsoNotify), slices.Compact(p.allowTransfer)
+	p.alsoNotify = slices.Compact(p.alsoNotify)
+	p.allowTransfer = slices.Compact(p.allowTransfer)
 	return p, err
 }
 

@@ -57,6 +57,7 @@ func (f *contentTransfer) fill(ctx context.Context) error {
 	if err := ignore(f.rndc.AddZone(ctx, f.bind.zone(f.z.Zone), conf), rndc.Exists); err != nil {
 		return err
 	}
+
 	wait, cancel := context.WithTimeout(ctx, f.s.cfg.Timeout)
 	defer cancel()
 	select {
@@ -74,7 +75,8 @@ func (f *contentTransfer) fill(ctx context.Context) error {
 // promote changes the zone to a primary with the transferred file. The server writes that file some time after it has
 // started to answer, and not at all if the zone is deleted before.
 func (f *contentTransfer) promote(ctx context.Context, conf []clause.Statement) error {
-	zone, file := f.bind.zone(f.z.Zone), fileOf(conf)
+	zone := f.bind.zone(f.z.Zone)
+	file := fileOf(conf)
 	if err := f.awaitFile(ctx, file); err != nil {
 		return err
 	}
@@ -125,7 +127,8 @@ func (f *contentTransfer) awaitFile(ctx context.Context, file string) error {
 // hasFile reports whether a zone file exists. The control channel has no command for that, so hasFile adds a probe zone that loads the file
 // in raw format. That always fails, because the file has text format, but the error shows whether the file was found.
 func (b *bind) hasFile(ctx context.Context, zone, file string) (bool, error) {
-	probe := b.zone(strings.TrimSuffix(strings.TrimPrefix(path.Base(file), filePrefix(zone, b.view)), ".db") + ".is-written.invalid")
+	randomPart := strings.TrimPrefix(path.Base(file), filePrefix(zone, b.view))
+	probe := b.zone(strings.TrimSuffix(randomPart, ".db") + ".is-written.invalid")
 	err := b.rndc.AddZone(
 		ctx, probe,
 		[]clause.Statement{clause.Of("type", "primary"), clause.Text("file", file), clause.Of("masterfile-format", "raw")},
@@ -141,7 +144,8 @@ func (b *bind) hasFile(ctx context.Context, zone, file string) (bool, error) {
 
 // removeFile deletes a file that belongs to no zone, so that failed attempts do not fill the disk.
 func (f *contentTransfer) removeFile(ctx context.Context, zone rndc.Zone, file string) {
-	if f.rndc.AddZone(ctx, zone, fetchingZone(file, peer{netip.MustParseAddrPort("127.0.0.1:9"), f.s.cfg.TSIG.Name})) == nil {
+	nowhere := peer{netip.MustParseAddrPort("127.0.0.1:9"), f.s.cfg.TSIG.Name}
+	if err := f.rndc.AddZone(ctx, zone, fetchingZone(file, nowhere)); err == nil {
 		_ = f.rndc.DelZone(ctx, zone, true)
 	}
 }

@@ -34,34 +34,34 @@ const (
 
 // plan returns the next step. It only changes zones that we have created, and only discards the content of a primary if
 // the server reports that it is lost.
-func plan(f bindZone, z ZoneConfig, role v1alpha1.Role, view string, desired func(file string) []clause.Statement) step {
-	if f.conf == nil {
+func plan(current bindZone, z ZoneConfig, role v1alpha1.Role, view string, desired func(file string) []clause.Statement) step {
+	if current.conf == nil {
 		if role == v1alpha1.Primary {
 			return fill
 		}
 		return add
 	}
-	file := fileOf(f.conf)
+	file := fileOf(current.conf)
 	if !ours(file, z.Zone, view) {
 		return keep
 	}
 	switch {
-	case role == v1alpha1.Primary && !isPrimary(f.conf):
-		if f.serving || f.fetched {
+	case role == v1alpha1.Primary && !isPrimary(current.conf):
+		if current.serving || current.fetched {
 			return promote
 		}
 		return discard
-	case role == v1alpha1.Primary && f.unapplied:
+	case role == v1alpha1.Primary && current.unapplied:
 		return reopen
-	case role == v1alpha1.Primary && !f.serving:
-		return repairStep(f.loadError)
-	case role != v1alpha1.Primary && isPrimary(f.conf):
+	case role == v1alpha1.Primary && !current.serving:
+		return repairStep(current.loadError)
+	case role != v1alpha1.Primary && isPrimary(current.conf):
 		return discard
 	}
-	if !clause.Same(f.conf, withExistingState(desired(file), f.conf, z)) {
+	if !clause.Same(current.conf, withExistingState(desired(file), current.conf, z)) {
 		return modify
 	}
-	if !f.serving {
+	if !current.serving {
 		return fetch
 	}
 	return nothing

@@ -34,7 +34,8 @@ type knotZone struct {
 func (k *knotd) inspect(ctx context.Context, zone string) (knotZone, error) {
 	var o knotZone
 	var err error
-	if o.section, err = k.tool.Section(ctx, "zone["+zone+"]"); err != nil || o.section == nil {
+	o.section, err = k.tool.Section(ctx, "zone["+zone+"]")
+	if err != nil || o.section == nil {
 		return o, err
 	}
 	o.state, err = k.s.State(ctx, zone)
@@ -47,6 +48,7 @@ func (k *knotd) inspect(ctx context.Context, zone string) (knotZone, error) {
 	if o.state.Is == Serving || len(o.section["master"]) > 0 {
 		return o, nil
 	}
+
 	signed, err := k.signs(ctx, o)
 	if err != nil {
 		return o, err
@@ -111,6 +113,7 @@ func (k *knotd) ensure(ctx context.Context, z ZoneConfig, content Content, keys 
 			return false, err
 		}
 	}
+
 	file := newFile(z.Zone, "")
 	if f := current.section["file"]; len(f) == 1 {
 		file = f[0]
@@ -120,17 +123,21 @@ func (k *knotd) ensure(ctx context.Context, z ZoneConfig, content Content, keys 
 		return false, err
 	}
 	desired := newKnotConf(file, z, k.s.cfg.Role, k.s.cfg.TSIG, p)
-	if k.s.cfg.Role == v1alpha1.Primary && current.policy() != "" && z.DNSSECPolicy == "" {
-		return false, &policyRefused{&Unsupported{k.s.cfg.Name, z.Zone,
-			"it is still signed, because Knot would leave the signatures until they expire, and the zone would fail to validate then",
-			"remove the DS records from the parent zone, wait for their TTL, and then delete the DNSZone and create it again"}, current.policy()}
+	if err := k.checkStaysSigned(z, current); err != nil {
+		return false, err
 	}
 	if err := k.checkPolicy(ctx, z, current); err != nil {
 		return false, err
 	}
+
 	if k.s.cfg.Role == v1alpha1.Primary && current.empty(z.Zone) {
 		return true, k.fill(ctx, z, current, desired, content)
 	}
+	return k.configure(ctx, z, current, desired, keys)
+}
+
+// configure writes the configuration of a zone that needs no initial content, and waits until the zone is served.
+func (k *knotd) configure(ctx context.Context, z ZoneConfig, current knotZone, desired knotConf, keys *KeyReport) (bool, error) {
 	if desired.same(current.section) && current.state.Is == Serving {
 		return false, nil
 	}
@@ -144,6 +151,7 @@ func (k *knotd) ensure(ctx context.Context, z ZoneConfig, content Content, keys 
 		}
 		keys.noteReplaced(allowed, z, k.s.cfg.TSIG)
 	}
+
 	if k.s.cfg.Role == v1alpha1.Secondary && current.state.Is != Serving {
 		if err := k.retransfer(ctx, z.Zone); err != nil {
 			return true, err
@@ -153,6 +161,18 @@ func (k *knotd) ensure(ctx context.Context, z ZoneConfig, content Content, keys 
 		return true, &Unfetched{k.s.cfg.Name, z.Zone, addresses(z.Primaries), err}
 	}
 	return true, k.s.awaitKeys(ctx, z, func() error { return nil }) // Knot needs no retry of the signing
+}
+
+// checkStaysSigned returns an error if a primary would stop signing the zone.
+func (k *knotd) checkStaysSigned(z ZoneConfig, current knotZone) error {
+	stopsSigning := current.policy() != "" && z.DNSSECPolicy == ""
+	if k.s.cfg.Role != v1alpha1.Primary || !stopsSigning {
+		return nil
+	}
+	err := &Unsupported{k.s.cfg.Name, z.Zone,
+		"it is still signed, because Knot would leave the signatures until they expire, and the zone would fail to validate then",
+		"remove the DS records from the parent zone, wait for their TTL, and then delete the DNSZone and create it again"}
+	return &policyRefused{err, current.policy()}
 }
 
 // checkPolicy returns an error if the zone's new DNSSEC policy is not defined on a primary.
@@ -170,7 +190,8 @@ func (k *knotd) checkPolicy(ctx context.Context, z ZoneConfig, current knotZone)
 // empty reports whether a primary needs its initial content: it does not exist, has lost its content, or an earlier
 // attempt was interrupted.
 func (o knotZone) empty(zone string) bool {
-	return o.section == nil || o.lost || o.state.Is != Serving && slices.Contains(o.section["master"], knotSeed(knotID(zone)))
+	wasInterrupted := o.state.Is != Serving && slices.Contains(o.section["master"], knotSeed(knotID(zone)))
+	return o.section == nil || o.lost || wasInterrupted
 }
 
 // fill transfers the zone from the seed, the controller's server for initial content, and then changes the zone to a primary.
@@ -188,6 +209,7 @@ func (k *knotd) fill(ctx context.Context, z ZoneConfig, current knotZone, desire
 	if err := k.purge(ctx, z.Zone, current.section != nil); err != nil {
 		return err
 	}
+
 	seeding := desired
 	seeding.items = append(slices.Clone(desired.items), [2]string{"master", knotSeed(desired.id)})
 	remote := "remote[" + knotSeed(desired.id) + "]"
@@ -202,6 +224,7 @@ func (k *knotd) fill(ctx context.Context, z ZoneConfig, current knotZone, desire
 	if err := k.s.awaitZone(ctx, z.Zone, k.s.cfg.Timeout); err != nil {
 		return &Unfetched{k.s.cfg.Name, z.Zone, []string{k.s.cfg.Seed.Address()}, err}
 	}
+
 	if current.section, err = k.tool.Section(ctx, desired.zone); err != nil {
 		return err
 	}

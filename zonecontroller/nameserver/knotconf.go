@@ -36,77 +36,104 @@ func knotSeed(id string) string { return id + "-seed" }
 // newKnotConf returns the final configuration of a zone.
 func newKnotConf(file string, z ZoneConfig, role v1alpha1.Role, key keyfile.Key, p peers) knotConf {
 	c := knotConf{id: knotID(z.Zone), zone: "zone[" + z.Zone + "]"}
-	set := func(args ...string) { c.other = append(c.other, append([]string{"conf-set"}, args...)) }
-	remotes := func(kind string, all []peer) string {
-		var ids []string
-		for i, r := range all {
-			id := fmt.Sprintf("%s-%s%d", c.id, kind, i)
-			set("remote[" + id + "]")
-			set("remote["+id+"].address", knotAddr(r.addr))
-			if r.key != "" {
-				set("remote["+id+"].key", r.key)
-			}
-			ids = append(ids, id)
+	acls := c.addACLs(z, role, key, p)
+	notify := c.addRemotes("n", p.alsoNotify)
+	master := ""
+	if role == v1alpha1.Secondary {
+		var primaries []string
+		for _, r := range p.primaries {
+			primaries = append(primaries, r.addr.Addr().String())
 		}
-		return strings.Join(ids, " ")
+		acls = append(acls, c.addACL("told", "address", primaries, "notify")) // notifications are only accepted from our primaries
+		master = c.addRemotes("p", p.primaries)
 	}
-	var acls []string
-	allow := func(kind, item string, values []string, actions ...string) {
-		id := c.id + "-" + kind
-		set("acl[" + id + "]")
-		set(append([]string{"acl[" + id + "]." + item}, values...)...)
-		set(append([]string{"acl[" + id + "].action"}, actions...)...)
-		acls = append(acls, id)
+	signing, policy := knotSigning(z, role)
+
+	c.addItem("file", file)
+	c.addItem("acl", strings.Join(acls, " "))
+	c.addItem("notify", notify)
+	c.addItem("master", master)
+	c.addItem("dnssec-signing", signing)
+	c.addItem("dnssec-policy", policy)
+
+	sum := sha256.Sum256(fmt.Append(nil, c.items, c.other))
+	c.addItem("comment", knotMark+hex.EncodeToString(sum[:8]))
+	return c
+}
+
+// addItem adds an item to the zone, unless it has no values.
+func (c *knotConf) addItem(name, values string) {
+	if values != "" {
+		c.items = append(c.items, [2]string{name, values})
 	}
-	switch {
-	case key.Name == "":
-	case role == v1alpha1.Primary:
-		allow("key", "key", []string{key.Name}, "transfer", "update")
-	default:
-		allow("key", "key", []string{key.Name}, "transfer")
+}
+
+// set adds a command for another section than the zone.
+func (c *knotConf) set(path string, values ...string) {
+	c.other = append(c.other, append([]string{"conf-set", path}, values...))
+}
+
+// addRemotes adds a remote for each peer, and returns their identifiers, separated by blanks.
+func (c *knotConf) addRemotes(kind string, all []peer) string {
+	var ids []string
+	for i, r := range all {
+		id := fmt.Sprintf("%s-%s%d", c.id, kind, i)
+		c.set("remote[" + id + "]")
+		c.set("remote["+id+"].address", knotAddr(r.addr))
+		if r.key != "" {
+			c.set("remote["+id+"].key", r.key)
+		}
+		ids = append(ids, id)
+	}
+	return strings.Join(ids, " ")
+}
+
+// addACL allows actions to the keys or addresses in values, and returns the ACL's identifier.
+func (c *knotConf) addACL(kind, item string, values []string, actions ...string) string {
+	id := c.id + "-" + kind
+	c.set("acl[" + id + "]")
+	c.set("acl["+id+"]."+item, values...)
+	c.set("acl["+id+"].action", actions...)
+	return id
+}
+
+// addACLs adds the ACLs for transfers and updates, and returns their identifiers.
+func (c *knotConf) addACLs(z ZoneConfig, role v1alpha1.Role, key keyfile.Key, p peers) (acls []string) {
+	if key.Name != "" {
+		actions := []string{"transfer"}
+		if role == v1alpha1.Primary {
+			actions = append(actions, "update")
+		}
+		acls = append(acls, c.addACL("key", "key", []string{key.Name}, actions...))
 	}
 	if role == v1alpha1.Primary {
 		acls = append(acls, c.allowUpdates(z.UpdateKeys)...)
 		if names := transferKeys(z); len(names) > 0 {
-			allow("readers", "key", names, "transfer")
+			acls = append(acls, c.addACL("readers", "key", names, "transfer"))
 		}
 	}
-	var hosts, primaries []string
+
+	var hosts []string
 	for _, a := range p.allowTransfer {
 		hosts = append(hosts, a.String())
 	}
 	if len(hosts) > 0 {
-		allow("hosts", "address", hosts, "transfer")
+		acls = append(acls, c.addACL("hosts", "address", hosts, "transfer"))
 	}
-	notify, master := remotes("n", p.alsoNotify), ""
-	if role == v1alpha1.Secondary {
-		for _, r := range p.primaries {
-			primaries = append(primaries, r.addr.Addr().String())
-		}
-		allow("told", "address", primaries, "notify") // notifications are only accepted from our primaries
-		master = remotes("p", p.primaries)
-	}
-	var signing, policy string
+	return acls
+}
+
+// knotSigning returns the values of the items dnssec-signing and dnssec-policy.
+func knotSigning(z ZoneConfig, role v1alpha1.Role) (signing, policy string) {
 	switch {
 	case z.DNSSECPolicy == "":
+		return "", ""
 	case role == v1alpha1.Secondary: // a secondary must not replace the primary's signatures, even if its default template signs
-		signing = "off"
+		return "off", ""
 	case z.DNSSECPolicy == "default": // Knot uses it if no policy is specified
-		signing = "on"
-	default:
-		signing, policy = "on", z.DNSSECPolicy
+		return "on", ""
 	}
-	for _, i := range [][2]string{
-		{"file", file}, {"acl", strings.Join(acls, " ")}, {"notify", notify}, {"master", master},
-		{"dnssec-signing", signing}, {"dnssec-policy", policy},
-	} {
-		if i[1] != "" {
-			c.items = append(c.items, i)
-		}
-	}
-	sum := sha256.Sum256(fmt.Append(nil, c.items, c.other))
-	c.items = append(c.items, [2]string{"comment", knotMark + hex.EncodeToString(sum[:8])})
-	return c
+	return "on", z.DNSSECPolicy
 }
 
 func knotAddr(a netip.AddrPort) string { return fmt.Sprintf("%s@%d", a.Addr(), a.Port()) }
@@ -116,8 +143,9 @@ func (c knotConf) same(section map[string][]string) bool {
 	if len(section) != len(c.items) {
 		return false
 	}
-	for _, i := range c.items {
-		if !slices.Equal(section[i[0]], strings.Fields(i[1])) {
+	for _, item := range c.items {
+		name, values := item[0], item[1]
+		if !slices.Equal(section[name], strings.Fields(values)) {
 			return false
 		}
 	}
@@ -131,8 +159,9 @@ func (c knotConf) commands(section map[string][]string, remotes, acls []string) 
 	if section == nil {
 		out = append(out, []string{"conf-set", c.zone})
 	}
-	for _, i := range c.items {
-		out = append(out, append([]string{"conf-set", c.zone + "." + i[0]}, strings.Fields(i[1])...))
+	for _, item := range c.items {
+		name, values := item[0], item[1]
+		out = append(out, append([]string{"conf-set", c.zone + "." + name}, strings.Fields(values)...))
 	}
 	return out
 }

@@ -259,7 +259,8 @@ func (s *Server) Probe(ctx context.Context) (Health, error) {
 		h.Control = s.explain(ctx, err)
 		return h, nil
 	}
-	h.Version, h.Controlled = version, true
+	h.Version = version
+	h.Controlled = true
 	return h, nil
 }
 

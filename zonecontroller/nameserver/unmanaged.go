@@ -15,7 +15,8 @@ import (
 type unmanaged struct{ s *Server }
 
 func (e *unmanaged) ensure(ctx context.Context, z ZoneConfig, _ Content, _ *KeyReport) (bool, error) {
-	name, catalog := e.s.cfg.Name, e.s.cfg.Control.Catalog
+	name := e.s.cfg.Name
+	catalog := e.s.cfg.Control.Catalog
 	if catalog != "" {
 		if err := e.s.awaitZone(ctx, z.Zone, e.s.cfg.Timeout); err != nil {
 			return false, &Unfetched{name, z.Zone, addresses(z.Primaries), fmt.Errorf("by catalog zone %s: %w", catalog, err)}
@@ -29,6 +30,7 @@ func (e *unmanaged) ensure(ctx context.Context, z ZoneConfig, _ Content, _ *KeyR
 	case state.Is == Serving:
 		return false, nil
 	}
+
 	remedy := "add the zone to the server's configuration as a primary that allows the TSIG key to update and transfer " +
 		"it, or set spec.control of the DNSServer"
 	if e.s.cfg.Role != v1alpha1.Primary && len(z.Primaries) > 0 { // a primary gets the list, too, and is in it
@@ -76,7 +78,11 @@ func addresses(all []Endpoint) []string {
 func (s *Server) awaitZone(ctx context.Context, zone string, within time.Duration) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
-	if !await(ctx, func() bool { _, err = s.dns.SOA(ctx, zone); return err == nil }) {
+	isServed := func() bool {
+		_, err = s.dns.SOA(ctx, zone)
+		return err == nil
+	}
+	if !await(ctx, isServed) {
 		return errors.Join(err, context.Cause(ctx))
 	}
 	return nil

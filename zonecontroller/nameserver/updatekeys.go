@@ -79,7 +79,7 @@ func (c *knotConf) allowUpdates(keys []v1alpha1.UpdateKey) (acls []string) {
 		id := fmt.Sprintf("%s-update%d", c.id, len(acls))
 		acls = append(acls, id)
 		set := func(item string, values ...string) {
-			c.other = append(c.other, append([]string{"conf-set", "acl[" + id + "]" + item}, values...))
+			c.set("acl["+id+"]"+item, values...)
 		}
 		var absolute []string
 		for _, name := range names {
