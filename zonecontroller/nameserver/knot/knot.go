@@ -128,7 +128,8 @@ func (t *Tool) begin(ctx context.Context) error {
 		}
 		if waited > abandonedAfter {
 			diff, err := t.Run(ctx, "conf-diff")
-			if err == nil && (strings.TrimSpace(diff) == "" || strings.Contains(diff, ownMark)) {
+			isEmptyOrOurs := strings.TrimSpace(diff) == "" || strings.Contains(diff, ownMark)
+			if err == nil && isEmptyOrOurs {
 				_, err = t.Run(ctx, "conf-abort")
 			}
 			if err != nil && !errors.As(err, new(*Error)) {
