@@ -123,6 +123,7 @@ func (c *Client) Do(ctx context.Context, command string) (string, error) {
 		return "", &Unreachable{c.cfg.Addr, context.Cause(ctx)}
 	}
 	defer func() { c.release(s) }()
+
 	ctx, cancel := context.WithTimeoutCause(ctx, c.cfg.Timeout, fmt.Errorf("no answer within %s", c.cfg.Timeout))
 	defer cancel()
 	var err error
@@ -139,8 +140,12 @@ func (c *Client) Do(ctx context.Context, command string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	result, text := response.text("_data", "result"), response.text("_data", "text")
-	if failure := response.text("_data", "err"); failure != "" || result != "0" && result != "" {
+
+	result := response.text("_data", "result")
+	text := response.text("_data", "text")
+	failure := response.text("_data", "err")
+	hasErrorCode := result != "0" && result != ""
+	if failure != "" || hasErrorCode {
 		verb, _, _ := strings.Cut(command, " ")
 		failure = cmp.Or(failure, "result "+result)
 		return "", &Error{verb, failure, text}

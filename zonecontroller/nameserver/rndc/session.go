@@ -31,7 +31,8 @@ func (c *Client) connect(ctx context.Context) (*session, error) {
 	s := &session{client: c, conn: conn, serial: rand.Uint32() >> 1}
 	response, err := s.exchange(ctx, "null")
 	if err == nil {
-		if s.nonce = response.text("_ctrl", "_nonce"); s.nonce != "" {
+		s.nonce = response.text("_ctrl", "_nonce")
+		if s.nonce != "" {
 			return s, nil
 		}
 		err = fmt.Errorf("rndc: %s sent no nonce", c.cfg.Addr)
@@ -55,7 +56,9 @@ func (s *session) exchange(ctx context.Context, command string) (table, error) {
 	if s.closeTimer != nil {
 		s.closeTimer.Stop()
 	}
-	defer context.AfterFunc(ctx, func() { _ = s.conn.SetDeadline(time.Unix(1, 0)) })()
+	stop := context.AfterFunc(ctx, func() { _ = s.conn.SetDeadline(time.Unix(1, 0)) })
+	defer stop()
+
 	s.serial++
 	now := s.client.cfg.Now()
 	serial := strconv.FormatUint(uint64(s.serial), 10)
@@ -74,6 +77,7 @@ func (s *session) exchange(ctx context.Context, command string) (table, error) {
 	if _, err := s.conn.Write(msg); err != nil {
 		return nil, s.client.unreachable(ctx, err)
 	}
+
 	b, err := read(s.conn)
 	if err != nil {
 		return nil, s.client.unreachable(ctx, err)

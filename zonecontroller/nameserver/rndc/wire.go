@@ -21,7 +21,10 @@ const (
 	maxMessage = 1 << 20
 	maxDepth   = 8
 
-	kindString, kindBytes, kindTable, kindList = 0, 1, 2, 3
+	kindString = 0
+	kindBytes  = 1
+	kindTable  = 2
+	kindList   = 3
 )
 
 // entry is a key of a table with its value, a string or a table.
@@ -55,7 +58,7 @@ func (t table) text(path ...string) string {
 // appendTable appends the encoded table. Keys must be shorter than 256 bytes.
 func appendTable(b []byte, t table) []byte {
 	for _, e := range t {
-		b = append(append(b, byte(len(e.key))), e.key...)
+		b = appendKey(b, e.key)
 		switch v := e.value.(type) {
 		case string:
 			b = binary.BigEndian.AppendUint32(append(b, kindBytes), uint32(len(v)))
@@ -67,6 +70,12 @@ func appendTable(b []byte, t table) []byte {
 		}
 	}
 	return b
+}
+
+// appendKey appends a key with its length.
+func appendKey(b []byte, key string) []byte {
+	b = append(b, byte(len(key)))
+	return append(b, key...)
 }
 
 // readTable decodes a table. Lists are checked and ignored, because no response has any.
@@ -94,11 +103,12 @@ func readValue(b []byte, depth int) (v any, rest []byte, err error) {
 	if depth > maxDepth {
 		return nil, nil, errors.New("values are nested too deep")
 	}
-	if len(b) < 5 || uint64(len(b)-5) < uint64(binary.BigEndian.Uint32(b[1:])) {
+	const headLength = 1 + 4 // the kind, and the length of the body
+	if len(b) < headLength || uint64(len(b)-headLength) < uint64(binary.BigEndian.Uint32(b[1:])) {
 		return nil, nil, errors.New("a value is cut")
 	}
-	n := 5 + int(binary.BigEndian.Uint32(b[1:]))
-	body, rest := b[5:n], b[n:]
+	n := headLength + int(binary.BigEndian.Uint32(b[1:]))
+	body, rest := b[headLength:n], b[n:]
 	switch b[0] {
 	case kindString, kindBytes:
 		return string(body), rest, nil
@@ -122,9 +132,9 @@ const authLength = 1 + 88
 
 // authHead returns the start of every message's table, before the signature.
 func authHead() []byte {
-	b := append([]byte{5}, "_auth"...)
+	b := appendKey(nil, "_auth")
 	b = binary.BigEndian.AppendUint32(append(b, kindTable), uint32(5+5+authLength))
-	b = append(append(b, 4), "hsha"...)
+	b = appendKey(b, "hsha")
 	return binary.BigEndian.AppendUint32(append(b, kindBytes), authLength)
 }
 
