@@ -75,9 +75,16 @@ func (s *Server) Serve(ctx context.Context) error {
 	all.SetLimit(maxConnections + 1) // one for UDP
 	defer func() { _ = all.Wait() }()
 	ctx, cancel := context.WithCancel(ctx)
-	context.AfterFunc(ctx, func() { _, _ = s.tcp.Close(), s.udp.Close() })
+	context.AfterFunc(ctx, func() {
+		_ = s.tcp.Close()
+		_ = s.udp.Close()
+	})
 	defer cancel() // ends all other goroutines
-	all.Go(func() error { s.serveUDP(ctx); return nil })
+
+	all.Go(func() error {
+		s.serveUDP(ctx)
+		return nil
+	})
 	for {
 		conn, err := s.tcp.Accept()
 		if ctx.Err() != nil {
@@ -91,7 +98,11 @@ func (s *Server) Serve(ctx context.Context) error {
 			_ = sleep.For(ctx, retryDelay)
 			continue
 		}
-		if !all.TryGo(func() error { s.serveConn(ctx, conn); return nil }) {
+		started := all.TryGo(func() error {
+			s.serveConn(ctx, conn)
+			return nil
+		})
+		if !started {
 			_ = conn.Close()
 		}
 	}

@@ -36,7 +36,8 @@ func (s *Server) serveUDP(ctx context.Context) {
 // serveConn responds to the messages of a TCP connection.
 func (s *Server) serveConn(ctx context.Context, conn net.Conn) {
 	defer conn.Close()
-	defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })()
+	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
+	defer stop()
 	messages := dns.Conn{Conn: conn}
 	for ctx.Err() == nil {
 		_ = conn.SetDeadline(time.Now().Add(ioTimeout))
@@ -67,6 +68,7 @@ func (s *Server) respond(raw []byte, peer net.Addr, stream bool, send func([]byt
 		b, err := m.Pack()
 		return err == nil && send(b) == nil
 	}
+
 	t := q.IsTsig()
 	if q.Opcode != dns.OpcodeQuery || len(q.Question) != 1 || t == nil {
 		return refuse("it is not a signed question")
@@ -75,6 +77,7 @@ func (s *Server) respond(raw []byte, peer net.Addr, stream bool, send func([]byt
 	if err != nil {
 		return refuse(err.Error())
 	}
+
 	switch typ := q.Question[0].Qtype; {
 	case typ == dns.TypeSOA, typ == dns.TypeIXFR && !stream:
 		// Over UDP, an incremental transfer gets only the SOA record, so that the client uses TCP.
@@ -109,11 +112,13 @@ func (o *Offer) send(q *dns.Msg, t *dns.TSIG, records []dns.RR, send func([]byte
 		}
 		first := sent
 		for size := 0; sent < len(records); sent++ {
-			if size += dns.Len(records[sent]); size > maxMessageSize && sent > first {
+			size += dns.Len(records[sent])
+			if size > maxMessageSize && sent > first {
 				break
 			}
 		}
 		m.Answer = records[first:sent]
+
 		m.SetTsig(dns.Fqdn(o.key.Name), dns.Fqdn(o.key.Algorithm), fudge, time.Now().Unix())
 		b, next, err := dns.TsigGenerate(m, o.key.Secret, mac, first > 0)
 		if err != nil {
