@@ -45,14 +45,17 @@ func expandTemplate(template string, n uint64) (string, error) {
 			rest = rest[2:]
 		default:
 			form := ""
-			if rest = rest[1:]; strings.HasPrefix(rest, "{") {
+			rest = rest[1:]
+			if strings.HasPrefix(rest, "{") {
 				modifier, after, closed := strings.Cut(rest[1:], "}")
 				offset, formatText, _ := strings.Cut(modifier, ",")
 				add, err := strconv.ParseInt(offset, 10, 32)
 				if err != nil || !closed {
 					return "", errModifier
 				}
-				value, form, rest = int64(n)+add, formatText, after
+				value = int64(n) + add
+				form = formatText
+				rest = after
 			}
 			number, err := format(value, form)
 			if err != nil {
@@ -75,6 +78,7 @@ func format(value int64, form string) (string, error) {
 	minWidth, err := strconv.ParseUint("0"+width, 10, 8)
 	switch {
 	case err != nil || value < 0 || len(base) != 1:
+		return "", errModifier
 	case strings.ContainsAny(base, "doxX"):
 		return fmt.Sprintf("%0*"+base, int(minWidth), value), nil
 	case strings.ContainsAny(base, "nN"):
@@ -91,11 +95,15 @@ func nibbles(value int64, width int, upper bool) string {
 		digits = strings.ToUpper(digits)
 	}
 	var b strings.Builder
-	for more := true; more; more = value != 0 || b.Len() < width {
+	needsMore := func() bool { return value != 0 || b.Len() < width }
+	for {
 		b.WriteByte(digits[value&15])
-		if value >>= 4; value != 0 || b.Len() < width {
+		value >>= 4
+		if needsMore() {
 			b.WriteByte('.')
 		}
+		if !needsMore() { // the dot may have filled the width
+			return b.String()
+		}
 	}
-	return b.String()
 }

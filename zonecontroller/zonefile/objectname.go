@@ -39,13 +39,18 @@ func safeName(name string) string {
 		if label == "*" {
 			label = "any"
 		}
-		label = strings.Trim(strings.Map(func(r rune) rune {
-			if 'a' <= r && r <= 'z' || '0' <= r && r <= '9' || r == '-' {
-				return r
-			}
-			return '-'
-		}, label), "-")
+		label = strings.Trim(strings.Map(safeRune, label), "-")
 		labels = append(labels, cmp.Or(label, "x"))
 	}
 	return strings.Join(labels, ".")
+}
+
+// safeRune replaces all characters other than letters and digits with a dash.
+func safeRune(r rune) rune {
+	isLetter := 'a' <= r && r <= 'z'
+	isDigit := '0' <= r && r <= '9'
+	if isLetter || isDigit {
+		return r
+	}
+	return '-'
 }

@@ -43,6 +43,7 @@ func Objects(zone string, sets []backend.RRset, o Options) (*v1alpha1.DNSZone, [
 	if err != nil {
 		return nil, nil, nil, err
 	}
+
 	owned := content.ExternalDNS(sets)
 	records := make(map[backend.Key][]v1alpha1.DNSRecord, len(rest))
 	var left []Left
@@ -60,6 +61,7 @@ func Objects(zone string, sets []backend.RRset, o Options) (*v1alpha1.DNSZone, [
 		left = append(left, Left{key, why})
 		delete(records, key)
 	}
+
 	slices.SortFunc(left, func(a, b Left) int { return compareKeys(a.Key, b.Key) })
 	var allRecords []v1alpha1.DNSRecord
 	for _, key := range slices.SortedFunc(maps.Keys(records), compareKeys) {
@@ -78,11 +80,13 @@ func checkRecords(
 	for _, set := range published.Sets {
 		publishedSets[set.Key] = set
 	}
+
 	for key, rs := range records {
 		set, want := publishedSets[key], sets[key]
 		for i := range rs {
 			r := &rs[i]
-			switch f, ok := faults[types.NamespacedName{Namespace: r.Namespace, Name: r.Name}]; {
+			f, ok := faults[types.NamespacedName{Namespace: r.Namespace, Name: r.Name}]
+			switch {
 			case ok:
 				problems[key] = f.Error()
 			case slices.ContainsFunc(r.Spec.Values, func(v string) bool { return len(v) > v1alpha1.MaxValueLength }):
@@ -97,7 +101,8 @@ func checkRecords(
 
 // dnsZone returns the DNSZone, and removes its SOA record, NS records and glue from sets.
 func dnsZone(zone string, sets map[backend.Key]backend.RRset, o Options) (*v1alpha1.DNSZone, error) {
-	soaSet, ns := sets[backend.Key{Name: zone, Type: "SOA"}], sets[backend.Key{Name: zone, Type: "NS"}]
+	soaSet := sets[backend.Key{Name: zone, Type: "SOA"}]
+	ns := sets[backend.Key{Name: zone, Type: "NS"}]
 	if len(soaSet.Values) != 1 || len(ns.Values) == 0 {
 		return nil, fmt.Errorf(
 			"the zone %s has %d SOA and %d NS records of its own: must have one SOA record and at least one NS record", zone,
@@ -108,6 +113,7 @@ func dnsZone(zone string, sets map[backend.Key]backend.RRset, o Options) (*v1alp
 	if err != nil {
 		return nil, err
 	}
+
 	z := &v1alpha1.DNSZone{
 		TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion().String(), Kind: "DNSZone"},
 		ObjectMeta: metav1.ObjectMeta{Namespace: o.Namespace, Name: objectName(zone, "", 1)},
@@ -125,6 +131,7 @@ func dnsZone(zone string, sets map[backend.Key]backend.RRset, o Options) (*v1alp
 		}
 		z.Spec.NameServers = append(z.Spec.NameServers, server)
 	}
+
 	_, faults := content.Zone(z)
 	var errs []error
 	for _, f := range faults {
@@ -136,13 +143,16 @@ func dnsZone(zone string, sets map[backend.Key]backend.RRset, o Options) (*v1alp
 // takeGlue moves the addresses of a name server from sets into the DNSZone. If A and AAAA have different TTLs, the AAAA
 // records remain.
 func takeGlue(server *v1alpha1.NameServer, host string, ttl time.Duration, sets map[backend.Key]backend.RRset) {
-	a, aaaa := sets[backend.Key{Name: host, Type: "A"}], sets[backend.Key{Name: host, Type: "AAAA"}]
+	a := sets[backend.Key{Name: host, Type: "A"}]
+	aaaa := sets[backend.Key{Name: host, Type: "AAAA"}]
 	if len(a.Values) > 0 {
-		server.IPv4Addresses, server.TTL = a.Values, optionalTTL(a.TTL, ttl)
+		server.IPv4Addresses = a.Values
+		server.TTL = optionalTTL(a.TTL, ttl)
 		delete(sets, a.Key)
 	}
 	if len(aaaa.Values) > 0 && (len(a.Values) == 0 || a.TTL == aaaa.TTL) {
-		server.IPv6Addresses, server.TTL = aaaa.Values, optionalTTL(aaaa.TTL, ttl)
+		server.IPv6Addresses = aaaa.Values
+		server.TTL = optionalTTL(aaaa.TTL, ttl)
 		delete(sets, aaaa.Key)
 	}
 }
@@ -200,7 +210,10 @@ func valueOf(typ, value string) string {
 }
 
 // notInYAML reports whether YAML does not support a character, or changes it: U+0085 becomes a space.
-func notInYAML(r rune) bool { return r >= 0x7f && unicode.IsControl(r) || r == 0xfffe || r == 0xffff }
+func notInYAML(r rune) bool {
+	isHighControl := r >= 0x7f && unicode.IsControl(r)
+	return isHighControl || r == 0xfffe || r == 0xffff
+}
 
 func compareKeys(a, b backend.Key) int {
 	return cmp.Or(compareNames(a.Name, b.Name), strings.Compare(a.Type, b.Type))

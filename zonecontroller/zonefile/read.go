@@ -126,10 +126,12 @@ func (r *reader) read(p *position, text string, depth int) error {
 	err := r.size.Add(0, uint64(len(text)))
 	for err == nil {
 		var e entry
-		if e, err = s.next(); err == nil && len(e.words) == 0 {
+		e, err = s.next()
+		if err == nil && len(e.words) == 0 {
 			return nil
 		}
-		if p.line = e.line; err == nil {
+		p.line = e.line
+		if err == nil {
 			err = r.entry(p, e, depth)
 		}
 	}
@@ -144,7 +146,8 @@ func (r *reader) entry(p *position, e entry, depth int) error {
 	if e.blank || !strings.HasPrefix(directive, "$") {
 		return r.record(p, e)
 	}
-	switch directive = strings.ToUpper(directive); {
+	directive = strings.ToUpper(directive)
+	switch {
 	case directive == "$TTL" && len(args) == 1:
 		ttl, ok := parseTTL(args[0].text)
 		if !ok {
@@ -168,7 +171,8 @@ func (r *reader) entry(p *position, e entry, depth int) error {
 // setOrigin sets the current origin. Before the SOA record, a name in the zone without its trailing dot is absolute: BIND would not load
 // the zone otherwise.
 func (r *reader) setOrigin(p *position, name word) (err error) {
-	if full := dns.CanonicalName(name.text); len(r.records) == 0 && r.zone != "" && zonetext.LacksDot(name.text, r.zone) {
+	if len(r.records) == 0 && r.zone != "" && zonetext.LacksDot(name.text, r.zone) {
+		full := dns.CanonicalName(name.text)
 		r.warn(p, "$ORIGIN %s has no trailing dot: it is read as %s", clipped(name.text), full)
 		name.text = full
 	}
@@ -227,22 +231,30 @@ func (r *reader) generate(p *position, args []word) error {
 	if err := r.size.Add((numbers.to-numbers.from)/numbers.step+1, 0); err != nil {
 		return fmt.Errorf("$GENERATE %s: %w", clipped(args[0].text), err)
 	}
+
 	template := strings.ReplaceAll(values[0].text, `\"`, `"`)
 	for n := numbers.from; n <= numbers.to; n += numbers.step {
-		name, err := expandTemplate(args[1].text, n)
-		value, err2 := expandTemplate(template, n)
-		if err = cmp.Or(err, err2, r.size.Add(0, uint64(len(name)+len(value)))); err == nil {
-			name, err = r.absolute(word{text: name}, p)
-		}
-		if err == nil {
-			r.groups++
-			err = r.add(p, name, h, value, r.groups)
-		}
-		if err != nil {
+		if err := r.generateRecord(p, args[1].text, h, template, n); err != nil {
 			return fmt.Errorf("$GENERATE: %w", err)
 		}
 	}
 	return nil
+}
+
+// generateRecord adds the record for one number of a range.
+func (r *reader) generateRecord(p *position, nameTemplate string, h head, valueTemplate string, n uint64) error {
+	name, nameErr := expandTemplate(nameTemplate, n)
+	value, valueErr := expandTemplate(valueTemplate, n)
+	sizeErr := r.size.Add(0, uint64(len(name)+len(value)))
+	if err := cmp.Or(nameErr, valueErr, sizeErr); err != nil {
+		return err
+	}
+	owner, err := r.absolute(word{text: name}, p)
+	if err != nil {
+		return err
+	}
+	r.groups++
+	return r.add(p, owner, h, value, r.groups)
 }
 
 var errGenerate = errors.New(
@@ -278,10 +290,11 @@ func (r *reader) content() (Content, error) {
 	r.replaceUnset()
 	r.warnOfMissingDots()
 	c := Content{Zone: zone, Left: r.left, Warnings: r.warnings}
-	automatic := slices.ContainsFunc(r.records, func(r record) bool {
+	isFromCloudflare := slices.ContainsFunc(r.records, func(r record) bool {
 		soa, ok := r.RR.(*dns.SOA)
 		return ok && strings.Contains(soa.Ns, ".ns.cloudflare.")
 	})
+
 	records := make([]dns.RR, 0, len(r.records))
 	for _, rec := range r.records {
 		h := rec.Header()
@@ -296,7 +309,8 @@ func (r *reader) content() (Content, error) {
 		if key, ok := rec.RR.(*dns.DNSKEY); ok {
 			c.Keys = append(c.Keys, key)
 		}
-		if h.Ttl = r.sets[setKey{h.Name, h.Rrtype}].ttl; automatic && h.Ttl == 1 {
+		h.Ttl = r.sets[setKey{h.Name, h.Rrtype}].ttl
+		if isFromCloudflare && h.Ttl == 1 {
 			h.Ttl = 300 // Cloudflare exports an automatic TTL as 1, and responds with 300
 		}
 		records = append(records, rec.RR)

@@ -25,11 +25,13 @@ func (r *reader) record(p *position, e entry) error {
 		if owner != p.owner {
 			r.beginGroup()
 		}
-		p.owner, words = owner, words[1:]
+		p.owner = owner
+		words = words[1:]
 	}
 	if p.owner == "" {
 		return errors.New("must have a name at the beginning of the line, because there is none before it")
 	}
+
 	h, values, err := readHead(words)
 	if err != nil && isCloudAlias(words) {
 		key := backend.Key{Name: strings.TrimSuffix(p.owner, "."), Type: "ALIAS"}
@@ -45,19 +47,27 @@ func (r *reader) record(p *position, e entry) error {
 	if err := cmp.Or(err, r.size.Add(1, 0)); err != nil {
 		return err
 	}
-	var value strings.Builder
-	for i, v := range values {
-		parameter := (h.typ == dns.TypeSVCB || h.typ == dns.TypeHTTPS) && v.quoted && strings.HasSuffix(values[max(0, i-1)].text, "=")
-		if i > 0 && !parameter {
-			value.WriteByte(' ')
-		}
-		value.WriteString(v.String())
-	}
+
 	for _, target := range targetsIn(h.typ, values) {
 		r.noteTarget(p, target.text)
 	}
 	r.warnOfRoute53(p, e)
-	return r.add(p, p.owner, h, value.String(), r.group)
+	return r.add(p, p.owner, h, joinValues(h.typ, values), r.group)
+}
+
+// joinValues returns the words of a value as text. The quoted value of an SVCB parameter follows its key without a blank.
+func joinValues(typ uint16, values []word) string {
+	hasParameters := typ == dns.TypeSVCB || typ == dns.TypeHTTPS
+	var text strings.Builder
+	for i, v := range values {
+		followsKey := i > 0 && strings.HasSuffix(values[i-1].text, "=")
+		isParameterValue := hasParameters && v.quoted && followsKey
+		if i > 0 && !isParameterValue {
+			text.WriteByte(' ')
+		}
+		text.WriteString(v.String())
+	}
+	return text.String()
 }
 
 // absolute returns an absolute name with a trailing dot.
@@ -115,24 +125,31 @@ func readHead(words []word) (h head, values []word, err error) {
 			continue
 		}
 		if isClass && !hasClass {
-			if hasClass = true; class != dns.ClassINET {
+			hasClass = true
+			if class != dns.ClassINET {
 				return h, nil, fmt.Errorf("class %s: must be IN", clipped(w.text))
 			}
 			continue
 		}
+
+		rest := words[i+1:]
 		typ, known := typeOf(text)
 		if !known {
-			return h, nil, &unknownType{w.text, len(words) > i+1 && !slices.ContainsFunc(words[i+1:], func(w word) bool {
-				_, known := typeOf(strings.ToUpper(w.text))
-				return known
-			})}
+			alone := len(rest) > 0 && !slices.ContainsFunc(rest, word.isType)
+			return h, nil, &unknownType{w.text, alone}
 		}
-		if h.typ = typ; len(words) == i+1 {
+		h.typ = typ
+		if len(rest) == 0 {
 			return h, nil, fmt.Errorf("must have a value after %s", clipped(w.text))
 		}
-		return h, words[i+1:], nil
+		return h, rest, nil
 	}
 	return h, nil, errors.New("must have a type and a value after the name")
+}
+
+func (w word) isType() bool {
+	_, known := typeOf(strings.ToUpper(w.text))
+	return known
 }
 
 func typeOf(text string) (typ uint16, known bool) {
@@ -158,27 +175,17 @@ func (r *reader) add(p *position, owner string, h head, value string, groupNumbe
 			return fmt.Errorf("the SOA record is at %s, and the zone is %s: must be the file of that zone", owner, r.zone)
 		}
 	}
-	line := ". 0 IN " + dns.Type(h.typ).String() + " " + value + "\n"
-	parser := dns.NewZoneParser(strings.NewReader(line), cmp.Or(p.origin, r.zone), "")
-	rr, ok := parser.Next()
-	if err := parser.Err(); err != nil || !ok {
-		if mistake := zonetext.HostAsAddress(h.typ, value); mistake != "" {
-			return fmt.Errorf("%s %s", clipped(value), mistake)
-		}
-		return fmt.Errorf("%s is not a value of type %s: %s", clipped(value), dns.Type(h.typ), reason(err))
+
+	rr, err := parseValue(h.typ, value, cmp.Or(p.origin, r.zone))
+	if err != nil {
+		return err
 	}
 	rr.Header().Name = owner
 	soa, isSOA := rr.(*dns.SOA)
-	switch {
-	case h.ttl != nil:
-		r.lastTTL = h.ttl
-	case r.defaultTTL != nil:
-		r.lastTTL = r.defaultTTL
-	case r.lastTTL == nil && isSOA:
-		r.defaultTTL, r.lastTTL = &soa.Minttl, &soa.Minttl
-	case r.lastTTL == nil:
-		return errors.New("must have a TTL, or a $TTL before it")
+	if err := r.updateLastTTL(h, soa); err != nil {
+		return err
 	}
+
 	key := setKey{owner, h.typ}
 	set, exists := r.sets[key]
 	if exists && isSOA {
@@ -187,7 +194,8 @@ func (r *reader) add(p *position, owner string, h head, value string, groupNumbe
 		}
 		return errors.New("the zone has an SOA record already: must have only one")
 	}
-	if !exists || set.number != groupNumber && set.number != r.group {
+	isInEarlierGroup := set.number != groupNumber && set.number != r.group
+	if !exists || isInEarlierGroup {
 		set = group{groupNumber, *r.lastTTL}
 		r.sets[key] = set
 	}
@@ -198,12 +206,41 @@ func (r *reader) add(p *position, owner string, h head, value string, groupNumbe
 	return nil
 }
 
+// parseValue returns a record without name and TTL.
+func parseValue(typ uint16, value, origin string) (dns.RR, error) {
+	line := ". 0 IN " + dns.Type(typ).String() + " " + value + "\n"
+	parser := dns.NewZoneParser(strings.NewReader(line), origin, "")
+	rr, ok := parser.Next()
+	if err := parser.Err(); err != nil || !ok {
+		if mistake := zonetext.HostAsAddress(typ, value); mistake != "" {
+			return nil, fmt.Errorf("%s %s", clipped(value), mistake)
+		}
+		return nil, fmt.Errorf("%s is not a value of type %s: %s", clipped(value), dns.Type(typ), reason(err))
+	}
+	return rr, nil
+}
+
+// updateLastTTL sets lastTTL to the TTL of the current record. soa is nil if the record has another type.
+func (r *reader) updateLastTTL(h head, soa *dns.SOA) error {
+	switch {
+	case h.ttl != nil:
+		r.lastTTL = h.ttl
+	case r.defaultTTL != nil:
+		r.lastTTL = r.defaultTTL
+	case r.lastTTL == nil && soa != nil:
+		r.defaultTTL, r.lastTTL = &soa.Minttl, &soa.Minttl
+	case r.lastTTL == nil:
+		return errors.New("must have a TTL, or a $TTL before it")
+	}
+	return nil
+}
+
 // clipped shortens and quotes text of the file for an error. The file may contain anything, even secrets.
 func clipped(text string) string {
 	return strconv.Quote(secret.Clipped(text, 60))
 }
 
-// reason returns the parser's error without its position, which refers to the line that add has built.
+// reason returns the parser's error without its position, which refers to the line that parseValue has built.
 func reason(err error) string {
 	if err == nil {
 		return "it is empty"
@@ -224,7 +261,9 @@ func parseTTL(text string) (uint32, bool) {
 		if err != nil {
 			return 0, false
 		}
-		total += n * map[byte]uint64{'s': 1, 'm': 60, 'h': 3600, 'd': 86400, 'w': 604800}[rest[i]|0x20]
+		secondsOf := map[byte]uint64{'s': 1, 'm': 60, 'h': 3600, 'd': 86400, 'w': 604800}
+		unit := rest[i] | 0x20 // in lower case
+		total += n * secondsOf[unit]
 		rest = rest[i+1:]
 	}
 	if total > 1<<31-1 {

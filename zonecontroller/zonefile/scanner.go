@@ -57,7 +57,8 @@ func (s *scanner) scan(e *entry) error {
 		switch c := s.rest[0]; c {
 		case '\n':
 			s.rest = s.rest[1:]
-			if s.line++; depth == 0 {
+			s.line++
+			if depth == 0 {
 				return nil
 			}
 		case ' ', '\t', '\r':
@@ -72,7 +73,8 @@ func (s *scanner) scan(e *entry) error {
 			depth++
 			s.rest = s.rest[1:]
 		case ')':
-			if depth--; depth < 0 {
+			depth--
+			if depth < 0 {
 				return errUnopened
 			}
 			s.rest = s.rest[1:]
