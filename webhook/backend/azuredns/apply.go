@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"slices"
+	"time"
 
 	"github.com/Azure/azure-sdk-for-go/sdk/azidentity"
 
@@ -22,6 +23,7 @@ type (
 type stored struct {
 	etag     string             // ETag from the last read or write of the record set
 	metadata map[string]*string // without Config.Tags, an update keeps it
+	emptyTTL time.Duration      // TTL of a record set without values, which has no RRset
 }
 
 // Batches implements hosted.Service.
@@ -74,7 +76,7 @@ func (w writer) Send(ctx context.Context, edits []edit) (err error) {
 		after := *e.After
 		switch {
 		case after.Set == nil: // an empty record set is restored
-			after.Set = &backend.RRset{Key: after.Key}
+			after.Set = &backend.RRset{Key: after.Key, TTL: after.Raw.emptyTTL}
 		case w.service.config.Tags:
 			e.After.Raw.metadata = metadataOf(after.Set)
 		case e.Before != nil:

@@ -67,7 +67,7 @@ func (z zoneID) record(s *recordSet) (r record, ok bool) {
 	}
 	set := backend.RRset{Key: backend.Key{Name: z.absolute(s.Name), Type: typ}, TTL: seconds(s.Properties.TTL), Values: s.values()}
 	canonical, err := backend.Canonical(set)
-	r = record{Key: canonical.Key, Raw: stored{s.Etag, s.Properties.Metadata}}
+	r = record{Key: canonical.Key, Raw: stored{etag: s.Etag, metadata: s.Properties.Metadata}}
 	if err != nil {
 		r.Key = backend.Key{Name: strings.ToLower(set.Name), Type: typ}
 	}
@@ -82,6 +82,8 @@ func (z zoneID) record(s *recordSet) (r record, ok bool) {
 		r.Foreign = foreign("this webhook does not support it; existing records of this type are kept unchanged")
 	case len(set.Values) > 0:
 		r.Set = &canonical
+	default:
+		r.Raw.emptyTTL = set.TTL
 	}
 	return r, true
 }

@@ -100,3 +100,27 @@ func TestUndoWaitsForAThrottledZone(t *testing.T) {
 	}
 	a.requireRecords(t, id, "a-www TXT owner", "www A 192.0.2.1")
 }
+
+func TestUndoRestoresAnEmptyRecordSetWithItsTTL(t *testing.T) {
+	t.Parallel()
+	const empty = `{"TTL":60,"metadata":{"team":"shop"}}`
+	for _, kind := range []azurednstest.Kind{azurednstest.Public, azurednstest.Private} {
+		a, b, id := startWithZone(t, kind)
+		a.PutRaw(id, "a-www", "TXT", empty)
+		list(t, b, "zone.example")
+		a.Refuse("A/www", http.StatusBadRequest)
+		owner, address := rrset("a-www.zone.example", "TXT", "owner"), rrset("www.zone.example", "A", "192.0.2.1")
+
+		err := b.Apply(t.Context(), "zone.example", []backend.Change{{New: &owner, Unit: address.Name}, {New: &address, Unit: address.Name}})
+
+		if backend.KindOf(err) != backend.Rejected || strings.Contains(err.Error(), "put back") {
+			t.Errorf("%s zone: got %v", kind, err)
+		}
+		if got := a.Counts()["RecordSets_CreateOrUpdate"]; got != 3 {
+			t.Errorf("%s zone: got %d writes, want 3: the ownership record, the address, and the undo", kind, got)
+		}
+		if got := a.Raw(id, "a-www", "TXT"); got != empty {
+			t.Errorf("%s zone: got %s, want %s", kind, got, empty)
+		}
+	}
+}
