@@ -50,45 +50,56 @@ func Client(o Options) *http.Client {
 	if o.Result == nil {
 		o.Result = func(r *http.Response) Result { return ResultOf(r.StatusCode, nil) }
 	}
+
 	r := retryablehttp.NewClient()
 	r.Logger = nil
 	r.HTTPClient = &http.Client{Transport: &attempt{o}}
 	r.RetryMax = cmp.Or(o.Attempts, defaultAttempts) - 1
 	r.ErrorHandler = retryablehttp.PassthroughErrorHandler
-	r.RequestLogHook = func(_ retryablehttp.Logger, req *http.Request, repeats int) {
-		if n, ok := req.Context().Value(repeatsKey{}).(*int); ok {
-			*n = repeats
-		}
-		if repeats > 0 && o.Log != nil {
-			o.Log.Debug("repeat a request", "operation", o.Operation(req), "repeats", repeats)
-		}
+	r.RequestLogHook = o.noteAttempt
+	r.CheckRetry = o.shouldRetry
+	r.Backoff = backoff
+	transport := counting{RoundTripper: &retryablehttp.RoundTripper{Client: r}, base: &http.Client{Transport: o.Base}}
+	return &http.Client{Transport: transport}
+}
+
+// noteAttempt stores the number of retries in the context of a request, and logs a retry.
+func (o Options) noteAttempt(_ retryablehttp.Logger, req *http.Request, repeats int) {
+	if n, ok := req.Context().Value(repeatsKey{}).(*int); ok {
+		*n = repeats
 	}
-	r.CheckRetry = func(ctx context.Context, resp *http.Response, err error) (bool, error) {
-		if ctx.Err() != nil {
-			return false, context.Cause(ctx)
-		}
-		if errors.Is(err, ErrNoTime) {
-			return false, nil
-		}
-		if err != nil {
-			again, _ := retryablehttp.DefaultRetryPolicy(ctx, resp, err)
-			return again, nil // keeps the error of the transport
-		}
-		switch o.Result(resp) {
-		case Throttled, Failed:
-			return resp.StatusCode != http.StatusNotImplemented && inTime(ctx, longest(resp, repeats(ctx))), nil
-		}
+	if repeats > 0 && o.Log != nil {
+		o.Log.Debug("repeat a request", "operation", o.Operation(req), "repeats", repeats)
+	}
+}
+
+// shouldRetry is a retryablehttp.CheckRetry.
+func (o Options) shouldRetry(ctx context.Context, resp *http.Response, err error) (bool, error) {
+	if ctx.Err() != nil {
+		return false, context.Cause(ctx)
+	}
+	if errors.Is(err, ErrNoTime) {
 		return false, nil
 	}
-	r.Backoff = func(_, _ time.Duration, repeats int, resp *http.Response) time.Duration {
-		most := longest(resp, repeats)
-		least := most / 2
-		if requested := retryAfter(resp); requested > 0 {
-			least = requested
-		}
-		return least + rand.N(most-least)
+	if err != nil {
+		again, _ := retryablehttp.DefaultRetryPolicy(ctx, resp, err)
+		return again, nil // keeps the error of the transport
 	}
-	return &http.Client{Transport: counting{&retryablehttp.RoundTripper{Client: r}, &http.Client{Transport: o.Base}}}
+	switch o.Result(resp) {
+	case Throttled, Failed:
+		return resp.StatusCode != http.StatusNotImplemented && inTime(ctx, longest(resp, repeats(ctx))), nil
+	}
+	return false, nil
+}
+
+// backoff returns the wait before the next attempt, with jitter.
+func backoff(_, _ time.Duration, repeats int, resp *http.Response) time.Duration {
+	most := longest(resp, repeats)
+	least := most / 2
+	if requested := retryAfter(resp); requested > 0 {
+		least = requested
+	}
+	return least + rand.N(most-least)
 }
 
 // longest returns the maximum backoff before the next attempt: a little more than Retry-After, or twice the previous maximum.
@@ -118,7 +129,8 @@ type repeatsKey struct{}
 
 // RoundTrip implements http.RoundTripper.
 func (c counting) RoundTrip(req *http.Request) (*http.Response, error) {
-	return c.RoundTripper.RoundTrip(req.WithContext(context.WithValue(req.Context(), repeatsKey{}, new(int))))
+	ctx := context.WithValue(req.Context(), repeatsKey{}, new(int))
+	return c.RoundTripper.RoundTrip(req.WithContext(ctx))
 }
 
 // retryAfter returns the wait in the header Retry-After, which contains seconds or a date; 0 if there is none.
