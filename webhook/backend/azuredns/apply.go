@@ -63,7 +63,8 @@ func (w writer) At(ctx context.Context, name string, types []string, known []rec
 
 // Send implements write.Service. It writes one record set if the existing one still has the known ETag, or still does not exist.
 func (w writer) Send(ctx context.Context, edits []edit) (err error) {
-	e, etag := edits[0], ""
+	e := edits[0]
+	etag := ""
 	if e.Before != nil {
 		etag = e.Before.Raw.etag
 		if etag == "" {
@@ -73,22 +74,28 @@ func (w writer) Send(ctx context.Context, edits []edit) (err error) {
 	if e.After == nil {
 		err = w.service.client.remove(ctx, w.ID, e.Key(), etag)
 	} else {
-		after := *e.After
-		switch {
-		case after.Set == nil: // an empty record set is restored
-			after.Set = &backend.RRset{Key: after.Key, TTL: after.Raw.emptyTTL}
-		case w.service.config.Tags:
-			e.After.Raw.metadata = metadataOf(after.Set)
-		case e.Before != nil:
-			e.After.Raw.metadata = e.Before.Raw.metadata
-		}
-		after.Raw = e.After.Raw
-		e.After.Raw.etag, err = w.service.client.put(ctx, w.ID, after, etag)
+		err = w.put(ctx, e, etag)
 	}
 	if err != nil {
 		return hosted.Reword(err, explained(ctx, err).Error())
 	}
 	return nil
+}
+
+// put writes the new record set of an edit, and stores its metadata and its new ETag in e.After.
+func (w writer) put(ctx context.Context, e edit, etag string) (err error) {
+	after := *e.After
+	switch {
+	case after.Set == nil: // an empty record set is restored
+		after.Set = &backend.RRset{Key: after.Key, TTL: after.Raw.emptyTTL}
+	case w.service.config.Tags:
+		e.After.Raw.metadata = metadataOf(after.Set)
+	case e.Before != nil:
+		e.After.Raw.metadata = e.Before.Raw.metadata
+	}
+	after.Raw = e.After.Raw
+	e.After.Raw.etag, err = w.service.client.put(ctx, w.ID, after, etag)
+	return err
 }
 
 // errUnguarded means that a write could overwrite changes of other programs.

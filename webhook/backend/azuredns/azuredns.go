@@ -51,6 +51,7 @@ func open(c Config, through http.RoundTripper, observe apicall.Observer, log *sl
 	if err := c.Validate(); err != nil {
 		return nil, err
 	}
+
 	transport, err := c.transport()
 	if err != nil {
 		return nil, err
@@ -65,6 +66,7 @@ func open(c Config, through http.RoundTripper, observe apicall.Observer, log *sl
 		return nil, err
 	}
 	client.managesTags = c.Tags
+
 	s := &service{config: c, client: client, transport: transport, log: log}
 	s.Zones = hosted.NewZones(c.ZoneCache, s.list, s.choose)
 	isPrivate := func(zone string) bool { return s.Found(zone).kind == private }
@@ -104,7 +106,8 @@ func (s *service) Read(ctx context.Context, zone string, last *write.Content[sto
 	for _, r := range records {
 		c.Add(r)
 	}
-	if last != nil && slices.EqualFunc(c.Sets, last.Sets, func(a, b backend.RRset) bool { return a.TTL == b.TTL && a.Same(&b) }) {
+	sameWithTTL := func(a, b backend.RRset) bool { return a.TTL == b.TTL && a.Same(&b) }
+	if last != nil && slices.EqualFunc(c.Sets, last.Sets, sameWithTTL) {
 		c.Sets = last.Sets
 	}
 	if s.log != nil {
@@ -116,13 +119,13 @@ func (s *service) Read(ctx context.Context, zone string, last *write.Content[sto
 // read finds a zone and reads its record sets. If the zone no longer exists, it is searched again, because it can be in another resource
 // group.
 func (s *service) read(ctx context.Context, zone string) (zoneID, []record, error) {
-	for again := true; ; again = false {
+	for attempt := 1; ; attempt++ {
 		z, err := s.Find(ctx, zone)
 		if err != nil {
 			return z, nil, err
 		}
 		records, err := s.client.list(ctx, z)
-		if !hasStatus(err, http.StatusNotFound) || !again {
+		if !hasStatus(err, http.StatusNotFound) || attempt == 2 {
 			return z, records, err
 		}
 		s.Forget()

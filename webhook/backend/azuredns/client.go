@@ -45,16 +45,19 @@ func (c Config) connect(transport policy.Transporter, observe apicall.Observer) 
 		Transport: transport,
 		Telemetry: policy.TelemetryOptions{ApplicationID: application},
 	}
+
 	tokens := base
 	tokens.Retry = policy.RetryOptions{TryTimeout: c.Timeout, ShouldRetry: repeatToken}
 	if c.Auth.method() != managedIdentity { // the SDK has its own backoff for managed identity
-		tokens.Retry.MaxRetries, tokens.Retry.RetryDelay = tokenRepeats, firstWait
+		tokens.Retry.MaxRetries = tokenRepeats
+		tokens.Retry.RetryDelay = firstWait
 	}
 	tokens.PerRetryPolicies = []policy.Policy{&observed{observe: observe, operation: "Token"}}
 	credential, err := c.Auth.identity(tokens, h.ownAuthority)
 	if err != nil {
 		return nil, err
 	}
+
 	p := newPace(c)
 	base.PerCallPolicies = []policy.Policy{attempted{}, p}
 	base.PerRetryPolicies = []policy.Policy{rejectPages{}, learning{p}, &observed{observe: observe}}
@@ -65,6 +68,7 @@ func (c Config) connect(transport policy.Transporter, observe apicall.Observer) 
 		MaxRetryDelay: longestWait,
 		ShouldRetry:   repeat,
 	}
+
 	// Registering resource providers needs permissions for the subscription, and is not necessary where zones exist.
 	options := &arm.ClientOptions{ClientOptions: base, DisableRPRegistration: true}
 	lists, err := arm.NewClient(application, "v1.0.0", credential, options)
@@ -131,7 +135,8 @@ type attempts struct {
 func (attempted) Do(req *policy.Request) (*http.Response, error) {
 	a := &attempts{}
 	a.deadline, _ = req.Raw().Context().Deadline()
-	return req.WithContext(context.WithValue(req.Raw().Context(), attemptsKey{}, a)).Next()
+	ctx := context.WithValue(req.Raw().Context(), attemptsKey{}, a)
+	return req.WithContext(ctx).Next()
 }
 
 // repeat reports whether a request is retried: if the service failed, throttles, or is busy with the same record set, and if there was no
@@ -141,16 +146,10 @@ func repeat(resp *http.Response, err error) bool {
 	if err != nil {
 		return !apicall.Untrusted(err)
 	}
-	switch resp.StatusCode {
-	case http.StatusTooManyRequests, http.StatusRequestTimeout, http.StatusInternalServerError, http.StatusBadGateway,
-		http.StatusServiceUnavailable, http.StatusGatewayTimeout:
-	case http.StatusConflict:
-		if !busy(resp) {
-			return false
-		}
-	default:
+	if !isTransient(resp) {
 		return false
 	}
+
 	a, ok := resp.Request.Context().Value(attemptsKey{}).(*attempts)
 	if !ok || a.deadline.IsZero() {
 		return true
@@ -161,6 +160,18 @@ func repeat(resp *http.Response, err error) bool {
 		wait = firstWait * time.Duration(1<<a.failed-1) * 13 / 10 // with the SDK's largest jitter
 	}
 	return time.Until(a.deadline) > wait
+}
+
+// isTransient reports whether a response is an error that another attempt may not get.
+func isTransient(resp *http.Response) bool {
+	switch resp.StatusCode {
+	case http.StatusTooManyRequests, http.StatusRequestTimeout, http.StatusInternalServerError, http.StatusBadGateway,
+		http.StatusServiceUnavailable, http.StatusGatewayTimeout:
+		return true
+	case http.StatusConflict:
+		return busy(resp)
+	}
+	return false
 }
 
 // repeatToken reports whether a token request is retried. A machine's metadata service can respond with 404 and 410 after it has started.

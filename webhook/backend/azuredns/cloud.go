@@ -64,12 +64,14 @@ func (c Config) home() (home, error) {
 	case publicCloud:
 		known = cloud.AzurePublic
 	}
-	manager := known.Services[cloud.ResourceManager]
+
 	h := home{name: name, configuration: cloud.Configuration{ActiveDirectoryAuthorityHost: known.ActiveDirectoryAuthorityHost}}
 	if c.Authority != "" && hostOf(c.Authority) != hostOf(known.ActiveDirectoryAuthorityHost) {
 		h.configuration.ActiveDirectoryAuthorityHost = c.Authority
 		h.ownAuthority = cloudOf(c.Authority) == publicCloud && hostOf(c.Authority) != hostOf(cloud.AzurePublic.ActiveDirectoryAuthorityHost)
 	}
+
+	manager := known.Services[cloud.ResourceManager]
 	manager.Endpoint = cmp.Or(c.Endpoint, manager.Endpoint)
 	manager.Audience = cmp.Or(c.Audience, manager.Audience, manager.Endpoint)
 	h.configuration.Services = map[cloud.ServiceName]cloud.ServiceConfiguration{cloud.ResourceManager: manager}

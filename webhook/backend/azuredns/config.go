@@ -125,7 +125,7 @@ func (c Config) validateCloud() error {
 	name, err := cloudName(c.Cloud)
 	errs = append(errs, err)
 	for field, value := range map[string]string{"endpoint": c.Endpoint, "authority": c.Authority} {
-		if u, err := url.Parse(value); value != "" && (err != nil || u.Scheme != "https" || u.Host == "" || u.User != nil) {
+		if value != "" && !isHTTPS(value) {
 			errs.Add(field, value, "must be an https:// URL: tokens are only sent over HTTPS")
 		} else if value == "" && name == customCloud {
 			errs.Add(field, "", "is missing; a custom cloud has none of its own")
@@ -134,10 +134,16 @@ func (c Config) validateCloud() error {
 	return errors.Join(errs...)
 }
 
+// isHTTPS reports whether s is an HTTPS URL without credentials.
+func isHTTPS(s string) bool {
+	u, err := url.Parse(s)
+	return err == nil && u.Scheme == "https" && u.Host != "" && u.User == nil
+}
+
 func (a Auth) validate() error {
 	var errs setting.Errors
 	switch a.Method {
-	case "", workloadIdentity, managedIdentity, clientSecret, clientCertificate:
+	case "", workloadIdentity, managedIdentity, clientSecret, clientCertificate: // valid
 	default:
 		errs.Add("method", a.Method, "must be workloadIdentity, managedIdentity, clientSecret or clientCertificate")
 	}

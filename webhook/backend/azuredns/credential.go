@@ -59,8 +59,8 @@ type identity struct {
 
 // identity returns the credentials. It reads the files, to report mistakes at once.
 func (a Auth) identity(options azcore.ClientOptions, ownAuthority bool) (identity, error) {
-	i := identity{clienttls.Follow(func() (azcore.TokenCredential, error) { return a.credential(options, ownAuthority) },
-		a.ClientSecretFile, a.ClientCertificateFile, a.TokenFile)}
+	load := func() (azcore.TokenCredential, error) { return a.credential(options, ownAuthority) }
+	i := identity{clienttls.Follow(load, a.ClientSecretFile, a.ClientCertificateFile, a.TokenFile)}
 	_, err := i.Now()
 	return i, err
 }
@@ -94,6 +94,7 @@ func (a Auth) credential(options azcore.ClientOptions, ownAuthority bool) (azcor
 			return nil, &setting.Error{Field: "auth.clientID", Want: "is missing (or AZURE_CLIENT_ID); " + method + " needs it"}
 		}
 	}
+
 	switch method {
 	case clientSecret:
 		return a.secretCredential(options, ownAuthority)

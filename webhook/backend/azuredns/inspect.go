@@ -11,7 +11,9 @@ import (
 func (b *Backend) Inspect(ctx context.Context, zone string) (backend.Hosting, error) {
 	h := backend.Hosting{Identity: b.service.config.Auth.describe()}
 	z, err := b.service.Find(ctx, zone)
-	if h.Public, h.Private = z.kind == public, z.kind == private; err != nil || h.Private {
+	h.Public = z.kind == public
+	h.Private = z.kind == private
+	if err != nil || h.Private {
 		return h, err
 	}
 	set, err := b.service.client.recordSet(ctx, z, backend.Key{Name: zone, Type: "NS"})

@@ -85,8 +85,13 @@ func refuse(zone string, r backend.RRset, maxText int) error {
 	if r.Type != "TXT" {
 		return nil
 	}
+	return refuseTexts(r.Values, maxText)
+}
+
+// refuseTexts returns why the values of a TXT record set cannot be stored.
+func refuseTexts(values []string, maxText int) error {
 	total := 0
-	for _, v := range r.Values {
+	for _, v := range values {
 		switch {
 		case v == "":
 			return errors.New("an empty TXT value cannot be stored")
@@ -104,5 +109,7 @@ func refuse(zone string, r backend.RRset, maxText int) error {
 // unusual reports whether Azure rejects a character of a name: "Each label must only contain letters,
 // numbers, underscores, and/or dashes."
 func unusual(c rune) bool {
-	return (c < 'a' || c > 'z') && (c < '0' || c > '9') && c != '-' && c != '_' && c != '.'
+	isLetter := 'a' <= c && c <= 'z'
+	isDigit := '0' <= c && c <= '9'
+	return !isLetter && !isDigit && c != '-' && c != '_' && c != '.'
 }

@@ -61,7 +61,8 @@ func gate(zone, kind string) string {
 func (p *pace) Do(req *policy.Request) (*http.Response, error) {
 	kind := class(req.Raw().Method)
 	subscription, zone := subjects(req.Raw().URL.Path)
-	if err := p.wait(req.Raw().Context(), p.bucket(subscription+" "+kind, kind), gate(zone, kind)); err != nil {
+	bucket := p.bucket(subscription+" "+kind, kind)
+	if err := p.wait(req.Raw().Context(), bucket, gate(zone, kind)); err != nil {
 		return nil, err
 	}
 	return req.Next()
@@ -108,7 +109,8 @@ func (p learning) Do(req *policy.Request) (*http.Response, error) {
 	if err == nil {
 		kind := class(req.Raw().Method)
 		subscription, zone := subjects(req.Raw().URL.Path)
-		p.learn(resp, p.bucket(subscription+" "+kind, kind), gate(zone, kind), kind)
+		bucket := p.bucket(subscription+" "+kind, kind)
+		p.learn(resp, bucket, gate(zone, kind), kind)
 		if resp.StatusCode == http.StatusTooManyRequests {
 			hosted.NoteThrottled(req.Raw().Context())
 		}
@@ -164,7 +166,7 @@ func subjects(path string) (subscription, zone string) {
 	if len(parts) < 2 {
 		return "", path
 	}
-	depth := 6
+	depth := 6 // number of parts up to the name of the zone
 	if len(parts) > 2 && parts[2] == "resourcegroups" {
 		depth = 8
 	}

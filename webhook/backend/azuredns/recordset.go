@@ -62,15 +62,18 @@ func (s *recordSet) recordType() string {
 // record converts a record set. ok is false for the SOA and NS records of the apex.
 func (z zoneID) record(s *recordSet) (r record, ok bool) {
 	typ := s.recordType()
-	if typ == "SOA" || typ == "NS" && s.Name == "@" {
+	isApexNS := typ == "NS" && s.Name == "@"
+	if typ == "SOA" || isApexNS {
 		return r, false
 	}
+
 	set := backend.RRset{Key: backend.Key{Name: z.absolute(s.Name), Type: typ}, TTL: seconds(s.Properties.TTL), Values: s.values()}
 	canonical, err := backend.Canonical(set)
 	r = record{Key: canonical.Key, Raw: stored{etag: s.Etag, metadata: s.Properties.Metadata}}
 	if err != nil {
 		r.Key = backend.Key{Name: strings.ToLower(set.Name), Type: typ}
 	}
+
 	switch {
 	case s.Properties.TargetResource.ID != "":
 		r.Foreign = foreign("it is an alias of " + s.Properties.TargetResource.ID)

@@ -51,7 +51,8 @@ func pagesFrom[T any](ctx context.Context, c *client, operation, next string) (a
 		if page.Value == nil || slices.Contains(page.Value, nil) {
 			return nil, errors.New("the response contains no list, or a null in it, so it is incomplete")
 		}
-		all, next = append(all, page.Value...), page.NextLink
+		all = append(all, page.Value...)
+		next = page.NextLink
 	}
 	return all, nil
 }
@@ -88,7 +89,8 @@ func (c *client) list(ctx context.Context, z zoneID) (records []record, err erro
 	if z.kind == private {
 		operation, all = "RecordSets_List", "/ALL"
 	}
-	found, err := pages[recordSet](ctx, c, z.kind, operation, z.kind.path(z.subscription, z.group)+"/"+url.PathEscape(z.name)+all)
+	path := z.kind.path(z.subscription, z.group) + "/" + url.PathEscape(z.name) + all
+	found, err := pages[recordSet](ctx, c, z.kind, operation, path)
 	if err != nil {
 		return nil, err
 	}

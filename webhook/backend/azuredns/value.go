@@ -49,10 +49,15 @@ func text(parts []string) string {
 
 // unquoted removes the quotes around a text that has none inside.
 func unquoted(v string) (inner string, ok bool) {
-	if len(v) < 2 || v[0] != '"' || v[len(v)-1] != '"' || strings.ContainsAny(v[1:len(v)-1], `"\`) {
+	isQuoted := len(v) >= 2 && v[0] == '"' && v[len(v)-1] == '"'
+	if !isQuoted {
 		return v, false
 	}
-	return v[1 : len(v)-1], true
+	inner = v[1 : len(v)-1]
+	if strings.ContainsAny(inner, `"\`) {
+		return v, false
+	}
+	return inner, true
 }
 
 // maxPart is the longest string of a TXT record (RFC 1035 §3.3).

@@ -34,6 +34,7 @@ func (b *Backend) FindZones(ctx context.Context, selects func(name string) bool)
 		}
 		zones = append(zones, listed.zones...)
 	}
+
 	for _, z := range zones {
 		isPreferred := func(earlier backend.HostedZone) bool { return earlier.Name == z.name } // as in choose
 		if selects(z.name) && !slices.ContainsFunc(found, isPreferred) {
@@ -63,6 +64,7 @@ func (s *service) choose(_ context.Context, name string, list func(id string) (z
 		return zoneID{}, &backend.Error{Kind: backend.Rejected, Err: errors.New(
 			"it is not in the setting zones; add its resource ID there, or specify the subscriptions to search")}
 	}
+
 	var denied error
 	for _, k := range s.kinds() {
 		all, err := list(string(k))
@@ -73,6 +75,7 @@ func (s *service) choose(_ context.Context, name string, list func(id string) (z
 		found := slices.DeleteFunc(slices.Clone(all.zones), func(z zoneID) bool { return z.name != name })
 		switch len(found) {
 		case 0:
+			continue
 		case 1:
 			return found[0], nil
 		default:
@@ -88,14 +91,16 @@ func (s *service) list(ctx context.Context, id string) (all zoneList, err error)
 	if len(groups) == 0 {
 		groups = []string{""}
 	}
+	hasSeveralPlaces := len(s.config.Subscriptions)*len(groups) > 1
 	for _, subscription := range s.config.Subscriptions {
 		for _, group := range groups {
 			found, err := s.client.zonesIn(ctx, kind(id), subscription, group)
 			switch {
-			case notFoundCode(err) != "" && len(s.config.Subscriptions)*len(groups) > 1:
+			case notFoundCode(err) != "" && hasSeveralPlaces:
 				// Not every subscription has every resource group.
 			case err != nil:
-				text := fmt.Errorf("look for %s zones in %s: %w", id, place(subscription, group), hosted.Reword(err, explained(ctx, err).Error()))
+				cause := hosted.Reword(err, explained(ctx, err).Error())
+				text := fmt.Errorf("look for %s zones in %s: %w", id, place(subscription, group), cause)
 				failure := &backend.Error{Kind: kindOf(err), Err: text}
 				if !hasStatus(err, http.StatusForbidden) {
 					return zoneList{}, failure
