@@ -80,7 +80,9 @@ type Server struct {
 
 // New returns a server without zones that does not listen.
 func New(o Options) *Server {
-	o.MaxRecords, o.LargestPage, o.MaxText = cmp.Or(o.MaxRecords, 20), cmp.Or(o.LargestPage, 1000), cmp.Or(o.MaxText, 4096)
+	o.MaxRecords = cmp.Or(o.MaxRecords, 20)
+	o.LargestPage = cmp.Or(o.LargestPage, 1000)
+	o.MaxText = cmp.Or(o.MaxText, 4096)
 	o.TokenLife = cmp.Or(o.TokenLife, time.Hour)
 	s := &Server{options: o, zones: apicalltest.NewSorted[*zone](), limits: map[string]*rate.Limiter{}, tokens: map[string]time.Time{}}
 	s.http = s.handler()

@@ -1,7 +1,6 @@
 package azurednstest
 
 import (
-	"cmp"
 	"context"
 	"math"
 	"net/http"
@@ -87,11 +86,10 @@ func throttled(retryAfter time.Duration) error {
 // limit takes a token of the subscription's bucket for reads, writes or deletes, and returns in a header how many are left
 // (request-limits-and-throttling, "Regional throttling and token bucket algorithm"). mu is locked.
 func (s *Server) limit(c call, header http.Header) error {
-	if n, key := s.options.ListingsPerMinute, c.scope(); n > 0 && strings.HasPrefix(c.operation, "RecordSets_List") {
-		if s.limits[key] = cmp.Or(s.limits[key], rate.NewLimiter(rate.Every(time.Minute/time.Duration(n)), n)); !s.limits[key].Allow() {
-			return throttled(time.Minute)
-		}
+	if strings.HasPrefix(c.operation, "RecordSets_List") && !s.allowListing(c.scope()) {
+		return throttled(time.Minute)
 	}
+
 	b := s.options.Bucket
 	if b.Size == 0 {
 		return nil
@@ -105,10 +103,24 @@ func (s *Server) limit(c call, header http.Header) error {
 	if !l.Allow() {
 		return throttled(time.Second)
 	}
+
 	name := "requests"
 	if strings.Contains(c.operation, "_List") {
 		name = "entities-read"
 	}
 	header.Set("x-ms-ratelimit-remaining-subscription-resource-"+name, strconv.Itoa(int(l.Tokens())))
 	return nil
+}
+
+// allowListing counts a request that lists a zone, and reports whether it is within the limit. mu is locked.
+func (s *Server) allowListing(scope string) bool {
+	perMinute := s.options.ListingsPerMinute
+	if perMinute <= 0 {
+		return true
+	}
+	if s.limits[scope] == nil {
+		interval := time.Minute / time.Duration(perMinute)
+		s.limits[scope] = rate.NewLimiter(rate.Every(interval), perMinute)
+	}
+	return s.limits[scope].Allow()
 }

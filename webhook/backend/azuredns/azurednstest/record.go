@@ -62,7 +62,8 @@ func (z *zone) add(set *recordSet, etag string) {
 	if z.kind == Private {
 		properties["isAutoRegistered"] = apicalltest.JSON(false)
 	} else {
-		properties["targetResource"], properties["provisioningState"] = apicalltest.JSON(struct{}{}), apicalltest.JSON("Succeeded")
+		properties["targetResource"] = apicalltest.JSON(struct{}{})
+		properties["provisioningState"] = apicalltest.JSON("Succeeded")
 	}
 	for key, value := range set.properties {
 		if z.kind == Private {
@@ -196,28 +197,34 @@ func (r *recordSet) rrset(z *zone) backend.RRset {
 
 // newRecordSet returns a record set with these values, as the portal writes it.
 func newRecordSet(name, typ string, ttl int64, values ...string) *recordSet {
-	fields := recordTypes()[typ]
 	records := make([]map[string]any, len(values))
 	for i, v := range values {
-		records[i] = map[string]any{fields[0]: v}
-		if typ == "TXT" {
-			records[i][fields[0]] = chunks(v, 255)
-		}
-		if len(fields) == 1 {
-			continue
-		}
-		for j, word := range strings.Fields(v) {
-			records[i][fields[j]] = word
-			if n, err := strconv.Atoi(word); err == nil {
-				records[i][fields[j]] = n
-			}
-		}
+		records[i] = newRecord(typ, v)
 	}
 	properties := map[string]json.RawMessage{"TTL": apicalltest.JSON(ttl), recordKey(typ): apicalltest.JSON(records)}
 	if strings.HasSuffix(recordKey(typ), "Record") {
 		properties[recordKey(typ)] = apicalltest.JSON(records[0])
 	}
 	return &recordSet{name: name, typ: typ, properties: properties}
+}
+
+// newRecord returns the fields of a record with this value.
+func newRecord(typ, value string) map[string]any {
+	fields := recordTypes()[typ]
+	record := map[string]any{fields[0]: value}
+	if typ == "TXT" {
+		record[fields[0]] = chunks(value, 255)
+	}
+	if len(fields) == 1 {
+		return record
+	}
+	for i, word := range strings.Fields(value) {
+		record[fields[i]] = word
+		if n, err := strconv.Atoi(word); err == nil {
+			record[fields[i]] = n
+		}
+	}
+	return record
 }
 
 // chunks cuts a text into strings of at most n bytes.

@@ -32,8 +32,10 @@ func seconds(n int64) time.Duration { return time.Duration(n) * time.Second }
 
 // refuse returns why the service does not store a record set, or nil. Each check quotes the source of its rule. mu is locked.
 func (s *Server) refuse(z *zone, set *recordSet) error {
-	for _, check := range []func(*zone, *recordSet) *refusal{s.refuseType, s.refuseName, s.refuseTTL, s.refuseRecords, s.refuseText,
-		s.refuseNeighbours, s.refuseNumber} {
+	checks := []func(*zone, *recordSet) *refusal{
+		s.refuseType, s.refuseName, s.refuseTTL, s.refuseRecords, s.refuseText, s.refuseNeighbours, s.refuseNumber,
+	}
+	for _, check := range checks {
 		if r := check(z, set); r != nil {
 			return r
 		}
@@ -71,7 +73,8 @@ func (s *Server) refuseName(z *zone, set *recordSet) *refusal {
 	if (wildcard || set.name == "*") && set.typ == "NS" {
 		return badRequest("Wildcard record sets of type 'NS' are not supported.")
 	}
-	if !plainName(rest) && set.name != "*" || len(z.absolute(set.name)) > 253 {
+	hasValidLabels := plainName(rest) || set.name == "*"
+	if !hasValidLabels || len(z.absolute(set.name)) > 253 {
 		return badRequest("The domain name '%s' is invalid. The provided record set relative name '%s' is invalid.", z.absolute(set.name),
 			set.name)
 	}
@@ -114,19 +117,27 @@ func (s *Server) refuseRecords(_ *zone, set *recordSet) *refusal {
 		return badRequest("The CNAME record set '%s' has no record.", set.name)
 	}
 	for _, v := range values {
-		f := strings.Fields(v)
 		switch set.typ {
 		case "A", "AAAA":
-			if a, err := netip.ParseAddr(v); err != nil || a.Is4() != (set.typ == "A") || a.Is4In6() || a.Zone() != "" {
+			if !isAddress(set.typ, v) {
 				return badRequest("The value '%s' is not a valid address of an %s record.", v, set.typ)
 			}
 		case "CNAME", "NS", "PTR", "MX", "SRV":
-			if name := strings.TrimSuffix(f[len(f)-1], "."); name != "" && (strings.ContainsAny(v, `"\`) || len(name) > 253) {
+			fields := strings.Fields(v)
+			name := strings.TrimSuffix(fields[len(fields)-1], ".")
+			isMalformed := strings.ContainsAny(v, `"\`) || len(name) > 253
+			if name != "" && isMalformed {
 				return badRequest("The domain name '%s' is invalid.", name)
 			}
 		}
 	}
 	return nil
+}
+
+// isAddress reports whether v is a value of the type, which is A or AAAA.
+func isAddress(typ, v string) bool {
+	a, err := netip.ParseAddr(v)
+	return err == nil && a.Is4() == (typ == "A") && !a.Is4In6() && a.Zone() == ""
 }
 
 // refuseText: strings of up to 255 characters, 4,096 in all records of the set and 1,024 in national clouds (dns-zones-records, "TXT

@@ -63,7 +63,8 @@ func (s *Server) handler() http.Handler {
 // ServeHTTP implements http.Handler. Paths are not case-sensitive, as everywhere in Azure Resource Manager.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	r = r.Clone(r.Context())
-	r.URL.Path, r.URL.RawPath = strings.ToLower(r.URL.Path), strings.ToLower(r.URL.RawPath)
+	r.URL.Path = strings.ToLower(r.URL.Path)
+	r.URL.RawPath = strings.ToLower(r.URL.RawPath)
 	s.http.ServeHTTP(w, r)
 }
 
@@ -196,6 +197,7 @@ func (s *Server) put(z *zone, c call) (status int, content any, err error) {
 	}
 	delete(set.properties, "isAutoRegistered") // read-only, like fqdn
 	delete(set.properties, "fqdn")
+
 	existing := z.get(c.relativeName, c.typ)
 	if err := refusePrecondition(existing, c); err != nil {
 		return 0, nil, err
@@ -206,6 +208,7 @@ func (s *Server) put(z *zone, c call) (status int, content any, err error) {
 	if err := s.refuse(z, set); err != nil {
 		return 0, nil, err
 	}
+
 	z.add(set, s.etag())
 	if existing == nil {
 		return http.StatusCreated, set.json, nil
@@ -231,9 +234,11 @@ func remove(z *zone, c call) (status int, err error) {
 
 // listZones returns a page of the zones of a kind in a subscription or resource group.
 func (s *Server) listZones(c call) (any, error) {
-	found, known := apicalltest.NewSorted[*zone](), false // a subscription and a resource group exist if they contain any zone
+	found := apicalltest.NewSorted[*zone]()
+	known := false // a subscription and a resource group exist if they contain any zone
 	for id, z := range s.zones.From("") {
-		if strings.EqualFold(z.subscription, c.subscription) && (c.group == "" || strings.EqualFold(z.group, c.group)) {
+		isInGroup := c.group == "" || strings.EqualFold(z.group, c.group)
+		if strings.EqualFold(z.subscription, c.subscription) && isInGroup {
 			known = true
 			if z.kind == c.kind {
 				found.Put(id, z)
@@ -253,16 +258,19 @@ func (s *Server) listZones(c call) (any, error) {
 
 // list returns a page. It has 100 elements, or as many as $top requests: "a number between '1' and '1000'" (MicrosoftDocs/feedback#1111).
 func list[V any](s *Server, c call, all apicalltest.Sorted[V], entry func(V) json.RawMessage) (any, error) {
-	query, n := c.URL.Query(), 100
+	query := c.URL.Query()
+	n := 100
 	if top := query.Get("$top"); top != "" {
 		var err error
-		if n, err = strconv.Atoi(top); err != nil || n < 1 || n > s.options.LargestPage {
+		n, err = strconv.Atoi(top)
+		if err != nil || n < 1 || n > s.options.LargestPage {
 			return nil, badRequest("Invalid $top value: '%s'. It must be a number between '1' and '%d'.", top, s.options.LargestPage)
 		}
 	}
 	if s.options.PageSize > 0 {
 		n = min(n, s.options.PageSize)
 	}
+
 	page, next := apicalltest.Page(all.From(query.Get("$skiptoken")), n)
 	values := make([]json.RawMessage, len(page))
 	for i, v := range page {

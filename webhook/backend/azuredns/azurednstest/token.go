@@ -57,6 +57,9 @@ func (s *Server) serveAuthority(w http.ResponseWriter, r *http.Request) {
 		refuse("invalid_request", err.Error())
 		return
 	}
+
+	scopes := strings.Fields(r.Form.Get("scope"))
+	assertion := r.Form.Get("client_assertion")
 	switch {
 	case tenant != Tenant:
 		refuse("invalid_request", "AADSTS90002: Tenant '"+tenant+"' not found.")
@@ -64,11 +67,11 @@ func (s *Server) serveAuthority(w http.ResponseWriter, r *http.Request) {
 		refuse("unauthorized_client", "AADSTS700016: Application with identifier '"+r.Form.Get("client_id")+"' was not found in the directory.")
 	case r.Form.Get("grant_type") != "client_credentials":
 		refuse("unsupported_grant_type", "AADSTS70003: The app requested an unsupported grant type.")
-	case !strings.HasSuffix(strings.Fields(r.Form.Get("scope") + " x")[0], "/.default"):
+	case len(scopes) == 0 || !strings.HasSuffix(scopes[0], "/.default"):
 		refuse("invalid_scope", "AADSTS70011: The provided value for the input parameter 'scope' is not valid.")
-	case r.Form.Get("client_assertion") != "" && !trusted(r.Form.Get("client_assertion")):
+	case assertion != "" && !trusted(assertion):
 		refuse("invalid_client", "AADSTS700213: No matching federated identity record found for presented assertion.")
-	case r.Form.Get("client_assertion") == "" && r.Form.Get("client_secret") != ClientSecret:
+	case assertion == "" && r.Form.Get("client_secret") != ClientSecret:
 		refuse("invalid_client", "AADSTS7000215: Invalid client secret provided.")
 	default:
 		apicalltest.WriteJSON(w, http.StatusOK, s.issue())
@@ -78,9 +81,12 @@ func (s *Server) serveAuthority(w http.ResponseWriter, r *http.Request) {
 // trusted reports whether an assertion is the federated token, or one signed with a certificate, whose issuer is the client (RFC 7523 §3).
 // The signature is not checked.
 func trusted(assertion string) bool {
+	if assertion == FederatedToken {
+		return true
+	}
 	var claims jwt.RegisteredClaims
 	_, _, err := jwt.NewParser().ParseUnverified(assertion, &claims)
-	return assertion == FederatedToken || err == nil && claims.Issuer == ClientID && claims.Subject == ClientID
+	return err == nil && claims.Issuer == ClientID && claims.Subject == ClientID
 }
 
 // serveManaged returns a token for the identity of a machine, or for a user-assigned one.
