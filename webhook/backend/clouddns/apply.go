@@ -18,11 +18,18 @@ const (
 	page = 1000
 )
 
+// The indexes of the quantities in a write.Cost.
+const (
+	costAdditions = iota
+	costDeletions
+	costData
+)
+
 // Batches implements hosted.Service.
 func (s *service) Batches(_ context.Context, zone *hosted.Zone[managedZone, *recordSet], _ []backend.Change) write.Batches[*recordSet] {
 	return write.Batches[*recordSet]{
 		Service: &writer{Zone: zone, service: s}, Parallel: parallel, Page: page,
-		Room: write.Cost{s.config.BatchSize, s.config.BatchSize, maxData},
+		Room: write.Cost{costAdditions: s.config.BatchSize, costDeletions: s.config.BatchSize, costData: maxData},
 	}
 }
 
@@ -52,10 +59,12 @@ func (w *writer) At(ctx context.Context, name string, _ []string, _ []record) (r
 // Cost implements write.Service. Cloud DNS limits the additions, the deletions, and the data of both.
 func (w *writer) Cost(e edit) (c write.Cost) {
 	if e.After != nil {
-		c[0], c[2] = 1, data(e.After.Raw.Rrdatas)
+		c[costAdditions] = 1
+		c[costData] += data(e.After.Raw.Rrdatas)
 	}
 	if e.Before != nil {
-		c[1], c[2] = 1, c[2]+data(e.Before.Raw.Rrdatas)
+		c[costDeletions] = 1
+		c[costData] += data(e.Before.Raw.Rrdatas)
 	}
 	return c
 }
@@ -69,13 +78,15 @@ func (w *writer) Send(ctx context.Context, edits []edit) error {
 	if why != nil && added >= tooMany {
 		return why
 	}
+
 	err := w.service.client.change(ctx, w.ID, request(edits))
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	isBelowKnownLimit := w.full == nil || added < w.tooMany
 	switch {
 	case err == nil && added < 0:
 		w.full = nil // there is room again
-	case classify(err) == full && added > 0 && (w.full == nil || added < w.tooMany):
+	case classify(err) == full && added > 0 && isBelowKnownLimit:
 		w.full, w.tooMany = err, added
 	}
 	return err
@@ -100,6 +111,7 @@ func (w *writer) Refusal(err error, edits []edit) write.Refusal {
 	change := request(edits)
 	r := write.Refusal{Kind: what.kind(), Err: explain(err, change, backend.Key{}), Named: culpritsOf(err, change)}
 	r.About = func(key backend.Key) error { return explain(err, change, key) }
+
 	switch what {
 	case stale:
 		r.Reason, r.Kind = write.Stale, backend.Temporary // the kind if the records turn out to be as expected

@@ -49,9 +49,10 @@ func newClient(c Config, through http.RoundTripper, observe apicall.Observer, lo
 	repeating := apicall.Client(apicall.Options{
 		Base: &bounded{through, c.Timeout}, Operation: operation, Result: result, Observe: observe, Log: log,
 	})
+
 	// An endpoint in the options keeps Google's client from choosing the endpoint for client certificates, which this transport does not have.
-	home := "https://dns." + cmp.Or(os.Getenv("GOOGLE_CLOUD_UNIVERSE_DOMAIN"), "googleapis.com") + "/"
-	service, err := dns.NewService(context.Background(), option.WithEndpoint(cmp.Or(c.Endpoint, home)),
+	defaultEndpoint := "https://dns." + cmp.Or(os.Getenv("GOOGLE_CLOUD_UNIVERSE_DOMAIN"), "googleapis.com") + "/"
+	service, err := dns.NewService(context.Background(), option.WithEndpoint(cmp.Or(c.Endpoint, defaultEndpoint)),
 		option.WithHTTPClient(&http.Client{Transport: &authorized{repeating.Transport, t}}))
 	if err != nil {
 		return nil, err
@@ -97,7 +98,8 @@ func (c *client) records(ctx context.Context, m managedZone, name string, page f
 }
 
 func (c *client) change(ctx context.Context, m managedZone, change *dns.Change) error {
-	_, err := send(c.service.Changes.Create(m.project, m.id, change).Context(ctx).Fields("id", "status").Do)
+	call := c.service.Changes.Create(m.project, m.id, change).Context(ctx).Fields("id", "status")
+	_, err := send(call.Do)
 	return err
 }
 
@@ -179,18 +181,18 @@ func (b *bounded) RoundTrip(req *http.Request) (*http.Response, error) {
 		cancel()
 		return nil, err
 	}
-	resp.Body = &ending{resp.Body, cancel}
+	resp.Body = &cancelingBody{resp.Body, cancel}
 	return resp, nil
 }
 
-// ending is a body that cancels its request's context when it is closed.
-type ending struct {
+// cancelingBody is a body that cancels its request's context when it is closed.
+type cancelingBody struct {
 	io.ReadCloser
 	cancel context.CancelFunc
 }
 
 // Close implements io.Closer.
-func (e *ending) Close() error {
-	defer e.cancel()
-	return e.ReadCloser.Close()
+func (b *cancelingBody) Close() error {
+	defer b.cancel()
+	return b.ReadCloser.Close()
 }

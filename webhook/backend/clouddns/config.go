@@ -55,6 +55,7 @@ func (c Config) Validate() error {
 				"must be the ID of a project, for example platform-prod-1234, not its number or display name")
 		}
 	}
+
 	// dns-api.json, ManagedZone.name; ids are numbers
 	zone := regexp.MustCompile(`^([a-z0-9.:-]+/)?([a-z]([a-z0-9-]{0,61}[a-z0-9])?|[0-9]{1,20})$`)
 	for i, z := range c.ManagedZones {
@@ -63,11 +64,11 @@ func (c Config) Validate() error {
 				"must be the name or ID of a managed zone, or PROJECT/NAME, not its DNS name. For example example-org")
 		}
 	}
+
 	if c.Visibility != "" && c.Visibility != public && c.Visibility != private {
 		errs.Add("visibility", c.Visibility, "must be public, private, or empty for both")
 	}
-	u, err := url.Parse(c.Endpoint)
-	if err != nil || c.Endpoint != "" && (u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil || u.RawQuery != "") {
+	if c.Endpoint != "" && !isEndpoint(c.Endpoint) {
 		errs.Add("endpoint", c.Endpoint, "must be a URL, for example https://dns.googleapis.com")
 	}
 	errs = append(errs, setting.Under("tls", c.TLS.Validate()))
@@ -77,4 +78,14 @@ func (c Config) Validate() error {
 	errs.CheckDurations(map[string]time.Duration{"timeout": c.Timeout, "cache": c.Cache, "zoneCache": c.ZoneCache})
 	errs.CheckTTL("defaultTTL", c.DefaultTTL)
 	return errors.Join(errs...)
+}
+
+// isEndpoint reports whether s is an HTTP or HTTPS URL without credentials and query.
+func isEndpoint(s string) bool {
+	u, err := url.Parse(s)
+	if err != nil {
+		return false
+	}
+	isHTTP := u.Scheme == "http" || u.Scheme == "https"
+	return isHTTP && u.Host != "" && u.User == nil && u.RawQuery == ""
 }

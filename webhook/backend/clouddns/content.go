@@ -28,6 +28,7 @@ func (s *service) Read(ctx context.Context, zone string, last *content) (managed
 	if err != nil {
 		return m, nil, err
 	}
+
 	size := 0
 	if last != nil {
 		size = last.Count
@@ -36,7 +37,9 @@ func (s *service) Read(ctx context.Context, zone string, last *content) (managed
 	complete := false
 	err = s.client.records(ctx, m, "", func(page []*recordSet) {
 		for _, raw := range page {
-			complete = complete || raw.Type == "SOA" && nameOf(raw) == zone
+			if raw.Type == "SOA" && nameOf(raw) == zone {
+				complete = true
+			}
 			c.Add(read(zone, raw))
 		}
 	})
@@ -78,9 +81,12 @@ func decode(zone string, raw *recordSet) (backend.RRset, error) {
 	switch {
 	case raw.RoutingPolicy != nil || len(raw.Rrdatas) == 0:
 		return set, errForeign
-	case !slices.Contains(types(), raw.Type) || raw.Type == "NS" && nameOf(raw) == zone:
+	case !slices.Contains(types(), raw.Type):
+		return set, errForeign
+	case raw.Type == "NS" && nameOf(raw) == zone:
 		return set, errForeign
 	}
+
 	set.Values = raw.Rrdatas
 	if raw.Type == "TXT" {
 		set.Values = make([]string, len(raw.Rrdatas))

@@ -31,7 +31,8 @@ func (t *tokens) source() (setting, file string) {
 	if file := os.Getenv(variable); file != "" {
 		return variable, file
 	}
-	folder := cmp.Or(os.Getenv("APPDATA"), filepath.Join(cmp.Or(os.Getenv("HOME"), "/"), ".config"))
+	home := cmp.Or(os.Getenv("HOME"), "/")
+	folder := cmp.Or(os.Getenv("APPDATA"), filepath.Join(home, ".config"))
 	file = filepath.Join(folder, "gcloud", "application_default_credentials.json")
 	if _, err := os.Stat(file); err == nil {
 		return "gcloud's file", file
@@ -48,6 +49,7 @@ func (t *tokens) credentials(ctx context.Context) (*google.Credentials, error) {
 		}
 		return creds, nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, t.timeout)
 	defer cancel()
 	creds, err := fromMetadata(ctx)
@@ -55,11 +57,18 @@ func (t *tokens) credentials(ctx context.Context) (*google.Credentials, error) {
 		return creds, nil
 	}
 	err = fmt.Errorf("no credentialsFile is set, and the metadata server of Google Cloud gives no credentials: %w", err)
-	if refusal, ok := errors.AsType[*metadata.Error](err); ok && refusal.Code <= http.StatusForbidden ||
-		errors.As(err, new(metadata.NotDefinedError)) {
+	if isRefusedByMetadata(err) {
 		return nil, &credentialsError{err}
 	}
 	return nil, err
+}
+
+// isRefusedByMetadata reports whether the metadata server has responded, but denies the request or has no credentials.
+func isRefusedByMetadata(err error) bool {
+	if refusal, ok := errors.AsType[*metadata.Error](err); ok && refusal.Code <= http.StatusForbidden {
+		return true
+	}
+	return errors.As(err, new(metadata.NotDefinedError))
 }
 
 // fromMetadata requests a token from the metadata server. That server often starts after the pod, and package google would remember for
@@ -93,6 +102,7 @@ func fromFile(ctx context.Context, setting, file string) (*google.Credentials, e
 	if err := json.Unmarshal(content, &head); err != nil {
 		return nil, fmt.Errorf("%s %s: must be a key file or credential configuration in JSON: %w", setting, file, err)
 	}
+
 	switch kind := google.CredentialsType(head.Type); kind {
 	case google.ServiceAccount, google.ExternalAccount, google.AuthorizedUser, google.ImpersonatedServiceAccount,
 		google.ExternalAccountAuthorizedUser:

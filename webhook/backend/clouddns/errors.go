@@ -112,7 +112,8 @@ func result(resp *http.Response) apicall.Result {
 	}
 	const longest = 1 << 20
 	body := io.NopCloser(bytes.NewReader(apicall.Body(resp, longest)))
-	switch classify(googleapi.CheckResponse(&http.Response{StatusCode: resp.StatusCode, Header: resp.Header, Body: body})) {
+	err := googleapi.CheckResponse(&http.Response{StatusCode: resp.StatusCode, Header: resp.Header, Body: body})
+	switch classify(err) {
 	case stale:
 		return apicall.Conflict
 	case gone:
@@ -134,6 +135,7 @@ func explain(err error, change *dns.Change, key backend.Key) error {
 	if !errors.As(err, &answer) {
 		return err
 	}
+
 	reason, text := "", strings.TrimSpace(answer.Message)
 	for i, item := range answer.Errors {
 		about := slices.Contains(culprits(item.Message, change), key)
@@ -147,6 +149,7 @@ func explain(err error, change *dns.Change, key backend.Key) error {
 	if text == "" {
 		text = fmt.Sprintf("%.200s", answer.Body)
 	}
+
 	switch classify(err) {
 	case throttled:
 		text = "throttled: " + text
@@ -180,15 +183,16 @@ func culprits(message string, change *dns.Change) []backend.Key {
 	var keys []backend.Key
 	named := regexp.MustCompile(`entity\.change\.(additions|deletions)\[([^\]]+)\](?:\[([A-Z0-9]+)\])?`)
 	for _, m := range named.FindAllStringSubmatch(message, -1) {
-		if m[3] != "" {
-			keys = append(keys, backend.Key{Name: strings.TrimSuffix(m[2], "."), Type: m[3]})
+		list, nameOrIndex, typ := m[1], m[2], m[3]
+		if typ != "" {
+			keys = append(keys, backend.Key{Name: strings.TrimSuffix(nameOrIndex, "."), Type: typ})
 			continue
 		}
 		sets := change.Additions
-		if m[1] == "deletions" {
+		if list == "deletions" {
 			sets = change.Deletions
 		}
-		if i, err := strconv.Atoi(m[2]); err == nil && i >= 0 && i < len(sets) {
+		if i, err := strconv.Atoi(nameOrIndex); err == nil && i >= 0 && i < len(sets) {
 			keys = append(keys, backend.Key{Name: nameOf(sets[i]), Type: sets[i].Type})
 		}
 	}

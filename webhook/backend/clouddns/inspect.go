@@ -15,7 +15,9 @@ import (
 func (b *Backend) Inspect(ctx context.Context, zone string) (backend.Hosting, error) {
 	h := backend.Hosting{Identity: b.service.client.tokens.identity(ctx)}
 	m, err := b.service.Find(ctx, zone)
-	if h.Public, h.Private = m.visibility == public, m.visibility == private; err != nil || h.Private {
+	h.Public = m.visibility == public
+	h.Private = m.visibility == private
+	if err != nil || h.Private {
 		return h, err
 	}
 	err = b.service.client.records(ctx, m, zone, func(page []*recordSet) {

@@ -26,7 +26,7 @@ func unquote(rrdata string) (string, error) {
 		switch c := rrdata[i]; {
 		case c == '"':
 			quoted = !quoted
-		case c == ' ' && !quoted:
+		case c == ' ' && !quoted: // it only separates strings
 		case c == '\\':
 			n, width := escaped(rrdata[i+1:])
 			if width == 0 {

@@ -56,6 +56,7 @@ func (s *service) choose(ctx context.Context, name string, list func(project str
 	if err != nil {
 		return managedZone{}, err
 	}
+
 	var named []managedZone
 	for _, project := range projects {
 		zones, err := list(project)
@@ -66,8 +67,13 @@ func (s *service) choose(ctx context.Context, name string, list func(project str
 			}
 			return managedZone{}, err
 		}
-		named = append(named, slices.DeleteFunc(slices.Clone(zones), func(m managedZone) bool { return m.dnsName != name })...)
+		for _, m := range zones {
+			if m.dnsName == name {
+				named = append(named, m)
+			}
+		}
 	}
+
 	eligible := slices.DeleteFunc(slices.Clone(named), func(m managedZone) bool { return !s.eligible(m) })
 	switch {
 	case len(eligible) == 1:
