@@ -38,6 +38,7 @@ func (s *Server) createChange(r *http.Request) (any, *refusal) {
 	if z.Config != "" {
 		return nil, refuse(http.StatusBadRequest, "invalid", "The zone '%s' has a %s; records cannot be changed in it.", z.Name, z.Config)
 	}
+
 	var c change
 	if err := json.NewDecoder(r.Body).Decode(&c); err != nil {
 		return nil, refuse(http.StatusBadRequest, "parseError", "Parse Error")
@@ -51,11 +52,13 @@ func (s *Server) createChange(r *http.Request) (any, *refusal) {
 	for i, d := range c.Deletions {
 		c.Deletions[i] = normal(d)
 	}
+
 	for _, check := range []func(*zone, change) *refusal{s.checkSize, s.checkAdditions, s.checkDeletions, s.checkExisting, s.checkResult} {
 		if why := check(z, c); why != nil {
 			return nil, why
 		}
 	}
+
 	c.applyTo(z)
 	s.nextID++
 	return change{
@@ -118,17 +121,23 @@ func (s *Server) checkDeletions(z *zone, c change) (why *refusal) {
 		switch {
 		case existing == nil:
 			why = why.and(refuse(http.StatusNotFound, "notFound", "The '%s' resource named '%s (%s)' does not exist.", at, d.Name, d.Type))
-		case existing.TTL != d.TTL || !sameValues(existing.Rrdatas, d.Rrdatas) || existing.RoutingPolicy != nil && d.RoutingPolicy == nil:
+		case !matchesDeletion(*existing, d):
 			why = why.and(refuse(http.StatusPreconditionFailed, "conditionNotMet", "Precondition not met for '%s'", at))
 		}
 	}
 	return why
 }
 
+func matchesDeletion(existing, deletion Record) bool {
+	lacksPolicy := existing.RoutingPolicy != nil && deletion.RoutingPolicy == nil
+	return existing.TTL == deletion.TTL && sameValues(existing.Rrdatas, deletion.Rrdatas) && !lacksPolicy
+}
+
 // checkExisting: an addition of what exists is alreadyExists (https://cloud.google.com/dns/docs/error-messages).
 func (s *Server) checkExisting(z *zone, c change) (why *refusal) {
 	for i, a := range c.Additions {
-		if z.sets.Get(a.key()) != nil && !slices.ContainsFunc(c.Deletions, func(d Record) bool { return d.key() == a.key() }) {
+		hasSameKey := func(d Record) bool { return d.key() == a.key() }
+		if z.sets.Get(a.key()) != nil && !slices.ContainsFunc(c.Deletions, hasSameKey) {
 			why = why.and(refuse(http.StatusConflict, "alreadyExists", "The resource '%s' named '%s (%s)' already exists",
 				s.entry("additions", i, a), a.Name, a.Type))
 		}

@@ -21,8 +21,10 @@ func supported() []string {
 // wrong returns the field of an addition that the service rejects, with its value, or "". Values are as in zone files (RFC 1035 §5,
 // ResourceRecordSet.rrdatas), with absolute names.
 func wrong(z *zone, r Record) (field, value string) {
+	isInZone := r.Name == z.DNSName || strings.HasSuffix(r.Name, "."+z.DNSName)
+	isSingleValued := r.Type == "CNAME" || r.Type == "ALIAS"
 	switch {
-	case !isName(r.Name) || r.Name != z.DNSName && !strings.HasSuffix(r.Name, "."+z.DNSName):
+	case !isName(r.Name) || !isInZone:
 		return ".name", r.Name
 	case !slices.Contains(supported(), r.Type):
 		return ".type", r.Type
@@ -30,21 +32,34 @@ func wrong(z *zone, r Record) (field, value string) {
 		return ".ttl", strconv.FormatInt(r.TTL, 10)
 	case len(r.Rrdatas) == 0 && r.RoutingPolicy == nil:
 		return ".rrdatas", ""
-	case (r.Type == "CNAME" || r.Type == "ALIAS") && len(r.Rrdatas) > 1: // RFC 2181 §10.1
+	case isSingleValued && len(r.Rrdatas) > 1: // RFC 2181 §10.1
 		return ".rrdata[1]", r.Rrdatas[1]
-	case r.Type == "CNAME" && r.Name == z.DNSName: // beside the SOA
-		return ".type", r.Type
-	case r.Type == "NS" && (z.Visibility != "public" && r.Name != z.DNSName || strings.HasPrefix(r.Name, "*.")): // the types' notes on NS
-		return ".type", r.Type
-	case r.Type == "ALIAS" && (z.Visibility != "public" || r.Name != z.DNSName): // "only at the zone apex", "only for public zones"
+	case !z.allowsType(r.Name, r.Type):
 		return ".type", r.Type
 	}
 	for i, v := range r.Rrdatas {
-		if !valid(r.Type, v) || slices.Index(r.Rrdatas, v) != i {
+		isDuplicate := slices.Contains(r.Rrdatas[:i], v)
+		if !valid(r.Type, v) || isDuplicate {
 			return ".rrdata[" + strconv.Itoa(i) + "]", v
 		}
 	}
 	return "", ""
+}
+
+// allowsType reports whether a name of the zone can have records of a supported type.
+func (z *zone) allowsType(name, typ string) bool {
+	isApex := name == z.DNSName
+	isPublic := z.Visibility == "public"
+	switch typ {
+	case "CNAME": // beside the SOA
+		return !isApex
+	case "NS": // the types' notes on NS
+		isPrivateDelegation := !isPublic && !isApex
+		return !isPrivateDelegation && !strings.HasPrefix(name, "*.")
+	case "ALIAS": // "only at the zone apex", "only for public zones"
+		return isPublic && isApex
+	}
+	return true
 }
 
 func valid(typ, v string) bool {
@@ -92,6 +107,7 @@ func isNumber(s string) bool {
 // 1035 §5.1.
 func isText(s string) bool {
 	texts, ok := apicalltest.Texts(s)
-	return ok && len(texts) > 0 && !slices.ContainsFunc(texts, func(t string) bool { return len(t) > 255 }) &&
-		!strings.ContainsFunc(s, func(c rune) bool { return c < ' ' || c > '~' })
+	isTooLong := func(t string) bool { return len(t) > 255 }
+	isUnprintable := func(c rune) bool { return c < ' ' || c > '~' }
+	return ok && len(texts) > 0 && !slices.ContainsFunc(texts, isTooLong) && !strings.ContainsFunc(s, isUnprintable)
 }

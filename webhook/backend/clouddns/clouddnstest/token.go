@@ -103,7 +103,8 @@ func (s *Server) authorize(r *http.Request) *refusal {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	token, bearer := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
-	switch expires, known := s.tokens[token]; {
+	expires, known := s.tokens[token]
+	switch {
 	case !bearer:
 		return refuse(http.StatusUnauthorized, "required", "Login Required.")
 	case !known || time.Now().After(expires):
@@ -138,14 +139,15 @@ func (s *Server) verify(assertion string) (scope string, _ error) {
 	}
 	_, err := jwt.ParseWithClaims(assertion, &claims, func(*jwt.Token) (any, error) { return &s.key.PublicKey, nil },
 		jwt.WithIssuer(account), jwt.WithAudience(s.URL()+"/token"), jwt.WithExpirationRequired())
-	return claims.Scope, cmp.Or(err, scoped(claims.Scope))
+	return claims.Scope, cmp.Or(err, checkScope(claims.Scope))
 }
 
-// scoped checks that a token has one of the scopes for changes.create (dns-api.json, auth).
-func scoped(scope string) error {
-	if !slices.ContainsFunc(strings.Fields(scope), func(s string) bool {
+// checkScope checks that a token has one of the scopes for changes.create (dns-api.json, auth).
+func checkScope(scope string) error {
+	allowsChanges := func(s string) bool {
 		return s == "https://www.googleapis.com/auth/ndev.clouddns.readwrite" || s == "https://www.googleapis.com/auth/cloud-platform"
-	}) {
+	}
+	if !slices.ContainsFunc(strings.Fields(scope), allowsChanges) {
 		return fmt.Errorf("insufficient scope: %q", scope)
 	}
 	return nil
@@ -157,7 +159,7 @@ func (s *Server) tokenForSubject(w http.ResponseWriter, r *http.Request) {
 	s.mu.Lock()
 	known := s.subjects[subject]
 	s.mu.Unlock()
-	err := scoped(r.FormValue("scope"))
+	err := checkScope(r.FormValue("scope"))
 	switch {
 	case r.FormValue("grant_type") != grantExchange, r.FormValue("audience") != audience, r.FormValue("subject_token_type") != tokenJWT:
 		err = errors.New("not a token exchange for this pool")

@@ -123,7 +123,9 @@ func (z *zone) resource() map[string]any {
 func (s *Server) listZones(r *http.Request) (any, *refusal) {
 	found := apicalltest.NewSorted[map[string]any]()
 	for _, z := range s.zones {
-		if dnsName := r.FormValue("dnsName"); z.Project == r.PathValue("project") && (dnsName == "" || dnsName == z.DNSName) {
+		dnsName := r.FormValue("dnsName")
+		matchesName := dnsName == "" || dnsName == z.DNSName
+		if z.Project == r.PathValue("project") && matchesName {
 			found.Put(z.Name, z.resource())
 		}
 	}
@@ -159,6 +161,7 @@ func (s *Server) listSets(r *http.Request) (any, *refusal) {
 	if typ != "" && name == "" {
 		return nil, refuse(http.StatusBadRequest, "required", "Required parameter is missing: 'parameters.name'")
 	}
+
 	sets := z.sets
 	if name != "" {
 		sets = apicalltest.NewSorted[*Record]()
@@ -182,6 +185,7 @@ func page[V any](r *http.Request, most int, all apicalltest.Sorted[V]) (found []
 		}
 		most = min(most, requested)
 	}
+
 	const prefix = "from "
 	from := ""
 	if token := r.FormValue("pageToken"); token != "" {
@@ -192,6 +196,7 @@ func page[V any](r *http.Request, most int, all apicalltest.Sorted[V]) (found []
 		}
 		from = key
 	}
+
 	found, next = apicalltest.Page(all.From(from), most)
 	if next != "" {
 		next = base64.RawURLEncoding.EncodeToString([]byte(prefix + next))
