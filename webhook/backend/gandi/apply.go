@@ -58,7 +58,9 @@ func (a *account) zoneFirst(ctx context.Context, domain string, changes []backen
 			names++
 		}
 	}
-	return min(names, a.capacity(ctx)/2) > int(a.traffic.in(domain).pages.Load())
+	nameRequests := min(names, a.capacity(ctx)/2)
+	listingRequests := int(a.traffic.in(domain).pages.Load())
+	return nameRequests > listingRequests
 }
 
 // capacity returns how many requests can be sent before ctx ends.
@@ -69,7 +71,8 @@ func (a *account) capacity(ctx context.Context) int {
 		return many
 	}
 	l := a.client.limiter
-	return int(min(many, l.Tokens()+time.Until(deadline).Seconds()*float64(l.Limit())))
+	refill := time.Until(deadline).Seconds() * float64(l.Limit())
+	return int(min(many, l.Tokens()+refill))
 }
 
 // Form implements write.Service. An RRset that cannot be stored cannot be deleted either, because it was never listed.
@@ -135,10 +138,12 @@ func (w *writer) Send(ctx context.Context, edits []edit) error {
 	if denied != nil {
 		return denied
 	}
+
 	spellings := w.spell(edits)
-	if before := edits[0].Before; len(edits) == 1 && (before == nil || contains(seen, before)) {
+	if !needsRead(edits, seen) {
 		return w.writeOne(ctx, edits[0])
 	}
+
 	existing, err := w.read(ctx, spellings)
 	if err != nil {
 		return err
@@ -146,24 +151,41 @@ func (w *writer) Send(ctx context.Context, edits []edit) error {
 	if slices.ContainsFunc(edits, func(e edit) bool { return !e.AppliesTo(existing) }) {
 		return errChanged
 	}
+
 	// At the domain's apex there can be records that LiveDNS does not list.
-	if name := spellings[0]; len(edits) > 1 && len(spellings) == 1 && name != "@" {
+	name := spellings[0]
+	canWriteAsWhole := len(spellings) == 1 && name != "@"
+	if len(edits) > 1 && canWriteAsWhole {
 		items, theirs := w.items(existing, edits)
 		if theirs > 0 && slices.ContainsFunc(items, func(r record) bool { return r.Type == "CNAME" }) {
 			return errChanged // other records were created at the name of the new CNAME
 		}
-		err := w.account.traffic.in(w.ID).write(ctx, func() error {
-			if len(items) == 0 {
-				return w.account.client.remove(ctx, w.ID, name)
-			}
-			return w.account.client.replaceName(ctx, w.ID, name, items)
-		})
+		err := w.writeName(ctx, name, items)
 		// LiveDNS can reject other programs' records in this request, such as an old TTL below 300. Then the edits are written separately.
 		if !refused(err) || theirs == 0 {
 			return err
 		}
 	}
 	return w.writeEach(ctx, edits)
+}
+
+// needsRead reports whether the name of the edits must be read before they are written.
+func needsRead(edits []edit, seen *write.Content[record]) bool {
+	if len(edits) > 1 {
+		return true
+	}
+	before := edits[0].Before
+	return before != nil && !contains(seen, before)
+}
+
+// writeName replaces all records of a name in one request.
+func (w *writer) writeName(ctx context.Context, name string, items []record) error {
+	return w.account.traffic.in(w.ID).write(ctx, func() error {
+		if len(items) == 0 {
+			return w.account.client.remove(ctx, w.ID, name)
+		}
+		return w.account.client.replaceName(ctx, w.ID, name, items)
+	})
 }
 
 // undoTime is the timeout for undoing changes, whatever is left of the caller's time. LiveDNS throttles for as long.
@@ -179,8 +201,8 @@ func (w *writer) writeEach(ctx context.Context, edits []edit) error {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), undoTime)
 		defer cancel()
 		for _, made := range slices.Backward(edits[:i]) {
-			if left := w.writeOne(ctx, edit{Before: made.After, After: made.Before}); left != nil {
-				err = fmt.Errorf("%w; %s could not be put back: %w", err, made.Key(), left)
+			if undoErr := w.writeOne(ctx, edit{Before: made.After, After: made.Before}); undoErr != nil {
+				err = fmt.Errorf("%w; %s could not be put back: %w", err, made.Key(), undoErr)
 			}
 		}
 		return err

@@ -56,9 +56,11 @@ func newClient(c Config, observe apicall.Observer, log *slog.Logger) (*client, e
 	if err != nil {
 		return nil, setting.Under("tls", err)
 	}
+
 	// The burst counts towards the requests per minute, so the steady rate is reduced by it.
 	burst := max(1, c.RequestsPerMinute/15)
-	limiter := rate.NewLimiter(rate.Limit(float64(max(1, c.RequestsPerMinute-burst))/60), burst)
+	perSecond := float64(max(1, c.RequestsPerMinute-burst)) / 60
+	limiter := rate.NewLimiter(rate.Limit(perSecond), burst)
 	return &client{
 		http: apicall.Client(apicall.Options{
 			Base: transport, Limiter: limiter, Operation: operation, Observe: observe, Log: log,
@@ -119,7 +121,8 @@ var errExists = errors.New("the service says that the record exists already")
 // record that is left behind could take another program's record from its owner.
 func (c *client) create(ctx context.Context, domain string, r record) error {
 	reply, err := c.do(ctx, http.MethodPost, path(domain, "records"), nil, r, nil)
-	if err == nil && reply.status != http.StatusCreated && (!reply.repeated || r.Type != "TXT") {
+	isAssumedOurs := reply.repeated && r.Type == "TXT"
+	if err == nil && reply.status != http.StatusCreated && !isAssumedOurs {
 		return errExists
 	}
 	return err
@@ -172,45 +175,18 @@ type answer struct {
 
 // do sends a request with in as its body and reads the response into out. Both can be nil.
 func (c *client) do(ctx context.Context, method, path string, query url.Values, in, out any) (answer, error) {
-	authorization, err := c.authorize()
-	if err != nil {
-		return answer{}, err
-	}
-	if c.sharingID != "" {
-		if query == nil {
-			query = url.Values{}
-		}
-		query.Set("sharing_id", c.sharingID)
-	}
-	target := c.endpoint + root + path
-	if len(query) > 0 {
-		target += "?" + query.Encode()
-	}
-	var body io.Reader = http.NoBody
-	if in != nil {
-		b, err := json.Marshal(in)
-		if err != nil {
-			return answer{}, err
-		}
-		body = bytes.NewReader(b)
-	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	req, err := http.NewRequestWithContext(ctx, method, target, body)
+	req, err := c.newRequest(ctx, method, path, query, in)
 	if err != nil {
 		return answer{}, err
-	}
-	req.Header.Set("Authorization", authorization)
-	req.Header.Set("Accept", "application/json")
-	req.Header.Set("User-Agent", "spokedns")
-	if in != nil {
-		req.Header.Set("Content-Type", "application/json")
 	}
 	resp, err := c.http.Do(req)
 	if err != nil {
 		return answer{}, unsent(ctx, err)
 	}
 	defer func() { _ = resp.Body.Close() }()
+
 	// The transport's timeouts do not cover reading the body.
 	late := time.AfterFunc(c.timeout, func() { cancel(fmt.Errorf("the answer was not complete within %s", c.timeout)) })
 	defer late.Stop()
@@ -230,6 +206,46 @@ func (c *client) do(ctx context.Context, method, path string, query url.Values, 
 		return answer{}, fmt.Errorf("the answer is not what the API documents: %w", err)
 	}
 	return reply, nil
+}
+
+// newRequest returns a request with the credentials, and with in as its body unless that is nil.
+func (c *client) newRequest(ctx context.Context, method, path string, query url.Values, in any) (*http.Request, error) {
+	authorization, err := c.authorize()
+	if err != nil {
+		return nil, err
+	}
+
+	if c.sharingID != "" {
+		if query == nil {
+			query = url.Values{}
+		}
+		query.Set("sharing_id", c.sharingID)
+	}
+	target := c.endpoint + root + path
+	if len(query) > 0 {
+		target += "?" + query.Encode()
+	}
+
+	var body io.Reader = http.NoBody
+	if in != nil {
+		b, err := json.Marshal(in)
+		if err != nil {
+			return nil, err
+		}
+		body = bytes.NewReader(b)
+	}
+
+	req, err := http.NewRequestWithContext(ctx, method, target, body)
+	if err != nil {
+		return nil, err
+	}
+	req.Header.Set("Authorization", authorization)
+	req.Header.Set("Accept", "application/json")
+	req.Header.Set("User-Agent", "spokedns")
+	if in != nil {
+		req.Header.Set("Content-Type", "application/json")
+	}
+	return req, nil
 }
 
 // unsent returns why there is no response, without the URL that net/http adds.

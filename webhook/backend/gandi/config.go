@@ -37,6 +37,21 @@ func (c Config) Places() []string {
 // Validate reports every wrong setting as a *setting.Error. It reads no files and does no network I/O.
 func (c Config) Validate() error {
 	var errs setting.Errors
+	c.validateCredentials(&errs)
+	c.validateEndpoint(&errs)
+	errs = append(errs, setting.Under("tls", c.TLS.Validate()))
+	if c.RequestsPerMinute < 0 {
+		errs.Add("requestsPerMinute", c.RequestsPerMinute, "must be a positive number; Gandi allows 1000")
+	}
+	isValidTTL := c.DefaultTTL >= minTTL && c.DefaultTTL <= maxTTL && c.DefaultTTL%time.Second == 0
+	if c.DefaultTTL != 0 && !isValidTTL {
+		errs.Add("defaultTTL", c.DefaultTTL, "must be whole seconds from 300s to 2592000s, for example 5m")
+	}
+	errs.CheckDurations(map[string]time.Duration{"timeout": c.Timeout, "cache": c.Cache, "zoneCache": c.ZoneCache})
+	return errors.Join(errs...)
+}
+
+func (c Config) validateCredentials(errs *setting.Errors) {
 	var given []string
 	for _, s := range []struct{ field, value string }{
 		{"personalAccessToken", c.PersonalAccessToken}, {"personalAccessTokenFile", c.PersonalAccessTokenFile},
@@ -58,16 +73,6 @@ func (c Config) Validate() error {
 	if c.APIKey != "" && !sendable(c.APIKey) {
 		errs.Add("apiKey", "", "must be a key without spaces and line breaks")
 	}
-	c.validateEndpoint(&errs)
-	errs = append(errs, setting.Under("tls", c.TLS.Validate()))
-	if c.RequestsPerMinute < 0 {
-		errs.Add("requestsPerMinute", c.RequestsPerMinute, "must be a positive number; Gandi allows 1000")
-	}
-	if c.DefaultTTL != 0 && (c.DefaultTTL < minTTL || c.DefaultTTL > maxTTL || c.DefaultTTL%time.Second != 0) {
-		errs.Add("defaultTTL", c.DefaultTTL, "must be whole seconds from 300s to 2592000s, for example 5m")
-	}
-	errs.CheckDurations(map[string]time.Duration{"timeout": c.Timeout, "cache": c.Cache, "zoneCache": c.ZoneCache})
-	return errors.Join(errs...)
 }
 
 func (c Config) validateEndpoint(errs *setting.Errors) {
@@ -76,8 +81,7 @@ func (c Config) validateEndpoint(errs *setting.Errors) {
 	}
 	u, err := url.Parse(c.Endpoint)
 	switch {
-	case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || u.User != nil ||
-		strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.Fragment != "":
+	case err != nil || !isOrigin(u):
 		errs.Add("endpoint", c.Endpoint, "must be a URL without a path, for example https://api.gandi.net")
 	case u.Scheme == "http" && !loopback(u.Hostname()):
 		errs.Add("endpoint", c.Endpoint, "must be https://, because it receives the credentials; http:// is only allowed for this machine")
@@ -86,9 +90,19 @@ func (c Config) validateEndpoint(errs *setting.Errors) {
 	}
 }
 
+// isOrigin reports whether u is an HTTP or HTTPS URL with only a host and a port.
+func isOrigin(u *url.URL) bool {
+	isHTTP := u.Scheme == "http" || u.Scheme == "https"
+	endsAfterHost := strings.Trim(u.Path, "/") == "" && u.RawQuery == "" && u.Fragment == ""
+	return isHTTP && u.Hostname() != "" && u.User == nil && endsAfterHost
+}
+
 func loopback(host string) bool {
+	if host == "localhost" {
+		return true
+	}
 	a, err := netip.ParseAddr(host)
-	return host == "localhost" || err == nil && a.IsLoopback()
+	return err == nil && a.IsLoopback()
 }
 
 // sendable reports whether a header can contain a secret.

@@ -81,7 +81,9 @@ func kindOf(err error) backend.Kind {
 		switch s := api.status; {
 		case s == http.StatusUnauthorized || s == http.StatusForbidden:
 			return backend.Denied
-		case s == http.StatusTooManyRequests || s == http.StatusRequestTimeout || s >= 500 && s != http.StatusNotImplemented:
+		case s == http.StatusTooManyRequests || s == http.StatusRequestTimeout:
+			return backend.Temporary
+		case s >= 500 && s != http.StatusNotImplemented:
 			return backend.Temporary
 		}
 		return backend.Rejected

@@ -48,13 +48,15 @@ func read(r record, domain string) (e entry, ok bool) {
 	if !slices.Contains(types(), r.Type) {
 		return e, true
 	}
+
 	set := backend.RRset{Key: e.Key, TTL: time.Duration(r.TTL) * time.Second, Values: make([]string, len(r.Values))}
 	for i, v := range r.Values {
 		if set.Values[i], err = readValue(r.Type, v, domain); err != nil {
 			return e, true
 		}
 	}
-	if set, err = backend.Canonical(set); err == nil && len(set.Values) > 0 {
+	set, err = backend.Canonical(set)
+	if err == nil && len(set.Values) > 0 {
 		e.Set, e.Foreign = &set, nil
 	}
 	return e, true

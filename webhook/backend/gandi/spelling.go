@@ -51,8 +51,10 @@ func markDuplicates(entries []entry) []entry {
 	for i := range entries {
 		e := &entries[i]
 		if other := first[e.Key]; other != nil {
-			e.Set, e.Foreign = nil, fmt.Errorf("%w: it exists as %s and as %s: delete one", backend.ErrConflict, other.Raw.Name, e.Raw.Name)
-			other.Set, other.Foreign = nil, e.Foreign
+			e.Set = nil
+			e.Foreign = fmt.Errorf("%w: it exists as %s and as %s: delete one", backend.ErrConflict, other.Raw.Name, e.Raw.Name)
+			other.Set = nil
+			other.Foreign = e.Foreign
 		} else {
 			first[e.Key] = e
 		}

@@ -22,10 +22,11 @@ import (
 func (a *account) Find(ctx context.Context, zone string) (string, error) {
 	return a.domains.Get(ctx, zone, func(ctx context.Context, _ string) (string, error) {
 		var denied error
-		for name := zone; strings.Contains(name, "."); _, name, _ = strings.Cut(name, ".") {
+		for name := zone; strings.Contains(name, "."); name = parentOf(name) {
 			err := a.client.domain(ctx, name)
 			switch {
 			case notFound(err):
+				continue
 			case status(err) == http.StatusForbidden:
 				// A token can be limited to a parent domain.
 				denied = cmp.Or(denied, err)
@@ -35,6 +36,11 @@ func (a *account) Find(ctx context.Context, zone string) (string, error) {
 		}
 		return "", cmp.Or[error](denied, noDomainError(zone))
 	})
+}
+
+func parentOf(name string) string {
+	_, parent, _ := strings.Cut(name, ".")
+	return parent
 }
 
 // noDomainError is about a zone that is in no domain of the account.
@@ -140,20 +146,29 @@ func (a *account) readPages(ctx context.Context, domain string) (all []record, p
 		if err != nil {
 			return nil, 0, err
 		}
-		if total < 0 && len(page) > 0 && slices.EqualFunc(page, before, func(a, b record) bool { return byNameAndType(a, b) == 0 }) {
+		if total < 0 && len(page) > 0 && slices.EqualFunc(page, before, sameNameAndType) {
 			return nil, 0, errSamePage
 		}
 		before = page
 		all = append(all, page...)
-		if pages > 1 && total != announced || total >= 0 && (len(all) > total || len(page) == 0 && len(all) < total) {
+
+		totalChanged := pages > 1 && total != announced
+		hasTooMany := total >= 0 && len(all) > total
+		endsEarly := len(page) == 0 && len(all) < total
+		if totalChanged || hasTooMany || endsEarly {
 			return nil, 0, errChangedBetweenPages
 		}
 		announced = total
-		more = len(all) < total || total < 0 && len(page) > 0
+		if total < 0 {
+			more = len(page) > 0
+		} else {
+			more = len(all) < total
+		}
 	}
+
 	slices.SortFunc(all, byNameAndType)
-	for i := range all[:max(0, len(all)-1)] {
-		if byNameAndType(all[i], all[i+1]) == 0 {
+	for i := 1; i < len(all); i++ {
+		if sameNameAndType(all[i-1], all[i]) {
 			return nil, 0, errChangedBetweenPages
 		}
 	}
@@ -163,6 +178,8 @@ func (a *account) readPages(ctx context.Context, domain string) (all []record, p
 func byNameAndType(a, b record) int {
 	return cmp.Or(strings.Compare(a.Name, b.Name), strings.Compare(a.Type, b.Type))
 }
+
+func sameNameAndType(a, b record) bool { return byNameAndType(a, b) == 0 }
 
 // content returns the content of a zone from the records of its domain.
 func (a *account) content(all []record, domain, zone string) *write.Content[record] {
