@@ -87,7 +87,8 @@ func (d *domain) create(r *http.Request) response {
 // sameValues reports whether rec has the values of an existing record, in any order.
 func (d *domain) sameValues(existing, rec Record) bool {
 	checked, why := d.check(rec)
-	a, b := slices.Sorted(slices.Values(existing.Values)), slices.Sorted(slices.Values(checked.Values))
+	a := slices.Sorted(slices.Values(existing.Values))
+	b := slices.Sorted(slices.Values(checked.Values))
 	return why == nil && slices.Equal(a, b)
 }
 
@@ -111,7 +112,8 @@ func (d *domain) putName(r *http.Request) response {
 		return invalid("items", "Required") // a guess: deleting has a method of its own
 	}
 	for i, rec := range body.Items {
-		rec.Name, rec.Type = name, strings.ToUpper(rec.Type)
+		rec.Name = name
+		rec.Type = strings.ToUpper(rec.Type)
 		if slices.ContainsFunc(body.Items[:i], func(o Record) bool { return o.Type == rec.Type }) {
 			return invalid("items", "duplicate rrset "+rec.Type)
 		}
@@ -121,7 +123,7 @@ func (d *domain) putName(r *http.Request) response {
 		}
 		body.Items[i] = checked
 	}
-	if why := coherent(body.Items); why != "" {
+	if why := checkCoexistence(body.Items); why != "" {
 		return invalid("items", why)
 	}
 	d.replace(name, body.Items)
@@ -180,15 +182,15 @@ func (d *domain) put(rec Record) response {
 		return invalid(why.field, why.description)
 	}
 	others := slices.DeleteFunc(d.at(rec.Name), func(r Record) bool { return r.Type == rec.Type })
-	if why := coherent(append(others, rec)); why != "" {
+	if why := checkCoexistence(append(others, rec)); why != "" {
 		return invalid("rrset_type", why)
 	}
 	d.records.Put(apicalltest.Key(rec.Name, rec.Type), &rec)
 	return created()
 }
 
-// coherent returns why the RRsets of a name cannot exist together (RFC 1034 §3.6.2). The text and the status are a guess.
-func coherent(all []Record) string {
+// checkCoexistence returns why the RRsets of a name cannot exist together (RFC 1034 §3.6.2). The text and the status are a guess.
+func checkCoexistence(all []Record) string {
 	if len(all) > 1 && slices.ContainsFunc(all, func(r Record) bool { return r.Type == "CNAME" }) {
 		return "a CNAME record cannot coexist with other records of the same name"
 	}
@@ -205,7 +207,8 @@ func (d *domain) check(r Record) (Record, *refusal) {
 	if r.Name == "@" {
 		fqdn = d.name
 	}
-	switch _, valid := dns.IsDomainName(fqdn); {
+	_, valid := dns.IsDomainName(fqdn)
+	switch {
 	case !slices.Contains(types, r.Type): // livedns: the enumeration of rrset_type
 		return r, &refusal{"rrset_type", fmt.Sprintf("%q is not one of %s", r.Type, strings.Join(types, ", "))}
 	case r.Name == "" || !valid || strings.HasSuffix(r.Name, "."):
@@ -221,6 +224,11 @@ func (d *domain) check(r Record) (Record, *refusal) {
 	case r.TTL > 2592000: // dnscontrol issue 108: "2629800 is greater than maximum value 2592000"
 		return r, &refusal{"rrset_ttl", fmt.Sprintf("%d is greater than maximum value 2592000", r.TTL)}
 	}
+	return d.checkValues(r)
+}
+
+// checkValues is the part of check that concerns the values.
+func (d *domain) checkValues(r Record) (Record, *refusal) {
 	if len(r.Values) == 0 {
 		return r, &refusal{"rrset_values", "Required"}
 	}

@@ -92,18 +92,21 @@ func page[V any](s *Server, r *http.Request, all []V) response {
 			*into = n
 		}
 	}
+
 	size = min(size, s.options.MaxPerPage)
 	last := max(1, (len(all)+size-1)/size)
-	a := reply(http.StatusOK, append([]V{}, all[min(len(all), (number-1)*size):min(len(all), number*size)]...))
-	a.header.Set("Total-Count", strconv.Itoa(len(all)))
+	start := min(len(all), (number-1)*size)
+	end := min(len(all), number*size)
+	resp := reply(http.StatusOK, append([]V{}, all[start:end]...))
+	resp.header.Set("Total-Count", strconv.Itoa(len(all)))
 	if number < last {
 		link := func(n int, rel string) string {
 			query.Set("page", strconv.Itoa(n))
 			return fmt.Sprintf("<%s%s?%s>; rel=%q", origin(r), r.URL.EscapedPath(), query.Encode(), rel)
 		}
-		a.header.Set("Link", link(number+1, "next")+", "+link(last, "last"))
+		resp.header.Set("Link", link(number+1, "next")+", "+link(last, "last"))
 	}
-	return a
+	return resp
 }
 
 // origin returns the scheme and host of the request.

@@ -60,8 +60,10 @@ type Server struct {
 
 // New starts a service on the loopback interface.
 func New(o Options) (*Server, error) {
-	o.Token, o.APIKey = cmp.Or(o.Token, Token), cmp.Or(o.APIKey, APIKey)
-	o.PerPage, o.MaxPerPage = cmp.Or(o.PerPage, 100), cmp.Or(o.MaxPerPage, 500)
+	o.Token = cmp.Or(o.Token, Token)
+	o.APIKey = cmp.Or(o.APIKey, APIKey)
+	o.PerPage = cmp.Or(o.PerPage, 100)
+	o.MaxPerPage = cmp.Or(o.MaxPerPage, 500)
 	s := &Server{
 		options: o, quota: apicalltest.Quota{Requests: o.PerMinute, Per: time.Minute}, domains: apicalltest.NewSorted[*domain](),
 	}

@@ -23,6 +23,7 @@ func (d *domain) value(typ, v string) (string, error) {
 	case "TXT", "SPF":
 		return text(v)
 	}
+
 	if typ == "ALIAS" {
 		typ = "CNAME"
 	}
@@ -65,13 +66,15 @@ func text(v string) (string, error) {
 			return "", errors.New("invalid quotes")
 		}
 	}
+
 	var shown strings.Builder
 	size := 0
 	for i, t := range texts {
 		if len(t) > 255 {
 			return "", fmt.Errorf("a string of %d bytes, at most 255 are allowed", len(t))
 		}
-		if size += 1 + len(t); size > 65535 {
+		size += 1 + len(t)
+		if size > 65535 {
 			return "", errors.New("more than 65535 bytes of text")
 		}
 		if i > 0 {
