@@ -72,7 +72,8 @@ func (r *Requests[F]) Meet(operation, subject string) (fault F) {
 			p.After--
 			continue
 		}
-		if p.Times--; p.Times == 0 {
+		p.Times--
+		if p.Times == 0 {
 			r.faults = slices.Delete(r.faults, i, i+1)
 		}
 		return p.fault
@@ -111,7 +112,8 @@ func (q *Quota) Exceeded() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if now := time.Now(); now.Sub(q.since) >= q.Per {
-		q.since, q.used = now, 0
+		q.since = now
+		q.used = 0
 	}
 	q.used++
 	return q.Requests > 0 && q.used > q.Requests
