@@ -92,12 +92,15 @@ func (z *cachedZone[Z, R]) checkID(ctx context.Context) {
 	if !isDue {
 		return
 	}
+
 	id, err := z.backend.service.Find(ctx, z.name)
 	isUnknown := err != nil && z.backend.failure(ctx, "", z.name, err).Kind == backend.Temporary
+
 	z.mu.Lock()
 	defer z.mu.Unlock()
 	z.lookups.note(ctx, err, z.backend.lifetime)
-	if !isUnknown && (err != nil || id != z.id) {
+	isSameZone := err == nil && id == z.id
+	if !isUnknown && !isSameZone {
 		z.schedule.listed = time.Time{}
 	}
 }
@@ -105,13 +108,17 @@ func (z *cachedZone[Z, R]) checkID(ctx context.Context) {
 // awaitUsable starts a listing if one is due, and waits for it only if the last one cannot be used.
 func (z *cachedZone[Z, R]) awaitUsable(ctx context.Context) error {
 	z.mu.Lock()
-	now, lastErr := time.Now(), z.listings.err
-	isUsable := z.schedule.isUsable(now, z.listing != nil || lastErr != nil)
-	if isDue := !isUsable || !now.Before(z.schedule.renewal); isDue && z.listings.isDue() {
+	now := time.Now()
+	lastErr := z.listings.err
+	isRenewing := z.listing != nil || lastErr != nil
+	isUsable := z.schedule.isUsable(now, isRenewing)
+	isDue := !isUsable || !now.Before(z.schedule.renewal)
+	if isDue && z.listings.isDue() {
 		z.startListing(!isUsable)
 	}
 	listing := z.listing
 	z.mu.Unlock()
+
 	switch {
 	case isUsable:
 		return nil
@@ -148,7 +155,8 @@ func (z *cachedZone[Z, R]) listNow(ctx context.Context) error {
 func (z *cachedZone[Z, R]) startListing(isAwaited bool) {
 	if z.listing == nil {
 		p := newPace(z.backend.lifetime)
-		z.pace, z.listing = p, z.backend.background.start(func(ctx context.Context) error { return z.list(ctx, p) })
+		z.pace = p
+		z.listing = z.backend.background.start(func(ctx context.Context) error { return z.list(ctx, p) })
 	}
 	if isAwaited {
 		z.pace.isAwaited.Store(true)
@@ -170,6 +178,7 @@ func (z *cachedZone[Z, R]) list(ctx context.Context, p *pace) error {
 	if err != nil {
 		err = z.backend.failure(ctx, z.backend.ops.Read, z.name, err)
 	}
+
 	z.mu.Lock()
 	defer z.mu.Unlock()
 	z.listing = nil
@@ -181,7 +190,9 @@ func (z *cachedZone[Z, R]) list(ctx context.Context, p *pace) error {
 		return err
 	}
 	if id != z.id {
-		z.id, z.journal, z.failed = id, journal[R]{}, failedUnits[R]{}
+		z.id = id
+		z.journal = journal[R]{}
+		z.failed = failedUnits[R]{}
 	}
 	z.journal.replace(listed, began)
 	z.schedule.noteListing(ctx, time.Now(), p.wasThrottled.Load())

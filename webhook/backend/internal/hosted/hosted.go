@@ -142,6 +142,7 @@ func (b *Backend[Z, R]) Apply(ctx context.Context, zone string, changes []backen
 		return backend.Unfinished(ctx, b.ops.Apply, zone, changes, 0)
 	}
 	defer z.applying.Release(1)
+
 	due, postponed := z.due(changes)
 	err := b.apply(ctx, zone, due)
 	z.noteResult(ctx, due, err)
@@ -165,15 +166,20 @@ func (b *Backend[Z, R]) apply(ctx context.Context, zone string, changes []backen
 	if last, ok := b.last(zone); ok && last.zone == id {
 		z.Listed = last.Content
 	}
+
 	batches := b.service.Batches(ctx, z, changes)
-	batches.Op, batches.Zone = b.ops.Apply, zone
+	batches.Op = b.ops.Apply
+	batches.Zone = zone
 	if batches.ZoneState == nil {
 		batches.ZoneState = b.states.Of(zone)
 	}
 	if cache := b.cached(zone); cache != nil {
-		batches.Service, batches.Cached = recorder[Z, R]{batches.Service, cache, z}, true
+		batches.Service = recorder[Z, R]{batches.Service, cache, z}
+		batches.Cached = true
 	}
-	defer b.records.Writing(zone)()
+
+	endWriting := b.records.Writing(zone)
+	defer endWriting()
 	return batches.Apply(ctx, z.Listed, changes)
 }
 

@@ -42,7 +42,8 @@ func (j *journal[R]) current() *write.Content[R] {
 		}
 		names[name] = records
 	}
-	j.content, j.unapplied = j.content.With(names), nil
+	j.content = j.content.With(names)
+	j.unapplied = nil
 	return j.content
 }
 
@@ -70,7 +71,8 @@ func (j *journal[R]) doubt(key backend.Key, at moment) {
 // doubted returns the keys that may have changed since they were last read or written.
 func (j *journal[R]) doubted() []backend.Key {
 	maps.DeleteFunc(j.doubts, func(key backend.Key, at moment) bool {
-		return at < j.listedAt || slices.ContainsFunc(j.facts[key.Name], func(f fact[R]) bool { return f.at > at && f.covers(key) })
+		resolvesDoubt := func(f fact[R]) bool { return f.at > at && f.covers(key) }
+		return at < j.listedAt || slices.ContainsFunc(j.facts[key.Name], resolvesDoubt)
 	})
 	return slices.Collect(maps.Keys(j.doubts))
 }
@@ -82,6 +84,8 @@ func (j *journal[R]) replace(listed *write.Content[R], began moment) {
 		j.facts[name] = slices.DeleteFunc(facts, func(f fact[R]) bool { return f.at < began })
 	}
 	maps.DeleteFunc(j.facts, func(_ string, facts []fact[R]) bool { return len(facts) == 0 })
-	j.content, j.listedAt, j.unapplied = listed, began, slices.Collect(maps.Keys(j.facts))
+	j.content = listed
+	j.listedAt = began
+	j.unapplied = slices.Collect(maps.Keys(j.facts))
 	j.content = j.current().WithSetsOf(last)
 }

@@ -61,7 +61,8 @@ func Page[T any](ctx context.Context, isThrottled func(error) bool, request func
 			return page, err
 		}
 		p.wasThrottled.Store(true)
-		if sleep.For(ctx, throttledPause/2+sleep.Jitter(ctx, throttledPause)) != nil {
+		pause := throttledPause/2 + sleep.Jitter(ctx, throttledPause)
+		if sleep.For(ctx, pause) != nil {
 			return page, err
 		}
 	}

@@ -95,22 +95,35 @@ func sameChange(a, b backend.Change) bool {
 		return false
 	}
 	createsOwnership := a.Old == nil && a.New.Type == "TXT" && a.New.Name != a.Group()
-	return createsOwnership || a.New.Same(b.New) && (a.New == nil || a.New.TTL == b.New.TTL)
+	if createsOwnership {
+		return true
+	}
+	if !a.New.Same(b.New) {
+		return false
+	}
+	return a.New == nil || a.New.TTL == b.New.TTL
 }
 
 // noteResult stores which units of an Apply have failed.
 func (z *cachedZone[Z, R]) noteResult(ctx context.Context, changes []backend.Change, result error) {
 	z.mu.Lock()
 	defer z.mu.Unlock()
-	zone, now, byKey := z.journal.current(), time.Now(), errorsByKey(result)
+	zone := z.journal.current()
+	now := time.Now()
+	byKey := errorsByKey(result)
 	maps.DeleteFunc(z.failed, func(_ string, f *failedUnit[R]) bool { return now.Sub(f.at) > 2*maxUnitDelay })
+
 	for _, unit := range backend.Units(changes) {
 		err := errorOf(unit, byKey)
 		if err == nil || zone == nil || apicall.Ended(err) { // units for which no time was left continue at once
 			delete(z.failed, unit[0].Group())
 			continue
 		}
-		f := cmp.Or(z.failed.find(unit, zone), &failedUnit[R]{changes: unit, existing: map[string][]write.Record[R]{}})
+
+		f := z.failed.find(unit, zone)
+		if f == nil {
+			f = &failedUnit[R]{changes: unit, existing: map[string][]write.Record[R]{}}
+		}
 		for _, c := range unit {
 			f.existing[c.Key().Name] = zone.Names[c.Key().Name]
 		}
@@ -118,7 +131,8 @@ func (z *cachedZone[Z, R]) noteResult(ctx context.Context, changes []backend.Cha
 		if backend.KindOf(err) == backend.Temporary {
 			longest = maxTemporaryDelay
 		}
-		f.err, f.at = err, now
+		f.err = err
+		f.at = now
 		f.noteFailure(ctx, min(longest, z.backend.lifetime))
 		z.failed[unit[0].Group()] = f
 	}
@@ -149,7 +163,8 @@ func errorOf(unit []backend.Change, byKey map[backend.Key]*rankedError) error {
 	for _, c := range unit {
 		if e := cmp.Or(byKey[c.Key()], byKey[backend.Key{}]); e != nil {
 			own := *e
-			own.err.Key, own.err.Rest = c.Key(), nil
+			own.err.Key = c.Key()
+			own.err.Rest = nil
 			found = append(found, own)
 		}
 	}

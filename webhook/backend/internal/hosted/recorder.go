@@ -18,7 +18,8 @@ type recorder[Z comparable, R any] struct {
 
 // At implements write.Service.
 func (r recorder[Z, R]) At(ctx context.Context, name string, types []string, known []write.Record[R]) ([]write.Record[R], error) {
-	began, covered := r.cache.now(), slices.Clone(types)
+	began := r.cache.now()
+	covered := slices.Clone(types)
 	records, err := r.Service.At(ctx, name, types, known)
 	if err != nil {
 		return nil, err

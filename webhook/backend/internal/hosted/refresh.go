@@ -64,11 +64,13 @@ func (z *cachedZone[Z, R]) startReads(keys []backend.Key) (reads []sharedRead) {
 		if !slices.ContainsFunc(keys, isCovered) {
 			continue
 		}
-		reads, keys = append(reads, r), slices.DeleteFunc(keys, isCovered)
+		reads = append(reads, r)
+		keys = slices.DeleteFunc(keys, isCovered)
 		if len(keys) == 0 {
 			return reads
 		}
 	}
+
 	rest := sharedRead{keys: map[backend.Key]bool{}}
 	for _, k := range keys {
 		rest.keys[k] = true
@@ -90,7 +92,8 @@ func (z *cachedZone[Z, R]) abandon(reads []sharedRead) {
 // readDoubted reads the keys of failed writes, because the service may have made them.
 func (z *cachedZone[Z, R]) readDoubted(ctx context.Context) error {
 	z.mu.Lock()
-	keys, rereads := z.journal.doubted(), z.rereads
+	keys := z.journal.doubted()
+	rereads := z.rereads
 	z.mu.Unlock()
 	switch {
 	case len(keys) == 0:
@@ -113,20 +116,13 @@ func (z *cachedZone[Z, R]) readKeys(ctx context.Context, keys []backend.Key) err
 	if len(keys) == 0 || !isListed {
 		return z.listNow(ctx)
 	}
-	var names []string
-	types := map[string][]string{}
-	for _, k := range keys {
-		if types[k.Name] == nil {
-			names = append(names, k.Name)
-		}
-		if !slices.Contains(types[k.Name], k.Type) {
-			types[k.Name] = append(types[k.Name], k.Type)
-		}
-	}
+
+	names, types := typesByName(keys)
 	zone := &Zone[Z, R]{ID: last.zone, Name: z.name, Listed: last.Content, backend: z.backend, isReadOnly: true}
 	batches := z.backend.service.Batches(ctx, zone, nil)
 	if ranges, ok := batches.Service.(RangeReader[R]); ok {
-		began, all := z.now(), func(backend.Key) bool { return true }
+		began := z.now()
+		all := func(backend.Key) bool { return true }
 		return ranges.AtEach(ctx, names, func(name string, records []write.Record[R]) {
 			z.update(zone.ID, func(j *journal[R]) { j.learn(name, fact[R]{began, all, records}) })
 		})
@@ -134,6 +130,7 @@ func (z *cachedZone[Z, R]) readKeys(ctx context.Context, keys []backend.Key) err
 	if batches.ListingIsCheaper(len(names), last.Count) {
 		return z.listNow(ctx)
 	}
+
 	service := recorder[Z, R]{batches.Service, z, zone}
 	var group errgroup.Group
 	group.SetLimit(max(batches.Parallel, 1))
@@ -145,4 +142,19 @@ func (z *cachedZone[Z, R]) readKeys(ctx context.Context, keys []backend.Key) err
 		group.Go(func() error { return caught(read) })
 	}
 	return group.Wait()
+}
+
+// typesByName returns the names of the keys in their order, and the types of each name.
+func typesByName(keys []backend.Key) ([]string, map[string][]string) {
+	var names []string
+	types := map[string][]string{}
+	for _, k := range keys {
+		if types[k.Name] == nil {
+			names = append(names, k.Name)
+		}
+		if !slices.Contains(types[k.Name], k.Type) {
+			types[k.Name] = append(types[k.Name], k.Type)
+		}
+	}
+	return names, types
 }

@@ -27,7 +27,8 @@ func (s *schedule) noteListing(ctx context.Context, now time.Time, wasThrottled 
 	case wasThrottled:
 		s.renewal = s.renewal.Add(-sleep.Jitter(ctx, period) / 3)
 	}
-	if overdue := now.Add(s.lifetime / 50).Sub(s.renewal); overdue >= 0 {
+	earliest := now.Add(s.lifetime / 50)
+	if overdue := earliest.Sub(s.renewal); overdue >= 0 {
 		s.renewal = s.renewal.Add(overdue.Truncate(period)).Add(period)
 	}
 	s.listed = now
@@ -35,8 +36,14 @@ func (s *schedule) noteListing(ctx context.Context, now time.Time, wasThrottled 
 
 // isUsable reports whether the last listing may be returned. While it is being renewed, it lasts half a lifetime longer.
 func (s *schedule) isUsable(now time.Time, isRenewing bool) bool {
+	if s.listed.IsZero() {
+		return false
+	}
 	excess := now.Sub(s.listed) - s.lifetime
-	return !s.listed.IsZero() && (excess < 0 || isRenewing && excess < s.lifetime/2)
+	if excess < 0 {
+		return true
+	}
+	return isRenewing && excess < s.lifetime/2
 }
 
 // retry delays an operation that keeps failing. The zero value is one that has not failed.

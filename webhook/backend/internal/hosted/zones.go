@@ -53,18 +53,20 @@ func NewZones[Z, L any](
 // Find returns the zone of a name. If choose returns a NotListed, it is called again with lists that are requested from now on.
 func (z *Zones[Z, L]) Find(ctx context.Context, name string) (Z, error) {
 	began := z.clock.Add(1)
-	for since := z.oldest.Load(); ; since = began {
+	since := z.oldest.Load()
+	for {
 		cached := false
 		found, err := z.choose(ctx, name, func(id string) (L, error) {
 			l, err := z.list(ctx, id, since)
 			cached = cached || l.requested < began
 			return l.list, err
 		})
-		missing, ok := errors.AsType[*NotListed](err)
+		missing, isMissing := errors.AsType[*NotListed](err)
 		switch {
-		case ok && cached:
+		case isMissing && cached:
+			since = began
 			continue
-		case ok:
+		case isMissing:
 			err = missing.Err
 		case err == nil:
 			z.mu.Lock()
