@@ -33,8 +33,12 @@ func Run(t *testing.T, cached Cached, other backend.Backend, zone string) {
 			t.Fatalf("%s (-service +cache):\n%s", step, diff)
 		}
 	}
-	www, moved, alias := set("www", "A", "203.0.113.1"), set("www", "A", "203.0.113.2"), set("www", "CNAME", "a.example")
-	owner, theirs := set("_owner-a.www", "TXT", `a "quoted" text`), set("_owner-a.shop", "TXT", "theirs")
+
+	www := set("www", "A", "203.0.113.1")
+	moved := set("www", "A", "203.0.113.2")
+	alias := set("www", "CNAME", "a.example")
+	owner := set("_owner-a.www", "TXT", `a "quoted" text`)
+	theirs := set("_owner-a.shop", "TXT", "theirs")
 	moved.TTL = time.Second // below the minimum of some services
 	refresh := func() error { return cached.Refresh(t.Context(), zone, []backend.Key{theirs.Key}) }
 
