@@ -143,6 +143,7 @@ func (b Batches[R]) Apply(ctx context.Context, listed *Content[R], changes []bac
 		begin, end = context.WithDeadlineCause(begin, deadline.Add(-b.Margin), fmt.Errorf("%w: %w", errNoTimeLeft, context.DeadlineExceeded))
 		defer end()
 	}
+
 	if b.ZoneState.lock.Acquire(begin, 1) != nil {
 		return backend.Unfinished(begin, b.Op, b.Zone, changes, 0)
 	}
@@ -154,6 +155,7 @@ func (b Batches[R]) Apply(ctx context.Context, listed *Content[R], changes []bac
 			return err
 		}
 	}
+
 	var units []*unit[R]
 	for _, changes := range backend.Units(changes) {
 		if formed := a.prepare(changes); formed != nil {
@@ -223,17 +225,20 @@ func (a *apply[R]) write(ctx context.Context, units []*unit[R]) {
 // plan divides units into ready and waiting units. doubts are the keys that must be read first, because the listing may be outdated. If two
 // units change the same name, the second unit waits for the first.
 func (a *apply[R]) plan(units []*unit[R]) (ready, waiting []*unit[R], doubts []backend.Key) {
+	mayBeSplitOnOldListing := a.Cached && a.Scope != Zone
 	written := map[string]bool{}
+	isNameWritten := func(e Edit[R]) bool { return written[e.Key().Name] }
 	for _, u := range units {
 		doubted := u.plan(a.ZoneState, a.Service)
-		if a.Careful || a.Cached && a.Scope != Zone {
+		if a.Careful || mayBeSplitOnOldListing {
 			doubted = append(doubted, u.notRead(a.ZoneState)...)
 		}
 		if a.Cached {
 			doubted = append(doubted, a.checkUnchanged(u)...)
 		}
 		doubts = append(doubts, doubted...)
-		if len(doubted) > 0 || u.conflict != nil || slices.ContainsFunc(u.edits, func(e Edit[R]) bool { return written[e.Key().Name] }) {
+
+		if len(doubted) > 0 || u.conflict != nil || slices.ContainsFunc(u.edits, isNameWritten) {
 			waiting = append(waiting, u)
 			continue
 		}
@@ -254,12 +259,13 @@ func (a *apply[R]) checkUnchanged(u *unit[R]) (doubts []backend.Key) {
 	for _, c := range u.changes {
 		records, fresh := a.ZoneState.at(c.Key().Name)
 		existing := find(records, c.Key())
-		if fresh || existing == nil || slices.ContainsFunc(u.edits, func(e Edit[R]) bool { return e.Key() == c.Key() }) {
+		if fresh || existing == nil || u.hasEdit(c.Key()) {
 			continue
 		}
 		same := Edit[R]{Before: existing, After: new(*existing)}
 		if cost := u.cost.plus(a.Cost(same)); a.Scope == Zone && cost.Fits(a.Room) {
-			u.edits, u.cost = append(u.edits, same), cost
+			u.edits = append(u.edits, same)
+			u.cost = cost
 		} else {
 			doubts = append(doubts, c.Key())
 		}
@@ -284,6 +290,7 @@ func (a *apply[R]) refresh(ctx context.Context, keys []backend.Key) error {
 			types[k.Name] = append(types[k.Name], k.Type)
 		}
 	}
+
 	records, facts := a.ZoneState.size()
 	if len(types) == 0 || a.ListingIsCheaper(len(types), records) {
 		all, err := a.All(ctx)
@@ -292,19 +299,25 @@ func (a *apply[R]) refresh(ctx context.Context, keys []backend.Key) error {
 		}
 		return err
 	}
+
 	var group errgroup.Group
 	group.SetLimit(a.Parallel)
 	for name, types := range types {
 		group.Go(func() (err error) {
-			panicked := backend.Caught(func() {
-				known, _ := a.ZoneState.at(name)
-				var records []Record[R]
-				if records, err = a.At(ctx, name, types, known); err == nil {
-					a.ZoneState.learn(name, records)
-				}
-			})
+			panicked := backend.Caught(func() { err = a.refreshName(ctx, name, types) })
 			return cmp.Or(err, panicked)
 		})
 	}
 	return group.Wait()
+}
+
+// refreshName reads the existing records of a name, at least for these types.
+func (a *apply[R]) refreshName(ctx context.Context, name string, types []string) error {
+	known, _ := a.ZoneState.at(name)
+	records, err := a.At(ctx, name, types, known)
+	if err != nil {
+		return err
+	}
+	a.ZoneState.learn(name, records)
+	return nil
 }

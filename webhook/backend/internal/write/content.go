@@ -10,7 +10,8 @@ import (
 
 // With returns the content with other records at some names. Sets stays the same slice if no RRset changes.
 func (c *Content[R]) With(names map[string][]Record[R]) *Content[R] {
-	next, setsDiffer := c, false
+	next := c
+	setsDiffer := false
 	for name, records := range names {
 		before := c.Names[name]
 		if len(before)+len(records) == 0 || reflect.DeepEqual(before, records) {
@@ -71,8 +72,14 @@ func SameRecords[R any](a, b []Record[R]) bool {
 
 // hasSets reports whether records contains each RRset of wanted, with its TTL.
 func hasSets[R any](records, wanted []Record[R]) bool {
-	return !slices.ContainsFunc(wanted, func(w Record[R]) bool {
+	for _, w := range wanted {
+		if w.Set == nil {
+			continue
+		}
 		found := find(records, w.Key).rrset()
-		return w.Set != nil && (!w.Set.Same(found) || w.Set.TTL != found.TTL)
-	})
+		if !w.Set.Same(found) || w.Set.TTL != found.TTL {
+			return false
+		}
+	}
+	return true
 }

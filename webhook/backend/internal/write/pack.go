@@ -60,16 +60,11 @@ func (b Batches[R]) pack(units []*unit[R]) (rounds [2][][]*unit[R]) {
 			}
 		}
 	}
+
 	var fitting [2][]*unit[R]
 	for _, u := range units {
 		round := 0
-		if slices.ContainsFunc(u.edits, func(e Edit[R]) bool {
-			if e.After == nil || !e.After.Set.Alias() {
-				return false
-			}
-			by := created[backend.Key{Name: e.After.Set.Values[0], Type: e.After.Type}]
-			return by != nil && by != u
-		}) {
+		if u.needsAliasTarget(created) {
 			round = 1
 		}
 		if b.Scope == Zone && u.cost.Fits(b.Room) {
@@ -84,6 +79,17 @@ func (b Batches[R]) pack(units []*unit[R]) (rounds [2][][]*unit[R]) {
 	return rounds
 }
 
+// needsAliasTarget reports whether the unit has an alias of a record that another unit creates.
+func (u *unit[R]) needsAliasTarget(created map[backend.Key]*unit[R]) bool {
+	return slices.ContainsFunc(u.edits, func(e Edit[R]) bool {
+		if e.After == nil || !e.After.Set.Alias() {
+			return false
+		}
+		by := created[backend.Key{Name: e.After.Set.Values[0], Type: e.After.Type}]
+		return by != nil && by != u
+	})
+}
+
 // fill distributes units that can be written in any order. It begins with the smallest possible number of requests, and uses more as long
 // as the units do not fit.
 func fill[R any](units []*unit[R], room Cost) [][]*unit[R] {
@@ -92,8 +98,11 @@ func fill[R any](units []*unit[R], room Cost) [][]*unit[R] {
 	}
 	ordered := slices.Clone(units)
 	slices.SortStableFunc(ordered, func(a, b *unit[R]) int {
-		return cmp.Or(cmp.Compare(b.cost.usage(room), a.cost.usage(room)), strings.Compare(a.changes[0].Key().Name, b.changes[0].Key().Name))
+		largestFirst := cmp.Compare(b.cost.usage(room), a.cost.usage(room))
+		byName := strings.Compare(a.changes[0].Key().Name, b.changes[0].Key().Name)
+		return cmp.Or(largestFirst, byName)
 	})
+
 	var total Cost
 	for _, u := range ordered {
 		total = total.plus(u.cost)
@@ -101,20 +110,24 @@ func fill[R any](units []*unit[R], room Cost) [][]*unit[R] {
 	n := 1
 	for i := range room {
 		if room[i] > 0 {
-			n = max(n, (total[i]+room[i]-1)/room[i])
+			needed := (total[i] + room[i] - 1) / room[i] // rounded up
+			n = max(n, needed)
 		}
 	}
-	for ; ; n += 1 + n/100 {
-		if spread := spread(ordered, n, room); spread != nil {
-			return spread
+
+	for {
+		if requests := spread(ordered, n, room); requests != nil {
+			return requests
 		}
+		n += 1 + n/100
 	}
 }
 
 // spread puts each unit, the largest first, into the request with which its cost overlaps least, so that no limit is reached early. It
 // returns nil if the units do not fit into n requests.
 func spread[R any](ordered []*unit[R], n int, room Cost) [][]*unit[R] {
-	requests, costs := make([][]*unit[R], n), make([]Cost, n)
+	requests := make([][]*unit[R], n)
+	costs := make([]Cost, n)
 	for _, u := range ordered {
 		best, least := -1, 0.0
 		for i, c := range costs {
@@ -128,14 +141,15 @@ func spread[R any](ordered []*unit[R], n int, room Cost) [][]*unit[R] {
 		if best < 0 {
 			return nil
 		}
-		requests[best], costs[best] = append(requests[best], u), costs[best].plus(u.cost)
+		requests[best] = append(requests[best], u)
+		costs[best] = costs[best].plus(u.cost)
 	}
 	return slices.DeleteFunc(requests, func(r []*unit[R]) bool { return len(r) == 0 })
 }
 
 // splitUnit divides the changes of a unit into requests. Their order does the least harm if a later request fails. A change that is too
 // large for a request is sent alone.
-func (b Batches[R]) splitUnit(u *unit[R]) (cut [][]backend.Change) {
+func (b Batches[R]) splitUnit(u *unit[R]) (parts [][]backend.Change) {
 	if b.Scope == Zone && u.cost.Fits(b.Room) {
 		return [][]backend.Change{u.changes}
 	}
@@ -143,18 +157,23 @@ func (b Batches[R]) splitUnit(u *unit[R]) (cut [][]backend.Change) {
 	for _, c := range u.changes {
 		replaced[c.Key().Name] = replaced[c.Key().Name] || c.Old != nil
 	}
+
 	var sum Cost
 	var last backend.Key
 	for _, c := range backend.Sequence(u.changes) {
-		key, cost := c.Key(), b.Cost(Edit[R]{Before: b.record(c.Old), After: b.record(c.New)})
+		key := c.Key()
+		cost := b.Cost(Edit[R]{Before: b.record(c.Old), After: b.record(c.New)})
 		sum = sum.plus(cost)
-		together := b.Scope == Zone || b.Scope == Name && key.Name == last.Name && replaced[key.Name]
-		if cut == nil || !together || !sum.Fits(b.Room) {
-			cut, sum = append(cut, nil), cost
+		continuesName := b.Scope == Name && key.Name == last.Name && replaced[key.Name]
+		together := b.Scope == Zone || continuesName
+		if parts == nil || !together || !sum.Fits(b.Room) {
+			parts = append(parts, nil)
+			sum = cost
 		}
-		cut[len(cut)-1], last = append(cut[len(cut)-1], c), key
+		parts[len(parts)-1] = append(parts[len(parts)-1], c)
+		last = key
 	}
-	return cut
+	return parts
 }
 
 func (b Batches[R]) record(r *backend.RRset) *Record[R] {

@@ -35,12 +35,14 @@ func (r *report) outcome() error {
 	if len(r.skipped) > 0 {
 		why := fmt.Errorf("%w; %d changes were made before, %d were not tried", r.stopped.Err, r.done, len(r.skipped))
 		e := backend.Unreached(r.op, r.zone, r.skipped, why)
-		if e.Kind = r.stopped.Kind; r.done == 0 && len(r.errs) == 0 {
+		e.Kind = r.stopped.Kind
+		if r.done == 0 && len(r.errs) == 0 {
 			e.Key, e.Rest = backend.Key{}, nil
 		}
 		r.errs = append(r.errs, e)
 	}
-	return errors.Join(append(r.errs, backend.Unfinished(r.begin, r.op, r.zone, r.unreached, r.done))...)
+	unfinished := backend.Unfinished(r.begin, r.op, r.zone, r.unreached, r.done)
+	return errors.Join(append(r.errs, unfinished)...)
 }
 
 func (r *report) made(changes []backend.Change) {
@@ -61,31 +63,35 @@ func (r *report) subtractDone(n int) {
 func (r *report) refuse(changes []backend.Change, kind backend.Kind, culprit backend.Key, why error) *backend.Error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	about := func(key backend.Key, err error) *backend.Error {
+	addError := func(key backend.Key, err error) *backend.Error {
 		e := &backend.Error{Kind: kind, Op: r.op, Zone: r.zone, Key: key, Err: err}
 		r.errs = append(r.errs, e)
 		return e
 	}
-	var main *backend.Error
+
+	var first *backend.Error
 	if slices.ContainsFunc(changes, func(c backend.Change) bool { return c.Key() == culprit }) {
-		main = about(culprit, why)
+		first = addError(culprit, why)
 	}
 	for _, c := range changes {
+		var reported *backend.Error
 		switch {
 		case culprit == (backend.Key{}):
-			main = cmp.Or(main, about(c.Key(), why))
+			reported = addError(c.Key(), why)
 		case c.Key() != culprit:
-			main = cmp.Or(main, about(c.Key(), fmt.Errorf("not changed, because %s is not: %w", culprit, why)))
+			reported = addError(c.Key(), fmt.Errorf("not changed, because %s is not: %w", culprit, why))
 		}
+		first = cmp.Or(first, reported)
 	}
-	return main
+	return first
 }
 
 // add appends more to the error e, and reports e if that has not happened yet.
 func (r *report) add(e *backend.Error, more error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if e.Err = fmt.Errorf("%w; %w", e.Err, more); !slices.Contains(r.errs, error(e)) {
+	e.Err = fmt.Errorf("%w; %w", e.Err, more)
+	if !slices.Contains(r.errs, error(e)) {
 		r.errs = append(r.errs, e)
 	}
 }
@@ -106,7 +112,8 @@ func (r *report) blame(changes []backend.Change, why Refusal) *backend.Error {
 // fail reports units that the service has refused, and stops the Apply if further requests would fail, too.
 func (a *apply[R]) fail(units []*unit[R], why Refusal) (failed *backend.Error) {
 	for _, u := range units {
-		failed = cmp.Or(failed, a.blame(u.changes, why))
+		reported := a.blame(u.changes, why)
+		failed = cmp.Or(failed, reported)
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -116,7 +123,8 @@ func (a *apply[R]) fail(units []*unit[R], why Refusal) (failed *backend.Error) {
 	case Forbidden:
 		a.denials++
 	case Failed:
-		if a.failures++; a.failures == a.enoughFailures && a.stopped == nil {
+		a.failures++
+		if a.failures == a.enoughFailures && a.stopped == nil {
 			a.stopped = &backend.Error{Kind: why.Kind, Err: why.Err}
 		}
 	}

@@ -34,8 +34,8 @@ func (a *apply[R]) sendAll(ctx context.Context, units []*unit[R]) {
 
 func (a *apply[R]) sendOrSplit(ctx context.Context, units []*unit[R]) {
 	if len(units) == 1 {
-		if cut := a.splitUnit(units[0]); len(cut) > 1 {
-			a.sendParts(ctx, units[0].changes, cut)
+		if parts := a.splitUnit(units[0]); len(parts) > 1 {
+			a.sendParts(ctx, units[0].changes, parts)
 			return
 		}
 	}
@@ -62,34 +62,44 @@ func (a *apply[R]) send(ctx context.Context, units []*unit[R]) *backend.Error {
 			}
 			return failed
 		}
+
 		r := a.Refusal(err, edits)
-		if r.Reason == Stale && refreshes < maxRefreshes && slices.ContainsFunc(units, func(u *unit[R]) bool { return !u.confirmed }) {
+		isUnconfirmed := func(u *unit[R]) bool { return !u.confirmed }
+		if r.Reason == Stale && refreshes < maxRefreshes && slices.ContainsFunc(units, isUnconfirmed) {
 			next, refused, changed := a.refreshAndPlan(ctx, units, r.Named, refreshes)
 			failed = cmp.Or(failed, refused)
-			if units = next; changed {
+			units = next
+			if changed {
 				continue
 			}
 		}
-		return cmp.Or(failed, a.handleRefusal(ctx, units, r))
+		refused := a.handleRefusal(ctx, units, r)
+		return cmp.Or(failed, refused)
 	}
 	return failed
 }
 
 // handleRefusal reports the units of a refused request, or divides them to find those that caused the refusal.
 func (a *apply[R]) handleRefusal(ctx context.Context, units []*unit[R], r Refusal) *backend.Error {
+	isCausedByService := r.Reason == Failed || r.Reason == Late
 	switch {
-	case len(units) == 1 && (r.Reason == Failed || r.Reason == Late): // this error has more details than one about the deadline
+	case len(units) == 1 && isCausedByService: // this error has more details than one about the deadline
 		return a.fail(units, r)
 	case a.ended(units):
 		return a.notTried(units)
 	case r.Reason == Closed:
 		a.stop(&backend.Error{Kind: r.Kind, Err: r.Err}, units)
 		return a.notTried(units)
-	case len(units) == 1, r.Reason == Failed, r.Reason == Late, r.Reason == Forbidden && a.deniedTooOften():
+	case len(units) == 1, isCausedByService:
+		return a.fail(units, r)
+	case r.Reason == Forbidden && a.deniedTooOften():
 		return a.fail(units, r)
 	}
+
 	some, others := divide(units, r.Named)
-	return cmp.Or(a.send(ctx, some), a.send(ctx, others))
+	someFailed := a.send(ctx, some)
+	othersFailed := a.send(ctx, others)
+	return cmp.Or(someFailed, othersFailed)
 }
 
 // refreshAndPlan rereads the records that the service has reported as stale, and plans the units again. For several units, it reads the
@@ -110,32 +120,47 @@ func (a *apply[R]) refreshAndPlan(
 		why := backend.Errors(err)[0]
 		return nil, a.handleRefusal(ctx, units, Refusal{Reason: Failed, Kind: why.Kind, Err: why.Err}), true
 	}
+
 	for _, u := range units {
 		before := u.edits
-		if u.plan(a.ZoneState, a.Service); u.conflict != nil {
-			refused, changed = cmp.Or(refused, a.refuse(u.changes, backend.Conflict, u.conflict.key, u.conflict.err)), true
+		u.plan(a.ZoneState, a.Service)
+		if u.conflict != nil {
+			reported := a.refuse(u.changes, backend.Conflict, u.conflict.key, u.conflict.err)
+			refused = cmp.Or(refused, reported)
+			changed = true
 			continue
 		}
 		if a.Cached {
 			a.checkUnchanged(u) // the keys that it returns were read before the first request
 		}
-		same := slices.EqualFunc(before, u.edits, func(x, y Edit[R]) bool { return x.Key() == y.Key() && reflect.DeepEqual(x.Before, y.Before) })
+		same := slices.EqualFunc(before, u.edits, samePrecondition[R])
 		changed = changed || !same
-		wasRead := func(c backend.Change) bool { return slices.Contains(keys, c.Key()) }
-		u.confirmed = same && (len(keys) == 0 || slices.ContainsFunc(u.changes, wasRead))
+		u.confirmed = same && u.wasRefreshed(keys)
 		next = append(next, a.withEdits(u)...)
 	}
 	return next, refused, changed
 }
 
+// samePrecondition reports whether two edits expect the same existing record.
+func samePrecondition[R any](a, b Edit[R]) bool {
+	return a.Key() == b.Key() && reflect.DeepEqual(a.Before, b.Before)
+}
+
+// wasRefreshed reports whether a refresh of these keys has read an RRset of the unit. No keys mean the whole zone.
+func (u *unit[R]) wasRefreshed(keys []backend.Key) bool {
+	wasRead := func(c backend.Change) bool { return slices.Contains(keys, c.Key()) }
+	return len(keys) == 0 || slices.ContainsFunc(u.changes, wasRead)
+}
+
 // sendParts sends a unit that needs several requests, one after the other. If a request fails, the remaining requests are not sent, and the
 // earlier requests are undone.
-func (a *apply[R]) sendParts(ctx context.Context, changes []backend.Change, cut [][]backend.Change) {
+func (a *apply[R]) sendParts(ctx context.Context, changes []backend.Change, parts [][]backend.Change) {
 	var done [][]Edit[R]
-	for i, part := range cut {
+	for i, part := range parts {
 		u := &unit[R]{changes: part}
 		var failed *backend.Error
-		if u.plan(a.ZoneState, a.Service); u.conflict != nil {
+		u.plan(a.ZoneState, a.Service)
+		if u.conflict != nil {
 			failed = a.refuse(part, backend.Conflict, u.conflict.key, u.conflict.err)
 		} else {
 			failed = a.send(ctx, a.withEdits(u))
@@ -144,13 +169,14 @@ func (a *apply[R]) sendParts(ctx context.Context, changes []backend.Change, cut 
 			done = append(done, u.edits)
 			continue
 		}
-		open := a.undo(ctx, done, failed, part)
-		for _, c := range slices.Concat(cut[i+1:]...) {
-			open = append(open, c.Key())
+
+		notMade := a.undo(ctx, done, failed, part)
+		for _, c := range slices.Concat(parts[i+1:]...) {
+			notMade = append(notMade, c.Key())
 		}
-		left := slices.DeleteFunc(slices.Clone(changes), func(c backend.Change) bool { return !slices.Contains(open, c.Key()) })
+		left := slices.DeleteFunc(slices.Clone(changes), func(c backend.Change) bool { return !slices.Contains(notMade, c.Key()) })
 		switch {
-		case len(left) == 0:
+		case len(left) == 0: // all are reported already
 		case errors.Is(failed, errNotTried):
 			a.ended([]*unit[R]{{changes: left}})
 		default:
@@ -176,10 +202,11 @@ func (a *apply[R]) undo(ctx context.Context, done [][]Edit[R], failed *backend.E
 	madeRoom := func(e Edit[R]) bool {
 		return e.After == nil && slices.ContainsFunc(part, func(c backend.Change) bool { return c.New != nil && c.New.Name == e.Before.Name })
 	}
+	isKept := func(e Edit[R]) bool { return failed.Kind == backend.Temporary && !madeRoom(e) }
+
 	for _, edits := range slices.Backward(done) {
-		undone = append(undone, a.undoRequest(ctx, failed, slices.DeleteFunc(slices.Clone(edits), func(e Edit[R]) bool {
-			return failed.Kind == backend.Temporary && !madeRoom(e)
-		}))...)
+		toUndo := slices.DeleteFunc(slices.Clone(edits), isKept)
+		undone = append(undone, a.undoRequest(ctx, failed, toUndo)...)
 	}
 	a.subtractDone(len(undone))
 	return undone
@@ -206,20 +233,14 @@ func (a *apply[R]) undoRequest(ctx context.Context, failed *backend.Error, edits
 
 // revert makes the opposite of edits in one request. After temporary errors, it tries again as long as there is time.
 func (a *apply[R]) revert(ctx context.Context, edits []Edit[R]) error {
-	var back []Edit[R]
-	for _, e := range slices.Backward(edits) {
-		opposite := Edit[R]{Before: e.After}
-		if e.Before != nil {
-			opposite.After = new(*e.Before) // a copy, because Send may change it, and the original belongs to the listing
-		}
-		back = append(back, opposite)
-	}
+	back := inverse(edits)
 	for {
 		err := a.Send(ctx, back)
 		if err == nil {
 			a.ZoneState.wrote(back)
 			return nil
 		}
+
 		r := a.Refusal(err, back)
 		if r.Reason == Stale && len(edits) == 1 { // an earlier attempt succeeded without a response, or another program has changed the record
 			key := edits[0].Key()
@@ -235,6 +256,7 @@ func (a *apply[R]) revert(ctx context.Context, edits []Edit[R]) error {
 				return mismatch(now, backend.ErrConflict)
 			}
 		}
+
 		if r.Kind != backend.Temporary || r.Reason == Late || r.Reason == Stale {
 			return r.Err
 		}
@@ -242,4 +264,17 @@ func (a *apply[R]) revert(ctx context.Context, edits []Edit[R]) error {
 			return r.Err
 		}
 	}
+}
+
+// inverse returns the edits that undo edits.
+func inverse[R any](edits []Edit[R]) []Edit[R] {
+	var back []Edit[R]
+	for _, e := range slices.Backward(edits) {
+		opposite := Edit[R]{Before: e.After}
+		if e.Before != nil {
+			opposite.After = new(*e.Before) // a copy, because Send may change it, and the original belongs to the listing
+		}
+		back = append(back, opposite)
+	}
+	return back
 }

@@ -30,7 +30,11 @@ var errMixed = errors.New("a record set without a set identifier must be the onl
 // to read again, because the result depends on an old listing: the service checks the preconditions of edits, but not unchanged records. A
 // no-op change needs no check unless it is a guard, because external-dns sends a no-op for the ownership record of each updated record.
 func (u *unit[R]) plan(s *ZoneState[R], service Service[R]) (doubts []backend.Key) {
-	u.edits, u.cost, u.conflict, u.confirmed = nil, Cost{}, nil, false
+	u.edits = nil
+	u.cost = Cost{}
+	u.conflict = nil
+	u.confirmed = false
+
 	drafts := map[string][]Record[R]{}
 	for _, c := range u.changes {
 		key := c.Key()
@@ -40,7 +44,7 @@ func (u *unit[R]) plan(s *ZoneState[R], service Service[R]) (doubts []backend.Ke
 		}
 		before := find(records, key)
 		write, err := decide(before, c)
-		if (err != nil || c.Guard || !write && !c.Old.Same(c.New)) && !fresh {
+		if !fresh && dependsOnListing(c, write, err) {
 			doubts = append(doubts, key)
 		}
 		if err != nil && u.conflict == nil {
@@ -49,6 +53,7 @@ func (u *unit[R]) plan(s *ZoneState[R], service Service[R]) (doubts []backend.Ke
 		if err != nil || !write {
 			continue
 		}
+
 		e := Edit[R]{Before: before}
 		if c.New != nil {
 			e.After = &Record[R]{Key: key, Set: c.New, Raw: service.Encode(c.New)}
@@ -56,6 +61,7 @@ func (u *unit[R]) plan(s *ZoneState[R], service Service[R]) (doubts []backend.Ke
 		drafts[key.Name] = applyEdit(records, e)
 		u.add(e)
 	}
+
 	for _, e := range u.edits {
 		u.cost = u.cost.plus(service.Cost(e))
 		if e.After == nil || u.conflict != nil {
@@ -69,6 +75,19 @@ func (u *unit[R]) plan(s *ZoneState[R], service Service[R]) (doubts []backend.Ke
 		}
 	}
 	return doubts
+}
+
+// dependsOnListing reports whether the result of decide for a change is only right if the listing is current.
+func dependsOnListing(c backend.Change, write bool, err error) bool {
+	if err != nil || c.Guard {
+		return true
+	}
+	isAlreadyMade := !write && !c.Old.Same(c.New)
+	return isAlreadyMade
+}
+
+func (u *unit[R]) hasEdit(key backend.Key) bool {
+	return slices.ContainsFunc(u.edits, func(e Edit[R]) bool { return e.Key() == key })
 }
 
 // notRead returns the RRsets that the unit replaces and that were not read during this Apply, if it changes several names.
@@ -101,7 +120,7 @@ func decide[R any](before *Record[R], c backend.Change) (write bool, err error) 
 // mismatch adds the existing record to an error that says that the record is not as expected.
 func mismatch[R any](r *Record[R], err error) error {
 	switch {
-	case r == nil || r.Foreign == nil && r.Set == nil:
+	case r == nil || r.isEmpty():
 		return fmt.Errorf("%w: there is no such record set", err)
 	case r.Foreign != nil:
 		return r.Foreign
@@ -134,7 +153,8 @@ func find[R any](records []Record[R], key backend.Key) *Record[R] {
 func checkNeighbors[R any](r Record[R], records []Record[R], flattened bool) (other backend.Key, err error) {
 	for _, o := range records {
 		switch {
-		case o.Set == nil && o.Foreign == nil:
+		case o.isEmpty():
+			continue
 		case !backend.Coexist(r.Type, o.Type, flattened):
 			return o.Key, &besideCNAME{o.Key}
 		case r.Type == o.Type && (r.SetID == "") != (o.SetID == ""):

@@ -27,6 +27,9 @@ func (r *Record[R]) rrset() *backend.RRset {
 	return r.Set
 }
 
+// isEmpty reports whether the record set has no values.
+func (r *Record[R]) isEmpty() bool { return r.Set == nil && r.Foreign == nil }
+
 // Content is a listing of a zone. It is immutable.
 type Content[R any] struct {
 	Sets  []backend.RRset        // what List returns
@@ -99,7 +102,9 @@ type nameState[R any] struct {
 func (s *ZoneState[R]) startApply(listed *Content[R]) {
 	s.factsAtStart = s.facts
 	if s.base != listed || s.names == nil {
-		s.base, s.listed, s.names = listed, listed, map[string]nameState[R]{}
+		s.base = listed
+		s.listed = listed
+		s.names = map[string]nameState[R]{}
 	}
 	s.fresh = false
 }
@@ -122,7 +127,8 @@ func (s *ZoneState[R]) lookup(name string) (records []Record[R], fresh bool) {
 func (s *ZoneState[R]) replaceListing(all *Content[R], factsAtRequest int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.listed, s.fresh = all, true
+	s.listed = all
+	s.fresh = true
 	maps.DeleteFunc(s.names, func(_ string, k nameState[R]) bool { return k.learned <= factsAtRequest })
 }
 
