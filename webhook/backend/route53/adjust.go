@@ -65,6 +65,7 @@ func (b *Backend) aliases(zone string, r backend.RRset, typesOf func(name string
 	if !alias || err != nil {
 		return nil, err
 	}
+
 	types := []string{"A", "AAAA"}
 	target := r.Values[0]
 	if _, where := impliedZone(zone, r.Name, target); where == inZone {
@@ -73,15 +74,18 @@ func (b *Backend) aliases(zone string, r backend.RRset, typesOf func(name string
 		}
 	}
 	if endpoint := strings.TrimPrefix(target, r.Name+"."); zoneIn(bucketZones, endpoint) != "" {
-		types, target = types[:1], endpoint
+		types = types[:1] // a website has no IPv6 address
+		target = endpoint
 	}
 	if only := r.Attrs[attrAlias]; isAliasType(only) {
 		types = []string{only}
 	}
+
 	var out []backend.RRset
 	for _, typ := range types {
 		a := r
-		a.Type, a.Values = typ, []string{target}
+		a.Type = typ
+		a.Values = []string{target}
 		a.Attrs = map[string]string{}
 		maps.Copy(a.Attrs, r.Attrs)
 		a.Attrs[attrAlias] = yes
@@ -95,48 +99,57 @@ func (b *Backend) becomesAlias(zone string, r backend.RRset) (bool, error) {
 	if r.Type != "CNAME" || len(r.Values) != 1 || b.forms.staysCNAME(zone, r) {
 		return false, nil
 	}
-	if given, ok := r.Attrs[attrAlias]; isAliasType(given) {
+	given, isSet := r.Attrs[attrAlias]
+	if isAliasType(given) {
 		return true, nil
-	} else if ok {
+	}
+	if isSet {
 		return parseBool(attrAlias, given)
 	}
 	return isService(r.Name, r.Values[0]) && !b.forms.PreferCNAME, nil
 }
 
 // isAliasType reports whether a value of the property alias requests an alias of only one type.
-func isAliasType(value string) bool { return value == "A" || value == "AAAA" }
+func isAliasType(value string) bool { return isAddressType(value) }
 
 // typesOf returns a function that returns which of the types A and AAAA a name has in sets. If it has neither, the last listing counts.
 func (b *Backend) typesOf(zone string, sets []backend.RRset) func(name string) []string {
-	type address struct{ name, typ string }
-	known := func(sets []backend.RRset) map[address]bool {
-		out := map[address]bool{}
-		for _, r := range sets {
-			switch alias, _ := b.becomesAlias(zone, r); {
-			case alias:
-				out[address{r.Name, "A"}], out[address{r.Name, "AAAA"}] = true, true
-			case r.Type == "A" || r.Type == "AAAA":
-				out[address{r.Name, r.Type}] = true
-			}
-		}
-		return out
-	}
-	places := []func() map[address]bool{
-		sync.OnceValue(func() map[address]bool { return known(sets) }),
-		sync.OnceValue(func() map[address]bool { return known(hosted.Listed(b.driver, zone)) }),
-	}
+	requested := sync.OnceValue(func() addressTypes { return b.addressTypesIn(zone, sets) })
+	listed := sync.OnceValue(func() addressTypes { return b.addressTypesIn(zone, hosted.Listed(b.driver, zone)) })
 	return func(name string) []string {
-		for _, place := range places {
-			var has []string
-			for _, typ := range []string{"A", "AAAA"} {
-				if place()[address{name, typ}] {
-					has = append(has, typ)
-				}
-			}
-			if len(has) > 0 {
-				return has
-			}
+		if types := requested().of(name); len(types) > 0 {
+			return types
 		}
-		return nil
+		return listed().of(name)
 	}
+}
+
+// addressTypes records which names have the types A and AAAA.
+type addressTypes map[nameAndType]bool
+
+type nameAndType struct{ name, typ string }
+
+// addressTypesIn returns the address types of sets. A CNAME that becomes an alias has both.
+func (b *Backend) addressTypesIn(zone string, sets []backend.RRset) addressTypes {
+	found := addressTypes{}
+	for _, r := range sets {
+		isAlias, _ := b.becomesAlias(zone, r)
+		switch {
+		case isAlias:
+			found[nameAndType{r.Name, "A"}] = true
+			found[nameAndType{r.Name, "AAAA"}] = true
+		case isAddressType(r.Type):
+			found[nameAndType{r.Name, r.Type}] = true
+		}
+	}
+	return found
+}
+
+func (a addressTypes) of(name string) (types []string) {
+	for _, typ := range []string{"A", "AAAA"} {
+		if a[nameAndType{name, typ}] {
+			types = append(types, typ)
+		}
+	}
+	return types
 }

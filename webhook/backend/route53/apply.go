@@ -63,8 +63,14 @@ func (w writer) At(ctx context.Context, name string, _ []string, _ []record) (al
 	return all, w.Failure(ctx, err)
 }
 
+// The indexes of the quantities in a write.Cost.
+const (
+	costValues = iota
+	costCharacters
+)
+
 // room returns the largest size of a request: the number of values, and of characters in them.
-func room() write.Cost { return write.Cost{batchRecords, batchCharacters} }
+func room() write.Cost { return write.Cost{costValues: batchRecords, costCharacters: batchCharacters} }
 
 // Cost implements write.Service (Developer Guide, Quotas, Maximums on ChangeResourceRecordSets requests). An alias has no values, but is
 // counted as one, because the limit for aliases is not documented.
@@ -72,12 +78,14 @@ func (w writer) Cost(e edit) (c write.Cost) {
 	for _, r := range []*record{e.Before, e.After} {
 		switch {
 		case r == nil:
+			continue
 		case r.Raw.AliasTarget != nil:
-			c[0], c[1] = c[0]+1, c[1]+len(aws.ToString(r.Raw.AliasTarget.DNSName))
+			c[costValues]++
+			c[costCharacters] += len(aws.ToString(r.Raw.AliasTarget.DNSName))
 		default:
-			c[0] += len(r.Raw.ResourceRecords)
+			c[costValues] += len(r.Raw.ResourceRecords)
 			for _, v := range r.Raw.ResourceRecords {
-				c[1] += utf8.RuneCountInString(aws.ToString(v.Value))
+				c[costCharacters] += utf8.RuneCountInString(aws.ToString(v.Value))
 			}
 		}
 	}
@@ -87,17 +95,19 @@ func (w writer) Cost(e edit) (c write.Cost) {
 // Send implements write.Service. An RRset that is too large to be replaced in one request is deleted first, and restored if the new one
 // cannot be created.
 func (w writer) Send(ctx context.Context, edits []edit) error {
-	if e := edits[0]; len(edits) > 1 || e.Before == nil || e.After == nil || w.Cost(e).Fits(room()) {
+	before, after := edits[0].Before, edits[0].After
+	replacesOneRRset := len(edits) == 1 && before != nil && after != nil
+	if !replacesOneRRset || w.Cost(edits[0]).Fits(room()) {
 		return w.request(ctx, edits)
 	}
-	before, after := edits[0].Before, edits[0].After
+
 	if err := w.request(ctx, []edit{{Before: before}}); err != nil {
 		return err
 	}
 	err := w.request(ctx, []edit{{After: after}})
 	if err != nil {
-		if back := w.request(context.WithoutCancel(ctx), []edit{{After: before}}); back != nil {
-			return fmt.Errorf("%w; and the earlier records could not be restored: %w", err, back)
+		if undoErr := w.request(context.WithoutCancel(ctx), []edit{{After: before}}); undoErr != nil {
+			return fmt.Errorf("%w; and the earlier records could not be restored: %w", err, undoErr)
 		}
 	}
 	return err
@@ -116,6 +126,7 @@ func (w writer) request(ctx context.Context, edits []edit) error {
 	for _, e := range edits {
 		add(types.ChangeActionCreate, e.After)
 	}
+
 	client, err := w.account.client.Now()
 	if err != nil {
 		return err
@@ -138,11 +149,8 @@ func (w writer) Refusal(err error, edits []edit) write.Refusal {
 		return r
 	}
 	text := explained(err)
-	isQuoted := func(v types.ResourceRecord) bool { return strings.Contains(text, " '"+aws.ToString(v.Value)+"'") }
 	for _, e := range edits {
-		alias := e.After != nil && e.After.Set.Alias()
-		if mentions(text, wireName(e.Key().Name)) || alias && mentions(text, wireName(e.After.Set.Values[0])) ||
-			e.After != nil && slices.ContainsFunc(e.After.Raw.ResourceRecords, isQuoted) {
+		if mentionsEdit(text, e) {
 			r.Named = append(r.Named, e.Key())
 		}
 	}
@@ -156,7 +164,9 @@ func reasonOf(err error) write.Reason {
 	switch kind := kindOf(err); {
 	case isGone(err):
 		return write.Closed
-	case !errors.As(err, &api), errors.As(err, &outer) && errors.As(outer.Err, &inner): // an error of STS
+	case !errors.As(err, &api):
+		return write.Failed
+	case errors.As(err, &outer) && errors.As(outer.Err, &inner): // an error of STS
 		return write.Failed
 	case api.ErrorCode() == "InvalidChangeBatch": // only its messages, if there are any, contain the reason
 		return write.Stale
@@ -166,6 +176,21 @@ func reasonOf(err error) write.Reason {
 		return write.Forbidden
 	}
 	return write.Failed
+}
+
+// mentionsEdit reports whether a message contains the name of an edit, the target of its new alias, or one of its new values.
+func mentionsEdit(text string, e edit) bool {
+	if mentions(text, wireName(e.Key().Name)) {
+		return true
+	}
+	if e.After == nil {
+		return false
+	}
+	if e.After.Set.Alias() && mentions(text, wireName(e.After.Set.Values[0])) {
+		return true
+	}
+	isQuoted := func(v types.ResourceRecord) bool { return strings.Contains(text, " '"+aws.ToString(v.Value)+"'") }
+	return slices.ContainsFunc(e.After.Raw.ResourceRecords, isQuoted)
 }
 
 // mentions reports whether a message contains a name: name='www.example.org.', or DNS name www.example.org.

@@ -68,57 +68,45 @@ type property struct {
 
 // policies returns all routing policies (API reference, ResourceRecordSet).
 func policies() []policy {
-	upper := func(name, want string, ok func(string) bool) property {
-		return property{name, func(v string) (string, error) {
-			if u := strings.ToUpper(strings.TrimSpace(v)); ok(u) {
-				return u, nil
-			}
-			return "", invalidProperty(name, v, want)
-		}}
-	}
-	region := func(name string) property {
-		return property{name, func(v string) (string, error) {
-			if r := strings.ToLower(strings.TrimSpace(v)); isRegion(r) {
-				return r, nil
-			}
-			return "", invalidProperty(name, v, "a region, for example eu-west-1")
-		}}
-	}
 	return []policy{
-		{"weighted", []property{number(attrWeight, 0, 255)}},
-		{"latency", []property{region(attrRegion)}},
-		{"failover", []property{upper(attrFailover, "PRIMARY or SECONDARY", func(u string) bool { return u == "PRIMARY" || u == "SECONDARY" })}},
+		{"weighted", []property{numberProperty(attrWeight, 0, 255)}},
+		{"latency", []property{regionProperty(attrRegion)}},
+		{"failover", []property{upperCaseProperty(attrFailover, "PRIMARY or SECONDARY", isFailoverRole)}},
 		{"geolocation", []property{
-			upper(attrContinent, "one of AF, AN, AS, EU, NA, OC, SA", func(u string) bool {
-				return slices.Contains([]string{"AF", "AN", "AS", "EU", "NA", "OC", "SA"}, u)
-			}),
-			upper(attrCountry, "two letters of ISO 3166-1, for example DE, or * for the rest", func(u string) bool {
-				return u == "*" || len(u) == 2 && letters(u)
-			}),
-			upper(attrSubdivision, "one to three letters, for example WA", func(u string) bool { return len(u) > 0 && len(u) <= 3 && letters(u) }),
+			upperCaseProperty(attrContinent, "one of AF, AN, AS, EU, NA, OC, SA", isContinent),
+			upperCaseProperty(attrCountry, "two letters of ISO 3166-1, for example DE, or * for the rest", isCountry),
+			upperCaseProperty(attrSubdivision, "one to three letters, for example WA", isSubdivision),
 		}},
 		{"geoproximity", []property{
-			region(attrNearRegion),
-			{attrNearGroup, func(v string) (string, error) {
-				if g := strings.ToLower(strings.TrimSpace(v)); g != "" && len(g) <= 64 {
-					return g, nil
-				}
-				return "", invalidProperty(attrNearGroup, v, "a local zone group, for example us-west-2-den-1")
-			}},
+			regionProperty(attrNearRegion),
+			{attrNearGroup, readLocalZoneGroup},
 			{attrNearPoint, coordinates},
-			number(attrNearBias, -99, 99),
+			numberProperty(attrNearBias, -99, 99),
 		}},
-		{"multivalue answer", []property{{attrMultiValue, func(v string) (string, error) {
-			b, err := parseBool(attrMultiValue, v)
-			if err != nil || !b {
-				return "", err
-			}
-			return yes, nil
-		}}}},
+		{"multivalue answer", []property{{attrMultiValue, readMultiValue}}},
 	}
 }
 
-func number(name string, low, high int) property {
+// upperCaseProperty returns a property whose canonical value is in upper case. want describes the valid values.
+func upperCaseProperty(name, want string, isValid func(string) bool) property {
+	return property{name, func(v string) (string, error) {
+		if u := strings.ToUpper(strings.TrimSpace(v)); isValid(u) {
+			return u, nil
+		}
+		return "", invalidProperty(name, v, want)
+	}}
+}
+
+func regionProperty(name string) property {
+	return property{name, func(v string) (string, error) {
+		if r := strings.ToLower(strings.TrimSpace(v)); isRegion(r) {
+			return r, nil
+		}
+		return "", invalidProperty(name, v, "a region, for example eu-west-1")
+	}}
+}
+
+func numberProperty(name string, low, high int) property {
 	return property{name, func(v string) (string, error) {
 		n, err := strconv.Atoi(strings.TrimSpace(v))
 		if err != nil || n < low || n > high {
@@ -128,6 +116,34 @@ func number(name string, low, high int) property {
 	}}
 }
 
+func readLocalZoneGroup(v string) (string, error) {
+	if g := strings.ToLower(strings.TrimSpace(v)); g != "" && len(g) <= 64 {
+		return g, nil
+	}
+	return "", invalidProperty(attrNearGroup, v, "a local zone group, for example us-west-2-den-1")
+}
+
+func readMultiValue(v string) (string, error) {
+	b, err := parseBool(attrMultiValue, v)
+	if err != nil || !b {
+		return "", err
+	}
+	return yes, nil
+}
+
+func isFailoverRole(s string) bool { return s == "PRIMARY" || s == "SECONDARY" }
+
+func isContinent(s string) bool {
+	return slices.Contains([]string{"AF", "AN", "AS", "EU", "NA", "OC", "SA"}, s)
+}
+
+func isCountry(s string) bool {
+	isCode := len(s) == 2 && letters(s)
+	return isCode || s == "*"
+}
+
+func isSubdivision(s string) bool { return len(s) > 0 && len(s) <= 3 && letters(s) }
+
 func letters(s string) bool {
 	return !strings.ContainsFunc(s, func(c rune) bool { return c < 'A' || c > 'Z' })
 }
@@ -135,9 +151,9 @@ func letters(s string) bool {
 // coordinates parses "latitude,longitude" in degrees. Route 53 stores two digits after the point.
 func coordinates(v string) (string, error) {
 	latitude, longitude, ok := strings.Cut(v, ",")
-	lat, ok1 := degrees(latitude, 90)
-	long, ok2 := degrees(longitude, 180)
-	if !ok || !ok1 || !ok2 {
+	lat, isLatitude := degrees(latitude, 90)
+	long, isLongitude := degrees(longitude, 180)
+	if !ok || !isLatitude || !isLongitude {
 		return "", invalidProperty(attrNearPoint, v,
 			`"latitude,longitude" in degrees with at most two digits after the point, for example 49.22,-74.01`)
 	}
@@ -170,9 +186,11 @@ func routing(r backend.RRset, out map[string]string) (chosen string, err error) 
 			if chosen != "" && chosen != p.name {
 				return "", invalidProperty(property.name, given, "the only routing policy, but the properties also specify "+chosen)
 			}
-			chosen, out[property.name] = p.name, value
+			chosen = p.name
+			out[property.name] = value
 		}
 	}
+
 	if err := validateLocation(out, chosen); err != nil {
 		return "", err
 	}

@@ -41,9 +41,11 @@ func (b *Budgets) of(c Config) *rate.Limiter {
 	if n := len(c.Roles); n > 0 {
 		role = c.Roles[n-1]
 	}
-	if parts := strings.Split(role, ":"); len(parts) > 4 {
-		account = c.Endpoint + " " + parts[4]
+	const accountField = 4 // of arn:partition:service:region:account:resource
+	if parts := strings.Split(role, ":"); len(parts) > accountField {
+		account = c.Endpoint + " " + parts[accountField]
 	}
+
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	l, ok := b.byAccount[account]
@@ -71,6 +73,7 @@ func observed(observe apicall.Observer, budget *rate.Limiter) func(*middleware.S
 		metadata = middleware.Metadata
 		handler  = middleware.DeserializeHandler
 	)
+
 	attempt := middleware.DeserializeMiddlewareFunc("spokedns:Attempt",
 		func(ctx context.Context, in input, next handler) (output, metadata, error) {
 			if budget != nil && budget.Wait(ctx) != nil {
@@ -87,6 +90,7 @@ func observed(observe apicall.Observer, budget *rate.Limiter) func(*middleware.S
 			observe.Saw(awsmiddleware.GetOperationName(ctx), resultOf(err), time.Since(began))
 			return out, more, err
 		})
+
 	bound := middleware.DeserializeMiddlewareFunc("spokedns:Bound",
 		func(ctx context.Context, in input, next handler) (output, metadata, error) {
 			out, more, err := next.HandleDeserialize(ctx, in)
@@ -95,6 +99,7 @@ func observed(observe apicall.Observer, budget *rate.Limiter) func(*middleware.S
 			}
 			return out, more, err
 		})
+
 	return func(stack *middleware.Stack) error {
 		return errors.Join(
 			stack.Deserialize.Add(attempt, middleware.Before), // outermost: it gets the parsed errors

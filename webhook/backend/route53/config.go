@@ -67,6 +67,27 @@ func (c Config) Validate() error {
 	if c.Region != "" && !isRegion(c.Region) {
 		errs.Add("region", c.Region, "must be a region, for example eu-central-1")
 	}
+	errs = append(errs, c.validateZoneFilters()...)
+	errs = append(errs, c.validateAccessKey()...)
+	errs = append(errs, c.validateRoles()...)
+	errs.CheckTTL("defaultTTL", c.DefaultTTL)
+	errs.CheckDurations(map[string]time.Duration{"cache": c.Cache, "zoneCache": c.ZoneCache, "timeout": c.Timeout})
+	for field, n := range map[string]int{"requestsPerSecond": c.RequestsPerSecond, "attempts": c.Attempts} {
+		if n < 0 {
+			errs.Add(field, n, "must be 1 or more")
+		}
+	}
+	for field, e := range map[string]string{"endpoint": c.Endpoint, "stsEndpoint": c.STSEndpoint} {
+		if e != "" && !isEndpoint(e) {
+			errs.Add(field, e, "must be a URL, for example https://route53.amazonaws.com")
+		}
+	}
+	slices.SortFunc(errs, func(a, b error) int { return strings.Compare(a.Error(), b.Error()) })
+	return errors.Join(errs...)
+}
+
+func (c Config) validateZoneFilters() []error {
+	var errs setting.Errors
 	for i, id := range c.ZoneIDs {
 		if !isZoneID(zoneID(id)) {
 			errs.Add(fmt.Sprintf("zoneIDs[%d]", i), id, "must be the ID of a hosted zone, for example Z0123456789ABCDEFGHIJ")
@@ -80,39 +101,31 @@ func (c Config) Validate() error {
 			errs.Add(fmt.Sprintf("zoneTags[%d]", i), tag, "must be key or key=value, for example team=network")
 		}
 	}
-	if region, id := c.vpc(); c.VPC != "" && (!strings.HasPrefix(id, "vpc-") || region != "" && !isRegion(region)) {
+	if c.VPC != "" && !isVPC(c.vpc()) {
 		errs.Add("vpc", c.VPC, "must be the ID of a VPC, for example vpc-0123456789abcdef0 or eu-west-1/vpc-0123456789abcdef0")
 	}
 	if c.VPC != "" && c.ZoneType == typePublic {
 		errs.Add("vpc", c.VPC, "must be empty with zoneType public, because only private zones have a VPC")
 	}
-	errs = append(errs, c.validateCredentials()...)
-	errs.CheckTTL("defaultTTL", c.DefaultTTL)
-	errs.CheckDurations(map[string]time.Duration{"cache": c.Cache, "zoneCache": c.ZoneCache, "timeout": c.Timeout})
-	for field, n := range map[string]int{"requestsPerSecond": c.RequestsPerSecond, "attempts": c.Attempts} {
-		if n < 0 {
-			errs.Add(field, n, "must be 1 or more")
-		}
-	}
-	for field, e := range map[string]string{"endpoint": c.Endpoint, "stsEndpoint": c.STSEndpoint} {
-		if u, err := url.Parse(e); e != "" && (err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "") {
-			errs.Add(field, e, "must be a URL, for example https://route53.amazonaws.com")
-		}
-	}
-	slices.SortFunc(errs, func(a, b error) int { return strings.Compare(a.Error(), b.Error()) })
-	return errors.Join(errs...)
+	return errs
 }
 
-func (c Config) validateCredentials() []error {
+func (c Config) validateAccessKey() []error {
 	var errs setting.Errors
+	hasSecret := c.SecretKey != "" || c.SecretFile != ""
 	switch {
 	case c.SecretKey != "" && c.SecretFile != "":
 		errs.Add("secretKeyFile", c.SecretFile, "set either secretKey or secretKeyFile, not both")
-	case c.AccessKeyID == "" && (c.SecretKey != "" || c.SecretFile != "" || c.SessionToken != ""):
+	case c.AccessKeyID == "" && (hasSecret || c.SessionToken != ""):
 		errs.Add("accessKeyID", "", "must be the ID of the access key that has the secret")
-	case c.AccessKeyID != "" && c.SecretKey == "" && c.SecretFile == "":
+	case c.AccessKeyID != "" && !hasSecret:
 		errs.Add("secretKey", "", "set secretKey or secretKeyFile for access key "+c.AccessKeyID)
 	}
+	return errs
+}
+
+func (c Config) validateRoles() []error {
+	var errs setting.Errors
 	if (c.WebIdentity.Role == "") != (c.WebIdentity.TokenFile == "") {
 		errs.Add("webIdentity", "", "role and tokenFile must be set together")
 	}
@@ -148,6 +161,22 @@ func isZoneID(s string) bool { return regexp.MustCompile(`^[A-Z0-9]{1,32}$`).Mat
 
 func isRole(s string) bool {
 	return regexp.MustCompile(`^arn:aws[a-z-]*:iam::\d{1,12}:role/\S+$`).MatchString(s)
+}
+
+// isVPC reports whether the parts of the setting VPC are valid. The region is optional.
+func isVPC(region, id string) bool {
+	if !strings.HasPrefix(id, "vpc-") {
+		return false
+	}
+	return region == "" || isRegion(region)
+}
+
+func isEndpoint(s string) bool {
+	u, err := url.Parse(s)
+	if err != nil || u.Host == "" {
+		return false
+	}
+	return u.Scheme == "http" || u.Scheme == "https"
 }
 
 // zoneID returns the ID without the path that the API adds: "/hostedzone/Z1".

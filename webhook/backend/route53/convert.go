@@ -29,34 +29,40 @@ func toService(zone hostedZone, r *backend.RRset) *types.ResourceRecordSet {
 			out.ResourceRecords[i].Value = aws.String(wireValue(r.Type, v))
 		}
 	}
+	setRouting(out, r.Attrs)
+	return out
+}
+
+// setRouting sets the health check and the routing policy of a record set.
+func setRouting(out *types.ResourceRecordSet, attrs map[string]string) {
 	text := func(name string) *string {
-		if v, ok := r.Attrs[name]; ok {
+		if v, ok := attrs[name]; ok {
 			return &v
 		}
 		return nil
 	}
 	out.HealthCheckId = text(attrHealthCheck)
-	out.Region = types.ResourceRecordSetRegion(r.Attrs[attrRegion])
-	out.Failover = types.ResourceRecordSetFailover(r.Attrs[attrFailover])
-	if w, ok := integer(r.Attrs[attrWeight]); ok {
+	out.Region = types.ResourceRecordSetRegion(attrs[attrRegion])
+	out.Failover = types.ResourceRecordSetFailover(attrs[attrFailover])
+	if w, ok := integer(attrs[attrWeight]); ok {
 		out.Weight = aws.Int64(int64(w))
 	}
-	if r.Attrs[attrMultiValue] == yes {
+	if attrs[attrMultiValue] == yes {
 		out.MultiValueAnswer = aws.Bool(true)
 	}
+
 	geo := types.GeoLocation{ContinentCode: text(attrContinent), CountryCode: text(attrCountry), SubdivisionCode: text(attrSubdivision)}
 	if geo != (types.GeoLocation{}) {
 		out.GeoLocation = &geo
 	}
-	if bias, ok := integer(r.Attrs[attrNearBias]); ok {
+	if bias, ok := integer(attrs[attrNearBias]); ok {
 		out.GeoProximityLocation = &types.GeoProximityLocation{
 			AWSRegion: text(attrNearRegion), LocalZoneGroup: text(attrNearGroup), Bias: aws.Int32(bias),
 		}
-		if lat, long, ok := strings.Cut(r.Attrs[attrNearPoint], ","); ok {
+		if lat, long, ok := strings.Cut(attrs[attrNearPoint], ","); ok {
 			out.GeoProximityLocation.Coordinates = &types.Coordinates{Latitude: &lat, Longitude: &long}
 		}
 	}
-	return out
 }
 
 func integer(s string) (int32, bool) {
@@ -80,11 +86,10 @@ func aliasTarget(zone hostedZone, r *backend.RRset) *types.AliasTarget {
 func (f forms) fromService(zone hostedZone, s *types.ResourceRecordSet) (backend.RRset, bool) {
 	name, ok := plainName(aws.ToString(s.Name))
 	typ := string(s.Type)
-	ours := ok && slices.Contains(listedTypes(), typ) && s.TrafficPolicyInstanceId == nil && s.CidrRoutingConfig == nil &&
-		(typ != "NS" || name != zone.name) && (s.AliasTarget == nil || typ == "A" || typ == "AAAA")
-	if !ours {
+	if !ok || !isManaged(zone, name, s) {
 		return backend.RRset{}, false
 	}
+
 	key := backend.Key{Name: name, Type: typ, SetID: aws.ToString(s.SetIdentifier)}
 	r := backend.RRset{Key: key, TTL: time.Duration(aws.ToInt64(s.TTL)) * time.Second}
 	if s.AliasTarget != nil {
@@ -92,7 +97,8 @@ func (f forms) fromService(zone hostedZone, s *types.ResourceRecordSet) (backend
 		if !ok {
 			return r, false
 		}
-		r.Values, r.TTL = []string{target}, f.DefaultTTL
+		r.Values = []string{target}
+		r.TTL = f.DefaultTTL
 	} else {
 		r.Values = make([]string, len(s.ResourceRecords))
 		for i, v := range s.ResourceRecords {
@@ -101,6 +107,7 @@ func (f forms) fromService(zone hostedZone, s *types.ResourceRecordSet) (backend
 			}
 		}
 	}
+
 	r.Attrs = attrsOf(zone, r, s)
 	r, err := backend.Canonical(r)
 	if err != nil || len(r.Values) == 0 {
@@ -110,6 +117,22 @@ func (f forms) fromService(zone hostedZone, s *types.ResourceRecordSet) (backend
 		return formed, true
 	}
 	return r, true // the attributes are invalid, but the record set is listed so that it can be deleted
+}
+
+// isManaged reports whether spokedns manages record sets of this kind at a canonical name.
+func isManaged(zone hostedZone, name string, s *types.ResourceRecordSet) bool {
+	typ := string(s.Type)
+	switch {
+	case !slices.Contains(listedTypes(), typ):
+		return false
+	case s.TrafficPolicyInstanceId != nil || s.CidrRoutingConfig != nil:
+		return false
+	case typ == "NS" && name == zone.name:
+		return false
+	case s.AliasTarget != nil:
+		return isAddressType(typ)
+	}
+	return true
 }
 
 func listedTypes() []string {
@@ -127,6 +150,7 @@ func attrsOf(zone hostedZone, r backend.RRset, s *types.ResourceRecordSet) map[s
 			out[name] = *v
 		}
 	}
+
 	set(attrHealthCheck, s.HealthCheckId)
 	if s.Weight != nil {
 		out[attrWeight] = strconv.FormatInt(*s.Weight, 10)
@@ -140,6 +164,7 @@ func attrsOf(zone hostedZone, r backend.RRset, s *types.ResourceRecordSet) map[s
 	if aws.ToBool(s.MultiValueAnswer) {
 		out[attrMultiValue] = yes
 	}
+
 	if g := s.GeoLocation; g != nil {
 		set(attrContinent, g.ContinentCode)
 		set(attrCountry, g.CountryCode)
@@ -155,11 +180,14 @@ func attrsOf(zone hostedZone, r backend.RRset, s *types.ResourceRecordSet) map[s
 			out[attrNearPoint] = aws.ToString(c.Latitude) + "," + aws.ToString(c.Longitude)
 		}
 	}
+
 	if a := s.AliasTarget; a != nil {
-		out[attrAlias], out[attrEvaluate] = yes, fmt.Sprint(a.EvaluateTargetHealth)
+		out[attrAlias] = yes
+		out[attrEvaluate] = fmt.Sprint(a.EvaluateTargetHealth)
 		id := zoneID(aws.ToString(a.HostedZoneId))
 		implied, where := impliedZone(zone.name, r.Name, r.Values[0])
-		if id != implied && (where != inZone || id != zone.id) {
+		isOwnZone := where == inZone && id == zone.id
+		if id != implied && !isOwnZone {
 			out[attrTargetZone] = id
 		}
 	}

@@ -43,7 +43,6 @@ func kindOf(err error) backend.Kind {
 	var (
 		decided   *backend.Error
 		api       smithy.APIError
-		status    *smithyhttp.ResponseError
 		operation *smithy.OperationError
 		file      *fs.PathError
 		profile   *setting.Error
@@ -57,28 +56,36 @@ func kindOf(err error) backend.Kind {
 	case apicall.Untrusted(err), errors.As(err, &alert):
 		return backend.Denied
 	case errors.As(err, &api):
-		switch code := api.ErrorCode(); {
-		case slices.Contains(throttlingCodes(), code):
-			return backend.Temporary
-		case slices.Contains(denialCodes(), code):
-			return backend.Denied
-		case code == "InvalidChangeBatch" && isConflict(err):
-			return backend.Conflict
-		}
-		if errors.As(err, &status) && status.HTTPStatusCode() == http.StatusForbidden {
-			return backend.Denied
-		}
-		if errors.As(err, &status) && status.HTTPStatusCode() >= http.StatusInternalServerError || api.ErrorFault() == smithy.FaultServer {
-			return backend.Temporary
-		}
-		if errors.As(err, &status) || api.ErrorFault() == smithy.FaultClient {
-			return backend.Rejected
-		}
-		return backend.Temporary
+		return kindOfResponse(err, api)
 	case errors.As(err, &file), errors.As(err, &profile), errors.Is(err, errConfiguration):
 		return backend.Denied // the credentials or their configuration cannot be read
-	case strings.Contains(err.Error(), "get identity") || errors.As(err, &operation) && operation.ServiceID == "ec2imds":
+	case strings.Contains(err.Error(), "get identity"):
 		return backend.Denied // no credentials were found
+	case errors.As(err, &operation) && operation.ServiceID == "ec2imds":
+		return backend.Denied // the instance metadata service has none either
+	}
+	return backend.Temporary
+}
+
+// kindOfResponse returns the kind of an error that contains the error response api.
+func kindOfResponse(err error, api smithy.APIError) backend.Kind {
+	code := api.ErrorCode()
+	response, hasStatus := errors.AsType[*smithyhttp.ResponseError](err)
+	switch {
+	case slices.Contains(throttlingCodes(), code):
+		return backend.Temporary
+	case slices.Contains(denialCodes(), code):
+		return backend.Denied
+	case code == "InvalidChangeBatch" && isConflict(err):
+		return backend.Conflict
+	case hasStatus && response.HTTPStatusCode() == http.StatusForbidden:
+		return backend.Denied
+	case hasStatus && response.HTTPStatusCode() >= http.StatusInternalServerError:
+		return backend.Temporary
+	case api.ErrorFault() == smithy.FaultServer:
+		return backend.Temporary
+	case hasStatus || api.ErrorFault() == smithy.FaultClient:
+		return backend.Rejected
 	}
 	return backend.Temporary
 }

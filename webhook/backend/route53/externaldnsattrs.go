@@ -32,22 +32,27 @@ func providerAttributes() []string {
 // withOwnAttributes returns the RRset with our names for the properties of external-dns's provider. Our own properties take precedence.
 // A routing policy without a set identifier is ignored, because it must not stop the updates of a simple record.
 func withOwnAttributes(r backend.RRset) backend.RRset {
-	given, ownPolicy := r.Attrs, ""
+	given := r.Attrs
 	if !slices.ContainsFunc(slices.Collect(maps.Keys(given)), isOfProvider) {
 		return r
 	}
+
 	r.Attrs = maps.Clone(given)
 	maps.DeleteFunc(r.Attrs, func(name, _ string) bool { return isOfProvider(name) })
+	ownPolicy := ""
 	for name := range r.Attrs {
 		ownPolicy = cmp.Or(ownPolicy, policyOf(name))
 	}
+
 	for name, value := range given {
 		own := ownPrefix + strings.TrimPrefix(name, providerPrefix)
 		_, isSet := given[own]
 		chosen := policyOf(own)
-		isIgnored := chosen != "" && (r.SetID == "" || (ownPolicy != "" && chosen != ownPolicy))
+		contradictsOwn := ownPolicy != "" && chosen != ownPolicy
+		isIgnored := chosen != "" && (r.SetID == "" || contradictsOwn)
 		switch {
 		case !isOfProvider(name), isSet, isIgnored:
+			continue
 		case own == attrMultiValue: // external-dns does not read its value
 			r.Attrs[own] = yes
 		default:
@@ -71,7 +76,8 @@ func policyOf(attribute string) string {
 
 // checkOnlyZone returns an error if a record is meant for another hosted zone. id is "" if the zone has not been read.
 func checkOnlyZone(r backend.RRset, id string) error {
-	if only := zoneID(strings.TrimSpace(r.Attrs[attrOnlyZone])); only != "" && id != "" && only != id {
+	only := zoneID(strings.TrimSpace(r.Attrs[attrOnlyZone]))
+	if only != "" && id != "" && only != id {
 		return invalidProperty(attrOnlyZone, only, id+" in this view. If the name is meant for another view, add a rule that drops it here")
 	}
 	return nil

@@ -30,6 +30,7 @@ func (f forms) attrs(zone string, r backend.RRset) (backend.RRset, error) {
 		r.Attrs = nil
 		return r, nil
 	}
+
 	r = withOwnAttributes(r)
 	out := map[string]string{}
 	chosen, err := routing(r, out)
@@ -42,6 +43,20 @@ func (f forms) attrs(zone string, r backend.RRset) (backend.RRset, error) {
 		}
 		out[attrHealthCheck] = id
 	}
+	r, err = f.aliasAttrs(zone, r, chosen, out)
+	if err != nil {
+		return r, err
+	}
+
+	r.Attrs = out
+	if len(out) == 0 {
+		r.Attrs = nil
+	}
+	return r, nil
+}
+
+// aliasAttrs writes the attributes that concern aliases to out, and returns the RRset with the TTL and values that follow from them.
+func (f forms) aliasAttrs(zone string, r backend.RRset, routingPolicy string, out map[string]string) (backend.RRset, error) {
 	alias, hasProperty, err := aliasOf(r)
 	if err != nil {
 		return r, err
@@ -52,22 +67,15 @@ func (f forms) attrs(zone string, r backend.RRset) (backend.RRset, error) {
 	case alias && r.Type == "CNAME":
 		return r, invalidProperty(attrAlias, r.Attrs[attrAlias],
 			"used with type A or AAAA, because in Route 53 a CNAME cannot be an alias of an address")
-	case alias && chosen == "multivalue answer":
+	case alias && routingPolicy == "multivalue answer":
 		return r, invalidProperty(attrMultiValue, yes, "unset for an alias, because one answer of many cannot be an alias")
 	case alias:
 		out[attrAlias] = yes
-		if r, err = f.target(zone, r, out); err != nil {
-			return r, err
-		}
+		return f.target(zone, r, out)
 	case r.Type == "CNAME" && len(r.Values) == 1 && isService(r.Name, r.Values[0]):
 		out[attrAlias] = no // otherwise Adjust would convert it into an alias
-	case hasProperty && (r.Type == "A" || r.Type == "AAAA"):
-		if r, err = addresses(r); err != nil {
-			return r, err
-		}
-	}
-	if r.Attrs = out; len(out) == 0 {
-		r.Attrs = nil
+	case hasProperty && isAddressType(r.Type):
+		return addresses(r)
 	}
 	return r, nil
 }
@@ -76,7 +84,8 @@ func (f forms) attrs(zone string, r backend.RRset) (backend.RRset, error) {
 // applies to all records of an object, which can include addresses.
 func aliasOf(r backend.RRset) (alias, hasProperty bool, err error) {
 	given, ok := r.Attrs[attrAlias]
-	if !ok || r.Type != "A" && r.Type != "AAAA" && r.Type != "CNAME" {
+	canBeAlias := isAddressType(r.Type) || r.Type == "CNAME"
+	if !ok || !canBeAlias {
 		return false, false, nil
 	}
 	alias, err = parseBool(attrAlias, given)
@@ -90,6 +99,8 @@ func aliasOf(r backend.RRset) (alias, hasProperty bool, err error) {
 	}
 	return true, true, nil
 }
+
+func isAddressType(typ string) bool { return typ == "A" || typ == "AAAA" }
 
 // addresses makes the values of an A or AAAA RRset canonical. The RRset must not be an alias.
 func addresses(r backend.RRset) (backend.RRset, error) {
@@ -116,6 +127,7 @@ func (f forms) target(zone string, r backend.RRset, out map[string]string) (back
 		}
 		out[attrEvaluate] = strconv.FormatBool(b)
 	}
+
 	r.TTL = f.DefaultTTL
 	target := r.Values[0]
 	if isDistribution(target) {
@@ -125,6 +137,7 @@ func (f forms) target(zone string, r backend.RRset, out map[string]string) (back
 				"alias of %s in a private zone, where Route 53 does not support aliases of CloudFront distributions: use a CNAME", target)
 		}
 	}
+
 	given := strings.ToUpper(zoneID(strings.TrimSpace(r.Attrs[attrTargetZone])))
 	implied, where := impliedZone(zone, r.Name, target)
 	switch {
@@ -174,12 +187,12 @@ func awsZone(name, target string) string {
 	if !mayBeService(target) {
 		return ""
 	}
-	for rest, ok := target, true; ok; {
-		if _, rest, ok = strings.Cut(rest, "."); ok {
-			if id := zoneIn(serviceZones, rest); id != "" {
-				return id
-			}
+	_, suffix, hasSuffix := strings.Cut(target, ".")
+	for hasSuffix {
+		if id := zoneIn(serviceZones, suffix); id != "" {
+			return id
 		}
+		_, suffix, hasSuffix = strings.Cut(suffix, ".")
 	}
 	return ""
 }

@@ -20,7 +20,8 @@ func (b *Backend) Inspect(ctx context.Context, zone string) (backend.Hosting, er
 	if err != nil {
 		return h, plain(err)
 	}
-	if h.Public, h.Private = !z.private, z.private; h.Private {
+	h.Public, h.Private = !z.private, z.private
+	if h.Private {
 		return h, nil
 	}
 	err = b.account.page(ctx, z, "", func(set *types.ResourceRecordSet) bool { // the apex is listed first
@@ -46,6 +47,7 @@ func (a *account) identity(ctx context.Context) string {
 	if _, err := o.Credentials.Retrieve(ctx); err != nil {
 		return role
 	}
+
 	options := sts.Options{Region: o.Region, Credentials: o.Credentials, HTTPClient: o.HTTPClient, RetryMaxAttempts: 1}
 	if a.config.STSEndpoint != "" {
 		options.BaseEndpoint = &a.config.STSEndpoint

@@ -30,6 +30,7 @@ func (w writer) AtEach(ctx context.Context, names []string, found func(name stri
 			r := w.account.read(w.ID, &raw)
 			byName[r.Name] = append(byName[r.Name], r)
 		}
+
 		n := covered(page, names)
 		if n == 0 {
 			n = 1
@@ -53,10 +54,16 @@ func (w writer) pageFrom(ctx context.Context, name string) (*service.ListResourc
 	}
 	in := &service.ListResourceRecordSetsInput{HostedZoneId: &w.ID.id, MaxItems: aws.Int32(pageSize), StartRecordName: new(wireName(name))}
 	page, err := client.ListResourceRecordSets(ctx, in, inTime(ctx))
-	if err == nil && (page.MaxItems == nil || page.IsTruncated && page.NextRecordName == nil) {
+	if err == nil && !isComplete(page) {
 		return nil, errors.New("the response is not a complete page of record sets")
 	}
 	return page, err
+}
+
+// isComplete reports whether a page has the fields that the API requires.
+func isComplete(page *service.ListResourceRecordSetsOutput) bool {
+	lacksNextName := page.IsTruncated && page.NextRecordName == nil
+	return page.MaxItems != nil && !lacksNextName
 }
 
 // covered returns how many of the sorted names have all their records in a page that begins at the first one. It is 0 if the page does not
@@ -72,11 +79,14 @@ func covered(page *service.ListResourceRecordSetsOutput, names []string) int {
 	if !slices.IsSorted(positions) {
 		return 0
 	}
+
 	end := positions[len(positions)-1]
 	for i, name := range names {
 		at := position(wireName(name))
 		hasEscapes := strings.Contains(at+positions[0]+end, `\`) // their order is not relied on
-		if page.IsTruncated && at >= end || i > 0 && hasEscapes {
+		reachesNextPage := page.IsTruncated && at >= end
+		isOrderUncertain := i > 0 && hasEscapes
+		if reachesNextPage || isOrderUncertain {
 			return i
 		}
 	}

@@ -54,15 +54,18 @@ func (b *Budgets) New(c Config, observe apicall.Observer, log *slog.Logger) (*Ba
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)
 	}
+
 	budget := b.of(c)
 	client := clienttls.Follow(func() (*service.Client, error) { return newClient(c, budget, b.Transport, observe) }, c.files()...)
 	if _, err := client.Now(); err != nil {
 		return nil, err
 	}
+
 	a := &account{config: c, client: client, log: log, tags: listing.New[map[string]map[string]string](c.ZoneCache)}
 	a.Zones = hosted.NewZones(c.ZoneCache, a.listZones, a.choose)
 	a.forms = forms{c, a.isPrivate}
-	return &Backend{hosted.New(a, hosted.Ops{List: "route53: list", Apply: opUpdate}, limits(a.forms), c.Cache), a.forms, a}, nil
+	ops := hosted.Ops{List: "route53: list", Apply: opUpdate}
+	return &Backend{driver: hosted.New(a, ops, limits(a.forms), c.Cache), forms: a.forms, account: a}, nil
 }
 
 // Apply implements backend.Backend.

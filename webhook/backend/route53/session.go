@@ -27,6 +27,45 @@ import (
 // network I/O. through can be nil.
 func newClient(c Config, budget *rate.Limiter, through http.RoundTripper, observe apicall.Observer) (*service.Client, error) {
 	pod := &lateSTS{}
+	base, err := c.loadAWSConfig(pod, through)
+	if err != nil {
+		return nil, err
+	}
+
+	newSTS := func(cfg aws.Config) *sts.Client {
+		return sts.NewFromConfig(cfg, func(o *sts.Options) {
+			if c.STSEndpoint != "" {
+				o.BaseEndpoint = &c.STSEndpoint
+			}
+			o.APIOptions = append(o.APIOptions, observed(observe, nil))
+		})
+	}
+	pod.Client = newSTS(base)
+	if w := c.WebIdentity; w.Role != "" {
+		setSessionName := func(o *stscreds.WebIdentityRoleOptions) { o.RoleSessionName = c.SessionName }
+		provider := stscreds.NewWebIdentityRoleProvider(newSTS(base), w.Role, stscreds.IdentityTokenFile(w.TokenFile), setSessionName)
+		base.Credentials = aws.NewCredentialsCache(provider)
+	}
+	for i, role := range c.Roles {
+		provider := stscreds.NewAssumeRoleProvider(newSTS(base.Copy()), role, func(o *stscreds.AssumeRoleOptions) {
+			o.RoleSessionName = c.SessionName
+			if c.ExternalID != "" && i == len(c.Roles)-1 {
+				o.ExternalID = &c.ExternalID
+			}
+		})
+		base.Credentials = aws.NewCredentialsCache(provider)
+	}
+
+	return service.NewFromConfig(base, func(o *service.Options) {
+		if c.Endpoint != "" {
+			o.BaseEndpoint = &c.Endpoint
+		}
+		o.APIOptions = append(o.APIOptions, observed(observe, budget))
+	}), nil
+}
+
+// loadAWSConfig combines the settings with the environment and the shared configuration files. through can be nil.
+func (c Config) loadAWSConfig(pod *lateSTS, through http.RoundTripper) (aws.Config, error) {
 	options := []func(*config.LoadOptions) error{
 		config.WithWebIdentityRoleCredentialOptions(func(o *stscreds.WebIdentityRoleOptions) {
 			o.Client = pod
@@ -44,42 +83,16 @@ func newClient(c Config, budget *rate.Limiter, through http.RoundTripper, observ
 	if c.AccessKeyID != "" {
 		options = append(options, config.WithCredentialsProvider(accessKey{c}))
 	}
+
 	base, err := config.LoadDefaultConfig(context.Background(), options...)
 	if err != nil {
 		if missing := new(config.SharedConfigProfileNotExistError); errors.As(err, missing) {
 			want := "must be a profile in AWS's shared configuration files: " + err.Error()
-			return nil, &setting.Error{Field: "profile", Value: c.Profile, Want: want}
+			return aws.Config{}, &setting.Error{Field: "profile", Value: c.Profile, Want: want}
 		}
-		return nil, fmt.Errorf("%w: %w", errConfiguration, err)
+		return aws.Config{}, fmt.Errorf("%w: %w", errConfiguration, err)
 	}
-	newSTS := func(cfg aws.Config) *sts.Client {
-		return sts.NewFromConfig(cfg, func(o *sts.Options) {
-			if c.STSEndpoint != "" {
-				o.BaseEndpoint = &c.STSEndpoint
-			}
-			o.APIOptions = append(o.APIOptions, observed(observe, nil))
-		})
-	}
-	pod.Client = newSTS(base)
-	if w := c.WebIdentity; w.Role != "" {
-		base.Credentials = aws.NewCredentialsCache(stscreds.NewWebIdentityRoleProvider(
-			newSTS(base), w.Role, stscreds.IdentityTokenFile(w.TokenFile),
-			func(o *stscreds.WebIdentityRoleOptions) { o.RoleSessionName = c.SessionName }))
-	}
-	for i, role := range c.Roles {
-		base.Credentials = aws.NewCredentialsCache(stscreds.NewAssumeRoleProvider(newSTS(base.Copy()), role, func(o *stscreds.AssumeRoleOptions) {
-			o.RoleSessionName = c.SessionName
-			if c.ExternalID != "" && i == len(c.Roles)-1 {
-				o.ExternalID = &c.ExternalID
-			}
-		}))
-	}
-	return service.NewFromConfig(base, func(o *service.Options) {
-		if c.Endpoint != "" {
-			o.BaseEndpoint = &c.Endpoint
-		}
-		o.APIOptions = append(o.APIOptions, observed(observe, budget))
-	}), nil
+	return base, nil
 }
 
 // files returns the files with credentials and certificates. The token of a web identity is not included, because it is read every time.

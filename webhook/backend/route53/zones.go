@@ -72,12 +72,14 @@ func (a *account) choose(ctx context.Context, name string, list func(id string) 
 			return hostedZone{}, fmt.Errorf("find the zone by its tags: %w", plain(err))
 		}
 	}
+
 	switch len(found) {
 	case 0:
 		return hostedZone{}, missing
 	case 1:
 		return found[0], nil
 	}
+
 	texts := make([]string, len(found))
 	for i, z := range found {
 		texts[i] = z.String()
@@ -128,9 +130,13 @@ func (a *account) listZones(ctx context.Context, _ string) ([]hostedZone, error)
 	if err != nil {
 		return nil, err
 	}
-	return slices.DeleteFunc(all, func(z hostedZone) bool {
-		return a.config.ZoneType == typePublic && z.private || a.config.ZoneType == typePrivate && !z.private
-	}), nil
+	hasOtherType := func(z hostedZone) bool {
+		if z.private {
+			return a.config.ZoneType == typePublic
+		}
+		return a.config.ZoneType == typePrivate
+	}
+	return slices.DeleteFunc(all, hasOtherType), nil
 }
 
 // zonesByID reads each zone separately, which needs no permission to list the account's zones.
@@ -146,14 +152,20 @@ func (a *account) zonesByID(ctx context.Context, client *service.Client) ([]host
 		if err != nil {
 			return nil, fmt.Errorf("zone %s: %w", id, plain(err))
 		}
-		if vpc != "" && !slices.ContainsFunc(out.VPCs, func(v types.VPC) bool {
-			return aws.ToString(v.VPCId) == vpc && (region == "" || string(v.VPCRegion) == region)
-		}) {
+		if vpc != "" && !containsVPC(out.VPCs, region, vpc) {
 			continue
 		}
 		all = appendZone(all, out.HostedZone)
 	}
 	return all, nil
+}
+
+// containsVPC reports whether one of the VPCs has an ID. The region "" matches all regions.
+func containsVPC(vpcs []types.VPC, region, id string) bool {
+	return slices.ContainsFunc(vpcs, func(v types.VPC) bool {
+		isInRegion := region == "" || string(v.VPCRegion) == region
+		return aws.ToString(v.VPCId) == id && isInRegion
+	})
 }
 
 func zonesOfAccount(ctx context.Context, client *service.Client) ([]hostedZone, error) {
@@ -199,7 +211,8 @@ func appendZone(all []hostedZone, z *types.HostedZone) []hostedZone {
 	}
 	found := hostedZone{id: zoneID(aws.ToString(z.Id)), name: name}
 	if z.Config != nil {
-		found.private, found.comment = z.Config.PrivateZone, aws.ToString(z.Config.Comment)
+		found.private = z.Config.PrivateZone
+		found.comment = aws.ToString(z.Config.Comment)
 	}
 	return append(all, found)
 }
@@ -213,6 +226,7 @@ func (a *account) tagged(ctx context.Context, zones []hostedZone) ([]hostedZone,
 			ids = *selected // their tags are already cached
 		}
 	}
+
 	type tagsByID = map[string]map[string]string
 	tags, err := a.tags.Get(ctx, strings.Join(ids, " "), func(ctx context.Context, _ tagsByID) (tagsByID, error) {
 		return a.listTags(ctx, ids)
@@ -220,13 +234,23 @@ func (a *account) tagged(ctx context.Context, zones []hostedZone) ([]hostedZone,
 	if err != nil {
 		return nil, err
 	}
-	return slices.DeleteFunc(slices.Clone(zones), func(z hostedZone) bool {
-		return slices.ContainsFunc(a.config.ZoneTags, func(want string) bool {
-			key, value, exact := strings.Cut(want, "=")
-			has, ok := tags[z.id][key]
-			return !ok || exact && has != value
-		})
-	}), nil
+	lacksTags := func(z hostedZone) bool { return !hasTags(tags[z.id], a.config.ZoneTags) }
+	return slices.DeleteFunc(slices.Clone(zones), lacksTags), nil
+}
+
+// hasTags reports whether tags contains each required "key" or "key=value".
+func hasTags(tags map[string]string, required []string) bool {
+	for _, tag := range required {
+		key, want, needsValue := strings.Cut(tag, "=")
+		value, exists := tags[key]
+		if !exists {
+			return false
+		}
+		if needsValue && value != want {
+			return false
+		}
+	}
+	return true
 }
 
 func idsOf(zones []hostedZone) (ids []string) {
