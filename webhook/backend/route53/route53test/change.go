@@ -47,8 +47,11 @@ func (s *Server) change(z *zone, c changeRequest) (changeInfo, *refusal) {
 	if characters > maxCharacters {
 		return changeInfo{}, s.invalid([]string{"Number of characters limit of 32000 exceeded."})
 	}
-	d, touched, messages := *z, map[string]bool{}, []string(nil)
-	d.sets = z.sets.Clone()
+
+	var messages []string
+	touched := map[string]bool{}
+	draft := *z
+	draft.sets = z.sets.Clone()
 	for _, change := range c.ChangeBatch.Changes {
 		r := change.ResourceRecordSet
 		if r == nil {
@@ -60,13 +63,13 @@ func (s *Server) change(z *zone, c changeRequest) (changeInfo, *refusal) {
 			continue
 		}
 		r.Name = name
-		if s.denied[name] || s.denied[name[:len(name)-1]] {
+		if s.denied[name] || s.denied[strings.TrimSuffix(name, ".")] {
 			return changeInfo{}, refused(http.StatusForbidden, "AccessDenied",
 				"User is not authorized to perform: route53:ChangeResourceRecordSets on resource: arn:aws:route53:::hostedzone/"+z.id+
 					" because no identity-based policy allows the action")
 		}
 		touched[name] = true
-		switch err := s.changeOne(&d, change.Action, *r); {
+		switch err := s.changeOne(&draft, change.Action, *r); {
 		case errors.Is(err, errNoHealthCheck):
 			return changeInfo{}, refused(http.StatusNotFound, "NoSuchHealthCheck", "No health check exists with the specified ID: "+r.HealthCheckID)
 		case errors.Is(err, errAction):
@@ -75,15 +78,17 @@ func (s *Server) change(z *zone, c changeRequest) (changeInfo, *refusal) {
 			messages = append(messages, err.Error())
 		}
 	}
+
 	if len(messages) == 0 {
 		for _, name := range slices.Sorted(maps.Keys(touched)) {
-			messages = append(messages, d.refuseGroup(name)...)
+			messages = append(messages, draft.refuseGroup(name)...)
 		}
 	}
 	if len(messages) > 0 {
 		return changeInfo{}, s.invalid(messages)
 	}
-	z.sets = d.sets
+
+	z.sets = draft.sets
 	s.ids++
 	id := fmt.Sprintf("C%013d", s.ids)
 	s.changes[id] = time.Now()
@@ -93,42 +98,44 @@ func (s *Server) change(z *zone, c changeRequest) (changeInfo, *refusal) {
 var errAction = errf("Action is CREATE, DELETE or UPSERT")
 
 // changeOne makes one change in a copy of the zone (ChangeResourceRecordSets, Create, Delete, and Upsert).
-func (s *Server) changeOne(d *zone, action string, r RecordSet) error {
-	existing := d.sets.Get(r.order())
+func (s *Server) changeOne(draft *zone, action string, r RecordSet) error {
+	existing := draft.sets.Get(r.order())
 	which := fmt.Sprintf("[name='%s', type='%s']", r.Name, r.Type)
 	if r.SetIdentifier != "" {
 		which = fmt.Sprintf("[name='%s', type='%s', set-identifier='%s']", r.Name, r.Type, r.SetIdentifier)
 	}
+
 	switch action {
 	case "DELETE":
 		if r.AliasTarget != nil {
 			r.AliasTarget = normal(*r.AliasTarget)
 		}
 		switch {
-		case r.Name == d.name && (r.Type == "SOA" || r.Type == "NS"): // Developer Guide, SOA and NS records
+		case r.Name == draft.name && (r.Type == "SOA" || r.Type == "NS"): // Developer Guide, SOA and NS records
 			return errf("A HostedZone must contain at least one NS record for the zone itself.")
 		case existing == nil:
 			return errf("Tried to delete resource record set %s but it was not found", which)
 		case !existing.same(r):
 			return errf("Tried to delete resource record set %s but the values provided do not match the current values", which)
 		}
-		d.sets.Delete(r.order())
+		draft.sets.Delete(r.order())
 		return nil
 	case "CREATE":
 		if existing != nil {
 			return errf("Tried to create resource record set %s but it already exists", which)
 		}
-	case "UPSERT":
+	case "UPSERT": // it has no precondition
 	default:
 		return errAction
 	}
-	if err := errors.Join(s.refuse(d, r), s.refuseRouting(r)); err != nil {
+
+	if err := errors.Join(s.refuse(draft, r), s.refuseRouting(r)); err != nil {
 		return err
 	}
 	if r.AliasTarget != nil {
 		r.AliasTarget = normal(*r.AliasTarget)
 	}
-	d.put(r)
+	draft.put(r)
 	return nil
 }
 

@@ -41,7 +41,9 @@ func (s *Server) listRecords(z *zone, query url.Values) (any, *refusal) {
 		return nil, failure
 	}
 	name, typ, id := query.Get("name"), query.Get("type"), query.Get("identifier")
-	if name == "" && typ != "" || typ == "" && id != "" { // ListResourceRecordSets, StartRecordType
+	typeWithoutName := name == "" && typ != ""
+	idWithoutType := typ == "" && id != ""
+	if typeWithoutName || idWithoutType { // ListResourceRecordSets, StartRecordType
 		return nil, refused(http.StatusBadRequest, "InvalidInput", "The request contains invalid parameters: type without name")
 	}
 	from := ""
@@ -52,6 +54,7 @@ func (s *Server) listRecords(z *zone, query url.Values) (any, *refusal) {
 		}
 		from = order(canonical, typ, id)
 	}
+
 	sets, next := apicalltest.Page(z.sets.From(from), most)
 	out := struct {
 		ResourceRecordSets   []*RecordSet `xml:"ResourceRecordSets>ResourceRecordSet"`
@@ -69,7 +72,8 @@ func (s *Server) listRecords(z *zone, query url.Values) (any, *refusal) {
 
 func (z *zone) xml() hostedZoneXML {
 	out := hostedZoneXML{ID: "/hostedzone/" + z.id, Name: z.name, CallerReference: z.id, ResourceRecordSetCount: z.sets.Len()}
-	out.Config.Comment, out.Config.PrivateZone = z.spec.Comment, z.spec.Private
+	out.Config.Comment = z.spec.Comment
+	out.Config.PrivateZone = z.spec.Private
 	return out
 }
 
@@ -101,7 +105,8 @@ func zonesXML(zones []*zone) (out []hostedZoneXML) {
 }
 
 func (s *Server) listZones(query url.Values) (any, *refusal) {
-	marker, privateOnly := query.Get("marker"), query.Get("hostedzonetype") == "PrivateHostedZone"
+	marker := query.Get("marker")
+	privateOnly := query.Get("hostedzonetype") == "PrivateHostedZone"
 	zones, next, most, failure := s.zonesPage(query, marker, zoneID, func(z *zone) bool { return z.spec.Private || !privateOnly })
 	out := struct {
 		HostedZones []hostedZoneXML `xml:"HostedZones>HostedZone"`

@@ -26,7 +26,9 @@ func canonicalName(s string) (string, error) {
 }
 
 func escaped(c byte) string {
-	if 'a' <= c && c <= 'z' || '0' <= c && c <= '9' || c == '-' || c == '_' {
+	isLetter := 'a' <= c && c <= 'z'
+	isDigit := '0' <= c && c <= '9'
+	if isLetter || isDigit || c == '-' || c == '_' {
 		return string(c)
 	}
 	return fmt.Sprintf(`\%03o`, c)
@@ -35,7 +37,8 @@ func escaped(c byte) string {
 // splitName returns the labels of a name without escape sequences.
 func splitName(s string) ([][]byte, error) {
 	var labels [][]byte
-	label, total := []byte{}, 0
+	label := []byte{}
+	total := 0
 	for i := 0; i < len(s); i++ {
 		c := s[i]
 		switch {
@@ -43,14 +46,16 @@ func splitName(s string) ([][]byte, error) {
 			if len(label) == 0 {
 				return nil, fmt.Errorf("empty label")
 			}
-			labels, label = append(labels, label), []byte{}
+			labels = append(labels, label)
+			label = []byte{}
 			continue
 		case c == '\\':
 			n, ok := octal(s[i+1:])
 			if !ok {
 				return nil, fmt.Errorf("escape codes have the format \\three-digit octal code")
 			}
-			c, i = n, i+3
+			c = n
+			i += 3
 		case c <= ' ' || c >= 0x7f:
 			return nil, fmt.Errorf("byte %q is only allowed as an escape code", c)
 		}

@@ -17,12 +17,13 @@ func (e serviceError) Error() string { return string(e) }
 
 func errf(format string, args ...any) error { return serviceError(fmt.Sprintf(format, args...)) }
 
+// Messages about malformed fields contain "FATAL problem".
+func fatal(field, value, why string) error {
+	return errf("FATAL problem: %s (%s) encountered with '%s'", field, why, value)
+}
+
 // refuse returns why the service does not store a record set, with the service's message, or nil.
 func (s *Server) refuse(z *zone, r RecordSet) error {
-	// Messages about malformed fields contain "FATAL problem".
-	fatal := func(field, value, why string) error {
-		return errf("FATAL problem: %s (%s) encountered with '%s'", field, why, value)
-	}
 	switch {
 	case !slices.Contains(recordTypes(), r.Type): // ResourceRecordSet, Type
 		return fatal("UnsupportedType", r.Type, "Type is not supported")
@@ -41,6 +42,11 @@ func (s *Server) refuse(z *zone, r RecordSet) error {
 	if r.TTL == nil || *r.TTL < 0 || *r.TTL > 1<<31-1 { // ResourceRecordSet, TTL: 0 to 2147483647
 		return fatal("InvalidTTL", r.Name, "TTL is 0 to 2147483647")
 	}
+	return refuseValues(r)
+}
+
+// refuseValues checks the values of a record set that is not an alias.
+func refuseValues(r RecordSet) error {
 	switch {
 	case len(r.Values) == 0:
 		return errf("Invalid request: Expected exactly one of [AliasTarget, all of [TTL, and ResourceRecords], or TrafficPolicyInstanceId], "+
@@ -72,17 +78,6 @@ func recordTypes() []string {
 // refuseValue returns why a value is invalid, or "" (Developer Guide, Supported DNS Record Types).
 func refuseValue(typ, v string) string {
 	fields := strings.Fields(v)
-	number := func(i int) bool {
-		n, err := strconv.Atoi(fields[i])
-		return err == nil && n >= 0 && n <= 65535
-	}
-	host := func(i int) bool {
-		if fields[i] == "." {
-			return true
-		}
-		_, err := canonicalName(fields[i])
-		return err == nil
-	}
 	switch typ {
 	case "A", "AAAA":
 		a, err := netip.ParseAddr(v)
@@ -90,15 +85,15 @@ func refuseValue(typ, v string) string {
 			return "Value is not a valid IP address"
 		}
 	case "CNAME", "NS", "PTR":
-		if len(fields) != 1 || !host(0) {
+		if len(fields) != 1 || !isHost(fields[0]) {
 			return "Value is not a valid domain name"
 		}
 	case "MX":
-		if len(fields) != 2 || !number(0) || !host(1) {
+		if len(fields) != 2 || !isNumber(fields[0]) || !isHost(fields[1]) {
 			return "MX record doesn't have 2 fields"
 		}
 	case "SRV":
-		if len(fields) != 4 || !number(0) || !number(1) || !number(2) || !host(3) {
+		if len(fields) != 4 || !isNumber(fields[0]) || !isNumber(fields[1]) || !isNumber(fields[2]) || !isHost(fields[3]) {
 			return "SRV record doesn't have 4 fields"
 		}
 	case "NAPTR":
@@ -112,6 +107,19 @@ func refuseValue(typ, v string) string {
 	return ""
 }
 
+func isNumber(s string) bool {
+	n, err := strconv.Atoi(s)
+	return err == nil && n >= 0 && n <= 65535
+}
+
+func isHost(s string) bool {
+	if s == "." {
+		return true
+	}
+	_, err := canonicalName(s)
+	return err == nil
+}
+
 // refuseText checks a TXT value: strings of at most 255 bytes in quotes with spaces between them. A quotation mark is \", other bytes than
 // printable ASCII are \ and three octal digits (Developer Guide, TXT record type).
 func refuseText(v string) string {
@@ -119,38 +127,44 @@ func refuseText(v string) string {
 		return "Value should be enclosed in quotation marks"
 	}
 	for rest := v; rest != ""; {
-		if rest[0] != '"' {
-			return "Value should be enclosed in quotation marks"
+		after, why := skipString(rest)
+		if why != "" {
+			return why
 		}
-		n, i, closed := 0, 1, false
-		for ; i < len(rest) && !closed; i++ {
-			switch c := rest[i]; {
-			case c == '"':
-				closed = true
-				continue
-			case c == '\\':
-				if _, ok := octal(rest[i+1:]); ok {
-					i += 3
-				} else if i+1 < len(rest) && (rest[i+1] == '"' || rest[i+1] == '\\') {
-					i++
-				} else {
-					return "Value contains an invalid escape sequence"
-				}
-			case c < ' ' || c >= 0x7f:
-				return "Value contains characters that have to be escape codes"
-			}
-			if n++; n > 255 {
-				return "CharacterString is too long (max 255)"
-			}
-		}
-		if !closed {
-			return "Unbalanced quotation marks"
-		}
-		trimmed := strings.TrimLeft(rest[i:], " ")
-		if trimmed == rest[i:] && trimmed != "" {
+		if after != "" && after[0] != ' ' {
 			return "strings are separated by a space"
 		}
-		rest = trimmed
+		rest = strings.TrimLeft(after, " ")
 	}
 	return ""
+}
+
+// skipString returns what follows the quoted string at the beginning of v, or why that string is invalid.
+func skipString(v string) (rest, why string) {
+	if v[0] != '"' {
+		return "", "Value should be enclosed in quotation marks"
+	}
+	length := 0
+	for i := 1; i < len(v); i++ {
+		switch c := v[i]; {
+		case c == '"':
+			return v[i+1:], ""
+		case c == '\\':
+			sequence := v[i+1:]
+			if _, ok := octal(sequence); ok {
+				i += 3
+			} else if strings.HasPrefix(sequence, `"`) || strings.HasPrefix(sequence, `\`) {
+				i++
+			} else {
+				return "", "Value contains an invalid escape sequence"
+			}
+		case c < ' ' || c >= 0x7f:
+			return "", "Value contains characters that have to be escape codes"
+		}
+		length++
+		if length > 255 {
+			return "", "CharacterString is too long (max 255)"
+		}
+	}
+	return "", "Unbalanced quotation marks"
 }

@@ -21,6 +21,7 @@ func (s *Server) refuseAlias(z *zone, r RecordSet) error {
 	if err != nil {
 		return errf("FATAL problem: DomainLabelEmpty (%v) encountered with '%s'", err, r.AliasTarget.DNSName)
 	}
+
 	suffixes, known := awsZones()[r.AliasTarget.HostedZoneID]
 	within := func(suffix string) bool {
 		return target == suffix+"." || strings.HasSuffix(target, "."+suffix+".")
@@ -79,43 +80,9 @@ func awsZones() map[string][]string {
 // policy returns the name of the routing policy of a record set, and place: the region, location or failover role, which must be unique
 // among the record sets of one name and type.
 func policy(r RecordSet) (name, place string, err error) {
-	type found struct{ name, place string }
-	var all []found
-	if r.Weight != nil {
-		all = append(all, found{"weighted", ""})
-		if *r.Weight < 0 || *r.Weight > 255 { // ResourceRecordSet, Weight: 0 to 255
-			return "", "", errf("Weight %d is not within 0 to 255", *r.Weight)
-		}
-	}
-	if r.Region != "" {
-		all = append(all, found{"latency", r.Region})
-		if !strings.Contains(r.Region, "-") {
-			return "", "", errf("Region %s is not valid", r.Region)
-		}
-	}
-	if r.Failover != "" {
-		all = append(all, found{"failover", r.Failover})
-		if r.Failover != "PRIMARY" && r.Failover != "SECONDARY" {
-			return "", "", errf("Failover %s is not PRIMARY or SECONDARY", r.Failover)
-		}
-	}
-	if g := r.GeoLocation; g != nil {
-		all = append(all, found{"geolocation", g.ContinentCode + "/" + g.CountryCode + "/" + g.SubdivisionCode})
-		if err := refuseLocation(*g); err != nil {
-			return "", "", err
-		}
-	}
-	if g := r.GeoProximityLocation; g != nil {
-		all = append(all, found{"geoproximity", ""})
-		if err := refuseProximity(*g); err != nil {
-			return "", "", err
-		}
-	}
-	if r.MultiValueAnswer != nil {
-		all = append(all, found{"multivalue answer", ""})
-	}
-	if r.CidrRoutingConfig != nil {
-		all = append(all, found{"cidr", r.CidrRoutingConfig.CollectionID + "/" + r.CidrRoutingConfig.LocationName})
+	all, err := policiesOf(r)
+	if err != nil {
+		return "", "", err
 	}
 	switch {
 	case len(all) > 1:
@@ -136,14 +103,60 @@ func policy(r RecordSet) (name, place string, err error) {
 	return all[0].name, all[0].place, nil
 }
 
+// routingPolicy contains the results of the function policy.
+type routingPolicy struct{ name, place string }
+
+// policiesOf returns each routing policy whose fields are set, or why one of them is invalid.
+func policiesOf(r RecordSet) ([]routingPolicy, error) {
+	var all []routingPolicy
+	if r.Weight != nil {
+		all = append(all, routingPolicy{"weighted", ""})
+		if *r.Weight < 0 || *r.Weight > 255 { // ResourceRecordSet, Weight: 0 to 255
+			return nil, errf("Weight %d is not within 0 to 255", *r.Weight)
+		}
+	}
+	if r.Region != "" {
+		all = append(all, routingPolicy{"latency", r.Region})
+		if !strings.Contains(r.Region, "-") {
+			return nil, errf("Region %s is not valid", r.Region)
+		}
+	}
+	if r.Failover != "" {
+		all = append(all, routingPolicy{"failover", r.Failover})
+		if r.Failover != "PRIMARY" && r.Failover != "SECONDARY" {
+			return nil, errf("Failover %s is not PRIMARY or SECONDARY", r.Failover)
+		}
+	}
+	if g := r.GeoLocation; g != nil {
+		all = append(all, routingPolicy{"geolocation", g.ContinentCode + "/" + g.CountryCode + "/" + g.SubdivisionCode})
+		if err := refuseLocation(*g); err != nil {
+			return nil, err
+		}
+	}
+	if g := r.GeoProximityLocation; g != nil {
+		all = append(all, routingPolicy{"geoproximity", ""})
+		if err := refuseProximity(*g); err != nil {
+			return nil, err
+		}
+	}
+	if r.MultiValueAnswer != nil {
+		all = append(all, routingPolicy{"multivalue answer", ""})
+	}
+	if r.CidrRoutingConfig != nil {
+		all = append(all, routingPolicy{"cidr", r.CidrRoutingConfig.CollectionID + "/" + r.CidrRoutingConfig.LocationName})
+	}
+	return all, nil
+}
+
 func refuseLocation(g GeoLocation) error {
 	continents := []string{"AF", "AN", "AS", "EU", "OC", "NA", "SA"}
+	isCountryCode := len(g.CountryCode) == 2 && strings.ToUpper(g.CountryCode) == g.CountryCode
 	switch {
 	case g.ContinentCode != "" && (g.CountryCode != "" || g.SubdivisionCode != ""):
 		return errf("ContinentCode with either CountryCode or SubdivisionCode")
 	case g.ContinentCode != "" && !slices.Contains(continents, g.ContinentCode):
 		return errf("ContinentCode %s is not one of %v", g.ContinentCode, continents)
-	case g.ContinentCode == "" && g.CountryCode != "*" && (len(g.CountryCode) != 2 || strings.ToUpper(g.CountryCode) != g.CountryCode):
+	case g.ContinentCode == "" && g.CountryCode != "*" && !isCountryCode:
 		return errf("CountryCode %q is not two capital letters or *", g.CountryCode)
 	case g.SubdivisionCode != "" && g.CountryCode != "US" && g.CountryCode != "UA":
 		return errf("SubdivisionCode without US as CountryCode")
@@ -219,6 +232,7 @@ func (z *zone) refuseSiblings(group []RecordSet) []string {
 	places := map[string]bool{}
 	for _, r := range group {
 		name, place, _ := policy(r)
+		hasOtherTTL := r.TTL != nil && group[0].TTL != nil && *r.TTL != *group[0].TTL
 		switch {
 		case name != first: // ResourceRecordSet, each policy: policies cannot be mixed
 			out = append(out, fmt.Sprintf("RRSet with DNS name %s, type %s, SetIdentifier %s cannot be created because a non-%s RRSet with the "+
@@ -226,13 +240,14 @@ func (z *zone) refuseSiblings(group []RecordSet) []string {
 		case place != "" && places[place]: // one record set for each region, location, PRIMARY and SECONDARY
 			out = append(out, fmt.Sprintf("RRSet with DNS name %s, type %s, SetIdentifier %s cannot be created because the same %s (%s) is taken",
 				r.Name, r.Type, r.SetIdentifier, name, place))
-		case name == "weighted" && r.TTL != nil && group[0].TTL != nil && *r.TTL != *group[0].TTL: // ResourceRecordSet, TTL: the same for a group
+		case name == "weighted" && hasOtherTTL: // ResourceRecordSet, TTL: the same for a group
 			out = append(out, fmt.Sprintf("RRSet with DNS name %s, type %s, SetIdentifier %s cannot be created because its TTL is not that of the "+
 				"other weighted RRSets", r.Name, r.Type, r.SetIdentifier))
 		case name == "weighted" && len(group) > 100: // ResourceRecordSet, Weight
 			out = append(out, fmt.Sprintf("RRSet with DNS name %s, type %s: more than 100 weighted RRSets", r.Name, r.Type))
 		}
 		places[place] = true
+
 		if a := r.AliasTarget; a != nil && a.HostedZoneID == z.id {
 			target, _ := canonicalName(a.DNSName)
 			if !slices.ContainsFunc(z.named(target), func(t RecordSet) bool { return t.Type == r.Type }) {

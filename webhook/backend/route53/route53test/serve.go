@@ -55,7 +55,9 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, operation string)
 		operation = r.Form.Get("Action")
 	}
 	q := request{operation: operation, zone: r.PathValue("zone"), id: r.PathValue("id"), http: r, body: body}
-	f, tooMany := s.Meet(q.operation, ""), !isSTS && s.isLimitExceeded()
+	f := s.Meet(q.operation, "")
+	tooMany := !isSTS && s.isLimitExceeded()
+
 	var out any
 	var failure *refusal
 	switch {
@@ -65,7 +67,8 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, operation string)
 	case tooMany:
 		failure = refused(http.StatusBadRequest, "Throttling", "Rate exceeded")
 	default:
-		if f.Done || !f.Cut && f.Status == 0 {
+		fails := f.Cut || f.Status != 0
+		if !fails || f.Done {
 			out, failure = s.carryOut(q)
 		}
 		if f.Cut {
@@ -116,6 +119,7 @@ func (s *Server) carryOut(q request) (any, *refusal) {
 	case "AssumeRoleWithWebIdentity":
 		return s.assumeRoleWithWebIdentity(q)
 	}
+
 	caller, failure := s.caller(q, "route53")
 	if failure != nil {
 		return nil, failure
@@ -127,10 +131,12 @@ func (s *Server) carryOut(q request) (any, *refusal) {
 	}
 	var z *zone
 	if q.zone != "" {
-		if z = s.zones.Get(q.zone); z == nil { // NoSuchHostedZone of each operation
+		z = s.zones.Get(q.zone)
+		if z == nil { // NoSuchHostedZone of each operation
 			return nil, refused(http.StatusNotFound, "NoSuchHostedZone", "No hosted zone found with ID: "+q.zone)
 		}
 	}
+
 	query := q.http.URL.Query()
 	switch q.operation {
 	case "ListHostedZones":
@@ -172,7 +178,8 @@ func (s *Server) carryOut(q request) (any, *refusal) {
 // respond writes the response of an operation, or an error.
 func respond(w http.ResponseWriter, operation string, out any, failure *refusal) {
 	const id = "01234567-89ab-cdef-0123-456789abcdef"
-	status, name := http.StatusOK, xml.Name{Space: namespace, Local: operation + "Response"}
+	status := http.StatusOK
+	name := xml.Name{Space: namespace, Local: operation + "Response"}
 	if failure == nil {
 		if strings.HasPrefix(operation, "AssumeRole") || operation == "GetCallerIdentity" {
 			name.Space = "https://sts.amazonaws.com/doc/2011-06-15/"
@@ -182,7 +189,8 @@ func respond(w http.ResponseWriter, operation string, out any, failure *refusal)
 		if failure.status >= http.StatusInternalServerError {
 			kind = "Receiver"
 		}
-		status, name.Local = failure.status, "ErrorResponse"
+		status = failure.status
+		name.Local = "ErrorResponse"
 		out = struct {
 			Type    string `xml:"Error>Type"`
 			Code    string `xml:"Error>Code"`
@@ -190,6 +198,7 @@ func respond(w http.ResponseWriter, operation string, out any, failure *refusal)
 			ID      string `xml:"RequestId"`
 		}{kind, failure.code, failure.message, id}
 	}
+
 	w.Header().Set("Content-Type", "text/xml")
 	w.Header().Set("X-Amzn-Requestid", id)
 	w.WriteHeader(status)

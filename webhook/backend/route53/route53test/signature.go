@@ -24,6 +24,7 @@ func (s *Server) caller(q request, service string) (string, *refusal) {
 	if scheme != "AWS4-HMAC-SHA256" { // Common Errors
 		return fail(http.StatusForbidden, "MissingAuthenticationToken", "Missing Authentication Token")
 	}
+
 	params := map[string]string{}
 	for part := range strings.SplitSeq(rest, ",") {
 		name, value, _ := strings.Cut(strings.TrimSpace(part), "=")
@@ -33,17 +34,20 @@ func (s *Server) caller(q request, service string) (string, *refusal) {
 	if len(scope) != 5 || scope[4] != "aws4_request" {
 		return fail(http.StatusBadRequest, "IncompleteSignature", "Credential must have the form id/date/region/service/aws4_request")
 	}
-	k := s.keys[scope[0]]
+	keyID, signedService := scope[0], scope[3]
+
+	k := s.keys[keyID]
 	switch {
 	case k == nil:
 		return fail(http.StatusForbidden, "InvalidClientTokenId", "The security token included in the request is invalid.")
-	case scope[3] != service:
+	case signedService != service:
 		return fail(http.StatusForbidden, "SignatureDoesNotMatch", "Credential should be scoped to correct service: '"+service+"'.")
 	case k.token != q.http.Header.Get("X-Amz-Security-Token"):
 		return fail(http.StatusForbidden, "InvalidClientTokenId", "The security token included in the request is invalid")
 	case !k.expires.IsZero() && time.Now().After(k.expires):
 		return fail(http.StatusForbidden, "ExpiredToken", "The security token included in the request is expired")
 	}
+
 	want := sign(q, k.secret, scope, strings.Split(params["SignedHeaders"], ";"))
 	if subtle.ConstantTimeCompare([]byte(want), []byte(params["Signature"])) != 1 {
 		return fail(http.StatusForbidden, "SignatureDoesNotMatch",

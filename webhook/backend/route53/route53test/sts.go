@@ -16,6 +16,14 @@ type role struct {
 	externalID string
 }
 
+// allows reports whether a principal can assume the role.
+func (r role) allows(principal, externalID string) bool {
+	if r.externalID != "" && r.externalID != externalID {
+		return false
+	}
+	return slices.Contains(r.trusts, "*") || slices.Contains(r.trusts, principal)
+}
+
 // AddRole adds a role that these principals can assume: "*" for all, the ARN of a user, or the ARN of a role for its sessions. If there is
 // an external ID, requests for the role must contain it (IAM User Guide, The confused deputy problem).
 func (s *Server) AddRole(arn, externalID string, trusts ...string) {
@@ -64,8 +72,7 @@ func (s *Server) assumeRole(q request) (any, *refusal) {
 	}
 	arn := q.http.Form.Get("RoleArn")
 	r, ok := s.roles[arn]
-	if !ok || r.externalID != "" && r.externalID != q.http.Form.Get("ExternalId") ||
-		!slices.ContainsFunc(r.trusts, func(t string) bool { return t == "*" || t == caller }) {
+	if !ok || !r.allows(caller, q.http.Form.Get("ExternalId")) {
 		return nil, refused(http.StatusForbidden, "AccessDenied",
 			fmt.Sprintf("User: %s is not authorized to perform: sts:AssumeRole on resource: %s", caller, arn))
 	}
@@ -103,6 +110,7 @@ func (s *Server) session(action, arn string, q request) any {
 	expires := time.Now().Add(life)
 	c.Expiration = expires.UTC().Format(time.RFC3339)
 	s.keys[c.AccessKeyID] = &key{secret: c.SecretAccessKey, token: c.SessionToken, principal: arn, expires: expires}
+
 	type result struct {
 		XMLName     xml.Name
 		Credentials credentials

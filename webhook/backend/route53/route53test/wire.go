@@ -67,7 +67,8 @@ func (r RecordSet) MarshalXML(e *xml.Encoder, start xml.StartElement) error {
 		ResourceRecords *resourceRecords `xml:",omitempty"`
 	}{fields: fields(r)}
 	if r.Values != nil {
-		out.Values, out.ResourceRecords = nil, &resourceRecords{}
+		out.Values = nil
+		out.ResourceRecords = &resourceRecords{}
 		for _, v := range r.Values {
 			out.ResourceRecords.ResourceRecord = append(out.ResourceRecords.ResourceRecord, struct{ Value string }{v})
 		}
@@ -77,7 +78,8 @@ func (r RecordSet) MarshalXML(e *xml.Encoder, start xml.StartElement) error {
 
 // same reports whether two record sets are equal, with their values in any order.
 func (r RecordSet) same(o RecordSet) bool {
-	r.Values, o.Values = slices.Sorted(slices.Values(r.Values)), slices.Sorted(slices.Values(o.Values))
+	r.Values = slices.Sorted(slices.Values(r.Values))
+	o.Values = slices.Sorted(slices.Values(o.Values))
 	return reflect.DeepEqual(r, o)
 }
 
