@@ -65,6 +65,8 @@ func TestConversions(t *testing.T) {
 		const file = mount + ", env: [{name: AWS_SHARED_CREDENTIALS_FILE, value: /etc/kubernetes/aws}]"
 		return deployment(zoneType, "--provider=aws --aws-zone-type="+zoneType, file, "", strings.Replace(azure, "azure", secret, 1))
 	}
+	withPathFromConfigMap := strings.NewReplacer("value: /etc/kubernetes/aws", "valueFrom: {configMapKeyRef: {name: c, key: path}}").Replace
+	configMapWithPath := object("ConfigMap", "name: c", "data: {path: /etc/kubernetes/aws}")
 	const awsKey = "env: [{name: AWS_SECRET_ACCESS_KEY, value: HIDDEN}]"
 	privateAWS := plain("b", "--provider=aws --aws-zone-type=private")
 	withPodAnnotation := strings.NewReplacer("template: {", "template: {metadata: {annotations: {iam.amazonaws.com/role: writer}}, ").Replace
@@ -104,6 +106,10 @@ func TestConversions(t *testing.T) {
 		"one file in a variable of both instances": {awsAccount("public", "a") + awsAccount("private", "a"), "value:/etc/kubernetes/aws"},
 		"a file in a variable of the second instance": {deployment("a", memory, mount, "", azure) + awsAccount("private", "b"),
 			"value:/views/private/etc/kubernetes/aws"},
+		"one file at a path from a ConfigMap": {withPathFromConfigMap(awsAccount("public", "a") + awsAccount("private", "a")),
+			"configMapKeyRef:{key:path,name:c}"},
+		"a moved file at a path from a ConfigMap": {deployment("a", memory, mount, "", azure) +
+			withPathFromConfigMap(awsAccount("private", "b")) + configMapWithPath, "value:/views/private/etc/kubernetes/aws"},
 		"azure.json": {deployment("a", "--provider=azure-private-dns", mount, "", azure) + object("Secret", "name: azure",
 			strings.ReplaceAll(`stringData: {azure.json: '{"subscriptionId": ID, "tenantId": ID, "aadClientId": ID, "resourceGroup": "dns", `,
 				"ID", `"00000000-0000-0000-0000-000000000001"`)+`"aadClientSecret": "HIDDEN"}'}`),
@@ -151,6 +157,10 @@ func TestConversions(t *testing.T) {
 			"NOT CONVERTED|same zones as deployment/external-dns-a|different values for tsig"},
 		"two files in one variable": {awsAccount("public", "a") + awsAccount("private", "b"),
 			"NOT CONVERTED|AWS_SHARED_CREDENTIALS_FILE differs"},
+		"two files at a path from a ConfigMap": {withPathFromConfigMap(awsAccount("public", "a")+awsAccount("private", "b")) + configMapWithPath,
+			"NOT CONVERTED|AWS_SHARED_CREDENTIALS_FILE differs"},
+		"two files at an unreadable path": {withPathFromConfigMap(awsAccount("public", "a") + awsAccount("private", "b")),
+			"NOT CONVERTED|The path in AWS_SHARED_CREDENTIALS_FILE cannot be read"},
 		"Pi-hole": {plain("a", "--provider=cloudflare") + plain("b", "--provider=pihole --registry=noop --pihole-password=HIDDEN"),
 			"NOT CONVERTED|only one of external-dns's providers"},
 	} {

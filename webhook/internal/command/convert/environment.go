@@ -45,8 +45,11 @@ func (in *instance) convertEnvironment() {
 		in.values.add("extraVolumeMounts", mount)
 	}
 	for _, e := range in.env {
-		other := in.otherReaderOf(e)
-		e.Value = in.file(e.Value)
+		file := in.pathIn(e)
+		other := in.otherReaderOf(e, file)
+		if moved := in.file(file); moved != file {
+			e = corev1.EnvVar{Name: e.Name, Value: moved}
+		}
 		earlier, exists := in.webhookEnv[e.Name]
 		switch {
 		case !neededVariable.MatchString(e.Name):
@@ -54,6 +57,9 @@ func (in *instance) convertEnvironment() {
 		case other != nil:
 			in.problem("%s differs from %s, and is left out, because all views would read it. "+
 				"Set it in the backend of the instance's view (docs/configuration.md).", e.Name, other.object)
+		case isFileVariable(e) && reference.MatchString(file) && in.hasMovedFiles():
+			in.problem("The path in %s cannot be read, and may lead to the file of another instance. "+
+				"Write the path itself into the variable, and run convert again.", e.Name)
 		case !exists:
 			in.webhookEnv[e.Name] = e
 			in.values.add("webhook.env", in.printable(e))
@@ -66,12 +72,28 @@ func (in *instance) convertEnvironment() {
 	}
 }
 
+func isFileVariable(e corev1.EnvVar) bool { return strings.HasSuffix(e.Name, "_FILE") }
+
+// pathIn returns the value of a variable. If that is a path in a Secret or ConfigMap, it reads it from there.
+func (in *instance) pathIn(e corev1.EnvVar) string {
+	if e.ValueFrom != nil && isFileVariable(e) {
+		return in.resolve("$(" + e.Name + ")")
+	}
+	return e.Value
+}
+
+// hasMovedFiles reports whether a volume of the instance has another path in the webhook's container.
+func (in *instance) hasMovedFiles() bool {
+	isMoved := func(mount corev1.VolumeMount) bool { return in.file(mount.MountPath) != mount.MountPath }
+	return slices.ContainsFunc(in.Container.VolumeMounts, isMoved)
+}
+
 // otherReaderOf returns an instance that lacks a variable, and whose backend would take credentials from it, or nil.
-func (in *instance) otherReaderOf(e corev1.EnvVar) *instance {
+func (in *instance) otherReaderOf(e corev1.EnvVar, file string) *instance {
 	for _, other := range in.instances {
 		readsIt := strings.HasPrefix(e.Name, strings.ToUpper(other.cloud())+"_") && !regionVariable.MatchString(e.Name)
 		hasIt := slices.ContainsFunc(other.env, func(own corev1.EnvVar) bool { return reflect.DeepEqual(own, e) })
-		if readsIt && (!hasIt || !reflect.DeepEqual(other.mountAt(e.Value), in.mountAt(e.Value))) {
+		if readsIt && (!hasIt || !reflect.DeepEqual(other.mountAt(file), in.mountAt(file))) {
 			return other
 		}
 	}

@@ -89,24 +89,27 @@ func (in *instance) source(variable string) *corev1.EnvVarSource {
 // peek returns the values of a flag that is not a credential, without removing the flag. It resolves references to Secrets and ConfigMaps.
 func (in *instance) peek(flag string) (values []string) {
 	for _, value := range in.flags[flag] {
-		value = reference.ReplaceAllStringFunc(value, func(text string) string {
-			var configMap corev1.ConfigMap
-			switch from := in.source(strings.Trim(text, "$()")); {
-			case from.SecretKeyRef != nil:
-				data, _ := in.secret(from.SecretKeyRef.Name)
-				return cmp.Or(data[from.SecretKeyRef.Key], text)
-			case from.ConfigMapKeyRef != nil && in.get("ConfigMap", from.ConfigMapKeyRef.Name, &configMap):
-				return cmp.Or(configMap.Data[from.ConfigMapKeyRef.Key], text)
-			case from.FieldRef != nil && from.FieldRef.FieldPath == "metadata.namespace":
-				return in.namespace
-			}
-			return text
-		})
+		value = reference.ReplaceAllStringFunc(value, in.resolve)
 		for line := range strings.Lines(withoutCredentials(value)) {
 			values = append(values, strings.TrimSpace(line))
 		}
 	}
 	return values
+}
+
+// resolve returns the value of a reference such as $(NAME), or the reference itself if the value cannot be read.
+func (in *instance) resolve(text string) string {
+	var configMap corev1.ConfigMap
+	switch from := in.source(strings.Trim(text, "$()")); {
+	case from.SecretKeyRef != nil:
+		data, _ := in.secret(from.SecretKeyRef.Name)
+		return cmp.Or(data[from.SecretKeyRef.Key], text)
+	case from.ConfigMapKeyRef != nil && in.get("ConfigMap", from.ConfigMapKeyRef.Name, &configMap):
+		return cmp.Or(configMap.Data[from.ConfigMapKeyRef.Key], text)
+	case from.FieldRef != nil && from.FieldRef.FieldPath == "metadata.namespace":
+		return in.namespace
+	}
+	return text
 }
 
 // list removes a flag that is not a credential, and returns its values.
