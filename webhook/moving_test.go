@@ -213,7 +213,7 @@ func clusterWith(t *testing.T, hosts []string) (kubeconfig string) {
 }
 
 // publisher is a webhook that writes to the backend's zones, with its external-dns.
-type publisher struct{ *dryrun.Simulation }
+type publisher struct{ *dryrun.Session }
 
 func startPublisher(t *testing.T, kubeconfig string) publisher {
 	t.Helper()

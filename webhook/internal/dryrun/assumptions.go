@@ -18,9 +18,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
-// AssumeAddresses gives a placeholder to each address that the manifests lack, and adds missing IngressClasses. Simulations that are
+// AssumeAddresses gives a placeholder to each address that the manifests lack, and adds missing IngressClasses. Dry runs that are
 // compared must be passed together, each with its configuration, and the base last.
-func AssumeAddresses(simulations []*Settings, files []*config.File) {
+func AssumeAddresses(dryRuns []*Settings, files []*config.File) {
 	var known, ranges, classes []string
 	for _, f := range files {
 		for _, target := range f.Targets {
@@ -33,14 +33,14 @@ func AssumeAddresses(simulations []*Settings, files []*config.File) {
 			}
 		}
 	}
-	for _, s := range simulations {
+	for _, s := range dryRuns {
 		known = slices.Concat(known, s.Manifests().Addresses(), externaldns.FlagValues(s.Flags, "default-targets"))
 		ranges = slices.Concat(ranges, s.targetNets())
 	}
 	set := placeholder.New(known, ranges)
-	for i, s := range simulations {
-		if s.Placeholders = set; i == 0 || s.Manifests() != simulations[0].Manifests() {
-			s.Manifests().AssumeIngressClasses(classes, simulations[len(simulations)-1].Manifests())
+	for i, s := range dryRuns {
+		if s.Placeholders = set; i == 0 || s.Manifests() != dryRuns[0].Manifests() {
+			s.Manifests().AssumeIngressClasses(classes, dryRuns[len(dryRuns)-1].Manifests())
 			s.Manifests().AssumeAddresses(func(description string) netip.Addr {
 				return set.For(placeholder.Unknown{Description: description, Assumed: s.Address})
 			})
@@ -91,7 +91,7 @@ func (s *Settings) unknownTargets(f *config.File) map[string]placeholder.Unknown
 // allow the real address. The candidates are tried first. If no address suits all these views, it returns the first candidate.
 func allowedAddress(f *config.File, target string, candidates ...netip.Addr) netip.Addr {
 	rules, err := policy.New(f.Policy())
-	if err != nil { // the simulation reports it
+	if err != nil { // the dry run reports it
 		return candidates[0]
 	}
 	views := slices.DeleteFunc(slices.Clone(f.Views), func(v config.View) bool {
@@ -110,7 +110,7 @@ func allowedAddress(f *config.File, target string, candidates ...netip.Addr) net
 }
 
 // Assumptions returns a note for the objects and for each target whose address is assumed.
-func (s *Simulation) Assumptions() (notes []string) {
+func (s *Session) Assumptions() (notes []string) {
 	if s.settings.Manifests == nil {
 		return nil
 	}
@@ -127,7 +127,7 @@ func (s *Simulation) Assumptions() (notes []string) {
 }
 
 // doubtfulAssumptions returns a warning for each assumption by which a rule or a filter may decide.
-func (s *Simulation) doubtfulAssumptions() (warnings []string) {
+func (s *Session) doubtfulAssumptions() (warnings []string) {
 	if s.settings.Manifests == nil {
 		return nil
 	}

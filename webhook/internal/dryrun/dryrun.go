@@ -27,13 +27,13 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
-// Settings are what simulations of several configurations have in common.
+// Settings are what dry runs of several configurations have in common.
 type Settings struct {
 	Invocation *commandline.Invocation
 	Cluster    *rest.Config     // the API server with the objects; UseCluster sets it
 	EmptyZones bool             // assume empty zones instead of reading them
 	Delays     bool             // keep names as long as the configuration says; otherwise the final result is reached at once
-	Earlier    *Simulation      // continue with the zones of this simulation, which has the same configuration; nil: read them
+	Earlier    *Session         // continue with the zones of this dry run, which has the same configuration; nil: read them
 	Flags      []string         // flags of external-dns
 	Release    *release.Release // the rendered chart; ReadRelease sets it
 	Log        *slog.Logger
@@ -57,28 +57,28 @@ type Settings struct {
 	// The sources of all kinds that ever had host names. external-dns keeps the sources of kinds whose last object was deleted, and then
 	// deletes their names.
 	sources map[string]bool
-	// base is the simulation of the state before the planned change, which has filled the zones of Earlier. It can be nil.
-	base *Simulation
+	// base is the dry run of the state before the planned change, which has filled the zones of Earlier. It can be nil.
+	base *Session
 }
 
 const (
 	pollInterval = 5 * time.Millisecond
-	// readTimeout is how long an API server can be unreachable before the simulation fails.
+	// readTimeout is how long an API server can be unreachable before the dry run fails.
 	readTimeout = 5 * time.Second
 	// After settledSynchronizations without changes, external-dns has nothing left to do.
 	settledSynchronizations = 2
 	maxSynchronizations     = 6
 )
 
-// Simulation is a running webhook and external-dns. They change copies of the zones.
-type Simulation struct {
+// Session is a running webhook and external-dns. They change copies of the zones.
+type Session struct {
 	*server.Server
 	ExternalDNS *externaldns.ExternalDNS
 
 	settings        *Settings
 	given           *config.File    // the configuration without the effects of flags and assumptions
 	rules           *policy.Policy  // those of the configuration
-	ctx             context.Context //nolint:containedctx // external-dns is replaced when its flags change, and ends with the simulation
+	ctx             context.Context //nolint:containedctx // external-dns is replaced when its flags change, and ends with the dry run
 	cancel          context.CancelFunc
 	flags           []string // of ExternalDNS
 	unplanned       []string // warnings about the sources that flags omits
@@ -100,8 +100,8 @@ func (s *Settings) UseManifests(objects *manifest.Objects) {
 	s.Cluster, s.Manifests = objects.Config(), func() *manifest.Objects { return objects }
 }
 
-// Start starts a simulation of a configuration, and waits until it has read all objects.
-func (s *Settings) Start(ctx context.Context, f *config.File) (*Simulation, error) {
+// Start starts a dry run of a configuration, and waits until it has read all objects.
+func (s *Settings) Start(ctx context.Context, f *config.File) (*Session, error) {
 	given := f
 	f = s.Effective(f)
 	ctx, cancel := context.WithCancel(ctx)
@@ -114,7 +114,7 @@ func (s *Settings) Start(ctx context.Context, f *config.File) (*Simulation, erro
 		cancel()
 		return nil, err
 	}
-	started := &Simulation{
+	started := &Session{
 		Server: webhook, settings: s, given: given, ctx: ctx, cancel: cancel,
 		ownerKnown: s.Earlier != nil || s.Release != nil || f.ExternalDNS.TXTOwnerID != config.Defaults().ExternalDNS.TXTOwnerID,
 	}
@@ -125,7 +125,7 @@ func (s *Settings) Start(ctx context.Context, f *config.File) (*Simulation, erro
 	return started, nil
 }
 
-func (s *Simulation) start(f *config.File) error {
+func (s *Session) start(f *config.File) error {
 	if err := s.Use(s.ctx, f, false); err != nil {
 		return err
 	}
@@ -148,13 +148,13 @@ func (s *Simulation) start(f *config.File) error {
 	return s.UpdateExternalDNS()
 }
 
-// Stop ends the simulation.
-func (s *Simulation) Stop() {
+// Stop ends the dry run.
+func (s *Session) Stop() {
 	s.cancel()
 	s.Close()
 }
 
-// Effective returns the configuration with the flags of external-dns. A simulation may run at another site, so it never detects
+// Effective returns the configuration with the flags of external-dns. A dry run may run at another site, so it never detects
 // addresses: it reads a site's address from the ConfigMap in the namespace of external-dns.
 func (s *Settings) Effective(f *config.File) *config.File {
 	f = s.withFlags(f)
@@ -173,7 +173,7 @@ func (s *Settings) Effective(f *config.File) *config.File {
 }
 
 // Reconfigure applies another configuration. After an error, the previous one is still in use.
-func (s *Simulation) Reconfigure(ctx context.Context, f *config.File) error {
+func (s *Session) Reconfigure(ctx context.Context, f *config.File) error {
 	err := s.Use(ctx, s.settings.Effective(f), false)
 	if err == nil {
 		s.given = f
@@ -183,7 +183,7 @@ func (s *Simulation) Reconfigure(ctx context.Context, f *config.File) error {
 
 // UpdateExternalDNS restarts external-dns if the objects or the configuration require other flags. It also applies the targets whose
 // objects were added to the manifests, or removed.
-func (s *Simulation) UpdateExternalDNS() (err error) {
+func (s *Session) UpdateExternalDNS() (err error) {
 	if f := s.settings.Effective(s.given); !reflect.DeepEqual(f.Targets, s.Configuration().Targets) {
 		if err := s.Use(s.ctx, f, false); err != nil {
 			return err
@@ -211,7 +211,7 @@ func (s *Simulation) UpdateExternalDNS() (err error) {
 }
 
 // Synchronize lets external-dns synchronize until nothing changes any more.
-func (s *Simulation) Synchronize(ctx context.Context) error {
+func (s *Session) Synchronize(ctx context.Context) error {
 	succeeded := false // the previous synchronization
 	for count, unchanged := 0, 0; unchanged < settledSynchronizations; count++ {
 		changes, err := s.ExternalDNS.Synchronize(ctx)
@@ -234,7 +234,7 @@ func (s *Simulation) Synchronize(ctx context.Context) error {
 	return nil
 }
 
-func (s *Simulation) waitForObjects() error {
+func (s *Session) waitForObjects() error {
 	started := time.Now()
 	for {
 		_, err := s.Ready(s.ctx)

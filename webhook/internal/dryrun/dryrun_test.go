@@ -31,8 +31,8 @@ targets: {site: {wanIP: {namespace: dns, detect: {sources: ["a=URL", "b=URL", "c
 `, "URL", source.URL)
 }
 
-// A simulation runs on the user's machine, so it would detect that machine's address instead of the site's.
-func TestASimulationDetectsNoAddress(t *testing.T) {
+// A dry run runs on the user's machine, so it would detect that machine's address instead of the site's.
+func TestADryRunDetectsNoAddress(t *testing.T) {
 	const manifests = "apiVersion: networking.k8s.io/v1\nkind: Ingress\nmetadata: {name: web}\nspec: {rules: [{host: www.example.org}]}\n"
 	objects, problems := manifest.Read(manifest.Input{Paths: []string{"-"}, Stdin: strings.NewReader(manifests)})
 	if len(problems) > 0 {
@@ -50,7 +50,7 @@ func TestASimulationDetectsNoAddress(t *testing.T) {
 	s.Stop()
 }
 
-// Outside a pod, a simulation reads the WAN address in external-dns's namespace, unless the target has a namespace.
+// Outside a pod, a dry run reads the WAN address in external-dns's namespace, unless the target has a namespace.
 func TestWANIPNamespaceDefaultsToThatOfExternalDNS(t *testing.T) {
 	for podNamespace, want := range map[string]string{"": "edge", "dns": ""} {
 		t.Setenv("POD_NAMESPACE", podNamespace)

@@ -13,7 +13,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// ContinueAfter simulates other settings with the configuration old in empty zones. The next simulation, which must have the configuration
+// ContinueAfter simulates other settings with the configuration old in empty zones. The next dry run, which must have the configuration
 // next, continues with these zones. Everything that it starts is stopped when ctx ends.
 func (s *Settings) ContinueAfter(ctx context.Context, settings *Settings, old, next *config.File) error {
 	settings.EmptyZones, s.EmptyZones = true, true
@@ -30,7 +30,7 @@ func (s *Settings) ContinueAfter(ctx context.Context, settings *Settings, old, n
 	if reflect.DeepEqual(old.Views, next.Views) {
 		return nil
 	}
-	// This simulation never synchronizes. It only provides the old records in the views of the next configuration.
+	// This dry run never synchronizes. It only provides the old records in the views of the next configuration.
 	if s.Earlier, err = settings.Start(ctx, next); err != nil {
 		return err
 	}
@@ -53,7 +53,7 @@ func (s *Settings) ContinueAfter(ctx context.Context, settings *Settings, old, n
 	return nil
 }
 
-// PreviewOfBase returns the plan of the simulation that ContinueAfter has run, or nil if there is none.
+// PreviewOfBase returns the plan of the dry run that ContinueAfter has run, or nil if there is none.
 func (s *Settings) PreviewOfBase(ctx context.Context) (*preview.Plan, error) {
 	if s.base == nil {
 		return nil, nil
@@ -73,7 +73,7 @@ func (s *Settings) deletes(ref manifest.Ref) bool {
 }
 
 // hiddenEffects returns a warning for each effect of the change since the base that the planned records do not show.
-func (s *Simulation) hiddenEffects() (warnings []string) {
+func (s *Session) hiddenEffects() (warnings []string) {
 	base := s.settings.base
 	if base == nil {
 		return nil
@@ -104,6 +104,6 @@ func (s *Simulation) hiddenEffects() (warnings []string) {
 	return warnings
 }
 
-func (s *Simulation) deletesAnyRecord() bool {
+func (s *Session) deletesAnyRecord() bool {
 	return s.Configuration().ExternalDNS.Registry == "noop" && s.ExternalDNS.Policy() == "sync"
 }

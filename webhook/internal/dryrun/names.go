@@ -20,7 +20,7 @@ import (
 )
 
 // Names returns all names by view: the requested ones, and those that exist in the zones.
-func (s *Simulation) Names(zones map[string]Zones) (map[string][]view.Name, error) {
+func (s *Session) Names(zones map[string]Zones) (map[string][]view.Name, error) {
 	hosts := slices.AppendSeq(s.Current().Provider().Hosts(), maps.Keys(s.ExternalDNS.InvalidRecords()))
 	existed := map[[2]string]bool{} // by view and host
 	for name, z := range zones {
@@ -61,7 +61,7 @@ func requesters(objects claim.Facts, host string) []*claim.Claim {
 
 // ExplainName returns the state of a name in each view. It adds what a running webhook cannot know, because external-dns does not report
 // its flags, or what it skips and ignores.
-func (s *Simulation) ExplainName(host string) []view.Name {
+func (s *Session) ExplainName(host string) []view.Name {
 	names, invalid := s.Current().Provider().Explain(host), s.ExternalDNS.InvalidRecords()[host]
 	objects := requesters(s.Watcher().Snapshot(), host)
 	for i := range names {
@@ -82,7 +82,7 @@ func (s *Simulation) ExplainName(host string) []view.Name {
 
 // explainObjects adds why the objects of a name are not published as they request. If flags and rules exclude all of them, and nothing is
 // left to delete, the name is dropped.
-func (s *Simulation) explainObjects(n *view.Name, objects []*claim.Claim) {
+func (s *Session) explainObjects(n *view.Name, objects []*claim.Claim) {
 	// unreported means that external-dns reports no endpoint for the name.
 	unreported := n.Decision == "" || n.State == view.Unasked || n.State == view.Leaving
 	var exclusions, obstacles, ignored []string
@@ -132,7 +132,7 @@ func (s *Simulation) explainObjects(n *view.Name, objects []*claim.Claim) {
 }
 
 // exclusion returns why external-dns is not meant to publish a host of an object; "" if it is.
-func (s *Simulation) exclusion(c *claim.Claim, host string, attachment watch.Attachment, unreported bool) string {
+func (s *Session) exclusion(c *claim.Claim, host string, attachment watch.Attachment, unreported bool) string {
 	if !c.Names(host) { // the filters apply to the Gateways that the route refers to, too
 		named := *c
 		named.HostGateways, c = map[string][]claim.Gateway{host: attachment.Named}, &named
@@ -163,7 +163,7 @@ func asFlags(settings string) string {
 }
 
 // obstacle returns what in the objects or flags keeps external-dns from publishing a host of an object; "" if nothing is known.
-func (s *Simulation) obstacle(c *claim.Claim, host string, attachment watch.Attachment) string {
+func (s *Session) obstacle(c *claim.Claim, host string, attachment watch.Attachment) string {
 	switch types := s.ExternalDNS.UnmanagedTypes(c, host); {
 	case attachment.ListenerSet != "" && !s.Configuration().Filters.ListenerSets:
 		return "external-dns reads ListenerSet " + attachment.ListenerSet +
@@ -177,7 +177,7 @@ func (s *Simulation) obstacle(c *claim.Claim, host string, attachment watch.Atta
 }
 
 // UnknownHosts returns why objects may request names that neither the webhook nor external-dns reports now, or "".
-func (s *Simulation) UnknownHosts() string {
+func (s *Session) UnknownHosts() string {
 	objects := s.Watcher().Snapshot()
 	for _, kind := range slices.Concat(claim.Kinds(), claim.OptionalKinds()) {
 		if watched, _ := objects.Watched(kind); !watched && slices.Contains(externaldns.FlagValues(s.flags, "source"), claim.Source(kind)) {

@@ -30,8 +30,8 @@ func NewNameServers(ctx context.Context, address netip.AddrPort, anyPort bool, m
 	return &NameServers{address: address, anyPort: anyPort, messages: messages, ctx: ctx, running: running}
 }
 
-// Update makes the servers answer with the present zones of a simulation.
-func (n *NameServers) Update(s *Simulation) error {
+// Update makes the servers answer with the present zones of a dry run.
+func (n *NameServers) Update(s *Session) error {
 	zones, err := s.Zones(n.ctx)
 	if err != nil {
 		return err

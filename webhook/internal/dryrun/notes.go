@@ -15,7 +15,7 @@ import (
 
 // OtherOwner describes the owner ID that has the most names, if the simulated external-dns owns no name and the user has not set an owner
 // ID. Otherwise it returns "".
-func (s *Simulation) OtherOwner(zones map[string]Zones) string {
+func (s *Session) OtherOwner(zones map[string]Zones) string {
 	count, example := map[string]int{}, map[string]string{} // by owner ID
 	for _, z := range zones {
 		for _, r := range z.Before {
@@ -34,10 +34,10 @@ func (s *Simulation) OtherOwner(zones map[string]Zones) string {
 }
 
 // OutsideZones describes the requested names that are in no zone. It is "" if there are none.
-func (s *Simulation) OutsideZones() string { return s.outsideZones(nil) }
+func (s *Session) OutsideZones() string { return s.outsideZones(nil) }
 
 // outsideZones is OutsideZones, but does not look up the names of the views again.
-func (s *Simulation) outsideZones(byView map[string][]view.Name) string {
+func (s *Session) outsideZones(byView map[string][]view.Name) string {
 	isInside := map[string]bool{}
 	for _, names := range byView {
 		for i := range names {
@@ -59,7 +59,7 @@ func (s *Simulation) outsideZones(byView map[string][]view.Name) string {
 
 // ignoredKinds describes the kinds with host names in the manifests that neither external-dns nor the webhook reads. Gateways do not count,
 // because their routes request the names.
-func (s *Simulation) ignoredKinds() (notes []string) {
+func (s *Session) ignoredKinds() (notes []string) {
 	if s.settings.Manifests == nil {
 		return nil
 	}
@@ -80,7 +80,7 @@ func (s *Simulation) ignoredKinds() (notes []string) {
 }
 
 // gatewayAnnotations returns a warning for each name that is only in the annotation of a Gateway.
-func (s *Simulation) gatewayAnnotations() (warnings []string) {
+func (s *Session) gatewayAnnotations() (warnings []string) {
 	if s.settings.Manifests == nil {
 		return nil
 	}
@@ -95,7 +95,7 @@ func (s *Simulation) gatewayAnnotations() (warnings []string) {
 }
 
 // viewsWithoutZones returns a warning for each view that has searched its service, and has found no zone.
-func (s *Simulation) viewsWithoutZones() (warnings []string) {
+func (s *Session) viewsWithoutZones() (warnings []string) {
 	for i, v := range s.Configuration().Views {
 		if v.FindsZonesAtService() && !s.settings.EmptyZones && len(s.ZoneCopy(i).Names()) == 0 {
 			warnings = append(warnings, "view "+v.Name+" has no zone, and publishes nothing: correct its domainFilter or backend, or remove it")

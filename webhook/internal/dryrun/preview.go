@@ -19,8 +19,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// Preview returns the changes of each name. They are compared with the result of another simulation, or with the zones if other is nil.
-func (s *Simulation) Preview(ctx context.Context, other map[string]Zones) (*preview.Plan, error) {
+// Preview returns the changes of each name. They are compared with the result of another dry run, or with the zones if other is nil.
+func (s *Session) Preview(ctx context.Context, other map[string]Zones) (*preview.Plan, error) {
 	zones, err := s.Zones(ctx)
 	if err != nil {
 		return nil, err
@@ -88,7 +88,7 @@ func (s *Simulation) Preview(ctx context.Context, other map[string]Zones) (*prev
 }
 
 // keptByPolicy returns a warning for each view with dropped names that stay published, because external-dns deletes nothing.
-func (s *Simulation) keptByPolicy(p *preview.Plan) (warnings []string) {
+func (s *Session) keptByPolicy(p *preview.Plan) (warnings []string) {
 	for _, v := range p.Views {
 		var hosts []string
 		for _, n := range v.Names {
@@ -106,7 +106,7 @@ func (s *Simulation) keptByPolicy(p *preview.Plan) (warnings []string) {
 
 // explainDeletion names the objects that no longer request a name. If the --policy of external-dns forbids deletions, the name is shown as
 // kept, not as waiting for its deletion.
-func (s *Simulation) explainDeletion(n *preview.Name) {
+func (s *Session) explainDeletion(n *preview.Name) {
 	kept := n.State == view.Leaving && s.ExternalDNS.Policy() != "sync" && !n.Action.Changes() // its other records can still change
 	if n.Action != preview.Delete && !kept && !n.DeletionBlocked {
 		return
@@ -139,7 +139,7 @@ func (s *Simulation) explainDeletion(n *preview.Name) {
 }
 
 // whyGone returns why an object does not request a name that was published for it.
-func (s *Simulation) whyGone(objects claim.Facts, ref claim.Ref) string {
+func (s *Session) whyGone(objects claim.Facts, ref claim.Ref) string {
 	watched, _ := objects.Watched(ref.Kind)
 	source, sources := claim.Source(ref.Kind), s.Configuration().Filters.Sources
 	switch {
@@ -155,7 +155,7 @@ func (s *Simulation) whyGone(objects claim.Facts, ref claim.Ref) string {
 
 // markUnowned finds the requested names that external-dns will never update, although their records may be right now. It returns a warning
 // for each of their owners.
-func (s *Simulation) markUnowned(p *preview.Plan) (warnings []string) {
+func (s *Session) markUnowned(p *preview.Plan) (warnings []string) {
 	if s.Configuration().ExternalDNS.Registry != "txt" {
 		return nil
 	}
@@ -189,7 +189,7 @@ func (s *Simulation) markUnowned(p *preview.Plan) (warnings []string) {
 	return warnings
 }
 
-func (s *Simulation) describeOwner(owner string) string {
+func (s *Session) describeOwner(owner string) string {
 	switch owner {
 	case "":
 		return "no ownership record"
@@ -201,7 +201,7 @@ func (s *Simulation) describeOwner(owner string) string {
 
 // takeoverCommand returns the command that takes over the names of an owner. For a Helm release, the command runs in the webhook's pod,
 // which has the credentials of the backend.
-func (s *Simulation) takeoverCommand(owner string) string {
+func (s *Session) takeoverCommand(owner string) string {
 	command, settings := "spokedns takeover", s.settings
 	r := settings.Release
 	switch {

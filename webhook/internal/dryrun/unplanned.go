@@ -43,7 +43,7 @@ func (s *Settings) withPlannableSources(flags []string) (rest, warnings []string
 }
 
 // unreadGroups returns a warning if objects may be in the API group of Traefik 2, and their names are not published.
-func (s *Simulation) unreadGroups() []string {
+func (s *Session) unreadGroups() []string {
 	const group = "traefik.containo.us"
 	const consequence = "names of objects in the API group " + group + " are not published, because "
 	isReported := externaldns.IsOn(s.flags, "traefik-enable-legacy")

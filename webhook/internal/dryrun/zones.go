@@ -11,7 +11,7 @@ import (
 type Zones struct{ Before, After []backend.RRset }
 
 // Zones returns the zones by view.
-func (s *Simulation) Zones(ctx context.Context) (map[string]Zones, error) {
+func (s *Session) Zones(ctx context.Context) (map[string]Zones, error) {
 	all := map[string]Zones{}
 	for i, v := range s.Configuration().Views {
 		before, after, err := s.ZoneCopy(i).Zones(ctx)

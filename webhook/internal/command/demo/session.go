@@ -33,7 +33,7 @@ import (
 
 // session is a running demo. It follows changes of the manifests and the configuration file, and prints how the answers change.
 type session struct {
-	*dryrun.Simulation
+	*dryrun.Session
 	invocation  *commandline.Invocation
 	log         *slog.Logger
 	screen      wrapping
@@ -57,7 +57,7 @@ const (
 	maxChangeLines = 10
 )
 
-// start starts the simulation with the manifests and the configuration.
+// start starts the dry run with the manifests and the configuration.
 func start(
 	ctx context.Context, in *commandline.Invocation, own *flags, externalDNSFlags []string, stdin io.Reader, screen wrapping,
 ) (*session, error) {
@@ -87,7 +87,7 @@ func start(
 		Invocation: in, Cluster: s.cluster.Config(), Manifests: func() *manifest.Objects { return s.input.Previous },
 		EmptyZones: true, Delays: true, Flags: externalDNSFlags, Log: s.log, Address: own.Address,
 	}
-	if s.Simulation, err = settings.Start(ctx, f); err != nil {
+	if s.Session, err = settings.Start(ctx, f); err != nil {
 		return nil, err
 	}
 	s.nameServers = dryrun.NewNameServers(ctx, own.Answer, true, screen)
@@ -168,7 +168,7 @@ func (s *session) update(ctx context.Context) (*Table, error) {
 		return nil, err
 	}
 	s.printErrors("external-dns", s.ExternalDNS.Warnings()...)
-	if err := s.nameServers.Update(s.Simulation); err != nil {
+	if err := s.nameServers.Update(s.Session); err != nil {
 		return nil, err
 	}
 	return s.query(ctx)

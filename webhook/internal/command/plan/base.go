@@ -150,7 +150,7 @@ func (b *base) complete(ctx context.Context, like dryrun.Like, current *dryrun.S
 	}
 }
 
-// publish publishes the base in empty zones, with which the simulation of f then continues. If only rules are compared, it instead returns
+// publish publishes the base in empty zones, with which the dry run of f then continues. If only rules are compared, it instead returns
 // the zones that result from the old rules.
 func (b *base) publish(ctx context.Context, f *config.File, settings *dryrun.Settings) (map[string]dryrun.Zones, error) {
 	switch {

@@ -12,7 +12,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/dryrun/preview"
 )
 
-// input returns how manifests are read for a simulation.
+// input returns how manifests are read for a dry run.
 func (own *flags) input(settings *dryrun.Settings) manifest.Input {
 	in := manifest.Input{Namespace: own.Namespace}
 	if settings.Release != nil {
@@ -21,7 +21,7 @@ func (own *flags) input(settings *dryrun.Settings) manifest.Input {
 	return in
 }
 
-// readObjects sets the cluster or the manifests of a simulation. found only has the messages about the manifests; objects without errors
+// readObjects sets the cluster or the manifests of a dry run. found only has the messages about the manifests; objects without errors
 // are planned. With old manifests, the old objects of an invalid file are kept.
 func (own *flags) readObjects(f *config.File, stdin io.Reader, settings *dryrun.Settings, old *base) (found preview.Plan, err error) {
 	if len(own.File) == 0 {

@@ -119,10 +119,10 @@ func (own *flags) needsThisComputer() bool {
 	return len(own.File)+len(own.Diff) > 0 || own.Answer.IsValid()
 }
 
-// simulate returns the plan, and its simulation, which the caller must stop.
+// simulate returns the plan, and its dry run, which the caller must stop.
 func (own *flags) simulate(
 	ctx context.Context, settings *dryrun.Settings, stdin io.Reader,
-) (*dryrun.Simulation, *preview.Plan, error) {
+) (*dryrun.Session, *preview.Plan, error) {
 	f, err := own.configuration(settings)
 	if err != nil {
 		return nil, nil, err
@@ -163,8 +163,8 @@ func (own *flags) simulate(
 	return planned, p, nil
 }
 
-// preview synchronizes a simulation, and compares the result with the zones in other. If other is nil, it compares with the initial zones.
-func (own *flags) preview(ctx context.Context, planned *dryrun.Simulation, other map[string]dryrun.Zones) (*preview.Plan, error) {
+// preview synchronizes a dry run, and compares the result with the zones in other. If other is nil, it compares with the initial zones.
+func (own *flags) preview(ctx context.Context, planned *dryrun.Session, other map[string]dryrun.Zones) (*preview.Plan, error) {
 	var warnings []string
 	for _, owner := range own.Owners {
 		left, err := adoption.Simulate(ctx, planned, owner)
@@ -209,7 +209,7 @@ func (own *flags) configuration(settings *dryrun.Settings) (*config.File, error)
 }
 
 // answer runs DNS servers with the planned zones until ctx ends.
-func answer(ctx context.Context, address netip.AddrPort, planned *dryrun.Simulation, stderr io.Writer) error {
+func answer(ctx context.Context, address netip.AddrPort, planned *dryrun.Session, stderr io.Writer) error {
 	servers := dryrun.NewNameServers(ctx, address, false, stderr)
 	if err := servers.Update(planned); err != nil {
 		return err

@@ -33,7 +33,7 @@ func TestTakeoverRemovesAClusterFromSharedNames(t *testing.T) {
 	last := time.Now().Truncate(time.Second)
 	put("_clusters.example.org", "TXT", `spokedns-cluster/1 {"cluster":"blue","at":"`+last.UTC().Format(time.RFC3339)+`"}`)
 
-	if _, _, err := adoption.Find(t.Context(), command.Simulation, command.from, false); err != nil {
+	if _, _, err := adoption.Find(t.Context(), command.Session, command.from, false); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := command.findShared(t.Context(), last.Add(time.Minute)); err == nil || !strings.Contains(err.Error(), "still running") {

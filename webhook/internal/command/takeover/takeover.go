@@ -60,7 +60,7 @@ type flags struct {
 
 // takeover lets external-dns own records. It first changes copies of the zones, to show the result.
 type takeover struct {
-	*dryrun.Simulation
+	*dryrun.Session
 	from string // another owner ID whose names are taken, too; "" for none
 	log  *slog.Logger
 
@@ -116,7 +116,7 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	if !externaldns.HasFlag(settings.Flags, "source") && !requestsHosts(started.Watcher().Snapshot()) {
 		return errors.New("no object requests a host name. Check the cluster's context, or set --like")
 	}
-	t := &takeover{Simulation: started, from: own.FromOwner, log: settings.Log}
+	t := &takeover{Session: started, from: own.FromOwner, log: settings.Log}
 	names, changes, err := adoption.Find(limited, started, own.FromOwner, own.SkipUnowned)
 	if err != nil {
 		return err
@@ -277,7 +277,7 @@ func (t *takeover) write(ctx context.Context, names []adoption.Name, changes *pl
 	if err := t.WriteZones(ctx); err != nil {
 		return err
 	}
-	zones, err := adoption.ZonesOf(ctx, t.Simulation)
+	zones, err := adoption.ZonesOf(ctx, t.Session)
 	if err != nil {
 		return err
 	}

@@ -39,7 +39,7 @@ func TestTakeoverWritesOnlyOwnershipRecords(t *testing.T) {
 				t.Fatal(err)
 			}
 			command := start(t, toFile(dir), strings.Replace(shop, "www.example.net", "example.org", 1), "", c.flags...)
-			names, changes, err := adoption.Find(t.Context(), command.Simulation, command.from, false)
+			names, changes, err := adoption.Find(t.Context(), command.Session, command.from, false)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -78,7 +78,7 @@ func TestTakeoverRechecksOwnersBeforeWriting(t *testing.T) {
 	}
 	write(gone)
 	command := start(t, toFile(dir), shop, "gone")
-	names, changes, err := adoption.Find(t.Context(), command.Simulation, command.from, false)
+	names, changes, err := adoption.Find(t.Context(), command.Session, command.from, false)
 	if err != nil || len(changes.UpdateNew) != 1 {
 		t.Fatalf("%v: %+v", err, changes)
 	}
@@ -115,7 +115,7 @@ metadata: {name: shop, namespace: shop}
 spec: {rules: [{host: www.example.org}, {host: www.example.net}]}
 `
 
-// start returns the command with a simulation of a configuration and manifests. from is another owner ID.
+// start returns the command with a dry run of a configuration and manifests. from is another owner ID.
 func start(t *testing.T, content, manifests, from string, flags ...string) *takeover {
 	t.Helper()
 	f, err := config.Decode("config.yaml", []byte(content), backendkind.All())
@@ -137,5 +137,5 @@ func start(t *testing.T, content, manifests, from string, flags ...string) *take
 		t.Fatal(err)
 	}
 	t.Cleanup(started.Stop)
-	return &takeover{Simulation: started, from: from, log: log}
+	return &takeover{Session: started, from: from, log: log}
 }

@@ -38,7 +38,7 @@ func (t *takeover) findUnrequested(ctx context.Context, now time.Time, to io.Wri
 	if why := t.UnknownHosts(); why != "" {
 		return nil, errors.New("--delete-unrequested: it is unknown which names this cluster requests, because " + why)
 	}
-	index, err := adoption.ZonesOf(ctx, t.Simulation)
+	index, err := adoption.ZonesOf(ctx, t.Session)
 	if err != nil {
 		return nil, err
 	}
@@ -125,7 +125,7 @@ func (t *takeover) recheck(ctx context.Context, settings *dryrun.Settings, f *co
 	if err := started.Synchronize(ctx); err != nil {
 		return err
 	}
-	current, err := (&takeover{Simulation: started, from: t.from}).findUnrequested(ctx, time.Now(), io.Discard)
+	current, err := (&takeover{Session: started, from: t.from}).findUnrequested(ctx, time.Now(), io.Discard)
 	if err == nil && !reflect.DeepEqual(current, confirmed) {
 		err = errors.New("objects or records have changed meanwhile: run this command again")
 	}

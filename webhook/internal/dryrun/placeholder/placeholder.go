@@ -1,4 +1,4 @@
-// Package placeholder provides IP addresses that stand for unknown ones in a simulation.
+// Package placeholder provides IP addresses that stand for unknown ones in a dry run.
 //
 // Each load balancer gets its own placeholder, so that a plan shows when a name moves to another one. Rules treat a placeholder like the
 // address that is assumed for it, because both are in the same ranges. Users never see placeholders.

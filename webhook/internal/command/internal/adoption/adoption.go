@@ -19,7 +19,7 @@ import (
 
 // Find returns the requested names that external-dns does not own, and the changes that take ownership of them. from is another owner ID
 // whose names can be taken. With onlyFrom, only that owner's names are considered.
-func Find(ctx context.Context, s *dryrun.Simulation, from string, onlyFrom bool) ([]Name, *plan.Changes, error) {
+func Find(ctx context.Context, s *dryrun.Session, from string, onlyFrom bool) ([]Name, *plan.Changes, error) {
 	zones, names, err := synchronized(ctx, s)
 	if err != nil {
 		return nil, nil, err
@@ -28,7 +28,7 @@ func Find(ctx context.Context, s *dryrun.Simulation, from string, onlyFrom bool)
 }
 
 // synchronized returns the records, and the names of each view, when external-dns has nothing left to do.
-func synchronized(ctx context.Context, s *dryrun.Simulation) (*Zones, map[string][]view.Name, error) {
+func synchronized(ctx context.Context, s *dryrun.Session) (*Zones, map[string][]view.Name, error) {
 	if err := s.Synchronize(ctx); err != nil {
 		return nil, nil, err
 	}
@@ -41,7 +41,7 @@ func synchronized(ctx context.Context, s *dryrun.Simulation) (*Zones, map[string
 }
 
 func find(
-	ctx context.Context, s *dryrun.Simulation, zones *Zones, names map[string][]view.Name, from string, onlyFrom bool,
+	ctx context.Context, s *dryrun.Session, zones *Zones, names map[string][]view.Name, from string, onlyFrom bool,
 ) (all []Name, _ *plan.Changes, _ error) {
 	unowned := s.ExternalDNS.Unowned()
 	for _, v := range viewsOf(s) {
@@ -63,7 +63,7 @@ func find(
 }
 
 // ZonesOf indexes the current records of all views.
-func ZonesOf(ctx context.Context, s *dryrun.Simulation) (*Zones, error) {
+func ZonesOf(ctx context.Context, s *dryrun.Session) (*Zones, error) {
 	records, err := s.Current().Records(ctx)
 	if err != nil {
 		return nil, err
@@ -81,7 +81,7 @@ func ZonesOf(ctx context.Context, s *dryrun.Simulation) (*Zones, error) {
 	}), nil
 }
 
-func viewsOf(s *dryrun.Simulation) (names []string) {
+func viewsOf(s *dryrun.Session) (names []string) {
 	for _, v := range s.Configuration().Views {
 		names = append(names, v.Name)
 	}
@@ -89,7 +89,7 @@ func viewsOf(s *dryrun.Simulation) (names []string) {
 }
 
 // Simulate takes over the names of an owner in the copies of the zones. It returns warnings about names that would keep this owner.
-func Simulate(ctx context.Context, s *dryrun.Simulation, from string) (warnings []string, _ error) {
+func Simulate(ctx context.Context, s *dryrun.Session, from string) (warnings []string, _ error) {
 	zones, names, err := synchronized(ctx, s)
 	if err != nil {
 		return nil, err
