@@ -35,11 +35,14 @@ func IsRefusal(err error) bool {
 // TryCredentials reads the first zone of a view, or the list in which it finds its zones.
 func TryCredentials(ctx context.Context, v config.View) error {
 	if c, ok := v.Backend.Settings.(*rfc2136.Config); ok && c.TSIG.Name != "" {
-		return tryKey(ctx, *c, cmp.Or(cmp.Or(v.CanonicalZones()...), "."))
+		firstZone := cmp.Or(v.CanonicalZones()...)
+		return tryKey(ctx, *c, cmp.Or(firstZone, "."))
 	}
-	if (len(v.Zones) == 0 && !v.FindsZonesAtService()) || !hasCredentials(v.Backend.Settings) {
+	canReadZones := len(v.Zones) > 0 || v.FindsZonesAtService()
+	if !canReadZones || !hasCredentials(v.Backend.Settings) {
 		return errors.ErrUnsupported
 	}
+
 	log := slog.New(slog.DiscardHandler)
 	opened, err := new(Opener).OpenAll([]config.View{v}, nil, view.NewMetrics(prometheus.NewRegistry()), log)
 	if err != nil {
@@ -63,13 +66,7 @@ func tryKey(ctx context.Context, c rfc2136.Config, zone string) error {
 		one := c
 		one.Servers = []string{address}
 		all.Go(func() {
-			server, err := rfc2136.NewZones(one)
-			if err == nil {
-				if _, err = server.SOA(ctx, zone); backend.KindOf(err) == backend.Denied {
-					_, err = server.Probe(ctx) // succeeds if only the clocks differ
-				}
-				_ = server.Close() // nothing was written
-			}
+			err := sendSignedQuery(ctx, one, zone)
 			if _, answered := errors.AsType[*rfc2136.NotServed](err); !answered {
 				results[i] = err
 			}
@@ -82,6 +79,20 @@ func tryKey(ctx context.Context, c rfc2136.Config, zone string) error {
 	return cmp.Or(results...)
 }
 
+// sendSignedQuery queries the SOA record of a zone at the only server of c.
+func sendSignedQuery(ctx context.Context, c rfc2136.Config, zone string) error {
+	server, err := rfc2136.NewZones(c)
+	if err != nil {
+		return err
+	}
+	_, err = server.SOA(ctx, zone)
+	if backend.KindOf(err) == backend.Denied {
+		_, err = server.Probe(ctx) // succeeds if only the clocks differ
+	}
+	_ = server.Close() // nothing was written
+	return err
+}
+
 // hasCredentials reports whether a backend logs in with a secret. Otherwise, it needs the identity or the sidecars of the webhook's pod.
 func hasCredentials(settings config.Settings) bool {
 	switch c := settings.(type) {
@@ -90,7 +101,8 @@ func hasCredentials(settings config.Settings) bool {
 	case *chain.Config:
 		return c.Username != ""
 	case *azuredns.Config:
-		return !strings.HasSuffix(c.Auth.Method, "Identity") && c.Auth.ClientSecret+c.Auth.ClientSecretFile+c.Auth.ClientCertificateFile != ""
+		hasSecret := c.Auth.ClientSecret != "" || c.Auth.ClientSecretFile != "" || c.Auth.ClientCertificateFile != ""
+		return hasSecret && !strings.HasSuffix(c.Auth.Method, "Identity")
 	case *clouddns.Config:
 		key, _ := os.ReadFile(c.CredentialsFile)
 		return strings.Contains(string(key), `"private_key"`)
@@ -114,6 +126,7 @@ func UsesServer(settings config.Settings, servers []string) bool {
 		if err != nil || at.Host == "" {
 			at = &url.URL{Host: address}
 		}
-		return slices.ContainsFunc(servers, func(server string) bool { return strings.Contains("."+at.Hostname()+".", "."+server+".") })
+		isInHostname := func(server string) bool { return strings.Contains("."+at.Hostname()+".", "."+server+".") }
+		return slices.ContainsFunc(servers, isInHostname)
 	})
 }

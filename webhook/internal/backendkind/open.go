@@ -54,9 +54,9 @@ func (s *Opener) OpenAll(views []config.View, inUse []Opened, metrics *view.Metr
 // Close closes the backends in old that are not in kept.
 func Close(old, kept []Opened, log *slog.Logger) {
 	for _, o := range old {
-		still := slices.ContainsFunc(kept, func(k Opened) bool { return k.Backend == o.Backend })
+		isKept := slices.ContainsFunc(kept, func(k Opened) bool { return k.Backend == o.Backend })
 		c, ok := o.Backend.(backend.Closer)
-		if still || !ok {
+		if isKept || !ok {
 			continue
 		}
 		if err := c.Close(); err != nil {

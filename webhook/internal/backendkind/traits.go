@@ -40,7 +40,15 @@ func isPrivateRange(text string) bool {
 
 // ZoneKindSetting returns the setting that selects public or private zones, or "".
 func (o Opened) ZoneKindSetting() string {
-	return map[string]string{"azuredns": "type", "clouddns": "visibility", "route53": "zoneType"}[o.View.Backend.Kind]
+	switch o.View.Backend.Kind {
+	case "azuredns":
+		return "type"
+	case "clouddns":
+		return "visibility"
+	case "route53":
+		return "zoneType"
+	}
+	return ""
 }
 
 // StoresText reports whether the service can store TXT records. The protocol of providers does not tell that.
