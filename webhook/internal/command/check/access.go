@@ -26,6 +26,7 @@ func Access(ctx context.Context, f *config.File, stdout io.Writer) error {
 	if mode != "fail" && mode != "warn" {
 		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, accessTimeout)
 	defer cancel()
 	results := make([]error, len(f.Views))
@@ -34,10 +35,14 @@ func Access(ctx context.Context, f *config.File, stdout io.Writer) error {
 		all.Go(func() { results[i] = backendkind.TryCredentials(ctx, v) })
 	}
 	all.Wait()
+
 	var refused []error
 	for i, v := range f.Views {
-		switch err := results[i]; {
-		case err == nil:
+		err := results[i]
+		if err == nil {
+			continue
+		}
+		switch {
 		case !backendkind.IsRefusal(err):
 			fmt.Fprintf(stdout, "The credentials of view %s were not checked. Run helm test afterwards.\n", v.Name)
 		case mode == "warn" || backendkind.UsesServer(v.Backend.Settings, strings.Fields(os.Getenv("RELEASE_SERVERS"))):

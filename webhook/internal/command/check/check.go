@@ -26,7 +26,7 @@ func Run(f *config.File, stdout io.Writer) error {
 		return err
 	}
 	for _, file := range absent {
-		fmt.Fprintln(stdout, aboutAbsent(file, os.Getenv("SECRET_MOUNTS")))
+		fmt.Fprintln(stdout, describeAbsent(file, os.Getenv("SECRET_MOUNTS")))
 	}
 	for _, doubt := range f.Policy().Doubts() {
 		fmt.Fprintf(stdout, "WARNING: %v\n", doubt)
@@ -50,7 +50,7 @@ func checkFiles(f *config.File, stdout io.Writer) (absent []string, err error) {
 	if err == nil {
 		return nil, backendkind.CheckSharing(f, backends)
 	}
-	absent, err = aboutFiles(err)
+	absent, err = splitFileErrors(err)
 	if err != nil && os.Getenv("CHECK_ACCESS") == "warn" { // see Access
 		fmt.Fprintf(stdout, "WARNING: %v. This release may correct that. Run spokedns doctor afterwards.\n", err)
 		return absent, nil
@@ -58,13 +58,14 @@ func checkFiles(f *config.File, stdout io.Writer) (absent []string, err error) {
 	return absent, err
 }
 
-// aboutFiles selects the errors about existing files, and the paths of absent files.
-func aboutFiles(err error) (absent []string, wrong error) {
+// splitFileErrors selects the errors about existing files, and the paths of absent files.
+func splitFileErrors(err error) (absent []string, wrong error) {
 	if all, ok := err.(interface{ Unwrap() []error }); ok {
 		var found []error
 		for _, sub := range all.Unwrap() {
-			more, wrong := aboutFiles(sub)
-			absent, found = append(absent, more...), append(found, wrong)
+			more, wrong := splitFileErrors(sub)
+			absent = append(absent, more...)
+			found = append(found, wrong)
 		}
 		return absent, errors.Join(found...)
 	}
@@ -78,8 +79,9 @@ func aboutFiles(err error) (absent []string, wrong error) {
 	return []string{mistake.Value}, nil
 }
 
-// aboutAbsent formats the message about an absent file. mounts are the Secrets mounted by the chart, as NAME=DIRECTORY separated by spaces.
-func aboutAbsent(file, mounts string) string {
+// describeAbsent formats the message about an absent file. mounts are the Secrets mounted by the chart, as NAME=DIRECTORY separated by
+// spaces.
+func describeAbsent(file, mounts string) string {
 	for mount := range strings.FieldsSeq(mounts) {
 		if secret, dir, _ := strings.Cut(mount, "="); strings.HasPrefix(file, strings.TrimSuffix(dir, "/")+"/") {
 			return fmt.Sprintf("WARNING: Secret %s does not exist: create it, unless this release does. The webhook starts only when it can read %s",
