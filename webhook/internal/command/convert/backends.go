@@ -40,6 +40,7 @@ func (in *instance) convertProvider() (kind string, b tree) {
 	default:
 		b = in.providerOfExternalDNS()
 	}
+
 	in.convertInterval(kind, b)
 	if kind != "chain" {
 		in.convertEnvironment()
@@ -63,7 +64,8 @@ func (in *instance) convertInterval(kind string, b tree) {
 	if kind == "route53" || kind == "azuredns" {
 		b.set("zoneCache", in.value(in.cloud()+"-zones-cache-duration"))
 	}
-	switch polls := in.storesOwnersElsewhere() || slices.Contains(in.sources, "skipper-routegroup"); {
+	polls := in.storesOwnersElsewhere() || slices.Contains(in.sources, "skipper-routegroup")
+	switch {
 	case polls: // each synchronization sends requests that the webhook cannot save
 		in.values.set("externalDNS.interval", interval)
 		in.values.set("externalDNS.events", in.isOn("events"))
@@ -74,13 +76,17 @@ func (in *instance) convertInterval(kind string, b tree) {
 }
 
 func (in *instance) rfc2136() tree {
-	b, port, hosts := tree{}, cmp.Or(in.value("rfc2136-port"), "53"), in.list("rfc2136-host")
+	b := tree{}
+	port := cmp.Or(in.value("rfc2136-port"), "53")
+	hosts := in.list("rfc2136-host")
 	for _, host := range hosts {
 		b.add("servers", net.JoinHostPort(host, port))
 	}
-	if in.value("rfc2136-load-balancing-strategy"); len(hosts) > 1 {
+	in.value("rfc2136-load-balancing-strategy") // only removes the flag
+	if len(hosts) > 1 {
 		in.problem("external-dns writes to one --rfc2136-host, and the webhook to all servers. Keep only one if they replicate the zones.")
 	}
+
 	if in.isOn("rfc2136-gss-tsig") {
 		b.set("gssTSIG.enabled", true)
 		b.set("gssTSIG.realm", in.value("rfc2136-kerberos-realm"))
@@ -99,9 +105,11 @@ func (in *instance) rfc2136() tree {
 	if cmp.Or(in.value("rfc2136-axfr"), in.value("rfc2136-tsig-axfr")) != "true" {
 		in.prepare("Allow the key of %s to transfer its zones. The webhook reads them before it writes.", in.object)
 	}
+
 	ttl := in.value("rfc2136-min-ttl")
 	b.set("minTTL", ttl)
-	if b.set("defaultTTL", cmp.Or(ttl, "1s")); ttl == "" {
+	b.set("defaultTTL", cmp.Or(ttl, "1s"))
+	if ttl == "" {
 		in.note("Without --rfc2136-min-ttl, its default TTL is 0. The lowest defaultTTL of the webhook is 1s.")
 	}
 	return b
@@ -140,7 +148,8 @@ func (in *instance) route53() tree {
 	if in.value("aws-assume-role-external-id") != "" {
 		in.problem("--aws-assume-role-external-id is not printed. Set it as externalID in the backend of view %s.", in.name)
 	}
-	if role := in.convertIdentity("aws.roleArn", "eks.amazonaws.com/role-arn"); role != "" && role != in.values.get("identity.aws.roleArn") {
+	role := in.convertIdentity("aws.roleArn", "eks.amazonaws.com/role-arn")
+	if role != "" && role != in.values.get("identity.aws.roleArn") {
 		b["webIdentity"] = tree{"role": role, "tokenFile": "/var/run/secrets/eks.amazonaws.com/serviceaccount/token"}
 	}
 	return b
@@ -151,7 +160,8 @@ func (in *instance) cloudDNS() tree {
 	b.set("projects", in.list("google-project"))
 	b.set("visibility", in.value("google-zone-visibility"))
 	b.set("managedZones", in.list("zone-id-filter"))
-	if b.set("credentialsFile", in.file(in.value("GOOGLE_APPLICATION_CREDENTIALS"))); b["credentialsFile"] != nil {
+	b.set("credentialsFile", in.file(in.value("GOOGLE_APPLICATION_CREDENTIALS")))
+	if b["credentialsFile"] != nil {
 		return b
 	}
 	account := in.convertIdentity("google.serviceAccount", "iam.gke.io/gcp-service-account")
@@ -169,24 +179,29 @@ type azureFile struct {
 }
 
 func (in *instance) azureDNS() tree {
-	b, f := tree{"type": "public"}, in.readAzureFile()
+	b := tree{"type": "public"}
+	f := in.readAzureFile()
 	if in.provider == "azure-private-dns" {
 		b.set("type", "private")
 	}
 	b.set("subscriptions", strings.Fields(cmp.Or(in.value("azure-subscription-id"), f.SubscriptionID)))
 	b.set("resourceGroups", strings.Fields(cmp.Or(in.value("azure-resource-group"), f.ResourceGroup)))
 	b.set("tags", b["type"] == "public" && !in.Before(22))
+
 	isPartial := func(id string) bool { return !strings.HasPrefix(id, "/subscriptions/") }
 	if ids := in.peek("zone-id-filter"); ids != nil && !slices.ContainsFunc(ids, isPartial) {
 		b["zones"] = in.list("zone-id-filter")
 		delete(b, "subscriptions") // no other zones are searched
 		delete(b, "resourceGroups")
 	}
+
 	b.set("cloud", strings.Replace(f.Cloud, "AzureStackCloud", "Custom", 1))
 	b.set("endpoint", f.ResourceManagerEndpoint)
 	b.set("audience", f.ResourceManagerAudience)
 	b.set("authority", f.ActiveDirectoryAuthorityHost)
-	switch managed := cmp.Or(in.value("azure-user-assigned-identity-client-id"), f.UserAssignedIdentityID); {
+
+	managed := cmp.Or(in.value("azure-user-assigned-identity-client-id"), f.UserAssignedIdentityID)
+	switch {
 	case f.AADClientSecret != "" && !strings.EqualFold(f.AADClientSecret, "msi"):
 		file := in.mountKey(in.inSecret("aadClientSecret", f.AADClientSecret).SecretKeyRef)
 		b["auth"] = tree{"method": "clientSecret", "tenantID": f.TenantID, "clientID": f.AADClientID, "clientSecretFile": file}

@@ -61,7 +61,7 @@ type getter func(kind, name string, into any) bool
 var notInViewName = regexp.MustCompile(`external-?dns|\bdns\b|[^a-z0-9]+`)
 
 func (c *conversion) add(namespace, object string, running *externaldns.Running, get getter) error {
-	if running == nil || running.Sidecar() != nil && !running.HasOtherProvider() {
+	if running == nil || hasSpokednsSidecar(running) {
 		return errors.New("it already runs spokedns")
 	}
 	in := &instance{conversion: c, Running: running, namespace: namespace, object: object, get: get}
@@ -71,14 +71,21 @@ func (c *conversion) add(namespace, object string, running *externaldns.Running,
 	}
 	in.readFlags()
 	in.selection = in.selectingFlags()
-	in.provider, in.sources = in.value("provider"), in.list("source")
+	in.provider = in.value("provider")
+	in.sources = in.list("source")
+
 	words := strings.Fields(notInViewName.ReplaceAllString(path.Base(object), " "))
-	in.name = cmp.Or(strings.TrimRight(fmt.Sprintf("%.30s", strings.Join(words, "-")), "-"), in.provider)
+	shortened := fmt.Sprintf("%.30s", strings.Join(words, "-"))
+	in.name = cmp.Or(strings.TrimRight(shortened, "-"), in.provider)
 	if slices.ContainsFunc(c.instances, func(other *instance) bool { return other.name == in.name }) {
 		in.name += fmt.Sprint("-", len(c.instances)+1)
 	}
 	c.instances = append(c.instances, in)
 	return nil
+}
+
+func hasSpokednsSidecar(running *externaldns.Running) bool {
+	return running.Sidecar() != nil && !running.HasOtherProvider()
 }
 
 func (c *conversion) convert() {
@@ -96,6 +103,7 @@ func (c *conversion) convert() {
 	c.convertResources()
 	c.checkRegistry()
 	c.convertRemainingFlags()
+
 	text, err := json.Marshal(c.values["config"])
 	if err == nil && len(c.problems) == 0 { // validation would report the known problems a second time
 		_, err = config.Decode("config", text, backendkind.All())

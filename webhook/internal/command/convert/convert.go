@@ -52,6 +52,7 @@ func Run(ctx context.Context, version string, args []string, stdout, stderr io.W
 	if parsed, err := parser.Parse(args); parsed == nil {
 		return err
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	c := &conversion{
@@ -68,11 +69,13 @@ func Run(ctx context.Context, version string, args []string, stdout, stderr io.W
 			return fmt.Errorf("--like=%s: %w", like, err)
 		}
 	}
+
 	c.convert()
 	if err := (tree{"webhook": c.values}).write(stdout); err != nil {
 		return err
 	}
-	if c.report(stderr); len(c.problems) > 0 {
+	c.report(stderr)
+	if len(c.problems) > 0 {
 		return Incomplete
 	}
 	return nil
@@ -106,10 +109,12 @@ func (own *flags) readFile(c *conversion, file string) error {
 	}
 	releases, err := release.ParseAll(file, content, own.Namespace)
 	for _, r := range releases {
-		err = errors.Join(err, c.add(r.Namespace, strings.ToLower(r.Kind)+"/"+r.Name, r.ExternalDNS, func(kind, name string, into any) bool {
+		get := func(kind, name string, into any) bool {
 			u := r.Objects.Find(manifest.Ref{Kind: kind, Namespace: r.Namespace, Name: name})
 			return u != nil && runtime.DefaultUnstructuredConverter.FromUnstructured(u.Object, into) == nil
-		}))
+		}
+		object := strings.ToLower(r.Kind) + "/" + r.Name
+		err = errors.Join(err, c.add(r.Namespace, object, r.ExternalDNS, get))
 	}
 	return err
 }

@@ -60,13 +60,17 @@ func (in *instance) secret(name string) (data map[string]string, found bool) {
 
 // inSecret returns the Secret key that holds the value of a flag or variable. If no Secret has it, a step asks the user to create a Secret.
 func (in *instance) inSecret(setting, value string) *corev1.EnvVarSource {
-	if from := in.source(strings.Trim(value, "$()")); from.SecretKeyRef != nil && value != "" && reference.FindString(value) == value {
+	from := in.source(strings.Trim(value, "$()"))
+	isReference := value != "" && reference.FindString(value) == value
+	if isReference && from.SecretKeyRef != nil {
 		return from
 	}
 	if earlier := in.newSecrets[setting+"="+value]; earlier != "" && !reference.MatchString(value) {
 		return secretKey(earlier, "value")
 	}
-	name := "dns-" + in.name + "-" + strings.ToLower(strings.ReplaceAll(strings.Trim(setting, "-_"), "_", "-"))
+
+	suffix := strings.ReplaceAll(strings.Trim(setting, "-_"), "_", "-")
+	name := "dns-" + in.name + "-" + strings.ToLower(suffix)
 	in.newSecrets[setting+"="+value] = name
 	in.prepare("Put the value of %s of %s into a Secret:\nkubectl -n %s create secret generic %s --from-literal=value=…",
 		setting, in.object, in.instances[0].namespace, name)
@@ -76,7 +80,8 @@ func (in *instance) inSecret(setting, value string) *corev1.EnvVarSource {
 // credentialFile removes a flag with a credential, and returns the file that has its value in the webhook's container, or "".
 func (in *instance) credentialFile(flag string) string {
 	value := cmp.Or(in.flags[flag]...)
-	if delete(in.flags, flag); value == "" {
+	delete(in.flags, flag)
+	if value == "" {
 		return ""
 	}
 	return in.mountKey(in.inSecret(spelled(flag), value).SecretKeyRef)
@@ -90,7 +95,10 @@ func (in *instance) mountKey(key *corev1.SecretKeySelector) string {
 
 // printable returns a variable that is safe to print: a value that may be a credential is replaced by a reference to a Secret.
 func (in *instance) printable(e corev1.EnvVar) corev1.EnvVar {
-	if harmlessValue.MatchString(e.Value) || (harmlessName.MatchString(e.Name) && !hasCredential(e.Value)) {
+	if harmlessValue.MatchString(e.Value) {
+		return e
+	}
+	if harmlessName.MatchString(e.Name) && !hasCredential(e.Value) {
 		return e
 	}
 	return corev1.EnvVar{Name: e.Name, ValueFrom: in.inSecret(e.Name, e.Value)}

@@ -18,17 +18,22 @@ type scope struct {
 // readScope converts the flags that select zones and names.
 func (in *instance) readScope() (s scope) {
 	include, exclude := in.list("domain-filter"), in.list("exclude-domains")
-	s.filter.RegexInclude, s.filter.RegexExclude = in.value("regex-domain-filter"), in.value("regex-domain-exclusion")
+	s.filter.RegexInclude = in.value("regex-domain-filter")
+	s.filter.RegexExclude = in.value("regex-domain-exclusion")
 	if !s.isByRegex() {
 		s.filter.Include, s.filter.Exclude = canonicalDomains(include), canonicalDomains(exclude)
 	} else if len(include)+len(exclude) > 0 {
 		in.note("--domain-filter and --exclude-domains are left out, because external-dns ignores them beside a regular expression.")
 	}
+
 	family := in.cloud()
 	matchesParent := family == "aws" && in.isOn("aws-zone-match-parent")
 	var named []string
-	if flag := map[string]string{"rfc2136": "rfc2136-zone", "azure": "zone-name-filter"}[family]; flag != "" {
-		named = in.list(flag)
+	switch family {
+	case "rfc2136":
+		named = in.list("rfc2136-zone")
+	case "azure":
+		named = in.list("zone-name-filter")
 	}
 	isCloud := slices.Contains([]string{"aws", "azure", "google"}, family)
 	switch {
@@ -39,6 +44,7 @@ func (in *instance) readScope() (s scope) {
 	case named == nil || isCloud:
 		named = zonesOf(s.filter.Include, in.givenZones)
 	}
+
 	if len(named) == 0 {
 		in.problem("No --domain-filter names its zones. Run convert again with --zone=example.org for each zone.")
 	}
@@ -54,15 +60,16 @@ func (s scope) isByRegex() bool { return s.filter.RegexInclude+s.filter.RegexExc
 // writeTo sets the zones and the domain filter of a view.
 func (s scope) writeTo(view tree) {
 	filter := tree{}
-	isIncluded := func(zone string) bool { return isWithin(zone, s.filter.Include) }
-	if s.zones == nil || len(slices.DeleteFunc(slices.Clone(s.zones), isIncluded)) > 0 {
+	exceedsFilter := func(zone string) bool { return !isWithin(zone, s.filter.Include) }
+	if s.zones == nil || slices.ContainsFunc(s.zones, exceedsFilter) {
 		filter.set("include", s.filter.Include)
 	}
 	filter.set("exclude", s.filter.Exclude)
 	filter.set("regexInclude", s.filter.RegexInclude)
 	filter.set("regexExclude", s.filter.RegexExclude)
 	filter.set("parentZones", s.filter.ParentZones)
-	if view.set("zones", s.zones); s.zones == nil || len(filter) > 0 {
+	view.set("zones", s.zones)
+	if s.zones == nil || len(filter) > 0 {
 		view["domainFilter"] = filter
 	}
 }
@@ -82,7 +89,8 @@ func (s scope) domains() (all []string) {
 
 // contains reports whether the scope has a domain. It can still exclude a part of it.
 func (s scope) contains(domain string) bool {
-	return (s.domains() == nil || isWithin(domain, s.domains())) && !isWithin(domain, s.filter.Exclude)
+	isIncluded := s.domains() == nil || isWithin(domain, s.domains())
+	return isIncluded && !isWithin(domain, s.filter.Exclude)
 }
 
 // mayShareZone reports whether two scopes at one service can have the same zone.
@@ -101,9 +109,13 @@ func (s scope) mayShareZone(other scope) bool {
 
 // union returns the scope with the names of both. ok is false if no domain filter selects exactly those.
 func (s scope) union(other scope) (both scope, ok bool) {
-	if isEqual := reflect.DeepEqual(s, other); isEqual || s.isByRegex() || other.isByRegex() {
-		return s, isEqual
+	if reflect.DeepEqual(s, other) {
+		return s, true
 	}
+	if s.isByRegex() || other.isByRegex() {
+		return s, false
+	}
+
 	both.zones = appendNew(slices.Clone(s.zones), other.zones...)
 	both.filter.ParentZones = s.filter.ParentZones || other.filter.ParentZones
 	if s.domains() != nil && other.domains() != nil {
@@ -114,8 +126,10 @@ func (s scope) union(other scope) (both scope, ok bool) {
 			both.filter.Exclude = appendNew(both.filter.Exclude, excluded)
 		}
 	}
+
 	isLost := func(domain string) bool {
-		return (s.contains(domain) || other.contains(domain)) && !both.contains(domain)
+		isInEither := s.contains(domain) || other.contains(domain)
+		return isInEither && !both.contains(domain)
 	}
 	return both, !slices.ContainsFunc(slices.Concat(s.domains(), other.domains()), isLost)
 }
@@ -130,13 +144,14 @@ func isWithin(domain string, others []string) bool {
 // canonicalDomains returns the values of a domain filter in lower case, and without a trailing dot.
 func canonicalDomains(values []string) (domains []string) {
 	for _, value := range values {
-		switch name := canonical(value); {
-		case name == "":
-		case strings.HasPrefix(value, "."):
-			domains = appendNew(domains, "."+name)
-		default:
-			domains = appendNew(domains, name)
+		name := canonical(value)
+		if name == "" {
+			continue
 		}
+		if strings.HasPrefix(value, ".") {
+			name = "." + name
+		}
+		domains = appendNew(domains, name)
 	}
 	return domains
 }
@@ -160,7 +175,8 @@ func zonesOf(domains, known []string) (zones []string) {
 		related := slices.DeleteFunc(slices.Clone(known), func(zone string) bool {
 			return !backend.InZone(canonical(domain), canonical(zone)) && !backend.InZone(canonical(zone), canonical(domain))
 		})
-		if zones = append(zones, related...); len(related) == 0 {
+		zones = append(zones, related...)
+		if len(related) == 0 {
 			zones = append(zones, domain)
 		}
 	}

@@ -28,6 +28,11 @@ func (in *instance) cloud() string {
 // convertEnvironment gives the webhook's container the files and variables of the instance.
 func (in *instance) convertEnvironment() {
 	in.hasOwnBackend = true
+	in.convertMounts()
+	in.convertVariables()
+}
+
+func (in *instance) convertMounts() {
 	for _, mount := range in.Container.VolumeMounts {
 		if reflect.DeepEqual(in.earlierMountAt(mount.MountPath), in.mountAt(mount.MountPath)) {
 			continue
@@ -40,10 +45,15 @@ func (in *instance) convertEnvironment() {
 			continue
 		}
 		volume := in.volume(mount)
-		mount.Name, volume.Name, mount.MountPath = in.name+"-"+mount.Name, in.name+"-"+mount.Name, in.file(mount.MountPath)
+		mount.Name = in.name + "-" + mount.Name
+		mount.MountPath = in.file(mount.MountPath)
+		volume.Name = mount.Name
 		in.values.add("extraVolumes", volume)
 		in.values.add("extraVolumeMounts", mount)
 	}
+}
+
+func (in *instance) convertVariables() {
 	for _, e := range in.env {
 		file := in.pathIn(e)
 		other := in.otherReaderOf(e, file)
@@ -92,8 +102,11 @@ func (in *instance) hasMovedFiles() bool {
 func (in *instance) otherReaderOf(e corev1.EnvVar, file string) *instance {
 	for _, other := range in.instances {
 		readsIt := strings.HasPrefix(e.Name, strings.ToUpper(other.cloud())+"_") && !regionVariable.MatchString(e.Name)
+		if !readsIt {
+			continue
+		}
 		hasIt := slices.ContainsFunc(other.env, func(own corev1.EnvVar) bool { return reflect.DeepEqual(own, e) })
-		if readsIt && (!hasIt || !reflect.DeepEqual(other.mountAt(file), in.mountAt(file))) {
+		if !hasIt || !reflect.DeepEqual(other.mountAt(file), in.mountAt(file)) {
 			return other
 		}
 	}

@@ -11,13 +11,15 @@ import (
 // convertFilters sets the matches and the action for the rules of the instance, and the addresses and the TTL of its view.
 func (in *instance) convertFilters(view tree) {
 	match := tree{}
-	in.matches, in.action = in.matchesByKind(), tree{"action": "keep"}
+	in.matches = in.matchesByKind()
+	in.action = tree{"action": "keep"}
 	in.convertRanges(view, match)
 	match.set("namespaces", split(in.list("namespace")))
 	match.set("labelFilter", in.value("label-filter"))
 	match.set("annotationFilter", in.value("annotation-filter"))
 	view.set("ttl", in.value("min-ttl")) // in spite of its name, it only applies to records without a TTL
-	if (in.isOn("force-default-targets") || in.Before(18)) && in.flags["default-targets"] != nil {
+	forcesTargets := in.isOn("force-default-targets") || in.Before(18)
+	if forcesTargets && in.flags["default-targets"] != nil {
 		in.values.set("config.targets."+in.name+".static", in.list("default-targets"))
 		in.action = tree{"action": "rewrite", "target": in.name}
 	}
@@ -32,12 +34,15 @@ func (in *instance) matchesByKind() []tree {
 	ingresses.set("ingressClasses", in.list("ingress-class"))
 	services.set("serviceTypes", in.list("service-type-filter"))
 	routes.set("gatewayLabelFilter", in.value("gateway-label-filter"))
-	if gateway := cmp.Or(in.value("gateway-namespace"), "*") + "/" + cmp.Or(in.value("gateway-name"), "*"); gateway != "*/*" {
+	gateway := cmp.Or(in.value("gateway-namespace"), "*") + "/" + cmp.Or(in.value("gateway-name"), "*")
+	if gateway != "*/*" {
 		routes.add("gateways", gateway)
 	}
+
+	byFamily := map[string]tree{"ingress": ingresses, "service": services, "gateway": routes}
 	for _, source := range in.sources {
 		family, _, _ := strings.Cut(source, "-")
-		match := map[string]tree{"ingress": ingresses, "service": services, "gateway": routes}[family]
+		match := byFamily[family]
 		if len(match) == 0 {
 			match = others
 		}
@@ -84,8 +89,14 @@ func without(p netip.Prefix, others []netip.Prefix) []netip.Prefix {
 	case slices.ContainsFunc(others, func(o netip.Prefix) bool { return o.Bits() <= p.Bits() && o.Overlaps(p) }):
 		return nil
 	}
+	lower, upper := halves(p)
+	return append(without(lower, others), without(upper, others)...)
+}
+
+// halves splits a range of at least two addresses.
+func halves(p netip.Prefix) (lower, upper netip.Prefix) {
 	bytes := p.Addr().AsSlice()
 	bytes[p.Bits()/8] |= 0x80 >> (p.Bits() % 8)
-	upper, _ := netip.AddrFromSlice(bytes)
-	return append(without(netip.PrefixFrom(p.Addr(), p.Bits()+1), others), without(netip.PrefixFrom(upper, p.Bits()+1), others)...)
+	middle, _ := netip.AddrFromSlice(bytes)
+	return netip.PrefixFrom(p.Addr(), p.Bits()+1), netip.PrefixFrom(middle, p.Bits()+1)
 }

@@ -27,8 +27,10 @@ func (in *instance) readFlags() {
 		}
 		return found
 	})
+
 	metadata := in.Metadata
-	in.Running, in.env = externaldns.RunningIn(in.Pod), slices.Clone(c.Env)
+	in.Running = externaldns.RunningIn(in.Pod)
+	in.env = slices.Clone(c.Env)
 	in.Metadata = metadata
 	in.flags = externaldns.ChangedFlags(slices.Concat(in.Flags, in.Unknown))
 	for _, e := range c.Env { // these providers have variables instead of flags
@@ -36,6 +38,7 @@ func (in *instance) readFlags() {
 			in.flags[e.Name] = []string{cmp.Or(e.Value, "$("+e.Name+")")}
 		}
 	}
+
 	inArgs := strings.Join(slices.Concat(c.Command, c.Args), " ")
 	in.env = slices.DeleteFunc(in.env, func(e corev1.EnvVar) bool {
 		return in.flags[e.Name] != nil || strings.HasPrefix(e.Name, "EXTERNAL_DNS_") || strings.Contains(inArgs, "$("+e.Name+")")
@@ -100,7 +103,8 @@ func (in *instance) peek(flag string) (values []string) {
 // resolve returns the value of a reference such as $(NAME), or the reference itself if the value cannot be read.
 func (in *instance) resolve(text string) string {
 	var configMap corev1.ConfigMap
-	switch from := in.source(strings.Trim(text, "$()")); {
+	from := in.source(strings.Trim(text, "$()"))
+	switch {
 	case from.SecretKeyRef != nil:
 		data, _ := in.secret(from.SecretKeyRef.Name)
 		return cmp.Or(data[from.SecretKeyRef.Key], text)

@@ -30,10 +30,12 @@ func (in *instance) convertPod() {
 	if !reflect.DeepEqual(in.scheduling(), first.scheduling()) {
 		in.note("The new pod has the nodeSelector, tolerations, affinity, priority and pull secrets of %s, which differ.", first.object)
 	}
+
 	in.convertMetadata("podLabels", func(of *instance) map[string]string { return of.Metadata.Labels })
 	in.convertMetadata("podAnnotations", func(of *instance) map[string]string { return of.Metadata.Annotations })
 	in.convertMetadata("serviceAccount.labels", func(of *instance) map[string]string { return of.account.Labels })
 	in.convertMetadata("serviceAccount.annotations", func(of *instance) map[string]string { return of.account.Annotations })
+
 	if unused := in.unusedPodSettings(); unused != nil {
 		in.note("These parts of its pod are left out: %s.", strings.Join(unused, ", "))
 	}
@@ -71,15 +73,17 @@ func (in *instance) convertMetadata(path string, read func(*instance) map[string
 	for _, key := range slices.Sorted(maps.Keys(read(in))) {
 		value := read(in)[key]
 		hasOtherIdentity := func(other *instance) bool { return other.cloud() == in.cloud() && read(other)[key] != value }
-		switch earlier, exists := converted[key]; {
-		case ofIdentity.MatchString(key) && in.values["identity"] != nil:
+		earlier, exists := converted[key]
+		conflicts := exists && earlier != value
+		switch {
+		case ofIdentity.MatchString(key) && in.values["identity"] != nil: // the chart sets it
 		case ofOldRelease.MatchString(key):
 			unused = append(unused, key)
 		case isCredential(key), hasCredential(value):
 			in.problem("%s may contain a credential, and is not printed. Add it to webhook.%s.", key, path)
-		case mayBeIdentity.MatchString(key) && ((exists && earlier != value) || slices.ContainsFunc(in.instances, hasOtherIdentity)):
+		case mayBeIdentity.MatchString(key) && (conflicts || slices.ContainsFunc(in.instances, hasOtherIdentity)):
 			in.problem("%s is left out, because it would apply to the views of other instances, too. Therefore %s.", key, ownRelease)
-		case exists && earlier != value:
+		case conflicts:
 			unused = append(unused, key)
 		default:
 			converted[key] = value
@@ -93,7 +97,7 @@ func (in *instance) convertMetadata(path string, read func(*instance) map[string
 
 // unusedPodSettings names the settings that the chart lacks, or that refer to the old pods.
 func (in *instance) unusedPodSettings() (names []string) {
-	for name, isSet := range map[string]bool{
+	settings := map[string]bool{
 		"podAntiAffinity":           in.Pod.Affinity != nil && in.Pod.Affinity.PodAntiAffinity != nil,
 		"topologySpreadConstraints": len(in.Pod.TopologySpreadConstraints) > 0,
 		"securityContext":           in.Container.SecurityContext != nil,
@@ -101,7 +105,8 @@ func (in *instance) unusedPodSettings() (names []string) {
 		"schedulerName":             in.Pod.SchedulerName != "" && in.Pod.SchedulerName != corev1.DefaultSchedulerName,
 		"dnsConfig":                 in.Pod.DNSConfig != nil,
 		"dnsPolicy":                 in.Pod.DNSPolicy == corev1.DNSDefault,
-	} {
+	}
+	for name, isSet := range settings {
 		if isSet {
 			names = append(names, name)
 		}
@@ -116,7 +121,8 @@ func (in *instance) unusedPodSettings() (names []string) {
 // otherContainers returns the containers that run neither external-dns nor its provider.
 func (in *instance) otherContainers() []corev1.Container {
 	return slices.DeleteFunc(slices.Concat(in.Pod.InitContainers, in.Pod.Containers), func(c corev1.Container) bool {
-		return c.Name == in.Container.Name || (in.Sidecar() != nil && c.Name == in.Sidecar().Name)
+		isProvider := in.Sidecar() != nil && c.Name == in.Sidecar().Name
+		return c.Name == in.Container.Name || isProvider
 	})
 }
 
@@ -148,12 +154,14 @@ func (c *conversion) convertResources() {
 		addTo(requests, requested)
 		addTo(limits, in.Container.Resources.Limits)
 	}
+
 	for name := range limits {
 		isUnlimited := func(in *instance) bool { return in.Container.Resources.Limits.Name(name, "").IsZero() }
 		if slices.ContainsFunc(c.instances, isUnlimited) {
 			delete(limits, name)
 		}
 	}
+
 	const gibibyte = 1 << 30
 	if memory := *requests.Memory(); memory.Value() > gibibyte && limits.Memory().IsZero() { // the chart's limit could be lower
 		memory.Mul(2)

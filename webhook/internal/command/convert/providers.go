@@ -31,7 +31,8 @@ func (in *instance) providerOfExternalDNS() tree {
 	prefix := regexp.QuoteMeta(strings.Replace(in.provider, "alibabacloud", "alibaba", 1))
 	for _, flag := range in.matching("^(" + prefix + "|tls|zone|batch)-") {
 		values := in.flags[flag]
-		switch args := externaldns.FormatFlag(flag, values); {
+		args := externaldns.FormatFlag(flag, values)
+		switch {
 		case args == nil && values != nil:
 			in.problem("--%s is unknown here. If the chart's external-dns has it, add it to webhook.providers.%s.args.", flag, in.provider)
 		case isCredential(flag) || slices.ContainsFunc(values, hasCredential):
@@ -54,7 +55,8 @@ func (in *instance) providerOfExternalDNS() tree {
 // addProvider adds one of external-dns's providers to the values, and returns its name. Instances with the same settings share it.
 func (in *instance) addProvider(p tree) (name string) {
 	in.providerSettings = maps.Clone(p)
-	first := in.instances[slices.IndexFunc(in.instances, func(other *instance) bool { return other.providerSettings != nil })]
+	hasProvider := func(other *instance) bool { return other.providerSettings != nil }
+	first := in.instances[slices.IndexFunc(in.instances, hasProvider)]
 	switch {
 	case first == in:
 		in.values.set("providers."+in.provider, p)
@@ -90,7 +92,8 @@ func (in *instance) providerEntry(c *corev1.Container, env []corev1.EnvVar) tree
 
 // otherWebhook adds the instance's sidecar to the chart's providers, and returns the settings of backend chain.
 func (in *instance) otherWebhook() tree {
-	c, port := in.Sidecar(), in.WebhookURL().Port()
+	c := in.Sidecar()
+	port := in.WebhookURL().Port()
 	if c == nil {
 		return tree{"url": in.value("webhook-provider-url")}
 	}
@@ -99,6 +102,7 @@ func (in *instance) otherWebhook() tree {
 			c.Name, in.name)
 		c.Args = nil
 	}
+
 	earlier := slices.Index(in.instances, in)
 	protocol, health := portSettings(c.Image)
 	if earlier > 0 || slices.ContainsFunc(in.instances, (*instance).servedByExternalDNS) || port != "8888" {
@@ -111,8 +115,10 @@ func (in *instance) otherWebhook() tree {
 	if protocol == "" || c.Command != nil {
 		in.problem("Check that webhook.providers.%s needs no command, listens on port %s, and does not need port 8080.", in.name, port)
 	}
+
 	p := in.providerEntry(c, c.Env)
-	p["image"], p["port"] = c.Image, json.Number(port)
+	p["image"] = c.Image
+	p["port"] = json.Number(port)
 	flags := externaldns.AllFlags(c.Args)
 	for _, flag := range slices.Sorted(maps.Keys(flags)) {
 		for i, value := range flags[flag] {
@@ -130,27 +136,28 @@ func (in *instance) otherWebhook() tree {
 
 // portSettings returns the flags or variables that set the ports of a known webhook image. The caller appends the port number.
 func portSettings(image string) (protocol, health string) {
-	for _, known := range [][3]string{
+	for _, known := range []struct{ image, protocol, health string }{
 		{"adguard", "SERVER_PORT=", "HEALTHZ_PORT="},
 		{"digitalocean", "--port=", "--health-port="},
 		{"hetzner/", "WEBHOOK_ADDRESS=localhost:", "METRICS_ADDRESS=:"},
 		{"infoblox", "SERVER_PORT=", "HEALTH_CHECK_PORT="},
 		{"ionos", "SERVER_PORT=", "METRICS_PORT="},
-		{"mikrotik", "SERVER_PORT="},
-		{"opnsense", "SERVER_PORT="},
-		{"stackit", "--api-port="},
-		{"technitium", "LISTEN_PORT="},
+		{"mikrotik", "SERVER_PORT=", ""},
+		{"opnsense", "SERVER_PORT=", ""},
+		{"stackit", "--api-port=", ""},
+		{"technitium", "LISTEN_PORT=", ""},
 		{"unifi", "SERVER_PORT=", "HEALTH_SERVER_ADDR=:"},
 	} {
-		if strings.Contains(image, known[0]) {
-			return known[1], known[2]
+		if strings.Contains(image, known.image) {
+			return known.protocol, known.health
 		}
 	}
 	return "", ""
 }
 
 func setPort(c *corev1.Container, setting, port string) {
-	if name, value, _ := strings.Cut(setting+port, "="); strings.HasPrefix(name, "--") {
+	name, value, _ := strings.Cut(setting+port, "=")
+	if strings.HasPrefix(name, "--") {
 		c.Args = externaldns.MergeFlags([]string{setting + port}, c.Args)
 	} else {
 		c.Env = append(slices.DeleteFunc(c.Env, named(name)), corev1.EnvVar{Name: name, Value: value})

@@ -65,7 +65,8 @@ func (in *instance) renameCopies(namespace string) {
 	if in.namespace == namespace {
 		return
 	}
-	prefix, get := in.namespace+"-", in.get
+	prefix := in.namespace + "-"
+	get := in.get
 	for _, ref := range objectsOf(in.Pod) {
 		in.prepare("Copy %s %s/%s to %s/%s.", ref.kind, in.namespace, *ref.name, namespace, prefix+*ref.name)
 		*ref.name = prefix + *ref.name

@@ -27,36 +27,30 @@ func (c *conversion) report(to io.Writer) {
 func (c *conversion) steps() []string {
 	first := c.instances[0]
 	install := "helm upgrade --install dns charts/spokedns -n " + first.namespace + " --values my-values.yaml --wait"
-	inPod := func(command string, flags []string, args ...string) string {
-		line := "\nkubectl -n " + first.namespace + " exec -i deploy/dns-webhook -c webhook -- /spokedns " + command
-		if slices.ContainsFunc(c.views, func(v *newView) bool { return v.scope.zones == nil }) {
-			args = append(slices.Clip(args), "--timeout=15m") // Route 53 lists at most five zones in a second
-		}
-		for _, arg := range slices.Concat([]string{"--config=/etc/spokedns/config.yaml"}, args, []string{"--"}, flags, c.planFlags) {
-			line += " " + shell.Quote(arg)
-		}
-		return line
-	}
+
 	var stop, takeover, back string
 	var owners []string
 	for _, in := range c.instances {
 		stop += "\nkubectl -n " + in.namespace + " scale " + in.object + " --replicas=0"
-		differs := c.values.get("externalDNS.registry") == "txt" && !slices.Equal(in.ownership, first.ownership)
-		if owner := "--from-owner=" + in.ownership[0]; differs && !slices.Contains(owners, owner) {
-			owners, takeover = append(owners, owner), takeover+inPod("takeover", nil, owner, "--skip-unowned", "--no-dry-run")
+		needsTakeover := c.values.get("externalDNS.registry") == "txt" && !slices.Equal(in.ownership, first.ownership)
+		owner := "--from-owner=" + in.ownership[ownerIDIndex]
+		if needsTakeover && !slices.Contains(owners, owner) {
+			owners = append(owners, owner)
+			takeover += c.commandInPod("takeover", nil, owner, "--skip-unowned", "--no-dry-run")
 		}
-		if differs && in.sharesView {
+		if needsTakeover && in.sharesView {
 			flags := slices.Clone(in.selection)
 			for i, flag := range ownershipFlags() {
 				flags = append(flags, "--"+flag+"="+in.ownership[i])
 			}
-			back += inPod("takeover", flags, "--from-owner="+first.ownership[0], "--skip-unowned", "--no-dry-run")
+			back += c.commandInPod("takeover", flags, "--from-owner="+first.ownership[ownerIDIndex], "--skip-unowned", "--no-dry-run")
 		}
 	}
+
 	steps := []string{
 		"Install the release as a dry run, which writes nothing:\nhelm dependency build charts/spokedns\n" +
 			install + " --set webhook.config.dryRun=true",
-		"Compare it with DNS. Continue only if the plan has no change that you do not want:" + inPod("plan", nil, owners...),
+		"Compare it with DNS. Continue only if the plan has no change that you do not want:" + c.commandInPod("plan", nil, owners...),
 		"Stop the old instances. If Flux or Argo CD manages them, suspend that first:" + stop,
 	}
 	if takeover != "" {
@@ -72,4 +66,16 @@ func (c *conversion) steps() []string {
 			strings.ReplaceAll(back, "\n", "\n# "))
 	}
 	return steps
+}
+
+// commandInPod returns a new line that runs plan or takeover in the new pod. flags are for external-dns.
+func (c *conversion) commandInPod(command string, flags []string, args ...string) string {
+	line := "\nkubectl -n " + c.instances[0].namespace + " exec -i deploy/dns-webhook -c webhook -- /spokedns " + command
+	if slices.ContainsFunc(c.views, func(v *newView) bool { return v.scope.zones == nil }) {
+		args = append(slices.Clip(args), "--timeout=15m") // Route 53 lists at most five zones in a second
+	}
+	for _, arg := range slices.Concat([]string{"--config=/etc/spokedns/config.yaml"}, args, []string{"--"}, flags, c.planFlags) {
+		line += " " + shell.Quote(arg)
+	}
+	return line
 }

@@ -25,26 +25,25 @@ func ownershipFlags() []string {
 	return []string{"txt-owner-id", "txt-prefix", "txt-suffix", "txt-wildcard-replacement"}
 }
 
+// The positions of two of the ownershipFlags.
+const (
+	ownerIDIndex = 0
+	prefixIndex  = 1
+)
+
 // convertSharedSettings sets the values of the one external-dns that replaces all instances.
 func (c *conversion) convertSharedSettings() {
-	first, dns := c.instances[0], tree{}
+	dns := tree{}
 	c.values["externalDNS"] = dns
 	for _, in := range c.instances {
 		for _, source := range in.sources {
 			dns.add("sources", source)
 		}
-		for _, flag := range ownershipFlags() {
-			in.ownership = append(in.ownership, in.value(flag))
-		}
-		in.ownership[0] = cmp.Or(in.ownership[0], "default")
-		if suitsApex := regexp.MustCompile(`%\{record_type}.*\.$`).MatchString; suitsApex(in.ownership[1]) && !suitsApex(first.ownership[1]) {
-			in.note("If it publishes a zone's own name, make it the first --like: only its --txt-prefix works for that name.")
-		}
 	}
-	for i, key := range []string{"txtOwnerId", "txtPrefix", "txtSuffix", "txtWildcardReplacement"} {
-		dns[key] = first.ownership[i]
-	}
-	dns.set("registry", c.merge("registry", "The values have the first one. Unless that suits both DNS services", "txt")[0])
+	c.convertOwnership(dns)
+	registries := c.merge("registry", "The values have the first one. Unless that suits both DNS services", "txt")
+	dns.set("registry", registries[0])
+
 	policies := c.merge("policy", "The values have the one that changes least. If that is not enough", "sync")
 	for _, policy := range []string{"sync", "upsert-only", "create-only"} {
 		if slices.Contains(policies, policy) {
@@ -52,24 +51,54 @@ func (c *conversion) convertSharedSettings() {
 		}
 	}
 	c.planFlags = append(c.planFlags, fmt.Sprint("--policy=", dns["policy"]))
+
 	types := c.merge("managed-record-types", "The values have all types. If a view must not get them", "A", "AAAA", "CNAME")
 	if !slices.Equal(types, []string{"A", "AAAA", "CNAME"}) {
 		dns.set("managedRecordTypes", types)
 		c.planFlags = append(c.planFlags, externaldns.FormatFlag("managed-record-types", types)...)
 	}
+
 	c.convertAnnotationPrefixes(dns)
 	dns.set("eventsEmit", c.merge("events-emit", ""))
 	dns.set("gateway.listenerSets", slices.Contains(c.merge("gateway-listener-sets", ""), "true"))
 	dns.set("ingressClasses", c.ingressClasses())
+	c.convertSharedFilters(dns)
+}
+
+// convertOwnership reads the ownershipFlags of all instances. The new external-dns gets those of the first one.
+func (c *conversion) convertOwnership(dns tree) {
+	first := c.instances[0]
+	suitsApex := regexp.MustCompile(`%\{record_type}.*\.$`).MatchString
+	for _, in := range c.instances {
+		for _, flag := range ownershipFlags() {
+			in.ownership = append(in.ownership, in.value(flag))
+		}
+		in.ownership[ownerIDIndex] = cmp.Or(in.ownership[ownerIDIndex], "default")
+		if suitsApex(in.ownership[prefixIndex]) && !suitsApex(first.ownership[prefixIndex]) {
+			in.note("If it publishes a zone's own name, make it the first --like: only its --txt-prefix works for that name.")
+		}
+	}
+	for i, key := range []string{"txtOwnerId", "txtPrefix", "txtSuffix", "txtWildcardReplacement"} {
+		dns[key] = first.ownership[i]
+	}
+}
+
+func (c *conversion) convertSharedFilters(dns tree) {
+	first := c.instances[0]
 	// If all instances have the same filter, external-dns gets it instead of the rules, so that it reads fewer objects.
 	filters := map[string]string{"namespace": "namespace", "label-filter": "labelFilter", "annotation-filter": "annotationFilter"}
 	for _, flag := range slices.Sorted(maps.Keys(filters)) {
-		if c.differing(first, flag) == nil && (flag != "namespace" || len(split(first.peek(flag))) == 1) {
+		if c.differing(first, flag) == nil && first.filterFitsChart(flag) {
 			dns.set(filters[flag], cmp.Or(c.merge(flag, "")...))
 		} else {
 			c.supportFilterInRules(flag)
 		}
 	}
+}
+
+// filterFitsChart reports whether a value of the chart can hold a filter. The chart accepts only one namespace.
+func (in *instance) filterFitsChart(flag string) bool {
+	return flag != "namespace" || len(split(in.peek(flag))) == 1
 }
 
 // ingressClasses returns the classes that any instance selects, or nil if one selects all. Unlike a rule, the filter of external-dns
@@ -95,7 +124,8 @@ func (c *conversion) merge(flag, advice string, defaults ...string) (all []strin
 			in.problem("--%s is %s instead of %s, but applies to all views. %s, %s.",
 				flag, strings.Join(values, ","), strings.Join(all, ","), advice, ownRelease)
 		}
-		all = append(all, slices.DeleteFunc(values, func(value string) bool { return slices.Contains(all, value) })...)
+		added := slices.DeleteFunc(values, func(value string) bool { return slices.Contains(all, value) })
+		all = append(all, added...)
 	}
 	return all
 }
@@ -139,8 +169,10 @@ func (c *conversion) convertRemainingFlags() {
 		if unused != nil {
 			in.note("These flags are left out, because they have no effect on records here: %s.", strings.Join(unused, ", "))
 		}
+
 		for _, flag := range in.matching("") {
-			switch other := c.differing(in, flag); {
+			other := c.differing(in, flag)
+			switch {
 			case externaldns.FormatFlag(flag, in.flags[flag]) == nil:
 				in.problem("--%s is unknown here. If the chart's external-dns has it, add it to webhook.externalDNS.extraArgs.", flag)
 			case isCredential(flag):

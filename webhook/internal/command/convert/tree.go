@@ -1,7 +1,6 @@
 package convert
 
 import (
-	"cmp"
 	"io"
 	"reflect"
 	"slices"
@@ -16,7 +15,8 @@ type tree map[string]any
 
 func (t tree) get(path string) any {
 	key, rest, nested := strings.Cut(path, ".")
-	if below, _ := t[key].(tree); nested {
+	if nested {
+		below, _ := t[key].(tree)
 		return below.get(rest)
 	}
 	return t[key]
@@ -24,7 +24,9 @@ func (t tree) get(path string) any {
 
 // set sets a value, unless it is a zero value or an empty list.
 func (t tree) set(path string, value any) {
-	if v := reflect.ValueOf(value); v.IsZero() || v.Kind() == reflect.Slice && v.Len() == 0 {
+	v := reflect.ValueOf(value)
+	isEmptyList := v.Kind() == reflect.Slice && v.Len() == 0
+	if v.IsZero() || isEmptyList {
 		return
 	}
 	key, rest, nested := strings.Cut(path, ".")
@@ -41,7 +43,8 @@ func (t tree) set(path string, value any) {
 
 // add appends a value to a list that does not have it yet.
 func (t tree) add(path string, value any) {
-	if list, _ := t.get(path).([]any); !slices.ContainsFunc(list, func(other any) bool { return reflect.DeepEqual(other, value) }) {
+	list, _ := t.get(path).([]any)
+	if !slices.ContainsFunc(list, func(other any) bool { return reflect.DeepEqual(other, value) }) {
 		t.set(path, append(list, value))
 	}
 }
@@ -49,8 +52,11 @@ func (t tree) add(path string, value any) {
 // write prints YAML in the style of the charts' examples.
 func (t tree) write(to io.Writer) error {
 	text, err := helmyaml.Marshal(t) // it quotes what Helm would not read as a string
+	if err != nil {
+		return err
+	}
 	var document yaml.Node
-	if err = cmp.Or(err, yaml.Unmarshal(text, &document)); err != nil {
+	if err := yaml.Unmarshal(text, &document); err != nil {
 		return err
 	}
 	format(&document)
@@ -62,9 +68,11 @@ func (t tree) write(to io.Writer) error {
 // format moves the keys that readers look for to the front, and puts short collections on one line. It returns their width.
 func format(n *yaml.Node) (width int) {
 	if n.Kind == yaml.MappingNode {
-		frontLast := []string{"kinds", "match", "domainFilter", "zones", "providers", "secrets", "externalDNS", "secretName", "image", "name"}
+		byRisingPriority := []string{
+			"kinds", "match", "domainFilter", "zones", "providers", "secrets", "externalDNS", "secretName", "image", "name",
+		}
 		pairs := slices.SortedStableFunc(slices.Chunk(n.Content, 2), func(a, b []*yaml.Node) int {
-			return slices.Index(frontLast, b[0].Value) - slices.Index(frontLast, a[0].Value)
+			return slices.Index(byRisingPriority, b[0].Value) - slices.Index(byRisingPriority, a[0].Value)
 		})
 		n.Content = slices.Concat(pairs...)
 	}

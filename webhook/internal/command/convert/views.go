@@ -72,7 +72,8 @@ var awsAccountID = regexp.MustCompile(`::\d+:`)
 // account returns the AWS account of the view, or "" if it is unknown.
 func (v *newView) account() string {
 	roles, _ := v.backend["roles"].([]string)
-	return awsAccountID.FindString(cmp.Or(cmp.Or(roles...), v.instances[0].identity))
+	firstRole := cmp.Or(roles...)
+	return awsAccountID.FindString(cmp.Or(firstRole, v.instances[0].identity))
 }
 
 // mayShareService reports whether the backends of two views can reach the same zones.
@@ -84,6 +85,7 @@ func (v *newView) mayShareService(other *newView) bool {
 		overlaps := slices.ContainsFunc(own, func(value string) bool { return slices.Contains(others, value) })
 		return v.backend[key] != nil && other.backend[key] != nil && differs(key) && !overlaps
 	}
+
 	places := strings.Fields("servers endpoints prefix url provider profile type sharingID")
 	selectors := strings.Fields("zoneIDs zoneType zoneTags projects visibility managedZones subscriptions resourceGroups zones")
 	isSameService := v.kind == other.kind && v.kind != "memory" && v.account() == other.account()
@@ -92,23 +94,35 @@ func (v *newView) mayShareService(other *newView) bool {
 
 // merge adds the instance of another view. If that is impossible, it returns why.
 func (v *newView) merge(other *newView) (difference string) {
-	for _, pair := range [][2]tree{{v.backend, other.backend}, {v.settings, other.settings}} {
-		for _, key := range slices.Concat(slices.Sorted(maps.Keys(pair[0])), slices.Sorted(maps.Keys(pair[1]))) {
-			if key != "cache" && key != "zoneCache" && !reflect.DeepEqual(pair[0][key], pair[1][key]) {
-				return "they need different values for " + key
-			}
-		}
+	if key := cmp.Or(differingKey(v.backend, other.backend), differingKey(v.settings, other.settings)); key != "" {
+		return "they need different values for " + key
 	}
+
 	both, ok := v.scope.union(other.scope)
 	instances := slices.Concat(v.instances, other.instances)
 	// A rule that drops the domains which only one instance excludes also applies to all later rules.
 	slices.SortStableFunc(instances, func(a, b *instance) int { return len(a.ownExclusions(both)) - len(b.ownExclusions(both)) })
-	if !ok || len(instances[len(instances)-2].ownExclusions(both)) > 0 {
+	secondLast := instances[len(instances)-2]
+	if !ok || len(secondLast.ownExclusions(both)) > 0 {
 		return "their domain filters cannot be combined"
 	}
+
 	added := other.instances[0]
 	added.note("It shares view %s with %s, because both can write to the same zones.", v.name, v.instances[0].object)
-	v.scope, v.instances, added.sharesView = both, instances, true
+	v.scope = both
+	v.instances = instances
+	added.sharesView = true
+	return ""
+}
+
+// differingKey returns the first setting that has different values, or "". It ignores the durations of caches.
+func differingKey(a, b tree) string {
+	keysOfA, keysOfB := slices.Sorted(maps.Keys(a)), slices.Sorted(maps.Keys(b))
+	for _, key := range slices.Concat(keysOfA, keysOfB) {
+		if key != "cache" && key != "zoneCache" && !reflect.DeepEqual(a[key], b[key]) {
+			return key
+		}
+	}
 	return ""
 }
 
@@ -127,7 +141,8 @@ func (v *newView) values() tree {
 			out.add("rules", tree{"match": tree{"hosts": excluded}, "action": "drop"})
 		}
 		for _, match := range in.matches {
-			rule, match := maps.Clone(in.action), maps.Clone(match)
+			rule := maps.Clone(in.action)
+			match := maps.Clone(match)
 			if !slices.Equal(in.scope.domains(), v.scope.domains()) {
 				match.set("hosts", hostsOf(in.scope.domains()))
 			}
