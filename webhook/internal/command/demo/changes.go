@@ -34,6 +34,7 @@ func (t *Table) ChangesSince(before *Table) (lines []string) {
 			views = append(views, view)
 		}
 	}
+
 	for _, row := range slices.SortedFunc(maps.Keys(allAnswers), rowKey.compare) {
 		line, reason := "", ""
 		for _, view := range views {
@@ -54,7 +55,8 @@ func (t *Table) ChangesSince(before *Table) (lines []string) {
 			if line != "" {
 				line += "; "
 			}
-			line, reason = line+view+" "+change, answer.Why
+			line += view + " " + change
+			reason = answer.Why
 		}
 		if line != "" {
 			lines = append(lines, fmt.Sprintf("%s %s: %s, %s", row.host, row.recordType, line, reason))
@@ -69,7 +71,8 @@ func (k rowKey) compare(other rowKey) int {
 
 // changeFrom returns the change from an old answer, such as "10.0.0.1 → 203.0.113.10"; "" if there is none.
 func (a Answer) changeFrom(old Answer) string {
-	switch same := slices.Equal(a.Values, old.Values); {
+	same := slices.Equal(a.Values, old.Values)
+	switch {
 	case !same && len(old.Values) > 0:
 		return old.text() + " → " + a.text()
 	case !same, a.Rule != "" && old.Rule == "":

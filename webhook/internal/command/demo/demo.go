@@ -44,10 +44,12 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	if err != nil || in == nil {
 		return err
 	}
-	sampleManifests, sampleRules := len(own.File) == 0, in.Config == "" && in.ForgetVariables()
+
+	sampleManifests := len(own.File) == 0
+	sampleRules := in.Config == "" && in.ForgetVariables()
 	unchanged := false // the folder contains exactly the samples
 	if sampleManifests || sampleRules {
-		if _, missing := os.Stat(own.Folder); own.Once && missing != nil { // --once leaves no new folder
+		if _, statErr := os.Stat(own.Folder); own.Once && statErr != nil { // --once leaves no new folder
 			if own.Folder, err = os.MkdirTemp("", "spokedns-demo-"); err != nil {
 				return fmt.Errorf("%w: set TMPDIR to a folder that can be written", err)
 			}
@@ -57,14 +59,8 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 			return fmt.Errorf("--folder=%s: %w: must be a folder that can be written", own.Folder, err)
 		}
 	}
-	if sampleManifests {
-		own.File = []string{own.Folder}
-	}
-	if sampleRules {
-		in.Config = filepath.Join(own.Folder, Rules)
-	} else {
-		in.Classic.Backend = cmp.Or(in.Classic.Backend, "memory")
-	}
+	own.selectInput(in, sampleManifests, sampleRules)
+
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	s, err := start(ctx, in, own, externalDNSFlags, stdin, wrapping{stdout, columnsOf(stdout)})
@@ -73,6 +69,7 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	}
 	defer s.Stop()
 	interrupt.NeedsCleanup(ctx)
+
 	if s.table, err = s.update(ctx); err != nil {
 		return err
 	}
@@ -88,6 +85,7 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 		fmt.Fprint(s.screen, "\n  All answers are correct: public clients get the hub's address, internal\n"+
 			"  clients get the cluster's own, and no private address is public.\n")
 	}
+
 	if own.Once {
 		return nil
 	}
@@ -96,4 +94,16 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	}
 	s.follow(ctx)
 	return nil
+}
+
+// selectInput points the flags to the samples that are used. Other rules get the backend memory by default.
+func (own *flags) selectInput(in *commandline.Invocation, sampleManifests, sampleRules bool) {
+	if sampleManifests {
+		own.File = []string{own.Folder}
+	}
+	if sampleRules {
+		in.Config = filepath.Join(own.Folder, Rules)
+	} else {
+		in.Classic.Backend = cmp.Or(in.Classic.Backend, "memory")
+	}
 }

@@ -14,7 +14,8 @@ import (
 // Add appends the rows of a host name, without the values of the answers: one for each type of record that objects request for it, or that
 // exists. stopped contains the messages about blocked deletions.
 func (t *Table) Add(host string, claims []*claim.Claim, names []view.Name, stopped []string) {
-	targets, objects := map[string][]string{}, []string{} // targets by record type
+	targets := map[string][]string{} // by record type
+	objects := []string{}
 	for _, c := range claims {
 		if !c.Names(host) { // a wildcard
 			continue
@@ -37,6 +38,7 @@ func (t *Table) Add(host string, claims []*claim.Claim, names []view.Name, stopp
 	if len(targets) == 0 && len(objects) > 0 {
 		targets["A"] = nil
 	}
+
 	for _, typ := range slices.Sorted(maps.Keys(targets)) {
 		row := Row{
 			Host: host, Type: typ, Objects: strings.Join(slices.Compact(objects), ", "),
@@ -55,7 +57,8 @@ func describe(c *claim.Claim, host string) string {
 	for _, g := range c.GatewaysOf(host) {
 		words = append(words, g.Namespace+"/"+g.Name)
 	}
-	return strings.Join(slices.DeleteFunc(slices.Compact(words), func(s string) bool { return s == "" }), " ")
+	words = slices.DeleteFunc(slices.Compact(words), func(s string) bool { return s == "" })
+	return strings.Join(words, " ")
 }
 
 func typeOf(target string) string {
@@ -71,7 +74,8 @@ func explain(viewName string, names []view.Name, stopped []string) Answer {
 	if i < 0 {
 		return Answer{Rule: "in no zone", Why: "in none of its zones"}
 	}
-	switch n := names[i]; {
+	n := names[i]
+	switch {
 	case n.Decision == preview.Excluded:
 		return Answer{Rule: n.Decision, Why: n.Decision + ": " + n.Why}
 	case n.State == view.Published || n.State == view.Dropped:

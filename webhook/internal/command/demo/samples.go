@@ -29,19 +29,25 @@ func Write(folder string, manifests bool) (fresh bool, err error) {
 		return false, err
 	}
 	hasRules := slices.ContainsFunc(existing, func(file fs.DirEntry) bool { return file.Name() == Rules })
-	hasManifests := len(existing) > 1 || len(existing) == 1 && !hasRules
+	hasManifests := slices.ContainsFunc(existing, func(file fs.DirEntry) bool { return file.Name() != Rules })
+
 	all, err := samples.ReadDir("samples")
 	if err != nil {
 		return false, err
 	}
-	fresh = manifests && (!hasManifests || len(existing) == len(all))
+	mayHaveOnlySamples := !hasManifests || len(existing) == len(all)
+	fresh = manifests && mayHaveOnlySamples
 	for _, file := range all {
 		text, err := samples.ReadFile("samples/" + file.Name())
 		if err != nil {
 			return false, err
 		}
 		path := filepath.Join(folder, file.Name())
-		if !hasManifests && (file.Name() == Rules && !hasRules || file.Name() != Rules && manifests) {
+		isNeeded := manifests
+		if file.Name() == Rules {
+			isNeeded = !hasRules
+		}
+		if isNeeded && !hasManifests {
 			if err := os.WriteFile(path, text, 0o644); err != nil {
 				return false, err
 			}

@@ -32,9 +32,10 @@ func wrap(line string, columns int) string {
 	}
 	var done, current string
 	for word := range strings.SplitAfterSeq(line, " ") {
-		if strings.TrimSpace(current) != "" && strings.TrimSpace(word) != "" &&
-			utf8.RuneCountInString(current+strings.TrimSpace(word)) > columns {
-			done, current = done+strings.TrimRight(current, " ")+"\n", indent
+		canBreak := strings.TrimSpace(current) != "" && strings.TrimSpace(word) != ""
+		if canBreak && utf8.RuneCountInString(current+strings.TrimSpace(word)) > columns {
+			done += strings.TrimRight(current, " ") + "\n"
+			current = indent
 		}
 		current += word
 	}

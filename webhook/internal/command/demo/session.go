@@ -75,6 +75,7 @@ func start(
 	if in.Config != "" {
 		s.rules = manifest.Follow(in.Config)
 	}
+
 	f, err := in.InMemory()
 	if err != nil {
 		return nil, err
@@ -83,6 +84,7 @@ func start(
 	if s.input.Previous.Count == 0 {
 		return nil, errors.New("--file: no Kubernetes object was found")
 	}
+
 	settings := &dryrun.Settings{
 		Invocation: in, Cluster: s.cluster.Config(), Manifests: func() *manifest.Objects { return s.input.Previous },
 		EmptyZones: true, Delays: true, Flags: externalDNSFlags, Log: s.log, Address: own.Address,
@@ -109,8 +111,10 @@ func columnsOf(screen io.Writer) int {
 
 // follow updates the answers when a file changes, until ctx ends.
 func (s *session) follow(ctx context.Context) {
-	for unsettled := 0; ctx.Err() == nil; {
-		started, wait := time.Now(), fileInterval
+	unsettled := 0
+	for ctx.Err() == nil {
+		started := time.Now()
+		wait := fileInterval
 		if s.manifests.Changed() {
 			s.cluster.Replace(s.readManifests())
 		}
@@ -121,7 +125,9 @@ func (s *session) follow(ctx context.Context) {
 		}
 		if !s.settled() {
 			table, err := s.update(ctx)
-			if unsettled++; err == nil && s.settled() || unsettled > maxUnsettled {
+			unsettled++
+			isComplete := err == nil && s.settled()
+			if isComplete || unsettled > maxUnsettled {
 				unsettled = 0
 				s.printErrors("webhook", lines(err)...)
 				s.printChanges(table)
@@ -176,7 +182,9 @@ func (s *session) update(ctx context.Context) (*Table, error) {
 
 // query asks the DNS servers for all known names.
 func (s *session) query(ctx context.Context) (*Table, error) {
-	provider, objects, t := s.Current().Provider(), s.Watcher().Snapshot(), &Table{}
+	provider := s.Current().Provider()
+	objects := s.Watcher().Snapshot()
+	t := &Table{}
 	for _, v := range s.Configuration().Views {
 		t.Views = append(t.Views, v.Name)
 	}
@@ -186,6 +194,7 @@ func (s *session) query(ctx context.Context) (*Table, error) {
 	for _, host := range slices.Compact(hosts) {
 		t.Add(host, objects.ByHost(host), s.ExplainName(host), blocked)
 	}
+
 	queries, ctx := errgroup.WithContext(ctx)
 	queries.SetLimit(maxQueries)
 	for _, row := range t.Rows {
@@ -224,15 +233,18 @@ func (s *session) printChanges(table *Table) {
 	if table == nil {
 		return
 	}
-	changes, views := table.ChangesSince(s.table), s.table.Views
+	changes := table.ChangesSince(s.table)
+	views := s.table.Views
 	s.table = table
 	s.printErrors("deletions", s.Current().Provider().Health().Stopped...)
 	if s.rulesApplied && len(changes) == 0 {
 		fmt.Fprintln(s.screen, "  rules: applied, and no answer has changed")
 	}
-	if s.rulesApplied = false; len(changes) == 0 {
+	s.rulesApplied = false
+	if len(changes) == 0 {
 		return
 	}
+
 	for _, line := range changes[:min(maxChangeLines, len(changes))] {
 		fmt.Fprintf(s.screen, "  %s\n", line)
 	}
@@ -278,7 +290,8 @@ func (s *session) printHelp(ctx context.Context, own *flags) error {
 
 // printQueries prints a dig command for each view. Commands are not wrapped, so that they can be copied.
 func (s *session) printQueries() {
-	title, example := "Ask", s.table.Example()
+	title := "Ask"
+	example := s.table.Example()
 	for i, v := range s.table.Views {
 		fmt.Fprintf(s.screen.Writer, "  %-10s %s +short %s    # %s\n", title, s.nameServers.Dig(i), example, v)
 		title = ""
@@ -290,13 +303,15 @@ func (s *session) servePage(ctx context.Context, at netip.AddrPort) (address str
 	var lc net.ListenConfig
 	listener, err := lc.Listen(ctx, "tcp", at.String())
 	if errors.Is(err, syscall.EADDRINUSE) {
-		if listener, err = lc.Listen(ctx, "tcp", netip.AddrPortFrom(at.Addr(), 0).String()); err == nil {
+		listener, err = lc.Listen(ctx, "tcp", netip.AddrPortFrom(at.Addr(), 0).String())
+		if err == nil {
 			fmt.Fprintf(s.screen, "  Port %d is already in use. The page of all names is at %s instead.\n", at.Port(), listener.Addr())
 		}
 	}
 	if err != nil {
 		return "", fmt.Errorf("--pages=%s: %w", at, err)
 	}
+
 	source := func() page.Source {
 		current := s.PageSource()
 		objects, _ := current.(page.Objects)

@@ -79,13 +79,15 @@ func (t *Table) format(withTargets, withObjects bool) string {
 	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	line := func(cells []string, objects string) {
 		if !withTargets {
-			cells = slices.Delete(cells, 1, 2)
+			const targetsColumn = 1
+			cells = slices.Delete(cells, targetsColumn, targetsColumn+1)
 		}
 		if withObjects {
 			cells = append(cells, objects)
 		}
 		fmt.Fprintln(table, "  "+strings.Join(cells, "\t"))
 	}
+
 	heading := []string{"HOST", "IN CLUSTER"}
 	for _, view := range t.Views {
 		heading = append(heading, strings.ToUpper(view)+" DNS (RULE)")
@@ -111,7 +113,8 @@ func (t *Table) reasons() string {
 	for _, r := range t.Rows {
 		for _, a := range r.Answers {
 			line := fmt.Sprintf("  %s %s\n", r.Host, a.Why)
-			if (a.unpublished() || a.Ignored) && a.Why != "" && !slices.Contains(lines, line) {
+			needsReason := a.unpublished() || a.Ignored
+			if needsReason && a.Why != "" && !slices.Contains(lines, line) {
 				lines = append(lines, line)
 			}
 		}
