@@ -31,10 +31,12 @@ func (z *zone) checkAnswers(ctx context.Context, want *backend.RRset) {
 			}
 		}
 	}
+
+	mayBeOtherView := !z.isPublic() && len(current) > 0 && len(z.file.Views) > 1
 	switch {
 	case ctx.Err() != nil:
 		return
-	case len(outdated) > 0 && !z.isPublic() && len(current) > 0 && len(z.file.Views) > 1:
+	case len(outdated) > 0 && mayBeOtherView:
 		z.add(warning, "answers", "the test record is missing on "+strings.Join(outdated, ", "),
 			"check transfers to these servers, unless they answer this computer from another view")
 	case len(outdated) > 0:
@@ -45,9 +47,14 @@ func (z *zone) checkAnswers(ctx context.Context, want *backend.RRset) {
 	case len(unreachable) == 0:
 		z.add(skipped, "answers", "the zone's name servers are unknown, or do not answer here", "")
 	}
-	if message := strings.Join(unreachable, ", ") + " cannot be queried from here"; len(unreachable) > 0 && noneResponds {
+
+	if len(unreachable) == 0 {
+		return
+	}
+	message := strings.Join(unreachable, ", ") + " cannot be queried from here"
+	if noneResponds {
 		z.add(skipped, "answers", message, "")
-	} else if len(unreachable) > 0 {
+	} else {
 		z.add(warning, "answers", message+", although other name servers can", "check the server, its address, and firewalls")
 	}
 }
@@ -58,12 +65,14 @@ func (z *zone) askNameServers(ctx context.Context, want *backend.RRset) (current
 	for _, s := range z.servers {
 		addresses = append(addresses, s.Each()...)
 	}
-	values, errs := make([][]string, len(addresses)), make([]error, len(addresses))
+	values := make([][]string, len(addresses))
+	errs := make([]error, len(addresses))
 	var running sync.WaitGroup
 	for i, s := range addresses {
 		running.Go(func() { values[i], errs[i] = s.Texts(ctx, want.Name) })
 	}
 	running.Wait()
+
 	unreachable = slices.Compact(delegation.Names(z.servers))
 	for i, s := range addresses {
 		if errs[i] != nil && !errors.Is(errs[i], delegation.ErrNotServed) {

@@ -26,6 +26,7 @@ func (d *doctor) checkCluster(ctx context.Context, r *report) (zones map[string]
 		r.add(skipped, "objects", "no cluster is configured, so permissions and targets are not checked", "")
 		return nil
 	}
+
 	inMemory := *d.file
 	inMemory.Views = slices.Clone(d.file.Views)
 	for i := range inMemory.Views {
@@ -42,12 +43,14 @@ func (d *doctor) checkCluster(ctx context.Context, r *report) (zones map[string]
 		return nil
 	}
 	d.cluster = cluster
+
 	isInPod := s.Invocation.Config == commandline.ChartConfig
 	if err := cluster.ReadEdits(ctx); apierrors.IsForbidden(err) && isInPod {
 		r.add(failed, "objects", err.Error(), "allow the webhook to get and update its Lease. "+restoreRoles)
 	} else if err != nil {
 		r.add(skipped, "rules", "the rules are not compared with earlier ones, because the webhook's Lease cannot be read: "+err.Error(), "")
 	}
+
 	go func() { _ = cluster.Watcher().Run(ctx) }() // it returns no error when ctx ends
 	await(ctx, d.Timeout, func() bool {
 		return !slices.ContainsFunc(cluster.Watcher().Status(), func(s watch.Status) bool { return s.State == watch.Listing })
@@ -59,11 +62,13 @@ func (d *doctor) checkCluster(ctx context.Context, r *report) (zones map[string]
 		zones, err = cluster.FoundZones()
 		return err == nil && !slices.ContainsFunc(targets.Checks, func(c result) bool { return c.Status == failed })
 	})
+
 	d.checkKinds(r)
 	d.checkPaused(r)
 	d.checkObjects(r)
 	d.checkRules(r)
-	if r.Checks = append(r.Checks, targets.Checks...); err != nil {
+	r.Checks = append(r.Checks, targets.Checks...)
+	if err != nil {
 		r.add(failed, "objects", err.Error(), "allow the webhook to list and watch DNSZones, whose CRD is in charts/zonecontroller/crds")
 	}
 	return zones

@@ -13,7 +13,11 @@ import (
 
 // isPublic reports whether clients on the Internet are meant to query the zone.
 func (z *zone) isPublic() bool {
-	return !z.hosting.Private && (z.IsForInternet() || (z.View.Addresses == nil && z.hosting.Public))
+	if z.hosting.Private {
+		return false
+	}
+	isPublicByHosting := z.View.Addresses == nil && z.hosting.Public
+	return z.IsForInternet() || isPublicByHosting
 }
 
 // checkDelegation checks whether clients find the zone, and sets the servers that they query.
@@ -26,6 +30,7 @@ func (z *zone) checkDelegation(ctx context.Context) {
 		z.add(skipped, check, "an internal zone needs none. For a public one, set addresses: public", "")
 		return
 	}
+
 	internet, err := z.resolver.Internet(ctx)
 	for _, name := range z.hosting.NameServers {
 		switch {
@@ -47,25 +52,29 @@ func (z *zone) checkDelegation(ctx context.Context) {
 // checkParent compares the zone's name servers with those in the parent zone.
 func (z *zone) checkParent(ctx context.Context, internet *delegation.Internet) {
 	const check = "delegation"
-	apex, own := cmp.Or(z.hosting.Apex, z.zone), delegation.Names(z.servers)
+	apex := cmp.Or(z.hosting.Apex, z.zone)
+	own := delegation.Names(z.servers)
 	found, err := internet.Find(ctx, apex)
 	if err != nil {
 		z.add(skipped, check, "it cannot be checked from here: "+err.Error(), "")
 		return
 	}
+
 	delegated := delegation.Names(found.Servers)
 	message := "zone " + found.Parent + " delegates to " + strings.Join(delegated, ", ")
 	fix := "check the zone's own NS records. If they are right, set the NS records to " + cmp.Or(strings.Join(own, ", "), "the same") +
 		" at the registrar or in zone " + found.Parent
+	isParentBelowTLD := strings.Contains(strings.Trim(found.Parent, "."), ".")
+	isDelegated := func(s delegation.Server) bool { return slices.ContainsFunc(found.Servers, s.Is) }
 	switch {
-	case len(delegated) == 0 && len(own) == 0 && strings.Contains(strings.Trim(found.Parent, "."), "."):
+	case len(delegated) == 0 && len(own) == 0 && isParentBelowTLD:
 		z.add(skipped, check, "it is a part of zone "+found.Parent+". --write tests whether the backend changes that zone", "")
 		z.servers = found.ParentServers
 		return
 	case len(delegated) == 0:
 		z.add(failed, check, "zone "+found.Parent+" does not delegate it, so no client finds its records", fix)
 		return
-	case len(own) > 0 && !slices.ContainsFunc(z.servers, func(s delegation.Server) bool { return slices.ContainsFunc(found.Servers, s.Is) }):
+	case len(own) > 0 && !slices.ContainsFunc(z.servers, isDelegated):
 		z.add(failed, check, message+", but this copy of the zone names none of them", fix+", or configure the right zone")
 		return
 	case len(own) > 0 && !slices.Equal(own, delegated):
@@ -75,6 +84,7 @@ func (z *zone) checkParent(ctx context.Context, internet *delegation.Internet) {
 	default:
 		z.add(passed, check, message, "")
 	}
+
 	probes := internet.Probe(ctx, apex, found, z.records)
 	z.checkNameServers(found, probes)
 	z.checkKeys(found, probes)
@@ -109,6 +119,9 @@ func (z *zone) checkNameServers(found *delegation.Delegation, probes []delegatio
 
 // checkKeys checks whether each name server has a key that matches the parent's DS records.
 func (z *zone) checkKeys(found *delegation.Delegation, probes []delegation.Probe) {
+	if len(found.DS) == 0 {
+		return
+	}
 	var matching, other []string
 	for _, p := range probes {
 		if p.HasKey {
@@ -118,7 +131,6 @@ func (z *zone) checkKeys(found *delegation.Delegation, probes []delegation.Probe
 		}
 	}
 	switch {
-	case len(found.DS) == 0:
 	case len(other) > 0:
 		z.add(failed, "dnssec", "no DS record in zone "+found.Parent+" matches a key on "+strings.Join(other, ", ")+
 			", so validating resolvers reject all answers", "replace the DS records with those of the zone's key, or delete them")

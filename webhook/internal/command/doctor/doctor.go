@@ -74,8 +74,11 @@ func Run(ctx context.Context, version string, args []string, stdout, stderr io.W
 	if err != nil || in == nil {
 		return err
 	}
+
 	if own.URL != "" && !in.HasConfiguration() && own.Object == "" {
-		return (&report{Checks: (&doctor{flags: own}).checkLeader(ctx, nil)}).write(stdout, own.Output)
+		d := &doctor{flags: own}
+		found := &report{Checks: d.checkLeader(ctx, nil)}
+		return found.write(stdout, own.Output)
 	}
 	release, err := own.Locate(ctx, in, own.Object, own.Namespace)
 	if err != nil {
@@ -84,6 +87,7 @@ func Run(ctx context.Context, version string, args []string, stdout, stderr io.W
 	if release != nil {
 		return own.checkRelease(ctx, release, args, externalDNSFlags, stdout)
 	}
+
 	d := &doctor{flags: own, settings: &dryrun.Settings{Invocation: in, Flags: externalDNSFlags, Log: slog.New(slog.DiscardHandler)}}
 	if err := d.configure(ctx); err != nil {
 		return err
@@ -109,10 +113,10 @@ func (d *doctor) configure(ctx context.Context) (err error) {
 	if d.file, err = s.Configuration(); err != nil {
 		return err
 	}
-	needsCluster := d.Object != "" && s.Release == nil
-	if err := s.UseCluster(d.file); err != nil && (needsCluster || d.file.Kubernetes.Enabled && !errors.Is(err, program.ErrNoCluster)) {
+	if err := s.UseCluster(d.file); err != nil && !d.canSkipCluster(err) {
 		return err
 	}
+
 	limited, cancel := context.WithTimeout(ctx, d.Timeout)
 	defer cancel()
 	if err := s.UseFlagsOf(limited, d.Like); err != nil {
@@ -121,6 +125,15 @@ func (d *doctor) configure(ctx context.Context) (err error) {
 	d.file = s.Effective(d.file)
 	d.rules, err = policy.New(d.file.Policy())
 	return err
+}
+
+// canSkipCluster reports whether the checks continue without a cluster after this error.
+func (d *doctor) canSkipCluster(err error) bool {
+	readsFlagsFromCluster := d.Object != "" && d.settings.Release == nil
+	if readsFlagsFromCluster {
+		return false
+	}
+	return !d.file.Kubernetes.Enabled || errors.Is(err, program.ErrNoCluster)
 }
 
 // parallelZones is how many zones are checked at the same time.
@@ -136,10 +149,12 @@ func (d *doctor) check(ctx context.Context) *report {
 	}
 	found := d.checkCluster(ctx, all)
 	d.checkFlags(all)
+
 	var parts []*report
 	var running errgroup.Group
 	running.SetLimit(parallelZones)
-	opener, metrics := new(backendkind.Opener), view.NewMetrics(prometheus.NewRegistry())
+	opener := new(backendkind.Opener)
+	metrics := view.NewMetrics(prometheus.NewRegistry())
 	for _, v := range d.file.Views {
 		r := &report{view: v.Name}
 		parts = append(parts, r)
@@ -154,10 +169,14 @@ func (d *doctor) check(ctx context.Context) *report {
 		for _, name := range zones {
 			z := &zone{doctor: d, report: &report{view: v.Name, zone: name}, Opened: opened[0]}
 			parts = append(parts, z.report)
-			running.Go(func() error { z.check(ctx); return nil })
+			running.Go(func() error {
+				z.check(ctx)
+				return nil
+			})
 		}
 	}
 	_ = running.Wait() // the errors are in the reports
+
 	for _, part := range parts {
 		all.Checks = append(all.Checks, part.Checks...)
 	}
@@ -171,6 +190,11 @@ func (d *doctor) fixForSettings() string {
 		return "correct the setting, or the Secret that webhook.secrets mounts there. The name of a file is that of an entry in the Secret"
 	}
 	return "correct the setting, or run `spokedns doctor` without flags to use the files of the pod"
+}
+
+// zoneLister is a backend whose provider knows its zones.
+type zoneLister interface {
+	Zones(context.Context) ([]string, error)
 }
 
 // zonesOf returns a view's zones from the configuration and from DNSZones. If the view uses neither, it requests them from the provider.
@@ -189,11 +213,13 @@ func (d *doctor) zonesOf(ctx context.Context, b backendkind.Opened, found []zone
 			zones = append(zones, z.Name)
 		}
 	}
+
 	var err error
-	if lister, ok := b.Backend.(interface {
-		Zones(context.Context) ([]string, error)
-	}); ok && len(zones) == 0 && b.View.ZonesFrom == nil {
-		err = d.retry(ctx, func(ctx context.Context) (err error) { zones, err = lister.Zones(ctx); return err })
+	if lister, ok := b.Backend.(zoneLister); ok && len(zones) == 0 && b.View.ZonesFrom == nil {
+		err = d.retry(ctx, func(ctx context.Context) (err error) {
+			zones, err = lister.Zones(ctx)
+			return err
+		})
 	}
 	if err != nil {
 		r.add(failed, "access", err.Error(), fixFor(err, b.View.Backend.Kind))
@@ -236,7 +262,9 @@ func (d *doctor) retry(ctx context.Context, request func(context.Context) error)
 // await calls done at growing intervals until it reports true, the time is over, or ctx ends.
 func await(ctx context.Context, longest time.Duration, done func() bool) {
 	deadline := time.Now().Add(longest)
-	for pause := 50 * time.Millisecond; !done() && time.Now().Before(deadline) && ctx.Err() == nil; pause = min(2*pause, time.Second) {
+	pause := 50 * time.Millisecond
+	for !done() && time.Now().Before(deadline) && ctx.Err() == nil {
 		listwatch.Wait(ctx, pause)
+		pause = min(2*pause, time.Second)
 	}
 }

@@ -37,7 +37,10 @@ func (z *zone) checkOmitted() {
 	for _, r := range z.records {
 		exists[r.Name] = true
 	}
-	rules, byFlag, byFilter := z.rules.InParts(policy.Facts{}), findings{}, findings{}
+
+	rules := z.rules.InParts(policy.Facts{})
+	byFlag := findings{}
+	byFilter := findings{}
 	for c := range claim.All(z.cluster.Watcher().Snapshot()) {
 		for _, host := range c.Hosts {
 			if !backend.InZone(host, z.zone) {
@@ -61,11 +64,12 @@ func (d *doctor) whyOmitted(c *claim.Claim, host string, hasRecords bool) string
 	}
 	flag := d.selection.ExcludedBy(c, host)
 	isOnlyPossible := strings.HasPrefix(flag, "--ignore-") // an object can have the host in several fields
+	isPublishedAnyway := isOnlyPossible && hasRecords
 	types := slices.Concat(d.selection.UnmanagedTypes(c, host), d.selection.UnmanagedTargetTypes(c, host))
 	switch {
 	case !d.selection.Manages(host):
 		return "excluded by external-dns's " + d.selection.DomainFlags() + inExtraArgs
-	case flag != "" && (!isOnlyPossible || !hasRecords):
+	case flag != "" && !isPublishedAnyway:
 		return "excluded by external-dns's " + flag + inExtraArgs
 	case len(types) > 0:
 		return "external-dns does not manage the requested type " + strings.Join(types, ", ") +

@@ -32,7 +32,8 @@ func (z *zone) checkChildZones() {
 		if err != nil || child == z.zone || !backend.InZone(child, z.zone) {
 			continue
 		}
-		if hidden := z.requested(namesHiddenBy(backend.RRset{Key: backend.Key{Name: child}}, z.records)); len(hidden) > 0 {
+		cut := backend.RRset{Key: backend.Key{Name: child}}
+		if hidden := z.requested(namesHiddenBy(cut, z.records)); len(hidden) > 0 {
 			z.add(warning, "zones", "on servers with both zones, DNSZone "+o.Namespace+"/"+o.Name+" ("+child+") hides "+describe(hidden),
 				"give it the labels that the view's zonesFrom selects, or delete it")
 		}

@@ -31,13 +31,15 @@ func keysOf(f *config.File) metadata.Keys {
 
 // checkObjects reports mistakes in the objects that external-dns reads.
 func (d *doctor) checkObjects(r *report) {
-	keys, classes := keysOf(d.file), d.cluster.Watcher().IngressClasses()
+	keys := keysOf(d.file)
+	classes := d.cluster.Watcher().IngressClasses()
 	found := findings{}
 	for c := range claim.All(d.cluster.Watcher().Snapshot()) {
 		if d.rules.FilteredBy(c, "") != "" {
 			continue
 		}
-		for _, mistake := range append(keys.Mistakes(c), missingClass(c, classes), hiddenLoadBalancer(c), d.whyUnserved(c)) {
+		mistakes := append(keys.Mistakes(c), missingClass(c, classes), hiddenLoadBalancer(c), d.whyUnserved(c))
+		for _, mistake := range mistakes {
 			found.add(c.String(), mistake)
 		}
 	}

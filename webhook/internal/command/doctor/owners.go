@@ -27,12 +27,15 @@ func (z *zone) checkOwners(ctx context.Context) {
 		z.add(skipped, "owners", "the registry "+z.file.ExternalDNS.Registry+" has no ownership records", "")
 		return
 	}
-	own, all := registry.Owner(), owners.Of(z.records, registry)
+	own := registry.Owner()
+	all := owners.Of(z.records, registry)
 	if doubt := ownership.DoubtfulID(own); doubt != "" {
 		z.add(warning, "owners", doubt, "")
 	}
+
 	shared := share.ReadZone(z.zone, z.records, registry, nil)
-	installations, names := shared.Installations(), map[string][]string{}
+	installations := shared.Installations()
+	names := map[string][]string{}
 	for owner, last := range installations {
 		if last.PresenceAt(time.Now()) != share.Gone {
 			names[owner] = nil
@@ -62,9 +65,10 @@ func (z *zone) checkOwners(ctx context.Context) {
 		z.checkHeartbeat(ctx, installations[own], names[own])
 		z.checkObjectsExist(ofOwn, registry)
 	}
+
 	for _, owner := range slices.Sorted(maps.Keys(names)) {
 		switch owner {
-		case own:
+		case own: // reported above
 		case share.Owner:
 			z.add(passed, "owners", "several clusters share "+describe(names[owner]), "")
 		default:
@@ -83,6 +87,7 @@ func (z *zone) checkUnowned(byOwner map[string][]string) {
 			mayHaveOwner[host] = true
 		}
 	}
+
 	var unowned []string
 	for _, r := range z.records {
 		if zones.IsAddressOrCNAME(r.Type) && !mayHaveOwner[r.Name] {
@@ -106,7 +111,8 @@ func (z *zone) checkOtherFamily(all []owners.Owned, own string) {
 	}
 	found := findings{}
 	for _, r := range z.records {
-		if zones.IsAddressOrCNAME(r.Type) && r.SetID == "" && r.Attrs == nil && isOwnName[r.Name] && !hasOwner[r.Key] {
+		isPlainAddress := zones.IsAddressOrCNAME(r.Type) && r.SetID == "" && r.Attrs == nil
+		if isPlainAddress && isOwnName[r.Name] && !hasOwner[r.Key] {
 			found.add(r.Name, "clients also get an "+r.Type+" record that has no owner, and is never updated")
 		}
 	}
@@ -117,7 +123,8 @@ func (z *zone) checkOtherFamily(all []owners.Owned, own string) {
 func (z *zone) checkEncryption(registry ownership.Registry) bool {
 	var hosts []string
 	for _, r := range z.records {
-		if r.Type != endpoint.RecordTypeTXT || !slices.ContainsFunc(r.Values, ownership.Sealed) || registry.OwnerOf(r.Type, r.Values) != "" {
+		isEncrypted := r.Type == endpoint.RecordTypeTXT && slices.ContainsFunc(r.Values, ownership.Sealed)
+		if !isEncrypted || registry.OwnerOf(r.Type, r.Values) != "" {
 			continue
 		}
 		for host := range registry.NotedAt(r.Name) {
@@ -141,7 +148,8 @@ func (z *zone) checkEncryption(registry ownership.Registry) bool {
 
 // checkPrefixes reports this cluster's ownership records that its external-dns does not find.
 func (z *zone) checkPrefixes(own []owners.Owned) {
-	found, hidden := map[*backend.RRset]bool{}, map[string][]string{} // hidden is by prefix
+	found := map[*backend.RRset]bool{}
+	hidden := map[string][]string{} // by prefix
 	for _, o := range own {
 		found[o.Record] = found[o.Record] || !o.OtherPrefix
 	}
@@ -179,7 +187,9 @@ func (z *zone) checkHeartbeat(ctx context.Context, last share.Installation, name
 	if !exists && !z.file.Heartbeat {
 		return
 	}
-	switch cluster, err := z.cluster.ClusterID(ctx); {
+	cluster, err := z.cluster.ClusterID(ctx)
+	isCurrent := exists && last.PresenceAt(time.Now()) == share.Running
+	switch {
 	case err != nil && z.file.Heartbeat:
 		z.add(failed, "owners", err.Error(), "allow that. Until then, the webhook writes no heartbeat, and may not delete names")
 	case err == nil && exists && cluster != last.Cluster:
@@ -188,7 +198,7 @@ func (z *zone) checkHeartbeat(ctx context.Context, last share.Installation, name
 	case !z.file.Heartbeat:
 		z.add(warning, "owners", "heartbeat is off, but this owner ID still has one, so other clusters will report it as silent",
 			"unless another cluster has the same ID, delete "+last.Record().String())
-	case len(names) > 0 && (!exists || last.PresenceAt(time.Now()) != share.Running):
+	case len(names) > 0 && !isCurrent:
 		z.add(warning, "owners", "this cluster has no current heartbeat here, so other clusters can take over its names",
 			"check that the webhook runs, and look for heartbeat in its log")
 	}
@@ -208,14 +218,16 @@ func (z *zone) missingObjects(owned []owners.Owned, registry ownership.Registry)
 	objects := z.cluster.Watcher().Snapshot()
 	for _, o := range owned {
 		for _, value := range o.Text.Values {
-			ref, isNamed := claim.ParseRef(ownership.Labels(registry.Decrypt(value))[endpoint.ResourceLabelKey])
-			switch isWatched, _ := objects.Watched(ref.Kind); {
-			case !isNamed || !isWatched:
-			case objects.ByRef(ref) != nil:
-				return nil
-			default:
-				missing = append(missing, ref.String())
+			labels := ownership.Labels(registry.Decrypt(value))
+			ref, isNamed := claim.ParseRef(labels[endpoint.ResourceLabelKey])
+			isWatched, _ := objects.Watched(ref.Kind)
+			if !isNamed || !isWatched {
+				continue
 			}
+			if objects.ByRef(ref) != nil {
+				return nil
+			}
+			missing = append(missing, ref.String())
 		}
 	}
 	return missing
@@ -259,7 +271,8 @@ func (z *zone) requested(hosts []string) []string {
 	if z.cluster == nil {
 		return nil
 	}
-	objects, parts := z.cluster.Watcher().Snapshot(), z.rules.InParts(policy.Facts{})
+	objects := z.cluster.Watcher().Snapshot()
+	parts := z.rules.InParts(policy.Facts{})
 	return slices.DeleteFunc(slices.Clone(hosts), func(host string) bool {
 		return !slices.ContainsFunc(objects.ByHost(host), func(c *claim.Claim) bool {
 			return c.Names(host) && parts.Excludes(z.view, c, host) == policy.NotExcluded
@@ -269,7 +282,8 @@ func (z *zone) requested(hosts []string) []string {
 
 // describe returns the number of different names, and an example.
 func describe(names []string) string {
-	if names = slices.Compact(slices.Sorted(slices.Values(names))); len(names) == 0 {
+	names = slices.Compact(slices.Sorted(slices.Values(names)))
+	if len(names) == 0 {
 		return "no names"
 	}
 	return preview.Counted(len(names), "name", "names") + ", such as " + names[0]

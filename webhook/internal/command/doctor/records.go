@@ -24,13 +24,15 @@ func brokenRecords(zone string, records []backend.RRset) findings {
 	index := zoneIndex{zone: zone, exists: map[string]bool{}, aliases: map[string]string{}}
 	for _, r := range records {
 		index.exists[r.Name] = true
-		if r.Type == "DNAME" || (r.Type == "NS" && r.Name != zone) {
+		isDelegation := r.Type == "NS" && r.Name != zone
+		if r.Type == "DNAME" || isDelegation {
 			index.exists["*."+r.Name] = true
 		}
 		if r.Type == "CNAME" && len(r.Values) == 1 {
 			index.aliases[r.Name] = targetIn(r.Values[0])
 		}
 	}
+
 	found := findings{}
 	for _, r := range records {
 		switch {
@@ -60,6 +62,7 @@ func (index zoneIndex) checkTarget(record backend.Key, target string) string {
 	isInZone := backend.InZone(target, index.zone)
 	switch {
 	case target == "" || strings.HasPrefix(record.Name, "_acme-challenge."): // the target of a challenge only exists for minutes
+		return ""
 	case record.Type != "CNAME" && index.aliases[target] != "":
 		return "is a CNAME, and must have addresses instead (RFC 2181 §10.3)"
 	case index.aliases[target] == record.Name:
@@ -74,10 +77,12 @@ func (index zoneIndex) checkTarget(record backend.Key, target string) string {
 
 // answers reports whether a name, or a wildcard above it, exists.
 func (index zoneIndex) answers(name string) bool {
-	for _, parent, hasParent := strings.Cut(name, "."); hasParent; _, parent, hasParent = strings.Cut(parent, ".") {
+	_, parent, hasParent := strings.Cut(name, ".")
+	for hasParent {
 		if index.exists["*."+parent] {
 			return true
 		}
+		_, parent, hasParent = strings.Cut(parent, ".")
 	}
 	return index.exists[name]
 }

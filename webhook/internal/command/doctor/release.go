@@ -19,6 +19,7 @@ func (own *flags) checkRelease(ctx context.Context, found *pod.Pod, args, extern
 	if !slices.ContainsFunc(all.Checks, func(c result) bool { return c.Check == "pods" }) {
 		all.add(passed, "pods", "the release's pods are ready. The following checks ran in "+found.Namespace+"/"+found.Name, "")
 	}
+
 	externalDNSFlags, _ = found.ExternalDNSFlags(externalDNSFlags) // flags with unknown values are not checked
 	var stdout, stderr bytes.Buffer
 	args = slices.Concat([]string{"doctor"}, found.Arguments(args), []string{"--output=json", "--"}, externalDNSFlags)
@@ -27,6 +28,7 @@ func (own *flags) checkRelease(ctx context.Context, found *pod.Pod, args, extern
 	if json.Unmarshal(stdout.Bytes(), &inside) != nil {
 		all.add(failed, "all", fmt.Sprintf("the checks cannot run in pod %s (%v): %s", found.Name, err, &stderr), "")
 	}
+
 	all.Checks = append(all.Checks, inside.Checks...)
 	all.addProblems(found.PossibleCauses(ctx, all.problemText()))
 	return all.write(to, own.Output)

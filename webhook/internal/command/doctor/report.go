@@ -52,26 +52,15 @@ func asSentence(text string) string {
 
 // write prints the report as text or json. It returns the exit status 1 if a check has failed.
 func (r *report) write(to io.Writer, format string) (err error) {
+	count := map[status]int{}
 	for i, c := range r.Checks {
-		r.Checks[i].Message, r.Checks[i].Fix = secret.HideInURLs(oneLine(c.Message)), oneLine(c.Fix)
+		count[c.Status]++
+		r.Checks[i].Message = secret.HideInURLs(oneLine(c.Message))
+		r.Checks[i].Fix = oneLine(c.Fix)
 	}
-	count, table := map[status]int{}, tabwriter.NewWriter(to, 0, 0, 2, ' ', 0)
-	for _, c := range r.Checks {
-		word := string(c.Status)
-		if count[c.Status]++; c.Status == failed || c.Status == warning {
-			word = strings.ToUpper(word)
-		}
-		if c.Fix != "" {
-			c.Message = asSentence(c.Message) + " Fix: " + c.Fix
-		}
-		if format == "text" {
-			fmt.Fprintf(table, "%s\t%s %s\t%s\t%s\n", word, cmp.Or(c.View, "cluster"), c.Zone, c.Check, c.Message)
-		}
-	}
+
 	if format == "text" {
-		fmt.Fprintf(table, "\n%d passed, %d failed, %d with a warning, %d skipped.\n",
-			count[passed], count[failed], count[warning], count[skipped])
-		err = table.Flush()
+		err = r.writeTable(to, count)
 	} else {
 		e := json.NewEncoder(to)
 		e.SetIndent("", "  ")
@@ -81,6 +70,24 @@ func (r *report) write(to io.Writer, format string) (err error) {
 		return commandline.ExitStatus(1)
 	}
 	return err
+}
+
+// writeTable prints a line for each check, and the number of checks with each status.
+func (r *report) writeTable(to io.Writer, count map[status]int) error {
+	table := tabwriter.NewWriter(to, 0, 0, 2, ' ', 0)
+	for _, c := range r.Checks {
+		word := string(c.Status)
+		if c.Status == failed || c.Status == warning {
+			word = strings.ToUpper(word)
+		}
+		if c.Fix != "" {
+			c.Message = asSentence(c.Message) + " Fix: " + c.Fix
+		}
+		fmt.Fprintf(table, "%s\t%s %s\t%s\t%s\n", word, cmp.Or(c.View, "cluster"), c.Zone, c.Check, c.Message)
+	}
+	fmt.Fprintf(table, "\n%d passed, %d failed, %d with a warning, %d skipped.\n",
+		count[passed], count[failed], count[warning], count[skipped])
+	return table.Flush()
 }
 
 // fixFor returns what users can do about an error of a backend.

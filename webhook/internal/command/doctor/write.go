@@ -18,22 +18,12 @@ const marker = "spokedns-doctor-"
 // checkWrite creates, changes, queries and deletes a record. Its name depends on the owner ID, so that clusters do not disturb each other,
 // and the next run finds a record that a killed process has left.
 func (z *zone) checkWrite(ctx context.Context) {
-	hash := sha256.Sum256([]byte(z.file.ExternalDNS.TXTOwnerID))
-	domain := z.zone
-	var included []string // the credentials may only allow these
-	if filter := z.View.DomainFilter; filter != nil && !filter.Names().Match(z.zone) {
-		included = filter.Domains()
-	}
-	for _, below := range slices.Concat(included, z.Below) {
-		if name, err := backend.Name(below); err == nil && backend.InZone(name, z.zone) {
-			domain = name
-		}
-	}
-	key := backend.Key{Name: fmt.Sprintf("_%s%x.%s", marker, hash[:4], domain), Type: "TXT"}
+	key := z.testRecordKey()
 	if err := z.Limits().Check(z.zone, backend.RRset{Key: key, Values: []string{marker}}); err != nil {
 		z.add(skipped, "write", "the backend cannot store the test record: "+err.Error(), "")
 		return
 	}
+
 	interrupt.NeedsCleanup(ctx)
 	current, err := z.put(ctx, key, ownRecord(z.records, key))
 	if err == nil {
@@ -45,30 +35,52 @@ func (z *zone) checkWrite(ctx context.Context) {
 	} else {
 		z.add(failed, "write", err.Error(), fixFor(err, z.View.Backend.Kind)+". If only a subdomain may be changed, add --below")
 	}
+
 	// A failed request may have taken effect, so only a new listing shows what is to be deleted.
-	left := z.retry(context.WithoutCancel(ctx), func(ctx context.Context) error {
+	cleanupErr := z.retry(context.WithoutCancel(ctx), func(ctx context.Context) error {
 		records, err := z.List(ctx, z.zone)
-		if current = ownRecord(records, key); current == nil {
+		current = ownRecord(records, key)
+		if current == nil {
 			return err
 		}
 		return z.Apply(ctx, z.zone, []backend.Change{{Old: current}})
 	})
+
 	switch {
-	case left != nil:
-		z.add(failed, "write", key.String()+" may be left: "+left.Error(), fixFor(left, z.View.Backend.Kind)+", then repeat --write")
-	case err == nil && current == nil && z.View.Backend.Kind == "chain" && z.file.ExternalDNS.Registry != "txt":
+	case cleanupErr != nil:
+		z.add(failed, "write", key.String()+" may be left: "+cleanupErr.Error(),
+			fixFor(cleanupErr, z.View.Backend.Kind)+", then repeat --write")
+	case err != nil: // reported above
+	case current == nil && z.View.Backend.Kind == "chain" && z.file.ExternalDNS.Registry != "txt":
 		z.add(skipped, "write", key.String()+" was accepted, but is not listed: the provider stores no TXT records, or makes a dry run", "")
-	case err == nil && current == nil:
+	case current == nil:
 		z.add(failed, "write", key.String()+" was accepted, but is not listed", "check whether the provider makes a dry run, or filters names")
-	case err == nil:
+	default:
 		z.add(passed, "write", key.String()+" was created, changed and deleted", "")
 	}
 }
 
+// testRecordKey returns the name and type of the test record.
+func (z *zone) testRecordKey() backend.Key {
+	hash := sha256.Sum256([]byte(z.file.ExternalDNS.TXTOwnerID))
+	domain := z.zone
+	var included []string // the credentials may only allow these
+	if filter := z.View.DomainFilter; filter != nil && !filter.Names().Match(z.zone) {
+		included = filter.Domains()
+	}
+	for _, below := range slices.Concat(included, z.Below) {
+		if name, err := backend.Name(below); err == nil && backend.InZone(name, z.zone) {
+			domain = name
+		}
+	}
+	return backend.Key{Name: fmt.Sprintf("_%s%x.%s", marker, hash[:4], domain), Type: "TXT"}
+}
+
 // ownRecord returns the test record, or nil. A record with other values belongs to somebody else.
 func ownRecord(records []backend.RRset, key backend.Key) *backend.RRset {
+	isForeign := func(value string) bool { return !strings.HasPrefix(value, marker) }
 	for i, r := range records {
-		if r.Key == key && !slices.ContainsFunc(r.Values, func(value string) bool { return !strings.HasPrefix(value, marker) }) {
+		if r.Key == key && !slices.ContainsFunc(r.Values, isForeign) {
 			return &records[i]
 		}
 	}

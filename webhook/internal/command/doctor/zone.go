@@ -47,24 +47,31 @@ func (z *zone) check(ctx context.Context) {
 
 // checkAccess lists the zone, and reports whether that works.
 func (z *zone) checkAccess(ctx context.Context) bool {
-	err := z.retry(ctx, func(ctx context.Context) (err error) { z.records, err = z.List(ctx, z.zone); return err })
+	err := z.retry(ctx, func(ctx context.Context) (err error) {
+		z.records, err = z.List(ctx, z.zone)
+		return err
+	})
+
 	ctx, cancel := context.WithTimeout(ctx, z.Timeout)
 	defer cancel()
-	kind, as := z.View.Backend.Kind, ""
 	if inspector, ok := z.Backend.(backend.Inspector); ok {
-		var unknown error
-		if z.hosting, unknown = inspector.Inspect(ctx, z.zone); unknown != nil && err == nil {
-			z.add(skipped, "access", "the zone's name servers are unknown: "+unknown.Error(), "")
+		var inspectErr error
+		z.hosting, inspectErr = inspector.Inspect(ctx, z.zone)
+		if inspectErr != nil && err == nil {
+			z.add(skipped, "access", "the zone's name servers are unknown: "+inspectErr.Error(), "")
 		}
 	}
+
+	kind := z.View.Backend.Kind
+	asIdentity := ""
 	if z.hosting.Identity != "" {
-		as = "as " + z.hosting.Identity + ": "
+		asIdentity = "as " + z.hosting.Identity + ": "
 	}
 	if err != nil {
-		z.add(failed, "access", as+err.Error(), fixFor(err, kind))
+		z.add(failed, "access", asIdentity+err.Error(), fixFor(err, kind))
 		return false
 	}
-	z.add(passed, "access", as+kind+" lists "+preview.Counted(len(z.records), "record set", "record sets"), "")
+	z.add(passed, "access", asIdentity+kind+" lists "+preview.Counted(len(z.records), "record set", "record sets"), "")
 	z.checkPrimaries("access")
 	return true
 }

@@ -42,7 +42,8 @@ func missedZone(host string, zones []string) string {
 	}
 	labels := strings.Split(host, ".")
 	for _, zone := range zones {
-		domain := labels[max(0, len(labels)-strings.Count(zone, ".")-1):]
+		labelsInZone := strings.Count(zone, ".") + 1
+		domain := labels[max(0, len(labels)-labelsInZone):]
 		if spelling.IsTypo(strings.Join(domain, "."), zone) {
 			return zone
 		}
@@ -79,7 +80,8 @@ func (d *doctor) unusedZoneObjects() []zonesource.Object {
 func suggestValue(from *zonesource.From, objects []zonesource.Object) string {
 	var existing []string
 	for _, o := range objects {
-		existing = append(append(existing, o.Namespace), labelTexts(o.Labels)...)
+		existing = append(existing, o.Namespace)
+		existing = append(existing, labelTexts(o.Labels)...)
 	}
 	slices.Sort(existing)
 	wanted := slices.Concat(from.Namespaces, labelTexts(from.Selector.MatchLabels))
