@@ -69,10 +69,11 @@ func (k Keys) Mistakes(c *claim.Claim) (all []string) {
 
 func (k Keys) checkLabel(c *claim.Claim, key string) string {
 	_, name := k.split(key)
+	isAnnotationName := slices.Contains(names(), name) || isOverride(name)
 	switch {
 	case slices.Contains(k.Labels, key):
 		return ""
-	case k.isForExternalDNS(key) && (slices.Contains(names(), name) || isOverride(name)):
+	case k.isForExternalDNS(key) && isAnnotationName:
 		return "is ignored: it must be an annotation"
 	}
 	return k.checkKeyOfRules(c, key)
@@ -83,6 +84,7 @@ func (k Keys) checkKeyOfRules(c *claim.Claim, key string) string {
 	label, annotation := meant(key, k.Labels), meant(key, k.Annotations)
 	switch {
 	case len(c.Hosts) == 0:
+		return ""
 	case label != "" && c.Labels[label] == "":
 		return "is ignored: the rules read the label " + label
 	case annotation != "" && c.Annotations[annotation] == "":
@@ -98,15 +100,17 @@ func (k Keys) checkAnnotation(c *claim.Claim, key string) string {
 	if !k.isForExternalDNS(key) {
 		return k.checkKeyOfRules(c, key)
 	}
+
 	prefix, name := k.split(key)
 	known := spelling.Nearest(name, names())
 	isStandard := prefix == externaldns.Prefix || prefix == externaldns.AlphaPrefix
 	if isOverride(name) && !isStandard {
 		known = name
 	}
+	isStandardOverride := isOverride(name) && isStandard
 	effective := k.keyFor(c, known)
 	switch {
-	case known == "" || (isOverride(name) && isStandard): // it is for a provider or a filter, or the rules check it
+	case known == "" || isStandardOverride: // it is for a provider or a filter, or the rules check it
 		return ""
 	case effective == "":
 		return "is ignored: it must be " + k.Prefixes[0] + known
