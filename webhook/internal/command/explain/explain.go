@@ -75,33 +75,34 @@ func Run(ctx context.Context, version string, args []string, stdout, stderr io.W
 	if parsed, err := p.Parse(args); err != nil || parsed == nil {
 		return err
 	}
+
 	e.Name = strings.Trim(strings.TrimSpace(e.Name), ".")
-	object, isObject := claim.ParseRef(e.Name)
-	if isObject = isObject && object.Namespace != ""; e.Name == "" || strings.Contains(e.Name, "/") && !isObject {
+	object, isRef := claim.ParseRef(e.Name)
+	isObject := isRef && object.Namespace != ""
+	isHost := e.Name != "" && !strings.Contains(e.Name, "/")
+	if !isHost && !isObject {
 		return fmt.Errorf(
 			"%q: must be a host name, or an object as KIND/NAMESPACE/NAME, for example www.example.org or ingress/shop/front",
 			e.Name,
 		)
 	}
+
 	e.Plugin = e.Plugin || e.isOnlyInCluster(ctx)
 	found, _ := e.findPod(ctx) // e.ask reports the error
 	defer e.printDNSRecords(ctx, found, stdout)
 	if found != nil && !found.ServesPagesAt(e.Port) {
 		return e.runInPod(ctx, found, stdout, stderr)
 	}
-	began := time.Now()
-	known, err := e.ask(ctx, object)
-	for (err != nil || len(known.missing) > 0) && !known.final && time.Since(began) < e.Wait {
-		if sleep.For(ctx, retryInterval) != nil {
-			break
-		}
-		known, err = e.ask(ctx, object)
-	}
+
+	known, err := e.askUntilPublished(ctx, object)
 	if err != nil {
 		return err
 	}
-	if _, err = stdout.Write(known.text); err != nil || len(known.missing) == 0 || e.Wait == 0 {
+	if _, err := stdout.Write(known.text); err != nil {
 		return err
+	}
+	if len(known.missing) == 0 || e.Wait == 0 {
+		return nil
 	}
 	why := strings.Join(known.missing, "; ")
 	if known.final {
@@ -115,6 +116,21 @@ type knownNames struct {
 	text    []byte   // the output
 	missing []string // why names are not published yet
 	final   bool     // waiting does not change the result
+}
+
+// askUntilPublished repeats ask for the time of --wait, as long as that can help. It returns the last result.
+func (e *explanation) askUntilPublished(ctx context.Context, object claim.Ref) (knownNames, error) {
+	began := time.Now()
+	for {
+		known, err := e.ask(ctx, object)
+		isPublished := err == nil && len(known.missing) == 0
+		if isPublished || known.final || time.Since(began) >= e.Wait {
+			return known, err
+		}
+		if sleep.For(ctx, retryInterval) != nil {
+			return known, err
+		}
+	}
 }
 
 // ask requests the name, or all names of an object, from the webhook.
@@ -131,6 +147,7 @@ func (e *explanation) ask(ctx context.Context, object claim.Ref) (knownNames, er
 			return knownNames{final: errors.As(err, new(page.NotFound))}, err
 		}
 	}
+
 	var out bytes.Buffer
 	var missing []string
 	excluded := false
@@ -144,7 +161,8 @@ func (e *explanation) ask(ctx context.Context, object claim.Ref) (knownNames, er
 		if err != nil {
 			return knownNames{final: errors.As(err, new(page.NotFound))}, err
 		}
-		missing = append(append(missing, known.Missing()...), known.Denied(requested.Object)...)
+		missing = append(missing, known.Missing()...)
+		missing = append(missing, known.Denied(requested.Object)...)
 		excluded = excluded || len(known.Excluded()) > 0
 		if e.Output == "json" {
 			out.Write(body)
@@ -157,14 +175,20 @@ func (e *explanation) ask(ctx context.Context, object claim.Ref) (knownNames, er
 			fmt.Fprintf(&out, "\n%s is in no zone of the views, so this webhook does not support it\n", host)
 		}
 	}
-	return knownNames{out.Bytes(), missing, excluded}, nil
+	return knownNames{text: out.Bytes(), missing: missing, final: excluded}, nil
 }
 
 // throughAPI reports whether to connect to the webhook through the API server. In a pod of the webhook, that needs --kubeconfig.
 func (e *explanation) throughAPI() bool {
+	if e.URL != "" {
+		return false
+	}
+	if e.Plugin || e.Kubeconfig != "" {
+		return true
+	}
 	inPod := os.Getenv("KUBERNETES_SERVICE_HOST") != ""
-	return e.URL == "" &&
-		(e.Plugin || e.Kubeconfig != "" || !inPod && (e.Context != "" || e.Namespace != "" || e.Pod != "" || e.Service != ""))
+	hasKubernetesFlag := e.Context != "" || e.Namespace != "" || e.Pod != "" || e.Service != ""
+	return hasKubernetesFlag && !inPod
 }
 
 // localAddress is that of the pages in a pod, or with kubectl port-forward.
@@ -188,11 +212,12 @@ func (e *explanation) connect(ctx context.Context) (*http.Client, *url.URL, erro
 	if !e.throughAPI() {
 		given := cmp.Or(e.URL, "http://"+cmp.Or(e.Listen, localAddress))
 		base, err := url.Parse(given)
-		if err != nil || base.Host == "" || base.Scheme != "http" && base.Scheme != "https" {
+		if err != nil || base.Host == "" || !isHTTP(base) {
 			return nil, nil, fmt.Errorf("--url: %q: must be an address like http://127.0.0.1:8080", given)
 		}
 		return &http.Client{}, base, nil
 	}
+
 	cfg, err := e.Config(e.userAgent)
 	if err != nil {
 		return nil, nil, err
@@ -205,23 +230,29 @@ func (e *explanation) connect(ctx context.Context) (*http.Client, *url.URL, erro
 	if err != nil {
 		return nil, nil, err
 	}
+
 	resource, name := "services", e.Service
 	if name == "" {
 		resource, name = "pods", e.Pod
 	}
 	namespace := cmp.Or(e.Namespace, "default")
-	if found, err := e.findPod(ctx); err != nil {
+	found, err := e.findPod(ctx)
+	if err != nil {
 		return nil, nil, err
-	} else if found != nil {
+	}
+	if found != nil {
 		namespace, name = found.Namespace, found.Name
 	}
 	return client, server.JoinPath("api", "v1", "namespaces", namespace, resource, fmt.Sprintf("%s:%d", name, e.Port), "proxy"), nil
 }
 
+func isHTTP(u *url.URL) bool { return u.Scheme == "http" || u.Scheme == "https" }
+
 // findPod returns the pod to connect to. It is nil if flags name a Service, or a pod that cannot be listed.
 func (e *explanation) findPod(ctx context.Context) (found *pod.Pod, err error) {
 	if e.throughAPI() && e.Service == "" {
-		if found, err = pod.Find(ctx, e.Kubernetes, e.userAgent, e.Namespace, e.Pod); e.Pod != "" {
+		found, err = pod.Find(ctx, e.Kubernetes, e.userAgent, e.Namespace, e.Pod)
+		if e.Pod != "" {
 			err = nil
 		}
 	}
@@ -259,6 +290,7 @@ func fetch(ctx context.Context, client *http.Client, from *url.URL) ([]byte, err
 	if err != nil || resp.StatusCode == http.StatusOK {
 		return body, err
 	}
+
 	var problem struct{ Error, Message string } // the webhook sets Error, the API server sets Message
 	_ = json.Unmarshal(body, &problem)          // other servers may respond without JSON
 	switch {
