@@ -48,6 +48,7 @@ func find(
 		all = append(all, zones.Names(names[v], unowned, s.ExternalDNS.OwnerID(), from)...)
 	}
 	all = slices.DeleteFunc(all, func(n Name) bool { return onlyFrom && !slices.Contains(zones.Owners(n.View, n.Host), from) })
+
 	var taken []*endpoint.Endpoint
 	for _, n := range all {
 		if n.Left == "" {
@@ -98,6 +99,7 @@ func Simulate(ctx context.Context, s *dryrun.Session, from string) (warnings []s
 	if err != nil {
 		return nil, err
 	}
+
 	for _, v := range viewsOf(s) {
 		published := map[string]bool{}
 		for _, n := range names[v] {
@@ -114,6 +116,7 @@ func Simulate(ctx context.Context, s *dryrun.Session, from string) (warnings []s
 				v, preview.Counted(len(left), "name", "names"), from, slices.Min(left)))
 		}
 	}
+
 	if err := s.Current().Apply(ctx, changes); err != nil {
 		return nil, fmt.Errorf("--from-owner=%s: the takeover would fail. In a copy of the zones: %w", from, err)
 	}

@@ -97,7 +97,8 @@ func (z *Zones) hostsOf(v, text string) (hosts []string) {
 	}
 	longest := ""
 	for host := range possibleHosts(text) {
-		if len(strings.TrimPrefix(host, "*")) > len(strings.TrimPrefix(longest, "*")) && z.exists[viewHost{v, host}] != nil {
+		isLonger := len(strings.TrimPrefix(host, "*")) > len(strings.TrimPrefix(longest, "*"))
+		if isLonger && z.exists[viewHost{v, host}] != nil {
 			longest = host
 		}
 	}
@@ -120,11 +121,18 @@ func possibleHosts(text string) iter.Seq[string] {
 			if !strings.ContainsRune("-._", rune(text[i])) {
 				continue
 			}
-			if !yield(text[i+1:]) || text[i] == '.' && !yield("*"+text[i:]) {
+			if !yield(text[i+1:]) {
+				return
+			}
+			if text[i] == '.' && !yield("*"+text[i:]) {
 				return
 			}
 			for _, start := range starts {
-				for end := i; start < i && i <= len(label) && end < len(text); end++ {
+				mayBeginSuffix := start < i && i <= len(label)
+				if !mayBeginSuffix {
+					continue
+				}
+				for end := i; end < len(text); end++ {
 					if text[end] == '.' && !yield(text[start:i]+text[end:]) {
 						return
 					}
@@ -208,7 +216,8 @@ func (z *Zones) Changes(ownershipRecords []*endpoint.Endpoint) *plan.Changes {
 		}
 		otherValues := slices.DeleteFunc(slices.Clone(old.Targets), func(target string) bool { return ownership.Of(backend.Text(target)) != "" })
 		record.Targets = append(record.Targets, otherValues...)
-		changes.UpdateOld, changes.UpdateNew = append(changes.UpdateOld, old), append(changes.UpdateNew, record)
+		changes.UpdateOld = append(changes.UpdateOld, old)
+		changes.UpdateNew = append(changes.UpdateNew, record)
 	}
 	return changes
 }
@@ -225,7 +234,8 @@ func (z *Zones) superseded(taken, ownershipRecords []*endpoint.Endpoint, from st
 			continue
 		}
 		described := z.describedBy(e)
-		if len(described) > 0 && !slices.ContainsFunc(described, func(k endpoint.EndpointKey) bool { return !written[k] }) {
+		describesOthers := slices.ContainsFunc(described, func(k endpoint.EndpointKey) bool { return !written[k] })
+		if len(described) > 0 && !describesOthers {
 			all = append(all, e.DeepCopy().WithLabel(endpoint.OwnedRecordLabelKey, described[0].DNSName))
 		}
 	}
@@ -234,10 +244,11 @@ func (z *Zones) superseded(taken, ownershipRecords []*endpoint.Endpoint, from st
 
 // describedBy returns the existing records that an ownership record may describe. If its name has a record type, only that type matches.
 func (z *Zones) describedBy(text *endpoint.Endpoint) (keys []endpoint.EndpointKey) {
-	v, named := z.viewOf(text.SetIdentifier), maps.Collect(ownership.Records(text.DNSName))
+	v := z.viewOf(text.SetIdentifier)
+	named := maps.Collect(ownership.Records(text.DNSName))
 	for _, host := range z.hostsOf(v, text.DNSName) {
 		for _, typ := range z.exists[viewHost{v, host}] {
-			if cmp.Or(named[host], typ) == typ {
+			if named[host] == "" || named[host] == typ {
 				keys = append(keys, endpoint.EndpointKey{DNSName: host, RecordType: typ, SetIdentifier: text.SetIdentifier})
 			}
 		}
