@@ -3,7 +3,6 @@ package owners
 
 import (
 	"iter"
-	"slices"
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/ownership"
@@ -26,7 +25,9 @@ func Of(zone []backend.RRset, registry ownership.Registry) (all []Owned) {
 			records[r.Key] = r
 		}
 	}
-	uses := map[[2]string]int{} // by owner and prefix
+
+	type ownerPrefix struct{ owner, prefix string }
+	uses := map[ownerPrefix]int{}
 	var uncertain []Owned
 	for i := range zone {
 		text := &zone[i]
@@ -34,27 +35,40 @@ func Of(zone []backend.RRset, registry ownership.Registry) (all []Owned) {
 		if o.Owner == "" {
 			continue
 		}
-		if o.Record, _ = first(registry.NotedAt(text.Name), text.SetID, records); o.Record != nil {
+		o.Record, _ = first(registry.NotedAt(text.Name), text.SetID, records)
+		if o.Record != nil {
 			for name, typ := range registry.NotedAt(text.Name) {
-				o.Ambiguous = o.Ambiguous || name != o.Record.Name && records[backend.Key{Name: name, Type: typ, SetID: text.SetID}] != nil
+				if name != o.Record.Name && records[backend.Key{Name: name, Type: typ, SetID: text.SetID}] != nil {
+					o.Ambiguous = true
+				}
 			}
 			all = append(all, o)
 			continue
 		}
+
 		var skipped bool
-		if o.Record, skipped = first(ownership.Records(text.Name), text.SetID, records); o.Record == nil {
+		o.Record, skipped = first(ownership.Records(text.Name), text.SetID, records)
+		if o.Record == nil {
 			continue
 		}
-		o.OtherPrefix, o.Prefix = true, ownership.Prefix(text.Name, o.Record.Name, o.Record.Type)
-		if uses[[2]string{o.Owner, o.Prefix}]++; skipped {
+		o.OtherPrefix = true
+		o.Prefix = ownership.Prefix(text.Name, o.Record.Name, o.Record.Type)
+		uses[ownerPrefix{o.Owner, o.Prefix}]++
+		if skipped {
 			uncertain = append(uncertain, o)
 		} else {
 			all = append(all, o)
 		}
 	}
+
 	// The ownership record a-b-a-www can be a leftover of the deleted host b-a-www. It only belongs to www if another ownership record of this
 	// owner has the prefix a-b-, too.
-	return append(all, slices.DeleteFunc(uncertain, func(o Owned) bool { return uses[[2]string{o.Owner, o.Prefix}] < 2 })...)
+	for _, o := range uncertain {
+		if uses[ownerPrefix{o.Owner, o.Prefix}] > 1 {
+			all = append(all, o)
+		}
+	}
+	return all
 }
 
 // first returns the first candidate (name and type) that exists in records. skipped reports whether an earlier candidate had a type.
