@@ -53,7 +53,7 @@ func (p *Pod) Arguments(given []string) []string {
 	for i := 0; i < len(given); i++ {
 		name, _, hasValue := strings.Cut(given[i], "=")
 		switch name {
-		case "--plugin":
+		case "--plugin": // it has no value to skip
 		case "--pod", "--kubeconfig", "--kube-context":
 			if !hasValue {
 				i++
@@ -68,7 +68,8 @@ func (p *Pod) Arguments(given []string) []string {
 // ExternalDNSFlags adds the flags of the pod's external-dns to the user's. hidden are those whose values are in a Secret or ConfigMap.
 func (p *Pod) ExternalDNSFlags(given []string) (all, hidden []string) {
 	// The webhook has the key itself, and a command line must not show it.
-	running := externaldns.WithValues(externaldns.WithValues(p.externalDNSFlags, "txt-encrypt-aes-key", nil), "webhook-provider-url", nil)
+	running := externaldns.WithValues(p.externalDNSFlags, "txt-encrypt-aes-key", nil)
+	running = externaldns.WithValues(running, "webhook-provider-url", nil)
 	return externaldns.SplitHidden(externaldns.MergeFlags(given, running))
 }
 

@@ -66,7 +66,8 @@ func (in *inspection) add(check string, problems ...Problem) {
 
 // pods returns the current pods of the release. Not all of them have the label part-of.
 func (in *inspection) pods(ctx context.Context) []corev1.Pod {
-	return slices.DeleteFunc(inNamespace[corev1.Pod](ctx, in, "/api/v1", "pods", instanceLabel+"="+in.release()), func(p corev1.Pod) bool {
+	all := inNamespace[corev1.Pod](ctx, in, "/api/v1", "pods", instanceLabel+"="+in.release())
+	return slices.DeleteFunc(all, func(p corev1.Pod) bool {
 		return p.DeletionTimestamp != nil || !strings.HasPrefix(p.Labels["app.kubernetes.io/name"], "spokedns")
 	})
 }

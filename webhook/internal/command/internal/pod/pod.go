@@ -51,17 +51,20 @@ func Find(ctx context.Context, cluster program.Kubernetes, userAgent, namespace,
 	if err != nil {
 		return nil, err
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	found, err := list(ctx, api, "/api/v1/namespaces/"+cmp.Or(namespace, "default")+"/pods", name)
 	if err == nil && len(found) == 0 && namespace == "" {
 		found, err = list(ctx, api, "/api/v1/pods", name)
 	}
+
 	var names []string
 	for _, replicas := range found {
 		names = append(names, replicas[0].Namespace+"/"+replicas[0].Name)
 	}
-	switch slices.Sort(names); {
+	slices.Sort(names)
+	switch {
 	case err != nil:
 		return nil, err
 	case len(found) == 0 && name != "":
@@ -142,6 +145,10 @@ func usability(p *corev1.Pod) int {
 
 // ServesPagesAt reports whether the API server can reach the web pages at a port.
 func (p *Pod) ServesPagesAt(port int) bool {
+	if p.pagesListen == "" {
+		return true
+	}
 	host, own, _ := net.SplitHostPort(p.pagesListen)
-	return p.pagesListen == "" || own == strconv.Itoa(port) && host != "localhost" && !net.ParseIP(host).IsLoopback()
+	isLoopback := host == "localhost" || net.ParseIP(host).IsLoopback()
+	return own == strconv.Itoa(port) && !isLoopback
 }

@@ -21,16 +21,20 @@ func (in *inspection) checkPods(ctx context.Context, pods []corev1.Pod) {
 	for i := range pods {
 		p := &pods[i]
 		isFailedHook := isJob(p) && p.Status.Phase == corev1.PodFailed
-		shouldRun := !isJob(p) && (p.Status.Phase == corev1.PodPending || p.Status.Phase == corev1.PodRunning)
-		if isReady(p) || (!shouldRun && !isFailedHook) {
+		isActive := p.Status.Phase == corev1.PodPending || p.Status.Phase == corev1.PodRunning
+		shouldRun := !isJob(p) && isActive
+		isRelevant := shouldRun || isFailedHook
+		if isReady(p) || !isRelevant {
 			continue
 		}
 		problem := problemOf(p)
 		if detail := in.detailOf(ctx, p.Name, problem); detail != "" {
-			problem.Message, problem.Severity = problem.Message+": "+detail, Broken
+			problem.Message += ": " + detail
+			problem.Severity = Broken
 		}
 		if isFailedHook {
-			problem.Message, problem.Severity = "a hook has stopped an upgrade: "+problem.Message, Suspicious
+			problem.Message = "a hook has stopped an upgrade: " + problem.Message
+			problem.Severity = Suspicious
 		}
 		in.add("pods", problem.Problem)
 	}
@@ -76,13 +80,15 @@ func isReady(p *corev1.Pod) bool {
 func problemOf(p *corev1.Pod) podProblem {
 	describe := hasDetails("kubectl -n " + p.Namespace + " describe pod " + p.Name)
 	for _, c := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
+		if c.Ready {
+			continue
+		}
 		exit := c.State.Terminated
 		if exit == nil {
 			exit = c.LastTerminationState.Terminated
 		}
 		subject := "container " + c.Name + " of pod " + p.Name
 		switch waiting := c.State.Waiting; {
-		case c.Ready:
 		case exit != nil:
 			previous := fmt.Sprint("--previous=", c.State.Running != nil)
 			fix := hasDetails("kubectl -n " + p.Namespace + " logs " + p.Name + " -c " + c.Name + " --tail=20 " + previous)

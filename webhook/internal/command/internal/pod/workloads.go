@@ -28,7 +28,8 @@ type workload struct {
 
 // problems returns why a workload has no pods, or no current ones.
 func (w *workload) problems(kind string) []Problem {
-	name, kubectl := kind+"/"+w.Metadata.Name, "kubectl -n "+w.Metadata.Namespace
+	name := kind + "/" + w.Metadata.Name
+	kubectl := "kubectl -n " + w.Metadata.Namespace
 	describe := hasDetails(kubectl + " describe " + name)
 	failure := slices.IndexFunc(w.Status.Conditions, func(c appsv1.DeploymentCondition) bool {
 		return c.Type == appsv1.DeploymentReplicaFailure && c.Status == corev1.ConditionTrue
@@ -117,7 +118,8 @@ func (in *inspection) checkSecrets(ctx context.Context, pods []corev1.Pod) {
 
 func requiredSecrets(p *corev1.Pod) (names []string) {
 	add := func(name string, optional *bool) {
-		if !isJob(p) && (optional == nil || !*optional) {
+		isOptional := optional != nil && *optional
+		if !isJob(p) && !isOptional {
 			names = append(names, name)
 		}
 	}
