@@ -38,8 +38,11 @@ type oldPath struct {
 
 // read returns the manifests at the path.
 func (p *oldPath) read(in manifest.Input) (*manifest.Objects, []manifest.Problem) {
-	if in.Paths = []string{p.name}; !p.folder {
-		in.Paths, in.Stdin, in.StdinName = []string{"-"}, bytes.NewReader(p.content), p.name
+	in.Paths = []string{p.name}
+	if !p.folder {
+		in.Paths = []string{"-"}
+		in.Stdin = bytes.NewReader(p.content)
+		in.StdinName = p.name
 	}
 	return manifest.Read(in)
 }
@@ -51,25 +54,28 @@ func (own *flags) classifyDiff(current *release.Release) (*base, error) {
 	var paths []*oldPath
 	old := &base{}
 	for _, name := range own.Diff {
-		info, err := os.Stat(name)
-		p := &oldPath{name: name, folder: err == nil && info.IsDir()}
-		if p.content, p.err = manifest.ReadFile(name); p.err == nil && current != nil {
-			p.release, _ = release.Parse(name, p.content, own.Namespace) // otherwise it has manifests or a configuration
+		p := own.readOldPath(name, current)
+		paths = append(paths, p)
+		if p.release == nil {
+			continue
 		}
 		// The manifests of a whole cluster contain the release, too, so the file with the fewest objects is taken as the release.
-		if paths = append(paths, p); p.release != nil && (old.config == nil || p.release.Objects.Count < old.config.release.Objects.Count) {
+		if old.config == nil || p.release.Objects.Count < old.config.release.Objects.Count {
 			old.config = p
 		}
 	}
+
 	// An empty file comes last, and is taken as the configuration or the manifests, whichever is still missing.
 	slices.SortStableFunc(paths, func(a, b *oldPath) int { return len(b.content) - len(a.content) })
 	for _, p := range paths {
-		isEmpty := p.err == nil && len(bytes.TrimSpace(p.content)) == 0
+		if p == old.config {
+			alsoHasManifests := len(paths) == 1 && own.hasManifests(p.release, current)
+			if !alsoHasManifests {
+				continue
+			}
+		}
 		slot, kind := &old.config, "configuration files"
-		switch {
-		case p == old.config && (len(paths) > 1 || !own.hasManifests(p.release, current)):
-			continue
-		case len(own.File) > 0 && (p.folder || manifestField.Match(p.content) || isEmpty && old.config != nil):
+		if len(own.File) > 0 && old.takesAsManifests(p) {
 			slot, kind = &old.manifests, "manifests"
 		}
 		if *slot != nil {
@@ -81,10 +87,33 @@ func (own *flags) classifyDiff(current *release.Release) (*base, error) {
 	return old, nil
 }
 
+// readOldPath reads one path of --diff.
+func (own *flags) readOldPath(name string, current *release.Release) *oldPath {
+	info, err := os.Stat(name)
+	p := &oldPath{name: name, folder: err == nil && info.IsDir()}
+	p.content, p.err = manifest.ReadFile(name)
+	if p.err == nil && current != nil {
+		p.release, _ = release.Parse(name, p.content, own.Namespace) // otherwise it has manifests or a configuration
+	}
+	return p
+}
+
+// takesAsManifests reports whether a path has manifests, or is an empty file while the base already has a configuration.
+func (b *base) takesAsManifests(p *oldPath) bool {
+	if p.folder || manifestField.Match(p.content) {
+		return true
+	}
+	isEmpty := p.err == nil && len(bytes.TrimSpace(p.content)) == 0
+	return isEmpty && b.config != nil
+}
+
 // hasManifests reports whether the file with an old release also has the old manifests.
 func (own *flags) hasManifests(old, current *release.Release) bool {
+	if slices.Contains(own.File, own.Object) {
+		return true
+	}
 	isOther := func(ref manifest.Ref) bool { return current.Objects.Find(ref) == nil && ref.Namespace != old.Namespace }
-	return slices.Contains(own.File, own.Object) || len(own.File) > 0 && slices.ContainsFunc(old.Objects.WithHosts(), isOther)
+	return len(own.File) > 0 && slices.ContainsFunc(old.Objects.WithHosts(), isOther)
 }
 
 // readOld reads what --diff names. For the rest, the base has the current settings and configuration.
@@ -93,13 +122,15 @@ func (own *flags) readOld(settings *dryrun.Settings, f *config.File) (*base, err
 	if err != nil {
 		return nil, err
 	}
-	old.settings, old.file = *settings, f
+	old.settings = *settings
+	old.file = f
 	if err := old.readConfiguration(); err != nil {
 		return nil, fmt.Errorf("--diff=%s: %w", old.config.name, err)
 	}
 	if old.manifests == nil {
 		return old, nil
 	}
+
 	input := own.input(&old.settings)
 	input.Previous = &manifest.Objects{} // a folder may have been empty
 	var problems []manifest.Problem
@@ -119,14 +150,16 @@ func (b *base) readConfiguration() (err error) {
 	case b.config.release == nil:
 		b.file, err = b.settings.Invocation.OtherFile(b.config.name, b.config.content)
 	default:
-		b.settings.Release, b.settings.IsFormerRelease = b.config.release, true
+		b.settings.Release = b.config.release
+		b.settings.IsFormerRelease = true
 		if b.settings.ConfiguredByRelease() {
 			b.file, err = b.settings.Configuration()
 		}
 	}
 	if mistakes, invalid := errors.AsType[config.Mistakes](err); invalid && !b.comparesOnlyRules() {
 		first, _, _ := strings.Cut(mistakes.Error(), "\n")
-		b.file, b.errors = nil, append(b.errors, "--diff: the old configuration is empty or invalid, so all names are planned as new: "+first)
+		b.file = nil
+		b.errors = append(b.errors, "--diff: the old configuration is empty or invalid, so all names are planned as new: "+first)
 		return nil
 	}
 	return err
@@ -139,7 +172,9 @@ func (b *base) comparesOnlyRules() bool {
 
 // complete sets the objects and the external-dns flags of the base. The objects and flags of current must already be set.
 func (b *base) complete(ctx context.Context, like dryrun.Like, current *dryrun.Settings) {
-	if b.settings.Cluster, b.settings.Manifests = current.Cluster, current.Manifests; b.objects != nil {
+	b.settings.Cluster = current.Cluster
+	b.settings.Manifests = current.Manifests
+	if b.objects != nil {
 		b.settings.UseManifests(b.objects)
 	}
 	if b.settings.UseFlagsOf(ctx, like) != nil { // the change may add external-dns

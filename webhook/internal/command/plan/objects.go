@@ -28,16 +28,20 @@ func (own *flags) readObjects(f *config.File, stdin io.Reader, settings *dryrun.
 		return found, settings.UseCluster(f)
 	}
 	input := own.input(settings)
-	if input.Paths, input.Stdin = own.File, stdin; old.objects != nil {
+	input.Paths = own.File
+	input.Stdin = stdin
+	if old.objects != nil {
 		input.Previous = old.objects.MovedTo(old.manifests.name, own.File[0])
 	}
 	objects, problems := manifest.Read(input)
 	settings.UseManifests(objects)
 	f.Kubernetes.Enabled = true
+
 	for _, warning := range objects.Warnings {
 		failsStrictPlan := own.Strict && !old.hasMistake(warning)
+		isError := failsStrictPlan || len(problems) > 0 // it may be the cause of the problems
 		switch {
-		case warning.Serious && (failsStrictPlan || len(problems) > 0): // it may be the cause of the problems
+		case warning.Serious && isError:
 			found.Errors = append(found.Errors, warning.Error())
 		case warning.Serious:
 			found.Warnings = append(found.Warnings, warning.Error())
@@ -51,6 +55,7 @@ func (own *flags) readObjects(f *config.File, stdin io.Reader, settings *dryrun.
 	if objects.Count == 0 && len(found.Errors) > 0 {
 		return found, errors.New(strings.Join(found.Errors, "\n"))
 	}
+
 	if old.objects != nil {
 		for _, chart := range objects.UnrenderedChanges(old.objects) {
 			found.Warnings = append(found.Warnings, fmt.Sprintf("host names in the values of %s have changed, which this plan does not show: "+

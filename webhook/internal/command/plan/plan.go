@@ -80,6 +80,7 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 			return installed.Simulate(ctx, "plan", args, nil, stdout, stderr)
 		}
 	}
+
 	restoreCollector := collectLessOften()
 	defer restoreCollector()
 	limited, cancel := context.WithTimeout(ctx, own.Timeout)
@@ -95,6 +96,7 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 		return err
 	}
 	defer planned.Stop()
+
 	if err := p.Write(stdout, own.Output, own.All); err != nil {
 		return err
 	}
@@ -138,9 +140,11 @@ func (own *flags) simulate(
 	if err := settings.UseFlagsOf(ctx, own.Like); err != nil {
 		return nil, nil, err
 	}
-	if old.complete(ctx, own.Like, settings); settings.Manifests != nil {
+	old.complete(ctx, own.Like, settings)
+	if settings.Manifests != nil {
 		dryrun.AssumeAddresses([]*dryrun.Settings{settings, &old.settings}, []*config.File{f, cmp.Or(old.file, f)})
 	}
+
 	other, err := old.publish(ctx, f, settings)
 	if err != nil {
 		return nil, nil, fmt.Errorf("--diff=%s: %w", strings.Join(own.Diff, " --diff="), err)
@@ -157,7 +161,9 @@ func (own *flags) simulate(
 		planned.Stop()
 		return nil, nil, err
 	}
-	p.Notes, p.InvalidBase = slices.Concat(old.errors, found.Notes, settings.Notes, p.Notes), len(old.errors) > 0
+
+	p.Notes = slices.Concat(old.errors, found.Notes, settings.Notes, p.Notes)
+	p.InvalidBase = len(old.errors) > 0
 	p.Warnings = slices.Concat(found.Warnings, old.changedProviders(settings.Release), p.Warnings)
 	p.SetErrors(found.Errors)
 	return planned, p, nil
@@ -180,6 +186,7 @@ func (own *flags) preview(ctx context.Context, planned *dryrun.Session, other ma
 	if err != nil || len(own.Owners) == 0 {
 		return p, err
 	}
+
 	for _, v := range p.Views {
 		for i := range v.Names {
 			if n := &v.Names[i]; n.Action == preview.ChangeOwnership { // the takeover has changed its ownership record
@@ -197,10 +204,12 @@ func (own *flags) configuration(settings *dryrun.Settings) (*config.File, error)
 	if err := settings.ReadRelease(own.Like); err != nil {
 		return nil, err
 	}
-	if in := settings.Invocation; settings.ConfiguredByRelease() {
+	in := settings.Invocation
+	if settings.ConfiguredByRelease() {
 		settings.EmptyZones = len(own.File) > 0 // only the release's pod has the credentials to read the zones
 	} else if in.Config == "" && in.Classic.Backend == "" {
-		in.Classic.Backend, settings.EmptyZones = "memory", true
+		in.Classic.Backend = "memory"
+		settings.EmptyZones = true
 	}
 	if own.Empty != nil {
 		settings.EmptyZones = *own.Empty
