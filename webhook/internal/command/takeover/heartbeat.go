@@ -34,7 +34,8 @@ func (t *takeover) heartbeats(ctx context.Context) (all []heartbeat, _ error) {
 			if err != nil {
 				return nil, err
 			}
-			if last := share.ReadZone(zone, listed, registry, nil).Installations()[t.from]; last.Record() != nil {
+			last := share.ReadZone(zone, listed, registry, nil).Installations()[t.from]
+			if last.Record() != nil {
 				hasNames := slices.ContainsFunc(owners.Of(listed, registry), func(o owners.Owned) bool { return o.Owner == t.from })
 				all = append(all, heartbeat{last, view, zone, hasNames})
 			}

@@ -30,14 +30,16 @@ func (t *takeover) findShared(ctx context.Context, now time.Time) (found []share
 		return nil, nil
 	}
 	for i, v := range t.Configuration().Views {
-		all, registry := t.ZoneCopy(i).Names(), ownership.New(t.Configuration().ExternalDNS)
+		all := t.ZoneCopy(i).Names()
+		registry := ownership.New(t.Configuration().ExternalDNS)
 		for _, zone := range all {
 			listed, err := t.Backend(i).List(ctx, zone)
 			if err != nil {
 				return nil, err
 			}
 			below := slices.DeleteFunc(slices.Clone(all), func(z string) bool { return z == zone || !backend.InZone(z, zone) })
-			s := sharedZone{view: i, zone: share.ReadZone(zone, zones.Selected(listed, v.NameFilter(), registry), registry, nil, below...)}
+			selected := zones.Selected(listed, v.NameFilter(), registry)
+			s := sharedZone{view: i, zone: share.ReadZone(zone, selected, registry, nil, below...)}
 			s.removals, err = s.zone.Remove(t.from, func(host string) bool {
 				names := t.Current().Provider().Explain(host)
 				return slices.ContainsFunc(names, func(n view.Name) bool { return n.View == v.Name && requested(n.State) })
@@ -64,7 +66,8 @@ func requested(s view.State) bool {
 
 // checkStopped returns an error if the other owner has a recent heartbeat in the zone.
 func (t *takeover) checkStopped(zone *share.Zone, now time.Time) error {
-	last, timeout := zone.Heartbeat(t.from), cmp.Or(t.Configuration().Rails.LeaveOutAfter, share.DefaultTimeout)
+	last := zone.Heartbeat(t.from)
+	timeout := cmp.Or(t.Configuration().Rails.LeaveOutAfter, share.DefaultTimeout)
 	if now.Before(last.Add(timeout)) {
 		return fmt.Errorf("cluster %s is still running, or has stopped only recently: its last heartbeat is of %s. Stop its webhook, "+
 			"or give it its new owner ID, and run this command again %s after the last heartbeat", t.from, last.UTC().Format(time.RFC3339), timeout)

@@ -11,13 +11,11 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
-	"time"
 
 	"sigs.k8s.io/external-dns/plan"
 
 	"github.com/spokedns/spokedns/internal/interrupt"
 	"github.com/spokedns/spokedns/program"
-	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/internal/command/internal/adoption"
@@ -76,11 +74,8 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	if err != nil || in == nil {
 		return err
 	}
-	if own.Delete && own.FromOwner == "" {
-		return errors.New("--delete-unrequested: requires --from-owner with the owner ID of the removed cluster")
-	}
-	if own.SkipUnowned && own.FromOwner == "" {
-		return errors.New("--skip-unowned: requires --from-owner")
+	if err := own.checkCombination(); err != nil {
+		return err
 	}
 	installed, err := own.Locate(ctx, in, own.Object, own.Namespace)
 	if err != nil {
@@ -89,7 +84,25 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	if installed != nil {
 		return installed.Simulate(ctx, "takeover", args, stdin, stdout, stderr)
 	}
+
 	settings := &dryrun.Settings{Invocation: in, Flags: externalDNSFlags}
+	return own.runHere(ctx, settings, stdin, stdout, stderr)
+}
+
+// checkCombination returns an error if a flag requires another one.
+func (own *flags) checkCombination() error {
+	if own.Delete && own.FromOwner == "" {
+		return errors.New("--delete-unrequested: requires --from-owner with the owner ID of the removed cluster")
+	}
+	if own.SkipUnowned && own.FromOwner == "" {
+		return errors.New("--skip-unowned: requires --from-owner")
+	}
+	return nil
+}
+
+// runHere finds and shows the changes in this process, and makes them after the confirmation.
+func (own *flags) runHere(ctx context.Context, settings *dryrun.Settings, stdin io.Reader, stdout, stderr io.Writer) error {
+	givenFlags := settings.Flags // UseFlagsOf adds others
 	if err := settings.ReadRelease(own.Like); err != nil {
 		return err
 	}
@@ -106,7 +119,8 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	if err := settings.UseFlagsOf(limited, own.Like); err != nil {
 		return err
 	}
-	own.ignoreFiltersOfOneView(settings, f, externalDNSFlags, stdout)
+	own.ignoreFiltersOfOneView(settings, f, givenFlags, stdout)
+
 	started, err := settings.Start(limited, f)
 	if err != nil {
 		return err
@@ -116,112 +130,47 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	if !externaldns.HasFlag(settings.Flags, "source") && !requestsHosts(started.Watcher().Snapshot()) {
 		return errors.New("no object requests a host name. Check the cluster's context, or set --like")
 	}
+
 	t := &takeover{Session: started, from: own.FromOwner, log: settings.Log}
-	names, changes, err := adoption.Find(limited, started, own.FromOwner, own.SkipUnowned)
+	p, err := t.propose(limited, own, stdout)
 	if err != nil {
 		return err
 	}
-	zones, err := t.Zones(limited)
-	if err != nil {
-		return err
-	}
-	if other := t.OtherOwner(zones); other != "" && own.FromOwner == "" {
-		return errors.New(other)
-	}
-	for i := range t.Configuration().Views {
-		t.zoneNames = append(t.zoneNames, t.ZoneCopy(i).Names())
-	}
-	if err := t.checkNotRunning(limited, own.Stopped, stdout); err != nil {
-		return err
-	}
-	shared, err := t.findShared(limited, time.Now())
-	if err != nil {
-		return err
-	}
-	var deletions []deletion
-	if own.Delete {
-		if deletions, err = t.findUnrequested(limited, time.Now(), stdout); err != nil {
-			return err
-		}
-	}
-	taken := 0
-	for _, n := range names {
-		if n.Left == "" {
-			taken++
-			continue
-		}
-		fmt.Fprintf(stdout, "%s %s is left: %s\n", n.View, n.Host, n.Left)
-	}
-	if taken+len(shared)+len(deletions) == 0 {
-		fmt.Fprintln(stdout, "No names to take over: external-dns owns every other requested name, or the name does not exist in DNS yet.")
-		if own.FromOwner != "" {
-			fmt.Fprintf(stdout, "If you expected names of %q, `spokedns doctor` lists the owner IDs in the zones.\n", own.FromOwner)
-		}
+	if p.taken+len(p.shared)+len(p.deletions) == 0 {
+		t.showNothingToDo(stdout)
 		return nil
 	}
-	if taken > 0 {
-		unowned := len(t.ExternalDNS.Unowned())
-		if err := t.showTaken(limited, names, changes, stdout); err != nil {
-			return err
-		}
-		if len(t.ExternalDNS.Unowned()) == unowned {
-			if len(shared)+len(deletions) == 0 {
-				return errors.New("none of them can be taken over")
-			}
-			taken = 0
-		}
+	if err := t.show(limited, p, stdout); err != nil {
+		return err
 	}
-	for _, zone := range shared {
-		zone.show(stdout, t.Configuration().Views[zone.view].Name, own.FromOwner, t.ExternalDNS.OwnerID())
-	}
-	question := "Take them over?"
-	if len(deletions) > 0 {
-		question = "Make these changes, including the deletions? Other clusters may still need these names."
-	}
-	if f.DryRun || !own.Yes && !confirmed(question, stdin, stdout) {
+	if f.DryRun || !own.approves(p, stdin, stdout) {
 		return errors.New("nothing was written")
 	}
+
 	interrupt.NeedsCleanup(ctx)
 	limited, cancel = context.WithTimeout(ctx, own.Timeout)
 	defer cancel()
-	if err := cmp.Or(t.checkNotRunning(limited, own.Stopped, io.Discard), t.recheck(limited, settings, f, deletions)); err != nil {
+	if err := cmp.Or(t.checkNotRunning(limited, own.Stopped, io.Discard), t.recheck(limited, settings, f, p.deletions)); err != nil {
 		return fmt.Errorf("nothing was written: %w", err)
 	}
-	for _, zone := range shared {
-		if err := t.removeShared(ctx, zone); err != nil {
-			return err
-		}
-		fmt.Fprintf(stdout, "Cluster %s was removed from %s.\n",
-			own.FromOwner, preview.Counted(len(zone.removals), "shared name", "shared names"))
-	}
-	for _, d := range deletions {
-		if err := cmp.Or(t.Backend(d.view).Apply(ctx, d.zone, d.changes), t.allServersRespond(d.view, d.zone)); err != nil {
-			return fmt.Errorf("only some of the names may have been deleted. Run this command again to see the others: %w", err)
-		}
-		fmt.Fprintf(stdout, "Deleted %s from zone %s of view %s.\n",
-			preview.Counted(len(backend.Units(d.changes)), "name", "names"), d.zone, t.Configuration().Views[d.view].Name)
-	}
-	if taken > 0 {
-		if err := t.write(ctx, names, changes); err != nil {
-			return err
-		}
-		fmt.Fprintf(stdout, "%s to owner %s now.\n", preview.Counted(taken, "name belongs", "names belong"), t.ExternalDNS.OwnerID())
-	}
-	return t.removeHeartbeats(ctx)
+	return t.apply(ctx, p, stdout)
 }
 
 // ignoreFiltersOfOneView removes the filters of --like if it is an external-dns that the views replace: they select one view's objects, and
 // exclude the other owner's objects. Names without an owner are then skipped, because the filters may be what protects them.
 func (own *flags) ignoreFiltersOfOneView(settings *dryrun.Settings, f *config.File, given []string, to io.Writer) {
+	if !settings.OtherProvider || len(f.Views) == 1 {
+		return
+	}
 	switch {
-	case !settings.OtherProvider || len(f.Views) == 1:
 	case own.FromOwner == "":
 		fmt.Fprintf(to, "Only the objects that %s selects are considered. For the names of another instance, add --from-owner.\n", own.Object)
 	case own.Delete: // without its sources and domain filter, names that it requests or excludes would be deleted
 		fmt.Fprintf(to, "With --delete-unrequested, the filters of %s apply. For another instance's names, omit that flag.\n", own.Object)
 	default:
 		fmt.Fprintf(to, "The rules of the views apply instead of the filters of %s. Names without an owner are left.\n", own.Object)
-		settings.Flags, own.SkipUnowned = externaldns.MergeFlags(given, externaldns.WithoutFilters(settings.Flags)), true
+		settings.Flags = externaldns.MergeFlags(given, externaldns.WithoutFilters(settings.Flags))
+		own.SkipUnowned = true
 	}
 }
 
@@ -235,7 +184,8 @@ func requestsHosts(objects claim.Facts) bool {
 
 // showTaken writes the ownership records to the copies of the zones, and prints what external-dns changes in its next synchronization.
 func (t *takeover) showTaken(ctx context.Context, names []adoption.Name, changes *plan.Changes, to io.Writer) error {
-	unowned, rejected := len(t.ExternalDNS.Unowned()), t.Current().Apply(ctx, changes)
+	unowned := len(t.ExternalDNS.Unowned())
+	rejected := t.Current().Apply(ctx, changes)
 	if err := t.Synchronize(ctx); err != nil {
 		return err
 	}
@@ -247,22 +197,34 @@ func (t *takeover) showTaken(ctx context.Context, names []adoption.Name, changes
 	if err != nil {
 		return err
 	}
-	if p.Warnings = nil; rejected != nil { // the warnings are about other names
+	p.Warnings = nil // the warnings are about other names
+	if rejected != nil {
 		p.Notes = append(p.Notes, "not all of them can be taken over: "+rejected.Error())
 	}
+
 	for i := range p.Views {
 		v := &p.Views[i]
 		v.Others = 0
 		v.Names = slices.DeleteFunc(v.Names, func(shown preview.Name) bool {
 			// With its new owner, a name can also appear in views that have refused it until now.
 			return !slices.ContainsFunc(names, func(n adoption.Name) bool {
-				return n.Host == shown.Host && n.Left == "" && (n.View == v.Name || shown.Action.Changes())
+				affectsView := n.View == v.Name || shown.Action.Changes()
+				return n.Host == shown.Host && n.Left == "" && affectsView
 			})
 		})
 	}
 	p.Views = slices.DeleteFunc(p.Views, func(v preview.View) bool { return len(v.Names) == 0 })
 	fmt.Fprintf(to, "Owner %s would own these records, and update them in its next synchronization:\n\n", t.ExternalDNS.OwnerID())
 	return p.Write(to, "text", true)
+}
+
+// approves reports whether the user agrees to the changes, with --yes or when asked.
+func (own *flags) approves(p *proposal, stdin io.Reader, stdout io.Writer) bool {
+	question := "Take them over?"
+	if len(p.deletions) > 0 {
+		question = "Make these changes, including the deletions? Other clusters may still need these names."
+	}
+	return own.Yes || confirmed(question, stdin, stdout)
 }
 
 // confirmed asks the user. The end of the input means no.

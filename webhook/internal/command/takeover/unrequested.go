@@ -38,6 +38,7 @@ func (t *takeover) findUnrequested(ctx context.Context, now time.Time, to io.Wri
 	if why := t.UnknownHosts(); why != "" {
 		return nil, errors.New("--delete-unrequested: it is unknown which names this cluster requests, because " + why)
 	}
+
 	index, err := adoption.ZonesOf(ctx, t.Session)
 	if err != nil {
 		return nil, err
@@ -52,30 +53,39 @@ func (t *takeover) findUnrequested(ctx context.Context, now time.Time, to io.Wri
 			if err := t.checkStopped(share.ReadZone(zone, listed, registry, nil), now); err != nil {
 				return nil, fmt.Errorf("view %s, zone %s: %w", v.Name, zone, err)
 			}
-			d, deleted := deletion{view: i, zone: zone}, map[backend.Key]bool{}
-			for _, o := range owners.Of(listed, registry) {
-				host := o.Record.Name
-				if o.Owner != t.from || !t.isUnrequested(v.Name, zone, host) {
-					continue
-				}
-				if why := t.whyKept(o, index.Owners(v.Name, host)); why != "" {
-					fmt.Fprintf(to, "%s %s is left: %s\n", v.Name, o.Record.Key, why)
-					continue
-				}
-				if d.changes = append(d.changes, backend.Change{Old: o.Text, Unit: host, Guard: true}); !deleted[o.Record.Key] {
-					d.changes, deleted[o.Record.Key] = append(d.changes, backend.Change{Old: o.Record, Unit: host}), true
-					fmt.Fprintf(to, "%s %s %s: will be DELETED, because no object here requests it\n",
-						v.Name, o.Record.Key, strings.Join(o.Record.Values, " "))
-					t.showReleased(host, to)
-				}
-			}
-			if len(d.changes) > 0 {
-				slices.SortFunc(d.changes, func(a, b backend.Change) int { return strings.Compare(a.Key().String(), b.Key().String()) })
-				all = append(all, d)
+			changes := t.deletionsIn(v.Name, zone, owners.Of(listed, registry), index, to)
+			if len(changes) > 0 {
+				all = append(all, deletion{view: i, zone: zone, changes: changes})
 			}
 		}
 	}
 	return all, nil
+}
+
+// deletionsIn is findUnrequested for the owned records of one zone.
+func (t *takeover) deletionsIn(viewName, zone string, owned []owners.Owned, index *adoption.Zones, to io.Writer) []backend.Change {
+	var changes []backend.Change
+	deleted := map[backend.Key]bool{}
+	for _, o := range owned {
+		host := o.Record.Name
+		if o.Owner != t.from || !t.isUnrequested(viewName, zone, host) {
+			continue
+		}
+		if why := t.whyKept(o, index.Owners(viewName, host)); why != "" {
+			fmt.Fprintf(to, "%s %s is left: %s\n", viewName, o.Record.Key, why)
+			continue
+		}
+		changes = append(changes, backend.Change{Old: o.Text, Unit: host, Guard: true})
+		if !deleted[o.Record.Key] {
+			changes = append(changes, backend.Change{Old: o.Record, Unit: host})
+			deleted[o.Record.Key] = true
+			fmt.Fprintf(to, "%s %s %s: will be DELETED, because no object here requests it\n",
+				viewName, o.Record.Key, strings.Join(o.Record.Values, " "))
+			t.showReleased(host, to)
+		}
+	}
+	slices.SortFunc(changes, func(a, b backend.Change) int { return strings.Compare(a.Key().String(), b.Key().String()) })
+	return changes
 }
 
 // showReleased prints the views that refuse a name now, and may publish it once the other owner's records are deleted.
@@ -125,7 +135,8 @@ func (t *takeover) recheck(ctx context.Context, settings *dryrun.Settings, f *co
 	if err := started.Synchronize(ctx); err != nil {
 		return err
 	}
-	current, err := (&takeover{Session: started, from: t.from}).findUnrequested(ctx, time.Now(), io.Discard)
+	again := &takeover{Session: started, from: t.from}
+	current, err := again.findUnrequested(ctx, time.Now(), io.Discard)
 	if err == nil && !reflect.DeepEqual(current, confirmed) {
 		err = errors.New("objects or records have changed meanwhile: run this command again")
 	}
@@ -135,7 +146,13 @@ func (t *takeover) recheck(ctx context.Context, settings *dryrun.Settings, f *co
 // isUnrequested reports whether it is certain that no object requests a name in a zone of a view, even one without an address.
 func (t *takeover) isUnrequested(viewName, zone, host string) bool {
 	return slices.ContainsFunc(t.Current().Provider().Explain(host), func(n view.Name) bool {
-		named := slices.ContainsFunc(t.Watcher().Snapshot().ByHost(host), func(c *claim.Claim) bool { return c.Names(host) || c.Wants(host) })
-		return n.View == viewName && n.Zone == zone && len(n.Parts) == 0 && (n.State == view.Dropped || n.State == view.Foreign && !named)
+		if n.View != viewName || n.Zone != zone || len(n.Parts) > 0 {
+			return false
+		}
+		if n.State == view.Dropped {
+			return true
+		}
+		requestsHost := func(c *claim.Claim) bool { return c.Names(host) || c.Wants(host) }
+		return n.State == view.Foreign && !slices.ContainsFunc(t.Watcher().Snapshot().ByHost(host), requestsHost)
 	})
 }

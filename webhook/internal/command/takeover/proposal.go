@@ -1,0 +1,118 @@
+package takeover
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"sigs.k8s.io/external-dns/plan"
+
+	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/internal/command/internal/adoption"
+	"github.com/spokedns/spokedns/webhook/internal/dryrun/preview"
+)
+
+// proposal contains the changes that the user has to confirm.
+type proposal struct {
+	names     []adoption.Name // the requested names that external-dns does not own
+	taken     int             // how many of them it will own
+	changes   *plan.Changes   // of their ownership records
+	shared    []sharedZone
+	deletions []deletion
+}
+
+// propose finds the changes. It prints the deletions, and the names that are left.
+func (t *takeover) propose(ctx context.Context, own *flags, stdout io.Writer) (*proposal, error) {
+	names, changes, err := adoption.Find(ctx, t.Session, t.from, own.SkipUnowned)
+	if err != nil {
+		return nil, err
+	}
+	zones, err := t.Zones(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if other := t.OtherOwner(zones); other != "" && t.from == "" {
+		return nil, errors.New(other)
+	}
+	for i := range t.Configuration().Views {
+		t.zoneNames = append(t.zoneNames, t.ZoneCopy(i).Names())
+	}
+	if err := t.checkNotRunning(ctx, own.Stopped, stdout); err != nil {
+		return nil, err
+	}
+
+	p := &proposal{names: names, changes: changes}
+	p.shared, err = t.findShared(ctx, time.Now())
+	if err != nil {
+		return nil, err
+	}
+	if own.Delete {
+		if p.deletions, err = t.findUnrequested(ctx, time.Now(), stdout); err != nil {
+			return nil, err
+		}
+	}
+
+	for _, n := range p.names {
+		if n.Left == "" {
+			p.taken++
+			continue
+		}
+		fmt.Fprintf(stdout, "%s %s is left: %s\n", n.View, n.Host, n.Left)
+	}
+	return p, nil
+}
+
+func (t *takeover) showNothingToDo(stdout io.Writer) {
+	fmt.Fprintln(stdout, "No names to take over: external-dns owns every other requested name, or the name does not exist in DNS yet.")
+	if t.from != "" {
+		fmt.Fprintf(stdout, "If you expected names of %q, `spokedns doctor` lists the owner IDs in the zones.\n", t.from)
+	}
+}
+
+// show prints the names that are taken over, and the shared names. It resets p.taken if no name can be taken over in the zones' copies.
+func (t *takeover) show(ctx context.Context, p *proposal, stdout io.Writer) error {
+	if p.taken > 0 {
+		unowned := len(t.ExternalDNS.Unowned())
+		if err := t.showTaken(ctx, p.names, p.changes, stdout); err != nil {
+			return err
+		}
+		if len(t.ExternalDNS.Unowned()) == unowned {
+			if len(p.shared)+len(p.deletions) == 0 {
+				return errors.New("none of them can be taken over")
+			}
+			p.taken = 0
+		}
+	}
+	for _, zone := range p.shared {
+		zone.show(stdout, t.Configuration().Views[zone.view].Name, t.from, t.ExternalDNS.OwnerID())
+	}
+	return nil
+}
+
+// apply makes the changes in the zones themselves.
+func (t *takeover) apply(ctx context.Context, p *proposal, stdout io.Writer) error {
+	for _, zone := range p.shared {
+		if err := t.removeShared(ctx, zone); err != nil {
+			return err
+		}
+		fmt.Fprintf(stdout, "Cluster %s was removed from %s.\n",
+			t.from, preview.Counted(len(zone.removals), "shared name", "shared names"))
+	}
+	for _, d := range p.deletions {
+		if err := cmp.Or(t.Backend(d.view).Apply(ctx, d.zone, d.changes), t.allServersRespond(d.view, d.zone)); err != nil {
+			return fmt.Errorf("only some of the names may have been deleted. Run this command again to see the others: %w", err)
+		}
+		fmt.Fprintf(stdout, "Deleted %s from zone %s of view %s.\n",
+			preview.Counted(len(backend.Units(d.changes)), "name", "names"), d.zone, t.Configuration().Views[d.view].Name)
+	}
+	if p.taken > 0 {
+		if err := t.write(ctx, p.names, p.changes); err != nil {
+			return err
+		}
+		fmt.Fprintf(stdout, "%s to owner %s now.\n", preview.Counted(p.taken, "name belongs", "names belong"), t.ExternalDNS.OwnerID())
+	}
+	return t.removeHeartbeats(ctx)
+}
