@@ -29,7 +29,8 @@ func AssumeAddresses(dryRuns []*Settings, files []*config.File) {
 		for _, v := range f.Views {
 			ranges = append(ranges, v.Addresses...)
 			for _, r := range v.Rules {
-				ranges, classes = append(ranges, r.Match.TargetCIDRs...), append(classes, r.Match.IngressClasses...)
+				ranges = append(ranges, r.Match.TargetCIDRs...)
+				classes = append(classes, r.Match.IngressClasses...)
 			}
 		}
 	}
@@ -37,10 +38,13 @@ func AssumeAddresses(dryRuns []*Settings, files []*config.File) {
 		known = slices.Concat(known, s.Manifests().Addresses(), externaldns.FlagValues(s.Flags, "default-targets"))
 		ranges = slices.Concat(ranges, s.targetNets())
 	}
+
 	set := placeholder.New(known, ranges)
 	for i, s := range dryRuns {
-		if s.Placeholders = set; i == 0 || s.Manifests() != dryRuns[0].Manifests() {
-			s.Manifests().AssumeIngressClasses(classes, dryRuns[len(dryRuns)-1].Manifests())
+		s.Placeholders = set
+		if i == 0 || s.Manifests() != dryRuns[0].Manifests() {
+			base := dryRuns[len(dryRuns)-1]
+			s.Manifests().AssumeIngressClasses(classes, base.Manifests())
 			s.Manifests().AssumeAddresses(func(description string) netip.Addr {
 				return set.For(placeholder.Unknown{Description: description, Assumed: s.Address})
 			})
@@ -59,7 +63,8 @@ func (s *Settings) unknownTargets(f *config.File) map[string]placeholder.Unknown
 	if s.Manifests == nil {
 		return nil
 	}
-	all, public := map[string]placeholder.Unknown{}, netip.MustParseAddr("198.51.100.1")
+	all := map[string]placeholder.Unknown{}
+	public := netip.MustParseAddr("198.51.100.1")
 	for name, target := range f.Targets {
 		if kind, object := target.Follows(); object != nil {
 			ref := manifest.RefOf(claim.Ref{Kind: kind, Namespace: object.Namespace, Name: object.Name})
@@ -67,6 +72,7 @@ func (s *Settings) unknownTargets(f *config.File) map[string]placeholder.Unknown
 				all[name] = placeholder.Unknown{Description: "address of " + ref.String(), Assumed: allowedAddress(f, name, s.Address, public)}
 			}
 		}
+
 		site := target.WANIP
 		if site == nil {
 			continue
@@ -104,9 +110,14 @@ func allowedAddress(f *config.File, target string, candidates ...netip.Addr) net
 			}
 		}
 	}
-	return candidates[max(0, slices.IndexFunc(candidates, func(a netip.Addr) bool {
-		return !slices.ContainsFunc(views, func(v config.View) bool { return len(rules.Allowed(v.Name, "A", []string{a.String()})) == 0 })
-	}))]
+
+	for _, a := range candidates {
+		forbidsIt := func(v config.View) bool { return len(rules.Allowed(v.Name, "A", []string{a.String()})) == 0 }
+		if !slices.ContainsFunc(views, forbidsIt) {
+			return a
+		}
+	}
+	return candidates[0]
 }
 
 // Assumptions returns a note for the objects and for each target whose address is assumed.
@@ -131,8 +142,10 @@ func (s *Session) doubtfulAssumptions() (warnings []string) {
 	if s.settings.Manifests == nil {
 		return nil
 	}
-	objects, f := s.settings.Manifests(), s.Configuration()
-	byAddress, byGateway := len(s.settings.targetNets()) > 0, f.Filters.GatewayLabelFilter != ""
+	objects := s.settings.Manifests()
+	f := s.Configuration()
+	byAddress := len(s.settings.targetNets()) > 0
+	byGateway := f.Filters.GatewayLabelFilter != ""
 	for _, v := range f.Views {
 		byAddress = byAddress || slices.ContainsFunc(v.Addresses, func(text string) bool { return strings.ContainsAny(text, ".:") })
 		for _, r := range v.Rules {
@@ -140,6 +153,7 @@ func (s *Session) doubtfulAssumptions() (warnings []string) {
 			byGateway = byGateway || len(r.Match.GatewayClasses) > 0 || r.Match.GatewayLabelFilter != ""
 		}
 	}
+
 	if byAddress && len(objects.WithAssumedAddress) > 0 {
 		warnings = append(warnings, fmt.Sprintf("rules or filters select by address, so the result for objects such as %s is only right if "+
 			"they get one like %s (--address)", objects.WithAssumedAddress[0], s.settings.Address))

@@ -89,7 +89,8 @@ type Session struct {
 
 // UseCluster reads the objects from the cluster of the configuration.
 func (s *Settings) UseCluster(f *config.File) (err error) {
-	if s.Cluster, err = s.Invocation.APIServer(f.Kubernetes); err == nil && s.Cluster == nil {
+	s.Cluster, err = s.Invocation.APIServer(f.Kubernetes)
+	if err == nil && s.Cluster == nil {
 		err = errors.New("no objects can be seen with --no-kubernetes")
 	}
 	return err
@@ -97,7 +98,8 @@ func (s *Settings) UseCluster(f *config.File) (err error) {
 
 // UseManifests reads the objects from manifests.
 func (s *Settings) UseManifests(objects *manifest.Objects) {
-	s.Cluster, s.Manifests = objects.Config(), func() *manifest.Objects { return objects }
+	s.Cluster = objects.Config()
+	s.Manifests = func() *manifest.Objects { return objects }
 }
 
 // Start starts a dry run of a configuration, and waits until it has read all objects.
@@ -114,6 +116,7 @@ func (s *Settings) Start(ctx context.Context, f *config.File) (*Session, error) 
 		cancel()
 		return nil, err
 	}
+
 	started := &Session{
 		Server: webhook, settings: s, given: given, ctx: ctx, cancel: cancel,
 		ownerKnown: s.Earlier != nil || s.Release != nil || f.ExternalDNS.TXTOwnerID != config.Defaults().ExternalDNS.TXTOwnerID,
@@ -130,6 +133,7 @@ func (s *Session) start(f *config.File) error {
 		return err
 	}
 	go func() { _ = s.Watcher().Run(s.ctx) }() // it returns no error when ctx ends
+
 	// If the sources do not follow from the objects, both programs read a cluster at the same time.
 	started := make(chan error, 1)
 	if s.settings.Manifests == nil && len(f.Filters.Sources) > 0 {
@@ -162,7 +166,9 @@ func (s *Settings) Effective(f *config.File) *config.File {
 	for name, target := range f.Targets {
 		if target.WANIP != nil {
 			site := *target.WANIP
-			site.Detect, site.Namespace, target.WANIP = nil, cmp.Or(site.Namespace, s.namespace), &site
+			site.Detect = nil
+			site.Namespace = cmp.Or(site.Namespace, s.namespace)
+			target.WANIP = &site
 			f.Targets[name] = target
 		}
 	}
@@ -192,11 +198,13 @@ func (s *Session) UpdateExternalDNS() (err error) {
 	if s.rules, err = policy.New(s.Configuration().Policy()); err != nil {
 		return err
 	}
+
 	flags := s.settings.externalDNSFlags(s.Configuration(), s.Watcher().Snapshot())
 	flags, s.unplanned = s.settings.withPlannableSources(flags)
 	if slices.Equal(flags, s.flags) {
 		return nil
 	}
+
 	ctx, stop := context.WithCancel(s.ctx)
 	started, err := externaldns.New(ctx, flags, s.settings.version, s.settings.Cluster, s.Current())
 	if err != nil {
@@ -206,14 +214,17 @@ func (s *Session) UpdateExternalDNS() (err error) {
 	if s.stopExternalDNS != nil {
 		s.stopExternalDNS()
 	}
-	s.ExternalDNS, s.flags, s.stopExternalDNS = started, flags, stop
+	s.ExternalDNS = started
+	s.flags = flags
+	s.stopExternalDNS = stop
 	return nil
 }
 
 // Synchronize lets external-dns synchronize until nothing changes any more.
 func (s *Session) Synchronize(ctx context.Context) error {
 	succeeded := false // the previous synchronization
-	for count, unchanged := 0, 0; unchanged < settledSynchronizations; count++ {
+	unchanged := 0
+	for count := 0; unchanged < settledSynchronizations; count++ {
 		changes, err := s.ExternalDNS.Synchronize(ctx)
 		switch {
 		case changes == nil:

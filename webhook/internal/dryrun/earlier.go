@@ -26,10 +26,13 @@ func (s *Settings) ContinueAfter(ctx context.Context, settings *Settings, old, n
 		return err
 	}
 	// external-dns must look for the old kinds of objects, too, so that it deletes their names.
-	s.Earlier, s.sources, s.base = earlier, settings.sources, earlier
+	s.Earlier = earlier
+	s.sources = settings.sources
+	s.base = earlier
 	if reflect.DeepEqual(old.Views, next.Views) {
 		return nil
 	}
+
 	// This dry run never synchronizes. It only provides the old records in the views of the next configuration.
 	if s.Earlier, err = settings.Start(ctx, next); err != nil {
 		return err
@@ -63,8 +66,10 @@ func (s *Settings) PreviewOfBase(ctx context.Context) (*preview.Plan, error) {
 
 // continues reports whether a view writes a zone to the same place as an old view.
 func continues(next, old config.View, zone string) bool {
-	samePlace := next.Backend.SharesZones(old.Backend) || next.Name == old.Name && next.Backend.Equal(old.Backend)
-	return samePlace && (slices.Contains(next.CanonicalZones(), zone) || next.ZonesFrom != nil || len(next.Zones) == 0)
+	isSameView := next.Name == old.Name && next.Backend.Equal(old.Backend)
+	samePlace := next.Backend.SharesZones(old.Backend) || isSameView
+	mayHaveZone := slices.Contains(next.CanonicalZones(), zone) || next.ZonesFrom != nil || len(next.Zones) == 0
+	return samePlace && mayHaveZone
 }
 
 // deletes reports whether the planned change deletes an object: the object is in the old manifests, but not in the new manifests.
@@ -78,6 +83,7 @@ func (s *Session) hiddenEffects() (warnings []string) {
 	if base == nil {
 		return nil
 	}
+
 	var abandoned, shared []string
 	oldOwner := base.ExternalDNS.OwnerID()
 	for host := range claim.Hosts(s.Watcher().Snapshot()) {
@@ -89,6 +95,7 @@ func (s *Session) hiddenEffects() (warnings []string) {
 			shared = append(shared, host)
 		}
 	}
+
 	if len(abandoned) > 0 {
 		warnings = append(warnings, fmt.Sprintf("this change removes the zone or view of %s, such as %s: they are no longer updated there",
 			preview.Counted(len(abandoned), "published name", "published names"), slices.Min(abandoned)))

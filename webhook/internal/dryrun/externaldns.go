@@ -43,18 +43,13 @@ func (s *Settings) withFlags(f *config.File) *config.File {
 		}
 	}
 	if externaldns.HasFlag(s.Flags, "namespace") {
-		if copied.Filters.Namespaces = externaldns.Namespaces(s.Flags); len(copied.Filters.Namespaces) != 1 {
+		copied.Filters.Namespaces = externaldns.Namespaces(s.Flags)
+		if len(copied.Filters.Namespaces) != 1 {
 			copied.ExternalDNS.Namespace = ""
 		}
 	}
-	switch prefix, _ := externaldns.FlagValue(s.Flags, "annotation-prefix"); {
-	case prefix != "" && prefix != externaldns.Prefix && prefix != externaldns.AlphaPrefix:
-		copied.Kubernetes.AnnotationPrefix = prefix
-	case externaldns.IsOn(s.Flags, externaldns.LegacyPrefixFlag), prefix == "" && len(f.Filters.AnnotationPrefixes) == 0:
-		copied.Filters.AnnotationPrefixes = []string{externaldns.Prefix, externaldns.AlphaPrefix}
-	case prefix != "":
-		copied.Filters.AnnotationPrefixes = []string{prefix}
-	}
+
+	s.setAnnotationPrefixes(&copied)
 	copied.Filters.ListenerSets = copied.Filters.ListenerSets || externaldns.IsOn(s.Flags, "gateway-listener-sets")
 	if copied.ExternalDNS.Registry == "crd" && s.EmptyZones { // external-dns then owns all records, so the registry does not matter
 		copied.ExternalDNS.Registry = "txt"
@@ -63,6 +58,21 @@ func (s *Settings) withFlags(f *config.File) *config.File {
 		copied.Rails.MaxDeleteShare = 1 // external-dns requests no deletions that the limit could block
 	}
 	return &copied
+}
+
+// setAnnotationPrefixes sets the prefixes that external-dns reads with its flags.
+func (s *Settings) setAnnotationPrefixes(f *config.File) {
+	prefix, _ := externaldns.FlagValue(s.Flags, "annotation-prefix")
+	isCustom := prefix != "" && prefix != externaldns.Prefix && prefix != externaldns.AlphaPrefix
+	isUnknown := prefix == "" && len(f.Filters.AnnotationPrefixes) == 0
+	switch {
+	case isCustom:
+		f.Kubernetes.AnnotationPrefix = prefix
+	case externaldns.IsOn(s.Flags, externaldns.LegacyPrefixFlag) || isUnknown:
+		f.Filters.AnnotationPrefixes = []string{externaldns.Prefix, externaldns.AlphaPrefix}
+	case prefix != "":
+		f.Filters.AnnotationPrefixes = []string{prefix}
+	}
 }
 
 // externalDNSFlags returns the flags for the simulated external-dns. Flags that the user has not given are derived from f, which must be a
@@ -77,6 +87,7 @@ func (s *Settings) externalDNSFlags(f *config.File, objects claim.Facts) []strin
 			}
 		}
 	}
+
 	if f.ExternalDNS.TXTEncryptAESKey != "" && !externaldns.HasFlag(flags, "txt-encrypt-aes-key") {
 		flags = externaldns.MergeFlags(flags, []string{"--txt-encrypt-enabled"})
 	}
@@ -90,12 +101,14 @@ func (s *Settings) externalDNSFlags(f *config.File, objects claim.Facts) []strin
 	if f.Filters.ListenerSets {
 		flags = externaldns.MergeFlags(flags, []string{"--gateway-listener-sets"})
 	}
+
 	add("annotation-prefix", f.Kubernetes.AnnotationPrefix)
 	if prefixes := f.Filters.AnnotationPrefixes; len(prefixes) == 1 {
 		add("annotation-prefix", prefixes[0])
 	} else if !externaldns.HasFlag(flags, "annotation-prefix") {
 		flags = externaldns.MergeFlags(flags, []string{"--" + externaldns.LegacyPrefixFlag})
 	}
+
 	add("provider", "webhook")
 	add("policy", "sync")
 	s.addSources(objects)

@@ -57,8 +57,10 @@ func (s *Settings) UseFlagsOf(ctx context.Context, l Like) (err error) {
 		s.namespace = l.Namespace
 	}
 	var running *externaldns.Running
-	if s.like = l; s.Release != nil {
-		running, s.namespace = s.Release.ExternalDNS, s.Release.Namespace
+	s.like = l
+	if s.Release != nil {
+		running = s.Release.ExternalDNS
+		s.namespace = s.Release.Namespace
 	} else if l.Object != "" {
 		if running, err = externaldns.FindRunning(ctx, s.Cluster, l.Namespace, l.Object); err != nil {
 			return fmt.Errorf("--like=%s in namespace %s (--namespace): %w", l.Object, l.Namespace, err)
@@ -67,6 +69,7 @@ func (s *Settings) UseFlagsOf(ctx context.Context, l Like) (err error) {
 	if running == nil {
 		return nil
 	}
+
 	s.OtherProvider = running.HasOtherProvider()
 	s.useVersionOf(running)
 	for _, old := range running.Renamed {
@@ -81,6 +84,7 @@ func (s *Settings) UseFlagsOf(ctx context.Context, l Like) (err error) {
 			"ignored, because this program does not know these flags of another release of external-dns: "+running.UnknownNames(),
 		)
 	}
+
 	var hidden []string
 	s.Flags, hidden = externaldns.SplitHidden(externaldns.MergeFlags(s.Flags, s.withKey(running.Flags)))
 	switch {
@@ -105,10 +109,12 @@ func (s *Settings) withKey(flags []string) []string {
 	const keyFlag = "txt-encrypt-aes-key"
 	switch key := s.Invocation.Options.ExternalDNS.TXTEncryptAESKey; {
 	case !externaldns.HasFlag(flags, keyFlag):
+		return flags
 	case key != "":
 		return externaldns.WithValues(flags, keyFlag, []string{key})
 	case s.EmptyZones:
-		return externaldns.WithValues(externaldns.WithValues(flags, keyFlag, nil), "txt-encrypt-enabled", nil)
+		withoutKey := externaldns.WithValues(flags, keyFlag, nil)
+		return externaldns.WithValues(withoutKey, "txt-encrypt-enabled", nil)
 	}
 	return flags
 }

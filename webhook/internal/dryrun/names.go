@@ -19,32 +19,38 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
+type viewHost struct{ view, host string }
+
 // Names returns all names by view: the requested ones, and those that exist in the zones.
 func (s *Session) Names(zones map[string]Zones) (map[string][]view.Name, error) {
 	hosts := slices.AppendSeq(s.Current().Provider().Hosts(), maps.Keys(s.ExternalDNS.InvalidRecords()))
-	existed := map[[2]string]bool{} // by view and host
+	existed := map[viewHost]bool{}
 	for name, z := range zones {
 		for _, r := range z.Before {
 			if !ownership.Noted(r.Type, r.Values) && !backend.Reserved(r.Name) {
-				hosts, existed[[2]string{name, r.Name}] = append(hosts, r.Name), true
+				hosts = append(hosts, r.Name)
+				existed[viewHost{name, r.Name}] = true
 			}
 		}
 	}
 	slices.Sort(hosts)
 	hosts = slices.Compact(hosts)
+
 	explained := make([][]view.Name, len(hosts))
 	err := parallel.InChunks(len(hosts), func(_, from, to int) {
 		for i := from; i < to; i++ {
 			explained[i] = s.ExplainName(hosts[i])
 		}
 	})
-	names, objects := map[string][]view.Name{}, s.Watcher().Snapshot()
+
+	names := map[string][]view.Name{}
+	objects := s.Watcher().Snapshot()
 	for name := range zones {
 		names[name] = make([]view.Name, 0, len(hosts))
 	}
 	for i, host := range hosts {
 		for _, n := range explained[i] {
-			if n.State != view.Unasked || existed[[2]string{n.View, host}] || len(requesters(objects, host)) > 0 {
+			if n.State != view.Unasked || existed[viewHost{n.View, host}] || len(requesters(objects, host)) > 0 {
 				names[n.View] = append(names[n.View], n)
 			}
 		}
@@ -62,7 +68,8 @@ func requesters(objects claim.Facts, host string) []*claim.Claim {
 // ExplainName returns the state of a name in each view. It adds what a running webhook cannot know, because external-dns does not report
 // its flags, or what it skips and ignores.
 func (s *Session) ExplainName(host string) []view.Name {
-	names, invalid := s.Current().Provider().Explain(host), s.ExternalDNS.InvalidRecords()[host]
+	names := s.Current().Provider().Explain(host)
+	invalid := s.ExternalDNS.InvalidRecords()[host]
 	objects := requesters(s.Watcher().Snapshot(), host)
 	for i := range names {
 		n := &names[i]
@@ -70,7 +77,8 @@ func (s *Session) ExplainName(host string) []view.Name {
 		case invalid == "":
 			s.explainObjects(n, objects)
 		case n.State == view.Unasked:
-			n.State, n.Why = view.Refused, invalid
+			n.State = view.Refused
+			n.Why = invalid
 		case n.State == view.Leaving:
 			n.Why = invalid
 		default:
@@ -85,57 +93,85 @@ func (s *Session) ExplainName(host string) []view.Name {
 func (s *Session) explainObjects(n *view.Name, objects []*claim.Claim) {
 	// unreported means that external-dns reports no endpoint for the name.
 	unreported := n.Decision == "" || n.State == view.Unasked || n.State == view.Leaving
-	var exclusions, obstacles, ignored []string
-	decision := preview.Excluded
+	found := s.examineObjects(n, objects, unreported)
+
+	allExcluded := len(objects) > 0 && len(found.exclusions) == len(objects)
+	isMissing := unreported && n.State != view.Foreign
+	needsReason := isMissing || n.State == view.Waiting
+	switch {
+	case !s.ExternalDNS.Manages(n.Host) && n.State != view.Foreign:
+		n.State = view.Dropped
+		n.Decision = preview.Excluded
+		n.Why = "external-dns's domain filter excludes the name"
+		n.Doubts = nil
+	case allExcluded && unreported:
+		n.Why = strings.Join(found.exclusions, "; ")
+		switch {
+		case n.DeletionBlocked:
+			n.Why += deletion.BlockedAdvice
+		case n.State == view.Unasked || n.State == view.Dropped:
+			n.State = view.Dropped
+			n.Decision = found.decision
+		case n.State == view.LeftAlone:
+			n.State = view.Dropped
+			n.Decision = found.decision
+			n.Why += ". Its records are kept, because another external-dns may publish them"
+		}
+	case n.State == view.LeftAlone && n.Owner == s.ExternalDNS.OwnerID() && s.ExternalDNS.Policy() == "create-only":
+		n.State = view.Held
+		n.Why = "external-dns changes no records with --policy=create-only"
+	case len(found.obstacles) > 0 && needsReason:
+		n.Why = strings.Join(found.obstacles, "; ")
+	default:
+		n.Doubts = slices.Concat(n.Doubts, found.ignored)
+	}
+}
+
+// objectFindings are the reasons why the objects of a name are not published as they request.
+type objectFindings struct {
+	exclusions []string // one for each object that flags or rules exclude
+	decision   string   // of the name, if all objects are excluded
+	obstacles  []string // see obstacle
+	ignored    []string // requests and settings that have no effect
+}
+
+// examineObjects returns the findings for a name. It removes excluded objects from n.Claims if another object publishes the name.
+func (s *Session) examineObjects(n *view.Name, objects []*claim.Claim, unreported bool) objectFindings {
+	found := objectFindings{decision: preview.Excluded}
 	for _, c := range objects {
 		attachment := s.Watcher().Attachment(c.Ref, n.Host)
 		if why := s.exclusion(c, n.Host, attachment, unreported); why != "" {
-			if exclusions = append(exclusions, why); !unreported && len(n.Claims) > 1 {
+			found.exclusions = append(found.exclusions, why)
+			if !unreported && len(n.Claims) > 1 {
 				n.Claims = slices.DeleteFunc(n.Claims, func(ref claim.Ref) bool { return ref == c.Ref })
 			}
 			continue
 		}
 		if unreported && s.rules.InParts(policy.Facts{}).Excludes(n.View, c, n.Host) == policy.ExcludedByRule {
-			exclusions, decision = append(exclusions, "the rules drop "+manifest.RefOf(c.Ref).String()), string(policy.Drop)
+			found.exclusions = append(found.exclusions, "the rules drop "+manifest.RefOf(c.Ref).String())
+			found.decision = string(policy.Drop)
 			continue
 		}
 		if why := s.obstacle(c, n.Host, attachment); why != "" {
 			why = manifest.RefOf(c.Ref).String() + ": " + why
-			if obstacles = append(obstacles, why); !c.Names(n.Host) { // reported even if another object publishes the name
-				ignored = append(ignored, why)
+			found.obstacles = append(found.obstacles, why)
+			if !c.Names(n.Host) { // reported even if another object publishes the name
+				found.ignored = append(found.ignored, why)
 			}
 		}
 		if why := externaldns.InvalidTTL(c); why != "" {
-			ignored = append(ignored, why)
+			found.ignored = append(found.ignored, why)
 		}
 	}
-	allExcluded := len(objects) > 0 && len(exclusions) == len(objects)
-	switch {
-	case !s.ExternalDNS.Manages(n.Host) && n.State != view.Foreign:
-		n.State, n.Decision, n.Why, n.Doubts = view.Dropped, preview.Excluded, "external-dns's domain filter excludes the name", nil
-	case allExcluded && unreported:
-		switch n.Why = strings.Join(exclusions, "; "); {
-		case n.DeletionBlocked:
-			n.Why += deletion.BlockedAdvice
-		case n.State == view.Unasked || n.State == view.Dropped:
-			n.State, n.Decision = view.Dropped, decision
-		case n.State == view.LeftAlone:
-			n.State, n.Decision, n.Why = view.Dropped, decision, n.Why+". Its records are kept, because another external-dns may publish them"
-		}
-	case n.State == view.LeftAlone && n.Owner == s.ExternalDNS.OwnerID() && s.ExternalDNS.Policy() == "create-only":
-		n.State, n.Why = view.Held, "external-dns changes no records with --policy=create-only"
-	case len(obstacles) > 0 && (unreported && n.State != view.Foreign || n.State == view.Waiting):
-		n.Why = strings.Join(obstacles, "; ")
-	default:
-		n.Doubts = slices.Concat(n.Doubts, ignored)
-	}
+	return found
 }
 
 // exclusion returns why external-dns is not meant to publish a host of an object; "" if it is.
 func (s *Session) exclusion(c *claim.Claim, host string, attachment watch.Attachment, unreported bool) string {
 	if !c.Names(host) { // the filters apply to the Gateways that the route refers to, too
 		named := *c
-		named.HostGateways, c = map[string][]claim.Gateway{host: attachment.Named}, &named
+		named.HostGateways = map[string][]claim.Gateway{host: attachment.Named}
+		c = &named
 	}
 	by := s.rules.FilteredBy(c, host)
 	if by != "" {
@@ -164,7 +200,8 @@ func asFlags(settings string) string {
 
 // obstacle returns what in the objects or flags keeps external-dns from publishing a host of an object; "" if nothing is known.
 func (s *Session) obstacle(c *claim.Claim, host string, attachment watch.Attachment) string {
-	switch types := s.ExternalDNS.UnmanagedTypes(c, host); {
+	types := s.ExternalDNS.UnmanagedTypes(c, host)
+	switch {
 	case attachment.ListenerSet != "" && !s.Configuration().Filters.ListenerSets:
 		return "external-dns reads ListenerSet " + attachment.ListenerSet +
 			" only with --gateway-listener-sets (in the chart: webhook.externalDNS.gateway.listenerSets)"
@@ -180,7 +217,8 @@ func (s *Session) obstacle(c *claim.Claim, host string, attachment watch.Attachm
 func (s *Session) UnknownHosts() string {
 	objects := s.Watcher().Snapshot()
 	for _, kind := range slices.Concat(claim.Kinds(), claim.OptionalKinds()) {
-		if watched, _ := objects.Watched(kind); !watched && slices.Contains(externaldns.FlagValues(s.flags, "source"), claim.Source(kind)) {
+		watched, _ := objects.Watched(kind)
+		if !watched && slices.Contains(externaldns.FlagValues(s.flags, "source"), claim.Source(kind)) {
 			return "the webhook does not read objects of kind " + kind + ": check kubernetes.kinds"
 		}
 	}

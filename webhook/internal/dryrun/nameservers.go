@@ -65,7 +65,8 @@ func (n *NameServers) add() error {
 	address := netip.AddrPortFrom(n.address.Addr(), port)
 	server, err := answer.Listen(n.ctx, address.String())
 	if n.anyPort && errors.Is(err, syscall.EADDRINUSE) {
-		if server, err = answer.Listen(n.ctx, netip.AddrPortFrom(n.address.Addr(), 0).String()); err == nil {
+		server, err = answer.Listen(n.ctx, netip.AddrPortFrom(n.address.Addr(), 0).String())
+		if err == nil {
 			fmt.Fprintf(n.messages, "  Port %d is already in use. This DNS server listens on port %d instead.\n", port, server.Addr().Port())
 		}
 	}

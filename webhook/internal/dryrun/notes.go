@@ -28,7 +28,9 @@ func (s *Session) OtherOwner(zones map[string]Zones) string {
 	if s.ownerKnown || len(count) == 0 || count[s.ExternalDNS.OwnerID()] > 0 {
 		return ""
 	}
-	most := slices.MaxFunc(slices.Sorted(maps.Keys(count)), func(a, b string) int { return cmp.Compare(count[a], count[b]) })
+
+	byCount := func(a, b string) int { return cmp.Compare(count[a], count[b]) }
+	most := slices.MaxFunc(slices.Sorted(maps.Keys(count)), byCount)
 	return fmt.Sprintf("%s owned by %q (see %s), none by %q. Select your external-dns with --like=deployment/NAME, or pass its flags after --",
 		preview.Counted(count[most], "name is", "names are"), most, example[most], s.ExternalDNS.OwnerID())
 }
@@ -71,7 +73,8 @@ func (s *Session) ignoredKinds() (notes []string) {
 		}
 		seen[kind] = true
 		_, why := s.Watcher().Snapshot().Watched(kind)
-		if source := claim.Source(kind); why == claim.NotWanted && !slices.Contains(externaldns.FlagValues(s.flags, "source"), source) {
+		source := claim.Source(kind)
+		if why == claim.NotWanted && !slices.Contains(externaldns.FlagValues(s.flags, "source"), source) {
 			notes = append(notes, fmt.Sprintf("objects of kind %s are ignored: add %s to kubernetes.kinds, or %s to the chart's externalDNS.sources",
 				object.Kind, kind, source))
 		}

@@ -39,6 +39,7 @@ func (s *Session) Preview(ctx context.Context, other map[string]Zones) (*preview
 			unfilled = append(unfilled, object.Resource())
 		}
 	}
+
 	if other != nil {
 		for name, z := range zones {
 			zones[name] = Zones{Before: other[name].After, After: z.After}
@@ -50,6 +51,7 @@ func (s *Session) Preview(ctx context.Context, other map[string]Zones) (*preview
 	}
 	p.Notes = slices.Concat(s.Assumptions(), []string{s.note, otherOwner, s.outsideZones(names)}, p.Notes)
 	p.Notes = slices.DeleteFunc(p.Notes, func(note string) bool { return note == "" })
+
 	for i, v := range s.Configuration().Views {
 		if v.ZonesFrom != nil && len(s.ZoneCopy(i).Names()) == 0 {
 			p.Notes = append(p.Notes, "view "+v.Name+" has its zones from DNSZones, and there are none: with --file, add the manifests with them")
@@ -69,6 +71,7 @@ func (s *Session) Preview(ctx context.Context, other map[string]Zones) (*preview
 		})
 	}
 	p.IgnoreAssumedChanges(!s.settings.EmptyZones && other == nil)
+
 	if otherOwner == "" {
 		p.Warnings = s.markUnowned(p)
 	}
@@ -111,6 +114,7 @@ func (s *Session) explainDeletion(n *preview.Name) {
 	if n.Action != preview.Delete && !kept && !n.DeletionBlocked {
 		return
 	}
+
 	objects := s.Watcher().Snapshot()
 	var old []claim.Ref
 	if s.settings.base != nil {
@@ -121,6 +125,7 @@ func (s *Session) explainDeletion(n *preview.Name) {
 	if ref, known := claim.ParseRef(n.OldObject); known && len(old) == 0 {
 		old = append(old, ref)
 	}
+
 	var reasons []string
 	for _, ref := range old {
 		if !slices.ContainsFunc(requesters(objects, n.Host), func(c *claim.Claim) bool { return c.Ref == ref }) {
@@ -128,12 +133,14 @@ func (s *Session) explainDeletion(n *preview.Name) {
 		}
 	}
 	if len(reasons) > 0 {
-		if n.Why = strings.Join(reasons, "; "); n.DeletionBlocked {
+		n.Why = strings.Join(reasons, "; ")
+		if n.DeletionBlocked {
 			n.Why += deletion.BlockedAdvice
 		}
 	}
 	if kept {
-		n.Action, n.Notable = preview.Keep, len(reasons) > 0
+		n.Action = preview.Keep
+		n.Notable = len(reasons) > 0
 		n.Why += ", but external-dns deletes no records with --policy=" + s.ExternalDNS.Policy()
 	}
 }
@@ -163,23 +170,28 @@ func (s *Session) markUnowned(p *preview.Plan) (warnings []string) {
 	for _, v := range p.Views {
 		views = append(views, v.Name)
 	}
-	unowned := map[[2]string]bool{} // by view and host
+	unowned := map[viewHost]bool{}
 	for _, e := range s.ExternalDNS.Unowned() {
 		name, _, _ := policy.SplitSetID(views, e.SetIdentifier)
-		unowned[[2]string{name, e.DNSName}] = true
+		unowned[viewHost{name, e.DNSName}] = true
 	}
+
 	hosts := map[string][]string{} // by owner
 	for _, v := range p.Views {
 		for i := range v.Names {
 			n := &v.Names[i]
-			if !unowned[[2]string{v.Name, n.Host}] || n.Action != preview.Keep && n.Action != preview.LeaveUnowned {
+			isUnchanged := n.Action == preview.Keep || n.Action == preview.LeaveUnowned
+			if !unowned[viewHost{v.Name, n.Host}] || !isUnchanged {
 				continue
 			}
-			if hosts[n.Owner] = append(hosts[n.Owner], n.Host); n.Action == preview.Keep {
-				n.Action, n.Why = preview.LeaveUnowned, "the records have the requested values, but "+s.describeOwner(n.Owner)
+			hosts[n.Owner] = append(hosts[n.Owner], n.Host)
+			if n.Action == preview.Keep {
+				n.Action = preview.LeaveUnowned
+				n.Why = "the records have the requested values, but " + s.describeOwner(n.Owner)
 			}
 		}
 	}
+
 	for _, owner := range slices.Sorted(maps.Keys(hosts)) {
 		names := slices.Compact(slices.Sorted(slices.Values(hosts[owner])))
 		warnings = append(warnings, fmt.Sprintf("external-dns (owner ID %q) will never update or delete %s with %s, such as %s. "+
@@ -202,7 +214,8 @@ func (s *Session) describeOwner(owner string) string {
 // takeoverCommand returns the command that takes over the names of an owner. For a Helm release, the command runs in the webhook's pod,
 // which has the credentials of the backend.
 func (s *Session) takeoverCommand(owner string) string {
-	command, settings := "spokedns takeover", s.settings
+	command := "spokedns takeover"
+	settings := s.settings
 	r := settings.Release
 	switch {
 	case settings.ConfiguredByRelease() && r.ExternalDNS != nil:
@@ -217,11 +230,13 @@ func (s *Session) takeoverCommand(owner string) string {
 			command += " --like=" + shell.Quote(settings.like.Object) + " -n " + shell.Quote(settings.like.Namespace)
 		}
 	}
+
 	if owner != "" && owner != s.ExternalDNS.OwnerID() {
 		command += " --from-owner=" + shell.Quote(owner)
 	}
 	findsFlags := settings.like.Object != "" || settings.Invocation.Config == commandline.ChartConfig
-	if !findsFlags && (len(settings.Flags) > 0 || settings.Invocation.Config == "") {
+	needsFlags := len(settings.Flags) > 0 || settings.Invocation.Config == ""
+	if needsFlags && !findsFlags {
 		command += ", with the flags of this plan for the backend and for external-dns"
 	}
 	return command
