@@ -53,7 +53,7 @@ func (s *Server) Addr() netip.AddrPort { return s.tcp.Addr().(*net.TCPAddr).Addr
 func (s *Server) Replace(zones []string, records []backend.RRset) {
 	c := &content{zones: zones, names: map[string]map[string]backend.RRset{}}
 	for _, r := range records {
-		for name := r.Name; c.zone(name) != ""; _, name, _ = strings.Cut(name, ".") {
+		for name := r.Name; c.zone(name) != ""; name = parentOf(name) {
 			if c.names[name] == nil {
 				c.names[name] = map[string]backend.RRset{}
 			}
@@ -75,7 +75,9 @@ func (s *Server) Serve() error {
 		return err
 	case <-s.ctx.Done():
 	}
-	_, _ = s.udp.Close(), s.tcp.Close() // this stops both servers
+	// This stops both servers.
+	_ = s.udp.Close()
+	_ = s.tcp.Close()
 	_, _ = <-failed, <-failed
 	return nil
 }
@@ -121,13 +123,15 @@ func (s *Server) ServeDNS(w dns.ResponseWriter, q *dns.Msg) {
 	current := s.current.Load()
 	zone := current.zone(name)
 	if err != nil || zone == "" {
-		m.Rcode, m.Authoritative = dns.RcodeRefused, false
+		m.Rcode = dns.RcodeRefused
+		m.Authoritative = false
 	} else {
 		current.follow(m, name, q.Question[0])
 		if len(m.Answer) == 0 {
 			m.Ns = append(m.Ns, soa(zone))
 		}
 	}
+
 	size := dns.MinMsgSize
 	if opt := q.IsEdns0(); opt != nil {
 		size = int(opt.UDPSize())
@@ -163,7 +167,8 @@ func (c *content) follow(m *dns.Msg, name string, q dns.Question) {
 		}
 		m.Answer = append(m.Answer, rrs(owner, alias)...)
 		name = alias.Values[0]
-		if owner = dns.Fqdn(name); c.zone(name) == "" {
+		owner = dns.Fqdn(name)
+		if c.zone(name) == "" {
 			return
 		}
 	}
@@ -174,7 +179,7 @@ func (c *content) lookup(name string) map[string]backend.RRset {
 	if records, ok := c.names[name]; ok {
 		return records
 	}
-	for _, parent, _ := strings.Cut(name, "."); parent != ""; _, parent, _ = strings.Cut(parent, ".") {
+	for parent := parentOf(name); parent != ""; parent = parentOf(parent) {
 		if records, ok := c.names["*."+parent]; ok {
 			return records
 		}
@@ -183,6 +188,12 @@ func (c *content) lookup(name string) map[string]backend.RRset {
 		}
 	}
 	return nil
+}
+
+// parentOf returns a name without its first label.
+func parentOf(name string) string {
+	_, parent, _ := strings.Cut(name, ".")
+	return parent
 }
 
 func soa(zone string) dns.RR {
