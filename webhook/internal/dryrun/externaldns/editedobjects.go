@@ -56,7 +56,8 @@ func (t editingTransport) RoundTrip(request *http.Request) (*http.Response, erro
 func (t editingTransport) toJSONIfMarked(response *http.Response) (converted bool, err error) {
 	defer response.Body.Close()
 	body, err := io.ReadAll(response.Body)
-	if converted = err == nil && bytes.Contains(body, t.marker); converted {
+	converted = err == nil && bytes.Contains(body, t.marker)
+	if converted {
 		var object runtime.Object
 		if object, err = runtime.Decode(scheme.Codecs.UniversalDeserializer(), body); err == nil {
 			body, err = json.Marshal(object)
@@ -88,9 +89,13 @@ func (b *editedBody) Read(p []byte) (int, error) {
 }
 
 func (b *editedBody) next() (err error) {
-	if err := b.values.Decode(&b.unread); err != nil || !bytes.Contains(b.unread, b.transport.marker) {
+	if err := b.values.Decode(&b.unread); err != nil {
 		return err
 	}
+	if !bytes.Contains(b.unread, b.transport.marker) {
+		return nil
+	}
+
 	var value map[string]any
 	if err := utiljson.Unmarshal(b.unread, &value); err != nil {
 		return err

@@ -52,6 +52,7 @@ func New(ctx context.Context, args []string, release string, cluster *rest.Confi
 		annotations.SetAnnotationPrefix(config.AnnotationPrefix)
 	}
 	log.SetLogger(logr.Discard()) // without a logger, controller-runtime prints a long warning
+
 	e := &ExternalDNS{
 		Selection: selection,
 		policy:    plan.Policies[config.Policy],
@@ -62,6 +63,7 @@ func New(ctx context.Context, args []string, release string, cluster *rest.Confi
 	for _, conflict := range e.newerFlags.conflicts(config.Sources) {
 		e.warnings.add(conflict)
 	}
+
 	informerError := informerErrors()
 	if err := e.startSources(ctx, cluster); err != nil {
 		if why := informerError.Load(); why != "" {
@@ -147,6 +149,7 @@ func (e *ExternalDNS) Synchronize(ctx context.Context) (*plan.Changes, error) {
 		return nil, err
 	}
 	e.current, e.desired = current, desired
+
 	changes, err := calculate(plan.Plan{
 		Policies:       []plan.Policy{e.policy},
 		Current:        current,

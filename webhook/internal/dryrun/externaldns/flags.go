@@ -56,7 +56,8 @@ func splitFlags(args []string) (flags []flag) {
 	for i := 0; i < len(args); i++ {
 		name, _, hasValue := strings.Cut(strings.TrimPrefix(args[i], "--"), "=")
 		f := flag{strings.TrimPrefix(name, "no-"), args[i : i+1]}
-		if !hasValue && i+1 < len(args) && !strings.HasPrefix(args[i+1], "--") {
+		nextIsValue := i+1 < len(args) && !strings.HasPrefix(args[i+1], "--")
+		if !hasValue && nextIsValue {
 			i++
 			f.args = args[i-1 : i+1]
 		}
@@ -185,7 +186,8 @@ func AllFlags(args []string) map[string][]string {
 
 // ChangedFlags is like AllFlags, but omits flags that are empty or have external-dns's default value.
 func ChangedFlags(args []string) map[string][]string {
-	known, all := knownFlags(), AllFlags(args)
+	known := knownFlags()
+	all := AllFlags(args)
 	maps.DeleteFunc(all, func(name string, values []string) bool {
 		return cmp.Or(values...) == "" || slices.Equal(values, known[name].defaults)
 	})

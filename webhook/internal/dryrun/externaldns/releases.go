@@ -82,7 +82,8 @@ func (f *newerFlags) filter(found []*endpoint.Endpoint) []*endpoint.Endpoint {
 		if f.namespaces != nil && namespace != "" && !slices.Contains(f.namespaces, namespace) {
 			return true
 		}
-		if !f.targets.IsEnabled() || e.RecordType != endpoint.RecordTypeA && e.RecordType != endpoint.RecordTypeAAAA {
+		hasAddresses := e.RecordType == endpoint.RecordTypeA || e.RecordType == endpoint.RecordTypeAAAA
+		if !f.targets.IsEnabled() || !hasAddresses {
 			return false
 		}
 		e.Targets = slices.DeleteFunc(e.Targets, func(target string) bool { return !f.targets.Match(target) })

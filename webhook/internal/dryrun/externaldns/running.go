@@ -42,12 +42,16 @@ func isBefore(release string, minor uint) bool {
 // Sidecar returns the container that serves --provider=webhook, or nil if the provider is not in this pod.
 func (r *Running) Sidecar() (found *corev1.Container) {
 	provider, _ := FlagValue(r.Flags, "provider")
-	if at := r.WebhookURL().Hostname(); provider != "webhook" || !slices.Contains([]string{"localhost", "127.0.0.1", "::1", "0.0.0.0"}, at) {
+	isLocal := slices.Contains([]string{"localhost", "127.0.0.1", "::1", "0.0.0.0"}, r.WebhookURL().Hostname())
+	if provider != "webhook" || !isLocal {
 		return nil
 	}
 	for i, c := range slices.Concat(r.Pod.Containers, r.Pod.InitContainers) {
 		runs := i < len(r.Pod.Containers) || c.RestartPolicy != nil
-		if runs && c.Name != r.Container.Name && (found == nil || strings.Contains(c.Name, "webhook")) {
+		if !runs || c.Name == r.Container.Name {
+			continue
+		}
+		if found == nil || strings.Contains(c.Name, "webhook") {
 			found = &c
 		}
 	}
@@ -89,7 +93,8 @@ func pathOf(namespace, object string) string {
 // IsObject reports whether a text names an object that can run external-dns, such as deployment/external-dns, instead of a file.
 func IsObject(text string) bool {
 	info, err := os.Stat(text)
-	return pathOf("", text) != "" && (err != nil || info.IsDir())
+	isFile := err == nil && !info.IsDir()
+	return pathOf("", text) != "" && !isFile
 }
 
 // FindRunning reads the flags and the release of external-dns from an object such as deployment/external-dns.
@@ -159,9 +164,11 @@ func flagsOf(c corev1.Container) []string {
 		if name, ok := strings.CutPrefix(e.Name, "EXTERNAL_DNS_"); ok && e.Value != "" {
 			name = strings.ToLower(strings.ReplaceAll(name, "_", "-"))
 			f := app.GetFlag(name)
-			fromEnv = append(fromEnv, environmentFlags(name, e.Value, f != nil && f.Model().IsBoolFlag())...)
+			isSwitch := f != nil && f.Model().IsBoolFlag()
+			fromEnv = append(fromEnv, environmentFlags(name, e.Value, isSwitch)...)
 		}
 	}
+
 	args := slices.Concat(c.Command, c.Args)
 	for len(args) > 0 && !strings.HasPrefix(args[0], "-") { // the program
 		args = args[1:]

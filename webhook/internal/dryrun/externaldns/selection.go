@@ -28,7 +28,8 @@ func NewSelection(args []string) (*Selection, error) {
 
 func selectionOf(args []string, release string) (*Selection, error) {
 	args, newerFlags := parseNewerFlags(args, release)
-	config, err := parse(withoutFlags(args, slices.Collect(maps.Keys(addedFlags()))...))
+	unknownToLinked := slices.Collect(maps.Keys(addedFlags()))
+	config, err := parse(withoutFlags(args, unknownToLinked...))
 	if err != nil {
 		return nil, fmt.Errorf("flags of external-dns: %w", err)
 	}

@@ -42,7 +42,8 @@ func (*warnings) Levels() []logrus.Level {
 func (w *warnings) Fire(e *logrus.Entry) error {
 	text := strings.TrimSpace(e.Message)
 	if found := skippedEndpoint.FindStringSubmatch(text); found != nil {
-		w.addInvalid(found[1], describeInvalid(found[2], found[3]))
+		host, recordType, values := found[1], found[2], found[3]
+		w.addInvalid(host, describeInvalid(recordType, values))
 	} else {
 		w.add(text)
 	}
@@ -68,7 +69,8 @@ var skippedEndpoint = regexp.MustCompile(`^Skipping endpoint \[.*?:([^:]*)\] due
 
 func describeInvalid(recordType, values string) string {
 	text := fmt.Sprintf("external-dns skips the %s record, because %q is not valid for this type", recordType, values)
-	if family := map[string]string{endpoint.RecordTypeA: "IPv4", endpoint.RecordTypeAAAA: "IPv6"}[recordType]; family != "" {
+	families := map[string]string{endpoint.RecordTypeA: "IPv4", endpoint.RecordTypeAAAA: "IPv6"}
+	if family := families[recordType]; family != "" {
 		text += ": must be " + family + " addresses (for a host name, use a CNAME record)"
 	}
 	return text
