@@ -17,7 +17,8 @@ const gatewayLabel = gatewayAPI + "/gateway-name"
 func requestedAddresses(spec, annotations map[string]any) []string {
 	text := textOf(spec, "loadBalancerIP")
 	for _, name := range slices.Sorted(maps.Keys(annotations)) {
-		switch _, field, _ := strings.Cut(name, "/"); strings.ToLower(field) {
+		_, field, _ := strings.Cut(name, "/")
+		switch strings.ToLower(field) {
 		case "loadbalancerips", "lb-ipam-ips", "ips", // MetalLB and kube-vip; both annotations of Cilium
 			"azure-load-balancer-ipv4", "azure-load-balancer-ipv6":
 			text += " " + textOf(annotations, name)
@@ -41,7 +42,8 @@ func (o *Objects) gatewayAddresses(u *unstructured.Unstructured) (all []string) 
 	for _, a := range elementsOf(u, "spec", "addresses") {
 		switch value := textOf(a, "value"); {
 		case a["type"] == "NamedAddress":
-			all = append(all, addressesIn(textOf(o.fieldsOf("ComputeAddress", u.GetNamespace(), value), "spec", "address"))...)
+			reserved := o.fieldsOf("ComputeAddress", u.GetNamespace(), value)
+			all = append(all, addressesIn(textOf(reserved, "spec", "address"))...)
 		case a["type"] != "Hostname":
 			all = append(all, addressesIn(value)...)
 		case strings.Contains(value, ".") && !strings.Contains(value, ".svc."): // Istio selects a Service in this way
@@ -62,7 +64,8 @@ func (o *Objects) gatewayService(u *unstructured.Unstructured) (spec, annotation
 		parameters = mappingOf(o.fieldsOf("GatewayClass", "", class), "spec", "parametersRef")
 	}
 	proxy := o.fieldsOf("EnvoyProxy", cmp.Or(textOf(parameters, "namespace"), u.GetNamespace()), textOf(parameters, "name"))
-	spec, annotations = mappingOf(proxy, "spec", "provider", "kubernetes", "envoyService"), map[string]any{}
+	spec = mappingOf(proxy, "spec", "provider", "kubernetes", "envoyService")
+	annotations = map[string]any{}
 	if class == "istio" && mappingOf(u.Object, "spec", "infrastructure") == nil { // Istio then copies the Gateway's annotations
 		maps.Copy(annotations, mappingOf(u.Object, "metadata", "annotations"))
 	}
@@ -81,31 +84,34 @@ func (o *Objects) AssumeAddresses(address func(description string) netip.Addr) {
 		}
 	}
 	hasPods := len(o.OfKind("Node")) > 0 || len(o.OfKind("EndpointSlice")) > 0
-	of := func(what string) string { return address("address of " + what).String() }
+	addressOf := func(what string) string { return address("address of " + what).String() }
+
 	for _, u := range o.all {
-		assumed, hasTarget := false, annotated(u, "target")
+		assumed := false
+		hasTarget := annotated(u, "target")
 		switch u.GroupVersionKind().GroupKind().String() {
 		case "Ingress.networking.k8s.io", "HTTPProxy.projectcontour.io":
 			what := defaultClass
 			if class := ingressClassOf(u); class != "" {
 				what = "ingress class " + class
 			}
-			assumed = setLoadBalancer(u, of(what))
+			assumed = setLoadBalancer(u, addressOf(what))
 		case "Gateway." + gatewayAPI:
-			assumed = setGatewayAddresses(u, of(describeGateway(u)))
+			assumed = setGatewayAddresses(u, addressOf(describeGateway(u)))
 		case "Route.route.openshift.io":
 			assumed = setDefault(u, []any{map[string]any{
-				"host": textOf(u.Object, "spec", "host"), "routerName": "default", "routerCanonicalHostname": of("the default router"),
+				"host": textOf(u.Object, "spec", "host"), "routerName": "default", "routerCanonicalHostname": addressOf("the default router"),
 				"conditions": []any{map[string]any{"type": "Admitted", "status": "True"}},
 			}}, "status", "ingress")
 		case "RouteGroup.zalando.org":
-			assumed = setDefault(u, mappingsWith("ip", []string{of("Skipper")}), "status", "loadBalancer", "routegroup")
+			assumed = setDefault(u, mappingsWith("ip", []string{addressOf("Skipper")}), "status", "loadBalancer", "routegroup")
 		case "TCPIngress.configuration.konghq.com":
-			assumed = setLoadBalancer(u, of("Kong"))
+			assumed = setLoadBalancer(u, addressOf("Kong"))
 		case "Service":
-			assumed = o.assumeServiceAddresses(u, hasPods, of)
+			assumed = o.assumeServiceAddresses(u, hasPods, addressOf)
 		}
-		if o.assumed[refOf(u)] = assumed; assumed && !hasTarget { // external-dns would publish the annotation instead
+		o.assumed[refOf(u)] = assumed
+		if assumed && !hasTarget { // external-dns would publish the annotation instead
 			o.WithAssumedAddress = append(o.WithAssumedAddress, refOf(u))
 		}
 	}
@@ -123,19 +129,30 @@ func describeGateway(u *unstructured.Unstructured) string {
 }
 
 // assumeServiceAddresses reports whether a Service publishes an assumed address.
-func (o *Objects) assumeServiceAddresses(u *unstructured.Unstructured, hasPods bool, of func(string) string) (assumed bool) {
-	kind, what := textOf(u.Object, "spec", "type"), refOf(u).String()
+func (o *Objects) assumeServiceAddresses(u *unstructured.Unstructured, hasPods bool, addressOf func(string) string) (assumed bool) {
+	kind := textOf(u.Object, "spec", "type")
+	what := refOf(u).String()
 	headless := textOf(u.Object, "spec", "clusterIP") == "None"
-	if key := annotationKey(u, "hostname"); key != "" && !hasPods && (headless || kind == "NodePort") {
+	publishesPodsOrNodes := headless || kind == "NodePort"
+	if key := annotationKey(u, "hostname"); key != "" && !hasPods && publishesPodsOrNodes {
 		// external-dns would publish the addresses of pods or nodes, which no manifest has.
-		if what = "the pods of " + what; !headless {
+		if annotated(u, "target") {
+			return false
+		}
+		if headless {
+			what = "the pods of " + what
+		} else {
 			what = "the nodes"
 		}
-		return !annotated(u, "target") && setDefault(u, of(what), "metadata", "annotations", strings.TrimSuffix(key, "hostname")+"target")
+		targetKey := strings.TrimSuffix(key, "hostname") + "target"
+		return setDefault(u, addressOf(what), "metadata", "annotations", targetKey)
 	}
-	if kind != "ExternalName" && setDefault(u, of(what+" in the cluster"), "spec", "clusterIP") {
-		assumed = annotated(u, "internal-hostname") || kind == "ClusterIP" && annotated(u, "hostname") // otherwise it is not published
+
+	if kind != "ExternalName" && setDefault(u, addressOf(what+" in the cluster"), "spec", "clusterIP") {
+		hostnameGetsClusterIP := kind == "ClusterIP" && annotated(u, "hostname")
+		assumed = annotated(u, "internal-hostname") || hostnameGetsClusterIP // otherwise it is not published
 	}
+
 	if name := u.GetLabels()[gatewayLabel]; name != "" {
 		if gateway := o.fieldsOf("Gateway", u.GetNamespace(), name); gateway != nil {
 			what = describeGateway(&unstructured.Unstructured{Object: gateway})
@@ -144,7 +161,10 @@ func (o *Objects) assumeServiceAddresses(u *unstructured.Unstructured, hasPods b
 	if _, written := o.files[identityOf(u)]; !written && mappingOf(u.Object, "spec", "selector") != nil {
 		what = "the Istio gateway with " + u.GetName()
 	}
-	return getsLoadBalancer(u) && setLoadBalancer(u, of(what)) || assumed
+	if getsLoadBalancer(u) && setLoadBalancer(u, addressOf(what)) {
+		return true
+	}
+	return assumed
 }
 
 func getsLoadBalancer(service *unstructured.Unstructured) bool {

@@ -45,7 +45,7 @@ func (f *Files) fingerprint() string {
 		return err == nil && info.IsDir()
 	}
 	for _, path := range f.paths {
-		if !add(path) {
+		if isFolder := add(path); !isFolder {
 			continue
 		}
 		_ = fs.WalkDir(os.DirFS(path), ".", func(name string, entry fs.DirEntry, _ error) error {

@@ -23,7 +23,9 @@ func (o *Objects) addClusterFields(before *Objects) {
 	o.addIngressGateways()
 	o.addEmissaryServices()
 	o.addGatewayServices()
-	newest, previous := time.Unix(0, 0), map[identity]metav1.Time{}
+
+	newest := time.Unix(0, 0)
+	previous := map[identity]metav1.Time{}
 	for _, u := range slices.Concat(before.all, o.all) {
 		if timestamp := u.GetCreationTimestamp(); timestamp.After(newest) {
 			newest = timestamp.Time
@@ -32,6 +34,7 @@ func (o *Objects) addClusterFields(before *Objects) {
 	for _, u := range before.all {
 		previous[identityOf(u)] = u.GetCreationTimestamp()
 	}
+
 	for i, u := range o.all {
 		id := identityOf(u)
 		if timestamp := u.GetCreationTimestamp(); timestamp.IsZero() { // it is newer than the objects that already are in a cluster
@@ -73,10 +76,11 @@ func (o *Objects) addIngressGateways() {
 		if u.GroupVersionKind().GroupKind() != istioGateway() || len(pods) == 0 || annotated(u, "target", "ingress") {
 			continue
 		}
-		if !slices.ContainsFunc(o.all, func(s *unstructured.Unstructured) bool {
+		selectsPods := func(s *unstructured.Unstructured) bool {
 			selected, _, _ := unstructured.NestedStringMap(s.Object, "spec", "selector")
 			return s.GetKind() == "Service" && labels.SelectorFromSet(pods).Matches(labels.Set(selected))
-		}) {
+		}
+		if !slices.ContainsFunc(o.all, selectsPods) {
 			service := newLoadBalancer()
 			service.SetNamespace(u.GetNamespace())
 			service.SetName(labels.Set(pods).String())
@@ -116,8 +120,10 @@ func (o *Objects) addGatewayServices() {
 		service.Object["metadata"] = map[string]any{"annotations": annotations, "labels": map[string]any{gatewayLabel: u.GetName()}}
 		service.SetNamespace(u.GetNamespace())
 		service.SetName(u.GetName() + "-" + textOf(u.Object, "spec", "gatewayClassName"))
-		if u.GroupVersionKind().Group != gatewayAPI || !annotated(service, "hostname") || elementsOf(u, "status", "addresses") != nil ||
-			o.Find(refOf(service)) != nil {
+
+		requestsName := u.GroupVersionKind().Group == gatewayAPI && annotated(service, "hostname")
+		serviceExists := elementsOf(u, "status", "addresses") != nil || o.Find(refOf(service)) != nil
+		if !requestsName || serviceExists {
 			continue
 		}
 		for key, value := range mappingOf(u.Object, "spec", "infrastructure", "labels") {
@@ -133,8 +139,10 @@ func (o *Objects) setStatus(u *unstructured.Unstructured) {
 	accepted := []any{map[string]any{"type": "Accepted", "status": "True"}}
 	switch gk := u.GroupVersionKind().GroupKind(); gk.String() {
 	case "Service":
-		if setDefault(u, "ClusterIP", "spec", "type"); getsLoadBalancer(u) {
-			setLoadBalancer(u, requestedAddresses(mappingOf(u.Object, "spec"), mappingOf(u.Object, "metadata", "annotations"))...)
+		setDefault(u, "ClusterIP", "spec", "type")
+		if getsLoadBalancer(u) {
+			requested := requestedAddresses(mappingOf(u.Object, "spec"), mappingOf(u.Object, "metadata", "annotations"))
+			setLoadBalancer(u, requested...)
 		}
 	case "Gateway.gateway.networking.k8s.io":
 		setGatewayAddresses(u, o.gatewayAddresses(u)...)

@@ -74,16 +74,21 @@ func documents(text []byte) []document {
 	}
 	var all []document
 	line, from := 1, 0
-	for _, next := range append(documentSeparator.FindAllIndex(text, -1), []int{len(text)}) {
+	separators := documentSeparator.FindAllIndex(text, -1)
+	endOfText := []int{len(text)}
+	for _, next := range append(separators, endOfText) {
 		part := text[from:next[0]]
 		all = append(all, document{line, part})
-		line, from = line+bytes.Count(part, []byte("\n")), next[0]
+		line += bytes.Count(part, []byte("\n"))
+		from = next[0]
 	}
 	return all
 }
 
 func jsonValues(text []byte) (all []document, ok bool) {
-	values, line, from := json.NewDecoder(bytes.NewReader(text)), 1, 0
+	values := json.NewDecoder(bytes.NewReader(text))
+	line := 1
+	from := 0
 	for {
 		var value json.RawMessage
 		if err := values.Decode(&value); errors.Is(err, io.EOF) {
@@ -92,7 +97,8 @@ func jsonValues(text []byte) (all []document, ok bool) {
 			return nil, false
 		}
 		begin := int(values.InputOffset()) - len(value)
-		line, from = line+bytes.Count(text[from:begin], []byte("\n")), begin
+		line += bytes.Count(text[from:begin], []byte("\n"))
+		from = begin
 		all = append(all, document{line, value})
 	}
 }
@@ -103,7 +109,9 @@ func (r *reader) readDocument(pos position, text []byte) {
 	if begin := firstContent.FindIndex(text); begin != nil {
 		pos.line += bytes.Count(text[:begin[0]], []byte("\n"))
 	}
-	r.text, r.textLine, r.duplicateKey = string(text), first, nil
+	r.text = string(text)
+	r.textLine = first
+	r.duplicateKey = nil
 	converted, warning, invalid := toJSON(text)
 	if invalid != nil {
 		if invalid.line >= 0 {
@@ -148,14 +156,8 @@ func (r *reader) readValue(pos position, value any) {
 	items, isList := fields["items"].([]any)
 	switch {
 	case isList && strings.HasSuffix(u.GetKind(), "List"):
-		for _, item := range items {
-			if object, ok := item.(map[string]any); ok && object["kind"] == nil && u.GetKind() != "List" {
-				// In a typed list of the API server, only the list has the type.
-				object["apiVersion"], object["kind"] = u.GetAPIVersion(), strings.TrimSuffix(u.GetKind(), "List")
-			}
-			r.readValue(pos, item)
-		}
-	case !pos.named && (gvk.Group == kustomizeGroup || gvk.Group == "" && strings.HasPrefix(filepath.Base(pos.file), "kustomization.")):
+		r.readItems(pos, u, items)
+	case !pos.named && isKustomization(gvk.Group, pos.file):
 		r.addSkipped(pos.file)
 		r.kustomizations = append(r.kustomizations, kustomization{pos, u})
 	case !pos.named && notKubernetes:
@@ -165,8 +167,7 @@ func (r *reader) readValue(pos position, value any) {
 	case gvk.Group == kustomizeGroup:
 		r.addProblem(pos.file, pos.line, "a kustomization: use its built manifests: kustomize build … | spokedns plan --file=-")
 	default:
-		// An object without a valid type may be meant to be any object.
-		matters := affectsDNS(u) || gvk.Kind == "" && (pos.named || len(dnsTexts(fields["spec"])) > 0)
+		matters := affectsDNS(u) || mayBeMeantForDNS(pos, u)
 		if err := r.readObject(pos, u, matters); err != nil && matters {
 			if mistake, ok := errors.AsType[*typeMistake](err); ok {
 				pos.line = max(pos.line, r.textLine+mistake.lineIn(r.text))
@@ -174,6 +175,33 @@ func (r *reader) readValue(pos position, value any) {
 			r.addProblem(pos.file, pos.line, "%s", err)
 		}
 	}
+}
+
+// readItems reads the objects of a list.
+func (r *reader) readItems(pos position, list *unstructured.Unstructured, items []any) {
+	for _, item := range items {
+		if object, ok := item.(map[string]any); ok && object["kind"] == nil && list.GetKind() != "List" {
+			// In a typed list of the API server, only the list has the type.
+			object["apiVersion"] = list.GetAPIVersion()
+			object["kind"] = strings.TrimSuffix(list.GetKind(), "List")
+		}
+		r.readValue(pos, item)
+	}
+}
+
+func isKustomization(group, file string) bool {
+	if group == "" {
+		return strings.HasPrefix(filepath.Base(file), "kustomization.")
+	}
+	return group == kustomizeGroup
+}
+
+// mayBeMeantForDNS reports whether an object lacks a valid type, and may affect DNS. Such an object may be meant to be any object.
+func mayBeMeantForDNS(pos position, u *unstructured.Unstructured) bool {
+	if u.GroupVersionKind().Kind != "" {
+		return false
+	}
+	return pos.named || len(dnsTexts(u.Object["spec"])) > 0
 }
 
 // readObject reads an object. It returns an error if an API server would reject it. matters means that the object may affect DNS. Other
@@ -192,19 +220,23 @@ func (r *reader) readObject(pos position, u *unstructured.Unstructured, matters 
 	if err != nil {
 		return err
 	}
-	if u.SetNamespace(cmp.Or(u.GetNamespace(), r.Namespace)); clusterScoped(gvk.Kind) {
+
+	u.SetNamespace(cmp.Or(u.GetNamespace(), r.Namespace))
+	if clusterScoped(gvk.Kind) {
 		u.SetNamespace("") // kustomize sets it for kinds that it does not know
 	}
 	if !matters {
 		r.addOther(pos, u, text)
 		return nil
 	}
+
 	names := strings.Join(dnsTexts(u.Object), " ")
 	if strings.Contains(refOf(u).String()+names, "{{") {
 		return fmt.Errorf("%s: %s", refOf(u), templateProblem)
 	}
 	variable := fluxVariable.FindString(names)
-	if err = validate(r.scheme, gvk, text); err == nil && variable == "" {
+	err = validate(r.scheme, gvk, text)
+	if err == nil && variable == "" {
 		err = checkHostNames(u)
 	}
 	if _, wrongType := errors.AsType[*typeMistake](err); wrongType && fluxVariable.Match(text) {
@@ -213,16 +245,15 @@ func (r *reader) readObject(pos position, u *unstructured.Unstructured, matters 
 	if err != nil {
 		return fmt.Errorf("%s: %w", refOf(u), err)
 	}
+
 	r.dnsObjects[pos.file] = append(r.dnsObjects[pos.file], u)
-	if first, duplicate := r.positions[identityOf(u)]; !duplicate {
-		r.addObject(u, pos)
-	} else if other := r.objects.Find(refOf(u)); !affectsDNS(other) {
-		*other = *u
-	} else if first.file == pos.file && !pos.named || !reflect.DeepEqual(other, u) { // several rendered folders can include one base
-		return fmt.Errorf("%s: is in %s:%d already: must be there only once", refOf(u), first.file, first.line)
+	if err := r.addOnce(pos, u); err != nil {
+		return err
 	}
+
 	if r.duplicateKey != nil {
-		r.objects.Warnings, r.duplicateKey = append(r.objects.Warnings, *r.duplicateKey), nil
+		r.objects.Warnings = append(r.objects.Warnings, *r.duplicateKey)
+		r.duplicateKey = nil
 	}
 	for _, warning := range warnings(r.scheme, gvk, text) {
 		r.addWarning(pos, refOf(u), warning).Serious = isRejected(gvk, warning)
@@ -233,6 +264,25 @@ func (r *reader) readObject(pos position, u *unstructured.Unstructured, matters 
 	return nil
 }
 
+// addOnce adds an object that affects DNS. It returns an error if that conflicts with an earlier copy of the object.
+func (r *reader) addOnce(pos position, u *unstructured.Unstructured) error {
+	first, duplicate := r.positions[identityOf(u)]
+	if !duplicate {
+		r.addObject(u, pos)
+		return nil
+	}
+	other := r.objects.Find(refOf(u))
+	if !affectsDNS(other) {
+		*other = *u
+		return nil
+	}
+	mayRepeat := first.file != pos.file || pos.named // several rendered folders can include one base
+	if mayRepeat && reflect.DeepEqual(other, u) {
+		return nil
+	}
+	return fmt.Errorf("%s: is in %s:%d already: must be there only once", refOf(u), first.file, first.line)
+}
+
 // addOther adds an object that requests no name, unless clients could not decode it. Rules and Gateways may select it by its labels.
 func (r *reader) addOther(pos position, u *unstructured.Unstructured, text []byte) {
 	gvk := u.GroupVersionKind()
@@ -241,8 +291,11 @@ func (r *reader) addOther(pos position, u *unstructured.Unstructured, text []byt
 			"what it installs is not planned: add its rendered manifests, too: helm template … | spokedns plan --file=-")
 	}
 	isListed := slices.Contains([]string{"namespace", "pod", "service", "endpointslice"}, strings.ToLower(gvk.Kind))
-	switch _, duplicate := r.positions[identityOf(u)]; {
-	case isListed && validate(r.scheme, gvk, text) != nil:
+	if isListed && validate(r.scheme, gvk, text) != nil {
+		return
+	}
+	_, duplicate := r.positions[identityOf(u)]
+	switch {
 	case !duplicate:
 		r.addObject(u, pos)
 	case gvk.Kind == "Namespace":

@@ -14,7 +14,9 @@ func Documents(content []byte) (all []Document) {
 		converted, _, invalid := toJSON(d.text)
 		out := Document{Line: d.line, Text: string(d.text), JSON: converted}
 		if invalid != nil {
-			out.Line, out.JSON, out.Invalid = d.line+max(0, invalid.line), nil, invalid.what
+			out.Line = d.line + max(0, invalid.line)
+			out.JSON = nil
+			out.Invalid = invalid.what
 		}
 		all = append(all, out)
 	}

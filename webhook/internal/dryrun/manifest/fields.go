@@ -10,7 +10,8 @@ import (
 
 // setDefault sets a field if it has no value, and reports whether it did.
 func setDefault[T any](u *unstructured.Unstructured, value T, field ...string) bool {
-	parent, last := u.Object, len(field)-1
+	parent := u.Object
+	last := len(field) - 1
 	for _, name := range field[:last] {
 		if parent[name] == nil {
 			parent[name] = map[string]any{}
@@ -22,7 +23,9 @@ func setDefault[T any](u *unstructured.Unstructured, value T, field ...string) b
 		parent = next
 	}
 	old := parent[field[last]]
-	if list, ok := old.([]any); old == nil || old == "" || ok && len(list) == 0 {
+	list, isList := old.([]any)
+	isEmptyList := isList && len(list) == 0
+	if old == nil || old == "" || isEmptyList {
 		parent[field[last]] = value
 		return true
 	}

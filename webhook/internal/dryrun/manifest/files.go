@@ -20,7 +20,8 @@ const stdin = "stdin"
 // readPath reads a file, a folder or the standard input. It warns if the input is empty, because the program that wrote it may have failed.
 // An empty folder causes no warning if manifests were read before, because its files may have been deleted since.
 func (r *reader) readPath(path string) {
-	before, skipped := r.objects.Count+len(r.problems), len(r.objects.Skipped)
+	before := r.objects.Count + len(r.problems)
+	skipped := len(r.objects.Skipped)
 	info, err := os.Stat(path)
 	switch {
 	case path == "-":
@@ -31,8 +32,12 @@ func (r *reader) readPath(path string) {
 	default:
 		r.readFile(path, true)
 	}
-	switch emptied := err == nil && info.IsDir() && r.Previous != nil; {
-	case r.objects.Count+len(r.problems) > before || emptied:
+
+	hasContent := r.objects.Count+len(r.problems) > before
+	emptied := err == nil && info.IsDir() && r.Previous != nil
+	switch {
+	case hasContent || emptied:
+		return
 	case len(r.objects.Skipped) > skipped:
 		r.addProblem(path, 0, "contains no Kubernetes manifests, only other files such as %s", r.objects.Skipped[skipped])
 	default:
@@ -54,6 +59,7 @@ func (r *reader) readFolder(path string) {
 				return fs.SkipDir
 			}
 		case file == r.Exclude:
+			return nil
 		case entry.IsDir():
 			if _, err := os.Stat(filepath.Join(file, "Chart.yaml")); err == nil {
 				r.addProblem(file, 0, "a Helm chart: use its rendered manifests: helm template %s | spokedns plan --file=-", shell.Quote(file))

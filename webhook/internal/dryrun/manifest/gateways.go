@@ -33,7 +33,9 @@ func (r *reader) addMissingGateways() {
 				r.objects.deleted = append(r.objects.deleted, parent)
 				continue
 			}
-			pos, ref := r.positions[identityOf(u)], Ref{parent.Kind, parent.namespace, parent.name}
+
+			pos := r.positions[identityOf(u)]
+			ref := Ref{parent.Kind, parent.namespace, parent.name}
 			if parent.Kind != "Gateway" {
 				r.addProblem(pos.file, pos.line, "%s: is published through %s, which is in no manifest: add the file that contains it", refOf(u), ref)
 				continue
@@ -41,7 +43,8 @@ func (r *reader) addMissingGateways() {
 			if missing[parent] == nil {
 				missing[parent] = newGateway(parent)
 				r.objects.AssumedGateways = append(r.objects.AssumedGateways, ref)
-				what, meant := "planned as if it accepts the object. Rules for gatewayClasses do not apply", r.similarGateway(parent, u)
+				what := "planned as if it accepts the object. Rules for gatewayClasses do not apply"
+				meant := r.similarGateway(parent, u)
 				if meant != nil {
 					what = fmt.Sprintf("did you mean %s? If not, add its manifest", refOf(meant))
 				}
@@ -52,7 +55,9 @@ func (r *reader) addMissingGateways() {
 			addListeners(missing[parent], gk.Kind, elementsOf(u, "spec", "parentRefs"))
 		}
 	}
-	for _, id := range slices.SortedFunc(maps.Keys(missing), func(a, b identity) int { return strings.Compare(a.String(), b.String()) }) {
+
+	byText := func(a, b identity) int { return strings.Compare(a.String(), b.String()) }
+	for _, id := range slices.SortedFunc(maps.Keys(missing), byText) {
 		r.objects.add(missing[id])
 	}
 }
@@ -61,8 +66,17 @@ func (r *reader) addMissingGateways() {
 func (r *reader) similarGateway(parent identity, route *unstructured.Unstructured) *unstructured.Unstructured {
 	for _, u := range r.objects.OfKind("Gateway") {
 		id := identityOf(u)
-		if id.GroupKind == parent.GroupKind && (id.namespace == parent.namespace && spelling.IsTypo(parent.name, id.name) ||
-			id.name == parent.name && (parent.namespace == route.GetNamespace() || spelling.IsTypo(parent.namespace, id.namespace))) {
+		if id.GroupKind != parent.GroupKind {
+			continue
+		}
+		if id.namespace == parent.namespace && spelling.IsTypo(parent.name, id.name) {
+			return u
+		}
+		if id.name != parent.name {
+			continue
+		}
+		mayLackNamespace := parent.namespace == route.GetNamespace()
+		if mayLackNamespace || spelling.IsTypo(parent.namespace, id.namespace) {
 			return u
 		}
 	}

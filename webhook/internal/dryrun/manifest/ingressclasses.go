@@ -20,10 +20,12 @@ func (o *Objects) AssumeIngressClasses(inRules []string, old *Objects) {
 	for _, u := range slices.Concat(o.OfKind("IngressClass"), old.OfKind("IngressClass")) {
 		written = append(written, u.GetName())
 	}
-	added, known := map[string]bool{"": true}, slices.Concat(written, inRules)
+	added := map[string]bool{"": true}
+	known := slices.Concat(written, inRules)
 	for _, u := range o.OfKind("Ingress") {
 		class := ingressClassOf(u)
-		if added[class] || slices.ContainsFunc(known, func(k string) bool { return k == class || spelling.IsTypo(class, k) }) {
+		resemblesClass := func(k string) bool { return k == class || spelling.IsTypo(class, k) }
+		if added[class] || slices.ContainsFunc(known, resemblesClass) {
 			continue
 		}
 		added[class] = true

@@ -146,7 +146,9 @@ func validate(scheme *runtime.Scheme, gvk schema.GroupVersionKind, text []byte) 
 			}
 		}
 		if slices.Contains(known.kinds, gvk.Kind) {
-			supported = supported || known.group == gvk.Group && slices.Contains(known.versions, gvk.Version)
+			if known.group == gvk.Group && slices.Contains(known.versions, gvk.Version) {
+				supported = true
+			}
 			valid = append(valid, schema.GroupVersion{Group: known.group, Version: known.versions[0]}.String())
 		}
 	}
@@ -156,6 +158,7 @@ func validate(scheme *runtime.Scheme, gvk schema.GroupVersionKind, text []byte) 
 	case !scheme.Recognizes(gvk):
 		return nil
 	}
+
 	typed, err := scheme.New(gvk)
 	if err == nil {
 		err = json.Unmarshal(text, typed)
@@ -185,7 +188,8 @@ func (m *typeMistake) lineIn(text string) int {
 		line, _, _ = strings.Cut(" "+line, " #")
 		for _, key := range mappingKey.FindAllStringSubmatch(line, -1) {
 			if below, found := strings.CutPrefix(rest+".", key[1]+"."); found {
-				if rest = strings.TrimSuffix(listIndex.ReplaceAllString(below, ""), "."); rest == "" {
+				rest = strings.TrimSuffix(listIndex.ReplaceAllString(below, ""), ".")
+				if rest == "" {
 					return i
 				}
 			}

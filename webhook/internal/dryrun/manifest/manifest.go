@@ -170,7 +170,8 @@ func (r *reader) addRelease() {
 	for _, u := range r.Release.all {
 		file, written := r.Release.files[identityOf(u)]
 		if _, exists := r.positions[identityOf(u)]; written && !exists {
-			r.positions[identityOf(u)], r.objects.files[identityOf(u)] = position{file: file}, ""
+			r.positions[identityOf(u)] = position{file: file}
+			r.objects.files[identityOf(u)] = ""
 			r.objects.add(u.DeepCopy())
 		}
 	}

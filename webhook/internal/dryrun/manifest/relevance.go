@@ -12,12 +12,17 @@ import (
 
 // isDNSKind reports whether objects of a kind can request names or provide their addresses. It includes misspelt kinds.
 func isDNSKind(kind string) bool {
+	if slices.Contains([]string{"Namespace", "Pod", "EndpointSlice"}, kind) {
+		return false
+	}
 	const shortestMisspelt = 6 // shorter names resemble too many other kinds
 	resembles := func(known string) bool {
-		return strings.EqualFold(known, kind) || len(known) >= shortestMisspelt && spelling.Edits(known, kind) == 1
+		if strings.EqualFold(known, kind) {
+			return true
+		}
+		return len(known) >= shortestMisspelt && spelling.Edits(known, kind) == 1
 	}
-	return !slices.Contains([]string{"Namespace", "Pod", "EndpointSlice"}, kind) &&
-		slices.ContainsFunc(knownGroups(), func(g apiGroup) bool { return slices.ContainsFunc(g.kinds, resembles) })
+	return slices.ContainsFunc(knownGroups(), func(g apiGroup) bool { return slices.ContainsFunc(g.kinds, resembles) })
 }
 
 // affectsDNS reports whether an object may request a name or provide an address. Mistakes in other objects are not reported: they may be
@@ -55,7 +60,10 @@ func (r *reader) mayAffectDNS(pos position, text string) bool {
 		}
 		kinds = anyKind.FindAllStringSubmatch(text, -1)
 	}
-	return slices.ContainsFunc(kinds, func(k []string) bool { return k[1] == "" || strings.HasSuffix(k[1], "List") || isDNSKind(k[1]) })
+	return slices.ContainsFunc(kinds, func(match []string) bool {
+		kind := match[1]
+		return kind == "" || strings.HasSuffix(kind, "List") || isDNSKind(kind)
+	})
 }
 
 // dnsTexts returns the host names and targets in an object, or in the values of a chart.
@@ -72,7 +80,8 @@ func dnsTexts(value any) (all []string) {
 
 func isDNSField(key string) bool {
 	if prefix, name, isAnnotation := strings.Cut(key, "/"); isAnnotation {
-		return strings.Contains(prefix, "dns") && (strings.HasSuffix(name, "hostname") || strings.HasSuffix(name, "target"))
+		hasHostOrTarget := strings.HasSuffix(name, "hostname") || strings.HasSuffix(name, "target")
+		return strings.Contains(prefix, "dns") && hasHostOrTarget
 	}
 	return slices.Contains([]string{"host", "hosts", "hostname", "hostnames", "dnsName", "fqdn", "match", "targets"}, key)
 }

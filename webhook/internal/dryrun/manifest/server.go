@@ -25,7 +25,8 @@ type Server struct{ current atomic.Pointer[state] }
 // NewServer returns a Server with these objects.
 func NewServer(o *Objects) *Server {
 	s := &Server{}
-	s.current.Store((&state{Objects: &Objects{}, next: make(chan struct{})}).successor(o))
+	empty := &state{Objects: &Objects{}, next: make(chan struct{})}
+	s.current.Store(empty.successor(o))
 	return s
 }
 
@@ -59,7 +60,8 @@ func (s *Server) RoundTrip(r *http.Request) (*http.Response, error) {
 	response, statusErr := s.respond(r)
 	if statusErr != nil {
 		statusErr.ErrStatus.Kind, statusErr.ErrStatus.APIVersion = "Status", "v1"
-		response, code = statusErr.ErrStatus, int(statusErr.ErrStatus.Code)
+		response = statusErr.ErrStatus
+		code = int(statusErr.ErrStatus.Code)
 	}
 	body, streamed := response.(io.ReadCloser)
 	if !streamed {
@@ -93,9 +95,12 @@ func (s *Server) respond(r *http.Request) (any, *apierrors.StatusError) {
 	case len(path) == 1 && path[0] == "apis":
 		return current.groups(), nil
 	case len(path) > 1 && path[0] == "api":
-		gv.Version, path = path[1], path[2:]
+		gv.Version = path[1]
+		path = path[2:]
 	case len(path) > 2 && path[0] == "apis":
-		gv.Group, gv.Version, path = path[1], path[2], path[3:]
+		gv.Group = path[1]
+		gv.Version = path[2]
+		path = path[3:]
 	default:
 		return nil, notFound
 	}
@@ -105,21 +110,31 @@ func (s *Server) respond(r *http.Request) (any, *apierrors.StatusError) {
 	if len(path) == 0 {
 		return current.resources(gv), nil
 	}
-	query, namespace := r.URL.Query(), ""
+	return s.respondWithObjects(r, current, gv, path)
+}
+
+// respondWithObjects gets, lists or watches objects. path is [namespaces/NAMESPACE/]RESOURCE[/NAME].
+func (s *Server) respondWithObjects(r *http.Request, current *state, gv schema.GroupVersion, path []string) (any, *apierrors.StatusError) {
+	namespace := ""
 	if len(path) > 2 && path[0] == "namespaces" {
-		namespace, path = path[1], path[2:]
+		namespace = path[1]
+		path = path[2:]
 	}
-	gvk := gv.WithKind(current.kinds[schema.GroupResource{Group: gv.Group, Resource: path[0]}])
+	resource := schema.GroupResource{Group: gv.Group, Resource: path[0]}
+	gvk := gv.WithKind(current.kinds[resource])
 	switch {
 	case gvk.Kind == "" || len(path) > 2:
-		return nil, notFound
+		return nil, apierrors.NewNotFound(schema.GroupResource{}, r.URL.Path)
 	case len(path) == 2:
-		named := fields.OneTermEqualSelector("metadata.name", path[1])
+		name := path[1]
+		named := fields.OneTermEqualSelector("metadata.name", name)
 		if found := current.list(selection{gvk, namespace, named, labels.Everything()}); len(found) > 0 {
 			return found[0], nil
 		}
-		return nil, apierrors.NewNotFound(schema.GroupResource{Group: gv.Group, Resource: path[0]}, path[1])
+		return nil, apierrors.NewNotFound(resource, name)
 	}
+
+	query := r.URL.Query()
 	fieldSelector, err := fields.ParseSelector(query.Get("fieldSelector"))
 	if err != nil {
 		return nil, apierrors.NewBadRequest(err.Error())

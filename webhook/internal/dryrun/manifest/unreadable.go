@@ -12,9 +12,9 @@ func (o *Objects) MovedTo(from, to string) *Objects {
 	moved := *o
 	moved.files = map[identity]string{}
 	for id, file := range o.files {
-		if below, err := filepath.Rel(from, file); to == "-" {
+		if to == "-" {
 			moved.files[id] = stdin
-		} else if err == nil {
+		} else if below, err := filepath.Rel(from, file); err == nil {
 			moved.files[id] = filepath.Join(to, below)
 		}
 	}
@@ -36,11 +36,14 @@ func (r *reader) keepUnreadable() {
 	if len(kept) == 0 {
 		return
 	}
+
 	read := r.objects.all
-	r.objects.all, r.objects.Count = nil, 0
+	r.objects.all = nil
+	r.objects.Count = 0
 	for _, u := range read {
 		pos := r.positions[identityOf(u)]
-		if delete(r.positions, identityOf(u)); !hasProblem(pos.file) {
+		delete(r.positions, identityOf(u))
+		if !hasProblem(pos.file) {
 			r.addObject(u, pos)
 		}
 	}

@@ -42,7 +42,8 @@ func (r *reader) checkKustomizations() {
 		if field == "" {
 			continue
 		}
-		if count++; count > shown {
+		count++
+		if count > shown {
 			r.objects.Warnings[len(r.objects.Warnings)-1].More++
 			continue
 		}
@@ -63,11 +64,14 @@ func (r *reader) unappliedField(k kustomization) string {
 			return field
 		}
 	}
+
 	included, complete := r.includedBy(k, map[string]bool{})
-	fields, below := []string{"helmCharts"}, r.dnsObjectsIn(filepath.Dir(k.file))
-	if slices.ContainsFunc(slices.Concat(included, below), func(u *unstructured.Unstructured) bool {
+	fields := []string{"helmCharts"}
+	below := r.dnsObjectsIn(filepath.Dir(k.file))
+	hasOtherNamespace := func(u *unstructured.Unstructured) bool {
 		return !clusterScoped(u.GetKind()) && u.GetNamespace() != k.Object["namespace"]
-	}) {
+	}
+	if slices.ContainsFunc(slices.Concat(included, below), hasOtherNamespace) {
 		fields = append(fields, "namespace")
 	}
 	if len(included) > 0 || k.GetKind() == "Component" {
@@ -76,10 +80,14 @@ func (r *reader) unappliedField(k kustomization) string {
 	if i := slices.IndexFunc(fields, func(field string) bool { return k.Object[field] != nil }); i >= 0 {
 		return fields[i]
 	}
+
 	omitted := func(u *unstructured.Unstructured) bool {
+		if slices.Contains(included, u) {
+			return false
+		}
 		// With Flux, a subfolder need not be listed, because a separate Kustomization object can apply it.
 		isBeside := filepath.Dir(r.objects.files[identityOf(u)]) == filepath.Dir(k.file)
-		return !slices.Contains(included, u) && (isBeside || len(r.objects.OfKind("Kustomization")) == 0)
+		return isBeside || len(r.objects.OfKind("Kustomization")) == 0
 	}
 	if !complete || slices.ContainsFunc(below, omitted) {
 		return "the list of resources"
@@ -89,16 +97,21 @@ func (r *reader) unappliedField(k kustomization) string {
 
 // includedBy returns the objects that affect DNS in the resources of a kustomization. complete is false if a local resource was not read.
 func (r *reader) includedBy(k kustomization, visited map[string]bool) (all []*unstructured.Unstructured, complete bool) {
-	visited[k.file], complete = true, true
+	visited[k.file] = true
+	complete = true
 	for _, field := range []string{"resources", "bases", "components"} {
 		names, _, _ := unstructured.NestedStringSlice(k.Object, field)
 		for _, name := range names {
 			path := filepath.Join(filepath.Dir(k.file), name)
 			i := slices.IndexFunc(r.kustomizations, func(other kustomization) bool { return filepath.Dir(other.file) == path })
 			if i < 0 {
-				_, remote := os.Stat(path)
+				_, err := os.Stat(path)
+				isLocal := err == nil
 				wasRead := slices.ContainsFunc(r.Paths, func(given string) bool { return isWithin(path, given) })
-				all, complete = append(all, r.dnsObjectsIn(path)...), complete && (wasRead || remote != nil)
+				if isLocal && !wasRead {
+					complete = false
+				}
+				all = append(all, r.dnsObjectsIn(path)...)
 			} else if !visited[r.kustomizations[i].file] {
 				more, _ := r.includedBy(r.kustomizations[i], visited) // an incomplete nested kustomization gets its own warning
 				all = append(all, more...)
@@ -123,7 +136,8 @@ func (k kustomization) mayPatchDNS(patch any) bool {
 	fields, _ := patch.(map[string]any)
 	if fields["target"] != nil {
 		kind := textOf(fields, "target", "kind")
-		return kind == "" || regexp.QuoteMeta(kind) != kind || isDNSKind(kind)
+		isPattern := regexp.QuoteMeta(kind) != kind
+		return kind == "" || isPattern || isDNSKind(kind)
 	}
 	text, _ := patch.(string)
 	text += textOf(fields, "patch") + textOf(fields, "path")

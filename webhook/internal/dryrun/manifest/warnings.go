@@ -67,10 +67,21 @@ func unknownKind(scheme *runtime.Scheme, gvk schema.GroupVersionKind) (all []str
 
 // isRejected reports whether every cluster rejects an object with this warning. Other kinds than Ingress may have got new fields.
 func isRejected(gvk schema.GroupVersionKind, warning string) bool {
-	return gvk.Kind == "Ingress" && strings.HasPrefix(warning, `unknown field "spec.`) ||
-		slices.ContainsFunc(knownGroups(), func(known apiGroup) bool {
-			return spelling.IsTypo(gvk.Group, known.group) ||
-				gvk.Group == known.group && slices.ContainsFunc(known.kinds, func(kind string) bool { return spelling.IsTypo(gvk.Kind, kind) }) &&
-					!slices.Contains(known.kinds, gvk.Kind)
-		})
+	if gvk.Kind == "Ingress" && strings.HasPrefix(warning, `unknown field "spec.`) {
+		return true
+	}
+	for _, known := range knownGroups() {
+		if spelling.IsTypo(gvk.Group, known.group) {
+			return true
+		}
+		if gvk.Group == known.group && isMisspeltKind(gvk.Kind, known.kinds) {
+			return true
+		}
+	}
+	return false
+}
+
+func isMisspeltKind(kind string, known []string) bool {
+	isMeant := func(other string) bool { return spelling.IsTypo(kind, other) }
+	return slices.ContainsFunc(known, isMeant) && !slices.Contains(known, kind)
 }

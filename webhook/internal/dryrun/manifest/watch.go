@@ -50,19 +50,24 @@ func (s *state) successor(o *Objects) *state {
 		old, known := s.history[id]
 		switch {
 		case !known:
-			next.history[id], same = objectHistory{u, next.version, next.version, false}, false
+			next.history[id] = objectHistory{object: u, createdIn: next.version, changedIn: next.version}
+			same = false
 		case old.deleted || !sameJSON(old.object.Object, u.Object):
-			next.history[id], same = objectHistory{u, old.createdIn, next.version, false}, false
+			next.history[id] = objectHistory{object: u, createdIn: old.createdIn, changedIn: next.version}
+			same = false
 		default:
 			next.history[id] = old
 		}
 	}
+
 	for id, old := range s.history {
 		if _, exists := next.history[id]; exists {
 			continue
 		}
 		if !old.deleted {
-			old.deleted, old.changedIn, same = true, next.version, false
+			old.deleted = true
+			old.changedIn = next.version
+			same = false
 		}
 		next.history[id] = old
 	}
@@ -99,7 +104,8 @@ func (s selection) matches(u *unstructured.Unstructured) bool {
 	if u.Object["kind"] != s.Kind { // a shortcut for most objects
 		return false
 	}
-	return u.GroupVersionKind().GroupKind() == s.GroupKind() && (s.namespace == "" || s.namespace == u.GetNamespace()) &&
+	isInNamespace := s.namespace == "" || s.namespace == u.GetNamespace()
+	return u.GroupVersionKind().GroupKind() == s.GroupKind() && isInNamespace &&
 		s.fields.Matches(fields.Set{"metadata.name": u.GetName(), "metadata.namespace": u.GetNamespace()}) &&
 		s.labels.Matches(labels.Set(u.GetLabels()))
 }
@@ -153,19 +159,22 @@ func (s *state) writeChanges(version int, selected selection, write func(event s
 // watch reports changes until ctx is canceled or the requested timeout expires. It first reports all objects, unless the client knows them
 // from a list.
 func (s *Server) watch(ctx context.Context, selected selection, query url.Values) (io.ReadCloser, *apierrors.StatusError) {
-	sendInitial, from := query.Get("sendInitialEvents") == "true", 0
+	sendInitial := query.Get("sendInitialEvents") == "true"
+	from := 0
 	if text := query.Get("resourceVersion"); !sendInitial && text != "" {
 		var err error
 		if from, err = strconv.Atoi(text); err != nil {
 			return nil, apierrors.NewBadRequest("resourceVersion: " + strconv.Quote(text) + ": must be a number")
 		}
 	}
+
 	var cancel context.CancelFunc
 	if seconds, err := strconv.Atoi(query.Get("timeoutSeconds")); err == nil && seconds > 0 {
 		ctx, cancel = context.WithTimeout(ctx, time.Duration(seconds)*time.Second)
 	} else {
 		ctx, cancel = context.WithCancel(ctx)
 	}
+
 	reader, writer := io.Pipe()
 	stream := json.NewEncoder(writer)
 	write := func(event string, object map[string]any) {
@@ -177,7 +186,8 @@ func (s *Server) watch(ctx context.Context, selected selection, query url.Values
 		for {
 			current := s.current.Load()
 			current.writeChanges(from, selected, write)
-			if from = current.version; sendInitial {
+			from = current.version
+			if sendInitial {
 				sendInitial = false
 				write("BOOKMARK", map[string]any{
 					"apiVersion": selected.GroupVersion().String(),

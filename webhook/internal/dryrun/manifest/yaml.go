@@ -33,17 +33,20 @@ func toJSON(text []byte) (converted []byte, warning, err *yamlError) {
 	if json.Valid(text) {
 		return text, nil, nil
 	}
+
 	converted, strictErr := yaml.YAMLToJSONStrict(text)
 	if strictErr == nil {
 		return converted, nil, nil
 	}
 	if found := duplicateKey.FindStringSubmatch(strictErr.Error()); found != nil {
 		line, _ := strconv.Atoi(found[1]) // digits
-		if slices.Contains([]string{"apiVersion", "kind", "metadata"}, found[2]) {
-			return nil, nil, &yamlError{line - 1, found[2] + " is twice in one document: put --- on a line of its own between two objects"}
+		key := found[2]
+		if slices.Contains([]string{"apiVersion", "kind", "metadata"}, key) {
+			return nil, nil, &yamlError{line - 1, key + " is twice in one document: put --- on a line of its own between two objects"}
 		}
-		warning = &yamlError{line - 1, fmt.Sprintf("%s is twice in one mapping: the last one is used", found[2])}
+		warning = &yamlError{line - 1, fmt.Sprintf("%s is twice in one mapping: the last one is used", key)}
 	}
+
 	converted, lenientErr := yaml.YAMLToJSON(text)
 	if lenientErr == nil {
 		return converted, warning, nil
