@@ -65,13 +65,16 @@ func (s *Set) For(u Unknown) netip.Addr {
 	// The most distant candidates come first, because existing records are less likely to have them.
 	for s.tried[u.Assumed] < candidates-1 {
 		s.tried[u.Assumed]++
-		distance, bytes := candidates-s.tried[u.Assumed], u.Assumed.AsSlice()
+		distance := candidates - s.tried[u.Assumed]
+		bytes := u.Assumed.AsSlice()
 		bytes[len(bytes)-2] ^= byte(distance >> 8)
 		bytes[len(bytes)-1] ^= byte(distance)
 		a, _ := netip.AddrFromSlice(bytes)
 		separates := func(r netip.Prefix) bool { return r.Contains(a) != r.Contains(u.Assumed) }
-		if privateip.Is(a) == privateip.Is(u.Assumed) && !slices.ContainsFunc(s.ranges, separates) && !s.Has(a.String()) {
-			s.byUnknown[u], s.byValue[a.String()] = a, u
+		isInSameRanges := privateip.Is(a) == privateip.Is(u.Assumed) && !slices.ContainsFunc(s.ranges, separates)
+		if isInSameRanges && !s.Has(a.String()) {
+			s.byUnknown[u] = a
+			s.byValue[a.String()] = u
 			return a
 		}
 	}
@@ -88,8 +91,11 @@ func (s *Set) Lookup(value string) (u Unknown, isPlaceholder bool) {
 
 // Has reports whether a value occurs in the input, or is a placeholder.
 func (s *Set) Has(value string) bool {
+	if s == nil {
+		return false
+	}
 	_, isPlaceholder := s.Lookup(value)
-	return isPlaceholder || s != nil && s.known[value]
+	return isPlaceholder || s.known[value]
 }
 
 // Assumed returns values with the assumed addresses instead of placeholders.
