@@ -19,7 +19,8 @@ const (
 func (p *Plan) markdown(to io.Writer, all bool) error {
 	head := paragraphs("**Error:** %s\n\n", p.Errors) + "**DNS:** " + cell(p.Summary()) + "\n" + paragraphs("\n**Warning:** %s\n", p.Warnings)
 	notes := paragraphs("\n> %s\n", p.Notes)
-	_, err := io.WriteString(to, head+p.tables(all, maxComment-len(head)-len(notes))+notes)
+	tables := p.tables(all, maxComment-len(head)-len(notes))
+	_, err := io.WriteString(to, head+tables+notes)
 	return err
 }
 
@@ -43,17 +44,40 @@ type row struct {
 	rank int // rows with a lower rank are more important for a reviewer
 }
 
+// The ranks of rows.
+const (
+	rankUnpublished = iota
+	rankDeleted
+	rankMadePublic
+	rankChanged
+	rankNotable
+	rankOrdinary // only shown on request
+)
+
+func (v *View) rankOf(n *Name) int {
+	isDroppedWithReason := n.Action == Drop && n.Why != "" && !n.isExcluded()
+	switch {
+	case n.isNewlyUnpublished():
+		return rankUnpublished
+	case n.Action == Delete:
+		return rankDeleted
+	case v.makesPublic(n):
+		return rankMadePublic
+	case n.Action.Changes():
+		return rankChanged
+	case n.Preexisting || n.Notable || isDroppedWithReason:
+		return rankNotable
+	}
+	return rankOrdinary
+}
+
 // rows returns the names to show, the most important first.
 func (p *Plan) rows(all bool) (rows []row) {
 	for i := range p.Views {
 		v := &p.Views[i]
 		for j := range v.Names {
 			n := &v.Names[j]
-			rank := slices.Index([]bool{
-				n.isNewlyUnpublished(), n.Action == Delete, v.makesPublic(n), n.Action.Changes(),
-				n.Preexisting || n.Notable || n.Action == Drop && n.Why != "" && !n.isExcluded(), all,
-			}, true)
-			if rank >= 0 {
+			if rank := v.rankOf(n); all || rank != rankOrdinary {
 				rows = append(rows, row{n, i, rank})
 			}
 		}
@@ -64,18 +88,22 @@ func (p *Plan) rows(all bool) (rows []row) {
 
 // tables returns a table for each view, with about size bytes in total, and counts the names that do not fit.
 func (p *Plan) tables(all bool, size int) string {
-	tables, omitted := make([]string, len(p.Views)), map[Action]int{}
+	tables := make([]string, len(p.Views))
+	omitted := map[Action]int{}
 	for _, r := range p.rows(all) {
-		v, line := &p.Views[r.view], ""
+		v := &p.Views[r.view]
+		line := ""
 		if size > 0 {
 			line = v.line(r.Name, tables[r.view] == "")
 		}
-		if size -= len(line); size > 0 {
+		size -= len(line)
+		if size > 0 {
 			tables[r.view] += line
 		} else {
 			omitted[r.Action]++
 		}
 	}
+
 	var counts []string
 	for _, a := range Actions() {
 		if omitted[a] > 0 {

@@ -66,13 +66,16 @@ type Plan struct {
 // SetErrors marks the plan as incomplete if there are errors. Names without an object are then held instead of deleted, because their
 // objects may be in the invalid input.
 func (p *Plan) SetErrors(messages []string) {
-	if p.Errors = messages; len(messages) == 0 {
+	p.Errors = messages
+	if len(messages) == 0 {
 		return
 	}
 	for _, v := range p.Views {
 		for i := range v.Names {
 			if n := &v.Names[i]; n.Action == Delete && len(n.Claims) == 0 {
-				n.Action, n.After, n.Why = Hold, n.Before, "no valid manifest requests the name, but an invalid one may"
+				n.Action = Hold
+				n.After = n.Before
+				n.Why = "no valid manifest requests the name, but an invalid one may"
 			}
 		}
 	}
@@ -151,14 +154,18 @@ func Of(names []view.Name, before, after []backend.RRset, unfilled []string) (al
 		for _, c := range n.Dropped {
 			name.Dropped = append(name.Dropped, c.String())
 		}
+
 		switch {
 		case !slices.EqualFunc(old.records, current.records, sameRecord):
 			name.Action = changeOf(old.records, current.records)
 			if name.Action == Delete && slices.Contains(unfilled, old.object) {
-				name.Action, name.After, name.Why = Hold, old.records, old.object+" has host names that are filled in when it is applied"
+				name.Action = Hold
+				name.After = old.records
+				name.Why = old.object + " has host names that are filled in when it is applied"
 			}
 		case !slices.Equal(old.ownership, current.ownership):
-			name.Action, name.Why = ChangeOwnership, strings.TrimSuffix("only external-dns's ownership record changes; "+n.Why, "; ")
+			name.Action = ChangeOwnership
+			name.Why = strings.TrimSuffix("only external-dns's ownership record changes; "+n.Why, "; ")
 		case n.State == view.Foreign:
 			others++
 			continue
@@ -176,7 +183,8 @@ func (p *Plan) Sort() {
 	actions := Actions()
 	for _, v := range p.Views {
 		slices.SortStableFunc(v.Names, func(a, b Name) int {
-			return cmp.Or(cmp.Compare(slices.Index(actions, a.Action), slices.Index(actions, b.Action)), strings.Compare(a.Host, b.Host))
+			byAction := cmp.Compare(slices.Index(actions, a.Action), slices.Index(actions, b.Action))
+			return cmp.Or(byAction, strings.Compare(a.Host, b.Host))
 		})
 	}
 }

@@ -1,7 +1,6 @@
 package preview
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -39,7 +38,8 @@ func (n *Name) isUnpublished() bool {
 
 // hasIgnoredSettings reports whether the objects of a published name have settings that are ignored, such as misspelt annotations.
 func (n *Name) hasIgnoredSettings() bool {
-	return len(n.Ignored) > 0 && (n.Action.Changes() || n.Action == Keep)
+	isPublished := n.Action.Changes() || n.Action == Keep
+	return isPublished && len(n.Ignored) > 0
 }
 
 // changesWithDeniedObject reports whether the records of a name change, while one of its objects is not allowed to use the name.
@@ -61,7 +61,7 @@ func (p *Plan) Summary() string {
 	switch {
 	case len(p.Errors) > 0:
 		text = strings.TrimSuffix("The plan is incomplete because of errors; "+text, "; ")
-	case text != "":
+	case text != "": // the changes are the summary
 	case p.InvalidBase:
 		text = "No change was found, but the files of --diff have errors"
 	case p.Unpublished() > 0:
@@ -74,15 +74,23 @@ func (p *Plan) Summary() string {
 
 // text returns the word for people. For a name that does not change, it is that of its state.
 func (a Action) text() string {
-	return cmp.Or(map[Action]string{
-		Fail:         "would fail",
-		Refuse:       view.Refused.Text(),
-		Hold:         view.Held.Text(),
-		LeaveUnowned: view.LeftAlone.Text(),
-		Wait:         view.Waiting.Text(),
-		Drop:         view.Dropped.Text(),
-		Keep:         "unchanged",
-	}[a], string(a))
+	switch a {
+	case Fail:
+		return "would fail"
+	case Refuse:
+		return view.Refused.Text()
+	case Hold:
+		return view.Held.Text()
+	case LeaveUnowned:
+		return view.LeftAlone.Text()
+	case Wait:
+		return view.Waiting.Text()
+	case Drop:
+		return view.Dropped.Text()
+	case Keep:
+		return "unchanged"
+	}
+	return string(a)
 }
 
 // unchanged returns the numbers of names that are not changed.

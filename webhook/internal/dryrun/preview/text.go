@@ -15,33 +15,7 @@ import (
 func (p *Plan) text(to io.Writer, all bool) error {
 	var b strings.Builder
 	for i := range p.Views {
-		v := &p.Views[i]
-		source := " in " + v.Backend
-		if v.Empty {
-			source = ", taken to be empty"
-		}
-		fmt.Fprintf(&b, "%s: %s%s\n", v.Name, cmp.Or(strings.Join(v.Zones, ", "), "no zone"), source)
-		table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-		unchanged := 0
-		for j := range v.Names {
-			n := &v.Names[j]
-			switch {
-			case n.isExcluded() && !all:
-			case n.Action == Keep && !all && !n.hasIgnoredSettings() && !n.Notable:
-				unchanged++
-			case n.Action.followsDecision():
-				fmt.Fprintf(table, "  %s %s\t%s\t%s\n", n.Action.symbol(), n.Host, n.change(), n.reason())
-			default:
-				fmt.Fprintf(table, "  %s %s\t%s\t%s: %s\n", n.Action.symbol(), n.Host, n.change(), n.Action.text(), n.reason())
-			}
-		}
-		_ = table.Flush() // writing to a strings.Builder cannot fail
-		if unchanged > 0 {
-			fmt.Fprintf(&b, "    %s unchanged\n", Counted(unchanged, "name", "names"))
-		}
-		if v.Others > 0 {
-			fmt.Fprintf(&b, "    %s that no object here requests\n", Counted(v.Others, "other name", "other names"))
-		}
+		p.Views[i].writeText(&b, all)
 		b.WriteByte('\n')
 	}
 	for _, note := range p.Notes {
@@ -53,6 +27,38 @@ func (p *Plan) text(to io.Writer, all bool) error {
 	b.WriteString(p.Summary() + "\n")
 	_, err := io.WriteString(to, b.String())
 	return err
+}
+
+// writeText writes the heading and the names of a view.
+func (v *View) writeText(b *strings.Builder, all bool) {
+	source := " in " + v.Backend
+	if v.Empty {
+		source = ", taken to be empty"
+	}
+	fmt.Fprintf(b, "%s: %s%s\n", v.Name, cmp.Or(strings.Join(v.Zones, ", "), "no zone"), source)
+
+	table := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
+	unchanged := 0
+	for j := range v.Names {
+		n := &v.Names[j]
+		switch {
+		case n.isExcluded() && !all: // only the summary counts it
+		case n.Action == Keep && !all && !n.hasIgnoredSettings() && !n.Notable:
+			unchanged++
+		case n.Action.followsDecision():
+			fmt.Fprintf(table, "  %s %s\t%s\t%s\n", n.Action.symbol(), n.Host, n.change(), n.reason())
+		default:
+			fmt.Fprintf(table, "  %s %s\t%s\t%s: %s\n", n.Action.symbol(), n.Host, n.change(), n.Action.text(), n.reason())
+		}
+	}
+	_ = table.Flush() // writing to a strings.Builder cannot fail
+
+	if unchanged > 0 {
+		fmt.Fprintf(b, "    %s unchanged\n", Counted(unchanged, "name", "names"))
+	}
+	if v.Others > 0 {
+		fmt.Fprintf(b, "    %s that no object here requests\n", Counted(v.Others, "other name", "other names"))
+	}
 }
 
 // Counted returns a number with the singular or the plural of a word.
@@ -80,7 +86,8 @@ func (a Action) symbol() string {
 
 // followsDecision reports whether the action is what the rules have decided.
 func (a Action) followsDecision() bool {
-	return a == Keep || a == Drop || a.Changes() && a != ChangeOwnership
+	changesValues := a.Changes() && a != ChangeOwnership
+	return a == Keep || a == Drop || changesValues
 }
 
 // reason returns the reason for the action in one line.
@@ -105,6 +112,7 @@ func (n *Name) reason() string {
 		b.WriteString(separator + p.Cluster + " (" + values(p.Records) + ")")
 		separator = ", "
 	}
+
 	words := strings.FieldsFunc(b.String(), func(r rune) bool { return strings.ContainsRune(" :,;", r) })
 	unnamed := func(object string) bool {
 		_, withoutKind, _ := strings.Cut(object, "/")

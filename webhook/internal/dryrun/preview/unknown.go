@@ -24,7 +24,8 @@ func (p *Plan) IgnoreAssumedChanges(realZones bool) {
 				kept++
 			}
 			if slices.EqualFunc(p.described(n.Before), p.described(n.After), sameRecord) {
-				if n.Action = Keep; len(n.Denied) > 0 {
+				n.Action = Keep
+				if len(n.Denied) > 0 {
 					n.Action = Refuse
 				}
 			}
@@ -39,14 +40,21 @@ func (p *Plan) IgnoreAssumedChanges(realZones bool) {
 // keepExistingAddresses replaces the unknown addresses of a name with those in DNS, unless the name now has another object, or the input
 // shows that the addresses in DNS belong to something else.
 func (p *Plan) keepExistingAddresses(n *Name) bool {
-	isKnown := func(value string) bool { _, unknown := p.Placeholders.Lookup(value); return !unknown }
 	isOther := func(r view.Record) bool { return !isAddress(r) }
-	old, planned := slices.DeleteFunc(slices.Clone(n.Before), isOther), slices.DeleteFunc(slices.Clone(n.After), isOther)
-	if len(old) == 0 || len(planned) == 0 || n.OldObject != "" && n.OldObject != n.Object ||
-		slices.ContainsFunc(planned, func(r view.Record) bool { return slices.ContainsFunc(r.Values, isKnown) }) ||
-		slices.ContainsFunc(old, func(r view.Record) bool { return slices.ContainsFunc(r.Values, p.Placeholders.Has) }) {
+	old := slices.DeleteFunc(slices.Clone(n.Before), isOther)
+	planned := slices.DeleteFunc(slices.Clone(n.After), isOther)
+	hasOtherObject := n.OldObject != "" && n.OldObject != n.Object
+	if len(old) == 0 || len(planned) == 0 || hasOtherObject {
 		return false
 	}
+	isKnown := func(value string) bool {
+		_, isPlaceholder := p.Placeholders.Lookup(value)
+		return !isPlaceholder
+	}
+	if hasValue(planned, isKnown) || hasValue(old, p.Placeholders.Has) {
+		return false
+	}
+
 	for i := range old {
 		sameSet := slices.IndexFunc(planned, func(r view.Record) bool { return r.SetID == old[i].SetID })
 		if sameSet < 0 {
@@ -59,6 +67,10 @@ func (p *Plan) keepExistingAddresses(n *Name) bool {
 	return true
 }
 
+func hasValue(records []view.Record, matches func(value string) bool) bool {
+	return slices.ContainsFunc(records, func(r view.Record) bool { return slices.ContainsFunc(r.Values, matches) })
+}
+
 // withSettingsOf returns an existing record with the TTL and the properties of a planned one. It keeps the properties of an alias, because
 // they follow from the unknown address.
 func withSettingsOf(planned, existing view.Record) view.Record {
@@ -69,7 +81,8 @@ func withSettingsOf(planned, existing view.Record) view.Record {
 		}
 	}
 	maps.Copy(properties, planned.Properties)
-	existing.TTL, existing.Properties = planned.TTL, properties
+	existing.TTL = planned.TTL
+	existing.Properties = properties
 	return existing
 }
 
@@ -83,7 +96,7 @@ func (p *Plan) described(records []view.Record) []view.Record {
 	return withValues(records, func(values []string) []string {
 		values = slices.Clone(values)
 		for i, value := range values {
-			if unknown, is := p.Placeholders.Lookup(value); is {
+			if unknown, isPlaceholder := p.Placeholders.Lookup(value); isPlaceholder {
 				values[i] = unknown.Description
 			}
 		}
@@ -107,7 +120,8 @@ func (p *Plan) withoutPlaceholders(forPrograms bool) *Plan {
 		replace = func(records []view.Record) []view.Record { return withValues(records, p.Placeholders.Assumed) }
 	}
 	out := *p
-	out.Views, out.Warnings = slices.Clone(p.Views), p.warnings()
+	out.Views = slices.Clone(p.Views)
+	out.Warnings = p.warnings()
 	for i := range out.Views {
 		v := &out.Views[i]
 		v.Names = slices.Clone(v.Names)
@@ -115,7 +129,7 @@ func (p *Plan) withoutPlaceholders(forPrograms bool) *Plan {
 			n := &v.Names[j]
 			for _, r := range n.After {
 				for _, value := range r.Values {
-					if unknown, is := p.Placeholders.Lookup(value); is {
+					if unknown, isPlaceholder := p.Placeholders.Lookup(value); isPlaceholder {
 						n.Unknown = append(n.Unknown, unknown.Description)
 					}
 				}
@@ -123,7 +137,10 @@ func (p *Plan) withoutPlaceholders(forPrograms bool) *Plan {
 			if p.isDroppedForUnknownAddress(n) {
 				n.Why += ", if it is like the assumed " + p.Assumed
 			}
-			n.Before, n.After, n.Why, n.Parts = replace(n.Before), replace(n.After), p.Placeholders.Describe(n.Why), slices.Clone(n.Parts)
+			n.Before = replace(n.Before)
+			n.After = replace(n.After)
+			n.Why = p.Placeholders.Describe(n.Why)
+			n.Parts = slices.Clone(n.Parts)
 			for k := range n.Parts {
 				n.Parts[k].Records = replace(n.Parts[k].Records)
 			}

@@ -70,9 +70,11 @@ func (v *View) conflicts() []string {
 
 // answeredByWildcard returns a warning for each wildcard in the view that covers dropped names.
 func (v *View) answeredByWildcard() (all []string) {
-	for _, wildcard := range v.hosts(func(n *Name) bool { return strings.HasPrefix(n.Host, "*.") && hasAddress(n.After) }) {
+	wildcards := v.hosts(func(n *Name) bool { return strings.HasPrefix(n.Host, "*.") && hasAddress(n.After) })
+	for _, wildcard := range wildcards {
+		suffix := strings.TrimPrefix(wildcard, "*")
 		covered := v.hosts(func(n *Name) bool {
-			return n.Action == Drop && len(n.After) == 0 && strings.HasSuffix(n.Host, wildcard[1:])
+			return n.Action == Drop && len(n.After) == 0 && strings.HasSuffix(n.Host, suffix)
 		})
 		if len(covered) > 0 {
 			all = append(all, fmt.Sprintf("view %s publishes %s, which also answers for %s, such as %s",
@@ -84,7 +86,11 @@ func (v *View) answeredByWildcard() (all []string) {
 
 // makesPublic reports whether the view is public, and a name is new in it or gets its first address.
 func (v *View) makesPublic(n *Name) bool {
-	return v.Public && (n.Action == Create || n.Action == Change && !hasAddress(n.Before) && hasAddress(n.After))
+	if !v.Public {
+		return false
+	}
+	getsFirstAddress := n.Action == Change && !hasAddress(n.Before) && hasAddress(n.After)
+	return n.Action == Create || getsFirstAddress
 }
 
 func hasAddress(records []view.Record) bool { return slices.ContainsFunc(records, isAddress) }
