@@ -52,18 +52,21 @@ func Parse(name string, content []byte, namespace string) (*Release, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, other := range []func(*Release) bool{
-		func(r *Release) bool { return r.Webhook == nil }, func(r *Release) bool { return r.Namespace != namespace },
-	} {
-		if rest := slices.DeleteFunc(slices.Clone(all), other); len(rest) > 0 {
-			all = rest
-		}
-	}
+	all = prefer(all, func(r *Release) bool { return r.Webhook != nil })
+	all = prefer(all, func(r *Release) bool { return r.Namespace == namespace })
 	if len(all) > 1 {
 		return nil, fmt.Errorf("both %s and %s run external-dns: must have one release, or one in the namespace of --namespace",
 			all[0].Ref, all[1].Ref)
 	}
 	return all[0], nil
+}
+
+// prefer returns the releases that match, or all if none does.
+func prefer(all []*Release, matches func(*Release) bool) []*Release {
+	if !slices.ContainsFunc(all, matches) {
+		return all
+	}
+	return slices.DeleteFunc(slices.Clone(all), func(r *Release) bool { return !matches(r) })
 }
 
 // find returns the workloads that run external-dns. If there are none, it returns the configurations that charts with companionOnly have.
@@ -76,18 +79,24 @@ func find(file string, objects *manifest.Objects) (all []*Release) {
 		if runtime.DefaultUnstructuredConverter.FromUnstructured(u.Object, &workload) != nil {
 			continue
 		}
-		r, pod := newRelease(u), &workload.Spec.Template.Spec
-		if r.ExternalDNS = externaldns.RunningIn(pod); r.ExternalDNS != nil {
+		r := newRelease(u)
+		pod := &workload.Spec.Template.Spec
+		r.ExternalDNS = externaldns.RunningIn(pod)
+		if r.ExternalDNS != nil {
 			r.ExternalDNS.Metadata = workload.Spec.Template.ObjectMeta
-			r.Webhook, all = r.webhookIn(file, pod), append(all, r)
+			r.Webhook = r.webhookIn(file, pod)
+			all = append(all, r)
 		}
 	}
 	if len(all) > 0 {
 		return all
 	}
+
 	for _, u := range objects.OfKind("ConfigMap") {
-		if r := newRelease(u); u.GetLabels()["app.kubernetes.io/name"] == "spokedns-webhook" && u.GetAnnotations()["helm.sh/hook"] == "" {
-			if r.Webhook = r.configuration(file, r.Name, "config.yaml"); r.Webhook != nil {
+		if u.GetLabels()["app.kubernetes.io/name"] == "spokedns-webhook" && u.GetAnnotations()["helm.sh/hook"] == "" {
+			r := newRelease(u)
+			r.Webhook = r.configuration(file, r.Name, "config.yaml")
+			if r.Webhook != nil {
 				all = append(all, r)
 			}
 		}
@@ -126,7 +135,8 @@ func (r *Release) ProviderFlags() map[string][]string {
 	if r == nil || r.ExternalDNS == nil || r.Webhook == nil {
 		return nil
 	}
-	flags, pod := map[string][]string{}, r.ExternalDNS.Pod
+	flags := map[string][]string{}
+	pod := r.ExternalDNS.Pod
 	for _, c := range slices.Concat(pod.InitContainers, pod.Containers) {
 		isWebhook := slices.Equal(c.Args, r.Webhook.Args)
 		if c.Name != r.ExternalDNS.Container.Name && !isWebhook {

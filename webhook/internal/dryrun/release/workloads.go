@@ -19,14 +19,16 @@ var (
 func CheckWorkloads(name string, content []byte) error {
 	var errs []error
 	for _, d := range manifest.Documents(content) {
-		isWorkload, hasFlags := workloadKind.MatchString(d.Text), externalDNSFlag.MatchString(d.Text)
+		isWorkload := workloadKind.MatchString(d.Text)
+		hasFlags := externalDNSFlag.MatchString(d.Text)
 		problem := manifest.Problem{File: name, Line: d.Line, What: d.Invalid}
 		if d.Invalid == "" && isWorkload && hasFlags {
 			if err := json.Unmarshal(d.JSON, &appsv1.Deployment{}); err != nil {
 				problem.What = "the workload is invalid: " + err.Error()
 			}
 		}
-		if problem.What != "" && (isWorkload || hasFlags) {
+		mayRunExternalDNS := isWorkload || hasFlags
+		if problem.What != "" && mayRunExternalDNS {
 			errs = append(errs, problem)
 		}
 	}
