@@ -91,10 +91,14 @@ func New(c client.Client, opts Options) *Controller {
 	opts.Settle = cmp.Or(opts.Settle, 500*time.Millisecond)
 	opts.Parallel = cmp.Or(opts.Parallel, 50)
 	return &Controller{
-		opts: opts, client: c, trigger: make(chan event.GenericEvent, 1),
+		opts:        opts,
+		client:      c,
+		trigger:     make(chan event.GenericEvent, 1),
 		queue:       priorityqueue.New[request]("cluster"),
 		retries:     workqueue.NewTypedItemExponentialFailureRateLimiter[request](firstRetry, lastRetry),
-		forwardings: map[string]*forwarding{}, clusters: map[string]*clusterState{}, rights: map[string]cachedPermissions{},
+		forwardings: map[string]*forwarding{},
+		clusters:    map[string]*clusterState{},
+		rights:      map[string]cachedPermissions{},
 	}
 }
 
@@ -109,6 +113,7 @@ func (c *Controller) SetupWithManager(m manager.Manager) error {
 		DeleteFunc:  func(_ context.Context, _ event.DeleteEvent, q queue) { soon(q) },
 		GenericFunc: func(_ context.Context, _ event.GenericEvent, q queue) { soon(q) },
 	}
+
 	changed := predicate.Or[client.Object](predicate.GenerationChangedPredicate{}, predicate.AnnotationChangedPredicate{})
 	err := builder.ControllerManagedBy(m).Named("dnsforwarding").
 		Watches(&v1alpha1.DNSForwarding{}, settled, builder.WithPredicates(changed)).
@@ -150,6 +155,7 @@ func (c *Controller) Reconcile(ctx context.Context, _ reconcile.Request) (reconc
 	if err := c.addFinalizers(ctx, list.Items); err != nil {
 		return c.again(err)
 	}
+
 	c.read(list.Items)
 	c.discover(ctx)
 	jobs := c.decide(time.Now())
@@ -191,17 +197,21 @@ func (c *Controller) discover(ctx context.Context) {
 	for _, fwd := range c.byAge() {
 		specs = append(specs, fwd.object.Spec.ClusterSelector, fwd.object.Spec.ExternalDNS, fwd.planning(), fwd.deleting())
 	}
-	if digest := digest(specs); digest != c.selection || time.Since(c.listed) >= c.opts.Discover {
-		ctx, cancel := context.WithTimeout(ctx, time.Minute)
-		defer cancel()
-		l := c.opts.Fleet.List(ctx, c.wanted)
-		for source, err := range l.Failed {
-			c.opts.Log.Warn("clusters cannot be listed; the known ones are kept unchanged", "source", source, "error", err)
-		}
-		c.updateClusters(l)
-		c.opts.Metrics.setCertificateExpiry(l)
-		c.selection, c.listed = digest, time.Now()
+	selection := digest(specs)
+	if selection == c.selection && time.Since(c.listed) < c.opts.Discover {
+		return
 	}
+
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	listing := c.opts.Fleet.List(ctx, c.wanted)
+	for source, err := range listing.Failed {
+		c.opts.Log.Warn("clusters cannot be listed; the known ones are kept unchanged", "source", source, "error", err)
+	}
+	c.updateClusters(listing)
+	c.opts.Metrics.setCertificateExpiry(listing)
+	c.selection = selection
+	c.listed = time.Now()
 }
 
 // write writes the statuses that have changed.
@@ -217,8 +227,10 @@ func (c *Controller) write(ctx context.Context) error {
 
 func (c *Controller) writeOne(ctx context.Context, fwd *forwarding) error {
 	c.mu.Lock()
-	next, finished := fwd.status(), fwd.finished()
+	next := fwd.status()
+	finished := fwd.finished()
 	c.mu.Unlock()
+
 	if !equality.Semantic.DeepEqual(fwd.written, next) {
 		// The cached object can be older than our last write. There is no other writer, so the whole status is replaced.
 		f := fwd.object.DeepCopy()
@@ -232,6 +244,7 @@ func (c *Controller) writeOne(ctx context.Context, fwd *forwarding) error {
 		}
 		fwd.written = next
 	}
+
 	if !finished || !controllerutil.ContainsFinalizer(fwd.object, v1alpha1.Finalizer) {
 		return nil
 	}

@@ -57,8 +57,11 @@ func (c *Controller) updateClusters(l fleet.Listing) {
 			s = newClusterState(found)
 			c.clusters[id] = s
 		}
-		s.Cluster, s.present, s.uncertain = found, true, false
+		s.Cluster = found
+		s.present = true
+		s.uncertain = false
 	}
+
 	for id, s := range c.clusters {
 		if _, exists := l.Clusters[id]; exists {
 			continue
@@ -69,6 +72,7 @@ func (c *Controller) updateClusters(l fleet.Listing) {
 			delete(c.clusters, id)
 		}
 	}
+
 	for _, fwd := range c.forwardings {
 		fwd.unlisted = ""
 		for source := range l.Failed {
@@ -108,13 +112,11 @@ func (c *Controller) decide(now time.Time) map[request]*job {
 			c.forgetUnknownZones(id)
 		}
 		if fwd.stage == v1alpha1.StageHalted && before != v1alpha1.StageHalted {
-			c.opts.Events.emit(
-				fwd.object,
-				rollout.Event{Reason: halted, Message: "the roll-out of revision " + fwd.newest.Name + " is halted: " + fwd.rolledBack()},
-				"",
-			)
+			message := "the roll-out of revision " + fwd.newest.Name + " is halted: " + fwd.rolledBack()
+			c.opts.Events.emit(fwd.object, rollout.Event{Reason: halted, Message: message}, "")
 		}
 	}
+
 	for _, fwd := range oldestFirst {
 		c.startNextRemovals(fwd, now)
 		if fwd.deleting() && !fwd.mayRemove(now) {
@@ -122,15 +124,17 @@ func (c *Controller) decide(now time.Time) map[request]*job {
 		}
 	}
 	c.markOrphans(now)
+
 	jobs := map[request]*job{}
 	for id, s := range c.clusters {
-		if !s.present || s.Config == nil {
+		if !s.isUsable() {
 			s.markUnreachable(oldestFirst)
 		} else if j := s.job(oldestFirst); j != nil {
 			jobs[request{cluster: id}] = j
 		}
 	}
 	c.install(oldestFirst, jobs, now)
+
 	for _, fwd := range oldestFirst {
 		fwd.rememberSpec(c.clusters)
 		if why := fwd.kept(); why != "" {
@@ -153,7 +157,8 @@ func (c *Controller) enqueue(jobs map[request]*job) {
 				continue
 			}
 			changed := last == nil || last.digest != j.digest
-			if j.changed = changed || last.changed; changed {
+			j.changed = changed || last.changed
+			if changed {
 				c.retries.Forget(r)
 				c.queue.Add(r)
 			}
@@ -181,12 +186,12 @@ func (c *Controller) markOrphans(now time.Time) {
 		}
 		for id, rec := range fwd.clusters {
 			s := c.clusters[id]
-			stuck := s == nil || !s.present || s.Config == nil ||
-				c.retries.NumRequeues(request{id, false})+c.retries.NumRequeues(request{id, true}) > 0
+			stuck := !s.isUsable() || c.hasFailedJob(id)
 			isWaiting := awaitsRemoval(rec) && s.isUsable() && !meta.IsStatusConditionFalse(rec.Conditions, v1alpha1.Reachable)
 			if rec.LeavingSince == nil || isWaiting || !stuck || now.Sub(rec.LeavingSince.Time) < timeout {
 				continue
 			}
+
 			if rec.State != v1alpha1.StateOrphaned {
 				rec.State = v1alpha1.StateOrphaned
 				text := "forwarding rules may be left in the cluster, because they could not be " +
@@ -194,11 +199,26 @@ func (c *Controller) markOrphans(now time.Time) {
 				fwd.set(rec, v1alpha1.Orphaned, metav1.ConditionTrue, "NotRemoved", text)
 				c.opts.Events.emit(fwd.object, rollout.Event{Reason: orphaned, Message: text}, id)
 			}
-			if !fwd.deleting() && (s == nil || !s.present && !s.uncertain) {
+			if !fwd.deleting() && s.isGone() {
 				delete(fwd.clusters, id) // the cluster does not exist any more
 			}
 		}
 	}
+}
+
+// hasFailedJob reports whether a job of the cluster is being retried.
+func (c *Controller) hasFailedJob(id string) bool {
+	ruleRetries := c.retries.NumRequeues(request{cluster: id})
+	installRetries := c.retries.NumRequeues(request{cluster: id, externalDNS: true})
+	return ruleRetries+installRetries > 0
+}
+
+// isGone reports whether a cluster is missing, although its source could be listed.
+func (s *clusterState) isGone() bool {
+	if s == nil {
+		return true
+	}
+	return !s.present && !s.uncertain
 }
 
 // finished reports whether a DNSForwarding is being deleted, and all its forwarding rules are removed or orphaned.
@@ -222,6 +242,7 @@ func (s *clusterState) job(oldestFirst []*forwarding) *job {
 		rec := fwd.clusters[s.ID]
 		switch {
 		case rec == nil || rec.Revision == "":
+			continue
 		case rec.LeavingSince != nil && !awaitsRemoval(rec):
 			j.withdrawn = append(j.withdrawn, fwd.name())
 		default:
@@ -236,37 +257,66 @@ func (s *clusterState) job(oldestFirst []*forwarding) *job {
 				inactive = append(inactive, fwd.name())
 				continue
 			}
-			isReverted := rec.State == v1alpha1.StatePending && rec.Revision == fwd.newest.Name
-			j.stable = j.stable && (rec.State == v1alpha1.StateReady || rec.State == v1alpha1.StateUnresolved)
-			j.justStarted = j.justStarted || rec.State == v1alpha1.StateUnderWay || isReverted
+			j.addState(fwd, rec)
 		}
 	}
+
 	j.wish = wish(contributions)
 	j.wish.Beside = keepUnknown && len(j.withdrawn) == 0
 	j.wishDigest = digest(j.wish)
-	planned := map[string]string{}
-	for _, fwd := range oldestFirst { // plan the newest rules if they are not in the cluster
-		rec := fwd.clusters[s.ID]
-		if rec == nil || rec.LeavingSince != nil || fwd.problem != "" || fwd.deleting() || fwd.lostZone(rec) ||
-			rec.Revision == fwd.newest.Name && !fwd.planning() {
-			continue
-		}
-		newest, withNewest := fwd.contribution(fwd.newest), slices.Clone(contributions)
-		if i := slices.Index(contributors, fwd); i >= 0 {
-			withNewest[i] = newest
-		} else {
-			withNewest = append(withNewest, newest)
-		}
-		w := wish(withNewest)
-		w.Beside = fwd.planning() && rec.Revision == "" && keepsUnknownZones(rec) // the diff shows what mode Apply would write
-		planned[fwd.name()] = digest(w)
-		j.toPlan[fwd.name()] = plannedWish{w, planned[fwd.name()], fwd.newest.Name}
-	}
+	planned := j.addPlans(oldestFirst, contributors, contributions)
 	if len(j.revisions)+len(j.withdrawn)+len(j.toPlan) == 0 {
 		return nil
 	}
 	j.digest = digest([]any{j.wishDigest, j.revisions, inactive, j.withdrawn, planned})
 	return j
+}
+
+// addState updates the job with the state of one contributor in the cluster.
+func (j *job) addState(fwd *forwarding, rec *v1alpha1.ClusterStatus) {
+	if rec.State != v1alpha1.StateReady && rec.State != v1alpha1.StateUnresolved {
+		j.stable = false
+	}
+	isReverted := rec.State == v1alpha1.StatePending && rec.Revision == fwd.newest.Name
+	if rec.State == v1alpha1.StateUnderWay || isReverted {
+		j.justStarted = true
+	}
+}
+
+// addPlans adds the rules to plan, and returns their digests by DNSForwarding. contributors and contributions have the same order.
+func (j *job) addPlans(oldestFirst, contributors []*forwarding, contributions []contribution) map[string]string {
+	planned := map[string]string{}
+	for _, fwd := range oldestFirst { // plan the newest rules if they are not in the cluster
+		rec := fwd.clusters[j.cluster.ID]
+		if !fwd.needsPlan(rec) {
+			continue
+		}
+
+		newest := fwd.contribution(fwd.newest)
+		withNewest := slices.Clone(contributions)
+		if i := slices.Index(contributors, fwd); i >= 0 {
+			withNewest[i] = newest
+		} else {
+			withNewest = append(withNewest, newest)
+		}
+
+		w := wish(withNewest)
+		w.Beside = fwd.planning() && rec.Revision == "" && keepsUnknownZones(rec) // the diff shows what mode Apply would write
+		planned[fwd.name()] = digest(w)
+		j.toPlan[fwd.name()] = plannedWish{w, planned[fwd.name()], fwd.newest.Name}
+	}
+	return planned
+}
+
+// needsPlan reports whether the newest rules are to be planned for a cluster.
+func (fwd *forwarding) needsPlan(rec *v1alpha1.ClusterStatus) bool {
+	if rec == nil || rec.LeavingSince != nil {
+		return false
+	}
+	if fwd.problem != "" || fwd.deleting() || fwd.lostZone(rec) {
+		return false
+	}
+	return rec.Revision != fwd.newest.Name || fwd.planning()
 }
 
 // markUnreachable adds the reason to all statuses of a cluster that cannot be reached.

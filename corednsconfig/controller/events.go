@@ -34,17 +34,27 @@ func NewEvents(recorder events.EventRecorder) *Events {
 }
 
 func (e *Events) emit(f *v1alpha1.DNSForwarding, event rollout.Event, cluster string) {
-	if e == nil || !e.isNew(string(f.UID)+"\n"+cluster+"\n"+string(event.Reason)+"\n"+event.Message, time.Now()) {
+	if e == nil {
 		return
 	}
-	kind, note := corev1.EventTypeNormal, event.Message
-	if event.Reason.Warning() || slices.Contains([]rollout.EventReason{halted, orphaned, noMatch, installFailed, recordsLeft}, event.Reason) {
+	key := string(f.UID) + "\n" + cluster + "\n" + string(event.Reason) + "\n" + event.Message
+	if !e.isNew(key, time.Now()) {
+		return
+	}
+
+	kind := corev1.EventTypeNormal
+	if isWarning(event.Reason) {
 		kind = corev1.EventTypeWarning
 	}
+	note := event.Message
 	if cluster != "" {
 		note = "cluster " + cluster + ": " + note
 	}
 	e.recorder.Eventf(f, nil, kind, string(event.Reason), "RollOut", "%s", secret.Clipped(note, maxNote))
+}
+
+func isWarning(reason rollout.EventReason) bool {
+	return reason.Warning() || slices.Contains([]rollout.EventReason{halted, orphaned, noMatch, installFailed, recordsLeft}, reason)
 }
 
 // Reasons of Events about a whole DNSForwarding, besides those of package rollout.

@@ -15,7 +15,6 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
 	"github.com/spokedns/spokedns/corednsconfig/fleet"
 	"github.com/spokedns/spokedns/corednsconfig/rollout"
-	"github.com/spokedns/spokedns/program/secret"
 )
 
 // CanaryLabel with the value "true" marks clusters that are changed before others.
@@ -80,7 +79,9 @@ func newForwarding(f *v1alpha1.DNSForwarding) *forwarding {
 
 // read updates the forwarding after a change of the object.
 func (fwd *forwarding) read(f *v1alpha1.DNSForwarding) {
-	fwd.object, fwd.problem, fwd.selector = f, "", labels.Everything()
+	fwd.object = f
+	fwd.problem = ""
+	fwd.selector = labels.Everything()
 	if s := f.Spec.ClusterSelector; s != nil {
 		selector, err := metav1.LabelSelectorAsSelector(&s.LabelSelector)
 		if err != nil {
@@ -89,16 +90,19 @@ func (fwd *forwarding) read(f *v1alpha1.DNSForwarding) {
 			fwd.selector = selector
 		}
 	}
+
 	newest := revisionOf(f)
 	if newest.Name == fwd.newest.Name {
 		return
 	}
-	first := fwd.newest.Name == ""
+	isFirstRead := fwd.newest.Name == ""
 	fwd.newest = newest
 	fwd.revisions[newest.Name] = newest
 	for _, rec := range fwd.clusters {
-		if rec.LeavingSince == nil && rec.Revision != newest.Name && (!first || rec.Revision != "") {
-			rec.State, rec.RolledBack = v1alpha1.StatePending, ""
+		keepsStoredState := isFirstRead && rec.Revision == ""
+		if rec.LeavingSince == nil && rec.Revision != newest.Name && !keepsStoredState {
+			rec.State = v1alpha1.StatePending
+			rec.RolledBack = ""
 		}
 	}
 }
@@ -142,14 +146,23 @@ func (fwd *forwarding) updateMembers(clusters map[string]*clusterState, now time
 		fwd.deletionSeen = now
 	}
 	fwd.keepDeselected(clusters)
+	fwd.addSelected(clusters)
+	fwd.markDeselected(clusters, now)
+}
+
+// addSelected adds statuses for newly selected clusters, and ends the removal from those that are selected again.
+func (fwd *forwarding) addSelected(clusters map[string]*clusterState) {
 	for id, s := range clusters {
+		if !s.present || !fwd.selects(s.Cluster) {
+			continue
+		}
 		rec := fwd.clusters[id]
-		selected := s.present && fwd.selects(s.Cluster)
-		if rec == nil && selected {
+		if rec == nil {
 			fwd.clusters[id] = &v1alpha1.ClusterStatus{Name: id, State: v1alpha1.StatePending}
 			delete(s.planDigests, fwd.name()) // the plan was part of the old status
-		} else if rec != nil && selected && rec.LeavingSince != nil {
-			rec.LeavingSince, rec.State = nil, v1alpha1.StateUnderWay
+		} else if rec.LeavingSince != nil {
+			rec.LeavingSince = nil
+			rec.State = v1alpha1.StateUnderWay
 			if rec.Revision != fwd.newest.Name {
 				rec.State = v1alpha1.StatePending
 				delete(s.planDigests, fwd.name())
@@ -158,18 +171,26 @@ func (fwd *forwarding) updateMembers(clusters map[string]*clusterState, now time
 			s.digest = "" // the removed rules must be written again
 		}
 	}
+}
+
+// markDeselected marks clusters that are no longer selected as leaving, or forgets them if nothing was assigned to them.
+func (fwd *forwarding) markDeselected(clusters map[string]*clusterState, now time.Time) {
 	for id, rec := range fwd.clusters {
 		s := clusters[id]
-		frozen := !fwd.deleting() && (fwd.problem != "" || (s != nil && s.uncertain))
+		sourceFailed := s != nil && s.uncertain
+		selectionUnknown := fwd.problem != "" || sourceFailed
+		frozen := selectionUnknown && !fwd.deleting()
 		selected := s.isListed() && fwd.selects(s.Cluster)
 		if !isMember(rec) || frozen || selected {
 			continue
 		}
-		if rec.Revision == "" && rec.ExternalDNS == nil {
+		if !hasAssignment(rec) {
 			delete(fwd.clusters, id)
 			continue
 		}
-		rec.LeavingSince, rec.State, rec.Diff = &metav1.Time{Time: now}, v1alpha1.StatePending, ""
+		rec.LeavingSince = &metav1.Time{Time: now}
+		rec.State = v1alpha1.StatePending
+		rec.Diff = ""
 	}
 }
 
@@ -186,6 +207,7 @@ func (fwd *forwarding) resolveConflicts(olderOnes []*forwarding) {
 				selecting = append(selecting, older)
 			}
 		}
+
 		zone, by := conflictingZone(fwd.newest, selecting)
 		if zone == "" {
 			if fwd.lostZone(rec) {
@@ -195,7 +217,8 @@ func (fwd *forwarding) resolveConflicts(olderOnes []*forwarding) {
 			}
 			continue
 		}
-		rec.State, rec.Diff = v1alpha1.StateRefused, ""
+		rec.State = v1alpha1.StateRefused
+		rec.Diff = ""
 		fwd.set(rec, rollout.Conflict, metav1.ConditionTrue, zoneTaken,
 			"zone "+zone+" is forwarded by DNSForwarding "+by+", which is older. Specify the zone in only one of the two")
 	}
@@ -225,9 +248,7 @@ func (fwd *forwarding) lostZone(rec *v1alpha1.ClusterStatus) bool {
 }
 
 func (fwd *forwarding) set(rec *v1alpha1.ClusterStatus, condition string, status metav1.ConditionStatus, reason, message string) {
-	meta.SetStatusCondition(&rec.Conditions, metav1.Condition{
-		Type: condition, Status: status, Reason: reason, Message: secret.Clipped(message, maxMessage), ObservedGeneration: fwd.object.Generation,
-	})
+	meta.SetStatusCondition(&rec.Conditions, fwd.newCondition(condition, status, reason, message))
 }
 
 // startNext starts the rollout in the next clusters. It returns those in which earlier rules are replaced.
@@ -243,11 +264,14 @@ func (fwd *forwarding) startNext(clusters map[string]*clusterState) (replaced []
 		fwd.stage = v1alpha1.StagePlan
 		return nil
 	}
+
 	for _, rec := range fwd.clusters {
 		if rec.State == v1alpha1.StatePlanned { // from mode Plan
-			rec.State, rec.Diff = v1alpha1.StatePending, ""
+			rec.State = v1alpha1.StatePending
+			rec.Diff = ""
 		}
 	}
+
 	members := fwd.members(clusters)
 	outcomes := make([]Outcome, len(members))
 	for i, id := range members {
@@ -258,16 +282,23 @@ func (fwd *forwarding) startNext(clusters map[string]*clusterState) (replaced []
 	if stage == v1alpha1.StageDone && fwd.kept() != "" {
 		fwd.stage = v1alpha1.StageRefused
 	}
+
 	// Clusters of a lower rank go first, so the others wait until these have been checked.
-	if unknown := slices.IndexFunc(members, func(id string) bool { return fwd.awaitsCheck(fwd.clusters[id], clusters[id]) }); unknown >= 0 {
-		next = slices.DeleteFunc(next, func(i int) bool { return fwd.rank(members[i], clusters) > fwd.rank(members[unknown], clusters) })
+	unchecked := slices.IndexFunc(members, func(id string) bool { return fwd.awaitsCheck(fwd.clusters[id], clusters[id]) })
+	if unchecked >= 0 {
+		uncheckedRank := fwd.rank(members[unchecked], clusters)
+		next = slices.DeleteFunc(next, func(i int) bool { return fwd.rank(members[i], clusters) > uncheckedRank })
 	}
+
 	for _, i := range next {
 		rec := fwd.clusters[members[i]]
 		if rec.Revision != "" {
 			replaced = append(replaced, rec.Name)
 		}
-		rec.Revision, rec.State, rec.Diff, rec.RolledBack = fwd.newest.Name, v1alpha1.StateUnderWay, "", ""
+		rec.Revision = fwd.newest.Name
+		rec.State = v1alpha1.StateUnderWay
+		rec.Diff = ""
+		rec.RolledBack = ""
 	}
 	return replaced
 }
@@ -294,6 +325,11 @@ func (fwd *forwarding) members(clusters map[string]*clusterState) []string {
 // isMember reports whether a cluster is neither leaving nor kept.
 func isMember(rec *v1alpha1.ClusterStatus) bool {
 	return rec.LeavingSince == nil && keptBy(rec, byClusterSelector) == ""
+}
+
+// hasAssignment reports whether rules or external-dns have been assigned to a cluster.
+func hasAssignment(rec *v1alpha1.ClusterStatus) bool {
+	return rec.Revision != "" || rec.ExternalDNS != nil
 }
 
 // inRolloutOrder sorts clusters: those with CanaryLabel first, the management cluster last.
@@ -323,10 +359,13 @@ func (fwd *forwarding) rank(id string, clusters map[string]*clusterState) int {
 
 // awaitsCheck reports whether a cluster has not been checked since the start of this process, or for the newest rules.
 func (fwd *forwarding) awaitsCheck(rec *v1alpha1.ClusterStatus, s *clusterState) bool {
-	if s == nil || !s.present || s.Config == nil {
+	if !s.isUsable() {
 		return false
 	}
-	return !s.checked || rec.Revision != fwd.newest.Name && !fwd.lostZone(rec) && s.triedRevisions[fwd.name()] != fwd.newest.Name
+	if !s.checked {
+		return true
+	}
+	return rec.Revision != fwd.newest.Name && !fwd.lostZone(rec) && s.triedRevisions[fwd.name()] != fwd.newest.Name
 }
 
 // outcomeOf converts the status of a cluster for [Next]. After the rules were assigned, the cluster is under way until its
@@ -345,8 +384,10 @@ func (fwd *forwarding) outcomeOf(rec *v1alpha1.ClusterStatus, s *clusterState) O
 		}
 		return Skipped
 	}
-	hasPlan := s != nil && s.present && s.Config != nil && s.planDigests[fwd.name()] != ""
-	if hasPlan && rec.State == v1alpha1.StatePending && meta.IsStatusConditionTrue(rec.Conditions, rollout.Supported) && !fwd.lostZone(rec) {
+
+	hasPlan := s.isUsable() && s.planDigests[fwd.name()] != ""
+	isSupported := meta.IsStatusConditionTrue(rec.Conditions, rollout.Supported)
+	if hasPlan && rec.State == v1alpha1.StatePending && isSupported && !fwd.lostZone(rec) {
 		return Waiting
 	}
 	return Blocked

@@ -20,7 +20,10 @@ const awaitsSuccessor = "AwaitsSuccessor"
 func (c *Controller) successorOf(fwd *forwarding, rec *v1alpha1.ClusterStatus) (awaited string, isReplaced bool) {
 	for _, other := range c.byAge() {
 		theirs := other.clusters[rec.Name]
-		if theirs == nil || !other.applies() || !isMember(theirs) || other.lostZone(theirs) || theirs.State == v1alpha1.StateUnsupported {
+		if theirs == nil || !other.applies() || !isMember(theirs) {
+			continue
+		}
+		if other.lostZone(theirs) || theirs.State == v1alpha1.StateUnsupported {
 			continue
 		}
 		if shared, _ := conflictingZone(fwd.revisions[rec.Revision], []*forwarding{other}); shared == "" {

@@ -101,6 +101,7 @@ func (c *Controller) install(oldestFirst []*forwarding, jobs map[request]*job, n
 	for _, fwd := range oldestFirst {
 		c.handOverInstalls(fwd, oldestFirst)
 	}
+
 	holders := c.holders(oldestFirst)
 	for _, fwd := range oldestFirst {
 		c.startNextInstalls(fwd, holders)
@@ -125,8 +126,8 @@ func (c *Controller) holders(oldestFirst []*forwarding) map[string]*forwarding {
 		}
 	}
 	for _, fwd := range oldestFirst {
-		for id, h := range fwd.desiredInstalls {
-			if h.specified && out[id] == nil {
+		for id, desired := range fwd.desiredInstalls {
+			if desired.specified && out[id] == nil {
 				out[id] = fwd
 			}
 		}
@@ -149,17 +150,21 @@ func (c *Controller) startNextInstalls(fwd *forwarding, holders map[string]*forw
 	if !fwd.applies() {
 		return
 	}
+
 	fwd.skipUnaffected(members, outcomes)
 	_, next := Next(outcomes, fwd.steps(members, c.clusters))
 	for _, i := range next {
-		id, h := members[i], fwd.desiredInstalls[members[i]]
+		id := members[i]
+		desired := fwd.desiredInstalls[id]
 		rec := fwd.clusters[id]
-		if rec.ExternalDNS != nil && !samePlace(rec.ExternalDNS, h.wish) {
+		if rec.ExternalDNS != nil && !samePlace(rec.ExternalDNS, desired.wish) {
 			rec.ExternalDNS.Digest = ""
 			continue
 		}
 		ready := rec.ExternalDNS != nil && rec.ExternalDNS.NamespaceReady
-		rec.ExternalDNS = &v1alpha1.InstallStatus{Namespace: h.wish.Namespace, Release: h.wish.Release, Digest: h.digest, NamespaceReady: ready}
+		rec.ExternalDNS = &v1alpha1.InstallStatus{
+			Namespace: desired.wish.Namespace, Release: desired.wish.Release, Digest: desired.digest, NamespaceReady: ready,
+		}
 		rec.InstallDiff = ""
 		fwd.set(rec, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, string(install.Installing), "it is the next in the rollout")
 	}
@@ -175,13 +180,15 @@ func (fwd *forwarding) forgetInstall(rec *v1alpha1.ClusterStatus) {
 }
 
 // samePlace reports whether an installed release has the specified name and namespace.
-func samePlace(have *v1alpha1.InstallStatus, w install.Wish) bool {
-	return have.Namespace == w.Namespace && have.Release == w.Release
+func samePlace(installed *v1alpha1.InstallStatus, w install.Wish) bool {
+	return installed.Namespace == w.Namespace && installed.Release == w.Release
 }
 
 // installOutcome converts the state of external-dns in a cluster for [Next].
 func (c *Controller) installOutcome(fwd *forwarding, id string, holder *forwarding) Outcome {
-	rec, s, h := fwd.clusters[id], c.clusters[id], fwd.desiredInstalls[id]
+	rec := fwd.clusters[id]
+	s := c.clusters[id]
+	desired := fwd.desiredInstalls[id]
 	switch {
 	case holder != fwd:
 		fwd.set(rec, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, installConflict,
@@ -190,21 +197,14 @@ func (c *Controller) installOutcome(fwd *forwarding, id string, holder *forwardi
 	case keptBy(rec, byInstallSelector) != "":
 		fwd.set(rec, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, noMatch, keptBy(rec, byInstallSelector))
 		return Blocked
-	case h.err != nil:
-		fwd.set(rec, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, string(install.BadValues), h.err.Error())
+	case desired.err != nil:
+		fwd.set(rec, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, string(install.BadValues), desired.err.Error())
 		return Blocked
-	case rec.ExternalDNS != nil && rec.ExternalDNS.Digest == h.digest:
-		is := meta.FindStatusCondition(rec.Conditions, v1alpha1.ExternalDNSInstalled)
-		switch {
-		case is == nil || is.Reason == string(install.Installing):
-			return UnderWay
-		case is.Status == metav1.ConditionTrue:
-			return Good
-		}
-		return Unproven
+	case rec.ExternalDNS != nil && rec.ExternalDNS.Digest == desired.digest:
+		return assignedInstallOutcome(rec)
 	case !s.isUsable():
 		return Blocked
-	case rec.ExternalDNS != nil && rec.ExternalDNS.Digest == "" && !samePlace(rec.ExternalDNS, h.wish):
+	case rec.ExternalDNS != nil && rec.ExternalDNS.Digest == "" && !samePlace(rec.ExternalDNS, desired.wish):
 		return c.startedOutcome(request{cluster: id, externalDNS: true})
 	}
 	if !fwd.planning() {
@@ -216,25 +216,40 @@ func (c *Controller) installOutcome(fwd *forwarding, id string, holder *forwardi
 	return Waiting
 }
 
+// assignedInstallOutcome returns the outcome in a cluster that the rollout of external-dns has reached.
+func assignedInstallOutcome(rec *v1alpha1.ClusterStatus) Outcome {
+	condition := meta.FindStatusCondition(rec.Conditions, v1alpha1.ExternalDNSInstalled)
+	switch {
+	case condition == nil || condition.Reason == string(install.Installing):
+		return UnderWay
+	case condition.Status == metav1.ConditionTrue:
+		return Good
+	}
+	return Unproven
+}
+
 // installJob returns the job for external-dns in a cluster, or nil.
 func (fwd *forwarding) installJob(s *clusterState) *job {
-	h := fwd.desiredInstalls[s.ID]
-	if !s.present || s.Config == nil || h.err != nil || fwd.problem != "" && !fwd.deleting() {
+	desired := fwd.desiredInstalls[s.ID]
+	isRefused := fwd.problem != "" && !fwd.deleting()
+	if !s.isUsable() || desired.err != nil || isRefused {
 		return nil
 	}
-	j := &job{cluster: s.Cluster, kind: installs, installFor: fwd.name(), install: h.wish, installDigest: h.digest}
-	switch have := fwd.clusters[s.ID].ExternalDNS; {
+
+	j := &job{cluster: s.Cluster, kind: installs, installFor: fwd.name(), install: desired.wish, installDigest: desired.digest}
+	installed := fwd.clusters[s.ID].ExternalDNS
+	switch {
 	case fwd.planning() && !fwd.deleting():
-		if !h.specified {
+		if !desired.specified {
 			return nil
 		}
 		j.kind = installPlan
-	case have == nil:
+	case installed == nil:
 		return nil // earlier clusters in the rollout come first
-	case have.Digest == "":
-		j.install = install.Wish{Namespace: have.Namespace, Release: have.Release, DrainTimeout: drainTimeoutOf(fwd)}
+	case installed.Digest == "":
+		j.install = install.Wish{Namespace: installed.Namespace, Release: installed.Release, DrainTimeout: drainTimeoutOf(fwd)}
 		j.installDigest = ""
-	case have.Digest != h.digest:
+	case installed.Digest != desired.digest:
 		return nil // the installed release is kept until the rollout reaches this cluster
 	}
 	j.digest = digest([]any{j.kind, j.installFor, j.install.Namespace, j.install.Release, j.installDigest})
@@ -250,6 +265,7 @@ func (c *Controller) recordInstall(r request, j *job) time.Duration {
 	set := func(status metav1.ConditionStatus, reason, message string) {
 		fwd.set(rec, v1alpha1.ExternalDNSInstalled, status, reason, message)
 	}
+
 	report := j.installReport
 	switch {
 	case j.err != nil:
@@ -263,6 +279,7 @@ func (c *Controller) recordInstall(r request, j *job) time.Duration {
 	case rec.ExternalDNS == nil || rec.ExternalDNS.Digest != j.installDigest:
 		return c.opts.Resync // the specification has changed since the job was started
 	}
+
 	rec.ExternalDNS.NamespaceReady = report.NamespaceReady
 	c.emitInstallEvents(fwd, rec, report)
 	switch report.State {
@@ -296,12 +313,14 @@ func (c *Controller) emitInstallEvents(fwd *forwarding, rec *v1alpha1.ClusterSta
 }
 
 // setInstalled sets the condition ExternalDNS of the DNSForwarding.
-func (fwd *forwarding) setInstalled(out *v1alpha1.DNSForwardingStatus, set func(condition string, is bool, yes, no, message string)) {
+func (fwd *forwarding) setInstalled(out *v1alpha1.DNSForwardingStatus) {
 	if fwd.object.Spec.ExternalDNS == nil || fwd.deleting() {
 		meta.RemoveStatusCondition(&out.Conditions, v1alpha1.ExternalDNSInstalled)
 		return
 	}
-	installed, desired, first := 0, 0, ""
+
+	installed, desired := 0, 0
+	firstProblem := ""
 	for _, rec := range fwd.records() {
 		c := meta.FindStatusCondition(rec.Conditions, v1alpha1.ExternalDNSInstalled)
 		if c == nil {
@@ -310,14 +329,18 @@ func (fwd *forwarding) setInstalled(out *v1alpha1.DNSForwardingStatus, set func(
 		desired++
 		if c.Status == metav1.ConditionTrue {
 			installed++
-		} else if first == "" {
-			first = "; " + rec.Name + " is not: " + c.Reason + ": " + c.Message
+		} else if firstProblem == "" {
+			firstProblem = "; " + rec.Name + " is not: " + c.Reason + ": " + c.Message
 		}
 	}
-	reason := "NotEverywhere"
-	if fwd.planning() {
-		reason = planned
+
+	message := countOf(installed, desired) + " clusters have external-dns as specified" + firstProblem
+	switch {
+	case fwd.planning():
+		fwd.setFalse(out, v1alpha1.ExternalDNSInstalled, planned, message)
+	case installed == desired:
+		fwd.setTrue(out, v1alpha1.ExternalDNSInstalled, string(install.Installed), message)
+	default:
+		fwd.setFalse(out, v1alpha1.ExternalDNSInstalled, "NotEverywhere", message)
 	}
-	set(v1alpha1.ExternalDNSInstalled, installed == desired && !fwd.planning(), string(install.Installed), reason,
-		countOf(installed, desired)+" clusters have external-dns as specified"+first)
 }

@@ -29,9 +29,11 @@ func (fwd *forwarding) skipUnaffected(members []string, outcomes []Outcome) {
 	if len(waitingSince) == 0 {
 		return
 	}
+
 	changed := slices.MinFunc(waitingSince, time.Time.Compare).Add(-sameDecision)
 	for i, outcome := range outcomes {
-		if (outcome == Good || outcome == Unproven) && since[i].Before(changed) {
+		isWritten := outcome == Good || outcome == Unproven
+		if isWritten && since[i].Before(changed) {
 			outcomes[i] = Skipped
 		}
 	}

@@ -118,6 +118,7 @@ func (c *Controller) work(ctx context.Context, r request) (reconcile.Result, err
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return reconcile.Result{}, nil // this process is stopping, so the result is meaningless
 	}
+
 	c.opts.Metrics.countJob(j, time.Since(start), time.Now())
 	c.log(j, time.Since(start))
 	again = c.recordResult(r, j, time.Now())
@@ -139,26 +140,42 @@ func (c *Controller) dueJob(r request, now time.Time) (*job, time.Duration) {
 	if r.externalDNS {
 		return &j, 0
 	}
+
 	due := !now.Before(s.nextCheck)
 	upToDate := len(j.revisions) > 0 && j.wishDigest == s.digest
-	switch {
-	case !j.changed && !due:
-		if j.toPlan = nil; j.stable && upToDate {
+	if j.changed || due {
+		j.kind = j.neededKind(due, upToDate)
+	} else {
+		j.toPlan = nil
+		if j.stable && upToDate {
 			j.kind = quickCheck
 		}
-	case len(j.revisions) == 0 && len(j.withdrawn) > 0:
-		j.kind = remove
-	case len(j.withdrawn) > 0 || j.justStarted && !upToDate:
-		j.kind = apply
-	case len(j.revisions) > 0 && (due || j.justStarted || !upToDate):
-		j.kind = fullCheck
 	}
+
 	j.toPlan = maps.Clone(j.toPlan)
-	maps.DeleteFunc(j.toPlan, func(name string, l plannedWish) bool { return !due && s.planDigests[name] == l.digest })
+	maps.DeleteFunc(j.toPlan, func(name string, rules plannedWish) bool { return !due && s.planDigests[name] == rules.digest })
 	if j.kind == noChange && len(j.toPlan) == 0 {
 		return nil, c.untilNextCheck(s, now)
 	}
 	return &j, 0
+}
+
+// neededKind returns the kind of a job for forwarding rules that has changed or is due. upToDate reports whether the last successful job
+// had the same rules.
+func (j *job) neededKind(due, upToDate bool) kind {
+	hasRules := len(j.revisions) > 0
+	withdraws := len(j.withdrawn) > 0
+	startsNewRules := j.justStarted && !upToDate
+	needsCheck := due || j.justStarted || !upToDate
+	switch {
+	case withdraws && !hasRules:
+		return remove
+	case withdraws || startsNewRules:
+		return apply
+	case hasRules && needsCheck:
+		return fullCheck
+	}
+	return noChange
 }
 
 // untilNextCheck returns the time until the next quick or full check of a cluster.
@@ -190,7 +207,9 @@ func (j *job) do(ctx context.Context, e Engine, f Fleet, i Installer) {
 			j.err = fmt.Errorf("panic: %v", p)
 		}
 	}()
-	switch cluster := (install.Cluster{Name: j.cluster.ID, Config: j.cluster.Config}); j.kind {
+
+	cluster := install.Cluster{Name: j.cluster.ID, Config: j.cluster.Config}
+	switch j.kind {
 	case installs:
 		j.installReport, j.err = i.Step(ctx, cluster, j.install)
 		return
@@ -198,13 +217,14 @@ func (j *job) do(ctx context.Context, e Engine, f Fleet, i Installer) {
 		j.installPlan, j.err = i.Plan(ctx, cluster, j.install)
 		return
 	}
+
 	j.plans = map[string]rollout.Plan{}
 	j.report, j.err = j.change(ctx, e, f)
-	for name, l := range j.toPlan {
+	for name, rules := range j.toPlan {
 		if j.err != nil {
 			return
 		}
-		j.plans[name], j.err = e.Plan(ctx, j.target(), l.wish)
+		j.plans[name], j.err = e.Plan(ctx, j.target(), rules.wish)
 	}
 }
 
@@ -222,19 +242,22 @@ func (j *job) change(ctx context.Context, e Engine, f Fleet) (*rollout.Report, e
 	if j.kind == remove {
 		domain = ""
 	}
-	now := j.cluster
-	if now.BaseDomain != "" && now.BaseDomain != domain {
-		if err := f.Annotate(ctx, now, ""); err != nil {
+	cluster := j.cluster
+	if cluster.BaseDomain != "" && cluster.BaseDomain != domain {
+		if err := f.Annotate(ctx, cluster, ""); err != nil {
 			return nil, err
 		}
-		now.BaseDomain = ""
+		cluster.BaseDomain = ""
 	}
+
 	report, err := j.engine(ctx, e)
 	if report == nil || err != nil {
 		return nil, err
 	}
-	if domain != "" && now.BaseDomain != domain && report.Is(rollout.Resolving) && !report.Is(rollout.Degraded) {
-		err = f.Annotate(ctx, now, domain)
+
+	needsAnnotation := domain != "" && cluster.BaseDomain != domain
+	if needsAnnotation && report.Is(rollout.Resolving) && !report.Is(rollout.Degraded) {
+		err = f.Annotate(ctx, cluster, domain)
 	}
 	return report, err
 }

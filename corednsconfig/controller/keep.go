@@ -1,7 +1,6 @@
 package controller
 
 import (
-	"cmp"
 	"errors"
 	"slices"
 	"strings"
@@ -40,13 +39,17 @@ func (fwd *forwarding) keepDeselected(clusters map[string]*clusterState) {
 	listed := listedClusters(clusters)
 	fwd.unmatched = unmatchedClusters(&fwd.object.Spec, listed)
 	added := introduced(unmatchedClusters(fwd.previous, listed), fwd.unmatched)
-	former := cmp.Or(fwd.previous, &v1alpha1.DNSForwardingSpec{}).ClusterSelector
+	var former *v1alpha1.ClusterSelector
+	if fwd.previous != nil {
+		former = fwd.previous.ClusterSelector
+	}
+
 	for id, rec := range fwd.clusters {
 		s := clusters[id]
 		if fwd.cannotDecide(s) {
 			continue
 		}
-		isConfigured := rec.LeavingSince == nil && (rec.Revision != "" || rec.ExternalDNS != nil)
+		isConfigured := rec.LeavingSince == nil && hasAssignment(rec)
 		isDeselected := !fwd.deleting() && s.isListed() && !fwd.selects(s.Cluster)
 		var causes []unmatched
 		if isConfigured && isDeselected {
@@ -65,7 +68,8 @@ func (fwd *forwarding) keepInstalls(clusters map[string]*clusterState) {
 	added := introduced(unmatchedInstalls(fwd.previous, selected), all)
 	for id, rec := range fwd.clusters {
 		if s := clusters[id]; !fwd.cannotDecide(s) && keptBy(rec, byClusterSelector) == "" {
-			fwd.setKept(rec, byInstallSelector, fwd.affectingRelease(rec, s, all, added), "The installed external-dns is kept. "+
+			causes := fwd.affectingRelease(rec, s, all, added)
+			fwd.setKept(rec, byInstallSelector, causes, "The installed external-dns is kept. "+
 				"To remove or change it on purpose, select only existing clusters, or delete this entry of installs")
 		}
 		if kept := meta.FindStatusCondition(rec.Conditions, v1alpha1.Kept); kept != nil && rec.ExternalDNS != nil {
@@ -80,6 +84,7 @@ func (fwd *forwarding) affectingRelease(rec *v1alpha1.ClusterStatus, s *clusterS
 	if s == nil || rec.LeavingSince != nil || rec.ExternalDNS == nil || rec.ExternalDNS.Digest == desired.digest {
 		return nil
 	}
+
 	index, selector := chosenInstall(&fwd.object.Spec, s.Cluster)
 	_, formerSelector := chosenInstall(fwd.previous, s.Cluster)
 	causes := namedBy(keptBy(rec, byInstallSelector), all)
@@ -87,6 +92,7 @@ func (fwd *forwarding) affectingRelease(rec *v1alpha1.ClusterStatus, s *clusterS
 	if index < 0 {
 		return causes
 	}
+
 	hasOtherEntry := fwd.previous != nil && !equality.Semantic.DeepEqual(selector, formerSelector)
 	if !hasOtherEntry && samePlace(rec.ExternalDNS, desired.wish) && keptBy(rec, byInstallSelector) == "" {
 		return nil // an ordinary upgrade
@@ -108,7 +114,8 @@ func chosenInstall(spec *v1alpha1.DNSForwardingSpec, c fleet.Cluster) (int, *v1a
 func namedBy(message string, all []unmatched) (named []unmatched) {
 	beginning, isTruncated := strings.CutSuffix(message, "…")
 	for _, u := range all {
-		if strings.HasPrefix(message, u.subject()) || (isTruncated && strings.HasPrefix(u.subject(), beginning)) {
+		endsInSubject := isTruncated && strings.HasPrefix(u.subject(), beginning)
+		if strings.HasPrefix(message, u.subject()) || endsInSubject {
 			named = append(named, u)
 		}
 	}
@@ -130,8 +137,11 @@ func (fwd *forwarding) setKept(rec *v1alpha1.ClusterStatus, reason string, cause
 
 // cannotDecide reports whether the selector is invalid, or the cluster's labels are unknown.
 func (fwd *forwarding) cannotDecide(s *clusterState) bool {
+	if fwd.deleting() {
+		return false
+	}
 	hasUnknownLabels := s != nil && s.uncertain && !s.present
-	return !fwd.deleting() && (fwd.problem != "" || hasUnknownLabels)
+	return fwd.problem != "" || hasUnknownLabels
 }
 
 // rememberSpec ends an edit when it has been evaluated for all clusters.

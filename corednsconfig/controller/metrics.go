@@ -40,6 +40,7 @@ func NewMetrics(r prometheus.Registerer) *Metrics {
 	counter := func(name, help, label string) *prometheus.CounterVec {
 		return prometheus.NewCounterVec(prometheus.CounterOpts{Name: prefix + name, Help: help}, []string{label})
 	}
+
 	m := &Metrics{
 		clusters: gauge("clusters", "Clusters by state, counted once for every DNSForwarding that selects them.", "state"),
 		applies:  counter("apply_total", "Changes of clusters, by the state afterwards.", "result"),
@@ -76,7 +77,7 @@ func (m *Metrics) countJob(j *job, took time.Duration, now time.Time) {
 	if m == nil {
 		return
 	}
-	m.jobs.WithLabelValues([]string{"look", "apply", "glance", "check", "remove", "install", "install-plan"}[j.kind]).Observe(took.Seconds())
+	m.jobs.WithLabelValues(j.kind.label()).Observe(took.Seconds())
 	if j.kind == installs {
 		m.countInstall(j)
 		return
@@ -90,13 +91,16 @@ func (m *Metrics) countJob(j *job, took time.Duration, now time.Time) {
 	if j.report == nil {
 		return
 	}
+
 	state := stateOf(*j.report)
 	if j.kind == apply || j.kind == remove || j.report.Changed {
 		m.applies.WithLabelValues(string(state)).Inc()
 	}
-	if (j.kind == fullCheck || j.kind == quickCheck) && j.report.Changed {
+	isCheck := j.kind == fullCheck || j.kind == quickCheck
+	if isCheck && j.report.Changed {
 		m.drifts.Inc()
 	}
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.known[j.cluster.ID] = true
@@ -106,6 +110,20 @@ func (m *Metrics) countJob(j *job, took time.Duration, now time.Time) {
 	if state == v1alpha1.StateReady {
 		m.success.WithLabelValues(j.cluster.ID).Set(float64(now.UnixMilli()) / 1000)
 	}
+}
+
+// label returns the value of the metric label kind.
+func (k kind) label() string {
+	labels := []string{
+		noChange:    "look",
+		apply:       "apply",
+		quickCheck:  "glance",
+		fullCheck:   "check",
+		remove:      "remove",
+		installs:    "install",
+		installPlan: "install-plan",
+	}
+	return labels[k]
 }
 
 func (m *Metrics) countInstall(j *job) {
@@ -155,14 +173,15 @@ func (m *Metrics) update(c *Controller) {
 	for _, fwd := range c.forwardings {
 		for _, rec := range fwd.clusters {
 			count[rec.State]++
-			if is := meta.FindStatusCondition(rec.Conditions, v1alpha1.ExternalDNSInstalled); is != nil {
-				m.installed.WithLabelValues(is.Reason).Inc()
+			if condition := meta.FindStatusCondition(rec.Conditions, v1alpha1.ExternalDNSInstalled); condition != nil {
+				m.installed.WithLabelValues(condition.Reason).Inc()
 			}
 		}
 	}
 	for _, state := range states() {
 		m.clusters.WithLabelValues(string(state)).Set(float64(count[state]))
 	}
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for id := range m.known {

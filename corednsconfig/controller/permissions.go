@@ -22,8 +22,10 @@ func (c *Controller) Writes(cluster fleet.Cluster) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, fwd := range c.forwardings {
-		rec := fwd.clusters[cluster.ID]
-		if !fwd.planning() && fwd.selects(cluster) || rec != nil && (rec.Revision != "" || rec.ExternalDNS != nil) {
+		if !fwd.planning() && fwd.selects(cluster) {
+			return true
+		}
+		if rec := fwd.clusters[cluster.ID]; rec != nil && hasAssignment(rec) {
 			return true
 		}
 	}
@@ -38,16 +40,16 @@ func (c *Controller) Rights(cluster fleet.Cluster) (rights []install.Right, know
 	if c.opts.Installer == nil {
 		return nil, true
 	}
-	h, rec, known := c.knownInstall(cluster)
-	if !known || !h.specified {
+	desired, rec, known := c.knownInstall(cluster)
+	if !known || !desired.specified {
 		return nil, known
 	}
-	all, err := c.permissionsFor(cluster.ID, h, rec)
+	all, err := c.permissionsFor(cluster.ID, desired, rec)
 	if err != nil {
 		return nil, false // nothing is installed after this error
 	}
 	if rec.ExternalDNS == nil || !rec.ExternalDNS.NamespaceReady {
-		all = install.Whole(h.wish, all)
+		all = install.Whole(desired.wish, all)
 	}
 	return all, true
 }
@@ -58,16 +60,19 @@ func (c *Controller) knownInstall(cluster fleet.Cluster) (desiredInstall, v1alph
 	defer c.mu.Unlock()
 	for _, fwd := range c.byAge() {
 		var rec v1alpha1.ClusterStatus
-		if noted := fwd.clusters[cluster.ID]; noted != nil {
-			rec = *noted.DeepCopy()
+		if status := fwd.clusters[cluster.ID]; status != nil {
+			rec = *status.DeepCopy()
 		}
-		h := c.desiredInstallOf(fwd, cluster)
-		isKept := meta.IsStatusConditionTrue(rec.Conditions, v1alpha1.Kept)
-		if rec.ExternalDNS != nil && (rec.ExternalDNS.Digest == "" || rec.LeavingSince != nil || isKept || !h.specified) {
-			return desiredInstall{}, rec, false
+		desired := c.desiredInstallOf(fwd, cluster)
+		if rec.ExternalDNS != nil {
+			isKept := meta.IsStatusConditionTrue(rec.Conditions, v1alpha1.Kept)
+			isLeaving := rec.ExternalDNS.Digest == "" || rec.LeavingSince != nil || !desired.specified
+			if isLeaving || isKept {
+				return desiredInstall{}, rec, false
+			}
 		}
-		if h.specified {
-			return h, rec, h.err == nil
+		if desired.specified {
+			return desired, rec, desired.err == nil
 		}
 	}
 	return desiredInstall{}, v1alpha1.ClusterStatus{}, true
@@ -75,25 +80,29 @@ func (c *Controller) knownInstall(cluster fleet.Cluster) (desiredInstall, v1alph
 
 // permissionsFor computes the permissions once for each specification. Until the new one is installed, the old permissions are
 // kept, because objects of the previous release may have to be deleted.
-func (c *Controller) permissionsFor(id string, h desiredInstall, rec v1alpha1.ClusterStatus) ([]install.Right, error) {
+func (c *Controller) permissionsFor(id string, desired desiredInstall, rec v1alpha1.ClusterStatus) ([]install.Right, error) {
 	c.mu.Lock()
 	last, exists := c.rights[id]
 	c.mu.Unlock()
-	settled := meta.IsStatusConditionTrue(rec.Conditions, v1alpha1.ExternalDNSInstalled) && rec.ExternalDNS != nil &&
-		rec.ExternalDNS.Digest == h.digest
-	if exists && last.digest == h.digest && (!settled || !last.joined) {
+
+	isAssigned := rec.ExternalDNS != nil && rec.ExternalDNS.Digest == desired.digest
+	isInstalled := isAssigned && meta.IsStatusConditionTrue(rec.Conditions, v1alpha1.ExternalDNSInstalled)
+	hasObsoleteRights := isInstalled && last.joined
+	if exists && last.digest == desired.digest && !hasObsoleteRights {
 		return last.rights, nil
 	}
-	rights, err := c.opts.Installer.Rights(context.Background(), h.wish)
+
+	rights, err := c.opts.Installer.Rights(context.Background(), desired.wish)
 	if err != nil {
 		return nil, err
 	}
-	join := exists && !settled
+	join := exists && !isInstalled
 	if join {
 		rights = install.Join(last.rights, rights)
 	}
+
 	c.mu.Lock()
-	c.rights[id] = cachedPermissions{h.digest, rights, join}
+	c.rights[id] = cachedPermissions{desired.digest, rights, join}
 	c.mu.Unlock()
 	return rights, nil
 }

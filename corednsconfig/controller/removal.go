@@ -27,6 +27,7 @@ func (r *removal) next(ids []string, outcomeOf map[string]Outcome, steps Steps) 
 	for _, id := range ids {
 		outcomes = append(outcomes, outcomeOf[id])
 	}
+
 	stage, indexes := Next(outcomes, steps)
 	if stage == v1alpha1.StageDone {
 		r.started = nil
@@ -55,8 +56,9 @@ func (c *Controller) startNextRemovals(fwd *forwarding, now time.Time) {
 		if awaitsRemoval(rec) && needsNoStep && fwd.mayRemove(now) {
 			startRemoval(rec, now)
 		}
+
 		switch {
-		case rec.Revision == "":
+		case rec.Revision == "": // there are no rules to remove
 		case !awaitsRemoval(rec):
 			outcomes[id] = c.startedOutcome(request{cluster: id})
 		case successor != "":
@@ -80,8 +82,11 @@ func startRemoval(rec *v1alpha1.ClusterStatus, now time.Time) {
 func (c *Controller) startNextUninstalls(fwd *forwarding, now time.Time) {
 	outcomes := map[string]Outcome{}
 	for id, rec := range fwd.clusters {
-		switch s := c.clusters[id]; {
-		case rec.ExternalDNS == nil || fwd.desiredInstalls[id].specified:
+		if rec.ExternalDNS == nil || fwd.desiredInstalls[id].specified {
+			continue
+		}
+		s := c.clusters[id]
+		switch {
 		case rec.ExternalDNS.Digest == "":
 			outcomes[id] = c.startedOutcome(request{cluster: id, externalDNS: true})
 		case !s.isUsable() || s.uncertain:

@@ -40,47 +40,86 @@ func (c *Controller) recordResult(r request, j *job, now time.Time) time.Duratio
 	if r.externalDNS {
 		return c.recordInstall(r, j)
 	}
+
 	s.checked = true
-	for name, l := range j.toPlan {
-		s.triedRevisions[name] = l.revision
+	for name, rules := range j.toPlan {
+		s.triedRevisions[name] = rules.revision
 	}
 	if j.err != nil {
-		s.nextCheck = time.Time{}
-		for _, fwd := range c.forwardings {
-			if rec := fwd.clusters[s.ID]; rec != nil && j.concerns(fwd.name()) {
-				fwd.unreachable(rec, reasonOf(j.err), j.err.Error())
-			}
-		}
-		again := c.retries.When(r)
-		if apierrors.IsForbidden(j.err) {
-			return min(again, forbiddenRetry) // permissions are often granted soon after the first error
-		}
-		return again
+		return c.recordFailure(r, j, s)
 	}
 	if j.kind == quickCheck && j.report == nil {
 		return c.untilNextCheck(s, now) // nothing has changed
 	}
+
 	if j.report != nil {
 		s.digest = j.wishDigest
 	}
-	ready, left := true, false
-	for name, revision := range j.revisions {
-		fwd, rec := c.record(name, s.ID)
-		if rec != nil && awaitsRemoval(rec) {
-			fwd.reachable(rec)
-		}
-		if rec != nil && rec.Revision == revision && rec.LeavingSince == nil && j.report != nil {
-			fwd.report(rec, *j.report)
-			if keepsUnknownZones(rec) {
-				fwd.setUnknownZones(rec, *j.report, j.wish)
-			}
-			if fwd.lostZone(rec) {
-				continue
-			}
-			rec.State = stateOf(*j.report)
-			ready = ready && rec.State != v1alpha1.StateUnresolved && rec.State != v1alpha1.StateRefused
+	ready := c.recordRevisions(j, s)
+	c.recordPlans(j, s)
+	rulesRemain := c.recordWithdrawals(j, s)
+
+	again := min(c.opts.Resync, j.untilCorrectionIsNoticed())
+	switch {
+	case rulesRemain:
+		again = min(again, c.retries.When(r))
+	case !ready:
+		again = min(again, lastRetry, notReadyFactor*c.retries.When(r))
+	default:
+		c.retries.Forget(r)
+	}
+	s.nextCheck = now.Add(again)
+	return c.untilNextCheck(s, now)
+}
+
+// recordFailure adds the error of a job to the statuses, and returns the time until the next attempt.
+func (c *Controller) recordFailure(r request, j *job, s *clusterState) time.Duration {
+	s.nextCheck = time.Time{}
+	for _, fwd := range c.forwardings {
+		if rec := fwd.clusters[s.ID]; rec != nil && j.concerns(fwd.name()) {
+			fwd.unreachable(rec, reasonOf(j.err), j.err.Error())
 		}
 	}
+	again := c.retries.When(r)
+	if apierrors.IsForbidden(j.err) {
+		return min(again, forbiddenRetry) // permissions are often granted soon after the first error
+	}
+	return again
+}
+
+// recordRevisions updates the statuses of the job's contributors. It returns false if one of them is unresolved or refused.
+func (c *Controller) recordRevisions(j *job, s *clusterState) bool {
+	ready := true
+	for name, revision := range j.revisions {
+		fwd, rec := c.record(name, s.ID)
+		if rec == nil {
+			continue
+		}
+		if awaitsRemoval(rec) {
+			fwd.reachable(rec)
+		}
+		isCurrent := rec.Revision == revision && rec.LeavingSince == nil
+		if !isCurrent || j.report == nil {
+			continue
+		}
+
+		fwd.report(rec, *j.report)
+		if keepsUnknownZones(rec) {
+			fwd.setUnknownZones(rec, *j.report, j.wish)
+		}
+		if fwd.lostZone(rec) {
+			continue
+		}
+		rec.State = stateOf(*j.report)
+		if rec.State == v1alpha1.StateUnresolved || rec.State == v1alpha1.StateRefused {
+			ready = false
+		}
+	}
+	return ready
+}
+
+// recordPlans adds the job's plans to the statuses.
+func (c *Controller) recordPlans(j *job, s *clusterState) {
 	for name, plan := range j.plans {
 		if fwd, rec := c.record(name, s.ID); rec != nil && rec.LeavingSince == nil {
 			fwd.planned(rec, plan)
@@ -90,27 +129,26 @@ func (c *Controller) recordResult(r request, j *job, now time.Time) time.Duratio
 			s.planDigests[name] = j.toPlan[name].digest
 		}
 	}
+}
+
+// recordWithdrawals updates the statuses of the DNSForwardings whose rules the job was to remove.
+func (c *Controller) recordWithdrawals(j *job, s *clusterState) (rulesRemain bool) {
 	for _, name := range j.withdrawn {
-		if fwd, rec := c.record(name, s.ID); rec != nil && rec.LeavingSince != nil {
-			fwd.report(rec, *j.report)
-			if !gone(*j.report) {
-				left = true
-			} else if rec.Revision = ""; rec.ExternalDNS == nil {
-				delete(fwd.clusters, s.ID)
-			}
+		fwd, rec := c.record(name, s.ID)
+		if rec == nil || rec.LeavingSince == nil {
+			continue
+		}
+		fwd.report(rec, *j.report)
+		if !gone(*j.report) {
+			rulesRemain = true
+			continue
+		}
+		rec.Revision = ""
+		if rec.ExternalDNS == nil {
+			delete(fwd.clusters, s.ID)
 		}
 	}
-	again := min(c.opts.Resync, j.untilCorrectionIsNoticed())
-	switch {
-	case left:
-		again = min(again, c.retries.When(r))
-	case !ready:
-		again = min(again, lastRetry, notReadyFactor*c.retries.When(r))
-	default:
-		c.retries.Forget(r)
-	}
-	s.nextCheck = now.Add(again)
-	return c.untilNextCheck(s, now)
+	return rulesRemain
 }
 
 // untilCorrectionIsNoticed returns the longest time until a job is repeated, if somebody has to correct the cluster first. That time is
@@ -140,21 +178,34 @@ func (c *Controller) record(name, id string) (*forwarding, *v1alpha1.ClusterStat
 
 // reasonOf returns the reason of a condition for an error.
 func reasonOf(err error) string {
-	var dns *net.DNSError
-	var late interface{ Timeout() bool } // not all timeouts are DeadlineExceeded, for example that of the TLS handshake
 	switch {
 	case apierrors.IsForbidden(err):
 		return "Forbidden"
 	case apierrors.IsUnauthorized(err):
 		return "Unauthorized"
-	case errors.Is(err, context.DeadlineExceeded) || errors.As(err, &late) && late.Timeout() || apierrors.IsTimeout(err) ||
-		apierrors.IsServerTimeout(err):
+	case isTimeout(err):
 		return "Timeout"
-	case errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, syscall.EHOSTUNREACH) ||
-		errors.Is(err, syscall.ENETUNREACH) || errors.As(err, &dns):
+	case isConnectionError(err):
 		return "NoConnection"
 	}
 	return "Error"
+}
+
+func isTimeout(err error) bool {
+	if errors.Is(err, context.DeadlineExceeded) {
+		return true
+	}
+	var late interface{ Timeout() bool } // not all timeouts are DeadlineExceeded, for example that of the TLS handshake
+	if errors.As(err, &late) && late.Timeout() {
+		return true
+	}
+	return apierrors.IsTimeout(err) || apierrors.IsServerTimeout(err)
+}
+
+func isConnectionError(err error) bool {
+	var dns *net.DNSError
+	return errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, syscall.EHOSTUNREACH) ||
+		errors.Is(err, syscall.ENETUNREACH) || errors.As(err, &dns)
 }
 
 // stateOf returns the state of a cluster after a report.
@@ -181,8 +232,10 @@ func gone(r rollout.Report) bool {
 	if isFalse(r, rollout.Detected) || isFalse(r, rollout.Supported) {
 		return false // the cluster was not checked
 	}
-	return r.RolledBack == "" && !isFalse(r, rollout.Validated) && !r.Is(rollout.Conflict) &&
-		(!isFalse(r, rollout.Applied) || r.Condition(rollout.Applied).Reason == rollout.Removed)
+	if r.RolledBack != "" || isFalse(r, rollout.Validated) || r.Is(rollout.Conflict) {
+		return false
+	}
+	return !isFalse(r, rollout.Applied) || r.Condition(rollout.Applied).Reason == rollout.Removed
 }
 
 func isFalse(r rollout.Report, condition string) bool {
@@ -192,9 +245,9 @@ func isFalse(r rollout.Report, condition string) bool {
 // report copies a report to the status of a cluster.
 func (fwd *forwarding) report(rec *v1alpha1.ClusterStatus, r rollout.Report) {
 	fwd.reachable(rec)
-	kept := fwd.lostZone(rec)
+	lostZone := fwd.lostZone(rec)
 	for _, c := range r.Conditions {
-		if kept && c.Type == rollout.Conflict {
+		if lostZone && c.Type == rollout.Conflict {
 			continue // keep the conflict of two DNSForwardings, which the engine does not know
 		}
 		fwd.set(rec, c.Type, c.Status, c.Reason, c.Message)
@@ -204,9 +257,14 @@ func (fwd *forwarding) report(rec *v1alpha1.ClusterStatus, r rollout.Report) {
 	} else {
 		meta.RemoveStatusCondition(&rec.Conditions, v1alpha1.Warning)
 	}
-	rec.Dialect, rec.Hash, rec.RolledBack = r.Dialect, r.Hash, secret.Clipped(r.RolledBack, maxMessage)
-	rec.Replicas, rec.LoadedReplicas = int32(min(r.Replicas, math.MaxInt32)), int32(min(r.LoadedReplicas, math.MaxInt32))
-	rec.ProbeMilliseconds = int32(min((r.RTT+time.Millisecond-1)/time.Millisecond, math.MaxInt32))
+
+	rec.Dialect = r.Dialect
+	rec.Hash = r.Hash
+	rec.RolledBack = secret.Clipped(r.RolledBack, maxMessage)
+	rec.Replicas = int32(min(r.Replicas, math.MaxInt32))
+	rec.LoadedReplicas = int32(min(r.LoadedReplicas, math.MaxInt32))
+	roundedUp := (r.RTT + time.Millisecond - 1) / time.Millisecond
+	rec.ProbeMilliseconds = int32(min(roundedUp, math.MaxInt32))
 }
 
 // planned copies a plan to the status of a cluster. While the cluster has older rules, only errors of the plan change its
@@ -224,7 +282,8 @@ func (fwd *forwarding) planned(rec *v1alpha1.ClusterStatus, p rollout.Plan) {
 		for _, warning := range slices.Backward(p.Warnings) {
 			text = "# " + warning + "\n" + text
 		}
-		rec.State, rec.Diff = v1alpha1.StatePlanned, secret.Clipped(text, maxDiff)
+		rec.State = v1alpha1.StatePlanned
+		rec.Diff = secret.Clipped(text, maxDiff)
 	default:
 		rec.State = v1alpha1.StatePending
 	}

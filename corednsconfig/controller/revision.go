@@ -89,6 +89,7 @@ func wish(contributions []contribution) rollout.Wish {
 		}
 		attempts = append(attempts, c.revision.Attempt)
 	}
+
 	for _, c := range contributions {
 		for _, probe := range c.probes {
 			if !slices.Contains(w.Probe, string(probe)) && inAnyZone(string(probe), seenZones) {
@@ -96,14 +97,18 @@ func wish(contributions []contribution) rollout.Wish {
 			}
 		}
 	}
+
 	w.Attempt = strings.Trim(strings.Join(attempts, "\n"), "\n")
 	w.Gate = strictest(contributions)
 	return w
 }
 
 func inAnyZone(name string, zones map[string]bool) bool {
+	if zones[name] {
+		return true
+	}
 	_, parent, hasParent := strings.Cut(name, ".")
-	return zones[name] || hasParent && inAnyZone(parent, zones)
+	return hasParent && inAnyZone(parent, zones)
 }
 
 // strictest returns the strictest of the load gates.

@@ -74,6 +74,7 @@ func unmatchedIn(field string, s *v1alpha1.ClusterSelector, clusters []fleet.Clu
 	if err != nil {
 		return nil // an invalid selector is reported elsewhere, and changes nothing
 	}
+
 	sources, keys, pairs := sets.New[string](), sets.New[string](), sets.New[string]()
 	selectsAny := false
 	for _, c := range clusters {
@@ -83,11 +84,15 @@ func unmatchedIn(field string, s *v1alpha1.ClusterSelector, clusters []fleet.Clu
 			pairs.Insert(key + "=" + value)
 		}
 		hasSource := len(s.Sources) == 0 || slices.Contains(s.Sources, c.Source)
-		selectsAny = selectsAny || (hasSource && selector.Matches(labels.Set(c.Labels)))
+		if !selectsAny && hasSource {
+			selectsAny = selector.Matches(labels.Set(c.Labels))
+		}
 	}
+
 	require := func(part, key, value string, existing sets.Set[string]) {
 		if !existing.Has(value) {
-			all = append(all, unmatched{what: value, key: key, field: field + part, suggestion: spelling.Suggest(value, sets.List(existing))})
+			suggestion := spelling.Suggest(value, sets.List(existing))
+			all = append(all, unmatched{what: value, key: key, field: field + part, suggestion: suggestion})
 		}
 	}
 	for _, source := range s.Sources {
@@ -106,6 +111,7 @@ func unmatchedIn(field string, s *v1alpha1.ClusterSelector, clusters []fleet.Clu
 			}
 		}
 	}
+
 	if !selectsAny {
 		conditions := append(toStrings(s.Sources), selector.String())
 		all = append(all, unmatched{what: secret.Clipped(fmt.Sprint(conditions), maxQuote), field: field})

@@ -29,8 +29,10 @@ func (fwd *forwarding) status() v1alpha1.DNSForwardingStatus {
 		ObservedGeneration: fwd.object.Generation,
 		Conditions:         slices.Clone(fwd.written.Conditions),
 		Zones:              strings.Join(zonesOf(fwd.newest), ", "),
-		Stage:              fwd.stage, Revision: fwd.newest.Name,
+		Stage:              fwd.stage,
+		Revision:           fwd.newest.Name,
 	}
+
 	used := map[string]bool{fwd.newest.Name: true}
 	for _, rec := range fwd.records() {
 		rec = rec.DeepCopy()
@@ -44,6 +46,7 @@ func (fwd *forwarding) status() v1alpha1.DNSForwardingStatus {
 			out.Revisions = append(out.Revisions, fwd.revisions[name])
 		}
 	}
+
 	out.Ready = fmt.Sprintf("%d/%d", out.Summary.Ready, out.Summary.Selected)
 	fwd.setConditions(&out)
 	truncate(&out)
@@ -76,82 +79,112 @@ func addToSummary(s *v1alpha1.Summary, rec *v1alpha1.ClusterStatus) {
 
 // setConditions sets the conditions of the DNSForwarding.
 func (fwd *forwarding) setConditions(out *v1alpha1.DNSForwardingStatus) {
-	set := func(condition string, is bool, yes, no, message string) {
-		c := metav1.Condition{
-			Type: condition, Status: metav1.ConditionFalse, Reason: no, Message: secret.Clipped(message, maxMessage),
-			ObservedGeneration: fwd.object.Generation,
-		}
-		if is {
-			c.Status, c.Reason = metav1.ConditionTrue, yes
-		}
-		meta.SetStatusCondition(&out.Conditions, c)
+	fwd.setAccepted(out)
+	fwd.setReady(out)
+	fwd.setStalled(out)
+	fwd.setInstalled(out)
+	if fwd.stage == v1alpha1.StageHalted {
+		fwd.setTrue(out, v1alpha1.Halted, "RolledBack", fwd.rolledBack())
+	} else {
+		fwd.setFalse(out, v1alpha1.Halted, "Running", fwd.rolledBack())
 	}
-	zoneConflict, kept, removing := fwd.conflict(), fwd.kept(), fwd.removing()
+}
+
+func (fwd *forwarding) setTrue(out *v1alpha1.DNSForwardingStatus, condition, reason, message string) {
+	meta.SetStatusCondition(&out.Conditions, fwd.newCondition(condition, metav1.ConditionTrue, reason, message))
+}
+
+func (fwd *forwarding) setFalse(out *v1alpha1.DNSForwardingStatus, condition, reason, message string) {
+	meta.SetStatusCondition(&out.Conditions, fwd.newCondition(condition, metav1.ConditionFalse, reason, message))
+}
+
+func (fwd *forwarding) newCondition(condition string, status metav1.ConditionStatus, reason, message string) metav1.Condition {
+	return metav1.Condition{
+		Type: condition, Status: status, Reason: reason, Message: secret.Clipped(message, maxMessage), ObservedGeneration: fwd.object.Generation,
+	}
+}
+
+func (fwd *forwarding) setAccepted(out *v1alpha1.DNSForwardingStatus) {
+	zoneConflict := fwd.conflict()
 	switch {
 	case fwd.problem != "":
-		set(v1alpha1.Accepted, false, "", "BadSpec", fwd.problem)
+		fwd.setFalse(out, v1alpha1.Accepted, "BadSpec", fwd.problem)
 	case zoneConflict != "":
-		set(v1alpha1.Accepted, false, "", zoneTaken, zoneConflict)
+		fwd.setFalse(out, v1alpha1.Accepted, zoneTaken, zoneConflict)
 	default:
-		set(v1alpha1.Accepted, true, "Accepted", "", "the spec can be used")
+		fwd.setTrue(out, v1alpha1.Accepted, "Accepted", "the spec can be used")
 	}
+}
+
+// setReady sets the condition Ready. Removals, and problems of the spec or the selection, take precedence over the progress.
+func (fwd *forwarding) setReady(out *v1alpha1.DNSForwardingStatus) {
+	kept := fwd.kept()
+	removing := fwd.removing()
 	switch {
 	case fwd.deleting():
-		set(v1alpha1.Ready, false, "", "Removing", fwd.removalMessage(len(fwd.clusters)))
+		fwd.setFalse(out, v1alpha1.Ready, "Removing", fwd.removalMessage(len(fwd.clusters)))
 	case fwd.problem != "":
-		set(v1alpha1.Ready, false, "", "BadSpec", fwd.problem)
+		fwd.setFalse(out, v1alpha1.Ready, "BadSpec", fwd.problem)
 	case kept != "":
-		set(v1alpha1.Ready, false, "", noMatch, kept)
+		fwd.setFalse(out, v1alpha1.Ready, noMatch, kept)
 	case removing > 0 && out.Summary.Failed == 0 && !fwd.planning():
-		set(v1alpha1.Ready, false, "", "Removing", fwd.removalMessage(removing))
+		fwd.setFalse(out, v1alpha1.Ready, "Removing", fwd.removalMessage(removing))
 	case out.Summary.Selected == 0 && fwd.unlisted != "":
-		set(v1alpha1.Ready, false, "", "SourceFailed", "no cluster is known, and those of source "+string(fwd.unlisted)+" cannot be listed")
+		fwd.setFalse(out, v1alpha1.Ready, "SourceFailed", "no cluster is known, and those of source "+string(fwd.unlisted)+" cannot be listed")
 	case out.Summary.Selected == 0 && len(fwd.unmatched) > 0:
-		set(v1alpha1.Ready, true, "NoClusters", "", "no cluster is selected: "+fwd.unmatched[0].String())
+		fwd.setTrue(out, v1alpha1.Ready, "NoClusters", "no cluster is selected: "+fwd.unmatched[0].String())
 	case out.Summary.Selected == 0:
-		set(v1alpha1.Ready, true, "NoClusters", "", "no cluster is selected: there is nothing to do until there is one")
+		fwd.setTrue(out, v1alpha1.Ready, "NoClusters", "no cluster is selected: there is nothing to do until there is one")
 	default:
-		fwd.setReady(out.Summary, set)
+		fwd.setReadyByProgress(out)
 	}
+}
+
+func (fwd *forwarding) setStalled(out *v1alpha1.DNSForwardingStatus) {
+	kept := fwd.kept()
 	stalled := fwd.problem
 	if fwd.stage == v1alpha1.StageHalted {
 		stalled = fwd.rolledBack()
 	}
 	switch {
 	case stalled != "" && !fwd.deleting():
-		set(v1alpha1.Stalled, true, string(fwd.stage), "", stalled)
+		fwd.setTrue(out, v1alpha1.Stalled, string(fwd.stage), stalled)
 	case kept != "" && !fwd.deleting():
-		set(v1alpha1.Stalled, true, noMatch, "", kept)
+		fwd.setTrue(out, v1alpha1.Stalled, noMatch, kept)
 	default:
 		meta.RemoveStatusCondition(&out.Conditions, v1alpha1.Stalled)
 	}
-	fwd.setInstalled(out, set)
-	set(v1alpha1.Halted, fwd.stage == v1alpha1.StageHalted, "RolledBack", "Running", fwd.rolledBack())
 }
 
-// setReady sets the condition Ready: whether every selected cluster is configured as the mode requires. helm --wait waits
+// setReadyByProgress sets the condition Ready: whether every selected cluster is configured as the mode requires. helm --wait waits
 // for it.
-func (fwd *forwarding) setReady(s v1alpha1.Summary, set func(condition string, is bool, yes, no, message string)) {
-	done, yes, message := int(s.Ready), "AllReady", " clusters resolve the zones"
+func (fwd *forwarding) setReadyByProgress(out *v1alpha1.DNSForwardingStatus) {
+	s := out.Summary
+	done := int(s.Ready)
+	readyReason, message := "AllReady", " clusters resolve the zones"
 	if fwd.planning() {
 		for _, rec := range fwd.clusters {
 			if rec.LeavingSince == nil && rec.State == v1alpha1.StatePlanned {
 				done++
 			}
 		}
-		yes, message = "Planned", " clusters have a plan, see their diff; mode is Plan: nothing is written"
+		readyReason, message = "Planned", " clusters have a plan, see their diff; mode is Plan: nothing is written"
 	}
 	message = countOf(done, int(s.Selected)) + message
 	if text := cmp.Or(fwd.failures(), fwd.warning()); text != "" {
 		message += "; " + text
 	}
-	no := "Progressing"
-	if fwd.stage == v1alpha1.StageHalted {
-		no = "Halted"
-	} else if s.Failed > 0 {
-		no = "Failures"
+
+	switch {
+	case done == int(s.Selected):
+		fwd.setTrue(out, v1alpha1.Ready, readyReason, message)
+	case fwd.stage == v1alpha1.StageHalted:
+		fwd.setFalse(out, v1alpha1.Ready, "Halted", message)
+	case s.Failed > 0:
+		fwd.setFalse(out, v1alpha1.Ready, "Failures", message)
+	default:
+		fwd.setFalse(out, v1alpha1.Ready, "Progressing", message)
 	}
-	set(v1alpha1.Ready, done == int(s.Selected), yes, no, message)
 }
 
 // removing returns the number of reachable clusters that are leaving.
@@ -190,7 +223,8 @@ func (fwd *forwarding) conflict() string {
 func (fwd *forwarding) failures() string {
 	for _, rec := range fwd.records() {
 		var s v1alpha1.Summary
-		if addToSummary(&s, rec); s.Failed > 0 {
+		addToSummary(&s, rec)
+		if s.Failed > 0 {
 			return fmt.Sprintf("%s is %s: %s", rec.Name, rec.State, failureMessage(rec))
 		}
 	}
@@ -200,7 +234,10 @@ func (fwd *forwarding) failures() string {
 // warning returns the first cluster with a warning.
 func (fwd *forwarding) warning() string {
 	for _, rec := range fwd.records() {
-		c := cmp.Or(meta.FindStatusCondition(rec.Conditions, v1alpha1.UnknownZones), meta.FindStatusCondition(rec.Conditions, v1alpha1.Warning))
+		c := meta.FindStatusCondition(rec.Conditions, v1alpha1.UnknownZones)
+		if c == nil {
+			c = meta.FindStatusCondition(rec.Conditions, v1alpha1.Warning)
+		}
 		if c != nil && rec.LeavingSince == nil {
 			return rec.Name + " has a warning: " + c.Message
 		}
@@ -234,10 +271,12 @@ func truncate(s *v1alpha1.DNSForwardingStatus) {
 	room := maxDiffs
 	for i := range s.Clusters {
 		c := &s.Clusters[i]
-		if room -= len(c.Diff) + len(c.InstallDiff); room < 0 {
+		room -= len(c.Diff) + len(c.InstallDiff)
+		if room < 0 {
 			c.Diff, c.InstallDiff = "", ""
 		}
 	}
+
 	for _, limit := range []int{maxMessage, 128, 16, 0} {
 		if text, _ := json.Marshal(s); len(text) <= maxStatus { // texts, numbers and times cannot fail
 			return
@@ -245,7 +284,8 @@ func truncate(s *v1alpha1.DNSForwardingStatus) {
 		for i := range s.Clusters {
 			for k := range s.Clusters[i].Conditions {
 				c := &s.Clusters[i].Conditions[k]
-				isDispensable := limit == 0 || (limit == maxMessage && isHealthy(*c))
+				isDroppedFirst := limit == maxMessage && isHealthy(*c)
+				isDispensable := limit == 0 || isDroppedFirst
 				if isDispensable && c.Type != v1alpha1.Kept { // its message is read again after a restart
 					c.Message = ""
 				} else {
@@ -258,6 +298,9 @@ func truncate(s *v1alpha1.DNSForwardingStatus) {
 }
 
 func isHealthy(c metav1.Condition) bool {
-	bad := slices.Contains([]string{"Conflict", "Degraded", v1alpha1.Orphaned, v1alpha1.Warning, v1alpha1.UnknownZones}, c.Type)
-	return (c.Status == metav1.ConditionFalse) == bad
+	problems := []string{"Conflict", "Degraded", v1alpha1.Orphaned, v1alpha1.Warning, v1alpha1.UnknownZones}
+	if slices.Contains(problems, c.Type) {
+		return c.Status == metav1.ConditionFalse
+	}
+	return c.Status != metav1.ConditionFalse
 }

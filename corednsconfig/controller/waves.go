@@ -44,37 +44,51 @@ func Next(outcomes []Outcome, s Steps) (v1alpha1.Stage, []int) {
 	if count[Waiting]+count[UnderWay]+count[Unproven] == 0 {
 		return v1alpha1.StageDone, nil
 	}
+
 	stages := []v1alpha1.Stage{v1alpha1.StageCanary, v1alpha1.StagePart, v1alpha1.StageRest}
 	limits := s.limits(len(outcomes))
 	started := count[UnderWay] + count[Good] + count[Unproven]
 	healthy := count[Good] > count[Unproven]
-	step := 0
-	for started > limits[step] {
-		step++
-	}
-	if started == limits[step] && count[UnderWay] == 0 && healthy {
-		for step < len(limits)-1 && started >= limits[step] {
-			step++
-		}
-	}
+	mayAdvance := count[UnderWay] == 0 && healthy
+	step := currentStep(limits, started, mayAdvance)
 	if step > 0 && !healthy {
 		return stages[step], nil
 	}
+
 	var next []int
 	for i, o := range outcomes {
 		if o == Waiting && started+len(next) < limits[step] {
 			next = append(next, i)
 		}
 	}
-	if last := len(outcomes) - 1; s.LastAlone {
+
+	if s.LastAlone {
+		last := len(outcomes) - 1
 		if outcomes[last] == UnderWay {
 			return stages[step], nil
 		}
-		if len(next) > 1 || count[UnderWay] > 0 || started > 0 && !healthy {
+		othersUnfinished := len(next) > 1 || count[UnderWay] > 0
+		othersUnhealthy := started > 0 && !healthy
+		if othersUnfinished || othersUnhealthy {
 			next = slices.DeleteFunc(next, func(i int) bool { return i == last })
 		}
 	}
 	return stages[step], next
+}
+
+// currentStep returns the step that the started clusters have reached. If it is full and the rollout may advance, it returns the next one
+// that has room.
+func currentStep(limits [3]int, started int, mayAdvance bool) int {
+	step := 0
+	for started > limits[step] {
+		step++
+	}
+	if started == limits[step] && mayAdvance {
+		for step < len(limits)-1 && started >= limits[step] {
+			step++
+		}
+	}
+	return step
 }
 
 // limits returns how many clusters have been started at the end of each step.
