@@ -44,6 +44,7 @@ func (f *corefileWriter) zones(l Landscape, s Server) {
 	if s.Wildcards {
 		wildcardZones = names
 	}
+
 	f.open("%s", s.origins(l.Zones))
 	f.common(s)
 	if s.Health != "" {
@@ -59,6 +60,7 @@ func (f *corefileWriter) zones(l Landscape, s Server) {
 		f.line(`rewrite name regex ^(?:\*|any)\.(.+)\.$ %s.{1} answer auto`, WildcardLabel)
 	}
 	f.cache(s, s.MaxTTL)
+
 	f.line("# At other places in a name, the name does not exist.")
 	f.open("template IN ANY %s", strings.Join(l.Zones, " "))
 	f.line(`match (^|\.)(any|\*)\.`)
@@ -66,10 +68,12 @@ func (f *corefileWriter) zones(l Landscape, s Server) {
 	f.line(negativeSOA)
 	f.line("fallthrough")
 	f.close()
+
 	f.acme(names, s.ACMEDomain)
 	f.line("# For these types it only finds keys, and would answer that existing names do not exist.")
 	f.noData("CNAME", l.Zones)
 	f.noData("PTR", names)
+
 	f.etcd(l, s, wildcardZones)
 	if len(wildcardZones) > 0 {
 		f.open("forward . 127.0.0.1:%d", s.WildcardPort)
@@ -127,7 +131,8 @@ func (f *corefileWriter) common(s Server) {
 // startup.
 func (f *corefileWriter) reload(s Server) {
 	f.lineIf(s.Reload, "reload")
-	if !s.Reload || s.TLS.CertFile == "" && s.Etcd.CertFile == "" {
+	hasCertificate := s.TLS.CertFile != "" || s.Etcd.CertFile != ""
+	if !s.Reload || !hasCertificate {
 		return
 	}
 	f.line("# The plugin reload also compares imported files, so a renewed certificate is used. This block answers no queries.")
@@ -165,7 +170,8 @@ func (f *corefileWriter) etcd(l Landscape, s Server, fallthroughZones []string) 
 	f.open("etcd %s", strings.Join(l.allZones(), " "))
 	f.line("path %s", l.Path)
 	f.line("endpoint %s", strings.Join(s.Etcd.Endpoints, " "))
-	switch e := s.Etcd; {
+	e := s.Etcd
+	switch {
 	case e.CertFile != "":
 		f.line("tls %s %s %s", e.CertFile, e.KeyFile, e.CAFile)
 	case e.CAFile != "":
@@ -202,7 +208,8 @@ func forwardZones(zones []string) []string {
 
 // formatDuration formats a duration without trailing zeros: 1h, not 1h0m0s.
 func formatDuration(d time.Duration) string {
-	return strings.Replace(strings.Replace(d.String(), "m0s", "m", 1), "h0m", "h", 1)
+	text := strings.Replace(d.String(), "m0s", "m", 1)
+	return strings.Replace(text, "h0m", "h", 1)
 }
 
 // corefileWriter writes an indented Corefile.

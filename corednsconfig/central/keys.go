@@ -40,9 +40,8 @@ func (l Landscape) Keys() map[string]string {
 		keys[dir+"/dns/$"] = placeholder("dns."+zone, 1)
 		keys[dir+"/dns/apex/$"] = placeholder(zone, 3)
 		for i, addr := range l.NameServers {
-			keys[fmt.Sprintf("%s%s%d", dir, nameServerPrefix, i+1)] = encode(value{
-				Host: addr.Unmap().String(), TTL: NameServerTTL, Group: "ns.dns." + zone,
-			})
+			key := fmt.Sprintf("%s%s%d", dir, nameServerPrefix, i+1)
+			keys[key] = encode(value{Host: addr.Unmap().String(), TTL: NameServerTTL, Group: "ns.dns." + zone})
 		}
 		for name := dnsname.Parent(zone); l.inZones(name); name = dnsname.Parent(name) {
 			keys[l.keyPath(name)+"/$"] = placeholder(name, 1)

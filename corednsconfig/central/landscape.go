@@ -76,6 +76,7 @@ func (l Landscape) Validate() error {
 			"one segment of lower-case letters, digits, - and _, for example /skydns: because CoreDNS removes exactly one segment to get a name",
 		)
 	}
+
 	if len(l.Zones) == 0 {
 		errs.add("zones", "", "at least one base domain, for example openmcp.cluster")
 	}
@@ -90,6 +91,7 @@ func (l Landscape) Validate() error {
 			}
 		}
 	}
+
 	for i, a := range l.NameServers {
 		if !a.IsValid() || a.IsUnspecified() || a.Zone() != "" {
 			errs.add(fmt.Sprintf("nameServers[%d]", i), a.String(), "an address at which the clusters reach the central DNS")
@@ -106,7 +108,7 @@ func (l Landscape) validateClusters() (errs fieldErrors) {
 		case !isZone(zone):
 			errs.add(field, zone, validZone)
 			return
-		case !slices.ContainsFunc(l.Zones, func(base string) bool { return zone != base && dnsname.InZone(zone, base) }):
+		case !l.isBelowBaseDomain(zone):
 			errs.add(field, zone, "a zone below one of "+strings.Join(l.Zones, ", "))
 			return
 		}
@@ -123,6 +125,7 @@ func (l Landscape) validateClusters() (errs fieldErrors) {
 		}
 		existing = append(existing, clusterZone{zone, by})
 	}
+
 	for i, zone := range l.SharedZones {
 		addZone(fmt.Sprintf("sharedZones[%d]", i), zone, "all clusters")
 	}
@@ -141,6 +144,10 @@ func (l Landscape) validateClusters() (errs fieldErrors) {
 		}
 	}
 	return errs
+}
+
+func (l Landscape) isBelowBaseDomain(zone string) bool {
+	return slices.ContainsFunc(l.Zones, func(base string) bool { return zone != base && dnsname.InZone(zone, base) })
 }
 
 const validZone = "a domain name in lower case without a dot at its end, of letters, digits, - and _, and no label " +

@@ -81,21 +81,8 @@ func (s Server) withDefaults() Server {
 // Validate returns one error for each invalid field, with its value and what would be valid. No valid value can add a
 // directive to the Corefile.
 func (s Server) Validate() error {
-	var errs fieldErrors
 	s = s.withDefaults()
-	for field, port := range map[string]int{
-		"port": s.Port, "wildcardPort": s.WildcardPort, "tls.port": s.TLS.Port, "tls.httpsPort": s.TLS.HTTPSPort,
-	} {
-		if port < 1 || port > 65535 {
-			errs.add(field, strconv.Itoa(port), "a port from 1 to 65535")
-		}
-	}
-	if s.Wildcards && s.Port == s.WildcardPort {
-		errs.add("wildcardPort", strconv.Itoa(s.WildcardPort), "another port than that of the zones")
-	}
-	if s.TLS.CertFile != "" && (s.TLS.Port == s.Port || s.TLS.HTTPSPort == s.Port || s.TLS.Port == s.TLS.HTTPSPort) {
-		errs.add("tls.port", strconv.Itoa(s.TLS.Port), "a separate port for each of DNS, DNS over TLS and DNS over HTTPS")
-	}
+	errs := s.validatePorts()
 	if (s.TLS.CertFile == "") != (s.TLS.KeyFile == "") {
 		errs.add("tls.keyFile", s.TLS.KeyFile, "set together with its certificate")
 	}
@@ -112,21 +99,49 @@ func (s Server) Validate() error {
 			errs.add(field, d.String(), "whole seconds, from 1s to 24h")
 		}
 	}
+	errs = append(errs, s.validateUpstreams()...)
+	for field, a := range map[string]string{"health": s.Health, "ready": s.Ready, "metrics": s.Metrics} {
+		if !isListenAddress(a) {
+			errs.add(field, a, "an address to listen on, for example :8080")
+		}
+	}
+	return errors.Join(slices.Concat(errs, s.validatePaths(), s.validateZoneFiles(), s.Etcd.validate())...)
+}
+
+func (s Server) validatePorts() (errs fieldErrors) {
+	for field, port := range map[string]int{
+		"port": s.Port, "wildcardPort": s.WildcardPort, "tls.port": s.TLS.Port, "tls.httpsPort": s.TLS.HTTPSPort,
+	} {
+		if port < 1 || port > 65535 {
+			errs.add(field, strconv.Itoa(port), "a port from 1 to 65535")
+		}
+	}
+	if s.Wildcards && s.Port == s.WildcardPort {
+		errs.add("wildcardPort", strconv.Itoa(s.WildcardPort), "another port than that of the zones")
+	}
+	sharesPort := s.TLS.Port == s.Port || s.TLS.HTTPSPort == s.Port || s.TLS.Port == s.TLS.HTTPSPort
+	if s.TLS.CertFile != "" && sharesPort {
+		errs.add("tls.port", strconv.Itoa(s.TLS.Port), "a separate port for each of DNS, DNS over TLS and DNS over HTTPS")
+	}
+	return errs
+}
+
+func (s Server) validateUpstreams() (errs fieldErrors) {
 	const maxUpstreams = 15 // of CoreDNS's plugin forward
 	if len(s.Upstreams) > maxUpstreams {
 		errs.add("upstreams", strings.Join(s.Upstreams, " "), fmt.Sprintf("at most %d addresses", maxUpstreams))
 	}
 	for i, u := range s.Upstreams {
 		_, err := netip.ParseAddr(u)
-		if _, portErr := netip.ParseAddrPort(u); err != nil && portErr != nil {
+		_, portErr := netip.ParseAddrPort(u)
+		if err != nil && portErr != nil {
 			errs.add(fmt.Sprintf("upstreams[%d]", i), u, "an address, or address:port")
 		}
 	}
-	for field, a := range map[string]string{"health": s.Health, "ready": s.Ready, "metrics": s.Metrics} {
-		if !isListenAddress(a) {
-			errs.add(field, a, "an address to listen on, for example :8080")
-		}
-	}
+	return errs
+}
+
+func (s Server) validatePaths() (errs fieldErrors) {
 	for field, path := range map[string]string{
 		"tls.certFile": s.TLS.CertFile, "tls.keyFile": s.TLS.KeyFile, "etcd.caFile": s.Etcd.CAFile,
 		"etcd.certFile": s.Etcd.CertFile, "etcd.keyFile": s.Etcd.KeyFile,
@@ -135,7 +150,7 @@ func (s Server) Validate() error {
 			errs.add(field, path, validFile)
 		}
 	}
-	return errors.Join(slices.Concat(errs, s.validateZoneFiles(), s.Etcd.validate())...)
+	return errs
 }
 
 const validFile = "an absolute path of letters, digits and ._/@+-"
@@ -147,11 +162,14 @@ func isListenAddress(address string) bool {
 		return true
 	}
 	host, port, err := net.SplitHostPort(address)
-	if _, bad := netip.ParseAddr(host); host != "" && bad != nil {
+	if err != nil {
 		return false
 	}
-	portNumber, bad := strconv.Atoi(port)
-	return err == nil && bad == nil && portNumber > 0 && portNumber < 65536
+	if _, err := netip.ParseAddr(host); host != "" && err != nil {
+		return false
+	}
+	portNumber, err := strconv.Atoi(port)
+	return err == nil && portNumber > 0 && portNumber < 65536
 }
 
 func (e Etcd) validate() (errs fieldErrors) {
@@ -162,13 +180,13 @@ func (e Etcd) validate() (errs fieldErrors) {
 		field := fmt.Sprintf("endpoints[%d]", i)
 		u, err := url.Parse(endpoint)
 		switch {
-		case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Port() == "" ||
-			u.Host != strings.TrimPrefix(endpoint, u.Scheme+"://") || !isHost(u.Hostname()):
+		case err != nil || !isEndpoint(u, endpoint):
 			errs.add("etcd."+field, endpoint, "http://host:port or https://host:port")
 		case strings.HasPrefix(e.Endpoints[0], "https://") != (u.Scheme == "https"):
 			errs.add("etcd."+field, endpoint, "the same scheme as the first endpoint's")
 		}
 	}
+
 	if (e.CertFile == "") != (e.KeyFile == "") {
 		errs.add("etcd.keyFile", e.KeyFile, "set together with its certificate")
 	}
@@ -181,6 +199,7 @@ func (e Etcd) validate() (errs fieldErrors) {
 	if e.CAFile != "" && len(e.Endpoints) > 0 && !strings.HasPrefix(e.Endpoints[0], "https://") {
 		errs.add("etcd.caFile", e.CAFile, "used with https:// endpoints")
 	}
+
 	password := secret.Shown("password", e.PasswordEnv) // the field may contain a password by mistake
 	if (e.User == "") != (e.PasswordEnv == "") {
 		errs.add("etcd.passwordEnv", password, "set together with user")
@@ -194,7 +213,18 @@ func (e Etcd) validate() (errs fieldErrors) {
 	return errs
 }
 
+// isEndpoint reports whether text, which was parsed as u, consists only of http:// or https://, a host and a port.
+func isEndpoint(u *url.URL, text string) bool {
+	if u.Scheme != "http" && u.Scheme != "https" {
+		return false
+	}
+	hasOnlyHostAndPort := u.Port() != "" && u.Host == strings.TrimPrefix(text, u.Scheme+"://")
+	return hasOnlyHostAndPort && isHost(u.Hostname())
+}
+
 func isHost(host string) bool {
-	_, err := netip.ParseAddr(host)
-	return err == nil || host != "" && strings.Trim(strings.ToLower(host), "abcdefghijklmnopqrstuvwxyz0123456789.-_") == ""
+	if _, err := netip.ParseAddr(host); err == nil {
+		return true
+	}
+	return host != "" && strings.Trim(strings.ToLower(host), "abcdefghijklmnopqrstuvwxyz0123456789.-_") == ""
 }

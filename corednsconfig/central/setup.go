@@ -31,6 +31,7 @@ func Setup(ctx context.Context, o SetupOptions, w io.Writer) error {
 	if err := errors.Join(err, o.Validate()); err != nil {
 		return fmt.Errorf("central-setup: %w", err)
 	}
+
 	ctx, cancel := context.WithTimeoutCause(ctx, o.Timeout, fmt.Errorf("etcd at %s took longer than %s", o.Servers(), o.Timeout))
 	defer cancel()
 	changed, err := o.setup(ctx, c.Landscape, w)
@@ -66,6 +67,7 @@ func (o SetupOptions) setup(ctx context.Context, l Landscape, w io.Writer) ([]st
 			return nil, err
 		}
 	}
+
 	if err := o.awaitEtcd(ctx, w); err != nil {
 		return nil, err
 	}
@@ -74,6 +76,7 @@ func (o SetupOptions) setup(ctx context.Context, l Landscape, w io.Writer) ([]st
 		return nil, err
 	}
 	defer client.Close()
+
 	changed, err := Apply(ctx, client, l, passwords)
 	if err != nil {
 		return changed, err
@@ -85,8 +88,8 @@ func (o SetupOptions) setup(ctx context.Context, l Landscape, w io.Writer) ([]st
 	if err != nil {
 		return changed, err
 	}
-	off, err := Enable(ctx, client, rootPassword)
-	if off {
+	wasOff, err := Enable(ctx, client, rootPassword)
+	if wasOff {
 		changed = append(changed, "turned authentication on")
 	}
 	return changed, err
@@ -102,6 +105,7 @@ func (o SetupOptions) awaitEtcd(ctx context.Context, w io.Writer) error {
 		return err
 	}
 	defer client.Close()
+
 	for {
 		attempt, cancel := context.WithTimeout(ctx, reportInterval)
 		_, err := client.MemberList(attempt)
@@ -125,7 +129,7 @@ func (o SetupOptions) passwords(l Landscape) (map[string]string, error) {
 	for _, role := range l.Roles() {
 		password, err := etcdclient.Password(filepath.Join(o.Passwords, role.Name))
 		switch {
-		case errors.Is(err, fs.ErrNotExist):
+		case errors.Is(err, fs.ErrNotExist): // the user authenticates with a certificate
 		case err != nil:
 			return nil, err
 		case password == "":

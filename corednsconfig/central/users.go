@@ -48,9 +48,7 @@ func Enable(ctx context.Context, auth clientv3.Auth, rootPassword string) (bool,
 		return false, err
 	}
 	a := applier{Auth: auth, ctx: ctx}
-	if _, err := a.create(
-		"role "+root, rpctypes.ErrRoleAlreadyExist, func() error { _, err := auth.RoleAdd(ctx, root); return err },
-	); err != nil {
+	if err := a.createRole(root); err != nil {
 		return false, err
 	}
 	if err := a.user(root, rootPassword, rootPassword != ""); err != nil {
@@ -80,6 +78,7 @@ func (a *applier) prune(l Landscape, roles []Role) error {
 		return strings.HasPrefix(name, l.clusterRolePrefix()) &&
 			!slices.ContainsFunc(roles, func(r Role) bool { return r.Name == name })
 	}
+
 	users, err := a.UserList(a.ctx)
 	if err != nil {
 		return fmt.Errorf("list users: %w", err)
@@ -92,6 +91,7 @@ func (a *applier) prune(l Landscape, roles []Role) error {
 			a.record("deleted user %s", name)
 		}
 	}
+
 	existing, err := a.RoleList(a.ctx)
 	if err != nil {
 		return fmt.Errorf("list roles: %w", err)
@@ -109,14 +109,14 @@ func (a *applier) prune(l Landscape, roles []Role) error {
 
 // role creates the role, and gives it exactly these permissions.
 func (a *applier) role(r Role) error {
-	_, err := a.create("role "+r.Name, rpctypes.ErrRoleAlreadyExist, func() error { _, err := a.RoleAdd(a.ctx, r.Name); return err })
-	if err != nil {
+	if err := a.createRole(r.Name); err != nil {
 		return err
 	}
 	existing, err := a.RoleGet(a.ctx, r.Name)
 	if err != nil {
 		return fmt.Errorf("read role %s: %w", r.Name, err)
 	}
+
 	for _, p := range existing.Perm {
 		if slices.ContainsFunc(r.Grants, func(g Grant) bool { return g.matches(p) }) {
 			continue
@@ -126,6 +126,7 @@ func (a *applier) role(r Role) error {
 		}
 		a.record("revoked %s from role %s", p.Key, r.Name)
 	}
+
 	for _, g := range r.Grants {
 		if slices.ContainsFunc(existing.Perm, g.matches) {
 			continue
@@ -136,6 +137,15 @@ func (a *applier) role(r Role) error {
 		a.record("granted %s to role %s", g.Prefix, r.Name)
 	}
 	return nil
+}
+
+// createRole creates the role unless it exists.
+func (a *applier) createRole(name string) error {
+	_, err := a.create("role "+name, rpctypes.ErrRoleAlreadyExist, func() error {
+		_, err := a.RoleAdd(a.ctx, name)
+		return err
+	})
+	return err
 }
 
 // user creates the user, and gives it only the role with its own name. The password of an existing user is changed only
@@ -150,6 +160,7 @@ func (a *applier) user(name, password string, setPassword bool) error {
 			return err
 		}
 	}
+
 	existing, err := a.UserGet(a.ctx, name)
 	if err != nil {
 		return fmt.Errorf("read user %s: %w", name, err)
@@ -182,10 +193,13 @@ func (a *applier) addUser(name, password string) error {
 func (a *applier) password(name, password string) error {
 	_, err := a.Authenticate(a.ctx, name, password)
 	noPassword := err != nil && strings.Contains(err.Error(), "no password user") // the client does not define this error
-	authOff, wrongPassword := isError(err, rpctypes.ErrAuthNotEnabled), isError(err, rpctypes.ErrAuthFailed)
+	authOff := isError(err, rpctypes.ErrAuthNotEnabled)
+	wrongPassword := isError(err, rpctypes.ErrAuthFailed)
 	switch {
-	case err == nil && password != "", noPassword && password == "":
-		return nil
+	case err == nil && password != "":
+		return nil // it has this password
+	case noPassword && password == "":
+		return nil // it already authenticates with a certificate
 	case err != nil && !noPassword && !authOff && !wrongPassword:
 		return fmt.Errorf("try the password of user %s: %w", name, err)
 	case wrongPassword && password != "":
@@ -195,6 +209,7 @@ func (a *applier) password(name, password string) error {
 		a.record("changed the password of user %s", name)
 		return nil
 	}
+
 	if err := a.replaceUser(name, password); err != nil || authOff { // while authentication is off, the old password cannot be checked
 		return err
 	}

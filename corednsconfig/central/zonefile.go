@@ -54,7 +54,8 @@ func (s Server) validateZoneFiles() (errs fieldErrors) {
 
 // checkContents returns an error if CoreDNS would reject the zone file.
 func checkContents(z ZoneFile) error {
-	apex, soaRecords := dns.Fqdn(z.Zone), 0
+	apex := dns.Fqdn(z.Zone)
+	soaRecords := 0
 	records := dns.NewZoneParser(strings.NewReader(z.Contents), apex, "")
 	for rr, ok := records.Next(); ok; rr, ok = records.Next() {
 		name := strings.ToLower(rr.Header().Name)
@@ -79,7 +80,8 @@ func (s Server) checkOverlap(l Landscape) error {
 	var errs []error
 	for i, z := range s.ZoneFiles {
 		for _, zone := range l.allZones() {
-			if z.Zone == zone || dnsname.InZone(z.Zone, zone) && !slices.Contains(l.Zones, zone) {
+			isInClusterZone := dnsname.InZone(z.Zone, zone) && !slices.Contains(l.Zones, zone)
+			if z.Zone == zone || isInClusterZone {
 				errs = append(errs, fmt.Errorf("zoneFiles[%d].zone is %q: must not be a zone in %s, whose names are in etcd", i, z.Zone, zone))
 			}
 		}

@@ -16,11 +16,14 @@ func Seed(ctx context.Context, kv clientv3.KV, l Landscape) ([]string, error) {
 	if err := l.Validate(); err != nil {
 		return nil, fmt.Errorf("central: %w", err)
 	}
+
 	var changed []string
 	keys := l.Keys()
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
 		// A transaction, so that only one of two concurrent calls writes the key.
-		resp, err := kv.Txn(ctx).If(clientv3.Compare(clientv3.Value(key), "=", keys[key])).Else(clientv3.OpPut(key, keys[key])).Commit()
+		isCurrent := clientv3.Compare(clientv3.Value(key), "=", keys[key])
+		put := clientv3.OpPut(key, keys[key])
+		resp, err := kv.Txn(ctx).If(isCurrent).Else(put).Commit()
 		if err != nil {
 			return changed, fmt.Errorf("central: write %s: %w", key, err)
 		}
@@ -28,6 +31,7 @@ func Seed(ctx context.Context, kv clientv3.KV, l Landscape) ([]string, error) {
 			changed = append(changed, key)
 		}
 	}
+
 	for _, zone := range l.allZones() {
 		dir := l.keyPath(zone) + nameServerPrefix
 		existing, err := kv.Get(ctx, dir, clientv3.WithPrefix(), clientv3.WithKeysOnly())
@@ -36,7 +40,11 @@ func Seed(ctx context.Context, kv clientv3.KV, l Landscape) ([]string, error) {
 		}
 		for _, pair := range existing.Kvs {
 			key := string(pair.Key)
-			if _, wanted := keys[key]; wanted || strings.Trim(key[len(dir):], "0123456789") != "" {
+			if _, wanted := keys[key]; wanted {
+				continue
+			}
+			isNumberedServer := strings.Trim(key[len(dir):], "0123456789") == ""
+			if !isNumberedServer {
 				continue
 			}
 			if _, err := kv.Delete(ctx, key); err != nil {
