@@ -25,17 +25,12 @@ func (k Key) String() string { return fmt.Sprintf("%s://%s.:%d", k.Transport, k.
 
 // parseKey parses an address of a server block. CoreDNS accepts almost any name: "example:org" is a zone.
 func parseKey(text string, p Process) ([]Key, error) {
-	transport, rest := "dns", text
-	for _, t := range []string{"tls", "dns", "quic", "grpc", "https3", "https", "unix"} {
-		if after, found := strings.CutPrefix(text, t+"://"); found {
-			transport, rest = t, after
-			break
-		}
-	}
+	transport, rest := cutTransport(text)
 	if strings.Contains(rest, "{$") || strings.Contains(rest, "{%") {
 		return []Key{{Zone: canonical(rest), Transport: transport}}, nil
 	}
-	port := map[string]int{"dns": p.port(), "tls": 853, "quic": 853, "grpc": 443, "https": 443, "https3": 443}[transport]
+
+	port := defaultPort(transport, p)
 	colon := strings.LastIndex(rest, ":")
 	if colon == len(rest)-1 {
 		return nil, fmt.Errorf("address %q: must be a zone, optionally with a port, for example example.org:53", text)
@@ -45,9 +40,11 @@ func parseKey(text string, p Process) ([]Key, error) {
 			if n < 0 || n > 65535 {
 				return nil, fmt.Errorf("address %q: port %d is not between 0 and 65535", text, n)
 			}
-			port, rest = n, rest[:colon]
+			port = n
+			rest = rest[:colon]
 		}
 	}
+
 	if _, ok := dns.IsDomainName(rest); !ok || len(rest) > 255 {
 		return nil, fmt.Errorf("address %q: %q is not a domain name", text, rest)
 	}
@@ -65,6 +62,28 @@ func parseKey(text string, p Process) ([]Key, error) {
 	return keys, nil
 }
 
+// cutTransport splits the scheme off an address. Without one, the transport is dns.
+func cutTransport(text string) (transport, rest string) {
+	for _, t := range []string{"tls", "dns", "quic", "grpc", "https3", "https", "unix"} {
+		if after, found := strings.CutPrefix(text, t+"://"); found {
+			return t, after
+		}
+	}
+	return "dns", text
+}
+
+func defaultPort(transport string, p Process) int {
+	switch transport {
+	case "dns":
+		return p.port()
+	case "tls", "quic":
+		return 853
+	case "grpc", "https", "https3":
+		return 443
+	}
+	return 0
+}
+
 // canonical returns the zone in lower case and without trailing dot, so that zones can be compared.
 func canonical(zone string) string {
 	fqdn := strings.ToLower(dns.Fqdn(zone))
@@ -78,28 +97,33 @@ func reverseZones(name string) ([]string, error) {
 	if network == nil {
 		return []string{name}, nil
 	}
-	if name[0] == ':' || name[0] == '0' && strings.Contains(name, ":") {
+	isIPv6WithLeadingZero := name[0] == '0' && strings.Contains(name, ":")
+	if name[0] == ':' || isIPv6WithLeadingZero {
 		return nil, fmt.Errorf("%q is not a network that CoreDNS accepts", name)
 	}
-	size := 8
+
+	labelBits := 8
 	if len(network.IP) == net.IPv6len {
-		size = 4
+		labelBits = 4
 	}
 	ones, bits := network.Mask.Size()
-	whole := (ones + size - 1) / size * size
-	zones := make([]string, 1<<(whole-ones))
+	zoneBits := (ones + labelBits - 1) / labelBits * labelBits
+
+	zones := make([]string, 1<<(zoneBits-ones))
 	for i := range zones {
 		ip := append(net.IP(nil), network.IP...)
-		if whole > 0 {
+		if zoneBits > 0 {
 			// Increment the last octet or nibble.
-			ip[(whole-1)/8] |= byte(i << (7 - (whole-1)%8))
+			lastBit := zoneBits - 1
+			ip[lastBit/8] |= byte(i << (7 - lastBit%8))
 		}
 		name, err := dns.ReverseAddr(ip.String())
 		if err != nil {
 			return nil, err
 		}
 		labels := dns.SplitDomainName(name)
-		zones[i] = strings.Join(labels[min((bits-whole)/size, len(labels)):], ".")
+		hostLabels := min((bits-zoneBits)/labelBits, len(labels))
+		zones[i] = strings.Join(labels[hostLabels:], ".")
 	}
 	return zones, nil
 }

@@ -41,6 +41,7 @@ func Check(src []byte, p Process, rules Rules) error {
 	if err != nil {
 		return err
 	}
+
 	c := &checker{file: f, rules: rules, want: want}
 	if f.broken != nil {
 		c.faults = append(c.faults, f.broken)
@@ -89,7 +90,8 @@ func (c *checker) duplicates() {
 			}
 			for _, a := range addresses {
 				i := slices.IndexFunc(listeners, func(l listener) bool {
-					return l.Key == k && (l.address == a || l.address == "" || a == "")
+					sharesAddress := l.address == a || l.address == "" || a == ""
+					return l.Key == k && sharesAddress
 				})
 				switch {
 				case i >= 0:
@@ -116,54 +118,63 @@ func (c *checker) checkOwnBlocks() {
 			c.add(unwritten(), NoDefault, "%v", err)
 		}
 	}
+
 	served := map[string]bool{}
 	zones := zonesOf(c.want)
 	for _, b := range c.file.blocks {
-		wanted := ""
-		onPort := false
-		for _, k := range b.Keys {
-			if k.Transport != "dns" {
-				continue
-			}
-			onPort = onPort || k.Port == site.Port
-			if slices.Contains(zones, k.Zone) {
-				wanted = k.Zone
-				served[k.Zone] = served[k.Zone] || k.Port == site.Port
-			}
-		}
-		mine := b.mine()
-		switch {
-		case !mine && wanted == "" || site.Port == 0:
-			continue
-		case !mine && onPort:
-			c.add(
-				b, UserZone,
-				"zone %q is served by a block that corednsconfig did not create: delete the block, or remove the zone from the DNSForwarding",
-				wanted,
-			)
-			continue
-		case !mine:
-			continue // the user serves the zone on another port
-		case b.Altered:
-			c.add(b, Altered, "this block has corednsconfig's mark but was changed by another program or user")
-		}
-		if !onPort {
-			c.add(b, Port, "the block listens on port %d, the default block on %d: it would receive no queries", b.Keys[0].Port, site.Port)
-			for _, k := range b.Keys {
-				served[k.Zone] = true // already reported
-			}
-		}
-		if !sameSet(b.Bind, site.Bind) {
-			c.add(
-				b, Bind, "the block is bound to [%s], the default block to [%s]: it would receive no queries", strings.Join(b.Bind, " "),
-				strings.Join(site.Bind, " "),
-			)
-		}
+		c.checkBlock(b, site, zones, served)
 	}
 	for _, zone := range zones {
 		if !served[zone] {
 			c.add(unwritten(), Missing, "zone %q is in no block of this file", zone)
 		}
+	}
+}
+
+// checkBlock checks a block that is ours or has one of the specified zones. It adds the zones that are not missing to served.
+func (c *checker) checkBlock(b Block, site Site, zones []string, served map[string]bool) {
+	wanted := ""
+	onPort := false
+	for _, k := range b.Keys {
+		if k.Transport != "dns" {
+			continue
+		}
+		onPort = onPort || k.Port == site.Port
+		if slices.Contains(zones, k.Zone) {
+			wanted = k.Zone
+			served[k.Zone] = served[k.Zone] || k.Port == site.Port
+		}
+	}
+
+	mine := b.mine()
+	isUnrelated := !mine && wanted == ""
+	switch {
+	case isUnrelated || site.Port == 0:
+		return
+	case !mine && onPort:
+		c.add(
+			b, UserZone,
+			"zone %q is served by a block that corednsconfig did not create: delete the block, or remove the zone from the DNSForwarding",
+			wanted,
+		)
+		return
+	case !mine:
+		return // the user serves the zone on another port
+	case b.Altered:
+		c.add(b, Altered, "this block has corednsconfig's mark but was changed by another program or user")
+	}
+
+	if !onPort {
+		c.add(b, Port, "the block listens on port %d, the default block on %d: it would receive no queries", b.Keys[0].Port, site.Port)
+		for _, k := range b.Keys {
+			served[k.Zone] = true // already reported
+		}
+	}
+	if !sameSet(b.Bind, site.Bind) {
+		c.add(
+			b, Bind, "the block is bound to [%s], the default block to [%s]: it would receive no queries", strings.Join(b.Bind, " "),
+			strings.Join(site.Bind, " "),
+		)
 	}
 }
 
@@ -184,12 +195,15 @@ func (c *checker) checkClusterNames() {
 			reverse = append(reverse, canonical(name))
 		}
 	}
-	unwrittenZones, ours := unwritten(), c.file.mine()
+
+	unwrittenZones := unwritten()
+	ours := c.file.mine()
 	for _, zone := range zonesOf(c.want) {
 		if !slices.ContainsFunc(ours, func(b Block) bool { return b.has(zone) }) {
 			unwrittenZones.Keys = append(unwrittenZones.Keys, Key{Zone: zone})
 		}
 	}
+
 	for _, b := range append(ours, unwrittenZones) {
 		for _, k := range b.Keys {
 			for _, domain := range domains {
@@ -197,7 +211,8 @@ func (c *checker) checkClusterNames() {
 					c.add(b, ClusterDomain, "zone %q %s", k.Zone, relation)
 				}
 			}
-			if i := slices.IndexFunc(reverse, func(name string) bool { return k.Zone != "" && within(name, k.Zone) }); i >= 0 {
+			isInZone := func(name string) bool { return k.Zone != "" && within(name, k.Zone) }
+			if i := slices.IndexFunc(reverse, isInZone); i >= 0 {
 				c.add(b, ClusterDomain, "zone %q contains the reverse name of the cluster's own DNS, %s", k.Zone, reverse[i])
 			}
 		}
@@ -229,6 +244,7 @@ func (c *checker) checkLoops() {
 			}
 		}
 	}
+
 	for _, f := range c.want {
 		for _, u := range f.Upstreams {
 			if reason := c.loopReason(u); reason != "" && !checked[u] {
@@ -252,10 +268,17 @@ func (c *checker) loopReason(u netip.AddrPort) string {
 			if addr.IsLoopback() && len(b.Bind) == 0 {
 				return "this CoreDNS itself"
 			}
-			if slices.ContainsFunc(b.Bind, func(text string) bool { own, err := netip.ParseAddr(text); return err == nil && own.Unmap() == addr }) {
+			if b.isBoundTo(addr) {
 				return "an address this CoreDNS listens on"
 			}
 		}
 	}
 	return ""
+}
+
+func (b Block) isBoundTo(addr netip.Addr) bool {
+	return slices.ContainsFunc(b.Bind, func(text string) bool {
+		own, err := netip.ParseAddr(text)
+		return err == nil && own.Unmap() == addr
+	})
 }

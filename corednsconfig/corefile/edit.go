@@ -33,6 +33,7 @@ func Edit(src []byte, want []Forward, site Site) ([]byte, error) {
 	if err := before.checkEditable(want, site); err != nil {
 		return nil, err
 	}
+
 	var blocks []rendered
 	for _, f := range want {
 		blocks = append(blocks, render(f, site))
@@ -40,9 +41,11 @@ func Edit(src []byte, want []Forward, site Site) ([]byte, error) {
 	if before.hasExactly(blocks) {
 		return bytes.Clone(src), nil
 	}
+
 	var failed error
 	for _, next := range before.candidates(blocks) {
-		if failed = before.prove(next, blocks, site); failed == nil {
+		failed = before.prove(next, blocks, site)
+		if failed == nil {
 			return next, nil
 		}
 	}
@@ -62,7 +65,8 @@ func read(src []byte, site Site) (*File, error) {
 }
 
 func checkSite(want []Forward, site Site) error {
-	if len(want) > 0 && (site.Port < 1 || site.Port > 65535) {
+	isValidPort := site.Port >= 1 && site.Port <= 65535
+	if len(want) > 0 && !isValidPort {
 		return &Fault{Reason: Port, Ours: true, Text: fmt.Sprintf("port %d of the default block: must be 1 to 65535", site.Port)}
 	}
 	for _, word := range append(slices.Clone(site.Bind), site.Prometheus) {
@@ -75,7 +79,8 @@ func checkSite(want []Forward, site Site) error {
 
 // isReference reports whether an address contains variables, for example {$POD_IP}:9153.
 func isReference(word string) bool {
-	return (strings.Contains(word, "{$") || strings.Contains(word, "{%")) && !strings.ContainsAny(word, "\"\\#\r\n \t")
+	hasVariable := strings.Contains(word, "{$") || strings.Contains(word, "{%")
+	return hasVariable && !strings.ContainsAny(word, "\"\\#\r\n \t")
 }
 
 // checkEditable returns a fault for each reason not to edit the file: a zone that another block serves, a zone that overlaps
@@ -93,6 +98,7 @@ func (f *File) checkEditable(want []Forward, site Site) error {
 				}
 			}
 		}
+
 		served := slices.IndexFunc(b.Keys, func(k Key) bool {
 			return k.Transport == "dns" && k.Port == site.Port && slices.Contains(zonesOf(want), k.Zone)
 		})
@@ -217,7 +223,8 @@ func (f *File) replace(old []Block, blocks []rendered) []byte {
 		eol := lineEnd(f.src[b.Start:])
 		out = append(out, f.src[from:b.Start]...)
 		from = b.End
-		switch rest := f.src[b.End:]; {
+		rest := f.src[b.End:]
+		switch {
 		case i == 0 && len(blocks) > 0:
 			out = append(out, lines(blocks, eol)...)
 		case bytes.HasPrefix(rest, []byte(eol)):

@@ -57,6 +57,7 @@ func Parse(src []byte, p Process) (*File, error) {
 	if err := ps.parse(); err != nil {
 		return nil, err
 	}
+
 	f := &File{src: src, imports: ps.imports, known: ps.known, broken: ps.broken}
 	for _, s := range ps.servers {
 		b := Block{File: s.first.file, Line: s.first.line, server: s}
@@ -91,7 +92,8 @@ func (b *Block) recognize(src []byte, p Process) {
 	lines := b.lines()
 	b.sum = fingerprint(b.Keys, lines)
 	start, sum, marked := findMark(src, b.first.start)
-	b.Ours = marked && sum == b.sum || isRendered(b.Keys, lines)
+	hasValidMark := marked && sum == b.sum
+	b.Ours = hasValidMark || isRendered(b.Keys, lines)
 	b.Altered = marked && !b.Ours
 	if b.File == "" {
 		b.Start, b.End = start, b.last.end
@@ -126,16 +128,21 @@ func (f *File) Site() (Site, error) {
 			Text:   "no block serves \".\" over plain DNS, and none has the kubernetes plugin, so there is no default block",
 		}
 	}
+
 	b := f.blocks[best]
 	site := Site{Bind: b.Bind}
 	for _, k := range b.Keys {
-		if k.Transport == "dns" && (site.Port == 0 || k.Zone == "") {
+		if k.Transport != "dns" {
+			continue
+		}
+		if site.Port == 0 || k.Zone == "" {
 			site.Port = k.Port
 		}
 	}
 	if site.Port == 0 {
 		return Site{}, &Fault{File: b.File, Line: b.Line, Reason: NoDefault, Text: "the port of the default block depends on an unknown variable"}
 	}
+
 	for _, d := range b.directives {
 		switch {
 		case d.name == "bind" && len(d.line().Inner) > 0:

@@ -35,9 +35,11 @@ func (d directive) changesAnswersIn(zone string) bool {
 			}
 		}
 		matches := len(patterns) == 0 || slices.ContainsFunc(patterns, func(pattern string) bool { return matchesHostsIn(pattern, zone) })
-		return matches && meansAllZones(line.from(3).Words)
+		zones := line.from(3).Words // template CLASS TYPE [ZONE...]
+		return matches && meansAllZones(zones)
 	case "rewrite":
-		return slices.ContainsFunc(append([]Line{line.from(1)}, line.Inner...), func(rule Line) bool { return rewritesIn(rule, zone) })
+		rules := append([]Line{line.from(1)}, line.Inner...)
+		return slices.ContainsFunc(rules, func(rule Line) bool { return rewritesIn(rule, zone) })
 	}
 	return false
 }

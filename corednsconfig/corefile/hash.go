@@ -21,6 +21,7 @@ func (f *File) Hash(v Version) (algorithm, sum string, err error) {
 	if !f.known {
 		return "", "", errors.New("the hash depends on unknown imported files or variables")
 	}
+
 	blocks := make([]caddyfile.ServerBlock, len(f.blocks))
 	for i, b := range f.blocks {
 		blocks[i] = caddyfile.ServerBlock{Keys: b.keys, Tokens: map[string][]caddyfile.Token{}}
@@ -33,6 +34,7 @@ func (f *File) Hash(v Version) (algorithm, sum string, err error) {
 	if len(blocks) == 0 {
 		blocks = nil // as in CoreDNS's parser
 	}
+
 	data, err := json.Marshal(blocks)
 	if err != nil {
 		return "", "", err

@@ -35,64 +35,100 @@ const byteOrderMark = "\uFEFF"
 // middle of a word, # only removes the rest of that word; at the start of a word, it removes the rest of the line. A
 // quote without an end extends to the end of the file.
 func lex(file string, src []byte) []token {
-	var tokens []token
-	var t token // the current token, without its text
-	var text strings.Builder
-	var quoted, escaped, comment bool
-	line, offset := 1, 0
-	add := func(r rune) {
-		text.WriteRune(r)
-		t.end = offset
-	}
-	finish := func() {
-		t.text, t.written = text.String(), text.String()
-		tokens = append(tokens, t)
-		text.Reset()
-		quoted, comment = false, false
-	}
+	l := lexer{file: file, line: 1}
 	if bytes.HasPrefix(src, []byte(byteOrderMark)) {
-		offset = len(byteOrderMark)
+		l.offset = len(byteOrderMark)
 	}
-	for offset < len(src) {
-		r, size := utf8.DecodeRune(src[offset:])
-		start := offset
-		offset += size
-		switch {
-		case quoted && !escaped && r == '\\':
-			escaped = true
-		case quoted && !escaped && r == '"':
-			t.end = offset
-			finish()
-		case quoted:
-			if escaped && r != '"' {
-				add('\\')
-			}
-			add(r)
-			escaped = false
-		case r == '\r':
-		case unicode.IsSpace(r):
-			if text.Len() > 0 {
-				finish()
-			}
-			comment = comment && r != '\n'
-		case comment || r == '#':
-			comment = true
-		case text.Len() == 0:
-			t = token{file: file, line: line, start: start}
-			if quoted = r == '"'; !quoted {
-				add(r)
-			}
-		default:
-			add(r)
+	for l.offset < len(src) {
+		r, size := utf8.DecodeRune(src[l.offset:])
+		start := l.offset
+		l.offset += size
+		if l.quoted {
+			l.readQuoted(r)
+		} else {
+			l.readUnquoted(r, start)
 		}
 		if r == '\n' {
-			line++
+			l.line++
 		}
 	}
-	if text.Len() > 0 {
-		finish()
+	if l.text.Len() > 0 {
+		l.finish()
 	}
-	return tokens
+	return l.tokens
+}
+
+// lexer is the state of one call of lex.
+type lexer struct {
+	file   string
+	line   int
+	offset int // after the current rune
+
+	tokens  []token
+	current token // the current token, without its text
+	text    strings.Builder
+
+	quoted, escaped, comment bool
+}
+
+// readQuoted handles a rune after an opening quote.
+func (l *lexer) readQuoted(r rune) {
+	switch {
+	case l.escaped:
+		if r != '"' {
+			l.add('\\')
+		}
+		l.add(r)
+		l.escaped = false
+	case r == '\\':
+		l.escaped = true
+	case r == '"':
+		l.current.end = l.offset
+		l.finish()
+	default:
+		l.add(r)
+	}
+}
+
+// readUnquoted handles a rune outside quotes. start is its offset.
+func (l *lexer) readUnquoted(r rune, start int) {
+	switch {
+	case r == '\r': // is removed, and does not end a word
+	case unicode.IsSpace(r):
+		if l.text.Len() > 0 {
+			l.finish()
+		}
+		if r == '\n' {
+			l.comment = false
+		}
+	case l.comment || r == '#':
+		l.comment = true
+	case l.text.Len() == 0:
+		l.current = token{file: l.file, line: l.line, start: start}
+		if r == '"' {
+			l.quoted = true
+		} else {
+			l.add(r)
+		}
+	default:
+		l.add(r)
+	}
+}
+
+// add appends a rune to the current token.
+func (l *lexer) add(r rune) {
+	l.text.WriteRune(r)
+	l.current.end = l.offset
+}
+
+// finish ends the current token.
+func (l *lexer) finish() {
+	l.current.text = l.text.String()
+	l.current.written = l.current.text
+	l.tokens = append(l.tokens, l.current)
+	l.text.Reset()
+	l.quoted = false
+	l.comment = false
 }
 
 // Quote joins words, with quotes where CoreDNS needs them.
@@ -105,7 +141,8 @@ func Quote(words ...string) string {
 }
 
 func quote(text string) string {
-	if text != "" && !strings.ContainsFunc(text, func(r rune) bool { return unicode.IsSpace(r) || r == '#' || r == '"' }) {
+	needsQuotes := func(r rune) bool { return unicode.IsSpace(r) || r == '#' || r == '"' }
+	if text != "" && !strings.ContainsFunc(text, needsQuotes) {
 		return text
 	}
 	return `"` + strings.ReplaceAll(text, `"`, `\"`) + `"`

@@ -26,7 +26,8 @@ func nest(tokens []token, addresses bool) (lines []Line, rest []token) {
 	for len(tokens) > 0 {
 		t := tokens[0]
 		tokens = tokens[1:]
-		sameLine := t.follows(before) || addresses && strings.HasSuffix(before.text, ",")
+		continuesAddresses := addresses && strings.HasSuffix(before.text, ",")
+		sameLine := t.follows(before) || continuesAddresses
 		switch {
 		case t.text == "}":
 			return lines, tokens
@@ -41,13 +42,15 @@ func nest(tokens []token, addresses bool) (lines []Line, rest []token) {
 		case newLine || !sameLine:
 			lines = append(lines, Line{first: t})
 		}
+
 		word := t.text
 		if addresses {
 			word = strings.TrimSuffix(word, ",")
 		}
 		last := &lines[len(lines)-1]
 		last.Words = append(last.Words, word)
-		before, newLine = t, false
+		before = t
+		newLine = false
 	}
 	return lines, nil
 }

@@ -95,7 +95,7 @@ func (p *parser) parse() error {
 
 // addresses reads the addresses of a server block, up to the opening brace or the first directive.
 func (p *parser) addresses() error {
-	another := false
+	afterComma := false
 	for len(p.rest) > 0 {
 		text := p.expand(p.rest[0].text)
 		if text == "import" && p.newLine() {
@@ -105,28 +105,29 @@ func (p *parser) addresses() error {
 			continue
 		}
 		if text == "{" {
-			if another {
+			if afterComma {
 				return faultAt(p.rest[0], Syntax, "expected another address but had %q: check for an extra comma", text)
 			}
 			return nil
 		}
+
 		t := p.read()
 		if text != "" {
 			if len(p.block.keys) == 0 {
 				p.block.first = t
 			}
 			p.block.last = t
-			text, another = strings.CutSuffix(text, ",")
+			text, afterComma = strings.CutSuffix(text, ",")
 			if text == "{" || text == "}" {
 				p.broken = faultAt(t, Syntax, "%q is at a place where a zone is expected, and CoreDNS reads it as one", text)
 			}
 			p.block.keys = append(p.block.keys, text)
 		}
-		if len(p.rest) > 0 && !another && p.newLine() {
+		if len(p.rest) > 0 && !afterComma && p.newLine() {
 			return nil
 		}
 	}
-	if another {
+	if afterComma {
 		return faultAt(p.before, Syntax, "the file ends after a comma, where another address is expected")
 	}
 	return nil
@@ -148,12 +149,14 @@ func (p *parser) snippet(name string) error {
 		return faultAt(opening, Syntax, "unexpected %q after the name of snippet %q: must be {", opening.text, name)
 	}
 	p.read()
+
 	body := []token{}
 	depth := 1
 	for len(p.rest) > 0 {
 		t := p.read()
 		if t.text == "}" {
-			if depth--; depth == 0 {
+			depth--
+			if depth == 0 {
 				break
 			}
 		}
@@ -165,9 +168,10 @@ func (p *parser) snippet(name string) error {
 	if depth != 0 {
 		return faultAt(p.before, Syntax, "the braces of snippet %q are not closed", name)
 	}
+
 	for i := range len(body) - 1 {
-		if body[i].text == "import" && (i == 0 || body[i-1].file != body[i].file || body[i-1].line != body[i].line) &&
-			p.expand(body[i+1].text) == name {
+		startsLine := i == 0 || body[i-1].file != body[i].file || body[i-1].line != body[i].line
+		if body[i].text == "import" && startsLine && p.expand(body[i+1].text) == name {
 			return faultAt(body[i], Import, "snippet %q imports itself", name)
 		}
 	}
@@ -178,10 +182,11 @@ func (p *parser) snippet(name string) error {
 
 func (p *parser) contents() error {
 	opening := p.rest[0]
-	braces, closed := opening.text == "{", false // braces are optional if the file has only one server block
+	braces := opening.text == "{" // braces are optional if the file has only one server block
 	if braces {
 		p.read()
 	}
+	closed := false
 	for len(p.rest) > 0 && !closed {
 		var err error
 		switch p.rest[0].text {
@@ -197,6 +202,7 @@ func (p *parser) contents() error {
 			return err
 		}
 	}
+
 	p.block.last = p.before
 	p.block.braces = braces && closed
 	if braces && !closed {
@@ -210,15 +216,26 @@ func (p *parser) contents() error {
 		// CoreDNS only checks the last word, so it accepts the closing brace of an option as that of the block.
 		p.broken = fault
 	}
-	first, last := p.block.first, p.block.last
-	mixed := p.block.braces && (last.copied != opening.copied || last.file != opening.file || first.copied != opening.copied)
-	mixed = mixed || first.copied && !last.copied || first.copied && slices.ContainsFunc(
-		p.block.directives, func(d directive) bool { return !d.tokens[0].copied },
-	)
-	if mixed {
+	if p.block.isPartlyImported(opening) {
 		p.broken = faultAt(opening, Syntax, "one half of this block is imported and the other half is here, so it is unclear what belongs to it")
 	}
 	return nil
+}
+
+// isPartlyImported reports whether the parts of the block come from different places. opening is the token after its addresses.
+func (s server) isPartlyImported(opening token) bool {
+	if s.braces {
+		bracesAreApart := s.last.copied != opening.copied || s.last.file != opening.file
+		addressIsApart := s.first.copied != opening.copied
+		if bracesAreApart || addressIsApart {
+			return true
+		}
+	}
+	if !s.first.copied {
+		return false
+	}
+	isOutsideSnippet := func(d directive) bool { return !d.tokens[0].copied }
+	return !s.last.copied || slices.ContainsFunc(s.directives, isOutsideSnippet)
 }
 
 // directive reads a directive up to the end of its line, or up to the brace that closes its options.
@@ -228,9 +245,11 @@ func (p *parser) directive() error {
 	if d.name == "{" {
 		p.broken = faultAt(first, Syntax, "there is a { where a directive is expected")
 	}
+
 	open := 0
 	for len(p.rest) > 0 {
-		switch text := p.rest[0].text; {
+		text := p.rest[0].text
+		switch {
 		case text == "{":
 			open++
 		case p.newLine() && open == 0:
@@ -260,14 +279,14 @@ func (p *parser) directive() error {
 // doImport replaces an import directive by the imported tokens.
 func (p *parser) doImport(topLevel bool) error {
 	// This condition differs from newLine, as in CoreDNS. The results differ after a snippet.
-	argument := func(i int) bool {
+	hasArgument := func(i int) bool {
 		if i >= len(p.rest) {
 			return false
 		}
 		last, t := p.rest[i-1], p.rest[i]
 		return last.file == t.file && last.line+last.lineBreaks() == t.line
 	}
-	if !argument(1) {
+	if !hasArgument(1) {
 		return faultAt(p.rest[0], Import, "import needs a file, a pattern or the name of a snippet")
 	}
 	arg := p.rest[1]
@@ -275,11 +294,12 @@ func (p *parser) doImport(topLevel bool) error {
 	if pattern == "" {
 		return faultAt(arg, Import, "import of an empty path")
 	}
-	if argument(2) {
+	if hasArgument(2) {
 		return faultAt(
 			p.rest[2], Import, "import takes one argument, a path, a pattern or the name of a snippet; %q is not allowed", p.rest[2].text,
 		)
 	}
+
 	known, isSnippet := p.snippets[pattern]
 	imported := slices.Clone(known.body)
 	for i := range imported {
@@ -291,8 +311,10 @@ func (p *parser) doImport(topLevel bool) error {
 			return err
 		}
 	}
+
 	p.expanded++
-	if p.work += len(p.rest) + len(imported); p.work > maxImportWork || p.expanded > maxImports {
+	p.work += len(p.rest) + len(imported)
+	if p.work > maxImportWork || p.expanded > maxImports {
 		return faultAt(arg, Import, "import %s: the imports grow without end", pattern)
 	}
 	p.rest = slices.Concat(imported, p.rest[2:])
@@ -305,12 +327,15 @@ func (p *parser) files(arg token, pattern string, topLevel bool) ([]token, error
 		from := cmp.Or(arg.file, p.process.path())
 		pattern = path.Join(path.Dir(from), pattern)
 	}
-	if strings.Count(pattern, "*") > 1 || strings.Count(pattern, "?") > 1 || strings.Contains(pattern, "[") && strings.Contains(pattern, "]") {
+	repeatsWildcard := strings.Count(pattern, "*") > 1 || strings.Count(pattern, "?") > 1
+	hasCharacterClass := strings.Contains(pattern, "[") && strings.Contains(pattern, "]")
+	if repeatsWildcard || hasCharacterClass {
 		return nil, faultAt(arg, Import, "import %s: CoreDNS takes one wildcard (*) in a pattern, not more", pattern)
 	}
 	if _, err := path.Match(pattern, ""); err != nil {
 		return nil, faultAt(arg, Import, "import %s: not a pattern", pattern)
 	}
+
 	p.imports = append(p.imports, ImportPattern{Pattern: pattern, TopLevel: topLevel, File: arg.file, Line: arg.line})
 	if p.process.Imports == nil {
 		p.known = false

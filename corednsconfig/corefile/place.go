@@ -10,17 +10,22 @@ import (
 
 // Places translates line numbers of a new Corefile into those of the existing one, so that messages refer to the file
 // that users can open.
-type Places struct{ common, added, lines int }
+type Places struct {
+	common      int // number of equal lines at the start
+	added       int // by how many lines the new file is longer
+	lastChanged int // line of the new file after which all lines are equal again
+}
 
 // PlacesOf compares the existing Corefile with the new one.
 func PlacesOf(old, next []byte) Places {
-	before, after := bytes.Split(old, []byte("\n")), bytes.Split(next, []byte("\n"))
-	p := Places{added: len(after) - len(before), lines: len(after)}
+	before := bytes.Split(old, []byte("\n"))
+	after := bytes.Split(next, []byte("\n"))
+	p := Places{added: len(after) - len(before), lastChanged: len(after)}
 	for p.common < min(len(before), len(after)) && bytes.Equal(before[p.common], after[p.common]) {
 		p.common++
 	}
-	for n := len(before); n > p.common && p.lines > p.common && bytes.Equal(before[n-1], after[p.lines-1]); n-- {
-		p.lines--
+	for n := len(before); n > p.common && p.lastChanged > p.common && bytes.Equal(before[n-1], after[p.lastChanged-1]); n-- {
+		p.lastChanged--
 	}
 	return p
 }
@@ -30,7 +35,7 @@ func (p Places) line(next int) int {
 	switch {
 	case next <= p.common:
 		return next
-	case next > p.lines:
+	case next > p.lastChanged:
 		return next - p.added
 	}
 	return 0
@@ -57,7 +62,8 @@ func (p Places) Faults(err error) error {
 	for _, f := range Faults(err) {
 		if f.File == "" {
 			moved := *f
-			moved.Line, moved.Text = p.line(f.Line), p.Text(f.Text)
+			moved.Line = p.line(f.Line)
+			moved.Text = p.Text(f.Text)
 			f = &moved
 		}
 		all = append(all, f)

@@ -42,7 +42,8 @@ func (p *parser) replace(text, opening, closing string) string {
 		}
 		reference := text[start : start+length+len(closing)]
 		name := reference[len(opening) : len(reference)-len(closing)]
-		if text = strings.ReplaceAll(text, reference, p.process.Env[name]); len(text) > maxExpanded {
+		text = strings.ReplaceAll(text, reference, p.process.Env[name])
+		if len(text) > maxExpanded {
 			break
 		}
 	}

@@ -24,7 +24,8 @@ func cacheOptions(v Version) []string {
 	if !v.AtLeast(Version{1, 2, 5}) {
 		return formerCacheOptions(v)
 	}
-	return append([]string{"success 9984 30 1", "denial 9984 5 1"}, formerCacheOptions(v)[1:]...)
+	afterDenial := formerCacheOptions(v)[1:]
+	return append([]string{"success 9984 30 1", "denial 9984 5 1"}, afterDenial...)
 }
 
 // formerCacheOptions returns the options of earlier releases. Clusters have them until their block is updated.
@@ -70,6 +71,7 @@ func renderWith(cache []string, f Forward, site Site) rendered {
 		keys = append(keys, Key{Zone: zone, Port: site.Port, Transport: "dns"})
 		names = append(names, zone+":"+strconv.Itoa(site.Port))
 	}
+
 	add := func(depth int, line string) {
 		content = append(content, line)
 		text = append(text, strings.Repeat("    ", depth)+line)
@@ -93,8 +95,10 @@ func renderWith(cache []string, f Forward, site Site) rendered {
 	if site.Prometheus != "" {
 		add(1, "prometheus "+Quote(site.Prometheus))
 	}
+
 	sum := fingerprint(keys, content)
-	return rendered{sum, slices.Concat([]string{markStart + sum + markEnd, strings.Join(names, " ") + " {"}, text, []string{"}"})}
+	head := []string{markStart + sum + markEnd, strings.Join(names, " ") + " {"}
+	return rendered{sum: sum, lines: slices.Concat(head, text, []string{"}"})}
 }
 
 func upstreamText(upstreams []netip.AddrPort) string {
@@ -117,6 +121,7 @@ func isRendered(keys []Key, lines []string) bool {
 		f.Zones = append(f.Zones, k.Zone)
 		site.Port = k.Port
 	}
+
 	var content []string
 	openPlugin := "" // the plugin whose options are being read
 	for _, line := range lines {
@@ -144,8 +149,13 @@ func isRendered(keys []Key, lines []string) bool {
 			openPlugin = ""
 		}
 	}
-	sum, text := fingerprint(keys, content), strings.Join(content, "\n")
-	return len(f.Upstreams) > 0 && slices.ContainsFunc(everyCacheOptions(), func(cache []string) bool {
+	if len(f.Upstreams) == 0 {
+		return false
+	}
+
+	sum := fingerprint(keys, content)
+	text := strings.Join(content, "\n")
+	return slices.ContainsFunc(everyCacheOptions(), func(cache []string) bool {
 		return strings.Contains(text, strings.Join(cache, "\n")) && renderWith(cache, f, site).sum == sum
 	})
 }

@@ -19,6 +19,7 @@ func Settle(want []Forward) ([]Forward, error) {
 	refuse := func(r Reason, format string, args ...any) {
 		faults = append(faults, &Fault{Reason: r, Ours: true, Text: fmt.Sprintf(format, args...)})
 	}
+
 	var settled []Forward
 	seen := map[string]bool{}
 	for _, f := range want {
@@ -29,6 +30,7 @@ func Settle(want []Forward) ([]Forward, error) {
 		if len(f.Zones) == 0 {
 			refuse(Zone, "a forwarding rule to %s has no zone", upstreamText(f.Upstreams))
 		}
+
 		i := slices.IndexFunc(settled, func(s Forward) bool { return s.Log == f.Log && slices.Equal(s.Upstreams, upstreams) })
 		if i < 0 {
 			i = len(settled)
@@ -51,6 +53,7 @@ func Settle(want []Forward) ([]Forward, error) {
 	if len(faults) > 0 {
 		return nil, errors.Join(faults...)
 	}
+
 	for i := range settled {
 		slices.Sort(settled[i].Zones)
 	}
@@ -59,11 +62,12 @@ func Settle(want []Forward) ([]Forward, error) {
 }
 
 func settleUpstreams(f Forward) ([]netip.AddrPort, error) {
+	broadcast := netip.AddrFrom4([4]byte{255, 255, 255, 255})
 	var settled []netip.AddrPort
 	for _, u := range f.Upstreams {
 		addr := u.Addr().Unmap()
 		switch {
-		case !addr.IsValid() || addr.IsUnspecified() || addr.IsMulticast() || addr == netip.AddrFrom4([4]byte{255, 255, 255, 255}):
+		case !addr.IsValid() || addr.IsUnspecified() || addr.IsMulticast() || addr == broadcast:
 			return nil, fmt.Errorf("upstream %s: must be the address of one DNS server", u)
 		case addr.Zone() != "":
 			return nil, fmt.Errorf("upstream %s: must not have an interface, which differs in every pod", u)
@@ -89,10 +93,7 @@ func checkName(zone string) error {
 		return fmt.Errorf("zone %q: longer than 253 characters", zone)
 	}
 	for label := range strings.SplitSeq(zone, ".") {
-		if label == "" || len(label) > 63 || strings.HasPrefix(label, "-") || strings.HasSuffix(label, "-") ||
-			strings.ContainsFunc(label, func(r rune) bool {
-				return (r < 'a' || r > 'z') && (r < '0' || r > '9') && r != '-' && r != '_'
-			}) {
+		if !isLabel(label) {
 			return fmt.Errorf("zone %q: must be a domain name such as openmcp.cluster", zone)
 		}
 	}
@@ -100,6 +101,16 @@ func checkName(zone string) error {
 		return fmt.Errorf("zone %q: contains the reverse names of every network, including the cluster's own", zone)
 	}
 	return nil
+}
+
+func isLabel(label string) bool {
+	if label == "" || len(label) > 63 {
+		return false
+	}
+	if strings.HasPrefix(label, "-") || strings.HasSuffix(label, "-") {
+		return false
+	}
+	return strings.Trim(label, "abcdefghijklmnopqrstuvwxyz0123456789-_") == ""
 }
 
 // overlap returns how a zone and the cluster's domain overlap, or "".

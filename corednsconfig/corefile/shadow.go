@@ -20,10 +20,12 @@ func Shadowed(src []byte, p Process, want []Forward) []*Fault {
 		var lostZones []string // zones whose queries this block has received so far
 		for _, zone := range zonesOf(want) {
 			zone = canonical(zone)
-			if !b.mine() && slices.ContainsFunc(b.Keys, func(k Key) bool { return k.Zone != zone && within(zone, k.Zone) }) {
+			isAbove := func(k Key) bool { return k.Zone != zone && within(zone, k.Zone) }
+			if !b.mine() && slices.ContainsFunc(b.Keys, isAbove) {
 				lostZones = append(lostZones, zone)
 			}
 		}
+
 		for _, d := range b.directives {
 			if f := b.bypass(d, want); f != nil {
 				found = append(found, f)
@@ -55,7 +57,10 @@ func (d directive) lostNames(lostZones []string) (found []*Fault) {
 // bypass returns a fault if the directive is an active autopath. A pod first queries a name with its search domain, and autopath then
 // resolves the name itself with the plugins of its own block, whichever block has the zone.
 func (b Block) bypass(d directive, want []Forward) *Fault {
-	if d.name != "autopath" || slices.Contains(d.args(), "@kubernetes") && !b.verifiesPods() {
+	if d.name != "autopath" {
+		return nil
+	}
+	if slices.Contains(d.args(), "@kubernetes") && !b.verifiesPods() {
 		return nil
 	}
 	zones := slices.DeleteFunc(zonesOf(want), func(zone string) bool { // reverse lookups use no search domain
@@ -72,9 +77,9 @@ func (b Block) bypass(d directive, want []Forward) *Fault {
 
 // verifiesPods reports whether the kubernetes plugin knows the namespaces of its clients, which autopath needs.
 func (b Block) verifiesPods() bool {
+	isPodsVerified := func(l Line) bool { return slices.Equal(l.Words, []string{"pods", "verified"}) }
 	return slices.ContainsFunc(b.directives, func(d directive) bool {
-		return d.name == "kubernetes" &&
-			slices.ContainsFunc(d.line().Inner, func(l Line) bool { return slices.Equal(l.Words, []string{"pods", "verified"}) })
+		return d.name == "kubernetes" && slices.ContainsFunc(d.line().Inner, isPodsVerified)
 	})
 }
 
@@ -95,9 +100,11 @@ func relatedZone(plugin, word string, zones []string) (zone, relation string) {
 			names = networks
 		}
 	}
+
 	for _, zone := range zones {
 		for _, name := range names {
-			switch name = canonical(name); {
+			name = canonical(name)
+			switch {
 			case within(name, zone):
 				return zone, "is in"
 			// The reverse zones of all networks are in every cluster's Corefile, so they do not refer to this zone.
@@ -117,9 +124,9 @@ func (d directive) subjects() []Line {
 	switch d.name {
 	case "forward", "grpc", "proxy":
 		first.Words = first.Words[:min(1, len(first.Words))]
-	case "file", "sign":
+	case "file", "sign": // file FILE [ZONE...]
 		return []Line{line.from(2)}
-	case "hosts":
+	case "hosts": // hosts FILE [ZONE...]
 		all := []Line{line.from(2)}
 		for _, option := range line.Inner {
 			if _, err := netip.ParseAddr(option.Words[0]); err == nil {
@@ -127,7 +134,7 @@ func (d directive) subjects() []Line {
 			}
 		}
 		return all
-	case "template":
+	case "template": // template CLASS TYPE [ZONE...]
 		all := []Line{line.from(3)}
 		for _, option := range line.Inner {
 			if option.Words[0] == "match" {
