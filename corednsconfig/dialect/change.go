@@ -72,10 +72,11 @@ func (e Edit) Write(ctx context.Context, w client.Writer) error {
 	case Update:
 		return e.wrap(w.Update(ctx, e.Object.DeepCopy(), client.FieldOwner(FieldOwner)))
 	case Apply:
-		return e.wrap(w.Apply(ctx, client.ApplyConfigurationFromUnstructured(e.Object.DeepCopy()), client.FieldOwner(FieldOwner)))
+		ownFields := client.ApplyConfigurationFromUnstructured(e.Object.DeepCopy())
+		return e.wrap(w.Apply(ctx, ownFields, client.FieldOwner(FieldOwner)))
 	case Delete:
 		return e.wrap(w.Delete(ctx, e.Ref.emptyObject(), client.Preconditions{ResourceVersion: &e.ResourceVersion}))
-	case Report:
+	case Report: // is never written
 	}
 	return fmt.Errorf("%s %s: only its owner can change it, so it is not written (%q)", e.Ref, e.Key, e.How)
 }

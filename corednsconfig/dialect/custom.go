@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"maps"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/spokedns/spokedns/corednsconfig/corefile"
@@ -37,6 +38,7 @@ func (t *customTarget) plan(want []corefile.Forward) (targetChange, error) {
 	if len(bytes.TrimSpace(next)) == 0 {
 		next = nil
 	}
+
 	var p targetChange
 	if p.candidate, p.findings, err = t.candidate(next, want); err != nil {
 		return targetChange{}, err
@@ -44,33 +46,41 @@ func (t *customTarget) plan(want []corefile.Forward) (targetChange, error) {
 	if cm != nil {
 		p.owners = owners(t.source.ref(), cm, "f:data", "f:"+t.source.Key)
 	}
-	if next == nil && before == nil || next != nil && bytes.Equal(next, before) {
+	if sameText(next, before) {
 		return p, nil
 	}
-	e := Edit{Ref: t.source.ref(), Key: t.source.Key, Before: before, After: next, How: Apply}
+
+	e := Edit{Ref: t.source.ref(), Key: t.source.Key, Before: before, After: next}
+	err = t.completeEdit(&e, cm)
+	p.edits = []Edit{e}
+	return p, err
+}
+
+// completeEdit specifies how our key is written. cm is nil if the ConfigMap does not exist.
+func (t *customTarget) completeEdit(e *Edit, cm *corev1.ConfigMap) (err error) {
 	if cm != nil {
 		e.ResourceVersion = cm.ResourceVersion
 	}
 	switch {
-	case cm == nil || appliedByUs(cm, "f:data", "f:"+t.source.Key):
-		if next == nil && onlyOurKey(cm) {
-			e.How = Delete
-			break
-		}
-		e.Object = e.Ref.emptyObject()
-		if cm == nil || next != nil && cm.Annotations[createdAnnotation] != "" {
-			e.Object = e.Ref.newObject() // without the annotation, the apply would remove it
-		}
-		if next != nil {
-			err = unstructured.SetNestedField(e.Object.Object, string(next), "data", t.source.Key)
-		}
-	default:
+	case cm != nil && !appliedByUs(cm, "f:data", "f:"+t.source.Key):
 		// Another program has also written our key, for example by restoring a backup. An apply would fail or not remove it.
 		e.How = Update
-		e.Object, err = withKey(cm, t.source.Key, next)
+		e.Object, err = withKey(cm, t.source.Key, e.After)
+		return err
+	case e.After == nil && onlyOurKey(cm):
+		e.How = Delete
+		return nil
 	}
-	p.edits = []Edit{e}
-	return p, err
+
+	e.How = Apply
+	e.Object = e.Ref.emptyObject()
+	if e.After == nil {
+		return nil
+	}
+	if cm == nil || cm.Annotations[createdAnnotation] != "" {
+		e.Object = e.Ref.newObject() // without the annotation, the apply would remove it
+	}
+	return unstructured.SetNestedField(e.Object.Object, string(e.After), "data", t.source.Key)
 }
 
 // candidate returns the unchanged Corefile with its future imports.

@@ -24,6 +24,7 @@ func Detect(f Facts) (*Dialect, error) {
 	if len(service.Spec.Selector) == 0 {
 		return nil, unsupported(External, "Service %s/%s selects no pods, so the DNS server is elsewhere", service.Namespace, service.Name)
 	}
+
 	d := &Dialect{facts: f}
 	if f.HasEKSAutoMode {
 		d.warnings = append(d.warnings, "the rules only apply to other nodes, because "+autoModeAdvice)
@@ -32,6 +33,7 @@ func Detect(f Facts) (*Dialect, error) {
 	if err := d.cloudDNS(); err != nil {
 		return nil, err
 	}
+
 	pods := running(f.Pods)
 	if len(pods) == 0 {
 		return nil, unsupported(NoClusterDNS, "no pods behind Service %s/%s", service.Namespace, service.Name)
@@ -47,6 +49,7 @@ func Detect(f Facts) (*Dialect, error) {
 	if d.NodeLocal != nil {
 		d.DNSIPs = unique(d.DNSIPs, d.NodeLocal.Addresses)
 	}
+
 	if err := d.choose(); err != nil {
 		return nil, err
 	}
@@ -76,12 +79,13 @@ func (d *Dialect) choose() error {
 	if domains := d.Cluster.file.ClusterDomains(); len(domains) > 0 {
 		d.ClusterDomain = domains[0]
 	}
+
 	cm := d.facts.configMap(d.Cluster.Source.Namespace, d.Cluster.Source.Name)
-	custom, ok := d.findCustom()
+	custom, hasCustom := d.findCustom()
 	switch {
 	case d.facts.DNSOperator != nil:
 		return d.chooseOpenShift(d.facts.DNSOperator)
-	case ok:
+	case hasCustom:
 		d.Kind = CustomConfigMap
 		d.targets = append(d.targets, custom)
 	case isEKSAddon(cm, d.Cluster.Source.Key):
@@ -112,7 +116,7 @@ func (d *Dialect) chooseStubDomains(proc process) error {
 	domain, _ := proc.flag("domain")
 	d.ClusterDomain = strings.Trim(domain, ".")
 	for _, m := range proc.mounts() {
-		if m.mountPath == path.Clean(dir) && m.subPath == "" && m.items == nil {
+		if m.mountPath == path.Clean(dir) && m.isWhole() {
 			d.useStubDomains(m.configMap, Reload{Watched: true, Interval: kubeDNSPeriod})
 			return nil
 		}
@@ -158,8 +162,7 @@ func (d *Dialect) findCustom() (*customTarget, bool) {
 			continue
 		}
 		for _, m := range proc.mounts() {
-			if found, ok := m.key(name); ok && found == key && m.subPath == "" && m.items == nil &&
-				m.configMap != d.Cluster.Source.Name {
+			if found, ok := m.key(name); ok && found == key && m.isWhole() && m.configMap != d.Cluster.Source.Name {
 				return &customTarget{dialect: d, source: Source{d.Cluster.Namespace, m.configMap, key}, file: name}, true
 			}
 		}
@@ -173,7 +176,10 @@ const ownKey = "spokedns"
 // importedElsewhere reports whether another import, for example in a server block, also includes the file.
 func importedElsewhere(imports []corefile.ImportPattern, chosen corefile.ImportPattern, name string) bool {
 	return slices.ContainsFunc(imports, func(p corefile.ImportPattern) bool {
+		if p == chosen {
+			return false
+		}
 		matched, err := path.Match(p.Pattern, name)
-		return p != chosen && (matched || err != nil)
+		return matched || err != nil
 	})
 }

@@ -51,8 +51,9 @@ const (
 // the order is stable, so that every call returns the same one.
 func (f Facts) Service() *corev1.Service {
 	candidates := slices.DeleteFunc(slices.Clone(f.Services), func(s corev1.Service) bool {
-		return s.Name == upstreamService || s.Spec.ClusterIP == "" || s.Spec.ClusterIP == corev1.ClusterIPNone ||
-			!slices.ContainsFunc(s.Spec.Ports, func(p corev1.ServicePort) bool { return p.Port == 53 })
+		hasAddress := s.Spec.ClusterIP != "" && s.Spec.ClusterIP != corev1.ClusterIPNone
+		hasDNSPort := slices.ContainsFunc(s.Spec.Ports, func(p corev1.ServicePort) bool { return p.Port == 53 })
+		return s.Name == upstreamService || !hasAddress || !hasDNSPort
 	})
 	if len(candidates) == 0 {
 		return nil

@@ -45,6 +45,7 @@ func (t *helmTarget) plan(want []corefile.Forward) (targetChange, error) {
 	if p.findings, err = t.dialect.checkCorefile(text, s.Process, want, s.Site); err != nil {
 		return targetChange{}, err
 	}
+
 	existing := t.dialect.facts.HelmChartConfig
 	before := ""
 	if existing != nil {
@@ -62,6 +63,7 @@ func (t *helmTarget) plan(want []corefile.Forward) (targetChange, error) {
 	if after == before {
 		return p, nil
 	}
+
 	e := Edit{Ref: t.ref(), Key: valuesKey, How: Update}
 	if before != "" {
 		e.Before = []byte(before)
@@ -71,11 +73,14 @@ func (t *helmTarget) plan(want []corefile.Forward) (targetChange, error) {
 	}
 	switch {
 	case existing == nil:
-		e.How, e.Object = Apply, t.ref().newObject()
+		e.How = Apply
+		e.Object = t.ref().newObject()
 	case after == "" && onlyWrittenByUs(existing):
-		e.How, e.ResourceVersion = Delete, existing.GetResourceVersion()
+		e.How = Delete
+		e.ResourceVersion = existing.GetResourceVersion()
 	default:
-		e.ResourceVersion, e.Object = existing.GetResourceVersion(), existing.DeepCopy()
+		e.ResourceVersion = existing.GetResourceVersion()
+		e.Object = existing.DeepCopy()
 		if len(want) == 0 {
 			unstructured.RemoveNestedField(e.Object.Object, "metadata", "annotations", createdAnnotation)
 		}
@@ -94,35 +99,38 @@ func (t *helmTarget) values(before string, want []corefile.Forward) (after strin
 	if err != nil {
 		return "", false, err
 	}
-	user := before
+	userText := before
 	if found {
-		user = before[:old.start] + before[old.end:]
+		userText = before[:old.start] + before[old.end:]
 	}
 	if len(want) == 0 {
-		return user, false, nil
+		return userText, false, nil
 	}
-	users, all, err := userServers(user)
+
+	theirServers, userValues, err := userServers(userText)
 	if err != nil {
 		return "", false, err
 	}
-	servers, err := t.ownServers(want, users)
+	servers, err := t.ownServers(want, theirServers)
 	if err != nil {
 		return "", false, err
 	}
+
 	chart := old.chart
-	if users != nil {
+	if theirServers != nil {
 		chart = ""
-		after, err = insertServers(user, servers)
+		after, err = insertServers(userText, servers)
 	} else {
-		if copied = !old.hasChart; copied {
+		copied = !old.hasChart
+		if copied {
 			chart, err = t.copyOfChartServers()
 		}
-		after = appendSection(user, "servers:\n"+servers+valuesChart+"\n"+chart)
+		after = appendSection(userText, "servers:\n"+servers+valuesChart+"\n"+chart)
 	}
 	if err != nil {
 		return "", false, err
 	}
-	return after, copied, proveValues(after, all, users, servers, chart)
+	return after, copied, proveValues(after, userValues, theirServers, servers, chart)
 }
 
 // ownServers returns our server blocks as values, or an error if users have already configured one of the zones.
@@ -135,16 +143,8 @@ func (t *helmTarget) ownServers(want []corefile.Forward, users []any) (string, e
 	if err != nil {
 		return "", err
 	}
-	usersZones := map[string]bool{}
-	for _, u := range users {
-		server, _ := u.(map[string]any)
-		zones, _ := server["zones"].([]any)
-		for _, z := range zones {
-			zone, _ := z.(map[string]any)
-			name, _ := zone["zone"].(string)
-			usersZones[strings.ToLower(strings.TrimSuffix(name, "."))] = true
-		}
-	}
+
+	usersZones := zonesOfServers(users)
 	for _, s := range ours {
 		for _, z := range s.Zones {
 			if usersZones[z.Zone] {
@@ -157,6 +157,21 @@ func (t *helmTarget) ownServers(want []corefile.Forward, users []any) (string, e
 		}
 	}
 	return marshalServers(ours)
+}
+
+// zonesOfServers returns the zones of servers in values, in lower case and without a trailing dot.
+func zonesOfServers(servers []any) map[string]bool {
+	names := map[string]bool{}
+	for _, item := range servers {
+		server, _ := item.(map[string]any)
+		zones, _ := server["zones"].([]any)
+		for _, z := range zones {
+			zone, _ := z.(map[string]any)
+			name, _ := zone["zone"].(string)
+			names[strings.ToLower(strings.TrimSuffix(name, "."))] = true
+		}
+	}
+	return names
 }
 
 // serviceHasTCP reports whether the Service has a port for DNS over TCP.
@@ -211,7 +226,9 @@ func insertServers(user, text string) (string, error) {
 	offset := 0
 	for l := range strings.SplitAfterSeq(user, "\n") {
 		offset += len(l)
-		if strings.TrimSpace(strings.SplitN(l, "#", 2)[0]) != "servers:" || l[0] != 's' {
+		withoutComment, _, _ := strings.Cut(l, "#")
+		isTopLevelKey := strings.HasPrefix(l, "servers:") && strings.TrimSpace(withoutComment) == "servers:"
+		if !isTopLevelKey {
 			continue
 		}
 		for item := range strings.SplitAfterSeq(user[offset:], "\n") {
@@ -248,6 +265,7 @@ func proveValues(after string, values map[string]any, users []any, ours, chart s
 		}
 		intended = append(intended, servers...)
 	}
+
 	var got map[string]any
 	if err := yamltext.Unmarshal([]byte(after), &got); err != nil {
 		return unproven(err.Error())
@@ -255,6 +273,7 @@ func proveValues(after string, values map[string]any, users []any, ours, chart s
 	if !reflect.DeepEqual(got["servers"], any(append(intended, users...))) {
 		return unproven("the servers are not the ones intended")
 	}
+
 	delete(got, "servers")
 	for key, value := range values {
 		if key != "servers" && !reflect.DeepEqual(got[key], value) {

@@ -47,10 +47,12 @@ func chartServers(text []byte, useTCP bool) ([]chartServer, error) {
 	if err != nil {
 		return nil, err
 	}
-	lines, blocks := blocksOf(text), file.Blocks()
+	lines := blocksOf(text)
+	blocks := file.Blocks()
 	if len(blocks) != len(lines) {
 		return nil, fmt.Errorf("%d server blocks were parsed, but the text contains %d", len(blocks), len(lines))
 	}
+
 	var servers []chartServer
 	for i, block := range lines {
 		name := strings.Join(block.Words, " ")
@@ -89,7 +91,10 @@ func newChartPlugin(line corefile.Line) (chartPlugin, error) {
 	p := chartPlugin{
 		Name: line.Words[0], Parameters: corefile.Quote(line.Words[1:]...), ConfigBlock: strings.Join(render(line.Inner, ""), "\n"),
 	}
-	if parsed := corefile.Lines([]byte(p.rendered())); !slices.Equal(render(parsed, ""), render([]corefile.Line{line}, "")) {
+
+	parsed := corefile.Lines([]byte(p.rendered()))
+	original := []corefile.Line{line}
+	if !slices.Equal(render(parsed, ""), render(original, "")) {
 		return p, fmt.Errorf("plugin %s", p.Name)
 	}
 	return p, nil
@@ -133,9 +138,11 @@ func findSection(values string) (section, bool, error) {
 	}
 	start, end := strings.Index(values, valuesBegin), strings.Index(values, valuesEnd)
 	if begins != 1 || ends != 1 || end < start {
-		return section{}, false, &corefile.Fault{Reason: corefile.Altered, Ours: true, Line: 1 + strings.Count(values[:max(start, end, 0)], "\n"),
+		line := 1 + strings.Count(values[:max(start, end, 0)], "\n")
+		return section{}, false, &corefile.Fault{Reason: corefile.Altered, Ours: true, Line: line,
 			Text: "the lines that mark corednsconfig's part are not one pair: delete them and the part between them"}
 	}
+
 	s := section{end: end + len(valuesEnd)}
 	if strings.HasPrefix(values[s.end:], "\n") {
 		s.end++

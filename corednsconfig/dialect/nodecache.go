@@ -29,22 +29,26 @@ func (r *reader) nodeCachePods() []corev1.Pod {
 // so that the number of requests does not grow with the number of nodes.
 func (r *reader) findNodeCache() *corev1.Pod {
 	const noRevision = "none" // a selector needs at least one value
-	seen, unseen := []string{noRevision}, labels.Everything()
+	seen := []string{noRevision}
+	unseen := labels.Everything()
 	for {
 		var list corev1.PodList
 		r.list(&list, "pods", client.InNamespace(systemNamespace), client.MatchingLabelsSelector{Selector: unseen}, client.Limit(searchPage))
 		if i := slices.IndexFunc(list.Items, runsNodeCache); i >= 0 {
 			return &list.Items[i]
 		}
+
 		known := len(seen)
 		for _, p := range list.Items {
-			seen = unique(seen, []string{cmp.Or(p.Labels[appsv1.DefaultDaemonSetUniqueLabelKey], noRevision)})
+			revision := cmp.Or(p.Labels[appsv1.DefaultDaemonSetUniqueLabelKey], noRevision)
+			seen = unique(seen, []string{revision})
 		}
 		isRepeated := len(seen) == known && !unseen.Empty()
 		if list.Continue == "" || isRepeated {
 			return nil
 		}
-		if unseen, r.err = otherRevisions(seen); r.err != nil {
+		unseen, r.err = otherRevisions(seen)
+		if r.err != nil {
 			return nil
 		}
 	}

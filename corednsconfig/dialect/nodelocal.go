@@ -24,6 +24,7 @@ func (d *Dialect) findNodeLocal() {
 		d.warnings = append(d.warnings, "there is a DNS cache on the nodes, and it is unknown whether it forwards the zones: "+err.Error())
 		return
 	}
+
 	server.Selector = nodeCacheSelector(pods[0])
 	proc, _ := dnsProcess(server.Template)
 	local, _ := proc.flag("localip")
@@ -56,13 +57,14 @@ func (d *Dialect) chooseNodeLocal() {
 	cm := d.facts.configMap(d.NodeLocal.Source.Namespace, d.NodeLocal.Source.Name)
 	ref := configMapRef(cm)
 	const itsOwner = "its owner must configure it"
-	report := func(why, then string) {
+	report := func(why, advice string) {
 		t.how = Report
 		d.warnings = append(
 			d.warnings,
-			ref.String()+" is "+why+", and the cache on the nodes does not forward the zones to the cluster DNS: "+then,
+			ref.String()+" is "+why+", and the cache on the nodes does not forward the zones to the cluster DNS: "+advice,
 		)
 	}
+
 	for _, o := range reconcilers(ref, cm) {
 		// The addon manager's label is part of the upstream manifest, so other clusters have it, too.
 		if !strings.Contains(o.Evidence, addonModeLabel) {
@@ -90,7 +92,8 @@ func (d *Dialect) nodeLocalHasZones() bool {
 			if given, ok := proc.flag("kubednscmpath"); ok {
 				dir = given
 			}
-			if slices.ContainsFunc(proc.mounts(), func(m mount) bool { return m.mountPath == path.Clean(dir) && m.configMap == t.source.Name }) {
+			hasStubDomains := func(m mount) bool { return m.mountPath == path.Clean(dir) && m.configMap == t.source.Name }
+			if slices.ContainsFunc(proc.mounts(), hasStubDomains) {
 				return true
 			}
 		case *customTarget:
@@ -137,15 +140,19 @@ func (d *Dialect) nodeLocalUsesClusterDNS() bool {
 		if len(forward) < 3 {
 			return false
 		}
-		return !slices.ContainsFunc(forward[2:], func(upstream string) bool {
-			if address, err := netip.ParseAddrPort(upstream); err == nil {
-				return !slices.Contains(d.DNSIPs, address.Addr())
-			}
-			address, err := netip.ParseAddr(upstream)
-			return err != nil || !slices.Contains(d.DNSIPs, address)
-		})
+		upstreams := forward[2:] // forward FROM TO...
+		return !slices.ContainsFunc(upstreams, d.isOtherServer)
 	}
 	return false
+}
+
+// isOtherServer reports whether an upstream is anything but an address of this cluster's DNS.
+func (d *Dialect) isOtherServer(upstream string) bool {
+	if address, err := netip.ParseAddrPort(upstream); err == nil {
+		return !slices.Contains(d.DNSIPs, address.Addr())
+	}
+	address, err := netip.ParseAddr(upstream)
+	return err != nil || !slices.Contains(d.DNSIPs, address)
 }
 
 // expandVariables replaces the variables in the node-local cache's Corefile like the cache itself. It does not change the

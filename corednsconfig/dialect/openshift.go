@@ -56,12 +56,16 @@ func (t *openshiftTarget) plan(want []corefile.Forward) (targetChange, error) {
 	if err != nil {
 		return targetChange{}, err
 	}
+
 	candidate, found, err := t.candidate(existing, want)
 	if err != nil {
 		return targetChange{}, err
 	}
-	p.candidate, p.doubts, p.warnings = candidate, found.doubts, append(p.warnings, found.warnings...)
+	p.candidate = candidate
+	p.doubts = found.doubts
+	p.warnings = append(p.warnings, found.warnings...)
 	p.owners = owners(t.ref(), t.dns, "f:spec", "f:servers")
+
 	next, err := mergeServers(existing, settled)
 	if err != nil {
 		return targetChange{}, inFile(err, t.ref().String()+" spec.servers")
@@ -76,6 +80,7 @@ func (t *openshiftTarget) plan(want []corefile.Forward) (targetChange, error) {
 	if bytes.Equal(e.Before, e.After) {
 		return p, nil
 	}
+
 	e.Object = t.dns.DeepCopy()
 	if len(next) == 0 {
 		unstructured.RemoveNestedField(e.Object.Object, "spec", "servers")
@@ -98,7 +103,7 @@ func (t *openshiftTarget) servers() ([]any, error) {
 func mergeServers(existing []any, want []corefile.Forward) ([]any, error) {
 	var next []any
 	ours := map[string]map[string]any{}
-	users := map[string]string{}
+	userServerOf := map[string]string{}
 	for _, s := range existing {
 		server, _ := s.(map[string]any)
 		name, _, _ := unstructured.NestedString(server, "name")
@@ -109,12 +114,13 @@ func mergeServers(existing []any, want []corefile.Forward) ([]any, error) {
 		next = append(next, s)
 		zones, _, _ := unstructured.NestedStringSlice(server, "zones")
 		for _, zone := range zones {
-			users[strings.ToLower(strings.TrimSuffix(zone, "."))] = name
+			userServerOf[strings.ToLower(strings.TrimSuffix(zone, "."))] = name
 		}
 	}
+
 	for _, f := range want {
 		for _, zone := range f.Zones {
-			if name, taken := users[zone]; taken {
+			if name, taken := userServerOf[zone]; taken {
 				return nil, &corefile.Fault{Reason: corefile.UserZone, Ours: true,
 					Text: fmt.Sprintf(
 						"zone %q is already served by server %q, which corednsconfig did not create: delete the server, or remove the "+
@@ -165,18 +171,19 @@ func hasSettings(server, wanted map[string]any) bool {
 // servers, and with our own blocks.
 func (t *openshiftTarget) candidate(servers []any, want []corefile.Forward) (*Candidate, findings, error) {
 	s := &t.dialect.Cluster
-	zones := map[string]bool{}
+	isOurZone := map[string]bool{}
 	for _, server := range servers {
 		server, _ := server.(map[string]any)
 		name, _, _ := unstructured.NestedString(server, "name")
 		list, _, _ := unstructured.NestedStringSlice(server, "zones")
 		for _, zone := range list {
-			zones[zone] = strings.HasPrefix(name, serverPrefix)
+			isOurZone[zone] = strings.HasPrefix(name, serverPrefix)
 		}
 	}
+
 	text := s.Corefile
 	for _, b := range slices.Backward(s.file.Blocks()) {
-		if len(b.Keys) > 0 && zones[b.Keys[0].Zone] && b.End > 0 {
+		if len(b.Keys) > 0 && isOurZone[b.Keys[0].Zone] && b.End > 0 {
 			text = slices.Concat(text[:b.Start], text[b.End:])
 		}
 	}

@@ -137,10 +137,12 @@ func (d *Dialect) checkCorefile(text []byte, p corefile.Process, want []corefile
 			}
 		}
 	}
+
 	faults := corefile.Check(text, p, rules)
 	if faults != nil && len(corefile.Faults(faults)) == 0 {
 		return findings{}, faults
 	}
+
 	var result findings
 	var errs []error
 	for _, f := range corefile.Faults(faults) {
@@ -205,6 +207,9 @@ func textOf(cm *corev1.ConfigMap, key string) []byte {
 	return nil
 }
 
+// sameText compares two results of textOf. A missing text differs from an empty one.
+func sameText(a, b []byte) bool { return (a == nil) == (b == nil) && bytes.Equal(a, b) }
+
 // onlyOurKey reports whether we created the ConfigMap, and it contains nothing but our key.
 func onlyOurKey(cm *corev1.ConfigMap) bool {
 	return onlyWrittenByUs(cm) && len(cm.Data) == 1 && len(cm.BinaryData) == 0
@@ -267,14 +272,18 @@ func (t *corefileTarget) plan(want []corefile.Forward) (targetChange, error) {
 	if err != nil {
 		return targetChange{}, t.named(err)
 	}
+
 	p := targetChange{local: t.local, candidate: &Candidate{Corefile: next, Process: s.Process, Site: s.Site, Derived: t.local}}
-	read, site := next, s.Site
+	expanded := next
+	site := s.Site
 	if t.local {
-		read, site = t.dialect.expandVariables(next), corefile.Site{Port: s.Site.Port}
-		p.candidate.Corefile = read
+		expanded = t.dialect.expandVariables(next)
+		site = corefile.Site{Port: s.Site.Port}
+		p.candidate.Corefile = expanded
 	}
+
 	places := corefile.PlacesOf(s.Corefile, next)
-	if p.findings, err = t.dialect.checkCorefile(read, s.Process, want, site); err != nil {
+	if p.findings, err = t.dialect.checkCorefile(expanded, s.Process, want, site); err != nil {
 		return targetChange{}, t.named(places.Faults(err))
 	}
 	for _, messages := range [][]string{p.warnings, p.doubts} {
@@ -282,11 +291,13 @@ func (t *corefileTarget) plan(want []corefile.Forward) (targetChange, error) {
 			messages[i] = places.Text(messages[i])
 		}
 	}
+
 	cm := t.dialect.facts.configMap(s.Source.Namespace, s.Source.Name)
 	p.owners = owners(s.Source.ref(), cm, "f:data", "f:"+s.Source.Key)
 	if bytes.Equal(next, s.Corefile) {
 		return p, nil
 	}
+
 	e := Edit{Ref: s.Source.ref(), Key: s.Source.Key, Before: s.Corefile, After: next, ResourceVersion: cm.ResourceVersion, How: t.how}
 	if t.how == Update {
 		if e.Object, err = withKey(cm, s.Source.Key, next); err != nil {

@@ -22,18 +22,29 @@ type process struct {
 func dnsProcess(spec corev1.PodSpec) (process, bool) {
 	for _, serves := range []func(process) bool{
 		process.isNodeCache,
-		func(p process) bool { _, ok := p.flag("conf"); return ok },
+		process.hasConfFlag,
 		process.isKubeDNS,
 		// CoreDNS without -conf reads the file Corefile in its working directory.
-		func(p process) bool { name, _ := imageOf(p.container.Image); return strings.Contains(name, "coredns") },
+		process.hasCoreDNSImage,
 	} {
 		for _, c := range spec.Containers {
-			if p := (process{c, spec.Volumes}); serves(p) {
+			p := process{container: c, volumes: spec.Volumes}
+			if serves(p) {
 				return p, true
 			}
 		}
 	}
 	return process{}, false
+}
+
+func (p process) hasConfFlag() bool {
+	_, ok := p.flag("conf")
+	return ok
+}
+
+func (p process) hasCoreDNSImage() bool {
+	name, _ := imageOf(p.container.Image)
+	return strings.Contains(name, "coredns")
 }
 
 // sameConfiguration reports whether two processes run the same program with the same configuration.
@@ -120,6 +131,9 @@ type mount struct {
 	mountPath, subPath string
 }
 
+// isWhole reports whether all keys of the ConfigMap are mounted under their own names.
+func (m mount) isWhole() bool { return m.subPath == "" && m.items == nil }
+
 // mounts returns the ConfigMaps that are mounted into the container.
 func (p process) mounts() []mount {
 	var all []mount
@@ -165,7 +179,8 @@ func (m mount) key(file string) (string, bool) {
 	if !within(file, m.mountPath) {
 		return "", false
 	}
-	relative := strings.TrimPrefix(path.Join("/", m.subPath, strings.TrimPrefix(file, m.mountPath)), "/")
+	inVolume := path.Join("/", m.subPath, strings.TrimPrefix(file, m.mountPath))
+	relative := strings.TrimPrefix(inVolume, "/")
 	if m.items == nil {
 		return relative, relative != "" && !strings.Contains(relative, "/")
 	}
@@ -187,16 +202,19 @@ func (m mount) files(cm *corev1.ConfigMap) map[string][]byte {
 	for key, text := range cm.Data {
 		contents[key] = []byte(text)
 	}
+
 	items := m.items
 	if items == nil {
 		for key := range contents {
 			items = append(items, corev1.KeyToPath{Key: key, Path: key})
 		}
 	}
+
 	files := map[string][]byte{}
 	for _, item := range items {
 		relative := path.Clean(item.Path)
-		if content, ok := contents[item.Key]; ok && (m.subPath == "" || within(relative, m.subPath)) {
+		isMounted := m.subPath == "" || within(relative, m.subPath)
+		if content, ok := contents[item.Key]; ok && isMounted {
 			files[path.Join(m.mountPath, strings.TrimPrefix(relative, m.subPath))] = content
 		}
 	}

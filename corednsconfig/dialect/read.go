@@ -34,10 +34,12 @@ func Read(ctx context.Context, r client.Reader) (Facts, error) {
 	if service == nil || rd.err != nil {
 		return f, rd.err
 	}
+
 	f.Pods = rd.pods(service.Namespace, service.Spec.Selector)
 	f.NodeLocalPods = rd.nodeCachePods()
 	rd.configMaps(&f, f.Pods, false)
 	rd.configMaps(&f, f.NodeLocalPods, true)
+
 	if service.Namespace == openshiftNamespace {
 		f.DNSOperator = rd.object(dnsKind(), "", "default", "dnses")
 	}
@@ -46,7 +48,8 @@ func Read(ctx context.Context, r client.Reader) (Facts, error) {
 		if release == "" || f.HelmChart != nil {
 			continue
 		}
-		if f.HelmChart = rd.object(helmChartKind(), m.Namespace, release, "helmcharts"); f.HelmChart != nil {
+		f.HelmChart = rd.object(helmChartKind(), m.Namespace, release, "helmcharts")
+		if f.HelmChart != nil {
 			f.HelmChartConfig = rd.object(helmChartConfigKind(), m.Namespace, release, "helmchartconfigs")
 		}
 	}
@@ -116,7 +119,8 @@ func (r *reader) pods(namespace string, selector map[string]string) []corev1.Pod
 		return nil
 	}
 	var pods []corev1.Pod
-	for next := ""; ; {
+	next := ""
+	for {
 		var list corev1.PodList
 		r.list(&list, "pods", client.InNamespace(namespace), client.MatchingLabels(selector), client.Limit(podPage), client.Continue(next))
 		for _, p := range list.Items {
@@ -124,7 +128,8 @@ func (r *reader) pods(namespace string, selector map[string]string) []corev1.Pod
 			p.ManagedFields, p.Annotations = nil, nil
 			pods = append(pods, p)
 		}
-		if next = list.Continue; next == "" || r.err != nil {
+		next = list.Continue
+		if next == "" || r.err != nil {
 			return pods
 		}
 	}
@@ -147,7 +152,8 @@ func (r *reader) configMaps(f *Facts, pods []corev1.Pod, nodeLocal bool) {
 			}
 			_, forbidden := errors.AsType[*Forbidden](r.err)
 			if nodeLocal && forbidden && !slices.Contains(knownConfigMaps(), name) {
-				f.Hidden, r.err = append(f.Hidden, full), nil
+				f.Hidden = append(f.Hidden, full)
+				r.err = nil
 			}
 		}
 	}
@@ -185,6 +191,7 @@ func (r *reader) list(l client.ObjectList, resource string, opts ...client.ListO
 func (r *reader) fail(err error, namespace string, needed rbacv1.PolicyRule) {
 	switch {
 	case err == nil:
+		return
 	case apierrors.IsForbidden(err):
 		r.err = &Forbidden{Right: Right{Namespace: namespace, Rules: []rbacv1.PolicyRule{needed}}, Err: err}
 	default:

@@ -70,7 +70,7 @@ func WriteRights(k Kind, nodeLocal bool) []Right {
 		rights = append(rights, updateDNS("default"))
 	case HelmChartConfig:
 		rights = append(rights, ownChartConfig(systemNamespace, rke2Chart))
-	case EKSAddon:
+	case EKSAddon: // nothing is written in the cluster
 	}
 	if nodeLocal && k != StubDomains {
 		rights = append(rights, updateConfigMaps(systemNamespace, nodeLocalApp, "nodelocaldns"))

@@ -39,12 +39,14 @@ func serverOf(f Facts, pods []corev1.Pod) (*Server, error) {
 			server.Pods = append(server.Pods, pod)
 			continue
 		}
+
 		next, err := serverOfPod(f, pod)
 		if err != nil {
 			return nil, err
 		}
 		if server == nil {
-			server, first = next, proc
+			server = next
+			first = proc
 			continue
 		}
 		if next.Source != server.Source {
@@ -90,6 +92,7 @@ func (s *Server) followCorefile(f Facts, proc process) error {
 	if err != nil {
 		return unsupported(UnknownServer, "pod %s/%s: %v", s.Namespace, s.Pods[0].Name, err)
 	}
+
 	mounts := proc.mounts()
 	// The innermost mount hides the others.
 	slices.SortStableFunc(mounts, func(a, b mount) int { return cmp.Compare(len(b.mountPath), len(a.mountPath)) })
@@ -100,6 +103,7 @@ func (s *Server) followCorefile(f Facts, proc process) error {
 		}
 		s.Source = Source{s.Namespace, m.configMap, key}
 		s.Reload.Watched = m.subPath == ""
+
 		cm := f.configMap(s.Namespace, m.configMap)
 		if slices.Contains(f.Hidden, s.Namespace+"/"+m.configMap) {
 			return unsupported(UnknownServer, "the permission to get ConfigMap %s/%s is missing", s.Namespace, m.configMap)
@@ -136,13 +140,15 @@ func (s *Server) readCorefile(f Facts, proc process) error {
 	if s.Process.Imports, err = proc.imports(f, s.Namespace, s.Corefile, s.Process); err != nil {
 		return badCorefile(s.Source, err)
 	}
-	s.Process.Env = proc.env(append(slices.Collect(maps.Values(s.Process.Imports)), s.Corefile))
+	s.Process.Env = proc.env(s.allFiles())
+
 	if s.file, err = corefile.Parse(s.Corefile, s.Process); err != nil {
 		return badCorefile(s.Source, err)
 	}
 	if s.Site, err = s.file.Site(); err != nil {
 		return badCorefile(s.Source, err)
 	}
+
 	if name, tag := imageOf(proc.container.Image); strings.Contains(name, "coredns") {
 		if v, err := corefile.ParseVersion(tag); err == nil {
 			s.Site.Version = v
@@ -151,6 +157,11 @@ func (s *Server) readCorefile(f Facts, proc process) error {
 	s.MetricsPort = metricsPort(s.Site.Prometheus)
 	s.readReload(proc.isNodeCache())
 	return nil
+}
+
+// allFiles returns the contents of the files that can be imported, and then the Corefile.
+func (s *Server) allFiles() [][]byte {
+	return append(slices.Collect(maps.Values(s.Process.Imports)), s.Corefile)
 }
 
 func badCorefile(source Source, err error) error {
@@ -201,9 +212,9 @@ func (p process) env(files [][]byte) map[string]string {
 // references returns the names in {$NAME} and {%NAME%}.
 func references(text string) []string {
 	var names []string
-	for _, mark := range [][2]string{{"{$", "}"}, {"{%", "%}"}} {
-		for _, after := range strings.Split(text, mark[0])[1:] {
-			name, _, _ := strings.Cut(after, mark[1])
+	for _, mark := range []struct{ opening, closing string }{{"{$", "}"}, {"{%", "%}"}} {
+		for _, after := range strings.Split(text, mark.opening)[1:] {
+			name, _, _ := strings.Cut(after, mark.closing)
 			names = append(names, name)
 		}
 	}
@@ -236,7 +247,7 @@ const (
 
 func (s *Server) readReload(nodeCache bool) {
 	var found *corefile.Line
-	for _, src := range append(slices.Collect(maps.Values(s.Process.Imports)), s.Corefile) {
+	for _, src := range s.allFiles() {
 		for _, l := range corefile.Lines(src) {
 			// In an imported file, the line can be outside a server block.
 			for _, l := range append(l.Inner, l) {
@@ -250,19 +261,25 @@ func (s *Server) readReload(nodeCache bool) {
 		s.Reload = Reload{}
 		return
 	}
-	s.Reload.Interval, s.Reload.Jitter = defaultReload, defaultJitter
-	for i, target := range []*time.Duration{&s.Reload.Interval, &s.Reload.Jitter} {
-		if len(found.Words) > i+1 {
-			if d, err := time.ParseDuration(found.Words[i+1]); err == nil {
-				*target = d
-			}
-		}
-	}
+
+	s.Reload.Interval = durationArgument(*found, 1, defaultReload)
+	s.Reload.Jitter = durationArgument(*found, 2, defaultJitter)
 	// CoreDNS limits the jitter in the same way.
 	s.Reload.Jitter = min(s.Reload.Jitter, s.Reload.Interval/2)
 	if nodeCache {
 		s.Reload.Interval += nodeCachePeriod
 	}
+}
+
+// durationArgument returns argument n of a directive, counted from 1, or the fallback if it is missing or not a duration.
+func durationArgument(l corefile.Line, n int, fallback time.Duration) time.Duration {
+	if n >= len(l.Words) {
+		return fallback
+	}
+	if d, err := time.ParseDuration(l.Words[n]); err == nil {
+		return d
+	}
+	return fallback
 }
 
 func clusterIPs(s *corev1.Service) []netip.Addr {

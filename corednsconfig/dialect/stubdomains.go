@@ -1,7 +1,6 @@
 package dialect
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -69,6 +68,7 @@ func (t *stubTarget) plan(want []corefile.Forward) (targetChange, error) {
 		p.warnings = append(p.warnings, "where Cloud DNS serves a GKE cluster, kube-dns runs without queries and stub domains have no effect: "+
 			"a zone that stays unresolved needs a forwarding zone in Cloud DNS")
 	}
+
 	cm := t.configMap()
 	record, err := readManagedStubs(cm)
 	if err != nil {
@@ -84,6 +84,7 @@ func (t *stubTarget) plan(want []corefile.Forward) (targetChange, error) {
 	}
 	p.warnings = append(p.warnings, warnings...)
 	p.doubts = t.doubts(before)
+
 	e := Edit{Ref: t.source.ref(), Key: t.source.Key, Before: before, After: next}
 	if err := t.completeEdit(&e, cm, nextRecord); err != nil {
 		return p, err
@@ -122,7 +123,8 @@ func (t *stubTarget) doubts(text []byte) []string {
 	var all []string
 	for _, s := range m.entries {
 		if problem := invalidStub(s.key, s.servers); problem != "" {
-			all = append(all, (&corefile.Fault{File: t.source.String(), Line: m.line(s), Text: problem}).Error())
+			fault := &corefile.Fault{File: t.source.String(), Line: m.line(s), Text: problem}
+			all = append(all, fault.Error())
 		}
 	}
 	return all
@@ -139,11 +141,38 @@ func mergeStubs(text []byte, managed managedStubs, want []corefile.Forward) (
 	if err != nil {
 		return nil, managed, nil, err
 	}
-	nextManaged = managedStubs{Zones: map[string][]string{}, Original: managed.Original, Absent: managed.Absent}
+
+	nextManaged = managed.next(m, want)
+	m, err = m.withSpecified(managed, nextManaged)
+	if err != nil {
+		return nil, managed, nil, err
+	}
+	m, warnings, err = m.withoutObsolete(managed, nextManaged)
+	if err != nil {
+		return nil, managed, nil, err
+	}
+
+	next = m.text
+	removesAllOurs := len(nextManaged.Zones) == 0 && len(managed.Zones) > 0
+	if removesAllOurs && len(m.entries) == 0 {
+		switch {
+		case managed.Absent:
+			next = nil
+		case managed.Original != nil:
+			next = []byte(*managed.Original)
+		}
+	}
+	return next, nextManaged, warnings, nil
+}
+
+// next returns the content of stubAnnotation after want is written to m.
+func (managed managedStubs) next(m stubMap, want []corefile.Forward) managedStubs {
+	nextManaged := managedStubs{Zones: map[string][]string{}, Original: managed.Original, Absent: managed.Absent}
 	if len(managed.Zones) == 0 {
-		nextManaged.Original, nextManaged.Absent = nil, text == nil
-		if text != nil && m.open < 0 {
-			nextManaged.Original = new(string(text))
+		nextManaged.Original = nil
+		nextManaged.Absent = m.text == nil
+		if m.text != nil && m.open < 0 {
+			nextManaged.Original = new(string(m.text))
 		}
 	}
 	for _, f := range want {
@@ -154,6 +183,11 @@ func mergeStubs(text []byte, managed managedStubs, want []corefile.Forward) (
 			}
 		}
 	}
+	return nextManaged
+}
+
+// withSpecified adds or updates the entries of nextManaged. It returns an error if users have other servers for one of the zones.
+func (m stubMap) withSpecified(managed, nextManaged managedStubs) (stubMap, error) {
 	// Each new entry becomes the first one.
 	for _, zone := range slices.Backward(slices.Sorted(maps.Keys(nextManaged.Zones))) {
 		servers := nextManaged.Zones[zone]
@@ -161,21 +195,29 @@ func mergeStubs(text []byte, managed managedStubs, want []corefile.Forward) (
 		_, ours := managed.Zones[zone]
 		switch {
 		case exists && slices.Equal(existing.servers, servers):
+			continue
 		case exists && !ours:
-			return nil, managed, nil, &corefile.Fault{Reason: corefile.UserZone, Ours: true, Line: m.line(existing),
+			return m, &corefile.Fault{Reason: corefile.UserZone, Ours: true, Line: m.line(existing),
 				Text: fmt.Sprintf(
 					"zone %q already has servers that corednsconfig did not create: delete the entry, or remove the zone from the DNSForwarding",
 					zone,
 				)}
 		default:
-			if m, err = m.without(zone); err == nil {
-				m, err = m.with(zone, servers)
-			}
+			others, err := m.without(zone)
 			if err != nil {
-				return nil, managed, nil, err
+				return m, err
+			}
+			m, err = others.with(zone, servers)
+			if err != nil {
+				return m, err
 			}
 		}
 	}
+	return m, nil
+}
+
+// withoutObsolete removes our entries that are no longer specified. Those that others have changed are kept, with a warning.
+func (m stubMap) withoutObsolete(managed, nextManaged managedStubs) (_ stubMap, warnings []string, err error) {
 	for zone, servers := range managed.Zones {
 		existing, exists := m.find(zone)
 		if _, wanted := nextManaged.Zones[zone]; wanted || !exists {
@@ -192,19 +234,10 @@ func mergeStubs(text []byte, managed managedStubs, want []corefile.Forward) (
 			continue
 		}
 		if m, err = m.without(zone); err != nil {
-			return nil, managed, nil, err
+			return m, nil, err
 		}
 	}
-	next = m.text
-	if len(nextManaged.Zones) == 0 && len(m.entries) == 0 && len(managed.Zones) > 0 {
-		switch {
-		case managed.Absent:
-			next = nil
-		case managed.Original != nil:
-			next = []byte(*managed.Original)
-		}
-	}
-	return next, nextManaged, warnings, nil
+	return m, warnings, nil
 }
 
 func readManagedStubs(cm *corev1.ConfigMap) (managedStubs, error) {
@@ -231,22 +264,26 @@ func (t *stubTarget) completeEdit(e *Edit, cm *corev1.ConfigMap, record managedS
 		}
 		annotation = string(content)
 	}
+
 	if cm == nil {
 		if e.After == nil {
 			return nil
 		}
-		e.How, e.Object = Apply, e.Ref.emptyObject()
+		e.How = Apply
+		e.Object = e.Ref.emptyObject()
 		e.Object.SetAnnotations(map[string]string{stubAnnotation: annotation, createdAnnotation: "true"})
 		return unstructured.SetNestedField(e.Object.Object, string(e.After), "data", e.Key)
 	}
+
 	e.ResourceVersion = cm.ResourceVersion
-	if bytes.Equal(e.Before, e.After) && (e.Before == nil) == (e.After == nil) && cm.Annotations[stubAnnotation] == annotation {
+	if sameText(e.Before, e.After) && cm.Annotations[stubAnnotation] == annotation {
 		return nil
 	}
 	if e.After == nil && onlyOurKey(cm) {
 		e.How = Delete
 		return nil
 	}
+
 	next := cm.DeepCopy()
 	metav1.SetMetaDataAnnotation(&next.ObjectMeta, stubAnnotation, annotation)
 	if annotation == "" {

@@ -36,12 +36,14 @@ func parseStubs(text []byte) (stubMap, error) {
 	if len(bytes.TrimSpace(text)) == 0 {
 		return m, nil
 	}
+
 	d := json.NewDecoder(bytes.NewReader(text))
 	brace, err := d.Token()
 	if err != nil || brace != json.Delim('{') {
 		return m, m.fault(d.InputOffset(), "must be a JSON object of lists, such as {\"example.org\": [\"192.0.2.53\"]}", err)
 	}
 	m.open = int(d.InputOffset())
+
 	// From Go 1.27, More returns true at the end of the text.
 	for d.More() && !m.endsAt(d.InputOffset()) {
 		start := int(d.InputOffset())
@@ -59,6 +61,7 @@ func parseStubs(text []byte) (stubMap, error) {
 		s.end = int(d.InputOffset())
 		m.entries = append(m.entries, s)
 	}
+
 	if _, err := d.Token(); err != nil {
 		return m, m.fault(d.InputOffset(), "must end with a closing brace", err)
 	}
@@ -79,7 +82,8 @@ func (m stubMap) fault(offset int64, text string, err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || m.endsAt(offset) {
 		offset = int64(len(m.text))
 	}
-	return &corefile.Fault{Reason: corefile.Syntax, Line: 1 + bytes.Count(m.text[:min(int(offset), len(m.text))], []byte("\n")), Text: text}
+	before := m.text[:min(int(offset), len(m.text))]
+	return &corefile.Fault{Reason: corefile.Syntax, Line: 1 + bytes.Count(before, []byte("\n")), Text: text}
 }
 
 // without removes an entry and its comma. It is the exact inverse of the method with.
@@ -120,15 +124,15 @@ func (m stubMap) with(zone string, servers []string) (stubMap, error) {
 
 // invalidStub returns why kube-dns rejects an entry, or "".
 func invalidStub(zone string, servers []string) string {
-	const then = ": kube-dns ignores its whole ConfigMap if one entry is invalid"
+	const consequence = ": kube-dns ignores its whole ConfigMap if one entry is invalid"
 	if len(validation.IsDNS1123Subdomain(zone)) > 0 {
-		return fmt.Sprintf("zone %q: must be lower-case letters, digits and -, with dots between them", zone) + then
+		return fmt.Sprintf("zone %q: must be lower-case letters, digits and -, with dots between them", zone) + consequence
 	}
 	for _, server := range servers {
 		_, err := netip.ParseAddr(server)
 		_, errPort := netip.ParseAddrPort(server)
 		if err != nil && errPort != nil && len(validation.IsDNS1123Subdomain(server)) > 0 {
-			return fmt.Sprintf("zone %q: server %q: must be an IP address, optionally with a port", zone, server) + then
+			return fmt.Sprintf("zone %q: server %q: must be an IP address, optionally with a port", zone, server) + consequence
 		}
 	}
 	return ""
