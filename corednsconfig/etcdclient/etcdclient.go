@@ -87,6 +87,7 @@ func keepConnectionError(
 	if status.Code(err) != codes.DeadlineExceeded || connection.GetState() == connectivity.Ready {
 		return err
 	}
+
 	reason := status.Convert(err).Message()
 	// With TLS 1.3, a server rejects a certificate after the client has completed the handshake, so the client may miss the alert.
 	for _, symptom := range []string{"remote error: tls", "broken pipe", "connection reset"} {
@@ -109,6 +110,7 @@ func (o Options) tls() (*tls.Config, error) {
 	if o.CAFile == "" && o.CertFile == "" && o.ServerName == "" {
 		return nil, nil
 	}
+
 	config := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: o.ServerName}
 	if o.CAFile != "" {
 		authority, err := textfile.Read(o.CAFile)
@@ -120,6 +122,7 @@ func (o Options) tls() (*tls.Config, error) {
 			return nil, fmt.Errorf("tls-ca-file is %q: must be a file with certificates in PEM form", o.CAFile)
 		}
 	}
+
 	if o.CertFile != "" {
 		certificate, err := textfile.Read(o.CertFile)
 		if err != nil {
