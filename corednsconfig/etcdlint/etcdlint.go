@@ -46,18 +46,15 @@ func Lint(l Layout, keys []Key) []Finding {
 		r.zones[origin] = &zone{}
 	}
 	for _, k := range keys {
-		for slash := strings.LastIndexByte(k.Name, '/'); slash > 0; slash = strings.LastIndexByte(k.Name[:slash], '/') {
-			if _, known := r.parents[k.Name[:slash]]; known {
-				break
-			}
-			r.parents[k.Name[:slash]] = struct{}{}
-		}
+		r.addParents(k.Name)
 	}
+
 	for _, k := range keys {
 		r.key(k)
 	}
 	r.checkNames()
 	r.checkZones()
+
 	slices.SortFunc(r.findings, func(a, b Finding) int {
 		return cmp.Or(cmp.Compare(b.Severity, a.Severity), cmp.Compare(a.Code, b.Code), cmp.Compare(a.Key, b.Key))
 	})
@@ -93,6 +90,17 @@ func (r *linter) addFinding(key string, code Code, detail string) {
 	r.findings = append(r.findings, Finding{Key: key, Code: code, Severity: m.severity, Detail: detail, Effect: m.effect, Remedy: m.remedy})
 }
 
+// addParents records all paths above a key.
+func (r *linter) addParents(key string) {
+	for slash := strings.LastIndexByte(key, '/'); slash > 0; slash = strings.LastIndexByte(key[:slash], '/') {
+		parent := key[:slash]
+		if _, known := r.parents[parent]; known {
+			return
+		}
+		r.parents[parent] = struct{}{}
+	}
+}
+
 // key checks a single key, and records what the checks of names and zones need.
 func (r *linter) key(k Key) {
 	rest, below := strings.CutPrefix(k.Name, r.Path+"/")
@@ -105,6 +113,7 @@ func (r *linter) key(k Key) {
 	if err != nil {
 		r.addFinding(k.Name, Malformed, err.Error())
 	}
+
 	labels := strings.Split(rest, "/")
 	slices.Reverse(labels)
 	fromWebhook := strings.HasPrefix(labels[0], "$") && len(labels) > 1
@@ -114,6 +123,7 @@ func (r *linter) key(k Key) {
 	if !r.path(k.Name, labels) || err != nil {
 		return
 	}
+
 	name := strings.Join(labels, ".")
 	zone := r.zoneOf(name)
 	if zone == "" {
@@ -131,7 +141,8 @@ func (r *linter) key(k Key) {
 
 // path checks the labels of a key, and reports whether clients can query its name.
 func (r *linter) path(key string, labels []string) bool {
-	valid, length := true, -1
+	valid := true
+	length := -1 // the first label has no dot before it
 	for _, label := range labels {
 		length += 1 + len(label)
 		switch {
@@ -159,50 +170,78 @@ func (r *linter) path(key string, labels []string) bool {
 // value checks the value of a key. pathName is the name in the key's path, without the identifier that the webhook
 // appends.
 func (r *linter) value(key, pathName, origin string, s service, fromWebhook bool) {
-	z := r.zones[origin]
-	z.keys = true
 	owner := pathName
 	if !fromWebhook {
 		owner = strip(pathName, s.TargetStrip)
 	}
 	addr, addrErr := netip.ParseAddr(s.Host)
 	isAddress := addrErr == nil && addr.Zone() == ""
-	placeholder := s.Port == -1 && !isAddress && s.Host == owner || fromWebhook && owner == "apex.dns."+origin && s.Host == origin
+	isAliasToItself := s.Port == -1 && !isAddress && s.Host == owner
+	isApexPlaceholder := fromWebhook && owner == "apex.dns."+origin && s.Host == origin
+	placeholder := isAliasToItself || isApexPlaceholder
+
+	r.checkZoneKey(key, pathName, origin, s, isAddress)
+	if pathName == origin && fromWebhook && s.Group != "" {
+		r.zones[origin].grouped = true
+	}
+	if dnsname.InZone(pathName, "apex.dns."+origin) {
+		owner = origin
+	}
+
+	if s.Host == "" && s.Text == "" {
+		r.addFinding(key, Empty, "")
+		return
+	}
+	r.checkHostWithText(key, owner, s, isAddress)
+	if s.TTL == 0 && !placeholder && s.Priority != -1 {
+		r.addFinding(key, NoTTL, "")
+	}
+	if !isAddress {
+		r.checkHostName(key, pathName, s.Host, placeholder)
+	}
+	if !placeholder {
+		r.add(owner, origin, key, s, isAddress)
+	}
+}
+
+// checkZoneKey records which of its own keys a zone has, and checks the host of a name server.
+func (r *linter) checkZoneKey(key, pathName, origin string, s service, isAddress bool) {
+	z := r.zones[origin]
+	z.keys = true
 	switch {
 	case dnsname.InZone(pathName, "apex.dns."+origin):
 		z.apex = true
-		owner = origin
 	case dnsname.InZone(pathName, "ns.dns."+origin):
 		z.nameServer = true
 		if s.Host != "" && !isAddress {
 			r.addFinding(key, NameServer, "its host is "+s.Host)
 		}
 	}
-	if pathName == origin && fromWebhook && s.Group != "" {
-		z.grouped = true
-	}
-	switch {
-	case s.Host == "" && s.Text == "":
-		r.addFinding(key, Empty, "")
+}
+
+// checkHostWithText reports a value with both a host and a text, of which CoreDNS returns only one.
+func (r *linter) checkHostWithText(key, owner string, s service, isAddress bool) {
+	if s.Host == "" || s.Text == "" {
 		return
-	case s.Host != "" && s.Text != "" && isAddress:
+	}
+	if isAddress {
 		r.addFinding(key, HostAndText, "")
-	case s.Host != "" && s.Text != "" && !dnsname.Reverse(owner):
+	} else if !dnsname.Reverse(owner) {
 		r.addFinding(key, NameAndText, "its host is "+s.Host)
 	}
-	if s.TTL == 0 && !placeholder && s.Priority != -1 {
-		r.addFinding(key, NoTTL, "")
-	}
-	if s.Host != "" && !isAddress && !isName(s.Host) {
-		r.addFinding(key, Host, "its host is "+s.Host)
-	}
-	if s.Host != "" && !isAddress && !placeholder && belowAddress(pathName) {
-		r.addFinding(key, Pointer, "")
-	}
-	if placeholder {
+}
+
+// checkHostName checks a host that is not an address.
+func (r *linter) checkHostName(key, pathName, host string, placeholder bool) {
+	if host == "" {
 		return
 	}
-	r.add(owner, origin, key, s, isAddress)
+	if !isName(host) {
+		r.addFinding(key, Host, "its host is "+host)
+	}
+	if !placeholder && belowAddress(pathName) {
+		r.addFinding(key, Pointer, "")
+	}
 }
 
 // add records a key for the checks that compare several keys.
@@ -212,10 +251,11 @@ func (r *linter) add(owner, origin, key string, s service, isAddress bool) {
 		n = &name{key: key}
 		r.names[owner] = n
 	}
+	isPlainHost := s.Host != "" && s.Port <= 0 && !s.Mail
 	switch {
 	case isAddress:
 		n.address = key
-	case s.Host != "" && s.Port <= 0 && !s.Mail && !dnsname.Reverse(owner) && !dnsname.InZone(owner, "dns."+origin):
+	case isPlainHost && !dnsname.Reverse(owner) && !dnsname.InZone(owner, "dns."+origin):
 		n.alias = key
 	}
 	if n.alias != "" && n.address != "" {
@@ -288,14 +328,18 @@ type service struct {
 // belowAddress reports whether the name is below the reverse name of a single address.
 func belowAddress(name string) bool {
 	labels := strings.Count(name, ".") - 1
-	return dnsname.InZone(name, "in-addr.arpa") && labels > 4 || dnsname.InZone(name, "ip6.arpa") && labels > 32
+	if dnsname.InZone(name, "in-addr.arpa") {
+		return labels > 4
+	}
+	return dnsname.InZone(name, "ip6.arpa") && labels > 32
 }
 
 // strip removes the first n labels of a name. A name with n labels or fewer is returned unchanged.
 func strip(name string, n int) string {
 	rest := name
 	for range n {
-		if rest = dnsname.Parent(rest); rest == "" {
+		rest = dnsname.Parent(rest)
+		if rest == "" {
 			return name
 		}
 	}

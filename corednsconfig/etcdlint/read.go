@@ -19,7 +19,8 @@ func Read(ctx context.Context, kv clientv3.KV, path string) (keys []Key, revisio
 			return nil, 0, fmt.Errorf("read the keys below %s: %w", path, err)
 		}
 		if revision == 0 {
-			revision, keys = resp.Header.Revision, make([]Key, 0, resp.Count)
+			revision = resp.Header.Revision
+			keys = make([]Key, 0, resp.Count)
 		}
 		for _, k := range resp.Kvs {
 			keys = append(keys, Key{Name: string(k.Key), Value: k.Value, Leased: k.Lease != 0})

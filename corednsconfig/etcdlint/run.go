@@ -51,6 +51,7 @@ func Run(ctx context.Context, o Options, w io.Writer) error {
 	if err := errors.Join(o.validate(), fail.UnmarshalText([]byte(o.Fail))); err != nil {
 		return fmt.Errorf("lint-etcd: %w", err)
 	}
+
 	ctx, cancel := context.WithTimeoutCause(ctx, o.Timeout, fmt.Errorf("etcd at %s took longer than %s", o.Servers(), o.Timeout))
 	defer cancel()
 	keys, revision, err := o.read(ctx)
@@ -60,10 +61,12 @@ func Run(ctx context.Context, o Options, w io.Writer) error {
 		}
 		return fmt.Errorf("lint-etcd: %w", err)
 	}
+
 	report := Report{Keys: len(keys), Revision: revision, Findings: Lint(Layout{Path: o.Path, Zones: o.Zones}, keys)}
 	if err := report.write(w, o.Output); err != nil {
 		return fmt.Errorf("lint-etcd: write the report: %w", err)
 	}
+
 	failures := 0
 	for _, f := range report.Findings {
 		if f.Severity >= fail {
@@ -135,6 +138,7 @@ func (r Report) write(w io.Writer, output string) error {
 		e.SetIndent("", "  ")
 		return e.Encode(r)
 	}
+
 	var b strings.Builder
 	counts := map[Severity]int{}
 	var last Code
