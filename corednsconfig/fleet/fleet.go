@@ -160,7 +160,8 @@ func (f *Fleet) List(ctx context.Context, wanted func(Cluster) bool) Listing {
 func (f *Fleet) list(ctx context.Context, source v1alpha1.Source, wanted func(Cluster) bool) ([]Cluster, error) {
 	switch source {
 	case v1alpha1.Local:
-		return []Cluster{f.cluster(source, "", "local", nil).withConfig(rest.CopyConfig(f.opts.Local), nil)}, nil
+		local := f.cluster(source, "", "local", nil)
+		return []Cluster{local.withConfig(rest.CopyConfig(f.opts.Local), nil)}, nil
 	case v1alpha1.Kubeconfig:
 		return f.secrets(ctx)
 	case v1alpha1.ClusterAPI:
@@ -206,13 +207,8 @@ func (c Cluster) withConfig(cfg *rest.Config, err *Unusable) Cluster {
 // because two configurations of one cluster would overwrite each other.
 func (f *Fleet) prepare(c Cluster, hosts map[string]string) Cluster {
 	if first, known := hosts[c.Config.Host]; known {
-		return c.withConfig(
-			nil,
-			&Unusable{
-				SameCluster,
-				fmt.Sprintf("its API server %s is that of cluster %s; each cluster must come from one source only", c.Config.Host, first),
-			},
-		)
+		text := fmt.Sprintf("its API server %s is that of cluster %s; each cluster must come from one source only", c.Config.Host, first)
+		return c.withConfig(nil, &Unusable{SameCluster, text})
 	}
 	hosts[c.Config.Host] = c.ID
 	c.Config.UserAgent = f.opts.UserAgent

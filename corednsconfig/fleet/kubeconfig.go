@@ -29,6 +29,7 @@ func Parse(raw []byte, now time.Time) (*rest.Config, *Unusable) {
 	if err != nil {
 		return nil, bad("%s", firstLine(err))
 	}
+
 	context, ok := cfg.Contexts[cfg.CurrentContext]
 	if !ok || context == nil {
 		return nil, bad("current-context: %q: must be the name of a context in the file", cfg.CurrentContext)
@@ -41,6 +42,7 @@ func Parse(raw []byte, now time.Time) (*rest.Config, *Unusable) {
 	if !ok || user == nil {
 		return nil, bad("contexts[%s].user: %q: must be the name of a user in the file", cfg.CurrentContext, context.AuthInfo)
 	}
+
 	if u := unsafe(cluster, user, context); u != nil {
 		return nil, u
 	}
@@ -50,6 +52,7 @@ func Parse(raw []byte, now time.Time) (*rest.Config, *Unusable) {
 	if u := expired(user, context.AuthInfo, now); u != nil {
 		return nil, u
 	}
+
 	out, err := clientcmd.NewDefaultClientConfig(*cfg, nil).ClientConfig()
 	if err != nil {
 		return nil, bad("%s", firstLine(err))
@@ -71,7 +74,8 @@ func firstLine(err error) string {
 }
 
 func unsafe(c *clientcmdapi.Cluster, u *clientcmdapi.AuthInfo, ctx *clientcmdapi.Context) *Unusable {
-	user, cluster := "users["+ctx.AuthInfo+"].", "clusters["+ctx.Cluster+"]."
+	user := "users[" + ctx.AuthInfo + "]."
+	cluster := "clusters[" + ctx.Cluster + "]."
 	for _, field := range []struct {
 		name, remedy string
 		set          bool
@@ -100,11 +104,12 @@ func incomplete(c *clientcmdapi.Cluster, u *clientcmdapi.AuthInfo, ctx *clientcm
 	if err != nil || server.Scheme != "https" || server.Hostname() == "" {
 		return bad("clusters[%s].server: %q: must be the URL of an API server, https://host:port", ctx.Cluster, secret.Shown("server", c.Server))
 	}
-	certificate, key := len(u.ClientCertificateData) > 0, len(u.ClientKeyData) > 0
-	if certificate != key {
+	hasCertificate := len(u.ClientCertificateData) > 0
+	hasKey := len(u.ClientKeyData) > 0
+	if hasCertificate != hasKey {
 		return bad("users[%s]: client-certificate-data and client-key-data: must be set together", ctx.AuthInfo)
 	}
-	if !certificate && u.Token == "" && u.Username == "" {
+	if !hasCertificate && u.Token == "" && u.Username == "" {
 		return bad("users[%s]: must have a token or a client certificate", ctx.AuthInfo)
 	}
 	return nil
@@ -163,5 +168,6 @@ func tokenEnd(token string) (time.Time, bool) {
 		return time.Time{}, false
 	}
 	const furthest = 253402300799 // 9999-12-31
-	return time.Unix(int64(min(max(*claims.Exp, 0), furthest)), 0), true
+	seconds := min(max(*claims.Exp, 0), furthest)
+	return time.Unix(int64(seconds), 0), true
 }

@@ -50,6 +50,7 @@ func (f *Fleet) openMCP(ctx context.Context, wanted func(Cluster) bool) ([]Clust
 				c.Labels[label] = "true"
 			}
 		}
+
 		annotations := u.GetAnnotations()
 		operationValue, ok := annotations[dnsOperation]
 		if !ok {
@@ -76,6 +77,7 @@ func (f *Fleet) access(ctx context.Context, c Cluster, wanted bool) Cluster {
 	if err != nil && !missing {
 		return fail(AccessPending, err)
 	}
+
 	if !wanted {
 		if !missing && request.GetLabels()[managedBy] == manager && request.GetDeletionTimestamp() == nil {
 			if err := f.opts.Client.Delete(ctx, request); client.IgnoreNotFound(err) != nil {
@@ -90,6 +92,7 @@ func (f *Fleet) access(ctx context.Context, c Cluster, wanted bool) Cluster {
 			fmt.Errorf("it exists without the label %s=%s, so another program manages it, and it is not changed", managedBy, manager),
 		)
 	}
+
 	rights, known := f.opts.Rights, true
 	if f.opts.More != nil {
 		var more []Right
@@ -100,10 +103,10 @@ func (f *Fleet) access(ctx context.Context, c Cluster, wanted bool) Cluster {
 	if err != nil {
 		return fail(AccessPending, err)
 	}
-	if missing || known && request.GetAnnotations()[digestAnnotation] != digest {
-		if err := f.opts.Client.Apply(
-			ctx, client.ApplyConfigurationFromUnstructured(desired), client.FieldOwner(manager), client.ForceOwnership,
-		); err != nil {
+	isOutdated := known && request.GetAnnotations()[digestAnnotation] != digest
+	if missing || isOutdated {
+		configuration := client.ApplyConfigurationFromUnstructured(desired)
+		if err := f.opts.Client.Apply(ctx, configuration, client.FieldOwner(manager), client.ForceOwnership); err != nil {
 			return fail(AccessPending, err)
 		}
 		request = desired
@@ -118,12 +121,12 @@ func (f *Fleet) granted(ctx context.Context, c Cluster, request *unstructured.Un
 	switch {
 	case phase == phaseGranted && hasObserved && observed != request.GetGeneration():
 		return fail(AccessPending, errors.New("phase Granted, but for earlier permissions; waiting until the current ones are granted"))
-	case phase == phaseGranted:
 	case phase == phaseDenied:
 		return fail(AccessDenied, errors.New("phase Denied: "+conditionMessage(request)))
-	default:
+	case phase != phaseGranted:
 		return fail(AccessPending, fmt.Errorf("phase %q, waiting for Granted", phase))
 	}
+
 	name, _, _ := unstructured.NestedString(request.Object, "status", "secretRef", "name")
 	namespace, _, _ := unstructured.NestedString(request.Object, "status", "secretRef", "namespace")
 	if name == "" {
@@ -163,6 +166,7 @@ func (f *Fleet) request(c Cluster, rights []Right) (*unstructured.Unstructured, 
 		permission["rules"] = rules
 		permissions = append(permissions, permission)
 	}
+
 	spec := map[string]any{
 		"clusterRef": map[string]any{"name": c.Name, "namespace": c.Namespace},
 		"token":      map[string]any{"permissions": permissions},
@@ -173,6 +177,7 @@ func (f *Fleet) request(c Cluster, rights []Right) (*unstructured.Unstructured, 
 	}
 	sum := sha256.Sum256(text)
 	digest := hex.EncodeToString(sum[:8])
+
 	u := &unstructured.Unstructured{Object: map[string]any{"spec": spec}}
 	u.SetGroupVersionKind(c.object.gvk.GroupVersion().WithKind("AccessRequest"))
 	u.SetNamespace(c.Namespace)
@@ -195,7 +200,10 @@ func inParallel(objects []*unstructured.Unstructured, cluster func(*unstructured
 	var wait sync.WaitGroup
 	for i, u := range objects {
 		slots <- struct{}{}
-		wait.Go(func() { out[i] = cluster(u); <-slots })
+		wait.Go(func() {
+			out[i] = cluster(u)
+			<-slots
+		})
 	}
 	wait.Wait()
 	return out

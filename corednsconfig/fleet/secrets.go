@@ -100,7 +100,8 @@ func (f *Fleet) objects(ctx context.Context, kind schema.GroupKind) ([]*unstruct
 // fromObject returns the cluster that a Cluster object represents.
 func (f *Fleet) fromObject(source v1alpha1.Source, u *unstructured.Unstructured) Cluster {
 	c := f.cluster(source, u.GetNamespace(), u.GetName(), u.GetLabels())
-	c.HasObject, c.object = true, objectRef{gvk: u.GroupVersionKind(), uid: u.GetUID()}
+	c.HasObject = true
+	c.object = objectRef{gvk: u.GroupVersionKind(), uid: u.GetUID()}
 	c.BaseDomain = u.GetAnnotations()[f.opts.Annotation]
 	return c
 }
@@ -114,12 +115,14 @@ func (f *Fleet) Annotate(ctx context.Context, c Cluster, domain string) error {
 	u := &unstructured.Unstructured{}
 	u.SetGroupVersionKind(c.object.gvk)
 	err := f.opts.Client.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: c.Name}, u)
-	if apierrors.IsNotFound(err) || err == nil && u.GetUID() != c.object.uid {
+	isReplaced := err == nil && u.GetUID() != c.object.uid
+	if apierrors.IsNotFound(err) || isReplaced {
 		return nil
 	}
 	if err != nil {
 		return fmt.Errorf("annotate cluster %s: %w", c.ID, err)
 	}
+
 	before := u.DeepCopy()
 	annotations := u.GetAnnotations()
 	if annotations[f.opts.Annotation] == domain {
@@ -128,8 +131,10 @@ func (f *Fleet) Annotate(ctx context.Context, c Cluster, domain string) error {
 	if annotations == nil {
 		annotations = map[string]string{}
 	}
-	if annotations[f.opts.Annotation] = domain; domain == "" {
+	if domain == "" {
 		delete(annotations, f.opts.Annotation)
+	} else {
+		annotations[f.opts.Annotation] = domain
 	}
 	u.SetAnnotations(annotations)
 	if err := f.opts.Client.Patch(ctx, u, client.MergeFrom(before)); client.IgnoreNotFound(err) != nil {
