@@ -45,7 +45,8 @@ const maxRenders = 4
 
 // OpenChart reads a chart from a directory of a file system.
 func OpenChart(files fs.FS, dir string) (*Chart, error) {
-	c, sum := &Chart{slots: make(chan struct{}, maxRenders)}, sha256.New()
+	c := &Chart{slots: make(chan struct{}, maxRenders)}
+	sum := sha256.New()
 	err := fs.WalkDir(files, dir, func(name string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() || d.Name() == "README.md" { // it does not affect the release
 			return err
@@ -96,15 +97,19 @@ func (c *Chart) Render(ctx context.Context, w Wish) ([]*unstructured.Unstructure
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
+
 	chart, err := c.load()
 	if err != nil {
 		return nil, err
 	}
 	config := action.NewConfiguration(action.ConfigurationSetLogger(slog.DiscardHandler))
 	install := action.NewInstall(config)
-	install.DryRunStrategy, install.ReleaseName, install.Namespace = action.DryRunClient, w.Release, w.Namespace
+	install.DryRunStrategy = action.DryRunClient
+	install.ReleaseName = w.Release
+	install.Namespace = w.Namespace
 	install.WaitStrategy = kube.HookOnlyStrategy
 	install.KubeVersion = &common.KubeVersion{Version: minKubernetes, Major: "1", Minor: "29"}
+
 	resources, err := install.RunWithContext(ctx, chart, clone(w.Values))
 	if err != nil {
 		return nil, &ValuesError{"values", strings.TrimSpace(err.Error())}
@@ -162,7 +167,8 @@ func keepsRecords(chart *helmchart.Chart, values map[string]any) bool {
 	settings, _ := values["externalDNS"].(map[string]any)
 	policy, _ := settings["policy"].(string)
 	registry, _ := settings["registry"].(string)
-	return policy != "" && policy != "sync" || registry == "noop"
+	neverDeletes := policy != "" && policy != "sync"
+	return neverDeletes || registry == "noop"
 }
 
 // clone copies nested values, because Helm modifies them.

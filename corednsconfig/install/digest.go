@@ -28,13 +28,14 @@ func (e *Engine) Rights(ctx context.Context, w Wish) ([]Right, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	chart, err := e.opts.Chart.load()
 	if err != nil || keepsRecords(chart, w.Values) {
 		return all, err
 	}
-	last := w
-	last.Values = withDrain(w.Values)
-	if resources, err = e.opts.Chart.Render(ctx, last); err != nil {
+	draining := w
+	draining.Values = withDrain(w.Values)
+	if resources, err = e.opts.Chart.Render(ctx, draining); err != nil {
 		return nil, err
 	}
 	whileDraining, err := Rights(w, resources)

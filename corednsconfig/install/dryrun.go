@@ -43,7 +43,8 @@ func (r *helmRelease) validateObjects(ctx context.Context, drains bool) postRend
 		for _, u := range resources {
 			err := r.dryRunError(ctx, u)
 			if reduced := withoutEvents(u); apierrors.IsForbidden(err) && reduced != nil {
-				u, err = reduced, r.dryRunError(ctx, reduced)
+				u = reduced
+				err = r.dryRunError(ctx, reduced)
 			}
 			if err != nil && !drains {
 				return nil, &rejection{u.GetKind() + " " + u.GetName(), err}
@@ -74,7 +75,9 @@ func (r *helmRelease) dryRun(ctx context.Context, u *unstructured.Unstructured) 
 func (r *helmRelease) dryRunError(ctx context.Context, u *unstructured.Unstructured) error {
 	_, err := r.dryRun(ctx, u)
 	binding := u.GetKind() == "RoleBinding" || u.GetKind() == "ClusterRoleBinding"
-	if binding && (apierrors.IsNotFound(err) || isEscalation(err)) || apierrors.IsBadRequest(err) {
+	isAboutRole := apierrors.IsNotFound(err) || isEscalation(err)
+	awaitsRole := binding && isAboutRole
+	if awaitsRole || apierrors.IsBadRequest(err) {
 		return nil // the role of a binding is created later and checked itself; and some admission webhooks do not support dry runs
 	}
 	return err

@@ -124,37 +124,51 @@ func (e *Engine) stepInNamespace(ctx context.Context, release managedRelease, w 
 			return failed(reason, why), err
 		}
 	}
-	found, err := release.Find(ctx)
+	found, whyNotDrained, err := inspect(ctx, release, wanted)
 	if err != nil {
 		return Report{}, err
 	}
-	if found.Status == Stands && found.Ours && found.Digest == wanted && !found.Drains {
-		what, err := release.Drifted(ctx)
-		if err != nil {
-			return Report{}, err
-		}
-		found.Drifted = what != ""
-	}
-	whyNotDrained := ""
-	if found.Status == Stands && found.Drains {
-		drained, why, err := release.Drained(ctx)
-		if err != nil { // the release is uninstalled after the timeout
-			why = "external-dns's metrics cannot be read: " + err.Error()
-		}
-		found.Drained, whyNotDrained = drained && err == nil, why
-	}
+
 	step, why := Decide(wanted, found, w.DrainTimeout)
 	if err := runStep(ctx, release, step, wanted, found); err != nil {
 		return helmFailed(err)
 	}
-	if found.Drains && !found.Drained && whyNotDrained != "" && wanted == "" {
+
+	awaitsDrain := wanted == "" && found.Drains && !found.Drained
+	if awaitsDrain && whyNotDrained != "" {
 		why += ": " + whyNotDrained
 	}
-	return e.resultOf(
-		ctx, release, w,
-		Report{Message: why, Did: visibleStep(step), Left: step == Uninstall && (found.Keeps || !found.Drained)}, step,
-		found,
-	)
+	mayHaveRecords := found.Keeps || !found.Drained
+	report := Report{Message: why, Did: visibleStep(step), Left: step == Uninstall && mayHaveRecords}
+	return e.resultOf(ctx, release, w, report, step, found)
+}
+
+// inspect returns the state of a release, including Drifted and Drained. wanted is the digest for [Decide].
+func inspect(ctx context.Context, release managedRelease, wanted string) (found Found, whyNotDrained string, err error) {
+	found, err = release.Find(ctx)
+	if err != nil {
+		return Found{}, "", err
+	}
+	if found.Status != Stands {
+		return found, "", nil
+	}
+
+	switch {
+	case found.Drains:
+		drained, why, err := release.Drained(ctx)
+		if err != nil { // the release is uninstalled after the timeout
+			why = "external-dns's metrics cannot be read: " + err.Error()
+		}
+		found.Drained = drained && err == nil
+		whyNotDrained = why
+	case found.Ours && found.Digest == wanted:
+		what, err := release.Drifted(ctx)
+		if err != nil {
+			return Found{}, "", err
+		}
+		found.Drifted = what != ""
+	}
+	return found, whyNotDrained, nil
 }
 
 func runStep(ctx context.Context, release managedRelease, step Step, digest string, found Found) error {
@@ -177,6 +191,7 @@ func runStep(ctx context.Context, release managedRelease, step Step, digest stri
 
 // resultOf returns the report after a step.
 func (e *Engine) resultOf(ctx context.Context, release managedRelease, w Wish, r Report, step Step, found Found) (Report, error) {
+	withdrawsRecords := step == Drain || step == Wait
 	switch {
 	case step == Refuse:
 		return failed(ForeignRelease, r.Message), nil
@@ -185,17 +200,15 @@ func (e *Engine) resultOf(ctx context.Context, release managedRelease, w Wish, r
 		r.Again = retryInterval
 		return r, nil
 	case step == Rollback || step == Release:
-		r.State, r.Again = Installing, pollInterval
-		return r, nil
-	case w.Values == nil && (step == Drain || step == Wait):
-		r.State, r.Again = Draining, pollInterval
-		return r, nil
+		return r.inProgress(Installing), nil
+	case w.Values == nil && withdrawsRecords:
+		return r.inProgress(Draining), nil
 	case w.Values == nil:
 		return e.cleanUp(ctx, release, r)
 	case step != DoNothing:
-		r.State, r.Again = Installing, pollInterval
-		return r, nil
+		return r.inProgress(Installing), nil
 	}
+
 	up, why, err := release.Up(ctx)
 	switch {
 	case err != nil:
@@ -208,8 +221,8 @@ func (e *Engine) resultOf(ctx context.Context, release managedRelease, w Wish, r
 		r.Again = retryInterval
 		return r, nil
 	}
-	r.State, r.Message, r.Again = Installing, why, pollInterval
-	return r, nil
+	r.Message = why
+	return r.inProgress(Installing), nil
 }
 
 // cleanUp removes the copied Secrets and the namespace after the release was uninstalled.
@@ -226,8 +239,7 @@ func (e *Engine) cleanUp(ctx context.Context, release managedRelease, r Report) 
 		r.Message += "; the namespace stays: " + whyKept
 		return r, nil
 	}
-	r.State, r.Again = Removing, pollInterval
-	return r, nil
+	return r.inProgress(Removing), nil
 }
 
 // visibleStep returns the step for Report.Did, which omits steps that change nothing.
@@ -236,6 +248,13 @@ func visibleStep(s Step) Step {
 		return DoNothing
 	}
 	return s
+}
+
+// inProgress returns the report with a state that is checked again soon.
+func (r Report) inProgress(state State) Report {
+	r.State = state
+	r.Again = pollInterval
+	return r
 }
 
 func failed(reason Reason, message string) Report {

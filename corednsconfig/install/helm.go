@@ -50,6 +50,7 @@ func (e *Engine) connect(ctx context.Context, c Cluster, w Wish) (*helmRelease, 
 			return nil, err
 		}
 	}
+
 	config := rest.CopyConfig(c.Config)
 	config.Timeout = e.opts.Call
 	config.WarningHandler = rest.NoWarnings{}
@@ -63,6 +64,7 @@ func (e *Engine) connect(ctx context.Context, c Cluster, w Wish) (*helmRelease, 
 			return next.RoundTrip(r)
 		})
 	})
+
 	g := newGetter(config, w.Namespace)
 	typed, err := kubernetes.NewForConfig(config)
 	if err != nil {
@@ -82,12 +84,14 @@ func (f roundTripper) RoundTrip(r *http.Request) (*http.Response, error) { retur
 // config returns the configuration of Helm's actions.
 func (r *helmRelease) config() *action.Configuration {
 	c := action.NewConfiguration(action.ConfigurationSetLogger(slog.DiscardHandler))
-	k := kube.New(r.getter)
-	k.Namespace = r.wish.Namespace
-	k.SetLogger(slog.DiscardHandler)
-	d := driver.NewSecrets(r.kube.CoreV1().Secrets(r.wish.Namespace))
-	d.SetLogger(slog.DiscardHandler)
-	c.RESTClientGetter, c.KubeClient, c.Releases = r.getter, k, storage.Init(d)
+	kubeClient := kube.New(r.getter)
+	kubeClient.Namespace = r.wish.Namespace
+	kubeClient.SetLogger(slog.DiscardHandler)
+	secrets := driver.NewSecrets(r.kube.CoreV1().Secrets(r.wish.Namespace))
+	secrets.SetLogger(slog.DiscardHandler)
+	c.RESTClientGetter = r.getter
+	c.KubeClient = kubeClient
+	c.Releases = storage.Init(secrets)
 	c.Releases.SetLogger(slog.DiscardHandler)
 	return c
 }
@@ -100,6 +104,7 @@ func (r *helmRelease) Find(context.Context) (Found, error) {
 	if err != nil {
 		return Found{}, fmt.Errorf("read release %s/%s: %w", r.wish.Namespace, r.wish.Release, err)
 	}
+
 	var all []*release.Release
 	for _, s := range stored {
 		if revision, ok := s.(*release.Release); ok {
@@ -137,7 +142,8 @@ func found(all []*release.Release, now time.Time) Found {
 		}
 	}
 	if since, err := strconv.ParseInt(last.Labels[drainLabel], 10, 64); err == nil {
-		f.Drains, f.DrainingFor = true, now.Sub(time.Unix(since, 0))
+		f.Drains = true
+		f.DrainingFor = now.Sub(time.Unix(since, 0))
 	}
 	return f
 }
@@ -147,11 +153,19 @@ func (r *helmRelease) Install(ctx context.Context, digest string) error {
 	if err != nil {
 		return err
 	}
-	i := action.NewInstall(r.config())
-	i.ReleaseName, i.Namespace, i.Labels = r.wish.Release, r.wish.Namespace, map[string]string{managedBy: manager, digestLabel: digest}
-	i.WaitStrategy, i.Timeout, i.DisableHooks, i.SkipCRDs, i.DisableOpenAPIValidation = kube.HookOnlyStrategy, actionTimeout, true, true, true
-	i.PostRenderer, i.PostRenderStrategy = r.validateObjects(ctx, false), action.PostRenderStrategyNoHooks
-	_, err = i.RunWithContext(context.WithoutCancel(ctx), chart, clone(r.wish.Values))
+
+	install := action.NewInstall(r.config())
+	install.ReleaseName = r.wish.Release
+	install.Namespace = r.wish.Namespace
+	install.Labels = map[string]string{managedBy: manager, digestLabel: digest}
+	install.WaitStrategy = kube.HookOnlyStrategy
+	install.Timeout = actionTimeout
+	install.DisableHooks = true
+	install.SkipCRDs = true
+	install.DisableOpenAPIValidation = true
+	install.PostRenderer = r.validateObjects(ctx, false)
+	install.PostRenderStrategy = action.PostRenderStrategyNoHooks
+	_, err = install.RunWithContext(context.WithoutCancel(ctx), chart, clone(r.wish.Values))
 	return err
 }
 
@@ -184,17 +198,31 @@ func (r *helmRelease) Drain(ctx context.Context) error {
 // upgrade returns an upgrade that also reverts changes by others.
 func (r *helmRelease) upgrade(ctx context.Context, drains bool) *action.Upgrade {
 	u := action.NewUpgrade(r.config())
-	u.Namespace, u.ResetValues, u.MaxHistory, u.ServerSideApply, u.ForceConflicts = r.wish.Namespace, true, maxHistory, "true", true
-	u.WaitStrategy, u.Timeout, u.DisableHooks, u.SkipCRDs, u.DisableOpenAPIValidation = kube.HookOnlyStrategy, actionTimeout, true, true, true
-	u.PostRenderer, u.PostRenderStrategy = r.validateObjects(ctx, drains), action.PostRenderStrategyNoHooks
+	u.Namespace = r.wish.Namespace
+	u.ResetValues = true
+	u.MaxHistory = maxHistory
+	u.ServerSideApply = "true"
+	u.ForceConflicts = true
+	u.WaitStrategy = kube.HookOnlyStrategy
+	u.Timeout = actionTimeout
+	u.DisableHooks = true
+	u.SkipCRDs = true
+	u.DisableOpenAPIValidation = true
+	u.PostRenderer = r.validateObjects(ctx, drains)
+	u.PostRenderStrategy = action.PostRenderStrategyNoHooks
 	return u
 }
 
 func (r *helmRelease) Rollback(_ context.Context, revision int) error {
-	b := action.NewRollback(r.config())
-	b.Version, b.MaxHistory, b.ServerSideApply, b.ForceConflicts = revision, maxHistory, "true", true
-	b.WaitStrategy, b.Timeout, b.DisableHooks = kube.HookOnlyStrategy, actionTimeout, true
-	return b.Run(r.wish.Release)
+	rollback := action.NewRollback(r.config())
+	rollback.Version = revision
+	rollback.MaxHistory = maxHistory
+	rollback.ServerSideApply = "true"
+	rollback.ForceConflicts = true
+	rollback.WaitStrategy = kube.HookOnlyStrategy
+	rollback.Timeout = actionTimeout
+	rollback.DisableHooks = true
+	return rollback.Run(r.wish.Release)
 }
 
 func (r *helmRelease) Release(context.Context) error {
@@ -204,7 +232,10 @@ func (r *helmRelease) Release(context.Context) error {
 
 func (r *helmRelease) Uninstall(context.Context) error {
 	u := action.NewUninstall(r.config())
-	u.WaitStrategy, u.Timeout, u.DisableHooks, u.DeletionPropagation = kube.HookOnlyStrategy, actionTimeout, true, "background"
+	u.WaitStrategy = kube.HookOnlyStrategy
+	u.Timeout = actionTimeout
+	u.DisableHooks = true
+	u.DeletionPropagation = "background"
 	_, err := u.Run(r.wish.Release)
 	return err
 }

@@ -41,6 +41,7 @@ func (r *helmRelease) Drifted(ctx context.Context) (string, error) {
 		if err != nil {
 			return "", err
 		}
+
 		desired, err := r.dryRun(ctx, u)
 		if err != nil {
 			return "", fmt.Errorf("%s: %w", name, err)
@@ -118,7 +119,9 @@ func available(d *appsv1.Deployment) bool {
 		want = *d.Spec.Replicas
 	}
 	s := d.Status
-	return s.ObservedGeneration >= d.Generation && s.UpdatedReplicas >= want && s.AvailableReplicas >= want && s.Replicas == s.UpdatedReplicas
+	isUpdated := s.ObservedGeneration >= d.Generation && s.UpdatedReplicas >= want
+	hasOldPods := s.Replicas != s.UpdatedReplicas
+	return isUpdated && !hasOldPods && s.AvailableReplicas >= want
 }
 
 // podProblem returns why the first container that is not ready does not run.

@@ -91,11 +91,13 @@ func (r *helmRelease) foreignObject(ctx context.Context) (string, error) {
 
 // expectedObject reports whether an object belongs to the release, to another object, or exists in every namespace.
 func (r *helmRelease) expectedObject(u *unstructured.Unstructured) bool {
-	switch kind, name := u.GetKind(), u.GetName(); {
+	kind, name := u.GetKind(), u.GetName()
+	switch {
 	case u.GetDeletionTimestamp() != nil || len(u.GetOwnerReferences()) > 0:
 		return true
-	case kind == "ServiceAccount" && name == "default",
-		slices.Contains([]string{"Event", "Endpoints", "Role", "RoleBinding", "Lease"}, kind):
+	case kind == "ServiceAccount" && name == "default":
+		return true
+	case slices.Contains([]string{"Event", "Endpoints", "Role", "RoleBinding", "Lease"}, kind):
 		return true
 	case kind == "ConfigMap":
 		return slices.Contains([]string{"kube-root-ca.crt", "istio-ca-root-cert", "openshift-service-ca.crt"}, name)
@@ -147,6 +149,7 @@ func (r *helmRelease) copy(ctx context.Context, source *corev1.Secret, target st
 		},
 		Type: source.Type, Data: source.Data,
 	}
+
 	existing, err := secrets.Get(ctx, target, metav1.GetOptions{})
 	if apierrors.IsNotFound(err) {
 		_, err = secrets.Create(ctx, desired, metav1.CreateOptions{})
@@ -155,6 +158,7 @@ func (r *helmRelease) copy(ctx context.Context, source *corev1.Secret, target st
 	if err != nil {
 		return "", "", err
 	}
+
 	if existing.Labels[copyLabel] != r.wish.Release || existing.Labels[managedBy] != manager {
 		return SecretTaken, fmt.Sprintf(
 			"Secret %s/%s exists and is not a copy of this release: choose another target, or delete this Secret if nothing uses it",
@@ -164,7 +168,9 @@ func (r *helmRelease) copy(ctx context.Context, source *corev1.Secret, target st
 	if existing.Type == desired.Type && maps.EqualFunc(existing.Data, desired.Data, bytes.Equal) {
 		return "", "", nil
 	}
-	if existing.Type != desired.Type || existing.Immutable != nil && *existing.Immutable { // type and data cannot be updated
+
+	isImmutable := existing.Immutable != nil && *existing.Immutable
+	if existing.Type != desired.Type || isImmutable { // type and data cannot be updated
 		options := metav1.DeleteOptions{Preconditions: &metav1.Preconditions{UID: &existing.UID}}
 		if err := secrets.Delete(ctx, target, options); client.IgnoreNotFound(err) != nil {
 			return "", "", err
@@ -191,9 +197,8 @@ func (r *helmRelease) DeleteOtherCopies(ctx context.Context, secrets []v1alpha1.
 		if slices.ContainsFunc(secrets, func(c v1alpha1.SecretCopy) bool { return c.Target == s.Name }) {
 			continue
 		}
-		if err := secretClient.Delete(
-			ctx, s.Name, metav1.DeleteOptions{Preconditions: &metav1.Preconditions{UID: &s.UID}},
-		); client.IgnoreNotFound(err) != nil {
+		options := metav1.DeleteOptions{Preconditions: &metav1.Preconditions{UID: &s.UID}}
+		if err := secretClient.Delete(ctx, s.Name, options); client.IgnoreNotFound(err) != nil {
 			return err
 		}
 	}

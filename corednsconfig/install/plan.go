@@ -19,6 +19,7 @@ func (e *Engine) Plan(ctx context.Context, c Cluster, w Wish) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	exists, why, err := release.Namespace(ctx)
 	if err != nil || why != "" {
 		return why, err
@@ -29,6 +30,7 @@ func (e *Engine) Plan(ctx context.Context, c Cluster, w Wish) (string, error) {
 			return "", err
 		}
 	}
+
 	step, why := Decide(e.wanted(w), f, w.DrainTimeout)
 	if step == DoNothing {
 		return "", nil
@@ -54,6 +56,7 @@ func describePlan(w Wish, namespaceExists bool, step Step, why string, oldValues
 	if w.Values == nil || step == Refuse {
 		return out.String()
 	}
+
 	old, values := flatten(oldValues), flatten(w.Values)
 	for _, path := range slices.Sorted(maps.Keys(values)) {
 		oldValue, known := old[path]

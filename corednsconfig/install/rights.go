@@ -34,6 +34,7 @@ func Rights(w Wish, resources []*unstructured.Unstructured) ([]Right, error) {
 			{APIGroups: []string{"*"}, Resources: []string{"*"}, Verbs: []string{"list"}}, // to check whether the namespace is empty
 		}},
 	}
+
 	type kind struct{ namespace, group, resource string }
 	names := map[kind][]string{}
 	for _, u := range resources {
@@ -41,7 +42,9 @@ func Rights(w Wish, resources []*unstructured.Unstructured) ([]Right, error) {
 		plural, _ := meta.UnsafeGuessKindToResource(gvk)
 		k := kind{u.GetNamespace(), gvk.Group, plural.Resource}
 		names[k] = append(names[k], u.GetName())
-		if gvk.Group != rbacv1.GroupName || gvk.Kind != "Role" && gvk.Kind != "ClusterRole" {
+
+		isRole := gvk.Kind == "Role" || gvk.Kind == "ClusterRole"
+		if gvk.Group != rbacv1.GroupName || !isRole {
 			continue
 		}
 		var role rbacv1.ClusterRole
@@ -50,6 +53,7 @@ func Rights(w Wish, resources []*unstructured.Unstructured) ([]Right, error) {
 		}
 		rights = append(rights, Right{Namespace: u.GetNamespace(), Rules: role.Rules})
 	}
+
 	for k, list := range names {
 		slices.Sort(list)
 		r := rule(k.group, k.resource, slices.Compact(list), "get", "create", "patch", "delete")

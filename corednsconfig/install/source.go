@@ -37,23 +37,39 @@ type Source struct {
 // Validate implements kong's check of flags.
 func (s Source) Validate() error {
 	const flag = "--external-dns-"
-	u, err := url.Parse(s.Chart)
 	switch {
 	case s == Source{}:
 		return nil
-	case s.Path != "" && (!fs.ValidPath(s.Path) || s.Repository != "" || !strings.HasPrefix(s.Chart, "https://")):
+	case s.Path != "" && !s.isDirectoryInArchive():
 		return fmt.Errorf(
 			"%spath: %q: must be a directory such as charts/external-dns, with the https:// address of an archive as %schart",
 			flag, s.Path, flag,
 		)
-	case s.Repository != "" && (!strings.HasPrefix(s.Repository, "https://") || s.Chart == "" || strings.ContainsAny(s.Chart, ":/")):
+	case s.Repository != "" && !s.isNameInRepository():
 		return fmt.Errorf("%srepository: %q: must be https://HOST/PATH, with the name of a chart in it as %schart", flag, s.Repository, flag)
-	case s.Repository == "" && (err != nil || u.Scheme != "https" && u.Scheme != "oci" || u.Host == "" || u.User != nil):
+	case s.Repository == "" && !isChartURL(s.Chart):
 		return fmt.Errorf("%schart: must be oci://HOST/PATH/NAME, https://HOST/PATH/NAME-VERSION.tgz, or a name with %srepository", flag, flag)
 	case s.Version == "" && !strings.HasPrefix(s.Chart, "https://"):
 		return fmt.Errorf("%sversion: must be the chart's version, such as 1.2.3", flag)
 	}
 	return nil
+}
+
+func (s Source) isDirectoryInArchive() bool {
+	return fs.ValidPath(s.Path) && s.Repository == "" && strings.HasPrefix(s.Chart, "https://")
+}
+
+func (s Source) isNameInRepository() bool {
+	return strings.HasPrefix(s.Repository, "https://") && s.Chart != "" && !strings.ContainsAny(s.Chart, ":/")
+}
+
+// isChartURL reports whether the text is an https:// or oci:// URL without credentials.
+func isChartURL(text string) bool {
+	u, err := url.Parse(text)
+	if err != nil || u.Host == "" || u.User != nil {
+		return false
+	}
+	return u.Scheme == "https" || u.Scheme == "oci"
 }
 
 // NamedChart returns the chart of a source. It is fetched at its first use. The digest depends only on the source, so an
@@ -111,6 +127,7 @@ func (s Source) download() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if image, ok := strings.CutPrefix(s.Chart, registry.OCIScheme+"://"); ok {
 		client, err := registry.NewClient(
 			registry.ClientOptHTTPClient(&http.Client{Transport: transport, Timeout: fetchTimeout}),
@@ -125,6 +142,7 @@ func (s Source) download() ([]byte, error) {
 		}
 		return pulled.Chart.Data, nil
 	}
+
 	credentialsURL := cmp.Or(s.Repository, s.Chart)
 	server, err := download.NewHTTPGetter( // it sends the credentials only to the server of this URL
 		download.WithURL(credentialsURL), download.WithBasicAuth(username, password),
@@ -133,6 +151,7 @@ func (s Source) download() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	address := s.Chart
 	if s.Repository != "" {
 		index, err := server.Get(strings.TrimSuffix(s.Repository, "/") + "/index.yaml")
