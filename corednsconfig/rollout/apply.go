@@ -50,8 +50,10 @@ func (r *rollout) apply(ctx context.Context) error {
 	if err := r.detectReverts(ctx); err != nil {
 		return err
 	}
+
 	before, err := r.baseline(ctx)
-	if errors.Is(err, errReported) && len(notAnswering(health{}, before)) > 0 && r.state.unfinished(r.change.Edits) {
+	isBroken := errors.Is(err, errReported) && len(notAnswering(health{}, before)) > 0
+	if isBroken && r.state.unfinished(r.change.Edits) {
 		err = r.rollBack(ctx, assumedHealthy(), "the cluster's own names do not resolve, and there is no earlier check that succeeded")
 		r.report.RolledBack = ""
 		r.report.setApplied(r.change, r.state, r.wish) // the desired rules may have changed since
@@ -60,10 +62,12 @@ func (r *rollout) apply(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	tested, err := r.loadGate(ctx)
 	if err != nil {
 		return err
 	}
+
 	old := r.dns
 	if err := r.write(ctx, tested, rejections(before)); err != nil {
 		return err
@@ -105,6 +109,7 @@ func (r *rollout) baseline(ctx context.Context) (round, error) {
 			return seen, nil
 		}
 	}
+
 	if missing := seen.forbidden(); missing != nil {
 		return seen, fmt.Errorf("nothing is written, because cluster DNS cannot be checked: %w", missing)
 	}

@@ -33,6 +33,7 @@ func (r *rollout) observe(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	r.report.Hash = all[0].expect.Hash
 	r.report.Replicas = len(seen.Replicas)
 	r.report.setDegraded(seen)
@@ -41,6 +42,7 @@ func (r *rollout) observe(ctx context.Context) error {
 		r.report.setUnknown(Resolving, "NotWritten", "the configuration is not written")
 		return nil
 	}
+
 	r.report.setLoaded(seen)
 	if len(r.wish.Forwards) == 0 {
 		r.report.setUnknown(Resolving, "NothingWanted", "nothing is forwarded")
@@ -103,6 +105,7 @@ func resolve(ctx context.Context, a *access, seen round, all []question) resolut
 		})
 	}
 	_ = queries.Wait()
+
 	out := resolution{allQueried: len(seen.Replicas) > 0, byReplica: map[string]answers{}}
 	for _, got := range results {
 		for replica, byName := range got.byReplica {

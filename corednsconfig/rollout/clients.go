@@ -45,6 +45,7 @@ func (r *rollout) checkClients(ctx context.Context) error {
 	if r.wish.Gate == GateOff || !replicasResolve {
 		return nil
 	}
+
 	parent := ctx
 	ctx, cancel := context.WithTimeout(parent, r.opts.Trial)
 	defer cancel()
@@ -52,36 +53,40 @@ func (r *rollout) checkClients(ctx context.Context) error {
 	if r.dns.NodeLocal != nil {
 		addrs = slices.Concat(addrs, r.dns.NodeLocal.Addresses)
 	}
-	why := make([]string, len(addrs))
+
+	problems := make([]string, len(addrs))
 	got := make([]answers, len(addrs))
-	var all sync.WaitGroup
+	var trials sync.WaitGroup
 	for i, addr := range addrs {
-		all.Go(func() {
-			f, err := r.tryInPod(ctx, r.clientTrial(addr))
+		trials.Go(func() {
+			result, err := r.tryInPod(ctx, r.clientTrial(addr))
 			if err != nil {
 				r.cluster.log.Info("the path from clients to cluster DNS was not checked", "address", addr, "err", err)
 				return
 			}
-			why[i], got[i] = clientProblem(addr, f), f.Answers
+			problems[i] = clientProblem(addr, result)
+			got[i] = result.Answers
 		})
 	}
 	unusable, byUpstream := r.queryUpstreams(parent)
-	all.Wait()
+	trials.Wait()
 	if err := parent.Err(); err != nil {
 		return err
 	}
+
 	byServer := map[string]answers{}
 	maps.Copy(byServer, r.replicaAnswers)
 	for i, addr := range addrs {
 		byServer[addr.String()] = got[i]
 	}
 	found := trialFindings{
-		Unanswered: joinProblems(why), UnusableUpstreams: unusable,
+		Unanswered: joinProblems(problems), UnusableUpstreams: unusable,
 		OtherAnswers: r.otherAnswers(byServer, byUpstream), ComparedAnswers: digestOf(r.replicaAnswers),
 	}
 	if !r.knowsAnswersOfUpstreams(byUpstream) {
 		found = found.withComparisonOf(r.state.trialFindings)
 	}
+
 	r.report.HasNewAnswers = false
 	if found == r.state.trialFindings {
 		return nil
@@ -133,14 +138,14 @@ func (r *rollout) forwardingBlock(zone string, to fmt.Stringer) []byte {
 }
 
 // clientProblem returns which names a client cannot resolve at the address, or "".
-func clientProblem(addr netip.Addr, f trialResult) string {
+func clientProblem(addr netip.Addr, result trialResult) string {
 	switch {
-	case !f.Loaded:
+	case !result.Loaded:
 		return ""
-	case !f.Cluster.OK:
-		return fmt.Sprintf("%s does not answer the cluster's own names: %s", addr, f.Cluster.Why)
-	case !f.Forwarded.OK:
-		return fmt.Sprintf("%s does not answer the forwarded zones: %s", addr, f.Forwarded.Why)
+	case !result.Cluster.OK:
+		return fmt.Sprintf("%s does not answer the cluster's own names: %s", addr, result.Cluster.Why)
+	case !result.Forwarded.OK:
+		return fmt.Sprintf("%s does not answer the forwarded zones: %s", addr, result.Forwarded.Why)
 	}
 	return ""
 }

@@ -102,7 +102,9 @@ func (e *Engine) withCluster(ctx context.Context, c Cluster, w Wish, do func(*ro
 	if r.cluster, err = e.open(c); err != nil {
 		return r.report, err
 	}
-	if err = r.inspect(ctx); err == nil {
+
+	err = r.inspect(ctx)
+	if err == nil {
 		r.keepExistingZones()
 		err = do(r)
 		for _, f := range r.state.Wish {
@@ -122,7 +124,8 @@ func (e *Engine) Plan(ctx context.Context, c Cluster, w Wish) (p Plan, err error
 			return err
 		}
 		r.report.setApplied(r.change, r.state, r.wish)
-		p.Diff, p.Warnings = diff(r.change.Edits), r.change.Warnings
+		p.Diff = diff(r.change.Edits)
+		p.Warnings = r.change.Warnings
 		if w.Beside {
 			p.Warnings = slices.Concat(r.unknownZones(), p.Warnings)
 		}

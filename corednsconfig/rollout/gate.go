@@ -28,8 +28,14 @@ type gate struct {
 func (g gate) try(ctx context.Context, current, candidate trial) (before, after trialResult, err error) {
 	var both errgroup.Group
 	both.SetLimit(g.parallel)
-	both.Go(func() (err error) { before, err = g.run(ctx, current); return err })
-	both.Go(func() (err error) { after, err = g.run(ctx, candidate); return err })
+	both.Go(func() (err error) {
+		before, err = g.run(ctx, current)
+		return err
+	})
+	both.Go(func() (err error) {
+		after, err = g.run(ctx, candidate)
+		return err
+	})
 	err = both.Wait()
 	return before, after, err
 }
@@ -91,50 +97,15 @@ func (r *rollout) loadGate(ctx context.Context) (tested bool, err error) {
 		return false, nil
 	}
 	why := "there is nothing to test, because another program creates this configuration"
-	if candidate := r.change.Cluster; candidate != nil && r.dns.Cluster.Corefile != nil {
-		current := r.dns.Cluster
-		before := trial{
-			Domain:    domainOf(r.dns),
-			Candidate: dialect.Candidate{Corefile: current.Corefile, Process: current.Process, Site: current.Site},
+	if r.change.Cluster != nil && r.dns.Cluster.Corefile != nil {
+		tested, why, err = r.tryGates(ctx)
+		if tested || err != nil {
+			return tested, err
 		}
-		queries, proven := r.gateQuestions()
-		after := trial{Domain: domainOf(r.dns), Candidate: *candidate, Edits: r.change.Edits, Forwarded: queries}
-		var reasons []string
-		sameProgram := len(current.Template.InitContainers) == 0 // they could write files, and the trial pod has none
-		gates := []gate{{"a pod in the cluster", 2, sameProgram, r.tryInPod}}
-		if len(r.opts.Command) > 0 {
-			gates = append(gates, gate{"a CoreDNS on this machine", 1, false, r.tryLocally})
-		}
-		r.deleteLeftovers(ctx)
-		for _, g := range gates {
-			limited, cancel := context.WithTimeout(ctx, r.opts.Trial)
-			resultBefore, resultAfter, err := g.try(limited, before, after)
-			cancel()
-			if ctx.Err() != nil {
-				return false, ctx.Err()
-			}
-			resultAfter.Output = corefile.PlacesOf(before.Corefile, after.Corefile).Text(resultAfter.Output)
-			verdict, text := inconclusive, fmt.Sprint(err)
-			if err == nil {
-				verdict, text = compareTrials(resultBefore, resultAfter, proven, g.sameProgram)
-			}
-			r.cluster.log.Info("load gate", "gate", g.name, "verdict", string(verdict), "because", text)
-			switch verdict {
-			case passed:
-				r.report.setTrue(Validated, "LoadGate", "%s: %s", g.name, text)
-				return true, nil
-			case failed:
-				r.report.setFalse(Validated, "LoadGate", "%s: %s", g.name, text)
-				r.report.setFalse(Applied, "Refused", "the trial pod did not accept the configuration")
-				r.notify(EventRefused, "%s: %s", g.name, text)
-				return false, errReported
-			case inconclusive:
-				reasons = append(reasons, g.name+": "+text)
-			}
-		}
-		why = strings.Join(reasons, "; ")
 	}
-	if r.wish.Gate == GateRequire || r.change.Cluster != nil && !r.dns.Cluster.Reload.Watched {
+
+	needsRestart := r.change.Cluster != nil && !r.dns.Cluster.Reload.Watched
+	if r.wish.Gate == GateRequire || needsRestart {
 		// Pods that do not load changes automatically would read an untested configuration at their next restart.
 		r.report.setFalse(Validated, "Untested", "%s", why)
 		r.report.setFalse(Applied, "Refused", "it could not be tested before the change")
@@ -145,32 +116,88 @@ func (r *rollout) loadGate(ctx context.Context) (tested bool, err error) {
 	return false, nil
 }
 
+// gates returns the ways to run the load test, in the order in which they are tried.
+func (r *rollout) gates() []gate {
+	sameProgram := len(r.dns.Cluster.Template.InitContainers) == 0 // they could write files, and the trial pod has none
+	gates := []gate{{name: "a pod in the cluster", parallel: 2, sameProgram: sameProgram, run: r.tryInPod}}
+	if len(r.opts.Command) > 0 {
+		gates = append(gates, gate{name: "a CoreDNS on this machine", parallel: 1, run: r.tryLocally})
+	}
+	return gates
+}
+
+// tryGates tests the candidate until a gate accepts or rejects it. A rejection is errReported.
+func (r *rollout) tryGates(ctx context.Context) (tested bool, whyInconclusive string, err error) {
+	current := r.dns.Cluster
+	before := trial{
+		Domain:    domainOf(r.dns),
+		Candidate: dialect.Candidate{Corefile: current.Corefile, Process: current.Process, Site: current.Site},
+	}
+	queries, proven := r.gateQuestions()
+	after := trial{Domain: domainOf(r.dns), Candidate: *r.change.Cluster, Edits: r.change.Edits, Forwarded: queries}
+
+	r.deleteLeftovers(ctx)
+	var reasons []string
+	for _, g := range r.gates() {
+		limited, cancel := context.WithTimeout(ctx, r.opts.Trial)
+		resultBefore, resultAfter, err := g.try(limited, before, after)
+		cancel()
+		if ctx.Err() != nil {
+			return false, "", ctx.Err()
+		}
+
+		resultAfter.Output = corefile.PlacesOf(before.Corefile, after.Corefile).Text(resultAfter.Output)
+		verdict, text := inconclusive, fmt.Sprint(err)
+		if err == nil {
+			verdict, text = compareTrials(resultBefore, resultAfter, proven, g.sameProgram)
+		}
+		r.cluster.log.Info("load gate", "gate", g.name, "verdict", string(verdict), "because", text)
+
+		switch verdict {
+		case passed:
+			r.report.setTrue(Validated, "LoadGate", "%s: %s", g.name, text)
+			return true, "", nil
+		case failed:
+			r.report.setFalse(Validated, "LoadGate", "%s: %s", g.name, text)
+			r.report.setFalse(Applied, "Refused", "the trial pod did not accept the configuration")
+			r.notify(EventRefused, "%s: %s", g.name, text)
+			return false, "", errReported
+		case inconclusive:
+			reasons = append(reasons, g.name+": "+text)
+		}
+	}
+	return false, strings.Join(reasons, "; "), nil
+}
+
 // examineTrial queries a trial CoreDNS until it responds correctly, or a timeout ends. ended reports whether the process
 // has ended, and its last output.
 func examineTrial(ctx context.Context, t trial, dial dialer, ended func(context.Context) (string, bool)) trialResult {
-	const between = 250 * time.Millisecond
-	const settling = 12 * time.Second // the kubernetes plugin waits up to 5 s for its first list
-	f, answered := trialResult{Loaded: true}, false
-	for start := time.Now(); ; {
+	const queryInterval = 250 * time.Millisecond
+	const startTimeout = 12 * time.Second // the kubernetes plugin waits up to 5 s for its first list
+	result := trialResult{Loaded: true}
+	answered := false
+	start := time.Now()
+	for {
 		var err error
-		f.Cluster, err = query(ctx, dial, kubernetesService(t.Domain))
+		result.Cluster, err = query(ctx, dial, kubernetesService(t.Domain))
 		answered = answered || err == nil
-		if f.Cluster.OK {
+		if result.Cluster.OK {
 			break
 		}
-		if output, over := ended(ctx); over {
+		if output, hasEnded := ended(ctx); hasEnded {
 			return trialResult{Output: output}
 		}
-		if time.Since(start) > settling || sleep.For(ctx, between) != nil {
+		if time.Since(start) > startTimeout || sleep.For(ctx, queryInterval) != nil {
 			break
 		}
 	}
 	if !answered {
-		return f // it runs, but does not respond at the port of cluster DNS
+		return result // it runs, but does not respond at the port of cluster DNS
 	}
-	f.Negative, _ = query(ctx, dial, noSuchService(t.Domain))
-	f.Forwarded, f.Answers = queryAll(ctx, dial, t.Forwarded)
-	return f
+
+	result.Negative, _ = query(ctx, dial, noSuchService(t.Domain))
+	result.Forwarded, result.Answers = queryAll(ctx, dial, t.Forwarded)
+	return result
 }
 
 // queryAll returns the result of the first query that fails, and the answers of the others.
@@ -180,13 +207,15 @@ func queryAll(ctx context.Context, dial dialer, all []question) (probe, answers)
 	queries.SetLimit(maxParallelQuestions)
 	for i, q := range all {
 		queries.Go(func() error {
-			if results[i], _ = query(ctx, dial, q); !results[i].OK {
+			results[i], _ = query(ctx, dial, q)
+			if !results[i].OK {
 				return errors.New(results[i].Why)
 			}
 			return nil
 		})
 	}
 	err := queries.Wait()
+
 	byName := answers{}
 	for i, q := range all {
 		byName[q.Name] = results[i].Answer

@@ -34,6 +34,7 @@ func (r *rollout) tryInPod(ctx context.Context, t trial) (trialResult, error) {
 		return trialResult{}, err
 	}
 	defer deleteTrialPod(ctx, r.cluster, pod)
+
 	for _, f := range files {
 		// The pod is the owner of the ConfigMap, so that both are deleted together. The kubelet waits until the ConfigMap exists.
 		f.OwnerReferences = []metav1.OwnerReference{{APIVersion: "v1", Kind: "Pod", Name: pod.Name, UID: pod.UID}}
@@ -41,6 +42,7 @@ func (r *rollout) tryInPod(ctx context.Context, t trial) (trialResult, error) {
 			return trialResult{}, err
 		}
 	}
+
 	if err := awaitStart(ctx, r.cluster, pod); err != nil {
 		return trialResult{}, err
 	}
@@ -66,52 +68,68 @@ func trialPod(
 	c.LivenessProbe, c.ReadinessProbe, c.StartupProbe, c.Lifecycle = nil, nil, nil, nil
 	c.Ports, c.RestartPolicy = nil, nil
 	c.TerminationMessagePolicy = corev1.TerminationMessageFallbackToLogsOnError
+
 	meta := metav1.ObjectMeta{Namespace: s.Namespace, Name: name, Labels: map[string]string{managedBy: dialect.FieldOwner, trialLabel: "true"}}
 	copies := trialConfigMaps(s, configMaps, t, meta)
-	var volumes []corev1.Volume
-	var mounted []*corev1.ConfigMap
-	mount := func(of *corev1.LocalObjectReference, items *[]corev1.KeyToPath, optional **bool) {
-		files := copies[of.Name]
+	volumes, mounted := trialVolumes(s.Template.Volumes, c, copies)
+
+	seconds := max(int64(lifetime.Seconds()), 1)
+	return &corev1.Pod{
+		ObjectMeta: meta,
+		Spec: corev1.PodSpec{
+			Containers:                    []corev1.Container{*c},
+			Volumes:                       volumes,
+			RestartPolicy:                 corev1.RestartPolicyNever,
+			ActiveDeadlineSeconds:         &seconds,
+			TerminationGracePeriodSeconds: new(int64(0)),
+			ServiceAccountName:            s.Template.ServiceAccountName,
+			AutomountServiceAccountToken:  s.Template.AutomountServiceAccountToken,
+			DNSPolicy:                     s.Template.DNSPolicy,
+			DNSConfig:                     s.Template.DNSConfig,
+			NodeSelector:                  s.Template.NodeSelector,
+			Tolerations:                   s.Template.Tolerations,
+			ImagePullSecrets:              s.Template.ImagePullSecrets,
+			SecurityContext:               s.Template.SecurityContext,
+			RuntimeClassName:              s.Template.RuntimeClassName,
+		},
+	}, mounted, nil
+}
+
+// trialVolumes returns the volumes that the container mounts, with the copies in place of their ConfigMaps, and the copies that are used.
+func trialVolumes(
+	originals []corev1.Volume, c *corev1.Container, copies map[string]*corev1.ConfigMap,
+) (volumes []corev1.Volume, mounted []*corev1.ConfigMap) {
+	useCopy := func(ref *corev1.LocalObjectReference, items *[]corev1.KeyToPath, optional **bool) {
+		files := copies[ref.Name]
 		if files == nil {
 			return
 		}
 		if !slices.Contains(mounted, files) {
 			mounted = append(mounted, files)
 		}
-		of.Name, *optional = files.Name, nil // the kubelet does not wait for optional ConfigMaps
+		ref.Name = files.Name
+		*optional = nil // the kubelet does not wait for optional ConfigMaps
 		*items = slices.DeleteFunc(*items, func(item corev1.KeyToPath) bool { return files.BinaryData[item.Key] == nil })
 	}
-	for _, v := range s.Template.Volumes {
+
+	for _, v := range originals {
 		if !slices.ContainsFunc(c.VolumeMounts, func(m corev1.VolumeMount) bool { return m.Name == v.Name }) {
 			continue
 		}
 		v = *v.DeepCopy()
 		if v.ConfigMap != nil {
-			mount(&v.ConfigMap.LocalObjectReference, &v.ConfigMap.Items, &v.ConfigMap.Optional)
+			useCopy(&v.ConfigMap.LocalObjectReference, &v.ConfigMap.Items, &v.ConfigMap.Optional)
 		}
 		if v.Projected != nil {
 			for _, source := range v.Projected.Sources {
 				if source.ConfigMap != nil {
-					mount(&source.ConfigMap.LocalObjectReference, &source.ConfigMap.Items, &source.ConfigMap.Optional)
+					useCopy(&source.ConfigMap.LocalObjectReference, &source.ConfigMap.Items, &source.ConfigMap.Optional)
 				}
 			}
 		}
 		volumes = append(volumes, v)
 	}
-	seconds := max(int64(lifetime.Seconds()), 1)
-	return &corev1.Pod{
-		ObjectMeta: meta,
-		Spec: corev1.PodSpec{
-			Containers: []corev1.Container{*c}, Volumes: volumes,
-			RestartPolicy: corev1.RestartPolicyNever, ActiveDeadlineSeconds: &seconds, TerminationGracePeriodSeconds: new(int64(0)),
-			ServiceAccountName:           s.Template.ServiceAccountName,
-			AutomountServiceAccountToken: s.Template.AutomountServiceAccountToken,
-			DNSPolicy:                    s.Template.DNSPolicy, DNSConfig: s.Template.DNSConfig,
-			NodeSelector: s.Template.NodeSelector, Tolerations: s.Template.Tolerations,
-			ImagePullSecrets: s.Template.ImagePullSecrets, SecurityContext: s.Template.SecurityContext,
-			RuntimeClassName: s.Template.RuntimeClassName,
-		},
-	}, mounted, nil
+	return volumes, mounted
 }
 
 // trialConfigMaps returns copies of the ConfigMaps that the trial changes, by the names of the originals.
@@ -137,6 +155,7 @@ func trialConfigMaps(s dialect.Server, originals []corev1.ConfigMap, t trial, me
 			delete(c.BinaryData, key)
 		}
 	}
+
 	put(s.Source.Name, s.Source.Key, t.Corefile)
 	for _, e := range t.Edits {
 		if e.Ref.Kind == "ConfigMap" && e.Ref.Namespace == s.Namespace {

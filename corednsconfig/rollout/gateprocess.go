@@ -31,6 +31,7 @@ func (r *rollout) tryLocally(ctx context.Context, t trial) (trialResult, error) 
 		return trialResult{}, err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
+
 	port, err := freePort(ctx)
 	if err != nil {
 		return trialResult{}, err
@@ -43,6 +44,7 @@ func (r *rollout) tryLocally(ctx context.Context, t trial) (trialResult, error) 
 	if err := os.WriteFile(file, text, 0o600); err != nil {
 		return trialResult{}, err
 	}
+
 	output, err := os.Create(filepath.Join(dir, "output"))
 	if err != nil {
 		return trialResult{}, err
@@ -51,7 +53,9 @@ func (r *rollout) tryLocally(ctx context.Context, t trial) (trialResult, error) 
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, r.opts.Command[0], slices.Concat(r.opts.Command[1:], []string{"-conf", file})...)
-	cmd.Stdout, cmd.Stderr, cmd.Dir = output, output, dir
+	cmd.Stdout = output
+	cmd.Stderr = output
+	cmd.Dir = dir
 	if err := cmd.Start(); err != nil {
 		return trialResult{}, err
 	}
@@ -60,7 +64,11 @@ func (r *rollout) tryLocally(ctx context.Context, t trial) (trialResult, error) 
 		_ = cmd.Wait()
 		close(done)
 	}()
-	defer func() { cancel(); <-done }()
+	defer func() {
+		cancel()
+		<-done
+	}()
+
 	dial := func(ctx context.Context) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, "tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
 	}
@@ -68,7 +76,8 @@ func (r *rollout) tryLocally(ctx context.Context, t trial) (trialResult, error) 
 		select {
 		case <-done:
 			message, _ := os.ReadFile(output.Name())
-			return strings.TrimSpace(strings.ToValidUTF8(string(message[max(0, len(message)-maxOutput):]), "")), true
+			tail := string(message[max(0, len(message)-maxOutput):])
+			return strings.TrimSpace(strings.ToValidUTF8(tail, "")), true
 		default:
 			return "", false
 		}
@@ -102,6 +111,7 @@ func standalone(dir string, t trial, port int) ([]byte, error) {
 			return nil, err
 		}
 	}
+
 	main := filepath.Join(dir, filepath.FromSlash(path))
 	text, err := os.ReadFile(main)
 	if err != nil {
@@ -111,10 +121,11 @@ func standalone(dir string, t trial, port int) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	site := dnsPort(t.Site)
+
+	clusterPort := dnsPort(t.Site)
 	var b strings.Builder
 	for _, block := range blocks {
-		keys := standaloneKeys(block.Keys, t, site, port)
+		keys := standaloneKeys(block.Keys, t, clusterPort, port)
 		if len(keys) == 0 {
 			continue
 		}
@@ -137,7 +148,7 @@ func resolvePaths(dir string, content []byte, env map[string]string) []byte {
 }
 
 // standaloneKeys returns the addresses of a block that belong to cluster DNS, with our port. Others are omitted.
-func standaloneKeys(keys []string, t trial, site, port int) []string {
+func standaloneKeys(keys []string, t trial, clusterPort, port int) []string {
 	var out []string
 	for _, key := range keys {
 		key, plain := strings.CutPrefix(strings.TrimSuffix(key, ","), "dns://")
@@ -148,7 +159,7 @@ func standaloneKeys(keys []string, t trial, site, port int) []string {
 		if i := strings.LastIndex(key, ":"); i >= 0 {
 			zone, keyPort = key[:i], key[i+1:]
 		}
-		if keyPort == strconv.Itoa(site) {
+		if keyPort == strconv.Itoa(clusterPort) {
 			out = append(out, zone+":"+strconv.Itoa(port))
 		}
 	}
@@ -166,6 +177,7 @@ func writeDirective(b *strings.Builder, name string, tokens []caddyfile.Token, t
 		fmt.Fprintf(b, "    template IN ANY %s {\n        rcode NXDOMAIN\n    }\n", dns.Fqdn(t.Domain))
 		return
 	}
+
 	line, file := -1, ""
 	for _, token := range tokens {
 		if token.Line != line || token.File != file {

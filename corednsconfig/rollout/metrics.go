@@ -39,9 +39,11 @@ func readMetrics(ctx context.Context, a *access, pod *corev1.Pod, port int) (*me
 		return nil, fmt.Errorf("metrics of pod %s/%s: %w", pod.Namespace, pod.Name, err)
 	}
 	defer resp.Body.Close()
+
 	body, err := io.ReadAll(io.LimitReader(resp.Body, 8<<20))
 	if err == nil && resp.StatusCode != http.StatusOK {
-		err = fmt.Errorf("%s: %s", resp.Status, strings.TrimSpace(string(body[:min(len(body), 200)])))
+		beginning := string(body[:min(len(body), 200)])
+		err = fmt.Errorf("%s: %s", resp.Status, strings.TrimSpace(beginning))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("metrics of pod %s/%s: %w", pod.Namespace, pod.Name, err)
@@ -55,7 +57,8 @@ func parseMetrics(r io.Reader) (*metrics, error) {
 	if err != nil {
 		return nil, fmt.Errorf("metrics of CoreDNS: %w", err)
 	}
-	f := &metrics{Zones: map[string]bool{}}
+
+	parsed := &metrics{Zones: map[string]bool{}}
 	eachSeries := func(name string, take func(labels map[string]string)) {
 		for _, m := range families[name].GetMetric() {
 			labels := map[string]string{}
@@ -67,14 +70,15 @@ func parseMetrics(r io.Reader) (*metrics, error) {
 			}
 		}
 	}
-	eachSeries("coredns_reload_version_info", func(labels map[string]string) { f.Hash = labels["hash"] + ":" + labels["value"] })
+
+	eachSeries("coredns_reload_version_info", func(labels map[string]string) { parsed.Hash = labels["hash"] + ":" + labels["value"] })
 	eachSeries("coredns_plugin_enabled", func(labels map[string]string) {
 		if labels["name"] == "forward" {
-			f.Zones[labels["zone"]] = true
+			parsed.Zones[labels["zone"]] = true
 		}
 	})
 	for _, m := range families["coredns_reload_failed_total"].GetMetric() {
-		f.Failed += m.GetCounter().GetValue()
+		parsed.Failed += m.GetCounter().GetValue()
 	}
-	return f, nil
+	return parsed, nil
 }

@@ -78,7 +78,8 @@ func hasOtherOrigin(answer string, ofUpstreams []string) bool {
 		return false
 	}
 	expected := strings.Split(strings.Join(ofUpstreams, valueSeparator), valueSeparator)
-	return !slices.ContainsFunc(strings.Split(answer, valueSeparator), func(value string) bool { return slices.Contains(expected, value) })
+	values := strings.Split(answer, valueSeparator)
+	return !slices.ContainsFunc(values, func(value string) bool { return slices.Contains(expected, value) })
 }
 
 // digestOf returns a digest of the different answers, which does not depend on the names and the number of the replicas.
@@ -90,5 +91,6 @@ func digestOf(byReplica map[string]answers) string {
 		}
 	}
 	slices.Sort(lines)
-	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(strings.Join(slices.Compact(lines), "\n"))))
+	text := strings.Join(slices.Compact(lines), "\n")
+	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(text)))
 }

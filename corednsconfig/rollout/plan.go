@@ -39,6 +39,7 @@ func (r *rollout) inspect(ctx context.Context) error {
 		r.report.setUnknown(Detected, "Unreachable", "%v", err)
 		return err
 	}
+
 	r.report.Dialect = string(r.dns.Kind)
 	r.report.setTrue(Detected, "Found", "%s in namespace %s, %s", r.dns.Kind, r.dns.Cluster.Namespace, versionText(r.dns.Cluster.Site.Version))
 	r.report.setTrue(Supported, string(r.dns.Kind), "this cluster supports forwarding rules")
@@ -69,7 +70,8 @@ func (r *rollout) detect(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("cluster %s: %w", r.cluster.name, err)
 	}
-	r.dns, r.configMaps = d, facts.ConfigMaps
+	r.dns = d
+	r.configMaps = facts.ConfigMaps
 	return nil
 }
 
@@ -85,6 +87,7 @@ func (r *rollout) plan() error {
 		r.report.setFalse(Applied, "Refused", "%s", manager)
 		return errReported
 	}
+
 	change, err := r.opts.Planner(r.dns, r.wish.Forwards)
 	if err == nil {
 		r.change = change

@@ -74,10 +74,14 @@ func poll(ctx context.Context, a *access, all []server) (round, error) {
 			}
 		}
 	}
+
 	var g errgroup.Group
 	g.SetLimit(maxParallelQueries)
 	for i := range seen.Replicas {
-		g.Go(func() error { seen.Replicas[i].examine(ctx, a); return nil })
+		g.Go(func() error {
+			seen.Replicas[i].examine(ctx, a)
+			return nil
+		})
 	}
 	_ = g.Wait()
 	seen.At = time.Now()
@@ -99,8 +103,9 @@ func (r *replica) examine(ctx context.Context, a *access) {
 	if !r.queryable() {
 		return
 	}
+
 	q := kubernetesService(r.server.domain)
-	if addrs := r.server.Addresses; len(addrs) > 0 && !slices.ContainsFunc(addrs, func(a netip.Addr) bool { return a.Unmap().Is4() }) {
+	if isIPv6Only(r.server.Addresses) {
 		q.Type = dns.TypeAAAA
 	}
 	p, err := query(ctx, a.port(&r.pod, dnsPort(r.server.Site)), q)
@@ -110,6 +115,10 @@ func (r *replica) examine(ctx context.Context, a *access) {
 		return
 	}
 	r.names = p
+}
+
+func isIPv6Only(addrs []netip.Addr) bool {
+	return len(addrs) > 0 && !slices.ContainsFunc(addrs, func(a netip.Addr) bool { return a.Unmap().Is4() })
 }
 
 func dnsPort(s corefile.Site) int { return cmp.Or(s.Port, 53) }

@@ -48,24 +48,26 @@ func (f forwarder) dial(ctx context.Context, c Cluster, pod *corev1.Pod, port in
 		<-f
 		return failed(err)
 	}
-	over, end := context.WithCancelCause(context.WithoutCancel(ctx))
-	context.AfterFunc(over, func() {
+
+	lifetime, end := context.WithCancelCause(context.WithoutCancel(ctx))
+	context.AfterFunc(lifetime, func() {
 		_ = conn.Close() // sends a message, and blocks if the server does not respond
 		_ = raw.Close()
 		<-f
 	})
-	message, data, err := openStreams(ctx, conn, port)
+	errorStream, data, err := openStreams(ctx, conn, port)
 	if err != nil {
 		end(err)
 		return failed(err)
 	}
+
 	p := &podConn{
-		byteStream: byteStream{data}, end: end, reason: func() error { return context.Cause(over) },
+		byteStream: byteStream{data}, end: end, reason: func() error { return context.Cause(lifetime) },
 		portReported: make(chan struct{}),
 	}
 	go func() {
 		defer close(p.portReported)
-		if text, _ := io.ReadAll(io.LimitReader(message, 1024)); len(text) > 0 {
+		if text, _ := io.ReadAll(io.LimitReader(errorStream, 1024)); len(text) > 0 {
 			end(forwardError(pod, port, strings.TrimSpace(string(text))))
 		}
 	}()
@@ -85,6 +87,7 @@ func upgrade(ctx context.Context, cfg *rest.Config, pod *corev1.Pod) (conn https
 	if err != nil {
 		return nil, nil, err
 	}
+
 	target := base.JoinPath("api", "v1", "namespaces", pod.Namespace, "pods", pod.Name, "portforward")
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, target.String(), nil)
 	if err != nil {
@@ -97,6 +100,7 @@ func upgrade(ctx context.Context, cfg *rest.Config, pod *corev1.Pod) (conn https
 	if err != nil {
 		return nil, nil, err
 	}
+
 	body, ok := resp.Body.(io.ReadWriteCloser)
 	if resp.StatusCode != http.StatusSwitchingProtocols || !ok {
 		message, _ := io.ReadAll(io.LimitReader(resp.Body, 4<<10))
@@ -113,7 +117,7 @@ func upgrade(ctx context.Context, cfg *rest.Config, pod *corev1.Pod) (conn https
 
 // openStreams opens the two streams of a port: one for errors, and one for data.
 func openStreams(ctx context.Context, conn httpstream.Connection, port int) (httpstream.Stream, httpstream.Stream, error) {
-	var message, data httpstream.Stream
+	var errorStream, data httpstream.Stream
 	opened := make(chan error, 1)
 	go func() { // CreateStream waits for the node and has no context
 		header := http.Header{}
@@ -121,8 +125,8 @@ func openStreams(ctx context.Context, conn httpstream.Connection, port int) (htt
 		header.Set(corev1.PortForwardRequestIDHeader, "0")
 		header.Set(corev1.StreamType, corev1.StreamTypeError)
 		var err error
-		if message, err = conn.CreateStream(header.Clone()); err == nil {
-			_ = message.Close() // nothing is written to it
+		if errorStream, err = conn.CreateStream(header.Clone()); err == nil {
+			_ = errorStream.Close() // nothing is written to it
 			header.Set(corev1.StreamType, corev1.StreamTypeData)
 			data, err = conn.CreateStream(header)
 		}
@@ -130,7 +134,7 @@ func openStreams(ctx context.Context, conn httpstream.Connection, port int) (htt
 	}()
 	select {
 	case err := <-opened:
-		return message, data, err
+		return errorStream, data, err
 	case <-ctx.Done():
 		return nil, nil, ctx.Err()
 	}

@@ -66,6 +66,7 @@ func query(ctx context.Context, dial dialer, q question) (probe, error) {
 		return probe{Why: err.Error()}, err
 	}
 	defer conn.Close()
+
 	start := time.Now()
 	_ = conn.SetDeadline(start.Add(q.Timeout))
 	var reply *dns.Msg
@@ -77,6 +78,7 @@ func query(ctx context.Context, dial dialer, q question) (probe, error) {
 		err = fmt.Errorf("query %s: %w", q.Name, err)
 		return probe{Why: err.Error()}, err
 	}
+
 	if q.Accept(reply) {
 		return probe{OK: true, RTT: time.Since(start), Answer: answerIn(reply, q.Name)}, nil
 	}

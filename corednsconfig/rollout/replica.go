@@ -38,6 +38,14 @@ func (e expectation) mustHaveRead(m sample) bool {
 	return e.Reloads > 0 && m.Metrics.Hash == "" && m.At.After(e.Written.Add(staleMount+e.Reloads))
 }
 
+// startedWithCandidate reports whether a process has read the candidate at its start.
+func (e expectation) startedWithCandidate(m sample) bool {
+	if !e.follows(m.Started) {
+		return false
+	}
+	return e.follows(m.Created) || m.Started.After(e.MountsFresh) || e.mustHaveRead(m)
+}
+
 // staleMount is how long a restarted container may see an old file, because the kubelet updates the mounts of an existing
 // pod about once a minute.
 const staleMount = 2 * time.Minute
@@ -161,29 +169,38 @@ type progress struct {
 // add adds a sample. A replica has loaded the candidate after two consecutive samples show it, because CoreDNS reports the
 // new hash shortly before it counts a rejected reload.
 func (s progress) add(m sample, want expectation) progress {
-	restarted := s.last.Pod != "" && m.Restarts > s.last.Restarts || m.Restarts > 0 && want.follows(m.Created)
-	if s.last.Pod != "" && m.process() != s.last.process() {
+	seenBefore := s.last.Pod != ""
+	restartedSinceLastSample := seenBefore && m.Restarts > s.last.Restarts
+	newPodRestarted := m.Restarts > 0 && want.follows(m.Created)
+	if seenBefore && m.process() != s.last.process() {
 		s = progress{counted: true, State: s.State} // its counter started at zero
 		if s.State == loaded {
 			s.State = waiting
 		}
 	}
 	s.last = m
-	if m.Crashing && (restarted || s.State == rejected) {
-		s.State, s.hits = rejected, 0
+
+	candidateIsSuspect := restartedSinceLastSample || newPodRestarted || s.State == rejected
+	if m.Crashing && candidateIsSuspect {
+		s.State = rejected
+		s.hits = 0
 		return s
 	}
-	f := m.Metrics
-	if f == nil {
+	reported := m.Metrics
+	if reported == nil {
 		s.State = cmp.Or(s.State, unseen)
 		return s
 	}
-	if !s.counted || (want.Hash != "" && f.Hash != want.Hash) {
-		s.failed, s.counted = f.Failed, true
+	hasOtherHash := want.Hash != "" && reported.Hash != want.Hash
+	if !s.counted || hasOtherHash {
+		s.failed = reported.Failed
+		s.counted = true
 	}
-	shown := stateInSample(m, want, f.Failed > s.failed)
+
+	shown := stateInSample(m, want, reported.Failed > s.failed)
 	if shown != loaded {
-		s.State, s.hits = shown, 0
+		s.State = shown
+		s.hits = 0
 		return s
 	}
 	s.hits++
@@ -198,22 +215,22 @@ func (s progress) add(m sample, want expectation) progress {
 // stateInSample returns the state according to a single sample. failing: a reload of the candidate was rejected since it
 // was written.
 func stateInSample(m sample, want expectation, failing bool) replicaState {
-	f := m.Metrics
-	if f == nil {
+	reported := m.Metrics
+	if reported == nil {
 		return unseen
 	}
-	same := want.Hash != "" && f.Hash == want.Hash
-	startedWithCandidate := want.follows(m.Started) && (want.follows(m.Created) || m.Started.After(want.MountsFresh) || want.mustHaveRead(m))
+	sameHash := want.Hash != "" && reported.Hash == want.Hash
+	mayBeCandidate := sameHash || want.Hash == ""
 	switch {
-	case failing && (same || want.Hash == ""):
+	case failing && mayBeCandidate:
 		return rejected
-	case !want.matchesZones(f.Zones): // also between the old servers and the new
+	case !want.matchesZones(reported.Zones): // also between the old servers and the new
 		return waiting
-	case same:
+	case sameHash:
 		return loaded
-	case want.Hash != "" && f.Hash != "":
+	case want.Hash != "" && reported.Hash != "":
 		return waiting
-	case want.ZonesDiffer || startedWithCandidate:
+	case want.ZonesDiffer || want.startedWithCandidate(m):
 		return loaded
 	case want.Hash == "":
 		return unseen
@@ -236,8 +253,9 @@ func sampleOf(pod *corev1.Pod, container string) sample {
 		if c.State.Running != nil {
 			m.Started = c.State.Running.StartedAt.Time
 		}
-		m.Crashing = c.State.Terminated != nil && c.State.Terminated.ExitCode != 0 ||
-			c.State.Waiting != nil && c.State.Waiting.Reason == "CrashLoopBackOff"
+		exitedWithError := c.State.Terminated != nil && c.State.Terminated.ExitCode != 0
+		isInCrashLoop := c.State.Waiting != nil && c.State.Waiting.Reason == "CrashLoopBackOff"
+		m.Crashing = exitedWithError || isInCrashLoop
 	}
 	return m
 }

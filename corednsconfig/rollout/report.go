@@ -43,7 +43,9 @@ func (r Report) Is(conditionType string) bool {
 
 func (r *Report) set(conditionType string, status metav1.ConditionStatus, reason, format string, args ...any) {
 	if c := meta.FindStatusCondition(r.Conditions, conditionType); c != nil {
-		c.Status, c.Reason, c.Message = status, reason, clip(fmt.Sprintf(format, args...))
+		c.Status = status
+		c.Reason = reason
+		c.Message = clip(fmt.Sprintf(format, args...))
 	}
 }
 
@@ -76,7 +78,8 @@ func clip(s string) string {
 
 // setApplied sets Applied, Conflict and Validated according to the plan and the stored state.
 func (r *Report) setApplied(change dialect.Change, s *state, w Wish) {
-	r.Drifted, r.Warnings = len(change.Edits) > 0, change.Warnings
+	r.Drifted = len(change.Edits) > 0
+	r.Warnings = change.Warnings
 	if s.Rejected.appliesTo(w) {
 		r.RolledBack = s.Rejected.Why
 	}
@@ -85,6 +88,7 @@ func (r *Report) setApplied(change dialect.Change, s *state, w Wish) {
 	} else {
 		r.setFalse(Conflict, "None", "no other program reverts the configuration")
 	}
+
 	switch {
 	case !r.Drifted:
 		r.setTrue(Applied, "Written", "the configuration is written")
@@ -99,6 +103,7 @@ func (r *Report) setApplied(change dialect.Change, s *state, w Wish) {
 	default:
 		r.setFalse(Applied, "Differs", "%d changes are pending", len(change.Edits))
 	}
+
 	untried := ""
 	switch {
 	case r.Drifted && w.Gate != GateOff && len(change.Doubts) == 0:
@@ -151,7 +156,8 @@ func (r *Report) setLoaded(seen round) {
 	var missing []string
 	refused := ""
 	for _, replica := range seen.Replicas {
-		name, expect := replica.pod.Name, replica.server.expect
+		name := replica.pod.Name
+		expect := replica.server.expect
 		got := stateInSample(replica.sample, expect, false)
 		counts[got]++
 		if got != loaded {
@@ -162,6 +168,7 @@ func (r *Report) setLoaded(seen round) {
 		}
 	}
 	slices.Sort(missing)
+
 	r.LoadedReplicas = counts[loaded]
 	switch {
 	case len(seen.Replicas) > 0 && len(missing) == 0:
@@ -182,7 +189,8 @@ func (r *Report) setLoaded(seen round) {
 // automatically.
 func (r *Report) setProgress(v verification, seen round, watched bool, result outcome, why string) {
 	counts := v.Counts
-	r.Replicas, r.LoadedReplicas = len(seen.Replicas), counts[loaded]
+	r.Replicas = len(seen.Replicas)
+	r.LoadedReplicas = counts[loaded]
 	switch {
 	case result == finished:
 		r.setRunning("Loaded", "%d of %d replicas have loaded it", counts[loaded], len(seen.Replicas))
@@ -207,8 +215,8 @@ func ownersOf(c dialect.Change) string {
 			return fmt.Sprintf("%s, as %s says", o.Name, o.Evidence)
 		}
 	}
-	for _, o := range c.Foreign {
-		return o.Name
+	if len(c.Foreign) > 0 {
+		return c.Foreign[0].Name
 	}
 	return "unknown"
 }

@@ -24,6 +24,7 @@ func (r *rollout) detectReverts(ctx context.Context) error {
 	if r.state.GivenWay != nil {
 		return nil // the conflict is known, and this is a new attempt
 	}
+
 	by := reverterOf(ctx, r.cluster, r.change)
 	if err := r.countRevert(ctx, by); err != nil {
 		return err
@@ -73,6 +74,7 @@ func (r *rollout) checkStillWritten(ctx context.Context) error {
 			return nil
 		}
 	}
+
 	by := reverterOf(ctx, r.cluster, r.change)
 	r.report.Drifted = true
 	r.report.setFalse(Applied, "Undone", "%s reverted the configuration before the replicas had loaded it", by)

@@ -29,6 +29,7 @@ func (r *rollout) rollBack(ctx context.Context, names health, why string) error 
 		r.notify(EventRolledBack, "could not be rolled back (%s): %v", why, err)
 		return err
 	}
+
 	r.report.Changed = true
 	r.report.setFalse(Applied, "RolledBack", "rolled back: %s", why)
 	r.report.setFalse(Validated, "RolledBack", "%s", why)
@@ -54,13 +55,11 @@ func (r *rollout) awaitRecovery(ctx context.Context, names health, detected time
 			return err
 		}
 		failing := notAnswering(names, seen)
-		if first && (broken || len(failing) > 0) {
-			for _, r := range seen.Replicas {
-				if r.server.domain != "" {
-					stale = append(stale, r.pod.Name)
-				}
-			}
+		hasFailed := broken || len(failing) > 0
+		if first && hasFailed {
+			stale = clusterDNSPods(seen)
 		}
+
 		healthy := len(failing) == 0 && seen.answered()
 		if healthy && r.report.Restored == 0 {
 			r.report.Restored = seen.At.Sub(detected)
@@ -74,9 +73,11 @@ func (r *rollout) awaitRecovery(ctx context.Context, names health, detected time
 				"the last working configuration is restored, but the cluster's own names still do not resolve",
 			)
 		}
-		if late || healthy && len(stale) == 0 {
+		recovered := healthy && len(stale) == 0
+		if late || recovered {
 			return nil
 		}
+
 		next := nextToRestart(seen, stale, failing)
 		stale = slices.DeleteFunc(stale, func(name string) bool { return slices.Contains(next, name) })
 		restart(ctx, r.cluster, seen, next)
@@ -84,6 +85,17 @@ func (r *rollout) awaitRecovery(ctx context.Context, names health, detected time
 			return ctx.Err()
 		}
 	}
+}
+
+// clusterDNSPods returns the names of the replicas that serve the cluster's own names.
+func clusterDNSPods(seen round) []string {
+	var names []string
+	for _, r := range seen.Replicas {
+		if r.server.domain != "" {
+			names = append(names, r.pod.Name)
+		}
+	}
+	return names
 }
 
 // nextToRestart returns all failing replicas among the stale ones, or a single one while all replicas respond.
@@ -100,7 +112,10 @@ func nextToRestart(seen round, stale, failing []string) []string {
 func notAnswering(names health, seen round) []string {
 	var all []string
 	for _, r := range seen.Replicas {
-		if r.queryable() && !r.names.OK && (names.good[r.pod.Name] || r.names.Why != "") {
+		if !r.queryable() || r.names.OK {
+			continue
+		}
+		if names.good[r.pod.Name] || r.names.Why != "" {
 			all = append(all, r.pod.Name)
 		}
 	}
@@ -136,6 +151,7 @@ func (r *rollout) restore(ctx context.Context) error {
 	if len(exact) == len(r.state.Entries) {
 		return nil
 	}
+
 	if err := r.detect(ctx); err != nil {
 		return err
 	}
@@ -143,9 +159,10 @@ func (r *rollout) restore(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("cluster %s: %w", r.cluster.name, err)
 	}
-	return r.send(ctx, slices.DeleteFunc(change.Edits, func(edit dialect.Edit) bool {
+	remaining := slices.DeleteFunc(change.Edits, func(edit dialect.Edit) bool {
 		return slices.ContainsFunc(exact, func(e entry) bool { return e.isFor(edit) })
-	}))
+	})
+	return r.send(ctx, remaining)
 }
 
 // restoreExactly restores a text if it is still what we wrote. It returns false if the text has changed, or is not in a
@@ -159,11 +176,12 @@ func restoreExactly(ctx context.Context, a *access, e entry) (bool, error) {
 	if err := a.Get(ctx, name, &cm); err != nil {
 		return false, fmt.Errorf("cluster %s: %s: %w", a.name, e.Object, err)
 	}
-	now := textOf(cm, e.Key)
+
+	current := textOf(cm, e.Key)
 	switch {
-	case e.Before != nil && equal(now, e.Before):
+	case e.Before != nil && equal(current, e.Before):
 		return true, nil
-	case !equal(now, e.After):
+	case !equal(current, e.After):
 		return false, nil
 	case e.Before == nil:
 		delete(cm.Data, e.Key)

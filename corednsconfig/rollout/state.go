@@ -148,19 +148,31 @@ func (s *state) begin(now time.Time, w Wish, edits []dialect.Edit, tested bool, 
 		if !again || !equal(e.After, edit.Before) {
 			e.Before = edit.Before
 		}
-		e.How, e.After = edit.How, edit.After
+		e.How = edit.How
+		e.After = edit.After
 	}
-	s.Phase, s.Attempt, s.Wish, s.Written, s.Tested, s.Loaded = trying, w.Attempt, w.Forwards, now, tested, time.Time{}
-	s.GivenWay, s.Rejected, s.Rejections = nil, nil, rejections
+
+	s.Phase = trying
+	s.Attempt = w.Attempt
+	s.Wish = w.Forwards
+	s.Written = now
+	s.Tested = tested
+	s.Loaded = time.Time{}
+	s.GivenWay = nil
+	s.Rejected = nil
+	s.Rejections = rejections
 }
 
 func (s *state) verified(now time.Time) {
-	s.Phase, s.Good, s.Loaded = settled, s.Wish, now
+	s.Phase = settled
+	s.Good = s.Wish
+	s.Loaded = now
 }
 
 func (s *state) rolledBack(now time.Time, why string) {
 	s.Rejected = &rejectedWish{Wish: s.Wish, Attempt: s.Attempt, Why: why, At: now}
-	s.Wish, s.Tested = s.Good, len(s.Good) > 0
+	s.Wish = s.Good
+	s.Tested = len(s.Good) > 0
 	s.Phase = settled
 	if len(s.Good) == 0 {
 		s.Phase = idle
@@ -181,8 +193,11 @@ func (s *state) managedElsewhere(platform string) string {
 // unfinished reports whether the cluster still has the text of an unverified write, according to the current plan.
 func (s *state) unfinished(edits []dialect.Edit) bool {
 	return s.Phase == trying && slices.ContainsFunc(s.Entries, func(e entry) bool {
+		if equal(e.Before, e.After) {
+			return false
+		}
 		i := slices.IndexFunc(edits, e.isFor)
-		return !equal(e.Before, e.After) && (i < 0 || equal(edits[i].Before, e.After))
+		return i < 0 || equal(edits[i].Before, e.After)
 	})
 }
 
@@ -202,7 +217,8 @@ func readState(ctx context.Context, a *access, namespace string) (*state, error)
 	err := a.Get(ctx, client.ObjectKey{Namespace: namespace, Name: SecretName}, &secret)
 	if apierrors.IsNotFound(err) {
 		labels := map[string]string{managedBy: dialect.FieldOwner}
-		secret, err = corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: SecretName, Labels: labels}}, nil
+		secret = corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: SecretName, Labels: labels}}
+		err = nil
 	}
 	var s *state
 	if err == nil {

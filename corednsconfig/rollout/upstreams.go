@@ -26,6 +26,7 @@ func (r *rollout) queryUpstreams(ctx context.Context) (string, map[netip.AddrPor
 	}
 	queries := r.questionsByUpstream()
 	upstreams := slices.SortedFunc(maps.Keys(queries), netip.AddrPort.Compare)
+
 	problems := make([]string, len(upstreams))
 	got := make([]answers, len(upstreams))
 	var trials errgroup.Group
@@ -37,6 +38,7 @@ func (r *rollout) queryUpstreams(ctx context.Context) (string, map[netip.AddrPor
 		})
 	}
 	_ = trials.Wait()
+
 	byUpstream := map[netip.AddrPort]answers{}
 	for i, upstream := range upstreams {
 		byUpstream[upstream] = got[i]

@@ -48,37 +48,22 @@ type limits struct {
 }
 
 func (v verification) step(seen round, l limits) (verification, outcome, string) {
-	next := v
-	next.Health, next.Replicas, next.Counts, next.HealthyRounds = v.Health.add(seen), map[string]progress{}, map[replicaState]int{}, 0
-	refused, confirming := "", false
-	var missing []string
-	for _, r := range seen.Replicas {
-		current, known := v.Replicas[r.pod.Name]
-		if n, counted := v.Rejections[r.process()]; !known && counted {
-			current.failed, current.counted = n, true
-		}
-		current = current.add(r.sample, r.server.expect)
-		next.Replicas[r.pod.Name] = current
-		next.Counts[current.State]++
-		if current.State == rejected {
-			refused = r.pod.Name
-		}
-		if current.State != loaded {
-			missing = append(missing, r.pod.Name)
-		}
-		confirming = confirming || current.State == waiting && current.hits > 0
-	}
+	next, summary := v.withRound(seen)
 	if name, why, broken := next.Health.broken(); broken {
 		return next, mustRollBack, fmt.Sprintf("%s fails to answer the cluster's own names: %s", name, why)
 	}
-	if refused != "" {
-		return next, mustRollBack, fmt.Sprintf("pod %s does not load it", refused)
+	if summary.rejectedBy != "" {
+		return next, mustRollBack, fmt.Sprintf("pod %s does not load it", summary.rejectedBy)
 	}
+
 	counts := next.Counts
+	allLoaded := len(seen.Replicas) > 0 && counts[waiting] == 0 && counts[unseen] == 0
+	noneLoaded := counts[waiting] > 0 && counts[loaded] == 0
+	isRendered := len(l.Pending) == 0
 	// When an interrupted rollout is continued long after the write, the replicas have to show the candidate once more.
-	late := seen.At.Sub(v.Written) >= l.Converge && !confirming
+	late := seen.At.Sub(v.Written) >= l.Converge && !summary.confirming
 	switch {
-	case len(seen.Replicas) > 0 && counts[waiting] == 0 && counts[unseen] == 0 && len(l.Pending) == 0:
+	case allLoaded && isRendered:
 		if next.LoadedAt.IsZero() {
 			next.LoadedAt = seen.At
 		}
@@ -90,14 +75,54 @@ func (v verification) step(seen round, l limits) (verification, outcome, string)
 		}
 	case !l.Watched && seen.At.Sub(v.Written) >= window:
 		return next, stopWaiting, "the pods do not load changes automatically: restart them to apply it"
-	case late && counts[waiting] > 0 && counts[loaded] == 0 && !l.Tested && len(l.Pending) == 0:
+	case late && noneLoaded && !l.Tested && isRendered:
 		return next, mustRollBack, fmt.Sprintf("no replica loaded it within %s, and it was not tested before", l.Converge)
-	case late && len(l.Pending) > 0:
+	case late && !isRendered:
 		return next, stopWaiting, "it is not rendered for the pods yet: " + strings.Join(l.Pending, ", ")
 	case late:
-		return next, stopWaiting, fmt.Sprintf("not seen on %s within %s", strings.Join(slices.Sorted(slices.Values(missing)), ", "), l.Converge)
+		slices.Sort(summary.missing)
+		return next, stopWaiting, fmt.Sprintf("not seen on %s within %s", strings.Join(summary.missing, ", "), l.Converge)
 	}
 	return next, keepWaiting, ""
+}
+
+// roundSummary describes the replicas that have not loaded the candidate.
+type roundSummary struct {
+	missing    []string // all of them
+	rejectedBy string   // one that has rejected it, if any
+	confirming bool     // one shows it, but has to do so once more
+}
+
+// withRound returns the state with the health and the progress of the replicas after a round. Its HealthyRounds is zero.
+func (v verification) withRound(seen round) (verification, roundSummary) {
+	next := v
+	next.Health = v.Health.add(seen)
+	next.Replicas = map[string]progress{}
+	next.Counts = map[replicaState]int{}
+	next.HealthyRounds = 0
+
+	var summary roundSummary
+	for _, r := range seen.Replicas {
+		current, known := v.Replicas[r.pod.Name]
+		if n, counted := v.Rejections[r.process()]; !known && counted {
+			current.failed = n
+			current.counted = true
+		}
+		current = current.add(r.sample, r.server.expect)
+		next.Replicas[r.pod.Name] = current
+		next.Counts[current.State]++
+
+		if current.State == rejected {
+			summary.rejectedBy = r.pod.Name
+		}
+		if current.State != loaded {
+			summary.missing = append(summary.missing, r.pod.Name)
+		}
+		if current.State == waiting && current.hits > 0 {
+			summary.confirming = true
+		}
+	}
+	return next, summary
 }
 
 // undecided reports whether there are no failures, but some replicas do not show what they have loaded.
@@ -140,6 +165,7 @@ func (h health) add(seen round) health {
 			}
 		}
 	}
+
 	record := func(name string, p probe) {
 		if p.OK {
 			next.good[name] = true

@@ -19,6 +19,7 @@ func (r *rollout) verify(ctx context.Context, old *dialect.Dialect, names health
 				return err
 			}
 		}
+
 		all := servers(r.dns, old, r.change, sinceWritten(v.Written))
 		r.report.Hash = all[0].expect.Hash
 		seen, err := poll(ctx, r.cluster, all)
@@ -29,6 +30,7 @@ func (r *rollout) verify(ctx context.Context, old *dialect.Dialect, names health
 			r.cluster.log.Warn("cannot check the replicas", "err", err)
 			seen = round{At: time.Now()}
 		}
+
 		pending := r.pendingZones(ctx)
 		watched := r.dns.Cluster.Reload.Watched
 		var result outcome
@@ -40,6 +42,7 @@ func (r *rollout) verify(ctx context.Context, old *dialect.Dialect, names health
 			result = stopWaiting
 		}
 		r.report.setProgress(v, seen, watched, result, why)
+
 		undecided := v.undecided() && !removal && len(pending) == 0
 		switch {
 		case result == finished, result == stopWaiting && undecided: // further rounds would not show more
@@ -72,6 +75,7 @@ func (r *rollout) finish(ctx context.Context, v verification, seen round) error 
 		r.report.setFalse(Resolving, "Removed", "nothing is forwarded")
 		return nil
 	}
+
 	r.state.Wish = r.wish.Forwards
 	r.state.verified(time.Now())
 	if err := r.state.save(ctx, r.cluster); err != nil {

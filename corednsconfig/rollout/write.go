@@ -22,11 +22,13 @@ const maxAttempts = 5
 func retry(ctx context.Context, write func(again bool) error) (err error) {
 	for try := range maxAttempts {
 		if try > 0 {
-			if sleep.For(ctx, wait.Jitter(50*time.Millisecond<<(try-1), 1)) != nil {
+			backoff := 50 * time.Millisecond << (try - 1)
+			if sleep.For(ctx, wait.Jitter(backoff, 1)) != nil {
 				return ctx.Err()
 			}
 		}
-		if err = write(try > 0); !outdated(err) {
+		err = write(try > 0)
+		if !outdated(err) {
 			return err
 		}
 	}
@@ -35,9 +37,9 @@ func retry(ctx context.Context, write func(again bool) error) (err error) {
 
 // outdated reports whether other programs wrote at the same time, or the pods are temporarily missing.
 func outdated(err error) bool {
-	var u *dialect.Unsupported
-	return apierrors.IsConflict(err) && !fieldConflict(err) || apierrors.IsNotFound(err) || apierrors.IsAlreadyExists(err) ||
-		errors.As(err, &u)
+	var unsupported *dialect.Unsupported
+	isVersionConflict := apierrors.IsConflict(err) && !fieldConflict(err)
+	return isVersionConflict || apierrors.IsNotFound(err) || apierrors.IsAlreadyExists(err) || errors.As(err, &unsupported)
 }
 
 // write stores the state and writes the change.
@@ -59,6 +61,7 @@ func (r *rollout) write(ctx context.Context, tested bool, rejections map[string]
 		if len(r.change.Edits) == 0 {
 			return nil
 		}
+
 		r.state.Platform = r.platform
 		r.state.begin(time.Now(), r.wish, r.change.Edits, tested, rejections)
 		if err = r.state.save(ctx, r.cluster); err != nil {
@@ -69,6 +72,7 @@ func (r *rollout) write(ctx context.Context, tested bool, rejections map[string]
 	if err == nil || errors.Is(err, errReported) {
 		return err
 	}
+
 	r.report.setFalse(Applied, reasonOf(err), "%v", err)
 	if fieldConflict(err) {
 		r.report.setTrue(Conflict, "FieldOwner", "%v", err)
