@@ -27,6 +27,7 @@ func parseMember(args []string) (member, error) {
 		name, value, _ := strings.Cut(arg, "=")
 		flags[name] = value
 	}
+
 	var errs []error
 	required := func(name string) string {
 		if flags[name] == "" {
@@ -34,6 +35,7 @@ func parseMember(args []string) (member, error) {
 		}
 		return flags[name]
 	}
+
 	m := member{
 		peerURL:  required("--initial-advertise-peer-urls"),
 		names:    map[string]string{},

@@ -25,6 +25,7 @@ func (m member) askPeers(ctx context.Context) ([]report, error) {
 	}
 	client := &http.Client{Timeout: requestTimeout, Transport: &http.Transport{TLSClientConfig: config}}
 	defer client.CloseIdleConnections()
+
 	urls := slices.Sorted(maps.Keys(m.names))
 	urls = slices.DeleteFunc(urls, func(url string) bool { return url == m.peerURL })
 	reports := make([]report, len(urls))

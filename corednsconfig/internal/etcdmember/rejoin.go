@@ -25,6 +25,7 @@ func (c Command) rejoin(ctx context.Context, log *slog.Logger, m member, endpoin
 		return nil, err
 	}
 	defer client.Close()
+
 	list, err := client.MemberList(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("list the members, which needs a quorum and a valid certificate of root: %w", err)
@@ -41,6 +42,7 @@ func (c Command) rejoin(ctx context.Context, log *slog.Logger, m member, endpoin
 		}
 		log.InfoContext(ctx, "removed this member from the cluster, because it has lost its data", "id", strconv.FormatUint(former.ID, 16))
 	}
+
 	added, err := client.MemberAdd(ctx, []string{m.peerURL})
 	if err != nil {
 		return nil, fmt.Errorf("add this member, which needs all others to run: %w", err)
