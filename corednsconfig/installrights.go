@@ -36,6 +36,7 @@ func (r rightsCommand) installs(ctx context.Context) ([]rbac.Right, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var all []install.Right
 	for _, file := range r.Forwardings {
 		text, err := textfile.Read(file)
@@ -53,6 +54,7 @@ func (r rightsCommand) installs(ctx context.Context) ([]rbac.Right, error) {
 		if f.Kind != "DNSForwarding" || f.Spec.ExternalDNS == nil {
 			return nil, fmt.Errorf("--forwarding: %s: must be a DNSForwarding with spec.externalDNS", file)
 		}
+
 		for i, chosen := range f.Spec.ExternalDNS.Installs {
 			rights, err := r.install(ctx, engine, f, chosen)
 			if err != nil {

@@ -40,6 +40,7 @@ func (p planCommand) Run(ctx context.Context, s process.Streams) error {
 	if len(errs) > 0 {
 		return errors.Join(errs...)
 	}
+
 	cfg, err := p.Config(userAgent())
 	if err != nil {
 		return err
@@ -62,6 +63,7 @@ func show(w io.Writer, plan rollout.Plan) error {
 			return fmt.Errorf("there would be no change: %s: %s", c.Reason, c.Message)
 		}
 	}
+
 	fmt.Fprintf(w, "# dialect: %s\n", plan.Dialect)
 	for _, condition := range []string{rollout.Validated, rollout.Applied} {
 		c := plan.Condition(condition)

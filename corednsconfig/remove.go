@@ -55,6 +55,7 @@ func (r removeCommand) remove(ctx context.Context, api client.Client, s process.
 			return fmt.Errorf("delete DNSForwarding %s: %w", name, err)
 		}
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, r.Patience)
 	defer cancel()
 	lastMessage := ""
@@ -74,6 +75,7 @@ func (r removeCommand) remove(ctx context.Context, api client.Client, s process.
 			break
 		}
 	}
+
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return fmt.Errorf(
 			"not removed within %s: %s. Check that the controller runs. It gives up an unreachable cluster after orphanAfter of the DNSForwarding",
@@ -88,8 +90,10 @@ func (r removeCommand) remaining(ctx context.Context, api client.Reader) ([]stri
 	var left []string
 	for _, name := range r.Names {
 		var f v1alpha1.DNSForwarding
-		switch err := api.Get(ctx, client.ObjectKey{Name: name}, &f); {
+		err := api.Get(ctx, client.ObjectKey{Name: name}, &f)
+		switch {
 		case apierrors.IsNotFound(err):
+			continue
 		case err != nil:
 			return nil, fmt.Errorf("read DNSForwarding %s: %w", name, err)
 		default:

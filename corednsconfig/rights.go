@@ -34,20 +34,23 @@ func (n need) withoutTrials() bool {
 // rights returns the permissions for a cluster with an unknown distribution, only for the given namespaces: an
 // AccessRequest for a namespace that does not exist is rejected.
 func rights(n need, namespaces ...string) []rbac.Right {
-	all, rules := rbac.As[rbac.Right](dialect.ReadRights()), rollout.ReadRules()
+	all := rbac.As[rbac.Right](dialect.ReadRights())
+	rules := rollout.ReadRules()
 	if n.Mode != string(v1alpha1.Plan) {
 		for _, kind := range []dialect.Kind{
 			dialect.Corefile, dialect.CustomConfigMap, dialect.OpenShift, dialect.StubDomains, dialect.HelmChartConfig,
 		} {
 			all = append(all, rbac.As[rbac.Right](dialect.WriteRights(kind, true))...)
 		}
-		if rules = rollout.Rules(); n.withoutTrials() {
+		rules = rollout.Rules()
+		if n.withoutTrials() {
 			rules = slices.Concat(rollout.ReadRules(), rollout.WriteRules())
 		}
 	}
 	for _, namespace := range namespaces {
 		all = append(all, rbac.Right{Namespace: namespace, Rules: rules})
 	}
+
 	merged := rbac.Merge(all...)
 	var out []rbac.Right
 	for _, namespace := range append([]string{""}, namespaces...) {
@@ -82,6 +85,7 @@ func (r rightsCommand) Run(ctx context.Context, s process.Streams) error {
 	if r.ChartValues {
 		return chartValues(s.Stdout, installRights)
 	}
+
 	account := rbac.Account(r.Namespace, ownName)
 	objects := []any{account}
 	for _, right := range installRights {
@@ -99,7 +103,8 @@ func (r rightsCommand) Run(ctx context.Context, s process.Streams) error {
 			})
 		}
 	}
-	for _, right := range rbac.Merge(slices.Concat(rights(r.need, r.DNSNamespaces...), installRights)...) {
+	all := slices.Concat(rights(r.need, r.DNSNamespaces...), installRights)
+	for _, right := range rbac.Merge(all...) {
 		objects = append(objects, right.Grant(ownName, account)...)
 	}
 	return rbac.Write(s.Stdout, objects...)

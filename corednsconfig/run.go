@@ -58,7 +58,8 @@ type runCommand struct {
 // complete sets the defaults that depend on the pod, and validates the flags.
 func (c *runCommand) complete() error {
 	namespace, err := program.Namespace(c.Namespace, "the kubeconfig Secrets")
-	c.Namespace, c.SecretsNamespace = namespace, cmp.Or(c.SecretsNamespace, namespace)
+	c.Namespace = namespace
+	c.SecretsNamespace = cmp.Or(c.SecretsNamespace, namespace)
 	return errors.Join(
 		err, c.Election.Check(),
 		process.AtLeast("--discover", c.Discover, time.Second),
@@ -80,6 +81,7 @@ func (c *runCommand) Run(ctx context.Context, s process.Streams) error {
 	if err != nil {
 		return err
 	}
+
 	s.Log.Info("starting", "version", program.Version(version), "namespace", c.Namespace, "sources", strings.Join(c.Sources, ","))
 	management := rest.CopyConfig(cfg)
 	management.QPS, management.Burst = 50, 100
@@ -107,18 +109,12 @@ func (c *runCommand) setup(m manager.Manager, cfg *rest.Config, metrics promethe
 	for _, source := range c.Sources {
 		sources = append(sources, v1alpha1.Source(source))
 	}
+
 	var reconciler *controller.Controller
 	clusters := fleet.New(fleet.Options{
 		Local: cfg, Client: direct, Sources: sources, Namespace: c.SecretsNamespace,
 		Annotation: c.Annotation, UserAgent: userAgent(),
-		More: func(cluster fleet.Cluster) ([]fleet.Right, bool) {
-			rendered, known := reconciler.Rights(cluster)
-			installs := rbac.As[rbac.Right](rendered)
-			if reconciler.Writes(cluster) {
-				return rbac.As[fleet.Right](slices.Concat(rights(need{}, kubeSystem), installs)), known
-			}
-			return rbac.As[fleet.Right](slices.Concat(rights(need{Mode: string(v1alpha1.Plan)}, kubeSystem), readOnly(installs))), known
-		},
+		More: func(cluster fleet.Cluster) ([]fleet.Right, bool) { return rightsToRequest(reconciler, cluster) },
 	})
 	installer, err := newInstaller(c.ExternalDNS, direct, c.SecretsNamespace, c.Call)
 	if err != nil {
@@ -131,12 +127,26 @@ func (c *runCommand) setup(m manager.Manager, cfg *rest.Config, metrics promethe
 	if err != nil {
 		return err
 	}
+
 	reconciler = controller.New(m.GetClient(), controller.Options{
 		Engine: engine, Fleet: clusters, Installer: installer, Namespace: c.Namespace, Log: log, Metrics: controller.NewMetrics(metrics),
 		Events:   controller.NewEvents(m.GetEventRecorder(ownName)),
 		Parallel: c.Parallel, Resync: c.Resync, Drift: c.Drift, Discover: c.Discover,
 	})
 	return reconciler.SetupWithManager(m)
+}
+
+// rightsToRequest returns the permissions for a cluster's AccessRequest, and whether they are known.
+func rightsToRequest(reconciler *controller.Controller, cluster fleet.Cluster) ([]fleet.Right, bool) {
+	rendered, known := reconciler.Rights(cluster)
+	installs := rbac.As[rbac.Right](rendered)
+	var needed need
+	if !reconciler.Writes(cluster) {
+		needed.Mode = string(v1alpha1.Plan)
+		installs = readOnly(installs)
+	}
+	all := slices.Concat(rights(needed, kubeSystem), installs)
+	return rbac.As[fleet.Right](all), known
 }
 
 // platform returns a function that identifies the cluster of the reader, by an ID that never changes.
