@@ -179,7 +179,7 @@ func Decode(name string, src []byte, kinds Kinds) (*File, error) {
 		ast.Walk(d, tree)
 		d.value("", tree, reflect.ValueOf(f).Elem())
 	}
-	if err := d.mistakes(name, src, f.Validate()); err != nil {
+	if err := d.mistakes(name, src, f); err != nil {
 		return nil, err
 	}
 	return f, nil

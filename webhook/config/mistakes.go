@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -87,7 +86,7 @@ type wrong struct {
 
 // mistakes merges the errors of decoding and validation. It skips validation errors of fields that could not be decoded, because they would
 // report the same mistake twice.
-func (d *decoder) mistakes(name string, src []byte, invalid error) error {
+func (d *decoder) mistakes(name string, src []byte, f *File) error {
 	lines := d.kinds.lines(src)
 	var out Mistakes
 	add := func(pos *token.Position, e *setting.Error) {
@@ -100,9 +99,9 @@ func (d *decoder) mistakes(name string, src []byte, invalid error) error {
 	for _, w := range d.wrong {
 		add(w.pos, &setting.Error{Field: w.field, Value: w.value, Want: w.want})
 	}
-	for _, e := range settingErrors(invalid) {
-		known := func(w wrong) bool { return within(e.Field, w.field) || within(w.field, e.Field) }
-		if !slices.ContainsFunc(d.wrong, known) && !slices.Contains(d.meant, e.Field) && !d.followsFromMatch(e) {
+	seemsUnreached := d.seeminglyUnreachedRules(f.Views)
+	for _, e := range settingErrors(f.Validate()) {
+		if !d.isUndecoded(e.Field) && !seemsUnreached[e.Field] {
 			add(d.at(e.Field), e)
 		}
 	}
@@ -115,18 +114,26 @@ func (d *decoder) mistakes(name string, src []byte, invalid error) error {
 	return out
 }
 
-// unreached matches the field and the text of the error about a rule that follows a catch-all rule.
-var unreached = regexp.MustCompile(`^(.*\.)rules\[\d+\] is never reached, because (rules\[\d+\])`)
+// isUndecoded reports whether the name of a field is misspelt, or decoding has found a mistake in, above or below it.
+func (d *decoder) isUndecoded(field string) bool {
+	overlaps := func(w wrong) bool { return within(field, w.field) || within(w.field, field) }
+	return slices.ContainsFunc(d.wrong, overlaps) || slices.Contains(d.meant, field)
+}
 
-// followsFromMatch reports whether a rule only seems unreachable because the match of an earlier rule could not be decoded.
-func (d *decoder) followsFromMatch(e *setting.Error) bool {
-	found := unreached.FindStringSubmatch(e.Field + " " + e.Want)
-	if found == nil {
-		return false
+// seeminglyUnreachedRules returns the paths of rules that only seem unreachable because the match of an earlier rule could not be decoded.
+func (d *decoder) seeminglyUnreachedRules(views []View) map[string]bool {
+	paths := map[string]bool{}
+	for i, v := range views {
+		pathOf := func(rule int) string { return fmt.Sprintf("views[%d].rules[%d]", i, rule) }
+		catchAll := v.CatchAll()
+		if catchAll < 0 || !d.isUndecoded(pathOf(catchAll)+".match") {
+			continue
+		}
+		for later := catchAll + 1; later < len(v.Rules); later++ {
+			paths[pathOf(later)] = true
+		}
 	}
-	match := found[1] + found[2] + ".match"
-	return slices.Contains(d.meant, match) ||
-		slices.ContainsFunc(d.wrong, func(w wrong) bool { return within(w.field, match) || within(match, w.field) })
+	return paths
 }
 
 // at returns the position of a field, or of the nearest outer field that has one.

@@ -141,17 +141,20 @@ func (v View) validate(path string, targets map[string]Target, errs *setting.Err
 	if _, wrong, why := parseKindOrder(v.Prefer); why != "" {
 		errs.Add(path+".prefer", wrong, why)
 	}
-	all := -1
+	catchAll := v.CatchAll()
 	for i, r := range v.Rules {
 		field := fmt.Sprintf("%s.rules[%d]", path, i)
-		if all >= 0 {
-			errs.Add(field, r.Name, fmt.Sprintf("is never reached, because rules[%d] matches everything; move it up or remove it", all))
+		if catchAll >= 0 && i > catchAll {
+			errs.Add(field, r.Name, fmt.Sprintf("is never reached, because rules[%d] matches everything; move it up or remove it", catchAll))
 		}
 		r.validate(field, targets, errs)
-		if all < 0 && r.Match.empty() {
-			all = i
-		}
 	}
+}
+
+// CatchAll returns the index of the first rule that matches everything, or -1. Later rules are never reached. That is the only mistake
+// that Config.Validate reports for a rule as a whole, and not for one of its fields.
+func (v View) CatchAll() int {
+	return slices.IndexFunc(v.Rules, func(r Rule) bool { return r.Match.empty() })
 }
 
 func (r Rule) validate(path string, targets map[string]Target, errs *setting.Errors) {
