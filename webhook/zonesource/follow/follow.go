@@ -43,8 +43,8 @@ func New(cfg *rest.Config, log *slog.Logger) (*Source, error) {
 	return &Source{api: api, log: log, unknown: errors.New("DNSZones have not been read yet")}, nil
 }
 
-// Objects returns the current DNSZones. The caller must not modify the slice. It returns an error if they have not been read yet, if a
-// permission or the CRD is missing, or if the API server has not responded for listwatch.Patience.
+// Objects returns the current DNSZones. The caller must not modify the slice. It returns an error if they have not been read yet, if the
+// CRD is missing, or if the API server has denied access or has not responded for listwatch.Patience.
 func (s *Source) Objects() ([]zonesource.Object, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -112,11 +112,11 @@ func (s *Source) failed(err error, brief bool) {
 		err = errors.New(
 			"the API server has no CRD of DNSZones; install it with kubectl apply --server-side -f charts/zonecontroller/crds, or remove zonesFrom",
 		)
-	case listwatch.Refused(err, http.StatusForbidden, http.StatusUnauthorized):
-		err = fmt.Errorf("DNSZones cannot be read: %w (needed: get, list and watch of dnszones.dns.spokedns.io)", err)
-	case brief:
+	case brief: // an API server that has just started has not loaded the RBAC rules yet, and rejects all requests
 		s.log.Info("following DNSZones was interrupted", "error", err)
 		return
+	case listwatch.Refused(err, http.StatusForbidden, http.StatusUnauthorized):
+		err = fmt.Errorf("DNSZones cannot be read: %w (needed: get, list and watch of dnszones.dns.spokedns.io)", err)
 	default:
 		err = fmt.Errorf("DNSZones cannot be read: %w", err)
 	}

@@ -228,3 +228,23 @@ func TestObjectsExplainsWhyZonesAreUnknown(t *testing.T) {
 		})
 	}
 }
+
+// An API server that has just started can deny requests until it has loaded its roles and keys.
+func TestZonesStayKnownDuringABriefDenial(t *testing.T) {
+	for _, code := range []int{http.StatusForbidden, http.StatusUnauthorized} {
+		t.Run(http.StatusText(code), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s := newServer(zone("one"))
+				source := startSource(t, s)
+				time.Sleep(time.Minute)
+
+				s.set(code, false)
+				s.disconnect()
+				time.Sleep(listwatch.Patience / 2)
+				if got, err := source.Objects(); err != nil || len(got) != 1 {
+					t.Errorf("got %v, %v; want the zone that was read before", got, err)
+				}
+			})
+		})
+	}
+}
