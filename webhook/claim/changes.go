@@ -44,14 +44,15 @@ func (c *changes) record(old, current *Claim) {
 	if old != nil {
 		before = old.Hosts
 	}
-	if !mayHaveRecords(old) && !mayHaveRecords(current) || reflect.DeepEqual(old, current) {
+	affectsRecords := mayHaveRecords(old) || mayHaveRecords(current)
+	if !affectsRecords || reflect.DeepEqual(old, current) {
 		return
 	}
 	if len(c.recent) == 2*keptChanges { // callers may still read the old slice
 		c.recent = slices.Clone(c.recent[keptChanges:])
 	}
 	unreported := old == nil && slices.Equal(current.Hosts, current.WithoutAddress) && len(current.Others) == 0
-	c.recent = append(c.recent, Change{cmp.Or(current, old).Ref, before, time.Now(), unreported})
+	c.recent = append(c.recent, Change{Ref: cmp.Or(current, old).Ref, Hosts: before, At: time.Now(), Unreported: unreported})
 	c.signal()
 }
 

@@ -83,7 +83,8 @@ func (r Ref) MergedWith(kind string) bool { return mergedAs(r.Kind) == mergedAs(
 
 // KindOf returns the kind, as in Ref, for a word that a user has written.
 func KindOf(word string) string {
-	if word = strings.ToLower(word); word == "dnsendpoint" {
+	word = strings.ToLower(word)
+	if word == "dnsendpoint" {
 		return "crd" // as external-dns calls it
 	}
 	return word
@@ -230,9 +231,14 @@ func (c *Claim) OnlyBeside(host string) bool {
 
 // Wants reports whether a Route requests the host, by name or by a wildcard, although no Gateway accepts it now. See Unserved.
 func (c *Claim) Wants(host string) bool {
+	if len(c.Unserved) == 0 {
+		return false
+	}
 	_, wanted := slices.BinarySearch(c.Unserved, host)
-	for _, rest, below := strings.Cut(host, "."); below && !wanted && len(c.Unserved) > 0; _, rest, below = strings.Cut(rest, ".") {
-		_, wanted = slices.BinarySearch(c.Unserved, "*."+rest)
+	_, parent, hasParent := strings.Cut(host, ".")
+	for hasParent && !wanted {
+		_, wanted = slices.BinarySearch(c.Unserved, "*."+parent)
+		_, parent, hasParent = strings.Cut(parent, ".")
 	}
 	return wanted
 }

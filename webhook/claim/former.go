@@ -43,7 +43,8 @@ func (c *Claim) reports(yield func(Report) bool) {
 		}
 		for _, id := range c.SetIDsOf(host) {
 			for _, value := range values {
-				if r := (Report{mergedAs(c.Kind), host, id, value}); c.Causes(r) && !yield(r) {
+				r := Report{Kind: mergedAs(c.Kind), Host: host, SetID: id, Value: value}
+				if c.Causes(r) && !yield(r) {
 					return
 				}
 			}
@@ -76,7 +77,8 @@ const (
 type leftWithUnknownAddresses string
 
 func add[T comparable](f *former, key T, now time.Time) {
-	if f.set(maphash.Comparable(f.seed, key), now.UnixNano()); f.nextExpiry.IsZero() {
+	f.set(maphash.Comparable(f.seed, key), now.UnixNano())
+	if f.nextExpiry.IsZero() {
 		f.nextExpiry = now.Add(formerRetention)
 	}
 }
@@ -87,14 +89,19 @@ func (f *former) record(old, current *Claim, now time.Time) {
 	if old.Pending || len(old.Unserved) > 0 || slices.ContainsFunc(old.Hosts, withoutAddress) {
 		add(f, event{old.Ref, wasIncomplete}, now)
 	}
-	if len(old.Targets) > 0 && (current == nil || len(current.Targets) == 0) {
+	hasTargets := current != nil && len(current.Targets) > 0
+	if len(old.Targets) > 0 && !hasTargets {
 		add(f, event{old.Ref, lostTargets}, now)
 	}
+
+	isGivenUp := func(host string) bool { return current == nil || !current.Names(host) }
 	for _, host := range old.Hosts {
-		if old.Kind == "service" && withoutAddress(host) && !old.Awaits(host) && (current == nil || !current.Names(host)) {
+		hadUnknownAddresses := old.Kind == "service" && withoutAddress(host) && !old.Awaits(host)
+		if hadUnknownAddresses && isGivenUp(host) {
 			add(f, leftWithUnknownAddresses(host), now)
 		}
 	}
+
 	for r := range old.reports {
 		if !current.Causes(r) {
 			add(f, r, now)
@@ -124,7 +131,8 @@ func (f *former) expire(now time.Time) bool {
 		return false
 	}
 	before := f.table
-	f.table, f.nextExpiry = &table[uint64, int64]{seed: before.seed}, time.Time{}
+	f.table = &table[uint64, int64]{seed: before.seed}
+	f.nextExpiry = time.Time{}
 	for hash, at := range before.all {
 		if now.Sub(time.Unix(0, at)) < formerRetention {
 			f.set(hash, at)

@@ -137,7 +137,8 @@ func (x *Index) Watch(kind string, complete bool, reason string) {
 	watched := make(map[string]watchState, len(x.watched)+1)
 	maps.Copy(watched, x.watched)
 	state := watchState{complete: complete, reason: reason}
-	if isUnreadable := !complete && reason != ""; isUnreadable {
+	isUnreadable := !complete && reason != ""
+	if isUnreadable {
 		state.lastKnown = x.lastKnown(kind)
 	}
 	watched[kind] = state
@@ -160,7 +161,11 @@ func (x *Index) lastKnown(kind string) Facts {
 
 func (x *Index) copyClaims() *snapshot {
 	return &snapshot{
-		refs: x.byRef.copy(), hosts: x.byHost.copy(), wildcards: x.wildcards.copy(), hasWildcards: x.wildcardCount > 0, pending: x.pending.copy(),
+		refs:         x.byRef.copy(),
+		hosts:        x.byHost.copy(),
+		wildcards:    x.wildcards.copy(),
+		hasWildcards: x.wildcardCount > 0,
+		pending:      x.pending.copy(),
 	}
 }
 
@@ -201,7 +206,9 @@ func with(claims []*Claim, c *Claim) []*Claim {
 		return claims
 	}
 	grown := make([]*Claim, 0, len(claims)+1)
-	return append(append(append(grown, claims[:i]...), c), claims[i:]...)
+	grown = append(grown, claims[:i]...)
+	grown = append(grown, c)
+	return append(grown, claims[i:]...)
 }
 
 func without(claims []*Claim, r Ref) []*Claim {
@@ -295,7 +302,8 @@ func (s *snapshot) ByHost(host string) []*Claim {
 	if isWildcard {
 		claims = s.wildcards.get(name)
 	}
-	merged := false
+
+	isCopy := false
 	for {
 		_, parent, ok := strings.Cut(name, ".")
 		if !ok {
@@ -303,8 +311,9 @@ func (s *snapshot) ByHost(host string) []*Claim {
 		}
 		name = parent
 		for _, c := range s.wildcards.get(name) {
-			if !merged {
-				claims, merged = slices.Clone(claims), true
+			if !isCopy {
+				claims = slices.Clone(claims)
+				isCopy = true
 			}
 			if i, found := slices.BinarySearchFunc(claims, c.Ref, byRef); !found {
 				claims = slices.Insert(claims, i, c)
