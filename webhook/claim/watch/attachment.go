@@ -56,7 +56,8 @@ func (r *route) attachment(s *store, host string) Attachment {
 	for _, p := range r.parents {
 		a, _ := s.attach(p)
 		if a == nil {
-			out.Named, reasons = append(out.Named, s.named(p, nil)), merge(reasons, []string{p.describe() + " does not exist"})
+			out.Named = append(out.Named, s.named(p, nil))
+			reasons = merge(reasons, []string{p.describe() + " does not exist"})
 			continue
 		}
 		out.Named = append(out.Named, a.gateway)
@@ -69,7 +70,9 @@ func (r *route) attachment(s *store, host string) Attachment {
 			out.ListenerSet = p.String()
 		}
 	}
-	if out.Rejected = strings.Join(reasons, "; "); direct {
+
+	out.Rejected = strings.Join(reasons, "; ")
+	if direct {
 		out.ListenerSet = ""
 	}
 	return out
@@ -88,7 +91,9 @@ func (r *route) rejection(s *store, p parent, a *attachment) string {
 	var names, hostnames []string
 	for _, l := range a.listeners {
 		m := r.mismatch(s, p, &l, a.namespace)
-		if best, names = max(best, m), append(names, l.name); m == noMismatch {
+		best = max(best, m)
+		names = append(names, l.name)
+		if m == noMismatch {
 			hostnames = merge(hostnames, []string{cmp.Or(l.hostname, "valid host names")})
 		}
 	}

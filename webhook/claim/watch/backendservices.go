@@ -25,15 +25,17 @@ func (r *reader) setServices(c *claim.Claim, backends []serviceRef) {
 	}
 	var refs []claim.Ref
 	for _, s := range backends {
+		isOfCoreGroup := s.Group == "" || s.Group == "core"
 		switch {
 		case s.Weight != nil && *s.Weight == 0, strings.HasSuffix(s.Name, "@internal"): // a service of Traefik itself, such as noop@internal
 			continue
-		case s.Group != "" && s.Group != "core" || cmp.Or(s.Kind, "Service") != "Service":
+		case !isOfCoreGroup || cmp.Or(s.Kind, "Service") != "Service":
 			return
 		}
 		refs = append(refs, claim.Ref{Kind: "service", Namespace: intern(cmp.Or(s.Namespace, c.Namespace)), Name: intern(s.Name)})
 	}
-	c.Services, c.NoBackend = distinct(refs), len(refs) == 0
+	c.Services = distinct(refs)
+	c.NoBackend = len(refs) == 0
 }
 
 // isCertificateChallenge reports whether a path is for ACME challenges, with which certificate authorities check who controls a domain (RFC
@@ -67,7 +69,8 @@ func (r *reader) setIngressServices(c *claim.Claim, spec *ingressSpec) {
 	if !r.keep.Services {
 		return
 	}
-	perHost, all := map[string][]claim.Ref{}, []claim.Ref(nil)
+	perHost := map[string][]claim.Ref{}
+	var all []claim.Ref
 	for _, rule := range spec.Rules {
 		name, _ := host(rule.Host)
 		for _, path := range rule.HTTP.Paths {
@@ -75,22 +78,27 @@ func (r *reader) setIngressServices(c *claim.Claim, spec *ingressSpec) {
 				continue
 			}
 			ref := claim.Ref{Kind: "service", Namespace: c.Namespace, Name: intern(path.Backend.Service.Name)}
-			perHost[name], all = append(perHost[name], ref), append(all, ref)
+			perHost[name] = append(perHost[name], ref)
+			all = append(all, ref)
 		}
 	}
-	if def := spec.DefaultBackend.Service.Name; len(all) == 0 && def != "" {
-		all = []claim.Ref{{Kind: "service", Namespace: c.Namespace, Name: intern(def)}}
+
+	if defaultService := spec.DefaultBackend.Service.Name; len(all) == 0 && defaultService != "" {
+		all = []claim.Ref{{Kind: "service", Namespace: c.Namespace, Name: intern(defaultService)}}
 	}
 	if slices.ContainsFunc(all, func(ref claim.Ref) bool { return ref.Name == "" }) { // a backend that is not a Service
 		return
 	}
-	c.Services, c.NoBackend = distinct(all), len(all) == 0
+
+	c.Services = distinct(all)
+	c.NoBackend = len(all) == 0
 	if len(c.Hosts) < 2 || len(c.Services) < 2 {
 		return
 	}
 	c.HostServices = make(map[string][]claim.Ref, len(c.Hosts))
 	for _, h := range c.Hosts {
-		if c.HostServices[h] = c.Services; len(perHost[h]) > 0 {
+		c.HostServices[h] = c.Services
+		if len(perHost[h]) > 0 {
 			c.HostServices[h] = distinct(slices.Concat(perHost[h], perHost[""]))
 		}
 	}

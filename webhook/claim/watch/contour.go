@@ -32,6 +32,7 @@ func readHTTPProxy(r *reader, m *meta, spec *httpProxySpec, status *loadBalancer
 	if len(spec.Includes) > 0 {
 		return standalone{c} // the Services of included HTTPProxies are unknown
 	}
+
 	services := spec.TCPProxy.Services
 	for _, route := range spec.Routes {
 		services = append(services, route.Services...)

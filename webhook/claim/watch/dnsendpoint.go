@@ -25,7 +25,9 @@ type dnsEndpointSpec struct {
 // host that only has other types is also in Beside.
 func readDNSEndpoint(r *reader, m *meta, spec *dnsEndpointSpec, _ *ignoredPart) object {
 	c := r.base("crd", m)
-	perHost, hasTarget, setIDs := map[string][]string{}, map[string]bool{}, map[string][]string{}
+	perHost := map[string][]string{}
+	hasTarget := map[string]bool{}
+	setIDs := map[string][]string{}
 	for _, e := range spec.Endpoints {
 		if e == nil {
 			continue
@@ -34,23 +36,20 @@ func readDNSEndpoint(r *reader, m *meta, spec *dnsEndpointSpec, _ *ignoredPart) 
 		if !ok {
 			continue
 		}
+
 		var published []string
 		if slices.Contains([]string{"A", "AAAA", "CNAME"}, e.RecordType) {
-			published, hasTarget[h] = targetsOf(e.RecordType, e.Targets), true
+			published = targetsOf(e.RecordType, e.Targets)
+			hasTarget[h] = true
 		} else {
-			others := c.Others[h]
-			for _, value := range e.Targets {
-				others = append(others, e.RecordType+" "+value)
-			}
-			if c.Others == nil {
-				c.Others = map[string][]string{}
-			}
-			c.Others[h] = others
+			addOtherValues(c, h, e.RecordType, e.Targets)
 		}
 		perHost[h] = merge(perHost[h], published)
+
 		setIDs[h] = merge(setIDs[h], []string{e.SetID})
 		if e.SetID != "" && !slices.Contains(c.SetIDs, e.SetID) {
-			c.SetIDs, c.HostSetIDs = append(c.SetIDs, e.SetID), setIDs
+			c.SetIDs = append(c.SetIDs, e.SetID)
+			c.HostSetIDs = setIDs
 		}
 		for _, p := range e.Properties {
 			if strings.HasPrefix(p.Name, "webhook/") {
@@ -60,6 +59,7 @@ func readDNSEndpoint(r *reader, m *meta, spec *dnsEndpointSpec, _ *ignoredPart) 
 			}
 		}
 	}
+
 	setTargets(c, perHost)
 	for _, h := range c.Hosts {
 		if !hasTarget[h] {
@@ -69,15 +69,39 @@ func readDNSEndpoint(r *reader, m *meta, spec *dnsEndpointSpec, _ *ignoredPart) 
 	return standalone{c}
 }
 
+// addOtherValues adds the values of a record such as TXT to Claim.Others.
+func addOtherValues(c *claim.Claim, host, typ string, values []string) {
+	others := c.Others[host]
+	for _, value := range values {
+		others = append(others, typ+" "+value)
+	}
+	if c.Others == nil {
+		c.Others = map[string][]string{}
+	}
+	c.Others[host] = others
+}
+
 // targetsOf returns the targets of a record, or nil if any target is invalid, because external-dns then skips the valid targets, too.
 func targetsOf(typ string, values []string) []string {
 	for _, t := range values {
-		addr, err := netip.ParseAddr(t)
-		if isCNAME := typ == "CNAME"; isCNAME != (err != nil) || !isCNAME && addr.Is4() != (typ == "A") {
+		if !fitsType(typ, t) {
 			return nil
 		}
 	}
 	return targets(values...)
+}
+
+// fitsType reports whether a target has the form that an A, AAAA or CNAME record needs.
+func fitsType(typ, target string) bool {
+	addr, err := netip.ParseAddr(target)
+	isAddress := err == nil
+	switch typ {
+	case "CNAME":
+		return !isAddress
+	case "A":
+		return isAddress && addr.Is4()
+	}
+	return isAddress && !addr.Is4()
 }
 
 // setProperty sets a property of a host. If the A and AAAA records have different values, it uses the lesser string, so that the result

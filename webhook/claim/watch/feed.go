@@ -108,7 +108,8 @@ func (r *resource) readObject(rd *reader, read decode) (key, object, error) {
 	if _, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && m.Name != "" {
 		broken := rd.base(r.kind, &m)
 		broken.Unknown = "unreadable: " + err.Error()
-		o, err = standalone{broken}, nil
+		o = standalone{broken}
+		err = nil
 	}
 	return m.key(), o, err
 }

@@ -68,7 +68,8 @@ func (l *rawListener) read() listener {
 	}
 	if out.from == "Selector" {
 		var err error
-		if out.selector, err = metav1.LabelSelectorAsSelector(l.AllowedRoutes.Namespaces.Selector); err != nil {
+		out.selector, err = metav1.LabelSelectorAsSelector(l.AllowedRoutes.Namespaces.Selector)
+		if err != nil {
 			out.selector = labels.Nothing()
 		}
 	}
@@ -174,7 +175,10 @@ func readListenerSet(r *reader, m *meta, spec *listenerSetSpec, status *listener
 // allows reports whether the Gateway allows ListenerSets from a namespace. It does not evaluate a selector, because the caller also checks
 // the Accepted condition of the ListenerSet, which depends on the selector.
 func (g *gateway) allows(own, namespace string) bool {
-	return g.from == "All" || g.from == "Selector" || g.from == "Same" && own == namespace
+	if g.from == "Same" {
+		return own == namespace
+	}
+	return g.from == "All" || g.from == "Selector"
 }
 
 // attachment is a Gateway or ListenerSet to which a Route refers.
@@ -188,7 +192,7 @@ type attachment struct {
 
 // attach finds a Route's parent. If the parent is unknown, because an object cannot be read or has not been read yet, attach returns the
 // reason. If the parent does not exist, it returns neither.
-func (s *store) attach(p parent) (a *attachment, why doubt) {
+func (s *store) attach(p parent) (a *attachment, why uncertainty) {
 	if p.resource == gateways {
 		g, why := s.gateway(p.key)
 		if g == nil {
@@ -197,8 +201,9 @@ func (s *store) attach(p parent) (a *attachment, why doubt) {
 		return &attachment{
 			class: g.class, namespace: p.namespace, listeners: g.listeners, targets: firstNonNil(g.override, g.addresses),
 			gateway: claim.Gateway{Namespace: p.namespace, Name: p.name, Labels: g.labels},
-		}, doubt{}
+		}, uncertainty{}
 	}
+
 	set, ok := s.objects[p.resource][p.key].(*listenerSet)
 	if !ok {
 		return nil, s.missing("listener set", p.resource, p.key)
@@ -207,6 +212,7 @@ func (s *store) attach(p parent) (a *attachment, why doubt) {
 	if g == nil {
 		return nil, why
 	}
+
 	a = &attachment{
 		class: g.class, namespace: p.namespace, targets: firstNonNil(set.override, g.override, g.addresses),
 		gateway: claim.Gateway{Namespace: set.gateway.namespace, Name: set.gateway.name, Labels: g.labels, ListenerSet: true},
@@ -214,29 +220,30 @@ func (s *store) attach(p parent) (a *attachment, why doubt) {
 	if set.accepted && g.allows(set.gateway.namespace, p.namespace) {
 		a.listeners = set.listeners
 	}
-	return a, doubt{}
+	return a, uncertainty{}
 }
 
-func (s *store) gateway(k key) (*gateway, doubt) {
+func (s *store) gateway(k key) (*gateway, uncertainty) {
 	if g, ok := s.objects[gateways][k].(*gateway); ok {
-		return g, doubt{}
+		return g, uncertainty{}
 	}
 	return nil, s.missing("gateway", gateways, k)
 }
 
-// doubt is why it is unknown whether an object exists.
-type doubt struct {
+// uncertainty is why it is unknown whether an object exists.
+type uncertainty struct {
 	reason      string
 	unconfirmed bool // its resource can be read, but external-dns may have seen the object before the webhook
 }
 
 // missing returns why an object is not in the store. The result is zero if the object does not exist.
-func (s *store) missing(what, id string, k key) doubt {
+func (s *store) missing(what, id string, k key) uncertainty {
 	why := s.unknown(id)
-	if s.confirmedMissing[lookup{id, k}] || (why == "" && s.state[id].State == Absent) {
-		return doubt{}
+	lacksCRD := why == "" && s.state[id].State == Absent
+	if s.confirmedMissing[lookup{id, k}] || lacksCRD {
+		return uncertainty{}
 	}
-	return doubt{reason: what + " " + k.String() + ": " + cmp.Or(why, "not seen yet"), unconfirmed: why == ""}
+	return uncertainty{reason: what + " " + k.String() + ": " + cmp.Or(why, "not seen yet"), unconfirmed: why == ""}
 }
 
 func firstNonNil(lists ...[]string) []string {

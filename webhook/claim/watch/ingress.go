@@ -74,27 +74,7 @@ func readIngress(r *reader, m *meta, spec *ingressSpec, status *loadBalancer) ob
 	published := status.targets()
 	c.Targets = firstNonNil(r.targetAnnotation(m), published)
 	if !r.ignored(m) {
-		var defined, inTLS []string
-		for _, rule := range spec.Rules {
-			defined = append(defined, rule.Host)
-		}
-		for _, tls := range spec.TLS {
-			inTLS = append(inTLS, tls.Hosts...)
-		}
-		annotated := r.hostnames(m, "hostname")
-		if source, ok := r.annotation(m, "ingress-hostname-source"); ok {
-			source = strings.ToLower(source)
-			if source != "defined-hosts-only" {
-				defined, inTLS = nil, nil
-			}
-			if source != "annotation-only" {
-				annotated = nil
-			}
-		}
-		c.Hosts = hosts(append(defined, annotated...)...)
-		if further := slices.DeleteFunc(hosts(inTLS...), c.Names); len(further) > 0 {
-			c.Hosts, c.OnlyInTLS = merge(c.Hosts, further), further
-		}
+		r.setIngressHosts(c, m, spec)
 		c.Pending = c.Targets == nil
 		r.setWithoutAddress(c)
 		r.setIngressServices(c, spec)
@@ -104,6 +84,34 @@ func readIngress(r *reader, m *meta, spec *ingressSpec, status *loadBalancer) ob
 		return standalone{c}
 	}
 	return &ingress{c, published}
+}
+
+// setIngressHosts sets Claim.Hosts and Claim.OnlyInTLS.
+func (r *reader) setIngressHosts(c *claim.Claim, m *meta, spec *ingressSpec) {
+	var defined, inTLS []string
+	for _, rule := range spec.Rules {
+		defined = append(defined, rule.Host)
+	}
+	for _, tls := range spec.TLS {
+		inTLS = append(inTLS, tls.Hosts...)
+	}
+
+	annotated := r.hostnames(m, "hostname")
+	if source, ok := r.annotation(m, "ingress-hostname-source"); ok {
+		source = strings.ToLower(source)
+		if source != "defined-hosts-only" {
+			defined, inTLS = nil, nil
+		}
+		if source != "annotation-only" {
+			annotated = nil
+		}
+	}
+
+	c.Hosts = hosts(append(defined, annotated...)...)
+	if further := slices.DeleteFunc(hosts(inTLS...), c.Names); len(further) > 0 {
+		c.Hosts = merge(c.Hosts, further)
+		c.OnlyInTLS = further
+	}
 }
 
 // ingress is an Ingress for which the store keeps more than its claim. Either it has no class, and so uses the current default class, or
@@ -188,8 +196,8 @@ func defaultClass(classes map[key]object) string {
 		if !ok || !class.isDefault {
 			continue
 		}
-		if chosen == nil || class.created.After(chosen.created) ||
-			class.created.Equal(chosen.created) && k.name < name {
+		winsByName := chosen != nil && class.created.Equal(chosen.created) && k.name < name
+		if chosen == nil || class.created.After(chosen.created) || winsByName {
 			name, chosen = k.name, class
 		}
 	}

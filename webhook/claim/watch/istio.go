@@ -54,17 +54,17 @@ func (g *istioGateway) claim(s *store) *claim.Claim {
 	if !g.reader.keep.Gateways {
 		return &c
 	}
-	c.Gateways = []claim.Gateway{g.with(g.servers, c.Targets)}
+	c.Gateways = []claim.Gateway{g.forClaim(g.servers, c.Targets)}
 	for _, server := range g.servers {
 		for _, host := range hosts(withoutNamespaces(server.Hosts)...) {
-			addGateway(&c, host, g.with([]istioServer{server}, c.Targets))
+			addGateway(&c, host, g.forClaim([]istioServer{server}, c.Targets))
 		}
 	}
 	return &c
 }
 
-// with describes the Gateway for a claim, with the given servers and targets.
-func (g *istioGateway) with(servers []istioServer, targets []string) claim.Gateway {
+// forClaim describes the Gateway for a claim, with the given servers and targets.
+func (g *istioGateway) forClaim(servers []istioServer, targets []string) claim.Gateway {
 	out := claim.Gateway{Namespace: g.base.Namespace, Name: g.base.Name, Targets: targets}
 	for _, server := range servers {
 		out.Listeners = append(out.Listeners, server.Name, server.Port.Name)
@@ -116,14 +116,18 @@ func (v *virtualService) claim(s *store) *claim.Claim {
 	if v.reader.keep.Gateways {
 		v.setGateways(s, &c)
 	}
-	if why := s.unknown(istioGateways); why != "" && len(v.gateways) > 0 && (v.base.Targets == nil || v.reader.keep.Gateways) {
+	dependsOnGateways := v.base.Targets == nil || v.reader.keep.Gateways
+	why := s.unknown(istioGateways)
+	if why != "" && len(v.gateways) > 0 && dependsOnGateways {
 		c.Unknown = "gateway " + v.gateways[0].String() + ": " + why
 	}
 	if v.base.Targets != nil {
 		c.Hosts = hosts(v.hosts...)
 		return &c
 	}
-	perHost, pending := make(map[string][]string, len(v.hosts)), false
+
+	perHost := make(map[string][]string, len(v.hosts))
+	pending := false
 	served := map[string]bool{}
 	for _, written := range v.hosts {
 		h, ok := host(written)
@@ -134,12 +138,14 @@ func (v *virtualService) claim(s *store) *claim.Claim {
 		for _, k := range v.gateways {
 			if g, ok := s.objects[istioGateways][k].(*istioGateway); ok && len(v.servers(g, written)) > 0 {
 				addresses := g.targets(s)
-				published, pending = merge(published, addresses), pending || len(addresses) == 0
+				published = merge(published, addresses)
+				pending = pending || len(addresses) == 0
 				served[h] = true
 			}
 		}
 		perHost[h] = published
 	}
+
 	setTargets(&c, perHost)
 	c.Pending = pending
 	v.reader.setWithoutAddress(&c)
@@ -158,11 +164,11 @@ func (v *virtualService) setGateways(s *store, c *claim.Claim) {
 			continue
 		}
 		targets := firstNonNil(v.base.Targets, g.targets(s))
-		c.Gateways = append(c.Gateways, g.with(g.servers, targets))
+		c.Gateways = append(c.Gateways, g.forClaim(g.servers, targets))
 		for _, written := range v.hosts {
 			name, valid := host(written)
 			if servers := v.servers(g, written); valid && len(servers) > 0 {
-				addGateway(c, name, g.with(servers, targets))
+				addGateway(c, name, g.forClaim(servers, targets))
 			}
 		}
 	}
@@ -172,19 +178,32 @@ func (v *virtualService) setGateways(s *store, c *claim.Claim) {
 // namespace of the Gateway, and a server must have the host for the namespace of the VirtualService.
 func (v *virtualService) servers(g *istioGateway, host string) []istioServer {
 	own, theirs := v.base.Namespace, g.base.Namespace
-	exported := func(to string) bool { return to == "*" || to == theirs || to == "." && theirs == own }
+	exported := func(to string) bool { return selectsNamespace(to, own, theirs) }
 	if len(v.exportTo) > 0 && !slices.ContainsFunc(v.exportTo, exported) {
 		return nil
 	}
 	accepts := func(written string) bool {
 		namespace, name, ok := strings.Cut(written, "/")
 		if !ok {
-			namespace, name = "*", written
+			namespace = "*"
+			name = written
 		}
-		return (namespace == "*" || namespace == own || namespace == "." && own == theirs) &&
-			(name == "*" || name == host || covers(name, host))
+		if !selectsNamespace(namespace, theirs, own) {
+			return false
+		}
+		return name == "*" || name == host || covers(name, host)
 	}
-	return slices.DeleteFunc(slices.Clone(g.servers), func(server istioServer) bool { return !slices.ContainsFunc(server.Hosts, accepts) })
+	rejects := func(server istioServer) bool { return !slices.ContainsFunc(server.Hosts, accepts) }
+	return slices.DeleteFunc(slices.Clone(g.servers), rejects)
+}
+
+// selectsNamespace reports whether a selector of Istio includes a namespace. It is a name, "*" for all, or "." for writtenIn, the
+// namespace of the object that contains it.
+func selectsNamespace(selector, writtenIn, namespace string) bool {
+	if selector == "*" || selector == namespace {
+		return true
+	}
+	return selector == "." && writtenIn == namespace
 }
 
 // withoutNamespaces removes the "namespace/" prefix of hosts, and the host "*", which cannot be published.

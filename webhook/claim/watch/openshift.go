@@ -31,6 +31,7 @@ func readOpenShiftRoute(r *reader, m *meta, spec *openShiftRouteSpec, status *op
 			c.Targets = firstNonNil(c.Targets, targets(router.RouterCanonicalHostname))
 		}
 	}
+
 	r.setServices(c, slices.Concat([]serviceRef{spec.To}, spec.AlternateBackends))
 	c.Hosts = hosts(append(r.hostnames(m, "hostname"), admitted...)...)
 	if len(admitted) == 0 {

@@ -52,10 +52,10 @@ const olderPrefix = "external-dns.alpha.kubernetes.io/"
 
 func newReader(keep Keep, prefix string) *reader {
 	if prefix != "" {
-		return &reader{keep, []string{prefix}, true}
+		return &reader{keep: keep, prefixes: []string{prefix}, custom: true}
 	}
 	unread := func(prefix string) bool { return len(keep.Prefixes) > 0 && !slices.Contains(keep.Prefixes, prefix) }
-	return &reader{keep, slices.DeleteFunc([]string{ownPrefix, olderPrefix}, unread), false}
+	return &reader{keep: keep, prefixes: slices.DeleteFunc([]string{ownPrefix, olderPrefix}, unread)}
 }
 
 // meta contains the metadata that this package needs.
@@ -100,11 +100,14 @@ func (r *reader) keepsAnnotation(k string) bool {
 	if slices.ContainsFunc(r.prefixes, hasPrefix) {
 		return true
 	}
-	if !r.custom && (hasPrefix(ownPrefix+"webhook-") || hasPrefix(olderPrefix+"webhook-")) {
+	isOverride := hasPrefix(ownPrefix+"webhook-") || hasPrefix(olderPrefix+"webhook-")
+	if !r.custom && isOverride {
 		return true // overrides apply with either prefix: an object that an override excludes from a view must not appear there
 	}
-	return hasPrefix("hub-dns-operator.io/") || hasPrefix("bindy.firestoned.io/") || k == ingressClassAnnotation ||
-		r.keep.Annotation != nil && r.keep.Annotation(k)
+	if hasPrefix("hub-dns-operator.io/") || hasPrefix("bindy.firestoned.io/") || k == ingressClassAnnotation {
+		return true
+	}
+	return r.keep.Annotation != nil && r.keep.Annotation(k)
 }
 
 func filter(from map[string]string, wanted func(string) bool) map[string]string {
@@ -140,7 +143,8 @@ func (r *reader) hostnames(m *meta, name string) []string {
 		if !found {
 			continue
 		}
-		if all = append(all, splitList(list)...); len(r.keep.Prefixes) > 0 || r.keep.WithoutAddress {
+		all = append(all, splitList(list)...)
+		if len(r.keep.Prefixes) > 0 || r.keep.WithoutAddress {
 			break
 		}
 	}
@@ -154,7 +158,8 @@ func (r *reader) targetAnnotation(m *meta) []string {
 	if list == "" {
 		return nil
 	}
-	return append([]string{}, targets(splitList(list)...)...)
+	valid := targets(splitList(list)...)
+	return append([]string{}, valid...)
 }
 
 // ignored reports whether external-dns ignores the object, because an annotation assigns it to another controller.
@@ -210,7 +215,9 @@ func setTargets(c *claim.Claim, perHost map[string][]string) {
 	c.Hosts, c.Targets, c.HostTargets = nil, nil, nil
 	differ := false
 	for h, t := range perHost {
-		differ = differ || len(c.Hosts) > 0 && !slices.Equal(t, c.Targets)
+		if !differ && len(c.Hosts) > 0 {
+			differ = !slices.Equal(t, c.Targets)
+		}
 		c.Hosts = append(c.Hosts, h)
 		c.Targets = merge(c.Targets, t)
 	}
@@ -224,6 +231,7 @@ func setTargets(c *claim.Claim, perHost map[string][]string) {
 func (r *reader) setWithoutAddress(c *claim.Claim) {
 	switch {
 	case !r.keep.WithoutAddress || !c.Pending:
+		return
 	case c.HostTargets == nil && len(c.Targets) == 0:
 		c.WithoutAddress = c.Hosts
 	default:

@@ -30,7 +30,8 @@ func (w *Watcher) Resolve(ctx context.Context, refs []claim.Ref) error {
 		return err
 	}
 	for range 2 { // a Route's ListenerSet, then that set's Gateway
-		if err := w.lookUp(ctx, w.store.notStored(w.store.parents(refs))); err != nil {
+		unknownParents := w.store.notStored(w.store.parents(refs))
+		if err := w.lookUp(ctx, unknownParents); err != nil {
 			return err
 		}
 	}
@@ -40,7 +41,8 @@ func (w *Watcher) Resolve(ctx context.Context, refs []claim.Ref) error {
 // Refresh requests known objects, and the Gateways of Routes, from the API server again, because they may have changed since the last event
 // of the watch. Like Resolve, it returns no error for objects that do not exist.
 func (w *Watcher) Refresh(ctx context.Context, refs []claim.Ref) error {
-	wanted, read := w.objects(refs), map[lookup]bool{}
+	wanted := w.objects(refs)
+	read := map[lookup]bool{}
 	for range 3 { // a Route, its ListenerSet, then that set's Gateway
 		wanted = slices.DeleteFunc(wanted, func(l lookup) bool { return read[l] })
 		for _, l := range wanted {
@@ -69,7 +71,8 @@ func (w *Watcher) objects(refs []claim.Ref) []lookup {
 
 // unknownObjects returns lookups for the refs that have no claim.
 func (w *Watcher) unknownObjects(ctx context.Context, refs []claim.Ref) []lookup {
-	wanted := w.objects(slices.DeleteFunc(slices.Clone(refs), func(ref claim.Ref) bool { return w.store.index.Get(ref) != nil }))
+	hasClaim := func(ref claim.Ref) bool { return w.store.index.Get(ref) != nil }
+	wanted := w.objects(slices.DeleteFunc(slices.Clone(refs), hasClaim))
 	if slices.ContainsFunc(wanted, func(l lookup) bool { return w.feed(l.id) == nil }) {
 		w.rediscover(ctx) // a CRD may have been created since the last discovery
 	}

@@ -103,6 +103,7 @@ func resources() []*resource {
 		routes = append(routes, r.id())
 		all = append(all, r)
 	}
+
 	return append(all,
 		&resource{versions: []string{"v1"}, plural: "namespaces", read: decoder(readNamespace), affects: routes},
 		&resource{group: gatewayGroup, versions: []string{"v1", "v1beta1"}, plural: "gateways", read: decoder(readGateway), affects: routes},
@@ -124,9 +125,13 @@ func resourcesFor(all []*resource, kinds []string, withNamespaces bool) []*resou
 	for found := true; found; {
 		found = false
 		for _, r := range all {
-			helps := slices.ContainsFunc(r.affects, func(id string) bool { return wanted[id] })
-			if !wanted[r.id()] && (helps || slices.Contains(kinds, r.kind)) {
-				wanted[r.id()], found = true, true
+			if wanted[r.id()] {
+				continue
+			}
+			affectsWanted := slices.ContainsFunc(r.affects, func(id string) bool { return wanted[id] })
+			if affectsWanted || slices.Contains(kinds, r.kind) {
+				wanted[r.id()] = true
+				found = true
 			}
 		}
 	}

@@ -150,13 +150,20 @@ func (r *reader) routeHosts(m *meta, defined []string) []string {
 	return named
 }
 
+// routeHostValues collects what the parents of a Route provide, by host.
+type routeHostValues struct {
+	targets         map[string][]string
+	selectedTargets map[string][]string // only those of the Gateways that Keep.Gateway selects
+	classes         map[string][]string
+}
+
 func (r *route) claim(s *store) *claim.Claim {
 	c := *r.base
-	perHost, classes := map[string][]string{}, map[string][]string{}
-	selects, selected := r.reader.keep.Gateway, map[string][]string{}
+	byHost := routeHostValues{targets: map[string][]string{}, selectedTargets: map[string][]string{}, classes: map[string][]string{}}
 	for _, p := range r.parents {
 		a, why := s.attach(p)
-		if why.reason != "" && (c.Unknown == "" || c.Unconfirmed) {
+		hasConfirmedReason := c.Unknown != "" && !c.Unconfirmed
+		if why.reason != "" && !hasConfirmedReason {
 			c.Unknown, c.Unconfirmed = why.reason, why.unconfirmed
 		}
 		if r.reader.keep.Gateways && !p.accepted {
@@ -168,38 +175,49 @@ func (r *route) claim(s *store) *claim.Claim {
 		if !slices.Contains(c.GatewayClasses, a.class) {
 			c.GatewayClasses = append(c.GatewayClasses, a.class)
 		}
-		if !p.accepted {
-			continue
-		}
-		listeners := r.listeners(s, p, a)
-		if r.reader.keep.Gateways && len(listeners) > 0 {
-			c.Gateways = append(c.Gateways, r.gatewayOf(p, a, listeners))
-		}
-		for host, serving := range r.servedHosts(listeners) {
-			perHost[host], classes[host] = merge(perHost[host], a.targets), merge(classes[host], []string{a.class})
-			if selects != nil && selects(a.gateway) {
-				selected[host] = merge(selected[host], a.targets)
-			}
-			if selects != nil || r.reader.keep.Gateways || r.reader.keep.WithoutAddress && len(a.targets) == 0 {
-				addGateway(&c, host, r.gatewayOf(p, a, serving))
-			}
+		if p.accepted {
+			r.addServedHosts(s, &c, p, a, byHost)
 		}
 	}
-	if selects != nil && r.awaitsSelected(s) {
-		keepSelectedHosts(&c, selected, perHost, classes)
+
+	if r.reader.keep.Gateway != nil && r.awaitsSelected(s) {
+		keepSelectedHosts(&c, byHost.selectedTargets, byHost.targets, byHost.classes)
 	}
-	maps.Copy(perHost, selected)
+	maps.Copy(byHost.targets, byHost.selectedTargets)
+
 	slices.Sort(c.GatewayClasses)
-	setTargets(&c, perHost)
-	c.Pending = slices.ContainsFunc(c.Hosts, func(host string) bool { return len(perHost[host]) == 0 })
+	setTargets(&c, byHost.targets)
+	c.Pending = slices.ContainsFunc(c.Hosts, func(host string) bool { return len(byHost.targets[host]) == 0 })
 	c.Unserved = r.unserved(&c)
 	r.reader.setWithoutAddress(&c)
-	for _, hostClasses := range classes {
+	for _, hostClasses := range byHost.classes {
 		if !slices.Equal(hostClasses, c.GatewayClasses) {
-			c.HostClasses = classes
+			c.HostClasses = byHost.classes
 		}
 	}
 	return &c
+}
+
+// addServedHosts adds a parent that has accepted the Route to the claim's Gateways, and its values to the hosts that it serves.
+func (r *route) addServedHosts(s *store, c *claim.Claim, p parent, a *attachment, byHost routeHostValues) {
+	keep := &r.reader.keep
+	listeners := r.listeners(s, p, a)
+	if keep.Gateways && len(listeners) > 0 {
+		c.Gateways = append(c.Gateways, r.gatewayOf(p, a, listeners))
+	}
+
+	servesWithoutAddress := keep.WithoutAddress && len(a.targets) == 0
+	needsHostGateways := keep.Gateway != nil || keep.Gateways || servesWithoutAddress
+	for host, serving := range r.servedHosts(listeners) {
+		byHost.targets[host] = merge(byHost.targets[host], a.targets)
+		byHost.classes[host] = merge(byHost.classes[host], []string{a.class})
+		if keep.Gateway != nil && keep.Gateway(a.gateway) {
+			byHost.selectedTargets[host] = merge(byHost.selectedTargets[host], a.targets)
+		}
+		if needsHostGateways {
+			addGateway(c, host, r.gatewayOf(p, a, serving))
+		}
+	}
 }
 
 // awaitsSelected reports whether the Route names a Gateway that external-dns reads, but that does not exist, or serves none of its hosts.
@@ -245,7 +263,9 @@ func (r *route) unserved(c *claim.Claim) (names []string) {
 			served = served || slices.ContainsFunc(c.Hosts, func(h string) bool { return covers(name, h) })
 		}
 		if wanted == "" {
-			name, ok, served = "", true, len(c.Hosts) > 0
+			name = ""
+			ok = true
+			served = len(c.Hosts) > 0
 		}
 		if ok && !served {
 			names = append(names, name)
@@ -274,7 +294,9 @@ func (r *route) gatewayOf(p parent, a *attachment, listeners []listener) claim.G
 	if !r.reader.keep.Gateways {
 		return g
 	}
-	g.Class, g.Targets, g.Listeners = a.class, a.targets, []string{}
+	g.Class = a.class
+	g.Targets = a.targets
+	g.Listeners = []string{}
 	for _, l := range listeners {
 		names := func(ref parent) bool {
 			return !ref.accepted && p.isSameObject(ref) && ref.selects(&l)
@@ -288,7 +310,9 @@ func (r *route) gatewayOf(p parent, a *attachment, listeners []listener) claim.G
 
 // selects reports whether a reference to a parent includes one of its listeners.
 func (p parent) selects(l *listener) bool {
-	return (p.section == "" || p.section == l.name) && (p.port == 0 || p.port == l.port)
+	matchesSection := p.section == "" || p.section == l.name
+	matchesPort := p.port == 0 || p.port == l.port
+	return matchesSection && matchesPort
 }
 
 // parentOf describes, for a claim, a reference in the Route's spec. a is nil if the parent is unknown.
@@ -299,7 +323,9 @@ func (r *route) parentOf(s *store, p parent, a *attachment) claim.Gateway {
 		return g
 	}
 	served := r.servedHosts(r.listeners(s, p, a))
-	g.Targets, g.Hosts, g.Unaccepted = a.targets, slices.Sorted(maps.Keys(served)), r.unaccepted(p, served)
+	g.Targets = a.targets
+	g.Hosts = slices.Sorted(maps.Keys(served))
+	g.Unaccepted = r.unaccepted(p, served)
 	for _, l := range a.listeners {
 		g.AllListeners = append(g.AllListeners, l.name)
 		if p.section == "" && p.port == l.port && p.port != 0 {
@@ -359,9 +385,13 @@ func (r *route) mismatch(s *store, p parent, l *listener, namespace string) mism
 		return otherSection
 	case p.port != 0 && p.port != l.port:
 		return otherPort
-	case !slices.Contains(r.protocols, l.protocol) || len(l.kinds) > 0 && !slices.Contains(l.kinds, r.base.Kind):
+	case !slices.Contains(r.protocols, l.protocol):
 		return otherKind
-	case l.from == "All", l.from == "Same" && namespace == r.base.Namespace, l.from == "Selector" && s.selected(l.selector, r.base.Namespace):
+	case len(l.kinds) > 0 && !slices.Contains(l.kinds, r.base.Kind):
+		return otherKind
+	case l.from == "All",
+		l.from == "Same" && namespace == r.base.Namespace,
+		l.from == "Selector" && s.selected(l.selector, r.base.Namespace):
 		return noMismatch
 	}
 	return otherNamespace
@@ -371,10 +401,14 @@ func (r *route) mismatch(s *store, p parent, l *listener, namespace string) mism
 // external-dns ignores names that the Gateway API does not allow. A name with a trailing dot only matches listeners without a host.
 func isComparable(wanted, listener string) bool {
 	name, absolute := strings.CutSuffix(strings.TrimPrefix(wanted, "*."), ".")
-	isOther := func(c rune) bool {
-		return c > unicode.MaxASCII || !unicode.IsLetter(c) && !unicode.IsDigit(c) && c != '-' && c != '.'
+	if absolute && listener != "" {
+		return false
 	}
-	return (!absolute || listener == "") && !strings.ContainsFunc(name, isOther)
+	isInvalid := func(c rune) bool {
+		isOfHostName := unicode.IsLetter(c) || unicode.IsDigit(c) || c == '-' || c == '.'
+		return c > unicode.MaxASCII || !isOfHostName
+	}
+	return !strings.ContainsFunc(name, isInvalid)
 }
 
 // overlap returns the more specific of two host names if one covers the other. "" covers all names.
@@ -382,10 +416,10 @@ func overlap(a, b string) (string, bool) {
 	if a == "" || b == "" {
 		return host(cmp.Or(a, b))
 	}
-	a, okA := host(a)
-	b, okB := host(b)
+	a, isValidA := host(a)
+	b, isValidB := host(b)
 	switch {
-	case !okA || !okB:
+	case !isValidA || !isValidB:
 		return "", false
 	case a == b || covers(b, a):
 		return a, true

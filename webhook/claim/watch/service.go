@@ -33,25 +33,11 @@ func readService(r *reader, m *meta, spec *serviceSpec, status *loadBalancer) ob
 	if len(external) == 0 {
 		external = status.targets()
 	}
-	var public, internal []string
-	cluster := targets(spec.ClusterIP)
-	if spec.ClusterIP == "None" {
-		cluster = nil
-	}
-	switch spec.Type {
-	case "LoadBalancer":
-		public, internal = external, cluster
-	case "ExternalName":
-		if public = targets(spec.ExternalIPs...); len(public) == 0 {
-			public = targets(spec.ExternalName)
-		}
-		internal = public
-	case "ClusterIP", "":
-		internal = cluster
-	}
+	public, internal := spec.targetsByType(external)
 	if annotated := r.targetAnnotation(m); annotated != nil {
 		public, internal = annotated, annotated
 	}
+
 	c := r.base("service", m)
 	c.Targets = public
 	if r.keep.Filtered != nil {
@@ -60,6 +46,7 @@ func readService(r *reader, m *meta, spec *serviceSpec, status *loadBalancer) ob
 	if spec.Type != "ExternalName" {
 		r.setServices(c, []serviceRef{{Name: m.Name}})
 	}
+
 	c.Pending = spec.Type == "LoadBalancer" && public == nil
 	if len(spec.ExternalIPs) > 0 && slices.Equal(public, external) {
 		c.HidesLoadBalancer = slices.ContainsFunc(status.targets(), func(address string) bool { return !slices.Contains(public, address) })
@@ -81,6 +68,27 @@ func readService(r *reader, m *meta, spec *serviceSpec, status *loadBalancer) ob
 		return standalone{c}
 	}
 	return &service{c, spec.Selector, external}
+}
+
+// targetsByType returns the targets for the annotations hostname and internal-hostname. external are the Service's external addresses.
+func (spec *serviceSpec) targetsByType(external []string) (public, internal []string) {
+	cluster := targets(spec.ClusterIP)
+	if spec.ClusterIP == "None" {
+		cluster = nil
+	}
+	switch spec.Type {
+	case "LoadBalancer":
+		public, internal = external, cluster
+	case "ExternalName":
+		public = targets(spec.ExternalIPs...)
+		if len(public) == 0 {
+			public = targets(spec.ExternalName)
+		}
+		internal = public
+	case "ClusterIP", "":
+		internal = cluster
+	}
+	return public, internal
 }
 
 // servicesSelecting returns the addresses of the Services whose selector contains all labels of the given selector.

@@ -111,8 +111,10 @@ func (s *store) synced() error {
 func (s *store) interrupt(r *resource, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.interrupted[r.id()] = err; err == nil {
+	if err == nil {
 		delete(s.interrupted, r.id())
+	} else {
+		s.interrupted[r.id()] = err
 	}
 }
 

@@ -47,9 +47,13 @@ type lookup struct {
 
 func newStore(all []*resource) *store {
 	s := &store{
-		index: claim.NewIndex(), byID: map[string]*resource{}, objects: map[string]map[key]object{},
-		state: map[string]Status{}, activeLookups: map[lookup]int{},
-		confirmedMissing: map[lookup]bool{}, interrupted: map[string]error{},
+		index:            claim.NewIndex(),
+		byID:             map[string]*resource{},
+		objects:          map[string]map[key]object{},
+		state:            map[string]Status{},
+		activeLookups:    map[lookup]int{},
+		confirmedMissing: map[lookup]bool{},
+		interrupted:      map[string]error{},
 	}
 	for _, r := range all {
 		s.byID[r.id()] = r
@@ -76,6 +80,7 @@ func (s *store) replace(r *resource, objects map[key]object) {
 			}
 		}
 	}
+
 	for k, o := range objects {
 		changed = s.set(r, k, o) || changed
 	}
@@ -149,6 +154,7 @@ func (s *store) set(r *resource, k key, o object) bool {
 	if r.id() == ingressClasses {
 		s.noteDefaultClass(k.name)
 	}
+
 	var oldClaim *claim.Claim
 	if r.kind != "" {
 		oldClaim = s.index.Get(r.ref(k))

@@ -22,12 +22,15 @@ func readIngressRoute(kind string) func(*reader, *meta, *ingressRouteSpec, *igno
 		c.Targets = r.targetAnnotation(m)
 		c.IngressClass = intern(cmp.Or(spec.IngressClassName, m.Annotations[ingressClassAnnotation]))
 		if !r.ignored(m) {
-			names, backends := r.hostnames(m, "hostname"), []serviceRef(nil)
+			names := r.hostnames(m, "hostname")
+			var backends []serviceRef
 			for _, route := range spec.Routes {
-				names, backends = append(names, matchedHosts(route.Match)...), append(backends, route.Services...)
+				names = append(names, matchedHosts(route.Match)...)
+				backends = append(backends, route.Services...)
 			}
 			r.setServices(c, backends)
-			if c.Hosts = hosts(names...); c.Targets == nil && r.keep.WithoutAddress {
+			c.Hosts = hosts(names...)
+			if c.Targets == nil && r.keep.WithoutAddress {
 				c.WithoutAddress = c.Hosts
 			}
 		}

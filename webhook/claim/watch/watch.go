@@ -64,10 +64,16 @@ func New(cfg Config) (*Watcher, error) {
 		return slices.Contains(claim.OptionalKinds(), r.kind) && !slices.Contains(cfg.Kinds, r.kind)
 	})
 	w := &Watcher{
-		api: api, log: cfg.Logger, prefix: cfg.AnnotationPrefix, poll: cmp.Or(cfg.Poll, 5*time.Second),
-		all: resourcesFor(known, cfg.Kinds, cfg.Namespaces), missing: newNotFoundCache(), feeds: map[string]*feed{},
+		api:     api,
+		log:     cfg.Logger,
+		prefix:  cfg.AnnotationPrefix,
+		poll:    cmp.Or(cfg.Poll, 5*time.Second),
+		all:     resourcesFor(known, cfg.Kinds, cfg.Namespaces),
+		missing: newNotFoundCache(),
+		feeds:   map[string]*feed{},
 	}
-	w.reader, w.apiHealth = newReader(cfg.Keep, w.prefix), newAPIHealth(cfg.Logger)
+	w.reader = newReader(cfg.Keep, w.prefix)
+	w.apiHealth = newAPIHealth(cfg.Logger)
 	w.store = newStore(known)
 	w.store.filtered = cfg.Keep.Filtered
 	for _, r := range known {
@@ -163,6 +169,7 @@ func (w *Watcher) discover(ctx context.Context) {
 	if ctx.Err() != nil || w.run == nil {
 		return
 	}
+
 	for _, r := range w.all {
 		answer := served[r.group]
 		version, err := answer.version(r)
@@ -170,7 +177,7 @@ func (w *Watcher) discover(ctx context.Context) {
 		switch {
 		case version != "" && f == nil:
 			w.start(r, version)
-		case version != "":
+		case version != "": // its feed is running
 		case err != nil && f == nil:
 			w.store.report(r, Unreachable, err.Error())
 		case err != nil: // the feed detects the error itself
@@ -263,9 +270,11 @@ func (w *Watcher) servedGroup(ctx context.Context, members []*resource) group {
 				} `json:"resources"`
 			}
 			g.resources[v] = nil
-			if err := w.api.Get(ctx, r.groupPath(v), &list); listwatch.Refused(err, http.StatusNotFound) {
+			err := w.api.Get(ctx, r.groupPath(v), &list)
+			if listwatch.Refused(err, http.StatusNotFound) {
 				continue
-			} else if err != nil {
+			}
+			if err != nil {
 				g.err = err
 				return g
 			}
