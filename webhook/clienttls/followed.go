@@ -47,6 +47,8 @@ func (f *Followed[T]) Now() (T, error) {
 		return f.value, nil
 	}
 	value, err := f.build()
-	f.value, f.from, f.built = value, now, err == nil
+	f.value = value
+	f.from = now
+	f.built = err == nil
 	return value, err
 }
