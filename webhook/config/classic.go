@@ -112,9 +112,10 @@ func FlagSuffix(path string) string {
 		case c == '[' || c == ']':
 			inIndex = c == '['
 		case inIndex:
+			continue
 		case c == '.':
 			b.WriteByte('-')
-		case upper(c):
+		case isUpper(c):
 			if beginsWord(path, i) {
 				b.WriteByte('-')
 			}
@@ -129,7 +130,7 @@ func FlagSuffix(path string) string {
 // beginsWord reports whether the capital letter at i begins a word. It does after a lower-case letter, and as the last of several capitals
 // before a lower-case letter, except for a plural s as in "IDs".
 func beginsWord(path string, i int) bool {
-	if i == 0 || !upper(path[i-1]) {
+	if i == 0 || !isUpper(path[i-1]) {
 		return true
 	}
 	rest := path[i+1:]
@@ -137,13 +138,14 @@ func beginsWord(path string, i int) bool {
 	return rest != "" && rest[0] >= 'a' && rest[0] <= 'z' && !plural
 }
 
-func upper(c byte) bool { return 'A' <= c && c <= 'Z' }
+func isUpper(c byte) bool { return 'A' <= c && c <= 'Z' }
 
 // nonEmpty removes empty entries, which an empty environment variable causes.
 func nonEmpty(list []string) []string {
 	var out []string
 	for _, s := range list {
-		if s = strings.TrimSpace(s); s != "" {
+		s = strings.TrimSpace(s)
+		if s != "" {
 			out = append(out, s)
 		}
 	}

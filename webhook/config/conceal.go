@@ -22,7 +22,8 @@ func (k Kinds) conceal(src string) string {
 	c := concealer{kinds: k}
 	var b strings.Builder
 	for _, t := range lexer.Tokenize(src) {
-		text, shows := strings.TrimSpace(t.Origin), c.shows(t)
+		text := strings.TrimSpace(t.Origin)
+		shows := c.shows(t)
 		before, after, found := strings.Cut(src, text)
 		if !found {
 			continue // the lexer has changed this token's text; it is hidden as part of the gap before the next token
@@ -47,7 +48,7 @@ type concealer struct {
 // openKey is a key whose value has not ended yet.
 type openKey struct {
 	depth, column int
-	holds         reflect.Type // type of its value; nil if it is secret or unknown
+	valueType     reflect.Type // type of its value; nil if it is secret or unknown
 }
 
 // shows reports whether a token may be shown.
@@ -64,11 +65,12 @@ func (c *concealer) shows(t *token.Token) bool {
 		c.close(c.depth, t.Position.Column+1)
 	case token.MappingValueType, token.MappingKeyType, token.LiteralType, token.FoldedType,
 		token.DocumentHeaderType, token.DocumentEndType:
+		return true
 	case token.CommentType:
 		return !strings.ContainsAny(t.Value, ":=") // otherwise it may be a setting that was commented out
 	default:
 		if !isKey(t) {
-			return takesText(c.holds()) && secret.Shown("", t.Value) == t.Value
+			return takesText(c.valueType()) && secret.Shown("", t.Value) == t.Value
 		}
 		c.open(t)
 	}
@@ -79,16 +81,20 @@ func (c *concealer) shows(t *token.Token) bool {
 // it on the same line, as in "password: a: b", or if it has several lines, for example because of a wrong indentation.
 func isKey(t *token.Token) bool {
 	isColon := func(t *token.Token) bool { return t != nil && t.Type == token.MappingValueType }
-	return isColon(t.Next) && !strings.Contains(strings.TrimSpace(t.Origin), "\n") &&
-		(!isColon(t.Prev) || t.Prev.Position.Line != t.Position.Line)
+	if !isColon(t.Next) {
+		return false
+	}
+	hasSeveralLines := strings.Contains(strings.TrimSpace(t.Origin), "\n")
+	followsColon := isColon(t.Prev) && t.Prev.Position.Line == t.Position.Line
+	return !hasSeveralLines && !followsColon
 }
 
-// holds returns the type of the current value, or nil if it must not be shown.
-func (c *concealer) holds() reflect.Type {
+// valueType returns the type of the current value, or nil if it must not be shown.
+func (c *concealer) valueType() reflect.Type {
 	if len(c.keys) == 0 {
 		return reflect.TypeFor[File]()
 	}
-	return c.keys[len(c.keys)-1].holds
+	return c.keys[len(c.keys)-1].valueType
 }
 
 // open pushes a key onto c.keys, with the type of its value.
@@ -97,13 +103,15 @@ func (c *concealer) open(t *token.Token) {
 	if c.depth == 0 {
 		c.close(0, t.Position.Column)
 	}
-	holds := c.holds()
-	if outer := holds; t.Type != token.MergeKeyType {
-		if holds = c.below(outer, t.Value); holds == nil && outer != nil && c.depth == 0 {
-			holds = misplaced
+	valueType := c.valueType()
+	if t.Type != token.MergeKeyType {
+		outer := valueType
+		valueType = c.below(outer, t.Value)
+		if valueType == nil && outer != nil && c.depth == 0 {
+			valueType = misplaced
 		}
 	}
-	c.keys = append(c.keys, openKey{c.depth, t.Position.Column, holds})
+	c.keys = append(c.keys, openKey{c.depth, t.Position.Column, valueType})
 }
 
 // nearby returns the type of a non-secret setting with exactly this name in an enclosing mapping, or nil. This recognizes a key that is
@@ -113,7 +121,7 @@ func (c *concealer) nearby(key string) reflect.Type {
 		return nil
 	}
 	for _, open := range slices.Backward(c.keys) {
-		t := element(open.holds)
+		t := element(open.valueType)
 		if t == nil || t.Kind() != reflect.Struct || setting.IsText(t) {
 			continue
 		}
@@ -136,17 +144,26 @@ func element(t reflect.Type) reflect.Type {
 
 // close removes the keys inside more brackets than depth, and those at the same depth that are not left of column.
 func (c *concealer) close(depth, column int) {
-	for n := len(c.keys) - 1; n >= 0 && (c.keys[n].depth > depth || c.keys[n].depth == depth && c.keys[n].column >= column); n-- {
-		c.keys = c.keys[:n]
+	for i, key := range slices.Backward(c.keys) {
+		endsAtColumn := key.depth == depth && key.column >= column
+		hasEnded := key.depth > depth || endsAtColumn
+		if !hasEnded {
+			return
+		}
+		c.keys = c.keys[:i]
 	}
 }
 
 // below returns the type of a key's value in a mapping of type t, or nil if it is secret or unknown.
 func (c *concealer) below(t reflect.Type, key string) reflect.Type {
-	switch t = element(t); {
+	t = element(t)
+	switch {
 	case t == nil || setting.IsText(t) || secret.Named(key):
+		return nil
 	case t == reflect.TypeFor[Section]():
-		if settings, err := c.kinds.New(cmp.Or(harmless(key, slices.Collect(maps.Keys(c.kinds))), key)); err == nil {
+		known := slices.Collect(maps.Keys(c.kinds))
+		kind := cmp.Or(harmless(key, known), key)
+		if settings, err := c.kinds.New(kind); err == nil {
 			return reflect.TypeOf(settings)
 		}
 	case t.Kind() == reflect.Map:
@@ -174,7 +191,8 @@ func harmless(key string, known []string) string {
 		return ""
 	}
 	for _, name := range append(known, "password", "secret", "token", "key") {
-		if (secret.Named(name) || name == "key") && spelling.Edits(strings.ToLower(key), strings.ToLower(name)) <= len(key)/2+1 {
+		isSecret := secret.Named(name) || name == "key"
+		if isSecret && spelling.Edits(strings.ToLower(key), strings.ToLower(name)) <= len(key)/2+1 {
 			return ""
 		}
 	}
@@ -183,10 +201,16 @@ func harmless(key string, known []string) string {
 
 // takesText reports whether the values of type t, or the elements of a list or mapping of type t, are text and not structs.
 func takesText(t reflect.Type) bool {
-	for t != nil && !setting.IsText(t) && (t.Kind() == reflect.Pointer || t.Kind() == reflect.Slice || t.Kind() == reflect.Map) {
-		t = t.Elem()
+	if t == nil {
+		return false
 	}
-	return t != nil && (setting.IsText(t) || t.Kind() != reflect.Struct)
+	if setting.IsText(t) {
+		return true
+	}
+	if t.Kind() == reflect.Pointer || t.Kind() == reflect.Slice || t.Kind() == reflect.Map {
+		return takesText(t.Elem())
+	}
+	return t.Kind() != reflect.Struct
 }
 
 // hide replaces a text, but keeps the white space around it and its number of lines.

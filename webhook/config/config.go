@@ -92,8 +92,11 @@ func (f *File) WatchedKinds() []string {
 // watchedKinds returns the kinds to watch. optional lists the optional kinds that "all" includes.
 func (f *File) watchedKinds(optional ...string) []string {
 	kinds := f.Kubernetes.Watched()
+	if !slices.Contains(f.Kubernetes.Kinds, allKinds) {
+		return kinds
+	}
 	for _, kind := range claim.OptionalKinds() {
-		if slices.Contains(f.Kubernetes.Kinds, allKinds) && (slices.Contains(optional, kind) || slices.Contains(f.Kubernetes.Kinds, kind)) {
+		if slices.Contains(optional, kind) || slices.Contains(f.Kubernetes.Kinds, kind) {
 			kinds = append(kinds, kind)
 		}
 	}
@@ -139,17 +142,24 @@ func (f *File) Reads() []string {
 			for k := range r.Match.Annotations {
 				keys = append(keys, "annotation "+k)
 			}
-			if selectors := []string{r.Match.LabelFilter, r.Match.AnnotationFilter, r.Match.GatewayLabelFilter}; slices.Max(selectors) != "" {
+			selectors := []string{r.Match.LabelFilter, r.Match.AnnotationFilter, r.Match.GatewayLabelFilter}
+			if isAnySet(selectors) {
 				keys = append(keys, "filters "+strings.Join(selectors, "\n"))
 			}
 		}
 	}
+
 	selectors := []string{f.Filters.LabelFilter, f.Filters.AnnotationFilter, f.Filters.GatewayLabelFilter}
-	if f.Policy().IncludesWithoutAddress() || slices.Max(selectors) != "" {
+	if f.Policy().IncludesWithoutAddress() || isAnySet(selectors) {
 		keys = append(keys, "filters "+strings.Join(selectors, "\n"))
 	}
 	slices.Sort(keys)
 	return slices.Compact(keys)
+}
+
+// isAnySet reports whether one of the values is not empty.
+func isAnySet(values []string) bool {
+	return slices.ContainsFunc(values, func(value string) bool { return value != "" })
 }
 
 // Decode decodes and validates a configuration. It returns Mistakes with all unknown settings and invalid values, in which name is the
@@ -169,6 +179,7 @@ func Decode(name string, src []byte, kinds Kinds) (*File, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
+
 	f := &File{}
 	setting.Defaults(f)
 	d := &decoder{kinds: kinds, anchors: map[string]ast.Node{}, places: map[string]*token.Position{}}

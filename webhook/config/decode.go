@@ -32,7 +32,8 @@ type decoder struct {
 
 // value decodes node, the value of the field at path, into dst.
 func (d *decoder) value(path string, node ast.Node, dst reflect.Value) {
-	if node = d.target(path, node); node == nil || node.Type() == ast.NullType {
+	node = d.target(path, node)
+	if node == nil || node.Type() == ast.NullType {
 		return // a key without a value, such as "rules:", is the same as no key
 	}
 	if short, has := dst.Addr().Interface().(interface{ SetWord(text string) error }); has && isScalar(node) {
@@ -73,7 +74,8 @@ func (d *decoder) mapping(path string, node ast.Node, dst reflect.Value) {
 			d.meant = append(d.meant, join(path, spelling.Nearest(e.key, names)))
 			continue
 		}
-		d.value(d.place(join(path, e.key), e), e.value, dst.FieldByIndex(fields[i].Index))
+		at := d.place(join(path, e.key), e)
+		d.value(at, e.value, dst.FieldByIndex(fields[i].Index))
 	}
 }
 
@@ -86,7 +88,8 @@ func (d *decoder) dictionary(path string, node ast.Node, dst reflect.Value) {
 	for _, e := range d.entries(path, node) {
 		v := reflect.New(t.Elem()).Elem()
 		setting.Defaults(v.Addr().Interface())
-		d.value(d.place(join(path, e.key), e), e.value, v)
+		at := d.place(join(path, e.key), e)
+		d.value(at, e.value, v)
 		dst.SetMapIndex(reflect.ValueOf(e.key).Convert(t.Key()), v)
 	}
 }
@@ -101,12 +104,14 @@ func (d *decoder) sequence(path string, node ast.Node, dst reflect.Value) {
 		d.fail(node.GetToken().Position, path, value, "must be a list, like [a, b]")
 		return
 	}
+
 	out := reflect.MakeSlice(dst.Type(), len(seq.Values), len(seq.Values))
 	for i, item := range seq.Values {
 		at := fmt.Sprintf("%s[%d]", path, i)
 		d.places[at] = start(item)
 		setting.Defaults(out.Index(i).Addr().Interface())
-		if item = d.target(at, item); item == nil {
+		item = d.target(at, item)
+		if item == nil {
 			continue
 		}
 		if item.Type() == ast.NullType {
@@ -156,7 +161,8 @@ func (d *decoder) entries(path string, node ast.Node) []entry {
 	for it := m.MapRange(); it.Next(); {
 		if !it.Key().IsMergeKey() {
 			e := entry{text(it.Key()), it.Key().GetToken().Position, it.Value()}
-			if path == "externalDNS" && (e.key == "txtOwnerID" || e.key == "txtOwnerId") { // the latter is the chart's spelling
+			isOwnerID := e.key == "txtOwnerID" || e.key == "txtOwnerId" // the latter is the chart's spelling
+			if path == "externalDNS" && isOwnerID {
 				e.key = "txtOwnerID"
 				if slices.ContainsFunc(own, func(o entry) bool { return o.key == e.key }) {
 					d.fail(e.pos, join(path, e.key), "", "is also set as txtOwnerId; remove one of them")
@@ -166,7 +172,8 @@ func (d *decoder) entries(path string, node ast.Node) []entry {
 			continue
 		}
 		for _, parent := range d.parents(path, it.Value()) {
-			if d.merges++; d.merges == maxMerges {
+			d.merges++
+			if d.merges == maxMerges {
 				d.fail(start(it.Value()), path, "", "merges too much, or itself; write the keys out")
 			}
 			if d.merges < maxMerges {
@@ -174,6 +181,7 @@ func (d *decoder) entries(path string, node ast.Node) []entry {
 			}
 		}
 	}
+
 	for _, e := range inherited {
 		if !slices.ContainsFunc(own, func(o entry) bool { return o.key == e.key }) {
 			own = append(own, e)
@@ -194,7 +202,8 @@ func (d *decoder) parents(path string, node ast.Node) []ast.Node {
 	}
 	out := make([]ast.Node, 0, len(seq.Values))
 	for _, v := range seq.Values {
-		if v = d.target(path, v); v != nil {
+		v = d.target(path, v)
+		if v != nil {
 			out = append(out, v)
 		}
 	}
@@ -262,7 +271,10 @@ func (d *decoder) scalar(path string, node ast.Node, dst reflect.Value) {
 	}
 }
 
-func isScalar(node ast.Node) bool { _, ok := node.(ast.ScalarNode); return ok }
+func isScalar(node ast.Node) bool {
+	_, ok := node.(ast.ScalarNode)
+	return ok
+}
 
 // text returns the value of a scalar without quotes. It returns "" for lists and mappings.
 func text(node ast.Node) string {

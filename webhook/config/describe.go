@@ -14,29 +14,23 @@ import (
 func (f *File) Describe() string {
 	var b strings.Builder
 	for _, v := range f.Views {
-		zones := strings.Join(v.Zones, ", ")
-		switch {
-		case v.ZonesFrom != nil && zones != "":
-			zones += " and the zones of " + v.ZonesFrom.String()
-		case v.ZonesFrom != nil:
-			zones = "the zones of " + v.ZonesFrom.String()
-		case zones == "":
-			zones = "the zones its backend names"
-		}
-		fmt.Fprintf(&b, "view %s publishes %s to %s\n", v.Name, zones, v.Backend.Kind)
+		fmt.Fprintf(&b, "view %s publishes %s to %s\n", v.Name, describeZones(v), v.Backend.Kind)
 		if v.DomainFilter != nil {
 			fmt.Fprintf(&b, "  it reads and changes %s\n", v.DomainFilter)
 		}
+
 		unmatched := true // whether an object can match none of the rules
 		rest := "everything"
 		for i, r := range v.Rules {
-			objects := matches(r.Match)
-			fmt.Fprintf(&b, "  %d. %s: %s%s\n", i+1, cmp.Or(objects, rest), f.outcome(r), named(r))
-			unmatched, rest = objects != "", "everything else"
+			objects := describeMatch(r.Match)
+			fmt.Fprintf(&b, "  %d. %s: %s%s\n", i+1, cmp.Or(objects, rest), f.describeOutcome(r), nameSuffix(r))
+			unmatched = objects != ""
+			rest = "everything else"
 		}
 		if unmatched {
 			fmt.Fprintf(&b, "  -  %s: keep the object's own targets\n", rest)
 		}
+
 		if len(v.Addresses) > 0 {
 			fmt.Fprintf(&b, "  only these addresses are published: %s\n", strings.Join(v.Addresses, ", "))
 		}
@@ -47,11 +41,25 @@ func (f *File) Describe() string {
 			fmt.Fprintf(&b, "  records that specify no TTL get %s\n", short(v.TTL))
 		}
 	}
+
 	b.WriteString(accessRules(f.Names))
 	if f.DryRun {
 		b.WriteString("dry run: nothing is written\n")
 	}
 	return b.String()
+}
+
+func describeZones(v View) string {
+	zones := strings.Join(v.Zones, ", ")
+	switch {
+	case v.ZonesFrom != nil && zones != "":
+		zones += " and the zones of " + v.ZonesFrom.String()
+	case v.ZonesFrom != nil:
+		zones = "the zones of " + v.ZonesFrom.String()
+	case zones == "":
+		zones = "the zones its backend names"
+	}
+	return zones
 }
 
 // accessRules describes which namespaces are allowed to publish which names.
@@ -61,7 +69,7 @@ func accessRules(n policy.Names) string {
 		b.WriteString("a name belongs to the namespace that published it, or else to that of the oldest object that requests it\n")
 	}
 	for _, g := range n.Allow {
-		who := cmp.Or(matches(policy.Match{Namespaces: g.Namespaces, Labels: g.NamespaceLabels}), "every namespace")
+		who := cmp.Or(describeMatch(policy.Match{Namespaces: g.Namespaces, Labels: g.NamespaceLabels}), "every namespace")
 		if g.Shared {
 			who += ", together,"
 		}
@@ -73,17 +81,18 @@ func accessRules(n policy.Names) string {
 	return b.String()
 }
 
-// outcome describes the effect of a rule.
-func (f *File) outcome(r policy.Rule) string {
+// describeOutcome describes the effect of a rule.
+func (f *File) describeOutcome(r policy.Rule) string {
 	var what string
 	switch r.Action {
 	case policy.Rewrite:
-		what = "rewrite to " + r.Target + " (" + meaning(f.Targets[r.Target]) + ")"
+		what = "rewrite to " + r.Target + " (" + describeTarget(f.Targets[r.Target]) + ")"
 	case policy.Drop:
 		return "drop, it is not published in this view"
 	default:
 		what = "keep the object's own targets"
 	}
+
 	if r.KeepIPv6 {
 		what += ", except public IPv6 addresses"
 	}
@@ -105,8 +114,8 @@ func (f *File) outcome(r policy.Rule) string {
 	return what
 }
 
-// meaning describes the addresses of a target.
-func meaning(t policy.Target) string {
+// describeTarget describes the addresses of a target.
+func describeTarget(t policy.Target) string {
 	addresses := strings.Join(t.Static, ", ")
 	if kind, object := t.Follows(); object != nil {
 		addresses = "the addresses of " + kind + " " + object.Namespace + "/" + object.Name
@@ -128,22 +137,27 @@ func meaning(t policy.Target) string {
 	return what + " in ConfigMap " + name
 }
 
-// named returns the name of a rule in parentheses, if it has one.
-func named(r policy.Rule) string {
+// nameSuffix returns the name of a rule in parentheses, if it has one.
+func nameSuffix(r policy.Rule) string {
 	if r.Name == "" {
 		return ""
 	}
 	return "  (" + r.Name + ")"
 }
 
-// matches describes which objects a rule matches. It returns "" if it matches all.
-func matches(m policy.Match) string {
+// describeMatch describes which objects a rule matches. It returns "" if it matches all.
+func describeMatch(m policy.Match) string {
 	var parts []string
 	if m.Wildcard != nil {
-		parts = append(parts, map[bool]string{true: "wildcard names", false: "names without a wildcard"}[*m.Wildcard])
+		names := "names without a wildcard"
+		if *m.Wildcard {
+			names = "wildcard names"
+		}
+		parts = append(parts, names)
 	}
+
 	add := func(what string, list []string) {
-		if cmp.Or(list...) != "" {
+		if isAnySet(list) {
 			parts = append(parts, what+" "+strings.Join(list, " or "))
 		}
 	}

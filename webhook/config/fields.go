@@ -34,8 +34,12 @@ func Fields(t reflect.Type) []Field {
 			continue
 		}
 		out = append(out, Field{
-			Name: name, Help: f.Tag.Get("help"), Default: f.Tag.Get("default"),
-			Index: f.Index, Type: f.Type, Secret: f.Type.Kind() == reflect.String && secret.Named(name),
+			Name:    name,
+			Help:    f.Tag.Get("help"),
+			Default: f.Tag.Get("default"),
+			Index:   f.Index,
+			Type:    f.Type,
+			Secret:  f.Type.Kind() == reflect.String && secret.Named(name),
 		})
 	}
 	return out

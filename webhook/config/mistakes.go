@@ -92,13 +92,16 @@ func (d *decoder) mistakes(name string, src []byte, f *File) error {
 	add := func(pos *token.Position, e *setting.Error) {
 		m := &Mistake{Setting: e, File: name}
 		if pos != nil {
-			m.Line, m.Column, m.Excerpt = pos.Line, pos.Column, excerpt(lines, pos.Line, pos.Column)
+			m.Line = pos.Line
+			m.Column = pos.Column
+			m.Excerpt = excerpt(lines, pos.Line, pos.Column)
 		}
 		out = append(out, m)
 	}
 	for _, w := range d.wrong {
 		add(w.pos, &setting.Error{Field: w.field, Value: w.value, Want: w.want})
 	}
+
 	seemsUnreached := d.seeminglyUnreachedRules(f.Views)
 	for _, e := range settingErrors(f.Validate()) {
 		if !d.isUndecoded(e.Field) && !seemsUnreached[e.Field] {
@@ -150,7 +153,8 @@ func (d *decoder) at(field string) *token.Position {
 // within reports whether a field is equal to outer or below it.
 func within(field, outer string) bool {
 	rest, ok := strings.CutPrefix(field, outer)
-	return ok && (rest == "" || rest[0] == '.' || rest[0] == '[')
+	isAtBoundary := rest == "" || rest[0] == '.' || rest[0] == '['
+	return ok && isAtBoundary
 }
 
 // settingErrors returns all *setting.Error values in err's tree. Other errors are converted to one without a field.
@@ -184,9 +188,11 @@ const maxLineWidth = 160
 // excerpt returns a line with its neighbors, and a mark below the column.
 func excerpt(lines []string, line, column int) string {
 	var b strings.Builder
-	from, mark := 0, max(0, column-1)
+	from := 0
+	mark := max(0, column-1)
 	if column > maxLineWidth {
-		from, mark = column-maxLineWidth/2, maxLineWidth/2
+		from = column - maxLineWidth/2
+		mark = maxLineWidth / 2
 	}
 	for n := max(1, line-2); n <= min(line+1, len(lines)); n++ {
 		sign := ' '
@@ -204,7 +210,9 @@ func excerpt(lines []string, line, column int) string {
 // part returns at most maxLineWidth characters of a line, beginning at index from. An ellipsis marks each cut.
 func part(line string, from int) string {
 	all := []rune(line)
-	text := string(all[min(from, len(all)):min(from+maxLineWidth, len(all))])
+	begin := min(from, len(all))
+	end := min(from+maxLineWidth, len(all))
+	text := string(all[begin:end])
 	if from > 0 {
 		text = "…" + text
 	}

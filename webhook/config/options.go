@@ -100,7 +100,8 @@ func (k Kubernetes) validate() error {
 		}
 	}
 	domain, ok := strings.CutSuffix(k.AnnotationPrefix, "/")
-	if k.AnnotationPrefix != "" && (!ok || len(validation.IsDNS1123Subdomain(domain)) > 0) {
+	isValidPrefix := ok && len(validation.IsDNS1123Subdomain(domain)) == 0
+	if k.AnnotationPrefix != "" && !isValidPrefix {
 		errs.Add("annotationPrefix", k.AnnotationPrefix, "must be the same as in external-dns, with the slash: dns.example.org/")
 	}
 	return errors.Join(errs...)
@@ -143,6 +144,7 @@ func (s Server) validateLeases(kubernetes bool) error {
 	for _, lease := range []struct{ field, name string }{{"lease", s.Lease}, {"stateLease", s.StateLease}} {
 		switch {
 		case lease.name == "":
+			continue
 		case !kubernetes && lease.field == "stateLease": // not an error, because the charts always set it
 		case !kubernetes:
 			errs.Add(lease.field, lease.name, "requires kubernetes.enabled, because the Lease is in the cluster")
@@ -164,12 +166,13 @@ func (s Server) validate() error {
 	if s.StandbyWait < 0 {
 		errs.Add("standbyWait", s.StandbyWait, "must be 0s or more")
 	}
+
 	errs = append(errs, checkListen("listen", s.Listen), checkListen("metricsListen", s.MetricsListen))
 	if s.Listen == s.MetricsListen && s.Listen != "" {
 		errs.Add("metricsListen", s.MetricsListen, "is also the address of the webhook protocol; must be another one")
 	}
 	switch s.PagesListen {
-	case "":
+	case "": // the pages have the address of /metrics
 	case s.Listen:
 		errs.Add("pagesListen", s.PagesListen, "is also the address of the webhook protocol; must be another one")
 	case s.MetricsListen:
@@ -199,7 +202,8 @@ func checkListen(field, address string) error {
 
 func (r Rails) validate() error {
 	var errs setting.Errors
-	if ok := r.MaxDeleteShare > 0 && r.MaxDeleteShare <= 1; !ok { // also false for NaN
+	isFraction := r.MaxDeleteShare > 0 && r.MaxDeleteShare <= 1 // also false for NaN
+	if !isFraction {
 		errs.Add("maxDeleteShare", strconv.FormatFloat(r.MaxDeleteShare, 'g', -1, 64),
 			"must be a fraction above 0 and up to 1, like 0.5 for half of the names")
 	}
@@ -237,7 +241,8 @@ func (o *Options) Overlay(given *Options, isGiven func(field any) bool) {
 
 func overlay(dst, src reflect.Value, isGiven func(field any) bool) {
 	for _, f := range Fields(src.Type()) {
-		from, to := src.FieldByIndex(f.Index), dst.FieldByIndex(f.Index)
+		from := src.FieldByIndex(f.Index)
+		to := dst.FieldByIndex(f.Index)
 		if isGiven(from.Addr().Interface()) {
 			to.Set(from)
 		} else if from.Kind() == reflect.Struct {

@@ -30,7 +30,8 @@ func (f *File) Rule(view string, n int) string {
 	if i < 0 || n < 1 || n > len(f.Views[i].Rules) {
 		return ""
 	}
-	out, err := yaml.MarshalWithOptions(encode(reflect.ValueOf(f.Views[i].Rules[n-1])), yaml.IndentSequence(true))
+	rule := f.Views[i].Rules[n-1]
+	out, err := yaml.MarshalWithOptions(encode(reflect.ValueOf(rule)), yaml.IndentSequence(true))
 	if err != nil {
 		return ""
 	}
@@ -54,6 +55,7 @@ func encode(v reflect.Value) any {
 	if d, ok := v.Interface().(time.Duration); ok {
 		return short(d)
 	}
+
 	switch v.Kind() {
 	case reflect.Pointer:
 		if v.IsNil() {
@@ -109,10 +111,10 @@ func encodeField(f Field, v reflect.Value) (any, bool) {
 func short(d time.Duration) string {
 	s := d.String()
 	if strings.HasSuffix(s, "m0s") {
-		s = s[:len(s)-2]
+		s = strings.TrimSuffix(s, "0s")
 	}
 	if strings.HasSuffix(s, "h0m") {
-		s = s[:len(s)-2]
+		s = strings.TrimSuffix(s, "0m")
 	}
 	return s
 }

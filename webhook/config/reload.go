@@ -105,6 +105,7 @@ func (r *Reloader) Run(ctx context.Context, hangup <-chan os.Signal) error {
 	if err := watcher.Add(filepath.Dir(r.Path)); err != nil {
 		return fmt.Errorf("follow %s: %w", r.Path, err)
 	}
+
 	r.seen = r.Applied
 	quiet := time.NewTimer(quietTime) // the first check is for changes since the program has read the file
 	retries := time.NewTicker(cmp.Or(r.Retry, defaultRetry))
@@ -147,7 +148,8 @@ func (r *Reloader) reload(ctx context.Context, forced bool) {
 		return // another file in the directory has changed
 	}
 	r.forced = forced
-	r.finish(ctx, content, r.use(ctx, content, err))
+	err = r.use(ctx, content, err)
+	r.finish(ctx, content, err)
 }
 
 // retry calls Apply again after an error, because a missing file or service may be available now.
@@ -185,6 +187,7 @@ func (r *Reloader) finish(ctx context.Context, content []byte, err error) {
 		r.Log.Info("the configuration file has the active configuration again", "file", r.Path)
 		return
 	}
+
 	r.setRefused(err)
 	if err != nil {
 		r.Log.Error("the new configuration is invalid, and the previous one stays active", "file", r.Path, "error", err)
@@ -195,6 +198,7 @@ func (r *Reloader) finish(ctx context.Context, content []byte, err error) {
 		}
 		return
 	}
+
 	r.Applied = content
 	r.metrics.total.WithLabelValues("success").Inc()
 	r.metrics.success.Set(1)

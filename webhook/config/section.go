@@ -59,9 +59,9 @@ func (s Section) Equal(o Section) bool {
 
 // SharesZones reports whether zones with the same name are the same zone in both backends, even if their keys or timeouts differ.
 func (s Section) SharesZones(o Section) bool {
-	mine, ok := s.Settings.(placed)
-	theirs, also := o.Settings.(placed)
-	if s.Kind != o.Kind || !ok || !also {
+	mine, hasPlaces := s.Settings.(placed)
+	theirs, otherHasPlaces := o.Settings.(placed)
+	if s.Kind != o.Kind || !hasPlaces || !otherHasPlaces {
 		return s.Settings != nil && s.Equal(o)
 	}
 	places := theirs.Places()
@@ -74,7 +74,8 @@ type placed interface{ Places() []string }
 // Place returns a text that is the same for backends with the same zones, whatever their keys and timeouts are.
 func (s Section) Place() string {
 	if settings, ok := s.Settings.(placed); ok {
-		return s.Kind + " " + strings.Join(slices.Sorted(slices.Values(settings.Places())), " ")
+		places := slices.Sorted(slices.Values(settings.Places()))
+		return s.Kind + " " + strings.Join(places, " ")
 	}
 	return s.Kind
 }

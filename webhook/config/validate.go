@@ -36,20 +36,21 @@ func (f *File) Consistent() error {
 					"requires kubernetes.enabled, because external-dns does not report such objects")
 			}
 			if r.Shares() {
-				f.sharing(fmt.Sprintf("views[%d].rules[%d].share", i, j), &errs)
+				f.checkSharing(fmt.Sprintf("views[%d].rules[%d].share", i, j), &errs)
 			}
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(f.Targets)) {
 		if kind, object := f.Targets[name].Follows(); object != nil && !f.Kubernetes.Enabled {
 			errs.Add("targets."+name+"."+kind, "", "requires kubernetes.enabled, because the address is read from the API server")
 		}
 	}
 	if on := f.Overrides.Share; on != nil && *on {
-		f.sharing("overrides.share", &errs)
+		f.checkSharing("overrides.share", &errs)
 	}
 	if f.Heartbeat { // without kubernetes.enabled, the webhook only warns, because doctor --no-kubernetes must accept the same file
-		f.sharing("heartbeat", &errs)
+		f.checkSharing("heartbeat", &errs)
 	}
 	if f.Names.Fenced() && !f.Kubernetes.Enabled {
 		errs.Add("names", "", "requires kubernetes.enabled, because external-dns reports only one of the objects that request a name")
@@ -57,8 +58,8 @@ func (f *File) Consistent() error {
 	return errors.Join(errs...)
 }
 
-// sharing reports settings that are required if the given field makes clusters share names or write heartbeats.
-func (f *File) sharing(field string, errs *setting.Errors) {
+// checkSharing reports settings that are required if the given field makes clusters share names or write heartbeats.
+func (f *File) checkSharing(field string, errs *setting.Errors) {
 	switch {
 	case f.ExternalDNS.Registry != "txt":
 		errs.Add(field, "",
@@ -73,7 +74,9 @@ func (f *File) sharing(field string, errs *setting.Errors) {
 // validate validates the settings of a view that are not part of policy.View.
 func (v View) validate() error {
 	var errs setting.Errors
-	if _, learns := v.Backend.Settings.(ZoneLearner); len(v.Zones) == 0 && v.ZonesFrom == nil && !learns && !v.FindsZonesAtService() {
+	_, learnsZones := v.Backend.Settings.(ZoneLearner)
+	hasZones := len(v.Zones) > 0 || v.ZonesFrom != nil || learnsZones || v.FindsZonesAtService()
+	if !hasZones {
 		want := "must be the zones that this view publishes into, for example [example.org]"
 		if _, canFind := v.Backend.Settings.(zoneFinder); canFind {
 			want += ". To find them at the service, set domainFilter instead"
@@ -86,6 +89,7 @@ func (v View) validate() error {
 	if v.ZonesFrom != nil {
 		errs = append(errs, setting.Under("zonesFrom", v.ZonesFrom.Validate()))
 	}
+
 	if v.Backend.Settings == nil {
 		errs.Add("backend", "", "is missing; must have one key, the kind of backend, above its settings")
 	} else {
@@ -99,11 +103,19 @@ func (v View) disjoint(earlier View, index int) error {
 	if !v.Backend.SharesZones(earlier.Backend) {
 		return nil
 	}
-	nested := v.Backend.Equal(earlier.Backend) // with different settings, a child zone may be stored separately from its parent
+	sharesChildZones := v.Backend.Equal(earlier.Backend) // with different settings, a child zone may be stored separately from its parent
+	overlap := func(a, b string) bool {
+		if a == b {
+			return true
+		}
+		isOneInOther := backend.InZone(a, b) || backend.InZone(b, a)
+		return sharesChildZones && isOneInOther
+	}
+
 	var errs []error
 	for i, zone := range v.Zones {
 		for j, other := range earlier.Zones {
-			if z, o := canonical(zone), canonical(other); z == o || nested && (backend.InZone(z, o) || backend.InZone(o, z)) {
+			if overlap(canonical(zone), canonical(other)) {
 				errs = append(errs, &setting.Error{Field: fmt.Sprintf("zones[%d]", i), Value: zone, Want: fmt.Sprintf(
 					"overlaps %s (views[%d].zones[%d]) on the same backend; "+
 						"use another backend for one of the views, or one view for both", other, index, j)})
