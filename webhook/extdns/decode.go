@@ -50,6 +50,17 @@ func (s *scanner) newEndpoint() *endpoint.Endpoint {
 	return e
 }
 
+// The members of an endpoint, as bits of a set.
+const (
+	memberName = 1 << iota
+	memberTargets
+	memberType
+	memberSetID
+	memberTTL
+	memberLabels
+	memberProperties
+)
+
 // endpoint reads an endpoint into e. It returns false for members that are unknown or occur twice.
 func (s *scanner) endpoint(e *endpoint.Endpoint) bool {
 	var seen uint8
@@ -62,27 +73,27 @@ func (s *scanner) endpoint(e *endpoint.Endpoint) bool {
 		switch name {
 		case "dnsName":
 			e.DNSName, ok = s.str()
-			return ok && once(1)
+			return ok && once(memberName)
 		case "targets":
 			e.Targets, ok = s.targets()
-			return ok && once(2)
+			return ok && once(memberTargets)
 		case "recordType":
 			e.RecordType, ok = s.str()
-			return ok && once(4)
+			return ok && once(memberType)
 		case "setIdentifier":
 			e.SetIdentifier, ok = s.str()
-			return ok && once(8)
+			return ok && once(memberSetID)
 		case "recordTTL":
 			var ttl int64
 			ttl, ok = s.integer()
 			e.RecordTTL = endpoint.TTL(ttl)
-			return ok && once(16)
+			return ok && once(memberTTL)
 		case "labels":
 			e.Labels, ok = s.labels(e.Labels)
-			return ok && once(32)
+			return ok && once(memberLabels)
 		case "providerSpecific":
 			e.ProviderSpecific, ok = s.properties()
-			return ok && once(64)
+			return ok && once(memberProperties)
 		}
 		return false
 	})
@@ -120,14 +131,14 @@ func (s *scanner) properties() (endpoint.ProviderSpecific, bool) {
 	ps := endpoint.ProviderSpecific{}
 	ok := s.array(func() bool {
 		var p endpoint.ProviderSpecificProperty
-		var seen uint8
+		var hasName, hasValue bool
 		ok := s.object(func(name string) (ok bool) {
 			switch {
-			case name == "name" && seen&1 == 0:
-				seen |= 1
+			case name == "name" && !hasName:
+				hasName = true
 				p.Name, ok = s.str()
-			case name == "value" && seen&2 == 0:
-				seen |= 2
+			case name == "value" && !hasValue:
+				hasValue = true
 				p.Value, ok = s.str()
 			}
 			return ok

@@ -38,25 +38,32 @@ func appendEndpoint(b []byte, e *endpoint.Endpoint) []byte {
 	start := len(b)
 	b = append(b, '{')
 	if e.DNSName != "" {
-		b = appendString(append(b, `"dnsName":`...), e.DNSName)
+		b = append(b, `"dnsName":`...)
+		b = appendString(b, e.DNSName)
 	}
 	if len(e.Targets) > 0 {
-		b = appendStrings(append(comma(b, start), `"targets":`...), e.Targets)
+		b = append(comma(b, start), `"targets":`...)
+		b = appendStrings(b, e.Targets)
 	}
 	if e.RecordType != "" {
-		b = appendString(append(comma(b, start), `"recordType":`...), e.RecordType)
+		b = append(comma(b, start), `"recordType":`...)
+		b = appendString(b, e.RecordType)
 	}
 	if e.SetIdentifier != "" {
-		b = appendString(append(comma(b, start), `"setIdentifier":`...), e.SetIdentifier)
+		b = append(comma(b, start), `"setIdentifier":`...)
+		b = appendString(b, e.SetIdentifier)
 	}
 	if e.RecordTTL != 0 {
-		b = strconv.AppendInt(append(comma(b, start), `"recordTTL":`...), int64(e.RecordTTL), 10)
+		b = append(comma(b, start), `"recordTTL":`...)
+		b = strconv.AppendInt(b, int64(e.RecordTTL), 10)
 	}
 	if len(e.Labels) > 0 {
-		b = appendLabels(append(comma(b, start), `"labels":`...), e.Labels)
+		b = append(comma(b, start), `"labels":`...)
+		b = appendLabels(b, e.Labels)
 	}
 	if len(e.ProviderSpecific) > 0 {
-		b = appendProperties(append(comma(b, start), `"providerSpecific":`...), e.ProviderSpecific)
+		b = append(comma(b, start), `"providerSpecific":`...)
+		b = appendProperties(b, e.ProviderSpecific)
 	}
 	return append(b, '}')
 }
@@ -107,10 +114,12 @@ func appendProperties(b []byte, ps endpoint.ProviderSpecific) []byte {
 		start := len(b)
 		b = append(b, '{')
 		if p.Name != "" {
-			b = appendString(append(b, `"name":`...), p.Name)
+			b = append(b, `"name":`...)
+			b = appendString(b, p.Name)
 		}
 		if p.Value != "" {
-			b = appendString(append(comma(b, start), `"value":`...), p.Value)
+			b = append(comma(b, start), `"value":`...)
+			b = appendString(b, p.Value)
 		}
 		b = append(b, '}')
 	}
@@ -139,16 +148,19 @@ func appendString(b []byte, s string) []byte {
 		r, size := utf8.DecodeRuneInString(s[i:])
 		switch {
 		case r == utf8.RuneError && size == 1:
-			b = append(append(b, s[plain:i]...), "\ufffd"...)
+			b = append(b, s[plain:i]...)
+			b = append(b, "\ufffd"...)
 			plain = i + size
 		case r == '\u2028' || r == '\u2029': // line terminators in JavaScript
-			b = append(append(b, s[plain:i]...), `\u202`...)
+			b = append(b, s[plain:i]...)
+			b = append(b, `\u202`...)
 			b = append(b, hex[r&0xf])
 			plain = i + size
 		}
 		i += size
 	}
-	return append(append(b, s[plain:]...), '"')
+	b = append(b, s[plain:]...)
+	return append(b, '"')
 }
 
 func appendEscaped(b []byte, c byte) []byte {

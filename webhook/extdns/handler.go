@@ -34,6 +34,7 @@ func Handler(p Provider, o Options, log *slog.Logger) http.Handler {
 	if o.Labelled != nil {
 		records["/labels"] = o.Labelled
 	}
+
 	r := chi.NewRouter()
 	for path, list := range records {
 		r.Route(path, func(r chi.Router) {
@@ -133,8 +134,10 @@ func (h *handler) serve(name string, do call) http.HandlerFunc {
 		start := time.Now()
 		waited := h.wait(name, r)
 		if h.options.BudgetAfterWait {
-			start, waited = start.Add(waited), 0
+			start = start.Add(waited)
+			waited = 0
 		}
+
 		answer, err := h.answer(r, w, start, do)
 		status := http.StatusOK
 		switch {
@@ -153,25 +156,31 @@ func (h *handler) serve(name string, do call) http.HandlerFunc {
 			status = http.StatusNoContent
 			w.WriteHeader(status)
 		default:
-			w.Header().Set("Content-Type", MediaType)
-			w.Header().Set("Content-Length", strconv.Itoa(len(answer))) // otherwise net/http would use chunked encoding
-			if len(answer) >= clientCap/4*3 {
-				h.large.Do(func() {
-					h.log.WarnContext(r.Context(), "external-dns v0.23 and newer exit if a response is above their limit, "+
-						"and this one is near or above the default: "+
-						"set external-dns's --webhook-provider-max-body-size=0, or split the zones over several instances",
-						"call", name, "bytes", len(answer), "default", clientCap)
-				})
-			}
-			if _, err := w.Write(answer); err != nil {
-				h.log.WarnContext(r.Context(), "the client did not take the answer", "call", name, "error", err)
-			}
+			h.writeAnswer(w, r, name, answer)
 		}
+
 		took := time.Since(start) - waited
 		h.log.DebugContext(r.Context(), "call", "call", name, "status", status, "took", took, "in", r.ContentLength, "out", len(answer))
 		if h.options.Observe != nil {
 			h.options.Observe(name, status, took)
 		}
+	}
+}
+
+// writeAnswer sends the body of a successful call.
+func (h *handler) writeAnswer(w http.ResponseWriter, r *http.Request, name string, answer []byte) {
+	w.Header().Set("Content-Type", MediaType)
+	w.Header().Set("Content-Length", strconv.Itoa(len(answer))) // otherwise net/http would use chunked encoding
+	if len(answer) >= clientCap/4*3 {
+		h.large.Do(func() {
+			h.log.WarnContext(r.Context(), "external-dns v0.23 and newer exit if a response is above their limit, "+
+				"and this one is near or above the default: "+
+				"set external-dns's --webhook-provider-max-body-size=0, or split the zones over several instances",
+				"call", name, "bytes", len(answer), "default", clientCap)
+		})
+	}
+	if _, err := w.Write(answer); err != nil {
+		h.log.WarnContext(r.Context(), "the client did not take the answer", "call", name, "error", err)
 	}
 }
 

@@ -33,7 +33,9 @@ func endpointParts(body io.Reader) iter.Seq2[[]*endpoint.Endpoint, error] {
 	return func(yield func([]*endpoint.Endpoint, error) bool) {
 		r := partReader{body: body}
 		var part []*endpoint.Endpoint
-		if err := r.whole(r.endpoints(&part, func() bool { return yield(part, nil) })); err != nil && !errors.Is(err, errEnough) {
+		err := r.endpoints(&part, func() bool { return yield(part, nil) })
+		err = r.expectEnd(err)
+		if err != nil && !errors.Is(err, errEnough) {
 			yield(nil, err)
 		}
 	}
@@ -53,8 +55,8 @@ type partReader struct {
 	part []*endpoint.Endpoint
 }
 
-// more replaces the text by a new window, which begins with the unread rest of the old one. It returns false at the end of the body.
-func (r *partReader) more() bool {
+// nextWindow replaces the text by a new window, which begins with the unread rest of the old one. It returns false at the end of the body.
+func (r *partReader) nextWindow() bool {
 	if r.err != nil {
 		return false
 	}
@@ -68,7 +70,8 @@ func (r *partReader) more() bool {
 		larger = append(larger, rest...)
 		next = r.fill(append(larger, next...))
 	}
-	r.text, r.at = unsafe.String(unsafe.SliceData(next), len(next)), 0
+	r.text = unsafe.String(unsafe.SliceData(next), len(next))
+	r.at = 0
 	return len(next) > len(rest)
 }
 
@@ -84,25 +87,27 @@ func (r *partReader) fill(buffer []byte) []byte {
 
 // next returns the first byte of the next token, or 0 at the end.
 func (r *partReader) next() byte {
-	for r.space(); r.at == len(r.text); r.space() {
-		if !r.more() {
+	r.space()
+	for r.at == len(r.text) {
+		if !r.nextWindow() {
 			return 0
 		}
+		r.space()
 	}
 	return r.text[r.at]
 }
 
-// must reads the byte c, and returns an error if another byte follows.
-func (r *partReader) must(c byte) error {
+// expect reads the byte c, and returns an error if another byte follows.
+func (r *partReader) expect(c byte) error {
 	if r.next() != c {
-		return r.broken(errSyntax)
+		return r.bodyError(errSyntax)
 	}
 	r.at++
 	return nil
 }
 
-// broken returns the error from reading the body if there is one. Otherwise the body is malformed.
-func (r *partReader) broken(err error) error {
+// bodyError returns the error from reading the body if there is one. Otherwise the body is malformed.
+func (r *partReader) bodyError(err error) error {
 	if r.err != nil && !errors.Is(r.err, io.EOF) {
 		return r.err
 	}
@@ -113,7 +118,7 @@ func (r *partReader) broken(err error) error {
 func (r *partReader) value(to any) error {
 	r.next()
 	size := valueSize(r.text[r.at:])
-	for size == 0 && len(r.text)-r.at < defaultMaxBody && r.more() {
+	for size == 0 && len(r.text)-r.at < defaultMaxBody && r.nextWindow() {
 		size = valueSize(r.text[r.at:])
 	}
 	if size == 0 {
@@ -122,7 +127,7 @@ func (r *partReader) value(to any) error {
 	text := r.text[r.at : r.at+size]
 	r.at += size
 	if err := json.Unmarshal([]byte(text), to); err != nil {
-		return r.broken(err)
+		return r.bodyError(err)
 	}
 	return nil
 }
@@ -135,16 +140,19 @@ func valueSize(text string) int {
 		case c == '\\':
 			i++
 		case c == '"':
-			if quoted = !quoted; !quoted && depth == 0 {
+			quoted = !quoted
+			if !quoted && depth == 0 {
 				return i + 1
 			}
 		case quoted:
+			continue
 		case c == '{' || c == '[':
 			depth++
 		case depth == 0 && strings.IndexByte(",:]} \t\r\n", c) >= 0:
 			return max(i, 1) // the end of a number or literal
 		case c == '}' || c == ']':
-			if depth--; depth == 0 {
+			depth--
+			if depth == 0 {
 				return i + 1
 			}
 		}
@@ -154,7 +162,7 @@ func valueSize(text string) int {
 
 // list reads an object or array, and calls element for each of its elements.
 func (r *partReader) list(open, end byte, element func() error) error {
-	if err := r.must(open); err != nil {
+	if err := r.expect(open); err != nil {
 		return err
 	}
 	if r.next() == end {
@@ -166,7 +174,7 @@ func (r *partReader) list(open, end byte, element func() error) error {
 			return err
 		}
 		if r.next() != ',' {
-			return r.must(end)
+			return r.expect(end)
 		}
 		r.at++
 	}
@@ -178,12 +186,12 @@ func (r *partReader) changes(yield func(*plan.Changes, error) bool) error {
 	lists := map[string]*[]*endpoint.Endpoint{
 		"create": &part.Create, "updateold": &part.UpdateOld, "updatenew": &part.UpdateNew, "delete": &part.Delete,
 	}
-	return r.whole(r.list('{', '}', func() error {
+	err := r.list('{', '}', func() error {
 		var name string
 		if err := r.value(&name); err != nil {
 			return err
 		}
-		if err := r.must(':'); err != nil {
+		if err := r.expect(':'); err != nil {
 			return err
 		}
 		to := lists[strings.ToLower(name)] // encoding/json ignores the case of names, too
@@ -191,33 +199,40 @@ func (r *partReader) changes(yield func(*plan.Changes, error) bool) error {
 			return r.value(new(json.RawMessage)) // unknown members are ignored
 		}
 		return r.endpoints(to, func() bool { return yield(&part, nil) })
-	}))
+	})
+	return r.expectEnd(err)
 }
 
-// whole is called with the error from reading the body's top-level value. It returns err, or a new error if anything follows the value.
-func (r *partReader) whole(err error) error {
-	if err == nil && (r.next() != 0 || !errors.Is(r.err, io.EOF)) {
-		return r.broken(errSyntax)
+// expectEnd is called with the error from reading the body's top-level value. It returns err, or a new error if anything follows the value.
+func (r *partReader) expectEnd(err error) error {
+	if err != nil {
+		return err
 	}
-	return err
+	if r.next() != 0 || !errors.Is(r.err, io.EOF) {
+		return r.bodyError(errSyntax)
+	}
+	return nil
 }
 
-// endpoints reads an array of endpoints into to. It calls full after each part, and returns errEnough if full returns false.
-func (r *partReader) endpoints(to *[]*endpoint.Endpoint, full func() bool) error {
+// endpoints reads an array of endpoints into to. It calls yieldPart after each part, and returns errEnough if yieldPart returns false.
+func (r *partReader) endpoints(to *[]*endpoint.Endpoint, yieldPart func() bool) error {
 	if r.next() != '[' {
 		return r.value(to) // null
 	}
 	defer func() { *to = nil }()
 	err := r.list('[', ']', func() error {
 		if len(*to) == perPart {
-			if !full() {
+			if !yieldPart() {
 				return errEnough
 			}
-			*to, r.values = (*to)[:0], r.values[:0]
+			*to = (*to)[:0]
+			r.values = r.values[:0]
 		}
-		e, start := r.fresh(len(*to)), r.at
+		e := r.fresh(len(*to))
+		start := r.at
 		if !r.endpoint(e) { // the scanner does not support this JSON, or the window ends here
-			r.at, e = start, nil
+			r.at = start
+			e = nil
 			if err := r.value(&e); err != nil {
 				return err
 			}
@@ -225,7 +240,7 @@ func (r *partReader) endpoints(to *[]*endpoint.Endpoint, full func() bool) error
 		*to = append(*to, e)
 		return nil
 	})
-	if err == nil && !full() {
+	if err == nil && !yieldPart() {
 		return errEnough
 	}
 	return err

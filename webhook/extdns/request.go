@@ -96,7 +96,8 @@ func (b *body) Read(p []byte) (int, error) {
 	if max(b.count, b.size) > b.limit && err == nil {
 		// The rest of the body must be read, because a client that is still sending gets a connection reset instead of the response.
 		var rest int64
-		if rest, err = io.Copy(io.Discard, b.from); err == nil {
+		rest, err = io.Copy(io.Discard, b.from)
+		if err == nil {
 			err = io.EOF
 		}
 		b.count += rest
@@ -104,6 +105,7 @@ func (b *body) Read(p []byte) (int, error) {
 	if err != nil {
 		b.ended()
 	}
+
 	switch {
 	case err != nil && !errors.Is(err, io.EOF):
 		return 0, fmt.Errorf("read the request: %w", err)

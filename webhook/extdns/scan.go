@@ -162,7 +162,8 @@ func unescape(text string) (r rune, size int) {
 			return 0, 0
 		}
 		n, err := strconv.ParseUint(text[2:6], 16, 16)
-		if err != nil || n >= 0xd800 && n < 0xe000 {
+		isSurrogate := n >= 0xd800 && n < 0xe000
+		if err != nil || isSurrogate {
 			return 0, 0
 		}
 		return rune(n), 6
@@ -178,7 +179,8 @@ func (s *scanner) integer() (int64, bool) {
 		s.at++
 	}
 	digits := s.text[start:s.at]
-	if digits == "" || len(digits) > 18 || len(digits) > 1 && digits[0] == '0' {
+	hasLeadingZero := len(digits) > 1 && digits[0] == '0'
+	if digits == "" || len(digits) > 18 || hasLeadingZero {
 		return 0, false
 	}
 	n, err := strconv.ParseInt(digits, 10, 64)
