@@ -1,4 +1,5 @@
-// Package leaderterm passes the leader's term, the period in which this replica leads, to work that continues after the call that started it.
+// Package leaderterm passes the leader's term, the period in which this replica leads, to work that continues after the call that started
+// it.
 package leaderterm
 
 import "context"
