@@ -24,28 +24,38 @@ const (
 func (f *Fresh[T]) Get(compute func() T) (T, time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.requested = time.Now(); !f.known {
-		f.value, f.known, f.computedAt = compute(), true, f.requested
-		go f.keep(compute)
+	f.requested = time.Now()
+	if !f.known {
+		f.value = compute()
+		f.known = true
+		f.computedAt = f.requested
+		go f.refreshWhileUsed(compute)
 	}
 	return f.value, f.computedAt
 }
 
-// keep updates the value until no caller has requested it for a while.
-func (f *Fresh[T]) keep(compute func() T) {
+// refreshWhileUsed updates the value until no caller has requested it for a while.
+func (f *Fresh[T]) refreshWhileUsed(compute func() T) {
 	for inUse := true; inUse; {
 		time.Sleep(refreshInterval)
 		f.mu.Lock()
 		inUse = time.Since(f.requested) < retention
 		f.mu.Unlock()
+
 		var value T
 		start := time.Now()
 		if inUse {
 			// After a panic, the next Get calls compute itself, so that its caller gets the panic.
-			inUse = Caught(func() error { value = compute(); return nil })() == nil
+			refresh := Caught(func() error {
+				value = compute()
+				return nil
+			})
+			inUse = refresh() == nil
 		}
 		f.mu.Lock()
-		f.value, f.known, f.computedAt = value, inUse, start
+		f.value = value
+		f.known = inUse
+		f.computedAt = start
 		f.mu.Unlock()
 	}
 }
