@@ -18,7 +18,9 @@ type Record struct {
 // joins reports whether two clusters can have these records side by side, because both have chosen a form that is made for that.
 func (r Record) joins(other Record) bool {
 	areSiblings := r.SetID != "" && other.SetID != "" && r.SetID != other.SetID
-	return r.isBeside(other) && (areSiblings || (r.IsShared && other.IsShared))
+	areShared := r.IsShared && other.IsShared
+	canCoexist := areSiblings || areShared
+	return r.isBeside(other) && canCoexist
 }
 
 func (r Record) isBeside(other Record) bool { return r.View == other.View && r.Name == other.Name }
@@ -45,7 +47,8 @@ func (h Holder) String() string {
 // blocks reports whether external-dns by itself leaves a requested record to the holder.
 func (h Holder) blocks(r Record) bool {
 	areAddresses := slices.Contains(AddressTypes(), h.Type) && slices.Contains(AddressTypes(), r.Type)
-	return h.Exists && h.isBeside(r) && h.SetID == r.SetID && (h.Type == r.Type || areAddresses)
+	typesCollide := h.Type == r.Type || areAddresses
+	return h.Exists && h.isBeside(r) && h.SetID == r.SetID && typesCollide
 }
 
 // AddressTypes returns the types of the records that determine the addresses of a name.
@@ -80,10 +83,11 @@ func Decide(requested Record, holders []Holder) (Result, Holder) {
 
 	blocker := slices.IndexFunc(holders, func(h Holder) bool { return !h.IsOwn && h.blocks(requested) && !h.joins(requested) })
 	isPublished := slices.ContainsFunc(own, func(h Holder) bool { return h.isBeside(requested) })
+	joinsRequested := func(h Holder) bool { return !h.IsOwn && h.joins(requested) }
 	switch {
 	case blocker >= 0 && !isPublished:
 		return Occupied, holders[blocker]
-	case len(rivals) == 0, slices.ContainsFunc(holders, func(h Holder) bool { return !h.IsOwn && h.joins(requested) }):
+	case len(rivals) == 0, slices.ContainsFunc(holders, joinsRequested):
 		return Allowed, Holder{}
 	case isPublished:
 		return Contested, rivals[0]
