@@ -43,22 +43,35 @@ func (g *Group) Record(answers map[netip.Addr]error, now time.Time) (changed boo
 		}
 	}
 	for addr, err := range answers {
-		m := g.member(addr)
-		before := g.failing(m) != nil
-		if m.err = err; err == nil {
-			m.answered, m.missedChecks, m.failures = true, 0, 0
-			changed = m.Record(true, now) || before || changed
-			continue
+		if g.recordCheck(addr, err, now) {
+			changed = true
 		}
-		m.missedChecks++
-		if m.answered && g.lastAnswers[addr.Is4()].Equal(now) {
-			if m.failures++; m.failures >= g.Failures {
-				changed = m.Record(false, now) || changed
-			}
-		}
-		changed = changed || !before && g.failing(m) != nil
 	}
 	return changed
+}
+
+// recordCheck is Record for one address, after lastAnswers was updated.
+func (g *Group) recordCheck(addr netip.Addr, err error, now time.Time) (changed bool) {
+	m := g.member(addr)
+	wasFailing := g.failing(m) != nil
+	m.err = err
+	if err == nil {
+		m.answered = true
+		m.missedChecks, m.failures = 0, 0
+		changed = m.Record(true, now)
+		return changed || wasFailing
+	}
+
+	m.missedChecks++
+	hasOtherAnswered := g.lastAnswers[addr.Is4()].Equal(now)
+	if m.answered && hasOtherAnswered {
+		m.failures++
+		if m.failures >= g.Failures {
+			changed = m.Record(false, now)
+		}
+	}
+	beginsFailing := !wasFailing && g.failing(m) != nil
+	return changed || beginsFailing
 }
 
 // member returns the state of an address, and adds it if it is new.
@@ -71,7 +84,9 @@ func (g *Group) member(addr netip.Addr) *member {
 
 func (g *Group) start(now time.Time) {
 	if g.members == nil {
-		g.startedAt, g.lastAnswers, g.members = now, map[bool]time.Time{}, map[netip.Addr]*member{}
+		g.startedAt = now
+		g.lastAnswers = map[bool]time.Time{}
+		g.members = map[netip.Addr]*member{}
 	}
 }
 
@@ -149,6 +164,7 @@ func (g *Group) Resume(trackers map[netip.Addr]Tracker, now time.Time) {
 		if m.state != Unknown {
 			tracker.Record(m.state == Up, m.since)
 		}
-		m.Tracker, m.answered = tracker, true
+		m.Tracker = tracker
+		m.answered = true
 	}
 }

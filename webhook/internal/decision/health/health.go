@@ -118,13 +118,19 @@ func cacheTime(ttl time.Duration) time.Duration {
 func Choose(all, published []string, stateOf func(string) State) []string {
 	isPublished := func(s string) bool { return slices.Contains(published, s) }
 	anyPublished := slices.ContainsFunc(all, isPublished)
-	for _, usable := range []func(string, State) bool{
-		func(s string, state State) bool {
-			return state == Up || state != Down && (!anyPublished || isPublished(s))
-		},
-		func(_ string, state State) bool { return state == Recovering },
-		func(s string, _ State) bool { return isPublished(s) },
-	} {
+	isInUse := func(address string, state State) bool {
+		switch state {
+		case Up:
+			return true
+		case Down:
+			return false
+		}
+		return !anyPublished || isPublished(address)
+	}
+	isRecovering := func(_ string, state State) bool { return state == Recovering }
+	isInAnswer := func(address string, _ State) bool { return isPublished(address) }
+
+	for _, usable := range []func(string, State) bool{isInUse, isRecovering, isInAnswer} {
 		var chosen []string
 		for _, s := range all {
 			if usable(s, stateOf(s)) {
