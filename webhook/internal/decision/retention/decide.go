@@ -29,9 +29,11 @@ func Decide(record *Record, objects []Object) Finding {
 	kept := longestKept(record, objects)
 	exclusion, isExcluded := exclusionOf(record, objects)
 	isReplaced := record.Replacement == ReplacementRequested
+	mustGo := isExcluded || isReplaced
 	// A record that this process has not written comes from a restored backup, or from another cluster with the same owner ID. If it must go,
 	// and names one of our objects, it is deleted once. Only another cluster would write it again.
-	ignoresOrigin := (isExcluded || isReplaced) && slices.ContainsFunc(objects, Object.isOwnAndSelected) && !record.HasReturned
+	ignoresOrigin := mustGo && slices.ContainsFunc(objects, Object.isOwnAndSelected) && !record.HasReturned
+
 	switch {
 	case record.OwnerIDInUse != "" && !isReplaced: // a rebuilt cluster must be able to update its names at once
 		return Finding{Cause: OtherPublisher, Reason: record.OwnerIDInUse}
@@ -46,7 +48,8 @@ func Decide(record *Record, objects []Object) Finding {
 	case record.Replacement == ReplacementNotStorable:
 		kept = Finding{Cause: ReplacementRefused, Reason: record.Refusal + "; the existing record is kept"}
 	case kept.Cause == NotSelected && record.Interrupted != "": // the watch is interrupted, so the object may have lost its address
-		kept.Cause, kept.Reason = Held, Uncheckable(kept.Object, record.Interrupted)
+		kept.Cause = Held
+		kept.Reason = Uncheckable(kept.Object, record.Interrupted)
 	}
 	kept.Withdrawn = withdrawnFrom(record, objects)
 	return kept
@@ -75,6 +78,7 @@ func (o Object) cause() Cause {
 	case KindMissing:
 		return DefinitionMissing
 	}
+
 	// The object is Reported or Outdated. Its Cause is Held if the view could publish it in several ways, or external-dns is behind. It is
 	// ObjectIncomplete if the view can only publish it once a missing Gateway, class or address is back.
 	if o.Result == Unknown {
@@ -117,7 +121,8 @@ func exclusionOf(record *Record, objects []Object) (_ Finding, found bool) {
 	hasOwn := slices.ContainsFunc(objects, func(o Object) bool { return o.Own })
 	byValues := !hasOwn && longestKept(record, objects).Cause == Held
 	for _, o := range objects {
-		if o.Result == Excluded && (o.Own || byValues) {
+		isItsRecord := o.Own || byValues
+		if o.Result == Excluded && isItsRecord {
 			return Finding{Cause: ExcludedByRule, Reason: o.Reason, Object: o.Ref, Withdrawn: record.Forbidden}, true
 		}
 	}

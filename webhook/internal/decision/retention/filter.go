@@ -46,7 +46,8 @@ func (r Sources) Add(object string) {
 
 // FilterOf returns the probable reason why an object is not among them. mayEmpty is true if the configuration allows to delete everything.
 func (r Sources) FilterOf(object string, mayEmpty bool) Filter {
-	switch kind, _, _ := strings.Cut(object, "/"); {
+	kind, _, _ := strings.Cut(object, "/")
+	switch {
 	case len(r) == 0 && mayEmpty:
 		return EmptyLabelFilter
 	case r[kind] == nil:

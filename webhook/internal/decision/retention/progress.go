@@ -16,7 +16,8 @@ type Progress map[claim.Ref]time.Time
 func (p Progress) Add(facts claim.Facts, object string, targets []string) {
 	ref, _ := claim.ParseRef(object)
 	completed := claim.IncompleteUntil(facts, ref)
-	if !completed.After(p.Of(ref)) || (ref.Kind != "ingress" && ref.Kind != "service") || claim.LostTargets(facts, ref) {
+	hasOwnAddress := ref.Kind == "ingress" || ref.Kind == "service"
+	if !completed.After(p.Of(ref)) || !hasOwnAddress || claim.LostTargets(facts, ref) {
 		return
 	}
 	c := facts.ByRef(ref)
