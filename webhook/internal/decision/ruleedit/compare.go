@@ -37,6 +37,7 @@ func (m Memory) Compare(current []Rule, objects Objects) (dangling []Dangling, n
 			dangling = append(dangling, edit)
 		}
 	}
+
 	for _, edit := range dangling {
 		edit.Former.View = edit.Rule.View
 		next.Accepted = slices.DeleteFunc(next.Accepted, func(r Rule) bool { return r.id() == edit.Rule.id() })
@@ -49,7 +50,8 @@ func (m Memory) Compare(current []Rule, objects Objects) (dangling []Dangling, n
 // AcceptingFilters returns a Memory that has accepted the externalDNSFilters among the current rules.
 func (m Memory) AcceptingFilters(current []Rule) Memory {
 	isOfView := func(r Rule) bool { return r.View != "" }
-	m.Accepted = slices.Concat(slices.DeleteFunc(slices.Clone(current), isOfView), filter(m.Accepted, isOfView))
+	currentFilters := slices.DeleteFunc(slices.Clone(current), isOfView)
+	m.Accepted = slices.Concat(currentFilters, filter(m.Accepted, isOfView))
 	return m
 }
 
@@ -57,7 +59,8 @@ func (m Memory) AcceptingFilters(current []Rule) Memory {
 func (m *Memory) remember(ids []uint32) {
 	accepted := idsOf(m.Accepted)
 	ended := filter(ids, func(id uint32) bool { return !slices.Contains(accepted, id) })
-	m.Known = append(filter(m.Known, func(id uint32) bool { return !slices.Contains(ended, id) }), ended...)
+	older := filter(m.Known, func(id uint32) bool { return !slices.Contains(ended, id) })
+	m.Known = append(older, ended...)
 	m.Known = m.Known[max(0, len(m.Known)-maxKnown):]
 }
 
@@ -86,7 +89,8 @@ func closestEdit(former Rule, added []Rule, objects Objects) (closest Dangling) 
 			continue
 		}
 		distance := spelling.Edits(former.textOf(former), r.textOf(former))
-		if shortest < 0 || distance < shortest || (distance == shortest && closest.refersToNothing()) {
+		winsTie := distance == shortest && closest.refersToNothing()
+		if shortest < 0 || distance < shortest || winsTie {
 			closest, shortest = edit, distance
 		}
 	}
@@ -99,7 +103,10 @@ func danglingCondition(r, former Rule, objects Objects) Condition {
 	added := filter(r.Conditions, func(c Condition) bool { return !slices.Contains(former.Conditions, c) })
 	unmatched := filter(added, func(c Condition) bool { return !objects.Selects(r.only(c)) })
 	if len(added) > 0 && !objects.Selects(r) {
-		return slices.Concat(unmatched, added)[0]
+		if len(unmatched) > 0 {
+			return unmatched[0]
+		}
+		return added[0]
 	}
 	removed := filter(former.Conditions, func(c Condition) bool { return !slices.Contains(r.Conditions, c) })
 	for _, c := range unmatched {

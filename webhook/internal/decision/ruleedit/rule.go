@@ -65,7 +65,10 @@ func (r Rule) textOf(fields Rule) string {
 // selectsTheSame reports whether two rules are for the same objects. Rules for all objects must also have the same action, because most
 // views end with one.
 func (r Rule) selectsTheSame(other Rule) bool {
-	return slices.Equal(r.Conditions, other.Conditions) && (len(r.Conditions) > 0 || r.Action == other.Action)
+	if !slices.Equal(r.Conditions, other.Conditions) {
+		return false
+	}
+	return len(r.Conditions) > 0 || r.Action == other.Action
 }
 
 // Objects are the objects of a cluster.
