@@ -32,7 +32,8 @@ func (c Config) Validate() error {
 	if !slices.Contains([]string{"txt", "noop", "dynamodb", "aws-sd", "crd"}, c.Registry) {
 		errs.Add("registry", c.Registry, "must be txt, noop, dynamodb, aws-sd or crd, as in external-dns")
 	}
-	if (c.Registry == "txt" || c.Registry == "crd") && c.TXTOwnerID == "" {
+	needsOwnerID := c.Registry == "txt" || c.Registry == "crd"
+	if needsOwnerID && c.TXTOwnerID == "" {
 		errs.Add("txtOwnerID", "", "must be the --txt-owner-id of external-dns, which is \"default\" if it is not set")
 	}
 	if c.TXTPrefix != "" && c.TXTSuffix != "" {
@@ -66,7 +67,10 @@ func New(c Config) Registry {
 	withoutType := func(text string) string { return strings.ReplaceAll(strings.ToLower(text), "%{record_type}", "") }
 	untyped := affix{before: withoutType(c.TXTPrefix), after: withoutType(c.TXTSuffix)}
 	r := Registry{
-		kind: c.Registry, owner: c.TXTOwnerID, namespace: c.Namespace, wildcard: strings.ToLower(c.TXTWildcardReplacement),
+		kind:       c.Registry,
+		owner:      c.TXTOwnerID,
+		namespace:  c.Namespace,
+		wildcard:   strings.ToLower(c.TXTWildcardReplacement),
 		names:      mapper.NewAffixNameMapper(c.TXTPrefix, c.TXTSuffix, c.TXTWildcardReplacement),
 		key:        parseKey(c.TXTEncryptAESKey),
 		untyped:    untyped,
@@ -88,7 +92,10 @@ func (r Registry) Owner() string { return r.owner }
 // It returns false if the owner is unknown: the ownership record is encrypted, has the format from before external-dns v0.12, or the
 // registry is not in the zone.
 func (r Registry) Owns(name, typ string, texts func(name string) []string) bool {
-	return r.OwnsAllRecords() || r.Written() && r.Marks(name, typ, texts)
+	if r.OwnsAllRecords() {
+		return true
+	}
+	return r.Written() && r.Marks(name, typ, texts)
 }
 
 // Marks reports whether an ownership record says that the external-dns owns a record. It does not depend on the kind of registry.

@@ -19,14 +19,14 @@ func Records(text string) iter.Seq2[string, string] {
 		if !yield(text, "") {
 			return
 		}
-		word := 0
+		wordStart := 0
 		for i := range len(text) {
 			if c := text[i]; c != '-' && c != '.' && c != '_' {
 				continue
 			}
-			typ := typeOf(text[word:i])
-			word = i + 1
-			if typ != "" && !yield(text[word:], typ) {
+			typ := typeOf(text[wordStart:i])
+			wordStart = i + 1
+			if typ != "" && !yield(text[wordStart:], typ) {
 				return
 			}
 		}
@@ -70,7 +70,8 @@ func labelsIn(label string) iter.Seq[string] {
 				continue
 			}
 			for to := from + 1; to <= len(label); to++ {
-				if (to == len(label) || separates(to)) && !yield(label[from:to]) {
+				endsWord := to == len(label) || separates(to)
+				if endsWord && !yield(label[from:to]) {
 					return
 				}
 			}
@@ -100,7 +101,8 @@ func Types() []string {
 
 // Prefix returns the --txt-prefix that makes text the name of the ownership record for this name and type.
 func Prefix(text, name, typ string) string {
-	before, typ := strings.TrimSuffix(text, name), strings.ToLower(typ)
+	before := strings.TrimSuffix(text, name)
+	typ = strings.ToLower(typ)
 	if prefix, ok := strings.CutSuffix(before, typ+"-"); ok {
 		return prefix
 	}
@@ -147,28 +149,30 @@ func (r Registry) Notes(text, host, typ string) bool {
 	if r.TextName(host, typ) == text {
 		return true
 	}
+
 	first, rest, _ := strings.Cut(host, ".")
-	label, inPlace := strings.CutSuffix(text, "."+rest)
-	if !inPlace {
+	label, hasSameParent := strings.CutSuffix(text, "."+rest)
+	if !hasSameParent {
 		return false
 	}
 	typ = strings.ToLower(typ)
-	const between = "-._"
-	has := func(affix string) bool {
-		return slices.ContainsFunc(strings.FieldsFunc(affix, func(c rune) bool { return strings.ContainsRune(between, c) }),
-			func(word string) bool { return strings.HasSuffix(word, typ) })
+	const separators = "-._"
+	namesType := func(affix string) bool {
+		words := strings.FieldsFunc(affix, func(c rune) bool { return strings.ContainsRune(separators, c) })
+		return slices.ContainsFunc(words, func(word string) bool { return strings.HasSuffix(word, typ) })
 	}
-	if first == "*" && has(label) { // the * is replaced by a word
+	if first == "*" && namesType(label) { // the * is replaced by a word
 		return true
 	}
+
 	if prefix, ok := strings.CutSuffix(label, first); ok && prefix != "" {
-		return strings.ContainsAny(prefix[len(prefix)-1:], between) && has(prefix)
+		return strings.ContainsAny(prefix[len(prefix)-1:], separators) && namesType(prefix)
 	}
 	if suffix, ok := strings.CutPrefix(label, typ+"-"+first); ok {
-		return strings.ContainsAny(suffix[:1], between)
+		return strings.ContainsAny(suffix[:1], separators)
 	}
 	suffix, ok := strings.CutPrefix(label, first+"-")
-	return ok && !strings.Contains(suffix, ".") && has(suffix)
+	return ok && !strings.Contains(suffix, ".") && namesType(suffix)
 }
 
 // HasUnderscoreNames reports whether the names of ownership records contain an underscore, as in _owner-a.www, so that no host can have the
@@ -221,7 +225,8 @@ func (a affix) cut(text string) (name string, ok bool) {
 	own, _, _ := strings.Cut(a.after, ".")
 	label, ok := strings.CutSuffix(first, own)
 	rest, follows := strings.CutPrefix(name[len(label):], a.after)
-	return label + rest, ok && follows && label != "" && (rest == "" || rest[0] == '.')
+	endsLabel := rest == "" || rest[0] == '.'
+	return label + rest, ok && follows && label != "" && endsLabel
 }
 
 // Text returns the shortest value of an ownership record of the external-dns.
@@ -286,10 +291,12 @@ func ReadLabels(labels endpoint.Labels, text string) (ok bool) {
 		key, value, found := strings.Cut(token, "=")
 		switch {
 		case !found:
+			continue
 		case key == "heritage":
-			if ok = value == heritage; !ok {
+			if value != heritage {
 				return false
 			}
+			ok = true
 		case strings.HasPrefix(key, heritage):
 			labels[strings.TrimPrefix(key, heritage+"/")] = value
 		}
