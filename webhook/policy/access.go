@@ -64,6 +64,7 @@ func (r *run) permissionsOf(namespace string) []permission {
 		}
 		permissions = append(permissions, out)
 	}
+
 	if r.permissions == nil {
 		r.permissions = map[string][]permission{}
 	}
@@ -100,7 +101,10 @@ func baseHost(name string) string {
 // covers reports whether the grant includes the name, or the host name to which it belongs.
 func (p *permission) covers(name string) bool {
 	host := baseHost(name)
-	return pattern.Any(p.hosts, name) || host != "" && pattern.Any(p.hosts, host)
+	if pattern.Any(p.hosts, name) {
+		return true
+	}
+	return host != "" && pattern.Any(p.hosts, host)
 }
 
 // mayPublish reports whether the namespace may publish the host.
@@ -112,6 +116,7 @@ func (r *run) mayPublish(namespace, host string) certainty {
 	for _, p := range r.permissionsOf(namespace) {
 		switch {
 		case !p.covers(host):
+			continue
 		case p.certain:
 			return yes
 		default:
@@ -125,12 +130,21 @@ func (r *run) mayPublish(namespace, host string) certainty {
 func (r *run) mayShare(a, b, host string) bool {
 	for _, one := range r.permissionsOf(a) {
 		for _, other := range r.permissionsOf(b) {
-			if one.grant == other.grant && one.shared && one.certain && other.certain && one.covers(host) && other.covers(host) {
+			haveSharedGrant := one.grant == other.grant && one.shared && one.certain && other.certain
+			if haveSharedGrant && one.covers(host) && other.covers(host) {
 				return true
 			}
 		}
 	}
 	return false
+}
+
+// competesWith reports whether a request is not refused yet, and is in a namespace that may not publish the host beside its owner.
+func (r *run) competesWith(req, owner *request, host string) bool {
+	if req.refused || req.claim.Namespace == owner.claim.Namespace {
+		return false
+	}
+	return !r.mayShare(owner.claim.Namespace, req.claim.Namespace, host)
 }
 
 // Refusal is a claim that is not allowed to use the name.
@@ -142,7 +156,8 @@ type Refusal struct {
 
 // String returns the reason.
 func (r Refusal) String() string {
-	if host := baseHost(r.Host); r.Holder != nil && host != "" && !r.Holder.Names(r.Host) {
+	host := baseHost(r.Host)
+	if r.Holder != nil && host != "" && !r.Holder.Names(r.Host) {
 		return fmt.Sprintf("%s belongs to the owner of %s, namespace %s, by %s", r.Host, host, r.Holder.Namespace, refText(r.Holder))
 	}
 	if r.Holder != nil {
@@ -185,13 +200,15 @@ func (r *run) checkBaseHost(name string) {
 	if owner == nil {
 		return
 	}
+
 	for i := range r.requests {
-		switch req := &r.requests[i]; {
-		case req.refused || req.claim.Namespace == owner.claim.Namespace || r.mayShare(owner.claim.Namespace, req.claim.Namespace, name):
-		case r.hasOwnGrant(req.claim.Namespace, name):
-		case owner.uncertain != "":
+		req := &r.requests[i]
+		if !r.competesWith(req, owner, name) || r.hasOwnGrant(req.claim.Namespace, name) {
+			continue
+		}
+		if owner.uncertain != "" {
 			req.uncertain = cmp.Or(req.uncertain, owner.uncertain)
-		default:
+		} else {
 			r.refuse(req, owner.claim, name)
 		}
 	}
@@ -222,13 +239,15 @@ func (r *run) refuse(req *request, owner *claim.Claim, host string) {
 func (r *run) checkUnservedOwner(host string, covering []*claim.Claim) {
 	active := len(r.requests)
 	for _, c := range covering {
-		if !c.Names(host) && c.Wants(host) && r.policy.FilteredBy(c, host) == "" && r.mayPublish(c.Namespace, host) != no {
+		lacksGateway := !c.Names(host) && c.Wants(host)
+		if lacksGateway && r.policy.FilteredBy(c, host) == "" && r.mayPublish(c.Namespace, host) != no {
 			r.requests = append(r.requests, request{claim: c})
 		}
 	}
 	if len(r.requests) == active {
 		return
 	}
+
 	owner := r.currentOwner(host)
 	r.requests = r.requests[:active]
 	if owner == nil || owner.claim.Names(host) {
@@ -236,7 +255,7 @@ func (r *run) checkUnservedOwner(host string, covering []*claim.Claim) {
 	}
 	for i := range r.requests {
 		req := &r.requests[i]
-		if !req.refused && req.claim.Namespace != owner.claim.Namespace && !r.mayShare(owner.claim.Namespace, req.claim.Namespace, host) {
+		if r.competesWith(req, owner, host) {
 			r.refuse(req, owner.claim, host)
 		}
 	}
@@ -251,10 +270,11 @@ func (r *run) checkExclusive(host string) {
 		return
 	}
 	owner := r.oldest(func(*request) bool { return true })
-	others := func(req request) bool { return !req.refused && req.claim.Namespace != owner.claim.Namespace }
-	if owner == nil || !slices.ContainsFunc(r.requests, others) {
+	isOfOtherNamespace := func(req request) bool { return !req.refused && req.claim.Namespace != owner.claim.Namespace }
+	if owner == nil || !slices.ContainsFunc(r.requests, isOfOtherNamespace) {
 		return
 	}
+
 	current := r.currentOwner(host)
 	if why := r.whyOwnerIsUnknown(host); why != "" && current == nil {
 		r.markUncertain(why)
@@ -263,7 +283,7 @@ func (r *run) checkExclusive(host string) {
 	owner = cmp.Or(current, owner)
 	for i := range r.requests {
 		req := &r.requests[i]
-		if req.refused || req.claim.Namespace == owner.claim.Namespace || r.mayShare(owner.claim.Namespace, req.claim.Namespace, host) {
+		if !r.competesWith(req, owner, host) {
 			continue
 		}
 		switch {
@@ -281,8 +301,10 @@ func (r *run) checkExclusive(host string) {
 // whyOwnerIsUnknown returns why a host may be published for a namespace that currentOwner does not find, or "".
 func (r *run) whyOwnerIsUnknown(host string) string {
 	for i := range r.policy.views {
-		switch v := &r.policy.views[i]; {
+		v := &r.policy.views[i]
+		switch {
 		case !r.covers(v, host):
+			continue
 		case r.isUnreadable(v, host):
 			return "its owner may be in the zone of view " + v.name + ", which cannot be read"
 		case r.facts.Encrypted != nil && r.facts.Encrypted(v.name, host):
@@ -295,7 +317,11 @@ func (r *run) whyOwnerIsUnknown(host string) string {
 // oldest returns the oldest request that is not refused and for which among returns true.
 func (r *run) oldest(among func(*request) bool) (first *request) {
 	for i := range r.requests {
-		if req := &r.requests[i]; !req.refused && among(req) && (first == nil || older(req.claim, first.claim)) {
+		req := &r.requests[i]
+		if req.refused || !among(req) {
+			continue
+		}
+		if first == nil || older(req.claim, first.claim) {
 			first = req
 		}
 	}
@@ -331,6 +357,7 @@ func (r *run) publishedNamespaces(host string) (ofAddresses, ofOthers []string) 
 			ref, isValid := claim.ParseRef(object)
 			switch {
 			case !known || !isValid:
+				continue
 			case isAddressType(ep.RecordType):
 				ofAddresses = append(ofAddresses, ref.Namespace)
 			default:
@@ -352,6 +379,11 @@ func older(a, b *claim.Claim) bool {
 	if a.Created.IsZero() != b.Created.IsZero() {
 		return b.Created.IsZero()
 	}
-	return cmp.Or(a.Created.Compare(b.Created), strings.Compare(a.Namespace, b.Namespace), strings.Compare(a.Name, b.Name),
-		a.Compare(b.Ref)) < 0
+	order := cmp.Or(
+		a.Created.Compare(b.Created),
+		strings.Compare(a.Namespace, b.Namespace),
+		strings.Compare(a.Name, b.Name),
+		a.Compare(b.Ref),
+	)
+	return order < 0
 }

@@ -52,7 +52,8 @@ func (a Addresses) compile() addressSet {
 }
 
 func (s *addressSet) add(text string) error {
-	switch text = strings.ToLower(strings.TrimSpace(text)); text {
+	text = strings.ToLower(strings.TrimSpace(text))
+	switch text {
 	case "public":
 		s.public = true
 	case "private":
@@ -77,7 +78,11 @@ func (s *addressSet) allows(target string) bool {
 	if err != nil {
 		return true
 	}
-	if isPrivate := privateip.Is(addr); isPrivate && s.private || !isPrivate && s.public {
+	isAllowedByScope := s.public
+	if privateip.Is(addr) {
+		isAllowedByScope = s.private
+	}
+	if isAllowedByScope {
 		return true
 	}
 	return slices.ContainsFunc(s.ranges, func(p netip.Prefix) bool { return p.Contains(addr.Unmap()) })
@@ -88,7 +93,8 @@ func (s *addressSet) allowsAny(targets []string) bool { return slices.ContainsFu
 // filter returns the values of a record without the addresses outside the set. If it removes nothing, it returns the same slice.
 func (s *addressSet) filter(typ string, values []string) []string {
 	outside := func(value string) bool { return !s.allows(value) }
-	if typ != endpoint.RecordTypeA && typ != endpoint.RecordTypeAAAA || !slices.ContainsFunc(values, outside) {
+	hasAddresses := typ == endpoint.RecordTypeA || typ == endpoint.RecordTypeAAAA
+	if !hasAddresses || !slices.ContainsFunc(values, outside) {
 		return values
 	}
 	return slices.DeleteFunc(slices.Clone(values), outside)
@@ -129,21 +135,12 @@ func (r *run) onlyAllowedAliases(v *view, recs []rec, kind string) []string {
 // restrict removes the addresses that the view must not contain from the endpoints of the name, which begin at first. If no address is
 // left, it changes the verdict.
 func (p *publisher) restrict(first int) {
-	r := p.run
-	var removed []string
-	hasAddress, remaining := false, r.out.Endpoints[:first]
-	for _, ep := range r.out.Endpoints[first:] {
-		if allowed := p.view.addresses.filter(ep.RecordType, ep.Targets); len(allowed) < len(ep.Targets) {
-			removed = append(removed, slices.DeleteFunc(slices.Clone(ep.Targets), p.view.addresses.allows)...)
-			if ep.Targets = allowed; len(allowed) == 0 {
-				continue
-			}
-		}
-		hasAddress, remaining = hasAddress || isAddressType(ep.RecordType), append(remaining, ep)
-	}
-	if r.out.Endpoints = remaining; len(removed) > 0 {
+	removed, hasAddress := p.removeForbidden(first)
+	isEmpty := len(p.run.out.Endpoints) == first
+	if len(removed) > 0 {
 		p.addNote("addresses: " + p.view.addresses.text + " does not allow " + strings.Join(sorted(removed), ", "))
 	}
+
 	lacksAllowed := len(removed) > 0 || p.withoutGateway
 	losesAddress := lacksAllowed || p.verdict.action == Drop
 	if hasAddress || p.holds != holdsNothing || !losesAddress {
@@ -155,9 +152,32 @@ func (p *publisher) restrict(first int) {
 	if len(removed) == 0 {
 		p.addNote("external-dns reports no address of the Gateways that the rule matches")
 	}
-	if p.verdict.by.rank = NoAddress; len(remaining) == first {
+	p.verdict.by.rank = NoAddress
+	if isEmpty {
 		p.verdict.action = Drop
 	}
+}
+
+// removeForbidden removes the addresses that the view does not allow from the endpoints that begin at first, and the endpoints that
+// become empty. hasAddress reports whether an A, AAAA or CNAME record is left.
+func (p *publisher) removeForbidden(first int) (removed []string, hasAddress bool) {
+	out := &p.run.out
+	remaining := out.Endpoints[:first]
+	for _, ep := range out.Endpoints[first:] {
+		allowed := p.view.addresses.filter(ep.RecordType, ep.Targets)
+		if len(allowed) < len(ep.Targets) {
+			forbidden := slices.DeleteFunc(slices.Clone(ep.Targets), p.view.addresses.allows)
+			removed = append(removed, forbidden...)
+			ep.Targets = allowed
+			if len(allowed) == 0 {
+				continue
+			}
+		}
+		hasAddress = hasAddress || isAddressType(ep.RecordType)
+		remaining = append(remaining, ep)
+	}
+	out.Endpoints = remaining
+	return removed, hasAddress
 }
 
 // addNote adds a message to Detail.Note.

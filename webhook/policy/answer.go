@@ -50,7 +50,8 @@ var (
 func parseAnswer(values []string) (a *answer, bad int, err error) {
 	a = &answer{}
 	for i, v := range values {
-		switch typ, text, err := parseValue(v); {
+		typ, text, err := parseValue(v)
+		switch {
 		case err != nil:
 			return nil, i, err
 		case typ == endpoint.RecordTypeA:
@@ -61,9 +62,11 @@ func parseAnswer(values []string) (a *answer, bad int, err error) {
 			a.host = append(a.host, text)
 		}
 	}
+
 	a.v4, a.v6, a.host = sorted(a.v4), sorted(a.v6), sorted(a.host)
 	a.private = slices.ContainsFunc(slices.Concat(a.v4, a.v6), isPrivate)
-	if len(a.host) > 1 || len(a.host) == 1 && len(a.v4)+len(a.v6) > 0 {
+	hasHostBesideAddress := len(a.host) == 1 && len(a.v4)+len(a.v6) > 0
+	if len(a.host) > 1 || hasHostBesideAddress {
 		return nil, len(values) - 1, errOneHost
 	}
 	a.name = strings.Join(slices.Concat(a.v4, a.v6, a.host), ",")
@@ -75,7 +78,8 @@ func parseAnswer(values []string) (a *answer, bad int, err error) {
 func parseValue(s string) (typ, text string, err error) {
 	s = strings.TrimSpace(s)
 	if a, err := netip.ParseAddr(s); err == nil {
-		switch a = a.Unmap(); {
+		a = a.Unmap()
+		switch {
 		case a.Zone() != "":
 			return "", "", errNoAddress
 		case a.Is4():
@@ -114,7 +118,11 @@ func canHaveAddress(name string) bool {
 // looksLikeHost reports whether DNS allows s as a name with a dot. Earlier releases accepted this as the only value of a target.
 func looksLikeHost(s string) bool {
 	name, err := backend.Name(strings.TrimSpace(s))
-	return err == nil && strings.Contains(name, ".") && strings.Trim(name[strings.LastIndexByte(name, '.')+1:], "0123456789") != ""
+	if err != nil || !strings.Contains(name, ".") {
+		return false
+	}
+	lastLabel := name[strings.LastIndexByte(name, '.')+1:]
+	return strings.Trim(lastLabel, "0123456789") != ""
 }
 
 // targetError returns an error about a value that is neither an address nor a host name, with a correction if possible.
@@ -161,8 +169,13 @@ func sorted(values []string) []string {
 
 // equal reports whether both have the same values.
 func (a *answer) equal(b *answer) bool {
-	return a == b || a != nil && b != nil && a.wan == b.wan && !a.follows && !b.follows &&
-		slices.Equal(a.v4, b.v4) && slices.Equal(a.v6, b.v6) && slices.Equal(a.host, b.host)
+	if a == b {
+		return true
+	}
+	if a == nil || b == nil || a.follows || b.follows {
+		return false
+	}
+	return a.wan == b.wan && slices.Equal(a.v4, b.v4) && slices.Equal(a.v6, b.v6) && slices.Equal(a.host, b.host)
 }
 
 // values returns the values for one record type.

@@ -21,13 +21,16 @@ func (p *Policy) awaitedGateways(req *request, host string) (awaited []awaitedGa
 			awaited = append(awaited, awaitedGateway{g, later, "has no address now"})
 		}
 	}
+
 	for _, parent := range req.claim.Parents {
 		switch {
 		case isAmong(parent, serving):
-			if parent.Listeners = p.missingListeners(parent); parent.Listeners != nil {
+			parent.Listeners = p.missingListeners(parent)
+			if parent.Listeners != nil {
 				awaited = append(awaited, awaitedGateway{parent, earlier, "has no listener " + parent.Listeners[0] + " now"})
 			}
-			if parent.Listeners = parent.Unaccepted[host]; parent.Listeners != nil {
+			parent.Listeners = parent.Unaccepted[host]
+			if parent.Listeners != nil {
 				awaited = append(awaited, awaitedGateway{parent, later, "does not accept it on the listener " + parent.Listeners[0] + " now"})
 			}
 		case parent.Missing:

@@ -86,7 +86,10 @@ func (r *run) reportsAddressOf(req *request) bool {
 
 // isUnserved reports whether a route may request the host, but no Gateway serves it. The route can have the host from a listener.
 func isUnserved(c *claim.Claim, host string) bool {
-	return len(c.Unserved) > 0 && !c.Names(host) && (c.Wants(host) || slices.Contains(c.Unserved, ""))
+	if len(c.Unserved) == 0 || c.Names(host) {
+		return false
+	}
+	return c.Wants(host) || slices.Contains(c.Unserved, "")
 }
 
 // isAbsent reports whether it is certain that none of the addresses that external-dns reports is the object's.

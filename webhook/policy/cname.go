@@ -29,7 +29,8 @@ func (p *publisher) keepCurrentCNAME(recs []rec) bool {
 		return false
 	}
 	others := slices.DeleteFunc(targets, func(target string) bool { return target == current })
-	p.emitAnswer(recs, &answer{host: p.oneTarget(append([]string{current}, others...))})
+	currentFirst := append([]string{current}, others...)
+	p.emitAnswer(recs, &answer{host: p.oneTarget(currentFirst)})
 	return true
 }
 
@@ -40,7 +41,8 @@ func (p *publisher) currentTarget(rc *rec, targets []string) string {
 	for _, ep := range existing {
 		candidates := slices.Clone(ep.Targets)
 		for i := range p.run.requests {
-			if req := &p.run.requests[i]; !p.run.dropped(i) && p.run.isPublishedFor(req, p.view, p.name, ep) {
+			req := &p.run.requests[i]
+			if !p.run.dropped(i) && p.run.isPublishedFor(req, p.view, p.name, ep) {
 				candidates = append(candidates, p.run.knownTargets(req)...)
 			}
 		}

@@ -168,10 +168,14 @@ type Overrides struct {
 type switches struct{ target, view, ttl, share, prefer, scout bool }
 
 func (o Overrides) switches() switches {
-	on := func(b *bool) bool { return b == nil || *b }
-	allowed := func(b *bool) bool { return b != nil && *b }
+	onByDefault := func(b *bool) bool { return b == nil || *b }
+	offByDefault := func(b *bool) bool { return b != nil && *b }
 	return switches{
-		target: on(o.Target), view: on(o.View), ttl: on(o.TTL),
-		share: allowed(o.Share), prefer: allowed(o.Prefer), scout: allowed(o.Scout),
+		target: onByDefault(o.Target),
+		view:   onByDefault(o.View),
+		ttl:    onByDefault(o.TTL),
+		share:  offByDefault(o.Share),
+		prefer: offByDefault(o.Prefer),
+		scout:  offByDefault(o.Scout),
 	}
 }

@@ -9,9 +9,9 @@ import (
 
 // fromAny reports whether recs, which have one set identifier, can come from any of the selected requests. external-dns does not merge
 // records with different set identifiers.
-func (r *run) fromAny(recs []rec, those func(i int) bool) bool {
+func (r *run) fromAny(recs []rec, isSelected func(i int) bool) bool {
 	for i := range r.requests {
-		if those(i) && r.contributes(&r.requests[i], recs) {
+		if isSelected(i) && r.contributes(&r.requests[i], recs) {
 			return true
 		}
 	}
@@ -21,27 +21,33 @@ func (r *run) fromAny(recs []rec, those func(i int) bool) bool {
 // contributes reports whether recs, which have one set identifier, can come from the request. A DNSEndpoint can have several set
 // identifiers, and its targets are known. Every other object has at most one.
 func (r *run) contributes(req *request, recs []rec) bool {
-	several, requests := req.claim.Kind == "crd", req.hasSetID(&recs[0])
-	unseen := func(t string) bool { return !hasTarget(r.recs, t) }
-	elsewhere := func(rc rec) bool {
-		return req.hasSetID(&rc) || rc.id == "" && recs[0].id != "" && req.appearsIn(rc) && !slices.ContainsFunc(recs, req.isInLabelOf)
+	mayHaveSeveralIDs := req.claim.Kind == "crd"
+	requestsID := req.hasSetID(&recs[0])
+	isUnreported := func(t string) bool { return !hasTarget(r.recs, t) }
+	isItsOtherRecord := func(rc rec) bool {
+		if req.hasSetID(&rc) {
+			return true
+		}
+		isPlainSibling := rc.id == "" && recs[0].id != ""
+		return isPlainSibling && req.appearsIn(rc) && !slices.ContainsFunc(recs, req.isInLabelOf)
 	}
+
 	switch {
 	case req.role == placeholder && req.isAbsent():
 		_, id := r.splitSetID(r.name, req.claim.SetIDsOf("")[0])
-		return requests || recs[0].id == id
+		return requestsID || recs[0].id == id
 	case req.hasOnlyOtherRecords() || req.isAbsent():
 		return false
 	case req.isLabelOnly():
 		return true
-	case !several && !requests && slices.ContainsFunc(r.recs, elsewhere):
+	case !mayHaveSeveralIDs && !requestsID && slices.ContainsFunc(r.recs, isItsOtherRecord):
 		return false
 	case slices.ContainsFunc(recs, req.appearsIn):
 		return true
-	case several && len(req.targets) > 0 && !slices.ContainsFunc(req.targets, unseen):
+	case mayHaveSeveralIDs && len(req.targets) > 0 && !slices.ContainsFunc(req.targets, isUnreported):
 		return false
 	}
-	return requests || recs[0].id == ""
+	return requestsID || recs[0].id == ""
 }
 
 // appearsIn reports whether a record has the claim's label, or one of its targets.
@@ -58,10 +64,16 @@ func (req *request) isInLabelOf(rc rec) bool {
 func (req *request) hasSetID(rc *rec) bool {
 	const annotation = "set-identifier"
 	requests := func(id string) bool {
-		return id != "" && (req.claim.Annotations[newerPrefix+annotation] == id || req.claim.Annotations[olderPrefix+annotation] == id ||
-			slices.Contains(req.claim.SetIDs, id))
+		if id == "" {
+			return false
+		}
+		isAnnotated := req.claim.Annotations[newerPrefix+annotation] == id || req.claim.Annotations[olderPrefix+annotation] == id
+		return isAnnotated || slices.Contains(req.claim.SetIDs, id)
 	}
-	return requests(rc.id) || rc.view != allViews && requests(SetID(rc.view, rc.id))
+	if requests(rc.id) {
+		return true
+	}
+	return rc.view != allViews && requests(SetID(rc.view, rc.id))
 }
 
 // oldestPublished returns the oldest claim that is kept and contributes to recs. others names the claims that differ from it in kind and
@@ -75,15 +87,21 @@ func (r *run) oldestPublished(v *view, recs []rec) (first *request, others []str
 		return len(r.requests[i].targets) > 0 && !r.dropped(i) && r.contributes(&r.requests[i], recs)
 	}
 	for i := range r.requests {
-		if req := &r.requests[i]; publishes(i) && !r.lacksUsableTarget(v, i) && (first == nil || older(req.claim, first.claim)) {
+		if !publishes(i) || r.lacksUsableTarget(v, i) {
+			continue
+		}
+		req := &r.requests[i]
+		if first == nil || older(req.claim, first.claim) {
 			first = req
 		}
 	}
+
 	if first == nil {
 		return nil, nil
 	}
 	for i := range r.requests {
-		if req := &r.requests[i]; publishes(i) && req.claim.Kind != first.claim.Kind && !slices.Equal(req.targets, first.targets) {
+		req := &r.requests[i]
+		if publishes(i) && req.claim.Kind != first.claim.Kind && !slices.Equal(req.targets, first.targets) {
 			others = append(others, refText(req.claim))
 		}
 	}
@@ -98,7 +116,8 @@ func (r *run) unreadableRival(recs []rec) (why string) {
 		if !req.isUnreadable() || r.dropped(i) || !r.contributes(req, recs) {
 			continue
 		}
-		if r.fromAny(recs, func(other int) bool { return !r.dropped(other) && r.requests[other].claim.Kind != req.claim.Kind }) {
+		isRival := func(other int) bool { return !r.dropped(other) && r.requests[other].claim.Kind != req.claim.Kind }
+		if r.fromAny(recs, isRival) {
 			return refText(req.claim) + " may be the oldest object that requests the name: " + req.missingReason
 		}
 	}
@@ -127,33 +146,31 @@ func (r *run) ownTargets(recs []rec, kind string) (targets []string) {
 	complete, hidden := true, false
 	for i := range r.requests {
 		req := &r.requests[i]
+		if !r.contributes(req, recs) {
+			continue
+		}
+		isOfOtherKind := kind != "" && len(req.targets) > 0 && req.claim.Kind != kind
 		switch {
-		case !r.contributes(req, recs):
-		case r.dropped(i), kind != "" && len(req.targets) > 0 && req.claim.Kind != kind:
+		case r.dropped(i), isOfOtherKind:
 			excluded = append(excluded, req.targets...)
-			if !r.fromAny(recs, func(other int) bool { return !r.dropped(other) && r.requests[other].claim.MergedWith(req.claim.Kind) }) {
+			if !r.isMergedWithKept(req, recs) {
 				excluded = append(excluded, req.unclaimed...)
 			}
-			hidden = hidden || req.refused && req.targets == nil
+			if req.refused && req.targets == nil {
+				hidden = true
+			}
 		case r.hasDefaultTargets(req):
-			targets = append(targets, slices.DeleteFunc(slices.Clone(req.unclaimed), func(t string) bool { return !hasTarget(recs, t) })...)
+			isUnreported := func(t string) bool { return !hasTarget(recs, t) }
+			defaults := slices.DeleteFunc(slices.Clone(req.unclaimed), isUnreported)
+			targets = append(targets, defaults...)
 		case req.targets == nil || req.resolved(recs):
 			complete = false
 		default:
 			excluded = append(excluded, req.statusTargets...)
-			// external-dns may filter out some targets, and a DNSEndpoint may have targets in records with another set identifier.
-			// If it reports those of no object, a flag hides them. Otherwise, it has not seen the new targets of this one yet.
-			isUnseen := !r.reportsTargetOf(*req) && slices.ContainsFunc(r.requests, r.reportsTargetOf)
-			selected := r.targetsOf(i)
-			for _, t := range req.targets {
-				if !slices.Contains(selected, t) {
-					excluded = append(excluded, t)
-				} else if req.overrides.replacesStatus || isUnseen || hasTarget(recs, t) {
-					targets = append(targets, t)
-				}
-			}
+			targets, excluded = r.appendTargetsOf(i, recs, targets, excluded)
 		}
 	}
+
 	if complete || hidden {
 		return targets // if the addresses of a refused claim are unknown, any other address in recs may belong to that claim
 	}
@@ -167,6 +184,30 @@ func (r *run) ownTargets(recs []rec, kind string) (targets []string) {
 	return targets
 }
 
+// isMergedWithKept reports whether recs can come from a kept claim whose endpoints external-dns merges with those of the request.
+func (r *run) isMergedWithKept(req *request, recs []rec) bool {
+	return r.fromAny(recs, func(other int) bool {
+		return !r.dropped(other) && r.requests[other].claim.MergedWith(req.claim.Kind)
+	})
+}
+
+// appendTargetsOf appends the targets that request i publishes for recs to kept, and those that its rule does not select to excluded.
+func (r *run) appendTargetsOf(i int, recs []rec, kept, excluded []string) (allKept, allExcluded []string) {
+	req := &r.requests[i]
+	// external-dns may filter out some targets, and a DNSEndpoint may have targets in records with another set identifier.
+	// If it reports those of no object, a flag hides them. Otherwise, it has not seen the new targets of this one yet.
+	isUnseen := !r.reportsTargetOf(*req) && slices.ContainsFunc(r.requests, r.reportsTargetOf)
+	selected := r.targetsOf(i)
+	for _, t := range req.targets {
+		if !slices.Contains(selected, t) {
+			excluded = append(excluded, t)
+		} else if req.overrides.replacesStatus || isUnseen || hasTarget(recs, t) {
+			kept = append(kept, t)
+		}
+	}
+	return kept, excluded
+}
+
 // keptValues returns the values of a record that is never rewritten, without those that only dropped claims request. ok is false if it is
 // unknown which claim requests a value.
 func (r *run) keptValues(host string, rc *rec) (values []string, ok bool) {
@@ -175,18 +216,24 @@ func (r *run) keptValues(host string, rc *rec) (values []string, ok bool) {
 			return value == "" || strings.TrimSuffix(own, ".") == strings.TrimSuffix(value, ".")
 		})
 	}
-	merged := false
+	const anyValue = ""
+	hasDroppedValues := false
 	for i := range r.requests {
-		merged = merged || r.dropped(i) && requests(i, "")
+		if r.dropped(i) && requests(i, anyValue) {
+			hasDroppedValues = true
+			break
+		}
 	}
-	if !merged {
+	if !hasDroppedValues {
 		return rc.targets, true
 	}
+
 	for _, value := range rc.targets {
 		kept, dropped := false, false
 		for i := range r.requests {
 			if requests(i, value) {
-				kept, dropped = kept || !r.dropped(i), dropped || r.dropped(i)
+				kept = kept || !r.dropped(i)
+				dropped = dropped || r.dropped(i)
 			}
 		}
 		switch {
@@ -212,8 +259,12 @@ func (r *run) hasDefaultTargets(req *request) bool {
 // resolved reports whether external-dns has replaced the host names that the claim publishes by their addresses. It does not do so for a
 // DNSEndpoint.
 func (req *request) resolved(recs []rec) bool {
-	return req.claim.Kind != "crd" && len(req.targets) > 0 && !slices.ContainsFunc(req.targets, isAddress) &&
-		!slices.ContainsFunc(recs, func(rc rec) bool { return rc.typ == endpoint.RecordTypeCNAME })
+	if req.claim.Kind == "crd" {
+		return false
+	}
+	hasOnlyHostNames := len(req.targets) > 0 && !slices.ContainsFunc(req.targets, isAddress)
+	isCNAME := func(rc rec) bool { return rc.typ == endpoint.RecordTypeCNAME }
+	return hasOnlyHostNames && !slices.ContainsFunc(recs, isCNAME)
 }
 
 func hasTarget(recs []rec, target string) bool {

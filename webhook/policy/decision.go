@@ -1,7 +1,6 @@
 package policy
 
 import (
-	"slices"
 	"strconv"
 	"strings"
 
@@ -59,9 +58,11 @@ func (d Decision) String() string {
 		b.WriteString(d.View + " ")
 	}
 	b.WriteString(d.Host + ": " + d.Outcome())
-	if d.Rule == NoRule && d.Action != Hold || d.Rule == Refused || d.Rule == NoAddress {
+	matchesNoRule := d.Rule == NoRule && d.Action != Hold
+	if matchesNoRule || d.Rule == Refused || d.Rule == NoAddress {
 		b.WriteString(",")
 	}
+
 	for i, c := range d.Claims {
 		if i == 0 {
 			b.WriteString(" for ")
@@ -87,6 +88,7 @@ func (d *Decision) Outcome() string {
 	}
 	switch {
 	case d.Action == Hold:
+		return what
 	case d.Rule == Refused:
 		what += ", not allowed"
 	case d.Rule == Override:
@@ -111,7 +113,11 @@ func (d *Detail) String() string {
 	if d.Conflict != "" {
 		parts = append(parts, "conflict: "+d.Conflict)
 	}
-	parts = append(parts, slices.DeleteFunc([]string{d.Chosen, d.Failing, d.Note}, func(s string) bool { return s == "" })...)
+	for _, message := range []string{d.Chosen, d.Failing, d.Note} {
+		if message != "" {
+			parts = append(parts, message)
+		}
+	}
 	for _, s := range d.Ignored {
 		parts = append(parts, "ignored: "+s)
 	}

@@ -36,8 +36,10 @@ func (c Config) Misspelled(claims claim.Facts) []ruleedit.Dangling {
 func (p *Policy) FormerKeys(earlier ruleedit.Memory) (keys []string) {
 	for _, selection := range earlier.Accepted {
 		r := compileSelection(selection)
-		keys = append(keys, slices.DeleteFunc(keysOf(r.labels, r.selectors.labels, r.selectors.gatewayLabels), p.ReadsLabel)...)
-		keys = append(keys, slices.DeleteFunc(keysOf(r.annotations, r.selectors.annotations), p.ReadsAnnotation)...)
+		labelKeys := keysOf(r.labels, r.selectors.labels, r.selectors.gatewayLabels)
+		keys = append(keys, slices.DeleteFunc(labelKeys, p.ReadsLabel)...)
+		annotationKeys := keysOf(r.annotations, r.selectors.annotations)
+		keys = append(keys, slices.DeleteFunc(annotationKeys, p.ReadsAnnotation)...)
 	}
 	return sorted(keys)
 }
@@ -110,7 +112,8 @@ func (r *run) matchEdited(v *view, edited *rule, req *request) certainty {
 			continue
 		}
 		if former := e.matchFormer(req, r.name, r.recsInView); former > result {
-			result, req.danglingEdit = former, e
+			result = former
+			req.danglingEdit = e
 		}
 	}
 	return result

@@ -20,20 +20,21 @@ type entry struct {
 func (r *run) sort(in []*endpoint.Endpoint) []entry {
 	r.entries = emptied(r.entries, len(in))
 	entries := r.entries
-	var bad []Decision
+	var invalid []Decision
 	for _, ep := range in {
 		if ep == nil {
 			continue
 		}
 		name, err := canonicalName(ep.DNSName)
 		if err != nil {
-			bad = append(bad, Decision{Host: ep.DNSName, Action: Hold, Rule: NoRule, Detail: &Detail{Reason: err.Error()}})
+			invalid = append(invalid, Decision{Host: ep.DNSName, Action: Hold, Rule: NoRule, Detail: &Detail{Reason: err.Error()}})
 			continue
 		}
 		entries = append(entries, entry{name: name, ep: ep})
 	}
-	slices.SortFunc(bad, func(a, b Decision) int { return cmp.Compare(a.Host, b.Host) })
-	r.out.Decisions = append(r.out.Decisions, slices.CompactFunc(bad, func(a, b Decision) bool { return a.Host == b.Host })...)
+	slices.SortFunc(invalid, func(a, b Decision) int { return cmp.Compare(a.Host, b.Host) })
+	invalid = slices.CompactFunc(invalid, func(a, b Decision) bool { return a.Host == b.Host })
+	r.out.Decisions = append(r.out.Decisions, invalid...)
 	sortEntries(entries)
 	return entries
 }

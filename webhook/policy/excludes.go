@@ -37,8 +37,10 @@ func (p Parts) Excludes(view string, c *claim.Claim, host string) Exclusion {
 		return NotExcluded
 	}
 	if req.targets != nil && c.Names(host) { // the caller asks what happens if external-dns reports the object as it is
-		req.state, r.recs = retention.Reported, append(r.recs, rec{targets: req.targets})
+		req.state = retention.Reported
+		r.recs = append(r.recs, rec{targets: req.targets})
 	}
+
 	v := r.policy.view(view)
 	switch {
 	case req.state == retention.Reported && len(req.awaited) > 0 && r.ruling(v, &req, "").Result == retention.Unknown:

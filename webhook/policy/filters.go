@@ -30,7 +30,8 @@ type Filters struct {
 
 // SelectedGateways returns a function that reports whether external-dns reads a Gateway, or nil if it reads all.
 func (p *Policy) SelectedGateways() func(claim.Gateway) bool {
-	if f := p.filters; f.GatewayName+f.GatewayNamespace+f.GatewayLabelFilter == "" {
+	f := p.filters
+	if f.GatewayName == "" && f.GatewayNamespace == "" && f.GatewayLabelFilter == "" {
 		return nil
 	}
 	return func(g claim.Gateway) bool { return p.filters.gatewayFilter([]claim.Gateway{g}, false) == "" }
@@ -53,7 +54,8 @@ func (f Filters) validate(errs *setting.Errors) {
 	}
 	for i, source := range f.Sources {
 		// external-dns has more sources, whose objects are not watched.
-		if meant := spelling.Nearest(source, known); meant != "" && meant != source && spelling.Edits(source, meant) <= 2 {
+		meant := spelling.Nearest(source, known)
+		if meant != "" && meant != source && spelling.Edits(source, meant) <= 2 {
 			errs.Add(fmt.Sprintf("%s.sources[%d]", filtersField, i), source, "must be a source of external-dns; did you mean "+meant+"?")
 		}
 	}
@@ -76,22 +78,23 @@ func (p *Policy) IncludesWithoutAddress() bool { return p.includesWithoutAddress
 // FilteredBy returns the setting because of which external-dns would not report a host of a claim even if it had an address, or "".
 func (p *Policy) FilteredBy(c *claim.Claim, host string) string {
 	f := p.filters
-	lacks := func(list []string, value string) bool { return len(list) > 0 && !slices.Contains(list, value) }
+	excludes := func(list []string, value string) bool { return len(list) > 0 && !slices.Contains(list, value) }
 	var field string
 	switch {
-	case lacks(f.Sources, claim.Source(c.Kind)):
+	case excludes(f.Sources, claim.Source(c.Kind)):
 		field = "sources"
-	case lacks(f.Namespaces, c.Namespace):
+	case excludes(f.Namespaces, c.Namespace):
 		field = "namespaces"
 	case !f.labels.Matches(labels.Set(c.Labels)):
 		field = "labelFilter"
 	case !f.annotations.Matches(labels.Set(c.Annotations)):
 		field = "annotationFilter"
-	case c.Kind == "ingress" && lacks(f.IngressClasses, c.IngressClass), c.HasDefaultClass && len(f.IngressClasses) > 0:
+	case c.Kind == "ingress" && excludes(f.IngressClasses, c.IngressClass), c.HasDefaultClass && len(f.IngressClasses) > 0:
 		field = "ingressClasses" // external-dns does not know the default class
-	case c.Kind == "service" && lacks(f.ServiceTypes, cmp.Or(c.ServiceType, "LoadBalancer")):
+	case c.Kind == "service" && excludes(f.ServiceTypes, cmp.Or(c.ServiceType, "LoadBalancer")):
 		field = "serviceTypes"
 	case strings.HasPrefix(claim.Source(c.Kind), "istio-"): // the filters only apply to Gateways of the Gateway API
+		return ""
 	default:
 		field = f.gatewayFilter(c.HostGateways[host], c.LacksAddress(host))
 	}

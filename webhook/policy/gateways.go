@@ -16,7 +16,9 @@ func (c Config) ReadsGateways() bool {
 	byGateway := func(r Rule) bool {
 		return len(r.Match.Gateways)+len(r.Match.GatewayClasses)+len(r.Match.TargetCIDRs) > 0 || r.Match.GatewayLabelFilter != ""
 	}
-	return slices.ContainsFunc(c.Views, func(v View) bool { return v.Addresses != nil || slices.ContainsFunc(v.Rules, byGateway) })
+	return slices.ContainsFunc(c.Views, func(v View) bool {
+		return v.Addresses != nil || slices.ContainsFunc(v.Rules, byGateway)
+	})
 }
 
 // gatewayPattern is a compiled element of Match.Gateways.
@@ -36,7 +38,13 @@ func parseGatewayPattern(text string) (gatewayPattern, error) {
 		return gatewayPattern{}, errors.New("must be NAMESPACE/" + parts[0] + ", or */" + parts[0] + " for all namespaces")
 	}
 	parts = append(parts, "*", "*")
-	return gatewayPattern{pattern.Parse(parts[0]), pattern.Parse(parts[1]), pattern.Parse(parts[2]), parts[2]}, nil
+	namespace, name, listener := parts[0], parts[1], parts[2]
+	return gatewayPattern{
+		namespace:    pattern.Parse(namespace),
+		name:         pattern.Parse(name),
+		listener:     pattern.Parse(listener),
+		listenerText: listener,
+	}, nil
 }
 
 func (p gatewayPattern) match(g claim.Gateway) bool {
@@ -53,7 +61,7 @@ func (p gatewayPattern) matchListeners(names []string) bool {
 
 // selectsGateways reports whether the rule matches by Gateway or by its class or labels.
 func (r *rule) selectsGateways() bool {
-	return len(r.gateways)+len(r.gateway) > 0 || !r.selectors.gatewayLabels.Empty()
+	return len(r.gateways)+len(r.gatewayClasses) > 0 || !r.selectors.gatewayLabels.Empty()
 }
 
 // matchGateways compares the Gateways of a request. One matching Gateway is enough, even if others are unknown.
@@ -68,7 +76,7 @@ func (r *rule) matchGateways(req *request, host string) certainty {
 	switch {
 	case slices.ContainsFunc(servingGateways(c, host), r.matchGateway):
 		return yes
-	case len(c.Parents) == 0 && onlyByClass && matchAnyOf(r.gateway, c.ClassesOf(host)):
+	case len(c.Parents) == 0 && onlyByClass && matchAnyOf(r.gatewayClasses, c.ClassesOf(host)):
 		return yes
 	case r.action == Drop && r.matchesEvery(c.Parents): // the spec is enough to exclude a route, but not to publish it
 		return yes
@@ -85,15 +93,17 @@ func (r *rule) matchGateway(g claim.Gateway) bool {
 	if g.Missing {
 		return byName || g.Name == ""
 	}
-	byClass := len(r.gateway) == 0 || (g.Class != "" && pattern.Any(r.gateway, g.Class))
+	hasClass := g.Class != "" && pattern.Any(r.gatewayClasses, g.Class)
+	byClass := len(r.gatewayClasses) == 0 || hasClass
 	return byName && byClass && r.selectors.gatewayLabels.Matches(labels.Set(g.Labels))
 }
 
 // matchesEvery reports whether the rule matches a route, whichever of its parents accepts it.
 func (r *rule) matchesEvery(parents []claim.Gateway) bool {
-	onlyByName := len(r.gateway) == 0 && r.selectors.gatewayLabels.Empty()
+	onlyByName := len(r.gatewayClasses) == 0 && r.selectors.gatewayLabels.Empty()
 	for _, g := range parents {
-		if g.Missing && (!onlyByName || g.Name == "") {
+		isDecidedByName := onlyByName && g.Name != ""
+		if g.Missing && !isDecidedByName {
 			return false
 		}
 		if len(g.Listeners) != 1 { // it is unknown which listener would serve the host
@@ -119,7 +129,8 @@ func (o *outcome) targetsOf(req *request, host string) []string {
 		return req.targets
 	}
 	return slices.DeleteFunc(slices.Clone(req.targets), func(target string) bool {
-		return !slices.ContainsFunc(gateways, func(g claim.Gateway) bool { return slices.Contains(g.Targets, target) && o.selects(g) })
+		providesTarget := func(g claim.Gateway) bool { return slices.Contains(g.Targets, target) && o.selects(g) }
+		return !slices.ContainsFunc(gateways, providesTarget)
 	})
 }
 

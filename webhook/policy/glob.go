@@ -24,7 +24,8 @@ func parseHostGlob(s string) (pattern.Pattern, error) {
 	if strings.Contains(s, "**") {
 		return pattern.Pattern{}, errors.New("one * matches any number of characters already; use for example *.example.org")
 	}
-	if _, err := backend.Name(strings.Trim(probe, ".")); err != nil || strings.HasPrefix(probe, ".") || strings.HasSuffix(probe, ".") {
+	_, err := backend.Name(strings.Trim(probe, "."))
+	if err != nil || strings.HasPrefix(probe, ".") || strings.HasSuffix(probe, ".") {
 		return pattern.Pattern{}, errHostGlob
 	}
 	return pattern.Parse(s), nil

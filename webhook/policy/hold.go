@@ -36,16 +36,19 @@ func (p *publisher) awaitObject() bool {
 		if found.Cause != retention.ObjectIncomplete || i < 0 {
 			continue
 		}
-		p.holds, p.verdict.reason = awaitsObject, found.Reason
+		p.holds = awaitsObject
+		p.verdict.reason = found.Reason
 		if r.requests[i].state == retention.AwaitsAddress { // it usually returns soon, so the log needs no advice yet
 			p.verdict.reason = found.Object.String() + " has no address now"
 		}
 		return true
 	}
+
 	for i := range r.requests {
 		req := &r.requests[i]
 		if req.awaitsGateway() && !req.refused && r.ruling(p.view, req, "").Result == retention.Unknown {
-			p.holds, p.verdict.reason = awaitsObject, req.unknownReason()
+			p.holds = awaitsObject
+			p.verdict.reason = req.unknownReason()
 			return true
 		}
 	}
@@ -100,12 +103,15 @@ func (p *publisher) keepPublished(rc *rec, ep *endpoint.Endpoint, labels map[str
 	if found.Cause == retention.ExcludedByRule {
 		return false
 	}
-	out, id := p.run.newEndpoint(ep), rc.id
+	out := p.run.newEndpoint(ep)
+	id := rc.id
 	out.Targets = found.Remaining(ep.Targets)
 	if !p.sameSetID(ep.SetIdentifier, id) {
 		id = ""
 	}
-	out.DNSName, out.SetIdentifier, out.Labels = p.name, p.setID(id), labels
+	out.DNSName = p.name
+	out.SetIdentifier = p.setID(id)
+	out.Labels = labels
 	p.run.out.Endpoints = append(p.run.out.Endpoints, out)
 	return true
 }
@@ -118,7 +124,8 @@ func (p *publisher) fetch() error {
 	if p.run.facts.Published == nil {
 		return &UnpublishedError{View: p.view.name, Host: p.name, Reason: p.verdict.reason}
 	}
-	p.published, p.fetched = p.run.facts.Published(p.view.name, p.name), true
+	p.published = p.run.facts.Published(p.view.name, p.name)
+	p.fetched = true
 	return nil
 }
 
@@ -128,7 +135,7 @@ func (p *publisher) existing(rc *rec, ofType func(string) bool) (eps []*endpoint
 	if err := p.fetch(); err != nil {
 		return nil, err
 	}
-	with := func(id string) (eps []*endpoint.Endpoint) {
+	withSetID := func(id string) (eps []*endpoint.Endpoint) {
 		for _, ep := range p.published {
 			if ep != nil && ofType(ep.RecordType) && p.sameSetID(ep.SetIdentifier, id) {
 				eps = append(eps, ep)
@@ -136,9 +143,10 @@ func (p *publisher) existing(rc *rec, ofType func(string) bool) (eps []*endpoint
 		}
 		return eps
 	}
-	plain := func(other rec) bool { return other.id == "" && other.isIn(p.view.name) && ofType(other.typ) }
-	if eps = with(rc.id); eps == nil && rc.id != "" && !slices.ContainsFunc(p.run.recs, plain) {
-		return with(""), nil
+	hasNoSetID := func(other rec) bool { return other.id == "" && other.isIn(p.view.name) && ofType(other.typ) }
+	eps = withSetID(rc.id)
+	if eps == nil && rc.id != "" && !slices.ContainsFunc(p.run.recs, hasNoSetID) {
+		return withSetID(""), nil
 	}
 	return eps, nil
 }

@@ -80,7 +80,8 @@ func (in *inventory) Affects(d ruleedit.Dangling) bool {
 		}
 	}
 	if d.IsOfFilters() {
-		before, now := selector(d.Former), selector(d.Rule)
+		before := selector(d.Former)
+		now := selector(d.Rule)
 		return in.has(func(req *request, host string) bool { return before(req, host) && !now(req, host) })
 	}
 	edit := danglingEdit{d, compileSelection(d.Former)}

@@ -27,6 +27,7 @@ func (r *run) outdated(host string) (why string) {
 		if !known || unreadable != "" {
 			continue
 		}
+
 		report := claim.Report{Kind: ref.Kind, Host: host, SetID: rc.ep.SetIdentifier}
 		former, unknown := r.unexplained(report, rc.targets)
 		if ref.Kind == "service" && claim.LostUnknownAddresses(r.facts.Claims, host) && slices.ContainsFunc(r.requests, r.reportsTargetOf) {
@@ -35,7 +36,8 @@ func (r *run) outdated(host string) (why string) {
 		mayBeByTemplate := unknown != "" && r.existsWithoutHost(ref, host)
 		if former == "" && !mayBeByTemplate {
 			formerObject, unknownObject := r.unexplained(report, []string{ref.String()})
-			former, unknown = formerObject, cmp.Or(unknown, unknownObject)
+			former = formerObject
+			unknown = cmp.Or(unknown, unknownObject)
 		}
 		switch {
 		case former != "":
@@ -64,12 +66,18 @@ func (r *run) unexplained(report claim.Report, values []string) (former, unknown
 			return false
 		}
 		mayHaveIt := req.claim.Kind == report.Kind && req.claim.Names(report.Host) && req.mayHaveAnyAddress(report.Host)
+		if !mayHaveIt {
+			return false
+		}
 		// A node can have the address that the same Service had as a load balancer. The former address of another Service stays suspect.
-		return mayHaveIt && (claim.LostTargets(r.facts.Claims, req.claim.Ref) || !claim.Formerly(r.facts.Claims, report))
+		return claim.LostTargets(r.facts.Claims, req.claim.Ref) || !claim.Formerly(r.facts.Claims, report)
 	}
-	for _, report.Value = range values {
+
+	for _, value := range values {
+		report.Value = value
 		switch {
 		case slices.ContainsFunc(r.requests, explains):
+			continue
 		case claim.Formerly(r.facts.Claims, report):
 			former = report.Value
 		default:
@@ -111,8 +119,11 @@ func (r *run) selectionOfReported(c *claim.Claim) selection {
 // record's object has given up the name, or that another object has got its first address.
 func (r *run) mayBeUnread(c *claim.Claim) bool {
 	completed := claim.IncompleteUntil(r.facts.Claims, c.Ref)
-	if completed.IsZero() || r.reviewed == nil {
-		return !completed.IsZero()
+	if completed.IsZero() {
+		return false
+	}
+	if r.reviewed == nil {
+		return true
 	}
 	seen := []time.Time{r.reviewed.RequestedAt, r.gaveUpAt(c.Kind, r.reviewed), r.reviewed.Progress.Of(c.Ref)}
 	return !slices.ContainsFunc(seen, completed.Before)

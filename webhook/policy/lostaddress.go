@@ -54,11 +54,12 @@ func (r *run) isPublishedFor(req *request, v *view, host string, e *endpoint.End
 func (v *view) byAnyAddress(req *request, host string) (all []outcome) {
 	for i := range v.rules {
 		r := &v.rules[i]
-		m := r.matchObject(req, host)
-		if m == yes && len(r.cidrs) == 0 {
+		matches := r.matchObject(req, host)
+		if matches == yes && len(r.cidrs) == 0 {
 			break
 		}
-		if o := v.withOverrides(req, r.outcome()); m >= maybe && len(r.cidrs) > 0 && o.action != Drop {
+		o := v.withOverrides(req, r.outcome())
+		if matches >= maybe && len(r.cidrs) > 0 && o.action != Drop {
 			all = append(all, o)
 		}
 	}
@@ -75,16 +76,20 @@ func (r *run) byLostAddress(v *view, req *request, host string, without outcome)
 	if without.action != Drop {
 		possible = append(possible, without)
 	}
+
 	isPublished := func(value string) bool { return slices.Contains(req.published, value) }
-	for _, explains := range []func(outcome) bool{
-		func(o outcome) bool {
-			return o.action == Rewrite && slices.ContainsFunc(r.valuesOf(o.answer), isPublished)
-		},
-		func(o outcome) bool {
-			return o.action == Keep && (o.rule == nil || len(o.rule.cidrs) == 0 || o.rule.inRange(req.published))
-		},
-		func(o outcome) bool { return o.action == Rewrite }, // its target has another address now
-	} {
+	rewritesToPublished := func(o outcome) bool {
+		return o.action == Rewrite && slices.ContainsFunc(r.valuesOf(o.answer), isPublished)
+	}
+	keepsPublished := func(o outcome) bool {
+		if o.action != Keep {
+			return false
+		}
+		return o.rule == nil || len(o.rule.cidrs) == 0 || o.rule.inRange(req.published)
+	}
+	rewrites := func(o outcome) bool { return o.action == Rewrite } // its target has another address now
+
+	for _, explains := range []func(outcome) bool{rewritesToPublished, keepsPublished, rewrites} {
 		if i := slices.IndexFunc(possible, explains); i >= 0 {
 			return possible[i]
 		}

@@ -42,9 +42,16 @@ func (r *rule) matchObject(req *request, host string) certainty {
 		r.wildcard != nil && *r.wildcard != strings.HasPrefix(host, "*."):
 		return no
 	}
-	return min(r.matchNamespace(req), r.matchIngressClass(req), r.matchGateways(req, host), r.matchServiceType(req),
-		matchPairs(r.labels, c.Labels, req), matchSelector(r.selectors.labels, c.Labels, req),
-		matchPairs(r.annotations, c.Annotations, req), matchSelector(r.selectors.annotations, c.Annotations, req))
+	return min(
+		r.matchNamespace(req),
+		r.matchIngressClass(req),
+		r.matchGateways(req, host),
+		r.matchServiceType(req),
+		matchPairs(r.labels, c.Labels, req),
+		matchSelector(r.selectors.labels, c.Labels, req),
+		matchPairs(r.annotations, c.Annotations, req),
+		matchSelector(r.selectors.annotations, c.Annotations, req),
+	)
 }
 
 // unlabeledKinds returns the kinds whose endpoints have no label "resource": pods, and the Proxy of Gloo.
@@ -82,10 +89,14 @@ func (r *rule) matchNamespace(req *request) certainty {
 
 func (r *rule) matchIngressClass(req *request) certainty {
 	class := req.claim.IngressClass
-	if len(r.ingress) == 0 || (class != "" && pattern.Any(r.ingress, class)) {
+	if len(r.ingressClasses) == 0 {
 		return yes
 	}
-	switch hasClass, _ := classes(req.claim.Kind); {
+	if class != "" && pattern.Any(r.ingressClasses, class) {
+		return yes
+	}
+	hasClass, _ := classes(req.claim.Kind)
+	switch {
 	case hasClass && req.missing >= classMissing:
 		return maybe
 	case req.missing == defaultClassMissing:
@@ -136,9 +147,11 @@ func matchPairs(pairs []pair, have map[string]string, req *request) certainty {
 // matchTargets reports whether an address that the claim publishes, or may have caused, is in one of the ranges.
 func (r *rule) matchTargets(req *request, recs []rec) certainty {
 	inRange := r.inRange(req.targets) || r.inRange(req.unclaimed)
-	if req.targets == nil && !req.isAbsent() && req.state != retention.Outdated && len(req.unclaimed) == 0 {
+	hasUnknownTargets := req.targets == nil && len(req.unclaimed) == 0
+	if hasUnknownTargets && !req.isAbsent() && req.state != retention.Outdated {
 		inRange = slices.ContainsFunc(recs, func(rc rec) bool { return rc.address() && r.inRange(rc.targets) })
 	}
+
 	isOutside := func(target string) bool { return !r.inRange([]string{target}) }
 	mayBeInRange := func(g claim.Gateway) bool { return len(g.Targets) == 0 || r.inRange(g.Targets) }
 	// If rules publish objects without an address, it is no accident that a router has none.
@@ -180,7 +193,8 @@ func refIs(r *claim.Ref, label string) bool {
 	kind, rest, _ := strings.Cut(label, "/")
 	if r.Namespace != "" {
 		var ok bool
-		if rest, ok = strings.CutPrefix(rest, r.Namespace+"/"); !ok {
+		rest, ok = strings.CutPrefix(rest, r.Namespace+"/")
+		if !ok {
 			return false
 		}
 	}

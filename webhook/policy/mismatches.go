@@ -16,6 +16,7 @@ func (p *Policy) Mismatches(view string, c *claim.Claim, host string) (reasons [
 	for _, r := range p.selections {
 		switch {
 		case r.View != view:
+			continue
 		case selector(r)(req, host):
 			return reasons
 		case Action(r.Action) != Drop:
@@ -28,9 +29,10 @@ func (p *Policy) Mismatches(view string, c *claim.Claim, host string) (reasons [
 // mismatch describes the first field of a rule that does not match a request.
 func mismatch(r ruleedit.Rule, req *request, host string) string {
 	for _, c := range r.Conditions {
-		one := r
-		one.Conditions = slices.DeleteFunc(slices.Clone(r.Conditions), func(other ruleedit.Condition) bool { return other.Field != c.Field })
-		if selector(one)(req, host) {
+		isOfOtherField := func(other ruleedit.Condition) bool { return other.Field != c.Field }
+		onlyThisField := r
+		onlyThisField.Conditions = slices.DeleteFunc(slices.Clone(r.Conditions), isOfOtherField)
+		if selector(onlyThisField)(req, host) {
 			continue
 		}
 		text := "it requires " + c.Field + " " + strings.Join(r.Values(c.Field), ", ")

@@ -21,7 +21,10 @@ func BaseHosts(name string) []string {
 // Grants reports whether names.allow lets a namespace publish a name, although another one has held, which is that name or one of its
 // BaseHosts.
 func (p Parts) Grants(namespace, name, otherNamespace, held string) bool {
-	return p.run.mayShare(otherNamespace, namespace, name) || (held != name && p.run.hasOwnGrant(namespace, name))
+	if p.run.mayShare(otherNamespace, namespace, name) {
+		return true
+	}
+	return held != name && p.run.hasOwnGrant(namespace, name)
 }
 
 // hasOwnGrant reports whether a grant lists a name with its label that begins with an underscore, such as _acme-challenge.*.

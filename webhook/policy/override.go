@@ -92,10 +92,13 @@ func (t *overrideTexts) property(name, value string) {
 
 // lesser returns the smaller of two strings, ignoring empty ones.
 func lesser(a, b string) string {
-	if a == "" || b != "" && b < a {
+	switch {
+	case a == "":
 		return b
+	case b == "":
+		return a
 	}
-	return a
+	return min(a, b)
 }
 
 // fromAnnotations adds the overrides from annotations that are not set yet.
@@ -116,6 +119,7 @@ func (t *overrideTexts) fromAnnotations(annotations map[string]string) {
 			t.scoutTTL = value
 		}
 	}
+
 	t.target = cmp.Or(t.target, newer.target, older.target)
 	t.view = cmp.Or(t.view, newer.view, older.view)
 	t.ttl = cmp.Or(t.ttl, newer.ttl, older.ttl)
@@ -172,15 +176,8 @@ func (r *run) readOverrides(req *request) {
 	if req.texts == (overrideTexts{}) {
 		return
 	}
-	if req.texts.misspelt != "" {
-		r.ignore(req, "webhook-"+req.texts.misspelt, "",
-			"no such annotation is known; did you mean webhook-"+spelling.Nearest(req.texts.misspelt, overrideNames())+"?")
-	}
-	isOther := func(target string) bool { return !slices.Contains(req.claim.Targets, strings.TrimSuffix(target, ".")) }
-	if text := req.texts.routeTarget; text != "" && strings.HasPrefix(claim.Source(req.claim.Kind), "gateway-") &&
-		slices.ContainsFunc(words(text), isOther) { // many routes repeat the target of their Gateway
-		r.ignore(req, "target", req.texts.routeTarget, "external-dns reads this annotation from the Gateway only; use webhook-target")
-	}
+	r.reportIneffective(req)
+
 	on := r.policy.overrides
 	switch {
 	case on.target:
@@ -194,6 +191,7 @@ func (r *run) readOverrides(req *request) {
 		r.applyOverride(req, scoutTarget, req.texts.scoutTarget, on.target, r.policy.parseTarget)
 		r.applyOverride(req, scoutTTL, req.texts.scoutTTL, on.ttl, parseTTL)
 	}
+
 	r.applyOverride(req, "webhook-target", req.texts.target, on.target, r.policy.parseTarget)
 	r.applyOverride(req, "webhook-view", req.texts.view, on.view, r.policy.parseView)
 	isView := func(name string) bool { return slices.Contains(r.policy.names, name) }
@@ -203,6 +201,7 @@ func (r *run) readOverrides(req *request) {
 	r.applyOverride(req, "webhook-ttl", req.texts.ttl, on.ttl, parseTTL)
 	r.applyOverride(req, "webhook-share", req.texts.share, on.share, parseShare)
 	r.applyOverride(req, "webhook-prefer", req.texts.prefer, on.prefer, parsePrefer)
+
 	if !req.byProperty() {
 		var own overrideValues
 		_ = parseTTL(&own, req.texts.recordTTL) // external-dns reports errors in this annotation
@@ -210,10 +209,26 @@ func (r *run) readOverrides(req *request) {
 	}
 }
 
+// reportIneffective reports the annotations of a claim that look like overrides, but have no effect.
+func (r *run) reportIneffective(req *request) {
+	if name := req.texts.misspelt; name != "" {
+		meant := spelling.Nearest(name, overrideNames())
+		r.ignore(req, "webhook-"+name, "", "no such annotation is known; did you mean webhook-"+meant+"?")
+	}
+
+	text := req.texts.routeTarget
+	isRouteWithTarget := text != "" && strings.HasPrefix(claim.Source(req.claim.Kind), "gateway-")
+	isOther := func(target string) bool { return !slices.Contains(req.claim.Targets, strings.TrimSuffix(target, ".")) }
+	if isRouteWithTarget && slices.ContainsFunc(words(text), isOther) { // many routes repeat the target of their Gateway
+		r.ignore(req, "target", text, "external-dns reads this annotation from the Gateway only; use webhook-target")
+	}
+}
+
 // applyOverride parses one override with apply, or reports why it is ignored.
 func (r *run) applyOverride(req *request, name, text string, on bool, apply func(*overrideValues, string) string) {
 	switch {
 	case text == "":
+		return
 	case !on:
 		r.ignore(req, name, text, switchedOff)
 	default:
@@ -236,18 +251,19 @@ func words(s string) []string {
 }
 
 // parseTarget parses "keep", the name of a target, addresses, or one host name.
-func (p *Policy) parseTarget(w *overrideValues, text string) (why string) {
+func (p *Policy) parseTarget(values *overrideValues, text string) (why string) {
 	list := words(text)
 	if len(list) == 1 {
 		if list[0] == string(Keep) {
-			w.keep, w.answer = true, nil
+			values.keep, values.answer = true, nil
 			return ""
 		}
 		if a := p.targets[list[0]]; a != nil {
-			w.keep, w.answer = false, a
+			values.keep, values.answer = false, a
 			return ""
 		}
 	}
+
 	a, bad, err := parseAnswer(list)
 	switch {
 	case len(list) == 0:
@@ -255,17 +271,17 @@ func (p *Policy) parseTarget(w *overrideValues, text string) (why string) {
 	case err != nil:
 		return strconv.Quote(list[bad]) + ` is neither "keep" nor a configured target, so it ` + err.Error()
 	}
-	w.keep, w.answer = false, a
+	values.keep, values.answer = false, a
 	return ""
 }
 
 // parseView parses a list of views in which the claim is published, and reports unknown views. If the list has no known view, the host is
 // held, so that a misspelt view neither deletes records nor publishes an internal name on the Internet.
-func (p *Policy) parseView(w *overrideValues, text string) (why string) {
+func (p *Policy) parseView(values *overrideValues, text string) (why string) {
 	var unknown []string
 	for _, name := range words(text) {
 		if slices.Contains(p.names, name) {
-			w.views = append(w.views, name)
+			values.views = append(values.views, name)
 		} else {
 			unknown = append(unknown, name)
 		}
@@ -273,29 +289,30 @@ func (p *Policy) parseView(w *overrideValues, text string) (why string) {
 	if len(unknown) > 0 {
 		why = "no such view: " + strings.Join(unknown, ", ") + " (there are " + strings.Join(p.names, ", ") + ")"
 	}
-	if w.views == nil {
-		w.noView = "webhook-view " + strconv.Quote(text) + ": " + cmp.Or(why, "must be one of "+strings.Join(p.names, ", "))
+	if values.views == nil {
+		values.noView = "webhook-view " + strconv.Quote(text) + ": " + cmp.Or(why, "must be one of "+strings.Join(p.names, ", "))
 		return ""
 	}
 	return why
 }
 
 // parseTTL parses seconds or a Go duration.
-func parseTTL(w *overrideValues, text string) (why string) {
+func parseTTL(values *overrideValues, text string) (why string) {
 	text = strings.TrimSpace(text)
 	ttl, err := time.ParseDuration(text)
 	if n, numErr := strconv.ParseInt(text, 10, 32); numErr == nil {
-		ttl, err = time.Duration(n)*time.Second, nil
+		ttl = time.Duration(n) * time.Second
+		err = nil
 	}
 	if err != nil || ttl < time.Second || ttl > backend.MaxTTL {
 		return "must be seconds or a duration like 5m, from 1s to 2147483647s"
 	}
-	w.ttl = seconds(ttl)
+	values.ttl = seconds(ttl)
 	return ""
 }
 
 // parseShare parses true, false, or the cluster's priority.
-func parseShare(w *overrideValues, text string) (why string) {
+func parseShare(values *overrideValues, text string) (why string) {
 	text = strings.TrimSpace(text)
 	share := &Share{}
 	if n, err := strconv.Atoi(text); err == nil && n > 0 {
@@ -303,7 +320,7 @@ func parseShare(w *overrideValues, text string) (why string) {
 	} else if share.SetWord(text) != nil {
 		return "must be true, false, or the priority of this cluster, from 1"
 	}
-	w.share = share
+	values.share = share
 	return ""
 }
 
@@ -311,26 +328,31 @@ func parseShare(w *overrideValues, text string) (why string) {
 // applies to the name of a load balancer if the record type is CNAME. An address replaces the object's own.
 func (r *run) readHubAnnotations(req *request) {
 	text, typ := req.texts.hubTarget, req.texts.hubType
-	cname := strings.EqualFold(strings.TrimSpace(typ), endpoint.RecordTypeCNAME)
+	wantsCNAME := strings.EqualFold(strings.TrimSpace(typ), endpoint.RecordTypeCNAME)
 	if text == "" {
-		if cname {
-			if len(req.targets) == 0 || slices.ContainsFunc(req.targets, isAddress) {
-				r.ignore(req, hubType, typ, "a CNAME points to a host name, and the object has none")
-			} else {
-				req.overrides.keep = true
-			}
+		if !wantsCNAME {
+			return
+		}
+		if len(req.targets) == 0 || slices.ContainsFunc(req.targets, isAddress) {
+			r.ignore(req, hubType, typ, "a CNAME points to a host name, and the object has none")
+		} else {
+			req.overrides.keep = true
 		}
 		return
 	}
-	switch kind, value, err := parseValue(text); {
+
+	kind, value, err := parseValue(text)
+	switch {
 	case err != nil:
 		r.ignore(req, hubTarget, text, err.Error())
 	case kind == endpoint.RecordTypeCNAME:
 		req.overrides.answer = &answer{name: value, host: []string{value}}
-	case cname:
+	case wantsCNAME:
 		r.ignore(req, hubType, typ, "the target is an address, and a CNAME points to a host name")
 		fallthrough
 	default:
-		req.overrides.replacesStatus, req.statusTargets, req.targets = true, req.targets, []string{value}
+		req.overrides.replacesStatus = true
+		req.statusTargets = req.targets
+		req.targets = []string{value}
 	}
 }

@@ -1,7 +1,6 @@
 package policy
 
 import (
-	"slices"
 	"strconv"
 	"strings"
 
@@ -10,7 +9,11 @@ import (
 
 // pauses reports whether a value of the annotation webhook-pause holds names. Every text that does not mean no does, so it can be a reason.
 func pauses(text string) bool {
-	return !slices.Contains([]string{"", "false", "no", "off", "0"}, strings.ToLower(strings.TrimSpace(text)))
+	switch strings.ToLower(strings.TrimSpace(text)) {
+	case "", "false", "no", "off", "0":
+		return false
+	}
+	return true
 }
 
 // isPaused reports whether the object holds its names. An object that external-dns ignores, or that may not use a name, has no effect.
@@ -31,7 +34,10 @@ func (req *request) pauseReason() string {
 func (r *run) pausedBy() *request {
 	for i := range r.requests {
 		req := &r.requests[i]
-		if req.isPaused() && (req.role == standby || !r.dropped(i)) {
+		if !req.isPaused() {
+			continue
+		}
+		if req.role == standby || !r.dropped(i) {
 			return req
 		}
 	}

@@ -56,17 +56,17 @@ func (p *Policy) Fingerprint() string { return p.fingerprint }
 
 // ReadsLabel reports whether a rule depends on this label of objects. Other labels need not be kept in memory.
 func (p *Policy) ReadsLabel(key string) bool {
-	return p.anyRule(func(r *rule) bool {
+	readsKey := func(r *rule) bool {
 		return hasKey(r.labels, key) || usesKey(key, r.selectors.labels, r.selectors.gatewayLabels)
-	}) ||
-		usesKey(key, p.filters.labels, p.filters.gatewayLabels)
+	}
+	return p.anyRule(readsKey) || usesKey(key, p.filters.labels, p.filters.gatewayLabels)
 }
 
 // ReadsAnnotation reports whether a rule depends on this annotation of objects. The annotations of external-dns and of the hub-and-spoke
 // operator are also used, but not reported.
 func (p *Policy) ReadsAnnotation(key string) bool {
-	return p.anyRule(func(r *rule) bool { return hasKey(r.annotations, key) || usesKey(key, r.selectors.annotations) }) ||
-		usesKey(key, p.filters.annotations)
+	readsKey := func(r *rule) bool { return hasKey(r.annotations, key) || usesKey(key, r.selectors.annotations) }
+	return p.anyRule(readsKey) || usesKey(key, p.filters.annotations)
 }
 
 // Fenced reports whether there are restrictions on which namespace may publish a name.
@@ -190,13 +190,10 @@ func (p Parts) Adjust(in []*endpoint.Endpoint, withoutAddress []string) (Result,
 	r := p.run
 	r.reset(len(in) + len(withoutAddress))
 	entries := r.sort(in)
-	for unreported := withoutAddress; len(entries)+len(unreported) > 0; {
+	unreported := withoutAddress
+	for len(entries)+len(unreported) > 0 {
 		var name string
-		if len(entries) > 0 && (len(unreported) == 0 || entries[0].name < unreported[0]) {
-			name = entries[0].name
-		} else {
-			name, unreported = unreported[0], unreported[1:]
-		}
+		name, unreported = nextHost(entries, unreported)
 		n := 0
 		for n < len(entries) && entries[n].name == name {
 			n++
@@ -207,4 +204,13 @@ func (p Parts) Adjust(in []*endpoint.Endpoint, withoutAddress []string) (Result,
 		entries = entries[n:]
 	}
 	return r.out, nil
+}
+
+// nextHost returns the first name of two sorted lists, which are not both empty. rest is unreported without that name.
+func nextHost(entries []entry, unreported []string) (name string, rest []string) {
+	isEntryFirst := len(entries) > 0 && len(unreported) > 0 && entries[0].name < unreported[0]
+	if len(unreported) == 0 || isEntryFirst {
+		return entries[0].name, unreported
+	}
+	return unreported[0], unreported[1:]
 }

@@ -25,21 +25,24 @@ func parseKindOrder(kinds []string) (o kindOrder, wrong, why string) {
 		o = append(o, kind)
 	}
 	if len(o) == 1 {
-		o = append(o, slices.DeleteFunc(claim.Kinds(), func(kind string) bool { return kind == o[0] })...)
+		others := slices.DeleteFunc(claim.Kinds(), func(kind string) bool { return kind == o[0] })
+		o = append(o, others...)
 	}
 	return o, "", ""
 }
 
 // before reports whether the order contains the kinds of both requests, and prefers the kind of first.
 func (o kindOrder) before(first, other *request) bool {
-	a, b := slices.Index(o, first.claim.Kind), slices.Index(o, other.claim.Kind)
+	a := slices.Index(o, first.claim.Kind)
+	b := slices.Index(o, other.claim.Kind)
 	return a >= 0 && a < b
 }
 
 // kindOrderFor returns the order of kinds for the current host: the annotation webhook-prefer of an object, or else the view's order.
 func (r *run) kindOrderFor(v *view) kindOrder {
 	for i := range r.requests {
-		if req := &r.requests[i]; req.overrides.order != nil && !r.dropped(i) {
+		req := &r.requests[i]
+		if req.overrides.order != nil && !r.dropped(i) {
 			return req.overrides.order
 		}
 	}
@@ -56,17 +59,29 @@ func (r *run) preferred(v *view, o kindOrder, ready readiness) (first *request) 
 		if !r.affectsAddress(i) || r.dropped(i) || r.lacksUsableTarget(v, i) {
 			continue
 		}
-		hasAddress := len(req.targets) > 0 || (req.isUnreadable() && r.hasAllowedAddress(v, req, &r.outcomesOf(i)[0]))
-		isReported := func(rc rec) bool { return rc.isIn(v.name) && req.appearsIn(rc) } // a merged record only has one of the labels
-		can := (hasAddress && slices.ContainsFunc(r.found, isReported)) || r.included(i)
+		canServe := r.hasReportedAddress(v, i) || r.included(i)
 		if state, known := ready[req]; known {
-			can = can && passes(state, best)
+			canServe = canServe && passes(state, best)
 		}
-		if can && slices.Contains(o, req.claim.Kind) && (first == nil || o.before(req, first)) {
+		if !canServe || !slices.Contains(o, req.claim.Kind) {
+			continue
+		}
+		if first == nil || o.before(req, first) {
 			first = req
 		}
 	}
 	return first
+}
+
+// hasReportedAddress reports whether request i has an address, and external-dns reports its object for the view.
+func (r *run) hasReportedAddress(v *view, i int) bool {
+	req := &r.requests[i]
+	hasAddress := len(req.targets) > 0
+	if !hasAddress && req.isUnreadable() {
+		hasAddress = r.hasAllowedAddress(v, req, &r.outcomesOf(i)[0])
+	}
+	isReported := func(rc rec) bool { return rc.isIn(v.name) && req.appearsIn(rc) } // a merged record only has one of the labels
+	return hasAddress && slices.ContainsFunc(r.found, isReported)
 }
 
 // mayBePreferred reports whether a request has an address, and would supersede another one if the view published it.
@@ -87,18 +102,23 @@ func (r *run) applyPreference(v *view, recs []rec, ready readiness) (message str
 	if first == nil {
 		return ""
 	}
+
 	before, _ := r.winner()
 	rewritten := before.toPublic()
 	var others []*request
 	var names []string
 	for i := range r.requests {
-		if req := &r.requests[i]; o.before(first, req) {
-			req.role, others, names = standby, append(others, req), append(names, refText(req.claim))
+		req := &r.requests[i]
+		if o.before(first, req) {
+			req.role = standby
+			others = append(others, req)
+			names = append(names, refText(req.claim))
 		}
 	}
 	if len(others) == 0 {
 		return ""
 	}
+
 	r.evaluate(v)
 	if after, _ := r.winner(); rewritten && !after.toPublic() && !r.allPublic(recs) {
 		for _, req := range others {
@@ -132,7 +152,7 @@ func (r *run) allPublic(recs []rec) bool {
 }
 
 // parsePrefer parses kinds, the preferred one first.
-func parsePrefer(w *overrideValues, text string) (why string) {
+func parsePrefer(values *overrideValues, text string) (why string) {
 	o, wrong, why := parseKindOrder(words(text))
 	switch {
 	case why != "":
@@ -140,6 +160,6 @@ func parsePrefer(w *overrideValues, text string) (why string) {
 	case len(o) == 0:
 		return "names nothing"
 	}
-	w.order = o
+	values.order = o
 	return ""
 }

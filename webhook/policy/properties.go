@@ -19,40 +19,56 @@ const (
 // because the properties from external-dns are incomplete. It reports nothing for an object without an address, picks an arbitrary object
 // if several share a record, and omits some properties since v0.22.
 func (p *publisher) properties(rc *rec, targets []string) endpoint.ProviderSpecific {
-	rewritten, requests := p.verdict.action == Rewrite && rc.address(), p.run.requests
+	rewritten := p.verdict.action == Rewrite && rc.address()
+	requests := p.run.requests
 	kept := p.propertiesOfUnreadable(rc)
 	hasOnlyReported := len(requests) == 1 && len(requests[0].claim.Annotations)+len(requests[0].claim.ProviderProperties)+len(kept) == 0
 	if len(requests) == 0 || hasOnlyReported {
 		return withoutOverrides(rc.props, rewritten)
 	}
+
 	hasRecord := func(i int) bool {
-		return !p.run.dropped(i) && (!rc.address() || requests[i].role == placeholder || p.run.sharesRecord(&requests[i], targets, rewritten))
+		if p.run.dropped(i) {
+			return false
+		}
+		return !rc.address() || requests[i].role == placeholder || p.run.sharesRecord(&requests[i], targets, rewritten)
 	}
 	var all endpoint.ProviderSpecific
 	for i := range requests {
-		if req := &requests[i]; !req.isLabelOnly() && hasRecord(i) {
+		req := &requests[i]
+		if !req.isLabelOnly() && hasRecord(i) {
 			all = append(all, p.propertiesOf(req.claim, rc)...)
 			all = append(all, p.run.fromDNSEndpoint(req.claim, rc)...)
 		}
 	}
-	var reported endpoint.ProviderSpecific
-	for _, found := range p.run.found {
-		if found.typ != rc.typ || found.id != rc.id || !found.isIn(p.view.name) {
-			continue
-		}
-		at := p.labeledRequest(&found)
-		if len(requests) == 1 || at < 0 || (requests[at].byProperty() && hasRecord(at)) {
-			reported = append(reported, found.props...)
-		} else {
-			reported = append(reported, p.propertiesByFlag(&requests[at], &found)...)
-		}
-	}
-	slices.SortFunc(reported, func(a, b endpoint.ProviderSpecificProperty) int { return cmp.Compare(a.Value, b.Value) })
+	reported := p.reportedProperties(rc, hasRecord)
+
 	// The sort is stable, so if several claims set the same property, the value of the first claim is kept.
 	all = slices.Concat(all, reported, kept)
 	slices.SortStableFunc(all, func(a, b endpoint.ProviderSpecificProperty) int { return cmp.Compare(a.Name, b.Name) })
 	all = slices.CompactFunc(all, func(a, b endpoint.ProviderSpecificProperty) bool { return a.Name == b.Name })
 	return withoutOverrides(all, rewritten)
+}
+
+// reportedProperties returns the properties from external-dns that apply to a record, sorted by value. hasRecord reports whether the
+// record belongs to request i.
+func (p *publisher) reportedProperties(rc *rec, hasRecord func(i int) bool) (reported endpoint.ProviderSpecific) {
+	requests := p.run.requests
+	setsPropertiesOfRecord := func(i int) bool { return requests[i].byProperty() && hasRecord(i) }
+	for _, found := range p.run.found {
+		if found.typ != rc.typ || found.id != rc.id || !found.isIn(p.view.name) {
+			continue
+		}
+		labeled := p.labeledRequest(&found)
+		hasNoOtherSource := len(requests) == 1 || labeled < 0
+		if hasNoOtherSource || setsPropertiesOfRecord(labeled) {
+			reported = append(reported, found.props...)
+		} else {
+			reported = append(reported, p.propertiesByFlag(&requests[labeled], &found)...)
+		}
+	}
+	slices.SortFunc(reported, func(a, b endpoint.ProviderSpecificProperty) int { return cmp.Compare(a.Value, b.Value) })
+	return reported
 }
 
 // propertiesByFlag returns the reported properties that do not come from the object in the label, but from --prefer-alias. They apply to

@@ -33,10 +33,12 @@ func fromAnnotations(annotations map[string]string) endpoint.ProviderSpecific {
 
 // propertyName returns the property for an annotation, or "". name is its key without the prefix.
 func propertyName(key, name, value string) string {
-	switch provider, attribute, found := strings.Cut(name, "-"); {
+	provider, attribute, found := strings.Cut(name, "-")
+	switch {
 	case name == propAlias && value == "true", name == propRecordType:
 		return name
 	case !found:
+		return ""
 	case provider == "cloudflare":
 		return key
 	case provider == "webhook", provider == "aws", provider == "scw", provider == "coredns", name == "azure-tags":
@@ -50,11 +52,18 @@ func (r *run) fromDNSEndpoint(c *claim.Claim, rc *rec) (out endpoint.ProviderSpe
 	var legacy endpoint.ProviderSpecific // they come last, so that the current name takes precedence
 	for _, p := range c.ProviderProperties[r.name] {
 		view, id := r.splitSetID(r.name, p.SetID)
-		hasType := p.Type == rc.typ || (isAddressType(p.Type) && r.isDerived(c, rc))
-		switch isItsRecord := hasType && id == rc.id && (view == allViews || view == rc.view); {
-		case isItsRecord && strings.Contains(p.Name, intree.CloudflareAnnotation):
+		hasType := p.Type == rc.typ
+		if !hasType && isAddressType(p.Type) {
+			hasType = r.isDerived(c, rc)
+		}
+		isInView := view == allViews || view == rc.view
+		if !hasType || id != rc.id || !isInView {
+			continue
+		}
+
+		if strings.Contains(p.Name, intree.CloudflareAnnotation) {
 			legacy = appendProperty(legacy, p.Name, p.Value)
-		case isItsRecord:
+		} else {
 			out = appendProperty(out, p.Name, p.Value)
 		}
 	}
@@ -71,7 +80,8 @@ func (r *run) isDerived(c *claim.Claim, rc *rec) bool {
 // appendProperty appends a property in the forms in which the providers of all releases read and list it.
 func appendProperty(to endpoint.ProviderSpecific, name, value string) endpoint.ProviderSpecific {
 	if name == "azure/tags" {
-		if value = cmp.Or(sortedTags(value), strings.TrimSpace(value)); value == "" { // the backend reports a value without any pair
+		value = cmp.Or(sortedTags(value), strings.TrimSpace(value)) // the backend reports a value without any pair
+		if value == "" {
 			return to
 		}
 	}
@@ -87,7 +97,8 @@ func sortedTags(list string) string {
 	pairs := map[string]string{}
 	for pair := range strings.SplitSeq(list, ",") {
 		key, value, _ := strings.Cut(pair, "=")
-		if key, value = strings.TrimSpace(key), strings.TrimSpace(value); key != "" && value != "" {
+		key, value = strings.TrimSpace(key), strings.TrimSpace(value)
+		if key != "" && value != "" {
 			pairs[key] = key + "=" + value
 		}
 	}

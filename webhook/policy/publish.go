@@ -41,9 +41,11 @@ func (p *publisher) publish() (decided bool, err error) {
 	if len(r.recs) == 0 && !slices.ContainsFunc(r.requests, func(req request) bool { return r.mayHavePlaceholder(&req) }) {
 		return false, nil
 	}
+
 	p.verdict = r.decide(v, p.name, recs)
 	isDropped := len(r.requests) > 0 && !slices.ContainsFunc(r.outcomes, func(o outcome) bool { return o.action != Drop })
-	switch paused := r.pausedBy(); {
+	paused := r.pausedBy()
+	switch {
 	case paused != nil:
 		p.verdict = verdict{action: Hold, reason: paused.pauseReason(), isPaused: true}
 	case !canHaveAddress(p.name) && slices.ContainsFunc(recs, func(rc rec) bool { return rc.address() }):
@@ -51,47 +53,55 @@ func (p *publisher) publish() (decided bool, err error) {
 	case r.heldFor != "" && !isDropped:
 		p.verdict = verdict{action: Hold, reason: r.heldFor}
 	}
+
 	recs = r.withoutAddress(v, p.name, recs, &p.verdict)
 	if len(recs) == 0 && p.verdict.action != Drop {
 		return p.verdict.action == Keep && p.awaitObject(), nil
 	}
 	first := len(r.out.Endpoints)
-	if err := p.all(recs); err != nil {
+	if err := p.publishAll(recs); err != nil {
 		return false, err
 	}
 	p.restrict(first)
 	return true, nil
 }
 
-// all publishes the records. They are sorted by set identifier, and addresses come first.
-func (p *publisher) all(recs []rec) error {
+// publishAll publishes the records. They are sorted by set identifier, and addresses come first.
+func (p *publisher) publishAll(recs []rec) error {
 	for len(recs) > 0 {
 		n := 1
 		for n < len(recs) && recs[n].id == recs[0].id {
 			n++
 		}
-		group := recs[:n]
+		if err := p.publishSet(recs[:n]); err != nil {
+			return err
+		}
 		recs = recs[n:]
-		n = 0
-		for n < len(group) && group[n].address() {
-			n++
+	}
+	return nil
+}
+
+// publishSet publishes the records of one set identifier.
+func (p *publisher) publishSet(recs []rec) error {
+	addressCount := 0
+	for addressCount < len(recs) && recs[addressCount].address() {
+		addressCount++
+	}
+	if addressCount > 0 {
+		if err := p.publishAddresses(recs[:addressCount]); err != nil {
+			return err
 		}
-		if n > 0 {
-			if err := p.addresses(group[:n]); err != nil {
-				return err
-			}
-		}
-		for i := n; i < len(group); i++ {
-			if err := p.other(&group[i]); err != nil {
-				return err
-			}
+	}
+	for i := addressCount; i < len(recs); i++ {
+		if err := p.publishOther(&recs[i]); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-// other publishes a record that is never rewritten, such as MX.
-func (p *publisher) other(rc *rec) error {
+// publishOther publishes a record that is never rewritten, such as MX.
+func (p *publisher) publishOther(rc *rec) error {
 	switch {
 	case p.verdict.action == Hold:
 		return p.hold(rc, onlyType(rc.typ))
@@ -113,55 +123,72 @@ func (p *publisher) other(rc *rec) error {
 // dropped reports whether the view drops every claim that the record can come from. external-dns only merges endpoints of one kind, so only
 // claims of the kind in the record's label are considered. If no claim has that kind, all claims are considered.
 func (p *publisher) dropped(rc *rec) bool {
-	ofKind, all := false, true
+	dropsOneOfKind, dropsAll := false, true
 	kind := kindOf(rc.labels[endpoint.ResourceLabelKey])
 	for i := range p.run.requests {
-		its := p.run.requests[i].claim.MergedWith(kind)
+		isOfKind := p.run.requests[i].claim.MergedWith(kind)
 		switch {
 		case p.run.dropped(i):
-			ofKind = ofKind || its
-		case its:
+			dropsOneOfKind = dropsOneOfKind || isOfKind
+		case isOfKind:
 			return false
 		default:
-			all = false
+			dropsAll = false
 		}
 	}
-	return ofKind || all
+	return dropsOneOfKind || dropsAll
 }
 
-// addresses publishes the A, AAAA and CNAME records of one set identifier.
-func (p *publisher) addresses(recs []rec) (err error) {
+// publishAddresses publishes the A, AAAA and CNAME records of one set identifier.
+func (p *publisher) publishAddresses(recs []rec) error {
 	action := p.verdict.action
 	// narrowed means that the records may contain addresses of Gateways that the rule does not match.
 	narrowed := action == Keep && p.run.fromAny(recs, p.run.narrowed)
 	// mixed means that the records may contain addresses that must not be published, so the addresses are taken from the objects instead.
 	hasUnpublished := func(i int) bool { return p.run.dropped(i) || p.run.requests[i].overrides.replacesStatus }
-	mixed := narrowed || (action != Hold && p.run.fromAny(recs, hasUnpublished))
-	if mixed && !p.run.fromAny(recs, func(i int) bool { return !p.run.dropped(i) }) {
+	mixed := narrowed
+	if !mixed && action != Hold {
+		mixed = p.run.fromAny(recs, hasUnpublished)
+	}
+	isPublished := func(i int) bool { return !p.run.dropped(i) }
+	if mixed && !p.run.fromAny(recs, isPublished) {
 		action = Drop // even if claims with other set identifiers are published
 	}
+
 	switch action {
 	case Drop:
 		return p.keepRefused(&recs[0], isAddressType)
 	case Hold:
 		return p.holdAddresses(recs, p.verdict.reason)
 	case Rewrite:
-		if why := p.run.onlyOfUnknown(recs); why != "" {
-			return p.holdAddresses(recs, why)
-		}
-		if p.verdict.by.answer.wan != (wan{}) {
-			return p.rewriteToSite(recs, p.verdict.by.answer)
-		}
-		values, why := p.resolve(p.verdict.by.answer)
-		if why != "" {
-			return p.holdAddresses(recs, why)
-		}
-		if values, err = p.healthyAddresses(&recs[0], values); err != nil {
-			return err
-		}
-		p.emitAnswer(recs, values.withIPv6(p.ownIPv6(recs)))
-		return nil
+		return p.rewriteAddresses(recs)
 	}
+	return p.keepAddresses(recs, narrowed, mixed)
+}
+
+// rewriteAddresses publishes the values of the verdict's target instead of the records.
+func (p *publisher) rewriteAddresses(recs []rec) error {
+	if why := p.run.onlyOfUnknown(recs); why != "" {
+		return p.holdAddresses(recs, why)
+	}
+	if p.verdict.by.answer.wan != (wan{}) {
+		return p.rewriteToSite(recs, p.verdict.by.answer)
+	}
+
+	values, why := p.resolve(p.verdict.by.answer)
+	if why != "" {
+		return p.holdAddresses(recs, why)
+	}
+	values, err := p.healthyAddresses(&recs[0], values)
+	if err != nil {
+		return err
+	}
+	p.emitAnswer(recs, values.withIPv6(p.ownIPv6(recs)))
+	return nil
+}
+
+// keepAddresses publishes the objects' own addresses. See publishAddresses for narrowed and mixed.
+func (p *publisher) keepAddresses(recs []rec, narrowed, mixed bool) error {
 	if p.run.late {
 		return nil
 	}
@@ -176,19 +203,23 @@ func (p *publisher) addresses(recs []rec) (err error) {
 	if p.keepCurrentCNAME(recs) {
 		return nil
 	}
+
 	kind := ""
-	if eldest, others := p.run.oldestPublished(p.view, recs); len(others) > 0 {
-		kind, mixed, recs = eldest.claim.Kind, true, slices.Clone(recs)
+	if oldest, others := p.run.oldestPublished(p.view, recs); len(others) > 0 {
+		kind = oldest.claim.Kind
+		mixed = true
+		recs = slices.Clone(recs)
 		for i := range recs {
-			recs[i].labels = recs[i].withResource(&eldest.claim.Ref)
+			recs[i].labels = recs[i].withResource(&oldest.claim.Ref)
 		}
-		p.addConflict("the name has the address of " + refText(eldest.claim) + " until that object is deleted, so those of " +
+		p.addConflict("the name has the address of " + refText(oldest.claim) + " until that object is deleted, so those of " +
 			strings.Join(others, ", ") + " are not published")
 	}
 	if aliases := p.run.onlyAllowedAliases(p.view, recs, kind); aliases != nil {
 		p.emitAnswer(recs, p.validAnswer(answerOf(aliases)))
 		return nil
 	}
+
 	if !mixed {
 		p.keep(recs)
 		return nil
@@ -239,6 +270,7 @@ func (p *publisher) keep(recs []rec) {
 func (p *publisher) validAnswer(a *answer) *answer {
 	switch {
 	case len(a.host) == 0:
+		return a
 	case len(a.v4)+len(a.v6) > 0:
 		p.addConflict("a CNAME cannot have addresses at its name (RFC 1034 §3.6.2), so " + strings.Join(a.host, ", ") + " is not published")
 		a.host = nil
@@ -267,13 +299,13 @@ func (p *publisher) emitAnswer(recs []rec, a *answer) {
 		if len(targets) == 0 {
 			continue
 		}
-		like := &recs[0]
+		template := &recs[0]
 		for i := range recs {
 			if recs[i].typ == typ {
-				like = &recs[i]
+				template = &recs[i]
 			}
 		}
-		p.emit(like, typ, targets, ttl)
+		p.emit(template, typ, targets, ttl)
 	}
 }
 
@@ -291,7 +323,10 @@ func (p *publisher) ttl(own endpoint.TTL) endpoint.TTL {
 // emit publishes one record, with the labels and properties of rc.
 func (p *publisher) emit(rc *rec, typ string, targets []string, ttl endpoint.TTL) {
 	ep := p.run.newEndpoint(rc.ep)
-	ep.DNSName, ep.RecordType, ep.Targets, ep.RecordTTL = p.name, typ, targets, ttl
+	ep.DNSName = p.name
+	ep.RecordType = typ
+	ep.Targets = targets
+	ep.RecordTTL = ttl
 	ep.SetIdentifier = p.setID(rc.id)
 	if typ == endpoint.RecordTypeCNAME && p.verdict.action == Keep && len(p.run.requests) > 1 {
 		ep.Labels = p.labelsOfCNAME(rc, targets[0])
@@ -341,25 +376,39 @@ func (r *rec) withResource(ref *claim.Ref) map[string]string {
 // representative returns the object to name in the record's label "resource": the first published object of the kind that the label has
 // now, or else the first published object of any kind. It returns nil if no published object has a name.
 func (p *publisher) representative(rc *rec) *claim.Ref {
-	var lowest *claim.Ref
+	var firstOfAnyKind *claim.Ref
 	kind := kindOf(rc.labels[endpoint.ResourceLabelKey])
 	for i := range p.run.requests {
+		if !p.mayRepresent(i, rc) {
+			continue
+		}
 		ref := &p.run.requests[i].claim.Ref
-		req := &p.run.requests[i]
-		if ref.Name == "" || req.refused || p.verdict.action != Hold && (p.run.dropped(i) || req.isAbsent() && req.role != placeholder) {
-			continue
-		}
-		if p.verdict.action == Keep && rc.address() && p.run.lacksUsableTarget(p.view, i) {
-			continue
-		}
 		if ref.Kind == kind {
 			return ref
 		}
-		if lowest == nil {
-			lowest = ref
+		if firstOfAnyKind == nil {
+			firstOfAnyKind = ref
 		}
 	}
-	return lowest
+	return firstOfAnyKind
+}
+
+// mayRepresent reports whether the object of request i has a name, and the record is published or held for it.
+func (p *publisher) mayRepresent(i int, rc *rec) bool {
+	req := &p.run.requests[i]
+	switch {
+	case req.claim.Name == "", req.refused:
+		return false
+	case p.verdict.action == Hold:
+		return true
+	case p.run.dropped(i):
+		return false
+	case req.isAbsent() && req.role != placeholder:
+		return false
+	case p.verdict.action == Keep && rc.address():
+		return !p.run.lacksUsableTarget(p.view, i)
+	}
+	return true
 }
 
 // kindOf returns the kind of object in a "resource" label.

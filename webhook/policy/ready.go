@@ -15,7 +15,8 @@ import (
 
 // Readies reports whether a rule depends on ready endpoints.
 func (c Config) Readies() bool {
-	return slices.ContainsFunc(c.Views, func(v View) bool { return slices.ContainsFunc(v.Rules, func(r Rule) bool { return r.Ready }) })
+	requiresReady := func(r Rule) bool { return r.Ready }
+	return slices.ContainsFunc(c.Views, func(v View) bool { return slices.ContainsFunc(v.Rules, requiresReady) })
 }
 
 // readiness contains the health of requests, by the endpoints of their Services.
@@ -26,16 +27,23 @@ func (r *run) readiness(v *view, host string, recs []rec) readiness {
 	if r.facts.Ready == nil {
 		return nil
 	}
-	states, required := readiness{}, false
+	states := readiness{}
+	required := false
 	for i := range r.requests {
 		req := &r.requests[i]
-		if !r.affectsAddress(i) || r.dropped(i) || r.lacksUsableTarget(v, i) || !req.foundByExternalDNS(host, recs) && !r.included(i) {
+		if !r.affectsAddress(i) || r.dropped(i) || r.lacksUsableTarget(v, i) {
 			continue
 		}
-		if states[req] = health.Up; r.outcomesOf(i)[0].ready {
-			required, states[req] = true, r.facts.Ready(req.claim, host, v.cacheTime(&r.outcomesOf(i)[0], recs))
+		if !req.foundByExternalDNS(host, recs) && !r.included(i) {
+			continue
+		}
+		states[req] = health.Up
+		if o := &r.outcomesOf(i)[0]; o.ready {
+			required = true
+			states[req] = r.facts.Ready(req.claim, host, v.cacheTime(o, recs))
 		}
 	}
+
 	if !required {
 		return nil
 	}
@@ -48,7 +56,8 @@ func (s readiness) best() health.State { return health.Best(slices.Collect(maps.
 // passes reports whether a request in this state is published: no other request is healthier, or its health is not checked. best is the
 // state of the healthiest request.
 func passes(state, best health.State) bool {
-	return state == best || state == health.Unchecked || best == health.Down || best == health.Up && state == health.Unknown
+	mayBeAsHealthy := best == health.Up && state == health.Unknown
+	return state == best || state == health.Unchecked || best == health.Down || mayBeAsHealthy
 }
 
 // excludeUnready excludes requests without ready endpoints if another request with the same action has ready endpoints. So a rewritten
@@ -59,20 +68,23 @@ func (r *run) excludeUnready(v *view, all readiness) (needReady []claim.Ref, mes
 	if all == nil || winner == nil {
 		return nil, ""
 	}
-	action, public := winner.action, winner.toPublic()
-	alike := func(i int) bool {
+	action := winner.action
+	public := winner.toPublic()
+	hasSameAction := func(i int) bool {
 		return r.affectsAddress(i) && r.outcomesOf(i)[0].action == action && r.outcomesOf(i)[0].toPublic() == public
 	}
 	states := readiness{}
 	for i := range r.requests {
-		if state, found := all[&r.requests[i]]; found && alike(i) {
+		if state, found := all[&r.requests[i]]; found && hasSameAction(i) {
 			states[&r.requests[i]] = state
 		}
 	}
+
 	var failing []string
 	var others []*request // the requests to exclude; also objects that external-dns omits, which must not replace an unready object
-	// leaves means that at least one request is excluded because of its health.
-	leaves, best := false, states.best()
+	// excludesAny means that at least one request is excluded because of its health.
+	excludesAny := false
+	best := states.best()
 	for i := range r.requests {
 		req := &r.requests[i]
 		state, found := states[req]
@@ -80,14 +92,17 @@ func (r *run) excludeUnready(v *view, all readiness) (needReady []claim.Ref, mes
 			failing = append(failing, refText(req.claim))
 		}
 		switch {
-		case !alike(i):
+		case !hasSameAction(i):
+			continue
 		case !found || !passes(state, best):
-			others, leaves = append(others, req), leaves || found
+			others = append(others, req)
+			excludesAny = excludesAny || found
 		case state != health.Unchecked:
 			needReady = append(needReady, req.claim.Ref)
 		}
 	}
-	if leaves {
+
+	if excludesAny {
 		for _, req := range others {
 			req.role = standby
 		}
@@ -112,17 +127,25 @@ func (r *run) delayUnseen(v *view, host string, recs []rec, states readiness) {
 			return slices.ContainsFunc(published, func(e *endpoint.Endpoint) bool { return slices.Contains(e.Targets, target) })
 		})
 	}
-	if !slices.ContainsFunc(slices.Collect(maps.Keys(states)), isPublished) {
+	requests := slices.Collect(maps.Keys(states))
+	if !slices.ContainsFunc(requests, isPublished) {
 		return
 	}
+
 	// A CNAME is never published beside the address of another object of its kind.
 	besidePublished := func(req *request) bool {
-		return !slices.ContainsFunc(req.targets, isAddress) && slices.ContainsFunc(slices.Collect(maps.Keys(states)), func(other *request) bool {
+		if slices.ContainsFunc(req.targets, isAddress) {
+			return false
+		}
+		return slices.ContainsFunc(requests, func(other *request) bool {
 			return other.claim.Kind == req.claim.Kind && slices.ContainsFunc(other.targets, isAddress) && isPublished(other)
 		})
 	}
 	for req, state := range states {
-		if state == health.Unknown && len(req.targets) > 0 && !req.resolved(recs) && !isPublished(req) && !besidePublished(req) {
+		if state != health.Unknown || len(req.targets) == 0 || req.resolved(recs) {
+			continue
+		}
+		if !isPublished(req) && !besidePublished(req) {
 			states[req] = health.Recovering
 		}
 	}
@@ -131,8 +154,10 @@ func (r *run) delayUnseen(v *view, host string, recs []rec, states readiness) {
 // foundByExternalDNS reports whether external-dns may have found the claim's address for the host. An object that it omits, or that has no
 // address yet, must not replace another one.
 func (req *request) foundByExternalDNS(host string, recs []rec) bool {
-	return !req.claim.Awaits(host) &&
-		(len(req.targets) == 0 || req.overrides.replacesStatus || req.resolved(recs) || slices.ContainsFunc(recs, req.appearsIn))
+	if req.claim.Awaits(host) {
+		return false
+	}
+	return len(req.targets) == 0 || req.overrides.replacesStatus || req.resolved(recs) || slices.ContainsFunc(recs, req.appearsIn)
 }
 
 // cacheTime returns how long resolvers cache the records, as far as this is known before they are published; 0: the default.
@@ -149,46 +174,60 @@ func (p *publisher) healthyAddresses(rc *rec, a *answer) (*answer, error) {
 	if !a.checked || p.run.facts.Check == nil {
 		return a, nil
 	}
+	v4, err := p.healthyOfFamily(rc, a, endpoint.RecordTypeA)
+	if err != nil {
+		return nil, err
+	}
+	v6, err := p.healthyOfFamily(rc, a, endpoint.RecordTypeAAAA)
+	if err != nil {
+		return nil, err
+	}
 	healthy := *a
-	for _, family := range []struct {
-		typ       string
-		addresses *[]string
-	}{{endpoint.RecordTypeA, &healthy.v4}, {endpoint.RecordTypeAAAA, &healthy.v6}} {
-		// An address that the view does not allow must not replace the last allowed address.
-		addresses, all := family.addresses, p.view.addresses.filter(family.typ, *family.addresses)
-		if len(all) < 2 {
-			continue
-		}
-		existing, err := p.existing(rc, onlyType(family.typ))
-		if err != nil {
-			return nil, err
-		}
-		var published []string
-		var ttl time.Duration
-		for _, ep := range existing {
-			published, ttl = append(published, ep.Targets...), max(ttl, time.Duration(ep.RecordTTL)*time.Second)
-		}
-		failing := map[string]string{}
-		*addresses = health.Choose(all, published, func(address string) health.State {
-			state, err := p.run.facts.Check(a.name, address, ttl)
-			switch {
-			case err == nil && state != health.Down:
-			case state == health.Unknown:
-				failing[address] = fmt.Sprintf("%s (%v; the check has never succeeded, so it changes nothing)", address, err)
-			default:
-				failing[address] = fmt.Sprintf("%s (%v)", address, err)
-			}
+	healthy.v4, healthy.v6 = v4, v6
+	return &healthy, nil
+}
+
+// healthyOfFamily returns the addresses of an answer to publish in the record of one type, and adds messages about the others.
+func (p *publisher) healthyOfFamily(rc *rec, a *answer, typ string) ([]string, error) {
+	// An address that the view does not allow must not replace the last allowed address.
+	all := p.view.addresses.filter(typ, a.values(typ))
+	if len(all) < 2 {
+		return a.values(typ), nil
+	}
+
+	existing, err := p.existing(rc, onlyType(typ))
+	if err != nil {
+		return nil, err
+	}
+	var published []string
+	var ttl time.Duration
+	for _, ep := range existing {
+		published = append(published, ep.Targets...)
+		ttl = max(ttl, time.Duration(ep.RecordTTL)*time.Second)
+	}
+
+	failing := map[string]string{}
+	chosen := health.Choose(all, published, func(address string) health.State {
+		state, err := p.run.facts.Check(a.name, address, ttl)
+		switch {
+		case err == nil && state != health.Down:
 			return state
-		})
-		p.reportFailing(a.name, failing, len(failing) == len(all))
-		for _, address := range all {
-			if failing[address] == "" && !slices.Contains(*addresses, address) {
-				p.addHealthNote(address + " of target " + a.name + " passes its health check again. " +
-					"It is published when it has done so for as long as resolvers cache answers")
-			}
+		case state == health.Unknown:
+			failing[address] = fmt.Sprintf("%s (%v; the check has never succeeded, so it changes nothing)", address, err)
+		default:
+			failing[address] = fmt.Sprintf("%s (%v)", address, err)
+		}
+		return state
+	})
+
+	p.reportFailing(a.name, failing, len(failing) == len(all))
+	for _, address := range all {
+		if failing[address] == "" && !slices.Contains(chosen, address) {
+			p.addHealthNote(address + " of target " + a.name + " passes its health check again. " +
+				"It is published when it has done so for as long as resolvers cache answers")
 		}
 	}
-	return &healthy, nil
+	return chosen, nil
 }
 
 // reportFailing adds a message about the addresses of a target that fail their check.

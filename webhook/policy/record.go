@@ -52,7 +52,12 @@ func rank(typ string) int {
 
 // compare orders records by set identifier, and then by type, so that the addresses of a host are adjacent.
 func (r *rec) compare(o *rec) int {
-	return cmp.Or(strings.Compare(r.id, o.id), rank(r.typ)-rank(o.typ), strings.Compare(r.typ, o.typ), strings.Compare(r.view, o.view))
+	return cmp.Or(
+		strings.Compare(r.id, o.id),
+		rank(r.typ)-rank(o.typ),
+		strings.Compare(r.typ, o.typ),
+		strings.Compare(r.view, o.view),
+	)
 }
 
 // newRec converts an endpoint of the host. It shares the slice of targets if they are canonical.
@@ -76,7 +81,9 @@ func (r *run) splitSetID(host, id string) (view, own string) {
 // merged returns one record for several endpoints. Their order does not matter.
 func merged(recs []rec) rec {
 	out := recs[0]
-	out.targets, out.props, out.labels = nil, nil, map[string]string{}
+	out.targets = nil
+	out.props = nil
+	out.labels = map[string]string{}
 	for i := range recs {
 		rc := &recs[i]
 		out.targets = append(out.targets, rc.targets...)
@@ -87,16 +94,23 @@ func merged(recs []rec) rec {
 				out.labels[k] = v
 			}
 		}
-		if out.bad == nil || rc.bad != nil && rc.bad.Error() < out.bad.Error() {
-			out.bad = rc.bad
-		}
+		out.bad = lesserError(out.bad, rc.bad)
 	}
+
 	out.targets = sorted(out.targets)
 	slices.SortFunc(out.props, func(a, b endpoint.ProviderSpecificProperty) int {
 		return cmp.Or(strings.Compare(a.Name, b.Name), strings.Compare(a.Value, b.Value))
 	})
 	out.props = slices.CompactFunc(out.props, func(a, b endpoint.ProviderSpecificProperty) bool { return a.Name == b.Name })
 	return out
+}
+
+// lesserError returns the error whose text sorts first, ignoring nil.
+func lesserError(a, b error) error {
+	if a != nil && b != nil && b.Error() < a.Error() {
+		return b
+	}
+	return cmp.Or(a, b)
 }
 
 // gatherRecs sets r.recs to the records of one host.
@@ -120,10 +134,12 @@ func mergeRecs(recs []rec) []rec {
 		for n < len(recs) && recs[n].compare(&recs[i]) == 0 {
 			n++
 		}
-		if recs[kept] = recs[i]; n > i+1 {
+		recs[kept] = recs[i]
+		if n > i+1 {
 			recs[kept] = merged(recs[i:n])
 		}
-		kept, i = kept+1, n
+		kept++
+		i = n
 	}
 	return recs[:kept]
 }
@@ -158,15 +174,10 @@ func canonicalTargets(typ string, targets []string) ([]string, error) {
 	if len(targets) == 0 {
 		return nil, errNoTargets
 	}
-	asIs := true
-	for i, t := range targets {
-		if asIs = isCanonical(typ, t) && (i == 0 || targets[i-1] < t); !asIs {
-			break
-		}
-	}
-	if asIs {
+	if areCanonicalAndSorted(typ, targets) {
 		return targets, nil
 	}
+
 	out := make([]string, 0, len(targets))
 	bad := ""
 	for _, t := range targets {
@@ -186,10 +197,22 @@ func canonicalTargets(typ string, targets []string) ([]string, error) {
 	return sorted(out), nil
 }
 
+// areCanonicalAndSorted reports, without allocating, whether the targets are certainly canonical, sorted and without duplicates.
+func areCanonicalAndSorted(typ string, targets []string) bool {
+	for i, t := range targets {
+		isInOrder := i == 0 || targets[i-1] < t
+		if !isInOrder || !isCanonical(typ, t) {
+			return false
+		}
+	}
+	return true
+}
+
 // canonicalTarget parses a target from an object. Unlike parseValue, it accepts every name that can be resolved.
 func canonicalTarget(typ, t string) (kind, text string, err error) {
 	if typ == endpoint.RecordTypeCNAME {
-		if t, err = idn.ASCII(t); err == nil {
+		t, err = idn.ASCII(t)
+		if err == nil {
 			text, err = backend.Name(t)
 		}
 		if err == nil && !isHost(text) {
@@ -206,7 +229,8 @@ func isCanonical(typ, t string) bool {
 		return isPlainName(t) && isHost(t)
 	}
 	a, err := netip.ParseAddr(t)
-	if err != nil || a.Zone() != "" || a.Is4In6() || a.Is4() != (typ == endpoint.RecordTypeA) {
+	wantsIPv4 := typ == endpoint.RecordTypeA
+	if err != nil || a.Zone() != "" || a.Is4In6() || a.Is4() != wantsIPv4 {
 		return false
 	}
 	var buf [64]byte
@@ -219,18 +243,18 @@ func isPlainName(s string) bool {
 	if len(s) == 0 || len(s) > 253 {
 		return false
 	}
-	label := 0
+	labelLength := 0
 	for i := range len(s) {
 		switch c := s[i]; {
 		case 'a' <= c && c <= 'z', '0' <= c && c <= '9', c == '-', c == '_':
-			label++
-		case c == '.' && 0 < label && label <= 63:
-			label = 0
+			labelLength++
+		case c == '.' && 0 < labelLength && labelLength <= 63:
+			labelLength = 0
 		default:
 			return false
 		}
 	}
-	return 0 < label && label <= 63
+	return 0 < labelLength && labelLength <= 63
 }
 
 func canonicalName(s string) (string, error) {
@@ -261,7 +285,8 @@ func SplitSetID(views []string, id string) (view, orig string, ok bool) {
 		return views[0], id, true
 	}
 	view, orig, cut := strings.Cut(id, "/")
-	if !slices.Contains(views, view) || cut && orig == "" {
+	endsAfterSlash := cut && orig == ""
+	if !slices.Contains(views, view) || endsAfterSlash {
 		return "", id, false
 	}
 	return view, orig, true

@@ -11,7 +11,7 @@ import (
 // attribute sets request.unclaimed: which further reported addresses may belong to each request. external-dns only merges endpoints of one
 // kind, but if endpoints of several kinds are equal, it reports only one endpoint.
 func (r *run) attribute() {
-	anonymous := slices.ContainsFunc(r.requests, func(req request) bool { return req.claim.Kind == "" })
+	hasAnonymousRequest := slices.ContainsFunc(r.requests, func(req request) bool { return req.claim.Kind == "" })
 	for j := range r.found {
 		rc := &r.found[j]
 		if !rc.address() {
@@ -22,14 +22,17 @@ func (r *run) attribute() {
 		if len(unclaimed) == 0 {
 			continue
 		}
+
 		isReplaced := r.hasReplacedTargets(rc)
 		isOfUnknown := slices.ContainsFunc(r.requests, func(req request) bool {
 			return req.claim.Kind == kindOf(label) && r.hasUnknownAddresses(&req)
 		})
 		mayBeResolved := slices.ContainsFunc(r.requests, func(req request) bool { return req.isInLabelOf(*rc) && req.resolved(r.found) })
+		mayBeOfAnyKind := label == "" && !hasAnonymousRequest
+
 		for i := range r.requests {
 			req := &r.requests[i]
-			mayHaveThem := req.claim.MergedWith(kindOf(label)) || (label == "" && !anonymous)
+			mayHaveThem := req.claim.MergedWith(kindOf(label)) || mayBeOfAnyKind
 			switch {
 			case isReplaced: // external-dns only replaces the targets of objects that have some
 				mayHaveThem = !isWithoutAddress(req.claim, r.name)
@@ -51,7 +54,10 @@ func (r *run) hasReplacedTargets(rc *rec) bool {
 	kind := kindOf(rc.labels[endpoint.ResourceLabelKey])
 	isReplaced := func(req request) bool {
 		// A DNSEndpoint without targets can only have the default ones, so it does not matter which DNSEndpoint the label names.
-		isItsRecord := req.isInLabelOf(*rc) || (kind == "crd" && req.claim.Kind == kind && !r.reportsTargetOf(req))
+		isItsRecord := req.isInLabelOf(*rc)
+		if !isItsRecord && kind == "crd" {
+			isItsRecord = req.claim.Kind == kind && !r.reportsTargetOf(req)
+		}
 		mayBeResolved := kind == "service" && !slices.ContainsFunc(req.targets, isAddress)
 		return isItsRecord && req.targets != nil && !mayBeResolved
 	}
@@ -72,7 +78,10 @@ func (r *run) hasUnknownAddresses(req *request) bool {
 // isWithoutAddress reports whether it is certain that an object has no address for a host.
 func isWithoutAddress(c *claim.Claim, host string) bool {
 	needsNone := c.LacksAddress(host) || claim.Source(c.Kind) == "traefik-proxy"
-	return c.Names(host) && len(c.TargetsOf(host)) == 0 && (c.Pending || needsNone)
+	if !c.Names(host) || len(c.TargetsOf(host)) > 0 {
+		return false
+	}
+	return c.Pending || needsNone
 }
 
 // hasAnonymousAddress reports whether an address has no label, and no claim has it. The source pod of external-dns sets no labels.
@@ -87,7 +96,8 @@ func (r *run) hasAnonymousAddress() bool {
 func (r *run) unclaimedIn(rc *rec, kind string) (targets []string) {
 	for _, t := range rc.targets {
 		has := func(req request) bool {
-			return (kind == "" || req.claim.MergedWith(kind)) && slices.Contains(req.targets, t)
+			isOfKind := kind == "" || req.claim.MergedWith(kind)
+			return isOfKind && slices.Contains(req.targets, t)
 		}
 		if !slices.ContainsFunc(r.requests, has) {
 			targets = append(targets, t)
@@ -107,7 +117,8 @@ func (r *run) removeFiltered(host string) {
 	r.requests = slices.DeleteFunc(r.requests, filtered)
 	var evident []request
 	for _, req := range all {
-		if filtered(req) && slices.ContainsFunc(r.found, func(rc rec) bool { return r.isEvidentIn(&req, host, &rc) }) {
+		provesRequest := func(rc rec) bool { return r.isEvidentIn(&req, host, &rc) }
+		if filtered(req) && slices.ContainsFunc(r.found, provesRequest) {
 			req.selection = r.selectionOfReported(req.claim)
 			evident = append(evident, req)
 		}
@@ -118,8 +129,12 @@ func (r *run) removeFiltered(host string) {
 // isEvidentIn reports whether a record proves that external-dns reports the request's object: the record's label names the object, or the
 // record has a value of the object that no request in r.requests accounts for.
 func (r *run) isEvidentIn(req *request, host string, rc *rec) bool {
-	return req.isInLabelOf(*rc) || slices.ContainsFunc(rc.targets, func(value string) bool {
+	if req.isInLabelOf(*rc) {
+		return true
+	}
+	return slices.ContainsFunc(rc.targets, func(value string) bool {
 		report := claim.Report{Kind: kindOf(rc.labels[endpoint.ResourceLabelKey]), Host: host, SetID: rc.ep.SetIdentifier, Value: value}
-		return req.claim.Causes(report) && !slices.ContainsFunc(r.requests, func(other request) bool { return other.claim.Causes(report) })
+		causesReport := func(other request) bool { return other.claim.Causes(report) }
+		return req.claim.Causes(report) && !slices.ContainsFunc(r.requests, causesReport)
 	})
 }

@@ -89,11 +89,15 @@ func (req *request) byProperty() bool {
 // gatherRequests sets r.requests and r.claims to all claims that count for the host, sorted. It sets r.heldFor if an object should be known
 // but is not, or if external-dns has read another state of it.
 func (r *run) gatherRequests(host string, group []entry) {
-	r.requests, r.claims, r.ignored, r.refused = r.requests[:0], nil, nil, nil
+	r.requests = r.requests[:0]
+	r.claims = nil
+	r.ignored = nil
+	r.refused = nil
 	var covering []*claim.Claim
 	if r.facts.Claims != nil {
 		covering = r.facts.Claims.ByHost(host)
 	}
+
 	r.claims = withoutWildcards(covering, host)
 	for _, c := range r.claims {
 		r.requests = append(r.requests, r.knownRequest(c, host))
@@ -102,10 +106,13 @@ func (r *run) gatherRequests(host string, group []entry) {
 	r.heldFor = r.outdated(host)
 	r.removeFiltered(host)
 	if len(r.requests) == 0 && unknown != "" {
-		r.claims, r.heldFor = nil, unknown+" does not exist, or has not been read yet"
+		r.claims = nil
+		r.heldFor = unknown + " does not exist, or has not been read yet"
 		return
 	}
-	if (len(r.requests) == 0 && len(group) > 0) || r.hasAnonymousAddress() {
+
+	hasOnlyUnlabeled := len(r.requests) == 0 && len(group) > 0
+	if hasOnlyUnlabeled || r.hasAnonymousAddress() {
 		r.requests = append(r.requests, anonymous(group))
 	}
 	r.sortRequests()
@@ -136,6 +143,7 @@ func (r *run) complete(req *request) {
 	req.awaited = r.policy.awaitedGateways(req, r.name)
 	req.lastRead = r.lastRead(req)
 	req.state = r.classify(req)
+	r.checkDefaultClass(req)
 	r.checkClass(req)
 	r.readOverrides(req)
 	r.limitToViewsOfSetIDs(req, r.name)
@@ -157,6 +165,7 @@ func (r *run) limitToViewsOfSetIDs(req *request, host string) {
 		}
 		views = append(views, view)
 	}
+
 	isUnread := req.state == retention.Outdated && len(r.policy.filters.AnnotationPrefixes) > 0
 	isIgnored := len(r.found) > 0 && !slices.ContainsFunc(r.found, func(rc rec) bool { return req.hasSetID(&rc) })
 	if isIgnored && !isUnread && !req.isAbsent() {
@@ -166,30 +175,43 @@ func (r *run) limitToViewsOfSetIDs(req *request, host string) {
 		views = slices.DeleteFunc(views, func(view string) bool { return !slices.Contains(req.overrides.views, view) })
 	}
 	if views != nil {
-		req.overrides.views, req.overrides.bySetID = views, true
+		req.overrides.views = views
+		req.overrides.bySetID = true
+	}
+}
+
+// checkDefaultClass checks whether an Ingress without a class may have lost its default class.
+func (r *run) checkDefaultClass(req *request) {
+	lacksDefault := req.claim.IngressClass == "" && req.claim.HasDefaultClass && req.missing == nothingMissing
+	if !lacksDefault {
+		return
+	}
+	if last := r.facts.LastDefaultClass; last != "" {
+		req.missing = classMissing
+		req.missingReason = "the default IngressClass " + strconv.Quote(last) + " was deleted: create it again, or give the Ingress a class"
+	} else if r.policy.knownClasses {
+		req.missing = defaultClassMissing
 	}
 }
 
 // checkClass checks whether the class of an Ingress exists in the cluster. Traefik and Contour need no IngressClass for their own kinds.
 func (r *run) checkClass(req *request) {
-	class, known, inRules := req.claim.IngressClass, r.facts.IngressClasses, r.policy.classesInRules
-	lacksDefault := class == "" && req.claim.HasDefaultClass && req.missing == nothingMissing
-	switch last := r.facts.LastDefaultClass; {
-	case lacksDefault && last != "":
-		req.missing = classMissing
-		req.missingReason = "the default IngressClass " + strconv.Quote(last) + " was deleted: create it again, or give the Ingress a class"
-	case lacksDefault && r.policy.knownClasses:
-		req.missing = defaultClassMissing
-	}
+	class := req.claim.IngressClass
+	known := r.facts.IngressClasses
+	inRules := r.policy.classesInRules
 	if class == "" || req.claim.Kind != "ingress" || slices.Contains(known, class) || slices.Contains(inRules, class) {
 		return
 	}
+
 	meant, cached := r.suggestions[class]
 	if !cached {
-		meant = spelling.Nearest(class, slices.DeleteFunc(slices.Concat(known, inRules), r.isDangling))
+		candidates := slices.DeleteFunc(slices.Concat(known, inRules), r.isDangling)
+		meant = spelling.Nearest(class, candidates)
 		r.suggestions[class] = meant
 	}
-	if len(known) == 0 && meant == "" && (known != nil || !r.policy.knownClasses) {
+
+	needsUnreadableClasses := known == nil && r.policy.knownClasses
+	if len(known) == 0 && meant == "" && !needsUnreadableClasses {
 		return
 	}
 	why := "the cluster has no IngressClass of this name"
@@ -200,7 +222,8 @@ func (r *run) checkClass(req *request) {
 		why += "; did you mean " + meant + "?"
 	}
 	if r.policy.knownClasses && req.missing == nothingMissing {
-		req.missing, req.missingReason = classMissing, "class "+strconv.Quote(class)+": "+why
+		req.missing = classMissing
+		req.missingReason = "class " + strconv.Quote(class) + ": " + why
 		return
 	}
 	r.ignore(req, "class", class, why)

@@ -37,6 +37,7 @@ func (p *publisher) find(record *retention.Record) retention.Finding {
 	if record.Type == "" {
 		record.Forbidden = slices.DeleteFunc(slices.Clone(record.Values), p.view.addresses.allows)
 	}
+
 	var objects []retention.Object
 	for _, requests := range [][]request{r.requests, r.inactiveRequests(record)} {
 		for i := range requests {
@@ -45,6 +46,7 @@ func (p *publisher) find(record *retention.Record) retention.Finding {
 			}
 		}
 	}
+
 	hasOwn := slices.ContainsFunc(objects, func(o retention.Object) bool { return o.Own })
 	if !hasOwn && r.isReportedAfterItsEnd(record) {
 		objects = append(objects, retention.Object{Ref: record.Object, Own: true, State: retention.Outdated, Ruling: heldBecause(r.heldFor)})
@@ -63,10 +65,12 @@ func (r *run) inactiveRequests(record *retention.Record) (inactive []request) {
 		return found
 	}
 	for _, c := range r.facts.Claims.ByHost(r.name) {
-		if (c.Names(r.name) || c.Wants(r.name)) && !isActive(c.Ref) {
+		requestsHost := c.Names(r.name) || c.Wants(r.name)
+		if requestsHost && !isActive(c.Ref) {
 			inactive = append(inactive, r.inactive(r.knownRequest(c, r.name)))
 		}
 	}
+
 	isItsObject := func(req request) bool { return req.claim.Ref == record.Object }
 	if record.Object == (claim.Ref{}) || isActive(record.Object) || slices.ContainsFunc(inactive, isItsObject) {
 		return inactive
@@ -78,6 +82,7 @@ func (r *run) inactiveRequests(record *retention.Record) (inactive []request) {
 	if !exists {
 		return inactive
 	}
+
 	own = r.inactive(own)
 	if r.mayStillRequest(&own, record) {
 		inactive = append(inactive, own)
@@ -119,13 +124,7 @@ func (r *run) mayStillRequest(own *request, record *retention.Record) bool {
 // describe returns what a request means for an existing record. concerned is false if the record cannot be the object's.
 func (p *publisher) describe(req *request, record *retention.Record) (o retention.Object, concerned bool) {
 	r := p.run
-	o = retention.Object{Ref: req.claim.Ref, State: req.state, Values: req.targets}
-	requestsType := req.isLabelOnly() || !req.claim.OnlyBeside(r.name)
-	if record.Type != "" {
-		o.Values, o.State = otherValues(req.claim, r.name, record.Type), r.classifyForType(req, record.Type)
-		requestsType = req.isLabelOnly() || o.Values != nil || r.reportsType(req, record.Type)
-	}
-	o.Own = isOwn(&o, record)
+	o, requestsType := r.objectOf(req, record)
 	if !o.Own && o.Values != nil && !requestsSetID(req.claim, record) {
 		return o, false
 	}
@@ -133,6 +132,7 @@ func (p *publisher) describe(req *request, record *retention.Record) (o retentio
 	if o.Own && !requestsHost && r.isReportedAfterItsEnd(record) { // what the rules say about it now concerns its other hosts
 		return o, false
 	}
+
 	o.Ruling = r.ruling(p.view, req, record.Type)
 	if req.refused && o.Own && r.isReverted(record) {
 		o.Ruling = retention.Ruling{Result: retention.Excluded, Reason: "the change of the configuration that allowed it was reverted"}
@@ -141,26 +141,52 @@ func (p *publisher) describe(req *request, record *retention.Record) (o retentio
 		return o, true
 	}
 	isOfOtherNamespace := record.Object != (claim.Ref{}) && record.Object.Namespace != o.Namespace
-	if !requestsType || (req.refused && isOfOtherNamespace) {
+	isRefusedRival := req.refused && isOfOtherNamespace
+	if !requestsType || isRefusedRival {
 		return o, false
 	}
+
 	if o.Result == retention.Wanted && o.State == retention.Reported {
 		o.Ruling = p.rulingOfHost(record.Type)
 	}
-	if o.Result != retention.Excluded && record.Type == "" {
-		o.Values = slices.Concat(o.Values, p.rewrittenValues(req))
-	}
 	o.HasPlaceholder = req.role == placeholder
-	if o.Result != retention.Excluded && (o.State == retention.Outdated || o.HasPlaceholder) && r.heldFor != "" {
-		o.Ruling = heldBecause(r.heldFor)
-	}
-	if reason := r.stateReason(req, o.State, record); reason != "" && o.Result != retention.Excluded {
-		o.Reason = reason
-	}
-	if o.Result != retention.Excluded && req.isPaused() {
-		o.IsPaused, o.Reason = true, req.pauseReason()
+	if o.Result != retention.Excluded {
+		p.describeIncluded(&o, req, record)
 	}
 	return o, true
+}
+
+// objectOf returns the state and the values of a request's object for a record, and whether it may request the record's type.
+func (r *run) objectOf(req *request, record *retention.Record) (o retention.Object, requestsType bool) {
+	o = retention.Object{Ref: req.claim.Ref, State: req.state, Values: req.targets}
+	if record.Type == "" {
+		requestsType = req.isLabelOnly() || !req.claim.OnlyBeside(r.name)
+	} else {
+		o.Values = otherValues(req.claim, r.name, record.Type)
+		o.State = r.classifyForType(req, record.Type)
+		requestsType = req.isLabelOnly() || o.Values != nil || r.reportsType(req, record.Type)
+	}
+	o.Own = isOwn(&o, record)
+	return o, requestsType
+}
+
+// describeIncluded completes an object that the view does not exclude: the values of its target, and why it may keep the record.
+func (p *publisher) describeIncluded(o *retention.Object, req *request, record *retention.Record) {
+	r := p.run
+	if record.Type == "" {
+		o.Values = slices.Concat(o.Values, p.rewrittenValues(req))
+	}
+	isHeldWithHost := o.State == retention.Outdated || o.HasPlaceholder
+	if isHeldWithHost && r.heldFor != "" {
+		o.Ruling = heldBecause(r.heldFor)
+	}
+	if reason := r.stateReason(req, o.State, record); reason != "" {
+		o.Reason = reason
+	}
+	if req.isPaused() {
+		o.IsPaused = true
+		o.Reason = req.pauseReason()
+	}
 }
 
 // rewrittenValues returns the addresses to which the view may rewrite an object. A dropped object can have the same ones of its own.

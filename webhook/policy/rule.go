@@ -38,13 +38,15 @@ type rule struct {
 
 	evenWithoutAddress, keepIPv6 bool
 
-	wildcard                                   *bool
-	kinds, namespaces, ingress, gateway, hosts []pattern.Pattern
-	gateways                                   []gatewayPattern
-	labels, annotations                        []pair
-	cidrs                                      []netip.Prefix
-	serviceTypes                               []string
-	selectors                                  selectors
+	wildcard                 *bool
+	kinds, namespaces, hosts []pattern.Pattern
+	ingressClasses           []pattern.Pattern
+	gatewayClasses           []pattern.Pattern
+	gateways                 []gatewayPattern
+	labels, annotations      []pair
+	cidrs                    []netip.Prefix
+	serviceTypes             []string
+	selectors                selectors
 }
 
 // pair is a key that must exist, with a pattern for its value.
@@ -56,30 +58,20 @@ type pair struct {
 // compile compiles a valid configuration.
 func compile(c Config) *Policy {
 	p := &Policy{
-		targets: make(map[string]*answer, len(c.Targets)), overrides: c.Overrides.switches(),
-		exclusive: c.Names.Exclusive, knownClasses: c.Names.KnownClasses, grants: compileGrants(c.Names.Allow),
-		filters: c.Filters.compile(), includesWithoutAddress: c.IncludesWithoutAddress(),
-		selections: c.selections(), fingerprint: c.fingerprint(),
+		targets:                make(map[string]*answer, len(c.Targets)),
+		overrides:              c.Overrides.switches(),
+		exclusive:              c.Names.Exclusive,
+		knownClasses:           c.Names.KnownClasses,
+		grants:                 compileGrants(c.Names.Allow),
+		filters:                c.Filters.compile(),
+		includesWithoutAddress: c.IncludesWithoutAddress(),
+		selections:             c.selections(),
+		fingerprint:            c.fingerprint(),
 	}
 	for name, t := range c.Targets {
-		a, bad, err := parseAnswer(t.Static)
-		if err != nil {
-			a = &answer{invalid: fmt.Sprintf("%q is no target: %v", t.Static[bad], err)}
-		}
-		if a.name = name; t.WANIP != nil {
-			all := len(t.WANIP.Families) == 0
-			a.wan = wan{
-				target: name,
-				v4:     all || slices.Contains(t.WANIP.Families, familyIPv4),
-				v6:     all || slices.Contains(t.WANIP.Families, familyIPv6),
-			}
-		}
-		if _, object := t.Follows(); object != nil {
-			a.follows, a.private = true, true // its addresses may be private
-		}
-		a.checked = t.Check != nil
-		p.targets[name] = a
+		p.targets[name] = compileTarget(name, t)
 	}
+
 	for _, v := range c.Views {
 		out := view{name: v.Name, ttl: seconds(v.TTL), addresses: v.Addresses.compile()}
 		out.prefer, _, _ = parseKindOrder(v.Prefer)
@@ -98,6 +90,29 @@ func compile(c Config) *Policy {
 	return p
 }
 
+func compileTarget(name string, t Target) *answer {
+	a, bad, err := parseAnswer(t.Static)
+	if err != nil {
+		a = &answer{invalid: fmt.Sprintf("%q is no target: %v", t.Static[bad], err)}
+	}
+	a.name = name
+	a.checked = t.Check != nil
+
+	if t.WANIP != nil {
+		hasAllFamilies := len(t.WANIP.Families) == 0
+		a.wan = wan{
+			target: name,
+			v4:     hasAllFamilies || slices.Contains(t.WANIP.Families, familyIPv4),
+			v6:     hasAllFamilies || slices.Contains(t.WANIP.Families, familyIPv6),
+		}
+	}
+	if _, object := t.Follows(); object != nil {
+		a.follows = true
+		a.private = true // its addresses may be private
+	}
+	return a
+}
+
 func (c Config) fingerprint() string {
 	text, _ := json.Marshal(c) // it has no type that could fail
 	return fmt.Sprintf("%.8x", sha256.Sum256(text))
@@ -105,13 +120,25 @@ func (c Config) fingerprint() string {
 
 func compileRule(index int, r Rule, targets map[string]*answer) rule {
 	out := rule{
-		index: index, name: r.Name, action: r.Action, answer: targets[r.Target], ttl: seconds(r.TTL), share: r.Share.orNil(), ready: r.Ready,
-		evenWithoutAddress: r.EvenWithoutAddress, keepIPv6: r.KeepIPv6, wildcard: r.Match.Wildcard,
-		namespaces: pattern.ParseAll(r.Match.Namespaces),
-		ingress:    pattern.ParseAll(r.Match.IngressClasses), gateway: pattern.ParseAll(r.Match.GatewayClasses),
-		labels: parsePairs(r.Match.Labels), annotations: parsePairs(r.Match.Annotations),
-		serviceTypes: r.Match.ServiceTypes, selectors: parseSelectors(r.Match.LabelFilter, r.Match.AnnotationFilter, r.Match.GatewayLabelFilter),
+		index:              index,
+		name:               r.Name,
+		action:             r.Action,
+		answer:             targets[r.Target],
+		ttl:                seconds(r.TTL),
+		share:              r.Share.orNil(),
+		ready:              r.Ready,
+		evenWithoutAddress: r.EvenWithoutAddress,
+		keepIPv6:           r.KeepIPv6,
+		wildcard:           r.Match.Wildcard,
+		namespaces:         pattern.ParseAll(r.Match.Namespaces),
+		ingressClasses:     pattern.ParseAll(r.Match.IngressClasses),
+		gatewayClasses:     pattern.ParseAll(r.Match.GatewayClasses),
+		labels:             parsePairs(r.Match.Labels),
+		annotations:        parsePairs(r.Match.Annotations),
+		serviceTypes:       r.Match.ServiceTypes,
+		selectors:          parseSelectors(r.Match.LabelFilter, r.Match.AnnotationFilter, r.Match.GatewayLabelFilter),
 	}
+
 	for _, k := range r.Match.Kinds {
 		out.kinds = append(out.kinds, pattern.Parse(claim.KindOf(k)))
 	}

@@ -18,8 +18,11 @@ func (r *run) ruling(v *view, req *request, typ string) retention.Ruling {
 	if len(now) > 1 {
 		return heldBecause(req.unknownReason())
 	}
-	if now[0].action != Drop && (typ != "" || r.hasAllowedAddress(v, req, &now[0])) {
-		return retention.Ruling{Result: retention.Wanted}
+	if now[0].action != Drop {
+		needsAddress := typ == ""
+		if !needsAddress || r.hasAllowedAddress(v, req, &now[0]) {
+			return retention.Ruling{Result: retention.Wanted}
+		}
 	}
 	for _, o := range r.byRules(v, req, earlier, nil) {
 		if r.hasAllowedAddress(v, req, &o) || r.mayGetAllowedAddress(v, req, &o) {
@@ -117,7 +120,8 @@ func (r *run) hasAllowedAddress(v *view, req *request, o *outcome) bool {
 		return v.addresses.allowsAny(req.targets)
 	}
 	isUsable := func(target string) bool { return v.mayKeep(o, target) && hasTarget(r.recs, target) }
-	return slices.ContainsFunc(slices.Concat(req.unclaimed, o.targetsOf(req, r.name)), isUsable) || r.hasUnattributedAddress(v, req)
+	targets := slices.Concat(req.unclaimed, o.targetsOf(req, r.name))
+	return slices.ContainsFunc(targets, isUsable) || r.hasUnattributedAddress(v, req)
 }
 
 // mayAllowTarget reports whether a view allows an address of a target, or its addresses are unknown.
@@ -129,13 +133,17 @@ func (r *run) mayAllowTarget(v *view, target *answer) bool {
 // mayKeep reports whether an outcome publishes one of the object's own targets in the view.
 func (v *view) mayKeep(o *outcome, target string) bool {
 	isKeptIPv6 := o.keepIPv6 && strings.Contains(target, ":") && !isPrivate(target)
-	return (o.action == Keep || isKeptIPv6) && v.addresses.allows(target)
+	isKept := o.action == Keep || isKeptIPv6
+	return isKept && v.addresses.allows(target)
 }
 
 // hasUnattributedAddress reports whether the object's own addresses are unknown, and one that the view allows may be among them.
 func (r *run) hasUnattributedAddress(v *view, req *request) bool {
+	if req.targets != nil {
+		return false
+	}
 	mayBeAllowed := func(rc rec) bool { return req.isInLabelOf(rc) && rc.address() && v.addresses.allowsAny(rc.targets) }
-	return req.targets == nil && (v.addresses.text == "" || slices.ContainsFunc(r.found, mayBeAllowed))
+	return v.addresses.text == "" || slices.ContainsFunc(r.found, mayBeAllowed)
 }
 
 // mayGetAllowedAddress reports whether an outcome keeps an allowed address that external-dns does not report now: the object has it, may
@@ -147,7 +155,10 @@ func (r *run) mayGetAllowedAddress(v *view, req *request, o *outcome) bool {
 	}
 	isKept := func(target string) bool { return v.mayKeep(o, target) }
 	mayProvide := func(g awaitedGateway) bool {
-		return o.selects(g.Gateway) && (len(g.Targets) == 0 || slices.ContainsFunc(g.Targets, isKept))
+		if !o.selects(g.Gateway) {
+			return false
+		}
+		return len(g.Targets) == 0 || slices.ContainsFunc(g.Targets, isKept)
 	}
 	return req.isUnreadable() || slices.ContainsFunc(o.targetsOf(req, r.name), isKept) || slices.ContainsFunc(req.awaited, mayProvide)
 }

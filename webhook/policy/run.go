@@ -50,8 +50,13 @@ type run struct {
 
 func newRun(p *Policy, f Facts) *run {
 	return &run{
-		policy: p, facts: f, suggestions: map[string]string{}, sites: map[string]Site{}, objects: map[string]ObjectAddresses{},
-		unreadable: p.unreadableKinds(f.Claims), edits: compileEdits(f.Dangling),
+		policy:      p,
+		facts:       f,
+		suggestions: map[string]string{},
+		sites:       map[string]Site{},
+		objects:     map[string]ObjectAddresses{},
+		unreadable:  p.unreadableKinds(f.Claims),
+		edits:       compileEdits(f.Dangling),
 	}
 }
 
@@ -96,6 +101,7 @@ func (r *run) host(name string, group []entry) error {
 			r.report(&pub)
 		}
 	}
+
 	if !covered && len(group) > 0 {
 		r.out.Outside = append(r.out.Outside, Outside{name, group[0].ep.Labels[endpoint.ResourceLabelKey]})
 		for _, e := range group {
@@ -123,7 +129,9 @@ func (r *run) isUnreadable(v *view, name string) bool {
 
 // gather makes a name the current host, with the endpoints that external-dns reports for it.
 func (r *run) gather(name string, group []entry) {
-	r.name, r.pending, r.late = name, "", false
+	r.name = name
+	r.pending = ""
+	r.late = false
 	if r.facts.Pending != nil {
 		r.pending, r.late = r.facts.Pending(name)
 	}
@@ -133,9 +141,11 @@ func (r *run) gather(name string, group []entry) {
 
 // enter makes v the current view, and returns the records that it can publish.
 func (r *run) enter(v *view) []rec {
-	r.recsInView, r.wasPublished = r.recsOf(v.name), false
+	r.recsInView = r.recsOf(v.name)
+	r.wasPublished = false
 	for i := range r.requests {
-		r.requests[i].role, r.requests[i].danglingEdit = regular, nil
+		r.requests[i].role = regular
+		r.requests[i].danglingEdit = nil
 		r.findPublished(v, &r.requests[i])
 	}
 	return r.recsInView
@@ -145,7 +155,13 @@ func (r *run) enter(v *view) []rec {
 func (r *run) report(pub *publisher) {
 	d := &pub.verdict
 	out := Decision{
-		View: pub.view.name, Host: r.name, Action: d.action, Rule: NoRule, Claims: r.claims, Share: d.by.share, Behind: d.needReady,
+		View:   pub.view.name,
+		Host:   r.name,
+		Action: d.action,
+		Rule:   NoRule,
+		Claims: r.claims,
+		Share:  d.by.share,
+		Behind: d.needReady,
 	}
 	switch {
 	case pub.holds != holdsNothing:
@@ -155,8 +171,10 @@ func (r *run) report(pub *publisher) {
 	case d.by.rule != nil:
 		out.Rule, out.Name = d.by.rule.index, d.by.rule.name
 	}
+
+	isUnreported := func(target string) bool { return !hasTarget(r.recs, target) }
 	out.Unreported = slices.ContainsFunc(r.requests, func(req request) bool {
-		return !req.overrides.replacesStatus && slices.ContainsFunc(req.targets, func(t string) bool { return !hasTarget(r.recs, t) })
+		return !req.overrides.replacesStatus && slices.ContainsFunc(req.targets, isUnreported)
 	})
 	if out.Action == Rewrite {
 		out.Target = d.by.answer.name
@@ -164,29 +182,47 @@ func (r *run) report(pub *publisher) {
 	if d.action == Rewrite {
 		out.Site = d.by.answer.dynamicTarget()
 	}
+
 	bySetID := func(req request) bool { return req.overrides.bySetID }
-	if i := slices.IndexFunc(r.requests, bySetID); i >= 0 && out.Action == Drop && out.Rule == Override {
+	i := slices.IndexFunc(r.requests, bySetID)
+	if i >= 0 && out.Action == Drop && out.Rule == Override {
 		d.note = "the set identifier of " + refText(r.requests[i].claim) + " names the only view that may publish it"
 	}
 	if r.pending != "" && out.Action == Keep {
-		out.Action, d.reason = Hold, r.pending
+		out.Action = Hold
+		d.reason = r.pending
 	}
-	if cmp.Or(d.reason, d.conflict, d.chosen, d.failing, d.note) != "" || len(r.ignored)+len(r.refused)+len(d.dropped) > 0 {
-		out.Detail = &Detail{
-			Reason: d.reason, Conflict: d.conflict, Chosen: d.chosen, Failing: d.failing, Note: d.note, Ignored: r.ignored, Refused: r.refused,
-			Dropped: d.dropped, Paused: d.isPaused,
-		}
-	}
+	out.Detail = r.detailOf(d)
 	r.out.Decisions = append(r.out.Decisions, out)
+}
+
+// detailOf returns the Detail for the current host, or nil if there is nothing to add to its Decision.
+func (r *run) detailOf(d *verdict) *Detail {
+	hasMessage := d.reason != "" || d.conflict != "" || d.chosen != "" || d.failing != "" || d.note != ""
+	listsObjects := len(r.ignored) > 0 || len(r.refused) > 0 || len(d.dropped) > 0
+	if !hasMessage && !listsObjects {
+		return nil
+	}
+	return &Detail{
+		Reason:   d.reason,
+		Conflict: d.conflict,
+		Chosen:   d.chosen,
+		Failing:  d.failing,
+		Note:     d.note,
+		Ignored:  r.ignored,
+		Refused:  r.refused,
+		Dropped:  d.dropped,
+		Paused:   d.isPaused,
+	}
 }
 
 // newEndpoint returns a copy, which shares the slices and maps of the original.
 func (r *run) newEndpoint(ep *endpoint.Endpoint) *endpoint.Endpoint {
-	const bulk = 16
-	if r.used == bulk*len(r.blocks) {
-		r.blocks = append(r.blocks, make([]endpoint.Endpoint, bulk))
+	const blockSize = 16
+	if r.used == blockSize*len(r.blocks) {
+		r.blocks = append(r.blocks, make([]endpoint.Endpoint, blockSize))
 	}
-	out := &r.blocks[r.used/bulk][r.used%bulk]
+	out := &r.blocks[r.used/blockSize][r.used%blockSize]
 	r.used++
 	*out = *ep
 	return out

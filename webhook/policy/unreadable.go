@@ -72,7 +72,8 @@ func (r *run) hiddenRivals(v *view, req *request, own *outcome) []outcome {
 	hidden := *req
 	hidden.missing = namespaceMissing
 	return slices.DeleteFunc(r.byRules(v, &hidden, maybe, nil), func(o outcome) bool {
-		yields := (own.action == Rewrite || hasOneAddress) && !o.precedes(own)
+		addsNoAddress := own.action == Rewrite || hasOneAddress
+		yields := addsNoAddress && !o.precedes(own)
 		return yields || o.same(own)
 	})
 }

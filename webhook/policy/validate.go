@@ -30,6 +30,7 @@ func (c Config) Validate() error {
 		}
 		v.validate(path, c.Targets, &errs)
 	}
+
 	c.Names.validate("names", &errs)
 	c.Filters.validate(&errs)
 	for _, name := range slices.Sorted(maps.Keys(c.Targets)) {
@@ -43,31 +44,38 @@ func (t Target) validate(path, name string, errs *setting.Errors) {
 		errs.Add(path, name, `must be a name of lower-case letters, digits, "-" and "_" that is not "keep"`)
 	}
 	path += "." + name
-	switch kind, object := t.Follows(); {
-	case object != nil && (t.WANIP != nil || len(t.Static) > 0 || t.Service != nil && t.Gateway != nil):
+
+	kind, object := t.Follows()
+	followsTwo := t.Service != nil && t.Gateway != nil
+	hasFurtherSource := t.WANIP != nil || len(t.Static) > 0 || followsTwo
+	switch {
+	case object != nil && hasFurtherSource:
 		errs.Add(path+"."+kind, "", "set only one of static, wanIP, service and gateway")
-		return
 	case object != nil:
 		object.validate(path+"."+kind, errs)
 		if t.Check != nil {
 			t.Check.validate(path+".check", nil, errs)
 		}
-		return
 	case t.WANIP != nil && len(t.Static) > 0:
 		errs.Add(path+".wanIP", "", "set either static or wanIP, not both")
-		return
 	case t.WANIP != nil:
 		t.WANIP.validate(path+".wanIP", errs)
 		if t.Check != nil {
 			errs.Add(path+".check", "", "has no effect with wanIP, because ipcontroller checks the address")
 		}
-		return
 	case len(t.Static) == 0:
 		errs.Add(path+".static", "", "must be IPv4 and IPv6 addresses, or one host name; or use wanIP, service or gateway in place of static")
-		return
+	default:
+		t.validateStatic(path, errs)
 	}
-	if _, bad, err := parseAnswer(t.Static); err != nil && (len(t.Static) > 1 || !looksLikeHost(t.Static[bad])) {
-		errs.Add(fmt.Sprintf("%s.static[%d]", path, bad), t.Static[bad], err.Error())
+}
+
+func (t Target) validateStatic(path string, errs *setting.Errors) {
+	if _, bad, err := parseAnswer(t.Static); err != nil {
+		isTolerated := len(t.Static) == 1 && looksLikeHost(t.Static[bad])
+		if !isTolerated {
+			errs.Add(fmt.Sprintf("%s.static[%d]", path, bad), t.Static[bad], err.Error())
+		}
 	}
 	if t.Check != nil {
 		t.Check.validate(path+".check", t.Static, errs)
@@ -91,6 +99,7 @@ func (c Check) validate(path string, static []string, errs *setting.Errors) {
 	case c.TCP < 1 || c.TCP > 65535:
 		errs.Add(path+".tcp", c.TCP, "must be a port from 1 to 65535")
 	}
+
 	if c.Every < time.Second {
 		errs.Add(path+".every", c.Every, "must be 1s or more")
 	}
@@ -106,7 +115,9 @@ func (c Check) URL() (*url.URL, error) {
 
 func (w WANIP) validate(path string, errs *setting.Errors) {
 	for _, f := range []struct{ field, value string }{{"namespace", w.Namespace}, {"name", w.Name}} {
-		if name, err := backend.Name(f.value); f.value != "" && (err != nil || name != f.value) {
+		name, err := backend.Name(f.value)
+		isValid := err == nil && name == f.value
+		if f.value != "" && !isValid {
 			errs.Add(path+"."+f.field, f.value, "must be a Kubernetes object name: lower-case letters, digits, \"-\" and \".\"")
 		}
 	}
@@ -136,11 +147,13 @@ func (v View) validate(path string, targets map[string]Target, errs *setting.Err
 			}
 		}
 	}
+
 	validateTTL(path+".ttl", v.TTL, errs)
 	v.Addresses.validate(path+".addresses", errs)
 	if _, wrong, why := parseKindOrder(v.Prefer); why != "" {
 		errs.Add(path+".prefer", wrong, why)
 	}
+
 	catchAll := v.CatchAll()
 	for i, r := range v.Rules {
 		field := fmt.Sprintf("%s.rules[%d]", path, i)
@@ -172,6 +185,7 @@ func (r Rule) validate(path string, targets map[string]Target, errs *setting.Err
 	default:
 		errs.Add(path+".action", string(r.Action), "must be rewrite, keep or drop")
 	}
+
 	if r.Action == Drop && r.TTL != 0 {
 		errs.Add(path+".ttl", r.TTL, "has no effect with action drop; remove it")
 	}
@@ -182,16 +196,26 @@ func (r Rule) validate(path string, targets map[string]Target, errs *setting.Err
 	if r.EvenWithoutAddress && r.Action != Rewrite {
 		errs.Add(path+".evenWithoutAddress", "true", "requires action rewrite, because there is no other address to publish")
 	}
-	if a, _, err := parseAnswer(targets[r.Target].Static); r.KeepIPv6 && (r.Action != Rewrite || err == nil && len(a.host) > 0) {
+
+	rewritesToAddresses := r.Action == Rewrite && !targets[r.Target].isHostName()
+	if r.KeepIPv6 && !rewritesToAddresses {
 		errs.Add(path+".keepIPv6", "true", "requires action rewrite, and a target with addresses: a CNAME cannot have others beside it")
 	}
 	validateTTL(path+".ttl", r.TTL, errs)
 	r.Match.validate(path+".match", errs)
 }
 
+// isHostName reports whether the target is a valid static host name.
+func (t Target) isHostName() bool {
+	a, _, err := parseAnswer(t.Static)
+	return err == nil && len(a.host) > 0
+}
+
 func (s *Share) validate(path string, action Action, errs *setting.Errors) {
-	switch s = s.orNil(); {
-	case s == nil:
+	if s.orNil() == nil {
+		return
+	}
+	switch {
 	case action == Drop:
 		errs.Add(path, "", "has no effect with action drop; remove it")
 	case s.Mode != ShareAll && s.Mode != ShareFirst:
@@ -217,27 +241,15 @@ func (t Match) validate(path string, errs *setting.Errors) {
 			}
 		}
 	}
+
 	validateSelectors(path, t.LabelFilter, t.AnnotationFilter, t.GatewayLabelFilter, errs)
 	for i, typ := range t.ServiceTypes {
 		if !slices.Contains([]string{"ClusterIP", "NodePort", "LoadBalancer", "ExternalName"}, typ) {
 			errs.Add(fmt.Sprintf("%s.serviceTypes[%d]", path, i), typ, "must be ClusterIP, NodePort, LoadBalancer or ExternalName")
 		}
 	}
-	const twoRules = "matches nothing together with ingressClasses, because no object has both; make two rules"
-	if len(t.IngressClasses) > 0 && len(t.GatewayClasses) > 0 {
-		errs.Add(path+".gatewayClasses", strings.Join(t.GatewayClasses, ","), twoRules)
-	}
-	if len(t.IngressClasses) > 0 && len(t.Gateways) > 0 {
-		errs.Add(path+".gateways", strings.Join(t.Gateways, ","), twoRules)
-	}
-	if t.Gateways != nil && len(t.Gateways) == 0 { // a template that finds no Gateway must not make the rule match everything
-		errs.Add(path+".gateways", "[]", "must have at least one Gateway; remove it to match all objects")
-	}
-	for i, g := range t.Gateways {
-		if _, err := parseGatewayPattern(g); err != nil {
-			errs.Add(fmt.Sprintf("%s.gateways[%d]", path, i), g, err.Error())
-		}
-	}
+
+	t.validateGateways(path, errs)
 	for i, h := range t.Hosts {
 		if _, err := parseHostGlob(h); err != nil {
 			errs.Add(fmt.Sprintf("%s.hosts[%d]", path, i), h, err.Error())
@@ -256,15 +268,37 @@ func (t Match) validate(path string, errs *setting.Errors) {
 	}
 }
 
+func (t Match) validateGateways(path string, errs *setting.Errors) {
+	const twoRules = "matches nothing together with ingressClasses, because no object has both; make two rules"
+	if len(t.IngressClasses) > 0 && len(t.GatewayClasses) > 0 {
+		errs.Add(path+".gatewayClasses", strings.Join(t.GatewayClasses, ","), twoRules)
+	}
+	if len(t.IngressClasses) > 0 && len(t.Gateways) > 0 {
+		errs.Add(path+".gateways", strings.Join(t.Gateways, ","), twoRules)
+	}
+	if t.Gateways != nil && len(t.Gateways) == 0 { // a template that finds no Gateway must not make the rule match everything
+		errs.Add(path+".gateways", "[]", "must have at least one Gateway; remove it to match all objects")
+	}
+	for i, g := range t.Gateways {
+		if _, err := parseGatewayPattern(g); err != nil {
+			errs.Add(fmt.Sprintf("%s.gateways[%d]", path, i), g, err.Error())
+		}
+	}
+}
+
 // isNameGlob reports whether s can match the name of an object.
 func isNameGlob(s string) bool { return s != "" && !strings.ContainsAny(s, " \t/") }
 
 // empty reports whether it matches everything.
 func (t Match) empty() bool {
-	all := func(list []string) bool { return len(list) == 0 || slices.Contains(list, "*") }
-	return all(t.Hosts) && t.Wildcard == nil && t.Gateways == nil && len(t.ServiceTypes) == 0 &&
-		strings.TrimSpace(t.LabelFilter+t.AnnotationFilter+t.GatewayLabelFilter) == "" &&
-		len(t.Kinds)+len(t.Namespaces)+len(t.IngressClasses)+len(t.GatewayClasses)+len(t.Labels)+len(t.Annotations)+len(t.TargetCIDRs) == 0
+	hasAllHosts := len(t.Hosts) == 0 || slices.Contains(t.Hosts, "*")
+	byName := !hasAllHosts || t.Wildcard != nil
+	byObject := len(t.Kinds) > 0 || len(t.Namespaces) > 0 || len(t.ServiceTypes) > 0
+	byController := len(t.IngressClasses) > 0 || len(t.GatewayClasses) > 0 || t.Gateways != nil
+	byMetadata := len(t.Labels) > 0 || len(t.Annotations) > 0
+	bySelector := strings.TrimSpace(t.LabelFilter+t.AnnotationFilter+t.GatewayLabelFilter) != ""
+	byAddress := len(t.TargetCIDRs) > 0
+	return !byName && !byObject && !byController && !byMetadata && !bySelector && !byAddress
 }
 
 // parsePrefix parses an address range, or a single address as a range of one.
@@ -284,7 +318,8 @@ func parsePrefix(s string) (netip.Prefix, error) {
 }
 
 func validateTTL(field string, ttl time.Duration, errs *setting.Errors) {
-	if ttl != 0 && (ttl < time.Second || ttl > backend.MaxTTL || ttl%time.Second != 0) {
+	isValid := ttl >= time.Second && ttl <= backend.MaxTTL && ttl%time.Second == 0
+	if ttl != 0 && !isValid {
 		errs.Add(field, ttl, "must be whole seconds from 1s to 2147483647s (RFC 2181 §8)")
 	}
 }

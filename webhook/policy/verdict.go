@@ -26,14 +26,29 @@ type outcome struct {
 
 // same reports whether both have the same effect.
 func (o *outcome) same(b *outcome) bool {
-	return o.action == b.action && o.ttl == b.ttl && o.evenWithoutAddress == b.evenWithoutAddress && o.keepIPv6 == b.keepIPv6 &&
-		(o.action != Rewrite || o.answer.equal(b.answer)) && (o.action != Keep && !o.keepIPv6 || o.byGateway == b.byGateway)
+	if o.action != b.action || o.ttl != b.ttl || o.evenWithoutAddress != b.evenWithoutAddress || o.keepIPv6 != b.keepIPv6 {
+		return false
+	}
+	if o.action == Rewrite && !o.answer.equal(b.answer) {
+		return false
+	}
+	keepsOwnAddresses := o.action == Keep || o.keepIPv6
+	return !keepsOwnAddresses || o.byGateway == b.byGateway
+}
+
+// contradicts reports whether both have different actions, or rewrite to different values.
+func (o *outcome) contradicts(b *outcome) bool {
+	if o.action != b.action {
+		return true
+	}
+	return o.action == Rewrite && !o.answer.equal(b.answer)
 }
 
 // outranks orders rewrites: an override comes before rules, an earlier rule before a later one, then the name of the target decides. A
 // private address in the override of one object does not replace the public one of another object.
 func (o *outcome) outranks(b *outcome) bool {
-	if o.toPublic() != b.toPublic() && (!o.answer.private || !b.answer.private) {
+	areBothPrivate := o.answer.private && b.answer.private
+	if o.toPublic() != b.toPublic() && !areBothPrivate {
 		return o.toPublic()
 	}
 	return cmp.Or(cmp.Compare(o.rank, b.rank), strings.Compare(o.answer.name, b.answer.name)) < 0
@@ -42,7 +57,10 @@ func (o *outcome) outranks(b *outcome) bool {
 // toPublic reports whether the host is rewritten to a public address. This is assumed of all rewrites, except to a private address in an
 // annotation.
 func (o *outcome) toPublic() bool {
-	return o.action == Rewrite && (o.rank != Override || !o.answer.private)
+	if o.action != Rewrite {
+		return false
+	}
+	return o.rank != Override || !o.answer.private
 }
 
 // verdict is what a view decides about a host.
@@ -76,6 +94,7 @@ func (r *rule) outcome() outcome {
 func (v *view) withOverrides(req *request, o outcome) outcome {
 	switch {
 	case o.action == Drop:
+		return o
 	case req.overrides.views != nil && !slices.Contains(req.overrides.views, v.name):
 		return outcome{action: Drop, rank: Override}
 	case req.overrides.keep:
@@ -93,7 +112,8 @@ func (v *view) withOverrides(req *request, o outcome) outcome {
 // Afterwards, r.outcomesOf(i) is the decision about request i.
 func (r *run) decide(v *view, host string, recs []rec) verdict {
 	r.evaluate(v)
-	dropped, ready := r.droppedBesideOthers(), r.readiness(v, host, recs)
+	dropped := r.droppedBesideOthers()
+	ready := r.readiness(v, host, recs)
 	chosen := r.applyPreference(v, recs, ready)
 	needReady, failing := r.excludeUnready(v, ready)
 	winner, differ := r.winner()
@@ -103,6 +123,7 @@ func (r *run) decide(v *view, host string, recs []rec) verdict {
 	if winner == nil {
 		return verdict{action: Drop, by: outcome{action: Drop, rank: Refused}}
 	}
+
 	out := verdict{action: winner.action, by: *winner, chosen: chosen, needReady: needReady, failing: failing, dropped: dropped}
 	if differ {
 		out.conflict = r.disagreement()
@@ -116,16 +137,19 @@ func (r *run) decide(v *view, host string, recs []rec) verdict {
 
 // evaluate finds the possible outcomes of every request. A request is dropped if it is superseded by a preferred or healthier request.
 func (r *run) evaluate(v *view) {
-	r.outcomes, r.spans = r.outcomes[:0], append(r.spans[:0], 0)
+	r.outcomes = r.outcomes[:0]
+	r.spans = append(r.spans[:0], 0)
 	for i := range r.requests {
-		switch req := &r.requests[i]; {
+		req := &r.requests[i]
+		switch {
 		case req.role == standby:
 			r.outcomes = append(r.outcomes, outcome{action: Drop, rank: superseded})
 		case req.refused:
 			r.outcomes = append(r.outcomes, outcome{action: Drop, rank: Refused})
 		default:
 			r.outcomes = r.possible(v, req, r.outcomes)
-			if own := r.outcomes[r.spans[i]:]; len(own) == 1 && req.published != nil && req.overrides.noView == "" {
+			own := r.outcomes[r.spans[i]:]
+			if len(own) == 1 && req.published != nil && req.overrides.noView == "" {
 				own[0] = r.byLostAddress(v, req, r.name, own[0])
 			}
 		}
@@ -168,7 +192,7 @@ func (r *run) winner() (best *outcome, differ bool) {
 			continue
 		}
 		o := &r.outcomesOf(i)[0]
-		if best != nil && (o.action != best.action || o.action == Rewrite && !o.answer.equal(best.answer)) {
+		if best != nil && o.contradicts(best) {
 			differ = true
 		}
 		if best == nil || o.precedes(best) {
@@ -207,9 +231,8 @@ func (r *run) undecidedReason(v *view, winner *outcome) (reason string) {
 		if len(possible) == 1 {
 			continue
 		}
-		matters := winner == nil || winner.action != Rewrite || slices.ContainsFunc(possible, func(o outcome) bool {
-			return o.action == Rewrite && o.outranks(winner) && !o.same(winner)
-		})
+		replacesWinner := func(o outcome) bool { return o.action == Rewrite && o.outranks(winner) && !o.same(winner) }
+		matters := winner == nil || winner.action != Rewrite || slices.ContainsFunc(possible, replacesWinner)
 		if matters || r.mayBePreferred(v, &r.requests[i]) || r.requests[i].overrides.noView != "" {
 			return r.requests[i].unknownReason()
 		}
@@ -244,20 +267,32 @@ func (r *run) recordTTL(view string, read endpoint.TTL) (ttl endpoint.TTL) {
 	annotated, anyDropped := false, false
 	for i := range r.requests {
 		own := r.requests[i].ttl
-		annotated, anyDropped = annotated || own > 0, anyDropped || r.dropped(i)
+		annotated = annotated || own > 0
+		anyDropped = anyDropped || r.dropped(i)
 		if !r.dropped(i) {
 			ttl = lowerTTL(ttl, own)
 		}
 	}
-	if ttl > 0 || !annotated && !anyDropped {
-		return cmp.Or(ttl, read)
+	if ttl > 0 {
+		return ttl
 	}
+	if !annotated && !anyDropped {
+		return read
+	}
+	return r.reportedTTL(view, annotated)
+}
+
+// reportedTTL returns the lowest TTL that external-dns reports for the addresses of published claims. If a claim of the host is annotated
+// with a TTL, only the claims count whose TTL the webhook cannot read from annotations.
+func (r *run) reportedTTL(view string, annotated bool) (ttl endpoint.TTL) {
 	for _, rc := range r.found {
 		if !rc.address() || !rc.isIn(view) || r.hasDroppedTTL(&rc) {
 			continue
 		}
 		for i := range r.requests {
-			if req := &r.requests[i]; !r.dropped(i) && (req.byProperty() || !annotated) && req.appearsIn(rc) {
+			req := &r.requests[i]
+			mayHaveSetTTL := req.byProperty() || !annotated
+			if !r.dropped(i) && mayHaveSetTTL && req.appearsIn(rc) {
 				ttl = lowerTTL(ttl, rc.ttl)
 			}
 		}
@@ -277,10 +312,13 @@ func (r *run) hasDroppedTTL(rc *rec) bool {
 
 // lowerTTL returns the lower of two TTLs, ignoring those that are not set.
 func lowerTTL(a, b endpoint.TTL) endpoint.TTL {
-	if a <= 0 || b > 0 && b < a {
+	switch {
+	case a <= 0:
 		return max(b, 0)
+	case b <= 0:
+		return a
 	}
-	return a
+	return min(a, b)
 }
 
 // disagreement describes the decision about each request.

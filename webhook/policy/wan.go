@@ -21,43 +21,48 @@ type Site struct{ V4, V6 Reading }
 
 // site returns the known addresses of a target with wanIP, the record types with an unknown address, and why it is unknown. Families that
 // the target does not use are ignored.
-func (p *publisher) site(a *answer) (values *answer, waiting []string, why string) {
+func (p *publisher) site(a *answer) (values *answer, unknownTypes []string, why string) {
 	site, read := p.run.sites[a.wan.target]
 	if !read && p.run.facts.Site != nil {
 		site = p.run.facts.Site(a.wan.target)
 		p.run.sites[a.wan.target] = site
 	}
+
 	values = &answer{name: a.name}
-	var whys []string
-	take := func(wanted bool, r Reading, typ string, into *[]string) {
+	var reasons []string
+	addFamily := func(wanted bool, r Reading, typ string, into *[]string) {
 		switch {
 		case !wanted || r.Absent:
+			return
 		case !r.Addr.IsValid():
-			waiting = append(waiting, typ)
-			whys = append(whys, typ+": "+cmp.Or(r.Why, "nothing has been read yet"))
+			unknownTypes = append(unknownTypes, typ)
+			reasons = append(reasons, typ+": "+cmp.Or(r.Why, "nothing has been read yet"))
 		default:
 			*into = []string{r.Addr.String()}
 		}
 	}
-	take(a.wan.v4, site.V4, endpoint.RecordTypeA, &values.v4)
-	take(a.wan.v6, site.V6, endpoint.RecordTypeAAAA, &values.v6)
-	if len(values.v4)+len(values.v6)+len(waiting) == 0 {
-		waiting, whys = []string{endpoint.RecordTypeA, endpoint.RecordTypeAAAA}, []string{"no address family of the site is detected"}
+	addFamily(a.wan.v4, site.V4, endpoint.RecordTypeA, &values.v4)
+	addFamily(a.wan.v6, site.V6, endpoint.RecordTypeAAAA, &values.v6)
+
+	if len(values.v4)+len(values.v6)+len(unknownTypes) == 0 {
+		unknownTypes = []string{endpoint.RecordTypeA, endpoint.RecordTypeAAAA}
+		reasons = []string{"no address family of the site is detected"}
 	}
-	if len(waiting) > 0 {
-		why = "the site's address is unknown: " + strings.Join(whys, "; ")
+	if len(unknownTypes) > 0 {
+		why = "the site's address is unknown: " + strings.Join(reasons, "; ")
 	}
-	return values, waiting, why
+	return values, unknownTypes, why
 }
 
 // rewriteToSite publishes the site's addresses instead of the records. If the address of one family is unknown, the existing records of
 // that family are kept, and the other family is updated. An existing CNAME is kept until all addresses are known.
 func (p *publisher) rewriteToSite(recs []rec, a *answer) error {
-	values, waiting, why := p.site(a)
+	values, unknownTypes, why := p.site(a)
 	if own := p.ownIPv6(recs); len(own) > 0 {
-		values, waiting = values.withIPv6(own), slices.DeleteFunc(waiting, onlyType(endpoint.RecordTypeAAAA))
+		values = values.withIPv6(own)
+		unknownTypes = slices.DeleteFunc(unknownTypes, onlyType(endpoint.RecordTypeAAAA))
 	}
-	if len(waiting) == 0 {
+	if len(unknownTypes) == 0 {
 		p.emitAnswer(recs, values)
 		return nil
 	}
@@ -70,5 +75,5 @@ func (p *publisher) rewriteToSite(recs []rec, a *answer) error {
 		return p.holdAddresses(recs, why)
 	}
 	p.emitAnswer(recs, values)
-	return p.hold(&recs[0], func(typ string) bool { return typ == waiting[0] }) // only one family is unknown
+	return p.hold(&recs[0], func(typ string) bool { return typ == unknownTypes[0] }) // only one family is unknown
 }

@@ -35,6 +35,7 @@ func (c Config) Doubts() []error {
 		}
 		v.warnOfOpenKinds(path, c.Filters.Sources, &errs)
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(c.Targets)) {
 		static := c.Targets[name].Static
 		if _, bad, err := parseAnswer(static); err != nil {
@@ -55,7 +56,8 @@ func (t Match) warnings(path string, errs *setting.Errors) {
 		values []string
 	}{{"namespaces", t.Namespaces}, {"ingressClasses", t.IngressClasses}, {"gatewayClasses", t.GatewayClasses}} {
 		for i, name := range list.values {
-			switch field := fmt.Sprintf("%s.%s[%d]", path, list.field, i); {
+			field := fmt.Sprintf("%s.%s[%d]", path, list.field, i)
+			switch {
 			case strings.HasPrefix(name, "!"):
 				errs.Add(field, name, `never matches, because "!" does not negate; add a rule for `+name[1:]+", and then one for all others")
 			case strings.Contains(name, ","):
@@ -63,6 +65,7 @@ func (t Match) warnings(path string, errs *setting.Errors) {
 			}
 		}
 	}
+
 	for i, h := range t.Hosts {
 		if !matchesHosts(h) {
 			errs.Add(fmt.Sprintf("%s.hosts[%d]", path, i), h, errHostGlob.Error())
@@ -78,7 +81,8 @@ func kinds() []string {
 
 // unknownKind returns what is wrong with a kind that no source has; "" if the kind is valid.
 func unknownKind(kind string) string {
-	known, bare := kinds(), strings.ToLower(kind)
+	known := kinds()
+	bare := strings.ToLower(kind)
 	if slices.Contains(known, bare) || strings.Contains(bare, "*") {
 		return ""
 	}
@@ -100,22 +104,28 @@ func unknownKind(kind string) string {
 func (v View) warnOfOpenKinds(path string, sources []string, errs *setting.Errors) {
 	first := slices.IndexFunc(v.Rules, func(r Rule) bool { return len(r.Match.IngressClasses) > 0 })
 	dropsIngresses := func(r Rule) bool {
-		return r.Action == Drop && (len(r.Match.IngressClasses) > 0 || slices.EqualFunc(r.Match.Kinds, []string{"ingress"}, strings.EqualFold))
+		selectsIngresses := len(r.Match.IngressClasses) > 0 || slices.EqualFunc(r.Match.Kinds, []string{"ingress"}, strings.EqualFold)
+		return r.Action == Drop && selectsIngresses
 	}
 	if first < 0 || !slices.ContainsFunc(v.Rules[first:], dropsIngresses) {
 		return
 	}
+
 	var open []string
 	for _, kind := range claim.Kinds() {
 		source := claim.Source(kind)
+		isRead := len(sources) == 0 || slices.Contains(sources, source)
+		if !isRead || !v.publishesAll(kind) {
+			continue
+		}
 		switch {
-		case len(sources) > 0 && !slices.Contains(sources, source) || !v.publishesAll(kind):
 		case kind == "service":
 			open = append(open, "all Services")
 		case kind == "virtualservice" || strings.HasPrefix(source, "gateway-"):
 			open = append(open, "all routes")
 		}
 	}
+
 	if len(open) > 0 {
 		errs.Add(fmt.Sprintf("%s.rules[%d].match.ingressClasses", path, first), strings.Join(v.Rules[first].Match.IngressClasses, ","),
 			"view "+v.Name+" drops Ingresses by class, but publishes "+strings.Join(sorted(open), " and ")+", also internal ones; "+
@@ -127,7 +137,8 @@ func (v View) warnOfOpenKinds(path string, sources []string, errs *setting.Error
 // and it is published even if no rule names it and its address is internal.
 func (v View) publishesAll(kind string) bool {
 	const unnamed = "x--any--x"
-	object, host := &claim.Claim{Ref: claim.Ref{Kind: kind, Namespace: unnamed}}, unnamed
+	object := &claim.Claim{Ref: claim.Ref{Kind: kind, Namespace: unnamed}}
+	host := unnamed
 	if kind != "service" {
 		object.Gateways = []claim.Gateway{{Namespace: unnamed, Name: unnamed, Class: unnamed}}
 	}
@@ -135,16 +146,31 @@ func (v View) publishesAll(kind string) bool {
 		zone, _ := backend.Name(v.Zones[0])
 		host += "." + zone
 	}
+
 	for i, config := range v.Rules {
 		r := compileRule(i, config, nil)
-		switch {
-		case len(r.kinds) > 0 && !pattern.Any(r.kinds, kind), len(r.ingress) > 0, r.selectsGateways() && kind == "service":
-		case len(r.serviceTypes) > 0 && kind != "service":
-		case r.action == Drop:
+		if !r.canMatchClassless(kind) {
+			continue
+		}
+		if r.action == Drop {
 			return false
-		case r.matchObject(&request{claim: object}, host) == yes && (r.action == Rewrite || len(r.cidrs) == 0):
+		}
+		mayPublishInternal := r.action == Rewrite || len(r.cidrs) == 0
+		if r.matchObject(&request{claim: object}, host) == yes && mayPublishInternal {
 			return r.action == Rewrite || v.Addresses == nil
 		}
 	}
 	return v.Addresses == nil
+}
+
+// canMatchClassless reports whether the rule can match any object of a kind that has no ingress class.
+func (r *rule) canMatchClassless(kind string) bool {
+	isForOtherKinds := len(r.kinds) > 0 && !pattern.Any(r.kinds, kind)
+	if isForOtherKinds || len(r.ingressClasses) > 0 {
+		return false
+	}
+	if kind == "service" {
+		return !r.selectsGateways()
+	}
+	return len(r.serviceTypes) == 0
 }

@@ -60,10 +60,14 @@ func (r *run) withoutAddress(v *view, host string, recs []rec, d *verdict) []rec
 		req := &r.requests[i]
 		req.role = placeholder
 		own := r.unreportedRec(req.claim, host)
-		if own.view != "" && own.view != v.name || slices.ContainsFunc(recs, func(rc rec) bool { return rc.address() && rc.id == own.id }) {
+		isForOtherView := own.view != "" && own.view != v.name
+		isSameRecord := func(rc rec) bool { return rc.address() && rc.id == own.id }
+		if isForOtherView || slices.ContainsFunc(recs, isSameRecord) {
 			continue
 		}
-		if recs, added = append(slices.Clip(recs), own), true; d.action == Rewrite && r.included(i) {
+		recs = append(slices.Clip(recs), own)
+		added = true
+		if d.action == Rewrite && r.included(i) {
 			d.note = refText(req.claim) + " has no address, so externalDNSFilters applies instead of external-dns's own filters"
 		}
 	}
@@ -76,9 +80,10 @@ func (r *run) withoutAddress(v *view, host string, recs []rec, d *verdict) []rec
 // unreportedRec returns the record that external-dns would report for a claim, without targets.
 func (r *run) unreportedRec(c *claim.Claim, host string) rec {
 	out := r.newRec(host, &endpoint.Endpoint{
-		RecordType:    endpoint.RecordTypeA,
-		SetIdentifier: c.SetIDsOf(host)[0],
-		Labels:        endpoint.Labels{endpoint.ResourceLabelKey: c.Ref.String()}, ProviderSpecific: fromAnnotations(c.Annotations),
+		RecordType:       endpoint.RecordTypeA,
+		SetIdentifier:    c.SetIDsOf(host)[0],
+		Labels:           endpoint.Labels{endpoint.ResourceLabelKey: c.Ref.String()},
+		ProviderSpecific: fromAnnotations(c.Annotations),
 	})
 	out.bad = errNoTargets
 	return out
@@ -86,7 +91,8 @@ func (r *run) unreportedRec(c *claim.Claim, host string) rec {
 
 // mayDropLater reports whether the rule drops by address, and may do so when the object of the request gets its address.
 func (r *run) mayDropLater(rule *rule, req *request) bool {
-	return rule.action == Drop && len(rule.cidrs) > 0 && r.mayInclude(req) && req.claim.Pending && rule.matchObject(req, r.name) >= later
+	dropsByAddress := rule.action == Drop && len(rule.cidrs) > 0
+	return dropsByAddress && r.mayInclude(req) && req.claim.Pending && rule.matchObject(req, r.name) >= later
 }
 
 // unreadableKinds returns why objects cannot be read, by kind. It returns nil unless a rule publishes objects without an address.
@@ -101,7 +107,8 @@ func (p *Policy) unreadableKinds(facts claim.Facts) map[string]string {
 func whyUnreadable(facts claim.Facts) map[string]string {
 	reasons := map[string]string{}
 	for _, kind := range slices.Concat(claim.Kinds(), claim.OptionalKinds()) {
-		if watched, why := facts.Watched(kind); !watched && why != "" && why != claim.NotWanted {
+		watched, why := facts.Watched(kind)
+		if !watched && why != "" && why != claim.NotWanted {
 			reasons[kind] = why
 		}
 	}
@@ -118,7 +125,8 @@ func (r *run) unreadablePublisher(host string) (why string) {
 		for _, typ := range [...]string{endpoint.RecordTypeA, endpoint.RecordTypeAAAA, endpoint.RecordTypeCNAME} {
 			object, _ := r.facts.Object(r.policy.views[i].name, host, typ)
 			kind := kindOf(object)
-			if r.unreadable[kind] != "" && !slices.ContainsFunc(r.requests, func(req request) bool { return req.claim.Kind == kind }) {
+			isOfKind := func(req request) bool { return req.claim.Kind == kind }
+			if r.unreadable[kind] != "" && !slices.ContainsFunc(r.requests, isOfKind) {
 				ref, _ := claim.ParseRef(object)
 				return retention.Uncheckable(ref, r.unreadable[kind])
 			}
