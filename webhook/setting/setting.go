@@ -83,7 +83,8 @@ func (e *Errors) CheckDurations(settings map[string]time.Duration) {
 
 // CheckTTL reports a TTL that is not valid in DNS (RFC 2181, section 8). 0 means that none is set.
 func (e *Errors) CheckTTL(field string, ttl time.Duration) {
-	if ttl != 0 && (ttl < time.Second || ttl > math.MaxInt32*time.Second) {
+	isInRange := ttl >= time.Second && ttl <= math.MaxInt32*time.Second
+	if ttl != 0 && !isInRange {
 		e.Add(field, ttl, "must be from 1s to 2147483647s, for example 5m")
 	}
 }

@@ -26,8 +26,10 @@ func setDefaults(v reflect.Value) {
 		return
 	}
 	for structField, field := range v.Fields() {
-		switch text := structField.Tag.Get("default"); {
+		text := structField.Tag.Get("default")
+		switch {
 		case !structField.IsExported():
+			continue
 		case text == "":
 			setDefaults(field)
 		case field.IsZero():
@@ -47,7 +49,7 @@ func SetText(dst reflect.Value, s string) error {
 	if dst.Type() == reflect.TypeFor[time.Duration]() {
 		v, err := time.ParseDuration(s)
 		dst.SetInt(int64(v))
-		return want(err == nil, "must be a duration with its unit, like 30s or 5m")
+		return errorUnless(err == nil, "must be a duration with its unit, like 30s or 5m")
 	}
 	switch dst.Kind() {
 	case reflect.String:
@@ -55,19 +57,19 @@ func SetText(dst reflect.Value, s string) error {
 	case reflect.Bool:
 		v := strings.ToLower(s)
 		dst.SetBool(v == "true")
-		return want(v == "true" || v == "false", "must be true or false")
+		return errorUnless(v == "true" || v == "false", "must be true or false")
 	case reflect.Int, reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64:
 		v, err := strconv.ParseInt(s, 10, dst.Type().Bits())
 		dst.SetInt(v)
-		return want(err == nil, "must be a whole number")
+		return errorUnless(err == nil, "must be a whole number")
 	case reflect.Uint, reflect.Uint8, reflect.Uint16, reflect.Uint32, reflect.Uint64:
 		v, err := strconv.ParseUint(s, 10, dst.Type().Bits())
 		dst.SetUint(v)
-		return want(err == nil, "must be a whole number, 0 or more")
+		return errorUnless(err == nil, "must be a whole number, 0 or more")
 	case reflect.Float32, reflect.Float64:
 		v, err := strconv.ParseFloat(s, 64)
 		dst.SetFloat(v)
-		return want(err == nil && !math.IsNaN(v) && !math.IsInf(v, 0), "must be a number, like 0.5")
+		return errorUnless(err == nil && !math.IsNaN(v) && !math.IsInf(v, 0), "must be a number, like 0.5")
 	case reflect.Slice:
 		for part := range strings.SplitSeq(s, ",") {
 			v := reflect.New(dst.Type().Elem()).Elem()
@@ -82,8 +84,8 @@ func SetText(dst reflect.Value, s string) error {
 	return nil
 }
 
-// want returns an error with the text what, unless ok is true.
-func want(ok bool, what string) error {
+// errorUnless returns an error with the text what, unless ok is true.
+func errorUnless(ok bool, what string) error {
 	if ok {
 		return nil
 	}
