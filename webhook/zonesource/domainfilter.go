@@ -67,7 +67,7 @@ func (f DomainFilter) Domains() (all []string) {
 
 // Names returns the filter for host names. f must be valid.
 func (f DomainFilter) Names() *endpoint.DomainFilter {
-	if f.RegexInclude+f.RegexExclude != "" {
+	if f.RegexInclude != "" || f.RegexExclude != "" {
 		return endpoint.NewRegexDomainFilter(regexp.MustCompile(f.RegexInclude), regexp.MustCompile(f.RegexExclude))
 	}
 	return endpoint.NewDomainFilterWithExclusions(f.Include, f.Exclude)
@@ -76,7 +76,12 @@ func (f DomainFilter) Names() *endpoint.DomainFilter {
 // Zones returns the filter for the zones of a service. f must be valid.
 func (f DomainFilter) Zones() func(zone string) bool {
 	names := f.Names()
-	return func(zone string) bool { return names.Match(zone) || (f.ParentZones && names.MatchParent(zone)) }
+	return func(zone string) bool {
+		if names.Match(zone) {
+			return true
+		}
+		return f.ParentZones && names.MatchParent(zone)
+	}
 }
 
 // String describes the selected names.

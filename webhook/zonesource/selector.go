@@ -123,6 +123,7 @@ func (f *From) String() string {
 		}
 		parts = append(parts, part)
 	}
+
 	text := "every DNSZone"
 	if len(parts) > 0 {
 		text = "DNSZones with " + strings.Join(parts, " and ")

@@ -94,10 +94,12 @@ func (a *assignment) add(view int, o *Object) {
 	z := Zone{Name: o.Zone, Object: o.Namespace + "/" + o.Name}
 	name, err := backend.Name(o.Zone)
 	if err != nil {
-		z.State, z.Why = Refused, err.Error()
+		z.State = Refused
+		z.Why = err.Error()
 		a.found[view][o.Zone] = &z
 		return
 	}
+
 	z.Name = name
 	z.State, z.Why = stateOf(o)
 	if slices.Contains(a.views[view].Zones, name) {
@@ -122,9 +124,12 @@ func (a *assignment) add(view int, o *Object) {
 
 // overlapping finds a zone of another view with the same backend that overlaps zone.
 func (a *assignment) overlapping(view int, zone string) (assigned, bool) {
-	for _, t := range a.assigned {
-		if t.view != view && a.views[t.view].Backend == a.views[view].Backend && (backend.InZone(zone, t.zone) || backend.InZone(t.zone, zone)) {
-			return t, true
+	for _, other := range a.assigned {
+		if other.view == view || a.views[other.view].Backend != a.views[view].Backend {
+			continue
+		}
+		if backend.InZone(zone, other.zone) || backend.InZone(other.zone, zone) {
+			return other, true
 		}
 	}
 	return assigned{}, false
