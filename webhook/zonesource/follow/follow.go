@@ -76,7 +76,9 @@ func (s *Source) list(ctx context.Context) (string, error) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.zones, s.objects, s.unknown = zones, nil, nil
+	s.zones = zones
+	s.objects = nil
+	s.unknown = nil
 	s.log.Info("reading DNSZones", "objects", len(zones))
 	return version, nil
 }
@@ -156,7 +158,8 @@ func readObject(read listwatch.Decode) (key, zonesource.Object, error) {
 	}
 	for _, c := range z.Status.Conditions {
 		if c.Type == "Ready" {
-			o.Ready, o.Message = c.Status == "True", c.Message
+			o.Ready = c.Status == "True"
+			o.Message = c.Message
 		}
 	}
 	return key{o.Namespace, o.Name}, o, err
