@@ -55,10 +55,12 @@ func (w writer) pageFrom(ctx context.Context, name string) (*service.ListResourc
 	in := &service.ListResourceRecordSetsInput{HostedZoneId: &w.ID.id, MaxItems: aws.Int32(pageSize), StartRecordName: new(wireName(name))}
 	page, err := client.ListResourceRecordSets(ctx, in, inTime(ctx))
 	if err == nil && !isComplete(page) {
-		return nil, errors.New("the response is not a complete page of record sets")
+		return nil, errIncompletePage
 	}
 	return page, err
 }
+
+var errIncompletePage = errors.New("the response is not a complete page of record sets")
 
 // isComplete reports whether a page has the fields that the API requires.
 func isComplete(page *service.ListResourceRecordSetsOutput) bool {

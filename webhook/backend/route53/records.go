@@ -77,6 +77,9 @@ func (a *account) page(ctx context.Context, z hostedZone, from string, more func
 		if err != nil {
 			return err
 		}
+		if !isComplete(out) {
+			return errIncompletePage
+		}
 		for i := range out.ResourceRecordSets {
 			if !more(&out.ResourceRecordSets[i]) {
 				return nil
@@ -84,9 +87,6 @@ func (a *account) page(ctx context.Context, z hostedZone, from string, more func
 		}
 		if !out.IsTruncated {
 			return nil
-		}
-		if out.NextRecordName == nil {
-			return errors.New("an incomplete page without the start of the next one")
 		}
 		in.StartRecordName, in.StartRecordType = out.NextRecordName, out.NextRecordType
 		in.StartRecordIdentifier = out.NextRecordIdentifier
