@@ -67,6 +67,9 @@ func TestConversions(t *testing.T) {
 	}
 	withPathFromConfigMap := strings.NewReplacer("value: /etc/kubernetes/aws", "valueFrom: {configMapKeyRef: {name: c, key: path}}").Replace
 	configMapWithPath := object("ConfigMap", "name: c", "data: {path: /etc/kubernetes/aws}")
+	withSharedParentMount := strings.NewReplacer(
+		"volumeMounts: [", "volumeMounts: [{name: shared, mountPath: /etc}, ",
+		"volumes: [", "volumes: [{name: shared, configMap: {name: shared}}, ").Replace
 	const awsKey = "env: [{name: AWS_SECRET_ACCESS_KEY, value: HIDDEN}]"
 	privateAWS := plain("b", "--provider=aws --aws-zone-type=private")
 	withPodAnnotation := strings.NewReplacer("template: {", "template: {metadata: {annotations: {iam.amazonaws.com/role: writer}}, ").Replace
@@ -158,6 +161,8 @@ func TestConversions(t *testing.T) {
 		"two files in one variable": {awsAccount("public", "a") + awsAccount("private", "b"),
 			"NOT CONVERTED|AWS_SHARED_CREDENTIALS_FILE differs"},
 		"two files at a path from a ConfigMap": {withPathFromConfigMap(awsAccount("public", "a")+awsAccount("private", "b")) + configMapWithPath,
+			"NOT CONVERTED|AWS_SHARED_CREDENTIALS_FILE differs"},
+		"two files inside a shared mount": {withSharedParentMount(awsAccount("public", "a") + awsAccount("private", "b")),
 			"NOT CONVERTED|AWS_SHARED_CREDENTIALS_FILE differs"},
 		"two files at an unreadable path": {withPathFromConfigMap(awsAccount("public", "a") + awsAccount("private", "b")),
 			"NOT CONVERTED|The path in AWS_SHARED_CREDENTIALS_FILE cannot be read"},

@@ -127,14 +127,18 @@ type mountedFile struct {
 	path   string // in the volume
 }
 
-// mountAt returns the file that the instance mounts at a path, or nil.
+// mountAt returns the file that the instance mounts at a path, or nil. Of nested mounts, the innermost hides the others.
 func (in *instance) mountAt(name string) *mountedFile {
+	var file *mountedFile
+	innermost := ""
 	for _, mount := range in.Container.VolumeMounts {
-		if inVolume, isMounted := release.PathInVolume(mount, name); isMounted {
-			return &mountedFile{in.volume(mount).VolumeSource, inVolume}
+		inVolume, isMounted := release.PathInVolume(mount, name)
+		if isMounted && len(mount.MountPath) > len(innermost) {
+			file = &mountedFile{in.volume(mount).VolumeSource, inVolume}
+			innermost = mount.MountPath
 		}
 	}
-	return nil
+	return file
 }
 
 // earlierMountAt returns the file that the first of the earlier instances mounts at a path, or nil.
