@@ -111,7 +111,7 @@ func (s *Settings) Start(ctx context.Context, f *config.File) (*Session, error) 
 	if s.Earlier != nil {
 		zones.Earlier = s.Earlier.Server
 	}
-	webhook, err := server.NewSimulated(ctx, s.Invocation, f, s.Cluster, s.Log, zones)
+	webhook, err := server.NewOnCopies(ctx, s.Invocation, f, s.Cluster, s.Log, zones)
 	if err != nil {
 		cancel()
 		return nil, err

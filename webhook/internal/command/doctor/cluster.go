@@ -33,7 +33,7 @@ func (d *doctor) checkCluster(ctx context.Context, r *report) (zones map[string]
 		inMemory.Views[i].Backend = config.Section{Kind: "memory", Settings: &backendkind.Memory{InsteadOf: d.file.Views[i].Backend.Settings}}
 		inMemory.Views[i].Zones = append(slices.Clip(inMemory.Views[i].Zones), "invalid") // a dummy, in case only the provider knows the zones
 	}
-	cluster, err := server.NewSimulated(ctx, s.Invocation, &inMemory, s.Cluster, s.Log, server.Originals{Empty: true})
+	cluster, err := server.NewOnCopies(ctx, s.Invocation, &inMemory, s.Cluster, s.Log, server.Originals{Empty: true})
 	if err == nil {
 		cluster.KeepMetadata(keysOf(d.file).Concerns)
 		err = cluster.Use(ctx, &inMemory, false)
