@@ -57,6 +57,7 @@ func (s *Stack) APIServer(ctx context.Context, cfg APIServerConfig) (*APIServer,
 	if err != nil {
 		return nil, err
 	}
+
 	if a.ca, err = pki.New("spokedns test authority", pki.PerTest); err != nil {
 		return nil, err
 	}
@@ -71,6 +72,7 @@ func (s *Stack) APIServer(ctx context.Context, cfg APIServerConfig) (*APIServer,
 	if err := a.initAdminClients("https://" + net.JoinHostPort("127.0.0.1", strconv.Itoa(port))); err != nil {
 		return nil, err
 	}
+
 	flags := slices.Concat(credentials, []string{
 		"--etcd-servers=" + storage.Endpoint,
 		"--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", "--secure-port=" + strconv.Itoa(port),
@@ -80,7 +82,8 @@ func (s *Stack) APIServer(ctx context.Context, cfg APIServerConfig) (*APIServer,
 		"--allow-privileged=true",
 	}, cfg.Flags)
 	cmd := exec.Command(program, flags...)
-	cmd.Dir, cmd.Env = a.dir, append(os.Environ(), RareGC)
+	cmd.Dir = a.dir
+	cmd.Env = append(os.Environ(), RareGC)
 	a.Part, err = s.Start(ctx, cfg.Name, a.ready(), cmd)
 	if err == nil && len(cfg.CRDs) > 0 {
 		err = a.ApplyCRDs(ctx, cfg.CRDs...)
@@ -91,7 +94,8 @@ func (s *Stack) APIServer(ctx context.Context, cfg APIServerConfig) (*APIServer,
 // Restart starts the API server again, at the same address and with its existing data. The server must have exited.
 func (a *APIServer) Restart(ctx context.Context, s *Stack) error {
 	cmd := exec.Command(a.cmd.Path, a.cmd.Args[1:]...)
-	cmd.Dir, cmd.Env = a.dir, append(os.Environ(), RareGC)
+	cmd.Dir = a.dir
+	cmd.Env = append(os.Environ(), RareGC)
 	part, err := s.Start(ctx, a.Name, a.ready(), cmd)
 	if err == nil {
 		a.Part = part
@@ -134,7 +138,10 @@ func (a *APIServer) ready() func(context.Context) error {
 
 // AnswersOK is a readiness check: a GET of the URL answers 200.
 func AnswersOK(client *http.Client, url string) func(context.Context) error {
-	return func(ctx context.Context) error { _, err := Get(ctx, client, url); return err }
+	return func(ctx context.Context) error {
+		_, err := Get(ctx, client, url)
+		return err
+	}
 }
 
 // Get returns the response body of a GET request. A status other than 200 is an error, which includes the body.

@@ -23,6 +23,7 @@ func TestAPIServerInstallsCRDsAndAppliesObjectsWithStatus(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var paths []string
 	for _, find := range []func() (string, error){
 		func() (string, error) { return stack.GatewayAPICRDs("experimental") },
@@ -37,6 +38,7 @@ func TestAPIServerInstallsCRDsAndAppliesObjectsWithStatus(t *testing.T) {
 	if err := api.ApplyCRDs(ctx, paths...); err != nil {
 		t.Fatal(err)
 	}
+
 	err = api.ApplyYAML(ctx, `
 apiVersion: v1
 kind: Service
@@ -52,6 +54,7 @@ spec: {routes: []}
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	u, err := api.Dynamic.Resource(services).Namespace("default").Get(ctx, "web", metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
@@ -83,6 +86,7 @@ func TestAPIServerIdentityIsLimitedToItsRules(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if _, err := client.Resource(services).List(ctx, metav1.ListOptions{}); err != nil {
 		t.Errorf("list of services: %v, want it allowed", err)
 	}

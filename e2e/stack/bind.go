@@ -51,6 +51,7 @@ func (s *Stack) BIND(ctx context.Context, cfg BINDConfig) (*BIND, error) {
 	if err := b.Configure(cfg); err != nil {
 		return nil, err
 	}
+
 	program, err := cfg.Version.Program("named")
 	if err != nil {
 		return nil, err
@@ -80,6 +81,7 @@ func (b *BIND) Configure(cfg BINDConfig) error {
 		}
 		seen[k.Name] = true
 	}
+
 	host, port, _ := net.SplitHostPort(b.Addr)
 	_, control, _ := net.SplitHostPort(b.Control)
 	for _, fallback := range []string{"allow-new-zones yes;", "empty-zones-enable no;", "recursion no;"} {
@@ -96,6 +98,7 @@ func (b *BIND) Configure(cfg BINDConfig) error {
 };
 controls { inet 127.0.0.1 port %[4]s allow { 127.0.0.1; } keys { %[5]q; }; };
 `, b.Dir, port, cfg.Options, control, b.ControlKey.Name, host)
+
 	if len(cfg.Views) == 0 {
 		conf.WriteString(cfg.Statements)
 	}

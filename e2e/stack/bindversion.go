@@ -58,7 +58,8 @@ func (v BINDVersion) Files(ctx context.Context) (map[string]string, error) {
 		"named": "bind9", "rndc": "bind9-utils", "sh": "dash",
 		"sleep": "coreutils", "head": "coreutils", "base64": "coreutils", "cat": "coreutils",
 	} {
-		program, libraries := filepath.Join(v.dir, "usr", "sbin", name), filepath.Join(v.dir, "usr", "lib", "*-linux-*")
+		program := filepath.Join(v.dir, "usr", "sbin", name)
+		libraries := filepath.Join(v.dir, "usr", "lib", "*-linux-*")
 		if _, err := os.Stat(program); v.dir == "" || err != nil {
 			if program, err = System(name, debianPackage); err != nil {
 				return nil, err
@@ -66,6 +67,7 @@ func (v BINDVersion) Files(ctx context.Context) (map[string]string, error) {
 			libraries = ""
 		}
 		files["/"+name] = program
+
 		cmd := exec.CommandContext(ctx, "ldd", program)
 		found, err := filepath.Glob(libraries)
 		if err != nil {
@@ -77,7 +79,8 @@ func (v BINDVersion) Files(ctx context.Context) (map[string]string, error) {
 			return nil, fmt.Errorf("ldd %s: %w", program, err)
 		}
 		for line := range strings.Lines(string(out)) {
-			switch words := strings.Fields(line); {
+			words := strings.Fields(line)
+			switch {
 			case len(words) > 2 && words[1] == "=>":
 				files["/lib/"+words[0]] = words[2]
 			case strings.HasPrefix(words[0], "/"): // the loader

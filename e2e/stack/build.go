@@ -32,10 +32,12 @@ func build(ctx context.Context, name, path string, adjust func(*exec.Cmd) (done 
 	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
 		return "", fmt.Errorf("wait for another build of %s: %w", name, err)
 	}
+
 	began := time.Now()
 	if upToDate(path, Root()) {
 		return path, nil
 	}
+
 	cmd := exec.CommandContext(ctx, "go", "build", "-ldflags=-s -w", "-o", path, "./"+name)
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if adjust != nil {

@@ -8,7 +8,8 @@ import (
 )
 
 func TestProgramIsRebuiltIfMissingOrOutdated(t *testing.T) {
-	checkout, built := t.TempDir(), time.Now().Add(-time.Hour)
+	checkout := t.TempDir()
+	built := time.Now().Add(-time.Hour)
 	program := filepath.Join(checkout, "bin", "program")
 	source := filepath.Join(checkout, "webhook", "main.go")
 	tests := filepath.Join(checkout, "e2e", "stack.go")
@@ -32,16 +33,22 @@ func TestProgramIsRebuiltIfMissingOrOutdated(t *testing.T) {
 		}
 		setModTime(program, 0)
 	}
-	if resetTimes(); !upToDate(program, checkout) {
+
+	resetTimes()
+	if !upToDate(program, checkout) {
 		t.Error("the program is considered outdated, although only a test changed")
 	}
+
 	for _, path := range []string{source, filepath.Dir(source)} {
 		resetTimes()
-		if setModTime(path, time.Second); upToDate(program, checkout) {
+		setModTime(path, time.Second)
+		if upToDate(program, checkout) {
 			t.Errorf("the program is considered up to date, although %s changed", path)
 		}
 	}
-	if resetTimes(); upToDate(program+"-other", checkout) {
+
+	resetTimes()
+	if upToDate(program+"-other", checkout) {
 		t.Error("a missing program is considered up to date")
 	}
 }

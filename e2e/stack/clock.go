@@ -69,7 +69,8 @@ func follow(file string) {
 // ProgramWithClock is like Program, but time.Now in the program follows a Clock. Timers are not affected. It compiles with a patched copy
 // of Go, because files of a toolchain cannot be overlaid.
 func ProgramWithClock(ctx context.Context, name string) (string, error) {
-	return build(ctx, name, filepath.Join(Root(), "bin", "test", "spokedns-"+name+"-clock"), func(cmd *exec.Cmd) (done func(), err error) {
+	path := filepath.Join(Root(), "bin", "test", "spokedns-"+name+"-clock")
+	return build(ctx, name, path, func(cmd *exec.Cmd) (done func(), err error) {
 		original, err := exec.CommandContext(ctx, "go", "env", "GOROOT").Output()
 		if err != nil {
 			return nil, err
@@ -78,10 +79,13 @@ func ProgramWithClock(ctx context.Context, name string) (string, error) {
 		if err != nil {
 			return nil, err
 		}
-		cmd.Path, cmd.Env = filepath.Join(goroot, "bin", "go"), append(cmd.Env, "GOROOT="+goroot, "GOTOOLCHAIN=local")
+		cmd.Path = filepath.Join(goroot, "bin", "go")
+		cmd.Env = append(cmd.Env, "GOROOT="+goroot, "GOTOOLCHAIN=local")
 		// Every package is compiled again, which takes much longer with optimizations.
-		cmd.Args, cmd.Env = slices.Insert(cmd.Args, 2, "-gcflags=all=-N -l -dwarf=false"), append(cmd.Env, "GOGC=400")
-		return func() { _ = os.RemoveAll(goroot) }, copyGo(strings.TrimSpace(string(original)), goroot)
+		cmd.Args = slices.Insert(cmd.Args, 2, "-gcflags=all=-N -l -dwarf=false")
+		cmd.Env = append(cmd.Env, "GOGC=400")
+		removeCopy := func() { _ = os.RemoveAll(goroot) }
+		return removeCopy, copyGo(strings.TrimSpace(string(original)), goroot)
 	})
 }
 
@@ -95,6 +99,7 @@ func copyGo(original, to string) error {
 	if bytes.Count(source, []byte(reads)) != 1 {
 		return errors.New("cannot patch package time: this version of Go reads the clock differently")
 	}
+
 	for _, part := range []string{"bin", "pkg", "src"} {
 		if err := os.CopyFS(filepath.Join(to, part), os.DirFS(filepath.Join(original, part))); err != nil {
 			return fmt.Errorf("copy Go: %w", err)
@@ -105,8 +110,9 @@ func copyGo(original, to string) error {
 		return err
 	}
 	for path, text := range map[string]string{
-		"VERSION":          string(version),
-		"src/time/time.go": strings.Replace(string(source), reads, reads+"\tsec += wrong\n", 1), "src/time/wrong.go": wrongClock,
+		"VERSION":           string(version),
+		"src/time/time.go":  strings.Replace(string(source), reads, reads+"\tsec += wrong\n", 1),
+		"src/time/wrong.go": wrongClock,
 	} {
 		_ = os.Remove(filepath.Join(to, path)) // copies from the module cache may be read-only
 		if err := os.WriteFile(filepath.Join(to, path), []byte(text), 0o600); err != nil {
@@ -154,5 +160,6 @@ int gettimeofday(struct timeval *out, void *zone) {
 	if err := os.WriteFile(source, fmt.Appendf(nil, code, int(ahead.Seconds())), 0o600); err != nil {
 		return nil, err
 	}
-	return []string{"LD_PRELOAD=" + library}, run(exec.CommandContext(ctx, compiler, "-shared", "-fPIC", "-O2", "-o", library, source))
+	compile := exec.CommandContext(ctx, compiler, "-shared", "-fPIC", "-O2", "-o", library, source)
+	return []string{"LD_PRELOAD=" + library}, run(compile)
 }

@@ -35,9 +35,13 @@ type CoreDNS struct {
 
 // CoreDNS starts CoreDNS and waits until it answers for its first zone.
 func (s *Stack) CoreDNS(ctx context.Context, cfg CoreDNSConfig) (*CoreDNS, error) {
-	if len(cfg.Zones) == 0 || (cfg.Etcd == nil) == (cfg.Files == "") {
+	hasEtcd := cfg.Etcd != nil
+	hasFiles := cfg.Files != ""
+	hasOneSource := hasEtcd != hasFiles
+	if len(cfg.Zones) == 0 || !hasOneSource {
 		return nil, errors.New("coredns: want at least one zone, and an etcd or files")
 	}
+
 	cfg.Name = cmp.Or(cfg.Name, "coredns")
 	port, err := FreePort()
 	if err != nil {

@@ -52,6 +52,7 @@ func NewDivert(dir string, hosts map[string]http.Handler) (*Divert, error) {
 		return nil, err
 	}
 	secure := &tls.Config{Certificates: []tls.Certificate{cert}, MinVersion: tls.VersionTLS12, NextProtos: []string{"h2", "http/1.1"}}
+
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, err
@@ -60,7 +61,9 @@ func NewDivert(dir string, hosts map[string]http.Handler) (*Divert, error) {
 	if err != nil {
 		return nil, errors.Join(err, listener.Close())
 	}
-	d.URL, d.inside = "http://"+listener.Addr().String(), tunnels.Addr().String()
+	d.URL = "http://" + listener.Addr().String()
+	d.inside = tunnels.Addr().String()
+
 	d.proxy = &http.Server{Handler: http.HandlerFunc(d.connect)}
 	quiet := slog.NewLogLogger(slog.DiscardHandler, slog.LevelError) // clients report failed handshakes themselves
 	d.service = &http.Server{Handler: http.HandlerFunc(d.serve), TLSConfig: secure, ErrorLog: quiet}
@@ -70,7 +73,10 @@ func NewDivert(dir string, hosts map[string]http.Handler) (*Divert, error) {
 }
 
 // Close ends the proxy and every connection through it.
-func (d *Divert) Close() { _, _ = d.proxy.Close(), d.service.Close() }
+func (d *Divert) Close() {
+	_ = d.proxy.Close()
+	_ = d.service.Close()
+}
 
 // Env returns the environment variables that send a program's requests through the proxy. Requests to loopback always bypass it. The AWS
 // SDK needs its own variable for the CA.
@@ -116,6 +122,7 @@ func (d *Divert) connect(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "this proxy answers for its own hosts only", http.StatusForbidden)
 		return
 	}
+
 	service, err := net.Dial("tcp", d.inside)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadGateway)
@@ -133,7 +140,10 @@ func (d *Divert) connect(w http.ResponseWriter, r *http.Request) {
 
 // relay copies data in both directions until one side closes.
 func relay(one, other net.Conn) {
-	go func() { _, _ = io.Copy(one, other); _ = one.Close() }()
+	go func() {
+		_, _ = io.Copy(one, other)
+		_ = one.Close()
+	}()
 	_, _ = io.Copy(other, one)
 	_ = other.Close()
 }

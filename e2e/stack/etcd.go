@@ -11,7 +11,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -53,21 +52,23 @@ func (s *Stack) Etcd(ctx context.Context, cfg EtcdConfig) (*Etcd, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
+
 	scheme := "http"
 	if cfg.TLS {
 		scheme = "https"
 	}
 	e := &Etcd{Endpoint: fmt.Sprintf("%s://127.0.0.1:%d", scheme, clientPort), stack: s, name: cfg.Name}
 	peer := fmt.Sprintf("http://127.0.0.1:%d", peerPort)
+	listenURLs := e.Endpoint
+	for _, addr := range cfg.Also {
+		listenURLs += "," + scheme + "://" + netip.AddrPortFrom(addr, uint16(clientPort)).String()
+	}
+
 	e.args = []string{
 		"--name", cfg.Name, "--data-dir", filepath.Join(dir, "data"), "--log-level", "warn",
-		"--listen-client-urls", e.Endpoint, "--advertise-client-urls", e.Endpoint,
+		"--listen-client-urls", listenURLs, "--advertise-client-urls", e.Endpoint,
 		"--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", cfg.Name + "=" + peer,
 		"--bcrypt-cost", "4", // makes password checks fast
-	}
-	for _, at := range cfg.Also {
-		url := scheme + "://" + netip.AddrPortFrom(at, uint16(clientPort)).String()
-		e.args[slices.Index(e.args, "--listen-client-urls")+1] += "," + url
 	}
 	if cfg.NoSync {
 		e.args = append(e.args, "--unsafe-no-fsync")
@@ -80,9 +81,12 @@ func (s *Stack) Etcd(ctx context.Context, cfg EtcdConfig) (*Etcd, error) {
 		if err := writeCertificates(dir, "etcd", "127.0.0.1", "localhost", "etcd.internal"); err != nil {
 			return nil, err
 		}
-		e.CAFile, e.CertFile, e.KeyFile = filepath.Join(dir, "ca.crt"), filepath.Join(dir, "tls.crt"), filepath.Join(dir, "tls.key")
+		e.CAFile = filepath.Join(dir, "ca.crt")
+		e.CertFile = filepath.Join(dir, "tls.crt")
+		e.KeyFile = filepath.Join(dir, "tls.key")
 		e.args = append(e.args, "--cert-file", e.CertFile, "--key-file", e.KeyFile, "--trusted-ca-file", e.CAFile, "--client-cert-auth")
 	}
+
 	if err := e.Restart(ctx); err != nil {
 		return nil, err
 	}

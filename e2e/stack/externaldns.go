@@ -51,6 +51,7 @@ func (s *Stack) ExternalDNS(ctx context.Context, c ExternalDNSConfig) (*External
 			return nil, err
 		}
 	}
+
 	owner := cmp.Or(c.Owner, "e2e")
 	address := fmt.Sprintf("127.0.0.1:%d", port)
 	args := c.Provider
@@ -81,6 +82,7 @@ func (s *Stack) ExternalDNS(ctx context.Context, c ExternalDNSConfig) (*External
 	if c.Namespace != "" {
 		args = append(args, "--namespace="+c.Namespace)
 	}
+
 	sources := c.Sources
 	if len(sources) == 0 {
 		sources = []string{"ingress", "service"}
@@ -88,9 +90,11 @@ func (s *Stack) ExternalDNS(ctx context.Context, c ExternalDNSConfig) (*External
 	for _, source := range sources {
 		args = append(args, "--source="+source)
 	}
+
 	e := &ExternalDNS{URL: "http://" + address}
 	ready := AnswersOK(http.DefaultClient, "http://"+address+"/healthz")
-	e.Part, err = s.Start(ctx, cmp.Or(c.Name, "external-dns-"+owner), ready, exec.Command(program, append(args, c.ExtraArgs...)...))
+	cmd := exec.Command(program, append(args, c.ExtraArgs...)...)
+	e.Part, err = s.Start(ctx, cmp.Or(c.Name, "external-dns-"+owner), ready, cmd)
 	if err != nil {
 		return nil, err
 	}

@@ -31,7 +31,8 @@ type IPController struct {
 
 // IPController starts a replica and waits until it is ready: the API server has answered it.
 func (s *Stack) IPController(ctx context.Context, c IPControllerConfig) (*IPController, error) {
-	name, host := cmp.Or(c.Name, "ipcontroller"), "127.0.0.1"
+	name := cmp.Or(c.Name, "ipcontroller")
+	host := "127.0.0.1"
 	if c.Network != nil {
 		host = c.Network.Inside
 	}
@@ -40,6 +41,7 @@ func (s *Stack) IPController(ctx context.Context, c IPControllerConfig) (*IPCont
 		return nil, err
 	}
 	listen := net.JoinHostPort(host, strconv.Itoa(port))
+
 	args := []string{
 		"--namespace=" + c.Namespace, "--kubeconfig=" + c.Kubeconfig, "--listen=" + listen,
 		"--identity=" + name, "--node-name=node-of-" + name,
@@ -52,6 +54,7 @@ func (s *Stack) IPController(ctx context.Context, c IPControllerConfig) (*IPCont
 		cmd = c.Network.Command(cmd)
 	}
 	cmd.Env = append(os.Environ(), c.Env...)
+
 	p := &IPController{URL: "http://" + listen}
 	path := "/readyz"
 	if c.Unready {

@@ -33,7 +33,8 @@ func DocumentedRole(page, name string) (*rbacv1.Role, error) {
 	}
 	for i, block := range strings.Split(string(text), "```") {
 		code, isYAML := strings.CutPrefix(block, "yaml\n")
-		if i%2 == 0 || !isYAML {
+		isProse := i%2 == 0
+		if isProse || !isYAML {
 			continue
 		}
 		for document := range strings.SplitSeq(code, "\n---\n") {
@@ -51,16 +52,16 @@ func DocumentedRole(page, name string) (*rbacv1.Role, error) {
 func (a *APIServer) Account(ctx context.Context, namespace string, role *rbacv1.Role) (string, error) {
 	role = role.DeepCopy()
 	role.Namespace = namespace
-	at := metav1.ObjectMeta{Name: role.Name, Namespace: namespace}
+	objectMeta := metav1.ObjectMeta{Name: role.Name, Namespace: namespace}
 	rbac := rbacv1.SchemeGroupVersion.String()
 	role.TypeMeta = metav1.TypeMeta{APIVersion: rbac, Kind: "Role"}
 	err := a.Apply(ctx,
 		&corev1.Namespace{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Namespace"}, ObjectMeta: metav1.ObjectMeta{Name: namespace}},
-		&corev1.ServiceAccount{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "ServiceAccount"}, ObjectMeta: at},
+		&corev1.ServiceAccount{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "ServiceAccount"}, ObjectMeta: objectMeta},
 		role,
 		&rbacv1.RoleBinding{
 			TypeMeta:   metav1.TypeMeta{APIVersion: rbac, Kind: "RoleBinding"},
-			ObjectMeta: at,
+			ObjectMeta: objectMeta,
 			Subjects:   []rbacv1.Subject{{Kind: rbacv1.ServiceAccountKind, Name: role.Name, Namespace: namespace}},
 			RoleRef:    rbacv1.RoleRef{Kind: "Role", APIGroup: rbacv1.GroupName, Name: role.Name},
 		})

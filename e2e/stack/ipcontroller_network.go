@@ -58,7 +58,10 @@ func (n *Network) createLinks(apiPort string) (err error) {
 
 // forward relays connections from the namespace to the API server, until the namespace is removed.
 func (n *Network) forward(server string) {
-	go func() { <-n.holder.Done(); _ = n.apiListener.Close() }()
+	go func() {
+		<-n.holder.Done()
+		_ = n.apiListener.Close()
+	}()
 	for {
 		client, err := n.apiListener.Accept()
 		if err != nil {

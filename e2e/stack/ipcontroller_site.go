@@ -40,13 +40,15 @@ type Site struct {
 // NewSite starts address providers that report addr, and writes their CA certificate to dir.
 func NewSite(dir string, c SiteConfig, addr netip.Addr) (*Site, error) {
 	host := "127.0.0.1"
-	if c.Family = cmp.Or(c.Family, wanip.IPv4); c.Family == wanip.IPv6 {
+	c.Family = cmp.Or(c.Family, wanip.IPv4)
+	if c.Family == wanip.IPv6 {
 		host = "::1"
 	}
 	c.Host = cmp.Or(c.Host, host)
 	if len(c.Kinds) == 0 {
 		c.Kinds = []string{"trace", "stun", "dot", "text", "text"}
 	}
+
 	ca, err := detecttest.NewCA()
 	if err != nil {
 		return nil, err
@@ -55,6 +57,7 @@ func NewSite(dir string, c SiteConfig, addr netip.Addr) (*Site, error) {
 	if err := os.WriteFile(s.CAFile, ca.PEM, 0o600); err != nil {
 		return nil, err
 	}
+
 	for range c.Kinds {
 		o, err := detecttest.Start(ca, c.Host)
 		if err != nil {

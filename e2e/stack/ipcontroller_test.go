@@ -16,13 +16,15 @@ import (
 
 // The replica runs on a real API server with the documented permissions, and must also follow a change of the address.
 func TestIPControllerWritesTheSitesAddress(t *testing.T) {
-	ctx, s := t.Context(), stack.ForTest(t)
+	ctx := t.Context()
+	s := stack.ForTest(t)
 	first, second := netip.MustParseAddr("8.8.4.4"), netip.MustParseAddr("9.9.9.10")
 	site, err := stack.NewSite(s.Dir, stack.SiteConfig{}, first)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(site.Close)
+
 	program, err := stack.Program(ctx, "ipcontroller")
 	if err != nil {
 		t.Fatal(err)
@@ -42,6 +44,7 @@ func TestIPControllerWritesTheSitesAddress(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	client, err := kubernetes.NewForConfig(api.Config)
 	if err != nil {
 		t.Fatal(err)
@@ -54,15 +57,21 @@ func TestIPControllerWritesTheSitesAddress(t *testing.T) {
 				return err
 			}
 			raw, err := p.Raw(ctx)
-			if err == nil && (cm.Data["current_ip"] != want.String() || !raw.IPv4.Usable || raw.IPv4.IP != want.String()) {
-				err = fmt.Errorf("the ConfigMap has %q, /raw %+v, want %s", cm.Data["current_ip"], raw, want)
+			if err != nil {
+				return err
 			}
-			return err
+			written := cm.Data["current_ip"] == want.String()
+			served := raw.IPv4.Usable && raw.IPv4.IP == want.String()
+			if !written || !served {
+				return fmt.Errorf("the ConfigMap has %q, /raw %+v, want %s", cm.Data["current_ip"], raw, want)
+			}
+			return nil
 		})
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	for k, n := range site.Asked() {
 		if n == 0 {
 			t.Errorf("provider %s was never queried", site.Operator(k))
@@ -71,7 +80,8 @@ func TestIPControllerWritesTheSitesAddress(t *testing.T) {
 }
 
 func TestNetworkCanBeDisconnectedAndReconnected(t *testing.T) {
-	ctx, s := t.Context(), stack.ForTest(t)
+	ctx := t.Context()
+	s := stack.ForTest(t)
 	api, err := s.APIServer(ctx, stack.APIServerConfig{})
 	if err != nil {
 		t.Fatal(err)
@@ -92,8 +102,10 @@ func TestNetworkCanBeDisconnectedAndReconnected(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	requestVersion := func() error {
-		out, err := network.Command(exec.Command(kubectl, "--kubeconfig="+kubeconfig, "--request-timeout=2s", "version")).CombinedOutput()
+		cmd := exec.Command(kubectl, "--kubeconfig="+kubeconfig, "--request-timeout=2s", "version")
+		out, err := network.Command(cmd).CombinedOutput()
 		if err != nil {
 			err = fmt.Errorf("%w: %s", err, out)
 		}
@@ -102,12 +114,14 @@ func TestNetworkCanBeDisconnectedAndReconnected(t *testing.T) {
 	if err := requestVersion(); err != nil {
 		t.Errorf("connected: %v", err)
 	}
+
 	if err := network.Cut(); err != nil {
 		t.Fatal(err)
 	}
 	if requestVersion() == nil {
 		t.Error("the API server is reachable although the link is down")
 	}
+
 	if err := network.Mend(); err != nil {
 		t.Fatal(err)
 	}

@@ -47,6 +47,7 @@ func (s *Stack) Kerberos(ctx context.Context, cfg KerberosConfig) (*Kerberos, er
 		Realm: cmp.Or(cfg.Realm, "EXAMPLE.ORG"), KDC: fmt.Sprintf("127.0.0.1:%d", port),
 		User: "svc-dns", Password: "correct horse", Server: "ns.example.org",
 	}
+
 	name := "kdc-" + strings.ToLower(k.Realm)
 	k.dir = filepath.Join(s.Dir, name)
 	k.Conf = filepath.Join(k.dir, "krb5.conf")
@@ -70,6 +71,7 @@ func (s *Stack) Kerberos(ctx context.Context, cfg KerberosConfig) (*Kerberos, er
 	if err != nil {
 		return nil, err
 	}
+
 	if _, err := k.run(ctx, "", "kdb5_util", "krb5-kdc", "create", "-s", "-P", "master"); err != nil {
 		return nil, err
 	}
@@ -80,6 +82,7 @@ func (s *Stack) Kerberos(ctx context.Context, cfg KerberosConfig) (*Kerberos, er
 	if k.Keytab, err = k.Keys(ctx, "DNS/"+k.Server); err != nil {
 		return nil, err
 	}
+
 	program, err := System("krb5kdc", "krb5-kdc")
 	if err != nil {
 		return nil, err
@@ -133,7 +136,8 @@ func (k *Kerberos) run(ctx context.Context, input, program, debianPackage string
 		return "", err
 	}
 	cmd := exec.CommandContext(ctx, path, args...)
-	cmd.Env, cmd.Stdin = append(os.Environ(), k.env...), strings.NewReader(input)
+	cmd.Env = append(os.Environ(), k.env...)
+	cmd.Stdin = strings.NewReader(input)
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		err = fmt.Errorf("%s: %w: %s", program, err, out)

@@ -37,6 +37,7 @@ func (s *Stack) Knot(ctx context.Context, cfg KnotConfig) (*Knot, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	conf := fmt.Sprintf(`server:
   rundir: %[1]q
   listen: %[2]s@%[3]s
@@ -65,17 +66,20 @@ template:
 	for _, zone := range cfg.Zones {
 		conf += fmt.Sprintf("  - domain: %s\n    file: %s.db\n    acl: webhook\n", zone, zone)
 	}
-	text, database := filepath.Join(k.Dir, "knot.conf"), filepath.Join(k.Dir, "confdb")
-	if err := errors.Join(writeEmpty(k.Dir, cfg.Zones), os.WriteFile(text, []byte(conf), 0o600)); err != nil {
+
+	confFile := filepath.Join(k.Dir, "knot.conf")
+	database := filepath.Join(k.Dir, "confdb")
+	if err := errors.Join(writeEmpty(k.Dir, cfg.Zones), os.WriteFile(confFile, []byte(conf), 0o600)); err != nil {
 		return nil, err
 	}
 	knotc, err := System("knotc", "knot")
 	if err != nil {
 		return nil, err
 	}
-	if out, err := exec.CommandContext(ctx, knotc, "-C", database, "conf-import", text).CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(ctx, knotc, "-C", database, "conf-import", confFile).CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("knotc conf-import: %w: %s", err, out)
 	}
+
 	knotd, err := System("knotd", "knot")
 	if err != nil {
 		return nil, err

@@ -43,9 +43,11 @@ func (a *APIServer) ApplyCRDs(ctx context.Context, paths ...string) error {
 	var definitions []*unstructured.Unstructured
 	for _, path := range paths {
 		files := []string{path}
-		if fi, err := os.Stat(path); err != nil {
+		fi, err := os.Stat(path)
+		if err != nil {
 			return err
-		} else if fi.IsDir() {
+		}
+		if fi.IsDir() {
 			if files, err = filepath.Glob(filepath.Join(path, "*.yaml")); err != nil {
 				return err
 			}
@@ -63,6 +65,7 @@ func (a *APIServer) ApplyCRDs(ctx context.Context, paths ...string) error {
 	if len(definitions) == 0 {
 		return fmt.Errorf("no CustomResourceDefinition in %s", strings.Join(paths, ", "))
 	}
+
 	for _, crd := range definitions {
 		if err := Eventually(ctx, 30*time.Second, func(ctx context.Context) error { return a.served(ctx, crd) }); err != nil {
 			return fmt.Errorf("definition %s: %w", crd.GetName(), err)

@@ -54,6 +54,7 @@ func (s *Stack) Named(ctx context.Context, cfg NamedConfig) (*Named, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
+
 	n := &Named{zones: cfg.Zones}
 	if cfg.TLS {
 		if err := n.listenTLS(dir, &c); err != nil {
@@ -67,6 +68,7 @@ func (s *Stack) Named(ctx context.Context, cfg NamedConfig) (*Named, error) {
 			"update-policy { grant %[1]s zonesub ANY; grant %[2]s zonesub ANY; }; allow-transfer { key %[1]q; key %[2]q; };",
 			c.Keys[0].Name, k.Principal()))
 	}
+
 	if cfg.ZoneOptions == "" {
 		var all string
 		for _, k := range c.Keys {
@@ -80,6 +82,7 @@ func (s *Stack) Named(ctx context.Context, cfg NamedConfig) (*Named, error) {
 	if err := writeEmpty(dir, cfg.Zones); err != nil {
 		return nil, err
 	}
+
 	n.BIND, err = s.BIND(ctx, c)
 	return n, err
 }
@@ -100,7 +103,8 @@ func (n *Named) listenTLS(dir string, c *BINDConfig) error {
 	if err != nil {
 		return err
 	}
-	n.TLSAddr, n.CAFile = fmt.Sprintf("%s:%d", c.Host, port), filepath.Join(dir, "ca.crt")
+	n.TLSAddr = fmt.Sprintf("%s:%d", c.Host, port)
+	n.CAFile = filepath.Join(dir, "ca.crt")
 	cert, key := filepath.Join(dir, "tls.crt"), filepath.Join(dir, "tls.key")
 	c.Options += fmt.Sprintf(" listen-on port %d tls ours { %s; };", port, c.Host)
 	c.Statements += fmt.Sprintf("tls ours { cert-file %q; key-file %q; };\n", cert, key)

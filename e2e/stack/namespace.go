@@ -37,20 +37,24 @@ func (s *Stack) namespace(ctx context.Context, name string) (*namespace, error) 
 	if err != nil {
 		return nil, err
 	}
+
 	// Keep the DNS lookups of programs inside the namespace.
 	resolver := filepath.Join(s.Dir, name+"-resolv.conf")
 	if err := os.WriteFile(resolver, []byte("nameserver 127.0.0.1\n"), 0o600); err != nil {
 		return nil, err
 	}
-	n.holder, err = s.Start(ctx, name, nil, exec.Command(unshare, "--net", "--mount", "--",
-		"sh", "-c", `mount --bind "$0" /etc/resolv.conf && exec sleep infinity`, resolver))
+	cmd := exec.Command(unshare, "--net", "--mount", "--",
+		"sh", "-c", `mount --bind "$0" /etc/resolv.conf && exec sleep infinity`, resolver)
+	n.holder, err = s.Start(ctx, name, nil, cmd)
 	if err != nil {
 		return nil, err
 	}
+
 	err = n.holder.await(ctx, func(context.Context) error { // until unshare has become sleep
 		theirs, err := os.Readlink(fmt.Sprintf("/proc/%d/ns/net", n.holder.PID()))
 		program, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", n.holder.PID()))
-		if err == nil && (theirs == own || string(program) != "sleep\n") {
+		unshared := theirs != own && string(program) == "sleep\n"
+		if err == nil && !unshared {
 			err = errors.New("there is no network namespace yet")
 		}
 		return err
@@ -69,12 +73,13 @@ func (s *Stack) namespace(ctx context.Context, name string) (*namespace, error) 
 // 2544). They are derived from the process ID, so that concurrent namespaces do not collide.
 func (n *namespace) connect(name string) (vethPair, error) {
 	pid := n.holder.PID()
-	at := func(i int) string {
+	address := func(i int) string {
 		block := pid%(1<<14)*8 + 4*n.links + i
 		return netip.AddrFrom4([4]byte{198, byte(18 + block>>16), byte(block >> 8), byte(block)}).String()
 	}
-	c := vethPair{device: fmt.Sprintf("spk%d%c", pid, 'a'+n.links), outside: at(1), inside: at(2)}
+	c := vethPair{device: fmt.Sprintf("spk%d%c", pid, 'a'+n.links), outside: address(1), inside: address(2)}
 	n.links++
+
 	for _, args := range []string{
 		fmt.Sprintf("link add %s type veth peer name %s netns %d", c.device, name, pid),
 		fmt.Sprintf("address add %s/30 dev %s", c.outside, c.device),

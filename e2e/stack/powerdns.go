@@ -39,6 +39,7 @@ func (s *Stack) PowerDNS(ctx context.Context, host string, zones ...string) (*Po
 	if err := createDatabase(ctx, server, zones); err != nil {
 		return nil, err
 	}
+
 	conf := fmt.Sprintf(`launch=gsqlite3
 gsqlite3-database=%[1]s/pdns.sqlite3
 gsqlite3-pragma-synchronous=0
@@ -67,6 +68,7 @@ api-key=%[5]s
 	if err := os.WriteFile(filepath.Join(p.Dir, "pdns.conf"), []byte(conf), 0o600); err != nil {
 		return nil, err
 	}
+
 	program, err := System("pdns_server", "pdns-server")
 	if err != nil {
 		return nil, err
@@ -108,6 +110,7 @@ func createDatabase(ctx context.Context, p *Server, zones []string) error {
 	if err != nil {
 		return err
 	}
+
 	var b strings.Builder
 	b.Write(schema)
 	b.WriteString("\nPRAGMA journal_mode=WAL;\nBEGIN;\n")
@@ -125,6 +128,7 @@ func createDatabase(ctx context.Context, p *Server, zones []string) error {
 		}
 	}
 	b.WriteString("COMMIT;\n")
+
 	cmd := exec.CommandContext(ctx, sqlite, filepath.Join(p.Dir, "pdns.sqlite3"))
 	cmd.Stdin = strings.NewReader(b.String())
 	if out, err := cmd.CombinedOutput(); err != nil {

@@ -38,8 +38,8 @@ func QueryTTL(ctx context.Context, addr, name, typ string) (time.Duration, error
 	if err != nil {
 		return 0, fmt.Errorf("query %s for %s %s: %w", addr, name, typ, err)
 	}
-	for _, rr := range records(in, name, typ) {
-		return time.Duration(rr.Header().Ttl) * time.Second, nil
+	if found := records(in, name, typ); len(found) > 0 {
+		return time.Duration(found[0].Header().Ttl) * time.Second, nil
 	}
 	return 0, fmt.Errorf("query %s for %s %s: no records", addr, name, typ)
 }
@@ -73,7 +73,8 @@ func Await(ctx context.Context, within time.Duration, ended <-chan struct{}, che
 // retryTimer fires when a failed check that started at began should be repeated, usually after 20 ms. Slow checks, such as those that start
 // a program, wait longer to leave CPU time to the process under test.
 func retryTimer(began time.Time) <-chan time.Time {
-	return time.After(min(max(20*time.Millisecond, 4*time.Since(began)), 500*time.Millisecond))
+	pause := max(20*time.Millisecond, 4*time.Since(began))
+	return time.After(min(pause, 500*time.Millisecond))
 }
 
 // EventuallyAnswers waits until the server at addr answers name and type with exactly the values, which
@@ -96,9 +97,11 @@ func exchange(ctx context.Context, addr, name, typ string) (*dns.Msg, error) {
 	}
 	m := new(dns.Msg).SetQuestion(dns.Fqdn(name), code)
 	m.SetEdns0(1232, false)
-	in, _, err := (&dns.Client{Timeout: 2 * time.Second}).ExchangeContext(ctx, m, addr)
+	udp := &dns.Client{Timeout: 2 * time.Second}
+	in, _, err := udp.ExchangeContext(ctx, m, addr)
 	if err != nil || in.Truncated {
-		in, _, err = (&dns.Client{Net: "tcp", Timeout: 5 * time.Second}).ExchangeContext(ctx, m, addr)
+		tcp := &dns.Client{Net: "tcp", Timeout: 5 * time.Second}
+		in, _, err = tcp.ExchangeContext(ctx, m, addr)
 	}
 	if err != nil {
 		return nil, err
@@ -111,12 +114,16 @@ func exchange(ctx context.Context, addr, name, typ string) (*dns.Msg, error) {
 
 // records returns the records of the type from the answer section, or from the referral if the response is one.
 func records(in *dns.Msg, name, typ string) []dns.RR {
-	all, referral := in.Answer, !in.Authoritative && len(in.Answer) == 0
+	all := in.Answer
+	referral := !in.Authoritative && len(in.Answer) == 0
 	if referral {
 		all = append(slices.Clone(in.Ns), in.Extra...)
 	}
 	return slices.DeleteFunc(slices.Clone(all), func(rr dns.RR) bool {
-		return rr.Header().Rrtype != dns.StringToType[typ] || referral && !strings.EqualFold(rr.Header().Name, dns.Fqdn(name))
+		if rr.Header().Rrtype != dns.StringToType[typ] {
+			return true
+		}
+		return referral && !strings.EqualFold(rr.Header().Name, dns.Fqdn(name))
 	})
 }
 
@@ -132,7 +139,7 @@ func valueOf(rr dns.RR) string {
 			switch {
 			case s[i] != '\\':
 				b.WriteByte(s[i])
-			case i+3 < len(s) && s[i+1] >= '0' && s[i+1] <= '9':
+			case i+3 < len(s) && s[i+1] >= '0' && s[i+1] <= '9': // \DDD, a byte in decimal
 				b.WriteByte((s[i+1]-'0')*100 + (s[i+2]-'0')*10 + (s[i+3] - '0'))
 				i += 3
 			case i+1 < len(s):

@@ -44,6 +44,7 @@ func (s *Stack) Samba(ctx context.Context, zones []string) (*Samba, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	d := &Samba{
 		Addr: net.JoinHostPort(link.inside, "53"), Internal: net.JoinHostPort(link.inside, "5353"), KDC: link.inside,
 		Realm: "AD.EXAMPLE.ORG", Server: "dc.ad.example.org", User: "svc-dns", Other: "alice", Password: "Correct-Horse-1",
@@ -61,6 +62,7 @@ func (s *Stack) Samba(ctx context.Context, zones []string) (*Samba, error) {
 	if err := writeFiles(dir, configs); err != nil {
 		return nil, err
 	}
+
 	env := append(os.Environ(), "SMB_CONF_PATH="+filepath.Join(dir, "smb.conf"), "KRB5_CONFIG="+d.Conf, "KRB5RCACHEDIR="+dir)
 	inside := func(path string, args ...string) *exec.Cmd {
 		cmd := exec.Command(path, args...)
@@ -72,6 +74,7 @@ func (s *Stack) Samba(ctx context.Context, zones []string) (*Samba, error) {
 	if out, err := inside("/usr/bin/python3", args...).CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("make a domain of Samba: %w: %s", err, out)
 	}
+
 	samba, err := System("samba", "samba")
 	if err != nil {
 		return nil, err
@@ -84,7 +87,8 @@ func (s *Stack) Samba(ctx context.Context, zones []string) (*Samba, error) {
 	if _, err = s.Start(ctx, "samba", servesAll(d.Internal, zones), controller); err != nil {
 		return nil, err
 	}
-	_, err = s.Start(ctx, "samba-named", servesAll(d.Addr, zones), inside(named, "-f", "-n", "2", "-c", filepath.Join(dir, "named.conf")))
+	bind := inside(named, "-f", "-n", "2", "-c", filepath.Join(dir, "named.conf"))
+	_, err = s.Start(ctx, "samba-named", servesAll(d.Addr, zones), bind)
 	return d, err
 }
 

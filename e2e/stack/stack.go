@@ -89,15 +89,21 @@ func (s *Stack) Start(ctx context.Context, name string, ready func(context.Conte
 		return nil, err
 	}
 	defer log.Close()
+
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	if err := cmd.Start(); err != nil {
 		return nil, fmt.Errorf("start %s: %w", name, err)
 	}
-	go func() { p.err = cmd.Wait(); close(p.done) }()
+	go func() {
+		p.err = cmd.Wait()
+		close(p.done)
+	}()
+
 	s.mu.Lock()
 	s.parts = append(s.parts, p)
 	s.mu.Unlock()
+
 	if err := p.await(ctx, ready); err != nil {
 		p.Stop()
 		return nil, err
@@ -153,7 +159,10 @@ func (p *Part) Freeze() error {
 }
 
 // Kill ends the process at once, as a crash would, and waits for it.
-func (p *Part) Kill() { _ = p.cmd.Process.Kill(); <-p.done }
+func (p *Part) Kill() {
+	_ = p.cmd.Process.Kill()
+	<-p.done
+}
 
 // Stop sends SIGTERM, kills the process after ten seconds, and waits for it.
 func (p *Part) Stop() {
@@ -209,7 +218,9 @@ func Tool(name string) (string, error) {
 func System(name, debianPackage string) (string, error) {
 	for _, dir := range append(filepath.SplitList(os.Getenv("PATH")), "/usr/sbin", "/usr/local/sbin", "/sbin") {
 		path := filepath.Join(dir, name)
-		if fi, err := os.Stat(path); err == nil && fi.Mode()&0o111 != 0 && !fi.IsDir() {
+		fi, err := os.Stat(path)
+		isExecutable := err == nil && fi.Mode()&0o111 != 0 && !fi.IsDir()
+		if isExecutable {
 			return path, nil
 		}
 	}

@@ -25,8 +25,10 @@ func TestVersionsAreDocumented(t *testing.T) {
 	documented := map[string][]string{}
 	rows := regexp.MustCompile(`(?m)^\| ([A-Z]\w+|Knot DNS|external-dns|etcd) \| (\d[^|]*) \|`)
 	for _, row := range rows.FindAllStringSubmatch(string(page), -1) {
-		documented[row[1]] = version.FindAllString(row[2], -1)
+		program, versions := row[1], row[2]
+		documented[program] = version.FindAllString(versions, -1)
 	}
+
 	versionOf := func(program string, args ...string) string {
 		out, err := exec.CommandContext(t.Context(), program, args...).CombinedOutput()
 		found := version.FindString(string(out)) // pdns_server fails after it has printed its version
@@ -49,6 +51,7 @@ func TestVersionsAreDocumented(t *testing.T) {
 		"CoreDNS":      {versionOf(tool("coredns"), "-version")},
 		"etcd":         {versionOf(tool("etcd"), "--version"), versionOf(tool("etcd-v3.6"), "--version")},
 	}
+
 	release, err := os.ReadFile("/etc/os-release")
 	if err != nil {
 		t.Fatal(err)
@@ -74,6 +77,7 @@ func TestVersionsAreDocumented(t *testing.T) {
 			delete(documented, name)
 		}
 	}
+
 	if diff := cmp.Diff(tested, documented); diff != "" {
 		t.Errorf("docs/install.md has other versions (+) than the tests (-):\n%s", diff)
 	}
@@ -86,5 +90,7 @@ func moduleVersion(t *testing.T, program string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return strings.Join(strings.SplitN(strings.TrimPrefix(info.Main.Version, "v"), ".", 3)[:2], ".")
+	version := strings.TrimPrefix(info.Main.Version, "v")
+	majorAndMinor := strings.SplitN(version, ".", 3)[:2]
+	return strings.Join(majorAndMinor, ".")
 }

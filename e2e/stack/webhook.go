@@ -51,13 +51,17 @@ func (s *Stack) Webhook(ctx context.Context, c WebhookConfig) (*Webhook, error) 
 			return nil, err
 		}
 	}
+
 	apiPort, statusPort, err := FreePorts()
 	if err != nil {
 		return nil, err
 	}
 	w := &Webhook{Program: c.Program, APIPort: cmp.Or(c.APIPort, apiPort)}
-	api, status := fmt.Sprintf("127.0.0.1:%d", w.APIPort), fmt.Sprintf("127.0.0.1:%d", statusPort)
-	w.API, w.Labelled, w.Status = "http://"+api, "http://"+api+"/labels", "http://"+status
+	api := fmt.Sprintf("127.0.0.1:%d", w.APIPort)
+	status := fmt.Sprintf("127.0.0.1:%d", statusPort)
+	w.API = "http://" + api
+	w.Labelled = "http://" + api + "/labels"
+	w.Status = "http://" + status
 
 	name := cmp.Or(c.Name, "webhook")
 	args := []string{"--listen=" + api, "--metrics-listen=" + status}
@@ -75,6 +79,7 @@ func (s *Stack) Webhook(ctx context.Context, c WebhookConfig) (*Webhook, error) 
 	if !c.Patient {
 		args = append(args, "--max-wait=1s")
 	}
+
 	cmd := exec.Command(c.Program, append(args, c.Args...)...)
 	cmd.Env = append(os.Environ(), c.Env...)
 	path := "/readyz"

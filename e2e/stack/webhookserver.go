@@ -47,6 +47,7 @@ func (s *Stack) WebhookServer(ctx context.Context, c WebhookServerConfig) (*Part
 	if err != nil {
 		return nil, err
 	}
+
 	lock, err := lockWebhookPort(ctx)
 	if err != nil {
 		return nil, err
@@ -57,13 +58,15 @@ func (s *Stack) WebhookServer(ctx context.Context, c WebhookServerConfig) (*Part
 		return nil, fmt.Errorf("external-dns --webhook-server must listen on %s, which is in use: %w", webhookServerAddress, err)
 	}
 	_ = l.Close()
+
 	port, err := FreePort()
 	if err != nil {
 		return nil, err
 	}
 	args := []string{"--webhook-server", "--source=fake", "--policy=sync", fmt.Sprintf("--metrics-address=127.0.0.1:%d", port)}
 	cmd := exec.Command(program, append(args, c.Args...)...)
-	cmd.ExtraFiles, cmd.Env = []*os.File{lock}, append(os.Environ(), c.Env...)
+	cmd.ExtraFiles = []*os.File{lock}
+	cmd.Env = append(os.Environ(), c.Env...)
 	return s.Start(ctx, "webhook-server", AnswersOK(http.DefaultClient, WebhookServerURL+"/"), cmd)
 }
 
