@@ -37,12 +37,15 @@ func newCgroups(pid int) (*cgroups, error) {
 			return nil, errors.Join(g.remove(), withPrivilegeHint(err))
 		}
 		g.dirs = append(g.dirs, dir)
+
+		system := filepath.Join(dir, "system")
 		if unified {
-			err = errors.Join(delegate(h), delegate(dir), os.Mkdir(filepath.Join(dir, "system"), 0o755))
+			err = errors.Join(delegate(h), delegate(dir), os.Mkdir(system, 0o755))
 		} else {
-			err = errors.Join(inheritCPUs(h, dir), os.Mkdir(filepath.Join(dir, "system"), 0o755), inheritCPUs(dir, filepath.Join(dir, "system")))
+			err = errors.Join(inheritCPUs(h, dir), os.Mkdir(system, 0o755), inheritCPUs(dir, system))
 		}
-		if err = errors.Join(err, raiseCPUWeight(dir), raiseCPUWeight(filepath.Join(dir, "system"))); err != nil {
+		err = errors.Join(err, raiseCPUWeight(dir), raiseCPUWeight(system))
+		if err != nil {
 			return nil, errors.Join(g.remove(), withPrivilegeHint(err))
 		}
 	}
@@ -166,8 +169,8 @@ func removeCgroup(dir string) error {
 			err = errors.Join(err, removeCgroup(filepath.Join(dir, e.Name())))
 		}
 	}
-	if removed := os.Remove(dir); removed != nil && !errors.Is(removed, fs.ErrNotExist) {
-		err = errors.Join(err, removed)
+	if removeErr := os.Remove(dir); removeErr != nil && !errors.Is(removeErr, fs.ErrNotExist) {
+		err = errors.Join(err, removeErr)
 	}
 	return err
 }

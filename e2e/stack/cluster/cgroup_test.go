@@ -18,14 +18,15 @@ const version2 = "SPOKEDNS_TEST_CGROUP_VERSION_2"
 // controllers to delegate.
 func TestControlGroupsVersion2(t *testing.T) {
 	if os.Getenv(version2) == "" {
-		again := exec.Command(os.Args[0], "-test.run=^TestControlGroupsVersion2$", "-test.v")
-		again.Env = append(os.Environ(), version2+"=1")
-		again.SysProcAttr = &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNS}
-		if out, err := again.CombinedOutput(); err != nil {
+		child := exec.Command(os.Args[0], "-test.run=^TestControlGroupsVersion2$", "-test.v")
+		child.Env = append(os.Environ(), version2+"=1")
+		child.SysProcAttr = &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNS}
+		if out, err := child.CombinedOutput(); err != nil {
 			t.Fatalf("%v\n%s", err, out)
 		}
 		return
 	}
+
 	if err := syscall.Mount("cgroup2", cgroupRoot, "cgroup2", 0, ""); err != nil {
 		t.Fatal(err)
 	}
@@ -42,6 +43,7 @@ func TestControlGroupsVersion2(t *testing.T) {
 	if len(procsFiles) != 1 || procsFiles[0] != filepath.Join(cgroupRoot, g.name, "system", "cgroup.procs") {
 		t.Fatalf("got %v", procsFiles)
 	}
+
 	// A daemon can join, the pods' groups can be created, and the groups of a running node are not swept.
 	daemon := exec.Command("sh", "-c", "echo $$ >"+procsFiles[0]+" && cat /proc/$$/cgroup")
 	out, err := daemon.CombinedOutput()
@@ -55,6 +57,7 @@ func TestControlGroupsVersion2(t *testing.T) {
 	if _, err := os.Stat(pods); err != nil {
 		t.Error(err)
 	}
+
 	if err := g.remove(); err != nil {
 		t.Error(err)
 	}

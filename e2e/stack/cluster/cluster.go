@@ -141,6 +141,7 @@ func (c *Cluster) up(ctx context.Context, opts Options) (err error) {
 		return err
 	}
 	images = append(images, opts.Images...)
+
 	if err := sweepCgroups(); err != nil {
 		return err
 	}
@@ -169,6 +170,7 @@ func (c *Cluster) up(ctx context.Context, opts Options) (err error) {
 		return err
 	}
 	step("API server ready")
+
 	volumes := func(ctx context.Context) error { return c.addVolumes(ctx, opts.Volumes) }
 	for _, start := range []func(context.Context) error{c.startControllerManager, c.startScheduler, c.applyDNS, volumes} {
 		rest.Go(func() error { return start(ctx) })
@@ -177,6 +179,7 @@ func (c *Cluster) up(ctx context.Context, opts Options) (err error) {
 		return err
 	}
 	step("images imported")
+
 	for _, start := range []func(context.Context) error{c.startKubelet, c.startKubeProxy} {
 		rest.Go(func() error { return start(ctx) })
 	}
@@ -184,6 +187,7 @@ func (c *Cluster) up(ctx context.Context, opts Options) (err error) {
 		return err
 	}
 	step("node ready")
+
 	if err := c.dnsReady(ctx); err != nil {
 		return err
 	}

@@ -86,25 +86,29 @@ func TestClusters(t *testing.T) {
 // startBoth starts two clusters at the same time.
 func startBoth(t *testing.T, first, second Options) (a, b *Cluster) {
 	t.Helper()
-	dir, secondUp := t.TempDir(), make(chan error, 1)
+	dir := t.TempDir()
+	secondUp := make(chan error, 1)
 	go func() {
 		var err error
 		b, err = Up(t.Context(), dir, second)
 		secondUp <- err
 	}()
-	var failed error
-	wait := sync.OnceFunc(func() { failed = <-secondUp })
+	var secondErr error
+	wait := sync.OnceFunc(func() { secondErr = <-secondUp })
 	t.Cleanup(func() { // closes the second cluster even if the first fails to start or a test fails
-		if wait(); b != nil {
+		wait()
+		if b != nil {
 			_ = b.Close()
 		}
 		if t.Failed() {
 			PrintLogs(t.Output(), dir, 30)
 		}
 	})
+
 	a = Start(t, first)
-	if wait(); failed != nil {
-		t.Fatal(failed)
+	wait()
+	if secondErr != nil {
+		t.Fatal(secondErr)
 	}
 	t.Log(b.Summary())
 	return a, b
@@ -116,12 +120,15 @@ func deploys(t *testing.T, c *Cluster) {
 	if err == nil || !strings.Contains(err.Error(), "violates PodSecurity") {
 		t.Errorf("a pod without a security context: got %v, want a refusal", err)
 	}
+
 	version, err := c.Kubectl(t.Context(), "", "version", "--output", "yaml")
 	if err != nil || strings.Count(version, "gitVersion: v1.37.3") != 2 {
 		t.Errorf("got %v, %s; want the server and the client to say v1.37.3", err, version)
 	}
+
 	for _, command := range [][]string{{"logs", "deployment/coredns"}, {"exec", "deployment/coredns", "--", "/coredns", "-version"}} {
-		if out := kubectl(t, c, "", append([]string{"--namespace", "kube-system"}, command...)...); !strings.Contains(out, "CoreDNS-1.15.0") {
+		args := append([]string{"--namespace", "kube-system"}, command...)
+		if out := kubectl(t, c, "", args...); !strings.Contains(out, "CoreDNS-1.15.0") {
 			t.Errorf("kubectl %v: got %s", command, out)
 		}
 	}
@@ -177,7 +184,9 @@ func reachesHost(t *testing.T, c *Cluster) {
 	})}
 	go func() { _ = server.Serve(listener) }()
 	defer server.Close()
-	if got, want := awaitProbe(t, c, "/get", "url", "http://"+listener.Addr().String()), "hello "+c.NodeIP.String(); got != want {
+	got := awaitProbe(t, c, "/get", "url", "http://"+listener.Addr().String())
+	want := "hello " + c.NodeIP.String()
+	if got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
@@ -185,7 +194,8 @@ func reachesHost(t *testing.T, c *Cluster) {
 func reachesNothingElse(t *testing.T, c, other *Cluster) {
 	for _, address := range []string{"192.0.2.1", other.NodeIP.String()} {
 		status, body := callProbe(t, c, "/get", "url", "http://"+address+":30080/")
-		if status != http.StatusBadGateway || !strings.Contains(body, "no route to host") && !strings.Contains(body, "network is unreachable") {
+		noRoute := strings.Contains(body, "no route to host") || strings.Contains(body, "network is unreachable")
+		if status != http.StatusBadGateway || !noRoute {
 			t.Errorf("%s: got %d %s, want that there is no route", address, status, body)
 		}
 	}
@@ -210,11 +220,13 @@ func survivesRestarts(t *testing.T, c *Cluster) {
 			t.Errorf("log of %s: %q, %v", component, log, err)
 		}
 	}
+
 	eventually(t, "the API server has its storage back", func() error {
 		_, err := c.Kubectl(t.Context(), "", "--namespace", "strict", "rollout", "restart", "deployment/probe")
 		return err
 	})
 	kubectl(t, c, "", "--namespace", "strict", "rollout", "status", "deployment/probe", "--timeout=60s")
+
 	if err := c.Kill("kube-apiservre"); err == nil {
 		t.Error("Kill accepts an unknown component")
 	}

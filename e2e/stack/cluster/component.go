@@ -74,13 +74,16 @@ func (c *Cluster) Kill(name Component) error {
 	if d.cmd == nil {
 		return nil
 	}
+
 	pid, err := childOf(d.cmd.Process.Pid)
 	if err == nil && pid != 0 {
 		err = syscall.Kill(pid, syscall.SIGKILL)
 	}
-	if err != nil && !errors.Is(err, os.ErrNotExist) && !errors.Is(err, syscall.ESRCH) {
+	alreadyExited := errors.Is(err, os.ErrNotExist) || errors.Is(err, syscall.ESRCH)
+	if err != nil && !alreadyExited {
 		return fmt.Errorf("kill %s: %w", name, err)
 	}
+
 	select {
 	case <-d.done:
 		return nil
@@ -108,6 +111,7 @@ func (c *Cluster) run(ctx context.Context, name Component, d *daemon) error {
 		return err
 	}
 	defer log.Close()
+
 	const enterGroups = `for file in $GROUPS_TO_ENTER; do echo $$ >"$file"; done; unset GROUPS_TO_ENTER; exec "$@"`
 	argv := append([]string{"-ec", enterGroups, string(name)}, c.node.enter(d.argv)...)
 	// The daemon must outlive ctx, and exits with the node.
@@ -119,8 +123,12 @@ func (c *Cluster) run(ctx context.Context, name Component, d *daemon) error {
 	if err := d.cmd.Start(); err != nil {
 		return fmt.Errorf("start %s: %w", name, err)
 	}
+
 	d.done = make(chan struct{})
-	go func(cmd *exec.Cmd, done chan struct{}) { _ = cmd.Wait(); close(done) }(d.cmd, d.done)
+	go func(cmd *exec.Cmd, done chan struct{}) {
+		_ = cmd.Wait()
+		close(done)
+	}(d.cmd, d.done)
 	if err := stack.Await(ctx, stack.Patience, d.done, d.ready); err != nil {
 		return fmt.Errorf("%s is not ready: %w; the end of its log:\n%s", name, err, stack.LastLines(c.logFile(name), 5))
 	}

@@ -40,7 +40,9 @@ func Scratch(ref string, files map[string]string, entrypoint []string, user stri
 	image := Image{Ref: ref, Files: files, Entrypoint: entrypoint, User: user}
 	registry, rest, _ := strings.Cut(ref, "/")
 	_, tag, _ := strings.Cut(path.Base(rest), ":")
-	if !strings.ContainsAny(registry, ".:") && registry != "localhost" || tag == "" || tag == "latest" {
+	hasRegistry := strings.ContainsAny(registry, ".:") || registry == "localhost"
+	hasFixedTag := tag != "" && tag != "latest"
+	if !hasRegistry || !hasFixedTag {
 		return image, fmt.Errorf("image %q: want a full reference with a tag that is not latest, such as localhost/webhook:1", ref)
 	}
 	if len(entrypoint) == 0 {
@@ -106,11 +108,13 @@ func (i Image) Write(w io.Writer) error {
 		}
 		files[inside[1:]] = &fstest.MapFile{Data: content, Mode: info.Mode().Perm()}
 	}
+
 	var layer bytes.Buffer
 	archive := tar.NewWriter(&layer)
 	if err := errors.Join(archive.AddFS(files), archive.Close()); err != nil {
 		return fmt.Errorf("image %s: %w", i.Ref, err)
 	}
+
 	image, err := mutate.ConfigFile(empty.Image, &v1.ConfigFile{
 		Architecture: runtime.GOARCH, OS: "linux",
 		Config: v1.Config{User: i.User, Env: []string{"PATH=/:/usr/local/bin"}, Entrypoint: i.Entrypoint, WorkingDir: "/"},
@@ -123,6 +127,7 @@ func (i Image) Write(w io.Writer) error {
 	if err != nil {
 		return err
 	}
+
 	ref, err := name.NewTag(i.Ref)
 	if err != nil {
 		return err

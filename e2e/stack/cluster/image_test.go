@@ -30,19 +30,19 @@ func TestScratchRejectsInvalidImages(t *testing.T) {
 	if err := os.WriteFile(dynamic, elfWithInterpreter(), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	ok := map[string]string{"/a": file}
+	validFiles := map[string]string{"/a": file}
 	for name, c := range map[string]struct {
 		ref        string
 		files      map[string]string
 		entrypoint []string
 		want       string
 	}{
-		"no registry":        {"webhook:1", ok, []string{"/a"}, "full reference"},
-		"no tag":             {"localhost/webhook", ok, []string{"/a"}, "full reference"},
-		"a port is no tag":   {"localhost:5000/webhook", ok, []string{"/a"}, "full reference"},
-		"latest":             {"localhost/webhook:latest", ok, []string{"/a"}, "full reference"},
-		"no entrypoint":      {"localhost/webhook:1", ok, nil, "no entrypoint"},
-		"missing entrypoint": {"localhost/webhook:1", ok, []string{"/b"}, "the entrypoint /b is none of its files"},
+		"no registry":        {"webhook:1", validFiles, []string{"/a"}, "full reference"},
+		"no tag":             {"localhost/webhook", validFiles, []string{"/a"}, "full reference"},
+		"a port is no tag":   {"localhost:5000/webhook", validFiles, []string{"/a"}, "full reference"},
+		"latest":             {"localhost/webhook:latest", validFiles, []string{"/a"}, "full reference"},
+		"no entrypoint":      {"localhost/webhook:1", validFiles, nil, "no entrypoint"},
+		"missing entrypoint": {"localhost/webhook:1", validFiles, []string{"/b"}, "the entrypoint /b is none of its files"},
 		"relative path":      {"localhost/webhook:1", map[string]string{"a": file}, []string{"a"}, "clean absolute path"},
 		"path with dots":     {"localhost/webhook:1", map[string]string{"/x/../a": file}, []string{"/x/../a"}, "clean absolute path"},
 		"missing file":       {"localhost/webhook:1", map[string]string{"/a": file + "2"}, []string{"/a"}, "no such file"},
@@ -77,13 +77,15 @@ func TestImageHoldsItsFiles(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	image, err := tarball.Image(func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(content)), nil }, &ref)
+	open := func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(content)), nil }
+	image, err := tarball.Image(open, &ref)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if err := validate.Image(image); err != nil {
 		t.Error(err)
 	}
+
 	config, err := image.ConfigFile()
 	if err != nil {
 		t.Fatal(err)
@@ -91,8 +93,10 @@ func TestImageHoldsItsFiles(t *testing.T) {
 	if config.Config.User != "65532:65532" || !cmp.Equal(config.Config.Entrypoint, []string{"/bin/app", "-v"}) {
 		t.Errorf("got %+v", config.Config)
 	}
+
 	var got []string
-	for files := tar.NewReader(mutate.Extract(image)); ; {
+	files := tar.NewReader(mutate.Extract(image))
+	for {
 		header, err := files.Next()
 		if errors.Is(err, io.EOF) {
 			break
@@ -126,8 +130,12 @@ func writtenImage(t *testing.T) (Image, []byte) {
 	t.Helper()
 	dir := t.TempDir()
 	app, conf := filepath.Join(dir, "app"), filepath.Join(dir, "conf")
-	if err := errors.Join(os.WriteFile(app, []byte("a program"), 0o755), os.WriteFile(conf, []byte("a: b"), 0o644),
-		os.Chtimes(app, time.Now(), time.Unix(int64(len(dir)), 0))); err != nil {
+	err := errors.Join(
+		os.WriteFile(app, []byte("a program"), 0o755),
+		os.WriteFile(conf, []byte("a: b"), 0o644),
+		os.Chtimes(app, time.Now(), time.Unix(int64(len(dir)), 0)),
+	)
+	if err != nil {
 		t.Fatal(err)
 	}
 	image, err := Scratch("localhost/app:1", map[string]string{"/etc/app/conf": conf, "/bin/app": app},

@@ -63,13 +63,14 @@ func (c *Cluster) importOne(ctx context.Context, write func(io.Writer) error) er
 		w.CloseWithError(err)
 		written <- err
 	}()
+
 	cmd := c.Command(ctx, "ctr", "--namespace", "k8s.io", "images", "import", "-")
 	cmd.Stdin = r
 	_, err := output(cmd)
 	r.Close()
 	// A write error is more useful than ctr's error about the truncated image.
-	if writing := <-written; writing != nil && !errors.Is(writing, io.ErrClosedPipe) {
-		return writing
+	if writeErr := <-written; writeErr != nil && !errors.Is(writeErr, io.ErrClosedPipe) {
+		return writeErr
 	}
 	return err
 }
@@ -103,6 +104,7 @@ func ChartImages(ctx context.Context, root string) ([]Image, error) {
 			return nil, fmt.Errorf("values of chart %s: %w", chart, err)
 		}
 	}
+
 	versions, err := stack.BINDVersions(ctx)
 	if err != nil {
 		return nil, err
@@ -115,6 +117,7 @@ func ChartImages(ctx context.Context, root string) ([]Image, error) {
 		}
 		images = append(images, bind)
 	}
+
 	externalDNS := "external-dns-v0.24"
 	if values.ExternalDNS.Image.Tag < "v0.23" {
 		externalDNS = "external-dns-v0.20"

@@ -31,8 +31,10 @@ func (n *node) connectToHost(ctx context.Context, services netip.Prefix) (host, 
 		if err != nil {
 			return host, inside, err
 		}
+
 		n.Link = link
-		host, inside = netip.AddrFrom4([4]byte{10, 213, number, 1}), netip.AddrFrom4([4]byte{10, 213, number, 2})
+		host = netip.AddrFrom4([4]byte{10, 213, number, 1})
+		inside = netip.AddrFrom4([4]byte{10, 213, number, 2})
 		err = errors.Join(n.record(),
 			ip(ctx, "addr", "add", host.String()+"/30", "dev", link),
 			ip(ctx, "link", "set", link, "up"),
@@ -74,7 +76,11 @@ func run(ctx context.Context, argv []string) error {
 // may be gone already.
 func removeLink(link string) error {
 	err := ip(context.Background(), "link", "del", link)
-	if err != nil && (strings.Contains(err.Error(), "Cannot find device") || strings.Contains(err.Error(), "No such device")) {
+	if err == nil {
+		return nil
+	}
+	alreadyGone := strings.Contains(err.Error(), "Cannot find device") || strings.Contains(err.Error(), "No such device")
+	if alreadyGone {
 		return nil
 	}
 	return err

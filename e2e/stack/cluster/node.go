@@ -54,6 +54,7 @@ func newNode(ctx context.Context, dir, name, init string, detached bool) (_ *nod
 	if !detached {
 		n.cmd.SysProcAttr.Pdeathsig = syscall.SIGKILL
 	}
+
 	stdout, err := n.cmd.StdoutPipe()
 	if err != nil {
 		return nil, err
@@ -71,12 +72,14 @@ func newNode(ctx context.Context, dir, name, init string, detached bool) (_ *nod
 		}
 	}()
 	n.PID = n.cmd.Process.Pid
+
 	// Both pipes end when the script becomes the init, or fails.
 	ready, _ := io.ReadAll(stdout)
 	errorOutput, _ := io.ReadAll(stderr)
 	if string(ready) != "ready\n" {
 		return nil, fmt.Errorf("prepare the node's mounts: %s", bytes.TrimSpace(errorOutput))
 	}
+
 	if n.Started, err = startTime(n.PID); err != nil {
 		return nil, err
 	}
@@ -90,16 +93,20 @@ func newNode(ctx context.Context, dir, name, init string, detached bool) (_ *nod
 // prepareDir creates the files and directories that the node's init mounts.
 func prepareDir(dir string) error {
 	for _, hidden := range []string{"/run", "/var/run", "/var/lib", "/var/log", "/proc", "/sys"} {
-		if rel, err := filepath.Rel(hidden, dir); err == nil && rel != ".." && !strings.HasPrefix(rel, "../") {
+		rel, err := filepath.Rel(hidden, dir)
+		isHidden := err == nil && rel != ".." && !strings.HasPrefix(rel, "../")
+		if isHidden {
 			return fmt.Errorf("working directory %s: the node has a %s of its own, want a directory elsewhere (TMPDIR decides)", dir, hidden)
 		}
 	}
+
 	var fs syscall.Statfs_t
 	const overlayfs = 0x794c7630 // statfs(2)
 	if err := syscall.Statfs(dir, &fs); err != nil || fs.Type == overlayfs {
 		return errors.Join(err, fmt.Errorf("working directory %s: containers' root filesystems need a disk of the machine below them, "+
 			"not another container's; want a directory on a volume (TMPDIR decides)", dir))
 	}
+
 	for _, sub := range []string{"varlib", "varlog", "cgroup", "sysctl", "log", "cni", "pki", "kubeconfig"} {
 		if err := os.MkdirAll(filepath.Join(dir, sub), 0o755); err != nil {
 			return err
@@ -148,7 +155,10 @@ func recordedNode(dir string) (*node, error) {
 // alive reports whether the owner is still running.
 func (n *node) alive() bool {
 	started, err := startTime(n.PID)
-	return err == nil && (n.Started == 0 || n.Started == started)
+	if err != nil {
+		return false
+	}
+	return n.Started == 0 || n.Started == started
 }
 
 // remove kills the owner, waits until it has exited, and deletes the network device and the control groups.
@@ -161,6 +171,7 @@ func (n *node) remove() error {
 	if n.cmd != nil {
 		_ = n.cmd.Wait() // it was killed
 	}
+
 	for range 200 {
 		if !n.alive() {
 			break
@@ -170,6 +181,7 @@ func (n *node) remove() error {
 	if n.alive() {
 		return fmt.Errorf("the node, process %d, does not end", n.PID)
 	}
+
 	var err error
 	if n.Link != "" {
 		err = removeLink(n.Link)

@@ -27,6 +27,7 @@ func TestNodeEndsWithItsOwner(t *testing.T) {
 		ownNode(t, dir)
 		return
 	}
+
 	dir := t.TempDir()
 	buildInit(t, dir)
 	owner := exec.Command(os.Args[0], "-test.run=^TestNodeEndsWithItsOwner$")
@@ -40,15 +41,17 @@ func TestNodeEndsWithItsOwner(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = owner.Process.Kill() }()
+
 	line, err := bufio.NewReader(stdout).ReadString('\n')
-	pid, notPID := strconv.Atoi(strings.TrimSpace(line))
-	if err != nil || notPID != nil {
+	pid, parseErr := strconv.Atoi(strings.TrimSpace(line))
+	if err != nil || parseErr != nil {
 		t.Fatalf("the owner printed %q (%v)", line, err)
 	}
 	n, err := recordedNode(dir)
 	if err != nil || n.PID != pid {
 		t.Fatalf("recorded: %+v, %v; want process %d", n, err, pid)
 	}
+
 	_ = owner.Process.Kill()
 	_ = owner.Wait()
 	eventually(t, "the node's first process ends", func() error {
@@ -60,6 +63,7 @@ func TestNodeEndsWithItsOwner(t *testing.T) {
 	if left := leftovers(t, n); len(left) != 1 || !strings.HasPrefix(left[0], "control groups") {
 		t.Errorf("left after the owner was killed: %v, want only empty control groups", left)
 	}
+
 	if err := sweepCgroups(); err != nil {
 		t.Fatal(err)
 	}
@@ -101,7 +105,10 @@ func TestAReusedPIDIsNotKilled(t *testing.T) {
 	if err := sleeper.Start(); err != nil {
 		t.Fatal(err)
 	}
-	defer func() { _ = sleeper.Process.Kill(); _ = sleeper.Wait() }()
+	defer func() {
+		_ = sleeper.Process.Kill()
+		_ = sleeper.Wait()
+	}()
 	n := &node{PID: sleeper.Process.Pid, Started: 1, dir: t.TempDir()}
 	if err := n.remove(); err != nil {
 		t.Fatal(err)
@@ -138,6 +145,7 @@ func TestCommandsEndWithTheirContext(t *testing.T) {
 			t.Error(err)
 		}
 	}()
+
 	ctx, cancel := context.WithCancel(t.Context())
 	cmd := n.command(ctx, "sh", "-c", "echo here; hostname; exec sleep 3600")
 	stdout, err := cmd.StdoutPipe()
@@ -153,6 +161,7 @@ func TestCommandsEndWithTheirContext(t *testing.T) {
 			t.Errorf("got %q, %v; want %q", got, err, want)
 		}
 	}
+
 	cancel()
 	_ = cmd.Wait()
 	eventually(t, "the command in the node ends", func() error {
@@ -215,8 +224,9 @@ func processesOf(t *testing.T, n *node) []string {
 		}
 		groups, _ := os.ReadFile(filepath.Join(filepath.Dir(file), "cgroup"))
 		target := fmt.Sprintf("--target\x00%d\x00", n.PID)
-		if strings.Contains(string(words), n.dir) || strings.Contains(string(words), target) ||
-			strings.Contains(string(groups), "/"+n.Cgroup) {
+		namesNode := strings.Contains(string(words), n.dir) || strings.Contains(string(words), target)
+		inNodeCgroup := strings.Contains(string(groups), "/"+n.Cgroup)
+		if namesNode || inNodeCgroup {
 			found = append(found, "process "+strings.ReplaceAll(string(words), "\x00", " "))
 		}
 	}

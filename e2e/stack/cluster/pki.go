@@ -25,6 +25,7 @@ func (c *Cluster) writePKI() error {
 	if err != nil {
 		return err
 	}
+
 	serving, err := ca.Issue(pki.Subject{Name: "kube-apiserver", Hosts: []string{
 		"kubernetes", "kubernetes.default", "kubernetes.default.svc", "kubernetes.default.svc." + Domain,
 		"localhost", "127.0.0.1", c.NodeIP.String(), c.ServiceCIDR.Addr().Next().String(),
@@ -36,6 +37,7 @@ func (c *Cluster) writePKI() error {
 	if err != nil {
 		return err
 	}
+
 	for name, content := range map[string][]byte{
 		"ca.crt": ca.PEM, "ca.key": caKey, "sa.key": private, "sa.pub": public,
 		"apiserver.crt": serving.Cert, "apiserver.key": serving.Key,
@@ -45,6 +47,7 @@ func (c *Cluster) writePKI() error {
 			return err
 		}
 	}
+
 	return c.writeKubeconfigs(ca, map[string]pki.Subject{
 		"admin":                   {Name: "admin", Groups: []string{"system:masters"}},
 		string(ControllerManager): {Name: "system:kube-controller-manager"},

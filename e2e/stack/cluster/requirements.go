@@ -44,11 +44,11 @@ func requirements(m machine) error {
 			missing = append(missing, err)
 		}
 	}
-	for _, program := range [][2]string{
+	for _, program := range []struct{ name, debianPackage string }{
 		{"nsenter", "util-linux"}, {"mount", "mount"}, {"ip", "iproute2"}, {"dig", "bind9-dnsutils"}, {"go", "golang-go"},
 		{"containerd", "containerd"}, {"ctr", "containerd"}, {"runc", "runc"}, {"iptables", "iptables"}, {"nft", "nftables"},
 	} {
-		if _, err := m.system(program[0], program[1]); err != nil {
+		if _, err := m.system(program.name, program.debianPackage); err != nil {
 			missing = append(missing, err)
 		}
 	}
