@@ -39,12 +39,14 @@ type Alert struct {
 // Watch renders an alert of a chart, and scrapes /metrics below each URL for the first time.
 func Watch(t *testing.T, chart, name string, urls ...string) *Alert {
 	t.Helper()
-	all, queries := rules(t, chart), panelQueries(t, chart)
+	all := rules(t, chart)
+	queries := panelQueries(t, chart)
 	i := slices.IndexFunc(all, func(r rule) bool { return r.Alert == name })
 	panel := slices.IndexFunc(queries, func(q string) bool { return strings.Contains(q, "ALERTS") })
 	if i < 0 || panel < 0 {
 		t.Fatalf("chart %s has no alert %s, or no panel for alerts", chart, name)
 	}
+
 	a := &Alert{t: t, chart: chart, rule: all[i], panel: queries[panel], job: chart, urls: urls}
 	if m := regexp.MustCompile(`job="([^"]+)"`).FindStringSubmatch(a.rule.Expr); m != nil {
 		a.job = m[1] // the tests of the charts compare it with the ServiceMonitors
@@ -91,12 +93,15 @@ func (a *Alert) scrape(ctx context.Context) map[string]float64 {
 	for _, url := range a.urls {
 		target := fmt.Sprintf("namespace=%q,job=%q,instance=%q", namespace, a.job, url)
 		body, err := stack.Get(ctx, http.DefaultClient, url+"/metrics")
-		if body += "\nup 1"; err != nil {
+		body += "\nup 1"
+		if err != nil {
 			body = "up 0"
 		}
 		for _, m := range sample.FindAllStringSubmatch(body, -1) {
-			if strings.Contains(a.rule.Expr, m[1]) {
-				out[m[1]+"{"+target+","+m[2]+"}"], err = strconv.ParseFloat(m[3], 64)
+			name, labels, value := m[1], m[2], m[3]
+			if strings.Contains(a.rule.Expr, name) {
+				series := name + "{" + target + "," + labels + "}"
+				out[series], err = strconv.ParseFloat(value, 64)
 				must(a.t, err)
 			}
 		}
@@ -110,7 +115,8 @@ func (a *Alert) evaluate(ctx context.Context, dir string, now map[string]float64
 	var input []object
 	for series, value := range now {
 		step := 0.0
-		switch name, _, _ := strings.Cut(series, "{"); {
+		name, _, _ := strings.Cut(series, "{")
+		switch {
 		case strings.HasSuffix(name, "_total"):
 			step = max(0, value-a.first[series])
 		case strings.HasSuffix(name, "_timestamp_seconds"):
@@ -121,6 +127,7 @@ func (a *Alert) evaluate(ctx context.Context, dir string, now map[string]float64
 		}
 		input = append(input, object{"series": series, "values": fmt.Sprintf("%f+%fx%d", value, step, minutes)})
 	}
+
 	check := object{"expr": "(" + a.panel + ") > bool 0", "eval_time": fmt.Sprint(minutes, "m"), "exp_samples": []object{{"value": want}}}
 	test := object{"interval": "1m", "input_series": input, "promql_expr_test": []object{check}}
 	for name, content := range map[string]object{
@@ -131,9 +138,11 @@ func (a *Alert) evaluate(ctx context.Context, dir string, now map[string]float64
 		must(a.t, err)
 		must(a.t, os.WriteFile(filepath.Join(dir, name), text, 0o600))
 	}
+
 	promtool, err := stack.Tool("promtool")
 	must(a.t, err)
-	if out, err := exec.CommandContext(ctx, promtool, "test", "rules", filepath.Join(dir, "tests.json")).CombinedOutput(); err != nil {
+	cmd := exec.CommandContext(ctx, promtool, "test", "rules", filepath.Join(dir, "tests.json"))
+	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("promtool: %w: %s", err, out)
 	}
 	return nil

@@ -29,9 +29,12 @@ func rules(t *testing.T, chart string) []rule {
 	must(t, err)
 	cmd := exec.CommandContext(t.Context(), helm, "template", "edge", "./charts/"+chart, "--namespace="+namespace,
 		"--values=e2e/charts/testdata/"+chart+"/least.yaml", "--set=prometheusRule.enabled=true", "--show-only=templates/prometheusrule.yaml")
-	cmd.Dir, cmd.Env, cmd.Stderr = stack.Root(), []string{"HOME=" + t.TempDir()}, t.Output()
+	cmd.Dir = stack.Root()
+	cmd.Env = []string{"HOME=" + t.TempDir()}
+	cmd.Stderr = t.Output()
 	out, err := cmd.Output()
 	must(t, err)
+
 	var rendered struct {
 		Spec struct{ Groups [1]struct{ Rules []rule } }
 	}
@@ -48,6 +51,7 @@ func panelQueries(t *testing.T, chart string) (out []string) {
 		Panels []struct{ Targets []struct{ Expr string } }
 	}
 	must(t, yaml.Unmarshal(text, &dashboard))
+
 	variables := strings.NewReplacer("$__rate_interval", "5m", "$namespace", namespace, "$job", ".+")
 	for _, panel := range dashboard.Panels {
 		for _, target := range panel.Targets {

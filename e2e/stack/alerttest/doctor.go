@@ -17,7 +17,9 @@ func (a *Alert) awaitDoctor(wantLine bool) {
 	}
 	program, err := stack.Program(a.t.Context(), "webhook")
 	must(a.t, err)
-	line, summary := regexp.MustCompile(`(?m)^(FAIL|WARN) .*`+a.rule.Alert), regexp.MustCompile(`\d+ passed`)
+
+	line := regexp.MustCompile(`(?m)^(FAIL|WARN) .*` + a.rule.Alert)
+	summary := regexp.MustCompile(`\d+ passed`)
 	must(a.t, stack.Eventually(a.t.Context(), stack.Patience, func(context.Context) error {
 		out, _ := exec.CommandContext(a.t.Context(), program, "doctor", "--url="+a.urls[0], "--timeout=1ms").CombinedOutput()
 		if !summary.Match(out) || line.Match(out) != wantLine {

@@ -20,7 +20,8 @@ import (
 // the regular expression prefix. The series must also have the labels by which the query groups.
 func Served(t *testing.T, chart, prefix, url string) {
 	t.Helper()
-	queries, wanted := panelQueries(t, chart), regexp.MustCompile("^("+prefix+")")
+	queries := panelQueries(t, chart)
+	wanted := regexp.MustCompile("^(" + prefix + ")")
 	for _, r := range rules(t, chart) {
 		queries = append(queries, r.Expr)
 	}
@@ -28,13 +29,16 @@ func Served(t *testing.T, chart, prefix, url string) {
 	for _, query := range queries {
 		all = append(all, selectors(t, query)...)
 	}
-	if all = slices.DeleteFunc(all, func(s *parser.VectorSelector) bool { return !wanted.MatchString(s.Name) }); len(all) == 0 {
+	all = slices.DeleteFunc(all, func(s *parser.VectorSelector) bool { return !wanted.MatchString(s.Name) })
+	if len(all) == 0 {
 		t.Fatalf("chart %s reads no metric that begins with %s", chart, prefix)
 	}
+
 	must(t, stack.Eventually(t.Context(), stack.Patience, func(context.Context) error {
 		scraped, err := stack.Scrape(t.Context(), url+"/metrics") // also after the timeout, so that the error names only missing series
 		for _, s := range all {
-			if !slices.ContainsFunc(scraped[strings.TrimSuffix(s.Name, "_bucket")].GetMetric(), func(m *dto.Metric) bool { return selects(s, m) }) {
+			series := scraped[strings.TrimSuffix(s.Name, "_bucket")].GetMetric()
+			if !slices.ContainsFunc(series, func(m *dto.Metric) bool { return selects(s, m) }) {
 				err = errors.Join(err, fmt.Errorf("the program does not serve %s", s))
 			}
 		}
