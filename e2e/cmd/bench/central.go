@@ -33,6 +33,7 @@ func (b *bench) central(ctx context.Context) ([]row, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	slowest, err := b.propagation(ctx, ours, hub.Addr, spoke.Addr)
 	if err != nil {
 		return nil, err
@@ -44,6 +45,7 @@ func (b *bench) central(ctx context.Context) ([]row, error) {
 		ours:    []cell{timeCell("slowest of 10", slowest)},
 	}
 	r.targetWithin(2*time.Second, r.ours[0])
+
 	rate, err := b.queryRate(ctx, hub)
 	return []row{r, rate}, err
 }
@@ -54,17 +56,21 @@ func (b *bench) startCentralDNS(ctx context.Context, store *stack.Etcd) (hub, sp
 	if err != nil {
 		return nil, nil, err
 	}
-	text, err := central.Corefile(central.Landscape{Path: "/skydns", Zones: []string{"lab.test"}, Clusters: []central.Cluster{{Name: "c1"}}},
-		central.Server{Port: hubPort, Bind: []string{"127.0.0.1"}, Etcd: central.Etcd{Endpoints: []string{store.Endpoint}}})
+
+	landscape := central.Landscape{Path: "/skydns", Zones: []string{"lab.test"}, Clusters: []central.Cluster{{Name: "c1"}}}
+	server := central.Server{Port: hubPort, Bind: []string{"127.0.0.1"}, Etcd: central.Etcd{Endpoints: []string{store.Endpoint}}}
+	text, err := central.Corefile(landscape, server)
 	if err != nil {
 		return nil, nil, err
 	}
 	if hub, err = b.startCoreDNS(ctx, "central", text, hubPort); err != nil {
 		return nil, nil, err
 	}
-	edited, err := corefile.Edit(fmt.Appendf(nil, ".:%d {\n    bind 127.0.0.1\n    errors\n}\n", spokePort),
-		[]corefile.Forward{{Zones: []string{"lab.test"}, Upstreams: []netip.AddrPort{netip.MustParseAddrPort(hub.Addr)}}},
-		corefile.Site{Port: spokePort, Bind: []string{"127.0.0.1"}, Version: corefile.Version{Major: 1, Minor: 15}})
+
+	original := fmt.Appendf(nil, ".:%d {\n    bind 127.0.0.1\n    errors\n}\n", spokePort)
+	forwards := []corefile.Forward{{Zones: []string{"lab.test"}, Upstreams: []netip.AddrPort{netip.MustParseAddrPort(hub.Addr)}}}
+	site := corefile.Site{Port: spokePort, Bind: []string{"127.0.0.1"}, Version: corefile.Version{Major: 1, Minor: 15}}
+	edited, err := corefile.Edit(original, forwards, site)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -89,6 +95,7 @@ func (b *bench) propagation(ctx context.Context, ours *etcd.Backend, hubAddr, sp
 	for _, addr := range []string{hubAddr, spokeAddr} {
 		go func() { _, _, _ = query(background, addr, 10_000, time.Hour) }()
 	}
+
 	const changes = 10
 	var slowest samples
 	for repeat := range b.repeats {

@@ -59,13 +59,18 @@ type pod struct {
 
 // startPod starts both programs, and connects them to the cluster and to each other.
 func (b *bench) startPod(ctx context.Context, c *cluster, w stack.WebhookConfig, dns stack.ExternalDNSConfig) (*pod, error) {
-	w.Name, w.Program, w.Kubeconfig = b.partName("webhook"), c.webhook, c.webhookKubeconfig
+	w.Name = b.partName("webhook")
+	w.Program = c.webhook
+	w.Kubeconfig = c.webhookKubeconfig
 	webhook, err := b.stack.Webhook(ctx, w)
 	if err != nil {
 		return nil, err
 	}
+
 	p := &pod{webhook: webhook, dnsStarted: time.Now()}
-	dns.Name, dns.Kubeconfig, dns.WebhookURL = b.partName("external-dns"), c.externalDNSKubeconfig, webhook.Labelled
+	dns.Name = b.partName("external-dns")
+	dns.Kubeconfig = c.externalDNSKubeconfig
+	dns.WebhookURL = webhook.Labelled
 	p.dns, err = b.startExternalDNS(ctx, dns)
 	return p, err
 }
@@ -186,10 +191,13 @@ func (c *cluster) latency(
 func awaitAddress(ctx context.Context, addr, name, address string) error {
 	return poll(ctx, func(ctx context.Context) error {
 		got, err := stack.Query(ctx, addr, name, "A")
-		if err == nil && (len(got) != 1 || got[0] != address) {
-			err = fmt.Errorf("%s answers %s with %v, must be %s", addr, name, got, address)
+		if err != nil {
+			return err
 		}
-		return err
+		if len(got) != 1 || got[0] != address {
+			return fmt.Errorf("%s answers %s with %v, must be %s", addr, name, got, address)
+		}
+		return nil
 	})
 }
 

@@ -30,6 +30,7 @@ func (b *bench) endToEnd(ctx context.Context) ([]row, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	few, many := b.n/10, b.n
 	if err := b.createIngresses(ctx, c, few); err != nil {
 		return nil, err
@@ -46,6 +47,7 @@ func (b *bench) endToEnd(ctx context.Context) ([]row, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if err := b.createIngresses(ctx, c, many); err != nil {
 		return nil, err
 	}
@@ -57,10 +59,11 @@ func (b *bench) endToEnd(ctx context.Context) ([]row, error) {
 	if err != nil {
 		return nil, err
 	}
-	_, one, err := b.externalDNSPart(ctx, c, max(5, 3*b.repeats))
+	_, externalDNSTimes, err := b.externalDNSPart(ctx, c, max(5, 3*b.repeats))
 	if err != nil {
 		return nil, err
 	}
+
 	changed := row{
 		work:   fmt.Sprintf("an Ingress's address changes → DNS answers it, %d names", few),
 		peers:  []cell{timeCell("", peer)},
@@ -69,15 +72,19 @@ func (b *bench) endToEnd(ctx context.Context) ([]row, error) {
 		notes:  []string{timeCell(fmt.Sprintf("%d names", many), large.changed).String()},
 	}
 	changed.targetWithin(40*time.Millisecond, timeCell("", large.changed))
+
 	added := row{
 		work:   fmt.Sprintf("a new Ingress has an address → DNS answers it, %d names", many),
-		limits: []cell{timeCell("external-dns's own part", one)},
+		limits: []cell{timeCell("external-dns's own part", externalDNSTimes)},
 		ours:   []cell{timeCell("", large.added)},
 		notes:  []string{timeCell(fmt.Sprintf("%d names", few), small.added).String()},
 	}
 	added.targetNear(1.3, added.limits[0], added.ours[0])
+
 	plan, err := b.plan(ctx, c)
-	changed.section, added.section, first.section = mainFigures, mainFigures, mainFigures
+	changed.section = mainFigures
+	added.section = mainFigures
+	first.section = mainFigures
 	return slices.Concat([]row{changed, added, first, plan}, small.resources, large.resources), err
 }
 
@@ -102,10 +109,13 @@ func (b *bench) measureWebhook(ctx context.Context, c *cluster, names int) (m me
 		m.added, err = c.latency(ctx, in.server.Addr, times, 3*time.Second, c.newIngress)
 		return err
 	})
-	if err == nil {
-		b.logf("  %d names: another address %s, a new name %s", c.n, formatDuration(m.changed.median()), formatDuration(m.added.median()))
-		m.resources, err = b.atRest(ctx, in, names, [2]time.Duration{cpu[0] / time.Duration(times), cpu[1] / time.Duration(times)})
+	if err != nil {
+		return m, in.withLogs(err)
 	}
+
+	b.logf("  %d names: another address %s, a new name %s", c.n, formatDuration(m.changed.median()), formatDuration(m.added.median()))
+	cpuPerName := [2]time.Duration{cpu[0] / time.Duration(times), cpu[1] / time.Duration(times)}
+	m.resources, err = b.atRest(ctx, in, names, cpuPerName)
 	if err != nil {
 		return m, in.withLogs(err)
 	}
@@ -127,6 +137,7 @@ func (b *bench) plan(ctx context.Context, c *cluster) (row, error) {
 	if err != nil {
 		return r, err
 	}
+
 	flags := []string{"--source=ingress", "--policy=sync", "--txt-owner-id=bench", "--txt-prefix=_owner-%{record_type}."}
 	const changesFound = 2 // exit status of a plan
 	var configFile string
@@ -143,11 +154,13 @@ func (b *bench) plan(ctx context.Context, c *cluster) (row, error) {
 				return 0, err
 			}
 			defer webhook.Stop()
-			took, err := runProgram(exec.CommandContext(ctx, program, append([]string{
+			args := append([]string{
 				"--once", "--provider=webhook", "--webhook-provider-url=" + webhook.API, "--kubeconfig=" + c.externalDNSKubeconfig,
 				fmt.Sprintf("--metrics-address=127.0.0.1:%d", port),
-			}, flags...)...), 0)
-			configFile, withStart = webhook.ConfigFile, append(withStart, time.Since(start))
+			}, flags...)
+			took, err := runProgram(exec.CommandContext(ctx, program, args...), 0)
+			configFile = webhook.ConfigFile
+			withStart = append(withStart, time.Since(start))
 			return took, err
 		}},
 		contender{name: "spokedns", run: func(ctx context.Context) (time.Duration, error) {
@@ -157,6 +170,7 @@ func (b *bench) plan(ctx context.Context, c *cluster) (row, error) {
 	if err != nil {
 		return r, err
 	}
+
 	r.peers = []cell{timeCell("external-dns --once", s["external-dns --once"]), timeCell("with the start of its webhook", withStart)}
 	r.ours = []cell{timeCell("", s["spokedns"])}
 	r.reason = "A plan runs both programs, checks its result in a second sync, and explains each name."
@@ -215,6 +229,7 @@ func (b *bench) rawLatency(ctx context.Context, c *cluster) (samples, error) {
 		return nil, err
 	}
 	defer raw.Close()
+
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	go func() {
@@ -230,6 +245,7 @@ func (b *bench) rawLatency(ctx context.Context, c *cluster) (samples, error) {
 			}
 		}
 	}()
+
 	all, err := c.latency(ctx, addr, max(5, 3*b.repeats), 100*time.Millisecond, c.existingIngress)
 	return all, cmp.Or(context.Cause(ctx), err)
 }

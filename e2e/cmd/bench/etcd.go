@@ -59,6 +59,7 @@ func (b *bench) etcdCreate(ctx context.Context, server *stack.Etcd, raw rawEtcd)
 			return took, err
 		}
 	}
+
 	ours, err := ourEtcd(server)
 	if err != nil {
 		return r, err
@@ -82,9 +83,13 @@ func (b *bench) etcdCreate(ctx context.Context, server *stack.Etcd, raw rawEtcd)
 	if err != nil {
 		return r, err
 	}
-	peer, result := timeCell("", s["upstream"]), timeCell("", s["spokedns"])
+
+	peer := timeCell("", s["upstream"])
+	result := timeCell("", s["spokedns"])
 	limit := timeCell("8 transactions at a time, 128 operations each", s["raw"])
-	r.peers, r.limits, r.ours = []cell{peer}, []cell{limit}, []cell{result}
+	r.peers = []cell{peer}
+	r.limits = []cell{limit}
+	r.ours = []cell{result}
 	r.reason = "The webhook also checks each change, and watches the keys that it writes."
 	r.targetNear(1.15, timeCell("the limit", limit.samples), result)
 	return r, nil
@@ -92,7 +97,12 @@ func (b *bench) etcdCreate(ctx context.Context, server *stack.Etcd, raw rawEtcd)
 
 // etcdList lists a large zone. The peer and the limit have their own keys.
 func (b *bench) etcdList(ctx context.Context, server *stack.Etcd, raw rawEtcd) (row, error) {
-	const zone, peerZone, peerPrefix, rawPrefix = "large.test", "medium.test", "/peer", "/raw"
+	const (
+		zone       = "large.test"
+		peerZone   = "medium.test"
+		peerPrefix = "/peer"
+		rawPrefix  = "/raw"
+	)
 	peerNames, notes := b.peerNames()
 	r := row{work: fmt.Sprintf("etcd: list %d names", b.large), notes: notes}
 	err := errors.Join(
@@ -102,6 +112,7 @@ func (b *bench) etcdList(ctx context.Context, server *stack.Etcd, raw rawEtcd) (
 	if err != nil {
 		return r, err
 	}
+
 	s, err := b.interleave(ctx, r.work,
 		contender{name: "upstream", once: true, run: func(ctx context.Context) (time.Duration, error) {
 			p, err := upstreamEtcd(ctx, server, peerPrefix+"/", peerZone)
@@ -131,9 +142,12 @@ func (b *bench) etcdList(ctx context.Context, server *stack.Etcd, raw rawEtcd) (
 	if err != nil {
 		return r, err
 	}
-	limit, ours := timeCell("one range, merged into endpoints", s["raw"]), timeCell("", s["spokedns"])
+
+	limit := timeCell("one range, merged into endpoints", s["raw"])
+	ours := timeCell("", s["spokedns"])
 	r.peers = []cell{timeCell(fmt.Sprintf("%d names", peerNames), s["upstream"])}
-	r.limits, r.ours = []cell{limit}, []cell{ours}
+	r.limits = []cell{limit}
+	r.ours = []cell{ours}
 	r.targetWithin(800*time.Millisecond, ours)
 	r.noteLimit(limit, ours)
 	return r, nil

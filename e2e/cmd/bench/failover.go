@@ -42,6 +42,7 @@ func (b *bench) failover(ctx context.Context) ([]row, error) {
 	if err := b.createIngresses(ctx, c, b.n); err != nil {
 		return nil, err
 	}
+
 	var rows []row
 	for _, s := range services {
 		times, err := b.changeWANAddress(ctx, c, s)
@@ -54,17 +55,22 @@ func (b *bench) failover(ctx context.Context) ([]row, error) {
 			ours:  []cell{timeCell("", times)},
 		})
 	}
-	limit, err := updateAll(ctx, c, services[0].addr)
+
+	bindService, etcdService := services[0], services[1]
+	limit, err := updateAll(ctx, c, bindService.addr)
 	if err != nil {
 		return nil, err
 	}
-	etcdLimit, err := overwriteAll(ctx, c, services[1])
+	etcdLimit, err := overwriteAll(ctx, c, etcdService)
 	if err != nil {
 		return nil, err
 	}
+
 	bind, etcd := &rows[0], &rows[1]
-	bind.section, bind.limits = mainFigures, []cell{timeCell("a plain update", limit)}
+	bind.section = mainFigures
+	bind.limits = []cell{timeCell("a plain update", limit)}
 	bind.targetNear(1.3, bind.limits[0], bind.ours[0])
+
 	etcd.limits = []cell{timeCell("overwriting the keys", etcdLimit)}
 	etcd.reason = "An address is part of its key, so each change creates a key and deletes another. The limit overwrites one."
 	etcd.targetNear(2, etcd.limits[0], etcd.ours[0])
@@ -85,8 +91,8 @@ func (b *bench) startDNSServices(ctx context.Context) ([]dnsService, error) {
 		return nil, err
 	}
 	return []dnsService{
-		{"BIND", addr, stack.RFC2136Backend(benchKey(), addr), nil},
-		{"etcd and CoreDNS", d.Addr, stack.EtcdBackend(server), server},
+		{name: "BIND", addr: addr, backend: stack.RFC2136Backend(benchKey(), addr)},
+		{name: "etcd and CoreDNS", addr: d.Addr, backend: stack.EtcdBackend(server), etcd: server},
 	}, nil
 }
 
@@ -190,6 +196,7 @@ func (c *cluster) writeWANAddress(ctx context.Context, address string) error {
 		return err
 	}
 	cm.TypeMeta = metav1.TypeMeta{APIVersion: "v1", Kind: "ConfigMap"}
-	cm.Name, cm.Namespace = wanip.DefaultName, "default"
+	cm.Name = wanip.DefaultName
+	cm.Namespace = "default"
 	return c.api.Apply(ctx, cm)
 }

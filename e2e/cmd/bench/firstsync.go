@@ -34,6 +34,7 @@ func (b *bench) firstSync(ctx context.Context, c *cluster) (row, error) {
 	if err != nil {
 		return r, err
 	}
+
 	r.limits = []cell{timeCell("external-dns", s["external-dns"]), timeCell("plus a plain DNS update", s["raw"])}
 	r.ours = []cell{timeCell("", s["spokedns"]), timeCell("plus external-dns's start", starts)}
 	r.reason = "The webhook decides all names and reads all changes before it writes, and BIND checks that each record is new."
@@ -53,6 +54,7 @@ func (b *bench) rawFirstSync(ctx context.Context, c *cluster) (time.Duration, er
 		return 0, err
 	}
 	defer raw.Close()
+
 	var eps []*endpoint.Endpoint
 	for k := range c.n {
 		owner := fmt.Sprintf(`"heritage=external-dns,external-dns/owner=e2e,external-dns/resource=ingress/default/app%06d"`, k)
@@ -86,6 +88,7 @@ func (b *bench) install(ctx context.Context, c *cluster) (*installation, error) 
 	if err != nil {
 		return nil, err
 	}
+
 	if err := poll(ctx, stack.AnswersOK(http.DefaultClient, in.webhook.Status+"/readyz?require=external-dns")); err != nil {
 		return nil, in.withLogs(err)
 	}
@@ -104,7 +107,8 @@ func (in *installation) awaitAll(ctx context.Context, c *cluster) error {
 	}
 	return poll(ctx, func(ctx context.Context) error {
 		metrics, err := in.webhook.Metrics(ctx)
-		if made := metrics.Sum("spokedns_changes_total"); err == nil && made < float64(2*c.n) {
+		made := metrics.Sum("spokedns_changes_total")
+		if err == nil && made < float64(2*c.n) {
 			err = fmt.Errorf("%.0f changes, must be %d", made, 2*c.n)
 		}
 		return err

@@ -43,13 +43,15 @@ func (b *bench) hub(ctx context.Context) ([]row, error) {
 	}
 	group, err := newCgroup(b.stack.Dir, "hub", program, limit)
 	if errors.Is(err, errNoCgroup) {
-		r.ours, r.notes = []cell{textCell("", "not measured")}, []string{err.Error()}
+		r.ours = []cell{textCell("", "not measured")}
+		r.notes = []string{err.Error()}
 		return []row{r}, nil
 	}
 	if err != nil {
 		return nil, err
 	}
 	defer group.remove()
+
 	addr, err := b.startZones(ctx, zoneFile{name: hubZone, hosts: b.large, hub: "203.0.113.0"})
 	if err != nil {
 		return nil, err
@@ -61,6 +63,7 @@ func (b *bench) hub(ctx context.Context) ([]row, error) {
 		return nil, err
 	}
 	defer w.Stop()
+
 	times, cpu, err := b.changeHub(ctx, w, addr)
 	if err != nil {
 		return nil, fmt.Errorf("%w\n%s", err, w.LogTail(5))
@@ -76,6 +79,7 @@ func (b *bench) hub(ctx context.Context) ([]row, error) {
 	if r.limits, err = b.hubLimits(ctx, addr); err != nil {
 		return nil, err
 	}
+
 	r.ours = []cell{timeCell("", times), textCell("resident at most", "%.0f MB", m.peak)}
 	r.notes = []string{
 		fmt.Sprintf("the webhook has the %d MiB of the chart", limit>>20),
@@ -104,6 +108,7 @@ func (b *bench) hubLimits(ctx context.Context, addr string) ([]cell, error) {
 		return nil, err
 	}
 	defer raw.Close()
+
 	generation := 100
 	s, err := b.interleave(ctx, "the hub address changes",
 		contender{name: "external-dns", run: func(ctx context.Context) (time.Duration, error) {
@@ -149,6 +154,7 @@ func (b *bench) changeHub(ctx context.Context, w *stack.Webhook, addr string) (t
 	if _, err := dns.synchronize(ctx); err != nil { // a running external-dns has already listed and adjusted all names
 		return nil, nil, err
 	}
+
 	for generation := 1; generation <= b.repeats; generation++ {
 		if err := os.WriteFile(w.ConfigFile, []byte(hubConfig(addr, generation)), 0o600); err != nil {
 			return nil, nil, err
@@ -156,6 +162,7 @@ func (b *bench) changeHub(ctx context.Context, w *stack.Webhook, addr string) (t
 		if err := awaitReloads(ctx, w, generation); err != nil {
 			return nil, nil, err
 		}
+
 		before, err := usageOf(w.PID())
 		if err != nil {
 			return nil, nil, err
@@ -168,7 +175,8 @@ func (b *bench) changeHub(ctx context.Context, w *stack.Webhook, addr string) (t
 		if err != nil {
 			return nil, nil, err
 		}
-		times, cpu = append(times, took), append(cpu, after.cpu-before.cpu)
+		times = append(times, took)
+		cpu = append(cpu, after.cpu-before.cpu)
 		b.logf("  %d names changed: %s, CPU %s", b.large, formatDuration(took), formatDuration(after.cpu-before.cpu))
 	}
 	return times, cpu, nil

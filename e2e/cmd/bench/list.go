@@ -29,6 +29,7 @@ func (b *bench) list(ctx context.Context) ([]row, error) {
 	}
 	prepared := httptest.NewServer(&noopWebhook{body: []byte(body)})
 	defer prepared.Close()
+
 	var contenders []contender
 	for name, url := range map[string]string{"prepared": prepared.URL, "spokedns": w.API} {
 		client, err := webhookClient(ctx, url)
@@ -43,7 +44,9 @@ func (b *bench) list(ctx context.Context) ([]row, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.limits, r.ours = []cell{timeCell("prepared bytes", s["prepared"])}, []cell{timeCell("", s["spokedns"])}
+
+	r.limits = []cell{timeCell("prepared bytes", s["prepared"])}
+	r.ours = []cell{timeCell("", s["spokedns"])}
 	r.targetNear(1.15, r.limits[0], r.ours[0])
 	return []row{r}, nil
 }

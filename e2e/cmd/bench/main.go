@@ -81,8 +81,11 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	if err := fs.Parse(args); err != nil {
 		return err
 	}
+
 	if *quick {
-		b.n, b.large, b.repeats = b.n/10, b.large/10, 1
+		b.n /= 10
+		b.large /= 10
+		b.repeats = 1
 	}
 	chosen, err := choose(*only)
 	if err != nil {
@@ -99,6 +102,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	if err != nil {
 		return err
 	}
+
 	r := report{
 		date: time.Now(), command: "go run ./cmd/bench " + strings.Join(args, " "), machine: describeMachine(ctx), rows: rows,
 	}
@@ -137,7 +141,8 @@ func (b *bench) partName(kind string) string {
 
 // logf reports progress.
 func (b *bench) logf(format string, args ...any) {
-	fmt.Fprintf(b.progress, "%s  "+format+"\n", append([]any{time.Now().Format(time.TimeOnly)}, args...)...)
+	now := time.Now().Format(time.TimeOnly)
+	fmt.Fprintf(b.progress, "%s  "+format+"\n", append([]any{now}, args...)...)
 }
 
 func names() []string {

@@ -48,14 +48,17 @@ func (n *noopWebhook) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			w.WriteHeader(http.StatusNoContent)
 			return
 		}
+
 		n.mu.Lock()
 		took := time.Since(n.listed)
 		n.mu.Unlock()
+
 		var c plan.Changes
 		if err := json.NewDecoder(r.Body).Decode(&c); err != nil {
 			http.Error(w, err.Error(), http.StatusBadRequest)
 			return
 		}
+
 		n.mu.Lock()
 		n.records = append(n.records, c.Create...)
 		n.body, _ = json.Marshal(n.records) // endpoints can always be marshaled
@@ -106,6 +109,7 @@ func (b *bench) externalDNSPartOf(
 		return 0, nil, err
 	}
 	defer dns.Stop()
+
 	first, err = webhook.next(ctx)
 	if err != nil {
 		return 0, nil, fmt.Errorf("%w\n%s", err, dns.LogTail(5))
@@ -114,11 +118,11 @@ func (b *bench) externalDNSPartOf(
 		if err := add(); err != nil {
 			return 0, nil, err
 		}
-		one, err := webhook.next(ctx)
+		took, err := webhook.next(ctx)
 		if err != nil {
 			return 0, nil, fmt.Errorf("%w\n%s", err, dns.LogTail(5))
 		}
-		added = append(added, one)
+		added = append(added, took)
 	}
 	return first, added, nil
 }

@@ -96,7 +96,8 @@ func (r row) markdown() string {
 		return fmt.Sprintf("| %s | %s |\n", r.work, strings.ReplaceAll(figures(r.ours, false), "<br>", " | "))
 	}
 	ours := figures(r.ours, true)
-	if r.reason != "" && slices.ContainsFunc(r.targets, func(t target) bool { return !t.met }) {
+	missesTarget := slices.ContainsFunc(r.targets, func(t target) bool { return !t.met })
+	if r.reason != "" && missesTarget {
 		ours += "<br>*" + r.reason + "*"
 	}
 	return fmt.Sprintf("| %s | %s | %s | %s | %s |\n",

@@ -20,6 +20,7 @@ func (b *bench) process(ctx context.Context) ([]row, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if err := b.createIngresses(ctx, c, b.large); err != nil {
 		return nil, err
 	}
@@ -35,6 +36,7 @@ func (b *bench) process(ctx context.Context) ([]row, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	added := row{
 		work:   fmt.Sprintf("a new Ingress has an address → DNS answers it, %d names", b.large),
 		limits: []cell{timeCell("external-dns's own part", own)},
@@ -48,10 +50,14 @@ func (b *bench) process(ctx context.Context) ([]row, error) {
 // atRest returns the rows about the resources of both containers. It measures the memory after each synchronization, beginning with that of
 // the last change, and the CPU usage from one synchronization to the next, once their interval has stopped growing.
 func (b *bench) atRest(ctx context.Context, in *installation, names int, perName [2]time.Duration) ([]row, error) {
-	const longWait, maxSynchronizations = 30 * time.Second, 7
+	const (
+		longWait            = 30 * time.Second
+		maxSynchronizations = 7
+	)
 	if err := sleep.For(ctx, untilWaiting); err != nil {
 		return nil, err
 	}
+
 	var largest [2]memory
 	var cpu [2]time.Duration
 	var interval time.Duration
@@ -61,7 +67,7 @@ func (b *bench) atRest(ctx context.Context, in *installation, names int, perName
 			if err != nil {
 				return nil, err
 			}
-			largest[i] = memory{max(m.resident, largest[i].resident), m.peak, m.file}
+			largest[i] = memory{resident: max(m.resident, largest[i].resident), peak: m.peak, file: m.file}
 		}
 		if interval > longWait || n == maxSynchronizations {
 			break
@@ -71,6 +77,7 @@ func (b *bench) atRest(ctx context.Context, in *installation, names int, perName
 			return nil, err
 		}
 	}
+
 	var rows []row
 	for i, container := range []string{"webhook", "external-dns"} {
 		rows = append(rows, row{section: resources, work: fmt.Sprintf("%s, %d names", container, names), ours: []cell{
@@ -80,8 +87,11 @@ func (b *bench) atRest(ctx context.Context, in *installation, names int, perName
 			textCell("CPU for a new name", "%s", formatDuration(perName[i])),
 		}})
 	}
-	rows[0].addTarget(largest[0].resident <= 220, largest[0].String(), "≤ 220 MB after a sync")
-	rows[0].addTarget(200*cpu[0] <= interval, rows[0].ours[2].text, "≤ 0.5 %%")
+
+	const webhook = 0 // among the containers
+	const atRestColumn = 2
+	rows[webhook].addTarget(largest[webhook].resident <= 220, largest[webhook].String(), "≤ 220 MB after a sync")
+	rows[webhook].addTarget(200*cpu[webhook] <= interval, rows[webhook].ours[atRestColumn].text, "≤ 0.5 %%")
 	return rows, nil
 }
 
@@ -98,7 +108,8 @@ func (p *pod) cpuDuring(work func() error) (cpu [2]time.Duration, took time.Dura
 	took, err = elapsed(work)
 	for i, before := range []usage{webhook, dns} {
 		after, afterErr := usageOf(before.pid)
-		cpu[i], err = after.cpu-before.cpu, errors.Join(err, afterErr)
+		cpu[i] = after.cpu - before.cpu
+		err = errors.Join(err, afterErr)
 	}
 	return cpu, took, errors.Join(err, webhookErr, dnsErr)
 }
@@ -106,10 +117,12 @@ func (p *pod) cpuDuring(work func() error) (cpu [2]time.Duration, took time.Dura
 // awaitIdleSynchronization waits until external-dns has completed a synchronization without changes, and waits for the records again.
 func (p *pod) awaitIdleSynchronization(ctx context.Context) error {
 	before, err := p.dns.Loops(ctx)
-	for current := before; err == nil && current.Idle == before.Idle; current, err = p.dns.Loops(ctx) {
+	current := before
+	for err == nil && current.Idle == before.Idle {
 		if err := sleep.For(ctx, time.Second); err != nil {
 			return err
 		}
+		current, err = p.dns.Loops(ctx)
 	}
 	return errors.Join(err, sleep.For(ctx, untilWaiting))
 }
@@ -121,6 +134,7 @@ func (b *bench) idleWebhook(ctx context.Context, c *cluster) (row, error) {
 	if err != nil {
 		return r, err
 	}
+
 	var starts samples
 	var largest memory
 	for i := range b.repeats {
@@ -146,6 +160,7 @@ func (b *bench) idleWebhook(ctx context.Context, c *cluster) (row, error) {
 		}
 		w.Stop()
 	}
+
 	r.ours = []cell{textCell("resident", "%s", largest), timeCell("start to ready", starts)}
 	r.addTarget(largest.resident-largest.file <= 40, largest.String(), "≤ 40 MB resident without the program file")
 	r.targetWithin(time.Second, r.ours[1])

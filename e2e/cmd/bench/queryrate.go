@@ -29,9 +29,11 @@ func (b *bench) queryRate(ctx context.Context, central *stack.CoreDNS) (row, err
 	if err != nil {
 		return r, err
 	}
+
 	limit, limitErr := b.highestRate(ctx, plain)
 	ours, err := b.highestRate(ctx, central)
-	r.limits, r.ours = []cell{textCell("", "CoreDNS with a zone file: %d a second", limit)}, []cell{textCell("", "%d a second", ours)}
+	r.limits = []cell{textCell("", "CoreDNS with a zone file: %d a second", limit)}
+	r.ours = []cell{textCell("", "%d a second", ours)}
 	r.reason = "Both lose queries when the socket's receive buffer is full. Ours also reads each name from etcd once a second."
 	r.addTarget(ours >= limit, r.ours[0].text, "as high as with a zone file")
 	return r, errors.Join(limitErr, err)
@@ -69,14 +71,20 @@ func droppedAt(addr string) (dropped uint64, err error) {
 
 // query sends this number of queries a second to a DNS server, for one name after the other, and counts the answers.
 func query(ctx context.Context, addr string, perSecond int, duration time.Duration) (sent, answered int64, err error) {
-	const connections, names, pause = 4, 1000, time.Millisecond
+	const (
+		connections = 4
+		names       = 1000
+		pause       = time.Millisecond
+	)
 	queries := make([][]byte, names)
 	for i := range queries {
-		m := new(dns.Msg).SetQuestion(dns.Fqdn(host(centralZone, i, 0)[0].DNSName), dns.TypeA)
+		name := host(centralZone, i, 0)[0].DNSName
+		m := new(dns.Msg).SetQuestion(dns.Fqdn(name), dns.TypeA)
 		if queries[i], err = m.Pack(); err != nil {
 			return 0, 0, err
 		}
 	}
+
 	var sentCount, answerCount atomic.Int64
 	g, ctx := errgroup.WithContext(ctx)
 	start := time.Now()
@@ -90,6 +98,7 @@ func query(ctx context.Context, addr string, perSecond int, duration time.Durati
 		if err := errors.Join(conn.SetReadBuffer(4<<20), conn.SetReadDeadline(start.Add(duration+time.Second))); err != nil {
 			return 0, 0, err
 		}
+
 		g.Go(func() error {
 			response := make([]byte, dns.MinMsgSize)
 			for {
@@ -97,23 +106,40 @@ func query(ctx context.Context, addr string, perSecond int, duration time.Durati
 				if err != nil {
 					return nil //nolint:nilerr // the deadline has passed
 				}
-				if n > 7 && response[3]&15 == dns.RcodeSuccess && response[7] == 1 {
+				if hasOneAnswerRecord(response[:n]) {
 					answerCount.Add(1)
 				}
 			}
 		})
 		g.Go(func() error {
-			for n := 0; ctx.Err() == nil && time.Since(start) < duration; time.Sleep(pause) {
-				for due := int(time.Since(start).Seconds() * float64(perSecond) / connections); n < due; n++ {
+			n := 0
+			for ctx.Err() == nil && time.Since(start) < duration {
+				due := int(time.Since(start).Seconds() * float64(perSecond) / connections)
+				for ; n < due; n++ {
 					if _, err := conn.Write(queries[n%names]); err != nil {
 						return err
 					}
 					sentCount.Add(1)
 				}
+				time.Sleep(pause)
 			}
 			return nil
 		})
 	}
+
 	err = g.Wait()
 	return sentCount.Load(), answerCount.Load(), err
+}
+
+// hasOneAnswerRecord reports whether a packed response is successful and has one answer. It reads only the header, to save time.
+func hasOneAnswerRecord(response []byte) bool {
+	const (
+		rcodeByte          = 3
+		rcodeMask          = 15
+		answerCountLowByte = 7
+	)
+	if len(response) <= answerCountLowByte {
+		return false
+	}
+	return response[rcodeByte]&rcodeMask == dns.RcodeSuccess && response[answerCountLowByte] == 1
 }

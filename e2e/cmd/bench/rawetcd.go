@@ -16,7 +16,10 @@ import (
 // rawEtcd is the shortest client that creates CoreDNS's keys without overwriting existing ones.
 type rawEtcd struct{ client *clientv3.Client }
 
-const operations, transactions = 128, 8 // in a transaction, and at a time
+const (
+	operations   = 128 // in a transaction
+	transactions = 8   // at a time
+)
 
 // service is the value of a key, in SkyDNS's format.
 type service struct {
@@ -113,10 +116,12 @@ func (r rawEtcd) list(ctx context.Context, prefix string) (int, error) {
 		labels := strings.Split(strings.TrimPrefix(string(kv.Key), prefix+"/"), "/")
 		labels = labels[:len(labels)-1]
 		slices.Reverse(labels)
-		name, typ, value := strings.Join(labels, "."), endpoint.RecordTypeA, s.Host
+		name := strings.Join(labels, ".")
+		typ, value := endpoint.RecordTypeA, s.Host
 		if s.Text != "" {
 			typ, value = endpoint.RecordTypeTXT, s.Text
 		}
+
 		if e, ok := merged[name+" "+typ]; ok {
 			e.Targets = append(e.Targets, value)
 			continue

@@ -47,6 +47,7 @@ func (b *bench) readiness(ctx context.Context) ([]row, error) {
 	if err := c.setReady(ctx, true); err != nil {
 		return nil, err
 	}
+
 	p, err := b.startPod(ctx, c,
 		stack.WebhookConfig{ConfigYAML: readyConfig(addr)},
 		stack.ExternalDNSConfig{Sources: []string{"ingress"}, Interval: time.Hour, NoPrefix: true})
@@ -57,6 +58,7 @@ func (b *bench) readiness(ctx context.Context) ([]row, error) {
 	if err := c.awaitAddresses(ctx, addr, 2); err != nil {
 		return nil, p.withLogs(err)
 	}
+
 	var removed, added samples
 	for k := range b.repeats {
 		for _, ready := range []bool{false, true} {
@@ -79,6 +81,7 @@ func (b *bench) readiness(ctx context.Context) ([]row, error) {
 			}
 		}
 	}
+
 	r := row{
 		work:  fmt.Sprintf("last ready pod gone → %d shared names answered without its cluster", c.n),
 		peers: []cell{textCell("the project k8gb", "its interval, 30 s by default")},
@@ -100,7 +103,8 @@ func publishElsewhere(ctx context.Context, c *cluster, addr string) error {
 	for k := range c.n {
 		owner := endpoint.NewEndpoint("a-"+c.host(k), endpoint.RecordTypeTXT, `"heritage=external-dns,external-dns/owner=cluster-1"`)
 		owner.Labels["ownedRecord"] = c.host(k)
-		eps = append(eps, endpoint.NewEndpointWithTTL(c.host(k), endpoint.RecordTypeA, endpoint.TTL(readyTTL/time.Second), otherAddress), owner)
+		address := endpoint.NewEndpointWithTTL(c.host(k), endpoint.RecordTypeA, endpoint.TTL(readyTTL/time.Second), otherAddress)
+		eps = append(eps, address, owner)
 	}
 	return other.publish(ctx, eps)
 }
@@ -110,10 +114,13 @@ func (c *cluster) awaitAddresses(ctx context.Context, addr string, n int) error 
 	return c.sample(func(k int) error {
 		return stack.Eventually(ctx, 3*time.Minute, func(ctx context.Context) error {
 			got, err := stack.Query(ctx, addr, c.host(k), "A")
-			if err == nil && (len(got) != n || !slices.Contains(got, otherAddress)) {
-				err = fmt.Errorf("%s has the addresses %v, must have %d", c.host(k), got, n)
+			if err != nil {
+				return err
 			}
-			return err
+			if len(got) != n || !slices.Contains(got, otherAddress) {
+				return fmt.Errorf("%s has the addresses %v, must have %d", c.host(k), got, n)
+			}
+			return nil
 		})
 	})
 }

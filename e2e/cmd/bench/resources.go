@@ -39,7 +39,11 @@ func memoryOf(pid int) (memory, error) {
 		return memory{}, err
 	}
 	status, err := p.NewStatus()
-	return memory{float64(status.VmRSS) / 1e6, float64(status.VmHWM) / 1e6, float64(status.RssFile) / 1e6}, err
+	return memory{
+		resident: float64(status.VmRSS) / 1e6,
+		peak:     float64(status.VmHWM) / 1e6,
+		file:     float64(status.RssFile) / 1e6,
+	}, err
 }
 
 func (m memory) String() string {
@@ -60,7 +64,8 @@ func newCgroup(dir, name, program string, limit int64) (*cgroup, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errNoCgroup, err)
 	}
-	c := &cgroup{dir: filepath.Join(parent, fmt.Sprintf("spokedns-bench-%d-%s", os.Getpid(), name)), program: filepath.Join(dir, name+".sh")}
+	groupName := fmt.Sprintf("spokedns-bench-%d-%s", os.Getpid(), name)
+	c := &cgroup{dir: filepath.Join(parent, groupName), program: filepath.Join(dir, name+".sh")}
 	if err := os.Mkdir(c.dir, 0o755); err != nil {
 		return nil, fmt.Errorf("%w: %w", errNoCgroup, err)
 	}

@@ -50,6 +50,7 @@ func (b *bench) rfc2136Create(ctx context.Context) (row, error) {
 	if err != nil {
 		return r, err
 	}
+
 	next := 0
 	inNewZone := func(create createFunc) func(context.Context) (time.Duration, error) {
 		return func(ctx context.Context) (time.Duration, error) {
@@ -69,6 +70,7 @@ func (b *bench) rfc2136Create(ctx context.Context) (row, error) {
 			return p.ApplyChanges(ctx, &plan.Changes{Create: eps})
 		}
 	}
+
 	ours, err := ourBIND(addr)
 	if err != nil {
 		return r, err
@@ -92,9 +94,14 @@ func (b *bench) rfc2136Create(ctx context.Context) (row, error) {
 	if err != nil {
 		return r, err
 	}
-	byDefault, atBest := timeCell("default batch size", s["batch 50"]), timeCell("best batch size", s["batch 780"])
-	limit, result := timeCell("64 KiB messages without prerequisites", s["raw"]), timeCell("", s["spokedns"])
-	r.peers, r.limits, r.ours = []cell{byDefault, atBest}, []cell{limit}, []cell{result}
+
+	byDefault := timeCell("default batch size", s["batch 50"])
+	atBest := timeCell("best batch size", s["batch 780"])
+	limit := timeCell("64 KiB messages without prerequisites", s["raw"])
+	result := timeCell("", s["spokedns"])
+	r.peers = []cell{byDefault, atBest}
+	r.limits = []cell{limit}
+	r.ours = []cell{result}
 	r.targetFaster(3, byDefault, result)
 	r.targetFaster(1.5, atBest, result)
 	r.noteLimit(limit, result)
@@ -127,9 +134,12 @@ func (b *bench) rfc2136List(ctx context.Context, addr, zone, peerZone string) (r
 	if err != nil {
 		return r, err
 	}
-	limit, ours := timeCell("a transfer, merged into endpoints", s["raw"]), timeCell("", s["spokedns"])
+
+	limit := timeCell("a transfer, merged into endpoints", s["raw"])
+	ours := timeCell("", s["spokedns"])
 	r.peers = []cell{timeCell(fmt.Sprintf("%d names", peerNames), s["upstream"])}
-	r.limits, r.ours = []cell{limit}, []cell{ours}
+	r.limits = []cell{limit}
+	r.ours = []cell{ours}
 	r.targetWithin(450*time.Millisecond, ours)
 	r.noteLimit(limit, ours)
 	return r, nil
@@ -148,6 +158,7 @@ func (b *bench) rfc2136Change(ctx context.Context, addr, zone string) (row, erro
 			return old, hosts(zone, (contender+1)*changed, generation)[first:last]
 		}
 	}
+
 	peer, err := upstreamBIND(ctx, addr, defaultBatch, zone)
 	if err != nil {
 		return r, err
@@ -165,6 +176,7 @@ func (b *bench) rfc2136Change(ctx context.Context, addr, zone string) (row, erro
 	if err := list(ctx, ours, zone, 2*b.large); err != nil { // external-dns always lists before it changes
 		return r, err
 	}
+
 	peerChange, rawChange, ourChange := nextChange(0), nextChange(1), nextChange(2)
 	s, err := b.interleave(ctx, r.work,
 		contender{name: "upstream", run: func(ctx context.Context) (time.Duration, error) {
@@ -183,8 +195,12 @@ func (b *bench) rfc2136Change(ctx context.Context, addr, zone string) (row, erro
 	if err != nil {
 		return r, err
 	}
-	limit, result := timeCell("64 KiB messages without prerequisites", s["raw"]), timeCell("", s["spokedns"])
-	r.peers, r.limits, r.ours = []cell{timeCell("", s["upstream"])}, []cell{limit}, []cell{result}
+
+	limit := timeCell("64 KiB messages without prerequisites", s["raw"])
+	result := timeCell("", s["spokedns"])
+	r.peers = []cell{timeCell("", s["upstream"])}
+	r.limits = []cell{limit}
+	r.ours = []cell{result}
 	r.targetWithin(60*time.Millisecond, result)
 	r.noteLimit(limit, result)
 	return r, nil

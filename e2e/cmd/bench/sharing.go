@@ -60,6 +60,7 @@ func (p *publisher) publish(ctx context.Context, eps []*endpoint.Endpoint) error
 		for _, e := range current {
 			exists[e.DNSName] = true
 		}
+
 		var desired []*endpoint.Endpoint
 		for _, e := range eps {
 			if e.RecordType != endpoint.RecordTypeTXT {
@@ -69,6 +70,7 @@ func (p *publisher) publish(ctx context.Context, eps []*endpoint.Endpoint) error
 		if _, err := p.Adjust(ctx, desired); err != nil {
 			return err
 		}
+
 		missing := slices.DeleteFunc(slices.Clone(eps), func(e *endpoint.Endpoint) bool { return exists[e.DNSName] })
 		if len(missing) == 0 {
 			return nil
@@ -88,6 +90,7 @@ func (b *bench) sharing(ctx context.Context) ([]row, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	next := 0
 	publishAll := func(share *policy.Share) func(context.Context) (time.Duration, error) {
 		return func(ctx context.Context) (time.Duration, error) {
@@ -115,6 +118,7 @@ func (b *bench) sharing(ctx context.Context) ([]row, error) {
 			})
 		}
 	}
+
 	r := row{work: fmt.Sprintf("rfc2136: %d clusters publish the same %d names", sharingClusters, sharedNames)}
 	s, err := b.interleave(ctx, r.work,
 		contender{name: "own names", run: publishAll(nil)},
@@ -122,7 +126,9 @@ func (b *bench) sharing(ctx context.Context) ([]row, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.limits, r.ours = []cell{timeCell("different names", s["own names"])}, []cell{timeCell("", s["the same names"])}
+
+	r.limits = []cell{timeCell("different names", s["own names"])}
+	r.ours = []cell{timeCell("", s["the same names"])}
 	r.reason = "Each cluster reads the records of all others, and repeats the changes that conflict with theirs."
 	r.targetNear(2, r.limits[0], r.ours[0])
 	return []row{r}, nil

@@ -25,15 +25,20 @@ func (b *bench) spokes(ctx context.Context) ([]row, error) {
 		return nil, err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
+
 	spokes := max(b.n/250, 1)
-	names, changes := 125*spokes, 5*spokes
+	names := 125 * spokes
+	changes := 5 * spokes
 	test := exec.CommandContext(ctx, "go", "test", "-count=1", "-timeout=1h", "-run=TestSpokesWithTheExamples",
 		"./webhook/internal/simulation/manyspokes", "-args", "-results="+dir,
 		"-period=1h", fmt.Sprint("-spokes=", spokes), fmt.Sprint("-names=", names), fmt.Sprint("-changes=", changes))
-	test.Dir, test.Stdout, test.Stderr = stack.Root(), b.progress, b.progress
+	test.Dir = stack.Root()
+	test.Stdout = b.progress
+	test.Stderr = b.progress
 	if err := test.Run(); err != nil {
 		return nil, err
 	}
+
 	var rows []row
 	clouds := []struct{ test, name string }{{"aws", "Route 53"}, {"aws-strict", "Route 53, strict"}, {"azure", "Azure"}, {"google", "Google"}}
 	for _, cloud := range clouds {

@@ -77,7 +77,7 @@ func (r *row) targetNear(factor float64, other, ours cell) {
 }
 
 func (r *row) addTarget(met bool, got, format string, args ...any) {
-	r.targets = append(r.targets, target{fmt.Sprintf(format, args...), got, met})
+	r.targets = append(r.targets, target{text: fmt.Sprintf(format, args...), got: got, met: met})
 }
 
 // noteLimit adds a note with the ratio of ours to the limit.

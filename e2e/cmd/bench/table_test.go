@@ -86,7 +86,9 @@ func TestPageHasTheReasonForAMissedTarget(t *testing.T) {
 	for _, met := range []bool{true, false} {
 		r := row{work: "work", ours: []cell{textCell("", "much")}, reason: "Why."}
 		r.addTarget(met, "much", "little")
-		if page := (report{rows: []row{r}}).markdown(); strings.Contains(page, "| much<br>*Why.* |") == met {
+		page := report{rows: []row{r}}.markdown()
+		showsReason := strings.Contains(page, "| much<br>*Why.* |")
+		if showsReason == met {
 			t.Errorf("met is %t, and the page is:\n%s", met, page)
 		}
 	}
@@ -103,8 +105,9 @@ func TestHostsHaveAnAddressAndAnOwnershipRecord(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i, c := range all {
-		address := i%2 == 0
-		if c.Unit != before[i/2*2].DNSName || c.Old.Same(c.New) == address {
+		isAddress := i%2 == 0
+		hostName := before[i/2*2].DNSName
+		if c.Unit != hostName || c.Old.Same(c.New) == isAddress {
 			t.Errorf("change %d of unit %s: %q becomes %q", i, c.Unit, c.Old.Values, c.New.Values)
 		}
 		if strings.HasPrefix(c.New.Values[0], `"`) {

@@ -39,6 +39,7 @@ func (b *bench) traefik(ctx context.Context) ([]row, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	created := row{
 		work:  fmt.Sprintf("an IngressRoute is created → DNS answers it, %d names", c.n),
 		peers: []cell{textCell("", "only with a target annotation")},
@@ -47,6 +48,7 @@ func (b *bench) traefik(ctx context.Context) ([]row, error) {
 		work:  fmt.Sprintf("a load balancer's address changes → %d names follow", c.n),
 		peers: []cell{textCell("", "only if each annotation is changed")},
 	}
+
 	oneName, allNames, err := b.measureTraefik(ctx, c, addr)
 	if err != nil {
 		return nil, err
@@ -60,8 +62,11 @@ func (b *bench) traefik(ctx context.Context) ([]row, error) {
 	if err != nil {
 		return nil, err
 	}
-	created.limits, created.ours = []cell{timeCell("external-dns's own part", own)}, []cell{timeCell("", oneName)}
-	followed.limits, followed.ours = []cell{timeCell("a plain update", update)}, []cell{timeCell("", allNames)}
+
+	created.limits = []cell{timeCell("external-dns's own part", own)}
+	created.ours = []cell{timeCell("", oneName)}
+	followed.limits = []cell{timeCell("a plain update", update)}
+	followed.ours = []cell{timeCell("", allNames)}
 	created.reason = "The limit does not include the requests to the API server and to BIND."
 	created.targetNear(1.3, created.limits[0], created.ours[0])
 	followed.targetWithin(time.Second, followed.ours[0])
@@ -80,9 +85,12 @@ func (b *bench) measureTraefik(ctx context.Context, c *cluster, addr string) (cr
 		return nil, nil, err
 	}
 	defer p.stop()
-	if followed, err = c.changeAddress(ctx, addr, loadBalancerAddress, c.setLoadBalancer); err == nil {
-		created, err = c.ingressRouteLatency(ctx, addr, max(5, 7*b.repeats))
+
+	followed, err = c.changeAddress(ctx, addr, loadBalancerAddress, c.setLoadBalancer)
+	if err != nil {
+		return nil, nil, p.withLogs(err)
 	}
+	created, err = c.ingressRouteLatency(ctx, addr, max(5, 7*b.repeats))
 	if err != nil {
 		return nil, nil, p.withLogs(err)
 	}
@@ -94,7 +102,8 @@ func (b *bench) externalDNSPartOfRoutes(ctx context.Context, c *cluster) (sample
 	if err := c.ingressRoutes().DeleteCollection(ctx, metav1.DeleteOptions{}, metav1.ListOptions{}); err != nil {
 		return nil, err
 	}
-	c.n, c.routeAnnotations = 0, map[string]any{"external-dns.kubernetes.io/target": loadBalancerAddress(0)}
+	c.n = 0
+	c.routeAnnotations = map[string]any{"external-dns.kubernetes.io/target": loadBalancerAddress(0)}
 	if err := b.createIngressRoutes(ctx, c, b.n/10); err != nil {
 		return nil, err
 	}

@@ -64,6 +64,7 @@ func (z *zonesBench) startAll(ctx context.Context) error {
 	if z.bind, err = z.stack.BIND(ctx, stack.BINDConfig{}); err != nil {
 		return err
 	}
+
 	program, err := stack.Program(ctx, "zonecontroller")
 	if err != nil {
 		return err
@@ -80,6 +81,7 @@ func (z *zonesBench) startAll(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	return api.ApplyPrimary(ctx, stack.Primary{
 		Name: "bind", Namespace: zonesNamespace, Label: "dns: main",
 		Key: z.bind.Key, Address: z.bind.Addr, Control: z.bind.Control,
@@ -136,7 +138,8 @@ func (z *zonesBench) awaitAnswers(ctx context.Context, typ uint16, names ...stri
 	}
 	defer conn.Close()
 	for len(names) > 0 {
-		response, _, err := c.ExchangeWithConnContext(ctx, new(dns.Msg).SetQuestion(dns.Fqdn(names[0]), typ), conn)
+		question := new(dns.Msg).SetQuestion(dns.Fqdn(names[0]), typ)
+		response, _, err := c.ExchangeWithConnContext(ctx, question, conn)
 		if err != nil {
 			return fmt.Errorf("%d names have no answer, the first is %s: %w", len(names), names[0], err)
 		}
@@ -176,6 +179,7 @@ func (z *zonesBench) manyRecords(ctx context.Context) (row, error) {
 		return r, err
 	}
 	objects, names := recordObjects("many", n)
+
 	before, err := usageOf(z.controller.PID())
 	if err != nil {
 		return r, err
@@ -192,6 +196,7 @@ func (z *zonesBench) manyRecords(ctx context.Context) (row, error) {
 	if err != nil {
 		return r, err
 	}
+
 	rate := n / max(after.cpu-before.cpu, 10*time.Millisecond).Seconds()
 	r.ours = []cell{timeCell("after the last is created", samples{answering}), textCell("", "%.0f records per second of CPU time", rate)}
 	r.notes = []string{"the API server needed " + formatDuration(creating) + " to create them"}
@@ -213,6 +218,7 @@ func (z *zonesBench) process(ctx context.Context) (row, error) {
 	if err := z.awaitAnswers(ctx, dns.TypeA, names...); err != nil {
 		return r, err
 	}
+
 	busy, err := memoryOf(z.controller.PID())
 	if err != nil {
 		return r, err
