@@ -27,8 +27,8 @@ type group struct {
 
 func groups() []group {
 	return []group{
-		{"solo", []string{"solo"}, []string{"web.solo.example", "big.solo.example"}},
-		{"pair", []string{"one", "two"}, []string{"web.pair.example", "big.pair.example"}},
+		{name: "solo", primaries: []string{"solo"}, zones: []string{"web.solo.example", "big.solo.example"}},
+		{name: "pair", primaries: []string{"one", "two"}, zones: []string{"web.pair.example", "big.pair.example"}},
 	}
 }
 
@@ -190,11 +190,13 @@ func (w *environment) startWebhookAndExternalDNS(ctx context.Context) (err error
     %[2]s
 `, g.name, stack.RFC2136Backend(key, servers...))
 	}
+
 	w.webhookConfig = stack.WebhookConfig{Cluster: w.api, ConfigYAML: config}
 	if w.webhook, err = w.Webhook(ctx, w.webhookConfig); err != nil {
 		return err
 	}
 	w.webhookConfig.APIPort = w.webhook.APIPort // a restarted webhook must listen on the same port
+
 	w.dnsConfig = stack.ExternalDNSConfig{Cluster: w.api, WebhookURL: w.webhook.Labelled, Sources: []string{"ingress"}}
 	w.dns, err = w.ExternalDNS(ctx, w.dnsConfig)
 	return err

@@ -22,11 +22,17 @@ func mistakes(zone, name string) map[string]func(*v1alpha1.DNSRecordSpec) {
 		"dot":  func(s *v1alpha1.DNSRecordSpec) { s.Name = name + "." + zone },
 		"zone": func(s *v1alpha1.DNSRecordSpec) { s.Zone.Name = "misspelled" },
 		"taken": func(s *v1alpha1.DNSRecordSpec) {
-			s.Name, s.Type, s.Values = permanent, "CNAME", []string{"elsewhere.example.net."}
+			s.Name = permanent
+			s.Type = "CNAME"
+			s.Values = []string{"elsewhere.example.net."}
 		},
 	}
 	if strings.HasPrefix(zone, "big.") {
-		all["foreign"] = func(s *v1alpha1.DNSRecordSpec) { s.Name, s.Type, s.Values = "n1", "A", []string{"198.51.100.1"} }
+		all["foreign"] = func(s *v1alpha1.DNSRecordSpec) {
+			s.Name = "n1"
+			s.Type = "A"
+			s.Values = []string{"198.51.100.1"}
+		}
 	}
 	return all
 }
@@ -55,11 +61,13 @@ func (w *environment) mistake(ctx context.Context, zone, name, kind string) erro
 func (w *environment) typo(ctx context.Context, zone, field string) error {
 	e := w.model.zones[zone]
 	return edit(ctx, w, zone, "", &v1alpha1.DNSZone{}, func(z *v1alpha1.DNSZone) {
-		wrong := z.Spec.DNSSECPolicy != "" || z.Spec.ServerSelector.MatchLabels["home"] != e.group
-		if wrong && isTrue(z.Status.Conditions, v1alpha1.Ready, z) && !isTrue(z.Status.Conditions, v1alpha1.Degraded, z) {
+		misspelled := z.Spec.DNSSECPolicy != "" || z.Spec.ServerSelector.MatchLabels["home"] != e.group
+		reportsNoProblem := isTrue(z.Status.Conditions, v1alpha1.Ready, z) && !isTrue(z.Status.Conditions, v1alpha1.Degraded, z)
+		if misspelled && reportsNoProblem {
 			e.statusErr = errors.New("the status of the DNSZone reported no problem while a field was misspelled")
 		}
-		z.Spec.DNSSECPolicy, z.Spec.ServerSelector.MatchLabels["home"] = "", e.group
+		z.Spec.DNSSECPolicy = ""
+		z.Spec.ServerSelector.MatchLabels["home"] = e.group
 		switch field {
 		case "selector":
 			z.Spec.ServerSelector.MatchLabels["home"] = "misspelled"
@@ -81,7 +89,8 @@ func (w *environment) checkStatuses(ctx context.Context, zone string, e *expecte
 	for _, name := range slices.Sorted(maps.Keys(e.mistaken)) {
 		var r v1alpha1.DNSRecord
 		err := w.objects.Get(ctx, client.ObjectKey{Namespace: namespace, Name: objectOf(zone, name)}, &r)
-		if err == nil && (r.Status.ObservedGeneration != r.Generation || isTrue(r.Status.Conditions, v1alpha1.Ready, &r)) {
+		reportsProblem := r.Status.ObservedGeneration == r.Generation && !isTrue(r.Status.Conditions, v1alpha1.Ready, &r)
+		if err == nil && !reportsProblem {
 			err = fmt.Errorf("DNSRecord %s is invalid, but its status does not report that: %+v", name, r.Status)
 		}
 		errs = append(errs, err)
@@ -95,7 +104,9 @@ func (w *environment) move(ctx context.Context, zone, group string) error {
 		maps.DeleteFunc(w.otherWriter.pending, func(d rrsetRef, _ string) bool { return d.zone == zone })
 	}
 	w.model.moved(zone, group)
-	return edit(ctx, w, zone, "", &v1alpha1.DNSZone{}, func(z *v1alpha1.DNSZone) { z.Spec.ServerSelector.MatchLabels["home"] = group })
+	return edit(ctx, w, zone, "", &v1alpha1.DNSZone{}, func(z *v1alpha1.DNSZone) {
+		z.Spec.ServerSelector.MatchLabels["home"] = group
+	})
 }
 
 // rebuild replaces all objects of the controller as a restore from a backup does: with new UIDs, in the reverse order of their age, and
@@ -104,12 +115,15 @@ func (w *environment) rebuild(ctx context.Context) error {
 	w.kill(w.controller.Part)
 	for _, list := range []client.ObjectList{&v1alpha1.DNSRecordList{}, &v1alpha1.DNSServerList{}, &v1alpha1.DNSZoneList{}} {
 		var objects []client.Object
-		err := errors.Join(w.objects.List(ctx, list), meta.EachListItem(list, func(item runtime.Object) error {
+		collect := func(item runtime.Object) error {
 			if o, ok := item.(client.Object); ok && o.GetDeletionTimestamp() == nil {
 				objects = append(objects, o)
 			}
 			return nil
-		}))
+		}
+		err := w.objects.List(ctx, list)
+		err = errors.Join(err, meta.EachListItem(list, collect))
+
 		slices.SortFunc(objects, func(a, b client.Object) int { return b.GetCreationTimestamp().Compare(a.GetCreationTimestamp().Time) })
 		for _, o := range objects {
 			err = errors.Join(err, w.recreate(ctx, o))

@@ -57,6 +57,7 @@ func (k *link) proxy(ctx context.Context, client net.Conn) {
 		return
 	}
 	defer server.Close()
+
 	k.mu.Lock()
 	if k.cut {
 		k.mu.Unlock()
@@ -64,8 +65,10 @@ func (k *link) proxy(ctx context.Context, client net.Conn) {
 	}
 	k.open[client], k.open[server] = true, true
 	k.mu.Unlock()
+
 	go k.relay(client, server)
 	k.relay(server, client)
+
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	delete(k.open, client)
@@ -77,12 +80,13 @@ func (k *link) relay(to, from net.Conn) {
 	defer to.Close()
 	buffer := make([]byte, 64<<10)
 	for {
-		n, err := from.Read(buffer)
+		n, readErr := from.Read(buffer)
 		k.mu.Lock()
 		delay := k.delay
 		k.mu.Unlock()
 		time.Sleep(delay)
-		if _, failed := to.Write(buffer[:n]); err != nil || failed != nil {
+		_, writeErr := to.Write(buffer[:n])
+		if readErr != nil || writeErr != nil {
 			return
 		}
 	}

@@ -34,6 +34,7 @@ func main() {
 	without := flag.String("without", "",
 		"comma-separated operations to skip; the name \"secondary\" skips the check of the secondary server")
 	flag.Parse()
+
 	if err := enterMountNamespace(); err != nil {
 		fmt.Fprintf(os.Stderr, "chaos: %v\n", err)
 		os.Exit(1)
@@ -41,6 +42,7 @@ func main() {
 	if *seed == 0 {
 		*seed = rand.Uint64N(1e9) + 1
 	}
+
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	c := &campaign{
 		seed:      *seed,
@@ -55,6 +57,7 @@ func main() {
 	}
 	interrupted := ctx.Err() != nil
 	stop()
+
 	switch {
 	case interrupted:
 		os.Exit(130) // as a shell expects after Ctrl-C
@@ -95,6 +98,7 @@ func rounds(seed uint64, file string) (func() []step, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	all := [][]step{nil}
 	for line := range strings.Lines(string(script)) {
 		line = strings.TrimSpace(line)
@@ -108,10 +112,12 @@ func rounds(seed uint64, file string) (func() []step, error) {
 		}
 		all[len(all)-1] = append(all[len(all)-1], s)
 	}
+
 	return func() []step {
 		for len(all) > 0 {
 			first := all[0]
-			if all = all[1:]; len(first) > 0 {
+			all = all[1:]
+			if len(first) > 0 {
 				return first
 			}
 		}
@@ -134,7 +140,9 @@ func (c *campaign) run(ctx context.Context, next func() []step, duration time.Du
 	if err := c.start(ctx); err != nil {
 		return err
 	}
-	for end := time.Now().Add(duration); time.Now().Before(end); {
+
+	end := time.Now().Add(duration)
+	for time.Now().Before(end) {
 		steps := next()
 		if steps == nil {
 			break
@@ -147,6 +155,7 @@ func (c *campaign) run(ctx context.Context, next func() []step, duration time.Du
 		if loss == nil {
 			continue
 		}
+
 		c.losses++
 		logDir, err := c.saveLogs(steps, loss)
 		fmt.Printf("LOSS with seed %d in round %d. The logs are in %s. These checks failed:\n%v\n", c.seed, c.rounds, logDir, loss)

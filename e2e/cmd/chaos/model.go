@@ -71,13 +71,16 @@ func (m *model) add(zone, group string, desired content) {
 
 // moved records that a zone has moved to another group, whose servers must get its unmanaged records.
 func (m *model) moved(zone, group string) {
-	e, all := m.zones[zone], allowedValues{}
+	e := m.zones[zone]
+	all := allowedValues{}
 	for _, unmanaged := range e.on {
 		for key, values := range unmanaged {
 			all[key] = union(all[key], values)
 		}
 	}
-	e.former, e.group, e.on = m.groups[e.group], group, map[string]allowedValues{}
+	e.former = m.groups[e.group]
+	e.group = group
+	e.on = map[string]allowedValues{}
 	for _, server := range m.groups[group] {
 		e.on[server] = maps.Clone(all)
 	}
@@ -85,14 +88,15 @@ func (m *model) moved(zone, group string) {
 
 // wrote records an update of an unmanaged RRset, where "" is a deletion. The old value stays acceptable if the update is unconfirmed, or if
 // the server was restored, because lost records may be copied from another primary at the same time.
-func (m *model) wrote(server, zone, key, now string, confirmed bool) {
+func (m *model) wrote(server, zone, key, value string, confirmed bool) {
 	unmanaged := m.zones[zone].on[server]
-	m.zones[zone].lastWritten[key] = now
-	if _, wasRestored := m.zones[zone].restoredFrom[server]; confirmed && !wasRestored {
-		unmanaged[key] = []string{now}
+	m.zones[zone].lastWritten[key] = value
+	_, wasRestored := m.zones[zone].restoredFrom[server]
+	if confirmed && !wasRestored {
+		unmanaged[key] = []string{value}
 		return
 	}
-	unmanaged[key] = union(orAbsent(unmanaged[key]), []string{now})
+	unmanaged[key] = union(orAbsent(unmanaged[key]), []string{value})
 }
 
 func orAbsent(values []string) []string {
@@ -113,7 +117,8 @@ func (m *model) snapshot(server string) backup {
 	b := backup{unmanaged: map[string]allowedValues{}, desired: map[string]allowedValues{}}
 	for name, e := range m.zones {
 		if unmanaged, has := e.on[server]; has { // also when its DNSZone has just been deleted: the server may still have the zone
-			b.unmanaged[name], b.desired[name] = e.withBackupValues(server, unmanaged), allowedValues{}
+			b.unmanaged[name] = e.withBackupValues(server, unmanaged)
+			b.desired[name] = allowedValues{}
 			for key, value := range e.desired {
 				b.desired[name][key] = []string{value}
 			}
@@ -134,12 +139,13 @@ func (m *model) restored(server string, b backup) {
 		if !has {
 			continue
 		}
-		was, had := b.unmanaged[name]
+		backedUp, inBackup := b.unmanaged[name]
 		if e.deleted {
-			e.stale[server] = had
+			e.stale[server] = inBackup
 			continue
 		}
-		e.on[server], e.restoredFrom[server] = e.afterRestore(server, unmanaged, was), was
+		e.on[server] = e.afterRestore(server, unmanaged, backedUp)
+		e.restoredFrom[server] = backedUp
 		for key, values := range b.desired[name] {
 			if e.desired[key] == "" {
 				e.on[server][key] = union(orAbsent(e.on[server][key]), []string{""}, values)
@@ -164,7 +170,8 @@ func (e *expected) setDesired(key, value string) {
 	if was, desired := e.desired[key]; desired {
 		e.formerDesired[key] = append(e.formerDesired[key], was)
 	}
-	if e.desired[key] = value; value == "" {
+	e.desired[key] = value
+	if value == "" {
 		delete(e.desired, key)
 	}
 }
@@ -192,12 +199,13 @@ func (e *expected) afterRestore(server string, current, backedUp allowedValues) 
 		return next
 	}
 	for key := range allKeys(current, backedUp, e.on) {
-		for peer, has := range e.on {
+		for peer, onPeer := range e.on {
 			if peer != server {
-				next[key] = union(next[key], orAbsent(has[key]))
+				next[key] = union(next[key], orAbsent(onPeer[key]))
 			}
 		}
-		next[key] = union(next[key], slices.DeleteFunc(slices.Clone(backedUp[key]), func(v string) bool { return v == "" }))
+		fromBackup := slices.DeleteFunc(slices.Clone(backedUp[key]), func(v string) bool { return v == "" })
+		next[key] = union(next[key], fromBackup)
 		if mine := orAbsent(current[key]); !slices.Equal(next[key], mine) { // the servers differ
 			next[key] = union(next[key], mine)
 		}
@@ -226,15 +234,17 @@ func (e *expected) compare(server string, actual content) []string {
 			wrong = append(wrong, fmt.Sprintf("%s: an object requests %q, but the server has %q", key, clip(want), clip(got)))
 		}
 	}
+
+	comparedAsUnmanaged := func(key string) bool { return e.desired[key] == "" && !e.ignored[key] }
 	unmanaged := e.on[server]
 	for key, allowed := range unmanaged {
-		if got := actual[key]; e.desired[key] == "" && !e.ignored[key] && !slices.Contains(allowed, got) {
+		if got := actual[key]; comparedAsUnmanaged(key) && !slices.Contains(allowed, got) {
 			want := strings.Join(allowed, `" or "`)
 			wrong = append(wrong, fmt.Sprintf("%s: this unmanaged record must be %q, but the server has %q", key, clip(want), clip(got)))
 		}
 	}
 	for key, got := range actual {
-		if _, known := unmanaged[key]; !known && e.desired[key] == "" && !e.ignored[key] {
+		if _, known := unmanaged[key]; !known && comparedAsUnmanaged(key) {
 			wrong = append(wrong, fmt.Sprintf("%s: this record must not exist, but the server has %q", key, clip(got)))
 		}
 	}
@@ -289,8 +299,8 @@ func (e *expected) divergent() content {
 	differ := content{}
 	for server, unmanaged := range e.on {
 		for key, allowed := range unmanaged {
-			for peer, has := range e.on {
-				if peer != server && !slices.Equal(orAbsent(has[key]), allowed) {
+			for peer, onPeer := range e.on {
+				if peer != server && !slices.Equal(orAbsent(onPeer[key]), allowed) {
 					differ[key] = e.lastWritten[key]
 				}
 			}

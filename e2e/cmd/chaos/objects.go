@@ -50,10 +50,13 @@ const permanent = "keep0"
 
 func (w *environment) makeZone(ctx context.Context, zone, group string) error {
 	w.model.add(zone, group, content{
-		zone + ". SOA": soa(zone, "0"), zone + ". NS": "300 ns1." + zone + ".", "ns1." + zone + ". A": "300 192.0.2.53",
+		zone + ". SOA":         soa(zone, "0"),
+		zone + ". NS":          "300 ns1." + zone + ".",
+		"ns1." + zone + ". A":  "300 192.0.2.53",
 		keyOf(zone, permanent): "300 " + valueOf(permanent, "0"),
 	})
-	return w.api.ApplyYAML(ctx, zoneObject(zone, group, "0")+"---"+record(zone, permanent, permanent, valueOf(permanent, "0")))
+	permanentRecord := record(zone, permanent, permanent, valueOf(permanent, "0"))
+	return w.api.ApplyYAML(ctx, zoneObject(zone, group, "0")+"---"+permanentRecord)
 }
 
 func record(zone, object, name string, values ...string) string {

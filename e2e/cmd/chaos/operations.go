@@ -29,8 +29,14 @@ func (w *environment) do(ctx context.Context, s step) error {
 	}
 	zone, name, value := args[0], args[1], args[2]
 	if s.do == "zone" {
-		return w.makeZone(ctx, zone, strings.Split(zone, ".")[1])
+		group := strings.Split(zone, ".")[1]
+		return w.makeZone(ctx, zone, group)
 	}
+	return w.doOnZone(ctx, s, zone, name, value)
+}
+
+// doOnZone executes an operation on an existing zone.
+func (w *environment) doOnZone(ctx context.Context, s step, zone, name, value string) error {
 	e := w.model.zones[zone]
 	if e == nil {
 		return fmt.Errorf("%s: there is no zone %s", s, zone)
@@ -154,13 +160,14 @@ func (w *environment) serialsOn(ctx context.Context, s *server) map[string]uint3
 func (w *environment) noteUnseenLosses(ctx context.Context, s *server) error {
 	for name, serial := range s.backupSerials {
 		var z v1alpha1.DNSZone
-		if err := w.objects.Get(ctx, client.ObjectKey{Namespace: namespace, Name: objectOf(name, "")}, &z); client.IgnoreNotFound(err) != nil {
+		key := client.ObjectKey{Namespace: namespace, Name: objectOf(name, "")}
+		if err := w.objects.Get(ctx, key, &z); client.IgnoreNotFound(err) != nil {
 			return err
 		}
 		e := w.model.zones[name]
 		unseen := func(o v1alpha1.ZoneServer) bool { return o.Name == namespace+"/"+s.name && o.Serial <= int64(serial) }
-		if h, has := e.on[s.name]; has && slices.ContainsFunc(z.Status.Servers, unseen) {
-			e.on[s.name] = e.withBackupValues(s.name, h)
+		if unmanaged, has := e.on[s.name]; has && slices.ContainsFunc(z.Status.Servers, unseen) {
+			e.on[s.name] = e.withBackupValues(s.name, unmanaged)
 		}
 	}
 	return nil
@@ -175,10 +182,12 @@ func (s *server) start(ctx context.Context, slowly bool) error {
 	if slowly {
 		start = s.startSlowly
 	}
-	if err := start(ctx); err != nil && (ctx.Err() != nil || !s.full()) {
-		return err
+	err := start(ctx)
+	failedOnFullDisk := err != nil && ctx.Err() == nil && s.full()
+	if failedOnFullDisk {
+		return nil
 	}
-	return nil
+	return err
 }
 
 func (w *environment) programs() map[string]*stack.Part {
@@ -195,16 +204,17 @@ func (w *environment) doOnProgram(ctx context.Context, do, name string) (err err
 	case do == "kill":
 		w.kill(part)
 	case running(part):
+		return nil
 	case name == "controller":
 		return w.controller.Restart(ctx)
 	case name == "follower":
 		return w.follower.Restart(ctx)
 	default:
-		again, err := w.Webhook(ctx, w.webhookConfig)
+		restarted, err := w.Webhook(ctx, w.webhookConfig)
 		if err != nil {
 			return err
 		}
-		w.webhook = again
+		w.webhook = restarted
 		return w.ensureExternalDNS(ctx)
 	}
 	return nil
@@ -215,9 +225,9 @@ func (w *environment) ensureExternalDNS(ctx context.Context) error {
 	if running(w.dns.Part) {
 		return nil
 	}
-	again, err := w.ExternalDNS(ctx, w.dnsConfig)
+	restarted, err := w.ExternalDNS(ctx, w.dnsConfig)
 	if err == nil {
-		w.dns = again
+		w.dns = restarted
 	}
 	return err
 }

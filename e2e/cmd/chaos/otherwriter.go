@@ -50,7 +50,7 @@ func (w *otherWriter) retryPending(ctx context.Context) error {
 			continue
 		}
 		w.send(ctx, d, value)
-		if _, still := w.pending[d]; still && !w.model.zones[d.zone].lossReported {
+		if _, stillPending := w.pending[d]; stillPending && !w.model.zones[d.zone].lossReported {
 			failed = fmt.Errorf("%s does not accept an update of the unmanaged record %s", d.server, d.key)
 		}
 	}
@@ -78,7 +78,8 @@ func replacement(key, value string) func(*dns.Msg) {
 		m.RemoveRRset([]dns.RR{&dns.ANY{Hdr: dns.RR_Header{Name: name, Rrtype: dns.StringToType[typ]}}})
 		ttl, values, _ := strings.Cut(value, " ")
 		for v := range strings.SplitSeq(values, " | ") {
-			if rr, err := dns.NewRR(strings.Join([]string{name, ttl, "IN", typ, v}, " ")); err == nil && v != "" {
+			line := strings.Join([]string{name, ttl, "IN", typ, v}, " ")
+			if rr, err := dns.NewRR(line); err == nil && v != "" {
 				m.Insert([]dns.RR{rr})
 			}
 		}

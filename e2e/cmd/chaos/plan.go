@@ -70,7 +70,7 @@ func parseStep(line string) (step, error) {
 	if len(words) == 0 {
 		return step{}, fmt.Errorf("%q: no operation", line)
 	}
-	return step{words[0], append([]string(nil), words[1:]...), pause}, nil
+	return step{do: words[0], args: append([]string(nil), words[1:]...), pause: pause}, nil
 }
 
 // planner generates operations. They depend only on the seed, never on the results of earlier operations.
@@ -106,7 +106,8 @@ func newPlanner(seed uint64) *planner {
 // round returns routine changes mixed with one or two server faults. All processes run when it begins.
 func (p *planner) round() []step {
 	sequences := [][]step{p.routineSteps(4 + p.rng.IntN(10))}
-	affected := p.rng.Perm(len(groups()))[:1+p.rng.IntN(2)]
+	shuffledGroups := p.rng.Perm(len(groups()))
+	affected := shuffledGroups[:1+p.rng.IntN(2)]
 	for _, i := range affected {
 		servers := groups()[i].primaries
 		sequences = append(sequences, p.serverFault(pick(p.rng, servers), len(servers) > 1))
@@ -138,7 +139,8 @@ func (p *planner) merge(sequences [][]step) []step {
 }
 
 func (p *planner) step(limit time.Duration, do string, args ...string) step {
-	return step{do, args, time.Duration(p.rng.Int64N(int64(limit))).Round(time.Millisecond)}
+	pause := time.Duration(p.rng.Int64N(int64(limit))).Round(time.Millisecond)
+	return step{do: do, args: args, pause: pause}
 }
 
 func (p *planner) kills(program string) []step {

@@ -18,22 +18,30 @@ func (p *planner) withEvents(steps []step, settled [][2]string) []step {
 	for _, s := range steps {
 		named[strings.Join(s.args[:min(2, len(s.args))], " ")] = true
 	}
+
 	sequences := [][]step{steps}
 	for range e.rng.IntN(3) {
 		if len(settled) == 0 {
 			break
 		}
 		// Skip records that this round changes, because the change may or may not be published before the mistake.
-		if r := settled[e.rng.IntN(len(settled))]; !named[r[0]+" "+r[1]] && !named[r[0]] {
-			kind := pick(e.rng, slices.Sorted(maps.Keys(mistakes(r[0], r[1]))))
-			sequences = append(sequences, []step{e.step(time.Second, "mistake", r[0], r[1], kind)})
+		r := settled[e.rng.IntN(len(settled))]
+		zone, name := r[0], r[1]
+		if !named[zone+" "+name] && !named[zone] {
+			kinds := slices.Sorted(maps.Keys(mistakes(zone, name)))
+			kind := pick(e.rng, kinds)
+			sequences = append(sequences, []step{e.step(time.Second, "mistake", zone, name, kind)})
 		}
 	}
-	if z := pick(e.rng, p.zones); e.rng.IntN(2) == 0 && !named[z.name] {
+
+	z := pick(e.rng, p.zones)
+	if e.rng.IntN(2) == 0 && !named[z.name] {
 		field := pick(e.rng, []string{"selector", "policy"})
 		sequences = append(sequences, []step{e.step(3*time.Second, "typo", z.name, field), e.step(time.Second, "untypo", z.name)})
 	}
-	if steps = e.merge(sequences); e.rng.IntN(4) == 0 {
+
+	steps = e.merge(sequences)
+	if e.rng.IntN(4) == 0 {
 		steps = slices.Insert(steps, 0, e.step(time.Second, "rebuild"))
 	}
 	return steps
@@ -46,17 +54,22 @@ func (p *planner) move(z *planned) (moving, after []step) {
 	var servers []string
 	to := z.group
 	for _, g := range groups() {
-		if servers = append(servers, g.primaries...); g.name != z.group {
+		servers = append(servers, g.primaries...)
+		if g.name != z.group {
 			to = g.name
 		}
 	}
 	z.group = to
+
 	s := pick(e.rng, servers)
 	outage := pick(e.rng, [][2]string{{"kill", "start"}, {"cut", "open"}})
+	beginOutage, endOutage := outage[0], outage[1]
 	moving = e.merge([][]step{
-		{e.step(time.Second, "move", z.name, to)}, e.kills("controller"),
-		{e.step(5*time.Second, outage[0], s), e.step(time.Second, outage[1], s)},
+		{e.step(time.Second, "move", z.name, to)},
+		e.kills("controller"),
+		{e.step(5*time.Second, beginOutage, s), e.step(time.Second, endOutage, s)},
 	})
+
 	for _, s := range servers {
 		after = append(after, e.step(time.Second, "backup", s))
 	}
@@ -69,12 +82,16 @@ func (p *planner) next() []step {
 		p.pending = nil
 		return steps
 	}
+
 	// The webhook's zones cannot move, because its servers are fixed. A move also cannot finish while the new primary refuses an RRset.
-	if z := pick(p.events, p.zones); p.events.IntN(3) == 0 && !z.web && z.crowded == "" {
+	z := pick(p.events, p.zones)
+	canMove := !z.web && z.crowded == ""
+	if p.events.IntN(3) == 0 && canMove {
 		var steps []step
 		steps, p.pending = p.move(z)
 		return steps
 	}
+
 	var settled [][2]string
 	for _, z := range p.zones {
 		for _, name := range z.records {

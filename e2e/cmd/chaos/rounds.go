@@ -45,14 +45,20 @@ func (c *campaign) round(ctx context.Context, steps []step) (loss error, err err
 			return nil, err
 		}
 	}
+
 	for _, exit := range c.unexpectedExits() {
 		fmt.Printf("  %s\n", exit)
 	}
 	if err := c.clearFaults(ctx); err != nil {
 		return nil, err
 	}
+
 	start := time.Now()
-	for loss = c.verify(ctx); loss != nil; loss = c.verify(ctx) {
+	for {
+		loss = c.verify(ctx)
+		if loss == nil {
+			break
+		}
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
@@ -73,6 +79,7 @@ func (c *campaign) verify(ctx context.Context) error {
 			return err
 		}
 	}
+
 	for name, e := range c.model.zones {
 		for server := range e.on {
 			if actual, err := transfer(c.servers[server].BIND, name); err == nil && !e.deleted {
@@ -96,7 +103,10 @@ func (c *campaign) acceptLoss() {
 			if err == nil && !e.deleted {
 				e.acceptLoss(server, actual)
 			}
-			e.lossReported, e.statusErr = e.lossReported || err != nil, nil
+			if err != nil {
+				e.lossReported = true
+			}
+			e.statusErr = nil
 		}
 	}
 }
@@ -110,8 +120,11 @@ func (c *campaign) compare(ctx context.Context) error {
 		if err != nil && !e.lossReported {
 			wrong = append(wrong, err)
 		}
-		e.lossReported = e.lossReported && err != nil
+		if err == nil {
+			e.lossReported = false
+		}
 	}
+
 	for name, s := range c.servers {
 		for i := range staticZones {
 			zone := fmt.Sprintf("a%d.elsewhere.example", i)
@@ -133,6 +146,7 @@ func (c *campaign) compareZone(ctx context.Context, zone string, e *expected) er
 			wrong = append(wrong, fmt.Errorf("%s has moved to other servers, but %s still serves it", zone, server))
 		}
 	}
+
 	primaries := slices.Sorted(maps.Keys(e.on))
 	for _, server := range primaries {
 		if err := compare(ctx, c.servers[server].BIND, zone, e, server); err != nil {
@@ -142,9 +156,13 @@ func (c *campaign) compareZone(ctx context.Context, zone string, e *expected) er
 	if len(primaries) == 1 || len(wrong) > 0 || slices.Contains(c.without, "secondary") {
 		return errors.Join(wrong...)
 	}
+
 	var last error // the secondary may have transferred the zone from any primary
-	if slices.ContainsFunc(primaries, func(p string) bool { last = compare(ctx, c.follower, zone, e, p); return last == nil }) {
-		return nil
+	for _, primary := range primaries {
+		last = compare(ctx, c.follower, zone, e, primary)
+		if last == nil {
+			return nil
+		}
 	}
 	return fmt.Errorf("%s on its secondary: %w", zone, last)
 }
@@ -191,6 +209,7 @@ func (c *campaign) saveLogs(steps []step, loss error) (string, error) {
 		os.WriteFile(filepath.Join(dir, "operations"), []byte(b.String()), 0o600),
 		os.WriteFile(filepath.Join(dir, "loss"), []byte(loss.Error()+"\n"), 0o600),
 	}
+
 	logs, err := filepath.Glob(filepath.Join(c.Dir, "*.log"))
 	errs = append(errs, err)
 	for _, log := range logs {

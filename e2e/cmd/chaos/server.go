@@ -44,6 +44,7 @@ func newServer(ctx context.Context, st *stack.Stack, name string, version stack.
 	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, fmt.Sprintf("size=%d", diskSize)); err != nil {
 		return nil, fmt.Errorf("mount a disk for %s: %w", name, err)
 	}
+
 	var large strings.Builder
 	large.WriteString("$TTL 60\n@ SOA ns hostmaster 1 3600 600 604800 60\n@ NS ns\nns A 127.0.0.1\n")
 	for i := range staticZoneNames {
@@ -56,6 +57,7 @@ func newServer(ctx context.Context, st *stack.Stack, name string, version stack.
 	for i := range staticZones {
 		statements += fmt.Sprintf("zone \"a%d.elsewhere.example\" { type primary; file \"elsewhere.db\"; };\n", i)
 	}
+
 	b, err := st.BIND(ctx, stack.BINDConfig{Name: name, Version: version, Statements: statements})
 	if err != nil {
 		return nil, err
@@ -83,7 +85,8 @@ func dataFiles(dir string) ([]string, error) {
 	entries, err := os.ReadDir(dir)
 	var names []string
 	for _, e := range entries {
-		if !slices.Contains([]string{"named.conf", "elsewhere.db", "named.pid", "session.key", ballast}, e.Name()) && e.Type().IsRegular() {
+		excluded := slices.Contains([]string{"named.conf", "elsewhere.db", "named.pid", "session.key", ballast}, e.Name())
+		if !excluded && e.Type().IsRegular() {
 			names = append(names, e.Name())
 		}
 	}
@@ -93,11 +96,11 @@ func dataFiles(dir string) ([]string, error) {
 func copyData(from, to string) error {
 	names, err := dataFiles(from)
 	for _, name := range names {
-		text, failed := os.ReadFile(filepath.Join(from, name))
-		if failed == nil {
-			failed = os.WriteFile(filepath.Join(to, name), text, 0o600)
+		text, copyErr := os.ReadFile(filepath.Join(from, name))
+		if copyErr == nil {
+			copyErr = os.WriteFile(filepath.Join(to, name), text, 0o600)
 		}
-		err = errors.Join(err, failed)
+		err = errors.Join(err, copyErr)
 	}
 	return err
 }
@@ -149,7 +152,8 @@ func (s *server) fill() error {
 		return err
 	}
 	defer f.Close()
-	for block := make([]byte, 1<<20); len(block) > 0; {
+	block := make([]byte, 1<<20)
+	for len(block) > 0 {
 		if _, err := f.Write(block); errors.Is(err, syscall.ENOSPC) {
 			block = block[:len(block)/2]
 		} else if err != nil {

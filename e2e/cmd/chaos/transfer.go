@@ -25,6 +25,7 @@ func transfer(b *stack.BIND, zone string) (content, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	values := map[string][]string{}
 	ttl := map[string]uint32{}
 	for a := range answers {
@@ -39,6 +40,7 @@ func transfer(b *stack.BIND, zone string) (content, error) {
 	if err != nil {
 		return nil, fmt.Errorf("transfer %s: %w", zone, err)
 	}
+
 	all := make(content, len(values))
 	for key, v := range values {
 		slices.Sort(v)
@@ -58,7 +60,8 @@ func text(rr dns.RR) string {
 func serialOf(ctx context.Context, addr, zone string) (uint32, error) {
 	m := new(dns.Msg).SetQuestion(dns.Fqdn(zone), dns.TypeSOA)
 	m.RecursionDesired = false
-	in, _, err := (&dns.Client{Net: "tcp", Timeout: 2 * time.Second}).ExchangeContext(ctx, m, addr)
+	client := &dns.Client{Net: "tcp", Timeout: 2 * time.Second}
+	in, _, err := client.ExchangeContext(ctx, m, addr)
 	if err != nil {
 		return 0, err
 	}
