@@ -35,6 +35,7 @@ func (i *clusterScene) start(ctx context.Context, out *screen) error {
 	if err != nil {
 		return err
 	}
+
 	scenarios := map[string]release.Scenario{}
 	for _, s := range i.Scenarios("", nil) {
 		scenarios[s.Namespace] = s
@@ -48,6 +49,7 @@ func (i *clusterScene) start(ctx context.Context, out *screen) error {
 	if err != nil {
 		return err
 	}
+
 	objects, err := dynamic.NewForConfig(i.Cluster.Config)
 	if err != nil {
 		return err

@@ -27,12 +27,30 @@ type expectation struct {
 
 func expectations() []expectation {
 	return []expectation{
-		{"shop.example.org", "A", "Ingress public", "ingress/default/shop", ingressAddress, hubAddress, ingressAddress},
-		{"admin.example.org", "A", "Ingress internal", "ingress/default/admin", internalAddress, "", internalAddress},
-		{"api.example.org", "A", "HTTPRoute network/external", "httproute/default/api", gatewayAddress, hubAddress, gatewayAddress},
-		{"wiki.example.org", "A", "HTTPRoute network/internal", "httproute/default/wiki", internalGatewayAddress, "", internalGatewayAddress},
-		{"mqtt.example.org", "A", "LoadBalancer Service", "service/default/mqtt", serviceAddress, hubAddress, serviceAddress},
-		{"mqtt.example.org", "AAAA", "  its IPv6", "service/default/mqtt", serviceAddress6, "", serviceAddress6},
+		{
+			host: "shop.example.org", typ: "A", object: "Ingress public", resource: "ingress/default/shop",
+			cluster: ingressAddress, public: hubAddress, internal: ingressAddress,
+		},
+		{
+			host: "admin.example.org", typ: "A", object: "Ingress internal", resource: "ingress/default/admin",
+			cluster: internalAddress, public: "", internal: internalAddress,
+		},
+		{
+			host: "api.example.org", typ: "A", object: "HTTPRoute network/external", resource: "httproute/default/api",
+			cluster: gatewayAddress, public: hubAddress, internal: gatewayAddress,
+		},
+		{
+			host: "wiki.example.org", typ: "A", object: "HTTPRoute network/internal", resource: "httproute/default/wiki",
+			cluster: internalGatewayAddress, public: "", internal: internalGatewayAddress,
+		},
+		{
+			host: "mqtt.example.org", typ: "A", object: "LoadBalancer Service", resource: "service/default/mqtt",
+			cluster: serviceAddress, public: hubAddress, internal: serviceAddress,
+		},
+		{
+			host: "mqtt.example.org", typ: "AAAA", object: "  its IPv6", resource: "service/default/mqtt",
+			cluster: serviceAddress6, public: "", internal: serviceAddress6,
+		},
 	}
 }
 
@@ -51,6 +69,7 @@ func addDecisions(ctx context.Context, api string, rows []row) error {
 	if err != nil {
 		return err
 	}
+
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, api+"/adjustendpoints", bytes.NewReader(body))
 	if err != nil {
 		return err
@@ -66,6 +85,7 @@ func addDecisions(ctx context.Context, api string, rows []row) error {
 	if resp.StatusCode != http.StatusOK {
 		return fmt.Errorf("the webhook answers %s", resp.Status)
 	}
+
 	var out []*endpoint.Endpoint
 	if err := json.NewDecoder(resp.Body).Decode(&out); err != nil {
 		return err
@@ -97,19 +117,22 @@ func (r decision) summary(view, cluster string) string {
 
 // show prints the table, with the rules' decisions if there are any, and reports whether every answer is correct.
 func show(out *screen, rows []row) bool {
+	const rulesColumn = 3
 	var cells [][]cell
 	correct := 0
 	headings := []string{"HOST", "KUBERNETES SAYS", "", "PUBLIC DNS", "INTERNAL DNS"}
 	if rows[0].decision != nil {
-		headings = slices.Insert(headings, 3, "RULES: PUBLIC | INTERNAL")
+		headings = slices.Insert(headings, rulesColumn, "RULES: PUBLIC | INTERNAL")
 	}
 	for _, r := range rows {
 		line := []cell{
 			{text: r.host}, {text: r.object}, {text: r.cluster, paint: out.dim},
-			answerCell(out, r.public, r.expectation.public, &correct), answerCell(out, r.internal, r.expectation.internal, &correct),
+			answerCell(out, r.public, r.expectation.public, &correct),
+			answerCell(out, r.internal, r.expectation.internal, &correct),
 		}
 		if r.decision != nil {
-			line = slices.Insert(line, 3, cell{text: r.decision.summary("public", r.cluster) + " | " + r.decision.summary("internal", r.cluster)})
+			summary := r.decision.summary("public", r.cluster) + " | " + r.decision.summary("internal", r.cluster)
+			line = slices.Insert(line, rulesColumn, cell{text: summary})
 		}
 		cells = append(cells, line)
 	}
@@ -121,7 +144,8 @@ func show(out *screen, rows []row) bool {
 // answerCell formats an answer, and increments the counter if the answer is correct.
 func answerCell(out *screen, got []string, want string, correct *int) cell {
 	text := cmp.Or(strings.Join(got, " "), "no answer")
-	if text == want || want == "" && len(got) == 0 {
+	correctlyAbsent := want == "" && len(got) == 0
+	if text == want || correctlyAbsent {
 		*correct++
 		return cell{"✓ " + text, out.green}
 	}

@@ -102,10 +102,11 @@ func (f *fleet) play(ctx context.Context, out *screen) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	files, err := f.corefiles(ctx)
+	originalFiles, err := f.corefiles(ctx)
 	if err != nil {
 		return false, err
 	}
+
 	err = out.steps(ctx, []step{
 		{"corednsconfig: manages west, and east through a kubeconfig Secret", f.StartController},
 		{"a DNSForwarding: tested in a pod, then loaded by every replica", f.rollOut},
@@ -117,6 +118,7 @@ func (f *fleet) play(ctx context.Context, out *screen) (bool, error) {
 	if err != nil {
 		return false, err
 	}
+
 	err = out.steps(ctx, []step{
 		{sharedName + " without a pod in west: answered with east alone", f.scaled(0, "10.30.0.11")},
 		{"west has a pod again: answered with both after the TTL", f.scaled(1, "10.20.0.11", "10.30.0.11")},
@@ -125,11 +127,11 @@ func (f *fleet) play(ctx context.Context, out *screen) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	again, err := f.corefiles(ctx)
+	finalFiles, err := f.corefiles(ctx)
 	if err != nil {
 		return false, err
 	}
-	return f.show(out, before, after, slices.Equal(files, again)), f.Apply(ctx)
+	return f.show(out, before, after, slices.Equal(originalFiles, finalFiles)), f.Apply(ctx)
 }
 
 // scaled returns a step that scales west's pods for the shared name, and waits for the wanted answer in east.
@@ -141,7 +143,8 @@ func (f *fleet) scaled(pods int, want ...string) func(context.Context) error {
 		return stack.Eventually(ctx, time.Minute, func(ctx context.Context) error {
 			for range 10 { // each replica has its own cache
 				got, err := f.Resolve(ctx, landscape.East, sharedName)
-				if slices.Sort(got); err == nil && !slices.Equal(got, want) {
+				slices.Sort(got)
+				if err == nil && !slices.Equal(got, want) {
 					err = fmt.Errorf("%s is %v, want %v", sharedName, got, want)
 				}
 				if err != nil {
@@ -188,12 +191,14 @@ func (f *fleet) show(out *screen, before, after map[clusterQuery]string, same bo
 		})
 	}
 	out.table([]string{"HOST", "QUERIED IN", "BEFORE", "WITH THE DNSFORWARDING"}, cells)
-	if correct == 2*len(cells) && !same {
+
+	allCorrect := correct == 2*len(cells)
+	if allCorrect && !same {
 		out.printf("\n  %s\n\n", out.red("After the removal, a Corefile differs from the original."))
 		return false
 	}
 	summary := "All answers are correct, and after the removal both Corefiles are the same as before, byte for byte."
-	return out.verdict(correct == 2*len(cells), summary)
+	return out.verdict(allCorrect, summary)
 }
 
 // printNextSteps prints commands to try.

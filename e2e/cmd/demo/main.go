@@ -21,6 +21,7 @@ func main() {
 	zones := flag.Bool("zones", os.Getenv("ZONES") != "", "show zones and records as objects on two servers, one of which is emptied")
 	inside := flag.Bool("cluster", os.Getenv("CLUSTER") != "", "show the default scene with running pods, installed by helm")
 	flag.Parse()
+
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	begin := hubAndSpoke
 	switch {
@@ -33,11 +34,13 @@ func main() {
 	case *inside:
 		begin = inCluster
 	}
+
 	err := run(ctx, newScreen(os.Stdout), *once, begin)
 	interrupted := ctx.Err() != nil
 	stop()
 	switch {
 	case err == nil:
+		return
 	case interrupted:
 		os.Exit(130) // as a shell expects after Ctrl-C
 	case errors.Is(err, errWrongAnswer):
@@ -91,6 +94,7 @@ func run(ctx context.Context, out *screen, once bool, begin func(dir string) (ti
 		}
 		return nil
 	}
+
 	l.printNextSteps(out)
 	select {
 	case <-ctx.Done():

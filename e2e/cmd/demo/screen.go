@@ -83,12 +83,14 @@ func (s *screen) table(headings []string, rows [][]cell) {
 		head[i] = cell{h, s.bold}
 	}
 	rows = append([][]cell{head}, rows...)
+
 	widths := make([]int, len(headings))
 	for _, row := range rows {
 		for i, c := range row {
 			widths[i] = max(widths[i], utf8.RuneCountInString(c.text))
 		}
 	}
+
 	s.printf("\n")
 	for _, cells := range rows {
 		var b strings.Builder

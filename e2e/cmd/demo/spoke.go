@@ -80,8 +80,10 @@ func (l *spoke) startWebhook(ctx context.Context) (err error) {
 // externalDNS returns a step that starts external-dns for the spoke's cluster and webhook.
 func (l *spoke) externalDNS(c stack.ExternalDNSConfig) func(context.Context) error {
 	return func(ctx context.Context) (err error) {
-		c.Version, c.Owner = "small", "demo"
-		c.Cluster, c.WebhookURL = l.api, l.webhook.Labelled
+		c.Version = "small"
+		c.Owner = "demo"
+		c.Cluster = l.api
+		c.WebhookURL = l.webhook.Labelled
 		l.dns, err = l.ExternalDNS(ctx, c)
 		return err
 	}
@@ -138,6 +140,7 @@ func deploySamples(
 	if err != nil {
 		return nil, err
 	}
+
 	err = out.step("wait until all answers are correct", func() error {
 		return stack.Eventually(ctx, within, func(ctx context.Context) (err error) {
 			rows, err = queryBoth(ctx, publicDNS, internalDNS)

@@ -161,12 +161,12 @@ type wanQuery struct {
 
 func (w *wanSite) queries() []wanQuery {
 	return []wanQuery{
-		{"shop.example.org", "BIND", &w.public, true, ""},
-		{"shop.example.org", "CoreDNS", &w.internal, true, ""},
-		{"example.org", "BIND", &w.public, true, ""},
-		{"example.org", "CoreDNS", &w.internal, true, ""},
-		{"admin.example.org", "BIND", &w.public, false, ""},
-		{"admin.example.org", "CoreDNS", &w.internal, false, internalAddress},
+		{host: "shop.example.org", where: "BIND", server: &w.public, site: true},
+		{host: "shop.example.org", where: "CoreDNS", server: &w.internal, site: true},
+		{host: "example.org", where: "BIND", server: &w.public, site: true},
+		{host: "example.org", where: "CoreDNS", server: &w.internal, site: true},
+		{host: "admin.example.org", where: "BIND", server: &w.public, fixed: ""},
+		{host: "admin.example.org", where: "CoreDNS", server: &w.internal, fixed: internalAddress},
 	}
 }
 
@@ -195,9 +195,11 @@ func (w *wanSite) play(ctx context.Context, out *screen) (bool, error) {
 	if err != nil {
 		return false, err
 	}
+
 	if err := out.step("two providers report a wrong address: DNS does not change", func() error { return w.lie(ctx, queries) }); err != nil {
 		return false, w.withLogs(err)
 	}
+
 	change := change{before: before}
 	err = out.step("the site gets another address", func() error { return w.changeAddress(ctx, queries, &change) })
 	if err != nil && !errors.Is(err, errWrongAnswer) { // wrong answers are shown, not hidden
@@ -223,22 +225,25 @@ func (w *wanSite) changeAddress(ctx context.Context, queries []wanQuery, c *chan
 	if err != nil {
 		return err
 	}
-	began, correct := time.Now(), map[wanQuery]time.Time{}
+
+	began := time.Now()
+	correctSince := map[wanQuery]time.Time{}
 	w.internet.Set(netip.MustParseAddr(secondWAN))
-	wrong := stack.Eventually(ctx, 2*wanInterval, func(ctx context.Context) error {
+	waitErr := stack.Eventually(ctx, 2*wanInterval, func(ctx context.Context) error {
 		for _, q := range queries {
-			if _, done := correct[q]; done {
+			if _, done := correctSince[q]; done {
 				continue
 			}
 			if got, err := q.query(ctx); err == nil && got == q.correct(secondWAN) {
-				correct[q] = time.Now()
+				correctSince[q] = time.Now()
 			}
 		}
-		if len(correct) < len(queries) {
+		if len(correctSince) < len(queries) {
 			return errWrongAnswer
 		}
 		return nil
 	})
+
 	at, err := w.quorum(ctx, secondWAN)
 	if err != nil {
 		return err
@@ -247,11 +252,13 @@ func (w *wanSite) changeAddress(ctx context.Context, queries []wanQuery, c *chan
 	if err != nil {
 		return err
 	}
-	c.found, c.after, c.syncs = at.Sub(began), map[wanQuery]time.Duration{}, syncsAfter.Begun-syncsBefore.Begun
-	for q, t := range correct {
+	c.found = at.Sub(began)
+	c.after = map[wanQuery]time.Duration{}
+	c.syncs = syncsAfter.Begun - syncsBefore.Begun
+	for q, t := range correctSince {
 		c.after[q] = t.Sub(at)
 	}
-	return wrong
+	return waitErr
 }
 
 // awaitFirstAddress waits until every answer is correct for the site's first address.
@@ -306,12 +313,13 @@ func (w *wanSite) lie(ctx context.Context, queries []wanQuery) error {
 func (w *wanSite) quorum(ctx context.Context, addr string) (at time.Time, err error) {
 	err = stack.Eventually(ctx, 2*time.Minute, func(ctx context.Context) error {
 		cm, err := w.api.Clientset.CoreV1().ConfigMaps(wanNamespace).Get(ctx, wanip.DefaultName, metav1.GetOptions{})
-		if err == nil && cm.Data["ipv4"] != addr {
-			err = fmt.Errorf("the ConfigMap has %q", cm.Data["ipv4"])
+		if err != nil {
+			return err
 		}
-		if err == nil {
-			at, err = time.Parse(time.RFC3339, cm.Data["ipv4_changed_at"])
+		if cm.Data["ipv4"] != addr {
+			return fmt.Errorf("the ConfigMap has %q", cm.Data["ipv4"])
 		}
+		at, err = time.Parse(time.RFC3339, cm.Data["ipv4_changed_at"])
 		return err
 	})
 	return at, err
@@ -341,6 +349,7 @@ func (c *change) show(out *screen, queries []wanQuery) bool {
 		})
 	}
 	out.table([]string{"HOST", "SERVER", "BEFORE", "NOW", "AFTER THE QUORUM"}, cells)
+
 	summary := fmt.Sprintf("All answers are correct: a quorum after %.0f s, in DNS %.2f s later.", c.found.Seconds(), slowest.Seconds())
 	if !out.verdict(correct == 2*len(queries), summary) {
 		return false

@@ -116,7 +116,7 @@ func (z *zonesScene) desiredRecords() []desiredRecord {
 
 // play creates the zone, empties a server, and shows the answers of both servers.
 func (z *zonesScene) play(ctx context.Context, out *screen) (bool, error) {
-	var healed time.Duration
+	var recoveryTime time.Duration
 	err := out.steps(ctx, []step{
 		{"a DNSZone, two DNSRecords and an Ingress", func(ctx context.Context) error { return z.api.ApplyYAML(ctx, zonesSamples) }},
 		{"both servers answer for all of them", z.await},
@@ -127,13 +127,14 @@ func (z *zonesScene) play(ctx context.Context, out *screen) (bool, error) {
 			}
 			began := time.Now()
 			err := z.await(ctx)
-			healed = time.Since(began)
+			recoveryTime = time.Since(began)
 			return err
 		}},
 	})
 	if err != nil {
 		return false, fmt.Errorf("%w\n%s", err, z.controller.LogTail(10))
 	}
+
 	var cells [][]cell
 	correct := 0
 	for _, w := range z.desiredRecords() {
@@ -141,18 +142,21 @@ func (z *zonesScene) play(ctx context.Context, out *screen) (bool, error) {
 		for _, b := range z.binds {
 			var got []string
 			// A restored zone is first served from a copy, and then as a primary zone. In between there is no answer.
-			if err := stack.Eventually(ctx, recoveryTimeout, func(ctx context.Context) (err error) {
+			err := stack.Eventually(ctx, recoveryTimeout, func(ctx context.Context) (err error) {
 				got, err = b.Query(ctx, w.name, w.typ)
 				return err
-			}); err != nil {
+			})
+			if err != nil {
 				return false, err
 			}
 			row = append(row, answerCell(out, []string{strings.Join(got, ", ")}, w.want, &correct))
 		}
 		cells = append(cells, row)
 	}
+
 	out.table([]string{"NAME", "TYPE", "REQUESTED BY", "FIRST SERVER", "SECOND SERVER, EMPTIED AND RESTORED"}, cells)
-	summary := fmt.Sprintf("All answers are correct. The emptied server had all records again %.1f s after its restart.", healed.Seconds())
+	summary := fmt.Sprintf("All answers are correct. The emptied server had all records again %.1f s after its restart.",
+		recoveryTime.Seconds())
 	return out.verdict(correct == 2*len(cells), summary), nil
 }
 
