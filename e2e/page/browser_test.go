@@ -64,7 +64,14 @@ func (s screen) String() string { return fmt.Sprintf("%d px, dark %t", s.width, 
 
 // screens returns the screens that the pages must support.
 func screens() []screen {
-	return []screen{{1200, false}, {1200, true}, {400, false}, {400, true}, {760, false}, {320, false}}
+	return []screen{
+		{width: 1200},
+		{width: 1200, dark: true},
+		{width: 400},
+		{width: 400, dark: true},
+		{width: 760},
+		{width: 320},
+	}
 }
 
 // tab is an open page, with the problems that the browser reported and the requests that it sent.
@@ -88,12 +95,15 @@ func (b browser) open(t *testing.T, url string, s screen) *tab {
 	if err := chromedp.Listen(ctx, p.recordEvent); err != nil {
 		t.Fatal(err)
 	}
+
 	scheme := "light"
 	if s.dark {
 		scheme = "dark"
 	}
 	p.do(
-		step(network.Enable, network.EnableParams{}), step(audits.Enable, cdp.Empty{}), step(log.Enable, cdp.Empty{}),
+		step(network.Enable, network.EnableParams{}),
+		step(audits.Enable, cdp.Empty{}),
+		step(log.Enable, cdp.Empty{}),
 		step(emulation.SetDeviceMetricsOverride, emulation.SetDeviceMetricsOverrideParams{
 			Width: s.width, Height: 900, DeviceScaleFactor: 1, Mobile: s.width <= 400}),
 		step(emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{
@@ -221,11 +231,13 @@ func (p *tab) checkLayout(s screen) {
 	if w := get[int64](p, "document.documentElement.scrollWidth"); w > s.width {
 		p.t.Errorf("%d px wide, scrolls sideways", w)
 	}
+
 	const height = "document.documentElement.scrollHeight"
 	want := get[int](p, height)
 	shot := p.picture()
 	for now := get[int](p, height); now != want; now = get[int](p, height) { // the page has refreshed meanwhile
-		want, shot = now, p.picture()
+		want = now
+		shot = p.picture()
 	}
 	if got := int64(shot.Bounds().Dx()); got != s.width {
 		p.t.Errorf("the screenshot is %d px wide", got)
@@ -233,6 +245,7 @@ func (p *tab) checkLayout(s screen) {
 	if got := shot.Bounds().Dy(); got != want || got < 200 {
 		p.t.Errorf("the screenshot is %d px high, the page %d", got, want)
 	}
+
 	colours, dark := coloursOf(shot)
 	if colours < 50 {
 		p.t.Errorf("%d colours: nearly blank", colours)
@@ -244,26 +257,30 @@ func (p *tab) checkLayout(s screen) {
 
 // coloursOf counts the colours of a picture, and reports whether most of it is dark.
 func coloursOf(shot image.Image) (colours int, dark bool) {
+	const pixelSize = 4 // bytes
 	flat := image.NewRGBA(shot.Bounds())
 	draw.Draw(flat, flat.Bounds(), shot, flat.Bounds().Min, draw.Src)
-	count := map[[4]byte]int{}
+	count := map[[pixelSize]byte]int{}
 	for row := range slices.Chunk(flat.Pix, flat.Stride) {
 		for start := 0; start < len(row); { // count whole runs of one colour, which make up most of a page
-			end := start + 4
-			for end < len(row) && bytes.Equal(row[start:start+4], row[end:end+4]) {
-				end += 4
+			end := start + pixelSize
+			for end < len(row) && bytes.Equal(row[start:start+pixelSize], row[end:end+pixelSize]) {
+				end += pixelSize
 			}
-			count[[4]byte(row[start:])] += (end - start) / 4
+			count[[pixelSize]byte(row[start:])] += (end - start) / pixelSize
 			start = end
 		}
 	}
-	darker := 0
+
+	darkPixels := 0
 	for c, n := range count {
-		if int(c[0])+int(c[1])+int(c[2]) < 3*64 {
-			darker += n
+		brightness := int(c[0]) + int(c[1]) + int(c[2])
+		if brightness < 3*64 {
+			darkPixels += n
 		}
 	}
-	return len(count), 8*darker > len(flat.Pix)
+	pixels := len(flat.Pix) / pixelSize
+	return len(count), 2*darkPixels > pixels
 }
 
 // checkNoProblems checks that the browser reported no problems and requested only the page itself.

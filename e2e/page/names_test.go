@@ -24,7 +24,8 @@ func serveNames(t *testing.T, s *names.Source) string {
 }
 
 func TestTheNamesFitEveryScreen(t *testing.T) {
-	b, site := startBrowser(t), names.Site(sampleTime())
+	b := startBrowser(t)
+	site := names.Site(sampleTime())
 	url := serveNames(t, site)
 	for _, s := range screens() {
 		t.Run(s.String(), func(t *testing.T) {
@@ -32,7 +33,8 @@ func TestTheNamesFitEveryScreen(t *testing.T) {
 			p.checkLayout(s)
 			text := p.text()
 			for _, n := range site.Known {
-				if !strings.Contains(text, n.Host) || len(n.Records) > 0 && !strings.Contains(text, n.Records[0].Values[0]) {
+				lacksAnswer := len(n.Records) > 0 && !strings.Contains(text, n.Records[0].Values[0])
+				if !strings.Contains(text, n.Host) || lacksAnswer {
 					t.Errorf("%s and its answer are not in:\n%s", n.Host, text)
 				}
 			}
@@ -44,6 +46,7 @@ func TestTheNamesFitEveryScreen(t *testing.T) {
 					t.Errorf("no %q in:\n%s", want, text)
 				}
 			}
+
 			nodes := p.accessibilityTree()
 			for role, want := range map[string]int{
 				"table": 1, "row": 1 + len(site.Known), "rowheader": len(site.Known), "columnheader": 4, "alert": 1, "search": 1,
@@ -54,8 +57,8 @@ func TestTheNamesFitEveryScreen(t *testing.T) {
 			}
 			p.checkNoProblems(url)
 
-			one := url + "name/" + names.Host
-			p = b.open(t, one, s)
+			nameURL := url + "name/" + names.Host
+			p = b.open(t, nameURL, s)
 			p.checkLayout(s)
 			text = p.text()
 			for _, want := range []string{
@@ -66,18 +69,20 @@ func TestTheNamesFitEveryScreen(t *testing.T) {
 					t.Errorf("no %q in:\n%s", want, text)
 				}
 			}
-			p.checkNoProblems(one)
+			p.checkNoProblems(nameURL)
 		})
 	}
 }
 
 // A user searches for part of a name, follows the links, and filters by state. The pages have no scripts.
 func TestNamesCanBeSearchedAndFiltered(t *testing.T) {
-	p := startBrowser(t).open(t, serveNames(t, names.Site(sampleTime())), screens()[0])
+	b := startBrowser(t)
+	url := serveNames(t, names.Site(sampleTime()))
+	p := b.open(t, url, screens()[0])
 	click := func(on string, words ...string) {
 		t.Helper()
 		p.do(chromedp.Click(on))
-		if err := stack.Eventually(p.ctx, time.Minute, func(context.Context) error {
+		err := stack.Eventually(p.ctx, time.Minute, func(context.Context) error {
 			text, err := chromedp.Run(p.ctx, chromedp.Evaluate[string]("document.body.innerText")) // fails while a page replaces another
 			for _, w := range words {
 				if err == nil && !strings.Contains(text, w) {
@@ -85,10 +90,12 @@ func TestNamesCanBeSearchedAndFiltered(t *testing.T) {
 				}
 			}
 			return err
-		}); err != nil {
+		})
+		if err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	p.do(chromedp.SendKeys("[name=q]", "www"))
 	click("form button", "Names found", "1 to 2 of 2", names.Host)
 	if text := p.text(); strings.Contains(text, "mail.example.org") {
@@ -104,11 +111,17 @@ func TestNamesCanBeSearchedAndFiltered(t *testing.T) {
 
 // Text from other systems may be long and contain no spaces. It must wrap.
 func TestLongNamesStayOnTheScreen(t *testing.T) {
-	b, site := startBrowser(t), names.Site(sampleTime())
+	b := startBrowser(t)
+	site := names.Site(sampleTime())
 	long := strings.Repeat("averylongword", 20)
 	for i := range site.Known {
 		n := &site.Known[i]
-		n.View, n.Why, n.Decision, n.RuleText, n.Owner, n.Object = long, long, long, long, long, long
+		n.View = long
+		n.Why = long
+		n.Decision = long
+		n.RuleText = long
+		n.Owner = long
+		n.Object = long
 		n.Records = []view.Record{{Type: "TXT", Values: []string{long}}}
 		n.Answers = []view.Answer{{Server: long, Problem: long}}
 		for k := range n.Claims {
@@ -118,6 +131,7 @@ func TestLongNamesStayOnTheScreen(t *testing.T) {
 	site.Known[0].Host = long
 	site.Is.Notes = []string{long}
 	site.Is.Backends = []view.BackendHealth{{View: long, Kind: long, Broken: long, Why: long}}
+
 	url := serveNames(t, site)
 	for _, s := range screens() {
 		for _, path := range []string{"", "name/" + names.Host} {

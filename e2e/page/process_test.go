@@ -29,13 +29,15 @@ const (
 // startSite starts two replicas on a real API server, with several faults: one of five providers reports a wrong address, another one
 // throttles requests, and the site is behind carrier-grade NAT.
 func startSite(t *testing.T) (leader, follower *stack.IPController, providers *stack.Site) {
-	ctx, s := t.Context(), stack.ForTest(t)
+	ctx := t.Context()
+	s := stack.ForTest(t)
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	providers, err := stack.NewSite(s.Dir, stack.SiteConfig{Kinds: []string{"trace", "stun", "dot", "text", "text"}, Router: true},
 		netip.MustParseAddr(present))
 	must(err)
@@ -46,6 +48,7 @@ func startSite(t *testing.T) (leader, follower *stack.IPController, providers *s
 		w.Header().Set("Retry-After", "1800")
 		http.Error(w, "asked too often", http.StatusTooManyRequests)
 	}, 4)
+
 	program, err := stack.Program(ctx, "ipcontroller")
 	must(err)
 	api, err := s.APIServer(ctx, stack.APIServerConfig{})
@@ -53,6 +56,7 @@ func startSite(t *testing.T) (leader, follower *stack.IPController, providers *s
 	account, err := api.IPControllerAccount(ctx, "dns")
 	must(err)
 	must(api.Apply(ctx, previousConfigMap(t, time.Now())))
+
 	start := func(name string) *stack.IPController {
 		p, err := s.IPController(ctx, stack.IPControllerConfig{
 			Name: name, Program: program, Kubeconfig: account, Namespace: "dns", Site: providers,
@@ -66,7 +70,8 @@ func startSite(t *testing.T) (leader, follower *stack.IPController, providers *s
 	leader = start("ipcontroller-0")
 	must(stack.Eventually(ctx, 60*time.Second, func(ctx context.Context) error {
 		raw, err := leader.Raw(ctx)
-		if err == nil && (raw.IPv4.IP != present || raw.IPv6.IP != fixed6) {
+		published := raw.IPv4.IP == present && raw.IPv6.IP == fixed6
+		if err == nil && !published {
 			err = fmt.Errorf("not published: %+v", raw)
 		}
 		return err
@@ -77,7 +82,8 @@ func startSite(t *testing.T) (leader, follower *stack.IPController, providers *s
 // previousConfigMap returns the ConfigMap that the replicas take over from an earlier leader.
 func previousConfigMap(t *testing.T, now time.Time) *corev1.ConfigMap {
 	t.Helper()
-	at, since := now.Add(-20*time.Second), now.Add(-20*time.Hour)
+	at := now.Add(-20 * time.Second)
+	since := now.Add(-20 * time.Hour)
 	addr := netip.MustParseAddr(former)
 	cm, err := wanip.Encode(wanip.State{
 		IPv4:      wanip.Finding{Status: wanip.Verified, Addr: addr, DetectedAt: at, VerifiedAt: at, ChangedAt: since},
@@ -91,7 +97,8 @@ func previousConfigMap(t *testing.T, now time.Time) *corev1.ConfigMap {
 		t.Fatal(err)
 	}
 	cm.TypeMeta = metav1.TypeMeta{APIVersion: "v1", Kind: "ConfigMap"}
-	cm.Name, cm.Namespace = wanip.DefaultName, "dns"
+	cm.Name = wanip.DefaultName
+	cm.Namespace = "dns"
 	return cm
 }
 
@@ -112,15 +119,17 @@ func TestLeaderAndFollowerShowTheCurrentState(t *testing.T) {
 		}
 		for _, s := range screens() {
 			t.Run(fmt.Sprintf("%s at %s", r.Name, s), func(t *testing.T) {
-				if err := stack.Eventually(t.Context(), stack.Patience, func(ctx context.Context) error {
+				err := stack.Eventually(t.Context(), stack.Patience, func(ctx context.Context) error {
 					body, err := r.Get(ctx, "/")
 					if err == nil && !strings.Contains(body, "<b>3 of 5</b>") {
 						err = fmt.Errorf("no quorum is shown:\n%s", body)
 					}
 					return err
-				}); err != nil {
+				})
+				if err != nil {
 					t.Fatal(err)
 				}
+
 				p := b.open(t, url, s)
 				text := p.text()
 				for _, want := range shown {
@@ -143,13 +152,14 @@ func TestLeaderAndFollowerShowTheCurrentState(t *testing.T) {
 		t.Fatalf("%s is there already", next)
 	}
 	providers.Set(netip.MustParseAddr(next))
-	if err := stack.Eventually(t.Context(), time.Minute, func(context.Context) error {
+	err := stack.Eventually(t.Context(), time.Minute, func(context.Context) error {
 		text, err := chromedp.Run(p.ctx, chromedp.Evaluate[string]("document.body.innerText")) // fails while a page replaces another
 		if err == nil && !strings.Contains(text, next) {
 			err = fmt.Errorf("the open page still shows:\n%s", text)
 		}
 		return err
-	}); err != nil {
+	})
+	if err != nil {
 		t.Error(err)
 	}
 	p.checkNoProblems(follower.URL + "/")
@@ -173,9 +183,9 @@ func TestPageReportsAnUnreachableAPIServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	kubeconfig := filepath.Join(s.Dir, "nowhere.yaml")
-	if err := os.WriteFile(kubeconfig,
-		fmt.Appendf(nil, `{apiVersion: v1, kind: Config, current-context: x, contexts: [{name: x, context: {cluster: x}}],
-clusters: [{name: x, cluster: {server: "http://127.0.0.1:%d"}}]}`, port), 0o600); err != nil {
+	content := fmt.Appendf(nil, `{apiVersion: v1, kind: Config, current-context: x, contexts: [{name: x, context: {cluster: x}}],
+clusters: [{name: x, cluster: {server: "http://127.0.0.1:%d"}}]}`, port)
+	if err := os.WriteFile(kubeconfig, content, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	r, err := s.IPController(t.Context(), stack.IPControllerConfig{Program: program, Kubeconfig: kubeconfig, Namespace: "dns", Unready: true,
@@ -183,6 +193,7 @@ clusters: [{name: x, cluster: {server: "http://127.0.0.1:%d"}}]}`, port), 0o600)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	b := startBrowser(t)
 	for _, screen := range screens() {
 		p := b.open(t, r.URL+"/", screen)
@@ -195,7 +206,7 @@ clusters: [{name: x, cluster: {server: "http://127.0.0.1:%d"}}]}`, port), 0o600)
 // reloadUntil loads the page again until it has all these words, the title included.
 func (p *tab) reloadUntil(words ...string) {
 	p.t.Helper()
-	if err := stack.Eventually(p.ctx, time.Minute, func(context.Context) error {
+	err := stack.Eventually(p.ctx, time.Minute, func(context.Context) error {
 		p.do(chromedp.Reload())
 		text := get[string](p, "document.title + document.body.innerText")
 		for _, w := range words {
@@ -204,7 +215,8 @@ func (p *tab) reloadUntil(words ...string) {
 			}
 		}
 		return nil
-	}); err != nil {
+	})
+	if err != nil {
 		p.t.Error(err)
 	}
 }

@@ -28,6 +28,7 @@ func TestNamePageShowsLiveDNSResponses(t *testing.T) {
 	must(err)
 	bind, err := s.Named(t.Context(), stack.NamedConfig{Zones: []string{"example.org"}})
 	must(err)
+
 	direct, err := rfc2136.New(rfc2136.Config{Servers: []string{bind.Addr}, TSIG: rfc2136.TSIG{Name: bind.Key.Name, Secret: bind.Key.Secret}})
 	must(err)
 	t.Cleanup(func() { _ = direct.Close() })
@@ -39,9 +40,11 @@ func TestNamePageShowsLiveDNSResponses(t *testing.T) {
 		existing = next
 	}
 	put("198.51.100.1")
-	w, err := s.Webhook(t.Context(), stack.WebhookConfig{Program: program, Args: []string{"--no-kubernetes"}, ConfigYAML: fmt.Sprintf(
+
+	config := fmt.Sprintf(
 		"views: [{name: public, zones: [example.org], backend: {rfc2136: {servers: [%q], tsig: {name: %q, secret: %q}}}}]\n",
-		bind.Addr, bind.Key.Name, bind.Key.Secret)})
+		bind.Addr, bind.Key.Name, bind.Key.Secret)
+	w, err := s.Webhook(t.Context(), stack.WebhookConfig{Program: program, Args: []string{"--no-kubernetes"}, ConfigYAML: config})
 	must(err)
 	b := startBrowser(t)
 	b.open(t, w.Status+"/", screens()[0]).reloadUntil("It has sent no request")
@@ -69,6 +72,7 @@ func TestNamePageShowsLiveDNSResponses(t *testing.T) {
 		t.Error("the page has a secret")
 	}
 	p.checkNoProblems(url)
+
 	bind.Kill()
 	p.reloadUntil("connection refused")
 }

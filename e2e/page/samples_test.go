@@ -24,7 +24,9 @@ func serve(t *testing.T, v page.View) string {
 
 // show shows a page at a URL, with the headers that our programs send.
 func show(t *testing.T, draw func(*bytes.Buffer) error) string {
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { look.Serve(w, http.StatusOK, draw) }))
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		look.Serve(w, http.StatusOK, draw)
+	}))
 	t.Cleanup(server.Close)
 	return server.URL + "/"
 }
@@ -38,6 +40,7 @@ func TestEveryStateFitsEveryScreen(t *testing.T) {
 			t.Run(fmt.Sprintf("%s at %s", name, s), func(t *testing.T) {
 				p := b.open(t, url, s)
 				p.checkLayout(s)
+
 				text := p.text()
 				for _, f := range v.Families {
 					for _, want := range []string{f.Name, f.Addr, f.Why} {
@@ -61,6 +64,7 @@ func TestEveryStateFitsEveryScreen(t *testing.T) {
 						t.Errorf("no %q in:\n%s", note, text)
 					}
 				}
+
 				p.checkAccessibility(v)
 				p.checkNoProblems(url)
 			})
@@ -97,6 +101,7 @@ func (p *tab) checkAccessibility(v page.View) {
 			p.t.Errorf("%d of role %s, want %d", got, role, want)
 		}
 	}
+
 	described := 0
 	for _, n := range nodes {
 		if n.role == "image" && strings.Contains(n.name, "addresses and health of the sources in the last 24 hours") {
@@ -109,6 +114,7 @@ func (p *tab) checkAccessibility(v page.View) {
 	if described != pictures {
 		p.t.Errorf("%d charts have a description, want %d", described, pictures)
 	}
+
 	if v.Problem != "" && countRole(nodes, "alert") != 1 {
 		p.t.Error("the problem does not have the role alert")
 	}
@@ -119,14 +125,22 @@ func TestLongWordsStayOnTheScreen(t *testing.T) {
 	b := startBrowser(t)
 	long := strings.Repeat("averylongword", 20)
 	v := pagetest.Site(sampleTime())
-	v.Holder, v.Node, v.ConfigMap, v.Version, v.Problem, v.Notes = long, long, long, long, long, []string{long}
+	v.Holder = long
+	v.Node = long
+	v.ConfigMap = long
+	v.Version = long
+	v.Problem = long
+	v.Notes = []string{long}
 	for i := range v.Families {
 		f := &v.Families[i]
 		f.Why = long
 		for k := range f.Sources {
-			f.Sources[k].Name, f.Sources[k].Operator, f.Sources[k].Says = long, long, long
+			f.Sources[k].Name = long
+			f.Sources[k].Operator = long
+			f.Sources[k].Says = long
 		}
 	}
+
 	url := serve(t, v)
 	for _, s := range screens() {
 		t.Run(s.String(), func(t *testing.T) {
@@ -169,15 +183,18 @@ func TestChromiumBlocksAndReportsPolicyViolations(t *testing.T) {
 			p := b.open(t, url, screens()[0])
 			p.checkNoProblems(url)
 			get[int](p, script+"; 0")
-			for limit := time.Now().Add(10 * time.Second); ; time.Sleep(20 * time.Millisecond) {
+			deadline := time.Now().Add(10 * time.Second)
+			for {
 				problems, _ := p.recorded()
 				if strings.Contains(strings.Join(problems, "\n"), "Content Security Policy") {
 					break
 				}
-				if time.Now().After(limit) {
+				if time.Now().After(deadline) {
 					t.Fatalf("no policy violation was reported, only %q", problems)
 				}
+				time.Sleep(20 * time.Millisecond)
 			}
+
 			if title := get[string](p, "document.title"); title == "taken" {
 				t.Error("the script has run")
 			}

@@ -32,7 +32,8 @@ const keyword = "spokedns-page"
 var screenshots = flag.Bool("screenshots", false, "draw the pictures of the documentation anew: make screenshots")
 
 func TestTheDocumentationShowsTodaysPage(t *testing.T) {
-	b, site := startBrowser(t), names.Site(sampleTime())
+	b := startBrowser(t)
+	site := names.Site(sampleTime())
 	for file, draw := range map[string]func(*bytes.Buffer) error{
 		"ipcontroller.png": func(b *bytes.Buffer) error { return page.Render(b, pagetest.Site(sampleTime())) },
 		"names.png":        func(b *bytes.Buffer) error { return site.All().Render(b) },
@@ -52,12 +53,12 @@ func checkPicture(t *testing.T, b browser, path string, draw func(*bytes.Buffer)
 	hash := sha256.Sum256(html.Bytes())
 	want := hex.EncodeToString(hash[:])
 
-	now := b.open(t, show(t, draw), screen{width: 1200}).picture()
+	current := b.open(t, show(t, draw), screen{width: 1200}).picture()
 	if *screenshots {
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.WriteFile(path, encode(t, now, want), 0o644); err != nil {
+		if err := os.WriteFile(path, encode(t, current, want), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -70,16 +71,19 @@ func checkPicture(t *testing.T, b browser, path string, draw func(*bytes.Buffer)
 	if err != nil || got != want {
 		t.Errorf("%s is outdated (%q, %v), want %q: run `make screenshots`", path, got, err, want)
 	}
-	then, err := png.Decode(bytes.NewReader(kept))
+
+	stored, err := png.Decode(bytes.NewReader(kept))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if colours, dark := coloursOf(then); then.Bounds().Dx() != now.Bounds().Dx() || colours < 50 || dark {
-		t.Errorf("%s: %s, %d colours, dark %t; the page is %s", path, then.Bounds(), colours, dark, now.Bounds())
+	colours, dark := coloursOf(stored)
+	sameWidth := stored.Bounds().Dx() == current.Bounds().Dx()
+	if !sameWidth || colours < 50 || dark {
+		t.Errorf("%s: %s, %d colours, dark %t; the page is %s", path, stored.Bounds(), colours, dark, current.Bounds())
 	}
-	const most = 200 << 10
-	if len(kept) > most {
-		t.Errorf("%s has %d bytes, want at most %d", path, len(kept), most)
+	const maxSize = 200 << 10
+	if len(kept) > maxSize {
+		t.Errorf("%s has %d bytes, want at most %d", path, len(kept), maxSize)
 	}
 }
 
@@ -93,13 +97,16 @@ func encode(t *testing.T, shot image.Image, hash string) []byte {
 			count[color.NRGBAModel.Convert(shot.At(x, y))]++
 		}
 	}
+
 	palette := color.Palette(slices.SortedFunc(maps.Keys(count), func(a, b color.Color) int {
 		return cmp.Or(count[b]-count[a], cmp.Compare(fmt.Sprint(a), fmt.Sprint(b)))
 	}))
-	few := image.NewPaletted(bounds, palette[:min(len(palette), 256)])
-	draw.Draw(few, bounds, shot, bounds.Min, draw.Src)
+	paletted := image.NewPaletted(bounds, palette[:min(len(palette), 256)])
+	draw.Draw(paletted, bounds, shot, bounds.Min, draw.Src)
+
 	var b bytes.Buffer
-	if err := (&png.Encoder{CompressionLevel: png.BestCompression}).Encode(&b, few); err != nil {
+	encoder := &png.Encoder{CompressionLevel: png.BestCompression}
+	if err := encoder.Encode(&b, paletted); err != nil {
 		t.Fatal(err)
 	}
 	return slices.Insert(b.Bytes(), afterHeader, chunk("tEXt", keyword+"\x00"+hash)...)
@@ -120,17 +127,23 @@ func fingerprint(file []byte) (string, error) {
 	if len(file) < afterHeader {
 		return "", errors.New("no PNG")
 	}
-	for rest := file[8:]; len(rest) >= 12; {
+	const (
+		signatureSize = 8
+		chunkOverhead = 12 // length, kind and checksum, of four bytes each
+	)
+	rest := file[signatureSize:]
+	for len(rest) >= chunkOverhead {
 		n := int(binary.BigEndian.Uint32(rest))
-		if n > len(rest)-12 {
+		if n > len(rest)-chunkOverhead {
 			break
 		}
-		if kind, data := string(rest[4:8]), rest[8:8+n]; kind == "tEXt" {
+		kind, data := string(rest[4:8]), rest[8:8+n]
+		if kind == "tEXt" {
 			if key, hash, _ := bytes.Cut(data, []byte{0}); string(key) == keyword {
 				return string(hash), nil
 			}
 		}
-		rest = rest[12+n:]
+		rest = rest[chunkOverhead+n:]
 	}
 	return "", errors.New("no fingerprint")
 }
