@@ -18,7 +18,8 @@ func TestIngressReachesActiveDirectory(t *testing.T) {
 		d.Addr, d.User, d.Password, d.Conf, d.Server)
 	s.start(setup{views: []view{{name: "internal", backend: backend, rules: hubRules}}}, stack.ExternalDNSConfig{})
 
-	dns, shop := server{s, d.Addr}, ingress{name: "shop", class: "nginx-internal", hosts: []string{"shop"}, at: []string{"10.1.0.10"}}
+	dns := server{s, d.Addr}
+	shop := ingress{name: "shop", class: "nginx-internal", hosts: []string{"shop"}, at: []string{"10.1.0.10"}}
 	s.apply(shop)
 	dns.answers("shop", "A", "10.1.0.10")
 	s.settle()

@@ -31,7 +31,8 @@ func (s *site) awaitOutput(command, expression string) string {
 	var match []string
 	s.must(stack.Eventually(s.ctx, stack.Patience, func(context.Context) error {
 		out := s.paste(command)
-		if match = regexp.MustCompile(expression).FindStringSubmatch(out); match == nil {
+		match = regexp.MustCompile(expression).FindStringSubmatch(out)
+		if match == nil {
 			return fmt.Errorf("%s prints nothing like %s:\n%s", command, expression, out)
 		}
 		return nil
@@ -53,6 +54,7 @@ func TestTheAdviceOfDoctorSolvesTheProblem(t *testing.T) {
 		s.startExternalDNS(c)
 		s.must(s.shared.api.ApplyYAML(s.ctx, deploymentOf(s, s.dns.Args())))
 	}
+
 	s.nsupdate("A", "manual", "203.0.113.99")
 	rules := setup{views: []view{{name: "public", backend: s.bind(), rules: "- {action: keep}"}}}
 	s.apply(ingress{name: "www", class: "nginx", hosts: []string{"www"}, at: []string{"10.1.0.9"}})
@@ -63,7 +65,8 @@ func TestTheAdviceOfDoctorSolvesTheProblem(t *testing.T) {
 	s.apply(ingress{name: "www", class: "nginx", hosts: []string{"www", "manual"}, at: []string{"10.1.0.10"}})
 	for _, host := range []string{"manual", "www"} {
 		explain := s.awaitOutput(quickDoctor, "WARN .*`(spokedns explain "+host+".*?)`")
-		t.Log(s.paste(s.awaitOutput(explain, "`(spokedns takeover.*?)`")))
+		takeover := s.awaitOutput(explain, "`(spokedns takeover.*?)`")
+		t.Log(s.paste(takeover))
 		dns.answers(host, "A", "10.1.0.10")
 	}
 	s.awaitOutput(quickDoctor, healthy)

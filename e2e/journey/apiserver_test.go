@@ -34,8 +34,10 @@ func TestAPIServerHangKeepsPublishedRecords(t *testing.T) {
 	if late.Ready(s.ctx) == nil {
 		t.Error("the webhook is ready before it has read any objects")
 	}
-	req, err := http.NewRequestWithContext(s.ctx, http.MethodPost, late.API+"/adjustendpoints", strings.NewReader(
-		`[{"dnsName":"`+s.name("shop")+`","targets":["10.1.0.10"],"recordType":"A","labels":{"resource":"ingress/`+s.ns+`/shop"}}]`))
+
+	body := `[{"dnsName":"` + s.name("shop") + `","targets":["10.1.0.10"],"recordType":"A",` +
+		`"labels":{"resource":"ingress/` + s.ns + `/shop"}}]`
+	req, err := http.NewRequestWithContext(s.ctx, http.MethodPost, late.API+"/adjustendpoints", strings.NewReader(body))
 	s.must(err)
 	req.Header.Set("Content-Type", "application/external.dns.webhook+json;version=1")
 	resp, err := http.DefaultClient.Do(req)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -132,6 +133,7 @@ func TestMalformedEtcdKeyIsReportedAndKept(t *testing.T) {
 	dns.answers("shop", "A", hub4)
 	s.logged(s.webhook.Part, key)
 	s.settle()
+
 	s.remove(shop)
 	dns.answers("shop", "A")
 	got, err := client.Get(s.ctx, key)
@@ -159,11 +161,13 @@ func TestInvalidEndpointsDoNotBlockValidOnes(t *testing.T) {
 		x := c.ExternalDNS()
 		x.ExtraArgs = append(x.ExtraArgs, managed("A", "AAAA", "CNAME", "TYPE65280")...)
 		s.startExternalDNS(x)
+
 		dns.answers("good", "A", "10.1.0.1")
 		dns.answers("also-good", "CNAME", "lb.example.net")
 		for _, bad := range []string{strings.Repeat("x", 64), "empty..label", "space in name", strings.Repeat("y", 70), "TYPE65280"} {
 			s.logged(s.webhook.Part, bad)
 		}
+
 		c.Serve(record(s, "good", "A", "10.1.0.9"), record(s, "empty..label", "A", "10.1.0.3"))
 		dns.answers("good", "A", "10.1.0.9")
 		dns.answers("also-good", "CNAME")
@@ -242,9 +246,6 @@ func TestMalformedRequestsGetTheRightStatus(t *testing.T) {
 // reversed returns a name's labels in reverse order, as in etcd's keys.
 func reversed(name string) string {
 	labels := strings.Split(name, ".")
-	var b strings.Builder
-	for i := len(labels) - 1; i >= 0; i-- {
-		fmt.Fprintf(&b, "/%s", labels[i])
-	}
-	return b.String()[1:]
+	slices.Reverse(labels)
+	return strings.Join(labels, "/")
 }

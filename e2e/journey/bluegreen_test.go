@@ -17,7 +17,8 @@ func TestNamesMoveToANewClusterWithoutAGap(t *testing.T) {
 	const oldAddress, newAddress = "203.0.113.1", "203.0.113.2"
 	blue, green := newSite(t), newSite(t)
 	green.zone = blue.zone
-	dns, hosts := bind(blue), []string{"shop", "api", "www"}
+	dns := bind(blue)
+	hosts := []string{"shop", "api", "www"}
 	config := func(s *site, owner, share, options string) setup {
 		// One API server simulates both clusters.
 		rules := "- {match: {namespaces: [" + s.ns + "]}, action: keep, share: " + share + "}\n- {action: drop}"
@@ -36,9 +37,11 @@ func TestNamesMoveToANewClusterWithoutAGap(t *testing.T) {
 			dns.sharedBy(host, owners...)
 		}
 	}
+
 	blue.apply(ingress{name: "apps", class: "nginx", hosts: slices.Concat(hosts, []string{"retired"}), at: []string{oldAddress}})
 	blue.start(config(blue, "blue", "null", ""), stack.ExternalDNSConfig{Owner: "blue"})
 	answered(oldAddress)
+
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	queried := make(chan error, 1)
@@ -103,7 +106,8 @@ func (v server) sharedBy(host string, owners ...string) {
 	v.must(stack.Eventually(v.ctx, waitTimeout, func(ctx context.Context) error {
 		values, err := stack.Query(ctx, v.addr, v.name("_shared."+host), "TXT")
 		missing := func(owner string) bool { return !strings.Contains(strings.Join(values, " "), owner) }
-		if err == nil && (len(values) != len(owners) || slices.ContainsFunc(owners, missing)) {
+		hasOtherOwners := len(values) != len(owners) || slices.ContainsFunc(owners, missing)
+		if err == nil && hasOtherOwners {
 			err = fmt.Errorf("%s is shared as %q, must be by %q", host, values, owners)
 		}
 		return err

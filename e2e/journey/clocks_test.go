@@ -16,18 +16,21 @@ import (
 // recordAnswers queries a host until the test ends, and records each change of the answer. soFar queries once more and returns all answers.
 func (v server) recordAnswers(host string) (soFar func() []string) {
 	ctx, stop := context.WithCancel(v.ctx)
-	answers, request := make(chan []string), make(chan struct{})
+	answers := make(chan []string)
+	request := make(chan struct{})
 	v.Cleanup(stop)
 	go func() {
 		var all []string
-		for requested := false; ctx.Err() == nil; {
+		requested := false
+		for ctx.Err() == nil {
 			got, err := stack.Query(ctx, v.addr, v.name(host), "A")
-			is := strings.Join(got, " ")
+			answer := strings.Join(got, " ")
 			if err != nil {
-				is = err.Error()
+				answer = err.Error()
 			}
-			if ctx.Err() == nil && (len(all) == 0 || all[len(all)-1] != is) {
-				all = append(all, is)
+			hasChanged := len(all) == 0 || all[len(all)-1] != answer
+			if ctx.Err() == nil && hasChanged {
+				all = append(all, answer)
 			}
 			if requested {
 				answers <- slices.Clone(all)
@@ -41,7 +44,10 @@ func (v server) recordAnswers(host string) (soFar func() []string) {
 			}
 		}
 	}()
-	return func() []string { request <- struct{}{}; return <-answers }
+	return func() []string {
+		request <- struct{}{}
+		return <-answers
+	}
 }
 
 // startWithIPController starts address providers, the ipcontroller, the webhook and external-dns. If programs and clocks are nil, it uses
@@ -53,6 +59,7 @@ func (s *site) startWithIPController(
 	internet, err := stack.NewSite(s.own.Dir, c, netip.MustParseAddr(at))
 	s.must(err)
 	s.Cleanup(internet.Close)
+
 	account, err := s.shared.api.IPControllerAccount(s.ctx, s.ns)
 	s.must(err)
 	program := programs["ipcontroller"]
@@ -64,6 +71,7 @@ func (s *site) startWithIPController(
 		Program: program, Kubeconfig: account, Namespace: s.ns, Site: internet, Env: []string{clocks["ipcontroller"].Env()}, Args: args,
 	})
 	s.must(err)
+
 	s.startAtWAN(atWAN{backend: s.bind(), program: programs["webhook"], env: []string{clocks["webhook"].Env()}}, stack.ExternalDNSConfig{})
 	s.apply(shopIngress())
 	return internet, controller
@@ -78,6 +86,7 @@ func TestAddressIsKeptWhileTheRouterHasNone(t *testing.T) {
 	internet, controller := s.startWithIPController(stack.SiteConfig{Router: true}, before, nil, nil)
 	dns.answers("shop", "A", before)
 	answered := dns.recordAnswers("shop")
+
 	internet.Router.Say(netip.IPv4Unspecified())
 	internet.Down()
 	s.must(stack.Eventually(s.ctx, 5*time.Minute, func(ctx context.Context) error {
@@ -87,6 +96,7 @@ func TestAddressIsKeptWhileTheRouterHasNone(t *testing.T) {
 		}
 		return err
 	}))
+
 	internet.Heal()
 	internet.Set(netip.MustParseAddr(after))
 	changed := time.Now()
@@ -110,37 +120,39 @@ func TestDNSFollowsTheAddressDespiteWrongClocks(t *testing.T) {
 		programs[name], err = stack.ProgramWithClock(s.ctx, name)
 		s.must(err)
 	}
-	set := func(name string, ahead time.Duration) {
+	setClock := func(name string, ahead time.Duration) {
 		t.Helper()
 		s.must(clocks[name].Set(ahead))
 	}
+
 	addresses := []string{"8.8.4.4", "9.9.9.10", "5.9.10.11", "81.2.69.142", "81.2.69.160", "89.160.20.112"}
 	internet, controller := s.startWithIPController(stack.SiteConfig{}, addresses[0], programs,
 		clocks, "--canary=500ms", "--confirm=200ms", "--per-operator=1000000")
 	dns := bind(s)
 	dns.answers("shop", "A", addresses[0])
 	answered := dns.recordAnswers("shop")
-	moves := func(i int) {
+	moveTo := func(i int) {
 		t.Helper()
 		answered() // On a busy machine, the address before would be missing otherwise.
 		internet.Set(netip.MustParseAddr(addresses[i]))
 	}
-	wrong := func(want float64) {
+	awaitClockWrong := func(want float64) {
 		t.Helper()
 		s.must(stack.Eventually(s.ctx, waitTimeout, func(context.Context) error {
-			if is := s.metric("spokedns_wan_ip_clock_wrong"); is != want {
-				return fmt.Errorf("spokedns_wan_ip_clock_wrong is %g, want %g", is, want)
+			if got := s.metric("spokedns_wan_ip_clock_wrong"); got != want {
+				return fmt.Errorf("spokedns_wan_ip_clock_wrong is %g, want %g", got, want)
 			}
 			return nil
 		}))
 	}
-	moves(1)
+
+	moveTo(1)
 	dns.answers("shop", "A", addresses[1])
 
 	// Both clocks jump ahead, the address changes, and the clocks are set right.
-	set("ipcontroller", time.Hour)
-	set("webhook", time.Hour)
-	moves(2)
+	setClock("ipcontroller", time.Hour)
+	setClock("webhook", time.Hour)
+	moveTo(2)
 	s.must(stack.Eventually(s.ctx, waitTimeout, func(ctx context.Context) error {
 		raw, err := controller.Raw(ctx)
 		if err == nil && raw.IPv4.IP != addresses[2] {
@@ -149,25 +161,25 @@ func TestDNSFollowsTheAddressDespiteWrongClocks(t *testing.T) {
 		return err
 	}))
 	time.Sleep(3 * time.Second)
-	set("ipcontroller", 0)
-	set("webhook", 0)
+	setClock("ipcontroller", 0)
+	setClock("webhook", 0)
 	dns.answers("shop", "A", addresses[2])
 	time.Sleep(30 * time.Second) // time in which a cached previous address could reappear
 	dns.answersNow("shop", "A", addresses[2])
 
 	// Only the clock of the ipcontroller is ahead, then behind.
 	for i, ahead := range []time.Duration{time.Hour, -time.Hour} {
-		set("ipcontroller", ahead)
-		moves(3 + i)
+		setClock("ipcontroller", ahead)
+		moveTo(3 + i)
 		dns.answers("shop", "A", addresses[3+i])
 		if ahead > 0 {
-			wrong(1)
+			awaitClockWrong(1)
 			s.logged(s.webhook.Part, "level=WARN", "clock")
 		}
-		set("ipcontroller", 0)
-		wrong(0)
+		setClock("ipcontroller", 0)
+		awaitClockWrong(0)
 	}
-	moves(5)
+	moveTo(5)
 	dns.answers("shop", "A", addresses[5])
 	if got := answered(); !slices.Equal(got, addresses) {
 		t.Errorf("the name was answered with %q, want %q", got, addresses)

@@ -25,7 +25,8 @@ func (v server) countPublished(ctx context.Context, n int) (int, error) {
 	const samples = 40
 	arrived := 0
 	for k := range samples {
-		got, err := stack.Query(ctx, v.addr, v.name(fmt.Sprintf("h%06d", k*(n-1)/(samples-1))), "A")
+		host := fmt.Sprintf("h%06d", k*(n-1)/(samples-1))
+		got, err := stack.Query(ctx, v.addr, v.name(host), "A")
 		if err != nil {
 			return 0, err
 		}
@@ -38,10 +39,16 @@ func (v server) countPublished(ctx context.Context, n int) (int, error) {
 // published within the time. The total time is not limited, because it depends on the load of the machine.
 func (v server) awaitPublished(n int, all bool, within time.Duration) {
 	v.Helper()
-	for arrived := 0; arrived == 0 || all && arrived < 40; {
+	wanted := 1
+	if all {
+		wanted = 40
+	}
+	arrived := 0
+	for arrived < wanted {
 		before := arrived
 		v.must(stack.Eventually(v.ctx, within, func(ctx context.Context) (err error) {
-			if arrived, err = v.countPublished(ctx, n); err == nil && arrived <= before {
+			arrived, err = v.countPublished(ctx, n)
+			if err == nil && arrived <= before {
 				err = fmt.Errorf("%d of 40 samples have arrived", arrived)
 			}
 			return err
@@ -83,7 +90,8 @@ func TestApplyResumesAfterAWebhookCrash(t *testing.T) {
 			dns.checkIncomplete(n)
 			dns.answersNow("before", "A", "10.1.0.1")
 
-			config.APIPort, config.Name = s.webhook.APIPort, "webhook-again"
+			config.APIPort = s.webhook.APIPort
+			config.Name = "webhook-again"
 			s.startWebhook(config)
 			again := c.ExternalDNS()
 			again.Name = "external-dns-again"
@@ -106,6 +114,7 @@ func TestApplyResumesAfterADNSServerRestart(t *testing.T) {
 		c := stack.NewConnector(s, before)
 		s.startExternalDNS(c.ExternalDNS())
 		own.answers("before", "A", "10.1.0.1")
+
 		c.Serve(append(manyHosts(s, n), before)...)
 		own.awaitPublished(n, false, waitTimeout)
 		own.stop()

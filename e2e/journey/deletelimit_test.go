@@ -50,11 +50,8 @@ func TestNamesOutliveAForgottenSource(t *testing.T) {
 		n := fmt.Sprintf("shop%d", i)
 		s.apply(ingress{name: n, class: "nginx", hosts: []string{n}, at: []string{"10.1.0.10"}})
 	}
-	mqtt, gone := service{name: "mqtt", hosts: []string{"mqtt"}, at: []string{"10.1.0.30"}}, service{
-		name:  "gone",
-		hosts: []string{"gone"},
-		at:    []string{"10.1.0.31"},
-	}
+	mqtt := service{name: "mqtt", hosts: []string{"mqtt"}, at: []string{"10.1.0.30"}}
+	gone := service{name: "gone", hosts: []string{"gone"}, at: []string{"10.1.0.31"}}
 	s.apply(mqtt, gone)
 	dns.answers("gone", "A", hub4)
 	dns.answers("shop5", "A", hub4)
@@ -71,6 +68,7 @@ func TestNamesOutliveAForgottenSource(t *testing.T) {
 	for i := range 6 {
 		dns.answersNow(fmt.Sprintf("shop%d", i), "A", hub4)
 	}
+
 	s.dns.Stop()
 	s.startExternalDNS(stack.ExternalDNSConfig{Name: "external-dns-again"})
 	s.settle()

@@ -19,6 +19,7 @@ func TestDNSEndpointRecordsArePublished(t *testing.T) {
 		x.Sources = append(x.Sources, "crd")
 		x.ExtraArgs = append(x.ExtraArgs, managed("A", "AAAA", "CNAME", "MX", "SRV", "TXT")...)
 		s.start(setup{views: []view{{name: "public", backend: svc.backend(s), rules: hubRules}}}, x)
+
 		mail := &endpoint.Endpoint{DNSName: "mail", RecordType: "MX", Targets: endpoint.Targets{"10 " + s.name("mx1"), "20 " + s.name("mx2")}}
 		s.apply(dnsEndpoint{name: "records", records: []*endpoint.Endpoint{
 			mail,

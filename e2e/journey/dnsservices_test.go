@@ -82,7 +82,8 @@ func etcdSection(e *stack.Etcd, rootPassword string) string {
 // serial is the zone's serial number.
 func (v server) serial() uint32 {
 	v.Helper()
-	in, _, err := (&dns.Client{}).ExchangeContext(v.ctx, new(dns.Msg).SetQuestion(dns.Fqdn(v.zone), dns.TypeSOA), v.addr)
+	query := new(dns.Msg).SetQuestion(dns.Fqdn(v.zone), dns.TypeSOA)
+	in, _, err := (&dns.Client{}).ExchangeContext(v.ctx, query, v.addr)
 	v.must(err)
 	for _, rr := range in.Answer {
 		if soa, ok := rr.(*dns.SOA); ok {
@@ -109,11 +110,16 @@ func (s *site) ownBIND() *ownServer {
 	s.must(err)
 	section := rfc2136Section(n)
 	return &ownServer{
-		server: server{s, n.Addr}, backend: section,
+		server:      server{s, n.Addr},
+		backend:     section,
 		slowBackend: strings.Replace(section, n.Addr, slowLink(s, n.Addr, 1<<20), 1),
-		key:         n.Key.Name, secret: n.Key.Secret,
-		stop:    func() { n.Stop() },
-		restart: func() { s.Helper(); s.must(n.Restart(s.ctx)) },
+		key:         n.Key.Name,
+		secret:      n.Key.Secret,
+		stop:        func() { n.Stop() },
+		restart: func() {
+			s.Helper()
+			s.must(n.Restart(s.ctx))
+		},
 	}
 }
 
@@ -127,11 +133,17 @@ func (s *site) ownEtcd(c stack.EtcdConfig) *ownServer {
 	}
 	d, err := s.own.CoreDNS(s.ctx, stack.CoreDNSConfig{Zones: []string{s.zone}, Etcd: e, User: user, Password: c.RootPassword})
 	s.must(err)
-	section, address := etcdSection(e, c.RootPassword), strings.TrimPrefix(e.Endpoint, "http://")
+	section := etcdSection(e, c.RootPassword)
+	address := strings.TrimPrefix(e.Endpoint, "http://")
 	return &ownServer{
-		server: server{s, d.Addr}, backend: section, etcd: e,
+		server:      server{s, d.Addr},
+		backend:     section,
+		etcd:        e,
 		slowBackend: strings.Replace(section, address, slowLink(s, address, 4<<20), 1),
 		stop:        func() { e.Stop() },
-		restart:     func() { s.Helper(); s.must(e.Restart(s.ctx)) },
+		restart: func() {
+			s.Helper()
+			s.must(e.Restart(s.ctx))
+		},
 	}
 }

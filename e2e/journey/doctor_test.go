@@ -24,6 +24,7 @@ func TestDoctorFindsMistakesThatExternalDNSDoesNotReport(t *testing.T) {
 	apply("waiting", nil)
 	s.apply(service{name: "mail", hosts: []string{"mail"}, at: []string{"10.1.0.5"}, externalIPs: []string{"10.1.0.6"}})
 	s.apply(ingress{name: "previews", class: "nginx", hosts: []string{"*.preview"}, at: []string{"10.1.0.7"}})
+
 	flags := []string{"--exclude-domains=" + s.name("staging"), "--exclude-record-types=AAAA", "--dry-run"}
 	s.start(setup{views: []view{{name: "internal", backend: s.bind(), rules: "- {action: keep}"}}}, stack.ExternalDNSConfig{ExtraArgs: flags})
 	dns.answers("store", "A", "10.1.0.1")
@@ -49,6 +50,7 @@ func TestDoctorFindsMistakesThatExternalDNSDoesNotReport(t *testing.T) {
 			t.Errorf("want a warning like %s in:\n%s", want, report)
 		}
 	}
+
 	s.awaitOutput(quickDoctor, `WARN .* override.*"soon"`)
 	s.awaitOutput("spokedns explain "+s.name("override"), `has the annotation webhook-ttl="soon"`)
 	s.nsupdate("A", "override", "10.7.7.7")

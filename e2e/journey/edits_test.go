@@ -28,6 +28,7 @@ func TestWrongEditsAndAPausedName(t *testing.T) {
 			options: "externalDNS: {txtOwnerID: e2e, txtPrefix: '_owner-%{record_type}.'}\n",
 		})
 	}
+
 	shop := ingress{name: "shop", class: "public", hosts: []string{"shop"}, at: []string{"10.1.0.10"}}
 	internal := ingress{name: "tools", class: "internal", at: []string{"10.1.0.11"}}
 	for i := range 30 {
@@ -57,6 +58,7 @@ func TestWrongEditsAndAPausedName(t *testing.T) {
 	s.apply(ingress{name: "later", class: "public", hosts: []string{"later"}, at: []string{"10.1.0.10"}})
 	dns.answers("later", "A", hub4)
 	dns.answersNow("shop", "A", hub4, "203.0.113.99")
+
 	shop.annotations = map[string]string{"external-dns.kubernetes.io/webhook-pause": "false"}
 	s.apply(shop)
 	dns.answers("shop", "A", hub4)

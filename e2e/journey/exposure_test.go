@@ -23,26 +23,29 @@ func TestInternalNamesStayInternalWhileTheyMoveToHTTPRoutes(t *testing.T) {
 	var ingresses, routes []testObject
 	for i := range 20 {
 		shop, admin := fmt.Sprintf("shop%d", i), fmt.Sprintf("admin%d", i)
-		shops, admins = append(shops, shop), append(admins, admin)
+		shops = append(shops, shop)
+		admins = append(admins, admin)
 		ingresses = append(ingresses, ingress{name: shop, class: "public", hosts: []string{shop}, at: []string{publicIngress}},
 			ingress{name: admin, class: "nginx-internal", hosts: []string{admin}, at: []string{internalIngress}})
 		routes = append(routes, httpRoute{name: shop, gateway: "external", hosts: []string{shop}},
 			httpRoute{name: admin, gateway: "internal", hosts: []string{admin}})
 	}
-	all := func(v server, hosts []string, address string) {
+
+	awaitAll := func(v server, hosts []string, address string) {
 		t.Helper()
 		for _, host := range hosts {
 			v.answers(host, "A", address)
 		}
 	}
+
 	config := splitHorizon(s)
 	config.views[1].backend = own.backend
 	s.apply(ingresses...)
 	s.start(config, stack.ExternalDNSConfig{})
 	s.logged(s.webhook.Part, "view public drops Ingresses by class, but publishes all Services and all routes")
-	all(public, shops, hub4)
-	all(internal, shops, publicIngress)
-	all(internal, admins, internalIngress)
+	awaitAll(public, shops, hub4)
+	awaitAll(internal, shops, publicIngress)
+	awaitAll(internal, admins, internalIngress)
 
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
@@ -53,7 +56,8 @@ func TestInternalNamesStayInternalWhileTheyMoveToHTTPRoutes(t *testing.T) {
 	clients.Go(func() error { return internal.oneOf(ctx, pause, shops, publicIngress, publicGateway) })
 	clients.Go(func() error { return internal.oneOf(ctx, pause, admins, internalIngress, internalGateway) })
 
-	config.views[0].addresses, config.views[0].rules = "public", fmt.Sprintf(`
+	config.views[0].addresses = "public"
+	config.views[0].rules = fmt.Sprintf(`
 - {match: {gateways: [%s/external]}, action: rewrite, target: hub}
 - {match: {ingressClasses: [public]}, action: rewrite, target: hub}
 - {action: drop}`, s.ns)
@@ -69,8 +73,8 @@ func TestInternalNamesStayInternalWhileTheyMoveToHTTPRoutes(t *testing.T) {
 	s.apply(gateway{name: "external", class: "envoy", at: []string{publicGateway}},
 		gateway{name: "internal", class: "envoy", at: []string{internalGateway}})
 	s.apply(routes...)
-	all(internal, shops, publicGateway)
-	all(internal, admins, internalGateway)
+	awaitAll(internal, shops, publicGateway)
+	awaitAll(internal, admins, internalGateway)
 
 	s.remove(routes[:2]...)
 	internal.answers(shops[0], "A", publicIngress)
@@ -81,8 +85,8 @@ func TestInternalNamesStayInternalWhileTheyMoveToHTTPRoutes(t *testing.T) {
 
 	s.remove(ingresses...)
 	s.settle()
-	all(public, shops, hub4)
-	all(internal, admins, internalGateway)
+	awaitAll(public, shops, hub4)
+	awaitAll(internal, admins, internalGateway)
 	s.staysSettled(3)
 	stop()
 	s.must(clients.Wait())

@@ -28,10 +28,13 @@ func (s *site) awaitSyncs(idle, applies float64) {
 	s.Helper()
 	s.must(stack.Eventually(s.ctx, waitTimeout, func(ctx context.Context) error {
 		l, err := s.dns.Loops(ctx)
-		if err == nil && (l.Idle < idle || l.Applies < applies) {
-			err = fmt.Errorf("external-dns has not synchronized yet: %+v", l)
+		if err != nil {
+			return err
 		}
-		return err
+		if l.Idle < idle || l.Applies < applies {
+			return fmt.Errorf("external-dns has not synchronized yet: %+v", l)
+		}
+		return nil
 	}))
 }
 

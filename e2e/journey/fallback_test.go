@@ -24,6 +24,7 @@ func TestWebhookDetectsTheAddressWithoutAConfigMap(t *testing.T) {
 			sources = append(sources, "'"+source+"'")
 		}
 	}
+
 	s.apply(shopIngress())
 	s.startAtWAN(atWAN{
 		backend: s.bind(), detect: "{sources: [" + strings.Join(sources, ", ") + "]}",

@@ -44,6 +44,7 @@ func TestAnswersFollowReadiness(t *testing.T) {
 			s.startWebhook(stack.WebhookConfig{ConfigYAML: config.yaml(s)})
 			s.startExternalDNS(stack.ExternalDNSConfig{Owner: owner, Interval: onlyAtStart})
 		}
+
 		link := newProxy(blue, svc.address(blue))
 		blue.setPodsReady("shop", true)
 		green.setPodsReady("shop", true)
@@ -68,6 +69,7 @@ func TestAnswersFollowReadiness(t *testing.T) {
 		dns.answers("shop", "A", "203.0.113.2", "203.0.113.3")
 		link.stalled.Store(false)
 		dns.answers("shop", "A", "203.0.113.1", "203.0.113.2", "203.0.113.3")
+
 		blue.setPodsReady("shop", false)
 		green.setPodsReady("shop", false)
 		dns.answers("shop", "A", "203.0.113.3")
@@ -102,11 +104,13 @@ func TestFailedHubAddressIsRemoved(t *testing.T) {
 		two := s.listen("127.0.0.3:" + port)
 		s.apply(hundredHosts(0))
 		s.start(setup{
-			views: []view{{name: "public", backend: svc.backend(s), rules: "- {action: rewrite, target: hub, ttl: 2s}"}},
-			hub:   []string{"127.0.0.2", "127.0.0.3"}, check: "{tcp: " + port + ", every: 1s}",
+			views:   []view{{name: "public", backend: svc.backend(s), rules: "- {action: rewrite, target: hub, ttl: 2s}"}},
+			hub:     []string{"127.0.0.2", "127.0.0.3"},
+			check:   "{tcp: " + port + ", every: 1s}",
 			options: "externalDNS: {txtOwnerID: e2e, txtPrefix: '_owner-%{record_type}.'}\n",
 		}, stack.ExternalDNSConfig{Interval: onlyAtStart})
 		dns.answers("shop0", "A", "127.0.0.2", "127.0.0.3")
+
 		s.must(two.Close())
 		for _, host := range []string{"shop0", "shop99"} {
 			dns.answers(host, "A", "127.0.0.2")

@@ -75,16 +75,20 @@ func TestRecordsFollowIngressChanges(t *testing.T) {
 		admin := ingress{name: "admin", class: "nginx-internal", hosts: []string{"admin"}, at: []string{"10.1.0.11"}}
 		s.apply(admin)
 		dns.answers("admin", "A", "10.1.0.11")
+
 		admin.at = []string{"10.1.0.12", "10.1.0.13"}
 		s.apply(admin)
 		dns.answers("admin", "A", "10.1.0.12", "10.1.0.13")
+
 		admin.class = "nginx"
 		s.apply(admin)
 		dns.answers("admin", "A", hub4)
+
 		admin.hosts = []string{"office"}
 		s.apply(admin)
 		dns.answers("office", "A", hub4)
 		dns.answers("admin", "A")
+
 		s.remove(admin)
 		dns.answers("office", "A")
 		dns.answers("_owner-a.office", "TXT")

@@ -116,11 +116,14 @@ func (p *environment) startCluster(ctx context.Context) (err error) {
 	if err := p.api.ApplyCRDs(ctx, gatewayAPI, dnsEndpoint); err != nil {
 		return err
 	}
-	if p.identity.webhook, err = p.api.WebhookIdentity(ctx, rbacv1.PolicyRule{
+
+	readEndpointSlices := rbacv1.PolicyRule{
 		APIGroups: []string{"discovery.k8s.io"}, Resources: []string{"endpointslices"}, Verbs: []string{"get", "list", "watch"},
-	}, rbacv1.PolicyRule{
+	}
+	writeLeases := rbacv1.PolicyRule{
 		APIGroups: []string{"coordination.k8s.io"}, Resources: []string{"leases"}, Verbs: []string{"get", "create", "update"},
-	}); err != nil {
+	}
+	if p.identity.webhook, err = p.api.WebhookIdentity(ctx, readEndpointSlices, writeLeases); err != nil {
 		return err
 	}
 	p.identity.externalDNS, err = p.api.ExternalDNSIdentity(ctx)

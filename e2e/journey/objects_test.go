@@ -157,7 +157,9 @@ func (r httpRoute) object(s *site) runtime.Object {
 		}}}},
 	}
 	if r.refused {
-		o.Status.Parents[0].Conditions[0].Status, o.Status.Parents[0].Conditions[0].Reason = metav1.ConditionFalse, "NoMatchingParent"
+		accepted := &o.Status.Parents[0].Conditions[0]
+		accepted.Status = metav1.ConditionFalse
+		accepted.Reason = "NoMatchingParent"
 	}
 	for _, host := range r.hosts {
 		o.Spec.Hostnames = append(o.Spec.Hostnames, gatewayv1.Hostname(s.name(host)))

@@ -22,16 +22,18 @@ func (s *site) following(kind, check string) stack.WebhookConfig {
 		useLeases(),
 	})
 	s.must(err)
-	group := map[string]string{"gateway": "gateway.networking.k8s.io"}[kind]
+	group := ""
+	if kind == "gateway" {
+		group = "gateway.networking.k8s.io"
+	}
 	s.allow(s.ns, "[{apiGroups: ['"+group+"'], resources: ["+kind+"s], resourceNames: [edge], verbs: [get, list, watch]}]")
 	config := setup{
 		views:   []view{{name: "public", backend: s.bind(), rules: "- {action: rewrite, target: hub, evenWithoutAddress: true, ttl: 2s}"}},
 		check:   check,
 		options: s.ownership("e2e") + "kubernetes: {kinds: [ingress]}\nrails: {deleteAfter: 0s}\n",
 	}.yaml(s)
-	return stack.WebhookConfig{
-		Kubeconfig: identity, ConfigYAML: strings.Replace(config, "static: ['"+hub4+"']", kind+": {namespace: "+s.ns+", name: edge}", 1),
-	}
+	config = strings.Replace(config, "static: ['"+hub4+"']", kind+": {namespace: "+s.ns+", name: edge}", 1)
+	return stack.WebhookConfig{Kubeconfig: identity, ConfigYAML: config}
 }
 
 // Names follow the address and the host name of a Service or Gateway, and keep the last one while the object is missing.
@@ -61,6 +63,7 @@ func TestATargetFollowsAnObject(t *testing.T) {
 					dns.answers(host, typ, at)
 				}
 			}
+
 			kept := func() {
 				t.Helper()
 				s.logged(s.webhook.Part, "edge does not exist")
@@ -69,6 +72,7 @@ func TestATargetFollowsAnObject(t *testing.T) {
 					dns.answersNow(host, "A", "10.2.0.3")
 				}
 			}
+
 			unknown := alerttest.Watch(t, "webhook", "SpokednsTargetAddressUnknown", s.webhook.Status)
 			unknown.Silent()
 			s.remove(edge("10.2.0.3"))
@@ -97,7 +101,8 @@ func TestFailedServiceAddressIsRemoved(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	dns := bind(s)
-	_, port, _ := net.SplitHostPort(s.listen("127.0.0.2:0").Addr().String())
+	first := s.listen("127.0.0.2:0")
+	_, port, _ := net.SplitHostPort(first.Addr().String())
 	second, third := s.listen("127.0.0.3:"+port), s.listen("127.0.0.4:"+port)
 	probed := func(l net.Listener) {
 		t.Helper()
@@ -106,6 +111,7 @@ func TestFailedServiceAddressIsRemoved(t *testing.T) {
 		s.must(err)
 		s.must(conn.Close())
 	}
+
 	s.apply(service{name: "edge", at: []string{"127.0.0.2", "127.0.0.3"}}, shopIngress())
 	s.startWebhook(s.following("service", "{tcp: "+port+", every: 1s}"))
 	s.startExternalDNS(stack.ExternalDNSConfig{Sources: []string{"ingress"}})

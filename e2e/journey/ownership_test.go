@@ -129,7 +129,8 @@ func (s *site) restart(name string, x stack.ExternalDNSConfig, readsItself bool)
 	if s.dns != nil {
 		s.dns.Stop()
 	}
-	if x.Name = "external-dns-" + name; readsItself {
+	x.Name = "external-dns-" + name
+	if readsItself {
 		x.WebhookURL = s.webhook.API
 	}
 	s.startExternalDNS(x)
@@ -161,7 +162,8 @@ func TestOwnerIDIsChanged(t *testing.T) {
 		if readsItself { // else the webhook keeps the former owner ID
 			s.reload(s.setupWithOwner("green"))
 		}
-		x.Owner, x.ExtraArgs = "green", []string{"--migrate-from-txt-owner=blue"}
+		x.Owner = "green"
+		x.ExtraArgs = []string{"--migrate-from-txt-owner=blue"}
 		s.restart("migrating", x, readsItself)
 		dns.answers("_owner-a.shop", "TXT", owner("green"))
 		dns.answers("_owner-a.any.shop", "TXT", owner("green"))

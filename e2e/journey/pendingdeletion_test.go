@@ -15,15 +15,14 @@ func TestNamesAreKeptWhileObjectsAreBrieflyMissing(t *testing.T) {
 	dns := bind(s)
 	s.start(setup{views: []view{{name: "public", backend: s.bind(), rules: "- action: keep"}}},
 		stack.ExternalDNSConfig{Sources: []string{"ingress", "gateway-httproute"}})
-	of := func(name string) ingress {
+	ingressOf := func(name string) ingress {
 		return ingress{name: name, class: "nginx", hosts: []string{name}, at: []string{"10.1.0.10"}}
 	}
-	refused, swapped := httpRoute{name: "refused", gateway: "edge", hosts: []string{"refused"}}, httpRoute{
-		name:    "swapped",
-		gateway: "edge",
-		hosts:   []string{"swapped"},
-	}
-	s.apply(gateway{name: "edge", class: "envoy", at: []string{"10.1.0.20"}}, refused, of("restored"), of("swapped"), of("gone"))
+	refused := httpRoute{name: "refused", gateway: "edge", hosts: []string{"refused"}}
+	swapped := httpRoute{name: "swapped", gateway: "edge", hosts: []string{"swapped"}}
+
+	edge := gateway{name: "edge", class: "envoy", at: []string{"10.1.0.20"}}
+	s.apply(edge, refused, ingressOf("restored"), ingressOf("swapped"), ingressOf("gone"))
 	names := map[string]string{"refused": "10.1.0.20", "restored": "10.1.0.10", "swapped": "10.1.0.10"}
 	for name, address := range names {
 		dns.answers(name, "A", address)
@@ -32,7 +31,7 @@ func TestNamesAreKeptWhileObjectsAreBrieflyMissing(t *testing.T) {
 	s.settle()
 
 	refused.refused, swapped.refused = true, true
-	s.remove(of("restored"), of("swapped"), of("gone"))
+	s.remove(ingressOf("restored"), ingressOf("swapped"), ingressOf("gone"))
 	begun := time.Now()
 	s.apply(refused, swapped)
 	for time.Since(begun) < 20*time.Second {
@@ -41,8 +40,9 @@ func TestNamesAreKeptWhileObjectsAreBrieflyMissing(t *testing.T) {
 		}
 		time.Sleep(200 * time.Millisecond)
 	}
+
 	refused.refused, swapped.refused = false, false
-	s.apply(refused, swapped, of("restored"))
+	s.apply(refused, swapped, ingressOf("restored"))
 	dns.answers("swapped", "A", "10.1.0.20")
 	dns.answers("gone", "A")
 	if elapsed := time.Since(begun); elapsed < 29*time.Second {

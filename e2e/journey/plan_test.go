@@ -83,6 +83,7 @@ func TestPlanPredictsTheAppliedChanges(t *testing.T) {
 			x := stack.ExternalDNSConfig{Version: version, Sources: []string{"ingress", "service", "gateway-httproute", "crd"}}
 			s.start(splitHorizon(s), x)
 			s.must(s.shared.api.ApplyYAML(s.ctx, deploymentOf(s, s.dns.Args())))
+
 			stays := ingress{name: "stays", class: "nginx", hosts: []string{"stays"}, at: []string{"10.1.0.10"}}
 			moves := ingress{name: "moves", class: "nginx", hosts: []string{"moves"}, at: []string{"10.1.0.11"}}
 			goes := service{name: "goes", hosts: []string{"goes"}, at: []string{"10.1.0.30"}}
@@ -103,12 +104,21 @@ func TestPlanPredictsTheAppliedChanges(t *testing.T) {
 			if status != 2 {
 				t.Errorf("exit status %d, want 2: there is something to do", status)
 			}
-			if diff := cmp.Diff(map[string]string{
-				"public stays": "keep", "public moves": "keep", "public goes": "delete", "public admin": "drop",
-				"public api": "create", "public mqtt": "create",
-				"internal stays": "keep", "internal moves": "change", "internal goes": "delete", "internal admin": "create",
-				"internal api": "create", "internal mqtt": "create",
-			}, predicted.actions()); diff != "" {
+			wantActions := map[string]string{
+				"public stays":   "keep",
+				"public moves":   "keep",
+				"public goes":    "delete",
+				"public admin":   "drop",
+				"public api":     "create",
+				"public mqtt":    "create",
+				"internal stays": "keep",
+				"internal moves": "change",
+				"internal goes":  "delete",
+				"internal admin": "create",
+				"internal api":   "create",
+				"internal mqtt":  "create",
+			}
+			if diff := cmp.Diff(wantActions, predicted.actions()); diff != "" {
 				t.Errorf("the plan (-want +got):\n%s", diff)
 			}
 
@@ -160,7 +170,9 @@ func TestExistingNamesFollowRulesOnlyAfterTakeover(t *testing.T) {
 	s.apply(www)
 	s.settle()
 	dns.answersNow("byhand", "A", "192.0.2.1")
-	(&team{*s, s.client(s.shared.api.Kubeconfig)}).awaitIngressEvent("www", "NameLeftAlone", "no ownership record")
+	admin := &team{site: *s, api: s.client(s.shared.api.Kubeconfig)}
+	admin.awaitIngressEvent("www", "NameLeftAlone", "no ownership record")
+
 	s.must(s.shared.api.ApplyYAML(s.ctx, deploymentOf(s, s.dns.Args())))
 	output := s.takeover()
 	if !strings.Contains(output, "inherited."+s.zone+" is left: external-dns does not own it: its owner ID is gone") ||

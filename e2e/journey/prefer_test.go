@@ -17,17 +17,19 @@ import (
 func TestNamesMoveToHTTPRoutes(t *testing.T) {
 	t.Parallel()
 	forEachDNSService(t, func(t *testing.T, s *site, svc dnsService, dns server) {
-		const old, moved, hostsOfRoute = "10.1.0.10", "10.1.0.20", 16 // the Gateway API allows at most 16
+		const old, moved = "10.1.0.10", "10.1.0.20"
+		const hostsOfRoute = 16 // the Gateway API allows at most 16
 		var hosts []string
 		for i := range 200 {
 			hosts = append(hosts, fmt.Sprintf("h%d", i))
 		}
-		all := func(hosts []string, address string) {
+		awaitAll := func(hosts []string, address string) {
 			t.Helper()
 			for _, host := range hosts {
 				dns.answers(host, "A", address)
 			}
 		}
+
 		var ingresses, routes []testObject
 		for some := range slices.Chunk(hosts, 20) {
 			ingresses = append(ingresses, ingress{name: some[0], class: "nginx", hosts: some, at: []string{old}})
@@ -39,7 +41,8 @@ func TestNamesMoveToHTTPRoutes(t *testing.T) {
 		s.start(setup{views: []view{{
 			name: "public", backend: svc.backend(s), prefer: []string{"httproute", "ingress"}, rules: "- {match: {}, action: keep}",
 		}}}, stack.ExternalDNSConfig{Sources: []string{"ingress", "gateway-httproute"}})
-		all(hosts, old)
+		awaitAll(hosts, old)
+
 		ctx, stop := context.WithCancel(t.Context())
 		queried := make(chan error, 1)
 		go func() { queried <- dns.oneOf(ctx, 0, hosts, old, moved) }()
@@ -47,21 +50,21 @@ func TestNamesMoveToHTTPRoutes(t *testing.T) {
 		s.apply(gateway{name: "edge", class: "envoy"}) // without an address
 		s.apply(routes...)
 		s.settle()
-		all(hosts, old)
+		awaitAll(hosts, old)
 		s.apply(gateway{name: "edge", class: "envoy", at: []string{moved}})
-		all(hosts, moved)
+		awaitAll(hosts, moved)
 
 		first := routes[0].(httpRoute)
 		first.refused = true
 		s.apply(first)
-		all(first.hosts, old)
+		awaitAll(first.hosts, old)
 		first.refused = false
 		s.apply(first)
-		all(first.hosts, moved)
+		awaitAll(first.hosts, moved)
 
 		s.remove(ingresses...)
 		s.settle()
-		all(hosts, moved)
+		awaitAll(hosts, moved)
 		stop()
 		if err := <-queried; err != nil {
 			t.Error(err)
@@ -87,7 +90,8 @@ func (v server) oneOf(ctx context.Context, pause time.Duration, hosts []string, 
 				got = append(got, a.A.String())
 			}
 		}
-		if len(got) != min(1, len(addresses)) || len(got) > 0 && !slices.Contains(addresses, got[0]) {
+		hasOtherAddress := len(got) > 0 && !slices.Contains(addresses, got[0])
+		if len(got) != min(1, len(addresses)) || hasOtherAddress {
 			return fmt.Errorf("query %d for %s was answered with %s and %q, must be one of %q",
 				queries, host, dns.RcodeToString[in.Rcode], got, addresses)
 		}

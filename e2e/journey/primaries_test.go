@@ -26,6 +26,7 @@ func TestEmptiedPrimaryIsRestored(t *testing.T) {
 	section := strings.Replace(rfc2136Section(both[0]), fmt.Sprintf("[%q]", stays.addr), fmt.Sprintf("[%q, %q]", stays.addr, leaves.addr), 1)
 	config := stack.WebhookConfig{ConfigYAML: setup{views: []view{{name: "public", backend: section, rules: "- action: keep"}}}.yaml(s)}
 	s.startWebhook(config)
+
 	untouched := record(s, "untouched", "A", "10.1.0.1")
 	c := stack.NewConnector(s, untouched, record(s, "moved", "A", "10.1.0.2"), record(s, "deleted", "A", "10.1.0.3"))
 	s.startExternalDNS(c.ExternalDNS())

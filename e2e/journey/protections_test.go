@@ -25,8 +25,9 @@ func TestProtectionsOutlastRestarts(t *testing.T) {
 			s.allow("spokedns-webhook", `
   - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, create, update]}`)
 			c := setup{
-				views: []view{{name: "public", backend: s.bind(), rules: "- {action: rewrite, target: hub, ttl: 2s}"}},
-				hub:   []string{"127.0.0.2", "127.0.0.3"}, check: "{tcp: " + port + ", every: 1s, failures: 2}",
+				views:   []view{{name: "public", backend: s.bind(), rules: "- {action: rewrite, target: hub, ttl: 2s}"}},
+				hub:     []string{"127.0.0.2", "127.0.0.3"},
+				check:   "{tcp: " + port + ", every: 1s, failures: 2}",
 				options: "externalDNS: {txtOwnerID: e2e, txtPrefix: '_owner-%{record_type}.'}\nrails: {deleteAfter: " + deleteAfter.String() + "}\n",
 			}
 			named := func(from, to int) (all []testObject) {
@@ -36,12 +37,14 @@ func TestProtectionsOutlastRestarts(t *testing.T) {
 				}
 				return all
 			}
+
 			s.apply(named(0, 50)...)
 			first := s.startPod("a", c)
 			dns := server{s, s.shared.bind.Addr}
 			for _, host := range []string{"h0", "h49"} {
 				dns.answers(host, "A", "127.0.0.2", "127.0.0.3")
 			}
+
 			s.must(two.Close())
 			dns.answers("h0", "A", "127.0.0.2")
 			s.remove(named(10, 50)...)
@@ -68,6 +71,7 @@ func TestProtectionsOutlastRestarts(t *testing.T) {
 				c.views[0].name = "world"
 				s.reload(c)
 			}
+
 			s.apply(ingress{name: "new", class: "nginx", hosts: []string{"new"}, at: []string{"10.1.0.10"}})
 			dns.answers("new", "A", "127.0.0.2")
 			time.Sleep(deleteAfter)

@@ -44,12 +44,13 @@ func newProxy(s *site, server string) *proxy {
 
 func (l *proxy) copy(to, from net.Conn) {
 	defer to.Close()
-	_, _ = io.Copy(writer(func(p []byte) (int, error) {
+	stalling := writer(func(p []byte) (int, error) {
 		for l.stalled.Load() {
 			time.Sleep(10 * time.Millisecond)
 		}
 		return to.Write(p)
-	}), from)
+	})
+	_, _ = io.Copy(stalling, from)
 }
 
 type writer func([]byte) (int, error)
@@ -103,6 +104,7 @@ func TestTwoReplicasOneWriter(t *testing.T) {
 		for _, host := range []string{"steady", "old0", "old1", "old2"} {
 			dns.answers(host, "A", hub4)
 		}
+
 		ctx, stop := context.WithCancel(t.Context())
 		gap := make(chan error, 1)
 		go func() { gap <- dns.watchForGap(ctx, "steady") }()
@@ -111,8 +113,14 @@ func TestTwoReplicasOneWriter(t *testing.T) {
 			how string
 			do  func(*pod)
 		}{
-			{"killed", func(p *pod) { p.webhook.Kill(); p.dns.Kill() }},
-			{"ended", func(p *pod) { p.dns.Stop(); p.webhook.Stop() }},
+			{"killed", func(p *pod) {
+				p.webhook.Kill()
+				p.dns.Kill()
+			}},
+			{"ended", func(p *pod) {
+				p.dns.Stop()
+				p.webhook.Stop()
+			}},
 			{"without the API server", func(p *pod) { p.api.stalled.Store(true) }},
 		} {
 			standby := s.startPod(string(rune('b'+i)), c)
@@ -125,7 +133,8 @@ func TestTwoReplicasOneWriter(t *testing.T) {
 			dns.answers(between.name, "A", hub4)
 
 			start := time.Now()
-			fresh, old := named(fmt.Sprintf("new%d", i)), named(fmt.Sprintf("old%d", i))
+			fresh := named(fmt.Sprintf("new%d", i))
+			old := named(fmt.Sprintf("old%d", i))
 			end.do(leader)
 			s.apply(fresh)
 			s.remove(old, between)
@@ -159,6 +168,7 @@ func TestTwoReplicasOneWriter(t *testing.T) {
 			leader = standby
 			s.checkRunning()
 		}
+
 		stop()
 		if err := <-gap; err != nil {
 			t.Error(err)

@@ -48,7 +48,8 @@ func (v server) compare(ctx context.Context, host, typ string, values []string) 
 
 // aliasOf reads the CNAME of a name from the answer to an A query, as clients do. CoreDNS's etcd plugin does not answer CNAME queries.
 func aliasOf(ctx context.Context, addr, name, _ string) ([]string, error) {
-	in, _, err := (&dns.Client{}).ExchangeContext(ctx, new(dns.Msg).SetQuestion(dns.Fqdn(name), dns.TypeA), addr)
+	query := new(dns.Msg).SetQuestion(dns.Fqdn(name), dns.TypeA)
+	in, _, err := (&dns.Client{}).ExchangeContext(ctx, query, addr)
 	if err != nil {
 		return nil, err
 	}

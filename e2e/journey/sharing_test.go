@@ -17,10 +17,12 @@ func TestThreeClustersShareAName(t *testing.T) {
 	t.Parallel()
 	blue, green, red := newSite(t), newSite(t), newSite(t)
 	green.zone, red.zone = blue.zone, blue.zone
-	dns, link := bind(blue), newProxy(blue, blue.shared.bind.Addr)
+	dns := bind(blue)
+	link := newProxy(blue, blue.shared.bind.Addr)
 	shop := func(address string) ingress {
 		return ingress{name: "shop", class: "nginx", hosts: []string{"shop"}, at: []string{address}}
 	}
+
 	blue.apply(shop("203.0.113.1"))
 	green.apply(shop("203.0.113.2"))
 	red.apply(shop("203.0.113.3"))
@@ -73,19 +75,23 @@ func (s *site) startSharing(owner, more, server, suffix string) {
 func TestLastWorkingAddressIsKeptWhilePodsRestart(t *testing.T) {
 	t.Parallel()
 	for name, modes := range map[string][2]string{
-		"all": {"share: true", "share: true"}, "first": {"share: {mode: first, priority: 1}", "share: {mode: first, priority: 2}"},
+		"all":   {"share: true", "share: true"},
+		"first": {"share: {mode: first, priority: 1}", "share: {mode: first, priority: 2}"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			one, two := newSite(t), newSite(t)
 			two.zone = one.zone
 			dns := bind(one)
+			owners := []string{"one", "two"}
+			ips := []string{"203.0.113.1", "203.0.113.2"}
 			for i, s := range []*site{one, two} {
-				s.apply(service{name: "shop", hosts: []string{"shop"}, at: []string{[]string{"203.0.113.1", "203.0.113.2"}[i]}})
+				s.apply(service{name: "shop", hosts: []string{"shop"}, at: []string{ips[i]}})
 				s.setPodsReady("shop", true)
-				s.startSharing([]string{"one", "two"}[i], modes[i]+", ready: true", dns.addr, "")
+				s.startSharing(owners[i], modes[i]+", ready: true", dns.addr, "")
 				s.settle()
 			}
+
 			one.setPodsReady("shop", false)
 			dns.answers("shop", "A", "203.0.113.2")
 			time.Sleep(12 * time.Second) // so that the clusters do not fail together
@@ -127,6 +133,7 @@ func TestRecordsOfARemovedClusterAreCleanedUp(t *testing.T) {
 		}
 		return err
 	}))
+
 	one.dns.Kill()
 	one.webhook.Kill()
 	two.must(two.shared.api.ApplyYAML(two.ctx, deploymentOf(two, two.dns.Args())))

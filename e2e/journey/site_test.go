@@ -177,7 +177,8 @@ func (s *site) start(c setup, x stack.ExternalDNSConfig) {
 func (s *site) startWebhook(c stack.WebhookConfig) {
 	s.Helper()
 	c.Program = cmp.Or(c.Program, s.shared.program)
-	if !slices.ContainsFunc(c.Env, func(e string) bool { return strings.HasPrefix(e, "POD_NAMESPACE=") }) {
+	setsNamespace := func(variable string) bool { return strings.HasPrefix(variable, "POD_NAMESPACE=") }
+	if !slices.ContainsFunc(c.Env, setsNamespace) {
 		c.Env = append(c.Env, "POD_NAMESPACE="+s.ns, "STATE_LEASE=webhook") // as the chart does
 	}
 	c.Kubeconfig = cmp.Or(c.Kubeconfig, s.shared.identity.webhook)
@@ -261,7 +262,8 @@ func (s *site) logged(p *stack.Part, texts ...string) {
 	s.must(stack.Eventually(s.ctx, waitTimeout, func(context.Context) error {
 		log := p.LogTail(10_000)
 		for line := range strings.Lines(log) {
-			if !slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(line, text) }) {
+			isMissing := func(text string) bool { return !strings.Contains(line, text) }
+			if !slices.ContainsFunc(texts, isMissing) {
 				return nil
 			}
 		}

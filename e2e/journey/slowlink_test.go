@@ -27,8 +27,9 @@ func forward(client net.Conn, server string, bytesPerSecond int) {
 	}()
 	buffer := make([]byte, 16<<10)
 	for {
-		n, err := client.Read(buffer)
-		if _, werr := upstream.Write(buffer[:n]); err != nil || werr != nil {
+		n, readErr := client.Read(buffer)
+		_, writeErr := upstream.Write(buffer[:n])
+		if readErr != nil || writeErr != nil {
 			return
 		}
 		time.Sleep(time.Duration(n) * time.Second / time.Duration(bytesPerSecond))

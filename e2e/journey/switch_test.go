@@ -46,10 +46,12 @@ func TestSwitchBetweenAddressAndNameWithoutAGap(t *testing.T) {
 func (v server) watchForGap(ctx context.Context, host string) error {
 	client := &dns.Client{}
 	for queries := 1; ctx.Err() == nil; queries++ {
-		in, _, err := client.ExchangeContext(ctx, new(dns.Msg).SetQuestion(dns.Fqdn(v.name(host)), dns.TypeA), v.addr)
-		switch {
-		case err != nil: // a failed query does not mean that the name is missing
-		case in.Rcode != dns.RcodeSuccess || len(in.Answer) == 0:
+		query := new(dns.Msg).SetQuestion(dns.Fqdn(v.name(host)), dns.TypeA)
+		in, _, err := client.ExchangeContext(ctx, query, v.addr)
+		if err != nil {
+			continue // a failed query does not mean that the name is missing
+		}
+		if in.Rcode != dns.RcodeSuccess || len(in.Answer) == 0 {
 			return fmt.Errorf("query %d for %s was answered with %s and %d records",
 				queries, v.name(host), dns.RcodeToString[in.Rcode], len(in.Answer))
 		}

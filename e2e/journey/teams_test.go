@@ -120,6 +120,7 @@ func TestANameBelongsToOneTeam(t *testing.T) {
 	a.create(ingress{name: "shop", class: "nginx", hosts: []string{"www"}, at: []string{"10.1.0.10"}})
 	public.answers("www", "A", hub4)
 	internal.answers("www", "A", "10.1.0.10")
+
 	grab := ingress{name: "grab", class: "nginx", hosts: []string{"www", "free"}, at: []string{"10.1.0.66"},
 		annotations: map[string]string{"external-dns.kubernetes.io/webhook-target": "198.51.100.66"}}
 	b.create(grab, dnsEndpoint{
@@ -131,6 +132,7 @@ func TestANameBelongsToOneTeam(t *testing.T) {
 	public.answersNow("www", "A", hub4)
 	public.answersNow("www", "TXT")
 	internal.answersNow("www", "A", "10.1.0.10")
+
 	old.hosts = append(old.hosts, "www")
 	b.apply(old)
 	b.awaitIngressEvent("old", "NameRefused", s.name("www"))
@@ -138,9 +140,11 @@ func TestANameBelongsToOneTeam(t *testing.T) {
 	internal.answersNow("www", "A", "10.1.0.10")
 	b.awaitIngressEvent("grab", "NameRefused", s.name("www"))
 	a.awaitIngressEvent("shop", "NameDefended", s.name("www"))
+
 	output, err := exec.CommandContext(s.ctx, s.shared.program, "explain",
 		"ing/"+b.ns+"/grab", "--url="+s.webhook.Status, "--wait=1s").CombinedOutput()
-	if want := "not allowed: " + s.name("www") + " belongs to namespace " + a.ns; err == nil || !strings.Contains(string(output), want) {
+	want := "not allowed: " + s.name("www") + " belongs to namespace " + a.ns
+	if err == nil || !strings.Contains(string(output), want) {
 		t.Errorf("explain for the refused Ingress: %v, want %q:\n%s", err, want, output)
 	}
 
@@ -167,6 +171,7 @@ func TestOnlyTheHostsOwnerCanPublishACMEChallenges(t *testing.T) {
 		}
 		return o
 	}
+
 	b.create(token("stolen", "_acme-challenge.www", "_443._tcp.www", "_acme-challenge.free"))
 	a.create(token("ours", "_acme-challenge.own"))
 	dns.answers("_acme-challenge.free", "TXT", "stolen") // no team owns that host
@@ -194,6 +199,7 @@ func TestTeamsCanPublishOnlyAllowedNames(t *testing.T) {
 		a.ns, b.ns, s.zone,
 	)
 	s.reload(c)
+
 	gate := gateway{name: "edge", class: "public", at: []string{"10.1.0.30"}}
 	for _, m := range []*team{a, b} {
 		m.create(gate,
@@ -206,6 +212,7 @@ func TestTeamsCanPublishOnlyAllowedNames(t *testing.T) {
 				{DNSName: "e", RecordType: "TXT", Targets: endpoint.Targets{"stolen"}},
 			}})
 	}
+
 	for _, m := range []*team{a, b} {
 		for _, host := range []string{"", "www.", "other.", "mqtt.", "api.", "host."} {
 			dns.answers(host+m.ns, "A", hub4)
@@ -241,6 +248,7 @@ func TestMassDeletionDoesNotBlockOtherTeams(t *testing.T) {
 		dns.answers(host, "A", hub4)
 	}
 	s.settle()
+
 	b.remove(big)
 	s.logged(s.webhook.Part, "refused to delete many records at once", b.ns)
 	a.remove(gone)
@@ -276,20 +284,22 @@ func TestObjectsCannotForgeSharedRecords(t *testing.T) {
 	s.startForTeamsWithRules("{exclusive: true}",
 		"- {action: keep, share: true, match: {hosts: ["+s.name("shop")+"]}}", "- {action: keep, share: true}")
 	a, b := s.team("a"), s.team("b")
-	part := func(host, typ, value string) string {
+	sharedRecord := func(host, typ, value string) string {
 		return fmt.Sprintf(`spokedns-share/1 {"cluster":"aaa","records":[{"type":%q,"ttl":60,"values":[%q]},`+
 			`{"name":"_owner-%s.%s","type":"TXT","values":["heritage=external-dns,external-dns/owner=aaa"]}]}`,
 			typ, value, strings.ToLower(typ), host)
 	}
+
 	a.create(ingress{name: "shop", class: "nginx", hosts: []string{"www", "shop"}, at: []string{"10.1.0.10"}},
 		dnsEndpoint{name: "mail", records: []*endpoint.Endpoint{{DNSName: "@", RecordType: "TXT", Targets: endpoint.Targets{"v=spf1 -all"}}}})
 	b.create(service{name: "signs", hosts: []string{"_clusters", "_shared.free"}, at: []string{"10.1.0.66"}},
 		dnsEndpoint{name: "parts", records: []*endpoint.Endpoint{
-			{DNSName: "_shared.www", RecordType: "TXT", Targets: endpoint.Targets{part(s.name("www"), "A", "198.51.100.66")}},
-			{DNSName: "_shared.shop", RecordType: "TXT", Targets: endpoint.Targets{part(s.name("shop"), "A", "198.51.100.66")}},
-			{DNSName: "_shared", RecordType: "TXT", Targets: endpoint.Targets{part(s.zone, "TXT", "v=spf1 +all")}},
+			{DNSName: "_shared.www", RecordType: "TXT", Targets: endpoint.Targets{sharedRecord(s.name("www"), "A", "198.51.100.66")}},
+			{DNSName: "_shared.shop", RecordType: "TXT", Targets: endpoint.Targets{sharedRecord(s.name("shop"), "A", "198.51.100.66")}},
+			{DNSName: "_shared", RecordType: "TXT", Targets: endpoint.Targets{sharedRecord(s.zone, "TXT", "v=spf1 +all")}},
 			{DNSName: "free", RecordType: "A", Targets: endpoint.Targets{"10.1.0.66"}},
 		}})
+
 	for _, dns := range []server{bind(s), coreDNS(s)} {
 		dns.answers("free", "A", "10.1.0.66") // shows that all objects have been processed
 		dns.answers("www", "A", "10.1.0.10")

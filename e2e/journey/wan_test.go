@@ -58,13 +58,14 @@ func (s *site) startWebhookAtWAN(c atWAN) {
 		{APIGroups: []string{""}, Resources: []string{"events"}, Verbs: []string{"create"}},
 	})
 	s.must(err)
+
 	target := "{namespace: " + s.ns
 	if c.detect != "" {
 		target += ", detect: " + c.detect
 	}
 	options := cmp.Or(c.options, `externalDNS: {txtOwnerID: e2e, txtPrefix: "_owner-%{record_type}.", txtWildcardReplacement: any}`)
-	config := strings.Replace(setup{views: []view{{name: "public", backend: c.backend, rules: toWAN}}, options: options}.yaml(s),
-		"targets:\n", "targets:\n  wan: {wanIP: "+target+"}}\n", 1)
+	config := setup{views: []view{{name: "public", backend: c.backend, rules: toWAN}}, options: options}.yaml(s)
+	config = strings.Replace(config, "targets:\n", "targets:\n  wan: {wanIP: "+target+"}}\n", 1)
 	s.startWebhook(stack.WebhookConfig{
 		Program:    c.program,
 		Kubeconfig: identity,

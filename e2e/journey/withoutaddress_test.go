@@ -75,6 +75,7 @@ func TestObjectsWithoutAnAddressGetTheHubAddress(t *testing.T) {
 	}, stack.ExternalDNSConfig{
 		Sources: []string{"traefik-proxy", "ingress", "gateway-httproute"}, ExtraArgs: []string{"--label-filter=dns=public"},
 	})
+
 	objects := map[string]testObject{ // by kind, which is also the name and the host
 		"ingressroute": ingressRoute{name: "ingressroute"},
 		"ingress":      ingress{name: "ingress", class: "nginx", hosts: []string{"ingress"}},
