@@ -1,7 +1,6 @@
 package move_test
 
 import (
-	"cmp"
 	"crypto/rand"
 	"encoding/json"
 	"errors"
@@ -40,15 +39,21 @@ type cloudflareBatch struct {
 }
 
 func newCloudflare(t *testing.T, zones []zone) *cloudflareSite {
-	s, mux := &cloudflareSite{cloud: cloud{t: t, zones: zones}, byZone: map[string][]cloudflareRecord{}}, http.NewServeMux()
+	s := &cloudflareSite{cloud: cloud{t: t, zones: zones}, byZone: map[string][]cloudflareRecord{}}
+	mux := http.NewServeMux()
 	const records = " /zones/{zone}/dns_records"
 	mux.Handle("GET /zones", s.handler(s.listZones))
-	mux.Handle("GET /zones/{zone}", s.handler(func(r *http.Request) (any, error) { return cloudflareZone(r.PathValue("zone")), nil }))
-	mux.Handle("GET"+records, s.handler(func(r *http.Request) (any, error) { return pageOf(r, s.byZone[r.PathValue("zone")]), nil }))
+	mux.Handle("GET /zones/{zone}", s.handler(func(r *http.Request) (any, error) {
+		return cloudflareZone(r.PathValue("zone")), nil
+	}))
+	mux.Handle("GET"+records, s.handler(func(r *http.Request) (any, error) {
+		return pageOf(r, s.byZone[r.PathValue("zone")]), nil
+	}))
 	mux.Handle("POST"+records+"/batch", s.handler(s.changeBatch))
 	for _, pattern := range []string{"POST" + records, "PUT" + records + "/{id}", "DELETE" + records + "/{id}"} {
 		mux.Handle(pattern, s.handler(s.changeOne))
 	}
+
 	server := httptest.NewServer(mux)
 	t.Cleanup(server.Close)
 	s.platform = append(withoutInternet(t, nil), "CLOUDFLARE_BASE_URL="+server.URL+"/")
@@ -59,10 +64,12 @@ func (s *cloudflareSite) handler(call func(*http.Request) (any, error)) http.Han
 	return func(w http.ResponseWriter, r *http.Request) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		result, err := any(nil), errors.New("invalid request headers")
+		var result any
+		err := errors.New("invalid request headers")
 		if r.Header.Get("Authorization") == "Bearer token" {
 			result, err = call(r)
 		}
+
 		w.Header().Set("Content-Type", "application/json")
 		response := fields{"success": true, "errors": list{}, "result": result}
 		if err != nil {
@@ -78,7 +85,7 @@ func cloudflareZone(name string) fields {
 }
 
 func pageOf[T any](r *http.Request, all []T) []T {
-	if cmp.Or(r.FormValue("page"), "1") != "1" {
+	if page := r.FormValue("page"); page != "" && page != "1" {
 		return []T{}
 	}
 	return append([]T{}, all...)
@@ -105,8 +112,16 @@ func (s *cloudflareSite) changeOne(r *http.Request) (any, error) {
 	if err := json.NewDecoder(r.Body).Decode(&one[0]); err != nil && r.Method != http.MethodDelete {
 		return nil, err
 	}
-	batch := map[string]cloudflareBatch{http.MethodDelete: {Deletes: one}, http.MethodPut: {Puts: one}, http.MethodPost: {Posts: one}}
-	return &one[0], s.apply(r.PathValue("zone"), batch[r.Method])
+	var batch cloudflareBatch
+	switch r.Method {
+	case http.MethodDelete:
+		batch.Deletes = one
+	case http.MethodPut:
+		batch.Puts = one
+	case http.MethodPost:
+		batch.Posts = one
+	}
+	return &one[0], s.apply(r.PathValue("zone"), batch)
 }
 
 func (s *cloudflareSite) apply(zone string, batch cloudflareBatch) error {
@@ -118,11 +133,13 @@ func (s *cloudflareSite) apply(zone string, batch cloudflareBatch) error {
 		}
 		records = slices.Delete(records, i, i+1)
 	}
+
 	for i := range batch.Posts {
 		batch.Posts[i].ID = rand.Text()
 	}
 	for _, r := range slices.Concat(batch.Puts, batch.Posts) {
-		if r.Content = strings.TrimSuffix(r.Content, "."); r.Proxied {
+		r.Content = strings.TrimSuffix(r.Content, ".")
+		if r.Proxied {
 			r.TTL = 1 // automatic
 		}
 		if slices.ContainsFunc(records, r.conflicts) {
@@ -135,9 +152,14 @@ func (s *cloudflareSite) apply(zone string, batch cloudflareBatch) error {
 }
 
 func (r cloudflareRecord) conflicts(other cloudflareRecord) bool {
+	if r.Name != other.Name {
+		return false
+	}
 	isAddress := func(typ string) bool { return typ == "A" || typ == "AAAA" || typ == "CNAME" }
-	isBesideCNAME := (r.Type == "CNAME" || other.Type == "CNAME") && isAddress(r.Type) && isAddress(other.Type)
-	return r.Name == other.Name && (isBesideCNAME || (r.Type == other.Type && r.Content == other.Content))
+	hasCNAME := r.Type == "CNAME" || other.Type == "CNAME"
+	isBesideCNAME := hasCNAME && isAddress(r.Type) && isAddress(other.Type)
+	isDuplicate := r.Type == other.Type && r.Content == other.Content
+	return isBesideCNAME || isDuplicate
 }
 
 func (s *cloudflareSite) access(string) access {

@@ -54,7 +54,8 @@ func newRoute53(t *testing.T, zones []zone) *route53Site {
 
 func (s *route53Site) access(visibility string) access {
 	return access{
-		flags: []string{"--provider=aws", "--aws-zone-type=" + visibility, "--aws-batch-change-interval=0s"}, platform: s.platform,
+		flags:    []string{"--provider=aws", "--aws-zone-type=" + visibility, "--aws-batch-change-interval=0s"},
+		platform: s.platform,
 		env: []string{
 			"AWS_REGION=us-east-1", "AWS_ACCESS_KEY_ID=" + route53test.AccessKeyID, "AWS_SECRET_ACCESS_KEY=" + route53test.SecretAccessKey,
 		},
@@ -66,13 +67,18 @@ var emptyField = regexp.MustCompile(`"\w+":(null|""),?|"`)
 func (s *route53Site) records() (all []record) {
 	for i, z := range s.zones {
 		for _, r := range s.fake.Records(s.ids[i]) {
-			rest, values := r, r.Values
-			if rest.Name, rest.Type, rest.Values = "", "", nil; r.AliasTarget != nil {
+			rest := r
+			values := r.Values
+			rest.Name, rest.Type, rest.Values = "", "", nil
+			if r.AliasTarget != nil {
 				rest.AliasTarget = new(*r.AliasTarget)
-				values, rest.AliasTarget.DNSName = []string{r.AliasTarget.DNSName}, ""
+				values = []string{r.AliasTarget.DNSName}
+				rest.AliasTarget.DNSName = ""
 			}
 			for _, value := range values {
-				all = append(all, record{z, r.Name, r.Type, value, emptyField.ReplaceAllString(string(must(json.Marshal(rest))(s.t)), "")})
+				encoded := must(json.Marshal(rest))(s.t)
+				details := emptyField.ReplaceAllString(string(encoded), "")
+				all = append(all, record{z, r.Name, r.Type, value, details})
 			}
 		}
 	}
@@ -98,10 +104,16 @@ func newAzure(t *testing.T, zones []zone) *azureSite {
 	s := &azureSite{cloud{t: t, zones: zones}, must(azurednstest.Start(azurednstest.Options{}))(t)}
 	t.Cleanup(func() { check(t, s.fake.Close()) })
 	s.platform = slices.Concat(withoutInternet(t, nil), s.fake.IdentityEnvironment(), []string{"SSL_CERT_FILE=" + s.fake.CAFile()})
-	s.file = fileWith(t, "azure.json", must(json.Marshal(fields{
-		"cloud": "AzureStackCloud", "subscriptionId": subscription, "resourceGroup": "dns", "useManagedIdentityExtension": true,
-		"resourceManagerEndpoint": s.fake.URL(), "resourceManagerAudience": s.fake.URL(), "activeDirectoryAuthorityHost": s.fake.URL(),
-	}))(t))
+	config := fields{
+		"cloud":                        "AzureStackCloud",
+		"subscriptionId":               subscription,
+		"resourceGroup":                "dns",
+		"useManagedIdentityExtension":  true,
+		"resourceManagerEndpoint":      s.fake.URL(),
+		"resourceManagerAudience":      s.fake.URL(),
+		"activeDirectoryAuthorityHost": s.fake.URL(),
+	}
+	s.file = fileWith(t, "azure.json", must(json.Marshal(config))(t))
 	for _, z := range zones {
 		s.ids = append(s.ids, s.fake.AddZone(subscription, "dns", z.name, azurednstest.Kind(z.visibility)))
 	}
@@ -109,19 +121,22 @@ func newAzure(t *testing.T, zones []zone) *azureSite {
 }
 
 func (s *azureSite) access(visibility string) access {
-	provider := map[string]string{public: "azure", private: "azure-private-dns"}[visibility]
+	providers := map[string]string{public: "azure", private: "azure-private-dns"}
+	provider := providers[visibility]
 	return access{flags: []string{"--provider=" + provider, "--azure-config-file=" + s.file}, file: s.file, platform: s.platform}
 }
 
 func (z zone) relative(name string) string {
-	return cmp.Or(strings.TrimSuffix(strings.TrimSuffix(name, z.name), "."), "@")
+	labels := strings.TrimSuffix(name, z.name)
+	return cmp.Or(strings.TrimSuffix(labels, "."), "@")
 }
 
 func (s *azureSite) records() (all []record) {
 	for i, z := range s.zones {
 		for _, r := range s.fake.Records(s.ids[i]) {
 			var properties struct{ Metadata map[string]string }
-			check(s.t, json.Unmarshal([]byte(s.fake.Raw(s.ids[i], z.relative(r.Name), r.Type)), &properties))
+			raw := s.fake.Raw(s.ids[i], z.relative(r.Name), r.Type)
+			check(s.t, json.Unmarshal([]byte(raw), &properties))
 			for _, value := range r.Values {
 				all = append(all, record{z, r.Name, r.Type, value, fmt.Sprint(r.TTL, properties.Metadata)})
 			}
@@ -134,7 +149,9 @@ func (s *azureSite) clone() site {
 	c := newAzure(s.t, s.zones)
 	for i, z := range s.zones {
 		for _, r := range s.fake.Records(s.ids[i]) {
-			c.fake.PutRaw(c.ids[i], z.relative(r.Name), r.Type, s.fake.Raw(s.ids[i], z.relative(r.Name), r.Type))
+			name := z.relative(r.Name)
+			raw := s.fake.Raw(s.ids[i], name, r.Type)
+			c.fake.PutRaw(c.ids[i], name, r.Type, raw)
 		}
 	}
 	return c
@@ -163,7 +180,9 @@ func (s *googleSite) access(visibility string) access {
 		flags: []string{
 			"--provider=google", "--google-project=" + project, "--google-zone-visibility=" + visibility, "--google-batch-change-interval=0s",
 		},
-		env: []string{"GOOGLE_APPLICATION_CREDENTIALS=" + s.file}, file: s.file, platform: s.platform,
+		env:      []string{"GOOGLE_APPLICATION_CREDENTIALS=" + s.file},
+		file:     s.file,
+		platform: s.platform,
 	}
 }
 

@@ -21,7 +21,8 @@ type cluster struct {
 
 func startCluster(t *testing.T) *cluster {
 	t.Helper()
-	c := &cluster{APIServer: must(stack.ForTest(t).APIServer(t.Context(), stack.APIServerConfig{}))(t)}
+	api := must(stack.ForTest(t).APIServer(t.Context(), stack.APIServerConfig{}))(t)
+	c := &cluster{APIServer: api}
 	manifests := definition("externaldns.k8s.io", "DNSEndpoint", "v1alpha1") +
 		definition("gateway.networking.k8s.io", "HTTPRoute", "v1", "v1beta1") +
 		definition("gateway.networking.k8s.io", "Gateway", "v1", "v1beta1") +
@@ -65,12 +66,15 @@ func (c *cluster) replace(t *testing.T, objects ...*unstructured.Unstructured) {
 			return u.GetName() == old.GetName() && u.GetKind() == old.GetKind() && u.GetNamespace() == old.GetNamespace()
 		}
 		if !slices.ContainsFunc(objects, isSame) {
-			check(t, c.Delete(t.Context(), string(must(old.MarshalJSON())(t))))
+			manifest := must(old.MarshalJSON())(t)
+			check(t, c.Delete(t.Context(), string(manifest)))
 		}
 	}
 	for _, u := range objects {
-		if !slices.ContainsFunc(c.objects, func(old *unstructured.Unstructured) bool { return reflect.DeepEqual(old, u) }) {
-			check(t, c.ApplyYAML(t.Context(), string(must(u.MarshalJSON())(t))))
+		isUnchanged := func(old *unstructured.Unstructured) bool { return reflect.DeepEqual(old, u) }
+		if !slices.ContainsFunc(c.objects, isUnchanged) {
+			manifest := must(u.MarshalJSON())(t)
+			check(t, c.ApplyYAML(t.Context(), string(manifest)))
 		}
 	}
 	c.objects = objects

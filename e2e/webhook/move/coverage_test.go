@@ -26,7 +26,8 @@ func intendedDifferences() map[string]string {
 }
 
 func TestTheManualHasTheIntendedDifferences(t *testing.T) {
-	manual := string(must(os.ReadFile(filepath.Join(stack.Root(), "docs", "moving.md")))(t))
+	path := filepath.Join(stack.Root(), "docs", "moving.md")
+	manual := string(must(os.ReadFile(path))(t))
 	_, table, _ := strings.Cut(manual, "| situation | external-dns | spokedns |\n|---|---|---|\n")
 	table, _, _ = strings.Cut(table, "\n\n")
 	missing := intendedDifferences()
@@ -70,7 +71,8 @@ func TestEveryFlagIsGeneratedOrListed(t *testing.T) {
 	for seed := range uint64(2000) {
 		s := generate(seed)
 		for _, in := range s.instances {
-			args = append(append(args, in.flags...), in.ownership...)
+			args = append(args, in.flags...)
+			args = append(args, in.ownership...)
 		}
 		if seed < 7 {
 			args = append(args, newSite(t, s).access(public).flags...)
@@ -81,16 +83,20 @@ func TestEveryFlagIsGeneratedOrListed(t *testing.T) {
 		name, _, _ := strings.Cut(strings.TrimPrefix(arg, "--"), "=")
 		generated[strings.TrimPrefix(name, "no-")] = true
 	}
+
 	var listed []string
 	for _, flags := range notGenerated() {
 		listed = append(listed, strings.Fields(flags)...)
 	}
-	help := must(exec.CommandContext(t.Context(), must(stack.Tool("external-dns-"+newerRelease))(t), "--help").CombinedOutput())(t)
+
+	externalDNS := must(stack.Tool("external-dns-" + newerRelease))(t)
+	help := must(exec.CommandContext(t.Context(), externalDNS, "--help").CombinedOutput())(t)
 	flags := regexp.MustCompile(`(?m)^ {2,6}--(?:\[no-])?([a-z0-9-]+)`).FindAllStringSubmatch(string(help), -1)
 	for _, flag := range flags {
-		isListed := slices.ContainsFunc(listed, func(pattern string) bool { return must(filepath.Match(pattern, flag[1]))(t) })
-		if isListed == generated[flag[1]] {
-			t.Errorf("--%s: generated: %t, listed: %t; want one of them", flag[1], generated[flag[1]], isListed)
+		name := flag[1]
+		isListed := slices.ContainsFunc(listed, func(pattern string) bool { return must(filepath.Match(pattern, name))(t) })
+		if isListed == generated[name] {
+			t.Errorf("--%s: generated: %t, listed: %t; want one of them", name, generated[name], isListed)
 		}
 	}
 	if len(flags) < len(generated) {

@@ -50,12 +50,15 @@ func (g *generator) has(text string) bool {
 
 func generate(seed uint64) *scenario {
 	providers := []string{"aws", "rfc2136", "coredns", "azure", "aws", "google", "cloudflare"}
-	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0)), scenario: &scenario{provider: providers[seed%uint64(len(providers))]}}
+	provider := providers[seed%uint64(len(providers))]
+	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0)), scenario: &scenario{provider: provider}}
 	g.release = pick(g, newerRelease, newerRelease, olderRelease)
 	g.layout = pick(g, oneInstance, oneInstance, byVisibility, byObjects, byDomain)
 	if g.is("cloudflare") { // it has no private zones, and the older release cannot be directed to the fake
-		g.release, g.layout = newerRelease, pick(g, oneInstance, oneInstance, byObjects, byDomain)
+		g.release = newerRelease
+		g.layout = pick(g, oneInstance, oneInstance, byObjects, byDomain)
 	}
+
 	g.addZones()
 	g.addCommonFlags()
 	g.addInstances()
@@ -66,17 +69,23 @@ func generate(seed uint64) *scenario {
 
 func (g *generator) addZones() {
 	g.zones = []zone{{mainZone, public}, {otherZone, public}}
-	hasTwin := g.layout == byVisibility || (!g.is("cloudflare") && g.chance(35))
-	if hasTwin {
+	hasPrivateMain := g.layout == byVisibility
+	if !hasPrivateMain && !g.is("cloudflare") {
+		hasPrivateMain = g.chance(35)
+	}
+	if hasPrivateMain {
 		g.zones = append(g.zones, zone{mainZone, private})
 	}
-	switch {
-	case g.is("coredns") || g.chance(45):
-	case g.is("aws", "google") && !hasTwin:
-		g.zones = append(g.zones, zone{childZone, pick(g, public, private)})
-	default:
-		g.zones = append(g.zones, zone{childZone, public})
+
+	lacksChildZone := g.is("coredns") || g.chance(45)
+	if lacksChildZone {
+		return
 	}
+	visibility := public
+	if g.is("aws", "google") && !hasPrivateMain {
+		visibility = pick(g, public, private)
+	}
+	g.zones = append(g.zones, zone{childZone, visibility})
 }
 
 func (g *generator) addCommonFlags() {
@@ -84,6 +93,7 @@ func (g *generator) addCommonFlags() {
 	if g.layout != byObjects {
 		policy = pick(g, policy, policy, policy, policy, "--policy=upsert-only", "--policy=create-only")
 	}
+
 	g.prefix = olderPrefix
 	if g.release == newerRelease {
 		g.prefix = pick(g, newerPrefix, olderPrefix, olderPrefix, "dns.example.org/")
@@ -92,6 +102,7 @@ func (g *generator) addCommonFlags() {
 	if g.release == newerRelease && g.prefix == olderPrefix && g.chance(50) {
 		prefixFlag = "--enable-legacy-annotation-prefix"
 	}
+
 	g.common = slices.Concat([]string{policy, prefixFlag, "--registry=txt"}, g.providerFlags(),
 		g.sometimes(20, "--interval=5m", "--events --min-event-sync-interval=10s", "--txt-cache-interval=1m", "--provider-cache-time=2m"),
 		g.sometimes(20, "--ignore-ingress-tls-spec", "--publish-internal-services", "--exclude-record-types=AAAA"),
@@ -129,10 +140,13 @@ func (g *generator) providerFlags() []string {
 
 func (g *generator) addInstances() {
 	visibility := public
-	if g.is("aws") || (g.is("google") && !slices.Contains(g.zones, zone{mainZone, private})) {
+	isGoogleWithOneMainZone := g.is("google") && !slices.Contains(g.zones, zone{mainZone, private})
+	if g.is("aws") || isGoogleWithOneMainZone {
 		visibility = pick(g, "", "", public)
 	}
-	switch domains := g.domainFlags(visibility); g.layout {
+
+	domains := g.domainFlags(visibility)
+	switch g.layout {
 	case oneInstance:
 		g.addInstance(visibility, domains, g.objectFlags())
 	case byVisibility:
@@ -145,7 +159,8 @@ func (g *generator) addInstances() {
 	case byDomain:
 		first, second := "--domain-filter="+mainZone, "--domain-filter="+otherZone
 		if slices.Contains(g.zones, zone{childZone, public}) && g.chance(50) {
-			first, second = first+" --exclude-domains="+childZone, "--domain-filter="+childZone
+			first += " --exclude-domains=" + childZone
+			second = "--domain-filter=" + childZone
 		}
 		g.addInstance(visibility, strings.Fields(first), g.objectFlags())
 		g.addInstance(visibility, strings.Fields(second), g.objectFlags())
@@ -155,12 +170,14 @@ func (g *generator) addInstances() {
 func (g *generator) addInstance(visibility string, domains, objects []string) {
 	in := instance{name: fmt.Sprint("i", len(g.instances)+1), visibility: visibility, flags: slices.Concat(g.common, domains, objects)}
 	prefix := pick(g, "", "", "k8s.", "edns-", "_owner-%{record_type}.", "_owner-%{record_type}.")
-	in.ownership = []string{"--txt-owner-id=" + in.name, "--txt-prefix=" + prefix, "--txt-wildcard-replacement=any"}
+	affixFlag := "--txt-prefix=" + prefix
 	if len(g.instances) == 0 {
-		g.txtPrefix, g.hasApex = prefix, true
+		g.txtPrefix = prefix
+		g.hasApex = true
 	} else if prefix == "" && g.chance(50) {
-		in.ownership[1] = "--txt-suffix=-owner"
+		affixFlag = "--txt-suffix=-owner"
 	}
+	in.ownership = []string{"--txt-owner-id=" + in.name, affixFlag, "--txt-wildcard-replacement=any"}
 	g.hasApex = g.hasApex && strings.HasPrefix(prefix, "_")
 	g.instances = append(g.instances, in)
 }

@@ -20,6 +20,7 @@ func (g *generator) addExisting() {
 		add(name, "A", "198.51.100.200")
 		add(text+name, "TXT", `"heritage=external-dns,external-dns/owner=`+owner+`,external-dns/resource=ingress/a/earlier"`)
 	}
+
 	add("manual."+mainZone, "A", "198.51.100.201")
 	addOwned("foreign."+mainZone, "a", "another-cluster")
 	if g.layout == oneInstance || g.layout == byObjects { // the filters may protect it
@@ -28,11 +29,13 @@ func (g *generator) addExisting() {
 	if !g.is("coredns") && !g.has("=MX") {
 		add(mainZone, "MX", "10 mail.example.com")
 	}
+
 	// The provider rfc2136 fails if an ownership record is outside of its zones, and google if an updated one does not exist.
 	// aws cannot delete a record before it has the ownership record in the new format, so these objects are not filtered out.
 	selectsThem := !g.has("--ingress-class=b") && !g.has("--ignore-ingress-rules") && !g.has("-target-net")
 	isInZone := g.txtPrefix == "" || g.txtPrefix == "k8s."
-	if g.layout == oneInstance && selectsThem && isInZone && g.is("aws", "azure", "cloudflare") && g.chance(60) {
+	allowsOldOwnership := g.layout == oneInstance && selectsThem && isInZone && g.is("aws", "azure", "cloudflare")
+	if allowsOldOwnership && g.chance(60) {
 		addOwned(mainZone, "", "i1")
 		g.history = [][]object{{g.withOldOwnership(mainZone)}}
 		if !g.is("cloudflare") {
@@ -46,7 +49,9 @@ func (g *generator) addExisting() {
 func (g *generator) withOldOwnership(host string) object {
 	o := g.newObject("Ingress", host)
 	o.namespace, o.class, o.tier = "a", "a", "a"
-	o.form, o.isFixed, o.settings = ipv4, true, map[string]string{"ttl": "300"}
+	o.form = ipv4
+	o.isFixed = true
+	o.settings = map[string]string{"ttl": "300"}
 	return g.retargeted(o)
 }
 
@@ -63,11 +68,13 @@ func (g *generator) addObjects() {
 	for range 4 + g.IntN(4) {
 		objects = append(objects, g.object(""))
 	}
+
 	g.history = [][]object{objects}
 	if rival, ok := g.rivalOf(pick(g, objects...)); ok {
 		objects = append(slices.Clone(objects), rival)
 		g.history = append(g.history, objects)
 	}
+
 	for range 3 { // the last one is for the way back
 		objects = g.changed(objects)
 		g.future = append(g.future, objects)
@@ -77,7 +84,9 @@ func (g *generator) addObjects() {
 func (g *generator) newObject(kind, host string) object {
 	g.count++
 	o := object{kind: kind, name: fmt.Sprint("o", g.count), prefix: g.prefix, host: host, settings: map[string]string{}}
-	o.namespace, o.class, o.tier = pick(g, "a", "a", "b"), pick(g, "a", "a", "b", ""), pick(g, "a", "a", "b")
+	o.namespace = pick(g, "a", "a", "b")
+	o.class = pick(g, "a", "a", "b", "")
+	o.tier = pick(g, "a", "a", "b")
 	if host == "" {
 		o.host = o.name + "." + pick(g, mainZone, mainZone, childZone, childZone, otherZone)
 	}
@@ -91,9 +100,12 @@ func (g *generator) object(host string) object {
 		kinds = append(kinds, "RouteGroup", "RouteGroup", "TCPIngress", "TCPIngress", "Host", "Host")
 	}
 	o := g.newObject(pick(g, kinds...), host)
-	o.form, o.hasTLSHost = pick(g, ipv4, ipv4, dualStack, hostName, hostName), host == "" && g.chance(15)
-	allowsCNAME := g.is("cloudflare") || (g.is("aws") && !g.has("--aws-prefer-cname"))
-	if o.isFixed = host != ""; host == mainZone && !allowsCNAME {
+	o.form = pick(g, ipv4, ipv4, dualStack, hostName, hostName)
+	o.hasTLSHost = host == "" && g.chance(15)
+	usesAliases := g.is("aws") && !g.has("--aws-prefer-cname")
+	allowsCNAME := g.is("cloudflare") || usesAliases
+	o.isFixed = host != ""
+	if host == mainZone && !allowsCNAME {
 		o.form = ipv4
 	}
 	if g.chance(30) {
@@ -111,9 +123,17 @@ func (g *generator) providerSettings(o object) map[string]string {
 	switch g.provider {
 	case "aws":
 		const id = "set-identifier=blue "
-		choices = append(choices[1:], id+"aws-weight=100", id+"aws-weight=7 aws-health-check-id="+healthCheck, id+"aws-region=eu-west-1",
-			id+"aws-failover=PRIMARY", id+"aws-geolocation-country-code=DE", id+"aws-geolocation-continent-code=EU",
-			id+"aws-geoproximity-region=eu-west-1 aws-geoproximity-bias=10", "aws-evaluate-target-health=false")
+		choices = []string{
+			"cloudflare-proxied=true", // no effect
+			id + "aws-weight=100",
+			id + "aws-weight=7 aws-health-check-id=" + healthCheck,
+			id + "aws-region=eu-west-1",
+			id + "aws-failover=PRIMARY",
+			id + "aws-geolocation-country-code=DE",
+			id + "aws-geolocation-continent-code=EU",
+			id + "aws-geoproximity-region=eu-west-1 aws-geoproximity-bias=10",
+			"aws-evaluate-target-health=false",
+		}
 		if o.form != hostName {
 			choices = append(choices, id+"aws-multi-value-answer=")
 		}
@@ -136,7 +156,8 @@ func (g *generator) retargeted(o object) object {
 		o.form = ipv4
 	}
 	n := 1 + g.IntN(190)
-	switch address := fmt.Sprint(pick(g, "10.1.0.", "198.51.100."), n); o.form {
+	address := fmt.Sprint(pick(g, "10.1.0.", "198.51.100."), n)
+	switch o.form {
 	case ipv4:
 		o.targets = []string{address}
 	case dualStack:
@@ -155,12 +176,14 @@ func (g *generator) retargeted(o object) object {
 func (g *generator) rivalOf(first object) (_ object, ok bool) {
 	g.count++
 	rival := g.retargeted(first)
-	rival.name, rival.settings = fmt.Sprint(pick(g, "a", "z"), g.count), maps.Clone(first.settings)
+	rival.name = fmt.Sprint(pick(g, "a", "z"), g.count)
+	rival.settings = maps.Clone(first.settings)
 	if rival.settings["set-identifier"] != "" && rival.settings["aws-weight"] != "" {
 		rival.settings["set-identifier"] = "green"
 		return rival, true
 	}
-	return rival, first.form == hostName && first.kind != "HTTPRoute" && first.kind != "Service" && !slices.Equal(first.targets, rival.targets)
+	requestsCNAME := first.form == hostName && first.kind != "HTTPRoute" && first.kind != "Service"
+	return rival, requestsCNAME && !slices.Equal(first.targets, rival.targets)
 }
 
 // changed returns the objects after some of them were changed, deleted or created.
@@ -168,16 +191,19 @@ func (g *generator) changed(objects []object) (next []object) {
 	for _, o := range objects {
 		hasRival := slices.ContainsFunc(objects, func(other object) bool { return other.host == o.host && other.name != o.name })
 		o.settings = maps.Clone(o.settings)
-		switch n := g.IntN(100); {
+		n := g.IntN(100)
+		switch {
 		case n < 12:
 			continue
 		case n < 45:
 			o = g.retargeted(o)
 		case hasRival || o.isFixed:
+			// Only its targets may change.
 		case n < 60:
 			g.changeSettings(o.settings)
 		case n < 70:
-			o.class, o.tier = pick(g, "a", "b"), pick(g, "a", "b")
+			o.class = pick(g, "a", "b")
+			o.tier = pick(g, "a", "b")
 		case n < 78 && g.has("--policy=sync") && o.settings["set-identifier"] == "":
 			o.form = pick(g, ipv4, dualStack, hostName)
 			o = g.retargeted(o)

@@ -43,21 +43,24 @@ func TestTheConvertedReleasePublishesWhatExternalDNSDoes(t *testing.T) {
 	if webhook == "" {
 		webhook = must(stack.Program(t.Context(), "webhook"))(t)
 	}
+
 	var started, compared atomic.Uint64
 	var workers sync.WaitGroup
 	for range *clusters {
 		api := startCluster(t)
 		workers.Go(func() {
 			for n := started.Add(1); n <= *seeds; n = started.Add(1) {
-				t.Run(fmt.Sprint(*firstSeed+n-1), func(t *testing.T) {
-					c := &comparison{t: t, scenario: generate(*firstSeed + n - 1), cluster: api, program: webhook}
+				seed := *firstSeed + n - 1
+				t.Run(fmt.Sprint(seed), func(t *testing.T) {
+					c := &comparison{t: t, scenario: generate(seed), cluster: api, program: webhook}
 					c.compare()
 					compared.Add(uint64(c.changes))
 				})
 			}
 		})
 	}
-	if workers.Wait(); compared.Load() == 0 {
+	workers.Wait()
+	if compared.Load() == 0 {
 		t.Error("no record has changed in any scenario")
 	}
 	t.Logf("%d changes of records were compared", compared.Load())
@@ -85,20 +88,24 @@ func (c *comparison) compare() {
 	r := c.convert()
 	r.startProvider()
 	planned := c.move(r)
+
 	last := len(c.future) - 1
 	for _, objects := range c.future[:last] {
 		check(c.t, r.webhook.Freeze()) // it would publish new addresses before the plan is made
 		c.apply(objects)
-		before, next := recordsOf(c.ours), r.plan()
+		before := recordsOf(c.ours)
+		next := r.plan()
 		if next.exceedsLimit() {
 			next = r.raiseLimit()
 		}
 		check(c.t, r.webhook.Signal(syscall.SIGCONT))
+
 		c.checkOutcome(planned, next)
 		c.expectEqual(namesFollow, func() bool { return r.synchronize().status == 0 })
 		after := recordsOf(c.ours)
 		c.checkPlan(next, before, after)
-		planned, c.changes = next, c.changes+len(onlyIn(before, after))+len(onlyIn(after, before))
+		planned = next
+		c.changes += len(onlyIn(before, after)) + len(onlyIn(after, before))
 	}
 	c.goBack(r, c.future[last])
 }
@@ -117,6 +124,7 @@ func (c *comparison) publishHistory() {
 			c.synchronize(newerRelease, c.theirs, instance{visibility: visibility, flags: strings.Fields(flags)})
 		}
 	}
+
 	for _, objects := range c.history {
 		c.apply(objects)
 		c.synchronize(c.scenario.release, c.theirs, c.instances...)
@@ -128,10 +136,15 @@ func (c *comparison) publishHistory() {
 
 // move follows the printed steps, and returns the plan.
 func (c *comparison) move(r *release) plan {
-	before, planned := recordsOf(c.theirs), r.plan()
+	before := recordsOf(c.theirs)
+	planned := r.plan()
 	r.takeOver(changesNothing, "kubectl")
 	r.startWebhook()
-	for round := 1; !strings.Contains(r.synchronize().stderr, "already up to date"); round++ {
+	for round := 1; ; round++ {
+		synchronized := r.synchronize()
+		if strings.Contains(synchronized.stderr, "already up to date") {
+			break
+		}
 		if round == maxRounds {
 			c.fail(changesNothing, "each synchronization has changes or fails")
 		}
@@ -146,7 +159,8 @@ func (c *comparison) move(r *release) plan {
 // goBack lets the old instances continue on our copy, as docs/guides/two-releases.md says.
 func (c *comparison) goBack(r *release, objects []object) {
 	r.webhook.Stop()
-	instances, version := slices.Clone(c.instances), c.scenario.release
+	instances := slices.Clone(c.instances)
+	version := c.scenario.release
 	if !r.takeOver(wayBack, "# kubectl") {
 		instances[len(instances)-1].ownership = instances[0].ownership
 	}
@@ -200,7 +214,8 @@ var loggedError = regexp.MustCompile(`level=(error|fatal).*\n`)
 
 func (c *comparison) externalDNS(version string, env, args []string) result {
 	args = append(args, "--once", "--kubeconfig="+c.cluster.Kubeconfig, "--metrics-address=127.0.0.1:0")
-	r := c.run(env, must(stack.Tool("external-dns-"+version))(c.t), args...)
+	path := must(stack.Tool("external-dns-" + version))(c.t)
+	r := c.run(env, path, args...)
 	for _, line := range loggedError.FindAllString(r.stderr, 2) {
 		c.trace.WriteString(args[0] + ": " + line)
 	}
@@ -219,7 +234,9 @@ func (c *comparison) run(env []string, program string, args ...string) result {
 	defer cancel()
 	var stdout, stderr strings.Builder
 	cmd := exec.CommandContext(ctx, program, args...)
-	cmd.Env, cmd.Stdout, cmd.Stderr = append(slices.Clip(env), "GOGC=off", "GOMEMLIMIT=1GiB", "GOMAXPROCS=1"), &stdout, &stderr
+	cmd.Env = append(slices.Clip(env), "GOGC=off", "GOMEMLIMIT=1GiB", "GOMAXPROCS=1")
+	cmd.Stdout = &stdout
+	cmd.Stderr = &stderr
 	if err := cmd.Run(); cmd.ProcessState == nil {
 		c.t.Fatal(err)
 	}

@@ -66,7 +66,8 @@ func (o object) manifest() (u *unstructured.Unstructured) {
 	case "Service":
 		spec := fields{"type": "LoadBalancer", "allocateLoadBalancerNodePorts": false, "ports": list{fields{"port": 80}}}
 		u = newManifest("v1", o.kind, o.namespace, o.name, spec)
-		u.Object["status"], annotations[o.prefix+"hostname"] = o.loadBalancer("ingress"), o.host
+		u.Object["status"] = o.loadBalancer("ingress")
+		annotations[o.prefix+"hostname"] = o.host
 	case "HTTPRoute":
 		parent := fields{"group": "gateway.networking.k8s.io", "kind": "Gateway", "namespace": o.gateway, "name": o.gateway}
 		u = newManifest(gatewayAPI, o.kind, o.namespace, o.name, fields{"hostnames": list{o.host}, "parentRefs": list{parent}})
@@ -83,7 +84,8 @@ func (o object) manifest() (u *unstructured.Unstructured) {
 		annotations["external-dns.ambassador-service"] = "emissary/edge"
 		annotations[o.prefix+"target"] = strings.Join(o.targets, ",")
 	default:
-		u, annotations = dnsEndpoint(o.namespace, o.name, o.endpoints()), map[string]string{"tier": o.tier}
+		u = dnsEndpoint(o.namespace, o.name, o.endpoints())
+		annotations = map[string]string{"tier": o.tier}
 	}
 	u.SetAnnotations(annotations)
 	u.SetLabels(map[string]string{"tier": o.tier})
@@ -136,7 +138,8 @@ func (o object) endpoints() (all []fields) {
 }
 
 func typeOf(target string) string {
-	switch address, err := netip.ParseAddr(target); {
+	address, err := netip.ParseAddr(target)
+	switch {
 	case err != nil:
 		return "CNAME"
 	case address.Is4():

@@ -69,7 +69,8 @@ func (r *release) raiseLimit() plan {
 
 // about returns what a plan says about a host in all views.
 func (p plan) about(host string) []plannedName {
-	return slices.DeleteFunc(slices.Collect(maps.Values(p.names())), func(n plannedName) bool { return n.Host != host })
+	all := slices.Collect(maps.Values(p.names()))
+	return slices.DeleteFunc(all, func(n plannedName) bool { return n.Host != host })
 }
 
 func (n plannedName) changes() bool {
@@ -86,14 +87,15 @@ func (c *comparison) checkPlan(p plan, before, after []record) {
 		if !n.changes() {
 			continue
 		}
-		if planned = append(planned, n.Host); !slices.Contains(changed, n.Host) {
+		planned = append(planned, n.Host)
+		if !slices.Contains(changed, n.Host) {
 			c.fail(planIsTrue, "this has not happened: %+v", n)
 		}
 		for _, set := range n.After {
-			isIt := func(r record) bool {
+			isPlanned := func(r record) bool {
 				return r.name == n.Host && r.typ == set.Type && strings.HasSuffix(set.Values[0], r.value)
 			}
-			if !slices.ContainsFunc(after, isIt) {
+			if !slices.ContainsFunc(after, isPlanned) {
 				c.fail(planIsTrue, "%s lacks the planned record %+v", n.Host, set)
 			}
 		}

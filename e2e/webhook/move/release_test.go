@@ -32,12 +32,15 @@ func (c *comparison) convert() *release {
 	var manifests []string
 	for _, in := range c.instances {
 		for _, u := range r.manifestsOf(in) {
-			manifests = append(manifests, string(must(yaml.Marshal(u.Object))(c.t)))
+			manifest := must(yaml.Marshal(u.Object))(c.t)
+			manifests = append(manifests, string(manifest))
 		}
 	}
+
 	like := fileWith(c.t, "old.yaml", []byte(strings.Join(manifests, "---\n")))
 	converted := c.run(nil, c.program, "convert", "--like="+like, "-n", "dns")
-	if r.steps = converted.stderr; converted.status != 0 {
+	r.steps = converted.stderr
+	if converted.status != 0 {
 		c.fail(changesNothing, "convert has the status %d:\n%s", converted.status, converted.stderr)
 	}
 	c.values = converted.stdout
@@ -48,7 +51,8 @@ func (c *comparison) convert() *release {
 // manifestsOf returns the Deployment of an instance, and the ConfigMap with its file.
 func (r *release) manifestsOf(in instance) []*unstructured.Unstructured {
 	a := r.ours.access(in.visibility)
-	args, env := slices.Concat(a.flags, in.flags, in.ownership), list{}
+	args := slices.Concat(a.flags, in.flags, in.ownership)
+	env := list{}
 	fromSecret := func(variable, secret, value string) {
 		env = append(env, fields{"name": variable, "valueFrom": fields{"secretKeyRef": fields{"name": secret, "key": "v"}}})
 		r.secrets[secret] = value
@@ -60,18 +64,23 @@ func (r *release) manifestsOf(in instance) []*unstructured.Unstructured {
 		}
 	}
 	for _, pair := range a.env {
-		if name, value, _ := strings.Cut(pair, "="); strings.Contains(name, "KEY") || strings.Contains(name, "TOKEN") {
+		name, value, _ := strings.Cut(pair, "=")
+		if strings.Contains(name, "KEY") || strings.Contains(name, "TOKEN") {
 			fromSecret(name, strings.ToLower(strings.ReplaceAll(name, "_", "-")), value)
 		} else {
 			env = append(env, fields{"name": name, "value": value})
 		}
 	}
+
 	container := fields{"name": "external-dns", "image": "external-dns:" + r.scenario.release + ".0", "args": args, "env": env}
-	pod, configMap := fields{"containers": list{container}}, newManifest("v1", "ConfigMap", "dns", "files", nil)
-	if delete(configMap.Object, "spec"); a.file != "" {
+	pod := fields{"containers": list{container}}
+	configMap := newManifest("v1", "ConfigMap", "dns", "files", nil)
+	delete(configMap.Object, "spec")
+	if a.file != "" {
 		container["volumeMounts"] = list{fields{"name": "files", "mountPath": filepath.Dir(a.file)}}
 		pod["volumes"] = list{fields{"name": "files", "configMap": fields{"name": "files"}}}
-		configMap.Object["data"] = fields{filepath.Base(a.file): string(must(os.ReadFile(a.file))(r.t))}
+		content := must(os.ReadFile(a.file))(r.t)
+		configMap.Object["data"] = fields{filepath.Base(a.file): string(content)}
 	}
 	deployment := newManifest("apps/v1", "Deployment", "dns", in.name, fields{"template": fields{"spec": pod}})
 	return []*unstructured.Unstructured{deployment, configMap}
@@ -84,22 +93,26 @@ func (r *release) render(settings string) {
 	var values struct{ Webhook json.RawMessage }
 	check(r.t, yaml.Unmarshal([]byte(r.values), &values))
 	unlimited := strings.ReplaceAll(string(values.Webhook), `"route53":{`, `"route53":{"requestsPerSecond":1000,`)
-	rendered := r.run(nil, must(stack.Tool("helm"))(r.t), "template", "dns", filepath.Join(stack.Root(), "charts", "webhook"), "-n", "dns",
+	helm := must(stack.Tool("helm"))(r.t)
+	rendered := r.run(nil, helm, "template", "dns", filepath.Join(stack.Root(), "charts", "webhook"), "-n", "dns",
 		"--values", fileWith(r.t, "values.json", []byte(unlimited)), "--set", settings,
 		"--show-only=templates/configmap.yaml", "--show-only=templates/deployment.yaml")
 	if rendered.status != 0 {
 		r.fail(changesNothing, "the chart refuses the values: %s", rendered.stderr)
 	}
+
 	var configMap corev1.ConfigMap
 	var deployment appsv1.Deployment
 	first, second, _ := strings.Cut(rendered.stdout, "\n---\n")
 	check(r.t, yaml.Unmarshal([]byte(first), &configMap))
 	check(r.t, yaml.Unmarshal([]byte(second), &deployment))
+
 	config := configMap.Data["config.yaml"]
 	for name, value := range r.secrets {
 		config = strings.ReplaceAll(config, "/etc/credentials/"+name+"/v", fileWith(r.t, name, []byte(value)))
 	}
-	r.pod, r.configFile = deployment.Spec.Template.Spec, fileWith(r.t, "config.yaml", []byte(config))
+	r.pod = deployment.Spec.Template.Spec
+	r.configFile = fileWith(r.t, "config.yaml", []byte(config))
 }
 
 // ofPod matches the flags that only work in a pod, or that package stack sets.
@@ -111,7 +124,8 @@ func (r *release) container(name string) (args, env []string) {
 		if c.Name != name {
 			continue
 		}
-		args, env = slices.DeleteFunc(slices.Clone(c.Args), ofPod.MatchString), slices.Clone(r.ours.access(public).platform)
+		args = slices.DeleteFunc(slices.Clone(c.Args), ofPod.MatchString)
+		env = slices.Clone(r.ours.access(public).platform)
 		for _, e := range c.Env {
 			if e.ValueFrom != nil && e.ValueFrom.SecretKeyRef != nil {
 				env = append(env, e.Name+"="+r.secrets[e.ValueFrom.SecretKeyRef.Name])
@@ -133,10 +147,14 @@ func (r *release) startProvider() {
 
 func (r *release) startWebhook() {
 	_, env := r.container("webhook")
-	r.webhook = must(quietStack(r.t).Webhook(r.t.Context(), stack.WebhookConfig{
-		Program: r.program, Kubeconfig: r.cluster.Kubeconfig, Args: []string{"--config=" + r.configFile, "--max-wait=0s"},
-		Env: env, Patient: true,
-	}))(r.t)
+	config := stack.WebhookConfig{
+		Program:    r.program,
+		Kubeconfig: r.cluster.Kubeconfig,
+		Args:       []string{"--config=" + r.configFile, "--max-wait=0s"},
+		Env:        env,
+		Patient:    true,
+	}
+	r.webhook = must(quietStack(r.t).Webhook(r.t.Context(), config))(r.t)
 	r.webhookLog = r.webhook.Log
 }
 

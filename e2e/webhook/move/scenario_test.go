@@ -45,7 +45,8 @@ type instance struct {
 // zoneNames returns the zones with a visibility; "" is any.
 func zoneNames(zones []zone, visibility string) (names []string) {
 	for _, z := range zones {
-		if (visibility == "" || z.visibility == visibility) && !slices.Contains(names, z.name) {
+		isSelected := visibility == "" || z.visibility == visibility
+		if isSelected && !slices.Contains(names, z.name) {
 			names = append(names, z.name)
 		}
 	}

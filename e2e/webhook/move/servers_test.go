@@ -23,7 +23,8 @@ type bindSite struct {
 }
 
 func newBIND(t *testing.T, zones []zone) *bindSite {
-	s, parts := &bindSite{t, zones, map[string]*stack.Named{}}, quietStack(t)
+	s := &bindSite{t, zones, map[string]*stack.Named{}}
+	parts := quietStack(t)
 	for _, visibility := range []string{public, private} {
 		if names := zoneNames(zones, visibility); names != nil {
 			s.servers[visibility] = must(parts.Named(t.Context(), stack.NamedConfig{Name: visibility, Zones: names}))(t)
@@ -57,7 +58,8 @@ func (s *bindSite) sign(z zone, m *dns.Msg) map[string]string {
 func (s *bindSite) transfer(z zone) (all []dns.RR) {
 	m := new(dns.Msg).SetAxfr(dns.Fqdn(z.name))
 	transfer := &dns.Transfer{TsigSecret: s.sign(z, m), ReadTimeout: stack.Patience}
-	for envelope := range must(transfer.In(m, s.servers[z.visibility].Addr))(s.t) {
+	envelopes := must(transfer.In(m, s.servers[z.visibility].Addr))(s.t)
+	for envelope := range envelopes {
 		check(s.t, envelope.Error)
 		all = append(all, envelope.RR...)
 	}
@@ -68,7 +70,8 @@ func (s *bindSite) records() (all []record) {
 	for _, z := range s.zones {
 		for _, rr := range s.transfer(z) {
 			h := rr.Header()
-			all = append(all, record{z, h.Name, dns.TypeToString[h.Rrtype], strings.TrimPrefix(rr.String(), h.String()), fmt.Sprint(h.Ttl)})
+			value := strings.TrimPrefix(rr.String(), h.String())
+			all = append(all, record{z, h.Name, dns.TypeToString[h.Rrtype], value, fmt.Sprint(h.Ttl)})
 		}
 	}
 	return all
@@ -80,7 +83,8 @@ func (s *bindSite) clone() site {
 		m := new(dns.Msg).SetUpdate(dns.Fqdn(z.name))
 		m.Insert(s.transfer(z))
 		client := &dns.Client{Net: "tcp", TsigSecret: c.sign(z, m), Timeout: stack.Patience}
-		if response, _, err := client.Exchange(m, c.servers[z.visibility].Addr); err != nil || response.Rcode != dns.RcodeSuccess {
+		response, _, err := client.Exchange(m, c.servers[z.visibility].Addr)
+		if err != nil || response.Rcode != dns.RcodeSuccess {
 			s.t.Fatalf("copy %v: %v, %v", z, err, response)
 		}
 	}
@@ -106,8 +110,12 @@ func (s *etcdSite) access(visibility string) access {
 	return access{flags: []string{"--provider=coredns", "--coredns-prefix=" + s.root + visibility + "/"}, env: []string{"ETCD_URLS=" + s.url}}
 }
 
+func (s *etcdSite) getAllKeys() *clientv3.GetResponse {
+	return must(s.client.Get(s.t.Context(), s.root, clientv3.WithPrefix()))(s.t)
+}
+
 func (s *etcdSite) records() (all []record) {
-	for _, kv := range must(s.client.Get(s.t.Context(), s.root, clientv3.WithPrefix()))(s.t).Kvs {
+	for _, kv := range s.getAllKeys().Kvs {
 		var service struct {
 			Host             string
 			TTL, TargetStrip int
@@ -127,15 +135,16 @@ func (s *etcdSite) records() (all []record) {
 
 func (s *etcdSite) clone() site {
 	c := &etcdSite{s.t, s.url, s.client, "/copy-"}
-	for _, kv := range must(s.client.Get(s.t.Context(), s.root, clientv3.WithPrefix()))(s.t).Kvs {
-		must(s.client.Put(s.t.Context(), strings.Replace(string(kv.Key), s.root, c.root, 1), string(kv.Value)))(s.t)
+	for _, kv := range s.getAllKeys().Kvs {
+		key := strings.Replace(string(kv.Key), s.root, c.root, 1)
+		must(s.client.Put(s.t.Context(), key, string(kv.Value)))(s.t)
 	}
 	return c
 }
 
 // deleteGuards does what docs/backends/etcd.md requires before the provider continues.
 func (s *etcdSite) deleteGuards() {
-	for _, kv := range must(s.client.Get(s.t.Context(), s.root, clientv3.WithPrefix()))(s.t).Kvs {
+	for _, kv := range s.getAllKeys().Kvs {
 		if strings.HasSuffix(string(kv.Key), "/$") {
 			must(s.client.Delete(s.t.Context(), string(kv.Key)))(s.t)
 		}
