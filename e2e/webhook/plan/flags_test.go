@@ -25,11 +25,13 @@ func TestPlanAcceptsAllFlagsOfTheLatestRelease(t *testing.T) {
 	if len(flags) < 150 {
 		t.Fatalf("found only %d flags in:\n%s", len(flags), help)
 	}
+
 	valuesThatTheWebhookChecks := map[string]string{"registry": "txt", "source": "ingress", "service-type-filter": "NodePort"}
 	args := []string{"plan", "--zone=example.org", "--file=-", "--"}
 	for _, flag := range flags {
-		if name := flag[1]; name != "help" && name != "version" {
-			args = append(args, "--"+name+flag[2]+valuesThatTheWebhookChecks[name])
+		name, equalsSign := flag[1], flag[2]
+		if name != "help" && name != "version" {
+			args = append(args, "--"+name+equalsSign+valuesThatTheWebhookChecks[name])
 		}
 	}
 	out, _ := exec.Command(webhook, append(args, "--last-flag")...).CombinedOutput()

@@ -98,6 +98,7 @@ func (r run) published(t *testing.T) (records []string) {
 	if out, err := exec.Command(program, slices.Concat(r.flags, once)...).CombinedOutput(); err != nil {
 		t.Fatalf("external-dns: %v\n%s", err, out)
 	}
+
 	text, err := stack.Get(t.Context(), http.DefaultClient, r.webhook.API+"/records")
 	must(t, err)
 	var endpoints []struct {
