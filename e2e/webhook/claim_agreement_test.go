@@ -75,7 +75,8 @@ func (l *endpointRecorder) published() published {
 
 // claimed returns the targets that the watcher's claims predict for the objects with these labels.
 func claimed(w *watch.Watcher, labels []string) published {
-	facts, all := w.Snapshot(), published{}
+	facts := w.Snapshot()
+	all := published{}
 	for _, label := range labels {
 		ref, _ := claim.ParseRef(label)
 		c := facts.ByRef(ref)
@@ -195,6 +196,7 @@ func TestClaimsAgreeWithExternalDNS(t *testing.T) {
 	installCRDs(t, api)
 	manifest := strings.Join(append([]string{allKinds, plainIngress, subtleKinds}, acceptedRoutes()...), "\n---")
 	applyManifest(t, api, manifest)
+
 	l := newEndpointRecorder(t)
 	_, err = s.ExternalDNS(t.Context(), stack.ExternalDNSConfig{
 		Kubeconfig: api.Kubeconfig, WebhookURL: l.URL, Registry: "noop",
@@ -207,6 +209,7 @@ func TestClaimsAgreeWithExternalDNS(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	w := watchAs(t, api, "spokedns-webhook", documentedRules(t))
 	labels := []string{
 		"ingress/default/plain", "ingress/default/many", "ingress/default/annotated", "ingress/default/foreign",

@@ -52,6 +52,7 @@ func watchAs(t *testing.T, api *stack.APIServer, name string, rules []rbacv1.Pol
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error)
 	go func() { done <- w.Run(ctx) }()
@@ -74,10 +75,13 @@ func watchAs(t *testing.T, api *stack.APIServer, name string, rules []rbacv1.Pol
 func awaitCondition(t *testing.T, what string, wrong func() string) {
 	t.Helper()
 	last := "nothing was seen"
-	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
-		if last = wrong(); last == "" {
+	deadline := time.Now().Add(time.Minute)
+	for time.Now().Before(deadline) {
+		last = wrong()
+		if last == "" {
 			return
 		}
+		time.Sleep(10 * time.Millisecond)
 	}
 	t.Fatalf("not %s: %s", what, last)
 }
@@ -92,7 +96,8 @@ func awaitClaim(t *testing.T, w *watch.Watcher, label, want string) {
 			return "there is no claim"
 		}
 		classes := append([]string{c.IngressClass}, c.GatewayClasses...)
-		got := fmt.Sprint(c.Hosts, slices.DeleteFunc(classes, func(s string) bool { return s == "" }), c.Targets) + c.Unknown
+		classes = slices.DeleteFunc(classes, func(s string) bool { return s == "" })
+		got := fmt.Sprint(c.Hosts, classes, c.Targets) + c.Unknown
 		if got != want {
 			return "it claims " + got
 		}
@@ -241,7 +246,8 @@ apiVersion: networking.k8s.io/v1
 kind: IngressClass
 metadata: {name: NAME, annotations: {ingressclass.kubernetes.io/is-default-class: "true"}}
 spec: {controller: example.org/controller}`
-		nginx, other := strings.Replace(class, "NAME", "nginx", 1), strings.Replace(class, "NAME", "other", 1)
+		nginx := strings.Replace(class, "NAME", "nginx", 1)
+		other := strings.Replace(class, "NAME", "other", 1)
 		applyManifest(t, api, nginx)
 		awaitClaim(t, w, "ingress/default/plain", "[plain.example.org] [nginx] [10.0.0.1]")
 		applyManifest(t, api, strings.Replace(nginx, `"true"`, `"false"`, 1))
@@ -313,9 +319,8 @@ spec: {controller: example.org/controller}`
 		refs := make([]claim.Ref, 50)
 		for i := range refs {
 			refs[i] = claim.Ref{Kind: "ingress", Namespace: "default", Name: fmt.Sprintf("burst-%d", i)}
-			applyManifest(
-				t, api, strings.NewReplacer("name: plain", "name: "+refs[i].Name, "plain.example", refs[i].Name+".example").Replace(plainIngress),
-			)
+			rename := strings.NewReplacer("name: plain", "name: "+refs[i].Name, "plain.example", refs[i].Name+".example")
+			applyManifest(t, api, rename.Replace(plainIngress))
 			if err := w.Resolve(t.Context(), refs[i:i+1]); err != nil {
 				t.Fatal(err)
 			}

@@ -71,9 +71,10 @@ func (p *program) sync(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	todo := (&plan.Plan{
+	planner := plan.Plan{
 		Current: current, Desired: desired, Policies: []plan.Policy{&plan.SyncPolicy{}}, ManagedRecords: []string{"A", "AAAA", "CNAME"},
-	}).Calculate().Changes
+	}
+	todo := planner.Calculate().Changes
 	if !todo.HasChanges() {
 		return nil
 	}
@@ -107,7 +108,8 @@ func (p *program) reloads(success, failure, last float64) {
 			return err
 		}
 		got := [3]float64{
-			m.Sum("spokedns_config_reload_total", "result=success"), m.Sum("spokedns_config_reload_total", "result=failure"),
+			m.Sum("spokedns_config_reload_total", "result=success"),
+			m.Sum("spokedns_config_reload_total", "result=failure"),
 			m.Sum("spokedns_config_last_reload_success"),
 		}
 		if want := [3]float64{success, failure, last}; got != want {
@@ -184,6 +186,7 @@ kubernetes: {enabled: false}
 		mounted.update(file("203.0.113.10"))
 		return stack.WebhookConfig{Args: []string{"--config=" + filepath.Join(mounted.dir, "config.yaml")}}
 	})
+
 	p.publishes("203.0.113.10")
 	p.reloads(0, 0, 1)
 	mounted.update(file("203.0.113.11"))
@@ -203,6 +206,7 @@ kubernetes: {enabled: false}
 	if strings.Contains(log, p.bind.Key.Secret) {
 		t.Errorf("the log shows the secret:\n%s", log)
 	}
+
 	mounted.update(file("203.0.113.12"))
 	p.publishes("203.0.113.12")
 	p.reloads(2, 1, 1)
@@ -258,17 +262,20 @@ func TestProgramChecksAConfiguration(t *testing.T) {
 		}
 		return cmd.ProcessState.ExitCode(), out.String(), errOut.String()
 	}
+
 	const good = "views:\n- name: public\n  zones: [example.org]\n" +
 		"  backend: {etcd: {endpoints: [\"http://127.0.0.1:2379\"], username: u, password: hush-hush}}\n"
 	status, stdout, stderr := run(good, "--check")
-	if want := "view public publishes example.org to etcd\n  -  everything: keep the object's own targets\n"; status != 0 ||
-		stdout != want || stderr != "" {
-		t.Errorf("a good file: status %d, %q, %q; want 0, %q", status, stdout, stderr, want)
+	const summary = "view public publishes example.org to etcd\n  -  everything: keep the object's own targets\n"
+	if status != 0 || stdout != summary || stderr != "" {
+		t.Errorf("a good file: status %d, %q, %q; want 0, %q", status, stdout, stderr, summary)
 	}
+
 	status, stdout, stderr = run(good, "--print-config")
 	if status != 0 || strings.Contains(stdout+stderr, "hush") || !strings.Contains(stdout, "password: (redacted)") {
 		t.Errorf("printed: status %d\n%s%s", status, stdout, stderr)
 	}
+
 	status, stdout, stderr = run(good+"rails: {maxDeleteShare: 3}\ncolor: red\n", "--check")
 	//nolint:lll // the output as it is printed
 	want := `spokedns: config.yaml:5:25: rails.maxDeleteShare: "3": must be a fraction above 0 and up to 1, like 0.5 for half of the names
@@ -312,6 +319,7 @@ func TestProgramWritesAnEvent(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	const good = "views: [{name: public, zones: [example.org], backend: {memory: {}}}]\nlog: {level: debug}\n"
 	path := stack.WebhookProgram(t)
 	refused := func(name, kubeconfig string) *stack.Webhook {

@@ -41,7 +41,8 @@ func TestDoctor(t *testing.T) {
 			os.Args[0])
 		again.Env = append(os.Environ(), doctorProgram+"="+stack.WebhookProgram(t))
 		out, err := again.CombinedOutput()
-		if t.Logf("%s", out); err != nil {
+		t.Logf("%s", out)
+		if err != nil {
 			t.Fatal(err)
 		}
 		return
@@ -83,6 +84,7 @@ func startZonesForDoctor(t *testing.T, s *stack.Stack) {
 			}
 			conf += fmt.Sprintf("zone %q { %s };\n", name, z.statements)
 		}
+
 		serves := func(ctx context.Context) error {
 			for name := range zones {
 				m, err := dns.ExchangeContext(ctx, new(dns.Msg).SetQuestion(dns.Fqdn(name), dns.TypeNS), address+":53")
@@ -97,21 +99,34 @@ func startZonesForDoctor(t *testing.T, s *stack.Stack) {
 			t.Fatal(err)
 		}
 	}
+
 	const one, both, writable = "@ NS one.test.\n", "@ NS one.test.\n@ NS two.test.\n", "allow-update { key k; };"
 	const owned = "www A 10.0.0.1\na-www TXT heritage=external-dns,external-dns/owner=blue\n" +
 		"old A 10.0.0.2\nx-a-old TXT heritage=external-dns,external-dns/owner=default\n" +
 		"*.y A 10.0.0.3\nany.y A 10.0.0.4\na-any.y TXT heritage=external-dns,external-dns/owner=default\n"
 	const key = "@ DNSKEY 257 3 15 " + doctorSecret + "\n" // doctor compares digests, and checks no signatures
 	start(firstServer, map[string]doctorZone{
-		"good.org": {writable, both}, "stale.org": {writable, both}, "lame.org": {writable, both}, "readonly.org": {"", one},
-		"moved.org": {writable, one}, "unknown.org": {writable, one}, "more.org": {writable, both}, "owned.org": {writable, one + owned},
-		"glueless.org": {writable, "@ NS ns\nns A " + firstServer + "\n"}, "alias.org": {writable, one}, "sub.more.org": {writable, one},
-		"limited.org": {"update-policy { grant k subdomain apps.limited.org. ANY; };", one},
-		"signed.org":  {writable, one + key}, "bogus.org": {writable, one + key}, "spokes.org": {writable, one + recordsOfSpokes()},
+		"good.org":     {writable, both},
+		"stale.org":    {writable, both},
+		"lame.org":     {writable, both},
+		"readonly.org": {"", one},
+		"moved.org":    {writable, one},
+		"unknown.org":  {writable, one},
+		"more.org":     {writable, both},
+		"owned.org":    {writable, one + owned},
+		"glueless.org": {writable, "@ NS ns\nns A " + firstServer + "\n"},
+		"alias.org":    {writable, one},
+		"sub.more.org": {writable, one},
+		"limited.org":  {"update-policy { grant k subdomain apps.limited.org. ANY; };", one},
+		"signed.org":   {writable, one + key},
+		"bogus.org":    {writable, one + key},
+		"spokes.org":   {writable, one + recordsOfSpokes()},
 	})
 	start(secondServer, map[string]doctorZone{
-		"good.org": {"type secondary; primaries { " + firstServer + "; };", ""}, "stale.org": {"", both},
+		"good.org":  {"type secondary; primaries { " + firstServer + "; };", ""},
+		"stale.org": {"", both},
 	})
+
 	var ds *dns.DS
 	if err := stack.Eventually(t.Context(), time.Minute, func(ctx context.Context) error {
 		m, err := dns.ExchangeContext(ctx, new(dns.Msg).SetQuestion("signed.org.", dns.TypeDNSKEY), firstServer+":53")
@@ -123,17 +138,22 @@ func startZonesForDoctor(t *testing.T, s *stack.Stack) {
 	}); err != nil {
 		t.Fatal(err)
 	}
+
 	org := "@ NS org.test.\nglueless NS ns.glueless\nalias NS alias.test.\nlimited NS one.test.\n" +
 		ds.String() + "\n" + strings.Replace(ds.String(), "signed", "bogus", 1) + "\n"
-	for server, zones := range map[string]string{"one": "good stale lame readonly more owned signed bogus", "two": "good stale lame moved"} {
+	delegated := map[string]string{"one": "good stale lame readonly more owned signed bogus", "two": "good stale lame moved"}
+	for server, zones := range delegated {
 		for zone := range strings.FieldsSeq(zones) {
 			org += zone + " NS " + server + ".test.\n"
 		}
 	}
-	start(orgServer, map[string]doctorZone{"org": {"", org + "example NS ns1-01.azure-dns.com.\nexample NS ns2-01.azure-dns.net.\n"}})
-	start(rootServer, map[string]doctorZone{".": {"", fmt.Sprintf(
+	org += "example NS ns1-01.azure-dns.com.\nexample NS ns2-01.azure-dns.net.\n"
+	start(orgServer, map[string]doctorZone{"org": {records: org}})
+
+	root := fmt.Sprintf(
 		"@ NS root.test.\norg NS org.test.\nroot.test A %s\norg.test A %s\none.test A %s\ntwo.test A %s\nalias.test CNAME one.test.\n",
-		rootServer, orgServer, firstServer, secondServer)}})
+		rootServer, orgServer, firstServer, secondServer)
+	start(rootServer, map[string]doctorZone{".": {records: root}})
 }
 
 func doctorCommand(t *testing.T, args ...string) *exec.Cmd {
@@ -154,17 +174,22 @@ func wantDoctor(t *testing.T, cmd *exec.Cmd, want ...string) {
 	if err := json.Unmarshal(out, &report); err != nil {
 		t.Fatalf("%v:\n%s", err, out)
 	}
-	missing, fails := slices.Clone(want), false
+
+	missing := slices.Clone(want)
+	fails := false
 	for _, c := range report.Checks {
 		matches := func(expectation string) bool {
 			text, ok := strings.CutPrefix(expectation, c.Status+" "+c.Check+": ")
 			return ok && strings.Contains(c.Message+" "+c.Fix, text)
 		}
 		t.Log(c)
-		if (c.Status == "fail" || c.Status == "warn") && (!slices.ContainsFunc(want, matches) || c.Fix == "") {
+		isProblem := c.Status == "fail" || c.Status == "warn"
+		isExpectedWithFix := slices.ContainsFunc(want, matches) && c.Fix != ""
+		if isProblem && !isExpectedWithFix {
 			t.Errorf("unexpected, or without a fix: %+v", c)
 		}
-		missing, fails = slices.DeleteFunc(missing, matches), fails || c.Status == "fail"
+		missing = slices.DeleteFunc(missing, matches)
+		fails = fails || c.Status == "fail"
 	}
 	if len(missing) > 0 || fails != (err != nil) {
 		t.Errorf("got %v, and the report lacks %q", err, missing)
@@ -204,15 +229,23 @@ func doctorChecksBIND(t *testing.T) {
 		}
 		wantDoctor(t, cmd, want...)
 	}
-	wantDoctor(t, doctorCommand(t, doctorConfig(t, "public", "limited.org", doctorBIND, ""), "--below=Apps.limited.org."), "ok write: .apps.")
+
+	config := doctorConfig(t, "public", "limited.org", doctorBIND, "")
+	wantDoctor(t, doctorCommand(t, config, "--below=Apps.limited.org."), "ok write: .apps.")
+
 	twoPrimaries := strings.Replace(doctorBIND, `"]`, `", "`+secondServer+`:53"]`, 1)
-	wantDoctor(t, doctorCommand(t, doctorConfig(t, "private", "stale.org", twoPrimaries, ""), "--wait=0s"),
-		"fail write: server "+secondServer, "fail answers: two.test")
-	wantDoctor(t, doctorCommand(t, doctorConfig(t, "private", "unknown.org", doctorBIND, "")), "skip delegation: internal", "ok answers: one")
-	wantDoctor(t, doctorCommand(t, doctorConfig(t, "public", "moved.org", doctorBIND, "dryRun: true"), "--resolver=127.0.0.1:1"),
-		"skip delegation: cannot be checked", "skip write: dryRun")
-	wantDoctor(t, doctorCommand(t, doctorConfig(t, "public", "good.org", strings.Replace(doctorBIND, "c3B", "AAA", 1), "")),
-		"fail access: TSIG")
+	config = doctorConfig(t, "private", "stale.org", twoPrimaries, "")
+	wantDoctor(t, doctorCommand(t, config, "--wait=0s"), "fail write: server "+secondServer, "fail answers: two.test")
+
+	config = doctorConfig(t, "private", "unknown.org", doctorBIND, "")
+	wantDoctor(t, doctorCommand(t, config), "skip delegation: internal", "ok answers: one")
+
+	config = doctorConfig(t, "public", "moved.org", doctorBIND, "dryRun: true")
+	wantDoctor(t, doctorCommand(t, config, "--resolver=127.0.0.1:1"), "skip delegation: cannot be checked", "skip write: dryRun")
+
+	wrongKey := strings.Replace(doctorBIND, "c3B", "AAA", 1)
+	config = doctorConfig(t, "public", "good.org", wrongKey, "")
+	wantDoctor(t, doctorCommand(t, config), "fail access: TSIG")
 }
 
 func doctorDeletesItsRecordAfterAnInterruption(t *testing.T) {
@@ -225,7 +258,10 @@ func doctorDeletesItsRecordAfterAnInterruption(t *testing.T) {
 	}
 	for _, signal := range []os.Signal{os.Interrupt, syscall.SIGHUP, os.Kill} {
 		cmd := doctorCommand(t, config, "--wait=10m")
-		if err := errors.Join(cmd.Start(), stack.Eventually(t.Context(), time.Minute, exists), cmd.Process.Signal(signal)); err != nil {
+		errStart := cmd.Start()
+		errRecord := stack.Eventually(t.Context(), time.Minute, exists)
+		errSignal := cmd.Process.Signal(signal)
+		if err := errors.Join(errStart, errRecord, errSignal); err != nil {
 			t.Fatal(err)
 		}
 		if cmd.Wait() == nil {
@@ -246,10 +282,20 @@ func doctorChecksClouds(t *testing.T) {
 		dropIn
 		identity, delegation, mistake string
 	}{
-		{onAzure(t), "as the managed identity ", "fail delegation: no address", "AZURE_SUBSCRIPTION_ID=44444444-4444-4444-4444-444444444444"},
-		{onGoogle(t), "gserviceaccount.com", "fail delegation: googledomains", "GCP_PROJECT_ID=another-project"},
-		{onAWS(t), "as arn:aws:", "fail delegation: awsdns", "AWS_HOSTED_ZONE_ID=Z0OTHER"},
-		{onGandi(t), "as the owner", "fail delegation: gandi.net", "API_KEY=wrong"},
+		{
+			dropIn:     onAzure(t),
+			identity:   "as the managed identity ",
+			delegation: "fail delegation: no address",
+			mistake:    "AZURE_SUBSCRIPTION_ID=44444444-4444-4444-4444-444444444444",
+		},
+		{
+			dropIn:     onGoogle(t),
+			identity:   "gserviceaccount.com",
+			delegation: "fail delegation: googledomains",
+			mistake:    "GCP_PROJECT_ID=another-project",
+		},
+		{dropIn: onAWS(t), identity: "as arn:aws:", delegation: "fail delegation: awsdns", mistake: "AWS_HOSTED_ZONE_ID=Z0OTHER"},
+		{dropIn: onGandi(t), identity: "as the owner", delegation: "fail delegation: gandi.net", mistake: "API_KEY=wrong"},
 	} {
 		if aws := c.hosts["route53.amazonaws.com"]; aws != nil {
 			c.hosts["sts.us-east-1.amazonaws.com"] = aws
@@ -259,7 +305,10 @@ func doctorChecksClouds(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Cleanup(internet.Close)
-		before, right, wrong := len(c.records()), doctorCommand(t), doctorCommand(t)
+
+		before := len(c.records())
+		right := doctorCommand(t)
+		wrong := doctorCommand(t)
 		right.Env = slices.Concat(right.Env, internet.Env(), c.env)
 		wrong.Env = append(slices.Clone(right.Env), c.mistake)
 		wantDoctor(t, right, "ok access: "+c.identity, c.delegation, "ok write: deleted")
@@ -284,16 +333,18 @@ func doctorChecksEtcd(t *testing.T, s *stack.Stack) {
 func doctorChecksAProvider(t *testing.T, s *stack.Stack) {
 	config := doctorConfig(t, "public", "", `chain: {url: "`+stack.WebhookServerURL+`"}`, "")
 	wantDoctor(t, doctorCommand(t, config, "--timeout=1s"), "fail access: whether it runs")
+
 	externalDNS, err := stack.Tool("external-dns-v0.24")
 	if err != nil {
 		t.Fatal(err)
 	}
 	bind := &stack.Server{Addr: firstServer + ":53", Key: stack.TSIGKey{Name: "k", Algorithm: "hmac-sha256", Secret: doctorSecret}}
 	args := append(stack.RFC2136Provider(bind, "good.org"), "--webhook-server", "--source=fake", "--policy=sync")
-	if _, err := s.Start(t.Context(), "provider", stack.AnswersOK(http.DefaultClient, stack.WebhookServerURL),
-		exec.Command(externalDNS, args...)); err != nil {
+	ready := stack.AnswersOK(http.DefaultClient, stack.WebhookServerURL)
+	if _, err := s.Start(t.Context(), "provider", ready, exec.Command(externalDNS, args...)); err != nil {
 		t.Fatal(err)
 	}
+
 	config = doctorConfig(t, "public", "good.org", `chain: {url: "`+stack.WebhookServerURL+`"}`, "")
 	wantDoctor(t, doctorCommand(t, config), "ok answers: two.test", "ok write: deleted")
 	config = doctorConfig(t, "private", "good.org", "chain: {provider: pihole}", "externalDNS: {registry: noop}")
@@ -312,13 +363,16 @@ func doctorChecksTheCluster(t *testing.T, s *stack.Stack) {
 	if err := errors.Join(err, api.ApplyYAML(t.Context(), "---\n"+www)); err != nil {
 		t.Fatal(err)
 	}
+
 	config := doctorConfig(t, "public", "good.org", doctorBIND, "targets: {hub: {static: [203.0.113.10]}}")
 	wantDoctor(t, doctorCommand(t, config, "--kubeconfig="+api.Kubeconfig), "ok objects: ingresses", "ok target: hub has 203.0.113.10")
+
 	config = doctorConfig(t, "public", "owned.org", doctorBIND, "externalDNS: {txtOwnerID: green}\n"+
 		"externalDNSFilters: {sources: [ingress, service, crd]}\ntargets: {site: {wanIP: {}}, lb: {service: {namespace: a, name: b}}}")
 	wantDoctor(t, doctorCommand(t, config, "--kubeconfig="+limited), "fail objects: watch services", "fail objects: watch namespaces",
 		"fail objects: remove the source crd", "fail target: site: ", "fail target: lb: ", "warn owners: takeover --from-owner=blue",
 		"warn zones: (10.0.0.3)")
+
 	takeoverDeletesOnlyWhatIsCertain(t, api)
 	doctorListsTheSpokes(t, api)
 	takeoverRefusesARunningSpoke(t, api)
@@ -332,7 +386,8 @@ type prompt struct {
 }
 
 func (p *prompt) Write(b []byte) (int, error) {
-	if p.text = append(p.text, b...); bytes.HasSuffix(p.text, []byte("[y/N] ")) {
+	p.text = append(p.text, b...)
+	if bytes.HasSuffix(p.text, []byte("[y/N] ")) {
 		p.answer()
 	}
 	return len(b), nil
@@ -346,12 +401,12 @@ func takeoverDeletesOnlyWhatIsCertain(t *testing.T, api *stack.APIServer) {
 		}
 	}
 	for _, c := range []struct{ config, flag, hostAtPrompt, answer, want string }{
-		{"", "", "new", "n", "nothing was written"},
-		{"", "", "old", "y", "have changed meanwhile"},
-		{"", "--exclude-domains=old.owned.org", "new", "y", "domain filter"},
-		{"", "--fqdn-template={{.Name}}.owned.org", "new", "y", "has no address yet"},
-		{"kubernetes: {kinds: [service]}", "", "new", "y", "kind ingress"},
-		{"", "", "new", "y", "Deleted 1 name "},
+		{hostAtPrompt: "new", answer: "n", want: "nothing was written"},
+		{hostAtPrompt: "old", answer: "y", want: "have changed meanwhile"},
+		{flag: "--exclude-domains=old.owned.org", hostAtPrompt: "new", answer: "y", want: "domain filter"},
+		{flag: "--fqdn-template={{.Name}}.owned.org", hostAtPrompt: "new", answer: "y", want: "has no address yet"},
+		{config: "kubernetes: {kinds: [service]}", hostAtPrompt: "new", answer: "y", want: "kind ingress"},
+		{hostAtPrompt: "new", answer: "y", want: "Deleted 1 name "},
 	} {
 		ingress("new")
 		config := doctorConfig(t, "public", "owned.org", doctorBIND, "externalDNS: {txtOwnerID: green, txtWildcardReplacement: any}\n"+c.config)
@@ -361,11 +416,16 @@ func takeoverDeletesOnlyWhatIsCertain(t *testing.T, api *stack.APIServer) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		out := &prompt{answer: func() { ingress(c.hostAtPrompt); fmt.Fprintln(stdin, c.answer) }}
+		out := &prompt{answer: func() {
+			ingress(c.hostAtPrompt)
+			fmt.Fprintln(stdin, c.answer)
+		}}
 		cmd.Stdout, cmd.Stderr = out, out
 		status := cmd.Run()
 		left, err := stack.Query(t.Context(), firstServer+":53", "old.owned.org", "A")
-		if err != nil || (len(left) == 0) != strings.HasPrefix(c.want, "Deleted") || !bytes.Contains(out.text, []byte(c.want)) {
+		isDeleted := len(left) == 0
+		wantDeleted := strings.HasPrefix(c.want, "Deleted")
+		if err != nil || isDeleted != wantDeleted || !bytes.Contains(out.text, []byte(c.want)) {
 			t.Errorf("%+v: the command returns %v, and the name has %v, %v:\n%s", c, status, left, err, out.text)
 		}
 	}

@@ -33,10 +33,16 @@ type generatedServer struct {
 // generatedDelegations returns a zone for each kind of name server, and for each pair.
 func generatedDelegations() map[string][]generatedServer {
 	kinds := []generatedServer{
-		{true, firstServer, ""}, {false, firstServer, ""}, {false, firstServer + " 2001:db8::53", ""},
-		{true, secondServer, "lame"}, {false, firstServer + " " + secondServer, "lame"},
-		{true, "10.0.0.53", "private"}, {false, "10.0.0.53", "private"},
-		{true, silentAddress, "outdated"}, {false, silentAddress, "silent"}, {false, "", "misspelled"},
+		{inZone: true, addresses: firstServer},
+		{addresses: firstServer},
+		{addresses: firstServer + " 2001:db8::53"},
+		{inZone: true, addresses: secondServer, flaw: "lame"},
+		{addresses: firstServer + " " + secondServer, flaw: "lame"},
+		{inZone: true, addresses: "10.0.0.53", flaw: "private"},
+		{addresses: "10.0.0.53", flaw: "private"},
+		{inZone: true, addresses: silentAddress, flaw: "outdated"},
+		{addresses: silentAddress, flaw: "silent"},
+		{flaw: "misspelled"},
 	}
 	all := map[string][]generatedServer{}
 	for i, first := range kinds {
@@ -57,11 +63,13 @@ func addGeneratedDelegations(server string, zones map[string]doctorZone) {
 	}
 	for zone, servers := range generatedDelegations() {
 		for i, s := range servers {
-			name, at, parent := fmt.Sprintf("ns%d.%s", i, zone), orgServer, "org"
+			name := fmt.Sprintf("ns%d.%s", i, zone)
+			parentServer, parent := orgServer, "org"
 			if s.inZone {
 				add(firstServer, zone, name, "A", firstServer)
 			} else {
-				name, at, parent = name+".test", rootServer, "."
+				name += ".test"
+				parentServer, parent = rootServer, "."
 			}
 			add(firstServer, zone, zone, "NS", name+".")
 			add(orgServer, "org", zone, "NS", name+".")
@@ -70,7 +78,7 @@ func addGeneratedDelegations(server string, zones map[string]doctorZone) {
 				if strings.Contains(address, ":") {
 					typ = "AAAA"
 				}
-				add(at, parent, name, typ, address)
+				add(parentServer, parent, name, typ, address)
 			}
 		}
 	}
@@ -85,8 +93,13 @@ func startSiteResolver(t *testing.T, root string) (flag string) {
 	t.Cleanup(func() { conn.Close() })
 	answer := func(w dns.ResponseWriter, q *dns.Msg) {
 		name := q.Question[0].Name
-		data, isRoot := map[string]string{".": "NS root.test.", "root.test.": "A " + root}[name]
-		if !isRoot {
+		var data string
+		switch name {
+		case ".":
+			data = "NS root.test."
+		case "root.test.":
+			data = "A " + root
+		default:
 			data = "A 10.0.0.53"
 		}
 		record, _ := dns.NewRR(name + " " + data)
@@ -133,8 +146,10 @@ func doctorAgreesWithAResolver(t *testing.T, s *stack.Stack) {
 	if err := json.Unmarshal(out, &report); err != nil {
 		t.Fatalf("%v:\n%s", err, out)
 	}
+
 	for zone, servers := range zones {
-		flaws, got := map[string]int{}, map[string][]string{}
+		flaws := map[string]int{}
+		got := map[string][]string{}
 		for _, server := range servers {
 			flaws[server.flaw]++
 		}
@@ -145,12 +160,16 @@ func doctorAgreesWithAResolver(t *testing.T, s *stack.Stack) {
 		}
 		err := resolveFromOutside(t.Context(), zone)
 		mayBeFirewall := flaws["silent"] == len(servers)
-		mustFail := flaws["lame"] > 0 || (err != nil && !mayBeFirewall)
-		isClean := got["ok"] != nil && got["fail"] == nil && got["warn"] == nil
-		if (got["fail"] != nil) != mustFail || isClean != (flaws[""] == len(servers)) {
+		isUnresolvable := err != nil && !mayBeFirewall
+		mustFail := flaws["lame"] > 0 || isUnresolvable
+		mustBeClean := flaws[""] == len(servers)
+		fails := got["fail"] != nil
+		isClean := got["ok"] != nil && !fails && got["warn"] == nil
+		if fails != mustFail || isClean != mustBeClean {
 			t.Errorf("%s with %v: BIND returns %v, and doctor %q", zone, servers, err, got)
 		}
 	}
+
 	// In place of the root server, the first answers from its cache, and the second refuses the query.
 	for _, root := range []string{outsideResolver, secondServer} {
 		cmd := doctorCommand(t, doctorConfig(t, "public", "lame.org", doctorBIND, ""), startSiteResolver(t, root))
@@ -164,8 +183,11 @@ func doctorChecksTheKindOfZone(t *testing.T) {
 		isPrivate bool
 		want      string
 	}{
-		{"private", false, "warn zones: zoneType: private"}, {"[10.0.0.0/8]", false, "warn zones: zoneType: private"},
-		{"public", true, "warn zones: zoneType: public"}, {"private", true, "ok write: "}, {"[public, private]", true, "ok write: "},
+		{addresses: "private", want: "warn zones: zoneType: private"},
+		{addresses: "[10.0.0.0/8]", want: "warn zones: zoneType: private"},
+		{addresses: "public", isPrivate: true, want: "warn zones: zoneType: public"},
+		{addresses: "private", isPrivate: true, want: "ok write: "},
+		{addresses: "[public, private]", isPrivate: true, want: "ok write: "},
 	} {
 		aws := route53test.New(route53test.Options{})
 		t.Cleanup(aws.Close)

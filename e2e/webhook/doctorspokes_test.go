@@ -24,7 +24,9 @@ func recordsOfSpokes() string {
 	var zone strings.Builder
 	for _, owner := range []string{"running", "silent", "older", "encrypted"} {
 		labels := endpoint.Labels{endpoint.OwnerLabelKey: owner, endpoint.ResourceLabelKey: "ingress/shop/" + owner}
-		fmt.Fprintf(&zone, "%s A 10.0.0.1\na-%[1]s TXT %s\n", owner, labels.Serialize(true, owner == "encrypted", []byte(ownershipKey)))
+		isEncrypted := owner == "encrypted"
+		ownership := labels.Serialize(true, isEncrypted, []byte(ownershipKey))
+		fmt.Fprintf(&zone, "%s A 10.0.0.1\na-%[1]s TXT %s\n", owner, ownership)
 	}
 	for owner, age := range map[string]time.Duration{"running": 0, "silent": 25 * time.Hour} {
 		fmt.Fprintf(&zone, "%s TXT \"spokedns-cluster/2 owner=%s cluster=0a1b version=1.2.3 at=%s\"\n",
@@ -64,6 +66,7 @@ names: {exclusive: true}
 externalDNS: {txtOwnerID: new}
 targets: {hub: {static: [203.0.113.10]}}
 views: [{name: public, addresses: public, backend: {memory: {}}, %[1]s}, {name: internal, backend: {%s}, %[1]s}]`, view, doctorBIND))
+
 	out, status := exec.CommandContext(t.Context(), os.Getenv(doctorProgram), "takeover", "--kubeconfig="+api.Kubeconfig,
 		"--from-owner=older", "--config="+config, "--", "--source=ingress").CombinedOutput()
 	if !strings.Contains(string(out), "1 name becomes PUBLIC") {
@@ -77,11 +80,11 @@ func takeoverRefusesARunningSpoke(t *testing.T, api *stack.APIServer) {
 		owner, flag, want string
 		left              int
 	}{
-		{"running", "--stopped=false", "is still running", 2},
-		{"running", "--stopped", "Deleted 1 name", 0},
-		{"silent", "--stopped=false", "Deleted 1 name", 0},
-		{"encrypted", "--stopped=false", "No names", 1},
-		{"encrypted", "--external-dns-txt-encrypt-aes-key=" + ownershipKey, "Deleted 1 name", 0},
+		{owner: "running", flag: "--stopped=false", want: "is still running", left: 2},
+		{owner: "running", flag: "--stopped", want: "Deleted 1 name", left: 0},
+		{owner: "silent", flag: "--stopped=false", want: "Deleted 1 name", left: 0},
+		{owner: "encrypted", flag: "--stopped=false", want: "No names", left: 1},
+		{owner: "encrypted", flag: "--external-dns-txt-encrypt-aes-key=" + ownershipKey, want: "Deleted 1 name", left: 0},
 	} {
 		out, status := exec.CommandContext(t.Context(), os.Getenv(doctorProgram), "takeover", "--kubeconfig="+api.Kubeconfig,
 			"--from-owner="+c.owner, "--delete-unrequested", "--yes", c.flag, config).CombinedOutput()

@@ -23,11 +23,18 @@ var secondaries = map[string]struct {
 	zone    doctorZone
 	fails   bool
 }{
-	"transferred.net": {secondServer, doctorZone{statements: "type secondary; primaries { " + firstServer + "; };"}, false},
-	"missing.net":     {secondServer, doctorZone{records: secondaryAt + secondServer + "\n"}, true},
-	"old.net":         {secondServer, doctorZone{records: secondaryAt + secondServer + "\nwww A 203.0.113.9\n"}, true},
-	"same.net":        {secondServer, doctorZone{records: secondaryAt + secondServer + "\nwww A 203.0.113.1\n"}, false},
-	"other-view.net":  {secondServer, doctorZone{records: secondaryAt + "10.0.0.53\nwww A 10.0.0.1\n"}, false},
+	"transferred.net": {
+		address: secondServer,
+		zone:    doctorZone{statements: "type secondary; primaries { " + firstServer + "; };"},
+	},
+	"missing.net": {address: secondServer, zone: doctorZone{records: secondaryAt + secondServer + "\n"}, fails: true},
+	"old.net": {
+		address: secondServer,
+		zone:    doctorZone{records: secondaryAt + secondServer + "\nwww A 203.0.113.9\n"},
+		fails:   true,
+	},
+	"same.net":        {address: secondServer, zone: doctorZone{records: secondaryAt + secondServer + "\nwww A 203.0.113.1\n"}},
+	"other-view.net":  {address: secondServer, zone: doctorZone{records: secondaryAt + "10.0.0.53\nwww A 10.0.0.1\n"}},
 	"refused.net":     {address: secondServer},
 	"unreachable.net": {address: silentAddress},
 }
@@ -51,16 +58,20 @@ func explainWaitsForSecondaries(t *testing.T, s *stack.Stack) {
 	if _, err := s.Start(t.Context(), "hidden-primary", stack.AnswersOK(http.DefaultClient, "http://"+pages+"/readyz"), cmd); err != nil {
 		t.Fatal(err)
 	}
+
 	var endpoints []string
 	for _, zone := range zones {
 		endpoints = append(endpoints, `{"dnsName": "www.`+zone+`", "recordType": "A", "targets": ["203.0.113.1"]}`)
 	}
 	desired := "[" + strings.Join(endpoints, ",") + "]"
-	for _, call := range [][3]string{
-		{"GET", "records"}, {"POST", "adjustendpoints", desired}, {"POST", "records", `{"create": ` + desired + "}"},
-		{"GET", "records"}, {"POST", "adjustendpoints", desired},
+	for _, call := range []struct{ method, path, body string }{
+		{"GET", "records", ""},
+		{"POST", "adjustendpoints", desired},
+		{"POST", "records", `{"create": ` + desired + "}"},
+		{"GET", "records", ""},
+		{"POST", "adjustendpoints", desired},
 	} {
-		request, _ := http.NewRequestWithContext(t.Context(), call[0], "http://"+protocol+"/"+call[1], strings.NewReader(call[2]))
+		request, _ := http.NewRequestWithContext(t.Context(), call.method, "http://"+protocol+"/"+call.path, strings.NewReader(call.body))
 		request.Header.Set("Content-Type", "application/external.dns.webhook+json;version=1")
 		response, err := http.DefaultClient.Do(request)
 		if err != nil || response.StatusCode >= http.StatusBadRequest {
@@ -68,11 +79,14 @@ func explainWaitsForSecondaries(t *testing.T, s *stack.Stack) {
 		}
 		response.Body.Close()
 	}
+
 	for zone, c := range secondaries {
 		if err := stack.Eventually(t.Context(), 30*time.Second, func(ctx context.Context) error {
 			explain := exec.CommandContext(ctx, os.Getenv(doctorProgram), "explain", "www."+zone, "--url=http://"+pages, "--wait=1ns")
 			out, err := explain.CombinedOutput()
-			if (err != nil) != c.fails || strings.Contains(string(out), "check the zone transfers") != c.fails {
+			failed := err != nil
+			mentionsTransfers := strings.Contains(string(out), "check the zone transfers")
+			if failed != c.fails || mentionsTransfers != c.fails {
 				return fmt.Errorf("%s: %s:\n%s", zone, explain.ProcessState, out)
 			}
 			return nil

@@ -24,7 +24,8 @@ func runWithMemoryLimit(t *testing.T, name string, args ...string) string {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), stack.Patience)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, "prlimit", append([]string{fmt.Sprintf("--data=%d", 320<<20), path}, args...)...)
+	limit := fmt.Sprintf("--data=%d", 320<<20)
+	cmd := exec.CommandContext(ctx, "prlimit", append([]string{limit, path}, args...)...)
 	cmd.Env = append(os.Environ(), "GOMEMLIMIT=256MiB")
 	output, err := cmd.CombinedOutput()
 	if err == nil || cmd.ProcessState.ExitCode() != 1 { // out of memory, the Go runtime exits with 2
@@ -38,7 +39,8 @@ func TestDeeplyNestedConfigurationFailsWithinTheMemoryLimit(t *testing.T) {
 	if err := os.WriteFile(file, []byte(strings.Repeat("[", 50_000)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if output := runWithMemoryLimit(t, "webhook", "--check", "--config="+file); !strings.Contains(output, file+": line 1: too complex") {
+	output := runWithMemoryLimit(t, "webhook", "--check", "--config="+file)
+	if !strings.Contains(output, file+": line 1: too complex") {
 		t.Errorf("unexpected output: %.2000s", output)
 	}
 }
@@ -61,7 +63,11 @@ func TestEndlessZoneTransferFailsWithinTheMemoryLimit(t *testing.T) {
 func endlessZone(w dns.ResponseWriter, q *dns.Msg) {
 	m := new(dns.Msg).SetReply(q)
 	m.Answer = []dns.RR{&dns.SOA{Hdr: header("example.org.", dns.TypeSOA), Ns: "ns.example.org.", Mbox: "hostmaster.example.org.", Serial: 1}}
-	for i := 0; w.WriteMsg(m) == nil && q.Question[0].Qtype == dns.TypeAXFR; {
+	i := 0
+	for {
+		if err := w.WriteMsg(m); err != nil || q.Question[0].Qtype != dns.TypeAXFR {
+			return
+		}
 		m.Answer = m.Answer[:0]
 		for range 1000 {
 			m.Answer = append(m.Answer, &dns.A{Hdr: header(fmt.Sprintf("h%d.example.org.", i), dns.TypeA), A: net.IPv4(192, 0, 2, 1)})

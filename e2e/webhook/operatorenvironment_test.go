@@ -44,9 +44,12 @@ func TestCloudsAcceptTheEnvironmentOfReplacedOperators(t *testing.T) {
 				t.Fatal(err)
 			}
 			t.Cleanup(internet.Close)
+
 			p := &program{T: t}
 			p.webhook, err = stack.ForTest(t).Webhook(t.Context(), stack.WebhookConfig{
-				Program: binary, Args: []string{"--no-kubernetes"}, Env: slices.Concat(internet.Env(), []string{"CUSTOM_IP=203.0.113.10"}, d.env),
+				Program: binary,
+				Args:    []string{"--no-kubernetes"},
+				Env:     slices.Concat(internet.Env(), []string{"CUSTOM_IP=203.0.113.10"}, d.env),
 			})
 			if err != nil {
 				t.Fatal(err)
@@ -56,6 +59,7 @@ func TestCloudsAcceptTheEnvironmentOfReplacedOperators(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			err = stack.Eventually(t.Context(), stack.Patience, func(ctx context.Context) error {
 				if err := p.sync(ctx); err != nil {
 					return fmt.Errorf("%w:\n%s", err, p.webhook.LogTail(3))

@@ -36,9 +36,11 @@ func TestAnOutageIsLoggedOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 		return n, outage{
-			address: n.Addr, backend: fmt.Sprintf("{rfc2136: {servers: [%q], tsig: {name: %s, secret: %q}, timeout: 2s}}",
-				n.Addr, n.Key.Name, n.Key.Secret),
-			begin: n.Stop, end: func() error { return n.Restart(t.Context()) }, interval: time.Hour,
+			address:  n.Addr,
+			backend:  fmt.Sprintf("{rfc2136: {servers: [%q], tsig: {name: %s, secret: %q}, timeout: 2s}}", n.Addr, n.Key.Name, n.Key.Secret),
+			begin:    n.Stop,
+			end:      func() error { return n.Restart(t.Context()) },
+			interval: time.Hour,
 		}
 	}
 	for name, start := range map[string]func(*testing.T, *stack.Stack) outage{
@@ -47,7 +49,10 @@ func TestAnOutageIsLoggedOnce(t *testing.T) {
 			o.interval = 900 * time.Millisecond
 			return o
 		},
-		"BIND stopped, no sync": func(t *testing.T, s *stack.Stack) outage { _, o := named(t, s); return o },
+		"BIND stopped, no sync": func(t *testing.T, s *stack.Stack) outage {
+			_, o := named(t, s)
+			return o
+		},
 		"BIND silent": func(t *testing.T, s *stack.Stack) outage {
 			n, o := named(t, s)
 			o.begin = func() {
@@ -64,8 +69,11 @@ func TestAnOutageIsLoggedOnce(t *testing.T) {
 				t.Fatal(err)
 			}
 			return outage{
-				address: e.Endpoint, backend: fmt.Sprintf("{etcd: {endpoints: [%q], timeout: 2s}}", e.Endpoint),
-				begin: e.Stop, end: func() error { return e.Restart(t.Context()) }, interval: 900 * time.Millisecond,
+				address:  e.Endpoint,
+				backend:  fmt.Sprintf("{etcd: {endpoints: [%q], timeout: 2s}}", e.Endpoint),
+				begin:    e.Stop,
+				end:      func() error { return e.Restart(t.Context()) },
+				interval: 900 * time.Millisecond,
 			}
 		},
 	} {
@@ -73,11 +81,11 @@ func TestAnOutageIsLoggedOnce(t *testing.T) {
 			t.Parallel()
 			s := stack.ForTest(t)
 			o := start(t, s)
-			w, err := s.Webhook(t.Context(), stack.WebhookConfig{Program: program, Args: []string{"--no-kubernetes"}, ConfigYAML: fmt.Sprintf(
+			config := fmt.Sprintf(
 				"views:\n- {name: a, zones: [one.example, two.example], rules: [{action: keep}], backend: %s}\n"+
 					"- {name: b, zones: [three.example], rules: [{action: keep}], backend: %s}\n",
-				o.backend,
-				o.backend)})
+				o.backend, o.backend)
+			w, err := s.Webhook(t.Context(), stack.WebhookConfig{Program: program, Args: []string{"--no-kubernetes"}, ConfigYAML: config})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -90,10 +98,12 @@ func (o outage) watch(t *testing.T, s *stack.Stack, w *stack.Webhook) {
 	source := stack.NewConnector(t)
 	source.Serve(endpoint.NewEndpoint("www.one.example", "A", "192.0.2.1"), endpoint.NewEndpoint("www.three.example", "A", "192.0.2.1"))
 	config := source.ExternalDNS()
-	config.WebhookURL, config.Interval = w.Labelled, o.interval
+	config.WebhookURL = w.Labelled
+	config.Interval = o.interval
 	if _, err := s.ExternalDNS(t.Context(), config); err != nil {
 		t.Fatal(err)
 	}
+
 	awaitOccurrences := func(within time.Duration, word string, times int, read func() string) {
 		t.Helper()
 		if err := stack.Eventually(t.Context(), within, func(context.Context) error {
@@ -120,13 +130,16 @@ func (o outage) watch(t *testing.T, s *stack.Stack, w *stack.Webhook) {
 		text, _ := os.ReadFile(w.Log)
 		return string(text)
 	}
+
 	awaitOccurrences(20*time.Second, "msg=changed", 4, log)
+
 	o.begin()
 	awaitOccurrences(10*time.Second, "unreachable since", 3, page("/zones"))
 	awaitOccurrences(time.Second, o.address+" is unreachable since", 1, page("/readyz"))
 	time.Sleep(3 * time.Second) // for more synchronizations and checks
 	awaitOccurrences(0, "level=WARN", 1, log)
 	awaitOccurrences(0, "level=ERROR", 0, log)
+
 	if err := o.end(); err != nil {
 		t.Fatal(err)
 	}

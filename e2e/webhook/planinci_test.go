@@ -76,8 +76,11 @@ func (p *pullRequest) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return func(w http.ResponseWriter, r *http.Request) {
 			page, _ := strconv.Atoi(r.FormValue("page"))
 			found := []any{}
-			for id := (page - 1) * 100; id < min(page*100, len(p.comments)); id++ {
-				found = append(found, map[string]any{"id": id, "body": p.comments[id].body, object: map[string]any{field: p.comments[id].author}})
+			const pageSize = 100
+			end := min(page*pageSize, len(p.comments))
+			for id := (page - 1) * pageSize; id < end; id++ {
+				comment := p.comments[id]
+				found = append(found, map[string]any{"id": id, "body": comment.body, object: map[string]any{field: comment.author}})
 			}
 			_ = json.NewEncoder(w).Encode(found)
 		}
@@ -87,6 +90,7 @@ func (p *pullRequest) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		id, _ := strconv.Atoi(r.PathValue("id"))
 		p.comments[id].body = sent.Body
 	}
+
 	routes := http.NewServeMux()
 	if r.Header.Get("Authorization") == "Bearer secret" {
 		routes.HandleFunc("GET /repos/org/apps/issues/7/comments", list("user", "login"))
@@ -134,14 +138,18 @@ func TestPlanInCI(t *testing.T) {
 		t.Fatal(err)
 	}
 	for service, steps := range planSteps(t) {
+		planStep, commentStep := steps[0], steps[1]
 		t.Run(service, func(t *testing.T) {
-			dir, pr := t.TempDir(), &pullRequest{}
+			dir := t.TempDir()
+			pr := &pullRequest{}
 			for range 60 {
 				pr.add(ciAuthor, "of another workflow")
 				pr.add("reviewer", "<!-- spokedns plan: dns --> quoted")
 			}
-			others, api := slices.Clone(pr.comments), httptest.NewServer(pr)
+			others := slices.Clone(pr.comments)
+			api := httptest.NewServer(pr)
 			defer api.Close()
+
 			run := func(script string) (string, error) {
 				cmd := exec.CommandContext(t.Context(), "bash", "-e", "-c", script)
 				cmd.Dir = dir
@@ -153,37 +161,47 @@ func TestPlanInCI(t *testing.T) {
 			}
 			write := func(old, changed string) {
 				for name, text := range ciRepository() {
-					path, text := filepath.Join(dir, name), strings.Replace(text, old, changed, 1)
+					path := filepath.Join(dir, name)
+					text = strings.Replace(text, old, changed, 1)
 					if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600)); err != nil {
 						t.Fatal(err)
 					}
 				}
 			}
+
 			write("", "")
-			if out, err := run(`git init --quiet; git add .; git -c user.name=a -c user.email=a@example.org commit --quiet --message=old
+			checkout := `git init --quiet; git add .; git -c user.name=a -c user.email=a@example.org commit --quiet --message=old
 				mkdir -p .spokedns/bin; cp -R "$ROOT/charts" "$ROOT/docs" .spokedns; cp "$ROOT/docs/examples/ci/dns-plan.sh" .
-				ln -s ` + program + ` .spokedns/bin/webhook`); err != nil {
+				ln -s ` + program + ` .spokedns/bin/webhook`
+			if out, err := run(checkout); err != nil {
 				t.Fatalf("%v\n%s", err, out)
 			}
+
 			for _, c := range []struct {
 				old, changed, comment string
 				fails                 bool
 			}{
-				{"shop.example.org", "new.example.org", "1 to create, 1 to delete", false},
-				{"wiki.example.org", "new.example.org", "1 to create, 1 to delete", false},
-				{"", "", "Nothing to do", false},
-				{"zones:", "ttl: 77s, zones:", "2 to change", false},
-				{"txtOwnerId:", "labelFilter: a=b, txtOwnerId:", "--label-filter excludes Ingress default/shop", false},
-				{"txtOwnerId: one", "txtOwnerId: two", "spokedns takeover -n dns --from-owner=one", true},
-				{"zones:", "rules: [{action: rewrite, target: none}], zones:", "**Error:** release.yaml: ConfigMap dns/dns-webhook", true},
-				{"[shop.yaml]", "[none.yaml]", "could not be rendered", true},
-				{"view: public", "view: pubic", "1 held", true},
+				{old: "shop.example.org", changed: "new.example.org", comment: "1 to create, 1 to delete"},
+				{old: "wiki.example.org", changed: "new.example.org", comment: "1 to create, 1 to delete"},
+				{comment: "Nothing to do"},
+				{old: "zones:", changed: "ttl: 77s, zones:", comment: "2 to change"},
+				{old: "txtOwnerId:", changed: "labelFilter: a=b, txtOwnerId:", comment: "--label-filter excludes Ingress default/shop"},
+				{old: "txtOwnerId: one", changed: "txtOwnerId: two", comment: "spokedns takeover -n dns --from-owner=one", fails: true},
+				{
+					old:     "zones:",
+					changed: "rules: [{action: rewrite, target: none}], zones:",
+					comment: "**Error:** release.yaml: ConfigMap dns/dns-webhook",
+					fails:   true,
+				},
+				{old: "[shop.yaml]", changed: "[none.yaml]", comment: "could not be rendered", fails: true},
+				{old: "view: public", changed: "view: pubic", comment: "1 held", fails: true},
 			} {
 				write(c.old, c.changed)
-				out, err := run(steps[0])
-				if out, err := run(steps[1]); err != nil {
+				out, err := run(planStep)
+				if out, err := run(commentStep); err != nil {
 					t.Fatalf("the comment: %v\n%s", err, out)
 				}
+
 				pr.mu.Lock()
 				last := len(pr.comments) - 1
 				if (err != nil) != c.fails || !strings.Contains(pr.comments[last].body, c.comment) {

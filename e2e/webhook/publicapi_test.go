@@ -27,6 +27,7 @@ func TestAnotherModuleCanProvideHealthChecks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	facts := policy.Facts{Check: config.Check, Published: func(_, _ string) []*endpoint.Endpoint { return nil }}
 	result, err := rules.Adjust([]*endpoint.Endpoint{endpoint.NewEndpoint("www.example.org", "A", "10.0.0.1")}, facts)
 	if err != nil || len(result.Endpoints) != 1 || result.Endpoints[0].Targets.String() != "203.0.113.2" {
