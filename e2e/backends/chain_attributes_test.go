@@ -28,16 +28,23 @@ func TestPropertiesGoThroughTheChain(t *testing.T) {
 		setIDs  bool // request several records with one name
 		alias   bool // request an A record whose target is a host name
 	}{
-		"a service that stores everything": {everything, []string{"near"}, true, true},
-		"two views of such a service":      {everything, []string{"near", "other"}, true, true},
+		"a service that stores everything": {service: everything, views: []string{"near"}, setIDs: true, alias: true},
+		"two views of such a service":      {service: everything, views: []string{"near", "other"}, setIDs: true, alias: true},
 		"a service that stores one property": {
-			func(l *backend.Limits) { l.SetIDs, l.Attrs = true, []string{"webhook/weight"} }, []string{"near"}, true, false,
+			service: func(l *backend.Limits) { l.SetIDs, l.Attrs = true, []string{"webhook/weight"} },
+			views:   []string{"near"},
+			setIDs:  true,
 		},
-		"a service that stores no property": {func(l *backend.Limits) { l.SetIDs = true }, []string{"near"}, true, false},
+		"a service that stores no property": {
+			service: func(l *backend.Limits) { l.SetIDs = true },
+			views:   []string{"near"},
+			setIDs:  true,
+		},
 		"a service with one TTL": {
-			func(l *backend.Limits) { l.MinTTL, l.MaxTTL = l.DefaultTTL, l.DefaultTTL }, []string{"near"}, false, false,
+			service: func(l *backend.Limits) { l.MinTTL, l.MaxTTL = l.DefaultTTL, l.DefaultTTL },
+			views:   []string{"near"},
 		},
-		"a service without MX or set identifiers": {withoutMX, []string{"near"}, false, false},
+		"a service without MX or set identifiers": {service: withoutMX, views: []string{"near"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -47,7 +54,8 @@ func TestPropertiesGoThroughTheChain(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			loop := func(weight string) *plan.Changes {
+
+			synchronize := func(weight string) *plan.Changes {
 				blue := endpoint.NewEndpointWithTTL("www.example.org", "A", 60, "192.0.2.1").
 					WithProviderSpecific("webhook/weight", weight).WithProviderSpecific("webhook/note", "")
 				wanted := []*endpoint.Endpoint{blue, endpoint.NewEndpoint("example.org", "MX", "10 mail.example.org"),
@@ -61,14 +69,15 @@ func TestPropertiesGoThroughTheChain(t *testing.T) {
 				}
 				return syncEndpoints(t, r, wanted)
 			}
-			if first := loop("10"); len(first.Create) == 0 {
+
+			if first := synchronize("10"); len(first.Create) == 0 {
 				t.Fatal("the first synchronization creates nothing")
 			}
-			if second := loop("10"); second.HasChanges() {
+			if second := synchronize("10"); second.HasChanges() {
 				t.Errorf("the second synchronization plans %s", asJSON(t, second))
 			}
-			loop("20")
-			if fourth := loop("20"); fourth.HasChanges() {
+			synchronize("20")
+			if fourth := synchronize("20"); fourth.HasChanges() {
 				t.Errorf("the synchronization after a change plans %s", asJSON(t, fourth))
 			}
 		})

@@ -57,9 +57,11 @@ func TestABrokenPeerBreaksNothingElse(t *testing.T) {
 			if _, err := client.Records(t.Context()); err != nil {
 				t.Fatal(err)
 			}
+
 			wanted := func(view string) *endpoint.Endpoint {
 				return endpoint.NewEndpoint("www.example.org", "A", "192.0.2.1").WithSetIdentifier(view)
 			}
+
 			peerDown.Store(true)
 			for call, err := range callAll(client) {
 				if err != nil && !errors.Is(err, provider.SoftError) {
@@ -73,6 +75,7 @@ func TestABrokenPeerBreaksNothingElse(t *testing.T) {
 			if n := len(peer.Held()); n != 0 {
 				t.Errorf("the broken peer holds %d records", n)
 			}
+
 			peerDown.Store(false)
 			got, err := client.Records(t.Context())
 			if err != nil || len(got) != 1 || got[0].SetIdentifier != "healthy" {

@@ -61,7 +61,8 @@ func TestChainToExternalDNSServer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.WebhookServer(t.Context(), stack.WebhookServerConfig{Args: stack.RFC2136Provider(n.Server, serverZones()...)}); err != nil {
+	args := stack.RFC2136Provider(n.Server, serverZones()...)
+	if _, err := s.WebhookServer(t.Context(), stack.WebhookServerConfig{Args: args}); err != nil {
 		t.Fatal(err)
 	}
 	b := openChain(t, chain.Config{URL: stack.WebhookServerURL, Types: []string{"A", "AAAA", "CNAME", "NS", "PTR", "TXT"}})
@@ -113,7 +114,9 @@ func (c *chained) difference(zone string, want []backend.RRset) []backend.Change
 		have[r.Key] = &r
 	}
 	for _, r := range want {
-		if old := have[r.Key]; old == nil || !old.Same(&r) || r.TTL != 0 && old.TTL != r.TTL {
+		old := have[r.Key]
+		hasOtherTTL := old != nil && r.TTL != 0 && old.TTL != r.TTL
+		if old == nil || !old.Same(&r) || hasOtherTTL {
 			changes = append(changes, backend.Change{Old: old, New: &r, Unit: strings.TrimPrefix(r.Name, "a-")})
 		}
 		delete(have, r.Key)
@@ -143,23 +146,31 @@ const owned = "heritage=external-dns,external-dns/owner=me,external-dns/resource
 func (c *chained) recordLifecycle() {
 	const zone = "life.example"
 	c.applyAndVerify(zone,
-		set("www.life.example", "A", time.Minute, "192.0.2.1", "192.0.2.2"), set("www.life.example", "AAAA", time.Minute, "2001:db8::1"),
-		set("a-www.life.example", "TXT", time.Minute, owned), set("*.apps.life.example", "A", 0, "192.0.2.3"),
-		set("alias.life.example", "CNAME", time.Hour, "lb.example.net"), set("life.example", "A", 5*time.Minute, "192.0.2.4"),
+		set("www.life.example", "A", time.Minute, "192.0.2.1", "192.0.2.2"),
+		set("www.life.example", "AAAA", time.Minute, "2001:db8::1"),
+		set("a-www.life.example", "TXT", time.Minute, owned),
+		set("*.apps.life.example", "A", 0, "192.0.2.3"),
+		set("alias.life.example", "CNAME", time.Hour, "lb.example.net"),
+		set("life.example", "A", 5*time.Minute, "192.0.2.4"),
 		set("sub.life.example", "NS", time.Hour, "ns1.example.net", "ns2.example.net"),
 		set("1.life.example", "PTR", time.Minute, "www.life.example"),
 		set("text.life.example", "TXT", time.Minute, "plain words", "two  spaces"))
+
 	c.applyAndVerify(zone,
-		set("www.life.example", "A", time.Minute, "192.0.2.2", "192.0.2.9"), set("www.life.example", "AAAA", 2*time.Minute, "2001:db8::1"),
-		set("a-www.life.example", "TXT", time.Minute, owned), set("*.apps.life.example", "A", 0, "192.0.2.5"),
+		set("www.life.example", "A", time.Minute, "192.0.2.2", "192.0.2.9"),
+		set("www.life.example", "AAAA", 2*time.Minute, "2001:db8::1"),
+		set("a-www.life.example", "TXT", time.Minute, owned),
+		set("*.apps.life.example", "A", 0, "192.0.2.5"),
 		set("alias.life.example", "CNAME", time.Hour, "lb2.example.net"),
-		set("sub.life.example", "NS", time.Hour, "ns1.example.net"), set("text.life.example", "TXT", time.Minute, "other words"))
+		set("sub.life.example", "NS", time.Hour, "ns1.example.net"),
+		set("text.life.example", "TXT", time.Minute, "other words"))
 	c.applyAndVerify(zone)
 }
 
 func (c *chained) swaps() {
 	const zone = "swap.example"
-	address, text := set("www.swap.example", "A", time.Minute, "192.0.2.1"), set("a-www.swap.example", "TXT", time.Minute, owned)
+	address := set("www.swap.example", "A", time.Minute, "192.0.2.1")
+	text := set("a-www.swap.example", "TXT", time.Minute, owned)
 	alias := set("www.swap.example", "CNAME", time.Minute, "lb.example.net")
 	for range 2 {
 		c.applyAndVerify(zone, address, text)
@@ -198,7 +209,8 @@ func (c *chained) unmanagedRecords() {
 	c.bind.put(c.T, zone, theirs)
 	mail := set("mail.foreign.example", "MX", time.Minute, "10 mx.example.net")
 	c.bind.put(c.T, zone, mail)
-	ours, other := set("www.foreign.example", "A", time.Minute, "192.0.2.1"), set("other.foreign.example", "A", time.Minute, "192.0.2.1")
+	ours := set("www.foreign.example", "A", time.Minute, "192.0.2.1")
+	other := set("other.foreign.example", "A", time.Minute, "192.0.2.1")
 	alias := set("www.foreign.example", "CNAME", time.Minute, "lb.example.net")
 	for _, wanted := range []backend.RRset{ours, alias} {
 		err := c.Apply(c.Context(), zone, []backend.Change{{New: &wanted}, {New: &other}})
@@ -217,6 +229,7 @@ func (c *chained) providerLimits() {
 	quotes := set("quotes.weak.example", "TXT", time.Minute, `say "hi"`)
 	mail := set("mail.weak.example", "MX", time.Minute, "10 mx.example.net")
 	fine := set("fine.weak.example", "A", time.Minute, "192.0.2.1")
+
 	var reported []string
 	changes := []backend.Change{{New: &long}, {New: &quotes}, {New: &mail}, {New: &fine}}
 	for _, e := range backend.Errors(all.Apply(c.Context(), zone, changes)) {
@@ -226,13 +239,16 @@ func (c *chained) providerLimits() {
 		c.Errorf("errors about %q, want %q, which are not listed as they were written", reported, want)
 	}
 	c.bind.verify(c.T, []backend.RRset{long, quotes, mail, fine})
+
 	want := []backend.RRset{
 		fine, set(long.Name, "TXT", time.Minute, strings.Repeat("a", 255), strings.Repeat("a", 45)),
 		set(quotes.Name, "TXT", time.Minute, `say \"hi\"`),
 	}
-	if diff := cmp.Diff(want, c.list(zone), cmpopts.SortSlices(func(a, b backend.RRset) bool { return a.Name < b.Name })); diff != "" {
+	byName := cmpopts.SortSlices(func(a, b backend.RRset) bool { return a.Name < b.Name })
+	if diff := cmp.Diff(want, c.list(zone), byName); diff != "" {
 		c.Errorf("the provider's limits differ from the documentation: -want +listed\n%s", diff)
 	}
+
 	err := c.Apply(c.Context(), zone, []backend.Change{{New: &long}, {New: &mail}})
 	var kinds []backend.Kind
 	for _, e := range backend.Errors(err) {
@@ -251,8 +267,12 @@ func (c *chained) noZones() {
 
 // wholePath is external-dns → our webhook → external-dns as a webhook server → BIND.
 func wholePath(t *testing.T, bind *dnsServer, s *stack.Stack) {
-	near, err := s.Webhook(t.Context(), stack.WebhookConfig{Name: "near", Program: stack.WebhookProgram(t), Args: []string{"--no-kubernetes"},
-		ConfigYAML: nearConfig(stack.WebhookServerURL, "zones: [path.example]", "types: [A, AAAA, CNAME, NS, PTR, TXT]")})
+	near, err := s.Webhook(t.Context(), stack.WebhookConfig{
+		Name:       "near",
+		Program:    stack.WebhookProgram(t),
+		Args:       []string{"--no-kubernetes"},
+		ConfigYAML: nearConfig(stack.WebhookServerURL, "zones: [path.example]", "types: [A, AAAA, CNAME, NS, PTR, TXT]"),
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -288,6 +308,7 @@ func checkNameLifecycle(t *testing.T, s *stack.Stack, addr string, near *stack.W
 			t.Fatal(err)
 		}
 	}
+
 	source.Serve(host("shop", "A", "10.1.0.10"), host("kept", "A", "10.1.0.11"), host("kept", "AAAA", "fd00::1"),
 		host("kept.alias", "CNAME", "lb.example.net"),
 		endpoint.NewEndpointWithTTL("kept.ttl.path.example", "A", 420, "10.1.0.12"))
@@ -303,12 +324,14 @@ func checkNameLifecycle(t *testing.T, s *stack.Stack, addr string, near *stack.W
 	answers("kept.alias", "CNAME", "lb.example.net")
 	answers("kept.ttl", "A", "10.1.0.12")
 	staysSettled(t, dns)
+
 	source.Serve(host("shop", "A", "10.1.0.10"), host("kept", "A", "10.1.0.99"), host("kept.alias", "A", "10.1.0.13"))
 	answers("kept", "A", "10.1.0.99")
 	answers("kept", "AAAA")
 	answers("kept.alias", "A", "10.1.0.13")
 	answers("kept.ttl", "A")
 	staysSettled(t, dns)
+
 	source.Serve()
 	answers("shop", "A")
 	staysSettled(t, dns)
@@ -355,6 +378,7 @@ func TestChainOfTwoWebhooksSurvivesAPeerRestart(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	program := stack.WebhookProgram(t)
 	port, err := stack.FreePort()
 	if err != nil {
@@ -365,6 +389,7 @@ func TestChainOfTwoWebhooksSurvivesAPeerRestart(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	peerConfig := stack.WebhookConfig{
 		Name: "far", Program: program, APIPort: port, Args: []string{"--no-kubernetes"}, ConfigYAML: farConfig(n, "path.example"),
 	}
@@ -380,7 +405,8 @@ func TestChainOfTwoWebhooksSurvivesAPeerRestart(t *testing.T) {
 
 	source.Serve(endpoint.NewEndpoint("late.path.example", "A", "10.1.0.10"))
 	config := source.ExternalDNS()
-	config.Owner, config.WebhookURL = "other", near.API
+	config.Owner = "other"
+	config.WebhookURL = near.API
 	dns, err := s.ExternalDNS(t.Context(), config)
 	if err != nil {
 		t.Fatal(err)
@@ -388,6 +414,7 @@ func TestChainOfTwoWebhooksSurvivesAPeerRestart(t *testing.T) {
 	if err := stack.EventuallyAnswers(t.Context(), n.Addr, "late.path.example", "A", "203.0.113.10"); err != nil {
 		t.Fatal(err)
 	}
+
 	before, err := dns.Loops(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -403,6 +430,7 @@ func TestChainOfTwoWebhooksSurvivesAPeerRestart(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
+
 	if _, err := s.Webhook(t.Context(), peerConfig); err != nil {
 		t.Fatal(err)
 	}

@@ -46,7 +46,9 @@ func TestChainConformanceOnOurHandler(t *testing.T) {
 		Unknown: "unknown.example",
 		Fresh: func(t *testing.T) backendtest.Subject {
 			limits := memory.Everything()
-			limits.SetIDs, limits.Attrs, limits.DefaultTTL = true, []string{backend.AnyAttr}, 0
+			limits.SetIDs = true
+			limits.Attrs = []string{backend.AnyAttr}
+			limits.DefaultTTL = 0
 			m, err := memory.New(memory.Config{Zones: zones, Limits: limits})
 			if err != nil {
 				t.Fatal(err)
@@ -94,13 +96,15 @@ type withViewDefaults struct{ *chain.Backend }
 
 func (b withViewDefaults) Limits() backend.Limits {
 	l := b.Backend.Limits()
-	l.DefaultTTL, l.SetIDs, l.Attrs = 5*time.Minute, false, nil
+	l.DefaultTTL = 5 * time.Minute
+	l.SetIDs = false
+	l.Attrs = nil
 	return l
 }
 
 func (b withViewDefaults) Apply(ctx context.Context, zone string, changes []backend.Change) error {
 	var errs []error
-	var fine []backend.Change
+	var accepted []backend.Change
 	for _, c := range changes {
 		if c.New != nil {
 			if err := b.Limits().Check(zone, *c.New); err != nil {
@@ -108,9 +112,10 @@ func (b withViewDefaults) Apply(ctx context.Context, zone string, changes []back
 				continue
 			}
 		}
-		fine = append(fine, c)
+		accepted = append(accepted, c)
 	}
-	return errors.Join(append(errs, b.Backend.Apply(ctx, zone, fine))...)
+	errs = append(errs, b.Backend.Apply(ctx, zone, accepted))
+	return errors.Join(errs...)
 }
 
 func TestChainConformanceOnOurProgramOnBIND(t *testing.T) {
@@ -127,6 +132,7 @@ func TestChainConformanceOnOurProgramOnBIND(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	bind := &dnsServer{n.Addr, n.Key, zones}
 	direct := bind.open(t, rfc2136.Config{})
 	open := func(t *testing.T) backend.Backend { return withViewDefaults{openChain(t, chain.Config{URL: far.API})} }

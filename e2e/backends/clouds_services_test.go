@@ -44,22 +44,23 @@ func azure(t *testing.T, kind azurednstest.Kind) *cloud {
 	const subscription = "33333333-3333-3333-3333-333333333333"
 	fake := azurednstest.New(azurednstest.Options{})
 	zone := fake.AddZone(subscription, "dns", cloudZone, kind)
-	g := &faultInjector{Handler: fake}
-	server := g.serve(t, (*httptest.Server).StartTLS)
+	injector := &faultInjector{Handler: fake}
+	server := injector.serve(t, (*httptest.Server).StartTLS)
 	ca := stack.TempFile(t, "ca.crt", pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}))
 	auth := fmt.Sprintf("{method: clientSecret, clientSecretFile: %q}", stack.TempFile(t, "secret", []byte(azurednstest.ClientSecret)))
 	if kind == azurednstest.Private {
 		auth = fmt.Sprintf("{method: workloadIdentity, tokenFile: %q}", stack.TempFile(t, "token", []byte(azurednstest.FederatedToken)))
 	}
+
 	return &cloud{
 		section: fmt.Sprintf("azuredns:\n  subscriptions: [%s]\n  resourceGroups: [dns]\n"+
 			"  type: %s\n  endpoint: %s\n  authority: %s\n  tls: {caFile: %q}\n  auth: %s",
 			subscription, kind, server.URL, server.URL, ca, auth),
 		env:     []string{"AZURE_TENANT_ID=" + azurednstest.Tenant, "AZURE_CLIENT_ID=" + azurednstest.ClientID},
 		records: func() []backend.RRset { return fake.Records(zone) },
-		throttle: g.toggle("/subscriptions/", false, http.StatusTooManyRequests,
+		throttle: injector.toggle("/subscriptions/", false, http.StatusTooManyRequests,
 			`{"error": {"code": "TooManyRequests", "message": "The request was throttled."}}`),
-		refuseWrites: g.toggle("/subscriptions/", true, http.StatusForbidden,
+		refuseWrites: injector.toggle("/subscriptions/", true, http.StatusForbidden,
 			`{"error": {"code": "AuthorizationFailed", "message": "The client does not have authorization."}}`),
 		deny: func(on bool) {
 			if on {
@@ -91,6 +92,7 @@ func google(t *testing.T) *cloud {
 			}
 		}
 	}
+
 	return &cloud{
 		section: fmt.Sprintf("clouddns:\n  projects: [%s]\n  endpoint: %s\n  credentialsFile: %q",
 			project, fake.URL(), stack.TempFile(t, "key.json", fake.KeyFile(project))),
@@ -118,12 +120,13 @@ func aws(t *testing.T) *cloud {
 	fake.AddRole(role, "", "*")
 	fake.AddToken(token, role)
 	zone := fake.AddZone(route53test.Zone{Name: cloudZone})
-	g := &faultInjector{Handler: fake}
-	server := g.serve(t, (*httptest.Server).Start)
+	injector := &faultInjector{Handler: fake}
+	server := injector.serve(t, (*httptest.Server).Start)
 	errorResponse := func(code string) string {
 		return `<ErrorResponse xmlns="https://route53.amazonaws.com/doc/2013-04-01/"><Error><Type>Sender</Type><Code>` + code +
 			`</Code><Message>no</Message></Error><RequestId>1</RequestId></ErrorResponse>`
 	}
+
 	return &cloud{
 		section: fmt.Sprintf("route53:\n  region: eu-central-1\n  endpoint: %s\n  stsEndpoint: %s\n  webIdentity: {role: %q, tokenFile: %q}",
 			server.URL, server.URL, role, stack.TempFile(t, "token", []byte(token))),
@@ -138,9 +141,9 @@ func aws(t *testing.T) *cloud {
 			}
 			return all
 		},
-		throttle:     g.toggle("/2013-04-01/", false, http.StatusBadRequest, errorResponse("Throttling")),
-		refuseWrites: g.toggle("/2013-04-01/", true, http.StatusForbidden, errorResponse("AccessDenied")),
-		deny:         g.toggle("/2013-04-01/", false, http.StatusForbidden, errorResponse("AccessDenied")),
+		throttle:     injector.toggle("/2013-04-01/", false, http.StatusBadRequest, errorResponse("Throttling")),
+		refuseWrites: injector.toggle("/2013-04-01/", true, http.StatusForbidden, errorResponse("AccessDenied")),
+		deny:         injector.toggle("/2013-04-01/", false, http.StatusForbidden, errorResponse("AccessDenied")),
 	}
 }
 
@@ -152,13 +155,14 @@ func gandi(t *testing.T) *cloud {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = fake.Close() })
-	g := &faultInjector{Handler: fake}
-	server := g.serve(t, (*httptest.Server).Start)
+	injector := &faultInjector{Handler: fake}
+	server := injector.serve(t, (*httptest.Server).Start)
 	errorResponse := func(status int, object string) (int, string) {
 		return status, fmt.Sprintf(`{"code": %d, "object": %q, "message": "no", "cause": %q}`, status, object, http.StatusText(status))
 	}
 	tooMany, limited := errorResponse(http.StatusTooManyRequests, "HTTPTooManyRequests")
 	forbidden, refused := errorResponse(http.StatusForbidden, "HTTPForbidden")
+
 	return &cloud{
 		section: fmt.Sprintf("gandi:\n  endpoint: %s\n  personalAccessTokenFile: %q",
 			server.URL, stack.TempFile(t, "token", []byte(ganditest.Token))),
@@ -170,8 +174,8 @@ func gandi(t *testing.T) *cloud {
 			}
 			return all
 		},
-		throttle:     g.toggle("/v5/", false, tooMany, limited),
-		refuseWrites: g.toggle("/v5/", true, forbidden, refused),
+		throttle:     injector.toggle("/v5/", false, tooMany, limited),
+		refuseWrites: injector.toggle("/v5/", true, forbidden, refused),
 		deny:         fake.Expire,
 	}
 }
@@ -190,19 +194,31 @@ type fault struct {
 	body   string
 }
 
+func (f *fault) affects(r *http.Request) bool {
+	if f.writes && r.Method == http.MethodGet {
+		return false
+	}
+	return strings.HasPrefix(r.URL.Path, f.api)
+}
+
 // ServeHTTP implements http.Handler.
 func (g *faultInjector) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	c := g.fault.Load()
-	if c == nil || !strings.HasPrefix(r.URL.Path, c.api) || c.writes && r.Method == http.MethodGet {
+	active := g.fault.Load()
+	if active == nil || !active.affects(r) {
 		g.Handler.ServeHTTP(w, r)
 		return
 	}
-	w.Header().Set("Content-Type", map[bool]string{true: "text/xml", false: "application/json"}[strings.HasPrefix(c.body, "<")])
-	if c.status == http.StatusTooManyRequests {
+
+	contentType := "application/json"
+	if strings.HasPrefix(active.body, "<") {
+		contentType = "text/xml"
+	}
+	w.Header().Set("Content-Type", contentType)
+	if active.status == http.StatusTooManyRequests {
 		w.Header().Set("Retry-After", "1")
 	}
-	w.WriteHeader(c.status)
-	_, _ = io.WriteString(w, c.body)
+	w.WriteHeader(active.status)
+	_, _ = io.WriteString(w, active.body)
 }
 
 // toggle returns a function that turns this fault on or off.
@@ -221,6 +237,9 @@ func (g *faultInjector) serve(t *testing.T, start func(*httptest.Server)) *httpt
 	t.Helper()
 	server := httptest.NewUnstartedServer(g)
 	start(server)
-	t.Cleanup(func() { server.CloseClientConnections(); server.Close() })
+	t.Cleanup(func() {
+		server.CloseClientConnections()
+		server.Close()
+	})
 	return server
 }

@@ -56,6 +56,7 @@ func newCloudSite(t *testing.T, program string, c *cloud) *cloudSite {
 	var err error
 	s.bind, err = s.own.Named(t.Context(), stack.NamedConfig{Zones: []string{bindZone}})
 	s.must(err)
+
 	internet, err := stack.NewDivert(t.TempDir(), nil)
 	s.must(err)
 	t.Cleanup(func() {
@@ -64,8 +65,8 @@ func newCloudSite(t *testing.T, program string, c *cloud) *cloudSite {
 			t.Errorf("the webhook sent requests to the Internet hosts %v", requested)
 		}
 	})
-	s.webhook, err = s.own.Webhook(t.Context(), stack.WebhookConfig{Program: program, Env: append(internet.Env(),
-		c.env...), Args: []string{"--no-kubernetes"}, ConfigYAML: fmt.Sprintf(`views:
+
+	config := fmt.Sprintf(`views:
 - name: cloud
   zones: [%s]
   backend:
@@ -75,8 +76,15 @@ func newCloudSite(t *testing.T, program string, c *cloud) *cloudSite {
   zones: [%s]
   backend: {rfc2136: {servers: [%q], tsig: {name: %s, algorithm: %s, secret: %q}}}
   rules: [{action: keep}]
-`, cloudZone, indented(c.section), bindZone, s.bind.Addr, s.bind.Key.Name, s.bind.Key.Algorithm, s.bind.Key.Secret)})
+`, cloudZone, indented(c.section), bindZone, s.bind.Addr, s.bind.Key.Name, s.bind.Key.Algorithm, s.bind.Key.Secret)
+	s.webhook, err = s.own.Webhook(t.Context(), stack.WebhookConfig{
+		Program:    program,
+		Env:        append(internet.Env(), c.env...),
+		Args:       []string{"--no-kubernetes"},
+		ConfigYAML: config,
+	})
 	s.must(err)
+
 	s.wanted = stack.NewConnector(t)
 	s.config = s.wanted.ExternalDNS()
 	s.config.WebhookURL = s.webhook.Labelled
@@ -109,9 +117,11 @@ func (s *cloudSite) published() {
 			want[backend.Key{Name: e.DNSName, Type: e.RecordType}] = slices.Sorted(slices.Values(e.Targets))
 		}
 	}
+
 	s.must(stack.Eventually(s.Context(), stack.Patience, func(context.Context) error {
 		s.checkRunning()
-		got, ownerRecords := map[backend.Key][]string{}, 0
+		got := map[backend.Key][]string{}
+		ownerRecords := 0
 		for _, r := range s.records() {
 			if r.Type == "TXT" && strings.Contains(r.Values[0], "heritage=external-dns") {
 				ownerRecords++
@@ -196,7 +206,8 @@ func (s *cloudSite) failures(view, kind string) float64 {
 
 // Records must be read back as they were written. Then neither the running external-dns nor a new one plans any changes.
 func secondRunChangesNothing(s *cloudSite) {
-	www, www6 := wantedRecord("www."+cloudZone, "A", "192.0.2.2", "192.0.2.1"), wantedRecord("www."+cloudZone, "AAAA", "2001:db8::1")
+	www := wantedRecord("www."+cloudZone, "A", "192.0.2.2", "192.0.2.1")
+	www6 := wantedRecord("www."+cloudZone, "AAAA", "2001:db8::1")
 	alias := wantedRecord("alias."+cloudZone, "CNAME", "lb.example.net")
 	wildcard := wantedRecord("*.apps."+cloudZone, "A", "192.0.2.3")
 	apex := wantedRecord(cloudZone, "A", "192.0.2.4")
@@ -206,7 +217,8 @@ func secondRunChangesNothing(s *cloudSite) {
 	s.awaitOnBIND("www", "192.0.2.9")
 	s.must(s.idle(3))
 
-	changed, swapped := wantedRecord("www."+cloudZone, "A", "192.0.2.5"), wantedRecord("alias."+cloudZone, "A", "192.0.2.6")
+	changed := wantedRecord("www."+cloudZone, "A", "192.0.2.5")
+	swapped := wantedRecord("alias."+cloudZone, "A", "192.0.2.6")
 	s.wanted.Serve(changed, www6, swapped, wildcard, apex, onBIND)
 	s.published()
 
@@ -230,7 +242,8 @@ func secondRunChangesNothing(s *cloudSite) {
 // While a service throttles or denies all requests, no view loses records, and the other view is still updated. Pending changes are applied
 // when the service recovers.
 func outageLosesNoRecords(s *cloudSite) {
-	first, onBIND := wantedRecord("first."+cloudZone, "A", "192.0.2.1"), wantedRecord("first."+bindZone, "A", "192.0.2.9")
+	first := wantedRecord("first."+cloudZone, "A", "192.0.2.1")
+	onBIND := wantedRecord("first."+bindZone, "A", "192.0.2.9")
 	s.wanted.Serve(first, onBIND)
 	s.published()
 	s.awaitOnBIND("first", "192.0.2.9")
@@ -240,7 +253,10 @@ func outageLosesNoRecords(s *cloudSite) {
 		kind  string
 		cause func(on bool)
 		next  string
-	}{{"temporary", s.throttle, "after-throttling"}, {"denied", s.deny, "after-denial"}} {
+	}{
+		{kind: "temporary", cause: s.throttle, next: "after-throttling"},
+		{kind: "denied", cause: s.deny, next: "after-denial"},
+	} {
 		before := s.failures("cloud", c.kind)
 		c.cause(true)
 		s.wanted.Serve(append(slices.Clone(s.wanted.Endpoints()), wantedRecord(c.next+"."+cloudZone, "A", "192.0.2.2"))...)
@@ -258,6 +274,7 @@ func outageLosesNoRecords(s *cloudSite) {
 		} else {
 			denied.Silent()
 		}
+
 		c.cause(false)
 		s.published()
 	}

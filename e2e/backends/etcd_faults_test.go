@@ -32,15 +32,16 @@ func startEtcd(t *testing.T, cfg stack.EtcdConfig) *stack.Etcd {
 // The watch is disconnected, and the revisions that it misses are compacted.
 func TestEtcdZoneIsReadAgainAfterCompaction(t *testing.T) {
 	e := startEtcd(t, stack.EtcdConfig{NoSync: true})
-	between := startProxy(t, strings.TrimPrefix(e.Endpoint, "http://"))
-	b := openEtcd(t, etcd.Config{Endpoints: []string{"http://" + between.addr}, Timeout: time.Second})
+	link := startProxy(t, strings.TrimPrefix(e.Endpoint, "http://"))
+	b := openEtcd(t, etcd.Config{Endpoints: []string{"http://" + link.addr}, Timeout: time.Second})
 	direct := openEtcd(t, etcd.Config{Endpoints: []string{e.Endpoint}})
-	first, second := recordSet("one."+etcdZone, "A", 60, "192.0.2.1"), recordSet("two."+etcdZone, "A", 60, "192.0.2.2")
+	first := recordSet("one."+etcdZone, "A", 60, "192.0.2.1")
+	second := recordSet("two."+etcdZone, "A", 60, "192.0.2.2")
 	write(t, direct, backend.Change{New: &first})
 	requireZone(t, b, etcdZone, first)
 
-	between.mute.Store(true)
-	between.hangUp()
+	link.mute.Store(true)
+	link.hangUp()
 	write(t, direct, backend.Change{Old: &first}, backend.Change{New: &second})
 	client, err := e.Client()
 	if err != nil {
@@ -54,9 +55,13 @@ func TestEtcdZoneIsReadAgainAfterCompaction(t *testing.T) {
 	if _, err := client.Compact(t.Context(), resp.Header.Revision); err != nil {
 		t.Fatal(err)
 	}
-	requireUnreachable(t, b, "http://"+between.addr)
-	between.mute.Store(false)
-	eventually(t, func(ctx context.Context) error { _, err := b.List(ctx, etcdZone); return err })
+	requireUnreachable(t, b, "http://"+link.addr)
+
+	link.mute.Store(false)
+	eventually(t, func(ctx context.Context) error {
+		_, err := b.List(ctx, etcdZone)
+		return err
+	})
 	requireZone(t, b, etcdZone, second)
 }
 
@@ -71,6 +76,7 @@ func TestEtcdCrashLeavesOnlyCompleteUnits(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer client.Close()
+
 	written := client.Watch(t.Context(), "/skydns/org/example/", clientv3.WithPrefix())
 	failed := make(chan error, 1)
 	go func() { failed <- b.Apply(t.Context(), etcdZone, changes) }()
@@ -81,11 +87,15 @@ func TestEtcdCrashLeavesOnlyCompleteUnits(t *testing.T) {
 		t.Fatalf("apply while etcd dies: %.300v, want a temporary error naming %s", err, e.Endpoint)
 	}
 	requireUnreachable(t, b, e.Endpoint)
+
 	if err := e.Restart(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	var left []backend.RRset
-	eventually(t, func(ctx context.Context) (err error) { left, err = b.List(ctx, etcdZone); return err })
+	eventually(t, func(ctx context.Context) (err error) {
+		left, err = b.List(ctx, etcdZone)
+		return err
+	})
 	if len(left)%2 != 0 || len(left) == 0 {
 		t.Errorf("%d RRsets survived; want some, and each name with its ownership record", len(left))
 	}
@@ -106,6 +116,7 @@ func TestEtcdDataLossIsDetected(t *testing.T) {
 	changes, want := etcdHosts(50)
 	write(t, b, changes...)
 	requireZone(t, b, etcdZone, want...)
+
 	e.Kill()
 	if err := os.RemoveAll(filepath.Join(s.Dir, "etcd", "data")); err != nil {
 		t.Fatal(err)
@@ -113,7 +124,10 @@ func TestEtcdDataLossIsDetected(t *testing.T) {
 	if err := e.Restart(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, func(ctx context.Context) error { _, err := b.List(ctx, etcdZone); return err })
+	eventually(t, func(ctx context.Context) error {
+		_, err := b.List(ctx, etcdZone)
+		return err
+	})
 	requireZone(t, b, etcdZone)
 	write(t, b, changes...)
 	requireZone(t, b, etcdZone, want...)
@@ -145,6 +159,7 @@ func TestEtcdNeedsValidCredentialsAndARoleForTheZone(t *testing.T) {
 			}
 		}
 	}
+
 	denied(t, etcd.Config{Username: "spokedns", Password: "wrong"}, etcdZone, `"spokedns"`, e.Endpoint, etcdZone)
 	denied(t, etcd.Config{Username: "nobody", Password: "wrong"}, etcdZone, `"nobody"`)
 	denied(t, etcd.Config{}, etcdZone, "username")
@@ -194,14 +209,17 @@ func TestEtcdOverTLS(t *testing.T) {
 	cfg := func(tls clienttls.Files) etcd.Config {
 		return etcd.Config{Endpoints: []string{e.Endpoint}, Username: "root", Password: "root-secret", TLS: tls, Timeout: 2 * time.Second}
 	}
+
 	b := openEtcd(t, cfg(right))
 	set := recordSet("www."+etcdZone, "A", 60, "192.0.2.1")
 	write(t, b, backend.Change{New: &set})
 	requireZone(t, b, etcdZone, set)
 	etcdLab{etcd: e, coredns: c}.verify(t, etcdZone, []backend.RRset{set})
+
 	other := right
 	other.ServerName = "etcd.internal"
 	requireZone(t, openEtcd(t, cfg(other)), etcdZone, set)
+
 	wrong := right
 	wrong.ServerName = "somebody.else"
 	unknown := clienttls.Files{CertFile: e.CertFile, KeyFile: e.KeyFile}

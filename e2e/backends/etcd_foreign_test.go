@@ -37,16 +37,22 @@ func TestEtcdAdoptsUpstreamsRecords(t *testing.T) {
 		endpoint.NewEndpointWithTTL("below.www."+zone, "A", 60, "192.0.2.4"),
 	}})
 	wwwA := recordSet(www, "A", 120, "192.0.2.1", "192.0.2.2")
-	textTXT, aliasC := recordSet(text, "TXT", 300, owner), recordSet(alias, "CNAME", 60, "lb.example.net")
-	sharedA, sharedTXT := recordSet(shared, "A", 60, "192.0.2.3"), recordSet(shared, "TXT", 0, owner)
+	textTXT := recordSet(text, "TXT", 300, owner)
+	aliasC := recordSet(alias, "CNAME", 60, "lb.example.net")
+	sharedA := recordSet(shared, "A", 60, "192.0.2.3")
+	sharedTXT := recordSet(shared, "TXT", 0, owner)
 	below := recordSet("below.www."+zone, "A", 60, "192.0.2.4")
 	requireZone(t, b, zone, wwwA, textTXT, aliasC, sharedA, sharedTXT, below)
 
 	// Change one of two values and one RRset of a shared key, delete one RRset, and request the rest unchanged.
-	wwwNew, sharedNew := recordSet(www, "A", 120, "192.0.2.2", "192.0.2.9"), recordSet(shared, "A", 60, "192.0.2.5")
+	wwwNew := recordSet(www, "A", 120, "192.0.2.2", "192.0.2.9")
+	sharedNew := recordSet(shared, "A", 60, "192.0.2.5")
 	err := b.Apply(t.Context(), zone, []backend.Change{
-		{Old: &wwwA, New: &wwwNew, Unit: www}, {Old: &textTXT, New: &textTXT, Unit: www},
-		{Old: &sharedA, New: &sharedNew}, {Old: &aliasC}, {Old: &below, New: &below},
+		{Old: &wwwA, New: &wwwNew, Unit: www},
+		{Old: &textTXT, New: &textTXT, Unit: www},
+		{Old: &sharedA, New: &sharedNew},
+		{Old: &aliasC},
+		{Old: &below, New: &below},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -97,14 +103,18 @@ func TestEtcdRewritesHiddenAndLeasedRecords(t *testing.T) {
 	); err != nil {
 		t.Fatal(err)
 	}
+
 	b := lab.open(t)
-	alias, text, leased := recordSet("alias."+zone, "CNAME", 0, "lb.example.net"), recordSet("alias."+zone,
-		"TXT", 60, "owner"), recordSet("leased."+zone, "A", 0, "192.0.2.1")
+	alias := recordSet("alias."+zone, "CNAME", 0, "lb.example.net")
+	text := recordSet("alias."+zone, "TXT", 60, "owner")
+	leased := recordSet("leased."+zone, "A", 0, "192.0.2.1")
 	requireZone(t, b, zone, alias, text, leased)
 	if found := digAll(t, lab.coredns.Addr, alias.Name, "A"); len(found) > 0 {
 		t.Errorf("CoreDNS answers the alias before it is rewritten: %v", found)
 	}
-	aliasNew, leasedNew := recordSet(alias.Name, "CNAME", 60, alias.Values...), recordSet(leased.Name, "A", 7200, leased.Values...)
+
+	aliasNew := recordSet(alias.Name, "CNAME", 60, alias.Values...)
+	leasedNew := recordSet(leased.Name, "A", 7200, leased.Values...)
 	if err := b.Apply(t.Context(), zone, []backend.Change{{Old: &alias, New: &aliasNew}, {Old: &leased, New: &leasedNew}}); err != nil {
 		t.Fatal(err)
 	}
@@ -136,6 +146,7 @@ func TestEtcdLeavesMalformedKeysAlone(t *testing.T) {
 	lab.put(t, lab.dir(zone)+"/fine", `{"host":"192.0.2.7","ttl":60}`)
 	fine := recordSet("fine."+zone, "A", 60, "192.0.2.7")
 	requireZone(t, b, zone, fine)
+
 	ours := recordSet("ours."+zone, "A", 60, "192.0.2.8")
 	beside := recordSet("port."+zone, "A", 60, "192.0.2.9")
 	if err := b.Apply(t.Context(), zone, []backend.Change{{New: &ours}, {New: &beside}}); err != nil {
@@ -143,6 +154,7 @@ func TestEtcdLeavesMalformedKeysAlone(t *testing.T) {
 	}
 	requireZone(t, b, zone, fine, ours, beside)
 	lab.verify(t, zone, []backend.RRset{fine, ours})
+
 	reported := strings.Join(b.Malformed(zone), "\n")
 	keys := lab.keys(t, zone)
 	for key, value := range bad {
@@ -153,6 +165,7 @@ func TestEtcdLeavesMalformedKeysAlone(t *testing.T) {
 			t.Errorf("%s is not reported in:\n%s", key, reported)
 		}
 	}
+
 	lab.put(t, lab.dir(zone)+"/broken/x", `{"host":"192.0.2.6"}`)
 	requireZone(t, b, zone, fine, ours, beside, recordSet("x.broken."+zone, "A", 300, "192.0.2.6"))
 }
@@ -174,13 +187,23 @@ func TestEtcdReadsKeysMadeByHand(t *testing.T) {
 	} {
 		lab.put(t, lab.dir(zone)+key, value)
 	}
+
 	b := lab.open(t)
 	byHand := recordSet("note."+zone, "TXT", 300, "made by hand")
-	requireZone(t, b, zone, recordSet("x1."+zone, "A", 60, "192.0.2.1"), recordSet("x2."+zone, "AAAA", 60, "2001:db8::1"),
-		recordSet("alias."+zone, "CNAME", 300, "lb.example.net"), recordSet("m1.mail."+zone, "MX", 300, "5 mx1."+zone),
-		recordSet("s1._sip."+zone, "SRV", 300, "10 100 5060 sip.example.net"), byHand, recordSet(zone, "A", 300, "192.0.2.9"),
-		recordSet("ns1.ns.dns."+zone, "A", 300, "192.0.2.53"), recordSet("grouped."+zone, "A", 300, "192.0.2.11"))
-	apex, changed := recordSet(zone, "A", 300, "192.0.2.9"), recordSet(zone, "A", 60, "192.0.2.10")
+	requireZone(t, b, zone,
+		recordSet("x1."+zone, "A", 60, "192.0.2.1"),
+		recordSet("x2."+zone, "AAAA", 60, "2001:db8::1"),
+		recordSet("alias."+zone, "CNAME", 300, "lb.example.net"),
+		recordSet("m1.mail."+zone, "MX", 300, "5 mx1."+zone),
+		recordSet("s1._sip."+zone, "SRV", 300, "10 100 5060 sip.example.net"),
+		byHand,
+		recordSet(zone, "A", 300, "192.0.2.9"),
+		recordSet("ns1.ns.dns."+zone, "A", 300, "192.0.2.53"),
+		recordSet("grouped."+zone, "A", 300, "192.0.2.11"),
+	)
+
+	apex := recordSet(zone, "A", 300, "192.0.2.9")
+	changed := recordSet(zone, "A", 60, "192.0.2.10")
 	if err := b.Apply(t.Context(), zone, []backend.Change{{Old: &apex, New: &changed}, {Old: &byHand}}); err != nil {
 		t.Fatal(err)
 	}

@@ -25,8 +25,8 @@ func TestEtcdMemberWithoutALeaderIsAvoided(t *testing.T) {
 	b := openEtcd(t, etcd.Config{Endpoints: []string{leaderlessMember(t), e.Endpoint}, Timeout: 2 * time.Second})
 	for i := range 10 {
 		for _, zone := range []string{"example.org", "example.net"} { // both zones share the client's connections
-			theirs, ours := recordSet(fmt.Sprintf("theirs%d.%s", i, zone), "A", 60,
-				"192.0.2.1"), recordSet(fmt.Sprintf("ours%d.%s", i, zone), "A", 60, "192.0.2.2")
+			theirs := recordSet(fmt.Sprintf("theirs%d.%s", i, zone), "A", 60, "192.0.2.1")
+			ours := recordSet(fmt.Sprintf("ours%d.%s", i, zone), "A", 60, "192.0.2.2")
 			if err := direct.Apply(t.Context(), zone, []backend.Change{{New: &theirs}}); err != nil {
 				t.Fatal(err)
 			}
@@ -49,29 +49,36 @@ func leaderlessMember(t *testing.T) (endpoint string) {
 		t.Fatal(err)
 	}
 	s := stack.ForTest(t)
-	var urls, cluster []string
-	for i := range 4 {
+	freeURL := func() string {
+		t.Helper()
 		port, err := stack.FreePort()
 		if err != nil {
 			t.Fatal(err)
 		}
-		urls = append(urls, fmt.Sprintf("http://127.0.0.1:%d", port))
-		if i%2 == 1 {
-			cluster = append(cluster, fmt.Sprintf("m%d=%s", i/2, urls[i]))
-		}
+		return fmt.Sprintf("http://127.0.0.1:%d", port)
 	}
+	var clientURLs, peerURLs, cluster []string
+	for i := range 2 {
+		clientURLs = append(clientURLs, freeURL())
+		peerURLs = append(peerURLs, freeURL())
+		cluster = append(cluster, fmt.Sprintf("m%d=%s", i, peerURLs[i]))
+	}
+
 	var members [2]*stack.Part
 	for i := range members {
-		client, peer := urls[2*i], urls[2*i+1]
-		members[i], err = s.Start(t.Context(), fmt.Sprintf("m%d", i), func(context.Context) error { return nil }, exec.Command(program,
-			"--name", fmt.Sprintf("m%d", i), "--data-dir", t.TempDir(), "--log-level", "warn", "--unsafe-no-fsync",
+		name := fmt.Sprintf("m%d", i)
+		client, peer := clientURLs[i], peerURLs[i]
+		cmd := exec.Command(program,
+			"--name", name, "--data-dir", t.TempDir(), "--log-level", "warn", "--unsafe-no-fsync",
 			"--listen-client-urls", client, "--advertise-client-urls", client, "--listen-peer-urls", peer,
-			"--initial-advertise-peer-urls", peer, "--initial-cluster", strings.Join(cluster, ",")))
+			"--initial-advertise-peer-urls", peer, "--initial-cluster", strings.Join(cluster, ","))
+		members[i], err = s.Start(t.Context(), name, func(context.Context) error { return nil }, cmd)
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	client, err := clientv3.New(clientv3.Config{Endpoints: urls[:1], Logger: zap.NewNop()})
+
+	client, err := clientv3.New(clientv3.Config{Endpoints: clientURLs[:1], Logger: zap.NewNop()})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -83,14 +90,15 @@ func leaderlessMember(t *testing.T) (endpoint string) {
 		return err
 	}
 	eventually(t, write)
+
 	members[1].Kill()
 	eventually(t, func(ctx context.Context) error {
 		if err := write(ctx); !errors.Is(err, rpctypes.ErrNoLeader) {
-			return fmt.Errorf("%s does not know that it has no leader: %w", urls[0], err)
+			return fmt.Errorf("%s does not know that it has no leader: %w", clientURLs[0], err)
 		}
 		return nil
 	})
-	return urls[0]
+	return clientURLs[0]
 }
 
 func TestEtcdSlowZoneIsListedDespiteCallerTimeouts(t *testing.T) {

@@ -79,12 +79,13 @@ func (l etcdLab) verify(t *testing.T, zone string, want []backend.RRset) {
 			l.verifyAlias(t, zone, set)
 			continue
 		case "SRV":
+			const weight = 1 // index of the field
 			for i, v := range values {
-				f := strings.Fields(v)
-				if f[1] == "0" {
-					f[1] = "1"
+				fields := strings.Fields(v)
+				if fields[weight] == "0" {
+					fields[weight] = "1"
 				}
-				values[i] = strings.Join(f, " ")
+				values[i] = strings.Join(fields, " ")
 			}
 			slices.Sort(values)
 		}
@@ -109,7 +110,8 @@ func (l etcdLab) verifyAlias(t *testing.T, zone string, set backend.RRset) {
 	}
 	slices.Sort(followed)
 	followed = slices.Compact(followed)
-	if len(set.Values) == 1 && backend.InZone(set.Values[0], zone) && len(followed) == 0 {
+	pointsIntoZone := len(set.Values) == 1 && backend.InZone(set.Values[0], zone)
+	if pointsIntoZone && len(followed) == 0 {
 		for _, typ := range []string{"A", "AAAA"} {
 			if found := digAll(t, l.coredns.Addr, set.Values[0], typ); len(found) > 0 {
 				t.Errorf("CoreDNS does not follow %s to %s, which has %v", set.Key, set.Values[0], found)
@@ -139,9 +141,12 @@ func TestEtcdAnswersExcludeRecordsOfSubdomains(t *testing.T) {
 	zone := lab.zone()
 	b := lab.open(t)
 	existing := []backend.RRset{
-		recordSet("foo."+zone, "A", 60, "192.0.2.1"), recordSet("1bar.foo."+zone, "A", 60, "192.0.2.2"),
-		recordSet("note."+zone, "TXT", 60, "x"), recordSet("host.note."+zone, "AAAA", 60, "2001:db8::1"),
-		recordSet("leaf.two.one."+zone, "A", 60, "192.0.2.3"), recordSet("mail."+zone, "A", 60, "192.0.2.4"),
+		recordSet("foo."+zone, "A", 60, "192.0.2.1"),
+		recordSet("1bar.foo."+zone, "A", 60, "192.0.2.2"),
+		recordSet("note."+zone, "TXT", 60, "x"),
+		recordSet("host.note."+zone, "AAAA", 60, "2001:db8::1"),
+		recordSet("leaf.two.one."+zone, "A", 60, "192.0.2.3"),
+		recordSet("mail."+zone, "A", 60, "192.0.2.4"),
 		recordSet("shop."+zone, "MX", 60, "10 mail."+zone),
 		recordSet("_sip.shop."+zone, "SRV", 60, "0 500 5061 mail."+zone, "0 7 5060 mail."+zone),
 		recordSet("x."+zone, "TXT", 60, "below the zone"),
@@ -153,12 +158,20 @@ func TestEtcdAnswersExcludeRecordsOfSubdomains(t *testing.T) {
 	if err := b.Apply(t.Context(), zone, changes); err != nil {
 		t.Fatal(err)
 	}
-	silent := []backend.RRset{
-		recordSet("note."+zone, "AAAA", 0), recordSet("two.one."+zone, "A", 0), recordSet("one."+zone, "A", 0),
-		recordSet("shop."+zone, "A", 0), recordSet("shop."+zone, "SRV", 0), recordSet("foo."+zone, "SRV", 0), recordSet("foo."+zone, "TXT", 0),
-		recordSet(zone, "A", 0), recordSet(zone, "TXT", 0), recordSet(zone, "MX", 0),
+
+	unanswered := []backend.RRset{
+		recordSet("note."+zone, "AAAA", 0),
+		recordSet("two.one."+zone, "A", 0),
+		recordSet("one."+zone, "A", 0),
+		recordSet("shop."+zone, "A", 0),
+		recordSet("shop."+zone, "SRV", 0),
+		recordSet("foo."+zone, "SRV", 0),
+		recordSet("foo."+zone, "TXT", 0),
+		recordSet(zone, "A", 0),
+		recordSet(zone, "TXT", 0),
+		recordSet(zone, "MX", 0),
 	}
-	lab.verify(t, zone, append(existing, silent...))
+	lab.verify(t, zone, append(existing, unanswered...))
 
 	// Deleting all records must leave no keys behind.
 	changes = nil
@@ -176,17 +189,21 @@ func TestEtcdAnswersExcludeRecordsOfSubdomains(t *testing.T) {
 // PTR records must be stored at exact keys, and the longest TXT values must still fit into a response.
 func TestEtcdAnswersReverseNamesAndLongTexts(t *testing.T) {
 	lab := newEtcdLab(t)
-	reverse, zone := "2.0.192.in-addr.arpa", lab.zone()
+	reverse := "2.0.192.in-addr.arpa"
+	zone := lab.zone()
 	b := lab.open(t)
-	host, other := recordSet("1."+reverse, "PTR", 60, "www.example.net"), recordSet("1."+reverse, "PTR", 60, "ftp.example.net")
+	host := recordSet("1."+reverse, "PTR", 60, "www.example.net")
+	other := recordSet("1."+reverse, "PTR", 60, "ftp.example.net")
 	owner := recordSet("ptr-1."+reverse, "TXT", 60, "heritage=external-dns")
 	long := recordSet("long."+zone, "TXT", 60, strings.Repeat(`back\slash `, 5_400))
 	for _, c := range []struct {
 		zone string
 		backend.Change
 	}{
-		{reverse, backend.Change{New: &host}}, {reverse, backend.Change{New: &owner}},
-		{reverse, backend.Change{Old: &host, New: &other}}, {zone, backend.Change{New: &long}},
+		{reverse, backend.Change{New: &host}},
+		{reverse, backend.Change{New: &owner}},
+		{reverse, backend.Change{Old: &host, New: &other}},
+		{zone, backend.Change{New: &long}},
 	} {
 		if err := b.Apply(t.Context(), c.zone, []backend.Change{c.Change}); err != nil {
 			t.Fatal(err)
@@ -196,6 +213,7 @@ func TestEtcdAnswersReverseNamesAndLongTexts(t *testing.T) {
 	requireZone(t, b, zone, long)
 	lab.verify(t, reverse, []backend.RRset{other, owner})
 	lab.verify(t, zone, []backend.RRset{long})
+
 	if err := b.Apply(t.Context(), reverse, []backend.Change{{Old: &other}}); err != nil {
 		t.Fatal(err)
 	}

@@ -99,7 +99,8 @@ func callAll(client provider.Provider) map[string]error {
 func TestExternalDNSSurvivesOnlyErrors500To510(t *testing.T) {
 	t.Parallel()
 	for status := 201; status < 600; status++ {
-		if status > 208 && status < 300 || status > 308 && status < 400 || status > 431 && status < 499 {
+		isBetween := func(low, high int) bool { return status > low && status < high }
+		if isBetween(208, 300) || isBetween(308, 400) || isBetween(431, 499) {
 			continue // not assigned
 		}
 		client := dialWebhook(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -171,13 +172,15 @@ func TestExternalDNSSurvivesEveryFailure(t *testing.T) {
 			<-ctx.Done()
 			return ctx.Err()
 		},
-		"hanging": func(context.Context) error { <-released; return nil },
+		"hanging": func(context.Context) error {
+			<-released
+			return nil
+		},
 	} {
 		t.Run(what, func(t *testing.T) {
 			t.Parallel()
-			client := dialWebhook(t, protocolHandler(inMemory(t, func(b backend.Backend) backend.Backend {
-				return &brokenBackend{b, do}
-			}, "public")))
+			broken := func(b backend.Backend) backend.Backend { return &brokenBackend{b, do} }
+			client := dialWebhook(t, protocolHandler(inMemory(t, broken, "public")))
 			for call, err := range callAll(client) {
 				if !errors.Is(err, provider.SoftError) {
 					t.Errorf("%s would make external-dns exit: %v", call, err)
@@ -290,11 +293,19 @@ func TestSecondSynchronizationPlansNothing(t *testing.T) {
 			t.Run(fmt.Sprintf("%v encrypted %v", views, key != ""), func(t *testing.T) {
 				t.Parallel()
 				p := inMemory(t, nil, views...)
-				r, err := txtregistry.New(&externaldns.Config{TXTOwnerID: "me", TXTPrefix: "%{record_type}-.", TXTWildcardReplacement: "any",
-					ManagedDNSRecordTypes: managedTypes, TXTEncryptEnabled: key != "", TXTEncryptAESKey: key}, dialWebhook(t, protocolHandler(p)))
+				config := &externaldns.Config{
+					TXTOwnerID:             "me",
+					TXTPrefix:              "%{record_type}-.",
+					TXTWildcardReplacement: "any",
+					ManagedDNSRecordTypes:  managedTypes,
+					TXTEncryptEnabled:      key != "",
+					TXTEncryptAESKey:       key,
+				}
+				r, err := txtregistry.New(config, dialWebhook(t, protocolHandler(p)))
 				if err != nil {
 					t.Fatal(err)
 				}
+
 				resource := func(e *endpoint.Endpoint) *endpoint.Endpoint { return e.WithLabel("resource", "crd/shop/all") }
 				want := []*endpoint.Endpoint{
 					resource(endpoint.NewEndpoint("www.example.org", "A", "192.0.2.2", "192.0.2.1")),
@@ -311,12 +322,14 @@ func TestSecondSynchronizationPlansNothing(t *testing.T) {
 				if second.HasChanges() {
 					t.Errorf("the second synchronization plans %s", asJSON(t, second))
 				}
+
 				want[0].Targets = []string{"192.0.2.9"}
 				want[2] = resource(endpoint.NewEndpoint("alias.example.org", "A", "192.0.2.8"))
 				syncAsOwner(t, r, "me", want...)
 				if fourth := syncAsOwner(t, r, "me", want...); fourth.HasChanges() {
 					t.Errorf("the synchronization after a change plans %s", asJSON(t, fourth))
 				}
+
 				syncAsOwner(t, r, "me")
 				left, err := p.Records(t.Context())
 				if err != nil || len(left) != 0 {
@@ -349,6 +362,7 @@ func TestOwnersShareAZone(t *testing.T) {
 		}
 		owners[id] = r
 	}
+
 	for _, id := range slices.Sorted(maps.Keys(owners)) {
 		syncAsOwner(t, owners[id], id, endpoint.NewEndpoint("shared.example.org", "A", "192.0.2."+fmt.Sprint(len(id))),
 			endpoint.NewEndpoint(id+".example.org", "A", "192.0.2.7"))

@@ -315,16 +315,21 @@ func TestRFC2136ExplainsCheckNamesRefusals(t *testing.T) {
 		return backend.RRset{Key: backend.Key{Name: name + "." + faultZone, Type: typ}, TTL: time.Minute, Values: []string{value}}
 	}
 	bad := []backend.RRset{
-		record("my_host", "A", "192.0.2.1"), record("my_host", "AAAA", "2001:db8::1"), record("-x", "A", "192.0.2.1"),
+		record("my_host", "A", "192.0.2.1"),
+		record("my_host", "AAAA", "2001:db8::1"),
+		record("-x", "A", "192.0.2.1"),
 		record("my_mail", "MX", "10 mail.example.net"),
 		record("mail", "MX", "10 my_mail.example.net"),
 		record("sub", "NS", "my_ns.example.net"),
 		record("_sip._tcp", "SRV", "1 1 5060 my_sip.example.net"),
 	}
 	good := []backend.RRset{
-		record("my_note", "TXT", "t"), record("my_alias", "CNAME", "my_host.example.net"), record("*.apps", "A", "192.0.2.1"),
+		record("my_note", "TXT", "t"),
+		record("my_alias", "CNAME", "my_host.example.net"),
+		record("*.apps", "A", "192.0.2.1"),
 		record("_http._tcp", "SRV", "1 1 80 www.example.net"),
 	}
+
 	stack.OnEachBIND(t, func(t *testing.T, v stack.BINDVersion) {
 		t.Parallel()
 		const permissions = "allow-update { any; }; allow-transfer { any; };"
@@ -338,6 +343,7 @@ func TestRFC2136ExplainsCheckNamesRefusals(t *testing.T) {
 		for _, set := range good {
 			mustApply(t, strict.open(t, rfc2136.Config{}), backend.Change{New: &set})
 		}
+
 		outside := new(dns.Msg).SetUpdate(dns.Fqdn(faultZone))
 		outside.Insert([]dns.RR{parseRecord(t, record("www", "A", ""), "192.0.2.1")})
 		outside.Ns[0].Header().Name = "www.example.net."
@@ -360,8 +366,9 @@ func TestRFC2136RefusalNamesAllRecordsOfTheUnit(t *testing.T) {
 	}
 	for i, e := range all {
 		other := changes[1-i].Key().String()
-		if e.Key != changes[i].Key() || e.Kind != backend.Denied || !strings.Contains(e.Error(), "REFUSED") ||
-			!strings.Contains(e.Error(), "cause may also be "+other) {
+		isRefusal := e.Kind == backend.Denied && strings.Contains(e.Error(), "REFUSED")
+		namesOther := strings.Contains(e.Error(), "cause may also be "+other)
+		if e.Key != changes[i].Key() || !isRefusal || !namesOther {
 			t.Errorf("the error does not say that it may be about %s: %v", other, e)
 		}
 	}
@@ -391,6 +398,7 @@ func TestRFC2136HiddenRecordIsAConflict(t *testing.T) {
 	}
 	m.Insert([]dns.RR{caa})
 	s.update(t, m)
+
 	b := s.open(t, rfc2136.Config{})
 	alias := backend.RRset{Key: backend.Key{Name: "www." + faultZone, Type: "CNAME"}, Values: []string{"lb.example.net"}}
 	good := addressOf(1, "192.0.2.1")
@@ -406,11 +414,13 @@ func TestRFC2136HandlesTXTWithSeveralStrings(t *testing.T) {
 	hdr := dns.RR_Header{Name: "spf." + faultZone + ".", Rrtype: dns.TypeTXT, Class: dns.ClassINET, Ttl: 60}
 	m.Insert([]dns.RR{&dns.TXT{Hdr: hdr, Txt: []string{"v=spf1 ", "include:example.net ", "-all"}}})
 	s.update(t, m)
+
 	b := s.open(t, rfc2136.Config{})
 	old := mustList(t, b, 1)[0]
 	if old.Values[0] != "v=spf1 include:example.net -all" {
 		t.Fatalf("the text is listed as %q", old.Values)
 	}
+
 	wanted := old
 	wanted.Values = []string{"v=spf1 -all"}
 	mustApply(t, b, backend.Change{Old: &old, New: &wanted})
@@ -450,15 +460,18 @@ func TestRFC2136UnresponsiveServerTimesOut(t *testing.T) {
 	p.cut.Store(-1)
 	b := s.open(t, rfc2136.Config{Servers: []string{p.addr}, Timeout: 200 * time.Millisecond})
 	mustList(t, b, 0)
+
 	if err := n.Freeze(); err != nil {
 		t.Fatal(err)
 	}
 	err := b.Apply(t.Context(), faultZone, creations(1, "192.0.2.1"))
 	requireFailure(t, err, backend.Temporary, p.addr, "no answer")
+
 	ctx, cancel := context.WithTimeoutCause(t.Context(), 100*time.Millisecond, errors.New("the budget of the call is spent"))
 	defer cancel()
 	_, err = b.List(ctx, faultZone)
 	requireFailure(t, err, backend.Temporary, "the budget of the call is spent")
+
 	ctx, cancel = context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
 	errs := make(chan error, 200) // if they timed out one after the other, half of them would not reach the server
@@ -468,6 +481,7 @@ func TestRFC2136UnresponsiveServerTimesOut(t *testing.T) {
 	for range cap(errs) {
 		requireFailure(t, <-errs, backend.Temporary, p.addr, "no answer")
 	}
+
 	if err := n.Signal(syscall.SIGCONT); err != nil {
 		t.Fatal(err)
 	}
@@ -477,7 +491,7 @@ func TestRFC2136UnresponsiveServerTimesOut(t *testing.T) {
 
 // A mounted Secret can change while the pod runs.
 func TestACorrectedSecretIsUsedWithoutARestart(t *testing.T) {
-	b, err := stack.ForTest(t).Named(t.Context(), stack.NamedConfig{Zones: []string{"example.org"}})
+	bind, err := stack.ForTest(t).Named(t.Context(), stack.NamedConfig{Zones: []string{"example.org"}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -488,18 +502,18 @@ func TestACorrectedSecretIsUsedWithoutARestart(t *testing.T) {
 		}
 	}
 	write("MTIzNDU2Nzg5MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTI=")
-	be, err := rfc2136.New(rfc2136.Config{
-		Servers: []string{b.Addr},
-		TSIG:    rfc2136.TSIG{Name: b.Key.Name, Algorithm: b.Key.Algorithm, SecretFile: path},
+	b, err := rfc2136.New(rfc2136.Config{
+		Servers: []string{bind.Addr},
+		TSIG:    rfc2136.TSIG{Name: bind.Key.Name, Algorithm: bind.Key.Algorithm, SecretFile: path},
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := be.List(t.Context(), "example.org"); backend.KindOf(err) != backend.Denied {
+	if _, err := b.List(t.Context(), "example.org"); backend.KindOf(err) != backend.Denied {
 		t.Errorf("with another secret: %v, want it denied", err)
 	}
-	write(b.Key.Secret)
-	if _, err := be.List(t.Context(), "example.org"); err != nil {
+	write(bind.Key.Secret)
+	if _, err := b.List(t.Context(), "example.org"); err != nil {
 		t.Errorf("with the corrected one: %v", err)
 	}
 }

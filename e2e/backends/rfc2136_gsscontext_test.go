@@ -40,7 +40,11 @@ func (w *windowsProxy) serve(client net.Conn, server string) {
 		return
 	}
 	defer upstream.Close()
-	go func() { _, _ = io.Copy(client, upstream); _ = client.Close() }()
+	go func() {
+		_, _ = io.Copy(client, upstream)
+		_ = client.Close()
+	}()
+
 	for {
 		var size [2]byte
 		if _, err := io.ReadFull(client, size[:]); err != nil {
@@ -52,9 +56,11 @@ func (w *windowsProxy) serve(client net.Conn, server string) {
 		}
 		to := upstream
 		if refusal := w.refuse(msg); refusal != nil {
-			to, msg = client, refusal
+			to = client
+			msg = refusal
 		}
-		if _, err := to.Write(append(binary.BigEndian.AppendUint16(nil, uint16(len(msg))), msg...)); err != nil {
+		length := binary.BigEndian.AppendUint16(nil, uint16(len(msg)))
+		if _, err := to.Write(append(length, msg...)); err != nil {
 			return
 		}
 	}
@@ -69,7 +75,8 @@ func (w *windowsProxy) refuse(msg []byte) []byte {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	name := q.IsTsig().Hdr.Name
-	if w.updates[name]++; w.updates[name] <= w.maxUpdates {
+	w.updates[name]++
+	if w.updates[name] <= w.maxUpdates {
 		return nil
 	}
 	w.forgotten++

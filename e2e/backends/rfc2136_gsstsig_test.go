@@ -51,10 +51,11 @@ func TestRFC2136GSSTSIGUserIsRefused(t *testing.T) {
 	_, s := startBIND(t, stack.NamedConfig{Kerberos: k})
 	admin(t, k, "addprinc -pw secret -pwexpire yesterday old", "addprinc -pw secret -expire yesterday gone",
 		"addprinc -pw secret -allow_tix locked", "addprinc -pw secret nobody")
-	nowhere, err := stack.FreePort()
+	closedPort, err := stack.FreePort()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	as := func(name string) func(*rfc2136.GSSTSIG) {
 		return func(u *rfc2136.GSSTSIG) { u.Username, u.Password = name, "secret" }
 	}
@@ -64,21 +65,41 @@ func TestRFC2136GSSTSIGUserIsRefused(t *testing.T) {
 		words  []string
 	}{
 		"a wrong password": {
-			func(u *rfc2136.GSSTSIG) { u.Password = "wrong" }, backend.Denied, []string{"another password for svc-dns@EXAMPLE.ORG"},
+			change: func(u *rfc2136.GSSTSIG) { u.Password = "wrong" },
+			kind:   backend.Denied,
+			words:  []string{"another password for svc-dns@EXAMPLE.ORG"},
 		},
-		"an expired password": {as("old"), backend.Denied, []string{"the password of old@EXAMPLE.ORG has expired"}},
-		"an expired account":  {as("gone"), backend.Denied, []string{"the account of gone@EXAMPLE.ORG has expired"}},
-		"a locked account":    {as("locked"), backend.Denied, []string{"locked@EXAMPLE.ORG is disabled or locked"}},
-		"an unknown user":     {as("unknown"), backend.Denied, []string{"no user unknown@EXAMPLE.ORG"}},
+		"an expired password": {
+			change: as("old"),
+			kind:   backend.Denied,
+			words:  []string{"the password of old@EXAMPLE.ORG has expired"},
+		},
+		"an expired account": {
+			change: as("gone"),
+			kind:   backend.Denied,
+			words:  []string{"the account of gone@EXAMPLE.ORG has expired"},
+		},
+		"a locked account": {
+			change: as("locked"),
+			kind:   backend.Denied,
+			words:  []string{"locked@EXAMPLE.ORG is disabled or locked"},
+		},
+		"an unknown user": {change: as("unknown"), kind: backend.Denied, words: []string{"no user unknown@EXAMPLE.ORG"}},
 		"no service principal": {
-			func(u *rfc2136.GSSTSIG) { u.ServerName = "other.example.org" }, backend.Denied, []string{"no service DNS/other.example.org"},
+			change: func(u *rfc2136.GSSTSIG) { u.ServerName = "other.example.org" },
+			kind:   backend.Denied,
+			words:  []string{"no service DNS/other.example.org"},
 		},
 		"no KDC": {
-			func(u *rfc2136.GSSTSIG) { u.KDCs = []string{fmt.Sprintf("127.0.0.1:%d", nowhere)} },
-			backend.Temporary,
-			[]string{"no KDC answers for svc-dns@EXAMPLE.ORG", "refused"},
+			change: func(u *rfc2136.GSSTSIG) { u.KDCs = []string{fmt.Sprintf("127.0.0.1:%d", closedPort)} },
+			kind:   backend.Temporary,
+			words:  []string{"no KDC answers for svc-dns@EXAMPLE.ORG", "refused"},
 		},
-		"a user without permission": {as("nobody"), backend.Denied, []string{"REFUSED", "key nobody@EXAMPLE.ORG"}},
+		"a user without permission": {
+			change: as("nobody"),
+			kind:   backend.Denied,
+			words:  []string{"REFUSED", "key nobody@EXAMPLE.ORG"},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			user := userOf(k)
@@ -101,7 +122,8 @@ func TestRFC2136GSSTSIGWrongPasswordIsTriedOnce(t *testing.T) {
 	k := startKerberos(t, stack.KerberosConfig{})
 	_, s := startBIND(t, stack.NamedConfig{Kerberos: k})
 	user := userOf(k)
-	user.Password, user.PasswordFile = "", filepath.Join(t.TempDir(), "password")
+	user.Password = ""
+	user.PasswordFile = filepath.Join(t.TempDir(), "password")
 	write := func(password string) {
 		if err := os.WriteFile(user.PasswordFile, []byte(password+"\n"), 0o600); err != nil {
 			t.Fatal(err)
@@ -128,15 +150,16 @@ func TestRFC2136GSSTSIGReportsClockSkew(t *testing.T) {
 		want []string
 	}{
 		"the KDC's": {
-			stack.KerberosConfig{Ahead: time.Hour}, stack.NamedConfig{}, []string{"the clocks of the KDC and of this machine differ too much"},
+			kdc:  stack.KerberosConfig{Ahead: time.Hour},
+			want: []string{"the clocks of the KDC and of this machine differ too much"},
 		},
 		"the server's": {
-			stack.KerberosConfig{}, stack.NamedConfig{Ahead: time.Hour}, []string{"does not accept the ticket for DNS/ns.example.org", "clock"},
+			bind: stack.NamedConfig{Ahead: time.Hour},
+			want: []string{"does not accept the ticket for DNS/ns.example.org", "clock"},
 		},
 		"an expired ticket": {
-			stack.KerberosConfig{Ahead: -4 * time.Minute, Lifetime: 2 * time.Minute},
-			stack.NamedConfig{},
-			[]string{"the ticket for DNS/ns.example.org has expired"},
+			kdc:  stack.KerberosConfig{Ahead: -4 * time.Minute, Lifetime: 2 * time.Minute},
+			want: []string{"the ticket for DNS/ns.example.org has expired"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -160,7 +183,8 @@ func TestRFC2136GSSTSIGOnAServerWithoutKerberos(t *testing.T) {
 
 func TestRFC2136GSSTSIGKeytabMustMatchTheRealm(t *testing.T) {
 	t.Parallel()
-	k, other := startKerberos(t, stack.KerberosConfig{}), startKerberos(t, stack.KerberosConfig{Realm: "OTHER.ORG"})
+	k := startKerberos(t, stack.KerberosConfig{})
+	other := startKerberos(t, stack.KerberosConfig{Realm: "OTHER.ORG"})
 	_, s := startBIND(t, stack.NamedConfig{Kerberos: k})
 	user := userOf(k)
 	user.Password = ""
@@ -187,7 +211,8 @@ func TestRFC2136GSSTSIGRenewsTickets(t *testing.T) {
 	k := startKerberos(t, stack.KerberosConfig{Lifetime: 3 * time.Second})
 	_, s := startBIND(t, stack.NamedConfig{Kerberos: k})
 	b := s.open(t, rfc2136.Config{GSSTSIG: userOf(k)})
-	for i, began := 0, time.Now(); time.Since(began) < 8*time.Second; i++ {
+	began := time.Now()
+	for i := 0; time.Since(began) < 8*time.Second; i++ {
 		set := addressOf(i, "192.0.2.1")
 		mustApply(t, b, backend.Change{New: &set})
 		mustList(t, b, i+1)
@@ -238,11 +263,13 @@ func TestRFC2136GSSTSIGFindsTheKDC(t *testing.T) {
 	} {
 		s.put(t, zone, r)
 	}
+
 	before := net.DefaultResolver
 	t.Cleanup(func() { net.DefaultResolver = before })
 	net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, network, _ string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, network, n.Addr)
 	}}
+
 	conf := filepath.Join(t.TempDir(), "krb5.conf")
 	if err := os.WriteFile(conf, []byte("[libdefaults]\n default_realm = "+k.Realm+"\n"), 0o600); err != nil {
 		t.Fatal(err)

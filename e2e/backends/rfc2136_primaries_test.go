@@ -87,7 +87,9 @@ func TestRFC2136EmptiedPrimaryIsFilledAgain(t *testing.T) {
 	mustList(t, b, 101) // detects the empty zone, if that has not happened yet
 	awaitAllPrimaries(t, b)
 	for _, listed := range mustList(t, b, 101) {
-		if (listed.TTL == 0) != (listed.Key == byHand.Key) {
+		lacksTTL := listed.TTL == 0
+		isOnOnePrimary := listed.Key == byHand.Key
+		if lacksTTL != isOnOnePrimary {
 			t.Errorf("%s is listed with TTL %s", listed.Key, listed.TTL)
 		}
 	}
@@ -134,12 +136,14 @@ func TestRFC2136FailsWhileAllPrimariesAreDown(t *testing.T) {
 	mustApply(t, b, backend.Change{New: &set})
 	first.Kill()
 	second.Kill()
+
 	_, err := b.List(t.Context(), faultZone)
 	requireFailure(t, err, backend.Temporary, first.Addr, second.Addr)
 	requireFailure(t, b.Apply(t.Context(), faultZone, []backend.Change{{Old: &set}}), backend.Temporary, first.Addr, second.Addr)
 	if excluded := b.Away(faultZone); len(excluded) > 0 {
 		t.Errorf("%+v are excluded, although no other server is available", excluded)
 	}
+
 	for _, n := range []*stack.Named{first, second} {
 		if err := n.Restart(t.Context()); err != nil {
 			t.Fatal(err)
@@ -165,6 +169,7 @@ func TestRFC2136ListsRecordsLeftOnOnePrimary(t *testing.T) {
 	if err := second.Restart(t.Context()); err != nil {
 		t.Fatal(err)
 	}
+
 	b := serverOf(first).open(t, rfc2136.Config{Servers: []string{first.Addr, second.Addr}})
 	left := mustList(t, b, 1)[0]
 	mustApply(t, b, backend.Change{Old: &left})

@@ -51,9 +51,14 @@ func (p *proxy) serve(client net.Conn, server string) {
 	p.mu.Lock()
 	p.conns = append(p.conns, client, upstream)
 	p.mu.Unlock()
-	go func() { _, _ = io.Copy(upstream, client); _ = upstream.Close() }()
+	go func() {
+		_, _ = io.Copy(upstream, client)
+		_ = upstream.Close()
+	}()
+
 	buf := make([]byte, 4096)
-	for sent := int64(0); ; {
+	var sent int64
+	for {
 		n, err := upstream.Read(buf)
 		if cut := p.cut.Load(); cut >= 0 && sent+int64(n) > cut {
 			_, _ = client.Write(buf[:max(0, cut-sent)])

@@ -46,6 +46,7 @@ func TestRoutingPoliciesAndAliasesConverge(t *testing.T) {
 			with(wantedRecord(name("fast"), "A", "192.0.2.8"), "here", "webhook/aws-region", "eu-west-1"),
 		}
 	}
+
 	awaitRecords := func(records int) {
 		t.Helper()
 		s.must(stack.Eventually(t.Context(), stack.Patience, func(context.Context) error {
@@ -65,11 +66,13 @@ func TestRoutingPoliciesAndAliasesConverge(t *testing.T) {
 			return nil
 		}))
 	}
+
 	for _, weight := range []string{"010", "20"} {
 		s.wanted.Serve(wanted(weight)...)
 		awaitRecords(19)
 		s.must(s.idle(3))
 	}
+
 	second := s.config
 	second.Name = "external-dns-second"
 	var err error

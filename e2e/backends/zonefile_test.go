@@ -36,13 +36,15 @@ www	A	192.0.2.1 ; the shop
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	program, err := stack.Program(t.Context(), "webhook")
 	if err != nil {
 		t.Fatal(err)
 	}
-	webhook, err := s.Webhook(t.Context(), stack.WebhookConfig{Program: program, ConfigYAML: fmt.Sprintf(
+	config := fmt.Sprintf(
 		"views: [{name: internal, zones: [example.org], backend: {file: {directory: %q}}, rules: [{action: keep}]}]\n"+
-			"kubernetes: {enabled: false}\nrails: {deleteAfter: 0s}\n", zones)})
+			"kubernetes: {enabled: false}\nrails: {deleteAfter: 0s}\n", zones)
+	webhook, err := s.Webhook(t.Context(), stack.WebhookConfig{Program: program, ConfigYAML: config})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -52,31 +54,40 @@ www	A	192.0.2.1 ; the shop
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	long := strings.Repeat(`a "long"; text \ `, 40)
-	have := func(name, typ string, values ...string) *endpoint.Endpoint {
+	record := func(name, typ string, values ...string) *endpoint.Endpoint {
 		return endpoint.NewEndpointWithTTL(name+".example.org", typ, 60, values...)
 	}
 	answers := (&dnsServer{addr: coredns.Addr}).verify
 	theirs := []backend.RRset{recordSet("www.example.org", "TXT", 3600, "theirs"), recordSet("ns1.example.org", "A", 3600, "127.0.0.1")}
 
 	old := []*endpoint.Endpoint{endpoint.NewEndpointWithTTL("www.example.org", "A", 3600, "192.0.2.1")}
-	if err := client.ApplyChanges(t.Context(), &plan.Changes{
-		UpdateOld: old, UpdateNew: []*endpoint.Endpoint{have("www", "A", "192.0.2.8", "192.0.2.9")},
+	changes := &plan.Changes{
+		UpdateOld: old,
+		UpdateNew: []*endpoint.Endpoint{record("www", "A", "192.0.2.8", "192.0.2.9")},
 		Create: []*endpoint.Endpoint{
-			have("alias", "CNAME", "www.example.org"), have("*.apps", "AAAA", "2001:db8::1"), have("text", "TXT", long),
-			have("mail", "MX", "10 mx.example.net"), have("_sip._tcp", "SRV", "1 2 5060 www.example.org."),
+			record("alias", "CNAME", "www.example.org"),
+			record("*.apps", "AAAA", "2001:db8::1"),
+			record("text", "TXT", long),
+			record("mail", "MX", "10 mx.example.net"),
+			record("_sip._tcp", "SRV", "1 2 5060 www.example.org."),
 		},
-	}); err != nil {
+	}
+	if err := client.ApplyChanges(t.Context(), changes); err != nil {
 		t.Fatal(err)
 	}
 	answers(t, append(theirs,
-		recordSet("www.example.org", "A", 60, "192.0.2.8", "192.0.2.9"), recordSet("alias.example.org", "CNAME", 60, "www.example.org"),
-		recordSet("any.apps.example.org", "AAAA", 60, "2001:db8::1"), recordSet("text.example.org", "TXT", 60, long),
-		recordSet("mail.example.org", "MX", 60, "10 mx.example.net"), recordSet("_sip._tcp.example.org", "SRV", 60, "1 2 5060 www.example.org")))
+		recordSet("www.example.org", "A", 60, "192.0.2.8", "192.0.2.9"),
+		recordSet("alias.example.org", "CNAME", 60, "www.example.org"),
+		recordSet("any.apps.example.org", "AAAA", 60, "2001:db8::1"),
+		recordSet("text.example.org", "TXT", 60, long),
+		recordSet("mail.example.org", "MX", 60, "10 mx.example.net"),
+		recordSet("_sip._tcp.example.org", "SRV", 60, "1 2 5060 www.example.org"),
+	))
 
-	if err := client.ApplyChanges(
-		t.Context(), &plan.Changes{Delete: []*endpoint.Endpoint{have("alias", "CNAME", "www.example.org")}},
-	); err != nil {
+	deletion := &plan.Changes{Delete: []*endpoint.Endpoint{record("alias", "CNAME", "www.example.org")}}
+	if err := client.ApplyChanges(t.Context(), deletion); err != nil {
 		t.Fatal(err)
 	}
 	answers(t, append(theirs, recordSet("alias.example.org", "CNAME", 0)))
