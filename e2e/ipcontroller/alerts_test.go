@@ -44,6 +44,7 @@ func TestAlertsForAConfigMapThatCannotBeWritten(t *testing.T) {
 		return nil
 	})
 	notWritten.Fires()
+
 	a.Stop() // it remembers the address for some minutes
 	remove()
 	b := h.start(stack.IPControllerConfig{Name: "b", Args: fastArgs(), Unready: true})

@@ -30,21 +30,22 @@ func (h *harness) seedConfigMap(at time.Time, epoch int64) {
 // that of the Lease must not block the new leader.
 func TestNewLeaderRecoversFromWrongClock(t *testing.T) {
 	t.Parallel()
-	for name, off := range map[string]time.Duration{"ahead": 48 * time.Hour, "behind": -40 * 365 * 24 * time.Hour, "right": 0} {
+	for name, offset := range map[string]time.Duration{"ahead": 48 * time.Hour, "behind": -40 * 365 * 24 * time.Hour, "right": 0} {
 		for _, moved := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s, moved %t", name, moved), func(t *testing.T) {
 				t.Parallel()
 				h := newHarness(t, stack.SiteConfig{})
-				h.seedConfigMap(time.Now().Add(off), 40)
-				now := first
+				h.seedConfigMap(time.Now().Add(offset), 40)
+				current := first
 				if moved {
-					now = second
-					h.site.Set(now)
+					current = second
+					h.site.Set(current)
 				}
+
 				began := time.Now().Add(-time.Second)
 				a := h.replica("a")
 				h.awaitWriter("a")
-				h.awaitPublished(now)
+				h.awaitPublished(current)
 				h.until("new times", func() error {
 					s := h.state()
 					if d := s.IPv4.DetectedAt; d.Before(began) || d.After(time.Now().Add(time.Second)) {
@@ -52,13 +53,16 @@ func TestNewLeaderRecoversFromWrongClock(t *testing.T) {
 					}
 					return nil
 				})
+
 				s := h.state()
 				want := []wanip.Change{{Sequence: 60, Addr: third}, {Sequence: 65, Addr: first}}
+				seeded := len(want)
 				if moved {
 					want = append(want, wanip.Change{Sequence: s.Sequence, Addr: second})
 				}
 				for i, c := range s.History {
-					if len(s.History) != len(want) || c.Addr != want[i].Addr || i < 2 && c.Sequence != want[i].Sequence {
+					wrongSequence := i < seeded && c.Sequence != want[i].Sequence
+					if len(s.History) != len(want) || c.Addr != want[i].Addr || wrongSequence {
 						t.Errorf("history %+v", s.History)
 					}
 				}
@@ -66,9 +70,9 @@ func TestNewLeaderRecoversFromWrongClock(t *testing.T) {
 					t.Errorf("sequence %d after 70, epoch %d after 40", s.Sequence, s.Epoch)
 				}
 				h.awaitRaw(a, func(raw stack.Raw) bool {
-					return raw.IPv4.Usable && raw.IPv4.IP == now.String() && raw.IPv4.Age >= 0 && raw.IPv4.Age <= 60
+					return raw.IPv4.Usable && raw.IPv4.IP == current.String() && raw.IPv4.Age >= 0 && raw.IPv4.Age <= 60
 				})
-				h.checkOnlyPublished(wanip.IPv4, first, now)
+				h.checkOnlyPublished(wanip.IPv4, first, current)
 			})
 		}
 	}
@@ -94,14 +98,16 @@ func TestFrozenLeaderCannotWriteAfterResuming(t *testing.T) {
 	if leading, err := b.Leading(h.ctx); !leading || err != nil {
 		t.Errorf("b leads: %t, %v", leading, err)
 	}
-	after := false
+
+	takenOver := false
 	for _, cm := range h.seen() {
 		s, err := wanip.Decode(cm)
 		if err != nil {
 			t.Errorf("%v", err)
 		}
-		after = after || s.Holder == "b"
-		if after && (s.Holder != "b" || s.Epoch != taken.Epoch) {
+		takenOver = takenOver || s.Holder == "b"
+		isFromNewLeader := s.Holder == "b" && s.Epoch == taken.Epoch
+		if takenOver && !isFromNewLeader {
 			t.Errorf("%s has written with epoch %d, after b's %d", s.Holder, s.Epoch, taken.Epoch)
 		}
 	}

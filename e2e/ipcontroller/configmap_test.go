@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/netip"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -36,18 +37,31 @@ func (h *harness) startReader(plain bool) *reader {
 	h.must(err)
 	cfg, err := stack.ConfigFor(account)
 	h.must(err)
+
 	r := &reader{}
-	r.Reader, err = wanip.NewReader(wanip.ReaderConfig{Client: cfg, Namespace: h.ns,
-		Plain: plain, Logger: slog.New(slog.DiscardHandler), Changed: func() {
+	r.Reader, err = wanip.NewReader(wanip.ReaderConfig{
+		Client:    cfg,
+		Namespace: h.ns,
+		Plain:     plain,
+		Logger:    slog.New(slog.DiscardHandler),
+		Changed: func() {
 			r.mu.Lock()
 			defer r.mu.Unlock()
 			r.readings = append(r.readings, r.Snapshot(time.Now()).IPv4)
-		}})
+		},
+	})
 	h.must(err)
+
 	done := make(chan struct{})
 	ctx, stop := context.WithCancel(h.ctx)
-	go func() { defer close(done); _ = r.Run(ctx) }()
-	h.Cleanup(func() { stop(); <-done })
+	go func() {
+		defer close(done)
+		_ = r.Run(ctx)
+	}()
+	h.Cleanup(func() {
+		stop()
+		<-done
+	})
 	h.until("the reader has the address", func() error {
 		if now := r.Snapshot(time.Now()).IPv4; now.Kind != wanip.Known {
 			return errorText(now.String())
@@ -62,13 +76,9 @@ func (r *reader) checkOnlyRead(t *testing.T, allowed ...netip.Addr) {
 	t.Helper()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, b := range r.readings {
-		ok := false
-		for _, a := range allowed {
-			ok = ok || b.Kind == wanip.Known && b.Addr == a
-		}
-		if !ok {
-			t.Errorf("the reader had %s", b)
+	for _, reading := range r.readings {
+		if reading.Kind != wanip.Known || !slices.Contains(allowed, reading.Addr) {
+			t.Errorf("the reader had %s", reading)
 		}
 	}
 }
@@ -94,7 +104,8 @@ func (h *harness) mustEdit(change func(*corev1.ConfigMap)) {
 func (h *harness) writes(since time.Time) (n int) {
 	h.Helper()
 	for _, r := range h.requests() {
-		if r.On.Resource == "configmaps" && (r.Verb == "update" || r.Verb == "create") && r.At.After(since) {
+		isWrite := r.Verb == "update" || r.Verb == "create"
+		if r.On.Resource == "configmaps" && isWrite && r.At.After(since) {
 			n++
 		}
 	}
@@ -136,21 +147,26 @@ func TestKeysOfOtherWritersAreKept(t *testing.T) {
 	h.awaitPublished(first)
 	r := h.reader()
 	h.awaitMetric(a, positive, "spokedns_wan_ip_rounds_total")
-	began, n := time.Now(), 0
+
+	began := time.Now()
+	edits := 0
 	for _, next := range []netip.Addr{second, third, first, second} {
 		h.site.Set(next)
-		for until := time.Now().Add(4 * time.Second); time.Now().Before(until); n++ {
+		until := time.Now().Add(4 * time.Second)
+		for time.Now().Before(until) {
 			err := h.edit(func(cm *corev1.ConfigMap) {
 				cm.Labels = map[string]string{"team": "net"}
-				cm.Annotations["argocd.argoproj.io/tracking-id"] = fmt.Sprint("site:", n)
-				cm.Data["note"] = fmt.Sprint(n)
+				cm.Annotations["argocd.argoproj.io/tracking-id"] = fmt.Sprint("site:", edits)
+				cm.Data["note"] = fmt.Sprint(edits)
 			})
 			if err != nil && !apierrors.IsConflict(err) {
 				t.Fatal(err)
 			}
+			edits++
 		}
 		h.awaitPublished(next)
 	}
+
 	s := h.state()
 	cm := h.configMap()
 	if cm.Data["note"] == "" || cm.Labels["team"] != "net" || cm.Annotations["argocd.argoproj.io/tracking-id"] == "" {
@@ -161,7 +177,7 @@ func TestKeysOfOtherWritersAreKept(t *testing.T) {
 	}
 	// Each of the four changes may first be written as Holding, and each write may have one or two conflicts.
 	writes := h.writes(began)
-	t.Logf("%d writes of others, %d of ours", n, writes)
+	t.Logf("%d writes of others, %d of ours", edits, writes)
 	if writes > 60 {
 		t.Errorf("%d writes for four changes", writes)
 	}
@@ -186,6 +202,7 @@ func TestOverwrittenAddressIsRepairedAtALimitedRate(t *testing.T) {
 		}
 		time.Sleep(50 * time.Millisecond)
 	}
+
 	writes := h.writes(began)
 	t.Logf("%d writes in 20 s while another program writes every 50 ms", writes)
 	if writes > 30 {
@@ -205,6 +222,7 @@ func TestDeletedConfigMapIsRecreatedWithItsHistory(t *testing.T) {
 	h.site.Set(second)
 	h.awaitPublished(second)
 	r := h.reader()
+
 	for range 3 {
 		before := h.state()
 		uid := h.configMap().UID
@@ -217,11 +235,13 @@ func TestDeletedConfigMapIsRecreatedWithItsHistory(t *testing.T) {
 		})
 		h.awaitPublished(second)
 		after := h.state()
-		if after.Sequence <= before.Sequence || len(after.History) != 2 || after.History[0].Addr != first || after.Epoch != before.Epoch {
+		keepsHistory := len(after.History) == 2 && after.History[0].Addr == first
+		if after.Sequence <= before.Sequence || !keepsHistory || after.Epoch != before.Epoch {
 			t.Errorf("%+v after %+v", after, before)
 		}
 	}
 	r.checkOnlyRead(t, second)
+
 	h.site.Set(third)
 	h.awaitPublished(third)
 	// The Event must refer to the new ConfigMap's UID, so that kubectl describe finds it.
@@ -285,15 +305,18 @@ func TestCorruptConfigMapIsRepaired(t *testing.T) {
 			h.awaitPublished(second)
 			r := h.reader()
 			before := h.state()
+
 			h.mustEdit(corrupt)
 			h.site.Set(third)
 			h.awaitPublished(third)
 			after := h.state()
-			if len(after.History) != 3 || after.History[0].Addr != first || after.Sequence <= before.Sequence || after.Epoch != before.Epoch {
+			keepsHistory := len(after.History) == 3 && after.History[0].Addr == first
+			if !keepsHistory || after.Sequence <= before.Sequence || after.Epoch != before.Epoch {
 				t.Errorf("%+v after %+v", after, before)
 			}
 			h.until("the reader has the address", func() error {
-				if now := r.Snapshot(time.Now()); now.IPv4.Addr != third || now.IPv4.Origin != wanip.FromConfigMap || now.IPv6.Kind != wanip.Absent {
+				now := r.Snapshot(time.Now())
+				if now.IPv4.Addr != third || now.IPv4.Origin != wanip.FromConfigMap || now.IPv6.Kind != wanip.Absent {
 					return errorText(now.IPv4.String())
 				}
 				return nil
@@ -311,6 +334,7 @@ func TestCorruptConfigMapIsRepaired(t *testing.T) {
 				t.Errorf("the reader has %s", now)
 			}
 			r.checkOnlyRead(t, second, third)
+
 			// A new replica detects the address itself, whether or not the history is still usable.
 			h.replica("a", more...)
 			h.awaitPublished(third)

@@ -31,12 +31,14 @@ func checkLeaderHandover(t *testing.T, end func(*stack.IPController) time.Time, 
 	leader := h.replica("r0")
 	h.awaitPublished(first)
 	epoch := h.state().Epoch
+
 	var all []time.Duration
 	for i := range 3 {
 		name := fmt.Sprintf("r%d", i+1)
 		next := h.replica(name)
 		h.awaitRaw(next, func(raw stack.Raw) bool { return raw.Leader == leader.Name })
 		time.Sleep(time.Duration(700*i) * time.Millisecond) // vary the moment within the renewal period
+
 		ended := end(leader)
 		h.awaitWriter(name)
 		took := time.Since(ended)
@@ -46,12 +48,15 @@ func checkLeaderHandover(t *testing.T, end func(*stack.IPController) time.Time, 
 		if s.Epoch <= epoch || s.IPv4.Addr != first {
 			t.Errorf("epoch %d after %d, address %s", s.Epoch, epoch, s.IPv4.Addr)
 		}
-		leader, epoch = next, s.Epoch
+		leader = next
+		epoch = s.Epoch
 	}
+
 	slices.Sort(all)
 	if all[1] > within { // the median, because a busy machine may have delayed one run
 		t.Errorf("the handovers took %v, want a median of at most %s", all, within)
 	}
+
 	h.site.Set(second)
 	h.awaitPublished(second)
 	h.checkOnlyPublished(wanip.IPv4, first, second)
@@ -62,12 +67,19 @@ func checkLeaderHandover(t *testing.T, end func(*stack.IPController) time.Time, 
 
 func TestKilledLeaderIsReplacedInTime(t *testing.T) {
 	t.Parallel()
-	checkLeaderHandover(t, func(p *stack.IPController) time.Time { p.Kill(); return time.Now() }, afterKill)
+	checkLeaderHandover(t, func(p *stack.IPController) time.Time {
+		p.Kill()
+		return time.Now()
+	}, afterKill)
 }
 
 func TestStoppedLeaderIsReplacedInTime(t *testing.T) {
 	t.Parallel()
-	checkLeaderHandover(t, func(p *stack.IPController) time.Time { now := time.Now(); p.Stop(); return now }, afterStop)
+	checkLeaderHandover(t, func(p *stack.IPController) time.Time {
+		now := time.Now()
+		p.Stop()
+		return now
+	}, afterStop)
 }
 
 // The leader loses its link to the API server, but not to the Internet. It steps down by itself, writes nothing when the link is restored,
@@ -108,13 +120,20 @@ func TestDisconnectedLeaderIsReplaced(t *testing.T) {
 	if s := h.state(); s.Holder != "b" || s.Epoch != taken.Epoch {
 		t.Errorf("%s has written with epoch %d, after b's %d", s.Holder, s.Epoch, taken.Epoch)
 	}
+
 	b.Stop()
 	h.awaitWriter("a")
 	h.site.Set(first)
 	h.awaitPublished(first)
+
 	writers := ""
 	for _, cm := range h.seen() {
-		if s, err := wanip.Decode(cm); err == nil && (writers == "" || writers[len(writers)-1:] != s.Holder) {
+		s, err := wanip.Decode(cm)
+		if err != nil {
+			continue
+		}
+		isSameWriter := writers != "" && writers[len(writers)-1:] == s.Holder
+		if !isSameWriter {
 			writers += s.Holder
 		}
 	}
@@ -184,10 +203,12 @@ func TestUnusualLeaseIsTakenOver(t *testing.T) {
 			}); err != nil {
 				t.Fatal(err)
 			}
+
 			was := h.state().Epoch
 			if spec.LeaseTransitions != nil && *spec.LeaseTransitions == 7 && was < 8 {
 				t.Errorf("epoch %d after one of 7", was)
 			}
+
 			a.Stop()
 			h.replica("b")
 			h.awaitWriter("b")
@@ -216,8 +237,12 @@ func TestLeaseIsCompatibleWithClientGo(t *testing.T) {
 		Callbacks: leaderelection.LeaderCallbacks{OnStartedLeading: func(context.Context) { close(led) }, OnStoppedLeading: func() {}},
 	})
 	h.must(err)
-	go func() { defer close(ended); elector.Run(ctx) }()
+	go func() {
+		defer close(ended)
+		elector.Run(ctx)
+	}()
 	<-led
+
 	a := h.replica("a")
 	h.until("the replica logs the leader", func() error {
 		if log := a.LogTail(100); !strings.Contains(log, "msg=following leader=client-go") {
@@ -229,6 +254,7 @@ func TestLeaseIsCompatibleWithClientGo(t *testing.T) {
 	if leading, err := a.Leading(h.ctx); leading || err != nil {
 		t.Errorf("the replica leads while client-go holds the Lease: %t, %v", leading, err)
 	}
+
 	stop()
 	<-ended
 	h.awaitPublished(first)
@@ -243,7 +269,10 @@ func TestLeaseIsCompatibleWithClientGo(t *testing.T) {
 	led, ended = make(chan struct{}), make(chan struct{})
 	again, stopAgain := context.WithCancel(h.ctx)
 	defer stopAgain()
-	go func() { defer close(ended); elector.Run(again) }()
+	go func() {
+		defer close(ended)
+		elector.Run(again)
+	}()
 	select {
 	case <-led:
 	case <-time.After(waitTimeout):

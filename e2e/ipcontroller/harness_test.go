@@ -66,11 +66,13 @@ func newHarnessIn(t *testing.T, in cluster, program string, c stack.SiteConfig, 
 	h := &harness{T: t, ctx: t.Context(), program: program, cluster: in, own: stack.ForTest(t)}
 	name := strings.ToLower(regexp.MustCompile(`[^A-Za-z0-9]+`).ReplaceAllString(t.Name(), "-"))
 	h.ns = strings.Trim(name[max(0, len(name)-50):], "-")
+
 	role, err := stack.DocumentedRole("wan-ip.md", "spokedns-ipcontroller")
 	h.must(err)
 	role.Rules = append(role.Rules, extra...)
 	h.account, err = h.api.Account(h.ctx, h.ns, role)
 	h.must(err)
+
 	start := first
 	if c.Family == wanip.IPv6 {
 		start = addr("2620:fe::10")
@@ -142,7 +144,7 @@ func (h *harness) seen() []*corev1.ConfigMap {
 // checkOnlyPublished fails the test if any other address was ever published, or if the address was ever removed.
 func (h *harness) checkOnlyPublished(family wanip.Family, allowed ...netip.Addr) {
 	h.Helper()
-	had := false
+	wasPublished := false
 	for _, cm := range h.seen() {
 		if cm == nil {
 			continue
@@ -150,14 +152,14 @@ func (h *harness) checkOnlyPublished(family wanip.Family, allowed ...netip.Addr)
 		text := cm.Data[family.String()]
 		a, _ := netip.ParseAddr(text) // an empty value is handled below
 		switch {
-		case text == "" && had:
+		case text == "" && wasPublished:
 			h.Errorf("the address was removed: %v", cm.Data)
 		case text != "" && !slices.Contains(allowed, a):
 			h.Errorf("%s was published: %v", text, cm.Data)
 		}
-		had = had || text != ""
+		wasPublished = wasPublished || text != ""
 	}
-	if !had {
+	if !wasPublished {
 		h.Error("nothing was ever published")
 	}
 }

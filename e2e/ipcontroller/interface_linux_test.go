@@ -28,6 +28,7 @@ func TestInterfacePrefersTheNewestPrefix(t *testing.T) {
 		}
 		return
 	}
+
 	ip := func(args string) {
 		t.Helper()
 		if out, err := exec.CommandContext(t.Context(), "ip", strings.Fields(args)...).CombinedOutput(); err != nil {
@@ -41,6 +42,7 @@ func TestInterfacePrefersTheNewestPrefix(t *testing.T) {
 			t.Errorf("got %v %v, want %s", got.Addr, got.Err, want)
 		}
 	}
+
 	const before, after = "2606:2800:220:1::9", "2606:2800:220:2::9"
 	ip("link add wan0 type veth peer name wan1")
 	ip("link set wan1 up")

@@ -57,6 +57,7 @@ func TestHourlyQueriesStayWithinBudget(t *testing.T) {
 	h.awaitPublished(first)
 	before := h.site.Asked()
 	time.Sleep(time.Minute)
+
 	all := 0
 	for k, n := range h.site.Asked() {
 		n -= before[k]

@@ -72,7 +72,8 @@ func startEnvironment() (*environment, error) {
 	// The servers outlive the test that starts them, so they cannot use its context.
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
 	defer cancel()
-	if p.program, err = stack.Program(ctx, "ipcontroller"); err == nil {
+	p.program, err = stack.Program(ctx, "ipcontroller")
+	if err == nil {
 		p.cluster, err = startCluster(ctx, p.Stack)
 	}
 	if err != nil {

@@ -51,20 +51,24 @@ func TestServiceModeFollowsTheLoadBalancer(t *testing.T) {
 	h.awaitPublished(first)
 	h.awaitPublished(addr("2620:fe::10"))
 	h.awaitData("ipv6_mode", "service-status")
+
 	h.service(second.String(), "2620:fe::20")
 	h.awaitPublished(second)
 	h.awaitPublished(addr("2620:fe::20"))
-	for _, none := range [][]string{{}, {"10.1.2.3"}, {first.String(), third.String()}} {
-		h.service(none...)
+
+	for _, unusable := range [][]string{{}, {"10.1.2.3"}, {first.String(), third.String()}} {
+		h.service(unusable...)
 		h.awaitStatus(second, "Holding")
 		h.service(second.String(), "2620:fe::20")
 		h.awaitPublished(second)
 	}
+
 	h.must(h.api.Delete(h.ctx, "apiVersion: v1\nkind: Service\nmetadata: {name: gateway, namespace: "+h.ns+"}"))
 	h.awaitStatus(second, "Holding")
 	h.awaitEvent("Warning", "QuorumLost")
 	h.service(third.String(), "2620:fe::20")
 	h.awaitPublished(third)
+
 	for k, n := range h.site.Asked() {
 		if n > 0 {
 			t.Errorf("%s was queried %d times", h.site.Operator(k), n)
@@ -92,12 +96,19 @@ func TestNodeModeFollowsTheExternalIP(t *testing.T) {
 	h := newHarness(t, stack.SiteConfig{})
 	meta := metav1.ObjectMeta{Name: "nodes-of-" + h.ns}
 	rbac := rbacv1.SchemeGroupVersion.String()
-	h.must(h.api.Apply(h.ctx,
-		&rbacv1.ClusterRole{TypeMeta: metav1.TypeMeta{APIVersion: rbac, Kind: "ClusterRole"}, ObjectMeta: meta,
-			Rules: []rbacv1.PolicyRule{{APIGroups: []string{""}, Resources: []string{"nodes"}, Verbs: []string{"list"}}}},
-		&rbacv1.ClusterRoleBinding{TypeMeta: metav1.TypeMeta{APIVersion: rbac, Kind: "ClusterRoleBinding"}, ObjectMeta: meta,
-			Subjects: []rbacv1.Subject{{Kind: rbacv1.ServiceAccountKind, Name: "spokedns-ipcontroller", Namespace: h.ns}},
-			RoleRef:  rbacv1.RoleRef{Kind: "ClusterRole", APIGroup: rbacv1.GroupName, Name: meta.Name}}))
+	role := &rbacv1.ClusterRole{
+		TypeMeta:   metav1.TypeMeta{APIVersion: rbac, Kind: "ClusterRole"},
+		ObjectMeta: meta,
+		Rules:      []rbacv1.PolicyRule{{APIGroups: []string{""}, Resources: []string{"nodes"}, Verbs: []string{"list"}}},
+	}
+	binding := &rbacv1.ClusterRoleBinding{
+		TypeMeta:   metav1.TypeMeta{APIVersion: rbac, Kind: "ClusterRoleBinding"},
+		ObjectMeta: meta,
+		Subjects:   []rbacv1.Subject{{Kind: rbacv1.ServiceAccountKind, Name: "spokedns-ipcontroller", Namespace: h.ns}},
+		RoleRef:    rbacv1.RoleRef{Kind: "ClusterRole", APIGroup: rbacv1.GroupName, Name: meta.Name},
+	}
+	h.must(h.api.Apply(h.ctx, role, binding))
+
 	h.node("edge", first.String())
 	h.replica("a", "--ipv4-mode=node")
 	h.awaitPublished(first)
@@ -148,10 +159,12 @@ func TestPrefixModeChangesOnlyWithThePrefix(t *testing.T) {
 	a := h.replica("a", "--ipv4-mode=off", "--ipv6-mode=prefix", "--ipv6-host-id=::53", "--ipv6-prefix-bits=60")
 	h.awaitPublished(addr("2620:fe::53"))
 	h.awaitData("ipv6_prefix", "2620:fe::/60", "ipv6_mode", "prefix+hostid", "ipv4", "", "current_ip", "")
+
 	h.site.Set(addr("2620:fe:0:2:dead:beef::7")) // another replica, another temporary address
 	before := h.metric(a, "spokedns_wan_ip_rounds_total")
 	h.awaitMetric(a, func(v float64) bool { return v >= before+3 }, "spokedns_wan_ip_rounds_total")
 	h.awaitPublished(addr("2620:fe::53"))
+
 	h.site.Set(addr("2600:1f00:0:31::1"))
 	h.awaitPublished(addr("2600:1f00:0:30::53"))
 	h.awaitData("ipv6_prefix", "2600:1f00:0:30::/60")
@@ -180,38 +193,44 @@ func TestInterfaceModeFollowsTheInterface(t *testing.T) {
 	h := newHarness(t, stack.SiteConfig{})
 	ip, err := stack.System("ip", "iproute2")
 	h.must(err)
-	do := func(args string) {
+	runIP := func(args string) {
 		h.Helper()
 		if out, err := network.Command(exec.Command(ip, strings.Fields(args)...)).CombinedOutput(); err != nil {
 			h.Fatalf("ip %s: %v: %s", args, err, out)
 		}
 	}
-	do("link add wan0 type veth peer name wan1")
-	do("link set wan0 up")
-	do("link set wan1 up")
-	do("address add " + first.String() + "/24 dev wan0")
-	do("address add 10.9.9.9/24 dev wan0")
-	do("-6 address add 2620:fe::10/64 dev wan0 nodad")
-	do("-6 address add 2620:fe::99/64 dev wan0 nodad preferred_lft 0 valid_lft 600") // deprecated
-	do("-6 address add fd00::1/64 dev wan0 nodad")
+
+	runIP("link add wan0 type veth peer name wan1")
+	runIP("link set wan0 up")
+	runIP("link set wan1 up")
+	runIP("address add " + first.String() + "/24 dev wan0")
+	runIP("address add 10.9.9.9/24 dev wan0")
+	runIP("-6 address add 2620:fe::10/64 dev wan0 nodad")
+	runIP("-6 address add 2620:fe::99/64 dev wan0 nodad preferred_lft 0 valid_lft 600") // deprecated
+	runIP("-6 address add fd00::1/64 dev wan0 nodad")
+
 	inside, err := network.Kubeconfig(h.account)
 	h.must(err)
-	h.start(stack.IPControllerConfig{Name: "a", Kubeconfig: inside, Network: network, Args: append(fastArgs(),
-		"--ipv4-mode=interface", "--ipv4-interface=wan0", "--ipv6-mode=prefix", "--ipv6-interface=wan0", "--ipv6-host-id=::53")})
+	args := append(fastArgs(),
+		"--ipv4-mode=interface", "--ipv4-interface=wan0", "--ipv6-mode=prefix", "--ipv6-interface=wan0", "--ipv6-host-id=::53")
+	h.start(stack.IPControllerConfig{Name: "a", Kubeconfig: inside, Network: network, Args: args})
 	h.awaitPublished(first)
 	h.awaitPublished(addr("2620:fe::53"))
-	do("address del " + first.String() + "/24 dev wan0")
+
+	runIP("address del " + first.String() + "/24 dev wan0")
 	h.awaitStatus(first, "Holding")
-	do("address add " + second.String() + "/24 dev wan0")
+	runIP("address add " + second.String() + "/24 dev wan0")
 	h.awaitPublished(second)
-	do("link del wan0")
+
+	runIP("link del wan0")
 	h.awaitStatus(second, "Holding")
 	h.awaitStatus(addr("2620:fe::53"), "Holding")
-	do("link add wan0 type veth peer name wan1")
-	do("link set wan0 up")
-	do("link set wan1 up")
-	do("address add " + second.String() + "/24 dev wan0")
-	do("-6 address add 2600:1f00::10/64 dev wan0 nodad")
+
+	runIP("link add wan0 type veth peer name wan1")
+	runIP("link set wan0 up")
+	runIP("link set wan1 up")
+	runIP("address add " + second.String() + "/24 dev wan0")
+	runIP("-6 address add 2600:1f00::10/64 dev wan0 nodad")
 	h.awaitPublished(second)
 	h.awaitPublished(addr("2600:1f00::53"))
 	h.checkOnlyPublished(wanip.IPv4, first, second)

@@ -61,7 +61,7 @@ func TestReplicasSurviveAnAPIServerOutage(t *testing.T) {
 	if after.Epoch <= before.Epoch || after.Sequence <= before.Sequence {
 		t.Errorf("epoch %d after %d, sequence %d after %d", after.Epoch, before.Epoch, after.Sequence, before.Sequence)
 	}
-	if n := len(after.History); n != 2 || after.History[0].Addr != first || after.History[1].Addr != second {
+	if len(after.History) != 2 || after.History[0].Addr != first || after.History[1].Addr != second {
 		t.Errorf("history %+v", after.History)
 	}
 	for _, r := range replicas {
@@ -93,10 +93,13 @@ func TestReplicaIsUnreadyUntilTheAPIServerIsUp(t *testing.T) {
 			return errorText("the replica is ready without an API server")
 		}
 		raw, err := a.Raw(h.ctx)
-		if err == nil && (raw.IPv4.Usable || raw.Problem == "") {
-			err = fmt.Errorf("%+v", raw)
+		if err != nil {
+			return err
 		}
-		return err
+		if raw.IPv4.Usable || raw.Problem == "" {
+			return fmt.Errorf("%+v", raw)
+		}
+		return nil
 	})
 	h.must(h.api.Restart(h.ctx, own))
 	h.awaitPublished(first)

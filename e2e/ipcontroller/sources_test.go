@@ -37,6 +37,7 @@ func TestWrongAddressNeedsFourOfFiveProviders(t *testing.T) {
 					}
 					h.awaitMetric(a, is(0), "spokedns_wan_ip_source_healthy", "source="+h.site.Operator(0))
 				}
+
 				h.site.Set(second)
 				h.awaitPublished(second)
 				h.checkOnlyPublished(wanip.IPv4, first, second)
@@ -51,6 +52,7 @@ func TestWrongAddressNeedsFourOfFiveProviders(t *testing.T) {
 				h.awaitRaw(a, func(raw stack.Raw) bool {
 					return raw.IPv4.Usable && raw.IPv4.IP == first.String() && raw.IPv4.Status == "Ambiguous"
 				})
+
 				h.site.Set(second)
 				h.site.Heal()
 				h.awaitPublished(second)
@@ -97,7 +99,8 @@ func TestBrokenSourcesAreIgnored(t *testing.T) {
 		o, err := stack.NewSite(h.TempDir(), stack.SiteConfig{Kinds: web[:1]}, wrongAddr)
 		h.must(err)
 		h.Cleanup(o.Close)
-		return strings.SplitN(o.Args()[1], "=", 3)[2]
+		source := o.Args()[1] // --ipv4-sources=OPERATOR=URL
+		return strings.SplitN(source, "=", 3)[2]
 	}
 	packets := []string{"dot", "stun", "dns", "dot", "stun"}
 	for name, c := range map[string]struct {
@@ -105,52 +108,117 @@ func TestBrokenSourcesAreIgnored(t *testing.T) {
 		corrupt func(h *harness, which ...int)
 		kind    string // of the error, in metrics
 	}{
-		"down": {nil, func(h *harness, which ...int) { h.site.Down(which...) }, "no-answer"},
-		"slow": {nil, func(h *harness, which ...int) { h.site.Slow(time.Minute, which...) }, "no-answer"},
-		"redirects": {web, func(h *harness, which ...int) {
-			h.site.Answer(respondWith(302, "", "Location", wrongProvider(h)), which...)
-		}, "refused"},
-		"permanent redirect": {
-			web, func(h *harness, which ...int) {
-				h.site.Answer(respondWith(301, wrongAddr.String(), "Location", wrongProvider(h)), which...)
-			}, "refused",
+		"down": {
+			corrupt: func(h *harness, which ...int) { h.site.Down(which...) },
+			kind:    "no-answer",
 		},
-		"captive portal": {web, func(h *harness, which ...int) { h.site.Answer(respondWith(200, page), which...) }, "not-address"},
-		"portal's login": {web, func(h *harness, which ...int) { h.site.Answer(respondWith(511, page), which...) }, "refused"},
-		"private":        {nil, func(h *harness, which ...int) { h.site.Lie(addr("192.168.1.1"), which...) }, "not-public"},
-		"shared space":   {nil, func(h *harness, which ...int) { h.site.Lie(addr("100.64.3.4"), which...) }, "not-public"},
-		"documentation":  {nil, func(h *harness, which ...int) { h.site.Lie(addr("203.0.113.9"), which...) }, "not-public"},
-		"multicast":      {nil, func(h *harness, which ...int) { h.site.Lie(addr("224.0.0.9"), which...) }, "not-public"},
+		"slow": {
+			corrupt: func(h *harness, which ...int) { h.site.Slow(time.Minute, which...) },
+			kind:    "no-answer",
+		},
+		"redirects": {
+			kinds: web,
+			corrupt: func(h *harness, which ...int) {
+				h.site.Answer(respondWith(302, "", "Location", wrongProvider(h)), which...)
+			},
+			kind: "refused",
+		},
+		"permanent redirect": {
+			kinds: web,
+			corrupt: func(h *harness, which ...int) {
+				h.site.Answer(respondWith(301, wrongAddr.String(), "Location", wrongProvider(h)), which...)
+			},
+			kind: "refused",
+		},
+		"captive portal": {
+			kinds:   web,
+			corrupt: func(h *harness, which ...int) { h.site.Answer(respondWith(200, page), which...) },
+			kind:    "not-address",
+		},
+		"portal's login": {
+			kinds:   web,
+			corrupt: func(h *harness, which ...int) { h.site.Answer(respondWith(511, page), which...) },
+			kind:    "refused",
+		},
+		"private": {
+			corrupt: func(h *harness, which ...int) { h.site.Lie(addr("192.168.1.1"), which...) },
+			kind:    "not-public",
+		},
+		"shared space": {
+			corrupt: func(h *harness, which ...int) { h.site.Lie(addr("100.64.3.4"), which...) },
+			kind:    "not-public",
+		},
+		"documentation": {
+			corrupt: func(h *harness, which ...int) { h.site.Lie(addr("203.0.113.9"), which...) },
+			kind:    "not-public",
+		},
+		"multicast": {
+			corrupt: func(h *harness, which ...int) { h.site.Lie(addr("224.0.0.9"), which...) },
+			kind:    "not-public",
+		},
 		"two addresses": {
-			web, func(h *harness, which ...int) {
+			kinds: web,
+			corrupt: func(h *harness, which ...int) {
 				h.site.Answer(respondWith(200, wrongAddr.String()+"\n"+first.String()+"\n"), which...)
-			}, "not-address",
+			},
+			kind: "not-address",
 		},
 		"an error with an address": {
-			web, func(h *harness, which ...int) { h.site.Answer(respondWith(500, wrongAddr.String()+"\n"), which...) }, "refused",
+			kinds:   web,
+			corrupt: func(h *harness, which ...int) { h.site.Answer(respondWith(500, wrongAddr.String()+"\n"), which...) },
+			kind:    "refused",
 		},
-		"a huge body": {web, func(h *harness, which ...int) {
-			h.site.Answer(respondWith(200, wrongAddr.String()+strings.Repeat(" ", 8<<20)), which...)
-		}, "not-address"},
-		"the wrong family": {web, func(h *harness, which ...int) { h.site.Lie(addr("2620:fe::9"), which...) }, "wrong-family"},
-		"mapped": {web, func(h *harness, which ...int) {
-			h.site.Answer(respondWith(200, "::ffff:"+wrongAddr.String()), which...)
-		}, "wrong-family"},
-		"nothing":    {web, func(h *harness, which ...int) { h.site.Answer(respondWith(200, ""), which...) }, "not-address"},
-		"no content": {web, func(h *harness, which ...int) { h.site.Answer(respondWith(204, ""), which...) }, "refused"},
-		"packets of garbage": {packets, func(h *harness, which ...int) {
-			h.site.AnswerPackets(func(reply []byte) [][]byte { return [][]byte{reply[:len(reply)/2], []byte("garbage")} }, which...)
-		}, ""},
-		"wrong transaction ID": {packets, func(h *harness, which ...int) {
-			h.site.AnswerPackets(func(reply []byte) [][]byte {
-				for i := range 20 { // the id of DNS, and the transaction id of STUN
-					if i < 2 || i >= 8 && string(reply[4:8]) == "\x21\x12\xa4\x42" {
-						reply[i] ^= 0x5a
+		"a huge body": {
+			kinds: web,
+			corrupt: func(h *harness, which ...int) {
+				h.site.Answer(respondWith(200, wrongAddr.String()+strings.Repeat(" ", 8<<20)), which...)
+			},
+			kind: "not-address",
+		},
+		"the wrong family": {
+			kinds:   web,
+			corrupt: func(h *harness, which ...int) { h.site.Lie(addr("2620:fe::9"), which...) },
+			kind:    "wrong-family",
+		},
+		"mapped": {
+			kinds: web,
+			corrupt: func(h *harness, which ...int) {
+				h.site.Answer(respondWith(200, "::ffff:"+wrongAddr.String()), which...)
+			},
+			kind: "wrong-family",
+		},
+		"nothing": {
+			kinds:   web,
+			corrupt: func(h *harness, which ...int) { h.site.Answer(respondWith(200, ""), which...) },
+			kind:    "not-address",
+		},
+		"no content": {
+			kinds:   web,
+			corrupt: func(h *harness, which ...int) { h.site.Answer(respondWith(204, ""), which...) },
+			kind:    "refused",
+		},
+		"packets of garbage": {
+			kinds: packets,
+			corrupt: func(h *harness, which ...int) {
+				h.site.AnswerPackets(func(reply []byte) [][]byte { return [][]byte{reply[:len(reply)/2], []byte("garbage")} }, which...)
+			},
+		},
+		"wrong transaction ID": {
+			kinds: packets,
+			corrupt: func(h *harness, which ...int) {
+				const stunMagicCookie = "\x21\x12\xa4\x42"
+				h.site.AnswerPackets(func(reply []byte) [][]byte {
+					for i := range 20 { // the id of DNS, and the transaction id of STUN
+						inDNSID := i < 2
+						inSTUNID := i >= 8 && string(reply[4:8]) == stunMagicCookie
+						if inDNSID || inSTUNID {
+							reply[i] ^= 0x5a
+						}
 					}
-				}
-				return [][]byte{reply}
-			}, which...)
-		}, ""},
+					return [][]byte{reply}
+				}, which...)
+			},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -191,9 +259,11 @@ func TestRetryAfterOfASourceIsRespected(t *testing.T) {
 	h := newHarness(t, stack.SiteConfig{Kinds: []string{"text", "text", "text", "text", "text"}})
 	a := h.replica("a")
 	h.awaitPublished(first)
+
 	h.site.Answer(respondWith(429, "", "Retry-After", "8"), 2)
 	h.awaitMetric(a, positive, "spokedns_wan_ip_discovery_failures_total", "kind=throttled", "source="+h.site.Operator(2))
-	began, queries := time.Now(), h.site.Asked()[2]
+	began := time.Now()
+	queries := h.site.Asked()[2]
 	h.site.Heal(2)
 	h.site.Set(second)
 	h.awaitPublished(second)
@@ -221,6 +291,7 @@ func TestCarrierGradeNATIsReported(t *testing.T) {
 	if !h.state().BehindCGNAT {
 		t.Errorf("annotations %v", h.configMap().Annotations)
 	}
+
 	h.site.Set(second) // the NAT is gone: the router now has the public address
 	h.awaitPublished(second)
 	h.awaitMetric(a, is(0), "spokedns_wan_ip_behind_cgnat")
@@ -238,6 +309,7 @@ func TestIPv4AndIPv6HaveIndependentStatuses(t *testing.T) {
 	a := h.replica("a", args...)
 	h.awaitPublished(first)
 	h.awaitPublished(addr("2620:fe::10"))
+
 	h.site.Down()
 	h.awaitStatus(first, "Holding")
 	six.Set(addr("2620:fe::20"))

@@ -28,41 +28,7 @@ func TestFirstStartPublishesTheAddress(t *testing.T) {
 	h.awaitPublished(first)
 	b := h.replica("b")
 
-	cm := h.configMap()
-	wantKeys := []string{
-		"current_ip", "detected_at", "history", "ipv4", "ipv4_changed_at", "ipv4_detected_at", "ipv4_sources", "ipv4_status",
-		"ipv4_verified_at", "sequence", "timestamp",
-	}
-	if diff := cmp.Diff(wantKeys, slices.Sorted(maps.Keys(cm.Data))); diff != "" {
-		t.Errorf("keys (-want +got):\n%s", diff)
-	}
-	if cm.Data["current_ip"] != first.String() || cm.Data["ipv4"] != first.String() || cm.Data["ipv4_status"] != "Verified" {
-		t.Errorf("data: %v", cm.Data)
-	}
-	for _, key := range []string{"timestamp", "detected_at", "ipv4_detected_at", "ipv4_verified_at", "ipv4_changed_at"} {
-		at, err := time.Parse(time.RFC3339, cm.Data[key])
-		if err != nil || at.Before(before) || at.After(time.Now()) || !strings.HasSuffix(cm.Data[key], "Z") {
-			t.Errorf("%s is %q (%v), want a time since the start in UTC", key, cm.Data[key], err)
-		}
-	}
-	var votes struct {
-		Agree, Asked int
-		Sources      []struct{ Name, Operator, IP, RTT, Error string }
-	}
-	if err := json.Unmarshal([]byte(cm.Data["ipv4_sources"]), &votes); err != nil ||
-		votes.Agree != 5 || votes.Asked != 5 || len(votes.Sources) != 5 {
-		t.Errorf("%v: sources %s", err, cm.Data["ipv4_sources"])
-	}
-	for k, s := range votes.Sources {
-		if s.Operator != h.site.Operator(k) || s.IP != first.String() || s.RTT == "" || s.Error != "" {
-			t.Errorf("source %+v", s)
-		}
-	}
-	state, err := wanip.Decode(cm)
-	if err != nil || state.Holder != "a" || state.Node != "node-of-a" ||
-		state.Epoch < 1 || len(state.History) != 1 || state.History[0].Addr != first {
-		t.Errorf("%v: %+v", err, state)
-	}
+	checkFirstConfigMap(t, h, before)
 
 	for _, p := range []*stack.IPController{a, b} {
 		h.until("/raw of "+p.Name, func() error {
@@ -89,6 +55,7 @@ func TestFirstStartPublishesTheAddress(t *testing.T) {
 	if note := h.awaitEvent("Normal", "WANIPChanged"); !strings.Contains(note, first.String()) {
 		t.Errorf("the Event's message is %q", note)
 	}
+
 	h.site.Set(second)
 	h.awaitPublished(second)
 	// Users must see the change in kubectl describe.
@@ -106,6 +73,53 @@ func TestFirstStartPublishesTheAddress(t *testing.T) {
 	h.checkOnlyPublished(wanip.IPv4, first, second)
 }
 
+// checkFirstConfigMap checks the ConfigMap that replica a has written after its start.
+func checkFirstConfigMap(t *testing.T, h *harness, start time.Time) {
+	cm := h.configMap()
+	wantKeys := []string{
+		"current_ip", "detected_at", "history", "ipv4", "ipv4_changed_at", "ipv4_detected_at", "ipv4_sources", "ipv4_status",
+		"ipv4_verified_at", "sequence", "timestamp",
+	}
+	if diff := cmp.Diff(wantKeys, slices.Sorted(maps.Keys(cm.Data))); diff != "" {
+		t.Errorf("keys (-want +got):\n%s", diff)
+	}
+	if cm.Data["current_ip"] != first.String() || cm.Data["ipv4"] != first.String() || cm.Data["ipv4_status"] != "Verified" {
+		t.Errorf("data: %v", cm.Data)
+	}
+
+	for _, key := range []string{"timestamp", "detected_at", "ipv4_detected_at", "ipv4_verified_at", "ipv4_changed_at"} {
+		at, err := time.Parse(time.RFC3339, cm.Data[key])
+		isUTC := strings.HasSuffix(cm.Data[key], "Z")
+		if err != nil || at.Before(start) || at.After(time.Now()) || !isUTC {
+			t.Errorf("%s is %q (%v), want a time since the start in UTC", key, cm.Data[key], err)
+		}
+	}
+	checkAllSourcesReportFirstAddress(t, h, cm.Data["ipv4_sources"])
+
+	state, err := wanip.Decode(cm)
+	isFromLeader := state.Holder == "a" && state.Node == "node-of-a" && state.Epoch >= 1
+	hasOnlyFirstAddress := len(state.History) == 1 && state.History[0].Addr == first
+	if err != nil || !isFromLeader || !hasOnlyFirstAddress {
+		t.Errorf("%v: %+v", err, state)
+	}
+}
+
+func checkAllSourcesReportFirstAddress(t *testing.T, h *harness, sources string) {
+	var votes struct {
+		Agree, Asked int
+		Sources      []struct{ Name, Operator, IP, RTT, Error string }
+	}
+	err := json.Unmarshal([]byte(sources), &votes)
+	if err != nil || votes.Agree != 5 || votes.Asked != 5 || len(votes.Sources) != 5 {
+		t.Errorf("%v: sources %s", err, sources)
+	}
+	for k, s := range votes.Sources {
+		if s.Operator != h.site.Operator(k) || s.IP != first.String() || s.RTT == "" || s.Error != "" {
+			t.Errorf("source %+v", s)
+		}
+	}
+}
+
 type errorText string
 
 func (e errorText) Error() string { return string(e) }
@@ -117,7 +131,10 @@ func TestDocumentedPermissionsMatchTheRequests(t *testing.T) {
 	h.replica("a")
 	h.awaitPublished(first)
 	b := h.replica("b") // reads the existing Lease
-	h.until("b follows", func() error { _, err := b.Raw(h.ctx); return err })
+	h.until("b follows", func() error {
+		_, err := b.Raw(h.ctx)
+		return err
+	})
 	h.site.Set(second)
 	h.awaitPublished(second)
 	h.awaitEvent("Normal", "WANIPChanged")
@@ -140,13 +157,15 @@ func TestDocumentedPermissionsMatchTheRequests(t *testing.T) {
 			}
 		}
 	}
+
 	h.until("all permissions are used", func() error {
 		used := map[string]bool{}
 		for _, r := range h.requests() {
 			if r.Verb == "create" { // it cannot be restricted by name
 				r.On.Name = ""
 			}
-			if r.Response.Code == http.StatusForbidden || r.Response.Code == http.StatusUnauthorized || r.On.Namespace != h.ns {
+			isDenied := r.Response.Code == http.StatusForbidden || r.Response.Code == http.StatusUnauthorized
+			if isDenied || r.On.Namespace != h.ns {
 				t.Errorf("request denied or outside the namespace: %+v", r)
 			}
 			used[r.On.APIGroup+"/"+r.On.Resource+"/"+r.On.Name+" "+r.Verb] = true
