@@ -29,6 +29,7 @@ func TestAPI(t *testing.T) {
 	if err := api.ApplyCRDs(ctx, crdPath()); err != nil {
 		t.Fatal(err)
 	}
+
 	create := func(ctx context.Context, spec, name string) error {
 		u := &unstructured.Unstructured{Object: map[string]any{}}
 		if err := yaml.Unmarshal([]byte("spec:\n"+indent(spec)), &u.Object); err != nil {
@@ -40,6 +41,7 @@ func TestAPI(t *testing.T) {
 		_, err := api.Dynamic.Resource(forwardings()).Create(ctx, u, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
 		return err
 	}
+
 	for name, spec := range validSpecs() {
 		t.Run("good/"+name, func(t *testing.T) {
 			if err := create(ctx, spec, "landscape"); err != nil {
@@ -47,6 +49,7 @@ func TestAPI(t *testing.T) {
 			}
 		})
 	}
+
 	for name, c := range invalidSpecs() {
 		t.Run("bad/"+name, func(t *testing.T) {
 			err := create(ctx, c.spec, "landscape")
@@ -60,16 +63,17 @@ func TestAPI(t *testing.T) {
 			}
 		})
 	}
+
 	t.Run("bad/name", func(t *testing.T) {
 		err := create(ctx, validSpecs()["minimal"], strings.Repeat("a", 64))
 		if !apierrors.IsInvalid(err) || !strings.Contains(err.Error(), "at most 63") {
 			t.Errorf("%v, want the name refused", err)
 		}
 	})
+
 	t.Run("defaults", func(t *testing.T) {
-		if err := api.ApplyYAML(
-			ctx, "apiVersion: dns.spokedns.io/v1alpha1\nkind: DNSForwarding\nmetadata: {name: d}\nspec:\n"+indent(validSpecs()["minimal"]),
-		); err != nil {
+		manifest := "apiVersion: dns.spokedns.io/v1alpha1\nkind: DNSForwarding\nmetadata: {name: d}\nspec:\n" + indent(validSpecs()["minimal"])
+		if err := api.ApplyYAML(ctx, manifest); err != nil {
 			t.Fatal(err)
 		}
 		u, err := api.Dynamic.Resource(forwardings()).Get(ctx, "d", metav1.GetOptions{})
@@ -111,6 +115,7 @@ func validSpecs() map[string]string {
 		}
 		many += fmt.Sprintf("- {zones: [%s], upstreams: [%s]}\n", strings.Join(zones, ", "), strings.Join(upstreams, ", "))
 	}
+
 	return map[string]string{
 		"minimal":      base,
 		"reverse zone": rules("openmcp.cluster, 18.172.in-addr.arpa", upstream),
@@ -223,6 +228,7 @@ func invalidSpecs() map[string]invalidSpec {
 		},
 		"orphan after: text": {base + "orphanAfter: soon", []string{"spec.orphanAfter"}},
 	}
+
 	for _, zone := range []string{
 		"OpenMCP.cluster", "openmcp.cluster.", "-a.example", "a..example", "a b", "*.example",
 		".", "ü.example", strings.Repeat("a", 64) + ".example",
@@ -239,6 +245,7 @@ func invalidSpecs() map[string]invalidSpec {
 	for _, zone := range []string{"arpa", "in-addr.arpa", "ip6.arpa"} {
 		cases["zone "+zone] = invalidSpec{rules(zone, upstream), []string{"spec.rules[0].zones[0]", `"` + zone + `" holds the reverse names`}}
 	}
+
 	for _, u := range []string{
 		"dns.example.org", "10.0.0", "10.0.0.256", "10.0.0.53:0", "10.0.0.53:65536", "2001:db8::53:x", "[2001:db8::53]",
 		"[10.0.0.53]:53", "tls://10.0.0.53", "10.0.0.53/24", "/etc/resolv.conf", "1.2.3.4:53:53",

@@ -47,6 +47,7 @@ func documentedAccount(t *testing.T, program string, platform *stack.APIServer) 
 		t.Fatalf("%v\n%s", err, errs)
 	}
 	apply(t, platform, out)
+
 	rights, err := os.ReadFile(filepath.Join(stack.Root(), "docs", "examples", "landscape", "platform.yaml"))
 	if err != nil {
 		t.Fatal(err)
@@ -65,6 +66,7 @@ func TestDocumentedExamplesAreValid(t *testing.T) {
 	if err := api.ApplyCRDs(ctx, crdPath()); err != nil {
 		t.Fatal(err)
 	}
+
 	apply(t, api, "apiVersion: v1\nkind: Namespace\nmetadata: {name: dns}\n")
 	for _, block := range append(documented(t, "kind: DNSForwarding"), documented(t, "kind: Secret")...) {
 		apply(t, api, block)
@@ -73,6 +75,7 @@ func TestDocumentedExamplesAreValid(t *testing.T) {
 	if err != nil || len(list.Items) != 3 {
 		t.Fatalf("%d DNSForwardings, %v: want the three of the page", len(list.Items), err)
 	}
+
 	kubectl, err := stack.Tool("kubectl")
 	if err != nil {
 		t.Fatal(err)
@@ -85,14 +88,16 @@ func TestDocumentedExamplesAreValid(t *testing.T) {
 	if want := "NAME MODE ZONES READY FAILED STAGE AGE"; strings.Join(strings.Fields(header), " ") != want {
 		t.Errorf("kubectl shows %q, want %s", header, want)
 	}
+
 	// The API server publishes the OpenAPI schema shortly after the CRD is created.
-	if err := stack.Eventually(ctx, time.Minute, func(context.Context) error {
+	explainsField := func(context.Context) error {
 		_, errs, err := command(t, kubectl, "--kubeconfig="+api.Kubeconfig, "explain", "dnsforwarding.spec.rules.upstreams")
 		if err != nil {
 			return fmt.Errorf("%w: %s", err, errs)
 		}
 		return nil
-	}); err != nil {
+	}
+	if err := stack.Eventually(ctx, time.Minute, explainsField); err != nil {
 		t.Error(err)
 	}
 }

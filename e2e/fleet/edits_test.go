@@ -22,7 +22,8 @@ const allResolve = "1 of 1 clusters resolve the zones"
 
 // A sample of generated edits runs with the compiled program and a real API server. Each has its own DNSForwarding and cluster.
 func TestGeneratedEditsLoseNoAnswer(t *testing.T) {
-	s, program := stack.ForTest(t), build(t)
+	s := stack.ForTest(t)
+	program := build(t)
 	platform, err := s.APIServer(t.Context(), stack.APIServerConfig{})
 	if err != nil {
 		t.Fatal(err)
@@ -32,6 +33,7 @@ func TestGeneratedEditsLoseNoAnswer(t *testing.T) {
 	}
 	apply(t, platform, "apiVersion: v1\nkind: Namespace\nmetadata: {name: dns}\n")
 	start(t, s, "corednsconfig", program, platform.Kubeconfig, "--source=Kubeconfig", "--call=10s")
+
 	var all sync.WaitGroup
 	defer all.Wait()
 	for i, sample := range []struct{ edit, message string }{
@@ -45,9 +47,12 @@ func TestGeneratedEditsLoseNoAnswer(t *testing.T) {
 		c.upstreams = []string{first, second}
 		c.mu.Unlock()
 		registerCluster(t, platform, i, c.url, c.caCert)
+
 		setup := workingSetup(fmt.Sprintf("c%03d", i))
 		edits := edittest.Generate(setup, 1)
-		edit := edits[slices.IndexFunc(edits, func(e edittest.Edit) bool { return strings.Contains(e.String(), sample.edit) })]
+		isSample := func(e edittest.Edit) bool { return strings.Contains(e.String(), sample.edit) }
+		edit := edits[slices.IndexFunc(edits, isSample)]
+
 		all.Go(func() {
 			t.Run(edit.String(), func(t *testing.T) {
 				original, edited := setup[0], edit.Steps[0][0]
@@ -81,12 +86,14 @@ func replaceForwarding(t *testing.T, platform *stack.APIServer, old, next editte
 	t.Helper()
 	const manifest = "apiVersion: dns.spokedns.io/v1alpha1\nkind: DNSForwarding\nmetadata: {name: %s}\nspec: %s\n"
 	apply(t, platform, fmt.Sprintf(manifest, next.Name, toJSON(t, next.Fields["spec"])))
-	objects, isRenamed := platform.Dynamic.Resource(forwardings()), old.Name != next.Name
+	objects := platform.Dynamic.Resource(forwardings())
+	isRenamed := old.Name != next.Name
 	if isRenamed {
 		if err := objects.Delete(t.Context(), old.Name, metav1.DeleteOptions{}); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	err := stack.Eventually(t.Context(), 3*time.Minute, func(ctx context.Context) error {
 		check()
 		if _, err := objects.Get(ctx, old.Name, metav1.GetOptions{}); isRenamed && err == nil {

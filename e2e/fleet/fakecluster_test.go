@@ -64,6 +64,7 @@ func newFakeCluster(t *testing.T, token string, reload time.Duration) *fakeClust
 		},
 		&corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "coredns"}, Data: map[string]string{"Corefile": c.file}},
 	}
+
 	for i := range 2 {
 		pod := &corev1.Pod{
 			ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "coredns-" + strconv.Itoa(i), UID: uuid.NewUUID(), Labels: dnsLabels},
@@ -86,6 +87,7 @@ func newFakeCluster(t *testing.T, token string, reload time.Duration) *fakeClust
 		}
 		c.replicas[pod.Name] = replica
 	}
+
 	coreScheme := runtime.NewScheme() // writes are slower with a larger scheme
 	if err := corev1.AddToScheme(coreScheme); err != nil {
 		t.Fatal(err)
@@ -117,10 +119,15 @@ func (c *fakeCluster) routes() http.Handler {
 		reply(w, r, metav1.APIGroupList{TypeMeta: metav1.TypeMeta{Kind: "APIGroupList", APIVersion: "v1"}}, nil)
 	})
 	mux.HandleFunc("GET /api/v1", c.resources)
-	for pattern, handle := range map[string]func(*http.Request, client.Object, client.ObjectList) (any, error){
-		"GET " + list: c.list, "POST " + list: c.create,
-		"GET " + list + "/{name}": c.get, "PUT " + list + "/{name}": c.update, "DELETE " + list + "/{name}": c.remove,
-	} {
+
+	handlers := map[string]func(*http.Request, client.Object, client.ObjectList) (any, error){
+		"GET " + list:                c.list,
+		"POST " + list:               c.create,
+		"GET " + list + "/{name}":    c.get,
+		"PUT " + list + "/{name}":    c.update,
+		"DELETE " + list + "/{name}": c.remove,
+	}
+	for pattern, handle := range handlers {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 			object, objects := kindOf(r.PathValue("resource"))
 			if object == nil || !supportedQuery(r.URL.Query()) {
@@ -138,6 +145,7 @@ func (c *fakeCluster) routes() http.Handler {
 	}
 	mux.HandleFunc("POST "+list+"/{name}/portforward", c.forward)
 	mux.HandleFunc("/", c.rejectUnknown)
+
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Authorization") != "Bearer "+c.token {
 			reply(w, r, nil, apierrors.NewUnauthorized("these are the credentials of another cluster"))
@@ -230,7 +238,8 @@ func (c *fakeCluster) update(r *http.Request, o client.Object, _ client.ObjectLi
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		if m.Data["Corefile"] != c.file {
-			c.file, c.changed = m.Data["Corefile"], time.Now()
+			c.file = m.Data["Corefile"]
+			c.changed = time.Now()
 		}
 	}
 	return o, nil
@@ -238,21 +247,22 @@ func (c *fakeCluster) update(r *http.Request, o client.Object, _ client.ObjectLi
 
 // remove also simulates the garbage collector, which deletes the ConfigMaps that a pod owns.
 func (c *fakeCluster) remove(r *http.Request, o client.Object, _ client.ObjectList) (any, error) {
-	var how metav1.DeleteOptions
-	if err := decodeBody(r, &how); err != nil {
+	var options metav1.DeleteOptions
+	if err := decodeBody(r, &options); err != nil {
 		return nil, err
 	}
 	if err := c.api.Get(r.Context(), client.ObjectKeyFromObject(o), o); err != nil {
 		return nil, err
 	}
-	if err := c.api.Delete(r.Context(), o, &client.DeleteOptions{Preconditions: how.Preconditions}); err != nil {
+	if err := c.api.Delete(r.Context(), o, &client.DeleteOptions{Preconditions: options.Preconditions}); err != nil {
 		return nil, err
 	}
-	var left corev1.ConfigMapList
-	if err := c.api.List(r.Context(), &left); err != nil {
+
+	var configMaps corev1.ConfigMapList
+	if err := c.api.List(r.Context(), &configMaps); err != nil {
 		return nil, err
 	}
-	for _, m := range left.Items {
+	for _, m := range configMaps.Items {
 		if len(m.OwnerReferences) == 1 && m.OwnerReferences[0].UID == o.GetUID() {
 			if err := c.api.Delete(r.Context(), &m); err != nil {
 				return nil, err
@@ -280,10 +290,7 @@ func reply(w http.ResponseWriter, r *http.Request, answer any, err error) {
 		code = http.StatusCreated
 	}
 	if o, ok := answer.(client.Object); ok && err == nil {
-		kinds, _, kerr := scheme.Scheme.ObjectKinds(o)
-		if err = kerr; err == nil {
-			o.GetObjectKind().SetGroupVersionKind(kinds[0])
-		}
+		err = setKindFromScheme(o)
 	}
 	if err != nil {
 		var known apierrors.APIStatus
@@ -292,11 +299,23 @@ func reply(w http.ResponseWriter, r *http.Request, answer any, err error) {
 			status = known.Status()
 		}
 		status.Kind, status.APIVersion = "Status", "v1"
-		answer, code = status, int(status.Code)
+		answer = status
+		code = int(status.Code)
 	}
+
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(code)
 	_ = json.NewEncoder(w).Encode(answer)
+}
+
+// setKindFromScheme sets apiVersion and kind from the object's Go type.
+func setKindFromScheme(o client.Object) error {
+	kinds, _, err := scheme.Scheme.ObjectKinds(o)
+	if err != nil {
+		return err
+	}
+	o.GetObjectKind().SetGroupVersionKind(kinds[0])
+	return nil
 }
 
 // corefile returns the Corefile in the ConfigMap.

@@ -73,36 +73,40 @@ func (c *fakeCluster) reloadIfDue(d *coreDNS) {
 // answer responds as a CoreDNS with these server blocks would. Every name exists in the central DNS. The caller holds c.mu.
 func (c *fakeCluster) answer(blocks []caddyfile.ServerBlock, question dns.Question) (rcode int, records []dns.RR) {
 	name := strings.ToLower(question.Name)
-	best, at := "", -1
+	longestZone, blockIndex := "", -1
 	for i, b := range blocks {
 		for _, key := range b.Keys {
-			if zone := zoneOf(key); dns.IsSubDomain(zone, name) && len(zone) > len(best) {
-				best, at = zone, i
+			if zone := zoneOf(key); dns.IsSubDomain(zone, name) && len(zone) > len(longestZone) {
+				longestZone, blockIndex = zone, i
 			}
 		}
 	}
-	switch {
-	case at < 0:
+	if blockIndex < 0 {
 		return dns.RcodeRefused, nil
-	case blocks[at].Tokens["kubernetes"] != nil && dns.IsSubDomain("cluster.local.", name):
+	}
+
+	const firstUpstream = 2 // in "forward . UPSTREAM"
+	plugins := blocks[blockIndex].Tokens
+	switch {
+	case plugins["kubernetes"] != nil && dns.IsSubDomain("cluster.local.", name):
 		if name != "kubernetes.default.svc.cluster.local." {
 			return dns.RcodeNameError, nil
 		}
 		return dns.RcodeSuccess, []dns.RR{&dns.A{
 			Hdr: dns.RR_Header{Name: question.Name, Rrtype: dns.TypeA, Class: dns.ClassINET, Ttl: 30}, A: net.IPv4(10, 96, 0, 1),
 		}}
-	case blocks[at].Tokens["forward"] == nil:
+	case plugins["forward"] == nil:
 		return dns.RcodeServerFailure, nil
-	case blocks[at].Tokens["forward"][2].Text == clusterDNSAddress: // a pod that queries the DNS Service, as clients do
+	case plugins["forward"][firstUpstream].Text == clusterDNSAddress: // a pod that queries the DNS Service, as clients do
 		if !dns.IsSubDomain("cluster.local.", name) && c.failOnce.Swap(false) {
 			return dns.RcodeServerFailure, nil
 		}
 		replica := c.replicas["coredns-0"]
 		c.reloadIfDue(replica)
 		return c.answer(replica.loaded, question)
-	case best == ".":
+	case longestZone == ".":
 		return dns.RcodeNameError, nil
-	case c.upstreams != nil && !slices.ContainsFunc(blocks[at].Tokens["forward"], c.isUpstream):
+	case c.upstreams != nil && !slices.ContainsFunc(plugins["forward"], c.isUpstream):
 		return dns.RcodeServerFailure, nil
 	}
 	return dns.RcodeSuccess, nil
@@ -143,6 +147,7 @@ func (c *fakeCluster) forward(w http.ResponseWriter, r *http.Request) {
 	if _, err := httpstream.Handshake(r, w, []string{"portforward.k8s.io"}); err != nil {
 		return
 	}
+
 	var mu sync.Mutex
 	errorStreams := map[string]httpstream.Stream{}
 	conn := spdy.NewResponseUpgrader().UpgradeResponse(w, r, func(s httpstream.Stream, replied <-chan struct{}) error {
@@ -154,7 +159,8 @@ func (c *fakeCluster) forward(w http.ResponseWriter, r *http.Request) {
 			return nil
 		}
 		errorStream := errorStreams[id]
-		if delete(errorStreams, id); errorStream == nil {
+		delete(errorStreams, id)
+		if errorStream == nil {
 			return errors.New("no stream for errors came before that for data")
 		}
 		go func() {
@@ -162,7 +168,8 @@ func (c *fakeCluster) forward(w http.ResponseWriter, r *http.Request) {
 			if err := c.servePort(&pod, s.Headers().Get(corev1.PortHeader), s); err != nil {
 				_, _ = io.WriteString(errorStream, err.Error())
 			}
-			_, _ = errorStream.Close(), s.Close()
+			_ = errorStream.Close()
+			_ = s.Close()
 		}()
 		return nil
 	})
@@ -173,7 +180,8 @@ func (c *fakeCluster) forward(w http.ResponseWriter, r *http.Request) {
 
 // servePort handles one connection to a port of a pod.
 func (c *fakeCluster) servePort(pod *corev1.Pod, port string, s io.ReadWriter) error {
-	switch replica := c.replicas[pod.Name]; {
+	replica := c.replicas[pod.Name]
+	switch {
 	case port == "53":
 		return c.serveDNS(pod, s)
 	case port == "9153" && replica != nil:
@@ -204,6 +212,7 @@ func (c *fakeCluster) serveDNS(pod *corev1.Pod, s io.ReadWriter) error {
 	if err := question.Unpack(text); err != nil {
 		return err
 	}
+
 	blocks, err := c.loadedConfig(pod)
 	if err != nil {
 		return err
@@ -212,10 +221,12 @@ func (c *fakeCluster) serveDNS(pod *corev1.Pod, s io.ReadWriter) error {
 	c.mu.Lock()
 	response.Rcode, response.Answer = c.answer(blocks, question.Question[0])
 	c.mu.Unlock()
+
 	if text, err = response.Pack(); err != nil {
 		return err
 	}
-	_, err = s.Write(append(binary.BigEndian.AppendUint16(nil, uint16(len(text))), text...))
+	lengthPrefix := binary.BigEndian.AppendUint16(nil, uint16(len(text)))
+	_, err = s.Write(append(lengthPrefix, text...))
 	return err
 }
 

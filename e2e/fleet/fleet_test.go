@@ -33,7 +33,9 @@ func accessRequests() schema.GroupVersionResource {
 // The controller runs against three real API servers and several unreachable clusters. Each failure appears only in the status of its
 // cluster, and mode Plan writes to no cluster.
 func TestFailingClustersDoNotAffectOthers(t *testing.T) {
-	ctx, s, program := t.Context(), stack.ForTest(t), build(t)
+	ctx := t.Context()
+	s := stack.ForTest(t)
+	program := build(t)
 	platform := startCluster(t, s, "platform", kubeadmCorefile("cluster.local"))
 	spoke := startCluster(t, s, "spoke", kubeadmCorefile("cluster.local"))
 	mcp := startCluster(t, s, "mcp", kubeadmCorefile("cluster.local"))
@@ -58,6 +60,7 @@ kind: Cluster
 metadata: {name: mcp, namespace: landscape, labels: {stage: live}}
 spec: {profile: kind, purposes: [mcp], tenancy: Exclusive}
 `)
+
 	good, err := os.ReadFile(spoke.Kubeconfig)
 	if err != nil {
 		t.Fatal(err)
@@ -78,6 +81,7 @@ spec: {profile: kind, purposes: [mcp], tenancy: Exclusive}
 			t.Fatal(err)
 		}
 	}
+
 	kubeconfig := documentedAccount(t, program, platform)
 	start(t, s, "corednsconfig", program, kubeconfig)
 	grant(t, platform, mcp) // runs in the background, because the AccessRequest does not exist yet
@@ -97,12 +101,16 @@ spec: {profile: kind, purposes: [mcp], tenancy: Exclusive}
 			}
 		}
 	}
+
 	failing := map[string]v1alpha1.State{
-		"kubeconfig/dns/malformed": v1alpha1.StateUnreachable, "kubeconfig/dns/expired": v1alpha1.StateUnreachable,
-		"kubeconfig/dns/program": v1alpha1.StateUnreachable, "kubeconfig/dns/dead": v1alpha1.StateUnreachable,
-		"kubeconfig/dns/hung": v1alpha1.StateUnreachable, "clusterapi/landscape/young": v1alpha1.StateUnreachable,
+		"kubeconfig/dns/malformed":   v1alpha1.StateUnreachable,
+		"kubeconfig/dns/expired":     v1alpha1.StateUnreachable,
+		"kubeconfig/dns/program":     v1alpha1.StateUnreachable,
+		"kubeconfig/dns/dead":        v1alpha1.StateUnreachable,
+		"kubeconfig/dns/hung":        v1alpha1.StateUnreachable,
+		"clusterapi/landscape/young": v1alpha1.StateUnreachable,
 	}
-	with := func(state v1alpha1.State) map[string]v1alpha1.State {
+	statesWith := func(state v1alpha1.State) map[string]v1alpha1.State {
 		all := map[string]v1alpha1.State{"local": state, "kubeconfig/dns/spoke": state, "openmcp/landscape/mcp": state}
 		for name, s := range failing {
 			all[name] = s
@@ -111,83 +119,104 @@ spec: {profile: kind, purposes: [mcp], tenancy: Exclusive}
 	}
 
 	t.Run("plan", func(t *testing.T) {
-		f := await(t, platform, "plan", with(v1alpha1.StatePlanned))
-		for _, c := range f.Status.Clusters {
-			if c.State == v1alpha1.StatePlanned && (!strings.Contains(c.Diff, "+openmcp.cluster:53") || c.Dialect != "corefile") {
-				t.Errorf("%s: dialect %s, diff\n%s", c.Name, c.Dialect, c.Diff)
-			}
-		}
-		for cluster, want := range map[string][2]string{
-			"kubeconfig/dns/malformed":   {"BadKubeconfig", "Secret dns/malformed, key kubeconfig: "},
-			"kubeconfig/dns/expired":     {"Expired", "was valid until 2023-11-14T22:13:20Z"},
-			"kubeconfig/dns/program":     {"Unsafe", "exec is set"},
-			"kubeconfig/dns/dead":        {"NoConnection", "connection refused"},
-			"kubeconfig/dns/hung":        {"Timeout", ""},
-			"clusterapi/landscape/young": {"NoKubeconfig", "landscape/young-kubeconfig"},
-		} {
-			c := condition(t, f, cluster, v1alpha1.Reachable)
-			if c.Status != metav1.ConditionFalse || c.Reason != want[0] || !strings.Contains(c.Message, want[1]) {
-				t.Errorf("%s: Reachable is %s, %s: %s; want %v", cluster, c.Status, c.Reason, c.Message, want)
-			}
-		}
-		if s := f.Status; s.Ready != "0/9" || s.Summary.Failed != 6 || s.Summary.Progressing != 3 || s.ObservedGeneration != f.Generation {
-			t.Errorf("%+v", s.Summary)
-		}
+		f := await(t, platform, "plan", statesWith(v1alpha1.StatePlanned))
+		checkPlanWithFailingClusters(t, f)
 		unchanged(t)
 	})
-	t.Run("access", func(t *testing.T) {
-		u, err := platform.Dynamic.Resource(accessRequests()).Namespace("landscape").Get(ctx, "mcp.spokedns-corednsconfig", metav1.GetOptions{})
-		if err != nil {
+	t.Run("access", func(t *testing.T) { testPlanRequestsOnlyReadAccess(ctx, t, platform) })
+	t.Run("refused", func(t *testing.T) { testRefusals(t, platform, statesWith, unchanged) })
+	t.Run("removal", func(t *testing.T) { testRemovalWithFailingClusters(ctx, t, platform, unchanged) })
+}
+
+// checkPlanWithFailingClusters checks the diff of each reachable cluster, and the reason of each unreachable one.
+func checkPlanWithFailingClusters(t *testing.T, f *v1alpha1.DNSForwarding) {
+	for _, c := range f.Status.Clusters {
+		if c.State != v1alpha1.StatePlanned {
+			continue
+		}
+		if !strings.Contains(c.Diff, "+openmcp.cluster:53") || c.Dialect != "corefile" {
+			t.Errorf("%s: dialect %s, diff\n%s", c.Name, c.Dialect, c.Diff)
+		}
+	}
+
+	for cluster, want := range map[string][2]string{
+		"kubeconfig/dns/malformed":   {"BadKubeconfig", "Secret dns/malformed, key kubeconfig: "},
+		"kubeconfig/dns/expired":     {"Expired", "was valid until 2023-11-14T22:13:20Z"},
+		"kubeconfig/dns/program":     {"Unsafe", "exec is set"},
+		"kubeconfig/dns/dead":        {"NoConnection", "connection refused"},
+		"kubeconfig/dns/hung":        {"Timeout", ""},
+		"clusterapi/landscape/young": {"NoKubeconfig", "landscape/young-kubeconfig"},
+	} {
+		wantReason, wantMessage := want[0], want[1]
+		c := condition(t, f, cluster, v1alpha1.Reachable)
+		if c.Status != metav1.ConditionFalse || c.Reason != wantReason || !strings.Contains(c.Message, wantMessage) {
+			t.Errorf("%s: Reachable is %s, %s: %s; want %v", cluster, c.Status, c.Reason, c.Message, want)
+		}
+	}
+
+	s := f.Status
+	countsMatch := s.Ready == "0/9" && s.Summary.Failed == 6 && s.Summary.Progressing == 3
+	if !countsMatch || s.ObservedGeneration != f.Generation {
+		t.Errorf("%+v", s.Summary)
+	}
+}
+
+func testPlanRequestsOnlyReadAccess(ctx context.Context, t *testing.T, platform *stack.APIServer) {
+	u, err := platform.Dynamic.Resource(accessRequests()).Namespace("landscape").Get(ctx, "mcp.spokedns-corednsconfig", metav1.GetOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if text := fmt.Sprint(u.Object["spec"]); strings.Contains(text, "cluster-admin") || strings.Contains(text, "[*]") {
+		t.Errorf("the AccessRequest is too broad: %s", text)
+	}
+	for _, verb := range []string{"create", "update", "patch", "delete"} {
+		if text := fmt.Sprint(u.Object["spec"]); strings.Contains(text, verb) {
+			t.Errorf("in mode Plan, the AccessRequest contains %s: %s", verb, text)
+		}
+	}
+}
+
+// testRemovalWithFailingClusters deletes both DNSForwardings, and waits until they and the AccessRequest are gone.
+func testRemovalWithFailingClusters(ctx context.Context, t *testing.T, platform *stack.APIServer, unchanged func(*testing.T)) {
+	for _, name := range []string{"plan", "applied"} {
+		if err := platform.Dynamic.Resource(forwardings()).Delete(ctx, name, metav1.DeleteOptions{}); err != nil {
 			t.Fatal(err)
 		}
-		if text := fmt.Sprint(u.Object["spec"]); strings.Contains(text, "cluster-admin") || strings.Contains(text, "[*]") {
-			t.Errorf("the AccessRequest is too broad: %s", text)
-		}
-		for _, verb := range []string{"create", "update", "patch", "delete"} {
-			if text := fmt.Sprint(u.Object["spec"]); strings.Contains(text, verb) {
-				t.Errorf("in mode Plan, the AccessRequest contains %s: %s", verb, text)
-			}
-		}
-	})
-	t.Run("refused", func(t *testing.T) { testRefusals(t, platform, with, unchanged) })
-	t.Run("removal", func(t *testing.T) {
-		for _, name := range []string{"plan", "applied"} {
-			if err := platform.Dynamic.Resource(forwardings()).Delete(ctx, name, metav1.DeleteOptions{}); err != nil {
-				t.Fatal(err)
-			}
-		}
-		for _, name := range []string{"plan", "applied"} {
-			if err := stack.Eventually(ctx, time.Minute, func(ctx context.Context) error {
-				_, err := platform.Dynamic.Resource(forwardings()).Get(ctx, name, metav1.GetOptions{})
-				if apierrors.IsNotFound(err) {
-					return nil
-				}
-				return fmt.Errorf("DNSForwarding %s is still there: %w", name, err)
-			}); err != nil {
-				t.Error(err)
-			}
-		}
-		unchanged(t)
-		if err := stack.Eventually(ctx, time.Minute, func(ctx context.Context) error {
-			_, err := platform.Dynamic.Resource(accessRequests()).Namespace("landscape").Get(ctx, "mcp.spokedns-corednsconfig", metav1.GetOptions{})
+	}
+	for _, name := range []string{"plan", "applied"} {
+		forwardingIsGone := func(ctx context.Context) error {
+			_, err := platform.Dynamic.Resource(forwardings()).Get(ctx, name, metav1.GetOptions{})
 			if apierrors.IsNotFound(err) {
 				return nil
 			}
-			return fmt.Errorf("the AccessRequest still exists: %w", err)
-		}); err != nil {
+			return fmt.Errorf("DNSForwarding %s is still there: %w", name, err)
+		}
+		if err := stack.Eventually(ctx, time.Minute, forwardingIsGone); err != nil {
 			t.Error(err)
 		}
-	})
+	}
+	unchanged(t)
+
+	accessRequestIsGone := func(ctx context.Context) error {
+		_, err := platform.Dynamic.Resource(accessRequests()).Namespace("landscape").Get(ctx, "mcp.spokedns-corednsconfig", metav1.GetOptions{})
+		if apierrors.IsNotFound(err) {
+			return nil
+		}
+		return fmt.Errorf("the AccessRequest still exists: %w", err)
+	}
+	if err := stack.Eventually(ctx, time.Minute, accessRequestIsGone); err != nil {
+		t.Error(err)
+	}
 }
 
 // testRefusals applies DNSForwardings that every cluster must refuse. No pods run in these clusters, so even a valid change would not be
 // written: no replica could confirm it.
 func testRefusals(
-	t *testing.T, platform *stack.APIServer, with func(v1alpha1.State) map[string]v1alpha1.State, unchanged func(*testing.T),
+	t *testing.T, platform *stack.APIServer, statesWith func(v1alpha1.State) map[string]v1alpha1.State, unchanged func(*testing.T),
 ) {
 	ctx := t.Context()
 	apply(t, platform, forwardingYAML("applied", "Apply", "openmcp.cluster", "10.0.0.53"))
-	everywhere := with(v1alpha1.StateRefused)
+	everywhere := statesWith(v1alpha1.StateRefused)
 	for name := range everywhere {
 		everywhere[name] = v1alpha1.StateRefused // the conflict also applies to unreachable clusters
 	}
@@ -197,17 +226,17 @@ func testRefusals(
 	if c.Status != metav1.ConditionTrue || c.Reason != "ZoneTaken" || !strings.Contains(c.Message, wantText) {
 		t.Errorf("Conflict is %+v", c)
 	}
-	if c := meta.FindStatusCondition(f.Status.Conditions, v1alpha1.Accepted); c == nil ||
-		c.Status != metav1.ConditionFalse || !strings.Contains(c.Message, wantText) {
-		t.Errorf("Accepted is %+v", c)
+	accepted := meta.FindStatusCondition(f.Status.Conditions, v1alpha1.Accepted)
+	if accepted == nil || accepted.Status != metav1.ConditionFalse || !strings.Contains(accepted.Message, wantText) {
+		t.Errorf("Accepted is %+v", accepted)
 	}
 	unchanged(t)
 
 	// This zone has no conflict, but the upstream is the cluster's own DNS.
 	apply(t, platform, forwardingYAML("applied", "Apply", "other.example", "10.96.0.10"))
-	f = await(t, platform, "applied", with(v1alpha1.StateRefused))
-	if c := condition(t, f, "openmcp/landscape/mcp", "Validated"); c.Status != metav1.ConditionFalse ||
-		c.Reason != "Loop" || !strings.Contains(c.Message, "10.96.0.10") {
+	f = await(t, platform, "applied", statesWith(v1alpha1.StateRefused))
+	c = condition(t, f, "openmcp/landscape/mcp", "Validated")
+	if c.Status != metav1.ConditionFalse || c.Reason != "Loop" || !strings.Contains(c.Message, "10.96.0.10") {
 		t.Errorf("Validated is %+v", c)
 	}
 	unchanged(t)
@@ -215,7 +244,7 @@ func testRefusals(
 	// The running controller detects an invalid Corefile, and reports the line.
 	setDNS(t, platform, kubeadmCorefile("cluster.local")+"example.org {\n    forward . 10.0.0.1\n")
 	apply(t, platform, forwardingYAML("applied", "Apply", "other.example", "10.0.0.54"))
-	if err := stack.Eventually(ctx, time.Minute, func(context.Context) error {
+	localIsUnsupported := func(context.Context) error {
 		f = forwardingOf(t, platform, "applied")
 		for _, c := range f.Status.Clusters {
 			if c.Name == "local" && c.State == v1alpha1.StateUnsupported {
@@ -223,11 +252,12 @@ func testRefusals(
 			}
 		}
 		return fmt.Errorf("%+v", f.Status.Clusters)
-	}); err != nil {
+	}
+	if err := stack.Eventually(ctx, time.Minute, localIsUnsupported); err != nil {
 		t.Fatal(err)
 	}
-	if c := condition(t, f, "local", "Supported"); c.Reason != "BadCorefile" ||
-		!strings.Contains(c.Message, "Corefile:22: the block of line 21 is not closed") {
+	c = condition(t, f, "local", "Supported")
+	if c.Reason != "BadCorefile" || !strings.Contains(c.Message, "Corefile:22: the block of line 21 is not closed") {
 		t.Errorf("Supported is %+v", c)
 	}
 	unchanged(t)
@@ -272,12 +302,14 @@ const account = "spokedns"
 func grant(t *testing.T, platform, mcp *stack.APIServer) {
 	t.Helper()
 	go func() {
-		for ctx := t.Context(); ctx.Err() == nil; {
+		ctx := t.Context()
+		for ctx.Err() == nil {
 			u, err := platform.Dynamic.Resource(accessRequests()).Namespace("landscape").Get(ctx, "mcp.spokedns-corednsconfig", metav1.GetOptions{})
 			if err == nil && !settled(u) {
 				err = grantOne(ctx, platform, mcp, u)
 			}
-			if err != nil && ctx.Err() == nil && !apierrors.IsNotFound(err) && !apierrors.IsConflict(err) {
+			isTransient := apierrors.IsNotFound(err) || apierrors.IsConflict(err)
+			if err != nil && ctx.Err() == nil && !isTransient {
 				t.Errorf("grant: %v", err)
 			}
 			time.Sleep(100 * time.Millisecond)
@@ -302,6 +334,7 @@ func grantOne(ctx context.Context, platform, mcp *stack.APIServer, u *unstructur
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(u.Object["spec"].(map[string]any), &spec); err != nil {
 		return err
 	}
+
 	kind := func(k string) metav1.TypeMeta {
 		return metav1.TypeMeta{APIVersion: rbacv1.SchemeGroupVersion.String(), Kind: k}
 	}
@@ -311,28 +344,29 @@ func grantOne(ctx context.Context, platform, mcp *stack.APIServer, u *unstructur
 		ObjectMeta: metav1.ObjectMeta{Name: account, Namespace: "default"},
 	}}
 	for i, p := range spec.Token.Permissions {
-		at := metav1.ObjectMeta{Name: fmt.Sprintf("%s-%d", account, i), Namespace: p.Namespace}
+		roleMeta := metav1.ObjectMeta{Name: fmt.Sprintf("%s-%d", account, i), Namespace: p.Namespace}
 		if p.Namespace == "" {
-			objects = append(objects, &rbacv1.ClusterRole{TypeMeta: kind("ClusterRole"), ObjectMeta: at, Rules: p.Rules},
+			objects = append(objects, &rbacv1.ClusterRole{TypeMeta: kind("ClusterRole"), ObjectMeta: roleMeta, Rules: p.Rules},
 				&rbacv1.ClusterRoleBinding{
 					TypeMeta:   kind("ClusterRoleBinding"),
-					ObjectMeta: at,
+					ObjectMeta: roleMeta,
 					Subjects:   subjects,
-					RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: at.Name},
+					RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: roleMeta.Name},
 				})
 			continue
 		}
-		objects = append(objects, &rbacv1.Role{TypeMeta: kind("Role"), ObjectMeta: at, Rules: p.Rules},
+		objects = append(objects, &rbacv1.Role{TypeMeta: kind("Role"), ObjectMeta: roleMeta, Rules: p.Rules},
 			&rbacv1.RoleBinding{
 				TypeMeta:   kind("RoleBinding"),
-				ObjectMeta: at,
+				ObjectMeta: roleMeta,
 				Subjects:   subjects,
-				RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "Role", Name: at.Name},
+				RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "Role", Name: roleMeta.Name},
 			})
 	}
 	if err := mcp.Apply(ctx, objects...); err != nil {
 		return err
 	}
+
 	client, err := kubernetes.NewForConfig(mcp.Config)
 	if err != nil {
 		return err
@@ -354,6 +388,7 @@ func grantOne(ctx context.Context, platform, mcp *stack.APIServer, u *unstructur
 	if err := platform.Apply(ctx, secret); err != nil {
 		return err
 	}
+
 	u.SetManagedFields(nil)
 	_ = unstructured.SetNestedField(u.Object, "Granted", "status", "phase")
 	_ = unstructured.SetNestedField(u.Object, u.GetGeneration(), "status", "observedGeneration")

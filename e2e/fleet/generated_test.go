@@ -23,11 +23,12 @@ func TestGeneratedFilesAreUpToDate(t *testing.T) {
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	made, err := os.ReadDir(dir)
-	if err != nil || len(made) != 2 {
-		t.Fatalf("%v, %v: want a definition and a Go file", made, err)
+
+	generated, err := os.ReadDir(dir)
+	if err != nil || len(generated) != 2 {
+		t.Fatalf("%v, %v: want a definition and a Go file", generated, err)
 	}
-	for _, file := range made {
+	for _, file := range generated {
 		want, err := os.ReadFile(filepath.Join(dir, file.Name()))
 		if err != nil {
 			t.Fatal(err)

@@ -81,8 +81,8 @@ func startCluster(t *testing.T, s *stack.Stack, name, corefile string) *stack.AP
 func settle(t *testing.T, api *stack.APIServer) {
 	t.Helper()
 	err := stack.Eventually(t.Context(), time.Minute, func(ctx context.Context) error {
-		_, err := api.Dynamic.Resource(schema.GroupVersionResource{Version: "v1", Resource: "services"}).Namespace("default").Get(ctx,
-			"kubernetes", metav1.GetOptions{})
+		services := api.Dynamic.Resource(schema.GroupVersionResource{Version: "v1", Resource: "services"}).Namespace("default")
+		_, err := services.Get(ctx, "kubernetes", metav1.GetOptions{})
 		return err
 	})
 	if err != nil {
@@ -117,6 +117,7 @@ func snapshot(t *testing.T, api *stack.APIServer) map[string]string {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	versions := map[string]string{}
 	for _, list := range lists {
 		gv, err := schema.ParseGroupVersion(list.GroupVersion)
@@ -139,6 +140,7 @@ func snapshot(t *testing.T, api *stack.APIServer) map[string]string {
 			}
 		}
 	}
+
 	if len(versions) < 50 {
 		t.Fatalf("%d objects: want all that an API server has", len(versions))
 	}

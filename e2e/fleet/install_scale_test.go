@@ -23,6 +23,7 @@ func TestFiftyParallelInstallsFitInMemory(t *testing.T) {
 	}
 	runtime.GC()
 	before := used() // left over from earlier tests
+
 	var peak uint64
 	var watch sync.WaitGroup
 	watch.Go(func() {
@@ -36,11 +37,13 @@ func TestFiftyParallelInstallsFitInMemory(t *testing.T) {
 			}
 		}
 	})
+
 	began := time.Now()
 	var all sync.WaitGroup
 	for i := range atOnce {
 		w := desiredInstall(t, "west")
-		w.Namespace, w.Secrets = fmt.Sprintf("external-dns-%02d", i), []v1alpha1.SecretCopy{{Source: "etcd-of-spokes", Target: "etcd"}}
+		w.Namespace = fmt.Sprintf("external-dns-%02d", i)
+		w.Secrets = []v1alpha1.SecretCopy{{Source: "etcd-of-spokes", Target: "etcd"}}
 		all.Go(func() {
 			for _, want := range []install.Step{install.DoNothing, install.Install} { // the first step creates the namespace
 				r, err := b.engine.Step(t.Context(), install.Cluster{Name: w.Namespace, Config: b.api.Config}, w)
@@ -55,6 +58,7 @@ func TestFiftyParallelInstallsFitInMemory(t *testing.T) {
 	took := time.Since(began)
 	close(ended)
 	watch.Wait()
+
 	t.Logf("%d installed at once within %s; peak of memory %d MiB", atOnce, took.Round(100*time.Millisecond), peak>>20)
 	if peak > maxMemory {
 		t.Errorf("peak memory is %d MiB, want at most %d", peak>>20, maxMemory>>20)

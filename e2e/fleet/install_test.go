@@ -65,6 +65,7 @@ func newInstallFixture(t *testing.T) *installFixture {
 	if b.chart, err = install.OpenChart(charts.Webhook, "webhook"); err != nil {
 		t.Fatal(err)
 	}
+
 	platform, err := client.New(b.api.Config, client.Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -83,9 +84,8 @@ func newInstallFixture(t *testing.T) *installFixture {
 
 func (b *installFixture) namespace(name string) {
 	b.Helper()
-	if _, err := b.admin.CoreV1().Namespaces().Create(
-		b.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}, metav1.CreateOptions{},
-	); err != nil {
+	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}
+	if _, err := b.admin.CoreV1().Namespaces().Create(b.Context(), namespace, metav1.CreateOptions{}); err != nil {
 		b.Fatal(err)
 	}
 }
@@ -110,6 +110,7 @@ func (b *installFixture) grant(w install.Wish) {
 	if err != nil {
 		b.Fatal(err)
 	}
+
 	var clusterRules []rbacv1.PolicyRule
 	for _, r := range rights {
 		if r.Namespace == "" {
@@ -137,6 +138,7 @@ func (b *installFixture) grant(w install.Wish) {
 			b.Fatal(err)
 		}
 	}
+
 	kubeconfig, err := b.api.Identity(b.Context(), "installer", clusterRules)
 	if err != nil {
 		b.Fatal(err)
@@ -164,7 +166,9 @@ func (b *installFixture) checkPlan(w install.Wish, wantText ...string) {
 	b.Helper()
 	before := snapshot(b.T, b.api)
 	text, err := b.engine.Plan(b.Context(), b.spoke, w)
-	if err != nil || (text == "") != (len(wantText) == 0) {
+	isEmpty := text == ""
+	wantEmpty := len(wantText) == 0
+	if err != nil || isEmpty != wantEmpty {
 		b.Fatalf("%v, %q", err, text)
 	}
 	for _, want := range wantText {
@@ -184,7 +188,10 @@ func (b *installFixture) markReady(namespace string) {
 	}
 	d := list.Items[0]
 	d.Status.ObservedGeneration = d.Generation
-	d.Status.Replicas, d.Status.UpdatedReplicas, d.Status.AvailableReplicas, d.Status.ReadyReplicas = 1, 1, 1, 1
+	d.Status.Replicas = 1
+	d.Status.UpdatedReplicas = 1
+	d.Status.AvailableReplicas = 1
+	d.Status.ReadyReplicas = 1
 	if _, err := b.admin.AppsV1().Deployments(namespace).UpdateStatus(b.Context(), &d, metav1.UpdateOptions{}); err != nil {
 		b.Fatal(err)
 	}
@@ -215,6 +222,7 @@ func TestInstallNeedsOnlyRequestedPermissions(t *testing.T) {
 		"install release", `+ externalDNS.txtOwnerId: "west-spoke-1"`)
 	b.mustInstall(w)
 	b.checkPlan(w)
+
 	copied := func() string {
 		s, err := b.admin.CoreV1().Secrets("external-dns").Get(t.Context(), "etcd", metav1.GetOptions{})
 		if err != nil {
@@ -227,9 +235,9 @@ func TestInstallNeedsOnlyRequestedPermissions(t *testing.T) {
 	}
 
 	// A step without changes writes no object.
-	quiet := snapshot(t, b.api)
+	installed := snapshot(t, b.api)
 	b.step(w, install.Installed, install.DoNothing)
-	checkUnchanged(t, quiet, snapshot(t, b.api))
+	checkUnchanged(t, installed, snapshot(t, b.api))
 
 	// The copy of a Secret follows its source.
 	b.setSecret("dns", "etcd-of-spokes", "second")
@@ -271,8 +279,8 @@ func TestInstallNeedsOnlyRequestedPermissions(t *testing.T) {
 	removal := install.Wish{Namespace: w.Namespace, Release: w.Release, DrainTimeout: time.Minute}
 	b.checkPlan(removal, "drain and uninstall release")
 	b.step(removal, install.Draining, install.Drain)
-	if d, err := b.admin.AppsV1().Deployments("external-dns").Get(t.Context(), "external-dns-webhook", metav1.GetOptions{}); err != nil ||
-		!slices.Contains(d.Spec.Template.Spec.Containers[0].Args, "--source=ingress") {
+	d, err := b.admin.AppsV1().Deployments("external-dns").Get(t.Context(), "external-dns-webhook", metav1.GetOptions{})
+	if err != nil || !slices.Contains(d.Spec.Template.Spec.Containers[0].Args, "--source=ingress") {
 		t.Errorf("%v: it does not drain: %+v", err, d)
 	}
 	b.step(removal, install.Draining, install.DoNothing)
@@ -280,6 +288,11 @@ func TestInstallNeedsOnlyRequestedPermissions(t *testing.T) {
 	if r := b.step(removal, install.Removing, install.Uninstall); !r.Left {
 		t.Errorf("%+v: want a report that records may be left", r)
 	}
+	checkInstallLeavesNothing(t, b, before)
+}
+
+// checkInstallLeavesNothing compares the objects after a removal with the snapshot from before the installation.
+func checkInstallLeavesNothing(t *testing.T, b *installFixture, before map[string]string) {
 	// Namespaces are emptied by a controller that does not run here.
 	ns, err := b.admin.CoreV1().Namespaces().Get(t.Context(), "external-dns", metav1.GetOptions{})
 	if err != nil || ns.DeletionTimestamp == nil {
@@ -290,9 +303,13 @@ func TestInstallNeedsOnlyRequestedPermissions(t *testing.T) {
 			t.Errorf("ClusterRole %s: %v", gone, err)
 		}
 	}
+
 	for what := range snapshot(t, b.api) {
-		if _, was := before[what]; !was && !strings.Contains(what, "installer") && !strings.HasSuffix(what, "/external-dns") &&
-			!strings.Contains(what, "kube-root-ca.crt") && !strings.Contains(what, " kube-system/") && !strings.Contains(what, " default/") {
+		_, existedBefore := before[what]
+		isOfFixture := strings.Contains(what, "installer")
+		isTerminatingNamespace := strings.HasSuffix(what, "/external-dns")
+		isBuiltIn := strings.Contains(what, "kube-root-ca.crt") || strings.Contains(what, " kube-system/") || strings.Contains(what, " default/")
+		if !existedBefore && !isOfFixture && !isTerminatingNamespace && !isBuiltIn {
 			t.Errorf("left: %s", what)
 		}
 	}
@@ -306,10 +323,11 @@ func TestInstallerCannotEscalatePermissions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	ctx := t.Context()
 	role := func(name string, rules ...rbacv1.PolicyRule) error {
-		at := user.RbacV1().ClusterRoles()
-		_, err := at.Patch(ctx, name, "application/apply-patch+yaml", toJSON(t, &rbacv1.ClusterRole{
+		roles := user.RbacV1().ClusterRoles()
+		_, err := roles.Patch(ctx, name, "application/apply-patch+yaml", toJSON(t, &rbacv1.ClusterRole{
 			TypeMeta:   metav1.TypeMeta{APIVersion: "rbac.authorization.k8s.io/v1", Kind: "ClusterRole"},
 			ObjectMeta: metav1.ObjectMeta{Name: name},
 			Rules:      rules,
@@ -334,6 +352,7 @@ func TestInstallerCannotEscalatePermissions(t *testing.T) {
 		_, err := user.CoreV1().Secrets(namespace).List(ctx, metav1.ListOptions{})
 		return err
 	}
+
 	if err := role(own, rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"services"}, Verbs: []string{"list"}}); err != nil {
 		t.Fatalf("granting a held permission in its own role: %v", err)
 	}
@@ -371,6 +390,7 @@ func TestInstallerCannotEscalatePermissions(t *testing.T) {
 		t.Errorf("%+v, %v", r, err)
 	}
 	t.Log(r.Message)
+
 	// With the additional permissions, the upgrade succeeds.
 	b.grant(more)
 	b.step(more, install.Installing, install.Upgrade)
@@ -388,12 +408,14 @@ func TestOptionalPermissionIsGrantedOncePossible(t *testing.T) {
 		}
 		return slices.ContainsFunc(role.Rules, func(r rbacv1.PolicyRule) bool { return slices.Contains(r.Resources, "events") })
 	}
+
 	b.withoutEvents = true
 	b.mustInstall(w)
 	if canCreateEvents() {
 		t.Error("the webhook has a permission that the installer cannot grant")
 	}
 	b.step(w, install.Installed, install.DoNothing)
+
 	b.withoutEvents = false
 	b.grant(w)
 	b.step(w, install.Installing, install.Repair)
@@ -428,7 +450,8 @@ func TestForbiddenDrainEndsAtItsDeadline(t *testing.T) {
 	removal := install.Wish{Namespace: more.Namespace, Release: more.Release, DrainTimeout: time.Minute}
 	for range 5 {
 		r, err := b.engine.Step(t.Context(), b.spoke, removal)
-		if t.Logf("%+v, %v", r, err); r.Did == install.Uninstall {
+		t.Logf("%+v, %v", r, err)
+		if r.Did == install.Uninstall {
 			return
 		}
 		b.clockOffset += time.Minute
@@ -440,7 +463,7 @@ func TestInstallRecoversInterruptedReleases(t *testing.T) {
 	b := newInstallFixture(t)
 	w := desiredInstall(t, "west")
 	b.mustInstall(w)
-	hang := func(status string) {
+	interruptAt := func(status string) {
 		t.Helper()
 		list, err := b.admin.CoreV1().Secrets("external-dns").List(t.Context(), metav1.ListOptions{LabelSelector: "owner=helm"})
 		if err != nil {
@@ -454,8 +477,9 @@ func TestInstallRecoversInterruptedReleases(t *testing.T) {
 		}
 		setReleaseStatus(t, b.admin, &newest, status)
 	}
+
 	// An interrupted first installation is retried without deleting its objects.
-	hang("pending-install")
+	interruptAt("pending-install")
 	r, err := b.engine.Step(t.Context(), b.spoke, w)
 	if err != nil || r.Reason != install.Busy {
 		t.Fatalf("%+v, %v: want reason Busy", r, err)
@@ -470,7 +494,7 @@ func TestInstallRecoversInterruptedReleases(t *testing.T) {
 	// An interrupted upgrade is rolled back and then repeated.
 	other := desiredInstall(t, "east")
 	b.step(other, install.Installing, install.Upgrade)
-	hang("pending-upgrade")
+	interruptAt("pending-upgrade")
 	b.clockOffset = 6 * time.Minute
 	b.step(other, install.Installing, install.Rollback)
 	b.clockOffset = 0
@@ -479,7 +503,7 @@ func TestInstallRecoversInterruptedReleases(t *testing.T) {
 	b.step(other, install.Installed, install.DoNothing)
 
 	// An interrupted uninstallation is completed, and the release is installed again.
-	hang("uninstalling")
+	interruptAt("uninstalling")
 	b.step(other, install.Installing, install.Uninstall)
 	b.step(other, install.Installing, install.Install)
 }
@@ -505,9 +529,11 @@ func TestInstallKeepsUnmanagedObjects(t *testing.T) {
 		t.Logf("%s: %s", r.Reason, r.Message)
 		checkUnchanged(t, before, snapshot(t, b.api))
 	}
+
 	bad := desiredInstall(t, "west")
 	bad.Values["externalDNS"].(map[string]any)["policy"] = "everything"
 	fails(bad, install.BadValues, "policy", "sync")
+
 	missing := w
 	missing.Secrets = []v1alpha1.SecretCopy{{Source: "nowhere", Target: "etcd"}}
 	fails(missing, install.SecretMissing, "nowhere", "dns")
@@ -517,6 +543,7 @@ func TestInstallKeepsUnmanagedObjects(t *testing.T) {
 	if err := b.admin.CoreV1().Secrets("external-dns").Delete(t.Context(), "etcd", metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
+
 	kubeconfig, err := b.admin.CoreV1().Secrets("dns").Get(t.Context(), "etcd-of-spokes", metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)

@@ -13,30 +13,35 @@ import (
 
 // Only one of two replicas is active. The new leader continues from the status that the old one wrote.
 func TestStandbyReplacesKilledLeader(t *testing.T) {
-	ctx, s, program := t.Context(), stack.ForTest(t), build(t)
+	ctx := t.Context()
+	s := stack.ForTest(t)
+	program := build(t)
 	api := startCluster(t, s, "platform", kubeadmCorefile("cluster.local"))
 	if err := api.ApplyCRDs(ctx, crdPath()); err != nil {
 		t.Fatal(err)
 	}
 	apply(t, api, "apiVersion: v1\nkind: Namespace\nmetadata: {name: dns}\n")
 	kubeconfig := documentedAccount(t, program, api)
+
 	flags := []string{"--source=Local", "--lease-duration=3s", "--renew-deadline=2s", "--retry-period=500ms"}
 	first, firstURL := start(t, s, "first", program, kubeconfig, flags...)
-	leads := func(url string, want float64) {
+	awaitLeaderMetric := func(url string, want float64) {
 		t.Helper()
-		if err := stack.Eventually(ctx, time.Minute, func(ctx context.Context) error {
+		hasValue := func(ctx context.Context) error {
 			m, err := stack.Scrape(ctx, url+"/metrics")
 			if err == nil && m.Sum("spokedns_corednsconfig_leader") != want {
 				err = fmt.Errorf("spokedns_corednsconfig_leader is %v, want %v", m.Sum("spokedns_corednsconfig_leader"), want)
 			}
 			return err
-		}); err != nil {
+		}
+		if err := stack.Eventually(ctx, time.Minute, hasValue); err != nil {
 			t.Fatal(err)
 		}
 	}
-	leads(firstURL, 1)
+	awaitLeaderMetric(firstURL, 1)
+
 	standby, secondURL := start(t, s, "second", program, kubeconfig, flags...)
-	leads(secondURL, 0)
+	awaitLeaderMetric(secondURL, 0)
 	noLeader := alerttest.Watch(t, "corednsconfig", "SpokednsForwardingLeaderAbsent", firstURL, secondURL)
 	noLeader.Silent()
 	apply(t, api, forwardingYAML("landscape", "Plan", "openmcp.cluster", "10.0.0.53"))
@@ -44,11 +49,12 @@ func TestStandbyReplacesKilledLeader(t *testing.T) {
 
 	killed := time.Now()
 	first.Kill()
-	leads(secondURL, 1)
+	awaitLeaderMetric(secondURL, 1)
 	apply(t, api, forwardingYAML("another", "Plan", "other.example", "10.0.0.53"))
 	await(t, api, "another", map[string]v1alpha1.State{"local": v1alpha1.StatePlanned})
 	await(t, api, "landscape", map[string]v1alpha1.State{"local": v1alpha1.StatePlanned})
 	t.Logf("%s after the leader was killed the standby had planned the new DNSForwarding", time.Since(killed).Round(100*time.Millisecond))
+
 	m, err := stack.Scrape(ctx, secondURL+"/metrics")
 	if err != nil {
 		t.Fatal(err)
@@ -56,6 +62,7 @@ func TestStandbyReplacesKilledLeader(t *testing.T) {
 	if n := m.Sum("spokedns_corednsconfig_clusters"); n != 2 {
 		t.Errorf("spokedns_corednsconfig_clusters adds up to %v, want one cluster for each of two DNSForwardings", n)
 	}
+
 	standby.Kill()
 	noLeader.Fires()
 }

@@ -26,6 +26,7 @@ func TestPlanPrintsDiffWithoutWriting(t *testing.T) {
 		}
 		return out, errs, err
 	}
+
 	t.Run("diff", func(t *testing.T) {
 		out, errs, err := run(t, "--zone=openmcp.cluster", "--zone=18.172.in-addr.arpa", "--upstream=10.0.0.53", "--upstream=10.0.1.53:5353")
 		if err != nil {
@@ -38,6 +39,7 @@ func TestPlanPrintsDiffWithoutWriting(t *testing.T) {
 				t.Errorf("it lacks %q", want)
 			}
 		}
+
 		// The diff must apply to the original Corefile.
 		dir := t.TempDir()
 		file := filepath.Join(dir, "Corefile")
@@ -45,42 +47,54 @@ func TestPlanPrintsDiffWithoutWriting(t *testing.T) {
 			t.Fatal(err)
 		}
 		patch := exec.CommandContext(t.Context(), "git", "apply", "--unsafe-paths", "-p3", "--directory="+dir)
-		patch.Stdin, patch.Dir = strings.NewReader(out), dir
+		patch.Stdin = strings.NewReader(out)
+		patch.Dir = dir
 		if text, err := patch.CombinedOutput(); err != nil {
 			t.Errorf("git apply: %v\n%s\n%s", err, text, out)
 		}
 		t.Log("\n" + out)
 	})
+
 	for name, c := range map[string]struct {
 		corefile string
 		args     []string
 		wantText []string
 	}{
 		"zone under the cluster domain": {
-			kubeadmCorefile("k8s.corp"), []string{"--zone=apps.k8s.corp", "--upstream=10.0.0.53"}, []string{"ClusterDomain", "apps.k8s.corp"},
+			corefile: kubeadmCorefile("k8s.corp"),
+			args:     []string{"--zone=apps.k8s.corp", "--upstream=10.0.0.53"},
+			wantText: []string{"ClusterDomain", "apps.k8s.corp"},
 		},
 		"zone above the cluster domain": {
-			kubeadmCorefile("k8s.corp"), []string{"--zone=corp", "--upstream=10.0.0.53"}, []string{"ClusterDomain", "corp"},
+			corefile: kubeadmCorefile("k8s.corp"),
+			args:     []string{"--zone=corp", "--upstream=10.0.0.53"},
+			wantText: []string{"ClusterDomain", "corp"},
 		},
 		"the cluster itself": {
-			kubeadmCorefile("cluster.local"), []string{"--zone=openmcp.cluster", "--upstream=10.96.0.10"}, []string{"Loop", "10.96.0.10"},
+			corefile: kubeadmCorefile("cluster.local"),
+			args:     []string{"--zone=openmcp.cluster", "--upstream=10.96.0.10"},
+			wantText: []string{"Loop", "10.96.0.10"},
 		},
 		"Corefile that is already invalid": {
-			kubeadmCorefile("cluster.local") + "example.org {\n    forward . 10.0.0.1\n",
-			[]string{"--zone=openmcp.cluster", "--upstream=10.0.0.53"},
-			[]string{"BadCorefile", "Corefile:22: the block of line 21 is not closed"},
+			corefile: kubeadmCorefile("cluster.local") + "example.org {\n    forward . 10.0.0.1\n",
+			args:     []string{"--zone=openmcp.cluster", "--upstream=10.0.0.53"},
+			wantText: []string{"BadCorefile", "Corefile:22: the block of line 21 is not closed"},
 		},
 		"the user's own block": {
-			kubeadmCorefile("cluster.local") + "OpenMCP.cluster. {\n    forward . 10.0.0.1\n}\n",
-			[]string{"--zone=openmcp.cluster", "--upstream=10.0.0.53"},
-			[]string{"UserZone", "Corefile:21"},
+			corefile: kubeadmCorefile("cluster.local") + "OpenMCP.cluster. {\n    forward . 10.0.0.1\n}\n",
+			args:     []string{"--zone=openmcp.cluster", "--upstream=10.0.0.53"},
+			wantText: []string{"UserZone", "Corefile:21"},
 		},
 		"no address": {
-			kubeadmCorefile("cluster.local"),
-			[]string{"--zone=openmcp.cluster", "--upstream=dns.example"},
-			[]string{"--upstream", `"dns.example"`, "10.0.0.53"},
+			corefile: kubeadmCorefile("cluster.local"),
+			args:     []string{"--zone=openmcp.cluster", "--upstream=dns.example"},
+			wantText: []string{"--upstream", `"dns.example"`, "10.0.0.53"},
 		},
-		"no zone": {kubeadmCorefile("cluster.local"), []string{"--zone=a b", "--upstream=10.0.0.53"}, []string{`a b`}},
+		"no zone": {
+			corefile: kubeadmCorefile("cluster.local"),
+			args:     []string{"--zone=a b", "--upstream=10.0.0.53"},
+			wantText: []string{`a b`},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			setDNS(t, api, c.corefile)

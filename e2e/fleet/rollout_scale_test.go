@@ -37,7 +37,7 @@ type largeFleet struct {
 	took     time.Duration        // until all of them were ready; 0 before that
 }
 
-func newLargeFleet(t *testing.T, s *stack.Stack, name, program string, bad map[int]string) *largeFleet {
+func newLargeFleet(t *testing.T, s *stack.Stack, name, program string, unreachableURLs map[int]string) *largeFleet {
 	t.Helper()
 	platform, err := s.APIServer(t.Context(), stack.APIServerConfig{Name: name})
 	if err != nil {
@@ -47,18 +47,21 @@ func newLargeFleet(t *testing.T, s *stack.Stack, name, program string, bad map[i
 		t.Fatal(err)
 	}
 	apply(t, platform, "apiVersion: v1\nkind: Namespace\nmetadata: {name: dns}\n")
+
 	m := &largeFleet{platform: platform, clusters: map[int]*fakeCluster{}}
 	var caCert string
 	for i := range clusters {
-		if bad[i] == "" {
+		if unreachableURLs[i] == "" {
 			c := newFakeCluster(t, fmt.Sprintf("of-%d", i), time.Second)
-			m.clusters[i], caCert = c, c.caCert
+			m.clusters[i] = c
+			caCert = c.caCert
 			registerCluster(t, platform, i, c.url, c.caCert)
 		}
 	}
-	for i, at := range bad {
-		registerCluster(t, platform, i, at, caCert)
+	for i, url := range unreachableURLs {
+		registerCluster(t, platform, i, url, caCert)
 	}
+
 	m.part, m.url = start(t, s, "corednsconfig-"+name, program, platform.Kubeconfig,
 		"--source=Kubeconfig", "--call=10s", "--discover=30s", "--log-level=info")
 	return m
@@ -73,10 +76,11 @@ func (m *largeFleet) setUpstream(t *testing.T, upstream string) {
 func (m *largeFleet) await(t *testing.T, want func(f *v1alpha1.DNSForwarding) error) *v1alpha1.DNSForwarding {
 	t.Helper()
 	var f *v1alpha1.DNSForwarding
-	if err := stack.Eventually(t.Context(), 20*time.Minute, func(context.Context) error {
+	hasWantedStatus := func(context.Context) error {
 		f = forwardingOf(t, m.platform, "landscape")
 		return want(f)
-	}); err != nil {
+	}
+	if err := stack.Eventually(t.Context(), 20*time.Minute, hasWantedStatus); err != nil {
 		t.Fatalf("%v\n%s: %+v", err, f.Status.Stage, f.Status.Summary)
 	}
 	return f
@@ -98,7 +102,8 @@ func idOf(i int) string { return fmt.Sprintf("kubeconfig/dns/c%03d", i) }
 // connections, and one fails a query. A later change halts at a cluster that does not load it, and continues after the retry annotation is
 // set.
 func TestRolloutReaches200Clusters(t *testing.T) {
-	s, program := stack.ForTest(t), build(t)
+	s := stack.ForTest(t)
+	program := build(t)
 	healthy := newLargeFleet(t, s, "healthy", program, nil)
 	degraded := newLargeFleet(t, s, "degraded", program,
 		map[int]string{hungAt: "https://" + hangingServer(t), refusedAt: "https://127.0.0.1:9"})
@@ -119,7 +124,9 @@ func TestRolloutReaches200Clusters(t *testing.T) {
 			t.Errorf("cluster %d: %+v, want %s", i, c, reason)
 		}
 	}
+
 	t.Run("a failed reload halts the rollout", func(t *testing.T) { testHaltAndRetry(t, degraded) })
+
 	for name, m := range map[string]*largeFleet{"healthy": healthy, "degraded": degraded} {
 		peak := peakMemory(t, m.part)
 		t.Logf("%s: peak of memory %d MiB", name, peak>>20)
@@ -136,7 +143,8 @@ func converge(t *testing.T, all map[string]*largeFleet) {
 	for _, m := range all {
 		m.setUpstream(t, first)
 	}
-	if err := stack.Eventually(t.Context(), 20*time.Minute, func(context.Context) error {
+
+	allAreReady := func(context.Context) error {
 		for name, m := range all {
 			if m.took != 0 {
 				continue
@@ -151,9 +159,11 @@ func converge(t *testing.T, all map[string]*largeFleet) {
 				fmt.Errorf("%s: %s, %+v\n%+v", name, f.Status.Stage, f.Status.Summary, unready[:min(len(unready), 3)]))
 		}
 		return nil
-	}); err != nil {
+	}
+	if err := stack.Eventually(t.Context(), 20*time.Minute, allAreReady); err != nil {
 		t.Fatal(err)
 	}
+
 	for name, m := range all {
 		for i, c := range m.clusters {
 			if err := c.checkClean(t); err != nil {
@@ -174,8 +184,10 @@ func testHaltAndRetry(t *testing.T, m *largeFleet) {
 	faulty.refuse(second)
 	before, writes := map[int]string{}, map[int]int64{}
 	for i, c := range m.clusters {
-		before[i], writes[i] = c.corefile(), c.writes.Load()
+		before[i] = c.corefile()
+		writes[i] = c.writes.Load()
 	}
+
 	began := time.Now()
 	m.setUpstream(t, second)
 	f := m.await(t, func(f *v1alpha1.DNSForwarding) error {
@@ -191,11 +203,13 @@ func testHaltAndRetry(t *testing.T, m *largeFleet) {
 		return nil
 	})
 	t.Logf("the rollout halted and running changes finished within %s", time.Since(began).Round(100*time.Millisecond))
+
 	halted := meta.FindStatusCondition(f.Status.Conditions, v1alpha1.Halted)
-	if f.Status.Stage != v1alpha1.StageHalted || halted == nil || halted.Status != metav1.ConditionTrue ||
-		!strings.Contains(halted.Message, idOf(faultyAt)) {
+	isHalted := f.Status.Stage == v1alpha1.StageHalted && halted != nil && halted.Status == metav1.ConditionTrue
+	if !isHalted || !strings.Contains(halted.Message, idOf(faultyAt)) {
 		t.Errorf("stage %s, %+v: want it halted, and cluster %s named", f.Status.Stage, halted, idOf(faultyAt))
 	}
+
 	for i, c := range m.clusters {
 		switch {
 		case i < secondStep && i != faultyAt:
@@ -212,11 +226,17 @@ func testHaltAndRetry(t *testing.T, m *largeFleet) {
 	alerttest.Served(t, "corednsconfig", "process_|spokedns_corednsconfig_(clusters|last|apply|drift|events|job|probe)", m.url)
 
 	faulty.refuse("")
-	text := []byte(`{"metadata":{"annotations":{"` + v1alpha1.RetryAnnotation + `":"healed"}}}`)
-	_, err := m.platform.Dynamic.Resource(forwardings()).Patch(t.Context(), "landscape", types.MergePatchType, text, metav1.PatchOptions{})
+	retryHaltedRollout(t, m)
+}
+
+// retryHaltedRollout sets the retry annotation, and waits until the rollout has reached its last step.
+func retryHaltedRollout(t *testing.T, m *largeFleet) {
+	patch := []byte(`{"metadata":{"annotations":{"` + v1alpha1.RetryAnnotation + `":"healed"}}}`)
+	_, err := m.platform.Dynamic.Resource(forwardings()).Patch(t.Context(), "landscape", types.MergePatchType, patch, metav1.PatchOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	m.await(t, func(f *v1alpha1.DNSForwarding) error {
 		moved := 0
 		for i, c := range m.clusters {

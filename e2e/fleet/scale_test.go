@@ -45,7 +45,8 @@ const installEverywhere = `{values: {
 
 // Each cluster has its own address, certificate and credentials. One never responds. The others are proxies to one real API server.
 func TestPlanFor200ClustersFitsInMemory(t *testing.T) {
-	ctx, s := t.Context(), stack.ForTest(t)
+	ctx := t.Context()
+	s := stack.ForTest(t)
 	platform, err := s.APIServer(ctx, stack.APIServerConfig{Name: "platform"})
 	if err != nil {
 		t.Fatal(err)
@@ -55,23 +56,25 @@ func TestPlanFor200ClustersFitsInMemory(t *testing.T) {
 		t.Fatal(err)
 	}
 	apply(t, platform, "apiVersion: v1\nkind: Namespace\nmetadata: {name: dns}\n")
+
 	hung := hangingServer(t)
 	for i := range clusters {
-		at, caCert := startProxy(t, spoke)
+		serverURL, caCert := startProxy(t, spoke)
 		if i == clusters/2 {
-			at = "https://" + hung
+			serverURL = "https://" + hung
 		}
-		registerCluster(t, platform, i, at, caCert)
+		registerCluster(t, platform, i, serverURL, caCert)
 	}
+
 	before := snapshot(t, spoke)
 	part, _ := start(t, s, "corednsconfig", build(t), platform.Kubeconfig, "--source=Kubeconfig", "--call=10s")
 	started := time.Now()
-	apply(t, platform, strings.Replace(forwardingYAML("landscape", "Plan", "openmcp.cluster", "10.0.0.53"),
-		"}]}", "}], externalDNS: {installs: ["+installEverywhere+"]}}", 1))
-	var planned time.Duration
+	forwarding := forwardingYAML("landscape", "Plan", "openmcp.cluster", "10.0.0.53")
+	apply(t, platform, strings.Replace(forwarding, "}]}", "}], externalDNS: {installs: ["+installEverywhere+"]}}", 1))
+
 	await := func(within time.Duration, want int, state v1alpha1.State) {
 		t.Helper()
-		if err := stack.Eventually(ctx, within, func(context.Context) error {
+		countMatches := func(context.Context) error {
 			n := 0
 			for _, c := range forwardingOf(t, platform, "landscape").Status.Clusters {
 				if c.State == state {
@@ -82,14 +85,16 @@ func TestPlanFor200ClustersFitsInMemory(t *testing.T) {
 				return fmt.Errorf("%d clusters are %s, want %d", n, state, want)
 			}
 			return nil
-		}); err != nil {
+		}
+		if err := stack.Eventually(ctx, within, countMatches); err != nil {
 			t.Fatal(err)
 		}
 	}
 	await(2*time.Minute, clusters-1, v1alpha1.StatePlanned)
-	planned = time.Since(started)
+	planned := time.Since(started)
 	await(2*time.Minute, 1, v1alpha1.StateUnreachable)
-	if err := stack.Eventually(ctx, 2*time.Minute, func(context.Context) error {
+
+	allHaveInstallDiffs := func(context.Context) error {
 		n := 0
 		for _, c := range forwardingOf(t, platform, "landscape").Status.Clusters {
 			if c.InstallDiff != "" {
@@ -100,10 +105,12 @@ func TestPlanFor200ClustersFitsInMemory(t *testing.T) {
 			return fmt.Errorf("%d clusters have an install diff, want %d", n, clusters-1)
 		}
 		return nil
-	}); err != nil {
+	}
+	if err := stack.Eventually(ctx, 2*time.Minute, allHaveInstallDiffs); err != nil {
 		t.Fatal(err)
 	}
 	t.Logf("all install diffs are shown within %s", time.Since(started).Round(100*time.Millisecond))
+
 	peak := peakMemory(t, part)
 	f := forwardingOf(t, platform, "landscape")
 	t.Logf("%d clusters, one hung: the others planned within %s, at %d at a time; peak of memory %d MiB",
@@ -122,7 +129,7 @@ func TestPlanFor200ClustersFitsInMemory(t *testing.T) {
 }
 
 // registerCluster creates the kubeconfig Secret of cluster number i, whose token is of-<i>.
-func registerCluster(t *testing.T, platform *stack.APIServer, i int, at, caCert string) {
+func registerCluster(t *testing.T, platform *stack.APIServer, i int, serverURL, caCert string) {
 	t.Helper()
 	text := fmt.Sprintf(`apiVersion: v1
 kind: Config
@@ -130,7 +137,7 @@ current-context: c
 contexts: [{name: c, context: {cluster: c, user: c}}]
 clusters: [{name: c, cluster: {server: "%s", certificate-authority-data: %s}}]
 users: [{name: c, user: {token: of-%d}}]
-`, at, caCert, i)
+`, serverURL, caCert, i)
 	if err := platform.Apply(t.Context(), &corev1.Secret{
 		TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Secret"},
 		ObjectMeta: metav1.ObjectMeta{
@@ -181,6 +188,7 @@ func serveTLS(t *testing.T, handler http.Handler) (string, string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	server.TLS = &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}, MinVersion: tls.VersionTLS12}
 	server.Config.ErrorLog = discardLogger()
 	server.EnableHTTP2 = true

@@ -55,6 +55,7 @@ func newChartServer(t *testing.T) *chartServer {
 	if err := os.WriteFile(filepath.Join(dir, "index.yaml"), []byte(index), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	mux := http.NewServeMux()
 	mux.Handle("/v2/", ociregistry.New(ociregistry.Logger(log.New(io.Discard, "", 0))))
 	mux.Handle("/charts/files/", http.StripPrefix("/charts/files/", http.FileServer(http.Dir(dir))))
@@ -74,12 +75,14 @@ func newChartServer(t *testing.T) *chartServer {
 		mux.ServeHTTP(w, r)
 	}))
 	t.Cleanup(s.Close)
+
 	ca := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw})
 	for name, text := range map[string]string{"username": "platform", "password": "secret\n", "ca.crt": string(ca)} {
 		if err := os.WriteFile(filepath.Join(s.credentials, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	data, err := os.ReadFile(packed)
 	if err != nil {
 		t.Fatal(err)
@@ -133,22 +136,27 @@ func TestCustomChartIsFetchedOnceFromEachSource(t *testing.T) {
 		source  install.Source
 		wantErr string
 	}{
-		"repository":     {install.Source{Repository: s.URL + "/charts", Chart: "external-dns", Version: "1.2.3"}, ""},
-		"registry":       {install.Source{Chart: oci, Version: "1.2.3"}, ""},
-		"archive":        {install.Source{Chart: s.URL + "/charts/files/external-dns-1.2.3.tgz"}, ""},
-		"Git repository": {install.Source{Chart: s.URL + "/charts/files/main.tar.gz", Path: "charts/external-dns"}, ""},
+		"repository":     {source: install.Source{Repository: s.URL + "/charts", Chart: "external-dns", Version: "1.2.3"}},
+		"registry":       {source: install.Source{Chart: oci, Version: "1.2.3"}},
+		"archive":        {source: install.Source{Chart: s.URL + "/charts/files/external-dns-1.2.3.tgz"}},
+		"Git repository": {source: install.Source{Chart: s.URL + "/charts/files/main.tar.gz", Path: "charts/external-dns"}},
 		"no such directory": {
-			install.Source{Chart: s.URL + "/charts/files/main.tar.gz", Path: "charts/external"}, "no directory charts/external",
+			source:  install.Source{Chart: s.URL + "/charts/files/main.tar.gz", Path: "charts/external"},
+			wantErr: "no directory charts/external",
 		},
-		"no version":     {install.Source{Repository: s.URL + "/charts", Chart: "external-dns", Version: "1.2"}, "has no version 1.2 of it"},
-		"no such tag":    {install.Source{Chart: oci, Version: "2.0.0"}, "2.0.0"},
-		"no such file":   {install.Source{Chart: s.URL + "/charts/files/x.tgz"}, "404"},
-		"not an archive": {install.Source{Chart: s.URL + "/charts/index.yaml"}, "gzip"},
+		"no version": {
+			source:  install.Source{Repository: s.URL + "/charts", Chart: "external-dns", Version: "1.2"},
+			wantErr: "has no version 1.2 of it",
+		},
+		"no such tag":    {source: install.Source{Chart: oci, Version: "2.0.0"}, wantErr: "2.0.0"},
+		"no such file":   {source: install.Source{Chart: s.URL + "/charts/files/x.tgz"}, wantErr: "404"},
+		"not an archive": {source: install.Source{Chart: s.URL + "/charts/index.yaml"}, wantErr: "gzip"},
 	} {
 		c.source.Credentials = s.credentials
 		if err := c.source.Validate(); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
+
 		named := install.NamedChart(c.source)
 		made, err := named.Render(t.Context(), w)
 		if c.wantErr != "" {
@@ -167,6 +175,7 @@ func TestCustomChartIsFetchedOnceFromEachSource(t *testing.T) {
 			t.Errorf("%s: second rendering: %v, %d requests", name, err, s.requests.Load()-before)
 		}
 	}
+
 	// A pull secret also works as credentials.
 	err := errors.Join(os.Remove(filepath.Join(s.credentials, "username")), os.Remove(filepath.Join(s.credentials, "password")))
 	if err != nil {
@@ -177,33 +186,31 @@ func TestCustomChartIsFetchedOnceFromEachSource(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(s.credentials, ".dockerconfigjson"), []byte(pull), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := install.NamedChart(install.Source{
-		Chart:       oci,
-		Version:     "1.2.3",
-		Credentials: s.credentials,
-	}).Render(t.Context(), w); err != nil {
+	withPullSecret := install.NamedChart(install.Source{Chart: oci, Version: "1.2.3", Credentials: s.credentials})
+	if _, err := withPullSecret.Render(t.Context(), w); err != nil {
 		t.Errorf("with a pull secret: %v", err)
 	}
-	if _, err := install.NamedChart(install.Source{
-		Chart: s.URL + "/charts/files/external-dns-1.2.3.tgz",
-	}).Render(t.Context(), w); err == nil ||
-		!strings.Contains(err.Error(), "certificate") {
+
+	withoutCA := install.NamedChart(install.Source{Chart: s.URL + "/charts/files/external-dns-1.2.3.tgz"})
+	if _, err := withoutCA.Render(t.Context(), w); err == nil || !strings.Contains(err.Error(), "certificate") {
 		t.Errorf("without the CA certificate: %v", err)
 	}
 }
 
 // The release is unchanged while the chart server is down. The removal reports that the records remain.
 func TestCustomChartIsInstalledAndRemoved(t *testing.T) {
-	b, s := newInstallFixture(t), newChartServer(t)
+	b := newInstallFixture(t)
+	s := newChartServer(t)
 	source := install.Source{Repository: s.URL + "/charts", Chart: "external-dns", Version: "1.2.3", Credentials: s.credentials}
-	engine := func() { b.engine = install.New(install.Options{Chart: install.NamedChart(source), Namespace: "dns"}) }
-	engine()
+	restartEngine := func() { b.engine = install.New(install.Options{Chart: install.NamedChart(source), Namespace: "dns"}) }
+	restartEngine()
 	w := install.Wish{
 		Namespace:    "external-dns",
 		Release:      "external-dns",
 		Values:       map[string]any{"txtOwnerId": "spoke-1"},
 		DrainTimeout: time.Minute,
 	}
+
 	b.grant(w)
 	b.step(w, install.Installing, install.DoNothing)
 	b.grant(w)
@@ -215,12 +222,12 @@ func TestCustomChartIsInstalledAndRemoved(t *testing.T) {
 	}
 
 	s.down.Store(true)
-	engine()
-	quiet := snapshot(t, b.api)
+	restartEngine()
+	before := snapshot(t, b.api)
 	if r, err := b.engine.Step(t.Context(), b.spoke, w); err == nil || !strings.Contains(err.Error(), "fetch chart external-dns") {
 		t.Errorf("%+v, %v", r, err)
 	}
-	checkUnchanged(t, quiet, snapshot(t, b.api))
+	checkUnchanged(t, before, snapshot(t, b.api))
 
 	r := b.step(install.Wish{Namespace: w.Namespace, Release: w.Release, DrainTimeout: time.Minute}, install.Removing, install.Uninstall)
 	if !r.Left {
