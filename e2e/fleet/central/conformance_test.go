@@ -28,17 +28,21 @@ func TestBackendConformsWithClusterPermissions(t *testing.T) {
 		c.landscape.Clusters = append(c.landscape.Clusters, cluster)
 		zones = append(zones, cluster.Zones...)
 	}
+
 	authChanges, err := central.Apply(t.Context(), c.root, c.landscape, c.passwords())
 	c.must(err)
 	t.Logf("%d changes of permissions for %d clusters", len(authChanges), pairs)
 	c.uncached = true
 	c.startCoreDNS()
+
 	next := 0
 	backendtest.Run(t, backendtest.Harness{Unknown: "not-ours." + base, Fresh: func(t *testing.T) backendtest.Subject {
 		if next == pairs {
 			t.Fatal("all clusters are taken: raise pairs")
 		}
-		name, zone, other := fmt.Sprintf("k%d", next), zones[2*next], zones[2*next+1]
+		name := fmt.Sprintf("k%d", next)
+		zone := zones[2*next]
+		other := zones[2*next+1]
 		next++
 		return backendtest.Subject{
 			Backend: c.backend(t, name), Zone: zone, Other: other, Verify: c.verify,
@@ -52,27 +56,32 @@ func TestBackendConformsWithClusterPermissions(t *testing.T) {
 func (c *centralDNS) verify(t *testing.T, zone string, want []backend.RRset) {
 	t.Helper()
 	for _, set := range want {
-		values, query := slices.Clone(set.Values), set.Type
+		values := slices.Clone(set.Values)
+		query := set.Type
 		switch set.Type {
 		case "CNAME":
 			query = "A"
 		case "SRV":
+			const weight = 1 // index of the field
 			for i, v := range values {
-				f := strings.Fields(v)
-				if f[1] == "0" {
-					f[1] = "1"
+				fields := strings.Fields(v)
+				if fields[weight] == "0" {
+					fields[weight] = "1"
 				}
-				values[i] = strings.Join(f, " ")
+				values[i] = strings.Join(fields, " ")
 			}
 			slices.Sort(values)
 		}
 		if set.Name == "two.one.apps."+zone {
 			values = nil
 		}
+
 		in := c.query(set.Name, query)
-		if set.Type == "CNAME" && len(values) == 1 && backend.InZone(values[0], zone) && len(in.Answer) == 0 {
+		isAliasInZone := set.Type == "CNAME" && len(values) == 1 && backend.InZone(values[0], zone)
+		if isAliasInZone && len(in.Answer) == 0 {
 			continue // the target is in the zone and has no addresses
 		}
+
 		var got []string
 		for _, rr := range in.Answer {
 			if rr.Header().Rrtype == dns.StringToType[set.Type] && rr.Header().Name == dns.Fqdn(set.Name) {
@@ -80,7 +89,7 @@ func (c *centralDNS) verify(t *testing.T, zone string, want []backend.RRset) {
 			}
 		}
 		found, err := backend.Canonical(backend.RRset{Key: set.Key, Values: got})
-		if err != nil || !slices.Equal(found.Values, values) && len(found.Values)+len(values) > 0 {
+		if err != nil || !slices.Equal(found.Values, values) {
 			t.Errorf("CoreDNS answers %s with %.300q (%v), want %.300q", set.Key, found.Values, err, values)
 		}
 	}

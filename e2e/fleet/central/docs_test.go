@@ -51,6 +51,7 @@ func TestDocumentedRows(t *testing.T) {
 		}
 		return strings.Join(records, "<br>")
 	}
+
 	same := map[string][]string{}
 	for _, r := range rows() {
 		if r.ours != "" {
@@ -67,6 +68,7 @@ func TestDocumentedRows(t *testing.T) {
 	for _, kind := range []string{"the records", "NODATA", "NXDOMAIN"} {
 		fmt.Fprintf(&b, "| %s | %s |\n", kind, strings.Join(same[kind], "; "))
 	}
+
 	moving := filepath.Join(stack.Root(), "docs", "moving.md")
 	text, err := os.ReadFile(moving)
 	if err != nil {
@@ -96,6 +98,7 @@ func TestDocumentedSetup(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := &centralDNS{T: t, Stack: s, etcd: e}
+
 	port, err := stack.FreePort()
 	c.must(err)
 	wildcards, err := stack.FreePort()
@@ -110,6 +113,7 @@ func TestDocumentedSetup(t *testing.T) {
 		`":8080"`, listen(0), `":8181"`, listen(1), `":9153"`, listen(2),
 		"server:\n", fmt.Sprintf("server:\n  port: %d\n  wildcardPort: %d\n  bind: [127.0.0.1]\n", port, wildcards),
 	).Replace(documented(t, "yaml"))
+
 	dir := t.TempDir()
 	write := func(name, content string) string {
 		path := filepath.Join(dir, name)
@@ -128,6 +132,7 @@ func TestDocumentedSetup(t *testing.T) {
 		c.must(central.Setup(t.Context(), options, &out))
 		return out.String()
 	}
+
 	output := setUp()
 	for _, want := range []string{
 		"added user skydns.cluster.workload02", "wrote /skydns/cluster/openmcp/dns/ns/ns1", "turned authentication on",
@@ -139,6 +144,7 @@ func TestDocumentedSetup(t *testing.T) {
 	if output := setUp(); output != "" {
 		t.Errorf("the second run prints %q", output)
 	}
+
 	write("skydns.cluster.workload01", "renewed")
 	if output, want := setUp(), "changed the password of user skydns.cluster.workload01\n"; output != want {
 		t.Errorf("with a renewed password Setup prints %q, want %q", output, want)
@@ -152,11 +158,13 @@ func TestDocumentedSetup(t *testing.T) {
 
 	parsed, err := central.Load(config)
 	c.must(err)
-	c.landscape, c.server, c.addr = parsed.Landscape, parsed.Server, fmt.Sprintf("127.0.0.1:%d", port)
+	c.landscape = parsed.Landscape
+	c.server = parsed.Server
+	c.addr = fmt.Sprintf("127.0.0.1:%d", port)
 	c.probe = "openmcp.cluster"
 	c.runCoreDNS()
-	got, want := answer(c.query("openmcp.cluster",
-		"NS")), "openmcp.cluster NS ns1.ns.dns.openmcp.cluster | openmcp.cluster NS ns2.ns.dns.openmcp.cluster"
+	got := answer(c.query("openmcp.cluster", "NS"))
+	want := "openmcp.cluster NS ns1.ns.dns.openmcp.cluster | openmcp.cluster NS ns2.ns.dns.openmcp.cluster"
 	if got != want {
 		t.Errorf("the zone's name servers are %s, want %s", got, want)
 	}
@@ -165,6 +173,7 @@ func TestDocumentedSetup(t *testing.T) {
 			t.Errorf("%s is answered %s, want that it exists and has no address", query, got)
 		}
 	}
+
 	for i, path := range []string{"/health", "/ready"} {
 		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+listen(i)+path, nil)
 		c.must(err)
@@ -197,7 +206,9 @@ func TestDocumentedWebhook(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	password, config := filepath.Join(dir, "password"), filepath.Join(dir, "webhook.yaml")
+
+	password := filepath.Join(dir, "password")
+	config := filepath.Join(dir, "webhook.yaml")
 	text := strings.NewReplacer("/etc/etcd-client/ca.crt", e.CAFile,
 		"/etc/etcd-client/tls.crt", e.CertFile, "/etc/etcd-client/tls.key", e.KeyFile,
 		"/etc/etcd-client/password", password).Replace(documented(t, "yaml webhook"))
@@ -206,6 +217,7 @@ func TestDocumentedWebhook(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	out, err := exec.CommandContext(t.Context(), program, "--check", "--config="+config).CombinedOutput()
 	if err != nil || !strings.Contains(string(out), "workload01.openmcp.cluster") {
 		t.Errorf("%v: %s", err, out)

@@ -108,14 +108,18 @@ func (c *centralDNS) startCoreDNS() {
 		c.must(err)
 		ports[i] = port
 	}
-	c.server.Port, c.server.Bind = ports[0], []string{"127.0.0.1"}
-	c.server.Wildcards, c.server.WildcardPort = true, ports[1]
-	c.server.Ready = fmt.Sprintf("127.0.0.1:%d", ports[2])
+	dnsPort, wildcardPort, readyPort := ports[0], ports[1], ports[2]
+
+	c.server.Port = dnsPort
+	c.server.Bind = []string{"127.0.0.1"}
+	c.server.Wildcards = true
+	c.server.WildcardPort = wildcardPort
+	c.server.Ready = fmt.Sprintf("127.0.0.1:%d", readyPort)
 	c.server.Etcd = central.Etcd{
 		Endpoints: []string{c.etcd.Endpoint}, CAFile: c.etcd.CAFile, CertFile: c.etcd.CertFile, KeyFile: c.etcd.KeyFile,
 		User: c.landscape.CoreDNSRole(), PasswordEnv: "ETCD_PASSWORD",
 	}
-	c.addr = fmt.Sprintf("127.0.0.1:%d", ports[0])
+	c.addr = fmt.Sprintf("127.0.0.1:%d", dnsPort)
 	c.runCoreDNS()
 }
 
@@ -138,6 +142,7 @@ func (c *centralDNS) tryCoreDNS(ctx context.Context) error {
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		return err
 	}
+
 	program, err := stack.Tool("coredns")
 	if err != nil {
 		return err

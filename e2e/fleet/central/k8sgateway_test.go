@@ -18,87 +18,140 @@ type row struct{ what, query, plugin, ours, why string }
 // rows uses names relative to the cluster's zone. "@" is the apex, and {} in an answer is the zone's name.
 func rows() []row {
 	return []row{
-		{"Ingress, IPv4", "web A", "web.{} A 192.0.2.10", "", ""},
-		{"Ingress, IPv6", "web AAAA", "web.{} AAAA 2001:db8::10", "", ""},
-		{"second host of an Ingress", "second A", "second.{} A 192.0.2.11", "", ""},
-		{"name in upper case", "WEB A", "web.{} A 192.0.2.10", "", ""},
-		{"IPv6 where there is IPv4 only", "v4 AAAA", "NODATA", "", ""},
-		{"IPv4 where there is IPv6 only", "v6 A", "NODATA", "", ""},
-		{"HTTPS where there is an address", "v4 HTTPS", "NODATA", "", ""},
-		{"CNAME where there is an address", "v4 CNAME", "NODATA", "", ""},
+		{what: "Ingress, IPv4", query: "web A", plugin: "web.{} A 192.0.2.10"},
+		{what: "Ingress, IPv6", query: "web AAAA", plugin: "web.{} AAAA 2001:db8::10"},
+		{what: "second host of an Ingress", query: "second A", plugin: "second.{} A 192.0.2.11"},
+		{what: "name in upper case", query: "WEB A", plugin: "web.{} A 192.0.2.10"},
+		{what: "IPv6 where there is IPv4 only", query: "v4 AAAA", plugin: "NODATA"},
+		{what: "IPv4 where there is IPv6 only", query: "v6 A", plugin: "NODATA"},
+		{what: "HTTPS where there is an address", query: "v4 HTTPS", plugin: "NODATA"},
+		{what: "CNAME where there is an address", query: "v4 CNAME", plugin: "NODATA"},
 		{
-			"TXT where there is an address", "v4 TXT", "NXDOMAIN", "NODATA", "the name exists; NXDOMAIN would deny its address, too (RFC 2308 §2.1)",
+			what:   "TXT where there is an address",
+			query:  "v4 TXT",
+			plugin: "NXDOMAIN",
+			ours:   "NODATA",
+			why:    "the name exists; NXDOMAIN would deny its address, too (RFC 2308 §2.1)",
 		},
-		{"unknown name", "nobody A", "NXDOMAIN", "", ""},
-		{"unknown name, IPv6", "nobody AAAA", "NXDOMAIN", "", ""},
-		{"unknown name, HTTPS", "nobody HTTPS", "NODATA", "NXDOMAIN", "the name does not exist for any type (RFC 2308 §2.1)"},
-		{"filtered Ingress class", "private A", "NXDOMAIN", "", ""},
+		{what: "unknown name", query: "nobody A", plugin: "NXDOMAIN"},
+		{what: "unknown name, IPv6", query: "nobody AAAA", plugin: "NXDOMAIN"},
 		{
-			"Ingress without class", "classless A", "no answer", "NXDOMAIN",
-			"with a class filter the plugin panics; external-dns ignores the Ingress",
+			what:   "unknown name, HTTPS",
+			query:  "nobody HTTPS",
+			plugin: "NODATA",
+			ours:   "NXDOMAIN",
+			why:    "the name does not exist for any type (RFC 2308 §2.1)",
 		},
-		{"object with the ignore label", "ignored A", "NXDOMAIN", "", ""},
+		{what: "filtered Ingress class", query: "private A", plugin: "NXDOMAIN"},
 		{
-			"Ingress at a cloud's host name", "cloud A", "cloud.{} A 198.51.100.7",
-			"cloud.{} CNAME lb-1.cloud.example.net | lb-1.cloud.example.net A 198.51.100.7", "CoreDNS looks up the alias; the address is the same",
+			what:   "Ingress without class",
+			query:  "classless A",
+			plugin: "no answer",
+			ours:   "NXDOMAIN",
+			why:    "with a class filter the plugin panics; external-dns ignores the Ingress",
 		},
-
-		{"Service by name and namespace", "db.shop A", "db.shop.{} A 192.0.2.30", "", ""},
-		{"Service by name and namespace, IPv6", "db.shop AAAA", "db.shop.{} AAAA 2001:db8::30", "", ""},
-		{"Service with external IPs", "external.shop A", "external.shop.{} A 192.0.2.31", "", ""},
-		{"Service by host name annotation", "queue A", "queue.{} A 192.0.2.33", "", ""},
-		{"Service by wildcard annotation", "x.queue A", "x.queue.{} A 192.0.2.33", "", ""},
-		{"Service with a host name annotation, by name and namespace", "named.shop A", "NXDOMAIN", "", ""},
-		{"Service by coredns.io/hostname", "old A", "old.{} A 192.0.2.34", "", ""},
-		{"Service resolved to its endpoints", "echo.shop A", "echo.shop.{} A 10.0.0.5", "", ""},
-		{"headless Service resolved to its endpoints", "peers.shop A", "peers.shop.{} A 10.0.0.8 | peers.shop.{} A 10.0.0.9", "", ""},
-		{"load balancer resolved to its endpoints", "direct.shop A", "direct.shop.{} A 10.0.0.10", "", ""},
-		{"Service without a request for its endpoints", "quiet.shop A", "NXDOMAIN", "", ""},
-
-		{"HTTPRoute", "http A", "http.{} A 192.0.2.20", "", ""},
-		{"GRPCRoute", "grpc A", "grpc.{} A 192.0.2.20", "", ""},
-		{"TLSRoute", "tls A", "tls.{} A 192.0.2.20", "", ""},
-		{"filtered Gateway class", "route A", "NXDOMAIN", "", ""},
-
-		{"wildcard", "x.apps A", "x.apps.{} A 192.0.2.15", "", ""},
-		{"IPv6 of an IPv4 wildcard", "x.apps AAAA", "NODATA", "", ""},
-		{"host beside a wildcard", "own.apps A", "own.apps.{} A 192.0.2.20", "", ""},
-		{"two labels below a wildcard", "y.x.apps A", "NXDOMAIN", "", ""},
-		{"the wildcard itself", "*.apps A", "*.apps.{} A 192.0.2.15", "", ""},
-		{"name above a wildcard", "apps A", "NXDOMAIN", "NODATA", "there are names below it, so it exists (RFC 8020)"},
-
+		{what: "object with the ignore label", query: "ignored A", plugin: "NXDOMAIN"},
 		{
-			"DNSEndpoint", "one A", "one.{} A 192.0.2.41 | one.{} A 192.0.2.42", "one.{} A 192.0.2.41",
-			"the plugin answers with all addresses in the object, also those of other names",
-		},
-		{"DNSEndpoint, text", "note TXT", `note.{} TXT "v=spf1 -all"`, "", ""},
-		{"host in an Ingress and a DNSEndpoint", "contested A", "contested.{} A 192.0.2.18", "", ""},
-
-		{"Node", "n1 A", "n1.{} A 192.0.2.51", "", ""},
-		{
-			"Node with two addresses", "n2 A", "n2.{} A 192.0.2.52", "n2.{} A 198.51.100.52",
-			"external-dns prefers the external address; the plugin uses the type in its configuration",
+			what:   "Ingress at a cloud's host name",
+			query:  "cloud A",
+			plugin: "cloud.{} A 198.51.100.7",
+			ours:   "cloud.{} CNAME lb-1.cloud.example.net | lb-1.cloud.example.net A 198.51.100.7",
+			why:    "CoreDNS looks up the alias; the address is the same",
 		},
 
+		{what: "Service by name and namespace", query: "db.shop A", plugin: "db.shop.{} A 192.0.2.30"},
+		{what: "Service by name and namespace, IPv6", query: "db.shop AAAA", plugin: "db.shop.{} AAAA 2001:db8::30"},
+		{what: "Service with external IPs", query: "external.shop A", plugin: "external.shop.{} A 192.0.2.31"},
+		{what: "Service by host name annotation", query: "queue A", plugin: "queue.{} A 192.0.2.33"},
+		{what: "Service by wildcard annotation", query: "x.queue A", plugin: "x.queue.{} A 192.0.2.33"},
+		{what: "Service with a host name annotation, by name and namespace", query: "named.shop A", plugin: "NXDOMAIN"},
+		{what: "Service by coredns.io/hostname", query: "old A", plugin: "old.{} A 192.0.2.34"},
+		{what: "Service resolved to its endpoints", query: "echo.shop A", plugin: "echo.shop.{} A 10.0.0.5"},
 		{
-			"zone, SOA", "@ SOA", "{} SOA dns1.kube-system.{}", "{} SOA ns.dns.{}",
-			"CoreDNS's etcd plugin sets this name; it resolves to the central DNS",
+			what:   "headless Service resolved to its endpoints",
+			query:  "peers.shop A",
+			plugin: "peers.shop.{} A 10.0.0.8 | peers.shop.{} A 10.0.0.9",
 		},
+		{what: "load balancer resolved to its endpoints", query: "direct.shop A", plugin: "direct.shop.{} A 10.0.0.10"},
+		{what: "Service without a request for its endpoints", query: "quiet.shop A", plugin: "NXDOMAIN"},
+
+		{what: "HTTPRoute", query: "http A", plugin: "http.{} A 192.0.2.20"},
+		{what: "GRPCRoute", query: "grpc A", plugin: "grpc.{} A 192.0.2.20"},
+		{what: "TLSRoute", query: "tls A", plugin: "tls.{} A 192.0.2.20"},
+		{what: "filtered Gateway class", query: "route A", plugin: "NXDOMAIN"},
+
+		{what: "wildcard", query: "x.apps A", plugin: "x.apps.{} A 192.0.2.15"},
+		{what: "IPv6 of an IPv4 wildcard", query: "x.apps AAAA", plugin: "NODATA"},
+		{what: "host beside a wildcard", query: "own.apps A", plugin: "own.apps.{} A 192.0.2.20"},
+		{what: "two labels below a wildcard", query: "y.x.apps A", plugin: "NXDOMAIN"},
+		{what: "the wildcard itself", query: "*.apps A", plugin: "*.apps.{} A 192.0.2.15"},
 		{
-			"zone, NS", "@ NS", "{} NS dns1.kube-system.{}", "{} NS ns1.ns.dns.{} | {} NS ns2.ns.dns.{}",
-			"these are the addresses of the central DNS",
+			what:   "name above a wildcard",
+			query:  "apps A",
+			plugin: "NXDOMAIN",
+			ours:   "NODATA",
+			why:    "there are names below it, so it exists (RFC 8020)",
 		},
-		{"address of the name server", "ns1.ns.dns A", "NXDOMAIN", "ns1.ns.dns.{} A 192.0.2.53", "in the plugin it is dns1.kube-system"},
-		{"address of the SOA's name server", "ns.dns A", "NXDOMAIN", "ns.dns.{} A 192.0.2.53", "in the plugin it is dns1.kube-system"},
-		{"Ingress at the zone's own name", "@ A", "{} A 192.0.2.16", "", ""},
-		{"zone, IPv6", "@ AAAA", "NODATA", "", ""},
 
 		{
-			"TTL by annotation", "v4 TTL", "1m0s", "1s",
-			"the cache lowers it to maxTTL, so that a change shows at once; " +
+			what:   "DNSEndpoint",
+			query:  "one A",
+			plugin: "one.{} A 192.0.2.41 | one.{} A 192.0.2.42",
+			ours:   "one.{} A 192.0.2.41",
+			why:    "the plugin answers with all addresses in the object, also those of other names",
+		},
+		{what: "DNSEndpoint, text", query: "note TXT", plugin: `note.{} TXT "v=spf1 -all"`},
+		{what: "host in an Ingress and a DNSEndpoint", query: "contested A", plugin: "contested.{} A 192.0.2.18"},
+
+		{what: "Node", query: "n1 A", plugin: "n1.{} A 192.0.2.51"},
+		{
+			what:   "Node with two addresses",
+			query:  "n2 A",
+			plugin: "n2.{} A 192.0.2.52",
+			ours:   "n2.{} A 198.51.100.52",
+			why:    "external-dns prefers the external address; the plugin uses the type in its configuration",
+		},
+
+		{
+			what:   "zone, SOA",
+			query:  "@ SOA",
+			plugin: "{} SOA dns1.kube-system.{}",
+			ours:   "{} SOA ns.dns.{}",
+			why:    "CoreDNS's etcd plugin sets this name; it resolves to the central DNS",
+		},
+		{
+			what:   "zone, NS",
+			query:  "@ NS",
+			plugin: "{} NS dns1.kube-system.{}",
+			ours:   "{} NS ns1.ns.dns.{} | {} NS ns2.ns.dns.{}",
+			why:    "these are the addresses of the central DNS",
+		},
+		{
+			what:   "address of the name server",
+			query:  "ns1.ns.dns A",
+			plugin: "NXDOMAIN",
+			ours:   "ns1.ns.dns.{} A 192.0.2.53",
+			why:    "in the plugin it is dns1.kube-system",
+		},
+		{
+			what:   "address of the SOA's name server",
+			query:  "ns.dns A",
+			plugin: "NXDOMAIN",
+			ours:   "ns.dns.{} A 192.0.2.53",
+			why:    "in the plugin it is dns1.kube-system",
+		},
+		{what: "Ingress at the zone's own name", query: "@ A", plugin: "{} A 192.0.2.16"},
+		{what: "zone, IPv6", query: "@ AAAA", plugin: "NODATA"},
+
+		{
+			what:   "TTL by annotation",
+			query:  "v4 TTL",
+			plugin: "1m0s",
+			ours:   "1s",
+			why: "the cache lowers it to maxTTL, so that a change shows at once; " +
 				"with a higher maxTTL the annotation counts, while the plugin has one TTL for all",
 		},
-		{"TTL by default", "web TTL", "1m0s", "1s", "the view has 1m0s, the cache lowers it to maxTTL"},
+		{what: "TTL by default", query: "web TTL", plugin: "1m0s", ours: "1s", why: "the view has 1m0s, the cache lowers it to maxTTL"},
 	}
 }
 
@@ -113,6 +166,7 @@ func TestAnswersMatchK8sGateway(t *testing.T) {
 	start := time.Now()
 	k.publish()
 	t.Logf("everything is published %s after external-dns started", time.Since(start).Round(time.Millisecond))
+
 	differ := 0
 	for _, r := range rows() {
 		want := r.ours
@@ -122,6 +176,7 @@ func TestAnswersMatchK8sGateway(t *testing.T) {
 		if (r.ours == "") != (r.why == "") {
 			t.Errorf("%s: a difference needs a reason, and a reason a difference", r.what)
 		}
+
 		name, typ, _ := strings.Cut(r.query, " ")
 		got := k.lookup(name, typ)
 		verdict := "as the plugin"
@@ -130,7 +185,8 @@ func TestAnswersMatchK8sGateway(t *testing.T) {
 			verdict = "the plugin: " + r.plugin + "; " + r.why
 		}
 		t.Logf("%-40s %-16s %s  (%s)", r.what, r.query, strings.ReplaceAll(got, k.zone, "{}"), strings.ReplaceAll(verdict, k.zone, "{}"))
-		if want = strings.ReplaceAll(want, "{}", k.zone); got != want {
+		want = strings.ReplaceAll(want, "{}", k.zone)
+		if got != want {
 			t.Errorf("%s: %s is answered\n\t%s, want\n\t%s", r.what, r.query, got, want)
 		}
 	}
@@ -148,12 +204,13 @@ func (k *cluster) lookup(name, typ string) string {
 		full = k.zone
 	}
 	if typ == "TTL" {
-		ttl := k.query(full, "A").Answer
-		if len(ttl) == 0 {
+		records := k.query(full, "A").Answer
+		if len(records) == 0 {
 			return "no answer"
 		}
-		return (time.Duration(ttl[0].Header().Ttl) * time.Second).String()
+		return (time.Duration(records[0].Header().Ttl) * time.Second).String()
 	}
+
 	in := k.query(full, typ)
 	if !in.Authoritative && in.Rcode != dns.RcodeServerFailure {
 		k.Errorf("the answer to %s %s is not authoritative", full, typ)
@@ -183,6 +240,7 @@ func cloudDNS(t *testing.T) string {
 		}
 		_ = w.WriteMsg(m)
 	})
+
 	for _, network := range []string{"udp", "tcp"} {
 		s := &dns.Server{Addr: addr, Net: network, Handler: handler}
 		started := make(chan struct{})

@@ -35,6 +35,7 @@ func TestLintFindingsMatchCoreDNS(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	www := map[string]string{"www/1": `{"host":"192.0.2.1","ttl":60,"targetstrip":1,"group":"www"}`}
 	for _, tt := range []struct {
 		code    etcdlint.Code
@@ -43,7 +44,8 @@ func TestLintFindingsMatchCoreDNS(t *testing.T) {
 		answers map[string]string // "name type" → answer, {} being the zone
 	}{
 		{
-			code: etcdlint.Malformed, keys: map[string]string{"a/b/1": `{"host":"192.0.2.9","port":"443"}`},
+			code:    etcdlint.Malformed,
+			keys:    map[string]string{"a/b/1": `{"host":"192.0.2.9","port":"443"}`},
 			answers: map[string]string{"b.a.{} A": "SERVFAIL", "a.{} A": "SERVFAIL", "{} TXT": "SERVFAIL", "www.{} A": "www.{} A 192.0.2.1"},
 		},
 		{
@@ -52,16 +54,19 @@ func TestLintFindingsMatchCoreDNS(t *testing.T) {
 			answers: map[string]string{"shop.{} A": "NXDOMAIN", "Shop.{} A": "NXDOMAIN"},
 		},
 		{
-			code: etcdlint.Wildcard, keys: map[string]string{"apps/*": `{"host":"192.0.2.9","ttl":60}`},
+			code:    etcdlint.Wildcard,
+			keys:    map[string]string{"apps/*": `{"host":"192.0.2.9","ttl":60}`},
 			answers: map[string]string{"foo.apps.{} A": "NXDOMAIN", "any.{} A": "any.{} A 192.0.2.1 | any.{} A 192.0.2.9"},
 		},
 		{code: etcdlint.NoName, keys: map[string]string{"/x": `{"host":"192.0.2.9","ttl":60}`}, answers: map[string]string{"x.{} A": "NXDOMAIN"}},
 		{
-			code: etcdlint.Hidden, keys: map[string]string{"x": `{"host":"192.0.2.8","ttl":60}`, "x/y": `{"host":"192.0.2.9","ttl":60,"group":"y"}`},
+			code:    etcdlint.Hidden,
+			keys:    map[string]string{"x": `{"host":"192.0.2.8","ttl":60}`, "x/y": `{"host":"192.0.2.9","ttl":60,"group":"y"}`},
 			answers: map[string]string{"x.{} A": "x.{} A 192.0.2.9", "y.x.{} A": "y.x.{} A 192.0.2.9"},
 		},
 		{
-			code: etcdlint.NameServer, keys: map[string]string{"dns/ns/2": `{"host":"ns.example.net","ttl":60,"group":"x"}`},
+			code:    etcdlint.NameServer,
+			keys:    map[string]string{"dns/ns/2": `{"host":"ns.example.net","ttl":60,"group":"x"}`},
 			answers: map[string]string{"{} NS": "SERVFAIL"},
 		},
 		{
@@ -70,33 +75,39 @@ func TestLintFindingsMatchCoreDNS(t *testing.T) {
 			answers: map[string]string{"x.{} A": "x.{} CNAME 192.0.2.9:443"},
 		},
 		{
-			code: etcdlint.HostAndText, keys: map[string]string{"x/1": `{"host":"192.0.2.9","text":"note","ttl":60}`},
+			code:    etcdlint.HostAndText,
+			keys:    map[string]string{"x/1": `{"host":"192.0.2.9","text":"note","ttl":60}`},
 			answers: map[string]string{"x.{} TXT": "NODATA", "x.{} A": "x.{} A 192.0.2.9"},
 		},
 		{
-			code: etcdlint.NameAndText, keys: map[string]string{
+			code: etcdlint.NameAndText,
+			keys: map[string]string{
 				"x/1":    `{"host":"www.{}","text":"note","ttl":60,"targetstrip":1}`,
 				"_sip/1": `{"host":"www.{}","port":5060,"text":"note","ttl":60,"targetstrip":1}`,
 			},
 			answers: map[string]string{"x.{} A": "NODATA", "x.{} TXT": `x.{} TXT "note"`, "_sip.{} SRV": "NODATA"},
 		},
 		{
-			code: etcdlint.NoApex, keys: map[string]string{"x/1": `{"host":"192.0.2.9","ttl":60,"targetstrip":1}`},
+			code:    etcdlint.NoApex,
+			keys:    map[string]string{"x/1": `{"host":"192.0.2.9","ttl":60,"targetstrip":1}`},
 			answers: map[string]string{"{} A": "{} A 192.0.2.1 | {} A 192.0.2.9"},
 		},
 		{
-			code: etcdlint.SlowApex, keys: map[string]string{"$": `{"host":"{}","port":-1,"priority":-1,"targetstrip":1,"group":"{}"}`},
+			code:    etcdlint.SlowApex,
+			keys:    map[string]string{"$": `{"host":"{}","port":-1,"priority":-1,"targetstrip":1,"group":"{}"}`},
 			answers: map[string]string{"{} A": "NODATA"},
 		},
 		{
-			code: etcdlint.Below, keys: map[string]string{
+			code: etcdlint.Below,
+			keys: map[string]string{
 				"x/1":   `{"host":"192.0.2.8","ttl":60,"targetstrip":1}`,
 				"x/y/1": `{"host":"192.0.2.9","ttl":60,"targetstrip":1}`,
 			},
 			answers: map[string]string{"x.{} A": "x.{} A 192.0.2.8 | x.{} A 192.0.2.9"},
 		},
 		{
-			code: etcdlint.AliasBeside, keys: map[string]string{
+			code: etcdlint.AliasBeside,
+			keys: map[string]string{
 				"x/1": `{"host":"www.{}","ttl":60,"targetstrip":1}`,
 				"x/2": `{"host":"192.0.2.9","ttl":60,"targetstrip":1}`,
 			},
@@ -112,7 +123,8 @@ func TestLintFindingsMatchCoreDNS(t *testing.T) {
 		{code: etcdlint.Empty, keys: map[string]string{"x/1": `{ }`}, answers: map[string]string{"x.{} A": "NODATA"}},
 		{code: etcdlint.NoTTL, keys: map[string]string{"x/1": `{"host":"192.0.2.9"}`}, answers: map[string]string{"x.{} TTL": "at least 5m0s"}},
 		{
-			code: etcdlint.Pointer, keys: map[string]string{
+			code: etcdlint.Pointer,
+			keys: map[string]string{
 				"1/0badcafe": `{"host":"www.example.org","ttl":60}`,
 				"2":          `{"host":"www.example.org","ttl":60}`,
 				"3":          `{"host":"www.example.org","text":"note","ttl":60}`,
@@ -129,6 +141,7 @@ func TestLintFindingsMatchCoreDNS(t *testing.T) {
 			labels := strings.Split(zone, ".")
 			slices.Reverse(labels)
 			dir := "/skydns/" + strings.Join(labels, "/") + "/"
+
 			put := func(key, value string, opts ...clientv3.OpOption) {
 				if _, err := client.Put(t.Context(), key, strings.ReplaceAll(value, "{}", zone), opts...); err != nil {
 					t.Fatal(err)
@@ -148,16 +161,21 @@ func TestLintFindingsMatchCoreDNS(t *testing.T) {
 			if tt.code == etcdlint.Outside {
 				put("/skydns/example/elsewhere/x/1", `{"host":"192.0.2.9","ttl":60}`)
 			}
+
 			all, _, err := etcdlint.Read(t.Context(), client, path)
 			if err != nil {
 				t.Fatal(err)
 			}
 			zones := []string{zone}
-			if !slices.ContainsFunc(etcdlint.Lint(etcdlint.Layout{Path: path, Zones: zones}, all), func(f etcdlint.Finding) bool {
-				return f.Code == tt.code && (strings.HasPrefix(f.Key, dir) || tt.code == etcdlint.Outside)
-			}) {
+			findings := etcdlint.Lint(etcdlint.Layout{Path: path, Zones: zones}, all)
+			isExpected := func(f etcdlint.Finding) bool {
+				keyMatches := strings.HasPrefix(f.Key, dir) || tt.code == etcdlint.Outside
+				return f.Code == tt.code && keyMatches
+			}
+			if !slices.ContainsFunc(findings, isExpected) {
 				t.Errorf("%s is not found", tt.code)
 			}
+
 			d, err := stack.ForTest(t).CoreDNS(t.Context(), stack.CoreDNSConfig{Zones: zones, Etcd: e})
 			if err != nil {
 				t.Fatal(err)
@@ -183,7 +201,9 @@ func (c *centralDNS) requireTTL(name, want string) {
 	c.must(err)
 	bound, err := time.ParseDuration(want[strings.LastIndexByte(want, ' ')+1:])
 	c.must(err)
-	if strings.HasPrefix(want, "at most") && ttl > bound || strings.HasPrefix(want, "at least") && ttl < bound {
+	isTooLong := strings.HasPrefix(want, "at most") && ttl > bound
+	isTooShort := strings.HasPrefix(want, "at least") && ttl < bound
+	if isTooLong || isTooShort {
 		c.Errorf("the TTL of %s is %s, want %s", name, ttl, want)
 	}
 }
@@ -197,39 +217,35 @@ func TestLintFindsOnlyInvalidKeys(t *testing.T) {
 	var out bytes.Buffer
 
 	// Write more than two pages of valid keys, and two invalid keys.
+	letter := func(n int) string { return string(rune('a' + n)) }
 	for batch := range 250 {
 		var ops []clientv3.Op
 		for i := range 100 {
-			ops = append(
-				ops,
-				clientv3.OpPut(
-					strings.Join([]string{
-						"/skydns/example/lab/c1/h" + string(rune('a'+batch%26)), string(rune('a' + batch/26)),
-						"n" + string(rune('a'+i/26)), string(rune('a' + i%26)), "1",
-					}, "/"),
-					`{"host":"192.0.2.1","ttl":60,"group":"x"}`,
-				),
-			)
+			key := "/skydns/example/lab/c1/h" + letter(batch%26) + "/" + letter(batch/26) + "/n" + letter(i/26) + "/" + letter(i%26) + "/1"
+			ops = append(ops, clientv3.OpPut(key, `{"host":"192.0.2.1","ttl":60,"group":"x"}`))
 		}
 		_, err := c.root.Txn(t.Context()).Then(ops...).Commit()
 		c.must(err)
 	}
 	c.put("/skydns/example/lab/c1/bad/1", `{"ttl":"60"}`)
 	c.put("/skydns/example/lab/c2/Bad/1", `{"host":"192.0.2.1","ttl":60}`)
+
 	start := time.Now()
 	err := etcdlint.Run(t.Context(), options, &out)
 	t.Logf("25,000 keys read and checked in %s", time.Since(start).Round(time.Millisecond))
 	var found *etcdlint.Found
-	if !errors.As(err, &found) || found.Findings != 2 || etcdlint.ExitCode(err) != 1 ||
-		!strings.Contains(out.String(), "2 errors, 0 warnings, 0 notes") {
+	failsWithTwoFindings := errors.As(err, &found) && found.Findings == 2 && etcdlint.ExitCode(err) == 1
+	if !failsWithTwoFindings || !strings.Contains(out.String(), "2 errors, 0 warnings, 0 notes") {
 		t.Errorf("%v:\n%s", err, &out)
 	}
+
 	out.Reset()
 	options.Output = "json"
 	err = etcdlint.Run(t.Context(), options, &out)
 	var report etcdlint.Report
 	jsonErr := json.Unmarshal(out.Bytes(), &report)
-	if jsonErr != nil || err == nil || len(report.Findings) != 2 || report.Keys < 25_000 || report.Findings[0].Severity != etcdlint.Error {
+	reportMatches := len(report.Findings) == 2 && report.Keys >= 25_000 && report.Findings[0].Severity == etcdlint.Error
+	if jsonErr != nil || err == nil || !reportMatches {
 		t.Errorf("%v, %v:\n%s", err, jsonErr, &out)
 	}
 }

@@ -43,6 +43,7 @@ func TestCachedAnswersSurviveEtcdOutage(t *testing.T) {
 	c.startCoreDNS()
 	down := alerttest.Watch(t, "central-dns", "SpokednsCentralDNSDown", metrics)
 	fails := alerttest.Watch(t, "central-dns", "SpokednsCentralDNSFails", metrics)
+
 	www, wild := c.publishRecords("c1")
 	www2, _ := c.publishRecords("c2")
 	for name, want := range map[string]string{www: www + " A 192.0.2.1", wild: wild + " A 192.0.2.2"} {
@@ -52,6 +53,7 @@ func TestCachedAnswersSurviveEtcdOutage(t *testing.T) {
 	}
 	down.Silent()
 	fails.Silent()
+
 	time.Sleep(2 * time.Second) // the answers are older than their TTL
 	c.etcd.Kill()
 	for name, want := range map[string]string{www: www + " A 192.0.2.1", wild: wild + " A 192.0.2.2"} {
@@ -62,6 +64,7 @@ func TestCachedAnswersSurviveEtcdOutage(t *testing.T) {
 			t.Errorf("%s is answered %s, want %s with a TTL of 1 s", name, in.Answer, want)
 		}
 	}
+
 	for i, name := range []string{www2, "nobody.c1." + base} {
 		start := time.Now()
 		if got := answer(c.query(name, "A")); got != "SERVFAIL" {
@@ -74,6 +77,7 @@ func TestCachedAnswersSurviveEtcdOutage(t *testing.T) {
 		}
 	}
 	fails.Fires()
+
 	c.must(c.etcd.Restart(t.Context()))
 	start := time.Now()
 	c.must(stack.EventuallyAnswers(t.Context(), c.addr, www2, "A", "192.0.2.1"))
@@ -85,6 +89,7 @@ func TestCachedAnswersSurviveEtcdOutage(t *testing.T) {
 		}
 		return nil
 	}))
+
 	c.coreDNS.Kill()
 	down.Fires()
 }
@@ -96,6 +101,7 @@ func TestAlertForEtcdWithoutUsers(t *testing.T) {
 	c.must(err)
 	noUsers := alerttest.Watch(t, "central-dns", "SpokednsCentralEtcdWithoutUsers", etcd.Endpoint)
 	noUsers.Fires()
+
 	client, err := etcd.Client()
 	c.must(err)
 	defer client.Close()
@@ -113,6 +119,7 @@ func TestAlertForEtcdWithoutALeader(t *testing.T) {
 	alerttest.Served(t, "central-dns", "etcd_", etcd.Endpoint)
 	noLeader := alerttest.Watch(t, "central-dns", "SpokednsCentralEtcdWithoutLeader", etcd.Endpoint)
 	noLeader.Silent()
+
 	client, err := etcd.Client()
 	c.must(err)
 	defer client.Close()
@@ -149,6 +156,7 @@ func TestCoreDNSAnswersAfterRestart(t *testing.T) {
 	c.server.Etcd.User, c.server.Etcd.PasswordEnv = "", ""
 	restart()
 	c.must(stack.EventuallyAnswers(t.Context(), c.addr, www, "A", "192.0.2.1"))
+
 	c.etcd.Kill()
 	restart()
 	if got := answer(c.query(www, "A")); got != "SERVFAIL" {
@@ -183,6 +191,7 @@ func TestNamesSurviveClusterOutage(t *testing.T) {
 	k := c.newCluster("c1")
 	c.must(k.api.ApplyYAML(t.Context(), manifest(k.zone)))
 	k.publish()
+
 	k.dns.Kill()
 	k.webhook.Kill()
 	k.api.Kill()
@@ -201,6 +210,7 @@ func TestLatency(t *testing.T) {
 	c.uncached = true
 	c.startCoreDNS()
 	www, wild := c.publishRecords("c1")
+
 	zone := c.zoneOf("c2")
 	var changes []backend.Change
 	for i := range 10_000 {
@@ -215,6 +225,7 @@ func TestLatency(t *testing.T) {
 		}
 	}
 	c.must(c.backend(t, "c2").Apply(t.Context(), zone, changes))
+
 	for what, q := range map[string]struct{ name, typ, want string }{
 		"a name":                 {www, "A", www + " A 192.0.2.1"},
 		"a name of many":         {"h77." + zone, "A", "h77." + zone + " A 10.0.0.77"},
@@ -231,7 +242,8 @@ func TestLatency(t *testing.T) {
 			start := time.Now()
 			got := answer(c.query(q.name, q.typ))
 			took := time.Since(start)
-			slowest, sum = max(slowest, took), sum+took
+			slowest = max(slowest, took)
+			sum += took
 			if got != q.want {
 				t.Fatalf("%s: %s is answered %.200s, want %s", what, q.name, got, q.want)
 			}
@@ -247,12 +259,14 @@ func TestClusterMissingFromCorefileResolves(t *testing.T) {
 	zone := c.zoneOf("c1")
 	apex := backend.RRset{Key: backend.Key{Name: zone, Type: "A"}, TTL: time.Minute, Values: []string{"192.0.2.9"}}
 	c.must(c.backend(t, "c1").Apply(t.Context(), zone, []backend.Change{{New: &apex}}))
+
 	all := c.landscape
 	c.landscape.Clusters = nil
 	c.uncached = true
 	c.startCoreDNS()
 	c.landscape = all
 	www, wild := c.publishRecords("c1")
+
 	require := func(nameServers string) {
 		t.Helper()
 		for query, want := range map[string]string{
@@ -266,6 +280,7 @@ func TestClusterMissingFromCorefileResolves(t *testing.T) {
 		}
 	}
 	require("NODATA")
+
 	c.coreDNS.Stop()
 	c.runCoreDNS()
 	require(zone + " NS ns1.ns.dns." + zone + " | " + zone + " NS ns2.ns.dns." + zone)

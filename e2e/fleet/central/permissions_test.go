@@ -33,10 +33,12 @@ func TestUsersReachTheirOwnKeysOnly(t *testing.T) {
 		_, err := client.Delete(t.Context(), key, clientv3.WithPrefix())
 		return err
 	}
-	if changed, err := central.Apply(t.Context(), c1, c.landscape, c.passwords()); !errors.Is(err, rpctypes.ErrPermissionDenied) ||
-		len(changed) > 0 {
+
+	changed, err := central.Apply(t.Context(), c1, c.landscape, c.passwords())
+	if !errors.Is(err, rpctypes.ErrPermissionDenied) || len(changed) > 0 {
 		t.Errorf("c1 applies the permissions: %q, %v", changed, err)
 	}
+
 	_, grantErr := c1.UserGrantRole(t.Context(), c.landscape.ClusterRole("c1"), "root")
 	for _, tt := range []struct {
 		what    string
@@ -59,7 +61,9 @@ func TestUsersReachTheirOwnKeysOnly(t *testing.T) {
 		{"CoreDNS writes", put(reader, "/skydns/example/lab/c1/www/x"), false},
 		{"CoreDNS deletes", del(reader, "/skydns/example/lab/c1/www/x"), false},
 	} {
-		if denied := errors.Is(tt.err, rpctypes.ErrPermissionDenied); tt.allowed && tt.err != nil || !tt.allowed && !denied {
+		wronglyFails := tt.allowed && tt.err != nil
+		lacksDenial := !tt.allowed && !errors.Is(tt.err, rpctypes.ErrPermissionDenied)
+		if wronglyFails || lacksDenial {
 			t.Errorf("%s: %v, want allowed: %t", tt.what, tt.err, tt.allowed)
 		}
 	}
@@ -72,13 +76,15 @@ func TestPermissionsConverge(t *testing.T) {
 	if authChanges, keys := c.apply(); len(authChanges)+len(keys) > 0 {
 		t.Errorf("the second time it changed %q and %q", authChanges, keys)
 	}
-	ctx, role := t.Context(), c.landscape.ClusterRole("c1")
+
+	ctx := t.Context()
+	role := c.landscape.ClusterRole("c1")
 	working := c.backend(t, "c2")
 	www := backend.RRset{Key: backend.Key{Name: "www.c2." + base, Type: "A"}, TTL: 60e9, Values: []string{"192.0.2.2"}}
 	c.must(working.Apply(ctx, "c2."+base, []backend.Change{{New: &www}}))
 
-	read := clientv3.PermissionType(clientv3.PermReadWrite)
-	_, err := c.root.RoleGrantPermission(ctx, role, "/skydns/", "/skydns0", read)
+	readWrite := clientv3.PermissionType(clientv3.PermReadWrite)
+	_, err := c.root.RoleGrantPermission(ctx, role, "/skydns/", "/skydns0", readWrite)
 	c.must(err)
 	_, err = c.root.RoleRevokePermission(ctx, role, "/skydns/example/lab/c1/", "/skydns/example/lab/c10")
 	c.must(err)
@@ -88,6 +94,7 @@ func TestPermissionsConverge(t *testing.T) {
 	c.must(err)
 	c.put("/skydns/example/lab/$", "{}")
 	c.put("/skydns/example/lab/dns/ns/ns7", `{"host":"192.0.2.7"}`)
+
 	authChanges, keys := c.apply()
 	for _, want := range []string{
 		"revoked /skydns/ from role " + role, "granted /skydns/example/lab/c1/ to role " + role,
@@ -100,6 +107,7 @@ func TestPermissionsConverge(t *testing.T) {
 	if want := []string{"/skydns/example/lab/$", "/skydns/example/lab/dns/ns/ns7"}; !slices.Equal(keys, want) {
 		t.Errorf("it wrote %q, want %q", keys, want)
 	}
+
 	first := c.backend(t, "c1")
 	own := backend.RRset{Key: backend.Key{Name: "www.c1." + base, Type: "A"}, TTL: 60e9, Values: []string{"192.0.2.1"}}
 	c.must(first.Apply(ctx, "c1."+base, []backend.Change{{New: &own}}))
@@ -132,6 +140,7 @@ func TestAuthenticationIsEnabledOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer client.Close()
+
 	l := central.Landscape{Path: "/skydns", Zones: []string{base}, Clusters: []central.Cluster{{Name: "c1"}}}
 	passwords := map[string]string{l.ClusterRole("c1"): clusterPassword}
 	for range 2 {
@@ -139,16 +148,17 @@ func TestAuthenticationIsEnabledOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if off, err := central.Enable(t.Context(), client, rootPassword); err != nil || !off {
-		t.Fatalf("turn authentication on: %t, %v", off, err)
+	if wasOff, err := central.Enable(t.Context(), client, rootPassword); err != nil || !wasOff {
+		t.Fatalf("turn authentication on: %t, %v", wasOff, err)
 	}
+
 	root, err := e.ClientAs("root", rootPassword)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer root.Close()
-	if off, err := central.Enable(t.Context(), root, rootPassword); err != nil || off {
-		t.Fatalf("turn authentication on again: %t, %v", off, err)
+	if wasOff, err := central.Enable(t.Context(), root, rootPassword); err != nil || wasOff {
+		t.Fatalf("turn authentication on again: %t, %v", wasOff, err)
 	}
 	if changed, err := central.Apply(t.Context(), root, l, passwords); err != nil || len(changed) > 0 {
 		t.Fatalf("the users once more: %q, %v", changed, err)
@@ -162,7 +172,8 @@ func TestAuthenticationIsEnabledOnce(t *testing.T) {
 func TestPasswordsCanBeAddedAndRemoved(t *testing.T) {
 	t.Parallel()
 	c := newStore(t)
-	role, ctx := c.landscape.ClusterRole("c1"), t.Context()
+	role := c.landscape.ClusterRole("c1")
+	ctx := t.Context()
 	login := func(want bool) {
 		t.Helper()
 		client, err := c.etcd.ClientAs(role, clusterPassword)
@@ -174,39 +185,44 @@ func TestPasswordsCanBeAddedAndRemoved(t *testing.T) {
 			t.Errorf("%s logs in and writes with its password: %v, want success: %t", role, err, want)
 		}
 	}
+
 	replaced := "replaced user " + role + ", which now authenticates with "
-	for _, off := range []bool{false, true} {
-		had := true
-		for _, has := range []bool{true, false, false, true, true} {
-			if off {
+	for _, authOff := range []bool{false, true} {
+		hadPassword := true
+		for _, hasPassword := range []bool{true, false, false, true, true} {
+			if authOff {
 				_, err := c.root.AuthDisable(ctx)
 				c.must(err)
 			}
 			passwords := c.passwords()
-			if !has {
+			if !hasPassword {
 				delete(passwords, role)
 			}
 			changed, err := central.Apply(ctx, c.root, c.landscape, passwords)
 			c.must(err)
+
 			var want []string
 			switch {
-			case off || has == had: // the difference is not detectable while authentication is off
-			case has:
+			case authOff || hasPassword == hadPassword: // the difference is not detectable while authentication is off
+			case hasPassword:
 				want = []string{replaced + "a password"}
 			default:
 				want = []string{replaced + "a certificate"}
 			}
-			if had = has; !slices.Equal(changed, want) {
+			hadPassword = hasPassword
+			if !slices.Equal(changed, want) {
 				t.Errorf("it changed %q, want %q", changed, want)
 			}
+
 			_, err = central.Enable(ctx, c.root, rootPassword)
 			c.must(err)
-			login(has)
+			login(hasPassword)
 			if changed, err := central.Apply(ctx, c.root, c.landscape, passwords); err != nil || len(changed) > 0 {
 				t.Errorf("the second time it changed %q: %v", changed, err)
 			}
 		}
 	}
+
 	// A nil map keeps all passwords unchanged.
 	changed, err := central.Apply(ctx, c.root, c.landscape, nil)
 	if err != nil || len(changed) > 0 {

@@ -15,6 +15,7 @@ func TestClusterOwnsItsReverseZone(t *testing.T) {
 	c.landscape.Clusters[0].Zones = []string{"c1." + base, "2.0.192.in-addr.arpa"}
 	c.apply()
 	c.startCoreDNS()
+
 	const zone, name = "2.0.192.in-addr.arpa", "10.2.0.192.in-addr.arpa"
 	ptr := backend.RRset{Key: backend.Key{Name: name, Type: "PTR"}, TTL: time.Minute, Values: []string{"www.c1." + base}}
 	owner := backend.RRset{
@@ -27,6 +28,7 @@ func TestClusterOwnsItsReverseZone(t *testing.T) {
 		t.Errorf("another cluster writes the zone: %v", err)
 	}
 	c.must(c.backend(t, "c1").Apply(t.Context(), zone, change))
+
 	for query, want := range map[[2]string]string{
 		{name, "PTR"}:                      name + " PTR www.c1." + base,
 		{"11.2.0.192.in-addr.arpa", "PTR"}: "NXDOMAIN",
@@ -38,6 +40,7 @@ func TestClusterOwnsItsReverseZone(t *testing.T) {
 			t.Errorf("%s is answered %s, want %s", query, got, want)
 		}
 	}
+
 	wild := backend.RRset{Key: backend.Key{Name: "*." + zone, Type: "PTR"}, TTL: time.Minute, Values: []string{"www.c1." + base}}
 	if err := c.backend(t, "c1").Apply(t.Context(), zone, []backend.Change{{New: &wild}}); backend.KindOf(err) != backend.Rejected {
 		t.Errorf("a wildcard in a reverse zone: %v, want it to be refused", err)

@@ -22,6 +22,7 @@ func TestCommandsNameAnInvalidCertificate(t *testing.T) {
 	c := &centralDNS{T: t, Stack: stack.ForTest(t)}
 	etcd, err := c.Etcd(t.Context(), stack.EtcdConfig{TLS: true, NoSync: true})
 	c.must(err)
+
 	options := central.SetupOptions{
 		Config: filepath.Join(c.Dir, "central.yaml"), Timeout: time.Second,
 		Options: etcdclient.Options{Endpoints: []string{etcd.Endpoint}, CertFile: etcd.CertFile, KeyFile: etcd.KeyFile},
@@ -29,8 +30,10 @@ func TestCommandsNameAnInvalidCertificate(t *testing.T) {
 	c.must(os.WriteFile(options.Config, []byte(documented(t, "yaml")), 0o600))
 	lint := etcdlint.Options{Options: options.Options, Zones: []string{base}, Timeout: time.Second}
 	lintAsUser := lint
-	lintAsUser.Username, lintAsUser.PasswordFile = "coredns", filepath.Join(c.Dir, "password")
+	lintAsUser.Username = "coredns"
+	lintAsUser.PasswordFile = filepath.Join(c.Dir, "password")
 	c.must(os.WriteFile(lintAsUser.PasswordFile, []byte("secret"), 0o600))
+
 	for name, run := range map[string]func(context.Context) error{
 		"central-setup":             func(ctx context.Context) error { return central.Setup(ctx, options, io.Discard) },
 		"lint-etcd":                 func(ctx context.Context) error { return etcdlint.Run(ctx, lint, io.Discard) },
@@ -44,7 +47,10 @@ func TestCommandsNameAnInvalidCertificate(t *testing.T) {
 		}))
 	}
 
-	options.CAFile, options.CertFile, options.KeyFile, options.Timeout = etcd.CAFile, "", "", waitTimeout
+	options.CAFile = etcd.CAFile
+	options.CertFile = ""
+	options.KeyFile = ""
+	options.Timeout = waitTimeout
 	reader, writer := io.Pipe()
 	defer reader.Close()
 	go func() { _ = writer.CloseWithError(central.Setup(t.Context(), options, writer)) }()

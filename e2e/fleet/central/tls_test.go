@@ -37,7 +37,9 @@ func TestAnswersOverTLSAndHTTPS(t *testing.T) {
 			c.must(os.Rename(file+".new", file))
 		}
 	}
-	c.server.Reload, c.server.ACMEDomain = true, "acme.example.net"
+
+	c.server.Reload = true
+	c.server.ACMEDomain = "acme.example.net"
 	c.server.TLS = central.TLS{CertFile: filepath.Join(dir, "tls.crt"), KeyFile: filepath.Join(dir, "tls.key")}
 	for _, port := range []*int{&c.server.TLS.Port, &c.server.TLS.HTTPSPort} {
 		*port, err = stack.FreePort()
@@ -51,7 +53,8 @@ func TestAnswersOverTLSAndHTTPS(t *testing.T) {
 	want := "ns1.ns.dns." + base + " A 192.0.2.53"
 	trust := &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}
 	overTLS := fmt.Sprintf("127.0.0.1:%d", c.server.TLS.Port)
-	in, _, err := (&dns.Client{Net: "tcp-tls", TLSConfig: trust, Timeout: 10 * time.Second}).ExchangeContext(t.Context(), question, overTLS)
+	tlsClient := &dns.Client{Net: "tcp-tls", TLSConfig: trust, Timeout: 10 * time.Second}
+	in, _, err := tlsClient.ExchangeContext(t.Context(), question, overTLS)
 	c.must(err)
 	if got := answer(in); got != want {
 		t.Errorf("over TLS: %s, want %s", got, want)
@@ -63,7 +66,8 @@ func TestAnswersOverTLSAndHTTPS(t *testing.T) {
 		fmt.Sprintf("https://127.0.0.1:%d/dns-query", c.server.TLS.HTTPSPort), bytes.NewReader(packed))
 	c.must(err)
 	req.Header.Set("Content-Type", "application/dns-message")
-	resp, err := (&http.Client{Transport: &http.Transport{TLSClientConfig: trust}}).Do(req)
+	httpsClient := &http.Client{Transport: &http.Transport{TLSClientConfig: trust}}
+	resp, err := httpsClient.Do(req)
 	c.must(err)
 	defer resp.Body.Close()
 	body, err := io.ReadAll(resp.Body)

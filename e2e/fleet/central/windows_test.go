@@ -24,6 +24,7 @@ func TestSetupWithFilesSavedOnWindows(t *testing.T) {
 		c.must(err)
 		return string(b)
 	}
+
 	for form, save := range map[string]func(string) []byte{
 		"byte-order mark": func(s string) []byte { return []byte("\uFEFF" + s) },
 		"CRLF":            func(s string) []byte { return []byte(strings.ReplaceAll(s, "\n", "\r\n")) },
@@ -40,13 +41,17 @@ func TestSetupWithFilesSavedOnWindows(t *testing.T) {
 			"central.yaml": fmt.Sprintf(
 				"landscape:\n  zones: [%s]\n  clusters:\n  - name: c1\nserver:\n  etcd:\n    endpoints: [%q]\n", base, c.etcd.Endpoint,
 			),
-			"root": rootPassword + "\n", "ca.crt": text(c.etcd.CAFile), "tls.crt": text(c.etcd.CertFile), "tls.key": text(c.etcd.KeyFile),
+			"root":              rootPassword + "\n",
+			"ca.crt":            text(c.etcd.CAFile),
+			"tls.crt":           text(c.etcd.CertFile),
+			"tls.key":           text(c.etcd.KeyFile),
 			"passwords/" + role: password + "\n",
 		} {
 			file := filepath.Join(dir, name)
 			c.must(os.MkdirAll(filepath.Dir(file), 0o700))
 			c.must(os.WriteFile(file, save(content), 0o600))
 		}
+
 		err := central.Setup(t.Context(), central.SetupOptions{
 			Options: etcdclient.Options{
 				Endpoints: []string{c.etcd.Endpoint}, Username: "root", PasswordFile: filepath.Join(dir, "root"),
@@ -58,6 +63,7 @@ func TestSetupWithFilesSavedOnWindows(t *testing.T) {
 			t.Errorf("%s: %v", form, err)
 			continue
 		}
+
 		client, err := c.etcd.ClientAs(role, password)
 		if err != nil {
 			t.Errorf("%s: login with the password: %v", form, err)
