@@ -28,6 +28,7 @@ func TestCoreDNSAgreesWithTheStaticGate(t *testing.T) {
 	if err != nil || len(paths) < 25 {
 		t.Fatalf("found %d faulty Corefiles (%v), want at least 25", len(paths), err)
 	}
+
 	header := regexp.MustCompile(`; CoreDNS 1\.15\.0 (refuses|starts)$`)
 	refused := 0
 	for _, path := range paths {
@@ -41,6 +42,7 @@ func TestCoreDNSAgreesWithTheStaticGate(t *testing.T) {
 			if m == nil {
 				t.Fatalf("first line %q does not say what CoreDNS 1.15.0 does", first)
 			}
+
 			started, output := tryToStart(t, program, src)
 			if started != (m[1] == "starts") {
 				t.Errorf("CoreDNS started: %v, want that it %s\n%s", started, m[1], output)
@@ -61,7 +63,9 @@ func tryToStart(t *testing.T, program string, src []byte) (started bool, output 
 		if err != nil {
 			t.Fatal(err)
 		}
-		src = regexp.MustCompile(regexp.QuoteMeta(port)+`\b`).ReplaceAll(src, fmt.Appendf(nil, "%s:%d", strings.Split(port, ":")[0], free))
+		pattern := regexp.MustCompile(regexp.QuoteMeta(port) + `\b`)
+		host := strings.Split(port, ":")[0]
+		src = pattern.ReplaceAll(src, fmt.Appendf(nil, "%s:%d", host, free))
 	}
 	free, err := stack.FreePort()
 	if err != nil {
@@ -71,6 +75,7 @@ func tryToStart(t *testing.T, program string, src []byte) (started bool, output 
 	if err := os.WriteFile(path, src, 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
 	out := &outputWatcher{want: []byte("CoreDNS-1.15.0"), found: make(chan struct{})}
@@ -79,6 +84,7 @@ func tryToStart(t *testing.T, program string, src []byte) (started bool, output 
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
+
 	ended := make(chan error, 1)
 	go func() { ended <- cmd.Wait() }()
 	select {

@@ -58,6 +58,7 @@ func start(t *testing.T) *coreDNS {
 	r.path = filepath.Join(r.dir, "Corefile")
 	r.addr = fmt.Sprintf("127.0.0.1:%d", r.port)
 	r.metrics = fmt.Sprintf("127.0.0.1:%d", r.metricsPort)
+
 	if err := os.Mkdir(filepath.Join(r.dir, "custom"), 0o755); err != nil {
 		t.Fatal(err)
 	}
@@ -78,6 +79,7 @@ func start(t *testing.T) *coreDNS {
 		}
 	}
 	r.write(t, fmt.Appendf(nil, original, r.port))
+
 	s := stack.ForTest(t)
 	cmd := exec.Command(program, "-conf", r.path)
 	cmd.Env = append(os.Environ(), "METRICS="+r.metrics)
@@ -169,6 +171,7 @@ func TestHashIsWhatCoreDNSReports(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	file, err := corefile.Parse(before, r.process)
 	if err != nil {
 		t.Fatal(err)
@@ -180,6 +183,7 @@ func TestHashIsWhatCoreDNSReports(t *testing.T) {
 	if site.Port != r.port || site.Prometheus != r.metrics {
 		t.Fatalf("site %+v, want port %d and prometheus %s", site, r.port, r.metrics)
 	}
+
 	site.Version = corefile.Version{Major: 1, Minor: 15}
 	want := []corefile.Forward{{Zones: []string{"openmcp.test"}, Upstreams: []netip.AddrPort{startUpstream(t)}, Log: true}}
 	after, err := corefile.Edit(before, want, site)
@@ -192,28 +196,7 @@ func TestHashIsWhatCoreDNSReports(t *testing.T) {
 	r.write(t, after)
 	algorithm, second := r.predict(t, after)
 	r.awaitHash(t, algorithm, second)
-	m, err := stack.Scrape(t.Context(), "http://"+r.metrics+"/metrics")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if m.Sum("coredns_plugin_enabled", "name=forward", "zone=openmcp.test.") != 1 || m.Sum("coredns_reload_failed_total") != 0 {
-		t.Error("the block with our zone is not seen in the metrics")
-	}
-	for name, addr := range map[string]string{"svc.openmcp.test": "10.11.12.13", "elsewhere.example.org": "192.0.2.1"} {
-		if err := stack.EventuallyAnswers(t.Context(), r.addr, name, "A", addr); err != nil {
-			t.Error(err)
-		}
-	}
-	if err := stack.Eventually(t.Context(), stack.Patience, func(context.Context) error {
-		log, err := os.ReadFile(r.log)
-		if err != nil || !strings.Contains(string(log), "A IN svc.openmcp.test.") ||
-			strings.Contains(string(log), "A IN elsewhere.example.org.") {
-			return fmt.Errorf("%w, want the queries for our zone logged, and no others:\n%s", err, log)
-		}
-		return nil
-	}); err != nil {
-		t.Error(err)
-	}
+	r.checkForwardsOurZone(t)
 
 	back, err := corefile.Edit(after, nil, site)
 	if err != nil {
@@ -224,6 +207,36 @@ func TestHashIsWhatCoreDNSReports(t *testing.T) {
 	}
 	r.write(t, back)
 	r.awaitHash(t, algorithm, first)
+}
+
+// checkForwardsOurZone checks that our block shows in the metrics, the answers and the query log.
+func (r *coreDNS) checkForwardsOurZone(t *testing.T) {
+	m, err := stack.Scrape(t.Context(), "http://"+r.metrics+"/metrics")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if m.Sum("coredns_plugin_enabled", "name=forward", "zone=openmcp.test.") != 1 || m.Sum("coredns_reload_failed_total") != 0 {
+		t.Error("the block with our zone is not seen in the metrics")
+	}
+
+	for name, addr := range map[string]string{"svc.openmcp.test": "10.11.12.13", "elsewhere.example.org": "192.0.2.1"} {
+		if err := stack.EventuallyAnswers(t.Context(), r.addr, name, "A", addr); err != nil {
+			t.Error(err)
+		}
+	}
+
+	logsOnlyOurZone := func(context.Context) error {
+		log, err := os.ReadFile(r.log)
+		hasOurQuery := strings.Contains(string(log), "A IN svc.openmcp.test.")
+		hasOtherQuery := strings.Contains(string(log), "A IN elsewhere.example.org.")
+		if err != nil || !hasOurQuery || hasOtherQuery {
+			return fmt.Errorf("%w, want the queries for our zone logged, and no others:\n%s", err, log)
+		}
+		return nil
+	}
+	if err := stack.Eventually(t.Context(), stack.Patience, logsOnlyOurZone); err != nil {
+		t.Error(err)
+	}
 }
 
 func TestCoreDNSStartsWithOurBlockInAnyLayout(t *testing.T) {
@@ -244,16 +257,20 @@ func TestCoreDNSStartsWithOurBlockInAnyLayout(t *testing.T) {
 			}
 			src = withoutCluster(src)
 			site := corefile.Site{Port: 53, Version: corefile.Version{Major: 1, Minor: 15}}
-			if file, err := corefile.Parse(src, corefile.Process{}); err != nil {
+			file, err := corefile.Parse(src, corefile.Process{})
+			if err != nil {
 				t.Fatal(err)
-			} else if own, err := file.Site(); err == nil {
+			}
+			if own, err := file.Site(); err == nil {
 				site.Port = own.Port
 			}
+
 			want := []corefile.Forward{{Zones: []string{"openmcp.test"}, Upstreams: []netip.AddrPort{netip.MustParseAddrPort("127.0.0.1:5399")}}}
 			edited, err := corefile.Edit(src, want, site)
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			started, output := tryToStart(t, program, edited)
 			if !started {
 				t.Errorf("CoreDNS does not start\n%s\n%s", output, edited)
@@ -269,10 +286,21 @@ func TestCoreDNSStartsWithOurBlockInAnyLayout(t *testing.T) {
 // with harmless ones, and keeps the layout.
 func withoutCluster(src []byte) []byte {
 	text := strings.NewReplacer(
-		"kubernetes", "template IN PTR", `"kubernetes"`, "template", "pods insecure", "rcode NXDOMAIN", `pods "insecure"`, "rcode NXDOMAIN",
-		"ttl 30", "rcode NXDOMAIN", "ttl 60", "", "reload 15s", "", "/etc/coredns/NodeHosts", "/etc/hosts",
-		"/etc/resolv.conf", "127.0.0.1:5399", "9.9.9.9", "127.0.0.1:5399", "149.112.112.112", "127.0.0.2:5399",
-		"health {", "template IN MX {", "health  {", "template IN MX {", "health", "nsid", "ready", "minimal",
+		"kubernetes", "template IN PTR",
+		`"kubernetes"`, "template",
+		"pods insecure", "rcode NXDOMAIN",
+		`pods "insecure"`, "rcode NXDOMAIN",
+		"ttl 30", "rcode NXDOMAIN",
+		"ttl 60", "",
+		"reload 15s", "",
+		"/etc/coredns/NodeHosts", "/etc/hosts",
+		"/etc/resolv.conf", "127.0.0.1:5399",
+		"9.9.9.9", "127.0.0.1:5399",
+		"149.112.112.112", "127.0.0.2:5399",
+		"health {", "template IN MX {",
+		"health  {", "template IN MX {",
+		"health", "nsid",
+		"ready", "minimal",
 	).Replace(string(src))
 	text = regexp.MustCompile(`lameduck \d+s`).ReplaceAllString(text, "rcode NXDOMAIN")
 	return []byte(text)
