@@ -31,25 +31,27 @@ func TestEveryDistributionIsChangedAndRestored(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	// These run before the CRDs are installed, because a kind that the server does not know must not cause an error.
 	for _, d := range []distribution{
-		{"kubeadm", dialect.Corefile, false},
-		{"kubeadm-nodelocal", dialect.Corefile, true},
-		{"aks", dialect.CustomConfigMap, false},
-		{"k3s", dialect.CustomConfigMap, false},
-		{"gke-standard", dialect.StubDomains, false},
-		{"gke-coredns", dialect.StubDomains, false},
-		{"microshift", dialect.Corefile, false},
+		{name: "kubeadm", kind: dialect.Corefile},
+		{name: "kubeadm-nodelocal", kind: dialect.Corefile, nodeLocal: true},
+		{name: "aks", kind: dialect.CustomConfigMap},
+		{name: "k3s", kind: dialect.CustomConfigMap},
+		{name: "gke-standard", kind: dialect.StubDomains},
+		{name: "gke-coredns", kind: dialect.StubDomains},
+		{name: "microshift", kind: dialect.Corefile},
 	} {
 		t.Run(d.name, func(t *testing.T) { testLifecycle(t, api, d) })
 	}
+
 	if err := api.ApplyCRDs(t.Context(), crdPaths(t)...); err != nil {
 		t.Fatal(err)
 	}
 	for _, d := range []distribution{
-		{"openshift", dialect.OpenShift, false},
-		{"rke2", dialect.HelmChartConfig, false},
-		{"rke2-adjusted", dialect.HelmChartConfig, false},
+		{name: "openshift", kind: dialect.OpenShift},
+		{name: "rke2", kind: dialect.HelmChartConfig},
+		{name: "rke2-adjusted", kind: dialect.HelmChartConfig},
 	} {
 		t.Run(d.name, func(t *testing.T) { testLifecycle(t, api, d) })
 	}
@@ -72,8 +74,10 @@ func testLifecycle(t *testing.T, api *stack.APIServer, distro distribution) {
 
 	var before []string
 	for i, want := range [][]corefile.Forward{
-		forwards("10.200.0.53", "openmcp.cluster"), forwards("10.200.0.54", "openmcp.cluster", "other.example"),
-		forwards("10.200.0.53", "openmcp.cluster"), nil,
+		forwards("10.200.0.53", "openmcp.cluster"),
+		forwards("10.200.0.54", "openmcp.cluster", "other.example"),
+		forwards("10.200.0.53", "openmcp.cluster"),
+		nil,
 	} {
 		change, err := detect(t, writer).Plan(want)
 		if err != nil {
@@ -85,6 +89,7 @@ func testLifecycle(t *testing.T, api *stack.APIServer, distro distribution) {
 		if len(change.Edits) == 0 {
 			t.Fatalf("%d: nothing to do", i)
 		}
+
 		for _, e := range change.Edits {
 			if err := e.Write(ctx, reader); !apierrors.IsForbidden(err) {
 				t.Errorf("%d: the read-only user's write is not forbidden: %v", i, err)
@@ -97,6 +102,7 @@ func testLifecycle(t *testing.T, api *stack.APIServer, distro distribution) {
 				t.Fatalf("%d: %v", i, err)
 			}
 		}
+
 		again, err := detect(t, writer).Plan(want)
 		if err != nil {
 			t.Fatal(err)
@@ -180,7 +186,7 @@ func checkOtherAccessIsForbidden(t *testing.T, c client.Client) {
 // testConflicts checks that another user's change between Plan and Write is kept.
 func testConflicts(t *testing.T, api *stack.APIServer) {
 	admin := clientOf(t, api, "")
-	for name, between := range map[string]func(t *testing.T){
+	for name, concurrentEdit := range map[string]func(t *testing.T){
 		"kubeadm": func(t *testing.T) {
 			edit(t, admin, "coredns", func(m *corev1.ConfigMap) { m.Data["Corefile"] = "# mine\n" + m.Data["Corefile"] })
 		},
@@ -211,12 +217,14 @@ func testConflicts(t *testing.T, api *stack.APIServer) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			between(t)
+
+			concurrentEdit(t)
 			for _, e := range change.Edits {
 				if err := e.Write(t.Context(), admin); !apierrors.IsConflict(err) {
 					t.Errorf("%s: want a conflict, got %v", e.Ref, err)
 				}
 			}
+
 			// A new plan contains both changes.
 			change, err = detect(t, admin).Plan(forwards("10.200.0.53", "openmcp.cluster"))
 			if err != nil {

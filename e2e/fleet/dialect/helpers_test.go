@@ -63,10 +63,12 @@ func fixture(t *testing.T, name string) []*unstructured.Unstructured {
 		t.Fatal(err)
 	}
 	defer file.Close()
+
 	var objects []*unstructured.Unstructured
-	for d := yaml.NewYAMLOrJSONDecoder(file, 1<<16); ; {
+	decoder := yaml.NewYAMLOrJSONDecoder(file, 1<<16)
+	for {
 		var u unstructured.Unstructured
-		err := d.Decode(&u.Object)
+		err := decoder.Decode(&u.Object)
 		if errors.Is(err, io.EOF) {
 			return objects
 		}
@@ -110,18 +112,19 @@ func createObjects(t *testing.T, api *stack.APIServer, name string) {
 		if u.GetKind() == "Namespace" {
 			continue // no namespace controller runs here to complete the deletion
 		}
+
 		t.Cleanup(func() {
 			ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 			defer cancel()
 			admin := clientOf(t, api, "")
-			now := int64(0)
+			noGracePeriod := int64(0)
 			if u.GetKind() == "DNS" {
 				u.SetFinalizers(nil)
 				if err := api.Apply(ctx, u); err != nil {
 					t.Error(err)
 				}
 			}
-			if err := client.IgnoreNotFound(admin.Delete(ctx, u, &client.DeleteOptions{GracePeriodSeconds: &now})); err != nil {
+			if err := client.IgnoreNotFound(admin.Delete(ctx, u, &client.DeleteOptions{GracePeriodSeconds: &noGracePeriod})); err != nil {
 				t.Error(err)
 			}
 		})
@@ -171,21 +174,27 @@ func clientWith(t *testing.T, api *stack.APIServer, name string, permissions []d
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	subjects := []rbacv1.Subject{{Kind: rbacv1.ServiceAccountKind, Name: name, Namespace: "spokedns"}}
 	for i, r := range permissions {
-		at := metav1.ObjectMeta{Namespace: r.Namespace, Name: fmt.Sprintf("%s-%d", name, i)}
+		roleMeta := metav1.ObjectMeta{Namespace: r.Namespace, Name: fmt.Sprintf("%s-%d", name, i)}
 		objects := []runtime.Object{
-			&rbacv1.Role{TypeMeta: rbacKind("Role"), ObjectMeta: at, Rules: r.Rules},
-			&rbacv1.RoleBinding{TypeMeta: rbacKind("RoleBinding"), ObjectMeta: at, Subjects: subjects, RoleRef: roleRef("Role", at.Name)},
+			&rbacv1.Role{TypeMeta: rbacKind("Role"), ObjectMeta: roleMeta, Rules: r.Rules},
+			&rbacv1.RoleBinding{
+				TypeMeta:   rbacKind("RoleBinding"),
+				ObjectMeta: roleMeta,
+				Subjects:   subjects,
+				RoleRef:    roleRef("Role", roleMeta.Name),
+			},
 		}
 		if r.Namespace == "" {
 			objects = []runtime.Object{
-				&rbacv1.ClusterRole{TypeMeta: rbacKind("ClusterRole"), ObjectMeta: at, Rules: r.Rules},
+				&rbacv1.ClusterRole{TypeMeta: rbacKind("ClusterRole"), ObjectMeta: roleMeta, Rules: r.Rules},
 				&rbacv1.ClusterRoleBinding{
 					TypeMeta:   rbacKind("ClusterRoleBinding"),
-					ObjectMeta: at,
+					ObjectMeta: roleMeta,
 					Subjects:   subjects,
-					RoleRef:    roleRef("ClusterRole", at.Name),
+					RoleRef:    roleRef("ClusterRole", roleMeta.Name),
 				},
 			}
 		} else if r.Namespace != "kube-system" && !namespaceExists(t, api, r.Namespace) {
