@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
 	"github.com/spokedns/spokedns/e2e/fleet/landscape"
 	"github.com/spokedns/spokedns/e2e/stack"
@@ -41,6 +43,7 @@ func TestOneClusterIsBroken(t *testing.T) {
 		if strings.Contains(corefile(t, f.Landscape, landscape.West), second) {
 			t.Error("the management cluster was changed before the other one")
 		}
+
 		// CoreDNS is killed before it reloads, so it starts with the new Corefile.
 		time.Sleep(5 * time.Second)
 		f.expectNoFailedLookups(landscape.East)
@@ -51,12 +54,14 @@ func TestOneClusterIsBroken(t *testing.T) {
 		f.awaitState("local", v1alpha1.StateReady, "")
 		f.awaitState(east, v1alpha1.StateReady, "")
 	})
+
 	f.Run("a typo in a Corefile blocks only its cluster", func(t *testing.T) {
 		f := f.in(t)
 		valid := corefile(t, f.Landscape, landscape.East)
 		f.setCorefile(landscape.East, strings.Replace(valid, "loadbalance", "loadbalanse", 1))
 		f.forwardZones(first, second, third)
 		f.awaitState("local", v1alpha1.StateReady, "")
+
 		wrong := corefile(t, f.Landscape, landscape.East)
 		before, _, _ := strings.Cut(wrong, "loadbalanse")
 		line := 1 + strings.Count(before, "\n")
@@ -64,14 +69,18 @@ func TestOneClusterIsBroken(t *testing.T) {
 		if strings.Contains(wrong, third) {
 			t.Error("something was written into a Corefile that does not load")
 		}
+
 		plan, err := f.Plan(t.Context(), landscape.East, third)
-		if err != nil || !strings.Contains(plan, "not tested yet") || !strings.Contains(plan, "+") || strings.Contains(plan, "\n-"+first) {
+		removesOtherZone := strings.Contains(plan, "\n-"+first)
+		if err != nil || !strings.Contains(plan, "not tested yet") || !strings.Contains(plan, "+") || removesOtherZone {
 			t.Errorf("the plan of one more zone removes others, or claims to be tested: %v\n%s", err, plan)
 		}
+
 		f.setCorefile(landscape.East, strings.Replace(wrong, "loadbalanse", "loadbalance", 1))
 		f.awaitState(east, v1alpha1.StateReady, "")
 		f.awaitInCorefile(landscape.East, third)
 	})
+
 	f.expectNoFailedLookups(landscape.West)
 	f.expectNoFailedLookups(landscape.East)
 }
@@ -102,7 +111,9 @@ func newFleet(t *testing.T) *fleet {
 	return f
 }
 
-func (f *fleet) in(t *testing.T) *fleet { return &fleet{t, f.Landscape, f.lookups, f.clients} }
+func (f *fleet) in(t *testing.T) *fleet {
+	return &fleet{T: t, Landscape: f.Landscape, lookups: f.lookups, clients: f.clients}
+}
 
 func (f *fleet) must(err error) {
 	f.Helper()
@@ -132,14 +143,15 @@ func (f *fleet) awaitState(name string, state v1alpha1.State, message string) {
 		if err := json.Unmarshal([]byte(out), &now); err != nil {
 			return err
 		}
+
 		at := slices.IndexFunc(now.Status.Clusters, func(c v1alpha1.ClusterStatus) bool { return c.Name == name })
 		if at < 0 || now.Status.ObservedGeneration != now.Generation {
 			return fmt.Errorf("the status does not include %s yet", name)
 		}
 		got := now.Status.Clusters[at]
-		matches := message == "" && got.Revision == now.Status.Revision
-		for _, c := range got.Conditions {
-			matches = matches || message != "" && strings.Contains(c.Message, message)
+		matches := got.Revision == now.Status.Revision
+		if message != "" {
+			matches = slices.ContainsFunc(got.Conditions, func(c metav1.Condition) bool { return strings.Contains(c.Message, message) })
 		}
 		if got.State != state || !matches {
 			return fmt.Errorf("%s is %s, want %s with %q: %+v", name, got.State, state, message, got)
@@ -181,7 +193,8 @@ func (f *fleet) killCoreDNS(name string) {
 	killed := 0
 	for task := range strings.Lines(out) {
 		pid := strings.Fields(task)[1]
-		if what, err := f.Clusters[name].Exec(f.Context(), "cat", "/proc/"+pid+"/cmdline"); err == nil && strings.Contains(what, "coredns") {
+		cmdline, err := f.Clusters[name].Exec(f.Context(), "cat", "/proc/"+pid+"/cmdline")
+		if err == nil && strings.Contains(cmdline, "coredns") {
 			_, err := f.Clusters[name].Exec(f.Context(), "kill", "-KILL", pid)
 			f.must(err)
 			killed++
@@ -199,7 +212,8 @@ func (f *fleet) awaitRestartOfCoreDNS(name string) {
 	f.must(stack.Eventually(f.Context(), rolloutTimeout, func(ctx context.Context) error {
 		pods, err := f.Clusters[name].Kubectl(ctx, "", "get", "pods", "--namespace=kube-system", "--selector=k8s-app=kube-dns",
 			`--output=jsonpath={range .items[*].status.containerStatuses[*]}ready={.ready} restarts={.restartCount};{end}`)
-		if err == nil && (pods == "" || strings.Contains(pods, "ready=false") || strings.Contains(pods, "restarts=0")) {
+		restartIsPending := pods == "" || strings.Contains(pods, "ready=false") || strings.Contains(pods, "restarts=0")
+		if err == nil && restartIsPending {
 			err = fmt.Errorf("the pods of CoreDNS have %s", pods)
 		}
 		return err
@@ -229,10 +243,10 @@ func (f *fleet) startLookups(name string) {
 // expectNoFailedLookups stops the client, and fails the test if any lookup failed.
 func (f *fleet) expectNoFailedLookups(name string) {
 	f.Helper()
-	t, err := f.clients[name].Stop()
+	tally, err := f.clients[name].Stop()
 	f.must(err)
-	f.Logf("%s: %d lookups, %d failed, slowest %s", name, t.Asked, len(t.Failed), t.Worst.Round(time.Microsecond))
-	if len(t.Failed) > 0 {
-		f.Errorf("in %s lookups failed: %v", name, t.Failed)
+	f.Logf("%s: %d lookups, %d failed, slowest %s", name, tally.Asked, len(tally.Failed), tally.Worst.Round(time.Microsecond))
+	if len(tally.Failed) > 0 {
+		f.Errorf("in %s lookups failed: %v", name, tally.Failed)
 	}
 }

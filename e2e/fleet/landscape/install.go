@@ -78,9 +78,9 @@ func (l *Landscape) prepareInstalls(ctx context.Context) error {
 		if err := l.Clusters[name].Import(ctx, webhook, externalDNS); err != nil {
 			return err
 		}
-		if _, err := l.Clusters[West].Kubectl(
-			ctx, "", "create", "secret", "generic", "etcd-"+name, "--namespace="+Platform, "--from-literal=password="+password,
-		); err != nil {
+		_, err := l.Clusters[West].Kubectl(ctx, "", "create", "secret", "generic", "etcd-"+name,
+			"--namespace="+Platform, "--from-literal=password="+password)
+		if err != nil {
 			return err
 		}
 	}
@@ -106,6 +106,7 @@ func (l *Landscape) account(ctx context.Context, name string) (string, error) {
 	if _, err := c.Kubectl(ctx, string(rbac), "apply", "--filename", "-"); err != nil {
 		return "", err
 	}
+
 	token, err := c.Kubectl(ctx, "", "create", "token", "spokedns-corednsconfig", "--namespace=kube-system", "--duration=2h")
 	if err != nil {
 		return "", err
@@ -114,7 +115,8 @@ func (l *Landscape) account(ctx context.Context, name string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	config.AuthInfos[config.Contexts[config.CurrentContext].AuthInfo] = &clientcmdapi.AuthInfo{Token: strings.TrimSpace(token)}
+	user := config.Contexts[config.CurrentContext].AuthInfo
+	config.AuthInfos[user] = &clientcmdapi.AuthInfo{Token: strings.TrimSpace(token)}
 	path := filepath.Join(l.Dir, name+"-account.kubeconfig")
 	return path, clientcmd.WriteToFile(*config, path)
 }

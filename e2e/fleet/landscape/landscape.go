@@ -112,11 +112,11 @@ func (l *Landscape) StartClusters(ctx context.Context) error {
 func (l *Landscape) connect(ctx context.Context) error {
 	for _, name := range Names() {
 		c := l.Clusters[name]
-		for _, at := range l.Upstreams() {
-			if at == c.HostIP {
+		for _, addr := range l.Upstreams() {
+			if addr == c.HostIP {
 				continue
 			}
-			if _, err := c.Exec(ctx, "ip", "route", "add", at.String()+"/32", "via", c.HostIP.String()); err != nil {
+			if _, err := c.Exec(ctx, "ip", "route", "add", addr.String()+"/32", "via", c.HostIP.String()); err != nil {
 				return err
 			}
 		}
@@ -126,11 +126,11 @@ func (l *Landscape) connect(ctx context.Context) error {
 
 // Upstreams returns the addresses of the central DNS, which are the clusters' HostIPs.
 func (l *Landscape) Upstreams() []netip.Addr {
-	var at []netip.Addr
+	var addrs []netip.Addr
 	for _, name := range Names() {
-		at = append(at, l.Clusters[name].HostIP)
+		addrs = append(addrs, l.Clusters[name].HostIP)
 	}
-	return at
+	return addrs
 }
 
 // StartCentral starts etcd with its users, and the central CoreDNS.
@@ -143,6 +143,7 @@ func (l *Landscape) StartCentral(ctx context.Context) (err error) {
 		return err
 	}
 	defer root.Close()
+
 	l.config.NameServers = l.Upstreams()
 	passwords := map[string]string{}
 	for _, role := range l.config.Roles() {
@@ -161,18 +162,20 @@ func (l *Landscape) startCoreDNS(ctx context.Context) error {
 	server := central.Server{Port: dnsPort, Etcd: central.Etcd{
 		Endpoints: []string{l.etcd.Endpoint}, User: l.config.CoreDNSRole(), PasswordEnv: "ETCD_PASSWORD",
 	}}
-	for _, at := range l.Upstreams() {
-		server.Bind = append(server.Bind, at.String())
+	for _, addr := range l.Upstreams() {
+		server.Bind = append(server.Bind, addr.String())
 	}
 	text, err := central.Corefile(l.config, server)
 	if err != nil {
 		return err
 	}
-	at := netip.AddrPortFrom(l.Upstreams()[0], dnsPort).String()
-	_, err = l.RunCoreDNS(ctx, "", "central-coredns", text, func(ctx context.Context) error {
-		_, err := stack.Query(ctx, at, Base, "SOA")
+
+	addr := netip.AddrPortFrom(l.Upstreams()[0], dnsPort).String()
+	ready := func(ctx context.Context) error {
+		_, err := stack.Query(ctx, addr, Base, "SOA")
 		return err
-	}, "ETCD_PASSWORD="+password)
+	}
+	_, err = l.RunCoreDNS(ctx, "", "central-coredns", text, ready, "ETCD_PASSWORD="+password)
 	return err
 }
 
@@ -267,8 +270,8 @@ func (l *Landscape) Corefile(ctx context.Context, name string) (string, error) {
 // Forwarding is the DNSForwarding of the landscape.
 func (l *Landscape) Forwarding() string {
 	var upstreams []string
-	for _, at := range l.Upstreams() {
-		upstreams = append(upstreams, fmt.Sprintf("%q", netip.AddrPortFrom(at, dnsPort).String()))
+	for _, addr := range l.Upstreams() {
+		upstreams = append(upstreams, fmt.Sprintf("%q", netip.AddrPortFrom(addr, dnsPort).String()))
 	}
 	text := fmt.Sprintf(`apiVersion: dns.spokedns.io/v1alpha1
 kind: DNSForwarding
@@ -292,6 +295,7 @@ func (l *Landscape) StartController(ctx context.Context) error {
 	if _, err := west.Kubectl(ctx, "", "apply", "--filename", crd); err != nil {
 		return err
 	}
+
 	kubeconfig, err := l.account(ctx, East)
 	if err != nil {
 		return err
@@ -305,6 +309,7 @@ func (l *Landscape) StartController(ctx context.Context) error {
 			return err
 		}
 	}
+
 	if l.Installs {
 		if err := l.prepareInstalls(ctx); err != nil {
 			return err
@@ -320,9 +325,10 @@ func (l *Landscape) RunController(ctx context.Context) error {
 		return err
 	}
 	listen := fmt.Sprintf("127.0.0.1:%d", port)
-	l.Controller, err = l.Start(ctx, "corednsconfig", stack.AnswersOK(http.DefaultClient, "http://"+listen+"/readyz"),
-		exec.Command(l.program, "run", "--listen="+listen, "--kubeconfig="+l.Clusters[West].Kubeconfig, "--namespace="+Platform,
-			"--source=Local,Kubeconfig", "--discover=2s"))
+	ready := stack.AnswersOK(http.DefaultClient, "http://"+listen+"/readyz")
+	cmd := exec.Command(l.program, "run", "--listen="+listen, "--kubeconfig="+l.Clusters[West].Kubeconfig, "--namespace="+Platform,
+		"--source=Local,Kubeconfig", "--discover=2s")
+	l.Controller, err = l.Start(ctx, "corednsconfig", ready, cmd)
 	return err
 }
 

@@ -94,14 +94,17 @@ func installedObjects(t *testing.T, l *landscape.Landscape, cluster string) []st
 // The controller installs external-dns, and each cluster resolves the other's Services. Removing an installation deletes its records first.
 // Deleting the DNSForwarding restores every Corefile.
 func TestClustersResolveEachOther(t *testing.T) {
-	l, ctx := start(t), t.Context()
-	const shop, bank = "shop." + landscape.West + "." + landscape.Base, "bank." + landscape.East + "." + landscape.Base
+	l := start(t)
+	ctx := t.Context()
+	const shop = "shop." + landscape.West + "." + landscape.Base
+	const bank = "bank." + landscape.East + "." + landscape.Base
 	resolves(t, l, landscape.West, shop)
 	resolves(t, l, landscape.East, shop)
 	before := map[string]string{}
 	for _, name := range landscape.Names() {
 		before[name] = corefile(t, l, name)
 	}
+
 	if err := l.StartController(ctx); err != nil {
 		t.Fatal(err)
 	}

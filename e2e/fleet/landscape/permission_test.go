@@ -18,9 +18,11 @@ func TestAPermissionIsMissing(t *testing.T) {
 		`--patch=[{"op": "replace", "path": "/rules", "value": [{"apiGroups": [""], `+
 			`"resources": ["configmaps", "services", "pods"], "verbs": ["get", "list"]}]}]`)
 	f.must(err)
+
 	f.forwardZones(first)
 	f.awaitState("local", v1alpha1.StateReady, "")
 	f.awaitState(east, v1alpha1.StateUnreachable, `cannot get resource "secrets"`)
+
 	_, err = c.Kubectl(t.Context(), role, "replace", "--force", "--filename", "-")
 	f.must(err)
 	granted := time.Now()
