@@ -49,6 +49,7 @@ func newPodCluster(t *testing.T) *podCluster {
 		dialect.WriteRights(dialect.Corefile, false),
 		dialect.WriteRights(dialect.CustomConfigMap, false),
 		[]dialect.Right{inKubeSystem(rollout.Rules())}))
+
 	// This is the node's resolver. It makes queries for other names fail immediately.
 	startUpstream(t, netip.AddrPortFrom(h.HostIP, 53), nil)
 	h.upstream = startUpstream(t, netip.AddrPortFrom(h.HostIP, 10053), map[string]string{"app.w1." + baseDomain: "172.18.201.1"})
@@ -140,6 +141,7 @@ func startUpstream(t *testing.T, addr netip.AddrPort, addresses map[string]strin
 		}
 		switch {
 		case len(reply.Answer) > 0, name == secondZone+".":
+			// The reply is complete.
 		case name == baseDomain+".":
 			reply.Answer = append(reply.Answer, soa)
 		default:
@@ -148,6 +150,7 @@ func startUpstream(t *testing.T, addr netip.AddrPort, addresses map[string]strin
 		}
 		_ = w.WriteMsg(reply)
 	})
+
 	for _, network := range []string{"udp", "tcp"} {
 		started := make(chan struct{})
 		s := &dns.Server{Addr: addr.String(), Net: network, Handler: handler, NotifyStartedFunc: func() { close(started) }}
@@ -224,6 +227,7 @@ func (h *podCluster) goodEdit(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Logf("plan: %s\n%s", show(p.Report), p.Diff)
+
 	stop := h.startLookups(t, "-least=2000")
 	start := time.Now()
 	r, err := e.Apply(t.Context(), h.cluster(), h.desired())
@@ -238,16 +242,21 @@ func (h *podCluster) goodEdit(t *testing.T) {
 	if got, err := h.resolve(t.Context(), "app.w1."+baseDomain); err != nil || got != "172.18.201.1\n" {
 		t.Errorf("app.w1.%s: %q, %v", baseDomain, got, err)
 	}
-	if r, err = e.Check(t.Context(), h.cluster(), h.desired()); err != nil {
+
+	r, err = e.Check(t.Context(), h.cluster(), h.desired())
+	if err != nil {
 		t.Fatal(err)
 	}
 	want(t, r, map[string]string{rollout.Applied: "True", rollout.Loaded: "True", rollout.Resolving: "True", rollout.Degraded: "False"})
+
 	start = time.Now()
-	if r, err = e.Remove(t.Context(), h.cluster()); err != nil {
+	r, err = e.Remove(t.Context(), h.cluster())
+	if err != nil {
 		t.Fatalf("%v\n%s", err, show(r))
 	}
 	t.Logf("Remove took %s: %s", time.Since(start).Round(time.Millisecond), show(r))
 	want(t, r, map[string]string{rollout.Applied: "False/Removed", rollout.Loaded: "True", rollout.Degraded: "False"})
+
 	tally := stop()
 	t.Logf("%d lookups of cluster names during Apply and Remove, %d failed, slowest %s", tally.Asked, len(tally.Failed), tally.Worst)
 	if len(tally.Failed) > 0 {
@@ -260,7 +269,7 @@ func (h *podCluster) goodEdit(t *testing.T) {
 
 // clientsFail breaks the Service kube-dns, so that the replicas respond but pods cannot reach them.
 func (h *podCluster) clientsFail(t *testing.T) {
-	port := func(target string) {
+	setTargetPort := func(target string) {
 		t.Helper()
 		patch := `[{"op":"replace","path":"/spec/ports/0/targetPort","value":` + target + `}]`
 		_, err := h.Kubectl(t.Context(), "", "--namespace", "kube-system", "patch", "service", "kube-dns", "--type=json", "--patch", patch)
@@ -268,9 +277,10 @@ func (h *podCluster) clientsFail(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	e := newEngine(t, rollout.Options{Notify: onWritten(h.refreshMounts)})
-	port("5399")
-	defer port("53")
+	setTargetPort("5399")
+	defer setTargetPort("53")
 	r, err := e.Apply(t.Context(), h.cluster(), h.desired())
 	if err != nil {
 		t.Fatalf("%v\n%s", err, show(r))
@@ -282,14 +292,18 @@ func (h *podCluster) clientsFail(t *testing.T) {
 		rollout.Resolving: "False/ClientsFailing",
 		rollout.Degraded:  "False",
 	})
-	if r, err = e.Check(t.Context(), h.cluster(), h.desired()); err != nil {
+
+	r, err = e.Check(t.Context(), h.cluster(), h.desired())
+	if err != nil {
 		t.Fatal(err)
 	}
 	want(t, r, map[string]string{rollout.Resolving: "False/ClientsFailing"})
-	port("53")
+
+	setTargetPort("53")
 	h.answersFromElsewhere(t, e)
 	err = stack.Eventually(t.Context(), time.Minute, func(context.Context) error {
-		if r, err = e.Apply(t.Context(), h.cluster(), h.desired()); err == nil && !r.Is(rollout.Resolving) {
+		r, err = e.Apply(t.Context(), h.cluster(), h.desired())
+		if err == nil && !r.Is(rollout.Resolving) {
 			err = errors.New(r.Condition(rollout.Resolving).Message)
 		}
 		return err
@@ -297,7 +311,9 @@ func (h *podCluster) clientsFail(t *testing.T) {
 	if err != nil {
 		t.Error(err)
 	}
-	if r, err = e.Remove(t.Context(), h.cluster()); err != nil {
+
+	r, err = e.Remove(t.Context(), h.cluster())
+	if err != nil {
 		t.Fatalf("%v\n%s", err, show(r))
 	}
 }
@@ -317,6 +333,7 @@ func (h *podCluster) answersFromElsewhere(t *testing.T, e *rollout.Engine) {
 	defer nft("delete table ip elsewhere")
 	nft("add chain ip elsewhere queries { type nat hook prerouting priority -110; }")
 	nft(fmt.Sprintf("add rule ip elsewhere queries ip daddr %s udp dport 53 dnat to %s", h.DNSIP, public.addr))
+
 	r, err := e.Apply(t.Context(), h.cluster(), h.desired())
 	if err != nil {
 		t.Fatalf("%v\n%s", err, show(r))
@@ -338,6 +355,7 @@ func (h *podCluster) customKey(t *testing.T) {
 	if err := h.awaitCoreDNS(t); err != nil {
 		t.Fatal(err)
 	}
+
 	e := newEngine(t, rollout.Options{Notify: onWritten(h.refreshMounts)})
 	stop := h.startLookups(t)
 	r, err := e.Apply(t.Context(), h.cluster(), h.desired())
@@ -352,7 +370,9 @@ func (h *podCluster) customKey(t *testing.T) {
 	if h.corefile(t) != original {
 		t.Error("the owner's Corefile was touched")
 	}
-	if r, err = e.Remove(t.Context(), h.cluster()); err != nil {
+
+	r, err = e.Remove(t.Context(), h.cluster())
+	if err != nil {
 		t.Fatalf("%v\n%s", err, show(r))
 	}
 	want(t, r, map[string]string{rollout.Applied: "False/Removed", rollout.Loaded: "True", rollout.Degraded: "False"})
@@ -361,8 +381,11 @@ func (h *podCluster) customKey(t *testing.T) {
 	if len(tally.Failed) > 0 {
 		t.Errorf("lookups failed: %v", tally.Failed)
 	}
+
 	cm, err := h.api.CoreV1().ConfigMaps("kube-system").Get(t.Context(), "coredns-custom", metav1.GetOptions{})
-	if err == nil && len(cm.Data) > 0 || err != nil && !apierrors.IsNotFound(err) {
+	hasLeftovers := err == nil && len(cm.Data) > 0
+	isUnreadable := err != nil && !apierrors.IsNotFound(err)
+	if hasLeftovers || isUnreadable {
 		t.Errorf("left behind: %v, %v", cm.Data, err)
 	}
 }

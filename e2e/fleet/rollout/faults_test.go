@@ -88,6 +88,7 @@ func (h *podCluster) loadGateRefuses(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			t.Logf("refused after %s: %s", time.Since(start).Round(time.Millisecond), r.Condition(rollout.Validated).Message)
 			want(t, r, map[string]string{rollout.Validated: "False/LoadGate", rollout.Applied: "False/Refused"})
 			if !strings.Contains(r.Condition(rollout.Validated).Message, c.message) {
@@ -105,6 +106,7 @@ func (h *podCluster) rollsBack(t *testing.T) {
 	original := h.corefile(t)
 	desired := h.desired()
 	desired.Gate = rollout.GateOff
+
 	t.Run("a rejected Corefile without failed lookups", func(t *testing.T) {
 		stop := h.startLookups(t)
 		e := newEngine(t, rollout.Options{Planner: faultyPlanner(withInvalidPolicy), Notify: onWritten(h.refreshMounts)})
@@ -123,6 +125,7 @@ func (h *podCluster) rollsBack(t *testing.T) {
 			t.Errorf("the original was not restored:\n%s", h.corefile(t))
 		}
 	})
+
 	t.Run("a Corefile that breaks cluster names", func(t *testing.T) {
 		stop := h.startLookups(t)
 		e := newEngine(t, rollout.Options{Planner: faultyPlanner(withWrongPort), Notify: onWritten(h.refreshMounts)})
@@ -145,6 +148,7 @@ func (h *podCluster) rollsBack(t *testing.T) {
 			t.Error(err)
 		}
 	})
+
 	t.Run("and does not retry the same attempt", func(t *testing.T) {
 		e := newEngine(t, rollout.Options{})
 		r, err := e.Apply(t.Context(), h.cluster(), desired)
@@ -156,6 +160,7 @@ func (h *podCluster) rollsBack(t *testing.T) {
 			t.Error("something was written")
 		}
 	})
+
 	if err := h.clearState(t); err != nil {
 		t.Fatal(err)
 	}

@@ -36,10 +36,13 @@ func (l *localCluster) appliesAndRemoves(t *testing.T) {
 	if r.Converged == 0 || r.LoadedReplicas != 1 || !strings.HasPrefix(r.Hash, "sha512:") {
 		t.Error("want one replica loaded, with a hash and a time")
 	}
-	if r = l.apply(t, e, l.desired()); r.Changed {
+
+	r = l.apply(t, e, l.desired())
+	if r.Changed {
 		t.Error("the second Apply changed something")
 	}
 	want(t, r, healthyConditions())
+
 	r, err := e.Remove(t.Context(), l.cluster())
 	if err != nil {
 		t.Fatal(err)
@@ -57,6 +60,7 @@ func (l *localCluster) outage(t *testing.T) {
 	e := l.engine(t, rollout.Options{})
 	want(t, l.apply(t, e, l.desired()), healthyConditions())
 	before := l.corefile(t)
+
 	l.upstream.stop()
 	// Cached names still resolve without the upstream, so probe a name that was never queried.
 	w := l.desired()
@@ -71,9 +75,12 @@ func (l *localCluster) outage(t *testing.T) {
 		rollout.Applied:   "True",
 		rollout.Loaded:    "True",
 	})
-	if r = l.apply(t, e, w); r.Changed || r.RolledBack != "" || l.corefile(t) != before {
+
+	r = l.apply(t, e, w)
+	if r.Changed || r.RolledBack != "" || l.corefile(t) != before {
 		t.Errorf("the outage led to an edit: %s", show(r))
 	}
+
 	l.upstream = startUpstream(l.t, l.upstream.addr,
 		map[string]string{"app.w1." + baseDomain: "172.18.201.1", "other.w1." + baseDomain: "172.18.201.2"})
 	err = stack.Eventually(t.Context(), stack.Patience, func(ctx context.Context) error {
@@ -94,10 +101,13 @@ func (l *localCluster) survivesRestart(t *testing.T) {
 	l.killCoreDNS() // a crash: the same pod, another process, and no reload since
 	err := stack.Eventually(t.Context(), stack.Patience, func(ctx context.Context) error {
 		r, err := e.Check(ctx, l.cluster(), l.desired())
-		if err == nil && (!r.Is(rollout.Loaded) || !r.Is(rollout.Resolving)) {
-			err = errors.New(show(r))
+		if err != nil {
+			return err
 		}
-		return err
+		if !r.Is(rollout.Loaded) || !r.Is(rollout.Resolving) {
+			return errors.New(show(r))
+		}
+		return nil
 	})
 	if err != nil {
 		t.Error(err)
@@ -115,6 +125,7 @@ func (l *localCluster) resumesRollout(t *testing.T) {
 	if r, err := e.Apply(ctx, l.cluster(), w); !errors.Is(err, context.Canceled) {
 		t.Fatalf("want Apply to be canceled, got %v\n%s", err, show(r))
 	}
+
 	var reasons []rollout.EventReason
 	e = l.engine(t, rollout.Options{Notify: func(_ string, e rollout.Event) { reasons = append(reasons, e.Reason) }})
 	r := l.apply(t, e, w)
@@ -127,6 +138,7 @@ func (l *localCluster) resumesRollout(t *testing.T) {
 func (l *localCluster) migrated(t *testing.T) {
 	e := l.engine(t, rollout.Options{})
 	want(t, l.apply(t, e, l.desired()), healthyConditions())
+
 	migrated, err := migration.Migrate("1.8.6", "1.12.1", l.corefile(t), true)
 	if err != nil {
 		t.Fatal(err)
@@ -134,16 +146,20 @@ func (l *localCluster) migrated(t *testing.T) {
 	if strings.Contains(migrated, "#") {
 		t.Fatal("the migration keeps comments; there is nothing to prove")
 	}
+
 	l.write(t, "kubeadm", migrated)
 	if r := l.apply(t, e, l.desired()); r.Changed || !r.Is(rollout.Applied) {
 		t.Errorf("want the block to be recognized without its marker comment: %s", show(r))
 	}
 	err = stack.Eventually(t.Context(), stack.Patience, func(ctx context.Context) error {
 		r, err := e.Check(ctx, l.cluster(), l.desired())
-		if err == nil && (!r.Is(rollout.Loaded) || !r.Is(rollout.Resolving)) {
-			err = errors.New(show(r))
+		if err != nil {
+			return err
 		}
-		return err
+		if !r.Is(rollout.Loaded) || !r.Is(rollout.Resolving) {
+			return errors.New(show(r))
+		}
+		return nil
 	})
 	if err != nil {
 		t.Error(err)
@@ -151,6 +167,7 @@ func (l *localCluster) migrated(t *testing.T) {
 	if n := strings.Count(l.corefile(t), baseDomain+":"); n != 1 {
 		t.Errorf("want one block, got %d:\n%s", n, l.corefile(t))
 	}
+
 	if _, err := e.Remove(t.Context(), l.cluster()); err != nil {
 		t.Fatal(err)
 	}
@@ -168,22 +185,27 @@ func (l *localCluster) reverted(t *testing.T) {
 		}
 	}}
 	want(t, l.apply(t, l.engine(t, opts), l.desired()), healthyConditions())
+
 	for range 2 {
 		l.write(t, "addon-manager", l.original)
 		r := l.apply(t, l.engine(t, opts), l.desired()) // a new engine must read the count from the cluster
 		want(t, r, healthyConditions())
 	}
+
 	l.write(t, "addon-manager", l.original)
 	r := l.apply(t, l.engine(t, opts), l.desired())
 	t.Log(r.Condition(rollout.Conflict).Message)
 	want(t, r, map[string]string{rollout.Conflict: "True", rollout.Applied: "False/GivenWay", rollout.Degraded: "False"})
-	if r.Changed || l.corefile(t) != l.original ||
-		!strings.Contains(r.Condition(rollout.Conflict).Message, "addon-manager") || conflicts != 1 {
+	namesOtherWriter := strings.Contains(r.Condition(rollout.Conflict).Message, "addon-manager")
+	if r.Changed || l.corefile(t) != l.original || !namesOtherWriter || conflicts != 1 {
 		t.Errorf("want no edit and one conflict that names the other writer: %d conflicts, %s", conflicts, show(r))
 	}
-	if r = l.apply(t, l.engine(t, opts), l.desired()); r.Changed || !r.Is(rollout.Conflict) || conflicts != 1 {
+
+	r = l.apply(t, l.engine(t, opts), l.desired())
+	if r.Changed || !r.Is(rollout.Conflict) || conflicts != 1 {
 		t.Errorf("want no edit and no new conflict on the next Apply: %s", show(r))
 	}
+
 	w := l.desired()
 	w.Attempt = "the add-on manager was told"
 	want(t, l.apply(t, l.engine(t, opts), w), healthyConditions())
@@ -197,6 +219,7 @@ func (l *localCluster) processGate(t *testing.T) {
 	if _, err := l.engine(t, rollout.Options{}).Remove(t.Context(), l.cluster()); err != nil {
 		t.Fatal(err)
 	}
+
 	w := l.desired()
 	w.Gate = rollout.GateRequire
 	e := l.engine(t, rollout.Options{Command: []string{program}, Planner: faultyPlanner(withInvalidPolicy), Trial: 5 * time.Second})
@@ -206,6 +229,7 @@ func (l *localCluster) processGate(t *testing.T) {
 	if !strings.Contains(r.Condition(rollout.Validated).Message, "no-such-policy") || l.corefile(t) != l.original {
 		t.Errorf("want the error message of CoreDNS, and nothing written: %s", show(r))
 	}
+
 	e = l.engine(t, rollout.Options{Command: []string{program}, Trial: 5 * time.Second})
 	r = l.apply(t, e, w)
 	want(t, r, healthyConditions())

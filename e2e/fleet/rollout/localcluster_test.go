@@ -68,19 +68,28 @@ func newLocalCluster(t *testing.T) *localCluster {
 	if l.api, err = kubernetes.NewForConfig(l.server.Config); err != nil {
 		t.Fatal(err)
 	}
+
 	l.port, l.metrics = freePort(t), freePort(t)
-	l.upstream = startUpstream(t, netip.AddrPortFrom(netip.MustParseAddr("127.0.0.1"), uint16(freePort(t))),
-		map[string]string{"app.w1." + baseDomain: "172.18.201.1"})
+	upstreamAddr := netip.AddrPortFrom(netip.MustParseAddr("127.0.0.1"), uint16(freePort(t)))
+	l.upstream = startUpstream(t, upstreamAddr, map[string]string{"app.w1." + baseDomain: "172.18.201.1"})
 	l.original = strings.NewReplacer("PORT", strconv.Itoa(l.port), "METRICS", strconv.Itoa(l.metrics), "KUBECONFIG", l.server.Kubeconfig).
 		Replace(localCorefile)
 	if err := os.MkdirAll(l.dir, 0o755); err != nil {
 		t.Fatal(err)
 	}
 	l.install(t)
+
 	ctx, stop := context.WithCancel(context.WithoutCancel(t.Context()))
 	done := make(chan struct{})
-	go func() { defer close(done); l.kubelet(ctx) }()
-	t.Cleanup(func() { stop(); <-done })
+	go func() {
+		defer close(done)
+		l.kubelet(ctx)
+	}()
+	t.Cleanup(func() {
+		stop()
+		<-done
+	})
+
 	err = stack.Eventually(t.Context(), time.Minute, func(ctx context.Context) error {
 		p, err := l.api.CoreV1().Pods("kube-system").Get(ctx, "coredns-0", metav1.GetOptions{})
 		if err == nil && p.Status.Phase != corev1.PodRunning {
@@ -114,6 +123,7 @@ func (l *localCluster) install(t *testing.T) {
 	if err != nil && !apierrors.IsAlreadyExists(err) {
 		t.Fatal(err)
 	}
+
 	_, err = core.Services("kube-system").Create(t.Context(), &corev1.Service{ObjectMeta: dns, Spec: corev1.ServiceSpec{
 		ClusterIP: "10.96.0.10", Selector: dns.Labels,
 		Ports: []corev1.ServicePort{
@@ -124,10 +134,12 @@ func (l *localCluster) install(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	_, err = core.ServiceAccounts("kube-system").Create(t.Context(), &corev1.ServiceAccount{ObjectMeta: meta}, metav1.CreateOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	_, err = core.ConfigMaps("kube-system").Create(t.Context(),
 		&corev1.ConfigMap{ObjectMeta: meta, Data: map[string]string{"Corefile": l.original}},
 		metav1.CreateOptions{FieldManager: "kubeadm"})
@@ -188,6 +200,7 @@ func (l *localCluster) sync(ctx context.Context, running *runningPod) error {
 			return err
 		}
 	}
+
 	pod, err := l.api.CoreV1().Pods("kube-system").Get(ctx, "coredns-0", metav1.GetOptions{})
 	switch {
 	case apierrors.IsNotFound(err):
@@ -198,11 +211,12 @@ func (l *localCluster) sync(ctx context.Context, running *runningPod) error {
 		return err
 	case pod.DeletionTimestamp != nil:
 		l.killCoreDNS()
-		now := int64(0)
-		return l.api.CoreV1().Pods("kube-system").Delete(ctx, pod.Name, metav1.DeleteOptions{GracePeriodSeconds: &now})
+		noGracePeriod := int64(0)
+		return l.api.CoreV1().Pods("kube-system").Delete(ctx, pod.Name, metav1.DeleteOptions{GracePeriodSeconds: &noGracePeriod})
 	case running.uid == string(pod.UID) && l.alive():
 		return nil
 	}
+
 	restarts := int32(0)
 	if running.uid == string(pod.UID) && len(pod.Status.ContainerStatuses) > 0 {
 		restarts = pod.Status.ContainerStatuses[0].RestartCount + 1
@@ -211,6 +225,7 @@ func (l *localCluster) sync(ctx context.Context, running *runningPod) error {
 		return err
 	}
 	running.uid = string(pod.UID)
+
 	pod.Status = corev1.PodStatus{
 		Phase: corev1.PodRunning, PodIP: "10.244.0.2",
 		Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}},

@@ -32,6 +32,7 @@ func account(t *testing.T, server *rest.Config, api kubernetes.Interface, name s
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for i, permission := range permissions {
 		meta := metav1.ObjectMeta{Name: fmt.Sprintf("%s-%d", name, i), Namespace: permission.Namespace}
 		if permission.Namespace == "" {
@@ -57,6 +58,7 @@ func account(t *testing.T, server *rest.Config, api kubernetes.Interface, name s
 			t.Fatal(err)
 		}
 	}
+
 	token, err := api.CoreV1().ServiceAccounts(account.Namespace).CreateToken(t.Context(),
 		name, &authenticationv1.TokenRequest{}, metav1.CreateOptions{})
 	if err != nil {
@@ -70,13 +72,14 @@ func account(t *testing.T, server *rest.Config, api kubernetes.Interface, name s
 
 // minimalPermissions checks that read permissions allow Plan but not Apply. Apply and Remove work without the permissions for trial pods.
 func (l *localCluster) minimalPermissions(t *testing.T) {
-	e, read := l.engine(t, rollout.Options{}), append(dialect.ReadRights(), inKubeSystem(rollout.ReadRules()))
-	at := rollout.Cluster{Name: "land", Config: account(t, l.server.Config, l.api, "reads", read)}
-	p, err := e.Plan(t.Context(), at, l.desired())
+	e := l.engine(t, rollout.Options{})
+	read := append(dialect.ReadRights(), inKubeSystem(rollout.ReadRules()))
+	target := rollout.Cluster{Name: "land", Config: account(t, l.server.Config, l.api, "reads", read)}
+	p, err := e.Plan(t.Context(), target, l.desired())
 	if err != nil || !strings.Contains(p.Diff, "+"+baseDomain) {
 		t.Errorf("plan: %v, diff\n%s", err, p.Diff)
 	}
-	if _, err := e.Apply(t.Context(), at, l.desired()); !apierrors.IsForbidden(err) || l.corefile(t) != l.original {
+	if _, err := e.Apply(t.Context(), target, l.desired()); !apierrors.IsForbidden(err) || l.corefile(t) != l.original {
 		t.Errorf("with read permissions: %v, and the Corefile is\n%s", err, l.corefile(t))
 	}
 
@@ -85,13 +88,13 @@ func (l *localCluster) minimalPermissions(t *testing.T) {
 		t.Fatal(err)
 	}
 	write := slices.Concat(read, dialect.WriteRights(dialect.Corefile, false), []dialect.Right{inKubeSystem(rollout.WriteRules())})
-	at.Config = account(t, l.server.Config, l.api, "writes", write)
-	r, err := e.Apply(t.Context(), at, l.desired())
+	target.Config = account(t, l.server.Config, l.api, "writes", write)
+	r, err := e.Apply(t.Context(), target, l.desired())
 	if err != nil {
 		t.Fatal(err)
 	}
 	want(t, r, healthyConditions())
-	if r, err = e.Remove(t.Context(), at); err != nil || l.corefile(t) != l.original {
+	if r, err = e.Remove(t.Context(), target); err != nil || l.corefile(t) != l.original {
 		t.Errorf("removal: %v, %s, left behind\n%s", err, show(r), l.corefile(t))
 	}
 }

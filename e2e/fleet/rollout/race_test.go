@@ -23,17 +23,25 @@ import (
 // the others then continue more slowly until it has written often enough.
 func TestConcurrentEditsAreNotLost(t *testing.T) {
 	l := newLocalCluster(t)
-	const writers, edits, extraEdits, minWrites = 8, 125, 60, 5
+	const (
+		writers    = 8
+		edits      = 125
+		extraEdits = 60
+		minWrites  = 5
+	)
+
 	stop := make(chan struct{})
 	var ours sync.WaitGroup
 	var written, conflicts atomic.Int64
 	ours.Go(func() {
-		for apply := true; ; {
+		apply := true
+		for {
 			select {
 			case <-stop:
 				return
 			default:
 			}
+
 			ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 			e := l.engine(t, rollout.Options{Notify: onWritten(cancel)}) // do not wait for the reload
 			var r rollout.Report
@@ -43,6 +51,7 @@ func TestConcurrentEditsAreNotLost(t *testing.T) {
 			} else {
 				r, err = e.Remove(ctx, l.cluster())
 			}
+
 			switch {
 			case r.Changed:
 				written.Add(1)
@@ -55,11 +64,13 @@ func TestConcurrentEditsAreNotLost(t *testing.T) {
 			cancel()
 		}
 	})
+
+	needsExtraEdit := func(i int) bool { return i < edits+extraEdits && written.Load() < minWrites }
 	var g errgroup.Group
 	var made [writers]int
 	for w := range writers {
 		g.Go(func() error {
-			for i := 0; i < edits || i < edits+extraEdits && written.Load() < minWrites; i++ {
+			for i := 0; i < edits || needsExtraEdit(i); i++ {
 				if err := l.addLine(t.Context(), fmt.Sprintf("# edit %d of writer %d", i, w)); err != nil {
 					return err
 				}
@@ -78,6 +89,7 @@ func TestConcurrentEditsAreNotLost(t *testing.T) {
 	}
 	close(stop)
 	ours.Wait()
+
 	e := l.engine(t, rollout.Options{})
 	l.apply(t, e, l.desired())
 	text := l.corefile(t)
@@ -87,16 +99,9 @@ func TestConcurrentEditsAreNotLost(t *testing.T) {
 	if _, err := e.Remove(t.Context(), l.cluster()); err != nil {
 		t.Fatal(err)
 	}
-	lost, all := 0, 0
+
 	left := l.corefile(t)
-	for w := range writers {
-		all += made[w]
-		for i := range made[w] {
-			if strings.Count(left, fmt.Sprintf("# edit %d of writer %d\n", i, w)) != 1 {
-				lost++
-			}
-		}
-	}
+	lost, all := countLostEdits(left, made[:])
 	rest := withoutEdits(left)
 	t.Logf("%d edits of others beside %d of ours (%d given up after five tries): %d lost", all, written.Load(), conflicts.Load(), lost)
 	if lost != 0 || rest != l.original {
@@ -105,6 +110,19 @@ func TestConcurrentEditsAreNotLost(t *testing.T) {
 	if written.Load() < minWrites {
 		t.Errorf("the engine wrote only %d times, too few for a race", written.Load())
 	}
+}
+
+// countLostEdits counts the edits that the Corefile does not have exactly once. made is the number of edits of each writer.
+func countLostEdits(text string, made []int) (lost, all int) {
+	for writer, edits := range made {
+		all += edits
+		for i := range edits {
+			if strings.Count(text, fmt.Sprintf("# edit %d of writer %d\n", i, writer)) != 1 {
+				lost++
+			}
+		}
+	}
+	return lost, all
 }
 
 // addLine prepends a line to the Corefile, and retries on conflicts.
@@ -149,6 +167,7 @@ func TestCallsToAHungClusterTimeOut(t *testing.T) {
 			defer conn.Close()
 		}
 	}()
+
 	e := newEngine(t, rollout.Options{Call: time.Second})
 	c := rollout.Cluster{Name: "hung", Config: &rest.Config{Host: "http://" + listener.Addr().String()}}
 	for name, call := range map[string]func(context.Context) (rollout.Report, error){
