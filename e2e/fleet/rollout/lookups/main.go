@@ -39,14 +39,18 @@ func main() {
 		fmt.Fprintln(os.Stderr, "usage: lookups [-least=N] SERVER:PORT NAME...")
 		os.Exit(2)
 	}
-	server, names := flag.Arg(0), flag.Args()[1:]
+	server := flag.Arg(0)
+	names := flag.Args()[1:]
+
 	ctx, stop := context.WithCancel(context.Background())
 	go func() {
 		_, _ = io.Copy(io.Discard, os.Stdin)
 		stop()
 	}()
+
 	t := Tally{port: int(time.Now().UnixMilli() / pause.Milliseconds())}
-	for i := 0; ctx.Err() == nil || t.Asked < *least && len(t.Failed) < maxFailures; i++ {
+	needsMoreQueries := func() bool { return t.Asked < *least && len(t.Failed) < maxFailures }
+	for i := 0; ctx.Err() == nil || needsMoreQueries(); i++ {
 		t.query(server, names[i%len(names)])
 		time.Sleep(pause)
 	}
@@ -62,17 +66,17 @@ func (t *Tally) query(server, name string) {
 		return
 	}
 	defer conn.Close()
+
 	client := dns.Client{Timeout: timeout}
 	reply, rtt, err := client.ExchangeWithConn(new(dns.Msg).SetQuestion(dns.Fqdn(name), dns.TypeA), conn)
 	switch {
 	case err != nil:
+		t.fail(name, err)
 	case reply.Rcode != dns.RcodeSuccess || len(reply.Answer) == 0:
-		err = fmt.Errorf("%s, %d records", dns.RcodeToString[reply.Rcode], len(reply.Answer))
+		t.fail(name, fmt.Errorf("%s, %d records", dns.RcodeToString[reply.Rcode], len(reply.Answer)))
 	default:
 		t.Worst = max(t.Worst, rtt)
-		return
 	}
-	t.fail(name, err)
 }
 
 // dial uses the next free source port. conntrack keeps a port's destination for 30 s, so ports must not be reused sooner, which a client
