@@ -36,6 +36,7 @@ func TestOlderDuplicateZoneWins(t *testing.T) {
 	old := s.dnszone("old", s.zone)
 	s.create(old, s.dnsrecord("old", "old", "A", "192.0.2.1"))
 	s.awaitCondition(old, v1alpha1.Ready, "True Serving")
+
 	time.Sleep(time.Until(old.CreationTimestamp.Add(1100 * time.Millisecond))) // creation timestamps have a resolution of one second
 	young := s.dnszone("young", s.zone)
 	record := s.dnsrecord("young", "young", "A", "192.0.2.2")
@@ -43,6 +44,7 @@ func TestOlderDuplicateZoneWins(t *testing.T) {
 	s.awaitCondition(young, v1alpha1.Accepted, "False DuplicateZone")
 	s.awaitCondition(record, v1alpha1.Ready, "False ZoneNotReady")
 	s.awaitAnswer("old."+s.zone, "A", []string{"192.0.2.1"}, a)
+
 	s.delete(old)
 	s.awaitCondition(young, v1alpha1.Ready, "True Serving")
 	s.awaitAnswer("young."+s.zone, "A", []string{"192.0.2.2"}, a)
@@ -54,17 +56,21 @@ func TestOlderDuplicateZoneWins(t *testing.T) {
 func TestRefusalAffectsOneRRset(t *testing.T) {
 	s := newFixture(t)
 	a := s.primary("a")
-	v4, v6, mail := s.dnsrecord("shop", "zone", "A", "192.0.2.1"), s.dnsrecord("shop", "zone",
-		"AAAA", "2001:db8::1"), s.dnsrecord("shop", "zone", "MX", "10 mail."+s.zone+".")
+	v4 := s.dnsrecord("shop", "zone", "A", "192.0.2.1")
+	v6 := s.dnsrecord("shop", "zone", "AAAA", "2001:db8::1")
+	mail := s.dnsrecord("shop", "zone", "MX", "10 mail."+s.zone+".")
 	s.create(s.dnszone("zone", s.zone), v4, mail)
 	s.awaitCondition(v4, v1alpha1.Ready, "True Answered")
 	s.awaitCondition(mail, v1alpha1.Ready, "False Refused")
+
 	change(s, v4, func(r *v1alpha1.DNSRecord) { r.Spec.Values = []string{"192.0.2.2"} })
 	s.create(v6)
 	s.awaitCondition(v6, v1alpha1.Ready, "True Answered")
 	s.awaitAnswer("shop."+s.zone, "A", []string{"192.0.2.2"}, a)
+
 	s.delete(v4)
 	s.awaitAnswer("shop."+s.zone, "A", nil, a)
+
 	s.create(s.dnsrecord("mail", "zone", "A", "192.0.2.25"))
 	s.awaitCondition(mail, v1alpha1.Ready, "True Answered")
 	s.awaitAnswer("shop."+s.zone, "AAAA", []string{"2001:db8::1"}, a)
@@ -74,29 +80,34 @@ func TestRefusalAffectsOneRRset(t *testing.T) {
 func TestMixedServersServeAZone(t *testing.T) {
 	s := newFixture(t)
 	a := s.primary("a")
+
 	k, err := s.st.Knot(s.ctx, stack.KnotConfig{Name: "knot"})
 	s.must(err)
 	s.secret("knot", k.Key)
 	o := s.server("knot", v1alpha1.Primary, k.Addr)
 	o.Spec.TSIG = &v1alpha1.SecretReference{Name: "knot"}
 	o.Spec.Control = &v1alpha1.Control{Knot: &v1alpha1.Knot{Socket: k.Socket}}
+
 	n, err := s.st.Named(s.ctx, stack.NamedConfig{Zones: []string{s.zone}})
 	s.must(err)
 	s.secret("elsewhere", n.Key)
-	e := s.server("elsewhere", v1alpha1.Primary, n.Addr)
-	e.Spec.TSIG = &v1alpha1.SecretReference{Name: "elsewhere"}
+	existingServer := s.server("elsewhere", v1alpha1.Primary, n.Addr)
+	existingServer.Spec.TSIG = &v1alpha1.SecretReference{Name: "elsewhere"}
+
 	zone := s.dnszone("zone", s.zone)
 	www := s.dnsrecord("www", "zone", "A", "192.0.2.1")
-	s.create(o, e, zone, www)
+	s.create(o, existingServer, zone, www)
 	s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
 	for _, addr := range []string{a.Addr, k.Addr, n.Addr} {
 		s.awaitAnswerAt(addr, "www."+s.zone, "A", "192.0.2.1")
 		s.awaitAnswerAt(addr, s.zone, "NS", "ns1."+s.zone+".")
 	}
+
 	change(s, www, func(r *v1alpha1.DNSRecord) { r.Spec.Values = []string{"192.0.2.2"} })
 	for _, addr := range []string{a.Addr, k.Addr, n.Addr} {
 		s.awaitAnswerAt(addr, "www."+s.zone, "A", "192.0.2.2")
 	}
+
 	s.delete(zone)
 	s.awaitNotServed(s.zone, a)
 	s.awaitAnswerAt(n.Addr, "www."+s.zone, "A") // the unmanaged zone remains, without the managed record
@@ -111,6 +122,7 @@ func TestDeadServerIsOrphaned(t *testing.T) {
 	zone.Spec.OrphanAfter = &metav1.Duration{Duration: 5 * time.Second}
 	s.create(zone)
 	s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
+
 	b.Kill()
 	s.delete(zone)
 	s.awaitNotServed(s.zone, a)
@@ -134,6 +146,7 @@ func TestKilledControllerConverges(t *testing.T) {
 	a, b := s.primary("a"), s.primary("b")
 	noLeader := alerttest.Watch(t, "zonecontroller", "SpokednsZoneLeaderAbsent", shared.controller.URL)
 	noLeader.Silent()
+
 	const rounds = 8
 	var zones []*v1alpha1.DNSZone
 	for i := range rounds {
@@ -155,6 +168,7 @@ func TestKilledControllerConverges(t *testing.T) {
 		}
 		s.must(shared.controller.Restart(s.ctx))
 	}
+
 	for i, zone := range zones {
 		if i%2 == 0 {
 			s.awaitNotServed(zone.Spec.ZoneName, a, b)

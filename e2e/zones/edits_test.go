@@ -58,24 +58,28 @@ func (s *fixture) replace(former, next edittest.Setup) {
 // A sample of the generated edits keeps the record of another program. None of them introduces an address.
 func TestRevertedEdits(t *testing.T) {
 	s := newFixture(t)
-	p, secondary, zone := s.primary("p"), s.bind("s", v1alpha1.Secondary, stack.BINDConfig{}), s.dnszone("zone", s.zone)
+	p := s.primary("p")
+	secondary := s.bind("s", v1alpha1.Secondary, stack.BINDConfig{})
+	zone := s.dnszone("zone", s.zone)
 	s.create(zone)
 	s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
 	s.update(p, s.zone, "printer."+s.zone+`. 60 TXT "path=/" "u=guest"`)
 	awaitRecord := func() { s.awaitAnswer("printer."+s.zone, "TXT", []string{`"path=/" "u=guest"`}, p, secondary) }
 	awaitRecord()
+
 	setup := edittest.Setup{s.editable("DNSServer", "p"), s.editable("DNSServer", "s"), s.editable("DNSZone", "zone")}
 	edits := edittest.Generate(setup, 1)
 	for _, c := range []struct{ edit, degraded string }{
-		{"/s misspell metadata.labels.site", "True Held"},
-		{"/s from sibling spec.address", "True ServersFailing"},
-		{"/p recreate", ""},
-		{"/zone recreate", ""},
-		{"/zone rename in two steps", ""},
+		{edit: "/s misspell metadata.labels.site", degraded: "True Held"},
+		{edit: "/s from sibling spec.address", degraded: "True ServersFailing"},
+		{edit: "/p recreate"},
+		{edit: "/zone recreate"},
+		{edit: "/zone rename in two steps"},
 	} {
 		matches := regexp.MustCompile(c.edit).MatchString
 		e := edits[slices.IndexFunc(edits, func(e edittest.Edit) bool { return matches(e.String()) })]
 		t.Log(e)
+
 		applied := setup
 		for _, step := range e.Steps {
 			s.replace(applied, step)
@@ -85,6 +89,7 @@ func TestRevertedEdits(t *testing.T) {
 			s.mentions(s.awaitCondition(zone, v1alpha1.Degraded, c.degraded), fmt.Sprint(e.Old))
 		}
 		awaitRecord()
+
 		s.replace(applied, setup)
 		zone = s.dnszone("zone", s.zone)
 		s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
@@ -98,17 +103,22 @@ func TestCopiedServer(t *testing.T) {
 	s := newFixture(t)
 	other := s.primary("other")
 	for name, addr := range map[string]string{"bind": s.primary("bind").Addr, "knot": s.knot("knot", v1alpha1.Primary).Addr} {
-		original, zone := s.server(name, "", ""), s.dnszone(name, name+"."+s.zone)
+		original := s.server(name, "", "")
+		zone := s.dnszone(name, name+"."+s.zone)
 		zone.Spec.ServerSelector = s.selector(name)
 		s.create(zone)
 		s.awaitCondition(original, v1alpha1.Ready, "True Usable")
 		s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
 		soa := s.dig(addr, zone.Spec.ZoneName, "SOA")
+
 		for _, address := range []string{other.Addr, s.proxy(addr)} {
 			twin := s.server("twin", v1alpha1.Secondary, address)
-			twin.Labels, twin.Spec.TSIG, twin.Spec.Control = original.Labels, original.Spec.TSIG, original.Spec.Control
+			twin.Labels = original.Labels
+			twin.Spec.TSIG = original.Spec.TSIG
+			twin.Spec.Control = original.Spec.Control
 			s.create(twin)
 			s.mentions(s.awaitCondition(zone, v1alpha1.Degraded, "True ServersFailing"), "is kept unchanged", address)
+
 			s.delete(twin)
 			s.awaitDeleted(twin)
 			s.awaitCondition(zone, v1alpha1.Degraded, "False AsWished")

@@ -12,7 +12,8 @@ import (
 func TestChangesReachAllServers(t *testing.T) {
 	s := newFixture(t)
 	a, b := s.primary("a"), s.primary("b")
-	c, d := s.catalogSecondary("c", "c.catalog.life", a, b), s.catalogSecondary("d", "d.catalog.life", a, b)
+	c := s.catalogSecondary("c", "c.catalog.life", a, b)
+	d := s.catalogSecondary("d", "d.catalog.life", a, b)
 	zone := s.dnszone("zone", s.zone)
 	www := s.dnsrecord("www", "zone", "A", "192.0.2.1", "192.0.2.2")
 	mail := s.dnsrecord("@", "zone", "MX", "10 mail.example.net.")
@@ -31,6 +32,7 @@ func TestChangesReachAllServers(t *testing.T) {
 		s.dnsrecord("sub", "zone", "NS", "ns.example.net."),
 		s.dnsrecord("enum", "zone", "NAPTR", `100 10 "u" "E2U+sip" "!^.*$!sip:info@example.net!" .`),
 	)
+
 	z := s.zone
 	s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
 	s.awaitAnswer("www."+z, "A", []string{"192.0.2.1", "192.0.2.2"}, a, b, c, d)

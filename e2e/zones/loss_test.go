@@ -91,19 +91,21 @@ func TestLostDataIsRestored(t *testing.T) {
 // only when the secondary has the record that was created during the outage.
 func TestReadyWaitsForSecondary(t *testing.T) {
 	s := newFixture(t)
-	a, c := s.primary("a"), s.bind("c", v1alpha1.Secondary, stack.BINDConfig{})
+	a := s.primary("a")
+	c := s.bind("c", v1alpha1.Secondary, stack.BINDConfig{})
 	zone := s.dnszone("zone", s.zone)
 	s.create(zone, s.dnsrecord("old", "zone", "A", "192.0.2.1"))
 	s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
 	s.awaitAnswer("old."+s.zone, "A", []string{"192.0.2.1"}, a, c)
+
 	files, err := c.Files("spokedns.")
 	s.must(err)
-	s.rndc(
-		c, "modzone", s.zone, fmt.Sprintf(`{ type secondary; file %q; masterfile-format text; primaries { 127.0.0.1 port 9; }; };`, files[0]),
-	)
+	withWrongPrimary := fmt.Sprintf(`{ type secondary; file %q; masterfile-format text; primaries { 127.0.0.1 port 9; }; };`, files[0])
+	s.rndc(c, "modzone", s.zone, withWrongPrimary)
 	a.Kill()
 	c.Kill()
 	s.awaitCondition(zone, v1alpha1.Ready, "False NotServing")
+
 	s.create(s.dnsrecord("new", "zone", "A", "192.0.2.2"))
 	s.must(a.Restart(s.ctx))
 	s.must(c.Restart(s.ctx))

@@ -84,6 +84,7 @@ func start(ctx context.Context, dir string) (err error) {
 	if err := shared.api.ApplyCRDs(ctx, stack.ZoneControllerCRDs()); err != nil {
 		return err
 	}
+
 	s := runtime.NewScheme()
 	if err := errors.Join(corev1.AddToScheme(s), rbacv1.AddToScheme(s), v1alpha1.AddToScheme(s)); err != nil {
 		return err
@@ -91,6 +92,7 @@ func start(ctx context.Context, dir string) (err error) {
 	if shared.client, err = client.New(shared.api.Config, client.Options{Scheme: s}); err != nil {
 		return err
 	}
+
 	if err := namespace(ctx, controllerNamespace); err != nil {
 		return err
 	}
@@ -145,6 +147,7 @@ func (s *fixture) cleanUp() {
 	if s.Failed() {
 		return
 	}
+
 	gone := func(ctx context.Context) error {
 		var zones v1alpha1.DNSZoneList
 		var servers v1alpha1.DNSServerList
@@ -209,10 +212,12 @@ func (s *fixture) bind(name string, role v1alpha1.Role, cfg stack.BINDConfig) *s
 	s.Helper()
 	versions, err := stack.BINDVersions(s.ctx)
 	s.must(err)
-	cfg.Name, cfg.Version = name, versions[s.bindCount%len(versions)]
+	cfg.Name = name
+	cfg.Version = versions[s.bindCount%len(versions)]
 	s.bindCount++
 	b, err := s.st.BIND(s.ctx, cfg)
 	s.must(err)
+
 	s.secret(name, b.Key)
 	o := s.server(name, role, b.Addr)
 	o.Spec.TSIG = &v1alpha1.SecretReference{Name: name}
@@ -232,19 +237,20 @@ func (s *fixture) server(name string, role v1alpha1.Role, addr string) *v1alpha1
 // catalogSecondary starts a BIND server that follows a catalog zone of primaries.
 func (s *fixture) catalogSecondary(name, catalog string, primaries ...*stack.BIND) *stack.BIND {
 	s.Helper()
-	var of []string
+	var entries []string
 	for _, p := range primaries {
 		host, port, err := net.SplitHostPort(p.Addr)
 		s.must(err)
-		of = append(of, fmt.Sprintf("%s port %s key %q;", host, port, p.Key.Name))
+		entries = append(entries, fmt.Sprintf("%s port %s key %q;", host, port, p.Key.Name))
 	}
-	from := strings.Join(of, " ")
+	from := strings.Join(entries, " ")
 	b, err := s.st.BIND(s.ctx, stack.BINDConfig{
 		Name:       name,
 		Options:    fmt.Sprintf(`catalog-zones { zone %q default-primaries { %s } min-update-interval 0; }; request-ixfr no;`, catalog, from),
 		Statements: fmt.Sprintf(`zone %q { type secondary; file "catalog.db"; primaries { %s }; };`, catalog, from),
 	})
 	s.must(err)
+
 	s.secret(name, b.Key)
 	o := s.server(name, v1alpha1.Secondary, b.Addr)
 	o.Spec.TSIG = &v1alpha1.SecretReference{Name: name}
@@ -290,15 +296,17 @@ func (s *fixture) awaitAnswerAt(addr, name, typ string, values ...string) {
 	// A server that has just loaded a zone briefly responds with an error, which dig prints as an empty answer.
 	check := func(ctx context.Context) error {
 		got, err := queryAuthoritative(ctx, addr, name, typ)
-		if err == nil && !slices.Equal(got, want) {
-			err = fmt.Errorf("%s answers %s %s with %q, want %q", addr, name, typ, got, want)
+		if err != nil {
+			return err
 		}
-		if err == nil {
-			if got = s.dig(addr, name, typ); !slices.Equal(got, want) {
-				err = fmt.Errorf("dig @%s %s %s: %q, want %q", addr, name, typ, got, want)
-			}
+		if !slices.Equal(got, want) {
+			return fmt.Errorf("%s answers %s %s with %q, want %q", addr, name, typ, got, want)
 		}
-		return err
+		got = s.dig(addr, name, typ)
+		if !slices.Equal(got, want) {
+			return fmt.Errorf("dig @%s %s %s: %q, want %q", addr, name, typ, got, want)
+		}
+		return nil
 	}
 	if err := stack.Eventually(s.ctx, waitTimeout, check); err != nil {
 		s.Fatal(err)
@@ -310,12 +318,14 @@ func queryAuthoritative(ctx context.Context, addr, name, typ string) ([]string, 
 	m := new(dns.Msg).SetQuestion(dns.Fqdn(name), dns.StringToType[typ])
 	m.RecursionDesired = false
 	in, _, err := (&dns.Client{Net: "tcp", Timeout: 5 * time.Second}).ExchangeContext(ctx, m, addr)
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, err
-	case in.Rcode != dns.RcodeSuccess && in.Rcode != dns.RcodeNameError || !in.Authoritative:
+	}
+	isFailure := in.Rcode != dns.RcodeSuccess && in.Rcode != dns.RcodeNameError
+	if isFailure || !in.Authoritative {
 		return nil, fmt.Errorf("%s answers %s %s with %s, authority %t", addr, name, typ, dns.RcodeToString[in.Rcode], in.Authoritative)
 	}
+
 	var values []string
 	for _, rr := range in.Answer {
 		if rr.Header().Rrtype == dns.StringToType[typ] {
@@ -377,6 +387,7 @@ func (s *fixture) awaitCondition(o client.Object, kind, want string) string {
 		case *v1alpha1.DNSServer:
 			conditions, observed = o.Status.Conditions, o.Status.ObservedGeneration
 		}
+
 		c := meta.FindStatusCondition(conditions, kind)
 		if c == nil || string(c.Status)+" "+c.Reason != want || observed != o.GetGeneration() {
 			return fmt.Errorf("%T %s: %s is %+v, want %q for generation %d, not %d", o, o.GetName(), kind, c, want, o.GetGeneration(), observed)

@@ -56,6 +56,7 @@ func (s *fixture) validates(name, zone string, ds []string, addrs ...string) {
 	}
 	file := filepath.Join(s.TempDir(), "anchors")
 	s.must(os.WriteFile(file, []byte("trust-anchors {\n"+anchors.String()+"};\n"), 0o600))
+
 	for _, addr := range addrs {
 		host, port, err := net.SplitHostPort(addr)
 		s.must(err)
@@ -74,12 +75,17 @@ func (s *fixture) proxy(addr string) string {
 	l, err := (&net.ListenConfig{}).Listen(s.ctx, "tcp", "127.0.0.1:0")
 	s.must(err)
 	s.Cleanup(func() { _ = l.Close() })
+
 	relay := func(to, from net.Conn) {
 		_, _ = io.Copy(to, from)
 		_ = to.Close()
 	}
 	go func() {
-		for client, err := l.Accept(); err == nil; client, err = l.Accept() {
+		for {
+			client, err := l.Accept()
+			if err != nil {
+				return
+			}
 			if server, err := (&net.Dialer{}).DialContext(context.Background(), "tcp", addr); err == nil {
 				go relay(client, server)
 				go relay(server, client)
@@ -102,10 +108,15 @@ func (s *fixture) mentions(message string, texts ...string) {
 func TestSignedZonesValidate(t *testing.T) {
 	s := newFixture(t)
 	primaries := map[string]string{"old": s.primary("old").Addr, "new": s.primary("new").Addr, "knot": s.knot("knot", v1alpha1.Primary).Addr}
-	bind, knot := s.bind("bind2", v1alpha1.Secondary, stack.BINDConfig{}), s.knot("knot2", v1alpha1.Secondary)
+	bind := s.bind("bind2", v1alpha1.Secondary, stack.BINDConfig{})
+	knot := s.knot("knot2", v1alpha1.Secondary)
+
 	for name, addr := range primaries {
-		zone, www := s.dnszone(name, name+"."+s.zone), s.dnsrecord("www", name, "A", "192.0.2.1")
-		zone.Spec.DNSSECPolicy, zone.Spec.ServerSelector, www.Name = "default", s.selector(name, "bind2", "knot2"), name
+		zone := s.dnszone(name, name+"."+s.zone)
+		www := s.dnsrecord("www", name, "A", "192.0.2.1")
+		zone.Spec.DNSSECPolicy = "default"
+		zone.Spec.ServerSelector = s.selector(name, "bind2", "knot2")
+		www.Name = name
 		zone.Spec.AllowTransfer = []string{"10.9.0.0/16"}
 		s.create(zone, www)
 		s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
@@ -120,6 +131,7 @@ func TestSignedZonesValidate(t *testing.T) {
 		change(s, zone, func(z *v1alpha1.DNSZone) { z.Spec.DNSSECPolicy = "default" })
 		s.awaitCondition(zone, v1alpha1.Degraded, "False AsWished")
 	}
+
 	zone := s.dnszone("knot", "")
 	change(s, zone, func(z *v1alpha1.DNSZone) { z.Spec.DNSSECPolicy = "" })
 	s.mentions(s.awaitCondition(zone, v1alpha1.Degraded, "True Held"), "spec.dnssecPolicy was removed")
@@ -130,9 +142,13 @@ func TestSignedZonesValidate(t *testing.T) {
 // A signed zone moves with the records of other programs, and validates with the DS records of the status at every step.
 func TestMovedZoneStaysValid(t *testing.T) {
 	s := newFixture(t)
-	from, to, secondary := s.primary("from"), s.primary("to"), s.bind("secondary", v1alpha1.Secondary, stack.BINDConfig{})
+	from := s.primary("from")
+	to := s.primary("to")
+	secondary := s.bind("secondary", v1alpha1.Secondary, stack.BINDConfig{})
 	zone := s.dnszone("zone", s.zone)
-	zone.Spec.DNSSECPolicy, zone.Spec.ServerSelector, zone.Spec.TTL = "default", s.selector("from", "secondary"), 1
+	zone.Spec.DNSSECPolicy = "default"
+	zone.Spec.ServerSelector = s.selector("from", "secondary")
+	zone.Spec.TTL = 1
 	s.create(zone, s.dnsrecord("www", "zone", "A", "192.0.2.1"))
 	s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
 	s.update(from, s.zone, "dhcp."+s.zone+". 60 A 192.0.2.99")
@@ -178,16 +194,19 @@ func TestMovedZoneStaysValid(t *testing.T) {
 // A DNSServer is replaced by another object for the same server, with another address.
 func TestRenamedServerKeepsZones(t *testing.T) {
 	s := newFixture(t)
-	b, zone := s.primary("before"), s.dnszone("zone", s.zone)
+	b := s.primary("before")
+	zone := s.dnszone("zone", s.zone)
 	s.create(zone)
 	s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
 	s.update(b, s.zone, "dhcp."+s.zone+". 60 A 192.0.2.99")
+
 	before, after := s.server("before", "", ""), s.server("after", "", "")
 	s.awaitCondition(before, v1alpha1.Ready, "True Usable")
 	after.Spec = *before.Spec.DeepCopy()
 	after.Spec.Control.RNDC.Address = s.proxy(b.Control)
 	s.create(after)
 	s.awaitCondition(after, v1alpha1.Ready, "True Usable")
+
 	s.delete(before)
 	s.awaitDeleted(before)
 	s.awaitAnswerAt(b.Addr, "dhcp."+s.zone, "A", "192.0.2.99")
@@ -209,16 +228,21 @@ func (s *fixture) awaitDeleted(o client.Object) {
 // Two servers swap their roles, for which each gets another DNSServer.
 func TestRoleSwapKeepsRecords(t *testing.T) {
 	s := newFixture(t)
-	a, b, zone := s.primary("a"), s.bind("b", v1alpha1.Secondary, stack.BINDConfig{}), s.dnszone("zone", s.zone)
+	a := s.primary("a")
+	b := s.bind("b", v1alpha1.Secondary, stack.BINDConfig{})
+	zone := s.dnszone("zone", s.zone)
 	s.create(zone)
 	s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
 	s.update(a, s.zone, "dhcp."+s.zone+". 60 A 192.0.2.99")
+
 	for name, role := range map[string]v1alpha1.Role{"a": v1alpha1.Secondary, "b": v1alpha1.Primary} {
 		before, after := s.server(name, "", ""), s.server(name+"2", "", "")
 		s.awaitCondition(before, v1alpha1.Ready, "True Usable")
-		after.Spec, after.Spec.Role = before.Spec, role
+		after.Spec = before.Spec
+		after.Spec.Role = role
 		s.create(after)
 	}
+
 	change(s, zone, func(z *v1alpha1.DNSZone) { z.Spec.ServerSelector = s.selector("a2", "b2") })
 	s.create(s.dnsrecord("www", "zone", "A", "192.0.2.1"))
 	s.awaitAnswer("www."+s.zone, "A", []string{"192.0.2.1"}, b, a)
@@ -238,8 +262,10 @@ func TestRefusedRenameKeepsOldName(t *testing.T) {
 	www := s.dnsrecord("www", "zone", "A", "192.0.2.1")
 	s.create(o, s.dnszone("zone", s.zone), www)
 	s.awaitCondition(www, v1alpha1.Ready, "True Answered")
+
 	change(s, www, func(r *v1alpha1.DNSRecord) {
-		r.Spec.Name, r.Spec.Values = "new", []string{"192.0.2.1", "192.0.2.2", "192.0.2.3"}
+		r.Spec.Name = "new"
+		r.Spec.Values = []string{"192.0.2.1", "192.0.2.2", "192.0.2.3"}
 	})
 	s.must(stack.Eventually(s.ctx, waitTimeout, func(ctx context.Context) error {
 		err := shared.client.Get(ctx, keyOf(www), www)
@@ -249,11 +275,13 @@ func TestRefusedRenameKeepsOldName(t *testing.T) {
 		return err
 	}))
 	s.awaitAnswerAt(n.Addr, "www."+s.zone, "A", "192.0.2.1")
+
 	change(s, s.dnszone("zone", ""), func(z *v1alpha1.DNSZone) { z.Spec.DNSSECPolicy = "unknown" })
 	n.Kill()
 	erase(t, n, "spokedns.*")
 	s.must(n.Restart(s.ctx))
 	s.awaitAnswerAt(n.Addr, "www."+s.zone, "A", "192.0.2.1")
+
 	change(s, www, func(r *v1alpha1.DNSRecord) { r.Spec.Values = []string{"192.0.2.2"} })
 	s.awaitAnswerAt(n.Addr, "new."+s.zone, "A", "192.0.2.2")
 	s.awaitAnswerAt(n.Addr, "www."+s.zone, "A")
@@ -268,7 +296,9 @@ func latestBIND(s *fixture) stack.BINDVersion {
 // A primary is restored from a backup, and other programs raise its serial to the former one before the controller's next query.
 func TestSameSerialRestoreIsRepaired(t *testing.T) {
 	s := newFixture(t)
-	p, secondary, zone := s.primary("p"), s.bind("s", v1alpha1.Secondary, stack.BINDConfig{}), s.dnszone("zone", s.zone)
+	p := s.primary("p")
+	secondary := s.bind("s", v1alpha1.Secondary, stack.BINDConfig{})
+	zone := s.dnszone("zone", s.zone)
 	s.create(zone)
 	s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
 	backup := snapshotOf(t, p)
@@ -291,6 +321,7 @@ func TestSameSerialRestoreIsRepaired(t *testing.T) {
 	s.update(p, s.zone, "new."+s.zone+". 60 A 192.0.2.97")
 	s.update(p, s.zone, "newer."+s.zone+". 60 A 192.0.2.96")
 	s.awaitAnswerAt(p.Addr, s.zone, "SOA", former...)
+
 	resume()
 	for name, value := range map[string]string{"www": "192.0.2.1", "lost": "192.0.2.98", "new": "192.0.2.97"} {
 		s.awaitAnswer(name+"."+s.zone, "A", []string{value}, p, secondary)

@@ -24,12 +24,14 @@ func TestKeysAreReported(t *testing.T) {
 	z.Spec.UpdateKeys = []v1alpha1.UpdateKey{{Name: "cert-manager", Names: []string{"_acme-challenge"}, Types: []string{"TXT"}}}
 	s.create(z)
 	s.awaitCondition(z, v1alpha1.Ready, "True Serving")
+
 	change(s, z, func(z *v1alpha1.DNSZone) {
 		z.Spec.SOA.Retry++
 		z.Spec.NameServers = append(z.Spec.NameServers, v1alpha1.NameServer{Hostname: "ns2.example.net"})
 	})
 	s.awaitAnswerAt(a.Addr, s.zone, "NS", "ns1."+s.zone+".", "ns2.example.net.")
 	s.mentions(s.awaitCondition(z, v1alpha1.Degraded, "True UnknownKey"), "spec.updateKeys", "cert-manager", s.ns+"/k")
+
 	change(s, z, func(z *v1alpha1.DNSZone) { z.Spec.UpdateKeys = nil })
 	s.awaitCondition(z, v1alpha1.Degraded, "False AsWished")
 	s.must(stack.Eventually(s.ctx, waitTimeout, func(ctx context.Context) error {
@@ -46,9 +48,11 @@ func TestKeysAreReported(t *testing.T) {
 
 func TestFreezeIsReported(t *testing.T) {
 	s := newFixture(t)
-	a, z := s.primary("a"), s.dnszone("zone", s.zone)
+	a := s.primary("a")
+	z := s.dnszone("zone", s.zone)
 	s.create(z)
 	s.awaitCondition(z, v1alpha1.Ready, "True Serving")
+
 	control, err := rndc.New(rndc.Config{Addr: a.Control, Key: keyfile.Key(a.ControlKey), Timeout: waitTimeout})
 	s.must(err)
 	s.must(control.Freeze(s.ctx, rndc.Zone{Name: s.zone}))
@@ -57,6 +61,7 @@ func TestFreezeIsReported(t *testing.T) {
 	s.mentions(s.awaitCondition(www, v1alpha1.Ready, "False Refused"), "is frozen")
 	s.mentions(s.awaitCondition(z, v1alpha1.Degraded, "True Frozen"), "rndc thaw "+s.zone)
 	s.awaitCondition(z, v1alpha1.Ready, "True Serving")
+
 	s.must(control.Thaw(s.ctx, rndc.Zone{Name: s.zone}))
 	s.awaitCondition(www, v1alpha1.Ready, "True Answered")
 	s.awaitCondition(z, v1alpha1.Degraded, "False AsWished")
@@ -69,6 +74,7 @@ func TestLimitsAffectOneRRset(t *testing.T) {
 	z := s.dnszone("zone", s.zone)
 	s.create(z)
 	s.awaitCondition(z, v1alpha1.Ready, "True Serving")
+
 	var addresses []string
 	for i := range 120 {
 		addresses = append(addresses, fmt.Sprint("198.51.100.", i))
@@ -76,6 +82,7 @@ func TestLimitsAffectOneRRset(t *testing.T) {
 	printers := s.dnsrecord("_ipp._tcp", "zone", "PTR", `Front\032Desk._ipp._tcp.`+s.zone)
 	s.create(s.dnsrecord("many", "zone", "A", addresses[:60]...), printers)
 	s.awaitCondition(printers, v1alpha1.Ready, "True Answered")
+
 	more := s.dnsrecord("many", "zone", "A", addresses[60:]...)
 	more.Name = "more"
 	s.create(more)
@@ -85,15 +92,19 @@ func TestLimitsAffectOneRRset(t *testing.T) {
 
 func TestSplitKeepsRecords(t *testing.T) {
 	s := newFixture(t)
-	a, parent, child := s.primary("a"), s.dnszone("zone", s.zone), s.dnszone("lab", "lab."+s.zone)
+	a := s.primary("a")
+	parent := s.dnszone("zone", s.zone)
+	child := s.dnszone("lab", "lab."+s.zone)
 	s.create(parent)
 	s.awaitCondition(parent, v1alpha1.Ready, "True Serving")
 	pc := "pc.lab." + s.zone
 	s.update(a, s.zone, pc+` 60 TXT "a" "b"`)
+
 	s.create(child)
 	s.awaitCondition(child, v1alpha1.Ready, "True Serving")
 	s.awaitAnswerAt(a.Addr, pc, "TXT", `"a" "b"`)
 	s.mentions(s.awaitCondition(parent, v1alpha1.Degraded, "True HiddenByChildZone"), pc+" TXT")
+
 	s.nsupdate(a, "zone "+s.zone, "update delete "+pc)
 	s.awaitCondition(parent, v1alpha1.Degraded, "False AsWished")
 	s.awaitAnswerAt(a.Addr, pc, "TXT", `"a" "b"`)
@@ -101,17 +112,21 @@ func TestSplitKeepsRecords(t *testing.T) {
 
 func TestMoveKeepsDeletions(t *testing.T) {
 	s := newFixture(t)
-	a, b, z := s.primary("a"), s.primary("b"), s.dnszone("zone", s.zone)
+	a := s.primary("a")
+	b := s.primary("b")
+	z := s.dnszone("zone", s.zone)
 	z.Spec.ServerSelector = s.selector("a")
 	s.create(z)
 	s.awaitCondition(z, v1alpha1.Ready, "True Serving")
 	for _, name := range []string{"one.", "two.", "kept."} {
 		s.update(a, s.zone, name+s.zone+" 60 A 192.0.2.1")
 	}
+
 	change(s, z, func(z *v1alpha1.DNSZone) { z.Spec.ServerSelector = s.selector("a", "b") })
 	s.awaitCondition(z, v1alpha1.Ready, "True Serving")
 	s.nsupdate(a, "zone "+s.zone, "update delete one."+s.zone)
 	s.nsupdate(b, "zone "+s.zone, "update delete two."+s.zone)
+
 	change(s, z, func(z *v1alpha1.DNSZone) { z.Spec.ServerSelector = s.selector("b") })
 	s.awaitNotServed(s.zone, a)
 	s.awaitAnswerAt(b.Addr, "one."+s.zone, "A")

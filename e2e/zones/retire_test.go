@@ -64,13 +64,14 @@ func (s *fixture) retiresInADeletedNamespace() {
 	_, err = api.CoreV1().Namespaces().Create(s.ctx, namespace, metav1.CreateOptions{})
 	s.must(err)
 	left := s.dnszone("left", "left."+s.zone)
-	left.Namespace, left.Finalizers = name, []string{v1alpha1.Finalizer}
+	left.Namespace = name
+	left.Finalizers = []string{v1alpha1.Finalizer}
 	s.must(shared.client.Create(s.ctx, left))
 	s.must(api.CoreV1().Namespaces().Delete(s.ctx, name, metav1.DeleteOptions{}))
 	s.must(shared.client.Delete(s.ctx, left))
-	if out, err := exec.CommandContext(
-		s.ctx, shared.program, "retire", "--namespace="+name, "--kubeconfig="+shared.api.Kubeconfig,
-	).CombinedOutput(); err != nil {
+
+	retire := exec.CommandContext(s.ctx, shared.program, "retire", "--namespace="+name, "--kubeconfig="+shared.api.Kubeconfig)
+	if out, err := retire.CombinedOutput(); err != nil {
 		s.Fatalf("%v\n%s", err, out)
 	}
 	if err := shared.client.Get(s.ctx, client.ObjectKeyFromObject(left), left); !apierrors.IsNotFound(err) {

@@ -26,9 +26,11 @@ func TestOldControlKeyIsRotated(t *testing.T) {
 	old := keyfile.Key{Name: "rndc", Algorithm: "hmac-sha256", Secret: "c3Bva2VkbnMgc3Bva2VkbnMgc3Bva2VkbnMgc3Bva2U="}
 	versions, err := stack.BINDVersions(s.ctx)
 	s.must(err)
+
 	var servers []*stack.BIND
 	for i, version := range versions {
-		name, file := fmt.Sprintf("bind%d", i), filepath.Join(t.TempDir(), "control.conf")
+		name := fmt.Sprintf("bind%d", i)
+		file := filepath.Join(t.TempDir(), "control.conf")
 		port, err := stack.FreePort()
 		s.must(err)
 		control := fmt.Sprintf("127.0.0.1:%d", port)
@@ -38,6 +40,7 @@ func TestOldControlKeyIsRotated(t *testing.T) {
 		s.must(err)
 		b.Control = control
 		servers = append(servers, b)
+
 		s.secret(name, b.Key)
 		secret := &corev1.Secret{
 			ObjectMeta: metav1.ObjectMeta{
@@ -53,6 +56,7 @@ func TestOldControlKeyIsRotated(t *testing.T) {
 		s.must(err)
 		s.must(shared.api.ApplyYAML(s.ctx, string(out)))
 		go syncSecretFile(s.ctx, secret, file)
+
 		o := s.server(name, v1alpha1.Primary, b.Addr)
 		o.Spec.TSIG = &v1alpha1.SecretReference{Name: name}
 		o.Spec.Control = &v1alpha1.Control{RNDC: &v1alpha1.RNDC{
@@ -62,20 +66,21 @@ func TestOldControlKeyIsRotated(t *testing.T) {
 		}}
 		s.create(o)
 	}
+
 	for i, b := range servers {
 		s.must(stack.Eventually(s.ctx, waitTimeout, func(ctx context.Context) error {
 			var secret corev1.Secret
 			if err := shared.client.Get(ctx, client.ObjectKey{Namespace: s.ns, Name: fmt.Sprintf("bind%d-rndc", i)}, &secret); err != nil {
 				return err
 			}
-			now, err := keyfile.Parse(secret.Data)
-			if err == nil && (now.Name == old.Name || len(secret.Data) != 2) {
-				err = fmt.Errorf("the key is %s, and there are %d entries", now.Name, len(secret.Data))
-			}
+			current, err := keyfile.Parse(secret.Data)
 			if err != nil {
 				return err
 			}
-			if err := rndcStatus(ctx, b, now); err != nil {
+			if current.Name == old.Name || len(secret.Data) != 2 {
+				return fmt.Errorf("the key is %s, and there are %d entries", current.Name, len(secret.Data))
+			}
+			if err := rndcStatus(ctx, b, current); err != nil {
 				return err
 			}
 			if err := rndcStatus(ctx, b, old); !errors.As(err, new(*rndc.Denied)) {
@@ -84,6 +89,7 @@ func TestOldControlKeyIsRotated(t *testing.T) {
 			return nil
 		}))
 	}
+
 	s.create(s.dnszone("zone", s.zone), s.dnsrecord("www", "zone", "A", "192.0.2.1"))
 	s.awaitAnswer("www."+s.zone, "A", []string{"192.0.2.1"}, servers...)
 	var o v1alpha1.DNSServer
@@ -103,13 +109,16 @@ func rndcStatus(ctx context.Context, b *stack.BIND, key keyfile.Key) error {
 // syncSecretFile keeps copying control.conf from a Secret to a file, with a delay like the kubelet's.
 func syncSecretFile(ctx context.Context, secret *corev1.Secret, file string) {
 	for ctx.Err() == nil {
-		var now corev1.Secret
-		err := shared.client.Get(ctx, client.ObjectKeyFromObject(secret), &now)
+		var current corev1.Secret
+		err := shared.client.Get(ctx, client.ObjectKeyFromObject(secret), &current)
 		select {
 		case <-ctx.Done():
 		case <-time.After(2 * time.Second):
 		}
-		if err == nil && os.WriteFile(file+".new", now.Data["control.conf"], 0o600) == nil {
+		if err != nil {
+			continue
+		}
+		if err := os.WriteFile(file+".new", current.Data["control.conf"], 0o600); err == nil {
 			_ = os.Rename(file+".new", file)
 		}
 	}

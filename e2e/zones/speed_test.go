@@ -49,6 +49,7 @@ func TestCreationLatency(t *testing.T) {
 		creations = append(creations, s.awaitFirstAnswer(a, zone.Spec.ZoneName, "SOA").Sub(began))
 	}
 	s.Logf("create a zone: p50 %s, worst %s", median(creations), creations[len(creations)-1])
+
 	for i := range 40 {
 		r := s.dnsrecord(fmt.Sprintf("r%d", i), "z0", "A", "192.0.2.1")
 		began := time.Now()
@@ -86,6 +87,7 @@ func TestBurstOfObjectsIsServed(t *testing.T) {
 	}
 	s.Logf("1,000 records: answered after %s, %s after the last was created in the API", time.Since(began), time.Since(began)-created)
 	s.Logf("resident: %s", resident(shared.controller.PID()))
+
 	ready := func(ctx context.Context) error {
 		var list v1alpha1.DNSRecordList
 		if err := shared.client.List(ctx, &list, client.InNamespace(s.ns)); err != nil {
@@ -117,6 +119,7 @@ func (s *fixture) createAll(objects []client.Object) {
 			}
 		})
 	}
+
 	for _, o := range objects {
 		queue <- o
 	}

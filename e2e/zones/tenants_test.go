@@ -38,11 +38,13 @@ func (s *fixture) tenant(name string) *tenant {
 			Subjects:   []rbacv1.Subject{{Kind: rbacv1.UserKind, APIGroup: rbacv1.GroupName, Name: t.ns}},
 			RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "Role", Name: "dns"},
 		})
+
 	cfg := rest.CopyConfig(shared.api.Config)
 	cfg.Impersonate.UserName = t.ns
 	var err error
 	t.as, err = client.New(cfg, client.Options{Scheme: shared.client.Scheme()})
 	s.must(err)
+
 	s.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 		defer cancel()
@@ -76,8 +78,10 @@ func TestTenantsAreIsolated(t *testing.T) {
 	change(s, server, func(o *v1alpha1.DNSServer) { o.Spec.AllowedNamespaces, o.Spec.ZoneNames = []string{"*"}, nameRules })
 	shop, bank := s.tenant("shop"), s.tenant("bank")
 
-	zone, www := s.dnszone("zone", s.zone), s.dnsrecord("www", "zone", "A", "192.0.2.1")
-	zone.Spec.ChildNamespaces, zone.Spec.RecordNamespaces = []string{"*"}, []string{"*"}
+	zone := s.dnszone("zone", s.zone)
+	www := s.dnsrecord("www", "zone", "A", "192.0.2.1")
+	zone.Spec.ChildNamespaces = []string{"*"}
+	zone.Spec.RecordNamespaces = []string{"*"}
 	zone.Spec.RecordNames = []v1alpha1.NameRule{{Names: []string{"{{namespace}}", "*.{{namespace}}"}}}
 	s.create(zone, www)
 	s.awaitCondition(www, v1alpha1.Ready, "True Answered")
@@ -91,7 +95,8 @@ func TestTenantsAreIsolated(t *testing.T) {
 	}
 
 	t.Log("zones and records with names of other namespaces are refused")
-	hijack, squat := s.dnszone("www", "www."+s.zone), s.dnszone("squat", shop.ns+"."+s.zone)
+	hijack := s.dnszone("www", "www."+s.zone)
+	squat := s.dnszone("squat", shop.ns+"."+s.zone)
 	stray := s.dnsrecord("api", "zone", "A", "192.0.2.66")
 	bank.createOwn(hijack)
 	bank.createOwn(squat)
@@ -105,7 +110,8 @@ func TestTenantsAreIsolated(t *testing.T) {
 	s.awaitAnswer("api."+s.zone, "A", nil, a)
 
 	t.Log("the teams' own names are published")
-	own, page := s.dnszone("own", shop.ns+"."+s.zone), s.dnsrecord("www", "own", "A", "192.0.2.80")
+	own := s.dnszone("own", shop.ns+"."+s.zone)
+	page := s.dnsrecord("www", "own", "A", "192.0.2.80")
 	shop.createOwn(own)
 	shop.createOwn(page)
 	s.awaitCondition(own, v1alpha1.Ready, "True Serving")
@@ -138,6 +144,7 @@ func TestTenantsAreIsolated(t *testing.T) {
 		}
 	}
 	s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
+
 	s.must(bank.as.Delete(s.ctx, hijack))
 	s.awaitAnswer("www."+s.zone, "A", []string{"192.0.2.1"}, a)
 	s.awaitCondition(www, v1alpha1.Ready, "True Answered")
