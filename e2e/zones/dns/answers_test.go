@@ -25,6 +25,7 @@ func TestAnswersReportsMismatches(t *testing.T) {
 			set("sub", "NS", 60, "ns1.sub.zone.example"),
 			set("ns1.sub", "A", 60, "192.0.2.53"),
 		)...)
+
 		for _, c := range []struct {
 			what    string
 			want    backend.RRset
@@ -59,12 +60,15 @@ func TestAnswersReportsMismatches(t *testing.T) {
 			{"no answer in another zone", backend.RRset{Key: backend.Key{Name: "www.other.example", Type: "A"}}, " "},
 		} {
 			err := z.Answers(t.Context(), zone, []backend.RRset{c.want})[0]
+			if c.wantErr == "" {
+				if err != nil {
+					t.Errorf("%s: %v", c.what, err)
+				}
+				continue
+			}
 			var mismatch *rfc2136.Mismatch
-			switch {
-			case c.wantErr == "" && err != nil:
-				t.Errorf("%s: %v", c.what, err)
-			case c.wantErr != "" && (!errors.As(err, &mismatch) || mismatch.Key != c.want.Key ||
-				!strings.Contains(err.Error(), s.addr) || !strings.Contains(err.Error(), c.wantErr)):
+			isMismatchOfRRset := errors.As(err, &mismatch) && mismatch.Key == c.want.Key
+			if !isMismatchOfRRset || !strings.Contains(err.Error(), s.addr) || !strings.Contains(err.Error(), c.wantErr) {
 				t.Errorf("%s: want a mismatch that contains %q, got %v", c.what, c.wantErr, err)
 			}
 		}
@@ -80,6 +84,7 @@ func TestProbeChecksVersionAndKey(t *testing.T) {
 		if err := errors.Join(err, soaErr); err != nil {
 			t.Fatal(err)
 		}
+
 		id, err := z.Probe(t.Context())
 		if err != nil {
 			t.Fatal(err)
@@ -93,6 +98,7 @@ func TestProbeChecksVersionAndKey(t *testing.T) {
 		if strings.HasSuffix(t.Name(), "/PowerDNS") && !strings.Contains(id.Version, "PowerDNS") {
 			t.Errorf("its version is %q", id.Version)
 		}
+
 		unknownKey := openWith(t, s.addr, stack.TSIGKey{Name: "stranger", Algorithm: "hmac-sha256", Secret: "c3RyYW5nZXI="})
 		wrongSecret := openWith(t, s.addr, stack.TSIGKey{Name: s.key.Name, Algorithm: "hmac-sha256", Secret: "c3RyYW5nZXI="})
 		for key, z := range map[string]*rfc2136.Zones{"stranger": unknownKey, s.key.Name: wrongSecret} {
@@ -143,6 +149,7 @@ func TestOutageIsATemporaryError(t *testing.T) {
 	z := s.open(t)
 	apply(t, z, create(set("www", "A", 60, "192.0.2.1"))...)
 	requireAnswers(t, z, set("www", "A", 60, "192.0.2.1"))
+
 	n.Kill()
 	_, probeErr := z.Probe(t.Context())
 	_, soaErr := z.SOA(t.Context(), zone)
@@ -156,6 +163,7 @@ func TestOutageIsATemporaryError(t *testing.T) {
 			t.Errorf("%s: want a temporary error, got %v", what, err)
 		}
 	}
+
 	if err := n.Restart(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -171,6 +179,7 @@ func TestSignedZoneCanBeManaged(t *testing.T) {
 	})
 	z := s.open(t)
 	apply(t, z, create(allTypes()...)...)
+
 	sets, _ := transfer(t, z)
 	for k := range sets {
 		if slices.Contains([]string{"RRSIG", "NSEC", "DNSKEY", "CDS", "CDNSKEY", "TYPE65534"}, k.Type) {
@@ -183,6 +192,7 @@ func TestSignedZoneCanBeManaged(t *testing.T) {
 		}
 	}
 	requireAnswers(t, z, allTypes()...)
+
 	live := sets[backend.Key{Name: zone, Type: "SOA"}]
 	soa, err := rfc2136.ParseSOA(live.Values[0])
 	if err != nil {

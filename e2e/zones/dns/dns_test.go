@@ -183,14 +183,16 @@ func TestZonesHoldEveryType(t *testing.T) {
 	t.Parallel()
 	onEach(t, func(t *testing.T, s *server) {
 		z := s.open(t)
+		soaKey := backend.Key{Name: zone, Type: "SOA"}
 		before, _ := transfer(t, z)
 		want := allTypes()
 		apply(t, z, create(want...)...)
 		after, soa := transfer(t, z)
-		if got := after[backend.Key{Name: zone, Type: "SOA"}].Values; len(got) != 1 || got[0] != soa.Value() {
+		if got := after[soaKey].Values; len(got) != 1 || got[0] != soa.Value() {
 			t.Errorf("the SOA is transferred as %q and %q", got, soa.Value())
 		}
-		wanted := map[backend.Key]backend.RRset{{Name: zone, Type: "SOA"}: after[backend.Key{Name: zone, Type: "SOA"}]}
+
+		wanted := map[backend.Key]backend.RRset{soaKey: after[soaKey]}
 		for k, r := range before {
 			if k.Type != "SOA" {
 				wanted[k] = r
@@ -202,7 +204,7 @@ func TestZonesHoldEveryType(t *testing.T) {
 		if diff := cmp.Diff(wanted, after); diff != "" {
 			t.Errorf("the zone after Apply (-want +got):\n%s", diff)
 		}
-		requireAnswers(t, z, append(want, after[backend.Key{Name: zone, Type: "SOA"}], after[backend.Key{Name: zone, Type: "NS"}])...)
+		requireAnswers(t, z, append(want, after[soaKey], after[backend.Key{Name: zone, Type: "NS"}])...)
 
 		fresh := s.open(t)
 		if whole, _ := transfer(t, fresh); !cmp.Equal(whole, after) {
@@ -219,8 +221,8 @@ func TestZonesHoldEveryType(t *testing.T) {
 		}
 		apply(t, z, deletions...)
 		empty, _ := transfer(t, z)
-		delete(empty, backend.Key{Name: zone, Type: "SOA"})
-		delete(before, backend.Key{Name: zone, Type: "SOA"})
+		delete(empty, soaKey)
+		delete(before, soaKey)
 		if diff := cmp.Diff(before, empty); diff != "" {
 			t.Errorf("the zone after all was deleted (-want +got):\n%s", diff)
 		}
@@ -238,7 +240,9 @@ func TestSOAAndNSCanBeChanged(t *testing.T) {
 		acceptsTTL := !strings.HasSuffix(t.Name(), "/PowerDNS") // PowerDNS keeps the TTL of the SOA
 		z := s.open(t)
 		zoneNow, live := transfer(t, z)
-		oldNS, oldSOA := zoneNow[backend.Key{Name: zone, Type: "NS"}], zoneNow[backend.Key{Name: zone, Type: "SOA"}]
+		oldNS := zoneNow[backend.Key{Name: zone, Type: "NS"}]
+		oldSOA := zoneNow[backend.Key{Name: zone, Type: "SOA"}]
+
 		for step, c := range []struct {
 			ns  []string
 			ttl int
@@ -260,22 +264,27 @@ func TestSOAAndNSCanBeChanged(t *testing.T) {
 				changes = append(changes, create(set("ns1", "A", 300, "192.0.2.53"))...)
 			}
 			apply(t, z, changes...)
+
 			zoneNow, live = transfer(t, z)
 			oldNS, oldSOA = zoneNow[newNS.Key], zoneNow[newSOA.Key]
 			if diff := cmp.Diff(newNS, oldNS); diff != "" {
 				t.Errorf("step %d: the name servers (-want +got):\n%s", step, diff)
 			}
-			if !live.Same(desired) || rfc2136.Newer(desired.Serial, live.Serial) || acceptsTTL && oldSOA.TTL != newSOA.TTL {
+			hasWrongTTL := acceptsTTL && oldSOA.TTL != newSOA.TTL
+			if !live.Same(desired) || rfc2136.Newer(desired.Serial, live.Serial) || hasWrongTTL {
 				t.Errorf("step %d: the SOA is %+v with TTL %s, want %+v with %s", step, live, oldSOA.TTL, desired, newSOA.TTL)
 			}
 			requireAnswers(t, z, newNS, newSOA)
+
 			apply(t, z, changes...) // once more: nothing to do
 			if _, again := transfer(t, z); again != live {
 				t.Errorf("step %d: applying twice changed the SOA from %+v to %+v", step, live, again)
 			}
 		}
+
 		for what, c := range map[string]backend.Change{
-			"no name servers": {Old: &oldNS}, "no SOA": {Old: &oldSOA},
+			"no name servers":    {Old: &oldNS},
+			"no SOA":             {Old: &oldSOA},
 			"SOA below the apex": {New: &backend.RRset{Key: backend.Key{Name: "x." + zone, Type: "SOA"}, Values: oldSOA.Values}},
 			"a DNSKEY":           {New: &backend.RRset{Key: backend.Key{Name: zone, Type: "DNSKEY"}, Values: []string{"257 3 13 AAAA"}}},
 		} {
@@ -295,6 +304,7 @@ func TestZonesLetALaterSerialWin(t *testing.T) {
 		for i := range 5 { // each update increments the serial
 			apply(t, other, create(set(fmt.Sprintf("meanwhile%d", i), "A", 60, "192.0.2.1"))...)
 		}
+
 		desired := live
 		desired.Retry, desired.Serial = 77, 0
 		newSOA := set("@", "SOA", 3600, desired.Value())
@@ -303,6 +313,7 @@ func TestZonesLetALaterSerialWin(t *testing.T) {
 		if now.Retry != 77 || !rfc2136.Newer(now.Serial, live.Serial) {
 			t.Errorf("the SOA is %+v after %+v", now, live)
 		}
+
 		stale := now
 		stale.Retry = 78
 		unseen := set("@", "SOA", 3600, stale.Value())

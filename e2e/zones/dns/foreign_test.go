@@ -45,6 +45,7 @@ func TestOtherSpellingsAreEqual(t *testing.T) {
 			set("svc", "SVCB", 60, "1 lb.example.net alpn=h2"), set("@", "CAA", 60, `0 issue "CA.example"`),
 			set("cut", "TXT", 60, "inpieces"), set("fp", "SSHFP", 60, "4 2 "+strings.Repeat("AB", 32)),
 		}
+
 		sets, _ := transfer(t, z)
 		var changes []backend.Change
 		for i, r := range existing {
@@ -54,6 +55,7 @@ func TestOtherSpellingsAreEqual(t *testing.T) {
 			changes = append(changes, backend.Change{Old: &existing[i]})
 		}
 		requireAnswers(t, z, existing...)
+
 		svc := set("svc", "SVCB", 90, "2 lb2.example.net")
 		changes[0].New = &svc
 		apply(t, z, changes...)
@@ -70,11 +72,14 @@ func TestUnexpectedRecordsConflict(t *testing.T) {
 		z := s.open(t)
 		s.write(t, `taken.zone.example. 60 CAA 0 issue "theirs.example"`)
 		s.write(t, `taken2.zone.example. 60 TLSA 3 1 1 abcd`)
-		err := z.Apply(t.Context(), zone, append(create(
+
+		creations := create(
 			set("taken", "CAA", 60, `0 issue "ours.example"`),
 			set("taken2", "CNAME", 60, "www.zone.example"),
 			set("free", "CAA", 60, `0 issue "ours.example"`),
-		), backend.Change{Old: &backend.RRset{Key: backend.Key{Name: "gone." + zone, Type: "TLSA"}, Values: []string{"3 1 1 ab"}}}))
+		)
+		deletion := backend.Change{Old: &backend.RRset{Key: backend.Key{Name: "gone." + zone, Type: "TLSA"}, Values: []string{"3 1 1 ab"}}}
+		err := z.Apply(t.Context(), zone, append(creations, deletion))
 		all := backend.Errors(err)
 		if err == nil || len(all) != 2 {
 			t.Fatalf("want two conflicts, got %v", err)
@@ -94,15 +99,18 @@ func TestCNAMESwapIsAtomic(t *testing.T) {
 	t.Parallel()
 	onEach(t, func(t *testing.T, s *server) {
 		z := s.open(t)
-		a, caa, cname := set("www", "A", 60, "192.0.2.1"), set("www", "CAA",
-			60, `0 issue "ca.example"`), set("www", "CNAME", 60, "lb.example.net")
+		a := set("www", "A", 60, "192.0.2.1")
+		caa := set("www", "CAA", 60, `0 issue "ca.example"`)
+		cname := set("www", "CNAME", 60, "lb.example.net")
 		apply(t, z, create(a, caa)...)
+
 		s.write(t, "www.zone.example. 60 HINFO PC Linux")
 		err := z.Apply(t.Context(), zone, []backend.Change{{Old: &a}, {Old: &caa}, {New: &cname}})
 		if backend.KindOf(err) != backend.Conflict || err == nil {
 			t.Errorf("a CNAME next to an unmanaged record: %v", err)
 		}
 		requireAnswers(t, z, a, caa)
+
 		hinfo := set("www", "HINFO", 60, `"PC" "Linux"`)
 		apply(t, z, backend.Change{Old: &a}, backend.Change{Old: &caa}, backend.Change{Old: &hinfo}, backend.Change{New: &cname})
 		requireAnswers(t, z, cname)
@@ -120,6 +128,7 @@ func TestManyZonesShareConnections(t *testing.T) {
 	}
 	_, s := startBIND(t, stack.NamedConfig{Zones: names})
 	z := s.open(t)
+
 	errs := make([]error, len(names))
 	began := time.Now()
 	var all sync.WaitGroup
@@ -130,6 +139,7 @@ func TestManyZonesShareConnections(t *testing.T) {
 	}
 	all.Wait()
 	t.Logf("the SOA of %d zones in %s", len(names), time.Since(began))
+
 	workers := make(chan struct{}, 10)
 	for i, name := range names {
 		workers <- struct{}{}
@@ -165,6 +175,7 @@ func TestZonesWorkOverTLS(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer z.Close()
+
 	var hosts []backend.RRset
 	for i := range 3000 {
 		hosts = append(hosts, set(fmt.Sprintf("host%04d", i), "A", 60, "192.0.2.1"))
@@ -174,6 +185,7 @@ func TestZonesWorkOverTLS(t *testing.T) {
 	if sets, _ := transfer(t, z); len(sets) != len(hosts)+2 {
 		t.Errorf("%d RRsets are transferred", len(sets))
 	}
+
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if _, err := z.SOA(ctx, zone); backend.KindOf(err) != backend.Temporary || err == nil {

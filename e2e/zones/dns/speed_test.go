@@ -33,9 +33,11 @@ func speed(t *testing.T, typ string, n int) {
 		hosts[i] = set(fmt.Sprintf("host%05d", i), typ, 60, value)
 	}
 	changes := create(hosts...)
+
 	began := time.Now()
 	apply(t, z, changes...)
 	applied := time.Since(began)
+
 	began = time.Now()
 	for _, err := range z.Answers(t.Context(), zone, hosts) {
 		if err != nil {
@@ -43,11 +45,13 @@ func speed(t *testing.T, typ string, n int) {
 		}
 	}
 	answered := time.Since(began)
+
 	began = time.Now()
 	if sets, _ := transfer(t, z); len(sets) != n+2 {
 		t.Errorf("%d RRsets of %d are transferred", len(sets), n+2)
 	}
 	transferred := time.Since(began)
+
 	began = time.Now()
 	if _, err := z.SOA(t.Context(), zone); err != nil {
 		t.Fatal(err)
