@@ -73,6 +73,7 @@ func testLifecycle(t *testing.T, c client.Client) {
 	if got := loadKeys(t, c, zone); !slices.Equal(got, hosts(0, 300)) {
 		t.Errorf("%d of 300 keys are found", len(got))
 	}
+
 	if err := l.Strike(t.Context(), zone, hosts(1, 300)); err != nil {
 		t.Fatal(err)
 	}
@@ -82,6 +83,7 @@ func testLifecycle(t *testing.T, c client.Client) {
 	if n := len(configMaps(t, c, zone)); n != 16 {
 		t.Errorf("%d ConfigMaps, want 16", n)
 	}
+
 	if err := l.Drop(t.Context(), zone); err != nil {
 		t.Fatal(err)
 	}
@@ -110,6 +112,7 @@ func testTwoLeaders(t *testing.T, c client.Client) {
 	if got := loadKeys(t, c, zone); !slices.Equal(got, hosts(0, 400)) {
 		t.Errorf("%d of 400 keys are found", len(got))
 	}
+
 	old, successor := ledger.New(c, namespace), ledger.New(c, namespace)
 	if err := errors.Join(old.Load(t.Context(), zone), successor.Add(t.Context(), zone, hosts(400, 500))); err != nil {
 		t.Fatal(err)
@@ -128,6 +131,7 @@ func testCorruption(t *testing.T, c client.Client) {
 	if err := ledger.New(c, namespace).Add(t.Context(), zone, hosts(0, 300)); err != nil {
 		t.Fatal(err)
 	}
+
 	cm := configMaps(t, c, zone)[3]
 	for k, v := range cm.BinaryData {
 		cm.BinaryData[k] = v[:len(v)/2]
@@ -135,6 +139,7 @@ func testCorruption(t *testing.T, c client.Client) {
 	if err := c.Update(t.Context(), &cm); err != nil {
 		t.Fatal(err)
 	}
+
 	l := ledger.New(c, namespace)
 	for _, err := range []error{l.Load(t.Context(), zone), l.Add(t.Context(), zone, hosts(300, 301))} {
 		if err == nil || !strings.Contains(err.Error(), namespace+"/"+cm.Name) {
@@ -151,22 +156,26 @@ func logSpeed(t *testing.T, c client.Client) {
 		if err := l.Load(t.Context(), zone); err != nil {
 			t.Fatal(err)
 		}
+
 		began := time.Now()
 		if err := l.Add(t.Context(), zone, hosts(0, n)); err != nil {
 			t.Fatal(err)
 		}
 		added := time.Since(began)
+
 		began = time.Now()
 		if len(loadKeys(t, c, zone)) != n {
 			t.Errorf("not all of %d keys are found", n)
 		}
 		loaded := time.Since(began)
+
 		size := 0
 		for _, cm := range configMaps(t, c, zone) {
 			for _, v := range cm.BinaryData {
 				size += len(v)
 			}
 		}
+
 		began = time.Now()
 		if err := l.Strike(t.Context(), zone, hosts(0, n)); err != nil {
 			t.Fatal(err)
