@@ -28,6 +28,7 @@ func testConfigurationIsReadBack(t *testing.T, v stack.BINDVersion) {
 	if _, err := primary.Ensure(ctx, nameserver.ZoneConfig{Zone: zone}, content(zone, 1, 1)); err != nil {
 		t.Fatal(err)
 	}
+
 	rapid.Check(t, func(r *rapid.T) {
 		z := nameserver.ZoneConfig{
 			Zone:          zone,
@@ -42,6 +43,7 @@ func testConfigurationIsReadBack(t *testing.T, v stack.BINDVersion) {
 			r.Fatalf("again: %t, %v; want that %q is recognised as %+v", changed, err, out, z)
 		}
 	})
+
 	file := matches(t, b, "spokedns.*.db")[0]
 	z := nameserver.ZoneConfig{Zone: zone, AllowTransfer: []string{"192.0.2.0/24"}}
 	if _, err := primary.Ensure(ctx, z, noContent(t)); err != nil {
@@ -101,6 +103,7 @@ func testZoneIsCreatedOnlyInItsView(t *testing.T, v stack.BINDVersion) {
 			Control: nameserver.Control{RNDC: &nameserver.RNDC{Address: b.Control, Key: key(b.ControlKey), View: view}},
 		})
 	}
+
 	z := nameserver.ZoneConfig{Zone: "example.org"}
 	s := inView("inside")
 	if _, err := s.Ensure(ctx, z, content(z.Zone, 1, 1)); err != nil {
@@ -115,6 +118,7 @@ func testZoneIsCreatedOnlyInItsView(t *testing.T, v stack.BINDVersion) {
 	if err := s.Remove(ctx, z.Zone); err != nil {
 		t.Error(err)
 	}
+
 	var unsupported *nameserver.Unsupported
 	if _, err := inView("missing").Ensure(ctx, z, content(z.Zone, 1, 1)); !errors.As(err, &unsupported) {
 		t.Errorf("a view that is not there: %v; want *Unsupported", err)
@@ -128,11 +132,13 @@ func testSigningFollowsThePolicy(t *testing.T, v stack.BINDVersion) {
 	b := startBIND(t, stack.ForTest(t), stack.BINDConfig{Version: v})
 	s := open(t, b, v1alpha1.Primary, startSeed(t))
 	z := nameserver.ZoneConfig{Zone: "example.org", DNSSECPolicy: "default"}
-	signed := func(want bool) []string {
+	awaitSigned := func(want bool) []string {
 		t.Helper()
 		var ds []string
 		err := stack.Eventually(ctx, stack.Patience, func(context.Context) (err error) {
-			if ds, err = s.DNS().DS(ctx, z.Zone); err == nil && (len(ds) > 0) != want {
+			ds, err = s.DNS().DS(ctx, z.Zone)
+			isSigned := len(ds) > 0
+			if err == nil && isSigned != want {
 				err = fmt.Errorf("DS is %q", ds)
 			}
 			return err
@@ -142,16 +148,18 @@ func testSigningFollowsThePolicy(t *testing.T, v stack.BINDVersion) {
 		}
 		return ds
 	}
+
 	if _, err := s.Ensure(ctx, z, content(z.Zone, 1, 3)); err != nil {
 		t.Fatal(err)
 	}
-	before := signed(true)
+	before := awaitSigned(true)
 	if err := update(ctx, s, z.Zone); err != nil {
 		t.Error(err)
 	}
 	if changed, err := s.Ensure(ctx, z, noContent(t)); changed || err != nil {
 		t.Errorf("again: %t, %v", changed, err)
 	}
+
 	b.Kill()
 	erase(t, b, "spokedns.*")
 	if err := b.Restart(ctx); err != nil {
@@ -161,9 +169,10 @@ func testSigningFollowsThePolicy(t *testing.T, v stack.BINDVersion) {
 	if _, err := s.Ensure(ctx, z, content(z.Zone, 100, 4)); err != nil {
 		t.Fatal(err)
 	}
-	if after := signed(true); !slices.Equal(after, before) {
+	if after := awaitSigned(true); !slices.Equal(after, before) {
 		t.Errorf("the keys changed when the zone was restored: DS %q, before %q", after, before)
 	}
+
 	z.DNSSECPolicy = ""
 	if changed, err := s.Ensure(ctx, z, noContent(t)); !changed || err != nil {
 		t.Errorf("without the policy: %t, %v; want true, nil", changed, err)
@@ -175,10 +184,12 @@ func testSigningFollowsThePolicy(t *testing.T, v stack.BINDVersion) {
 	if out, err := rndcTool(t, b, "showzone", z.Zone); err != nil || !strings.Contains(out, `dnssec-policy "insecure"`) {
 		t.Errorf("%s, %v; want the policy that removes signatures safely", out, err)
 	}
+
 	z.DNSSECPolicy = "default"
 	if changed, err := s.Ensure(ctx, z, noContent(t)); !changed || err != nil {
 		t.Errorf("with the policy again: %t, %v; want true, nil", changed, err)
 	}
+
 	z.DNSSECPolicy = "missing"
 	var unsupported *nameserver.Unsupported
 	if _, err := s.Ensure(ctx, z, noContent(t)); !errors.As(err, &unsupported) {
@@ -189,7 +200,8 @@ func testSigningFollowsThePolicy(t *testing.T, v stack.BINDVersion) {
 // BIND fails to sign a few of a thousand new zones at its first attempt.
 func TestEveryNewZoneIsSigned(t *testing.T) {
 	stack.OnEachBIND(t, func(t *testing.T, v stack.BINDVersion) {
-		s := open(t, startBIND(t, stack.ForTest(t), stack.BINDConfig{Version: v}), v1alpha1.Primary, startSeed(t))
+		b := startBIND(t, stack.ForTest(t), stack.BINDConfig{Version: v})
+		s := open(t, b, v1alpha1.Primary, startSeed(t))
 		for i := range 100 {
 			z := nameserver.ZoneConfig{Zone: fmt.Sprintf("zone%d.example", i), DNSSECPolicy: "default"}
 			if _, err := s.Ensure(t.Context(), z, content(z.Zone, 1, 1)); err != nil {

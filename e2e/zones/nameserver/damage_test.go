@@ -26,27 +26,32 @@ func testRepairKeepsUnmanagedRecords(t *testing.T, v stack.BINDVersion) {
 		policy string
 		damage func(t *testing.T, b *stack.BIND) // called while the server is stopped
 	}{
-		"the journal is truncated": {"", func(t *testing.T, b *stack.BIND) { truncate(t, b, "spokedns.*.jnl") }},
-		"the file has an older serial that is not in the journal": {"", func(t *testing.T, b *stack.BIND) {
-			for _, path := range matches(t, b, "spokedns.*.db") {
-				text, err := os.ReadFile(path)
-				older := bytes.Replace(text, []byte("100        ; serial"), []byte("50 ; serial"), 1)
-				if err != nil || len(older) == len(text) {
-					t.Fatalf("%v\n%s", err, text)
+		"the journal is truncated": {damage: func(t *testing.T, b *stack.BIND) { truncate(t, b, "spokedns.*.jnl") }},
+		"the file has an older serial that is not in the journal": {
+			damage: func(t *testing.T, b *stack.BIND) {
+				for _, path := range matches(t, b, "spokedns.*.db") {
+					text, err := os.ReadFile(path)
+					older := bytes.Replace(text, []byte("100        ; serial"), []byte("50 ; serial"), 1)
+					if err != nil || len(older) == len(text) {
+						t.Fatalf("%v\n%s", err, text)
+					}
+					if err := os.WriteFile(path, older, 0o600); err != nil {
+						t.Fatal(err)
+					}
 				}
-				if err := os.WriteFile(path, older, 0o600); err != nil {
-					t.Fatal(err)
+			},
+		},
+		"the journal is gone": {damage: func(t *testing.T, b *stack.BIND) { erase(t, b, "spokedns.*.jnl") }},
+		"the signed copy that BIND 9.20 makes is damaged": {
+			policy: "default",
+			damage: func(t *testing.T, b *stack.BIND) {
+				for _, path := range matches(t, b, "spokedns.*.signed") {
+					if err := os.WriteFile(path, []byte("these are no signatures"), 0o600); err != nil {
+						t.Fatal(err)
+					}
 				}
-			}
-		}},
-		"the journal is gone": {"", func(t *testing.T, b *stack.BIND) { erase(t, b, "spokedns.*.jnl") }},
-		"the signed copy that BIND 9.20 makes is damaged": {"default", func(t *testing.T, b *stack.BIND) {
-			for _, path := range matches(t, b, "spokedns.*.signed") {
-				if err := os.WriteFile(path, []byte("these are no signatures"), 0o600); err != nil {
-					t.Fatal(err)
-				}
-			}
-		}},
+			},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			ctx := t.Context()
@@ -64,11 +69,13 @@ func testRepairKeepsUnmanagedRecords(t *testing.T, v stack.BINDVersion) {
 			if out, err := rndcTool(t, b, "sync", z.Zone); err != nil {
 				t.Fatalf("%v: %s", err, out)
 			}
+
 			b.Stop()
 			c.damage(t, b)
 			if err := b.Restart(ctx); err != nil {
 				t.Fatal(err)
 			}
+
 			s = open(t, b, v1alpha1.Primary, startSeed(t))
 			if _, err := s.Ensure(ctx, z, content(z.Zone, 100, 3)); err != nil {
 				t.Error(err)
@@ -82,6 +89,7 @@ func testRepairKeepsUnmanagedRecords(t *testing.T, v stack.BINDVersion) {
 			if changed, err := s.Ensure(ctx, z, noContent(t)); changed || err != nil {
 				t.Errorf("again: %t, %v; want nothing to do", changed, err)
 			}
+
 			z.AllowTransfer = []string{"192.0.2.1"}
 			if changed, err := s.Ensure(ctx, z, noContent(t)); !changed || err != nil {
 				t.Errorf("another configuration: %t, %v; want true, nil", changed, err)
@@ -100,7 +108,8 @@ func raiseSerial(t *testing.T, s *nameserver.Server, zone string, serial int) {
 	}
 	soa := sets[i]
 	fields := strings.Fields(soa.Values[0])
-	fields[2] = strconv.Itoa(serial)
+	const serialField = 2
+	fields[serialField] = strconv.Itoa(serial)
 	soa.Values = []string{strings.Join(fields, " ")}
 	if err := s.DNS().Apply(t.Context(), zone, []backend.Change{{Old: &sets[i], New: &soa}}); err != nil {
 		t.Fatal(err)
@@ -115,8 +124,9 @@ func useDefaultInlineSigning(t *testing.T, b *stack.BIND, zone string) {
 		t.Fatalf("%v: %s", err, out)
 	}
 	_, body, _ := strings.Cut(out, "{")
-	block, ours := strings.CutSuffix("{"+strings.TrimSpace(body), ";")
-	if plain := strings.Replace(block, "inline-signing no; ", "", 1); ours && plain != block {
+	block, isComplete := strings.CutSuffix("{"+strings.TrimSpace(body), ";")
+	plain := strings.Replace(block, "inline-signing no; ", "", 1)
+	if isComplete && plain != block {
 		for _, command := range [][]string{{"delzone", zone}, {"addzone", zone, plain + ";"}} {
 			if out, err := rndcTool(t, b, command...); err != nil {
 				t.Fatalf("%v: %s", err, out)
@@ -138,6 +148,7 @@ func testZoneOverALimitIsKept(t *testing.T, v stack.BINDVersion) {
 	if _, err := s.Ensure(ctx, z, content(z.Zone, 5, 3)); err != nil {
 		t.Fatal(err)
 	}
+
 	many := backend.RRset{Key: backend.Key{Name: "many.example.org", Type: "A"}, TTL: time.Minute}
 	for i := range 150 {
 		many.Values = append(many.Values, fmt.Sprintf("10.0.0.%d", i))
@@ -145,6 +156,7 @@ func testZoneOverALimitIsKept(t *testing.T, v stack.BINDVersion) {
 	if err := s.DNS().Apply(ctx, z.Zone, []backend.Change{{New: &many}}); err != nil {
 		t.Fatal(err)
 	}
+
 	restart := func(options string) *nameserver.Server {
 		b.Stop()
 		if err := b.Configure(stack.BINDConfig{Version: v, Options: options}); err != nil {
@@ -155,10 +167,12 @@ func testZoneOverALimitIsKept(t *testing.T, v stack.BINDVersion) {
 		}
 		return open(t, b, v1alpha1.Primary, startSeed(t))
 	}
+
 	s = restart("max-records-per-type 100;")
 	if changed, err := s.Ensure(ctx, z, noContent(t)); changed || err == nil || !strings.Contains(err.Error(), "too many records") {
 		t.Errorf("Ensure: %t, %v; want the server's reason and nothing done", changed, err)
 	}
+
 	s = restart("max-records-per-type 0;")
 	if changed, err := s.Ensure(ctx, z, noContent(t)); changed || err != nil {
 		t.Errorf("Ensure: %t, %v; want nothing to do", changed, err)

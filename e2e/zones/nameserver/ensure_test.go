@@ -24,17 +24,21 @@ func testEnsureCreatesAZoneOnce(t *testing.T, v stack.BINDVersion) {
 	if err != nil || state.Is != nameserver.Absent {
 		t.Fatalf("before: %+v, %v; want absent", state, err)
 	}
+
 	changed, err := s.Ensure(ctx, z, content(z.Zone, 7, 5))
 	if err != nil || !changed {
 		t.Fatalf("Ensure: %t, %v; want true, nil", changed, err)
 	}
-	if state, err = s.State(ctx, z.Zone); err != nil || state.Is != nameserver.Serving || state.SOA.Serial != 7 {
+	state, err = s.State(ctx, z.Zone)
+	if err != nil || state.Is != nameserver.Serving || state.SOA.Serial != 7 {
 		t.Fatalf("after: %+v, %v; want serving serial 7", state, err)
 	}
 	if err := stack.EventuallyAnswers(ctx, b.Addr, "host4.example.org", "A", "10.0.0.4"); err != nil {
 		t.Error(err)
 	}
-	if changed, err = s.Ensure(ctx, z, noContent(t)); err != nil || changed {
+
+	changed, err = s.Ensure(ctx, z, noContent(t))
+	if err != nil || changed {
 		t.Errorf("Ensure again: %t, %v; want false, nil", changed, err)
 	}
 }

@@ -40,7 +40,10 @@ func newFaultProxy(t *testing.T, to string) *faultProxy {
 func (s *faultProxy) set(after int, dropReply bool, cut func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.after, s.dropReply, s.count, s.cut = after, dropReply, 0, cut
+	s.after = after
+	s.dropReply = dropReply
+	s.count = 0
+	s.cut = cut
 }
 
 func (s *faultProxy) commands() int {
@@ -53,12 +56,16 @@ func (s *faultProxy) relay(conn net.Conn) {
 	defer conn.Close()
 	s.mu.Lock()
 	s.count++
-	n, after, dropReply, cut := s.count, s.after, s.dropReply, s.cut
+	n := s.count
+	after := s.after
+	dropReply := s.dropReply
+	cut := s.cut
 	s.mu.Unlock()
 	if n > after {
 		cut()
 		return
 	}
+
 	server, err := net.Dial("tcp", s.to)
 	if err != nil {
 		return
@@ -69,6 +76,7 @@ func (s *faultProxy) relay(conn net.Conn) {
 		_, _ = io.Copy(conn, server)
 		return
 	}
+
 	// Forward the reply to the handshake. Then read and drop the reply to the command, which shows that it was executed.
 	b := make([]byte, 1<<16)
 	if n, err := server.Read(b); err == nil {
@@ -100,15 +108,18 @@ func createZone(t *testing.T, _ *stack.BIND, s *nameserver.Server, z nameserver.
 func createUnseededZone(t *testing.T, b *stack.BIND, s *nameserver.Server, z nameserver.ZoneConfig) {
 	t.Helper()
 	createZone(t, b, s, z)
-	c, name := rndcClient(t, b, key(b.ControlKey), nil), rndc.Zone{Name: z.Zone}
+	c := rndcClient(t, b, key(b.ControlKey), nil)
+	name := rndc.Zone{Name: z.Zone}
 	conf, err := c.ShowZone(t.Context(), name)
-	if err == nil {
-		err = c.DelZone(t.Context(), name, true)
+	if err != nil {
+		t.Fatal(err)
 	}
+	err = c.DelZone(t.Context(), name, true)
 	if err != nil {
 		t.Fatal(err)
 	}
 	awaitNoFiles(t, b, "spokedns."+z.Zone+".")
+
 	file, _ := clause.Find(conf, "file")
 	waiting := []clause.Statement{
 		clause.Of("type", "secondary"), clause.Text("file", file.Value()), clause.Of("primaries").With(clause.Of("127.0.0.1", "port", "9")),
@@ -123,35 +134,44 @@ func createSecondaryZone(t *testing.T, b *stack.BIND, s *nameserver.Server, z na
 	t.Helper()
 	createZone(t, b, s, z)
 	foreign := backend.RRset{Key: backend.Key{Name: "foreign." + z.Zone, Type: "TXT"}, TTL: time.Minute, Values: []string{"kept"}}
-	c, name := rndcClient(t, b, key(b.ControlKey), nil), rndc.Zone{Name: z.Zone}
+	c := rndcClient(t, b, key(b.ControlKey), nil)
+	name := rndc.Zone{Name: z.Zone}
 	err := s.DNS().Apply(t.Context(), z.Zone, []backend.Change{{New: &foreign}})
-	if err == nil {
-		err = c.Sync(t.Context(), name)
-	}
 	if err != nil {
 		t.Fatal(err)
 	}
+	err = c.Sync(t.Context(), name)
+	if err != nil {
+		t.Fatal(err)
+	}
+
 	conf, err := c.ShowZone(t.Context(), name)
-	if err == nil {
-		err = c.DelZone(t.Context(), name, false)
-	}
 	if err != nil {
 		t.Fatal(err)
 	}
+	err = c.DelZone(t.Context(), name, false)
+	if err != nil {
+		t.Fatal(err)
+	}
+
 	file, _ := clause.Find(conf, "file")
 	secondary := []clause.Statement{
 		clause.Of("type", "secondary"), clause.Text("file", file.Value()), clause.Of("masterfile-format", "text"),
 		clause.Of("primaries").With(clause.Of("127.0.0.1", "port", "9")),
 	}
 	err = c.AddZone(t.Context(), name, secondary)
-	if err == nil {
-		err = stack.EventuallyAnswers(t.Context(), b.Addr, "foreign."+z.Zone, "TXT", "kept")
+	if err != nil {
+		t.Fatal(err)
 	}
-	if err == nil {
-		// BIND 9.20 can finish the earlier deletion late, and drop the new stored configuration. A restart would then lose the zone.
-		if _, err = c.ShowZone(t.Context(), name); rndc.Is(err, rndc.Failure) {
-			err = c.ModZone(t.Context(), name, secondary)
-		}
+	err = stack.EventuallyAnswers(t.Context(), b.Addr, "foreign."+z.Zone, "TXT", "kept")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	// BIND 9.20 can finish the earlier deletion late, and drop the new stored configuration. A restart would then lose the zone.
+	_, err = c.ShowZone(t.Context(), name)
+	if rndc.Is(err, rndc.Failure) {
+		err = c.ModZone(t.Context(), name, secondary)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -171,6 +191,7 @@ func testInterruptedOperationResumes(t *testing.T, v stack.BINDVersion) {
 	b := startBIND(t, st, stack.BINDConfig{Version: v})
 	seeder := startSeed(t)
 	proxy := newFaultProxy(t, b.Control)
+
 	zones := 0
 	for _, sc := range []scenario{
 		{
@@ -189,7 +210,11 @@ func testInterruptedOperationResumes(t *testing.T, v stack.BINDVersion) {
 			for _, how := range []struct {
 				name            string
 				dropReply, kill bool
-			}{{"before", false, false}, {"answer lost", true, false}, {"server killed", true, true}} {
+			}{
+				{name: "before"},
+				{name: "answer lost", dropReply: true},
+				{name: "server killed", dropReply: true, kill: true},
+			} {
 				for at := 0; ; at++ {
 					if how.dropReply && at == 0 {
 						continue
@@ -219,7 +244,7 @@ func interruptAndResume(
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	proxy.set(at, dropReply, cancel)
-	cut := newServer(t, nameserver.Config{
+	interrupted := newServer(t, nameserver.Config{
 		Name: "cut", Role: v1alpha1.Primary, Address: b.Addr, TSIG: key(b.Key), Seed: seeder, Timeout: 10 * time.Second,
 		Control: nameserver.Control{RNDC: &nameserver.RNDC{Address: proxy.addr, Key: key(b.ControlKey)}},
 	})
@@ -230,12 +255,17 @@ func interruptAndResume(
 		_, err := s.Ensure(ctx, z, content(z.Zone, sc.serial, sc.hosts))
 		return err
 	}
-	err := do(ctx, cut)
-	if proxy.commands() <= at && err == nil && !dropReply || dropReply && proxy.commands() < at {
-		completed = true
-	} else if err == nil && !dropReply {
-		t.Errorf("cut before command %d: no error", at)
+
+	err := do(ctx, interrupted)
+	if dropReply {
+		completed = proxy.commands() < at
+	} else if err == nil {
+		completed = proxy.commands() <= at
+		if !completed {
+			t.Errorf("cut before command %d: no error", at)
+		}
 	}
+
 	if kill {
 		b.Kill()
 		if err := b.Restart(t.Context()); err != nil {
@@ -247,16 +277,23 @@ func interruptAndResume(
 		t.Errorf("resume: %v", err)
 		return completed
 	}
-	state, err := other.State(t.Context(), z.Zone)
+	checkResumedScenario(t, b, other, sc, z, kill)
+	return completed
+}
+
+// checkResumedScenario checks that the zone is in the state that the scenario expects at its end.
+func checkResumedScenario(t *testing.T, b *stack.BIND, s *nameserver.Server, sc scenario, z nameserver.ZoneConfig, killed bool) {
+	state, err := s.State(t.Context(), z.Zone)
 	if sc.gone {
 		if err != nil || state.Is != nameserver.Absent {
 			t.Errorf("after the removal: %+v, %v", state, err)
 		}
-		if !kill {
+		if !killed {
 			awaitNoFiles(t, b, "spokedns."+z.Zone)
 		}
-		return completed
+		return
 	}
+
 	if err != nil || state.Is != nameserver.Serving || state.SOA.Serial != sc.serial {
 		t.Errorf("%+v, %v; want serial %d", state, err, sc.serial)
 	}
@@ -269,11 +306,10 @@ func interruptAndResume(
 			t.Errorf("the unmanaged record: %v", err)
 		}
 	}
-	if changed, err := other.Ensure(t.Context(), z, noContent(t)); changed || err != nil {
+	if changed, err := s.Ensure(t.Context(), z, noContent(t)); changed || err != nil {
 		t.Errorf("again: %t, %v; want nothing to do", changed, err)
 	}
-	if err := update(t.Context(), other, z.Zone); err != nil {
+	if err := update(t.Context(), s, z.Zone); err != nil {
 		t.Errorf("update: %v", err)
 	}
-	return completed
 }

@@ -1,6 +1,7 @@
 package nameserver
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -32,6 +33,7 @@ func TestKnotZonesAreManaged(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	server := func(k *stack.Knot, role v1alpha1.Role) *nameserver.Server {
 		return newServer(t, nameserver.Config{
 			Name: k.Addr, Role: role, Address: k.Addr, TSIG: key(k.Key), Seed: seeder,
@@ -53,6 +55,7 @@ func TestKnotZonesAreManaged(t *testing.T) {
 	if err := update(ctx, s, z.Zone); err != nil {
 		t.Errorf("update: %v", err)
 	}
+
 	z.AllowTransfer = z.AllowTransfer[:1]
 	if changed, err := s.Ensure(ctx, z, noContent(t)); !changed || err != nil {
 		t.Errorf("another configuration: %t, %v; want true, nil", changed, err)
@@ -69,116 +72,11 @@ func TestKnotZonesAreManaged(t *testing.T) {
 		t.Errorf("secondary, again: %t, %v; want false, nil", changed, err)
 	}
 
-	t.Run("content lost", func(t *testing.T) {
-		k.Kill()
-		for _, path := range append(glob(t, k, "spokedns.*"), filepath.Join(k.Dir, "journal")) {
-			if err := os.RemoveAll(path); err != nil {
-				t.Fatal(err)
-			}
-		}
-		if err := k.Restart(ctx); err != nil {
-			t.Fatal(err)
-		}
-		if changed, err := s.Ensure(ctx, z, content(z.Zone, 7, 2)); !changed || err != nil {
-			t.Fatalf("Ensure: %t, %v; want true, nil", changed, err)
-		}
-		if state, err := s.State(ctx, z.Zone); err != nil || state.SOA.Serial != 7 {
-			t.Errorf("%+v, %v; want serial 7", state, err)
-		}
-		if err := stack.EventuallyAnswers(ctx, other.Addr, "host1.example.org", "A", "10.0.0.1"); err != nil {
-			t.Errorf("secondary: %v", err)
-		}
-	})
-	t.Run("an unmanaged zone is kept", func(t *testing.T) {
-		for _, args := range [][]string{{"conf-begin"}, {"conf-set", "zone[own.test]"}, {"conf-commit"}} {
-			if out, err := exec.CommandContext(ctx, program, append([]string{"-s", k.Socket}, args...)...).CombinedOutput(); err != nil {
-				t.Fatalf("%v: %s", err, out)
-			}
-		}
-		var unsupported *nameserver.Unsupported
-		if _, err := s.Ensure(ctx, nameserver.ZoneConfig{Zone: "own.test"}, noContent(t)); !errors.As(err, &unsupported) {
-			t.Errorf("Ensure: %v; want *Unsupported", err)
-		}
-		if err := s.Remove(ctx, "own.test"); err != nil {
-			t.Errorf("Remove: %v", err)
-		}
-		if out, err := exec.CommandContext(ctx, program, "-s", k.Socket, "zone-status", "own.test").CombinedOutput(); err != nil {
-			t.Errorf("it is gone: %v: %s", err, out)
-		}
-	})
-	t.Run("removal", func(t *testing.T) {
-		for range 2 {
-			if err := s.Remove(ctx, z.Zone); err != nil {
-				t.Errorf("Remove: %v", err)
-			}
-		}
-		files, err := filepath.Glob(filepath.Join(k.Dir, "spokedns.*"))
-		if state, serr := s.State(ctx, z.Zone); serr != nil || state.Is != nameserver.Absent || err != nil || len(files) > 0 {
-			t.Errorf("%+v, %v, files %q, %v; want nothing", state, serr, files, err)
-		}
-	})
-	t.Run("signed", func(t *testing.T) {
-		z := nameserver.ZoneConfig{Zone: "signed.test", DNSSECPolicy: "default"}
-		if _, err := s.Ensure(ctx, z, content(z.Zone, 1, 2)); err != nil {
-			t.Fatal(err)
-		}
-		before, err := s.DNS().DS(ctx, z.Zone)
-		if err != nil || len(before) != 1 {
-			t.Errorf("DS: %q, %v; want one", before, err)
-		}
-		k.Kill()
-		for _, path := range glob(t, k, "spokedns.signed.test.*") {
-			if err := os.Rename(path, path+".away"); err != nil {
-				t.Fatal(err)
-			}
-		}
-		if err := k.Restart(ctx); err != nil {
-			t.Fatal(err)
-		}
-		if changed, err := s.Ensure(ctx, z, noContent(t)); err == nil ||
-			!strings.Contains(err.Error(), "a key of the zone is missing, or its file") {
-			t.Errorf("a signed zone without its file: %t, %v; want an error about the missing file", changed, err)
-		}
-		k.Kill()
-		for _, path := range glob(t, k, "*.away") {
-			if err := os.Rename(path, strings.TrimSuffix(path, ".away")); err != nil {
-				t.Fatal(err)
-			}
-		}
-		if err := k.Restart(ctx); err != nil {
-			t.Fatal(err)
-		}
-		if after, err := s.DNS().DS(ctx, z.Zone); err != nil || !slices.Equal(after, before) {
-			t.Errorf("DS %q, %v, before %q", after, err, before)
-		}
-		var unsupported *nameserver.Unsupported
-		z.DNSSECPolicy = ""
-		if _, err := s.Ensure(ctx, z, noContent(t)); !errors.As(err, &unsupported) {
-			t.Errorf("not signed any more: %v; want *Unsupported", err)
-		}
-	})
-	t.Run("signed by the default template", func(t *testing.T) {
-		z := nameserver.ZoneConfig{Zone: "template.test"}
-		if _, err := s.Ensure(ctx, z, content(z.Zone, 1, 2)); err != nil {
-			t.Fatal(err)
-		}
-		if err := knot.New(program, k.Socket).Change(ctx, [][]string{{"conf-set", "template[default].dnssec-signing", "on"}}); err != nil {
-			t.Fatal(err)
-		}
-		k.Kill()
-		for _, path := range glob(t, k, "spokedns.template.test.*") {
-			if err := os.Remove(path); err != nil {
-				t.Fatal(err)
-			}
-		}
-		if err := k.Restart(ctx); err != nil {
-			t.Fatal(err)
-		}
-		if changed, err := s.Ensure(ctx, z, noContent(t)); err == nil ||
-			!strings.Contains(err.Error(), "a key of the zone is missing, or its file") {
-			t.Errorf("%t, %v; want an error about the missing file", changed, err)
-		}
-	})
+	t.Run("content lost", func(t *testing.T) { testKnotRestoresLostContent(ctx, t, k, other, s, z) })
+	t.Run("an unmanaged zone is kept", func(t *testing.T) { testKnotKeepsUnmanagedZone(ctx, t, k, s, program) })
+	t.Run("removal", func(t *testing.T) { testKnotRemovesZone(ctx, t, k, s, z) })
+	t.Run("signed", func(t *testing.T) { testKnotKeepsSignedZone(ctx, t, k, s) })
+	t.Run("signed by the default template", func(t *testing.T) { testKnotKeepsZoneSignedByTemplate(ctx, t, k, s, program) })
 	t.Run("unreachable server", func(t *testing.T) {
 		k.Stop()
 		var unreachable *nameserver.Unreachable
@@ -186,6 +84,129 @@ func TestKnotZonesAreManaged(t *testing.T) {
 			t.Errorf("Ensure: %v; want *Unreachable", err)
 		}
 	})
+}
+
+func testKnotRestoresLostContent(ctx context.Context, t *testing.T, k, other *stack.Knot, s *nameserver.Server, z nameserver.ZoneConfig) {
+	k.Kill()
+	for _, path := range append(glob(t, k, "spokedns.*"), filepath.Join(k.Dir, "journal")) {
+		if err := os.RemoveAll(path); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := k.Restart(ctx); err != nil {
+		t.Fatal(err)
+	}
+
+	if changed, err := s.Ensure(ctx, z, content(z.Zone, 7, 2)); !changed || err != nil {
+		t.Fatalf("Ensure: %t, %v; want true, nil", changed, err)
+	}
+	if state, err := s.State(ctx, z.Zone); err != nil || state.SOA.Serial != 7 {
+		t.Errorf("%+v, %v; want serial 7", state, err)
+	}
+	if err := stack.EventuallyAnswers(ctx, other.Addr, "host1.example.org", "A", "10.0.0.1"); err != nil {
+		t.Errorf("secondary: %v", err)
+	}
+}
+
+func testKnotKeepsUnmanagedZone(ctx context.Context, t *testing.T, k *stack.Knot, s *nameserver.Server, program string) {
+	for _, args := range [][]string{{"conf-begin"}, {"conf-set", "zone[own.test]"}, {"conf-commit"}} {
+		if out, err := exec.CommandContext(ctx, program, append([]string{"-s", k.Socket}, args...)...).CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+	}
+
+	var unsupported *nameserver.Unsupported
+	if _, err := s.Ensure(ctx, nameserver.ZoneConfig{Zone: "own.test"}, noContent(t)); !errors.As(err, &unsupported) {
+		t.Errorf("Ensure: %v; want *Unsupported", err)
+	}
+	if err := s.Remove(ctx, "own.test"); err != nil {
+		t.Errorf("Remove: %v", err)
+	}
+	if out, err := exec.CommandContext(ctx, program, "-s", k.Socket, "zone-status", "own.test").CombinedOutput(); err != nil {
+		t.Errorf("it is gone: %v: %s", err, out)
+	}
+}
+
+func testKnotRemovesZone(ctx context.Context, t *testing.T, k *stack.Knot, s *nameserver.Server, z nameserver.ZoneConfig) {
+	for range 2 {
+		if err := s.Remove(ctx, z.Zone); err != nil {
+			t.Errorf("Remove: %v", err)
+		}
+	}
+
+	files, err := filepath.Glob(filepath.Join(k.Dir, "spokedns.*"))
+	state, stateErr := s.State(ctx, z.Zone)
+	if stateErr != nil || state.Is != nameserver.Absent || err != nil || len(files) > 0 {
+		t.Errorf("%+v, %v, files %q, %v; want nothing", state, stateErr, files, err)
+	}
+}
+
+func testKnotKeepsSignedZone(ctx context.Context, t *testing.T, k *stack.Knot, s *nameserver.Server) {
+	z := nameserver.ZoneConfig{Zone: "signed.test", DNSSECPolicy: "default"}
+	if _, err := s.Ensure(ctx, z, content(z.Zone, 1, 2)); err != nil {
+		t.Fatal(err)
+	}
+	before, err := s.DNS().DS(ctx, z.Zone)
+	if err != nil || len(before) != 1 {
+		t.Errorf("DS: %q, %v; want one", before, err)
+	}
+
+	k.Kill()
+	for _, path := range glob(t, k, "spokedns.signed.test.*") {
+		if err := os.Rename(path, path+".away"); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := k.Restart(ctx); err != nil {
+		t.Fatal(err)
+	}
+	changed, err := s.Ensure(ctx, z, noContent(t))
+	if err == nil || !strings.Contains(err.Error(), "a key of the zone is missing, or its file") {
+		t.Errorf("a signed zone without its file: %t, %v; want an error about the missing file", changed, err)
+	}
+
+	k.Kill()
+	for _, path := range glob(t, k, "*.away") {
+		if err := os.Rename(path, strings.TrimSuffix(path, ".away")); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := k.Restart(ctx); err != nil {
+		t.Fatal(err)
+	}
+	if after, err := s.DNS().DS(ctx, z.Zone); err != nil || !slices.Equal(after, before) {
+		t.Errorf("DS %q, %v, before %q", after, err, before)
+	}
+
+	var unsupported *nameserver.Unsupported
+	z.DNSSECPolicy = ""
+	if _, err := s.Ensure(ctx, z, noContent(t)); !errors.As(err, &unsupported) {
+		t.Errorf("not signed any more: %v; want *Unsupported", err)
+	}
+}
+
+func testKnotKeepsZoneSignedByTemplate(ctx context.Context, t *testing.T, k *stack.Knot, s *nameserver.Server, program string) {
+	z := nameserver.ZoneConfig{Zone: "template.test"}
+	if _, err := s.Ensure(ctx, z, content(z.Zone, 1, 2)); err != nil {
+		t.Fatal(err)
+	}
+	if err := knot.New(program, k.Socket).Change(ctx, [][]string{{"conf-set", "template[default].dnssec-signing", "on"}}); err != nil {
+		t.Fatal(err)
+	}
+
+	k.Kill()
+	for _, path := range glob(t, k, "spokedns.template.test.*") {
+		if err := os.Remove(path); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := k.Restart(ctx); err != nil {
+		t.Fatal(err)
+	}
+	changed, err := s.Ensure(ctx, z, noContent(t))
+	if err == nil || !strings.Contains(err.Error(), "a key of the zone is missing, or its file") {
+		t.Errorf("%t, %v; want an error about the missing file", changed, err)
+	}
 }
 
 // glob returns the server's matching files, and requires at least one.
@@ -216,20 +237,23 @@ func TestInterruptedKnotEnsureResumes(t *testing.T) {
 			Control: nameserver.Control{Knot: &nameserver.Knot{Socket: k.Socket, Program: program}},
 		})
 	}
-	for at, done := 0, false; !done; at++ {
+
+	for at := 0; ; at++ {
 		// The script counts its runs, and fails all runs after the allowed number.
 		dir := t.TempDir()
-		cut := filepath.Join(dir, "knotc")
+		failingKnotc := filepath.Join(dir, "knotc")
 		script := fmt.Sprintf("#!/bin/sh\nread -r n < %[1]s/runs\necho $((n + 1)) > %[1]s/runs\n"+
 			"if [ $n -ge %[2]d ]; then echo 'error: failed to connect' >&2; exit 1; fi\nexec %[3]s \"$@\"\n", dir, at, knotc)
 		if err := errors.Join(
-			os.WriteFile(filepath.Join(dir, "runs"), []byte("0\n"), 0o600), os.WriteFile(cut, []byte(script), 0o700),
+			os.WriteFile(filepath.Join(dir, "runs"), []byte("0\n"), 0o600), os.WriteFile(failingKnotc, []byte(script), 0o700),
 		); err != nil {
 			t.Fatal(err)
 		}
+
 		z := nameserver.ZoneConfig{Zone: fmt.Sprintf("cut%d.test", at)}
-		_, err := server(cut).Ensure(ctx, z, content(z.Zone, 3, 2))
-		done = err == nil
+		_, err := server(failingKnotc).Ensure(ctx, z, content(z.Zone, 3, 2))
+		done := err == nil
+
 		other := server(knotc)
 		if _, err := other.Ensure(ctx, z, content(z.Zone, 3, 2)); err != nil {
 			t.Fatalf("cut at %d: %v", at, err)
@@ -242,6 +266,7 @@ func TestInterruptedKnotEnsureResumes(t *testing.T) {
 		}
 		if done {
 			t.Logf("%d cuts", at)
+			break
 		}
 	}
 }

@@ -48,6 +48,7 @@ func testUnmanagedZonesAreKept(t *testing.T, v stack.BINDVersion) {
 	if err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
+
 	for _, zone := range []string{"own.test", "added.test"} {
 		z := nameserver.ZoneConfig{Zone: zone, AllowTransfer: []string{"192.0.2.1"}}
 		if changed, err := s.Ensure(ctx, z, noContent(t)); changed || err != nil {
@@ -63,6 +64,7 @@ func testUnmanagedZonesAreKept(t *testing.T, v stack.BINDVersion) {
 			t.Errorf("%s: %+v, %v; want serial 5 served", zone, state, err)
 		}
 	}
+
 	var unsupported *nameserver.Unsupported
 	if changed, err := s.Ensure(ctx, nameserver.ZoneConfig{Zone: "broken.test"}, noContent(t)); changed || !errors.As(err, &unsupported) {
 		t.Errorf("a broken zone: %t, %v; want *Unsupported", changed, err)
@@ -102,16 +104,48 @@ func testUnusableServersAreReported(t *testing.T, v stack.BINDVersion) {
 		want     any
 		wantText string
 	}{
-		{"no control", func(c *nameserver.Config) { c.Control = nameserver.Control{} }, &unsupported, "set spec.control of the DNSServer"},
-		{"no TSIG key", func(c *nameserver.Config) { c.TSIG.Name, c.TSIG.Secret, c.TSIG.Algorithm = "", "", "" }, &unsupported, "spec.tsig"},
-		{"another secret", func(c *nameserver.Config) { c.Control.RNDC.Key.Secret = "YW5vdGhlcg==" }, &denied, "does not accept key externaldns"},
 		{
-			"another algorithm", func(c *nameserver.Config) { c.Control.RNDC.Key.Algorithm = "hmac-sha512" },
-			&denied, "does not accept key externaldns",
+			name:     "no control",
+			edit:     func(c *nameserver.Config) { c.Control = nameserver.Control{} },
+			want:     &unsupported,
+			wantText: "set spec.control of the DNSServer",
 		},
-		{"a TSIG key that the server does not know", func(c *nameserver.Config) { c.TSIG.Name = "other" }, &denied, "other"},
-		{"another TSIG secret", func(c *nameserver.Config) { c.TSIG.Secret = "YW5vdGhlcg==" }, &denied, "externaldns"},
-		{"unreachable control channel", func(c *nameserver.Config) { c.Control.RNDC.Address = down }, &unreachable, "is not reached"},
+		{
+			name:     "no TSIG key",
+			edit:     func(c *nameserver.Config) { c.TSIG.Name, c.TSIG.Secret, c.TSIG.Algorithm = "", "", "" },
+			want:     &unsupported,
+			wantText: "spec.tsig",
+		},
+		{
+			name:     "another secret",
+			edit:     func(c *nameserver.Config) { c.Control.RNDC.Key.Secret = "YW5vdGhlcg==" },
+			want:     &denied,
+			wantText: "does not accept key externaldns",
+		},
+		{
+			name:     "another algorithm",
+			edit:     func(c *nameserver.Config) { c.Control.RNDC.Key.Algorithm = "hmac-sha512" },
+			want:     &denied,
+			wantText: "does not accept key externaldns",
+		},
+		{
+			name:     "a TSIG key that the server does not know",
+			edit:     func(c *nameserver.Config) { c.TSIG.Name = "other" },
+			want:     &denied,
+			wantText: "other",
+		},
+		{
+			name:     "another TSIG secret",
+			edit:     func(c *nameserver.Config) { c.TSIG.Secret = "YW5vdGhlcg==" },
+			want:     &denied,
+			wantText: "externaldns",
+		},
+		{
+			name:     "unreachable control channel",
+			edit:     func(c *nameserver.Config) { c.Control.RNDC.Address = down },
+			want:     &unreachable,
+			wantText: "is not reached",
+		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			s := open(b, tt.edit)
@@ -120,9 +154,11 @@ func testUnusableServersAreReported(t *testing.T, v stack.BINDVersion) {
 			}
 		})
 	}
+
 	t.Run("Probe reports the control channel", func(t *testing.T) {
 		h, err := open(b, func(*nameserver.Config) {}).Probe(ctx)
-		if err != nil || !h.Controlled || h.Control != nil || !strings.HasPrefix(h.Version, "BIND 9") || h.Skew != 0 {
+		controlWorks := h.Controlled && h.Control == nil
+		if err != nil || !controlWorks || !strings.HasPrefix(h.Version, "BIND 9") || h.Skew != 0 {
 			t.Errorf("%+v, %v", h, err)
 		}
 		h, err = open(b, func(c *nameserver.Config) { c.Control.RNDC.Key.Secret = "YW5vdGhlcg==" }).Probe(ctx)
@@ -130,17 +166,19 @@ func testUnusableServersAreReported(t *testing.T, v stack.BINDVersion) {
 			t.Errorf("another secret: %+v, %v", h, err)
 		}
 	})
+
 	t.Run("a built-in empty zone", func(t *testing.T) {
 		b := startBIND(t, stack.ForTest(t), stack.BINDConfig{Version: v, Options: "empty-zones-enable yes; recursion yes;"})
 		s := open(b, func(*nameserver.Config) {})
 		const zone = "168.192.in-addr.arpa"
-		if err := stack.Eventually(ctx, stack.Patience, func(ctx context.Context) error { // BIND loads it late
+		isAbsent := func(ctx context.Context) error { // BIND loads it late
 			state, err := s.State(ctx, zone)
 			if err == nil && state.Is != nameserver.Absent {
 				err = fmt.Errorf("%+v; want absent", state)
 			}
 			return err
-		}); err != nil {
+		}
+		if err := stack.Eventually(ctx, stack.Patience, isAbsent); err != nil {
 			t.Error(err)
 		}
 		_, err := s.Ensure(ctx, nameserver.ZoneConfig{Zone: zone}, content(zone, 1, 1))
@@ -148,6 +186,7 @@ func testUnusableServersAreReported(t *testing.T, v stack.BINDVersion) {
 			t.Errorf("Ensure: %v; want *Unsupported with the remedy", err)
 		}
 	})
+
 	t.Run("new zones are not allowed", func(t *testing.T) {
 		b := startBIND(t, stack.ForTest(t), stack.BINDConfig{Version: v, Options: "allow-new-zones no;"})
 		s := open(b, func(*nameserver.Config) {})

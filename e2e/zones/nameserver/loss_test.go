@@ -46,11 +46,13 @@ func testLostZoneIsRestored(t *testing.T, v stack.BINDVersion) {
 			if err != nil || before.SOA.Serial != 6 {
 				t.Fatalf("%+v, %v; want serial 6", before, err)
 			}
+
 			b.Kill()
 			loss.lose(t, b)
 			if err := b.Restart(ctx); err != nil {
 				t.Fatal(err)
 			}
+
 			s = open(t, b, v1alpha1.Primary, seeder) // a new client, because the server was killed
 			left := matches(t, b, "spokedns.*.db")
 			changed, err := s.Ensure(ctx, z, content(z.Zone, before.SOA.Serial+1, 4))
@@ -84,15 +86,17 @@ func TestDamagedZoneIsKeptWithoutContent(t *testing.T) {
 	if _, err := s.Ensure(ctx, z, content(z.Zone, 5, 3)); err != nil {
 		t.Fatal(err)
 	}
+
 	b.Kill()
 	truncate(t, b, "spokedns.*.db")
 	if err := b.Restart(ctx); err != nil {
 		t.Fatal(err)
 	}
+
 	s = open(t, b, v1alpha1.Primary, startSeed(t))
-	none := errors.New("no objects yet")
-	if _, err := s.Ensure(ctx, z, failing(none)); !errors.Is(err, none) {
-		t.Errorf("Ensure: %v; want %v", err, none)
+	errNoObjects := errors.New("no objects yet")
+	if _, err := s.Ensure(ctx, z, failing(errNoObjects)); !errors.Is(err, errNoObjects) {
+		t.Errorf("Ensure: %v; want %v", err, errNoObjects)
 	}
 	if state, err := s.State(ctx, z.Zone); err != nil || state.Is != nameserver.Empty {
 		t.Errorf("%+v, %v; want the zone known and without data", state, err)
@@ -141,7 +145,8 @@ func testPartialZoneIsNeverServed(t *testing.T, v stack.BINDVersion) {
 	b := startBIND(t, stack.ForTest(t), stack.BINDConfig{Version: v})
 	s := open(t, b, v1alpha1.Primary, startSeed(t))
 	z := nameserver.ZoneConfig{Zone: "example.org"}
-	seen := watch(t, b.Addr, "host999.example.org")
+
+	stopQueries := watch(t, b.Addr, "host999.example.org")
 	for range 5 {
 		if err := s.Remove(ctx, z.Zone); err != nil {
 			t.Fatal(err)
@@ -150,7 +155,8 @@ func testPartialZoneIsNeverServed(t *testing.T, v stack.BINDVersion) {
 			t.Fatal(err)
 		}
 	}
-	counts := seen()
+
+	counts := stopQueries()
 	t.Log(counts)
 	for answer, n := range counts {
 		switch answer {
@@ -159,6 +165,7 @@ func testPartialZoneIsNeverServed(t *testing.T, v stack.BINDVersion) {
 				t.Error("it was never answered")
 			}
 		case "REFUSED", "SERVFAIL":
+			// The zone is absent, or not loaded yet.
 		default:
 			t.Errorf("%d × %s", n, answer)
 		}
@@ -190,6 +197,7 @@ func watch(t *testing.T, addr, name string) func() map[string]int {
 				counts[err.Error()]++
 				continue
 			}
+
 			answer := dns.RcodeToString[in.Rcode]
 			if in.Rcode == dns.RcodeSuccess && in.Authoritative && len(in.Answer) == 1 {
 				answer += " with authority and the address"

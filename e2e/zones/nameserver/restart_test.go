@@ -19,6 +19,7 @@ func testZonesOutliveARestart(t *testing.T, v stack.BINDVersion) {
 	s := open(t, b, v1alpha1.Primary, startSeed(t))
 	const zones = 100
 	name := func(i int) string { return fmt.Sprintf("kept%d.test", i) }
+
 	stopQueries := []func() map[string]int{watch(t, b.Addr, "www.example.org"), watch(t, b.Addr, "www.example.org")}
 	for i := range zones {
 		if _, err := s.Ensure(ctx, nameserver.ZoneConfig{Zone: name(i)}, content(name(i), 1, 1)); err != nil {
@@ -28,6 +29,7 @@ func testZonesOutliveARestart(t *testing.T, v stack.BINDVersion) {
 	for _, end := range stopQueries {
 		end()
 	}
+
 	b.Stop()
 	if err := b.Restart(ctx); err != nil {
 		t.Fatal(err)

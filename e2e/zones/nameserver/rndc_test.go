@@ -40,11 +40,13 @@ func testBINDAcceptsAllCommands(t *testing.T, v stack.BINDVersion) {
 			clause.Of("type", "primary"), clause.Text("file", "zone.db"), clause.Of("allow-update").With(clause.Of("key", b.Key.Name)),
 		}, more...)
 	}
+
 	status, err := c.Status(ctx)
 	if err != nil || !strings.HasPrefix(status.Version, "BIND 9") || status.Fields["worker threads"] != "2" {
 		t.Errorf("status: %+v, %v", status, err)
 	}
-	frozen := func() string {
+
+	typeAndFrozen := func() string {
 		fields, err := c.ZoneStatus(ctx, z)
 		if err != nil {
 			t.Error(err)
@@ -57,22 +59,32 @@ func testBINDAcceptsAllCommands(t *testing.T, v stack.BINDVersion) {
 		then func() string
 		want string
 	}{
-		{"addzone", func() error { return c.AddZone(ctx, z, conf()) }, frozen, "primary no"},
-		{"freeze", func() error { return c.Freeze(ctx, z) }, frozen, "primary yes"},
-		{"thaw", func() error { return c.Thaw(ctx, z) }, frozen, "primary no"},
-		{"sync", func() error { return c.Sync(ctx, z) }, frozen, "primary no"},
-		{"notify", func() error { return c.Notify(ctx, z) }, frozen, "primary no"},
-		{"modzone", func() error { return c.ModZone(ctx, z, conf(clause.Of("notify", "no"))) }, func() string {
-			s, err := c.ShowZone(ctx, z)
-			notify, _ := clause.Find(s, "notify")
-			return fmt.Sprint(notify.Value(), " ", err)
-		}, "no <nil>"},
-		{"reconfig", func() error { return c.Reconfig(ctx) }, frozen, "primary no"},
-		{"delzone", func() error { return c.DelZone(ctx, z, false) }, func() string {
-			_, err := c.ShowZone(ctx, z)
-			_, kept := os.Stat(filepath.Join(b.Dir, "zone.db"))
-			return fmt.Sprint(rndc.Is(err, rndc.NotFound), kept)
-		}, "true <nil>"},
+		{name: "addzone", do: func() error { return c.AddZone(ctx, z, conf()) }, then: typeAndFrozen, want: "primary no"},
+		{name: "freeze", do: func() error { return c.Freeze(ctx, z) }, then: typeAndFrozen, want: "primary yes"},
+		{name: "thaw", do: func() error { return c.Thaw(ctx, z) }, then: typeAndFrozen, want: "primary no"},
+		{name: "sync", do: func() error { return c.Sync(ctx, z) }, then: typeAndFrozen, want: "primary no"},
+		{name: "notify", do: func() error { return c.Notify(ctx, z) }, then: typeAndFrozen, want: "primary no"},
+		{
+			name: "modzone",
+			do:   func() error { return c.ModZone(ctx, z, conf(clause.Of("notify", "no"))) },
+			then: func() string {
+				s, err := c.ShowZone(ctx, z)
+				notify, _ := clause.Find(s, "notify")
+				return fmt.Sprint(notify.Value(), " ", err)
+			},
+			want: "no <nil>",
+		},
+		{name: "reconfig", do: func() error { return c.Reconfig(ctx) }, then: typeAndFrozen, want: "primary no"},
+		{
+			name: "delzone",
+			do:   func() error { return c.DelZone(ctx, z, false) },
+			then: func() string {
+				_, err := c.ShowZone(ctx, z)
+				_, statErr := os.Stat(filepath.Join(b.Dir, "zone.db"))
+				return fmt.Sprint(rndc.Is(err, rndc.NotFound), statErr)
+			},
+			want: "true <nil>",
+		},
 	} {
 		if err := step.do(); err != nil {
 			t.Errorf("%s: %v", step.name, err)
@@ -87,6 +99,7 @@ func testBINDAcceptsAllCommands(t *testing.T, v stack.BINDVersion) {
 			t.Error(err)
 		}
 	}
+
 	if err := c.Retransfer(ctx, z); err == nil {
 		t.Error("retransfer of no zone: want an error")
 	}
@@ -121,10 +134,20 @@ func TestLargeClockSkewIsDenied(t *testing.T) {
 	for _, tt := range []struct {
 		off  time.Duration
 		fine bool
-	}{{0, true}, {4 * time.Minute, true}, {-4 * time.Minute, true}, {6 * time.Minute, false}, {-6 * time.Minute, false}} {
-		_, err := rndcClient(t, b, key(b.ControlKey), func() time.Time { return time.Now().Add(tt.off) }).Status(t.Context())
+	}{
+		{0, true},
+		{4 * time.Minute, true},
+		{-4 * time.Minute, true},
+		{6 * time.Minute, false},
+		{-6 * time.Minute, false},
+	} {
+		skewedClock := func() time.Time { return time.Now().Add(tt.off) }
+		_, err := rndcClient(t, b, key(b.ControlKey), skewedClock).Status(t.Context())
 		var denied *rndc.Denied
-		if tt.fine && err != nil || !tt.fine && (!errors.As(err, &denied) || !strings.Contains(err.Error(), "clocks")) {
+		isDeniedForSkew := errors.As(err, &denied) && strings.Contains(err.Error(), "clocks")
+		wronglyFails := tt.fine && err != nil
+		lacksDenial := !tt.fine && !isDeniedForSkew
+		if wronglyFails || lacksDenial {
 			t.Errorf("%s ahead: %v; want fine: %t", tt.off, err, tt.fine)
 		}
 	}

@@ -21,13 +21,16 @@ func TestSecondaryIsManagedByRNDC(t *testing.T) { stack.OnEachBIND(t, testSecond
 func testSecondaryIsManagedByRNDC(t *testing.T, v stack.BINDVersion) {
 	ctx := t.Context()
 	st := stack.ForTest(t)
-	p, q := startBIND(t, st, stack.BINDConfig{Version: v, Name: "primary"}), startBIND(t, st, stack.BINDConfig{Version: v, Name: "secondary"})
-	primary, secondary := open(t, p, v1alpha1.Primary, startSeed(t)), open(t, q, v1alpha1.Secondary, nil)
-	zone := nameserver.ZoneConfig{Zone: "example.org", AlsoNotify: []string{q.Addr}}
+	primaryBIND := startBIND(t, st, stack.BINDConfig{Version: v, Name: "primary"})
+	secondaryBIND := startBIND(t, st, stack.BINDConfig{Version: v, Name: "secondary"})
+	primary := open(t, primaryBIND, v1alpha1.Primary, startSeed(t))
+	secondary := open(t, secondaryBIND, v1alpha1.Secondary, nil)
+	zone := nameserver.ZoneConfig{Zone: "example.org", AlsoNotify: []string{secondaryBIND.Addr}}
 	if _, err := primary.Ensure(ctx, zone, content(zone.Zone, 1, 3)); err != nil {
 		t.Fatal(err)
 	}
-	z := nameserver.ZoneConfig{Zone: zone.Zone, Primaries: []nameserver.Endpoint{{Addr: p.Addr, Key: key(p.Key)}}}
+
+	z := nameserver.ZoneConfig{Zone: zone.Zone, Primaries: []nameserver.Endpoint{{Addr: primaryBIND.Addr, Key: key(primaryBIND.Key)}}}
 	changed, err := secondary.Ensure(ctx, z, noContent(t))
 	if err != nil || !changed {
 		t.Fatalf("Ensure: %t, %v; want true, nil", changed, err)
@@ -35,27 +38,30 @@ func testSecondaryIsManagedByRNDC(t *testing.T, v stack.BINDVersion) {
 	if changed, err := secondary.Ensure(ctx, z, noContent(t)); err != nil || changed {
 		t.Errorf("again: %t, %v; want false, nil", changed, err)
 	}
+
 	if err := update(ctx, primary, zone.Zone); err != nil {
 		t.Fatal(err)
 	}
-	if err := stack.EventuallyAnswers(ctx, q.Addr, "added.example.org", "A", "192.0.2.1"); err != nil {
+	if err := stack.EventuallyAnswers(ctx, secondaryBIND.Addr, "added.example.org", "A", "192.0.2.1"); err != nil {
 		t.Error(err)
 	}
-	q.Kill()
-	erase(t, q, "spokedns.*")
-	if err := q.Restart(ctx); err != nil {
+
+	secondaryBIND.Kill()
+	erase(t, secondaryBIND, "spokedns.*")
+	if err := secondaryBIND.Restart(ctx); err != nil {
 		t.Fatal(err)
 	}
-	secondary = open(t, q, v1alpha1.Secondary, nil) // a new client, because the server was killed
+	secondary = open(t, secondaryBIND, v1alpha1.Secondary, nil) // a new client, because the server was killed
 	if _, err := secondary.Ensure(ctx, z, noContent(t)); err != nil {
 		t.Error(err)
 	}
-	if err := stack.EventuallyAnswers(ctx, q.Addr, "added.example.org", "A", "192.0.2.1"); err != nil {
+	if err := stack.EventuallyAnswers(ctx, secondaryBIND.Addr, "added.example.org", "A", "192.0.2.1"); err != nil {
 		t.Errorf("after its files were lost: %v", err)
 	}
+
 	// If BIND is still writing the file, the removal comes too early to delete it.
 	written := func(context.Context) error {
-		if files, err := q.Files("spokedns."); err != nil || len(files) == 0 {
+		if files, err := secondaryBIND.Files("spokedns."); err != nil || len(files) == 0 {
 			return fmt.Errorf("no file yet (%w)", err)
 		}
 		return nil
@@ -69,14 +75,15 @@ func testSecondaryIsManagedByRNDC(t *testing.T, v stack.BINDVersion) {
 	if state, err := secondary.State(ctx, z.Zone); err != nil || state.Is != nameserver.Absent {
 		t.Errorf("removed: %+v, %v", state, err)
 	}
-	awaitNoFiles(t, q, "spokedns.")
+	awaitNoFiles(t, secondaryBIND, "spokedns.")
 }
 
 // The secondaries receive no NOTIFY, so only Refresh makes them transfer the change.
 func TestRefreshUpdatesSecondaries(t *testing.T) {
 	ctx := t.Context()
 	st := stack.ForTest(t)
-	p, q := startBIND(t, st, stack.BINDConfig{Name: "primary"}), startBIND(t, st, stack.BINDConfig{Name: "secondary"})
+	primaryBIND := startBIND(t, st, stack.BINDConfig{Name: "primary"})
+	secondaryBIND := startBIND(t, st, stack.BINDConfig{Name: "secondary"})
 	k, err := st.Knot(ctx, stack.KnotConfig{Name: "knot"})
 	if err != nil {
 		t.Fatal(err)
@@ -85,20 +92,22 @@ func TestRefreshUpdatesSecondaries(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	primary := open(t, p, v1alpha1.Primary, startSeed(t))
+
+	primary := open(t, primaryBIND, v1alpha1.Primary, startSeed(t))
 	const zone = "example.org"
 	if _, err := primary.Ensure(ctx, nameserver.ZoneConfig{Zone: zone}, content(zone, 1, 3)); err != nil {
 		t.Fatal(err)
 	}
+
 	secondaries := map[string]*nameserver.Server{
-		q.Addr: open(t, q, v1alpha1.Secondary, nil),
+		secondaryBIND.Addr: open(t, secondaryBIND, v1alpha1.Secondary, nil),
 		k.Addr: newServer(t, nameserver.Config{
 			Name: k.Addr, Role: v1alpha1.Secondary, Address: k.Addr, TSIG: key(k.Key),
 			Control: nameserver.Control{Knot: &nameserver.Knot{Socket: k.Socket, Program: program}},
 		}),
 	}
 	for _, s := range secondaries {
-		z := nameserver.ZoneConfig{Zone: zone, Primaries: []nameserver.Endpoint{{Addr: p.Addr, Key: key(p.Key)}}}
+		z := nameserver.ZoneConfig{Zone: zone, Primaries: []nameserver.Endpoint{{Addr: primaryBIND.Addr, Key: key(primaryBIND.Key)}}}
 		_, err := s.Ensure(ctx, z, noContent(t))
 		if err != nil {
 			t.Fatal(err)
@@ -108,6 +117,7 @@ func TestRefreshUpdatesSecondaries(t *testing.T) {
 	if out, err := exec.CommandContext(ctx, program, "-s", k.Socket, "-b", "zone-refresh", zone).CombinedOutput(); err != nil {
 		t.Fatalf("%s: %v", out, err)
 	}
+
 	if err := update(ctx, primary, zone); err != nil {
 		t.Fatal(err)
 	}
@@ -115,6 +125,7 @@ func TestRefreshUpdatesSecondaries(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for addr, s := range secondaries {
 		if state, err := s.State(ctx, zone); err != nil || state.SOA.Serial == now.SOA.Serial {
 			t.Errorf("%s has the change before Refresh: %+v, %v", addr, state, err)
@@ -149,6 +160,7 @@ func testSecondaryFollowsTwoPrimaries(t *testing.T, v stack.BINDVersion) {
 		primaries = append(primaries, s)
 		follows.Primaries = append(follows.Primaries, nameserver.Endpoint{Addr: b.Addr, Key: key(b.Key)})
 	}
+
 	write := func(s *nameserver.Server, name string) {
 		t.Helper()
 		set := backend.RRset{Key: backend.Key{Name: name + "." + zone, Type: "A"}, TTL: time.Minute, Values: []string{"192.0.2.1"}}
@@ -162,6 +174,7 @@ func testSecondaryFollowsTwoPrimaries(t *testing.T, v stack.BINDVersion) {
 			t.Error(err)
 		}
 	}
+
 	if _, err := open(t, follower, v1alpha1.Secondary, nil).Ensure(ctx, follows, noContent(t)); err != nil {
 		t.Fatal(err)
 	}
@@ -176,30 +189,33 @@ func testSecondaryFollowsTwoPrimaries(t *testing.T, v stack.BINDVersion) {
 func TestRefreshOnPrimarySendsNotify(t *testing.T) {
 	ctx := t.Context()
 	st := stack.ForTest(t)
-	p, q := startBIND(t, st, stack.BINDConfig{Name: "primary"}), startBIND(t, st, stack.BINDConfig{Name: "secondary"})
-	primary := open(t, p, v1alpha1.Primary, startSeed(t))
-	z := nameserver.ZoneConfig{Zone: "example.org", AlsoNotify: []string{q.Addr}}
+	primaryBIND := startBIND(t, st, stack.BINDConfig{Name: "primary"})
+	secondaryBIND := startBIND(t, st, stack.BINDConfig{Name: "secondary"})
+	primary := open(t, primaryBIND, v1alpha1.Primary, startSeed(t))
+	z := nameserver.ZoneConfig{Zone: "example.org", AlsoNotify: []string{secondaryBIND.Addr}}
 	if _, err := primary.Ensure(ctx, z, content(z.Zone, 1, 3)); err != nil {
 		t.Fatal(err)
 	}
-	follows := nameserver.ZoneConfig{Zone: z.Zone, Primaries: []nameserver.Endpoint{{Addr: p.Addr, Key: key(p.Key)}}}
-	if _, err := open(t, q, v1alpha1.Secondary, nil).Ensure(ctx, follows, noContent(t)); err != nil {
+	follows := nameserver.ZoneConfig{Zone: z.Zone, Primaries: []nameserver.Endpoint{{Addr: primaryBIND.Addr, Key: key(primaryBIND.Key)}}}
+	if _, err := open(t, secondaryBIND, v1alpha1.Secondary, nil).Ensure(ctx, follows, noContent(t)); err != nil {
 		t.Fatal(err)
 	}
-	q.Stop()
+
+	secondaryBIND.Stop()
 	if err := update(ctx, primary, z.Zone); err != nil {
 		t.Fatal(err)
 	}
-	if err := q.Restart(ctx); err != nil {
+	if err := secondaryBIND.Restart(ctx); err != nil {
 		t.Fatal(err)
 	}
-	if err := stack.EventuallyAnswers(ctx, q.Addr, "host1."+z.Zone, "A", "10.0.0.1"); err != nil {
+	if err := stack.EventuallyAnswers(ctx, secondaryBIND.Addr, "host1."+z.Zone, "A", "10.0.0.1"); err != nil {
 		t.Fatal(err)
 	}
+
 	if err := primary.Refresh(ctx, z.Zone); err != nil {
 		t.Error(err)
 	}
-	if err := stack.EventuallyAnswers(ctx, q.Addr, "added."+z.Zone, "A", "192.0.2.1"); err != nil {
+	if err := stack.EventuallyAnswers(ctx, secondaryBIND.Addr, "added."+z.Zone, "A", "192.0.2.1"); err != nil {
 		t.Error(err)
 	}
 }
@@ -211,9 +227,9 @@ func testSecondariesFollowACatalog(t *testing.T, v stack.BINDVersion) {
 	ctx := t.Context()
 	st := stack.ForTest(t)
 	const catalog = "catalog.invalid"
-	p := startBIND(t, st, stack.BINDConfig{Version: v, Name: "primary"})
-	host, port, _ := net.SplitHostPort(p.Addr)
-	q := startBIND(t, st, stack.BINDConfig{
+	primaryBIND := startBIND(t, st, stack.BINDConfig{Version: v, Name: "primary"})
+	host, port, _ := net.SplitHostPort(primaryBIND.Addr)
+	secondaryBIND := startBIND(t, st, stack.BINDConfig{
 		Version: v,
 		Name:    "follower",
 		Options: fmt.Sprintf(`catalog-zones { zone %q default-primaries { %s port %s key "externaldns"; } min-update-interval 0; };`,
@@ -221,28 +237,31 @@ func testSecondariesFollowACatalog(t *testing.T, v stack.BINDVersion) {
 		Statements: fmt.Sprintf(`zone %q { type secondary; file "catalog.db"; primaries { %s port %s key "externaldns"; }; };`,
 			catalog, host, port),
 	})
-	k, err := st.KnotFollower(ctx, catalog, p.Addr)
+	k, err := st.KnotFollower(ctx, catalog, primaryBIND.Addr)
 	if err != nil {
 		t.Fatal(err)
 	}
-	primary := open(t, p, v1alpha1.Primary, startSeed(t))
+
+	primary := open(t, primaryBIND, v1alpha1.Primary, startSeed(t))
 	followers := []*nameserver.Server{}
 	notified := []string{}
 	// Knot answers a signed query only if an ACL of the zone names the key.
-	for addr, key := range map[string]keyfile.Key{q.Addr: key(p.Key), k.Addr: {}} {
+	for addr, key := range map[string]keyfile.Key{secondaryBIND.Addr: key(primaryBIND.Key), k.Addr: {}} {
 		followers = append(followers, newServer(t, nameserver.Config{
 			Name: addr, Role: v1alpha1.Secondary, Address: addr, TSIG: key, Control: nameserver.Control{Catalog: catalog}, Timeout: 20 * time.Second,
 		}))
 		notified = append(notified, addr)
 	}
-	none := func(context.Context) ([]backend.RRset, error) { return nameserver.CatalogZone(catalog, 1), nil }
-	if _, err := primary.Ensure(ctx, nameserver.ZoneConfig{Zone: catalog, AlsoNotify: notified}, none); err != nil {
+
+	emptyCatalog := func(context.Context) ([]backend.RRset, error) { return nameserver.CatalogZone(catalog, 1), nil }
+	if _, err := primary.Ensure(ctx, nameserver.ZoneConfig{Zone: catalog, AlsoNotify: notified}, emptyCatalog); err != nil {
 		t.Fatal(err)
 	}
 	z := nameserver.ZoneConfig{Zone: "example.org", AlsoNotify: notified}
 	if _, err := primary.Ensure(ctx, z, content(z.Zone, 1, 2)); err != nil {
 		t.Fatal(err)
 	}
+
 	member := nameserver.CatalogMember(catalog, z.Zone)
 	if err := primary.DNS().Apply(ctx, catalog, []backend.Change{{New: &member}}); err != nil {
 		t.Fatal(err)
@@ -255,6 +274,7 @@ func testSecondariesFollowACatalog(t *testing.T, v stack.BINDVersion) {
 			t.Error("Remove of a member: want an error as long as it is there")
 		}
 	}
+
 	if err := primary.DNS().Apply(ctx, catalog, []backend.Change{{Old: &member}}); err != nil {
 		t.Fatal(err)
 	}
@@ -264,8 +284,10 @@ func testSecondariesFollowACatalog(t *testing.T, v stack.BINDVersion) {
 			t.Errorf("Remove: %v", err)
 		}
 	}
+
 	short := newServer(t, nameserver.Config{
-		Name: "f", Role: v1alpha1.Secondary, Address: q.Addr, Control: nameserver.Control{Catalog: catalog}, Timeout: 100 * time.Millisecond,
+		Name: "f", Role: v1alpha1.Secondary, Address: secondaryBIND.Addr,
+		Control: nameserver.Control{Catalog: catalog}, Timeout: 100 * time.Millisecond,
 	})
 	var unfetched *nameserver.Unfetched
 	if _, err := short.Ensure(ctx, nameserver.ZoneConfig{Zone: "other.test"}, noContent(t)); !errors.As(err, &unfetched) {

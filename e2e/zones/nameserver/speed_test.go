@@ -54,6 +54,7 @@ func testManyZonesAreCreatedAndRemoved(t *testing.T, v stack.BINDVersion) {
 			t.Error(err)
 		}
 	}
+
 	start = time.Now()
 	for i := range zones {
 		for _, zone := range []string{name("storm", i), name("single", i)} {

@@ -97,6 +97,7 @@ func testUpdateKeys(t *testing.T, p sharedPrimary) {
 			t.Errorf("key %s changes %s: %v, want it denied", keyName, change.Key(), err)
 		}
 	}
+
 	p.configure(t, nameserver.ZoneConfig{Zone: zone}, nameserver.KeyReport{})
 	var report nameserver.KeyReport
 	if p.isKnot {
@@ -109,7 +110,8 @@ func testUpdateKeys(t *testing.T, p sharedPrimary) {
 		{Name: "misspelled", Names: []string{zone}, Types: []string{"TXT"}, Transfer: true},
 	}}, report)
 
-	challenge, host := set("_acme-challenge.host0", "TXT", "token"), set("host0", "A", "10.0.0.0")
+	challenge := set("_acme-challenge.host0", "TXT", "token")
+	host := set("host0", "A", "10.0.0.0")
 	check("acme", true, nil, challenge)
 	check("acme", false, host, set("host0", "A", "10.0.0.9"))
 	check("acme", false, host, nil)
@@ -119,11 +121,15 @@ func testUpdateKeys(t *testing.T, p sharedPrimary) {
 		t.Error(err)
 	}
 	check("acme", true, challenge, nil)
+
 	check("spoke", true, nil, set("spoke", "A", "10.0.0.9"))
 	check("spoke", true, nil, set("a.b.spoke", "TXT", "text"))
 	check("spoke", true, nil, set("1.0/25", "PTR", "host.example.net"))
 	check("spoke", false, nil, set("other-spoke", "A", "10.0.0.9"))
-	before, outside, after := set("c.spoke", "A", "10.0.0.9"), set("d", "A", "10.0.0.9"), set("e.spoke", "A", "10.0.0.9")
+
+	before := set("c.spoke", "A", "10.0.0.9")
+	outside := set("d", "A", "10.0.0.9")
+	after := set("e.spoke", "A", "10.0.0.9")
 	err := p.client(t, "spoke").DNS().Apply(t.Context(), zone, []backend.Change{{New: before}, {New: outside}, {New: after}})
 	if text := fmt.Sprint(err); !strings.Contains(text, outside.Name) || !strings.Contains(text, "does not allow") {
 		t.Errorf("the error does not name the forbidden record: %v", err)
@@ -131,6 +137,7 @@ func testUpdateKeys(t *testing.T, p sharedPrimary) {
 	if err := errors.Join(p.DNS().Answers(t.Context(), zone, []backend.RRset{*before, *after})...); err != nil {
 		t.Errorf("a forbidden record affects others: %v", err)
 	}
+
 	for name, allowed := range map[string]bool{"acme": false, "spoke": true} {
 		if _, _, err := p.client(t, name).DNS().Transfer(t.Context(), zone); (err == nil) != allowed {
 			t.Errorf("transfer with key %s: %v, want allowed: %t", name, err, allowed)
@@ -158,11 +165,13 @@ func testFrozenZone(t *testing.T, p sharedPrimary) {
 	if out, err := p.tool(freeze...); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
+
 	err := p.CheckFrozen(t.Context(), zone)
 	frozen, isFrozen := errors.AsType[*nameserver.Frozen](err)
 	if !isFrozen {
 		t.Fatalf("got %v, want a frozen zone", err)
 	}
+
 	if out, err := p.tool(strings.Fields(frozen.Command)[1:]...); err != nil {
 		t.Fatalf("%s: %v: %s", frozen.Command, err, out)
 	}
