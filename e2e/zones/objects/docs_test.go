@@ -120,10 +120,11 @@ func dryRun(t *testing.T, api *stack.APIServer, name, manifest string) {
 		t.Fatal(err)
 	}
 	// The API server publishes the schemas that kubectl reads shortly after the CRDs are created.
-	if err := stack.Eventually(t.Context(), time.Minute, func(ctx context.Context) error {
+	isAccepted := func(ctx context.Context) error {
 		_, err := kubectl(ctx, api, "apply", "--server-side", "--dry-run=server", "--validate=strict", "-f", path)
 		return err
-	}); err != nil {
+	}
+	if err := stack.Eventually(t.Context(), time.Minute, isAccepted); err != nil {
 		t.Errorf("%s: %v", name, err)
 	}
 }
@@ -142,19 +143,23 @@ func TestQuickstartPublishesRecords(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	const release = "bind-nameserver"
 	files := func() map[string]string {
 		control := entries(t, api, "secrets", release+"-control")
 		return map[string]string{
-			"named.conf": entries(t, api, "configmaps", release)["named.conf"], "control": control["control.conf"],
-			"tsig": entries(t, api, "secrets", release+"-tsig")["key"], "key": control["key"],
+			"named.conf": entries(t, api, "configmaps", release)["named.conf"],
+			"control":    control["control.conf"],
+			"tsig":       entries(t, api, "secrets", release+"-tsig")["key"],
+			"key":        control["key"],
 		}
 	}
-	made := files()
+	installed := files()
 	run(t, api, "helm upgrade bind charts/nameserver --namespace dns --set threads=3; helm rollback bind 1 --namespace dns")
-	if diff := cmp.Diff(made, files()); diff != "" {
+	if diff := cmp.Diff(installed, files()); diff != "" {
 		t.Errorf("an upgrade and a rollback change the servers' files:\n%s", diff)
 	}
+
 	var addresses []string
 	versions, err := stack.BINDVersions(ctx)
 	if err != nil {
@@ -162,7 +167,7 @@ func TestQuickstartPublishesRecords(t *testing.T) {
 	}
 	for i := range 2 { // the chart must work with every BIND version
 		name := fmt.Sprintf("%s-%d", release, i)
-		addr, control := startNamed(t, s, versions[i%len(versions)], name, made)
+		addr, control := startNamed(t, s, versions[i%len(versions)], name, installed)
 		run(t, api, fmt.Sprintf(
 			`kubectl --namespace dns patch dnsserver %s --type=merge --patch='{"spec":{"address":%q,"control":{"rndc":{"address":%q}}}}'`,
 			name, addr, control,
@@ -172,12 +177,13 @@ func TestQuickstartPublishesRecords(t *testing.T) {
 	if _, err := s.ZoneController(ctx, stack.ZoneControllerConfig{Program: program, Kubeconfig: account, Namespace: "dns"}); err != nil {
 		t.Fatal(err)
 	}
+
 	want := map[string][]string{
 		"www.example.org A": {"192.0.2.80", "192.0.2.81"},
 		"example.org MX":    {"10 mail.example.net", "20 backup.example.net"},
 		"ns1.example.org A": {"192.0.2.53"},
 	}
-	if err := stack.Eventually(ctx, 2*time.Minute, func(ctx context.Context) error {
+	isPublished := func(ctx context.Context) error {
 		for question, answers := range want {
 			for _, addr := range addresses {
 				name, typ, _ := strings.Cut(question, " ")
@@ -185,17 +191,20 @@ func TestQuickstartPublishesRecords(t *testing.T) {
 				if err != nil {
 					return err
 				}
-				if slices.Sort(got); !slices.Equal(got, answers) {
+				slices.Sort(got)
+				if !slices.Equal(got, answers) {
 					return fmt.Errorf("%s answers %s with %q, want %q", addr, question, got, answers)
 				}
 			}
 		}
 		out, err := kubectl(ctx, api, "--namespace=dns", "get", "dnszones,dnsrecords,dnsservers")
-		if err == nil && (!strings.Contains(out, "2/2") || strings.Count(out, "True") != 5) {
+		allAreReady := strings.Contains(out, "2/2") && strings.Count(out, "True") == 5
+		if err == nil && !allAreReady {
 			err = fmt.Errorf("kubectl shows\n%s\nwant the zone on 2/2 servers, and three records and two servers Ready", out)
 		}
 		return err
-	}); err != nil {
+	}
+	if err := stack.Eventually(ctx, 2*time.Minute, isPublished); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -203,8 +212,8 @@ func TestQuickstartPublishesRecords(t *testing.T) {
 // entries returns the data of a Secret or a ConfigMap.
 func entries(t *testing.T, api *stack.APIServer, resource, name string) map[string]string {
 	t.Helper()
-	u, err := api.Dynamic.Resource(schema.GroupVersionResource{Version: "v1", Resource: resource}).Namespace("dns").Get(t.Context(),
-		name, metav1.GetOptions{})
+	objects := api.Dynamic.Resource(schema.GroupVersionResource{Version: "v1", Resource: resource}).Namespace("dns")
+	u, err := objects.Get(t.Context(), name, metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -235,23 +244,27 @@ func startNamed(t *testing.T, s *stack.Stack, v stack.BINDVersion, name string, 
 			t.Fatal(err)
 		}
 	}
-	here := strings.NewReplacer(
+	dnsPort, controlPort := ports[0], ports[1]
+
+	toLocal := strings.NewReplacer(
 		"/var/cache/bind", dir,
 		"/etc/nameserver/tsig/key", filepath.Join(dir, "tsig"),
 		"/etc/nameserver/control/control.conf", filepath.Join(dir, "control"),
-		"listen-on port 5353 { any; };", fmt.Sprintf("listen-on port %d { 127.0.0.1; };",
-			ports[0]), "listen-on-v6 port 5353 { any; };", "listen-on-v6 { none; };",
-		"inet * port 9953 allow { any; }", fmt.Sprintf("inet 127.0.0.1 port %d allow { 127.0.0.1; }",
-			ports[1]), "port 9954", fmt.Sprintf("port %d", ports[2]),
+		"listen-on port 5353 { any; };", fmt.Sprintf("listen-on port %d { 127.0.0.1; };", dnsPort),
+		"listen-on-v6 port 5353 { any; };", "listen-on-v6 { none; };",
+		"inet * port 9953 allow { any; }", fmt.Sprintf("inet 127.0.0.1 port %d allow { 127.0.0.1; }", controlPort),
+		"port 9954", fmt.Sprintf("port %d", ports[2]),
 		`inet :: port 9953 allow { any; } keys { "control"; };`, "",
 	)
 	for file, text := range files {
-		if err := os.WriteFile(filepath.Join(dir, file), []byte(here.Replace(text)), 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, file), []byte(toLocal.Replace(text)), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	path := filepath.Join(dir, "named.conf")
-	addr, control = fmt.Sprintf("127.0.0.1:%d", ports[0]), fmt.Sprintf("127.0.0.1:%d", ports[1])
+	addr = fmt.Sprintf("127.0.0.1:%d", dnsPort)
+	control = fmt.Sprintf("127.0.0.1:%d", controlPort)
 	listens := func(ctx context.Context) error {
 		c, err := (&net.Dialer{Timeout: time.Second}).DialContext(ctx, "tcp", control)
 		if err == nil {

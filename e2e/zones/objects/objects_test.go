@@ -78,6 +78,7 @@ func TestAPI(t *testing.T) {
 			})
 		}
 	}
+
 	for kind, cases := range invalidSpecs() {
 		for name, c := range cases {
 			refused++
@@ -98,10 +99,12 @@ func TestAPI(t *testing.T) {
 			})
 		}
 	}
+
 	t.Logf("%d valid and %d invalid objects", accepted, refused)
 	if accepted < 30 || refused < 60 {
 		t.Errorf("%d valid and %d invalid objects, want at least 30 and 60", accepted, refused)
 	}
+
 	t.Run("defaults", func(t *testing.T) { testDefaults(t, api) })
 	t.Run("immutable", func(t *testing.T) { testImmutableFields(t, api) })
 	t.Run("shown", func(t *testing.T) { testKubectlOutput(t, api) })
@@ -118,6 +121,7 @@ func TestPackageContentAcceptsValidSpecs(t *testing.T) {
 			t.Errorf("zone %s: %v", name, faults)
 		}
 	}
+
 	z := decoded[v1alpha1.DNSZone](t, manifest("DNSZone", "main", validSpecs()["DNSZone"]["minimal"]+"ttl: 300"))
 	for name, spec := range validSpecs()["DNSRecord"] {
 		r := decoded[v1alpha1.DNSRecord](t, manifest("DNSRecord", "tried", spec))
@@ -125,7 +129,9 @@ func TestPackageContentAcceptsValidSpecs(t *testing.T) {
 		records := []v1alpha1.DNSRecord{*r}
 		if r.Spec.Type == "DS" { // a DS record needs a delegation
 			ns := r.DeepCopy()
-			ns.Name, ns.Spec.Type, ns.Spec.Values = "beside", "NS", []string{"ns1.example.net."}
+			ns.Name = "beside"
+			ns.Spec.Type = "NS"
+			ns.Spec.Values = []string{"ns1.example.net."}
 			records = append(records, *ns)
 		}
 		_, faults := content.Records(z, records)
@@ -170,8 +176,18 @@ func testDefaults(t *testing.T, api *stack.APIServer) {
 
 func testImmutableFields(t *testing.T, api *stack.APIServer) {
 	for _, c := range []struct{ kind, from, to, wantErr string }{
-		{"DNSZone", zone("example.org", "ns1.example.net"), zone("example.com", "ns1.example.net"), `"example.org" cannot become "example.com"`},
-		{"DNSServer", "address: 10.0.0.53\nrole: Primary", "address: 10.0.0.53\nrole: Secondary", `"Primary" cannot become "Secondary"`},
+		{
+			kind:    "DNSZone",
+			from:    zone("example.org", "ns1.example.net"),
+			to:      zone("example.com", "ns1.example.net"),
+			wantErr: `"example.org" cannot become "example.com"`,
+		},
+		{
+			kind:    "DNSServer",
+			from:    "address: 10.0.0.53\nrole: Primary",
+			to:      "address: 10.0.0.53\nrole: Secondary",
+			wantErr: `"Primary" cannot become "Secondary"`,
+		},
 	} {
 		if err := api.ApplyYAML(t.Context(), manifest(c.kind, "kept", c.from)); err != nil {
 			t.Fatal(err)
@@ -194,11 +210,14 @@ func testKubectlOutput(t *testing.T, api *stack.APIServer) {
 			t.Fatal(err)
 		}
 	}
-	if _, err := kubectl(t.Context(), api, "patch", "dnsz", "shown", "--subresource=status", "--type=merge", `--patch={"status":{"conditions":[
+
+	const patchFlag = `--patch={"status":{"conditions":[
 		{"type":"Degraded","status":"True","reason":"PrimariesDiffer","message":"look here","lastTransitionTime":"2026-01-01T00:00:00Z"},
-		{"type":"Ready","status":"True","reason":"Serving","message":"all is well","lastTransitionTime":"2026-01-01T00:00:00Z"}]}}`); err != nil {
+		{"type":"Ready","status":"True","reason":"Serving","message":"all is well","lastTransitionTime":"2026-01-01T00:00:00Z"}]}}`
+	if _, err := kubectl(t.Context(), api, "patch", "dnsz", "shown", "--subresource=status", "--type=merge", patchFlag); err != nil {
 		t.Fatal(err)
 	}
+
 	for args, want := range map[string]string{
 		"get dnsz -o wide":     "look here",
 		"get dnssrv":           "NAME ADDRESS ROLE READY ZONES VERSION AGE",
@@ -210,13 +229,14 @@ func testKubectlOutput(t *testing.T, api *stack.APIServer) {
 		"get dnsrec --field-selector=spec.zone.name=main": "NAME NAME TYPE",
 	} {
 		// The API server updates its discovery data shortly after a CRD is created.
-		if err := stack.Eventually(t.Context(), time.Minute, func(ctx context.Context) error {
+		showsText := func(ctx context.Context) error {
 			out, err := kubectl(ctx, api, strings.Fields(args)...)
 			if err == nil && !strings.Contains(strings.Join(strings.Fields(out), " "), want) {
 				err = fmt.Errorf("kubectl %s shows\n%s\nwant %s", args, out, want)
 			}
 			return err
-		}); err != nil {
+		}
+		if err := stack.Eventually(t.Context(), time.Minute, showsText); err != nil {
 			t.Error(err)
 		}
 	}
@@ -246,6 +266,7 @@ func TestGeneratedFilesAreUpToDate(t *testing.T) {
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
+
 	made, err := os.ReadDir(dir)
 	if err != nil || len(made) != 4 {
 		t.Fatalf("%v, %v: want three definitions and a Go file", made, err)
