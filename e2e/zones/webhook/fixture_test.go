@@ -138,7 +138,8 @@ func (f *fixture) checkAnswer(name, typ string, values ...string) {
 // serial returns the zone's serial, which every change increments.
 func (f *fixture) serial(zone string) uint32 {
 	f.Helper()
-	in, _, err := new(dns.Client).ExchangeContext(f.Context(), new(dns.Msg).SetQuestion(dns.Fqdn(zone), dns.TypeSOA), f.bind.Addr)
+	query := new(dns.Msg).SetQuestion(dns.Fqdn(zone), dns.TypeSOA)
+	in, _, err := new(dns.Client).ExchangeContext(f.Context(), query, f.bind.Addr)
 	f.must(err)
 	for _, rr := range in.Answer {
 		if soa, ok := rr.(*dns.SOA); ok {
@@ -235,8 +236,8 @@ func (f *fixture) awaitZoneCount(view, state string, want float64) {
 // checkExists checks that BIND has an RRset of the name and type.
 func (f *fixture) checkExists(name, typ string) {
 	f.Helper()
-	in, _, err := (&dns.Client{Net: "tcp"}).ExchangeContext(f.Context(),
-		new(dns.Msg).SetQuestion(dns.Fqdn(name), dns.StringToType[typ]), f.bind.Addr)
+	query := new(dns.Msg).SetQuestion(dns.Fqdn(name), dns.StringToType[typ])
+	in, _, err := (&dns.Client{Net: "tcp"}).ExchangeContext(f.Context(), query, f.bind.Addr)
 	f.must(err)
 	if len(in.Answer) != 1 {
 		f.Errorf("%s %s has %d records, want 1", name, typ, len(in.Answer))

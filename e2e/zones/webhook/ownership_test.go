@@ -31,6 +31,7 @@ func testUnownedRecords(t *testing.T, version string) {
 		"www.one.test. 300 SSHFP 4 2 aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa",
 	)
 	f.version = version
+
 	intact := func() {
 		t.Helper()
 		f.checkAnswer("mail.one.test", "A", "192.0.2.25")
@@ -45,12 +46,16 @@ func testUnownedRecords(t *testing.T, version string) {
 		f.checkExists("www.one.test", "CAA")
 		f.checkExists("www.one.test", "SSHFP")
 	}
+
 	f.start(f.view("public", "zonesFrom: {}"), false, stack.ReadZones())
 	f.apply(zone("one.test", "any: thing"))
 	endpoints := []string{
-		dnsEndpoint("mail.one.test", "A", "192.0.2.99"), dnsEndpoint("alias.one.test", "A", "192.0.2.99"),
-		dnsEndpoint("six.one.test", "AAAA", "2001:db8::99"), dnsEndpoint("text.one.test", "TXT", "by external-dns"),
-		dnsEndpoint("pinned.one.test", "CNAME", "elsewhere.test"), dnsEndpoint("www.one.test", "A", "192.0.2.80"),
+		dnsEndpoint("mail.one.test", "A", "192.0.2.99"),
+		dnsEndpoint("alias.one.test", "A", "192.0.2.99"),
+		dnsEndpoint("six.one.test", "AAAA", "2001:db8::99"),
+		dnsEndpoint("text.one.test", "TXT", "by external-dns"),
+		dnsEndpoint("pinned.one.test", "CNAME", "elsewhere.test"),
+		dnsEndpoint("www.one.test", "A", "192.0.2.80"),
 	}
 	f.apply(endpoints...)
 	f.awaitAnswer("www.one.test", "A", "192.0.2.80") // next to types that external-dns does not manage

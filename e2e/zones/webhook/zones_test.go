@@ -77,9 +77,11 @@ func TestZonesAreAddedAndRemovedWithoutRestart(t *testing.T) {
 func TestTwoViewsDoNotShareAZone(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, []string{"fixed.test", "one.test", "deep.fixed.test"}, zoneCRD())
-	f.start(f.view("public", "zones: [fixed.test]")+
-		f.view("internal", "zonesFrom: {selector: {matchExpressions: [{key: publish, operator: Exists}]}, namespaces: [default]}")+
-		f.view("other", "zonesFrom: {selector: {matchLabels: {publish: both}}}"), false, stack.ReadZones())
+	views := f.view("public", "zones: [fixed.test]") +
+		f.view("internal", "zonesFrom: {selector: {matchExpressions: [{key: publish, operator: Exists}]}, namespaces: [default]}") +
+		f.view("other", "zonesFrom: {selector: {matchLabels: {publish: both}}}")
+	f.start(views, false, stack.ReadZones())
+
 	f.apply(dnsEndpoint("a.one.test", "A", "192.0.2.1"), dnsEndpoint("a.fixed.test", "A", "192.0.2.2"))
 	f.apply(zone("deep.fixed.test", "publish: internal"), zone("one.test", "publish: both"))
 	f.awaitAnswer("a.one.test", "A", "192.0.2.1")
