@@ -74,12 +74,14 @@ func TestAnyZoneFileIsReadAsBINDDoes(t *testing.T) {
 				"$ORIGIN .", "; $TTL 1", "$INCLUDE testdata/found.inc", "$INCLUDE testdata/found.inc inc",
 				"$GENERATE 1-3 g$ A 192.0.2.$", "$GENERATE 0-9/4 g${3,2,x} 7 TXT \"a $ b\"", `$GENERATE 8-9 \$${0,5,n} IN CNAME x$$`)
 		}
-		return pick("", "www", "@", "a.b", "*", `\097`, `x\.y`, "other.net.", "300",
-			"IN", "www.example.org.", "example.org") + pick(" ", "\t", " ( ") +
-			pick("", "60 ", "IN ", "1H IN ", "IN 5m ", "0 ") +
-			pick("A 192.0.2.1", "A 192.0.2.2 ; (", "AAAA 2001:DB8::1", "MX 10 www", "MX 20 @", "TXT a b;c", `TXT "a;b" "c\"d" e\;f`,
-				`TXT "("`, "SRV 1 2 3 x.y", "NS ns1", `CAA 0 issue "a"`, `TYPE1 \# 4 C0000203`, `HTTPS 1 . alpn="h2"`, "PTR a.") + "\n"
+		owner := pick("", "www", "@", "a.b", "*", `\097`, `x\.y`, "other.net.", "300", "IN", "www.example.org.", "example.org")
+		separator := pick(" ", "\t", " ( ")
+		ttlAndClass := pick("", "60 ", "IN ", "1H IN ", "IN 5m ", "0 ")
+		data := pick("A 192.0.2.1", "A 192.0.2.2 ; (", "AAAA 2001:DB8::1", "MX 10 www", "MX 20 @", "TXT a b;c", `TXT "a;b" "c\"d" e\;f`,
+			`TXT "("`, "SRV 1 2 3 x.y", "NS ns1", `CAA 0 issue "a"`, `TYPE1 \# 4 C0000203`, `HTTPS 1 . alpn="h2"`, "PTR a.")
+		return owner + separator + ttlAndClass + data + "\n"
 	})
+
 	read := 0
 	rapid.Check(t, func(r *rapid.T) {
 		text := "@ 1h SOA ns1 root 1 2h 15m 2w 5m\n NS ns1.example.net.\n"
@@ -89,6 +91,7 @@ func TestAnyZoneFileIsReadAsBINDDoes(t *testing.T) {
 			}
 			text += l + "\n"
 		}
+
 		want, ok := compiled(t, text)
 		if !ok {
 			return

@@ -21,47 +21,36 @@ func TestImportWarnsAboutDynamicZones(t *testing.T) {
 	if err := os.WriteFile(file, []byte("$TTL 1h\n@ SOA ns1.example.net. root 7 2h 15m 2w 5m\n NS ns1.example.net.\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	imported := func(args ...string) (objects, log string, err error) {
+	runImport := func(args ...string) (objects, log string, err error) {
 		return run(t, program, append([]string{"import", "--zone=" + zone, "--selector=dns=main"}, args...)...)
 	}
-	if _, log, err := imported("--file=" + file); err != nil || log != "" {
+	_, log, err := runImport("--file=" + file)
+	if err != nil || log != "" {
 		t.Errorf("without a journal: %v\n%s", err, log)
 	}
 
 	server := serve(t, stack.ForTest(t), "bind", file, `journal "`+journal+`";`)
-	update := new(dns.Msg).SetUpdate(zone + ".")
-	header := dns.RR_Header{Name: "web._http._tcp." + zone + ".", Rrtype: dns.TypeTXT, Class: dns.ClassINET, Ttl: 60}
-	update.Insert([]dns.RR{&dns.TXT{Hdr: header, Txt: []string{"path=/", "u=guest"}}})
-	update.SetTsig(keyName+".", dns.HmacSHA256, 300, time.Now().Unix())
-	client := dns.Client{Net: "tcp", Timeout: time.Minute, TsigSecret: map[string]string{keyName + ".": keySecret}}
-	if reply, _, err := client.ExchangeContext(t.Context(), update, server); err != nil || reply.Rcode != dns.RcodeSuccess {
-		t.Fatalf("%v\n%v", err, reply)
-	}
+	addDNSSDRecord(t, server)
 
 	const joined = "web._http._tcp.example.org TXT: the strings of a record are joined"
-	if _, log, err := imported("--server="+server, "--tsig-file="+keyFile); err != nil || !strings.Contains(log, joined) ||
-		strings.Contains(log, "unknown") {
+	_, log, err = runImport("--server="+server, "--tsig-file="+keyFile)
+	if err != nil || !strings.Contains(log, joined) || strings.Contains(log, "unknown") {
 		t.Errorf("from the server: %v\n%s", err, log)
 	}
-	if _, log, err := imported("--file=" + file); err != nil || !strings.Contains(log, journal) || !strings.Contains(log, "rndc sync "+zone) {
+	_, log, err = runImport("--file=" + file)
+	if err != nil || !strings.Contains(log, journal) || !strings.Contains(log, "rndc sync "+zone) {
 		t.Errorf("beside the journal: %v\n%s", err, log)
 	}
 
-	compile, err := stack.System("named-compilezone", "bind9-utils")
-	if err != nil {
-		t.Fatal(err)
-	}
 	raw := filepath.Join(dir, "raw")
-	for _, args := range [][]string{{"-j", "-F", "raw", "-o", raw, zone, file}, {"-f", "raw", "-j", "-o", file, zone, raw}} {
-		if out, errs, err := run(t, compile, append([]string{"-i", "none"}, args...)...); err != nil {
-			t.Fatalf("%v\n%s%s", err, out, errs)
-		}
-	}
-	if _, log, err := imported("--file=" + file); err != nil || !strings.Contains(log, joined) || strings.Contains(log, "journal") {
+	mergeJournalThroughRawFile(t, file, raw)
+	_, log, err = runImport("--file=" + file)
+	if err != nil || !strings.Contains(log, joined) || strings.Contains(log, "journal") {
 		t.Errorf("a file that has all changes of its journal: %v\n%s", err, log)
 	}
 	for path, want := range map[string]string{raw: " is a zone in BIND's raw format", journal: " is a journal of BIND"} {
-		if objects, log, err := imported("--file=" + path); err == nil || objects != "" || !strings.Contains(log, path+want) {
+		objects, log, err := runImport("--file=" + path)
+		if err == nil || objects != "" || !strings.Contains(log, path+want) {
 			t.Errorf("%s: %v\n%s", path, err, log)
 		}
 	}
@@ -72,7 +61,35 @@ func TestImportWarnsAboutDynamicZones(t *testing.T) {
 	if err := os.Link(file, file+"2"); err != nil {
 		t.Fatal(err)
 	}
-	if _, log, err := imported("--file=" + file + "2"); err != nil || !strings.Contains(log, "the journal of the zone cannot be read") {
+	_, log, err = runImport("--file=" + file + "2")
+	if err != nil || !strings.Contains(log, "the journal of the zone cannot be read") {
 		t.Errorf("beside a damaged journal: %v\n%s", err, log)
+	}
+}
+
+// addDNSSDRecord adds a TXT record with two strings by a dynamic update.
+func addDNSSDRecord(t *testing.T, server string) {
+	t.Helper()
+	update := new(dns.Msg).SetUpdate(zone + ".")
+	header := dns.RR_Header{Name: "web._http._tcp." + zone + ".", Rrtype: dns.TypeTXT, Class: dns.ClassINET, Ttl: 60}
+	update.Insert([]dns.RR{&dns.TXT{Hdr: header, Txt: []string{"path=/", "u=guest"}}})
+	update.SetTsig(keyName+".", dns.HmacSHA256, 300, time.Now().Unix())
+	client := dns.Client{Net: "tcp", Timeout: time.Minute, TsigSecret: map[string]string{keyName + ".": keySecret}}
+	if reply, _, err := client.ExchangeContext(t.Context(), update, server); err != nil || reply.Rcode != dns.RcodeSuccess {
+		t.Fatalf("%v\n%v", err, reply)
+	}
+}
+
+// mergeJournalThroughRawFile compiles a zone file and its journal to BIND's raw format, and that back to the zone file.
+func mergeJournalThroughRawFile(t *testing.T, file, raw string) {
+	t.Helper()
+	compile, err := stack.System("named-compilezone", "bind9-utils")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, args := range [][]string{{"-j", "-F", "raw", "-o", raw, zone, file}, {"-f", "raw", "-j", "-o", file, zone, raw}} {
+		if out, errs, err := run(t, compile, append([]string{"-i", "none"}, args...)...); err != nil {
+			t.Fatalf("%v\n%s%s", err, out, errs)
+		}
 	}
 }

@@ -44,6 +44,7 @@ func serve(t *testing.T, s *stack.Stack, name, source string, options ...string)
 	if err := os.WriteFile(file, text, 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	program, err := stack.System("named", "bind9")
 	if err != nil {
 		t.Fatal(err)
@@ -63,6 +64,7 @@ zone %q { type primary; file %q; allow-transfer { key %[6]q; }; allow-update { k
 	if err := os.WriteFile(path, []byte(conf), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	addr := fmt.Sprintf("127.0.0.1:%d", port)
 	ready := func(ctx context.Context) error {
 		soa, err := stack.Query(ctx, addr, zone, "SOA")
@@ -88,6 +90,7 @@ func transferred(t *testing.T, addr string) []string {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var records []string
 	for e := range envelopes {
 		if e.Error != nil {
@@ -175,7 +178,8 @@ func TestImportAndExportPreserveAZone(t *testing.T) {
 	}
 
 	for name, args := range map[string][]string{
-		"from the objects": {"--kubeconfig=" + api.Kubeconfig}, "from the server": {"--server=" + from, "--tsig-file=" + keyFile},
+		"from the objects": {"--kubeconfig=" + api.Kubeconfig},
+		"from the server":  {"--server=" + from, "--tsig-file=" + keyFile},
 	} {
 		t.Run(name, func(t *testing.T) {
 			text, stderr, err := run(t, program, append([]string{"export", "--zone=" + zone}, args...)...)
@@ -186,6 +190,7 @@ func TestImportAndExportPreserveAZone(t *testing.T) {
 			if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 				t.Fatal(err)
 			}
+
 			check, err := stack.System("named-checkzone", "bind9")
 			if err != nil {
 				t.Fatal(err)
@@ -193,15 +198,18 @@ func TestImportAndExportPreserveAZone(t *testing.T) {
 			if out, errs, err := run(t, check, zone, file); err != nil {
 				t.Fatalf("%v\n%s%s\n%s", err, out, errs, text)
 			}
+
 			want := before
 			if name == "from the objects" {
 				want = importable(before)
 			}
-			if diff := cmp.Diff(want, transferred(t, serve(t, s, strings.ReplaceAll(name, " ", "-"), file))); diff != "" {
+			to := serve(t, s, strings.ReplaceAll(name, " ", "-"), file)
+			if diff := cmp.Diff(want, transferred(t, to)); diff != "" {
 				t.Errorf("the zone has changed on its way (-before +after):\n%s", diff)
 			}
 		})
 	}
+
 	file := filepath.Join("testdata", zone+".db")
 	if fromFile, _, err := run(t, program, "import", "--file="+file, "--selector=dns=main"); err != nil || fromFile != objects {
 		t.Errorf("the imports from the file and from the server differ (%v):\n%s", err, cmp.Diff(objects, fromFile))
@@ -224,6 +232,7 @@ func TestImportedObjectsAdoptRecords(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v\n%s", err, stderr)
 	}
+
 	api, err := s.APIServer(ctx, stack.APIServerConfig{})
 	if err != nil {
 		t.Fatal(err)
@@ -234,7 +243,7 @@ func TestImportedObjectsAdoptRecords(t *testing.T) {
 	if err := api.ApplyYAML(ctx, "apiVersion: v1\nkind: Namespace\nmetadata: {name: dns}\n"); err != nil {
 		t.Fatal(err)
 	}
-	if err := api.ApplyYAML(ctx, fmt.Sprintf(`apiVersion: v1
+	serverAndKey := fmt.Sprintf(`apiVersion: v1
 kind: Secret
 metadata: {name: mover, namespace: dns}
 stringData: {name: %s, secret: %s}
@@ -244,18 +253,20 @@ kind: DNSServer
 metadata: {name: there, namespace: dns, labels: {dns: main}}
 spec: {address: "%s", role: Primary, tsig: {name: mover}}
 ---
-`, keyName, keySecret, addr)+strings.TrimPrefix(objects, "---\n")); err != nil {
+`, keyName, keySecret, addr)
+	if err := api.ApplyYAML(ctx, serverAndKey+strings.TrimPrefix(objects, "---\n")); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := s.ZoneController(ctx, stack.ZoneControllerConfig{Cluster: api, Namespace: "dns"}); err != nil {
 		t.Fatal(err)
 	}
+
 	records := api.Dynamic.Resource(schema.GroupVersionResource{
 		Group:    "dns.spokedns.io",
 		Version:  "v1alpha1",
 		Resource: "dnsrecords",
 	}).Namespace("dns")
-	if err := stack.Eventually(ctx, 2*time.Minute, func(ctx context.Context) error {
+	allRecordsAreReady := func(ctx context.Context) error {
 		list, err := records.List(ctx, metav1.ListOptions{})
 		if err != nil {
 			return err
@@ -270,23 +281,26 @@ spec: {address: "%s", role: Primary, tsig: {name: mover}}
 			return fmt.Errorf("%d records, want %d", len(list.Items), want)
 		}
 		return nil
-	}); err != nil {
+	}
+	if err := stack.Eventually(ctx, 2*time.Minute, allRecordsAreReady); err != nil {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff(before, transferred(t, addr)); diff != "" {
 		t.Errorf("the zone has changed (-before +after):\n%s", diff)
 	}
+
 	// The objects now own the records, so deleting one deletes exactly its record.
 	if err := records.Delete(ctx, "www.example.org-cname", metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	if err := stack.Eventually(ctx, time.Minute, func(ctx context.Context) error {
+	aliasIsGone := func(ctx context.Context) error {
 		got, err := stack.Query(ctx, addr, "www.example.org", "CNAME")
 		if err == nil && len(got) > 0 {
 			err = fmt.Errorf("www.example.org is still answered with %q", got)
 		}
 		return err
-	}); err != nil {
+	}
+	if err := stack.Eventually(ctx, time.Minute, aliasIsGone); err != nil {
 		t.Fatal(err)
 	}
 	if after := transferred(t, addr); len(after) != len(before)-1 {
@@ -304,15 +318,17 @@ func TestSignedZoneCausesAWarning(t *testing.T) {
 		t.Fatal(err)
 	}
 	addr := serve(t, s, "signed", file, "dnssec-policy default; inline-signing yes;")
-	if err := stack.Eventually(ctx, time.Minute, func(ctx context.Context) error {
+	isSigned := func(ctx context.Context) error {
 		keys, err := stack.Query(ctx, addr, zone, "DNSKEY")
 		if err == nil && len(keys) == 0 {
 			err = errors.New("the zone is not signed")
 		}
 		return err
-	}); err != nil {
+	}
+	if err := stack.Eventually(ctx, time.Minute, isSigned); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, args := range [][]string{{"import", "--selector=dns=main"}, {"export"}} {
 		_, stderr, err := run(t, program, append(args, "--server="+addr, "--zone="+zone, "--tsig-file="+keyFile)...)
 		for _, part := range []string{"signed (DNSSEC)", "dnssecPolicy", "DS records", "13 2 "} {
@@ -334,18 +350,22 @@ func TestImportErrorsNameTheCause(t *testing.T) {
 	if err := os.WriteFile(noKey, []byte("zone {}"), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, c := range []struct {
 		args    []string
 		wantErr []string
 	}{
-		{[]string{"--zone=example.org", "--server=" + addr}, []string{"import: ", "example.org", "REFUSED"}},
-		{[]string{"--zone=example.net", "--server=" + addr}, []string{"import: ", "example.net"}},
-		{[]string{"--zone=a..b", "--server=" + addr}, []string{"--zone: ", `"a..b" is not a domain name`}},
-		{[]string{"--zone=example.org"}, []string{"--server: must be"}},
-		{[]string{"--zone=example.org", "--server=" + addr, "--tsig-file=/nowhere"}, []string{"--tsig-file: ", "/nowhere"}},
+		{args: []string{"--zone=example.org", "--server=" + addr}, wantErr: []string{"import: ", "example.org", "REFUSED"}},
+		{args: []string{"--zone=example.net", "--server=" + addr}, wantErr: []string{"import: ", "example.net"}},
+		{args: []string{"--zone=a..b", "--server=" + addr}, wantErr: []string{"--zone: ", `"a..b" is not a domain name`}},
+		{args: []string{"--zone=example.org"}, wantErr: []string{"--server: must be"}},
 		{
-			[]string{"--zone=example.org", "--server=" + addr, "--tsig-file=" + noKey},
-			[]string{"--tsig-file", "must be one key statement as tsig-keygen prints it"},
+			args:    []string{"--zone=example.org", "--server=" + addr, "--tsig-file=/nowhere"},
+			wantErr: []string{"--tsig-file: ", "/nowhere"},
+		},
+		{
+			args:    []string{"--zone=example.org", "--server=" + addr, "--tsig-file=" + noKey},
+			wantErr: []string{"--tsig-file", "must be one key statement as tsig-keygen prints it"},
 		},
 	} {
 		out, stderr, err := run(t, program, append([]string{"import", "--selector=a=b"}, c.args...)...)
