@@ -20,6 +20,7 @@ func Generated(dir string) (map[string]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s/values.yaml: %w", dir, err)
 	}
+
 	path := filepath.Join(dir, "README.md")
 	page, err := os.ReadFile(path)
 	if err != nil {

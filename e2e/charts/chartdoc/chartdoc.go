@@ -54,10 +54,13 @@ func parse(prefix string, node *yaml.Node) (values []Value, err error) {
 			errs = append(errs, fmt.Errorf("%s: %w", v.Path, err))
 			continue
 		}
+
 		// A mapping with its own schema is a single value, not a group. Its content is an example or a default.
 		_, typed := v.Keywords["kubernetes"]
 		_, open := v.Keywords["additionalProperties"]
-		if content.Kind == yaml.MappingNode && len(content.Content) > 0 && !typed && !open {
+		hasOwnSchema := typed || open
+		hasKeys := content.Kind == yaml.MappingNode && len(content.Content) > 0
+		if hasKeys && !hasOwnSchema {
 			if v.Children, err = parse(v.Path+".", content); err != nil {
 				errs = append(errs, err)
 			}

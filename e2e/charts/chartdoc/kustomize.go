@@ -13,13 +13,15 @@ func Kustomize(ctx context.Context, root, helm string) (map[string]string, error
 	dir := filepath.Join(root, "charts", "kustomize")
 	files := map[string]string{}
 	for _, part := range []struct{ chart, dir, values string }{
-		{"webhook", "base", "../values.yaml"}, {"ipcontroller", "ipcontroller", "values.yaml"},
+		{chart: "webhook", dir: "base", values: "../values.yaml"},
+		{chart: "ipcontroller", dir: "ipcontroller", values: "values.yaml"},
 	} {
 		text, err := withoutHelm(ctx, helm, filepath.Join(root, "charts", part.chart), filepath.Join(dir, part.dir, part.values))
 		if err != nil {
 			return nil, err
 		}
-		files[filepath.Join(dir, part.dir, part.chart+".yaml")] = "# What the chart " + part.chart + " renders for " + part.values + ".\n" + text
+		header := "# What the chart " + part.chart + " renders for " + part.values + ".\n"
+		files[filepath.Join(dir, part.dir, part.chart+".yaml")] = header + text
 	}
 	return files, nil
 }
@@ -32,10 +34,13 @@ func withoutHelm(ctx context.Context, helm, chart, values string) (string, error
 	if err != nil {
 		return "", fmt.Errorf("render %s for kustomize: %w", chart, err)
 	}
+
 	var b strings.Builder
 	for line := range strings.Lines(string(out)) {
-		if text := strings.TrimSpace(line); text != "" && text != "app.kubernetes.io/managed-by: Helm" &&
-			!strings.HasPrefix(text, "helm.sh/chart:") && !strings.HasPrefix(text, "# Source:") {
+		text := strings.TrimSpace(line)
+		isHelmLabel := text == "app.kubernetes.io/managed-by: Helm" || strings.HasPrefix(text, "helm.sh/chart:")
+		isHelmComment := strings.HasPrefix(text, "# Source:")
+		if text != "" && !isHelmLabel && !isHelmComment {
 			b.WriteString(line)
 		}
 	}

@@ -28,9 +28,15 @@ func Forwarding(ctx context.Context, root string) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	permissions, seen := map[string]Permissions{}, map[string]bool{}
-	for _, more := range [][2]string{{"plan", "--mode=Plan"}, {"write", "--load-gate=Off"}, {"trial", "--mode=Apply"}} {
-		roles, err := printedRoles(ctx, root, "corednsconfig", more[1], "--dns-namespace=kube-system", "--dns-namespace=openshift-dns")
+
+	permissions := map[string]Permissions{}
+	seen := map[string]bool{}
+	for _, level := range []struct{ name, flag string }{
+		{"plan", "--mode=Plan"},
+		{"write", "--load-gate=Off"},
+		{"trial", "--mode=Apply"},
+	} {
+		roles, err := printedRoles(ctx, root, "corednsconfig", level.flag, "--dns-namespace=kube-system", "--dns-namespace=openshift-dns")
 		if err != nil {
 			return nil, err
 		}
@@ -47,8 +53,9 @@ func Forwarding(ctx context.Context, root string) (map[string]string, error) {
 				added.Namespaces[role.Namespace] = rules
 			}
 		}
-		permissions[more[0]] = added
+		permissions[level.name] = added
 	}
+
 	text, err := yaml.Marshal(permissions)
 	if err != nil {
 		return nil, err
@@ -89,7 +96,8 @@ type ZonePermissions struct {
 // Zones returns the generated files of the chart zonecontroller, as content by path: its CRDs, and the RBAC rules that "zonecontroller
 // rights" prints.
 func Zones(ctx context.Context, root string) (map[string]string, error) {
-	dir, out := filepath.Join(root, "charts", "zonecontroller"), map[string]string{}
+	dir := filepath.Join(root, "charts", "zonecontroller")
+	out := map[string]string{}
 	definitions, err := filepath.Glob(filepath.Join(root, "zonecontroller", "api", "v1alpha1", "*.yaml"))
 	if err != nil {
 		return nil, err
@@ -101,18 +109,19 @@ func Zones(ctx context.Context, root string) (map[string]string, error) {
 		}
 		out[filepath.Join(dir, "crds", strings.TrimPrefix(filepath.Base(path), "dns.spokedns.io_"))] = string(definition)
 	}
+
 	roles, err := printedRoles(ctx, root, "zonecontroller", "--namespace=own", "--server-namespace=keys")
 	if err != nil {
 		return nil, err
 	}
 	var permissions ZonePermissions
 	for _, role := range roles {
-		switch role.Kind + role.Namespace {
-		case "ClusterRole":
+		switch {
+		case role.Kind == "ClusterRole" && role.Namespace == "":
 			permissions.Cluster = role.Rules
-		case "Roleown":
+		case role.Kind == "Role" && role.Namespace == "own":
 			permissions.Own = role.Rules
-		case "Rolekeys":
+		case role.Kind == "Role" && role.Namespace == "keys":
 			permissions.Keys = role.Rules
 		}
 	}

@@ -25,6 +25,7 @@ func Schema(values []Value) ([]byte, error) {
 	if len(types) > 0 {
 		root["definitions"] = types
 	}
+
 	var out bytes.Buffer
 	encoder := json.NewEncoder(&out)
 	encoder.SetEscapeHTML(false)
@@ -53,6 +54,7 @@ func (v Value) schema(types definitions) (map[string]any, error) {
 	if v.Help != "" {
 		schema["description"] = v.Help
 	}
+
 	kubernetes, _ := v.Keywords["kubernetes"].(string)
 	element, list := strings.CutPrefix(kubernetes, "[]")
 	switch {
@@ -61,7 +63,8 @@ func (v Value) schema(types definitions) (map[string]any, error) {
 		if err != nil {
 			return nil, err
 		}
-		schema["type"], schema["items"] = "array", ref
+		schema["type"] = "array"
+		schema["items"] = ref
 	case kubernetes != "":
 		ref, err := types.ref(kubernetes)
 		if err != nil {

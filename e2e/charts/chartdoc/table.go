@@ -15,9 +15,9 @@ const (
 
 // README returns the page with a regenerated table between the markers.
 func README(page string, values []Value) (string, error) {
-	before, rest, ok := strings.Cut(page, begin)
-	_, after, ok2 := strings.Cut(rest, end)
-	if !ok || !ok2 {
+	before, rest, hasBegin := strings.Cut(page, begin)
+	_, after, hasEnd := strings.Cut(rest, end)
+	if !hasBegin || !hasEnd {
 		return "", fmt.Errorf("want the lines %q and %q", strings.TrimSpace(begin), strings.TrimSpace(end))
 	}
 	table, err := table(values)
@@ -26,14 +26,17 @@ func README(page string, values []Value) (string, error) {
 
 // withoutCommon replaces the rows that the page of common values also has with their names. A row that differs in any way is kept.
 func withoutCommon(page, common string) string {
-	var out, names strings.Builder
+	var out strings.Builder
+	var names []string
 	for line := range strings.Lines(page) {
 		if strings.HasPrefix(line, "| `") && strings.Contains(common, "\n"+line) {
-			names.WriteString(",\n" + strings.Fields(line)[1])
+			firstCell := strings.Fields(line)[1]
+			names = append(names, firstCell)
 			continue
 		}
-		if line == end && names.Len() > 0 {
-			out.WriteString("The chart also has these [common values](../spokedns/README.md#common-values):" + names.String()[1:] + ".\n\n")
+		if line == end && len(names) > 0 {
+			out.WriteString("The chart also has these [common values](../spokedns/README.md#common-values):\n")
+			out.WriteString(strings.Join(names, ",\n") + ".\n\n")
 		}
 		out.WriteString(line)
 	}
