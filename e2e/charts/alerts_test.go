@@ -59,24 +59,28 @@ func alertCharts() []string {
 
 // An alert on an unknown series never fires, and an unknown label leaves a gap in the summary.
 func TestAlertsUseExistingSeries(t *testing.T) {
-	known, names := knownSeries(t), []string{}
+	known := knownSeries(t)
+	names := []string{}
 	label := regexp.MustCompile(`\$labels\.(\w+)`)
 	for _, chart := range alertCharts() {
 		for _, a := range alerts(t, chart) {
-			of, err := known.check(a.Expr)
+			resultLabels, err := known.check(a.Expr)
 			if err != nil {
 				t.Errorf("%s: %v", a.Alert, err)
 			}
 			for _, m := range label.FindAllStringSubmatch(a.Annotations["summary"], -1) {
-				if !slices.Contains(of, m[1]) {
-					t.Errorf("%s: the summary names %s; there is only %q", a.Alert, m[1], of)
+				if !slices.Contains(resultLabels, m[1]) {
+					t.Errorf("%s: the summary names %s; there is only %q", a.Alert, m[1], resultLabels)
 				}
 			}
+
 			if slices.Contains(names, a.Alert) {
 				t.Errorf("two alerts are called %s", a.Alert)
 			}
 			names = append(names, a.Alert)
-			if !slices.Contains([]string{"info", "warning", "critical"}, a.Labels["severity"]) || len(a.Annotations["summary"]) < 20 {
+
+			hasKnownSeverity := slices.Contains([]string{"info", "warning", "critical"}, a.Labels["severity"])
+			if !hasKnownSeverity || len(a.Annotations["summary"]) < 20 {
 				t.Errorf("%s: severity %q, summary %q", a.Alert, a.Labels["severity"], a.Annotations["summary"])
 			}
 			if a.Labels["namespace"] != namespace {

@@ -47,6 +47,7 @@ func startServer(t *testing.T) server {
 	if err := api.ApplyCRDs(t.Context(), definitions...); err != nil {
 		t.Fatal(err)
 	}
+
 	s := server{T: t, api: api}
 	if s.client, err = kubernetes.NewForConfig(api.Config); err != nil {
 		t.Fatal(err)
@@ -59,7 +60,10 @@ func startServer(t *testing.T) server {
 	return s
 }
 
-func (s server) on(t *testing.T) server { s.T = t; return s }
+func (s server) on(t *testing.T) server {
+	s.T = t
+	return s
+}
 
 // namespace makes a namespace that admits restricted pods only.
 func (s server) namespace(name string) {
@@ -104,15 +108,15 @@ func (s server) resource(u *unstructured.Unstructured) dynamic.ResourceInterface
 // applyThirdPartyCRDs applies the CRDs of the Prometheus operator, cert-manager and External Secrets.
 func (s server) applyThirdPartyCRDs() {
 	s.Helper()
-	in := func(path string, elements ...string) string {
+	inModule := func(path string, elements ...string) string {
 		return filepath.Join(append([]string{module(s.T, "tools/crds", path)}, elements...)...)
 	}
-	operator := in("github.com/prometheus-operator/prometheus-operator", "example", "prometheus-operator-crd")
+	operator := inModule("github.com/prometheus-operator/prometheus-operator", "example", "prometheus-operator-crd")
 	if err := s.api.ApplyCRDs(s.Context(),
 		filepath.Join(operator, "monitoring.coreos.com_servicemonitors.yaml"),
 		filepath.Join(operator, "monitoring.coreos.com_prometheusrules.yaml"),
-		in("github.com/cert-manager/cert-manager", "deploy", "crds", "cert-manager.io_certificates.yaml"),
-		in("github.com/external-secrets/external-secrets", "config", "crds", "bases", "external-secrets.io_externalsecrets.yaml"),
+		inModule("github.com/cert-manager/cert-manager", "deploy", "crds", "cert-manager.io_certificates.yaml"),
+		inModule("github.com/external-secrets/external-secrets", "config", "crds", "bases", "external-secrets.io_externalsecrets.yaml"),
 	); err != nil {
 		s.Fatal(err)
 	}
@@ -180,6 +184,7 @@ func (s server) admitsPods(r release) {
 		if err := create(pod); err != nil {
 			s.Errorf("pod of %s: %v", pod.Name, err)
 		}
+
 		// To show that admission is active, the same pod must be rejected without its security context.
 		loose := pod.DeepCopy()
 		loose.Spec.Containers[0].SecurityContext = nil
@@ -290,6 +295,7 @@ func (s server) runsWebhookAndExternalDNS(t *testing.T) {
 	if err := s.api.ApplyCRDs(t.Context(), crds...); err != nil {
 		t.Fatal(err)
 	}
+
 	externalDNS, err := stack.Tool("external-dns-v0.24")
 	if err != nil {
 		t.Fatal(err)
@@ -298,6 +304,7 @@ func (s server) runsWebhookAndExternalDNS(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, source := range []string{
 		"service", "ingress", "node", "pod", "crd", "gateway-httproute", "gateway-grpcroute", "gateway-tlsroute",
 		"gateway-tcproute", "gateway-udproute", "istio-gateway", "istio-virtualservice", "traefik-proxy",
@@ -340,22 +347,28 @@ func (s server) runsWebhookAndExternalDNS(t *testing.T) {
 			if strings.Contains(string(output), "level=WARN") {
 				t.Errorf("the webhook warns:\n%s", output)
 			}
-			for _, role := range all[rbacv1.ClusterRole](r, "ClusterRole") {
-				if strings.HasSuffix(role.Name, ":external-dns") {
-					continue
-				}
-				for _, permission := range flattenRules(role.Rules) {
-					verb, rest, _ := strings.Cut(permission, " ")
-					if verb == "create" {
-						continue
-					}
-					resource := strings.TrimSuffix(strings.Fields(rest)[0], ".")
-					defined := !strings.HasSuffix(resource, ".x-k8s.io") // the Gateway API has moved it
-					if defined && !strings.Contains(string(output), "resource="+resource+" state=") {
-						t.Errorf("the webhook may read %s, and does not:\n%s", resource, output)
-					}
-				}
-			}
+			expectReadPermissionsInUse(t, r, string(output))
 		})
+	}
+}
+
+// expectReadPermissionsInUse checks that the webhook's log names each resource that it may read.
+func expectReadPermissionsInUse(t *testing.T, r release, output string) {
+	t.Helper()
+	for _, role := range all[rbacv1.ClusterRole](r, "ClusterRole") {
+		if strings.HasSuffix(role.Name, ":external-dns") {
+			continue
+		}
+		for _, permission := range flattenRules(role.Rules) {
+			verb, rest, _ := strings.Cut(permission, " ")
+			if verb == "create" {
+				continue
+			}
+			resource := strings.TrimSuffix(strings.Fields(rest)[0], ".")
+			defined := !strings.HasSuffix(resource, ".x-k8s.io") // the Gateway API has moved it
+			if defined && !strings.Contains(output, "resource="+resource+" state=") {
+				t.Errorf("the webhook may read %s, and does not:\n%s", resource, output)
+			}
+		}
 	}
 }

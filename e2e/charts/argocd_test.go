@@ -24,9 +24,11 @@ func TestHealthChecksForArgoCD(t *testing.T) {
 	if err := yaml.UnmarshalStrict(text, &patch); err != nil {
 		t.Fatal(err)
 	}
+
 	state := lua.NewState(lua.Options{SkipOpenLibs: true})
 	defer state.Close()
 	lua.OpenBase(state)
+
 	for _, c := range []struct{ kind, conditions, want string }{ // a condition is generation/type/status/reason
 		{"DNSZone", "", "Progressing"},
 		{"DNSZone", "1/Ready/True/Serving", "Progressing"},
@@ -43,13 +45,16 @@ func TestHealthChecksForArgoCD(t *testing.T) {
 	} {
 		var conditions []string
 		for condition := range strings.FieldsSeq(c.conditions) {
-			f := strings.Split(condition, "/")
-			conditions = append(conditions, fmt.Sprintf("{observedGeneration=%s, type=%q, status=%q, reason=%q}", f[0], f[1], f[2], f[3]))
+			fields := strings.Split(condition, "/")
+			generation, typ, status, reason := fields[0], fields[1], fields[2], fields[3]
+			table := fmt.Sprintf("{observedGeneration=%s, type=%q, status=%q, reason=%q}", generation, typ, status, reason)
+			conditions = append(conditions, table)
 		}
 		object := fmt.Sprintf("obj = {kind=%q, metadata={generation=2}}\n", c.kind)
 		if conditions != nil {
 			object += "obj.status = {conditions={" + strings.Join(conditions, ",") + "}}\n"
 		}
+
 		state.SetTop(0)
 		if err := state.DoString(object + patch.Data["resource.customizations.health.dns.spokedns.io_"+c.kind]); err != nil {
 			t.Fatal(err)

@@ -35,19 +35,22 @@ func TestTheCentralDNSWorksAsRendered(t *testing.T) {
 		"--set", "setup.passwordsSecret=passwords",
 		"--set-json",
 		`server.zoneFiles=[{"zone":"static.openmcp.cluster","contents":"$TTL 60\n@ SOA ns hostmaster 1 7200 1800 86400 30\nwww A 192.0.2.80\n"}]`)
-	processes, dir := stack.ForTest(t), t.TempDir()
+	processes := stack.ForTest(t)
+	dir := t.TempDir()
 	tls := newCertificates(t, dir)
 	tls.issue("etcd-tls", "etcd")
 	tls.issue("etcd-client", "skydns.coredns")
 	tls.issue("etcd-root", "root")
+
 	ports := freePorts(t, 8)
+	etcdMetricsPort, dnsPort, readyPort := ports[2], ports[3], ports[7]
 	local := strings.NewReplacer(
 		"/etc/etcd-tls", dir+"/etcd-tls", "/etc/etcd-client", dir+"/etcd-client", "/etc/etcd-root", dir+"/etcd-root",
 		"/etc/etcd-passwords", dir+"/etcd-passwords",
 		"/etc/coredns", dir, "/etc/spokedns", dir, "/var/lib/etcd", dir,
 		"edge-central-dns-etcd-0.edge-central-dns-etcd-members.dns.svc", "127.0.0.1", "0.0.0.0", "127.0.0.1",
-		":2379", ports[0], ":2380", ports[1], ":2381", ports[2],
-		":1053", ports[3], ":5301", ports[4], ":9153", ports[5], ":8080", ports[6], ":8181", ports[7],
+		":2379", ports[0], ":2380", ports[1], ":2381", etcdMetricsPort,
+		":1053", dnsPort, ":5301", ports[4], ":9153", ports[5], ":8080", ports[6], ":8181", readyPort,
 	)
 	localArgs := func(args []string) (out []string) {
 		for _, a := range args {
@@ -69,14 +72,14 @@ func TestTheCentralDNSWorksAsRendered(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	config := get[corev1.ConfigMap](r, "ConfigMap", "edge-central-dns").Data
 	write("central.yaml", local.Replace(config["central.yaml"]))
-	write(
-		"Corefile",
-		strings.ReplaceAll(local.Replace(config["Corefile"]), "    errors\n    prometheus", "    bind 127.0.0.1\n    errors\n    prometheus"),
-	)
+	corefile := local.Replace(config["Corefile"])
+	write("Corefile", strings.ReplaceAll(corefile, "    errors\n    prometheus", "    bind 127.0.0.1\n    errors\n    prometheus"))
 
-	for _, item := range get[appsv1.Deployment](r, "Deployment", "edge-central-dns").Spec.Template.Spec.Volumes[0].ConfigMap.Items[1:] {
+	zoneFiles := get[appsv1.Deployment](r, "Deployment", "edge-central-dns").Spec.Template.Spec.Volumes[0].ConfigMap.Items[1:]
+	for _, item := range zoneFiles {
 		if err := os.MkdirAll(filepath.Join(dir, filepath.Dir(item.Path)), 0o700); err != nil {
 			t.Fatal(err)
 		}
@@ -84,7 +87,8 @@ func TestTheCentralDNSWorksAsRendered(t *testing.T) {
 	}
 
 	etcd := get[appsv1.StatefulSet](r, "StatefulSet", "edge-central-dns-etcd").Spec.Template.Spec.Containers[0]
-	start("etcd", "etcd", listens(ports[2]), localArgs(etcd.Args))
+	start("etcd", "etcd", listens(etcdMetricsPort), localArgs(etcd.Args))
+
 	job := get[batchv1.Job](r, "Job", "edge-central-dns-setup").Spec.Template.Spec.Containers[0]
 	setup := func(want string) {
 		t.Helper()
@@ -104,7 +108,8 @@ func TestTheCentralDNSWorksAsRendered(t *testing.T) {
 		t.Fatal(err)
 	}
 	setup("replaced user skydns.cluster.workload01, which now authenticates with a certificate")
-	start("coredns", "coredns", listens(ports[7]), []string{"-conf", filepath.Join(dir, "Corefile")})
+
+	start("coredns", "coredns", listens(readyPort), []string{"-conf", filepath.Join(dir, "Corefile")})
 
 	for name, want := range map[string]string{
 		"openmcp.cluster.":            "ns1.ns.dns.openmcp.cluster.",
@@ -113,7 +118,7 @@ func TestTheCentralDNSWorksAsRendered(t *testing.T) {
 		q := new(dns.Msg).SetQuestion(name, dns.TypeNS)
 		var reply *dns.Msg
 		err := stack.Eventually(t.Context(), time.Minute, func(context.Context) (err error) {
-			reply, err = dns.Exchange(q, "127.0.0.1"+ports[3])
+			reply, err = dns.Exchange(q, "127.0.0.1"+dnsPort)
 			return err
 		})
 		if err != nil {
@@ -129,7 +134,8 @@ func TestTheCentralDNSWorksAsRendered(t *testing.T) {
 			t.Errorf("%s NS: %s\n%v", name, diff, reply)
 		}
 	}
-	reply, err := dns.Exchange(new(dns.Msg).SetQuestion("www.static.openmcp.cluster.", dns.TypeA), "127.0.0.1"+ports[3])
+
+	reply, err := dns.Exchange(new(dns.Msg).SetQuestion("www.static.openmcp.cluster.", dns.TypeA), "127.0.0.1"+dnsPort)
 	if err != nil || len(reply.Answer) != 1 || !strings.HasSuffix(reply.Answer[0].String(), "\t192.0.2.80") {
 		t.Errorf("from the zone file: %v, %v", err, reply)
 	}
@@ -188,7 +194,9 @@ func (c *certificates) sign(template *x509.Certificate) (*x509.Certificate, *ecd
 		c.Fatal(err)
 	}
 	c.next++
-	template.SerialNumber, template.NotBefore, template.NotAfter = big.NewInt(c.next), time.Now().Add(-time.Hour), time.Now().Add(time.Hour)
+	template.SerialNumber = big.NewInt(c.next)
+	template.NotBefore = time.Now().Add(-time.Hour)
+	template.NotAfter = time.Now().Add(time.Hour)
 	parent, signer := template, key
 	if c.ca != nil {
 		parent, signer = c.ca, c.key

@@ -84,8 +84,12 @@ func newEtcdMembers(t *testing.T) *etcdMembers {
 	t.Helper()
 	r := render(t, chartDir(t, "central-dns"), "testdata/central-dns/least.yaml")
 	m := &etcdMembers{
-		T: t, Stack: stack.ForTest(t), pod: get[appsv1.StatefulSet](r, "StatefulSet", "edge-central-dns-etcd").Spec.Template.Spec,
-		clientPorts: freePorts(t, 3), peerPorts: freePorts(t, 3), metricsPorts: freePorts(t, 3),
+		T:            t,
+		Stack:        stack.ForTest(t),
+		pod:          get[appsv1.StatefulSet](r, "StatefulSet", "edge-central-dns-etcd").Spec.Template.Spec,
+		clientPorts:  freePorts(t, 3),
+		peerPorts:    freePorts(t, 3),
+		metricsPorts: freePorts(t, 3),
 	}
 	tls := newCertificates(t, m.Dir)
 	tls.issue("etcd-tls", "etcd")

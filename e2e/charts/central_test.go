@@ -20,7 +20,8 @@ func TestTheCentralCorefileMatchesCorednsconfig(t *testing.T) {
 	for _, values := range cases(t, "central-dns") {
 		t.Run(filepath.Base(values), func(t *testing.T) {
 			for _, cm := range all[corev1.ConfigMap](render(t, chartDir(t, "central-dns"), values), "ConfigMap") {
-				if cm.Data["Corefile"] == "" && (strings.HasSuffix(cm.Name, "-dashboard") || strings.HasSuffix(cm.Name, "-check")) {
+				isDashboardOrCheck := strings.HasSuffix(cm.Name, "-dashboard") || strings.HasSuffix(cm.Name, "-check")
+				if cm.Data["Corefile"] == "" && isDashboardOrCheck {
 					continue
 				}
 				config, err := central.Parse([]byte(cm.Data["central.yaml"]))
@@ -62,7 +63,9 @@ func TestCentralPasswordsAreSetOnlyWithASecret(t *testing.T) {
 	for _, secret := range []string{"", "passwords"} {
 		r := render(t, chartDir(t, "central-dns"), "testdata/central-dns/least.yaml", "--set", "setup.passwordsSecret="+secret)
 		args := get[batchv1.Job](r, "Job", "edge-central-dns-setup").Spec.Template.Spec.Containers[0].Args
-		if slices.Contains(args, "--passwords=/etc/etcd-passwords") != (secret != "") {
+		setsPasswords := slices.Contains(args, "--passwords=/etc/etcd-passwords")
+		hasSecret := secret != ""
+		if setsPasswords != hasSecret {
 			t.Errorf("%q: %q", secret, args)
 		}
 	}

@@ -40,6 +40,7 @@ func (s server) refusesAWrongConfiguration(t *testing.T) {
 		}
 		return cm.Data["config.yaml"]
 	}
+
 	if err := run("install"); err != nil {
 		t.Fatal(err)
 	}
@@ -59,7 +60,8 @@ func (s server) refusesAWrongConfiguration(t *testing.T) {
 	}
 
 	// A new pod would not start with this key.
-	secrets, wrongKey := s.client.CoreV1().Secrets(namespace), &corev1.Secret{
+	secrets := s.client.CoreV1().Secrets(namespace)
+	wrongKey := &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{Name: "tsig"},
 		StringData: map[string]string{"secret": "no base64"},
 	}
@@ -96,7 +98,9 @@ func (s server) refusesAWrongLandscape(t *testing.T) {
 			t.Errorf("%s: %v, want %s to fail", set, err, hook)
 		}
 		_, err = s.client.AppsV1().Deployments(namespace).Get(t.Context(), "edge-central-dns", metav1.GetOptions{})
-		if installed := err == nil; installed != (hook == "post-install") {
+		installed := err == nil
+		wantInstalled := hook == "post-install"
+		if installed != wantInstalled {
 			t.Errorf("%s: installed %v (%v)", set, installed, err)
 		}
 		if _, err := helm(t, "uninstall", "edge", "--namespace", namespace, "--kubeconfig", s.api.Kubeconfig); err != nil {
@@ -110,7 +114,10 @@ func (s server) runJobs(program string) (stop func()) {
 	ctx, cancel := context.WithCancel(s.Context())
 	var ended sync.WaitGroup
 	ended.Go(func() { s.completeJobs(ctx, program) })
-	return func() { cancel(); ended.Wait() }
+	return func() {
+		cancel()
+		ended.Wait()
+	}
 }
 
 func (s server) completeJobs(ctx context.Context, program string) {
@@ -125,16 +132,18 @@ func (s server) completeJobs(ctx context.Context, program string) {
 			}
 			out, err := s.runJob(ctx, &job, program)
 			s.Logf("Job %s: %v\n%s", job.Name, err, out)
+
 			now := metav1.Now()
 			job.Status.StartTime = &now
-			ends := []batchv1.JobConditionType{batchv1.JobFailureTarget, batchv1.JobFailed}
+			conditions := []batchv1.JobConditionType{batchv1.JobFailureTarget, batchv1.JobFailed}
 			if err == nil {
-				ends = []batchv1.JobConditionType{batchv1.JobSuccessCriteriaMet, batchv1.JobComplete}
-				job.Status.CompletionTime, job.Status.Succeeded = &now, 1
+				conditions = []batchv1.JobConditionType{batchv1.JobSuccessCriteriaMet, batchv1.JobComplete}
+				job.Status.CompletionTime = &now
+				job.Status.Succeeded = 1
 			}
-			for _, end := range ends {
+			for _, condition := range conditions {
 				job.Status.Conditions = append(job.Status.Conditions,
-					batchv1.JobCondition{Type: end, Status: corev1.ConditionTrue, LastTransitionTime: now, Reason: "Ended", Message: out})
+					batchv1.JobCondition{Type: condition, Status: corev1.ConditionTrue, LastTransitionTime: now, Reason: "Ended", Message: out})
 			}
 			if _, err := s.client.BatchV1().Jobs(namespace).UpdateStatus(ctx, &job, metav1.UpdateOptions{}); err != nil && ctx.Err() == nil {
 				s.Error(err)
@@ -152,6 +161,7 @@ func (s server) runJob(ctx context.Context, job *batchv1.Job, program string) (s
 		paths = append(paths, mount.MountPath, filepath.Join(dir, mount.Name))
 	}
 	localPaths := strings.NewReplacer(paths...)
+
 	for _, volume := range pod.Volumes {
 		files, err := s.files(ctx, volume)
 		if err != nil {
@@ -166,6 +176,7 @@ func (s server) runJob(ctx context.Context, job *batchv1.Job, program string) (s
 			}
 		}
 	}
+
 	var args []string
 	for _, a := range pod.Containers[0].Args {
 		args = append(args, localPaths.Replace(a))
@@ -183,6 +194,7 @@ func (s server) files(ctx context.Context, volume corev1.Volume) (map[string]str
 		}
 		return cm.Data, nil
 	}
+
 	secret, err := s.client.CoreV1().Secrets(namespace).Get(ctx, volume.Secret.SecretName, metav1.GetOptions{})
 	if apierrors.IsNotFound(err) && volume.Secret.Optional != nil && *volume.Secret.Optional {
 		return nil, nil

@@ -137,10 +137,13 @@ func expectConnection(r release, from, to *corev1.Pod, port int32) {
 			inNamespace := selects(p.NamespaceSelector, labels.Set{corev1.LabelMetadataName: namespace})
 			return p.IPBlock == nil && inNamespace && selects(p.PodSelector, other.Labels)
 		})
-		return port != 0 && hasPort && (hasPeer || len(peers) == 0)
+		allowsPeer := hasPeer || len(peers) == 0
+		return port != 0 && hasPort && allowsPeer
 	}
+
 	for _, policy := range policiesOf(r, from, networkingv1.PolicyTypeEgress) {
-		if !slices.ContainsFunc(policy.Spec.Egress, func(e networkingv1.NetworkPolicyEgressRule) bool { return allows(e.Ports, e.To, to) }) {
+		matches := func(rule networkingv1.NetworkPolicyEgressRule) bool { return allows(rule.Ports, rule.To, to) }
+		if !slices.ContainsFunc(policy.Spec.Egress, matches) {
 			r.t.Errorf("%s has no egress to port %d of %s", from.Name, port, to.Name)
 		}
 	}
@@ -188,7 +191,9 @@ func expectPermissionsForSources(r release, webhook *corev1.Pod) {
 			"ingress": "ingresses.networking.k8s.io", "service": "services.", "crd": "dnsendpoints.externaldns.k8s.io",
 			"gateway-httproute": "httproutes.gateway.networking.k8s.io", "traefik-proxy": "ingressroutes.traefik.io",
 		} {
-			if isRead := slices.Contains(args, "--source="+source); isRead != slices.Contains(permissions, "watch "+resource+" *") {
+			isRead := slices.Contains(args, "--source="+source)
+			mayWatch := slices.Contains(permissions, "watch "+resource+" *")
+			if isRead != mayWatch {
 				r.t.Errorf("source %s is read: %t, but %s has %q", source, isRead, role, permissions)
 			}
 		}
@@ -197,7 +202,8 @@ func expectPermissionsForSources(r release, webhook *corev1.Pod) {
 
 // These examples together have all charts.
 func TestReleasesSuitGitOpsAndOpenShift(t *testing.T) {
-	openShift := valuesFile(t, submatches("(?s)## OpenShift.*?```yaml(.*?)```", text(t, stack.Root(), "docs", "install.md"))[0])
+	page := text(t, stack.Root(), "docs", "install.md")
+	openShift := valuesFile(t, submatches("(?s)## OpenShift.*?```yaml(.*?)```", page)[0])
 	dir := chartDir(t, "spokedns")
 	for _, example := range []string{"nothing-yet", "changing-address", "landscape-center"} {
 		values := exampleFile(example) + "," + overlayFile("production") + "," + openShift

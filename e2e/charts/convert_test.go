@@ -43,9 +43,13 @@ const migratedNames = 200
 func TestTwoReleasesAreReplacedWithoutAChangedAnswer(t *testing.T) {
 	m := startTwoReleases(t)
 	before := m.answers()
+
 	finished := make(chan struct{})
 	var queries sync.WaitGroup
-	stopQueries := sync.OnceFunc(func() { close(finished); queries.Wait() })
+	stopQueries := sync.OnceFunc(func() {
+		close(finished)
+		queries.Wait()
+	})
 	defer stopQueries()
 	queries.Go(func() {
 		for last := false; !last && !t.Failed(); {
@@ -59,6 +63,7 @@ func TestTwoReleasesAreReplacedWithoutAChangedAnswer(t *testing.T) {
 			}
 		}
 	})
+
 	values, steps := m.run("convert", "--like=deployment/external-dns-public", "--like=deployment/external-dns-internal", "-n", namespace,
 		"--kubeconfig="+m.api.Kubeconfig)
 	m.follow(steps, valuesFile(t, values))
@@ -75,7 +80,8 @@ func TestTwoReleasesAreReplacedWithoutAChangedAnswer(t *testing.T) {
 
 	m.externalDNS.Stop()
 	m.webhook.Stop()
-	m.flags["internal"][slices.Index(m.flags["internal"], "--txt-owner-id=internal")] = "--txt-owner-id=public"
+	ownerFlag := slices.Index(m.flags["internal"], "--txt-owner-id=internal")
+	m.flags["internal"][ownerFlag] = "--txt-owner-id=public"
 	m.startExternalDNS(m.api.Kubeconfig, m.flags["public"]...)
 	m.startExternalDNS(m.api.Kubeconfig, append(m.flags["internal"], "--txt-prefix=public-%{record_type}.")...)
 	m.expectToFollow(migratedNames+1, "10.2.0.3")
@@ -106,22 +112,26 @@ func startTwoReleases(t *testing.T) *migration {
 	for i := range migratedNames {
 		m.applyIngress(i, fmt.Sprint("10.1.0.", i+1))
 	}
+
 	example, err := os.ReadFile(filepath.Join(stack.Root(), "docs", "examples", "two-releases.yaml"))
 	m.must(err)
 	m.program, err = stack.Program(t.Context(), "webhook")
 	m.must(err)
 	for _, d := range all[appsv1.Deployment](parsed(t, string(example)), "Deployment") {
-		view, c := strings.TrimPrefix(d.Name, "external-dns-"), &d.Spec.Template.Spec.Containers[0]
+		view := strings.TrimPrefix(d.Name, "external-dns-")
+		c := &d.Spec.Template.Spec.Containers[0]
 		named, err := m.stack.Named(t.Context(), stack.NamedConfig{Name: view, Zones: []string{"example.org"}})
 		m.must(err)
 		host, port, _ := strings.Cut(named.Addr, ":")
-		c.Args = append(slices.DeleteFunc(c.Args, regexp.MustCompile("-(host|port|keyname)=").MatchString),
-			"--rfc2136-host="+host, "--rfc2136-port="+port, "--rfc2136-tsig-keyname="+named.Key.Name, "--interval=2s")
+		c.Args = slices.DeleteFunc(c.Args, regexp.MustCompile("-(host|port|keyname)=").MatchString)
+		c.Args = append(c.Args, "--rfc2136-host="+host, "--rfc2136-port="+port, "--rfc2136-tsig-keyname="+named.Key.Name, "--interval=2s")
 		m.must(m.api.Apply(t.Context(), d))
 		m.must(os.CopyFS(m.credentials, fstest.MapFS{"tsig-" + view + "/secret": {Data: []byte(named.Key.Secret)}}))
-		m.servers[view], m.flags[view] = named, append(c.Args, "--rfc2136-tsig-secret="+named.Key.Secret)
+		m.servers[view] = named
+		m.flags[view] = append(c.Args, "--rfc2136-tsig-secret="+named.Key.Secret)
 		m.old[view] = m.startExternalDNS(m.api.Kubeconfig, m.flags[view]...)
 	}
+
 	m.must(stack.Eventually(t.Context(), stack.Patience, func(context.Context) error {
 		for view, instance := range m.old {
 			if !strings.Contains(instance.LogTail(5), "All records are already up to date") {
@@ -146,11 +156,13 @@ func (m *migration) must(err error) {
 // applyIngress applies an Ingress for both views, the internal one or the public one, by the remainder of i/3.
 func (m *migration) applyIngress(i int, address string) {
 	m.Helper()
+	label := []string{"all", "all", "public-only"}[i%3]
+	class := []string{"public", "internal", "public"}[i%3]
 	m.must(m.api.ApplyYAML(m.Context(), fmt.Sprintf(`apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata: {name: n%d, namespace: dns, labels: {dns: %s}, annotations: {external-dns.kubernetes.io/target: %s}}
 spec: {ingressClassName: %s, rules: [{host: n%[1]d.example.org}]}`,
-		i, []string{"all", "all", "public-only"}[i%3], address, []string{"public", "internal", "public"}[i%3])))
+		i, label, address, class)))
 }
 
 func (m *migration) expectToFollow(i int, address string) {
@@ -187,14 +199,18 @@ func (m *migration) follow(steps, values string) {
 	for line := range strings.Lines(steps) {
 		_, inPod, _ := strings.Cut(line, "-- /spokedns ")
 		_, options, installs := strings.Cut(line, "--values my-values.yaml --wait")
-		switch args := strings.Fields(inPod); {
+		switch {
 		case installs:
 			m.startRelease(render(m.T, chart, values, strings.Fields(options)...))
 		case strings.Contains(line, "--replicas=0"):
-			m.old[regexp.MustCompile("public|internal").FindString(line)].Stop()
+			view := regexp.MustCompile("public|internal").FindString(line)
+			m.old[view].Stop()
 		case inPod != "":
-			out, _ := m.run(slices.Replace(args, 1, 2, "--config="+m.webhook.ConfigFile, "--kubeconfig="+m.kubeconfig("edge-webhook"))...)
-			want := map[string]string{"plan": "Nothing to do", "takeover": "134 names belong to owner public now"}[args[0]]
+			args := strings.Fields(inPod)
+			command := args[0]
+			args = slices.Replace(args, 1, 2, "--config="+m.webhook.ConfigFile, "--kubeconfig="+m.kubeconfig("edge-webhook"))
+			out, _ := m.run(args...)
+			want := map[string]string{"plan": "Nothing to do", "takeover": "134 names belong to owner public now"}[command]
 			if !strings.Contains(out, want) || strings.Contains(out, "WARNING") {
 				m.Fatalf("%s: want %q without a warning:\n%s", line, want, out)
 			}
@@ -206,7 +222,8 @@ func (m *migration) run(args ...string) (stdout, stderr string) {
 	m.Helper()
 	var messages strings.Builder
 	cmd := exec.CommandContext(m.Context(), m.program, args...)
-	cmd.Stdin, cmd.Stderr = strings.NewReader("yes\n"), &messages
+	cmd.Stdin = strings.NewReader("yes\n")
+	cmd.Stderr = &messages
 	out, err := cmd.Output()
 	if err != nil {
 		m.Fatalf("%v: %v\n%s%s", args, err, out, &messages)
@@ -215,17 +232,21 @@ func (m *migration) run(args ...string) (stdout, stderr string) {
 }
 
 func (m *migration) startRelease(r release) {
-	if m.install(r); m.webhook != nil {
+	m.install(r)
+	if m.webhook != nil {
 		m.externalDNS.Stop()
 		m.webhook.Stop()
 	}
-	config, kubeconfig := get[corev1.ConfigMap](r, "ConfigMap", "edge-webhook").Data["config.yaml"], m.kubeconfig("edge-webhook")
+
+	config := get[corev1.ConfigMap](r, "ConfigMap", "edge-webhook").Data["config.yaml"]
+	kubeconfig := m.kubeconfig("edge-webhook")
 	var err error
 	m.webhook, err = m.stack.Webhook(m.Context(), stack.WebhookConfig{
 		Name: fmt.Sprint("webhook-", m.starts), ConfigYAML: strings.ReplaceAll(config, "/etc/credentials", m.credentials),
 		Program: m.program, Kubeconfig: kubeconfig, Env: []string{"POD_NAMESPACE=" + namespace, "STATE_LEASE=edge-webhook"},
 	})
 	m.must(err)
+
 	args := get[appsv1.Deployment](r, "Deployment", "edge-webhook").Spec.Template.Spec.Containers[0].Args
 	args = slices.DeleteFunc(args, regexp.MustCompile("provider-url|metrics-address").MatchString)
 	m.externalDNS = m.startExternalDNS(kubeconfig, append(args, "--webhook-provider-url="+m.webhook.Labelled)...)

@@ -25,20 +25,24 @@ func TestConvertedRulesSelectWhatTheFiltersSelect(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	chart, compared := chartDir(t, "spokedns"), 0
+	chart := chartDir(t, "spokedns")
+	compared := 0
 	for seed := range *convertedPairs {
 		r := rand.New(rand.NewPCG(seed, 0))
-		objects, instances := valuesFile(t, randomObjects(r)), []string{randomInstance(r, "a"), randomInstance(r, "b")}
+		objects := valuesFile(t, randomObjects(r))
+		instances := []string{randomInstance(r, "a"), randomInstance(r, "b")}
 		values, err := exec.CommandContext(t.Context(), program, "convert", "--zone=example.org",
 			"--like="+valuesFile(t, instances[0]), "--like="+valuesFile(t, instances[1])).Output()
 		rendered, refusal := manifest(t, chart, valuesFile(t, string(values)))
 		if err != nil || refusal != nil {
 			t.Fatalf("%s: %v, %v", instances, err, refusal)
 		}
+
 		views := plannedRecords(t, program, rendered, "--file="+objects)
 		for i, instance := range instances {
 			want := plannedRecords(t, program, instance, "--file="+objects, "--zone=example.org")[0]
-			if compared += len(want); !maps.Equal(want, views[i]) {
+			compared += len(want)
+			if !maps.Equal(want, views[i]) {
 				t.Errorf("seed %d: %s\n%s\n%s", seed, instance, values, cmp.Diff(want, views[i]))
 			}
 		}
@@ -51,8 +55,8 @@ func TestConvertedRulesSelectWhatTheFiltersSelect(t *testing.T) {
 // plannedRecords returns the values of each host, for each view.
 func plannedRecords(t *testing.T, program, release string, args ...string) (views []map[string]string) {
 	t.Helper()
-	out, _ := exec.CommandContext(t.Context(), program, append([]string{"plan", "-ojson", "--like=" + valuesFile(t, release)}, args...)...).
-		CombinedOutput()
+	args = append([]string{"plan", "-ojson", "--like=" + valuesFile(t, release)}, args...)
+	out, _ := exec.CommandContext(t.Context(), program, args...).CombinedOutput()
 	var plan struct {
 		Views []struct {
 			Names []struct {
@@ -78,9 +82,13 @@ func plannedRecords(t *testing.T, program, release string, args ...string) (view
 
 func randomInstance(r *rand.Rand, name string) string {
 	args := []string{"--provider=inmemory"}
-	for _, i := range r.Perm(4)[:2+r.IntN(3)] {
-		args = append(args, "--source="+[]string{"ingress", "service", "gateway-httproute", "crd"}[i])
+	sources := []string{"ingress", "service", "gateway-httproute", "crd"}
+	order := r.Perm(len(sources))
+	count := 2 + r.IntN(3)
+	for _, i := range order[:count] {
+		args = append(args, "--source="+sources[i])
 	}
+
 	for _, choices := range [][]string{
 		{"ingress-class", "a", "b"}, {"namespace", "a", "b"}, {"service-type-filter", "LoadBalancer", "ExternalName"},
 		{"label-filter", "tier=a", "tier notin (a)", "!tier"}, {"annotation-filter", "tier", "tier in (a, b)", "tier notin (b)"},
@@ -90,7 +98,8 @@ func randomInstance(r *rand.Rand, name string) string {
 		{"default-targets", "203.0.113.10', '--force-default-targets"},
 	} {
 		if r.IntN(5) == 0 {
-			args = append(args, "--"+choices[0]+"="+oneOf(r, choices[1:]...))
+			filter, values := choices[0], choices[1:]
+			args = append(args, "--"+filter+"="+oneOf(r, values...))
 		}
 	}
 	return fmt.Sprintf("{apiVersion: apps/v1, kind: Deployment, metadata: {name: %s}, spec: {template: {spec: "+
@@ -101,11 +110,12 @@ func randomInstance(r *rand.Rand, name string) string {
 // randomObjects returns two Gateways, and objects of which some share a host with others of their kind.
 func randomObjects(r *rand.Rand) string {
 	var b strings.Builder
-	for _, g := range [][2]string{{"a", "10.1.1.1"}, {"b", "198.51.100.200"}} {
+	for _, g := range []struct{ name, address string }{{"a", "10.1.1.1"}, {"b", "198.51.100.200"}} {
 		fmt.Fprintf(&b, "---\n{apiVersion: gateway.networking.k8s.io/v1, kind: Gateway, metadata: {name: %s, namespace: %[1]s, "+
 			"labels: {tier: %[1]s}}, spec: {gatewayClassName: envoy, addresses: [{value: %s}], "+
-			"listeners: [{name: web, protocol: HTTP, port: 80, allowedRoutes: {namespaces: {from: All}}}]}}\n", g[0], g[1])
+			"listeners: [{name: web, protocol: HTTP, port: 80, allowedRoutes: {namespaces: {from: All}}}]}}\n", g.name, g.address)
 	}
+
 	const onA, onB = "{namespace: a, name: a}", "{namespace: b, name: b}"
 	for i := range 60 {
 		kinds := []string{
@@ -117,10 +127,14 @@ func randomObjects(r *rand.Rand) string {
 			"gateway.networking.k8s.io/v1, kind: HTTPRoute, spec: {hostnames: [HOST], parentRefs: [" + oneOf(r, onA, onB, onA+", "+onB) + "]}",
 		}
 		host := fmt.Sprintf("h%d.%sexample.org", i%40, oneOf(r, "", "sub."))
-		b.WriteString(strings.NewReplacer("HOST", host, "ADDRESS", fmt.Sprint(oneOf(r, "10.0.0.", "10.1.0.", "198.51.100."), i+2)).Replace(
-			fmt.Sprintf("---\n{apiVersion: %s, metadata: {name: o%d, namespace: %s, labels: {%s}, "+
-				"annotations: {external-dns.kubernetes.io/hostname: HOST, %s}}}\n",
-				kinds[i%len(kinds)], i, oneOf(r, "a", "b"), oneOf(r, "", "tier: a", "tier: b"), oneOf(r, "", "tier: a", "tier: b"))))
+		address := fmt.Sprint(oneOf(r, "10.0.0.", "10.1.0.", "198.51.100."), i+2)
+		objectNamespace := oneOf(r, "a", "b")
+		label := oneOf(r, "", "tier: a", "tier: b")
+		annotation := oneOf(r, "", "tier: a", "tier: b")
+		object := fmt.Sprintf("---\n{apiVersion: %s, metadata: {name: o%d, namespace: %s, labels: {%s}, "+
+			"annotations: {external-dns.kubernetes.io/hostname: HOST, %s}}}\n",
+			kinds[i%len(kinds)], i, objectNamespace, label, annotation)
+		b.WriteString(strings.NewReplacer("HOST", host, "ADDRESS", address).Replace(object))
 	}
 	return b.String()
 }

@@ -78,13 +78,16 @@ func TestPermissionsDependOnTheMode(t *testing.T) {
 		mode, gate                 string
 		writes, creates, hasSecret bool
 	}{
-		{mode: "Plan", gate: "Auto"}, {mode: "Plan", gate: "Off"},
+		{mode: "Plan", gate: "Auto"},
+		{mode: "Plan", gate: "Off"},
 		{mode: "Apply", gate: "Off", writes: true, hasSecret: true},
-		{mode: "Apply", gate: "Require", writes: true, creates: true}, {mode: "Apply", gate: "Auto", writes: true, creates: true},
+		{mode: "Apply", gate: "Require", writes: true, creates: true},
+		{mode: "Apply", gate: "Auto", writes: true, creates: true},
 	} {
 		r := render(t, chartDir(t, "corednsconfig"), "testdata/corednsconfig/least.yaml", "--set", "local.mode="+c.mode+",local.loadGate="+c.gate)
-		permissions := append(flattenRules(get[rbacv1.Role](r, "Role", "edge-corednsconfig-dns").Rules),
-			flattenRules(get[rbacv1.ClusterRole](r, "ClusterRole", "dns:edge-corednsconfig:local").Rules)...)
+		role := get[rbacv1.Role](r, "Role", "edge-corednsconfig-dns")
+		clusterRole := get[rbacv1.ClusterRole](r, "ClusterRole", "dns:edge-corednsconfig:local")
+		permissions := append(flattenRules(role.Rules), flattenRules(clusterRole.Rules)...)
 		writes := slices.ContainsFunc(permissions, func(permission string) bool {
 			return !strings.HasPrefix(permission, "get ") && !strings.HasPrefix(permission, "list ")
 		})
@@ -114,6 +117,7 @@ func TestTheStateSecretSurvivesUpgrades(t *testing.T) {
 			t.Errorf("%q: %v, content %q", args[:2], err, secret.Data)
 		}
 	}
+
 	own := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "spokedns-corednsconfig"}}
 	setState(own)
 	if _, err := secrets.Create(t.Context(), own, metav1.CreateOptions{}); err != nil {
@@ -121,6 +125,7 @@ func TestTheStateSecretSurvivesUpgrades(t *testing.T) {
 	}
 	run("install", "edge", "--create-namespace")
 	run("upgrade", "edge", "--set", "local.loadGate=Off") // the program has already created the Secret
+
 	if err := secrets.Delete(t.Context(), own.Name, metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
@@ -160,6 +165,7 @@ func (s server) runsCorednsconfig(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	i := slices.IndexFunc(r.objects, func(u *unstructured.Unstructured) bool { return u.GetKind() == "DNSForwarding" })
 	if err := s.api.Apply(t.Context(), r.objects[i]); err != nil {
 		t.Fatal(err)
@@ -174,6 +180,7 @@ func (s server) runsCorednsconfig(t *testing.T) {
 		clusters, _, _ := unstructured.NestedSlice(u.Object, "status", "clusters")
 		reported = len(clusters) > 0
 	}
+
 	log, err := os.ReadFile(process.Log)
 	if err != nil {
 		t.Fatal(err)
@@ -184,6 +191,7 @@ func (s server) runsCorednsconfig(t *testing.T) {
 	if strings.Contains(string(log), "is forbidden: User") {
 		t.Errorf("something was denied:\n%s", log)
 	}
+
 	scraped, err := stack.Scrape(t.Context(), fmt.Sprintf("http://127.0.0.1:%d/metrics", port))
 	if err != nil {
 		t.Fatal(err)
@@ -221,6 +229,7 @@ func TestTheChartGrantsThePermissionsToInstall(t *testing.T) {
 		}
 		return string(out)
 	}
+
 	r := render(t, chartDir(t, "corednsconfig"), "testdata/corednsconfig/least.yaml", "--values", valuesFile(t, printed("--chart-values")))
 	theirs := release{t: t}
 	for _, u := range parsed(t, printed()).objects {
@@ -233,9 +242,10 @@ func TestTheChartGrantsThePermissionsToInstall(t *testing.T) {
 	if diff := cmp.Diff(want.Rules, got.Rules); diff != "" || got.Namespace != want.Namespace {
 		t.Errorf("in %s: printed -, chart +\n%s", got.Namespace, diff)
 	}
-	whole := get[rbacv1.ClusterRole](r, "ClusterRole", "dns:edge-corednsconfig:installs")
-	if !slices.Contains(flattenRules(whole.Rules), "create namespaces. external-dns") {
-		t.Errorf("%q", flattenRules(whole.Rules))
+
+	clusterRole := get[rbacv1.ClusterRole](r, "ClusterRole", "dns:edge-corednsconfig:installs")
+	if !slices.Contains(flattenRules(clusterRole.Rules), "create namespaces. external-dns") {
+		t.Errorf("%q", flattenRules(clusterRole.Rules))
 	}
 }
 

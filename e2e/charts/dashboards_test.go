@@ -19,25 +19,27 @@ type grafana struct {
 	Templating    struct {
 		List []struct{ Name, Type, Definition string }
 	} `json:"templating"`
-	Panels []struct {
-		ID          int
-		Type        string
-		Title       string
-		Description string
-		GridPos     struct{ X, Y, W, H int } `json:"gridPos"`
-		Datasource  struct{ Type, UID string }
-		Targets     []struct {
-			RefID, Expr, LegendFormat string
-			Instant, Range            bool
-			Datasource                struct{ UID string }
+	Panels []grafanaPanel `json:"panels"`
+}
+
+type grafanaPanel struct {
+	ID          int
+	Type        string
+	Title       string
+	Description string
+	GridPos     struct{ X, Y, W, H int } `json:"gridPos"`
+	Datasource  struct{ Type, UID string }
+	Targets     []struct {
+		RefID, Expr, LegendFormat string
+		Instant, Range            bool
+		Datasource                struct{ UID string }
+	}
+	FieldConfig struct {
+		Defaults struct {
+			Unit       string
+			Thresholds struct{ Steps []struct{ Value *float64 } }
 		}
-		FieldConfig struct {
-			Defaults struct {
-				Unit       string
-				Thresholds struct{ Steps []struct{ Value *float64 } }
-			}
-		} `json:"fieldConfig"`
-	} `json:"panels"`
+	} `json:"fieldConfig"`
 }
 
 // dashboards are those that the charts put into ConfigMaps, by chart.
@@ -69,15 +71,16 @@ func dashboards(t *testing.T) map[string]grafana {
 
 func TestDashboardsQueryExistingSeries(t *testing.T) {
 	known := knownSeries(t)
-	chosen := strings.NewReplacer("$__rate_interval", "5m", "$__range", "6h", "$namespace", "dns", "$job", "x")
+	variables := strings.NewReplacer("$__rate_interval", "5m", "$__range", "6h", "$namespace", "dns", "$job", "x")
 	legend := regexp.MustCompile(`\{\{\s*(\w+)\s*\}\}`)
 	withoutJob := regexp.MustCompile(`ALERTS|etcd_`) // alerts have no job label, and etcd's job is not the selected one
+
 	queries := 0
 	for chart, g := range dashboards(t) {
 		for _, p := range g.Panels {
 			for _, q := range p.Targets {
 				queries++
-				of, err := known.check(chosen.Replace(q.Expr))
+				resultLabels, err := known.check(variables.Replace(q.Expr))
 				if err != nil {
 					t.Errorf("%s, %s: %s: %v", chart, p.Title, q.Expr, err)
 					continue
@@ -89,8 +92,8 @@ func TestDashboardsQueryExistingSeries(t *testing.T) {
 					t.Errorf("%s, %s: %s selects every release", chart, p.Title, q.Expr)
 				}
 				for _, m := range legend.FindAllStringSubmatch(q.LegendFormat, -1) {
-					if !slices.Contains(of, m[1]) {
-						t.Errorf("%s, %s: the legend names %s; there is only %q", chart, p.Title, m[1], of)
+					if !slices.Contains(resultLabels, m[1]) {
+						t.Errorf("%s, %s: the legend names %s; there is only %q", chart, p.Title, m[1], resultLabels)
 					}
 				}
 				if q.LegendFormat == "" {
@@ -98,6 +101,7 @@ func TestDashboardsQueryExistingSeries(t *testing.T) {
 				}
 			}
 		}
+
 		for _, v := range g.Templating.List {
 			metric := regexp.MustCompile(`^label_values\((\w+)`).FindStringSubmatch(v.Definition)
 			if v.Type != "query" {
@@ -108,6 +112,7 @@ func TestDashboardsQueryExistingSeries(t *testing.T) {
 			}
 		}
 	}
+
 	const least = 70
 	if queries < least {
 		t.Errorf("only %d queries", queries)
@@ -117,55 +122,75 @@ func TestDashboardsQueryExistingSeries(t *testing.T) {
 func TestGrafanaCanDrawTheDashboards(t *testing.T) {
 	uids := map[string]bool{}
 	for chart, g := range dashboards(t) {
-		if g.UID != "spokedns-"+chart || uids[g.UID] || len(g.UID) > 40 || g.SchemaVersion != 39 || g.Title == "" {
+		hasWrongUID := g.UID != "spokedns-"+chart || uids[g.UID] || len(g.UID) > 40
+		if hasWrongUID || g.SchemaVersion != 39 || g.Title == "" {
 			t.Errorf("%s: uid %s, schema %d, title %q", chart, g.UID, g.SchemaVersion, g.Title)
 		}
 		uids[g.UID] = true
 		if len(g.Templating.List) == 0 || g.Templating.List[0].Name != "datasource" || g.Templating.List[0].Type != "datasource" {
 			t.Errorf("%s: the data source cannot be selected", chart)
 		}
-		taken, ids := map[[2]int]string{}, map[int]bool{}
+
+		taken := map[[2]int]string{}
+		ids := map[int]bool{}
 		for _, p := range g.Panels {
 			if ids[p.ID] || p.ID == 0 {
 				t.Errorf("%s, %s: id %d is taken", chart, p.Title, p.ID)
 			}
 			ids[p.ID] = true
-			at := p.GridPos
-			if at.X < 0 || at.W < 1 || at.H < 1 || at.X+at.W > 24 {
-				t.Errorf("%s, %s: does not fit in: %+v", chart, p.Title, at)
-			}
-			for x := at.X; x < at.X+at.W; x++ {
-				for y := at.Y; y < at.Y+at.H; y++ {
-					if other, is := taken[[2]int{x, y}]; is {
-						t.Fatalf("%s: %s overlaps %s", chart, p.Title, other)
-					}
-					taken[[2]int{x, y}] = p.Title
-				}
-			}
-			if p.Type == "row" {
-				continue
-			}
-			if !slices.Contains([]string{"stat", "timeseries", "state-timeline"}, p.Type) ||
-				p.Title == "" || p.Description == "" || p.FieldConfig.Defaults.Unit == "" {
-				t.Errorf("%s, %s: %+v", chart, p.Title, p)
-			}
-			steps := p.FieldConfig.Defaults.Thresholds.Steps
-			for i, s := range steps {
-				if (s.Value == nil) != (i == 0) || i > 1 && *s.Value < *steps[i-1].Value {
-					t.Errorf("%s, %s: the thresholds must start with null and ascend", chart, p.Title)
-				}
-			}
-			refs := map[string]bool{}
-			for _, q := range p.Targets {
-				if refs[q.RefID] || q.Instant == q.Range || q.Datasource.UID != "${datasource}" {
-					t.Errorf("%s, %s: %+v", chart, p.Title, q)
-				}
-				refs[q.RefID] = true
-			}
-			if p.Datasource.UID != "${datasource}" || len(refs) == 0 {
-				t.Errorf("%s, %s: data source %q, %d queries", chart, p.Title, p.Datasource.UID, len(refs))
+			placeGrafanaPanel(t, chart, p, taken)
+			if p.Type != "row" {
+				checkGrafanaPanel(t, chart, p)
 			}
 		}
+	}
+}
+
+// placeGrafanaPanel checks that a panel fits into free cells of the grid, and marks them as taken.
+func placeGrafanaPanel(t *testing.T, chart string, p grafanaPanel, taken map[[2]int]string) {
+	t.Helper()
+	at := p.GridPos
+	if at.X < 0 || at.W < 1 || at.H < 1 || at.X+at.W > 24 {
+		t.Errorf("%s, %s: does not fit in: %+v", chart, p.Title, at)
+	}
+	for x := at.X; x < at.X+at.W; x++ {
+		for y := at.Y; y < at.Y+at.H; y++ {
+			cell := [2]int{x, y}
+			if other, isTaken := taken[cell]; isTaken {
+				t.Fatalf("%s: %s overlaps %s", chart, p.Title, other)
+			}
+			taken[cell] = p.Title
+		}
+	}
+}
+
+// checkGrafanaPanel checks a panel's texts, thresholds and queries.
+func checkGrafanaPanel(t *testing.T, chart string, p grafanaPanel) {
+	t.Helper()
+	hasKnownType := slices.Contains([]string{"stat", "timeseries", "state-timeline"}, p.Type)
+	if !hasKnownType || p.Title == "" || p.Description == "" || p.FieldConfig.Defaults.Unit == "" {
+		t.Errorf("%s, %s: %+v", chart, p.Title, p)
+	}
+
+	steps := p.FieldConfig.Defaults.Thresholds.Steps
+	for i, s := range steps {
+		isFirst := i == 0
+		isNull := s.Value == nil
+		descends := i > 1 && !isNull && *s.Value < *steps[i-1].Value
+		if isNull != isFirst || descends {
+			t.Errorf("%s, %s: the thresholds must start with null and ascend", chart, p.Title)
+		}
+	}
+
+	refs := map[string]bool{}
+	for _, q := range p.Targets {
+		if refs[q.RefID] || q.Instant == q.Range || q.Datasource.UID != "${datasource}" {
+			t.Errorf("%s, %s: %+v", chart, p.Title, q)
+		}
+		refs[q.RefID] = true
+	}
+	if p.Datasource.UID != "${datasource}" || len(refs) == 0 {
+		t.Errorf("%s, %s: data source %q, %d queries", chart, p.Title, p.Datasource.UID, len(refs))
 	}
 }
 
@@ -180,7 +205,11 @@ func TestAnIdleClusterIsGreen(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, p := range dashboards(t)["webhook"].Panels {
-		if strings.HasPrefix(p.Title, "Last loop") && *p.FieldConfig.Defaults.Thresholds.Steps[1].Value > (idleWait+time.Minute).Seconds() {
+		if !strings.HasPrefix(p.Title, "Last loop") {
+			continue
+		}
+		greenUntil := *p.FieldConfig.Defaults.Thresholds.Steps[1].Value
+		if greenUntil > (idleWait + time.Minute).Seconds() {
 			return
 		}
 	}

@@ -35,7 +35,8 @@ func snippets(t *testing.T) (out []snippet) {
 		for i, block := range strings.Split(string(text), "```") {
 			head, code, _ := strings.Cut(block, "\n")
 			words := strings.Fields(head)
-			if i%2 == 1 && len(words) >= 3 && words[1] == "chart" {
+			isCode := i%2 == 1
+			if isCode && len(words) >= 3 && words[1] == "chart" {
 				out = append(out, snippet{page: strings.TrimPrefix(page, stack.Root()), chart: strings.Join(words[2:], " "), text: code})
 			}
 		}
@@ -106,8 +107,9 @@ func TestDocumentedExternalDNSCommandsHaveRequiredFlags(t *testing.T) {
 					continue
 				}
 				shown++
-				if !strings.Contains(flags, "--policy=") ||
-					!strings.Contains(flags, "--annotation-prefix=") && !strings.Contains(flags, "webhook-server") {
+				lacksPolicy := !strings.Contains(flags, "--policy=")
+				lacksPrefix := !strings.Contains(flags, "--annotation-prefix=") && !strings.Contains(flags, "webhook-server")
+				if lacksPolicy || lacksPrefix {
 					t.Errorf("%s shows a command without --policy or --annotation-prefix: external-dns --%s", path, flags)
 				}
 			}
@@ -132,13 +134,17 @@ func TestTheCompanionMatchesTheUpstreamChart(t *testing.T) {
 	deployment := get[appsv1.Deployment](theirs, "Deployment", "external-dns")
 	pod := deployment.Spec.Template
 	config := get[corev1.ConfigMap](ours, "ConfigMap", "dns-webhook").Data["config.yaml"]
+
 	mounted := false
 	for _, v := range pod.Spec.Volumes {
-		mounted = mounted || v.ConfigMap != nil && v.ConfigMap.Name == "dns-webhook"
+		if v.ConfigMap != nil && v.ConfigMap.Name == "dns-webhook" {
+			mounted = true
+		}
 	}
 	if !mounted {
 		t.Error("the pod does not mount ConfigMap dns-webhook")
 	}
+
 	for _, b := range all[rbacv1.ClusterRoleBinding](ours, "ClusterRoleBinding") {
 		if b.Subjects[0].Name != pod.Spec.ServiceAccountName {
 			t.Errorf("%s is for %s; the pod is %s", b.Name, b.Subjects[0].Name, pod.Spec.ServiceAccountName)
@@ -149,6 +155,7 @@ func TestTheCompanionMatchesTheUpstreamChart(t *testing.T) {
 			t.Errorf("the NetworkPolicy is for pods with %s=%s; the pod has %q", label, value, pod.Labels[label])
 		}
 	}
+
 	args := strings.Join(pod.Spec.Containers[0].Args, " ")
 	for flag, key := range map[string]string{
 		"--registry=":                 "registry: ",
@@ -156,8 +163,10 @@ func TestTheCompanionMatchesTheUpstreamChart(t *testing.T) {
 		"--txt-prefix=":               "txtPrefix: ",
 		"--txt-wildcard-replacement=": "txtWildcardReplacement: ",
 	} {
-		if a, b := after(args, flag), after(config, key); a == "" || a != b {
-			t.Errorf("external-dns has %s%s, the webhook %s%s", flag, a, key, b)
+		inFlags := after(args, flag)
+		inConfig := after(config, key)
+		if inFlags == "" || inFlags != inConfig {
+			t.Errorf("external-dns has %s%s, the webhook %s%s", flag, inFlags, key, inConfig)
 		}
 	}
 }

@@ -18,11 +18,11 @@ func TestADrainWithdrawsEverything(t *testing.T) {
 	if pod.Labels["dns.spokedns.io/drain"] != "true" {
 		t.Errorf("labels %v", pod.Labels)
 	}
+
+	compared := []string{"--source", "--label-filter", "--policy", "--interval", "--events", "--once", "--domain-filter", "--txt-owner-id"}
 	got := slices.DeleteFunc(slices.Clone(pod.Spec.Containers[0].Args), func(arg string) bool {
 		name, _, _ := strings.Cut(arg, "=")
-		return !slices.Contains([]string{
-			"--source", "--label-filter", "--policy", "--interval", "--events", "--once", "--domain-filter", "--txt-owner-id",
-		}, name)
+		return !slices.Contains(compared, name)
 	})
 	want := []string{
 		"--source=ingress", "--label-filter=dns.spokedns.io/drain,!dns.spokedns.io/drain", "--policy=sync",
@@ -31,10 +31,12 @@ func TestADrainWithdrawsEverything(t *testing.T) {
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("-want +got\n%s", diff)
 	}
+
 	config := get[corev1.ConfigMap](r, "ConfigMap", "edge-webhook").Data["config.yaml"]
 	if !strings.Contains(config, "maxDeleteShare: 1\n") || !strings.Contains(config, "maxDeleteMin: 5\n") ||
 		!strings.Contains(config, "deleteAfter: 0s\n") {
 		t.Errorf("the deletion limits could block the drain:\n%s", config)
 	}
+
 	expectRejected(t, "webhook", "testdata/webhook/noop.yaml", []wrong{{"drain=true", "would delete those of others"}})
 }

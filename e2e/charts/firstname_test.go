@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/spokedns/spokedns/e2e/stack"
@@ -24,6 +24,7 @@ func (s server) leadsToAFirstName(t *testing.T) {
 	if strings.Contains(output, "WARNING") {
 		t.Errorf("want no warning, because the release includes the zone CRDs:\n%s", output)
 	}
+
 	service, err := s.client.CoreV1().Services(fresh).Get(t.Context(), "internal-dns", metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
@@ -46,36 +47,40 @@ func (s server) leadsToAFirstName(t *testing.T) {
 		if out := s.runShell(commandsIn(output)); !strings.HasSuffix(out, want) {
 			t.Errorf("%+v: want at the end\n%sgot\n%s", test.ingress, want, out)
 		}
+
 		hello, err := s.client.NetworkingV1().Ingresses("default").Get(t.Context(), "hello", metav1.GetOptions{})
-		if err != nil || hello.Spec.Rules[0].Host != "hello.example.org" ||
-			hello.Spec.IngressClassName == nil || *hello.Spec.IngressClassName != "public" ||
-			hello.Annotations["external-dns.kubernetes.io/target"] != "10.0.0.80" {
+		if err != nil || !isIngressOfTheNotes(hello) {
 			t.Errorf("%v, %v", hello, err)
 		}
 		if err := s.client.NetworkingV1().Ingresses("default").Delete(t.Context(), "hello", metav1.DeleteOptions{}); err != nil {
 			t.Error(err)
 		}
 	}
+
 	if _, err := helm(t, "uninstall", "dns", "--namespace", fresh, "--no-hooks", "--kubeconfig", s.api.Kubeconfig); err != nil {
 		t.Error(err)
 	}
 }
 
+func isIngressOfTheNotes(ingress *networkingv1.Ingress) bool {
+	hasHost := ingress.Spec.Rules[0].Host == "hello.example.org"
+	hasClass := ingress.Spec.IngressClassName != nil && *ingress.Spec.IngressClassName == "public"
+	hasTarget := ingress.Annotations["external-dns.kubernetes.io/target"] == "10.0.0.80"
+	return hasHost && hasClass && hasTarget
+}
+
 // fakeRunningPod creates a pod whose status has the node's address.
 func (s server) fakeRunningPod(namespace, name, node string) {
 	s.Helper()
-	account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: "default"}}
-	if _, err := s.client.CoreV1().ServiceAccounts(namespace).Create(s.Context(), account, metav1.CreateOptions{}); err != nil &&
-		!apierrors.IsAlreadyExists(err) {
-		s.Fatal(err)
-	}
+	s.account(namespace, "default")
 	pod, err := s.client.CoreV1().Pods(namespace).Create(s.Context(), &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "named", Image: "named"}}},
 	}, metav1.CreateOptions{})
 	if err != nil {
 		s.Fatal(err)
 	}
-	pod.Status.HostIP, pod.Status.HostIPs = node, []corev1.HostIP{{IP: node}}
+	pod.Status.HostIP = node
+	pod.Status.HostIPs = []corev1.HostIP{{IP: node}}
 	if _, err := s.client.CoreV1().Pods(namespace).UpdateStatus(s.Context(), pod, metav1.UpdateOptions{}); err != nil {
 		s.Fatal(err)
 	}

@@ -29,7 +29,10 @@ func TestTheGuidesLeadToAFirstName(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	dir, azure, home := chartDir(t, "spokedns"), exampleFile("hub-and-spoke-azure")+",", exampleFile("home-lab")
+
+	dir := chartDir(t, "spokedns")
+	azure := exampleFile("hub-and-spoke-azure") + ","
+	home := exampleFile("home-lab")
 	for values, want := range map[string]struct{ name, address string }{
 		azure + exampleFile("environments/development"): {"public-ingress.dev.example.org", "203.0.113.11"},
 		azure + exampleFile("environments/staging"):     {"public-ingress.staging.example.org", "203.0.113.12"},
@@ -45,6 +48,7 @@ func TestTheGuidesLeadToAFirstName(t *testing.T) {
 			}
 			r := parsed(t, text)
 			config := get[corev1.ConfigMap](r, "ConfigMap", "edge-webhook").Data["config.yaml"]
+
 			cmd := exec.CommandContext(t.Context(), program, "plan", "--like="+valuesFile(t, text), "--file=-")
 			cmd.Stdin = strings.NewReader(objectsFor(r, config) + "---\n" + string(route))
 			out, _ := cmd.CombinedOutput()
@@ -54,6 +58,7 @@ func TestTheGuidesLeadToAFirstName(t *testing.T) {
 			if cmd.ProcessState.ExitCode() != 2 || !slices.ContainsFunc(strings.Split(string(out), "\n"), planned) {
 				t.Errorf("want %v:\n%s", want, out)
 			}
+
 			if strings.HasPrefix(values, home) {
 				lan := container(t, get[appsv1.Deployment](r, "Deployment", "edge-webhook").Spec.Template.Spec, "provider-lan")
 				if !slices.Contains(lan.Env, corev1.EnvVar{Name: "SERVER_PORT", Value: after(config, "url: http://127.0.0.1:")}) {
@@ -72,8 +77,9 @@ func TestViewsByNameRenderLikeAList(t *testing.T) {
 	)
 	dir := chartDir(t, "webhook")
 	list := render(t, dir, valuesFile(t, common+"config: {views: [{name: a, "+a+"}, {name: b, zones: [new.org], "+b+"}]}"))
-	byName := render(t, dir, valuesFile(t, common+"config: {views: {b: {zones: [old.org], "+b+"}, a: {"+a+"}, c: {"+a+"}}}")+","+
-		valuesFile(t, "config: {views: {b: {zones: [new.org]}, c: null}}"))
+	base := valuesFile(t, common+"config: {views: {b: {zones: [old.org], "+b+"}, a: {"+a+"}, c: {"+a+"}}}")
+	overlay := valuesFile(t, "config: {views: {b: {zones: [new.org]}, c: null}}")
+	byName := render(t, dir, base+","+overlay)
 	if diff := cmp.Diff(list.objects, byName.objects); diff != "" {
 		t.Error(diff)
 	}

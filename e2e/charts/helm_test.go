@@ -108,13 +108,20 @@ func parsed(t *testing.T, text string) release {
 			if _, _, err := strict.Decode([]byte(document), nil, nil); err != nil {
 				t.Errorf("%s %s: %v\n%s", u.GetKind(), u.GetName(), err, document)
 			}
-		} else if group := u.GroupVersionKind().Group; !strings.Contains(group, ".") ||
-			strings.HasSuffix(group, ".k8s.io") && group != "apiextensions.k8s.io" {
+		} else if isBuiltInAPIGroup(u.GroupVersionKind().Group) {
 			t.Errorf("%s %s: no such kind in %s", u.GetKind(), u.GetName(), u.GetAPIVersion())
 		}
 		r.objects = append(r.objects, u)
 	}
 	return r
+}
+
+// isBuiltInAPIGroup reports whether client-go must know all kinds of a group. It does not know CRDs.
+func isBuiltInAPIGroup(group string) bool {
+	if group == "apiextensions.k8s.io" {
+		return false
+	}
+	return !strings.Contains(group, ".") || strings.HasSuffix(group, ".k8s.io")
 }
 
 // kinds are the objects as "Kind name", in the order helm has them.

@@ -16,9 +16,13 @@ func TestHelmTestRunsLikeTheWebhook(t *testing.T) {
 	for _, values := range []string{"full", "providers"} {
 		r := render(t, chartDir(t, "webhook"), "testdata/webhook/"+values+".yaml")
 		deployment := all[appsv1.Deployment](r, "Deployment")[0]
-		pod, test := deployment.Spec.Template, get[corev1.Pod](r, "Pod", deployment.Name+"-test")
-		webhook, doctor := pod.Spec.InitContainers[len(pod.Spec.InitContainers)-1], test.Spec.Containers[0]
-		pod.Labels["app.kubernetes.io/name"], pod.Labels["sidecar.istio.io/inject"] = "spokedns-webhook-check", "false"
+		pod := deployment.Spec.Template
+		test := get[corev1.Pod](r, "Pod", deployment.Name+"-test")
+		webhook := pod.Spec.InitContainers[len(pod.Spec.InitContainers)-1]
+		doctor := test.Spec.Containers[0]
+		pod.Labels["app.kubernetes.io/name"] = "spokedns-webhook-check"
+		pod.Labels["sidecar.istio.io/inject"] = "false"
+
 		want := []any{
 			append([]string{"doctor", "--write"}, webhook.Args...), webhook.Env, webhook.VolumeMounts, pod.Labels,
 			pod.Spec.ServiceAccountName, pod.Spec.Volumes, len(pod.Spec.InitContainers) + len(pod.Spec.Containers) - 2,
@@ -57,7 +61,9 @@ func TestLongReleasesKeepTheirNames(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if want, got := "Service "+long[:kept]+"-"+chart, parsed(t, text).kinds(); !slices.Contains(got, want) {
+		want := "Service " + long[:kept] + "-" + chart
+		got := parsed(t, text).kinds()
+		if !slices.Contains(got, want) {
 			t.Errorf("no %s among %q", want, got)
 		}
 	}

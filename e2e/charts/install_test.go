@@ -15,6 +15,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/dynamic"
 
 	"github.com/spokedns/spokedns/e2e/stack"
 )
@@ -42,7 +43,8 @@ func (s server) uninstallsCleanly(t *testing.T) {
 	for _, chart := range chartNames(t) {
 		t.Run(chart, func(t *testing.T) {
 			s := s.on(t)
-			dir, values := chartDir(t, chart), cases(t, chart)[0]
+			dir := chartDir(t, chart)
+			values := cases(t, chart)[0]
 			if chart != "spokedns" {
 				values = "testdata/" + chart + "/least.yaml"
 			}
@@ -54,16 +56,19 @@ func (s server) uninstallsCleanly(t *testing.T) {
 				}
 				return out
 			}
+
 			run("install", "edge", dir, "--values", values, "--create-namespace", "--no-hooks")
 			before := s.labelledObjects()
 			if len(before) == 0 {
 				t.Fatal("nothing was installed")
 			}
+
 			run("upgrade", "edge", dir, "--values", values, "--no-hooks", "--set", change(chart))
 			run("rollback", "edge", "1", "--no-hooks")
 			if after := s.labelledObjects(); !slices.Equal(before, after) {
 				t.Errorf("installed %q, rolled back to %q", before, after)
 			}
+
 			run("uninstall", "edge", "--no-hooks")
 			if left := s.labelledObjects(); len(left) > 0 {
 				t.Errorf("left behind: %q", left)
@@ -82,6 +87,7 @@ func (s server) updatesCRDs(t *testing.T) {
 	if len(lines) != 2 {
 		t.Fatalf("docs/upgrading.md shows %d lines that update CRDs: %q", len(lines), lines)
 	}
+
 	crds := s.api.Dynamic.Resource(schema.GroupVersionResource{
 		Group:    "apiextensions.k8s.io",
 		Version:  "v1",
@@ -109,6 +115,7 @@ func (s server) updatesCRDs(t *testing.T) {
 			}
 			return regexp.MustCompile(`"name":"(Age|Older)"`).FindString(string(text))
 		}
+
 		var installed []string
 		for _, file := range files {
 			text, err := os.ReadFile(file)
@@ -120,17 +127,7 @@ func (s server) updatesCRDs(t *testing.T) {
 			if err := os.WriteFile(file, bytes.ReplaceAll(text, []byte("name: Age"), []byte("name: Older")), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			if err := crds.Delete(t.Context(), crd, metav1.DeleteOptions{}); err != nil {
-				t.Fatal(err)
-			}
-			if err := stack.Eventually(t.Context(), time.Minute, func(ctx context.Context) error {
-				if _, err := crds.Get(ctx, crd, metav1.GetOptions{}); !apierrors.IsNotFound(err) {
-					return fmt.Errorf("%s is still there: %w", crd, err)
-				}
-				return nil
-			}); err != nil {
-				t.Fatal(err)
-			}
+			deleteCRDAndWait(t, crds, crd)
 		}
 		if _, err := helm(
 			t, "install", "edge", older, "--values", "testdata/"+name+"/least.yaml", "--no-hooks",
@@ -139,19 +136,36 @@ func (s server) updatesCRDs(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, crd := range installed {
-			if is := column(crd); is != `"name":"Older"` {
-				t.Fatalf("helm installed no older %s: %s", crd, is)
+			if got := column(crd); got != `"name":"Older"` {
+				t.Fatalf("helm installed no older %s: %s", crd, got)
 			}
 		}
+
 		s.on(t).runShell([]string{"cd " + stack.Root(), command})
 		for _, crd := range installed {
-			if is := column(crd); is != `"name":"Age"` {
-				t.Errorf("%s: %s is still the older one: %s", command, crd, is)
+			if got := column(crd); got != `"name":"Age"` {
+				t.Errorf("%s: %s is still the older one: %s", command, crd, got)
 			}
 		}
 		if _, err := helm(t, "uninstall", "edge", "--no-hooks", "--namespace", namespace, "--kubeconfig", s.api.Kubeconfig); err != nil {
 			t.Error(err)
 		}
+	}
+}
+
+func deleteCRDAndWait(t *testing.T, crds dynamic.ResourceInterface, crd string) {
+	t.Helper()
+	if err := crds.Delete(t.Context(), crd, metav1.DeleteOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	err := stack.Eventually(t.Context(), time.Minute, func(ctx context.Context) error {
+		if _, err := crds.Get(ctx, crd, metav1.GetOptions{}); !apierrors.IsNotFound(err) {
+			return fmt.Errorf("%s is still there: %w", crd, err)
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
 }
 
@@ -181,9 +195,8 @@ func (s server) upgradesDespiteImmutableFields(t *testing.T) {
 // An upgrade publishes no object that was meant for another external-dns, and loses none.
 func (s server) keepsAnnotations(t *testing.T) {
 	chart := chartDir(t, "webhook")
-	older, both := []string{"--annotation-prefix=external-dns.alpha.kubernetes.io/"}, []string{
-		"--annotation-prefix=external-dns.kubernetes.io/", "--enable-legacy-annotation-prefix",
-	}
+	older := []string{"--annotation-prefix=external-dns.alpha.kubernetes.io/"}
+	both := []string{"--annotation-prefix=external-dns.kubernetes.io/", "--enable-legacy-annotation-prefix"}
 	for _, c := range []struct {
 		verb, set string
 		want      []string
@@ -203,6 +216,7 @@ func (s server) keepsAnnotations(t *testing.T) {
 		); err != nil {
 			t.Fatal(err)
 		}
+
 		deployment, err := s.client.AppsV1().Deployments(namespace).Get(t.Context(), "edge-webhook", metav1.GetOptions{})
 		if err != nil {
 			t.Fatal(err)

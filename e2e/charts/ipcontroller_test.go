@@ -25,6 +25,7 @@ func TestIPControllerPermissionsMatchTheDocs(t *testing.T) {
 	if n := len(all[rbacv1.Role](r, "Role")) + len(all[rbacv1.ClusterRole](r, "ClusterRole")); n != 1 {
 		t.Errorf("%d roles; want the one, by default nothing else is read", n)
 	}
+
 	full := render(t, chartDir(t, "ipcontroller"), "testdata/ipcontroller/full.yaml")
 	service := get[rbacv1.Role](full, "Role", "site-nginx")
 	if diff := cmp.Diff([]string{"get services. nginx"}, flattenRules(service.Rules)); diff != "" || service.Namespace != "ingress" {
@@ -79,6 +80,7 @@ status: {addresses: [{type: ExternalIP, address: "%s"}]}
 `, ipv4, ipv6)); err != nil {
 		t.Fatal(err)
 	}
+
 	processes := stack.ForTest(t)
 	program, err := stack.Program(t.Context(), "ipcontroller")
 	if err != nil {
@@ -94,6 +96,7 @@ status: {addresses: [{type: ExternalIP, address: "%s"}]}
 	if _, err := processes.Start(t.Context(), "ipcontroller", nil, cmd); err != nil {
 		t.Fatal(err)
 	}
+
 	var cm *corev1.ConfigMap
 	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) {
 		cm, err = s.client.CoreV1().ConfigMaps(namespace).Get(t.Context(), "wan", metav1.GetOptions{})

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -30,11 +31,8 @@ func (s server) awaitOpenAPI(kinds ...string) openapi {
 		if err := json.Unmarshal(text, &out); err != nil {
 			s.Fatal(err)
 		}
-		missing := false
-		for _, kind := range kinds {
-			missing = missing || len(out.files(kind)) == 0
-		}
-		if !missing {
+		isMissing := func(kind string) bool { return len(out.files(kind)) == 0 }
+		if !slices.ContainsFunc(kinds, isMissing) {
 			return out
 		}
 		if time.Now().After(end) {
@@ -75,7 +73,8 @@ func (o openapi) collect(name string, to map[string]any) {
 	}
 	to[name] = nil
 	strict := o.strict(o.Definitions[name], to)
-	switch name[strings.LastIndexByte(name, '.')+1:] { // OpenAPI declares a string, but the server also accepts numbers
+	typeName := name[strings.LastIndexByte(name, '.')+1:]
+	switch typeName { // OpenAPI declares a string, but the server also accepts numbers
 	case "IntOrString", "Quantity":
 		strict = map[string]any{"type": []string{"string", "number"}}
 	}
@@ -99,8 +98,9 @@ func (o openapi) strict(schema any, to map[string]any) any {
 		if ref, ok := v["$ref"].(string); ok {
 			o.collect(strings.TrimPrefix(ref, "#/definitions/"), to)
 		}
-		_, fields := v["properties"].(map[string]any)
-		if fields && v["additionalProperties"] == nil && v["x-kubernetes-preserve-unknown-fields"] != true {
+		_, hasFields := v["properties"].(map[string]any)
+		allowsOtherFields := v["additionalProperties"] != nil || v["x-kubernetes-preserve-unknown-fields"] == true
+		if hasFields && !allowsOtherFields {
 			out["additionalProperties"] = false
 		}
 		return out
@@ -117,6 +117,7 @@ func (s server) agreesWithKubeconform(t *testing.T) {
 	}
 	dir := t.TempDir()
 	known := s.awaitOpenAPI("ServiceMonitor", "PrometheusRule", "Certificate", "ExternalSecret", "DNSForwarding", "DNSServer", "DNSZone")
+
 	written := map[string]bool{}
 	conforms := func(t *testing.T, r release, manifest string) (string, error) {
 		files := map[string]any{}
@@ -135,12 +136,14 @@ func (s server) agreesWithKubeconform(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+
 		cmd := exec.CommandContext(t.Context(), program, "-strict", "-summary",
 			"-schema-location", filepath.Join(dir, "{{.ResourceKind}}{{.KindSuffix}}.json"))
 		cmd.Stdin = strings.NewReader(manifest)
 		out, err := cmd.CombinedOutput()
 		return string(out), err
 	}
+
 	everyCase(t, func(t *testing.T, _, dir, values string) {
 		text, err := manifest(t, dir, values)
 		if err != nil {
@@ -151,6 +154,7 @@ func (s server) agreesWithKubeconform(t *testing.T) {
 			t.Errorf("%v\n%s", err, out)
 		}
 	})
+
 	// To show that validation is active, kubeconform must reject mistakes in nested fields.
 	text, err := manifest(t, chartDir(t, "webhook"), "testdata/webhook/full.yaml")
 	if err != nil {

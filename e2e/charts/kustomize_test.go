@@ -23,14 +23,15 @@ func TestKustomizeBuildsTheOverlays(t *testing.T) {
 	}
 	s := startServer(t)
 	version := version(t)
-	for at, want := range map[string]struct{ image, dryRun, priority string }{
+
+	for overlay, want := range map[string]struct{ image, dryRun, priority string }{
 		"base":                 {image: "spokedns/webhook:" + version},
 		"overlays/development": {image: "registry.example.org/spokedns/webhook:" + version, dryRun: "true"},
 		"overlays/production":  {image: "registry.example.org/spokedns/webhook:" + version, priority: "system-cluster-critical"},
 	} {
-		t.Run(at, func(t *testing.T) {
-			out, err := exec.CommandContext(t.Context(), kubectl,
-				"kustomize", filepath.Join(stack.Root(), "charts", "kustomize", at)).CombinedOutput()
+		t.Run(overlay, func(t *testing.T) {
+			dir := filepath.Join(stack.Root(), "charts", "kustomize", overlay)
+			out, err := exec.CommandContext(t.Context(), kubectl, "kustomize", dir).CombinedOutput()
 			if err != nil {
 				t.Fatalf("%v:\n%s", err, out)
 			}
@@ -39,6 +40,7 @@ func TestKustomizeBuildsTheOverlays(t *testing.T) {
 			s.on(t).admitsPods(r)
 			config := get[corev1.ConfigMap](r, "ConfigMap", "spokedns-webhook").Data["config.yaml"]
 			checkWebhookConfig(t, program, config)
+
 			pod := get[appsv1.Deployment](r, "Deployment", "spokedns-webhook").Spec.Template.Spec
 			if got := pod.InitContainers[0].Image; got != want.image {
 				t.Errorf("image %s, want %s", got, want.image)
@@ -46,7 +48,7 @@ func TestKustomizeBuildsTheOverlays(t *testing.T) {
 			if got := after(config, "dryRun: "); got != want.dryRun {
 				t.Errorf("dryRun %q, want %q", got, want.dryRun)
 			}
-			if at != "base" {
+			if overlay != "base" {
 				got := get[appsv1.Deployment](r, "Deployment", "spokedns-ipcontroller").Spec.Template.Spec.Containers[0].Image
 				if got != "registry.example.org/spokedns/ipcontroller:"+version {
 					t.Errorf("ipcontroller has the image %s", got)

@@ -36,7 +36,8 @@ func TestLinkedFilesAndHeadingsExist(t *testing.T) {
 func anchorsOf(page string) (anchors []string) {
 	punctuation := regexp.MustCompile(`[^a-z0-9_ -]`)
 	for _, heading := range submatches(`(?m)^#+ (.+)$`, page) {
-		anchors = append(anchors, strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(heading), ""), " ", "-"))
+		plain := punctuation.ReplaceAllString(strings.ToLower(heading), "")
+		anchors = append(anchors, strings.ReplaceAll(plain, " ", "-"))
 	}
 	return anchors
 }

@@ -16,7 +16,8 @@ func openPolicies(r release) (names []string) {
 		for _, rule := range policy.Spec.Ingress {
 			for _, peer := range rule.From {
 				s := peer.NamespaceSelector
-				if s != nil && peer.PodSelector == nil && len(s.MatchLabels)+len(s.MatchExpressions) == 0 {
+				selectsAllNamespaces := s != nil && len(s.MatchLabels)+len(s.MatchExpressions) == 0
+				if selectsAllNamespaces && peer.PodSelector == nil {
 					names = append(names, policy.Name)
 				}
 			}
@@ -37,6 +38,7 @@ func TestExamplesRestrictAccessToMetrics(t *testing.T) {
 			t.Errorf("%s: every pod may reach %q", filepath.Base(example), names)
 		}
 	}
+
 	for _, sn := range snippets(t) {
 		if chart, _, _ := strings.Cut(sn.chart, " "); chart != "external-dns" {
 			if names := openPolicies(render(t, chartDir(t, chart), valuesFile(t, sn.text))); len(names) > 0 {
@@ -44,6 +46,7 @@ func TestExamplesRestrictAccessToMetrics(t *testing.T) {
 			}
 		}
 	}
+
 	everything := `{"install":{"ipcontroller":true,"corednsconfig":true,"zonecontroller":true,"centralDNS":true},` +
 		`"ipcontroller":{"image":{"repository":"r/i"}},"corednsconfig":{"image":{"repository":"r/c"}},` +
 		`"zonecontroller":{"image":{"repository":"r/z"}},` +
@@ -65,11 +68,13 @@ func TestNotesWarnOfUnrestrictedMetrics(t *testing.T) {
 		t.Helper()
 		return notes(t, append([]string{"edge", dir, "--namespace", namespace, "--dry-run=client", "--values", values}, args...)...)
 	}
+
 	for _, chart := range chartNames(t) {
 		if chart == "spokedns" || chart == "nameserver" { // these have no metrics of their own
 			continue
 		}
-		key, least := "metricsFrom", filepath.Join("testdata", chart, "least.yaml")
+		key := "metricsFrom"
+		least := filepath.Join("testdata", chart, "least.yaml")
 		if chart == "ipcontroller" {
 			key = "from"
 		}
@@ -77,13 +82,14 @@ func TestNotesWarnOfUnrestrictedMetrics(t *testing.T) {
 		if !strings.Contains(output, everyPod) || !strings.Contains(output, "networkPolicy (enabled, "+key+")") {
 			t.Errorf("%s: want it to say that every pod may read, and %s:\n%s", chart, key, output)
 		}
-		if output := notes(
-			chartDir(t, chart), least, "--set-json", "networkPolicy."+key+`=[{"podSelector":{}}]`,
-		); strings.Contains(output, everyPod) {
+		output = notes(chartDir(t, chart), least, "--set-json", "networkPolicy."+key+`=[{"podSelector":{}}]`)
+		if strings.Contains(output, everyPod) {
 			t.Errorf("%s, with %s:\n%s", chart, key, output)
 		}
 	}
-	umbrella, example := chartDir(t, "spokedns"), filepath.Join(stack.Root(), "charts", "spokedns", "examples", "changing-address.yaml")
+
+	umbrella := chartDir(t, "spokedns")
+	example := filepath.Join(stack.Root(), "charts", "spokedns", "examples", "changing-address.yaml")
 	if output := notes(umbrella, example); strings.Contains(output, everyPod) {
 		t.Errorf("the example:\n%s", output)
 	}

@@ -22,14 +22,16 @@ import (
 
 // At most one server is the primary, and the Service selects all servers except a hidden one.
 func TestValuesSelectThePrimaryNameServer(t *testing.T) {
-	dir, least := chartDir(t, "nameserver"), "testdata/nameserver/least.yaml"
+	dir := chartDir(t, "nameserver")
+	least := "testdata/nameserver/least.yaml"
 	const name = "edge-nameserver"
 	for primary, want := range map[string]map[string]v1alpha1.Role{
 		"First":  {name + "-0": v1alpha1.Primary, name + "-1": v1alpha1.Secondary},
 		"Hidden": {name + "-0": v1alpha1.Secondary, name + "-1": v1alpha1.Secondary, name + "-hidden-0": v1alpha1.Primary},
 		"None":   {name + "-0": v1alpha1.Secondary, name + "-1": v1alpha1.Secondary},
 	} {
-		r, got := render(t, dir, least, "--set", "primary="+primary), map[string]v1alpha1.Role{}
+		r := render(t, dir, least, "--set", "primary="+primary)
+		got := map[string]v1alpha1.Role{}
 		for _, s := range all[v1alpha1.DNSServer](r, "DNSServer") {
 			got[s.Name] = s.Spec.Role
 		}
@@ -38,8 +40,10 @@ func TestValuesSelectThePrimaryNameServer(t *testing.T) {
 		}
 		selector := get[corev1.Service](r, "Service", name).Spec.Selector
 		for _, pod := range pods(r) {
-			if is := matchesSelector(pod.Labels, selector); is != (pod.Name == name) {
-				t.Errorf("%s: the Service selects %s: %v", primary, pod.Name, is)
+			isSelected := matchesSelector(pod.Labels, selector)
+			isVisible := pod.Name == name
+			if isSelected != isVisible {
+				t.Errorf("%s: the Service selects %s: %v", primary, pod.Name, isSelected)
 			}
 		}
 	}
@@ -80,7 +84,8 @@ func TestBINDAcceptsTheConfiguration(t *testing.T) {
 		for _, values := range []string{"least", "full"} {
 			r := render(t, chartDir(t, "nameserver"), "testdata/nameserver/"+values+".yaml",
 				"--set", "tsig.existingSecret=", "--set", "control.existingSecret=")
-			name, dir := all[corev1.ConfigMap](r, "ConfigMap")[0].Name, t.TempDir()
+			name := all[corev1.ConfigMap](r, "ConfigMap")[0].Name
+			dir := t.TempDir()
 			files := map[string]string{
 				"named.conf": get[corev1.ConfigMap](r, "ConfigMap", name).Data["named.conf"],
 				"more":       `key "company" { algorithm hmac-sha256; secret "cHJvYmU="; };`,
@@ -92,14 +97,16 @@ func TestBINDAcceptsTheConfiguration(t *testing.T) {
 				}
 				files[use] = secret.StringData[entry]
 			}
-			here := strings.NewReplacer("/etc/nameserver/control/control.conf", dir+"/control", "/etc/nameserver/tsig/key", dir+"/tsig",
+
+			localPaths := strings.NewReplacer("/etc/nameserver/control/control.conf", dir+"/control", "/etc/nameserver/tsig/key", dir+"/tsig",
 				"/etc/nameserver/more/key", dir+"/more", "/var/cache/bind", dir)
 			for file, text := range files {
-				if err := os.WriteFile(filepath.Join(dir, file), []byte(here.Replace(text)), 0o600); err != nil {
+				if err := os.WriteFile(filepath.Join(dir, file), []byte(localPaths.Replace(text)), 0o600); err != nil {
 					t.Fatal(err)
 				}
 			}
-			if out, err := exec.CommandContext(t.Context(), program, filepath.Join(dir, "named.conf")).CombinedOutput(); err != nil || len(out) > 0 {
+			out, err := exec.CommandContext(t.Context(), program, filepath.Join(dir, "named.conf")).CombinedOutput()
+			if err != nil || len(out) > 0 {
 				t.Errorf("%s: %v\n%s", values, err, out)
 			}
 		}
@@ -117,7 +124,8 @@ func TestZoneNamesCanHaveASlash(t *testing.T) {
 			t.Errorf("named.conf lacks %s:\n%s", want, conf)
 		}
 	}
-	if z := get[v1alpha1.DNSZone](r, "DNSZone", "edge-nameserver-128-25.0.0.10.in-addr.arpa"); !strings.HasPrefix(z.Spec.ZoneName, "128/25.") {
+	z := get[v1alpha1.DNSZone](r, "DNSZone", "edge-nameserver-128-25.0.0.10.in-addr.arpa")
+	if !strings.HasPrefix(z.Spec.ZoneName, "128/25.") {
 		t.Errorf("zoneName is %q", z.Spec.ZoneName)
 	}
 }
@@ -138,12 +146,14 @@ func TestTheNameserverChartRefusesWrongValues(t *testing.T) {
 
 // BIND 9.20 accepts queries while it is still loading zones, so an open port is not enough.
 func TestTheNameServerProbeWaitsForAllZones(t *testing.T) {
-	script := all[corev1.ConfigMap](render(t, chartDir(t, "nameserver"), "testdata/nameserver/least.yaml"), "ConfigMap")[0].Data["loaded"]
+	r := render(t, chartDir(t, "nameserver"), "testdata/nameserver/least.yaml")
+	script := all[corev1.ConfigMap](r, "ConfigMap")[0].Data["loaded"]
 	rndc, err := stack.System("rndc", "bind9")
 	if err != nil {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
+
 	var zone strings.Builder
 	zone.WriteString("$TTL 60\n@ SOA ns1 admin 1 3600 600 604800 60\n@ NS ns1\nns1 A 192.0.2.1\n")
 	for i := range 30_000 {
@@ -160,6 +170,7 @@ func TestTheNameServerProbeWaitsForAllZones(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		host, port, _ := net.SplitHostPort(b.Control)
 		conf := filepath.Join(b.Dir, "rndc.conf")
 		text := fmt.Sprintf("key %q { algorithm %s; secret %q; };\noptions { default-server %s; default-port %s; default-key %[1]q; };\n",
@@ -167,6 +178,7 @@ func TestTheNameServerProbeWaitsForAllZones(t *testing.T) {
 		if err := os.WriteFile(conf, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
+
 		probe := strings.NewReplacer("rndc -c", rndc+" -c", "/etc/nameserver/config/rndc.conf", conf).Replace(script)
 		if err := stack.Eventually(t.Context(), time.Minute, func(ctx context.Context) error {
 			return exec.CommandContext(ctx, "sh", "-c", probe).Run()

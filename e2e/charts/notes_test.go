@@ -39,7 +39,7 @@ func TestNotesWarnOfCredentialsInTheValues(t *testing.T) {
 			"--values", "testdata/webhook/least.yaml",
 			"--set-json", `config.views=[{"name":"public","zones":["example.org"],"backend":`+backend+`}]`)
 		for line := range strings.Lines(output) {
-			if rest, is := strings.CutPrefix(line, "WARNING: "); is {
+			if rest, isWarning := strings.CutPrefix(line, "WARNING: "); isWarning {
 				lines = append(lines, strings.Fields(rest)[0])
 			}
 		}
@@ -76,6 +76,7 @@ func TestNotesShowHowToInstallMissingCRDs(t *testing.T) {
 	externalDNS := func(name string) string {
 		return apply("https://raw.githubusercontent.com/kubernetes-sigs/external-dns/v0.24.0/config/crd/standard/" + name)
 	}
+
 	for set, want := range map[string][]string{
 		"externalDNS.sources={ingress,service}":                     nil,
 		"externalDNS.sources={gateway-httproute,gateway-grpcroute}": {bundle("standard")},
@@ -98,6 +99,7 @@ func TestNotesShowHowToInstallMissingCRDs(t *testing.T) {
 			t.Errorf("%s: -want +got\n%s", set, diff)
 		}
 	}
+
 	page, err := os.ReadFile(filepath.Join(stack.Root(), "docs", "install.md"))
 	if err != nil {
 		t.Fatal(err)

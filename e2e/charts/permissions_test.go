@@ -63,17 +63,20 @@ func TestWebhookPermissionsMatchTheDocs(t *testing.T) {
 	if diff := cmp.Diff(flattenRules(documented(t, "kubernetes.md", "spokedns-webhook")), flattenRules(role.Rules)); diff != "" {
 		t.Errorf("documented -, chart +:\n%s", diff)
 	}
+
 	site := get[rbacv1.Role](r, "Role", "dns-everything-target-site")
-	if diff := cmp.Diff(flattenRules(documented(t, "wan-ip.md", "spokedns-wan-ip")), flattenRules(site.Rules)); diff != "" ||
-		site.Namespace != "wan" {
+	diff := cmp.Diff(flattenRules(documented(t, "wan-ip.md", "spokedns-wan-ip")), flattenRules(site.Rules))
+	if diff != "" || site.Namespace != "wan" {
 		t.Errorf("in %s: documented -, chart +:\n%s", site.Namespace, diff)
 	}
+
 	lab := get[rbacv1.Role](r, "Role", "dns-everything-target-lab_2")
-	diff := cmp.Diff([]string{"get configmaps. lab-address", "list configmaps. lab-address", "watch configmaps. lab-address"},
+	diff = cmp.Diff([]string{"get configmaps. lab-address", "list configmaps. lab-address", "watch configmaps. lab-address"},
 		flattenRules(lab.Rules))
 	if diff != "" || lab.Namespace != namespace {
 		t.Errorf("in %s:\n%s", lab.Namespace, diff)
 	}
+
 	events := get[rbacv1.Role](r, "Role", "dns-everything-events")
 	if diff := cmp.Diff([]string{"create events. *"}, flattenRules(events.Rules)); diff != "" || events.Namespace != namespace {
 		t.Errorf("in %s:\n%s", events.Namespace, diff)
@@ -108,18 +111,30 @@ func TestPermissionsDependOnTheSources(t *testing.T) {
 	}
 	const gateway, istio = ".gateway.networking.k8s.io", ".networking.istio.io"
 	for source, want := range map[string]struct{ webhook, externalDNS []string }{
-		"ingress": {read("ingresses.networking.k8s.io", "ingressclasses.networking.k8s.io"), read("ingresses.networking.k8s.io")},
-		"service": {read("services."), read("services.", "pods.", "nodes.", "endpointslices.discovery.k8s.io")},
-		"node":    {nil, read("nodes.")},
-		"crd": {read("dnsendpoints.externaldns.k8s.io"),
-			append(read("dnsendpoints.externaldns.k8s.io"), "update dnsendpoints/status.externaldns.k8s.io *")},
-		"gateway-httproute": {read(
-			"namespaces.", "gateways"+gateway, "listenersets"+gateway, "httproutes"+gateway, "xlistenersets.gateway.networking.x-k8s.io",
-		),
-			read("gateways"+gateway, "httproutes"+gateway, "namespaces.")},
-		"istio-gateway": {read("services.", "ingresses.networking.k8s.io", "ingressclasses.networking.k8s.io", "gateways"+istio),
-			read("services.", "ingresses.networking.k8s.io", "gateways"+istio)},
-		"openshift-route": {nil, read("routes.route.openshift.io")},
+		"ingress": {
+			webhook:     read("ingresses.networking.k8s.io", "ingressclasses.networking.k8s.io"),
+			externalDNS: read("ingresses.networking.k8s.io"),
+		},
+		"service": {
+			webhook:     read("services."),
+			externalDNS: read("services.", "pods.", "nodes.", "endpointslices.discovery.k8s.io"),
+		},
+		"node": {externalDNS: read("nodes.")},
+		"crd": {
+			webhook:     read("dnsendpoints.externaldns.k8s.io"),
+			externalDNS: append(read("dnsendpoints.externaldns.k8s.io"), "update dnsendpoints/status.externaldns.k8s.io *"),
+		},
+		"gateway-httproute": {
+			webhook: read(
+				"namespaces.", "gateways"+gateway, "listenersets"+gateway, "httproutes"+gateway, "xlistenersets.gateway.networking.x-k8s.io",
+			),
+			externalDNS: read("gateways"+gateway, "httproutes"+gateway, "namespaces."),
+		},
+		"istio-gateway": {
+			webhook:     read("services.", "ingresses.networking.k8s.io", "ingressclasses.networking.k8s.io", "gateways"+istio),
+			externalDNS: read("services.", "ingresses.networking.k8s.io", "gateways"+istio),
+		},
+		"openshift-route": {externalDNS: read("routes.route.openshift.io")},
 	} {
 		r := render(t, chartDir(t, "webhook"), "testdata/webhook/least.yaml", "--set", "externalDNS.sources={"+source+"}")
 		got := map[string][]string{}
@@ -142,10 +157,10 @@ func TestPermissionsDependOnTheSources(t *testing.T) {
 // Pods often have credentials in their variables. external-dns reads pods and nodes only for some types of Services.
 func TestPermissionsDependOnTheServiceTypes(t *testing.T) {
 	for set, want := range map[string]struct{ pods, nodes bool }{
-		"{LoadBalancer,ExternalName}": {false, false},
-		"{ClusterIP}":                 {true, false},
-		"{NodePort}":                  {true, true},
-		"{LoadBalancer},externalDNS.extraArgs[0]=--service-type-filter=NodePort": {true, true},
+		"{LoadBalancer,ExternalName}": {pods: false, nodes: false},
+		"{ClusterIP}":                 {pods: true, nodes: false},
+		"{NodePort}":                  {pods: true, nodes: true},
+		"{LoadBalancer},externalDNS.extraArgs[0]=--service-type-filter=NodePort": {pods: true, nodes: true},
 	} {
 		r := render(t, chartDir(t, "webhook"), "testdata/webhook/least.yaml", "--set", "externalDNS.serviceTypes="+set)
 		got := flattenRules(get[rbacv1.ClusterRole](r, "ClusterRole", "dns:edge-webhook:external-dns").Rules)

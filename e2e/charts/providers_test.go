@@ -35,12 +35,13 @@ func TestProvidersHaveContainersOfTheirOwn(t *testing.T) {
 	r := render(t, chartDir(t, "webhook"), "testdata/webhook/providers.yaml")
 	deployment := get[appsv1.Deployment](r, "Deployment", "edge-webhook")
 	pod := deployment.Spec.Template.Spec
-	called := func(c corev1.Container) string { return c.Name }
+	nameOf := func(c corev1.Container) string { return c.Name }
 	// A provider that ignores SIGTERM is stopped last. One that could bind the webhook's health port starts after the webhook.
-	if diff := cmp.Diff([]string{"provider-pdns", "webhook", "external-dns", "provider-unifi"},
-		slices.Concat(names(pod.InitContainers, called), names(pod.Containers, called))); diff != "" {
+	order := slices.Concat(names(pod.InitContainers, nameOf), names(pod.Containers, nameOf))
+	if diff := cmp.Diff([]string{"provider-pdns", "webhook", "external-dns", "provider-unifi"}, order); diff != "" {
 		t.Errorf("the order of containers: %s", diff)
 	}
+
 	for name, want := range map[string][]string{
 		"provider-pdns":  {writeTimeout, "EXTERNAL_DNS_WEBHOOK_PROVIDER_MAX_BODY_SIZE", "EXTERNAL_DNS_PDNS_API_KEY", "/etc/powerdns"},
 		"provider-unifi": {"UNIFI_HOST", "SERVER_PORT"},
@@ -51,12 +52,13 @@ func TestProvidersHaveContainersOfTheirOwn(t *testing.T) {
 		"external-dns": {"EXTERNAL_DNS_WEBHOOK_PROVIDER_MAX_BODY_SIZE"},
 	} {
 		c := container(t, pod, name)
-		has := slices.Concat(names(c.Env, func(e corev1.EnvVar) string { return e.Name }),
-			names(c.VolumeMounts, func(m corev1.VolumeMount) string { return m.MountPath }))
-		if diff := cmp.Diff(want, has); diff != "" {
+		variables := names(c.Env, func(e corev1.EnvVar) string { return e.Name })
+		mounts := names(c.VolumeMounts, func(m corev1.VolumeMount) string { return m.MountPath })
+		if diff := cmp.Diff(want, slices.Concat(variables, mounts)); diff != "" {
 			t.Errorf("%s has other variables and files: %s", name, diff)
 		}
 	}
+
 	want := []string{
 		"--webhook-server", "--provider=pdns", "--source=fake", "--policy=sync", "--metrics-address=:7980", "--log-level=info",
 		"--log-format=text", "--pdns-server=http://pdns.example.net:8081", "--domain-filter=example.org",
@@ -68,6 +70,7 @@ func TestProvidersHaveContainersOfTheirOwn(t *testing.T) {
 		!slices.Contains(container(t, pod, "external-dns").Args, "--webhook-provider-url=http://127.0.0.1:8887/labels") {
 		t.Error("external-dns does not use the webhook's listen address")
 	}
+
 	config := get[corev1.ConfigMap](r, "ConfigMap", "edge-webhook").Data["config.yaml"]
 	if !strings.Contains(config, "provider: pdns\n") || !strings.Contains(config, "url: http://127.0.0.1:8889\n") ||
 		strings.Contains(config, "provider: unifi") {

@@ -52,15 +52,18 @@ func TestExamplesPublishOnlyWhatIsDeclaredPublic(t *testing.T) {
 		} {
 			t.Run(name+"/"+label, func(t *testing.T) {
 				r := render(t, umbrella, example, args...)
-				config, sources := get[corev1.ConfigMap](r, "ConfigMap", "edge-webhook").Data["config.yaml"], sourcesOf(r)
+				config := get[corev1.ConfigMap](r, "ConfigMap", "edge-webhook").Data["config.yaml"]
+				sources := sourcesOf(r)
 				views := plannedNames(r, config, sources)
 				if name != "landscape-cluster" {
 					checkPublic(t, views["public"], sources)
 				} else if _, found := views["public"]; found || !slices.Contains(views["internal"], "internal-route") {
 					t.Errorf("want no public view, and routes in the internal one: %q", views)
 				}
+
 				internal, found := views["internal"]
-				if cloud := slices.Contains([]string{"aws", "azure", "google"}, strings.TrimPrefix(name, "hub-and-spoke-")); cloud && !found {
+				isInCloud := slices.Contains([]string{"aws", "azure", "google"}, strings.TrimPrefix(name, "hub-and-spoke-"))
+				if isInCloud && !found {
 					t.Error("no internal view")
 				}
 				if found && args != nil {
@@ -165,19 +168,23 @@ func plannedNames(r release, config string, sources []string) map[string][]strin
 	if err != nil || strings.Contains(string(out), ".rules[") {
 		t.Errorf("--check: %v, want no warning about rules:\n%s", err, out)
 	}
+
 	args := []string{"plan", file, "--file=-", "--empty-zones", "--output=json", "--namespace=" + namespace, "--"}
 	args = append(args, "--managed-record-types=TXT") // in addition to the chart's
-	args = append(args, slices.DeleteFunc(flagsOfExternalDNS(r), func(arg string) bool { return strings.HasPrefix(arg, "--source=") })...)
+	isSource := func(arg string) bool { return strings.HasPrefix(arg, "--source=") }
+	args = append(args, slices.DeleteFunc(flagsOfExternalDNS(r), isSource)...)
 	for _, source := range sources {
 		args = append(args, "--source="+source)
 	}
 	cmd := exec.CommandContext(t.Context(), program, args...)
 	var stderr bytes.Buffer
-	cmd.Stdin, cmd.Stderr = strings.NewReader(objectsFor(r, config)), &stderr
+	cmd.Stdin = strings.NewReader(objectsFor(r, config))
+	cmd.Stderr = &stderr
 	out, err = cmd.Output()
 	if exit, ok := errors.AsType[*exec.ExitError](err); !ok || exit.ExitCode() != 2 {
 		t.Fatalf("plan: %v, want exit status 2:\n%s%s", err, out, &stderr)
 	}
+
 	var plan struct {
 		Views []struct {
 			Name   string
@@ -191,6 +198,7 @@ func plannedNames(r release, config string, sources []string) map[string][]strin
 	if err := json.Unmarshal(out, &plan); err != nil {
 		t.Fatalf("%v:\n%s", err, out)
 	}
+
 	views := map[string][]string{}
 	for _, v := range plan.Views {
 		if v.Public != (v.Name == "public") {
@@ -198,7 +206,8 @@ func plannedNames(r release, config string, sources []string) map[string][]strin
 		}
 		var names []string
 		for _, n := range v.Names {
-			if label, _, _ := strings.Cut(n.Host, "."); len(n.After) > 0 {
+			if len(n.After) > 0 {
+				label, _, _ := strings.Cut(n.Host, ".")
 				names = append(names, label)
 			}
 		}
@@ -223,6 +232,7 @@ func objectsFor(r release, config string) string {
 	if zones := file.Views[0].Zones; len(zones) > 0 {
 		objects = strings.ReplaceAll(objects, "example.org", zones[0])
 	}
+
 	more := []any{siteAddress(r.t)}
 	for _, u := range r.objects {
 		if u.GetKind() == "DNSZone" {
@@ -253,6 +263,9 @@ func siteAddress(t *testing.T) *corev1.ConfigMap {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cm.APIVersion, cm.Kind, cm.Namespace, cm.Name = "v1", "ConfigMap", namespace, "spokedns-wan-ip"
+	cm.APIVersion = "v1"
+	cm.Kind = "ConfigMap"
+	cm.Namespace = namespace
+	cm.Name = "spokedns-wan-ip"
 	return cm
 }

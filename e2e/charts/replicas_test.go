@@ -60,10 +60,12 @@ func TestANewPodIsReadyBeforeTheOldOneEnds(t *testing.T) {
 		{"least", []string{"--set", "config.kubernetes.enabled=false"}, appsv1.RecreateDeploymentStrategyType}, // a Lease is in the cluster
 		{"least", []string{"--set", "drain=true", "--set", "replicas=2"}, appsv1.RecreateDeploymentStrategyType},
 	} {
-		d := get[appsv1.Deployment](render(t, chartDir(t, "webhook"), "testdata/webhook/"+c.values+".yaml", c.set...), "Deployment", name).Spec
+		r := render(t, chartDir(t, "webhook"), "testdata/webhook/"+c.values+".yaml", c.set...)
+		d := get[appsv1.Deployment](r, "Deployment", name).Spec
 		webhook := container(t, d.Template.Spec, "webhook")
 		elects := slices.Contains(webhook.Args, "--lease="+name)
-		if d.Strategy.Type != c.want || elects != (c.want == appsv1.RollingUpdateDeploymentStrategyType) {
+		mustElect := c.want == appsv1.RollingUpdateDeploymentStrategyType
+		if d.Strategy.Type != c.want || elects != mustElect {
 			t.Errorf("%s %v: %s, elects %t; must be %s", c.values, c.set, d.Strategy.Type, elects, c.want)
 		}
 		if !slices.Contains(webhook.Env, corev1.EnvVar{Name: "STATE_LEASE", Value: name}) {

@@ -133,6 +133,7 @@ func promtool(t *testing.T, rules []alert, table []alertCase) {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
+
 	var cases []any
 	for _, f := range table {
 		for values, count := range map[string]int{f.fires: 1, f.silent: 0} {
@@ -152,6 +153,7 @@ func promtool(t *testing.T, rules []alert, table []alertCase) {
 			})
 		}
 	}
+
 	write := func(name string, content any) string {
 		text, err := yaml.Marshal(content)
 		if err != nil {
@@ -165,6 +167,7 @@ func promtool(t *testing.T, rules []alert, table []alertCase) {
 	}
 	file := write("rules.yaml", map[string]any{"groups": []any{map[string]any{"name": "chart", "rules": rules}}})
 	tests := write("tests.yaml", map[string]any{"rule_files": []string{file}, "evaluation_interval": "1m", "tests": cases})
+
 	for _, args := range [][]string{{"check", "rules", "--lint-fatal", file}, {"test", "rules", tests}} {
 		if out, err := exec.CommandContext(t.Context(), program, args...).CombinedOutput(); err != nil {
 			t.Errorf("promtool %s: %v\n%s", strings.Join(args[:2], " "), err, out)

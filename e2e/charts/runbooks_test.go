@@ -43,12 +43,15 @@ func TestEveryAlertHasItsRunbook(t *testing.T) {
 		for _, a := range alerts(t, chart) {
 			want = append(want, a.Alert)
 		}
-		for _, a := range rules(render(t, chartDir(t, chart), "testdata/"+chart+"/least.yaml", "--set", "prometheusRule.enabled=true")) {
-			if page := "https://github.com/spokedns/spokedns/blob/main/docs/runbooks/" + a.Alert + ".md"; a.Annotations["runbook_url"] != page {
+		defaults := render(t, chartDir(t, chart), "testdata/"+chart+"/least.yaml", "--set", "prometheusRule.enabled=true")
+		for _, a := range rules(defaults) {
+			page := "https://github.com/spokedns/spokedns/blob/main/docs/runbooks/" + a.Alert + ".md"
+			if a.Annotations["runbook_url"] != page {
 				t.Errorf("%s: by default its runbook is %q, want %s", a.Alert, a.Annotations["runbook_url"], page)
 			}
 		}
 	}
+
 	pages := runbooks(t)
 	var got []string
 	for name, page := range pages {
@@ -60,6 +63,7 @@ func TestEveryAlertHasItsRunbook(t *testing.T) {
 		if diff := cmp.Diff(wanted, submatches(`(?m)^## (.+)$`, page)); diff != "" || !strings.HasPrefix(page, "# "+name+"\n") {
 			t.Errorf("%s: headings: %s", name, diff)
 		}
+
 		_, diagnosis, _ := strings.Cut(page, "## Diagnosis")
 		diagnosis, causes, _ := strings.Cut(diagnosis, "## Causes and fixes")
 		for i, block := range strings.Split(diagnosis, "\n    $ ")[1:] {
@@ -78,6 +82,7 @@ func TestEveryAlertHasItsRunbook(t *testing.T) {
 			t.Errorf("the list of runbooks does not have %s", name)
 		}
 	}
+
 	slices.Sort(want)
 	slices.Sort(got)
 	if diff := cmp.Diff(want, got); diff != "" {
@@ -87,7 +92,8 @@ func TestEveryAlertHasItsRunbook(t *testing.T) {
 
 // This covers series, and the settings of the charts and the webhook.
 func TestRunbookReferencesExist(t *testing.T) {
-	known, settings := knownSeries(t), settings(t)
+	known := knownSeries(t)
+	settings := settings(t)
 	values := umbrellaSchema(t)
 	for name, page := range runbooks(t) {
 		for _, series := range submatches(`\b((?:spokedns|etcd)_[a-z_]+[a-z])`, page) {
@@ -149,9 +155,12 @@ func TestRunbooksQuoteExistingLogMessages(t *testing.T) {
 		}
 	}
 	source := regexp.MustCompile(`"\s*\+\s*"`).ReplaceAllString(code.String(), "") // join concatenated string literals
+
 	checked := 0
 	for name, page := range runbooks(t) {
-		for _, msg := range append(submatches(`level=[A-Z]+ msg="([^"]+)"`, page), submatches(`level=[A-Z]+ msg=([^" ]+)`, page)...) {
+		quoted := submatches(`level=[A-Z]+ msg="([^"]+)"`, page)
+		unquoted := submatches(`level=[A-Z]+ msg=([^" ]+)`, page)
+		for _, msg := range append(quoted, unquoted...) {
 			checked++
 			if !strings.Contains(source, `"`+msg+`"`) {
 				t.Errorf("%s: no program logs %q", name, msg)
@@ -180,6 +189,7 @@ func TestRunbooksUseFlagsThatExist(t *testing.T) {
 		}
 		programs[program] = path
 	}
+
 	help := map[string]string{}
 	helpOf := func(program string, args ...string) string {
 		key := program + " " + strings.Join(args, " ")
@@ -194,6 +204,7 @@ func TestRunbooksUseFlagsThatExist(t *testing.T) {
 		}
 		return help[key]
 	}
+
 	checked := 0
 	for name, page := range runbooks(t) {
 		commands := append(submatches(`(?m)^    \$ (.+)$`, page),
@@ -204,27 +215,10 @@ func TestRunbooksUseFlagsThatExist(t *testing.T) {
 				if programs[words[0]] == "" {
 					continue
 				}
-				var known string
-				sub := words[1:]
-				for len(sub) > 1 && (sub[0] == "-n" || strings.HasPrefix(sub[0], "--kubeconfig=")) {
-					if sub[0] == "-n" {
-						sub = sub[1:]
-					}
-					sub = sub[1:]
-				}
-				switch words[0] {
-				case "kubectl":
-					known = helpOf("kubectl", "options") + helpOf("kubectl", sub[0], "--help")
-					if sub[0] == "rollout" || sub[0] == "auth" {
-						known = helpOf("kubectl", "options") + helpOf("kubectl", sub[0], sub[1], "--help")
-					}
-				case "helm", "corednsconfig", "zonecontroller":
-					known = helpOf(words[0], sub[0], "--help")
-				default:
-					known = helpOf(words[0], "--help=all")
-				}
+				known := helpForRunbookCommand(words, helpOf)
+				outerCommand, _, hasInnerCommand := strings.Cut(command, " -- ")
 				for _, flag := range submatches(`(?:^|\s)(--[a-z][a-z-]+|-[a-zA-Z]\b)`, " "+strings.Join(words, " ")) {
-					if strings.Contains(command, " -- ") && !strings.Contains(strings.Split(command, " -- ")[0], flag) {
+					if hasInnerCommand && !strings.Contains(outerCommand, flag) {
 						continue // of the program that runs inside
 					}
 					checked++
@@ -238,4 +232,38 @@ func TestRunbooksUseFlagsThatExist(t *testing.T) {
 	if checked < 100 {
 		t.Errorf("only %d flags", checked)
 	}
+}
+
+// helpForRunbookCommand returns the help that lists the flags of a command.
+func helpForRunbookCommand(words []string, helpOf func(program string, args ...string) string) string {
+	program := words[0]
+	sub := withoutLeadingClusterFlags(words[1:])
+	switch program {
+	case "kubectl":
+		options := helpOf("kubectl", "options")
+		help := helpOf("kubectl", sub[0], "--help")
+		if sub[0] == "rollout" || sub[0] == "auth" {
+			help = helpOf("kubectl", sub[0], sub[1], "--help")
+		}
+		return options + help
+	case "helm", "corednsconfig", "zonecontroller":
+		return helpOf(program, sub[0], "--help")
+	default:
+		return helpOf(program, "--help=all")
+	}
+}
+
+// withoutLeadingClusterFlags removes the namespace and the kubeconfig that precede a subcommand.
+func withoutLeadingClusterFlags(args []string) []string {
+	for len(args) > 1 {
+		switch {
+		case args[0] == "-n":
+			args = args[2:]
+		case strings.HasPrefix(args[0], "--kubeconfig="):
+			args = args[1:]
+		default:
+			return args
+		}
+	}
+	return args
 }

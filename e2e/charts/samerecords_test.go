@@ -16,6 +16,7 @@ func TestTheChartGivesTheRecordsOfItsConfiguration(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	const object = `{apiVersion: %s, metadata: {name: %[2]s, namespace: a, labels: {tier: %[2]s}}, spec: {ingressClassName: %[2]s, %s}}`
 	var objects []string
 	for kind, hosts := range map[string]string{
@@ -27,6 +28,7 @@ func TestTheChartGivesTheRecordsOfItsConfiguration(t *testing.T) {
 		}
 	}
 	file := valuesFile(t, strings.Join(objects, "\n---\n"))
+
 	planned := func(flag, content string) []string {
 		out, _ := exec.CommandContext(t.Context(), program, "plan", flag+valuesFile(t, content), "--file="+file).CombinedOutput()
 		names := submatches(`\+ (\S+\.example\.org)`, string(out))
@@ -35,6 +37,7 @@ func TestTheChartGivesTheRecordsOfItsConfiguration(t *testing.T) {
 		}
 		return names
 	}
+
 	for _, match := range []string{"ingressClasses: [internal]", "labels: {tier: internal}", "kinds: [httpproxy]"} {
 		config := "{views: [{name: a, zones: [example.org], backend: {memory: {}}, " +
 			"rules: [{match: {" + match + "}, action: drop}, {action: keep}]}]}"

@@ -30,14 +30,19 @@ func knownSeries(t *testing.T) series {
 		"up":                            nil,                                     // from Prometheus
 		"process_resident_memory_bytes": nil,                                     // from client_golang
 	}
+
 	row := regexp.MustCompile("(?m)^\\| `(spokedns_\\w+)` \\| \\w+ \\|([^|]*)\\|")
 	for _, m := range row.FindAllStringSubmatch(text(t, stack.Root(), "docs", "metrics.md"), -1) {
 		known[m[1]] = append(known[m[1]], words(m[2])...)
 	}
+
 	row = regexp.MustCompile(`(?m)^\| (\w+) +\| \w+ +\| (\w*) +\|([^|]*)\|`)
-	for _, m := range row.FindAllStringSubmatch(text(t, module(t, "", "sigs.k8s.io/external-dns"), "docs", "monitoring", "metrics.md"), -1) {
-		known["external_dns_"+strings.TrimPrefix(m[2]+"_", "_")+m[1]] = words(m[3])
+	externalDNSMetrics := text(t, module(t, "", "sigs.k8s.io/external-dns"), "docs", "monitoring", "metrics.md")
+	for _, m := range row.FindAllStringSubmatch(externalDNSMetrics, -1) {
+		name, subsystem, labelList := m[1], m[2], m[3]
+		known["external_dns_"+strings.TrimPrefix(subsystem+"_", "_")+name] = words(labelList)
 	}
+
 	row = regexp.MustCompile("`(coredns_\\w+)\\{([^}]*)\\}`")
 	coredns := module(t, ".", "github.com/coredns/coredns")
 	for _, plugin := range []string{"metrics", "cache", "reload"} {
@@ -45,12 +50,14 @@ func knownSeries(t *testing.T) series {
 			known[m[1]] = words(m[2])
 		}
 	}
+
 	row = regexp.MustCompile(`NewDesc\("(certmanager_\w+)", "[^"]*", \[\]string\{([^}]*)\}`)
-	for _, m := range row.FindAllStringSubmatch(
-		text(t, module(t, "tools/crds", "github.com/cert-manager/cert-manager"), "internal", "collectors", "certificate_collector.go"), -1,
-	) {
+	certManager := module(t, "tools/crds", "github.com/cert-manager/cert-manager")
+	collector := text(t, certManager, "internal", "collectors", "certificate_collector.go")
+	for _, m := range row.FindAllStringSubmatch(collector, -1) {
 		known[m[1]] = words(m[2])
 	}
+
 	etcd, err := stack.ForTest(t).Etcd(t.Context(), stack.EtcdConfig{NoSync: true})
 	if err != nil {
 		t.Fatal(err)
@@ -67,6 +74,7 @@ func knownSeries(t *testing.T) series {
 			}
 		}
 	}
+
 	const least = 100 // fewer means that a page is no longer parsed correctly
 	if len(known) < least {
 		t.Fatalf("only %d series are known", len(known))
@@ -108,7 +116,8 @@ func (s series) labelsOf(name string) ([]string, error) {
 	found, ok := s[name]
 	for _, suffix := range []string{"_bucket", "_sum", "_count"} {
 		if base, cut := strings.CutSuffix(name, suffix); cut && !ok {
-			if found, ok = s[base]; suffix == "_bucket" {
+			found, ok = s[base]
+			if suffix == "_bucket" {
 				found = append(slices.Clone(found), "le")
 			}
 		}
@@ -168,11 +177,11 @@ func (s series) selected(n *parser.VectorSelector) ([]string, error) {
 
 func (s series) called(n *parser.Call) (out []string, err error) {
 	for _, arg := range n.Args {
-		of, err := s.labels(arg)
+		argLabels, err := s.labels(arg)
 		if err != nil {
 			return nil, err
 		}
-		out = append(out, of...)
+		out = append(out, argLabels...)
 	}
 	switch n.Func.Name {
 	case "histogram_quantile":
@@ -187,17 +196,17 @@ func (s series) called(n *parser.Call) (out []string, err error) {
 }
 
 func (s series) aggregated(n *parser.AggregateExpr) ([]string, error) {
-	of, err := s.labels(n.Expr)
+	available, err := s.labels(n.Expr)
 	if err != nil {
 		return nil, err
 	}
 	for _, l := range n.Grouping {
-		if !slices.Contains(of, l) {
-			return nil, fmt.Errorf("%s: there is no label %s, only %q", n, l, of)
+		if !slices.Contains(available, l) {
+			return nil, fmt.Errorf("%s: there is no label %s, only %q", n, l, available)
 		}
 	}
 	if n.Op == parser.TOPK || n.Op == parser.BOTTOMK {
-		return of, nil
+		return available, nil
 	}
 	return n.Grouping, nil
 }

@@ -28,7 +28,8 @@ func shownProviders(t *testing.T, page string) map[string]json.RawMessage {
 	out := map[string]json.RawMessage{}
 	for i, block := range strings.Split(page, "```") {
 		code, ok := strings.CutPrefix(block, "yaml\nwebhook:\n  providers:")
-		if i%2 == 0 || !ok {
+		isCode := i%2 == 1
+		if !isCode || !ok {
 			continue
 		}
 		var providers map[string]json.RawMessage
@@ -46,7 +47,8 @@ func TestEveryProviderOfExternalDNSIsDocumented(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	shown, dir := shownProviders(t, string(text)), chartDir(t, "webhook")
+	shown := shownProviders(t, string(text))
+	dir := chartDir(t, "webhook")
 	for _, name := range externaldns.ProviderNames {
 		if name == externaldns.ProviderWebhook {
 			continue
@@ -55,7 +57,9 @@ func TestEveryProviderOfExternalDNSIsDocumented(t *testing.T) {
 			t.Errorf("%s does not mention %s", servicesPage(), name)
 		}
 		_, err := manifest(t, dir, "testdata/webhook/least.yaml", "--set-json", "providers."+name+"={}")
-		if accepted := err == nil; accepted != (name != externaldns.ProviderAWSSD) {
+		accepted := err == nil
+		isSupported := name != externaldns.ProviderAWSSD
+		if accepted != isSupported {
 			t.Errorf("the chart accepts %s: %v, %v", name, accepted, err)
 		}
 	}
@@ -67,7 +71,8 @@ func TestDocumentedProviderValuesAreValid(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	dir, known := chartDir(t, "webhook"), upstreamTexts(t)
+	dir := chartDir(t, "webhook")
+	known := upstreamTexts(t)
 	for name, lines := range shownProviders(t, string(text)) {
 		r := render(t, dir, "testdata/webhook/least.yaml", "--set-json", "providers."+name+"="+string(lines),
 			"--set-json",
@@ -76,6 +81,7 @@ func TestDocumentedProviderValuesAreValid(t *testing.T) {
 		if !strings.Contains(configYAML, "provider: "+name+"\n") {
 			t.Errorf("%s: the webhook does not use the provider:\n%s", name, configYAML)
 		}
+
 		c := container(t, get[appsv1.Deployment](r, "Deployment", "edge-webhook").Spec.Template.Spec, "provider-"+name)
 		if !slices.Contains(externaldns.ProviderNames, name) {
 			continue
@@ -86,6 +92,7 @@ func TestDocumentedProviderValuesAreValid(t *testing.T) {
 		} else if err := validation.ValidateConfig(config); err != nil {
 			t.Errorf("%s: external-dns refuses %q: %v", name, c.Args, err)
 		}
+
 		for _, e := range c.Env {
 			flag := strings.ReplaceAll(strings.ToLower(strings.TrimPrefix(e.Name, "EXTERNAL_DNS_")), "_", "-")
 			if !bytes.Contains(known, []byte(e.Name)) && !bytes.Contains(known, []byte(`"`+flag+`"`)) {

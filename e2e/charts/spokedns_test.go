@@ -51,6 +51,7 @@ func TestOverlaysSetDryRunAndMonitoring(t *testing.T) {
 		}
 		return render(t, dir, at("examples", "changing-address.yaml")+","+at("values-"+name+".yaml"))
 	}
+
 	development, production := overlay("development"), overlay("production")
 	if config := get[corev1.ConfigMap](development, "ConfigMap", "edge-webhook").Data["config.yaml"]; after(config, "dryRun: ") != "true" {
 		t.Errorf("development writes:\n%s", config)
@@ -58,12 +59,16 @@ func TestOverlaysSetDryRunAndMonitoring(t *testing.T) {
 	if config := get[corev1.ConfigMap](production, "ConfigMap", "edge-webhook").Data["config.yaml"]; after(config, "dryRun: ") != "" {
 		t.Errorf("production does not write:\n%s", config)
 	}
+
 	for overlay, r := range map[string]release{"production": production, "development": development} {
 		env := get[appsv1.Deployment](r, "Deployment", "edge-webhook").Spec.Template.Spec.InitContainers[0].Env
-		if private := slices.Contains(env, corev1.EnvVar{Name: "PAGES_LISTEN", Value: "127.0.0.1:7981"}); private != (overlay == "production") {
+		hasPrivatePages := slices.Contains(env, corev1.EnvVar{Name: "PAGES_LISTEN", Value: "127.0.0.1:7981"})
+		isProduction := overlay == "production"
+		if hasPrivatePages != isProduction {
 			t.Errorf("%s: the webhook has %v", overlay, env)
 		}
 	}
+
 	for _, name := range []string{"edge-webhook", "edge-ipcontroller"} {
 		for _, kind := range []string{"ServiceMonitor", "PrometheusRule"} {
 			if !slices.Contains(production.kinds(), kind+" "+name) || slices.Contains(development.kinds(), kind+" "+name) {

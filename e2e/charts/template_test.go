@@ -27,23 +27,31 @@ func TestMain(m *testing.M) {
 func template(t *testing.T, name, namespace, dir string, flags ...string) (string, error) {
 	t.Helper()
 	install := action.NewInstall(action.NewConfiguration(action.ConfigurationSetLogger(slog.DiscardHandler)))
-	install.DryRunStrategy, install.WaitStrategy, install.IncludeCRDs = action.DryRunClient, kube.HookOnlyStrategy, true
-	install.ReleaseName, install.Namespace, install.Replace = name, namespace, true
-	version, given := "v1.36.0", values.Options{}
-	for flag := range slices.Chunk(flags, 2) {
-		switch flag[0] {
+	install.DryRunStrategy = action.DryRunClient
+	install.WaitStrategy = kube.HookOnlyStrategy
+	install.IncludeCRDs = true
+	install.ReleaseName = name
+	install.Namespace = namespace
+	install.Replace = true
+
+	version := "v1.36.0"
+	given := values.Options{}
+	for pair := range slices.Chunk(flags, 2) {
+		flag, value := pair[0], pair[1]
+		switch flag {
 		case "--values":
-			given.ValueFiles = append(given.ValueFiles, strings.Split(flag[1], ",")...)
+			given.ValueFiles = append(given.ValueFiles, strings.Split(value, ",")...)
 		case "--set":
-			given.Values = append(given.Values, flag[1])
+			given.Values = append(given.Values, value)
 		case "--set-json":
-			given.JSONValues = append(given.JSONValues, flag[1])
+			given.JSONValues = append(given.JSONValues, value)
 		case "--kube-version":
-			version = flag[1]
+			version = value
 		default:
-			t.Fatalf("template does not know %s", flag[0])
+			t.Fatalf("template does not know %s", flag)
 		}
 	}
+
 	var err error
 	if install.KubeVersion, err = common.ParseKubeVersion(version); err != nil {
 		return "", err
@@ -60,6 +68,7 @@ func template(t *testing.T, name, namespace, dir string, flags ...string) (strin
 	if err != nil {
 		return "", err
 	}
+
 	rendered, ok := made.(*helmrelease.Release)
 	if !ok {
 		return "", fmt.Errorf("helm rendered a %T", made)
@@ -74,7 +83,8 @@ func template(t *testing.T, name, namespace, dir string, flags ...string) (strin
 // The other tests use the library, but users run the CLI.
 func TestHelmCLIAndLibraryRenderTheSame(t *testing.T) {
 	for _, chart := range chartNames(t) {
-		dir, values := chartDir(t, chart), cases(t, chart)[0]
+		dir := chartDir(t, chart)
+		values := cases(t, chart)[0]
 		ours, err := manifest(t, dir, values)
 		if err != nil {
 			t.Fatal(err)

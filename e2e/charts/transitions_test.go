@@ -17,7 +17,8 @@ import (
 func (s server) changesValues(t *testing.T) {
 	for _, chart := range chartNames(t) {
 		t.Run(chart, func(t *testing.T) {
-			s, dir := s.on(t), chartDir(t, chart)
+			s := s.on(t)
+			dir := chartDir(t, chart)
 			var tried []string
 			for _, values := range cases(t, chart) {
 				if strings.Contains(values, ",") { // overlays change no immutable fields
@@ -30,13 +31,14 @@ func (s server) changesValues(t *testing.T) {
 					}
 				}
 			}
+
 			h := s.helm(dir)
-			at := ""
+			current := ""
 			for _, next := range allTransitions(tried) {
 				if err := h.upgrade(next); err != nil {
-					t.Errorf("from %s to %s: %v", filepath.Base(at), filepath.Base(next), err)
+					t.Errorf("from %s to %s: %v", filepath.Base(current), filepath.Base(next), err)
 				}
-				at = next
+				current = next
 			}
 			if err := h.uninstall(); err != nil {
 				t.Error(err)
@@ -65,7 +67,9 @@ type inProcess struct {
 func (s server) helm(chart string) inProcess {
 	s.Helper()
 	settings := cli.New()
-	settings.KubeConfig, settings.QPS, settings.BurstLimit = s.api.Kubeconfig, 1000, 1000
+	settings.KubeConfig = s.api.Kubeconfig
+	settings.QPS = 1000
+	settings.BurstLimit = 1000
 	settings.SetNamespace(namespace)
 	h := inProcess{server: s, chart: chart, config: action.NewConfiguration(action.ConfigurationSetLogger(slog.DiscardHandler))}
 	if err := h.config.Init(settings.RESTClientGetter(), namespace, "secret"); err != nil {
@@ -83,23 +87,33 @@ func (h inProcess) upgrade(file string) error {
 	if err != nil {
 		return err
 	}
+
 	if _, err := h.config.Releases.Last("edge"); err != nil {
 		install := action.NewInstall(h.config)
-		install.ReleaseName, install.Namespace, install.DisableHooks, install.WaitStrategy = "edge", namespace, true, kube.HookOnlyStrategy
+		install.ReleaseName = "edge"
+		install.Namespace = namespace
+		install.DisableHooks = true
+		install.WaitStrategy = kube.HookOnlyStrategy
 		_, err = install.RunWithContext(h.Context(), chart, set)
 		return err
 	}
+
 	upgrade := action.NewUpgrade(h.config)
-	upgrade.Namespace, upgrade.DisableHooks, upgrade.WaitStrategy, upgrade.MaxHistory = namespace, true, kube.HookOnlyStrategy, 2
+	upgrade.Namespace = namespace
+	upgrade.DisableHooks = true
+	upgrade.WaitStrategy = kube.HookOnlyStrategy
+	upgrade.MaxHistory = 2
 	// These validations take most of the time, and do not depend on the previous values. acceptsEveryRelease makes them for each file.
-	upgrade.DisableOpenAPIValidation, upgrade.SkipSchemaValidation = true, true
+	upgrade.DisableOpenAPIValidation = true
+	upgrade.SkipSchemaValidation = true
 	_, err = upgrade.RunWithContext(h.Context(), "edge", chart, set)
 	return err
 }
 
 func (h inProcess) uninstall() error {
 	uninstall := action.NewUninstall(h.config)
-	uninstall.DisableHooks, uninstall.WaitStrategy = true, kube.HookOnlyStrategy
+	uninstall.DisableHooks = true
+	uninstall.WaitStrategy = kube.HookOnlyStrategy
 	_, err := uninstall.Run("edge")
 	return err
 }

@@ -50,6 +50,7 @@ func TestGeneratedFilesAreCurrent(t *testing.T) {
 		}
 		maps.Copy(files, generated)
 	}
+
 	for path, want := range files {
 		got, err := os.ReadFile(path)
 		if err != nil {
@@ -74,23 +75,26 @@ func TestValuesMatchTemplates(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		var used []string
 		for _, text := range sources(t, dir) {
 			for _, m := range mention.FindAllStringSubmatch(text, -1) {
-				used = append(used, m[1][1:])
+				used = append(used, strings.TrimPrefix(m[1], "."))
 			}
 		}
+
 		var known []string
 		for _, v := range chartdoc.Leaves(values) {
 			known = append(known, v.Path)
+			isUsed := slices.ContainsFunc(used, func(u string) bool { return u == v.Path || strings.HasPrefix(u, v.Path+".") })
 			// A dependency's values are checked with its own chart.
-			if !slices.ContainsFunc(used, func(u string) bool { return u == v.Path || strings.HasPrefix(u, v.Path+".") }) &&
-				!dependency(t, dir, v.Path) {
+			if !isUsed && !dependency(t, dir, v.Path) {
 				t.Errorf("%s: no template uses %s", chart, v.Path)
 			}
 		}
 		for _, u := range used {
-			if !slices.ContainsFunc(known, func(k string) bool { return u == k || strings.HasPrefix(u, k+".") }) {
+			isKnown := slices.ContainsFunc(known, func(k string) bool { return u == k || strings.HasPrefix(u, k+".") })
+			if !isKnown {
 				t.Errorf("%s: a template uses %s, which values.yaml does not have", chart, u)
 			}
 		}

@@ -67,6 +67,7 @@ func TestTheWebhookIsASidecar(t *testing.T) {
 	if webhook.LivenessProbe.HTTPGet.Path != "/healthz" || webhook.ReadinessProbe.HTTPGet.Path != "/readyz" {
 		t.Error("wrong probes of the webhook")
 	}
+
 	var env []string
 	for _, e := range webhook.Env {
 		if e.ValueFrom != nil {
@@ -81,11 +82,13 @@ func TestTheWebhookIsASidecar(t *testing.T) {
 	if diff := cmp.Diff(want, env); diff != "" {
 		t.Error(diff)
 	}
+
 	for _, mount := range webhook.VolumeMounts {
 		if !mount.ReadOnly || mount.SubPath != "" {
 			t.Errorf("mount %s is writable, or by subPath, which is never updated", mount.Name)
 		}
 	}
+
 	want = []string{
 		"--provider=webhook", "--webhook-provider-url=http://127.0.0.1:8888/labels", "--webhook-provider-read-timeout=25h",
 		"--metrics-address=:7979",
@@ -140,7 +143,9 @@ func TestAChangedConfigurationRestartsNothing(t *testing.T) {
 			continue // it runs before the upgrade, and is about the new configuration
 		}
 		diff := cmp.Diff(u, after.objects[i])
-		if changed := diff != ""; changed != (u.GetKind() == "ConfigMap") {
+		changed := diff != ""
+		mustChange := u.GetKind() == "ConfigMap"
+		if changed != mustChange {
 			t.Errorf("%s %s: changed %v: %s", u.GetKind(), u.GetName(), changed, diff)
 		}
 	}
@@ -161,7 +166,8 @@ func TestOnlyStartupSettingsReplaceThePod(t *testing.T) {
 		"config.log.level=debug":                          false,
 		"config.targets.hub.static={203.0.113.77}":        false,
 	} {
-		if got := checksum("--set", set) != before; got != changes || before == "" {
+		got := checksum("--set", set) != before
+		if got != changes || before == "" {
 			t.Errorf("%s: a new pod: %t, must be %t", set, got, changes)
 		}
 	}
@@ -194,16 +200,16 @@ func TestAnnotationsOfBothPrefixesAreReadWhereTheyCanBe(t *testing.T) {
 	older := []string{"--annotation-prefix=external-dns.alpha.kubernetes.io/"}
 	both := []string{"--annotation-prefix=external-dns.kubernetes.io/", "--enable-legacy-annotation-prefix"}
 	for set, want := range map[string][]string{
-		"externalDNS.image.tag=v0.24.0":                              both,
-		"externalDNS.image.tag=0.23.0-r1":                            both,
-		"externalDNS.image.tag=v1.0.0":                               both,
-		"externalDNS.image.tag=v0.22.0":                              older,
-		"externalDNS.image.tag=v0.20.0":                              older,
-		"externalDNS.image.tag=latest":                               older,
-		"externalDNS.image.tag=v20260105-v0.24.0-7":                  older,
-		"externalDNS.image.digest=sha256:" + strings.Repeat("0", 64): older,
-		"externalDNS.annotationPrefix=" + older[0][20:]:              older,
-		"externalDNS.annotationPrefix=dns.example.org/":              {"--annotation-prefix=dns.example.org/"},
+		"externalDNS.image.tag=v0.24.0":                                  both,
+		"externalDNS.image.tag=0.23.0-r1":                                both,
+		"externalDNS.image.tag=v1.0.0":                                   both,
+		"externalDNS.image.tag=v0.22.0":                                  older,
+		"externalDNS.image.tag=v0.20.0":                                  older,
+		"externalDNS.image.tag=latest":                                   older,
+		"externalDNS.image.tag=v20260105-v0.24.0-7":                      older,
+		"externalDNS.image.digest=sha256:" + strings.Repeat("0", 64):     older,
+		"externalDNS.annotationPrefix=external-dns.alpha.kubernetes.io/": older,
+		"externalDNS.annotationPrefix=dns.example.org/":                  {"--annotation-prefix=dns.example.org/"},
 	} {
 		r := render(t, chartDir(t, "webhook"), "testdata/webhook/least.yaml", "--set", set)
 		args := get[appsv1.Deployment](r, "Deployment", "edge-webhook").Spec.Template.Spec.Containers[0].Args
@@ -243,7 +249,8 @@ func egress(r release) []string {
 		for _, port := range rule.Ports {
 			to := port.Port.String()
 			for _, peer := range rule.To {
-				if to += " of "; peer.IPBlock != nil {
+				to += " of "
+				if peer.IPBlock != nil {
 					to += peer.IPBlock.CIDR
 				} else {
 					to += peer.PodSelector.MatchLabels["app.kubernetes.io/name"]
@@ -266,7 +273,8 @@ func TestEgressFollowsTheBackends(t *testing.T) {
 		"detect":    "53 53 443 6443 8080 of spokedns-webhook 5353" + toNameServers + " 443 853 19302 3478",
 		"providers": "53 53 443 6443 8080 of spokedns-webhook 8081 443",
 	} {
-		got := strings.Join(egress(render(t, chartDir(t, "webhook"), "testdata/webhook/"+values+".yaml")), " ")
+		r := render(t, chartDir(t, "webhook"), "testdata/webhook/"+values+".yaml")
+		got := strings.Join(egress(r), " ")
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("%s: %s", values, diff)
 		}
@@ -308,7 +316,8 @@ func TestEgressDependsOnTheCredentials(t *testing.T) {
 		if c.more != "" {
 			args = append(args, "--set-json", c.more)
 		}
-		got := strings.Join(egress(render(t, chartDir(t, "webhook"), "testdata/webhook/least.yaml", args...)), " ")
+		r := render(t, chartDir(t, "webhook"), "testdata/webhook/least.yaml", args...)
+		got := strings.Join(egress(r), " ")
 		if want := "53 53 443 6443 8080 of spokedns-webhook " + c.want; got != want {
 			t.Errorf("%s %s: the pod reaches %s, want %s", c.backend, c.more, got, want)
 		}

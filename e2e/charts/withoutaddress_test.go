@@ -56,12 +56,15 @@ func TestWebhookGetsTheFiltersOfExternalDNS(t *testing.T) {
 	if diff := cmp.Diff(want, checkedConfig(render(t, dir, filterValues, "--set", onlyWithAddress)).ExternalDNSFilters); diff != "" {
 		t.Errorf("without evenWithoutAddress: want -, got +:\n%s", diff)
 	}
+
 	want["labelFilter"] = "dns.spokedns.io/drain,!dns.spokedns.io/drain"
 	if diff := cmp.Diff(want, checkedConfig(render(t, dir, filterValues, "--set", "drain=true")).ExternalDNSFilters); diff != "" {
 		t.Errorf("drain: want -, got +:\n%s", diff)
 	}
+
 	for _, other := range []string{"externalDNS.extraArgs[0]=--source=pod", "companionOnly=true,serviceAccount.name=external-dns"} {
-		if filters := checkedConfig(render(t, dir, filterValues, "--set", onlyWithAddress, "--set", other)).ExternalDNSFilters; filters != nil {
+		filters := checkedConfig(render(t, dir, filterValues, "--set", onlyWithAddress, "--set", other)).ExternalDNSFilters
+		if filters != nil {
 			t.Errorf("%s: filters that external-dns may not have: %v", other, filters)
 		}
 	}
@@ -76,7 +79,8 @@ func TestWebhookGetsTheOnlyAnnotationPrefixOfExternalDNS(t *testing.T) {
 		"externalDNS.annotationPrefix=external-dns.kubernetes.io/": []any{"external-dns.kubernetes.io/"},
 		"externalDNS.image.tag=v0.21.0":                            []any{"external-dns.alpha.kubernetes.io/"},
 	} {
-		if got := checkedConfig(render(t, dir, filterValues, "--set", value)).ExternalDNSFilters["annotationPrefixes"]; !cmp.Equal(got, want) {
+		got := checkedConfig(render(t, dir, filterValues, "--set", value)).ExternalDNSFilters["annotationPrefixes"]
+		if !cmp.Equal(got, want) {
 			t.Errorf("%s: the prefixes are %v, want %v", value, got, want)
 		}
 	}
@@ -127,7 +131,8 @@ func TestRolesOfTargetsThatFollowAnObject(t *testing.T) {
 		"edge": {"traefik", "services. traefik"}, "public": {"infra", "gateways.gateway.networking.k8s.io public"},
 	} {
 		name := "edge-webhook-target-" + target
-		role, binding := get[rbacv1.Role](r, "Role", name), get[rbacv1.RoleBinding](r, "RoleBinding", name)
+		role := get[rbacv1.Role](r, "Role", name)
+		binding := get[rbacv1.RoleBinding](r, "RoleBinding", name)
 		diff := cmp.Diff([]string{"get " + want.object, "list " + want.object, "watch " + want.object}, flattenRules(role.Rules))
 		if diff != "" || role.Namespace != want.namespace {
 			t.Errorf("%s in %s: want -, got +:\n%s", name, role.Namespace, diff)

@@ -52,20 +52,23 @@ func (s server) runsZonecontroller(t *testing.T) {
 		t.Fatal(err)
 	}
 	ports := freePorts(t, 2)
+	httpPort, transferPort := ports[0], ports[1]
 	var args []string
 	for _, a := range get[appsv1.Deployment](r, "Deployment", "edge-zonecontroller").Spec.Template.Spec.Containers[0].Args {
-		args = append(args, strings.Replace(a, ":8053", "127.0.0.1"+ports[1], 1))
+		args = append(args, strings.Replace(a, ":8053", "127.0.0.1"+transferPort, 1))
 	}
-	cmd := exec.Command(program, append(args, "--kubeconfig="+s.kubeconfig("edge-zonecontroller"), "--listen=127.0.0.1"+ports[0])...)
+	cmd := exec.Command(program, append(args, "--kubeconfig="+s.kubeconfig("edge-zonecontroller"), "--listen=127.0.0.1"+httpPort)...)
 	cmd.Env = []string{"POD_NAMESPACE=" + namespace, "POD_IP=127.0.0.1"}
 	process, err := stack.ForTest(t).Start(t.Context(), "zonecontroller", nil, cmd)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var scraped stack.Metrics
-	for deadline := time.Now().Add(2 * time.Minute); scraped.Sum("spokedns_zone_leader") != 1 &&
-		time.Now().Before(deadline); time.Sleep(200 * time.Millisecond) {
-		scraped, err = stack.Scrape(t.Context(), fmt.Sprintf("http://127.0.0.1%s/metrics", ports[0]))
+	deadline := time.Now().Add(2 * time.Minute)
+	for scraped.Sum("spokedns_zone_leader") != 1 && time.Now().Before(deadline) {
+		scraped, err = stack.Scrape(t.Context(), fmt.Sprintf("http://127.0.0.1%s/metrics", httpPort))
+		time.Sleep(200 * time.Millisecond)
 	}
 	log, readErr := os.ReadFile(process.Log)
 	if readErr != nil {
@@ -77,6 +80,7 @@ func (s server) runsZonecontroller(t *testing.T) {
 	if strings.Contains(string(log), "is forbidden: User") {
 		t.Errorf("something was denied:\n%s", log)
 	}
+
 	known := knownSeries(t)
 	for name := range scraped {
 		if _, documented := known[name]; strings.HasPrefix(name, "spokedns_") && !documented {
