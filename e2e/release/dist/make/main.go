@@ -43,21 +43,25 @@ func run(ctx context.Context, version string, platforms []string, registry strin
 	if err := cmp.Or(dist.CheckPlatforms(ctx, platforms), images.CheckRegistry(registry, push)); err != nil {
 		return err
 	}
-	if linux := func(platform string) bool { return strings.HasPrefix(platform, "linux/") }; push && !slices.ContainsFunc(platforms, linux) {
+	isLinux := func(platform string) bool { return strings.HasPrefix(platform, "linux/") }
+	if push && !slices.ContainsFunc(platforms, isLinux) {
 		return errors.New("PLATFORMS: must include linux/amd64 or linux/arm64 with PUSH=1, because charts need images")
 	}
 	if err := dist.CheckVersionFiles(root); err != nil {
 		return err
 	}
+
 	before := source.Release
 	if source, err = dist.Versioned(source, version); err != nil {
 		return err
 	}
-	if !strings.Contains(source.Release, "-") {
+	isPrerelease := strings.Contains(source.Release, "-")
+	if !isPrerelease {
 		if err := raise(ctx, root, before, source.Release); err != nil {
 			return err
 		}
 	}
+
 	built, err := dist.Make(ctx, dist.Options{
 		Root: root, Dir: filepath.Join(root, "dist"), Platforms: platforms, Registry: registry, Source: source,
 	})
@@ -71,6 +75,7 @@ func run(ctx context.Context, version string, platforms []string, registry strin
 		}
 		return nil
 	}
+
 	dir := filepath.Join(root, "dist")
 	pushed, err := dist.Push(ctx, dir, registry, built, source)
 	if err != nil {
