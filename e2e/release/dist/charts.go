@@ -64,6 +64,7 @@ func Raise(ctx context.Context, root, version string) error {
 	if err := writeVersion(root, version); err != nil {
 		return err
 	}
+
 	helm, err := stack.Tool("helm")
 	if err != nil {
 		return err
@@ -78,6 +79,7 @@ func Raise(ctx context.Context, root, version string) error {
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("helm dependency update: %w:\n%s", err, out)
 	}
+
 	base, err := chartdoc.Kustomize(ctx, root, helm)
 	if err != nil {
 		return err
@@ -100,10 +102,12 @@ func (o Options) charts(ctx context.Context, work string) error {
 	if err != nil {
 		return err
 	}
+
 	home := filepath.Join(work, "helm")
 	for _, dir := range charts {
 		name := o.withVersion(filepath.Base(dir)) + ".tgz"
-		packed, unpacked := filepath.Join(home, name), filepath.Join(home, "unpacked", name)
+		packed := filepath.Join(home, name)
+		unpacked := filepath.Join(home, "unpacked", name)
 		if err := os.MkdirAll(unpacked, 0o755); err != nil {
 			return err
 		}

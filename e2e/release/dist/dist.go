@@ -80,6 +80,7 @@ func (o Options) make(ctx context.Context) ([]images.Image, error) {
 	if err := o.charts(ctx, work); err != nil {
 		return nil, err
 	}
+
 	build := images.Options{Root: work, Dir: work, Registry: o.Registry, Source: o.Source}
 	var err error
 	if build.Programs, err = images.Programs(work); err != nil {
@@ -98,6 +99,7 @@ func (o Options) make(ctx context.Context) ([]images.Image, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	bom, err := images.Materials(o.Source, executables...)
 	if err != nil {
 		return nil, err
@@ -119,12 +121,14 @@ func copySource(root, dir, version string) error {
 		return err
 	}
 	for _, entry := range entries {
+		isExcluded := slices.Contains([]string{".git", ".tools", "bin", "dist", "dist.new", "e2e"}, entry.Name())
+		if isExcluded {
+			continue
+		}
 		from, to := filepath.Join(root, entry.Name()), filepath.Join(dir, entry.Name())
-		switch {
-		case slices.Contains([]string{".git", ".tools", "bin", "dist", "dist.new", "e2e"}, entry.Name()):
-		case entry.IsDir():
+		if entry.IsDir() {
 			err = os.CopyFS(to, os.DirFS(from))
-		default:
+		} else {
 			err = copyFile(from, to)
 		}
 		if err != nil {
@@ -151,8 +155,9 @@ func relocate(dir, registry string) error {
 			return err
 		}
 		text = bytes.ReplaceAll(text, []byte(images.Registry), []byte(registry))
-		if program := programOf(filepath.Base(filepath.Dir(path))); filepath.Base(path) == "values.yaml" {
-			text = unsetImage.ReplaceAll(text, []byte("${1}"+registry+"/"+program))
+		if filepath.Base(path) == "values.yaml" {
+			chart := filepath.Base(filepath.Dir(path))
+			text = unsetImage.ReplaceAll(text, []byte("${1}"+registry+"/"+programOf(chart)))
 		}
 		return os.WriteFile(path, text, 0o644)
 	})
@@ -213,10 +218,14 @@ func (o Options) programs(ctx context.Context, build images.Options) (executable
 				}
 			}
 			executables = append(executables, executable)
+
 			files := filepath.Join(build.Dir, "programs", o.withVersion(program)+"-"+system+"-"+arch)
-			if err := linkFiles(files, map[string]string{
-				program: executable, "LICENSE": filepath.Join(build.Root, "LICENSE"), "README.md": filepath.Join(build.Root, "README.md"),
-			}); err != nil {
+			contents := map[string]string{
+				program:     executable,
+				"LICENSE":   filepath.Join(build.Root, "LICENSE"),
+				"README.md": filepath.Join(build.Root, "README.md"),
+			}
+			if err := linkFiles(files, contents); err != nil {
 				return nil, err
 			}
 			if err := o.archive(filepath.Join("programs", filepath.Base(files)+".tar.gz"), files); err != nil {

@@ -38,6 +38,7 @@ func TestReleaseIsCompleteAndReproducible(t *testing.T) {
 	for _, image := range built {
 		programs = append(programs, image.Program)
 	}
+
 	t.Run("checksums match the flat files", func(t *testing.T) { verifyFlat(t, dir) })
 	t.Run("programs run", func(t *testing.T) {
 		for _, program := range programs {
@@ -57,7 +58,8 @@ func TestReleaseIsCompleteAndReproducible(t *testing.T) {
 		for _, program := range programs {
 			ref := registry + "/" + program + ":" + version
 			want = append(want, ref)
-			if index := run(t, dir, "tar", "-xOf", "images/"+program+"-"+version+".tar", "index.json"); !strings.Contains(index, `"`+ref+`"`) {
+			index := run(t, dir, "tar", "-xOf", "images/"+program+"-"+version+".tar", "index.json")
+			if !strings.Contains(index, `"`+ref+`"`) {
 				t.Errorf("%s is not in the archive: %s", ref, index)
 			}
 		}
@@ -72,45 +74,52 @@ func TestReleaseIsCompleteAndReproducible(t *testing.T) {
 			t.Error(diff)
 		}
 	})
-	t.Run("images and charts are pushed", func(t *testing.T) {
-		server := httptest.NewServer(ociregistry.New(ociregistry.Logger(log.New(io.Discard, "", 0))))
-		defer server.Close()
-		to := strings.TrimPrefix(server.URL, "http://") + "/dns"
-		refs, err := dist.Push(t.Context(), dir, to, built, images.Source{Release: version})
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, image := range built {
-			ref, err := name.ParseReference(to + "/" + image.Program + ":" + version)
-			if err != nil {
-				t.Fatal(err)
-			}
-			index, err := remote.Index(ref, remote.WithContext(t.Context()))
-			if err != nil {
-				t.Fatal(err)
-			}
-			if err := validate.Index(index); err != nil {
-				t.Error(err)
-			}
-			if digest, err := index.Digest(); err != nil || digest != image.Digest || !slices.Contains(refs, ref.Name()+"@"+digest.String()) {
-				t.Errorf("%s has digest %s, %v; want %s in %q", ref, digest, err, image.Digest, refs)
-			}
-		}
-		if !strings.Contains(strings.Join(refs, "\n"), to+"/charts/webhook:"+version+"@sha256:") {
-			t.Errorf("chart webhook is not in %q", refs)
-		}
-		pulled := t.TempDir()
-		run(t, pulled, "helm", "pull", "oci://"+to+"/charts/spokedns", "--version", version, "--plain-http")
-		if !bytes.Equal(read(t, pulled, "spokedns-"+version+".tgz"), read(t, dir, "charts", "spokedns-"+version+".tgz")) {
-			t.Error("the pulled chart differs from the pushed one")
-		}
-	})
+	t.Run("images and charts are pushed", func(t *testing.T) { verifyPushedRelease(t, dir, built) })
 	t.Run("a second build is identical", func(t *testing.T) {
 		again, _ := release(t)
 		if diff := cmp.Diff(string(read(t, dir, "SHA256SUMS")), string(read(t, again, "SHA256SUMS"))); diff != "" {
 			t.Error(diff)
 		}
 	})
+}
+
+// verifyPushedRelease pushes a release to a local registry, and reads its images and a chart back.
+func verifyPushedRelease(t *testing.T, dir string, built []images.Image) {
+	t.Helper()
+	server := httptest.NewServer(ociregistry.New(ociregistry.Logger(log.New(io.Discard, "", 0))))
+	defer server.Close()
+	to := strings.TrimPrefix(server.URL, "http://") + "/dns"
+	refs, err := dist.Push(t.Context(), dir, to, built, images.Source{Release: version})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for _, image := range built {
+		ref, err := name.ParseReference(to + "/" + image.Program + ":" + version)
+		if err != nil {
+			t.Fatal(err)
+		}
+		index, err := remote.Index(ref, remote.WithContext(t.Context()))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := validate.Index(index); err != nil {
+			t.Error(err)
+		}
+		digest, err := index.Digest()
+		if err != nil || digest != image.Digest || !slices.Contains(refs, ref.Name()+"@"+digest.String()) {
+			t.Errorf("%s has digest %s, %v; want %s in %q", ref, digest, err, image.Digest, refs)
+		}
+	}
+
+	if !strings.Contains(strings.Join(refs, "\n"), to+"/charts/webhook:"+version+"@sha256:") {
+		t.Errorf("chart webhook is not in %q", refs)
+	}
+	pulled := t.TempDir()
+	run(t, pulled, "helm", "pull", "oci://"+to+"/charts/spokedns", "--version", version, "--plain-http")
+	if !bytes.Equal(read(t, pulled, "spokedns-"+version+".tgz"), read(t, dir, "charts", "spokedns-"+version+".tgz")) {
+		t.Error("the pulled chart differs from the pushed one")
+	}
 }
 
 // release builds a release for this platform.
@@ -142,6 +151,7 @@ func charts(t *testing.T, dir string) map[string][]string {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	out := map[string][]string{}
 	for _, source := range sources {
 		name := filepath.Base(filepath.Dir(source))
@@ -177,7 +187,8 @@ func run(t *testing.T, dir, program string, args ...string) string {
 		}
 	}
 	cmd := exec.CommandContext(t.Context(), program, args...)
-	cmd.Dir, cmd.Env = dir, env
+	cmd.Dir = dir
+	cmd.Env = env
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
@@ -221,6 +232,7 @@ func TestChangesSinceTheLastReleaseNeedANewVersion(t *testing.T) {
 	if err := dist.Newer(t.Context(), stack.Root(), source.Release); err != nil {
 		t.Error(err)
 	}
+
 	changed := t.TempDir()
 	run(t, "", "git", "clone", "--quiet", "--no-checkout", stack.Root(), changed)
 	run(t, changed, "git", "checkout", "--quiet", dist.Last)
@@ -231,6 +243,7 @@ func TestChangesSinceTheLastReleaseNeedANewVersion(t *testing.T) {
 	if err := dist.Newer(t.Context(), changed, last.Release); err != nil {
 		t.Errorf("the release itself: %v", err)
 	}
+
 	if err := os.WriteFile(filepath.Join(changed, "webhook", "main.go"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -247,7 +260,10 @@ func TestVersionedAcceptsOnlyValidVersions(t *testing.T) {
 		"3209993-dirty":           source.Version,           // git describe without tags
 		"":                        source.Version,
 		"0.0.9":                   "", // lower than the charts
-		"1.2":                     "", "dev": "", "1.2.3/4": "", "latest": "",
+		"1.2":                     "",
+		"dev":                     "",
+		"1.2.3/4":                 "",
+		"latest":                  "",
 	} {
 		got, err := dist.Versioned(source, given)
 		if want == "" {

@@ -20,6 +20,7 @@ func TestGoInstallWorksWithTheInstalledGo(t *testing.T) {
 	commit := strings.TrimSpace(run(t, clone, "git", "rev-parse", "HEAD"))
 	cache := strings.TrimSpace(run(t, stack.Root(), "go", "env", "GOMODCACHE"))
 	proxy := strings.TrimSpace(run(t, stack.Root(), "go", "env", "GOPROXY"))
+
 	cmd := exec.CommandContext(t.Context(), installedGo(t), "install", module+"/ipcontroller@"+commit)
 	cmd.Dir = dir
 	cmd.Env = append(os.Environ(), "GOTOOLCHAIN=local", "GOROOT=", "GOBIN="+dir, "CGO_ENABLED=0",
@@ -31,6 +32,7 @@ func TestGoInstallWorksWithTheInstalledGo(t *testing.T) {
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%s: %v:\n%s", cmd.Path, err, out)
 	}
+
 	if out := run(t, dir, "./ipcontroller", "--version"); !strings.HasSuffix(out, "-"+commit[:12]+"\n") {
 		t.Errorf("--version prints %q, want commit %s", out, commit)
 	}

@@ -31,6 +31,7 @@ func Newer(ctx context.Context, root, version string) error {
 	if err := yaml.Unmarshal([]byte(chart), &last); err != nil {
 		return err
 	}
+
 	now, err := semver.StrictNewVersion(version)
 	if err != nil {
 		return fmt.Errorf("version %q: %w", version, err)
@@ -39,6 +40,7 @@ func Newer(ctx context.Context, root, version string) error {
 	if err != nil || now.GreaterThan(before) {
 		return err
 	}
+
 	_, err = images.Git(ctx, root, "diff", "--quiet", Last, "--", ".", ":!e2e", ":!docs", ":!*_test.go", ":!*.md")
 	if changed, ok := errors.AsType[*exec.ExitError](err); ok && changed.ExitCode() == 1 {
 		return fmt.Errorf("version %s: programs or charts have changed since release %s (%.7s); want a higher one: make dist VERSION=%s",

@@ -56,6 +56,7 @@ func pushCharts(dir, to string, source images.Source) (refs []string, err error)
 	if err != nil {
 		return nil, err
 	}
+
 	archives, err := filepath.Glob(filepath.Join(dir, "charts", "*.tgz"))
 	if err != nil {
 		return nil, err
@@ -65,7 +66,8 @@ func pushCharts(dir, to string, source images.Source) (refs []string, err error)
 		if err != nil {
 			return refs, err
 		}
-		ref := repository.Name() + "/" + strings.TrimSuffix(filepath.Base(archive), "-"+source.Release+".tgz") + ":" + source.Release
+		chartName := strings.TrimSuffix(filepath.Base(archive), "-"+source.Release+".tgz")
+		ref := repository.Name() + "/" + chartName + ":" + source.Release
 		pushed, err := client.Push(chart, ref, registry.PushOptCreationTime(source.Time.UTC().Format(time.RFC3339)))
 		if err != nil {
 			return refs, fmt.Errorf("push %s: %w", ref, err)

@@ -12,13 +12,16 @@ import (
 // Versioned returns the source with a release version: "1.2.3", "v1.2.3", or the output of git describe. Without tags, that output is
 // only a commit, and the source keeps its own version.
 func Versioned(source images.Source, version string) (images.Source, error) {
-	if commit, _, _ := strings.Cut(version, "-"); !strings.HasPrefix(source.Revision, commit) {
+	commit, _, _ := strings.Cut(version, "-")
+	isOnlyACommit := strings.HasPrefix(source.Revision, commit)
+	if !isOnlyACommit {
 		source.Version = strings.TrimPrefix(version, "v")
 	}
 	next, err := semver.StrictNewVersion(source.Version)
 	if err != nil {
 		return source, fmt.Errorf("VERSION: %q: %w; must be a version such as 1.2.3", version, err)
 	}
+
 	release := semver.New(next.Major(), next.Minor(), next.Patch(), "", "") // after a tag, git describe adds a suffix
 	if charts, err := semver.StrictNewVersion(source.Release); err == nil && release.LessThan(charts) {
 		return source, fmt.Errorf("VERSION: %q: must not be lower than %s, the version of the charts", version, charts)
