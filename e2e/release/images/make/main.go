@@ -49,6 +49,7 @@ func run(ctx context.Context, programs, architectures []string, registry string,
 	if err != nil {
 		return err
 	}
+
 	built, err := images.Build(ctx, images.Options{
 		Root: root, Dir: root, Programs: programs, Architectures: architectures,
 		Registry: registry, Source: source,
@@ -63,6 +64,7 @@ func run(ctx context.Context, programs, architectures []string, registry string,
 			fmt.Printf("    %-6s %5.1f MB compressed\n", arch, float64(image.Sizes[arch])/1e6)
 		}
 	}
+
 	if !push {
 		fmt.Printf("archives and bills of materials are in bin/images; PUSH=1 REGISTRY=... pushes\n")
 		return nil
