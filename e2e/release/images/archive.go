@@ -65,17 +65,19 @@ func writeArchive(image Image, index v1.ImageIndex, when time.Time) error {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
-	at, err := layout.Write(dir, empty.Index)
+
+	ociLayout, err := layout.Write(dir, empty.Index)
 	if err != nil {
 		return err
 	}
 	for _, ref := range image.Refs {
 		// containerd reads the image's name from the first annotation, other tools from the second.
 		names := map[string]string{"io.containerd.image.name": ref, "org.opencontainers.image.ref.name": ref}
-		if err := at.AppendIndex(index, layout.WithAnnotations(names)); err != nil {
+		if err := ociLayout.AppendIndex(index, layout.WithAnnotations(names)); err != nil {
 			return err
 		}
 	}
+
 	archive, err := os.Create(image.Archive)
 	if err != nil {
 		return err
@@ -103,8 +105,10 @@ func WriteTar(w io.Writer, dir string, when time.Time) error {
 		if err != nil {
 			return err
 		}
+
 		mode := int64(0o644)
-		if info.Mode()&0o100 != 0 {
+		isExecutable := info.Mode()&0o100 != 0
+		if isExecutable {
 			mode = 0o755
 		}
 		header := &tar.Header{Name: filepath.ToSlash(inside), Mode: mode, Size: int64(len(content)), ModTime: when}

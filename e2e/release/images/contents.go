@@ -91,6 +91,7 @@ func materials(source Source, executables ...string) (*cdx.BOM, error) {
 			list = append(list, library(m.Path, m.Version, m.Sum))
 		}
 	}
+
 	pinned, err := authoritiesVersion()
 	if err != nil {
 		return nil, err
@@ -98,6 +99,7 @@ func materials(source Source, executables ...string) (*cdx.BOM, error) {
 	list = append(list, library(authoritiesModule, pinned, ""))
 	slices.SortStableFunc(list, func(a, b cdx.Component) int { return strings.Compare(a.BOMRef, b.BOMRef) })
 	list = slices.CompactFunc(list, func(a, b cdx.Component) bool { return a.BOMRef == b.BOMRef })
+
 	bom := cdx.NewBOM()
 	bom.Metadata = &cdx.Metadata{
 		Timestamp: source.created(),

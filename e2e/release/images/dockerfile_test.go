@@ -13,7 +13,8 @@ import (
 
 // TestDockerfile builds a checkout as `docker build` does: with a base image that has a shell and Go, here Debian's busybox and our Go.
 func TestDockerfile(t *testing.T) {
-	root, storage := tinyCheckout(t), t.TempDir()
+	root := tinyCheckout(t)
+	storage := t.TempDir()
 	output := func(name string, args ...string) string {
 		t.Helper()
 		cmd := exec.CommandContext(t.Context(), name, args...)
@@ -39,6 +40,7 @@ func TestDockerfile(t *testing.T) {
 			"--root", filepath.Join(storage, "root"), "--runroot", filepath.Join(storage, "run"), "--storage-driver", "vfs",
 		}, args...)...)
 	}
+
 	authorities := filepath.Join(t.TempDir(), "ca-certificates.crt")
 	if err := os.WriteFile(authorities, []byte("authorities"), 0o600); err != nil {
 		t.Fatal(err)
@@ -59,7 +61,8 @@ func TestDockerfile(t *testing.T) {
 	if version := output(filepath.Join(image, "spokedns")); version != "1.2.3" {
 		t.Errorf("the program in the image has version %q", version)
 	}
-	if trusted, err := os.ReadFile(filepath.Join(image, "etc/ssl/certs/ca-certificates.crt")); err != nil || string(trusted) != "authorities" {
+	trusted, err := os.ReadFile(filepath.Join(image, "etc/ssl/certs/ca-certificates.crt"))
+	if err != nil || string(trusted) != "authorities" {
 		t.Errorf("the image trusts %q, %v", trusted, err)
 	}
 }

@@ -92,6 +92,7 @@ func (o Options) build(ctx context.Context, program string) (Image, error) {
 	if len(o.Architectures) == 0 {
 		return image, errors.New("no architecture is given")
 	}
+
 	built := map[string]v1.Image{}
 	for _, arch := range o.Architectures {
 		if err := o.prepare(ctx, program, arch); err != nil {
@@ -106,6 +107,7 @@ func (o Options) build(ctx context.Context, program string) (Image, error) {
 		}
 		built[arch] = one
 	}
+
 	index := indexOf(built)
 	var err error
 	if image.Digest, err = index.Digest(); err != nil {
@@ -131,6 +133,7 @@ func (o Options) prepare(ctx context.Context, program, arch string) error {
 	if err := o.Compile(ctx, program, "linux", arch, executable); err != nil {
 		return err
 	}
+
 	bom, err := imageSBOM(executable, program, o.Source)
 	if err != nil {
 		return err
@@ -193,6 +196,7 @@ func (o Options) assemble(ctx context.Context, program, arch string) (v1.Image, 
 	if err := os.MkdirAll(filepath.Dir(layout), 0o755); err != nil {
 		return nil, err
 	}
+
 	const ref = "localhost/image"
 	for _, args := range [][]string{
 		{

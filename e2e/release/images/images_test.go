@@ -96,7 +96,7 @@ func checkImage(t *testing.T, image images.Image, source images.Source) {
 	if !config.Created.Equal(source.Time) {
 		t.Errorf("created %s, want the commit's %s", config.Created, source.Time)
 	}
-	if diff := cmp.Diff(map[string]string{
+	wantLabels := map[string]string{
 		"org.opencontainers.image.title":       "spokedns-" + image.Program,
 		"org.opencontainers.image.description": "spokedns: DNS for Kubernetes behind hubs, firewalls and changing addresses",
 		"org.opencontainers.image.source":      "https://github.com/spokedns/spokedns",
@@ -104,18 +104,21 @@ func checkImage(t *testing.T, image images.Image, source images.Source) {
 		"org.opencontainers.image.version":     source.Version,
 		"org.opencontainers.image.revision":    source.Revision,
 		"org.opencontainers.image.created":     source.Time.UTC().Format(time.RFC3339),
-	}, config.Config.Labels); diff != "" {
+	}
+	if diff := cmp.Diff(wantLabels, config.Config.Labels); diff != "" {
 		t.Errorf("labels: %s", diff)
 	}
+
 	files := contents(t, one)
 	diff := cmp.Diff([]string{"etc/ssl/certs/ca-certificates.crt", "sbom.cdx.json", "spokedns"}, slices.Sorted(maps.Keys(files)))
 	if diff != "" {
 		t.Errorf("files: %s", diff)
 	}
-	if !x509.NewCertPool().AppendCertsFromPEM(files["etc/ssl/certs/ca-certificates.crt"]) ||
-		strings.Count(string(files["etc/ssl/certs/ca-certificates.crt"]), "BEGIN CERTIFICATE") < 100 {
+	bundle := files["etc/ssl/certs/ca-certificates.crt"]
+	if !x509.NewCertPool().AppendCertsFromPEM(bundle) || strings.Count(string(bundle), "BEGIN CERTIFICATE") < 100 {
 		t.Error("the CA bundle is invalid or incomplete")
 	}
+
 	executable := filepath.Join(t.TempDir(), "spokedns")
 	if err := os.WriteFile(executable, files["spokedns"], 0o700); err != nil {
 		t.Fatal(err)
@@ -142,6 +145,7 @@ func checkSBOM(t *testing.T, bom []byte, executable string) {
 	for _, module := range info.Deps {
 		want = append(want, "pkg:golang/"+module.Path+"@"+module.Version)
 	}
+
 	var have []string
 	roots := false
 	for _, c := range *got.Components {
@@ -171,6 +175,7 @@ func onlyImage(t *testing.T, image images.Image) v1.Image {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var refs []string
 	for _, d := range manifest.Manifests {
 		refs = append(refs, d.Annotations["io.containerd.image.name"])
@@ -181,6 +186,7 @@ func onlyImage(t *testing.T, image images.Image) v1.Image {
 	if diff := cmp.Diff(image.Refs, refs); diff != "" {
 		t.Errorf("references: %s", diff)
 	}
+
 	inner, err := index.ImageIndex(image.Digest)
 	if err != nil {
 		t.Fatal(err)
@@ -212,7 +218,8 @@ func contents(t *testing.T, image v1.Image) map[string][]byte {
 	r := mutate.Extract(image)
 	defer r.Close()
 	out := map[string][]byte{}
-	for archive := tar.NewReader(r); ; {
+	archive := tar.NewReader(r)
+	for {
 		header, err := archive.Next()
 		if errors.Is(err, io.EOF) {
 			return out
@@ -225,6 +232,7 @@ func contents(t *testing.T, image v1.Image) map[string][]byte {
 		}
 		switch header.Typeflag {
 		case tar.TypeDir:
+			continue
 		case tar.TypeReg:
 			if out[header.Name], err = io.ReadAll(archive); err != nil {
 				t.Fatal(err)

@@ -55,6 +55,7 @@ func (i Image) Push(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	for _, ref := range i.Refs {
 		to, err := name.ParseReference(ref)
 		if err != nil {
@@ -82,6 +83,7 @@ func replaceable(ctx context.Context, tag name.Reference, digest v1.Hash) error 
 	if existing.Digest == digest {
 		return nil
 	}
+
 	image, err := anyImage(existing)
 	if err != nil {
 		return fmt.Errorf("read the existing %s: %w", tag, err)

@@ -55,6 +55,7 @@ func SourceOf(ctx context.Context, root string, env func(string) string) (Source
 	if err != nil {
 		return Source{}, err
 	}
+
 	s := Source{Release: release, Revision: env("REVISION")}
 	if s.Revision == "" {
 		if s.Revision, err = Git(ctx, root, "describe", "--always", "--dirty", "--abbrev=40", "--exclude=*"); err != nil {
@@ -62,6 +63,7 @@ func SourceOf(ctx context.Context, root string, env func(string) string) (Source
 		}
 	}
 	s.Version = developmentVersion(s.Release, s.Revision)
+
 	seconds := env("SOURCE_DATE_EPOCH")
 	if seconds == "" {
 		if seconds, err = Git(ctx, root, "show", "--no-patch", "--format=%ct", "HEAD"); err != nil {

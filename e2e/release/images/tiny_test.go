@@ -81,18 +81,20 @@ func TestImagesOfSeveralArchitecturesArePushed(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	for _, ref := range want {
-		at, err := name.ParseReference(ref)
+		parsed, err := name.ParseReference(ref)
 		if err != nil {
 			t.Fatal(err)
 		}
-		index, err := remote.Index(at, remote.WithContext(t.Context()))
+		index, err := remote.Index(parsed, remote.WithContext(t.Context()))
 		if err != nil {
 			t.Fatal(err)
 		}
 		if err := validate.Index(index); err != nil {
 			t.Error(err)
 		}
+
 		manifest, err := index.IndexManifest()
 		if err != nil {
 			t.Fatal(err)
@@ -175,10 +177,11 @@ func TestReleasesAreNotReplaced(t *testing.T) {
 	push := func(version, revision string) error {
 		source := tinySource(t, root)
 		source.Version, source.Revision = version, revision
-		return build(t, images.Options{
+		built := build(t, images.Options{
 			Root: root, Dir: root, Programs: []string{"tiny"}, Architectures: []string{"amd64"},
 			Registry: strings.TrimPrefix(server.URL, "http://"), Source: source,
-		})[0].Push(t.Context())
+		})
+		return built[0].Push(t.Context())
 	}
 	for _, c := range []struct{ version, revision, want string }{
 		{"1.2.3-aaa", "aaa", ""},
@@ -188,7 +191,7 @@ func TestReleasesAreNotReplaced(t *testing.T) {
 		{"1.2.3", "ddd", "is a release already"},
 		{"1.2.3-eee", "eee", "is a release already"},
 	} {
-		if err := push(c.version, c.revision); (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
+		if err := push(c.version, c.revision); !isWantedImageError(err, c.want) {
 			t.Errorf("push %s of %s: %v, want %q", c.version, c.revision, err, c.want)
 		}
 	}
@@ -202,14 +205,22 @@ func TestRegistryIsChecked(t *testing.T) {
 		push     bool
 		want     string
 	}{
-		"valid":         {"registry.example.org/dns", false, ""},
-		"responds":      {strings.TrimPrefix(server.URL, "http://") + "/dns", true, ""},
-		"with a scheme": {"https://registry.example.org/dns", false, "without https://"},
-		"no response":   {"127.0.0.1:1/dns", true, "cannot be pushed to 127.0.0.1:1/dns"},
+		"valid":         {registry: "registry.example.org/dns"},
+		"responds":      {registry: strings.TrimPrefix(server.URL, "http://") + "/dns", push: true},
+		"with a scheme": {registry: "https://registry.example.org/dns", want: "without https://"},
+		"no response":   {registry: "127.0.0.1:1/dns", push: true, want: "cannot be pushed to 127.0.0.1:1/dns"},
 	} {
 		err := images.CheckRegistry(c.registry, c.push)
-		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
+		if !isWantedImageError(err, c.want) {
 			t.Errorf("%s: %v, want %q", name, err, c.want)
 		}
 	}
+}
+
+// isWantedImageError reports whether an error contains a text. An empty text stands for no error.
+func isWantedImageError(err error, want string) bool {
+	if want == "" {
+		return err == nil
+	}
+	return err != nil && strings.Contains(err.Error(), want)
 }
