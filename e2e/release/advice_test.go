@@ -27,7 +27,8 @@ func (h *suite) spokedns(command string) string {
 func (h *suite) awaitDoctor(namespace, pattern string) {
 	h.Helper()
 	h.eventually(func(context.Context) error {
-		if out := h.spokedns("spokedns doctor -n " + namespace); !regexp.MustCompile(`FAIL .*` + pattern + `(?s).*status 1`).MatchString(out) {
+		out := h.spokedns("spokedns doctor -n " + namespace)
+		if !regexp.MustCompile(`FAIL .*` + pattern + `(?s).*status 1`).MatchString(out) {
 			return fmt.Errorf("doctor does not fail with %s", pattern)
 		}
 		return nil
@@ -39,7 +40,8 @@ func (h *suite) adviceOf(namespace, pattern string) string {
 	h.Helper()
 	var found []string
 	h.eventually(func(context.Context) error {
-		found = regexp.MustCompile(pattern + ".*Fix: .*?`(.*?)`").FindStringSubmatch(h.spokedns("spokedns doctor -n " + namespace))
+		report := h.spokedns("spokedns doctor -n " + namespace)
+		found = regexp.MustCompile(pattern + ".*Fix: .*?`(.*?)`").FindStringSubmatch(report)
 		if found == nil {
 			return fmt.Errorf("doctor prints no command for %s", pattern)
 		}

@@ -30,7 +30,8 @@ func (h *suite) appliesRoutineChanges() {
 
 	// An object: explain returns when DNS has what the object specifies now.
 	for i := range 5 {
-		host, address := fmt.Sprintf("moving%d.example.org", i), fmt.Sprintf("10.1.0.%d", 62+i)
+		host := fmt.Sprintf("moving%d.example.org", i)
+		address := fmt.Sprintf("10.1.0.%d", 62+i)
 		h.ingress("moving", "public", host, address)
 		h.awaitPublished("ingress/default/moving")
 		h.expectAnswer(h.Public.Addr, host, hub)
@@ -86,12 +87,12 @@ func (h *suite) expectAnswer(server, name string, want ...string) {
 func (h *suite) checkNewPodCrashed(ctx context.Context, namespace, oldPod string) error {
 	pods, err := h.api.CoreV1().Pods(namespace).List(ctx, metav1.ListOptions{LabelSelector: "app.kubernetes.io/name=spokedns-webhook"})
 	h.must(err)
-	at := slices.IndexFunc(pods.Items, func(pod corev1.Pod) bool { return pod.Name == oldPod })
-	if at < 0 || !isReady(pods.Items[at]) {
+	oldIndex := slices.IndexFunc(pods.Items, func(pod corev1.Pod) bool { return pod.Name == oldPod })
+	if oldIndex < 0 || !isReady(pods.Items[oldIndex]) {
 		h.Fatalf("pod %s is gone or not ready, while the new one cannot start", oldPod)
 	}
 	for i, pod := range pods.Items {
-		if i != at && restarts(pod) > 0 {
+		if i != oldIndex && restarts(pod) > 0 {
 			return nil
 		}
 	}

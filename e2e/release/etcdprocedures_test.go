@@ -22,7 +22,8 @@ func (h *suite) upgradeCenter(flags string) {
 }
 
 func (h *suite) lintsEtcd() {
-	const key, command = "/skydns/cluster/openmcp/workload01/broken/x", `\$ (.* lint-etcd .*)`
+	const key = "/skydns/cluster/openmcp/workload01/broken/x"
+	const command = `\$ (.* lint-etcd .*)`
 	t := h.centralTerminal()
 	t.run("etcdctl put " + key + " text")
 	defer t.run("etcdctl del " + key)
@@ -53,7 +54,8 @@ func (h *suite) grantsEtcdPermissions() {
 
 // changesEtcdUsers changes the password of a cluster, and then removes the cluster.
 func (h *suite) changesEtcdUsers() {
-	const user, read = "skydns.cluster.spoke-1", "etcdctl --user=skydns.cluster.spoke-1:changed get /skydns/org/example/x"
+	const user = "skydns.cluster.spoke-1"
+	const read = "etcdctl --user=skydns.cluster.spoke-1:changed get /skydns/org/example/x"
 	t := h.centralTerminal()
 	h.must(h.Secret(h.Context(), release.Center, "changed-passwords", map[string][]byte{user: []byte("changed")}))
 	h.upgradeCenter("--set centralDNS.setup.passwordsSecret=changed-passwords")
@@ -65,9 +67,11 @@ func (h *suite) changesEtcdUsers() {
 }
 
 func (h *suite) deletesGuards() {
-	const list, guard = "etcdctl get --prefix --keys-only /skydns/", "/$\n"
+	const list = "etcdctl get --prefix --keys-only /skydns/"
+	const guard = "/$\n"
 	t := h.centralTerminal()
-	defer h.newTerminal(release.Workload).stop("webhook")()
+	startWebhook := h.newTerminal(release.Workload).stop("webhook")
+	defer startWebhook()
 	h.contains(t.run(list), guard)
 	t.follow(etcdPage, `(etcdctl get .* xargs .*)`)
 	if strings.Contains(t.run(list), guard) {
@@ -79,7 +83,8 @@ func (h *suite) deletesGuards() {
 // rollsBackCorefile sets more upstreams than CoreDNS accepts.
 func (h *suite) rollsBackCorefile() {
 	const show = `\$ (kubectl .* get configmap .*)`
-	t, page := h.centralTerminal(), centralRunbook("DNSConfigurationRefused")
+	t := h.centralTerminal()
+	page := centralRunbook("DNSConfigurationRefused")
 	before := t.follow(page, show)
 	var upstreams []string
 	for i := range 16 {
@@ -99,7 +104,8 @@ func (h *suite) rollsBackCorefile() {
 
 // replacesEtcdMemberManually replaces a member that has lost its volume and cannot join by itself.
 func (h *suite) replacesEtcdMemberManually() {
-	t, page := h.centralTerminal(), centralRunbook("EtcdMemberDown")
+	t := h.centralTerminal()
+	page := centralRunbook("EtcdMemberDown")
 	h.upgradeCenter("--set centralDNS.etcd.rejoin=Never --wait")
 	defer h.upgradeCenter("--set centralDNS.etcd.rejoin=Auto --wait")
 	t.follow(page, "`(kubectl .* delete .*?)`")

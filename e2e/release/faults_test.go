@@ -16,8 +16,9 @@ import (
 
 // survivesCrashes kills the webhook, the central DNS and Kubernetes components in turn. No lookup may fail.
 func (h *suite) survivesCrashes() {
-	public, internal := h.startLookups(h.Public.Addr, shop), h.startLookups(h.centralAddr(), shop, bank)
-	for _, one := range []struct {
+	public := h.startLookups(h.Public.Addr, shop)
+	internal := h.startLookups(h.centralAddr(), shop, bank)
+	for _, fault := range []struct {
 		what string
 		do   func()
 	}{
@@ -32,12 +33,13 @@ func (h *suite) survivesCrashes() {
 		{"the API server", func() { h.must(h.Cluster.Restart(h.Context(), cluster.APIServer)) }},
 	} {
 		began := time.Now()
-		one.do()
+		fault.do()
 		for _, namespace := range h.order {
 			h.awaitReady(namespace)
 		}
-		h.Logf("%s: recovered within %s", one.what, time.Since(began).Round(100*time.Millisecond))
+		h.Logf("%s: recovered within %s", fault.what, time.Since(began).Round(100*time.Millisecond))
 	}
+
 	// New names must still be published.
 	h.ingress("late", "public", "late.example.org", "10.1.0.20")
 	h.awaitAnswer(h.Public.Addr, "late.example.org", "A", hub)
@@ -64,12 +66,12 @@ func (h *suite) replaceCoreDNS() {
 func (h *suite) reloadsConfiguration() {
 	before := h.pod(release.Spoke, "webhook")
 	const other = "203.0.113.20"
-	_, err := h.Helm(
-		h.Context(), h.Args("upgrade", h.scenarios[release.Spoke], "--set-json", fmt.Sprintf(`webhook.config.targets.hub.static=[%q]`, other))...,
-	)
+	setHub := fmt.Sprintf(`webhook.config.targets.hub.static=[%q]`, other)
+	_, err := h.Helm(h.Context(), h.Args("upgrade", h.scenarios[release.Spoke], "--set-json", setHub)...)
 	h.must(err)
 	h.awaitAnswer(h.Public.Addr, shop, "A", other)
 	h.awaitAnswer(h.centralAddr(), shop, "A", "10.1.0.10")
+
 	_, err = h.Helm(h.Context(), "rollback", release.Release, "1", "--namespace", release.Spoke)
 	h.must(err)
 	h.awaitAnswer(h.Public.Addr, shop, "A", hub)
@@ -88,10 +90,11 @@ func (h *suite) ipControllerFailsOver() {
 		return *lease.Spec.HolderIdentity, nil
 	}
 	state := func(ctx context.Context) (epoch, ipv4 string) {
-		at, err := h.api.CoreV1().ConfigMaps(release.Home).Get(ctx, "spokedns-wan-ip", metav1.GetOptions{})
+		cm, err := h.api.CoreV1().ConfigMaps(release.Home).Get(ctx, "spokedns-wan-ip", metav1.GetOptions{})
 		h.must(err)
-		return at.Annotations["wan.spokedns.io/epoch"], at.Data["ipv4"]
+		return cm.Annotations["wan.spokedns.io/epoch"], cm.Data["ipv4"]
 	}
+
 	first, err := leader(h.Context())
 	h.must(err)
 	before, _ := state(h.Context())
@@ -100,13 +103,15 @@ func (h *suite) ipControllerFailsOver() {
 	h.must(err)
 	var names []string
 	for _, pod := range pods.Items {
-		if names = append(names, pod.Name); strings.HasPrefix(first, pod.Name) {
+		names = append(names, pod.Name)
+		if strings.HasPrefix(first, pod.Name) {
 			h.kill(release.Home, pod.Name)
 		}
 	}
 	if len(names) != 2 || !slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(first, name) }) {
 		h.Fatalf("%s leads, pods are %v; want it to be one of two", first, names)
 	}
+
 	h.eventually(func(ctx context.Context) error {
 		now, err := leader(ctx)
 		if err == nil && now == first {

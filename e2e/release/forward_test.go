@@ -46,6 +46,7 @@ func (h *suite) forwardsClusterDNS() {
 		}
 		return err
 	})
+
 	_, err = h.Helm(h.Context(), "uninstall", release.Release, "--namespace", release.Center)
 	h.must(err)
 	if left, err := h.Kubectl(h.Context(), "get", "dnsforwardings", "--output=name"); err != nil || left != "" {
@@ -77,6 +78,7 @@ func (h *suite) startLookupsInPod() (stop func() cluster.Tally) {
 	in, err := cmd.StdinPipe()
 	h.must(err)
 	h.must(cmd.Start())
+
 	phase := func(ctx context.Context, want corev1.PodPhase) error {
 		now, err := h.api.CoreV1().Pods("default").Get(ctx, pod, metav1.GetOptions{})
 		if err == nil && now.Status.Phase != want {
@@ -85,6 +87,7 @@ func (h *suite) startLookupsInPod() (stop func() cluster.Tally) {
 		return err
 	}
 	h.eventually(func(ctx context.Context) error { return phase(ctx, corev1.PodRunning) })
+
 	return func() cluster.Tally {
 		h.Helper()
 		h.must(in.Close())

@@ -29,6 +29,7 @@ func (h *suite) gitOps() {
 		h.kubectl(namespace, "wait", "jobs", "--all", "--for=condition=Complete", "--timeout=5m")
 		return h.kubectl(namespace, "get", "secrets", "public-dns-tsig", "public-dns-control", "--output=jsonpath={.items[*].data}")
 	}
+
 	keys := apply("first")
 	h.kubectl(namespace, "wait", "pod/public-dns-0", "--for=create", "--timeout=5m")
 	h.kubectl(namespace, "wait", "pod/public-dns-0", "--for=jsonpath={.status.containerStatuses[0].started}=true", "--timeout=5m")

@@ -77,7 +77,9 @@ func (h *suite) documented(page, pattern string) string {
 // expectHealthy checks a report of doctor.
 func (h *suite) expectHealthy(report string) {
 	h.Helper()
-	if !regexp.MustCompile(`(?m)^ok `).MatchString(report) || regexp.MustCompile(`(?m)^(FAIL|WARN)`).MatchString(report) {
+	hasPassedCheck := regexp.MustCompile(`(?m)^ok `).MatchString(report)
+	hasProblem := regexp.MustCompile(`(?m)^(FAIL|WARN)`).MatchString(report)
+	if !hasPassedCheck || hasProblem {
 		h.Errorf("want a report without failures and warnings:\n%s", report)
 	}
 }
@@ -102,16 +104,28 @@ func (h *suite) allPassHelmTest() {
 // helmReportsProblems runs tests that each have a namespace to themselves.
 func (h *suite) helmReportsProblems() {
 	h.runParallel(map[string]func(*suite){
-		"wrong key": (*suite).wrongKey, "new key": func(h *suite) { h.newKey(); h.childZoneAndEditedRole() },
-		"private pages and a new owner ID": func(h *suite) { h.privatePages(); h.newOwnerID() },
-		"quota and long names":             func(h *suite) { h.quota(); h.longNames() }, "GitOps": (*suite).gitOps,
+		"wrong key": (*suite).wrongKey,
+		"new key": func(h *suite) {
+			h.newKey()
+			h.childZoneAndEditedRole()
+		},
+		"private pages and a new owner ID": func(h *suite) {
+			h.privatePages()
+			h.newOwnerID()
+		},
+		"quota and long names": func(h *suite) {
+			h.quota()
+			h.longNames()
+		},
+		"GitOps":          (*suite).gitOps,
 		"broken provider": (*suite).brokenProvider,
 	})
 }
 
 // wrongKey checks that helm rejects upgrades with wrong credentials, but neither a rollback nor the correction of a Secret.
 func (h *suite) wrongKey() {
-	s, before := h.scenarios[release.Spoke], h.pod(release.Spoke, "webhook")
+	s := h.scenarios[release.Spoke]
+	before := h.pod(release.Spoke, "webhook")
 	in := "--namespace=" + s.Namespace
 	good := h.helm("get", "all", release.Release, in, "--template={{.Release.Version}}")
 	h.helmFails("config: must be", h.Args("upgrade", s, "--set", "webhook.config=null")...)
@@ -136,8 +150,10 @@ func (h *suite) newKey() {
 	h.must(h.Secret(h.Context(), release.Fresh, "public-dns-tsig", map[string][]byte{"key": key}))
 	h.contains(h.helm(h.Args("upgrade", h.scenarios[release.Fresh])...), "WARNING: view public", "BADSIG")
 	h.helmFails("BADSIG", "test", release.Release, "--namespace", release.Fresh)
+
 	h.kubectlInFresh("scale", "deploy/dns-zonecontroller", "--replicas=0")
 	h.paste(release.Fresh, h.adviceOf(release.Fresh, "zonecontroller is scaled to 0"))
+
 	restart := h.adviceOf(release.Fresh, "only read their keys when they start")
 	h.contains(restart, h.documented("charts/nameserver/README.md", `kubectl .* (rollout restart .*)`))
 	h.paste(release.Fresh, restart)
@@ -165,6 +181,7 @@ func (h *suite) quota() {
 		}
 		return nil
 	})
+
 	h.helm("uninstall", release.Release, "--namespace", limited)
 	job, err := h.api.BatchV1().Jobs(limited).Get(h.Context(), "dns-webhook-check", metav1.GetOptions{})
 	h.must(err)
@@ -177,7 +194,8 @@ func (h *suite) quota() {
 
 // longNames installs two releases whose names differ at the end. The second keeps its objects when the first is gone.
 func (h *suite) longNames() {
-	s, long := h.scenarios[release.OnPremises], strings.Repeat("x", 52)
+	s := h.scenarios[release.OnPremises]
+	long := strings.Repeat("x", 52)
 	s.Namespace = limited
 	deployment := func(name string) string {
 		args := h.Args("upgrade", s, "--install", "--no-hooks")

@@ -42,6 +42,7 @@ func withLandscape(do func(*landscapeTest)) func(*suite) {
 				"replicas: 1\nfullnameOverride: dns-corednsconfig\nsources: [Kubeconfig]\ndiscover: 5s\nresync: 30s\nextraArgs: [--drift=5s]")
 			l.follow(landscapePage, `(helm install forwarding .*)`)
 		}
+
 		lookups, err := h.Cluster.AskNames(h.Context(), h.lookups, minLookupsFlag)
 		h.must(err)
 		defer l.reset()
@@ -50,6 +51,7 @@ func withLandscape(do func(*landscapeTest)) func(*suite) {
 		l.apply(h.replaced(h.documented(landscapePage, `(?s)(apiVersion: .*?)  probes:`),
 			"openmcp.cluster, 18.172.in-addr.arpa", release.AddedZone, "10.0.0.53, 10.0.1.53", `"`+h.Public.Addr+`"`))
 		l.awaitState("Ready")
+
 		do(l)
 		h.expectNoFailures(h.procedureName(), h.stopLookups(lookups))
 	}
@@ -96,9 +98,11 @@ func (l *landscapeTest) useToken(token string) {
 
 // renewsKubeconfig replaces a certificate by a token, which ends the alert. The rules are then removed with the token.
 func (l *landscapeTest) renewsKubeconfig() {
-	const runbook, series = "docs/runbooks/SpokednsForwardingCertificateExpires.md", "certificate_expiry_timestamp_seconds{"
+	const runbook = "docs/runbooks/SpokednsForwardingCertificateExpires.md"
+	const series = "certificate_expiry_timestamp_seconds{"
 	l.contains(l.follow(runbook, `\$ (kubectl get --raw .*)`), series)
 	l.contains(l.follow(runbook, `\$ (kubectl .* get secret .*)`), "notAfter=")
+
 	l.addProgram("corednsconfig", "corednsconfig")
 	l.follow(landscapePage, `(corednsconfig rights \| .*)`)
 	l.follow(landscapePage, `(?s)(kubectl -n kube-system create .*? END)`)
@@ -110,6 +114,7 @@ func (l *landscapeTest) renewsKubeconfig() {
 		}
 		return nil
 	})
+
 	l.follow(landscapePage, `(kubectl delete dnsforwarding .*)`, "delete", "delete --timeout="+waitTimeout.String())
 	if l.corefile() != l.original {
 		l.Error("the Corefile is not restored")

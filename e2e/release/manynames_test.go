@@ -15,15 +15,17 @@ import (
 
 // publishesManyNames publishes 10,000 names through the HTTP API of PowerDNS, and changes their address.
 func (h *suite) publishesManyNames() {
-	const ingresses, hostsEach, selector = 100, 100, "many=true"
+	const ingresses, hostsEach = 100, 100
+	const selector = "many=true"
 	api := h.api.NetworkingV1().Ingresses("default")
 	var hosts []string
 	for i := range ingresses {
 		ingress := &networkingv1.Ingress{ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprint("many-", i), Labels: map[string]string{"many": "true"}}}
 		ingress.Spec.IngressClassName = new("public")
 		for j := range hostsEach {
-			hosts = append(hosts, fmt.Sprintf("h%d-%d.%s", i, j, release.ManyNamesZone))
-			ingress.Spec.Rules = append(ingress.Spec.Rules, networkingv1.IngressRule{Host: hosts[len(hosts)-1]})
+			host := fmt.Sprintf("h%d-%d.%s", i, j, release.ManyNamesZone)
+			hosts = append(hosts, host)
+			ingress.Spec.Rules = append(ingress.Spec.Rules, networkingv1.IngressRule{Host: host})
 		}
 		ingress, err := api.Create(h.Context(), ingress, metav1.CreateOptions{})
 		h.must(err)
@@ -31,6 +33,7 @@ func (h *suite) publishesManyNames() {
 		_, err = api.UpdateStatus(h.Context(), ingress, metav1.UpdateOptions{})
 		h.must(err)
 	}
+
 	for _, address := range []string{hub, "203.0.113.77"} {
 		began := time.Now()
 		_, err := h.Helm(h.Context(), h.Args("upgrade", h.scenarios[release.PowerDNS],
@@ -48,12 +51,14 @@ func (h *suite) publishesManyNames() {
 		})
 		h.Logf("PowerDNS answers %d names with %s, %s after helm began", len(hosts), address, time.Since(began).Round(time.Second))
 	}
+
 	pod := h.pod(release.PowerDNS, "webhook")
 	for _, c := range append(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses...) {
 		if c.RestartCount > 0 {
 			h.Errorf("container %s was restarted: %+v", c.Name, c.LastTerminationState)
 		}
 	}
+
 	_, err := h.Helm(h.Context(), h.Args("upgrade", h.scenarios[release.PowerDNS])...)
 	h.must(err)
 	h.must(api.DeleteCollection(h.Context(), metav1.DeleteOptions{}, metav1.ListOptions{LabelSelector: selector}))

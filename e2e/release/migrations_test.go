@@ -29,7 +29,10 @@ func (s *spoke) plainExternalDNS(name string, bind *stack.Named) string {
 	s.must(s.Secret(s.Context(), s.namespace, "tsig-"+name, map[string][]byte{"secret": []byte(bind.Key.Secret)}))
 	s.kube("create", "rolebinding", name, "--clusterrole=view", "--serviceaccount="+s.namespace+":default")
 	manifest := s.documented("docs/examples/two-releases.yaml", `(apiVersion.*\n.*\n.*external-dns-`+name+`.*\nspec:(?:\n .*)+)`)
-	return s.replaced(manifest, regexp.MustCompile(`-host=.*`).FindString(manifest), "-host="+host, "-port=53", "-port="+port,
+	hostFlag := regexp.MustCompile(`-host=.*`).FindString(manifest)
+	return s.replaced(manifest,
+		hostFlag, "-host="+host,
+		"-port=53", "-port="+port,
 		"namespace: dns", "namespace: "+s.namespace,
 		"- --policy=sync", "- --policy=sync\n            - --interval=2s\n            - --namespace="+s.namespace)
 }
@@ -40,6 +43,7 @@ func (s *spoke) replacesExternalDNS() {
 	www := s.request("www")
 	s.resolves(www, ingressAddress)
 	defer s.keepsAnswering(s.bind.Addr, www)()
+
 	s.writeViews()
 	s.contains(s.follow(movingPage, `(spokedns plan --config.*)`), "Nothing to do")
 	s.kube("scale", "deploy/external-dns", "--replicas=0")
@@ -132,6 +136,7 @@ func (s *spoke) movesToGatewayAPI() {
 			`status: "True", reason: Accepted, message: "", observedGeneration: 1, lastTransitionTime: "2026-01-01T00:00:00Z"}]}]}`)
 		s.resolves(www, gatewayAddress)
 	}
+
 	addRoute()
 	s.kube("delete", "httproute/www")
 	s.resolves(www, ingressAddress)
@@ -147,7 +152,8 @@ func (s *spoke) movesToNextCluster() {
 		return rule + ", " + strings.Replace(s.documented(movingPage, "`(share: .*?)`"), "20", priority, 1)
 	}
 	s.install()
-	www, old := s.publish("www"), s.publish("old")
+	www := s.publish("www")
+	old := s.publish("old")
 	defer s.keepsAnswering(s.bind.Addr, www)()
 	s.upgrade(rule, share("20"))
 	s.awaitText("_shared."+www, "spoke-1")

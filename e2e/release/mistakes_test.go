@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -73,6 +74,7 @@ func (h *suite) missingSecret() {
 		h.Errorf("want helm to say %q:\n%s", want, out)
 	}
 	h.awaitEvent(namespace, "FailedMount", `secret "tsig" not found`)
+
 	for _, name := range []string{"tsig", "dns-ca"} {
 		from, err := h.api.CoreV1().Secrets(release.OnPremises).Get(h.Context(), name, metav1.GetOptions{})
 		h.must(err)
@@ -89,16 +91,20 @@ func (h *suite) wrongView() {
 	before := h.pod(release.Spoke, "webhook")
 	wrong := []string{"--set-json", `webhook.config.views[0].name="Public View"`}
 	out, err := h.Helm(h.Context(), h.Args("upgrade", h.scenarios[release.Spoke], wrong...)...)
-	if text := fmt.Sprint(out, err); err == nil || !strings.Contains(text, "views[0].name") || !strings.Contains(text, "lower-case") {
+	text := fmt.Sprint(out, err)
+	if err == nil || !strings.Contains(text, "views[0].name") || !strings.Contains(text, "lower-case") {
 		h.Errorf("want helm to fail with the webhook's error:\n%s", text)
 	}
+
 	_, err = h.Helm(h.Context(), h.Args("upgrade", h.scenarios[release.Spoke], append(wrong, "--set", "webhook.check.enabled=false")...)...)
 	h.must(err)
 	h.awaitEvent(release.Spoke, "ConfigurationRefused", `views[0].name`, `Public View`, "lower-case")
 	h.awaitAnswer(h.Public.Addr, shop, "A", hub)
+
 	_, err = h.Helm(h.Context(), h.Args("upgrade", h.scenarios[release.Spoke])...)
 	h.must(err)
-	if after := h.pod(release.Spoke, "webhook"); !isReady(after) || after.UID != before.UID || restarts(after) != restarts(before) {
+	after := h.pod(release.Spoke, "webhook")
+	if !isReady(after) || after.UID != before.UID || restarts(after) != restarts(before) {
 		h.Errorf("pod %s was replaced or restarted, or is not ready", after.Name)
 	}
 }
@@ -113,11 +119,8 @@ func (h *suite) awaitEvent(namespace, reason string, words ...string) {
 			return err
 		}
 		for _, e := range events.Items {
-			missing := false
-			for _, w := range words {
-				missing = missing || !strings.Contains(e.Message, w)
-			}
-			if !missing {
+			isMissing := func(word string) bool { return !strings.Contains(e.Message, word) }
+			if !slices.ContainsFunc(words, isMissing) {
 				return nil
 			}
 		}

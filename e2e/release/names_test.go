@@ -26,9 +26,10 @@ func (h *suite) installScenarios() {
 }
 
 const (
-	hub        = "203.0.113.10" // in the examples
-	shop, bank = "shop.example.org", "bank.default.workload01.openmcp.cluster"
-	camera     = "camera.home.example.org"
+	hub    = "203.0.113.10" // in the examples
+	shop   = "shop.example.org"
+	bank   = "bank.default.workload01.openmcp.cluster"
+	camera = "camera.home.example.org"
 )
 
 // ingress makes an Ingress with an address.
@@ -98,7 +99,8 @@ const minLookupsFlag = "-least=2000"
 // startLookups starts a client on the host that queries the server continuously.
 func (h *suite) startLookups(server string, names ...string) *cluster.Lookups {
 	h.Helper()
-	lookups, err := cluster.StartLookups(exec.CommandContext(h.Context(), h.lookups, append([]string{minLookupsFlag, server}, names...)...))
+	args := append([]string{minLookupsFlag, server}, names...)
+	lookups, err := cluster.StartLookups(exec.CommandContext(h.Context(), h.lookups, args...))
 	h.must(err)
 	return lookups
 }

@@ -19,9 +19,10 @@ const otherBINDRef = "localhost/bind:1"
 
 // survivesNameServerReplacement deletes the primary's volume and changes the version of BIND, while a client queries continuously.
 func (h *suite) survivesNameServerReplacement() {
-	server, scenario := h.serviceAddr(release.Fresh, "public-dns"), h.scenarios[release.Fresh]
-	image := strings.Split(otherBINDRef, ":")
-	for _, one := range []struct {
+	server := h.serviceAddr(release.Fresh, "public-dns")
+	scenario := h.scenarios[release.Fresh]
+	repository, tag, _ := strings.Cut(otherBINDRef, ":")
+	for _, step := range []struct {
 		what string
 		do   func()
 	}{
@@ -31,7 +32,7 @@ func (h *suite) survivesNameServerReplacement() {
 		}},
 		{"all get another version of BIND", func() {
 			_, err := h.Helm(h.Context(), h.Args("upgrade", scenario,
-				"--set-json", fmt.Sprintf(`publicDNS.image={"repository":%q,"tag":%q}`, image[0], image[1]))...)
+				"--set-json", fmt.Sprintf(`publicDNS.image={"repository":%q,"tag":%q}`, repository, tag))...)
 			h.must(err)
 		}},
 		{"the version of BIND is rolled back", func() {
@@ -39,12 +40,13 @@ func (h *suite) survivesNameServerReplacement() {
 			h.must(err)
 		}},
 	} {
-		start, lookups := time.Now(), h.startLookups(server, shop)
-		one.do()
+		start := time.Now()
+		lookups := h.startLookups(server, shop)
+		step.do()
 		h.kubectlInFresh("rollout", "status", "statefulset/public-dns", "--timeout=5m")
 		h.eventually(func(ctx context.Context) error { return h.eachAnswers(ctx, "public-dns", hub) })
-		h.Logf("%s: all answer after %s", one.what, time.Since(start).Round(100*time.Millisecond))
-		h.expectNoFailures(one.what, h.stopLookups(lookups))
+		h.Logf("%s: all answer after %s", step.what, time.Since(start).Round(100*time.Millisecond))
+		h.expectNoFailures(step.what, h.stopLookups(lookups))
 	}
 }
 
@@ -68,11 +70,11 @@ func (h *suite) eachAnswers(ctx context.Context, set, address string) error {
 
 // podAnswers returns an error unless the pod resolves the name to the address.
 func (h *suite) podAnswers(ctx context.Context, pod, name, address string) error {
-	is, err := h.api.CoreV1().Pods(release.Fresh).Get(ctx, pod, metav1.GetOptions{})
+	found, err := h.api.CoreV1().Pods(release.Fresh).Get(ctx, pod, metav1.GetOptions{})
 	if err != nil {
 		return err
 	}
-	out, err := h.Cluster.Exec(ctx, "dig", "+short", "+time=1", "+tries=1", "-p", "5353", "@"+is.Status.PodIP, name)
+	out, err := h.Cluster.Exec(ctx, "dig", "+short", "+time=1", "+tries=1", "-p", "5353", "@"+found.Status.PodIP, name)
 	if err == nil && strings.TrimSpace(out) != address {
 		err = fmt.Errorf("%s answers %s with %q, want %s", pod, name, out, address)
 	}
@@ -85,7 +87,10 @@ func (h *suite) survivesFullVolume() {
 	const pod, zone = "tiny-nameserver-0", "tiny.example"
 	dir := filepath.Join(h.Cluster.Dir, "volumes", "tiny")
 	h.must(os.Mkdir(dir, 0o755))
-	node := func(argv ...string) error { _, err := h.Cluster.Exec(h.Context(), argv...); return err }
+	node := func(argv ...string) error {
+		_, err := h.Cluster.Exec(h.Context(), argv...)
+		return err
+	}
 	h.must(node("mount", "-t", "tmpfs", "-o", "size=256k", "tmpfs", dir))
 	h.must(h.Apply(h.Context(), fmt.Sprintf(`apiVersion: v1
 kind: PersistentVolume
@@ -101,6 +106,7 @@ spec:
 		"--set", "replicas=1,storage.storageClassName=tiny",
 		"--set-json", `zones={"tiny.example":{"nameServers":[{"hostname":"ns1.example.net"}]}}`)
 	h.must(err)
+
 	record := func(name, typ, value string) {
 		h.must(h.Apply(h.Context(), fmt.Sprintf("apiVersion: dns.spokedns.io/v1alpha1\nkind: DNSRecord\nmetadata: {name: %s, namespace: %s}\n"+
 			"spec: {zone: {name: tiny-nameserver-%s}, name: %s, type: %s, values: [%q]}\n", name, release.Fresh, zone, name, typ, value)))
@@ -110,6 +116,7 @@ spec:
 	}
 	record("before", "A", "10.1.0.1")
 	answered("before", "10.1.0.1")
+
 	if node("dd", "if=/dev/zero", "of="+dir+"/ballast", "bs=1k", "count=300") == nil {
 		h.Fatal("the volume does not get full")
 	}
@@ -123,8 +130,10 @@ spec:
 	})
 	h.kubectlInFresh("delete", "pod", pod)
 	answered("before", "10.1.0.1")
+
 	h.must(node("rm", dir+"/ballast"))
 	h.kubectlInFresh("wait", "--for=condition=Ready", "dnsrecord/large", "--timeout=2m")
+
 	h.kubectlInFresh("delete", "dnszone", "--selector=dns.spokedns.io/nameserver=tiny-nameserver")
 	_, err = h.Helm(h.Context(), "uninstall", "tiny", "--namespace", release.Fresh)
 	h.must(err)

@@ -51,10 +51,14 @@ func (h *suite) hasLeastPrivilege() {
 			"delete dnsforwardings.dns.spokedns.io/other":       false,
 		},
 	} {
-		for request, want := range requests {
+		for request, isAllowed := range requests {
+			want := "no"
+			if isAllowed {
+				want = "yes"
+			}
 			args := append([]string{"auth", "can-i", "--as=system:serviceaccount:" + account}, strings.Fields(request)...)
 			out, err := h.Kubectl(h.Context(), args...)
-			if answer := strings.TrimSpace(out); answer != map[bool]string{true: "yes", false: "no"}[want] {
+			if answer := strings.TrimSpace(out); answer != want {
 				h.Errorf("may %s %s? %q, %v", account, request, answer, err)
 			}
 		}

@@ -20,27 +20,32 @@ func (h *suite) runsReadmeCommands() {
 		h.Fatal("the README has no section \"Into a cluster\"")
 	}
 	section, _, _ = strings.Cut(section, "\n## ")
+
 	var commands, makeTargets []string
 	for line := range strings.Lines(section) {
 		line, indented := strings.CutPrefix(line, "    ")
 		switch {
 		case !indented:
+			continue
 		case strings.HasPrefix(line, "make "):
 			makeTargets = append(makeTargets, strings.Fields(line)[1])
 		default:
 			commands = append(commands, line)
 		}
 	}
-	if len(makeTargets) < 2 || makeTargets[0] != "images" || makeTargets[1] != "cluster" ||
-		!strings.Contains(strings.Join(commands, ""), "helm install") {
+	startsCluster := len(makeTargets) >= 2 && makeTargets[0] == "images" && makeTargets[1] == "cluster"
+	installsChart := strings.Contains(strings.Join(commands, ""), "helm install")
+	if !startsCluster || !installsChart {
 		h.Fatalf("want make images, make cluster and helm install: %q, %q", makeTargets, commands)
 	}
+
 	checkout := h.TempDir() // a copy, since helm leaves the umbrella's dependencies in it
 	h.must(os.CopyFS(filepath.Join(checkout, "charts"), os.DirFS(filepath.Join(stack.Root(), "charts"))))
 	out := h.shell(checkout, strings.Join(commands, ""))
 	if strings.Contains(out, "WARNING") {
 		h.Error("the first installation prints a warning")
 	}
+
 	_, notes, _ := strings.Cut(out, "\nNOTES:")
 	printed := regexp.MustCompile(`(?m)^  .*\n`).FindAllString(notes, -1)
 	h.contains(h.shell(checkout, strings.Join(printed, "")), "\n10.0.0.80\n")

@@ -33,6 +33,7 @@ func (e *Environment) publish(ctx context.Context) error {
 		ReadHeaderTimeout: time.Minute,
 	}
 	go func() { _ = e.registry.Serve(l) }()
+
 	host, path, _ := strings.Cut(images.Registry, "/")
 	if err := e.Cluster.Mirror(host, l.Addr().String()); err != nil {
 		return err

@@ -107,7 +107,9 @@ func (e *Environment) build(ctx context.Context, root string, source images.Sour
 	if err != nil {
 		return err
 	}
-	e.built, e.others = append(e.built, built{dir, made, source}), append(e.others, others...)
+	e.built = append(e.built, built{dir: dir, images: made, source: source})
+	e.others = append(e.others, others...)
+
 	unpacked := filepath.Join(dir, "unpacked")
 	e.Package = Package{Dir: filepath.Join(unpacked, "spokedns"), Version: source.Release}
 	if err := os.Mkdir(unpacked, 0o755); err != nil {

@@ -32,14 +32,16 @@ func (h *suite) standbyTakesOver() {
 		var leader string
 		h.eventually(func(ctx context.Context) error {
 			lease, err := h.api.CoordinationV1().Leases(release.OnPremises).Get(ctx, "dns-webhook", metav1.GetOptions{})
-			if err == nil && (lease.Spec.HolderIdentity == nil || *lease.Spec.HolderIdentity == "") {
-				err = errors.New("the Lease has no holder")
+			if err != nil {
+				return err
 			}
-			if err == nil {
-				leader = *lease.Spec.HolderIdentity
+			if lease.Spec.HolderIdentity == nil || *lease.Spec.HolderIdentity == "" {
+				return errors.New("the Lease has no holder")
 			}
-			return err
+			leader = *lease.Spec.HolderIdentity
+			return nil
 		})
+
 		began := time.Now()
 		_, err := h.Kubectl(h.Context(),
 			append([]string{"delete", "pod", leader, "--wait=false", "--namespace", release.OnPremises}, c.grace...)...)
@@ -64,6 +66,7 @@ func (h *suite) privatePages() {
 	h.must(err)
 	dir := h.TempDir()
 	h.must(os.Symlink(program, filepath.Join(dir, "kubectl-dns")))
+
 	pods := strings.Fields(h.shell(dir, "kubectl get pods --output=name --selector=app.kubernetes.io/name=spokedns-webhook"+in))
 	if len(pods) != 2 {
 		h.Errorf("pods %q, want 2", pods)
@@ -82,13 +85,12 @@ func (h *suite) checkBothReplicas() {
 		metav1.ListOptions{LabelSelector: "app.kubernetes.io/name=spokedns-webhook"})
 	h.must(err)
 	for _, pod := range pods.Items {
-		in := []string{"--namespace", release.OnPremises, pod.Name}
 		output, err := h.Kubectl(h.Context(),
-			append(append([]string{"exec"}, in...), "--container=webhook", "--", "/spokedns", "explain", shop)...)
+			"exec", "--namespace", release.OnPremises, pod.Name, "--container=webhook", "--", "/spokedns", "explain", shop)
 		if err != nil || !strings.Contains(output, "published") {
 			h.Errorf("pod %s: %v\n%s", pod.Name, err, output)
 		}
-		log, err := h.Kubectl(h.Context(), append(append([]string{"logs"}, in...), "--container=external-dns")...)
+		log, err := h.Kubectl(h.Context(), "logs", "--namespace", release.OnPremises, pod.Name, "--container=external-dns")
 		if err != nil || strings.Contains(log, "level=error") {
 			h.Errorf("pod %s: %v\n%s", pod.Name, err, log)
 		}
@@ -117,6 +119,7 @@ func (h *suite) upgradesWithProvider() {
 		}
 		return err
 	})
+
 	terminatedAt := time.Now()
 	_, err = h.Kubectl(h.Context(), "delete", "ingress", "leaves")
 	h.must(err)

@@ -54,45 +54,75 @@ type Scenario struct {
 func (e *Environment) Scenarios(gandi string, authority []byte) []Scenario {
 	etcd := fmt.Sprintf(`["https://%s-central-dns-etcd.%s.svc:2379"]`, Release, Center)
 	return []Scenario{
-		{Center, "landscape-center", []string{
-			`centralDNS.tls.certManager.enabled=false`,
-			`centralDNS.landscape.zones=["openmcp.cluster","org"]`, // a cluster's zone lies below one of them
-			`centralDNS.landscape.clusters=[{"name":"workload01","zones":["workload01.openmcp.cluster"]},` +
-				`{"name":"spoke-1","zones":["example.org"]}]`,
-			`centralDNS.setup.passwordsSecret="passwords"`,
-		}, e.centerSecrets},
-		{Workload, "landscape-cluster", []string{
-			`webhook.externalDNS.sources=["ingress","service"]`, // the cluster does not have the Gateway API
-			`webhook.config.views[0].backend.etcd.endpoints=` + etcd,
-		}, func(ctx context.Context) error {
-			return e.issue(ctx, Workload, "etcd-client", pki.Subject{Name: "skydns.cluster.workload01"})
-		}},
-		{Spoke, "split-horizon", []string{
-			fmt.Sprintf(`webhook.config.views[0].backend.rfc2136.servers=[%q]`, e.Public.Addr),
-			`webhook.config.views[1].backend.etcd.endpoints=` + etcd,
-			fmt.Sprintf(`webhook.config.views[1].backend.etcd.username=%q`, spokeUser),
-			`webhook.config.views[1].backend.etcd.tls={"caFile":"/etc/etcd-client/ca.crt",` +
-				`"certFile":"/etc/etcd-client/tls.crt","keyFile":"/etc/etcd-client/tls.key"}`,
-		}, e.spokeSecrets},
 		{
-			OnPremises, "bind-on-premises", []string{fmt.Sprintf(`webhook.config.views[0].backend.rfc2136.servers=[%q]`, e.OnPremises.TLSAddr)},
-			e.onPremisesSecrets,
+			Namespace: Center,
+			Example:   "landscape-center",
+			Set: []string{
+				`centralDNS.tls.certManager.enabled=false`,
+				`centralDNS.landscape.zones=["openmcp.cluster","org"]`, // a cluster's zone lies below one of them
+				`centralDNS.landscape.clusters=[{"name":"workload01","zones":["workload01.openmcp.cluster"]},` +
+					`{"name":"spoke-1","zones":["example.org"]}]`,
+				`centralDNS.setup.passwordsSecret="passwords"`,
+			},
+			secrets: e.centerSecrets,
 		},
-		{PowerDNS, "powerdns", []string{fmt.Sprintf(`webhook.providers.pdns.args=["--pdns-server=%s"]`, e.PowerDNS.API)},
-			func(ctx context.Context) error {
+		{
+			Namespace: Workload,
+			Example:   "landscape-cluster",
+			Set: []string{
+				`webhook.externalDNS.sources=["ingress","service"]`, // the cluster does not have the Gateway API
+				`webhook.config.views[0].backend.etcd.endpoints=` + etcd,
+			},
+			secrets: func(ctx context.Context) error {
+				return e.issue(ctx, Workload, "etcd-client", pki.Subject{Name: "skydns.cluster.workload01"})
+			},
+		},
+		{
+			Namespace: Spoke,
+			Example:   "split-horizon",
+			Set: []string{
+				fmt.Sprintf(`webhook.config.views[0].backend.rfc2136.servers=[%q]`, e.Public.Addr),
+				`webhook.config.views[1].backend.etcd.endpoints=` + etcd,
+				fmt.Sprintf(`webhook.config.views[1].backend.etcd.username=%q`, spokeUser),
+				`webhook.config.views[1].backend.etcd.tls={"caFile":"/etc/etcd-client/ca.crt",` +
+					`"certFile":"/etc/etcd-client/tls.crt","keyFile":"/etc/etcd-client/tls.key"}`,
+			},
+			secrets: e.spokeSecrets,
+		},
+		{
+			Namespace: OnPremises,
+			Example:   "bind-on-premises",
+			Set:       []string{fmt.Sprintf(`webhook.config.views[0].backend.rfc2136.servers=[%q]`, e.OnPremises.TLSAddr)},
+			secrets:   e.onPremisesSecrets,
+		},
+		{
+			Namespace: PowerDNS,
+			Example:   "powerdns",
+			Set:       []string{fmt.Sprintf(`webhook.providers.pdns.args=["--pdns-server=%s"]`, e.PowerDNS.API)},
+			secrets: func(ctx context.Context) error {
 				return e.Secret(ctx, PowerDNS, "powerdns", map[string][]byte{"key": []byte(e.PowerDNS.APIKey)})
-			}},
-		{Home, "changing-address", []string{
-			`webhook.externalDNS.sources=["ingress"]`, // the cluster does not have the DNSEndpoint CRD
-			fmt.Sprintf(`webhook.config.views[0].backend.gandi.endpoint=%q`, gandi),
-			`webhook.config.views[0].backend.gandi.tls={"caFile":"/etc/gandi/ca.crt"}`,
-			`ipcontroller.ipv4.mode="static"`, fmt.Sprintf(`ipcontroller.ipv4.address=%q`, SiteAddress),
-		}, func(ctx context.Context) error {
-			return e.Secret(ctx, Home, "gandi", map[string][]byte{"token": []byte(GandiToken), "ca.crt": authority})
-		}},
-		{Fresh, "nothing-yet", []string{ // in this cluster, the example's address is that of the central DNS
-			`publicDNS.zones={"example.org":{"nameServers":[{"hostname":"ns1.example.org","ipv4Addresses":["203.0.113.53"]}]}}`,
-		}, nil},
+			},
+		},
+		{
+			Namespace: Home,
+			Example:   "changing-address",
+			Set: []string{
+				`webhook.externalDNS.sources=["ingress"]`, // the cluster does not have the DNSEndpoint CRD
+				fmt.Sprintf(`webhook.config.views[0].backend.gandi.endpoint=%q`, gandi),
+				`webhook.config.views[0].backend.gandi.tls={"caFile":"/etc/gandi/ca.crt"}`,
+				`ipcontroller.ipv4.mode="static"`, fmt.Sprintf(`ipcontroller.ipv4.address=%q`, SiteAddress),
+			},
+			secrets: func(ctx context.Context) error {
+				return e.Secret(ctx, Home, "gandi", map[string][]byte{"token": []byte(GandiToken), "ca.crt": authority})
+			},
+		},
+		{
+			Namespace: Fresh,
+			Example:   "nothing-yet",
+			Set: []string{ // in this cluster, the example's address is that of the central DNS
+				`publicDNS.zones={"example.org":{"nameServers":[{"hostname":"ns1.example.org","ipv4Addresses":["203.0.113.53"]}]}}`,
+			},
+		},
 	}
 }
 
@@ -156,7 +186,9 @@ func (e *Environment) centerSecrets(ctx context.Context) (err error) {
 		hosts = append(hosts, fmt.Sprintf("%s-etcd-%d.%s-etcd-members.%s.svc", name, i, name, Center))
 	}
 	for secret, subject := range map[string]pki.Subject{
-		name + "-etcd": {Name: name + "-etcd", Hosts: hosts}, name + "-coredns": {Name: "skydns.coredns"}, name + "-root": {Name: "root"},
+		name + "-etcd":    {Name: name + "-etcd", Hosts: hosts},
+		name + "-coredns": {Name: "skydns.coredns"},
+		name + "-root":    {Name: "root"},
 	} {
 		if err := e.issue(ctx, Center, secret, subject); err != nil {
 			return err
@@ -189,6 +221,6 @@ func (e *Environment) onPremisesSecrets(ctx context.Context) error {
 	return e.Secret(ctx, OnPremises, "dns-ca", map[string][]byte{"ca.crt": ca})
 }
 
-func (e *Environment) tsig(ctx context.Context, namespace string, of *stack.Named) error {
-	return e.Secret(ctx, namespace, "tsig", map[string][]byte{"secret": []byte(of.Key.Secret)})
+func (e *Environment) tsig(ctx context.Context, namespace string, bind *stack.Named) error {
+	return e.Secret(ctx, namespace, "tsig", map[string][]byte{"secret": []byte(bind.Key.Secret)})
 }

@@ -55,7 +55,8 @@ func (s *spoke) awaitText(name, word string) (text string) {
 	s.Helper()
 	s.eventually(func(ctx context.Context) error {
 		values, err := s.bind.Query(ctx, name, "TXT")
-		if text = strings.Join(values, " "); err == nil && !strings.Contains(text, word) {
+		text = strings.Join(values, " ")
+		if err == nil && !strings.Contains(text, word) {
 			return fmt.Errorf("%s is %q, want %s", name, text, word)
 		}
 		return err
@@ -91,7 +92,8 @@ func (s *spoke) rebuildsCluster() {
 // removesCluster takes over one name of a cluster that is gone, and deletes the other.
 func (s *spoke) removesCluster() {
 	s.install()
-	www, unwanted := s.publish("www"), s.publish("unwanted")
+	www := s.publish("www")
+	unwanted := s.publish("unwanted")
 	defer s.keepsAnswering(s.bind.Addr, www)()
 	s.awaitHeartbeat()
 	s.uninstall()
@@ -126,7 +128,8 @@ func (s *spoke) separatesInstalls() {
 
 // ownRegistry returns the replacements for commands that use the reader's registry.
 func (h *suite) ownRegistry() []string {
-	registry := strings.TrimSuffix(h.Args("install", release.Scenario{})[2], "/charts/spokedns")
+	chartURL := h.Args("install", release.Scenario{})[2]
+	registry := strings.TrimSuffix(chartURL, "/charts/spokedns")
 	return []string{"1.2.3", h.Package.Version + " --plain-http", "oci://REGISTRY", registry}
 }
 
@@ -171,7 +174,8 @@ func (s *spoke) raisesDeletionLimit() {
 
 // appliesOverlays applies the overlay for development, and then that for production, which publishes names.
 func (h *suite) appliesOverlays() {
-	const page, overlays = "charts/kustomize/README.md", "charts/kustomize/overlays/"
+	const page = "charts/kustomize/README.md"
+	const overlays = "charts/kustomize/overlays/"
 	s := &spoke{terminal: h.newTerminal("dns"), bind: h.newBIND("public")}
 	s.write("secret", s.bind.Key.Secret)
 	s.edit(overlays+"development/config.yaml", "192.0.2.53:53", s.bind.Addr, "dev.example.org", "example.org")

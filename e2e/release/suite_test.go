@@ -92,6 +92,7 @@ func newSuite(t *testing.T, commits ...string) *suite {
 		h.earlier = append(h.earlier, h.Package)
 	}
 	h.must(h.Build(t.Context()))
+
 	var err error
 	h.lookups, err = cluster.Program(t.Context(), t.TempDir(), "./fleet/rollout/lookups")
 	h.must(err)
@@ -101,13 +102,15 @@ func newSuite(t *testing.T, commits ...string) *suite {
 	h.must(err)
 	bind, err := cluster.BIND(t.Context(), otherBINDRef, versions[0])
 	h.must(err)
+
 	h.must(h.StartCluster(t.Context(), lookups, bind))
 	t.Log(h.Cluster.Summary())
 	h.must(h.StartServers(t.Context()))
 	h.api, err = kubernetes.NewForConfig(h.Cluster.Config)
 	h.must(err)
 	for _, s := range h.Scenarios(h.startGandi()) {
-		h.scenarios[s.Namespace], h.order = s, append(h.order, s.Namespace)
+		h.scenarios[s.Namespace] = s
+		h.order = append(h.order, s.Namespace)
 	}
 	return h
 }
@@ -126,6 +129,7 @@ func (h *suite) startGandi() (at string, authority []byte) {
 	h.fake, err = ganditest.New(ganditest.Options{Domains: []string{"example.org"}, Token: release.GandiToken})
 	h.must(err)
 	h.Cleanup(func() { _ = h.fake.Close() })
+
 	ca, err := pki.New("outside", pki.PerTest)
 	h.must(err)
 	host := h.Cluster.HostIP.String()
@@ -133,6 +137,7 @@ func (h *suite) startGandi() (at string, authority []byte) {
 	h.must(err)
 	certificate, err := tls.X509KeyPair(pair.Cert, pair.Key)
 	h.must(err)
+
 	server := httptest.NewUnstartedServer(h.fake)
 	h.must(server.Listener.Close())
 	server.Listener, err = (&net.ListenConfig{}).Listen(h.Context(), "tcp", host+":0")
@@ -180,6 +185,7 @@ func (h *suite) checkReady(ctx context.Context, namespace string) error {
 	for _, s := range sets.Items {
 		want += int(*s.Spec.Replicas)
 	}
+
 	pods, err := h.api.CoreV1().Pods(namespace).List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return err
@@ -189,6 +195,7 @@ func (h *suite) checkReady(ctx context.Context, namespace string) error {
 	for _, pod := range pods.Items {
 		switch {
 		case pod.Status.Phase == corev1.PodSucceeded:
+			continue
 		case isReady(pod):
 			ready++
 		default:
@@ -235,11 +242,11 @@ func (h *suite) kill(namespace, pod string) {
 	h.must(h.api.CoreV1().Pods(namespace).Delete(h.Context(), pod, metav1.DeleteOptions{GracePeriodSeconds: &none}))
 	h.eventually(func(ctx context.Context) error {
 		now, err := h.api.CoreV1().Pods(namespace).Get(ctx, pod, metav1.GetOptions{})
-		switch {
-		case apierrors.IsNotFound(err), err == nil && now.UID != before.UID:
+		if apierrors.IsNotFound(err) {
 			return nil
-		case err == nil:
-			err = fmt.Errorf("pod %s/%s is still there", namespace, pod)
+		}
+		if err == nil && now.UID == before.UID {
+			return fmt.Errorf("pod %s/%s is still there", namespace, pod)
 		}
 		return err
 	})

@@ -46,10 +46,11 @@ func (t *terminal) follow(page, pattern string, replacements ...string) string {
 func (h *suite) replaced(text string, replacements ...string) string {
 	h.Helper()
 	for pair := range slices.Chunk(replacements, 2) {
-		if !strings.Contains(text, pair[0]) {
-			h.Fatalf("want %q in\n%s", pair[0], text)
+		old, replacement := pair[0], pair[1]
+		if !strings.Contains(text, old) {
+			h.Fatalf("want %q in\n%s", old, text)
 		}
-		text = strings.ReplaceAll(text, pair[0], pair[1])
+		text = strings.ReplaceAll(text, old, replacement)
 	}
 	return text
 }
@@ -109,7 +110,8 @@ func (t *terminal) awaitOutput(pattern string, args ...string) string {
 	var found []string
 	t.eventually(func(context.Context) error {
 		out, err := t.Kubectl(t.Context(), append([]string{"--namespace", t.namespace}, args...)...)
-		if found = regexp.MustCompile(pattern).FindStringSubmatch(out); found == nil && err == nil {
+		found = regexp.MustCompile(pattern).FindStringSubmatch(out)
+		if found == nil && err == nil {
 			return fmt.Errorf("want %s in\n%s", pattern, out)
 		}
 		return err
@@ -119,7 +121,8 @@ func (t *terminal) awaitOutput(pattern string, args ...string) string {
 
 // stop scales the Deployment of a component to zero, and waits until its only pod is gone. It returns a function that starts it again.
 func (t *terminal) stop(component string) (start func()) {
-	pod, selector := t.pod(t.namespace, component), "--selector=app.kubernetes.io/name=spokedns-"+component
+	pod := t.pod(t.namespace, component)
+	selector := "--selector=app.kubernetes.io/name=spokedns-" + component
 	t.kube("scale", "deployment", selector, "--replicas=0")
 	t.await("delete", "pod/"+pod.Name)
 	return func() { t.kube("scale", "deployment", selector, "--replicas=1") }

@@ -14,8 +14,10 @@ import (
 // followsAService publishes IngressRoutes without annotations: one with the hub's address, and one with 1,000 names that follow the
 // address of a Service. That address is public, because the example's view has no others.
 func (h *suite) followsAService() {
-	const names, zone = 1000, "traefik.example.org"
-	scenario, server := h.scenarios[release.OnPremises], h.OnPremises.Addr
+	const names = 1000
+	const zone = "traefik.example.org"
+	scenario := h.scenarios[release.OnPremises]
+	server := h.OnPremises.Addr
 	crds, err := stack.TraefikCRDs()
 	h.must(err)
 	for _, verb := range [][]string{{"apply"}, {"wait", "--for=condition=Established"}} {

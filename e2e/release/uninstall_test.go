@@ -43,9 +43,11 @@ func (h *suite) uninstalls() {
 			"secrets gandi",
 		},
 	}
+
 	_, err := h.Helm(h.Context(), h.Args("upgrade", h.scenarios[release.OnPremises], "--set", "webhook.drain=true", "--wait")...)
 	h.must(err)
 	h.expectAnswer(h.OnPremises.Addr, shop)
+
 	for _, namespace := range slices.Backward(h.order) {
 		_, err := h.Helm(h.Context(), "uninstall", release.Release, "--ignore-not-found", "--namespace", namespace)
 		h.must(err)
@@ -64,6 +66,7 @@ func (h *suite) uninstalls() {
 	if left := h.objects(h.Context(), "", "app.kubernetes.io/part-of=spokedns"); len(left) > 0 {
 		h.Errorf("left in the cluster: %q", left)
 	}
+
 	// Uninstalling without a drain deletes no records.
 	h.awaitAnswer(h.Public.Addr, shop, "A", hub)
 	h.gandiHas(camera, release.SiteAddress)
@@ -78,12 +81,14 @@ func (h *suite) objects(ctx context.Context, namespace, selector string) []strin
 	h.must(err)
 	lists, err := finder.ServerPreferredResources()
 	h.must(err)
+
 	var out []string
 	for _, list := range lists {
 		version, err := schema.ParseGroupVersion(list.GroupVersion)
 		h.must(err)
 		for _, r := range list.APIResources {
-			if !slices.Contains(r.Verbs, "list") || r.Name == "events" || namespace != "" && !r.Namespaced {
+			isOutsideNamespace := namespace != "" && !r.Namespaced
+			if !slices.Contains(r.Verbs, "list") || r.Name == "events" || isOutsideNamespace {
 				continue
 			}
 			kind := version.WithResource(r.Name)

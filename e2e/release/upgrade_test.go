@@ -34,6 +34,7 @@ func TestUpgrade(t *testing.T) {
 		_, err := os.Stat(filepath.Join(h.Package.Dir, "examples", h.scenarios[namespace].Example+".yaml"))
 		return err != nil
 	})
+
 	h.installScenarios()
 	h.publishesNames()
 	if slices.Contains(h.order, release.Fresh) {
@@ -57,10 +58,12 @@ func TestUpgrade(t *testing.T) {
 // changeVersion upgrades or rolls back all releases while clients query continuously, one name is removed and another is added.
 func (h *suite) changeVersion(what string, before map[string]string, removed, added string, args func(namespace string) []string) {
 	h.Helper()
-	began, lookups := time.Now(), map[string]*cluster.Lookups{}
+	began := time.Now()
+	lookups := map[string]*cluster.Lookups{}
 	for server, names := range map[string][]string{h.Public.Addr: {shop}, h.OnPremises.Addr: {shop}, h.centralAddr(): {shop, bank}} {
 		lookups[server] = h.startLookups(server, names...)
 	}
+
 	_, err := h.Kubectl(h.Context(), "delete", "ingress", removed)
 	h.must(err)
 	h.ingress(added, "public", added+".example.org", "10.1.0.50")
@@ -74,6 +77,7 @@ func (h *suite) changeVersion(what string, before map[string]string, removed, ad
 		})
 	}
 	h.must(group.Wait())
+
 	h.awaitAnswer(h.Public.Addr, added+".example.org", "A", hub)
 	h.awaitAnswer(h.Public.Addr, removed+".example.org", "A")
 	for server, client := range lookups {
@@ -95,7 +99,9 @@ func (h *suite) updateCRDs() {
 		h.Fatal("docs/upgrading.md has no command that updates CRDs")
 	}
 	for _, line := range lines {
-		_, err := h.Kubectl(h.Context(), append(strings.Fields(line[1]), filepath.Join(stack.Root(), line[2]))...)
+		args := strings.Fields(line[1])
+		crds := filepath.Join(stack.Root(), line[2])
+		_, err := h.Kubectl(h.Context(), append(args, crds)...)
 		h.must(err)
 	}
 }
@@ -127,6 +133,7 @@ func (h *suite) queryAll() map[string]string {
 		h.must(err)
 		out[server+" "+name+" "+typ] = strings.Join(values, " ")
 	}
+
 	servers := map[string]string{"public": h.Public.Addr, "on premises": h.OnPremises.Addr, "central": h.centralAddr()}
 	for _, addr := range h.nameServerAddrs("internal-dns") {
 		servers["internal in the cluster"] = addr

@@ -12,7 +12,8 @@ import (
 
 // pausesAName pauses a name, changes the address of its object, and ends the pause.
 func (h *suite) pausesAName() {
-	const page, otherAddress = "docs/operating.md", "10.3.0.2"
+	const page = "docs/operating.md"
+	const otherAddress = "10.3.0.2"
 	h.shell(h.Dir, "kubectl "+h.documented(page, `kubectl --namespace shop (annotate .*webhook-pause=.*)`))
 	h.eventually(func(ctx context.Context) error {
 		out, err := h.Kubectl(ctx, "exec", "deploy/dns-webhook", "-c", "webhook", "-n", release.Workload, "--", "/spokedns", "explain", frontHost)
@@ -21,6 +22,7 @@ func (h *suite) pausesAName() {
 		}
 		return nil
 	})
+
 	h.must(h.Address(h.Context(), "default", "ingress/front", otherAddress))
 	h.publishCentrally("during-pause")
 	h.expectAnswer(h.centralAddr(), frontHost, frontAddress)
@@ -36,6 +38,7 @@ func (h *suite) encryptsOwnership() {
 	secret := h.documented(page, "`(\\S+txtEncryptSecret)`") + "=ownership"
 	h.helm(h.Args("upgrade", h.scenarios[release.Workload], "--set", secret, "--wait")...)
 	h.helm(h.Args("upgrade", h.scenarios[release.Workload], "--set", secret, "--set", "webhook.config.views[0].ttl=61s")...)
+
 	server := h.centralAddr()
 	h.eventually(func(ctx context.Context) error {
 		texts, err := stack.Query(ctx, server, "_owner-a."+frontHost, "TXT")

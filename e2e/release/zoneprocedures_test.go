@@ -118,7 +118,8 @@ func (z *zoneTest) sign() string {
 // moves moves a signed zone with a record of another program. The client changes servers with the NS records.
 func (z *zoneTest) moves() {
 	const selector = "{serverSelector: {matchLabels: null, matchExpressions: [{key: dns.spokedns.io/nameserver, operator: In, values: [%s]}]}}"
-	foreign, oldDS := "dhcp."+z.zone, z.sign()
+	foreign := "dhcp." + z.zone
+	oldDS := z.sign()
 	z.kube("patch", "service/bind-nameserver-primary", "--patch=spec: {type: NodePort}")
 	primary := z.serviceAddr(z.namespace, "bind-nameserver-primary")
 	z.requireAnswer(primary, "before."+z.zone, "A", recordAddress)
@@ -150,8 +151,9 @@ func (z *zoneTest) moves() {
 
 // backup returns objects without their UIDs and statuses.
 func (z *zoneTest) backup(args ...string) string {
+	objects := z.kube(append([]string{"get", "--output=json"}, args...)...)
 	var list unstructured.UnstructuredList
-	z.must(json.Unmarshal([]byte(z.kube(append([]string{"get", "--output=json"}, args...)...)), &list))
+	z.must(json.Unmarshal([]byte(objects), &list))
 	for i := range list.Items {
 		list.Items[i].SetUID("")
 		list.Items[i].SetResourceVersion("")
@@ -210,7 +212,8 @@ func (z *zoneTest) imports() {
 func (z *zoneTest) rotatesControlKey() {
 	const secret = "bind-nameserver-control"
 	defer z.keepsAnswering(z.server, z.www)()
-	old := strings.Split(string(z.secretFiles(z.namespace, secret)["key"]), `"`)[3]
+	keyFile := string(z.secretFiles(z.namespace, secret)["key"])
+	old := strings.Split(keyFile, `"`)[3] // the second quoted text is the secret
 	z.kube("annotate", "secret", secret, "dns.spokedns.io/key-since=2020-01-01T00:00:00Z")
 	z.run("helm upgrade zones charts/zonecontroller -n dns --reuse-values --set 'rotatedSecrets={" + secret + "}'")
 	z.run("helm upgrade bind charts/nameserver -n dns --reuse-values --set control.rotateAfter=" +
@@ -237,7 +240,8 @@ func (z *zoneTest) uninstallsNameServer() {
 	z.write(valuesFile, z.documented(nameserverPage, "(?s)```yaml chart nameserver\n(.*?)```"))
 	z.follow(nameserverPage, `(helm install public .*)`)
 	z.await("jsonpath={.status.ready}=2/2", "dnszone/public-nameserver-example.org")
-	z.run(strings.Join(strings.Fields(z.documented(nameserverPage, "`(kubectl .* delete dnszones[^`]*)`")), " "))
+	deleteZones := z.documented(nameserverPage, "`(kubectl .* delete dnszones[^`]*)`")
+	z.run(strings.Join(strings.Fields(deleteZones), " "))
 	z.run("helm uninstall public -n dns")
 	z.await("delete", "dnsserver/public-nameserver-0", "dnsserver/public-nameserver-1")
 }
@@ -249,7 +253,8 @@ func (z *zoneTest) restoresDNSSECKeys() {
 	key := z.dig(primaryPod, "+short", z.zone, "DNSKEY")
 	z.contains(key, "257 3 ")
 	z.awaitDig(key, "+short", z.zone, "DNSKEY")
-	pattern, files := z.documented(zonesPage, "a new volume at `(.*?)`")+"/K"+z.zone+"*", map[string]string{}
+	pattern := z.documented(zonesPage, "a new volume at `(.*?)`") + "/K" + z.zone + "*"
+	files := map[string]string{}
 	for file := range strings.FieldsSeq(z.kube("exec", primaryPod, "--", "sh", "-c", "echo "+pattern)) {
 		files[file] = z.kube("exec", primaryPod, "--", "cat", file)
 	}
@@ -258,7 +263,8 @@ func (z *zoneTest) restoresDNSSECKeys() {
 	z.awaitServers("2/2")
 
 	func() {
-		defer z.stop("zonecontroller")()
+		startController := z.stop("zonecontroller")
+		defer startController()
 		z.kube("delete", "pvc/zones-"+primaryPod, "pod/"+primaryPod)
 		z.awaitOutput("Running", "get", "pod", primaryPod)
 		for file, text := range files {
