@@ -222,7 +222,7 @@ func (s server) acceptsEveryRelease(t *testing.T) {
 	}
 }
 
-// The shows that field validation is active, also for third-party kinds.
+// The test shows that field validation is active, also for third-party kinds.
 func (s server) refusesUnknownFields(t *testing.T) {
 	r := render(t, chartDir(t, "webhook"), "testdata/webhook/full.yaml")
 	tried := 0
@@ -280,7 +280,7 @@ func TestChartPermissionsSuffice(t *testing.T) {
 	t.Run("zonecontroller", func(t *testing.T) { s.on(t).runsZonecontroller(t) })
 }
 
-// The checks that the release's service account can read everything that both programs need.
+// The test checks that the release's service account can read everything that both programs need.
 func (s server) runsWebhookAndExternalDNS(t *testing.T) {
 	var crds []string
 	for _, find := range []func() (string, error){
