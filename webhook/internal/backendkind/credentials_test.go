@@ -14,7 +14,10 @@ import (
 
 func TestBackendsThatNeedThePodAreNotTried(t *testing.T) {
 	for settings, want := range map[config.Settings]bool{
-		&azuredns.Config{}: false, &clouddns.Config{}: false, &route53.Config{}: false, &zonefile.Config{}: false,
+		&azuredns.Config{}:              false,
+		&clouddns.Config{}:              false,
+		&route53.Config{}:               false,
+		&zonefile.Config{}:              false,
 		&chain.Config{Provider: "pdns"}: false,
 		&azuredns.Config{Auth: azuredns.Auth{Method: "managedIdentity", ClientSecret: "s"}}: false,
 		&azuredns.Config{Auth: azuredns.Auth{ClientSecret: "s"}}:                            true,
@@ -28,8 +31,13 @@ func TestBackendsThatNeedThePodAreNotTried(t *testing.T) {
 
 func TestServersOfTheRelease(t *testing.T) {
 	for address, want := range map[string]bool{
-		"own:53": true, "https://own.dns.svc:2379": true, "own-0.own:53": true, "10.0.0.5:53": true, "[fd00::5]:53": true,
-		"owner:53": false, "10.0.0.53:53": false,
+		"own:53":                   true,
+		"https://own.dns.svc:2379": true,
+		"own-0.own:53":             true,
+		"10.0.0.5:53":              true,
+		"[fd00::5]:53":             true,
+		"owner:53":                 false,
+		"10.0.0.53:53":             false,
 	} {
 		if got := UsesServer(&etcd.Config{Endpoints: []string{address}}, []string{"own", "10.0.0.5", "fd00::5"}); got != want {
 			t.Errorf("%s: %t, want %t", address, got, want)

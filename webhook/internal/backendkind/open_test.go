@@ -22,7 +22,10 @@ type closable struct {
 	err    error
 }
 
-func (c *closable) Close() error { c.closed++; return c.err }
+func (c *closable) Close() error {
+	c.closed++
+	return c.err
+}
 
 // Without these methods, two views could publish into the same zone and delete each other's records, and the demo would accept everything.
 func TestEveryKindHasPlacesAndLimits(t *testing.T) {
@@ -43,7 +46,8 @@ func memoryView(name string, zones ...string) config.View {
 
 func TestBackendsSurviveAReload(t *testing.T) {
 	log := slog.New(slog.DiscardHandler)
-	kept, gone := &closable{}, &closable{err: errors.New("already gone")}
+	kept := &closable{}
+	gone := &closable{err: errors.New("already gone")}
 	inUse := []Opened{{memoryView("a", "a.org"), kept}, {memoryView("b", "b.org"), gone}}
 
 	changed := memoryView("a", "a.org")
@@ -59,6 +63,7 @@ func TestBackendsSurviveAReload(t *testing.T) {
 	if now[1].Backend == backend.Backend(gone) {
 		t.Error("the backend of a view with other zones was kept")
 	}
+
 	Close(inUse, now, log)
 	if kept.closed != 0 || gone.closed != 1 {
 		t.Errorf("kept was closed %d times, gone %d times; want 0 and 1", kept.closed, gone.closed)

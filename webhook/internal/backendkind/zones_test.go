@@ -28,45 +28,75 @@ func TestTwoViewsCannotUseOneZone(t *testing.T) {
 		same       bool
 	}{
 		{
-			"a key in two files", `rfc2136: {servers: ["a:53"], tsig: {name: k, secretFile: /a}}`,
-			`rfc2136: {servers: ["b:53", "A:53"], tsig: {name: K., secretFile: /b}}`, true,
+			name: "a key in two files",
+			a:    `rfc2136: {servers: ["a:53"], tsig: {name: k, secretFile: /a}}`,
+			b:    `rfc2136: {servers: ["b:53", "A:53"], tsig: {name: K., secretFile: /b}}`,
+			same: true,
 		},
 		{
-			"two keys, for two views of BIND", `rfc2136: {servers: ["a:53"], tsig: {name: k, secretFile: /a}}`,
-			`rfc2136: {servers: ["a:53"], tsig: {name: l, secretFile: /a}}`, false,
+			name: "two keys, for two views of BIND",
+			a:    `rfc2136: {servers: ["a:53"], tsig: {name: k, secretFile: /a}}`,
+			b:    `rfc2136: {servers: ["a:53"], tsig: {name: l, secretFile: /a}}`,
+			same: false,
 		},
-		{"two servers", `rfc2136: {servers: ["a:53"]}`, `rfc2136: {servers: ["a:5353"]}`, false},
+		{name: "two servers", a: `rfc2136: {servers: ["a:53"]}`, b: `rfc2136: {servers: ["a:5353"]}`, same: false},
 		{
-			"two members of one etcd", `etcd: {endpoints: ["http://a:1", "http://b:1"], username: u}`,
-			`etcd: {endpoints: ["http://b:1/"], timeout: 9s}`, true,
+			name: "two members of one etcd",
+			a:    `etcd: {endpoints: ["http://a:1", "http://b:1"], username: u}`,
+			b:    `etcd: {endpoints: ["http://b:1/"], timeout: 9s}`,
+			same: true,
 		},
-		{"two prefixes", `etcd: {endpoints: ["http://a:1"]}`, `etcd: {endpoints: ["http://a:1"], prefix: /other}`, false},
-		{"an API and its cache", `gandi: {personalAccessToken: a}`, `gandi: {personalAccessToken: b, cache: 1m}`, true},
 		{
-			"Gandi and its sandbox", `gandi: {personalAccessToken: a}`,
-			`gandi: {personalAccessToken: a, endpoint: "https://api.sandbox.gandi.net"}`, false,
+			name: "two prefixes",
+			a:    `etcd: {endpoints: ["http://a:1"]}`,
+			b:    `etcd: {endpoints: ["http://a:1"], prefix: /other}`,
+			same: false,
 		},
-		{"one project, two keys", `clouddns: {projects: [p], credentialsFile: /a}`, `clouddns: {projects: [p], credentialsFile: /b}`, true},
-		{"the projects of two keys", `clouddns: {credentialsFile: /a}`, `clouddns: {credentialsFile: /b}`, false},
+		{name: "an API and its cache", a: `gandi: {personalAccessToken: a}`, b: `gandi: {personalAccessToken: b, cache: 1m}`, same: true},
 		{
-			"public and private zones of Azure", `azuredns: {subscriptions: [s], type: public}`,
-			`azuredns: {subscriptions: [s], type: private}`, false,
+			name: "Gandi and its sandbox",
+			a:    `gandi: {personalAccessToken: a}`,
+			b:    `gandi: {personalAccessToken: a, endpoint: "https://api.sandbox.gandi.net"}`,
+			same: false,
 		},
-		{"one subscription, two rates", `azuredns: {subscriptions: [s]}`, `azuredns: {subscriptions: [s], burst: 5}`, true},
-		{"public and private zones of AWS", `route53: {zoneType: public}`, `route53: {zoneType: private}`, false},
-		{"one account, two timeouts", `route53: {}`, `route53: {timeout: 5s}`, true},
-		{"another webhook", `chain: {url: "http://a:1"}`, `chain: {url: "http://a:1", types: [A]}`, true},
-		{"two other webhooks", `chain: {url: "http://a:1"}`, `chain: {url: "http://b:1"}`, false},
-		{"zone files", `file: {directory: /a}`, `file: {directory: /a/}`, true},
-		{"memory", `memory: {}`, `memory: {}`, false},
+		{
+			name: "one project, two keys",
+			a:    `clouddns: {projects: [p], credentialsFile: /a}`,
+			b:    `clouddns: {projects: [p], credentialsFile: /b}`,
+			same: true,
+		},
+		{name: "the projects of two keys", a: `clouddns: {credentialsFile: /a}`, b: `clouddns: {credentialsFile: /b}`, same: false},
+		{
+			name: "public and private zones of Azure",
+			a:    `azuredns: {subscriptions: [s], type: public}`,
+			b:    `azuredns: {subscriptions: [s], type: private}`,
+			same: false,
+		},
+		{
+			name: "one subscription, two rates",
+			a:    `azuredns: {subscriptions: [s]}`,
+			b:    `azuredns: {subscriptions: [s], burst: 5}`,
+			same: true,
+		},
+		{name: "public and private zones of AWS", a: `route53: {zoneType: public}`, b: `route53: {zoneType: private}`, same: false},
+		{name: "one account, two timeouts", a: `route53: {}`, b: `route53: {timeout: 5s}`, same: true},
+		{name: "another webhook", a: `chain: {url: "http://a:1"}`, b: `chain: {url: "http://a:1", types: [A]}`, same: true},
+		{name: "two other webhooks", a: `chain: {url: "http://a:1"}`, b: `chain: {url: "http://b:1"}`, same: false},
+		{name: "zone files", a: `file: {directory: /a}`, b: `file: {directory: /a/}`, same: true},
+		{name: "memory", a: `memory: {}`, b: `memory: {}`, same: false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			src := fmt.Sprintf(
 				"views:\n- {name: a, zones: [example.org], backend: {%s}}\n- {name: b, zones: [example.org], backend: {%s}}\n", c.a, c.b,
 			)
 			_, err := config.Decode("config.yaml", []byte(src), All())
-			if !c.same && err != nil ||
-				c.same && (err == nil || !strings.Contains(err.Error(), "views[1].zones[0]") || !strings.Contains(err.Error(), "on the same backend")) {
+			isAsWanted := err == nil
+			if c.same {
+				isAsWanted = err != nil &&
+					strings.Contains(err.Error(), "views[1].zones[0]") &&
+					strings.Contains(err.Error(), "on the same backend")
+			}
+			if !isAsWanted {
 				t.Errorf("want one zone %t: %v", c.same, err)
 			}
 		})
