@@ -17,18 +17,21 @@ func TestOnlyARefusalFailsTheAccessCheck(t *testing.T) {
 	defer fake.Close()
 	untrusted := httptest.NewTLSServer(fake)
 	defer untrusted.Close()
+
 	for _, c := range []struct{ mode, endpoint, token, want string }{
-		{"", fake.URL(), "personalAccessToken: wrong", "own targets\nerror: <nil>"},
-		{"fail", fake.URL(), "personalAccessToken: right", "own targets\nerror: <nil>"},
-		{"fail", fake.URL(), "personalAccessToken: wrong", "error: view public: gandi"},
-		{"warn", fake.URL(), "personalAccessToken: wrong", "WARNING: view public: gandi"},
-		{"fail", fake.URL(), "personalAccessTokenFile: " + t.TempDir() + "/token", "were not checked"},
-		{"fail", untrusted.URL, "personalAccessToken: right", "were not checked"},
+		{mode: "", endpoint: fake.URL(), token: "personalAccessToken: wrong", want: "own targets\nerror: <nil>"},
+		{mode: "fail", endpoint: fake.URL(), token: "personalAccessToken: right", want: "own targets\nerror: <nil>"},
+		{mode: "fail", endpoint: fake.URL(), token: "personalAccessToken: wrong", want: "error: view public: gandi"},
+		{mode: "warn", endpoint: fake.URL(), token: "personalAccessToken: wrong", want: "WARNING: view public: gandi"},
+		{mode: "fail", endpoint: fake.URL(), token: "personalAccessTokenFile: " + t.TempDir() + "/token", want: "were not checked"},
+		{mode: "fail", endpoint: untrusted.URL, token: "personalAccessToken: right", want: "were not checked"},
 	} {
 		t.Setenv("CHECK_ACCESS", c.mode)
 		output, err := checked(t,
 			fmt.Sprintf("views: [{name: public, zones: [example.org], backend: {gandi: {endpoint: %q, %s}}}]", c.endpoint, c.token))
-		if got := fmt.Sprint(output, "error: ", err); !strings.Contains(got, c.want) || (err != nil) != strings.HasPrefix(c.want, "error") {
+		got := fmt.Sprint(output, "error: ", err)
+		wantError := strings.HasPrefix(c.want, "error")
+		if !strings.Contains(got, c.want) || (err != nil) != wantError {
 			t.Errorf("%+v: got\n%s", c, got)
 		}
 	}

@@ -132,12 +132,16 @@ externalDNS: {txtOwnerID: blue}
 func TestCheckReadsFiles(t *testing.T) {
 	const key = "key \"externaldns\" {\n algorithm hmac-sha256;\n secret \"c2VjcmV0IHNlY3JldCBzZWNyZXQgc2VjcmV0IHNlY3JldA==\";\n};\n"
 	for name, c := range map[string]struct{ file, text, want string }{
-		"right":                        {"key", key, ""},
-		"another key":                  {"key", strings.Replace(key, "externaldns", "other", 1), `it holds the key "other"`},
-		"no key":                       {"key", "not base64", "must be the secret in base64"},
-		"another file":                 {"secret", key, "no such file"},
-		"not there yet":                {"", "", ""},
-		"a Secret that is still empty": {"..data", "", ""},
+		"right": {file: "key", text: key},
+		"another key": {
+			file: "key",
+			text: strings.Replace(key, "externaldns", "other", 1),
+			want: `it holds the key "other"`,
+		},
+		"no key":                       {file: "key", text: "not base64", want: "must be the secret in base64"},
+		"another file":                 {file: "secret", text: key, want: "no such file"},
+		"not there yet":                {},
+		"a Secret that is still empty": {file: "..data"},
 	} {
 		dir := filepath.Join(t.TempDir(), "tsig")
 		if c.file != "" {
@@ -148,13 +152,18 @@ func TestCheckReadsFiles(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+
 		path := filepath.Join(dir, "key")
 		_, err := checked(
 			t,
 			"views: [{name: public, zones: [example.org], rules: [{action: keep}], backend: {rfc2136: {servers: ['ns.example.org:53'], "+
 				"tsig: {name: externaldns, secretFile: "+path+"}}}}]\n",
 		)
-		if (err == nil) != (c.want == "") || err != nil && (!strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), path)) {
+		isAsWanted := err == nil
+		if c.want != "" {
+			isAsWanted = err != nil && strings.Contains(err.Error(), c.want) && strings.Contains(err.Error(), path)
+		}
+		if !isAsWanted {
 			t.Errorf("%s: %v, want %q and the file", name, err, c.want)
 		}
 	}
