@@ -14,11 +14,14 @@ func TestEverythingFitsIntoEightyColumns(t *testing.T) {
 			Views: []string{"public", "internal"},
 			Rows:  []Row{{Host: host, Type: "A", Objects: "ingress nginx", Targets: []string{"10.20.0.10"}, Answers: []Answer{pending, pending}}},
 		}
+
 		var screen strings.Builder
 		fmt.Fprint(wrapping{&screen, 80}, table.Text(80))
 		got := screen.String()
-		if widest(got) > 80 || !strings.Contains(got, "203.0.113.10 (pending)  203.0.113.10 (pending)\n") ||
-			!strings.Contains(strings.Join(strings.Fields(got), " "), strings.TrimSpace(why)) {
+		hasAnswers := strings.Contains(got, "203.0.113.10 (pending)  203.0.113.10 (pending)\n")
+		unwrapped := strings.Join(strings.Fields(got), " ")
+		hasWholeReason := strings.Contains(unwrapped, strings.TrimSpace(why))
+		if widest(got) > 80 || !hasAnswers || !hasWholeReason {
 			t.Errorf("%d columns:\n%s", widest(got), got)
 		}
 	}

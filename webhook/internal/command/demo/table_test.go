@@ -30,31 +30,67 @@ func answer(why string, values ...string) demo.Answer {
 }
 
 func TestChanges(t *testing.T) {
-	hub, keep, drop := answer("rewrite to hub by rule 2", "203.0.113.10"), answer("keep by rule 1", "10.0.0.1"), answer("drop by rule 1")
+	hub := answer("rewrite to hub by rule 2", "203.0.113.10")
+	keep := answer("keep by rule 1", "10.0.0.1")
+	drop := answer("drop by rule 1")
 	for _, c := range []struct {
 		label       string
 		before, now *demo.Table
 		want        []string
 	}{
-		{"nothing", table(row("a", hub, keep)), table(row("a", hub, keep)), nil},
-		{"an address", table(row("a", hub, keep)), table(row("a", hub, answer("keep by rule 1", "10.0.0.2"))), []string{
-			"a A: internal 10.0.0.1 → 10.0.0.2, keep by rule 1",
-		}},
-		{"a rule", table(row("a", hub, keep)), table(row("a", drop, keep)), []string{"a A: public 203.0.113.10 → no answer, drop by rule 1"}},
-		{"another rule with the same result", table(row("a", hub, keep)), table(row("a", hub, answer("rewrite to site by rule 7", "10.0.0.1"))),
-			[]string{"a A: internal still 10.0.0.1, rewrite to site by rule 7"}},
-		{"a renumbered rule", table(row("a", hub, keep)), table(row("a", hub, answer("keep by rule 2", "10.0.0.1"))), nil},
-		{"a new name", table(), table(row("a", hub, keep), row("b", drop, keep)), []string{
-			"a A: public 203.0.113.10, rewrite to hub by rule 2; internal 10.0.0.1, keep by rule 1",
-			"b A: public no answer, drop by rule 1; internal 10.0.0.1, keep by rule 1",
-		}},
-		{"a name is gone", table(row("a", hub, keep), row("b", drop, keep)), table(), []string{
-			"a A: public 203.0.113.10 → no answer; internal 10.0.0.1 → no answer, no object requests it any more",
-			"b A: internal 10.0.0.1 → no answer, no object requests it any more",
-		}},
-		{"a view is gone", table(row("a", hub, keep)), &demo.Table{Views: []string{"internal"}, Rows: []demo.Row{row("a", keep)}}, []string{
-			"a A: public 203.0.113.10 → no answer, there is no such view any more",
-		}},
+		{label: "nothing", before: table(row("a", hub, keep)), now: table(row("a", hub, keep)), want: nil},
+		{
+			label:  "an address",
+			before: table(row("a", hub, keep)),
+			now:    table(row("a", hub, answer("keep by rule 1", "10.0.0.2"))),
+			want: []string{
+				"a A: internal 10.0.0.1 → 10.0.0.2, keep by rule 1",
+			},
+		},
+		{
+			label:  "a rule",
+			before: table(row("a", hub, keep)),
+			now:    table(row("a", drop, keep)),
+			want:   []string{"a A: public 203.0.113.10 → no answer, drop by rule 1"},
+		},
+		{
+			label:  "another rule with the same result",
+			before: table(row("a", hub, keep)),
+			now:    table(row("a", hub, answer("rewrite to site by rule 7", "10.0.0.1"))),
+			want:   []string{"a A: internal still 10.0.0.1, rewrite to site by rule 7"},
+		},
+		{
+			label:  "a renumbered rule",
+			before: table(row("a", hub, keep)),
+			now:    table(row("a", hub, answer("keep by rule 2", "10.0.0.1"))),
+			want:   nil,
+		},
+		{
+			label:  "a new name",
+			before: table(),
+			now:    table(row("a", hub, keep), row("b", drop, keep)),
+			want: []string{
+				"a A: public 203.0.113.10, rewrite to hub by rule 2; internal 10.0.0.1, keep by rule 1",
+				"b A: public no answer, drop by rule 1; internal 10.0.0.1, keep by rule 1",
+			},
+		},
+		{
+			label:  "a name is gone",
+			before: table(row("a", hub, keep), row("b", drop, keep)),
+			now:    table(),
+			want: []string{
+				"a A: public 203.0.113.10 → no answer; internal 10.0.0.1 → no answer, no object requests it any more",
+				"b A: internal 10.0.0.1 → no answer, no object requests it any more",
+			},
+		},
+		{
+			label:  "a view is gone",
+			before: table(row("a", hub, keep)),
+			now:    &demo.Table{Views: []string{"internal"}, Rows: []demo.Row{row("a", keep)}},
+			want: []string{
+				"a A: public 203.0.113.10 → no answer, there is no such view any more",
+			},
+		},
 	} {
 		if diff := cmp.Diff(c.want, c.now.ChangesSince(c.before)); diff != "" {
 			t.Errorf("%s: %s", c.label, diff)
@@ -78,6 +114,7 @@ func TestEveryChangedAnswerHasALine(t *testing.T) {
 			return all
 		}
 		before, now := draw("before "), draw("now ")
+
 		answers := func(of *demo.Table, host string) string {
 			for _, r := range of.Rows {
 				if r.Host == host {
@@ -86,10 +123,12 @@ func TestEveryChangedAnswerHasALine(t *testing.T) {
 			}
 			return ""
 		}
+
 		lines := now.ChangesSince(before)
 		for _, host := range []string{"a", "b", "c"} {
 			i := slices.IndexFunc(lines, func(line string) bool { return strings.HasPrefix(line, host+" A: ") })
-			if changed := answers(before, host) != answers(now, host); changed != (i >= 0) {
+			changed := answers(before, host) != answers(now, host)
+			if changed != (i >= 0) {
 				t.Fatalf("%s: %q, then %q, with the lines %q", host, answers(before, host), answers(now, host), lines)
 			}
 			if i >= 0 {
@@ -115,29 +154,60 @@ func TestRows(t *testing.T) {
 		Gateways: []claim.Gateway{{Namespace: "network", Name: "external"}, {Namespace: "network", Name: "internal"}},
 	}
 	published := view.Name{View: "public", State: view.Published, Decision: "keep by rule 1"}
+
 	for _, c := range []struct {
 		label  string
 		claims []*claim.Claim
 		name   view.Name
 		want   []string
 	}{
-		{"IPv4 and IPv6", []*claim.Claim{both, wildcard}, published, []string{
-			"A ingress nginx 10.0.0.1: keep", "AAAA ingress nginx fd00::1: keep",
-		}},
-		{"an alias and a TXT record", []*claim.Claim{alias}, published, []string{
-			"A ingress lb.example.net: keep", "TXT ingress v=spf1 -all: keep",
-		}},
-		{"a route on two Gateways", []*claim.Claim{route}, published, []string{"A httproute network/external network/internal 10.0.0.2: keep"}},
-		{"no address yet", []*claim.Claim{{Ref: ref, Hosts: []string{"a.example.org"}}}, view.Name{View: "public", State: view.Held}, []string{
-			"A ingress : held",
-		}},
-		{"in another zone", []*claim.Claim{both}, view.Name{View: "other"}, []string{
-			"A ingress nginx 10.0.0.1: in no zone", "AAAA ingress nginx fd00::1: in no zone",
-		}},
-		{"an existing record that no object requests", nil, view.Name{
-			View: "public", State: view.Failed, Why: "too many", Records: []view.Record{{Type: "CNAME"}},
-		}, []string{"A  : kept"}},
-		{"no object and no record", nil, view.Name{View: "public", State: view.Unasked}, nil},
+		{
+			label:  "IPv4 and IPv6",
+			claims: []*claim.Claim{both, wildcard},
+			name:   published,
+			want: []string{
+				"A ingress nginx 10.0.0.1: keep", "AAAA ingress nginx fd00::1: keep",
+			},
+		},
+		{
+			label:  "an alias and a TXT record",
+			claims: []*claim.Claim{alias},
+			name:   published,
+			want: []string{
+				"A ingress lb.example.net: keep", "TXT ingress v=spf1 -all: keep",
+			},
+		},
+		{
+			label:  "a route on two Gateways",
+			claims: []*claim.Claim{route},
+			name:   published,
+			want:   []string{"A httproute network/external network/internal 10.0.0.2: keep"},
+		},
+		{
+			label:  "no address yet",
+			claims: []*claim.Claim{{Ref: ref, Hosts: []string{"a.example.org"}}},
+			name:   view.Name{View: "public", State: view.Held},
+			want: []string{
+				"A ingress : held",
+			},
+		},
+		{
+			label:  "in another zone",
+			claims: []*claim.Claim{both},
+			name:   view.Name{View: "other"},
+			want: []string{
+				"A ingress nginx 10.0.0.1: in no zone", "AAAA ingress nginx fd00::1: in no zone",
+			},
+		},
+		{
+			label:  "an existing record that no object requests",
+			claims: nil,
+			name: view.Name{
+				View: "public", State: view.Failed, Why: "too many", Records: []view.Record{{Type: "CNAME"}},
+			},
+			want: []string{"A  : kept"},
+		},
+		{label: "no object and no record", claims: nil, name: view.Name{View: "public", State: view.Unasked}, want: nil},
 	} {
 		all := &demo.Table{Views: []string{"public"}}
 		all.Add("a.example.org", c.claims, []view.Name{c.name}, []string{"too many"})
@@ -160,12 +230,12 @@ func TestWriteKeepsExistingFiles(t *testing.T) {
 		fresh     bool
 		want      string
 	}{
-		{"", true, true, all},
-		{"", false, false, "rules.yaml"},
-		{"rules.yaml", true, false, all},
-		{"rules.yaml", false, false, "rules.yaml"},
-		{"rules.yaml shop.yaml", true, false, "rules.yaml shop.yaml"},
-		{"mine.yaml", true, false, "mine.yaml"},
+		{existing: "", manifests: true, fresh: true, want: all},
+		{existing: "", manifests: false, fresh: false, want: "rules.yaml"},
+		{existing: "rules.yaml", manifests: true, fresh: false, want: all},
+		{existing: "rules.yaml", manifests: false, fresh: false, want: "rules.yaml"},
+		{existing: "rules.yaml shop.yaml", manifests: true, fresh: false, want: "rules.yaml shop.yaml"},
+		{existing: "mine.yaml", manifests: true, fresh: false, want: "mine.yaml"},
 	} {
 		folder := filepath.Join(t.TempDir(), "new")
 		for name := range strings.FieldsSeq(c.existing) {
@@ -173,10 +243,12 @@ func TestWriteKeepsExistingFiles(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+
 		fresh, err := demo.Write(folder, c.manifests)
 		if err != nil || fresh != c.fresh {
 			t.Errorf("with the files %q: fresh %t, %v", c.existing, fresh, err)
 		}
+
 		files, err := os.ReadDir(folder)
 		if err != nil {
 			t.Fatal(err)
@@ -185,7 +257,8 @@ func TestWriteKeepsExistingFiles(t *testing.T) {
 		for _, file := range files {
 			got = append(got, file.Name())
 			text, err := os.ReadFile(filepath.Join(folder, file.Name()))
-			if mine := slices.Contains(strings.Fields(c.existing), file.Name()); err != nil || mine != (string(text) == "mine") {
+			mine := slices.Contains(strings.Fields(c.existing), file.Name())
+			if err != nil || mine != (string(text) == "mine") {
 				t.Errorf("with the files %q: %s contains %q, %v", c.existing, file.Name(), text, err)
 			}
 		}
