@@ -23,8 +23,10 @@ func TestTheLeaderIsOnlyAskedAgainAboutAZoneThatIsBack(t *testing.T) {
 			_ = json.NewEncoder(w).Encode(diagnosis.Report{Checks: []result{zone}})
 		}))
 		t.Cleanup(leader.Close)
+
 		d := &doctor{flags: &flags{URL: leader.URL, Like: dryrun.Like{Timeout: time.Minute}}}
-		if got := d.checkLeader(t.Context(), []result{{Status: access, Check: "access", Zone: "example.org"}}); got[0].Status != want {
+		got := d.checkLeader(t.Context(), []result{{Status: access, Check: "access", Zone: "example.org"}})
+		if got[0].Status != want {
 			t.Errorf("access %s: got %v, want %s", access, got, want)
 		}
 	}

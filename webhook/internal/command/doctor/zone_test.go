@@ -6,7 +6,12 @@ import (
 )
 
 func TestAnInternalViewNeedsPrivateAddresses(t *testing.T) {
-	for view, warnings := range map[string]int{"internal public": 1, "internal public private": 0, "internal private": 0, "world public": 0} {
+	for view, warnings := range map[string]int{
+		"internal public":         1,
+		"internal public private": 0,
+		"internal private":        0,
+		"world public":            0,
+	} {
 		words := strings.Fields(view)
 		z := &zone{report: &report{}}
 		z.View.Name, z.View.Addresses = words[0], words[1:]

@@ -9,7 +9,11 @@ import (
 func TestMissedZone(t *testing.T) {
 	zones := []string{"exmaple.org", "example.com", "example.co"}
 	for host, want := range map[string]string{
-		"www.example.org": "exmaple.org", "example.org": "exmaple.org", "www.example.co": "", "www.example.net": "", "localhost": "",
+		"www.example.org": "exmaple.org",
+		"example.org":     "exmaple.org",
+		"www.example.co":  "",
+		"www.example.net": "",
+		"localhost":       "",
 	} {
 		if got := missedZone(host, zones); got != want {
 			t.Errorf("%s: got %q, want %q", host, got, want)
