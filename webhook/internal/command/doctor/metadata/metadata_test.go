@@ -51,11 +51,16 @@ func TestMistakes(t *testing.T) {
 		`labels: {P/hostname: a.example.org}`:                                    "must be an annotation",
 	} {
 		c := ingress(nil)
-		if err := yaml.Unmarshal([]byte(strings.NewReplacer("P/", prefix, "A/", alpha).Replace(metadata)), c); err != nil {
+		expanded := strings.NewReplacer("P/", prefix, "A/", alpha).Replace(metadata)
+		if err := yaml.Unmarshal([]byte(expanded), c); err != nil {
 			t.Fatal(err)
 		}
 		got := keys().Mistakes(c)
-		if len(got) != min(len(want), 1) || !strings.Contains(strings.Join(got, ""), want) {
+		wantCount := 0
+		if want != "" {
+			wantCount = 1
+		}
+		if len(got) != wantCount || !strings.Contains(strings.Join(got, ""), want) {
 			t.Errorf("%s: got %q, want %q", metadata, got, want)
 		}
 	}
