@@ -30,6 +30,7 @@ func TestExplainThroughTheAPIServer(t *testing.T) {
 		host := q.PathValue("name")
 		_ = json.NewEncoder(w).Encode(page.Explanation{Host: host, Views: []view.Name{{View: "public", Host: host, State: view.Published}}})
 	})
+
 	pods := []string{"dns-webhook-x"}
 	mux := http.NewServeMux()
 	list := func(w http.ResponseWriter, q *http.Request) {
@@ -55,6 +56,7 @@ func TestExplainThroughTheAPIServer(t *testing.T) {
 	}
 	api := httptest.NewServer(mux)
 	t.Cleanup(api.Close)
+
 	kubeconfig := filepath.Join(t.TempDir(), "config")
 	err := os.WriteFile(
 		kubeconfig,
@@ -68,6 +70,7 @@ func TestExplainThroughTheAPIServer(t *testing.T) {
 	run := func(args ...string) (string, error) {
 		return explained(t, append([]string{"www.example.org", "--kubeconfig=" + kubeconfig}, args...)...)
 	}
+
 	for _, args := range [][]string{nil, {"-n", "dns"}, {"-n", "dns", "--pod=dns-webhook-x"}, {"-n", "dns", "--service=hook", "--port=80"}} {
 		if text, err := run(args...); err != nil || !strings.Contains(text, "view public") {
 			t.Errorf("%q: %v\n%s", args, err, text)
@@ -101,6 +104,7 @@ func TestExplainWaits(t *testing.T) {
 		}
 		return n
 	}
+
 	hosts := []string{"a.example.org", "b.example.org"}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /names/{name}", func(w http.ResponseWriter, q *http.Request) {
@@ -116,20 +120,25 @@ func TestExplainWaits(t *testing.T) {
 	})
 	hook := httptest.NewServer(mux)
 	t.Cleanup(hook.Close)
+
 	for _, subject := range []string{hosts[0], "dnsendpoint/shop/front"} {
 		published = false
 		text, err := explained(t, subject, "--url="+hook.URL, "--wait=10ms")
-		if err == nil || !strings.Contains(err.Error(), "not published within 10ms: view public: pending: for external-dns") ||
-			!strings.Contains(text, hosts[0]) {
+		hasReason := err != nil && strings.Contains(err.Error(), "not published within 10ms: view public: pending: for external-dns")
+		if !hasReason || !strings.Contains(text, hosts[0]) {
 			t.Errorf("%s: %v, want the reason\n%s", subject, err, text)
 		}
+
 		published = true
 		text, err = explained(t, subject, "--url="+hook.URL, "--wait=1m")
-		if err != nil || !strings.Contains(text, hosts[0]) || strings.Contains(text, hosts[1]) != (subject != hosts[0]) ||
-			strings.Contains(text, "www.example.com is in no zone of the views") != (subject != hosts[0]) {
+		isObject := subject != hosts[0]
+		showsSecondHost := strings.Contains(text, hosts[1])
+		showsOutsideHost := strings.Contains(text, "www.example.com is in no zone of the views")
+		if err != nil || !strings.Contains(text, hosts[0]) || showsSecondHost != isObject || showsOutsideHost != isObject {
 			t.Errorf("%s: %v\n%s", subject, err, text)
 		}
 	}
+
 	denied = true
 	if _, err := explained(t, hosts[0], "--url="+hook.URL, "--wait=10ms"); err != nil {
 		t.Errorf("%v, want no error because the name is published", err)
@@ -138,6 +147,7 @@ func TestExplainWaits(t *testing.T) {
 	if want := "view public: not allowed: a.example.org belongs to namespace bank"; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("%v, want %q: the name is published for another object", err, want)
 	}
+
 	denied = false
 	for _, name := range []string{"", ".", "ingress/front", "https://www.example.org"} {
 		_, err := explained(t, name, "--wait=1ms", "--url="+hook.URL)
@@ -145,10 +155,11 @@ func TestExplainWaits(t *testing.T) {
 			t.Errorf("%q: %v", name, err)
 		}
 	}
-	if _, err := explained(t, "ingress/shop/front", "--url="+hook.URL, "--wait=1h"); err == nil ||
-		err.Error() != "ingress/shop/front does not exist" {
+	_, err = explained(t, "ingress/shop/front", "--url="+hook.URL, "--wait=1h")
+	if err == nil || err.Error() != "ingress/shop/front does not exist" {
 		t.Errorf("%v, want an error at once: waiting does not change it", err)
 	}
+
 	excluded = true
 	_, err = explained(t, hosts[0], "--url="+hook.URL, "--wait=1h")
 	if want := "not published, and waiting does not change that: view public: excluded by rule 1"; err == nil || err.Error() != want {
