@@ -25,49 +25,107 @@ func TestOnlyRecordsWithoutAnotherActiveOwnerAreAdopted(t *testing.T) {
 		from    string
 		want    string // the types of the adopted records, or why no record is adopted
 	}{
-		{"created manually", "www", view.LeftAlone, []string{"www A 192.0.2.1", "www TXT v=spf1"}, "", "A"},
-		{"created manually, with the requested value", "www", view.Published, []string{"www CNAME lb.example.net"}, "", "CNAME"},
-		{"held", "www", view.Held, []string{"www A 192.0.2.1"}, "", ""},
-		{"other owner", "www", view.LeftAlone, []string{"www A 192.0.2.1", "x-a-www" + ownedBy("blue")}, "", blue},
-		{"other owner, with a suffix", "www", view.LeftAlone, []string{"www A 192.0.2.1", "a-www-blue" + ownedBy("blue")}, "", blue},
+		{name: "created manually", host: "www", state: view.LeftAlone, records: []string{"www A 192.0.2.1", "www TXT v=spf1"}, want: "A"},
 		{
-			"other owner, with dots in its suffix", "www", view.LeftAlone,
-			[]string{"www A 192.0.2.1", "a-www.of.blue" + ownedBy("blue")},
-			"", blue,
+			name:    "created manually, with the requested value",
+			host:    "www",
+			state:   view.Published,
+			records: []string{"www CNAME lb.example.net"},
+			want:    "CNAME",
 		},
-		{"other owner, with the type in its suffix", "www", view.LeftAlone, []string{"www A 192.0.2.1", "www-a" + ownedBy("blue")}, "", blue},
-		{"other owner, from before v0.12", "www", view.LeftAlone, []string{"www A 192.0.2.1", "x-www" + ownedBy("blue")}, "", blue},
+		{name: "held", host: "www", state: view.Held, records: []string{"www A 192.0.2.1"}, want: ""},
 		{
-			"other owner of a longer name", "www", view.LeftAlone,
-			[]string{"www A 192.0.2.1", "www-api A 192.0.2.2", "a-www-api" + ownedBy("blue")},
-			"", "A",
-		},
-		{"other owner of a wildcard", "*.apps", view.LeftAlone, []string{"*.apps A 192.0.2.1", "a-any.apps" + ownedBy("blue")}, "", blue},
-		{
-			"other owner of a name below a wildcard", "*.apps", view.LeftAlone,
-			[]string{"*.apps A 192.0.2.1", "x.apps A 192.0.2.2", "a-x.apps" + ownedBy("blue")},
-			"", "A",
+			name:    "other owner",
+			host:    "www",
+			state:   view.LeftAlone,
+			records: []string{"www A 192.0.2.1", "x-a-www" + ownedBy("blue")},
+			want:    blue,
 		},
 		{
-			"encrypted ownership record", "www", view.LeftAlone,
-			[]string{"www A 192.0.2.1", "x-a-www" + encrypted},
-			"", "its ownership record x-a-www.example.org is encrypted",
+			name:    "other owner, with a suffix",
+			host:    "www",
+			state:   view.LeftAlone,
+			records: []string{"www A 192.0.2.1", "a-www-blue" + ownedBy("blue")},
+			want:    blue,
 		},
 		{
-			"other instance with the same owner ID", "www", view.LeftAlone,
-			[]string{"www A 192.0.2.1", "x-a-www" + ownedBy("me")},
-			"", "another external-dns instance with the same owner ID created the record for ingress/other/app",
+			name:    "other owner, with dots in its suffix",
+			host:    "www",
+			state:   view.LeftAlone,
+			records: []string{"www A 192.0.2.1", "a-www.of.blue" + ownedBy("blue")},
+			want:    blue,
 		},
 		{
-			"own ownership record with another prefix", "www", view.LeftAlone,
-			[]string{"www A 192.0.2.1", "x-a-www" + strings.Replace(ownedBy("me"), "other/app", "shop/www", 1)},
-			"", "A",
+			name:    "other owner, with the type in its suffix",
+			host:    "www",
+			state:   view.LeftAlone,
+			records: []string{"www A 192.0.2.1", "www-a" + ownedBy("blue")},
+			want:    blue,
 		},
-		{"a removed owner", "www", view.LeftAlone, []string{"www A 192.0.2.1", "a-www" + ownedBy("blue")}, "blue", "A"},
 		{
-			"a removed owner and another owner", "www", view.LeftAlone,
-			[]string{"www A 192.0.2.1", "a-www" + ownedBy("blue"), "x-a-www" + ownedBy("green")},
-			"blue", "external-dns does not own it: its owner ID is green",
+			name:    "other owner, from before v0.12",
+			host:    "www",
+			state:   view.LeftAlone,
+			records: []string{"www A 192.0.2.1", "x-www" + ownedBy("blue")},
+			want:    blue,
+		},
+		{
+			name:    "other owner of a longer name",
+			host:    "www",
+			state:   view.LeftAlone,
+			records: []string{"www A 192.0.2.1", "www-api A 192.0.2.2", "a-www-api" + ownedBy("blue")},
+			want:    "A",
+		},
+		{
+			name:    "other owner of a wildcard",
+			host:    "*.apps",
+			state:   view.LeftAlone,
+			records: []string{"*.apps A 192.0.2.1", "a-any.apps" + ownedBy("blue")},
+			want:    blue,
+		},
+		{
+			name:    "other owner of a name below a wildcard",
+			host:    "*.apps",
+			state:   view.LeftAlone,
+			records: []string{"*.apps A 192.0.2.1", "x.apps A 192.0.2.2", "a-x.apps" + ownedBy("blue")},
+			want:    "A",
+		},
+		{
+			name:    "encrypted ownership record",
+			host:    "www",
+			state:   view.LeftAlone,
+			records: []string{"www A 192.0.2.1", "x-a-www" + encrypted},
+			want:    "its ownership record x-a-www.example.org is encrypted",
+		},
+		{
+			name:    "other instance with the same owner ID",
+			host:    "www",
+			state:   view.LeftAlone,
+			records: []string{"www A 192.0.2.1", "x-a-www" + ownedBy("me")},
+			want:    "another external-dns instance with the same owner ID created the record for ingress/other/app",
+		},
+		{
+			name:    "own ownership record with another prefix",
+			host:    "www",
+			state:   view.LeftAlone,
+			records: []string{"www A 192.0.2.1", "x-a-www" + strings.Replace(ownedBy("me"), "other/app", "shop/www", 1)},
+			want:    "A",
+		},
+		{
+			name:    "a removed owner",
+			host:    "www",
+			state:   view.LeftAlone,
+			records: []string{"www A 192.0.2.1", "a-www" + ownedBy("blue")},
+			from:    "blue",
+			want:    "A",
+		},
+		{
+			name:    "a removed owner and another owner",
+			host:    "www",
+			state:   view.LeftAlone,
+			records: []string{"www A 192.0.2.1", "a-www" + ownedBy("blue"), "x-a-www" + ownedBy("green")},
+			from:    "blue",
+			want:    "external-dns does not own it: its owner ID is green",
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -79,9 +137,11 @@ func TestOnlyRecordsWithoutAnotherActiveOwnerAreAdopted(t *testing.T) {
 			claims := []claim.Ref{{Kind: "ingress", Namespace: "shop", Name: "www"}}
 			names := []view.Name{{View: "public", Host: c.host + ".example.org", State: c.state, Claims: claims}}
 			zones := Read(records, func(string) string { return "public" })
+
 			got := ""
 			for _, n := range zones.Names(names, records[:1], "me", c.from) {
-				if got = n.Left; got == "" {
+				got = n.Left
+				if got == "" {
 					for _, r := range n.Records {
 						got += r.RecordType
 					}
@@ -106,8 +166,14 @@ func TestOnlyOwnershipRecordsOfAdoptedRecordsAreSuperseded(t *testing.T) {
 		endpoint.NewEndpoint("www.example.org", "MX", "10 mx.example.org"), endpoint.NewEndpoint("shop.example.org", "A", "10.0.0.2"),
 	}
 	for e, want := range map[*endpoint.Endpoint]int{
-		text("a-www", blue): 1, text("k8s.main.a-www", blue): 1, text("a.www", blue): 1, text("old-a", blue): 1,
-		text("new-a.www", blue): 0, text("mx-www", blue): 0, text("a-shop", blue): 0, text("a-www", blue, "v=spf1"): 0,
+		text("a-www", blue):           1,
+		text("k8s.main.a-www", blue):  1,
+		text("a.www", blue):           1,
+		text("old-a", blue):           1,
+		text("new-a.www", blue):       0,
+		text("mx-www", blue):          0,
+		text("a-shop", blue):          0,
+		text("a-www", blue, "v=spf1"): 0,
 		text("a-www", "heritage=external-dns,external-dns/owner=green"): 0,
 	} {
 		zones := Read(append(slices.Concat(adopted, others), e), func(string) string { return "public" })
