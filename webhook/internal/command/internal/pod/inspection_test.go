@@ -20,7 +20,8 @@ func expectTexts[T any](t *testing.T, describe func(*T) string, wants map[string
 		if err := yaml.Unmarshal([]byte(text), &object); err != nil {
 			t.Fatal(err)
 		}
-		if got := strings.Trim(describe(&object), "[]"); !strings.Contains(got, want) || (got == "") != (want == "") {
+		got := strings.Trim(describe(&object), "[]")
+		if !strings.Contains(got, want) || (got == "") != (want == "") {
 			t.Errorf("%s: got %q, want %q", text, got, want)
 		}
 	}
@@ -88,7 +89,9 @@ func TestOnlyRepeatedWarningsAreReported(t *testing.T) {
 func TestUnpairedRoles(t *testing.T) {
 	const role, binding = `{metadata: {name: a}}`, `{metadata: {name: a}, roleRef: {name: a}}`
 	expectTexts(t, func(objects *[]rbacv1.RoleBinding) string { return fmt.Sprint(unpairedRoles(*objects)) }, map[string]string{
-		"[" + role + ", " + binding + "]": "", "[" + role + "]": "has no binding", "[" + binding + "]": "does not exist",
+		"[" + role + ", " + binding + "]": "",
+		"[" + role + "]":                  "has no binding",
+		"[" + binding + "]":               "does not exist",
 	})
 }
 
