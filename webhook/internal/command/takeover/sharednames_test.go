@@ -21,6 +21,7 @@ func TestTakeoverRemovesAClusterFromSharedNames(t *testing.T) {
 		return `spokedns-share/1 {"cluster":"` + cluster + `","records":[{"type":"A","ttl":60,"values":["` + address + `"]},` +
 			`{"name":"a-` + host + `","type":"TXT","ttl":60,"values":["heritage=external-dns,external-dns/owner=` + cluster + `"]}]}`
 	}
+
 	const shared = "heritage=external-dns,external-dns/owner=shared-by-clusters"
 	for _, host := range []string{"www.example.org", "old.example.org", "api.example.org"} {
 		put(host, "A", "203.0.113.1")
@@ -43,6 +44,7 @@ func TestTakeoverRemovesAClusterFromSharedNames(t *testing.T) {
 	if err != nil || len(found) != 1 {
 		t.Fatalf("%v: %v", err, found)
 	}
+
 	var shown bytes.Buffer
 	found[0].show(&shown, "public", "blue", "default")
 	for _, want := range []string{
@@ -54,6 +56,7 @@ func TestTakeoverRemovesAClusterFromSharedNames(t *testing.T) {
 			t.Errorf("%q is missing in\n%s", want, &shown)
 		}
 	}
+
 	if err := command.removeShared(t.Context(), found[0]); err != nil {
 		t.Fatal(err)
 	}

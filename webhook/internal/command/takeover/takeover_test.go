@@ -26,23 +26,30 @@ func TestTakeoverWritesOnlyOwnershipRecords(t *testing.T) {
 		taken         string   // names of the new ownership records
 		refused       string
 	}{
-		{"created by hand", "www A 192.0.2.1\n", nil, "a-www", ""},
-		{"already owned", "www A 203.0.113.10\n_owner-a.www TXT " + ownerText + "\n", []string{"--txt-prefix=_owner-%{record_type}."}, "", ""},
-		{"a record of another type", "www TXT \"by hand\"\n", nil, "", ""},
-		{"beside another TXT record", "www A 192.0.2.1\na-www TXT \"v=spf1 -all\"\n", nil, "", "a-www.example.org"},
-		{"the apex cannot be taken over", "www A 192.0.2.1\n@ A 192.0.2.1\n", nil, "a-www", "outside the zone"},
+		{name: "created by hand", records: "www A 192.0.2.1\n", taken: "a-www"},
+		{
+			name:    "already owned",
+			records: "www A 203.0.113.10\n_owner-a.www TXT " + ownerText + "\n",
+			flags:   []string{"--txt-prefix=_owner-%{record_type}."},
+		},
+		{name: "a record of another type", records: "www TXT \"by hand\"\n"},
+		{name: "beside another TXT record", records: "www A 192.0.2.1\na-www TXT \"v=spf1 -all\"\n", refused: "a-www.example.org"},
+		{name: "the apex cannot be taken over", records: "www A 192.0.2.1\n@ A 192.0.2.1\n", taken: "a-www", refused: "outside the zone"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir := t.TempDir()
-			path, before := filepath.Join(dir, "db.example.org"), "$ORIGIN example.org.\n$TTL 300\n@ SOA ns host 1 2 3 4 5\n@ NS ns\n"+c.records
+			path := filepath.Join(dir, "db.example.org")
+			before := "$ORIGIN example.org.\n$TTL 300\n@ SOA ns host 1 2 3 4 5\n@ NS ns\n" + c.records
 			if err := os.WriteFile(path, []byte(before), 0o600); err != nil {
 				t.Fatal(err)
 			}
+
 			command := start(t, toFile(dir), strings.Replace(shop, "www.example.net", "example.org", 1), "", c.flags...)
 			names, changes, err := adoption.Find(t.Context(), command.Session, command.from, false)
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			var output bytes.Buffer
 			if err := command.showTaken(t.Context(), names, changes, &output); err != nil || !strings.Contains(output.String(), c.refused) {
 				t.Errorf("got %v, and want %q in\n%s", err, c.refused, &output)
@@ -50,6 +57,7 @@ func TestTakeoverWritesOnlyOwnershipRecords(t *testing.T) {
 			if err := command.write(t.Context(), names, changes); (err != nil) != (c.refused != "") {
 				t.Errorf("got %v, want an error with %q", err, c.refused)
 			}
+
 			after, err := os.ReadFile(path)
 			if err != nil {
 				t.Fatal(err)
@@ -67,7 +75,10 @@ func TestTakeoverWritesOnlyOwnershipRecords(t *testing.T) {
 
 // Another owner may publish the name while the command waits for the confirmation.
 func TestTakeoverRechecksOwnersBeforeWriting(t *testing.T) {
-	const gone, blue = `a-www TXT "heritage=external-dns,external-dns/owner=gone"`, `a-www TXT "heritage=external-dns,external-dns/owner=blue"`
+	const (
+		gone = `a-www TXT "heritage=external-dns,external-dns/owner=gone"`
+		blue = `a-www TXT "heritage=external-dns,external-dns/owner=blue"`
+	)
 	dir := t.TempDir()
 	path := filepath.Join(dir, "db.example.org")
 	write := func(text string) {
@@ -76,12 +87,14 @@ func TestTakeoverRechecksOwnersBeforeWriting(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	write(gone)
 	command := start(t, toFile(dir), shop, "gone")
 	names, changes, err := adoption.Find(t.Context(), command.Session, command.from, false)
 	if err != nil || len(changes.UpdateNew) != 1 {
 		t.Fatalf("%v: %+v", err, changes)
 	}
+
 	write(blue)
 	if err := command.write(t.Context(), names, changes); err == nil ||
 		!strings.Contains(err.Error(), "external-dns does not own it: its owner ID is blue") {
@@ -130,6 +143,7 @@ func start(t *testing.T, content, manifests, from string, flags ...string) *take
 	if len(problems) > 0 {
 		t.Fatal(problems)
 	}
+
 	log := slog.New(slog.DiscardHandler)
 	settings := dryrun.Settings{Invocation: &commandline.Invocation{}, Cluster: objects.Config(), Flags: flags, Log: log}
 	started, err := settings.Start(t.Context(), f)

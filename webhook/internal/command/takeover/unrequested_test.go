@@ -17,7 +17,8 @@ import (
 
 func TestOnlyUnrequestedRecordsOfTheOwnerAreDeleted(t *testing.T) {
 	const text = " TXT heritage=external-dns,external-dns/owner="
-	dir, zone := t.TempDir(), strings.Join([]string{
+	dir := t.TempDir()
+	zone := strings.Join([]string{
 		"$ORIGIN example.org.\n$TTL 300\n@ SOA ns host 1 2 3 4 5\n@ NS ns",
 		"gone A 10.0.0.1", "gone MX 1 mail", "a-gone" + text + "blue",
 		"prefix CNAME gone", "_owner-cname.prefix" + text + "blue",
@@ -29,10 +30,12 @@ func TestOnlyUnrequestedRecordsOfTheOwnerAreDeleted(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "db.example.org"), []byte(zone), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	command := start(t, toFile(dir), shop, "blue")
 	if err := command.Synchronize(t.Context()); err != nil {
 		t.Fatal(err)
 	}
+
 	found, err := command.findUnrequested(t.Context(), time.Now(), io.Discard)
 	if err != nil || len(found) != 1 {
 		t.Fatalf("got %v, %v", found, err)
@@ -45,6 +48,7 @@ func TestOnlyUnrequestedRecordsOfTheOwnerAreDeleted(t *testing.T) {
 	if diff := cmp.Diff([]string{"_owner-cname.prefix TXT", "a-gone TXT", "gone A", "prefix CNAME"}, got); diff != "" {
 		t.Errorf("the deletions (-want +got):\n%s", diff)
 	}
+
 	command.from = command.ExternalDNS.OwnerID()
 	if _, err := command.findUnrequested(t.Context(), time.Now(), io.Discard); err == nil {
 		t.Error("the cluster's own names can be deleted")
@@ -54,7 +58,8 @@ func TestOnlyUnrequestedRecordsOfTheOwnerAreDeleted(t *testing.T) {
 func TestDeletionsKeepTheSourcesAndFiltersOfTheInstance(t *testing.T) {
 	const all = "--source=pod --domain-filter=a.example.org --txt-owner-id=green"
 	for deletes, want := range map[bool]string{true: all, false: "--txt-owner-id=green"} {
-		settings, own := &dryrun.Settings{OtherProvider: true, Flags: strings.Fields(all)}, &flags{FromOwner: "blue", Delete: deletes}
+		settings := &dryrun.Settings{OtherProvider: true, Flags: strings.Fields(all)}
+		own := &flags{FromOwner: "blue", Delete: deletes}
 		own.ignoreFiltersOfOneView(settings, &config.File{Views: make([]config.View, 2)}, nil, io.Discard)
 		if got := strings.Join(settings.Flags, " "); got != want {
 			t.Errorf("--delete-unrequested=%t: the flags are %q, want %q", deletes, got, want)
