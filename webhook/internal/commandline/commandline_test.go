@@ -58,12 +58,14 @@ func TestFlagsOverrideVariablesAndVariablesOverrideTheFile(t *testing.T) {
 		}
 		return f.Log.Level
 	}
+
 	if got := level("--zone=example.org", "--backend=memory"); got != "info" {
 		t.Errorf("by default %s, want info", got)
 	}
 	if got := level("--config=" + path); got != "warn" {
 		t.Errorf("from the file %s, want warn", got)
 	}
+
 	t.Setenv("LOG_LEVEL", "error")
 	if got := level("--config=" + path); got != "error" {
 		t.Errorf("from the environment %s, want error", got)
@@ -71,6 +73,7 @@ func TestFlagsOverrideVariablesAndVariablesOverrideTheFile(t *testing.T) {
 	if got := level("--config="+path, "--log-level=debug"); got != "debug" {
 		t.Errorf("from the flag %s, want debug", got)
 	}
+
 	t.Setenv("LOG_LEVEL", "")
 	if got := level("--config=" + path); got != "warn" {
 		t.Errorf("with an empty variable %s, want the file's warn", got)
@@ -86,8 +89,10 @@ func TestFalseAndEmptyFlagsOverrideTheFile(t *testing.T) {
 	if strings.Contains(got, "dryRun: true") || !strings.Contains(got, "enabled: false") {
 		t.Errorf("--no-dry-run and --no-kubernetes did not win:\n%s", got)
 	}
+
 	path = configFile(t, "views: [{name: public, zones: [example.org], backend: {memory: {}}}]\nexternalDNS: {namespace: shop}\n")
-	if got, err = configured(t, "--config="+path, "--external-dns-namespace="); err != nil || strings.Contains(got, "shop") {
+	got, err = configured(t, "--config="+path, "--external-dns-namespace=")
+	if err != nil || strings.Contains(got, "shop") {
 		t.Errorf("the empty --external-dns-namespace= did not win: %v\n%s", err, got)
 	}
 }
@@ -167,47 +172,68 @@ func TestCommandLineMistakesAreExplained(t *testing.T) {
 		args []string
 		want string
 	}{
-		{"nothing", nil, nil, "no configuration: set --config, or --backend, --zone"},
-		{"an unknown flag", nil, []string{"--confg=x"}, "unknown flag --confg, did you mean"},
-		{"a missing file", nil, []string{"--config=/nowhere.yaml"}, "configuration: open /nowhere.yaml: no such file"},
-		{"no backend", nil, []string{"--zone=example.org"}, "--backend: is missing; must be one of " + backendkind.All().String()},
+		{name: "nothing", args: nil, want: "no configuration: set --config, or --backend, --zone"},
+		{name: "an unknown flag", args: []string{"--confg=x"}, want: "unknown flag --confg, did you mean"},
+		{name: "a missing file", args: []string{"--config=/nowhere.yaml"}, want: "configuration: open /nowhere.yaml: no such file"},
 		{
-			"an unknown backend", nil, []string{"--zone=example.org", "--backend=bind"},
-			`--backend: "bind": must be one of ` + backendkind.All().String(),
+			name: "no backend",
+			args: []string{"--zone=example.org"},
+			want: "--backend: is missing; must be one of " + backendkind.All().String(),
 		},
 		{
-			"a cloud",
-			map[string]string{"CLOUD_PROVIDER": "azure"},
-			[]string{"--zone=example.org"},
-			"--azuredns-subscriptions: must contain the ID of a subscription, unless zones has the IDs of zones",
+			name: "an unknown backend",
+			args: []string{"--zone=example.org", "--backend=bind"},
+			want: `--backend: "bind": must be one of ` + backendkind.All().String(),
 		},
 		{
-			"a backend's settings", nil, []string{"--zone=example.org", "--backend=rfc2136", "--rfc2136-tsig-secret-file=x"},
-			"--rfc2136-tsig-name: must be the name",
+			name: "a cloud",
+			env:  map[string]string{"CLOUD_PROVIDER": "azure"},
+			args: []string{"--zone=example.org"},
+			want: "--azuredns-subscriptions: must contain the ID of a subscription, unless zones has the IDs of zones",
 		},
 		{
-			"settings of another backend",
-			nil,
-			[]string{"--zone=example.org", "--backend=memory", "--etcd-prefix=/x"},
-			"--etcd-prefix has no effect with backend memory; remove it, or choose backend etcd",
+			name: "a backend's settings",
+			args: []string{"--zone=example.org", "--backend=rfc2136", "--rfc2136-tsig-secret-file=x"},
+			want: "--rfc2136-tsig-name: must be the name",
 		},
 		{
-			"a bad TTL",
-			map[string]string{"CUSTOM_TTL": "soon"},
-			[]string{"--zone=example.org", "--backend=memory"},
-			"--custom-ttl: must be seconds, like 300, or a duration, like 5m (from envar CUSTOM_TTL=\"soon\")",
-		},
-		{"a bad level", nil, []string{"--log-level=loud", "--zone=example.org", "--backend=memory"}, "--log-level must be one of"},
-		{"a bad address", nil, []string{"--listen=8888", "--zone=example.org", "--backend=memory"}, `server.listen: "8888": must be host:port`},
-		{
-			"a file and flags", nil, []string{"--config=" + path, "--zone=example.org", "--rfc2136-servers=a:53"},
-			"--config and --zone, --rfc2136-servers cannot be combined",
+			name: "settings of another backend",
+			args: []string{"--zone=example.org", "--backend=memory", "--etcd-prefix=/x"},
+			want: "--etcd-prefix has no effect with backend memory; remove it, or choose backend etcd",
 		},
 		{
-			"a file and environment", map[string]string{"CUSTOM_IP": "203.0.113.10"}, []string{"--config=" + path},
-			"--config and CUSTOM_IP cannot be combined",
+			name: "a bad TTL",
+			env:  map[string]string{"CUSTOM_TTL": "soon"},
+			args: []string{"--zone=example.org", "--backend=memory"},
+			want: "--custom-ttl: must be seconds, like 300, or a duration, like 5m (from envar CUSTOM_TTL=\"soon\")",
 		},
-		{"a file in the environment", map[string]string{"CONFIG": path}, []string{"--zone=example.org"}, "CONFIG and --zone cannot be combined"},
+		{
+			name: "a bad level",
+			args: []string{"--log-level=loud", "--zone=example.org", "--backend=memory"},
+			want: "--log-level must be one of",
+		},
+		{
+			name: "a bad address",
+			args: []string{"--listen=8888", "--zone=example.org", "--backend=memory"},
+			want: `server.listen: "8888": must be host:port`,
+		},
+		{
+			name: "a file and flags",
+			args: []string{"--config=" + path, "--zone=example.org", "--rfc2136-servers=a:53"},
+			want: "--config and --zone, --rfc2136-servers cannot be combined",
+		},
+		{
+			name: "a file and environment",
+			env:  map[string]string{"CUSTOM_IP": "203.0.113.10"},
+			args: []string{"--config=" + path},
+			want: "--config and CUSTOM_IP cannot be combined",
+		},
+		{
+			name: "a file in the environment",
+			env:  map[string]string{"CONFIG": path},
+			args: []string{"--zone=example.org"},
+			want: "CONFIG and --zone cannot be combined",
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			for k, v := range c.env {

@@ -13,36 +13,40 @@ func TestVariablesOfReplacedOperatorsWork(t *testing.T) {
 		want []string
 	}{
 		{
-			"hub and spoke on Azure", map[string]string{
+			name: "hub and spoke on Azure",
+			env: map[string]string{
 				"CLOUD_PROVIDER": "azure", "CUSTOM_IP": "203.0.113.10", "CUSTOM_TTL": "300",
 				"AZURE_SUBSCRIPTION_ID": "11111111-2222-3333-4444-555555555555", "AZURE_DNS_ZONE": "example.org",
 				"AZURE_DNS_RESOURCE_GROUP": "dns", "MANAGED_IDENTITY_CLIENT_ID": "66666666-7777-8888-9999-000000000000",
 			},
-			[]string{
+			want: []string{
 				"zones:\n      - example.org", "azuredns:", "- 11111111-2222-3333-4444-555555555555", "resourceGroups:\n          - dns",
 				"managedIdentityClientID: 66666666-7777-8888-9999-000000000000",
 			},
 		},
 		{
-			"hub and spoke on Google", map[string]string{
+			name: "hub and spoke on Google",
+			env: map[string]string{
 				"CLOUD_PROVIDER": "gcp", "CUSTOM_IP": "203.0.113.10", "GCP_PROJECT_ID": "platform-prod", "GCP_MANAGED_ZONE": "example-org",
 				"GCP_DNS_ZONE": "example.org.", "GOOGLE_APPLICATION_CREDENTIALS": "/var/secrets/google/key.json",
 			},
-			[]string{"zones:\n      - example.org.", "clouddns:", "- platform-prod", "- example-org"},
+			want: []string{"zones:\n      - example.org.", "clouddns:", "- platform-prod", "- example-org"},
 		},
 		{
-			"hub and spoke on AWS", map[string]string{
+			name: "hub and spoke on AWS",
+			env: map[string]string{
 				"CLOUD_PROVIDER": "aws", "CUSTOM_IP": "203.0.113.10", "AWS_HOSTED_ZONE_ID": "Z0123456789ABCDEFGHIJ", "AWS_DNS_ZONE": "example.org",
 				"AWS_REGION": "eu-central-1", "AWS_ACCESS_KEY_ID": "AKIDEXAMPLE", "AWS_SECRET_ACCESS_KEY": "wJalrXUtnFEMI",
 			},
-			[]string{"zones:\n      - example.org", "route53:", "region: eu-central-1", "- Z0123456789ABCDEFGHIJ", "AKIDEXAMPLE"},
+			want: []string{"zones:\n      - example.org", "route53:", "region: eu-central-1", "- Z0123456789ABCDEFGHIJ", "AKIDEXAMPLE"},
 		},
 		{
-			"ESDDNS", map[string]string{
+			name: "ESDDNS",
+			env: map[string]string{
 				"BACKEND": "gandi", "API_KEY": "super-secret", "TARGET_DOMAIN_FQDN": "example.org", "RECORD_NAME_ROOT": "home",
 				"RECORD_TTL": "300", "RECORD_TYPE_A": "A",
 			},
-			[]string{"zones:\n      - home.example.org", "gandi:", "ttl: 5m"},
+			want: []string{"zones:\n      - home.example.org", "gandi:", "ttl: 5m"},
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -92,6 +96,7 @@ func TestKerberosSettingsOfExternalDNSWork(t *testing.T) {
 	}
 	args := []string{"--backend=rfc2136", "--zone=example.org", "--rfc2136-servers=dc1.example.org:53"}
 	want := "gssTSIG:\n          enabled: true\n          realm: example.org\n          username: svc-dns\n          password: (redacted)\n"
+
 	var flags []string
 	for name, value := range given {
 		flags = append(flags, "--rfc2136-"+name+"="+value)
@@ -99,6 +104,7 @@ func TestKerberosSettingsOfExternalDNSWork(t *testing.T) {
 	if got, err := configured(t, append(flags, args...)...); err != nil || !strings.Contains(got, want) {
 		t.Errorf("flags: %v\n%s", err, got)
 	}
+
 	for name, value := range given {
 		t.Setenv("EXTERNAL_DNS_RFC2136_"+strings.ToUpper(strings.ReplaceAll(name, "-", "_")), value)
 	}

@@ -12,19 +12,21 @@ func TestHelpListsOneGroup(t *testing.T) {
 		arg, has, lacks string
 		maxLines        int
 	}{
-		{"--help", "--help=GROUP", "--etcd-endpoints", 50}, // the program adds up to 30 lines
-		{"--help=etcd", "[ETCD_ENDPOINTS]", "--custom-ip", 80},
-		{"--help=safety", "--max-delete-share", "--etcd-endpoints", 80},
-		{"--help=all", "--route53-region", "--help=GROUP", 1000},
+		{arg: "--help", has: "--help=GROUP", lacks: "--etcd-endpoints", maxLines: 50}, // the program adds up to 30 lines
+		{arg: "--help=etcd", has: "[ETCD_ENDPOINTS]", lacks: "--custom-ip", maxLines: 80},
+		{arg: "--help=safety", has: "--max-delete-share", lacks: "--etcd-endpoints", maxLines: 80},
+		{arg: "--help=all", has: "--route53-region", lacks: "--help=GROUP", maxLines: 1000},
 	} {
 		var out strings.Builder
 		in, err := Parse(command, []string{c.arg}, &out, io.Discard)
 		help := out.String()
-		if in != nil || err != nil || !strings.Contains(help, c.has) || strings.Contains(help, c.lacks) ||
-			strings.Count(help, "\n") > c.maxLines {
+		hasOnlyItsGroup := strings.Contains(help, c.has) && !strings.Contains(help, c.lacks)
+		isTooLong := strings.Count(help, "\n") > c.maxLines
+		if in != nil || err != nil || !hasOnlyItsGroup || isTooLong {
 			t.Errorf("%+v: %v\n%s", c, err, help)
 		}
 	}
+
 	if in, err := Parse(command, []string{"--dry-run"}, io.Discard, io.Discard); err != nil || !in.Options.DryRun {
 		t.Errorf("a flag that the help omits has no effect: %v", err)
 	}
