@@ -42,6 +42,7 @@ func TestADryRunDetectsNoAddress(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	settings := Settings{Invocation: &commandline.Invocation{}, Cluster: objects.Config(), Log: slog.New(slog.DiscardHandler)}
 	s, err := settings.Start(t.Context(), f)
 	if err != nil {
