@@ -36,6 +36,7 @@ func TestAnswers(t *testing.T) {
 			t.Error(err)
 		}
 	}()
+
 	for question, want := range map[string]string{
 		"www.example.org A":          "NOERROR 203.0.113.10 203.0.113.11",
 		"WWW.example.org A":          "NOERROR 203.0.113.10 203.0.113.11",
