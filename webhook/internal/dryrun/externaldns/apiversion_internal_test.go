@@ -19,6 +19,7 @@ func TestTCPRoutesAreReadInTheServedVersion(t *testing.T) {
 		})
 		api := httptest.NewServer(paths)
 		t.Cleanup(api.Close)
+
 		warned := false
 		cluster := withAPIVersion(&rest.Config{Host: api.URL}, otherAPIVersions("")[0], func(string) { warned = true })
 		client, err := Clients(cluster).GatewayClient()

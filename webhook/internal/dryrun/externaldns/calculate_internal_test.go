@@ -28,7 +28,8 @@ func randomPlan(names int) plan.Plan {
 	random := rand.New(rand.NewPCG(1, 2))
 	records := func() (all []*endpoint.Endpoint) {
 		for i := range 2 * names {
-			typ, prefix := []string{"A", "AAAA"}[i%2], []string{"10.0.0.", "fd00::"}[i%2]
+			typ := []string{"A", "AAAA"}[i%2]
+			prefix := []string{"10.0.0.", "fd00::"}[i%2]
 			owner := []string{"me", "me", "me", "other"}[random.IntN(4)]
 			e := endpoint.NewEndpoint(fmt.Sprintf("n%d.example.org", i/2), typ, fmt.Sprint(prefix, random.IntN(3)))
 			if random.IntN(2) == 0 {

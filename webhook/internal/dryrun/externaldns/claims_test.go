@@ -30,10 +30,12 @@ import (
 // a name without a claim, the rules that limit which namespaces may use it would not apply.
 func TestClaimsMatchExternalDNS(t *testing.T) {
 	annotations.SetAnnotationPrefix(annotations.DefaultAnnotationPrefix)
-	generated, items := map[string]map[string]any{}, gateways()
+	generated := map[string]map[string]any{}
+	items := gateways()
 	for i := range 1000 {
 		o := object(i).Example(i)
-		generated[resourceOf(o)], items = o, append(items, o)
+		generated[resourceOf(o)] = o
+		items = append(items, o)
 	}
 	list, err := json.Marshal(map[string]any{"apiVersion": "v1", "kind": "List", "items": items})
 	if err != nil {
@@ -43,7 +45,9 @@ func TestClaimsMatchExternalDNS(t *testing.T) {
 	for _, p := range problems {
 		t.Fatal(p)
 	}
-	found, facts := publishedFor(t, objects), claimsOf(t, objects)
+
+	found := publishedFor(t, objects)
+	facts := claimsOf(t, objects)
 	names := 0
 	for resource, o := range generated {
 		ref, _ := claim.ParseRef(resource)
@@ -57,7 +61,8 @@ func TestClaimsMatchExternalDNS(t *testing.T) {
 		for _, host := range c.Hosts {
 			// external-dns may skip a name of a Route because of its spelling, or publish it for another Route of the same listener.
 			_, published := found[resource][host]
-			if targets := c.TargetsOf(host); len(targets) > 0 && (published || ref.Kind != "httproute") {
+			isCompared := published || ref.Kind != "httproute"
+			if targets := c.TargetsOf(host); len(targets) > 0 && isCompared {
 				claimed[host] = targets
 			}
 		}
@@ -67,6 +72,7 @@ func TestClaimsMatchExternalDNS(t *testing.T) {
 		}
 		names += len(claimed)
 	}
+
 	if names < len(generated) {
 		t.Errorf("the %d objects have only %d names, want at least one name per object", len(generated), names)
 	}
@@ -89,6 +95,7 @@ func publishedFor(t *testing.T, objects *manifest.Objects) map[string]map[string
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	all := map[string]map[string][]string{}
 	for _, e := range endpoints {
 		host, err := canonical(e.DNSName)
@@ -106,7 +113,8 @@ func publishedFor(t *testing.T, objects *manifest.Objects) map[string]map[string
 			}
 		}
 		slices.Sort(targets)
-		if targets = slices.Compact(targets); len(targets) > 0 {
+		targets = slices.Compact(targets)
+		if len(targets) > 0 {
 			all[resource][host] = targets
 		}
 	}
@@ -191,6 +199,7 @@ func object(i int) *rapid.Generator[map[string]any] {
 			}
 			return text.String() + space.Draw(t, "end")
 		}
+
 		host := func(label string) string { return fmt.Sprintf("%s.n%d.example.org", label, i) }
 		annotated := map[string]any{}
 		annotate := func(name string, value string) {
@@ -212,6 +221,7 @@ func object(i int) *rapid.Generator[map[string]any] {
 			annotate("ingress-hostname-source", sources.Draw(t, "source"))
 			annotate("gateway-hostname-source", sources.Draw(t, "source"))
 		}
+
 		loadBalancerStatus := map[string]any{"loadBalancer": map[string]any{
 			"ingress": []any{map[string]any{"ip": "192.0.2.9", "hostname": "lb.example.net"}},
 		}}
@@ -234,6 +244,7 @@ func object(i int) *rapid.Generator[map[string]any] {
 				"!" + matcher + "(`" + host("a") + "`) || " + matcher + "Regexp(`" + host("b") + "`)",
 			}).Draw(t, "match")}}
 		}
+
 		switch rapid.IntRange(0, 7).Draw(t, "kind") {
 		case 0:
 			add("networking.k8s.io/v1", "Ingress", map[string]any{

@@ -15,13 +15,15 @@ import (
 func TestNothingIsWrittenToTheCluster(t *testing.T) {
 	requests := 0
 	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if requests++; r.Method != http.MethodGet {
+		requests++
+		if r.Method != http.MethodGet {
 			t.Errorf("the API server received %s %s", r.Method, r.URL)
 		}
 		w.Header().Set("Content-Type", "application/json")
 		_, _ = io.WriteString(w, `{"kind":"Service","apiVersion":"v1","metadata":{"name":"www"}}`)
 	}))
 	defer api.Close()
+
 	cluster, err := externaldns.Clients(&rest.Config{Host: api.URL}).KubeClient()
 	if err != nil {
 		t.Fatal(err)
@@ -31,6 +33,7 @@ func TestNothingIsWrittenToTheCluster(t *testing.T) {
 	if err != nil || requests != 1 {
 		t.Fatalf("got %v after %d requests, want no error after one", err, requests)
 	}
+
 	www.Status.Conditions = []metav1.Condition{{Type: "Seen"}}
 	if updated, err := services.UpdateStatus(t.Context(), www, metav1.UpdateOptions{}); err != nil || len(updated.Status.Conditions) != 1 {
 		t.Errorf("the update returned %+v, %v; want the new status", updated, err)

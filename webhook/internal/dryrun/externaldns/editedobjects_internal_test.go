@@ -25,6 +25,7 @@ func TestLegacyAnnotationsAreResolvedInJSONAndProtobuf(t *testing.T) {
 				}
 			}))
 			t.Cleanup(api.Close)
+
 			client, err := Clients(withLegacyPrefix(&rest.Config{Host: api.URL}, Prefix)).KubeClient()
 			if err != nil {
 				t.Fatal(err)

@@ -35,6 +35,7 @@ func TestFlagsAndReleaseAreReadFromTheContainer(t *testing.T) {
 	if _, unknown := splitKnown(got); !cmp.Equal(unknown, []string{"--future-flag=true"}) {
 		t.Errorf("the unknown flags are %q, want only --future-flag", unknown)
 	}
+
 	for image, want := range map[string]string{
 		"registry.k8s.io/external-dns/external-dns:v0.22.0": "v0.22.0",
 		"registry:5000/external-dns:0.24@sha256:00":         "0.24",
@@ -49,23 +50,30 @@ func TestFlagsAndReleaseAreReadFromTheContainer(t *testing.T) {
 // These flags work differently in v0.24 than in the linked version.
 func TestFlagsBehaveAsInTheGivenRelease(t *testing.T) {
 	for _, c := range []struct{ release, args, parsed, found string }{
-		{"", "--namespace=a,b --source=service", "--source=service", "a b"},
-		{"v0.24.1", "--namespace=a --namespace=b", "", "a b"},
-		{"", "--namespace=a --source=service", "--namespace=a --source=service", "a b c alias"}, // the sources only read this namespace
-		{"", "--target-net-filter=192.0.2.2/32", "", "b alias"},
-		{"latest", "--exclude-target-net=192.0.2.2/32", "", "a c alias"},
-		{"v0.23.0", "--target-net-filter=192.0.2.2/32", "--target-net-filter=192.0.2.2/32", "a b c alias"},
+		{release: "", args: "--namespace=a,b --source=service", parsed: "--source=service", found: "a b"},
+		{release: "v0.24.1", args: "--namespace=a --namespace=b", parsed: "", found: "a b"},
+		{
+			release: "",
+			args:    "--namespace=a --source=service",
+			parsed:  "--namespace=a --source=service",
+			found:   "a b c alias", // the sources only read this namespace
+		},
+		{release: "", args: "--target-net-filter=192.0.2.2/32", parsed: "", found: "b alias"},
+		{release: "latest", args: "--exclude-target-net=192.0.2.2/32", parsed: "", found: "a c alias"},
+		{release: "v0.23.0", args: "--target-net-filter=192.0.2.2/32", parsed: "--target-net-filter=192.0.2.2/32", found: "a b c alias"},
 	} {
 		var found []*endpoint.Endpoint
 		for name, target := range map[string]string{"a": "192.0.2.1", "b": "192.0.2.2", "c": "192.0.2.3"} {
 			found = append(found, endpoint.NewEndpoint(name, "A", target).WithLabel(endpoint.ResourceLabelKey, "service/"+name+"/x"))
 		}
 		found = append(found, endpoint.NewEndpoint("alias", "CNAME", "a.example.net").WithLabel(endpoint.ResourceLabelKey, "service/alias/x"))
+
 		args, newer := parseNewerFlags(strings.Fields(c.args), c.release)
 		filtered := map[string]bool{}
 		for _, e := range newer.filter(found) {
 			filtered[e.DNSName] = true
 		}
+
 		want := map[string]bool{}
 		for _, name := range strings.Fields(c.found) {
 			want[name] = true

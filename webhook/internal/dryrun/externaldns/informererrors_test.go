@@ -18,7 +18,10 @@ func TestErrorOfAPIServerIsReturned(t *testing.T) {
 	for _, c := range []struct {
 		status int
 		want   string
-	}{{http.StatusUnauthorized, "provide credentials"}, {http.StatusNotFound, "could not find the requested resource"}} {
+	}{
+		{http.StatusUnauthorized, "provide credentials"},
+		{http.StatusNotFound, "could not find the requested resource"},
+	} {
 		api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(c.status) }))
 		defer api.Close()
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)

@@ -19,6 +19,7 @@ func TestRouteGroupsAreOnlyServedToTheSource(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	const routeGroups = "/apis/zalando.org/v1/routegroups"
 	for _, c := range []struct {
 		method, path, token string
