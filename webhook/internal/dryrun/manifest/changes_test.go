@@ -53,11 +53,13 @@ func TestWatchReportsChanges(t *testing.T) {
 			t.Cleanup(func() { response.Body.Close() })
 			return bufio.NewScanner(response.Body)
 		}
-		all, front := watch("resourceVersion=1"), watch("resourceVersion=1&labelSelector=tier%3Dfront")
+
+		all := watch("resourceVersion=1")
+		front := watch("resourceVersion=1&labelSelector=tier%3Dfront")
 		for _, step := range []struct{ manifests, all, front string }{
-			{serviceOf("a", "front") + "---\n" + serviceOf("b", "front"), "ADDED b", "ADDED b"},
-			{serviceOf("a", "back") + "---\n" + serviceOf("b", "front"), "MODIFIED a", "DELETED a"},
-			{serviceOf("a", "back"), "DELETED b", "DELETED b"},
+			{manifests: serviceOf("a", "front") + "---\n" + serviceOf("b", "front"), all: "ADDED b", front: "ADDED b"},
+			{manifests: serviceOf("a", "back") + "---\n" + serviceOf("b", "front"), all: "MODIFIED a", front: "DELETED a"},
+			{manifests: serviceOf("a", "back"), all: "DELETED b", front: "DELETED b"},
 		} {
 			if !server.Replace(read(t, step.manifests)) {
 				t.Errorf("%s: Replace reports no change", step.all)
@@ -69,10 +71,13 @@ func TestWatchReportsChanges(t *testing.T) {
 				t.Errorf("with a label selector: got %s, want %s", got, step.front)
 			}
 		}
+
 		if server.Replace(read(t, serviceOf("a", "back"))) {
 			t.Error("Replace reports a change for the same objects")
 		}
-		start, limited := time.Now(), watch("resourceVersion=4&timeoutSeconds=300")
+
+		start := time.Now()
+		limited := watch("resourceVersion=4&timeoutSeconds=300")
 		if limited.Scan() || time.Since(start) != 5*time.Minute {
 			t.Errorf("a watch for five minutes ended after %s with %q", time.Since(start), limited.Text())
 		}
@@ -109,12 +114,32 @@ func TestObjectsOfUnreadableFilesAreKept(t *testing.T) {
 		services string
 		problems int
 	}{
-		{"an invalid document", map[string]string{"ab.yaml": serviceOf("a", "x") + "---\nkind: [\n"}, "a b c", 1},
-		{"an invalid file, and its object a in another file", map[string]string{"ab.yaml": "kind: [\n", "c.yaml": serviceOf("a", "x")}, "a b", 1},
-		{"a template", map[string]string{"c.yaml": "{{ if .Values.c }}\n" + serviceOf("c", "x")}, "a b c", 1},
-		{"a deleted file", map[string]string{"ab.yaml": ""}, "c", 0},
-		{"only deleted files", map[string]string{"ab.yaml": "", "c.yaml": ""}, "", 0},
-		{"temporary files of an editor", map[string]string{".c.yaml.swp": "\x00", "c.yaml~": "x: [", "4913": ""}, "a b c", 0},
+		{
+			name:     "an invalid document",
+			files:    map[string]string{"ab.yaml": serviceOf("a", "x") + "---\nkind: [\n"},
+			services: "a b c",
+			problems: 1,
+		},
+		{
+			name:     "an invalid file, and its object a in another file",
+			files:    map[string]string{"ab.yaml": "kind: [\n", "c.yaml": serviceOf("a", "x")},
+			services: "a b",
+			problems: 1,
+		},
+		{
+			name:     "a template",
+			files:    map[string]string{"c.yaml": "{{ if .Values.c }}\n" + serviceOf("c", "x")},
+			services: "a b c",
+			problems: 1,
+		},
+		{name: "a deleted file", files: map[string]string{"ab.yaml": ""}, services: "c", problems: 0},
+		{name: "only deleted files", files: map[string]string{"ab.yaml": "", "c.yaml": ""}, services: "", problems: 0},
+		{
+			name:     "temporary files of an editor",
+			files:    map[string]string{".c.yaml.swp": "\x00", "c.yaml~": "x: [", "4913": ""},
+			services: "a b c",
+			problems: 0,
+		},
 	} {
 		files := map[string]string{"ab.yaml": serviceOf("a", "x") + "---\n" + serviceOf("b", "x"), "c.yaml": serviceOf("c", "x")}
 		maps.Copy(files, c.files)
@@ -126,14 +151,18 @@ func TestObjectsOfUnreadableFilesAreKept(t *testing.T) {
 		if err := os.Rename(newDir, dir); err != nil {
 			t.Fatal(err)
 		}
-		if _, names, problems := readServices(t, dir, previous); strings.Join(names, " ") != c.services || len(problems) != c.problems {
+
+		_, names, problems := readServices(t, dir, previous)
+		if strings.Join(names, " ") != c.services || len(problems) != c.problems {
 			t.Errorf("%s: got %s and the problems %v, want %s and %d problems", c.name, names, problems, c.services, c.problems)
 		}
 	}
+
 	if err := os.RemoveAll(dir); err != nil {
 		t.Fatal(err)
 	}
-	if _, names, problems := readServices(t, dir, previous); len(names) != 3 || len(problems) != 1 {
+	_, names, problems := readServices(t, dir, previous)
+	if len(names) != 3 || len(problems) != 1 {
 		t.Errorf("deleted folder: got %s and the problems %v, want all Services and one problem", names, problems)
 	}
 }
@@ -151,12 +180,15 @@ func TestObjectsKeepTheirAge(t *testing.T) {
 		}
 		return object.Metadata.CreationTimestamp
 	}
+
 	previous, _, _ := readServices(t, dir, nil)
 	if err := os.WriteFile(filepath.Join(dir, "a.yaml"), []byte(serviceOf("a", "x")), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	current, _, _ := readServices(t, dir, previous)
-	oldB, a, b := createdAt(previous, "b"), createdAt(current, "a"), createdAt(current, "b")
+	oldB := createdAt(previous, "b")
+	a := createdAt(current, "a")
+	b := createdAt(current, "b")
 	if b != oldB || a <= b {
 		t.Errorf("the creation time of b was %s and is %s, want it unchanged and before that of a, %s", oldB, b, a)
 	}
@@ -176,18 +208,18 @@ func TestFilesAreReadWhenCompletelyWritten(t *testing.T) {
 		change  func() error
 		changed bool
 	}{
-		{nil, false},
-		{write("a.yaml", "12"), false},
-		{write("a.yaml", "123"), false}, // the editor is still writing
-		{nil, true},
-		{nil, false},
-		{write(".a.yaml.swp", "x"), false},
-		{nil, false},
-		{func() error { return os.Remove(filepath.Join(dir, "a.yaml")) }, false},
-		{write("a.yaml", "1234"), false}, // the file was replaced by another one
-		{nil, true},
-		{func() error { return os.Remove(filepath.Join(dir, "a.yaml")) }, false},
-		{nil, true},
+		{changed: false},
+		{change: write("a.yaml", "12"), changed: false},
+		{change: write("a.yaml", "123"), changed: false}, // the editor is still writing
+		{changed: true},
+		{changed: false},
+		{change: write(".a.yaml.swp", "x"), changed: false},
+		{changed: false},
+		{change: func() error { return os.Remove(filepath.Join(dir, "a.yaml")) }, changed: false},
+		{change: write("a.yaml", "1234"), changed: false}, // the file was replaced by another one
+		{changed: true},
+		{change: func() error { return os.Remove(filepath.Join(dir, "a.yaml")) }, changed: false},
+		{changed: true},
 	} {
 		if step.change != nil {
 			if err := step.change(); err != nil {

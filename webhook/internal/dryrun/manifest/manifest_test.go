@@ -104,6 +104,7 @@ func TestSamplesOfDemo(t *testing.T) {
 		text += string(sample) + "\n---\n"
 	}
 	text = regexp.MustCompile(`(?m)^status: .*\n`).ReplaceAllString(text, "") // like manifests in git
+
 	for name, objects := range map[string]*manifest.Objects{
 		"unchanged":           read(t, text),
 		"as from kubectl get": read(t, asList(t, text)),
@@ -113,6 +114,7 @@ func TestSamplesOfDemo(t *testing.T) {
 		if objects.Count != 8 || len(objects.WithAssumedAddress) != 5 {
 			t.Errorf("%s: got %d objects, and %s with the assumed address; want 8 and 5", name, objects.Count, objects.WithAssumedAddress)
 		}
+
 		want := []string{
 			"admin.example.org A " + address,
 			"api.example.org A " + address,
@@ -123,6 +125,7 @@ func TestSamplesOfDemo(t *testing.T) {
 		if diff := cmp.Diff(want, endpoints(t, objects, types.Ingress, types.Service, types.GatewayHttpRoute)); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
+
 		facts := claims(t, objects)
 		for host, kind := range map[string]string{
 			"admin.example.org": "ingress", "api.example.org": "httproute", "mqtt.example.org": "service", "shop.example.org": "ingress",

@@ -133,6 +133,7 @@ func TestFolders(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	objects, found := manifest.Read(manifest.Input{Paths: []string{dir, dir + "/none", dir + "/mkdocs.yml"}, Namespace: "shop"})
 	var got []string
 	for _, p := range found {
@@ -149,6 +150,7 @@ func TestFolders(t *testing.T) {
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
 	}
+
 	skipped := []string{dir + "/above.yaml", dir + "/kustomization.yaml", dir + "/mkdocs.yml"}
 	if diff := cmp.Diff(skipped, objects.Skipped); diff != "" || objects.Count != 1 {
 		t.Errorf("%d objects %s", objects.Count, diff)
@@ -174,6 +176,7 @@ func TestEmptyAndTooLongInput(t *testing.T) {
 	if len(invalid) > 0 || len(objects.Warnings) != 2 {
 		t.Errorf("problems %v and warnings %v, want only two warnings", invalid, objects.Warnings)
 	}
+
 	const want = "longer than 64 MiB: must be manifests, in several files if they are that many"
 	_, found := problems(manifest.Input{Paths: []string{"/dev/zero", "-"}, Stdin: endless{}})
 	if !cmp.Equal(found, []string{"/dev/zero: " + want, "stdin: " + want}) {

@@ -60,6 +60,7 @@ func TestResponses(t *testing.T) {
 			t.Errorf("%s: got %s, want %s", path, got, want)
 		}
 	}
+
 	response := do(t, objects, t.Context(), http.MethodDelete, "/api/v1/namespaces/b/services/a")
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusMethodNotAllowed {
@@ -85,6 +86,7 @@ func TestWatch(t *testing.T) {
 			if err != nil || time.Since(start) != time.Hour {
 				t.Errorf("%s: the watch ended after %s: %v", query, time.Since(start), err)
 			}
+
 			lines := strings.Split(strings.TrimSpace(string(text)), "\n")
 			for i, event := range events {
 				if len(lines) != len(events) || !strings.Contains(lines[i], `"type":"`+event+`"`) {

@@ -17,6 +17,7 @@ func TestALargeFileWithoutManifests(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	if count, found := problems(manifest.Input{Paths: []string{folder}}); count != 1 || found != nil {
 		t.Errorf("%d objects and problems %q, want the file in a folder to be skipped", count, found)
 	}

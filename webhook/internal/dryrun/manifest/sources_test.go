@@ -146,7 +146,8 @@ spec: {routes: [{kind: Rule, match: "Host(` + "`shop.example.org`" + `)"}]}
 			if diff := cmp.Diff(c.want, endpoints(t, objects, c.source)); diff != "" {
 				t.Error(diff)
 			}
-			if assumed := strings.Contains(strings.Join(c.want, " "), address); assumed != (objects.WithAssumedAddress != nil) {
+			assumed := strings.Contains(strings.Join(c.want, " "), address)
+			if assumed != (objects.WithAssumedAddress != nil) {
 				t.Errorf("%s have the assumed address, want any: %t", objects.WithAssumedAddress, assumed)
 			}
 		})

@@ -36,18 +36,22 @@ func TestListAndWatchAreConsistent(t *testing.T) {
 			}
 			return o
 		}
-		states := []*state{(&state{Objects: &Objects{}}).successor(drawObjects())}
+
+		empty := &state{Objects: &Objects{}}
+		states := []*state{empty.successor(drawObjects())}
 		for range rapid.IntRange(1, 6).Draw(t, "changes") {
 			if next := states[len(states)-1].successor(drawObjects()); next != nil {
 				states = append(states, next)
 			}
 		}
+
 		last := states[len(states)-1]
 		for _, s := range states {
 			objects := list(s)
 			last.writeChanges(s.version, selected, func(event string, object map[string]any) {
 				name := (&unstructured.Unstructured{Object: object}).GetName()
-				if objects[name] = object; event == "DELETED" {
+				objects[name] = object
+				if event == "DELETED" {
 					delete(objects, name)
 				}
 			})
