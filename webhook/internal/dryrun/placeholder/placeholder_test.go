@@ -16,11 +16,14 @@ func placeholdersAreDistinctAndInTheSameRanges(t *rapid.T) {
 	assumed, _ := netip.AddrFromSlice(rapid.SliceOfN(rapid.ByteRange(1, 254), size, size).Draw(t, "assumed"))
 	within := netip.PrefixFrom(assumed, rapid.IntRange(0, size*8-3).Draw(t, "bits")).Masked()
 	known := placeholder.New(nil, []string{within.String()}).For(placeholder.Unknown{Assumed: assumed})
-	set, seen := placeholder.New([]string{known.String()}, []string{"public", within.String()}), map[netip.Addr]bool{known: true}
+	set := placeholder.New([]string{known.String()}, []string{"public", within.String()})
+	seen := map[netip.Addr]bool{known: true}
+
 	for i := range 5 {
 		u := placeholder.Unknown{Description: fmt.Sprint("balancer ", i), Assumed: assumed}
 		a := set.For(u)
-		if seen[a] || a != set.For(u) || !within.Contains(a) || privateip.Is(a) != privateip.Is(assumed) {
+		isInSameRanges := within.Contains(a) && privateip.Is(a) == privateip.Is(assumed)
+		if seen[a] || a != set.For(u) || !isInSameRanges {
 			t.Fatalf("%s stands for %s in %s, beside %v", a, assumed, within, seen)
 		}
 		seen[a] = true
