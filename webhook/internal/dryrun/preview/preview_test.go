@@ -35,23 +35,62 @@ func TestActions(t *testing.T) {
 		before, after []backend.RRset
 		want          preview.Action // "": the name is counted in others
 	}{
-		{"created", view.Published, nil, zone("www A 192.0.2.1"), preview.Create},
-		{"deleted", view.Unasked, zone("www A 192.0.2.1"), nil, preview.Delete},
-		{"deleted, but the object's host names are unknown", view.Unasked,
-			zone("www A 192.0.2.1", "a-www TXT "+ownedBy+"old,external-dns/resource=ingress/shop/www"), nil, preview.Hold},
-		{"another address", view.Published, zone("www A 192.0.2.1"), zone("www A 192.0.2.2"), preview.Change},
-		{"one more address", view.Published, zone("www A 192.0.2.1"), zone("www A 192.0.2.1", "www AAAA 2001:db8::1"), preview.Change},
-		{"an alias instead of an address", view.Published, zone("www A 192.0.2.1"), zone("www CNAME lb.example.net"), preview.Change},
-		{"another ownership record", view.Published, zone("www A 192.0.2.1", "a-www TXT "+ownedBy+"old"),
-			zone("www A 192.0.2.1", "a-www TXT "+ownedBy+"new"), preview.ChangeOwnership},
-		{"unchanged", view.Published, zone("www A 192.0.2.1"), zone("www A 192.0.2.1"), preview.Keep},
-		{"held", view.Held, zone("www A 192.0.2.1"), zone("www A 192.0.2.1"), preview.Hold},
-		{"refused", view.Refused, nil, nil, preview.Refuse},
-		{"not owned by external-dns", view.LeftAlone, zone("www A 192.0.2.1"), zone("www A 192.0.2.1"), preview.LeaveUnowned},
-		{"failed", view.Failed, nil, nil, preview.Fail},
-		{"dropped", view.Dropped, nil, nil, preview.Drop},
-		{"no address yet", view.Unasked, nil, nil, preview.Wait},
-		{"not requested by any object", view.Foreign, zone("www A 192.0.2.1"), zone("www A 192.0.2.1"), ""},
+		{name: "created", state: view.Published, after: zone("www A 192.0.2.1"), want: preview.Create},
+		{name: "deleted", state: view.Unasked, before: zone("www A 192.0.2.1"), want: preview.Delete},
+		{
+			name:   "deleted, but the object's host names are unknown",
+			state:  view.Unasked,
+			before: zone("www A 192.0.2.1", "a-www TXT "+ownedBy+"old,external-dns/resource=ingress/shop/www"),
+			want:   preview.Hold,
+		},
+		{
+			name:   "another address",
+			state:  view.Published,
+			before: zone("www A 192.0.2.1"),
+			after:  zone("www A 192.0.2.2"),
+			want:   preview.Change,
+		},
+		{
+			name:   "one more address",
+			state:  view.Published,
+			before: zone("www A 192.0.2.1"),
+			after:  zone("www A 192.0.2.1", "www AAAA 2001:db8::1"),
+			want:   preview.Change,
+		},
+		{
+			name:   "an alias instead of an address",
+			state:  view.Published,
+			before: zone("www A 192.0.2.1"),
+			after:  zone("www CNAME lb.example.net"),
+			want:   preview.Change,
+		},
+		{
+			name:   "another ownership record",
+			state:  view.Published,
+			before: zone("www A 192.0.2.1", "a-www TXT "+ownedBy+"old"),
+			after:  zone("www A 192.0.2.1", "a-www TXT "+ownedBy+"new"),
+			want:   preview.ChangeOwnership,
+		},
+		{name: "unchanged", state: view.Published, before: zone("www A 192.0.2.1"), after: zone("www A 192.0.2.1"), want: preview.Keep},
+		{name: "held", state: view.Held, before: zone("www A 192.0.2.1"), after: zone("www A 192.0.2.1"), want: preview.Hold},
+		{name: "refused", state: view.Refused, want: preview.Refuse},
+		{
+			name:   "not owned by external-dns",
+			state:  view.LeftAlone,
+			before: zone("www A 192.0.2.1"),
+			after:  zone("www A 192.0.2.1"),
+			want:   preview.LeaveUnowned,
+		},
+		{name: "failed", state: view.Failed, want: preview.Fail},
+		{name: "dropped", state: view.Dropped, want: preview.Drop},
+		{name: "no address yet", state: view.Unasked, want: preview.Wait},
+		{
+			name:   "not requested by any object",
+			state:  view.Foreign,
+			before: zone("www A 192.0.2.1"),
+			after:  zone("www A 192.0.2.1"),
+			want:   "",
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			names, others := preview.Of([]view.Name{{Host: "www.example.org", State: c.state}}, c.before, c.after, []string{"ingress/shop/www"})
@@ -92,8 +131,11 @@ func TestLongCommentFitsAndKeepsFailures(t *testing.T) {
 	for i := range 5000 {
 		p.Views[0].Names = append(p.Views[0].Names, preview.Name{Host: fmt.Sprintf("n%d.example.org", i), Action: preview.Create})
 		long := strings.Repeat("&ü", 1000)
-		p.Errors, p.Warnings, p.Notes = append(p.Errors, long), append(p.Warnings, long), append(p.Notes, long)
+		p.Errors = append(p.Errors, long)
+		p.Warnings = append(p.Warnings, long)
+		p.Notes = append(p.Notes, long)
 	}
+
 	var out strings.Builder
 	if err := p.Write(&out, "markdown", false); err != nil {
 		t.Fatal(err)

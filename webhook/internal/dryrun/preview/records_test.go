@@ -30,16 +30,26 @@ func TestPropertiesAreComparedAndShown(t *testing.T) {
 	placeholders := placeholder.New(nil, nil)
 	unknown := placeholders.For(placeholder.Unknown{Description: "unknown", Assumed: netip.MustParseAddr("10.0.0.1")}).String()
 	for _, c := range []struct{ before, after, format, want string }{
-		{"a 10.1.1.1 weight=1", "a 10.1.1.1 weight=1", "text", "Nothing to do"},
-		{"a 10.1.1.1 weight=1 x=y", "a 10.1.1.1 weight=0 x=y", "markdown", "| 10.1.1.1 (a), weight 1 → 0 |"},
-		{"a 10.1.1.1 weight=1", "a 10.1.1.1 weight=0", "json", `"weight": "0"`},
-		{"a 10.1.1.1 x=", "a 10.1.1.1 y=1\n2", "text", `x "" → not set, y not set → "1\n2"`},
-		{"a 10.1.1.1 x=1", "a 10.1.1.2 x=2", "text", "10.1.1.1 (a, x=1) → 10.1.1.2 (a, x=2)"},
-		{"a 10.1.1.1 x=1; b 10.1.1.2 x=1", "a 10.1.1.1 x=1; b 10.1.1.2 x=2", "text", "10.1.1.1 (a); 10.1.1.2 (b), x 1 → 2"},
-		{"a 10.1.1.1 x=1; b 10.1.1.2 x=1", "a 10.1.1.1 x=2; b 10.1.1.2 x=2", "text", "10.1.1.1 (a), 10.1.1.2 (b), x 1 → 2"},
-		{"a lb.test alias=true x=1", "a " + unknown + " x=1", "text", "Nothing to do"},
-		{"a lb.test alias=true x=1", "a " + unknown + " x=2", "text", "A lb.test (a), x 1 → 2"},
-		{"a 10.1.1.1", "b " + unknown, "text", "10.1.1.1 (a) → unknown (b)"},
+		{before: "a 10.1.1.1 weight=1", after: "a 10.1.1.1 weight=1", format: "text", want: "Nothing to do"},
+		{before: "a 10.1.1.1 weight=1 x=y", after: "a 10.1.1.1 weight=0 x=y", format: "markdown", want: "| 10.1.1.1 (a), weight 1 → 0 |"},
+		{before: "a 10.1.1.1 weight=1", after: "a 10.1.1.1 weight=0", format: "json", want: `"weight": "0"`},
+		{before: "a 10.1.1.1 x=", after: "a 10.1.1.1 y=1\n2", format: "text", want: `x "" → not set, y not set → "1\n2"`},
+		{before: "a 10.1.1.1 x=1", after: "a 10.1.1.2 x=2", format: "text", want: "10.1.1.1 (a, x=1) → 10.1.1.2 (a, x=2)"},
+		{
+			before: "a 10.1.1.1 x=1; b 10.1.1.2 x=1",
+			after:  "a 10.1.1.1 x=1; b 10.1.1.2 x=2",
+			format: "text",
+			want:   "10.1.1.1 (a); 10.1.1.2 (b), x 1 → 2",
+		},
+		{
+			before: "a 10.1.1.1 x=1; b 10.1.1.2 x=1",
+			after:  "a 10.1.1.1 x=2; b 10.1.1.2 x=2",
+			format: "text",
+			want:   "10.1.1.1 (a), 10.1.1.2 (b), x 1 → 2",
+		},
+		{before: "a lb.test alias=true x=1", after: "a " + unknown + " x=1", format: "text", want: "Nothing to do"},
+		{before: "a lb.test alias=true x=1", after: "a " + unknown + " x=2", format: "text", want: "A lb.test (a), x 1 → 2"},
+		{before: "a 10.1.1.1", after: "b " + unknown, format: "text", want: "10.1.1.1 (a) → unknown (b)"},
 	} {
 		names, _ := preview.Of([]view.Name{{Host: "www.example.org", State: view.Published}}, sets(c.before), sets(c.after), nil)
 		p := preview.Plan{Views: []preview.View{{Names: names}}, Placeholders: placeholders}
