@@ -33,17 +33,20 @@ func inputWith(t *testing.T) (Input, *policy.Policy) {
 	if err = errors.Join(openErr, err); err != nil {
 		t.Fatal(err)
 	}
+
 	const owner = "heritage=external-dns,external-dns/owner=me,external-dns/resource=ingress/shop/web"
 	for i := range publishedNames {
 		service.Put("example.org", backend.RRset{Key: backend.Key{Name: host(i), Type: "A"}, Values: []string{"10.0.0.1"}})
 		service.Put("example.org", backend.RRset{Key: backend.Key{Name: "a-" + host(i), Type: "TXT"}, Values: []string{owner}})
 	}
+
 	v := &zones.View{Name: "public", Zones: []string{"example.org"}, Backend: service}
 	in := Input{
 		Settings: Settings{Limit: Limit{Share: 0.5, Always: 2}, DeleteAfter: 30 * time.Second, KeepAddresses: time.Hour},
 		Registry: ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me"}),
 		Views:    &zones.Views{All: []*zones.View{v}, Names: []string{v.Name}, ByName: map[string]*zones.View{v.Name: v}},
 	}
+
 	labels := []string{"a", "b", "c", "d", "e"}
 	gauge := func(n int) *prometheus.GaugeVec {
 		return prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "gauge"}, labels[:n])
@@ -111,7 +114,9 @@ func TestEachCauseHasItsDelayAndLimit(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			objects, tracker, start := claim.NewIndex(), NewTracker(), time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
+			objects := claim.NewIndex()
+			tracker := NewTracker()
+			start := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
 			if c.object != nil {
 				objects.Put(c.object)
 			}
@@ -127,6 +132,7 @@ func TestEachCauseHasItsDelayAndLimit(t *testing.T) {
 			for i := 1 + c.others; i < publishedNames; i++ {
 				requested = append(requested, Key{View: "public", Name: host(i), Type: "A"})
 			}
+
 			verdictAt := func(now time.Time) Verdict {
 				in.Now = now
 				candidates, err := tracker.Unrequested(in, requested, time.Time{})
@@ -140,8 +146,11 @@ func TestEachCauseHasItsDelayAndLimit(t *testing.T) {
 				}
 				return tracker.Pending(now)[0]
 			}
-			first, last := verdictAt(start), verdictAt(start.Add(2*time.Hour))
-			if first.Cause != c.cause || max(first.Until.Sub(start), 0) != c.delay || first.Action != c.first || last.Action != c.last {
+
+			first := verdictAt(start)
+			last := verdictAt(start.Add(2 * time.Hour))
+			delay := max(first.Until.Sub(start), 0)
+			if first.Cause != c.cause || delay != c.delay || first.Action != c.first || last.Action != c.last {
 				t.Errorf("got the verdicts\n%+v\n%+v\nwant cause %v, delay %v, and actions %v and %v", first, last, c.cause, c.delay, c.first, c.last)
 			}
 		})

@@ -16,15 +16,44 @@ func TestExcessiveDeletionsAreBlockedByNamespace(t *testing.T) {
 		total              int
 		want               []string
 	}{
-		{"few deletions", count{"a": 10, "b": 10}, count{"a": 10, "b": 10}, 20, nil},
-		{"half of the records", count{"a": 100}, count{"a": 100, "b": 100}, 200, nil},
-		{"mass deletion in one namespace", count{"a": 1000, "b": 2}, count{"a": 1005, "b": 10, "c": 90}, 1105, []string{"a"}},
-		{"mass deletion in two namespaces", count{"a": 100, "b": 200, "c": 1}, count{"a": 100, "b": 200, "c": 5}, 305, []string{"b", "a"}},
-		{"all records", count{"a": 1000, "b": 2}, count{"a": 1000, "b": 2}, 1002, []string{"a", "b"}},
-		{"most records of each namespace", count{"a": 12, "b": 12, "c": 12}, count{"a": 20, "b": 20, "c": 20}, 60, []string{"a", "b", "c"}},
-		{"all records of one namespace, and most of the rest", count{"a": 100, "b": 8, "c": 8}, count{"a": 100, "b": 10, "c": 10}, 120,
-			[]string{"a", "b", "c"}},
-		{"unknown record counts", count{"a": 100, "b": 1}, nil, 110, []string{"a", "b"}},
+		{name: "few deletions", deletions: count{"a": 10, "b": 10}, records: count{"a": 10, "b": 10}, total: 20, want: nil},
+		{name: "half of the records", deletions: count{"a": 100}, records: count{"a": 100, "b": 100}, total: 200, want: nil},
+		{
+			name:      "mass deletion in one namespace",
+			deletions: count{"a": 1000, "b": 2},
+			records:   count{"a": 1005, "b": 10, "c": 90},
+			total:     1105,
+			want:      []string{"a"},
+		},
+		{
+			name:      "mass deletion in two namespaces",
+			deletions: count{"a": 100, "b": 200, "c": 1},
+			records:   count{"a": 100, "b": 200, "c": 5},
+			total:     305,
+			want:      []string{"b", "a"},
+		},
+		{
+			name:      "all records",
+			deletions: count{"a": 1000, "b": 2},
+			records:   count{"a": 1000, "b": 2},
+			total:     1002,
+			want:      []string{"a", "b"},
+		},
+		{
+			name:      "most records of each namespace",
+			deletions: count{"a": 12, "b": 12, "c": 12},
+			records:   count{"a": 20, "b": 20, "c": 20},
+			total:     60,
+			want:      []string{"a", "b", "c"},
+		},
+		{
+			name:      "all records of one namespace, and most of the rest",
+			deletions: count{"a": 100, "b": 8, "c": 8},
+			records:   count{"a": 100, "b": 10, "c": 10},
+			total:     120,
+			want:      []string{"a", "b", "c"},
+		},
+		{name: "unknown record counts", deletions: count{"a": 100, "b": 1}, records: nil, total: 110, want: []string{"a", "b"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if got := half.blocked(c.deletions, c.records, c.total); !slices.Equal(got, c.want) {
@@ -49,8 +78,10 @@ func TestLimitIsNeverExceeded(t *testing.T) {
 				deletions[namespace] = deleted
 			}
 		}
+
 		blocked := limit.blocked(deletions, records, total)
-		allowed, otherRecords := 0, total
+		allowed := 0
+		otherRecords := total
 		for namespace, n := range deletions {
 			if slices.Contains(blocked, namespace) {
 				otherRecords -= records[namespace]
@@ -58,6 +89,7 @@ func TestLimitIsNeverExceeded(t *testing.T) {
 				allowed += n
 			}
 		}
+
 		exceeded := sumOf(deletions) > limit.Always && float64(sumOf(deletions)) > limit.Share*float64(total)
 		switch {
 		case !exceeded && blocked != nil:
@@ -69,11 +101,13 @@ func TestLimitIsNeverExceeded(t *testing.T) {
 		case exceeded && sourceFailed && allowed > 0:
 			t.Errorf("a source that lost the fraction %v of its records can delete %d names", lost, allowed)
 		}
+
 		for _, namespace := range blocked {
 			if deletions[namespace] == 0 {
 				t.Errorf("%q is blocked without deletions", namespace)
 			}
 		}
+
 		unknown := limit.blocked(deletions, nil, total)
 		if exceeded && len(unknown) != len(deletions) {
 			t.Errorf("only %v are blocked, but the number of their records is unknown", unknown)

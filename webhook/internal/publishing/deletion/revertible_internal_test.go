@@ -7,7 +7,8 @@ import (
 )
 
 func TestRevertibleRecordsFitIntoALeaseAndExpire(t *testing.T) {
-	tracker, now := NewTracker(), time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	tracker := NewTracker()
+	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	tracker.NoteConfiguration("first", now)
 	tracker.NoteConfiguration("second", now)
 	for zone, count := range map[string]uint32{"small": 30, "medium": 9000, "large": 100_000} {
@@ -18,14 +19,17 @@ func TestRevertibleRecordsFitIntoALeaseAndExpire(t *testing.T) {
 		tracker.revertible.add("public", zone, hashes)
 		tracker.revertible.add("public", zone, map[uint32]bool{count: true})
 	}
+
+	wantHashes := map[string]int{"small": 31, "medium": 9001, "large": 0}
 	for _, p := range tracker.Revertible().Published {
-		if got, want := len(p.decode()), map[string]int{"small": 31, "medium": 9001, "large": 0}[p.Zone]; got != want {
+		if got, want := len(p.decode()), wantHashes[p.Zone]; got != want {
 			t.Errorf("zone %s has %d hashes, want %d", p.Zone, got, want)
 		}
 	}
 	if text, err := json.Marshal(tracker.Revertible()); err != nil || len(text) > 64<<10 {
 		t.Errorf("the state has %d bytes; error: %v", len(text), err)
 	}
+
 	tracker.NoteConfiguration("second", now.Add(revertTime))
 	before := len(tracker.Revertible().Published)
 	tracker.NoteConfiguration("second", now.Add(revertTime+time.Second))
