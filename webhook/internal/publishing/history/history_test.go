@@ -13,14 +13,20 @@ import (
 
 // The memory is limited, even if all names change repeatedly, and each to another address.
 func TestMemoryIsLimited(t *testing.T) {
-	const names, rounds, maxMemory = 100_000, 5, 80 << 20
+	const (
+		names     = 100_000
+		rounds    = 5
+		maxMemory = 80 << 20
+	)
 	memoryInUse := func() int {
 		runtime.GC()
 		var m runtime.MemStats
 		runtime.ReadMemStats(&m)
 		return int(m.HeapAlloc)
 	}
-	before, h := memoryInUse(), history.New()
+
+	before := memoryInUse()
+	h := history.New()
 	for round := range rounds {
 		for i := range names {
 			address := func(round int) []string { return []string{fmt.Sprintf("10.%d.%d.%d", round, i>>8, i&255)} }
@@ -30,6 +36,7 @@ func TestMemoryIsLimited(t *testing.T) {
 			})
 		}
 	}
+
 	if got := memoryInUse() - before; got > maxMemory {
 		t.Errorf("%d MiB are in use, want at most %d", got>>20, maxMemory>>20)
 	}
@@ -43,11 +50,18 @@ func TestTheLastFiveChangesAreKept(t *testing.T) {
 	h := history.New()
 	var want []history.Change
 	for i, c := range []history.Change{
-		{Op: "create", New: one}, {Op: "delete", Old: one}, {Op: "create", New: two},
-		{Op: "update", Old: two, New: one}, {Op: "update", Old: one, New: two}, {Op: "update", Old: two[:1], New: two[1:]},
+		{Op: "create", New: one},
+		{Op: "delete", Old: one},
+		{Op: "create", New: two},
+		{Op: "update", Old: two, New: one},
+		{Op: "update", Old: one, New: two},
+		{Op: "update", Old: two[:1], New: two[1:]},
 		{Op: "delete", Old: two},
 	} {
-		c.Time, c.Type, c.By, c.Why = time.Unix(int64(i), 0).UTC(), "A", "hub", "keep by rule 1"
+		c.Time = time.Unix(int64(i), 0).UTC()
+		c.Type = "A"
+		c.By = "hub"
+		c.Why = "keep by rule 1"
 		h.Note("public", "www.example.org", c)
 		h.Note("private", "www.example.org", history.Change{Op: "create", New: two})
 		want = slices.Insert(want[:min(len(want), 4)], 0, c)
