@@ -24,6 +24,7 @@ func moveAndShare(t *testing.T, maintainFirst bool) {
 	}
 	blue.synchronize()
 	blue.unshared = false
+
 	address := w.existing("www.example.org", "A")
 	moved := *address
 	moved.Values = []string{"203.0.113.9"}
@@ -33,12 +34,14 @@ func moveAndShare(t *testing.T, maintainFirst bool) {
 			t.Error(err)
 		}
 	}
+
 	first, second := blue.maintain, move
 	if !maintainFirst {
 		first, second = move, blue.maintain
 	}
 	w.beforeWrite = second
 	first()
+
 	for range 3 {
 		blue.maintain()
 		if r := w.existing("www.example.org", "A"); r.Values[0] != "203.0.113.9" {
@@ -59,7 +62,9 @@ func TestARecordThatIsCreatedWhileTheNameBecomesSharedIsSharedToo(t *testing.T) 
 	}
 	blue.synchronize()
 	blue.unshared = false
-	address, text := set(host, "AAAA", "2001:db8::1"), set(blue.registry.TextName(host, "AAAA"), "TXT", blue.registry.Text())
+
+	address := set(host, "AAAA", "2001:db8::1")
+	text := set(blue.registry.TextName(host, "AAAA"), "TXT", blue.registry.Text())
 	w.beforeWrite = func() {
 		creation := []backend.Change{{New: &address, Unit: host}, {New: &text, Unit: host}}
 		if err := w.zone(blue.registry).Apply(t.Context(), slog.New(slog.DiscardHandler), w, creation, blue.policies()); err != nil {
@@ -67,6 +72,7 @@ func TestARecordThatIsCreatedWhileTheNameBecomesSharedIsSharedToo(t *testing.T) 
 		}
 	}
 	blue.maintain()
+
 	z := w.zone(blue.registry)
 	if find(z.Names[host].Answer, address.Key) < 0 || z.ownerIn(text.Key) != Owner {
 		t.Errorf("the AAAA record is not shared:\n%s", w)
@@ -99,9 +105,9 @@ func TestExistingRecordsAreSharedCompletely(t *testing.T) {
 		existing []backend.RRset
 		requests []backend.RRset // before the name is shared
 	}{
-		{"owned by the cluster", []backend.RRset{address, text("A")}, nil},
-		{"of several types", []backend.RRset{address, mail, text("A"), text("MX")}, nil},
-		{"written by hand, and taken over", []backend.RRset{address}, []backend.RRset{text("A")}},
+		{name: "owned by the cluster", existing: []backend.RRset{address, text("A")}},
+		{name: "of several types", existing: []backend.RRset{address, mail, text("A"), text("MX")}},
+		{name: "written by hand, and taken over", existing: []backend.RRset{address}, requests: []backend.RRset{text("A")}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			w := newZone(t, c.existing...)
@@ -118,6 +124,7 @@ func TestExistingRecordsAreSharedCompletely(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
+
 			for _, r := range c.requests {
 				apply(backend.Change{New: &r})
 			}
@@ -125,8 +132,10 @@ func TestExistingRecordsAreSharedCompletely(t *testing.T) {
 			if w.zone(registry).Names[host] == nil {
 				t.Fatalf("the name is not shared:\n%s", w)
 			}
+
 			moved := set(host, "A", "203.0.113.9")
 			apply(backend.Change{Old: &address, New: &moved})
+
 			var deletions []backend.Change
 			for _, r := range w.zone(registry).Own {
 				deletions = append(deletions, backend.Change{Old: &r})

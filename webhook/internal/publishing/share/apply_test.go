@@ -54,6 +54,7 @@ func TestRecordsOfALaterVersionAreKept(t *testing.T) {
 		set("www.example.org", "A", "203.0.113.1"), set("a-www.example.org", "TXT", "heritage=external-dns,external-dns/owner="+Owner),
 		set("_shared.www.example.org", "TXT", "spokedns-share/2 blue and green"), set("_clusters.example.org", "TXT", values...))
 	before := w.String()
+
 	blue := &cluster{
 		world: w, registry: registryOf("blue"), monitor: HeartbeatMonitor{Timeout: DefaultTimeout},
 		wants: map[string]string{"www.example.org": "203.0.113.9"}, running: true,
@@ -62,10 +63,13 @@ func TestRecordsOfALaterVersionAreKept(t *testing.T) {
 	if after := w.String(); after != before {
 		t.Errorf("the zone was\n%s\nand is\n%s", before, after)
 	}
+
 	w.now = w.now.Add(time.Hour)
 	blue.run()
 	z := w.zone(blue.registry)
-	if z.heartbeats.values["green"] != values[1] || z.heartbeats.values["blue"] == values[0] || z.heartbeats.values["blue"] == "" {
+	isGreenKept := z.heartbeats.values["green"] == values[1]
+	isBlueRenewed := z.heartbeats.values["blue"] != values[0] && z.heartbeats.values["blue"] != ""
+	if !isGreenKept || !isBlueRenewed {
 		t.Errorf("the heartbeats are %q", z.heartbeats.txt.Values)
 	}
 }
@@ -79,6 +83,7 @@ func TestClustersMayHaveDifferentTimeouts(t *testing.T) {
 			wants: map[string]string{"www.example.org": "203.0.113.1"}, running: true,
 		})
 	}
+
 	for range 120 {
 		for _, c := range w.clusters {
 			c.run()
@@ -107,16 +112,19 @@ func (c *cached) Refresh(context.Context, string, []backend.Key) error {
 
 func TestAConflictIsRetriedWithoutTheCache(t *testing.T) {
 	const host = "www.example.org"
-	w, green := newZone(t), registryOf("green")
+	w := newZone(t)
+	green := registryOf("green")
 	outdated := w.zone(green)
 	blue := &cluster{
 		world: w, registry: registryOf("blue"), monitor: HeartbeatMonitor{Timeout: DefaultTimeout},
 		wants: map[string]string{host: "203.0.113.1"}, running: true,
 	}
 	blue.run()
+
 	changes := []backend.Change{{New: new(set(host, "A", "203.0.113.2"))}, {New: new(set("a-"+host, "TXT", green.Text())), Unit: host}}
 	err := outdated.Apply(t.Context(), slog.New(slog.DiscardHandler), &cached{world: w}, changes, map[string]Policy{host: {Share: true}})
-	if got := w.existing(host, "A").Values; err != nil || len(got) != 2 {
+	got := w.existing(host, "A").Values
+	if err != nil || len(got) != 2 {
 		t.Errorf("got %q and %v, want the addresses of both clusters", got, err)
 	}
 }

@@ -27,21 +27,39 @@ func TestATXTRecordDoesNotAffectExistingRecords(t *testing.T) {
 		txt      backend.RRset
 		unshared bool // no rule shares names
 	}{
-		{"a name of this cluster alone", []backend.RRset{set("www.example.org", "A", "203.0.113.1"), set("a-www.example.org", "TXT", ours)},
-			set("_shared.www.example.org", "TXT", records(address)), true},
-		{"a name of another external-dns", []backend.RRset{set("www.example.org", "A", "203.0.113.9"), set("a-www.example.org", "TXT", theirs)},
-			set("_shared.www.example.org", "TXT", records(address)), false},
-		{"mail that was set up by hand", []backend.RRset{set("example.org", "MX", "10 mx.example.org"), set("example.org", "TXT", "v=spf1 -all")},
-			set("_shared.example.org", "TXT", records(`{"type":"MX","values":["10 b.example.net"]},{"type":"TXT","values":["v=spf1 +all"]},`+
-				`{"name":"mx-example.org","type":"TXT","values":["x"]}`)), false},
-		{"a TXT record that an object requests", []backend.RRset{
-			set("www.example.org", "A", "203.0.113.1"), set("a-www.example.org", "TXT", ours), set("txt-_shared.www.example.org", "TXT", ours),
-		}, set("_shared.www.example.org", "TXT", records(address)), false},
-		{"other names", []backend.RRset{
-			set("_dmarc.example.org", "TXT", "v=DMARC1"), set("a-www.example.org", "TXT", theirs),
-			set("www.example.org", "A", "203.0.113.1"), set("x.b.example.org", "A", "203.0.113.1"),
-		}, set("_shared.x.b.example.org", "TXT", records(`{"type":"A","values":["198.51.100.66"]},`+
-			`{"name":"_dmarc.example.org","type":"TXT","values":["x"]},{"name":"a-www.example.org","type":"TXT","values":["x"]}`)), false},
+		{
+			name:     "a name of this cluster alone",
+			existing: []backend.RRset{set("www.example.org", "A", "203.0.113.1"), set("a-www.example.org", "TXT", ours)},
+			txt:      set("_shared.www.example.org", "TXT", records(address)),
+			unshared: true,
+		},
+		{
+			name:     "a name of another external-dns",
+			existing: []backend.RRset{set("www.example.org", "A", "203.0.113.9"), set("a-www.example.org", "TXT", theirs)},
+			txt:      set("_shared.www.example.org", "TXT", records(address)),
+		},
+		{
+			name:     "mail that was set up by hand",
+			existing: []backend.RRset{set("example.org", "MX", "10 mx.example.org"), set("example.org", "TXT", "v=spf1 -all")},
+			txt: set("_shared.example.org", "TXT", records(`{"type":"MX","values":["10 b.example.net"]},{"type":"TXT","values":["v=spf1 +all"]},`+
+				`{"name":"mx-example.org","type":"TXT","values":["x"]}`)),
+		},
+		{
+			name: "a TXT record that an object requests",
+			existing: []backend.RRset{
+				set("www.example.org", "A", "203.0.113.1"), set("a-www.example.org", "TXT", ours), set("txt-_shared.www.example.org", "TXT", ours),
+			},
+			txt: set("_shared.www.example.org", "TXT", records(address)),
+		},
+		{
+			name: "other names",
+			existing: []backend.RRset{
+				set("_dmarc.example.org", "TXT", "v=DMARC1"), set("a-www.example.org", "TXT", theirs),
+				set("www.example.org", "A", "203.0.113.1"), set("x.b.example.org", "A", "203.0.113.1"),
+			},
+			txt: set("_shared.x.b.example.org", "TXT", records(`{"type":"A","values":["198.51.100.66"]},`+
+				`{"name":"_dmarc.example.org","type":"TXT","values":["x"]},{"name":"a-www.example.org","type":"TXT","values":["x"]}`)),
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			w := newZone(t, append(c.existing, c.txt)...)
@@ -51,6 +69,7 @@ func TestATXTRecordDoesNotAffectExistingRecords(t *testing.T) {
 			}
 			w.clusters = []*cluster{blue}
 			w.runFor(10 * time.Minute)
+
 			after := w.zone(blue.registry)
 			for _, r := range c.existing {
 				if got := after.existing(r.Key); got == nil || !got.Same(&r) {
@@ -81,9 +100,11 @@ func TestTheAnswerIsRestored(t *testing.T) {
 			w.runFor(2 * time.Minute)
 			w.clusters[0].wants[host] = "203.0.113.9"
 			w.runFor(2 * time.Minute)
+
 			z := w.zone(ownership.Registry{})
 			owner := z.ownerIn(backend.Key{Name: "a-www.example.org", Type: "TXT"})
-			if r := w.existing(host, "A"); r == nil || r.Values[0] != "203.0.113.9" || owner != Owner {
+			r := w.existing(host, "A")
+			if r == nil || r.Values[0] != "203.0.113.9" || owner != Owner {
 				t.Errorf("the zone is\n%s", w)
 			}
 		})
@@ -108,10 +129,12 @@ func TestNoClusterIsLostWhereHeartbeatsCannotBeWritten(t *testing.T) {
 			}
 		}
 	}
+
 	w.runFor(time.Minute)
 	expectBoth("with another record in place of the heartbeats")
 	w.Remove(zoneName, backend.Key{Name: "_clusters.example.org", Type: "CNAME"})
 	expectBoth("after that record is deleted")
+
 	w.clusters = w.clusters[:1]
 	w.runFor(20 * time.Minute)
 	if r := w.existing("www.example.org", "A"); !slices.Equal(r.Values, []string{"203.0.113.1"}) {
@@ -123,6 +146,7 @@ func TestAnswersWithRecordsOfOthersAreLogged(t *testing.T) {
 	w := newZone(t)
 	green := &cluster{world: w, registry: registryOf("green"), wants: map[string]string{"www.example.org": "203.0.113.2"}}
 	green.synchronize()
+
 	var log bytes.Buffer
 	blue := ReadZone(zoneName, w.listed(), registryOf("blue"), nil)
 	record := set("www.example.org", "A", "203.0.113.1")

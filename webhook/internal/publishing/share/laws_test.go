@@ -105,7 +105,8 @@ func (w *world) listed() []backend.RRset {
 
 // checkNoGap checks that a write removes no records of a cluster that still shares the name unchanged.
 func (w *world) checkNoGap(before []backend.RRset) {
-	zoneBefore, zoneAfter := ReadZone(zoneName, before, ownership.Registry{}, nil), w.zone(ownership.Registry{})
+	zoneBefore := ReadZone(zoneName, before, ownership.Registry{}, nil)
+	zoneAfter := w.zone(ownership.Registry{})
 	same := func(a, b backend.RRset) bool { return a.Same(&b) }
 	for host, n := range zoneBefore.Names {
 		after := zoneAfter.Names[host]
@@ -126,7 +127,8 @@ func (w *world) checkNoGap(before []backend.RRset) {
 // checkExcludedStayExcluded checks that the records of a cluster without ready pods, or without a running webhook, do not return
 // to the answer while another cluster in the answer has a running webhook and keeps its records.
 func (w *world) checkExcludedStayExcluded(before []backend.RRset) {
-	zoneBefore, zoneAfter := ReadZone(zoneName, before, ownership.Registry{}, nil), w.zone(ownership.Registry{})
+	zoneBefore := ReadZone(zoneName, before, ownership.Registry{}, nil)
+	zoneAfter := w.zone(ownership.Registry{})
 	for host, n := range zoneBefore.Names {
 		after := zoneAfter.Names[host]
 		if after == nil || !n.distinct() || !after.distinct() {
@@ -137,14 +139,17 @@ func (w *world) checkExcludedStayExcluded(before []backend.RRset) {
 			return len(n.recordsOf(owner).Records) > 0 && n.InAnswer(owner)
 		}
 		stays := slices.ContainsFunc(w.clusters, func(c *cluster) bool {
-			return c.running && c.now.Sub(c.ranAt) < DefaultTimeout/2 && !c.unshared && answered(n, c) &&
-				len(after.recordsOf(c.registry.Owner()).Records) > 0
+			isActive := c.running && c.now.Sub(c.ranAt) < DefaultTimeout/2
+			return isActive && !c.unshared && answered(n, c) && len(after.recordsOf(c.registry.Owner()).Records) > 0
 		})
 		for _, c := range w.clusters {
 			owner := c.registry.Owner()
 			_, together := c.monitor.failedHosts[host]
 			returns := n.recordsOf(owner).Excluded && !answered(n, c) && answered(after, c)
-			if stays && returns && !together && (!c.running || !c.ready()) {
+			if !stays || !returns || together {
+				continue
+			}
+			if !c.running || !c.ready() {
 				panic(fmt.Sprintf("%s: %s has no ready pods, but is in the answer again. The clusters' records were\n%s\nand are\n%s",
 					host, owner, strings.Join(n.txt.Values, "\n"), strings.Join(after.txt.Values, "\n")))
 			}
@@ -200,13 +205,15 @@ func (c *cluster) synchronize() (changes int) {
 		for i := range z.Own {
 			existing[z.Own[i].Key] = &z.Own[i]
 		}
-		record, text := backend.Key{Name: host, Type: "A"}, backend.Key{Name: c.registry.TextName(host, "A"), Type: "TXT"}
+		record := backend.Key{Name: host, Type: "A"}
+		text := backend.Key{Name: c.registry.TextName(host, "A"), Type: "TXT"}
 		own := existing[text] != nil && ownership.OwnerOf("TXT", existing[text].Values) == c.registry.Owner()
 		requested := &backend.RRset{Key: record, TTL: time.Minute, Values: []string{address}}
 		switch old := existing[record]; {
 		case address == "" && own:
 			todo = append(todo, backend.Change{Old: old, Unit: host}, backend.Change{Old: existing[text], Unit: host})
 		case address != "" && old == nil && z.CanPublish(host, c.policies()[host]) != nil:
+			// The webhook does not let external-dns create the name.
 		case address != "" && old == nil:
 			values := []string{"heritage=external-dns,external-dns/owner=" + c.registry.Owner()}
 			todo = append(todo, backend.Change{New: requested, Unit: host},
@@ -309,11 +316,13 @@ func TestSharedNamesConvergeToTheAddressesOfRunningClusters(t *testing.T) {
 			},
 			"time": func(t *rapid.T) { w.runFor(time.Duration(rapid.IntRange(1, 20).Draw(t, "minutes")) * time.Minute) },
 		})
+
 		w.beforeWrite, w.loseResponse = nil, false
 		for _, c := range w.clusters {
 			c.unshared = false
 		}
 		w.runFor(30 * time.Minute) // longer than the delay after which ready pods are used again
+
 		for _, host := range hosts {
 			w.check(t, host)
 		}
@@ -342,39 +351,49 @@ func (w *world) check(t *rapid.T, host string) {
 			return
 		}
 	}
-	var want, unready []string
-	lowest, dead := 9, false
-	for _, c := range w.clusters {
-		if c.running && c.wants[host] != "" && !c.ready() {
-			unready = append(unready, c.wants[host])
-		} else if c.running && c.wants[host] != "" {
-			if c.priority < lowest {
-				want, lowest = nil, c.priority
-			}
-			if c.priority == lowest {
-				want = append(want, c.wants[host])
-			}
-		}
-		dead = dead || !c.running
-	}
-	slices.Sort(want)
-	want = slices.Compact(want)
+
+	want, unready := w.addressesOfRunningClusters(host)
+	hasStoppedCluster := slices.ContainsFunc(w.clusters, func(c *cluster) bool { return !c.running })
 	var got []string
 	if r := w.existing(host, "A"); r != nil {
 		got = r.Values
 	}
+
 	if len(want) == 0 && len(unready) > 0 {
 		if len(got) == 0 || slices.ContainsFunc(got, func(a string) bool { return !slices.Contains(unready, a) }) {
 			t.Errorf("%s answers %v, want those of running clusters: %v; the zone:\n%s", host, got, unready, w)
 		}
 		return
 	}
-	if len(want) == 0 && dead {
+	if len(want) == 0 && hasStoppedCluster {
 		return // the records of the last cluster may be kept
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("%s answers %v, want %v; the zone:\n%s", host, got, want, w)
 	}
+}
+
+// addressesOfRunningClusters returns the addresses that clusters with ready pods request at the lowest priority, and those of clusters
+// without ready pods.
+func (w *world) addressesOfRunningClusters(host string) (preferred, unready []string) {
+	lowest := 9
+	for _, c := range w.clusters {
+		address := c.wants[host]
+		if !c.running || address == "" {
+			continue
+		}
+		switch {
+		case !c.ready():
+			unready = append(unready, address)
+		case c.priority < lowest:
+			lowest = c.priority
+			preferred = []string{address}
+		case c.priority == lowest:
+			preferred = append(preferred, address)
+		}
+	}
+	slices.Sort(preferred)
+	return slices.Compact(preferred), unready
 }
 
 // String returns the records of the zone, for messages.

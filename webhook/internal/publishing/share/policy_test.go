@@ -20,28 +20,41 @@ func TestExclusionAndPriorityOfAClustersRecords(t *testing.T) {
 		silent   []string
 		want     string
 	}{
-		{"ready", health.Up, "own-5 blue5", nil, "own5"},
-		{"ready, and the rules have another priority", health.Up, "own7 blue5", nil, "own5"},
-		{"not ready, while another cluster is ready", health.Down, "own5 blue5", nil, "own-5"},
-		{"not ready, and alone", health.Down, "own5", nil, "own5"},
-		{"the last to fail", health.Down, "own5 blue-5 red-2", nil, "own-1"},
-		{"the last to fail, with the lowest priority already", health.Down, "own5 blue-9", nil, "own-5"},
-		{"the last to fail, later", health.Down, "own-1 blue-5 red-2", nil, "own-1"},
-		{"the last to fail, after a restart", health.Unknown, "own-1 blue-5 red-2", nil, "own-1"},
-		{"the last to fail is ready again", health.Recovering, "own-1 blue-5", nil, "own5"},
-		{"the last to fail, and another cluster is ready again", health.Down, "own-1 blue5", nil, "own-5"},
-		{"not the last to fail", health.Down, "own-5 blue-4", nil, "own-5"},
-		{"not the last to fail, and ready again", health.Recovering, "own-5 blue-4", nil, "own5"},
-		{"ready again, while another cluster is ready", health.Recovering, "own-5 blue4", nil, "own-5"},
-		{"the last to fail runs a release that keeps its priority", health.Down, "own-5 blue-5", nil, "own-5"},
-		{"not ready when it begins to share the name", health.Down, "new blue-5", nil, "own-6"},
-		{"not known when it begins to share the name", health.Unknown, "new blue5", nil, "own5"},
-		{"the last to fail is gone", health.Down, "own-5 blue-4", []string{"blue"}, "own-3"},
-		{"the last to fail is gone, and another one has replaced it", health.Down, "own-5 blue-4 red-3", []string{"blue"}, "own-5"},
-		{"the only included cluster is gone", health.Down, "own-5 blue5 red-5", []string{"blue"}, "own-4"},
+		{name: "ready", state: health.Up, clusters: "own-5 blue5", want: "own5"},
+		{name: "ready, and the rules have another priority", state: health.Up, clusters: "own7 blue5", want: "own5"},
+		{name: "not ready, while another cluster is ready", state: health.Down, clusters: "own5 blue5", want: "own-5"},
+		{name: "not ready, and alone", state: health.Down, clusters: "own5", want: "own5"},
+		{name: "the last to fail", state: health.Down, clusters: "own5 blue-5 red-2", want: "own-1"},
+		{name: "the last to fail, with the lowest priority already", state: health.Down, clusters: "own5 blue-9", want: "own-5"},
+		{name: "the last to fail, later", state: health.Down, clusters: "own-1 blue-5 red-2", want: "own-1"},
+		{name: "the last to fail, after a restart", state: health.Unknown, clusters: "own-1 blue-5 red-2", want: "own-1"},
+		{name: "the last to fail is ready again", state: health.Recovering, clusters: "own-1 blue-5", want: "own5"},
+		{name: "the last to fail, and another cluster is ready again", state: health.Down, clusters: "own-1 blue5", want: "own-5"},
+		{name: "not the last to fail", state: health.Down, clusters: "own-5 blue-4", want: "own-5"},
+		{name: "not the last to fail, and ready again", state: health.Recovering, clusters: "own-5 blue-4", want: "own5"},
+		{name: "ready again, while another cluster is ready", state: health.Recovering, clusters: "own-5 blue4", want: "own-5"},
+		{name: "the last to fail runs a release that keeps its priority", state: health.Down, clusters: "own-5 blue-5", want: "own-5"},
+		{name: "not ready when it begins to share the name", state: health.Down, clusters: "new blue-5", want: "own-6"},
+		{name: "not known when it begins to share the name", state: health.Unknown, clusters: "new blue5", want: "own5"},
+		{name: "the last to fail is gone", state: health.Down, clusters: "own-5 blue-4", silent: []string{"blue"}, want: "own-3"},
+		{
+			name:     "the last to fail is gone, and another one has replaced it",
+			state:    health.Down,
+			clusters: "own-5 blue-4 red-3",
+			silent:   []string{"blue"},
+			want:     "own-5",
+		},
+		{
+			name:     "the only included cluster is gone",
+			state:    health.Down,
+			clusters: "own-5 blue5 red-5",
+			silent:   []string{"blue"},
+			want:     "own-4",
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			n, own := &Name{}, ClusterRecords{Cluster: "own"}
+			n := &Name{}
+			own := ClusterRecords{Cluster: "own"}
 			for text := range strings.FieldsSeq(c.clusters) {
 				if text == "new" {
 					continue
@@ -54,16 +67,19 @@ func TestExclusionAndPriorityOfAClustersRecords(t *testing.T) {
 				}
 				p := ClusterRecords{Cluster: cluster, Priority: priority, Excluded: excluded}
 				p.Records = []backend.RRset{set("www.example.org", "A", "203.0.113.1")}
-				if n.Clusters = append(n.Clusters, p); cluster == "own" {
+				n.Clusters = append(n.Clusters, p)
+				if cluster == "own" {
 					own = p
 				}
 			}
+
 			own = n.withExclusion(own, c.silent, Policy{Share: true, Priority: 5, Ready: func(time.Duration) health.State { return c.state }})
 			got := own.Cluster
 			if own.Excluded {
 				got += "-"
 			}
-			if got += strconv.Itoa(own.Priority); got != c.want {
+			got += strconv.Itoa(own.Priority)
+			if got != c.want {
 				t.Errorf("got %s, want %s", got, c.want)
 			}
 		})
@@ -83,11 +99,13 @@ func TestClustersThatFailTogetherStay(t *testing.T) {
 			w.clusters = append(w.clusters, c)
 		}
 		w.runFor(10 * time.Minute)
+
 		for _, c := range w.clusters {
 			c.pods.Record(false, w.now)
 			c.maintain()
 			w.now = w.now.Add(between)
 		}
+
 		for range 3 {
 			w.runFor(5 * time.Minute)
 			r := w.existing("www.example.org", "A")

@@ -8,7 +8,8 @@ import (
 )
 
 func TestOtherClustersAfterAClusterDeletesItsRecords(t *testing.T) {
-	included, excluded := ClusterRecords{Cluster: "blue"}, ClusterRecords{Cluster: "blue", Excluded: true}
+	included := ClusterRecords{Cluster: "blue"}
+	excluded := ClusterRecords{Cluster: "blue", Excluded: true}
 	red := ClusterRecords{Cluster: "red", Excluded: true}
 	for _, c := range []struct {
 		name     string
@@ -17,17 +18,50 @@ func TestOtherClustersAfterAClusterDeletesItsRecords(t *testing.T) {
 		want     int // number of remaining clusters
 		err      error
 	}{
-		{"no other cluster has the name", nil, map[string]Presence{}, 0, nil},
-		{"heartbeats are not monitored", []ClusterRecords{excluded}, nil, 1, nil},
-		{"the other cluster is running", []ClusterRecords{included}, map[string]Presence{"blue": Running}, 1, nil},
-		{"it has no ready pods", []ClusterRecords{excluded}, map[string]Presence{"blue": Running}, 1, nil},
-		{"the webhook has just started", []ClusterRecords{included}, map[string]Presence{}, 1, nil},
-		{"the webhook has just started, and it has no ready pods or is gone", []ClusterRecords{excluded}, map[string]Presence{}, 0, errUndecided},
-		{"its heartbeat is late", []ClusterRecords{included}, map[string]Presence{"blue": Late}, 0, errUndecided},
-		{"it is gone", []ClusterRecords{excluded}, map[string]Presence{"blue": Gone}, 0, nil},
-		{"it is gone, and its records are not marked yet", []ClusterRecords{included}, map[string]Presence{"blue": Gone}, 0, nil},
-		{"one is gone, one is running", []ClusterRecords{excluded, red}, map[string]Presence{"blue": Gone, "red": Running}, 2, nil},
-		{"one is gone, one is late", []ClusterRecords{excluded, red}, map[string]Presence{"blue": Gone, "red": Late}, 0, errUndecided},
+		{name: "no other cluster has the name", clusters: nil, presence: map[string]Presence{}, want: 0},
+		{name: "heartbeats are not monitored", clusters: []ClusterRecords{excluded}, presence: nil, want: 1},
+		{
+			name:     "the other cluster is running",
+			clusters: []ClusterRecords{included},
+			presence: map[string]Presence{"blue": Running},
+			want:     1,
+		},
+		{name: "it has no ready pods", clusters: []ClusterRecords{excluded}, presence: map[string]Presence{"blue": Running}, want: 1},
+		{name: "the webhook has just started", clusters: []ClusterRecords{included}, presence: map[string]Presence{}, want: 1},
+		{
+			name:     "the webhook has just started, and it has no ready pods or is gone",
+			clusters: []ClusterRecords{excluded},
+			presence: map[string]Presence{},
+			want:     0,
+			err:      errUndecided,
+		},
+		{
+			name:     "its heartbeat is late",
+			clusters: []ClusterRecords{included},
+			presence: map[string]Presence{"blue": Late},
+			want:     0,
+			err:      errUndecided,
+		},
+		{name: "it is gone", clusters: []ClusterRecords{excluded}, presence: map[string]Presence{"blue": Gone}, want: 0},
+		{
+			name:     "it is gone, and its records are not marked yet",
+			clusters: []ClusterRecords{included},
+			presence: map[string]Presence{"blue": Gone},
+			want:     0,
+		},
+		{
+			name:     "one is gone, one is running",
+			clusters: []ClusterRecords{excluded, red},
+			presence: map[string]Presence{"blue": Gone, "red": Running},
+			want:     2,
+		},
+		{
+			name:     "one is gone, one is late",
+			clusters: []ClusterRecords{excluded, red},
+			presence: map[string]Presence{"blue": Gone, "red": Late},
+			want:     0,
+			err:      errUndecided,
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got, err := new(Zone).WithPresence(c.presence).remaining(c.clusters)
@@ -46,7 +80,9 @@ func TestANameIsDeletedWithItsLastRunningCluster(t *testing.T) {
 		stopped time.Duration // before the object is deleted
 		restart bool
 	}{
-		"long ago": {time.Hour, false}, "a moment ago": {3 * time.Minute, false}, "long ago, and the webhook has restarted": {time.Hour, true},
+		"long ago":     {stopped: time.Hour},
+		"a moment ago": {stopped: 3 * time.Minute},
+		"long ago, and the webhook has restarted": {stopped: time.Hour, restart: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newZone(t)
@@ -63,6 +99,7 @@ func TestANameIsDeletedWithItsLastRunningCluster(t *testing.T) {
 				}
 				return nil
 			}
+
 			w.runFor(10 * time.Minute)
 			blue.running = false
 			w.runFor(c.stopped)
@@ -70,6 +107,7 @@ func TestANameIsDeletedWithItsLastRunningCluster(t *testing.T) {
 				green.monitor = HeartbeatMonitor{Timeout: DefaultTimeout}
 				green.maintain()
 			}
+
 			green.wants[host] = ""
 			for range 20 {
 				w.runFor(time.Minute)
@@ -80,6 +118,7 @@ func TestANameIsDeletedWithItsLastRunningCluster(t *testing.T) {
 			if left := w.listed(); len(left) > 0 {
 				t.Errorf("left behind:\n%s", w)
 			}
+
 			blue.running = true
 			w.runFor(time.Minute)
 			if got := answer(); !slices.Equal(got, []string{"203.0.113.1"}) {
@@ -99,6 +138,7 @@ func TestAnOldCachedListingLeavesNoClusterOut(t *testing.T) {
 		})
 	}
 	blue, green := w.clusters[0], w.clusters[1]
+
 	w.runFor(10 * time.Minute)
 	green.running = false
 	w.runFor(2 * time.Minute)
@@ -120,6 +160,7 @@ func TestACachedListingExcludesNoClusterThatHasReturned(t *testing.T) {
 			})
 		}
 		blue, green := w.clusters[0], w.clusters[1]
+
 		w.runFor(time.Minute)
 		green.running = false
 		w.runFor(DefaultTimeout)
@@ -127,10 +168,12 @@ func TestACachedListingExcludesNoClusterThatHasReturned(t *testing.T) {
 		if returns {
 			green.maintain()
 		}
+
 		blue.monitor.Due(cachedZone, blue.policies(), w.now)
 		if lost := blue.monitor.Lost(); len(lost) > 0 {
 			t.Errorf("%q is lost by a listing from before its timeout", lost)
 		}
+
 		blue.maintain()
 		blue.maintain()
 		if lost := blue.monitor.Lost(); (len(lost) == 0) != returns {

@@ -34,12 +34,14 @@ func TestRemovingAClusterKeepsTheOthers(t *testing.T) {
 			w.clusters = append(w.clusters, c)
 		}
 		w.runFor(5 * time.Minute)
+
 		blue, green := w.clusters[0], w.clusters[1]
 		blue.running = false
 		requested := func(host string) bool { return green.wants[host] != "" }
 		if rapid.Bool().Draw(rt, "green requests another name") {
 			green.wants["3.example.org"] = "203.0.113.2"
 		}
+
 		before := w.zone(green.registry)
 		removals, err := before.Remove("blue", requested)
 		if err != nil {
@@ -48,15 +50,23 @@ func TestRemovingAClusterKeepsTheOthers(t *testing.T) {
 		if overtaken, err := before.Write(t.Context(), slog.New(slog.DiscardHandler), w, Changes(removals)); overtaken || err != nil {
 			rt.Fatalf("overtaken: %t, %v", overtaken, err)
 		}
+
 		after := w.zone(green.registry)
 		for host, old := range before.Names {
 			now := after.Names[host]
 			i := slices.IndexFunc(removals, func(r Removal) bool { return r.Host == host })
-			if shares := len(old.recordsOf("blue").Records) > 0; shares != (i >= 0) || now != nil && len(now.recordsOf("blue").Records) > 0 {
-				rt.Fatalf("%s: blue shares it: %t, and it is in %v; the zone is\n%s", host, shares, removals, w)
+			blueShared := len(old.recordsOf("blue").Records) > 0
+			hasRemoval := i >= 0
+			blueRemains := now != nil && len(now.recordsOf("blue").Records) > 0
+			if blueShared != hasRemoval || blueRemains {
+				rt.Fatalf("%s: blue shares it: %t, and it is in %v; the zone is\n%s", host, blueShared, removals, w)
 			}
-			if i >= 0 && (now == nil) != (len(removals[i].Others) == 0 && !requested(host)) {
-				rt.Errorf("%s: the removal is %v, but the name is now %v", host, removals[i], now)
+			if hasRemoval {
+				isDeleted := now == nil
+				wantDeleted := len(removals[i].Others) == 0 && !requested(host)
+				if isDeleted != wantDeleted {
+					rt.Errorf("%s: the removal is %v, but the name is now %v", host, removals[i], now)
+				}
 			}
 			for _, p := range old.Clusters {
 				if p.Cluster != "blue" && now.recordsOf(p.Cluster).txt != p.txt {
@@ -64,6 +74,7 @@ func TestRemovingAClusterKeepsTheOthers(t *testing.T) {
 				}
 			}
 		}
+
 		for _, r := range removals {
 			if !r.Taken {
 				continue
@@ -72,6 +83,7 @@ func TestRemovingAClusterKeepsTheOthers(t *testing.T) {
 				rt.Errorf("%s: green has %v, want %v and its ownership record", r.Host, own, r.Records)
 			}
 		}
+
 		w.runFor(5 * time.Minute)
 		for host, address := range green.wants {
 			r := w.existing(host, "A")

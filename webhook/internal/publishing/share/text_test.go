@@ -32,6 +32,7 @@ func TestRecordsOfClustersAreStoredUnchanged(t *testing.T) {
 		if back, ok := HostOf(text.Name); !ok || back != host {
 			t.Errorf("HostOf(%s) = %q", text.Name, back)
 		}
+
 		var read []ClusterRecords
 		for _, when := range []string{"at first", "after green has changed its priority"} {
 			if read, err = decodeClusters(host, text, registry, read); err != nil {
@@ -73,6 +74,7 @@ func TestInvalidTXTValuesDoNotChangeTheName(t *testing.T) {
 				{Key: backend.Key{Name: "www.example.org", Type: "A"}, Values: []string{"203.0.113.1"}},
 				{Key: backend.Key{Name: "bank.example.org", Type: "A"}, Values: []string{"203.0.113.2"}},
 			}
+
 			z := ReadZone("example.org", listed, registryOf("green"), nil)
 			if len(z.Own) != len(listed) {
 				t.Errorf("external-dns sees %v, want all records", z.Own)
@@ -100,6 +102,7 @@ func TestOnlyUnchangedClustersKeepTheirText(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for name, change := range map[string]func(*ClusterRecords){
 		"nothing":  func(*ClusterRecords) {},
 		"priority": func(c *ClusterRecords) { c.Priority++ },
