@@ -24,6 +24,7 @@ func TestAnInvalidCertificateBecomesTheReasonOfAnOutage(t *testing.T) {
 		err := &backend.Error{Kind: backend.Temporary, Err: &backend.Unreachable{Server: "etcd", Err: cause}}
 		o.note(t.Context(), log, zone, err, time.Unix(int64(second), 0))
 	}
+
 	if strings.Count(logged.String(), "has expired") != 1 {
 		t.Errorf("want the certificate once in the log:\n%s", &logged)
 	}

@@ -47,6 +47,7 @@ func TestDegradedViewIsLogged(t *testing.T) {
 		}
 		return b.String()
 	}
+
 	for range 3 {
 		p.CheckServers(context.Background())
 	}

@@ -38,7 +38,10 @@ func (t *fixed) ApplyChanges(context.Context, *plan.Changes) error { return nil 
 // read returns the records as external-dns's own registry reads them. old is the owner ID from which the registry migrates.
 func read(t *rapid.T, c ownership.Config, old string, records []*endpoint.Endpoint) []*endpoint.Endpoint {
 	cfg := externaldns.NewConfig()
-	cfg.TXTOwnerID, cfg.TXTPrefix, cfg.TXTSuffix, cfg.TXTWildcardReplacement = c.TXTOwnerID, c.TXTPrefix, c.TXTSuffix, c.TXTWildcardReplacement
+	cfg.TXTOwnerID = c.TXTOwnerID
+	cfg.TXTPrefix = c.TXTPrefix
+	cfg.TXTSuffix = c.TXTSuffix
+	cfg.TXTWildcardReplacement = c.TXTWildcardReplacement
 	cfg.TXTOwnerOld = old
 	cfg.ManagedDNSRecordTypes = []string{"A", "AAAA", "CNAME", "TXT"}
 	registry, err := txt.New(cfg, &fixed{records: records})
@@ -74,24 +77,33 @@ func recordsWith(endpoints []*endpoint.Endpoint, registry ownership.Registry) *R
 func TestLabelsMatchOwnershipRecords(t *testing.T) {
 	t.Parallel()
 	configs := []ownership.Config{
-		{TXTPrefix: "_owner-%{record_type}."}, {TXTPrefix: "txt-"}, {TXTSuffix: "-txt"}, {TXTSuffix: "-%{record_type}-txt"}, {},
-		{TXTPrefix: "_owner-%{record_type}.", TXTWildcardReplacement: "any"}, {TXTPrefix: "own."},
+		{TXTPrefix: "_owner-%{record_type}."},
+		{TXTPrefix: "txt-"},
+		{TXTSuffix: "-txt"},
+		{TXTSuffix: "-%{record_type}-txt"},
+		{},
+		{TXTPrefix: "_owner-%{record_type}.", TXTWildcardReplacement: "any"},
+		{TXTPrefix: "own."},
 	}
 	checked := 0
 	rapid.Check(t, func(t *rapid.T) {
 		c := rapid.SampledFrom(configs).Draw(t, "flags")
 		c.Registry, c.TXTOwnerID = "txt", "us"
-		ours, others := ownership.New(c), rapid.SampledFrom(configs).Draw(t, "flags of another")
+		ours := ownership.New(c)
+		others := rapid.SampledFrom(configs).Draw(t, "flags of another")
 		others.Registry, others.TXTOwnerID = "txt", "them"
+
 		var records []*endpoint.Endpoint
 		add := func(e *endpoint.Endpoint) {
 			alone := e.RecordType == "CNAME"
-			if !slices.ContainsFunc(records, func(o *endpoint.Endpoint) bool {
+			conflicts := func(o *endpoint.Endpoint) bool {
 				return o.DNSName == e.DNSName && (alone || o.RecordType == "CNAME" || o.RecordType == e.RecordType)
-			}) {
+			}
+			if !slices.ContainsFunc(records, conflicts) {
 				records = append(records, e)
 			}
 		}
+
 		for range rapid.IntRange(0, 6).Draw(t, "names") {
 			labels := []string{"www", "api", "*", "any", "a-www", "cname-api", "txt-a-www", "_owner-a.www"}
 			name := rapid.SampledFrom(labels).Draw(t, "name") + ".example.org"
@@ -104,6 +116,7 @@ func TestLabelsMatchOwnershipRecords(t *testing.T) {
 			if typ == "A" && rapid.IntRange(0, 9).Draw(t, "alias") == 0 {
 				record.WithProviderSpecific("alias", "true")
 			}
+
 			owner := rapid.SampledFrom([]string{"us", "them"}).Draw(t, "owner")
 			text := fmt.Sprintf(`"heritage=external-dns,external-dns/owner=%s,external-dns/resource=ingress/shop/%s"`, owner, name)
 			at := ours.TextName(name, typ)
@@ -124,18 +137,21 @@ func TestLabelsMatchOwnershipRecords(t *testing.T) {
 				add(endpoint.NewEndpoint(at, "TXT", text))
 			}
 		}
+
 		zone := recordsWith(records, ours)
 		labelled := zone.Labelled()
 		if labelled == nil {
 			return
 		}
 		checked++
+
 		var labelledRecords []*endpoint.Endpoint
 		for e := range labelled {
 			labelledRecords = append(labelledRecords, e.DeepCopy())
 		}
 		old := rapid.SampledFrom([]string{"", "them"}).Draw(t, "migrated from")
-		want, got := read(t, c, old, zone.Endpoints()), read(t, c, old, labelledRecords)
+		want := read(t, c, old, zone.Endpoints())
+		got := read(t, c, old, labelledRecords)
 		if diff := cmp.Diff(want, got, cmpopts.EquateEmpty(), cmpopts.IgnoreUnexported(endpoint.Endpoint{})); diff != "" {
 			t.Fatalf("flags %+v, external-dns reads different endpoints (-ownership records +labels):\n%s\nof %v", c, diff, records)
 		}

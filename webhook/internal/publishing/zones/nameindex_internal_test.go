@@ -30,6 +30,7 @@ func TestRecordsAreFoundByName(t *testing.T) {
 			}
 		}
 		r := recordsOf(contents, &Views{All: views}, ownership.Registry{})
+
 		if rapid.Bool().Draw(t, "the zones change") {
 			last := r
 			last.index()
@@ -46,7 +47,9 @@ func TestRecordsAreFoundByName(t *testing.T) {
 			r = recordsOf(contents, &Views{All: views}, ownership.Registry{})
 			r.reuseIndex(last)
 		}
-		v, name := rapid.SampledFrom(views).Draw(t, "view"), names.Draw(t, "name")
+
+		v := rapid.SampledFrom(views).Draw(t, "view")
+		name := names.Draw(t, "name")
 		var want, got []*backend.RRset
 		for l, set := range r.each() {
 			if l.View == v && set.Name == name {

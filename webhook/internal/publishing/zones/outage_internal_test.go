@@ -30,10 +30,12 @@ func TestOutagesAreLoggedOnce(t *testing.T) {
 	}
 	views := map[string]*View{"a": {Name: "public"}, "b": {Name: "internal"}}
 	answers["both"] = errors.Join(answers["s1"], answers["s2"], answers["s1"])
+
 	rapid.Check(t, func(t *rapid.T) {
 		var log bytes.Buffer
 		var o outages
-		down, started, over := map[string]map[string]bool{}, 0, 0
+		down := map[string]map[string]bool{}
+		started, over := 0, 0
 		isDown := func(server string) bool { return down["a"][server] || down["b"][server] }
 		for i := range rapid.IntRange(1, 20).Draw(t, "requests") {
 			zone := rapid.SampledFrom([]string{"a", "b"}).Draw(t, "zone")
@@ -49,6 +51,7 @@ func TestOutagesAreLoggedOnce(t *testing.T) {
 					over++
 				}
 			}
+
 			o.note(t.Context(), slog.New(slog.NewTextHandler(&log, nil)), ViewZone{views[zone], zone}, answers[answer], time.Unix(int64(i), 0))
 			if got := strings.Count(log.String(), "server unreachable"); got != started {
 				t.Fatalf("%d outages are logged, want %d:\n%s", got, started, &log)
@@ -56,7 +59,9 @@ func TestOutagesAreLoggedOnce(t *testing.T) {
 			if got := strings.Count(log.String(), "answers again"); got != over {
 				t.Fatalf("%d ends are logged, want %d:\n%s", got, over, &log)
 			}
-			if since, _ := o.reasonFor(ViewZone{views[zone], zone}); (since != "") != (down[zone]["s1"] || down[zone]["s2"]) {
+			since, _ := o.reasonFor(ViewZone{views[zone], zone})
+			isZoneDown := down[zone]["s1"] || down[zone]["s2"]
+			if (since != "") != isZoneDown {
 				t.Fatalf("zone %s is %q while %v are down", zone, since, down[zone])
 			}
 			if got, want := len(o.notes()), started-over; got != want {
@@ -117,6 +122,7 @@ func TestServersAreChecked(t *testing.T) {
 	if server.requests.Load() != 0 {
 		t.Errorf("%d requests before the first synchronization", server.requests.Load())
 	}
+
 	if _, err := p.List(t.Context(), true); err != nil {
 		t.Fatal(err)
 	}
@@ -124,6 +130,7 @@ func TestServersAreChecked(t *testing.T) {
 	if server.requests.Load() != 3 {
 		t.Errorf("%d requests, want two by external-dns and one to check", server.requests.Load())
 	}
+
 	server.fails = true
 	if s, err := p.List(t.Context(), true); err != nil || len(s.Contents) != 1 {
 		t.Errorf("a zone that cannot be read stops the other: %v", err)
@@ -134,6 +141,7 @@ func TestServersAreChecked(t *testing.T) {
 	if strings.Contains(log.String(), "answers again") || len(p.outages.notes()) != 1 {
 		t.Errorf("the outage has ended although one zone still fails:\n%s", &log)
 	}
+
 	server.fails = false
 	p.CheckServers(t.Context())
 	if !strings.Contains(log.String(), "answers again") || len(p.outages.notes()) != 0 {
@@ -159,10 +167,10 @@ func TestSynchronizationDoesNotWaitForKnownOutage(t *testing.T) {
 		stillDown bool
 		listed    int // 0: the synchronization fails with an outage
 	}{
-		"the other zone continues":       {both, true, 1},
-		"the outage is already over":     {both, false, 2},
-		"the only zone is unreachable":   {both[:1], true, 0},
-		"the only zone can be read, too": {both[:1], false, 1},
+		"the other zone continues":       {zones: both, stillDown: true, listed: 1},
+		"the outage is already over":     {zones: both, stillDown: false, listed: 2},
+		"the only zone is unreachable":   {zones: both[:1], stillDown: true, listed: 0},
+		"the only zone can be read, too": {zones: both[:1], stillDown: false, listed: 1},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -171,13 +179,20 @@ func TestSynchronizationDoesNotWaitForKnownOutage(t *testing.T) {
 			p := lister(io.Discard, server, c.zones...)
 			check := func(when string, want int) {
 				s, err := p.Begin(ctx)
-				if want == 0 && !backend.IsOutage(err) || want > 0 && (err != nil || len(s.Contents) != want) {
+				var isAsWanted bool
+				if want == 0 {
+					isAsWanted = backend.IsOutage(err)
+				} else {
+					isAsWanted = err == nil && len(s.Contents) == want
+				}
+				if !isAsWanted {
 					t.Fatalf("%s, %s: got error %v, want a listing of %d zones", name, when, err, want)
 				}
 				if notes := p.Notes(); len(notes) != len(c.zones)-want {
 					t.Errorf("%s, %s: got the notes %q, want one for each unreachable zone", name, when, notes)
 				}
 			}
+
 			check("before the outage", len(c.zones))
 			server.fails = true
 			_ = p.Answered(ctx, p.Views.All[0].In("example.net"), server.Probe(ctx, "example.net"))

@@ -109,10 +109,12 @@ func TestFrozenServerStopsNoOtherView(t *testing.T) {
 			if z.reportsOutage() {
 				t.Errorf("before the backend's timeout, the notes are %q", z.Notes())
 			}
+
 			z.CheckServers(t.Context())
 			if !z.reportsOutage() || len(z.Notes()) != 1 {
 				t.Errorf("after the backend's timeout, the notes are %q, want only the outage", z.Notes())
 			}
+
 			z.internal.setDelay(0)
 			z.CheckServers(t.Context())
 			z.expectZones(t, time.Second, frozenZones+1)

@@ -51,6 +51,7 @@ func TestWireKeepsRRsets(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		var e endpoint.Endpoint
 		Fill(&e, &want, want.SetID)
 		received, err := extdns.DecodeEndpoints(extdns.AppendEndpoints(nil, []*endpoint.Endpoint{&e}))

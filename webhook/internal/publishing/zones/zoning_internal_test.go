@@ -20,33 +20,43 @@ func FuzzZoneOf(f *testing.F) {
 		if err != nil {
 			return
 		}
+
 		v, other := &View{Name: "a"}, &View{Name: "b"}
 		var found []zonesource.Zone
 		waits := map[string]bool{}
-		for i, list := range []string{served, waiting} {
-			for zone := range strings.FieldsSeq(list) {
+		for _, group := range []struct {
+			zones string
+			state zonesource.State
+		}{
+			{served, zonesource.Ready},
+			{waiting, zonesource.Leaving},
+		} {
+			for zone := range strings.FieldsSeq(group.zones) {
 				zone, err := backend.Name(zone)
 				if _, had := waits[zone]; err != nil || had {
 					continue
 				}
-				waits[zone] = i == 1
-				found = append(found, zonesource.Zone{Name: zone, State: []zonesource.State{zonesource.Ready, zonesource.Leaving}[i]})
+				waits[zone] = group.state == zonesource.Leaving
+				found = append(found, zonesource.Zone{Name: zone, State: group.state})
 			}
 		}
 		views := []*View{v, other}
 		z := static(views).with(views, map[string][]zonesource.Zone{"a": found})
+
 		want := ""
 		for zone := range waits {
 			if backend.InZone(name, zone) && len(zone) > len(want) {
 				want = zone
 			}
 		}
-		if got, ok := z.ZoneOf(v, name); got != want || ok != (want != "" && !waits[want]) {
+		wantOK := want != "" && !waits[want]
+		if got, ok := z.ZoneOf(v, name); got != want || ok != wantOK {
 			t.Errorf("%s is in %q (published: %t), want %q", name, got, ok, want)
 		}
 		if got, ok := z.ZoneOf(other, name); got != "" || ok {
 			t.Errorf("%s is in %q of a view without zones", name, got)
 		}
+
 		for _, at := range z.Places {
 			if waits[at.Zone] {
 				t.Errorf("%s is listed although it is not ready", at.Zone)
