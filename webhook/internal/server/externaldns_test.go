@@ -53,6 +53,7 @@ func (e *externalDNS) synchronize(ctx context.Context, p extdns.Provider) error 
 	if err != nil {
 		return err
 	}
+
 	changes := &plan.Changes{}
 	for _, record := range desired {
 		old := existing[record.DNSName]
@@ -61,7 +62,8 @@ func (e *externalDNS) synchronize(ctx context.Context, p extdns.Provider) error 
 		case old == nil:
 			changes.Create = append(changes.Create, record)
 		case !old.Targets.Same(record.Targets):
-			changes.UpdateOld, changes.UpdateNew = append(changes.UpdateOld, old), append(changes.UpdateNew, record)
+			changes.UpdateOld = append(changes.UpdateOld, old)
+			changes.UpdateNew = append(changes.UpdateNew, record)
 		}
 	}
 	for name, record := range existing {

@@ -34,7 +34,8 @@ type failingBackend struct {
 }
 
 func (b *failingBackend) Apply(ctx context.Context, zone string, changes []backend.Change) error {
-	if b.attempts++; b.attempts <= b.failures {
+	b.attempts++
+	if b.attempts <= b.failures {
 		return &backend.Error{Kind: backend.Temporary, Op: "memory: update", Zone: zone, Err: errors.New("no route to host")}
 	}
 	return b.Backend.Apply(ctx, zone, changes)
@@ -61,6 +62,7 @@ func newSiteServer(t *testing.T) *siteServer {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	p, err := providerFor(s.backend, func(c *view.Config) {
 		c.Policy, c.Log = rules, s.log
 		c.Site = func(string) policy.Site {
@@ -75,6 +77,7 @@ func newSiteServer(t *testing.T) *siteServer {
 	}
 	s.views.Store(new(view.Switch))
 	s.Current().Replace(p)
+
 	requested := &endpoint.Endpoint{DNSName: "www.example.org", RecordType: "A", Targets: endpoint.Targets{"10.0.0.1"}}
 	adjusted, err := p.Adjust(t.Context(), []*endpoint.Endpoint{requested})
 	if err != nil {
@@ -102,9 +105,9 @@ func TestFailoverIsRepeatedAfterErrors(t *testing.T) {
 		failures, attempts int
 		address            string
 	}{
-		{"no error", 0, 1, newAddress},
-		{"two errors", 2, 3, newAddress},
-		{"only errors", 100, failoverAttempts, oldAddress},
+		{name: "no error", failures: 0, attempts: 1, address: newAddress},
+		{name: "two errors", failures: 2, attempts: 3, address: newAddress},
+		{name: "only errors", failures: 100, attempts: failoverAttempts, address: oldAddress},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -133,7 +136,11 @@ func TestFailoverUsesLatestAddress(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 		done := make(chan struct{})
-		go func() { s.failOver(ctx); close(done) }()
+		go func() {
+			s.failOver(ctx)
+			close(done)
+		}()
+
 		s.sites.signal()
 		synctest.Wait()
 		s.address = latestAddress
@@ -143,6 +150,7 @@ func TestFailoverUsesLatestAddress(t *testing.T) {
 		if s.backend.attempts != 2 {
 			t.Errorf("%d attempts, want 2", s.backend.attempts)
 		}
+
 		cancel()
 		<-done
 	})
@@ -165,6 +173,7 @@ func TestFailoverIsLimited(t *testing.T) {
 				s.moveRecords(t.Context(), limit)
 			}
 		}
+
 		changeAddress(failoverBurst + 5)
 		if s.backend.attempts != failoverBurst {
 			t.Errorf("the record was changed %d times in a row, want %d", s.backend.attempts, failoverBurst)
@@ -172,6 +181,7 @@ func TestFailoverIsLimited(t *testing.T) {
 		if !strings.Contains(s.logged.String(), "changes too often") {
 			t.Error("the limit is not logged")
 		}
+
 		time.Sleep(failoverInterval)
 		changeAddress(2)
 		if s.backend.attempts != failoverBurst+1 {

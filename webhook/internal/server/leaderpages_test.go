@@ -18,7 +18,9 @@ func TestStandbyServesPagesOfLeader(t *testing.T) {
 	}
 	leader := httptest.NewServer(pagesWith("leader"))
 	defer leader.Close()
-	holder, seconds, now := "a", int32(15), metav1.NewMicroTime(time.Now())
+	holder := "a"
+	seconds := int32(15)
+	now := metav1.NewMicroTime(time.Now())
 	api := &leaseServer{lease: &coordinationv1.Lease{
 		ObjectMeta: metav1.ObjectMeta{
 			Name: "external-dns", ResourceVersion: "1",
@@ -26,22 +28,29 @@ func TestStandbyServesPagesOfLeader(t *testing.T) {
 		},
 		Spec: coordinationv1.LeaseSpec{HolderIdentity: &holder, LeaseDurationSeconds: &seconds, RenewTime: &now},
 	}}
+
 	standby := api.replica(t.Context(), "b")
 	defer standby.stop()
-	for deadline := time.Now().Add(10 * time.Second); standby.leaderAddress() == ""; time.Sleep(10 * time.Millisecond) {
+	deadline := time.Now().Add(10 * time.Second)
+	for standby.leaderAddress() == "" {
 		if time.Now().After(deadline) {
 			t.Fatal("the standby replica does not know the address of the leader")
 		}
+		time.Sleep(10 * time.Millisecond)
 	}
+
 	pages := standby.leaderPages(pagesWith("own"))
 	expect := func(want string, header http.Header) {
 		t.Helper()
-		r, w := httptest.NewRequest(http.MethodGet, "/names?q=www", nil), httptest.NewRecorder()
+		r := httptest.NewRequest(http.MethodGet, "/names?q=www", nil)
+		w := httptest.NewRecorder()
 		r.Header = header
-		if pages.ServeHTTP(w, r); w.Body.String() != want {
+		pages.ServeHTTP(w, r)
+		if w.Body.String() != want {
 			t.Errorf("got %q, want %q", w.Body, want)
 		}
 	}
+
 	expect("leader/names?q=www", http.Header{})
 	expect("own/names?q=www", http.Header{forwardedHeader: {"true"}})
 	leader.Close()

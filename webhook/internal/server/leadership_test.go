@@ -93,12 +93,19 @@ func (l *leaseServer) replica(ctx context.Context, name string, options ...func(
 	for _, option := range options {
 		option(&config)
 	}
-	prepare := func(context.Context) error { r.prepared++; return nil }
+	prepare := func(context.Context) error {
+		r.prepared++
+		return nil
+	}
 	r.useElection(config, prepare, func() { r.ended++ })
+
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	running.Go(func() { r.election.Run(ctx) })
-	r.stop = func() { cancel(); running.Wait() }
+	r.stop = func() {
+		cancel()
+		running.Wait()
+	}
 	return r
 }
 
@@ -196,6 +203,7 @@ func TestSingleReplicaWritesWithoutAPIServer(t *testing.T) {
 		if err := a.write(t, time.Second); err != nil {
 			t.Errorf("a cannot write without the API server: %v", err)
 		}
+
 		b := api.replica(t.Context(), "b") // for example on another node, which can reach the API server
 		b.await(t.Context())
 		a.disconnected.Store(false)
@@ -223,9 +231,11 @@ func TestReplicaWithoutExternalDNSHesitates(t *testing.T) {
 		if hesitant.standby() == nil {
 			t.Error("the replica without external-dns is the leader")
 		}
+
 		b.stop()
 		start := time.Now()
-		if hesitant.await(t.Context()); time.Since(start) < 50*time.Second {
+		hesitant.await(t.Context())
+		if time.Since(start) < 50*time.Second {
 			t.Errorf("the replica without external-dns is the leader after %s, want about a minute", time.Since(start))
 		}
 		hesitant.stop()

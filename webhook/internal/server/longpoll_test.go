@@ -50,6 +50,7 @@ func TestSynchronizationsBeginAfterChanges(t *testing.T) {
 			background:      ctx,
 			maxWait:         10 * time.Second,
 		}
+
 		external := &externalDNS{addresses: map[string]string{}}
 		var synchronizations atomic.Int64
 		go func() { // like external-dns's controller
@@ -70,12 +71,15 @@ func TestSynchronizationsBeginAfterChanges(t *testing.T) {
 				}
 			}
 		}()
+
 		random := rand.New(rand.NewPCG(1, 2))
 		const changes = 2000
 		for i := range changes {
 			time.Sleep(time.Duration(random.ExpFloat64() * float64(40*time.Second)))
-			host, address := fmt.Sprintf("h%d.example.org", random.IntN(20)), fmt.Sprintf("10.0.%d.%d", i/250, i%250+1)
-			webhookFirst, lag := random.IntN(2) == 0, time.Duration(random.ExpFloat64()*float64(30*time.Millisecond))
+			host := fmt.Sprintf("h%d.example.org", random.IntN(20))
+			address := fmt.Sprintf("10.0.%d.%d", i/250, i%250+1)
+			webhookFirst := random.IntN(2) == 0
+			lag := time.Duration(random.ExpFloat64() * float64(30*time.Millisecond))
 			changeWebhook := func() {
 				ref := claim.Ref{Kind: "ingress", Namespace: "a", Name: host}
 				claims.Put(&claim.Claim{Ref: ref, Hosts: []string{host}, Targets: []string{address}})
@@ -93,6 +97,7 @@ func TestSynchronizationsBeginAfterChanges(t *testing.T) {
 				t.Fatalf("change %d (webhook first: %t, lag %s): %s has %s after 2 s, want %s", i, webhookFirst, lag, host, got, address)
 			}
 		}
+
 		before := synchronizations.Load()
 		time.Sleep(time.Hour)
 		if n := synchronizations.Load() - before; n > 400 {
@@ -104,7 +109,9 @@ func TestSynchronizationsBeginAfterChanges(t *testing.T) {
 // With 20,000 records, the wait takes 30 s after three synchronizations without a change. Each change ends it, and the next are short.
 func TestWaitIsLongerWhileNothingChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		claims, zone, external := claim.NewIndex(), memoryZone(t), &externalDNS{addresses: map[string]string{}}
+		claims := claim.NewIndex()
+		zone := memoryZone(t)
+		external := &externalDNS{addresses: map[string]string{}}
 		claims.Watch("ingress", true, "")
 		add := func(host string) {
 			external.set(host, "10.0.0.1")
@@ -114,14 +121,19 @@ func TestWaitIsLongerWhileNothingChanges(t *testing.T) {
 		for i := range 20_000 {
 			add(fmt.Sprintf("h%d.example.org", i))
 		}
+
 		p, err := providerFor(zone, func(c *view.Config) { c.Claims, c.Changes = syncedClaims{claims}, claims.Changes })
 		if err != nil {
 			t.Fatal(err)
 		}
 		var events atomic.Uint64
 		poll := standbyPoll(t, func(context.Context) {})
-		poll.provider, poll.changes, poll.events = func() *view.Provider { return p }, claims.Changes, events.Load
-		poll.prepareResponse, poll.idleWait = func(view.Labelled) {}, time.Minute
+		poll.provider = func() *view.Provider { return p }
+		poll.changes = claims.Changes
+		poll.events = events.Load
+		poll.prepareResponse = func(view.Labelled) {}
+		poll.idleWait = time.Minute
+
 		expect := func(what string, seconds ...int) {
 			t.Helper()
 			for i, want := range seconds {
@@ -135,6 +147,7 @@ func TestWaitIsLongerWhileNothingChanges(t *testing.T) {
 				}
 			}
 		}
+
 		expect("after the start", 0, 10, 10, 10, 10, 30)
 		time.AfterFunc(14500*time.Millisecond, func() { events.Add(1) })
 		expect("an event that changes no claim", 15, 10, 10, 10)
@@ -142,6 +155,7 @@ func TestWaitIsLongerWhileNothingChanges(t *testing.T) {
 		expect("a new object", 20, 10, 10, 10, 10)
 		poll.idleWait = 25 * time.Second
 		expect("a lower limit", 25)
+
 		request, cancel := context.WithTimeout(t.Context(), 24*time.Second)
 		defer cancel()
 		poll.wait(request)
@@ -187,9 +201,11 @@ func TestStandbyRespondsWhenItLeads(t *testing.T) {
 		request, cancel := context.WithTimeout(t.Context(), time.Minute)
 		poll.wait(request)
 		cancel()
+
 		time.AfterFunc(time.Hour, func() { close(leading) })
 		start := time.Now()
-		if poll.wait(t.Context()); time.Since(start) != time.Hour {
+		poll.wait(t.Context())
+		if time.Since(start) != time.Hour {
 			t.Errorf("the webhook responds after %s, want an hour, when it is the leader", time.Since(start))
 		}
 		if poll.maxWait != 10*time.Second {
@@ -226,12 +242,14 @@ func publishedAddress(t *testing.T, zone *memory.Backend, host string) string {
 }
 
 func TestOnlyANewObjectWithoutAnAddressNeedsNoDelay(t *testing.T) {
-	claims, hosts := claim.NewIndex(), []string{"www.example.org"}
+	claims := claim.NewIndex()
+	hosts := []string{"www.example.org"}
 	put := func(name string, c claim.Claim) func() {
 		c.Ref, c.Hosts = claim.Ref{Kind: "ingressroute", Name: name}, hosts
 		return func() { claims.Put(&c) }
 	}
-	without, with := claim.Claim{WithoutAddress: hosts}, claim.Claim{Targets: []string{"10.0.0.1"}}
+	without := claim.Claim{WithoutAddress: hosts}
+	with := claim.Claim{Targets: []string{"10.0.0.1"}}
 	for _, tt := range []struct {
 		name    string
 		changes []func()
@@ -271,17 +289,24 @@ func (b distantBackend) List(ctx context.Context, zone string) ([]backend.RRset,
 // The wait can end while the zones are checked. That must cause no warning, no note, and no error in the metrics.
 func TestEndOfWaitIsNoOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		claims, metrics, log := claim.NewIndex(), prometheus.NewRegistry(), &strings.Builder{}
+		claims := claim.NewIndex()
+		metrics := prometheus.NewRegistry()
+		log := &strings.Builder{}
 		claims.Watch("ingress", true, "")
 		p, err := providerFor(distantBackend{memoryZone(t)}, func(c *view.Config) {
-			c.Claims, c.Changes, c.Metrics = syncedClaims{claims}, claims.Changes, view.NewMetrics(metrics)
+			c.Claims = syncedClaims{claims}
+			c.Changes = claims.Changes
+			c.Metrics = view.NewMetrics(metrics)
 			c.Log = slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelWarn}))
 		})
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		poll := standbyPoll(t, func(context.Context) {})
-		poll.provider, poll.changes, poll.prepareResponse = func() *view.Provider { return p }, claims.Changes, func(view.Labelled) {}
+		poll.provider = func() *view.Provider { return p }
+		poll.changes = claims.Changes
+		poll.prepareResponse = func(view.Labelled) {}
 		for poll.maxWait = time.Second; poll.maxWait < 1030*time.Millisecond; poll.maxWait += 3 * time.Millisecond {
 			if err := new(externalDNS).synchronize(t.Context(), p); err != nil {
 				t.Fatal(err)

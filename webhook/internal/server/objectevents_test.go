@@ -33,11 +33,13 @@ func (e objectEvent) text() string {
 }
 
 func TestEventsAboutRefusedNames(t *testing.T) {
-	owner, other := &claim.Claim{Ref: refTo(t, "ingress/team-a/www")}, &claim.Claim{Ref: refTo(t, "ingress/team-b/grab")}
+	owner := &claim.Claim{Ref: refTo(t, "ingress/team-a/www")}
+	other := &claim.Claim{Ref: refTo(t, "ingress/team-b/grab")}
 	refused := []policy.Refusal{{Claim: other, Holder: owner, Host: "www.example.org"}, {Claim: other, Holder: owner, Host: "api.example.org"}}
 	for i := range 7 {
 		refused = append(refused, policy.Refusal{Claim: other, Host: fmt.Sprintf("%d.example.org", i)})
 	}
+
 	var got []string
 	for _, event := range refusalEvents(refused) {
 		got = append(got, event.text())
@@ -71,6 +73,7 @@ func TestEventsAreRepeatedAfterAnHour(t *testing.T) {
 			object := &claim.Claim{Ref: refTo(t, fmt.Sprintf("ingress/team-%02d/www", i))}
 			refused = append(refused, policy.Refusal{Claim: object, Host: "www.example.org"})
 		}
+
 		for synchronization, want := range []int{20, 10, 0} {
 			events.reportRefusals(t.Context(), refused)
 			synctest.Wait()
@@ -85,6 +88,7 @@ func TestEventsAreRepeatedAfterAnHour(t *testing.T) {
 		if n := strings.Count(log.String(), "events is forbidden"); n != 1 {
 			t.Errorf("the missing permission is logged %d times, want once:\n%s", n, log.String())
 		}
+
 		time.Sleep(time.Hour)
 		events.reportRefusals(t.Context(), refused[:1])
 		synctest.Wait()
@@ -109,6 +113,7 @@ func TestEventsAboutHeldNames(t *testing.T) {
 			{Object: node, View: "public", Host: "n1.example.org", State: view.Held, Why: "stale for " + age},
 		})
 	}
+
 	want := "ingress/shop/www Warning NameHeld: Records are kept unchanged, because the name is held " +
 		"(view public): a.example.org, b.example.org: stale for 3m"
 	if got := (<-created).text(); got != want {
@@ -160,10 +165,12 @@ func TestOnlyEventsAboutDroppedNamesAreDelayed(t *testing.T) {
 		held = append(held, view.Notice{Object: object, View: "public", Host: "www.example.org", State: view.Held})
 		dropped = append(dropped, view.Notice{Object: object, View: "public", Host: "www.example.org", State: view.Dropped})
 	}
+
 	events.due(noticeEvents(held), time.Now())
 	if got := events.due(nil, time.Now()); len(got) > 0 {
 		t.Errorf("%d Events about names that are no longer held, want none", len(got))
 	}
+
 	events.due(noticeEvents(dropped), time.Now())
 	if got := events.due(nil, time.Now()); len(got) != 5 {
 		t.Errorf("%d delayed Events about names that a rule excludes, want 5", len(got))

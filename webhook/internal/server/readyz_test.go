@@ -27,10 +27,12 @@ func TestReadyzWithRequirements(t *testing.T) {
 	request := func(path string) {
 		t.Helper()
 		w := httptest.NewRecorder()
-		if protocol.ServeHTTP(w, httptest.NewRequest(http.MethodGet, path, nil)); w.Body.String() != "served" {
+		protocol.ServeHTTP(w, httptest.NewRequest(http.MethodGet, path, nil))
+		if w.Body.String() != "served" {
 			t.Errorf("%s is not served", path)
 		}
 	}
+
 	expect("", http.StatusOK, "ok\na note\n")
 	request("/labels")
 	expect("?require=external-dns", http.StatusServiceUnavailable, "external-dns has not requested the records yet")

@@ -45,12 +45,12 @@ func TestOnlyErrorsOfThePodBlockAReplacement(t *testing.T) {
 		sidecar  bool
 		blocking []viewState
 	}{
-		"the provider has crashed":    {refused, true, states},
-		"the provider fails":          {errors.New("500"), true, []viewState{viewWorks}},
-		"the provider is slow":        {context.DeadlineExceeded, true, nil},
-		"the service is unreachable":  {refused, false, nil},
-		"the service fails":           {errors.New("500"), false, nil},
-		"the credentials are refused": {denied, false, []viewState{viewWorks, viewUnknown}},
+		"the provider has crashed":    {err: refused, sidecar: true, blocking: states},
+		"the provider fails":          {err: errors.New("500"), sidecar: true, blocking: []viewState{viewWorks}},
+		"the provider is slow":        {err: context.DeadlineExceeded, sidecar: true, blocking: nil},
+		"the service is unreachable":  {err: refused, blocking: nil},
+		"the service fails":           {err: errors.New("500"), blocking: nil},
+		"the credentials are refused": {err: denied, blocking: []viewState{viewWorks, viewUnknown}},
 	} {
 		for _, inLeader := range states {
 			if got := blocksReplacement(c.err, c.sidecar, inLeader); got != slices.Contains(c.blocking, inLeader) {
@@ -69,6 +69,7 @@ func TestAReplacementWaitsUntilItWorksOrLeads(t *testing.T) {
 			if z.check("") == nil {
 				t.Error("the replica is ready before its first trial")
 			}
+
 			var leads, works atomic.Bool
 			var reports atomic.Int32
 			try := func(string) error {
@@ -82,6 +83,7 @@ func TestAReplacementWaitsUntilItWorksOrLeads(t *testing.T) {
 			if z.check("") == nil || z.hesitate() == 0 || reports.Load() != 1 {
 				t.Errorf("while it fails: %v, waits %s for the Lease, %d reports", z.check(""), z.hesitate(), reports.Load())
 			}
+
 			leads.Store(becomesLeader)
 			works.Store(!becomesLeader)
 			time.Sleep(time.Minute)
@@ -120,12 +122,20 @@ func TestOneUnclearTrialDoesNotReplaceTheLeader(t *testing.T) {
 		results              []error // the last one is repeated
 		isReadySoon, isReady bool
 	}{
-		"a timeout between rejections":         {[]error{denied, denied, errServiceOutage, denied}, false, false},
-		"a provider is slow to be rejected":    {[]error{errProviderOutage, denied, errProviderOutage, denied}, false, false},
-		"a provider is slow once":              {[]error{errProviderOutage, nil}, true, true},
-		"the service is unreachable":           {[]error{errServiceOutage}, true, true},
-		"a provider starts during an outage":   {[]error{denied, errProviderOutage}, false, true},
-		"the service behind a provider is off": {[]error{errProviderOutage}, false, true},
+		"a timeout between rejections": {
+			results:     []error{denied, denied, errServiceOutage, denied},
+			isReadySoon: false,
+			isReady:     false,
+		},
+		"a provider is slow to be rejected": {
+			results:     []error{errProviderOutage, denied, errProviderOutage, denied},
+			isReadySoon: false,
+			isReady:     false,
+		},
+		"a provider is slow once":              {results: []error{errProviderOutage, nil}, isReadySoon: true, isReady: true},
+		"the service is unreachable":           {results: []error{errServiceOutage}, isReadySoon: true, isReady: true},
+		"a provider starts during an outage":   {results: []error{denied, errProviderOutage}, isReadySoon: false, isReady: true},
+		"the service behind a provider is off": {results: []error{errProviderOutage}, isReadySoon: false, isReady: true},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			check := replacementCheck{leaderAddress: func() string { return "leader" }}
@@ -138,7 +148,8 @@ func TestOneUnclearTrialDoesNotReplaceTheLeader(t *testing.T) {
 			time.Sleep(outageConfirmation / 2)
 			isReadySoon := check.err() == nil
 			time.Sleep(time.Hour)
-			if isReady := check.err() == nil; isReadySoon != c.isReadySoon || isReady != c.isReady {
+			isReady := check.err() == nil
+			if isReadySoon != c.isReadySoon || isReady != c.isReady {
 				t.Errorf("%s: ready soon: %t, and in the end: %t", name, isReadySoon, isReady)
 			}
 		})

@@ -31,6 +31,7 @@ func TestResponseIsReused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	response := &recordsResponse{records: p.Labelled}
 	get := func(labelled bool) []byte {
 		t.Helper()
@@ -40,6 +41,7 @@ func TestResponseIsReused(t *testing.T) {
 		}
 		return body
 	}
+
 	if text := string(get(true)); !strings.Contains(text, `"owner":"us"`) || strings.Contains(text, "heritage") {
 		t.Errorf("got %s, want the owner as a label", text)
 	}
@@ -47,17 +49,20 @@ func TestResponseIsReused(t *testing.T) {
 	if got, want := get(false), extdns.AppendEndpoints(nil, records); err != nil || !bytes.Equal(got, want) {
 		t.Errorf("got %s without labels, want %s (%v)", got, want, err)
 	}
+
 	for i, labelled := range []bool{true, false} {
 		first := get(labelled)
 		if second := get(labelled); &second[0] != &first[0] {
 			t.Errorf("labelled %t: the same records were encoded again", labelled)
 		}
+
 		response.prepare(p.LastLabelled())
 		name := fmt.Sprintf("new%d.example.org", i)
 		add(name, "A", "192.0.2.2")
 		if changed := get(labelled); !strings.Contains(string(changed), name) {
 			t.Errorf("labelled %t: the new record is missing in %s", labelled, changed)
 		}
+
 		response.encoded.Store(nil)
 		response.prepare(p.LastLabelled())
 		if prepared := response.encoded.Load().body; &get(labelled)[0] != &prepared[0] {

@@ -14,7 +14,10 @@ type closeCounter struct {
 	closed int
 }
 
-func (c *closeCounter) Close() error { c.closed++; return nil }
+func (c *closeCounter) Close() error {
+	c.closed++
+	return nil
+}
 
 // A backend can be used by calls of several configurations. It is closed when all of them have ended.
 func TestUnusedBackendIsClosedAfterLastCall(t *testing.T) {
@@ -24,12 +27,14 @@ func TestUnusedBackendIsClosedAfterLastCall(t *testing.T) {
 	firstIdle, secondIdle := make(chan struct{}), make(chan struct{})
 	s.retire(firstIdle, nil, backends)
 	s.retire(secondIdle, backends, nil)
+
 	close(secondIdle)
 	select {
 	case <-s.retired:
 		t.Fatal("the backend was closed during calls of the first configuration")
 	default:
 	}
+
 	close(firstIdle)
 	<-s.retired
 	if b.closed != 1 {

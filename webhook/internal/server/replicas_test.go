@@ -114,6 +114,7 @@ func (z *sharedZone) startPod(leases *leaseServer, name string, external *extern
 	p.leadership.useElection(election.Config{
 		Leases: p.api, Name: "external-dns", Identity: name, Log: slog.New(slog.DiscardHandler),
 	}, prepareTerm, p.metrics.Forget)
+
 	var synchronizations, candidate sync.WaitGroup
 	candidate.Go(func() { p.leadership.election.Run(life) })
 	synchronizations.Go(func() {
@@ -126,8 +127,18 @@ func (z *sharedZone) startPod(leases *leaseServer, name string, external *extern
 			time.Sleep(3 * time.Second)
 		}
 	})
-	p.kill = func() { p.api.disconnected.Store(true); kill(); stop() }
-	p.shutDown = func() { stop(); synchronizations.Wait(); kill(); candidate.Wait() }
+
+	p.kill = func() {
+		p.api.disconnected.Store(true)
+		kill()
+		stop()
+	}
+	p.shutDown = func() {
+		stop()
+		synchronizations.Wait()
+		kill()
+		candidate.Wait()
+	}
 	return p
 }
 
@@ -136,7 +147,9 @@ func (z *sharedZone) startPod(leases *leaseServer, name string, external *extern
 func TestZoneIsCorrectAfterManyLeaders(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		zone := &sharedZone{Backend: memoryZone(t), t: t, source: rand.New(rand.NewPCG(3, 4))}
-		leases, external, others := &leaseServer{}, &externalDNS{addresses: map[string]string{}}, map[string]string{}
+		leases := &leaseServer{}
+		external := &externalDNS{addresses: map[string]string{}}
+		others := map[string]string{}
 		steadyHost := func(i int) string { return fmt.Sprintf("h-steady%d.example.org", i) }
 		const steadyHosts = 20
 		for i := range steadyHosts {
@@ -144,10 +157,12 @@ func TestZoneIsCorrectAfterManyLeaders(t *testing.T) {
 		}
 		pods := []*pod{zone.startPod(leases, "a", external), zone.startPod(leases, "b", external)}
 		time.Sleep(time.Minute)
+
 		for round := range 1000 {
 			changeNames := func() {
 				for range zone.random(5) {
-					host, address := fmt.Sprintf("h%d.example.org", zone.random(15)), fmt.Sprintf("10.0.%d.%d", round%250, zone.random(250))
+					host := fmt.Sprintf("h%d.example.org", zone.random(15))
+					address := fmt.Sprintf("10.0.%d.%d", round%250, zone.random(250))
 					if zone.random(3) == 0 {
 						external.remove(host)
 					} else {
@@ -160,6 +175,7 @@ func TestZoneIsCorrectAfterManyLeaders(t *testing.T) {
 				}
 			}
 			changeNames()
+
 			leader := slices.IndexFunc(pods, func(p *pod) bool { return p.leadership.standby() == nil })
 			if leader < 0 {
 				t.Fatalf("round %d: there is no leader", round)
@@ -179,12 +195,14 @@ func TestZoneIsCorrectAfterManyLeaders(t *testing.T) {
 				changeNames()
 				pods[leader].api.disconnected.Store(false)
 			}
+
 			existing := zone.addresses()
 			for i := range steadyHosts {
 				if existing[steadyHost(i)] == "" {
 					t.Fatalf("round %d: %s was deleted", round, steadyHost(i))
 				}
 			}
+
 			time.Sleep(20 * time.Second)
 			want := maps.Clone(others)
 			maps.Copy(want, external.addresses)

@@ -35,19 +35,49 @@ func TestConfigMapOfSite(t *testing.T) {
 		want         configMap
 		wantErr      string
 	}{
-		{"namespace and name", &rest.Config{}, "own", policy.WANIP{Namespace: "dns", Name: "wan"}, configMap{"dns", "wan"}, ""},
-		{"defaults", &rest.Config{}, "own", policy.WANIP{}, configMap{"own", "spokedns-wan-ip"}, ""},
-		{"no namespace", &rest.Config{}, "", policy.WANIP{}, configMap{}, "targets.site.wanIP.namespace: must be the namespace"},
-		{"too few sources", &rest.Config{}, "own", tooFewSources, configMap{}, "targets.site.wanIP.detect: ipv4.sources"},
-		{"no cluster", nil, "own", policy.WANIP{}, configMap{}, "targets.site.wanIP: requires kubernetes.enabled"},
+		{
+			name:         "namespace and name",
+			cluster:      &rest.Config{},
+			podNamespace: "own",
+			site:         policy.WANIP{Namespace: "dns", Name: "wan"},
+			want:         configMap{"dns", "wan"},
+		},
+		{name: "defaults", cluster: &rest.Config{}, podNamespace: "own", site: policy.WANIP{}, want: configMap{"own", "spokedns-wan-ip"}},
+		{
+			name:         "no namespace",
+			cluster:      &rest.Config{},
+			podNamespace: "",
+			site:         policy.WANIP{},
+			want:         configMap{},
+			wantErr:      "targets.site.wanIP.namespace: must be the namespace",
+		},
+		{
+			name:         "too few sources",
+			cluster:      &rest.Config{},
+			podNamespace: "own",
+			site:         tooFewSources,
+			want:         configMap{},
+			wantErr:      "targets.site.wanIP.detect: ipv4.sources",
+		},
+		{
+			name:         "no cluster",
+			cluster:      nil,
+			podNamespace: "own",
+			site:         policy.WANIP{},
+			want:         configMap{},
+			wantErr:      "targets.site.wanIP: requires kubernetes.enabled",
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Setenv("POD_NAMESPACE", c.podNamespace)
 			got, err := newSites(c.cluster, slog.New(slog.DiscardHandler)).targetsOf(configurationWith(c.site))
-			switch {
-			case c.wantErr != "" && (err == nil || !strings.Contains(err.Error(), c.wantErr)):
-				t.Errorf("got %v, %v; want the error %q", got, err, c.wantErr)
-			case c.wantErr == "" && (err != nil || got["site"].configMap != c.want || len(got) != 1):
+			if c.wantErr != "" {
+				if err == nil || !strings.Contains(err.Error(), c.wantErr) {
+					t.Errorf("got %v, %v; want the error %q", got, err, c.wantErr)
+				}
+				return
+			}
+			if err != nil || got["site"].configMap != c.want || len(got) != 1 {
 				t.Errorf("got %v, %v; want %v", got, err, c.want)
 			}
 		})
@@ -79,7 +109,8 @@ func TestTargetsShareTheReaderOfAConfigMap(t *testing.T) {
 	noConfigMaps := `{"kind":"ConfigMapList","apiVersion":"v1","metadata":{"resourceVersion":"1"},"items":[]}`
 	s := newSites(apiServer(t, noConfigMaps), slog.New(slog.DiscardHandler))
 	registry.MustRegister(s)
-	one, other := source{configMap: configMap{"dns", "one"}}, source{configMap: configMap{"dns", "other"}}
+	one := source{configMap: configMap{"dns", "one"}}
+	other := source{configMap: configMap{"dns", "other"}}
 	targetWith := func(from source) siteTarget { return siteTarget{source: from, v4: true, v6: true} }
 	err := s.update(t.Context(), map[string]siteTarget{"a": targetWith(one), "b": targetWith(one), "c": targetWith(other)})
 	if err != nil {
@@ -88,12 +119,16 @@ func TestTargetsShareTheReaderOfAConfigMap(t *testing.T) {
 	if len(s.readers) != 2 {
 		t.Errorf("%d readers, want one for each ConfigMap", len(s.readers))
 	}
+
 	reader := s.readers[one]
-	for deadline := time.Now().Add(time.Minute); !strings.Contains(s.site("a").V4.Why, "no ConfigMap dns/one"); time.Sleep(time.Millisecond) {
+	deadline := time.Now().Add(time.Minute)
+	for !strings.Contains(s.site("a").V4.Why, "no ConfigMap dns/one") {
 		if time.Now().After(deadline) {
 			t.Fatalf("the missing ConfigMap is not reported: %+v", s.site("a").V4)
 		}
+		time.Sleep(time.Millisecond)
 	}
+
 	if err := s.update(t.Context(), map[string]siteTarget{"a": targetWith(one)}); err != nil {
 		t.Fatal(err)
 	}
@@ -103,6 +138,7 @@ func TestTargetsShareTheReaderOfAConfigMap(t *testing.T) {
 	if site := s.site("c"); site != (policy.Site{}) {
 		t.Errorf("a removed target has the addresses %v", site)
 	}
+
 	families, err := registry.Gather()
 	if err != nil {
 		t.Fatal(err)
@@ -158,14 +194,17 @@ func TestDetectionSettingsAreReloaded(t *testing.T) {
 	detectWith := func(domain string) *policy.Detect {
 		return &policy.Detect{Sources: []string{"a=https://a." + domain, "b=https://b." + domain, "c=https://c." + domain}, Need: 3}
 	}
+
 	other, first := update(nil, detectWith("one.example"))
 	if other == first {
 		t.Error("a target without detection shares the reader of one with detection")
 	}
+
 	first.seen = []netip.Addr{netip.MustParseAddr("5.5.5.5")}
 	if otherAgain, firstAgain := update(nil, detectWith("one.example")); otherAgain != other || firstAgain != first {
 		t.Error("a reader was replaced although its settings are the same")
 	}
+
 	_, second := update(nil, detectWith("two.example"))
 	if second == first {
 		t.Error("the reader was not replaced after its settings have changed")
@@ -173,9 +212,11 @@ func TestDetectionSettingsAreReloaded(t *testing.T) {
 	if !slices.Equal(second.seen, first.seen) {
 		t.Errorf("the new reader knows the addresses %v, want those of the previous one, %v", second.seen, first.seen)
 	}
-	if second.seen[0] = netip.MustParseAddr("6.6.6.6"); first.seen[0] == second.seen[0] {
+	second.seen[0] = netip.MustParseAddr("6.6.6.6")
+	if first.seen[0] == second.seen[0] {
 		t.Error("the addresses of two readers share their memory")
 	}
+
 	if _, last := update(nil, nil); last != other || len(s.readers) != 1 {
 		t.Errorf("%d readers after detection was disabled, want only the one without", len(s.readers))
 	}

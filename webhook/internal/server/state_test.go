@@ -24,6 +24,7 @@ func serverWithBlockedDeletions(t *testing.T, leases *leaseServer, namespaces in
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var blocked []view.BlockedDeletions
 	for i := range namespaces {
 		blocked = append(blocked, view.BlockedDeletions{
@@ -113,7 +114,8 @@ func TestValidPartOfStateIsUsed(t *testing.T) {
 // The charts always set STATE_LEASE, even if the configuration disables Kubernetes.
 func TestStateLeaseIsIgnoredWithoutKubernetes(t *testing.T) {
 	f := config.Defaults()
-	f.Kubernetes.Enabled, f.Server.StateLease = false, "webhook"
+	f.Kubernetes.Enabled = false
+	f.Server.StateLease = "webhook"
 	if err := f.Validate(); err != nil {
 		t.Error(err)
 	}

@@ -28,6 +28,7 @@ func TestFirstConfigurationDoesNotReplaceNewerOne(t *testing.T) {
 	}
 	s.background = t.Context()
 	t.Cleanup(s.Close)
+
 	if err := s.Use(t.Context(), newer, false); err != nil {
 		t.Fatal(err)
 	}
