@@ -61,12 +61,20 @@ func TestJudge(t *testing.T) {
 		"it is late":     {func(s *State) { s.LastRequest = s.Now.Add(-2 * time.Minute) }, []string{"warn sync"}},
 		"it has stopped": {func(s *State) { s.LastRequest = s.Now.Add(-time.Hour) }, []string{"fail sync"}},
 		"no leader":      {func(s *State) { s.Health.Standby = "b leads" }, []string{"fail leader"}},
-		"dry run":        {func(s *State) { s.DryRun = true; s.addName("a", view.Waiting, "") }, []string{"warn config: this is a dry run"}},
-		"invalid file":   {func(s *State) { s.ReloadError = "ttl" }, []string{"fail config"}},
+		"dry run": {
+			func(s *State) {
+				s.DryRun = true
+				s.addName("a", view.Waiting, "")
+			},
+			[]string{"warn config: this is a dry run"},
+		},
+		"invalid file": {func(s *State) { s.ReloadError = "ttl" }, []string{"fail config"}},
 		"old token": {
 			func(s *State) {
 				s.addFailure("records", 0)
-				s.Zones[0].Error, s.Warnings, s.Metrics = "401", []string{"zone: 401"}, append(s.Metrics, denied)
+				s.Zones[0].Error = "401"
+				s.Warnings = []string{"zone: 401"}
+				s.Metrics = append(s.Metrics, denied)
 			},
 			[]string{"fail sync", "fail zone", "fail alert: SpokednsNotSynced", "warn alert", "warn alert", "fail alert: SpokednsDenied"},
 		},
@@ -107,8 +115,10 @@ func TestJudge(t *testing.T) {
 
 // seriesFor returns a series for each selector of an alert's rule, with the labels and a value that make it fire.
 func seriesFor(rule string) (all []Series) {
-	for _, selector := range regexp.MustCompile(`spokedns_(\w+)\{(?:(\w+)="(\w+)")?`).FindAllStringSubmatch(rule, -1) {
-		m := Series{Name: selector[1], Labels: map[string]string{selector[2]: selector[3]}, Value: 100, Increase: 100}
+	selectors := regexp.MustCompile(`spokedns_(\w+)\{(?:(\w+)="(\w+)")?`)
+	for _, selector := range selectors.FindAllStringSubmatch(rule, -1) {
+		metric, label, value := selector[1], selector[2], selector[3]
+		m := Series{Name: metric, Labels: map[string]string{label: value}, Value: 100, Increase: 100}
 		if strings.Contains(rule, "== 0") {
 			m.Value = 0
 		}
@@ -126,7 +136,8 @@ func TestEachAlertOfTheChartIsALine(t *testing.T) {
 	for _, rule := range rules {
 		s := healthy()
 		s.addFailure("apply", 0)
-		s.Health.Stopped, s.Metrics = []string{"too many"}, append(seriesFor(rule), s.Metrics...)
+		s.Health.Stopped = []string{"too many"}
+		s.Metrics = append(seriesFor(rule), s.Metrics...)
 		status := Warning
 		if strings.Contains(rule, "severity: critical") {
 			status = Failed
