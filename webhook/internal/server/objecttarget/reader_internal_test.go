@@ -20,22 +20,32 @@ func TestTheLastAddressStays(t *testing.T) {
 		object, want, problem string
 		changes               int
 	}{
-		{`null`, "", "service/infra/edge does not exist", 0},
-		{status(`{"ip":"FD00:0::1"},{"ip":"10.0.0.1","hostname":"lb.example.net"}`), "10.0.0.1 fd00::1", "", 1},
-		{status(`{"ip":"10.0.0.1"},{"ip":"fd00::1"}`), "10.0.0.1 fd00::1", "", 1},
-		{status(``), "10.0.0.1 fd00::1", "service/infra/edge has no address", 1},
-		{status(`{"ip":"0.0.0.0"},{"hostname":"localhost"}`), "10.0.0.1 fd00::1", "service/infra/edge has no address", 1},
-		{status(`{"hostname":"b.example.net"},{"hostname":"A.example.net."}`), "a.example.net", "", 2},
-		{`{"spec":{"externalIPs":["10.0.0.2"]},"status":{"loadBalancer":{"ingress":[{"ip":"10.0.0.3"}]}}}`, "10.0.0.2", "", 3},
-		{`{"status":{"addresses":[{"value":"10.0.0.4"}]}}`, "10.0.0.4", "", 4},
-		{`null`, "10.0.0.4", "service/infra/edge does not exist", 4},
+		{object: `null`, want: "", problem: "service/infra/edge does not exist", changes: 0},
+		{object: status(`{"ip":"FD00:0::1"},{"ip":"10.0.0.1","hostname":"lb.example.net"}`), want: "10.0.0.1 fd00::1", changes: 1},
+		{object: status(`{"ip":"10.0.0.1"},{"ip":"fd00::1"}`), want: "10.0.0.1 fd00::1", changes: 1},
+		{object: status(``), want: "10.0.0.1 fd00::1", problem: "service/infra/edge has no address", changes: 1},
+		{
+			object:  status(`{"ip":"0.0.0.0"},{"hostname":"localhost"}`),
+			want:    "10.0.0.1 fd00::1",
+			problem: "service/infra/edge has no address",
+			changes: 1,
+		},
+		{object: status(`{"hostname":"b.example.net"},{"hostname":"A.example.net."}`), want: "a.example.net", changes: 2},
+		{
+			object:  `{"spec":{"externalIPs":["10.0.0.2"]},"status":{"loadBalancer":{"ingress":[{"ip":"10.0.0.3"}]}}}`,
+			want:    "10.0.0.2",
+			changes: 3,
+		},
+		{object: `{"status":{"addresses":[{"value":"10.0.0.4"}]}}`, want: "10.0.0.4", changes: 4},
+		{object: `null`, want: "10.0.0.4", problem: "service/infra/edge does not exist", changes: 4},
 	} {
 		var o *object
 		if err := json.Unmarshal([]byte(step.object), &o); err != nil {
 			t.Fatal(err)
 		}
 		r.store(t.Context(), o)
-		if got := strings.Join(r.current.Values, " "); got != step.want || r.current.Problem != step.problem || changes != step.changes {
+		got := strings.Join(r.current.Values, " ")
+		if got != step.want || r.current.Problem != step.problem || changes != step.changes {
 			t.Errorf("after %s: %+v and %d changes, want %q, %q and %d", step.object, r.current, changes, step.want, step.problem, step.changes)
 		}
 	}
