@@ -49,10 +49,12 @@ func reserve(t *testing.T, address string, port uint16, peer net.Listener) (rele
 // waitUntil waits for a condition that depends on the network.
 func waitUntil(t *testing.T, description string, condition func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(30 * time.Second); !condition(); time.Sleep(20 * time.Millisecond) {
+	deadline := time.Now().Add(30 * time.Second)
+	for !condition() {
 		if time.Now().After(deadline) {
 			t.Fatalf("timeout: %s", description)
 		}
+		time.Sleep(20 * time.Millisecond)
 	}
 }
 
@@ -61,6 +63,7 @@ func TestFailingAddress(t *testing.T) {
 	port := netip.MustParseAddrPort(one.Addr().String()).Port()
 	two := listen(t, "127.0.0.3", port)
 	reserve(t, "127.0.0.4", port, one)
+
 	changes := make(chan struct{}, 100)
 	targets := probe.New(slog.New(slog.DiscardHandler), func() { changes <- struct{}{} })
 	hub := policy.Target{
@@ -73,8 +76,13 @@ func TestFailingAddress(t *testing.T) {
 	if !targets.Has("hub") || targets.Has("other") {
 		t.Error("want Has to be true only for the target with a health check")
 	}
-	state := func(address string) health.State { s, _ := targets.Health("hub", address, time.Nanosecond); return s }
+
+	state := func(address string) health.State {
+		s, _ := targets.Health("hub", address, time.Nanosecond)
+		return s
+	}
 	waitUntil(t, "both addresses are up", func() bool { return state("127.0.0.2") == health.Up && state("127.0.0.3") == health.Up })
+
 	two.Close()
 	waitUntil(t, "the closed address is down", func() bool { return state("127.0.0.3") == health.Down })
 	if len(changes) == 0 {
@@ -86,6 +94,7 @@ func TestFailingAddress(t *testing.T) {
 	if got := targets.Choose("hub", true, []string{"127.0.0.2", "127.0.0.9"}, time.Nanosecond); got != nil {
 		t.Errorf("%v replace an address that does not belong to the target", got)
 	}
+
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(targets)
 	if err := testutil.GatherAndCompare(registry, strings.NewReader(`
@@ -97,6 +106,7 @@ spokedns_target_address_up{address="127.0.0.4",target="hub"} 0
 `)); err != nil {
 		t.Error(err)
 	}
+
 	listen(t, "127.0.0.3", port)
 	waitUntil(t, "the address is up again", func() bool { return state("127.0.0.3") == health.Up })
 	if err := targets.Use(t.Context(), nil); err != nil || targets.Has("hub") {
@@ -132,12 +142,15 @@ func TestHTTPS(t *testing.T) {
 	server.Listener = listen(t, "127.0.0.2", 0)
 	server.StartTLS()
 	defer server.Close()
+
 	_, port, _ := net.SplitHostPort(server.Listener.Addr().String())
+	portNumber := netip.MustParseAddrPort(server.Listener.Addr().String()).Port()
 	other := httptest.NewUnstartedServer(http.NotFoundHandler())
-	other.Listener = listen(t, "127.0.0.3", netip.MustParseAddrPort(server.Listener.Addr().String()).Port())
+	other.Listener = listen(t, "127.0.0.3", portNumber)
 	other.StartTLS()
 	defer other.Close()
-	reserve(t, "127.0.0.4", netip.MustParseAddrPort(server.Listener.Addr().String()).Port(), server.Listener)
+	reserve(t, "127.0.0.4", portNumber, server.Listener)
+
 	targets := probe.New(slog.New(slog.DiscardHandler), func() {})
 	err := targets.Use(t.Context(), map[string]policy.Target{"hub": {
 		Static: []string{"127.0.0.2", "127.0.0.3", "127.0.0.4"},
@@ -146,11 +159,16 @@ func TestHTTPS(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	up := func() bool { s, _ := targets.Health("hub", "127.0.0.2", time.Nanosecond); return s == health.Up }
+
+	up := func() bool {
+		s, _ := targets.Health("hub", "127.0.0.2", time.Nanosecond)
+		return s == health.Up
+	}
 	waitUntil(t, "the address is up", up)
 	if _, why := targets.Health("hub", "127.0.0.4", time.Nanosecond); why == nil || strings.Contains(why.Error(), "hush") {
 		t.Errorf("the error of a closed port is %v, want one without the token", why)
 	}
+
 	mu.Lock()
 	if requested != "www.example.org:"+port+"/healthz" {
 		t.Errorf("%s was requested, want the path of the check", requested)
@@ -169,12 +187,19 @@ func TestHTTPS(t *testing.T) {
 // The configuration changes while all addresses of a target are down. Their state is kept, so an added address that responds replaces them.
 func TestStateIsKeptAfterReload(t *testing.T) {
 	for name, change := range map[string]func(*policy.Target) (target string){
-		"another address": func(hub *policy.Target) string { hub.Static = append(hub.Static, "127.0.0.4"); return "hub" },
-		"another address, slower": func(hub *policy.Target) string {
-			hub.Static, hub.Check.Failures = append(hub.Static, "127.0.0.4"), 3
+		"another address": func(hub *policy.Target) string {
+			hub.Static = append(hub.Static, "127.0.0.4")
 			return "hub"
 		},
-		"another name": func(hub *policy.Target) string { hub.Static = append(hub.Static, "127.0.0.4"); return "gateway" },
+		"another address, slower": func(hub *policy.Target) string {
+			hub.Static = append(hub.Static, "127.0.0.4")
+			hub.Check.Failures = 3
+			return "hub"
+		},
+		"another name": func(hub *policy.Target) string {
+			hub.Static = append(hub.Static, "127.0.0.4")
+			return "gateway"
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			one := listen(t, "127.0.0.2", 0)
@@ -189,6 +214,7 @@ func TestStateIsKeptAfterReload(t *testing.T) {
 				t.Fatal(err)
 			}
 			waitUntil(t, "both addresses have responded", func() bool { return len(targets.State()["hub"]) == 2 })
+
 			one.Close()
 			two.Close()
 			both := slices.Clone(hub.Static)
@@ -198,6 +224,7 @@ func TestStateIsKeptAfterReload(t *testing.T) {
 			if got := targets.Choose("hub", true, both, time.Nanosecond); !slices.Equal(got, both) {
 				t.Errorf("got %v, want %v, because all addresses fail", got, both)
 			}
+
 			listen(t, "127.0.0.4", port)
 			check := *hub.Check
 			hub.Check = &check
@@ -227,16 +254,25 @@ func TestStateIsKeptAfterRestart(t *testing.T) {
 	if err := json.Unmarshal([]byte(text), &before); err != nil {
 		t.Fatal(err)
 	}
+
 	targets := probe.New(slog.New(slog.DiscardHandler), func() {})
 	if err := targets.Use(t.Context(), map[string]policy.Target{"hub": hub}); err != nil {
 		t.Fatal(err)
 	}
-	waitUntil(t, "the address has failed", func() bool { _, why := targets.Health("hub", "127.0.0.3", 0); return why != nil })
+	waitUntil(t, "the address has failed", func() bool {
+		_, why := targets.Health("hub", "127.0.0.3", 0)
+		return why != nil
+	})
+
 	targets.Resume(before)
-	state := func() health.State { s, _ := targets.Health("hub", "127.0.0.3", time.Minute); return s }
+	state := func() health.State {
+		s, _ := targets.Health("hub", "127.0.0.3", time.Minute)
+		return s
+	}
 	if got := state(); got != health.Down {
 		t.Errorf("the address is %v after the restart, want %v", got, health.Down)
 	}
+
 	release()
 	listen(t, "127.0.0.3", port)
 	waitUntil(t, "the address is recovering", func() bool { return state() == health.Recovering })
