@@ -100,6 +100,7 @@ func TestServices(t *testing.T) {
 			api.events <- `{"type":"` + kind + `","object":` + object + `}`
 			synctest.Wait()
 		}
+
 		expect("before Run", health.Unknown, "web")
 		expect("before Run", health.Up)
 		go s.Run(t.Context())
@@ -107,6 +108,7 @@ func TestServices(t *testing.T) {
 		expect("just listed", health.Unknown, "web") // it may have become ready just before
 		expect("just listed", health.Down, "api")
 		expect("just listed", health.Unknown, "external")
+
 		time.Sleep(ttl)
 		expect("a minute after the list", health.Up, "web")
 		expect("a minute after the list", health.Up, "old") // an endpoint without conditions is ready
@@ -114,6 +116,7 @@ func TestServices(t *testing.T) {
 		expect("a minute after the list", health.Up, "api", "web")
 		expect("a minute after the list", health.Up, "external") // a Service without EndpointSlices
 		expect("a minute after the list", health.Up)
+
 		before := notified
 		send("MODIFIED", endpointSlice("web-2", "web", isReady))
 		if notified != before {
@@ -126,6 +129,7 @@ func TestServices(t *testing.T) {
 		if notified != before+1 {
 			t.Errorf("%d changes were reported, want 1", notified-before)
 		}
+
 		send("ADDED", endpointSlice("web-3", "web", isReady))
 		expect("a ready EndpointSlice was added", health.Recovering, "web")
 		time.Sleep(ttl)
@@ -138,6 +142,7 @@ func TestServices(t *testing.T) {
 		time.Sleep(2 * time.Minute)
 		expect("2 min without the API server", health.Unknown, "web")
 		expect("2 min without the API server", health.Unknown, "api")
+
 		api.disconnect = make(chan struct{})
 		api.unreachable.Store(false)
 		time.Sleep(20 * time.Second)
@@ -161,27 +166,33 @@ func TestUnreadableEndpointSlices(t *testing.T) {
 			if got := s.State(web, "www.example.org", ttl); got != want {
 				t.Errorf("%s: the Service is %v, want %v", phase, got, want)
 			}
-			if got := s.Unknown(); !strings.Contains(got, message) || message == "" && got != "" {
+			got := s.Unknown()
+			isUnexpected := message == "" && got != ""
+			if !strings.Contains(got, message) || isUnexpected {
 				t.Errorf("%s: the message is %q, want %q", phase, got, message)
 			}
 		}
+
 		go s.Run(t.Context())
 		for _, wait := range []time.Duration{0, time.Hour} {
 			time.Sleep(wait)
 			synctest.Wait()
 			expect("unreachable", health.Unknown, "keep the published records")
 		}
+
 		api.forbidden.Store(true)
 		api.unreachable.Store(false)
 		time.Sleep(14 * time.Second)
 		expect("forbidden for 14 s", health.Unknown, "keep the published records")
 		time.Sleep(time.Minute)
 		expect("forbidden", health.Up, "treat every object as ready; allow get, list and watch")
+
 		api.slices = []string{endpointSlice("web-1", "web", notReady)}
 		api.forbidden.Store(false)
 		time.Sleep(time.Minute)
 		synctest.Wait()
 		expect("permitted", health.Down, "")
+
 		api.forbidden.Store(true)
 		close(api.disconnect)
 		time.Sleep(10 * time.Minute)
