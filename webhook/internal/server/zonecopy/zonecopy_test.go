@@ -62,8 +62,11 @@ func TestOriginalIsNotChanged(t *testing.T) {
 	if err := zones.Apply(t.Context(), "zone.example", []backend.Change{{Old: &old, New: &changed}}); err != nil {
 		t.Fatal(err)
 	}
+
 	before, after, err := zones.Zones(t.Context())
-	if err != nil || len(before) != 1 || !before[0].Same(&old) || len(after) != 1 || !after[0].Same(&changed) {
+	hasOldBefore := len(before) == 1 && before[0].Same(&old)
+	hasChangedAfter := len(after) == 1 && after[0].Same(&changed)
+	if err != nil || !hasOldBefore || !hasChangedAfter {
 		t.Errorf("got %v before the change and %v after it (%v), want %v and %v", before, after, err, old, changed)
 	}
 	if existing, err := m.List(t.Context(), "zone.example"); err != nil || len(existing) != 1 || !existing[0].Same(&old) {
