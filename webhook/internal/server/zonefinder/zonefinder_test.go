@@ -69,7 +69,8 @@ func TestZonesFollowTheServiceButNotItsFailures(t *testing.T) {
 func TestAZoneHasOneView(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &service{zones: []string{"a.org", "b.org", "c.org"}}
-		fixed, first := viewOf("fixed", s, "c.org"), &service{zones: s.zones, err: errors.New("denied")}
+		fixed := viewOf("fixed", s, "c.org")
+		first := &service{zones: s.zones, err: errors.New("denied")}
 		fixed.IsFixed = true
 		f := New([]View{fixed, viewOf("first", first, "a.org"), viewOf("second", s)})
 		expect(t, f, "second", "a.org refused, b.org ready, c.org refused", true)
