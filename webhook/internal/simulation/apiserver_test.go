@@ -45,7 +45,8 @@ func newAPIServer(objects *manifest.Objects) *apiServer {
 
 func (s *apiServer) config() *rest.Config {
 	c := s.Config()
-	c.Transport, c.ContentType = s, "application/json"
+	c.Transport = s
+	c.ContentType = "application/json"
 	return c
 }
 
@@ -71,7 +72,8 @@ func (s *apiServer) deleteLeases() {
 // resourceOf returns the path prefix of a kind's API group, and the kind's plural name.
 func resourceOf(kind string) (group, plural string) {
 	apiVersion, name := apiKind(kind)
-	group, plural = "/api/v1", strings.ToLower(name)+"s"
+	group = "/api/v1"
+	plural = strings.ToLower(name) + "s"
 	if name, _, found := strings.Cut(apiVersion, "/"); found {
 		group = "/apis/" + name + "/"
 	}
@@ -89,9 +91,16 @@ func (s *apiServer) refusal(requestPath string) (code int) {
 		}
 		group, plural := resourceOf(f.Subject)
 		parts := strings.Split(requestPath, "/")
-		concerned := parts[len(parts)-1] == plural || plural != "namespaces" && parts[len(parts)-2] == plural
-		if strings.HasPrefix(requestPath, group) && concerned && code != http.StatusForbidden {
-			code = map[faultKind]int{forbidden: http.StatusForbidden, crdMissing: http.StatusNotFound}[f.Kind]
+		isCollection := parts[len(parts)-1] == plural
+		isObject := !isCollection && plural != "namespaces" && parts[len(parts)-2] == plural
+		isOfKind := isCollection || isObject
+		if !isOfKind || !strings.HasPrefix(requestPath, group) {
+			continue
+		}
+		if f.Kind == forbidden {
+			code = http.StatusForbidden
+		} else if code != http.StatusForbidden {
+			code = http.StatusNotFound
 		}
 	}
 	return code
@@ -101,7 +110,9 @@ func (s *apiServer) refusal(requestPath string) (code int) {
 func (s *apiServer) RoundTrip(r *http.Request) (*http.Response, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	switch code, segments := s.refusal(r.URL.Path), strings.Count(r.URL.Path, "/"); {
+	code := s.refusal(r.URL.Path)
+	isGroupVersion := strings.HasPrefix(r.URL.Path, "/apis/") && strings.Count(r.URL.Path, "/") == 3
+	switch {
 	case code == http.StatusServiceUnavailable:
 		return nil, errors.New("connection refused")
 	case code != 0:
@@ -110,7 +121,7 @@ func (s *apiServer) RoundTrip(r *http.Request) (*http.Response, error) {
 		return s.lease(r), nil
 	case r.Method == http.MethodPost: // an Event
 		return respond(r, http.StatusCreated, []byte("{}")), nil
-	case r.URL.Path == "/api/v1" || strings.HasPrefix(r.URL.Path, "/apis/") && segments == 3:
+	case r.URL.Path == "/api/v1" || isGroupVersion:
 		return s.discover(r), nil
 	case strings.Contains(r.URL.RawQuery, "watch="):
 		ctx, cancel := context.WithCancel(r.Context())
@@ -132,6 +143,7 @@ func (s *apiServer) discover(r *http.Request) *http.Response {
 		cached = cachedResponse{response.StatusCode, must(json.Marshal(fields{"resources": names}))}
 		s.discovery[r.URL.Path] = cached
 	}
+
 	for f := range s.faults {
 		if f.Kind != crdMissing {
 			continue
@@ -151,9 +163,11 @@ func (s *apiServer) lease(r *http.Request) *http.Response {
 	} else if json.NewDecoder(r.Body).Decode(&lease) != nil {
 		return failure(r, http.StatusBadRequest)
 	}
+
 	stored, exists := s.leases[lease.Name]
+	isAllowedMethod := slices.Contains([]string{http.MethodGet, http.MethodPost, http.MethodPut}, r.Method)
 	switch {
-	case !slices.Contains([]string{http.MethodGet, http.MethodPost, http.MethodPut}, r.Method) || r.URL.Query().Has("watch"):
+	case !isAllowedMethod || r.URL.Query().Has("watch"):
 		return failure(r, http.StatusForbidden)
 	case !exists && r.Method != http.MethodPost:
 		return failure(r, http.StatusNotFound)
@@ -163,7 +177,8 @@ func (s *apiServer) lease(r *http.Request) *http.Response {
 		return failure(r, http.StatusConflict)
 	default:
 		version, _ := strconv.Atoi(stored.ResourceVersion)
-		lease.APIVersion, lease.Kind, lease.ResourceVersion = "coordination.k8s.io/v1", "Lease", strconv.Itoa(version+1)
+		lease.APIVersion, lease.Kind = "coordination.k8s.io/v1", "Lease"
+		lease.ResourceVersion = strconv.Itoa(version + 1)
 		s.leases[lease.Name] = lease
 	}
 	return respond(r, http.StatusOK, must(json.Marshal(lease)))

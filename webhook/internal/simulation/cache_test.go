@@ -32,7 +32,8 @@ func (c *cachedServer) List(ctx context.Context, zone string) ([]backend.RRset, 
 		if err != nil {
 			return nil, err
 		}
-		c.listed, c.expires = listed, time.Now().Add(cacheTime)
+		c.listed = listed
+		c.expires = time.Now().Add(cacheTime)
 	}
 	return c.listed, nil
 }

@@ -65,7 +65,8 @@ const startupTime = 5 * time.Second
 func newCluster(ctx context.Context, h *history, log *slog.Logger) *cluster {
 	empty := manifest.None(schema.GroupVersionKind{Version: "v1", Kind: "ConfigMap"})
 	c := &cluster{history: h, log: log, noObjects: empty, api: newAPIServer(empty), sources: manifest.NewServer(empty)}
-	c.client, c.registry = &protocolClient{}, ownership.New(h.file(h.Config).ExternalDNS)
+	c.client = &protocolClient{}
+	c.registry = ownership.New(h.file(h.Config).ExternalDNS)
 	ready := time.Now().Add(startupTime)
 	c.externalDNS = must(externaldns.New(ctx, h.flags(), "", c.sources.Config(), c.client))
 	time.Sleep(time.Until(ready))
@@ -116,12 +117,18 @@ func (c *cluster) startWebhook(ctx context.Context, n *network, f *config.File, 
 		c.lastNetwork, c.webhooks = n, 0
 	}
 	c.webhooks++
+
 	// The jitter differs between replicas, but is the same in all runs of a history, also if shrinking removes objects.
 	ctx = sleep.WithSeed(ctx, fmt.Sprint(compact(c.Installation), c.webhooks))
 	ctx, cancel := context.WithCancel(ctx)
 	r := &replica{Server: must(server.New(&commandline.Invocation{}, f, c.api.config(), log, new(slog.LevelVar)))}
 	handler, stop, err := r.StartOn(ctx, n.forWebhook(), f)
-	r.handler, r.stop = must(handler, err), func() { cancel(); stop() }
+	r.handler = must(handler, err)
+	r.stop = func() {
+		cancel()
+		stop()
+	}
+
 	if f.Server.Lease != "" { // a replica whose own external-dns has never called waits longer before it becomes the leader
 		handler.ServeHTTP(httptest.NewRecorder(), httptest.NewRequestWithContext(ctx, http.MethodHead, "/records", nil))
 	}

@@ -45,7 +45,8 @@ func (r *editRun) change(host string, edit func(*object)) {
 
 func (r *editRun) wantAnswer(t *testing.T, when string, at name, want ...string) {
 	t.Helper()
-	if got := r.network.servers[at.server].records().at(at.host).values(); !slices.Equal(got, want) {
+	got := r.network.servers[at.server].records().at(at.host).values()
+	if !slices.Equal(got, want) {
 		t.Errorf("%s: %s on server %d has %v, want %v", when, at.host, at.server, got, want)
 	}
 }
@@ -82,10 +83,12 @@ func TestANewLeaderHoldsNamesThatItCannotReadAtFirst(t *testing.T) {
 			f.Server.Lease = "leader"
 			f.Views[0].Rules[5].Match.Labels = map[string]string{"dsn": "public"}
 		})
+
 		r.world = r.world.after(step{End: denied}, 0)
 		r.settle(ctx)
 		notes := strings.Join(r.webhook.Current().Provider().Notes(), "\n")
-		if changes := r.takeChanges(); len(changes) > 0 || !strings.Contains(notes, "ngnix") || !strings.Contains(notes, "dsn=") {
+		changes := r.takeChanges()
+		if len(changes) > 0 || !strings.Contains(notes, "ngnix") || !strings.Contains(notes, "dsn=") {
 			t.Errorf("the changes are %v, and the notes %q", changes, notes)
 		}
 	})
@@ -139,6 +142,7 @@ func TestAPausedNameKeepsManualChanges(t *testing.T) {
 			o.Annotations = map[string]string{string(newerPrefix) + "webhook-pause": "incident 17"}
 		})
 		r.synchronizeAfter(ctx, 5*time.Second)
+
 		manual := backend.RRset{Key: backend.Key{Name: host, Type: "A"}, TTL: time.Minute, Values: []string{"10.9.9.9"}}
 		r.network.servers[internalServer].Put(parentZone, manual)
 		r.world = r.world.after(step{Move: &move{"site", []string{"93.184.216.99"}}}, 0)

@@ -56,10 +56,12 @@ func withWorkingSetup(t *testing.T, test func(ctx context.Context, t *testing.T,
 	if *trace {
 		log = slog.New(slog.NewTextHandler(os.Stdout, nil))
 	}
+
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer time.Sleep(time.Minute) // for goroutines that only notice the end after a timer
 		defer cancel()
+
 		f := must(fileOf(workingSetup()))
 		h := &history{Installation: installation{Sources: []string{"ingress"}, Labelled: true}, Objects: workingObjects()}
 		h.Config = configuration{Targets: f.Targets, Views: []viewSettings{{ZonesFrom: f.Views[1].ZonesFrom}}} // for the objects of both
@@ -70,10 +72,12 @@ func withWorkingSetup(t *testing.T, test func(ctx context.Context, t *testing.T,
 		r.setWorld(r.world)
 		hosts := h.hosts()
 		r.network.changed = func(server int, before, after records) { r.noteWrite(hosts, server, before, after) }
+
 		must(0, r.apply(ctx, f, byRestart))
 		defer func() { r.webhook.stop() }()
 		r.synchronizeAfter(ctx, 5*time.Second, time.Minute, time.Minute)
 		r.takeChanges()
+
 		for _, n := range r.explain() {
 			if !slices.Contains([]view.State{view.Published, view.Dropped, view.Unasked, view.Refused}, n.State) {
 				t.Fatalf("before the edit, %s is %s in view %s: %s", n.Host, n.State, n.View, n.Why)
@@ -90,12 +94,15 @@ func (r *editRun) apply(ctx context.Context, f *config.File, how delivery) error
 		if err != nil {
 			return err
 		}
-		r.externalDNS, how = next, byRestart
+		r.externalDNS = next
+		how = byRestart
 	}
+
 	r.file = f
 	if how == byReload {
 		return r.webhook.Use(ctx, f, false)
 	}
+
 	if r.webhook != nil {
 		r.webhook.stop()
 	}

@@ -30,7 +30,8 @@ func TestEditsKeepAllProperties(t *testing.T) {
 	seed := must(strconv.ParseUint(cmp.Or(os.Getenv("EDITS_SEED"), "1"), 10, 64))
 	generated, rejected := 0, 0
 	for i, e := range edittest.Generate(workingSetup(), seed) {
-		if !isEditOfFile(e) || (os.Getenv("EDITS") != "all" && !sampledEdits.MatchString(e.String())) {
+		isSelected := os.Getenv("EDITS") == "all" || sampledEdits.MatchString(e.String())
+		if !isEditOfFile(e) || !isSelected {
 			continue
 		}
 		generated++
@@ -39,7 +40,9 @@ func TestEditsKeepAllProperties(t *testing.T) {
 			rejected++
 			continue
 		}
-		how := []delivery{byReload, byRestart}[(uint64(i)+seed)%2]
+
+		deliveries := []delivery{byReload, byRestart}
+		how := deliveries[(uint64(i)+seed)%2]
 		t.Run(e.String()+" by "+string(how), func(t *testing.T) {
 			withWorkingSetup(t, func(ctx context.Context, t *testing.T, r *editRun) { checkEdit(ctx, t, r, e, files, how) })
 		})
@@ -52,7 +55,8 @@ func TestEditsKeepAllProperties(t *testing.T) {
 
 // isEditOfFile reports whether an edit is possible in one file, which is restored as a whole, and whose settings have no name.
 func isEditOfFile(e edittest.Edit) bool {
-	return e.Operation != edittest.Restore && (e.Object.Kind != settingsKind || e.Field != "")
+	changesSettingsAsAWhole := e.Object.Kind == settingsKind && e.Field == ""
+	return e.Operation != edittest.Restore && !changesSettingsAsAWhole
 }
 
 // validFiles returns the steps of an edit that the webhook accepts. It keeps its configuration in the others.
@@ -67,13 +71,15 @@ func validFiles(e edittest.Edit) (files []*config.File) {
 
 func checkEdit(ctx context.Context, t *testing.T, r *editRun, e edittest.Edit, files []*config.File, how delivery) {
 	t.Helper()
-	original, before := r.file, r.zones()
+	original := r.file
+	before := r.zones()
 	for _, f := range files {
 		if err := r.apply(ctx, f, how); err != nil {
 			t.Logf("the former configuration continues: %v", err)
 		}
 		r.settle(ctx)
 	}
+
 	changes := r.takeChanges()
 	switch {
 	case len(changes) > 0 && e.MeansTheSame():
@@ -94,6 +100,7 @@ func checkEdit(ctx context.Context, t *testing.T, r *editRun, e edittest.Edit, f
 		isListOfClusters := func(line string) bool { return strings.Contains(line, " _shared.") }
 		before, after = slices.DeleteFunc(before, isListOfClusters), slices.DeleteFunc(after, isListOfClusters)
 	}
+
 	missing := slices.DeleteFunc(slices.Clone(before), func(line string) bool { return slices.Contains(after, line) })
 	added := slices.DeleteFunc(after, func(line string) bool { return slices.Contains(before, line) })
 	if len(missing)+len(added) > 0 {
@@ -105,7 +112,8 @@ func checkEdit(ctx context.Context, t *testing.T, r *editRun, e edittest.Edit, f
 func refersToNothing(e edittest.Edit) bool {
 	_, isText := e.Old.(string)
 	isName := isText && e.Field != "static[]"
-	return e.Operation == edittest.MisspellKey || (e.Operation == edittest.Misspell && isName)
+	misspellsName := e.Operation == edittest.Misspell && isName
+	return e.Operation == edittest.MisspellKey || misspellsName
 }
 
 // checkReport checks that the webhook names the field and the correct value of a misspelled rule or filter, unless that was unused.
@@ -118,7 +126,8 @@ func checkReport(t *testing.T, r *editRun, e edittest.Edit) {
 	field := strings.TrimSuffix(strings.TrimPrefix(e.Field, "rules[]."), "[]")
 	correct, _ := e.Old.(string)
 	isReported := regexp.MustCompile(field + `: .*did you mean "[^"]*` + regexp.QuoteMeta(correct)).MatchString(notes)
-	if isReported != (correct != unusedGateway) {
+	wantReport := correct != unusedGateway
+	if isReported != wantReport {
 		t.Errorf("%s: the notes are %q", removesNothing, notes)
 	}
 }

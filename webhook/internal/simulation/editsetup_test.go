@@ -110,11 +110,14 @@ func workingObjects() []object {
 		{Kind: "service", Hosts: []string{"direct"}, Addresses: []string{"198.51.100.7"}},
 		{Kind: "ingress", Class: "nginx", Namespace: excludedNamespace, Hosts: []string{"not-allowed"}, Addresses: address},
 	}
+
 	for i := range all {
 		o := &all[i]
 		labels := texts{"managed": "dns"}
 		maps.Copy(labels, o.Labels)
-		o.Name, o.Namespace, o.Labels = fmt.Sprint("o", i), max(o.Namespace, "a"), labels
+		o.Name = fmt.Sprint("o", i)
+		o.Namespace = max(o.Namespace, "a")
+		o.Labels = labels
 		for j := range o.Hosts {
 			o.Hosts[j] += "." + parentZone
 		}
@@ -139,6 +142,7 @@ func fileOf(setup edittest.Setup) (*config.File, error) {
 		}
 	}
 	file["views"], file["targets"] = views, targets
+
 	f, err := config.Decode("config.yaml", must(json.Marshal(file)), backendkind.All())
 	if err != nil {
 		return nil, err
@@ -152,10 +156,17 @@ func fileOf(setup edittest.Setup) (*config.File, error) {
 // flagsFor returns the flags of external-dns that match a configuration. The chart derives both from the same values.
 func flagsFor(f *config.File) []string {
 	h := history{Installation: installation{
-		Sources: f.Filters.Sources, LabelFilter: f.Filters.LabelFilter, IngressClasses: f.Filters.IngressClasses,
-		ServiceTypes: f.Filters.ServiceTypes, GatewayNamespace: f.Filters.GatewayNamespace, GatewayLabelFilter: f.Filters.GatewayLabelFilter,
-		ListenerSets: f.Filters.ListenerSets, Owner: f.ExternalDNS.TXTOwnerID, TXTPrefix: f.ExternalDNS.TXTPrefix,
-		WildcardReplacement: f.ExternalDNS.TXTWildcardReplacement, Namespace: f.ExternalDNS.Namespace,
+		Sources:             f.Filters.Sources,
+		LabelFilter:         f.Filters.LabelFilter,
+		IngressClasses:      f.Filters.IngressClasses,
+		ServiceTypes:        f.Filters.ServiceTypes,
+		GatewayNamespace:    f.Filters.GatewayNamespace,
+		GatewayLabelFilter:  f.Filters.GatewayLabelFilter,
+		ListenerSets:        f.Filters.ListenerSets,
+		Owner:               f.ExternalDNS.TXTOwnerID,
+		TXTPrefix:           f.ExternalDNS.TXTPrefix,
+		WildcardReplacement: f.ExternalDNS.TXTWildcardReplacement,
+		Namespace:           f.ExternalDNS.Namespace,
 	}}
 	return h.flags()
 }

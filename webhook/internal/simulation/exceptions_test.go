@@ -162,7 +162,8 @@ func (m moment) holds(at name) bool {
 // hasLastAddressOfTarget reports whether a name has the last address of a target, because the target's object is missing, has lost its
 // address or cannot be read. A new webhook would hold the name, or use the target's current address.
 func (r *run) hasLastAddressOfTarget(at name) bool {
-	now, values := r.moments[r.now], r.recordsAt(at, r.elapsed()).values()
+	now := r.moments[r.now]
+	values := r.recordsAt(at, r.elapsed()).values()
 	state := now.actual.states[at]
 	for target, settings := range now.config.Targets {
 		kind, source := settings.Follows()
@@ -191,7 +192,10 @@ func (r *run) isUntraceable(at name) bool {
 	}
 	return r.lately(0, func(m moment) bool {
 		return slices.ContainsFunc(m.requesting(at.host), func(o object) bool {
-			return o.Templated && m.lacksAddress(o, at.host) && (r.Installation.NoRegistry || hasMoved(o))
+			if !o.Templated || !m.lacksAddress(o, at.host) {
+				return false
+			}
+			return r.Installation.NoRegistry || hasMoved(o)
 		})
 	})
 }
@@ -199,7 +203,8 @@ func (r *run) isUntraceable(at name) bool {
 // isJustRefused reports whether the DNS service refuses a name, and a change of its objects has not been synchronized yet. The name can get
 // the new address of its object at once, and external-dns may only report the other objects.
 func (r *run) isJustRefused(at name) bool {
-	return r.seen < r.now && r.lately(0, func(m moment) bool { return slices.ContainsFunc(m.requesting(at.host), object.isRefusedByService) })
+	hasRefusedObject := func(m moment) bool { return slices.ContainsFunc(m.requesting(at.host), object.isRefusedByService) }
+	return r.seen < r.now && r.lately(0, hasRefusedObject)
 }
 
 // hasJustMovedWhileRefused reports whether an object that the DNS service refuses has got other addresses. The name only gets them if no
@@ -275,11 +280,13 @@ func (r *run) isKeptByPolicy(at name) bool {
 	if r.Installation.deletes() {
 		return false
 	}
-	actual, want := r.network.servers[at.server].records().at(at.host), r.moments[r.now].actual.records[at]
+	actual := r.network.servers[at.server].records().at(at.host)
+	want := r.moments[r.now].actual.records[at]
 	needsDeletion := slices.ContainsFunc(actual, func(existing backend.RRset) bool {
 		return !slices.ContainsFunc(want, func(wanted backend.RRset) bool { return wanted.Key == existing.Key })
 	})
-	return needsDeletion || (r.Installation.Policy == "create-only" && len(actual) > 0)
+	isUnchangeable := r.Installation.Policy == "create-only" && len(actual) > 0
+	return needsDeletion || isUnchangeable
 }
 
 // isIncomplete reports whether a name was published, and one of its objects lacks an address, a Gateway or its class.
@@ -306,17 +313,23 @@ func (r *run) followsTarget(at name) bool {
 	existed := len(timeline) > 1 && timeline[len(timeline)-2].records.hasAddress()
 	reloaded := slices.ContainsFunc(r.recent()[1:], func(m moment) bool { return m.Reload != nil })
 	unsettled := func(m moment) bool {
-		return !m.actual.records[at].hasAddress() || !reloaded && m.actual.states[at].Decision != r.moments[r.now].actual.states[at].Decision
+		if !m.actual.records[at].hasAddress() {
+			return true
+		}
+		return !reloaded && m.actual.states[at].Decision != r.moments[r.now].actual.states[at].Decision
 	}
-	if !existed || !slices.ContainsFunc(r.recent(), unsettled) && !r.isIncomplete(at) {
+	if !existed {
 		return false
 	}
+	isKept := slices.ContainsFunc(r.recent(), unsettled) || r.isIncomplete(at)
+	if !isKept {
+		return false
+	}
+
 	values := r.recordsAt(at, r.elapsed()).values()
-	return !slices.ContainsFunc(r.moments, func(m moment) bool {
-		return slices.ContainsFunc(m.objects, func(o object) bool {
-			return slices.ContainsFunc(o.Addresses, func(address string) bool { return slices.Contains(values, address) })
-		})
-	})
+	isPublished := func(address string) bool { return slices.Contains(values, address) }
+	hasPublishedAddress := func(o object) bool { return slices.ContainsFunc(o.Addresses, isPublished) }
+	return !slices.ContainsFunc(r.moments, func(m moment) bool { return slices.ContainsFunc(m.objects, hasPublishedAddress) })
 }
 
 // hasJustMovedWithTarget reports whether the last change of a name only replaced the addresses of a target by its new ones, before the
@@ -346,7 +359,8 @@ func (r *run) lostForLong(at name) bool {
 		return false
 	}
 	first += r.seen
-	for first > 0 && (isLost(r.moments[first-1]) || !r.moments[first-1].wasSeen) && slices.ContainsFunc(r.moments[:first], isLost) {
+	mayContinueLoss := func(m moment) bool { return isLost(m) || !m.wasSeen }
+	for first > 0 && mayContinueLoss(r.moments[first-1]) && slices.ContainsFunc(r.moments[:first], isLost) {
 		first--
 	}
 	return r.elapsed()-r.moments[first].start >= r.file(r.Config).Rails.KeepAddresses-r.reactionTime()
@@ -356,7 +370,11 @@ func (r *run) lostForLong(at name) bool {
 // or class in about the last minute.
 func (r *run) mayBeJustFiltered(at name) bool {
 	in := r.Installation
-	for i := 1; i <= r.now && in.LabelFilter+in.AnnotationFilter+strings.Join(in.IngressClasses, "") != ""; i++ {
+	hasFilter := in.LabelFilter != "" || in.AnnotationFilter != "" || strings.Join(in.IngressClasses, "") != ""
+	if !hasFilter {
+		return false
+	}
+	for i := 1; i <= r.now; i++ {
 		m := r.moments[i]
 		changed := func(o object) bool {
 			same := maps.Equal(o.Labels, m.Put.Labels) && maps.Equal(o.Annotations, m.Put.Annotations) && o.Class == m.Put.Class
@@ -374,7 +392,8 @@ func (r *run) mayBeJustFiltered(at name) bool {
 // contests reports whether several namespaces request an exclusive name: it belongs to the one that has published it first.
 func (r *run) contests(m moment, host string) bool {
 	all := m.requesting(host)
-	isIgnored := r.Exclusion == byRefusal || (r.Exclusion == byLabelFilter && !r.Installation.FiltersUnknown)
+	isByKnownFilter := r.Exclusion == byLabelFilter && !r.Installation.FiltersUnknown
+	isIgnored := r.Exclusion == byRefusal || isByKnownFilter
 	all = slices.DeleteFunc(all, func(o object) bool { return o.Excluded && isIgnored })
 	return m.config.Names.Exclusive && slices.ContainsFunc(all, func(o object) bool {
 		return o.Namespace != all[0].Namespace || (o.Kind == "pod") != (all[0].Kind == "pod") // external-dns reports pods without a namespace
@@ -462,7 +481,8 @@ func (r *run) hasRouterWithoutTarget(at name) bool {
 			})
 		})
 		hasChanged := slices.ContainsFunc(r.Steps, func(s step) bool { return s.Put != nil || s.Delete != "" || s.Reload != nil })
-		return hasLost && (isByAddress || (hadOtherObject && (hasChanged || m.has(crdMissing))))
+		mayHaveLostOtherObject := hadOtherObject && (hasChanged || m.has(crdMissing))
+		return hasLost && (isByAddress || mayHaveLostOtherObject)
 	})
 }
 
@@ -471,7 +491,8 @@ func (r *run) hasRouterWithoutTarget(at name) bool {
 func (r *run) hasAddressOfChangedService(at name) bool {
 	values := r.recordsAt(at, r.elapsed()).values()
 	for i := r.seen + 1; i <= r.now; i++ {
-		changed, before := r.moments[i].Put, r.moments[i-1]
+		changed := r.moments[i].Put
+		before := r.moments[i-1]
 		if changed == nil || !isIstio(changed.Kind) {
 			continue
 		}
@@ -504,7 +525,11 @@ func (r *run) isRecovering(at name) bool {
 	for _, m := range r.moments[:r.now+1] {
 		disturbed = disturbed || m.has(addressDown) || m.Move != nil || m.Reload != nil
 		checked := slices.ContainsFunc(m.wanted.records[at].values(), func(v string) bool { return slices.Contains(checkedAddresses(), v) })
-		if checked && disturbed || r.file(m.config).Policy().Readies() && len(m.requesting(at.host)) > 1 {
+		if checked && disturbed {
+			return true
+		}
+		choosesByReadiness := r.file(m.config).Policy().Readies() && len(m.requesting(at.host)) > 1
+		if choosesByReadiness {
 			return true
 		}
 	}
@@ -517,7 +542,8 @@ func (r *run) hasAliasConflict(at name) bool {
 	refused := func(webhook *replica) bool {
 		return webhook.explain(m.config, at.server, at.host).State == view.Refused
 	}
-	return slices.ContainsFunc(m.requesting(at.host), func(o object) bool { return o.Text != "" }) && slices.ContainsFunc(r.replicas, refused)
+	requestsText := slices.ContainsFunc(m.requesting(at.host), func(o object) bool { return o.Text != "" })
+	return requestsText && slices.ContainsFunc(r.replicas, refused)
 }
 
 // hasSeveralCNAMEs reports whether the kept objects of a name request different CNAMEs. It then stays with the one that has it.
@@ -548,14 +574,18 @@ func (h *history) mixesSetIDs(w world, host string) bool {
 func (r *run) hasUnreadableObjects(at name) bool {
 	return r.lately(0, func(m moment) bool {
 		unreadable := func(o object) bool {
-			return m.faults[fault{forbidden, o.Kind}] || isRoute(o.Kind) && m.faults[fault{forbidden, "parent"}]
+			hasUnreadableGateways := isRoute(o.Kind) && m.faults[fault{forbidden, "parent"}]
+			return m.faults[fault{forbidden, o.Kind}] || hasUnreadableGateways
 		}
 		all := m.requesting(at.host)
 		unreported := func(o object) bool {
 			return unreadable(o) && len(o.Addresses)+len(o.Gateways) == 0 && !strings.HasSuffix(m.actual.states[at].Object, "/"+o.Name)
 		}
-		return len(all) > 1 && slices.ContainsFunc(all, unreported) ||
-			len(slices.DeleteFunc(all, func(o object) bool { return !unreadable(o) })) > 1
+		if len(all) > 1 && slices.ContainsFunc(all, unreported) {
+			return true
+		}
+		unreadableObjects := slices.DeleteFunc(all, func(o object) bool { return !unreadable(o) })
+		return len(unreadableObjects) > 1
 	})
 }
 
@@ -574,7 +604,10 @@ func (r *run) restartedWhileBehind(at name) bool {
 			return slices.ContainsFunc(m.requesting(at.host), func(o object) bool { return o.Kind == "ingress" && o.Class == "" })
 		}
 		isUnread := lasts(externalDNSLags, apiDown) && !m.hasSameObjects(read, at.host)
-		if m.Restart && (isUnread || (lasts(classMissing) && r.lately(0, hasNoClass))) {
+		if m.Restart && isUnread {
+			return true
+		}
+		if m.Restart && lasts(classMissing) && r.lately(0, hasNoClass) {
 			return true
 		}
 	}
@@ -593,7 +626,10 @@ func (r *run) reloadedWithFormerObjects(at name) bool {
 	lacksCRD := func(m moment) bool {
 		return slices.ContainsFunc(m.requesting(at.host), func(o object) bool { return m.faults[fault{crdMissing, o.Kind}] })
 	}
-	return r.reloadedDuring(at, apiDown) || (r.lately(0, lacksCRD) && r.reloadedDuring(at, crdMissing))
+	if r.reloadedDuring(at, apiDown) {
+		return true
+	}
+	return r.lately(0, lacksCRD) && r.reloadedDuring(at, crdMissing)
 }
 
 // reloadedWhileBehind reports whether a reload happened while external-dns had not read a change of the objects of a name.
@@ -632,6 +668,7 @@ func (r *run) emptiesZones(at name) bool {
 
 // isLeftInParentZone reports whether a name is an ownership record of the child zone's name, and the parent zone has rejected updates.
 func (r *run) isLeftInParentZone(at name) bool {
-	return zoneOf(at.server, at.host) == parentZone && r.registry.Notes(at.host, childZone, "") &&
-		slices.ContainsFunc(r.moments[:r.now+1], func(m moment) bool { return m.faults[fault{updatesRejected, "zone " + parentZone}] })
+	isOfChildZone := zoneOf(at.server, at.host) == parentZone && r.registry.Notes(at.host, childZone, "")
+	parentRejects := func(m moment) bool { return m.faults[fault{updatesRejected, "zone " + parentZone}] }
+	return isOfChildZone && slices.ContainsFunc(r.moments[:r.now+1], parentRejects)
 }

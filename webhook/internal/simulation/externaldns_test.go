@@ -33,6 +33,7 @@ func (c *protocolClient) call(ctx context.Context, method, path string, in, out 
 	request := must(http.NewRequestWithContext(ctx, method, c.base+path, bytes.NewReader(body)))
 	request.Header.Set("Accept", extdns.MediaType)
 	request.Header.Set("Content-Type", extdns.MediaType)
+
 	response := httptest.NewRecorder()
 	c.handler().ServeHTTP(response, request)
 	switch {

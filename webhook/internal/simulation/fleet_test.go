@@ -37,11 +37,14 @@ func simulateFleet(t *testing.T, h *fleetHistory, log *slog.Logger) (found []vio
 		ctx, cancel := context.WithCancel(t.Context())
 		defer time.Sleep(time.Minute) // for goroutines that only notice the end after a timer
 		defer cancel()
+
 		f := &fleet{fleetHistory: h, log: log, zones: newNetwork(installation{}), hosts: h.hosts()}
-		f.stored, f.signs = map[name]storedName{}, map[sign]time.Time{}
+		f.stored = map[name]storedName{}
+		f.signs = map[sign]time.Time{}
 		for _, settings := range h.Spokes {
 			f.spokes = append(f.spokes, f.newSpoke(ctx, settings))
 		}
+
 		f.started = time.Now()
 		for _, s := range f.spokes {
 			s.enter(ctx, s.initialState())
@@ -51,6 +54,7 @@ func simulateFleet(t *testing.T, h *fleetHistory, log *slog.Logger) (found []vio
 		for _, step := range h.Steps {
 			f.execute(ctx, t, step)
 		}
+
 		f.checkConvergence(ctx)
 		for _, s := range f.spokes {
 			s.stop()
@@ -63,7 +67,8 @@ func simulateFleet(t *testing.T, h *fleetHistory, log *slog.Logger) (found []vio
 func (f *fleet) newSpoke(ctx context.Context, settings spokeSettings) *spoke {
 	s := &spoke{spokeSettings: settings, common: f.Settings, identity: settings.Name, states: []spokeState{{stopped: true}}}
 	s.cluster = newCluster(ctx, f.Settings.historyOf(settings), f.log.With("in", s.Name))
-	s.network, s.releasedAt = f.networkOf(writer{spoke: s}), map[string]time.Time{}
+	s.network = f.networkOf(writer{spoke: s})
+	s.releasedAt = map[string]time.Time{}
 	if s.Cached {
 		s.network.wrap = func(server *dnsServer) backend.Backend {
 			s.caches[server.number] = &cachedServer{server: server}
@@ -91,7 +96,8 @@ func (f *fleet) networkOf(w writer) *network {
 			if !before.equal(after) {
 				w.log.Info("ZONE", "server", server, "host", host, "has", after)
 				f.checkChange(nameChange{w, at, before, after})
-				f.stored[at], f.changedAt = after, time.Now()
+				f.stored[at] = after
+				f.changedAt = time.Now()
 			}
 		}
 		f.noteSigns(server)
@@ -108,6 +114,7 @@ func (f *fleet) execute(ctx context.Context, t *testing.T, step fleetStep) {
 	f.step++
 	f.mu.Unlock()
 	f.log.Info("STEP", "step", compact(step))
+
 	s := f.spoke(step.In)
 	if step.Stop || step.Rebuild {
 		s.enter(ctx, s.state().after(fleetStep{Stop: true}))

@@ -21,7 +21,7 @@ func (f *fleet) checkConvergence(ctx context.Context) {
 		}
 	}
 	start := time.Now()
-	for done := false; !done; done = f.isDone(start) {
+	for {
 		f.wait(fleetInterval)
 		for _, s := range f.spokes {
 			for _, cache := range s.caches {
@@ -30,6 +30,9 @@ func (f *fleet) checkConvergence(ctx context.Context) {
 				}
 			}
 		}
+		if f.isDone(start) {
+			return
+		}
 	}
 }
 
@@ -37,7 +40,8 @@ func (f *fleet) checkConvergence(ctx context.Context) {
 func (f *fleet) isDone(start time.Time) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	isLate, isFinal := time.Since(start) > convergenceTime, true
+	isLate := time.Since(start) > convergenceTime
+	isFinal := true
 	for server := range fleetServers {
 		for _, host := range f.hosts {
 			at := name{server, host}
@@ -48,11 +52,13 @@ func (f *fleet) isDone(start time.Time) bool {
 			isFinal = isFinal && why == ""
 		}
 	}
+
 	isQuiet := time.Since(f.changedAt) > fleetInterval
 	if isLate && !isQuiet {
 		f.failures = append(f.failures, violation{converges, "the names still change"})
 	}
-	return isFinal && isQuiet || len(f.failures) > 0
+	hasConverged := isFinal && isQuiet
+	return hasConverged || len(f.failures) > 0
 }
 
 // whyNotFinal returns what a running cluster still has to change at a name, or "".
@@ -60,11 +66,17 @@ func (f *fleet) whyNotFinal(at name) string {
 	n := f.stored[at]
 	var sharers []request // in the order of their owner IDs
 	wantedAlone := false
-	for _, s := range slices.SortedFunc(slices.Values(f.spokes), func(a, b *spoke) int { return cmp.Compare(a.Name, b.Name) }) {
+	byOwnerID := slices.SortedFunc(slices.Values(f.spokes), func(a, b *spoke) int { return cmp.Compare(a.Name, b.Name) })
+	for _, s := range byOwnerID {
 		r := s.requestIn(s.state(), at)
+		if s.state().stopped {
+			continue
+		}
+		isRightlyAbsent := !n.has(s.Name) && (!r.exists() || f.isTaken(at, s, r.shares()))
+		if isRightlyAbsent {
+			continue
+		}
 		switch {
-		case s.state().stopped:
-		case !n.has(s.Name) && (!r.exists() || f.isTaken(at, s, r.shares())):
 		case !slices.Equal(n.parts[s.Name].Values, r.values):
 			return fmt.Sprintf("should have %v for %s", r.values, s.Name)
 		case r.shares():
@@ -73,6 +85,7 @@ func (f *fleet) whyNotFinal(at name) string {
 			wantedAlone = true
 		}
 	}
+
 	switch {
 	case sharers != nil && (!n.shared || !slices.Equal(n.answer, sharedAnswer(sharers))):
 		return fmt.Sprintf("should be shared with the answer %v", sharedAnswer(sharers))

@@ -14,16 +14,22 @@ func (f *fleet) isTaken(at name, s *spoke, shares bool) bool {
 	if !f.Settings.Exclusive {
 		return false
 	}
+
 	hasJustHad := func(host string) bool { return time.Since(s.releasedAt[host]) < time.Second }
-	rivals := f.stored[name{1 - at.server, at.host}].owners()
-	related := []storedName{f.stored[name{1 - at.server, at.host}]}
+	inOtherView := f.stored[name{1 - at.server, at.host}]
+	rivals := inOtherView.owners()
+	related := []storedName{inOtherView}
 	if at.host == challenge {
-		related = append(related, f.stored[name{internalServer, www}], f.stored[name{publicServer, www}])
-		if ofHost := slices.Concat(related[1].owners(), related[2].owners()); !slices.Contains(ofHost, s.Name) {
+		internalHost := f.stored[name{internalServer, www}]
+		publicHost := f.stored[name{publicServer, www}]
+		related = append(related, internalHost, publicHost)
+		if ofHost := slices.Concat(internalHost.owners(), publicHost.owners()); !slices.Contains(ofHost, s.Name) {
 			rivals = append(rivals, ofHost...)
 		}
 	}
-	if hasJustHad(at.host) || at.host == challenge && hasJustHad(www) {
+
+	hasJustHadHostOfChallenge := at.host == challenge && hasJustHad(www)
+	if hasJustHad(at.host) || hasJustHadHostOfChallenge {
 		return false
 	}
 	return slices.ContainsFunc(rivals, func(rival string) bool {

@@ -28,20 +28,28 @@ func returningHistories() map[string]*fleetHistory {
 			},
 		},
 		"a cluster has stopped sharing, and deleted its object": {Spokes: both, Steps: []fleetStep{
-			{In: green, Share: "false", Wait: time.Minute}, {In: blue, Delete: www, Wait: 10 * time.Second}, {In: green, Delete: www},
+			{In: green, Share: "false", Wait: time.Minute},
+			{In: blue, Delete: www, Wait: 10 * time.Second},
+			{In: green, Delete: www},
 		}},
 		"a cluster stops sharing with a CNAME, while the other one waits to delete": {
 			Spokes: []spokeSettings{{Name: green, Apps: []app{{Host: www, Share: "true"}}}, {Name: blue, Apps: []app{{Host: www, Share: "true"}}}},
 			Steps:  []fleetStep{{In: green, Delete: www, Wait: 25 * time.Second}, {In: blue, Put: &app{Host: www, Address: "CNAME"}}},
 		},
 		"a cluster starts again without its object": {Spokes: both, Steps: []fleetStep{
-			away, {In: blue, Delete: www}, {In: green, Start: true, Pause: true, Wait: time.Minute},
+			away,
+			{In: blue, Delete: www},
+			{In: green, Start: true, Pause: true, Wait: time.Minute},
 		}},
 		"a cluster starts again without its object, just before the other one drops the name": {Spokes: both, Steps: []fleetStep{
-			away, {In: green, Start: true, Wait: time.Second}, {In: blue, Put: &app{Host: www, Class: onlyPublic}, Wait: time.Minute},
+			away,
+			{In: green, Start: true, Wait: time.Second},
+			{In: blue, Put: &app{Host: www, Class: onlyPublic}, Wait: time.Minute},
 		}},
 		"a cluster is rebuilt without its object": {Settings: fleetSettings{Heartbeat: true}, Spokes: both, Steps: []fleetStep{
-			away, {In: green, Rebuild: true, Start: true}, {In: blue, Delete: www, Wait: untilLost},
+			away,
+			{In: green, Rebuild: true, Start: true},
+			{In: blue, Delete: www, Wait: untilLost},
 		}},
 		"a cluster reaches the zone again before it has synchronized": {Spokes: both, Steps: []fleetStep{
 			{In: green, Disconnect: []int{internalServer, publicServer}, Put: &app{Host: www, Class: onlyPublic}, Wait: untilLost},
@@ -54,7 +62,9 @@ func returningHistories() map[string]*fleetHistory {
 		"the cluster that takes over has unused records without an object": {
 			Spokes: []spokeSettings{withWWW(blue, "10"), withWWW(green, "20")},
 			Steps: []fleetStep{
-				{In: green, Stop: true, Delete: www}, {In: blue, Stop: true, Wait: untilLost}, {In: green, TakeOver: &takeOver{From: blue}},
+				{In: green, Stop: true, Delete: www},
+				{In: blue, Stop: true, Wait: untilLost},
+				{In: green, TakeOver: &takeOver{From: blue}},
 			},
 		},
 		"a stopped cluster remains after a takeover": {
@@ -65,10 +75,13 @@ func returningHistories() map[string]*fleetHistory {
 }
 
 func ownerHistories() map[string]*fleetHistory {
-	exclusive, public := fleetSettings{Exclusive: true, Heartbeat: true}, &app{Host: www, Class: bothViews}
+	exclusive := fleetSettings{Exclusive: true, Heartbeat: true}
+	public := &app{Host: www, Class: bothViews}
 	return map[string]*fleetHistory{
 		"another cluster makes an internal name public": {
-			Settings: exclusive, Spokes: []spokeSettings{withWWW(blue, ""), {Name: green}}, Steps: []fleetStep{{In: green, Put: public}},
+			Settings: exclusive,
+			Spokes:   []spokeSettings{withWWW(blue, ""), {Name: green}},
+			Steps:    []fleetStep{{In: green, Put: public}},
 		},
 		"the cache lacks the internal name": {
 			Settings: exclusive, Spokes: []spokeSettings{{Name: green, Cached: true}, withWWW(blue, "")},
@@ -95,7 +108,9 @@ func ownerHistories() map[string]*fleetHistory {
 			Steps: []fleetStep{{In: red, Share: "true"}, {In: red, TakeOver: &takeOver{From: blue}}},
 		},
 		"a cluster copies the owner ID of the second priority": {
-			Settings: exclusive, Spokes: []spokeSettings{withWWW(blue, "10"), withWWW(green, "20")}, Steps: []fleetStep{{In: green, Copy: true}},
+			Settings: exclusive,
+			Spokes:   []spokeSettings{withWWW(blue, "10"), withWWW(green, "20")},
+			Steps:    []fleetStep{{In: green, Copy: true}},
 		},
 		"a shared name is taken over, and needs another type of record": {
 			Spokes: []spokeSettings{{Name: blue, Namespace: "b", Share: "true", Apps: []app{{Host: www, Address: "CNAME"}}}, withWWW(green, "")},

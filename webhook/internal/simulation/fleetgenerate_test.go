@@ -29,19 +29,26 @@ func generateFleet(seed uint64) *fleetHistory {
 	g.hosts = append([]string{www}, maybe(r, 40, []string{shop}, []string{challenge}, []string{"*." + parentZone})...)
 	g.sharings = pick(r, []sharing{"false"}, []sharing{"true", "true", "true", "false"}, []sharing{"true", "10", "10", "20", "20", "false"})
 	g.Settings = fleetSettings{
-		Exclusive: r.chance(50), ToHub: r.chance(60), Labelled: r.chance(60), TXTPrefix: maybe(r, 80, "_owner-%{record_type}."),
-		Heartbeat: r.chance(50), Encrypted: r.chance(10),
+		Exclusive: r.chance(50),
+		ToHub:     r.chance(60),
+		Labelled:  r.chance(60),
+		TXTPrefix: maybe(r, 80, "_owner-%{record_type}."),
+		Heartbeat: r.chance(50),
+		Encrypted: r.chance(10),
 	}
+
 	for _, name := range g.names {
 		g.addSpoke(name)
 	}
+
 	for range pick(r, 1, 2, 2, 3, 3, 4, 6) {
 		pair := some(r, 2, g.names...)
 		for _, step := range g.steps(pair[0], pair[1]) {
 			if step.Wait == 0 {
 				step.Wait = time.Duration(pick(r, 0, 0, 1, 4, 12, 12, 25, 45)) * time.Second
 			}
-			g.Steps, g.states[step.In] = append(g.Steps, step), g.states[step.In].after(step)
+			g.Steps = append(g.Steps, step)
+			g.states[step.In] = g.states[step.In].after(step)
 		}
 	}
 	return &g.fleetHistory
@@ -50,22 +57,30 @@ func generateFleet(seed uint64) *fleetHistory {
 func (g *fleetGenerator) addSpoke(name string) {
 	r := g.random
 	s := spokeSettings{
-		Name: name, Namespace: maybe(r, 30, "b"), Cached: r.chance(20), Stopped: r.chance(10), Share: pick(r, g.sharings...),
-		Latency: maybe(r, 30, 900*time.Millisecond), MaxWait: maybe(r, 25, 10*time.Second),
+		Name:      name,
+		Namespace: maybe(r, 30, "b"),
+		Cached:    r.chance(20),
+		Stopped:   r.chance(10),
+		Share:     pick(r, g.sharings...),
+		Latency:   maybe(r, 30, 900*time.Millisecond),
+		MaxWait:   maybe(r, 25, 10*time.Second),
 	}
 	for _, host := range g.hosts {
 		if r.chance(70) {
 			s.Apps = append(s.Apps, *g.app(host))
 		}
 	}
-	g.Spokes, g.states[name] = append(g.Spokes, s), s.initialState()
+	g.Spokes = append(g.Spokes, s)
+	g.states[name] = s.initialState()
 }
 
 func (g *fleetGenerator) app(host string) *app {
 	r := g.random
 	return &app{
-		Host: host, Class: maybe(r, 55, bothViews, bothViews, onlyPublic), Address: maybe(r, 30, "second", "dual-stack", "CNAME"),
-		Share: maybe(r, 15, g.sharings...),
+		Host:    host,
+		Class:   maybe(r, 55, bothViews, bothViews, onlyPublic),
+		Address: maybe(r, 30, "second", "dual-stack", "CNAME"),
+		Share:   maybe(r, 15, g.sharings...),
 	}
 }
 
@@ -74,14 +89,18 @@ const untilLost = leaveOutAfter + 35*time.Second
 
 // steps returns the steps of one event, such as the move of a name to another cluster.
 func (g *fleetGenerator) steps(in, other string) []fleetStep {
-	r, state := g.random, g.states[in]
+	r := g.random
+	state := g.states[in]
 	host := pick(r, g.hosts...)
 	if !state.works() && r.chance(50) {
 		return []fleetStep{{In: in, Delete: maybe(r, 40, host), Start: true, Reconnect: true, Pause: r.chance(15)}}
 	}
-	put, remove := fleetStep{In: other, Put: g.app(host)}, fleetStep{In: in, Delete: host}
+
+	put := fleetStep{In: other, Put: g.app(host)}
+	remove := fleetStep{In: in, Delete: host}
 	stop := fleetStep{In: in, Stop: true, Delete: maybe(r, 40, host), Wait: maybe(r, 60, untilLost)}
 	take := fleetStep{In: other, TakeOver: &takeOver{From: in, DeleteUnrequested: r.chance(40), Stopped: r.chance(80)}}
+
 	switch r.IntN(19) {
 	case 0, 1, 2:
 		return []fleetStep{put}

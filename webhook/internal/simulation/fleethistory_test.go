@@ -90,10 +90,20 @@ func (s spokeSettings) initialState() spokeState {
 }
 
 func (s spokeState) after(step fleetStep) spokeState {
-	s.stopped = (s.stopped || step.Stop || step.Rebuild) && !step.Start
-	s.paused = step.Pause || s.paused && !step.Reconnect
+	if step.Start {
+		s.stopped = false
+	} else if step.Stop || step.Rebuild {
+		s.stopped = true
+	}
+	if step.Pause {
+		s.paused = true
+	} else if step.Reconnect {
+		s.paused = false
+	}
+
 	s.apps = slices.DeleteFunc(slices.Clone(s.apps), func(a app) bool {
-		return a.Host == step.Delete || step.Put != nil && a.Host == step.Put.Host
+		isReplaced := step.Put != nil && a.Host == step.Put.Host
+		return a.Host == step.Delete || isReplaced
 	})
 	if step.Put != nil {
 		s.apps = append(s.apps, *step.Put)
@@ -117,9 +127,11 @@ func (h *fleetHistory) valid() bool {
 	exists := func(name string) bool {
 		return slices.ContainsFunc(h.Spokes, func(s spokeSettings) bool { return s.Name == name })
 	}
-	return len(h.Spokes) > 0 && !slices.ContainsFunc(h.Steps, func(s fleetStep) bool {
-		return !exists(s.In) || s.TakeOver != nil && !exists(s.TakeOver.From)
-	})
+	namesMissingCluster := func(s fleetStep) bool {
+		takesFromMissing := s.TakeOver != nil && !exists(s.TakeOver.From)
+		return !exists(s.In) || takesFromMissing
+	}
+	return len(h.Spokes) > 0 && !slices.ContainsFunc(h.Steps, namesMissingCluster)
 }
 
 // hosts returns all host names that occur in the history.

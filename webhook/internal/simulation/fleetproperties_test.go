@@ -32,10 +32,12 @@ func (f *fleet) checkChange(c nameChange) {
 		check(neverReturns, !c.returnsTo(s), "has returned to "+s.Name)
 		check(noGap, !c.interrupts(s), "is still requested by "+s.Name)
 	}
+
 	if c.before.has(c.by.Name) && !c.after.has(c.by.Name) {
 		c.by.releasedAt[c.at.host] = time.Now()
 	}
-	if isNew := !c.before.has(c.by.Name) && c.after.has(c.by.Name); isNew && c.by.takesFrom == "" {
+	isNew := !c.before.has(c.by.Name) && c.after.has(c.by.Name)
+	if isNew && c.by.takesFrom == "" {
 		shares := c.by.ever(c.by.recent(), c.at, request.shares)
 		isUnnoticed := c.before.parts == nil && (f.mayMissOthers(c.by.spoke) || f.reliesOnHost(c.by.spoke, c.at))
 		check(othersUnchanged, isUnnoticed || !f.isTaken(c.at, c.by.spoke, shares), "belongs to another cluster")
@@ -56,7 +58,8 @@ func (c nameChange) respects(s *spoke) bool {
 	case reflect.DeepEqual(before, after):
 		return true
 	}
-	isLeftOut := after.Values == nil || after.Away && slices.Equal(before.Values, after.Values)
+	isMarkedAway := after.Away && slices.Equal(before.Values, after.Values)
+	isLeftOut := after.Values == nil || isMarkedAway
 	return isLeftOut && (before.Away || s.mayBeSilent())
 }
 
@@ -65,9 +68,14 @@ func (c nameChange) returnsTo(s *spoke) bool {
 	isNew := func(value string) bool {
 		return slices.Contains(c.after.answer, value) && !slices.Contains(c.before.answer, value)
 	}
-	if !slices.ContainsFunc(c.after.parts[s.Name].Values, isNew) || s.hasFormerHeartbeat(c.at.server) && !c.before.parts[s.Name].Away {
+	if !slices.ContainsFunc(c.after.parts[s.Name].Values, isNew) {
 		return false
 	}
+	mayBeFromBeforeRebuild := s.hasFormerHeartbeat(c.at.server) && !c.before.parts[s.Name].Away
+	if mayBeFromBeforeRebuild {
+		return false
+	}
+
 	// Other clusters have to rely on what a silent one has stored, until they miss its heartbeats.
 	states := s.within(spokeReactionTime)
 	if s != c.by.spoke && s.mayBeSilent() {

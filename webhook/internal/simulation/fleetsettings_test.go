@@ -27,7 +27,8 @@ func (c fleetSettings) historyOf(s spokeSettings) *history {
 		Labelled: c.Labelled, Latency: s.Latency, MaxWait: s.MaxWait,
 	}
 	if c.Encrypted {
-		in.EncryptionKey, in.Labelled = strings.Repeat("k", 32), false
+		in.EncryptionKey = strings.Repeat("k", 32)
+		in.Labelled = false
 	}
 	return &history{Installation: in}
 }
@@ -55,6 +56,7 @@ func (c fleetSettings) fileOf(s spokeSettings, share sharing) *config.File {
 		public.Action, public.Target = policy.Rewrite, "hub"
 	}
 	dropPublic := policy.Rule{Match: policy.Match{IngressClasses: []string{onlyPublic}}, Action: policy.Drop}
+
 	f := c.historyOf(s).file(configuration{
 		Views: []viewSettings{
 			{Name: "internal", Server: internalServer, Rules: []policy.Rule{dropPublic, keep}},
@@ -63,7 +65,9 @@ func (c fleetSettings) fileOf(s spokeSettings, share sharing) *config.File {
 		Targets: map[string]policy.Target{"hub": {Static: []string{hubAddress}}},
 		Names:   policy.Names{Exclusive: c.Exclusive}, Overrides: policy.Overrides{Share: new(true)},
 	})
-	f.Views[internalServer].Zones, f.Rails.LeaveOutAfter, f.Heartbeat = []string{parentZone}, leaveOutAfter, c.Heartbeat
+	f.Views[internalServer].Zones = []string{parentZone}
+	f.Rails.LeaveOutAfter = leaveOutAfter
+	f.Heartbeat = c.Heartbeat
 	return f
 }
 
@@ -87,7 +91,8 @@ func (s *spoke) world() (w world) {
 	w.identity = s.identity
 	for _, a := range s.state().apps {
 		o := ingress(strings.NewReplacer("*", "any", "_", "").Replace(a.Host), a.Host, s.addressesOf(a)...)
-		o.Namespace, o.Class = cmp.Or(s.Namespace, "a"), cmp.Or(a.Class, "internal")
+		o.Namespace = cmp.Or(s.Namespace, "a")
+		o.Class = cmp.Or(a.Class, "internal")
 		if a.Share != "" {
 			o.Annotations = map[string]string{prefix + "webhook-share": string(a.Share)}
 		}
@@ -107,11 +112,12 @@ func (r request) shares() bool { return r.share != nil }
 
 func (s *spoke) requestIn(state spokeState, at name) request {
 	i := slices.IndexFunc(state.apps, func(a app) bool { return a.Host == at.host })
-	dropped := [fleetServers]string{internalServer: onlyPublic, publicServer: ""}[at.server]
-	if i < 0 || state.apps[i].Class == dropped {
+	droppedClass := [fleetServers]string{internalServer: onlyPublic, publicServer: ""}
+	if i < 0 || state.apps[i].Class == droppedClass[at.server] {
 		return request{}
 	}
-	r := request{s.addressesOf(state.apps[i]), cmp.Or(state.apps[i].Share, state.share).inRule()}
+	requested := state.apps[i]
+	r := request{values: s.addressesOf(requested), share: cmp.Or(requested.Share, state.share).inRule()}
 	if at.server == publicServer && s.common.ToHub {
 		r.values = []string{hubAddress}
 	}

@@ -51,6 +51,7 @@ func (s *spoke) enter(ctx context.Context, next spokeState) {
 	s.statesMu.Lock()
 	s.states = append(s.states, next)
 	s.statesMu.Unlock()
+
 	faults := map[fault]bool{}
 	for _, server := range next.unreachable {
 		faults[fault{serverDown, strconv.Itoa(server)}] = true
@@ -59,13 +60,15 @@ func (s *spoke) enter(ctx context.Context, next spokeState) {
 	if s.webhook == nil || !slices.Equal(last.apps, next.apps) {
 		s.setWorld(s.world())
 	}
+
 	switch {
-	case next.stopped:
+	case next.stopped: // the webhook was stopped above
 	case s.webhook == nil:
 		s.startedAt, s.webhook = time.Now(), s.startWebhook(ctx, s.network, s.configuration(), s.log)
 	case next.share != last.share:
 		must(0, s.webhook.Use(ctx, s.configuration(), false))
 	}
+
 	switch {
 	case next.paused:
 		s.pause()
@@ -80,7 +83,10 @@ func (s *spoke) startExternalDNS(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	var externalDNS sync.WaitGroup
 	externalDNS.Go(func() { s.synchronize(ctx, fleetInterval) })
-	s.stopExternalDNS = func() { cancel(); externalDNS.Wait() }
+	s.stopExternalDNS = func() {
+		cancel()
+		externalDNS.Wait()
+	}
 }
 
 func (s *spoke) pause() {
@@ -104,7 +110,8 @@ const spokeReactionTime = fleetInterval + 10*time.Second
 
 // recent returns the states that the cluster's records may still follow: the last one that it has certainly processed, and all later ones.
 func (s *spoke) recent() []spokeState {
-	all, worksUntil := s.allStates(), time.Now()
+	all := s.allStates()
+	worksUntil := time.Now()
 	for i, state := range slices.Backward(all) {
 		if !state.works() {
 			worksUntil = state.since

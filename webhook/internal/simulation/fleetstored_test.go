@@ -50,18 +50,23 @@ func (all records) valuesOf(name, typ string) []string {
 func (f *fleet) read(at name, zone records) (n storedName) {
 	var owners []string
 	for _, typ := range []string{"A", "AAAA", "CNAME"} {
-		values, texts := zone.valuesOf(at.host, typ), zone.valuesOf(f.spokes[0].registry.TextName(at.host, typ), "TXT")
+		values := zone.valuesOf(at.host, typ)
+		texts := zone.valuesOf(f.spokes[0].registry.TextName(at.host, typ), "TXT")
 		if len(texts) != min(1, len(values)) {
 			f.violated(ownershipIntact, at, "has the %s records %v with the ownership records %v", typ, values, texts)
 		}
 		for _, text := range texts {
-			owners = append(owners, must(endpoint.NewLabelsFromString(text, []byte(f.spokes[0].Installation.EncryptionKey)))[endpoint.OwnerLabelKey])
+			key := []byte(f.spokes[0].Installation.EncryptionKey)
+			labels := must(endpoint.NewLabelsFromString(text, key))
+			owners = append(owners, labels[endpoint.OwnerLabelKey])
 		}
 		n.answer = append(n.answer, values...)
 	}
 	slices.Sort(n.answer)
+
 	entries := zone.valuesOf(strings.Replace("_shared."+at.host, ".*", "-any", 1), "TXT")
-	n.shared, owners = entries != nil, slices.Compact(owners)
+	n.shared = entries != nil
+	owners = slices.Compact(owners)
 	switch {
 	case len(owners) > 1 || n.shared != slices.Contains(owners, share.Owner):
 		f.violated(ownershipIntact, at, "has the owners %v, and the records of clusters %v", owners, entries)
@@ -90,7 +95,9 @@ func (f *fleet) readParts(at name, entries []string) map[string]part {
 		decoder := json.NewDecoder(strings.NewReader(strings.TrimPrefix(text, "spokedns-share/1 ")))
 		decoder.DisallowUnknownFields()
 		err := decoder.Decode(&entry)
-		p, unowned := part{Priority: entry.Priority, Away: entry.Away}, 0
+
+		p := part{Priority: entry.Priority, Away: entry.Away}
+		unowned := 0
 		for _, r := range entry.Records {
 			if r.Name == "" {
 				p.Values = append(p.Values, r.Values...)

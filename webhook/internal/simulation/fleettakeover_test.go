@@ -29,12 +29,15 @@ func (f *fleet) takeOver(ctx context.Context, t *testing.T, s *spoke, how takeOv
 	from := f.spoke(how.From)
 	how.Stopped = how.Stopped && from.state().stopped
 	hasHeartbeat := len(f.heartbeatsOf(from, internalServer))+len(f.heartbeatsOf(from, publicServer)) > 0
+
 	var dirs [fleetServers]string
 	var before [fleetServers]records
 	for server := range dirs {
-		dirs[server], before[server] = t.TempDir(), f.zones.servers[server].records()
+		dirs[server] = t.TempDir()
+		before[server] = f.zones.servers[server].records()
 		writeFile(dirs[server], "db."+parentZone, zoneText(before[server]))
 	}
+
 	args := []string{
 		"--config=" + writeFile(dirs[0], "views.yaml", s.takeoverConfiguration(dirs)), "--kubeconfig=" + s.kubeconfig(t, dirs[0]),
 		"--from-owner=" + how.From, fmt.Sprint("--delete-unrequested=", how.DeleteUnrequested),
@@ -43,7 +46,8 @@ func (f *fleet) takeOver(ctx context.Context, t *testing.T, s *spoke, how takeOv
 	var output strings.Builder
 	err := takeover.Run(ctx, "test", append(args, s.flags()...), strings.NewReader(""), &output, &output)
 	s.log.Info("TAKEOVER", "output", output.String(), "error", err)
-	n := f.networkOf(writer{s, how.From, before})
+
+	n := f.networkOf(writer{spoke: s, takesFrom: how.From, hasRead: before})
 	var after [fleetServers]records
 	for server, dir := range dirs {
 		files := must(zonefile.New(zonefile.Config{Directory: dir}))
@@ -65,16 +69,19 @@ func (f *fleet) checkTakeover(s *spoke, how takeOver, zones [fleetServers]record
 	}
 	if err != nil {
 		hasRun := slices.ContainsFunc(f.spoke(how.From).within(untilLost), func(state spokeState) bool { return !state.stopped })
-		if !hasRun && !mustRefuse || !strings.Contains(err.Error(), "running") {
+		mayRefuse := hasRun || mustRefuse
+		if !mayRefuse || !strings.Contains(err.Error(), "running") {
 			f.failures = append(f.failures, violation{takesOver, fmt.Sprintf("step %d fails: %v", f.step, err)})
 		}
 		return
 	}
+
 	for server, zone := range zones {
 		for _, host := range f.hosts {
 			at := name{server, host}
 			n := f.read(at, zone)
-			if n.has(how.From) && (n.shared || how.DeleteUnrequested || s.requestIn(s.state(), at).exists()) {
+			mustBeRemoved := n.shared || how.DeleteUnrequested || s.requestIn(s.state(), at).exists()
+			if n.has(how.From) && mustBeRemoved {
 				f.violated(takesOver, at, "still has %v", n)
 			}
 		}

@@ -40,9 +40,15 @@ func ingress(name, host string, addresses ...string) object {
 	return object{Name: name, Kind: "ingress", Namespace: "a", Class: "nginx", Hosts: []string{host}, Addresses: addresses}
 }
 
-func (o object) ofKind(kind string) object { o.Kind, o.Class = kind, ""; return o }
+func (o object) ofKind(kind string) object {
+	o.Kind, o.Class = kind, ""
+	return o
+}
 
-func (o object) ofClass(class string) object { o.Class = class; return o }
+func (o object) ofClass(class string) object {
+	o.Class = class
+	return o
+}
 
 func (o object) annotated(name, value string) object {
 	o.Annotations = map[string]string{prefix + name: value}
@@ -60,11 +66,20 @@ func (h *history) withView(name string, rules ...policy.Rule) *history {
 	return h
 }
 
-func (h *history) where(change func(*history)) *history { change(h); return h }
+func (h *history) where(change func(*history)) *history {
+	change(h)
+	return h
+}
 
-func (h *history) withSources(sources ...string) *history { h.Installation.Sources = sources; return h }
+func (h *history) withSources(sources ...string) *history {
+	h.Installation.Sources = sources
+	return h
+}
 
-func (h *history) withObjects(objects ...object) *history { h.Objects = objects; return h }
+func (h *history) withObjects(objects ...object) *history {
+	h.Objects = objects
+	return h
+}
 
 // then adds steps. The default for Wait is ten seconds.
 func (h *history) then(steps ...step) *history {
@@ -107,54 +122,100 @@ func viewHistories() map[string]*history {
 	highLatency := func(h *history) { h.Installation.Latency = 900 * time.Millisecond }
 	foreign := func(host, typ, value string) step { return step{Foreign: &foreignRecord{0, host, typ, value}} }
 	return map[string]*history{
-		"a name for one view stays out of the other during an outage": withRules().withView("internal").
-			withObjects(ingress("o1", www, "10.1.0.1").annotated("set-identifier", "internal")).then(begin(serverDown, "1")),
-		"a name leaves a view when its set identifier names another view": withRules().withView("internal").
+		"a name for one view stays out of the other during an outage": withRules().
+			withView("internal").
+			withObjects(ingress("o1", www, "10.1.0.1").annotated("set-identifier", "internal")).
+			then(begin(serverDown, "1")),
+
+		"a name leaves a view when its set identifier names another view": withRules().
+			withView("internal").
 			withObjects(ingress("o1", www, "10.1.0.1")).
 			then(step{Put: new(ingress("o1", www, "10.1.0.1").annotated("set-identifier", "internal")), Wait: time.Minute}),
-		"a new address stays out of the view that its record leaves": withRules().withView("internal").
-			where(func(h *history) { h.Installation.Sources = []string{"crd"} }).withObjects(ingress("o1", www, "10.1.0.1").ofKind("crd")).
+
+		"a new address stays out of the view that its record leaves": withRules().
+			withView("internal").
+			where(func(h *history) { h.Installation.Sources = []string{"crd"} }).
+			withObjects(ingress("o1", www, "10.1.0.1").ofKind("crd")).
 			then(step{Put: new(ingress("o1", www, "10.1.0.2").ofKind("crd").annotated("set-identifier", "public")), Wait: time.Minute}),
-		"changes that were planned before views were swapped are not made": withRules(toHub()).withView("internal").where(highLatency).
-			then(step{Put: new(ingress("o1", www, "10.1.0.1")), Wait: 2 * time.Second}).reloads(0, swapViews),
-		"a name is deleted after views were swapped": withRules(dropInternal()).withView("internal").
-			withObjects(ingress("o1", www, "10.1.0.1").ofClass("nginx-internal")).then(step{Delete: "o1"}).reloads(0, swapViews),
+
+		"changes that were planned before views were swapped are not made": withRules(toHub()).
+			withView("internal").
+			where(highLatency).
+			then(step{Put: new(ingress("o1", www, "10.1.0.1")), Wait: 2 * time.Second}).
+			reloads(0, swapViews),
+
+		"a name is deleted after views were swapped": withRules(dropInternal()).
+			withView("internal").
+			withObjects(ingress("o1", www, "10.1.0.1").ofClass("nginx-internal")).
+			then(step{Delete: "o1"}).
+			reloads(0, swapViews),
+
 		"a reload can add evenWithoutAddress while a label filter is set": withRules().
 			where(func(h *history) { h.Installation.LabelFilter = "tier!=back" }).
-			withObjects(ingress("o1", www)).reloads(0, func(c *configuration) { c.Views[0].Rules = []policy.Rule{toHubEvenWithoutAddress()} }),
+			withObjects(ingress("o1", www)).
+			reloads(0, func(c *configuration) { c.Views[0].Rules = []policy.Rule{toHubEvenWithoutAddress()} }),
+
 		"a renamed target is still checked": withRules(toHub()).
 			where(hubFollows("pair", &policy.Check{TCP: 80, Every: time.Second, Failures: 1})).
-			withObjects(ingress("o1", www, "10.1.0.1")).reloads(0, func(c *configuration) { swapTargets(c, "hub", "edge") }).
+			withObjects(ingress("o1", www, "10.1.0.1")).
+			reloads(0, func(c *configuration) { swapTargets(c, "hub", "edge") }).
 			then(step{Begin: &fault{addressDown, "203.0.113.41"}, Wait: time.Minute}),
-		"an address stays if no CNAME can replace it": withRules(toHub()).where(hubFollows("edge", nil)).
+
+		"an address stays if no CNAME can replace it": withRules(toHub()).
+			where(hubFollows("edge", nil)).
 			withObjects(ingress("o1", www, "10.1.0.1")).
 			then(foreign(www, "TXT", "site-verification=1"), step{Move: &move{"edge", []string{"edge.example.net"}}}),
-		"an address stays if external-dns cannot create its replacement": withRules().withObjects(ingress("o1", www, "10.1.0.1")).
+
+		"an address stays if external-dns cannot create its replacement": withRules().
+			withObjects(ingress("o1", www, "10.1.0.1")).
 			then(foreign(www, "AAAA", "2001:db8:f::1"), step{Put: new(ingress("o1", www, "lb1.example.net"))}),
-		"an address stays if another program has the record of its new family": withRules().withObjects(ingress("o1", www, "2001:db8:1::1")).
+
+		"an address stays if another program has the record of its new family": withRules().
+			withObjects(ingress("o1", www, "2001:db8:1::1")).
 			then(foreign(www, "A", "198.18.0.1"), step{Put: new(ingress("o1", www, "198.51.100.1"))}),
-		"a record is deleted beside that of another program": withRules().withObjects(ingress("o1", www, "10.1.0.1")).
+
+		"a record is deleted beside that of another program": withRules().
+			withObjects(ingress("o1", www, "10.1.0.1")).
 			then(foreign(www, "AAAA", "2001:db8:f::1"), step{Delete: "o1"}),
-		"a record that replaces a deleted one is not deleted": withRules().where(func(h *history) {
-			h.Installation.SlowInterval, h.Config.Rails = true, &config.Rails{MaxDeleteShare: 1, MaxDeleteMin: 1, LeaveOutAfter: time.Minute}
-		}).withObjects(ingress("o1", www, "10.1.0.1")).then(step{Delete: "o1", Wait: 20 * time.Second}, foreign(www, "A", "198.18.0.1")),
-		"a held name does not adopt a record that external-dns has not seen": withRules().where(highLatency).
+
+		"a record that replaces a deleted one is not deleted": withRules().
+			where(func(h *history) {
+				h.Installation.SlowInterval = true
+				h.Config.Rails = &config.Rails{MaxDeleteShare: 1, MaxDeleteMin: 1, LeaveOutAfter: time.Minute}
+			}).
+			withObjects(ingress("o1", www, "10.1.0.1")).
+			then(step{Delete: "o1", Wait: 20 * time.Second}, foreign(www, "A", "198.18.0.1")),
+
+		"a held name does not adopt a record that external-dns has not seen": withRules().
+			where(highLatency).
 			withObjects(ingress("o1", www, "10.1.0.1").annotated("webhook-view", "lab")).
 			then(step{Restart: true, Wait: 1100 * time.Millisecond}, step{Restart: true, Foreign: &foreignRecord{0, www, "A", "198.18.0.1"}}),
-		"an ownership record in the parent zone stays with its record": withRules().withObjects(ingress("o1", childZone, "10.1.0.1")).
+
+		"an ownership record in the parent zone stays with its record": withRules().
+			withObjects(ingress("o1", childZone, "10.1.0.1")).
 			then(begin(updatesRejected, "zone "+childZone), step{Delete: "o1", Wait: time.Minute}),
+
 		"no record is created without its ownership record in the parent zone": withRules().
 			then(begin(updatesRejected, "zone "+parentZone), step{Put: new(ingress("o1", childZone, "10.1.0.1"))}),
+
 		"no ownership record is left in the parent zone": withRules().
 			then(begin(updatesRejected, "zone "+childZone), step{Put: new(ingress("o1", childZone, "10.1.0.1"))}),
-		"the name of a child zone can get a set identifier": withRules().where(func(h *history) { h.Installation.SetIDs = true }).
+
+		"the name of a child zone can get a set identifier": withRules().
+			where(func(h *history) { h.Installation.SetIDs = true }).
 			withObjects(ingress("o1", childZone, "10.1.0.1")).
 			then(step{Put: new(ingress("o1", childZone, "10.1.0.1").annotated("set-identifier", "blue"))}),
+
 		"a new TTL of a child zone's shared name is not reverted": withRules(policy.Rule{
 			Action: policy.Rewrite, Target: "hub", Share: &policy.Share{Mode: policy.ShareAll},
-		}).where(func(h *history) { h.Installation.SlowInterval = true }).where(highLatency).withObjects(ingress("o1", childZone, "10.1.0.1")).
+		}).
+			where(func(h *history) { h.Installation.SlowInterval = true }).
+			where(highLatency).
+			withObjects(ingress("o1", childZone, "10.1.0.1")).
 			then(step{Wait: 25 * time.Second}, step{Put: new(ingress("o1", childZone, "10.1.0.1").annotated("ttl", "20")), Wait: time.Millisecond}),
-		"a failed update is not forgotten when another name changes": withRules().where(func(h *history) { h.Installation.SlowInterval = true }).
+
+		"a failed update is not forgotten when another name changes": withRules().
+			where(func(h *history) { h.Installation.SlowInterval = true }).
 			withObjects(ingress("o1", www, "10.1.0.1"), ingress("o2", shop, "10.1.0.2")).
 			then(begin(updatesRejected, www), step{Put: new(ingress("o1", www, "198.51.100.1")), Wait: 50 * time.Second},
 				step{Put: new(ingress("o2", shop, "10.1.1.2")), Wait: time.Second}),
@@ -163,109 +224,194 @@ func viewHistories() map[string]*history {
 
 // objectHistories returns regression cases in which objects share a host, or the webhook and external-dns see an object differently.
 func objectHistories() map[string]*history {
-	public, internal := ingress("o1", www, "198.51.100.1"), ingress("o2", www, "10.1.0.2").ofClass("nginx-internal")
+	public := ingress("o1", www, "198.51.100.1")
+	internal := ingress("o2", www, "10.1.0.2").ofClass("nginx-internal")
 	route := object{Name: "o3", Kind: "httproute", Namespace: "a", Hosts: []string{www}, Gateways: []string{"inner", "outer"}}
 	exclude := func(by exclusion) func(*history) { return func(h *history) { h.Exclusion = by } }
 	longIdleWait := func(h *history) { h.Installation.MaxWait, h.Installation.IdleWait = 2*time.Second, 5*time.Minute }
 	byAddress := policy.Rule{Match: policy.Match{TargetCIDRs: []string{"10.1.0.0/16"}}, Action: policy.Rewrite, Target: "hub"}
 	return map[string]*history{
-		"the address of a deleted object is not attributed to another object": withRules(dropInternal()).withObjects(public, internal).
+		"the address of a deleted object is not attributed to another object": withRules(dropInternal()).
+			withObjects(public, internal).
 			then(begin(externalDNSLags, ""), step{Delete: "o2"}),
-		"the former address of an object does not get its new class": withRules(dropInternal()).withObjects(internal).
+
+		"the former address of an object does not get its new class": withRules(dropInternal()).
+			withObjects(internal).
 			then(begin(externalDNSLags, ""), step{Put: new(ingress("o2", www, "198.51.100.2"))}),
+
 		"an object that the filters exclude now does not get its new class": withRules(dropInternal()).
-			where(func(h *history) { h.Installation.LabelFilter = "!" + excludedLabel }).withObjects(internal).
+			where(func(h *history) { h.Installation.LabelFilter = "!" + excludedLabel }).
+			withObjects(internal).
 			then(begin(externalDNSLags, ""), step{Put: &object{
 				Name: "o2", Kind: "ingress", Namespace: "a", Class: "nginx", Hosts: internal.Hosts, Addresses: internal.Addresses,
 				Labels: map[string]string{excludedLabel: "true"},
 			}}),
+
 		"objects whose CRD is missing are not published together": withRules(policy.Rule{Match: policy.Match{TargetCIDRs: []string{"10.0.0.0/8"}},
-			Action: policy.Drop}).withSources("crd").withObjects(public.ofKind("crd"), internal.ofKind("crd")).
+			Action: policy.Drop}).
+			withSources("crd").
+			withObjects(public.ofKind("crd"), internal.ofKind("crd")).
 			then(begin(externalDNSLags, ""), begin(crdMissing, "crd")),
-		"all objects of a new CRD are read before one is published": withRules(toHub()).withSources("traefik-proxy").
+
+		"all objects of a new CRD are read before one is published": withRules(toHub()).
+			withSources("traefik-proxy").
 			withObjects(ingress("o2", www).ofKind("ingressroute")).
 			then(step{Wait: 6 * time.Second}, step{Begin: &fault{crdMissing, "ingressroute"}, Wait: 6 * time.Second},
 				step{Put: new(public.ofKind("ingressroute").annotated("webhook-target", "keep")), Wait: time.Millisecond}),
-		"a name stays until external-dns notices the address again": withRules().withObjects(public).where(func(h *history) {
-			h.Config.Rails = &config.Rails{MaxDeleteShare: 1, MaxDeleteMin: 1, KeepAddresses: time.Hour, LeaveOutAfter: time.Minute}
-		}).then(begin(addressLost, "o1"), begin(externalDNSLags, ""), step{End: &fault{addressLost, "o1"}}),
+
+		"a name stays until external-dns notices the address again": withRules().
+			withObjects(public).
+			where(func(h *history) {
+				h.Config.Rails = &config.Rails{MaxDeleteShare: 1, MaxDeleteMin: 1, KeepAddresses: time.Hour, LeaveOutAfter: time.Minute}
+			}).
+			then(begin(addressLost, "o1"), begin(externalDNSLags, ""), step{End: &fault{addressLost, "o1"}}),
+
 		"a name stays under a rule by address while the address is lost": withRules(byAddress, policy.Rule{Action: policy.Drop}).
-			withObjects(ingress("o1", www, "10.1.0.1")).then(begin(addressLost, "o1")),
-		"an object that cannot be read does not change the kind that is published": withRules().withSources("ingress", "service").
-			withObjects(public, internal.ofKind("service")).then(step{Begin: &fault{forbidden, "ingress"}, Wait: time.Minute}),
-		"an older object that a filter excludes does not contribute its address": withRules().withSources("ingress", "crd").
+			withObjects(ingress("o1", www, "10.1.0.1")).
+			then(begin(addressLost, "o1")),
+
+		"an object that cannot be read does not change the kind that is published": withRules().
+			withSources("ingress", "service").
+			withObjects(public, internal.ofKind("service")).
+			then(step{Begin: &fault{forbidden, "ingress"}, Wait: time.Minute}),
+
+		"an older object that a filter excludes does not contribute its address": withRules().
+			withSources("ingress", "crd").
 			where(exclude(byLabelFilter)).
 			withObjects(internal.excluded(), public.ofKind("crd")),
-		"a dropped object without an address does not keep a name": withRules(toHubEvenWithoutAddress()).where(exclude(byLabelRule)).
-			withObjects(public, ingress("o2", www).excluded()).then(step{Delete: "o1"}),
-		"a dropped object does not hide the address of a pod": withRules().withSources("ingress", "pod").where(exclude(byLabelRule)).
+
+		"a dropped object without an address does not keep a name": withRules(toHubEvenWithoutAddress()).
+			where(exclude(byLabelRule)).
+			withObjects(public, ingress("o2", www).excluded()).
+			then(step{Delete: "o1"}),
+
+		"a dropped object does not hide the address of a pod": withRules().
+			withSources("ingress", "pod").
+			where(exclude(byLabelRule)).
 			withObjects(public.ofKind("pod"), internal.excluded()),
-		"a dropped address does not drop the TXT record of another object": withRules().withSources("ingress", "crd").
+
+		"a dropped address does not drop the TXT record of another object": withRules().
+			withSources("ingress", "crd").
 			where(exclude(byAddressRule)).
 			withObjects(object{Name: "o1", Kind: "crd", Namespace: "a", Hosts: []string{www}, Text: "v=spf1 -all"},
 				ingress("o2", www, "10.66.0.2").excluded()),
+
 		"a new object does not match by the address that another object has published": withRules(byAddress).
 			withObjects(public, ingress("o2", www)),
-		"a dropped address does not drop a router": withRules(toHubEvenWithoutAddress()).withSources("ingress", "traefik-proxy").
+
+		"a dropped address does not drop a router": withRules(toHubEvenWithoutAddress()).
+			withSources("ingress", "traefik-proxy").
 			where(exclude(byAddressRule)).
 			withObjects(ingress("o1", www).ofKind("ingressroute"), ingress("o2", www, "10.66.0.2").excluded()),
-		"a Route has no address of a Gateway that a filter excludes": withRules().withSources("gateway-httproute").withObjects(route).
-			where(func(h *history) { h.Installation.GatewayName = "outer" }).then(begin(addressLost, "outer")),
-		"a Service of a type that a filter excludes has no names": withRules().withSources("service").withObjects(public.ofKind("service")).
+
+		"a Route has no address of a Gateway that a filter excludes": withRules().
+			withSources("gateway-httproute").
+			withObjects(route).
+			where(func(h *history) { h.Installation.GatewayName = "outer" }).
+			then(begin(addressLost, "outer")),
+
+		"a Service of a type that a filter excludes has no names": withRules().
+			withSources("service").
+			withObjects(public.ofKind("service")).
 			where(func(h *history) { h.Installation.ServiceTypes = []string{"ClusterIP"} }),
+
 		"a Route's annotation with a trailing dot matches no listener's host": withRules(toHubEvenWithoutAddress()).
 			withSources("gateway-httproute").
 			withObjects(object{Name: "o1", Kind: "httproute", Namespace: "a", Hosts: []string{www}, Gateways: []string{"outer"}}.
 				annotated("hostname", shop+".")),
+
 		"an annotation with a prefix that external-dns does not read has no names": withRules(toHubEvenWithoutAddress()).
-			withObjects(public.annotated("hostname", shop)).where(func(h *history) { h.Installation.Prefix = olderPrefix }),
+			withObjects(public.annotated("hostname", shop)).
+			where(func(h *history) { h.Installation.Prefix = olderPrefix }),
+
 		"an Ingress without a class stays internal while the default class is missing": withRules(dropInternal(), toHubEvenWithoutAddress()).
-			where(func(h *history) { h.Config.Names.KnownClasses = true }).withObjects(internal.ofClass("")).then(begin(classMissing, "")),
+			where(func(h *history) { h.Config.Names.KnownClasses = true }).
+			withObjects(internal.ofClass("")).
+			then(begin(classMissing, "")),
+
 		"properties that external-dns has removed cause no updates": withRules().
 			withObjects(object{Name: "o1", Kind: "ingress", Namespace: "a", Hosts: []string{www, shop}, Addresses: public.Addresses}.
 				annotated("aws-weight", "5")),
+
 		"a refused object does not hasten a deletion beside the record of another program": withRules(toHubEvenWithoutAddress()).
 			where(exclude(byRefusal)).
 			withObjects(ingress("o1", www),
 				object{Name: "o2", Kind: "ingress", Namespace: excludedNamespace, Class: "nginx", Hosts: []string{www}}.excluded()).
 			then(step{Delete: "o1", Foreign: &foreignRecord{0, www, "AAAA", "2001:db8:f::1"}}),
+
 		"the set identifier of a refused object is not published for another object with its address": withRules().
-			withSources("ingress", "crd").where(exclude(byRefusal)).where(ownsApex).
+			withSources("ingress", "crd").
+			where(exclude(byRefusal)).
+			where(ownsApex).
 			withObjects(ingress("o1", parentZone, "lb1.example.net").ofKind("crd"), ingress("o2", parentZone, "10.1.0.2"),
 				object{Name: "o3", Kind: "ingress", Namespace: excludedNamespace, Hosts: []string{parentZone}, Addresses: internal.Addresses}.
-					annotated("set-identifier", "blue").excluded()).then(step{}),
-		"a dropped router does not drop a router of another kind": withRules().withSources("traefik-proxy").where(exclude(byAddressRule)).
+					annotated("set-identifier", "blue").excluded()).
+			then(step{}),
+
+		"a dropped router does not drop a router of another kind": withRules().
+			withSources("traefik-proxy").
+			where(exclude(byAddressRule)).
 			withObjects(ingress("o1", www, "10.66.0.1").ofKind("ingressrouteudp").excluded(), ingress("o2", www, "10.2.0.2").ofKind("ingressroute")),
-		"a dropped DNSEndpoint adds no properties to a rewritten record": withRules().withSources("crd", "traefik-proxy").
-			where(exclude(byAddressRule)).where(func(h *history) {
-			h.Config.Targets["hub"] = policy.Target{Static: []string{"203.0.113.20", "2001:db8::20"}}
-		}).withObjects(object{
-			Name: "o1", Kind: "crd", Namespace: "a", Hosts: []string{www}, Addresses: []string{"10.2.0.1"},
-			Annotations: map[string]string{prefix + "webhook-colour": "green", prefix + "webhook-target": "hub"},
-		}, ingress("o2", www, "10.66.0.2").ofKind("crd").excluded(), ingress("o3", www, "2001:db8:1::3").ofKind("ingressroute")),
-		"a held name keeps a record whose set identifier the server does not store": withRules().where(deletesSoon).
+
+		"a dropped DNSEndpoint adds no properties to a rewritten record": withRules().
+			withSources("crd", "traefik-proxy").
+			where(exclude(byAddressRule)).
+			where(func(h *history) {
+				h.Config.Targets["hub"] = policy.Target{Static: []string{"203.0.113.20", "2001:db8::20"}}
+			}).
+			withObjects(object{
+				Name: "o1", Kind: "crd", Namespace: "a", Hosts: []string{www}, Addresses: []string{"10.2.0.1"},
+				Annotations: map[string]string{prefix + "webhook-colour": "green", prefix + "webhook-target": "hub"},
+			}, ingress("o2", www, "10.66.0.2").ofKind("crd").excluded(), ingress("o3", www, "2001:db8:1::3").ofKind("ingressroute")),
+
+		"a held name keeps a record whose set identifier the server does not store": withRules().
+			where(deletesSoon).
 			withObjects(public.annotated("set-identifier", "blue")).
 			then(begin(externalDNSLags, ""), step{Put: new(ingress("o1", www, "10.1.0.2")), Wait: time.Minute}),
+
 		"the record of a former set identifier is not kept like a filtered one": withRules().
-			where(func(h *history) { h.Installation.SetIDs = true }).withObjects(public.annotated("set-identifier", "blue")).
+			where(func(h *history) { h.Installation.SetIDs = true }).
+			withObjects(public.annotated("set-identifier", "blue")).
 			then(step{Put: new(ingress("o1", www, "10.1.0.2").annotated("set-identifier", "green")), Wait: 25 * time.Second}),
+
 		"an unpublished CNAME does not give the name to another kind at the start": withRules(policy.Rule{Action: policy.Keep, Ready: true}).
 			withSources("ingress", "istio-virtualservice").
 			withObjects(ingress("o1", www, "lb1.example.net"), ingress("o2", www, "10.1.1.2").ofKind("virtualservice"),
 				ingress("o3", www, "10.1.0.3")),
-		"an address that is lost while the watch is interrupted is kept": withRules().where(deletesSoon).withObjects(public).
+
+		"an address that is lost while the watch is interrupted is kept": withRules().
+			where(deletesSoon).
+			withObjects(public).
 			then(step{Begin: &fault{forbidden, "ingress"}, Wait: time.Millisecond}, step{Begin: &fault{addressLost, "o1"}, Wait: time.Minute}),
-		"a filtered object does not keep the record of a pod": withRules().withSources("ingress", "pod").where(exclude(byLabelFilter)).
-			withObjects(public.excluded(), ingress("o2", www).ofKind("pod")).then(step{Delete: "o2", Wait: time.Minute}),
-		"a dropped object does not shorten the delay for the record of a pod": withRules().withSources("crd", "pod").where(exclude(byLabelRule)).
-			withObjects(public.ofKind("crd").excluded(), ingress("o2", www).ofKind("pod")).then(step{Delete: "o2"}),
+
+		"a filtered object does not keep the record of a pod": withRules().
+			withSources("ingress", "pod").
+			where(exclude(byLabelFilter)).
+			withObjects(public.excluded(), ingress("o2", www).ofKind("pod")).
+			then(step{Delete: "o2", Wait: time.Minute}),
+
+		"a dropped object does not shorten the delay for the record of a pod": withRules().
+			withSources("crd", "pod").
+			where(exclude(byLabelRule)).
+			withObjects(public.ofKind("crd").excluded(), ingress("o2", www).ofKind("pod")).
+			then(step{Delete: "o2"}),
+
 		"a dropped pod is not published for an unreadable object": withRules(
 			policy.Rule{Match: policy.Match{Namespaces: []string{"a"}}, Action: policy.Keep}, policy.Rule{Action: policy.Drop},
-		).withSources("ingress", "pod").withObjects(public, ingress("o2", www).ofKind("pod")).
+		).
+			withSources("ingress", "pod").
+			withObjects(public, ingress("o2", www).ofKind("pod")).
 			then(step{Begin: &fault{forbidden, "ingress"}, Wait: time.Minute}),
-		"the first pod is not delayed by idleWait": withRules().withSources("ingress", "pod").where(longIdleWait).withObjects(public).
+
+		"the first pod is not delayed by idleWait": withRules().
+			withSources("ingress", "pod").
+			where(longIdleWait).
+			withObjects(public).
 			then(step{Wait: 30 * time.Second}, step{Put: new(ingress("o2", shop).ofKind("pod"))}),
-		"a new object is not delayed by idleWait after external-dns was behind": withRules().where(longIdleWait).withObjects(public).
+
+		"a new object is not delayed by idleWait after external-dns was behind": withRules().
+			where(longIdleWait).
+			withObjects(public).
 			then(begin(externalDNSLags, ""), step{Put: new(ingress("o2", shop, "10.1.0.2")), Wait: 40 * time.Second}),
 	}
 }
@@ -280,43 +426,83 @@ func exposureHistories() map[string]*history {
 	return map[string]*history{
 		"a name stays while the Gateway of its rule has no address": withRules(
 			policy.Rule{Match: policy.Match{Gateways: []string{"infra/outer"}}, Action: policy.Keep},
-		).withSources("gateway-httproute").withObjects(route).then(loseAddress("outer")),
+		).
+			withSources("gateway-httproute").
+			withObjects(route).
+			then(loseAddress("outer")),
+
 		"a name stays while only its internal Gateway accepts the route": withRules(
 			policy.Rule{Match: policy.Match{Gateways: []string{"infra/outer"}}, Action: policy.Rewrite, Target: "hub"},
 			policy.Rule{Action: policy.Drop},
-		).withSources("gateway-httproute").withObjects(route).then(loseAddress("o1/outer")),
+		).
+			withSources("gateway-httproute").
+			withObjects(route).
+			then(loseAddress("o1/outer")),
+
 		"a name stays while only a Gateway with a forbidden target accepts the route": withRules(
 			policy.Rule{Match: policy.Match{Gateways: []string{"infra/inner"}}, Action: policy.Keep}, toHub(),
-		).where(func(h *history) { h.Config.Views[0].Addresses = policy.Addresses{"private"} }).
-			withSources("gateway-httproute").withObjects(route).then(loseAddress("o1/inner")),
-		"a name stays while only a Gateway that external-dns does not read accepts the route": withRules().where(func(h *history) {
-			h.Installation.GatewayName = "outer"
-			h.Config.Rails = &config.Rails{
-				MaxDeleteShare: 1, MaxDeleteMin: 20, DeleteAfter: 30 * time.Second, KeepAddresses: 100 * time.Second, LeaveOutAfter: time.Minute,
-			}
-		}).withSources("gateway-httproute").withObjects(route).then(loseAddress("o1/outer")),
-		"a name stays if only external-dns has read that its public Gateway rejects the route": withRules().where(public).
+		).
+			where(func(h *history) { h.Config.Views[0].Addresses = policy.Addresses{"private"} }).
+			withSources("gateway-httproute").
+			withObjects(route).
+			then(loseAddress("o1/inner")),
+
+		"a name stays while only a Gateway that external-dns does not read accepts the route": withRules().
+			where(func(h *history) {
+				h.Installation.GatewayName = "outer"
+				h.Config.Rails = &config.Rails{
+					MaxDeleteShare: 1, MaxDeleteMin: 20, DeleteAfter: 30 * time.Second, KeepAddresses: 100 * time.Second, LeaveOutAfter: time.Minute,
+				}
+			}).
+			withSources("gateway-httproute").
+			withObjects(route).
+			then(loseAddress("o1/outer")),
+
+		"a name stays if only external-dns has read that its public Gateway rejects the route": withRules().
+			where(public).
 			where(func(h *history) {
 				h.Installation.Latency, h.Installation.MaxWait = 900*time.Millisecond, 10*time.Second
 			}).
-			withSources("gateway-httproute").withObjects(route).
+			withSources("gateway-httproute").
+			withObjects(route).
 			then(step{Wait: 50 * time.Second}, step{Begin: &fault{addressLost, "o1/outer"}, Wait: time.Millisecond}),
-		"a name stays while its public Gateway rejects a route that cannot be read": withRules().where(public).
-			withSources("gateway-httproute").withObjects(route).then(begin(forbidden, "httproute"), loseAddress("o1/outer")),
+
+		"a name stays while its public Gateway rejects a route that cannot be read": withRules().
+			where(public).
+			withSources("gateway-httproute").
+			withObjects(route).
+			then(begin(forbidden, "httproute"), loseAddress("o1/outer")),
+
 		"a dropped Gateway does not decide about a host that it does not serve": withRules(
 			policy.Rule{Match: policy.Match{Gateways: []string{"infra/outer"}}, Action: policy.Drop},
-		).where(deletesSoon).where(ownsApex).withSources("gateway-httproute").
+		).
+			where(deletesSoon).
+			where(ownsApex).
+			withSources("gateway-httproute").
 			withObjects(object{Name: "o1", Kind: "httproute", Namespace: "a", Hosts: []string{parentZone}, Gateways: route.Gateways}).
 			then(loseAddress("o1/inner")),
-		"a name stays while its public Gateway has no address": withRules().where(public).withSources("gateway-httproute").withObjects(route).
+
+		"a name stays while its public Gateway has no address": withRules().
+			where(public).
+			withSources("gateway-httproute").
+			withObjects(route).
 			then(loseAddress("outer")),
-		"a name stays while its public object has no address": withRules().where(public).
-			withObjects(ingress("o1", www, "198.51.100.1"), ingress("o2", www, "10.1.0.2")).then(loseAddress("o1")),
-		"a name stays while its public router has no target": withRules().where(public).withSources("traefik-proxy").
+
+		"a name stays while its public object has no address": withRules().
+			where(public).
+			withObjects(ingress("o1", www, "198.51.100.1"), ingress("o2", www, "10.1.0.2")).
+			then(loseAddress("o1")),
+
+		"a name stays while its public router has no target": withRules().
+			where(public).
+			withSources("traefik-proxy").
 			withObjects(ingress("o1", www, "198.51.100.1").ofKind("ingressroute"), ingress("o2", www, "10.1.0.2").ofKind("ingressroute")).
 			then(loseAddress("o1")),
-		"a kept private address is removed when the view becomes public": withRules().withObjects(ingress("o1", www, "10.1.0.1")).
-			then(loseAddress("o1")).reloads(0, onlyPublic),
+
+		"a kept private address is removed when the view becomes public": withRules().
+			withObjects(ingress("o1", www, "10.1.0.1")).
+			then(loseAddress("o1")).
+			reloads(0, onlyPublic),
 	}
 }
 

@@ -11,11 +11,20 @@ func routeOn(gateways ...string) object {
 	return object{Name: "o1", Kind: "httproute", Namespace: "a", Hosts: []string{www}, Gateways: gateways}
 }
 
-func (o object) onListener(name string) object { o.Listener = name; return o }
+func (o object) onListener(name string) object {
+	o.Listener = name
+	return o
+}
 
-func (o object) in(namespace string) object { o.Namespace = namespace; return o }
+func (o object) in(namespace string) object {
+	o.Namespace = namespace
+	return o
+}
 
-func forAMinute(s step) step { s.Wait = time.Minute; return s }
+func forAMinute(s step) step {
+	s.Wait = time.Minute
+	return s
+}
 
 // onlyPublishing returns a history of routes whose view rewrites what matches, and drops the rest.
 func onlyPublishing(m policy.Match) *history {
@@ -27,65 +36,101 @@ func onlyPublishing(m policy.Match) *history {
 func unknownHistories() map[string]*history {
 	all := map[string]*history{}
 	for field, m := range map[string]policy.Match{
-		"gateways": {Gateways: []string{"infra/outer"}}, "gatewayClasses": {GatewayClasses: []string{"outer"}},
-		"gatewayLabelFilter": {GatewayLabelFilter: "gateway=outer"}, "targetCIDRs": {TargetCIDRs: []string{"198.51.100.0/24"}},
+		"gateways":           {Gateways: []string{"infra/outer"}},
+		"gatewayClasses":     {GatewayClasses: []string{"outer"}},
+		"gatewayLabelFilter": {GatewayLabelFilter: "gateway=outer"},
+		"targetCIDRs":        {TargetCIDRs: []string{"198.51.100.0/24"}},
 	} {
 		for _, f := range []fault{{objectMissing, "outer"}, {addressLost, "outer"}, {addressLost, "o1/outer"}} {
-			route, missing := routeOn("inner", "outer"), forAMinute(step{Begin: &f})
+			route := routeOn("inner", "outer")
+			missing := forAMinute(step{Begin: &f})
 			all[field+" keeps a name while "+f.String()] = onlyPublishing(m).withObjects(route).then(missing)
 			all[field+" keeps a name out while "+f.String()] = withRules(policy.Rule{Match: m, Action: policy.Drop}).
 				withSources("gateway-httproute").withObjects(route).then(missing)
 		}
 	}
+
 	public := ingress("o1", www, "198.51.100.1")
 	weighted := public.annotated("set-identifier", "blue")
 	weighted.Annotations[prefix+"webhook-weight"] = refusedWeight
 	nodePort := ingress("o2", www).ofKind("service")
 	nodePort.NodePort = true
 	maps.Copy(all, map[string]*history{
-		"a record stays if its weighted form is refused": withRules().where(func(h *history) { h.Installation.SetIDs = true }).
-			where(deletesSoon).withObjects(public).then(forAMinute(step{Put: &weighted})),
+		"a record stays if its weighted form is refused": withRules().
+			where(func(h *history) { h.Installation.SetIDs = true }).
+			where(deletesSoon).
+			withObjects(public).
+			then(forAMinute(step{Put: &weighted})),
+
 		"a name stays while its route moves between public listeners": onlyPublishing(policy.Match{Gateways: []string{"infra/outer/*t*"}}).
-			withObjects(routeOn("outer")).then(begin(statusLags, ""), forAMinute(step{Put: new(routeOn("outer").onListener("HTTP"))})),
+			withObjects(routeOn("outer")).
+			then(begin(statusLags, ""), forAMinute(step{Put: new(routeOn("outer").onListener("HTTP"))})),
+
 		"a name stays if only external-dns has missed that its allowed address is back": withRules().
 			where(func(h *history) { h.Config.Views[0].Addresses = policy.Addresses{"private"} }).
 			withObjects(public, ingress("o2", www, "10.1.0.2")).
 			then(begin(addressLost, "o2"), begin(externalDNSLags, ""), step{End: &fault{addressLost, "o2"}}),
-		"a name stays while its Gateway cannot be read": withRules(toHubEvenWithoutAddress()).withSources("gateway-httproute").
-			where(deletesSoon).withObjects(routeOn("outer")).
+
+		"a name stays while its Gateway cannot be read": withRules(toHubEvenWithoutAddress()).
+			withSources("gateway-httproute").
+			where(deletesSoon).
+			withObjects(routeOn("outer")).
 			then(begin(addressLost, "outer"), begin(forbidden, "parent"), step{Restart: true, Wait: 5 * time.Minute}),
+
 		"a kept IPv6 address stays if the view does not allow the target": withRules(
 			policy.Rule{Action: policy.Rewrite, Target: "hub", KeepIPv6: true},
-		).where(func(h *history) { h.Config.Views[0].Addresses = policy.Addresses{"2001:db8::/32"} }).
-			withObjects(ingress("o1", www, "2001:db8:1::1")).then(begin(addressLost, "o1")),
+		).
+			where(func(h *history) { h.Config.Views[0].Addresses = policy.Addresses{"2001:db8::/32"} }).
+			withObjects(ingress("o1", www, "2001:db8:1::1")).
+			then(begin(addressLost, "o1")),
+
 		"a shared CNAME stays if upsert-only cannot replace it": withRules(
 			policy.Rule{Action: policy.Keep, Share: &policy.Share{Mode: policy.ShareFirst, Priority: 10}},
-		).where(func(h *history) { h.Installation.Policy = "upsert-only" }).
-			withObjects(ingress("o1", www, "lb1.example.net")).then(forAMinute(step{}), step{Put: &public}),
-		"the address of a deleted Service is not taken for that of a node": withRules().withSources("service").
-			withObjects(public.ofKind("service").annotated("webhook-target", "hub"), nodePort).then(begin(externalDNSLags, ""), step{Delete: "o1"}),
-		"the address of a node is not taken for that of a Service that has lost its own": withRules().withSources("service").
+		).
+			where(func(h *history) { h.Installation.Policy = "upsert-only" }).
+			withObjects(ingress("o1", www, "lb1.example.net")).
+			then(forAMinute(step{}), step{Put: &public}),
+
+		"the address of a deleted Service is not taken for that of a node": withRules().
+			withSources("service").
+			withObjects(public.ofKind("service").annotated("webhook-target", "hub"), nodePort).
+			then(begin(externalDNSLags, ""), step{Delete: "o1"}),
+
+		"the address of a node is not taken for that of a Service that has lost its own": withRules().
+			withSources("service").
 			where(func(h *history) { h.Config.Views[0].Addresses = policy.Addresses{"public"} }).
-			withObjects(public.ofKind("service"), nodePort).then(begin(addressLost, "o1")),
+			withObjects(public.ofKind("service"), nodePort).
+			then(begin(addressLost, "o1")),
+
 		"an object with an unknown class is not published for one without an address": withRules(dropInternal(), toHub()).
-			withObjects(public.ofClass(""), ingress("o2", www)).then(begin(classMissing, "")),
-		"a route without its Gateway is not dropped for the address of another object": withRules().withSources("gateway-httproute", "ingress").
-			where(func(h *history) { h.Exclusion = byAddressRule }).withObjects(routeOn("inner"), ingress("o2", www, "10.66.0.2").excluded()).
+			withObjects(public.ofClass(""), ingress("o2", www)).
+			then(begin(classMissing, "")),
+
+		"a route without its Gateway is not dropped for the address of another object": withRules().
+			withSources("gateway-httproute", "ingress").
+			where(func(h *history) { h.Exclusion = byAddressRule }).
+			withObjects(routeOn("inner"), ingress("o2", www, "10.66.0.2").excluded()).
 			then(begin(externalDNSLags, ""), begin(objectMissing, "inner")),
-		"a name stays with the namespace to which it has moved": withRules().where(func(h *history) { h.Config.Names.Exclusive = true }).
-			withObjects(public).then(forAMinute(step{Put: new(public.in("b"))}), step{Put: new(ingress("o2", www, "10.1.0.2"))}),
+
+		"a name stays with the namespace to which it has moved": withRules().
+			where(func(h *history) { h.Config.Names.Exclusive = true }).
+			withObjects(public).
+			then(forAMinute(step{Put: new(public.in("b"))}), step{Put: new(ingress("o2", www, "10.1.0.2"))}),
 	})
 	return all
 }
 
 // excludedHistories returns regression cases in which a record must leave a view, or stay out of it.
 func excludedHistories() map[string]*history {
-	public, internal := ingress("o1", www, "198.51.100.1"), ingress("o1", www, "10.1.0.1").ofClass("nginx-internal")
+	public := ingress("o1", www, "198.51.100.1")
+	internal := ingress("o1", www, "10.1.0.1").ofClass("nginx-internal")
 	becomesInternal := forAMinute(step{Put: &internal})
 	innerToHub := policy.Rule{Match: policy.Match{Gateways: []string{"*/inner"}}, Action: policy.Rewrite, Target: "hub", TTL: time.Minute}
 	dropOffice := policy.Rule{Match: policy.Match{Gateways: []string{"*/*/office"}}, Action: policy.Drop}
 	forcesDefault := func(h *history) {
-		h.Installation.DefaultTarget, h.Installation.ForceDefault, h.Exclusion = "198.51.100.240", true, byLabelRule
+		h.Installation.DefaultTarget = "198.51.100.240"
+		h.Installation.ForceDefault = true
+		h.Exclusion = byLabelRule
 	}
 	renamed := ingress("o1", "shop."+parentZone, "lb1.example.net")
 	renamed.Class = internal.Class
@@ -93,112 +138,188 @@ func excludedHistories() map[string]*history {
 		"a route leaves the public listener although its status keeps it": onlyPublishing(policy.Match{Gateways: []string{"infra/outer/http"}}).
 			withObjects(routeOn("outer").onListener("HTTP")).
 			then(begin(statusKeeps, ""), forAMinute(step{Put: new(routeOn("outer").onListener(officeListener))})),
-		"a route that joins a dropped listener is not published while its status lags": withRules(dropOffice).withSources("gateway-httproute").
-			withObjects(routeOn("inner").onListener("HTTP")).then(begin(statusLags, ""), step{Put: new(routeOn("inner"))}),
+
+		"a route that joins a dropped listener is not published while its status lags": withRules(dropOffice).
+			withSources("gateway-httproute").
+			withObjects(routeOn("inner").onListener("HTTP")).
+			then(begin(statusLags, ""), step{Put: new(routeOn("inner"))}),
+
 		"a router without an address keeps a name that an outdated route leaves": withRules(innerToHub, toHubEvenWithoutAddress()).
-			withView("internal").withSources("gateway-httproute", "traefik-proxy").withObjects(ingress("o2", www).ofKind("ingressroute")).
+			withView("internal").
+			withSources("gateway-httproute", "traefik-proxy").
+			withObjects(ingress("o2", www).ofKind("ingressroute")).
 			where(func(h *history) {
 				h.Installation.Latency, h.Installation.MaxWait = 900*time.Millisecond, 10*time.Second
 			}).
 			then(step{Wait: 50 * time.Second}, step{Put: new(routeOn("inner")), Wait: 12 * time.Second},
 				step{Put: new(routeOn().annotated("set-identifier", "internal"))}),
-		"an object that cannot be read keeps the address of its annotation for scout": withRules().withObjects(internal).
+
+		"an object that cannot be read keeps the address of its annotation for scout": withRules().
+			withObjects(internal).
 			where(func(h *history) {
 				h.Config.Overrides.Scout, h.Objects[0].Annotations = new(true), map[string]string{"bindy.firestoned.io/ip": "198.51.100.98"}
-			}).then(forAMinute(begin(forbidden, "ingress"))),
-		"a DNSEndpoint that cannot be read stays in the view of its annotation": withRules().withView("internal").withSources("crd").
-			withObjects(public.ofKind("crd").annotated("webhook-view", "internal")).then(forAMinute(begin(forbidden, "crd"))),
-		"an object that cannot be read keeps the address of its annotation for the hub operator": withRules().withObjects(public).
+			}).
+			then(forAMinute(begin(forbidden, "ingress"))),
+
+		"a DNSEndpoint that cannot be read stays in the view of its annotation": withRules().
+			withView("internal").
+			withSources("crd").
+			withObjects(public.ofKind("crd").annotated("webhook-view", "internal")).
+			then(forAMinute(begin(forbidden, "crd"))),
+
+		"an object that cannot be read keeps the address of its annotation for the hub operator": withRules().
+			withObjects(public).
 			where(func(h *history) {
 				h.Objects[0].Annotations = map[string]string{"hub-dns-operator.io/target-hostname": "hub.example.net"}
-			}).then(forAMinute(begin(forbidden, "ingress"))),
-		"the default target of a dropped Service with a host name is not published for another one": withRules().where(forcesDefault).
+			}).
+			then(forAMinute(begin(forbidden, "ingress"))),
+
+		"the default target of a dropped Service with a host name is not published for another one": withRules().
+			where(forcesDefault).
 			withSources("service").
 			withObjects(ingress("o1", www).ofKind("service"), ingress("o2", www, "lb.example.net").ofKind("service").excluded()),
-		"a name becomes internal while external-dns is behind": withRules(dropInternal(), toHub()).withObjects(public).
+
+		"a name becomes internal while external-dns is behind": withRules(dropInternal(), toHub()).
+			withObjects(public).
 			then(begin(externalDNSLags, ""), becomesInternal),
-		"a refused name becomes internal": withRules(dropInternal(), toHub()).withObjects(public).
-			reloads(0, func(c *configuration) { c.Names.Allow = []policy.Grant{{Hosts: []string{shop}}} }).then(becomesInternal),
-		"a restored name is internal by now": withRules(dropInternal()).withObjects(public).
+
+		"a refused name becomes internal": withRules(dropInternal(), toHub()).
+			withObjects(public).
+			reloads(0, func(c *configuration) { c.Names.Allow = []policy.Grant{{Hosts: []string{shop}}} }).
+			then(becomesInternal),
+
+		"a restored name is internal by now": withRules(dropInternal()).
+			withObjects(public).
 			then(becomesInternal, step{Restart: true}, step{Restore: &restore{Age: 2}, Wait: 2 * time.Minute}),
+
 		"a name with a record that upsert-only keeps is not called published": withRules().
-			where(func(h *history) { h.Installation.Policy = "upsert-only" }).withObjects(ingress("o1", www, "10.1.0.1", "2001:db8:1::1")).
+			where(func(h *history) { h.Installation.Policy = "upsert-only" }).
+			withObjects(ingress("o1", www, "10.1.0.1", "2001:db8:1::1")).
 			reloads(time.Minute, func(c *configuration) { c.Views[0].Rules = []policy.Rule{toHub()} }),
+
 		"a name with a record that create-only keeps is not called published": withRules().
-			where(func(h *history) { h.Installation.Policy, h.Installation.MaxWait = "create-only", 10*time.Second }).withObjects(public).
+			where(func(h *history) { h.Installation.Policy, h.Installation.MaxWait = "create-only", 10*time.Second }).
+			withObjects(public).
 			then(step{Put: new(ingress("o1", www, "10.1.0.1", "2001:db8:1::1")), Wait: 6 * time.Second}),
-		"a name from a template stays if its address returns during a synchronization": withRules().withObjects(public).where(deletesSoon).
+
+		"a name from a template stays if its address returns during a synchronization": withRules().
+			withObjects(public).
+			where(deletesSoon).
 			where(func(h *history) {
 				h.Installation.Template, h.Objects[0].Templated = true, true
 				h.Config.Rails.DeleteAfter, h.Config.Rails.MaxDeleteShare = 0, 0.5
-			}).then(begin(addressLost, "o1"), begin(externalDNSLags, ""), step{End: &fault{addressLost, "o1"}}),
+			}).
+			then(begin(addressLost, "o1"), begin(externalDNSLags, ""), step{End: &fault{addressLost, "o1"}}),
+
 		"a missing Gateway of Istio does not match a rule for one of its listeners": withRules(toHub()).
 			where(func(h *history) { h.Config.Views[0].Rules[0].Match.Gateways = []string{"*/*/" + officeListener} }).
-			withSources("istio-virtualservice", "ingress").withObjects(public.ofKind("virtualservice"), ingress("o2", www, "2001:db8:1::2")).
+			withSources("istio-virtualservice", "ingress").
+			withObjects(public.ofKind("virtualservice"), ingress("o2", www, "2001:db8:1::2")).
 			then(forAMinute(begin(crdMissing, "virtualservice"))),
-		"an object that cannot be read is still preferred": withRules().withSources("crd", "service").
+
+		"an object that cannot be read is still preferred": withRules().
+			withSources("crd", "service").
 			withObjects(public.ofKind("service"), ingress("o2", www, "10.1.0.2").ofKind("crd")).
 			where(func(h *history) { h.Config.Views[0].Prefer, h.Objects[1].Text = []string{"service"}, "v=spf1 -all" }).
 			then(forAMinute(begin(forbidden, "service"))),
-		"a name is held while the rule of its preferred object is unknown": withRules(toHub()).withSources("crd", "service").
+
+		"a name is held while the rule of its preferred object is unknown": withRules(toHub()).
+			withSources("crd", "service").
 			withObjects(public.ofKind("service"), ingress("o2", www, "10.1.0.2").ofKind("crd")).
 			where(func(h *history) { h.Config.Views[0].Prefer, h.Objects[1].Text = []string{"service"}, "v=spf1 -all" }).
 			where(func(h *history) { h.Config.Views[0].Rules[0].Match.AnnotationFilter = "team!=red" }).
 			then(forAMinute(begin(forbidden, "service"))),
-		"a name from a template stays if its address is lost while the watch is interrupted": withRules().withObjects(public).
-			where(deletesSoon).where(func(h *history) {
-			h.Installation.Template, h.Objects[0].Templated = true, true
-			h.Config.Rails.DeleteAfter, h.Config.Rails.MaxDeleteShare = 0, 0.5
-		}).then(step{Begin: &fault{forbidden, "ingress"}, Wait: time.Millisecond}, begin(addressLost, "o1")),
-		"a name from a template follows its object without waiting for maxWait": withRules().withObjects(public).
+
+		"a name from a template stays if its address is lost while the watch is interrupted": withRules().
+			withObjects(public).
+			where(deletesSoon).
+			where(func(h *history) {
+				h.Installation.Template, h.Objects[0].Templated = true, true
+				h.Config.Rails.DeleteAfter, h.Config.Rails.MaxDeleteShare = 0, 0.5
+			}).
+			then(step{Begin: &fault{forbidden, "ingress"}, Wait: time.Millisecond}, begin(addressLost, "o1")),
+
+		"a name from a template follows its object without waiting for maxWait": withRules().
+			withObjects(public).
 			where(func(h *history) {
 				h.Installation.Template, h.Installation.MaxWait, h.Objects[0].Templated = true, 10*time.Second, true
-			}).reloads(2*time.Second, func(*configuration) {}).then(step{Delete: "o1", Wait: 12 * time.Second}),
-		"a name with the address of another program is not called published": withRules().withObjects(public).
+			}).
+			reloads(2*time.Second, func(*configuration) {}).
+			then(step{Delete: "o1", Wait: 12 * time.Second}),
+
+		"a name with the address of another program is not called published": withRules().
+			withObjects(public).
 			where(func(h *history) { h.Installation.MaxWait = 10 * time.Second }).
 			then(step{Foreign: &foreignRecord{Host: www, Type: "AAAA", Value: "2001:db8:f::1"}},
 				step{Put: new(ingress("o1", www, "10.1.0.1", "2001:db8:1::1"))}),
-		"the default target of a deleted object is not published for another one": withRules(dropInternal()).where(forcesDefault).
-			withObjects(internal, ingress("o2", www)).then(begin(externalDNSLags, ""), step{Delete: "o1"}),
-		"a dropped object does not hide one without an address that names its view": withRules(toHubEvenWithoutAddress()).withView("internal").
+
+		"the default target of a deleted object is not published for another one": withRules(dropInternal()).
+			where(forcesDefault).
+			withObjects(internal, ingress("o2", www)).
+			then(begin(externalDNSLags, ""), step{Delete: "o1"}),
+
+		"a dropped object does not hide one without an address that names its view": withRules(toHubEvenWithoutAddress()).
+			withView("internal").
 			where(func(h *history) { h.Exclusion = byLabelRule }).
 			withObjects(public.excluded(), ingress("o2", www).annotated("set-identifier", "public")),
-		"an object that its address excludes gets no default target while it cannot be read": withRules().where(forcesDefault).
-			where(func(h *history) { h.Exclusion = byAddressRule }).withObjects(ingress("o1", www, "10.66.0.1").excluded()).
+
+		"an object that its address excludes gets no default target while it cannot be read": withRules().
+			where(forcesDefault).
+			where(func(h *history) { h.Exclusion = byAddressRule }).
+			withObjects(ingress("o1", www, "10.66.0.1").excluded()).
 			then(forAMinute(begin(forbidden, "ingress"))),
-		"an object gets no default target for an excluded address that it gets while it cannot be read": withRules().where(forcesDefault).
-			where(func(h *history) { h.Exclusion = byAddressRule }).withObjects(ingress("o1", www)).
+
+		"an object gets no default target for an excluded address that it gets while it cannot be read": withRules().
+			where(forcesDefault).
+			where(func(h *history) { h.Exclusion = byAddressRule }).
+			withObjects(ingress("o1", www)).
 			then(forAMinute(begin(forbidden, "ingress")), step{Put: new(ingress("o1", www, "10.66.0.1").excluded()), Wait: time.Minute}),
+
 		"an object that is dropped as it gets another host leaves its name to the next one": withRules(dropInternal()).
 			withObjects(ingress("o1", www, "lb1.example.net"), ingress("o2", www, "lb2.example.net")).
 			then(begin(externalDNSLags, ""), step{Put: &renamed, Wait: time.Minute}),
+
 		"the node address of a deleted Service does not exclude another one": withRules(policy.Rule{
 			Match: policy.Match{TargetCIDRs: []string{"10.1.0.0/16"}}, Action: policy.Drop,
-		}).withSources("service").withObjects(ingress("o1", www, "10.2.0.2").ofKind("service"), ingress("o2", www).ofKind("service")).
-			where(func(h *history) { h.Objects[1].NodePort = true }).then(begin(externalDNSLags, ""), step{Delete: "o2", Wait: time.Minute}),
+		}).
+			withSources("service").
+			withObjects(ingress("o1", www, "10.2.0.2").ofKind("service"), ingress("o2", www).ofKind("service")).
+			where(func(h *history) { h.Objects[1].NodePort = true }).
+			then(begin(externalDNSLags, ""), step{Delete: "o2", Wait: time.Minute}),
+
 		"a record that somebody adds after a restore is not taken for ours": withRules().
 			then(step{Put: &public}, step{Restore: &restore{Age: 1}, Wait: time.Millisecond},
 				step{Foreign: &foreignRecord{Host: www, Type: "A", Value: "198.18.0.1"}}),
+
 		"a record that one view keeps does not give a name back to its former namespace": withRules().
-			withView("internal", toHubEvenWithoutAddress()).withObjects(public, ingress("o2", www)).
+			withView("internal", toHubEvenWithoutAddress()).
+			withObjects(public, ingress("o2", www)).
 			where(func(h *history) { h.Config.Names.Exclusive, h.Objects[1].Namespace = true, "b" }).
 			then(step{Delete: "o1", Wait: time.Minute}, step{Put: new(ingress("o1", www))}),
+
 		"a CNAME stays beside a forbidden address until external-dns reports an allowed one": withRules().
 			where(func(h *history) { h.Config.Views[0].Addresses = []string{"private"} }).
 			withObjects(ingress("o1", www, "lb1.example.net"), ingress("o2", www, "198.51.100.1")).
 			then(begin(externalDNSLags, ""), step{Put: new(ingress("o3", www, "10.2.0.4"))}),
-		"an address that the webhook has missed is not taken for that of a node": withRules().withSources("service").
+
+		"an address that the webhook has missed is not taken for that of a node": withRules().
+			withSources("service").
 			withObjects(ingress("o1", www).ofKind("service"), ingress("o2", www).ofKind("service")).
 			where(func(h *history) { h.Objects[1].NodePort = true }).
 			then(step{Begin: &fault{apiDown, ""}, Wait: 25 * time.Second},
 				step{Put: new(ingress("o1", www, "10.1.0.200").ofKind("service").annotated("webhook-target", "10.5.0.99")), Wait: time.Millisecond}),
+
 		"a held name keeps the address of its target, although a dropped object has the same": withRules(dropInternal(), toHub()).
 			where(func(h *history) { h.Installation.NoRegistry = true }).
 			withObjects(public, ingress("o2", www, "203.0.113.10").ofClass("nginx-internal")).
 			then(begin(externalDNSLags, ""), step{Put: new(ingress("o1", www, "10.1.0.7"))}),
-		"a dropped object does not replace the default target": withRules().where(forcesDefault).
+
+		"a dropped object does not replace the default target": withRules().
+			where(forcesDefault).
 			withObjects(public, ingress("o2", www, "10.1.0.2").excluded()),
-		"the default target of a dropped object is not published for one without an address": withRules().where(forcesDefault).
+
+		"the default target of a dropped object is not published for one without an address": withRules().
+			where(forcesDefault).
 			withObjects(ingress("o1", www), ingress("o2", www, "10.1.0.2").excluded()),
 	}
 }

@@ -14,10 +14,15 @@ import (
 
 // generate returns the history of a seed.
 func generate(seed uint64) *history {
-	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0)), history: &history{}, exposure: &generator{Rand: rand.New(rand.NewPCG(seed, 1))}}
+	g := &generator{
+		Rand:     rand.New(rand.NewPCG(seed, 0)),
+		history:  &history{},
+		exposure: &generator{Rand: rand.New(rand.NewPCG(seed, 1))},
+	}
 	g.installation()
 	g.Exclusion = maybe(g, 20, byLabelFilter, byRefusal, byLabelRule, byAddressRule)
 	g.Config = g.configuration()
+
 	for range pick(g, 1, 2, 2, 3, 3, 4) {
 		g.Objects = append(g.Objects, *g.object())
 	}
@@ -25,6 +30,7 @@ func generate(seed uint64) *history {
 		worlds := g.worlds()
 		g.Steps = append(g.Steps, g.step(worlds[len(worlds)-2]))
 	}
+
 	g.Installation.ServerTimeout = maybe(g, 40, 5*time.Second, 5*time.Second, 30*time.Second)
 	g.Installation.DomainFilter = maybe(g, 6,
 		&zonesource.DomainFilter{Include: []string{childZone, www}, Exclude: []string{"app." + childZone}},
@@ -63,6 +69,20 @@ func (g *generator) object() *object {
 	o := &object{Name: "o" + strconv.Itoa(g.count), Kind: pick(g, g.kinds...), Namespace: pick(g, "a", "a", "b")}
 	o.Labels, o.Annotations = map[string]string{}, map[string]string{}
 	o.Hosts = some(g, pick(g, 1, 1, 2), g.hosts...)
+	g.drawFieldsOfKind(o)
+	for range pick(g, 0, 0, 1, 1, 2) {
+		g.change(o)
+	}
+
+	ownAddress := !isRoute(o.Kind) && !isIstio(o.Kind) && o.Kind != "route"
+	isExcludable := g.Exclusion != byAddressRule || ownAddress
+	o.Excluded = g.Exclusion != "" && o.Kind != "pod" && g.chance(40) && isExcludable
+	g.exclude(o)
+	return o
+}
+
+// drawFieldsOfKind sets the fields of a new object that depend on its kind.
+func (g *generator) drawFieldsOfKind(o *object) {
 	switch {
 	case isRoute(o.Kind):
 		o.Gateways = some(g, pick(g, 1, 1, 1, 1, 2), "outer", "inner")
@@ -74,30 +94,29 @@ func (g *generator) object() *object {
 	if o.Kind == "httproute" {
 		o.Listener = maybe(g, 30, "HTTP", officeListener)
 	}
+
 	o.NodePort = o.Kind == "service" && g.Exclusion != byAddressRule && g.chance(20) && !g.Installation.ForceDefault
-	o.Templated = g.Installation.Template && (o.Kind == "ingress" || o.Kind == "service") && g.chance(60)
+	supportsTemplate := o.Kind == "ingress" || o.Kind == "service"
+	o.Templated = g.Installation.Template && supportsTemplate && g.chance(60)
+
 	if o.Kind == "ingress" {
 		o.Class = pick(g, "nginx", "nginx", "nginx-internal", "")
 	} else if o.Kind == "httpproxy" || isRouter(o.Kind) {
 		o.Class = pick(g.exposure, "nginx", "nginx-internal", "")
 	}
-	for range pick(g, 0, 0, 1, 1, 2) {
-		g.change(o)
-	}
-	ownAddress := !isRoute(o.Kind) && !isIstio(o.Kind) && o.Kind != "route"
-	o.Excluded = g.Exclusion != "" && o.Kind != "pod" && g.chance(40) && (g.Exclusion != byAddressRule || ownAddress)
-	g.exclude(o)
-	return o
 }
 
 // exclude sets the namespace, address or label that the Exclusion matches, if the object is marked as Excluded.
 func (g *generator) exclude(o *object) {
-	switch {
-	case !o.Excluded:
-	case g.Exclusion == byRefusal:
+	if !o.Excluded {
+		return
+	}
+	switch g.Exclusion {
+	case byRefusal:
 		o.Namespace = excludedNamespace
-	case g.Exclusion == byAddressRule:
-		o.Addresses, o.Text = []string{"10.66.0." + o.Name[1:]}, ""
+	case byAddressRule:
+		o.Addresses = []string{"10.66.0." + o.Name[1:]}
+		o.Text = ""
 	default:
 		o.Labels[excludedLabel] = "true"
 	}
@@ -110,6 +129,7 @@ func (g *generator) change(o *object) {
 	if g.chance(15) {
 		prefix = string(pick(g, newerPrefix, olderPrefix))
 	}
+
 	annotate := func(name string, values ...string) func() {
 		return func() { o.Annotations[prefix+name] = pick(g, values...) }
 	}
@@ -120,7 +140,8 @@ func (g *generator) change(o *object) {
 			o.Addresses = maybe(g, 90, g.addresses(n))
 		}
 	}
-	pick(g,
+
+	apply := pick(g,
 		newAddress, newAddress, newAddress,
 		func() { o.Hosts = some(g, pick(g, 1, 1, 2), g.hosts...) },
 		func() { o.Hosts = some(g, pick(g, 1, 1, 2), g.hosts...) },
@@ -156,7 +177,8 @@ func (g *generator) change(o *object) {
 		pick(g, annotate("ttl", "20"), annotate("webhook-ttl", "15"), annotate("webhook-prefer", g.kinds...), annotate("webhook-share", "true"),
 			annotate("controller", "another"), func() { o.Annotations["bindy.firestoned.io/ip"] = "198.51.100.98" }),
 		pick(g, annotate("cloudflare-proxied", "true"), annotate("aws-weight", "5"), annotate("webhook-colour", "green")),
-	)()
+	)
+	apply()
 }
 
 // step returns an event that can happen in a world.
@@ -165,7 +187,8 @@ func (g *generator) step(w world) step {
 	deleted := g.deleted(w)
 	switch n := g.IntN(108); {
 	case len(w.faults) > 0 && g.chance(25):
-		s.End = new(pick(g, slices.SortedFunc(maps.Keys(w.faults), func(a, b fault) int { return cmp.Compare(a.String(), b.String()) })...))
+		active := slices.SortedFunc(maps.Keys(w.faults), func(a, b fault) int { return cmp.Compare(a.String(), b.String()) })
+		s.End = new(pick(g, active...))
 	case len(deleted) > 0 && g.chance(25):
 		s.Put = clone(new(pick(g, deleted...)))
 	case w.has(statusLags, statusKeeps) && slices.ContainsFunc(w.objects, object.isRoute) && g.chance(50):
@@ -187,7 +210,8 @@ func (g *generator) step(w world) step {
 	case n < 64 && !g.Installation.NoRegistry: // without a registry, external-dns owns all records
 		r := pick(g, foreignRecord{Type: "AAAA", Value: "2001:db8:f::1"}, foreignRecord{Type: "A", Value: "198.18.0.1"},
 			foreignRecord{Type: "TXT", Value: "site-verification=1"})
-		r.Server, r.Host = pick(g, w.config.Views...).Server, pick(g, g.hosts...)
+		r.Server = pick(g, w.config.Views...).Server
+		r.Host = pick(g, g.hosts...)
 		s.Foreign = &r
 	case n < 69:
 		s.Restart = true
@@ -261,24 +285,30 @@ func initialAddresses() map[string][]string {
 
 func (g *generator) move(w world) *move {
 	name := pick(g, append(infrastructure(w), "outer")...)
-	return &move{name, pick(g, map[string][][]string{
+	addressesByName := map[string][][]string{
 		"outer": {{"198.51.100.102"}, {"198.51.100.102", "2001:db8:2::1"}, {"outer.example.net"}},
 		"inner": {{"10.2.0.102"}, {"10.1.0.102"}},
 		"edge":  {{"10.3.0.2"}, {"10.3.0.2", "10.3.0.3"}, {"edge.example.net"}, {"edge.example.net"}},
 		"pair":  {{"203.0.113.41", "203.0.113.43"}},
 		"site":  {{"93.184.216.2"}, {"93.184.216.3"}},
-	}[name]...)}
+	}
+	return &move{Name: name, Addresses: pick(g, addressesByName[name]...)}
 }
 
 func (g *generator) fault(w world) *fault {
 	server := fault{serverDown, strconv.Itoa(pick(g, w.config.Views...).Server)}
 	o := pick(g, w.objects...)
 	faults := []fault{
-		server, server, server, {Kind: externalDNSLags}, {Kind: externalDNSLags}, {Kind: externalDNSLags}, {Kind: apiDown},
+		server, server, server,
+		{Kind: externalDNSLags}, {Kind: externalDNSLags}, {Kind: externalDNSLags},
+		{Kind: apiDown},
 		{updatesRejected, pick(g, append(slices.Clip(g.hosts), "zone "+pick(g, parentZone, childZone))...)},
 		{forbidden, pick(g, o.Kind, o.Kind, "ingressclass", "namespace", "parent", "endpointslice")},
-		{addressLost, o.Name}, {addressLost, o.Name}, {addressLost, pick(g, append(infrastructure(w), o.Name)...)},
+		{addressLost, o.Name},
+		{addressLost, o.Name},
+		{addressLost, pick(g, append(infrastructure(w), o.Name)...)},
 	}
+
 	if names := infrastructure(w); len(names) > 0 {
 		faults = append(faults, fault{objectMissing, pick(g, names...)})
 	}
@@ -293,10 +323,15 @@ func (g *generator) fault(w world) *fault {
 	}
 	for _, name := range slices.Sorted(maps.Keys(w.config.Targets)) {
 		if t := w.config.Targets[name]; t.Check != nil {
-			down := fault{addressDown, append(slices.Clip(t.Static), checkedAddresses()[2])[0]}
+			address := checkedAddresses()[2]
+			if len(t.Static) > 0 {
+				address = t.Static[0]
+			}
+			down := fault{addressDown, address}
 			faults = append(faults, down, down, down)
 		}
 	}
+
 	f := pick(g, faults...)
 	if len(o.Gateways) > 1 && g.exposure.chance(40) {
 		f = fault{addressLost, o.Name + "/" + pick(g.exposure, o.Gateways...)} // only this Gateway rejects the route

@@ -50,27 +50,40 @@ func viewNames() []string { return []string{"public", "internal", "lab"} }
 func (g *generator) installation() {
 	common := []string{"ingress", "ingress", "ingress", "ingress", "httproute", "httproute", "ingressroute", "service", "crd", "crd", "pod"}
 	in := installation{
-		Prefix:     maybe(g, 25, newerPrefix, olderPrefix, customPrefix),
-		Namespace:  maybe(g, 4, "a"),
-		Owner:      maybe(g, 90, "spoke"),
-		TXTPrefix:  maybe(g, 70, "_owner-%{record_type}.", "_owner-%{record_type}.", "txt-"),
-		Labelled:   g.chance(60),
-		Latency:    maybe(g, 30, 900*time.Millisecond),
-		MaxWait:    maybe(g, 80, 10*time.Second),
-		IdleWait:   maybe(g, 25, 5*time.Minute),
-		AllKinds:   g.chance(4),
-		StateLease: g.chance(10), TwoReplicas: g.chance(3), SetIDs: g.chance(20), SlowInterval: g.chance(20), FiltersUnknown: g.chance(12),
-		LabelFilter: maybe(g, 8, "tier!=back"), AnnotationFilter: maybe(g, 6, "team notin (blue)"), WildcardReplacement: maybe(g, 50, "any"),
-		IngressClasses: maybe(g, 8, []string{"nginx"}), ServiceTypes: maybe(g, 5, []string{"LoadBalancer"}, []string{"ClusterIP"}),
-		GatewayName: maybe(g, 5, "outer"), GatewayNamespace: maybe(g, 3, "infra"), GatewayLabelFilter: maybe(g, 4, "gateway=outer"),
-		ListenerSets: g.chance(10), Policy: maybe(g, 6, "upsert-only", "upsert-only", "create-only"), NoRegistry: g.chance(4),
-		DefaultTarget: maybe(g, 7, "198.51.100.240", "10.1.0.240"), Template: g.chance(8),
+		Prefix:              maybe(g, 25, newerPrefix, olderPrefix, customPrefix),
+		Namespace:           maybe(g, 4, "a"),
+		Owner:               maybe(g, 90, "spoke"),
+		TXTPrefix:           maybe(g, 70, "_owner-%{record_type}.", "_owner-%{record_type}.", "txt-"),
+		Labelled:            g.chance(60),
+		Latency:             maybe(g, 30, 900*time.Millisecond),
+		MaxWait:             maybe(g, 80, 10*time.Second),
+		IdleWait:            maybe(g, 25, 5*time.Minute),
+		AllKinds:            g.chance(4),
+		StateLease:          g.chance(10),
+		TwoReplicas:         g.chance(3),
+		SetIDs:              g.chance(20),
+		SlowInterval:        g.chance(20),
+		FiltersUnknown:      g.chance(12),
+		LabelFilter:         maybe(g, 8, "tier!=back"),
+		AnnotationFilter:    maybe(g, 6, "team notin (blue)"),
+		WildcardReplacement: maybe(g, 50, "any"),
+		IngressClasses:      maybe(g, 8, []string{"nginx"}),
+		ServiceTypes:        maybe(g, 5, []string{"LoadBalancer"}, []string{"ClusterIP"}),
+		GatewayName:         maybe(g, 5, "outer"),
+		GatewayNamespace:    maybe(g, 3, "infra"),
+		GatewayLabelFilter:  maybe(g, 4, "gateway=outer"),
+		ListenerSets:        g.chance(10),
+		Policy:              maybe(g, 6, "upsert-only", "upsert-only", "create-only"),
+		NoRegistry:          g.chance(4),
+		DefaultTarget:       maybe(g, 7, "198.51.100.240", "10.1.0.240"),
+		Template:            g.chance(8),
 	}
 	in.ForceDefault = in.DefaultTarget != "" && g.chance(60)
 	in.Labelled = in.Labelled && !in.NoRegistry
 	if in.TXTPrefix == "" {
 		in.TXTSuffix = maybe(g, 20, "-txt")
 	}
+
 	for range pick(g, 1, 1, 2, 2, 3) {
 		kind := pick(g, common...)
 		if g.chance(15) {
@@ -80,7 +93,11 @@ func (g *generator) installation() {
 		if kind == "pod" {
 			source = kind
 		}
-		if g.kinds = append(g.kinds, kind); !slices.Contains(in.Sources, source) && (len(in.Sources) == 0 || g.chance(93)) {
+		g.kinds = append(g.kinds, kind)
+		if slices.Contains(in.Sources, source) {
+			continue
+		}
+		if len(in.Sources) == 0 || g.chance(93) {
 			in.Sources = append(in.Sources, source)
 		}
 	}
@@ -90,11 +107,13 @@ func (g *generator) installation() {
 	if slices.Contains(in.Sources, "crd") {
 		in.AnnotationFilter = "" // with it, the linked release of external-dns finds no DNSEndpoints
 	}
+
 	hosts := []string{"www.example.org", "shop.example.org", childZone, "app." + childZone, "*.apps.example.org"}
 	if in.TXTPrefix == "_owner-%{record_type}." {
 		hosts = append(hosts, parentZone) // with other prefixes, its ownership record would be outside the zone
 	}
-	g.Installation, g.hosts = in, some(g, pick(g, 1, 2, 2, 3), hosts...)
+	g.Installation = in
+	g.hosts = some(g, pick(g, 1, 2, 2, 3), hosts...)
 }
 
 // checkedAddresses are the addresses that only targets with a health check have.
@@ -119,7 +138,7 @@ func (g *generator) target() policy.Target {
 
 func (g *generator) match() (m policy.Match) {
 	for range pick(g, 1, 1, 1, 2) {
-		pick(g,
+		addCondition := pick(g,
 			func() { m.Kinds = some(g, 1, g.kinds...) },
 			func() { m.Namespaces = some(g, 1, namespaces()...) },
 			func() {
@@ -134,12 +153,15 @@ func (g *generator) match() (m policy.Match) {
 				m.TargetCIDRs = []string{pick(g, "10.0.0.0/8", "10.0.0.0/8", "10.1.0.0/16", "198.51.100.0/24")}
 			},
 			func() { m.Wildcard = new(g.chance(50)) },
-		)()
+		)
+		addCondition()
 	}
-	if e := g.exposure; slices.ContainsFunc(g.kinds, hasGateways) && e.chance(35) {
+
+	e := g.exposure
+	if slices.ContainsFunc(g.kinds, hasGateways) && e.chance(35) {
 		m = policy.Match{Gateways: []string{pick(e, "infra/outer", "infra/inner", "*/outer/tls", "*/inner/http", "*/*/office", "a/*")}}
 	}
-	if e := g.exposure; e.chance(15) {
+	if e.chance(15) {
 		m = pick(e,
 			policy.Match{LabelFilter: pick(e, "tier in (front, back)", "tier!=front", "!tier")},
 			policy.Match{AnnotationFilter: pick(e, "team", "team notin (red)")},
@@ -154,10 +176,13 @@ func (g *generator) rule(c *configuration, m policy.Match) policy.Rule {
 	if r.Action == policy.Drop {
 		return r
 	}
-	r.TTL, r.Ready = maybe(g, 15, 5*time.Second), g.chance(8)
+	r.TTL = maybe(g, 15, 5*time.Second)
+	r.Ready = g.chance(8)
 	r.Share = maybe(g, 5, &policy.Share{Mode: policy.ShareAll}, &policy.Share{Mode: policy.ShareFirst, Priority: 10})
 	if r.Action == policy.Rewrite {
-		r.Target, r.EvenWithoutAddress, r.KeepIPv6 = pick(g, slices.Sorted(maps.Keys(c.Targets))...), g.chance(45), g.chance(10)
+		r.Target = pick(g, slices.Sorted(maps.Keys(c.Targets))...)
+		r.EvenWithoutAddress = g.chance(45)
+		r.KeepIPv6 = g.chance(10)
 	}
 	return r
 }
@@ -185,14 +210,17 @@ func (g *generator) addView(c *configuration) {
 	if g.chance(15) {
 		v.Prefer = slices.DeleteFunc(some(g, 2, g.kinds...), func(kind string) bool { return !slices.Contains(claim.Kinds(), kind) })
 	}
+
 	for _, name := range viewNames() {
-		if !slices.ContainsFunc(c.Views, func(v viewSettings) bool { return v.Name == name }) && v.Name == "" {
+		isTaken := slices.ContainsFunc(c.Views, func(other viewSettings) bool { return other.Name == name })
+		if !isTaken && v.Name == "" {
 			v.Name = name
 		}
 	}
 	for slices.ContainsFunc(c.Views, func(other viewSettings) bool { return other.Server == v.Server }) {
 		v.Server = pick(g, 1, 1, 2, 2, 3)
 	}
+
 	if len(zonesOn(v.Server)) == 2 && g.chance(6) {
 		v.ZonesFrom = &zonesource.From{Namespaces: []string{"infra"}, Selector: zonesource.Selector{
 			MatchLabels:      map[string]string{"audience": "all"},
@@ -226,12 +254,18 @@ func (g *generator) configuration() configuration {
 		on := func() *bool { return maybe(g, 20, new(true), new(true), new(false)) }
 		c.Overrides = policy.Overrides{Target: on(), View: on(), TTL: on(), Share: maybe(g, 5, new(true)), Prefer: on(), Scout: on()}
 		c.Rails = &config.Rails{
-			MaxDeleteShare: pick(g, 0.5, 0.5, 0.5, 1), MaxDeleteMin: pick(g, 20, 20, 20, 1), LeaveOutAfter: pick(g, 5*time.Minute, time.Minute),
-			DeleteAfter: pick(g, 0, 10*time.Second, 10*time.Second, longestDeleteAfter), KeepAddresses: pick(g, 100*time.Second, 3*time.Minute),
+			MaxDeleteShare: pick(g, 0.5, 0.5, 0.5, 1),
+			MaxDeleteMin:   pick(g, 20, 20, 20, 1),
+			LeaveOutAfter:  pick(g, 5*time.Minute, time.Minute),
+			DeleteAfter:    pick(g, 0, 10*time.Second, 10*time.Second, longestDeleteAfter),
+			KeepAddresses:  pick(g, 100*time.Second, 3*time.Minute),
 		}
-		if err := g.check(c); err == nil {
+
+		err := g.check(c)
+		if err == nil {
 			return c
-		} else if attempt == 1000 {
+		}
+		if attempt == 1000 {
 			panic(err)
 		}
 	}
@@ -242,7 +276,7 @@ func (g *generator) reloaded(before configuration) *configuration {
 	for {
 		c := clone(&before)
 		v, other := &c.Views[g.IntN(len(c.Views))], &c.Views[g.IntN(len(c.Views))]
-		pick(g,
+		apply := pick(g,
 			func() { v.Rules = g.rules(c) },
 			func() { v.Rules = append([]policy.Rule{g.rule(c, g.match())}, v.Rules...) },
 			func() { c.Targets[pick(g, slices.Sorted(maps.Keys(c.Targets))...)] = g.target() },
@@ -256,7 +290,8 @@ func (g *generator) reloaded(before configuration) *configuration {
 				}
 			},
 			func() { c.Names.Exclusive, c.Names.KnownClasses = g.chance(50), g.chance(30) },
-		)()
+		)
+		apply()
 		if g.exposure.chance(20) {
 			v.Addresses = g.exposure.allowedAddresses(75)
 		}
@@ -268,7 +303,8 @@ func (g *generator) reloaded(before configuration) *configuration {
 
 // swapTargets exchanges two names of targets, also in the rules. If only one of them exists, it is renamed.
 func swapTargets(c *configuration, a, b string) {
-	other, renamed := map[string]string{a: b, b: a}, map[string]policy.Target{}
+	other := map[string]string{a: b, b: a}
+	renamed := map[string]policy.Target{}
 	for name, target := range c.Targets {
 		renamed[other[name]] = target
 	}

@@ -208,24 +208,32 @@ func (h *history) worlds() []world {
 
 // after returns the world after a step. number determines the creation time of a new object.
 func (w world) after(s step, number int) world {
-	w.objects, w.created, w.addresses, w.faults = slices.Clone(w.objects), maps.Clone(w.created), maps.Clone(w.addresses), maps.Clone(w.faults)
+	w.objects = slices.Clone(w.objects)
+	w.created = maps.Clone(w.created)
+	w.addresses = maps.Clone(w.addresses)
+	w.faults = maps.Clone(w.faults)
+
 	if s.Put != nil {
 		hasMoved := func(o object) bool { return o.Name == s.Put.Name && o.Namespace != s.Put.Namespace }
 		w.objects = slices.DeleteFunc(w.objects, hasMoved)
 		if i := slices.IndexFunc(w.objects, func(o object) bool { return o.Name == s.Put.Name }); i >= 0 {
 			w.objects[i] = *s.Put
 		} else {
-			w.objects, w.created[s.Put.Name] = append(w.objects, *s.Put), number
+			w.objects = append(w.objects, *s.Put)
+			w.created[s.Put.Name] = number
 		}
 	}
 	w.objects = slices.DeleteFunc(w.objects, func(o object) bool { return o.Name == s.Delete })
+
 	if s.Reload != nil {
 		w.config = *s.Reload
 	}
 	if s.Move != nil {
 		w.addresses[s.Move.Name] = s.Move.Addresses
 	}
-	if s.Begin != nil && !w.faults[*s.Begin] && (s.Begin.Kind == statusLags || s.Begin.Kind == statusKeeps) {
+
+	beginsStatusFault := s.Begin != nil && (s.Begin.Kind == statusLags || s.Begin.Kind == statusKeeps)
+	if beginsStatusFault && !w.faults[*s.Begin] {
 		w.former = map[faultKind][]object{statusLags: w.former[statusLags], statusKeeps: w.former[statusKeeps]}
 		w.former[s.Begin.Kind] = w.objects
 	}
@@ -277,17 +285,20 @@ func (o object) references() (all []reference) {
 
 // inStatus returns the references for which the status of a route has an entry.
 func (w world) inStatus(o object) []reference {
+	isSameObject := func(old object) bool { return old.Name == o.Name && old.Namespace == o.Namespace }
 	before := func(kind faultKind) []reference {
-		if i := slices.IndexFunc(w.former[kind], func(old object) bool { return old.Name == o.Name && old.Namespace == o.Namespace }); i >= 0 {
+		if i := slices.IndexFunc(w.former[kind], isSameObject); i >= 0 {
 			return w.former[kind][i].references()
 		}
 		return nil
 	}
-	switch current := o.references(); {
+	current := o.references()
+	switch {
 	case w.has(statusLags):
 		return before(statusLags)
 	case w.has(statusKeeps):
-		return append(slices.DeleteFunc(before(statusKeeps), func(old reference) bool { return slices.Contains(current, old) }), current...)
+		outdated := slices.DeleteFunc(before(statusKeeps), func(old reference) bool { return slices.Contains(current, old) })
+		return append(outdated, current...)
 	default:
 		return current
 	}

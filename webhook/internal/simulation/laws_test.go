@@ -15,7 +15,8 @@ func (m moment) wants(at name) bool {
 	all := m.requesting(at.host)
 	isRefused := len(all) == 1 && all[0].isRefusedByService() && len(all[0].Addresses)+len(all[0].Gateways) > 0
 	state := m.wanted.states[at]
-	return m.wanted.records[at].hasAddress() || (isRefused && state.State == view.Refused && isAddressRefusal(state.Why))
+	isAddressRefused := isRefused && state.State == view.Refused && isAddressRefusal(state.Why)
+	return m.wanted.records[at].hasAddress() || isAddressRefused
 }
 
 // isOfFormerSibling reports whether records have a set identifier that the refused object of their name has never had, although it has one.
@@ -71,11 +72,13 @@ func (r *run) checkExcluded(at name, explained view.Name) {
 	if !isDropped || !strings.HasSuffix(explained.Object, "/"+all[0].Namespace+"/"+all[0].Name) {
 		return
 	}
+
 	canWrite := !m.has(serverDown, updatesRejected, apiDown, forbidden) && r.elapsed()-m.start > r.reactionTime()+r.recoveryAt(r.now)
 	// Only external-dns shows which addresses it publishes and, without externalDNSFilters, which set identifiers it reads.
 	isBySetID := strings.Contains(m.unrestricted.states[at].Why, "set identifier") && len(r.file(m.config).Filters.AnnotationPrefixes) == 0
 	needsReport := m.has(externalDNSLags) && (isBySetID || r.hasRuleByAddress(m, at, policy.Keep, policy.Rewrite, policy.Drop))
-	if actual := r.network.servers[at.server].records().at(at.host); canWrite && !needsReport && actual.hasAddress() {
+	actual := r.network.servers[at.server].records().at(at.host)
+	if canWrite && !needsReport && actual.hasAddress() {
 		r.violated(excludedWins, at, "still has %v (%s: %s)", actual, explained.State, explained.Why)
 	}
 }
@@ -83,17 +86,25 @@ func (r *run) checkExcluded(at name, explained view.Name) {
 // checkNamespace checks that an exclusive name is not denied to an object for which alone it was published, and that has not changed since.
 // The caller must hold mu.
 func (r *run) checkNamespace(at name, explained view.Name) {
+	if !r.Installation.deletes() || r.Installation.NoRegistry {
+		return
+	}
 	for _, denied := range explained.Denied {
-		isIt := func(o object) bool { return o.Name == denied.Object.Name }
-		for i := r.now; i > 0 && r.Installation.deletes() && !r.Installation.NoRegistry; i-- {
+		isDenied := func(o object) bool { return o.Name == denied.Object.Name }
+		for i := r.now; i > 0; i-- {
 			m, before := r.moments[i], r.moments[i-1]
-			isChanged := m.Put != nil && isIt(*m.Put)
-			if isChanged || m.Reload != nil || m.Restore != nil || m.Foreign != nil || m.Move != nil || len(m.faults)+len(before.faults) > 0 {
+			isChanged := m.Put != nil && isDenied(*m.Put)
+			hasOtherEvent := m.Reload != nil || m.Restore != nil || m.Foreign != nil || m.Move != nil
+			hasFaults := len(m.faults)+len(before.faults) > 0
+			if isChanged || hasOtherEvent || hasFaults {
 				break
 			}
+
 			all := before.requesting(at.host)
 			wasPublished := before.wasSeen && before.wanted.records[at].hasAddress() && r.recordsAt(at, m.start).hasAddress()
-			if len(all) == 1 && isIt(all[0]) && wasPublished && m.start-before.start > longestDeleteAfter+r.reactionTime() {
+			wasAlone := len(all) == 1 && isDenied(all[0])
+			hasLasted := m.start-before.start > longestDeleteAfter+r.reactionTime()
+			if wasAlone && wasPublished && hasLasted {
 				r.violated(keepsNamespace, at, "is denied to %s: %s", denied.Object, denied.Why)
 			}
 		}

@@ -41,13 +41,15 @@ func newNetwork(in installation) *network {
 	n := &network{timeout: in.ServerTimeout}
 	n.faults.Store(new(map[fault]bool{}))
 	limits := memory.Everything()
-	limits.SetIDs, limits.Attrs = in.SetIDs, []string{backend.AnyAttr}
+	limits.SetIDs = in.SetIDs
+	limits.Attrs = []string{backend.AnyAttr}
 	limits.Refuse = func(_ string, r backend.RRset) error {
 		if r.Attrs["webhook/weight"] == refusedWeight {
 			return errors.New("the weight must be from 0 to 255")
 		}
 		return nil
 	}
+
 	for i := range n.servers {
 		zones := must(memory.New(memory.Config{Zones: zonesOn(i), Limits: limits}))
 		n.servers[i] = &dnsServer{Backend: zones, number: i, network: n, mu: &sync.Mutex{}}
@@ -145,6 +147,7 @@ func (s *dnsServer) Apply(ctx context.Context, zone string, changes []backend.Ch
 		}
 		return rejected
 	})
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	before := s.records()
@@ -160,9 +163,10 @@ func (s *dnsServer) add(r foreignRecord) (added bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	zone := zoneOf(s.number, r.Host)
-	if zone == "" || slices.ContainsFunc(s.records(), func(other backend.RRset) bool {
+	conflicts := func(other backend.RRset) bool {
 		return other.Name == r.Host && (other.Type == r.Type || other.Type == "CNAME")
-	}) {
+	}
+	if zone == "" || slices.ContainsFunc(s.records(), conflicts) {
 		return false
 	}
 	s.Put(zone, backend.RRset{Key: backend.Key{Name: r.Host, Type: r.Type}, TTL: time.Minute, Values: []string{r.Value}})

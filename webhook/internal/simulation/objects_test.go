@@ -44,14 +44,23 @@ func apiKind(kind string) (apiVersion, name string) {
 	case isRouter(kind):
 		return "traefik.io/v1alpha1", "IngressRoute" + strings.ToUpper(strings.TrimPrefix(kind, "ingressroute"))
 	}
-	apiVersion, name, _ = strings.Cut(map[string]string{
-		"ingress": "networking.k8s.io/v1 Ingress", "ingressclass": "networking.k8s.io/v1 IngressClass",
-		"node":    "v1 Node",
-		"service": "v1 Service", "pod": "v1 Pod", "namespace": "v1 Namespace", "endpointslice": "discovery.k8s.io/v1 EndpointSlice",
-		"crd": "externaldns.k8s.io/v1alpha1 DNSEndpoint", "parent": gatewayAPI + " Gateway", "zone": "dns.spokedns.io/v1alpha1 DNSZone",
-		"gateway": "networking.istio.io/v1 Gateway", "virtualservice": "networking.istio.io/v1 VirtualService",
-		"route": "route.openshift.io/v1 Route", "httpproxy": "projectcontour.io/v1 HTTPProxy",
-	}[kind], " ")
+	versionAndKind := map[string]string{
+		"ingress":        "networking.k8s.io/v1 Ingress",
+		"ingressclass":   "networking.k8s.io/v1 IngressClass",
+		"node":           "v1 Node",
+		"service":        "v1 Service",
+		"pod":            "v1 Pod",
+		"namespace":      "v1 Namespace",
+		"endpointslice":  "discovery.k8s.io/v1 EndpointSlice",
+		"crd":            "externaldns.k8s.io/v1alpha1 DNSEndpoint",
+		"parent":         gatewayAPI + " Gateway",
+		"zone":           "dns.spokedns.io/v1alpha1 DNSZone",
+		"gateway":        "networking.istio.io/v1 Gateway",
+		"virtualservice": "networking.istio.io/v1 VirtualService",
+		"route":          "route.openshift.io/v1 Route",
+		"httpproxy":      "projectcontour.io/v1 HTTPProxy",
+	}
+	apiVersion, name, _ = strings.Cut(versionAndKind[kind], " ")
 	return apiVersion, name
 }
 
@@ -87,7 +96,11 @@ func loadBalancer(addresses []string) fields {
 }
 
 func condition(typ string, holds bool) list {
-	return list{fields{"type": typ, "status": map[bool]string{true: "True", false: "False"}[holds]}}
+	status := "False"
+	if holds {
+		status = "True"
+	}
+	return list{fields{"type": typ, "status": status}}
 }
 
 // manifests collects the Kubernetes objects of a world.
@@ -108,8 +121,9 @@ func (h *history) forExternalDNS(objects []*unstructured.Unstructured) (read []*
 		annotations := u.GetAnnotations()
 		for key, value := range u.GetAnnotations() {
 			name, older := strings.CutPrefix(key, string(olderPrefix))
-			if key = string(newerPrefix) + name; older && h.Installation.Prefix == bothPrefixes && annotations[key] == "" {
-				annotations[key] = value
+			newerKey := string(newerPrefix) + name
+			if older && h.Installation.Prefix == bothPrefixes && annotations[newerKey] == "" {
+				annotations[newerKey] = value
 				u = u.DeepCopy()
 				u.SetAnnotations(annotations)
 			}
@@ -125,16 +139,19 @@ func (h *history) manifests(w world) []*unstructured.Unstructured {
 	in := h.Installation
 	m.hasDefaultTarget = in.DefaultTarget != "" && !in.ForceDefault // see the limits in docs/several-objects.md
 	m.addInfrastructure()
+
+	checksReadiness := slices.ContainsFunc(w.config.Views, func(v viewSettings) bool { return slices.ContainsFunc(v.Rules, requiresReady) })
 	for _, o := range w.objects {
 		if !w.faults[fault{crdMissing, o.Kind}] {
 			m.addObject(o)
 		}
-		if !slices.ContainsFunc(w.config.Views, func(v viewSettings) bool { return slices.ContainsFunc(v.Rules, requiresReady) }) {
+		if !checksReadiness {
 			continue
 		}
 		slice := m.add("endpointslice", o.Namespace, o.Name, nil, nil)
 		slice.SetLabels(map[string]string{"kubernetes.io/service-name": o.Name})
-		slice.Object["addressType"], slice.Object["endpoints"] = "IPv4", list{fields{"conditions": fields{"ready": !o.Unready}}}
+		slice.Object["addressType"] = "IPv4"
+		slice.Object["endpoints"] = list{fields{"conditions": fields{"ready": !o.Unready}}}
 	}
 	return m.all
 }
@@ -172,6 +189,7 @@ func (m *manifests) addInfrastructure() {
 	if m.identity != "" {
 		m.add("namespace", "", "kube-system", nil, nil).SetUID(types.UID(m.identity))
 	}
+
 	if slices.ContainsFunc(m.objects, func(o object) bool { return o.NodePort }) {
 		m.add("node", "", "n1", nil, fields{"addresses": list{fields{"type": "InternalIP", "address": nodeAddress}}})
 	}
@@ -186,6 +204,7 @@ func (m *manifests) addInfrastructure() {
 		m.add("zone", "infra", "sub", fields{"zoneName": childZone}, fields{"conditions": condition("Ready", true)}).SetLabels(
 			map[string]string{"audience": "all"})
 	}
+
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(infrastructure(m.world)))) {
 		if m.lacks(name) {
 			continue
@@ -197,19 +216,24 @@ func (m *manifests) addInfrastructure() {
 		case "edge", "pair":
 			m.add("service", "infra", name, fields{"type": "LoadBalancer", "selector": fields{"app": name}}, loadBalancer(addresses))
 		default:
-			listeners := listOf([]string{"HTTP", "TLS", "TCP", "UDP", officeListener}, func(listener string) any {
-				protocol := strings.Replace(listener, officeListener, "HTTP", 1)
-				l := fields{"name": listener, "protocol": protocol, "port": 443, "allowedRoutes": fields{"namespaces": fields{"from": "All"}}}
-				if protocol == "HTTP" && name == "outer" {
-					l["hostname"] = "*." + parentZone
-				}
-				return l
-			})
-			status := fields{"addresses": listOf(addresses, func(a string) any { return fields{"value": a} })}
-			m.add("parent", "infra", name, fields{"gatewayClassName": name, "listeners": listeners}, status).SetLabels(
-				map[string]string{"gateway": name})
+			m.addParentGateway(name, addresses)
 		}
 	}
+}
+
+// addParentGateway adds a Gateway to which routes can attach.
+func (m *manifests) addParentGateway(name string, addresses []string) {
+	listeners := listOf([]string{"HTTP", "TLS", "TCP", "UDP", officeListener}, func(listener string) any {
+		protocol := strings.Replace(listener, officeListener, "HTTP", 1)
+		l := fields{"name": listener, "protocol": protocol, "port": 443, "allowedRoutes": fields{"namespaces": fields{"from": "All"}}}
+		if protocol == "HTTP" && name == "outer" {
+			l["hostname"] = "*." + parentZone
+		}
+		return l
+	})
+	status := fields{"addresses": listOf(addresses, func(a string) any { return fields{"value": a} })}
+	gateway := m.add("parent", "infra", name, fields{"gatewayClassName": name, "listeners": listeners}, status)
+	gateway.SetLabels(map[string]string{"gateway": name})
 }
 
 // addSite adds the ConfigMap of ipcontroller, which confirms the address at each heartbeat.
@@ -222,7 +246,8 @@ func (m *manifests) addSite(addresses []string) {
 		}
 	}
 	configMap := must(wanip.Encode(state))
-	configMap.APIVersion, configMap.Kind, configMap.Namespace, configMap.Name = "v1", "ConfigMap", "infra", "site"
+	configMap.APIVersion, configMap.Kind = "v1", "ConfigMap"
+	configMap.Namespace, configMap.Name = "infra", "site"
 	m.all = append(m.all, &unstructured.Unstructured{Object: must(runtime.DefaultUnstructuredConverter.ToUnstructured(configMap))})
 }
 
@@ -239,8 +264,10 @@ func (m *manifests) addObject(o object) {
 	labels := map[string]string{}
 	maps.Copy(labels, o.Labels)
 	if o.Templated {
-		labels[templateLabel], o.Hosts = o.Name, nil
+		labels[templateLabel] = o.Name
+		o.Hosts = nil
 	}
+
 	spec, status := m.specOf(o, m.current(o.Name, o.Addresses), func(name string, values []string) {
 		if len(values) > 0 {
 			annotations[m.prefix+name] = strings.Join(values, ",")
@@ -249,6 +276,7 @@ func (m *manifests) addObject(o object) {
 	if o.Class != "" && o.Kind != "ingress" {
 		annotations["kubernetes.io/ingress.class"] = o.Class
 	}
+
 	u := m.add(o.Kind, o.Namespace, o.Name, spec, status)
 	u.SetLabels(labels)
 	u.SetAnnotations(annotations)
@@ -258,42 +286,13 @@ func (m *manifests) addObject(o object) {
 func (m *manifests) specOf(o object, addresses []string, annotate func(name string, values []string)) (spec, status fields) {
 	switch {
 	case isRoute(o.Kind):
-		parent := func(ref reference) any {
-			if ref.listener == "" {
-				return fields{"namespace": "infra", "name": ref.gateway}
-			}
-			return fields{"namespace": "infra", "name": ref.gateway, "sectionName": ref.listener}
-		}
-		rules := list{fields{"backendRefs": list{fields{"name": o.Name}}}}
-		spec = fields{"parentRefs": listOf(o.references(), parent), "hostnames": stringList(o.Hosts), "rules": rules}
-		if o.Kind == "tcproute" || o.Kind == "udproute" {
-			delete(spec, "hostnames")
-			annotate("hostname", o.Hosts)
-		}
-		return spec, fields{"parents": listOf(m.inStatus(o), func(ref reference) any {
-			return fields{"parentRef": parent(ref), "conditions": condition("Accepted", !m.lost(o.Name) && !m.lost(o.Name+"/"+ref.gateway))}
-		})}
+		return m.specOfGatewayRoute(o, annotate)
 	case isRouter(o.Kind):
-		annotate("target", addresses)
-		matcher := map[string]string{"ingressroute": "Host", "ingressroutetcp": "HostSNI"}[o.Kind]
-		if matcher == "" {
-			annotate("hostname", o.Hosts)
-			return fields{}, nil
-		}
-		return fields{"routes": listOf(o.Hosts, func(host string) any {
-			return fields{"match": matcher + "(`" + host + "`)", "services": list{fields{"name": o.Name}}}
-		})}, nil
+		return specOfTraefikRouter(o, addresses, annotate), nil
 	case isIstio(o.Kind):
-		selector := fields{"app": o.Name}
-		m.add("service", o.Namespace, o.Name+"-proxy", fields{"type": "LoadBalancer", "selector": selector}, loadBalancer(addresses))
-		if o.Kind == "gateway" {
-			return fields{"selector": selector, "servers": list{fields{"hosts": stringList(o.Hosts)}}}, nil
-		}
-		if !m.faults[fault{crdMissing, "gateway"}] {
-			m.add("gateway", o.Namespace, o.Name+"-gateway", fields{"selector": selector, "servers": list{fields{"hosts": list{"*"}}}}, nil)
-		}
-		return fields{"hosts": stringList(o.Hosts), "gateways": list{o.Name + "-gateway"}}, nil
+		return m.specOfIstioObject(o, addresses), nil
 	}
+
 	switch o.Kind {
 	case "ingress":
 		paths := fields{"paths": list{fields{"path": "/", "backend": fields{"service": fields{"name": o.Name}}}}}
@@ -328,6 +327,52 @@ func (m *manifests) specOf(o object, addresses []string, annotate func(name stri
 	return fields{"type": "LoadBalancer"}, loadBalancer(addresses)
 }
 
+func (m *manifests) specOfGatewayRoute(o object, annotate func(name string, values []string)) (spec, status fields) {
+	parent := func(ref reference) any {
+		if ref.listener == "" {
+			return fields{"namespace": "infra", "name": ref.gateway}
+		}
+		return fields{"namespace": "infra", "name": ref.gateway, "sectionName": ref.listener}
+	}
+	rules := list{fields{"backendRefs": list{fields{"name": o.Name}}}}
+	spec = fields{"parentRefs": listOf(o.references(), parent), "hostnames": stringList(o.Hosts), "rules": rules}
+	if o.Kind == "tcproute" || o.Kind == "udproute" {
+		delete(spec, "hostnames")
+		annotate("hostname", o.Hosts)
+	}
+
+	parents := listOf(m.inStatus(o), func(ref reference) any {
+		isAccepted := !m.lost(o.Name) && !m.lost(o.Name+"/"+ref.gateway)
+		return fields{"parentRef": parent(ref), "conditions": condition("Accepted", isAccepted)}
+	})
+	return spec, fields{"parents": parents}
+}
+
+func specOfTraefikRouter(o object, addresses []string, annotate func(name string, values []string)) fields {
+	annotate("target", addresses)
+	matcher := map[string]string{"ingressroute": "Host", "ingressroutetcp": "HostSNI"}[o.Kind]
+	if matcher == "" {
+		annotate("hostname", o.Hosts)
+		return fields{}
+	}
+	return fields{"routes": listOf(o.Hosts, func(host string) any {
+		return fields{"match": matcher + "(`" + host + "`)", "services": list{fields{"name": o.Name}}}
+	})}
+}
+
+// specOfIstioObject also adds the Service and the Gateway from which the object gets its addresses.
+func (m *manifests) specOfIstioObject(o object, addresses []string) fields {
+	selector := fields{"app": o.Name}
+	m.add("service", o.Namespace, o.Name+"-proxy", fields{"type": "LoadBalancer", "selector": selector}, loadBalancer(addresses))
+	if o.Kind == "gateway" {
+		return fields{"selector": selector, "servers": list{fields{"hosts": stringList(o.Hosts)}}}
+	}
+	if !m.faults[fault{crdMissing, "gateway"}] {
+		m.add("gateway", o.Namespace, o.Name+"-gateway", fields{"selector": selector, "servers": list{fields{"hosts": list{"*"}}}}, nil)
+	}
+	return fields{"hosts": stringList(o.Hosts), "gateways": list{o.Name + "-gateway"}}
+}
+
 // dnsEndpoint returns the spec of a DNSEndpoint. Its addresses cannot be lost, because they are not in a status.
 func (m *manifests) dnsEndpoint(o object) fields {
 	properties := list{}
@@ -336,6 +381,7 @@ func (m *manifests) dnsEndpoint(o object) fields {
 			properties = append(properties, fields{"name": "webhook/" + name, "value": o.Annotations[key]})
 		}
 	}
+
 	endpoints := list{}
 	for _, host := range o.Hosts {
 		add := func(typ, target string) {

@@ -60,6 +60,7 @@ func (r *run) checkChange(at name, before, after records) {
 	if hadAllowed && !after.hasAddress() && !slices.ContainsFunc(r.recent(), unwanted) {
 		r.violated(noGap, at, "has lost its records %v", before)
 	}
+
 	for _, value := range after.values() {
 		allows := func(m moment) bool { return m.allows(at, value) }
 		if !slices.Contains(before.values(), value) && !slices.ContainsFunc(r.moments[:r.now+1], allows) {
@@ -108,6 +109,7 @@ func (r *run) checkAfterStep() {
 	for _, s := range r.network.servers {
 		r.checkOwnership(s.number, s.records())
 	}
+
 	current := r.moments[r.now]
 	for _, at := range namesIn(current.config, r.hosts) {
 		explained := leader.explain(current.config, at.server, at.host)
@@ -135,20 +137,24 @@ func (r *run) checkOwnership(server int, all records) {
 	for _, host := range r.hosts {
 		for _, record := range all.at(host) {
 			key := backend.Key{Name: r.registry.TextName(host, record.Type), Type: "TXT", SetID: record.SetID}
-			if described[key] = true; !slices.ContainsFunc(all, func(other backend.RRset) bool { return other.Key == key }) {
+			described[key] = true
+			if !slices.ContainsFunc(all, func(other backend.RRset) bool { return other.Key == key }) {
 				r.violated(ownershipIntact, name{server, host}, "has no ownership record for %v", records{record})
 			}
 		}
 	}
+
 	for _, record := range all {
 		if ownership.Noted(record.Type, record.Values) && !described[record.Key] {
 			r.violated(ownershipIntact, name{server, record.Name}, "is an ownership record without its record")
 		}
 	}
+
 	for _, f := range r.foreign {
-		if f.Server == server && !slices.ContainsFunc(all, func(record backend.RRset) bool {
+		isUnchanged := func(record backend.RRset) bool {
 			return record.Key == backend.Key{Name: f.Host, Type: f.Type} && slices.Equal(record.Values, []string{f.Value})
-		}) {
+		}
+		if f.Server == server && !slices.ContainsFunc(all, isUnchanged) {
 			r.fail(ownershipIntact, "after step %d, the record %s of another program was changed", r.now, compact(f))
 		}
 	}
@@ -166,6 +172,7 @@ func (r *run) checkPublished(at name, explained view.Name) {
 	if listed && !slices.Equal(shown.at(at.host).values(), actual.values()) {
 		r.violated(truthful, at, "is reported as published with %v, but has %v", shown.values(), actual)
 	}
+
 	outdated := func(value string) bool {
 		return !slices.ContainsFunc(r.recent(), func(m moment) bool { return m.allows(at, value) })
 	}
@@ -219,15 +226,20 @@ func (r *run) timeToAppear(at name) time.Duration {
 // checkFinalState waits until the zones equal the settled state, and stay so.
 func (r *run) checkFinalState() {
 	start := r.elapsed()
-	for pause := r.Installation.interval(); !r.hasFailed(); pause = max(pause, min(time.Minute, (r.elapsed()-start)/3)) {
+	pause := r.Installation.interval()
+	for !r.hasFailed() {
 		r.wait(pause)
+
 		r.mu.Lock()
-		differing, waited := 0, r.elapsed()-start
+		differing := 0
+		waited := r.elapsed() - start
 		final := r.moments[r.now]
 		for _, at := range namesIn(final.config, r.hosts) {
-			actual, want := r.network.servers[at.server].records().at(at.host), final.actual.records[at]
+			actual := r.network.servers[at.server].records().at(at.host)
+			want := final.actual.records[at]
 			if outside := r.outsideAddresses(at); outside != "" && r.exception(inAddresses, at) == "" {
-				if differing++; waited > 2*r.reactionTime()+recoveryTime+newZoneDelay {
+				differing++
+				if waited > 2*r.reactionTime()+recoveryTime+newZoneDelay {
 					r.violated(inAddresses, at, "still has %s", outside)
 				}
 			}
@@ -235,16 +247,20 @@ func (r *run) checkFinalState() {
 				continue
 			}
 			differing++
-			if missing := len(actual) == 0; waited > longestDelay || (missing && waited > r.timeToAppear(at)) {
+			isMissingForTooLong := len(actual) == 0 && waited > r.timeToAppear(at)
+			if waited > longestDelay || isMissingForTooLong {
 				explained := r.replicas[0].explain(final.config, at.server, at.host)
 				r.violated(noMemory, at, "has %v instead of %v (%s: %s)", actual, want, explained.State, cmp.Or(explained.Why, explained.Decision))
 			}
 		}
 		done := differing == 0 && r.seen == r.now
 		r.mu.Unlock()
+
 		if done {
 			r.checkAfterStep()
 			return
 		}
+		thirdOfWait := (r.elapsed() - start) / 3
+		pause = max(pause, min(time.Minute, thirdOfWait))
 	}
 }

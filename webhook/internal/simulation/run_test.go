@@ -76,20 +76,25 @@ func (r *run) leader() *replica {
 
 // execute runs all steps, and then calls conclude while the webhook and external-dns still run.
 func (r *run) execute(ctx context.Context, conclude func()) {
-	r.network, r.started, r.timelines = newNetwork(r.Installation), time.Now(), map[name][]change{}
+	r.network = newNetwork(r.Installation)
+	r.started = time.Now()
+	r.timelines = map[name][]change{}
 	r.network.changed = r.noteChange
 	r.api.deleteLeases()
 	r.setWorld(r.moments[0].world)
+
 	r.replicas = []*replica{r.startWebhook(ctx, r.network, r.file(r.Config), r.log)}
 	if r.Installation.TwoReplicas {
 		r.replicas = append(r.replicas, r.startWebhook(ctx, r.network, r.file(r.Config), r.log))
 		time.Sleep(2 * time.Second) // for the election
 	}
 	synctest.Wait()
+
 	r.connect(func() http.Handler { return r.leader().handler }, r.Installation.Latency)
 	synchronizing, cancel := context.WithCancel(ctx)
 	var externalDNS sync.WaitGroup
 	externalDNS.Go(func() { r.synchronize(synchronizing, r.Installation.interval()) })
+
 	for i := range r.moments {
 		if !r.hasFailed() {
 			r.executeStep(ctx, i)
@@ -99,6 +104,7 @@ func (r *run) execute(ctx context.Context, conclude func()) {
 		conclude()
 	}
 	r.duration = r.elapsed()
+
 	cancel()
 	externalDNS.Wait()
 	for _, webhook := range r.replicas {
@@ -111,11 +117,14 @@ func (r *run) executeStep(ctx context.Context, i int) {
 	m := &r.moments[i]
 	r.log.Info("STEP", "number", i, "step", m.step)
 	r.mu.Lock()
-	r.now, m.start, m.seen = i, r.elapsed(), r.seen
+	r.now = i
+	m.start = r.elapsed()
+	m.seen = r.seen
 	for server := range m.backups {
 		m.backups[server] = r.network.servers[server].backup()
 	}
 	r.mu.Unlock()
+
 	r.network.faults.Store(&m.faults)
 	r.setWorld(m.world)
 	if m.Reload != nil {
@@ -128,12 +137,15 @@ func (r *run) executeStep(ctx context.Context, i int) {
 	}
 	if m.Foreign != nil && r.network.servers[m.Foreign.Server].add(*m.Foreign) {
 		r.mu.Lock()
-		r.foreign, r.changedAt = append(r.foreign, *m.Foreign), r.elapsed()
+		r.foreign = append(r.foreign, *m.Foreign)
+		r.changedAt = r.elapsed()
 		r.mu.Unlock()
 	}
 	if m.Restore != nil {
-		r.restore(m.Restore.Server, r.moments[max(1, i-m.Restore.Age)].backups[m.Restore.Server])
+		backedUp := max(1, i-m.Restore.Age)
+		r.restore(m.Restore.Server, r.moments[backedUp].backups[m.Restore.Server])
 	}
+
 	r.wait(m.Wait)
 	if !r.twin {
 		r.checkAfterStep()
@@ -178,11 +190,13 @@ func (r *run) wait(d time.Duration) {
 	if !beat.Equal(time.Now().Truncate(wanip.Heartbeat)) {
 		r.setWorld(r.moments[r.now].world) // ipcontroller confirms the site's address
 	}
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for i := r.now; i > r.seen; i-- {
 		if r.undisturbedSince(i) && r.elapsed()-r.moments[i].start >= r.reactionTime()+r.recoveryAt(i) {
-			r.seen, r.moments[i].wasSeen = i, i == r.now
+			r.seen = i
+			r.moments[i].wasSeen = i == r.now
 		}
 	}
 }
@@ -212,7 +226,9 @@ func (r *run) noteChange(server int, before, after records) {
 	defer r.mu.Unlock()
 	r.changedAt = r.elapsed()
 	for _, host := range r.hosts {
-		at, old, current := name{server, host}, before.at(host), after.at(host)
+		at := name{server, host}
+		old := before.at(host)
+		current := after.at(host)
 		if old.String() == current.String() {
 			continue
 		}

@@ -17,9 +17,17 @@ import (
 func notGenerated() map[string]string {
 	const noEffect = "it does not affect which records are published"
 	return map[string]string{
-		"views.rules.name": noEffect, "log": noEffect, "kubernetes.kubeconfig": noEffect, "kubernetes.context": noEffect,
-		"server.listen": noEffect, "server.metricsListen": noEffect, "server.pagesListen": noEffect, "server.tls": noEffect,
-		"server.basicAuth": noEffect, "server.standbyWait": noEffect, "server.singleReplica": noEffect,
+		"views.rules.name":               noEffect,
+		"log":                            noEffect,
+		"kubernetes.kubeconfig":          noEffect,
+		"kubernetes.context":             noEffect,
+		"server.listen":                  noEffect,
+		"server.metricsListen":           noEffect,
+		"server.pagesListen":             noEffect,
+		"server.tls":                     noEffect,
+		"server.basicAuth":               noEffect,
+		"server.standbyWait":             noEffect,
+		"server.singleReplica":           noEffect,
 		"views.backend":                  "backendtest shows that all backends behave like the one in memory",
 		"views.domainFilter.parentZones": "it only selects the zones of a cloud; e2e/webhook/move generates it",
 		"dryRun":                         "nothing is written",
@@ -32,14 +40,17 @@ func notGenerated() map[string]string {
 // collect adds the value of each setting in v to values, by its path without indexes and keys.
 func collect(path string, v reflect.Value, values map[string]map[string]bool) {
 	t := v.Type()
+	if notGenerated()[path] != "" {
+		return
+	}
+	hasElements := slices.Contains([]reflect.Kind{reflect.Pointer, reflect.Slice, reflect.Map}, t.Kind())
 	switch {
-	case notGenerated()[path] != "":
 	case t.Kind() == reflect.Struct:
 		for field, value := range v.Fields() {
 			name, _, _ := strings.Cut(field.Tag.Get("yaml"), ",")
 			collect(strings.Trim(path+"."+name, "."), value, values)
 		}
-	case slices.Contains([]reflect.Kind{reflect.Pointer, reflect.Slice, reflect.Map}, t.Kind()) && t.Elem().Kind() == reflect.Struct:
+	case hasElements && t.Elem().Kind() == reflect.Struct:
 		collect(path, reflect.Zero(t.Elem()), values)
 		if t.Kind() == reflect.Pointer && !v.IsNil() {
 			collect(path, v.Elem(), values)
@@ -87,7 +98,9 @@ func TestTheDesignListsEveryException(t *testing.T) {
 
 func TestASeedAlwaysGivesTheSameHistory(t *testing.T) {
 	for seed := range uint64(50) {
-		if a, b := fmt.Sprint(generate(seed), generateFleet(seed)), fmt.Sprint(generate(seed), generateFleet(seed)); a != b {
+		a := fmt.Sprint(generate(seed), generateFleet(seed))
+		b := fmt.Sprint(generate(seed), generateFleet(seed))
+		if a != b {
 			t.Fatalf("seed %d gives\n%s\nand\n%s", seed, a, b)
 		}
 	}
@@ -108,7 +121,8 @@ func TestShrinkKeepsOnlyWhatFails(t *testing.T) {
 // A simulation that notices nothing would pass, too. Here a wrong setting makes the webhook publish what external-dns filters out.
 func TestAWrongFilterIsNoticed(t *testing.T) {
 	h := withRules(toHubEvenWithoutAddress())
-	h.Installation.LabelFilter, h.Installation.FiltersUnknown = "dns=public", true
+	h.Installation.LabelFilter = "dns=public"
+	h.Installation.FiltersUnknown = true
 	h.Objects = []object{ingress("o1", www, "10.1.0.1")}
 	found := simulate(t, h, slog.New(slog.DiscardHandler))
 	if len(found) == 0 || found[0].property != addressOnly {

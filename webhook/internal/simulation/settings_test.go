@@ -24,12 +24,21 @@ const (
 // Reading the defaults from struct tags for each configuration would be slow.
 var (
 	defaultOptions = sync.OnceValue(config.Defaults)
-	defaultBackend = sync.OnceValue(func() (c rfc2136.Config) { setting.Defaults(&c); return c })
+	defaultBackend = sync.OnceValue(func() (c rfc2136.Config) {
+		setting.Defaults(&c)
+		return c
+	})
 )
 
 // zonesOn returns the zones of a DNS server. Server 0 is in every configuration.
 func zonesOn(server int) []string {
-	return [servers][]string{{parentZone, childZone}, {parentZone}, {parentZone, childZone}, {childZone}}[server]
+	zonesByServer := [servers][]string{
+		0: {parentZone, childZone},
+		1: {parentZone},
+		2: {parentZone, childZone},
+		3: {childZone},
+	}
+	return zonesByServer[server]
 }
 
 // serverAddress identifies a DNS server in a configuration. No connection to it is opened.
@@ -54,6 +63,7 @@ func (h *history) flags() []string {
 			}
 		}
 	}
+
 	add("source", in.Sources...)
 	add("managed-record-types", "A", "AAAA", "CNAME", "TXT")
 	add("annotation-prefix", string(cmp.Or(in.Prefix, newerPrefix)))
@@ -70,6 +80,7 @@ func (h *history) flags() []string {
 	add("txt-suffix", in.TXTSuffix)
 	add("txt-wildcard-replacement", in.WildcardReplacement)
 	add("default-targets", in.DefaultTarget)
+
 	if in.ForceDefault {
 		flags = append(flags, "--force-default-targets")
 	}
@@ -101,20 +112,30 @@ func (h *history) file(c configuration) *config.File {
 	if h.Exclusion == byRefusal && f.Names.Allow == nil {
 		f.Names.Allow = []policy.Grant{{Namespaces: namespaces(), Hosts: []string{"*"}}}
 	}
-	f.Failover, f.Server.MaxWait, f.Server.IdleWait = !c.NoFailover, in.MaxWait, in.IdleWait
+
+	f.Failover = !c.NoFailover
+	f.Server.MaxWait = in.MaxWait
+	f.Server.IdleWait = in.IdleWait
 	if in.StateLease {
 		f.Server.StateLease = "state"
 	}
 	if in.TwoReplicas {
 		f.Server.Lease = "leader"
 	}
+
 	own := &f.ExternalDNS
-	own.TXTOwnerID, own.Namespace, own.TXTEncryptAESKey = cmp.Or(in.Owner, own.TXTOwnerID), in.Namespace, in.EncryptionKey
-	own.TXTPrefix, own.TXTSuffix, own.TXTWildcardReplacement = in.TXTPrefix, in.TXTSuffix, in.WildcardReplacement
+	own.TXTOwnerID = cmp.Or(in.Owner, own.TXTOwnerID)
+	own.Namespace = in.Namespace
+	own.TXTEncryptAESKey = in.EncryptionKey
+	own.TXTPrefix = in.TXTPrefix
+	own.TXTSuffix = in.TXTSuffix
+	own.TXTWildcardReplacement = in.WildcardReplacement
 	if in.NoRegistry {
 		own.Registry = "noop"
 	}
-	if f.Kubernetes.Kinds = h.watchedKinds(); in.AllKinds {
+
+	f.Kubernetes.Kinds = h.watchedKinds()
+	if in.AllKinds {
 		f.Kubernetes.Kinds = append(claim.OptionalKinds(), "all")
 	}
 	if in.Prefix == customPrefix {
@@ -137,9 +158,15 @@ func (h *history) watchedKinds() []string {
 func (h *history) filters() policy.Filters {
 	in := h.Installation
 	f := policy.Filters{
-		Sources: in.Sources, LabelFilter: h.labelFilter(), AnnotationFilter: in.AnnotationFilter, IngressClasses: in.IngressClasses,
-		ServiceTypes: in.ServiceTypes, GatewayName: in.GatewayName, GatewayNamespace: in.GatewayNamespace,
-		GatewayLabelFilter: in.GatewayLabelFilter, ListenerSets: in.ListenerSets,
+		Sources:            in.Sources,
+		LabelFilter:        h.labelFilter(),
+		AnnotationFilter:   in.AnnotationFilter,
+		IngressClasses:     in.IngressClasses,
+		ServiceTypes:       in.ServiceTypes,
+		GatewayName:        in.GatewayName,
+		GatewayNamespace:   in.GatewayNamespace,
+		GatewayLabelFilter: in.GatewayLabelFilter,
+		ListenerSets:       in.ListenerSets,
 	}
 	if in.Namespace != "" {
 		f.Namespaces = []string{in.Namespace}
@@ -176,10 +203,13 @@ func (h *history) view(v viewSettings) config.View {
 // check returns why a configuration is invalid, or contradicts the flags of external-dns.
 func (h *history) check(c configuration) error {
 	f := h.file(c)
+	hasViewOn := func(server int) bool {
+		return slices.ContainsFunc(c.Views, func(v viewSettings) bool { return v.Server == server })
+	}
 	switch {
-	case !slices.ContainsFunc(c.Views, func(v viewSettings) bool { return v.Server == 0 }):
+	case !hasViewOn(0):
 		return errors.New("external-dns would have to restart for other zones")
-	case slices.ContainsFunc(c.Views, func(v viewSettings) bool { return v.Server == 3 }) && !strings.HasSuffix(h.Installation.TXTPrefix, "."):
+	case hasViewOn(3) && !strings.HasSuffix(h.Installation.TXTPrefix, "."):
 		return errors.New("the ownership record of the zone's own name would be outside the zone")
 	case f.Policy().Readies() && slices.ContainsFunc(c.Views, func(v viewSettings) bool { return v.TTL == 0 }):
 		return errors.New("a new webhook would need the default TTL of five minutes to settle")
@@ -191,13 +221,16 @@ func (h *history) check(c configuration) error {
 
 // valid reports whether a history that was shrunk can still run.
 func (h *history) valid() bool {
+	isInvalidObject := func(o object) bool {
+		lacksTemplate := o.Templated && !h.Installation.Template
+		lacksExclusion := o.Excluded && !h.excludes(o)
+		hasOwnershipOutsideZone := slices.Contains(o.Hosts, parentZone) && !strings.HasSuffix(h.Installation.TXTPrefix, ".")
+		return len(o.Hosts) == 0 || lacksTemplate || lacksExclusion || hasOwnershipOutsideZone
+	}
 	invalid := func(w world) bool {
 		isForAll := func(g policy.Grant) bool { return len(g.Namespaces)+len(g.NamespaceLabels) == 0 }
 		refusesNothing := h.Exclusion == byRefusal && slices.ContainsFunc(w.config.Names.Allow, isForAll)
-		return refusesNothing || h.check(w.config) != nil || slices.ContainsFunc(w.objects, func(o object) bool {
-			return len(o.Hosts) == 0 || (o.Templated && !h.Installation.Template) || o.Excluded && !h.excludes(o) ||
-				slices.Contains(o.Hosts, parentZone) && !strings.HasSuffix(h.Installation.TXTPrefix, ".")
-		})
+		return refusesNothing || h.check(w.config) != nil || slices.ContainsFunc(w.objects, isInvalidObject)
 	}
 	return len(h.Installation.Sources) > 0 && !slices.ContainsFunc(h.worlds(), invalid)
 }

@@ -85,15 +85,21 @@ func (s *settler) settle(ctx context.Context, w world) *settled {
 	if i := slices.IndexFunc(s.known, func(known *settled) bool { return reflect.DeepEqual(known.world, w) }); i >= 0 {
 		return s.known[i]
 	}
+
 	s.setWorld(w)
-	f, n := s.file(w.config), newNetwork(s.Installation)
-	f.Server.MaxWait, f.Server.Lease, f.Server.StateLease = 0, "", ""
+	f := s.file(w.config)
+	n := newNetwork(s.Installation)
+	f.Server.MaxWait = 0
+	f.Server.Lease = ""
+	f.Server.StateLease = ""
 	webhook := s.startWebhook(ctx, n, f, slog.New(slog.DiscardHandler))
 	defer webhook.stop()
 	s.connect(func() http.Handler { return webhook.handler }, 0)
-	if time.Sleep(4 * time.Second); f.Policy().Readies() { // until then, the webhook expects external-dns to lack objects
+	time.Sleep(4 * time.Second) // until then, the webhook expects external-dns to lack objects
+	if f.Policy().Readies() {
 		time.Sleep(longestTTL + time.Second) // until then, an address may have failed just before the start
 	}
+
 	for count := 1; ; count++ {
 		synctest.Wait()
 		changes, err := s.externalDNS.Synchronize(ctx)
@@ -109,9 +115,11 @@ func (s *settler) settle(ctx context.Context, w world) *settled {
 		}
 	}
 	must(s.client.Records(ctx)) // until the next synchronization, explain expects more changes
+
 	state := &settled{world: w, records: map[name]records{}, states: map[name]view.Name{}}
 	for _, at := range namesIn(w.config, s.hosts) {
-		state.records[at], state.states[at] = n.servers[at.server].records().at(at.host), webhook.explain(w.config, at.server, at.host)
+		state.records[at] = n.servers[at.server].records().at(at.host)
+		state.states[at] = webhook.explain(w.config, at.server, at.host)
 	}
 	s.checkAgreement(w, webhook)
 	s.known = append(s.known, state)
@@ -129,6 +137,7 @@ func (s *settler) checkAgreement(w world, webhook *replica) {
 			reported = append(reported, e.DNSName)
 		}
 	}
+
 	rules := must(policy.New(webhook.Configuration().Policy()))
 	for c := range claim.All(webhook.Watcher().Snapshot()) {
 		for _, host := range c.Hosts {
@@ -137,6 +146,7 @@ func (s *settler) checkAgreement(w world, webhook *replica) {
 			}
 		}
 	}
+
 	slices.Sort(reported)
 	slices.Sort(expected)
 	reported, expected = slices.Compact(reported), slices.Compact(expected)

@@ -47,9 +47,15 @@ func clone[T any](v *T) *T {
 // removePart skips as many parts of v as skip says, and removes the next one. It reports whether there was one. A part is an element of a
 // list or map, or a field with a value. tag is the field's shrink tag: "never" keeps the field, and "whole" only removes all of it.
 func removePart(v reflect.Value, tag string, skip *int) bool {
-	chosen := func() bool { *skip--; return *skip < 0 }
+	if v.IsZero() || tag == "never" {
+		return false
+	}
+	chosen := func() bool {
+		*skip--
+		return *skip < 0
+	}
+
 	switch {
-	case v.IsZero() || tag == "never":
 	case v.Kind() == reflect.Struct:
 		for i := range v.NumField() {
 			field := v.NumField() - 1 - i // the steps first, because that saves the most time
@@ -60,7 +66,8 @@ func removePart(v reflect.Value, tag string, skip *int) bool {
 	case v.Kind() == reflect.Slice:
 		for i := range v.Len() {
 			if chosen() {
-				if v.Set(reflect.AppendSlice(v.Slice(0, i), v.Slice(i+1, v.Len()))); v.Len() == 0 {
+				v.Set(reflect.AppendSlice(v.Slice(0, i), v.Slice(i+1, v.Len())))
+				if v.Len() == 0 {
 					v.SetZero() // an empty list can mean something other than nil
 				}
 				return true
@@ -101,7 +108,9 @@ func compact(value any) string {
 	switch v.Kind() {
 	case reflect.Struct:
 		for field, value := range v.Fields() {
-			empty := value.IsZero() || (value.Kind() == reflect.Slice || value.Kind() == reflect.Map) && value.Len() == 0
+			isCollection := value.Kind() == reflect.Slice || value.Kind() == reflect.Map
+			hasNoElements := isCollection && value.Len() == 0
+			empty := value.IsZero() || hasNoElements
 			if !empty || field.Name == "Server" {
 				parts = append(parts, field.Name+": "+compact(value.Interface()))
 			}

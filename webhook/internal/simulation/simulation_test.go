@@ -39,19 +39,27 @@ func runSeeds[T any, H anyHistory[T]](
 	t.Setenv("POD_NAMESPACE", "dns")
 	defer debug.SetGCPercent(debug.SetGCPercent(400)) // the heap is small, and would be collected several times for each history
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))   // the goroutines mostly wait for each other
-	silent, reported := slog.New(slog.DiscardHandler), 0
+	silent := slog.New(slog.DiscardHandler)
+	reported := 0
+
 	for seed := *firstSeed; seed < *firstSeed+count && reported < *failures; seed++ {
 		h := generate(seed)
 		found := simulate(t, h, silent)
-		if len(found) == 0 || *only != "" && string(found[0].property) != *only {
+		if len(found) == 0 {
 			continue
 		}
+		isOtherProperty := *only != "" && string(found[0].property) != *only
+		if isOtherProperty {
+			continue
+		}
+
 		reported++
 		first := found[0]
 		if *noShrink {
 			t.Errorf("seed %d violates %q: %s", seed, first.property, first.message)
 			continue
 		}
+
 		h = shrink(h, func(smaller H) bool {
 			found := simulate(t, smaller, silent)
 			if len(found) > 0 && found[0].property == first.property {
@@ -74,6 +82,7 @@ func simulate(t *testing.T, h *history, log *slog.Logger) (found []violation) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer time.Sleep(time.Minute) // for goroutines that only notice the end after a timer
 		defer cancel()
+
 		s := &settler{cluster: newCluster(ctx, h, log), hosts: h.hosts()}
 		r := &run{cluster: s.cluster, hosts: s.hosts}
 		steps := slices.Concat([]step{{Wait: 3 * time.Second}}, h.Steps, []step{{}})
@@ -87,6 +96,7 @@ func simulate(t *testing.T, h *history, log *slog.Logger) (found []violation) {
 				unrestricted: s.settle(ctx, unrestricted),
 			})
 		}
+
 		r.checkUnknown()
 		if len(h.Steps) <= 2 {
 			s.checkAddressOnly(ctx, r.moments[len(h.Steps)].world)

@@ -19,6 +19,7 @@ func (r *run) checkTwins(ctx context.Context) {
 			w.objects = slices.DeleteFunc(slices.Clone(w.objects), func(o object) bool { return o.Excluded })
 		})
 	}
+
 	i := slices.IndexFunc(r.moments, func(m moment) bool { return m.has(serverDown) && len(m.config.Views) > 1 && m.Begin != nil })
 	if i < 0 || r.moments[i].Begin.Kind != serverDown {
 		return
@@ -44,10 +45,13 @@ func (r *run) compare(ctx context.Context, p property, without string, concerned
 			twin.wait(min(time.Minute, r.duration-twin.elapsed()))
 		}
 	})
-	for _, at := range slices.Concat(slices.Collect(maps.Keys(r.timelines)), slices.Collect(maps.Keys(twin.timelines))) {
+
+	changedNames := slices.Concat(slices.Collect(maps.Keys(r.timelines)), slices.Collect(maps.Keys(twin.timelines)))
+	for _, at := range changedNames {
 		var since time.Duration
 		for now := time.Second; now < r.duration && concerned(at.server) && !r.hasFailed(); now += time.Second {
-			with, other := r.recordsAt(at, now).String(), twin.recordsAt(at, now).String()
+			with := r.recordsAt(at, now).String()
+			other := twin.recordsAt(at, now).String()
 			if with == other || r.isDisturbed(at.server, now) || r.followsBriefState(at, now, with, other) || !r.hasView(at.server, now) {
 				since = now
 			}
@@ -77,7 +81,9 @@ func (r *run) followsBriefState(at name, when time.Duration, either ...string) b
 	if last < 1 || last+1 == len(r.moments) || r.moments[last+1].start > when {
 		return false
 	}
-	brief, first := r.moments[last].actual.records[at].String(), last
+
+	brief := r.moments[last].actual.records[at].String()
+	first := last
 	for first > 0 && r.moments[first-1].actual.records[at].String() == brief {
 		first--
 	}
@@ -143,31 +149,39 @@ func (s *settler) checkAddressOnly(ctx context.Context, w world) {
 	if i < 0 || !s.file(w.config).Policy().IncludesWithoutAddress() {
 		return
 	}
+
 	o := w.objects[i]
 	if len(o.Addresses) == 0 && !isRoute(o.Kind) {
 		o.Addresses = []string{"10.1.0.1"}
 	}
-	w.objects, w.faults = []object{o}, nil
+	w.objects = []object{o}
+	w.faults = nil
 	with := s.settle(ctx, w)
+
 	w.faults = map[fault]bool{}
 	for _, subject := range o.Gateways {
 		w.faults[fault{addressLost, subject}] = true
 	}
 	w.faults[fault{addressLost, o.Name}] = !isRoute(o.Kind)
 	without := s.settle(ctx, w)
+
 	for _, v := range s.file(w.config).Views {
 		dependsOnAddress := func(r policy.Rule) bool {
 			_, followed := w.config.Targets[r.Target].Follows()
-			return len(r.Match.TargetCIDRs) > 0 || r.KeepIPv6 || followed != nil && w.lost(followed.Name)
+			followsLostAddress := followed != nil && w.lost(followed.Name)
+			return len(r.Match.TargetCIDRs) > 0 || r.KeepIPv6 || followsLostAddress
 		}
 		if slices.ContainsFunc(v.Rules, dependsOnAddress) {
 			continue
 		}
 		for at, explained := range with.states {
-			included := explained.State == view.Published && explained.Rule > 0 && explained.View == v.Name &&
-				v.Rules[explained.Rule-1].EvenWithoutAddress
+			if explained.View != v.Name {
+				continue
+			}
+			included := explained.State == view.Published && explained.Rule > 0 && v.Rules[explained.Rule-1].EvenWithoutAddress
 			a, b := with.records[at], without.records[at]
-			if explained.View == v.Name && (included || len(b) > 0) && a.String() != b.String() {
+			mustBeEqual := included || len(b) > 0
+			if mustBeEqual && a.String() != b.String() {
 				s.fail(addressOnly, "%s on server %d has %v, but %v while %s has no address", at.host, at.server, a, b, o.Name)
 			}
 		}
