@@ -84,6 +84,7 @@ func newRoute53With(t *testing.T, isLimited bool, o route53test.Options) *cloud 
 	setenv(t, "AWS_CA_BUNDLE=", "AWS_PROFILE=", "AWS_CONFIG_FILE="+os.DevNull, "AWS_SHARED_CREDENTIALS_FILE="+os.DevNull,
 		"AWS_EC2_METADATA_DISABLED=true", "AWS_REGION=us-east-1", "AWS_ENDPOINT_URL="+s.URL, "AWS_SESSION_TOKEN=",
 		"AWS_ACCESS_KEY_ID="+route53test.AccessKeyID, "AWS_SECRET_ACCESS_KEY="+route53test.SecretAccessKey)
+
 	return &cloud{
 		Handler: s, counts: s.Counts,
 		put: func(kind string, r backend.RRset) {
@@ -111,7 +112,8 @@ func newAzure(t *testing.T, isLimited bool) *cloud {
 	const subscription = "00000000-0000-0000-0000-000000000000"
 	var o azurednstest.Options
 	if isLimited { // the lower limits of the two kinds of zones, as if all spokes had one identity
-		o.ListingsPerMinute, o.Bucket = 60, azurednstest.Bucket{Size: 200, PerSecond: 10}
+		o.ListingsPerMinute = 60
+		o.Bucket = azurednstest.Bucket{Size: 200, PerSecond: 10}
 	}
 	s := must(azurednstest.Start(o))
 	t.Cleanup(func() { _ = s.Close() })
@@ -119,6 +121,7 @@ func newAzure(t *testing.T, isLimited bool) *cloud {
 		public: s.AddZone(subscription, "dns", zone, azurednstest.Public), private: s.AddZone(subscription, "dns", zone, azurednstest.Private),
 	}
 	setenv(t, append(s.IdentityEnvironment(), "SSL_CERT_FILE="+s.CAFile())...)
+
 	return &cloud{
 		Handler: s, counts: s.Counts,
 		put:    func(kind string, r backend.RRset) { s.Put(ids[kind], r) },
@@ -157,6 +160,7 @@ func newGoogle(t *testing.T, _ bool) *cloud {
 		s.AddZone(clouddnstest.Zone{Project: project, Name: kind, DNSName: zone, Visibility: kind})
 	}
 	setenv(t, "GCE_METADATA_HOST="+s.Host(), "GOOGLE_APPLICATION_CREDENTIALS="+fileWith(t, s.KeyFile(projects[public])))
+
 	return &cloud{
 		Handler: s, counts: s.Counts,
 		put: func(kind string, r backend.RRset) {

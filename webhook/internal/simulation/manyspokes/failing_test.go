@@ -11,17 +11,21 @@ import (
 
 func TestANameThatKeepsFailingCausesFewRequests(t *testing.T) {
 	t.Setenv("POD_NAMESPACE", "dns")
-	c, denied := newStrictRoute53(t, true), ingress{0, 1, "10.0.0.1"}
-	w := workload{existing: [][]ingress{{{0, 0, "10.0.0.1"}}}}
+	c := newStrictRoute53(t, true)
+	denied := ingress{spoke: 0, number: 1, address: "10.0.0.1"}
+	w := workload{existing: [][]ingress{{{spoke: 0, number: 0, address: "10.0.0.1"}}}}
 	w.fill(c)
 	service, _ := c.Handler.(*route53test.Server)
+
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer time.Sleep(time.Minute) // for goroutines that only notice the end after a timer
 		defer cancel()
+
 		n := &network{cloud: c, awaited: map[ingress]chan struct{}{}}
 		all, _ := start(ctx, t, "aws", n, w)
 		time.Sleep(2 * time.Minute)
+
 		service.Deny("ChangeResourceRecordSets")
 		all[0].apply(change{new: &denied})
 		time.Sleep(2 * time.Minute)
@@ -30,7 +34,9 @@ func TestANameThatKeepsFailingCausesFewRequests(t *testing.T) {
 		if requests := c.requests() - before; requests > 30 {
 			t.Errorf("%d requests in five minutes", requests)
 		}
-		if took := n.timeToArrive(denied, func() { service.Allow("ChangeResourceRecordSets") }); took > 6*time.Minute {
+
+		allow := func() { service.Allow("ChangeResourceRecordSets") }
+		if took := n.timeToArrive(denied, allow); took > 6*time.Minute {
 			t.Errorf("the name is published %s after it was allowed", took)
 		}
 	})

@@ -43,7 +43,9 @@ func (n *network) RoundTrip(r *http.Request) (*http.Response, error) {
 	if err := sleep.For(r.Context(), latency+sleep.Jitter(r.Context(), latency)); err != nil {
 		return nil, err
 	}
-	received, recorder := httptest.NewRequestWithContext(r.Context(), r.Method, r.URL.String(), bytes.NewReader(body)), httptest.NewRecorder()
+
+	received := httptest.NewRequestWithContext(r.Context(), r.Method, r.URL.String(), bytes.NewReader(body))
+	recorder := httptest.NewRecorder()
 	received.Header = r.Header.Clone()
 	received.Header.Set("Content-Length", strconv.Itoa(len(body))) // AWS signs it
 	n.ServeHTTP(recorder, received)
@@ -61,7 +63,11 @@ func (n *network) noteArrivals(request string) {
 	defer n.mu.Unlock()
 	for i, arrived := range n.awaited {
 		isMentioned := strings.Contains(request, strings.TrimSuffix(i.host(), "."+zone))
-		if isMentioned && (!i.isPublic() || n.hosts(public)[i.host()]) && n.hosts(private)[i.host()] {
+		if !isMentioned {
+			continue
+		}
+		isMissingInPublic := i.isPublic() && !n.hosts(public)[i.host()]
+		if !isMissingInPublic && n.hosts(private)[i.host()] {
 			close(arrived)
 			delete(n.awaited, i)
 		}
@@ -70,7 +76,8 @@ func (n *network) noteArrivals(request string) {
 
 // timeToArrive returns how long after cause a host is in all its zones. It gives up after an hour.
 func (n *network) timeToArrive(i ingress, cause func()) time.Duration {
-	arrived, began := make(chan struct{}), time.Now()
+	arrived := make(chan struct{})
+	began := time.Now()
 	n.mu.Lock()
 	n.awaited[i] = arrived
 	cause()

@@ -20,11 +20,16 @@ func peerRequests(t *testing.T, c *cloud, w workload) (requests int) {
 		if err := settings.ParseFlags(flagsOf(0)); err != nil {
 			t.Fatal(err)
 		}
-		provider, before := c.peer(kind, settings), c.requests()
+
+		provider := c.peer(kind, settings)
+		before := c.requests()
 		if listed := must(provider.Records(t.Context())); len(listed) < 2*len(c.hosts(kind)) {
 			t.Fatalf("the peer has listed only %d records", len(listed))
 		}
-		requests += (c.requests() - before) * *spokes * int(*period/settings.Interval)
+		perListing := c.requests() - before
+		listingsPerSpoke := int(*period / settings.Interval)
+		requests += perListing * *spokes * listingsPerSpoke
+
 		before = c.requests()
 		for _, change := range w.changes {
 			settings.TXTOwnerID = ownerOf(cmp.Or(change.old, change.new).spoke)

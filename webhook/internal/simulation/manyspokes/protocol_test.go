@@ -53,15 +53,20 @@ func (p *protocol) synchronize(ctx context.Context, e *externaldns.ExternalDNS) 
 		return err
 	}
 	if !bytes.Equal(records, p.records) {
-		p.records, p.isIdle = append(p.records[:0], records...), false
+		p.records = append(p.records[:0], records...)
+		p.isIdle = false
 		isOthers := func(e *endpoint.Endpoint) bool { return !strings.HasSuffix(e.DNSName, p.suffix) }
 		p.own = slices.DeleteFunc(must(extdns.DecodeEndpoints(p.records)), isOthers)
 	}
-	if !p.objectsChanged.Swap(false) && p.isIdle {
-		if adjusted, err := p.call(ctx, http.MethodPost, "/adjustendpoints", p.desired); err != nil || bytes.Equal(adjusted, p.adjusted) {
+
+	objectsChanged := p.objectsChanged.Swap(false)
+	if !objectsChanged && p.isIdle {
+		adjusted, err := p.call(ctx, http.MethodPost, "/adjustendpoints", p.desired)
+		if err != nil || bytes.Equal(adjusted, p.adjusted) {
 			return err
 		}
 	}
+
 	planned, err := e.Synchronize(ctx)
 	p.isIdle = err == nil && !planned.HasChanges()
 	return err

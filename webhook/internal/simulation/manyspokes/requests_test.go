@@ -43,17 +43,21 @@ func TestSpokesWithTheExamples(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			example, _, _ := strings.Cut(name, "-")
 			var r result
-			w, c := newWorkload(), newCloud(t, true)
+			w := newWorkload()
+			c := newCloud(t, true)
 			w.fill(c)
 			synctest.Test(t, func(t *testing.T) { r = simulate(t, example, c, w) })
 			r.PeerRequests = peerRequests(t, newCloud(t, false), w)
 			t.Logf("%+v; with the start and the end: %v", r, c.counts())
+
 			if *results != "" {
 				must(0, os.WriteFile(filepath.Join(*results, name+".json"), must(json.Marshal(r)), 0o600))
 				return
 			}
 			// A listing of these small zones is one request, so the peer needs few, too.
-			if r.Requests > r.PeerRequests/2 || r.Throttled > 0 || r.NewName > 15*time.Second || r.Repair > 20*time.Minute || r.Ready > time.Minute {
+			hasTooManyRequests := r.Requests > r.PeerRequests/2 || r.Throttled > 0
+			isTooSlow := r.NewName > 15*time.Second || r.Repair > 20*time.Minute || r.Ready > time.Minute
+			if hasTooManyRequests || isTooSlow {
 				t.Error("want at most half the peer's requests, none throttled, a new name in 15s, a repair in 20m, and a start in 1m")
 			}
 		})
@@ -70,9 +74,11 @@ func simulate(t *testing.T, example string, c *cloud, w workload) (r result) {
 	var all []*spoke
 	all, r.Ready = start(ctx, t, example, n, w)
 
-	requests, throttled := c.requests(), n.throttled.Load()
+	requests := c.requests()
+	throttled := n.throttled.Load()
 	var events sync.WaitGroup
-	newNames, repairs := make([]time.Duration, len(w.changes)), make([]time.Duration, len(all))
+	newNames := make([]time.Duration, len(w.changes))
+	repairs := make([]time.Duration, len(all))
 	for i, change := range w.changes {
 		events.Go(func() {
 			time.Sleep(change.at)
@@ -90,11 +96,14 @@ func simulate(t *testing.T, example string, c *cloud, w workload) (r result) {
 			repairs[i] = n.timeToArrive(existing[0], func() { c.remove(private, existing[0].host()) })
 		})
 	}
+
 	time.Sleep(*period)
-	r.Requests, r.Throttled = c.requests()-requests, int(n.throttled.Load()-throttled)
+	r.Requests = c.requests() - requests
+	r.Throttled = int(n.throttled.Load() - throttled)
 	time.Sleep(2 * time.Minute) // for the last deletions
 	events.Wait()
-	r.NewName, r.Repair = slices.Max(newNames), slices.Max(repairs)
+	r.NewName = slices.Max(newNames)
+	r.Repair = slices.Max(repairs)
 	w.requireHosts(t, c)
 	return r
 }
@@ -112,8 +121,10 @@ func start(ctx context.Context, t *testing.T, example string, n *network, w work
 			s.run(ctx, example, server.Network{Backend: n.opener(n, n.observe)}, e)
 		}()
 	}
+
 	close(begin)
-	began, late := time.Now(), time.After(time.Hour)
+	began := time.Now()
+	late := time.After(time.Hour)
 	for _, s := range all {
 		select {
 		case <-s.ready:
@@ -134,6 +145,7 @@ func (w workload) requireHosts(t *testing.T, c *cloud) {
 			final = append(final, *change.new)
 		}
 	}
+
 	want := map[string]map[string]bool{public: {}, private: {}}
 	for _, i := range final {
 		for kind := range i.addresses() {

@@ -44,10 +44,15 @@ func valuesOf(example string, spoke int) (*config.File, time.Duration) {
 		}
 	}
 	path := "../../../../charts/spokedns/examples/hub-and-spoke-" + example + ".yaml"
-	must(0, json.Unmarshal(must(yaml.YAMLToJSON(must(os.ReadFile(path)))), &values))
-	c, sources := values.Webhook.Config, values.Webhook.ExternalDNS.Sources
+	asJSON := must(yaml.YAMLToJSON(must(os.ReadFile(path))))
+	must(0, json.Unmarshal(asJSON, &values))
+
+	c := values.Webhook.Config
+	sources := values.Webhook.ExternalDNS.Sources
 	c["externalDNS"] = fields{"registry": "txt", "txtOwnerID": ownerOf(spoke), "txtPrefix": txtPrefix, "txtWildcardReplacement": "any"}
-	c["externalDNSFilters"], c["kubernetes"], c["server"] = fields{"sources": sources}, fields{"kinds": sources}, fields{"idleWait": "5m"}
+	c["externalDNSFilters"] = fields{"sources": sources}
+	c["kubernetes"] = fields{"kinds": sources}
+	c["server"] = fields{"idleWait": "5m"}
 	if byName, isMap := c["views"].(fields); isMap {
 		var views []fields
 		for _, name := range slices.Sorted(maps.Keys(byName)) {
@@ -57,7 +62,10 @@ func valuesOf(example string, spoke int) (*config.File, time.Duration) {
 		}
 		c["views"] = views
 	}
-	return must(config.Decode(path, must(json.Marshal(c)), backendkind.All())), must(time.ParseDuration(values.Webhook.ExternalDNS.Interval))
+
+	f := must(config.Decode(path, must(json.Marshal(c)), backendkind.All()))
+	interval := must(time.ParseDuration(values.Webhook.ExternalDNS.Interval))
+	return f, interval
 }
 
 // spoke is a cluster with a webhook and external-dns.
@@ -106,11 +114,14 @@ func (s *spoke) run(ctx context.Context, example string, network server.Network,
 	if *trace && s.number == 0 {
 		log = slog.New(slog.NewTextHandler(os.Stdout, nil))
 	}
+
 	f, interval := valuesOf(example, s.number)
 	webhook := must(server.New(&commandline.Invocation{}, f, s.api.Config(), log, new(slog.LevelVar)))
 	handler, stop, err := webhook.StartOn(ctx, network, f)
-	s.protocol.webhook, s.protocol.suffix = must(handler, err), suffixOf(s.number)
+	s.protocol.webhook = must(handler, err)
+	s.protocol.suffix = suffixOf(s.number)
 	defer stop()
+
 	isReady := false
 	for ticks := time.Tick(time.Second); ctx.Err() == nil; <-ticks {
 		next := time.Now().Add(interval)
@@ -129,11 +140,16 @@ func (s *spoke) run(ctx context.Context, example string, network server.Network,
 
 // hasBothViews reports whether external-dns has received records from the public and the private zone.
 func (s *spoke) hasBothViews() bool {
-	isFromPublic := map[bool]bool{}
+	var hasPublic, hasPrivate bool
 	for _, e := range s.protocol.own {
-		if e.RecordType == "A" {
-			isFromPublic[e.Targets[0] == firewall] = true
+		if e.RecordType != "A" {
+			continue
+		}
+		if e.Targets[0] == firewall {
+			hasPublic = true
+		} else {
+			hasPrivate = true
 		}
 	}
-	return len(isFromPublic) == 2
+	return hasPublic && hasPrivate
 }

@@ -71,19 +71,22 @@ func newWorkload() workload {
 	w := workload{existing: make([][]ingress, *spokes)}
 	for n := range *names {
 		spoke := n % *spokes
-		w.existing[spoke] = append(w.existing[spoke], ingress{spoke, n / *spokes, "10.0.0.1"})
+		w.existing[spoke] = append(w.existing[spoke], ingress{spoke: spoke, number: n / *spokes, address: "10.0.0.1"})
 	}
-	random, changed := rand.New(rand.NewPCG(1, 1)), make([]int, *spokes)
+
+	random := rand.New(rand.NewPCG(1, 1))
+	changed := make([]int, *spokes)
 	for n := range *changes {
-		spoke, c := random.IntN(*spokes), change{at: time.Duration(random.Int64N(int64(*period)))}
+		spoke := random.IntN(*spokes)
+		c := change{at: time.Duration(random.Int64N(int64(*period)))}
 		if n%2 == 0 {
-			c.new = &ingress{spoke, *names + n, "10.0.0.1"}
+			c.new = &ingress{spoke: spoke, number: *names + n, address: "10.0.0.1"}
 		} else {
 			c.old = &w.existing[spoke][1+5*changed[spoke]+n%5]
 			changed[spoke]++
 		}
 		if n%4 == 1 {
-			c.new = &ingress{spoke, c.old.number, "10.0.0.2"}
+			c.new = &ingress{spoke: spoke, number: c.old.number, address: "10.0.0.2"}
 		}
 		w.changes = append(w.changes, c)
 	}
