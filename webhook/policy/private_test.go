@@ -14,7 +14,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/claim"
 	"github.com/spokedns/spokedns/webhook/internal/base/privateip"
-	"github.com/spokedns/spokedns/webhook/internal/decision/health"
+	"github.com/spokedns/spokedns/webhook/internal/health"
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 

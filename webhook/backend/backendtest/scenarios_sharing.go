@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/decision/health"
+	"github.com/spokedns/spokedns/webhook/internal/health"
 	"github.com/spokedns/spokedns/webhook/internal/publishing/share"
 	"github.com/spokedns/spokedns/webhook/ownership"
 )

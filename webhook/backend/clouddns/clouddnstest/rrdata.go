@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/spokedns/spokedns/webhook/backend/internal/apicalltest"
+	"github.com/spokedns/spokedns/webhook/internal/apicalltest"
 )
 
 // supported returns the types of https://cloud.google.com/dns/docs/records-overview.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/spokedns/spokedns/webhook/backend/internal/apicalltest"
+	"github.com/spokedns/spokedns/webhook/internal/apicalltest"
 )
 
 // Record is an RRset in LiveDNS.

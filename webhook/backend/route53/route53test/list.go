@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/spokedns/spokedns/webhook/backend/internal/apicalltest"
+	"github.com/spokedns/spokedns/webhook/internal/apicalltest"
 )
 
 // The largest pages.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/internal/decision/health"
+	"github.com/spokedns/spokedns/webhook/internal/health"
 )
 
 // The records of a cluster are written as its name, "-" if they are excluded, and their priority. The first are those of this cluster,

@@ -14,7 +14,7 @@ import (
 
 	"github.com/spokedns/spokedns/listwatch"
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/decision/health"
+	"github.com/spokedns/spokedns/webhook/internal/health"
 )
 
 const collection = "/apis/discovery.k8s.io/v1/endpointslices"

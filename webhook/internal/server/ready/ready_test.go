@@ -14,7 +14,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/spokedns/spokedns/webhook/claim"
-	"github.com/spokedns/spokedns/webhook/internal/decision/health"
+	"github.com/spokedns/spokedns/webhook/internal/health"
 	"github.com/spokedns/spokedns/webhook/internal/server/ready"
 )
 

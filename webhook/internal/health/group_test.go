@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/spokedns/spokedns/webhook/internal/decision/health"
+	"github.com/spokedns/spokedns/webhook/internal/health"
 )
 
 // A webhook can finish its first checks before it has read the state from the API server.
