@@ -15,12 +15,15 @@ func TestDecide(t *testing.T) {
 	set := func(ttl time.Duration, values ...string) *backend.RRset {
 		return &backend.RRset{Key: backend.Key{Name: "www.example.org", Type: "A"}, TTL: ttl, Values: values}
 	}
-	one, two, three := set(time.Minute, "192.0.2.1"), set(time.Minute, "192.0.2.2"), set(time.Minute, "192.0.2.3")
+	one := set(time.Minute, "192.0.2.1")
+	two := set(time.Minute, "192.0.2.2")
+	three := set(time.Minute, "192.0.2.3")
 	oneForAnHour := set(time.Hour, "192.0.2.1")
 	oneForDefault := set(0, "192.0.2.1")
 	withAttr := set(time.Minute, "192.0.2.1")
 	withAttr.Attrs = map[string]string{"weight": "1"}
 	const nothing, write, conflict = "nothing", "write", "conflict"
+
 	for _, c := range []struct {
 		name              string
 		current, old, new *backend.RRset
@@ -45,8 +48,10 @@ func TestDecide(t *testing.T) {
 		{"delete where another exists", two, one, nil, conflict},
 	} {
 		got, err := backend.Decide(c.current, backend.Change{Old: c.old, New: c.new})
-		want := map[string]bool{write: true}[c.want]
-		if got != want || (err != nil) != (c.want == conflict) || err != nil && !errors.Is(err, backend.ErrConflict) {
+		wantsWrite := c.want == write
+		wantsError := c.want == conflict
+		isOtherError := err != nil && !errors.Is(err, backend.ErrConflict)
+		if got != wantsWrite || (err != nil) != wantsError || isOtherError {
 			t.Errorf("%s: %t, %v; want %s", c.name, got, err, c.want)
 		}
 	}
@@ -55,11 +60,13 @@ func TestDecide(t *testing.T) {
 func TestDecideIsIdempotentAndOverwritesOnlyExpectedRecords(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
-		current, change := maybeSet(t, "current"), backend.Change{Old: maybeSet(t, "old"), New: maybeSet(t, "new")}
+		current := maybeSet(t, "current")
+		change := backend.Change{Old: maybeSet(t, "old"), New: maybeSet(t, "new")}
 		write, err := backend.Decide(current, change)
 		if write && err != nil {
 			t.Fatalf("both a write and %v", err)
 		}
+
 		after := current
 		if write {
 			after = change.New

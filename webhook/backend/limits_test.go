@@ -49,7 +49,11 @@ func TestClampIsIdempotentAndStaysInRange(t *testing.T) {
 		if again := l.Clamp(c); again != c {
 			t.Errorf("Clamp(%s) = %s, and of that %s", ttl, c, again)
 		}
-		if c <= 0 || c < l.MinTTL || c > backend.MaxTTL || l.MaxTTL > 0 && c > l.MaxTTL || c%time.Second != 0 {
+		isTooLow := c <= 0 || c < l.MinTTL
+		exceedsOwnMax := l.MaxTTL > 0 && c > l.MaxTTL
+		isTooHigh := c > backend.MaxTTL || exceedsOwnMax
+		hasFraction := c%time.Second != 0
+		if isTooLow || isTooHigh || hasFraction {
 			t.Errorf("Clamp(%s) = %s is out of range", ttl, c)
 		}
 	})
@@ -72,10 +76,15 @@ func TestCheck(t *testing.T) {
 	}
 	blue := set("www.example.org", "A", "192.0.2.1")
 	blue.SetID = "blue"
-	weighted, odd := set("www.example.org", "A", "192.0.2.1"), set("www.example.org", "A", "192.0.2.1")
-	weighted.Attrs, odd.Attrs = map[string]string{"weight": "1"}, map[string]string{"mood": "good"}
+	weighted := set("www.example.org", "A", "192.0.2.1")
+	odd := set("www.example.org", "A", "192.0.2.1")
+	weighted.Attrs = map[string]string{"weight": "1"}
+	odd.Attrs = map[string]string{"mood": "good"}
 	permissive := l
-	permissive.Wildcard, permissive.SetIDs, permissive.ApexTypes = true, true, []string{"CNAME"}
+	permissive.Wildcard = true
+	permissive.SetIDs = true
+	permissive.ApexTypes = []string{"CNAME"}
+
 	for _, c := range []struct {
 		name   string
 		limits backend.Limits
@@ -104,13 +113,15 @@ func TestCheck(t *testing.T) {
 		{"long text", l, set("www.example.org", "TXT", "ok", "01234567890"), "11 bytes, at most 10"},
 		{"refused text", l, set("www.example.org", "TXT", ""), "empty TXT value"},
 	} {
-		switch err := c.limits.Check("example.org", c.set); {
+		err := c.limits.Check("example.org", c.set)
+		switch {
 		case c.want == "" && err != nil:
 			t.Errorf("%s: %v, want none", c.name, err)
 		case c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)):
 			t.Errorf("%s: %v, want one with %q", c.name, err, c.want)
 		}
 	}
+
 	err := (backend.Limits{Types: []string{"TXT"}}).Check("example.org", set("a.example.org", "TXT", strings.Repeat("x", 65001)))
 	if err == nil {
 		t.Error("a TXT value above the default limit was accepted")

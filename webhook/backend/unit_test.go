@@ -41,6 +41,7 @@ func TestUnitsKeepsEveryChangeOnce(t *testing.T) {
 			if groups[unit[0].Group()] {
 				t.Errorf("unit %q is there twice", unit[0].Group())
 			}
+
 			groups[unit[0].Group()] = true
 			for _, c := range unit {
 				if c.Group() != unit[0].Group() || seen[c.Key().Name] {
@@ -78,6 +79,7 @@ func TestSequence(t *testing.T) {
 		return backend.Change{Old: set(name, typ), New: set(name, typ), Unit: "www"}
 	}
 	remove := func(name, typ string) backend.Change { return backend.Change{Old: set(name, typ), Unit: "www"} }
+
 	for _, c := range []struct {
 		name string
 		unit []backend.Change
