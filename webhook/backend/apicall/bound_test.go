@@ -32,10 +32,19 @@ func TestSizeLimits(t *testing.T) {
 		pages   int // that are read
 		message string
 	}{
-		"a long answer": {t.Context(), 1 << 40, 0, "the response of service.invalid is longer than 64 MiB: the URL must be"},
-		"pages without end": {apicall.Together(t.Context()), 60 * mb, 4,
-			"the pages of service.invalid are longer than 256 MiB together: the URL must be"},
-		"independent responses": {t.Context(), 60 * mb, 10, ""},
+		"a long answer": {
+			ctx:     t.Context(),
+			each:    1 << 40,
+			pages:   0,
+			message: "the response of service.invalid is longer than 64 MiB: the URL must be",
+		},
+		"pages without end": {
+			ctx:     apicall.Together(t.Context()),
+			each:    60 * mb,
+			pages:   4,
+			message: "the pages of service.invalid are longer than 256 MiB together: the URL must be",
+		},
+		"independent responses": {ctx: t.Context(), each: 60 * mb, pages: 10},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for page := range 10 {
