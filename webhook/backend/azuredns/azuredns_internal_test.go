@@ -130,6 +130,7 @@ func TestRequestsStayWithinTheRateLimit(t *testing.T) {
 		if took := time.Since(began); took != 10*time.Second {
 			t.Errorf("300 writes took %s, want 200 at once and 100 in 10 s", took)
 		}
+
 		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 		defer cancel()
 		var throttled *throttledError
@@ -158,7 +159,9 @@ func TestRequestsStayWithinTheRateLimit(t *testing.T) {
 		p.learn(throttling, bucket, "zone writes", "writes")
 		began = time.Now()
 		for zone, want := range map[string]time.Duration{"zone reads": 0, "other writes": 0, "zone writes": 30 * time.Second} {
-			if err := p.wait(t.Context(), nil, zone); err != nil || time.Since(began) != want && want > 0 {
+			err := p.wait(t.Context(), nil, zone)
+			isWrongWait := time.Since(began) != want && want > 0
+			if err != nil || isWrongWait {
 				t.Errorf("%s waited %s, %v; want %s", zone, time.Since(began), err, want)
 			}
 		}
@@ -237,24 +240,71 @@ func TestClouds(t *testing.T) {
 		endpoint, authority, audience string
 		ownAuthority                  bool
 	}{
-		{Config{}, publicCloud, "https://management.azure.com", "https://login.microsoftonline.com/", "https://management.core.windows.net/",
-			false},
-		{Config{Cloud: "AzurePublicCloud"}, publicCloud, "https://management.azure.com", "https://login.microsoftonline.com/",
-			"https://management.core.windows.net/", false},
-		{Config{Cloud: "AzureCloud"}, publicCloud, "https://management.azure.com", "https://login.microsoftonline.com/",
-			"https://management.core.windows.net/", false},
-		{Config{Cloud: "AzureChina"}, chinaCloud, "https://management.chinacloudapi.cn", "https://login.chinacloudapi.cn/",
-			"https://management.core.chinacloudapi.cn/", false},
-		{Config{Cloud: "AzureUSGovernment"}, governmentCloud, "https://management.usgovcloudapi.net", "https://login.microsoftonline.us/",
-			"https://management.core.usgovcloudapi.net/", false},
-		{Config{Authority: "https://login.microsoftonline.us/"}, governmentCloud, "https://management.usgovcloudapi.net",
-			"https://login.microsoftonline.us/", "https://management.core.usgovcloudapi.net/", false},
-		{Config{Endpoint: "https://arm.example"}, publicCloud, "https://arm.example", "https://login.microsoftonline.com/",
-			"https://management.core.windows.net/", false},
-		{Config{Cloud: "custom", Endpoint: "https://arm.example", Authority: "https://id.example"}, customCloud, "https://arm.example",
-			"https://id.example", "https://arm.example", true},
-		{Config{Cloud: "AZURESTACKCLOUD", Endpoint: "https://arm.example", Authority: "https://id.example", Audience: "https://a"}, customCloud,
-			"https://arm.example", "https://id.example", "https://a", true},
+		{
+			config:    Config{},
+			name:      publicCloud,
+			endpoint:  "https://management.azure.com",
+			authority: "https://login.microsoftonline.com/",
+			audience:  "https://management.core.windows.net/",
+		},
+		{
+			config:    Config{Cloud: "AzurePublicCloud"},
+			name:      publicCloud,
+			endpoint:  "https://management.azure.com",
+			authority: "https://login.microsoftonline.com/",
+			audience:  "https://management.core.windows.net/",
+		},
+		{
+			config:    Config{Cloud: "AzureCloud"},
+			name:      publicCloud,
+			endpoint:  "https://management.azure.com",
+			authority: "https://login.microsoftonline.com/",
+			audience:  "https://management.core.windows.net/",
+		},
+		{
+			config:    Config{Cloud: "AzureChina"},
+			name:      chinaCloud,
+			endpoint:  "https://management.chinacloudapi.cn",
+			authority: "https://login.chinacloudapi.cn/",
+			audience:  "https://management.core.chinacloudapi.cn/",
+		},
+		{
+			config:    Config{Cloud: "AzureUSGovernment"},
+			name:      governmentCloud,
+			endpoint:  "https://management.usgovcloudapi.net",
+			authority: "https://login.microsoftonline.us/",
+			audience:  "https://management.core.usgovcloudapi.net/",
+		},
+		{
+			config:    Config{Authority: "https://login.microsoftonline.us/"},
+			name:      governmentCloud,
+			endpoint:  "https://management.usgovcloudapi.net",
+			authority: "https://login.microsoftonline.us/",
+			audience:  "https://management.core.usgovcloudapi.net/",
+		},
+		{
+			config:    Config{Endpoint: "https://arm.example"},
+			name:      publicCloud,
+			endpoint:  "https://arm.example",
+			authority: "https://login.microsoftonline.com/",
+			audience:  "https://management.core.windows.net/",
+		},
+		{
+			config:       Config{Cloud: "custom", Endpoint: "https://arm.example", Authority: "https://id.example"},
+			name:         customCloud,
+			endpoint:     "https://arm.example",
+			authority:    "https://id.example",
+			audience:     "https://arm.example",
+			ownAuthority: true,
+		},
+		{
+			config:       Config{Cloud: "AZURESTACKCLOUD", Endpoint: "https://arm.example", Authority: "https://id.example", Audience: "https://a"},
+			name:         customCloud,
+			endpoint:     "https://arm.example",
+			authority:    "https://id.example",
+			audience:     "https://a",
+			ownAuthority: true,
+		},
 	} {
 		h, err := c.config.home()
 		if err != nil {
@@ -278,6 +328,7 @@ func TestMethodsOfAuthentication(t *testing.T) {
 			return ""
 		}
 	}
+
 	for _, c := range []struct {
 		auth   Auth
 		env    func(string) string
@@ -296,6 +347,7 @@ func TestMethodsOfAuthentication(t *testing.T) {
 			t.Errorf("%+v is %s, want %s", c.auth, got, c.method)
 		}
 	}
+
 	full := Config{Auth: Auth{TenantID: "t", ClientID: "c", ClientSecret: "s", ClientCertificateFile: "f"}, Authority: "https://a"}
 	all := environment("AZURE_TENANT_ID", "AZURE_CLIENT_ID", "AZURE_CLIENT_SECRET", "AZURE_CLIENT_CERTIFICATE_PATH",
 		"AZURE_CLIENT_CERTIFICATE_PASSWORD", "AZURE_AUTHORITY_HOST")
@@ -331,10 +383,11 @@ func TestMissingCredentialsAreNamed(t *testing.T) {
 			t.Errorf("got %v, want %q", err, c.message)
 		}
 	}
+
 	for file, message := range map[string]string{"/no/such/file": "must be a readable file",
 		"azuredns_internal_test.go": "must contain certificates in PEM"} {
-		if _, err := New(Config{Subscriptions: []string{"s"}, TLS: clienttls.Files{CAFile: file}}, nil,
-			nil); err == nil || !strings.Contains(err.Error(), message) {
+		_, err := New(Config{Subscriptions: []string{"s"}, TLS: clienttls.Files{CAFile: file}}, nil, nil)
+		if err == nil || !strings.Contains(err.Error(), message) {
 			t.Errorf("tls.caFile %s: %v", file, err)
 		}
 	}

@@ -166,15 +166,19 @@ func TestOneRequestForEachChange(t *testing.T) {
 	a.AddZone(sub, group, "zone.example", azurednstest.Public)
 	b := a.open(t, a.config())
 	a.requireRequests(t, map[string]int{"Zones_List": 1, "RecordSets_ListAllByDNSZone": 1}, func() { list(t, b, "zone.example") })
-	one, two := rrset("www.zone.example", "A", "192.0.2.1"), rrset("www.zone.example", "A", "192.0.2.2")
+
+	one := rrset("www.zone.example", "A", "192.0.2.1")
+	two := rrset("www.zone.example", "A", "192.0.2.2")
 	owner := rrset("a-www.zone.example", "TXT", "owner")
 	a.requireRequests(t, map[string]int{"RecordSets_CreateOrUpdate": 2}, func() {
 		apply(t.Context(), t, b, backend.Change{New: &one, Unit: one.Name}, backend.Change{New: &owner, Unit: one.Name})
 	})
+
 	update := func() { apply(t.Context(), t, b, backend.Change{Old: &one, New: &two}) }
 	a.requireRequests(t, map[string]int{"RecordSets_CreateOrUpdate": 1}, update)
 	a.requireRequests(t, map[string]int{"RecordSets_Get": 1}, update)
 	a.requireRequests(t, map[string]int{"RecordSets_ListAllByDNSZone": 1}, func() { list(t, b, "zone.example") })
+
 	a.requireRequests(t, map[string]int{"RecordSets_Delete": 2}, func() {
 		apply(t.Context(), t, b, backend.Change{Old: &two, Unit: one.Name}, backend.Change{Old: &owner, Unit: one.Name})
 	})

@@ -24,51 +24,93 @@ func TestErrorsAboutSettings(t *testing.T) {
 		change func(*azuredns.Config)
 		want   []string
 	}{
-		{func(*azuredns.Config) {}, nil},
-		{func(c *azuredns.Config) { c.Subscriptions = nil },
-			[]string{"subscriptions: must contain the ID of a subscription, unless zones has the IDs of zones"}},
-		{func(c *azuredns.Config) { c.Subscriptions, c.Zones = nil, []string{zoneID} }, nil},
-		{func(c *azuredns.Config) { c.Subscriptions = []string{"s", "/subscriptions/x"} },
-			[]string{`subscriptions[1]: "/subscriptions/x": must be the ID of a subscription, for example 00000000-0000-0000-0000-000000000000`}},
-		{func(c *azuredns.Config) { c.ResourceGroups = []string{"a/b"} },
-			[]string{`resourceGroups[0]: "a/b": must be the name of a resource group`}},
-		{func(c *azuredns.Config) { c.Type = "internal" }, []string{`type: "internal": must be public or private`}},
-		{func(c *azuredns.Config) { c.Zones = []string{"example.org"} },
-			[]string{`zones[0]: "example.org": ` + valid}},
-		{func(c *azuredns.Config) {
-			c.Zones = []string{strings.Replace(zoneID, "dnsZones", "virtualNetworks", 1)}
-		}, []string{`zones[0]: "/subscriptions/s/resourceGroups/g/providers/Microsoft.Network/virtualNetworks/example.org": ` + valid}},
-		{func(c *azuredns.Config) { c.Type, c.Zones = "private", []string{zoneID} },
-			[]string{`zones[0]: "` + zoneID + `": is a public zone, but type says private`}},
-		{func(c *azuredns.Config) { c.Zones = []string{zoneID, strings.ToUpper(zoneID)} },
-			[]string{`zones[1]: "` + strings.ToUpper(zoneID) +
-				`": must be the only zone with its name; an earlier zone is also named example.org`}},
-		{func(c *azuredns.Config) { c.Cloud = "AzureGermany" },
-			[]string{`cloud: "AzureGermany": must be AzurePublic, AzureChina, AzureUSGovernment or Custom`}},
-		{func(c *azuredns.Config) { c.Cloud = "Custom" },
-			[]string{"authority: is missing; a custom cloud has none of its own", "endpoint: is missing; a custom cloud has none of its own"}},
-		{func(c *azuredns.Config) { c.Endpoint = "http://arm.example" },
-			[]string{`endpoint: "http://arm.example": must be an https:// URL: tokens are only sent over HTTPS`}},
-		{func(c *azuredns.Config) { c.Authority = "login.example" },
-			[]string{`authority: "login.example": must be an https:// URL: tokens are only sent over HTTPS`}},
-		{func(c *azuredns.Config) { c.Auth.Method = "cli" },
-			[]string{`auth.method: "cli": must be workloadIdentity, managedIdentity, clientSecret or clientCertificate`}},
-		{func(c *azuredns.Config) { c.Auth.ClientSecret, c.Auth.ClientSecretFile = "s", "f" },
-			[]string{`auth.clientSecretFile: "f": set either clientSecret or clientSecretFile, not both`}},
-		{func(c *azuredns.Config) { c.Auth.ClientCertificatePassword = "p" },
-			[]string{"auth.clientCertificateFile: must be set, because clientCertificatePassword is set"}},
-		{func(c *azuredns.Config) { c.Timeout, c.Cache, c.ZoneCache = -1, -1, -1 },
-			[]string{`cache: "-1ns": must be a duration that is not negative, for example 10s`,
+		{change: func(*azuredns.Config) {}, want: nil},
+		{
+			change: func(c *azuredns.Config) { c.Subscriptions = nil },
+			want:   []string{"subscriptions: must contain the ID of a subscription, unless zones has the IDs of zones"},
+		},
+		{change: func(c *azuredns.Config) { c.Subscriptions, c.Zones = nil, []string{zoneID} }, want: nil},
+		{
+			change: func(c *azuredns.Config) { c.Subscriptions = []string{"s", "/subscriptions/x"} },
+			want: []string{
+				`subscriptions[1]: "/subscriptions/x": must be the ID of a subscription, for example 00000000-0000-0000-0000-000000000000`,
+			},
+		},
+		{
+			change: func(c *azuredns.Config) { c.ResourceGroups = []string{"a/b"} },
+			want:   []string{`resourceGroups[0]: "a/b": must be the name of a resource group`},
+		},
+		{change: func(c *azuredns.Config) { c.Type = "internal" }, want: []string{`type: "internal": must be public or private`}},
+		{change: func(c *azuredns.Config) { c.Zones = []string{"example.org"} }, want: []string{`zones[0]: "example.org": ` + valid}},
+		{
+			change: func(c *azuredns.Config) {
+				c.Zones = []string{strings.Replace(zoneID, "dnsZones", "virtualNetworks", 1)}
+			},
+			want: []string{`zones[0]: "/subscriptions/s/resourceGroups/g/providers/Microsoft.Network/virtualNetworks/example.org": ` + valid},
+		},
+		{
+			change: func(c *azuredns.Config) { c.Type, c.Zones = "private", []string{zoneID} },
+			want:   []string{`zones[0]: "` + zoneID + `": is a public zone, but type says private`},
+		},
+		{
+			change: func(c *azuredns.Config) { c.Zones = []string{zoneID, strings.ToUpper(zoneID)} },
+			want: []string{`zones[1]: "` + strings.ToUpper(zoneID) +
+				`": must be the only zone with its name; an earlier zone is also named example.org`},
+		},
+		{
+			change: func(c *azuredns.Config) { c.Cloud = "AzureGermany" },
+			want:   []string{`cloud: "AzureGermany": must be AzurePublic, AzureChina, AzureUSGovernment or Custom`},
+		},
+		{
+			change: func(c *azuredns.Config) { c.Cloud = "Custom" },
+			want: []string{
+				"authority: is missing; a custom cloud has none of its own",
+				"endpoint: is missing; a custom cloud has none of its own",
+			},
+		},
+		{
+			change: func(c *azuredns.Config) { c.Endpoint = "http://arm.example" },
+			want:   []string{`endpoint: "http://arm.example": must be an https:// URL: tokens are only sent over HTTPS`},
+		},
+		{
+			change: func(c *azuredns.Config) { c.Authority = "login.example" },
+			want:   []string{`authority: "login.example": must be an https:// URL: tokens are only sent over HTTPS`},
+		},
+		{
+			change: func(c *azuredns.Config) { c.Auth.Method = "cli" },
+			want:   []string{`auth.method: "cli": must be workloadIdentity, managedIdentity, clientSecret or clientCertificate`},
+		},
+		{
+			change: func(c *azuredns.Config) { c.Auth.ClientSecret, c.Auth.ClientSecretFile = "s", "f" },
+			want:   []string{`auth.clientSecretFile: "f": set either clientSecret or clientSecretFile, not both`},
+		},
+		{
+			change: func(c *azuredns.Config) { c.Auth.ClientCertificatePassword = "p" },
+			want:   []string{"auth.clientCertificateFile: must be set, because clientCertificatePassword is set"},
+		},
+		{
+			change: func(c *azuredns.Config) { c.Timeout, c.Cache, c.ZoneCache = -1, -1, -1 },
+			want: []string{`cache: "-1ns": must be a duration that is not negative, for example 10s`,
 				`timeout: "-1ns": must be a duration that is not negative, for example 10s`,
-				`zoneCache: "-1ns": must be a duration that is not negative, for example 10s`}},
-		{func(c *azuredns.Config) { c.DefaultTTL = time.Millisecond },
-			[]string{`defaultTTL: "1ms": must be from 1s to 2147483647s, for example 5m`}},
-		{func(c *azuredns.Config) { c.Concurrency, c.Burst, c.MaxRecords = 1000, -1, -1 },
-			[]string{`burst: "-1": must be a number of requests, for example 190`, `concurrency: "1000": must be from 1 to 256, for example 16`,
-				`maxRecords: "-1": must be a number of values, for example 20`}},
-		{func(c *azuredns.Config) { c.ReadsPerSecond, c.WritesPerSecond = -2, -3 },
-			[]string{`readsPerSecond: "-2": must be a number of requests, or -1 for no limit`,
-				`writesPerSecond: "-3": must be a number of requests, or -1 for no limit`}},
+				`zoneCache: "-1ns": must be a duration that is not negative, for example 10s`},
+		},
+		{
+			change: func(c *azuredns.Config) { c.DefaultTTL = time.Millisecond },
+			want:   []string{`defaultTTL: "1ms": must be from 1s to 2147483647s, for example 5m`},
+		},
+		{
+			change: func(c *azuredns.Config) { c.Concurrency, c.Burst, c.MaxRecords = 1000, -1, -1 },
+			want: []string{
+				`burst: "-1": must be a number of requests, for example 190`,
+				`concurrency: "1000": must be from 1 to 256, for example 16`,
+				`maxRecords: "-1": must be a number of values, for example 20`,
+			},
+		},
+		{
+			change: func(c *azuredns.Config) { c.ReadsPerSecond, c.WritesPerSecond = -2, -3 },
+			want: []string{`readsPerSecond: "-2": must be a number of requests, or -1 for no limit`,
+				`writesPerSecond: "-3": must be a number of requests, or -1 for no limit`},
+		},
 	} {
 		config := azuredns.Config{Subscriptions: []string{"00000000-0000-0000-0000-000000000000"}}
 		c.change(&config)
@@ -111,17 +153,21 @@ func TestLimitsFollowTheConfiguration(t *testing.T) {
 		t.Cleanup(func() { _ = b.Close() })
 		return b.Limits()
 	}
-	if l := limits(azuredns.Config{}); !slices.Contains(l.Types, "NS") ||
-		l.MaxText != 4096 || l.MaxValues != 20 || l.DefaultTTL != 5*time.Minute {
+	l := limits(azuredns.Config{})
+	if !slices.Contains(l.Types, "NS") || l.MaxText != 4096 || l.MaxValues != 20 || l.DefaultTTL != 5*time.Minute {
 		t.Errorf("public: %+v", l)
 	}
-	if l := limits(azuredns.Config{Type: "private", MaxRecords: 100, DefaultTTL: time.Minute}); slices.Contains(l.Types, "NS") ||
-		l.Missing["NS"] == "" || l.MaxValues != 100 || l.DefaultTTL != time.Minute {
+
+	l = limits(azuredns.Config{Type: "private", MaxRecords: 100, DefaultTTL: time.Minute})
+	if slices.Contains(l.Types, "NS") || l.Missing["NS"] == "" || l.MaxValues != 100 || l.DefaultTTL != time.Minute {
 		t.Errorf("private: %+v", l)
 	}
-	if l := limits(azuredns.Config{Cloud: "AzureUSGovernment"}); l.MaxText != 1024 {
+	l = limits(azuredns.Config{Cloud: "AzureUSGovernment"})
+	if l.MaxText != 1024 {
 		t.Errorf("a national cloud: %+v", l)
 	}
+
+	check := func(r backend.RRset) error { return limits(azuredns.Config{}).Check("zone.example", r) }
 	for name, message := range map[string]string{
 		"a-*.apps.zone.example":  "start external-dns with --txt-wildcard-replacement",
 		"apps.*.zone.example":    "only letters, digits, hyphens and underscores",
@@ -130,23 +176,25 @@ func TestLimitsFollowTheConfiguration(t *testing.T) {
 		"_a-b.3com.zone.example": "",
 		"zone.example":           "",
 	} {
-		err := limits(azuredns.Config{}).Check("zone.example", rrset(name, "TXT", "x"))
-		if (err != nil) != (message != "") || err != nil && !strings.Contains(err.Error(), message) {
+		err := check(rrset(name, "TXT", "x"))
+		wantsError := message != ""
+		hasWrongMessage := err != nil && !strings.Contains(err.Error(), message)
+		if (err != nil) != wantsError || hasWrongMessage {
 			t.Errorf("%s: %v, want %q", name, err, message)
 		}
 	}
+
 	for text, message := range map[string]string{"": "empty", "\xff": "UTF-8", strings.Repeat("x", 4097): "4097 bytes"} {
-		if err := limits(azuredns.Config{}).Check("zone.example",
-			rrset("www.zone.example", "TXT", text)); err == nil || !strings.Contains(err.Error(), message) {
+		if err := check(rrset("www.zone.example", "TXT", text)); err == nil || !strings.Contains(err.Error(), message) {
 			t.Errorf("text %.10q: %v", text, err)
 		}
 	}
-	if err := limits(azuredns.Config{}).Check("zone.example",
-		rrset("www.zone.example", "TXT", strings.Repeat("x", 3000), strings.Repeat("y", 2000))); err == nil ||
-		!strings.Contains(err.Error(), "5000 bytes together, at most 4096") {
+
+	longTexts := rrset("www.zone.example", "TXT", strings.Repeat("x", 3000), strings.Repeat("y", 2000))
+	if err := check(longTexts); err == nil || !strings.Contains(err.Error(), "5000 bytes together, at most 4096") {
 		t.Errorf("two long texts: %v", err)
 	}
-	if err := limits(azuredns.Config{}).Check("zone.example", rrset("*.sub.zone.example", "NS", "ns.example.net")); err == nil {
+	if err := check(rrset("*.sub.zone.example", "NS", "ns.example.net")); err == nil {
 		t.Error("a wildcard NS record is accepted")
 	}
 }

@@ -66,23 +66,36 @@ func TestWaysToAuthenticate(t *testing.T) {
 		name, value, _ := strings.Cut(env, "=")
 		managed[name] = value
 	}
+
 	for _, c := range []struct {
 		name string
 		auth azuredns.Auth
 		env  map[string]string
 	}{
-		{"a secret", with(func(a *azuredns.Auth) { a.ClientSecret = azurednstest.ClientSecret }), nil},
-		{"a secret in a file", with(func(a *azuredns.Auth) { a.ClientSecretFile = file(t, azurednstest.ClientSecret+"\n") }), nil},
-		{"a secret in the environment", azuredns.Auth{}, map[string]string{
-			"AZURE_TENANT_ID": azurednstest.Tenant, "AZURE_CLIENT_ID": azurednstest.ClientID, "AZURE_CLIENT_SECRET": azurednstest.ClientSecret}},
-		{"a certificate", with(func(a *azuredns.Auth) { a.ClientCertificateFile = file(t, certificate(t)) }), nil},
-		{"workload identity", with(func(a *azuredns.Auth) { a.TokenFile = file(t, azurednstest.FederatedToken) }), nil},
-		{"workload identity as its webhook injects it", azuredns.Auth{}, map[string]string{
-			"AZURE_TENANT_ID": azurednstest.Tenant, "AZURE_CLIENT_ID": azurednstest.ClientID, "AZURE_AUTHORITY_HOST": a.URL() + "/",
-			"AZURE_FEDERATED_TOKEN_FILE": file(t, azurednstest.FederatedToken)}},
-		{"the machine's managed identity", azuredns.Auth{}, managed},
-		{"a user-assigned managed identity", azuredns.Auth{ManagedIdentityClientID: azurednstest.ClientID}, managed},
-		{"a managed identity although a secret is there", azuredns.Auth{Method: "managedIdentity", ClientSecret: "other"}, managed},
+		{name: "a secret", auth: with(func(a *azuredns.Auth) { a.ClientSecret = azurednstest.ClientSecret })},
+		{name: "a secret in a file", auth: with(func(a *azuredns.Auth) { a.ClientSecretFile = file(t, azurednstest.ClientSecret+"\n") })},
+		{
+			name: "a secret in the environment",
+			auth: azuredns.Auth{},
+			env: map[string]string{
+				"AZURE_TENANT_ID": azurednstest.Tenant, "AZURE_CLIENT_ID": azurednstest.ClientID, "AZURE_CLIENT_SECRET": azurednstest.ClientSecret},
+		},
+		{name: "a certificate", auth: with(func(a *azuredns.Auth) { a.ClientCertificateFile = file(t, certificate(t)) })},
+		{name: "workload identity", auth: with(func(a *azuredns.Auth) { a.TokenFile = file(t, azurednstest.FederatedToken) })},
+		{
+			name: "workload identity as its webhook injects it",
+			auth: azuredns.Auth{},
+			env: map[string]string{
+				"AZURE_TENANT_ID": azurednstest.Tenant, "AZURE_CLIENT_ID": azurednstest.ClientID, "AZURE_AUTHORITY_HOST": a.URL() + "/",
+				"AZURE_FEDERATED_TOKEN_FILE": file(t, azurednstest.FederatedToken)},
+		},
+		{name: "the machine's managed identity", auth: azuredns.Auth{}, env: managed},
+		{name: "a user-assigned managed identity", auth: azuredns.Auth{ManagedIdentityClientID: azurednstest.ClientID}, env: managed},
+		{
+			name: "a managed identity although a secret is there",
+			auth: azuredns.Auth{Method: "managedIdentity", ClientSecret: "other"},
+			env:  managed,
+		},
 	} {
 		t.Run(strings.ReplaceAll(c.name, " ", "-"), func(t *testing.T) {
 			for name, value := range c.env {
@@ -109,14 +122,38 @@ func TestCorrectedFilesAreReadAgain(t *testing.T) {
 		wrong, right string
 		message      string
 	}{
-		{"secret", func(a *azuredns.Auth) *string { return &a.ClientSecretFile }, "former", "wrong", azurednstest.ClientSecret,
-			"no token: AADSTS7000215"},
-		{"secret that was missing", func(a *azuredns.Auth) *string { return &a.ClientSecretFile }, "former", "", azurednstest.ClientSecret,
-			"auth.clientSecret: is missing"},
-		{"certificate", func(a *azuredns.Auth) *string { return &a.ClientCertificateFile }, certificate(t), "none", certificate(t),
-			"auth.clientCertificateFile"},
-		{"token", func(a *azuredns.Auth) *string { return &a.TokenFile }, "former", "forged", azurednstest.FederatedToken,
-			"no token: AADSTS700213"},
+		{
+			name:    "secret",
+			path:    func(a *azuredns.Auth) *string { return &a.ClientSecretFile },
+			opened:  "former",
+			wrong:   "wrong",
+			right:   azurednstest.ClientSecret,
+			message: "no token: AADSTS7000215",
+		},
+		{
+			name:    "secret that was missing",
+			path:    func(a *azuredns.Auth) *string { return &a.ClientSecretFile },
+			opened:  "former",
+			wrong:   "",
+			right:   azurednstest.ClientSecret,
+			message: "auth.clientSecret: is missing",
+		},
+		{
+			name:    "certificate",
+			path:    func(a *azuredns.Auth) *string { return &a.ClientCertificateFile },
+			opened:  certificate(t),
+			wrong:   "none",
+			right:   certificate(t),
+			message: "auth.clientCertificateFile",
+		},
+		{
+			name:    "token",
+			path:    func(a *azuredns.Auth) *string { return &a.TokenFile },
+			opened:  "former",
+			wrong:   "forged",
+			right:   azurednstest.FederatedToken,
+			message: "no token: AADSTS700213",
+		},
 	} {
 		config := a.config()
 		config.Auth = azuredns.Auth{TenantID: azurednstest.Tenant, ClientID: azurednstest.ClientID}
@@ -168,6 +205,7 @@ func TestWrongCredentialsAreDeniedInOneLine(t *testing.T) {
 		change(&auth)
 		return auth
 	}
+
 	for _, c := range []struct {
 		auth    azuredns.Auth
 		message string

@@ -68,7 +68,8 @@ func TestMetadataOfOthersIsKept(t *testing.T) {
 		a, b, id := startWithZone(t, kind)
 		a.PutRaw(id, "www", "A", `{"TTL":300,"ARecords":[{"ipv4Address":"192.0.2.1"}],"metadata":{"team":"shop"}}`)
 		list(t, b, "zone.example")
-		old, wanted := rrset("www.zone.example", "A", "192.0.2.1"), rrset("www.zone.example", "A", "192.0.2.2")
+		old := rrset("www.zone.example", "A", "192.0.2.1")
+		wanted := rrset("www.zone.example", "A", "192.0.2.2")
 		apply(t.Context(), t, b, backend.Change{Old: &old, New: &wanted})
 		if raw := a.Raw(id, "www", "A"); !strings.Contains(raw, `"team":"shop"`) || !strings.Contains(raw, "192.0.2.2") {
 			t.Errorf("%s: the record set became %s", kind, raw)
@@ -108,14 +109,34 @@ func TestUnsupportedRecordSetsAreKept(t *testing.T) {
 		kind           azurednstest.Kind
 		why            string
 	}{
-		{"an alias record set", "A", `{"TTL":60,"targetResource":{"id":"/subscriptions/x/ip"}}`, azurednstest.Public,
-			"it is an alias of /subscriptions/x/ip"},
-		{"an alias that shows addresses", "A",
-			`{"TTL":60,"targetResource":{"id":"/subscriptions/x/ip"},"ARecords":[{"ipv4Address":"192.0.2.1"}]}`, azurednstest.Public,
-			"it is an alias"},
-		{"an automatic registration", "A", `{"TTL":10,"isAutoRegistered":true,"ARecords":[{"ipv4Address":"192.0.2.1"}]}`, azurednstest.Private,
-			"it was registered automatically"},
-		{"an invalid value", "MX", `{"TTL":10,"MXRecords":[{"preference":10,"exchange":"a b"}]}`, azurednstest.Public, "it cannot be read"},
+		{
+			name: "an alias record set",
+			typ:  "A",
+			raw:  `{"TTL":60,"targetResource":{"id":"/subscriptions/x/ip"}}`,
+			kind: azurednstest.Public,
+			why:  "it is an alias of /subscriptions/x/ip",
+		},
+		{
+			name: "an alias that shows addresses",
+			typ:  "A",
+			raw:  `{"TTL":60,"targetResource":{"id":"/subscriptions/x/ip"},"ARecords":[{"ipv4Address":"192.0.2.1"}]}`,
+			kind: azurednstest.Public,
+			why:  "it is an alias",
+		},
+		{
+			name: "an automatic registration",
+			typ:  "A",
+			raw:  `{"TTL":10,"isAutoRegistered":true,"ARecords":[{"ipv4Address":"192.0.2.1"}]}`,
+			kind: azurednstest.Private,
+			why:  "it was registered automatically",
+		},
+		{
+			name: "an invalid value",
+			typ:  "MX",
+			raw:  `{"TTL":10,"MXRecords":[{"preference":10,"exchange":"a b"}]}`,
+			kind: azurednstest.Public,
+			why:  "it cannot be read",
+		},
 	} {
 		a, b, id := startWithZone(t, c.kind)
 		a.PutRaw(id, "www", c.typ, c.raw)
@@ -123,6 +144,7 @@ func TestUnsupportedRecordSetsAreKept(t *testing.T) {
 		if got := list(t, b, "zone.example"); len(got) != 0 {
 			t.Errorf("%s is listed: %v", c.name, got)
 		}
+
 		values := map[string]string{"A": "192.0.2.1", "MX": "10 mail.zone.example"}
 		wanted := rrset("www.zone.example", c.typ, values[c.typ])
 		for _, change := range []backend.Change{{New: &wanted}, {Old: &wanted}} {
@@ -145,7 +167,8 @@ func TestCNAMEBesideCAAIsAConflict(t *testing.T) {
 	if got := list(t, b, "zone.example"); len(got) != 0 {
 		t.Errorf("listed %v", got)
 	}
-	alias, owner := rrset("www.zone.example", "CNAME", "lb.example.net"), rrset("cname-www.zone.example", "TXT", "owner")
+	alias := rrset("www.zone.example", "CNAME", "lb.example.net")
+	owner := rrset("cname-www.zone.example", "TXT", "owner")
 	a.requireRequests(t, map[string]int{"RecordSets_Get": 1}, func() {
 		err := b.Apply(t.Context(), "zone.example", []backend.Change{{New: &alias, Unit: alias.Name}, {New: &owner, Unit: alias.Name}})
 		requireErrors(t, err, backend.Conflict, alias.Key, owner.Key)
@@ -194,8 +217,9 @@ func TestEmptyRecordSets(t *testing.T) {
 // Another client has written after the last listing, so the ETag differs. The existing record set decides whether this is a conflict.
 func TestConflictsWithOtherClients(t *testing.T) {
 	t.Parallel()
-	one, two, three := rrset("www.zone.example", "A", "192.0.2.1"), rrset("www.zone.example", "A", "192.0.2.2"),
-		rrset("www.zone.example", "A", "192.0.2.3")
+	one := rrset("www.zone.example", "A", "192.0.2.1")
+	two := rrset("www.zone.example", "A", "192.0.2.2")
+	three := rrset("www.zone.example", "A", "192.0.2.3")
 	for _, c := range []struct {
 		name           string
 		listed, actual *backend.RRset
@@ -215,22 +239,24 @@ func TestConflictsWithOtherClients(t *testing.T) {
 		{"another client rewrote the record before our delete", &one, &one, backend.Change{Old: &one}, false, ""},
 	} {
 		a, b, id := startWithZone(t, azurednstest.Public)
-		for i, state := range []*backend.RRset{c.listed, c.actual} {
+		store := func(state *backend.RRset) {
 			if state == nil {
 				a.Remove(id, one.Key)
 			} else {
 				a.Put(id, *state)
 			}
-			if i == 0 {
-				list(t, b, "zone.example")
-			}
 		}
+		store(c.listed)
+		list(t, b, "zone.example")
+		store(c.actual)
+
 		err := b.Apply(t.Context(), "zone.example", []backend.Change{c.change})
 		if c.conflict {
 			requireErrors(t, err, backend.Conflict, one.Key)
 		} else if err != nil {
 			t.Errorf("%s: %v", c.name, err)
 		}
+
 		var held []string
 		if c.held != "" {
 			held = []string{c.held}
@@ -243,7 +269,8 @@ func TestConflictsWithOtherClients(t *testing.T) {
 func TestLostResponsesAreNoConflict(t *testing.T) {
 	t.Parallel()
 	a, b, id := startWithZone(t, azurednstest.Public)
-	one, two := rrset("www.zone.example", "A", "192.0.2.1"), rrset("www.zone.example", "A", "192.0.2.2")
+	one := rrset("www.zone.example", "A", "192.0.2.1")
+	two := rrset("www.zone.example", "A", "192.0.2.2")
 	a.LoseReplies(1)
 	apply(t.Context(), t, b, backend.Change{New: &one})
 	a.requireRecords(t, id, "www A 192.0.2.1")
@@ -264,16 +291,28 @@ func TestFailedReplacementIsUndone(t *testing.T) {
 		kind backend.Kind
 		held []string // the ownership records that remain
 	}{
-		{"refused", func(a *azure) { a.Refuse("CNAME/www", http.StatusBadRequest) }, backend.Rejected, []string{"a-www TXT owner"}},
-		{"unavailable", func(a *azure) { a.Refuse("CNAME/www", http.StatusServiceUnavailable) }, backend.Temporary,
-			[]string{"a-www TXT owner", "cname-www TXT owner"}},
+		{
+			name: "refused",
+			harm: func(a *azure) { a.Refuse("CNAME/www", http.StatusBadRequest) },
+			kind: backend.Rejected,
+			held: []string{"a-www TXT owner"},
+		},
+		{
+			name: "unavailable",
+			harm: func(a *azure) { a.Refuse("CNAME/www", http.StatusServiceUnavailable) },
+			kind: backend.Temporary,
+			held: []string{"a-www TXT owner", "cname-www TXT owner"},
+		},
 	} {
 		a, b, id := startWithZone(t, azurednstest.Public)
 		a.PutRaw(id, "www", "A", `{"TTL":300,"ARecords":[{"ipv4Address":"192.0.2.1"}],"metadata":{"team":"shop"}}`)
-		old, owner := rrset("www.zone.example", "A", "192.0.2.1"), rrset("a-www.zone.example", "TXT", "owner")
-		alias, aliasOwner := rrset("www.zone.example", "CNAME", "lb.example.net"), rrset("cname-www.zone.example", "TXT", "owner")
+		old := rrset("www.zone.example", "A", "192.0.2.1")
+		owner := rrset("a-www.zone.example", "TXT", "owner")
+		alias := rrset("www.zone.example", "CNAME", "lb.example.net")
+		aliasOwner := rrset("cname-www.zone.example", "TXT", "owner")
 		a.Put(id, owner)
 		list(t, b, "zone.example")
+
 		c.harm(a)
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 		err := b.Apply(ctx, "zone.example", []backend.Change{
@@ -289,6 +328,7 @@ func TestFailedReplacementIsUndone(t *testing.T) {
 		if raw := a.Raw(id, "www", "A"); !strings.Contains(raw, `"team":"shop"`) {
 			t.Errorf("%s: the restored record set is %s", c.name, raw)
 		}
+
 		a.Refuse("", 0)
 		list(t, b, "zone.example")
 		changes := []backend.Change{{Old: &old, Unit: old.Name}, {New: &alias, Unit: old.Name}, {New: &aliasOwner, Unit: old.Name},
@@ -304,7 +344,8 @@ func TestConflictLeavesNoOwnershipRecord(t *testing.T) {
 	a, b, id := startWithZone(t, azurednstest.Public)
 	theirs := rrset("www.zone.example", "A", "198.51.100.1")
 	a.Put(id, theirs) // after we listed
-	ours, owner := rrset("www.zone.example", "A", "192.0.2.1"), rrset("a-www.zone.example", "TXT", "owner")
+	ours := rrset("www.zone.example", "A", "192.0.2.1")
+	owner := rrset("a-www.zone.example", "TXT", "owner")
 	err := b.Apply(t.Context(), "zone.example", []backend.Change{{New: &ours, Unit: ours.Name}, {New: &owner, Unit: ours.Name}})
 	requireErrors(t, err, backend.Conflict, ours.Key, owner.Key)
 	a.requireRecords(t, id, "www A 198.51.100.1")
@@ -318,7 +359,8 @@ func TestRejectedRecordDoesNotAffectOthers(t *testing.T) {
 	t.Parallel()
 	a, b, id := startWithZone(t, azurednstest.Public)
 	a.Refuse("A/bad", http.StatusBadRequest)
-	good, bad := rrset("good.zone.example", "A", "192.0.2.1"), rrset("bad.zone.example", "A", "192.0.2.2")
+	good := rrset("good.zone.example", "A", "192.0.2.1")
+	bad := rrset("bad.zone.example", "A", "192.0.2.2")
 	err := b.Apply(t.Context(), "zone.example", []backend.Change{{New: &bad}, {New: &good}})
 	requireErrors(t, err, backend.Rejected, bad.Key)
 	if !strings.Contains(err.Error(), "azuredns: update zone.example: bad.zone.example A: 400 BadRequest: refused by the test") {

@@ -15,8 +15,10 @@ import (
 
 // replaceWithCNAME creates an address with its ownership record, and returns the changes that replace them with a CNAME.
 func replaceWithCNAME(a *azure, id string) (address, alias backend.RRset, changes []backend.Change) {
-	address, alias = rrset("www.zone.example", "A", "192.0.2.1"), rrset("www.zone.example", "CNAME", "lb.example.net")
-	owner, aliasOwner := rrset("a-www.zone.example", "TXT", "owner"), rrset("cname-www.zone.example", "TXT", "owner")
+	address = rrset("www.zone.example", "A", "192.0.2.1")
+	alias = rrset("www.zone.example", "CNAME", "lb.example.net")
+	owner := rrset("a-www.zone.example", "TXT", "owner")
+	aliasOwner := rrset("cname-www.zone.example", "TXT", "owner")
 	a.Put(id, address)
 	a.Put(id, owner)
 	return address, alias, []backend.Change{
@@ -109,7 +111,8 @@ func TestUndoRestoresAnEmptyRecordSetWithItsTTL(t *testing.T) {
 		a.PutRaw(id, "a-www", "TXT", empty)
 		list(t, b, "zone.example")
 		a.Refuse("A/www", http.StatusBadRequest)
-		owner, address := rrset("a-www.zone.example", "TXT", "owner"), rrset("www.zone.example", "A", "192.0.2.1")
+		owner := rrset("a-www.zone.example", "TXT", "owner")
+		address := rrset("www.zone.example", "A", "192.0.2.1")
 
 		err := b.Apply(t.Context(), "zone.example", []backend.Change{{New: &owner, Unit: address.Name}, {New: &address, Unit: address.Name}})
 

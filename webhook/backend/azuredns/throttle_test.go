@@ -73,6 +73,7 @@ func TestLongThrottlingFailsBeforeTheDeadline(t *testing.T) {
 	if got := len(a.Records(id)); got != 0 {
 		t.Errorf("%d record sets exist", got)
 	}
+
 	a.Throttle(0, 0)
 	www := rrset("www.other.example", "A", "192.0.2.1")
 	if err := b.Apply(ctx, "other.example", []backend.Change{{New: &www}}); err != nil || len(a.Records(other)) != 1 {
@@ -81,6 +82,7 @@ func TestLongThrottlingFailsBeforeTheDeadline(t *testing.T) {
 	if _, err := b.List(ctx, "zone.example"); err != nil {
 		t.Errorf("reads of the zone: %v", err)
 	}
+
 	err = b.Apply(ctx, "zone.example", creates(hosts(1)))
 	var e *backend.Error
 	if !errors.As(err, &e) || e.Kind != backend.Temporary || !strings.Contains(err.Error(), "throttled: the next request is allowed in ") {
@@ -112,7 +114,9 @@ func TestRateLimitOfResourceManager(t *testing.T) {
 	a := start(t, azurednstest.Options{Bucket: azurednstest.Bucket{Size: 30, PerSecond: 20}})
 	id := a.AddZone(sub, group, "zone.example", azurednstest.Public)
 	c := a.config()
-	c.ReadsPerSecond, c.WritesPerSecond, c.Burst = 20, 15, 20
+	c.ReadsPerSecond = 20
+	c.WritesPerSecond = 15
+	c.Burst = 20
 	b := a.open(t, c)
 	apply(t.Context(), t, b, creates(hosts(60))...)
 	if got := len(a.Records(id)); got != 60 {
@@ -180,12 +184,15 @@ func TestFiftySpokesWithTheChartsExample(t *testing.T) {
 	if len(caches) != 2 {
 		t.Fatalf("both views must have a cache: %q, %v", caches, err)
 	}
+
 	a := start(t, azurednstest.Options{ListingsPerMinute: 60})
 	a.AddZone(sub, group, "zone.example", azurednstest.Public)
 	c := a.config()
-	if c.Cache, err = time.ParseDuration(string(caches[0][1])); c.Cache < time.Minute {
+	c.Cache, err = time.ParseDuration(string(caches[0][1]))
+	if c.Cache < time.Minute {
 		t.Fatalf("cache: %s, %v", c.Cache, err)
 	}
+
 	for range 50 {
 		b := a.open(t, c)
 		for range 6 {

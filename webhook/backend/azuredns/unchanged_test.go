@@ -11,7 +11,8 @@ import (
 func TestUnchangedOwnershipRecordNeedsNoRequest(t *testing.T) {
 	t.Parallel()
 	a, b, id := startWithZone(t, azurednstest.Public)
-	one, two := rrset("www.zone.example", "A", "192.0.2.1"), rrset("www.zone.example", "A", "192.0.2.2")
+	one := rrset("www.zone.example", "A", "192.0.2.1")
+	two := rrset("www.zone.example", "A", "192.0.2.2")
 	owner := rrset("a-www.zone.example", "TXT", "owner")
 	apply(t.Context(), t, b, backend.Change{New: &one, Unit: one.Name}, backend.Change{New: &owner, Unit: one.Name})
 	list(t, b, "zone.example")
@@ -25,7 +26,8 @@ func TestUnchangedOwnershipRecordNeedsNoRequest(t *testing.T) {
 func TestRejectedRecordKeepsItsOwnershipRecord(t *testing.T) {
 	t.Parallel()
 	a, b, id := startWithZone(t, azurednstest.Public)
-	one, two := rrset("www.zone.example", "A", "192.0.2.1"), rrset("www.zone.example", "A", "192.0.2.2")
+	one := rrset("www.zone.example", "A", "192.0.2.1")
+	two := rrset("www.zone.example", "A", "192.0.2.2")
 	owner := rrset("a-www.zone.example", "TXT", "owner")
 	apply(t.Context(), t, b, backend.Change{New: &one, Unit: one.Name}, backend.Change{New: &owner, Unit: one.Name})
 	list(t, b, "zone.example")

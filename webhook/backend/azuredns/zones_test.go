@@ -100,7 +100,8 @@ func TestTwoZonesWithOneName(t *testing.T) {
 	}
 	c.ResourceGroups = []string{"OTHER-rg"}
 	requireMark(t, a.open(t, c), "two")
-	c.ResourceGroups, c.Zones = nil, []string{strings.ToUpper(one[:20]) + one[20:]}
+	c.ResourceGroups = nil
+	c.Zones = []string{strings.ToUpper(one[:20]) + one[20:]}
 	a.requireRequests(t, map[string]int{"RecordSets_ListAllByDNSZone": 1}, func() { requireMark(t, a.open(t, c), "one") })
 }
 
@@ -142,6 +143,7 @@ func TestZoneInAnotherResourceGroup(t *testing.T) {
 	old := a.withMark(a.AddZone(sub, group, "zone.example", azurednstest.Public), "before")
 	b := a.open(t, a.config())
 	requireMark(t, b, "before")
+
 	a.RemoveZone(old)
 	moved := a.withMark(a.AddZone(sub, "new-rg", "zone.example", azurednstest.Public), "after")
 	requireMark(t, b, "after")
