@@ -111,21 +111,25 @@ func TestETags(t *testing.T) {
 	}
 	_, err = put("192.0.2.2", &armdns.RecordSetsClientCreateOrUpdateOptions{IfNoneMatch: new("*")})
 	requireRejected(t, err, http.StatusPreconditionFailed, "PreconditionFailed")
+
 	second, err := put("192.0.2.2", &armdns.RecordSetsClientCreateOrUpdateOptions{IfMatch: &first})
 	if err != nil || second == first {
 		t.Fatalf("etag %q after %q, %v", second, first, err)
 	}
 	_, err = put("192.0.2.3", &armdns.RecordSetsClientCreateOrUpdateOptions{IfMatch: &first})
 	requireRejected(t, err, http.StatusPreconditionFailed, "PreconditionFailed")
+
 	_, err = a.records.Delete(ctx, group, "zone.example", "www", armdns.RecordTypeA, &armdns.RecordSetsClientDeleteOptions{IfMatch: &first})
 	requireRejected(t, err, http.StatusPreconditionFailed, "PreconditionFailed")
-	if _, err = a.records.Delete(ctx, group, "zone.example", "www", armdns.RecordTypeA,
-		&armdns.RecordSetsClientDeleteOptions{IfMatch: &second}); err != nil {
+	_, err = a.records.Delete(ctx, group, "zone.example", "www", armdns.RecordTypeA,
+		&armdns.RecordSetsClientDeleteOptions{IfMatch: &second})
+	if err != nil {
 		t.Fatal(err)
 	}
 	if _, err = a.records.Delete(ctx, group, "zone.example", "www", armdns.RecordTypeA, nil); err != nil {
 		t.Errorf("delete of a missing record: %v", err)
 	}
+
 	_, err = a.records.Get(ctx, group, "zone.example", "www", armdns.RecordTypeA, nil)
 	requireRejected(t, err, http.StatusNotFound, "NotFound")
 	_, err = put("192.0.2.3", &armdns.RecordSetsClientCreateOrUpdateOptions{IfMatch: &second})
@@ -153,6 +157,7 @@ func TestRefusals(t *testing.T) {
 		CnameRecord: &armdns.CnameRecord{Cname: new("x.example.net")}}}
 	ns := armdns.RecordSet{Properties: &armdns.RecordSetProperties{TTL: new(int64(60)),
 		NsRecords: []*armdns.NsRecord{{Nsdname: new("ns.example.net")}}}}
+
 	for _, c := range []struct {
 		why, name string
 		typ       armdns.RecordType
@@ -184,12 +189,13 @@ func TestRefusals(t *testing.T) {
 		t.Log(c.why)
 		requireRejected(t, err, c.status, c.code)
 	}
-	if _, err := a.records.CreateOrUpdate(t.Context(), group, "zone.example", "fifth", armdns.RecordTypeA, aSet(60, "192.0.2.1"),
-		nil); err != nil {
+	_, err := a.records.CreateOrUpdate(t.Context(), group, "zone.example", "fifth", armdns.RecordTypeA, aSet(60, "192.0.2.1"), nil)
+	if err != nil {
 		t.Fatal(err)
 	}
-	_, err := a.records.CreateOrUpdate(t.Context(), group, "zone.example", "sixth", armdns.RecordTypeA, aSet(60, "192.0.2.1"), nil)
+	_, err = a.records.CreateOrUpdate(t.Context(), group, "zone.example", "sixth", armdns.RecordTypeA, aSet(60, "192.0.2.1"), nil)
 	requireRejected(t, err, http.StatusConflict, "Conflict")
+
 	for _, typ := range []armdns.RecordType{armdns.RecordTypeNS, armdns.RecordTypeSOA} {
 		_, err := a.records.Delete(t.Context(), group, "zone.example", "@", typ, nil)
 		requireRejected(t, err, http.StatusBadRequest, "BadRequest")
@@ -225,7 +231,8 @@ func TestTinyPages(t *testing.T) {
 		a.Put(a.private, r)
 		a.AddZone(sub, group, fmt.Sprintf("z%d.example", i), azurednstest.Public)
 	}
-	pages, names := 0, map[string]bool{}
+	pages := 0
+	names := map[string]bool{}
 	for p := a.records.NewListAllByDNSZonePager(group, "zone.example", nil); p.More(); pages++ {
 		page, err := p.NextPage(t.Context())
 		if err != nil {
@@ -238,6 +245,7 @@ func TestTinyPages(t *testing.T) {
 	if pages != 4 || len(names) != 12 || !names["h7 Microsoft.Network/dnszones/A"] || !names["@ Microsoft.Network/dnszones/SOA"] {
 		t.Errorf("%d pages with %v", pages, names)
 	}
+
 	private := 0
 	for p := a.privateRecords.NewListPager(group, "zone.example", nil); p.More(); {
 		page, err := p.NextPage(t.Context())
@@ -249,6 +257,7 @@ func TestTinyPages(t *testing.T) {
 	if private != 11 {
 		t.Errorf("%d private record sets", private)
 	}
+
 	zones := 0
 	for p := a.zones.NewListPager(nil); p.More(); {
 		page, err := p.NextPage(t.Context())
@@ -260,6 +269,7 @@ func TestTinyPages(t *testing.T) {
 	if zones != 11 {
 		t.Errorf("%d zones", zones)
 	}
+
 	_, err := a.zones.NewListPager(&armdns.ZonesClientListOptions{Top: new(int32(1001))}).NextPage(t.Context())
 	requireRejected(t, err, http.StatusBadRequest, "BadRequest")
 	if c := a.Counts(); c["RecordSets_ListAllByDNSZone"] != 4 || c["RecordSets_List"] != 4 || c["Zones_List"] != 5 || c["Token"] != 1 {
@@ -276,6 +286,7 @@ func TestPermissionsTokensAndThrottling(t *testing.T) {
 	}
 	a.Deny(a.public)
 	requireRejected(t, get(t.Context()), http.StatusForbidden, "AuthorizationFailed")
+
 	a.Allow()
 	var resp *http.Response
 	if err := get(policy.WithCaptureResponse(t.Context(), &resp)); err != nil {
@@ -284,6 +295,7 @@ func TestPermissionsTokensAndThrottling(t *testing.T) {
 	if got := resp.Header.Get("x-ms-ratelimit-remaining-subscription-resource-requests"); got != "2" {
 		t.Errorf("%q reads left, want 2", got)
 	}
+
 	var err error
 	for range 5 {
 		if err = get(t.Context()); err != nil {
@@ -291,13 +303,16 @@ func TestPermissionsTokensAndThrottling(t *testing.T) {
 		}
 	}
 	requireRejected(t, err, http.StatusTooManyRequests, "TooManyRequests")
+
 	a.Throttle(1, 7*time.Second)
 	err = get(t.Context())
 	requireRejected(t, err, http.StatusTooManyRequests, "TooManyRequests")
 	var refused *azcore.ResponseError
-	if errors.As(err, &refused); refused.RawResponse.Header.Get("Retry-After") != "7" {
+	errors.As(err, &refused)
+	if refused.RawResponse.Header.Get("Retry-After") != "7" {
 		t.Errorf("Retry-After is %q", refused.RawResponse.Header.Get("Retry-After"))
 	}
+
 	a.Fail(1, http.StatusServiceUnavailable)
 	requireRejected(t, get(t.Context()), http.StatusServiceUnavailable, "InternalServerError")
 	a.RevokeTokens()
@@ -308,8 +323,8 @@ func TestLostResponses(t *testing.T) {
 	t.Parallel()
 	a := start(t, azurednstest.Options{})
 	a.LoseReplies(1)
-	if _, err := a.records.CreateOrUpdate(t.Context(), group, "zone.example", "www", armdns.RecordTypeA, aSet(60, "192.0.2.1"),
-		nil); err == nil {
+	_, err := a.records.CreateOrUpdate(t.Context(), group, "zone.example", "www", armdns.RecordTypeA, aSet(60, "192.0.2.1"), nil)
+	if err == nil {
 		t.Error("the response was not lost")
 	}
 	got := a.Records(a.public)
