@@ -93,7 +93,8 @@ func faults() map[string]func(*faulty) {
 				for _, c := range changes {
 					label, _, _ := strings.Cut(c.Key().Name, ".")
 					for _, set := range listed {
-						if c.New == nil && len(label) > 2 && set.Name != c.Key().Name && strings.HasPrefix(set.Name, label) {
+						sharesPrefix := len(label) > 2 && set.Name != c.Key().Name && strings.HasPrefix(set.Name, label)
+						if c.New == nil && sharesPrefix {
 							f.Remove(zone, set.Key)
 						}
 					}
@@ -246,7 +247,8 @@ func TestSuiteNoticesEveryFault(t *testing.T) {
 			run := exec.CommandContext(ctx, self, "-test.run=^TestSuite$", "-test.failfast")
 			run.Env = append(os.Environ(), faultVariable+"="+fault)
 			out, err := run.CombinedOutput()
-			if exit := new(exec.ExitError); !errors.As(err, &exit) {
+			var exit *exec.ExitError
+			if !errors.As(err, &exit) {
 				t.Fatalf("the suite did not notice the fault (%v)", err)
 			}
 			if !strings.Contains(string(out), "--- FAIL: TestSuite/") {

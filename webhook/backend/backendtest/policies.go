@@ -32,6 +32,7 @@ func runPolicies(t *testing.T, h Harness) {
 	if len(policies) == 0 && len(limits.Attrs) > 0 && !anyAttr {
 		t.Errorf("attributes %v can be stored, but the harness has no Policies to try them with", limits.Attrs)
 	}
+
 	withSetIDs := slices.ContainsFunc(policies, func(p Policy) bool { return p.SetIDs })
 	switch {
 	case limits.SetIDs && !withSetIDs && len(limits.Attrs) == 0:
@@ -39,6 +40,7 @@ func runPolicies(t *testing.T, h Harness) {
 	case limits.SetIDs && !withSetIDs && !anyAttr:
 		t.Error("set identifiers can be stored, but the harness has no Policies to try them with")
 	}
+
 	for _, p := range policies {
 		t.Run(strings.ReplaceAll(p.Name, " ", "-"), func(t *testing.T) {
 			for _, s := range policyScenarios(p) {
@@ -50,11 +52,14 @@ func runPolicies(t *testing.T, h Harness) {
 
 // policyScenarios are the tests of one sample.
 func policyScenarios(p Policy) []scenario {
-	one, two, plain := p.record("www", 1, 1), p.record("www", 1, 2), a("www", "192.0.2.7")
+	one := p.record("www", 1, 1)
+	two := p.record("www", 1, 2)
+	plain := a("www", "192.0.2.7")
 	var all []scenario
 	add := func(name string, steps ...[]record) {
 		all = append(all, scenario{name, func(t *testing.T, _ Harness, z *zone) { z.syncSteps(t, p, steps...) }})
 	}
+
 	if p.One != nil {
 		add("only the attributes change", []record{one}, []record{two}, []record{one})
 		add("attributes are added and removed", []record{plain}, []record{one}, []record{plain}, []record{two})
@@ -65,12 +70,14 @@ func policyScenarios(p Policy) []scenario {
 	if !p.SetIDs {
 		return all
 	}
+
 	other := p.record("www", 2, 2)
 	both := []record{one, other}
 	add("sets are created and deleted independently", both, []record{other}, both, []record{one}, []record{plain}, both)
 	add("sets change together", both, []record{one.seconds(90), other.seconds(90)}, both)
 	beside := []record{txt("www", "beside"), a("elsewhere", "192.0.2.9"), mx("www", "10 mail")}
 	add("sets coexist with other records", slices.Concat(both, beside), beside, append(slices.Clone(beside), other))
+
 	owned := func(r record) []record {
 		text := owner("www", "A").set(r.setID)
 		text.attrs = r.attrs
@@ -92,14 +99,25 @@ func policyScenarios(p Policy) []scenario {
 
 // record returns a sample RRset. set (1 or 2) selects its value and set identifier, and attrs (1 or 2) selects One or Two.
 func (p Policy) record(label string, set, attrs int) record {
-	r := a(label, map[int]string{1: "192.0.2.1", 2: "192.0.2.2"}[set])
+	address := "192.0.2.1"
+	setID := "blue"
+	if set == 2 {
+		address = "192.0.2.2"
+		setID = "Green set"
+	}
+
+	r := a(label, address)
 	if p.Alias {
 		r.values = []string{aliasTarget}
 	}
 	if p.SetIDs {
-		r = r.set(map[int]string{1: "blue", 2: "Green set"}[set])
+		r = r.set(setID)
 	}
-	r.attrs = maps.Clone(map[int]map[string]string{1: p.One, 2: p.Two}[attrs])
+	if attrs == 1 {
+		r.attrs = maps.Clone(p.One)
+	} else {
+		r.attrs = maps.Clone(p.Two)
+	}
 	return r
 }
 
@@ -132,8 +150,10 @@ func (z *zone) adjusted(t *testing.T, records ...record) map[backend.Key]backend
 		if err != nil {
 			t.Fatal(err)
 		}
-		sets, unitOf[set.Name] = append(sets, set), unit
+		sets = append(sets, set)
+		unitOf[set.Name] = unit
 	}
+
 	if adjuster, ok := z.Backend.(backend.Adjuster); ok {
 		once, err := adjuster.Adjust(t.Context(), z.Zone, sets)
 		if err != nil {

@@ -169,7 +169,8 @@ func requireNoticed(t *testing.T, test, fault, want string) {
 	run := exec.CommandContext(ctx, self, "-test.run="+test, "-test.failfast")
 	run.Env = append(os.Environ(), policyFaultVariable+"="+fault)
 	out, err := run.CombinedOutput()
-	if exit := new(exec.ExitError); !errors.As(err, &exit) {
+	var exit *exec.ExitError
+	if !errors.As(err, &exit) {
 		t.Fatalf("the suite did not notice the fault (%v)", err)
 	}
 	if !strings.Contains(string(out), want) {

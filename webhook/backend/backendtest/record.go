@@ -70,6 +70,7 @@ func (r record) rrset(zone string, l backend.Limits) (set backend.RRset, unit st
 		}
 		name = strings.Repeat("x", n) + "." + name
 	}
+
 	values := make([]string, len(r.values))
 	for i, v := range r.values {
 		values[i] = v
@@ -79,6 +80,7 @@ func (r record) rrset(zone string, l backend.Limits) (set backend.RRset, unit st
 			values[i] = v[:cut] + absolute(v[cut:], zone)
 		}
 	}
+
 	set, err = backend.Canonical(backend.RRset{
 		Key: backend.Key{Name: name, Type: r.typ, SetID: r.setID}, TTL: l.Clamp(r.ttl), Values: values, Attrs: r.attrs,
 	})

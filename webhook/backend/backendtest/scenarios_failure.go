@@ -13,126 +13,146 @@ import (
 // failureScenarios test the state of the zone after failures.
 func failureScenarios() []scenario {
 	return []scenario{
-		{"changes can be repeated after a lost response", func(t *testing.T, _ Harness, z *zone) {
-			z.syncTo(t, a("changed", "192.0.2.1"), a("deleted", "192.0.2.2"), a("extended", "192.0.2.3"))
-			want := z.rrsets(t, a("changed", "192.0.2.9"), a("created", "192.0.2.8"), a("extended", "192.0.2.3", "192.0.2.4"))
-			changes := z.plan(z.list(t), want)
-			z.syncRRsets(t, want)
-			restarted := z.reopen(t)
-			if err := restarted.Apply(t.Context(), z.Zone, changes); err != nil {
-				t.Fatalf("repeat the changes with a restarted backend: %v", err)
-			}
-			requireEqual(t, "after repeating the changes", want, list(t, restarted, z.Zone))
-		}},
-		{"partly applied changes can be repeated", func(t *testing.T, _ Harness, z *zone) {
-			want := z.rrsets(t, a("one", "192.0.2.1"), a("two", "192.0.2.2"), a("three", "192.0.2.3"))
-			changes := z.plan(z.list(t), want)
-			if err := z.Backend.Apply(t.Context(), z.Zone, changes[:1]); err != nil {
-				t.Fatal(err)
-			}
-			if err := z.Backend.Apply(t.Context(), z.Zone, changes); err != nil {
-				t.Fatalf("apply all changes after the first was made: %v", err)
-			}
-			z.syncRRsets(t, want)
-		}},
-		{"a conflict does not stop the other changes", func(t *testing.T, _ Harness, z *zone) {
-			z.put(t, z.rrset(t, a("host037", "198.51.100.1")))
-			want, badKey := z.hundredHosts(t)
-			requireErrors(t, z.applyAll(t, want), backend.Conflict, badKey)
-			want[badKey] = z.want[badKey]
-			z.want = want
-			z.requireListed(t, "after one conflict among a hundred")
-			z.verify(t, nil)
-		}},
-		{"an invalid record does not stop the other changes", func(t *testing.T, _ Harness, z *zone) {
-			want, badKey := z.hundredHosts(t)
-			invalid := want[badKey]
-			invalid.Name = "host037.elsewhere.example"
-			delete(want, badKey)
-			changes := append(creates(want), backend.Change{New: &invalid})
-			requireErrors(t, z.Backend.Apply(t.Context(), z.Zone, changes), backend.Rejected, invalid.Key)
-			z.want = want
-			z.requireListed(t, "after one invalid record among a hundred")
-		}},
-		{"every conflict is reported", func(t *testing.T, _ Harness, z *zone) {
-			z.put(t, z.rrset(t, a("one", "198.51.100.1")))
-			z.put(t, z.rrset(t, a("three", "198.51.100.3")))
-			one, three := z.rrset(t, a("one", "192.0.2.1")), z.rrset(t, a("three", "192.0.2.3"))
-			two := z.rrset(t, a("two", "192.0.2.2"))
-			requireErrors(t, z.Backend.Apply(t.Context(), z.Zone, []backend.Change{{New: &one}, {New: &two}, {New: &three}}),
-				backend.Conflict, one.Key, three.Key)
-			z.want[two.Key] = two
-			z.requireListed(t, "after two conflicts")
-		}},
-		{"a failed unit does not stop other units", func(t *testing.T, _ Harness, z *zone) {
-			z.put(t, z.rrset(t, a("bad", "198.51.100.1")))
-			bad := z.rrsets(t, a("bad", "192.0.2.1"), txt("a-bad", "owner").in("bad"))
-			good := z.rrsets(t, a("good", "192.0.2.2"), txt("a-good", "owner").in("good"))
-			badKey := z.rrset(t, a("bad", "192.0.2.1")).Key
-			err := z.Backend.Apply(t.Context(), z.Zone, append(z.createsInUnits(bad), z.createsInUnits(good)...))
-			if z.limits.Atomic == backend.AtomicRRset {
-				requireReported(t, err, backend.Conflict, badKey)
-				z.requireUnchanged(t, badKey, z.want[badKey])
-				return
-			}
-			ownershipKey := z.rrset(t, txt("a-bad", "owner")).Key
-			requireErrors(t, err, backend.Conflict, badKey, ownershipKey)
-			maps.Copy(z.want, good)
-			z.requireListed(t, "after one of two units failed")
-		}},
-		{"a CNAME and an address cannot be created together", func(t *testing.T, _ Harness, z *zone) {
-			alias, address := z.rrset(t, cname("www", "lb.example.net.")), z.rrset(t, a("www", "192.0.2.1"))
-			err := z.Backend.Apply(t.Context(), z.Zone, []backend.Change{{New: &alias}, {New: &address}})
-			if err == nil {
-				t.Error("a CNAME and an address of one name were both accepted")
-			}
-			listed := z.list(t)
-			_, hasAlias := listed[alias.Key]
-			_, hasAddress := listed[address.Key]
-			if hasAlias && hasAddress {
-				t.Errorf("a CNAME and an address of one name are both listed: %v", listed)
-			}
-		}},
-		{"a canceled context causes a temporary error", func(t *testing.T, _ Harness, z *zone) {
-			z.syncTo(t, a("www", "192.0.2.1"))
-			ended, cancel := context.WithCancel(t.Context())
-			cancel()
-			want := z.rrsets(t, a("www", "192.0.2.2"), a("new", "192.0.2.3"))
-			changes := z.plan(z.list(t), want)
-			if err := z.Backend.Apply(ended, z.Zone, changes); err == nil || backend.KindOf(err) != backend.Temporary {
-				t.Errorf("apply with an ended context: %v, want a temporary error", err)
-			}
-			z.requireListed(t, "after an apply whose context had ended")
-			if sets, err := z.Backend.List(ended, z.Zone); err == nil || sets != nil || backend.KindOf(err) != backend.Temporary {
-				t.Errorf("list with an ended context: %d RRsets and %v, want a temporary error and no RRsets", len(sets), err)
-			}
-			z.syncRRsets(t, want)
-		}},
-		{"an apply that times out can be resumed", func(t *testing.T, _ Harness, z *zone) {
-			var records []record
-			for i := range 400 {
-				records = append(records, a(fmt.Sprintf("host%03d", i), "192.0.2.1"))
-			}
-			want := z.rrsets(t, records...)
-			// Wherever a call times out, its completed changes must persist, and the next call must continue from there.
-			for _, timeout := range []time.Duration{time.Microsecond, time.Millisecond, 5 * time.Millisecond, 20 * time.Millisecond} {
-				ctx, cancel := context.WithTimeout(t.Context(), timeout)
-				err := z.Backend.Apply(ctx, z.Zone, creates(want))
-				cancel()
-				if err != nil && backend.KindOf(err) != backend.Temporary {
-					t.Fatalf("apply that timed out: %v, want a temporary error", err)
-				}
-				existing := z.list(t)
-				for key, set := range existing {
-					if wanted, ok := want[key]; !ok || !wanted.Same(&set) {
-						t.Fatalf("%s was left as %q", key, set.Values)
-					}
-				}
-				requireMissingReported(t, err, want, existing)
-			}
-			z.syncRRsets(t, want)
-		}},
+		{"changes can be repeated after a lost response", checkRepeatAfterLostResponse},
+		{"partly applied changes can be repeated", checkRepeatAfterPartialApply},
+		{"a conflict does not stop the other changes", checkConflictIsIsolated},
+		{"an invalid record does not stop the other changes", checkInvalidRecordIsIsolated},
+		{"every conflict is reported", checkEveryConflictIsReported},
+		{"a failed unit does not stop other units", checkFailedUnitIsIsolated},
+		{"a CNAME and an address cannot be created together", checkCNAMEExcludesAddress},
+		{"a canceled context causes a temporary error", checkCanceledContext},
+		{"an apply that times out can be resumed", checkResumeAfterTimeout},
 	}
+}
+
+func checkRepeatAfterLostResponse(t *testing.T, _ Harness, z *zone) {
+	z.syncTo(t, a("changed", "192.0.2.1"), a("deleted", "192.0.2.2"), a("extended", "192.0.2.3"))
+	want := z.rrsets(t, a("changed", "192.0.2.9"), a("created", "192.0.2.8"), a("extended", "192.0.2.3", "192.0.2.4"))
+	changes := z.plan(z.list(t), want)
+	z.syncRRsets(t, want)
+	restarted := z.reopen(t)
+	if err := restarted.Apply(t.Context(), z.Zone, changes); err != nil {
+		t.Fatalf("repeat the changes with a restarted backend: %v", err)
+	}
+	requireEqual(t, "after repeating the changes", want, list(t, restarted, z.Zone))
+}
+
+func checkRepeatAfterPartialApply(t *testing.T, _ Harness, z *zone) {
+	want := z.rrsets(t, a("one", "192.0.2.1"), a("two", "192.0.2.2"), a("three", "192.0.2.3"))
+	changes := z.plan(z.list(t), want)
+	if err := z.Backend.Apply(t.Context(), z.Zone, changes[:1]); err != nil {
+		t.Fatal(err)
+	}
+	if err := z.Backend.Apply(t.Context(), z.Zone, changes); err != nil {
+		t.Fatalf("apply all changes after the first was made: %v", err)
+	}
+	z.syncRRsets(t, want)
+}
+
+func checkConflictIsIsolated(t *testing.T, _ Harness, z *zone) {
+	z.put(t, z.rrset(t, a("host037", "198.51.100.1")))
+	want, badKey := z.hundredHosts(t)
+	requireErrors(t, z.applyAll(t, want), backend.Conflict, badKey)
+	want[badKey] = z.want[badKey]
+	z.want = want
+	z.requireListed(t, "after one conflict among a hundred")
+	z.verify(t, nil)
+}
+
+func checkInvalidRecordIsIsolated(t *testing.T, _ Harness, z *zone) {
+	want, badKey := z.hundredHosts(t)
+	invalid := want[badKey]
+	invalid.Name = "host037.elsewhere.example"
+	delete(want, badKey)
+	changes := append(creates(want), backend.Change{New: &invalid})
+	requireErrors(t, z.Backend.Apply(t.Context(), z.Zone, changes), backend.Rejected, invalid.Key)
+	z.want = want
+	z.requireListed(t, "after one invalid record among a hundred")
+}
+
+func checkEveryConflictIsReported(t *testing.T, _ Harness, z *zone) {
+	z.put(t, z.rrset(t, a("one", "198.51.100.1")))
+	z.put(t, z.rrset(t, a("three", "198.51.100.3")))
+	one, three := z.rrset(t, a("one", "192.0.2.1")), z.rrset(t, a("three", "192.0.2.3"))
+	two := z.rrset(t, a("two", "192.0.2.2"))
+	requireErrors(t, z.Backend.Apply(t.Context(), z.Zone, []backend.Change{{New: &one}, {New: &two}, {New: &three}}),
+		backend.Conflict, one.Key, three.Key)
+	z.want[two.Key] = two
+	z.requireListed(t, "after two conflicts")
+}
+
+func checkFailedUnitIsIsolated(t *testing.T, _ Harness, z *zone) {
+	z.put(t, z.rrset(t, a("bad", "198.51.100.1")))
+	bad := z.rrsets(t, a("bad", "192.0.2.1"), txt("a-bad", "owner").in("bad"))
+	good := z.rrsets(t, a("good", "192.0.2.2"), txt("a-good", "owner").in("good"))
+	badKey := z.rrset(t, a("bad", "192.0.2.1")).Key
+	err := z.Backend.Apply(t.Context(), z.Zone, append(z.createsInUnits(bad), z.createsInUnits(good)...))
+	if z.limits.Atomic == backend.AtomicRRset {
+		requireReported(t, err, backend.Conflict, badKey)
+		z.requireUnchanged(t, badKey, z.want[badKey])
+		return
+	}
+	ownershipKey := z.rrset(t, txt("a-bad", "owner")).Key
+	requireErrors(t, err, backend.Conflict, badKey, ownershipKey)
+	maps.Copy(z.want, good)
+	z.requireListed(t, "after one of two units failed")
+}
+
+func checkCNAMEExcludesAddress(t *testing.T, _ Harness, z *zone) {
+	alias := z.rrset(t, cname("www", "lb.example.net."))
+	address := z.rrset(t, a("www", "192.0.2.1"))
+	err := z.Backend.Apply(t.Context(), z.Zone, []backend.Change{{New: &alias}, {New: &address}})
+	if err == nil {
+		t.Error("a CNAME and an address of one name were both accepted")
+	}
+	listed := z.list(t)
+	_, hasAlias := listed[alias.Key]
+	_, hasAddress := listed[address.Key]
+	if hasAlias && hasAddress {
+		t.Errorf("a CNAME and an address of one name are both listed: %v", listed)
+	}
+}
+
+func checkCanceledContext(t *testing.T, _ Harness, z *zone) {
+	z.syncTo(t, a("www", "192.0.2.1"))
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	want := z.rrsets(t, a("www", "192.0.2.2"), a("new", "192.0.2.3"))
+	changes := z.plan(z.list(t), want)
+	if err := z.Backend.Apply(ended, z.Zone, changes); err == nil || backend.KindOf(err) != backend.Temporary {
+		t.Errorf("apply with an ended context: %v, want a temporary error", err)
+	}
+	z.requireListed(t, "after an apply whose context had ended")
+	if sets, err := z.Backend.List(ended, z.Zone); err == nil || sets != nil || backend.KindOf(err) != backend.Temporary {
+		t.Errorf("list with an ended context: %d RRsets and %v, want a temporary error and no RRsets", len(sets), err)
+	}
+	z.syncRRsets(t, want)
+}
+
+func checkResumeAfterTimeout(t *testing.T, _ Harness, z *zone) {
+	var records []record
+	for i := range 400 {
+		records = append(records, a(fmt.Sprintf("host%03d", i), "192.0.2.1"))
+	}
+	want := z.rrsets(t, records...)
+	// Wherever a call times out, its completed changes must persist, and the next call must continue from there.
+	for _, timeout := range []time.Duration{time.Microsecond, time.Millisecond, 5 * time.Millisecond, 20 * time.Millisecond} {
+		ctx, cancel := context.WithTimeout(t.Context(), timeout)
+		err := z.Backend.Apply(ctx, z.Zone, creates(want))
+		cancel()
+		if err != nil && backend.KindOf(err) != backend.Temporary {
+			t.Fatalf("apply that timed out: %v, want a temporary error", err)
+		}
+
+		existing := z.list(t)
+		for key, set := range existing {
+			if wanted, ok := want[key]; !ok || !wanted.Same(&set) {
+				t.Fatalf("%s was left as %q", key, set.Values)
+			}
+		}
+		requireMissingReported(t, err, want, existing)
+	}
+	z.syncRRsets(t, want)
 }
 
 // hundredHosts returns the A records of a hundred hosts, and the key of the 38th.

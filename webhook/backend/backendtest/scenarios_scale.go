@@ -14,103 +14,116 @@ import (
 // scaleScenarios test large zones and concurrent calls.
 func scaleScenarios() []scenario {
 	return []scenario{
-		{"random zone contents", func(t *testing.T, _ Harness, z *zone) {
-			random := rand.New(rand.NewPCG(1, 1))
-			for range 12 {
-				z.syncTo(t, randomRecords(random)...)
+		{"random zone contents", checkRandomContents},
+		{"many names", checkManyNames},
+		{"concurrent writers of different names", checkWritersOfDifferentNames},
+		{"concurrent writers of one name", checkWritersOfOneName},
+		{"list is complete during concurrent writes", checkListDuringWrites},
+	}
+}
+
+func checkRandomContents(t *testing.T, _ Harness, z *zone) {
+	random := rand.New(rand.NewPCG(1, 1))
+	for range 12 {
+		z.syncTo(t, randomRecords(random)...)
+	}
+}
+
+func checkManyNames(t *testing.T, h Harness, z *zone) {
+	n := cmp.Or(h.Names, 2000)
+	z.syncTo(t, hosts(n, 1)...)
+	z.syncTo(t, hosts(n, 2)...)
+	z.syncTo(t, hosts(n/2, 2)...)
+	z.syncTo(t)
+}
+
+func checkWritersOfDifferentNames(t *testing.T, _ Harness, z *zone) {
+	const writers = 8
+	want := map[backend.Key]backend.RRset{}
+	parts := make([][]backend.Change, writers)
+	for w := range writers {
+		for i := range 25 {
+			set := z.rrset(t, a(fmt.Sprintf("w%d-h%d", w, i), "192.0.2.1"))
+			want[set.Key] = set
+			parts[w] = append(parts[w], backend.Change{New: &set})
+		}
+	}
+	errs := make([]error, writers)
+	var wg sync.WaitGroup
+	for w := range writers {
+		wg.Go(func() { errs[w] = z.Backend.Apply(t.Context(), z.Zone, parts[w]) })
+	}
+	wg.Wait()
+	for w, err := range errs {
+		if err != nil {
+			t.Errorf("writer %d: %v", w, err)
+		}
+	}
+	z.want = want
+	z.requireListed(t, "after concurrent writers")
+}
+
+func checkWritersOfOneName(t *testing.T, _ Harness, z *zone) {
+	const writers = 8
+	errs := make([]error, writers)
+	attempts := make([]backend.RRset, writers)
+	for w := range writers {
+		attempts[w] = z.rrset(t, a("contested", fmt.Sprintf("192.0.2.%d", w)))
+	}
+	var wg sync.WaitGroup
+	for w := range writers {
+		wg.Go(func() { errs[w] = z.Backend.Apply(t.Context(), z.Zone, []backend.Change{{New: &attempts[w]}}) })
+	}
+	wg.Wait()
+
+	won := map[backend.Key]backend.RRset{}
+	for w, err := range errs {
+		if err == nil {
+			if len(won) > 0 {
+				t.Fatalf("two writers succeeded in creating %s", attempts[w].Key)
 			}
-		}},
-		{"many names", func(t *testing.T, h Harness, z *zone) {
-			n := cmp.Or(h.Names, 2000)
-			z.syncTo(t, hosts(n, 1)...)
-			z.syncTo(t, hosts(n, 2)...)
-			z.syncTo(t, hosts(n/2, 2)...)
-			z.syncTo(t)
-		}},
-		{"concurrent writers of different names", func(t *testing.T, _ Harness, z *zone) {
-			const writers = 8
-			want := map[backend.Key]backend.RRset{}
-			parts := make([][]backend.Change, writers)
-			for w := range writers {
-				for i := range 25 {
-					set := z.rrset(t, a(fmt.Sprintf("w%d-h%d", w, i), "192.0.2.1"))
-					want[set.Key] = set
-					parts[w] = append(parts[w], backend.Change{New: &set})
+			won[attempts[w].Key] = attempts[w]
+		} else {
+			requireErrors(t, err, backend.Conflict, attempts[w].Key)
+		}
+	}
+	requireEqual(t, "after a race for one name", won, z.list(t))
+}
+
+func checkListDuringWrites(t *testing.T, _ Harness, z *zone) {
+	stable := z.rrsets(t, hosts(100, 1)...)
+	z.syncRRsets(t, stable)
+
+	changing := z.rrset(t, a("changing", "192.0.2.1"))
+	done := make(chan error, 1)
+	go func() {
+		for range 10 {
+			for _, c := range []backend.Change{{New: &changing}, {Old: &changing}} {
+				if err := z.Backend.Apply(t.Context(), z.Zone, []backend.Change{c}); err != nil {
+					done <- err
+					return
 				}
 			}
-			errs := make([]error, writers)
-			var wg sync.WaitGroup
-			for w := range writers {
-				wg.Go(func() { errs[w] = z.Backend.Apply(t.Context(), z.Zone, parts[w]) })
+		}
+		done <- nil
+	}()
+
+	for finished := false; !finished; {
+		select {
+		case err := <-done:
+			if err != nil {
+				t.Fatal(err)
 			}
-			wg.Wait()
-			for w, err := range errs {
-				if err != nil {
-					t.Errorf("writer %d: %v", w, err)
-				}
-			}
-			z.want = want
-			z.requireListed(t, "after concurrent writers")
-		}},
-		{"concurrent writers of one name", func(t *testing.T, _ Harness, z *zone) {
-			const writers = 8
-			errs := make([]error, writers)
-			attempts := make([]backend.RRset, writers)
-			for w := range writers {
-				attempts[w] = z.rrset(t, a("contested", fmt.Sprintf("192.0.2.%d", w)))
-			}
-			var wg sync.WaitGroup
-			for w := range writers {
-				wg.Go(func() { errs[w] = z.Backend.Apply(t.Context(), z.Zone, []backend.Change{{New: &attempts[w]}}) })
-			}
-			wg.Wait()
-			won := map[backend.Key]backend.RRset{}
-			for w, err := range errs {
-				if err == nil {
-					if len(won) > 0 {
-						t.Fatalf("two writers succeeded in creating %s", attempts[w].Key)
-					}
-					won[attempts[w].Key] = attempts[w]
-				} else {
-					requireErrors(t, err, backend.Conflict, attempts[w].Key)
-				}
-			}
-			requireEqual(t, "after a race for one name", won, z.list(t))
-		}},
-		{"list is complete during concurrent writes", func(t *testing.T, _ Harness, z *zone) {
-			stable := z.rrsets(t, hosts(100, 1)...)
-			z.syncRRsets(t, stable)
-			changing := z.rrset(t, a("changing", "192.0.2.1"))
-			done := make(chan error, 1)
-			go func() {
-				for range 10 {
-					for _, c := range []backend.Change{{New: &changing}, {Old: &changing}} {
-						if err := z.Backend.Apply(t.Context(), z.Zone, []backend.Change{c}); err != nil {
-							done <- err
-							return
-						}
-					}
-				}
-				done <- nil
-			}()
-			for finished := false; !finished; {
-				select {
-				case err := <-done:
-					if err != nil {
-						t.Fatal(err)
-					}
-					finished = true
-				default:
-				}
-				got := z.list(t)
-				delete(got, changing.Key)
-				requireEqual(t, "while another name changes", stable, got)
-			}
-			z.requireListed(t, "at the end")
-			if !maps.EqualFunc(z.want, stable, func(a, b backend.RRset) bool { return a.Same(&b) }) {
-				t.Fatal("the suite lost track of the zone")
-			}
-		}},
+			finished = true
+		default:
+		}
+		got := z.list(t)
+		delete(got, changing.Key)
+		requireEqual(t, "while another name changes", stable, got)
+	}
+	z.requireListed(t, "at the end")
+	if !maps.EqualFunc(z.want, stable, func(a, b backend.RRset) bool { return a.Same(&b) }) {
+		t.Fatal("the suite lost track of the zone")
 	}
 }
 

@@ -82,7 +82,8 @@ func writerScenarios() []scenario {
 			z.requireListed(t, "after the update")
 		}},
 		{"a TTL that another writer reverted can be changed again", func(t *testing.T, _ Harness, z *zone) {
-			old, wanted := z.rrset(t, a("www", "192.0.2.1").seconds(600)), z.rrset(t, a("www", "192.0.2.1").seconds(300))
+			old := z.rrset(t, a("www", "192.0.2.1").seconds(600))
+			wanted := z.rrset(t, a("www", "192.0.2.1").seconds(300))
 			for range 2 {
 				z.put(t, old)
 				if err := z.Backend.Apply(t.Context(), z.Zone, []backend.Change{{Old: &old, New: &wanted}}); err != nil {

@@ -52,7 +52,9 @@ func zoneScenarios() []scenario {
 				return
 			}
 			other := *z
-			other.Zone, other.want, other.units = z.Other, map[backend.Key]backend.RRset{}, map[backend.Key]string{}
+			other.Zone = z.Other
+			other.want = map[backend.Key]backend.RRset{}
+			other.units = map[backend.Key]string{}
 			z.syncTo(t, a("www", "192.0.2.1"), txt("@", "first"))
 			other.requireListed(t, "in the other zone")
 			other.syncTo(t, a("www", "192.0.2.2"), txt("@", "second"))
@@ -68,7 +70,8 @@ func zoneScenarios() []scenario {
 			}
 			remembered := map[backend.Key]backend.RRset{}
 			for _, set := range before {
-				set.Values, set.Attrs = slices.Clone(set.Values), maps.Clone(set.Attrs)
+				set.Values = slices.Clone(set.Values)
+				set.Attrs = maps.Clone(set.Attrs)
 				remembered[set.Key] = set
 			}
 			z.syncTo(t, a("www", "192.0.2.3"), a("new", "192.0.2.4"))

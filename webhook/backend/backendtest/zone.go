@@ -67,7 +67,8 @@ func (z *zone) requireRejected(t *testing.T, set backend.RRset, why error) {
 func (z *zone) plan(have, want map[backend.Key]backend.RRset) []backend.Change {
 	var changes []backend.Change
 	for key, old := range have {
-		switch wanted, ok := want[key]; {
+		wanted, ok := want[key]
+		switch {
 		case !ok:
 			changes = append(changes, backend.Change{Old: &old, Unit: z.units[key]})
 		case !wanted.Same(&old) || wanted.TTL != old.TTL:
