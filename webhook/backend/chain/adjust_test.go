@@ -54,6 +54,7 @@ func TestAdjustReturnsRecordsAsThePeerStoresThem(t *testing.T) {
 	if !slices.Equal(names, []string{"ptr.zone.example"}) || kind != backend.Rejected {
 		t.Errorf("the rejected changes are %v", err)
 	}
+
 	proxied := map[string]string{"proxied": "false"}
 	want := []backend.RRset{
 		rrset("www.zone.example", "A", time.Minute, "192.0.2.1"), blue,
@@ -67,6 +68,7 @@ func TestAdjustReturnsRecordsAsThePeerStoresThem(t *testing.T) {
 	if diff := cmp.Diff(want, got, cmpopts.SortSlices(byKey)); diff != "" {
 		t.Errorf("-want +got:\n%s", diff)
 	}
+
 	again, err := b.Adjust(t.Context(), zone, got)
 	if diff := cmp.Diff(got, again, cmpopts.SortSlices(byKey)); diff != "" || err != nil {
 		t.Errorf("adjusted twice (%v), -once +twice:\n%s", err, diff)

@@ -20,7 +20,8 @@ func hosts(n int) []backend.Change {
 	var out []backend.Change
 	for i := range n {
 		name := fmt.Sprintf("h%04d.zone.example", i)
-		address, text := rrset(name, "A", time.Minute, "192.0.2.1"), rrset("a-"+name, "TXT", time.Minute, "owner")
+		address := rrset(name, "A", time.Minute, "192.0.2.1")
+		text := rrset("a-"+name, "TXT", time.Minute, "owner")
 		out = append(out, backend.Change{New: &address, Unit: name}, backend.Change{New: &text, Unit: name})
 	}
 	return out
@@ -54,8 +55,14 @@ func TestARefusedRecordIsIsolated(t *testing.T) {
 		kind         backend.Kind
 		allOrNothing bool
 	}{
-		{400, backend.Rejected, true}, {400, backend.Rejected, false}, {422, backend.Rejected, true}, {409, backend.Rejected, true},
-		{413, backend.Rejected, true}, {500, backend.Temporary, true}, {500, backend.Temporary, false}, {503, backend.Temporary, true},
+		{status: 400, kind: backend.Rejected, allOrNothing: true},
+		{status: 400, kind: backend.Rejected, allOrNothing: false},
+		{status: 422, kind: backend.Rejected, allOrNothing: true},
+		{status: 409, kind: backend.Rejected, allOrNothing: true},
+		{status: 413, kind: backend.Rejected, allOrNothing: true},
+		{status: 500, kind: backend.Temporary, allOrNothing: true},
+		{status: 500, kind: backend.Temporary, allOrNothing: false},
+		{status: 503, kind: backend.Temporary, allOrNothing: true},
 	} {
 		t.Run(fmt.Sprint(c), func(t *testing.T) {
 			t.Parallel()
@@ -79,6 +86,7 @@ func TestARefusedRecordIsIsolated(t *testing.T) {
 			if got := p.Requests(); got["POST /records"] > 64 || got["GET /records"] > got["POST /records"]+6 {
 				t.Errorf("the requests were %v", got)
 			}
+
 			// The next call sends the invalid ones individually.
 			if names, _ := failed(b.Apply(t.Context(), zone, hosts(510))); !slices.Equal(names, want) {
 				t.Errorf("in the second call, the failed names are %q", names)
@@ -86,6 +94,7 @@ func TestARefusedRecordIsIsolated(t *testing.T) {
 			if got := p.Requests(); got["POST /records"] > 4 || len(p.Held()) != 2*507 {
 				t.Errorf("the second time the requests were %v, and there are %d records", got, len(p.Held()))
 			}
+
 			p.Do(func() { p.Refuse = nil })
 			if err := b.Apply(t.Context(), zone, hosts(510)); err != nil || len(p.Held()) != 2*510 {
 				t.Errorf("once all are accepted: %v, and there are %d records", err, len(p.Held()))
@@ -187,16 +196,23 @@ func TestRequestsHaveTheFormatOfExternalDNS(t *testing.T) {
 	p.Put(existing)
 	gone := wire(rrset("gone.zone.example", "SRV", time.Minute, "0 5 443 host.example.net."))
 	p.Put(gone)
-	old, wanted := rrset("up.zone.example", "A", time.Minute, "192.0.2.1"), rrset("up.zone.example", "A", 0, "192.0.2.2")
+
+	old := rrset("up.zone.example", "A", time.Minute, "192.0.2.1")
+	wanted := rrset("up.zone.example", "A", 0, "192.0.2.2")
 	old.Attrs = map[string]string{"id": "7"}
 	wanted.Attrs = map[string]string{"webhook/b": "2", "alias": "false"}
 	text := rrset("a-up.zone.example", "TXT", 0, `say "hi"`)
 	removed := rrset("gone.zone.example", "SRV", 0, "0 5 443 host.example.net")
 	b := open(t, chain.Config{URL: serve(t, p)})
-	if err := b.Apply(t.Context(), zone, []backend.Change{
-		{Old: &old, New: &wanted, Unit: "up.zone.example"}, {New: &text, Unit: "up.zone.example"}, {Old: &removed}}); err != nil {
+	changes := []backend.Change{
+		{Old: &old, New: &wanted, Unit: "up.zone.example"},
+		{New: &text, Unit: "up.zone.example"},
+		{Old: &removed},
+	}
+	if err := b.Apply(t.Context(), zone, changes); err != nil {
 		t.Fatal(err)
 	}
+
 	want := []chaintest.Changes{{
 		Create: []chaintest.Endpoint{{
 			DNSName:    "a-up.zone.example",
@@ -249,10 +265,16 @@ func TestNamesOutsideTheFilterAreRejected(t *testing.T) {
 		err := b.Apply(t.Context(), zone, hosts(3))
 		names, kind := failed(err)
 		want := []string{"a-" + out + ".zone.example", out + ".zone.example"}
-		if out == "" && err != nil || out != "" && (kind != backend.Rejected || !slices.Equal(names, want)) {
+		isAsExpected := err == nil
+		wantRecords := 6
+		if out != "" {
+			isAsExpected = kind == backend.Rejected && slices.Equal(names, want)
+			wantRecords = 4
+		}
+		if !isAsExpected {
 			t.Errorf("filter %s: %v, want %q left out", filter, err, out)
 		}
-		if n := len(p.Held()); n != 6-2*min(1, len(out)) {
+		if n := len(p.Held()); n != wantRecords {
 			t.Errorf("filter %s: %d records were made", filter, n)
 		}
 	}
@@ -322,8 +344,11 @@ func TestRecordsDeletedByAFailedUpdateAreRestored(t *testing.T) {
 		if !slices.Equal(names, []string{"h0007.zone.example"}) || kind != backend.Temporary {
 			t.Errorf("the failed names are %q as %s", names, kind)
 		}
+
 		for _, r := range list(t, b, zone) {
-			if want := "192.0.2.2"; (r.Values[0] == want) == (r.Name == "h0007.zone.example") {
+			isUpdated := r.Values[0] == "192.0.2.2"
+			wantsUpdate := r.Name != "h0007.zone.example"
+			if isUpdated != wantsUpdate {
 				t.Errorf("%s is %v", r.Name, r.Values)
 			}
 		}

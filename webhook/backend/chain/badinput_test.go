@@ -68,6 +68,23 @@ func text(status int, body string) http.HandlerFunc {
 	}
 }
 
+func kindOfUnexpectedStatus(status int) backend.Kind {
+	switch {
+	case status == 401 || status == 403 || status == 407:
+		return backend.Denied
+	case status == 408 || status == 425 || status == 429 || status >= 500 || status < 300:
+		return backend.Temporary
+	}
+	return backend.Rejected
+}
+
+func successStatusOf(call string) int {
+	if call == "POST /records" {
+		return http.StatusNoContent
+	}
+	return http.StatusOK
+}
+
 // All unexpected statuses for all calls: the error has the correct kind, and there is no result.
 func TestUnexpectedStatusesAreClassified(t *testing.T) {
 	t.Parallel()
@@ -75,16 +92,10 @@ func TestUnexpectedStatusesAreClassified(t *testing.T) {
 		if http.StatusText(status) == "" {
 			continue
 		}
-		want := backend.Rejected
-		switch {
-		case status == 401 || status == 403 || status == 407:
-			want = backend.Denied
-		case status == 408 || status == 425 || status == 429 || status >= 500 || status < 300:
-			want = backend.Temporary
-		}
+		want := kindOfUnexpectedStatus(status)
 		for call, do := range calls() {
-			if status == 200 && call != "POST /records" || status == 204 && call == "POST /records" {
-				continue // success
+			if status == successStatusOf(call) {
+				continue
 			}
 			if call == "GET /" && status >= 500 {
 				continue // repeated, see TestNegotiationIsRepeated
@@ -124,6 +135,7 @@ func TestInvalidBodiesAreTemporaryErrors(t *testing.T) {
 			if err := do(t.Context(), b); err == nil || backend.KindOf(err) != backend.Temporary || len(err.Error()) > 700 {
 				t.Errorf("%s answered with %s: %v, want a temporary error, and a short one", call, name, err)
 			}
+
 			p.Do(func() { p.Replace = nil })
 			if err := do(t.Context(), b); err != nil {
 				t.Errorf("%s afterwards: %v", call, err)
@@ -188,6 +200,7 @@ func TestResponsesAreReadUpToALimit(t *testing.T) {
 				t.Errorf("%s answered without end: %v", call, err)
 			}
 		}
+
 		b := open(t, chain.Config{URL: serve(t, misbehaving(call, refusal))})
 		if err := do(t.Context(), b); backend.KindOf(err) != backend.Denied || len(err.Error()) > 700 {
 			t.Errorf("%s refused without end: %v", call, err)
@@ -204,7 +217,10 @@ func hang(_ http.ResponseWriter, r *http.Request) {
 func TestConnectionErrorsAreClassified(t *testing.T) {
 	t.Parallel()
 	hanging := misbehaving("", nil)
-	hanging.Replace = func(w http.ResponseWriter, r *http.Request) bool { hang(w, r); return true }
+	hanging.Replace = func(w http.ResponseWriter, r *http.Request) bool {
+		hang(w, r)
+		return true
+	}
 	resetting := misbehaving("", nil)
 	resetting.Replace = func(http.ResponseWriter, *http.Request) bool { panic(http.ErrAbortHandler) }
 	plain := serve(t, chaintest.New())
@@ -285,9 +301,14 @@ func TestZonesOutsideTheFilterAreRejected(t *testing.T) {
 		_, listing := b.List(t.Context(), "example.org")
 		applying := b.Apply(t.Context(), "example.org", []backend.Change{{New: &www}})
 		for _, err := range []error{listing, applying} {
-			if served && err != nil || !served && (err == nil || backend.KindOf(err) != backend.Rejected) {
+			isAsExpected := err == nil
+			if !served {
+				isAsExpected = err != nil && backend.KindOf(err) == backend.Rejected
+			}
+			if !isAsExpected {
 				t.Errorf("filter %s: %v, served should be %v", filter, err, served)
 			}
+
 			for _, e := range backend.Errors(err) {
 				if e.Zone != "example.org" || e.Key != (backend.Key{}) {
 					t.Errorf("filter %s: the error is not about the zone: %v", filter, e)

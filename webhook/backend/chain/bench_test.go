@@ -24,6 +24,7 @@ func BenchmarkChain(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
+
 	changing := false
 	turn := 0
 	p := answering("")
@@ -31,7 +32,8 @@ func BenchmarkChain(b *testing.B) {
 		if r.Method != http.MethodGet || r.URL.Path != "/records" {
 			return false
 		}
-		if turn++; changing {
+		turn++
+		if changing {
 			all[0].RecordTTL = int64(turn)
 			if body, err = json.Marshal(all); err != nil {
 				b.Error(err)
@@ -40,6 +42,7 @@ func BenchmarkChain(b *testing.B) {
 		_, _ = w.Write(body)
 		return true
 	}
+
 	url := serve(b, p)
 	for _, changing = range []bool{false, true} {
 		c := open(b, chain.Config{URL: url, Timeout: time.Minute})
@@ -52,6 +55,7 @@ func BenchmarkChain(b *testing.B) {
 			}
 		})
 	}
+
 	changing = false
 	c := open(b, chain.Config{URL: url, Timeout: time.Minute})
 	b.Run("apply of one", func(b *testing.B) {

@@ -37,6 +37,16 @@ func toPeer(p *chaintest.Peer, delay func(call string) time.Duration) transport 
 	}
 }
 
+// delayOnlyCall returns a delay for toPeer, with which all other calls are sent at once.
+func delayOnlyCall(slowCall string, delay time.Duration) func(string) time.Duration {
+	return func(call string) time.Duration {
+		if call == slowCall {
+			return delay
+		}
+		return 0
+	}
+}
+
 // handled returns the response to a client's request, which differs slightly from a server's request.
 func handled(h http.Handler, r *http.Request) *http.Response {
 	r = r.Clone(r.Context())
@@ -115,7 +125,9 @@ func TestNegotiationIsRepeated(t *testing.T) {
 					return handled(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) }), r), nil
 				}))
 				zones, err := b.Zones(t.Context())
-				if c.fine != (err == nil) || c.fine != slices.Equal(zones, []string{"zone.example"}) || err != nil && backend.KindOf(err) != c.kind {
+				hasZone := slices.Equal(zones, []string{"zone.example"})
+				hasWrongKind := err != nil && backend.KindOf(err) != c.kind
+				if c.fine != (err == nil) || c.fine != hasZone || hasWrongKind {
 					t.Errorf("got %v, %v", zones, err)
 				}
 				if !slices.Equal(s.all(), c.want) {
@@ -145,12 +157,7 @@ func TestAHangingRequestTimesOut(t *testing.T) {
 func TestASlowListingIsUsedByTheNextCall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := chaintest.New()
-		b, s := openOn(t, Config{Timeout: time.Minute}, toPeer(p, func(call string) time.Duration {
-			if call == "GET/records" {
-				return 20 * time.Second
-			}
-			return 0
-		}))
+		b, s := openOn(t, Config{Timeout: time.Minute}, toPeer(p, delayOnlyCall("GET/records", 20*time.Second)))
 		loop := func(do func(context.Context) error) error {
 			ctx, cancel := context.WithTimeout(t.Context(), 13*time.Second)
 			defer cancel()
@@ -158,7 +165,10 @@ func TestASlowListingIsUsedByTheNextCall(t *testing.T) {
 			return do(ctx)
 		}
 		www := backend.RRset{Key: backend.Key{Name: "www.zone.example", Type: "A"}, Values: []string{"192.0.2.1"}}
-		list := func(ctx context.Context) error { _, err := b.List(ctx, "zone.example"); return err }
+		list := func(ctx context.Context) error {
+			_, err := b.List(ctx, "zone.example")
+			return err
+		}
 		apply := func(ctx context.Context) error {
 			return b.Apply(ctx, "zone.example", []backend.Change{{New: &www}})
 		}
@@ -171,6 +181,7 @@ func TestASlowListingIsUsedByTheNextCall(t *testing.T) {
 		if err := loop(apply); err != nil || len(p.Held()) != 1 {
 			t.Errorf("the apply: %v; %v is held", err, p.Held())
 		}
+
 		for range 20 { // later listings are made in advance
 			if err := loop(list); err != nil {
 				t.Errorf("a later list: %v", err)
@@ -187,12 +198,7 @@ func TestASlowListingIsUsedByTheNextCall(t *testing.T) {
 func TestApplyDoesNotRelyOnAnOldListing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := chaintest.New()
-		b, _ := openOn(t, Config{Timeout: time.Minute, Cache: time.Hour}, toPeer(p, func(call string) time.Duration {
-			if call == "GET/records" {
-				return 7 * time.Second
-			}
-			return 0
-		}))
+		b, _ := openOn(t, Config{Timeout: time.Minute, Cache: time.Hour}, toPeer(p, delayOnlyCall("GET/records", 7*time.Second)))
 		www := func(value string) *backend.RRset {
 			return &backend.RRset{Key: backend.Key{Name: "www.zone.example", Type: "A"}, TTL: time.Minute, Values: []string{value}}
 		}
@@ -214,12 +220,7 @@ func TestApplyDoesNotRelyOnAnOldListing(t *testing.T) {
 // If the context ends during Apply, the completed changes are kept, and the others are reported.
 func TestApplyReportsUnfinishedChangesAtTheDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b, _ := openOn(t, Config{Timeout: time.Minute}, toPeer(chaintest.New(), func(call string) time.Duration {
-			if call == "POST/records" {
-				return 20 * time.Second
-			}
-			return 0
-		}))
+		b, _ := openOn(t, Config{Timeout: time.Minute}, toPeer(chaintest.New(), delayOnlyCall("POST/records", 20*time.Second)))
 		ctx, cancel := context.WithTimeout(t.Context(), 13*time.Second)
 		defer cancel()
 		www := backend.RRset{Key: backend.Key{Name: "www.zone.example", Type: "A"}, Values: []string{"192.0.2.1"}}
@@ -234,12 +235,7 @@ func TestApplyReportsUnfinishedChangesAtTheDeadline(t *testing.T) {
 // Changes of one zone are made one after the other, and a waiting caller's context is respected.
 func TestApplyCallsAreSerialized(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b, _ := openOn(t, Config{Timeout: time.Minute}, toPeer(chaintest.New(), func(call string) time.Duration {
-			if call == "POST/records" {
-				return 20 * time.Second
-			}
-			return 0
-		}))
+		b, _ := openOn(t, Config{Timeout: time.Minute}, toPeer(chaintest.New(), delayOnlyCall("POST/records", 20*time.Second)))
 		change := func(name string) []backend.Change {
 			return []backend.Change{{New: &backend.RRset{Key: backend.Key{Name: name, Type: "A"}, Values: []string{"192.0.2.1"}}}}
 		}
@@ -248,8 +244,8 @@ func TestApplyCallsAreSerialized(t *testing.T) {
 		synctest.Wait()
 		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 		defer cancel()
-		if err := b.Apply(ctx, "zone.example", change("two.zone.example")); backend.KindOf(err) != backend.Temporary ||
-			!strings.Contains(err.Error(), "wait for another change") {
+		err := b.Apply(ctx, "zone.example", change("two.zone.example"))
+		if backend.KindOf(err) != backend.Temporary || !strings.Contains(err.Error(), "wait for another change") {
 			t.Errorf("the second: %v", err)
 		}
 		if err := <-first; err != nil {
@@ -270,7 +266,7 @@ func TestARefusedSwapIsTriedAgainAfterAWhile(t *testing.T) {
 			return 0
 		}
 		p.Put(chaintest.Endpoint{DNSName: "www.zone.example", RecordType: "A", RecordTTL: 60, Targets: []string{"192.0.2.1"}})
-		b, _ := openOn(t, Config{}, toPeer(p, func(string) time.Duration { return 0 }))
+		b, _ := openOn(t, Config{}, toPeer(p, immediately))
 		swap := func(held string) {
 			t.Helper()
 			err := b.Apply(t.Context(), "zone.example", []backend.Change{
@@ -281,10 +277,11 @@ func TestARefusedSwapIsTriedAgainAfterAWhile(t *testing.T) {
 				t.Errorf("%v is held, %v; want %s", all, err, held)
 			}
 		}
+
 		swap("A")
 		p.Do(func() { p.Refuse = nil })
 		swap("A")
-		again, _ := openOn(t, Config{}, toPeer(p, func(string) time.Duration { return 0 })) // after a restart
+		again, _ := openOn(t, Config{}, toPeer(p, immediately)) // after a restart
 		if err := again.Resume(b.State()); err != nil {
 			t.Fatal(err)
 		}

@@ -62,8 +62,8 @@ func TestBasePath(t *testing.T) {
 	for _, path := range []string{"/dns/one", "/dns/one/"} {
 		list(t, open(t, chain.Config{URL: url + path}), zone)
 	}
-	if _, err := open(t, chain.Config{URL: url}).List(t.Context(), zone); backend.KindOf(err) != backend.Rejected ||
-		!strings.Contains(err.Error(), "base path") {
+	_, err := open(t, chain.Config{URL: url}).List(t.Context(), zone)
+	if backend.KindOf(err) != backend.Rejected || !strings.Contains(err.Error(), "base path") {
 		t.Errorf("without the base path: %v", err)
 	}
 }
@@ -85,6 +85,7 @@ func TestBasicAuthentication(t *testing.T) {
 	if _, err := open(t, chain.Config{URL: url}).List(t.Context(), zone); backend.KindOf(err) != backend.Denied {
 		t.Errorf("without a password: %v", err)
 	}
+
 	file := filepath.Join(t.TempDir(), "password")
 	write := func(s string) {
 		if err := os.WriteFile(file, []byte(s), 0o600); err != nil {
@@ -132,6 +133,7 @@ func TestTLS(t *testing.T) {
 	server.Config.ErrorLog = log.New(io.Discard, "", 0)
 	server.StartTLS()
 	t.Cleanup(server.Close)
+
 	for name, c := range map[string]struct {
 		files clienttls.Files
 		kind  backend.Kind
@@ -149,8 +151,11 @@ func TestTLS(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			_, err := open(t, chain.Config{URL: server.URL, TLS: c.files}).List(t.Context(), zone)
-			if c.text == "" && err != nil ||
-				c.text != "" && (err == nil || backend.KindOf(err) != c.kind || !strings.Contains(err.Error(), c.text)) {
+			isAsExpected := err == nil
+			if c.text != "" {
+				isAsExpected = err != nil && backend.KindOf(err) == c.kind && strings.Contains(err.Error(), c.text)
+			}
+			if !isAsExpected {
 				t.Errorf("got %v, want %s %q", err, c.kind, c.text)
 			}
 		})

@@ -33,7 +33,8 @@ func FuzzAnswer(f *testing.F) {
 		}
 		for i := range r.sets {
 			s := &r.sets[i]
-			if i > 0 && r.sets[i-1].Key == s.Key || r.unreadable[s.Key] != "" {
+			repeatsKey := i > 0 && r.sets[i-1].Key == s.Key
+			if repeatsKey || r.unreadable[s.Key] != "" {
 				t.Fatalf("%s is there twice", s.Key)
 			}
 			e := endpointOf(s)

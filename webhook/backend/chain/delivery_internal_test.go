@@ -23,7 +23,8 @@ type fakeService struct {
 }
 
 func (p *fakeService) send(units []string) error {
-	p.requests, p.largest = p.requests+1, max(p.largest, len(units))
+	p.requests++
+	p.largest = max(p.largest, len(units))
 	if p.after > 0 && p.requests > p.after {
 		return errors.New("connection refused")
 	}
@@ -59,9 +60,12 @@ func TestEveryUnitIsAppliedRejectedOrUntried(t *testing.T) {
 			units = append(units, fmt.Sprint("u", i))
 		}
 		p := &fakeService{
-			bad: map[string]bool{}, made: map[string]bool{}, stops: rapid.Bool().Draw(t, "stops"),
+			bad:       map[string]bool{},
+			made:      map[string]bool{},
+			stops:     rapid.Bool().Draw(t, "stops"),
 			after:     rapid.IntRange(0, 30).Draw(t, "after"),
-			refusedAs: &statusError{status: rapid.SampledFrom([]int{http.StatusBadRequest, http.StatusInternalServerError}).Draw(t, "status")}}
+			refusedAs: &statusError{status: rapid.SampledFrom([]int{http.StatusBadRequest, http.StatusInternalServerError}).Draw(t, "status")},
+		}
 		for _, u := range rapid.SliceOfDistinct(rapid.SampledFrom(units), rapid.ID).Draw(t, "bad") {
 			p.bad[u] = true
 		}
@@ -72,9 +76,14 @@ func TestEveryUnitIsAppliedRejectedOrUntried(t *testing.T) {
 		}
 		size := rapid.IntRange(1, 500).Draw(t, "size")
 		d.fit = func(units []string) int { return min(size, len(units)) }
+
 		d.run(units, search{suspects: suspected})
 		for _, u := range units {
-			if refused := d.rejected[u] != nil; refused && !p.bad[u] || !refused && d.end == nil && !p.made[u] || p.made[u] && p.bad[u] {
+			refused := d.rejected[u] != nil
+			isWronglyRefused := refused && !p.bad[u]
+			isLost := !refused && d.end == nil && !p.made[u]
+			isWronglyMade := p.made[u] && p.bad[u]
+			if isWronglyRefused || isLost || isWronglyMade {
 				t.Fatalf("%s: bad %v, made %v, refused %v, end %v", u, p.bad[u], p.made[u], refused, d.end)
 			}
 		}
@@ -108,15 +117,19 @@ func TestRepeatedDeliveriesConverge(t *testing.T) {
 		if rapid.Bool().Draw(t, "slow") {
 			p.after, calls = 1, 40+20*len(p.bad)
 		}
+
 		var last search
 		for range calls {
 			p.requests = 0
 			d := &delivery{send: p.send, remaining: p.left}
 			last = d.run(p.left(units), last)
 		}
+
 		known := len(last.suspects)
 		for _, g := range last.groups {
-			known += min(len(g), 1)
+			if len(g) > 0 {
+				known++
+			}
 		}
 		if left := p.left(units); len(left) != len(p.bad) || known != len(p.bad) {
 			t.Fatalf("%d of %d units are left, %d are bad, %d known: %v", len(left), len(units), len(p.bad), known, last)

@@ -40,7 +40,8 @@ func update(p *chaintest.Peer, old *backend.RRset, values ...string) []backend.C
 
 // replaceByAlias adds an address with its ownership record to the peer, and returns the changes that replace it by a CNAME.
 func replaceByAlias(p *chaintest.Peer) []backend.Change {
-	www, owner := address("www", "192.0.2.1"), record("a-www", "TXT", "owner")
+	www := address("www", "192.0.2.1")
+	owner := record("a-www", "TXT", "owner")
 	p.Put(endpointForPeer(www))
 	p.Put(endpointForPeer(owner))
 	return []backend.Change{
@@ -54,7 +55,8 @@ func TestAWriteWithoutEffectIsRepeatedTwice(t *testing.T) {
 	for failing, want := range map[time.Duration]int{time.Second: 2, 100 * time.Hour: 3} {
 		synctest.Test(t, func(t *testing.T) {
 			p := chaintest.New()
-			p.HidesErrors, p.RefuseWrite = true, failFor(failing, "")
+			p.HidesErrors = true
+			p.RefuseWrite = failFor(failing, "")
 			changes := update(p, address("www", "192.0.2.1"), "192.0.2.1")
 			changes[0].New.TTL = time.Hour
 			b, _ := openOn(t, Config{}, toPeer(p, immediately))
@@ -64,7 +66,9 @@ func TestAWriteWithoutEffectIsRepeatedTwice(t *testing.T) {
 				}
 				time.Sleep(2 * time.Hour)
 			}
-			if got := len(p.Applied()); got != want || (p.Held()[0].RecordTTL == 3600) != (want == 2) {
+			hasNewTTL := func() bool { return p.Held()[0].RecordTTL == 3600 }
+			wantsNewTTL := want == 2
+			if got := len(p.Applied()); got != want || hasNewTTL() != wantsNewTTL {
 				t.Errorf("failing for %s: %d writes, want %d; the peer has %v", failing, got, want, p.Held())
 			}
 		})
@@ -87,14 +91,17 @@ func TestALateListingDoesNotRestoreTheOldValue(t *testing.T) {
 func TestTheLagOfListingsIsRemembered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := chaintest.New()
-		p.ListsAfter, p.RefuseWrite = 2*time.Second, failFor(time.Hour, "AAAA")
+		p.ListsAfter = 2 * time.Second
+		p.RefuseWrite = failFor(time.Hour, "AAAA")
 		b, _ := openOn(t, Config{}, toPeer(p, immediately))
 		for i, changes := range [][]backend.Change{
 			{{New: address("first", "192.0.2.1")}},
 			replaceByAlias(p),
 			{{New: address("a", "192.0.2.1")}, {New: address("b", "192.0.2.1")}, {New: record("c", "AAAA", "2001:db8::1")}},
 		} {
-			if err := b.Apply(t.Context(), testZone, changes); (err != nil) != (i == 2) || p.Faults().Duplicates > 0 {
+			err := b.Apply(t.Context(), testZone, changes)
+			hasRefusedType := i == 2
+			if (err != nil) != hasRefusedType || p.Faults().Duplicates > 0 {
 				t.Errorf("call %d: %v, or a record was created twice", i, err)
 			}
 		}
@@ -105,7 +112,9 @@ func TestTheLagOfListingsIsRemembered(t *testing.T) {
 func TestTheOnlyRecordOfATypeIsRestored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := chaintest.New()
-		p.HidesErrors, p.DeletesFirst, p.RefuseWrite = true, true, failFor(time.Minute, "")
+		p.HidesErrors = true
+		p.DeletesFirst = true
+		p.RefuseWrite = failFor(time.Minute, "")
 		b, _ := openOn(t, Config{}, toPeer(p, immediately))
 		err := b.Apply(t.Context(), testZone, update(p, record("www", "AAAA", "2001:db8::1"), "2001:db8::2"))
 		time.Sleep(repairTime)
@@ -118,7 +127,8 @@ func TestTheOnlyRecordOfATypeIsRestored(t *testing.T) {
 func TestADeletedNameIsNotRestored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := chaintest.New()
-		p.DeletesFirst, p.RefuseWrite = true, failFor(time.Minute, "A")
+		p.DeletesFirst = true
+		p.RefuseWrite = failFor(time.Minute, "A")
 		b, _ := openOn(t, Config{}, toPeer(p, immediately))
 		changes := update(p, address("www", "192.0.2.1"), "192.0.2.2")
 		if b.Apply(t.Context(), testZone, changes) == nil {
@@ -135,7 +145,8 @@ func TestADeletedNameIsNotRestored(t *testing.T) {
 func TestAFormerLeaderStopsRepairing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := chaintest.New()
-		p.DeletesFirst, p.RefuseWrite = true, failFor(time.Hour, "")
+		p.DeletesFirst = true
+		p.RefuseWrite = failFor(time.Hour, "")
 		b, _ := openOn(t, Config{}, toPeer(p, immediately))
 		leading, stop := context.WithCancel(t.Context())
 		if b.Apply(leaderterm.With(t.Context(), leading), testZone, update(p, address("www", "192.0.2.1"), "192.0.2.2")) == nil {
@@ -155,7 +166,8 @@ func TestAFormerLeaderStopsRepairing(t *testing.T) {
 func TestCloseFinishesTheRunningChange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, peers := chaintest.New(), new(Peers)
-		p.RequestTime, p.RefuseWrite = 12*time.Second, failFor(time.Hour, "CNAME")
+		p.RequestTime = 12 * time.Second
+		p.RefuseWrite = failFor(time.Hour, "CNAME")
 		changes := replaceByAlias(p)
 		for range 2 {
 			b, err := peers.New(Config{URL: "http://peer.invalid"}, nil, slog.New(slog.DiscardHandler))

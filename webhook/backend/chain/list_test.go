@@ -46,7 +46,10 @@ func rrset(name, typ string, ttl time.Duration, values ...string) backend.RRset 
 
 func TestListReadsWhatProvidersWrite(t *testing.T) {
 	t.Parallel()
-	attrs := func(r backend.RRset, attrs map[string]string) backend.RRset { r.Attrs = attrs; return r }
+	attrs := func(r backend.RRset, attrs map[string]string) backend.RRset {
+		r.Attrs = attrs
+		return r
+	}
 	for name, c := range map[string]struct {
 		records string
 		want    []backend.RRset
@@ -66,10 +69,11 @@ func TestListReadsWhatProvidersWrite(t *testing.T) {
 		"hosts": {`[{"dnsName":"s.zone.example","recordType":"SRV","targets":["0 5 443 Host.Example.net."]},
 			{"dnsName":"m.zone.example","recordType":"MX","targets":["10 mäil.example.net"]},
 			{"dnsName":"ü.zone.example","recordType":"CNAME","targets":["bücher.example."]}]`,
-			[]backend.RRset{rrset(
-				"m.zone.example", "MX", 0, "10 xn--mil-qla.example.net",
-			), rrset("s.zone.example", "SRV", 0, "0 5 443 host.example.net"),
-				rrset("xn--tda.zone.example", "CNAME", 0, "xn--bcher-kva.example")}},
+			[]backend.RRset{
+				rrset("m.zone.example", "MX", 0, "10 xn--mil-qla.example.net"),
+				rrset("s.zone.example", "SRV", 0, "0 5 443 host.example.net"),
+				rrset("xn--tda.zone.example", "CNAME", 0, "xn--bcher-kva.example"),
+			}},
 		"an alias": {`[{"dnsName":"a.zone.example","recordType":"A","targets":["lb.example.net"],
 			"providerSpecific":[{"name":"alias","value":"true"}]}]`,
 			[]backend.RRset{attrs(rrset("a.zone.example", "A", 0, "lb.example.net"), map[string]string{"alias": "true"})}},
@@ -157,7 +161,8 @@ func TestAListingIsKeptForItsLifetime(t *testing.T) {
 	if got := p.Requests(); got["GET /records"] != 1 || got["GET /"] != 1 {
 		t.Errorf("requests %v, want one each", got)
 	}
-	ours, theirs := rrset("www.zone.example", "A", 0, "192.0.2.1"), rrset("www.zone.example", "A", 0, "198.51.100.1")
+	ours := rrset("www.zone.example", "A", 0, "192.0.2.1")
+	theirs := rrset("www.zone.example", "A", 0, "198.51.100.1")
 	p.Put(wire(theirs))
 	if err := b.Apply(t.Context(), zone, []backend.Change{{New: &ours}}); backend.KindOf(err) != backend.Conflict {
 		t.Errorf("the change was compared with an old listing: %v", err)

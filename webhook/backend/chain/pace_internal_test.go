@@ -15,15 +15,16 @@ func TestPace(t *testing.T) {
 		made            bool
 		want            int
 	}{
-		"fast":                      {10, 10, time.Millisecond, true, 160},
-		"half the goal":             {100, 100, 2500 * time.Millisecond, true, 200},
-		"twice the goal":            {100, 100, 10 * time.Second, true, 50},
-		"a small request":           {5000, 2, time.Second, true, 5000},
-		"rejected at once":          {100, 100, time.Millisecond, false, 100},
-		"rejected late":             {100, 100, time.Hour, false, 10},
-		"the smallest is slow, too": {10, 10, 20 * time.Second, true, 15},
+		"fast":                      {before: 10, changes: 10, took: time.Millisecond, made: true, want: 160},
+		"half the goal":             {before: 100, changes: 100, took: 2500 * time.Millisecond, made: true, want: 200},
+		"twice the goal":            {before: 100, changes: 100, took: 10 * time.Second, made: true, want: 50},
+		"a small request":           {before: 5000, changes: 2, took: time.Second, made: true, want: 5000},
+		"rejected at once":          {before: 100, changes: 100, took: time.Millisecond, made: false, want: 100},
+		"rejected late":             {before: 100, changes: 100, took: time.Hour, made: false, want: 10},
+		"the smallest is slow, too": {before: 10, changes: 10, took: 20 * time.Second, made: true, want: 15},
 	} {
-		if got := (pace{timeout: 10 * time.Second, changes: c.before}).after(c.changes, c.took, c.made); got.changes != c.want {
+		p := pace{timeout: 10 * time.Second, changes: c.before}
+		if got := p.after(c.changes, c.took, c.made); got.changes != c.want {
 			t.Errorf("%s: %d changes, want %d", name, got.changes, c.want)
 		}
 	}
@@ -35,7 +36,8 @@ func TestPaceApproachesTheGoal(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		fixed := time.Duration(rapid.IntRange(0, 30_000).Draw(t, "fixed")) * time.Millisecond
 		each := time.Duration(rapid.IntRange(1, 3000).Draw(t, "each")) * time.Millisecond
-		p, took := newPace(10*time.Second), time.Duration(0)
+		p := newPace(10 * time.Second)
+		took := time.Duration(0)
 		for range 40 {
 			took = fixed + time.Duration(p.changes)*each
 			p = p.after(p.changes, took, true)

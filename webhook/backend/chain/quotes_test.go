@@ -40,7 +40,8 @@ func (p *textProvider) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		_ = json.NewEncoder(w).Encode(all)
 	case json.NewDecoder(r.Body).Decode(&c) == nil:
 		old := p.stored(append(c.Delete, c.UpdateOld...))
-		p.held = append(slices.DeleteFunc(p.held, func(v string) bool { return slices.Contains(old, v) }), p.stored(c.UpdateNew)...)
+		p.held = slices.DeleteFunc(p.held, func(v string) bool { return slices.Contains(old, v) })
+		p.held = append(p.held, p.stored(c.UpdateNew)...)
 		if i := slices.Index(p.held, `"refused"`); i >= 0 {
 			p.held = slices.Delete(p.held, i, i+1)
 			w.WriteHeader(http.StatusInternalServerError)

@@ -12,6 +12,7 @@ func TestARejectedAliasIsRetriedWithBackoff(t *testing.T) {
 	if r.isPostponed("", start) { // a unit with only deletions has no desired records
 		t.Error("a unit that was never rejected is postponed")
 	}
+
 	tries := 0
 	for now := start; now.Before(start.Add(24 * time.Hour)); now = now.Add(time.Minute) {
 		if !r.isPostponed("hub", now) {
@@ -25,7 +26,9 @@ func TestARejectedAliasIsRetriedWithBackoff(t *testing.T) {
 	if r.isPostponed("other", start.Add(24*time.Hour)) {
 		t.Error("another target is postponed")
 	}
-	if r = r.next("other", start); r.isPostponed("other", start.Add(firstDelay)) || !r.isPostponed("other", start.Add(firstDelay-1)) {
+
+	r = r.next("other", start)
+	if r.isPostponed("other", start.Add(firstDelay)) || !r.isPostponed("other", start.Add(firstDelay-1)) {
 		t.Errorf("the delay for another target is not %v", firstDelay)
 	}
 }

@@ -29,10 +29,10 @@ func requireHeld(t *testing.T, p *chaintest.Peer, want ...string) {
 
 // swap adds a host with its ownership record to a peer, and returns the changes that replace it by an alias.
 func swap(p *chaintest.Peer) []backend.Change {
-	address, alias := rrset("www.zone.example", "A", time.Minute, "192.0.2.1"), rrset(
-		"www.zone.example", "CNAME", time.Minute, "lb.example.net",
-	)
-	owner, aliasOwner := rrset("a-www.zone.example", "TXT", time.Minute, "owner"), rrset("cname-www.zone.example", "TXT", time.Minute, "owner")
+	address := rrset("www.zone.example", "A", time.Minute, "192.0.2.1")
+	alias := rrset("www.zone.example", "CNAME", time.Minute, "lb.example.net")
+	owner := rrset("a-www.zone.example", "TXT", time.Minute, "owner")
+	aliasOwner := rrset("cname-www.zone.example", "TXT", time.Minute, "owner")
 	p.Put(wire(address))
 	p.Put(wire(owner))
 	return []backend.Change{
@@ -45,7 +45,8 @@ func TestAnAddressIsRestoredIfTheAliasIsRejected(t *testing.T) {
 	t.Parallel()
 	for _, status := range []int{http.StatusBadRequest, http.StatusInternalServerError, http.StatusBadGateway, http.StatusTooManyRequests} {
 		for name, order := range map[string]func(*chaintest.Peer){
-			"deletes first": func(p *chaintest.Peer) { p.DeletesFirst = true }, "creates first": func(p *chaintest.Peer) { p.CreatesFirst = true },
+			"deletes first": func(p *chaintest.Peer) { p.DeletesFirst = true },
+			"creates first": func(p *chaintest.Peer) { p.CreatesFirst = true },
 		} {
 			p := chaintest.New()
 			order(p)
@@ -60,11 +61,14 @@ func TestAnAddressIsRestoredIfTheAliasIsRejected(t *testing.T) {
 			if err := b.Apply(t.Context(), zone, changes); err == nil {
 				t.Errorf("%s, %d: no error", name, status)
 			}
+
 			held := p.Held()
-			if !slices.ContainsFunc(held, func(e chaintest.Endpoint) bool { return e.RecordType == "A" }) ||
-				!slices.ContainsFunc(held, func(e chaintest.Endpoint) bool { return e.DNSName == "a-www.zone.example" }) {
+			hasAddress := slices.ContainsFunc(held, func(e chaintest.Endpoint) bool { return e.RecordType == "A" })
+			hasOwnership := slices.ContainsFunc(held, func(e chaintest.Endpoint) bool { return e.DNSName == "a-www.zone.example" })
+			if !hasAddress || !hasOwnership {
 				t.Errorf("%s, %d: the peer holds %v, want the address and its ownership record", name, status, held)
 			}
+
 			p.Do(func() { p.Refuse = nil })
 			if err := b.Apply(t.Context(), zone, changes); err != nil {
 				t.Errorf("%s, %d: once it is accepted: %v", name, status, err)
@@ -104,17 +108,20 @@ func TestAnAddressIsDeletedFirstIfItBlocksTheAlias(t *testing.T) {
 		if err := b.Apply(t.Context(), zone, changes); err == nil {
 			t.Error("no error when it is refused again")
 		}
+
 		for _, c := range p.Applied() {
 			if len(c.Delete) > 0 && len(c.Create) == 0 {
 				t.Errorf("the address is deleted again for the rejected alias: %v", c.Delete)
 			}
 		}
+
 		p.Do(func() { p.Refuse = nil })
 		changes[1].New.Values = []string{"other.example.net"}
 		if err := b.Apply(t.Context(), zone, changes); err != nil {
 			t.Errorf("another target: %v", err)
 		}
-		requireHeld(t, p, append([]string{`cname-www TXT "owner"`}, append(hostLines(40), "www CNAME other.example.net")...)...)
+		want := slices.Concat([]string{`cname-www TXT "owner"`}, hostLines(40), []string{"www CNAME other.example.net"})
+		requireHeld(t, p, want...)
 	}
 }
 
