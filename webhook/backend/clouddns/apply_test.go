@@ -26,7 +26,11 @@ func errorKinds(err error) map[string]backend.Kind {
 func requireErrors(t *testing.T, err error, kind backend.Kind, keys ...string) {
 	t.Helper()
 	got := errorKinds(err)
-	if len(got) != len(keys) || slices.ContainsFunc(keys, func(k string) bool { v, ok := got[k]; return !ok || v != kind }) {
+	lacksError := func(key string) bool {
+		gotKind, ok := got[key]
+		return !ok || gotKind != kind
+	}
+	if len(got) != len(keys) || slices.ContainsFunc(keys, lacksError) {
 		t.Fatalf("want %s about %q, got: %v", kind, keys, err)
 	}
 }
@@ -81,6 +85,7 @@ func TestRequestsForTenThousandNames(t *testing.T) {
 		if calls := s.Calls(); calls["changes.create"] != step.writes || len(calls) != 1 {
 			t.Errorf("%s: got the requests %v, want %d changes and nothing else", step.name, calls, step.writes)
 		}
+
 		s.ResetCalls()
 		pages := 1 + len(s.Records(project, "main"))/1000
 		mustList(t, b)
@@ -188,7 +193,8 @@ func TestRepeatsAreHarmless(t *testing.T) {
 				s.Fail(fault)
 				mustApply(t, b, changes)
 				for i, c := range changes {
-					if held := find(s, strings.TrimSuffix(c.Key().Name, "."+zone), c.Key().Type); (held == nil) != (c.New == nil) {
+					held := find(s, strings.TrimSuffix(c.Key().Name, "."+zone), c.Key().Type)
+					if (held == nil) != (c.New == nil) {
 						t.Fatalf("change %d of %s was not made", i, c.Key())
 					}
 				}
@@ -323,6 +329,7 @@ func TestUnitLargerThanARequest(t *testing.T) {
 	if n := s.Calls()["changes.create"]; n != 4 {
 		t.Errorf("%d changes, want 4", n)
 	}
+
 	// A unit replaces two long TXT records. The first has a conflict, so the second is not changed.
 	long := func(label, c string) backend.RRset { return set(label, "TXT", strings.Repeat(c, 48_000)) }
 	one, two := long("one", "a"), long("two", "a")
@@ -359,6 +366,7 @@ func TestNextApplyContinuesAfterATimeout(t *testing.T) {
 		!strings.Contains(err.Error(), "4000 of 10000 changes were made before the timeout") {
 		t.Errorf("got %v", err)
 	}
+
 	s.Heal()
 	if got := len(mustList(t, b)); got != 4000 {
 		t.Errorf("%d RRsets are there, want 4,000", got)

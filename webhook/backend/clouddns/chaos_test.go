@@ -27,7 +27,10 @@ func TestChaos(t *testing.T) {
 			s, c := started(t)
 			c.BatchSize = 10
 			s.Limit(func(l *clouddnstest.Limits) {
-				l.Page, l.Additions, l.VagueMessage, l.IndexedMessage = 9, 8, seed%2 == 0, seed == 1
+				l.Page = 9
+				l.Additions = 8
+				l.VagueMessage = seed%2 == 0
+				l.IndexedMessage = seed == 1
 			})
 			z := &chaos{random: rand.New(rand.NewPCG(seed, 7)), server: s, b: opened(t, c)}
 			for range 12 {
@@ -152,7 +155,11 @@ func (z *chaos) check(t *testing.T, changes []backend.Change, theirs map[backend
 	}
 	for _, c := range changes {
 		got, there := existing[c.Key()]
-		if made := there == (c.New != nil) && (!there || got.Same(c.New)); !made && !failed[c.Key()] {
+		made := !there
+		if c.New != nil {
+			made = there && got.Same(c.New)
+		}
+		if !made && !failed[c.Key()] {
 			t.Fatalf("%s was not made and not reported: it is %q; %v", c.Key(), got.Values, err)
 		}
 	}

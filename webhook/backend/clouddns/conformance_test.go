@@ -117,7 +117,8 @@ func texts(v string) string {
 				b.WriteByte(c)
 			}
 		}
-		parts, v = append(parts, `"`+b.String()+`"`), v[n:]
+		parts = append(parts, `"`+b.String()+`"`)
+		v = v[n:]
 	}
 	return strings.Join(parts, " ")
 }
@@ -127,11 +128,17 @@ func verify(t *testing.T, held []clouddnstest.Record, want []backend.RRset) {
 	t.Helper()
 	for _, w := range want {
 		i := slices.IndexFunc(held, func(r clouddnstest.Record) bool { return r.Name == w.Name+"." && r.Type == w.Type })
-		switch {
-		case i < 0 && (len(w.Values) == 0 || w.TTL == 0): // it is gone, or an answer by a wildcard
-		case i < 0:
-			t.Errorf("the service does not hold %s", w.Key)
-		case !slices.Equal(wire(t, held[i]), wire(t, record(w))) || len(w.Values) > 0 && held[i].TTL != int64(w.TTL.Seconds()):
+		if i < 0 {
+			isGone := len(w.Values) == 0
+			isWildcardAnswer := w.TTL == 0
+			if !isGone && !isWildcardAnswer {
+				t.Errorf("the service does not hold %s", w.Key)
+			}
+			continue
+		}
+		hasWrongValues := !slices.Equal(wire(t, held[i]), wire(t, record(w)))
+		hasWrongTTL := len(w.Values) > 0 && held[i].TTL != int64(w.TTL.Seconds())
+		if hasWrongValues || hasWrongTTL {
 			t.Errorf("the service holds %s %d %.300q, want %s %.300q", w.Key, held[i].TTL, held[i].Rrdatas, w.TTL, w.Values)
 		}
 	}
@@ -191,7 +198,8 @@ func published(n int, value string) []backend.Change {
 	var changes []backend.Change
 	for i := range n {
 		label := fmt.Sprintf("host%05d", i)
-		a, txt := set(label, "A", value), set("a-"+label, "TXT",
+		a := set(label, "A", value)
+		txt := set("a-"+label, "TXT",
 			`"heritage=external-dns,external-dns/owner=hub,external-dns/resource=ingress/shop/`+label+`"`)
 		changes = append(changes, backend.Change{New: &a, Unit: a.Name}, backend.Change{New: &txt, Unit: a.Name})
 	}

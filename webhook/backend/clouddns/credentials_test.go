@@ -169,8 +169,11 @@ func TestAChangedKeyFileIsUsed(t *testing.T) {
 		t.Fatal(err)
 	}
 	for where, set := range map[string]func(){
-		"in the settings":    func() {},
-		"in the environment": func() { t.Setenv("GOOGLE_APPLICATION_CREDENTIALS", path); c.CredentialsFile = "" },
+		"in the settings": func() {},
+		"in the environment": func() {
+			t.Setenv("GOOGLE_APPLICATION_CREDENTIALS", path)
+			c.CredentialsFile = ""
+		},
 	} {
 		set()
 		b := opened(t, c)
@@ -183,7 +186,8 @@ func TestAChangedKeyFileIsUsed(t *testing.T) {
 				t.Fatal(err)
 			}
 			_, err := b.List(t.Context(), zone)
-			if (err == nil) != key.good || err != nil && !strings.Contains(err.Error(), "invalid_grant") {
+			hasWrongMessage := err != nil && !strings.Contains(err.Error(), "invalid_grant")
+			if (err == nil) != key.good || hasWrongMessage {
 				t.Errorf("file named %s: got %v after the key changed (new key is valid: %t)", where, err, key.good)
 			}
 		}
@@ -218,7 +222,8 @@ func TestUnreachableTokenEndpoint(t *testing.T) {
 	_, err = opened(t, c).List(ctx, zone)
 	requireZoneError(t, err, backend.Temporary)
 
-	c.CredentialsFile = file(t, bytes.ReplaceAll(slow.KeyFile(project), []byte(slow.URL()), []byte("http://"+apicalltest.ClosedPort(t))))
+	closedURL := "http://" + apicalltest.ClosedPort(t)
+	c.CredentialsFile = file(t, bytes.ReplaceAll(slow.KeyFile(project), []byte(slow.URL()), []byte(closedURL)))
 	_, err = opened(t, c).List(t.Context(), zone)
 	requireZoneError(t, err, backend.Temporary, "no access token")
 	if n := len(s.Calls()); n != 0 {

@@ -73,9 +73,14 @@ func TestListIsTheSameSliceUntilTheZoneChanges(t *testing.T) {
 	if second := mustList(t, b); len(second) != 20 || &first[0] != &second[0] {
 		t.Error("an unchanged zone is another slice")
 	}
+
 	for name, change := range map[string]func(){
-		"a value":              func() { s.Put(project, "main", record(set("host00003", "A", "192.0.2.9"))) },
-		"a TTL":                func() { r := record(set("host00003", "A", "192.0.2.9")); r.TTL = 7; s.Put(project, "main", r) },
+		"a value": func() { s.Put(project, "main", record(set("host00003", "A", "192.0.2.9"))) },
+		"a TTL": func() {
+			r := record(set("host00003", "A", "192.0.2.9"))
+			r.TTL = 7
+			s.Put(project, "main", r)
+		},
 		"the number of RRsets": func() { s.Remove(project, "main", "host00004.zone.example.", "A") },
 	} {
 		before := mustList(t, b)
@@ -118,17 +123,51 @@ func TestIncompleteListIsAnError(t *testing.T) {
 		kind    backend.Kind
 		message string
 	}{
-		{"an empty object", clouddnstest.Fault{Status: 200, Body: `{}`}, backend.Temporary, "no SOA record"},
-		{"a page without a next one", clouddnstest.Fault{Status: 200,
-			Body: `{"rrsets":[{"name":"www.zone.example.","type":"A","ttl":1,"rrdatas":["192.0.2.1"]}]}`}, backend.Temporary, "no SOA record"},
-		{"null", clouddnstest.Fault{Status: 200, Body: `null`}, backend.Temporary, "the response is invalid: it is null"},
-		{"no content", clouddnstest.Fault{Status: 204, Body: ` `}, backend.Temporary, "the response is invalid: unexpected end of JSON"},
-		{"a login page", clouddnstest.Fault{Status: 200, Body: `<html>Welcome`}, backend.Temporary, "invalid character"},
-		{"a fault in the middle", clouddnstest.Fault{After: 2, Status: 501, Message: "not today"}, backend.Temporary, "not today"},
-		{"permission revoked between pages", clouddnstest.Fault{After: 2, Status: 403, Reason: "forbidden", Message: "Forbidden"}, backend.Denied,
-			"Forbidden (see the permissions"},
-		{"zone deleted between pages", clouddnstest.Fault{After: 2, Status: 404,
-			Message: "The 'parameters.managedZone' resource named 'main' does not exist."}, backend.Temporary, "does not exist"},
+		{name: "an empty object", fault: clouddnstest.Fault{Status: 200, Body: `{}`}, kind: backend.Temporary, message: "no SOA record"},
+		{
+			name: "a page without a next one",
+			fault: clouddnstest.Fault{Status: 200,
+				Body: `{"rrsets":[{"name":"www.zone.example.","type":"A","ttl":1,"rrdatas":["192.0.2.1"]}]}`},
+			kind:    backend.Temporary,
+			message: "no SOA record",
+		},
+		{
+			name:    "null",
+			fault:   clouddnstest.Fault{Status: 200, Body: `null`},
+			kind:    backend.Temporary,
+			message: "the response is invalid: it is null",
+		},
+		{
+			name:    "no content",
+			fault:   clouddnstest.Fault{Status: 204, Body: ` `},
+			kind:    backend.Temporary,
+			message: "the response is invalid: unexpected end of JSON",
+		},
+		{
+			name:    "a login page",
+			fault:   clouddnstest.Fault{Status: 200, Body: `<html>Welcome`},
+			kind:    backend.Temporary,
+			message: "invalid character",
+		},
+		{
+			name:    "a fault in the middle",
+			fault:   clouddnstest.Fault{After: 2, Status: 501, Message: "not today"},
+			kind:    backend.Temporary,
+			message: "not today",
+		},
+		{
+			name:    "permission revoked between pages",
+			fault:   clouddnstest.Fault{After: 2, Status: 403, Reason: "forbidden", Message: "Forbidden"},
+			kind:    backend.Denied,
+			message: "Forbidden (see the permissions",
+		},
+		{
+			name: "zone deleted between pages",
+			fault: clouddnstest.Fault{After: 2, Status: 404,
+				Message: "The 'parameters.managedZone' resource named 'main' does not exist."},
+			kind:    backend.Temporary,
+			message: "does not exist",
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
@@ -185,6 +224,7 @@ func TestLongThrottlingFailsBeforeTheDeadline(t *testing.T) {
 			if n := s.Calls()["changes.create"]; n != 1 {
 				t.Errorf("got %d requests, want 1", n)
 			}
+
 			s.Heal()
 			if err := b.Apply(t.Context(), zone, create(set("www", "A", "192.0.2.1"))); err != nil {
 				t.Error(err)
@@ -290,6 +330,7 @@ func TestNullInAListing(t *testing.T) {
 	odd.Store(true)
 	www := backend.RRset{Key: backend.Key{Name: "www." + zone, Type: "A"}, TTL: time.Minute, Values: []string{"192.0.2.1"}}
 	requireErrors(t, b.Apply(t.Context(), zone, []backend.Change{{New: &www}}), backend.Temporary, "www.zone.example A")
+
 	_, err = b.List(t.Context(), zone)
 	requireZoneError(t, err, backend.Temporary, "record set")
 	odd.Store(false)

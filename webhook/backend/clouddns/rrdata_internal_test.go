@@ -94,6 +94,7 @@ func TestEncodeAndDecode(t *testing.T) {
 		if raw.Name != "www.zone.example." || raw.Ttl != 60 || !slices.Equal(raw.Rrdatas, []string{c.rrdata}) {
 			t.Errorf("%s %s is written %+v, want %s", c.typ, c.value, raw, c.rrdata)
 		}
+
 		back, err := decode("zone.example", raw)
 		if err != nil || !back.Same(&set) || back.TTL != set.TTL {
 			t.Errorf("%s %s came back as %+v (%v)", c.typ, c.value, back, err)

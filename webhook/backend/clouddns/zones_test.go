@@ -24,27 +24,18 @@ func TestTwoManagedZonesOfOneName(t *testing.T) {
 		"visibility: public or private", "managedZones: [")
 	requireZoneError(t, b.Apply(t.Context(), zone, create(set("www", "A", "192.0.2.1"))), backend.Rejected, "2 managed zones")
 
-	for name, choose := range map[string]func() []backend.RRset{
-		"inside by visibility": func() []backend.RRset { c := c; c.Visibility = "private"; return mustList(t, opened(t, c)) },
-		"inside by id": func() []backend.RRset {
-			c := c
-			c.ManagedZones = []string{fmt.Sprint(inside)}
-			return mustList(t, opened(t, c))
-		},
-		"inside by name": func() []backend.RRset {
-			c := c
-			c.ManagedZones = []string{"other", "inside"}
-			return mustList(t, opened(t, c))
-		},
-		"inside by project and name": func() []backend.RRset {
-			c := c
-			c.ManagedZones = []string{project + "/inside", "elsewhere/main"}
-			return mustList(t, opened(t, c))
-		},
-		"outside by visibility": func() []backend.RRset { c := c; c.Visibility = "public"; return mustList(t, opened(t, c)) },
+	for name, choose := range map[string]func(*clouddns.Config){
+		"inside by visibility":       func(c *clouddns.Config) { c.Visibility = "private" },
+		"inside by id":               func(c *clouddns.Config) { c.ManagedZones = []string{fmt.Sprint(inside)} },
+		"inside by name":             func(c *clouddns.Config) { c.ManagedZones = []string{"other", "inside"} },
+		"inside by project and name": func(c *clouddns.Config) { c.ManagedZones = []string{project + "/inside", "elsewhere/main"} },
+		"outside by visibility":      func(c *clouddns.Config) { c.Visibility = "public" },
 	} {
+		config := c
+		choose(&config)
+		listed := mustList(t, opened(t, config))
 		want := strings.Fields(name)[0] + ".zone.example A"
-		if got := keys(choose()); !slices.Equal(got, []string{want}) {
+		if got := keys(listed); !slices.Equal(got, []string{want}) {
 			t.Errorf("%s: listed %q, want %q", name, got, want)
 		}
 	}
@@ -172,7 +163,9 @@ func TestUnsupportedDelegations(t *testing.T) {
 			}
 		}
 		for _, err := range []error{b.Limits().Check(try.zone, ns), b.Apply(t.Context(), try.zone, create(ns))} {
-			if (err == nil) != (try.message == "") || err != nil && !strings.Contains(err.Error(), try.message) {
+			wantsError := try.message != ""
+			hasWrongMessage := err != nil && !strings.Contains(err.Error(), try.message)
+			if (err != nil) != wantsError || hasWrongMessage {
 				t.Errorf("%s: got %v, want %q", try.why, err, try.message)
 			}
 		}
