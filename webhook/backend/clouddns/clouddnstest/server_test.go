@@ -161,11 +161,13 @@ func TestValidChanges(t *testing.T) {
 	if got := len(s.Records(project, "main")); got != len(c.Additions)+2 {
 		t.Errorf("%d RRsets, want those and the SOA and NS", got)
 	}
+
 	for _, r := range s.Records(project, "main") {
 		if r.Name == "bare.zone.example." && r.Rrdatas[0] != `"two" "words"` {
 			t.Errorf("a text without quotes is kept as %q", r.Rrdatas)
 		}
 	}
+
 	// An RRset is replaced in one change.
 	c = &dns.Change{Deletions: []*dns.ResourceRecordSet{set("www", "A", 0, "192.0.2.2", "192.0.2.1")},
 		Additions: []*dns.ResourceRecordSet{set("www", "A", 60, "192.0.2.3")}}
@@ -226,23 +228,27 @@ func TestZonesAndPages(t *testing.T) {
 	if err != nil || pages != 3 || len(sets) != 9 || !slices.IsSorted(sets) {
 		t.Errorf("got %q in %d pages, %v; want 9 sorted in 3", sets, pages, err)
 	}
+
 	one, err := client.ResourceRecordSets.List(project, byID).Name("h0003.zone.example.").Type("A").Do()
 	if err != nil || len(one.Rrsets) != 1 || one.Rrsets[0].Name != "h0003.zone.example." {
 		t.Errorf("one RRset: %v, %v", one, err)
 	}
 	_, err = client.ResourceRecordSets.List(project, byID).Type("A").Do()
 	requireRejected(t, err, 400, "required")
+
 	_, err = client.ResourceRecordSets.List(project, byID).PageToken("made-up").Do()
 	requireRejected(t, err, 400, "invalid")
 	_, err = client.ResourceRecordSets.List(project, "unknown").Do()
 	requireRejected(t, err, 404, "notFound")
 	_, err = client.ManagedZones.Get(project, "unknown").Do()
 	requireRejected(t, err, 404, "notFound")
+
 	_, err = client.Changes.Create(project, "forward", add(set("www", "A", 1, "192.0.2.1"))).Do()
 	requireRejected(t, err, 400, "invalid")
 	if calls := s.Calls(); calls["managedZones.list"] != 3 || calls["changes.create"] != 2 {
 		t.Errorf("counted %v", calls)
 	}
+
 	s.ResetCalls()
 	if calls := s.Calls(); len(calls) != 0 {
 		t.Errorf("counted %v after the reset", calls)
@@ -278,6 +284,7 @@ func TestFaults(t *testing.T) {
 	if e, ok := list().(*googleapi.Error); !ok || e.Code != 500 { //nolint:errorlint // the SDK promises this type
 		t.Errorf("got %v, want 500", e)
 	}
+
 	s.Fail(clouddnstest.Fault{Operation: "changes.create", LoseReply: true})
 	if _, err := client.Changes.Create(project, "main", add(set("www", "A", 300, "192.0.2.1"))).Do(); err == nil {
 		t.Error("the reply was not lost")
@@ -285,6 +292,7 @@ func TestFaults(t *testing.T) {
 	if got := len(s.Records(project, "main")); got != 3 {
 		t.Errorf("%d RRsets after a lost reply, want 3", got)
 	}
+
 	s.Fail(clouddnstest.Fault{Times: 100, Status: 503})
 	s.Heal()
 	if err := list(); err != nil {
@@ -336,6 +344,7 @@ func TestTokens(t *testing.T) {
 		}
 		return v
 	}
+
 	for name, c := range map[string]struct {
 		path   string
 		form   url.Values
@@ -358,6 +367,7 @@ func TestTokens(t *testing.T) {
 			t.Errorf("%s: got %d %s, want %d", name, resp.StatusCode, body, c.status)
 		}
 	}
+
 	creds, err := google.CredentialsFromJSONWithType(t.Context(), wrong, google.ServiceAccount, dns.NdevClouddnsReadwriteScope)
 	if err != nil {
 		t.Fatal(err)
@@ -403,6 +413,7 @@ func TestMetadataServer(t *testing.T) {
 	if status, _ := get("project/project-id", "Google"); status != http.StatusNotFound {
 		t.Errorf("without a project: %d", status)
 	}
+
 	s.Metadata(project)
 	if status, body := get("project/project-id", "Google"); status != http.StatusOK || body != project {
 		t.Errorf("the project is %d %s", status, body)
