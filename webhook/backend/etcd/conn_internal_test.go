@@ -41,8 +41,11 @@ func TestHandshakesUseTheCurrentCAFile(t *testing.T) {
 		}
 		_, _, err = h.ClientHandshake(context.WithoutCancel(t.Context()), server.Listener.Addr().String(), raw)
 		_ = raw.Close()
-		if (err == nil) != (step.want == "") || err != nil && !strings.Contains(err.Error(), step.want) ||
-			(failed.Load() == nil) != (err == nil) {
+		hasFailed := err != nil
+		wantsFailure := step.want != ""
+		hasWrongMessage := err != nil && !strings.Contains(err.Error(), step.want)
+		hasStoredFailure := failed.Load() != nil
+		if hasFailed != wantsFailure || hasWrongMessage || hasStoredFailure != hasFailed {
 			t.Errorf("%.20q: got %v, want %q", step.content, err, step.want)
 		}
 	}

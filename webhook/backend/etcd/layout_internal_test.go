@@ -93,6 +93,7 @@ func TestKeysAreReadAsTheyWereWritten(t *testing.T) {
 			if err != nil {
 				t.Fatalf("%s = %s: %v", key, s.encode(), err)
 			}
+
 			it := got.items[0]
 			if got.n != 1 || got.name != set.Name || it.typ != typ || it.value != v || it.ttl != 300 || it.mod != 7 || it.form != exact {
 				t.Fatalf("%s = %s is read as %q %+v", key, s.encode(), got.name, it)
@@ -165,10 +166,12 @@ func TestKeysAndValuesHaveTheSkyDNSLayout(t *testing.T) {
 			t.Error(err)
 		}
 		key := testLayout.keyOf(tt.name, typ, hash(typ, tt.value))
-		if got, json := key[:len(key)-len(valueHash{})], s.encode(); got != tt.key || json != tt.json {
+		got := key[:len(key)-len(valueHash{})]
+		if json := s.encode(); got != tt.key || json != tt.json {
 			t.Errorf("%s %s is\n\t%s %s, want\n\t%s %s", tt.name, tt.typ, got, json, tt.key, tt.json)
 		}
 	}
+
 	reverse := layout{prefix: "/skydns", zone: "2.0.192.in-addr.arpa"}
 	if key := reverse.keyOf("1.2.0.192.in-addr.arpa", typePTR, valueHash{}); key != "/skydns/arpa/in-addr/192/0/2/1" {
 		t.Errorf("a PTR record is at %s", key)
@@ -178,7 +181,8 @@ func TestKeysAndValuesHaveTheSkyDNSLayout(t *testing.T) {
 // CoreDNS splits stored texts into strings of 255 bytes and packs them with this library. The result must equal the original text.
 func TestCoreDNSReturnsTXTValuesUnchanged(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		text := rapid.OneOf(texts(), rapid.Map(rapid.SliceOfN(rapid.Byte(), 0, 200), func(b []byte) string { return string(b) })).Draw(t, "text")
+		anyBytes := rapid.Map(rapid.SliceOfN(rapid.Byte(), 0, 200), func(b []byte) string { return string(b) })
+		text := rapid.OneOf(texts(), anyBytes).Draw(t, "text")
 		stored, err := escapeText(text)
 		if err != nil {
 			return
@@ -207,7 +211,8 @@ func packed(t interface{ Fatal(...any) }, stored string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	data := wire[12+3+10:]
+	const header, name, fixedFields = 12, 3, 10
+	data := wire[header+name+fixedFields:]
 	var b strings.Builder
 	for len(data) > 0 {
 		n := int(data[0])
@@ -265,7 +270,9 @@ func FuzzDecode(f *testing.F) {
 		if short.scan(value) && (err != nil || short != full) {
 			t.Fatalf("%q is scanned as %+v; it is %+v, %v", value, short, full, err)
 		}
-		if got, decodeErr := decode(value); (decodeErr == nil) != (err == nil) || err == nil && got != full {
+		got, decodeErr := decode(value)
+		hasWrongResult := err == nil && got != full
+		if (decodeErr == nil) != (err == nil) || hasWrongResult {
 			t.Fatalf("%q is decoded as %+v, %v; it is %+v, %v", value, got, decodeErr, full, err)
 		}
 		if again, err := decode([]byte(full.encode())); err == nil && again != full && full.Host != "" {
@@ -326,18 +333,25 @@ func TestWildcardsNeedTheirLabel(t *testing.T) {
 		off, on  bool // whether it can be stored without and with the label
 		contains string
 	}{
-		{testZone, record("*.apps.example.org", "A", "192.0.2.1"), false, true, ""},
-		{testZone, record("*.example.org", "CNAME", "apps.example.org"), false, true, ""},
-		{testZone, record("a.*.example.org", "A", "192.0.2.1"), false, false, "any"},
-		{testZone, record("*.any.example.org", "A", "192.0.2.1"), false, false, "any"},
-		{testZone, record("_wildcard.apps.example.org", "A", "192.0.2.1"), true, false, "represents the *"},
-		{testZone, record("a._wildcard.example.org", "TXT", "x"), true, false, "represents the *"},
-		{testZone, record("a-*.apps.example.org", "TXT", "owner"), true, true, ""},
-		{"2.0.192.in-addr.arpa", record("*.2.0.192.in-addr.arpa", "PTR", "www.example.org"), false, false, "no wildcards"},
+		{zone: testZone, set: record("*.apps.example.org", "A", "192.0.2.1"), off: false, on: true},
+		{zone: testZone, set: record("*.example.org", "CNAME", "apps.example.org"), off: false, on: true},
+		{zone: testZone, set: record("a.*.example.org", "A", "192.0.2.1"), off: false, on: false, contains: "any"},
+		{zone: testZone, set: record("*.any.example.org", "A", "192.0.2.1"), off: false, on: false, contains: "any"},
+		{zone: testZone, set: record("_wildcard.apps.example.org", "A", "192.0.2.1"), off: true, on: false, contains: "represents the *"},
+		{zone: testZone, set: record("a._wildcard.example.org", "TXT", "x"), off: true, on: false, contains: "represents the *"},
+		{zone: testZone, set: record("a-*.apps.example.org", "TXT", "owner"), off: true, on: true},
+		{
+			zone:     "2.0.192.in-addr.arpa",
+			set:      record("*.2.0.192.in-addr.arpa", "PTR", "www.example.org"),
+			off:      false,
+			on:       false,
+			contains: "no wildcards",
+		},
 	} {
 		off := limitsOf(setting.WithDefaults(Config{})).Check(tt.zone, tt.set)
 		on := limitsOf(testConfig()).Check(tt.zone, tt.set)
-		if (off == nil) != tt.off || (on == nil) != tt.on || on != nil && !strings.Contains(on.Error(), tt.contains) {
+		hasWrongMessage := on != nil && !strings.Contains(on.Error(), tt.contains)
+		if (off == nil) != tt.off || (on == nil) != tt.on || hasWrongMessage {
 			t.Errorf("%s: without the label %v, with it %v", tt.set.Key, off, on)
 		}
 	}

@@ -70,6 +70,7 @@ func TestAnUpdatedReplicaEqualsAFreshReplica(t *testing.T) {
 				s[key] = values.Draw(t, "value")
 				r.put(key, []byte(s[key]), int64(i+2), false)
 			}
+
 			after := r.rrsets()
 			if diff := cmp.Diff(sorted(s.replica().rrsets()), sorted(after)); diff != "" {
 				t.Fatalf("after %s = %s (-fresh +updated):\n%s", key, s[key], diff)
@@ -80,8 +81,8 @@ func TestAnUpdatedReplicaEqualsAFreshReplica(t *testing.T) {
 			if again := r.rrsets(); len(again) > 0 && &again[0] != &after[0] {
 				t.Fatal("nothing changed, but the list is another one")
 			}
-			if fresh := s.replica(); !maps.Equal(fresh.below, r.below) || len(fresh.invalid) != len(r.invalid) ||
-				len(fresh.foreignKeys) != len(r.foreignKeys) {
+			fresh := s.replica()
+			if !maps.Equal(fresh.below, r.below) || len(fresh.invalid) != len(r.invalid) || len(fresh.foreignKeys) != len(r.foreignKeys) {
 				t.Fatalf("counts drifted: %v, %v; fresh %v, %v", r.below, r.foreignKeys, fresh.below, fresh.foreignKeys)
 			}
 		}
@@ -123,6 +124,7 @@ func TestPlanProducesTheDesiredRecords(t *testing.T) {
 			if again, rejected := r.plan([]backend.Change{c}, 1, limits); rejected != nil || !again.isEmpty() {
 				t.Fatalf("the same change again: %+v %+v", again, rejected)
 			}
+
 			for name := range r.below {
 				if _, guarded := r.guards[name]; !guarded {
 					t.Fatalf("nothing guards %s", name)
@@ -158,6 +160,7 @@ func TestPlanReplacesKeysOfOtherPrograms(t *testing.T) {
 	if diff := cmp.Diff([]backend.RRset{api, www, note}, sorted(s.replica().rrsets())); diff != "" {
 		t.Errorf("replacing the keys changed the records (-want +got):\n%s", diff)
 	}
+
 	for key := range s {
 		if strings.Contains(key, "/www/") && !strings.Contains(key, "/$") {
 			t.Errorf("%s still exists", key)
@@ -176,23 +179,34 @@ func TestUnreliableRecordsAreWrittenAgain(t *testing.T) {
 		leased           bool
 		lasting          map[string]bool // by type
 	}{
-		{"address", "x/0badcafe", `{"host":"192.0.2.1","ttl":60,"targetstrip":1}`, false, map[string]bool{"A": true}},
+		{name: "address", key: "x/0badcafe", value: `{"host":"192.0.2.1","ttl":60,"targetstrip":1}`, lasting: map[string]bool{"A": true}},
 		{
-			"address and text", "x/0badcafe", `{"host":"192.0.2.1","text":"t","ttl":60,"targetstrip":1}`, false,
-			map[string]bool{"A": true, "TXT": false},
+			name:    "address and text",
+			key:     "x/0badcafe",
+			value:   `{"host":"192.0.2.1","text":"t","ttl":60,"targetstrip":1}`,
+			lasting: map[string]bool{"A": true, "TXT": false},
 		},
 		{
-			"alias and text", "x/0badcafe", `{"host":"lb.example.net","text":"t","ttl":60,"targetstrip":1}`, false,
-			map[string]bool{"CNAME": false, "TXT": true},
+			name:    "alias and text",
+			key:     "x/0badcafe",
+			value:   `{"host":"lb.example.net","text":"t","ttl":60,"targetstrip":1}`,
+			lasting: map[string]bool{"CNAME": false, "TXT": true},
 		},
 		{
-			"service and text", "x/0badcafe",
-			`{"host":"lb.example.net","port":80,"text":"t","ttl":60,"targetstrip":1}`, false,
-			map[string]bool{"SRV": false, "TXT": true},
+			name:    "service and text",
+			key:     "x/0badcafe",
+			value:   `{"host":"lb.example.net","port":80,"text":"t","ttl":60,"targetstrip":1}`,
+			lasting: map[string]bool{"SRV": false, "TXT": true},
 		},
-		{"lease", "x/0badcafe", `{"host":"192.0.2.1","ttl":60,"targetstrip":1}`, true, map[string]bool{"A": false}},
-		{"lease on a key of ours", "x/$a-" + hashOf("192.0.2.1"), lease, true, map[string]bool{"A": false}},
-		{"key of ours", "x/$a-" + hashOf("192.0.2.1"), lease, false, map[string]bool{"A": true}},
+		{
+			name:    "lease",
+			key:     "x/0badcafe",
+			value:   `{"host":"192.0.2.1","ttl":60,"targetstrip":1}`,
+			leased:  true,
+			lasting: map[string]bool{"A": false},
+		},
+		{name: "lease on a key of ours", key: "x/$a-" + hashOf("192.0.2.1"), value: lease, leased: true, lasting: map[string]bool{"A": false}},
+		{name: "key of ours", key: "x/$a-" + hashOf("192.0.2.1"), value: lease, lasting: map[string]bool{"A": true}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			r := store{}.replica()
@@ -203,7 +217,8 @@ func TestUnreliableRecordsAreWrittenAgain(t *testing.T) {
 				wanted := set
 				wanted.TTL = time.Minute
 				p, rejected := r.plan([]backend.Change{{Old: &set, New: &wanted}}, 1, limitsOf(testConfig()))
-				if rejected != nil || set.TTL == 0 && len(p.puts) == 0 {
+				staysUnreliable := rejected == nil && set.TTL == 0 && len(p.puts) == 0
+				if rejected != nil || staysUnreliable {
 					t.Errorf("%s is not written again: %+v %+v", set.Key, p, rejected)
 				}
 			}
@@ -227,13 +242,15 @@ func TestOnlyALargeInterruptedUnitContinues(t *testing.T) {
 		want   bool
 	}{{2, false}, {300, true}} {
 		key := backend.Key{Name: "big.example.org", Type: "A"}
-		old, wanted := backend.RRset{Key: key, TTL: time.Minute}, backend.RRset{Key: key, TTL: time.Minute}
+		old := backend.RRset{Key: key, TTL: time.Minute}
+		wanted := backend.RRset{Key: key, TTL: time.Minute}
 		for i := range tt.values {
 			old.Values = append(old.Values, fmt.Sprintf("10.0.%d.%d", i>>8, i&255))
 			wanted.Values = append(wanted.Values, fmt.Sprintf("10.1.%d.%d", i>>8, i&255))
 		}
 		slices.Sort(old.Values)
 		slices.Sort(wanted.Values)
+
 		half := old
 		half.Values = slices.Sorted(slices.Values(append(slices.Clone(old.Values), wanted.Values[0])))
 		s := store{}
@@ -280,6 +297,7 @@ func TestLimitsRefuseWhatCoreDNSCannotAnswer(t *testing.T) {
 			t.Errorf("%s %.80q: %v, want fine: %v", set.Key, tt.values, err, tt.fine)
 		}
 	}
+
 	reverse := backend.RRset{Key: backend.Key{Name: "1.2.0.192.in-addr.arpa", Type: "PTR"}, Values: []string{"a.example.net"}}
 	if err := limits.Check("2.0.192.in-addr.arpa", reverse); err != nil {
 		t.Error(err)
