@@ -166,7 +166,8 @@ func TestAllRRsetsOfANameAreReplacedTogether(t *testing.T) {
 		ganditest.Record{Name: "www", Type: "A", TTL: 300, Values: []string{"192.0.2.1"}},
 		ganditest.Record{Name: "www", Type: "AAAA", TTL: 300, Values: []string{"2001:db8::1"}})
 	www := "www." + zone
-	v4, v6 := rr(www, "A", 5*time.Minute, "192.0.2.1"), rr(www, "AAAA", 5*time.Minute, "2001:db8::1")
+	v4 := rr(www, "A", 5*time.Minute, "192.0.2.1")
+	v6 := rr(www, "AAAA", 5*time.Minute, "2001:db8::1")
 	alias := rr(www, "CNAME", 5*time.Minute, "lb.example.net")
 	list(t, b, zone)
 	s.Reset()
@@ -231,9 +232,12 @@ func TestConflictDeletesTheNewOwnershipRecord(t *testing.T) {
 	s.Put(zone, ganditest.Record{Name: "www", Type: "AAAA", TTL: 300, Values: []string{"2001:db8::bad"}})
 	www := "www." + zone
 	s.Reset()
-	err := b.Apply(t.Context(), zone, inUnit(www, create(
-		rr(www, "A", 5*time.Minute, "192.0.2.1"), rr(www, "AAAA", 5*time.Minute, "2001:db8::1"),
-		rr("a-"+www, "TXT", 5*time.Minute, "owner=hub"))...))
+	changes := create(
+		rr(www, "A", 5*time.Minute, "192.0.2.1"),
+		rr(www, "AAAA", 5*time.Minute, "2001:db8::1"),
+		rr("a-"+www, "TXT", 5*time.Minute, "owner=hub"),
+	)
+	err := b.Apply(t.Context(), zone, inUnit(www, changes...))
 	var failed []string
 	for _, e := range backend.Errors(err) {
 		failed = append(failed, fmt.Sprint(e.Key, ": ", e.Kind))
@@ -292,6 +296,7 @@ func TestRecordsOfOtherClientsAreRead(t *testing.T) {
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("listed (-want +got):\n%s", diff)
 	}
+
 	for _, set := range []backend.RRset{
 		rr("odd."+zone, "A", 5*time.Minute, "192.0.2.1"),           // the existing record is invalid
 		rr("odd."+zone, "CNAME", 5*time.Minute, "lb.example.net"),  // the name has invalid records
@@ -302,6 +307,7 @@ func TestRecordsOfOtherClientsAreRead(t *testing.T) {
 			t.Errorf("create %s: %v, want a conflict", set.Key, err)
 		}
 	}
+
 	odd := rr("odd."+zone, "A", 5*time.Minute, "192.0.2.1")
 	if err := b.Apply(t.Context(), zone, remove(odd)); backend.KindOf(err) != backend.Conflict || err == nil {
 		t.Errorf("delete of an invalid record: %v, want a conflict", err)
@@ -346,9 +352,9 @@ func TestOnlyRecordsOfTheZoneAreDeleted(t *testing.T) {
 		ganditest.Record{Name: "x.home", Type: "A", TTL: 300, Values: []string{"192.0.2.1"}},
 		ganditest.Record{Name: "x.home", Type: "CAA", TTL: 300, Values: []string{`0 issue "ca"`}})
 	const home = "home." + zone
-	err := b.Apply(t.Context(), home, append(remove(
-		rr("www."+zone, "A", 0, "192.0.2.1"), rr(home, "NS", 0, "ns1.example.net"), rr("x."+home, "CAA", 0, `0 issue "ca"`)),
-		inUnit("x."+home, remove(rr("x/y."+home, "A", 0, "192.0.2.1"), rr("x."+home, "A", 0, "192.0.2.1"))...)...))
+	unmanaged := remove(rr("www."+zone, "A", 0, "192.0.2.1"), rr(home, "NS", 0, "ns1.example.net"), rr("x."+home, "CAA", 0, `0 issue "ca"`))
+	invalidUnit := inUnit("x."+home, remove(rr("x/y."+home, "A", 0, "192.0.2.1"), rr("x."+home, "A", 0, "192.0.2.1"))...)
+	err := b.Apply(t.Context(), home, append(unmanaged, invalidUnit...))
 	var failed []string
 	for _, e := range backend.Errors(err) {
 		failed = append(failed, fmt.Sprint(e.Key, ": ", e.Kind))
@@ -383,6 +389,7 @@ func TestNextApplyContinuesAfterATimeout(t *testing.T) {
 	if want := fmt.Sprintf("%d of %d changes were made", made, len(hosts)); !strings.Contains(err.Error(), want) {
 		t.Errorf("the error is %q, want it to contain %q", err, want)
 	}
+
 	apply(t, b, create(hosts...)...)
 	if made := len(s.Records(zone)); made != len(hosts) {
 		t.Errorf("%d of %d made by the second call", made, len(hosts))

@@ -2,6 +2,7 @@ package gandi_test
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -77,11 +78,8 @@ func TestValidate(t *testing.T) {
 				i := strings.LastIndex(w, ": ")
 				head, part = w[:i], w[i+2:]
 			}
-			found := false
-			for _, g := range got {
-				found = found || strings.HasPrefix(g, head) && strings.Contains(g, part)
-			}
-			if !found {
+			matches := func(mistake string) bool { return strings.HasPrefix(mistake, head) && strings.Contains(mistake, part) }
+			if !slices.ContainsFunc(got, matches) {
 				t.Errorf("%s: %q, want %q", tt.name, got, w)
 			}
 		}
@@ -118,6 +116,7 @@ func TestLimits(t *testing.T) {
 	if want := []time.Duration{time.Hour, 300 * time.Second, 7 * time.Minute, 720 * time.Hour}; !cmp.Equal(got, want) {
 		t.Errorf("clamped %v, want %v", got, want)
 	}
+
 	for _, set := range []struct {
 		name, typ, value, want string
 	}{

@@ -146,13 +146,15 @@ func TestRecordsRoundTrip(t *testing.T) {
 	const domain = "example.org"
 	label := rapid.StringMatching(`[a-z0-9_]([a-z0-9-]{0,8}[a-z0-9])?`)
 	host := rapid.Custom(func(t *rapid.T) string {
-		return rapid.SampledFrom([]string{"", label.Draw(t, "one") + ".", label.Draw(t, "two") + "." + label.Draw(t, "three") + "."}).Draw(t,
-			"below") +
-			rapid.SampledFrom([]string{domain, "example.net"}).Draw(t, "above")
+		oneLabel := label.Draw(t, "one") + "."
+		twoLabels := label.Draw(t, "two") + "." + label.Draw(t, "three") + "."
+		below := rapid.SampledFrom([]string{"", oneLabel, twoLabels}).Draw(t, "below")
+		above := rapid.SampledFrom([]string{domain, "example.net"}).Draw(t, "above")
+		return below + above
 	})
 	rapid.Check(t, func(t *rapid.T) {
-		r := backend.RRset{Key: backend.Key{Name: label.Draw(t, "name") + "." + domain, Type: rapid.SampledFrom(types()).Draw(t, "type")},
-			TTL: minTTL}
+		key := backend.Key{Name: label.Draw(t, "name") + "." + domain, Type: rapid.SampledFrom(types()).Draw(t, "type")}
+		r := backend.RRset{Key: key, TTL: minTTL}
 		if rapid.Bool().Draw(t, "own") {
 			r.Name = domain
 		}
@@ -177,11 +179,13 @@ func TestRecordsRoundTrip(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		sent := written(r, domain)
 		e, ok := read(sent, domain)
 		if !ok || e.Set == nil || e.Name != r.Name || !e.Set.Same(&r) || e.Set.TTL != r.TTL {
 			t.Fatalf("%v is sent as %+v and read as %v", r, sent, e.Set)
 		}
+
 		for _, v := range sent.Values {
 			if r.Type == "CNAME" && !strings.HasSuffix(v, ".") {
 				t.Fatalf("%s is sent without its dot", v)

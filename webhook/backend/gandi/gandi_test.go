@@ -107,33 +107,40 @@ func asOthersWrite(domain string, r backend.RRset) ganditest.Record {
 		case "CNAME", "MX", "NS", "PTR", "SRV", "NAPTR":
 			cut := strings.LastIndexByte(v, ' ') + 1
 			switch host := v[cut:]; {
-			case host == ".":
+			case host == ".": // the root stays as it is
 			case strings.HasSuffix(host, "."+domain):
 				v = v[:cut] + label(domain, host)
 			default:
 				v += "."
 			}
 		case "TXT":
-			var b strings.Builder
-			for part := range slices.Chunk([]byte(v), 100) {
-				b.WriteString(` "`)
-				for _, c := range part {
-					if 'a' <= c && c <= 'z' || c >= 0x80 && len(part) == len(v) {
-						b.WriteByte(c)
-					} else {
-						fmt.Fprintf(&b, `\%03d`, c)
-					}
-				}
-				b.WriteString(`"`)
-			}
-			v = strings.TrimPrefix(b.String(), " ")
-			if v == "" {
-				v = `""`
-			}
+			v = inShortEscapedStrings(v)
 		}
 		out.Values = append(out.Values, v)
 	}
 	return out
+}
+
+// inShortEscapedStrings quotes a TXT value in strings of at most 100 bytes.
+func inShortEscapedStrings(v string) string {
+	if v == "" {
+		return `""`
+	}
+	var b strings.Builder
+	for part := range slices.Chunk([]byte(v), 100) {
+		b.WriteString(` "`)
+		for _, c := range part {
+			isLowerCase := 'a' <= c && c <= 'z'
+			isUnsplitNonASCII := c >= 0x80 && len(part) == len(v)
+			if isLowerCase || isUnsplitNonASCII {
+				b.WriteByte(c)
+			} else {
+				fmt.Fprintf(&b, `\%03d`, c)
+			}
+		}
+		b.WriteString(`"`)
+	}
+	return strings.TrimPrefix(b.String(), " ")
 }
 
 // verify compares the records of the fake, as a name server returns them (RFC 1034 §4.3.2).
@@ -154,6 +161,7 @@ func verify(t *testing.T, s *ganditest.Server, domain string, want []backend.RRs
 			exists[n] = true
 		}
 	}
+
 	for _, w := range want {
 		name := w.Name
 		for n := name; !exists[n] && n != domain && strings.Contains(n, "."); {
@@ -187,7 +195,10 @@ func canonical(t *testing.T, domain string, r ganditest.Record) []string {
 			if err != nil {
 				t.Fatal(err)
 			}
-			data, text := wire[len(domain)+2+2+10:end], ""
+			nameLength := len("x."+domain) + 2 // with the first length byte and the root
+			const fixedFields = 10             // type, class, TTL and length
+			data := wire[nameLength+fixedFields : end]
+			text := ""
 			for len(data) > 0 {
 				end := 1 + int(data[0])
 				text += string(data[1:end])

@@ -86,8 +86,9 @@ func TestChangesWhilePagesAreRead(t *testing.T) {
 	b, s = withPageHook(t, func(_ *ganditest.Server, page int) {
 		if page == all/5+2 { // the second page of the second reading
 			h00 := rr("h00."+zone, "A", 5*time.Minute, "192.0.2.1")
-			if err := b.Apply(context.Background(), zone,
-				append(remove(h00), create(rr("zzz."+zone, "A", 5*time.Minute, "192.0.2.1"))...)); err != nil {
+			zzz := rr("zzz."+zone, "A", 5*time.Minute, "192.0.2.1")
+			changes := append(remove(h00), create(zzz)...)
+			if err := b.Apply(context.Background(), zone, changes); err != nil {
 				t.Error(err)
 			}
 		}

@@ -19,7 +19,8 @@ func TestUndoKeepsExistingRecords(t *testing.T) {
 	s.Put(zone, ganditest.Record{Name: "a-www", Type: "TXT", TTL: 300, Values: []string{`"owner=hub"`}})
 	s.Put(zone, ganditest.Record{Name: "www", Type: "A", TTL: 300, Values: []string{"192.0.2.99"}})
 	www := "www." + zone
-	err := b.Apply(t.Context(), zone, inUnit(www, create(rr(www, "A", 0, "192.0.2.1"), rr("a-"+www, "TXT", 0, "owner=hub"))...))
+	changes := create(rr(www, "A", 0, "192.0.2.1"), rr("a-"+www, "TXT", 0, "owner=hub"))
+	err := b.Apply(t.Context(), zone, inUnit(www, changes...))
 	requireError(t, "apply", err, backend.Conflict, "www.example.org A")
 	requireRecords(t, s, `a-www TXT 300 "owner=hub"`, "www A 300 192.0.2.99")
 }
@@ -32,7 +33,8 @@ func TestUndoAfterALostResponse(t *testing.T) {
 	s.Put(zone, ganditest.Record{Name: "www", Type: "A", TTL: 300, Values: []string{"192.0.2.99"}})
 	s.LoseReply(1)
 	www := "www." + zone
-	err := b.Apply(t.Context(), zone, inUnit(www, create(rr(www, "A", 0, "192.0.2.1"), rr("a-"+www, "TXT", 0, "owner=hub"))...))
+	changes := create(rr(www, "A", 0, "192.0.2.1"), rr("a-"+www, "TXT", 0, "owner=hub"))
+	err := b.Apply(t.Context(), zone, inUnit(www, changes...))
 	requireError(t, "apply", err, backend.Conflict, "www.example.org A")
 	requireRecords(t, s, "www A 300 192.0.2.99")
 }
@@ -64,7 +66,8 @@ func TestUndoAfterTheTimeout(t *testing.T) {
 	list(t, b, zone)
 	s.Put(zone, ganditest.Record{Name: "www", Type: "A", TTL: 300, Values: []string{"192.0.2.99"}})
 	www := "www." + zone
-	err := b.Apply(ctx, zone, inUnit(www, create(rr(www, "A", 0, "192.0.2.1"), rr("a-"+www, "TXT", 0, "owner=hub"))...))
+	changes := create(rr(www, "A", 0, "192.0.2.1"), rr("a-"+www, "TXT", 0, "owner=hub"))
+	err := b.Apply(ctx, zone, inUnit(www, changes...))
 	requireError(t, "apply", err, backend.Conflict, "www.example.org A")
 	requireRecords(t, s, "www A 300 192.0.2.99")
 }

@@ -69,6 +69,7 @@ func TestCredentials(t *testing.T) {
 	if err := try(byFile); err != nil {
 		t.Errorf("a token that came later: %v", err)
 	}
+
 	write(ganditest.APIKey)
 	if err := try(opened(t, s, gandi.Config{APIKeyFile: file})); err != nil {
 		t.Errorf("an API key in a file: %v", err)
@@ -76,6 +77,7 @@ func TestCredentials(t *testing.T) {
 	s.Expire(true)
 	write(ganditest.Token)
 	requireError(t, "an expired token", try(byFile), backend.Denied, "the token has expired or lacks a permission (403 Forbidden)")
+
 	s.Expire(false)
 	if err := try(byFile); err != nil {
 		t.Errorf("a token that is valid again: %v", err)
@@ -89,7 +91,8 @@ func TestTokenWithoutPermissionToWrite(t *testing.T) {
 	b := opened(t, s, gandi.Config{PersonalAccessToken: "reader"})
 	var hosts []backend.RRset
 	for i := range 200 {
-		hosts = append(hosts, rr(string(rune('a'+i/26))+string(rune('a'+i%26))+"."+zone, "A", 5*time.Minute, "192.0.2.1"))
+		twoLetters := string(rune('a'+i/26)) + string(rune('a'+i%26))
+		hosts = append(hosts, rr(twoLetters+"."+zone, "A", 5*time.Minute, "192.0.2.1"))
 	}
 	err := b.Apply(t.Context(), zone, create(hosts...))
 	requireError(t, "without permission to write", err, backend.Denied, "403")
@@ -111,6 +114,7 @@ func TestZones(t *testing.T) {
 	if got := names(list(t, b, "a.b.example.org")); !cmp.Equal(got, []string{"x.a.b.example.org A"}) {
 		t.Errorf("the longest domain holds the zone, and only what is in the zone is listed: %v", got)
 	}
+
 	_, err := b.List(t.Context(), "home.example.net")
 	requireError(t, "an unknown zone", err, backend.Rejected,
 		"gandi: list home.example.net: the account has neither home.example.net nor a domain above it in LiveDNS")
@@ -118,6 +122,7 @@ func TestZones(t *testing.T) {
 	if got := list(t, b, "home.example.net"); len(got) != 0 {
 		t.Errorf("a domain that is new lists %v", got)
 	}
+
 	s.RemoveDomain("example.net")
 	_, err = b.List(t.Context(), "home.example.net")
 	requireError(t, "a deleted domain", err, backend.Rejected, "404")
@@ -156,6 +161,7 @@ func TestTemporaryFailures(t *testing.T) {
 				remove(rr("gone."+zone, "A", 0, "192.0.2.1"))[0],
 				remove(rr("alias."+zone, "A", 0, "192.0.2.1"))[0], create(rr("alias."+zone, "CNAME", 5*time.Minute, www))[0])
 			requireRecords(t, s, "alias CNAME 300 www.example.org.", "new A 300 192.0.2.3", "www A 300 192.0.2.2")
+
 			fault(s)
 			if got := names(list(t, b, zone)); len(got) != 3 {
 				t.Errorf("listed %v", got)
@@ -257,8 +263,9 @@ func TestTLS(t *testing.T) {
 	if _, err := b.List(t.Context(), zone); err != nil {
 		t.Errorf("a trusted authority: %v", err)
 	}
-	if _, err := gandi.New(gandi.Config{PersonalAccessToken: "x", TLS: clienttls.Files{CAFile: ca + ".missing"}}, nil,
-		nil); err == nil || !strings.Contains(err.Error(), "tls.caFile") {
+
+	_, err = gandi.New(gandi.Config{PersonalAccessToken: "x", TLS: clienttls.Files{CAFile: ca + ".missing"}}, nil, nil)
+	if err == nil || !strings.Contains(err.Error(), "tls.caFile") {
 		t.Errorf("a missing file: %v", err)
 	}
 }
@@ -281,7 +288,8 @@ func TestEveryRequestIsObserved(t *testing.T) {
 	t.Cleanup(func() { _ = b.Close() })
 	s.Throttle(1, 0)
 	www := "www." + zone
-	one, two := rr(www, "A", 5*time.Minute, "192.0.2.1"), rr(www, "AAAA", 5*time.Minute, "2001:db8::1")
+	one := rr(www, "A", 5*time.Minute, "192.0.2.1")
+	two := rr(www, "AAAA", 5*time.Minute, "2001:db8::1")
 	apply(t, b, create(one, two)...)
 	list(t, b, zone)
 	apply(t, b, update(one, rr(www, "A", 5*time.Minute, "192.0.2.2")), update(two, rr(www, "AAAA", 5*time.Minute, "2001:db8::2")))
@@ -360,7 +368,8 @@ func TestFailedUndo(t *testing.T) {
 	list(t, b, zone)
 	s.Put(zone, ganditest.Record{Name: "www", Type: "A", TTL: 300, Values: []string{"192.0.2.99"}})
 	www := "www." + zone
-	err := b.Apply(t.Context(), zone, inUnit(www, create(rr(www, "A", 0, "192.0.2.1"), rr("a-"+www, "TXT", 0, "owner=hub"))...))
+	changes := create(rr(www, "A", 0, "192.0.2.1"), rr("a-"+www, "TXT", 0, "owner=hub"))
+	err := b.Apply(t.Context(), zone, inUnit(www, changes...))
 	requireError(t, "apply", err, backend.Conflict, "www.example.org A")
 	if named := backend.Errors(err); len(named) != 1 {
 		t.Errorf("%v, want only what failed", err)
@@ -388,6 +397,7 @@ func TestNoWriteWithoutReading(t *testing.T) {
 	denyReads.Store(true)
 	err := b.Apply(t.Context(), zone, remove(all...))
 	requireError(t, "many deletes", err, backend.Denied, "gandi: apply example.org: the token")
+
 	err = b.Apply(t.Context(), zone, remove(all[0]))
 	requireError(t, "one delete", err, backend.Denied, "gandi: apply example.org: a.example.org A")
 	if left := len(s.Records(zone)); left != len(all) {

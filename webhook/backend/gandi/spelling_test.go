@@ -11,13 +11,16 @@ func TestNamesAreAddressedAsListed(t *testing.T) {
 	t.Parallel()
 	s, b := example(t)
 	name := "demov3." + zone
-	old, changed, text := rr(name, "A", 0, "192.0.2.1"), rr(name, "A", 0, "192.0.2.2"), rr(name, "TXT", 0, "x")
+	old := rr(name, "A", 0, "192.0.2.1")
+	changed := rr(name, "A", 0, "192.0.2.2")
+	text := rr(name, "TXT", 0, "x")
 	alias := rr(name, "CNAME", 0, "example.net")
 	s.Put(zone, ganditest.Record{Name: "demoV3", Type: "A", TTL: 300, Values: old.Values})
 	s.Put(zone, ganditest.Record{Name: "demov3", Type: "TXT", TTL: 300, Values: []string{`"x"`}})
 	list(t, b, zone)
 	apply(t, b, backend.Change{Old: &old, New: &changed}, backend.Change{Old: &text})
 	requireRecords(t, s, "demoV3 A 300 192.0.2.2")
+
 	list(t, b, zone)
 	apply(t, b, backend.Change{Old: &changed}, backend.Change{New: &alias})
 	requireRecords(t, s, "demoV3 CNAME 300 example.net.")

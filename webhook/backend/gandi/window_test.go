@@ -28,7 +28,8 @@ func TestChangesAreCheckedAgainstNewRecords(t *testing.T) {
 	s.Put(zone, ganditest.Record{Name: "www", Type: "A", TTL: 300, Values: []string{"192.0.2.99"}})
 	changes := create(rr("one."+zone, "A", 5*time.Minute, "192.0.2.1"), rr("two."+zone, "A", 5*time.Minute, "192.0.2.1"),
 		rr("three."+zone, "A", 5*time.Minute, "192.0.2.1"))
-	err := b.Apply(t.Context(), zone, append(changes, update(rr("www."+zone, "A", 0, "192.0.2.1"), rr("www."+zone, "A", 0, "192.0.2.2"))))
+	changes = append(changes, update(rr("www."+zone, "A", 0, "192.0.2.1"), rr("www."+zone, "A", 0, "192.0.2.2")))
+	err := b.Apply(t.Context(), zone, changes)
 	requireError(t, "apply", err, backend.Conflict, "www.example.org A")
 	requireRecords(t, s, "one A 300 192.0.2.1", "three A 300 192.0.2.1", "two A 300 192.0.2.1", "www A 300 192.0.2.99")
 }
@@ -75,7 +76,9 @@ func TestCNAMEConflictKeepsTheAddress(t *testing.T) {
 	list(t, b, zone)
 	s.Put(zone, ganditest.Record{Name: "www", Type: "TXT", TTL: 300, Values: []string{`"theirs"`}})
 	www := "www." + zone
-	err := b.Apply(t.Context(), zone, append(remove(rr(www, "A", 0, "192.0.2.1")), create(rr(www, "CNAME", 0, "lb.example.net"))...))
+	changes := remove(rr(www, "A", 0, "192.0.2.1"))
+	changes = append(changes, create(rr(www, "CNAME", 0, "lb.example.net"))...)
+	err := b.Apply(t.Context(), zone, changes)
 	requireError(t, "apply", err, backend.Conflict, "www.example.org TXT exists there")
 	requireRecords(t, s, "www A 300 192.0.2.1", `www TXT 300 "theirs"`)
 }
@@ -87,8 +90,9 @@ func TestRRsetsOfANameAreAllChangedOrNone(t *testing.T) {
 		ganditest.Record{Name: "www", Type: "MX", TTL: 300, Values: []string{"10 mail"}})
 	list(t, b, zone)
 	www := "www." + zone
-	err := b.Apply(t.Context(), zone, inUnit(www, append(create(rr(www, "A", 0, "192.0.2.1"), rr("a-"+www, "TXT", 0, "owner=hub")),
-		update(rr(www, "MX", 0, "10 mail."+zone), rr(www, "MX", 0, "10 192.0.2.1")))...))
+	changes := create(rr(www, "A", 0, "192.0.2.1"), rr("a-"+www, "TXT", 0, "owner=hub"))
+	changes = append(changes, update(rr(www, "MX", 0, "10 mail."+zone), rr(www, "MX", 0, "10 192.0.2.1")))
+	err := b.Apply(t.Context(), zone, inUnit(www, changes...))
 	requireError(t, "apply", err, backend.Rejected, "www.example.org MX: refused (400 Bad Request)")
 	requireRecords(t, s, `www CAA 60 0 issue "ca.example.net"`, "www MX 300 10 mail")
 }
@@ -104,7 +108,8 @@ func TestOwnershipRecordIsCheckedBeforeADelete(t *testing.T) {
 	s.Put(zone, ganditest.Record{Name: "a-www", Type: "TXT", TTL: 300, Values: []string{`"owner=spoke"`}})
 	s.Reset()
 	www := "www." + zone
-	err := b.Apply(t.Context(), zone, inUnit(www, remove(rr(www, "A", 0, "192.0.2.1"), rr("a-"+www, "TXT", 0, "owner=hub"))...))
+	changes := remove(rr(www, "A", 0, "192.0.2.1"), rr("a-"+www, "TXT", 0, "owner=hub"))
+	err := b.Apply(t.Context(), zone, inUnit(www, changes...))
 	requireError(t, "apply", err, backend.Conflict, "a-www.example.org TXT")
 	if n := s.Requests()["DELETE rrset"]; n > 0 {
 		t.Errorf("%d record sets were deleted", n)
@@ -123,7 +128,8 @@ func TestUndoKeepsChangesOfOthers(t *testing.T) {
 	})
 	list(t, b, zone)
 	www := "www." + zone
-	err := b.Apply(t.Context(), zone, inUnit(www, create(rr(www, "A", 0, "192.0.2.1"), rr("a-"+www, "TXT", 0, "owner=hub"))...))
+	changes := create(rr(www, "A", 0, "192.0.2.1"), rr("a-"+www, "TXT", 0, "owner=hub"))
+	err := b.Apply(t.Context(), zone, inUnit(www, changes...))
 	requireError(t, "apply", err, backend.Rejected, "www.example.org A")
 	if !strings.Contains(err.Error(), "a-www.example.org TXT could not be put back") {
 		t.Errorf("got %v", err)
@@ -149,8 +155,9 @@ func TestUndoOfACNAMEInOneRequest(t *testing.T) {
 	})
 	list(t, b, zone)
 	www := "www." + zone
-	err := b.Apply(t.Context(), zone, inUnit(www,
-		append(remove(rr(www, "A", 0, "192.0.2.1"), rr("a-"+www, "TXT", 0, "owner=hub")), create(rr(www, "CNAME", 0, "lb.example.net"))...)...))
+	changes := remove(rr(www, "A", 0, "192.0.2.1"), rr("a-"+www, "TXT", 0, "owner=hub"))
+	changes = append(changes, create(rr(www, "CNAME", 0, "lb.example.net"))...)
+	err := b.Apply(t.Context(), zone, inUnit(www, changes...))
 	requireError(t, "apply", err, backend.Rejected, "a-www.example.org TXT")
 	requireRecords(t, s, `a-www TXT 300 "owner=hub"`, "www A 300 192.0.2.1")
 	if wasEmpty.Load() {
