@@ -34,7 +34,11 @@ func call(t *testing.T, s *ganditest.Server, method, path, body string, authoriz
 		t.Fatal(err)
 	}
 	req.Header.Set("Content-Type", "application/json")
-	req.Header.Set("Authorization", append(authorization, "Bearer "+ganditest.Token)[0])
+	credentials := "Bearer " + ganditest.Token
+	if len(authorization) > 0 {
+		credentials = authorization[0]
+	}
+	req.Header.Set("Authorization", credentials)
 	resp, err := http.DefaultClient.Do(req)
 	if err != nil {
 		t.Fatal(err)
@@ -200,6 +204,7 @@ func TestFaults(t *testing.T) {
 	if resp, _ := call(t, s, "GET", records, ""); resp.status != 429 || resp.Header.Get("Retry-After") != "7" {
 		t.Errorf("throttled: %d, wait %q", resp.status, resp.Header.Get("Retry-After"))
 	}
+
 	s.Fail(1, 503)
 	if got := status("GET"); got != 503 {
 		t.Errorf("failing: %d", got)
@@ -208,6 +213,7 @@ func TestFaults(t *testing.T) {
 	if resp, body := call(t, s, "GET", records, ""); resp.status != 502 || !strings.HasPrefix(body, "<html>") {
 		t.Errorf("broken: %d %s", resp.status, body)
 	}
+
 	s.FailWrites(1, 1, 500)
 	if got := []int{status("PUT"), status("GET"), status("PUT"), status("PUT")}; !cmp.Equal(got, []int{201, 200, 500, 201}) {
 		t.Errorf("the second write failing: %v", got)
@@ -216,6 +222,7 @@ func TestFaults(t *testing.T) {
 	if got := status("GET"); got != 403 {
 		t.Errorf("expired: %d", got)
 	}
+
 	s.Expire(false)
 	s.Remove("example.org", "www", "A")
 	s.LoseReply(1)
@@ -264,6 +271,7 @@ func TestDomains(t *testing.T) {
 			t.Errorf("%s: %d %s, want %s", path, resp.status, body, want)
 		}
 	}
+
 	s.RemoveDomain("example.org")
 	if resp, _ := call(t, s, "GET", records, ""); resp.status != 404 {
 		t.Errorf("a domain that is gone: %d", resp.status)
