@@ -84,7 +84,8 @@ func TestAZoneThatKeepsFailingBecomesAnError(t *testing.T) {
 	withService(t, func(s *service) {
 		s.inject("list", fault{err: errDown})
 		for age := time.Duration(0); age < 2*lifetime; age += time.Second {
-			if _, err := s.List(s.t.Context(), zone); errors.Is(err, errDown) != (age >= lifetime*3/2) {
+			isTooOld := age >= lifetime*3/2
+			if _, err := s.List(s.t.Context(), zone); errors.Is(err, errDown) != isTooOld {
 				s.t.Fatalf("after %s: %v", age, err)
 			}
 			time.Sleep(time.Second)
@@ -122,7 +123,8 @@ func TestAThrottledListingContinues(t *testing.T) {
 func TestRenewalsAreSpreadOverTheLifetime(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		all, renewed := make([]*service, 100), map[*service]bool{}
+		all := make([]*service, 100)
+		renewed := map[*service]bool{}
 		for i := range all {
 			all[i] = newService(t)
 		}

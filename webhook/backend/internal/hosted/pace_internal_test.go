@@ -10,7 +10,11 @@ func TestOnlyARenewalPausesBetweenPages(t *testing.T) {
 	for _, c := range []struct {
 		lifetime, want time.Duration
 		isAwaited      bool
-	}{{time.Hour, time.Minute, false}, {time.Minute, 3 * time.Second, false}, {time.Hour, 0, true}} {
+	}{
+		{lifetime: time.Hour, want: time.Minute},
+		{lifetime: time.Minute, want: 3 * time.Second},
+		{lifetime: time.Hour, want: 0, isAwaited: true},
+	} {
 		p := newPace(c.lifetime)
 		p.isAwaited.Store(c.isAwaited)
 		var sum time.Duration

@@ -162,7 +162,8 @@ func (api) Close() error                              { return nil }
 func (api) Encode(*backend.RRset) int                 { return 0 }
 
 func (a api) Read(ctx context.Context, _ string, _ *write.Content[int]) (int, *write.Content[int], error) {
-	c, err := hosted.Page(ctx, func(err error) bool { return errors.Is(err, errThrottled) }, func() (*write.Content[int], error) {
+	isThrottled := func(err error) bool { return errors.Is(err, errThrottled) }
+	c, err := hosted.Page(ctx, isThrottled, func() (*write.Content[int], error) {
 		c := write.NewContent[int](0)
 		return c, a.service.request(ctx, "list", func() error {
 			for label := range a.service.texts {
@@ -197,7 +198,8 @@ func (a api) At(ctx context.Context, name string, _ []string, _ []write.Record[i
 
 func (a api) Send(ctx context.Context, edits []write.Edit[int]) error {
 	return a.service.request(ctx, "write", func() error {
-		if slices.ContainsFunc(edits, func(e write.Edit[int]) bool { return !e.AppliesTo(a.service.at(labelOf(e.Key().Name))) }) {
+		isStale := func(e write.Edit[int]) bool { return !e.AppliesTo(a.service.at(labelOf(e.Key().Name))) }
+		if slices.ContainsFunc(edits, isStale) {
 			return errStale
 		}
 		for _, e := range edits {

@@ -31,6 +31,7 @@ func TestFindReadsListsAgain(t *testing.T) {
 			return "", &hosted.NotListed{Err: errMissing}
 		})
 	defer z.Close()
+
 	for _, step := range []struct {
 		name, want, requests string
 		change               func()
@@ -48,7 +49,8 @@ func TestFindReadsListsAgain(t *testing.T) {
 		}
 		requests = nil
 		got, err := z.Find(t.Context(), step.name)
-		if got != step.want || step.want == "" && !errors.Is(err, errMissing) || strings.Join(requests, " ") != step.requests {
+		lacksError := step.want == "" && !errors.Is(err, errMissing)
+		if got != step.want || lacksError || strings.Join(requests, " ") != step.requests {
 			t.Errorf("%s is in %q (%v) after requests for %q, want %q after %q", step.name, got, err, requests, step.want, step.requests)
 		}
 	}
