@@ -85,22 +85,35 @@ func (g *registry) Cost(e Edit[int]) Cost {
 	return c
 }
 
+// meetsPreconditionOf reports whether sets has the record that the edit expects, or none if it expects none.
+func meetsPreconditionOf(e Edit[int], sets map[backend.Key]Record[int]) bool {
+	existing, exists := sets[e.Key()]
+	if e.Before == nil {
+		return !exists
+	}
+	if !exists || !existing.Set.Same(e.Before.Set) {
+		return false
+	}
+	// Of records that were written during the Apply, only the RRset is known, not the version.
+	return e.Before.Raw == 0 || e.Before.Raw == existing.Raw
+}
+
 func (g *registry) Send(_ context.Context, edits []Edit[int]) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.requests++
 	var err error
 	if g.fault != nil {
-		if err = g.fault(g.requests); err != nil && !errors.Is(err, errLost) {
+		err = g.fault(g.requests)
+		if err != nil && !errors.Is(err, errLost) {
 			return err
 		}
 	}
+
 	var taken, unfit []backend.Key
 	next := maps.Clone(g.sets)
 	for _, e := range edits {
-		existing, ok := next[e.Key()]
-		// Of records that were written during the Apply, only the RRset is known, not the version.
-		if ok != (e.Before != nil) || ok && (!existing.Set.Same(e.Before.Set) || e.Before.Raw != 0 && e.Before.Raw != existing.Raw) {
+		if !meetsPreconditionOf(e, next) {
 			taken = append(taken, e.Key())
 		}
 		delete(next, e.Key())
@@ -134,7 +147,8 @@ func (g *registry) Refusal(err error, _ []Edit[int]) Refusal {
 	r := Refusal{Reason: Failed, Err: err}
 	var why *refused
 	if errors.As(err, &why) {
-		if r.Reason, r.Kind = Unfit, backend.Rejected; errors.Is(why.error, errTaken) {
+		r.Reason, r.Kind = Unfit, backend.Rejected
+		if errors.Is(why.error, errTaken) {
 			r.Reason, r.Kind = Stale, backend.Temporary
 		}
 		if g.names {
@@ -157,35 +171,17 @@ func TestApplyWithRandomFaults(t *testing.T) {
 		g.names = rapid.Bool().Draw(t, "errors name the record sets")
 		g.unfit["unfit"] = true
 		const hosts = 12
-		values := rapid.SampledFrom([]string{"a.example", "b.example", "c.example"})
-		wanted := func(label string, unfit bool) map[backend.Key]backend.RRset {
-			out := map[backend.Key]backend.RRset{}
-			for i := range hosts {
-				typ := rapid.SampledFrom([]string{"", "CNAME", "TXT"}).Draw(t, label)
-				if typ == "" {
-					continue
-				}
-				r := host(i, typ, values.Draw(t, "value"))
-				if unfit && rapid.IntRange(0, 9).Draw(t, "unfit") == 0 {
-					r.Values[0] = "unfit"
-				}
-				out[r.Key] = r
-				owner := host(i, "TXT", "owner of a "+typ)
-				owner.Name = "own-" + owner.Name
-				out[owner.Key] = owner
-			}
-			return out
-		}
 		b := Batches[int]{
 			Service: g, Op: "test: update", Zone: "example.org", ZoneState: new(ZoneStates[int]).Of(""), Parallel: 2, Page: 5,
 			Scope: rapid.SampledFrom([]Scope{Zone, Name, RRset}).Draw(t, "scope"), Careful: rapid.Bool().Draw(t, "careful"),
 			Room: Cost{rapid.IntRange(1, 9).Draw(t, "room"), 60},
 		}
-		for _, r := range wanted("existing", false) {
+		for _, r := range drawOwnedHosts(t, "existing", hosts, false) {
 			g.put(r)
 		}
 		listed, _ := g.All(t.Context())
-		changes := difference(listed, wanted("wanted", true))
+		changes := difference(listed, drawOwnedHosts(t, "wanted", hosts, true))
+
 		theirs := map[backend.Key]backend.RRset{}
 		for range rapid.IntRange(0, 3).Draw(t, "others") { // changes of other programs since the listing
 			r := host(rapid.IntRange(0, hosts-1).Draw(t, "theirs"), "TXT", "theirs")
@@ -194,6 +190,7 @@ func TestApplyWithRandomFaults(t *testing.T) {
 				theirs[r.Key] = r
 			}
 		}
+
 		bad := rapid.IntRange(0, 8).Draw(t, "bad request")
 		how := rapid.SampledFrom([]error{errBroken, errLost}).Draw(t, "how")
 		g.fault = func(n int) error {
@@ -202,22 +199,17 @@ func TestApplyWithRandomFaults(t *testing.T) {
 			}
 			return nil
 		}
+
 		before := maps.Clone(g.sets)
 		failed := map[backend.Key]bool{}
 		for _, e := range backend.Errors(b.Apply(t.Context(), listed, changes)) {
-			if failed[e.Key] = true; e.Key == (backend.Key{}) {
+			failed[e.Key] = true
+			if e.Key == (backend.Key{}) {
 				t.Fatalf("unexpected error about the whole zone: %v", e)
 			}
 		}
-		for _, c := range changes {
-			got, there := g.sets[c.Key()]
-			if made := there == (c.New != nil) && (!there || got.Set.Same(c.New)); !made && !failed[c.Key()] {
-				t.Fatalf("%s was not made and not reported", c.Key())
-			}
-			if c.New != nil && c.New.Values[0] == "unfit" && !failed[c.Key()] {
-				t.Fatalf("%s cannot be stored, and there is no error", c.Key())
-			}
-		}
+		requireMadeOrFailed(t, g, changes, failed)
+
 		for _, unit := range backend.Units(changes) {
 			refused := slices.ContainsFunc(unit, func(c backend.Change) bool { return failed[c.Key()] })
 			changed := slices.ContainsFunc(unit, func(c backend.Change) bool { return !g.sets[c.Key()].Set.Same(before[c.Key()].Set) })
@@ -225,21 +217,62 @@ func TestApplyWithRandomFaults(t *testing.T) {
 				t.Fatalf("%s is changed in part, although there was no temporary error", unit[0].Group())
 			}
 		}
+
 		for key, r := range theirs {
 			if got := g.sets[key]; !got.Set.Same(&r) {
 				t.Fatalf("%s is %v, but another client wrote it after the listing", key, got.Set)
 			}
 		}
+
 		g.fault = nil
 		listed, _ = g.All(t.Context())
-		want := wanted("at last", false)
+		want := drawOwnedHosts(t, "at last", hosts, false)
 		if err := b.Apply(t.Context(), listed, difference(listed, want)); err != nil {
 			t.Fatal(err)
 		}
-		if listed, _ = g.All(t.Context()); len(difference(listed, want)) > 0 {
+		listed, _ = g.All(t.Context())
+		if len(difference(listed, want)) > 0 {
 			t.Fatalf("%d changes are left after an Apply without faults", len(difference(listed, want)))
 		}
 	})
+}
+
+// drawOwnedHosts draws records with their ownership records. With unfit, some have a value that cannot be stored.
+func drawOwnedHosts(t *rapid.T, label string, hosts int, unfit bool) map[backend.Key]backend.RRset {
+	values := rapid.SampledFrom([]string{"a.example", "b.example", "c.example"})
+	out := map[backend.Key]backend.RRset{}
+	for i := range hosts {
+		typ := rapid.SampledFrom([]string{"", "CNAME", "TXT"}).Draw(t, label)
+		if typ == "" {
+			continue
+		}
+		r := host(i, typ, values.Draw(t, "value"))
+		if unfit && rapid.IntRange(0, 9).Draw(t, "unfit") == 0 {
+			r.Values[0] = "unfit"
+		}
+		out[r.Key] = r
+		owner := host(i, "TXT", "owner of a "+typ)
+		owner.Name = "own-" + owner.Name
+		out[owner.Key] = owner
+	}
+	return out
+}
+
+// requireMadeOrFailed requires an error for each change that was not made, or cannot be stored.
+func requireMadeOrFailed(t *rapid.T, g *registry, changes []backend.Change, failed map[backend.Key]bool) {
+	for _, c := range changes {
+		got, there := g.sets[c.Key()]
+		made := !there
+		if c.New != nil {
+			made = there && got.Set.Same(c.New)
+		}
+		if !made && !failed[c.Key()] {
+			t.Fatalf("%s was not made and not reported", c.Key())
+		}
+		if c.New != nil && c.New.Values[0] == "unfit" && !failed[c.Key()] {
+			t.Fatalf("%s cannot be stored, and there is no error", c.Key())
+		}
+	}
 }
 
 // difference returns the changes from one zone to another, with a unit for each name.

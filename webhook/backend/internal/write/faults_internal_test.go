@@ -96,7 +96,8 @@ type closing struct {
 var errClosed = errors.New("closed")
 
 func (s *closing) Send(ctx context.Context, edits []Edit[int]) error {
-	if s.open--; s.open < 0 {
+	s.open--
+	if s.open < 0 {
 		return errClosed
 	}
 	return s.registry.Send(ctx, edits)
@@ -116,7 +117,8 @@ func TestChangesBeforeTheServiceClosedHaveNoError(t *testing.T) {
 	var keys []backend.Key
 	for i := range 5 {
 		r := host(i, "TXT", "a")
-		changes, keys = append(changes, backend.Change{New: &r}), append(keys, r.Key)
+		changes = append(changes, backend.Change{New: &r})
+		keys = append(keys, r.Key)
 	}
 	err := applied(t, &closing{newRegistry(), 2}, NewContent[int](0), RRset, changes...)
 	requireFailed(t, err, keys[2:]...)
@@ -175,7 +177,9 @@ func TestRecordsDeletedAfterTheListingCauseNoConflict(t *testing.T) {
 // other, nothing is changed.
 func TestAGuardIsReadBeforeTheFirstRequest(t *testing.T) {
 	t.Parallel()
-	before, after, address := host(1, "TXT", "before"), host(1, "TXT", "after"), host(2, "A", "192.0.2.2")
+	before := host(1, "TXT", "before")
+	after := host(1, "TXT", "after")
+	address := host(2, "A", "192.0.2.2")
 	former := host(2, "A", "192.0.2.1")
 	for name, changes := range map[string][]backend.Change{
 		"restored": {{Old: &before, New: &before, Unit: former.Name, Guard: true}, {Old: &address, New: &former, Unit: former.Name}},
@@ -188,7 +192,10 @@ func TestAGuardIsReadBeforeTheFirstRequest(t *testing.T) {
 			listed, _ := g.All(t.Context())
 			g.put(after)
 			written := false
-			g.fault = func(int) error { written = true; return nil }
+			g.fault = func(int) error {
+				written = true
+				return nil
+			}
 			requireFailed(t, applied(t, g, listed, scope, changes...), before.Key, address.Key)
 			if written {
 				t.Errorf("%s in scope %d: something was written", name, scope)
@@ -206,7 +213,8 @@ type overlapping struct {
 
 func (s *overlapping) All(ctx context.Context) (*Content[int], error) {
 	c, err := s.registry.All(ctx)
-	if s.listings++; s.listings == 1 {
+	s.listings++
+	if s.listings == 1 {
 		s.put(host(2, "TXT", "theirs"))
 	} else {
 		close(s.again)

@@ -49,11 +49,14 @@ func TestPack(t *testing.T) {
 			}
 			units[i] = costing(i, c)
 		}
+
 		rounds := Batches[int]{Room: room}.pack(units)
-		requests, least := slices.Concat(rounds[:]...), fewest(units, room)
+		requests := slices.Concat(rounds[:]...)
+		least := fewest(units, room)
 		if len(requests) > least+1 && len(requests)*100 > least*105 {
 			t.Fatalf("%d requests, the minimum is %d", len(requests), least)
 		}
+
 		seen := map[*unit[int]]bool{}
 		for _, request := range requests {
 			var sum Cost
@@ -91,7 +94,9 @@ func TestPackNeedsAlmostTheFewestRequests(t *testing.T) {
 			units[i] = costing(i, one())
 		}
 		room := Cost{1000, 1000, 100_000}
-		if got, least := len(fill(units, room)), fewest(units, room); float64(got) > 1.05*float64(least) {
+		got := len(fill(units, room))
+		least := fewest(units, room)
+		if float64(got) > 1.05*float64(least) {
 			t.Errorf("%s: %d requests, the minimum is %d", name, got, least)
 		}
 	}
@@ -150,10 +155,17 @@ func TestDivideSeparatesTheNamedUnits(t *testing.T) {
 		}
 		return keys
 	}
+
 	for _, c := range []struct {
 		named []backend.Key
 		first int
-	}{{nil, 1}, {named("b"), 1}, {named("a", "c"), 2}, {named("a", "b", "c"), 1}, {named("x"), 1}} {
+	}{
+		{named: nil, first: 1},
+		{named: named("b"), first: 1},
+		{named: named("a", "c"), first: 2},
+		{named: named("a", "b", "c"), first: 1},
+		{named: named("x"), first: 1},
+	} {
 		if first, second := divide(units, c.named); len(first) != c.first || len(first)+len(second) != 3 {
 			t.Errorf("%v: %d and %d, want %d first", c.named, len(first), len(second), c.first)
 		}

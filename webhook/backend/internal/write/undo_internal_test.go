@@ -22,7 +22,8 @@ type refusing struct {
 
 func (s *refusing) Send(ctx context.Context, edits []Edit[int]) error {
 	err := s.errs[min(s.asked, len(s.errs)-1)]
-	if s.asked++; err != nil {
+	s.asked++
+	if err != nil {
 		return err
 	}
 	err = s.registry.Send(ctx, edits)
@@ -35,7 +36,8 @@ func (s *refusing) Send(ctx context.Context, edits []Edit[int]) error {
 }
 
 func (s *refusing) At(ctx context.Context, name string, types []string, known []Record[int]) ([]Record[int], error) {
-	if s.failedReads--; s.failedReads >= 0 {
+	s.failedReads--
+	if s.failedReads >= 0 {
 		return nil, errHidden
 	}
 	return s.registry.At(ctx, name, types, known)
@@ -60,13 +62,19 @@ func TestUndoingIsRepeatedAfterTemporaryErrors(t *testing.T) {
 		took        time.Duration
 		message     string // in the error; "": no error
 	}{
-		{"fails for 20 seconds", append(slices.Repeat([]error{errBroken}, 40), nil), 0, "", 20 * time.Second, ""},
-		{"always fails", []error{errBroken}, 0, "", undoTime, "out of order"},
-		{"unreachable for 20 seconds", append(slices.Repeat([]error{errClosed}, 40), nil), 0, "", 20 * time.Second, ""},
-		{"already restored, but unreadable for 20 seconds", []error{&refused{errTaken, nil}}, 40, "a", 20 * time.Second, ""},
-		{"already restored, but the answer was lost", []error{&refused{errTaken, nil}}, 0, "a", 0, ""},
-		{"changed by another client", []error{&refused{errTaken, nil}}, 0, "z", 0, `"z"`},
-		{"rejected permanently", []error{errUnfit}, 0, "", 0, "cannot be stored"},
+		{name: "fails for 20 seconds", errs: append(slices.Repeat([]error{errBroken}, 40), nil), took: 20 * time.Second},
+		{name: "always fails", errs: []error{errBroken}, took: undoTime, message: "out of order"},
+		{name: "unreachable for 20 seconds", errs: append(slices.Repeat([]error{errClosed}, 40), nil), took: 20 * time.Second},
+		{
+			name:        "already restored, but unreadable for 20 seconds",
+			errs:        []error{&refused{errTaken, nil}},
+			failedReads: 40,
+			existing:    "a",
+			took:        20 * time.Second,
+		},
+		{name: "already restored, but the answer was lost", errs: []error{&refused{errTaken, nil}}, existing: "a", took: 0},
+		{name: "changed by another client", errs: []error{&refused{errTaken, nil}}, existing: "z", took: 0, message: `"z"`},
+		{name: "rejected permanently", errs: []error{errUnfit}, took: 0, message: "cannot be stored"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -79,15 +87,18 @@ func TestUndoingIsRepeatedAfterTemporaryErrors(t *testing.T) {
 				was := host(1, "TXT", "a")
 				deleted := Edit[int]{Before: &Record[int]{Key: was.Key, Set: &was}}
 				failed := &backend.Error{Kind: backend.Conflict, Err: errors.New("it failed")}
+
 				began := time.Now()
-				undone := (&apply[int]{Batches: b}).undo(t.Context(), [][]Edit[int]{{deleted}}, failed, nil)
+				a := &apply[int]{Batches: b}
+				undone := a.undo(t.Context(), [][]Edit[int]{{deleted}}, failed, nil)
 				if took := time.Since(began); took > c.took || took < c.took-time.Second {
 					t.Errorf("took %s, want %s", took, c.took)
 				}
 				if deleted.Before.Raw != 0 {
 					t.Error("the undo modified the listing")
 				}
-				switch existing := s.sets[was.Key].Set; {
+				existing := s.sets[was.Key].Set
+				switch {
 				case c.message == "" && (failed.Err.Error() != "it failed" || len(undone) != 1 || !existing.Same(&was)):
 					t.Errorf("%v; undone: %v, exists: %v", failed, undone, existing)
 				case c.message != "" && (len(undone) > 0 || !strings.Contains(failed.Error(), c.message)):
