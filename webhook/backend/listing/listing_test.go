@@ -23,7 +23,9 @@ type service struct {
 func (s *service) list(ctx context.Context, last int) (int, error) {
 	s.mu.Lock()
 	s.asked++
-	n, took, err := s.asked, s.took, s.err
+	n := s.asked
+	took := s.took
+	err := s.err
 	s.mu.Unlock()
 	select {
 	case <-time.After(took):
@@ -61,7 +63,8 @@ func TestWithoutALifetimeEachGetLists(t *testing.T) {
 
 func TestAListingIsGoodForItsLifetime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, s := opened(t, time.Minute), &service{took: time.Second}
+		c := opened(t, time.Minute)
+		s := &service{took: time.Second}
 		get(t, c, s, 1)
 		time.Sleep(58 * time.Second)
 		get(t, c, s, 1)
@@ -75,7 +78,8 @@ func TestAListingIsGoodForItsLifetime(t *testing.T) {
 // A listing that begins during a write may lack the written record. A backend that relied on it would skip the record's deletion.
 func TestLastIgnoresListingsDuringAWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, s := opened(t, time.Minute), &service{took: time.Second}
+		c := opened(t, time.Minute)
+		s := &service{took: time.Second}
 		get(t, c, s, 1)
 		done := c.Writing("z")
 		get(t, c, s, 2) // only this caller gets the listing
@@ -98,7 +102,8 @@ func TestLastIgnoresListingsDuringAWrite(t *testing.T) {
 
 func TestConcurrentCallersShareOneListing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, s := opened(t, 0), &service{took: time.Second}
+		c := opened(t, 0)
+		s := &service{took: time.Second}
 		var all sync.WaitGroup
 		for range 10 {
 			all.Go(func() { get(t, c, s, 1) })
@@ -109,11 +114,12 @@ func TestConcurrentCallersShareOneListing(t *testing.T) {
 
 func TestAListingOutlivesItsCaller(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, s := opened(t, 0), &service{took: 20 * time.Second}
+		c := opened(t, 0)
+		s := &service{took: 20 * time.Second}
 		ctx, cancel := context.WithTimeoutCause(t.Context(), 13*time.Second, errors.New("out of time"))
 		defer cancel()
-		if _, err := c.Get(ctx, "z", s.list); err == nil || !strings.Contains(err.Error(), "continues") || !strings.Contains(err.Error(),
-			"out of time") {
+		_, err := c.Get(ctx, "z", s.list)
+		if err == nil || !strings.Contains(err.Error(), "continues") || !strings.Contains(err.Error(), "out of time") {
 			t.Fatalf("got %v, want an error with the cause, and that the listing continues", err)
 		}
 		time.Sleep(47 * time.Second)
@@ -141,7 +147,8 @@ func abandon(t *testing.T, c *listing.Cache[int], s *service) {
 
 func TestAChangeInvalidatesTheRunningListing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, s := opened(t, time.Minute), &service{took: 10 * time.Second}
+		c := opened(t, time.Minute)
+		s := &service{took: 10 * time.Second}
 		var before sync.WaitGroup
 		before.Go(func() { get(t, c, s, 1) }) // this call began before the change, so it may miss it
 		time.Sleep(time.Second)
@@ -153,7 +160,8 @@ func TestAChangeInvalidatesTheRunningListing(t *testing.T) {
 }
 
 func TestErrorsAndPanicsAreNotKept(t *testing.T) {
-	c, s := opened(t, time.Minute), &service{err: errors.New("throttled")}
+	c := opened(t, time.Minute)
+	s := &service{err: errors.New("throttled")}
 	for range 2 {
 		if _, err := c.Get(t.Context(), "z", s.list); err == nil || err.Error() != "throttled" {
 			t.Errorf("got %v, want throttled", err)
@@ -169,7 +177,8 @@ func TestErrorsAndPanicsAreNotKept(t *testing.T) {
 
 func TestCloseEndsListings(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, s := opened(t, 0), &service{took: time.Hour}
+		c := opened(t, 0)
+		s := &service{took: time.Hour}
 		var all sync.WaitGroup
 		all.Go(func() {
 			if _, err := c.Get(t.Context(), "z", s.list); !errors.Is(err, context.Canceled) {
