@@ -61,8 +61,8 @@ func refuseEmptyText(_ string, r backend.RRset) error {
 
 func TestNewRejectsAnInvalidZoneName(t *testing.T) {
 	t.Parallel()
-	if _, err := memory.New(memory.Config{Zones: []string{"fine.example", "not fine"}}); err == nil ||
-		!strings.Contains(err.Error(), `"not fine"`) {
+	_, err := memory.New(memory.Config{Zones: []string{"fine.example", "not fine"}})
+	if err == nil || !strings.Contains(err.Error(), `"not fine"`) {
 		t.Errorf("error %v, want one that names the zone", err)
 	}
 }
@@ -89,6 +89,7 @@ func TestListIsTheSameSliceUntilTheZoneChanges(t *testing.T) {
 	if second := list(); &first[0] != &second[0] {
 		t.Error("a list after a change that changed nothing is another slice")
 	}
+
 	www.Name = "www2.zone.example"
 	apply()
 	if third := list(); len(third) != 2 || &first[0] == &third[0] {
@@ -104,7 +105,8 @@ func TestUnitsAtOneNameCanConflict(t *testing.T) {
 		t.Fatal(err)
 	}
 	key := backend.Key{Name: "www.zone.example", Type: "CNAME"}
-	alias, text := backend.RRset{Key: key, Values: []string{"lb.example.net"}}, backend.RRset{Key: key, Values: []string{"owner"}}
+	alias := backend.RRset{Key: key, Values: []string{"lb.example.net"}}
+	text := backend.RRset{Key: key, Values: []string{"owner"}}
 	text.Type = "TXT"
 	err = b.Apply(t.Context(), "zone.example", []backend.Change{{New: &alias, Unit: "one"}, {New: &text, Unit: "two"}})
 	if !errors.Is(err, backend.ErrAlone) {
