@@ -19,9 +19,10 @@ func TestMessagesAreSmallerWithLowLatency(t *testing.T) {
 		}
 		r := &run{session: &session{scope: recordScope(), roundTrip: distance}, message: message, limit: 1000}
 		for i := range 1000 {
-			r.pending = append(r.pending, &unit{changes: []backend.Change{{New: &backend.RRset{
+			host := &backend.RRset{
 				Key: backend.Key{Name: fmt.Sprintf("host%d.example.org", i), Type: "A"}, TTL: time.Minute, Values: []string{"192.0.2.1"},
-			}}}})
+			}
+			r.pending = append(r.pending, &unit{changes: []backend.Change{{New: host}}})
 		}
 		if n := r.fill(); n != want {
 			t.Errorf("a server that answers after %s is given %d names at a time, want %d", distance, n, want)

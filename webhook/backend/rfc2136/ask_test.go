@@ -45,6 +45,7 @@ func TestAskReturnsCurrentAnswersOverOneConnection(t *testing.T) {
 	if n := f.most.Load(); n != 1 {
 		t.Errorf("%d connections at once, want one shared connection", n)
 	}
+
 	ended, end := context.WithCancel(t.Context())
 	end()
 	if got := b.Ask(ended, zone, "www.example.org", []string{"A"}); got[0].Err == nil {

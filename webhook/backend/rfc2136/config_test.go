@@ -81,6 +81,7 @@ defaultTTL: 1h`: nil,
 		if err := yaml.UnmarshalWithOptions([]byte(text), &c, yaml.Strict()); err != nil {
 			t.Fatalf("%s: %v", text, err)
 		}
+
 		err := c.Validate()
 		if got := wrongFields(err); !slices.Equal(got, want) {
 			t.Errorf("%s\nnames %v, want %v: %v", text, got, want, err)
@@ -100,6 +101,7 @@ func TestNewReadsTheFiles(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	for _, c := range []struct {
 		tsig rfc2136.TSIG
 		tls  rfc2136.TLS
@@ -144,6 +146,7 @@ func TestDocumentedConfigurationIsValid(t *testing.T) {
 	if len(blocks) != 3 {
 		t.Fatalf("%d examples on the page, want 3", len(blocks))
 	}
+
 	for _, block := range blocks {
 		text, _, _ := strings.Cut(block, "```")
 		var file struct {
@@ -176,6 +179,12 @@ func TestIncompleteKerberosFilesAreRejected(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	write := func(path string, content []byte) {
+		t.Helper()
+		if err := os.WriteFile(path, content, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
 	dir := t.TempDir()
 	c := rfc2136.Config{Servers: []string{"dc1.example.org:53"}}
 	c.GSSTSIG = rfc2136.GSSTSIG{
@@ -185,9 +194,8 @@ func TestIncompleteKerberosFilesAreRejected(t *testing.T) {
 		KeytabFile: filepath.Join(dir, "keytab"),
 		ConfigFile: filepath.Join(dir, "krb5.conf"),
 	}
-	if err := os.WriteFile(c.GSSTSIG.ConfigFile, []byte("[realms]\n}\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+
+	write(c.GSSTSIG.ConfigFile, []byte("[realms]\n}\n"))
 	if _, err := rfc2136.New(c); !slices.Equal(wrongFields(err), []string{"gssTSIG.configFile"}) {
 		t.Errorf("half a krb5.conf: %v", err)
 	}
@@ -195,28 +203,26 @@ func TestIncompleteKerberosFilesAreRejected(t *testing.T) {
 		"a long line": "[libdefaults]\nclockskew = " + strings.Repeat("x", 50_000) + "\n",
 		"a long file": strings.Repeat("# nothing\n", 1<<20),
 	} {
-		if err := os.WriteFile(c.GSSTSIG.ConfigFile, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		write(c.GSSTSIG.ConfigFile, []byte(text))
 		if _, err := rfc2136.New(c); !slices.Equal(wrongFields(err), []string{"gssTSIG.configFile"}) ||
 			len(err.Error()) > 2000 || strings.Contains(err.Error(), "\n") {
 			t.Errorf("%s: %.3000v", name, err)
 		}
 	}
-	if err := os.WriteFile(c.GSSTSIG.ConfigFile, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+
+	write(c.GSSTSIG.ConfigFile, nil)
 	c.GSSTSIG.KeytabFile = "/dev/zero"
 	if _, err := rfc2136.New(c); err == nil || !strings.Contains(err.Error(), "longer than 16 MiB") {
 		t.Errorf("a keytab without end: %v", err)
 	}
+
 	c.GSSTSIG.KeytabFile = filepath.Join(dir, "keytab")
 	for n := range len(whole) + 1 {
-		if err := os.WriteFile(c.GSSTSIG.KeytabFile, whole[:n], 0o600); err != nil {
-			t.Fatal(err)
-		}
+		write(c.GSSTSIG.KeytabFile, whole[:n])
 		_, err := rfc2136.New(c)
-		if n == len(whole) && err != nil || n < len(whole)-4 && err == nil {
+		rejectsWhole := n == len(whole) && err != nil
+		acceptsPart := n < len(whole)-4 && err == nil
+		if rejectsWhole || acceptsPart {
 			t.Errorf("%d of %d bytes: %v", n, len(whole), err)
 		}
 		if err != nil && strings.Contains(err.Error(), "svc-dns\x00") {

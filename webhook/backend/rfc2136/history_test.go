@@ -10,6 +10,7 @@ import (
 	"github.com/miekg/dns"
 	"pgregory.net/rapid"
 
+	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136"
 )
 
@@ -33,8 +34,10 @@ func (h history) since(version int, condensed bool) []string {
 		if condensed {
 			to = last
 		}
-		out = append(append(out, h.soa(from)), missing(h[from], h[to])...)
-		out = append(append(out, h.soa(to)), missing(h[to], h[from])...)
+		out = append(out, h.soa(from))
+		out = append(out, missing(h[from], h[to])...)
+		out = append(out, h.soa(to))
+		out = append(out, missing(h[to], h[from])...)
 		from = to
 	}
 	return append(out, h.soa(last))
@@ -56,7 +59,8 @@ func pieces(rt *rapid.T, lines []string) transfers {
 	var out transfers
 	for len(lines) > 0 {
 		n := rapid.IntRange(1, len(lines)).Draw(rt, "message")
-		out, lines = append(out, lines[:n]), lines[n:]
+		out = append(out, lines[:n])
+		lines = lines[n:]
 	}
 	return out
 }
@@ -71,6 +75,7 @@ func TestListReturnsTheCurrentZoneAfterAnyChanges(t *testing.T) {
 			}
 			return fmt.Sprintf("n%d 60 A 192.0.2.%d", name, rapid.IntRange(0, 3).Draw(rt, "value"))
 		})
+
 		var h history
 		f := startFake(t, func(q *dns.Msg) []*dns.Msg {
 			switch q.Question[0].Qtype {
@@ -95,6 +100,7 @@ func TestListReturnsTheCurrentZoneAfterAnyChanges(t *testing.T) {
 			rt.Fatal(err)
 		}
 		defer b.Close()
+
 		for range rapid.IntRange(1, 6).Draw(rt, "lists") {
 			for range rapid.IntRange(0, 3).Draw(rt, "versions") {
 				h = append(h, map[string]bool{})
@@ -109,24 +115,30 @@ func TestListReturnsTheCurrentZoneAfterAnyChanges(t *testing.T) {
 			if err != nil {
 				rt.Fatal(err)
 			}
-			listed := 0
-			for _, r := range sets {
-				for _, v := range r.Values {
-					line := fmt.Sprintf("%s 60 A %s", r.Name[:2], v)
-					if r.Type == "TXT" {
-						line = fmt.Sprintf(`%s 60 TXT "%s"`, r.Name[:2], v)
-					}
-					if listed++; !h[len(h)-1][line] {
-						rt.Fatalf("%q is listed, the zone is %v", line, h[len(h)-1])
-					}
-				}
-				if !slices.IsSorted(r.Values) || len(r.Values) == 0 {
-					rt.Fatalf("%s has the values %q", r.Key, r.Values)
-				}
-			}
-			if listed != len(h[len(h)-1]) {
-				rt.Fatalf("%d records are listed, the zone is %v", listed, h[len(h)-1])
-			}
+			requireZoneVersion(rt, sets, h[len(h)-1])
 		}
 	})
+}
+
+// requireZoneVersion requires that sets has exactly the records of a version, with sorted values.
+func requireZoneVersion(rt *rapid.T, sets []backend.RRset, version map[string]bool) {
+	listed := 0
+	for _, r := range sets {
+		for _, v := range r.Values {
+			line := fmt.Sprintf("%s 60 A %s", r.Name[:2], v)
+			if r.Type == "TXT" {
+				line = fmt.Sprintf(`%s 60 TXT "%s"`, r.Name[:2], v)
+			}
+			listed++
+			if !version[line] {
+				rt.Fatalf("%q is listed, the zone is %v", line, version)
+			}
+		}
+		if !slices.IsSorted(r.Values) || len(r.Values) == 0 {
+			rt.Fatalf("%s has the values %q", r.Key, r.Values)
+		}
+	}
+	if listed != len(version) {
+		rt.Fatalf("%d records are listed, the zone is %v", listed, version)
+	}
 }

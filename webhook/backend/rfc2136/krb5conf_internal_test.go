@@ -47,6 +47,7 @@ func TestRealmAndKDCsAreReadFromKrb5Conf(t *testing.T) {
 			t.Errorf("%q is parsed as %+v, want %+v: %v", text, got, want, err)
 		}
 	}
+
 	for _, text := range []string{
 		"}", "[realms]\n}\n", "[realms]\nAD.TEST = {\n kdc = dc1.ad.test\n",
 		"[realms]\nAD.TEST = {\n[libdefaults]\n",

@@ -13,7 +13,8 @@ import (
 // After any sequence of changes, a current copy is not missing the last change, and a copy from before it is.
 func TestOnlyAnOutdatedCopyMissesTheLastChange(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		before, now := newZoneCopy("example.org", recordScope(), 0), newZoneCopy("example.org", recordScope(), 0)
+		before := newZoneCopy("example.org", recordScope(), 0)
+		now := newZoneCopy("example.org", recordScope(), 0)
 		value := rapid.SampledFrom([]string{"", "192.0.2.1", "192.0.2.2"})
 		set := func(name, value string) *backend.RRset {
 			if value == "" {

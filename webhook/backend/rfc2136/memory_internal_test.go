@@ -31,6 +31,7 @@ func TestAnEndlessTransferIsStopped(t *testing.T) {
 	soa := func(serial int) dns.RR {
 		return record(fmt.Sprintf("example.org. 60 SOA ns.example.org. hostmaster.example.org. %d 60 60 60 60", serial))
 	}
+
 	for name, c := range map[string]struct {
 		differences bool
 		record      func(i int) dns.RR
@@ -47,7 +48,8 @@ func TestAnEndlessTransferIsStopped(t *testing.T) {
 			}
 			t.Cleanup(func() { _ = l.Close() })
 			go func() {
-				for transfers := 0; ; {
+				transfers := 0
+				for {
 					conn, err := l.Accept()
 					if err != nil {
 						return
@@ -55,6 +57,7 @@ func TestAnEndlessTransferIsStopped(t *testing.T) {
 					transfers = answerEndlessly(conn, transfers, soa, c.differences, c.record)
 				}
 			}()
+
 			s := newSession(
 				&server{addr: l.Addr().String(), timeout: 5 * time.Second, newKey: TSIG{}.currentKey(nil), memoryLimit: 1 << 20},
 				"example.org", recordScope(),
@@ -63,6 +66,7 @@ func TestAnEndlessTransferIsStopped(t *testing.T) {
 			if err := s.refresh(t.Context()); err != nil {
 				t.Fatal(err)
 			}
+
 			before := s.copy
 			var limitErr *tooLarge
 			if err := s.refresh(t.Context()); !errors.As(err, &limitErr) ||
@@ -88,7 +92,8 @@ func answerEndlessly(conn net.Conn, transfers int, soa func(int) dns.RR, differe
 			_ = c.WriteMsg(m)
 			continue
 		}
-		if transfers++; transfers == 1 {
+		transfers++
+		if transfers == 1 {
 			m.Answer = []dns.RR{soa(1), next(0), soa(1)}
 			_ = c.WriteMsg(m)
 			continue
@@ -97,7 +102,8 @@ func answerEndlessly(conn net.Conn, transfers int, soa func(int) dns.RR, differe
 		if differences && q.Question[0].Qtype == dns.TypeIXFR {
 			m.Answer = append(m.Answer, soa(1), soa(2))
 		}
-		for i := 1; ; {
+		i := 1
+		for {
 			for range 500 {
 				m.Answer = append(m.Answer, next(i))
 				i++

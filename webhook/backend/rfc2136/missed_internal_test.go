@@ -71,6 +71,7 @@ func TestAnExcludedServerGetsMissedChangesAndOwnedRecords(t *testing.T) {
 				}
 				missedChanges[r.Key] = change
 			}
+
 			var got []string
 			short := func(r *backend.RRset) string {
 				switch {
@@ -82,12 +83,8 @@ func TestAnExcludedServerGetsMissedChangesAndOwnedRecords(t *testing.T) {
 				return r.Values[0]
 			}
 			for _, change := range catchUpChanges(existing, sets(c.others), missedChanges) {
-				got = append(
-					got,
-					strings.ReplaceAll(
-						fmt.Sprintf("%s: %s > %s in %s", change.Key(), short(change.Old), short(change.New), change.Unit), "."+testZone, "",
-					),
-				)
+				line := fmt.Sprintf("%s: %s > %s in %s", change.Key(), short(change.Old), short(change.New), change.Unit)
+				got = append(got, strings.ReplaceAll(line, "."+testZone, ""))
 			}
 			slices.Sort(got)
 			if diff := cmp.Diff(c.want, got); diff != "" {

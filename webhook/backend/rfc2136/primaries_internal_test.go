@@ -94,19 +94,22 @@ func (p *primary) transfer(whole bool) []dns.RR {
 	return append(out, soa)
 }
 
-func (p *primary) update(q *dns.Msg) int {
-	required := content{}
-	read := func(rr dns.RR) (backend.Key, string) {
-		h := rr.Header()
-		k := backend.Key{Name: strings.TrimSuffix(h.Name, "."), Type: dns.TypeToString[h.Rrtype]}
-		if h.Class == dns.ClassINET {
-			return k, strings.TrimPrefix(rr.String(), h.String())
-		}
-		return k, ""
+func keyAndValueOfRR(rr dns.RR) (backend.Key, string) {
+	h := rr.Header()
+	k := backend.Key{Name: strings.TrimSuffix(h.Name, "."), Type: dns.TypeToString[h.Rrtype]}
+	if h.Class == dns.ClassINET {
+		return k, strings.TrimPrefix(rr.String(), h.String())
 	}
+	return k, ""
+}
+
+// checkPrerequisites returns the response code for the prerequisites of an update.
+func (p *primary) checkPrerequisites(q *dns.Msg) int {
+	required := content{}
 	for _, rr := range q.Answer {
-		k, value := read(rr)
-		used := p.sets[k] != nil || k.Type == "ANY" && p.uses(k.Name)
+		k, value := keyAndValueOfRR(rr)
+		matchesAnyType := k.Type == "ANY" && p.uses(k.Name)
+		used := p.sets[k] != nil || matchesAnyType
 		switch rr.Header().Class {
 		case dns.ClassNONE:
 			if used {
@@ -121,20 +124,33 @@ func (p *primary) update(q *dns.Msg) int {
 		}
 	}
 	for k, values := range required {
-		if slices.Sort(values); !slices.Equal(values, p.sets[k]) {
+		slices.Sort(values)
+		if !slices.Equal(values, p.sets[k]) {
 			return dns.RcodeNXRrset
 		}
 	}
+	return dns.RcodeSuccess
+}
+
+func (p *primary) update(q *dns.Msg) int {
+	if code := p.checkPrerequisites(q); code != dns.RcodeSuccess {
+		return code
+	}
 	for _, rr := range q.Ns {
-		k, value := read(rr)
+		k, value := keyAndValueOfRR(rr)
 		if rr.Header().Class == dns.ClassANY {
 			delete(p.sets, k)
 			continue
 		}
-		if alias := (backend.Key{Name: k.Name, Type: "CNAME"}); k == alias && p.uses(k.Name) || p.sets[alias] != nil {
+		alias := backend.Key{Name: k.Name, Type: "CNAME"}
+		addsAliasToUsedName := k == alias && p.uses(k.Name)
+		hasAlias := p.sets[alias] != nil
+		if addsAliasToUsedName || hasAlias {
 			continue // ignored silently, §3.4.2.2
 		}
-		p.sets[k] = slices.Sorted(slices.Values(append(slices.Clone(p.sets[k]), value)))
+		values := append(slices.Clone(p.sets[k]), value)
+		slices.Sort(values)
+		p.sets[k] = values
 	}
 	if len(q.Ns) > 0 {
 		p.serial++
@@ -176,6 +192,7 @@ func TestAFailingServerIsExcludedUntilItCatchesUp(t *testing.T) {
 			return dns.RcodeSuccess
 		}
 	}
+
 	for name, c := range map[string]struct {
 		refuse  func(*dns.Msg) int
 		wantErr string // "": the server stays active
@@ -200,12 +217,14 @@ func TestAFailingServerIsExcludedUntilItCatchesUp(t *testing.T) {
 			if _, err := w.backend.List(t.Context(), testZone); err != nil {
 				t.Fatal(err)
 			}
+
 			failing.set(func() { failing.refuse = c.refuse })
 			a := rrset("a.example.org", "A", "192.0.2.1")
 			err := w.backend.Apply(t.Context(), testZone, []backend.Change{{New: a}})
 			if (err == nil) != (c.wantErr != "") {
 				t.Errorf("the error is %v", err)
 			}
+
 			excluded := w.backend.Away(testZone)
 			if c.wantErr == "" {
 				if len(excluded) > 0 {
@@ -219,8 +238,10 @@ func TestAFailingServerIsExcludedUntilItCatchesUp(t *testing.T) {
 			if listed, err := w.backend.List(t.Context(), testZone); err != nil || len(listed) != 1 || listed[0].TTL == 0 {
 				t.Errorf("%+v are listed (%v)", listed, err)
 			}
+
 			failing.set(func() { failing.refuse = nil })
-			for end := time.Now().Add(time.Minute); len(w.backend.Away(testZone)) > 0 && time.Now().Before(end); {
+			end := time.Now().Add(time.Minute)
+			for len(w.backend.Away(testZone)) > 0 && time.Now().Before(end) {
 				time.Sleep(time.Millisecond)
 			}
 			// A record may be rejected just before the server works again. The next synchronization detects the missing record and
@@ -287,7 +308,8 @@ func (w *fixture) loop(t *testing.T) error {
 	var changes []backend.Change
 	for _, name := range names() {
 		for _, typ := range []string{"A", "CNAME"} {
-			wanted, value := typeOf(w.wanted[name]) == typ, w.wanted[name]
+			wanted := typeOf(w.wanted[name]) == typ
+			value := w.wanted[name]
 			r, text := rrset(name, typ, value), rrset(strings.ToLower(typ)+"-"+name, "TXT", ownerText)
 			is, isText := listed[r.Key], listed[text.Key]
 			switch {
@@ -324,31 +346,15 @@ func TestPrimariesConvergeAfterOutages(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		w := &fixture{fatal: rt.Fatal, wanted: map[string]string{}}
 		for range rapid.IntRange(2, 3).Draw(rt, "servers") {
-			w.servers, w.saved = append(w.servers, startPrimary(t)), append(w.saved, content{})
+			w.servers = append(w.servers, startPrimary(t))
+			w.saved = append(w.saved, content{})
 		}
 		manual := backend.Key{Name: "hand.example.org", Type: "A"}
 		w.servers[0].sets[manual] = []string{"192.0.2.9"}
 		w.restart()
 		defer func() { _ = w.backend.Close() }()
+
 		published := make([]content, len(w.servers)) // records that must not disappear
-		checkServers := func() {
-			excluded := w.backend.Away(testZone)
-			for i, s := range w.servers {
-				sets, up := s.state()
-				for k := range published[i] {
-					if up && (k == manual || typeOf(w.wanted[k.Name]) == k.Type) && sets[k] == nil {
-						rt.Fatalf("%s has vanished from server %d", k, i)
-					}
-				}
-				if i > 0 && sets[manual] != nil {
-					rt.Fatalf("%s was copied to server %d", manual, i)
-				}
-				published[i] = sets
-				if slices.ContainsFunc(excluded, func(a backend.Absence) bool { return a.Server == s.addr }) {
-					published[i] = nil // an earlier deletion may still be in progress
-				}
-			}
-		}
 		for range rapid.IntRange(1, 25).Draw(rt, "steps") {
 			i := rapid.IntRange(0, len(w.servers)-1).Draw(rt, "server")
 			s := w.servers[i]
@@ -361,9 +367,17 @@ func TestPrimariesConvergeAfterOutages(t *testing.T) {
 			case "save":
 				w.saved[i], _ = s.state()
 			case "empty":
-				s.set(func() { s.sets, s.serial, published[i] = content{}, 1, nil })
+				s.set(func() {
+					s.sets = content{}
+					s.serial = 1
+					published[i] = nil
+				})
 			case "put back":
-				s.set(func() { s.sets, s.serial, published[i] = maps.Clone(w.saved[i]), 1, nil })
+				s.set(func() {
+					s.sets = maps.Clone(w.saved[i])
+					s.serial = 1
+					published[i] = nil
+				})
 			case "want":
 				name := rapid.SampledFrom(names()).Draw(rt, "name")
 				w.wanted[name] = rapid.SampledFrom([]string{"", "192.0.2.1", "192.0.2.2", hub}).Draw(rt, "address")
@@ -378,35 +392,23 @@ func TestPrimariesConvergeAfterOutages(t *testing.T) {
 				time.Sleep(2 * time.Millisecond)
 				continue
 			}
-			checkServers()
+			w.requireNothingVanished(rt, published, manual)
 		}
+
 		for _, s := range w.servers {
 			s.set(func() { s.down = false })
 		}
-		want := content{}
-		for name, value := range w.wanted {
-			if typ := typeOf(value); typ != "" {
-				want[backend.Key{Name: name, Type: typ}] = []string{strings.Replace(value, hub, hub+".", 1)}
-				want[backend.Key{Name: strings.ToLower(typ) + "-" + name, Type: "TXT"}] = []string{ownerText}
-			}
-		}
+		want := w.wantedContent()
 		var wrong string
 		for end := time.Now().Add(3 * visibilityDelay); time.Now().Before(end); {
 			err := w.loop(t)
-			checkServers()
-			wrong = ""
-			for i, s := range w.servers {
-				sets, _ := s.state()
-				// An ownership record may remain after the type of its record has changed, if the server missed the deletion. It says
-				// nothing about the existing records.
-				maps.DeleteFunc(sets, func(k backend.Key, _ []string) bool { return k == manual || k.Type == "TXT" && want[k] == nil })
-				if !maps.EqualFunc(sets, want, slices.Equal) {
-					wrong += fmt.Sprintf("server %d holds %v; ", i, sets)
-				}
-			}
-			if excluded := w.backend.Away(testZone); wrong == "" && len(excluded) == 0 {
+			w.requireNothingVanished(rt, published, manual)
+			wrong = w.describeDifferences(want, manual)
+			excluded := w.backend.Away(testZone)
+			if wrong == "" && len(excluded) == 0 {
 				return
-			} else if len(excluded) > 0 {
+			}
+			if len(excluded) > 0 {
 				wrong += fmt.Sprint(excluded)
 			}
 			wrong += fmt.Sprint(err)
@@ -414,4 +416,56 @@ func TestPrimariesConvergeAfterOutages(t *testing.T) {
 		}
 		rt.Fatalf("want %v; %s", want, wrong)
 	})
+}
+
+// requireNothingVanished requires that each server still has its published records that are desired, and that only the first one has
+// the manual record. It then updates published.
+func (w *fixture) requireNothingVanished(rt *rapid.T, published []content, manual backend.Key) {
+	excluded := w.backend.Away(testZone)
+	for i, s := range w.servers {
+		sets, up := s.state()
+		for k := range published[i] {
+			mustStay := k == manual || typeOf(w.wanted[k.Name]) == k.Type
+			if up && mustStay && sets[k] == nil {
+				rt.Fatalf("%s has vanished from server %d", k, i)
+			}
+		}
+		if i > 0 && sets[manual] != nil {
+			rt.Fatalf("%s was copied to server %d", manual, i)
+		}
+		published[i] = sets
+		if slices.ContainsFunc(excluded, func(a backend.Absence) bool { return a.Server == s.addr }) {
+			published[i] = nil // an earlier deletion may still be in progress
+		}
+	}
+}
+
+// wantedContent returns the desired records with their ownership records.
+func (w *fixture) wantedContent() content {
+	want := content{}
+	for name, value := range w.wanted {
+		if typ := typeOf(value); typ != "" {
+			want[backend.Key{Name: name, Type: typ}] = []string{strings.Replace(value, hub, hub+".", 1)}
+			want[backend.Key{Name: strings.ToLower(typ) + "-" + name, Type: "TXT"}] = []string{ownerText}
+		}
+	}
+	return want
+}
+
+// describeDifferences describes the servers whose records differ from want, apart from the manual one. It returns "" if there are none.
+func (w *fixture) describeDifferences(want content, manual backend.Key) string {
+	wrong := ""
+	for i, s := range w.servers {
+		sets, _ := s.state()
+		// An ownership record may remain after the type of its record has changed, if the server missed the deletion. It says
+		// nothing about the existing records.
+		maps.DeleteFunc(sets, func(k backend.Key, _ []string) bool {
+			isLeftoverOwnership := k.Type == "TXT" && want[k] == nil
+			return k == manual || isLeftoverOwnership
+		})
+		if !maps.EqualFunc(sets, want, slices.Equal) {
+			wrong += fmt.Sprintf("server %d holds %v; ", i, sets)
+		}
+	}
+	return wrong
 }

@@ -31,18 +31,21 @@ func TestDomainControllersAreUsedOneAtATime(t *testing.T) {
 		if err != nil || len(sets) != len(want) {
 			t.Fatalf("%v are listed (%v), want %d", sets, err, len(want))
 		}
+
 		for _, r := range sets {
 			if r.TTL != a.TTL {
 				t.Errorf("%s is listed with TTL %s", r.Key, r.TTL)
 			}
 		}
 	}
+
 	holds := func(p *primary, want ...*backend.RRset) {
 		t.Helper()
 		if sets, _ := p.state(); len(sets) != len(want) {
 			t.Errorf("%s holds %v, want %d RRsets", p.addr, sets, len(want))
 		}
 	}
+
 	listed()
 	write(a)
 	listed(a)

@@ -50,10 +50,17 @@ func startFake(t *testing.T, answer func(q *dns.Msg) []*dns.Msg) *fake {
 				return
 			}
 			f.most.Store(max(f.most.Load(), f.connected.Add(1)))
-			all.Go(func() { defer f.connected.Add(-1); defer conn.Close(); f.serve(conn) })
+			all.Go(func() {
+				defer f.connected.Add(-1)
+				defer conn.Close()
+				f.serve(conn)
+			})
 		}
 	})
-	t.Cleanup(func() { _ = l.Close(); all.Wait() })
+	t.Cleanup(func() {
+		_ = l.Close()
+		all.Wait()
+	})
 	return f
 }
 
@@ -72,12 +79,14 @@ func (f *fake) serve(conn net.Conn) {
 			f.Errorf("the server cannot read a message: %v", err)
 			return
 		}
+
 		f.mu.Lock()
 		f.asked = append(f.asked, q)
 		f.mu.Unlock()
 		f.turn.Add(1)
 		answers := f.answer(q)
 		f.turn.Add(1)
+
 		for _, m := range answers {
 			m.Compress = true
 			b, err := f.pack(q, m)
@@ -85,7 +94,8 @@ func (f *fake) serve(conn net.Conn) {
 				f.Errorf("the server cannot pack its answer: %v", err)
 				return
 			}
-			if _, err := conn.Write(append(binary.BigEndian.AppendUint16(nil, uint16(len(b))), b...)); err != nil {
+			length := binary.BigEndian.AppendUint16(nil, uint16(len(b)))
+			if _, err := conn.Write(append(length, b...)); err != nil {
 				return
 			}
 		}
@@ -161,7 +171,8 @@ func message(t *testing.T, q *dns.Msg, lines ...string) *dns.Msg {
 func rows(sets []backend.RRset) map[string]bool {
 	out := map[string]bool{}
 	for _, r := range sets {
-		out[strings.Join(append([]string{r.Name, r.Type, r.TTL.String()}, r.Values...), " ")] = true
+		fields := append([]string{r.Name, r.Type, r.TTL.String()}, r.Values...)
+		out[strings.Join(fields, " ")] = true
 	}
 	return out
 }

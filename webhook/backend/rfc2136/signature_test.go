@@ -44,6 +44,7 @@ func TestAChangedSecretIsUsedAtOnce(t *testing.T) {
 		}
 		return []*dns.Msg{authoritative(t, q, "SOA 1")}
 	}
+
 	c := rfc2136.Config{Servers: []string{f.addr}, TSIG: rfc2136.TSIG{Name: "key", SecretFile: path}}
 	for name, open := range map[string]func() (ask func() error, end func() error){
 		"a zone's connection": func() (func() error, func() error) {
@@ -51,14 +52,20 @@ func TestAChangedSecretIsUsedAtOnce(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			return func() error { _, err := b.List(t.Context(), zone); return err }, b.Close
+			return func() error {
+				_, err := b.List(t.Context(), zone)
+				return err
+			}, b.Close
 		},
 		"that of all zones": func() (func() error, func() error) {
 			z, err := rfc2136.NewZones(c)
 			if err != nil {
 				t.Fatal(err)
 			}
-			return func() error { _, err := z.SOA(t.Context(), zone); return err }, z.Close
+			return func() error {
+				_, err := z.SOA(t.Context(), zone)
+				return err
+			}, z.Close
 		},
 	} {
 		f.key.Secret = secret
@@ -67,6 +74,7 @@ func TestAChangedSecretIsUsedAtOnce(t *testing.T) {
 		if err := ask(); err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
+
 		write(after)
 		changed.Store(true)
 		if err := ask(); err != nil {
@@ -145,6 +153,7 @@ func TestManyMessagesWithEchoedSignatures(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer b.Close()
+
 	var changes []backend.Change
 	for i := range 80 {
 		set := backend.RRset{
@@ -168,47 +177,55 @@ func TestAnUnsignedRejectionIsRetriedOnce(t *testing.T) {
 			for _, forgot := range []bool{true, false} {
 				t.Run(fmt.Sprintf("%s, echoed %t, forgotten %t", dns.RcodeToString[code], echoes, forgot), func(t *testing.T) {
 					t.Parallel()
-					f := startFake(t, nil)
-					key := rfc2136.TSIG{Name: "key", Secret: secret}
-					var updates atomic.Int64
-					f.answer = func(q *dns.Msg) []*dns.Msg {
-						f.key = key
-						if q.Opcode != dns.OpcodeUpdate {
-							return []*dns.Msg{message(t, q, "SOA 1", "SOA 1")}
-						}
-						if n := updates.Add(1); forgot && n > 1 {
-							return rcode(q, dns.RcodeSuccess)
-						}
-						f.key = rfc2136.TSIG{}
-						m := rcode(q, code)
-						if echoes {
-							m[0].Extra = []dns.RR{q.IsTsig()}
-						}
-						return m
-					}
-					b, err := rfc2136.New(rfc2136.Config{Servers: []string{f.addr}, TSIG: key})
-					if err != nil {
-						t.Fatal(err)
-					}
-					defer b.Close()
-					if _, err := b.List(t.Context(), zone); err != nil {
-						t.Fatal(err)
-					}
-					set := backend.RRset{Key: backend.Key{Name: "www." + zone, Type: "A"}, TTL: time.Minute, Values: []string{"192.0.2.1"}}
-					apply := func() (messages int64, err error) {
-						before := updates.Load()
-						err = b.Apply(t.Context(), zone, []backend.Change{{New: &set}})
-						return updates.Load() - before, err
-					}
-					first, err := apply()
-					if (err == nil) != forgot {
-						t.Fatalf("after %d messages: %v", first, err)
-					}
-					if second, err := apply(); !forgot && (err == nil || second != first-1) {
-						t.Errorf("a refusal took %d messages, and the next one %d: want no third key for it: %v", first, second, err)
-					}
+					checkUnsignedRejection(t, code, echoes, forgot)
 				})
 			}
 		}
+	}
+}
+
+// checkUnsignedRejection updates a server that rejects with the code: only the first update if it forgot the context, otherwise all.
+func checkUnsignedRejection(t *testing.T, code int, echoes, forgot bool) {
+	f := startFake(t, nil)
+	key := rfc2136.TSIG{Name: "key", Secret: secret}
+	var updates atomic.Int64
+	f.answer = func(q *dns.Msg) []*dns.Msg {
+		f.key = key
+		if q.Opcode != dns.OpcodeUpdate {
+			return []*dns.Msg{message(t, q, "SOA 1", "SOA 1")}
+		}
+		if n := updates.Add(1); forgot && n > 1 {
+			return rcode(q, dns.RcodeSuccess)
+		}
+		f.key = rfc2136.TSIG{}
+		m := rcode(q, code)
+		if echoes {
+			m[0].Extra = []dns.RR{q.IsTsig()}
+		}
+		return m
+	}
+	b, err := rfc2136.New(rfc2136.Config{Servers: []string{f.addr}, TSIG: key})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer b.Close()
+	if _, err := b.List(t.Context(), zone); err != nil {
+		t.Fatal(err)
+	}
+	set := backend.RRset{Key: backend.Key{Name: "www." + zone, Type: "A"}, TTL: time.Minute, Values: []string{"192.0.2.1"}}
+	apply := func() (messages int64, err error) {
+		before := updates.Load()
+		err = b.Apply(t.Context(), zone, []backend.Change{{New: &set}})
+		return updates.Load() - before, err
+	}
+
+	first, err := apply()
+	if (err == nil) != forgot {
+		t.Fatalf("after %d messages: %v", first, err)
+	}
+	second, err := apply()
+	isRefusedWithoutRetry := err != nil && second == first-1
+	if !forgot && !isRefusedWithoutRetry {
+		t.Errorf("a refusal took %d messages, and the next one %d: want no third key for it: %v", first, second, err)
 	}
 }

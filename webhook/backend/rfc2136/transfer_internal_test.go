@@ -53,6 +53,7 @@ func TestFullTransfersAreRepeatedPeriodically(t *testing.T) {
 	if got := list(); got != "one" {
 		t.Fatalf("the zone has %q", got)
 	}
+
 	text.Store("two")
 	if got := list(); got != "one" {
 		t.Errorf("the zone is transferred again at once: %q", got)

@@ -88,40 +88,81 @@ func TestListNeverReturnsAPartialZone(t *testing.T) {
 		kind    backend.Kind
 		wantErr string
 	}{
-		"nothing": {func(*testing.T, *dns.Msg) []*dns.Msg { return nil }, backend.Temporary, "closed"},
-		"no SOA at the start": {func(t *testing.T, q *dns.Msg) []*dns.Msg {
-			return transfers{{"www 60 A 192.0.2.1", "SOA 1"}}.to(t, q)
-		}, backend.Temporary, "does not start"},
-		"no records at all": {func(t *testing.T, q *dns.Msg) []*dns.Msg {
-			return transfers{{}}.to(t, q)
-		}, backend.Rejected, "does not support zone transfers"},
-		"another SOA at the end": {func(t *testing.T, q *dns.Msg) []*dns.Msg {
-			return transfers{{"SOA 1", "www 60 A 192.0.2.1", "SOA 2"}}.to(t, q)
-		}, backend.Temporary, "changed during"},
-		"more after the end": {func(t *testing.T, q *dns.Msg) []*dns.Msg {
-			return transfers{{"SOA 1", "www 60 A 192.0.2.1", "SOA 1", "late 60 A 192.0.2.1"}}.to(t, q)
-		}, backend.Temporary, "after its end"},
-		"an error in the middle": {func(t *testing.T, q *dns.Msg) []*dns.Msg {
-			return append(transfers{{"SOA 1", "www 60 A 192.0.2.1"}}.to(t, q), rcode(q, dns.RcodeServerFailure)...)
-		}, backend.Temporary, "SERVFAIL"},
-		"refused": {func(_ *testing.T, q *dns.Msg) []*dns.Msg { return rcode(q, dns.RcodeRefused) }, backend.Denied, "REFUSED"},
-		"not its zone": {
-			func(_ *testing.T, q *dns.Msg) []*dns.Msg { return rcode(q, dns.RcodeNotAuth) }, backend.Rejected,
-			"not a primary of zone " + zone,
+		"nothing": {
+			answer:  func(*testing.T, *dns.Msg) []*dns.Msg { return nil },
+			kind:    backend.Temporary,
+			wantErr: "closed",
 		},
-		"the answer to another question": {func(t *testing.T, q *dns.Msg) []*dns.Msg {
-			m := message(t, q, "SOA 1", "SOA 1")
-			m.Id++
-			return []*dns.Msg{m}
-		}, backend.Temporary, "something else"},
-		"a truncated message": {func(t *testing.T, q *dns.Msg) []*dns.Msg {
-			m := message(t, q, "SOA 1", "SOA 1")
-			m.Truncated = true
-			return []*dns.Msg{m}
-		}, backend.Temporary, "something else"},
-		"another class": {func(t *testing.T, q *dns.Msg) []*dns.Msg {
-			return transfers{{"SOA 1", "www 60 CH A 192.0.2.1", "SOA 1"}}.to(t, q)
-		}, backend.Temporary, "class"},
+		"no SOA at the start": {
+			answer: func(t *testing.T, q *dns.Msg) []*dns.Msg {
+				return transfers{{"www 60 A 192.0.2.1", "SOA 1"}}.to(t, q)
+			},
+			kind:    backend.Temporary,
+			wantErr: "does not start",
+		},
+		"no records at all": {
+			answer: func(t *testing.T, q *dns.Msg) []*dns.Msg {
+				return transfers{{}}.to(t, q)
+			},
+			kind:    backend.Rejected,
+			wantErr: "does not support zone transfers",
+		},
+		"another SOA at the end": {
+			answer: func(t *testing.T, q *dns.Msg) []*dns.Msg {
+				return transfers{{"SOA 1", "www 60 A 192.0.2.1", "SOA 2"}}.to(t, q)
+			},
+			kind:    backend.Temporary,
+			wantErr: "changed during",
+		},
+		"more after the end": {
+			answer: func(t *testing.T, q *dns.Msg) []*dns.Msg {
+				return transfers{{"SOA 1", "www 60 A 192.0.2.1", "SOA 1", "late 60 A 192.0.2.1"}}.to(t, q)
+			},
+			kind:    backend.Temporary,
+			wantErr: "after its end",
+		},
+		"an error in the middle": {
+			answer: func(t *testing.T, q *dns.Msg) []*dns.Msg {
+				return append(transfers{{"SOA 1", "www 60 A 192.0.2.1"}}.to(t, q), rcode(q, dns.RcodeServerFailure)...)
+			},
+			kind:    backend.Temporary,
+			wantErr: "SERVFAIL",
+		},
+		"refused": {
+			answer:  func(_ *testing.T, q *dns.Msg) []*dns.Msg { return rcode(q, dns.RcodeRefused) },
+			kind:    backend.Denied,
+			wantErr: "REFUSED",
+		},
+		"not its zone": {
+			answer:  func(_ *testing.T, q *dns.Msg) []*dns.Msg { return rcode(q, dns.RcodeNotAuth) },
+			kind:    backend.Rejected,
+			wantErr: "not a primary of zone " + zone,
+		},
+		"the answer to another question": {
+			answer: func(t *testing.T, q *dns.Msg) []*dns.Msg {
+				m := message(t, q, "SOA 1", "SOA 1")
+				m.Id++
+				return []*dns.Msg{m}
+			},
+			kind:    backend.Temporary,
+			wantErr: "something else",
+		},
+		"a truncated message": {
+			answer: func(t *testing.T, q *dns.Msg) []*dns.Msg {
+				m := message(t, q, "SOA 1", "SOA 1")
+				m.Truncated = true
+				return []*dns.Msg{m}
+			},
+			kind:    backend.Temporary,
+			wantErr: "something else",
+		},
+		"another class": {
+			answer: func(t *testing.T, q *dns.Msg) []*dns.Msg {
+				return transfers{{"SOA 1", "www 60 CH A 192.0.2.1", "SOA 1"}}.to(t, q)
+			},
+			kind:    backend.Temporary,
+			wantErr: "class",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -145,7 +186,9 @@ func base() []string {
 
 func TestListAppliesIncrementalTransfers(t *testing.T) {
 	t.Parallel()
-	one, two, three := "one.example.org A 1m0s 192.0.2.1", "two.example.org A 1m0s 192.0.2.2 192.0.2.3", "three.example.org TXT 1m0s t"
+	one := "one.example.org A 1m0s 192.0.2.1"
+	two := "two.example.org A 1m0s 192.0.2.2 192.0.2.3"
+	three := "three.example.org TXT 1m0s t"
 	full := []string{"SOA 13", "full 60 A 192.0.2.9", "SOA 13"}
 	afterFull := []string{"full.example.org A 1m0s 192.0.2.9"}
 	for name, c := range map[string]struct {
@@ -154,52 +197,97 @@ func TestListAppliesIncrementalTransfers(t *testing.T) {
 		want    []string
 		queries []string // queries after the first listing
 	}{
-		"the same serial": {"10", nil, []string{one, two, three}, []string{"SOA"}},
-		"one difference": {"11", transfers{{
-			"SOA 11", "SOA 10", "one 60 A 192.0.2.1", "SOA 11", "one 30 A 192.0.2.7", "new 60 A 192.0.2.8",
-			"SOA 11",
-		}},
-			[]string{"one.example.org A 30s 192.0.2.7", "new.example.org A 1m0s 192.0.2.8", two, three}, []string{"SOA", "IXFR"}},
-		"somebody writes meanwhile": {"11", transfers{{
-			"SOA 12", "SOA 10", "SOA 11", "new 60 A 192.0.2.8", "SOA 11", "three 60 TXT t", "SOA 12", "SOA 12",
-		}},
-			[]string{"new.example.org A 1m0s 192.0.2.8", one, two}, []string{"SOA", "IXFR"}},
+		"the same serial": {serial: "10", ixfr: nil, want: []string{one, two, three}, queries: []string{"SOA"}},
+		"one difference": {
+			serial: "11",
+			ixfr: transfers{{
+				"SOA 11", "SOA 10", "one 60 A 192.0.2.1", "SOA 11", "one 30 A 192.0.2.7", "new 60 A 192.0.2.8",
+				"SOA 11",
+			}},
+			want:    []string{"one.example.org A 30s 192.0.2.7", "new.example.org A 1m0s 192.0.2.8", two, three},
+			queries: []string{"SOA", "IXFR"},
+		},
+		"somebody writes meanwhile": {
+			serial: "11",
+			ixfr: transfers{{
+				"SOA 12", "SOA 10", "SOA 11", "new 60 A 192.0.2.8", "SOA 11", "three 60 TXT t", "SOA 12", "SOA 12",
+			}},
+			want:    []string{"new.example.org A 1m0s 192.0.2.8", one, two},
+			queries: []string{"SOA", "IXFR"},
+		},
 		"rolled back and changed again": {
-			"3", transfers{{"SOA 12", "SOA 10", "SOA 12", "new 60 A 192.0.2.8", "SOA 12"}}, afterFull,
-			[]string{"SOA", "IXFR", "AXFR"},
+			serial:  "3",
+			ixfr:    transfers{{"SOA 12", "SOA 10", "SOA 12", "new 60 A 192.0.2.8", "SOA 12"}},
+			want:    afterFull,
+			queries: []string{"SOA", "IXFR", "AXFR"},
 		},
-		"two differences in pieces": {"12", transfers{
-			{"SOA 12"}, {"SOA 10", "two 60 A 192.0.2.2"}, {"SOA 11"},
-			{"SOA 11", "three 60 TXT t", "SOA 12", "two 60 A 192.0.2.4"}, {"SOA 12"},
+		"two differences in pieces": {
+			serial: "12",
+			ixfr: transfers{
+				{"SOA 12"}, {"SOA 10", "two 60 A 192.0.2.2"}, {"SOA 11"},
+				{"SOA 11", "three 60 TXT t", "SOA 12", "two 60 A 192.0.2.4"}, {"SOA 12"},
+			},
+			want:    []string{one, "two.example.org A 1m0s 192.0.2.3 192.0.2.4"},
+			queries: []string{"SOA", "IXFR"},
 		},
-			[]string{one, "two.example.org A 1m0s 192.0.2.3 192.0.2.4"}, []string{"SOA", "IXFR"}},
-		"all records are deleted": {"11", transfers{{
-			"SOA 11", "SOA 10", "one 60 A 192.0.2.1", "two 60 A 192.0.2.2", "two 60 A 192.0.2.3", "three 60 TXT t",
-			"SOA 11", "SOA 11",
-		}},
-			nil, []string{"SOA", "IXFR"}},
-		"nothing that is listed": {"11", transfers{{"SOA 11", "SOA 10", "SOA 11", `@ 60 CAA 0 issue "x"`, "@ 60 NS ns2", "SOA 11"}},
-			[]string{one, two, three}, []string{"SOA", "IXFR"}},
-		"a full answer":           {"13", transfers{full}, afterFull, []string{"SOA", "IXFR"}},
-		"a full answer in pieces": {"13", transfers{full[:1], full[1:]}, afterFull, []string{"SOA", "IXFR"}},
-		"only the old SOA":        {"13", transfers{{"SOA 10"}}, afterFull, []string{"SOA", "IXFR", "AXFR"}},
-		"an emptied server":       {"3", transfers{{"SOA 3"}}, afterFull, []string{"SOA", "IXFR", "AXFR"}},
-		"differences not known":   {"13", nil, afterFull, []string{"SOA", "IXFR", "AXFR"}},
+		"all records are deleted": {
+			serial: "11",
+			ixfr: transfers{{
+				"SOA 11", "SOA 10", "one 60 A 192.0.2.1", "two 60 A 192.0.2.2", "two 60 A 192.0.2.3", "three 60 TXT t",
+				"SOA 11", "SOA 11",
+			}},
+			want:    nil,
+			queries: []string{"SOA", "IXFR"},
+		},
+		"nothing that is listed": {
+			serial:  "11",
+			ixfr:    transfers{{"SOA 11", "SOA 10", "SOA 11", `@ 60 CAA 0 issue "x"`, "@ 60 NS ns2", "SOA 11"}},
+			want:    []string{one, two, three},
+			queries: []string{"SOA", "IXFR"},
+		},
+		"a full answer": {serial: "13", ixfr: transfers{full}, want: afterFull, queries: []string{"SOA", "IXFR"}},
+		"a full answer in pieces": {
+			serial:  "13",
+			ixfr:    transfers{full[:1], full[1:]},
+			want:    afterFull,
+			queries: []string{"SOA", "IXFR"},
+		},
+		"only the old SOA": {
+			serial:  "13",
+			ixfr:    transfers{{"SOA 10"}},
+			want:    afterFull,
+			queries: []string{"SOA", "IXFR", "AXFR"},
+		},
+		"an emptied server": {
+			serial:  "3",
+			ixfr:    transfers{{"SOA 3"}},
+			want:    afterFull,
+			queries: []string{"SOA", "IXFR", "AXFR"},
+		},
+		"differences not known": {serial: "13", ixfr: nil, want: afterFull, queries: []string{"SOA", "IXFR", "AXFR"}},
 		"a deleted record is not in the copy": {
-			"13", transfers{{"SOA 13", "SOA 10", "nobody 60 A 192.0.2.1", "SOA 13", "SOA 13"}}, afterFull,
-			[]string{"SOA", "IXFR", "AXFR"},
+			serial:  "13",
+			ixfr:    transfers{{"SOA 13", "SOA 10", "nobody 60 A 192.0.2.1", "SOA 13", "SOA 13"}},
+			want:    afterFull,
+			queries: []string{"SOA", "IXFR", "AXFR"},
 		},
 		"an added record is already in the copy": {
-			"13", transfers{{"SOA 13", "SOA 10", "SOA 13", "one 60 A 192.0.2.1", "SOA 13"}}, afterFull,
-			[]string{"SOA", "IXFR", "AXFR"},
+			serial:  "13",
+			ixfr:    transfers{{"SOA 13", "SOA 10", "SOA 13", "one 60 A 192.0.2.1", "SOA 13"}},
+			want:    afterFull,
+			queries: []string{"SOA", "IXFR", "AXFR"},
 		},
 		"a broken chain": {
-			"13", transfers{{"SOA 13", "SOA 10", "SOA 11", "SOA 12", "SOA 13", "SOA 13"}}, afterFull,
-			[]string{"SOA", "IXFR", "AXFR"},
+			serial:  "13",
+			ixfr:    transfers{{"SOA 13", "SOA 10", "SOA 11", "SOA 12", "SOA 13", "SOA 13"}},
+			want:    afterFull,
+			queries: []string{"SOA", "IXFR", "AXFR"},
 		},
 		"text cut in an unusual way": {
-			"13", transfers{{"SOA 13", "SOA 10", "SOA 13", `odd 60 TXT "a" "b"`, "SOA 13"}}, afterFull,
-			[]string{"SOA", "IXFR", "AXFR"},
+			serial:  "13",
+			ixfr:    transfers{{"SOA 13", "SOA 10", "SOA 13", `odd 60 TXT "a" "b"`, "SOA 13"}},
+			want:    afterFull,
+			queries: []string{"SOA", "IXFR", "AXFR"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -254,13 +342,23 @@ func TestListReadsAllAfterAConnectionEnded(t *testing.T) {
 		same   bool // the same slice is returned
 	}{
 		"the serial of the copy, other records": {
-			"10", restored, []string{"one.example.org A 1m0s 192.0.2.1", "restored.example.org A 1m0s 192.0.2.9"},
-			false,
+			serial: "10",
+			zone:   restored,
+			want:   []string{"one.example.org A 1m0s 192.0.2.1", "restored.example.org A 1m0s 192.0.2.9"},
+			same:   false,
 		},
-		"a later serial, whose differences begin at another content": {"12", append([]string{"SOA 12"}, append(restored[1:3:3], "SOA 12")...),
-			[]string{"one.example.org A 1m0s 192.0.2.1", "restored.example.org A 1m0s 192.0.2.9"}, false},
-		"the zone as it was": {"10", base(),
-			[]string{"one.example.org A 1m0s 192.0.2.1", "two.example.org A 1m0s 192.0.2.2 192.0.2.3", "three.example.org TXT 1m0s t"}, true},
+		"a later serial, whose differences begin at another content": {
+			serial: "12",
+			zone:   []string{"SOA 12", "one 60 A 192.0.2.1", "restored 60 A 192.0.2.9", "SOA 12"},
+			want:   []string{"one.example.org A 1m0s 192.0.2.1", "restored.example.org A 1m0s 192.0.2.9"},
+			same:   false,
+		},
+		"the zone as it was": {
+			serial: "10",
+			zone:   base(),
+			want:   []string{"one.example.org A 1m0s 192.0.2.1", "two.example.org A 1m0s 192.0.2.2 192.0.2.3", "three.example.org TXT 1m0s t"},
+			same:   true,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -332,8 +430,9 @@ func TestListMergesTheRecordsOfSeveralServers(t *testing.T) {
 		{"all 60 A 192.0.2.1", "value 60 A 192.0.2.2", "ttl 60 A 192.0.2.1", "second 60 A 192.0.2.1"},
 		{"all 60 A 192.0.2.1", "value 60 A 192.0.2.2", "ttl 90 A 192.0.2.1", "third 60 A 192.0.2.1"},
 	} {
-		lines := append(append([]string{"SOA 1"}, zone...), "SOA 1")
-		servers = append(servers, startFake(t, func(q *dns.Msg) []*dns.Msg { return transfers{lines}.to(t, q) }).addr)
+		lines := slices.Concat([]string{"SOA 1"}, zone, []string{"SOA 1"})
+		f := startFake(t, func(q *dns.Msg) []*dns.Msg { return transfers{lines}.to(t, q) })
+		servers = append(servers, f.addr)
 	}
 	b, err := rfc2136.New(rfc2136.Config{Servers: servers})
 	if err != nil {

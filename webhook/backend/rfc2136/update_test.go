@@ -69,48 +69,73 @@ func TestEveryChangeHasPrerequisites(t *testing.T) {
 		changes []backend.Change
 		want    []string
 	}{
-		"create": {[]backend.Change{create("www A 60 192.0.2.1")},
-			[]string{"none www.example.org. ANY", "add www.example.org. A 192.0.2.1"}},
-		"create at the zone's name": {[]backend.Change{create("@ A 60 192.0.2.1"), create("@ AAAA 60 2001:db8::1")},
-			[]string{
+		"create": {
+			changes: []backend.Change{create("www A 60 192.0.2.1")},
+			want:    []string{"none www.example.org. ANY", "add www.example.org. A 192.0.2.1"},
+		},
+		"create at the zone's name": {
+			changes: []backend.Change{create("@ A 60 192.0.2.1"), create("@ AAAA 60 2001:db8::1")},
+			want: []string{
 				"none example.org. A", "none example.org. CNAME", "none example.org. AAAA",
 				"add example.org. A 192.0.2.1", "add example.org. AAAA 2001:db8::1",
-			}},
-		"create beside a change": {[]backend.Change{create("www AAAA 60 2001:db8::1"), replace("www A 60 192.0.2.1", "www A 60 192.0.2.2")},
-			[]string{"none www.example.org. AAAA", "none www.example.org. CNAME", "is www.example.org. A 192.0.2.1",
-				"delete www.example.org. A", "add www.example.org. AAAA 2001:db8::1", "add www.example.org. A 192.0.2.2"}},
-		"change an address but not its ownership record": {[]backend.Change{
-			in("www", replace("www A 60 192.0.2.1", "www A 60 192.0.2.2")),
-			in("www", replace("a-www TXT 60 mine", "a-www TXT 60 mine")),
+			},
 		},
-			[]string{
+		"create beside a change": {
+			changes: []backend.Change{create("www AAAA 60 2001:db8::1"), replace("www A 60 192.0.2.1", "www A 60 192.0.2.2")},
+			want: []string{"none www.example.org. AAAA", "none www.example.org. CNAME", "is www.example.org. A 192.0.2.1",
+				"delete www.example.org. A", "add www.example.org. AAAA 2001:db8::1", "add www.example.org. A 192.0.2.2"},
+		},
+		"change an address but not its ownership record": {
+			changes: []backend.Change{
+				in("www", replace("www A 60 192.0.2.1", "www A 60 192.0.2.2")),
+				in("www", replace("a-www TXT 60 mine", "a-www TXT 60 mine")),
+			},
+			want: []string{
 				"is www.example.org. A 192.0.2.1", `is a-www.example.org. TXT "mine"`, "delete www.example.org. A",
 				"add www.example.org. A 192.0.2.2",
-			}},
-		"create two types of a name": {[]backend.Change{create("www A 60 192.0.2.1"), create("www AAAA 60 2001:db8::1")},
-			[]string{"none www.example.org. ANY",
-				"add www.example.org. A 192.0.2.1", "add www.example.org. AAAA 2001:db8::1"}},
-		"create an alias": {[]backend.Change{create("www CNAME 60 lb.example.net")},
-			[]string{"none www.example.org. ANY", "add www.example.org. CNAME lb.example.net."}},
-		"replace": {[]backend.Change{replace("www A 60 192.0.2.1 192.0.2.2", "www A 60 192.0.2.3")},
-			[]string{
+			},
+		},
+		"create two types of a name": {
+			changes: []backend.Change{create("www A 60 192.0.2.1"), create("www AAAA 60 2001:db8::1")},
+			want: []string{"none www.example.org. ANY",
+				"add www.example.org. A 192.0.2.1", "add www.example.org. AAAA 2001:db8::1"},
+		},
+		"create an alias": {
+			changes: []backend.Change{create("www CNAME 60 lb.example.net")},
+			want:    []string{"none www.example.org. ANY", "add www.example.org. CNAME lb.example.net."},
+		},
+		"replace": {
+			changes: []backend.Change{replace("www A 60 192.0.2.1 192.0.2.2", "www A 60 192.0.2.3")},
+			want: []string{
 				"is www.example.org. A 192.0.2.1", "is www.example.org. A 192.0.2.2", "delete www.example.org. A",
 				"add www.example.org. A 192.0.2.3",
-			}},
-		"delete": {[]backend.Change{remove("www A 60 192.0.2.1")}, []string{"is www.example.org. A 192.0.2.1", "delete www.example.org. A"}},
-		"delete and create again": {[]backend.Change{remove("www A 60 192.0.2.1"), create("www A 60 192.0.2.2")},
-			[]string{"is www.example.org. A 192.0.2.1", "delete www.example.org. A", "add www.example.org. A 192.0.2.2"}},
-		"create and delete again": {[]backend.Change{create("www A 60 192.0.2.1"), remove("www A 60 192.0.2.1"), create("www TXT 60 x")},
-			[]string{"none www.example.org. ANY", `add www.example.org. TXT "x"`}},
-		"swap for an alias": {[]backend.Change{in("u", create("www CNAME 60 lb.example.net")), in("u", remove("www A 60 192.0.2.1"))},
-			[]string{"none www.example.org. AAAA", "none www.example.org. CNAME", "none www.example.org. MX", "none www.example.org. NAPTR",
+			},
+		},
+		"delete": {
+			changes: []backend.Change{remove("www A 60 192.0.2.1")},
+			want:    []string{"is www.example.org. A 192.0.2.1", "delete www.example.org. A"},
+		},
+		"delete and create again": {
+			changes: []backend.Change{remove("www A 60 192.0.2.1"), create("www A 60 192.0.2.2")},
+			want:    []string{"is www.example.org. A 192.0.2.1", "delete www.example.org. A", "add www.example.org. A 192.0.2.2"},
+		},
+		"create and delete again": {
+			changes: []backend.Change{create("www A 60 192.0.2.1"), remove("www A 60 192.0.2.1"), create("www TXT 60 x")},
+			want:    []string{"none www.example.org. ANY", `add www.example.org. TXT "x"`},
+		},
+		"swap for an alias": {
+			changes: []backend.Change{in("u", create("www CNAME 60 lb.example.net")), in("u", remove("www A 60 192.0.2.1"))},
+			want: []string{"none www.example.org. AAAA", "none www.example.org. CNAME", "none www.example.org. MX", "none www.example.org. NAPTR",
 				"none www.example.org. NS", "none www.example.org. PTR", "none www.example.org. SRV", "none www.example.org. TXT",
-				"is www.example.org. A 192.0.2.1", "delete www.example.org. A", "add www.example.org. CNAME lb.example.net."}},
-		"swap for addresses": {[]backend.Change{in("u", create("www A 60 192.0.2.1")), in("u", remove("www CNAME 60 lb.example.net"))},
-			[]string{
+				"is www.example.org. A 192.0.2.1", "delete www.example.org. A", "add www.example.org. CNAME lb.example.net."},
+		},
+		"swap for addresses": {
+			changes: []backend.Change{in("u", create("www A 60 192.0.2.1")), in("u", remove("www CNAME 60 lb.example.net"))},
+			want: []string{
 				"none www.example.org. A", "is www.example.org. CNAME lb.example.net.",
 				"delete www.example.org. CNAME", "add www.example.org. A 192.0.2.1",
-			}},
+			},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -135,7 +160,8 @@ func TestApplyReadsTheZoneIfANameIsInUse(t *testing.T) {
 		if q.Opcode != dns.OpcodeUpdate {
 			return []*dns.Msg{message(t, q, "SOA 1", "www 60 TXT x", "done 60 A 192.0.2.2", "SOA 1")}
 		}
-		if updates++; updates == 1 {
+		updates++
+		if updates == 1 {
 			return rcode(q, dns.RcodeYXDomain)
 		}
 		return rcode(q, dns.RcodeSuccess)
@@ -232,7 +258,8 @@ func TestApplyStopsBetweenMessages(t *testing.T) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	messages := 0
 	f := startFake(t, func(q *dns.Msg) []*dns.Msg {
-		if messages++; messages == 3 {
+		messages++
+		if messages == 3 {
 			cancel(errors.New("the budget is spent"))
 		}
 		return rcode(q, dns.RcodeSuccess)
@@ -255,6 +282,7 @@ func TestDomainControllersGetSignedUpdatesAndUnsignedQueries(t *testing.T) {
 		if signed := q.IsTsig() != nil; signed != (q.Opcode == dns.OpcodeUpdate) {
 			t.Errorf("a message with opcode %d is signed: %t", q.Opcode, signed)
 		}
+
 		m := message(t, q, "SOA 1", "SOA 1")
 		m.Authoritative = true
 		return []*dns.Msg{m}

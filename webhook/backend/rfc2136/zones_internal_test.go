@@ -13,10 +13,14 @@ import (
 func TestSkewIsZeroWhereAClockMayBeRight(t *testing.T) {
 	second := time.Unix(1_800_000_000, 0)
 	for _, c := range []struct{ sent, received, want time.Duration }{
-		{0, 0, 0}, {0, 999 * time.Millisecond, 0}, {-time.Second, 0, 0},
-		{500 * time.Millisecond, 700 * time.Millisecond, 0}, {-5 * time.Second, 5 * time.Second, 0},
-		{-3 * time.Second, -2 * time.Second, 2 * time.Second}, {4 * time.Second, 5 * time.Second, -3 * time.Second},
-		{-time.Hour, -time.Hour, time.Hour},
+		{sent: 0, received: 0, want: 0},
+		{sent: 0, received: 999 * time.Millisecond, want: 0},
+		{sent: -time.Second, received: 0, want: 0},
+		{sent: 500 * time.Millisecond, received: 700 * time.Millisecond, want: 0},
+		{sent: -5 * time.Second, received: 5 * time.Second, want: 0},
+		{sent: -3 * time.Second, received: -2 * time.Second, want: 2 * time.Second},
+		{sent: 4 * time.Second, received: 5 * time.Second, want: -3 * time.Second},
+		{sent: -time.Hour, received: -time.Hour, want: time.Hour},
 	} {
 		if got := skew(second.Add(c.sent), second.Add(c.received), second); got != c.want {
 			t.Errorf("asked at %s and answered at %s of a second: %s, want %s", c.sent, c.received, got, c.want)
@@ -30,7 +34,10 @@ func TestOnlyNamesInTheZoneHaveSiblings(t *testing.T) {
 		"*.apps.example.org": unusedLabel + ".example.org",
 		"*.example.org":      "", "example.org": "",
 	} {
-		if got, ok := sibling(name, "example.org"); ok != (want != "") || ok && got != want {
+		got, ok := sibling(name, "example.org")
+		wantsSibling := want != ""
+		isWrongSibling := ok && got != want
+		if ok != wantsSibling || isWrongSibling {
 			t.Errorf("the sibling of %s is %q, %v; want %q", name, got, ok, want)
 		}
 	}
@@ -45,6 +52,7 @@ func TestZoneScopeOmitsTypesThatServersCreate(t *testing.T) {
 			t.Errorf("%s is sorted after %s", typ, sc.types[i-1])
 		}
 	}
+
 	for _, typ := range []string{
 		"A", "AAAA", "CNAME", "TXT", "MX", "NS", "SRV", "CAA", "PTR", "SVCB", "HTTPS", "TLSA", "SSHFP", "DS",
 		"NAPTR", "DNAME", "URI",
@@ -53,6 +61,7 @@ func TestZoneScopeOmitsTypesThatServersCreate(t *testing.T) {
 			t.Errorf("%s is not supported", typ)
 		}
 	}
+
 	for _, typ := range []string{
 		"SOA", "RRSIG", "NSEC", "NSEC3", "NSEC3PARAM", "DNSKEY", "CDS", "CDNSKEY", "TSIG", "OPT", "ANY", "AXFR",
 		"IXFR", "None", "Reserved",
@@ -69,6 +78,7 @@ func FuzzAnswer(f *testing.F) {
 	seed := func(authority bool, sections ...string) {
 		m := new(dns.Msg).SetQuestion("www.example.org.", dns.TypeA)
 		m.Response, m.Authoritative = true, authority
+		targets := []*[]dns.RR{&m.Answer, &m.Ns, &m.Extra}
 		for i, line := range sections {
 			if line == "" {
 				continue
@@ -77,7 +87,7 @@ func FuzzAnswer(f *testing.F) {
 			if err != nil {
 				f.Fatal(err)
 			}
-			*[]*[]dns.RR{&m.Answer, &m.Ns, &m.Extra}[i] = []dns.RR{rr}
+			*targets[i] = []dns.RR{rr}
 		}
 		b, err := m.Pack()
 		if err != nil {
@@ -89,6 +99,7 @@ func FuzzAnswer(f *testing.F) {
 	seed(false, "www.example.org. 60 A 192.0.2.1")
 	seed(false, "", "www.example.org. 60 NS ns.www.example.org.", "www.example.org. 60 A 192.0.2.1")
 	seed(false, "", "example.org. 60 NS www.example.org.", "www.example.org. 60 A 192.0.2.1")
+
 	q := question{"www.example.org", wire.A, wire.ClassIN}
 	want := backend.RRset{Key: backend.Key{Name: "www.example.org", Type: "A"}, Values: []string{"192.0.2.1"}}
 	f.Fuzz(func(t *testing.T, msg []byte) {

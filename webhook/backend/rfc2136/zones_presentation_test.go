@@ -73,19 +73,21 @@ func drawOtherType(t *rapid.T) (typ, value string) {
 		}
 		return `"` + b.String() + `"`
 	})
-	switch typ = rapid.SampledFrom([]string{
+	typ = rapid.SampledFrom([]string{
 		"CAA", "SVCB", "HTTPS", "TLSA", "SSHFP", "SOA", "URI", "DNAME", "RP", "HINFO", "TYPE65280",
-	}).Draw(t, "type"); typ {
+	}).Draw(t, "type")
+	switch typ {
 	case "CAA":
 		return typ, number(255) + " " + rapid.StringMatching(`[a-zA-Z0-9]{1,15}`).Draw(t, "tag") + " " + text.Draw(t, "value")
 	case "SVCB", "HTTPS":
 		params := rapid.SliceOfNDistinct(rapid.IntRange(0, 5), 0, 6, rapid.ID).Draw(t, "parameters")
 		for _, p := range params {
-			value += " " + []string{
+			choices := []string{
 				"alpn=" + rapid.SampledFrom([]string{"h2", "h2,h3", `"h3"`}).Draw(t, "alpn"),
 				"port=" + number(65535), "ipv4hint=192.0.2.1,192.0.2." + number(255),
 				"ipv6hint=2001:DB8::" + number(9), "key65400=" + text.Draw(t, "data"), `dohpath="/dns-query{?dns}"`,
-			}[p]
+			}
+			value += " " + choices[p]
 		}
 		return typ, number(65535) + " " + rapid.SampledFrom([]string{".", name.Draw(t, "target")}).Draw(t, "name") + value
 	case "TLSA":
@@ -126,9 +128,10 @@ func packed(t *rapid.T, typ, value string) []byte {
 	case "SOA", "DNAME", "RP":
 		line = strings.ToLower(line)
 	case "SVCB", "HTTPS":
-		f := strings.SplitAfterN(line, " ", 7)
-		f[5] = strings.ToLower(f[5])
-		line = strings.Join(f, "")
+		const target = 5 // after name, TTL, class, type and priority
+		fields := strings.SplitAfterN(line, " ", target+2)
+		fields[target] = strings.ToLower(fields[target])
+		line = strings.Join(fields, "")
 	}
 	rr, err := dns.NewRR(line)
 	if err != nil {

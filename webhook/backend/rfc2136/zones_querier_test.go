@@ -64,7 +64,8 @@ func TestAClosedConnectionIsReplaced(t *testing.T) {
 	t.Parallel()
 	answered := 0
 	f := startFake(t, func(q *dns.Msg) []*dns.Msg {
-		if answered++; answered == 150 { // in the middle of the second batch
+		answered++
+		if answered == 150 { // in the middle of the second batch
 			return nil
 		}
 		return []*dns.Msg{byNumber(t, q)}
@@ -147,9 +148,11 @@ const secret = "c3Bva2VkbnMgc3Bva2VkbnMgc3Bva2VkbnMgc3Bva2U="
 func TestProbeMeasuresClockSkew(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ ahead, least, most time.Duration }{
-		{0, 0, 0}, {30 * time.Second, 28 * time.Second, 31 * time.Second}, {-100 * time.Second, -101 * time.Second, -98 * time.Second},
-		{48 * time.Hour, 48*time.Hour - 2*time.Second, 48*time.Hour + time.Second},
-		{-time.Hour, -time.Hour - time.Second, -time.Hour + 2*time.Second},
+		{ahead: 0, least: 0, most: 0},
+		{ahead: 30 * time.Second, least: 28 * time.Second, most: 31 * time.Second},
+		{ahead: -100 * time.Second, least: -101 * time.Second, most: -98 * time.Second},
+		{ahead: 48 * time.Hour, least: 48*time.Hour - 2*time.Second, most: 48*time.Hour + time.Second},
+		{ahead: -time.Hour, least: -time.Hour - time.Second, most: -time.Hour + 2*time.Second},
 	} {
 		f := startFake(t, nil)
 		f.key, f.ahead = rfc2136.TSIG{Name: "key", Secret: secret}, c.ahead
@@ -177,9 +180,12 @@ func TestProbeMeasuresClockSkew(t *testing.T) {
 		if err != nil || id.Version != "9.18.1" || id.Skew < c.least || id.Skew > c.most {
 			t.Errorf("a clock %s ahead: %+v (%v)", c.ahead, id, err)
 		}
-		if _, err := z.SOA(t.Context(), zone); c.ahead.Abs() > 5*time.Minute &&
-			(backend.KindOf(err) != backend.Denied || !strings.Contains(err.Error(), "BADTIME")) {
-			t.Errorf("a clock %s ahead: %v", c.ahead, err)
+
+		_, err = z.SOA(t.Context(), zone)
+		if c.ahead.Abs() > 5*time.Minute {
+			if backend.KindOf(err) != backend.Denied || !strings.Contains(err.Error(), "BADTIME") {
+				t.Errorf("a clock %s ahead: %v", c.ahead, err)
+			}
 		}
 	}
 }

@@ -61,25 +61,27 @@ func TestTransferReturnsTheWholeZone(t *testing.T) {
 	})
 	z := f.zones()
 	const soa = " SOA 1h0m0s ns.example.org. hostmaster.example.org. %d 3600 600 604800 60"
-	want := []string{
-		fmt.Sprintf(zone+soa, 1), "example.org NS 1m0s ns1.example.org", `example.org CAA 1m0s 0 issue "x"`,
+	unchanged := []string{
 		`my\032printer.example.org A 1m0s 192.0.2.1`, `www.example.org HTTPS 1m0s 1 lb.example.net. alpn="h2"`,
 		`odd.example.org TYPE65280 1m0s \# 2 abcd`,
 	}
+	want := []string{fmt.Sprintf(zone+soa, 1), "example.org NS 1m0s ns1.example.org", `example.org CAA 1m0s 0 issue "x"`}
 	sets, version, err := z.Transfer(t.Context(), zone)
 	if err != nil {
 		t.Fatal(err)
 	}
-	requireRows(t, sets, want)
+	requireRows(t, sets, append(want, unchanged...))
 	if version.Serial != 1 || version.MName != "ns.example.org" {
 		t.Errorf("the SOA is %+v", version)
 	}
+
 	later, version, err := z.Transfer(t.Context(), zone)
 	if err != nil || version.Serial != 2 {
 		t.Fatalf("the SOA is %+v (%v)", version, err)
 	}
-	want[0], want[1], want[2] = fmt.Sprintf(zone+soa, 2), "example.org NS 1m0s ns1.example.org ns2.example.org", want[5]
-	requireRows(t, later, want[:5])
+	want = []string{fmt.Sprintf(zone+soa, 2), "example.org NS 1m0s ns1.example.org ns2.example.org"}
+	requireRows(t, later, append(want, unchanged...))
+
 	same, _, err := z.Transfer(t.Context(), zone)
 	if err != nil || &same[0] != &later[0] {
 		t.Errorf("an unchanged zone is another slice (%v)", err)
@@ -173,6 +175,11 @@ func TestAnSOAChangeIsAppliedOrReported(t *testing.T) {
 	}
 	wanted := live
 	wanted.Retry = 77
+	wrapped := wanted
+	wrapped.Serial = 3
+	another := wanted
+	another.Retry = 78
+
 	for name, c := range map[string]struct {
 		server  *soaServer
 		from    rfc2136.SOA
@@ -181,15 +188,33 @@ func TestAnSOAChangeIsAppliedOrReported(t *testing.T) {
 		wantErr string // part of the error, "" for none
 		updates int
 	}{
-		"unchanged":           {&soaServer{writes: true}, live, live, 0, "", 0},
-		"only a later serial": {&soaServer{writes: true, steps: 3}, live, live, 0, "", 0},
-		"changed":             {&soaServer{writes: true}, live, wanted, 0, "", 1},
-		"serial wraparound":   {&soaServer{writes: true, steps: 0}, live, func() rfc2136.SOA { s := wanted; s.Serial = 3; return s }(), 0, "", 1},
-		"update is ignored":   {&soaServer{}, live, wanted, backend.Temporary, "another one", 4},
-		"serial keeps rising": {&soaServer{writes: true, steps: 5}, live, wanted, backend.Temporary, "another one", 4},
+		"unchanged":           {server: &soaServer{writes: true}, from: live, to: live, updates: 0},
+		"only a later serial": {server: &soaServer{writes: true, steps: 3}, from: live, to: live, updates: 0},
+		"changed":             {server: &soaServer{writes: true}, from: live, to: wanted, updates: 1},
+		"serial wraparound":   {server: &soaServer{writes: true, steps: 0}, from: live, to: wrapped, updates: 1},
+		"update is ignored": {
+			server:  &soaServer{},
+			from:    live,
+			to:      wanted,
+			kind:    backend.Temporary,
+			wantErr: "another one",
+			updates: 4,
+		},
+		"serial keeps rising": {
+			server:  &soaServer{writes: true, steps: 5},
+			from:    live,
+			to:      wanted,
+			kind:    backend.Temporary,
+			wantErr: "another one",
+			updates: 4,
+		},
 		"another SOA exists": {
-			&soaServer{writes: true}, wanted, func() rfc2136.SOA { s := wanted; s.Retry = 78; return s }(),
-			backend.Conflict, "differ from those that were expected", 0,
+			server:  &soaServer{writes: true},
+			from:    wanted,
+			to:      another,
+			kind:    backend.Conflict,
+			wantErr: "differ from those that were expected",
+			updates: 0,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -198,9 +223,14 @@ func TestAnSOAChangeIsAppliedOrReported(t *testing.T) {
 			c.server.retry.Store(live.Retry)
 			f := startFake(t, c.server.answer)
 			err := f.zones().Apply(t.Context(), zone, []backend.Change{soaChange(c.from, c.to)})
-			if (err == nil) != (c.wantErr == "") || err != nil && (backend.KindOf(err) != c.kind || !strings.Contains(err.Error(), c.wantErr)) {
+			isAsExpected := err == nil
+			if c.wantErr != "" {
+				isAsExpected = err != nil && backend.KindOf(err) == c.kind && strings.Contains(err.Error(), c.wantErr)
+			}
+			if !isAsExpected {
 				t.Errorf("want a %s error that contains %q, got %v", c.kind, c.wantErr, err)
 			}
+
 			updates := 0
 			for _, q := range f.questions() {
 				if q == "UPDATE" {
