@@ -35,7 +35,8 @@ func TestKDCErrorsAreExplained(t *testing.T) {
 func TestARejectedPasswordIsRetriedAfterADelay(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
-	wrong, other := credentials.New("u", "R").WithPassword("wrong"), credentials.New("u", "R").WithPassword("other")
+	wrong := credentials.New("u", "R").WithPassword("wrong")
+	other := credentials.New("u", "R").WithPassword("other")
 	var r rejectedSecret
 	if err := r.check(wrong, now); err != nil {
 		t.Errorf("a password that nobody refused: %v", err)
@@ -62,8 +63,8 @@ func TestARejectedPasswordIsNotTriedForOtherServers(t *testing.T) {
 		explain(errors.New("KDC_ERR_PREAUTH_FAILED"), "u@R", "DNS/dc1"),
 	)
 	for _, service := range []string{"DNS/dc1", "DNS/dc2"} {
-		if _, _, err := NewTickets(service, login).Get(t.Context()); err == nil ||
-			!strings.Contains(err.Error(), "the next attempt is after a change") {
+		_, _, err := NewTickets(service, login).Get(t.Context())
+		if err == nil || !strings.Contains(err.Error(), "the next attempt is after a change") {
 			t.Errorf("%s: %v", service, err)
 		}
 	}

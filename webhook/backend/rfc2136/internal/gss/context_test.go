@@ -34,7 +34,8 @@ func drawKey(t *rapid.T) types.EncryptionKey {
 func TestTokensAreThoseOfAnotherImplementation(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
-		key, message := drawKey(t), rapid.SliceOfN(rapid.Byte(), 1, 100).Draw(t, "message")
+		key := drawKey(t)
+		message := rapid.SliceOfN(rapid.Byte(), 1, 100).Draw(t, "message")
 		number := rapid.Uint64().Draw(t, "number")
 		c := established(t, key, number)
 		cut := rapid.IntRange(0, len(message)).Draw(t, "cut")
@@ -46,6 +47,7 @@ func TestTokensAreThoseOfAnotherImplementation(t *testing.T) {
 		if len(ours) != c.Size() {
 			t.Fatalf("a token has %d bytes, Size returns %d", len(ours), c.Size())
 		}
+
 		var token gssapi.MICToken
 		if err := token.Unmarshal(ours, false); err != nil {
 			t.Fatal(err)
@@ -75,7 +77,9 @@ func TestTokensAreThoseOfAnotherImplementation(t *testing.T) {
 			t.Fatal("our own token is accepted as the server's")
 		}
 		forged := bytes.Clone(b)
-		forged[rapid.IntRange(0, len(b)-1).Draw(t, "place")] ^= 1 << rapid.IntRange(0, 7).Draw(t, "bit")
+		place := rapid.IntRange(0, len(b)-1).Draw(t, "place")
+		bit := rapid.IntRange(0, 7).Draw(t, "bit")
+		forged[place] ^= 1 << bit
 		if trusted(message, forged) || trusted(append(message, 0), b) || trusted(message, b[:len(b)-1]) || trusted(message, nil) {
 			t.Fatal("a forged token is trusted")
 		}
