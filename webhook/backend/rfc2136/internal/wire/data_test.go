@@ -194,11 +194,13 @@ func TestAnyValueRoundTrips(t *testing.T) {
 		if _, got, err := readOne(msg); err != nil || got != set.Values[0] {
 			t.Fatalf("%s %q is read back as %q (%v)", typ, set.Values[0], got, err)
 		}
+
 		// An independent parser accepts the record, and its data is the same again.
 		var m dns.Msg
 		if err := m.Unpack(msg); err != nil {
 			t.Fatalf("%s %q is not understood: %v", typ, set.Values[0], err)
 		}
+
 		again, err := m.Pack()
 		if err != nil || !bytes.Equal(again, msg) {
 			t.Fatalf("%s %q is % x, packed again % x (%v)", typ, set.Values[0], msg, again, err)

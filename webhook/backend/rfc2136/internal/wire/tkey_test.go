@@ -27,7 +27,9 @@ func offered(t testing.TB, change func(*dns.Msg, *dns.TKEY)) wire.Token {
 		t.Errorf("the server is asked %v", &q)
 	}
 	m, key := new(dns.Msg).SetReply(&q), *asked
-	key.Key, key.KeySize, key.Expiration = hex.EncodeToString([]byte("theirs")), 6, key.Inception+60
+	key.Key = hex.EncodeToString([]byte("theirs"))
+	key.KeySize = 6
+	key.Expiration = key.Inception + 60
 	change(m, &key)
 	m.Answer = []dns.RR{&key}
 	answer, err := m.Pack()
@@ -42,8 +44,8 @@ func offered(t testing.TB, change func(*dns.Msg, *dns.TKEY)) wire.Token {
 }
 
 func TestReadTokenParsesTKEYResponses(t *testing.T) {
-	if got := offered(t, func(*dns.Msg, *dns.TKEY) {}); string(got.Data) != "theirs" ||
-		got.Lifetime != time.Minute || got.Refused != wire.NoError {
+	got := offered(t, func(*dns.Msg, *dns.TKEY) {})
+	if string(got.Data) != "theirs" || got.Lifetime != time.Minute || got.Refused != wire.NoError {
 		t.Errorf("%+v", got)
 	}
 	if got := offered(t, func(_ *dns.Msg, k *dns.TKEY) { k.Error = dns.RcodeBadKey }); got.Refused != wire.BadKey || !got.HasTKEY {

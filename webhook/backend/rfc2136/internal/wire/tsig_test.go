@@ -148,7 +148,8 @@ func TestServerRefusesTheSignature(t *testing.T) {
 			OrigId:    q.Id,
 		}
 		if code == dns.RcodeBadTime {
-			tsig.OtherLen, tsig.OtherData = 6, fmt.Sprintf("%012x", time.Date(2024, 5, 1, 0, 0, 0, 0, time.UTC).Unix())
+			tsig.OtherLen = 6
+			tsig.OtherData = fmt.Sprintf("%012x", time.Date(2024, 5, 1, 0, 0, 0, 0, time.UTC).Unix())
 		}
 		m.Extra = append(m.Extra, tsig)
 		msg, err := m.Pack()

@@ -35,6 +35,7 @@ func TestAnotherImplementationParsesOurUpdate(t *testing.T) {
 	if len(raw) != u.Len() {
 		t.Errorf("Len is %d, the message has %d bytes", u.Len(), len(raw))
 	}
+
 	var m dns.Msg
 	if err := m.Unpack(raw); err != nil {
 		t.Fatal(err)
