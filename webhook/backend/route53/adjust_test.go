@@ -25,62 +25,132 @@ const (
 func TestAdjust(t *testing.T) {
 	t.Parallel()
 	alias := func(typ, target string, more ...string) backend.RRset {
-		r := set("www.zone.example", typ, "", attrs(append([]string{"alias", "true", "evaluate-target-health", "true"}, more...)...), target)
+		pairs := append([]string{"alias", "true", "evaluate-target-health", "true"}, more...)
+		r := set("www.zone.example", typ, "", attrs(pairs...), target)
 		r.TTL = 5 * time.Minute
 		return r
 	}
+	weightedAliases := []backend.RRset{alias("A", elb, "weight", "1"), alias("AAAA", elb, "weight", "1")}
+	for i := range weightedAliases {
+		weightedAliases[i].SetID = "blue"
+	}
 	plain := func(r backend.RRset) []backend.RRset { return []backend.RRset{r} }
+
 	for _, c := range []struct {
 		name string
 		in   backend.RRset
 		want []backend.RRset
 	}{
-		{"address", set("www.zone.example", "A", "", nil, "192.0.2.1"), plain(set("www.zone.example", "A", "", nil, "192.0.2.1"))},
-		{"CNAME", set("www.zone.example", "CNAME", "", nil, "lb.example.net"),
-			plain(set("www.zone.example", "CNAME", "", nil, "lb.example.net"))},
-		{"CNAME with alias=false", set("www.zone.example", "CNAME", "", attrs("alias", "false"), "lb.example.net"),
-			plain(set("www.zone.example", "CNAME", "", nil, "lb.example.net"))},
-		{"CNAME of a load balancer", set("www.zone.example", "CNAME", "", nil, elb), []backend.RRset{alias("A", elb), alias("AAAA", elb)}},
-		{"CNAME of a distribution", set("www.zone.example", "CNAME", "", nil, cloudfront), []backend.RRset{
-			alias("A", cloudfront, "evaluate-target-health", "false"), alias("AAAA", cloudfront, "evaluate-target-health", "false")}},
-		{"alias of a distribution with target health",
-			set("www.zone.example", "A", "", attrs("alias", "true", "evaluate-target-health", "true"), cloudfront),
-			plain(alias("A", cloudfront, "evaluate-target-health", "false"))},
-		{"CNAME of a load balancer with alias=false", set("www.zone.example", "CNAME", "", attrs("alias", "false"), elb),
-			plain(set("www.zone.example", "CNAME", "", attrs("alias", "false"), elb))},
-		{"CNAME of a website", set("www.zone.example", "CNAME", "", nil, website), plain(alias("A", "s3-website-eu-west-1.amazonaws.com"))},
-		{"CNAME of another bucket's website", set("other.zone.example", "CNAME", "", nil, website),
-			plain(set("other.zone.example", "CNAME", "", nil, website))},
-		{"CNAME of the zone as an alias", set("www.zone.example", "CNAME", "", attrs("alias", "true"), "web.zone.example"),
-			[]backend.RRset{alias("A", "web.zone.example"), alias("AAAA", "web.zone.example")}},
-		{"alias with zone ID", set("www.zone.example", "A", "", attrs("alias", "true", "target-hosted-zone", "/hostedzone/z0privatelinkexample0"),
-			"x.vpce.example-service.com"),
-			plain(alias("A", "x.vpce.example-service.com", "target-hosted-zone", "Z0PRIVATELINKEXAMPLE0"))},
-		{"alias with the zone that is known", set("www.zone.example", "A", "", attrs("alias", "true", "target-hosted-zone", "Z32O12XQLNTSW2"),
-			elb), plain(alias("A", elb))},
-		{"alias in the zone with its id", set("www.zone.example", "A", "", attrs("alias", "true", "target-hosted-zone", "Z0000000000001TEST"),
-			"web.zone.example"), plain(alias("A", "web.zone.example"))},
-		{"address that cannot be an alias", set("www.zone.example", "A", "", attrs("alias", "true", "evaluate-target-health", "false"),
-			"192.0.2.1"), plain(set("www.zone.example", "A", "", nil, "192.0.2.1"))},
-		{"text beside an alias", set("a-www.zone.example", "TXT", "",
-			attrs("alias", "true", "evaluate-target-health", "false", "target-hosted-zone", "Z1"), "owner"),
-			plain(set("a-www.zone.example", "TXT", "", nil, "owner"))},
-		{"no target health", set("www.zone.example", "A", "", attrs("alias", "true", "evaluate-target-health", "0"), elb),
-			plain(alias("A", elb, "evaluate-target-health", "false"))},
-		{"canonical numbers", set("www.zone.example", "A", "blue", attrs("weight", "010"), "192.0.2.1"),
-			plain(set("www.zone.example", "A", "blue", attrs("weight", "10"), "192.0.2.1"))},
-		{"canonical codes", set("www.zone.example", "A", "blue", attrs("geolocation-country-code", "us", "geolocation-subdivision-code", "wa"),
-			"192.0.2.1"),
-			plain(set("www.zone.example", "A", "blue", attrs("geolocation-country-code", "US", "geolocation-subdivision-code", "WA"), "192.0.2.1"))},
-		{"default bias", set("www.zone.example", "A", "blue", attrs("geoproximity-coordinates", "49.220,-74.10"), "192.0.2.1"),
-			plain(set("www.zone.example", "A", "blue", attrs("geoproximity-coordinates", "49.22,-74.1", "geoproximity-bias", "0"), "192.0.2.1"))},
-		{"no multivalue answer", set("www.zone.example", "A", "", attrs("multi-value-answer", "false"), "192.0.2.1"),
-			plain(set("www.zone.example", "A", "", nil, "192.0.2.1"))},
-		{"weighted CNAME of a load balancer", set("www.zone.example", "CNAME", "blue", attrs("weight", "1"), elb), func() []backend.RRset {
-			both := []backend.RRset{alias("A", elb, "weight", "1"), alias("AAAA", elb, "weight", "1")}
-			both[0].SetID, both[1].SetID = "blue", "blue"
-			return both
-		}()},
+		{
+			name: "address",
+			in:   set("www.zone.example", "A", "", nil, "192.0.2.1"),
+			want: plain(set("www.zone.example", "A", "", nil, "192.0.2.1")),
+		},
+		{
+			name: "CNAME",
+			in:   set("www.zone.example", "CNAME", "", nil, "lb.example.net"),
+			want: plain(set("www.zone.example", "CNAME", "", nil, "lb.example.net")),
+		},
+		{
+			name: "CNAME with alias=false",
+			in:   set("www.zone.example", "CNAME", "", attrs("alias", "false"), "lb.example.net"),
+			want: plain(set("www.zone.example", "CNAME", "", nil, "lb.example.net")),
+		},
+		{
+			name: "CNAME of a load balancer",
+			in:   set("www.zone.example", "CNAME", "", nil, elb),
+			want: []backend.RRset{alias("A", elb), alias("AAAA", elb)},
+		},
+		{
+			name: "CNAME of a distribution",
+			in:   set("www.zone.example", "CNAME", "", nil, cloudfront),
+			want: []backend.RRset{
+				alias("A", cloudfront, "evaluate-target-health", "false"), alias("AAAA", cloudfront, "evaluate-target-health", "false")},
+		},
+		{
+			name: "alias of a distribution with target health",
+			in:   set("www.zone.example", "A", "", attrs("alias", "true", "evaluate-target-health", "true"), cloudfront),
+			want: plain(alias("A", cloudfront, "evaluate-target-health", "false")),
+		},
+		{
+			name: "CNAME of a load balancer with alias=false",
+			in:   set("www.zone.example", "CNAME", "", attrs("alias", "false"), elb),
+			want: plain(set("www.zone.example", "CNAME", "", attrs("alias", "false"), elb)),
+		},
+		{
+			name: "CNAME of a website",
+			in:   set("www.zone.example", "CNAME", "", nil, website),
+			want: plain(alias("A", "s3-website-eu-west-1.amazonaws.com")),
+		},
+		{
+			name: "CNAME of another bucket's website",
+			in:   set("other.zone.example", "CNAME", "", nil, website),
+			want: plain(set("other.zone.example", "CNAME", "", nil, website)),
+		},
+		{
+			name: "CNAME of the zone as an alias",
+			in:   set("www.zone.example", "CNAME", "", attrs("alias", "true"), "web.zone.example"),
+			want: []backend.RRset{alias("A", "web.zone.example"), alias("AAAA", "web.zone.example")},
+		},
+		{
+			name: "alias with zone ID",
+			in: set("www.zone.example", "A", "", attrs("alias", "true", "target-hosted-zone", "/hostedzone/z0privatelinkexample0"),
+				"x.vpce.example-service.com"),
+			want: plain(alias("A", "x.vpce.example-service.com", "target-hosted-zone", "Z0PRIVATELINKEXAMPLE0")),
+		},
+		{
+			name: "alias with the zone that is known",
+			in:   set("www.zone.example", "A", "", attrs("alias", "true", "target-hosted-zone", "Z32O12XQLNTSW2"), elb),
+			want: plain(alias("A", elb)),
+		},
+		{
+			name: "alias in the zone with its id",
+			in:   set("www.zone.example", "A", "", attrs("alias", "true", "target-hosted-zone", "Z0000000000001TEST"), "web.zone.example"),
+			want: plain(alias("A", "web.zone.example")),
+		},
+		{
+			name: "address that cannot be an alias",
+			in:   set("www.zone.example", "A", "", attrs("alias", "true", "evaluate-target-health", "false"), "192.0.2.1"),
+			want: plain(set("www.zone.example", "A", "", nil, "192.0.2.1")),
+		},
+		{
+			name: "text beside an alias",
+			in: set("a-www.zone.example", "TXT", "",
+				attrs("alias", "true", "evaluate-target-health", "false", "target-hosted-zone", "Z1"), "owner"),
+			want: plain(set("a-www.zone.example", "TXT", "", nil, "owner")),
+		},
+		{
+			name: "no target health",
+			in:   set("www.zone.example", "A", "", attrs("alias", "true", "evaluate-target-health", "0"), elb),
+			want: plain(alias("A", elb, "evaluate-target-health", "false")),
+		},
+		{
+			name: "canonical numbers",
+			in:   set("www.zone.example", "A", "blue", attrs("weight", "010"), "192.0.2.1"),
+			want: plain(set("www.zone.example", "A", "blue", attrs("weight", "10"), "192.0.2.1")),
+		},
+		{
+			name: "canonical codes",
+			in:   set("www.zone.example", "A", "blue", attrs("geolocation-country-code", "us", "geolocation-subdivision-code", "wa"), "192.0.2.1"),
+			want: plain(set("www.zone.example", "A", "blue",
+				attrs("geolocation-country-code", "US", "geolocation-subdivision-code", "WA"), "192.0.2.1")),
+		},
+		{
+			name: "default bias",
+			in:   set("www.zone.example", "A", "blue", attrs("geoproximity-coordinates", "49.220,-74.10"), "192.0.2.1"),
+			want: plain(set("www.zone.example", "A", "blue",
+				attrs("geoproximity-coordinates", "49.22,-74.1", "geoproximity-bias", "0"), "192.0.2.1")),
+		},
+		{
+			name: "no multivalue answer",
+			in:   set("www.zone.example", "A", "", attrs("multi-value-answer", "false"), "192.0.2.1"),
+			want: plain(set("www.zone.example", "A", "", nil, "192.0.2.1")),
+		},
+		{
+			name: "weighted CNAME of a load balancer",
+			in:   set("www.zone.example", "CNAME", "blue", attrs("weight", "1"), elb),
+			want: weightedAliases,
+		},
 	} {
 		t.Run(strings.ReplaceAll(c.name, " ", "-"), func(t *testing.T) {
 			t.Parallel()
@@ -92,6 +162,7 @@ func TestAdjust(t *testing.T) {
 			if diff := cmp.Diff(c.want, got); diff != "" {
 				t.Errorf("-want +got:\n%s", diff)
 			}
+
 			again, err := b.Adjust(t.Context(), "zone.example", got)
 			if diff := cmp.Diff(got, again); diff != "" || err != nil {
 				t.Errorf("adjusted twice (%v):\n%s", err, diff)
@@ -107,58 +178,143 @@ func TestAdjustRefuses(t *testing.T) {
 		in   backend.RRset
 		want string
 	}{
-		{"weight", set("www.zone.example", "A", "blue", attrs("weight", "256"), "192.0.2.1"),
-			`property webhook/aws-weight is "256": must be a number from 0 to 255`},
-		{"no weight", set("www.zone.example", "A", "blue", attrs("weight", "heavy"), "192.0.2.1"), `property webhook/aws-weight is "heavy"`},
-		{"region", set("www.zone.example", "A", "blue", attrs("region", "Europe"), "192.0.2.1"),
-			`property webhook/aws-region is "Europe": must be a region, for example eu-west-1`},
-		{"failover", set("www.zone.example", "A", "blue", attrs("failover", "third"), "192.0.2.1"), "must be PRIMARY or SECONDARY"},
-		{"continent", set("www.zone.example", "A", "blue", attrs("geolocation-continent-code", "XX"), "192.0.2.1"), "must be one of AF, AN"},
-		{"country", set("www.zone.example", "A", "blue", attrs("geolocation-country-code", "Germany"), "192.0.2.1"),
-			"must be two letters of ISO 3166-1"},
-		{"subdivision alone", set("www.zone.example", "A", "blue", attrs("geolocation-subdivision-code", "WA"), "192.0.2.1"),
-			"must be used with webhook/aws-geolocation-country-code=US"},
-		{"continent and country", set("www.zone.example", "A", "blue",
-			attrs("geolocation-continent-code", "EU", "geolocation-country-code", "DE"), "192.0.2.1"), "either a continent or a country"},
-		{"bias", set("www.zone.example", "A", "blue", attrs("geoproximity-region", "eu-west-1", "geoproximity-bias", "100"), "192.0.2.1"),
-			"must be a number from -99 to 99"},
-		{"bias without location", set("www.zone.example", "A", "blue", attrs("geoproximity-bias", "1"), "192.0.2.1"),
-			"must have exactly one of webhook/aws-geoproximity-region"},
-		{"two places", set("www.zone.example", "A", "blue", attrs("geoproximity-region", "eu-west-1", "geoproximity-local-zone-group", "x"),
-			"192.0.2.1"), "geoproximity with 2 properties"},
-		{"coordinates", set("www.zone.example", "A", "blue", attrs("geoproximity-coordinates", "91,0"), "192.0.2.1"),
-			`"latitude,longitude" in degrees`},
-		{"coordinates too exact", set("www.zone.example", "A", "blue", attrs("geoproximity-coordinates", "1.234,0"), "192.0.2.1"),
-			"at most two digits"},
-		{"multivalue", set("www.zone.example", "A", "blue", attrs("multi-value-answer", "maybe"), "192.0.2.1"),
-			`is "maybe": must be true or false`},
-		{"two policies", set("www.zone.example", "A", "blue", attrs("weight", "1", "region", "eu-west-1"), "192.0.2.1"),
-			"must be the only routing policy, but the properties also specify weighted"},
-		{"policy without identifier", set("www.zone.example", "A", "", attrs("weight", "1"), "192.0.2.1"),
-			"routing policy weighted without a set identifier"},
-		{"identifier without policy", set("www.zone.example", "A", "blue", nil, "192.0.2.1"),
-			`set identifier "blue" without a routing policy: set one, for example webhook/aws-weight`},
-		{"policy of NS", set("sub.zone.example", "NS", "blue", attrs("weight", "1"), "ns.example.net"),
-			"NS records cannot have routing policy weighted"},
-		{"multivalue CNAME", set("www.zone.example", "CNAME", "blue", attrs("multi-value-answer", "true"), "x.example.net"),
-			"must be unset for a CNAME"},
-		{"multivalue alias", set("www.zone.example", "CNAME", "blue", attrs("multi-value-answer", "true", "alias", "true"), elb),
-			"must be unset "},
-		{"alias that is not boolean", set("www.zone.example", "CNAME", "", attrs("alias", "perhaps"), elb),
-			`property alias is "perhaps": must be true or false`},
-		{"alias of an unknown target", set("www.zone.example", "CNAME", "", attrs("alias", "true"), "lb.example.net"),
-			"set property webhook/aws-target-hosted-zone"},
-		{"alias in the wrong zone", set("www.zone.example", "A", "", attrs("alias", "true", "target-hosted-zone", "Z1"), elb),
-			"must be Z32O12XQLNTSW2, the hosted zone that holds"},
-		{"zone id", set("www.zone.example", "A", "", attrs("alias", "true", "target-hosted-zone", "not an id"), "x.example.net"),
-			"must be the ID of the hosted zone"},
-		{"alias of itself", set("www.zone.example", "A", "", attrs("alias", "true"), "www.zone.example"), "an alias of itself"},
-		{"target health", set("www.zone.example", "A", "", attrs("alias", "true", "evaluate-target-health", "often"), elb),
-			`is "often": must be true or false`},
-		{"addresses and names", set("www.zone.example", "A", "", attrs("alias", "true"), "192.0.2.1", "lb.example.net"),
-			"or an alias of one name"},
-		{"health check", set("www.zone.example", "A", "blue", attrs("weight", "1", "health-check-id", strings.Repeat("x", 65)), "192.0.2.1"),
-			"must be the ID of a health check"},
+		{
+			name: "weight",
+			in:   set("www.zone.example", "A", "blue", attrs("weight", "256"), "192.0.2.1"),
+			want: `property webhook/aws-weight is "256": must be a number from 0 to 255`,
+		},
+		{
+			name: "no weight",
+			in:   set("www.zone.example", "A", "blue", attrs("weight", "heavy"), "192.0.2.1"),
+			want: `property webhook/aws-weight is "heavy"`,
+		},
+		{
+			name: "region",
+			in:   set("www.zone.example", "A", "blue", attrs("region", "Europe"), "192.0.2.1"),
+			want: `property webhook/aws-region is "Europe": must be a region, for example eu-west-1`,
+		},
+		{
+			name: "failover",
+			in:   set("www.zone.example", "A", "blue", attrs("failover", "third"), "192.0.2.1"),
+			want: "must be PRIMARY or SECONDARY",
+		},
+		{
+			name: "continent",
+			in:   set("www.zone.example", "A", "blue", attrs("geolocation-continent-code", "XX"), "192.0.2.1"),
+			want: "must be one of AF, AN",
+		},
+		{
+			name: "country",
+			in:   set("www.zone.example", "A", "blue", attrs("geolocation-country-code", "Germany"), "192.0.2.1"),
+			want: "must be two letters of ISO 3166-1",
+		},
+		{
+			name: "subdivision alone",
+			in:   set("www.zone.example", "A", "blue", attrs("geolocation-subdivision-code", "WA"), "192.0.2.1"),
+			want: "must be used with webhook/aws-geolocation-country-code=US",
+		},
+		{
+			name: "continent and country",
+			in:   set("www.zone.example", "A", "blue", attrs("geolocation-continent-code", "EU", "geolocation-country-code", "DE"), "192.0.2.1"),
+			want: "either a continent or a country",
+		},
+		{
+			name: "bias",
+			in:   set("www.zone.example", "A", "blue", attrs("geoproximity-region", "eu-west-1", "geoproximity-bias", "100"), "192.0.2.1"),
+			want: "must be a number from -99 to 99",
+		},
+		{
+			name: "bias without location",
+			in:   set("www.zone.example", "A", "blue", attrs("geoproximity-bias", "1"), "192.0.2.1"),
+			want: "must have exactly one of webhook/aws-geoproximity-region",
+		},
+		{
+			name: "two places",
+			in: set("www.zone.example", "A", "blue", attrs("geoproximity-region", "eu-west-1", "geoproximity-local-zone-group", "x"),
+				"192.0.2.1"),
+			want: "geoproximity with 2 properties",
+		},
+		{
+			name: "coordinates",
+			in:   set("www.zone.example", "A", "blue", attrs("geoproximity-coordinates", "91,0"), "192.0.2.1"),
+			want: `"latitude,longitude" in degrees`,
+		},
+		{
+			name: "coordinates too exact",
+			in:   set("www.zone.example", "A", "blue", attrs("geoproximity-coordinates", "1.234,0"), "192.0.2.1"),
+			want: "at most two digits",
+		},
+		{
+			name: "multivalue",
+			in:   set("www.zone.example", "A", "blue", attrs("multi-value-answer", "maybe"), "192.0.2.1"),
+			want: `is "maybe": must be true or false`,
+		},
+		{
+			name: "two policies",
+			in:   set("www.zone.example", "A", "blue", attrs("weight", "1", "region", "eu-west-1"), "192.0.2.1"),
+			want: "must be the only routing policy, but the properties also specify weighted",
+		},
+		{
+			name: "policy without identifier",
+			in:   set("www.zone.example", "A", "", attrs("weight", "1"), "192.0.2.1"),
+			want: "routing policy weighted without a set identifier",
+		},
+		{
+			name: "identifier without policy",
+			in:   set("www.zone.example", "A", "blue", nil, "192.0.2.1"),
+			want: `set identifier "blue" without a routing policy: set one, for example webhook/aws-weight`,
+		},
+		{
+			name: "policy of NS",
+			in:   set("sub.zone.example", "NS", "blue", attrs("weight", "1"), "ns.example.net"),
+			want: "NS records cannot have routing policy weighted",
+		},
+		{
+			name: "multivalue CNAME",
+			in:   set("www.zone.example", "CNAME", "blue", attrs("multi-value-answer", "true"), "x.example.net"),
+			want: "must be unset for a CNAME",
+		},
+		{
+			name: "multivalue alias",
+			in:   set("www.zone.example", "CNAME", "blue", attrs("multi-value-answer", "true", "alias", "true"), elb),
+			want: "must be unset ",
+		},
+		{
+			name: "alias that is not boolean",
+			in:   set("www.zone.example", "CNAME", "", attrs("alias", "perhaps"), elb),
+			want: `property alias is "perhaps": must be true or false`,
+		},
+		{
+			name: "alias of an unknown target",
+			in:   set("www.zone.example", "CNAME", "", attrs("alias", "true"), "lb.example.net"),
+			want: "set property webhook/aws-target-hosted-zone",
+		},
+		{
+			name: "alias in the wrong zone",
+			in:   set("www.zone.example", "A", "", attrs("alias", "true", "target-hosted-zone", "Z1"), elb),
+			want: "must be Z32O12XQLNTSW2, the hosted zone that holds",
+		},
+		{
+			name: "zone id",
+			in:   set("www.zone.example", "A", "", attrs("alias", "true", "target-hosted-zone", "not an id"), "x.example.net"),
+			want: "must be the ID of the hosted zone",
+		},
+		{name: "alias of itself", in: set("www.zone.example", "A", "", attrs("alias", "true"), "www.zone.example"), want: "an alias of itself"},
+		{
+			name: "target health",
+			in:   set("www.zone.example", "A", "", attrs("alias", "true", "evaluate-target-health", "often"), elb),
+			want: `is "often": must be true or false`,
+		},
+		{
+			name: "addresses and names",
+			in:   set("www.zone.example", "A", "", attrs("alias", "true"), "192.0.2.1", "lb.example.net"),
+			want: "or an alias of one name",
+		},
+		{
+			name: "health check",
+			in:   set("www.zone.example", "A", "blue", attrs("weight", "1", "health-check-id", strings.Repeat("x", 65)), "192.0.2.1"),
+			want: "must be the ID of a health check",
+		},
 	} {
 		t.Run(strings.ReplaceAll(c.name, " ", "-"), func(t *testing.T) {
 			t.Parallel()
@@ -168,6 +324,7 @@ func TestAdjustRefuses(t *testing.T) {
 			if diff := cmp.Diff([]backend.RRset{good}, got); diff != "" {
 				t.Errorf("the rest: -want +got:\n%s", diff)
 			}
+
 			errs := backend.Errors(err)
 			if len(errs) != 1 || errs[0].Kind != backend.Rejected || errs[0].Key != c.in.Key || !strings.Contains(errs[0].Error(), c.want) {
 				t.Errorf("got %v, want a refusal of %s with %q", err, c.in.Key, c.want)
@@ -221,6 +378,7 @@ func TestDistributionsInAPrivateZone(t *testing.T) {
 		if diff := cmp.Diff(want, got); diff != "" || err != nil {
 			t.Errorf("%s: %v, -want +got:\n%s", name, err, diff)
 		}
+
 		_, err = b.Adjust(t.Context(), "zone.example", []backend.RRset{set("www.zone.example", "A", "", attrs("alias", "true"), cloudfront)})
 		if errs := backend.Errors(err); len(errs) != 1 || errs[0].Kind != backend.Rejected || !strings.Contains(errs[0].Error(), "use a CNAME") {
 			t.Errorf("%s: an alias is answered with %v", name, err)

@@ -79,7 +79,8 @@ func host(i int, address string, attributes ...string) []backend.Change {
 	name := fmt.Sprintf("host%05d.zone.example", i)
 	a := set(name, "A", "", nil, address)
 	if len(attributes) > 0 {
-		a.SetID, a.Attrs = "blue", attrs(attributes...)
+		a.SetID = "blue"
+		a.Attrs = attrs(attributes...)
 	}
 	text := set("a-"+name, "TXT", "", nil, `"heritage=external-dns,external-dns/owner=hub,external-dns/resource=ingress/default/`+name+`"`)
 	a.TTL, text.TTL = 5*time.Minute, 5*time.Minute
@@ -134,7 +135,9 @@ func TestRequestsForTenThousandNames(t *testing.T) {
 		if err := b.Apply(t.Context(), "zone.example", changes); err != nil {
 			t.Fatalf("%s: %v", what, err)
 		}
-		got, least := s.Counts(), smallest(changes)
+
+		got := s.Counts()
+		least := smallest(changes)
 		t.Logf("%s %d record sets: %v, at least %d batches", what, len(changes), got, least)
 		if n := got["ChangeResourceRecordSets"]; n*100 > least*105 && n > least {
 			t.Errorf("%s: %d batches, the smallest possible number is %d", what, n, least)
@@ -146,13 +149,15 @@ func TestRequestsForTenThousandNames(t *testing.T) {
 	if got := list(t, b); len(got) != 0 {
 		t.Fatalf("a new zone has %d record sets", len(got))
 	}
+
 	requests("create", hosts(names, "192.0.2.1"))
 	s.Reset()
 	all := list(t, b)
-	if got, want := s.Counts(), map[string]int{"ListResourceRecordSets": (2*names + 2 + 299) / 300}; len(all) != 2*names ||
-		!cmp.Equal(got, want) {
+	want := map[string]int{"ListResourceRecordSets": (2*names + 2 + 299) / 300}
+	if got := s.Counts(); len(all) != 2*names || !cmp.Equal(got, want) {
 		t.Errorf("listing %d record sets took %v, want %v", len(all), got, want)
 	}
+
 	requests("change 1 %", asUpdates(t, b, hosts(names/100, "192.0.2.2")))
 	var gone []backend.Change
 	for _, c := range asUpdates(t, b, hosts(names, "192.0.2.1")) {
@@ -207,11 +212,13 @@ func TestRejectedRecordsDoNotAffectOthers(t *testing.T) {
 			if diff := cmp.Diff(want, got); diff != "" {
 				t.Errorf("refused: -want +got:\n%s", diff)
 			}
+
 			total := 0
 			for _, n := range s.Counts() {
 				total += n
 			}
-			if t.Logf("requests: %v", s.Counts()); total > c.most {
+			t.Logf("requests: %v", s.Counts())
+			if total > c.most {
 				t.Errorf("%d requests, want at most %d", total, c.most)
 			}
 			if got := list(t, b); len(got) != 2*297 {
@@ -236,6 +243,7 @@ func TestPermissionsForSomeNames(t *testing.T) {
 	if got := list(t, b); len(got) != 2*99 {
 		t.Errorf("%d record sets exist, want %d", len(got), 2*99)
 	}
+
 	s.Deny("ChangeResourceRecordSets")
 	s.Reset()
 	err = b.Apply(t.Context(), "zone.example", hosts(2000, "192.0.2.1"))
@@ -293,6 +301,7 @@ func TestFailedRequests(t *testing.T) {
 	if got := list(t, b); len(got) != 2000 {
 		t.Errorf("%d record sets", len(got))
 	}
+
 	for what, want := range map[string]int{"ChangeResourceRecordSets failed": 2, "ChangeResourceRecordSets throttled": 1,
 		"ListResourceRecordSets throttled": 2, "ListHostedZones ok": 1} {
 		if got := seen.count(what); got != want {
@@ -321,8 +330,8 @@ func TestLongThrottlingFailsBeforeTheDeadline(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 	defer cancel()
 	err := b.Apply(ctx, "zone.example", hosts(2, "192.0.2.1"))
-	if errs := backend.Errors(err); len(errs) != 4 || errs[0].Kind != backend.Temporary ||
-		!strings.Contains(err.Error(), "throttled: Throttling: injected") {
+	errs := backend.Errors(err)
+	if len(errs) != 4 || errs[0].Kind != backend.Temporary || !strings.Contains(err.Error(), "throttled: Throttling: injected") {
 		t.Errorf("got %v", err)
 	}
 	if ctx.Err() != nil {
@@ -363,13 +372,16 @@ func TestManyChangesByOthers(t *testing.T) {
 			if conflicts != 25 {
 				t.Errorf("%d conflicts, want 25: %.300v", conflicts, err)
 			}
+
 			total := 0
 			for _, n := range s.Counts() {
 				total += n
 			}
-			if t.Logf("requests: %v", s.Counts()); total > 60 {
+			t.Logf("requests: %v", s.Counts())
+			if total > 60 {
 				t.Errorf("%d requests", total)
 			}
+
 			for key, r := range list(t, b) {
 				if key.Type == "A" && r.Values[0] == "192.0.2.1" {
 					t.Errorf("%s was not changed", key)

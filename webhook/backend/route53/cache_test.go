@@ -27,12 +27,12 @@ func TestRefreshReadsRanges(t *testing.T) {
 		labels                string
 		page, found, requests int
 	}{
-		{"_owner-cname.b _owner-a.b _owner-aaaa.b", 3, 2, 1},
-		{"a z", 3, 4, 2},
-		{"a b-1", 3, 4, 2}, // the first page ends within the second name
-		{"a b-1 b missing z", 300, 8, 1},
-		{"a", 1, 2, 4},
-		{"* a", 300, 4, 2},
+		{labels: "_owner-cname.b _owner-a.b _owner-aaaa.b", page: 3, found: 2, requests: 1},
+		{labels: "a z", page: 3, found: 4, requests: 2},
+		{labels: "a b-1", page: 3, found: 4, requests: 2}, // the first page ends within the second name
+		{labels: "a b-1 b missing z", page: 300, found: 8, requests: 1},
+		{labels: "a", page: 1, found: 2, requests: 4},
+		{labels: "* a", page: 300, found: 4, requests: 2},
 	} {
 		s, b, id, _ := start(t, route53test.Options{PageSize: c.page}, func(c *route53.Config) { c.Cache = time.Hour })
 		list(t, b)
@@ -46,7 +46,9 @@ func TestRefreshReadsRanges(t *testing.T) {
 		}
 		s.Reset()
 		err := b.Refresh(t.Context(), "zone.example", keys)
-		if got, n := list(t, b), s.Counts()["ListResourceRecordSets"]; err != nil || len(got) != c.found || n != c.requests {
+		got := list(t, b)
+		n := s.Counts()["ListResourceRecordSets"]
+		if err != nil || len(got) != c.found || n != c.requests {
 			t.Errorf("%+v: listed %v after %d requests: %v", c, got, n, err)
 		}
 	}

@@ -69,7 +69,8 @@ func TestValidate(t *testing.T) {
 				}
 				return
 			}
-			if wrong := new(setting.Error); !errors.As(err, &wrong) || !strings.Contains(err.Error(), c.want) {
+			var wrong *setting.Error
+			if !errors.As(err, &wrong) || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("got %v, want %s", err, c.want)
 			}
 			if _, err := route53.New(c.config, nil, slog.New(slog.DiscardHandler)); err == nil {
@@ -82,7 +83,8 @@ func TestValidate(t *testing.T) {
 func TestUnknownProfile(t *testing.T) {
 	withoutEnvironment(t)
 	_, err := route53.New(route53.Config{Profile: "none"}, nil, slog.New(slog.DiscardHandler))
-	if wrong := new(setting.Error); !errors.As(err, &wrong) || wrong.Field != "profile" || wrong.Value != "none" {
+	var wrong *setting.Error
+	if !errors.As(err, &wrong) || wrong.Field != "profile" || wrong.Value != "none" {
 		t.Errorf("got %v", err)
 	}
 }

@@ -48,6 +48,7 @@ func TestWebPageIsNoResponse(t *testing.T) {
 	if err := b.Apply(t.Context(), "zone.example", []backend.Change{{Old: &www}}); err == nil {
 		t.Error("a delete that was not made is reported as made")
 	}
+
 	pages.Store(false)
 	if got := list(t, b); len(got) != 1 {
 		t.Errorf("the zone holds %v", got)

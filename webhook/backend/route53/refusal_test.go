@@ -28,11 +28,13 @@ func TestARefusedRecordIsFoundWithoutListingTheZone(t *testing.T) {
 		if err := errors.Join(err, direct.Apply(t.Context(), "zone.example", hosts(1000, "192.0.2.1"))); err != nil {
 			t.Fatal(err)
 		}
+
 		var requests atomic.Int32
 		front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			requests.Add(1)
 			body, _ := io.ReadAll(r.Body)
-			if r.Body = io.NopCloser(bytes.NewReader(body)); !bytes.Contains(body, []byte("192.0.2.66")) {
+			r.Body = io.NopCloser(bytes.NewReader(body))
+			if !bytes.Contains(body, []byte("192.0.2.66")) {
 				httputil.NewSingleHostReverseProxy(target).ServeHTTP(w, r)
 				return
 			}
@@ -41,10 +43,12 @@ func TestARefusedRecordIsFoundWithoutListingTheZone(t *testing.T) {
 			fmt.Fprintf(w, "<ErrorResponse><Error><Code>InvalidChangeBatch</Code><Message>[%s]</Message></Error></ErrorResponse>", reason)
 		}))
 		t.Cleanup(front.Close)
+
 		c := settings(s)
 		c.Endpoint = front.URL
-		b, changes := open(t, c), hosts(1050, "192.0.2.1")[2000:]
-		changes[14].New.Values = []string{"192.0.2.66"}
+		b := open(t, c)
+		changes := hosts(1050, "192.0.2.1")[2000:]
+		changes[14].New.Values = []string{"192.0.2.66"} // the address of host01007
 		list(t, b)
 		requests.Store(0)
 		err = b.Apply(t.Context(), "zone.example", changes)

@@ -50,7 +50,8 @@ func TestWaysToAuthenticate(t *testing.T) {
 	}{
 		{"access key", func(*testing.T, *route53.Config) {}, ""},
 		{"secret in a file", func(t *testing.T, c *route53.Config) {
-			c.SecretKey, c.SecretFile = "", written(t, route53test.SecretAccessKey+"\n")
+			c.SecretKey = ""
+			c.SecretFile = written(t, route53test.SecretAccessKey+"\n")
 		}, ""},
 		{"access key in the environment", func(t *testing.T, c *route53.Config) {
 			t.Setenv("AWS_ACCESS_KEY_ID", c.AccessKeyID)
@@ -64,7 +65,9 @@ func TestWaysToAuthenticate(t *testing.T) {
 		{"profile", func(t *testing.T, c *route53.Config) {
 			t.Setenv("AWS_SHARED_CREDENTIALS_FILE",
 				written(t, "[dns]\naws_access_key_id = "+c.AccessKeyID+"\naws_secret_access_key = "+c.SecretKey+"\n"))
-			c.AccessKeyID, c.SecretKey, c.Profile = "", "", "dns"
+			c.AccessKeyID = ""
+			c.SecretKey = ""
+			c.Profile = "dns"
 		}, ""},
 		{"web identity", func(t *testing.T, c *route53.Config) {
 			c.AccessKeyID, c.SecretKey = "", ""
@@ -96,7 +99,8 @@ func TestWaysToAuthenticate(t *testing.T) {
 			c.WebIdentity = route53.WebIdentity{Role: hub, TokenFile: filepath.Join(t.TempDir(), "none")}
 		}, "denied no such file"},
 		{"no secret file", func(t *testing.T, c *route53.Config) {
-			c.SecretKey, c.SecretFile = "", filepath.Join(t.TempDir(), "none")
+			c.SecretKey = ""
+			c.SecretFile = filepath.Join(t.TempDir(), "none")
 		}, "denied read the secret of access key"},
 		{"wrong key", func(_ *testing.T, c *route53.Config) { c.AccessKeyID = "AKIDNOBODY" },
 			"denied InvalidClientTokenId: The security token included in the request is invalid. (no such access key)"},
@@ -149,22 +153,45 @@ func TestCorrectedFilesAreReadAgain(t *testing.T) {
 	profile := func(secret string) string {
 		return "[dns]\naws_access_key_id = " + route53test.AccessKeyID + "\naws_secret_access_key = " + secret + "\n"
 	}
+
 	for _, c := range []struct {
 		name                 string
 		change               func(t *testing.T, c *route53.Config, path string)
 		opened, wrong, right string // contents of the file
 		message              string
 	}{
-		{"secret", func(_ *testing.T, c *route53.Config, path string) { c.SecretKey, c.SecretFile = "", path },
-			route53test.SecretAccessKey, "former", route53test.SecretAccessKey, "SignatureDoesNotMatch"},
-		{"profile", func(t *testing.T, c *route53.Config, path string) {
-			t.Setenv("AWS_SHARED_CREDENTIALS_FILE", path)
-			c.AccessKeyID, c.SecretKey, c.Profile = "", "", "dns"
-		}, profile("former"), "", profile(route53test.SecretAccessKey), "profile: \"dns\": must be a profile"},
-		{"authorities", func(t *testing.T, c *route53.Config, path string) {
-			t.Setenv("AWS_CA_BUNDLE", path)
-			c.Endpoint = front.URL
-		}, authority, "none", authority, "read the configuration for AWS: "},
+		{
+			name:    "secret",
+			change:  func(_ *testing.T, c *route53.Config, path string) { c.SecretKey, c.SecretFile = "", path },
+			opened:  route53test.SecretAccessKey,
+			wrong:   "former",
+			right:   route53test.SecretAccessKey,
+			message: "SignatureDoesNotMatch",
+		},
+		{
+			name: "profile",
+			change: func(t *testing.T, c *route53.Config, path string) {
+				t.Setenv("AWS_SHARED_CREDENTIALS_FILE", path)
+				c.AccessKeyID = ""
+				c.SecretKey = ""
+				c.Profile = "dns"
+			},
+			opened:  profile("former"),
+			wrong:   "",
+			right:   profile(route53test.SecretAccessKey),
+			message: "profile: \"dns\": must be a profile",
+		},
+		{
+			name: "authorities",
+			change: func(t *testing.T, c *route53.Config, path string) {
+				t.Setenv("AWS_CA_BUNDLE", path)
+				c.Endpoint = front.URL
+			},
+			opened:  authority,
+			wrong:   "none",
+			right:   authority,
+			message: "read the configuration for AWS: ",
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			withoutEnvironment(t)

@@ -83,9 +83,11 @@ func answersOf(sets []route53test.RecordSet) recordsByName {
 	at := recordsByName{}
 	for _, s := range sets {
 		at[s.Name] = append(at[s.Name], s)
-		for name, ok := s.Name, true; ok; {
-			if _, name, ok = strings.Cut(name, "."); ok && at[name] == nil {
-				at[name] = nil
+		name := s.Name
+		for strings.Contains(name, ".") {
+			_, name, _ = strings.Cut(name, ".")
+			if at[name] == nil {
+				at[name] = nil // the name exists, without records
 			}
 		}
 	}
@@ -96,10 +98,13 @@ func answersOf(sets []route53test.RecordSet) recordsByName {
 func (at recordsByName) find(name, typ, id string) (route53test.RecordSet, bool) {
 	source := name
 	if _, exists := at[name]; !exists {
-		for ok := true; ok && !exists; {
-			if _, name, ok = strings.Cut(name, "."); ok {
-				_, exists = at[name]
+		for !exists {
+			var hasParent bool
+			_, name, hasParent = strings.Cut(name, ".")
+			if !hasParent {
+				break
 			}
+			_, exists = at[name]
 		}
 		source = `\052.` + name
 	}
@@ -108,6 +113,14 @@ func (at recordsByName) find(name, typ, id string) (route53test.RecordSet, bool)
 		return route53test.RecordSet{}, false
 	}
 	return at[source][i], true
+}
+
+// hasWantedTTL reports whether the record set has this TTL, or any TTL if want is 0.
+func hasWantedTTL(s route53test.RecordSet, want time.Duration) bool {
+	if s.TTL == nil {
+		return false
+	}
+	return want == 0 || time.Duration(*s.TTL)*time.Second == want
 }
 
 // verify checks that the fake has exactly the values of each RRset.
@@ -135,7 +148,7 @@ func verify(t *testing.T, sets []route53test.RecordSet, want []backend.RRset) {
 		}
 		if s.AliasTarget != nil {
 			got = []string{strings.TrimSuffix(s.AliasTarget.DNSName, ".")}
-		} else if s.TTL == nil || time.Duration(*s.TTL)*time.Second != w.TTL && w.TTL != 0 {
+		} else if !hasWantedTTL(s, w.TTL) {
 			t.Errorf("%s has TTL %v, want %s", w.Key, s.TTL, w.TTL)
 		}
 		slices.Sort(got)

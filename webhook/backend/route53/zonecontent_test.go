@@ -31,29 +31,43 @@ func TestRecordsOfOtherClients(t *testing.T) {
 		put  route53test.RecordSet
 		want backend.RRset
 	}{
-		{raw(`\052.apps`, "A", "192.0.2.1"), set("*.apps.zone.example", "A", "", nil, "192.0.2.1")},
-		{raw(`0\05725`, "PTR", "Host.Example.NET"), set("0/25.zone.example", "PTR", "", nil, "host.example.net")},
-		{raw("cname", "CNAME", "LB.Example.net."), set("cname.zone.example", "CNAME", "", nil, "lb.example.net")},
-		{raw("elb", "CNAME", elb), set("elb.zone.example", "CNAME", "", attrs("alias", "false"), elb)},
-		{raw("v6", "AAAA", "2001:0DB8:0:0:0:0:0:1"), set("v6.zone.example", "AAAA", "", nil, "2001:db8::1")},
-		{raw("mx", "MX", "10 Mail.example.net."), set("mx.zone.example", "MX", "", nil, "10 mail.example.net")},
-		{raw("tel", "NAPTR", `1 1 "u" "E2U+sip" "!^(.*)$!\\1\"\303\274\134!" Sip.example.net`),
-			set("tel.zone.example", "NAPTR", "", nil, `1 1 "u" "E2U+sip" "!^(.*)$!\\1\"\195\188\\!" sip.example.net`)},
-		{raw("text", "TXT", `"a" "b"`, `"\303\274"`, `"ü2"`, `"say \"hi\""`, `"a\\b"`, "bare"),
-			set("text.zone.example", "TXT", "", nil, `a\b`, "ab", "bare", `say "hi"`, "ü", "ü2")},
-		{sets(raw("weighted", "A", "192.0.2.1"), func(r *route53test.RecordSet) { r.Weight = aws.Int64(7) }),
-			set("weighted.zone.example", "A", "blue", attrs("weight", "7"), "192.0.2.1")},
-		{sets(raw("near", "A", "192.0.2.1"), func(r *route53test.RecordSet) {
-			r.GeoProximityLocation = &route53test.GeoProximity{Coordinates: &route53test.Coordinates{Latitude: "+49.20", Longitude: "-074"}}
-		}), set("near.zone.example", "A", "blue", attrs("geoproximity-coordinates", "49.2,-74", "geoproximity-bias", "0"), "192.0.2.1")},
-		{route53test.RecordSet{Name: "alias.zone.example", Type: "AAAA",
-			AliasTarget: &route53test.Alias{HostedZoneID: "Z32O12XQLNTSW2", DNSName: "dualstack.lb-1.eu-west-1.elb.amazonaws.com."}},
-			set("alias.zone.example", "AAAA", "", attrs("alias", "true", "evaluate-target-health", "false"), "dualstack."+elb)},
-		{route53test.RecordSet{Name: "odd.zone.example", Type: "A",
-			AliasTarget: &route53test.Alias{HostedZoneID: "Z0PRIVATELINKEXAMPLE0", DNSName: "x.vpce.example-service.com.",
-				EvaluateTargetHealth: true}},
-			set("odd.zone.example", "A", "", attrs("alias", "true", "evaluate-target-health", "true", "target-hosted-zone", "Z0PRIVATELINKEXAMPLE0"),
-				"x.vpce.example-service.com")},
+		{put: raw(`\052.apps`, "A", "192.0.2.1"), want: set("*.apps.zone.example", "A", "", nil, "192.0.2.1")},
+		{put: raw(`0\05725`, "PTR", "Host.Example.NET"), want: set("0/25.zone.example", "PTR", "", nil, "host.example.net")},
+		{put: raw("cname", "CNAME", "LB.Example.net."), want: set("cname.zone.example", "CNAME", "", nil, "lb.example.net")},
+		{put: raw("elb", "CNAME", elb), want: set("elb.zone.example", "CNAME", "", attrs("alias", "false"), elb)},
+		{put: raw("v6", "AAAA", "2001:0DB8:0:0:0:0:0:1"), want: set("v6.zone.example", "AAAA", "", nil, "2001:db8::1")},
+		{put: raw("mx", "MX", "10 Mail.example.net."), want: set("mx.zone.example", "MX", "", nil, "10 mail.example.net")},
+		{
+			put:  raw("tel", "NAPTR", `1 1 "u" "E2U+sip" "!^(.*)$!\\1\"\303\274\134!" Sip.example.net`),
+			want: set("tel.zone.example", "NAPTR", "", nil, `1 1 "u" "E2U+sip" "!^(.*)$!\\1\"\195\188\\!" sip.example.net`),
+		},
+		{
+			put:  raw("text", "TXT", `"a" "b"`, `"\303\274"`, `"ü2"`, `"say \"hi\""`, `"a\\b"`, "bare"),
+			want: set("text.zone.example", "TXT", "", nil, `a\b`, "ab", "bare", `say "hi"`, "ü", "ü2"),
+		},
+		{
+			put:  sets(raw("weighted", "A", "192.0.2.1"), func(r *route53test.RecordSet) { r.Weight = aws.Int64(7) }),
+			want: set("weighted.zone.example", "A", "blue", attrs("weight", "7"), "192.0.2.1"),
+		},
+		{
+			put: sets(raw("near", "A", "192.0.2.1"), func(r *route53test.RecordSet) {
+				r.GeoProximityLocation = &route53test.GeoProximity{Coordinates: &route53test.Coordinates{Latitude: "+49.20", Longitude: "-074"}}
+			}),
+			want: set("near.zone.example", "A", "blue", attrs("geoproximity-coordinates", "49.2,-74", "geoproximity-bias", "0"), "192.0.2.1"),
+		},
+		{
+			put: route53test.RecordSet{Name: "alias.zone.example", Type: "AAAA",
+				AliasTarget: &route53test.Alias{HostedZoneID: "Z32O12XQLNTSW2", DNSName: "dualstack.lb-1.eu-west-1.elb.amazonaws.com."}},
+			want: set("alias.zone.example", "AAAA", "", attrs("alias", "true", "evaluate-target-health", "false"), "dualstack."+elb),
+		},
+		{
+			put: route53test.RecordSet{Name: "odd.zone.example", Type: "A",
+				AliasTarget: &route53test.Alias{HostedZoneID: "Z0PRIVATELINKEXAMPLE0", DNSName: "x.vpce.example-service.com.",
+					EvaluateTargetHealth: true}},
+			want: set("odd.zone.example", "A", "",
+				attrs("alias", "true", "evaluate-target-health", "true", "target-hosted-zone", "Z0PRIVATELINKEXAMPLE0"),
+				"x.vpce.example-service.com"),
+		},
 	} {
 		s.Put(id, c.put)
 		c.want.TTL = 5 * time.Minute
@@ -63,8 +77,8 @@ func TestRecordsOfOtherClients(t *testing.T) {
 			s.Remove(id, c.put.Name, c.put.Type, c.put.SetIdentifier)
 			continue
 		}
-		if again, err := b.Adjust(t.Context(), "zone.example", []backend.RRset{c.want}); err != nil ||
-			!cmp.Equal(again, []backend.RRset{c.want}) {
+		again, err := b.Adjust(t.Context(), "zone.example", []backend.RRset{c.want})
+		if err != nil || !cmp.Equal(again, []backend.RRset{c.want}) {
 			t.Errorf("%s is adjusted to %v (%v)", c.want.Key, again, err)
 		}
 		if err := b.Apply(t.Context(), "zone.example", []backend.Change{{Old: &c.want}}); err != nil {
@@ -137,6 +151,7 @@ func TestUnsupportedRecordsAreKept(t *testing.T) {
 	if got := list(t, b); len(got) != 0 {
 		t.Errorf("listed: %v", got)
 	}
+
 	changes := []backend.Change{}
 	for _, r := range []backend.RRset{
 		set("caa.zone.example", "CNAME", "", nil, "x.example.net"),
@@ -183,6 +198,7 @@ func TestOwnershipOfPoliciesAndAliases(t *testing.T) {
 			t.Errorf("listed %v, adjusted %v", listed, r)
 		}
 	}
+
 	text := got[backend.Key{Name: "a-www.zone.example", Type: "TXT", SetID: "blue"}]
 	if !cmp.Equal(text.Attrs, attrs("weight", "1")) {
 		t.Errorf("the ownership text has %v", text.Attrs)
@@ -242,6 +258,7 @@ func TestLargeUnits(t *testing.T) {
 			t.Errorf("%s was not changed", key)
 		}
 	}
+
 	s.Put(id, raw("t2", "TXT", `"somebody else"`))
 	err := b.Apply(t.Context(), "zone.example", asUpdates(t, b, large("c"))[:2])
 	if err != nil {

@@ -17,26 +17,75 @@ func TestZones(t *testing.T) {
 		want   string // address of www, or a part of the error
 		calls  string
 	}{
-		{"by name alone", func(*route53.Config) {},
-			`there are 3 hosted zones of this name: ZPRIVATE (private), ZPRIVATE2 (private, "another VPC"), ZPUBLIC (public, "the Internet"); ` +
-				"choose one by zoneIDs, zoneType, zoneTags or vpc", "ListHostedZones"},
-		{"by type", func(c *route53.Config) { c.ZoneType = "public" }, "192.0.2.1", "ListHostedZones"},
-		{"by ambiguous type", func(c *route53.Config) { c.ZoneType = "private" },
-			"there are 2 hosted zones of this name: ZPRIVATE (private), ZPRIVATE2", "ListHostedZones"},
-		{"by id", func(c *route53.Config) { c.ZoneIDs = []string{"/hostedzone/ZPRIVATE"} }, "10.0.0.1", "GetHostedZone"},
-		{"by ids", func(c *route53.Config) { c.ZoneIDs = []string{"ZOTHER", "ZPRIVATE2"} }, "10.0.0.2", "GetHostedZone"},
-		{"by unknown ID", func(c *route53.Config) { c.ZoneIDs = []string{"ZNOWHERE"} }, "there is no such hosted zone with zoneIDs ZNOWHERE",
-			"GetHostedZone"},
-		{"by tag", func(c *route53.Config) { c.ZoneTags = []string{"team=dns"} }, "10.0.0.2", "ListTagsForResources"},
-		{"by tags", func(c *route53.Config) { c.ZoneTags = []string{"team", "stage=prod"} }, "10.0.0.1", "ListTagsForResources"},
-		{"by unknown tag", func(c *route53.Config) { c.ZoneTags = []string{"team=none"} },
-			"there is no such hosted zone with zoneTags team=none", "ListTagsForResources"},
-		{"by VPC", func(c *route53.Config) { c.VPC = "eu-west-1/vpc-2" }, "10.0.0.2", "ListHostedZonesByVPC"},
-		{"by VPC in the configured region", func(c *route53.Config) { c.VPC, c.Region = "vpc-1", "eu-west-1" }, "10.0.0.1",
-			"ListHostedZonesByVPC"},
-		{"by VPC and id", func(c *route53.Config) { c.VPC, c.ZoneIDs = "vpc-2", []string{"ZPRIVATE", "ZPRIVATE2"} }, "10.0.0.2", "GetHostedZone"},
-		{"by VPC without zones", func(c *route53.Config) { c.VPC = "eu-west-1/vpc-3" }, "there is no such hosted zone with vpc eu-west-1/vpc-3",
-			"ListHostedZonesByVPC"},
+		{
+			name:   "by name alone",
+			change: func(*route53.Config) {},
+			want: `there are 3 hosted zones of this name: ZPRIVATE (private), ZPRIVATE2 (private, "another VPC"), ` +
+				`ZPUBLIC (public, "the Internet"); choose one by zoneIDs, zoneType, zoneTags or vpc`,
+			calls: "ListHostedZones",
+		},
+		{name: "by type", change: func(c *route53.Config) { c.ZoneType = "public" }, want: "192.0.2.1", calls: "ListHostedZones"},
+		{
+			name:   "by ambiguous type",
+			change: func(c *route53.Config) { c.ZoneType = "private" },
+			want:   "there are 2 hosted zones of this name: ZPRIVATE (private), ZPRIVATE2",
+			calls:  "ListHostedZones",
+		},
+		{
+			name:   "by id",
+			change: func(c *route53.Config) { c.ZoneIDs = []string{"/hostedzone/ZPRIVATE"} },
+			want:   "10.0.0.1",
+			calls:  "GetHostedZone",
+		},
+		{
+			name:   "by ids",
+			change: func(c *route53.Config) { c.ZoneIDs = []string{"ZOTHER", "ZPRIVATE2"} },
+			want:   "10.0.0.2",
+			calls:  "GetHostedZone",
+		},
+		{
+			name:   "by unknown ID",
+			change: func(c *route53.Config) { c.ZoneIDs = []string{"ZNOWHERE"} },
+			want:   "there is no such hosted zone with zoneIDs ZNOWHERE",
+			calls:  "GetHostedZone",
+		},
+		{
+			name:   "by tag",
+			change: func(c *route53.Config) { c.ZoneTags = []string{"team=dns"} },
+			want:   "10.0.0.2",
+			calls:  "ListTagsForResources",
+		},
+		{
+			name:   "by tags",
+			change: func(c *route53.Config) { c.ZoneTags = []string{"team", "stage=prod"} },
+			want:   "10.0.0.1",
+			calls:  "ListTagsForResources",
+		},
+		{
+			name:   "by unknown tag",
+			change: func(c *route53.Config) { c.ZoneTags = []string{"team=none"} },
+			want:   "there is no such hosted zone with zoneTags team=none",
+			calls:  "ListTagsForResources",
+		},
+		{name: "by VPC", change: func(c *route53.Config) { c.VPC = "eu-west-1/vpc-2" }, want: "10.0.0.2", calls: "ListHostedZonesByVPC"},
+		{
+			name:   "by VPC in the configured region",
+			change: func(c *route53.Config) { c.VPC, c.Region = "vpc-1", "eu-west-1" },
+			want:   "10.0.0.1",
+			calls:  "ListHostedZonesByVPC",
+		},
+		{
+			name:   "by VPC and id",
+			change: func(c *route53.Config) { c.VPC, c.ZoneIDs = "vpc-2", []string{"ZPRIVATE", "ZPRIVATE2"} },
+			want:   "10.0.0.2",
+			calls:  "GetHostedZone",
+		},
+		{
+			name:   "by VPC without zones",
+			change: func(c *route53.Config) { c.VPC = "eu-west-1/vpc-3" },
+			want:   "there is no such hosted zone with vpc eu-west-1/vpc-3",
+			calls:  "ListHostedZonesByVPC",
+		},
 	} {
 		t.Run(strings.ReplaceAll(c.name, " ", "-"), func(t *testing.T) {
 			t.Parallel()
@@ -103,11 +152,13 @@ func TestCreatedAndDeletedZonesAreNoticed(t *testing.T) {
 		!strings.Contains(err.Error(), "NoSuchHostedZone") {
 		t.Errorf("a zone that is gone: %v", err)
 	}
+
 	again := s.AddZone(route53test.Zone{Name: "zone.example"})
 	list(t, b)
 	if err := b.Apply(t.Context(), "zone.example", hosts(1, "192.0.2.1")); err != nil || len(s.Records(again)) != 4 {
 		t.Errorf("the recreated zone: %v, %d record sets", err, len(s.Records(again)))
 	}
+
 	s.RemoveZone(again)
 	err := b.Apply(t.Context(), "zone.example", hosts(3, "192.0.2.1"))
 	if errs := backend.Errors(err); len(errs) != 1 || errs[0].Key != (backend.Key{}) || errs[0].Kind != backend.Rejected {
