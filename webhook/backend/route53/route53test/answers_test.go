@@ -72,6 +72,7 @@ func TestZones(t *testing.T) {
 	if n != 2 {
 		t.Errorf("%d zones, want 2", n)
 	}
+
 	named, err := api.ListHostedZonesByName(t.Context(), &route53.ListHostedZonesByNameInput{DNSName: aws.String("zone.example")})
 	if err != nil || len(named.HostedZones) != 1 || !named.IsTruncated {
 		t.Errorf("by name: %+v, %v", named, err)
@@ -80,11 +81,13 @@ func TestZones(t *testing.T) {
 	if err != nil || len(ofVPC.HostedZoneSummaries) != 1 || *ofVPC.HostedZoneSummaries[0].HostedZoneId != private {
 		t.Errorf("by VPC: %+v, %v", ofVPC, err)
 	}
+
 	tags, err := api.ListTagsForResources(t.Context(),
 		&route53.ListTagsForResourcesInput{ResourceType: types.TagResourceTypeHostedzone, ResourceIds: []string{private}})
 	if err != nil || len(tags.ResourceTagSets) != 1 || *tags.ResourceTagSets[0].Tags[0].Value != "dns" {
 		t.Errorf("tags: %+v, %v", tags, err)
 	}
+
 	one, err := api.GetHostedZone(t.Context(), &route53.GetHostedZoneInput{Id: &private})
 	if err != nil || len(one.VPCs) != 1 || !one.HostedZone.Config.PrivateZone {
 		t.Errorf("one: %+v, %v", one, err)
@@ -112,6 +115,7 @@ func TestFaults(t *testing.T) {
 	if got := code(list(t.Context(), api, zone)); got != "Throttling" {
 		t.Errorf("throttled: %s", got)
 	}
+
 	s.Inject(route53test.Fault{Operation: "ListResourceRecordSets", After: 1, Status: http.StatusServiceUnavailable,
 		Code: "ServiceUnavailable"})
 	if err := list(t.Context(), api, zone); err != nil {
@@ -120,6 +124,7 @@ func TestFaults(t *testing.T) {
 	if got := code(list(t.Context(), api, zone)); got != "ServiceUnavailable" {
 		t.Errorf("fault: %s", got)
 	}
+
 	s.Inject(route53test.Busy(1))
 	if got := code(apply(t.Context(), api, zone, create(set("www.zone.example", "A", "192.0.2.1")))); got != "PriorRequestNotComplete" {
 		t.Errorf("busy: %s", got)
@@ -131,6 +136,7 @@ func TestFaults(t *testing.T) {
 	if n := len(s.Records(zone)); n != 3 {
 		t.Errorf("%d record sets, want that of the lost reply as well", n)
 	}
+
 	s.Deny("ListResourceRecordSets")
 	if got := code(list(t.Context(), api, zone)); got != "AccessDenied" {
 		t.Errorf("denied: %s", got)
@@ -139,6 +145,7 @@ func TestFaults(t *testing.T) {
 	if got := code(apply(t.Context(), api, zone, create(set("locked.zone.example", "A", "192.0.2.1")))); got != "AccessDenied" {
 		t.Errorf("denied name: %s", got)
 	}
+
 	out, err := api.ChangeResourceRecordSets(t.Context(),
 		&route53.ChangeResourceRecordSetsInput{HostedZoneId: &zone, ChangeBatch: &types.ChangeBatch{
 			Changes: []types.Change{create(set("new.zone.example", "A", "192.0.2.1"))}}})
@@ -183,6 +190,7 @@ func TestCredentials(t *testing.T) {
 		})
 	}
 	hub := assume(administrator, "arn:aws:iam::1:role/hub", "")
+
 	for _, c := range []struct {
 		name  string
 		creds aws.CredentialsProvider
@@ -200,10 +208,15 @@ func TestCredentials(t *testing.T) {
 		{"no credentials", aws.AnonymousCredentials{}, "MissingAuthenticationToken"},
 	} {
 		_, err := client(s, c.creds).ListResourceRecordSets(t.Context(), &route53.ListResourceRecordSetsInput{HostedZoneId: &zone})
-		if c.want == "" && err != nil || c.want != "" && !strings.Contains(fmt.Sprint(err), c.want) {
+		isAsExpected := err == nil
+		if c.want != "" {
+			isAsExpected = strings.Contains(fmt.Sprint(err), c.want)
+		}
+		if !isAsExpected {
 			t.Errorf("%s: got %v, want %q", c.name, err, c.want)
 		}
 	}
+
 	cached := client(s, aws.NewCredentialsCache(hub))
 	if _, err := cached.ListHostedZones(t.Context(), &route53.ListHostedZonesInput{}); err != nil {
 		t.Fatal(err)

@@ -21,8 +21,9 @@ func start(t *testing.T, o route53test.Options) (*route53test.Server, *route53.C
 	t.Helper()
 	s := route53test.New(o)
 	t.Cleanup(s.Close)
-	return s, client(s, credentials.NewStaticCredentialsProvider(route53test.AccessKeyID, route53test.SecretAccessKey, "")),
-		s.AddZone(route53test.Zone{Name: "zone.example"})
+	api := client(s, credentials.NewStaticCredentialsProvider(route53test.AccessKeyID, route53test.SecretAccessKey, ""))
+	zone := s.AddZone(route53test.Zone{Name: "zone.example"})
+	return s, api, zone
 }
 
 func client(s *route53test.Server, c aws.CredentialsProvider) *route53.Client {
@@ -95,167 +96,410 @@ func TestRejections(t *testing.T) {
 		return out
 	}
 	www := func() *types.ResourceRecordSet { return set("www.zone.example", "A", "192.0.2.1") }
+
 	for _, c := range []struct {
 		name     string
 		existing []*types.ResourceRecordSet
 		changes  []types.Change
 		want     string // in the error; empty: the batch is accepted
 	}{
-		{"create", nil, []types.Change{create(www())}, ""},
-		{"create what exists", []*types.ResourceRecordSet{www()}, []types.Change{create(www())},
-			"[name='www.zone.example.', type='A'] but it already exists"},
-		{"create in another case", []*types.ResourceRecordSet{www()}, []types.Change{create(set("WWW.Zone.Example.", "A", "192.0.2.2"))},
-			"already exists"},
-		{"delete", []*types.ResourceRecordSet{www()}, []types.Change{remove(www())}, ""},
-		{"delete nothing", nil, []types.Change{remove(www())}, "[name='www.zone.example.', type='A'] but it was not found"},
-		{"delete twice", []*types.ResourceRecordSet{www()}, []types.Change{remove(www()), remove(www())}, "was not found"},
-		{"delete other values", []*types.ResourceRecordSet{www()}, []types.Change{remove(set("www.zone.example", "A", "192.0.2.2"))},
-			"values provided do not match"},
-		{"delete another TTL", []*types.ResourceRecordSet{www()},
-			[]types.Change{remove(with(www(), func(r *types.ResourceRecordSet) { r.TTL = aws.Int64(60) }))}, "values provided do not match"},
-		{"delete values in another order", []*types.ResourceRecordSet{set("www.zone.example", "A", "192.0.2.1", "192.0.2.2")},
-			[]types.Change{remove(set("www.zone.example", "A", "192.0.2.2", "192.0.2.1"))}, ""},
-		{"replace", []*types.ResourceRecordSet{www()}, []types.Change{remove(www()), create(set("www.zone.example", "CNAME", "lb.example.net"))},
-			""},
-		{"one invalid change rejects the batch", nil, []types.Change{create(www()), create(set("bad.zone.example", "A", "nonsense"))},
-			"not a valid IP address"},
-		{"CNAME beside others", []*types.ResourceRecordSet{www()}, []types.Change{create(set("www.zone.example", "CNAME", "lb.example.net"))},
-			"RRSet of type CNAME with DNS name www.zone.example. is not permitted"},
-		{"others beside CNAME", []*types.ResourceRecordSet{set("www.zone.example", "CNAME", "lb.example.net")}, []types.Change{create(www())},
-			"is not permitted"},
-		{"CNAME at the apex", nil, []types.Change{create(set("zone.example", "CNAME", "lb.example.net"))}, "not permitted at apex"},
-		{"NS of the zone", nil, []types.Change{remove(set("zone.example", "NS", "ns-1.awsdns-01.org."))}, "at least one NS record"},
-		{"outside the zone", nil, []types.Change{create(set("www.otherzone.example", "A", "192.0.2.1"))}, "not permitted in zone zone.example."},
-		{"bad escape in a name", nil, []types.Change{create(set(`w\9.zone.example`, "A", "192.0.2.1"))}, "escape codes have the format"},
-		{"space in a name", nil, []types.Change{create(set("w w.zone.example", "A", "192.0.2.1"))}, "InvalidDomainName"},
-		{"long label", nil, []types.Change{create(set(strings.Repeat("l", 64)+".zone.example", "A", "192.0.2.1"))}, "InvalidDomainName"},
-		{"empty label", nil, []types.Change{create(set("a..zone.example", "A", "192.0.2.1"))}, "InvalidDomainName"},
-		{"wildcard NS", nil, []types.Change{create(set("*.zone.example", "NS", "ns.example.net"))}, "InvalidName"},
-		{"TTL too high", nil, []types.Change{create(with(www(), func(r *types.ResourceRecordSet) { r.TTL = aws.Int64(1 << 31) }))}, "InvalidTTL"},
-		{"no TTL", nil, []types.Change{create(with(www(), func(r *types.ResourceRecordSet) { r.TTL = nil }))}, "InvalidTTL"},
-		{"duplicate values", nil, []types.Change{create(set("www.zone.example", "A", "192.0.2.1", "192.0.2.1"))}, "Duplicate Resource Record"},
-		{"two CNAMEs", nil, []types.Change{create(set("www.zone.example", "CNAME", "a.example.net", "b.example.net"))}, "TooManyValues"},
-		{"401 values", nil, []types.Change{create(set("www.zone.example", "TXT", many(401, 10)...))}, "TooManyValues"},
-		{"unknown type", nil, []types.Change{create(set("www.zone.example", "LOC", "x"))}, "UnsupportedType"},
-		{"MX of one field", nil, []types.Change{create(set("www.zone.example", "MX", "mail.example.net"))}, "InvalidResourceRecord"},
-		{"SRV of three fields", nil, []types.Change{create(set("www.zone.example", "SRV", "1 2 host.example.net"))}, "InvalidResourceRecord"},
-		{"NAPTR", nil, []types.Change{create(set("www.zone.example", "NAPTR", `1 1 "u" "E2U+sip" "!^(.*)$!sip:\\1\"\303\274!" .`))}, ""},
-		{"NAPTR of five fields", nil, []types.Change{create(set("www.zone.example", "NAPTR", `1 1 "u" "E2U+sip" "!a!b!"`))},
-			"InvalidResourceRecord"},
-		{"NAPTR with a raw umlaut", nil, []types.Change{create(set("www.zone.example", "NAPTR", `1 1 "u" "E2U+sip" "!a!ü!" .`))},
-			"InvalidResourceRecord"},
-		{"NAPTR with a decimal escape", nil, []types.Change{create(set("www.zone.example", "NAPTR", `1 1 "u" "E2U+sip" "!a!\195\188!" .`))},
-			"InvalidResourceRecord"},
-		{"text without quotes", nil, []types.Change{create(set("www.zone.example", "TXT", "hello"))}, "enclosed in quotation marks"},
-		{"text with a raw umlaut", nil, []types.Change{create(set("www.zone.example", "TXT", `"ü"`))}, "have to be escape codes"},
-		{"text with escapes", nil, []types.Change{create(set("www.zone.example", "TXT", `"\303\274 \"quoted\" \134"`, `"a" "b"`))}, ""},
-		{"text with a bad escape", nil, []types.Change{create(set("www.zone.example", "TXT", `"\9"`))}, "invalid escape"},
-		{"text of 256 bytes", nil, []types.Change{create(set("www.zone.example", "TXT", `"`+strings.Repeat("x", 256)+`"`))},
-			"CharacterString is too long"},
-		{"text of 4001 characters", nil, []types.Change{create(set("www.zone.example", "TXT",
-			strings.TrimRight(strings.Repeat(`"`+strings.Repeat("x", 198)+`" `, 20), " ")+` "`))}, "ValueTooLong"},
-		{"1001 records", nil, batch(1001, func(i int) types.Change {
-			return create(set(fmt.Sprintf("h%d.zone.example", i), "A", "192.0.2.1"))
-		}), "records limit of 1000"},
-		{"1000 records", nil, batch(1000, func(i int) types.Change {
-			return create(set(fmt.Sprintf("h%d.zone.example", i), "A", "192.0.2.1"))
-		}), ""},
-		{"501 records twice", nil, batch(501, func(i int) types.Change {
-			return upsert(set(fmt.Sprintf("h%d.zone.example", i), "A", "192.0.2.1"))
-		}), "records limit of 1000"},
-		{"32000 characters", nil, batch(320, func(i int) types.Change {
-			return create(set(fmt.Sprintf("h%d.zone.example", i), "TXT", many(1, 100)...))
-		}), ""},
-		{"32100 characters", nil, batch(321, func(i int) types.Change {
-			return create(set(fmt.Sprintf("h%d.zone.example", i), "TXT", many(1, 100)...))
-		}), "characters limit of 32000"},
+		{name: "create", changes: []types.Change{create(www())}},
+		{
+			name:     "create what exists",
+			existing: []*types.ResourceRecordSet{www()},
+			changes:  []types.Change{create(www())},
+			want:     "[name='www.zone.example.', type='A'] but it already exists",
+		},
+		{
+			name:     "create in another case",
+			existing: []*types.ResourceRecordSet{www()},
+			changes:  []types.Change{create(set("WWW.Zone.Example.", "A", "192.0.2.2"))},
+			want:     "already exists",
+		},
+		{name: "delete", existing: []*types.ResourceRecordSet{www()}, changes: []types.Change{remove(www())}},
+		{name: "delete nothing", changes: []types.Change{remove(www())}, want: "[name='www.zone.example.', type='A'] but it was not found"},
+		{
+			name:     "delete twice",
+			existing: []*types.ResourceRecordSet{www()},
+			changes:  []types.Change{remove(www()), remove(www())},
+			want:     "was not found",
+		},
+		{
+			name:     "delete other values",
+			existing: []*types.ResourceRecordSet{www()},
+			changes:  []types.Change{remove(set("www.zone.example", "A", "192.0.2.2"))},
+			want:     "values provided do not match",
+		},
+		{
+			name:     "delete another TTL",
+			existing: []*types.ResourceRecordSet{www()},
+			changes:  []types.Change{remove(with(www(), func(r *types.ResourceRecordSet) { r.TTL = aws.Int64(60) }))},
+			want:     "values provided do not match",
+		},
+		{
+			name:     "delete values in another order",
+			existing: []*types.ResourceRecordSet{set("www.zone.example", "A", "192.0.2.1", "192.0.2.2")},
+			changes:  []types.Change{remove(set("www.zone.example", "A", "192.0.2.2", "192.0.2.1"))},
+		},
+		{
+			name:     "replace",
+			existing: []*types.ResourceRecordSet{www()},
+			changes:  []types.Change{remove(www()), create(set("www.zone.example", "CNAME", "lb.example.net"))},
+		},
+		{
+			name:    "one invalid change rejects the batch",
+			changes: []types.Change{create(www()), create(set("bad.zone.example", "A", "nonsense"))},
+			want:    "not a valid IP address",
+		},
+		{
+			name:     "CNAME beside others",
+			existing: []*types.ResourceRecordSet{www()},
+			changes:  []types.Change{create(set("www.zone.example", "CNAME", "lb.example.net"))},
+			want:     "RRSet of type CNAME with DNS name www.zone.example. is not permitted",
+		},
+		{
+			name:     "others beside CNAME",
+			existing: []*types.ResourceRecordSet{set("www.zone.example", "CNAME", "lb.example.net")},
+			changes:  []types.Change{create(www())},
+			want:     "is not permitted",
+		},
+		{
+			name:    "CNAME at the apex",
+			changes: []types.Change{create(set("zone.example", "CNAME", "lb.example.net"))},
+			want:    "not permitted at apex",
+		},
+		{
+			name:    "NS of the zone",
+			changes: []types.Change{remove(set("zone.example", "NS", "ns-1.awsdns-01.org."))},
+			want:    "at least one NS record",
+		},
+		{
+			name:    "outside the zone",
+			changes: []types.Change{create(set("www.otherzone.example", "A", "192.0.2.1"))},
+			want:    "not permitted in zone zone.example.",
+		},
+		{
+			name:    "bad escape in a name",
+			changes: []types.Change{create(set(`w\9.zone.example`, "A", "192.0.2.1"))},
+			want:    "escape codes have the format",
+		},
+		{name: "space in a name", changes: []types.Change{create(set("w w.zone.example", "A", "192.0.2.1"))}, want: "InvalidDomainName"},
+		{
+			name:    "long label",
+			changes: []types.Change{create(set(strings.Repeat("l", 64)+".zone.example", "A", "192.0.2.1"))},
+			want:    "InvalidDomainName",
+		},
+		{name: "empty label", changes: []types.Change{create(set("a..zone.example", "A", "192.0.2.1"))}, want: "InvalidDomainName"},
+		{name: "wildcard NS", changes: []types.Change{create(set("*.zone.example", "NS", "ns.example.net"))}, want: "InvalidName"},
+		{
+			name:    "TTL too high",
+			changes: []types.Change{create(with(www(), func(r *types.ResourceRecordSet) { r.TTL = aws.Int64(1 << 31) }))},
+			want:    "InvalidTTL",
+		},
+		{name: "no TTL", changes: []types.Change{create(with(www(), func(r *types.ResourceRecordSet) { r.TTL = nil }))}, want: "InvalidTTL"},
+		{
+			name:    "duplicate values",
+			changes: []types.Change{create(set("www.zone.example", "A", "192.0.2.1", "192.0.2.1"))},
+			want:    "Duplicate Resource Record",
+		},
+		{
+			name:    "two CNAMEs",
+			changes: []types.Change{create(set("www.zone.example", "CNAME", "a.example.net", "b.example.net"))},
+			want:    "TooManyValues",
+		},
+		{name: "401 values", changes: []types.Change{create(set("www.zone.example", "TXT", many(401, 10)...))}, want: "TooManyValues"},
+		{name: "unknown type", changes: []types.Change{create(set("www.zone.example", "LOC", "x"))}, want: "UnsupportedType"},
+		{
+			name:    "MX of one field",
+			changes: []types.Change{create(set("www.zone.example", "MX", "mail.example.net"))},
+			want:    "InvalidResourceRecord",
+		},
+		{
+			name:    "SRV of three fields",
+			changes: []types.Change{create(set("www.zone.example", "SRV", "1 2 host.example.net"))},
+			want:    "InvalidResourceRecord",
+		},
+		{name: "NAPTR", changes: []types.Change{create(set("www.zone.example", "NAPTR", `1 1 "u" "E2U+sip" "!^(.*)$!sip:\\1\"\303\274!" .`))}},
+		{
+			name:    "NAPTR of five fields",
+			changes: []types.Change{create(set("www.zone.example", "NAPTR", `1 1 "u" "E2U+sip" "!a!b!"`))},
+			want:    "InvalidResourceRecord",
+		},
+		{
+			name:    "NAPTR with a raw umlaut",
+			changes: []types.Change{create(set("www.zone.example", "NAPTR", `1 1 "u" "E2U+sip" "!a!ü!" .`))},
+			want:    "InvalidResourceRecord",
+		},
+		{
+			name:    "NAPTR with a decimal escape",
+			changes: []types.Change{create(set("www.zone.example", "NAPTR", `1 1 "u" "E2U+sip" "!a!\195\188!" .`))},
+			want:    "InvalidResourceRecord",
+		},
+		{
+			name:    "text without quotes",
+			changes: []types.Change{create(set("www.zone.example", "TXT", "hello"))},
+			want:    "enclosed in quotation marks",
+		},
+		{
+			name:    "text with a raw umlaut",
+			changes: []types.Change{create(set("www.zone.example", "TXT", `"ü"`))},
+			want:    "have to be escape codes",
+		},
+		{name: "text with escapes", changes: []types.Change{create(set("www.zone.example", "TXT", `"\303\274 \"quoted\" \134"`, `"a" "b"`))}},
+		{name: "text with a bad escape", changes: []types.Change{create(set("www.zone.example", "TXT", `"\9"`))}, want: "invalid escape"},
+		{
+			name:    "text of 256 bytes",
+			changes: []types.Change{create(set("www.zone.example", "TXT", `"`+strings.Repeat("x", 256)+`"`))},
+			want:    "CharacterString is too long",
+		},
+		{
+			name: "text of 4001 characters",
+			changes: []types.Change{create(set("www.zone.example", "TXT",
+				strings.TrimRight(strings.Repeat(`"`+strings.Repeat("x", 198)+`" `, 20), " ")+` "`))},
+			want: "ValueTooLong",
+		},
+		{
+			name: "1001 records",
+			changes: batch(1001, func(i int) types.Change {
+				return create(set(fmt.Sprintf("h%d.zone.example", i), "A", "192.0.2.1"))
+			}),
+			want: "records limit of 1000",
+		},
+		{
+			name: "1000 records",
+			changes: batch(1000, func(i int) types.Change {
+				return create(set(fmt.Sprintf("h%d.zone.example", i), "A", "192.0.2.1"))
+			}),
+		},
+		{
+			name: "501 records twice",
+			changes: batch(501, func(i int) types.Change {
+				return upsert(set(fmt.Sprintf("h%d.zone.example", i), "A", "192.0.2.1"))
+			}),
+			want: "records limit of 1000",
+		},
+		{
+			name: "32000 characters",
+			changes: batch(320, func(i int) types.Change {
+				return create(set(fmt.Sprintf("h%d.zone.example", i), "TXT", many(1, 100)...))
+			}),
+		},
+		{
+			name: "32100 characters",
+			changes: batch(321, func(i int) types.Change {
+				return create(set(fmt.Sprintf("h%d.zone.example", i), "TXT", many(1, 100)...))
+			}),
+			want: "characters limit of 32000",
+		},
 
-		{"weighted", nil, []types.Change{create(weighted(www(), "a", 0)), create(weighted(www(), "b", 255))}, ""},
-		{"weight too high", nil, []types.Change{create(weighted(www(), "a", 256))}, "not within 0 to 255"},
-		{"policy without identifier", nil, []types.Change{create(with(www(), func(r *types.ResourceRecordSet) { r.Weight = aws.Int64(1) }))},
-			"Missing field 'SetIdentifier'"},
-		{"identifier without policy", nil, []types.Change{create(with(www(),
-			func(r *types.ResourceRecordSet) { r.SetIdentifier = aws.String("a") }))}, "Missing field 'Weight'"},
-		{"two policies", nil, []types.Change{create(with(weighted(www(), "a", 1), func(r *types.ResourceRecordSet) { r.Region = "eu-west-1" }))},
-			"but found more than one"},
-		{"simple beside weighted", []*types.ResourceRecordSet{weighted(www(), "a", 1)}, []types.Change{create(www())},
-			"cannot be created because a non-"},
-		{"weighted beside simple", []*types.ResourceRecordSet{www()}, []types.Change{create(weighted(www(), "a", 1))},
-			"cannot be created because a non-"},
-		{"weighted for simple", []*types.ResourceRecordSet{www()}, []types.Change{remove(www()), create(weighted(www(), "a", 1))}, ""},
-		{"weighted with another TTL", []*types.ResourceRecordSet{weighted(www(), "a", 1)},
-			[]types.Change{create(with(weighted(www(), "b", 1), func(r *types.ResourceRecordSet) { r.TTL = aws.Int64(60) }))},
-			"its TTL is not that of the other"},
-		{"one region twice", nil, []types.Change{
-			create(with(www(), func(r *types.ResourceRecordSet) { r.SetIdentifier, r.Region = aws.String("a"), "eu-west-1" })),
-			create(with(www(), func(r *types.ResourceRecordSet) { r.SetIdentifier, r.Region = aws.String("b"), "eu-west-1" })),
-		}, "the same latency (eu-west-1) is taken"},
-		{"two primaries", nil, []types.Change{
-			create(with(www(), func(r *types.ResourceRecordSet) { r.SetIdentifier, r.Failover = aws.String("a"), "PRIMARY" })),
-			create(with(www(), func(r *types.ResourceRecordSet) { r.SetIdentifier, r.Failover = aws.String("b"), "PRIMARY" })),
-		}, "the same failover (PRIMARY) is taken"},
-		{"unknown continent", nil, []types.Change{create(with(www(), func(r *types.ResourceRecordSet) {
-			r.SetIdentifier, r.GeoLocation = aws.String("a"), &types.GeoLocation{ContinentCode: aws.String("XX")}
-		}))}, "ContinentCode XX"},
-		{"continent and country", nil, []types.Change{create(with(www(), func(r *types.ResourceRecordSet) {
-			r.SetIdentifier, r.GeoLocation = aws.String("a"), &types.GeoLocation{ContinentCode: aws.String("EU"), CountryCode: aws.String("DE")}
-		}))}, "ContinentCode with either"},
-		{"subdivision of Germany", nil, []types.Change{create(with(www(), func(r *types.ResourceRecordSet) {
-			r.SetIdentifier, r.GeoLocation = aws.String("a"), &types.GeoLocation{CountryCode: aws.String("DE"), SubdivisionCode: aws.String("BY")}
-		}))}, "SubdivisionCode without US"},
-		{"proximity twice", nil, []types.Change{create(with(www(), func(r *types.ResourceRecordSet) {
-			r.SetIdentifier, r.GeoProximityLocation = aws.String("a"),
-				&types.GeoProximityLocation{AWSRegion: aws.String("eu-west-1"), LocalZoneGroup: aws.String("x")}
-		}))}, "has one of AWSRegion"},
-		{"bias of 100", nil, []types.Change{create(with(www(), func(r *types.ResourceRecordSet) {
-			r.SetIdentifier, r.GeoProximityLocation = aws.String("a"),
-				&types.GeoProximityLocation{AWSRegion: aws.String("eu-west-1"), Bias: aws.Int32(100)}
-		}))}, "Bias 100"},
-		{"latitude of 91", nil, []types.Change{create(with(www(), func(r *types.ResourceRecordSet) {
-			r.SetIdentifier, r.GeoProximityLocation = aws.String("a"),
-				&types.GeoProximityLocation{Coordinates: &types.Coordinates{Latitude: aws.String("91"), Longitude: aws.String("0")}}
-		}))}, "out of range"},
-		{"multivalue CNAME", nil, []types.Change{create(with(set("www.zone.example", "CNAME", "a.example.net"), func(r *types.ResourceRecordSet) {
-			r.SetIdentifier, r.MultiValueAnswer = aws.String("a"), aws.Bool(true)
-		}))}, "cannot have type CNAME"},
-		{"weighted NS", nil, []types.Change{create(weighted(set("sub.zone.example", "NS", "ns.example.net"), "a", 1))},
-			"cannot have a weighted routing policy"},
-		{"unknown health check", nil, []types.Change{create(with(weighted(www(), "a", 1),
-			func(r *types.ResourceRecordSet) { r.HealthCheckId = aws.String("none") }))}, "NoSuchHealthCheck"},
-		{"known health check", nil, []types.Change{create(with(weighted(www(), "a", 1),
-			func(r *types.ResourceRecordSet) { r.HealthCheckId = aws.String("check") }))}, ""},
+		{name: "weighted", changes: []types.Change{create(weighted(www(), "a", 0)), create(weighted(www(), "b", 255))}},
+		{name: "weight too high", changes: []types.Change{create(weighted(www(), "a", 256))}, want: "not within 0 to 255"},
+		{
+			name:    "policy without identifier",
+			changes: []types.Change{create(with(www(), func(r *types.ResourceRecordSet) { r.Weight = aws.Int64(1) }))},
+			want:    "Missing field 'SetIdentifier'",
+		},
+		{
+			name:    "identifier without policy",
+			changes: []types.Change{create(with(www(), func(r *types.ResourceRecordSet) { r.SetIdentifier = aws.String("a") }))},
+			want:    "Missing field 'Weight'",
+		},
+		{
+			name:    "two policies",
+			changes: []types.Change{create(with(weighted(www(), "a", 1), func(r *types.ResourceRecordSet) { r.Region = "eu-west-1" }))},
+			want:    "but found more than one",
+		},
+		{
+			name:     "simple beside weighted",
+			existing: []*types.ResourceRecordSet{weighted(www(), "a", 1)},
+			changes:  []types.Change{create(www())},
+			want:     "cannot be created because a non-",
+		},
+		{
+			name:     "weighted beside simple",
+			existing: []*types.ResourceRecordSet{www()},
+			changes:  []types.Change{create(weighted(www(), "a", 1))},
+			want:     "cannot be created because a non-",
+		},
+		{
+			name:     "weighted for simple",
+			existing: []*types.ResourceRecordSet{www()},
+			changes:  []types.Change{remove(www()), create(weighted(www(), "a", 1))},
+		},
+		{
+			name:     "weighted with another TTL",
+			existing: []*types.ResourceRecordSet{weighted(www(), "a", 1)},
+			changes:  []types.Change{create(with(weighted(www(), "b", 1), func(r *types.ResourceRecordSet) { r.TTL = aws.Int64(60) }))},
+			want:     "its TTL is not that of the other",
+		},
+		{
+			name: "one region twice",
+			changes: []types.Change{
+				create(with(www(), func(r *types.ResourceRecordSet) { r.SetIdentifier, r.Region = aws.String("a"), "eu-west-1" })),
+				create(with(www(), func(r *types.ResourceRecordSet) { r.SetIdentifier, r.Region = aws.String("b"), "eu-west-1" })),
+			},
+			want: "the same latency (eu-west-1) is taken",
+		},
+		{
+			name: "two primaries",
+			changes: []types.Change{
+				create(with(www(), func(r *types.ResourceRecordSet) { r.SetIdentifier, r.Failover = aws.String("a"), "PRIMARY" })),
+				create(with(www(), func(r *types.ResourceRecordSet) { r.SetIdentifier, r.Failover = aws.String("b"), "PRIMARY" })),
+			},
+			want: "the same failover (PRIMARY) is taken",
+		},
+		{
+			name: "unknown continent",
+			changes: []types.Change{create(with(www(), func(r *types.ResourceRecordSet) {
+				r.SetIdentifier = aws.String("a")
+				r.GeoLocation = &types.GeoLocation{ContinentCode: aws.String("XX")}
+			}))},
+			want: "ContinentCode XX",
+		},
+		{
+			name: "continent and country",
+			changes: []types.Change{create(with(www(), func(r *types.ResourceRecordSet) {
+				r.SetIdentifier = aws.String("a")
+				r.GeoLocation = &types.GeoLocation{ContinentCode: aws.String("EU"), CountryCode: aws.String("DE")}
+			}))},
+			want: "ContinentCode with either",
+		},
+		{
+			name: "subdivision of Germany",
+			changes: []types.Change{create(with(www(), func(r *types.ResourceRecordSet) {
+				r.SetIdentifier = aws.String("a")
+				r.GeoLocation = &types.GeoLocation{CountryCode: aws.String("DE"), SubdivisionCode: aws.String("BY")}
+			}))},
+			want: "SubdivisionCode without US",
+		},
+		{
+			name: "proximity twice",
+			changes: []types.Change{create(with(www(), func(r *types.ResourceRecordSet) {
+				r.SetIdentifier = aws.String("a")
+				r.GeoProximityLocation = &types.GeoProximityLocation{AWSRegion: aws.String("eu-west-1"), LocalZoneGroup: aws.String("x")}
+			}))},
+			want: "has one of AWSRegion",
+		},
+		{
+			name: "bias of 100",
+			changes: []types.Change{create(with(www(), func(r *types.ResourceRecordSet) {
+				r.SetIdentifier = aws.String("a")
+				r.GeoProximityLocation = &types.GeoProximityLocation{AWSRegion: aws.String("eu-west-1"), Bias: aws.Int32(100)}
+			}))},
+			want: "Bias 100",
+		},
+		{
+			name: "latitude of 91",
+			changes: []types.Change{create(with(www(), func(r *types.ResourceRecordSet) {
+				r.SetIdentifier = aws.String("a")
+				r.GeoProximityLocation = &types.GeoProximityLocation{
+					Coordinates: &types.Coordinates{Latitude: aws.String("91"), Longitude: aws.String("0")},
+				}
+			}))},
+			want: "out of range",
+		},
+		{
+			name: "multivalue CNAME",
+			changes: []types.Change{create(with(set("www.zone.example", "CNAME", "a.example.net"), func(r *types.ResourceRecordSet) {
+				r.SetIdentifier = aws.String("a")
+				r.MultiValueAnswer = aws.Bool(true)
+			}))},
+			want: "cannot have type CNAME",
+		},
+		{
+			name:    "weighted NS",
+			changes: []types.Change{create(weighted(set("sub.zone.example", "NS", "ns.example.net"), "a", 1))},
+			want:    "cannot have a weighted routing policy",
+		},
+		{
+			name: "unknown health check",
+			changes: []types.Change{create(with(weighted(www(), "a", 1),
+				func(r *types.ResourceRecordSet) { r.HealthCheckId = aws.String("none") }))},
+			want: "NoSuchHealthCheck",
+		},
+		{
+			name: "known health check",
+			changes: []types.Change{create(with(weighted(www(), "a", 1),
+				func(r *types.ResourceRecordSet) { r.HealthCheckId = aws.String("check") }))},
+		},
 
-		{"alias of a load balancer", nil, []types.Change{create(alias("www.zone.example", "A", "Z32O12XQLNTSW2",
-			"LB-1.eu-west-1.elb.amazonaws.com"))}, ""},
-		{"alias in the wrong zone", nil, []types.Change{create(alias("www.zone.example", "A", "Z2FDTNDATAQYW2",
-			"lb-1.eu-west-1.elb.amazonaws.com"))}, "does not lie within the target zone"},
-		{"alias in an unknown zone", nil, []types.Change{create(alias("www.zone.example", "A", "ZNOWHERE", "lb-1.eu-west-1.elb.amazonaws.com"))},
-			"is invalid"},
-		{"alias in another own zone", nil, []types.Change{create(alias("www.zone.example", "A", "ZOTHER", "x.other.example"))},
-			"in another hosted zone"},
-		{"alias with values", nil, []types.Change{create(with(alias("www.zone.example", "A", "Z32O12XQLNTSW2",
-			"lb-1.eu-west-1.elb.amazonaws.com"), func(r *types.ResourceRecordSet) { r.TTL = aws.Int64(1) }))}, "but found more than one"},
-		{"alias of a missing record", nil, []types.Change{create(alias("www.zone.example", "A", "ZONE", "web.zone.example"))},
-			"that target was not found"},
-		{"alias of an existing record", []*types.ResourceRecordSet{set("web.zone.example", "A", "192.0.2.1")},
-			[]types.Change{create(alias("www.zone.example", "A", "ZONE", "web.zone.example"))}, ""},
-		{"alias of another type", []*types.ResourceRecordSet{set("web.zone.example", "A", "192.0.2.1")},
-			[]types.Change{create(alias("www.zone.example", "AAAA", "ZONE", "web.zone.example"))}, "that target was not found"},
-		{"alias that is NS", nil, []types.Change{create(alias("www.zone.example", "NS", "ZONE", "web.zone.example"))}, "cannot have type NS"},
-		{"multivalue alias", nil, []types.Change{create(with(alias("www.zone.example", "A", "Z32O12XQLNTSW2", "lb-1.eu-west-1.elb.amazonaws.com"),
-			func(r *types.ResourceRecordSet) {
-				r.SetIdentifier, r.MultiValueAnswer = aws.String("a"), aws.Bool(true)
-			}))}, "cannot be alias records"},
-		{"alias of a distribution", nil, []types.Change{create(alias("www.zone.example", "A", "Z2FDTNDATAQYW2", "d1.cloudfront.net"))}, ""},
-		{"alias that follows a distribution's health", nil,
-			[]types.Change{create(with(alias("www.zone.example", "A", "Z2FDTNDATAQYW2", "d1.cloudfront.net"),
-				func(r *types.ResourceRecordSet) { r.AliasTarget.EvaluateTargetHealth = true }))}, "EvaluateTargetHealth cannot be true"},
-		{"AAAA alias of a bucket", nil, []types.Change{create(alias("www.zone.example", "AAAA", "Z1BKCTXD74EZPE",
-			"s3-website-eu-west-1.amazonaws.com"))}, "has type A"},
-		{"delete an alias", []*types.ResourceRecordSet{alias("www.zone.example", "A", "Z32O12XQLNTSW2", "LB-1.eu-west-1.elb.amazonaws.com")},
-			[]types.Change{remove(alias("www.zone.example", "A", "Z32O12XQLNTSW2", "lb-1.eu-west-1.elb.amazonaws.com."))}, ""},
-		{"unknown action", nil, []types.Change{{Action: "REPLACE", ResourceRecordSet: www()}}, "InvalidInput"},
-		{"no changes", nil, []types.Change{}, "InvalidInput"},
+		{
+			name:    "alias of a load balancer",
+			changes: []types.Change{create(alias("www.zone.example", "A", "Z32O12XQLNTSW2", "LB-1.eu-west-1.elb.amazonaws.com"))},
+		},
+		{
+			name:    "alias in the wrong zone",
+			changes: []types.Change{create(alias("www.zone.example", "A", "Z2FDTNDATAQYW2", "lb-1.eu-west-1.elb.amazonaws.com"))},
+			want:    "does not lie within the target zone",
+		},
+		{
+			name:    "alias in an unknown zone",
+			changes: []types.Change{create(alias("www.zone.example", "A", "ZNOWHERE", "lb-1.eu-west-1.elb.amazonaws.com"))},
+			want:    "is invalid",
+		},
+		{
+			name:    "alias in another own zone",
+			changes: []types.Change{create(alias("www.zone.example", "A", "ZOTHER", "x.other.example"))},
+			want:    "in another hosted zone",
+		},
+		{
+			name: "alias with values",
+			changes: []types.Change{create(with(alias("www.zone.example", "A", "Z32O12XQLNTSW2",
+				"lb-1.eu-west-1.elb.amazonaws.com"), func(r *types.ResourceRecordSet) { r.TTL = aws.Int64(1) }))},
+			want: "but found more than one",
+		},
+		{
+			name:    "alias of a missing record",
+			changes: []types.Change{create(alias("www.zone.example", "A", "ZONE", "web.zone.example"))},
+			want:    "that target was not found",
+		},
+		{
+			name:     "alias of an existing record",
+			existing: []*types.ResourceRecordSet{set("web.zone.example", "A", "192.0.2.1")},
+			changes:  []types.Change{create(alias("www.zone.example", "A", "ZONE", "web.zone.example"))},
+		},
+		{
+			name:     "alias of another type",
+			existing: []*types.ResourceRecordSet{set("web.zone.example", "A", "192.0.2.1")},
+			changes:  []types.Change{create(alias("www.zone.example", "AAAA", "ZONE", "web.zone.example"))},
+			want:     "that target was not found",
+		},
+		{
+			name:    "alias that is NS",
+			changes: []types.Change{create(alias("www.zone.example", "NS", "ZONE", "web.zone.example"))},
+			want:    "cannot have type NS",
+		},
+		{
+			name: "multivalue alias",
+			changes: []types.Change{create(with(alias("www.zone.example", "A", "Z32O12XQLNTSW2", "lb-1.eu-west-1.elb.amazonaws.com"),
+				func(r *types.ResourceRecordSet) {
+					r.SetIdentifier = aws.String("a")
+					r.MultiValueAnswer = aws.Bool(true)
+				}))},
+			want: "cannot be alias records",
+		},
+		{
+			name:    "alias of a distribution",
+			changes: []types.Change{create(alias("www.zone.example", "A", "Z2FDTNDATAQYW2", "d1.cloudfront.net"))},
+		},
+		{
+			name: "alias that follows a distribution's health",
+			changes: []types.Change{create(with(alias("www.zone.example", "A", "Z2FDTNDATAQYW2", "d1.cloudfront.net"),
+				func(r *types.ResourceRecordSet) { r.AliasTarget.EvaluateTargetHealth = true }))},
+			want: "EvaluateTargetHealth cannot be true",
+		},
+		{
+			name:    "AAAA alias of a bucket",
+			changes: []types.Change{create(alias("www.zone.example", "AAAA", "Z1BKCTXD74EZPE", "s3-website-eu-west-1.amazonaws.com"))},
+			want:    "has type A",
+		},
+		{
+			name:     "delete an alias",
+			existing: []*types.ResourceRecordSet{alias("www.zone.example", "A", "Z32O12XQLNTSW2", "LB-1.eu-west-1.elb.amazonaws.com")},
+			changes:  []types.Change{remove(alias("www.zone.example", "A", "Z32O12XQLNTSW2", "lb-1.eu-west-1.elb.amazonaws.com."))},
+		},
+		{name: "unknown action", changes: []types.Change{{Action: "REPLACE", ResourceRecordSet: www()}}, want: "InvalidInput"},
+		{name: "no changes", changes: []types.Change{}, want: "InvalidInput"},
 	} {
 		t.Run(strings.ReplaceAll(c.name, " ", "-"), func(t *testing.T) {
 			t.Parallel()
@@ -272,7 +516,11 @@ func TestRejections(t *testing.T) {
 			}
 			before := s.Records(zone)
 			err := apply(t.Context(), api, zone, c.changes...)
-			if c.want == "" && err != nil || c.want != "" && !strings.Contains(text(err), c.want) {
+			isAsExpected := err == nil
+			if c.want != "" {
+				isAsExpected = strings.Contains(text(err), c.want)
+			}
+			if !isAsExpected {
 				t.Errorf("got %s, want %q", text(err), c.want)
 			}
 			if diff := cmp.Diff(before, s.Records(zone)); (diff == "") != (c.want != "") {
@@ -286,8 +534,8 @@ func TestCloudFrontIsForPublicZones(t *testing.T) {
 	t.Parallel()
 	s, api, _ := start(t, route53test.Options{})
 	private := s.AddZone(route53test.Zone{Name: "private.example", Private: true})
-	if err := apply(t.Context(), api, private,
-		create(alias("www.private.example", "A", "Z2FDTNDATAQYW2", "d1.cloudfront.net"))); !strings.Contains(text(err), "private zone") {
+	err := apply(t.Context(), api, private, create(alias("www.private.example", "A", "Z2FDTNDATAQYW2", "d1.cloudfront.net")))
+	if !strings.Contains(text(err), "private zone") {
 		t.Errorf("got %s", text(err))
 	}
 }
