@@ -43,14 +43,19 @@ func TestHandwrittenFilesAcceptEveryEdit(t *testing.T) {
 		one := func(of ...string) string { return rapid.SampledFrom(of).Draw(t, "part") }
 		text := one("", "$TTL 2h\n") + "@ 1h SOA ns host ( 1 ; SOA\n 2 3 4 5 )\n"
 		for range rapid.IntRange(0, 12).Draw(t, "lines") {
-			text += one("", "", "; note\n", "\n", "$ORIGIN sub\n", "$TTL 5\n", "$GENERATE 1-2 g$ A 192.0.2.$\n") +
-				one("", "", "a", "B", "c.example.org.") + one(" ", "\t ") + one("", "", "60 ", "1h IN ", "IN ", "IN 7 ") +
-				one("A 192.0.2.1", "A (192.0.2.2\n)", "TXT a \"b ; c\"", "CAA 0 issue x", "MX 1 @") + one("\n", " ; why\n")
+			lineBefore := one("", "", "; note\n", "\n", "$ORIGIN sub\n", "$TTL 5\n", "$GENERATE 1-2 g$ A 192.0.2.$\n")
+			owner := one("", "", "a", "B", "c.example.org.")
+			space := one(" ", "\t ")
+			ttlAndClass := one("", "", "60 ", "1h IN ", "IN ", "IN 7 ")
+			typeAndData := one("A 192.0.2.1", "A (192.0.2.2\n)", "TXT a \"b ; c\"", "CAA 0 issue x", "MX 1 @")
+			lineEnd := one("\n", " ; why\n")
+			text += lineBefore + owner + space + ttlAndClass + typeAndData + lineEnd
 		}
 		c, err := z.parse([]byte(text))
 		if err != nil {
 			t.Fatalf("%v:\n%s", err, text)
 		}
+
 		var edits []edit
 		for _, set := range c.Sets {
 			e := edit{Before: &entry{Key: set.Key, Set: &set}}
@@ -94,6 +99,7 @@ func FuzzEdited(f *testing.F) {
 		if err != nil {
 			return
 		}
+
 		key := backend.Key{Name: "new.example.org", Type: "TXT"}
 		edits := []edit{{After: &entry{Key: key, Set: &backend.RRset{Key: key, TTL: time.Second, Values: []string{string(text)}}}}}
 		for _, set := range c.Sets {

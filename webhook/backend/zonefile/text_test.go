@@ -174,11 +174,10 @@ func TestInvalidFilesAreRejected(t *testing.T) {
 		!strings.Contains(err.Error(), "db.example.org: is a named pipe") {
 		t.Errorf("a pipe: %v", err)
 	}
+
 	_, err := open(t, t.TempDir()).List(t.Context(), "example.org")
-	if err == nil || !strings.Contains(
-		err.Error(),
-		"db.example.org: no such file or directory; must be a zone file that has at least \"@ 3600 IN SOA",
-	) {
+	const wantMissing = "db.example.org: no such file or directory; must be a zone file that has at least \"@ 3600 IN SOA"
+	if err == nil || !strings.Contains(err.Error(), wantMissing) {
 		t.Errorf("no file: %v", err)
 	}
 }
@@ -188,9 +187,8 @@ func TestNoFileBecomesTooLong(t *testing.T) {
 	t.Parallel()
 	directory := t.TempDir()
 	save(t, filepath.Join(directory, "db.example.org"), smallest+strings.Repeat("; sixteen chars\n", 1<<20-20))
-	err := open(t, directory).Apply(
-		t.Context(), "example.org", []backend.Change{{New: set("a.example.org", "TXT", strings.Repeat("x", 1000))}},
-	)
+	changes := []backend.Change{{New: set("a.example.org", "TXT", strings.Repeat("x", 1000))}}
+	err := open(t, directory).Apply(t.Context(), "example.org", changes)
 	if err == nil || !strings.Contains(err.Error(), "more than 16 MiB") || backend.KindOf(err) != backend.Rejected {
 		t.Errorf("%v, want a refusal", err)
 	}

@@ -29,7 +29,8 @@ func TestConcurrentWritersLoseNoChange(t *testing.T) {
 				change := []backend.Change{{New: set(fmt.Sprintf("w%d-%d.example.org", w, i), "A", "192.0.2.1")}}
 				err := errors.New("not tried")
 				for err != nil { // external-dns retries, too
-					if err = b.Apply(t.Context(), "example.org", change); err != nil && backend.KindOf(err) != backend.Temporary {
+					err = b.Apply(t.Context(), "example.org", change)
+					if err != nil && backend.KindOf(err) != backend.Temporary {
 						t.Error(err)
 						return
 					}
@@ -37,6 +38,7 @@ func TestConcurrentWritersLoseNoChange(t *testing.T) {
 			}
 		})
 	}
+
 	all.Go(func() {
 		for i := range each { // an editor that detects changes by others
 			for {
@@ -60,6 +62,7 @@ func TestConcurrentWritersLoseNoChange(t *testing.T) {
 		}
 	})
 	all.Wait()
+
 	sets, err := open(t, directory).List(t.Context(), "example.org")
 	text, _ := os.ReadFile(path)
 	if err != nil || len(sets) != writers*each || strings.Count(string(text), "; note") != each {
@@ -92,9 +95,8 @@ func TestModeAndSymlinkAreKept(t *testing.T) {
 	if err := errors.Join(os.Chmod(path, 0o664), os.Symlink(path, filepath.Join(directory, "db.example.org"))); err != nil {
 		t.Fatal(err)
 	}
-	if err := open(t, directory).Apply(
-		t.Context(), "example.org", []backend.Change{{New: set("a.example.org", "A", "192.0.2.1")}},
-	); err != nil {
+	changes := []backend.Change{{New: set("a.example.org", "A", "192.0.2.1")}}
+	if err := open(t, directory).Apply(t.Context(), "example.org", changes); err != nil {
 		t.Fatal(err)
 	}
 	text, _ := os.ReadFile(path)
