@@ -116,6 +116,7 @@ func TestRights(t *testing.T) {
 	if got := strings.Join(kinds, ", "); got != want {
 		t.Errorf("%s\nwant %s", got, want)
 	}
+
 	for _, right := range rights(need{}, kubeSystem) {
 		if right.Namespace != "" && right.Namespace != kubeSystem {
 			t.Errorf("permissions in %s, which may not exist in a cluster", right.Namespace)
@@ -128,7 +129,8 @@ func TestRights(t *testing.T) {
 			// Secrets and ConfigMaps may only be read by name.
 			for _, resource := range rule.Resources {
 				named := len(rule.ResourceNames) > 0
-				reads := strings.Contains(strings.Join(rule.Verbs, " "), "get") || strings.Contains(strings.Join(rule.Verbs, " "), "list")
+				verbs := strings.Join(rule.Verbs, " ")
+				reads := strings.Contains(verbs, "get") || strings.Contains(verbs, "list")
 				if (resource == "secrets" || resource == "configmaps") && reads && !named {
 					t.Errorf("permission for all names: %s", text)
 				}
@@ -174,6 +176,7 @@ func TestPlanIsPrintedAsDiff(t *testing.T) {
 	if out.String() != want {
 		t.Errorf("got\n%s\nwant\n%s", &out, want)
 	}
+
 	out.Reset()
 	bad := rollout.Plan{}
 	bad.Conditions = []metav1.Condition{condition(rollout.Validated, metav1.ConditionFalse, "UserZone", "Corefile:3: taken")}

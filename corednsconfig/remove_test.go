@@ -52,12 +52,14 @@ func TestRemoveWaitsForFinalizers(t *testing.T) {
 				}
 			}
 		}()
-		if err := (removeCommand{Names: []string{"one", "two", "gone"}, Patience: time.Minute}).remove(t.Context(), api, s); err != nil {
+		command := removeCommand{Names: []string{"one", "two", "gone"}, Patience: time.Minute}
+		if err := command.remove(t.Context(), api, s); err != nil {
 			t.Fatal(err)
 		}
 		if took := time.Since(start); took < 30*time.Second {
 			t.Errorf("it returned after %s, before the objects were deleted", took)
 		}
+
 		var other v1alpha1.DNSForwarding
 		if err := api.Get(t.Context(), client.ObjectKey{Name: "other"}, &other); err != nil || other.DeletionTimestamp != nil {
 			t.Errorf("the DNSForwarding that was not named: %v, deleted %v", err, other.DeletionTimestamp)
@@ -68,7 +70,8 @@ func TestRemoveWaitsForFinalizers(t *testing.T) {
 func TestRemoveTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := process.Streams{Stdout: io.Discard, Log: slog.New(slog.DiscardHandler)}
-		err := (removeCommand{Names: []string{"one"}, Patience: time.Minute}).remove(t.Context(), clientWith(t, "one"), s)
+		command := removeCommand{Names: []string{"one"}, Patience: time.Minute}
+		err := command.remove(t.Context(), clientWith(t, "one"), s)
 		if err == nil || !strings.Contains(err.Error(), "not removed within 1m0s: one in 1 clusters. Check that the controller runs") {
 			t.Error(err)
 		}

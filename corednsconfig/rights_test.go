@@ -34,7 +34,8 @@ func printed(t *testing.T, args ...string) (rules []rbacv1.PolicyRule, secrets [
 // allowed reports whether rules allow a verb for a resource, and if unnamed is true, for all its objects.
 func allowed(rules []rbacv1.PolicyRule, verb, resource string, unnamed bool) bool {
 	return slices.ContainsFunc(rules, func(r rbacv1.PolicyRule) bool {
-		return slices.Contains(r.Verbs, verb) && slices.Contains(r.Resources, resource) && (!unnamed || len(r.ResourceNames) == 0)
+		coversNames := !unnamed || len(r.ResourceNames) == 0
+		return slices.Contains(r.Verbs, verb) && slices.Contains(r.Resources, resource) && coversNames
 	})
 }
 
