@@ -42,15 +42,21 @@ func server() central.Server {
 }
 
 func TestCorefile(t *testing.T) {
-	full, minimal, upstreams := server(), central.Server{Etcd: central.Etcd{Endpoints: []string{"http://127.0.0.1:2379"}}}, server()
-	upstreams.Wildcards, upstreams.Upstreams, upstreams.Bind = false, []string{"192.0.2.1", "[2001:db8::1]:53"}, []string{"192.0.2.53"}
+	full := server()
+	minimal := central.Server{Etcd: central.Etcd{Endpoints: []string{"http://127.0.0.1:2379"}}}
+	upstreams := server()
+	upstreams.Wildcards = false
+	upstreams.Upstreams = []string{"192.0.2.1", "[2001:db8::1]:53"}
+	upstreams.Bind = []string{"192.0.2.53"}
 	upstreams.MaxTTL, upstreams.StaleFor = 10*time.Second, 90*time.Minute
 	upstreams.Etcd = central.Etcd{Endpoints: []string{"https://etcd:2379"}}
-	upstreams.TLS, upstreams.ACMEDomain = central.TLS{CertFile: "/etc/dns-tls/tls.crt", KeyFile: "/etc/dns-tls/tls.key"}, "acme.example.net"
+	upstreams.TLS = central.TLS{CertFile: "/etc/dns-tls/tls.crt", KeyFile: "/etc/dns-tls/tls.key"}
+	upstreams.ACMEDomain = "acme.example.net"
 	upstreams.ZoneFiles = []central.ZoneFile{
 		{Zone: "static.example.org", File: "/etc/coredns/zones/static.example.org"},
 		{Zone: "example.net", File: "/zones/net"},
 	}
+
 	for name, s := range map[string]central.Server{"full": full, "minimal": minimal, "upstreams": upstreams} {
 		t.Run(name, func(t *testing.T) {
 			l := landscape()
@@ -85,7 +91,8 @@ func golden(t *testing.T, path, got string) {
 
 // parse reads a Corefile without its imports.
 func parse(text string) ([]caddyfile.ServerBlock, error) {
-	return caddyfile.Parse("Corefile", strings.NewReader(regexp.MustCompile(`(?m)^ *import /\S+$`).ReplaceAllString(text, "")), nil)
+	withoutImports := regexp.MustCompile(`(?m)^ *import /\S+$`).ReplaceAllString(text, "")
+	return caddyfile.Parse("Corefile", strings.NewReader(withoutImports), nil)
 }
 
 func TestRolesAreLimitedToTheirPrefixes(t *testing.T) {
@@ -247,6 +254,7 @@ func TestLandscapeProperties(t *testing.T) {
 		if len(roles) != len(l.Clusters)+1 || roles[0].Grants[0].Write {
 			t.Fatalf("%d roles for %d clusters, the first is %v", len(roles), len(l.Clusters), roles[0])
 		}
+
 		for i, role := range roles[1:] {
 			for _, g := range role.Grants {
 				for j, other := range roles[1:] {
@@ -261,6 +269,7 @@ func TestLandscapeProperties(t *testing.T) {
 				}
 			}
 		}
+
 		blocks, err := parse(text)
 		if err != nil || len(blocks) != 2 || len(blocks[0].Keys) != len(l.Zones) {
 			t.Fatalf("the Corefile reads back as %d blocks for zones %v: %v\n%s", len(blocks), l.Zones, err, text)
@@ -275,7 +284,9 @@ func FuzzServer(f *testing.F) {
 	f.Fuzz(func(t *testing.T, endpoint, ca, user, env, health, upstream, cert, acme string) {
 		s := server()
 		s.Etcd = central.Etcd{Endpoints: []string{endpoint}, CAFile: ca, User: user, PasswordEnv: env}
-		s.Health, s.Upstreams, s.ACMEDomain = health, []string{upstream}, acme
+		s.Health = health
+		s.Upstreams = []string{upstream}
+		s.ACMEDomain = acme
 		s.TLS = central.TLS{CertFile: cert, KeyFile: cert}
 		text, err := central.Corefile(landscape(), s)
 		if err != nil {
@@ -285,6 +296,7 @@ func FuzzServer(f *testing.F) {
 		if err != nil || len(blocks) != 3 {
 			t.Fatalf("%d blocks, %v:\n%s", len(blocks), err, text)
 		}
+
 		for i, want := range []string{
 			"bind cache errors etcd forward health hosts loadbalance prometheus ready reload rewrite template tls",
 			"bind errors etcd rewrite",

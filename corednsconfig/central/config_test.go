@@ -27,6 +27,7 @@ func TestDocumentation(t *testing.T) {
 	if !found {
 		t.Fatal("the page has no block yaml")
 	}
+
 	file := filepath.Join(t.TempDir(), "central.yaml")
 	if err := os.WriteFile(file, []byte(block), 0o600); err != nil {
 		t.Fatal(err)
