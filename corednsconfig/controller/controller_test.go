@@ -40,10 +40,10 @@ func TestRolloutChangesCanaryThenTenPercentThenRest(t *testing.T) {
 			have  int
 			ready string
 		}{
-			{10 * time.Second, v1alpha1.StageCanary, 0, "0/21"},
-			{60 * time.Second, v1alpha1.StagePart, 1, "1/21"},
-			{60 * time.Second, v1alpha1.StageRest, 4, "4/21"},
-			{65 * time.Second, v1alpha1.StageDone, 21, "21/21"},
+			{after: 10 * time.Second, stage: v1alpha1.StageCanary, have: 0, ready: "0/21"},
+			{after: 60 * time.Second, stage: v1alpha1.StagePart, have: 1, ready: "1/21"},
+			{after: 60 * time.Second, stage: v1alpha1.StageRest, have: 4, ready: "4/21"},
+			{after: 65 * time.Second, stage: v1alpha1.StageDone, have: 21, ready: "21/21"},
 		} {
 			time.Sleep(step.after)
 			s := w.get("landscape").Status
@@ -51,6 +51,7 @@ func TestRolloutChangesCanaryThenTenPercentThenRest(t *testing.T) {
 				t.Errorf("after %s: stage %s, %d clusters have it, ready %s; want %+v", step.after, s.Stage, count(), s.Ready, step)
 			}
 		}
+
 		s := w.get("landscape").Status
 		if !meta.IsStatusConditionTrue(s.Conditions, v1alpha1.Ready) ||
 			!meta.IsStatusConditionTrue(s.Conditions, v1alpha1.Accepted) || s.ObservedGeneration != 1 {
@@ -59,6 +60,7 @@ func TestRolloutChangesCanaryThenTenPercentThenRest(t *testing.T) {
 		if got := len(w.actions()); got != 21 {
 			t.Errorf("%d applies, want 21", got)
 		}
+
 		// After the rollout, neither the clusters nor the status are written.
 		version := w.get("landscape").ResourceVersion
 		time.Sleep(25 * time.Minute)
@@ -113,7 +115,8 @@ func TestTheManagementClusterIsChangedAloneAndLast(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			w := newFixture(t, append(numbered(n-1), "local")...)
 			f := forwarding("landscape", zone)
-			f.Spec.Rollout = []v1alpha1.Rollout{{Canary: 1, Percent: 100}, {Canary: 30, Percent: 10}, {Canary: 1, Percent: 10}}[n%3]
+			rollouts := []v1alpha1.Rollout{{Canary: 1, Percent: 100}, {Canary: 30, Percent: 10}, {Canary: 1, Percent: 10}}
+			f.Spec.Rollout = rollouts[n%3]
 			w.start(f)
 			time.Sleep(5 * time.Minute)
 			if got := w.get("landscape").Status; got.Stage != v1alpha1.StageDone || int(got.Summary.Ready) != n {
@@ -121,7 +124,8 @@ func TestTheManagementClusterIsChangedAloneAndLast(t *testing.T) {
 			}
 			w.stop()
 			applied := func(s *spoke) time.Time {
-				return s.calls[slices.IndexFunc(s.calls, func(c call) bool { return c.what == "apply" })].at
+				firstApply := slices.IndexFunc(s.calls, func(c call) bool { return c.what == "apply" })
+				return s.calls[firstApply].at
 			}
 			for id, s := range w.clusters {
 				if id != "local" && applied(w.clusters["local"]).Before(applied(s).Add(s.applyTime)) {
@@ -165,8 +169,8 @@ func TestAWarningInTheStatus(t *testing.T) {
 			time.Sleep(15 * time.Minute)
 			w.want("landscape", "c000=Ready c001=Ready")
 			status := w.get("landscape").Status
-			if c := meta.FindStatusCondition(status.Conditions, v1alpha1.Ready); c.Status != metav1.ConditionTrue ||
-				c.Message != "2 of 2 clusters resolve the zones"+want {
+			c := meta.FindStatusCondition(status.Conditions, v1alpha1.Ready)
+			if c.Status != metav1.ConditionTrue || c.Message != "2 of 2 clusters resolve the zones"+want {
 				t.Errorf("%+v, want the warning %q", c, want)
 			}
 			if meta.IsStatusConditionTrue(status.Clusters[1].Conditions, v1alpha1.Warning) != (want != "") {
@@ -186,8 +190,10 @@ func TestRollbackHaltsTheRolloutUntilRetry(t *testing.T) {
 		w.start(forwarding("landscape", zone))
 		time.Sleep(time.Hour)
 		w.want("landscape", "c000=Ready c001=RolledBack c002=Pending c003=Pending c004=Pending")
+
 		s := w.get("landscape").Status
-		if c := meta.FindStatusCondition(s.Conditions, v1alpha1.Halted); s.Stage != v1alpha1.StageHalted || c.Status != metav1.ConditionTrue ||
+		c := meta.FindStatusCondition(s.Conditions, v1alpha1.Halted)
+		if s.Stage != v1alpha1.StageHalted || c.Status != metav1.ConditionTrue ||
 			!strings.Contains(c.Message, "c001 was rolled back: names stopped resolving") {
 			t.Errorf("%s, %+v", s.Stage, c)
 		}
@@ -198,6 +204,7 @@ func TestRollbackHaltsTheRolloutUntilRetry(t *testing.T) {
 		if got := len(w.actions()); got != 2 {
 			t.Errorf("%d applies, want 2: the canary and the cluster that was rolled back", got)
 		}
+
 		w.mu.Lock()
 		w.clusters["kubeconfig/dns/c001"].behavior = ""
 		w.mu.Unlock()
@@ -229,7 +236,7 @@ func TestFailingClusterDoesNotBlockOthers(t *testing.T) {
 				w.clusters["kubeconfig/dns/c000"].behavior = behavior // it would be the canary
 				w.start(forwarding("landscape", zone))
 				time.Sleep(10 * time.Minute)
-				others := func(has string) {
+				wantOthersReady := func(has string) {
 					t.Helper()
 					w.want("landscape", "c000="+string(c.state)+" c001=Ready c002=Ready")
 					s := w.get("landscape").Status
@@ -238,20 +245,23 @@ func TestFailingClusterDoesNotBlockOthers(t *testing.T) {
 						!strings.Contains(ready.Message, "2 of 3 clusters resolve the zones; kubeconfig/dns/c000 is "+string(c.state)) {
 						t.Errorf("Ready is %+v", ready)
 					}
-					if !slices.ContainsFunc(s.Clusters[0].Conditions, func(is metav1.Condition) bool { return strings.Contains(is.Message, c.reason) }) {
+					hasReason := func(is metav1.Condition) bool { return strings.Contains(is.Message, c.reason) }
+					if !slices.ContainsFunc(s.Clusters[0].Conditions, hasReason) {
 						t.Errorf("no condition contains %q: %+v", c.reason, s.Clusters[0].Conditions)
 					}
 					if contents := w.contents(); contents != "c001="+has+" c002="+has {
 						t.Errorf("the clusters have %s, want %s in the others", contents, has)
 					}
 				}
-				others(zone + ">10.0.0.53")
+
+				wantOthersReady(zone + ">10.0.0.53")
 				w.restart()
 				time.Sleep(time.Minute)
-				others(zone + ">10.0.0.53")
+				wantOthersReady(zone + ">10.0.0.53")
+
 				w.change("landscape", func(f *v1alpha1.DNSForwarding) { f.Spec.Rules[0].Upstreams[0] = "10.9.9.9" })
 				time.Sleep(10 * time.Minute)
-				others(zone + ">10.9.9.9")
+				wantOthersReady(zone + ">10.9.9.9")
 				w.mu.Lock()
 				w.clusters["kubeconfig/dns/c000"].behavior = ""
 				w.mu.Unlock()
@@ -305,7 +315,8 @@ func TestExpiredCredentialsAreReportedUntilRenewed(t *testing.T) {
 		w := newFixture(t, numbered(2)...)
 		s := w.clusters["kubeconfig/dns/c000"]
 		good := s.Config
-		s.Config, s.Err = nil, &fleet.Unusable{Reason: fleet.Expired, Text: "valid until yesterday"}
+		s.Config = nil
+		s.Err = &fleet.Unusable{Reason: fleet.Expired, Text: "valid until yesterday"}
 		w.start(forwarding("landscape", zone))
 		time.Sleep(5 * time.Minute)
 		w.want("landscape", "c000=Unreachable c001=Ready")
@@ -335,6 +346,7 @@ func TestPlanModeShowsTheDiffAndWritesNothing(t *testing.T) {
 				t.Errorf("write permissions: %v, want %t", w.writes, want)
 			}
 		}
+
 		time.Sleep(time.Hour)
 		writes(false)
 		w.want("landscape", "c000=Planned c001=Planned")
@@ -346,6 +358,7 @@ func TestPlanModeShowsTheDiffAndWritesNothing(t *testing.T) {
 		w.change("landscape", func(f *v1alpha1.DNSForwarding) { f.Spec.Mode = v1alpha1.Apply })
 		time.Sleep(time.Second)
 		writes(true)
+
 		time.Sleep(10 * time.Minute)
 		w.want("landscape", "c000=Ready c001=Ready")
 		// Back in mode Plan, the applied rules are kept, and the diff compares the new rules with them.
@@ -357,10 +370,12 @@ func TestPlanModeShowsTheDiffAndWritesNothing(t *testing.T) {
 		time.Sleep(time.Hour)
 		writes(true) // needed to repair drift
 		w.want("landscape", "c000=Planned c001=Planned")
+
 		got := w.get("landscape").Status.Clusters[0].Diff
 		if got != "-openmcp.cluster>10.0.0.53\n+openmcp.cluster>10.9.9.9\n" || len(w.actions()) > 0 {
 			t.Errorf("%q", got)
 		}
+
 		w.change("landscape", func(f *v1alpha1.DNSForwarding) {
 			f.Spec.Rules[0].Upstreams[0] = "10.0.0.53"
 			f.Spec.Mode = v1alpha1.Apply
@@ -410,21 +425,25 @@ func TestOlderForwardingWinsAZoneConflict(t *testing.T) {
 		w.want("old", "c000=Ready c001=Ready")
 		w.want("a-young", "c000=Refused c001=Refused c002=Ready")
 		w.want("third", "c000=Ready c001=Ready c002=Ready")
+
 		s := w.get("a-young").Status
 		const wantMessage = "zone openmcp.cluster is forwarded by DNSForwarding old, which is older"
 		c := meta.FindStatusCondition(s.Clusters[0].Conditions, rollout.Conflict)
 		if c == nil || c.Status != metav1.ConditionTrue || !strings.Contains(c.Message, wantMessage) {
 			t.Errorf("Conflict is %+v", c)
 		}
-		if c := meta.FindStatusCondition(s.Conditions, v1alpha1.Accepted); c.Status != metav1.ConditionFalse ||
-			c.Reason != "ZoneTaken" || !strings.Contains(c.Message, wantMessage) {
+
+		c = meta.FindStatusCondition(s.Conditions, v1alpha1.Accepted)
+		if c.Status != metav1.ConditionFalse || c.Reason != "ZoneTaken" || !strings.Contains(c.Message, wantMessage) {
 			t.Errorf("Accepted is %+v", c)
 		}
+
 		const both = "c000=openmcp.cluster>10.0.0.53,third.example>10.0.0.53 c001=openmcp.cluster>10.0.0.53,third.example>10.0.0.53 " +
 			"c002=third.example>10.0.0.53,openmcp.cluster>10.9.9.9,young.example>10.9.9.9"
 		if got := w.contents(); got != both {
 			t.Errorf("got  %s\nwant %s", got, both)
 		}
+
 		w.delete("old")
 		time.Sleep(30 * time.Minute)
 		w.want("a-young", "c000=Ready c001=Ready c002=Ready")

@@ -102,8 +102,11 @@ func admitted(setup edittest.Setup) (map[string]v1alpha1.DNSForwardingSpec, bool
 // validations returns the result of each rule.
 func validations(spec v1alpha1.DNSForwardingSpec) []bool {
 	valid := []bool{
-		len(spec.Rules) > 0, spec.Mode == v1alpha1.Plan || spec.Mode == v1alpha1.Apply, spec.Rollout.Percent <= 100,
-		spec.Rollout.LoadGate == "Auto", spec.BaseDomain == strings.ToLower(spec.BaseDomain),
+		len(spec.Rules) > 0,
+		spec.Mode == v1alpha1.Plan || spec.Mode == v1alpha1.Apply,
+		spec.Rollout.Percent <= 100,
+		spec.Rollout.LoadGate == "Auto",
+		spec.BaseDomain == strings.ToLower(spec.BaseDomain),
 	}
 	var zones []string
 	for _, rule := range spec.Rules {

@@ -50,12 +50,19 @@ func TestEditsKeepAllProperties(t *testing.T) {
 }
 
 func isRegression(edit edittest.Edit) bool {
-	return slices.ContainsFunc([]string{
-		"landscape misspell spec.clusterSelector.matchLabels", "landscape misspell spec.clusterSelector.matchExpressions[0].values[1]",
-		"landscape remove spec.clusterSelector.matchExpressions[0].values[1]", "remove spec.externalDNS.installs[0].namespace",
-		"misspell spec.externalDNS.installs[0].clusterSelector.matchLabels", "landscape rename", "landscape recreate",
-		"shop from sibling spec.rules[0].zones[0]=lab.example", "restore [1 0]", "remove spec.externalDNS.installs[1].clusterSelector",
-	}, func(part string) bool { return strings.Contains(edit.String(), part) })
+	regressions := []string{
+		"landscape misspell spec.clusterSelector.matchLabels",
+		"landscape misspell spec.clusterSelector.matchExpressions[0].values[1]",
+		"landscape remove spec.clusterSelector.matchExpressions[0].values[1]",
+		"remove spec.externalDNS.installs[0].namespace",
+		"misspell spec.externalDNS.installs[0].clusterSelector.matchLabels",
+		"landscape rename",
+		"landscape recreate",
+		"shop from sibling spec.rules[0].zones[0]=lab.example",
+		"restore [1 0]",
+		"remove spec.externalDNS.installs[1].clusterSelector",
+	}
+	return slices.ContainsFunc(regressions, func(part string) bool { return strings.Contains(edit.String(), part) })
 }
 
 // checkEdit applies an edit to the working setup, restarts the controller, and reverts the edit.

@@ -37,9 +37,15 @@ func (w *fixture) beginCall(ctx context.Context, what string, c rollout.Cluster)
 	if what == "apply" || what == "remove" {
 		w.log = append(w.log, what+" "+c.Name)
 	}
-	behavior, applyTime, planTime := s.behavior, s.applyTime, s.planTime
+	behavior := s.behavior
+	applyTime := s.applyTime
+	planTime := s.planTime
 	w.mu.Unlock()
-	endCall := func() { w.mu.Lock(); s.busy = false; w.mu.Unlock() }
+	endCall := func() {
+		w.mu.Lock()
+		s.busy = false
+		w.mu.Unlock()
+	}
 	switch {
 	case behavior == "hang":
 		defer endCall()
@@ -87,7 +93,8 @@ func zoneOfRule(rule string) string {
 func merged(has []string, wish rollout.Wish) []string {
 	rules := zones(wish)
 	for _, old := range has {
-		if wish.Beside && !slices.ContainsFunc(rules, func(rule string) bool { return zoneOfRule(rule) == zoneOfRule(old) }) {
+		hasSameZone := func(rule string) bool { return zoneOfRule(rule) == zoneOfRule(old) }
+		if wish.Beside && !slices.ContainsFunc(rules, hasSameZone) {
 			rules = append(rules, old)
 		}
 	}
@@ -95,7 +102,8 @@ func merged(has []string, wish rollout.Wish) []string {
 }
 
 func (w *fixture) resolves(wish rollout.Wish) bool {
-	return w.served == nil || !slices.ContainsFunc(zones(wish), func(rule string) bool { return !slices.Contains(w.served, rule) })
+	isUnserved := func(rule string) bool { return !slices.Contains(w.served, rule) }
+	return w.served == nil || !slices.ContainsFunc(zones(wish), isUnserved)
 }
 
 func (w *fixture) forwarded(c rollout.Cluster) (names []string) {
@@ -109,14 +117,16 @@ func (w *fixture) forwarded(c rollout.Cluster) (names []string) {
 	return names
 }
 
+// report returns a Report with one condition for each character of statuses.
 func report(statuses string, reason string) rollout.Report {
+	statusOf := map[byte]metav1.ConditionStatus{
+		'+': metav1.ConditionTrue,
+		'-': metav1.ConditionFalse,
+		'?': metav1.ConditionUnknown,
+	}
 	r := rollout.Report{Dialect: "corefile", Replicas: 2, LoadedReplicas: 2, RTT: 1500 * time.Microsecond}
 	for i, c := range []string{"Detected", "Supported", "Validated", "Applied", "Loaded", "Resolving", "Conflict", "Degraded"} {
-		status := map[byte]metav1.ConditionStatus{
-			'+': metav1.ConditionTrue,
-			'-': metav1.ConditionFalse,
-			'?': metav1.ConditionUnknown,
-		}[statuses[i]]
+		status := statusOf[statuses[i]]
 		r.Conditions = append(r.Conditions, metav1.Condition{Type: c, Status: status, Reason: "Test", Message: reason})
 	}
 	return r
@@ -146,7 +156,8 @@ func (w *fixture) Plan(ctx context.Context, c rollout.Cluster, wish rollout.Wish
 	p := rollout.Plan{Report: report("+++-??--", "")}
 	p.Forwarded = w.forwarded(c)
 	if !slices.Equal(has, merged(has, wish)) {
-		p.Drifted, p.Diff = true, "-"+strings.Join(has, " ")+"\n+"+strings.Join(zones(wish), " ")+"\n"
+		p.Drifted = true
+		p.Diff = "-" + strings.Join(has, " ") + "\n+" + strings.Join(zones(wish), " ") + "\n"
 	}
 	return p, nil
 }
@@ -230,7 +241,8 @@ func (w *fixture) applyRules(ctx context.Context, c rollout.Cluster, wish rollou
 	if behavior == "unresolved" || !w.resolves(wish) {
 		return report("+++++---", "upstreams do not answer"), nil
 	}
-	if s.clientsFailed.Store(behavior == "clients fail"); s.clientsFailed.Load() {
+	s.clientsFailed.Store(behavior == "clients fail")
+	if s.clientsFailed.Load() {
 		return clientsFailing(), nil
 	}
 	r := report("++++++--", "")

@@ -133,7 +133,10 @@ func (w *fixture) restart() {
 		Events: controller.NewEvents(w.recorder),
 	})
 	var ended sync.WaitGroup
-	w.stop = func() { cancel(); ended.Wait() }
+	w.stop = func() {
+		cancel()
+		ended.Wait()
+	}
 	w.ctrl = c
 	ended.Go(func() { _ = c.Work(ctx) })
 	ended.Go(func() { w.manage(ctx, c) })
@@ -281,7 +284,8 @@ func (w *fixture) List(_ context.Context, _ func(fleet.Cluster) bool) fleet.List
 			c.Labels = maps.Clone(c.Labels)
 			l.Clusters[id] = c
 			rights, known := w.ctrl.Rights(c) // fleet.Fleet also calls it during a listing
-			w.rights[id], w.writes[id] = rightsText(rights, known), w.ctrl.Writes(c)
+			w.rights[id] = rightsText(rights, known)
+			w.writes[id] = w.ctrl.Writes(c)
 		}
 	}
 	return l
@@ -308,9 +312,9 @@ type recorder struct {
 func (r *recorder) Eventf(regarding, _ runtime.Object, kind, reason, _, note string, args ...any) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.events = append(
-		r.events, fmt.Sprintf("%s %s %s "+note, append([]any{regarding.(*v1alpha1.DNSForwarding).Name, kind, reason}, args...)...),
-	)
+	name := regarding.(*v1alpha1.DNSForwarding).Name
+	values := append([]any{name, kind, reason}, args...)
+	r.events = append(r.events, fmt.Sprintf("%s %s %s "+note, values...))
 }
 
 func (r *recorder) all() []string {

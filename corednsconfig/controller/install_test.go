@@ -58,13 +58,16 @@ func TestInstallStartsWithTheCanaryAndRunsOnce(t *testing.T) {
 			t.Errorf("first: %s", actions)
 		}
 		w.wantInstalls("landscape", "c000=Installing c001=Pending c002=Pending")
+
 		time.Sleep(10 * time.Minute)
 		w.wantInstalls("landscape", "c000=Installed c001=Installed c002=Installed")
-		is, want := w.helm.contents(), "c000=external-dns/external-dns c000.x; "+
+		got := w.helm.contents()
+		want := "c000=external-dns/external-dns c000.x; " +
 			"c001=external-dns/external-dns c001.x; c002=external-dns/external-dns c002.x"
-		if is != want {
-			t.Errorf("%s, want %s", is, want)
+		if got != want {
+			t.Errorf("%s, want %s", got, want)
 		}
+
 		s := w.get("landscape").Status
 		if !meta.IsStatusConditionTrue(s.Conditions, v1alpha1.ExternalDNSInstalled) || !meta.IsStatusConditionTrue(s.Conditions, v1alpha1.Ready) {
 			t.Errorf("%+v", s.Conditions)
@@ -72,12 +75,14 @@ func TestInstallStartsWithTheCanaryAndRunsOnce(t *testing.T) {
 		if !slices.Contains(w.recorder.all(), "landscape Normal ExternalDNSInstalled cluster kubeconfig/dns/c000: ") {
 			t.Errorf("%q", w.recorder.all())
 		}
+
 		w.helm.actions()
 		version := w.get("landscape").ResourceVersion
 		time.Sleep(30 * time.Minute)
 		if actions := w.helm.actions(); actions != "" || w.get("landscape").ResourceVersion != version {
 			t.Errorf("unexpected writes after the rollout: %s", actions)
 		}
+
 		// A restarted controller installs nothing again.
 		w.restart()
 		time.Sleep(time.Minute)
@@ -108,6 +113,7 @@ func TestBadInstallStopsAtTheCanary(t *testing.T) {
 		if has := w.contents(); strings.Count(has, "10.0.0.54") != 3 {
 			t.Errorf("the forwarding rules did not reach all clusters: %s", has)
 		}
+
 		// The rollout resumes when the canary recovers.
 		w.helm.set("c000", "")
 		time.Sleep(20 * time.Minute)
@@ -123,16 +129,16 @@ func TestFailingInstallBlocksNeitherForwardingNorOtherClusters(t *testing.T) {
 				w.start(withExternalDNS(forwarding("landscape", zone), "x"))
 				w.helm.set("c003", behavior)
 				time.Sleep(50 * time.Minute)
-				if is := w.installs("landscape"); !strings.HasPrefix(is, "c000=Installed c001=Installed c002=Installed c003=") ||
-					strings.HasSuffix(is, "c003=Installed") {
-					t.Error(is)
+				got := w.installs("landscape")
+				if !strings.HasPrefix(got, "c000=Installed c001=Installed c002=Installed c003=") || strings.HasSuffix(got, "c003=Installed") {
+					t.Error(got)
 				}
 				w.want("landscape", "c000=Ready c001=Ready c002=Ready c003=Ready")
 				// Other clusters are uninstalled while this one still fails.
 				w.change("landscape", func(f *v1alpha1.DNSForwarding) { selectOnly(f, "c003") })
 				time.Sleep(5 * time.Minute)
-				if is := w.helm.contents(); is != "" {
-					t.Errorf("left: %s", is)
+				if got := w.helm.contents(); got != "" {
+					t.Errorf("left: %s", got)
 				}
 			})
 		})
@@ -166,8 +172,8 @@ func TestUnspecifiedReleaseIsDrainedAndUninstalled(t *testing.T) {
 				time.Sleep(5 * time.Minute)
 				actions := strings.Split(w.helm.actions(), "; ")
 				slices.Sort(actions)
-				if got := strings.Join(actions, "; "); got != "Drained c000; Drained c001; Uninstalled c000; Uninstalled c001" ||
-					w.helm.contents() != "" {
+				got := strings.Join(actions, "; ")
+				if got != "Drained c000; Drained c001; Uninstalled c000; Uninstalled c001" || w.helm.contents() != "" {
 					t.Errorf("%s, left %s", got, w.helm.contents())
 				}
 				if change == nil {
@@ -196,8 +202,8 @@ func TestNamespaceChangeDrainsAndReinstalls(t *testing.T) {
 		w.helm.actions()
 		w.change("landscape", func(f *v1alpha1.DNSForwarding) { f.Spec.ExternalDNS.Installs[0].Namespace = "dns" })
 		time.Sleep(5 * time.Minute)
-		if actions := w.helm.actions(); actions != "Drained c000; Uninstalled c000; Installed c000" ||
-			w.helm.contents() != "c000=dns/external-dns x" {
+		actions := w.helm.actions()
+		if actions != "Drained c000; Uninstalled c000; Installed c000" || w.helm.contents() != "c000=dns/external-dns x" {
 			t.Errorf("%s: %s", actions, w.helm.contents())
 		}
 		w.wantInstalls("landscape", "c000=Installed")
@@ -221,15 +227,20 @@ func TestPlanModeInstallsNothing(t *testing.T) {
 		if actions := w.helm.actions(); actions != "" || meta.IsStatusConditionTrue(s.Conditions, v1alpha1.ExternalDNSInstalled) {
 			t.Errorf("%s: %+v", actions, s.Conditions)
 		}
+
 		w.change("landscape", func(f *v1alpha1.DNSForwarding) { f.Spec.Mode = v1alpha1.Apply })
 		time.Sleep(10 * time.Minute)
 		w.wantInstalls("landscape", "c000=Installed c001=Installed")
 		if c := w.get("landscape").Status.Clusters[0]; c.InstallDiff != "" {
 			t.Errorf("%+v", c)
 		}
+
 		// Back in mode Plan, the release is kept even if it is no longer specified.
 		w.helm.actions()
-		w.change("landscape", func(f *v1alpha1.DNSForwarding) { f.Spec.Mode = v1alpha1.Plan; f.Spec.ExternalDNS = nil })
+		w.change("landscape", func(f *v1alpha1.DNSForwarding) {
+			f.Spec.Mode = v1alpha1.Plan
+			f.Spec.ExternalDNS = nil
+		})
 		time.Sleep(10 * time.Minute)
 		if actions := w.helm.actions(); actions != "" {
 			t.Error(actions)
@@ -254,8 +265,8 @@ func TestOnlyOneForwardingInstallsInACluster(t *testing.T) {
 		w.change("young", func(f *v1alpha1.DNSForwarding) { f.Spec.ExternalDNS = nil })
 		time.Sleep(5 * time.Minute)
 		w.wantInstalls("old", "c000=Installed")
-		if is := w.helm.contents(); is != "c000=external-dns/external-dns old" {
-			t.Error(is)
+		if got := w.helm.contents(); got != "c000=external-dns/external-dns old" {
+			t.Error(got)
 		}
 	})
 }
@@ -285,8 +296,8 @@ func TestInstallPermissionsAreKeptUntilUninstalled(t *testing.T) {
 			t.Helper()
 			w.mu.Lock()
 			defer w.mu.Unlock()
-			if is := w.rights["openmcp/x/m"]; is != want {
-				t.Errorf("%s, want %s", is, want)
+			if got := w.rights["openmcp/x/m"]; got != want {
+				t.Errorf("%s, want %s", got, want)
 			}
 		}
 		time.Sleep(5 * time.Minute)

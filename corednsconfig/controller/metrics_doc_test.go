@@ -14,7 +14,8 @@ import (
 func TestTheDocumentationHasTheseMetrics(t *testing.T) {
 	registered := metricsdoc.Registered(func(r prometheus.Registerer) { controller.NewMetrics(r) })
 	// The main program registers these, and the chart's test checks them.
-	registered["spokedns_corednsconfig_leader"], registered["spokedns_build_info"] = []string{}, []string{"version"}
+	registered["spokedns_corednsconfig_leader"] = []string{}
+	registered["spokedns_build_info"] = []string{"version"}
 	explained, _ := metricsdoc.Explained(metricsdoc.Section(t, "../../docs/metrics.md", "## corednsconfig"))
 	if diff := cmp.Diff(registered, explained); diff != "" {
 		t.Errorf("docs/metrics.md (-registered +explained):\n%s", diff)

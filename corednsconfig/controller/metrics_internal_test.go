@@ -54,10 +54,13 @@ func TestCertificateExpiryIsExportedPerCluster(t *testing.T) {
 		}
 		return out
 	}
+
 	soon, late := time.Unix(2_000_000_000, 0), time.Unix(3_000_000_000, 0)
 	clusters := map[string]fleet.Cluster{
-		"a": {ID: "a", Config: configWithCert(t, soon)}, "b": {ID: "b", Config: configWithCert(t, late)},
-		"token": {ID: "token", Config: &rest.Config{BearerToken: "x"}}, "none": {ID: "none", Err: &fleet.Unusable{Reason: fleet.NoKubeconfig}},
+		"a":      {ID: "a", Config: configWithCert(t, soon)},
+		"b":      {ID: "b", Config: configWithCert(t, late)},
+		"token":  {ID: "token", Config: &rest.Config{BearerToken: "x"}},
+		"none":   {ID: "none", Err: &fleet.Unusable{Reason: fleet.NoKubeconfig}},
 		"broken": {ID: "broken", Config: &rest.Config{TLSClientConfig: rest.TLSClientConfig{CertData: []byte("no PEM")}}},
 	}
 	m.setCertificateExpiry(fleet.Listing{Clusters: clusters})
@@ -65,11 +68,13 @@ func TestCertificateExpiryIsExportedPerCluster(t *testing.T) {
 	if diff := cmp.Diff(both, shown()); diff != "" {
 		t.Errorf("want -, got +:\n%s", diff)
 	}
+
 	delete(clusters, "b")
 	m.setCertificateExpiry(fleet.Listing{Clusters: clusters, Failed: map[v1alpha1.Source]error{v1alpha1.Local: errors.New("x")}})
 	if diff := cmp.Diff(both, shown()); diff != "" {
 		t.Errorf("a source could not be listed: want -, got +:\n%s", diff)
 	}
+
 	m.setCertificateExpiry(fleet.Listing{Clusters: clusters})
 	if diff := cmp.Diff(map[string]float64{"a": 2e9}, shown()); diff != "" {
 		t.Errorf("a cluster is gone: want -, got +:\n%s", diff)

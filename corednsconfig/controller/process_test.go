@@ -33,6 +33,7 @@ func TestNoClusterIsChangedBeforeTheStatusIsWritten(t *testing.T) {
 		if actions := w.actions(); len(actions) > 0 {
 			t.Errorf("%v", actions)
 		}
+
 		w.mu.Lock()
 		broken = false
 		w.mu.Unlock()
@@ -52,7 +53,10 @@ func TestRolloutResumesAfterARestart(t *testing.T) {
 				w.restart()
 				time.Sleep(20 * time.Second)
 				// No cluster of the next step may start before the current step has finished.
-				if again := len(w.actions()); configured < started && (started <= 1 && again > 1 || started <= 3 && again > 2) {
+				again := len(w.actions())
+				exceedsCanary := started <= 1 && again > 1
+				exceedsPart := started <= 3 && again > 2
+				if configured < started && (exceedsCanary || exceedsPart) {
 					t.Errorf("%d were started before, of which %d had finished, and %d after", started, configured, again)
 				}
 				time.Sleep(20 * time.Minute)
@@ -101,6 +105,7 @@ func TestHangingClusterDoesNotDelayOthers(t *testing.T) {
 		})
 		return d
 	}
+
 	alone, beside := took(""), took("hang")
 	t.Logf("200 clusters, an Apply takes 1 min in each, 50 at a time: %s; beside a hung one: %s", alone, beside)
 	if beside > alone+10*time.Second {

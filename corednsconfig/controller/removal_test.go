@@ -29,15 +29,19 @@ func TestDeletionRemovesTheAnnotationBeforeTheRules(t *testing.T) {
 		if diff := cmp.Diff(want, w.actions()); diff != "" {
 			t.Errorf("-want +got\n%s", diff)
 		}
+
 		w.delete("landscape")
 		time.Sleep(time.Minute)
 		var gone v1alpha1.DNSForwarding
 		if err := w.api.Get(t.Context(), client.ObjectKey{Name: "landscape"}, &gone); !apierrors.IsNotFound(err) {
 			t.Errorf("%v, want it gone", err)
 		}
+
 		actions := w.actions()
 		for _, id := range []string{"openmcp/x/a", "openmcp/x/b"} {
-			if a, r := slices.Index(actions, "annotate "+id), slices.Index(actions, "remove "+id); a < 0 || r < a {
+			annotatedAt := slices.Index(actions, "annotate "+id)
+			removedAt := slices.Index(actions, "remove "+id)
+			if annotatedAt < 0 || removedAt < annotatedAt {
 				t.Errorf("%v, want the annotation of %s removed before its zones", actions, id)
 			}
 		}
@@ -79,7 +83,8 @@ func TestDeletionOrphansUnreachableClustersAfterATimeout(t *testing.T) {
 		"gone":  func(w *fixture) { delete(w.clusters, "kubeconfig/dns/c001") },
 		"expired": func(w *fixture) {
 			s := w.clusters["kubeconfig/dns/c001"]
-			s.Config, s.Err = nil, &fleet.Unusable{Reason: fleet.Expired, Text: "old"}
+			s.Config = nil
+			s.Err = &fleet.Unusable{Reason: fleet.Expired, Text: "old"}
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

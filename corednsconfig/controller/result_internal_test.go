@@ -24,6 +24,7 @@ func TestReasonOfClassifiesHTTPClientErrors(t *testing.T) {
 		}
 		return err
 	}
+
 	silent, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

@@ -96,6 +96,7 @@ func TestContributionsAreMergedWithEachZoneOnce(t *testing.T) {
 	if got.Attempt != "again" || got.Gate != rollout.GateAuto {
 		t.Errorf("attempt %q, gate %q", got.Attempt, got.Gate)
 	}
+
 	logged := rule("10.0.0.1", "a.example")
 	logged.Log = true
 	if got := wish([]contribution{{revision: revision("", logged)}}); !got.Forwards[0].Log {
@@ -140,20 +141,21 @@ func TestBaseDomain(t *testing.T) {
 }
 
 func TestOnlyRulesAndRetryChangeTheRevision(t *testing.T) {
-	f := func(change func(*v1alpha1.DNSForwarding)) string {
+	revisionAfter := func(change func(*v1alpha1.DNSForwarding)) string {
 		f := &v1alpha1.DNSForwarding{Spec: v1alpha1.DNSForwardingSpec{
 			Rules: []v1alpha1.Rule{{Zones: []v1alpha1.Zone{"a.example"}, Upstreams: []v1alpha1.Upstream{"10.0.0.1"}}},
 		}}
 		change(f)
 		return revisionOf(f).Name
 	}
-	base := f(func(*v1alpha1.DNSForwarding) {})
+
+	base := revisionAfter(func(*v1alpha1.DNSForwarding) {})
 	for name, change := range map[string]func(*v1alpha1.DNSForwarding){
 		"mode":   func(f *v1alpha1.DNSForwarding) { f.Spec.Mode = v1alpha1.Apply },
 		"label":  func(f *v1alpha1.DNSForwarding) { f.Labels = map[string]string{"a": "b"} },
 		"probes": func(f *v1alpha1.DNSForwarding) { f.Spec.Probes = []v1alpha1.Domain{"a.example"} },
 	} {
-		if f(change) != base {
+		if revisionAfter(change) != base {
 			t.Errorf("%s makes another revision", name)
 		}
 	}
@@ -162,7 +164,7 @@ func TestOnlyRulesAndRetryChangeTheRevision(t *testing.T) {
 		"upstream": func(f *v1alpha1.DNSForwarding) { f.Spec.Rules[0].Upstreams[0] = "10.0.0.2" },
 		"retry":    func(f *v1alpha1.DNSForwarding) { f.Annotations = map[string]string{v1alpha1.RetryAnnotation: "x"} },
 	} {
-		if f(change) == base {
+		if revisionAfter(change) == base {
 			t.Errorf("%s makes no other revision", name)
 		}
 	}

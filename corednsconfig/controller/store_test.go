@@ -27,7 +27,8 @@ func (s *store) sync(specs map[string]v1alpha1.DNSForwardingSpec) (complete bool
 	defer s.mu.Unlock()
 	complete = true
 	for name, spec := range specs {
-		switch f := s.objects[name]; {
+		f := s.objects[name]
+		switch {
 		case f == nil:
 			s.created++
 			f = forwarding(name)

@@ -74,9 +74,11 @@ func TestKstatusIsNotCurrentForAnOutdatedStatus(t *testing.T) {
 			for w.kstatus("landscape").Status != status.CurrentStatus {
 				time.Sleep(time.Second)
 			}
-			got, want := w.contents(), "c000=openmcp.cluster>10.9.9.9 c001=openmcp.cluster>10.9.9.9"
+			got := w.contents()
+			want := "c000=openmcp.cluster>10.9.9.9 c001=openmcp.cluster>10.9.9.9"
 			if mode == v1alpha1.Plan {
-				got, want = w.get("landscape").Status.Clusters[1].Diff, "-\n+openmcp.cluster>10.9.9.9\n"
+				got = w.get("landscape").Status.Clusters[1].Diff
+				want = "-\n+openmcp.cluster>10.9.9.9\n"
 			}
 			if got != want {
 				t.Errorf("%s is reported as current with %q, want %q", mode, got, want)

@@ -33,36 +33,38 @@ func TestNext(t *testing.T) {
 		done   = v1alpha1.StageDone
 		halted = v1alpha1.StageHalted
 	)
+	defaults := controller.Steps{Canary: 1, Percent: 10}
+
 	for name, c := range map[string]struct {
 		steps    controller.Steps
 		clusters string // w waiting, b blocked, s skipped, u under way, g good, n unproven, r rolled back
 		stage    v1alpha1.Stage
 		next     []int
 	}{
-		"none":                           {controller.Steps{Canary: 1, Percent: 10}, "", done, nil},
-		"one":                            {controller.Steps{Canary: 1, Percent: 10}, "w", canary, []int{0}},
-		"the first is the canary":        {controller.Steps{Canary: 1, Percent: 10}, "wwww", canary, []int{0}},
-		"a blocked cluster is skipped":   {controller.Steps{Canary: 1, Percent: 10}, "bwww", canary, []int{1}},
-		"while it is under way":          {controller.Steps{Canary: 1, Percent: 10}, "uwww", canary, nil},
-		"a refused canary is replaced":   {controller.Steps{Canary: 1, Percent: 10}, "swww", canary, []int{1}},
-		"an unresolved canary blocks":    {controller.Steps{Canary: 1, Percent: 10}, "nwww", canary, nil},
-		"good: a tenth, at least one":    {controller.Steps{Canary: 1, Percent: 10}, "gwww", part, []int{1}},
-		"a tenth of 20":                  {controller.Steps{Canary: 1, Percent: 10}, "gwwwwwwwwwwwwwwwwwww", part, []int{1, 2}},
-		"a tenth of 21, rounded up":      {controller.Steps{Canary: 1, Percent: 10}, "gwwwwwwwwwwwwwwwwwwww", part, []int{1, 2, 3}},
-		"the tenth under way":            {controller.Steps{Canary: 1, Percent: 10}, "gugwwwwwwwwwwwwwwwwww"[:20], part, nil},
-		"the rest":                       {controller.Steps{Canary: 1, Percent: 10}, "ggwww", rest, []int{2, 3, 4}},
+		"none":                           {defaults, "", done, nil},
+		"one":                            {defaults, "w", canary, []int{0}},
+		"the first is the canary":        {defaults, "wwww", canary, []int{0}},
+		"a blocked cluster is skipped":   {defaults, "bwww", canary, []int{1}},
+		"while it is under way":          {defaults, "uwww", canary, nil},
+		"a refused canary is replaced":   {defaults, "swww", canary, []int{1}},
+		"an unresolved canary blocks":    {defaults, "nwww", canary, nil},
+		"good: a tenth, at least one":    {defaults, "gwww", part, []int{1}},
+		"a tenth of 20":                  {defaults, "gwwwwwwwwwwwwwwwwwww", part, []int{1, 2}},
+		"a tenth of 21, rounded up":      {defaults, "gwwwwwwwwwwwwwwwwwwww", part, []int{1, 2, 3}},
+		"the tenth under way":            {defaults, "gugwwwwwwwwwwwwwwwwww"[:20], part, nil},
+		"the rest":                       {defaults, "ggwww", rest, []int{2, 3, 4}},
 		"one of three does not resolve":  {controller.Steps{Canary: 1, Percent: 40}, "ggnww", rest, []int{3, 4}},
 		"half do not resolve":            {controller.Steps{Canary: 1, Percent: 20}, "gnwww", part, nil},
 		"most of the rest do not":        {controller.Steps{Canary: 1, Percent: 20}, "ggnnnw", rest, nil},
-		"the rest, with a newcomer":      {controller.Steps{Canary: 1, Percent: 10}, "gggggw", rest, []int{5}},
-		"done":                           {controller.Steps{Canary: 1, Percent: 10}, "ggggsbg", done, nil},
-		"rolled back":                    {controller.Steps{Canary: 1, Percent: 10}, "gggrwww", halted, nil},
-		"rolled back at the canary":      {controller.Steps{Canary: 1, Percent: 10}, "rwww", halted, nil},
+		"the rest, with a newcomer":      {defaults, "gggggw", rest, []int{5}},
+		"done":                           {defaults, "ggggsbg", done, nil},
+		"rolled back":                    {defaults, "gggrwww", halted, nil},
+		"rolled back at the canary":      {defaults, "rwww", halted, nil},
 		"several canaries":               {controller.Steps{Canary: 3, Percent: 10}, "wwwww", canary, []int{0, 1, 2}},
 		"more canaries than clusters":    {controller.Steps{Canary: 9, Percent: 10}, "wwb", canary, []int{0, 1}},
 		"several canaries, one refused":  {controller.Steps{Canary: 3, Percent: 10}, "gswuww", canary, []int{2}},
 		"all at once after the canary":   {controller.Steps{Canary: 1, Percent: 100}, "gwww", part, []int{1, 2, 3}},
-		"everything blocked":             {controller.Steps{Canary: 1, Percent: 10}, "bbss", done, nil},
+		"everything blocked":             {defaults, "bbss", done, nil},
 		"two of three canaries are good": {controller.Steps{Canary: 3, Percent: 34}, "ggnwww", part, []int{3, 4, 5}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -117,9 +119,9 @@ func check(t *rapid.T, clusters []controller.Outcome, s controller.Steps, stage 
 	for _, o := range clusters {
 		count[o]++
 	}
-	again, same := controller.Next(clusters, s)
-	if diff := cmp.Diff(next, same); diff != "" || again != stage {
-		t.Fatalf("two calls returned %s %v and %s %v", stage, next, again, same)
+	stageAgain, nextAgain := controller.Next(clusters, s)
+	if diff := cmp.Diff(next, nextAgain); diff != "" || stageAgain != stage {
+		t.Fatalf("two calls returned %s %v and %s %v", stage, next, stageAgain, nextAgain)
 	}
 	if !slices.IsSorted(next) || len(slices.Compact(slices.Clone(next))) != len(next) {
 		t.Fatalf("not each once and in order: %v", next)
@@ -132,6 +134,7 @@ func check(t *rapid.T, clusters []controller.Outcome, s controller.Steps, stage 
 	if count[controller.RolledBack] > 0 && (len(next) > 0 || stage != v1alpha1.StageHalted) {
 		t.Fatalf("after a rollback %v are selected, at %s", next, stage)
 	}
+
 	if len(next) == 0 {
 		return
 	}
