@@ -33,6 +33,7 @@ func TestCheckFindsEveryFault(t *testing.T) {
 			if m == nil {
 				t.Fatalf("first line %q does not match %s", first, header)
 			}
+
 			line, err := strconv.Atoi(m[2])
 			if err != nil {
 				t.Fatal(err)
@@ -76,6 +77,7 @@ func TestCheckAcceptsDistributions(t *testing.T) {
 			if err := corefile.Check(src, process, rules); err != nil {
 				t.Fatalf("without our block: %v", err)
 			}
+
 			file, err := corefile.Parse(src, process)
 			if err != nil {
 				t.Fatal(err)
@@ -113,6 +115,7 @@ func TestDuplicatesNameBothFiles(t *testing.T) {
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("-want +got\n%s", diff)
 	}
+
 	process.Imports["/etc/coredns/custom/c.server"] = []byte("\n(common) {\n    errors\n}\n")
 	_, err := corefile.Parse([]byte("(common) {\n    log\n}\nimport custom/c.server\n"), process)
 	if want := `/etc/coredns/custom/c.server:2: snippet "common" is declared at Corefile:1 already`; err == nil || err.Error() != want {

@@ -62,7 +62,8 @@ func chooseSite(choice byte) corefile.Site {
 	if choice&2 != 0 {
 		site.Bind = []string{"169.254.20.10", "{$POD_IP}"}
 	}
-	site.Version = []corefile.Version{{}, {Major: 1, Minor: 6, Patch: 7}, {Major: 1, Minor: 9, Patch: 3}, {Major: 1, Minor: 15}}[choice>>2&3]
+	versions := []corefile.Version{{}, {Major: 1, Minor: 6, Patch: 7}, {Major: 1, Minor: 9, Patch: 3}, {Major: 1, Minor: 15}}
+	site.Version = versions[choice>>2&3]
 	return site
 }
 
@@ -73,7 +74,9 @@ func FuzzEdit(f *testing.F) {
 		f.Add(src, byte(1+i%7), byte(i), byte(i*3))
 	}
 	f.Fuzz(func(t *testing.T, src []byte, first, second, siteChoice byte) {
-		one, other, site := chooseForwards(first), chooseForwards(second), chooseSite(siteChoice)
+		one := chooseForwards(first)
+		other := chooseForwards(second)
+		site := chooseSite(siteChoice)
 		edited, err := corefile.Edit(src, one, site)
 		if err != nil {
 			checkFaults(t, err)
@@ -85,12 +88,14 @@ func FuzzEdit(f *testing.F) {
 		if again := mustEdit(t, edited, one, site); !bytes.Equal(again, edited) {
 			t.Fatalf("a second Edit changes the file: %s", cmp.Diff(string(edited), string(again)))
 		}
+
 		if bare, err := corefile.Edit(src, nil, site); err != nil || !bytes.Equal(bare, src) {
 			return // src already has a block of ours
 		}
 		if back := mustEdit(t, edited, nil, site); !bytes.Equal(back, src) {
 			t.Fatalf("the file without our blocks differs from the original: %s", cmp.Diff(string(src), string(back)))
 		}
+
 		changed, err := corefile.Edit(edited, other, chooseSite(siteChoice^0xff))
 		if err != nil {
 			checkFaults(t, err)

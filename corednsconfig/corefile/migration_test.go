@@ -19,6 +19,7 @@ func TestOurBlockSurvivesMigration(t *testing.T) {
 	if len(versions) < 40 {
 		t.Fatalf("corefile-migration knows %d releases, want at least 40", len(versions))
 	}
+
 	src := corpus(t)["kubeadm-1.17"]
 	want := []corefile.Forward{forward("openmcp.test", "10.0.0.1", "10.0.0.2"), forward("b.example", "10.0.0.3")}
 	pairs := 0
@@ -26,7 +27,9 @@ func TestOurBlockSurvivesMigration(t *testing.T) {
 		site := corefile.Site{Port: 53, Prometheus: ":9153", Version: version(t, old)}
 		edited := mustEdit(t, src, want, site)
 		for j, next := range versions[i+1:] {
-			if j > 0 && i+1+j < len(versions)-1 {
+			isNext := j == 0
+			isLast := i+1+j == len(versions)-1
+			if !isNext && !isLast {
 				continue // only to the next and the last version
 			}
 			pairs++
@@ -53,7 +56,8 @@ func TestOurBlockSurvivesMigration(t *testing.T) {
 			if !slices.Equal(ours, []string{"dns://b.example.:53", "dns://openmcp.test.:53"}) || len(all) != 3 {
 				t.Fatalf("%s to %s: our blocks are %v among %v\n%s", old, next, ours, all, adopted)
 			}
-			for _, fault := range corefile.Faults(corefile.Check(adopted, corefile.Process{}, corefile.Rules{Want: want, Site: site})) {
+			faults := corefile.Faults(corefile.Check(adopted, corefile.Process{}, corefile.Rules{Want: want, Site: site}))
+			for _, fault := range faults {
 				if fault.Ours {
 					t.Fatalf("%s to %s: %v\n%s", old, next, fault, adopted)
 				}

@@ -30,6 +30,7 @@ func TestFaultsOfOwnBlocks(t *testing.T) {
 	bound := site
 	bound.Bind = []string{"127.0.0.1"}
 	ours := string(mustEdit(t, []byte(plain), want, site))
+
 	for name, c := range map[string]struct {
 		src     string
 		want    []corefile.Forward
@@ -114,18 +115,69 @@ func TestEditErrors(t *testing.T) {
 		reason corefile.Reason
 		line   int
 	}{
-		"a zone of the user's": {plain + "openmcp.test:53 {\n    forward . 10.9.9.9\n}\n", want, site, corefile.UserZone, 8},
-		"a zone of the user's without port": {"dns://OPENMCP.test. corp.example {\n    forward . 10.9.9.9\n}\n" + plain, want, site,
-			corefile.UserZone, 1},
-		"the cluster's domain":           {plain, []corefile.Forward{forward("cluster.local", "10.0.0.1")}, site, corefile.ClusterDomain, 1},
-		"below the cluster's domain":     {plain, []corefile.Forward{forward("x.cluster.local", "10.0.0.1")}, site, corefile.ClusterDomain, 1},
-		"above the cluster's domain":     {plain, []corefile.Forward{forward("local", "10.0.0.1")}, site, corefile.ClusterDomain, 1},
-		"a malformed file":               {plain + "corp.example {\n    whoami\n", want, site, corefile.Syntax, 9},
-		"a malformed file, no rules":     {plain + "corp.example {\n    whoami\n", nil, site, corefile.Syntax, 9},
-		"an altered block, no rules":     {altered, nil, site, corefile.Altered, 9},
-		"an altered block, another zone": {altered, []corefile.Forward{forward("else.test", "10.0.0.1")}, site, corefile.Altered, 9},
-		"no port":                        {plain, want, corefile.Site{}, corefile.Port, 0},
-		"an impossible bind":             {plain, want, corefile.Site{Port: 53, Bind: []string{"a b"}}, corefile.Bind, 0},
+		"a zone of the user's": {
+			src:    plain + "openmcp.test:53 {\n    forward . 10.9.9.9\n}\n",
+			want:   want,
+			site:   site,
+			reason: corefile.UserZone,
+			line:   8,
+		},
+		"a zone of the user's without port": {
+			src:    "dns://OPENMCP.test. corp.example {\n    forward . 10.9.9.9\n}\n" + plain,
+			want:   want,
+			site:   site,
+			reason: corefile.UserZone,
+			line:   1,
+		},
+		"the cluster's domain": {
+			src:    plain,
+			want:   []corefile.Forward{forward("cluster.local", "10.0.0.1")},
+			site:   site,
+			reason: corefile.ClusterDomain,
+			line:   1,
+		},
+		"below the cluster's domain": {
+			src:    plain,
+			want:   []corefile.Forward{forward("x.cluster.local", "10.0.0.1")},
+			site:   site,
+			reason: corefile.ClusterDomain,
+			line:   1,
+		},
+		"above the cluster's domain": {
+			src:    plain,
+			want:   []corefile.Forward{forward("local", "10.0.0.1")},
+			site:   site,
+			reason: corefile.ClusterDomain,
+			line:   1,
+		},
+		"a malformed file": {
+			src:    plain + "corp.example {\n    whoami\n",
+			want:   want,
+			site:   site,
+			reason: corefile.Syntax,
+			line:   9,
+		},
+		"a malformed file, no rules": {
+			src:    plain + "corp.example {\n    whoami\n",
+			site:   site,
+			reason: corefile.Syntax,
+			line:   9,
+		},
+		"an altered block, no rules": {src: altered, site: site, reason: corefile.Altered, line: 9},
+		"an altered block, another zone": {
+			src:    altered,
+			want:   []corefile.Forward{forward("else.test", "10.0.0.1")},
+			site:   site,
+			reason: corefile.Altered,
+			line:   9,
+		},
+		"no port": {src: plain, want: want, site: corefile.Site{}, reason: corefile.Port},
+		"an impossible bind": {
+			src:    plain,
+			want:   want,
+			site:   corefile.Site{Port: 53, Bind: []string{"a b"}},
+			reason: corefile.Bind,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			out, err := corefile.Edit([]byte(c.src), c.want, c.site)
@@ -163,6 +215,7 @@ func TestEditRepairsOurBlocks(t *testing.T) {
 			}
 		})
 	}
+
 	indented := strings.ReplaceAll(strings.ReplaceAll(correct, "    ", "\t"), "forward . 10.0.0.1 {", "forward   .\t10.0.0.1 { # here")
 	if got := string(mustEdit(t, []byte(indented), want, site)); got != indented {
 		t.Errorf("a correct block was written again:\n%s", cmp.Diff(indented, got))

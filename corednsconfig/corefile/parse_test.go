@@ -80,12 +80,9 @@ func TestSiteWithVariables(t *testing.T) {
 	if _, err := parse(t, src, corefile.Process{}).Site(); reason(err) != corefile.NoDefault {
 		t.Errorf("with an unknown port: %v, want NoDefault", err)
 	}
-	file := parse(
-		t, src,
-		corefile.Process{
-			Env: map[string]string{"DNS_PORT": "1053", "POD_IP": "10.0.0.7", "CLUSTER_DOMAIN": "k8s.internal", "UPSTREAM": "10.0.0.2"},
-		},
-	)
+
+	env := map[string]string{"DNS_PORT": "1053", "POD_IP": "10.0.0.7", "CLUSTER_DOMAIN": "k8s.internal", "UPSTREAM": "10.0.0.2"}
+	file := parse(t, src, corefile.Process{Env: env})
 	site, err := file.Site()
 	if err != nil {
 		t.Fatal(err)
@@ -105,6 +102,7 @@ func TestSiteWithVariables(t *testing.T) {
 	if algorithm, _, err := file.Hash(version(t, "1.8.6")); algorithm != "md5" || err != nil {
 		t.Errorf("CoreDNS 1.8.6 reports %s (%v), want md5", algorithm, err)
 	}
+
 	except := ".:53 {\n    bind lo {\n        except 127.0.0.1\n    }\n    whoami\n}\n"
 	if _, err := parse(t, except, corefile.Process{}).Site(); reason(err) != corefile.Bind {
 		t.Errorf("a bind with an exception: %v, want Bind", err)
@@ -187,7 +185,8 @@ func TestParseVersion(t *testing.T) {
 		"1.12": "", "latest": "", "": "", "1.12.1x": "", "sha256:0123": "",
 	} {
 		v, err := corefile.ParseVersion(text)
-		if (err == nil) != (want != "") || err == nil && v.String() != want {
+		isWrongVersion := err == nil && v.String() != want
+		if (err == nil) != (want != "") || isWrongVersion {
 			t.Errorf("ParseVersion(%q) is %v (%v), want %q", text, v, err, want)
 		}
 	}

@@ -77,13 +77,11 @@ func (l *layout) file() []byte {
 			l.b.WriteString(l.pick("import", "import custom/*.server", "import /etc/other"))
 			l.endLine()
 		default:
-			l.words(
-				l.pick(
-					"zones", ".", ".:53", "corp.example", "A.example. b.example", "a.example, b.example", "10.0.0.0/24", "tls://.", "{$ZONE}:53",
-					"dns://c.example:5353",
-				),
-				"{",
+			zones := l.pick(
+				"zones", ".", ".:53", "corp.example", "A.example. b.example", "a.example, b.example", "10.0.0.0/24", "tls://.", "{$ZONE}:53",
+				"dns://c.example:5353",
 			)
+			l.words(zones, "{")
 			l.endLine()
 			l.directives(1)
 			l.b.WriteString("}")
@@ -104,9 +102,10 @@ func (l *layout) file() []byte {
 
 func drawWant(t *rapid.T) []corefile.Forward {
 	var want []corefile.Forward
-	for i, zone := range rapid.SliceOfNDistinct(
+	zones := rapid.SliceOfNDistinct(
 		rapid.SampledFrom([]string{"openmcp.test", "z.test", "deep.z.test", "0.168.192.in-addr.arpa"}), 1, 4, rapid.ID,
-	).Draw(t, "zones") {
+	).Draw(t, "zones")
+	for i, zone := range zones {
 		addrs := rapid.SliceOfNDistinct(rapid.SampledFrom([]string{"10.0.0.1", "10.0.0.2", "2001:db8::53"}), 1, 3, rapid.ID).Draw(t, "upstreams")
 		want = append(want, forward(zone, addrs...))
 		if i > 0 && rapid.Bool().Draw(t, "share") {
@@ -179,17 +178,20 @@ func TestParseAgreesWithCoreDNS(t *testing.T) {
 			}
 			imports[path] = data
 		}
+
 		put("custom/y", []byte("log y\n"))
-		for _, name := range rapid.SliceOfDistinct(
+		overrides := rapid.SliceOfDistinct(
 			rapid.SampledFrom([]string{"custom/a.override", "custom/b.override", "custom/b-2.override", "custom/x"}), rapid.ID,
-		).Draw(rt, "overrides") {
+		).Draw(rt, "overrides")
+		for _, name := range overrides {
 			l := &layout{T: rt, eol: "\n"}
 			l.directives(1)
 			put(name, []byte(strings.ReplaceAll(l.b.String(), "import custom/*.override", "import y")))
 		}
-		for _, name := range rapid.SliceOfDistinct(
+		servers := rapid.SliceOfDistinct(
 			rapid.SampledFrom([]string{"custom/a.server", "custom/b.server"}), rapid.ID,
-		).Draw(rt, "servers") {
+		).Draw(rt, "servers")
+		for _, name := range servers {
 			file := (&layout{T: rt}).file()
 			put(name, bytes.ReplaceAll(file, []byte("import custom/*.server"), []byte("import *.override")))
 		}

@@ -26,6 +26,7 @@ func TestEditsWithSideEffectsAreRejected(t *testing.T) {
 	if err := before.prove([]byte(correct), blocks, site); err != nil {
 		t.Fatalf("the correct edit is rejected: %v", err)
 	}
+
 	for name, after := range map[string]string{
 		"nothing written":           src,
 		"a word changed":            strings.Replace(correct, "9.9.9.9", "9.9.9.8", 1),

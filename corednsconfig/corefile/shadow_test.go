@@ -82,7 +82,11 @@ func TestShadowedZonesOfAnyPlugin(t *testing.T) {
 		"cache 30": "",
 	} {
 		got := shadowed(t, ".:53 {\n"+line+"\n}\n", "home.test", "1.10.in-addr.arpa")
-		if want == "" && len(got) > 0 || want != "" && (len(got) != 1 || !strings.Contains(got[0], want)) {
+		isExpected := len(got) == 0
+		if want != "" {
+			isExpected = len(got) == 1 && strings.Contains(got[0], want)
+		}
+		if !isExpected {
 			t.Errorf("%q: got %q, want %q", line, got, want)
 		}
 	}
@@ -126,8 +130,11 @@ func TestAutopathBypassesOurBlocks(t *testing.T) {
 		{".:53 {\n" + verified + "}\n", "home.test", false},
 	} {
 		got := shadowed(t, c.src, c.zone)
-		if !c.warns && len(got) > 0 ||
-			c.warns && (len(got) != 1 || !strings.HasPrefix(got[0], "Corefile:2: autopath: ") || !strings.HasSuffix(got[0], c.zone)) {
+		isExpected := len(got) == 0
+		if c.warns {
+			isExpected = len(got) == 1 && strings.HasPrefix(got[0], "Corefile:2: autopath: ") && strings.HasSuffix(got[0], c.zone)
+		}
+		if !isExpected {
 			t.Errorf("%q with %s: %q, want a warning: %t", c.src, c.zone, got, c.warns)
 		}
 	}
