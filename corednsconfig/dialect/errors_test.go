@@ -32,22 +32,44 @@ func TestInvalidForwards(t *testing.T) {
 			want   []corefile.Forward
 			reason corefile.Reason
 		}{
-			"the cluster's domain": {[]corefile.Forward{{Zones: []string{"cluster.local"}, Upstreams: to("10.200.0.53")}}, corefile.ClusterDomain},
-			"below it": {[]corefile.Forward{{Zones: []string{"x.svc.cluster.local"}, Upstreams: to("10.200.0.53")}},
-				corefile.ClusterDomain},
-			"no name": {[]corefile.Forward{{Zones: []string{"not a zone"}, Upstreams: to("10.200.0.53")}}, corefile.Zone},
+			"the cluster's domain": {
+				want:   []corefile.Forward{{Zones: []string{"cluster.local"}, Upstreams: to("10.200.0.53")}},
+				reason: corefile.ClusterDomain,
+			},
+			"below it": {
+				want:   []corefile.Forward{{Zones: []string{"x.svc.cluster.local"}, Upstreams: to("10.200.0.53")}},
+				reason: corefile.ClusterDomain,
+			},
+			"no name": {
+				want:   []corefile.Forward{{Zones: []string{"not a zone"}, Upstreams: to("10.200.0.53")}},
+				reason: corefile.Zone,
+			},
 			"twice": {
-				[]corefile.Forward{
+				want: []corefile.Forward{
 					{Zones: []string{"a.example"}, Upstreams: to("10.200.0.53")}, {Zones: []string{"A.example."}, Upstreams: to("10.200.0.54")},
 				},
-				corefile.Zone,
+				reason: corefile.Zone,
 			},
-			"no upstream":           {[]corefile.Forward{{Zones: []string{"a.example"}}}, corefile.Upstream},
-			"unspecified address":   {[]corefile.Forward{{Zones: []string{"a.example"}, Upstreams: to("0.0.0.0")}}, corefile.Upstream},
-			"the cluster's own DNS": {[]corefile.Forward{{Zones: []string{"a.example"}, Upstreams: to(service[name])}}, corefile.Loop},
-			"a pod of cluster DNS": {[]corefile.Forward{{Zones: []string{"a.example"}, Upstreams: to(d.Cluster.Pods[0].Status.PodIP)}},
-				corefile.Loop},
-			"all reverse zones": {[]corefile.Forward{{Zones: []string{"in-addr.arpa"}, Upstreams: to("10.200.0.53")}}, corefile.Zone},
+			"no upstream": {
+				want:   []corefile.Forward{{Zones: []string{"a.example"}}},
+				reason: corefile.Upstream,
+			},
+			"unspecified address": {
+				want:   []corefile.Forward{{Zones: []string{"a.example"}, Upstreams: to("0.0.0.0")}},
+				reason: corefile.Upstream,
+			},
+			"the cluster's own DNS": {
+				want:   []corefile.Forward{{Zones: []string{"a.example"}, Upstreams: to(service[name])}},
+				reason: corefile.Loop,
+			},
+			"a pod of cluster DNS": {
+				want:   []corefile.Forward{{Zones: []string{"a.example"}, Upstreams: to(d.Cluster.Pods[0].Status.PodIP)}},
+				reason: corefile.Loop,
+			},
+			"all reverse zones": {
+				want:   []corefile.Forward{{Zones: []string{"in-addr.arpa"}, Upstreams: to("10.200.0.53")}},
+				reason: corefile.Zone,
+			},
 		} {
 			change, err := d.Plan(c.want)
 			if err == nil || len(change.Edits) > 0 {
@@ -132,6 +154,7 @@ func TestErrorsInExistingTextHavePositions(t *testing.T) {
 	values := func(text string) func(*testing.T, client.Client) {
 		return func(t *testing.T, c client.Client) { setValues(t, c, func(string) string { return text }) }
 	}
+
 	for i, test := range []struct {
 		fixture string
 		bad     func(*testing.T, client.Client)
@@ -205,15 +228,18 @@ func TestCustomKeyOfSeveralWriters(t *testing.T) {
 		if change := mustPlan(t, mustDetect(t, c), openmcp()); len(change.Edits) > 0 {
 			t.Fatalf("edits, although the zones are configured:\n%s", show(change))
 		}
+
 		change := mustPlan(t, mustDetect(t, c), nil)
 		if len(change.Edits) != 1 || change.Edits[0].How != dialect.Update {
 			t.Fatalf("want one update, since an apply would leave the other writer's key:\n%s", show(change))
 		}
+
 		write(t, c, change)
 		if m := configMap(t, c, "kube-system", "coredns-custom"); m.Data["spokedns.server"] != "" || m.Data["contoso.server"] == "" {
 			t.Errorf("left: %v", m.Data)
 		}
 	})
+
 	t.Run("users have added keys to our ConfigMap", func(t *testing.T) {
 		c := cluster(t, "k3s")
 		write(t, c, mustPlan(t, mustDetect(t, c), openmcp()))
@@ -228,6 +254,7 @@ func TestCustomKeyOfSeveralWriters(t *testing.T) {
 			t.Errorf("left: data %v, annotations %v: want the users' key and nothing of ours", m.Data, m.Annotations)
 		}
 	})
+
 	t.Run("users have written text into our key", func(t *testing.T) {
 		c := cluster(t, "aks")
 		m := configMap(t, c, "kube-system", "coredns-custom")
@@ -286,7 +313,8 @@ func TestStubDomainsThatKubeDNSIgnores(t *testing.T) {
 	if err := c.Update(context.Background(), m); err != nil {
 		t.Fatal(err)
 	}
-	if change = mustPlan(t, mustDetect(t, c), openmcp()); len(change.Edits) != 1 || len(change.Doubts) != 4 ||
+	change = mustPlan(t, mustDetect(t, c), openmcp())
+	if len(change.Edits) != 1 || len(change.Doubts) != 4 ||
 		!strings.Contains(change.Doubts[1], `stubDomains:3: zone "my_lab.example": must be lower-case letters`) {
 		t.Errorf("doubts %q", change.Doubts)
 	}

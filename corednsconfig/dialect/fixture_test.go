@@ -27,7 +27,8 @@ func cluster(t *testing.T, name string) client.Client {
 	}
 	defer file.Close()
 	var objects []client.Object
-	for d := yaml.NewYAMLOrJSONDecoder(file, 1<<16); ; {
+	d := yaml.NewYAMLOrJSONDecoder(file, 1<<16)
+	for {
 		var u unstructured.Unstructured
 		err := d.Decode(&u.Object)
 		if errors.Is(err, io.EOF) {

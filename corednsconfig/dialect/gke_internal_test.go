@@ -16,14 +16,32 @@ func TestGKEMark(t *testing.T) {
 		annotations      map[string]string
 		want             string // "": none
 	}{
-		"image of the old registry": {"gke.gcr.io/coredns:v1.13.1-gke.3", "coredns", nil, "image gke.gcr.io/"},
-		"image of a region's registry": {"us-central1-artifactregistry.gcr.io/gke-release/gke-release/coredns:v1.13.1-gke.3@sha256:01",
-			"coredns", nil, "image us-central1-"},
-		"annotated Corefile": {upstream, "coredns", marked,
-			"annotation components.gke.io/component-name of ConfigMap kube-system/coredns"},
-		"self-managed CoreDNS on GKE":     {upstream, "coredns", map[string]string{"mine": "yes"}, ""},
-		"self-managed, private registry":  {"europe-docker.pkg.dev/gke-release-tools/dns/coredns:v1.13.1", "coredns", nil, ""},
-		"self-managed, with stub domains": {upstream, "kube-dns", marked, ""},
+		"image of the old registry": {
+			image:     "gke.gcr.io/coredns:v1.13.1-gke.3",
+			configMap: "coredns",
+			want:      "image gke.gcr.io/",
+		},
+		"image of a region's registry": {
+			image:     "us-central1-artifactregistry.gcr.io/gke-release/gke-release/coredns:v1.13.1-gke.3@sha256:01",
+			configMap: "coredns",
+			want:      "image us-central1-",
+		},
+		"annotated Corefile": {
+			image:       upstream,
+			configMap:   "coredns",
+			annotations: marked,
+			want:        "annotation components.gke.io/component-name of ConfigMap kube-system/coredns",
+		},
+		"self-managed CoreDNS on GKE": {
+			image:       upstream,
+			configMap:   "coredns",
+			annotations: map[string]string{"mine": "yes"},
+		},
+		"self-managed, private registry": {
+			image:     "europe-docker.pkg.dev/gke-release-tools/dns/coredns:v1.13.1",
+			configMap: "coredns",
+		},
+		"self-managed, with stub domains": {image: upstream, configMap: "kube-dns", annotations: marked},
 	} {
 		t.Run(name, func(t *testing.T) {
 			pod := corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system"}, Spec: corev1.PodSpec{

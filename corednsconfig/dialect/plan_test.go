@@ -87,6 +87,7 @@ func TestPlanIsIdempotentAndReversible(t *testing.T) {
 			{Zones: []string{"a.openmcp.cluster"}, Upstreams: []netip.AddrPort{netip.MustParseAddrPort("[fd00::53]:53")}}},
 		"other": {{Zones: []string{"openmcp.cluster"}, Upstreams: []netip.AddrPort{netip.MustParseAddrPort("10.7.7.7:0")}}},
 	}
+
 	for _, name := range supported(t) {
 		t.Run(name, func(t *testing.T) {
 			c := cluster(t, name)
@@ -98,7 +99,9 @@ func TestPlanIsIdempotentAndReversible(t *testing.T) {
 					t.Fatalf("%s: no edits", key)
 				}
 				checkEdits(t, change)
-				if mentioned := strings.Contains(fmt.Sprint(change.Warnings), "not logged"); (key == "logged") != (mentioned || logs(change)) {
+				mentioned := strings.Contains(fmt.Sprint(change.Warnings), "not logged")
+				logsOrWarns := mentioned || logs(change)
+				if (key == "logged") != logsOrWarns {
 					t.Errorf("%s: warnings %q, and\n%s", key, change.Warnings, show(change))
 				}
 				if !change.Writable() && name == "eks-addon" {
@@ -114,6 +117,7 @@ func TestPlanIsIdempotentAndReversible(t *testing.T) {
 					t.Errorf("%s: still pending: %v", key, pending)
 				}
 			}
+
 			write(t, c, mustPlan(t, mustDetect(t, c), nil))
 			render(t, c)
 			if diff := cmp.Diff(before, contents(t, c)); diff != "" {

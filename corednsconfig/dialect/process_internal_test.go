@@ -31,16 +31,16 @@ func TestFlags(t *testing.T) {
 		want          string
 		found         bool
 	}{
-		{nil, []string{"-conf", "/etc/coredns/Corefile"}, "/etc/coredns/Corefile", true},
-		{nil, []string{"--conf", "/c"}, "/c", true},
-		{nil, []string{"-conf=/c"}, "/c", true},
-		{nil, []string{"--conf=/c"}, "/c", true},
-		{[]string{"/coredns", "-conf", "/c"}, nil, "/c", true},
-		{[]string{"/coredns"}, []string{"-dns.port=1053", "-conf", "/c"}, "/c", true},
-		{nil, []string{"conf", "/c"}, "", false},
-		{nil, []string{"-conf"}, "", false},
-		{nil, []string{"-config", "/c"}, "", false},
-		{[]string{"/bin/sh", "-c"}, []string{"exec /coredns -conf /c"}, "", false},
+		{args: []string{"-conf", "/etc/coredns/Corefile"}, want: "/etc/coredns/Corefile", found: true},
+		{args: []string{"--conf", "/c"}, want: "/c", found: true},
+		{args: []string{"-conf=/c"}, want: "/c", found: true},
+		{args: []string{"--conf=/c"}, want: "/c", found: true},
+		{command: []string{"/coredns", "-conf", "/c"}, want: "/c", found: true},
+		{command: []string{"/coredns"}, args: []string{"-dns.port=1053", "-conf", "/c"}, want: "/c", found: true},
+		{args: []string{"conf", "/c"}},
+		{args: []string{"-conf"}},
+		{args: []string{"-config", "/c"}},
+		{command: []string{"/bin/sh", "-c"}, args: []string{"exec /coredns -conf /c"}},
 	} {
 		got, found := process{container: corev1.Container{Command: test.command, Args: test.args}}.flag("conf")
 		if got != test.want || found != test.found {
@@ -58,24 +58,65 @@ func TestMounts(t *testing.T) {
 		key   string // "": the file is not mounted
 		files []string
 	}{
-		"whole": {mount{"cm", nil, "/etc/coredns", ""}, "/etc/coredns/Corefile", "Corefile",
-			[]string{"/etc/coredns/Corefile", "/etc/coredns/b.server", "/etc/coredns/c"}},
-		"beside it": {mount{"cm", nil, "/etc/coredns", ""}, "/etc/coredns2/Corefile", "",
-			[]string{"/etc/coredns/Corefile", "/etc/coredns/b.server", "/etc/coredns/c"}},
-		"below it": {mount{"cm", nil, "/etc/coredns", ""}, "/etc/coredns/x/Corefile", "",
-			[]string{"/etc/coredns/Corefile", "/etc/coredns/b.server", "/etc/coredns/c"}},
-		"the mount itself": {mount{"cm", nil, "/etc/coredns", ""}, "/etc/coredns", "",
-			[]string{"/etc/coredns/Corefile", "/etc/coredns/b.server", "/etc/coredns/c"}},
-		"items":                  {mount{"cm", items, "/etc", ""}, "/etc/deep/Corefile", "Corefile", []string{"/etc/deep/Corefile"}},
-		"not among the items":    {mount{"cm", items, "/etc", ""}, "/etc/b.server", "", []string{"/etc/deep/Corefile"}},
-		"one file":               {mount{"cm", nil, "/Corefile", "Corefile"}, "/Corefile", "Corefile", []string{"/Corefile"}},
-		"one file, another path": {mount{"cm", nil, "/Corefile", "Corefile"}, "/b.server", "", []string{"/Corefile"}},
-		"a directory of items": {mount{"cm", items, "/etc/coredns", "deep"}, "/etc/coredns/Corefile", "Corefile",
-			[]string{"/etc/coredns/Corefile"}},
-		"at the root": {mount{"cm", nil, "/", ""}, "/Corefile", "Corefile", []string{"/Corefile", "/b.server", "/c"}},
+		"whole": {
+			mount: mount{configMap: "cm", mountPath: "/etc/coredns"},
+			file:  "/etc/coredns/Corefile",
+			key:   "Corefile",
+			files: []string{"/etc/coredns/Corefile", "/etc/coredns/b.server", "/etc/coredns/c"},
+		},
+		"beside it": {
+			mount: mount{configMap: "cm", mountPath: "/etc/coredns"},
+			file:  "/etc/coredns2/Corefile",
+			files: []string{"/etc/coredns/Corefile", "/etc/coredns/b.server", "/etc/coredns/c"},
+		},
+		"below it": {
+			mount: mount{configMap: "cm", mountPath: "/etc/coredns"},
+			file:  "/etc/coredns/x/Corefile",
+			files: []string{"/etc/coredns/Corefile", "/etc/coredns/b.server", "/etc/coredns/c"},
+		},
+		"the mount itself": {
+			mount: mount{configMap: "cm", mountPath: "/etc/coredns"},
+			file:  "/etc/coredns",
+			files: []string{"/etc/coredns/Corefile", "/etc/coredns/b.server", "/etc/coredns/c"},
+		},
+		"items": {
+			mount: mount{configMap: "cm", items: items, mountPath: "/etc"},
+			file:  "/etc/deep/Corefile",
+			key:   "Corefile",
+			files: []string{"/etc/deep/Corefile"},
+		},
+		"not among the items": {
+			mount: mount{configMap: "cm", items: items, mountPath: "/etc"},
+			file:  "/etc/b.server",
+			files: []string{"/etc/deep/Corefile"},
+		},
+		"one file": {
+			mount: mount{configMap: "cm", mountPath: "/Corefile", subPath: "Corefile"},
+			file:  "/Corefile",
+			key:   "Corefile",
+			files: []string{"/Corefile"},
+		},
+		"one file, another path": {
+			mount: mount{configMap: "cm", mountPath: "/Corefile", subPath: "Corefile"},
+			file:  "/b.server",
+			files: []string{"/Corefile"},
+		},
+		"a directory of items": {
+			mount: mount{configMap: "cm", items: items, mountPath: "/etc/coredns", subPath: "deep"},
+			file:  "/etc/coredns/Corefile",
+			key:   "Corefile",
+			files: []string{"/etc/coredns/Corefile"},
+		},
+		"at the root": {
+			mount: mount{configMap: "cm", mountPath: "/"},
+			file:  "/Corefile",
+			key:   "Corefile",
+			files: []string{"/Corefile", "/b.server", "/c"},
+		},
 	} {
 		key, ok := test.mount.key(test.file)
-		if key != test.key && ok || ok != (test.key != "") {
+		isWrongKey := key != test.key && ok
+		if isWrongKey || ok != (test.key != "") {
 			t.Errorf("%s: key %q, %t", name, key, ok)
 		}
 		if diff := cmp.Diff(test.files, slices.Sorted(maps.Keys(test.mount.files(cm)))); diff != "" {

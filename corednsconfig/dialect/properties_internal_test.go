@@ -21,9 +21,9 @@ func drawForwards(t *rapid.T, label string) []corefile.Forward {
 		rapid.SampledFrom([]string{"openmcp.cluster", "a.openmcp.cluster", "b.example", "z.example", "_x.y"}), 0, 4, rapid.ID[string],
 	).Draw(t, label)
 	for i, z := range zones {
-		want = append(want, corefile.Forward{Zones: []string{z}, Upstreams: []netip.AddrPort{
-			netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 200, 0, byte(i%2 + 1)}), rapid.SampledFrom([]uint16{53, 5353}).Draw(t, "port")),
-		}})
+		addr := netip.AddrFrom4([4]byte{10, 200, 0, byte(i%2 + 1)})
+		port := rapid.SampledFrom([]uint16{53, 5353}).Draw(t, "port")
+		want = append(want, corefile.Forward{Zones: []string{z}, Upstreams: []netip.AddrPort{netip.AddrPortFrom(addr, port)}})
 	}
 	settled, err := corefile.Settle(want)
 	if err != nil {
@@ -42,18 +42,19 @@ func stubText(t *rapid.T) []byte {
 	case 1:
 		return []byte(space.Draw(t, "blank"))
 	}
-	w := func() string { return space.Draw(t, "space") }
+	gap := func() string { return space.Draw(t, "space") }
 	var entries []string
-	for _, z := range rapid.SliceOfNDistinct(
+	zones := rapid.SliceOfNDistinct(
 		rapid.SampledFrom([]string{"corp.example", "Corp2.Example.", "c,d", "e}f", `g\"h`}), 0, 4, rapid.ID[string],
-	).Draw(t, "zones") {
-		entries = append(entries, w()+`"`+z+`"`+w()+":"+w()+`["10.1.0.53",`+w()+`"10.1.1.53"]`+w())
+	).Draw(t, "zones")
+	for _, z := range zones {
+		entries = append(entries, gap()+`"`+z+`"`+gap()+":"+gap()+`["10.1.0.53",`+gap()+`"10.1.1.53"]`+gap())
 	}
 	body := strings.Join(entries, ",")
 	if body == "" {
-		body = w()
+		body = gap()
 	}
-	return []byte(w() + "{" + body + "}" + w())
+	return []byte(gap() + "{" + body + "}" + gap())
 }
 
 // TestStubDomainProperties checks that all specified entries exist, that a second call changes nothing, and that
@@ -87,6 +88,7 @@ func TestStubDomainProperties(t *testing.T) {
 			}
 			text, record = next, nextRecord
 		}
+
 		back, _, _, err := mergeStubs(text, record, nil)
 		if err != nil || !bytes.Equal(back, src) || (back == nil) != (src == nil) {
 			t.Fatalf("%q became %q (%v)", src, back, err)

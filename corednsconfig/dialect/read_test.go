@@ -36,14 +36,16 @@ func (g restricted) allow(verb, namespace, name string, o client.Object) error {
 	if kind.Kind == "DNS" {
 		resource = "dnses"
 	}
+	allows := func(p rbacv1.PolicyRule) bool {
+		coversResource := slices.Contains(p.APIGroups, kind.Group) && slices.Contains(p.Resources, resource)
+		coversName := len(p.ResourceNames) == 0 || slices.Contains(p.ResourceNames, name)
+		return slices.Contains(p.Verbs, verb) && coversResource && coversName
+	}
 	for _, r := range g.rights {
 		if r.Namespace != "" && r.Namespace != namespace {
 			continue
 		}
-		if slices.ContainsFunc(r.Rules, func(p rbacv1.PolicyRule) bool {
-			return slices.Contains(p.Verbs, verb) && slices.Contains(p.APIGroups, kind.Group) && slices.Contains(p.Resources, resource) &&
-				(len(p.ResourceNames) == 0 || slices.Contains(p.ResourceNames, name))
-		}) {
+		if slices.ContainsFunc(r.Rules, allows) {
 			return nil
 		}
 	}
