@@ -63,46 +63,95 @@ func TestFindings(t *testing.T) {
 		keys []etcdlint.Key
 		want []string // "code key"
 	}{
-		{"port as text", keys(dir+"/x/1", `{"host":"192.0.2.9","port":"443"}`), []string{"malformed " + dir + "/x/1"}},
-		{"not JSON", keys(dir+"/x/1", `192.0.2.9`), []string{"malformed " + dir + "/x/1"}},
-		{"TTL below 0", keys(dir+"/x/1", `{"host":"192.0.2.9","ttl":-1}`), []string{"malformed " + dir + "/x/1"}},
-		{"upper case", keys(dir+"/Shop/1", a), []string{"upper-case " + dir + "/Shop/1"}},
-		{"star", keys(dir+"/apps/*", a), []string{"wildcard-label " + dir + "/apps/*"}},
-		{"any", keys(dir+"/any/1", a), []string{"wildcard-label " + dir + "/any/1"}},
-		{"two slashes", keys(dir+"//1", a), []string{"no-name " + dir + "//1"}},
-		{"slash at the end", keys(dir+"/x/", a), []string{"no-name " + dir + "/x/"}},
-		{"long label", keys(dir+"/"+strings.Repeat("x", 64), a), []string{"no-name " + dir + "/" + strings.Repeat("x", 64)}},
-		{"other zone", keys("/skydns/net/example/x", a), []string{"outside /skydns/net/example/x"}},
-		{"other path", keys("/elsewhere/x", a), []string{"outside /elsewhere/x"}},
-		{"hidden", keys(dir+"/x", a, dir+"/x/y", `{"host":"192.0.2.9","ttl":60,"group":"y.x.example.org"}`), []string{"hidden " + dir + "/x"}},
-		{"PTR in a child", keys("/skydns/arpa/in-addr/192/0/2/7/0badcafe", `{"host":"www.example.org","ttl":60,"targetstrip":1,"group":"x"}`),
-			[]string{"ptr-not-exact /skydns/arpa/in-addr/192/0/2/7/0badcafe"}},
-		{"NS with a name", keys(dir+"/dns/ns/2", `{"host":"ns.example.net","ttl":60,"group":"x"}`),
-			[]string{"ns-not-address " + dir + "/dns/ns/2"}},
-		{"address and port", keys(dir+"/x/1", `{"host":"192.0.2.9:443","ttl":60,"group":"x"}`), []string{"host " + dir + "/x/1"}},
-		{"URL", keys(dir+"/x/1", `{"host":"https://www.example.net","ttl":60,"group":"x"}`), []string{"host " + dir + "/x/1"}},
-		{"invalid address", keys(dir+"/x/1", `{"host":"192.0.2.256","ttl":60,"group":"x"}`), []string{"host " + dir + "/x/1"}},
-		{"host and text", keys(dir+"/x/1", `{"host":"192.0.2.9","text":"t","ttl":60,"group":"x"}`), []string{"host-and-text " + dir + "/x/1"}},
-		{"alias and text", keys(dir+"/x/1", `{"host":"lb.example.net","text":"t","ttl":60,"group":"x"}`),
-			[]string{"name-and-text " + dir + "/x/1"}},
-		{"PTR and text", keys("/skydns/arpa/in-addr/192/0/2/7", `{"host":"www.example.org","text":"t","ttl":60}`), nil},
-		{"nothing", keys(dir+"/x/1", `{}`), []string{"empty " + dir + "/x/1"}},
-		{"no TTL", keys(dir+"/x/1", `{"host":"192.0.2.9","group":"x"}`), []string{"no-ttl " + dir + "/x/1"}},
-		{"lease", []etcdlint.Key{{Name: dir + "/x/1", Value: []byte(a), Leased: true}}, []string{"leased " + dir + "/x/1"}},
-		{"name below in the answer", keys(
-			dir+"/x/0badcafe", `{"host":"192.0.2.8","ttl":60,"targetstrip":1}`, dir+"/x/y/1badcafe", `{"host":"192.0.2.9","ttl":60,"targetstrip":1}`,
-		), []string{"answers-below " + dir + "/x/0badcafe"}},
-		{"alias beside an address", keys(
-			dir+"/x/1", `{"host":"lb.example.net","ttl":60,"targetstrip":1,"group":"x"}`, dir+"/x/2",
-			`{"host":"192.0.2.9","ttl":60,"targetstrip":1,"group":"x"}`,
-		), []string{"alias-beside-address " + dir + "/x/1"}},
-		{"zone without its own keys", keys(dir+"/sub/x/1", `{"host":"192.0.2.9","ttl":60,"targetstrip":1,"group":"x"}`), []string{
-			"missing-apex " + dir + "/sub/dns/apex", "missing-ns " + dir + "/sub/dns/ns",
-		}},
-		{"zone with only a placeholder", keys(
-			dir+"/sub/$", `{"host":"sub.example.org","port":-1,"priority":-1,"targetstrip":1,"group":"sub.example.org"}`,
-		),
-			[]string{"missing-ns " + dir + "/sub/dns/ns", "slow-apex " + dir + "/sub/dns/apex"}},
+		{name: "port as text", keys: keys(dir+"/x/1", `{"host":"192.0.2.9","port":"443"}`), want: []string{"malformed " + dir + "/x/1"}},
+		{name: "not JSON", keys: keys(dir+"/x/1", `192.0.2.9`), want: []string{"malformed " + dir + "/x/1"}},
+		{name: "TTL below 0", keys: keys(dir+"/x/1", `{"host":"192.0.2.9","ttl":-1}`), want: []string{"malformed " + dir + "/x/1"}},
+		{name: "upper case", keys: keys(dir+"/Shop/1", a), want: []string{"upper-case " + dir + "/Shop/1"}},
+		{name: "star", keys: keys(dir+"/apps/*", a), want: []string{"wildcard-label " + dir + "/apps/*"}},
+		{name: "any", keys: keys(dir+"/any/1", a), want: []string{"wildcard-label " + dir + "/any/1"}},
+		{name: "two slashes", keys: keys(dir+"//1", a), want: []string{"no-name " + dir + "//1"}},
+		{name: "slash at the end", keys: keys(dir+"/x/", a), want: []string{"no-name " + dir + "/x/"}},
+		{
+			name: "long label",
+			keys: keys(dir+"/"+strings.Repeat("x", 64), a),
+			want: []string{"no-name " + dir + "/" + strings.Repeat("x", 64)},
+		},
+		{name: "other zone", keys: keys("/skydns/net/example/x", a), want: []string{"outside /skydns/net/example/x"}},
+		{name: "other path", keys: keys("/elsewhere/x", a), want: []string{"outside /elsewhere/x"}},
+		{
+			name: "hidden",
+			keys: keys(dir+"/x", a, dir+"/x/y", `{"host":"192.0.2.9","ttl":60,"group":"y.x.example.org"}`),
+			want: []string{"hidden " + dir + "/x"},
+		},
+		{
+			name: "PTR in a child",
+			keys: keys("/skydns/arpa/in-addr/192/0/2/7/0badcafe", `{"host":"www.example.org","ttl":60,"targetstrip":1,"group":"x"}`),
+			want: []string{"ptr-not-exact /skydns/arpa/in-addr/192/0/2/7/0badcafe"},
+		},
+		{
+			name: "NS with a name",
+			keys: keys(dir+"/dns/ns/2", `{"host":"ns.example.net","ttl":60,"group":"x"}`),
+			want: []string{"ns-not-address " + dir + "/dns/ns/2"},
+		},
+		{
+			name: "address and port",
+			keys: keys(dir+"/x/1", `{"host":"192.0.2.9:443","ttl":60,"group":"x"}`),
+			want: []string{"host " + dir + "/x/1"},
+		},
+		{
+			name: "URL",
+			keys: keys(dir+"/x/1", `{"host":"https://www.example.net","ttl":60,"group":"x"}`),
+			want: []string{"host " + dir + "/x/1"},
+		},
+		{
+			name: "invalid address",
+			keys: keys(dir+"/x/1", `{"host":"192.0.2.256","ttl":60,"group":"x"}`),
+			want: []string{"host " + dir + "/x/1"},
+		},
+		{
+			name: "host and text",
+			keys: keys(dir+"/x/1", `{"host":"192.0.2.9","text":"t","ttl":60,"group":"x"}`),
+			want: []string{"host-and-text " + dir + "/x/1"},
+		},
+		{
+			name: "alias and text",
+			keys: keys(dir+"/x/1", `{"host":"lb.example.net","text":"t","ttl":60,"group":"x"}`),
+			want: []string{"name-and-text " + dir + "/x/1"},
+		},
+		{name: "PTR and text", keys: keys("/skydns/arpa/in-addr/192/0/2/7", `{"host":"www.example.org","text":"t","ttl":60}`)},
+		{name: "nothing", keys: keys(dir+"/x/1", `{}`), want: []string{"empty " + dir + "/x/1"}},
+		{name: "no TTL", keys: keys(dir+"/x/1", `{"host":"192.0.2.9","group":"x"}`), want: []string{"no-ttl " + dir + "/x/1"}},
+		{name: "lease", keys: []etcdlint.Key{{Name: dir + "/x/1", Value: []byte(a), Leased: true}}, want: []string{"leased " + dir + "/x/1"}},
+		{
+			name: "name below in the answer",
+			keys: keys(
+				dir+"/x/0badcafe", `{"host":"192.0.2.8","ttl":60,"targetstrip":1}`,
+				dir+"/x/y/1badcafe", `{"host":"192.0.2.9","ttl":60,"targetstrip":1}`,
+			),
+			want: []string{"answers-below " + dir + "/x/0badcafe"},
+		},
+		{
+			name: "alias beside an address",
+			keys: keys(
+				dir+"/x/1", `{"host":"lb.example.net","ttl":60,"targetstrip":1,"group":"x"}`, dir+"/x/2",
+				`{"host":"192.0.2.9","ttl":60,"targetstrip":1,"group":"x"}`,
+			),
+			want: []string{"alias-beside-address " + dir + "/x/1"},
+		},
+		{
+			name: "zone without its own keys",
+			keys: keys(dir+"/sub/x/1", `{"host":"192.0.2.9","ttl":60,"targetstrip":1,"group":"x"}`),
+			want: []string{
+				"missing-apex " + dir + "/sub/dns/apex", "missing-ns " + dir + "/sub/dns/ns",
+			},
+		},
+		{
+			name: "zone with only a placeholder",
+			keys: keys(
+				dir+"/sub/$", `{"host":"sub.example.org","port":-1,"priority":-1,"targetstrip":1,"group":"sub.example.org"}`,
+			),
+			want: []string{"missing-ns " + dir + "/sub/dns/ns", "slow-apex " + dir + "/sub/dns/apex"},
+		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			var got []string
