@@ -130,6 +130,7 @@ func TestList(t *testing.T) {
 	if diff := cmp.Diff(want, summarize(l)); diff != "" || len(l.Failed) > 0 {
 		t.Errorf("failed %v, -want +got\n%s", l.Failed, diff)
 	}
+
 	labels := map[string]map[string]string{
 		"local": {v1alpha1.SourceLabel: "local", v1alpha1.ClusterLabel: "local"},
 		"kubeconfig/dns/a": {v1alpha1.SourceLabel: "kubeconfig", v1alpha1.ClusterLabel: "a", v1alpha1.KubeconfigLabel: "true",
@@ -183,6 +184,7 @@ func TestAccess(t *testing.T) {
 			}
 		}
 	}
+
 	request := func() *unstructured.Unstructured {
 		t.Helper()
 		u := &unstructured.Unstructured{}
@@ -214,21 +216,25 @@ func TestAccess(t *testing.T) {
 	if owners := request().GetOwnerReferences(); len(owners) != 1 || owners[0].Name != "m" || owners[0].UID == "" {
 		t.Errorf("owners %v, want the Cluster", owners)
 	}
+
 	version := request().GetResourceVersion()
 	expect(all, "AccessPending")
 	if got := request().GetResourceVersion(); got != version {
 		t.Errorf("the unchanged request was written again: resource version %s after %s", got, version)
 	}
+
 	status(map[string]any{"phase": "Granted", "secretRef": map[string]any{"name": "m.access"}})
 	expect(all, "NoKubeconfig", "landscape/m.access")
 	if err := c.Create(ctx, secret("landscape", "m.access", "kubeconfig", kubeconfig("https://m", "", "token: abc"), nil)); err != nil {
 		t.Fatal(err)
 	}
 	expect(all, "https://m")
+
 	status(
 		map[string]any{"phase": "Granted", "observedGeneration": request().GetGeneration() - 1, "secretRef": map[string]any{"name": "m.access"}},
 	)
 	expect(all, "AccessPending", "earlier permissions")
+
 	status(
 		map[string]any{"phase": "Granted", "observedGeneration": request().GetGeneration(), "secretRef": map[string]any{"name": "m.access"}},
 	)
@@ -251,6 +257,7 @@ func TestAccess(t *testing.T) {
 	if err := c.Get(ctx, client.ObjectKey{Namespace: "landscape", Name: "m.spokedns-corednsconfig"}, u); !apierrors.IsNotFound(err) {
 		t.Errorf("the AccessRequest was not deleted: %v", err)
 	}
+
 	foreign := object(access(), "landscape", "m.spokedns-corednsconfig", map[string]any{"clusterRef": map[string]any{"name": "other"}})
 	if err := c.Create(ctx, foreign); err != nil {
 		t.Fatal(err)
@@ -274,7 +281,8 @@ func TestAnnotationExcludesCluster(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			m := object(mcp(), "landscape", "m", nil)
 			m.SetAnnotations(c.annotations)
-			l := fleet.New(options(fakeClient([]schema.GroupVersionKind{mcp(), access()}, interceptor.Funcs{}, m))).List(t.Context(), all)
+			api := fakeClient([]schema.GroupVersionKind{mcp(), access()}, interceptor.Funcs{}, m)
+			l := fleet.New(options(api)).List(t.Context(), all)
 			if err := l.Clusters["openmcp/landscape/m"].Err; (err.Reason == fleet.Ignored) != c.ignored {
 				t.Errorf("%v", err)
 			}
@@ -298,6 +306,7 @@ func TestAnnotate(t *testing.T) {
 		}
 		return fmt.Sprint(u.GetAnnotations())
 	}
+
 	for _, step := range []struct{ domain, want string }{
 		{"openmcp.cluster", "map[dns.openmcp.cloud/base-domain:openmcp.cluster mine:stays]"},
 		{"openmcp.cluster", "map[dns.openmcp.cloud/base-domain:openmcp.cluster mine:stays]"},
@@ -314,6 +323,7 @@ func TestAnnotate(t *testing.T) {
 			t.Errorf("listed with %q, want %q", got, step.domain)
 		}
 	}
+
 	before := cluster()
 	if err := c.Delete(ctx, m); err != nil {
 		t.Fatal(err)
@@ -321,6 +331,7 @@ func TestAnnotate(t *testing.T) {
 	if err := f.Annotate(ctx, before, "openmcp.cluster"); err != nil {
 		t.Errorf("annotate a deleted Cluster: %v", err)
 	}
+
 	next := object(mcp(), "landscape", "m", nil)
 	next.SetUID("another")
 	if err := c.Create(ctx, next); err != nil {

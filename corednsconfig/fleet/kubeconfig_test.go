@@ -73,49 +73,126 @@ func TestParse(t *testing.T) {
 		reason fleet.Reason // empty: valid
 		want   string
 	}{
-		"token":            {kubeconfig(server, ca, "token: abc"), "", ""},
-		"certificate":      {kubeconfig(server, ca, "client-certificate-data: "+cert+", client-key-data: "+key), "", ""},
-		"token of account": {kubeconfig(server, ca, "token: "+token(now().Add(time.Minute))), "", ""},
-		"public authority": {kubeconfig(server, "", "token: abc"), "", ""},
-		"empty":            {" \n", fleet.NoKubeconfig, "empty"},
-		"text":             {"hello", fleet.BadKubeconfig, "kubeconfig: "},
-		"yaml":             {"a: [", fleet.BadKubeconfig, "kubeconfig: "},
-		"brackets":         {strings.Repeat("[", 1<<20), fleet.BadKubeconfig, "max depth"},
-		"other object":     {"apiVersion: v1\nkind: ConfigMap\n", fleet.BadKubeconfig, "kubeconfig: "},
-		"no context":       {"apiVersion: v1\nkind: Config\n", fleet.BadKubeconfig, `current-context: ""`},
-		"other context": {strings.Replace(kubeconfig(server, ca, "token: abc"), "current-context: it", "current-context: at", 1),
-			fleet.BadKubeconfig, `current-context: "at": must be`},
-		"other cluster": {strings.Replace(kubeconfig(server, ca, "token: abc"), "cluster: c,", "cluster: d,", 1), fleet.BadKubeconfig,
-			`contexts[it].cluster: "d": must be`},
-		"other user": {strings.Replace(kubeconfig(server, ca, "token: abc"), "user: u}", "user: v}", 1), fleet.BadKubeconfig,
-			`contexts[it].user: "v": must be`},
-		"no server": {kubeconfig("", ca, "token: abc"), fleet.BadKubeconfig, `clusters[c].server: "": must be the URL`},
-		"http": {kubeconfig("http://spoke.example", ca, "token: abc"), fleet.BadKubeconfig,
-			`"http://spoke.example": must be the URL`},
-		"password in a URL": {kubeconfig("http://u:hush@spoke.example", ca, "token: abc"), fleet.BadKubeconfig,
-			`"http://(redacted)@spoke.example": must be the URL`},
-		"socket":         {kubeconfig("unix:///run/x", ca, "token: abc"), fleet.BadKubeconfig, `https://host:port`},
-		"no credentials": {kubeconfig(server, ca, ""), fleet.BadKubeconfig, "must have a token or a client certificate"},
-		"no private key": {kubeconfig(server, ca, "client-certificate-data: "+cert), fleet.BadKubeconfig, "must be set together"},
-		"foreign key": {kubeconfig(server, ca, "client-certificate-data: "+cert+", client-key-data: "+other), fleet.BadKubeconfig,
-			"client-certificate-data"},
-		"bad authority": {kubeconfig(server, ", certificate-authority-data: aGVsbG8=", "token: abc"), fleet.BadKubeconfig, "kubeconfig: "},
-		"bad base64":    {kubeconfig(server, ", certificate-authority-data: '%'", "token: abc"), fleet.BadKubeconfig, "kubeconfig: "},
-		"old certificate": {kubeconfig(server, ca, "client-certificate-data: "+old+", client-key-data: "+oldKey), fleet.Expired,
-			"valid until 2026-11-21T11:00:00Z"},
-		"old token": {kubeconfig(server, ca, "token: "+token(now().Add(-time.Minute))), fleet.Expired,
-			"users[u].token was valid until 2026-11-21T11:59:00Z"},
-		"program": {
-			kubeconfig(server, ca, "exec: {apiVersion: client.authentication.k8s.io/v1, command: /bin/sh, interactiveMode: Never}"), fleet.Unsafe,
-			"users[u].exec is set",
+		"token": {text: kubeconfig(server, ca, "token: abc")},
+		"certificate": {
+			text: kubeconfig(server, ca, "client-certificate-data: "+cert+", client-key-data: "+key),
 		},
-		"auth provider": {kubeconfig(server, ca, "auth-provider: {name: oidc}"), fleet.Unsafe, "users[u].auth-provider is set"},
-		"token file": {kubeconfig(server, ca, "tokenFile: /var/run/secrets/kubernetes.io/serviceaccount/token"), fleet.Unsafe,
-			"users[u].tokenFile is set: use the token itself"},
-		"certificate files": {kubeconfig(server, ca, "client-certificate: /a, client-key: /b"), fleet.Unsafe, "client-certificate is set"},
-		"authority file":    {kubeconfig(server, ", certificate-authority: /a", "token: abc"), fleet.Unsafe, "certificate-authority is set"},
-		"no TLS verification": {kubeconfig(server, ", insecure-skip-tls-verify: true", "token: abc"), fleet.Unsafe,
-			"insecure-skip-tls-verify is set"},
+		"token of account": {text: kubeconfig(server, ca, "token: "+token(now().Add(time.Minute)))},
+		"public authority": {text: kubeconfig(server, "", "token: abc")},
+		"empty":            {text: " \n", reason: fleet.NoKubeconfig, want: "empty"},
+		"text":             {text: "hello", reason: fleet.BadKubeconfig, want: "kubeconfig: "},
+		"yaml":             {text: "a: [", reason: fleet.BadKubeconfig, want: "kubeconfig: "},
+		"brackets":         {text: strings.Repeat("[", 1<<20), reason: fleet.BadKubeconfig, want: "max depth"},
+		"other object": {
+			text:   "apiVersion: v1\nkind: ConfigMap\n",
+			reason: fleet.BadKubeconfig,
+			want:   "kubeconfig: ",
+		},
+		"no context": {
+			text:   "apiVersion: v1\nkind: Config\n",
+			reason: fleet.BadKubeconfig,
+			want:   `current-context: ""`,
+		},
+		"other context": {
+			text:   strings.Replace(kubeconfig(server, ca, "token: abc"), "current-context: it", "current-context: at", 1),
+			reason: fleet.BadKubeconfig,
+			want:   `current-context: "at": must be`,
+		},
+		"other cluster": {
+			text:   strings.Replace(kubeconfig(server, ca, "token: abc"), "cluster: c,", "cluster: d,", 1),
+			reason: fleet.BadKubeconfig,
+			want:   `contexts[it].cluster: "d": must be`,
+		},
+		"other user": {
+			text:   strings.Replace(kubeconfig(server, ca, "token: abc"), "user: u}", "user: v}", 1),
+			reason: fleet.BadKubeconfig,
+			want:   `contexts[it].user: "v": must be`,
+		},
+		"no server": {
+			text:   kubeconfig("", ca, "token: abc"),
+			reason: fleet.BadKubeconfig,
+			want:   `clusters[c].server: "": must be the URL`,
+		},
+		"http": {
+			text:   kubeconfig("http://spoke.example", ca, "token: abc"),
+			reason: fleet.BadKubeconfig,
+			want:   `"http://spoke.example": must be the URL`,
+		},
+		"password in a URL": {
+			text:   kubeconfig("http://u:hush@spoke.example", ca, "token: abc"),
+			reason: fleet.BadKubeconfig,
+			want:   `"http://(redacted)@spoke.example": must be the URL`,
+		},
+		"socket": {
+			text:   kubeconfig("unix:///run/x", ca, "token: abc"),
+			reason: fleet.BadKubeconfig,
+			want:   `https://host:port`,
+		},
+		"no credentials": {
+			text:   kubeconfig(server, ca, ""),
+			reason: fleet.BadKubeconfig,
+			want:   "must have a token or a client certificate",
+		},
+		"no private key": {
+			text:   kubeconfig(server, ca, "client-certificate-data: "+cert),
+			reason: fleet.BadKubeconfig,
+			want:   "must be set together",
+		},
+		"foreign key": {
+			text:   kubeconfig(server, ca, "client-certificate-data: "+cert+", client-key-data: "+other),
+			reason: fleet.BadKubeconfig,
+			want:   "client-certificate-data",
+		},
+		"bad authority": {
+			text:   kubeconfig(server, ", certificate-authority-data: aGVsbG8=", "token: abc"),
+			reason: fleet.BadKubeconfig,
+			want:   "kubeconfig: ",
+		},
+		"bad base64": {
+			text:   kubeconfig(server, ", certificate-authority-data: '%'", "token: abc"),
+			reason: fleet.BadKubeconfig,
+			want:   "kubeconfig: ",
+		},
+		"old certificate": {
+			text:   kubeconfig(server, ca, "client-certificate-data: "+old+", client-key-data: "+oldKey),
+			reason: fleet.Expired,
+			want:   "valid until 2026-11-21T11:00:00Z",
+		},
+		"old token": {
+			text:   kubeconfig(server, ca, "token: "+token(now().Add(-time.Minute))),
+			reason: fleet.Expired,
+			want:   "users[u].token was valid until 2026-11-21T11:59:00Z",
+		},
+		"program": {
+			text:   kubeconfig(server, ca, "exec: {apiVersion: client.authentication.k8s.io/v1, command: /bin/sh, interactiveMode: Never}"),
+			reason: fleet.Unsafe,
+			want:   "users[u].exec is set",
+		},
+		"auth provider": {
+			text:   kubeconfig(server, ca, "auth-provider: {name: oidc}"),
+			reason: fleet.Unsafe,
+			want:   "users[u].auth-provider is set",
+		},
+		"token file": {
+			text:   kubeconfig(server, ca, "tokenFile: /var/run/secrets/kubernetes.io/serviceaccount/token"),
+			reason: fleet.Unsafe,
+			want:   "users[u].tokenFile is set: use the token itself",
+		},
+		"certificate files": {
+			text:   kubeconfig(server, ca, "client-certificate: /a, client-key: /b"),
+			reason: fleet.Unsafe,
+			want:   "client-certificate is set",
+		},
+		"authority file": {
+			text:   kubeconfig(server, ", certificate-authority: /a", "token: abc"),
+			reason: fleet.Unsafe,
+			want:   "certificate-authority is set",
+		},
+		"no TLS verification": {
+			text:   kubeconfig(server, ", insecure-skip-tls-verify: true", "token: abc"),
+			reason: fleet.Unsafe,
+			want:   "insecure-skip-tls-verify is set",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cfg, unusable := fleet.Parse([]byte(c.text), now())
@@ -151,8 +228,10 @@ func FuzzParse(f *testing.F) {
 		if cfg == nil {
 			return
 		}
-		if cfg.ExecProvider != nil || cfg.AuthProvider != nil || cfg.BearerTokenFile != "" || cfg.CAFile != "" ||
-			cfg.CertFile != "" || cfg.KeyFile != "" || cfg.Insecure || !strings.HasPrefix(strings.ToLower(cfg.Host), "https://") {
+		usesProgram := cfg.ExecProvider != nil || cfg.AuthProvider != nil
+		usesFile := cfg.BearerTokenFile != "" || cfg.CAFile != "" || cfg.CertFile != "" || cfg.KeyFile != ""
+		isInsecure := cfg.Insecure || !strings.HasPrefix(strings.ToLower(cfg.Host), "https://")
+		if usesProgram || usesFile || isInsecure {
 			t.Fatalf("accepted: %s", raw)
 		}
 	})

@@ -36,6 +36,7 @@ func TestAdditionalPermissionsAreRequested(t *testing.T) {
 		}
 		return fmt.Sprint(out)
 	}
+
 	if got := namespaces(); got != "[kube-system]" {
 		t.Errorf("without additional permissions: %s", got)
 	}
@@ -46,10 +47,12 @@ func TestAdditionalPermissionsAreRequested(t *testing.T) {
 	if got := namespaces(); got != "[kube-system external-dns]" {
 		t.Errorf("with additional permissions: %s", got)
 	}
+
 	more, known = nil, false
 	if got := namespaces(); got != "[kube-system external-dns]" {
 		t.Errorf("while the additional permissions are unknown: %s", got)
 	}
+
 	known = true
 	if got := namespaces(); got != "[kube-system]" {
 		t.Errorf("after the additional permissions were removed: %s", got)
