@@ -7,6 +7,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/spokedns/spokedns/charts"
@@ -110,6 +111,7 @@ func TestDigest(t *testing.T) {
 	if again := chart(t).Digest(wish(t, nil)); again != digest || len(digest) != 16 {
 		t.Errorf("%s and %s", digest, again)
 	}
+
 	other := map[string]install.Wish{
 		"values": wish(t, set("externalDNS.policy", "sync")), "namespace": wish(t, nil), "release": wish(t, nil),
 		"secrets": wish(t, nil),
@@ -127,6 +129,7 @@ func TestDigest(t *testing.T) {
 			t.Errorf("the digest is the same with another %s", name)
 		}
 	}
+
 	files := fstest.MapFS{"webhook/Chart.yaml": {Data: []byte("apiVersion: v2\nname: webhook\nversion: 0.1.0\n")}}
 	if small, err := install.OpenChart(files, "webhook"); err != nil || small.Digest(wish(t, nil)) == digest {
 		t.Errorf("%v: the digest is the same with another chart", err)
@@ -151,19 +154,7 @@ func TestRights(t *testing.T) {
 			for _, verb := range rule.Verbs {
 				for _, resource := range rule.Resources {
 					granted[strings.Join([]string{r.Namespace, rule.APIGroups[0], resource, verb}, " ")] = true
-					writes := slices.Contains(
-						[]string{"create", "update", "patch", "delete", "deletecollection", "bind", "escalate", "impersonate", "*"},
-						verb,
-					)
-					helmSecrets := r.Namespace == w.Namespace && resource == "secrets"
-					// An API server cannot restrict the creation of an object to a name.
-					creates := verb == "create" && (resource == "events" || resource == "leases" && r.Namespace == w.Namespace)
-					if writes && len(rule.ResourceNames) == 0 && !helmSecrets && !creates {
-						t.Errorf("%q: %s %s without a name", r.Namespace, verb, resource)
-					}
-					if (resource == "*" || slices.Contains(rule.APIGroups, "*")) && (r.Namespace != w.Namespace || verb != "list") {
-						t.Errorf("%q: %s %s", r.Namespace, verb, resource)
-					}
+					checkPermissionIsLimited(t, w, r, rule, verb, resource)
 				}
 			}
 		}
@@ -200,6 +191,27 @@ func TestRights(t *testing.T) {
 	}
 }
 
+// checkPermissionIsLimited checks one verb and resource of a rule of r.
+func checkPermissionIsLimited(t *testing.T, w install.Wish, r install.Right, rule rbacv1.PolicyRule, verb, resource string) {
+	t.Helper()
+	writes := slices.Contains(
+		[]string{"create", "update", "patch", "delete", "deletecollection", "bind", "escalate", "impersonate", "*"},
+		verb,
+	)
+	ownLeases := resource == "leases" && r.Namespace == w.Namespace
+	helmSecrets := r.Namespace == w.Namespace && resource == "secrets"
+	// An API server cannot restrict the creation of an object to a name.
+	creates := verb == "create" && (resource == "events" || ownLeases)
+	if writes && len(rule.ResourceNames) == 0 && !helmSecrets && !creates {
+		t.Errorf("%q: %s %s without a name", r.Namespace, verb, resource)
+	}
+	isWildcard := resource == "*" || slices.Contains(rule.APIGroups, "*")
+	listsOwnNamespace := r.Namespace == w.Namespace && verb == "list"
+	if isWildcard && !listsOwnNamespace {
+		t.Errorf("%q: %s %s", r.Namespace, verb, resource)
+	}
+}
+
 func TestChoose(t *testing.T) {
 	match := func(key, value string) *v1alpha1.ClusterSelector {
 		return &v1alpha1.ClusterSelector{LabelSelector: metav1.LabelSelector{MatchLabels: map[string]string{key: value}}}
@@ -214,6 +226,7 @@ func TestChoose(t *testing.T) {
 		}
 		return s
 	}
+
 	installs := []v1alpha1.Install{
 		{ClusterSelector: match("region", "eu")},
 		{ClusterSelector: &v1alpha1.ClusterSelector{Sources: []v1alpha1.Source{v1alpha1.OpenMCP}}},
@@ -238,9 +251,10 @@ func TestChoose(t *testing.T) {
 	if got, err := install.Choose([]v1alpha1.Install{{}}, v1alpha1.Local, nil); got != 0 || err != nil {
 		t.Errorf("without a selector: %d, %v", got, err)
 	}
+
 	bad := []v1alpha1.Install{{ClusterSelector: match("region", "us")}, {ClusterSelector: purpose("Near", "x")}}
-	if got, err := install.Choose(bad, v1alpha1.Local, nil); got != -1 || err == nil ||
-		!strings.Contains(err.Error(), "installs[1].clusterSelector") {
+	got, err := install.Choose(bad, v1alpha1.Local, nil)
+	if got != -1 || err == nil || !strings.Contains(err.Error(), "installs[1].clusterSelector") {
 		t.Errorf("%d, %v", got, err)
 	}
 }

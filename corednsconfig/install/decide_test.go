@@ -13,44 +13,123 @@ import (
 const drain = 10 * time.Minute
 
 func TestDecide(t *testing.T) {
-	ours := func(f install.Found) install.Found { f.Ours = true; return f }
+	ours := func(f install.Found) install.Found {
+		f.Ours = true
+		return f
+	}
 	for name, c := range map[string]struct {
 		wanted string
 		found  install.Found
 		want   install.Step
 	}{
-		"no release, none specified":         {"", install.Found{}, install.DoNothing},
-		"not installed yet":                  {"a", install.Found{}, install.Install},
-		"as specified":                       {"a", ours(install.Found{Status: install.Stands, Digest: "a"}), install.DoNothing},
-		"specification changed":              {"b", ours(install.Found{Status: install.Stands, Digest: "a"}), install.Upgrade},
-		"objects changed":                    {"a", ours(install.Found{Status: install.Stands, Digest: "a", Drifted: true}), install.Repair},
-		"last action failed":                 {"a", ours(install.Found{Status: install.Broken, Digest: "a"}), install.Retry},
-		"last action failed, values changed": {"b", ours(install.Found{Status: install.Broken, Digest: "a"}), install.Retry},
-		"other program's":                    {"a", install.Found{Status: install.Stands, Digest: "a"}, install.Refuse},
-		"other program's, pending":           {"a", install.Found{Status: install.Pending, Age: time.Hour}, install.Refuse},
-		"other program's, none specified":    {"", install.Found{Status: install.Stands}, install.DoNothing},
-		"other program's, being uninstalled": {"", install.Found{Status: install.Leaving}, install.DoNothing},
-		"action in progress":                 {"a", ours(install.Found{Status: install.Pending, Age: time.Minute, Good: 3}), install.Wait},
-		"upgrade interrupted": {"a", ours(install.Found{Status: install.Pending, Age: 5 * time.Minute, Good: 3}),
-			install.Rollback},
-		"installation interrupted": {"a", ours(install.Found{Status: install.Pending, Age: time.Hour}), install.Release},
-		"upgrade interrupted, none specified": {"", ours(install.Found{Status: install.Pending, Age: time.Hour, Good: 1}),
-			install.Rollback},
-		"uninstallation interrupted":         {"a", ours(install.Found{Status: install.Leaving, Digest: "a"}), install.Uninstall},
-		"none specified":                     {"", ours(install.Found{Status: install.Stands, Digest: "a"}), install.Drain},
-		"none specified, last action failed": {"", ours(install.Found{Status: install.Broken, Digest: "a"}), install.Drain},
-		"draining": {"", ours(install.Found{Status: install.Stands, Drains: true, DrainingFor: time.Minute}),
-			install.Wait},
-		"drained": {"",
-			ours(install.Found{Status: install.Stands, Drains: true, DrainingFor: time.Minute, Drained: true}), install.Uninstall},
-		"drain timed out": {"", ours(install.Found{Status: install.Stands, Drains: true, DrainingFor: drain}),
-			install.Uninstall},
-		"drain failed":               {"", ours(install.Found{Status: install.Broken, Drains: true, DrainingFor: time.Minute}), install.Drain},
-		"drain failed and timed out": {"", ours(install.Found{Status: install.Broken, Drains: true, DrainingFor: drain}), install.Uninstall},
-		"records are kept":           {"", ours(install.Found{Status: install.Stands, Keeps: true}), install.Uninstall},
-		"specified again during the drain": {"a",
-			ours(install.Found{Status: install.Stands, Digest: "a", Drains: true, DrainingFor: time.Minute}), install.Upgrade},
-		"specified again after a failed drain": {"a", ours(install.Found{Status: install.Broken, Digest: "a", Drains: true}), install.Retry},
+		"no release, none specified": {found: install.Found{}, want: install.DoNothing},
+		"not installed yet":          {wanted: "a", found: install.Found{}, want: install.Install},
+		"as specified": {
+			wanted: "a",
+			found:  ours(install.Found{Status: install.Stands, Digest: "a"}),
+			want:   install.DoNothing,
+		},
+		"specification changed": {
+			wanted: "b",
+			found:  ours(install.Found{Status: install.Stands, Digest: "a"}),
+			want:   install.Upgrade,
+		},
+		"objects changed": {
+			wanted: "a",
+			found:  ours(install.Found{Status: install.Stands, Digest: "a", Drifted: true}),
+			want:   install.Repair,
+		},
+		"last action failed": {
+			wanted: "a",
+			found:  ours(install.Found{Status: install.Broken, Digest: "a"}),
+			want:   install.Retry,
+		},
+		"last action failed, values changed": {
+			wanted: "b",
+			found:  ours(install.Found{Status: install.Broken, Digest: "a"}),
+			want:   install.Retry,
+		},
+		"other program's": {
+			wanted: "a",
+			found:  install.Found{Status: install.Stands, Digest: "a"},
+			want:   install.Refuse,
+		},
+		"other program's, pending": {
+			wanted: "a",
+			found:  install.Found{Status: install.Pending, Age: time.Hour},
+			want:   install.Refuse,
+		},
+		"other program's, none specified": {found: install.Found{Status: install.Stands}, want: install.DoNothing},
+		"other program's, being uninstalled": {
+			found: install.Found{Status: install.Leaving},
+			want:  install.DoNothing,
+		},
+		"action in progress": {
+			wanted: "a",
+			found:  ours(install.Found{Status: install.Pending, Age: time.Minute, Good: 3}),
+			want:   install.Wait,
+		},
+		"upgrade interrupted": {
+			wanted: "a",
+			found:  ours(install.Found{Status: install.Pending, Age: 5 * time.Minute, Good: 3}),
+			want:   install.Rollback,
+		},
+		"installation interrupted": {
+			wanted: "a",
+			found:  ours(install.Found{Status: install.Pending, Age: time.Hour}),
+			want:   install.Release,
+		},
+		"upgrade interrupted, none specified": {
+			found: ours(install.Found{Status: install.Pending, Age: time.Hour, Good: 1}),
+			want:  install.Rollback,
+		},
+		"uninstallation interrupted": {
+			wanted: "a",
+			found:  ours(install.Found{Status: install.Leaving, Digest: "a"}),
+			want:   install.Uninstall,
+		},
+		"none specified": {
+			found: ours(install.Found{Status: install.Stands, Digest: "a"}),
+			want:  install.Drain,
+		},
+		"none specified, last action failed": {
+			found: ours(install.Found{Status: install.Broken, Digest: "a"}),
+			want:  install.Drain,
+		},
+		"draining": {
+			found: ours(install.Found{Status: install.Stands, Drains: true, DrainingFor: time.Minute}),
+			want:  install.Wait,
+		},
+		"drained": {
+			found: ours(install.Found{Status: install.Stands, Drains: true, DrainingFor: time.Minute, Drained: true}),
+			want:  install.Uninstall,
+		},
+		"drain timed out": {
+			found: ours(install.Found{Status: install.Stands, Drains: true, DrainingFor: drain}),
+			want:  install.Uninstall,
+		},
+		"drain failed": {
+			found: ours(install.Found{Status: install.Broken, Drains: true, DrainingFor: time.Minute}),
+			want:  install.Drain,
+		},
+		"drain failed and timed out": {
+			found: ours(install.Found{Status: install.Broken, Drains: true, DrainingFor: drain}),
+			want:  install.Uninstall,
+		},
+		"records are kept": {
+			found: ours(install.Found{Status: install.Stands, Keeps: true}),
+			want:  install.Uninstall,
+		},
+		"specified again during the drain": {
+			wanted: "a",
+			found:  ours(install.Found{Status: install.Stands, Digest: "a", Drains: true, DrainingFor: time.Minute}),
+			want:   install.Upgrade,
+		},
+		"specified again after a failed drain": {
+			wanted: "a",
+			found:  ours(install.Found{Status: install.Broken, Digest: "a", Drains: true}),
+			want:   install.Retry,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got, why := install.Decide(c.wanted, c.found, drain)
@@ -63,12 +142,16 @@ func TestDecide(t *testing.T) {
 
 func found(t *rapid.T) install.Found {
 	return install.Found{
-		Status: install.Status(rapid.IntRange(int(install.Absent), int(install.Leaving)).Draw(t, "status")), Ours: rapid.Bool().Draw(t, "ours"),
-		Digest: rapid.SampledFrom([]string{"", "a", "b"}).Draw(t, "digest"),
-		Age:    time.Duration(rapid.IntRange(0, 1200).Draw(t, "age")) * time.Second,
-		Good:   rapid.IntRange(0, 3).Draw(t, "good"), Drifted: rapid.Bool().Draw(t, "drifted"), Drains: rapid.Bool().Draw(t, "drains"),
+		Status:      install.Status(rapid.IntRange(int(install.Absent), int(install.Leaving)).Draw(t, "status")),
+		Ours:        rapid.Bool().Draw(t, "ours"),
+		Digest:      rapid.SampledFrom([]string{"", "a", "b"}).Draw(t, "digest"),
+		Age:         time.Duration(rapid.IntRange(0, 1200).Draw(t, "age")) * time.Second,
+		Good:        rapid.IntRange(0, 3).Draw(t, "good"),
+		Drifted:     rapid.Bool().Draw(t, "drifted"),
+		Drains:      rapid.Bool().Draw(t, "drains"),
 		DrainingFor: time.Duration(rapid.IntRange(0, 1200).Draw(t, "draining")) * time.Second,
-		Drained:     rapid.Bool().Draw(t, "drained"), Keeps: rapid.Bool().Draw(t, "keeps"),
+		Drained:     rapid.Bool().Draw(t, "drained"),
+		Keeps:       rapid.Bool().Draw(t, "keeps"),
 	}
 }
 
@@ -80,17 +163,23 @@ func TestDecideTakesNoUnsafeStep(t *testing.T) {
 		wanted := rapid.SampledFrom([]string{"", "a", "b"}).Draw(t, "wanted")
 		f := found(t)
 		step, why := install.Decide(wanted, f, drain)
-		if f.Status != install.Absent && !f.Ours && step != install.DoNothing && step != install.Refuse {
+		isForeign := f.Status != install.Absent && !f.Ours
+		if isForeign && step != install.DoNothing && step != install.Refuse {
 			t.Fatalf("%s for a release of another program: %s", step, why)
 		}
 		if wanted != "" && step == install.Drain {
 			t.Fatalf("a specified release is drained: %s", why)
 		}
+
 		recordsDone := f.Keeps || f.DrainingFor >= drain || f.Drained
-		if step == install.Uninstall && f.Status != install.Leaving && (wanted != "" || !recordsDone || !f.Drains && !f.Keeps) {
+		skipsDrain := !f.Drains && !f.Keeps
+		mustStay := wanted != "" || !recordsDone || skipsDrain
+		if step == install.Uninstall && f.Status != install.Leaving && mustStay {
 			t.Fatalf("uninstalled too early: %s", why)
 		}
-		if step == install.DoNothing && wanted != "" && (f.Status != install.Stands || f.Digest != wanted || f.Drains || f.Drifted || !f.Ours) {
+
+		differs := f.Status != install.Stands || f.Digest != wanted || f.Drains || f.Drifted || !f.Ours
+		if step == install.DoNothing && wanted != "" && differs {
 			t.Fatalf("nothing done, although the release is not as specified: %s", why)
 		}
 		if step == install.Install && f.Status != install.Absent {
@@ -107,8 +196,15 @@ func FuzzDecide(f *testing.F) {
 	f.Fuzz(func(t *testing.T, status uint8, ours bool, digest string, age uint16, good uint8, drifted, drains bool, draining uint16,
 		keeps bool, wanted string) {
 		state := install.Found{
-			Status: install.Status(int(status) % 5), Ours: ours, Digest: digest, Age: time.Duration(age) * time.Second, Good: int(good),
-			Drifted: drifted, Drains: drains, DrainingFor: time.Duration(draining) * time.Second, Keeps: keeps,
+			Status:      install.Status(int(status) % 5),
+			Ours:        ours,
+			Digest:      digest,
+			Age:         time.Duration(age) * time.Second,
+			Good:        int(good),
+			Drifted:     drifted,
+			Drains:      drains,
+			DrainingFor: time.Duration(draining) * time.Second,
+			Keeps:       keeps,
 		}
 		var steps []string
 		for range 12 {
@@ -116,8 +212,9 @@ func FuzzDecide(f *testing.F) {
 			steps = append(steps, string(step))
 			switch step {
 			case install.DoNothing, install.Refuse:
-				if step == install.Refuse && (state.Ours || state.Status == install.Absent) ||
-					step == install.DoNothing && wanted != "" && state.Digest != wanted {
+				refusesWrongly := step == install.Refuse && (state.Ours || state.Status == install.Absent)
+				stopsEarly := step == install.DoNothing && wanted != "" && state.Digest != wanted
+				if refusesWrongly || stopsEarly {
 					t.Fatalf("%+v: %s", state, strings.Join(steps, " → "))
 				}
 				return

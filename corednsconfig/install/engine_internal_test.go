@@ -3,7 +3,6 @@ package install
 import (
 	"context"
 	"errors"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -96,6 +95,7 @@ func TestStep(t *testing.T) {
 	digest := e.Digest(wish)
 	installed := Found{Status: Stands, Ours: true, Digest: digest}
 	errUnreachable := errors.New("connection refused")
+
 	for name, c := range map[string]struct {
 		cluster cluster
 		wish    Wish
@@ -105,55 +105,165 @@ func TestStep(t *testing.T) {
 		message string
 		err     error
 	}{
-		"no namespace":                            {cluster{}, wish, Installing, "", []string{"make namespace"}, "was made", nil},
-		"no namespace, none specified":            {cluster{}, gone, Gone, "", nil, "no namespace", nil},
-		"namespace being deleted":                 {cluster{deleting: "it is being deleted"}, wish, Installing, "", nil, "being deleted", nil},
-		"namespace being deleted, none specified": {cluster{deleting: "it is being deleted"}, gone, Removing, "", nil, "being deleted", nil},
-		"install":           {cluster{namespace: true}, wish, Installing, "", []string{"copy b", "install"}, "no release yet", nil},
-		"Secret not copied": {cluster{namespace: true, reason: SecretTaken}, wish, Failed, SecretTaken, []string{"copy b"}, "", nil},
-		"as specified": {cluster{namespace: true, found: installed}, wish, Installed, "",
-			[]string{"copy b", "forget all but b"}, "as specified", nil},
-		"drifted": {cluster{namespace: true, found: installed, drift: "Service x is gone"}, wish, Installing, "",
-			[]string{"copy b", "upgrade"}, "changed or deleted", nil},
-		"pods starting": {cluster{namespace: true, found: installed, down: "pulling"}, wish, Installing, "", []string{"copy b"},
-			"pulling", nil},
-		"pods do not start": {
-			cluster{namespace: true, found: Found{Status: Stands, Ours: true, Digest: digest, Age: time.Hour}, down: "ErrImagePull"}, wish, Failed,
-			Unhealthy, []string{"copy b"}, "ErrImagePull", nil,
+		"no namespace": {
+			cluster: cluster{},
+			wish:    wish,
+			want:    Installing,
+			log:     []string{"make namespace"},
+			message: "was made",
 		},
-		"other program's release": {cluster{namespace: true, found: Found{Status: Stands}}, wish, Failed, ForeignRelease,
-			[]string{"copy b"}, "did not install", nil},
-		"action in progress": {cluster{namespace: true, found: Found{Status: Pending, Ours: true}}, wish, Failed, Busy,
-			[]string{"copy b"}, "is still running", nil},
-		"upgrade interrupted": {cluster{namespace: true, found: Found{Status: Pending, Ours: true, Age: time.Hour, Good: 2}},
-			wish, Installing, "", []string{"copy b", "rollback"}, "back to revision 2", nil},
-		"none specified": {cluster{namespace: true, found: installed}, gone, Draining, "", []string{"drain"},
-			"withdrawn first", nil},
+		"no namespace, none specified": {
+			cluster: cluster{},
+			wish:    gone,
+			want:    Gone,
+			message: "no namespace",
+		},
+		"namespace being deleted": {
+			cluster: cluster{deleting: "it is being deleted"},
+			wish:    wish,
+			want:    Installing,
+			message: "being deleted",
+		},
+		"namespace being deleted, none specified": {
+			cluster: cluster{deleting: "it is being deleted"},
+			wish:    gone,
+			want:    Removing,
+			message: "being deleted",
+		},
+		"install": {
+			cluster: cluster{namespace: true},
+			wish:    wish,
+			want:    Installing,
+			log:     []string{"copy b", "install"},
+			message: "no release yet",
+		},
+		"Secret not copied": {
+			cluster: cluster{namespace: true, reason: SecretTaken},
+			wish:    wish,
+			want:    Failed,
+			reason:  SecretTaken,
+			log:     []string{"copy b"},
+		},
+		"as specified": {
+			cluster: cluster{namespace: true, found: installed},
+			wish:    wish,
+			want:    Installed,
+			log:     []string{"copy b", "forget all but b"},
+			message: "as specified",
+		},
+		"drifted": {
+			cluster: cluster{namespace: true, found: installed, drift: "Service x is gone"},
+			wish:    wish,
+			want:    Installing,
+			log:     []string{"copy b", "upgrade"},
+			message: "changed or deleted",
+		},
+		"pods starting": {
+			cluster: cluster{namespace: true, found: installed, down: "pulling"},
+			wish:    wish,
+			want:    Installing,
+			log:     []string{"copy b"},
+			message: "pulling",
+		},
+		"pods do not start": {
+			cluster: cluster{namespace: true, found: Found{Status: Stands, Ours: true, Digest: digest, Age: time.Hour}, down: "ErrImagePull"},
+			wish:    wish,
+			want:    Failed,
+			reason:  Unhealthy,
+			log:     []string{"copy b"},
+			message: "ErrImagePull",
+		},
+		"other program's release": {
+			cluster: cluster{namespace: true, found: Found{Status: Stands}},
+			wish:    wish,
+			want:    Failed,
+			reason:  ForeignRelease,
+			log:     []string{"copy b"},
+			message: "did not install",
+		},
+		"action in progress": {
+			cluster: cluster{namespace: true, found: Found{Status: Pending, Ours: true}},
+			wish:    wish,
+			want:    Failed,
+			reason:  Busy,
+			log:     []string{"copy b"},
+			message: "is still running",
+		},
+		"upgrade interrupted": {
+			cluster: cluster{namespace: true, found: Found{Status: Pending, Ours: true, Age: time.Hour, Good: 2}},
+			wish:    wish,
+			want:    Installing,
+			log:     []string{"copy b", "rollback"},
+			message: "back to revision 2",
+		},
+		"none specified": {
+			cluster: cluster{namespace: true, found: installed},
+			wish:    gone,
+			want:    Draining,
+			log:     []string{"drain"},
+			message: "withdrawn first",
+		},
 		"draining": {
-			cluster{namespace: true, found: Found{Status: Stands, Ours: true, Drains: true}, undrained: "records left"}, gone, Draining, "", nil,
-			"records left", nil,
+			cluster: cluster{namespace: true, found: Found{Status: Stands, Ours: true, Drains: true}, undrained: "records left"},
+			wish:    gone,
+			want:    Draining,
+			message: "records left",
 		},
 		"metrics unavailable": {
-			cluster{namespace: true, found: Found{Status: Stands, Ours: true, Drains: true}, fails: map[string]error{"drained": errUnreachable}},
-			gone, Draining, "", nil, "connection refused", nil,
+			cluster: cluster{
+				namespace: true,
+				found:     Found{Status: Stands, Ours: true, Drains: true},
+				fails:     map[string]error{"drained": errUnreachable},
+			},
+			wish:    gone,
+			want:    Draining,
+			message: "connection refused",
 		},
-		"drained": {cluster{namespace: true, found: Found{Status: Stands, Ours: true, Drains: true}}, gone, Removing, "",
-			[]string{"uninstall", "forget all but", "remove namespace"}, "withdrawn all", nil},
+		"drained": {
+			cluster: cluster{namespace: true, found: Found{Status: Stands, Ours: true, Drains: true}},
+			wish:    gone,
+			want:    Removing,
+			log:     []string{"uninstall", "forget all but", "remove namespace"},
+			message: "withdrawn all",
+		},
 		"drained, namespace in use": {
-			cluster{namespace: true, whyKept: "Pod x is in it", found: Found{Status: Stands, Ours: true, Drains: true}}, gone, Gone, "",
-			[]string{"uninstall", "forget all but", "remove namespace"}, "the namespace stays: Pod x is in it", nil,
+			cluster: cluster{namespace: true, whyKept: "Pod x is in it", found: Found{Status: Stands, Ours: true, Drains: true}},
+			wish:    gone,
+			want:    Gone,
+			log:     []string{"uninstall", "forget all but", "remove namespace"},
+			message: "the namespace stays: Pod x is in it",
 		},
-		"only the namespace left": {cluster{namespace: true}, gone, Removing, "", []string{"forget all but", "remove namespace"}, "", nil},
+		"only the namespace left": {
+			cluster: cluster{namespace: true},
+			wish:    gone,
+			want:    Removing,
+			log:     []string{"forget all but", "remove namespace"},
+		},
 		"rejected by the server": {
-			cluster{namespace: true, fails: map[string]error{"install": errors.New("forbidden: attempting to grant")}}, wish, Failed, HelmFailed,
-			[]string{"copy b", "install"}, "attempting to grant", nil,
+			cluster: cluster{namespace: true, fails: map[string]error{"install": errors.New("forbidden: attempting to grant")}},
+			wish:    wish,
+			want:    Failed,
+			reason:  HelmFailed,
+			log:     []string{"copy b", "install"},
+			message: "attempting to grant",
 		},
-		"timeout": {cluster{namespace: true, fails: map[string]error{"install": context.DeadlineExceeded}}, wish, "", "",
-			[]string{"copy b", "install"}, "", context.DeadlineExceeded},
-		"cluster unreachable": {cluster{fails: map[string]error{"namespace": errUnreachable}}, wish, "", "", nil, "",
-			errUnreachable},
-		"release unreadable": {cluster{namespace: true, fails: map[string]error{"find": errUnreachable}}, wish, "", "",
-			[]string{"copy b"}, "", errUnreachable},
+		"timeout": {
+			cluster: cluster{namespace: true, fails: map[string]error{"install": context.DeadlineExceeded}},
+			wish:    wish,
+			log:     []string{"copy b", "install"},
+			err:     context.DeadlineExceeded,
+		},
+		"cluster unreachable": {
+			cluster: cluster{fails: map[string]error{"namespace": errUnreachable}},
+			wish:    wish,
+			err:     errUnreachable,
+		},
+		"release unreadable": {
+			cluster: cluster{namespace: true, fails: map[string]error{"find": errUnreachable}},
+			wish:    wish,
+			log:     []string{"copy b"},
+			err:     errUnreachable,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r, err := e.step(t.Context(), &c.cluster, c.wish)
@@ -163,7 +273,8 @@ func TestStep(t *testing.T) {
 			if diff := cmp.Diff(c.log, c.cluster.log); diff != "" {
 				t.Errorf("-want +did\n%s", diff)
 			}
-			if waits := r.State == Installing || r.State == Draining || r.State == Removing; waits != (r.Again > 0) && r.Reason == "" {
+			waits := r.State == Installing || r.State == Draining || r.State == Removing
+			if waits != (r.Again > 0) && r.Reason == "" {
 				t.Errorf("%s: again in %s", r.State, r.Again)
 			}
 		})
@@ -179,9 +290,13 @@ func TestStepReportsRecordsLeft(t *testing.T) {
 		undrained string
 		left      bool
 	}{
-		"withdrawn": {Found{Status: Stands, Ours: true, Drains: true}, "", false},
-		"too slow":  {Found{Status: Stands, Ours: true, Drains: true, DrainingFor: time.Hour}, "records left", true},
-		"kept":      {Found{Status: Stands, Ours: true, Keeps: true}, "", true},
+		"withdrawn": {found: Found{Status: Stands, Ours: true, Drains: true}},
+		"too slow": {
+			found:     Found{Status: Stands, Ours: true, Drains: true, DrainingFor: time.Hour},
+			undrained: "records left",
+			left:      true,
+		},
+		"kept": {found: Found{Status: Stands, Ours: true, Keeps: true}, left: true},
 	} {
 		r, err := e.step(t.Context(), &cluster{namespace: true, found: c.found, undrained: c.undrained}, gone)
 		if err != nil || r.Did != Uninstall || r.Left != c.left {
@@ -206,9 +321,8 @@ func TestDescribePlan(t *testing.T) {
 	if got := describePlan(w, false, Install, "because", nil); got != want {
 		t.Errorf("%s\nwant\n%s", got, want)
 	}
-	if got := describePlan(
-		Wish{Namespace: "dns", Release: "edge"}, true, Drain, "because", old,
-	); got != "drain and uninstall release dns/edge: because\n" {
+	got := describePlan(Wish{Namespace: "dns", Release: "edge"}, true, Drain, "because", old)
+	if got != "drain and uninstall release dns/edge: because\n" {
 		t.Error(got)
 	}
 }
@@ -254,7 +368,7 @@ func TestWithDrainCopiesValues(t *testing.T) {
 	if diff := cmp.Diff(map[string]any{"a": map[string]any{"b": "x"}}, values); diff != "" {
 		t.Error(diff)
 	}
-	if !slices.Contains([]any{other["drain"]}, any(true)) {
+	if drains, _ := other["drain"].(bool); !drains {
 		t.Errorf("%v does not drain", other)
 	}
 }

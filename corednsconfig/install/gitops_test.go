@@ -71,6 +71,7 @@ func TestGitOpsExamples(t *testing.T) {
 	if index != 0 || err != nil {
 		t.Fatalf("%d, %v: the example does not select the cluster", index, err)
 	}
+
 	w, err := install.WishOf(f.Spec.ExternalDNS.Installs[0], install.Place{ClusterName: "spoke-1"}, 0)
 	if err != nil {
 		t.Fatal(err)
@@ -79,6 +80,7 @@ func TestGitOpsExamples(t *testing.T) {
 	if err != nil || len(want) < 8 {
 		t.Fatalf("%d objects, %v", len(want), err)
 	}
+
 	str := func(object map[string]any, path ...string) string {
 		t.Helper()
 		s, found, err := unstructured.NestedString(object, path...)
@@ -95,6 +97,7 @@ func TestGitOpsExamples(t *testing.T) {
 		}
 		return v
 	}
+
 	t.Run("Flux", func(t *testing.T) {
 		release := documents(t, "examples", "gitops", "flux", "external-dns.yaml")["HelmRelease"]
 		if name := str(release, "spec", "chart", "spec", "chart"); name != "webhook" {
@@ -105,6 +108,7 @@ func TestGitOpsExamples(t *testing.T) {
 			t.Errorf("-want +got\n%s", diff)
 		}
 	})
+
 	t.Run("Argo CD", func(t *testing.T) {
 		application := documents(t, "examples", "gitops", "argocd", "external-dns.yaml")["Application"]
 		if name := str(application, "spec", "source", "chart"); name != "webhook" {

@@ -13,23 +13,47 @@ func TestValidateSource(t *testing.T) {
 		source install.Source
 		want   string
 	}{
-		"none":                        {install.Source{}, ""},
-		"an archive":                  {install.Source{Chart: repository + "/a-1.2.3.tgz"}, ""},
-		"a name without a repository": {install.Source{Chart: "external-dns", Version: "1.2.3"}, "--external-dns-chart: must be oci://"},
-		"a version alone":             {install.Source{Version: "1.2.3"}, "--external-dns-chart: must be oci://"},
-		"a password in the address": {install.Source{Chart: "oci://a:secret@example.org/a", Version: "1.2.3"},
-			"--external-dns-chart: must be oci://"},
-		"no TLS": {install.Source{Chart: "a", Repository: "http://charts.example.org", Version: "1.2.3"},
-			"--external-dns-repository: "},
-		"an address in a repository": {install.Source{Chart: "oci://example.org/a", Repository: repository, Version: "1.2.3"},
-			"--external-dns-repository: "},
-		"a directory":                     {install.Source{Chart: repository + "/main.tar.gz", Path: "charts/a"}, ""},
-		"a directory outside the archive": {install.Source{Chart: repository + "/main.tar.gz", Path: "../a"}, "--external-dns-path: "},
-		"a directory in an OCI chart":     {install.Source{Chart: "oci://example.org/a", Version: "1.2.3", Path: "a"}, "--external-dns-path: "},
-		"no version":                      {install.Source{Chart: "a", Repository: repository}, "--external-dns-version: must be"},
+		"none":       {source: install.Source{}},
+		"an archive": {source: install.Source{Chart: repository + "/a-1.2.3.tgz"}},
+		"a name without a repository": {
+			source: install.Source{Chart: "external-dns", Version: "1.2.3"},
+			want:   "--external-dns-chart: must be oci://",
+		},
+		"a version alone": {
+			source: install.Source{Version: "1.2.3"},
+			want:   "--external-dns-chart: must be oci://",
+		},
+		"a password in the address": {
+			source: install.Source{Chart: "oci://a:secret@example.org/a", Version: "1.2.3"},
+			want:   "--external-dns-chart: must be oci://",
+		},
+		"no TLS": {
+			source: install.Source{Chart: "a", Repository: "http://charts.example.org", Version: "1.2.3"},
+			want:   "--external-dns-repository: ",
+		},
+		"an address in a repository": {
+			source: install.Source{Chart: "oci://example.org/a", Repository: repository, Version: "1.2.3"},
+			want:   "--external-dns-repository: ",
+		},
+		"a directory": {
+			source: install.Source{Chart: repository + "/main.tar.gz", Path: "charts/a"},
+		},
+		"a directory outside the archive": {
+			source: install.Source{Chart: repository + "/main.tar.gz", Path: "../a"},
+			want:   "--external-dns-path: ",
+		},
+		"a directory in an OCI chart": {
+			source: install.Source{Chart: "oci://example.org/a", Version: "1.2.3", Path: "a"},
+			want:   "--external-dns-path: ",
+		},
+		"no version": {
+			source: install.Source{Chart: "a", Repository: repository},
+			want:   "--external-dns-version: must be",
+		},
 	} {
 		err := c.source.Validate()
-		if (err == nil) != (c.want == "") || err != nil && (!strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "secret")) {
+		hasWrongText := err != nil && (!strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "secret"))
+		if (err == nil) != (c.want == "") || hasWrongText {
 			t.Errorf("%s: %v, want %q", name, err, c.want)
 		}
 	}

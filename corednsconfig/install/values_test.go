@@ -106,11 +106,14 @@ func TestInvalidValues(t *testing.T) {
 // tree generates values without placeholders.
 func tree() *rapid.Generator[map[string]any] {
 	word := rapid.StringMatching(`[a-z]{1,4}`)
-	leaf := rapid.OneOf(rapid.Map(rapid.StringMatching(`[ -;=?-~]{0,12}`), func(s string) any { return s }),
-		rapid.Map(rapid.Int64(), func(n int64) any { return n }), rapid.Map(rapid.Bool(), func(b bool) any { return b }))
-	return rapid.MapOfN(word, rapid.OneOf(leaf,
-		rapid.Map(rapid.SliceOfN(leaf, 0, 3), func(l []any) any { return l }),
-		rapid.Map(rapid.MapOfN(word, leaf, 0, 3), func(m map[string]any) any { return m })), 0, 5)
+	leaf := rapid.OneOf(
+		rapid.Map(rapid.StringMatching(`[ -;=?-~]{0,12}`), func(s string) any { return s }),
+		rapid.Map(rapid.Int64(), func(n int64) any { return n }),
+		rapid.Map(rapid.Bool(), func(b bool) any { return b }),
+	)
+	list := rapid.Map(rapid.SliceOfN(leaf, 0, 3), func(l []any) any { return l })
+	object := rapid.Map(rapid.MapOfN(word, leaf, 0, 3), func(m map[string]any) any { return m })
+	return rapid.MapOfN(word, rapid.OneOf(leaf, list, object), 0, 5)
 }
 
 // TestValuesChangeNothingElse checks that values without placeholders are not changed.
@@ -172,7 +175,8 @@ func shape(t *testing.T, before, after any, path string) {
 		}
 	case string:
 		a, ok := after.(string)
-		if !ok || !strings.Contains(b, "<") && a != b {
+		changedWithoutPlaceholder := !strings.Contains(b, "<") && a != b
+		if !ok || changedWithoutPlaceholder {
 			t.Fatalf("%s: %q became %v", path, b, after)
 		}
 	case bool, nil:
