@@ -9,7 +9,9 @@ import (
 )
 
 func TestClientProblemNamesTheFailedQuery(t *testing.T) {
-	addr, ok, bad := netip.MustParseAddr("10.96.0.10"), probe{OK: true}, probe{Why: "SERVFAIL"}
+	addr := netip.MustParseAddr("10.96.0.10")
+	ok := probe{OK: true}
+	bad := probe{Why: "SERVFAIL"}
 	for _, tt := range []struct {
 		trialResult
 		want string

@@ -9,7 +9,8 @@ import (
 // OwnerOnly takes precedence over an earlier rollback, because another attempt would not help.
 func TestAppliedReportsWhyAChangeIsNotWritten(t *testing.T) {
 	w := Wish{Forwards: forwardTo("192.0.2.1:53", "a.example")}
-	refused, before := &rejectedWish{Wish: w.Forwards, Why: "it broke"}, &rejectedWish{Wish: w.Forwards, Attempt: "1", Why: "it broke"}
+	refused := &rejectedWish{Wish: w.Forwards, Why: "it broke"}
+	before := &rejectedWish{Wish: w.Forwards, Attempt: "1", Why: "it broke"}
 	ours, owners := editOf([]byte("x"), []byte("y")), editOf([]byte("x"), []byte("y"))
 	owners.How = dialect.Report
 	for name, c := range map[string]struct {

@@ -41,6 +41,7 @@ func TestApplyAndRemove(t *testing.T) {
 		if w.writes != 0 || !strings.Contains(p.Diff, "+openmcp.cluster:53 {") || !p.Drifted {
 			t.Errorf("Plan: %d mutating calls, diff\n%s", w.writes, p.Diff)
 		}
+
 		r, err := e.Apply(t.Context(), w.cluster(), w.wish())
 		if err != nil {
 			t.Fatal(err)
@@ -52,11 +53,13 @@ func TestApplyAndRemove(t *testing.T) {
 		if r.Converged < w.lag || r.Converged > w.lag+3*roundEvery {
 			t.Errorf("converged after %s, loaded after %s", r.Converged, w.lag)
 		}
+
 		writes := w.writes
 		if r, err = e.Check(t.Context(), w.cluster(), w.wish()); err != nil || w.writes != writes {
 			t.Errorf("Check: %v, %d mutating calls", err, w.writes-writes)
 		}
 		expectConditions(t, r, map[string]string{Applied: "True", Loaded: "True", Resolving: "True", Degraded: "False"})
+
 		if r, err = e.Apply(t.Context(), w.cluster(), w.wish()); err != nil || w.writes != writes || r.Changed {
 			t.Errorf("the second Apply: %v, %d mutating calls", err, w.writes-writes)
 		}
@@ -66,6 +69,7 @@ func TestApplyAndRemove(t *testing.T) {
 		if w.text() != initialCorefile {
 			t.Errorf("want the original, got\n%s", w.text())
 		}
+
 		var s corev1.Secret
 		if err := w.api.Get(t.Context(), types.NamespacedName{Namespace: "kube-system", Name: SecretName}, &s); !apierrors.IsNotFound(err) {
 			t.Errorf("the state Secret still exists: %v", err)
@@ -81,11 +85,38 @@ func TestRollback(t *testing.T) {
 		left            string
 		reason          string
 	}{
-		"rejected by CoreDNS":                         {ours, never, nil, initialCorefile, "does not load it"},
-		"breaks cluster names":                        {never, ours, nil, initialCorefile, "cluster's own names"},
-		"breaks, with a concurrent edit":              {never, ours, addLog, edited, "cluster's own names"},
-		"rejected by CoreDNS, with a concurrent edit": {ours, never, addLog, edited, "does not load it"},
-		"untested and never loaded":                   {never, never, nil, initialCorefile, "no replica loaded it"},
+		"rejected by CoreDNS": {
+			rejects: ours,
+			breaks:  never,
+			left:    initialCorefile,
+			reason:  "does not load it",
+		},
+		"breaks cluster names": {
+			rejects: never,
+			breaks:  ours,
+			left:    initialCorefile,
+			reason:  "cluster's own names",
+		},
+		"breaks, with a concurrent edit": {
+			rejects:   never,
+			breaks:    ours,
+			meanwhile: addLog,
+			left:      edited,
+			reason:    "cluster's own names",
+		},
+		"rejected by CoreDNS, with a concurrent edit": {
+			rejects:   ours,
+			breaks:    never,
+			meanwhile: addLog,
+			left:      edited,
+			reason:    "does not load it",
+		},
+		"untested and never loaded": {
+			rejects: never,
+			breaks:  never,
+			left:    initialCorefile,
+			reason:  "no replica loaded it",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -112,6 +143,7 @@ func TestRollback(t *testing.T) {
 				if !strings.Contains(r.RolledBack, c.reason) || len(events) != 2 || events[1] != EventRolledBack {
 					t.Errorf("because %q, events %v", r.RolledBack, events)
 				}
+
 				// A new engine still knows of the rollback a day later.
 				time.Sleep(24 * time.Hour)
 				writes := w.writes
@@ -140,6 +172,7 @@ func TestUnrelatedDNSFailuresCauseNoWrites(t *testing.T) {
 		if w.writes != 0 {
 			t.Errorf("%d mutating calls", w.writes)
 		}
+
 		w.breaks = never
 		if _, err = w.engine(Options{}).Apply(t.Context(), w.cluster(), w.wish()); err != nil {
 			t.Fatal(err)
@@ -150,6 +183,7 @@ func TestUnrelatedDNSFailuresCauseNoWrites(t *testing.T) {
 			t.Errorf("a central outage: %v, %d mutating calls", err, w.writes-writes)
 		}
 		expectConditions(t, r, map[string]string{Resolving: "False/UpstreamsFailing", Applied: "True", Degraded: "False"})
+
 		w.breaks = func(string) bool { return true }
 		if r, err = w.engine(Options{}).Apply(t.Context(), w.cluster(), w.wish()); err != nil || w.writes != writes {
 			t.Errorf("a broken cluster DNS: %v, %d mutating calls", err, w.writes-writes)
@@ -192,6 +226,7 @@ func TestApplyRecoversFromACrashAtAnyWrite(t *testing.T) {
 					if ours(w.text()) == harmful {
 						t.Errorf("harmful %t, killed at call %d (lost %t): %+v\n%s", harmful, n, lost, r.Conditions, w.text())
 					}
+
 					if !harmful {
 						expectConditions(t, r, map[string]string{Applied: "True", Loaded: "True", Resolving: "True", Degraded: "False"})
 					}
@@ -262,7 +297,8 @@ func TestInterruptedRolloutIsVerifiedAnHourLater(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFakeCluster(t)
 		ctx, cancel := context.WithCancel(t.Context())
-		if _, err := w.engine(Options{Notify: func(string, Event) { cancel() }}).Apply(ctx, w.cluster(), w.wish()); err == nil {
+		interrupted := w.engine(Options{Notify: func(string, Event) { cancel() }})
+		if _, err := interrupted.Apply(ctx, w.cluster(), w.wish()); err == nil {
 			t.Fatal("Apply was not interrupted")
 		}
 		time.Sleep(time.Hour)
@@ -280,9 +316,11 @@ func TestInterruptedHarmfulChangeIsRolledBack(t *testing.T) {
 		w := newFakeCluster(t)
 		w.breaks = func(text string) bool { return strings.Contains(text, "192.0.2.1 ") }
 		ctx, cancel := context.WithCancel(t.Context())
-		if _, err := w.engine(Options{Notify: func(string, Event) { cancel() }}).Apply(ctx, w.cluster(), w.wish()); err == nil {
+		interrupted := w.engine(Options{Notify: func(string, Event) { cancel() }})
+		if _, err := interrupted.Apply(ctx, w.cluster(), w.wish()); err == nil {
 			t.Fatal("Apply was not interrupted")
 		}
+
 		time.Sleep(time.Minute)
 		other := w.wish()
 		other.Forwards = []corefile.Forward{
@@ -296,6 +334,7 @@ func TestInterruptedHarmfulChangeIsRolledBack(t *testing.T) {
 			t.Fatalf("%+v, and the cluster's names still do not resolve by\n%s", r.Conditions, w.text())
 		}
 		expectConditions(t, r, map[string]string{Degraded: "False/Recovered", Applied: "False/Differs"})
+
 		if r, err = w.engine(Options{}).Apply(t.Context(), w.cluster(), other); err != nil || !r.Is(Applied) || !r.Is(Loaded) {
 			t.Errorf("then: %v, %+v", err, r.Conditions)
 		}
@@ -394,10 +433,13 @@ func TestPlanWarnsOfRemovedZonesWithoutTheSecret(t *testing.T) {
 			t.Helper()
 			wish := Wish{Beside: true, Forwards: []corefile.Forward{{Zones: []string{zone}, Upstreams: w.wish().Forwards[0].Upstreams}}}
 			p, err := e.Plan(t.Context(), w.cluster(), wish)
-			if got := strings.Join(p.Warnings, "\n"); err != nil || !strings.HasPrefix(got, want) || want == "" && got != "" {
+			got := strings.Join(p.Warnings, "\n")
+			warnsNeedlessly := want == "" && got != ""
+			if err != nil || !strings.HasPrefix(got, want) || warnsNeedlessly {
 				t.Errorf("%s: %v, %q; want %q", zone, err, got, want)
 			}
 		}
+
 		check("other.example", "")
 		stored := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: SecretName}}
 		if err := w.api.Delete(t.Context(), stored); err != nil {

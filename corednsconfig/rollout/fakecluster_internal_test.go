@@ -204,16 +204,16 @@ func (w *fakeCluster) dial(_ context.Context, _ Cluster, _ *corev1.Pod, port int
 		return nil, w.dialErr
 	}
 	w.reload()
-	here, there := net.Pipe()
+	clientConn, podConn := net.Pipe()
 	switch port {
 	case 53:
-		go w.answer(there)
+		go w.answer(podConn)
 	case 9153:
-		go w.serveMetrics(there)
+		go w.serveMetrics(podConn)
 	default:
 		return nil, fmt.Errorf("nothing at port %d", port)
 	}
-	return here, nil
+	return clientConn, nil
 }
 
 func (w *fakeCluster) answer(conn net.Conn) {
@@ -233,6 +233,7 @@ func (w *fakeCluster) answer(conn net.Conn) {
 		reply.Answer = append(reply.Answer,
 			&dns.A{Hdr: dns.RR_Header{Name: name, Rrtype: dns.TypeA, Class: dns.ClassINET}, A: net.IPv4(10, 96, 0, 1)})
 	case strings.HasSuffix(name, "openmcp.cluster.") && strings.Contains(w.loaded, "openmcp.cluster") && !w.upstreamDown:
+		// The upstream responds with NOERROR and no records.
 	case strings.HasSuffix(name, "openmcp.cluster."):
 		reply.Rcode = dns.RcodeServerFailure
 	default:

@@ -18,30 +18,40 @@ import (
 func TestCompareTrials(t *testing.T) {
 	yes, no := probe{OK: true}, probe{Why: "SERVFAIL"}
 	fine := trialResult{Loaded: true, Cluster: yes, Negative: yes, Forwarded: yes}
-	with := func(f func(*trialResult)) trialResult { g := fine; f(&g); return g }
-	dead := trialResult{Output: "exit status 1"}
+	with := func(f func(*trialResult)) trialResult {
+		g := fine
+		f(&g)
+		return g
+	}
+
+	notLoaded := trialResult{Output: "exit status 1"}
 	typo := trialResult{Output: "exit status 1: /etc/coredns/Corefile:25 - Error during parsing: Unknown directive 'loadbalanse'"}
 	noCluster := with(func(f *trialResult) { f.Cluster = no })
+	noNegative := with(func(f *trialResult) { f.Negative = no })
 	noUpstream := with(func(f *trialResult) { f.Forwarded = no })
 	for name, c := range map[string]struct {
 		before, after trialResult
 		proven, other bool // other: a CoreDNS that is not the cluster's
 		want          verdict
 	}{
-		"all is well":                       {fine, fine, false, false, passed},
-		"does not load":                     {fine, dead, true, false, failed},
-		"neither loads":                     {dead, dead, false, false, inconclusive},
-		"a typing error in the cluster":     {typo, typo, true, false, failed},
-		"an unknown plugin on this machine": {typo, typo, true, true, inconclusive},
-		"loads where the current one fails": {dead, fine, false, false, passed},
-		"no cluster names":                  {fine, noCluster, true, false, failed},
-		"cluster names failed before":       {noCluster, noCluster, true, false, inconclusive},
-		"NXDOMAIN is lost":                  {fine, with(func(f *trialResult) { f.Negative = no }), true, false, failed},
-		"NXDOMAIN was lost before": {
-			with(func(f *trialResult) { f.Negative = no }), with(func(f *trialResult) { f.Negative = no }), true, false, passed,
+		"all is well":                   {before: fine, after: fine, want: passed},
+		"does not load":                 {before: fine, after: notLoaded, proven: true, want: failed},
+		"neither loads":                 {before: notLoaded, after: notLoaded, want: inconclusive},
+		"a typing error in the cluster": {before: typo, after: typo, proven: true, want: failed},
+		"an unknown plugin on this machine": {
+			before: typo,
+			after:  typo,
+			proven: true,
+			other:  true,
+			want:   inconclusive,
 		},
-		"upstreams that have never answered": {fine, noUpstream, false, false, failed},
-		"outage of proven upstreams":         {fine, noUpstream, true, false, passed},
+		"loads where the current one fails":  {before: notLoaded, after: fine, want: passed},
+		"no cluster names":                   {before: fine, after: noCluster, proven: true, want: failed},
+		"cluster names failed before":        {before: noCluster, after: noCluster, proven: true, want: inconclusive},
+		"NXDOMAIN is lost":                   {before: fine, after: noNegative, proven: true, want: failed},
+		"NXDOMAIN was lost before":           {before: noNegative, after: noNegative, proven: true, want: passed},
+		"upstreams that have never answered": {before: fine, after: noUpstream, want: failed},
+		"outage of proven upstreams":         {before: fine, after: noUpstream, proven: true, want: passed},
 	} {
 		if got, why := compareTrials(c.before, c.after, c.proven, !c.other); got != c.want || why == "" {
 			t.Errorf("%s: got %s (%s), want %s", name, got, why, c.want)
@@ -96,12 +106,39 @@ func TestTrialPod(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	seen := filesOfTrialPod(t, pod.Spec, copies)
+	want := map[string]string{"config/Corefile": "new", "config/NodeHosts": "192.0.2.1 node", "custom/spokedns.server": "ours"}
+	if d := cmp.Diff(want, seen); d != "" {
+		t.Error(d)
+	}
+
+	c := pod.Spec.Containers[0]
+	if len(pod.Spec.Containers) != 1 || c.Image != "coredns:v1.12.0" || c.LivenessProbe != nil || c.Ports != nil {
+		t.Errorf("container: %+v", pod.Spec.Containers)
+	}
+
+	keepsPlacement := pod.Spec.HostNetwork || pod.Spec.NodeName != "" || pod.Spec.PriorityClassName != ""
+	restarts := pod.Spec.RestartPolicy != corev1.RestartPolicyNever
+	if keepsPlacement || restarts || pod.Spec.ServiceAccountName != "coredns" || pod.Labels["k8s-app"] != "" {
+		t.Errorf("pod: %+v %v", pod.Spec, pod.Labels)
+	}
+	if token := pod.Spec.Volumes[2]; token.Name != "token" || token.Projected.Sources[0].ConfigMap.Name != "kube-root-ca.crt" {
+		t.Errorf("the service account's own files were touched: %+v", token)
+	}
+	if server.Template.Containers[1].LivenessProbe == nil || server.Template.Volumes[0].ConfigMap.Name != "coredns" {
+		t.Error("the template was changed")
+	}
+}
+
+// filesOfTrialPod returns the mounted texts by "volume/path". They must all come from the copied ConfigMaps.
+func filesOfTrialPod(t *testing.T, spec corev1.PodSpec, copies []*corev1.ConfigMap) map[string]string {
+	t.Helper()
 	files := map[string]*corev1.ConfigMap{}
 	for _, cm := range copies {
 		files[cm.Name] = cm
 	}
 	seen := map[string]string{}
-	for _, v := range pod.Spec.Volumes {
+	for _, v := range spec.Volumes {
 		if v.ConfigMap == nil {
 			continue
 		}
@@ -119,25 +156,7 @@ func TestTrialPod(t *testing.T) {
 			}
 		}
 	}
-	want := map[string]string{"config/Corefile": "new", "config/NodeHosts": "192.0.2.1 node", "custom/spokedns.server": "ours"}
-	if d := cmp.Diff(want, seen); d != "" {
-		t.Error(d)
-	}
-	c := pod.Spec.Containers[0]
-	if len(pod.Spec.Containers) != 1 || c.Image != "coredns:v1.12.0" || c.LivenessProbe != nil || c.Ports != nil {
-		t.Errorf("container: %+v", pod.Spec.Containers)
-	}
-	if pod.Spec.HostNetwork || pod.Spec.NodeName != "" || pod.Spec.PriorityClassName != "" ||
-		pod.Spec.RestartPolicy != corev1.RestartPolicyNever ||
-		pod.Spec.ServiceAccountName != "coredns" || pod.Labels["k8s-app"] != "" {
-		t.Errorf("pod: %+v %v", pod.Spec, pod.Labels)
-	}
-	if token := pod.Spec.Volumes[2]; token.Name != "token" || token.Projected.Sources[0].ConfigMap.Name != "kube-root-ca.crt" {
-		t.Errorf("the service account's own files were touched: %+v", token)
-	}
-	if server.Template.Containers[1].LivenessProbe == nil || server.Template.Volumes[0].ConfigMap.Name != "coredns" {
-		t.Error("the template was changed")
-	}
+	return seen
 }
 
 func TestStandalone(t *testing.T) {

@@ -41,7 +41,12 @@ func TestHealth(t *testing.T) {
 			for _, r := range c.rounds {
 				round := map[string]probe{}
 				for i, message := range r {
-					round[string(rune('a'+i))] = probe{OK: message == ok, Why: map[bool]string{true: "", false: message}[message == ok]}
+					result := probe{OK: true}
+					if message != ok {
+						result = probe{Why: message}
+					}
+					replicaName := string(rune('a' + i))
+					round[replicaName] = result
 				}
 				w = w.add(probed(now, round))
 				now = now.Add(c.every)
@@ -75,10 +80,13 @@ func TestHealthProperty(t *testing.T) {
 				}
 			}
 			w = w.add(probed(now, round))
-			if who, why, yes := w.broken(); yes && (failed < failures || who == "" || why == "") {
+			who, why, isBroken := w.broken()
+			isUnfounded := failed < failures || who == "" || why == ""
+			if isBroken && isUnfounded {
 				t.Fatalf("broken by %q (%s) after %d failures", who, why, failed)
 			}
 		}
+
 		for range failures {
 			now = now.Add(2 * time.Second)
 			w = w.add(probed(now, map[string]probe{"a": {Why: "SERVFAIL"}, "b": {OK: true}}))
@@ -94,8 +102,12 @@ func TestHealthDropsFailuresOutsideTheWindow(t *testing.T) {
 	now := time.Unix(1000, 0)
 	w = w.add(probed(now, map[string]probe{"a": {OK: true}}))
 	for i := range 100 {
-		w = w.add(probed(now.Add(time.Duration(i)*6*time.Second),
-			map[string]probe{"a": {OK: i%3 != 0, Why: map[bool]string{true: "", false: "x"}[i%3 != 0]}}))
+		result := probe{OK: true}
+		if i%3 == 0 {
+			result = probe{Why: "x"}
+		}
+		at := now.Add(time.Duration(i) * 6 * time.Second)
+		w = w.add(probed(at, map[string]probe{"a": result}))
 	}
 	if n := len(w.failed["a"]); n > failures {
 		t.Errorf("%d failures are kept, want those of the window", n)

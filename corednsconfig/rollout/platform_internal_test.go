@@ -15,10 +15,11 @@ import (
 func TestSecondManagementClusterKeepsRulesOfTheFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFakeCluster(t)
-		is := func(id string) func(context.Context) (string, error) {
+		withID := func(id string) func(context.Context) (string, error) {
 			return func(context.Context) (string, error) { return id, nil }
 		}
-		first, second := w.engine(Options{Platform: is("uid-1")}), w.engine(Options{Platform: is("uid-2")})
+		first := w.engine(Options{Platform: withID("uid-1")})
+		second := w.engine(Options{Platform: withID("uid-2")})
 		other := Wish{
 			Gate:     GateOff,
 			Forwards: []corefile.Forward{{Zones: []string{"openmcp.cluster"}, Upstreams: []netip.AddrPort{netip.MustParseAddrPort("192.0.2.2:53")}}},
@@ -26,6 +27,7 @@ func TestSecondManagementClusterKeepsRulesOfTheFirst(t *testing.T) {
 		if r, err := first.Apply(t.Context(), w.cluster(), w.wish()); err != nil || !r.Is(Resolving) {
 			t.Fatalf("%v, %+v", err, r.Conditions)
 		}
+
 		text, writes := w.text(), w.writes
 		for range 3 {
 			r, err := second.Apply(t.Context(), w.cluster(), other)
@@ -41,11 +43,13 @@ func TestSecondManagementClusterKeepsRulesOfTheFirst(t *testing.T) {
 				t.Errorf("the first one's: %v, %+v", err, r.Conditions)
 			}
 		}
+
 		p, err := second.Plan(t.Context(), w.cluster(), other)
 		if err != nil || p.Diff != "" {
 			t.Errorf("%v, it would write\n%s", err, p.Diff)
 		}
 		expectConditions(t, p.Report, map[string]string{Validated: "False/KeptElsewhere"})
+
 		// The second one has written nothing, so it removes nothing.
 		r, err := second.Remove(t.Context(), w.cluster())
 		if err != nil {
@@ -55,6 +59,7 @@ func TestSecondManagementClusterKeepsRulesOfTheFirst(t *testing.T) {
 		if w.text() != text || w.writes != writes {
 			t.Errorf("%d mutating calls, and there is\n%s", w.writes-writes, w.text())
 		}
+
 		// After the first one has removed its rules, the second one can write.
 		if _, err := first.Remove(t.Context(), w.cluster()); err != nil {
 			t.Fatal(err)

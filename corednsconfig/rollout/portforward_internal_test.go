@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -55,7 +56,8 @@ func (l counting) RoundTrip(req *http.Request) (*http.Response, error) {
 	if err != nil || resp.StatusCode != http.StatusSwitchingProtocols {
 		return resp, err
 	}
-	for open := l.open.Add(1); ; {
+	open := l.open.Add(1)
+	for {
 		if peak := l.peak.Load(); open <= peak || l.peak.CompareAndSwap(peak, open) {
 			break
 		}
@@ -73,6 +75,7 @@ func newForwardingServer(t *testing.T) (Cluster, *connCounts) {
 			<-req.Context().Done()
 			return
 		case "/api/v1/namespaces/kube-system/pods/coredns/portforward":
+			// The connection is upgraded below.
 		default:
 			http.Error(w, "no such pod", http.StatusNotFound)
 			return
@@ -84,17 +87,17 @@ func newForwardingServer(t *testing.T) (Cluster, *connCounts) {
 		})
 		message, data := <-streams, <-streams
 		switch data.Headers().Get(corev1.PortHeader) {
-		case "1":
+		case strconv.Itoa(echoes):
 			_, _ = io.Copy(data, data)
-		case "2":
+		case strconv.Itoa(refuses):
 			_ = data.Close()
 			time.Sleep(50 * time.Millisecond)
 			_, _ = io.WriteString(message, "dial tcp4 127.0.0.1:2: connect: connection refused")
-		case "3":
+		case strconv.Itoa(hangsUp):
 			_ = data.Close()
-		case "4":
+		case strconv.Itoa(silent):
 			return
-		case "5":
+		case strconv.Itoa(broken):
 			_, _ = io.WriteString(message, "no such namespace")
 		}
 		_ = message.Close()
@@ -140,6 +143,7 @@ func TestPortForwardDistinguishesPodAndConnectionErrors(t *testing.T) {
 			t.Errorf("port %d: %v, want %v", port, err, want)
 		}
 	}
+
 	pod := podNamed("coredns")
 	conn, err := f.dial(t.Context(), c, &pod, broken)
 	if err != nil {
@@ -150,14 +154,16 @@ func TestPortForwardDistinguishesPodAndConnectionErrors(t *testing.T) {
 	if _, err := io.WriteString(conn, "hello"); err == nil || !strings.Contains(err.Error(), "no such namespace") || unresponsive(err) {
 		t.Errorf("a connection that breaks before the first write: %v", err)
 	}
+
 	short, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
 	hung, gone := podNamed("hung"), podNamed("gone")
 	if _, err := f.dial(short, c, &hung, echoes); !errors.Is(err, context.DeadlineExceeded) || unresponsive(err) {
 		t.Errorf("an API server that hangs: %v", err)
 	}
-	if _, err := f.dial(t.Context(), c, &gone, echoes); err == nil ||
-		!strings.Contains(err.Error(), "404 Not Found: no such pod") || unresponsive(err) {
+
+	_, err = f.dial(t.Context(), c, &gone, echoes)
+	if err == nil || !strings.Contains(err.Error(), "404 Not Found: no such pod") || unresponsive(err) {
 		t.Errorf("a pod that is not there: %v", err)
 	}
 	expectNoneOpen(t, f, connCounts)
@@ -177,6 +183,7 @@ func TestPortForwardLimitsOpenConnections(t *testing.T) {
 	if n := connCounts.peak.Load(); n > 3 {
 		t.Errorf("%d were open at a time, want at most 3", n)
 	}
+
 	var held []net.Conn
 	pod := podNamed("coredns")
 	for range 3 {
@@ -191,6 +198,7 @@ func TestPortForwardLimitsOpenConnections(t *testing.T) {
 	if _, err := f.dial(short, c, &pod, echoes); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("%v, want a timeout", err)
 	}
+
 	for _, conn := range held {
 		_ = conn.Close()
 	}

@@ -18,6 +18,7 @@ func TestEveryZoneAndUpstreamIsQueried(t *testing.T) {
 	}
 	r := &rollout{wish: Wish{Forwards: rules, Probe: []string{"ns.db.a.example"}}, state: &state{Good: rules[1:]}}
 	changed, proven := r.gateQuestions()
+
 	for want, queries := range map[string][]question{
 		"ns.db.a.example. a.example. b.example.": r.questions(),
 		"ns.db.a.example. b.example.":            r.questionsByUpstream()[second],

@@ -22,96 +22,175 @@ func TestProgress(t *testing.T) {
 	running := func(hash string, failed float64, z map[string]bool) sample {
 		return sample{Pod: "1", Created: old, Started: old, Metrics: &metrics{Hash: hash, Failed: failed, Zones: z}}
 	}
-	with := func(m sample, f func(*sample)) sample { f(&m); return m }
+	with := func(m sample, f func(*sample)) sample {
+		f(&m)
+		return m
+	}
+
 	first := expectation{Hash: "new", Zones: []string{".", zone}, ZonesDiffer: true, Written: written, MountsFresh: written.Add(staleMount)}
 	upstreams := first
 	upstreams.ZonesDiffer, upstreams.Reloads = false, 45*time.Second
 	sameSecond := upstreams
 	sameSecond.Written = written.Add(400 * time.Millisecond)
-	again := func(m *sample) { m.Restarts, m.Started, m.At = 1, fresh, written.Add(3*time.Minute) }
+	restarted := func(m *sample) { m.Restarts, m.Started, m.At = 1, fresh, written.Add(3*time.Minute) }
 	removal := expectation{
 		Hash: "new", Zones: []string{"."}, Gone: []string{zone}, ZonesDiffer: true, Written: written, MountsFresh: written.Add(staleMount),
 	}
 	unknown := first
 	unknown.Hash = ""
+
 	for name, c := range map[string]struct {
 		want    expectation
 		samples []sample
 		state   replicaState
 	}{
-		"loaded": {first, []sample{running("old", 0, zones()), running("new", 0, zones(zone)), running("new", 0, zones(zone))}, loaded},
+		"loaded": {
+			want:    first,
+			samples: []sample{running("old", 0, zones()), running("new", 0, zones(zone)), running("new", 0, zones(zone))},
+			state:   loaded,
+		},
 		"seen once is not enough, the failure is counted a moment later": {
-			first, []sample{running("old", 0, zones()), running("new", 0, zones(zone))}, waiting},
+			want:    first,
+			samples: []sample{running("old", 0, zones()), running("new", 0, zones(zone))},
+			state:   waiting,
+		},
 		"rejected: the hash is that of the candidate all the same": {
-			first, []sample{running("old", 0, zones()), running("new", 1, zones()), running("new", 1, zones())}, rejected},
+			want:    first,
+			samples: []sample{running("old", 0, zones()), running("new", 1, zones()), running("new", 1, zones())},
+			state:   rejected,
+		},
 		"rejected, and the zones were there before": {
-			upstreams, []sample{running("old", 0, zones(zone)), running("new", 1, zones(zone)), running("new", 1, zones(zone))}, rejected},
+			want:    upstreams,
+			samples: []sample{running("old", 0, zones(zone)), running("new", 1, zones(zone)), running("new", 1, zones(zone))},
+			state:   rejected,
+		},
 		"rejected between two samples": {
-			upstreams, []sample{running("old", 2, zones(zone)), running("new", 2, zones(zone)), running("new", 3, zones(zone))}, rejected},
+			want:    upstreams,
+			samples: []sample{running("old", 2, zones(zone)), running("new", 2, zones(zone)), running("new", 3, zones(zone))},
+			state:   rejected,
+		},
 		"another writer's file was rejected in between": {
-			first,
-			[]sample{running("old", 0, zones()), running("other", 1, zones()), running("new", 1, zones(zone)), running("new", 1, zones(zone))},
-			loaded},
-		"absent before the first reload": {first, []sample{running("", 0, zones()), running("", 0, zones())}, waiting},
+			want: first,
+			samples: []sample{
+				running("old", 0, zones()),
+				running("other", 1, zones()),
+				running("new", 1, zones(zone)),
+				running("new", 1, zones(zone)),
+			},
+			state: loaded,
+		},
+		"absent before the first reload": {
+			want:    first,
+			samples: []sample{running("", 0, zones()), running("", 0, zones())},
+			state:   waiting,
+		},
 		"between the old servers and the new": {
-			first, []sample{running("old", 0, zones()), running("new", 0, zones()), running("new", 0, zones())}, waiting,
+			want:    first,
+			samples: []sample{running("old", 0, zones()), running("new", 0, zones()), running("new", 0, zones())},
+			state:   waiting,
 		},
 		"removed": {
-			removal, []sample{running("old", 0, zones(zone)), running("new", 0, zones()), running("new", 0, zones())}, loaded,
+			want:    removal,
+			samples: []sample{running("old", 0, zones(zone)), running("new", 0, zones()), running("new", 0, zones())},
+			state:   loaded,
 		},
-		"not removed yet": {removal, []sample{running("old", 0, zones(zone)), running("old", 0, zones(zone))}, waiting},
+		"not removed yet": {
+			want:    removal,
+			samples: []sample{running("old", 0, zones(zone)), running("old", 0, zones(zone))},
+			state:   waiting,
+		},
 		"hash unknown, zones match": {
-			unknown, []sample{running("", 0, zones()), running("x", 0, zones(zone)), running("x", 0, zones(zone))}, loaded,
+			want:    unknown,
+			samples: []sample{running("", 0, zones()), running("x", 0, zones(zone)), running("x", 0, zones(zone))},
+			state:   loaded,
 		},
 		"hash unknown, rejected": {
-			unknown, []sample{running("", 0, zones()), running("x", 1, zones()), running("x", 1, zones())}, rejected,
+			want:    unknown,
+			samples: []sample{running("", 0, zones()), running("x", 1, zones()), running("x", 1, zones())},
+			state:   rejected,
 		},
-		"no metrics": {first, []sample{{Pod: "1", Started: old}, {Pod: "1", Started: old}}, unseen},
+		"no metrics": {
+			want:    first,
+			samples: []sample{{Pod: "1", Started: old}, {Pod: "1", Started: old}},
+			state:   unseen,
+		},
 		"missing metrics keep the state": {
-			first,
-			[]sample{running("old", 0, zones()), running("new", 0, zones(zone)), running("new", 0, zones(zone)), {Pod: "1", Started: old}},
-			loaded},
+			want:    first,
+			samples: []sample{running("old", 0, zones()), running("new", 0, zones(zone)), running("new", 0, zones(zone)), {Pod: "1", Started: old}},
+			state:   loaded,
+		},
 		"a new pod has read nothing else": {
-			upstreams, []sample{
+			want: upstreams,
+			samples: []sample{
 				running("old", 0, zones(zone)),
 				with(running("", 0, zones(zone)), func(m *sample) { m.Pod, m.Created, m.Started = "2", fresh, fresh }),
 				with(running("", 0, zones(zone)), func(m *sample) { m.Pod, m.Created, m.Started = "2", fresh, fresh }),
-			}, loaded},
+			},
+			state: loaded,
+		},
 		"a restarted container may have read an old file": {
-			upstreams, []sample{
+			want: upstreams,
+			samples: []sample{
 				running("old", 0, zones(zone)),
 				with(running("", 0, zones(zone)), func(m *sample) { m.Restarts, m.Started = 1, fresh }),
 				with(running("", 0, zones(zone)), func(m *sample) { m.Restarts, m.Started = 1, fresh }),
-			}, waiting},
+			},
+			state: waiting,
+		},
 		"a restarted container that would have reloaded an old file by now": {
-			upstreams,
-			[]sample{running("old", 0, zones(zone)), with(running("", 0, zones(zone)), again), with(running("", 0, zones(zone)), again)},
-			loaded},
+			want: upstreams,
+			samples: []sample{
+				running("old", 0, zones(zone)),
+				with(running("", 0, zones(zone)), restarted),
+				with(running("", 0, zones(zone)), restarted),
+			},
+			state: loaded,
+		},
 		"one that has reloaded another file": {
-			upstreams,
-			[]sample{running("old", 0, zones(zone)), with(running("x", 0, zones(zone)), again), with(running("x", 0, zones(zone)), again)},
-			waiting},
+			want: upstreams,
+			samples: []sample{
+				running("old", 0, zones(zone)),
+				with(running("x", 0, zones(zone)), restarted),
+				with(running("x", 0, zones(zone)), restarted),
+			},
+			state: waiting,
+		},
 		"a pod that was created in the second of the write": {
-			sameSecond, []sample{
+			want: sameSecond,
+			samples: []sample{
 				running("old", 0, zones(zone)),
 				with(running("", 0, zones(zone)), func(m *sample) { m.Pod, m.Created, m.Started = "2", written, fresh }),
 				with(running("", 0, zones(zone)), func(m *sample) { m.Pod, m.Created, m.Started = "2", written, fresh }),
-			}, loaded},
+			},
+			state: loaded,
+		},
 		"a container restarted when mounts were fresh": {
-			upstreams, []sample{
+			want: upstreams,
+			samples: []sample{
 				running("old", 0, zones(zone)),
 				with(running("", 0, zones(zone)), func(m *sample) { m.Restarts, m.Started = 1, late }),
 				with(running("", 0, zones(zone)), func(m *sample) { m.Restarts, m.Started = 1, late }),
-			}, loaded},
+			},
+			state: loaded,
+		},
 		"crashes after the write": {
-			first, []sample{
+			want: first,
+			samples: []sample{
 				running("old", 0, zones()),
 				{Pod: "1", Restarts: 1, Crashing: true}, {Pod: "1", Restarts: 1, Crashing: true},
-			}, rejected},
+			},
+			state: rejected,
+		},
 		"a new pod crashes after the write": {
-			first, []sample{{Pod: "2", Created: fresh, Restarts: 1, Crashing: true}}, rejected},
+			want:    first,
+			samples: []sample{{Pod: "2", Created: fresh, Restarts: 1, Crashing: true}},
+			state:   rejected,
+		},
 		"crashed before the write": {
-			first, []sample{{Pod: "1", Restarts: 7, Crashing: true}, {Pod: "1", Restarts: 7, Crashing: true}}, unseen},
+			want:    first,
+			samples: []sample{{Pod: "1", Restarts: 7, Crashing: true}, {Pod: "1", Restarts: 7, Crashing: true}},
+			state:   unseen,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var s progress

@@ -56,6 +56,7 @@ func TestApplyAndRemoveWorkWithoutTrialPermissions(t *testing.T) {
 			}
 			e, wish := w.restrictedEngine(), w.wish()
 			wish.Gate = gate
+
 			for range 2 {
 				r, err := e.Apply(t.Context(), w.cluster(), wish)
 				if err != nil {

@@ -30,8 +30,9 @@ func TestStateRoundTrip(t *testing.T) {
 		bytes := rapid.OneOf(rapid.Just([]byte(nil)), rapid.SliceOf(rapid.Byte()))
 		now := time.Unix(rapid.Int64Range(1, 4e9).Draw(t, "now"), 0).UTC()
 		w := Wish{Forwards: forwardTo("192.0.2.1:53", "z.example"), Attempt: rapid.String().Draw(t, "attempt")}
-		m.begin(now, w, []dialect.Edit{editOf(bytes.Draw(t, "before"), bytes.Draw(t, "after"))},
-			rapid.Bool().Draw(t, "tested"), map[string]float64{"1/0": 3})
+		edit := editOf(bytes.Draw(t, "before"), bytes.Draw(t, "after"))
+		tested := rapid.Bool().Draw(t, "tested")
+		m.begin(now, w, []dialect.Edit{edit}, tested, map[string]float64{"1/0": 3})
 		if rapid.Bool().Draw(t, "settled") {
 			m.verified(now)
 		}
@@ -47,7 +48,8 @@ func TestStateRoundTrip(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if d := cmp.Diff(&m, got, cmp.Comparer(func(a, b netip.AddrPort) bool { return a == b }), cmp.AllowUnexported(state{})); d != "" {
+		sameAddress := cmp.Comparer(func(a, b netip.AddrPort) bool { return a == b })
+		if d := cmp.Diff(&m, got, sameAddress, cmp.AllowUnexported(state{})); d != "" {
 			t.Fatal(d)
 		}
 	})
@@ -56,8 +58,10 @@ func TestStateRoundTrip(t *testing.T) {
 func TestStateTracksTextsAndRollbacks(t *testing.T) {
 	now := time.Unix(1000, 0)
 	var m state
-	a, b := Wish{Forwards: forwardTo("192.0.2.1:53", "a.example")}, Wish{Forwards: forwardTo("192.0.2.1:53", "b.example")}
+	a := Wish{Forwards: forwardTo("192.0.2.1:53", "a.example")}
+	b := Wish{Forwards: forwardTo("192.0.2.1:53", "b.example")}
 	m.begin(now, a, []dialect.Edit{editOf([]byte("x"), []byte("x+a"))}, true, nil)
+
 	// After a conflict with another writer, the edit is planned again.
 	m.begin(now, a, []dialect.Edit{editOf([]byte("y"), []byte("y+a"))}, true, nil)
 	m.verified(now)
@@ -76,10 +80,12 @@ func TestStateTracksTextsAndRollbacks(t *testing.T) {
 	if !sameForwards(m.Good, a.Forwards) || !sameForwards(m.Wish, b.Forwards) {
 		t.Errorf("good %v, wish %v", m.Good, m.Wish)
 	}
+
 	m.rolledBack(now, "it broke")
 	if !sameForwards(m.Wish, a.Forwards) || m.Phase != settled || !m.Rejected.appliesTo(b) || m.Rejected.appliesTo(a) {
 		t.Errorf("after a rollback: %+v", m)
 	}
+
 	again := b
 	again.Attempt = "2"
 	if m.Rejected.appliesTo(again) {
@@ -93,7 +99,12 @@ func TestOnlyRevertsWithinTheWindowCount(t *testing.T) {
 	for i, c := range []struct {
 		after   time.Duration
 		tooMany bool
-	}{{0, false}, {9 * time.Minute, false}, {11 * time.Minute, false}, {12 * time.Minute, true}} {
+	}{
+		{after: 0},
+		{after: 9 * time.Minute},
+		{after: 11 * time.Minute},
+		{after: 12 * time.Minute, tooMany: true},
+	} {
 		if got := m.addRevert(start.Add(c.after), "eks"); got != c.tooMany {
 			t.Errorf("revert %d: got %t, want %t", i, got, c.tooMany)
 		}

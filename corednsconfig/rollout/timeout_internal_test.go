@@ -46,6 +46,7 @@ func TestChangeIsKeptIfAPIServerHangsAfterTheWrite(t *testing.T) {
 			}
 			return ctx.Err()
 		}
+
 		e := w.engine(Options{Notify: func(_ string, e Event) {
 			if e.Reason == EventWritten {
 				silent.Store(true)
@@ -84,6 +85,7 @@ func TestChangeIsKeptIfAPIServerHangsAfterTheWrite(t *testing.T) {
 		if !ours(w.text()) {
 			t.Error("the change was rolled back although no failure was observed")
 		}
+
 		w.reload() // the fake CoreDNS notices changes only when it is queried
 		time.Sleep(w.lag)
 		silent.Store(false)
@@ -91,6 +93,7 @@ func TestChangeIsKeptIfAPIServerHangsAfterTheWrite(t *testing.T) {
 			t.Fatal(err)
 		}
 		expectConditions(t, r, map[string]string{Applied: "True", Loaded: "True", Resolving: "True", Degraded: "False"})
+
 		var stateSecret corev1.Secret
 		if err := w.api.Get(t.Context(), client.ObjectKey{Namespace: "kube-system", Name: SecretName}, &stateSecret); err != nil {
 			t.Fatal(err)

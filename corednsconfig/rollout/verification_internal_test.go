@@ -10,7 +10,7 @@ import (
 func TestVerification(t *testing.T) {
 	written := time.Unix(10_000, 0)
 	expect := expectation{Hash: "new", Zones: []string{"z."}, ZonesDiffer: true, Written: written, MountsFresh: written.Add(staleMount)}
-	look := func(after time.Duration, hash string, failed float64, ok bool) round {
+	poll := func(after time.Duration, hash string, failed float64, ok bool) round {
 		m := sample{
 			Pod:     "1",
 			Started: written.Add(-time.Hour),
@@ -22,6 +22,7 @@ func TestVerification(t *testing.T) {
 		}
 		return round{At: written.Add(after), Replicas: []replica{{pod: podNamed("a"), server: &server{expect: expect}, sample: m, names: p}}}
 	}
+
 	s := time.Second
 	watched := limits{Converge: 150 * s, Watched: true}
 	tested := watched
@@ -34,43 +35,73 @@ func TestVerification(t *testing.T) {
 		want   outcome
 	}{
 		"loads": {
-			watched,
-			[]round{
-				look(0, "old", 0, true), look(2*s, "new", 0, true), look(4*s, "new", 0, true), look(6*s, "new", 0, true), look(8*s, "new", 0, true),
+			limits: watched,
+			rounds: []round{
+				poll(0, "old", 0, true), poll(2*s, "new", 0, true), poll(4*s, "new", 0, true), poll(6*s, "new", 0, true), poll(8*s, "new", 0, true),
 			},
-			finished,
+			want: finished,
 		},
 		"is watched a little longer": {
-			watched, []round{look(0, "old", 0, true), look(2*s, "new", 0, true), look(4*s, "new", 0, true)}, keepWaiting,
+			limits: watched,
+			rounds: []round{poll(0, "old", 0, true), poll(2*s, "new", 0, true), poll(4*s, "new", 0, true)},
+			want:   keepWaiting,
 		},
-		"is refused":               {watched, []round{look(0, "old", 0, true), look(2*s, "new", 1, true)}, mustRollBack},
-		"is refused though tested": {tested, []round{look(0, "old", 0, true), look(2*s, "new", 1, true)}, mustRollBack},
+		"is refused": {
+			limits: watched,
+			rounds: []round{poll(0, "old", 0, true), poll(2*s, "new", 1, true)},
+			want:   mustRollBack,
+		},
+		"is refused though tested": {
+			limits: tested,
+			rounds: []round{poll(0, "old", 0, true), poll(2*s, "new", 1, true)},
+			want:   mustRollBack,
+		},
 		"breaks cluster names": {
-			tested,
-			[]round{look(0, "old", 0, true), look(2*s, "new", 0, false), look(4*s, "new", 0, false), look(6*s, "new", 0, false)},
-			mustRollBack,
+			limits: tested,
+			rounds: []round{poll(0, "old", 0, true), poll(2*s, "new", 0, false), poll(4*s, "new", 0, false), poll(6*s, "new", 0, false)},
+			want:   mustRollBack,
 		},
 		"fails only twice": {
-			watched,
-			[]round{look(0, "old", 0, true), look(2*s, "new", 0, false), look(4*s, "new", 0, false), look(6*s, "new", 0, true)},
-			keepWaiting,
+			limits: watched,
+			rounds: []round{poll(0, "old", 0, true), poll(2*s, "new", 0, false), poll(4*s, "new", 0, false), poll(6*s, "new", 0, true)},
+			want:   keepWaiting,
 		},
-		"never loads, untested":      {watched, []round{look(0, "old", 0, true), look(150*s, "old", 0, true)}, mustRollBack},
-		"never loads, though tested": {tested, []round{look(0, "old", 0, true), look(150*s, "old", 0, true)}, stopWaiting},
-		"is resumed late":            {watched, []round{look(200*s, "new", 0, true)}, keepWaiting},
+		"never loads, untested": {
+			limits: watched,
+			rounds: []round{poll(0, "old", 0, true), poll(150*s, "old", 0, true)},
+			want:   mustRollBack,
+		},
+		"never loads, though tested": {
+			limits: tested,
+			rounds: []round{poll(0, "old", 0, true), poll(150*s, "old", 0, true)},
+			want:   stopWaiting,
+		},
+		"is resumed late": {
+			limits: watched,
+			rounds: []round{poll(200*s, "new", 0, true)},
+			want:   keepWaiting,
+		},
 		"is resumed late, and loaded": {
-			watched,
-			[]round{look(200*s, "new", 0, true), look(202*s, "new", 0, true), look(204*s, "new", 0, true), look(206*s, "new", 0, true)},
-			finished,
+			limits: watched,
+			rounds: []round{poll(200*s, "new", 0, true), poll(202*s, "new", 0, true), poll(204*s, "new", 0, true), poll(206*s, "new", 0, true)},
+			want:   finished,
 		},
 		"is rendered by another": {
-			pending, []round{look(0, "old", 0, true), look(20*s, "new", 0, true), look(22*s, "new", 0, true)}, keepWaiting,
+			limits: pending,
+			rounds: []round{poll(0, "old", 0, true), poll(20*s, "new", 0, true), poll(22*s, "new", 0, true)},
+			want:   keepWaiting,
 		},
-		"is not rendered": {pending, []round{look(0, "old", 0, true), look(150*s, "old", 0, true)}, stopWaiting},
+		"is not rendered": {
+			limits: pending,
+			rounds: []round{poll(0, "old", 0, true), poll(150*s, "old", 0, true)},
+			want:   stopWaiting,
+		},
 		"needs a restart": {
-			limits{Converge: 150 * s, Tested: true}, []round{look(0, "old", 0, true), look(16*s, "old", 0, true)}, stopWaiting,
+			limits: limits{Converge: 150 * s, Tested: true},
+			rounds: []round{poll(0, "old", 0, true), poll(16*s, "old", 0, true)},
+			want:   stopWaiting,
 		},
-		"no replicas": {watched, []round{{At: written.Add(150 * s)}}, stopWaiting},
+		"no replicas": {limits: watched, rounds: []round{{At: written.Add(150 * s)}}, want: stopWaiting},
 	} {
 		t.Run(name, func(t *testing.T) {
 			v := verification{Written: written, Replicas: map[string]progress{}}
@@ -79,7 +110,8 @@ func TestVerification(t *testing.T) {
 			for _, r := range c.rounds {
 				v, got, why = v.step(r, c.limits)
 			}
-			if got != c.want || (got == mustRollBack || got == stopWaiting) && why == "" {
+			lacksReason := (got == mustRollBack || got == stopWaiting) && why == ""
+			if got != c.want || lacksReason {
 				t.Errorf("got %s (%s), want %s", got, why, c.want)
 			}
 		})
