@@ -80,8 +80,8 @@ func TestImportOfAFile(t *testing.T) {
 	if err != nil || !strings.Contains(out, "serial: 7") || !strings.Contains(out, "name: www.example.org-a\n") {
 		t.Errorf("%v\n%s", err, out)
 	}
-	if _, err := runProgram(t, "import", "--selector=a=b", "--zone=example.org", "--file="+file); err == nil ||
-		!strings.Contains(err.Error(), `db.example.org:5: $INCLUDE "hosts": `) {
+	_, err = runProgram(t, "import", "--selector=a=b", "--zone=example.org", "--file="+file)
+	if err == nil || !strings.Contains(err.Error(), `db.example.org:5: $INCLUDE "hosts": `) {
 		t.Errorf("without --directory: %v", err)
 	}
 }

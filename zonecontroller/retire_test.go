@@ -31,8 +31,12 @@ func TestRetireWaitsForTheLeader(t *testing.T) {
 		}
 		const otherFinalizer = "example.org/theirs"
 		z, s := &v1alpha1.DNSZone{}, &v1alpha1.DNSServer{}
-		z.Namespace, z.Name, z.Finalizers = "team", "zone", []string{otherFinalizer, v1alpha1.Finalizer}
-		s.Namespace, s.Name, s.Finalizers = "dns", "a", []string{v1alpha1.Finalizer}
+		z.Namespace = "team"
+		z.Name = "zone"
+		z.Finalizers = []string{otherFinalizer, v1alpha1.Finalizer}
+		s.Namespace = "dns"
+		s.Name = "a"
+		s.Finalizers = []string{v1alpha1.Finalizer}
 		leader, seconds := "zones-1", int32(15)
 		l := &coordinationv1.Lease{Spec: coordinationv1.LeaseSpec{HolderIdentity: &leader, LeaseDurationSeconds: &seconds}}
 		l.Namespace, l.Name = "dns", "spokedns-zonecontroller"
@@ -45,6 +49,7 @@ func TestRetireWaitsForTheLeader(t *testing.T) {
 				}
 			}
 		}
+
 		r := retireCommand{Namespace: "dns", Lease: "spokedns-zonecontroller"}
 		done := make(chan error)
 		go func() {
@@ -55,6 +60,7 @@ func TestRetireWaitsForTheLeader(t *testing.T) {
 		if *l.Spec.HolderIdentity == leader || len(z.Finalizers) != 2 || len(s.Finalizers) != 1 {
 			t.Errorf("while the former leader may still work: %s has the Lease, %q, %q", *l.Spec.HolderIdentity, z.Finalizers, s.Finalizers)
 		}
+
 		if err := <-done; err != nil {
 			t.Fatal(err)
 		}
