@@ -31,7 +31,10 @@ func claim(namespace, zoneName string, second int, children ...string) content.C
 	}}
 }
 
-func existing(c content.Claim) content.Claim { c.There = true; return c }
+func existing(c content.Claim) content.Claim {
+	c.There = true
+	return c
+}
 
 func TestZonesAreAdmittedByRulesAndAge(t *testing.T) {
 	t.Parallel()
@@ -43,73 +46,177 @@ func TestZonesAreAdmittedByRulesAndAge(t *testing.T) {
 		others []content.Claim
 		want   string // the reason, and a part of the message
 	}{
-		"every name without rules": {server(), claim("a", "www.example.org", 2), []content.Claim{claim("dns", "example.org", 1)}, ""},
-		"an older zone with the name": {server(), claim("a", "example.org", 2), []content.Claim{claim("b", "example.org", 1)},
-			`DuplicateZone DNSZone b/example.org has the name example.org`},
-		"several older zones": {server(), claim("a", "example.org", 3),
-			[]content.Claim{claim("b", "example.org", 2), claim("c", "example.org", 1)}, `DuplicateZone DNSZone c/example.org`},
-		"a younger zone with the name": {server(), claim("a", "example.org", 1), []content.Claim{claim("b", "example.org", 2)}, ""},
-		"an existing zone with the name": {server(), claim("a", "example.org", 1), []content.Claim{existing(claim("b", "example.org", 2))},
-			`DuplicateZone DNSZone b/example.org has the name example.org`},
-		"the zone exists already": {server(), existing(claim("a", "example.org", 2)), []content.Claim{claim("b", "example.org", 1)}, ""},
-		"both exist": {server(), existing(claim("a", "example.org", 2)), []content.Claim{existing(claim("b", "example.org", 1))},
-			"DuplicateZone"},
+		"every name without rules": {
+			server: server(),
+			zone:   claim("a", "www.example.org", 2),
+			others: []content.Claim{claim("dns", "example.org", 1)},
+		},
+		"an older zone with the name": {
+			server: server(),
+			zone:   claim("a", "example.org", 2),
+			others: []content.Claim{claim("b", "example.org", 1)},
+			want:   `DuplicateZone DNSZone b/example.org has the name example.org`,
+		},
+		"several older zones": {
+			server: server(),
+			zone:   claim("a", "example.org", 3),
+			others: []content.Claim{claim("b", "example.org", 2), claim("c", "example.org", 1)},
+			want:   `DuplicateZone DNSZone c/example.org`,
+		},
+		"a younger zone with the name": {
+			server: server(),
+			zone:   claim("a", "example.org", 1),
+			others: []content.Claim{claim("b", "example.org", 2)},
+		},
+		"an existing zone with the name": {
+			server: server(),
+			zone:   claim("a", "example.org", 1),
+			others: []content.Claim{existing(claim("b", "example.org", 2))},
+			want:   `DuplicateZone DNSZone b/example.org has the name example.org`,
+		},
+		"the zone exists already": {
+			server: server(),
+			zone:   existing(claim("a", "example.org", 2)),
+			others: []content.Claim{claim("b", "example.org", 1)},
+		},
+		"both exist": {
+			server: server(),
+			zone:   existing(claim("a", "example.org", 2)),
+			others: []content.Claim{existing(claim("b", "example.org", 1))},
+			want:   "DuplicateZone",
+		},
 
-		"the namespace's name":             {server(own), claim("a", "a.example.org", 1), nil, ""},
-		"the namespace's name with blanks": {server(names("{{ namespace }}.example.org")), claim("a", "a.example.org", 1), nil, ""},
-		"below the namespace's name":       {server(own), claim("a", "x.y.a.example.org", 1), nil, ""},
+		"the namespace's name": {server: server(own), zone: claim("a", "a.example.org", 1)},
+		"the namespace's name with blanks": {
+			server: server(names("{{ namespace }}.example.org")),
+			zone:   claim("a", "a.example.org", 1),
+		},
+		"below the namespace's name": {server: server(own), zone: claim("a", "x.y.a.example.org", 1)},
 		"another namespace's name": {
-			server(own), claim("a", "b.example.org", 1), nil,
-			`NameNotAllowed spec.zoneName: "b.example.org" is not allowed for DNSZones of the namespace "a" by ` +
+			server: server(own),
+			zone:   claim("a", "b.example.org", 1),
+			want: `NameNotAllowed spec.zoneName: "b.example.org" is not allowed for DNSZones of the namespace "a" by ` +
 				`spec.zoneNames of DNSServer dns/main: must match ["a.example.org" "*.a.example.org"]`,
 		},
-		"a name with the same end":   {server(own), claim("a", "ba.example.org", 1), nil, "NameNotAllowed"},
-		"the name above all":         {server(own), claim("a", "example.org", 1), nil, "NameNotAllowed"},
-		"the server's own namespace": {server(own), claim("dns", "example.org", 1), nil, ""},
-		"rules for other namespaces": {server(v1alpha1.NameRule{Namespaces: []string{"b", "team-*"}, Names: []string{"*"}}),
-			claim("a", "a.org", 1), nil, "NameNotAllowed add a rule there for the namespace"},
-		"a rule with a pattern": {server(own, v1alpha1.NameRule{Namespaces: []string{"b", "team-*"}, Names: []string{"*.org"}}),
-			claim("team-a", "a.org", 1), nil, ""},
+		"a name with the same end": {
+			server: server(own),
+			zone:   claim("a", "ba.example.org", 1),
+			want:   "NameNotAllowed",
+		},
+		"the name above all": {
+			server: server(own),
+			zone:   claim("a", "example.org", 1),
+			want:   "NameNotAllowed",
+		},
+		"the server's own namespace": {server: server(own), zone: claim("dns", "example.org", 1)},
+		"rules for other namespaces": {
+			server: server(v1alpha1.NameRule{Namespaces: []string{"b", "team-*"}, Names: []string{"*"}}),
+			zone:   claim("a", "a.org", 1),
+			want:   "NameNotAllowed add a rule there for the namespace",
+		},
+		"a rule with a pattern": {
+			server: server(own, v1alpha1.NameRule{Namespaces: []string{"b", "team-*"}, Names: []string{"*.org"}}),
+			zone:   claim("team-a", "a.org", 1),
+		},
 		"below another namespace's zone": {
-			server(everything), claim("a", "www.example.org", 2), []content.Claim{claim("dns", "example.org", 1)},
-			`NameNotAllowed "www.example.org" is below example.org of DNSZone dns/example.org, which was there first or ` +
+			server: server(everything),
+			zone:   claim("a", "www.example.org", 2),
+			others: []content.Claim{claim("dns", "example.org", 1)},
+			want: `NameNotAllowed "www.example.org" is below example.org of DNSZone dns/example.org, which was there first or ` +
 				`is older: add the namespace "a" to its spec.childNamespaces`,
 		},
-		"far below": {server(everything), claim("a", "x.y.example.org", 2), []content.Claim{claim("b", "example.org", 1)},
-			"NameNotAllowed"},
-		"below a zone of the same namespace": {server(everything), claim("a", "www.example.org", 2),
-			[]content.Claim{claim("a", "example.org", 1)}, ""},
-		"below a zone that allows it": {server(everything), claim("a", "www.example.org", 2),
-			[]content.Claim{claim("dns", "example.org", 1, "b", "a")}, ""},
-		"below a zone that allows all": {server(everything), claim("a", "www.example.org", 2),
-			[]content.Claim{claim("dns", "example.org", 1, "*")}, ""},
-		"below a zone that allows others": {server(everything), claim("a", "www.example.org", 2),
-			[]content.Claim{claim("dns", "example.org", 1, "b")}, "NameNotAllowed"},
-		"childNamespaces without rules": {server(), claim("a", "www.example.org", 2),
-			[]content.Claim{claim("b", "example.org", 1, "b")}, ""},
-		"below a younger zone": {server(everything), claim("a", "www.example.org", 1), []content.Claim{claim("dns", "example.org", 2)},
-			""},
-		"below an existing zone": {server(everything), claim("a", "www.example.org", 1),
-			[]content.Claim{existing(claim("dns", "example.org", 2))}, "NameNotAllowed"},
-		"a zone with the same suffix": {server(everything), claim("a", "myexample.org", 2), []content.Claim{claim("dns", "example.org", 1)},
-			""},
-		"the closest zone allows it": {server(everything), claim("c", "x.b.org", 3),
-			[]content.Claim{claim("a", "org", 1, "b"), claim("b", "b.org", 2, "c")}, ""},
-		"the closest zone forbids it": {server(everything), claim("c", "x.b.org", 3),
-			[]content.Claim{claim("a", "org", 1, "*"), claim("b", "b.org", 2)}, "NameNotAllowed DNSZone b/b.org"},
+		"far below": {
+			server: server(everything),
+			zone:   claim("a", "x.y.example.org", 2),
+			others: []content.Claim{claim("b", "example.org", 1)},
+			want:   "NameNotAllowed",
+		},
+		"below a zone of the same namespace": {
+			server: server(everything),
+			zone:   claim("a", "www.example.org", 2),
+			others: []content.Claim{claim("a", "example.org", 1)},
+		},
+		"below a zone that allows it": {
+			server: server(everything),
+			zone:   claim("a", "www.example.org", 2),
+			others: []content.Claim{claim("dns", "example.org", 1, "b", "a")},
+		},
+		"below a zone that allows all": {
+			server: server(everything),
+			zone:   claim("a", "www.example.org", 2),
+			others: []content.Claim{claim("dns", "example.org", 1, "*")},
+		},
+		"below a zone that allows others": {
+			server: server(everything),
+			zone:   claim("a", "www.example.org", 2),
+			others: []content.Claim{claim("dns", "example.org", 1, "b")},
+			want:   "NameNotAllowed",
+		},
+		"childNamespaces without rules": {
+			server: server(),
+			zone:   claim("a", "www.example.org", 2),
+			others: []content.Claim{claim("b", "example.org", 1, "b")},
+		},
+		"below a younger zone": {
+			server: server(everything),
+			zone:   claim("a", "www.example.org", 1),
+			others: []content.Claim{claim("dns", "example.org", 2)},
+		},
+		"below an existing zone": {
+			server: server(everything),
+			zone:   claim("a", "www.example.org", 1),
+			others: []content.Claim{existing(claim("dns", "example.org", 2))},
+			want:   "NameNotAllowed",
+		},
+		"a zone with the same suffix": {
+			server: server(everything),
+			zone:   claim("a", "myexample.org", 2),
+			others: []content.Claim{claim("dns", "example.org", 1)},
+		},
+		"the closest zone allows it": {
+			server: server(everything),
+			zone:   claim("c", "x.b.org", 3),
+			others: []content.Claim{claim("a", "org", 1, "b"), claim("b", "b.org", 2, "c")},
+		},
+		"the closest zone forbids it": {
+			server: server(everything),
+			zone:   claim("c", "x.b.org", 3),
+			others: []content.Claim{claim("a", "org", 1, "*"), claim("b", "b.org", 2)},
+			want:   "NameNotAllowed DNSZone b/b.org",
+		},
 
-		"an older zone may not use the name": {server(own), claim("a", "a.example.org", 2), []content.Claim{claim("b", "a.example.org", 1)},
-			""},
-		"an existing zone that may not use the name": {server(own), claim("a", "a.example.org", 2),
-			[]content.Claim{existing(claim("b", "a.example.org", 1))}, "DuplicateZone"},
-		"below a zone that may not use its name": {server(own), claim("a", "a.example.org", 2),
-			[]content.Claim{claim("b", "example.org", 1)}, ""},
-		"below a zone that may not be below another": {server(everything), claim("c", "x.b.org", 3),
-			[]content.Claim{claim("a", "org", 1, "c"), claim("b", "b.org", 2)}, ""},
-		"the parent forbids an older duplicate": {server(everything), claim("c", "c.org", 3),
-			[]content.Claim{claim("a", "org", 1, "c"), claim("b", "c.org", 2)}, ""},
-		"the parent forbids an existing duplicate": {server(everything), claim("c", "c.org", 3),
-			[]content.Claim{claim("a", "org", 1, "c"), existing(claim("b", "c.org", 2))}, "DuplicateZone"},
+		"an older zone may not use the name": {
+			server: server(own),
+			zone:   claim("a", "a.example.org", 2),
+			others: []content.Claim{claim("b", "a.example.org", 1)},
+		},
+		"an existing zone that may not use the name": {
+			server: server(own),
+			zone:   claim("a", "a.example.org", 2),
+			others: []content.Claim{existing(claim("b", "a.example.org", 1))},
+			want:   "DuplicateZone",
+		},
+		"below a zone that may not use its name": {
+			server: server(own),
+			zone:   claim("a", "a.example.org", 2),
+			others: []content.Claim{claim("b", "example.org", 1)},
+		},
+		"below a zone that may not be below another": {
+			server: server(everything),
+			zone:   claim("c", "x.b.org", 3),
+			others: []content.Claim{claim("a", "org", 1, "c"), claim("b", "b.org", 2)},
+		},
+		"the parent forbids an older duplicate": {
+			server: server(everything),
+			zone:   claim("c", "c.org", 3),
+			others: []content.Claim{claim("a", "org", 1, "c"), claim("b", "c.org", 2)},
+		},
+		"the parent forbids an existing duplicate": {
+			server: server(everything),
+			zone:   claim("c", "c.org", 3),
+			others: []content.Claim{claim("a", "org", 1, "c"), existing(claim("b", "c.org", 2))},
+			want:   "DuplicateZone",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := content.Admit(c.server, c.zone, append(c.others, c.zone))
@@ -133,8 +240,11 @@ func drawClaims(t *rapid.T) []content.Claim {
 	n := rapid.IntRange(1, 7).Draw(t, "zones")
 	var all []content.Claim
 	for i := range n {
-		c := claim(namespace.Draw(t, "namespace"), rapid.SampledFrom([]string{"org", "a.org", "b.org", "x.a.org", "y.x.a.org"}).Draw(t, "zone"),
-			rapid.IntRange(1, 4).Draw(t, "age"), rapid.SliceOfNDistinct(namespace, 0, 2, rapid.ID).Draw(t, "children")...)
+		owner := namespace.Draw(t, "namespace")
+		zoneName := rapid.SampledFrom([]string{"org", "a.org", "b.org", "x.a.org", "y.x.a.org"}).Draw(t, "zone")
+		second := rapid.IntRange(1, 4).Draw(t, "age")
+		children := rapid.SliceOfNDistinct(namespace, 0, 2, rapid.ID).Draw(t, "children")
+		c := claim(owner, zoneName, second, children...)
 		c.Name = fmt.Sprint("z", i)
 		c.There = rapid.IntRange(0, 3).Draw(t, "there") == 0
 		all = append(all, c)
@@ -192,7 +302,7 @@ func TestOneZonePerName(t *testing.T) {
 			}
 			all[i].There = all[i].There || content.Admit(s, all[i], known) == nil
 		}
-		has := func() map[string]string {
+		admitAll := func() map[string]string {
 			names := map[string]string{}
 			for i, z := range all {
 				if content.Admit(s, z, all) != nil {
@@ -201,15 +311,19 @@ func TestOneZonePerName(t *testing.T) {
 				if names[z.Spec.ZoneName] != "" {
 					t.Errorf("%s and %s have %s", names[z.Spec.ZoneName], z.Name, z.Spec.ZoneName)
 				}
-				if !z.There && slices.ContainsFunc(all, func(o content.Claim) bool { return o.There && o.Spec.ZoneName == z.Spec.ZoneName }) {
+				holdsName := func(o content.Claim) bool { return o.There && o.Spec.ZoneName == z.Spec.ZoneName }
+				if !z.There && slices.ContainsFunc(all, holdsName) {
 					t.Errorf("%s replaces the existing zone %s", z.Name, z.Spec.ZoneName)
 				}
-				names[z.Spec.ZoneName], all[i].There = z.Name, true
+				names[z.Spec.ZoneName] = z.Name
+				all[i].There = true
 			}
 			return names
 		}
-		if before, after := has(), has(); !maps.Equal(before, after) ||
-			slices.ContainsFunc(all, func(z content.Claim) bool { return after[z.Spec.ZoneName] == "" }) {
+
+		before, after := admitAll(), admitAll()
+		isUnserved := func(z content.Claim) bool { return after[z.Spec.ZoneName] == "" }
+		if !maps.Equal(before, after) || slices.ContainsFunc(all, isUnserved) {
 			t.Errorf("first %v, then %v", before, after)
 		}
 	})
@@ -224,11 +338,18 @@ func TestRecordNamesRestrictOtherNamespaces(t *testing.T) {
 		allowed         bool
 	}{
 		{nil, "team-a", "www", true},
-		{own, "team-a", "team-a", true}, {own, "team-a", "WWW.Team-A", true}, {own, "team-a", "www.team-a.example.org.", true},
+		{own, "team-a", "team-a", true},
+		{own, "team-a", "WWW.Team-A", true},
+		{own, "team-a", "www.team-a.example.org.", true},
 		{own, "team-a", "*.team-a", true},
-		{own, "team-a", "www", false}, {own, "team-a", "@", false}, {own, "team-a", "*", false}, {own, "team-a", "www.team-b", false},
+		{own, "team-a", "www", false},
+		{own, "team-a", "@", false},
+		{own, "team-a", "*", false},
+		{own, "team-a", "www.team-b", false},
 		{own, "team-a", "xteam-a", false},
-		{own, "team-mail", "@", true}, {own, "team-mail", "mail2.sub", true}, {own, "team-mail", "www", false},
+		{own, "team-mail", "@", true},
+		{own, "team-mail", "mail2.sub", true},
+		{own, "team-mail", "www", false},
 		{own, "dns", "www", true}, // namespace of the zone
 		{[]v1alpha1.NameRule{names("*.{{ namespace }}")}, "team-a", "www.team-a", true},
 	} {
@@ -265,8 +386,8 @@ func TestStarMatchesAnyText(t *testing.T) {
 		if f := content.Admit(server(names(pattern)), claim("a", name.String(), 1), nil); f != nil {
 			t.Errorf("%q does not match %q: %v", pattern, name.String(), f)
 		}
-		if other := name.String() + "c"; !strings.HasSuffix(pattern, "*") &&
-			content.Admit(server(names(pattern)), claim("a", other, 1), nil) == nil {
+		other := name.String() + "c"
+		if !strings.HasSuffix(pattern, "*") && content.Admit(server(names(pattern)), claim("a", other, 1), nil) == nil {
 			t.Errorf("%q matches %q", pattern, other)
 		}
 	})

@@ -19,22 +19,35 @@ func TestChildZonesHideRecords(t *testing.T) {
 		below []string
 		want  string
 	}{
-		"no child zones": {[]backend.RRset{a("www.example.org")}, nil, ""},
+		"no child zones": {sets: []backend.RRset{a("www.example.org")}},
 		"names at and below the child zone": {
-			[]backend.RRset{a("example.org"), a("www.example.org"), a("a.b.www.example.org"), a("xwww.example.org"), a("*.example.org")},
-			[]string{"www.example.org"}, "a.b.www.example.org A by www.example.org; www.example.org A by www.example.org",
+			sets:  []backend.RRset{a("example.org"), a("www.example.org"), a("a.b.www.example.org"), a("xwww.example.org"), a("*.example.org")},
+			below: []string{"www.example.org"},
+			want:  "a.b.www.example.org A by www.example.org; www.example.org A by www.example.org",
 		},
-		"nested child zones": {[]backend.RRset{a("x.b.a.example.org")}, []string{"a.example.org", "b.a.example.org"},
-			"x.b.a.example.org A by b.a.example.org"},
+		"nested child zones": {
+			sets:  []backend.RRset{a("x.b.a.example.org")},
+			below: []string{"a.example.org", "b.a.example.org"},
+			want:  "x.b.a.example.org A by b.a.example.org",
+		},
 		"a delegation and its glue": {
-			[]backend.RRset{ns("example.org"), ns("a.example.org"), set("a.example.org", "DS", 60, "x"), a("ns.a.example.org")},
-			[]string{"a.example.org"}, "",
+			sets:  []backend.RRset{ns("example.org"), ns("a.example.org"), set("a.example.org", "DS", 60, "x"), a("ns.a.example.org")},
+			below: []string{"a.example.org"},
 		},
-		"a delegation above the child": {[]backend.RRset{ns("a.example.org"), a("ns.b.a.example.org")}, []string{"b.a.example.org"}, ""},
-		"a delegation below the zone": {[]backend.RRset{ns("x.a.example.org")}, []string{"a.example.org"},
-			"x.a.example.org NS by a.example.org"},
-		"the zone's glue in the child": {[]backend.RRset{ns("example.org"), a("ns1.a.example.org")}, []string{"a.example.org"},
-			"ns1.a.example.org A by a.example.org"},
+		"a delegation above the child": {
+			sets:  []backend.RRset{ns("a.example.org"), a("ns.b.a.example.org")},
+			below: []string{"b.a.example.org"},
+		},
+		"a delegation below the zone": {
+			sets:  []backend.RRset{ns("x.a.example.org")},
+			below: []string{"a.example.org"},
+			want:  "x.a.example.org NS by a.example.org",
+		},
+		"the zone's glue in the child": {
+			sets:  []backend.RRset{ns("example.org"), a("ns1.a.example.org")},
+			below: []string{"a.example.org"},
+			want:  "ns1.a.example.org A by a.example.org",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			below := content.Below{}
@@ -61,18 +74,31 @@ func TestMissingDelegationsAreFound(t *testing.T) {
 		below []string
 		want  string
 	}{
-		"no child zones": {nil, nil, ""},
-		"missing": {[]backend.RRset{ns("example.org", "ns1.example.org", "ns2.example.net")},
-			[]string{"b.example.org", "a.example.org"}, "a.example.org b.example.org"},
-		"correct":       {[]backend.RRset{ns("a.example.org", "ns1.example.org", "ns2.example.net")}, []string{"a.example.org"}, ""},
-		"other servers": {[]backend.RRset{ns("a.example.org", "ns1.example.org")}, []string{"a.example.org"}, "a.example.org"},
-		"the last RRset is used": {
-			[]backend.RRset{ns("a.example.org", "ns1.example.org"), ns("a.example.org", "ns1.example.org", "ns2.example.net")},
-			[]string{"a.example.org"}, "",
+		"no child zones": {},
+		"missing": {
+			sets:  []backend.RRset{ns("example.org", "ns1.example.org", "ns2.example.net")},
+			below: []string{"b.example.org", "a.example.org"},
+			want:  "a.example.org b.example.org",
 		},
-		"a grandchild zone":      {nil, []string{"x.y.a.example.org", "a.example.org"}, "a.example.org"},
-		"below a delegated name": {[]backend.RRset{ns("a.example.org", "ns.example.net")}, []string{"x.a.example.org"}, ""},
-		"with a name in between": {nil, []string{"x.a.example.org"}, "x.a.example.org"},
+		"correct": {
+			sets:  []backend.RRset{ns("a.example.org", "ns1.example.org", "ns2.example.net")},
+			below: []string{"a.example.org"},
+		},
+		"other servers": {
+			sets:  []backend.RRset{ns("a.example.org", "ns1.example.org")},
+			below: []string{"a.example.org"},
+			want:  "a.example.org",
+		},
+		"the last RRset is used": {
+			sets:  []backend.RRset{ns("a.example.org", "ns1.example.org"), ns("a.example.org", "ns1.example.org", "ns2.example.net")},
+			below: []string{"a.example.org"},
+		},
+		"a grandchild zone": {below: []string{"x.y.a.example.org", "a.example.org"}, want: "a.example.org"},
+		"below a delegated name": {
+			sets:  []backend.RRset{ns("a.example.org", "ns.example.net")},
+			below: []string{"x.a.example.org"},
+		},
+		"with a name in between": {below: []string{"x.a.example.org"}, want: "x.a.example.org"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			below := content.Below{}

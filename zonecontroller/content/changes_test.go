@@ -124,7 +124,7 @@ func TestChangesKeepForeignRecords(t *testing.T) {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
 			for key, err := range conflicts {
-				owned := (*content.Owned)(nil)
+				var owned *content.Owned
 				if !errors.Is(err, content.ErrNotOurs) && !errors.As(err, &owned) {
 					t.Errorf("%v is neither ErrNotOurs nor *Owned", err)
 				}
@@ -171,7 +171,8 @@ func drawSets(t *rapid.T, label string) []backend.RRset {
 				continue
 			}
 			s := set(name, typ, rapid.IntRange(1, 2).Draw(t, label+" TTL"), rapid.SampledFrom(values[typ]).Draw(t, label+" value"))
-			alone := !slices.ContainsFunc(sets, func(o backend.RRset) bool { return o.Name == name && (o.Type == "CNAME" || typ == "CNAME") })
+			collides := func(o backend.RRset) bool { return o.Name == name && (o.Type == "CNAME" || typ == "CNAME") }
+			alone := !slices.ContainsFunc(sets, collides)
 			if alone {
 				sets = append(sets, s)
 			}
@@ -230,6 +231,7 @@ func TestChangesConverge(t *testing.T) {
 		for _, s := range live {
 			existing[s.Key] = s
 		}
+
 		for _, c := range changes {
 			before, exists := existing[c.Key()]
 			switch {
@@ -242,17 +244,8 @@ func TestChangesConverge(t *testing.T) {
 			}
 		}
 		after := apply(t, live, changes)
-		for _, s := range wanted {
-			if s.Type != "SOA" && conflicts[s.Key] == nil &&
-				!slices.ContainsFunc(after, func(o backend.RRset) bool { return o.Same(&s) && o.TTL == s.TTL }) {
-				t.Errorf("%s is wanted, and neither created nor in conflict", s.Key)
-			}
-		}
-		for _, s := range after {
-			if s.Type == "CNAME" && slices.ContainsFunc(after, func(o backend.RRset) bool { return o.Name == s.Name && o.Type != "CNAME" }) {
-				t.Errorf("%s exists beside other records", s.Key)
-			}
-		}
+		checkZoneAfterChanges(t, wanted, after, conflicts)
+
 		for _, s := range wanted {
 			published[s.Key] = published[s.Key] || conflicts[s.Key] == nil // as in the ledger
 		}
@@ -260,4 +253,20 @@ func TestChangesConverge(t *testing.T) {
 			t.Errorf("a second call returns changes: %v", format(again))
 		}
 	})
+}
+
+// checkZoneAfterChanges checks that every wanted RRset exists or is in conflict, and that each CNAME is alone at its name.
+func checkZoneAfterChanges(t *rapid.T, wanted, after []backend.RRset, conflicts map[backend.Key]error) {
+	for _, s := range wanted {
+		isEqual := func(o backend.RRset) bool { return o.Same(&s) && o.TTL == s.TTL }
+		if s.Type != "SOA" && conflicts[s.Key] == nil && !slices.ContainsFunc(after, isEqual) {
+			t.Errorf("%s is wanted, and neither created nor in conflict", s.Key)
+		}
+	}
+	for _, s := range after {
+		isBesideCNAME := func(o backend.RRset) bool { return o.Name == s.Name && o.Type != "CNAME" }
+		if s.Type == "CNAME" && slices.ContainsFunc(after, isBesideCNAME) {
+			t.Errorf("%s exists beside other records", s.Key)
+		}
+	}
 }

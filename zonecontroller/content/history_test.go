@@ -31,34 +31,45 @@ func TestRefusedEditsKeepThePublishedVersion(t *testing.T) {
 		want          []string
 	}{
 		"another type is refused": {
-			records{record("a", 1, "www", "TXT", "x"), record("b", 2, "www", "A", "192.0.2.1")},
-			records{record("a", 1, "www", "TXT", "x"), record("b", 2, "www", "CNAME", "lb.example.net")},
-			[]string{"b"},
-			[]string{`www.example.org A 300 ["192.0.2.1"]`, `www.example.org TXT 300 ["x"]`},
+			before:  records{record("a", 1, "www", "TXT", "x"), record("b", 2, "www", "A", "192.0.2.1")},
+			after:   records{record("a", 1, "www", "TXT", "x"), record("b", 2, "www", "CNAME", "lb.example.net")},
+			refused: []string{"b"},
+			want:    []string{`www.example.org A 300 ["192.0.2.1"]`, `www.example.org TXT 300 ["x"]`},
 		},
 		"one object of an RRset is refused while the other changes": {
-			records{record("a", 1, "@", "MX", "10 a.example.net"), record("b", 2, "@", "MX", "20 b.example.net")},
-			records{record("a", 1, "@", "MX", "10 short"), record("b", 2, "@", "MX", "20 c.example.net")},
-			[]string{"a"},
-			[]string{`example.org MX 300 ["10 a.example.net" "20 c.example.net"]`},
+			before:  records{record("a", 1, "@", "MX", "10 a.example.net"), record("b", 2, "@", "MX", "20 b.example.net")},
+			after:   records{record("a", 1, "@", "MX", "10 short"), record("b", 2, "@", "MX", "20 c.example.net")},
+			refused: []string{"a"},
+			want:    []string{`example.org MX 300 ["10 a.example.net" "20 c.example.net"]`},
 		},
 		"an older object requests a published name that is being edited": {
-			records{record("a", 1, "test", "CNAME", "a.example.net"), record("b", 2, "shop", "A", "192.0.2.1")},
-			records{record("a", 1, "shop", "CNAME", "a.example.net"), record("b", 2, "shop", "AAAA", "2001:db8::1")},
-			[]string{"a"},
-			[]string{`shop.example.org AAAA 300 ["2001:db8::1"]`, `test.example.org CNAME 300 ["a.example.net"]`},
+			before:  records{record("a", 1, "test", "CNAME", "a.example.net"), record("b", 2, "shop", "A", "192.0.2.1")},
+			after:   records{record("a", 1, "shop", "CNAME", "a.example.net"), record("b", 2, "shop", "AAAA", "2001:db8::1")},
+			refused: []string{"a"},
+			want:    []string{`shop.example.org AAAA 300 ["2001:db8::1"]`, `test.example.org CNAME 300 ["a.example.net"]`},
 		},
 		"two objects swap their names": {
-			records{record("a", 1, "x", "CNAME", "a.example.net"), record("b", 2, "y", "CNAME", "b.example.net")},
-			records{record("a", 1, "y", "CNAME", "a.example.net"), record("b", 2, "x", "CNAME", "b.example.net")},
-			nil,
-			[]string{`x.example.org CNAME 300 ["b.example.net"]`, `y.example.org CNAME 300 ["a.example.net"]`},
+			before: records{record("a", 1, "x", "CNAME", "a.example.net"), record("b", 2, "y", "CNAME", "b.example.net")},
+			after:  records{record("a", 1, "y", "CNAME", "a.example.net"), record("b", 2, "x", "CNAME", "b.example.net")},
+			want:   []string{`x.example.org CNAME 300 ["b.example.net"]`, `y.example.org CNAME 300 ["a.example.net"]`},
 		},
 		"the name of a refused rename is not free": {
-			records{record("a", 1, "w", "CNAME", "a.example.net"), record("b", 2, "x", "A", "192.0.2.1"), record("c", 3, "y", "CNAME", "c.example")},
-			records{record("a", 1, "x", "CNAME", "a.example.net"), record("b", 2, "y", "A", "192.0.2.1"), record("c", 3, "y", "CNAME", "c.example")},
-			[]string{"a", "b"},
-			[]string{`w.example.org CNAME 300 ["a.example.net"]`, `x.example.org A 300 ["192.0.2.1"]`, `y.example.org CNAME 300 ["c.example"]`},
+			before: records{
+				record("a", 1, "w", "CNAME", "a.example.net"),
+				record("b", 2, "x", "A", "192.0.2.1"),
+				record("c", 3, "y", "CNAME", "c.example"),
+			},
+			after: records{
+				record("a", 1, "x", "CNAME", "a.example.net"),
+				record("b", 2, "y", "A", "192.0.2.1"),
+				record("c", 3, "y", "CNAME", "c.example"),
+			},
+			refused: []string{"a", "b"},
+			want: []string{
+				`w.example.org CNAME 300 ["a.example.net"]`,
+				`x.example.org A 300 ["192.0.2.1"]`,
+				`y.example.org CNAME 300 ["c.example"]`,
+			},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -80,11 +91,14 @@ func TestRefusedEditsKeepThePublishedVersion(t *testing.T) {
 func TestNameThatIsNoLongerAllowed(t *testing.T) {
 	t.Parallel()
 	z, tenant := zone(), record("a", 1, "www", "A", "192.0.2.1")
-	tenant.Namespace, tenant.Spec.Zone.Namespace, z.Spec.RecordNamespaces = "tenant", "dns", []string{"*"}
+	tenant.Namespace = "tenant"
+	tenant.Spec.Zone.Namespace = "dns"
+	z.Spec.RecordNamespaces = []string{"*"}
 	before, _ := content.Records(z, []v1alpha1.DNSRecord{tenant})
 	z.Spec.RecordNames = []v1alpha1.NameRule{{Names: []string{"other"}}}
 	for want, records := range map[string][]v1alpha1.DNSRecord{
-		"192.0.2.1": {tenant}, "192.0.2.2": {tenant, record("b", 2, "www", "A", "192.0.2.2")},
+		"192.0.2.1": {tenant},
+		"192.0.2.2": {tenant, record("b", 2, "www", "A", "192.0.2.2")},
 	} {
 		wanted, _ := content.History{Published: before.Parts}.Records(z, records)
 		if diff := cmp.Diff([]backend.RRset{set("www.example.org", "A", 300, want)}, wanted.Sets); diff != "" {
@@ -115,9 +129,13 @@ func TestEditsLoseNothing(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		records := drawRecords(t)
-		history, unchanged := published(records), map[types.NamespacedName]bool{}
-		for i, edit := range slices.Concat(drawRecords(t), records)[:len(records)] {
-			if unchanged[id(records[i].Name)] = rapid.Bool().Draw(t, "unchanged"); !unchanged[id(records[i].Name)] {
+		history := published(records)
+		unchanged := map[types.NamespacedName]bool{}
+		edits := slices.Concat(drawRecords(t), records)[:len(records)]
+		for i, edit := range edits {
+			object := id(records[i].Name)
+			unchanged[object] = rapid.Bool().Draw(t, "unchanged")
+			if !unchanged[object] {
 				records[i].Spec = edit.Spec
 			}
 		}
@@ -126,10 +144,12 @@ func TestEditsLoseNothing(t *testing.T) {
 			if part.Type == "DS" && !contained(wanted.Of, backend.Key{Name: part.Name, Type: "NS"}) {
 				continue // its delegation was renamed
 			}
-			if diff := cmp.Diff(part, wanted.Parts[object]); diff != "" && (unchanged[object] || contained(faults, object)) {
+			mustKeep := unchanged[object] || contained(faults, object)
+			if diff := cmp.Diff(part, wanted.Parts[object]); diff != "" && mustKeep {
 				t.Errorf("%s: %v %s", object, faults[object], diff)
 			}
 		}
+
 		again, _ := content.History{Published: wanted.Parts}.Records(zone(), records)
 		for object := range maps.Keys(wanted.Parts) {
 			if !contained(again.Parts, object) && wanted.Parts[object].Type != "DS" {

@@ -24,10 +24,14 @@ func drawRecords(t *rapid.T) []v1alpha1.DNSRecord {
 		[]string{"www.example.org", "ns1.child.example.org.", "child.example.org", "host.example.net", "192.0.2.1", "short"},
 	)
 	values := map[string]*rapid.Generator[string]{
-		"A": rapid.SampledFrom([]string{"192.0.2.1", "192.0.2.2", "no"}), "AAAA": rapid.SampledFrom([]string{"2001:db8::1", "2001:DB8::1"}),
-		"TXT": rapid.SampledFrom([]string{"a", "b", "heritage=external-dns,x"}), "CNAME": target, "NS": target,
-		"MX": rapid.Map(target, func(s string) string { return "10 " + s }), "CAA": rapid.SampledFrom([]string{`0 issue "a"`, "bad"}),
-		"DS": rapid.SampledFrom([]string{"1 13 2 " + strings.Repeat("0A", 32), "1 13 2 0A"}),
+		"A":     rapid.SampledFrom([]string{"192.0.2.1", "192.0.2.2", "no"}),
+		"AAAA":  rapid.SampledFrom([]string{"2001:db8::1", "2001:DB8::1"}),
+		"TXT":   rapid.SampledFrom([]string{"a", "b", "heritage=external-dns,x"}),
+		"CNAME": target,
+		"NS":    target,
+		"MX":    rapid.Map(target, func(s string) string { return "10 " + s }),
+		"CAA":   rapid.SampledFrom([]string{`0 issue "a"`, "bad"}),
+		"DS":    rapid.SampledFrom([]string{"1 13 2 " + strings.Repeat("0A", 32), "1 13 2 0A"}),
 	}
 	types := []string{"A", "AAAA", "TXT", "CNAME", "NS", "MX", "CAA", "DS"}
 	n := rapid.IntRange(1, 12).Draw(t, "objects")
@@ -66,7 +70,7 @@ func TestInvalidObjectsAffectNoOthers(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		records := drawRecords(t)
 		wanted, faults := content.Records(zone(), records)
-		good := slices.DeleteFunc(slices.Clone(records), func(r v1alpha1.DNSRecord) bool { _, bad := faults[id(r.Name)]; return bad })
+		good := slices.DeleteFunc(slices.Clone(records), func(r v1alpha1.DNSRecord) bool { return contained(faults, id(r.Name)) })
 		without, rest := content.Records(zone(), good)
 		if len(rest) > 0 {
 			t.Errorf("without the invalid objects, others are invalid: %v", rest)
@@ -74,6 +78,7 @@ func TestInvalidObjectsAffectNoOthers(t *testing.T) {
 		if diff := cmp.Diff(wanted, without); diff != "" {
 			t.Errorf("invalid objects change the wanted RRsets (-with +without):\n%s", diff)
 		}
+
 		young := time.Unix(int64(rapid.IntRange(1, 4).Draw(t, "younger ones")), 0)
 		older := slices.DeleteFunc(records, func(r v1alpha1.DNSRecord) bool { return !r.CreationTimestamp.Time.Before(young) })
 		_, before := content.Records(zone(), older)
@@ -115,7 +120,10 @@ func TestNamesOfObjectsDoNotMatter(t *testing.T) {
 	})
 }
 
-func contained[K comparable, V any](m map[K]V, k K) bool { _, ok := m[k]; return ok }
+func contained[K comparable, V any](m map[K]V, k K) bool {
+	_, ok := m[k]
+	return ok
+}
 
 // TestWantedIsConsistent checks that the wanted RRsets are canonical, and that a server would accept them in one zone.
 func TestWantedIsConsistent(t *testing.T) {
@@ -134,6 +142,7 @@ func TestWantedIsConsistent(t *testing.T) {
 			}
 			seen[s.Name] = append(seen[s.Name], s.Type)
 		}
+
 		for name, types := range seen {
 			if slices.Contains(types, "CNAME") && len(types) > 1 {
 				t.Errorf("%s has %q", name, types)

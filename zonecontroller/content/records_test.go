@@ -14,7 +14,10 @@ import (
 	"github.com/spokedns/spokedns/zonecontroller/content"
 )
 
-func ttl(r v1alpha1.DNSRecord, n int64) v1alpha1.DNSRecord { r.Spec.TTL = &n; return r }
+func ttl(r v1alpha1.DNSRecord, n int64) v1alpha1.DNSRecord {
+	r.Spec.TTL = &n
+	return r
+}
 
 func answered(r v1alpha1.DNSRecord) v1alpha1.DNSRecord {
 	r.Status.Conditions = []metav1.Condition{{Type: v1alpha1.Ready, Status: metav1.ConditionTrue}}
@@ -136,6 +139,7 @@ func TestRRsetsListTheirObjects(t *testing.T) {
 	if diff := cmp.Diff(want, wanted.Of); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
+
 	delegated := map[backend.Key]bool{
 		{Name: "child.example.org", Type: "NS"}: true, {Name: "ns.child.example.org", Type: "A"}: true,
 		{Name: "ns1.child.example.org", Type: "A"}: true,
@@ -152,17 +156,25 @@ func TestOnlyListedNamespacesMayAddRecords(t *testing.T) {
 	for _, c := range []struct {
 		listed  []string
 		allowed bool
-	}{{nil, false}, {[]string{"other"}, false}, {[]string{"other", "team"}, true}, {[]string{"*"}, true}} {
+	}{
+		{listed: nil, allowed: false},
+		{listed: []string{"other"}, allowed: false},
+		{listed: []string{"other", "team"}, allowed: true},
+		{listed: []string{"*"}, allowed: true},
+	} {
 		z := zone()
 		z.Spec.RecordNamespaces = c.listed
 		wanted, faults := content.Records(z, []v1alpha1.DNSRecord{r})
 		if allowed := len(wanted.Sets) == 1; allowed != c.allowed {
 			t.Errorf("%q: allowed %v, %v", c.listed, allowed, faults)
 		}
-		if f, ok := faults[types.NamespacedName{Namespace: "team", Name: "guest"}]; !c.allowed &&
-			(!ok || f.Reason != v1alpha1.ReasonNamespaceNotAllowed) {
+		if c.allowed {
+			continue
+		}
+		f, ok := faults[types.NamespacedName{Namespace: "team", Name: "guest"}]
+		if !ok || f.Reason != v1alpha1.ReasonNamespaceNotAllowed {
 			t.Errorf("%q: %v", c.listed, faults)
-		} else if !c.allowed {
+		} else {
 			contains(t, f.Error(), "dns/main", `"team"`, "spec.recordNamespaces")
 		}
 	}
@@ -177,129 +189,337 @@ func TestInvalidRecordsAreRefused(t *testing.T) {
 	with := func(bad []v1alpha1.DNSRecord, others ...v1alpha1.DNSRecord) []v1alpha1.DNSRecord {
 		return append(bad, others...)
 	}
-	const invalid, taken, alias, own, delegated = v1alpha1.ReasonInvalid, v1alpha1.ReasonNameTaken, v1alpha1.ReasonTargetIsAlias,
-		v1alpha1.ReasonZonesOwn, v1alpha1.ReasonDelegated
+
+	const (
+		invalid   = v1alpha1.ReasonInvalid
+		taken     = v1alpha1.ReasonNameTaken
+		alias     = v1alpha1.ReasonTargetIsAlias
+		own       = v1alpha1.ReasonZonesOwn
+		delegated = v1alpha1.ReasonDelegated
+	)
+
 	for name, c := range map[string]struct {
 		records       []v1alpha1.DNSRecord
 		reason, field string
 		want          []string
 	}{
-		"a name outside": {one("www.example.net.", "A", "192.0.2.1"), v1alpha1.ReasonOutsideZone, "spec.name",
-			[]string{`"www.example.net." is outside the zone example.org`}},
-		"a forgotten dot": {one("www.example.org", "A", "192.0.2.1"), invalid, "spec.name", []string{`use "www"`}},
-		"an unsupported type": {one("www", "LOC", "x"), invalid, "spec.values[0]",
-			[]string{`"LOC" is not a supported record type`, "SSHFP"}},
-		"a name for shared records": {one("_shared.www", "TXT", "x"), invalid, "spec.name", []string{`"_shared.www": is reserved`}},
-		"a name for heartbeats":     {one("_clusters", "CNAME", "a.example.net"), invalid, "spec.name", []string{"choose another name"}},
-		"no values":                 {one("www", "A"), invalid, "spec.values", []string{"at least one"}},
-		"an invalid TTL": {[]v1alpha1.DNSRecord{ttl(record("bad", 1, "www", "A", "192.0.2.1"), 0)}, invalid,
-			"spec.ttl", []string{"0: must be a TTL from 1"}},
-		"an invalid address": {one("www", "A", "192.0.2.1", "192.0.2.256"), invalid, "spec.values[1]",
-			[]string{`"192.0.2.256" is not an A value`}},
-		"another address family": {one("www", "AAAA", "192.0.2.1"), invalid, "spec.values[0]",
-			[]string{`"192.0.2.1" is not an AAAA value`}},
-		"MX to an address": {one("@", "MX", "10 192.0.2.1"), invalid, "spec.values[0]",
-			[]string{`"10 192.0.2.1": an MX record points to a name, never to an address`, "10 mail.example.org."}},
-		"MX to a wrong address": {one("@", "MX", "10 192.0.2.300"), invalid, "spec.values[0]", []string{"never to an address"}},
-		"CNAME to a range":      {one("a", "CNAME", "192.0.2.1/32"), invalid, "spec.values[0]", []string{"never to an address"}},
-		"CNAME to a port":       {one("a", "CNAME", "192.0.2.1:443"), invalid, "spec.values[0]", []string{"never to an address"}},
-		"MX to IPv6":            {one("@", "MX", "10 2001:db8::1"), invalid, "spec.values[0]", []string{"never to an address"}},
-		"NS to an address":      {one("child", "NS", "192.0.2.1."), invalid, "spec.values[0]", []string{"never to an address"}},
-		"SRV to an address": {one("_a._tcp", "SRV", "0 0 80 192.0.2.1"), invalid, "spec.values[0]",
-			[]string{"never to an address", "0 5 5060"}},
-		"a short target": {one("@", "MX", "10 mail"), invalid, "spec.values[0]",
-			[]string{`names in values must be complete: add the domain to "mail", as in "10 mail.example.org."`}},
-		"no preference": {one("@", "MX", "mail.example.org"), invalid, "spec.values[0]",
-			[]string{`"mail.example.org" is not an MX value`, `as in "10 mail.example.org."`}},
-		"CAA": {one("@", "CAA", "issue"), invalid, "spec.values[0]", []string{`"issue"`}},
-		"an odd target": {one("www", "CNAME", "a+b.example.net"), invalid, "spec.values[0]",
-			[]string{`"a+b.example.net": must be labels`}},
-		"two CNAMEs": {one("www", "CNAME", "a.example.net", "b.example.net"), invalid, "spec.values",
-			[]string{"2 names: must be one"}},
-		"NS at a wildcard": {one("*.a", "NS", "ns.example.net"), invalid, "spec.name",
-			[]string{"must not be a wildcard, which cannot be delegated (RFC 4592 §4.2)"}},
-		"DS at a wildcard": {one("*.a", "DS", "1 13 2 "+strings.Repeat("0a", 32)), invalid, "spec.name",
-			[]string{"must not be a wildcard, which cannot be delegated (RFC 4592 §4.2)"}},
-		"DS of the zone itself": {one("@", "DS", "1 13 2 "+strings.Repeat("0a", 32)), invalid, "spec.name",
-			[]string{"example.org itself must be in its parent zone"}},
-		"a short digest": {one("child", "DS", "1 13 2 0a0b"), invalid, "spec.values[0]",
-			[]string{`"1 13 2 0a0b": the digest has 2 bytes: must be 32`}},
+		"a name outside": {
+			records: one("www.example.net.", "A", "192.0.2.1"),
+			reason:  v1alpha1.ReasonOutsideZone,
+			field:   "spec.name",
+			want:    []string{`"www.example.net." is outside the zone example.org`},
+		},
+		"a forgotten dot": {
+			records: one("www.example.org", "A", "192.0.2.1"),
+			reason:  invalid,
+			field:   "spec.name",
+			want:    []string{`use "www"`},
+		},
+		"an unsupported type": {
+			records: one("www", "LOC", "x"),
+			reason:  invalid,
+			field:   "spec.values[0]",
+			want:    []string{`"LOC" is not a supported record type`, "SSHFP"},
+		},
+		"a name for shared records": {
+			records: one("_shared.www", "TXT", "x"),
+			reason:  invalid,
+			field:   "spec.name",
+			want:    []string{`"_shared.www": is reserved`},
+		},
+		"a name for heartbeats": {
+			records: one("_clusters", "CNAME", "a.example.net"),
+			reason:  invalid,
+			field:   "spec.name",
+			want:    []string{"choose another name"},
+		},
+		"no values": {
+			records: one("www", "A"),
+			reason:  invalid,
+			field:   "spec.values",
+			want:    []string{"at least one"},
+		},
+		"an invalid TTL": {
+			records: []v1alpha1.DNSRecord{ttl(record("bad", 1, "www", "A", "192.0.2.1"), 0)},
+			reason:  invalid,
+			field:   "spec.ttl",
+			want:    []string{"0: must be a TTL from 1"},
+		},
+		"an invalid address": {
+			records: one("www", "A", "192.0.2.1", "192.0.2.256"),
+			reason:  invalid,
+			field:   "spec.values[1]",
+			want:    []string{`"192.0.2.256" is not an A value`},
+		},
+		"another address family": {
+			records: one("www", "AAAA", "192.0.2.1"),
+			reason:  invalid,
+			field:   "spec.values[0]",
+			want:    []string{`"192.0.2.1" is not an AAAA value`},
+		},
+		"MX to an address": {
+			records: one("@", "MX", "10 192.0.2.1"),
+			reason:  invalid,
+			field:   "spec.values[0]",
+			want:    []string{`"10 192.0.2.1": an MX record points to a name, never to an address`, "10 mail.example.org."},
+		},
+		"MX to a wrong address": {
+			records: one("@", "MX", "10 192.0.2.300"),
+			reason:  invalid,
+			field:   "spec.values[0]",
+			want:    []string{"never to an address"},
+		},
+		"CNAME to a range": {
+			records: one("a", "CNAME", "192.0.2.1/32"),
+			reason:  invalid,
+			field:   "spec.values[0]",
+			want:    []string{"never to an address"},
+		},
+		"CNAME to a port": {
+			records: one("a", "CNAME", "192.0.2.1:443"),
+			reason:  invalid,
+			field:   "spec.values[0]",
+			want:    []string{"never to an address"},
+		},
+		"MX to IPv6": {
+			records: one("@", "MX", "10 2001:db8::1"),
+			reason:  invalid,
+			field:   "spec.values[0]",
+			want:    []string{"never to an address"},
+		},
+		"NS to an address": {
+			records: one("child", "NS", "192.0.2.1."),
+			reason:  invalid,
+			field:   "spec.values[0]",
+			want:    []string{"never to an address"},
+		},
+		"SRV to an address": {
+			records: one("_a._tcp", "SRV", "0 0 80 192.0.2.1"),
+			reason:  invalid,
+			field:   "spec.values[0]",
+			want:    []string{"never to an address", "0 5 5060"},
+		},
+		"a short target": {
+			records: one("@", "MX", "10 mail"),
+			reason:  invalid,
+			field:   "spec.values[0]",
+			want:    []string{`names in values must be complete: add the domain to "mail", as in "10 mail.example.org."`},
+		},
+		"no preference": {
+			records: one("@", "MX", "mail.example.org"),
+			reason:  invalid,
+			field:   "spec.values[0]",
+			want:    []string{`"mail.example.org" is not an MX value`, `as in "10 mail.example.org."`},
+		},
+		"CAA": {
+			records: one("@", "CAA", "issue"),
+			reason:  invalid,
+			field:   "spec.values[0]",
+			want:    []string{`"issue"`},
+		},
+		"an odd target": {
+			records: one("www", "CNAME", "a+b.example.net"),
+			reason:  invalid,
+			field:   "spec.values[0]",
+			want:    []string{`"a+b.example.net": must be labels`},
+		},
+		"two CNAMEs": {
+			records: one("www", "CNAME", "a.example.net", "b.example.net"),
+			reason:  invalid,
+			field:   "spec.values",
+			want:    []string{"2 names: must be one"},
+		},
+		"NS at a wildcard": {
+			records: one("*.a", "NS", "ns.example.net"),
+			reason:  invalid,
+			field:   "spec.name",
+			want:    []string{"must not be a wildcard, which cannot be delegated (RFC 4592 §4.2)"},
+		},
+		"DS at a wildcard": {
+			records: one("*.a", "DS", "1 13 2 "+strings.Repeat("0a", 32)),
+			reason:  invalid,
+			field:   "spec.name",
+			want:    []string{"must not be a wildcard, which cannot be delegated (RFC 4592 §4.2)"},
+		},
+		"DS of the zone itself": {
+			records: one("@", "DS", "1 13 2 "+strings.Repeat("0a", 32)),
+			reason:  invalid,
+			field:   "spec.name",
+			want:    []string{"example.org itself must be in its parent zone"},
+		},
+		"a short digest": {
+			records: one("child", "DS", "1 13 2 0a0b"),
+			reason:  invalid,
+			field:   "spec.values[0]",
+			want:    []string{`"1 13 2 0a0b": the digest has 2 bytes: must be 32`},
+		},
 		"DS without NS": {
-			with(one("child", "DS", "1 13 2 "+strings.Repeat("0a", 32)), record("a", 1, "child", "A", "192.0.2.1")), v1alpha1.ReasonNotDelegated,
-			"spec.name", []string{"child.example.org has no NS records", "DNSRecord"},
+			records: with(one("child", "DS", "1 13 2 "+strings.Repeat("0a", 32)), record("a", 1, "child", "A", "192.0.2.1")),
+			reason:  v1alpha1.ReasonNotDelegated,
+			field:   "spec.name",
+			want:    []string{"child.example.org has no NS records", "DNSRecord"},
 		},
 		"DS below a delegation": {
-			with(one("x.child", "DS", "1 13 2 "+strings.Repeat("0a", 32)), record("a", 1, "child", "NS", "ns.example.net")), delegated, "spec.name",
-			[]string{"child.example.org is delegated"},
+			records: with(one("x.child", "DS", "1 13 2 "+strings.Repeat("0a", 32)), record("a", 1, "child", "NS", "ns.example.net")),
+			reason:  delegated,
+			field:   "spec.name",
+			want:    []string{"child.example.org is delegated"},
 		},
-		"NAPTR to an address": {one("@", "NAPTR", `1 1 "a" "x" "" 192.0.2.1`), invalid, "spec.values[0]",
-			[]string{"an NAPTR record points to a name, never to an address", "_sip._udp"}},
-		"half a NAPTR": {one("@", "NAPTR", `1 1 "a" "x" .`), invalid, "spec.values[0]", []string{"is not a NAPTR value"}},
-		"heritage": {one("a-www", "TXT", "heritage=external-dns,external-dns/owner=x"), invalid, "spec.values[0]",
-			[]string{"must not be used in a DNSRecord"}},
-		"CNAME at the apex": {one("@", "CNAME", "a.example.net"), own, "spec.name",
-			[]string{"the name of the zone example.org has SOA and NS records", "A and AAAA"}},
-		"NS at the apex": {one("@", "NS", "ns9.example.net"), own, "spec.name", []string{"spec.nameServers"}},
-		"glue": {one("ns1", "A", "192.0.2.99"), own, "spec.name",
-			[]string{"ns1.example.org A", "spec.nameServers of the DNSZone"}},
-		"CNAME at glue": {one("ns1", "CNAME", "a.example.net"), own, "spec.name",
-			[]string{"ns1.example.org is a name server"}},
-		"CNAME beside an older record": {with(one("www", "CNAME", "a.example.net"), record("a", 1, "www", "A", "192.0.2.1")), taken,
-			"spec.name", []string{"www.example.org CNAME of dns/bad", "older www.example.org A of dns/a"}},
-		"beside older CNAME": {with(one("www", "TXT", "x"), record("a", 1, "www", "CNAME", "a.example.net")), taken,
-			"spec.name", []string{"www.example.org TXT of dns/bad", "older www.example.org CNAME of dns/a"}},
-		"another CNAME": {with(one("www", "CNAME", "b.example.net"), record("a", 1, "www", "CNAME", "a.example.net")),
-			taken, "spec.values", []string{`"a.example.net" of dns/a is older than "b.example.net" of dns/bad`}},
+		"NAPTR to an address": {
+			records: one("@", "NAPTR", `1 1 "a" "x" "" 192.0.2.1`),
+			reason:  invalid,
+			field:   "spec.values[0]",
+			want:    []string{"an NAPTR record points to a name, never to an address", "_sip._udp"},
+		},
+		"half a NAPTR": {
+			records: one("@", "NAPTR", `1 1 "a" "x" .`),
+			reason:  invalid,
+			field:   "spec.values[0]",
+			want:    []string{"is not a NAPTR value"},
+		},
+		"heritage": {
+			records: one("a-www", "TXT", "heritage=external-dns,external-dns/owner=x"),
+			reason:  invalid,
+			field:   "spec.values[0]",
+			want:    []string{"must not be used in a DNSRecord"},
+		},
+		"CNAME at the apex": {
+			records: one("@", "CNAME", "a.example.net"),
+			reason:  own,
+			field:   "spec.name",
+			want:    []string{"the name of the zone example.org has SOA and NS records", "A and AAAA"},
+		},
+		"NS at the apex": {
+			records: one("@", "NS", "ns9.example.net"),
+			reason:  own,
+			field:   "spec.name",
+			want:    []string{"spec.nameServers"},
+		},
+		"glue": {
+			records: one("ns1", "A", "192.0.2.99"),
+			reason:  own,
+			field:   "spec.name",
+			want:    []string{"ns1.example.org A", "spec.nameServers of the DNSZone"},
+		},
+		"CNAME at glue": {
+			records: one("ns1", "CNAME", "a.example.net"),
+			reason:  own,
+			field:   "spec.name",
+			want:    []string{"ns1.example.org is a name server"},
+		},
+		"CNAME beside an older record": {
+			records: with(one("www", "CNAME", "a.example.net"), record("a", 1, "www", "A", "192.0.2.1")),
+			reason:  taken,
+			field:   "spec.name",
+			want:    []string{"www.example.org CNAME of dns/bad", "older www.example.org A of dns/a"},
+		},
+		"beside older CNAME": {
+			records: with(one("www", "TXT", "x"), record("a", 1, "www", "CNAME", "a.example.net")),
+			reason:  taken,
+			field:   "spec.name",
+			want:    []string{"www.example.org TXT of dns/bad", "older www.example.org CNAME of dns/a"},
+		},
+		"another CNAME": {
+			records: with(one("www", "CNAME", "b.example.net"), record("a", 1, "www", "CNAME", "a.example.net")),
+			reason:  taken,
+			field:   "spec.values",
+			want:    []string{`"a.example.net" of dns/a is older than "b.example.net" of dns/bad`},
+		},
 		"same age, by name": {
-			[]v1alpha1.DNSRecord{record("bad", 1, "www", "CNAME", "b.example.net"), record("a", 1, "www", "CNAME", "a.example.net")}, taken,
-			"spec.values", []string{"older"},
+			records: []v1alpha1.DNSRecord{record("bad", 1, "www", "CNAME", "b.example.net"), record("a", 1, "www", "CNAME", "a.example.net")},
+			reason:  taken,
+			field:   "spec.values",
+			want:    []string{"older"},
 		},
 		"MX to a CNAME": {
-			with(one("@", "MX", "10 mail.example.org"), record("a", 1, "mail", "CNAME", "host.example.net")), alias, "spec.values",
-			[]string{`"mail.example.org" is a CNAME by dns/a`, `use its target, "host.example.net"`},
+			records: with(one("@", "MX", "10 mail.example.org"), record("a", 1, "mail", "CNAME", "host.example.net")),
+			reason:  alias,
+			field:   "spec.values",
+			want:    []string{`"mail.example.org" is a CNAME by dns/a`, `use its target, "host.example.net"`},
 		},
 		"SRV to a CNAME": {
-			with(one("_s._tcp", "SRV", "0 0 1 mail.example.org"), record("a", 1, "mail", "CNAME", "host.example.net")), alias, "spec.values",
-			[]string{"SRV may not point to one"},
+			records: with(one("_s._tcp", "SRV", "0 0 1 mail.example.org"), record("a", 1, "mail", "CNAME", "host.example.net")),
+			reason:  alias,
+			field:   "spec.values",
+			want:    []string{"SRV may not point to one"},
 		},
 		"CNAME at the target of an MX": {
-			with(one("mail", "CNAME", "host.example.net"), record("a", 1, "@", "MX", "10 mail.example.org")), alias, "spec.name",
-			[]string{"older example.org MX of dns/a points to mail.example.org"},
+			records: with(one("mail", "CNAME", "host.example.net"), record("a", 1, "@", "MX", "10 mail.example.org")),
+			reason:  alias,
+			field:   "spec.name",
+			want:    []string{"older example.org MX of dns/a points to mail.example.org"},
 		},
-		"below a delegation": {with(one("www.child", "A", "192.0.2.1"), record("a", 1, "child", "NS", "ns.example.net")), delegated,
-			"spec.name", []string{"child.example.org is delegated by the NS records of dns/a", "into the zone child.example.org"}},
-		"far below": {with(one("a.b.c.child", "TXT", "x"), record("a", 1, "child", "NS", "ns.example.net")), delegated,
-			"spec.name", []string{"child.example.org is delegated"}},
-		"at a delegation": {with(one("child", "TXT", "x"), record("a", 1, "child", "NS", "ns.example.net")), delegated,
-			"spec.name", []string{"child.example.org is delegated"}},
-		"NS below a delegation": {with(one("x.child", "NS", "ns.example.net"), record("a", 1, "child", "NS", "ns.example.net")),
-			delegated, "spec.name", []string{"child.example.org is delegated"}},
-		"NS above an older record": {with(one("child", "NS", "ns.example.net"), record("a", 1, "www.child", "A", "192.0.2.1")), delegated,
-			"spec.name", []string{"would delegate the older www.child.example.org A of dns/a"}},
+		"below a delegation": {
+			records: with(one("www.child", "A", "192.0.2.1"), record("a", 1, "child", "NS", "ns.example.net")),
+			reason:  delegated,
+			field:   "spec.name",
+			want:    []string{"child.example.org is delegated by the NS records of dns/a", "into the zone child.example.org"},
+		},
+		"far below": {
+			records: with(one("a.b.c.child", "TXT", "x"), record("a", 1, "child", "NS", "ns.example.net")),
+			reason:  delegated,
+			field:   "spec.name",
+			want:    []string{"child.example.org is delegated"},
+		},
+		"at a delegation": {
+			records: with(one("child", "TXT", "x"), record("a", 1, "child", "NS", "ns.example.net")),
+			reason:  delegated,
+			field:   "spec.name",
+			want:    []string{"child.example.org is delegated"},
+		},
+		"NS below a delegation": {
+			records: with(one("x.child", "NS", "ns.example.net"), record("a", 1, "child", "NS", "ns.example.net")),
+			reason:  delegated,
+			field:   "spec.name",
+			want:    []string{"child.example.org is delegated"},
+		},
+		"NS above an older record": {
+			records: with(one("child", "NS", "ns.example.net"), record("a", 1, "www.child", "A", "192.0.2.1")),
+			reason:  delegated,
+			field:   "spec.name",
+			want:    []string{"would delegate the older www.child.example.org A of dns/a"},
+		},
 		"NS above a published record": {
-			[]v1alpha1.DNSRecord{record("bad", 1, "child", "NS", "ns.example.net"), answered(record("a", 1, "www.child", "A", "192.0.2.1"))},
-			delegated, "spec.name", []string{"would delegate the older www.child.example.org A of dns/a"},
+			records: []v1alpha1.DNSRecord{
+				record("bad", 1, "child", "NS", "ns.example.net"),
+				answered(record("a", 1, "www.child", "A", "192.0.2.1")),
+			},
+			reason: delegated,
+			field:  "spec.name",
+			want:   []string{"would delegate the older www.child.example.org A of dns/a"},
 		},
-		"NS beside an older record": {with(one("child", "NS", "ns.example.net"), record("a", 1, "child", "MX", "10 a.example.net")),
-			delegated, "spec.name", []string{"would delegate the older child.example.org MX of dns/a"}},
+		"NS beside an older record": {
+			records: with(one("child", "NS", "ns.example.net"), record("a", 1, "child", "MX", "10 a.example.net")),
+			reason:  delegated,
+			field:   "spec.name",
+			want:    []string{"would delegate the older child.example.org MX of dns/a"},
+		},
 		"same age, below a delegation": {
-			[]v1alpha1.DNSRecord{record("bad", 1, "www.child", "A", "192.0.2.1"), record("x", 1, "child", "NS", "ns.example.net")}, delegated,
-			"spec.name", []string{"child.example.org is delegated by the NS records of dns/x"},
+			records: []v1alpha1.DNSRecord{record("bad", 1, "www.child", "A", "192.0.2.1"), record("x", 1, "child", "NS", "ns.example.net")},
+			reason:  delegated,
+			field:   "spec.name",
+			want:    []string{"child.example.org is delegated by the NS records of dns/x"},
 		},
 		"same age, NS below a delegation": {
-			[]v1alpha1.DNSRecord{record("bad", 1, "x.child", "NS", "ns.example.net"), record("x", 1, "child", "NS", "ns.example.net")}, delegated,
-			"spec.name", []string{"child.example.org is delegated by the NS records of dns/x"},
+			records: []v1alpha1.DNSRecord{record("bad", 1, "x.child", "NS", "ns.example.net"), record("x", 1, "child", "NS", "ns.example.net")},
+			reason:  delegated,
+			field:   "spec.name",
+			want:    []string{"child.example.org is delegated by the NS records of dns/x"},
 		},
 		"same age, MX to a CNAME": {
-			[]v1alpha1.DNSRecord{record("bad", 1, "@", "MX", "10 mail.example.org"), record("x", 1, "mail", "CNAME", "host.example.net")}, alias,
-			"spec.values", []string{`use its target, "host.example.net"`},
+			records: []v1alpha1.DNSRecord{record("bad", 1, "@", "MX", "10 mail.example.org"), record("x", 1, "mail", "CNAME", "host.example.net")},
+			reason:  alias,
+			field:   "spec.values",
+			want:    []string{`use its target, "host.example.net"`},
 		},
 		"an RRset that is too large": {
-			with(
+			records: with(
 				one("@", "TXT", strings.Repeat("x", 20<<10)), record("a", 1, "@", "TXT", strings.Repeat("y", 20<<10)),
 				record("b", 2, "@", "TXT", strings.Repeat("z", 8<<10)),
 			),
-			v1alpha1.ReasonTooLarge, "spec.values", []string{"example.org TXT would have 49"},
+			reason: v1alpha1.ReasonTooLarge,
+			field:  "spec.values",
+			want:   []string{"example.org TXT would have 49"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -308,9 +528,8 @@ func TestInvalidRecordsAreRefused(t *testing.T) {
 			if len(faults) > 1 {
 				t.Errorf("others have faults, too: %v", faults)
 			}
-			without, _ := content.Records(
-				zone(), slices.DeleteFunc(slices.Clone(c.records), func(r v1alpha1.DNSRecord) bool { return r.Name == "bad" }),
-			)
+			others := slices.DeleteFunc(slices.Clone(c.records), func(r v1alpha1.DNSRecord) bool { return r.Name == "bad" })
+			without, _ := content.Records(zone(), others)
 			if diff := cmp.Diff(without, wanted); diff != "" {
 				t.Errorf("the invalid object affects others (-without +with):\n%s", diff)
 			}

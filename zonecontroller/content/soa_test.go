@@ -23,24 +23,28 @@ func TestSerialRisesOnlyWhenNecessary(t *testing.T) {
 		floor         uint32
 		want          string
 	}{
-		{"a new zone", soa(0, 3600), "", 0, soa(1, 3600)},
-		{"a new zone with a serial", soa(7, 3600), "", 0, soa(7, 3600)},
-		{"a new zone that existed before", soa(0, 3600), "", 2026112100, soa(2026112100, 3600)},
-		{"unchanged", soa(0, 3600), soa(5, 3600), 0, soa(5, 3600)},
-		{"unchanged, above the floor", soa(4, 3600), soa(5, 3600), 5, soa(5, 3600)},
-		{"in other case", soa(0, 3600), "NS1.Example.org. Hostmaster.example.org. 5 3600 600 604800 60", 0,
-			"NS1.Example.org. Hostmaster.example.org. 5 3600 600 604800 60"},
-		{"changed", soa(0, 7200), soa(5, 3600), 0, soa(6, 7200)},
-		{"changed at the highest serial", soa(0, 7200), soa(maxSerial, 3600), 0, soa(1, 7200)},
-		{"desired higher", soa(10, 3600), soa(5, 3600), 0, soa(10, 3600)},
-		{"desired higher and changed", soa(10, 7200), soa(5, 3600), 0, soa(10, 7200)},
-		{"desired lower", soa(3, 3600), soa(5, 3600), 0, soa(5, 3600)},
-		{"desired lower and changed", soa(3, 7200), soa(5, 3600), 0, soa(6, 7200)},
-		{"below the floor", soa(0, 3600), soa(5, 3600), 9, soa(9, 3600)},
-		{"floor above the desired serial", soa(7, 3600), soa(5, 3600), 9, soa(9, 3600)},
-		{"floor below the desired serial", soa(12, 3600), soa(5, 3600), 9, soa(12, 3600)},
-		{"desired serial has wrapped around", soa(5, 3600), soa(maxSerial-3, 3600), 0, soa(5, 3600)},
-		{"live serial has wrapped around", soa(maxSerial-3, 3600), soa(5, 3600), 0, soa(5, 3600)},
+		{name: "a new zone", desired: soa(0, 3600), want: soa(1, 3600)},
+		{name: "a new zone with a serial", desired: soa(7, 3600), want: soa(7, 3600)},
+		{name: "a new zone that existed before", desired: soa(0, 3600), floor: 2026112100, want: soa(2026112100, 3600)},
+		{name: "unchanged", desired: soa(0, 3600), live: soa(5, 3600), want: soa(5, 3600)},
+		{name: "unchanged, above the floor", desired: soa(4, 3600), live: soa(5, 3600), floor: 5, want: soa(5, 3600)},
+		{
+			name:    "in other case",
+			desired: soa(0, 3600),
+			live:    "NS1.Example.org. Hostmaster.example.org. 5 3600 600 604800 60",
+			want:    "NS1.Example.org. Hostmaster.example.org. 5 3600 600 604800 60",
+		},
+		{name: "changed", desired: soa(0, 7200), live: soa(5, 3600), want: soa(6, 7200)},
+		{name: "changed at the highest serial", desired: soa(0, 7200), live: soa(maxSerial, 3600), want: soa(1, 7200)},
+		{name: "desired higher", desired: soa(10, 3600), live: soa(5, 3600), want: soa(10, 3600)},
+		{name: "desired higher and changed", desired: soa(10, 7200), live: soa(5, 3600), want: soa(10, 7200)},
+		{name: "desired lower", desired: soa(3, 3600), live: soa(5, 3600), want: soa(5, 3600)},
+		{name: "desired lower and changed", desired: soa(3, 7200), live: soa(5, 3600), want: soa(6, 7200)},
+		{name: "below the floor", desired: soa(0, 3600), live: soa(5, 3600), floor: 9, want: soa(9, 3600)},
+		{name: "floor above the desired serial", desired: soa(7, 3600), live: soa(5, 3600), floor: 9, want: soa(9, 3600)},
+		{name: "floor below the desired serial", desired: soa(12, 3600), live: soa(5, 3600), floor: 9, want: soa(12, 3600)},
+		{name: "desired serial has wrapped around", desired: soa(5, 3600), live: soa(maxSerial-3, 3600), want: soa(5, 3600)},
+		{name: "live serial has wrapped around", desired: soa(maxSerial-3, 3600), live: soa(5, 3600), want: soa(5, 3600)},
 	} {
 		got, err := content.SOA(c.desired, c.live, c.floor)
 		if err != nil || got != c.want {
@@ -64,17 +68,18 @@ func TestNewSOAIsAcceptedAndStable(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		serial := rapid.Uint32()
 		refresh := rapid.IntRange(1, 3)
-		desired, live := soa(serial.Draw(t, "desired"), refresh.Draw(t, "refresh")), soa(serial.Draw(t, "live"), refresh.Draw(t, "live refresh"))
+		desired := soa(serial.Draw(t, "desired"), refresh.Draw(t, "refresh"))
+		live := soa(serial.Draw(t, "live"), refresh.Draw(t, "live refresh"))
 		floor := serial.Draw(t, "floor")
 		got, err := content.SOA(desired, live, floor)
 		if err != nil {
 			t.Fatal(err)
 		}
-		w, l, g := parse(t, desired), parse(t, live), parse(t, got)
-		if got != live && (!rfc2136.Newer(g.Serial, l.Serial) || g.Serial == 0) {
+		desiredSOA, liveSOA, gotSOA := parse(t, desired), parse(t, live), parse(t, got)
+		if got != live && (!rfc2136.Newer(gotSOA.Serial, liveSOA.Serial) || gotSOA.Serial == 0) {
 			t.Errorf("%q after %q: servers would not accept it", got, live)
 		}
-		if !g.Same(w) {
+		if !gotSOA.Same(desiredSOA) {
 			t.Errorf("%q is not what is desired, %q", got, desired)
 		}
 		if again, err := content.SOA(desired, got, floor); err != nil || again != got {

@@ -42,7 +42,8 @@ func TestDependentChangesShareAUnit(t *testing.T) {
 		"a delegation of a signed zone":       {"+child A,+child DS,+child NS", "child A|child DS child NS"},
 	} {
 		var got []string
-		for _, unit := range backend.Units(content.Units(parseChanges(strings.Split(c.changes, ",")...))) {
+		changes := parseChanges(strings.Split(c.changes, ",")...)
+		for _, unit := range backend.Units(content.Units(changes)) {
 			var keys []string
 			for _, change := range unit {
 				keys = append(keys, change.Key().String())
@@ -59,11 +60,9 @@ func TestDependentChangesShareAUnit(t *testing.T) {
 func TestEachUnitHasOneName(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
-		changes := parseChanges(
-			rapid.SliceOfDistinct(
-				rapid.StringMatching(`[-+=](www|b) (A|AAAA|CNAME|MX|NS|DS|TXT)`), func(s string) string { return s[1:] },
-			).Draw(t, "changes")...,
-		)
+		change := rapid.StringMatching(`[-+=](www|b) (A|AAAA|CNAME|MX|NS|DS|TXT)`)
+		withoutSign := func(s string) string { return s[1:] }
+		changes := parseChanges(rapid.SliceOfDistinct(change, withoutSign).Draw(t, "changes")...)
 		grouped := content.Units(changes)
 		for _, unit := range backend.Units(grouped) {
 			for _, c := range unit {

@@ -30,9 +30,11 @@ func FuzzValue(f *testing.F) {
 		if typ == "TXT" {
 			again = backend.QuoteText(once)
 		}
-		if hasTarget := typ == "CNAME" || typ == "NS" || typ == "PTR" || typ == "MX" || typ == "SRV" || typ == "NAPTR"; hasTarget {
+		hasTarget := typ == "CNAME" || typ == "NS" || typ == "PTR" || typ == "MX" || typ == "SRV" || typ == "NAPTR"
+		if hasTarget {
 			again = once + "." // a name of one label needs a trailing dot
-			if (target == "") || target != "." && !backend.InZone(target, target) {
+			isMalformed := target != "." && !backend.InZone(target, target)
+			if target == "" || isMalformed {
 				t.Errorf("%s %q points to %q", typ, value, target)
 			}
 			if target == "." {

@@ -25,13 +25,17 @@ func TestZoneHasSOAAndNSAndGlue(t *testing.T) {
 	t.Parallel()
 	full := zone()
 	full.Spec.ZoneName = "Example.ORG."
-	full.Spec.SOA.TTL, full.Spec.SOA.Serial, full.Spec.SOA.AdminEmail = seconds(3600), seconds(1<<32-1), "First.Last@example.org"
-	full.Spec.NameServers[0].IPv6Addresses, full.Spec.NameServers[0].TTL = []string{"2001:DB8::53"}, seconds(86400)
+	full.Spec.SOA.TTL = seconds(3600)
+	full.Spec.SOA.Serial = seconds(1<<32 - 1)
+	full.Spec.SOA.AdminEmail = "First.Last@example.org"
+	full.Spec.NameServers[0].IPv6Addresses = []string{"2001:DB8::53"}
+	full.Spec.NameServers[0].TTL = seconds(86400)
 	reverse := zone()
 	reverse.Spec.ZoneName = "2.0.192.in-addr.arpa"
 	reverse.Spec.NameServers = reverse.Spec.NameServers[1:]
 	mailbox := zone()
 	mailbox.Spec.SOA.AdminEmail = `first\.last.example.org`
+
 	for name, c := range map[string]struct {
 		zone *v1alpha1.DNSZone
 		want []string
@@ -74,41 +78,111 @@ func TestInvalidZonesAreRefused(t *testing.T) {
 		field  string
 		want   []string
 	}{
-		"name": {func(s *v1alpha1.DNSZoneSpec) { s.ZoneName = "a..b" }, "spec.zoneName",
-			[]string{`"a..b" is not a domain name`, "example.org"}},
-		"root":    {func(s *v1alpha1.DNSZoneSpec) { s.ZoneName = "." }, "spec.zoneName", []string{`"." is not a domain name`}},
-		"TTL":     {func(s *v1alpha1.DNSZoneSpec) { s.TTL = 0 }, "spec.ttl", []string{"0: must be a TTL from 1 to 2147483647"}},
-		"SOA TTL": {func(s *v1alpha1.DNSZoneSpec) { s.SOA.TTL = seconds(1 << 31) }, "spec.soa.ttl", []string{"2147483648: must be"}},
-		"glue TTL": {func(s *v1alpha1.DNSZoneSpec) { s.NameServers[0].TTL = seconds(-1) }, "spec.nameServers[0].ttl",
-			[]string{"-1: must be"}},
-		"serial": {func(s *v1alpha1.DNSZoneSpec) { s.SOA.Serial = seconds(1 << 32) }, "spec.soa.serial",
-			[]string{"4294967296: must be a number from 0 to 4294967295"}},
-		"refresh": {func(s *v1alpha1.DNSZoneSpec) { s.SOA.Refresh = -1 }, "spec.soa.refresh", []string{"-1: must be a number"}},
-		"expire": {func(s *v1alpha1.DNSZoneSpec) { s.SOA.Expire = 1 << 31 }, "spec.soa.expire",
-			[]string{"2147483648: must be a number"}},
-		"primary": {func(s *v1alpha1.DNSZoneSpec) { s.SOA.PrimaryNS = "192.0.2.1" }, "spec.soa.primaryNS",
-			[]string{`"192.0.2.1" is an address: must be the name`}},
-		"email": {func(s *v1alpha1.DNSZoneSpec) { s.SOA.AdminEmail = "a b@example.org" }, "spec.soa.adminEmail",
-			[]string{`"a b@example.org" is not an e-mail address`, email}},
-		"email domain": {func(s *v1alpha1.DNSZoneSpec) { s.SOA.AdminEmail = "a@" }, "spec.soa.adminEmail", []string{`"a@"`}},
-		"no domain":    {func(s *v1alpha1.DNSZoneSpec) { s.SOA.AdminEmail = "root" }, "spec.soa.adminEmail", []string{`"root"`}},
-		"no servers":   {func(s *v1alpha1.DNSZoneSpec) { s.NameServers = nil }, "spec.nameServers", []string{"at least one"}},
-		"server address": {func(s *v1alpha1.DNSZoneSpec) { s.NameServers[1].Hostname = "2001:db8::1" }, "spec.nameServers[1].hostname",
-			[]string{`"2001:db8::1" is an address`}},
-		"wrong address": {func(s *v1alpha1.DNSZoneSpec) { s.NameServers[1].Hostname = "192.0.2.300" }, "spec.nameServers[1].hostname",
-			[]string{`"192.0.2.300" is an address`}},
-		"server label": {func(s *v1alpha1.DNSZoneSpec) { s.NameServers[1].Hostname = "ns" }, "spec.nameServers[1].hostname",
-			[]string{`"ns": must be the complete name`}},
-		"server wildcard": {func(s *v1alpha1.DNSZoneSpec) { s.NameServers[1].Hostname = "*.example.net" }, "spec.nameServers[1].hostname",
-			[]string{`"*.example.net": must be labels of letters`}},
-		"server twice": {func(s *v1alpha1.DNSZoneSpec) { s.NameServers[1].Hostname = "ns1.EXAMPLE.org" }, "spec.nameServers[1].hostname",
-			[]string{`"ns1.EXAMPLE.org" is given twice`}},
-		"glue missing": {func(s *v1alpha1.DNSZoneSpec) { s.NameServers[0].IPv4Addresses = nil }, "spec.nameServers[0]",
-			[]string{`"NS1.example.org." is in the zone: its addresses must be`}},
-		"glue outside": {func(s *v1alpha1.DNSZoneSpec) { s.NameServers[1].IPv4Addresses = []string{"192.0.2.54"} }, "spec.nameServers[1]",
-			[]string{`"ns2.example.net" is outside the zone example.org`}},
-		"glue of a family": {func(s *v1alpha1.DNSZoneSpec) { s.NameServers[0].IPv6Addresses = []string{"192.0.2.54"} },
-			"spec.nameServers[0].ipv6Addresses", []string{`"192.0.2.54" is not an AAAA value`}},
+		"name": {
+			change: func(s *v1alpha1.DNSZoneSpec) { s.ZoneName = "a..b" },
+			field:  "spec.zoneName",
+			want:   []string{`"a..b" is not a domain name`, "example.org"},
+		},
+		"root": {
+			change: func(s *v1alpha1.DNSZoneSpec) { s.ZoneName = "." },
+			field:  "spec.zoneName",
+			want:   []string{`"." is not a domain name`},
+		},
+		"TTL": {
+			change: func(s *v1alpha1.DNSZoneSpec) { s.TTL = 0 },
+			field:  "spec.ttl",
+			want:   []string{"0: must be a TTL from 1 to 2147483647"},
+		},
+		"SOA TTL": {
+			change: func(s *v1alpha1.DNSZoneSpec) { s.SOA.TTL = seconds(1 << 31) },
+			field:  "spec.soa.ttl",
+			want:   []string{"2147483648: must be"},
+		},
+		"glue TTL": {
+			change: func(s *v1alpha1.DNSZoneSpec) { s.NameServers[0].TTL = seconds(-1) },
+			field:  "spec.nameServers[0].ttl",
+			want:   []string{"-1: must be"},
+		},
+		"serial": {
+			change: func(s *v1alpha1.DNSZoneSpec) { s.SOA.Serial = seconds(1 << 32) },
+			field:  "spec.soa.serial",
+			want:   []string{"4294967296: must be a number from 0 to 4294967295"},
+		},
+		"refresh": {
+			change: func(s *v1alpha1.DNSZoneSpec) { s.SOA.Refresh = -1 },
+			field:  "spec.soa.refresh",
+			want:   []string{"-1: must be a number"},
+		},
+		"expire": {
+			change: func(s *v1alpha1.DNSZoneSpec) { s.SOA.Expire = 1 << 31 },
+			field:  "spec.soa.expire",
+			want:   []string{"2147483648: must be a number"},
+		},
+		"primary": {
+			change: func(s *v1alpha1.DNSZoneSpec) { s.SOA.PrimaryNS = "192.0.2.1" },
+			field:  "spec.soa.primaryNS",
+			want:   []string{`"192.0.2.1" is an address: must be the name`},
+		},
+		"email": {
+			change: func(s *v1alpha1.DNSZoneSpec) { s.SOA.AdminEmail = "a b@example.org" },
+			field:  "spec.soa.adminEmail",
+			want:   []string{`"a b@example.org" is not an e-mail address`, email},
+		},
+		"email domain": {
+			change: func(s *v1alpha1.DNSZoneSpec) { s.SOA.AdminEmail = "a@" },
+			field:  "spec.soa.adminEmail",
+			want:   []string{`"a@"`},
+		},
+		"no domain": {
+			change: func(s *v1alpha1.DNSZoneSpec) { s.SOA.AdminEmail = "root" },
+			field:  "spec.soa.adminEmail",
+			want:   []string{`"root"`},
+		},
+		"no servers": {
+			change: func(s *v1alpha1.DNSZoneSpec) { s.NameServers = nil },
+			field:  "spec.nameServers",
+			want:   []string{"at least one"},
+		},
+		"server address": {
+			change: func(s *v1alpha1.DNSZoneSpec) { s.NameServers[1].Hostname = "2001:db8::1" },
+			field:  "spec.nameServers[1].hostname",
+			want:   []string{`"2001:db8::1" is an address`},
+		},
+		"wrong address": {
+			change: func(s *v1alpha1.DNSZoneSpec) { s.NameServers[1].Hostname = "192.0.2.300" },
+			field:  "spec.nameServers[1].hostname",
+			want:   []string{`"192.0.2.300" is an address`},
+		},
+		"server label": {
+			change: func(s *v1alpha1.DNSZoneSpec) { s.NameServers[1].Hostname = "ns" },
+			field:  "spec.nameServers[1].hostname",
+			want:   []string{`"ns": must be the complete name`},
+		},
+		"server wildcard": {
+			change: func(s *v1alpha1.DNSZoneSpec) { s.NameServers[1].Hostname = "*.example.net" },
+			field:  "spec.nameServers[1].hostname",
+			want:   []string{`"*.example.net": must be labels of letters`},
+		},
+		"server twice": {
+			change: func(s *v1alpha1.DNSZoneSpec) { s.NameServers[1].Hostname = "ns1.EXAMPLE.org" },
+			field:  "spec.nameServers[1].hostname",
+			want:   []string{`"ns1.EXAMPLE.org" is given twice`},
+		},
+		"glue missing": {
+			change: func(s *v1alpha1.DNSZoneSpec) { s.NameServers[0].IPv4Addresses = nil },
+			field:  "spec.nameServers[0]",
+			want:   []string{`"NS1.example.org." is in the zone: its addresses must be`},
+		},
+		"glue outside": {
+			change: func(s *v1alpha1.DNSZoneSpec) { s.NameServers[1].IPv4Addresses = []string{"192.0.2.54"} },
+			field:  "spec.nameServers[1]",
+			want:   []string{`"ns2.example.net" is outside the zone example.org`},
+		},
+		"glue of a family": {
+			change: func(s *v1alpha1.DNSZoneSpec) { s.NameServers[0].IPv6Addresses = []string{"192.0.2.54"} },
+			field:  "spec.nameServers[0].ipv6Addresses",
+			want:   []string{`"192.0.2.54" is not an AAAA value`},
+		},
 	} {
 		z := zone()
 		c.change(&z.Spec)
