@@ -48,7 +48,8 @@ func TestRecordsHiddenByAChildZoneAreNotReady(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t)
 		a := w.server("a", v1alpha1.Primary, func(s *v1alpha1.DNSServer) { s.Spec.AllowedNamespaces = []string{"*"} })
-		zone, www := zoneObject("zone", example), recordObject("www", "zone", "A", "192.0.2.1")
+		zone := zoneObject("zone", example)
+		www := recordObject("www", "zone", "A", "192.0.2.1")
 		w.create(zone, www, recordObject("api", "zone", "A", "192.0.2.2"))
 		w.start(0, false)
 		time.Sleep(settled)
@@ -63,11 +64,13 @@ func TestRecordsHiddenByAChildZoneAreNotReady(t *testing.T) {
 		w.wantCondition(zone, v1alpha1.Degraded, "True HiddenByChildZone", "www.example.org A", "DNSZone team/child")
 		w.wantRecord("api-a", "True Answered")
 		w.want("api A=192.0.2.2; www A=192.0.2.1", a) // hidden records stay published
+
 		late := recordObject("a.www", "zone", "A", "192.0.2.3")
 		w.create(late)
 		w.start(0, false)
 		time.Sleep(settled)
 		w.wantCondition(late, v1alpha1.Ready, "False HiddenByChildZone")
+
 		before := len(w.steps)
 		time.Sleep(2 * resync)
 		if len(w.steps) != before {
@@ -94,6 +97,7 @@ func TestRecordsHiddenByAChildZoneAreNotReady(t *testing.T) {
 		time.Sleep(settled)
 		w.wantCondition(zone, v1alpha1.Ready, "True Serving",
 			`specify NS records for b.example.org with ["ns1.example.net"] here, as DNSZone dns/b has them`)
+
 		// NS and DS records belong to the parent zone, even if one server has both zones.
 		w.create(recordObject("b", "zone", "NS", "ns1.example.net."), recordObject("b", "zone", "DS", "12345 13 2 "+strings.Repeat("ab", 32)))
 		time.Sleep(settled)

@@ -77,21 +77,25 @@ func TestRecordsArePublishedAndDeletedOnAllServers(t *testing.T) {
 		if r.Status.FQDN != "www.example.org" || r.Status.Zone != example || r.Status.ObservedGeneration != 1 {
 			t.Errorf("%+v", r.Status)
 		}
+
 		change(w, www, func(r *v1alpha1.DNSRecord) { r.Spec.Name = "web" }) // a rename
 		w.delete(backup)
 		time.Sleep(settled)
 		w.want("mail MX=10 a.example.net; web A=192.0.2.1", a, b, c)
+
 		before := w.zone("zone").ResourceVersion
 		steps := len(w.steps)
 		time.Sleep(time.Hour)
 		if got := w.zone("zone").ResourceVersion; got != before || len(w.steps) != steps {
 			t.Errorf("unexpected writes: %v", w.steps[steps:])
 		}
+
 		w.delete(www)
 		z2 := w.zone("zone")
 		w.delete(&z2)
 		time.Sleep(settled)
 		w.want("-", a, b, c)
+
 		var gone v1alpha1.DNSZone
 		err := w.api.Get(t.Context(), types.NamespacedName{Namespace: "dns", Name: "zone"}, &gone)
 		if !apierrors.IsNotFound(err) || len(w.ledger) > 0 {
@@ -123,12 +127,14 @@ func TestForeignRecordsAreNotOverwritten(t *testing.T) {
 		if n := w.process.memory.totals().degraded[ReasonPrimariesDiffer]; n != 1 {
 			t.Errorf("%d zones count as different, want 1", n)
 		}
+
 		a.write(example, "taken.example.org", "A") // the other program deletes it
 		time.Sleep(settled)
 		w.wantFirst("zone", ReasonServing)
 		w.want("hand A=192.0.2.9; same A=192.0.2.2; taken A=192.0.2.1", a, b)
 		w.wantRecord("taken-a", "True Answered")
 		w.wantZone("zone", "True Serving", "True Accepted", "False AsWished")
+
 		z := w.zone("zone")
 		w.delete(&z)
 		time.Sleep(settled)
@@ -154,10 +160,19 @@ func TestManualEditsOfOwnedRecordsAreReverted(t *testing.T) {
 // A primary loses the zone, or reverts to a backup. Foreign records are copied from the other primary.
 func TestLostZoneIsRestored(t *testing.T) {
 	for name, wipe := range map[string]func(*fakeServer){
-		"emptied":                  func(s *fakeServer) { clear(s.zones) },
-		"no data":                  func(s *fakeServer) { s.zones[example].empty = true },
-		"restored":                 func(s *fakeServer) { z := s.zones[example]; clear(z.sets); z.setSerial(1) },
-		"restored, made elsewhere": func(s *fakeServer) { z := s.zones[example]; z.made = false; clear(z.sets); z.setSerial(1) },
+		"emptied": func(s *fakeServer) { clear(s.zones) },
+		"no data": func(s *fakeServer) { s.zones[example].empty = true },
+		"restored": func(s *fakeServer) {
+			z := s.zones[example]
+			clear(z.sets)
+			z.setSerial(1)
+		},
+		"restored, made elsewhere": func(s *fakeServer) {
+			z := s.zones[example]
+			z.made = false
+			clear(z.sets)
+			z.setSerial(1)
+		},
 	} {
 		for _, restart := range []bool{false, true} {
 			t.Run(name, func(t *testing.T) {
@@ -177,7 +192,10 @@ func TestLostZoneIsRestored(t *testing.T) {
 					}
 					a.set(func() { a.up = false })
 					time.Sleep(settled)
-					a.set(func() { a.up = true; wipe(a) })
+					a.set(func() {
+						a.up = true
+						wipe(a)
+					})
 					if restart {
 						w.start(0, false)
 					}
@@ -190,6 +208,7 @@ func TestLostZoneIsRestored(t *testing.T) {
 					if a.zones[example].serial() != b.zones[example].serial() {
 						t.Errorf("serials %d and %d", a.zones[example].serial(), b.zones[example].serial())
 					}
+
 					// The secondary still receives changes.
 					w.create(recordObject("new", "zone", "A", "192.0.2.5"))
 					time.Sleep(settled)
@@ -249,9 +268,18 @@ func TestForeignRecordsOfABackupAreKept(t *testing.T) {
 		peer, want, differ string
 		outage             bool // the peer is temporarily down
 	}{
-		"the only primary":               {"", "kept TXT=x; www A=192.0.2.1", "False AsWished", false},
-		"one of two":                     {"b", "kept TXT=x; later TXT=y; www A=192.0.2.1", "True PrimariesDiffer", false},
-		"one of two, the other was down": {"b", "kept TXT=x; later TXT=y; www A=192.0.2.1", "True PrimariesDiffer", true},
+		"the only primary": {want: "kept TXT=x; www A=192.0.2.1", differ: "False AsWished"},
+		"one of two": {
+			peer:   "b",
+			want:   "kept TXT=x; later TXT=y; www A=192.0.2.1",
+			differ: "True PrimariesDiffer",
+		},
+		"one of two, the other was down": {
+			peer:   "b",
+			want:   "kept TXT=x; later TXT=y; www A=192.0.2.1",
+			differ: "True PrimariesDiffer",
+			outage: true,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -299,6 +327,7 @@ func TestOnlyPrimaryRecoversForeignRecordsFromASecondary(t *testing.T) {
 		clear(z.sets)
 		z.setSerial(1)
 	}
+
 	for name, c := range map[string]struct {
 		wipe   func(*fakeServer)
 		outage time.Duration // downtime of the secondary
@@ -362,22 +391,37 @@ func TestFailingServerOrRecordDoesNotAffectOthers(t *testing.T) {
 		record string
 		state  v1alpha1.ZoneState
 	}{
-		"down": {down, func(s *fakeServer) { s.up = true }, "False ServerUnreachable", v1alpha1.Failed},
+		"down": {
+			fail:   down,
+			heal:   func(s *fakeServer) { s.up = true },
+			record: "False ServerUnreachable",
+			state:  v1alpha1.Failed,
+		},
 		"wrong key": {
-			func(s *fakeServer) { s.denied = true }, func(s *fakeServer) { s.denied = false }, "False ServerUnreachable", v1alpha1.Failed,
+			fail:   func(s *fakeServer) { s.denied = true },
+			heal:   func(s *fakeServer) { s.denied = false },
+			record: "False ServerUnreachable",
+			state:  v1alpha1.Failed,
 		},
 		"control down": {
-			func(s *fakeServer) { s.channel = &nameserver.Unreachable{Server: "a", Err: errors.New("refused")} },
-			func(s *fakeServer) { s.channel = nil }, "True Answered", v1alpha1.Serving,
+			fail:   func(s *fakeServer) { s.channel = &nameserver.Unreachable{Server: "a", Err: errors.New("refused")} },
+			heal:   func(s *fakeServer) { s.channel = nil },
+			record: "True Answered",
+			state:  v1alpha1.Serving,
 		},
-		"refuses": {func(s *fakeServer) {
-			s.refuses = func(c backend.Change) error {
-				if strings.HasPrefix(c.Key().Name, "new.") {
-					return errors.New("policy")
+		"refuses": {
+			fail: func(s *fakeServer) {
+				s.refuses = func(c backend.Change) error {
+					if strings.HasPrefix(c.Key().Name, "new.") {
+						return errors.New("policy")
+					}
+					return nil
 				}
-				return nil
-			}
-		}, func(s *fakeServer) { s.refuses = nil }, "False Refused", v1alpha1.Serving},
+			},
+			heal:   func(s *fakeServer) { s.refuses = nil },
+			record: "False Refused",
+			state:  v1alpha1.Serving,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -417,25 +461,27 @@ func TestZoneIsRemovedFromDeselectedServers(t *testing.T) {
 		w.create(z, recordObject("www", "zone", "A", "192.0.2.1"))
 		w.start(0, false)
 		time.Sleep(settled)
-		only := func(name string) {
+		selectOnly := func(name string) {
 			change(w, z, func(z *v1alpha1.DNSZone) {
 				z.Spec.ServerSelector = metav1.LabelSelector{
 					MatchExpressions: []metav1.LabelSelectorRequirement{{Key: "name", Operator: metav1.LabelSelectorOpIn, Values: strings.Fields(name)}},
 				}
 			})
 		}
-		only("a")
+
+		selectOnly("a")
 		time.Sleep(settled)
 		w.want("www A=192.0.2.1", a)
 		w.want("-", b)
 		if s := w.zone("zone").Status; s.Ready != "1/1" || len(s.Servers) != 1 {
 			t.Errorf("%+v", s)
 		}
-		only("a b")
+
+		selectOnly("a b")
 		time.Sleep(settled)
 		w.want("www A=192.0.2.1", a, b)
 		b.set(func() { b.up = false })
-		only("a")
+		selectOnly("a")
 		time.Sleep(settled)
 		if s := w.zone("zone").Status; len(s.Servers) != 2 || s.Servers[1].State != v1alpha1.Leaving ||
 			!strings.Contains(s.Servers[1].Message, "gives up at") {
@@ -491,6 +537,7 @@ func TestOlderOfTwoDuplicateZonesIsServed(t *testing.T) {
 		w.want("-", b)
 		w.wantZone("young", "False NotAccepted", "False DuplicateZone", "none")
 		w.wantRecord("young-a", "False ZoneNotReady")
+
 		change(w, young, func(z *v1alpha1.DNSZone) {
 			z.Spec.ServerSelector = metav1.LabelSelector{MatchLabels: map[string]string{"name": "b"}}
 		})
@@ -498,6 +545,7 @@ func TestOlderOfTwoDuplicateZonesIsServed(t *testing.T) {
 		w.want("old A=192.0.2.1", a)
 		w.want("young A=192.0.2.2", b)
 		w.wantZone("young", "True Serving", "True Accepted", "False AsWished")
+
 		for _, z := range []*v1alpha1.DNSZone{old, young} {
 			change(w, z, func(z *v1alpha1.DNSZone) {
 				z.Spec.ServerSelector = metav1.LabelSelector{MatchLabels: map[string]string{"zones": "all"}}
@@ -510,6 +558,7 @@ func TestOlderOfTwoDuplicateZonesIsServed(t *testing.T) {
 		w.want("young A=192.0.2.2", b)
 		w.wantCondition(old, v1alpha1.Degraded, "True DuplicateZone", "dns/b", "DNSZone dns/young has the name")
 		w.wantCondition(young, v1alpha1.Degraded, "True DuplicateZone", "dns/a", "DNSZone dns/z-old has the name")
+
 		w.delete(old)
 		time.Sleep(settled)
 		w.want("young A=192.0.2.2", a, b)
@@ -534,6 +583,7 @@ func TestCrossNamespaceUseMustBeAllowed(t *testing.T) {
 		if !strings.Contains(got.Status.Conditions[1].Message+got.Status.Conditions[0].Message, "infra/a") {
 			t.Errorf("%+v", got.Status)
 		}
+
 		var s v1alpha1.DNSServer
 		s.Namespace, s.Name = "infra", "a"
 		change(w, &s, func(s *v1alpha1.DNSServer) { s.Spec.AllowedNamespaces = []string{"dns"} })
@@ -542,6 +592,7 @@ func TestCrossNamespaceUseMustBeAllowed(t *testing.T) {
 		if err := w.api.Get(t.Context(), keyOf(r), r); err != nil || reason(r.Status.Conditions, v1alpha1.Ready) != "False NamespaceNotAllowed" {
 			t.Errorf("%v %+v", err, r.Status)
 		}
+
 		change(w, z, func(z *v1alpha1.DNSZone) { z.Spec.RecordNamespaces = []string{"*"} })
 		time.Sleep(settled)
 		w.want("www A=192.0.2.1", a)
@@ -562,6 +613,7 @@ func TestInvalidEditKeepsThePublishedRecord(t *testing.T) {
 		time.Sleep(settled)
 		w.wantRecord("www-a", "False Invalid")
 		w.want("mail MX=10 mx.example.net; new A=192.0.2.2; www A=192.0.2.1", a, b)
+
 		w.start(0, false)
 		b.set(func() { clear(b.zones) })
 		time.Sleep(settled)
@@ -573,6 +625,7 @@ func TestInvalidEditKeepsThePublishedRecord(t *testing.T) {
 		time.Sleep(settled)
 		w.wantRecord("alias-cname", "False NameTaken")
 		w.want("mail MX=10 mx.example.net; new A=192.0.2.2; www A=192.0.2.1", a, b)
+
 		w.delete(www)
 		time.Sleep(settled)
 		w.want("mail MX=10 mx.example.net; new A=192.0.2.2; www CNAME=else.example.net", a, b)
@@ -621,11 +674,13 @@ func TestSecondariesFollowTheCatalogZone(t *testing.T) {
 		time.Sleep(settled)
 		w.want("www A=192.0.2.1", a, b, c)
 		w.wantZone("two", "True Serving", "True Accepted", "False AsWished")
+
 		a.set(func() { clear(a.zones) })
 		time.Sleep(settled)
 		if got := len(a.zones["catalog.example"].sets); got != 4 { // NS, version, two members
 			t.Errorf("%v", a.zones["catalog.example"].sets)
 		}
+
 		z := w.zone("zone")
 		w.delete(&z)
 		time.Sleep(settled)

@@ -24,7 +24,7 @@ type scenario struct {
 }
 
 func scenarios() map[string]scenario {
-	one := func(w *fixture) {
+	createZone := func(w *fixture) {
 		w.create(zoneObject("zone", example), recordObject("www", "zone", "A", "192.0.2.1"), recordObject("api", "zone", "A", "192.0.2.2"))
 	}
 	get := func(w *fixture, name string) *v1alpha1.DNSRecord {
@@ -32,41 +32,78 @@ func scenarios() map[string]scenario {
 		return &r
 	}
 	return map[string]scenario{
-		"create": {func(*fixture) {}, one, "api A=192.0.2.2; www A=192.0.2.1", ""},
-		"change": {one, func(w *fixture) {
-			change(w, get(w, "www-a"), func(r *v1alpha1.DNSRecord) { r.Spec.Values = []string{"192.0.2.9"} })
-		}, "api A=192.0.2.2; www A=192.0.2.9", ""},
-		"rename": {
-			one, func(w *fixture) { change(w, get(w, "www-a"), func(r *v1alpha1.DNSRecord) { r.Spec.Name = "web" }) },
-			"api A=192.0.2.2; web A=192.0.2.1", "",
+		"create": {before: func(*fixture) {}, action: createZone, want: "api A=192.0.2.2; www A=192.0.2.1"},
+		"change": {
+			before: createZone,
+			action: func(w *fixture) {
+				change(w, get(w, "www-a"), func(r *v1alpha1.DNSRecord) { r.Spec.Values = []string{"192.0.2.9"} })
+			},
+			want: "api A=192.0.2.2; www A=192.0.2.9",
 		},
-		"other type": {one, func(w *fixture) {
-			change(w, get(w, "www-a"), func(r *v1alpha1.DNSRecord) { r.Spec.Type, r.Spec.Values = "CNAME", []string{"x.example.net"} })
-		}, "api A=192.0.2.2; www CNAME=x.example.net", ""},
-		"delete record": {one, func(w *fixture) { w.delete(get(w, "www-a")) }, "api A=192.0.2.2", ""},
-		"delete zone": {one, func(w *fixture) {
-			z := w.zone("zone")
-			w.delete(&z)
-		}, "-", ""},
-		"deselect": {one, func(w *fixture) {
-			z := w.zone("zone")
-			change(w, &z, func(z *v1alpha1.DNSZone) {
-				z.Spec.ServerSelector = metav1.LabelSelector{
-					MatchExpressions: []metav1.LabelSelectorRequirement{{Key: "name", Operator: metav1.LabelSelectorOpNotIn, Values: []string{"b"}}},
+		"rename": {
+			before: createZone,
+			action: func(w *fixture) { change(w, get(w, "www-a"), func(r *v1alpha1.DNSRecord) { r.Spec.Name = "web" }) },
+			want:   "api A=192.0.2.2; web A=192.0.2.1",
+		},
+		"other type": {
+			before: createZone,
+			action: func(w *fixture) {
+				change(w, get(w, "www-a"), func(r *v1alpha1.DNSRecord) { r.Spec.Type, r.Spec.Values = "CNAME", []string{"x.example.net"} })
+			},
+			want: "api A=192.0.2.2; www CNAME=x.example.net",
+		},
+		"delete record": {
+			before: createZone,
+			action: func(w *fixture) { w.delete(get(w, "www-a")) },
+			want:   "api A=192.0.2.2",
+		},
+		"delete zone": {
+			before: createZone,
+			action: func(w *fixture) {
+				z := w.zone("zone")
+				w.delete(&z)
+			},
+			want: "-",
+		},
+		"deselect": {
+			before: createZone,
+			action: func(w *fixture) {
+				z := w.zone("zone")
+				change(w, &z, func(z *v1alpha1.DNSZone) {
+					z.Spec.ServerSelector = metav1.LabelSelector{
+						MatchExpressions: []metav1.LabelSelectorRequirement{{Key: "name", Operator: metav1.LabelSelectorOpNotIn, Values: []string{"b"}}},
+					}
+				})
+			},
+			want:  "api A=192.0.2.2; www A=192.0.2.1",
+			other: "-",
+		},
+		"empty": {
+			before: func(w *fixture) {
+				createZone(w)
+				time.Sleep(soon)
+				for _, name := range []string{"dns/a", "dns/b"} {
+					w.servers[name].write(example, "foreign.example.org", "TXT", "x")
 				}
-			})
-		}, "api A=192.0.2.2; www A=192.0.2.1", "-"},
-		"empty": {func(w *fixture) {
-			one(w)
-			time.Sleep(soon)
-			for _, name := range []string{"dns/a", "dns/b"} {
-				w.servers[name].write(example, "foreign.example.org", "TXT", "x")
-			}
-		}, func(w *fixture) { s := w.servers["dns/a"]; s.set(func() { clear(s.zones) }) }, "api A=192.0.2.2; foreign TXT=x; www A=192.0.2.1", ""},
-		"restore": {one, func(w *fixture) {
-			s := w.servers["dns/a"]
-			s.set(func() { z := s.zones[example]; clear(z.sets); z.setSerial(1) })
-		}, "api A=192.0.2.2; www A=192.0.2.1", ""},
+			},
+			action: func(w *fixture) {
+				s := w.servers["dns/a"]
+				s.set(func() { clear(s.zones) })
+			},
+			want: "api A=192.0.2.2; foreign TXT=x; www A=192.0.2.1",
+		},
+		"restore": {
+			before: createZone,
+			action: func(w *fixture) {
+				s := w.servers["dns/a"]
+				s.set(func() {
+					z := s.zones[example]
+					clear(z.sets)
+					z.setSerial(1)
+				})
+			},
+			want: "api A=192.0.2.2; www A=192.0.2.1",
+		},
 	}
 }
 
@@ -75,14 +112,14 @@ const soon = 7 * time.Second
 
 // The controller is killed before and after each step of each scenario, and the next process must finish the work.
 func TestControllerRecoversFromACrashAtAnyStep(t *testing.T) {
-	for name, j := range scenarios() {
+	for name, s := range scenarios() {
 		for _, after := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s after=%t", name, after), func(t *testing.T) {
 				for kill := 1; ; kill++ {
 					if kill > 200 {
 						t.Fatal("the scenario needs more than 200 steps")
 					}
-					if !j.killedAt(t, kill, after) {
+					if !s.killedAt(t, kill, after) {
 						if kill < 3 {
 							t.Errorf("only %d steps were taken", kill-1)
 						}
@@ -95,16 +132,16 @@ func TestControllerRecoversFromACrashAtAnyStep(t *testing.T) {
 }
 
 // killedAt runs the scenario once. It returns false if the test failed, or if the process finished in fewer steps.
-func (j scenario) killedAt(t *testing.T, kill int, after bool) (killed bool) {
+func (s scenario) killedAt(t *testing.T, kill int, after bool) (killed bool) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t)
 		a, b, c := w.server("a", v1alpha1.Primary), w.server("b", v1alpha1.Primary), w.server("c", v1alpha1.Secondary)
 		w.start(0, false)
-		j.before(w)
+		s.before(w)
 		time.Sleep(soon)
 		w.process.stop()
 		w.steps = nil
-		j.action(w)
+		s.action(w)
 		w.start(kill, after)
 		time.Sleep(soon)
 		w.mu.Lock()
@@ -113,15 +150,17 @@ func (j scenario) killedAt(t *testing.T, kill int, after bool) (killed bool) {
 		w.mu.Unlock()
 		w.start(0, false)
 		time.Sleep(2 * soon)
-		other := j.want
-		if j.other != "" {
-			other = j.other
+		other := s.want
+		if s.other != "" {
+			other = s.other
 		}
-		w.want(j.want, a, c)
+		w.want(s.want, a, c)
 		w.want(other, b)
+
 		var z v1alpha1.DNSZone
-		switch err := w.api.Get(t.Context(), types.NamespacedName{Namespace: "dns", Name: "zone"}, &z); {
-		case j.want == "-":
+		err := w.api.Get(t.Context(), types.NamespacedName{Namespace: "dns", Name: "zone"}, &z)
+		switch {
+		case s.want == "-":
 			if !apierrors.IsNotFound(err) || len(w.ledger) > 0 {
 				t.Errorf("%v, ledger %v", err, w.ledger)
 			}

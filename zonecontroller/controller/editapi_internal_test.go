@@ -73,7 +73,8 @@ func (s crdSchema) admit(value any) bool {
 		}
 		return true
 	case []any:
-		return len(v) >= s.MinItems && !slices.ContainsFunc(v, func(item any) bool { return !s.Items.admit(item) })
+		isInvalid := func(item any) bool { return !s.Items.admit(item) }
+		return len(v) >= s.MinItems && !slices.ContainsFunc(v, isInvalid)
 	}
 	return value != nil && (s.Enum == nil || slices.Contains(s.Enum, value))
 }
@@ -149,7 +150,11 @@ func (w *editFixture) complaints() string {
 		}
 		for _, o := range objects.Items {
 			for _, c := range o.Status.Conditions {
-				if (c.Type == v1alpha1.Degraded) == (c.Status == metav1.ConditionTrue) {
+				isProblem := c.Status != metav1.ConditionTrue
+				if c.Type == v1alpha1.Degraded {
+					isProblem = c.Status == metav1.ConditionTrue
+				}
+				if isProblem {
 					messages = append(messages, c.Message)
 				}
 			}

@@ -39,8 +39,11 @@ func TestEditsKeepAllProperties(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	setup, schemas, sample := readSetup(t), readSchemas(t), regexp.MustCompile(sampleOfEdits)
+	setup := readSetup(t)
+	schemas := readSchemas(t)
+	sample := regexp.MustCompile(sampleOfEdits)
 	generated, rejected, broken := map[string]int{}, map[string]int{}, map[string]int{}
+
 	for _, e := range slices.Concat(edittest.Generate(setup, seed), serverEdits(setup)) {
 		if os.Getenv("EDITS") != "all" && !sample.MatchString(e.String()) {
 			continue
@@ -107,8 +110,10 @@ func serverEdits(setup edittest.Setup) (edits []edittest.Edit) {
 		add(edittest.Rename, "with a host name", twin)
 		add(edittest.Copy, "as a secondary with a host name", o, withField(twin, "spec.role", "Secondary"))
 		if o.Name == "inner" {
-			add(replaceMachine, "", withField(withField(o, "spec.address", "spare:53"), "spec.control.knot.socket", "/run/spare"))
-			add(edittest.Copy, "with the label of other zones", o, withField(withField(twin, "spec.address", "192.0.2.4:53"), site, "hub"))
+			onSpare := withField(o, "spec.address", "spare:53")
+			add(replaceMachine, "", withField(onSpare, "spec.control.knot.socket", "/run/spare"))
+			atSameAddress := withField(twin, "spec.address", "192.0.2.4:53")
+			add(edittest.Copy, "with the label of other zones", o, withField(atSameAddress, site, "hub"))
 			other := withField(setup[0], site, "office")
 			other.Name = o.Name
 			add(edittest.FromSibling, "spec", other)
@@ -207,7 +212,8 @@ func (w *editFixture) checkStatus(e edittest.Edit) {
 	}
 	isReference := hasField(e, `labels|matchLabels|Expressions...(key|values)|(record|allowed)Namespaces|spec\.zone\.`)
 	if e.Operation == edittest.Misspell && isReference {
-		if !regexp.MustCompile(`spec\..*did you mean \S*` + fmt.Sprint(e.Old)).MatchString(complaints) {
+		suggestion := regexp.MustCompile(`spec\..*did you mean \S*` + fmt.Sprint(e.Old))
+		if !suggestion.MatchString(complaints) {
 			w.t.Errorf("no status names the field and suggests %v: %q", e.Old, complaints)
 		}
 	}

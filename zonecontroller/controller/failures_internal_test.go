@@ -60,7 +60,10 @@ type slowToClose struct {
 	done chan struct{}
 }
 
-func (s slowToClose) Close() error { <-s.done; return nil }
+func (s slowToClose) Close() error {
+	<-s.done
+	return nil
+}
 
 // The ledger keeps our RRsets until they are deleted from a deselected server that was unreachable.
 func TestDeselectedServerIsCleanedUpWhenItReturns(t *testing.T) {
@@ -70,17 +73,20 @@ func TestDeselectedServerIsCleanedUpWhenItReturns(t *testing.T) {
 		for _, s := range []*fakeServer{a, b} {
 			s.put(example, 7, rrset(example, "NS", "ns1.example.net"))
 		}
-		z, www := zoneObject("zone", example), recordObject("www", "zone", "A", "192.0.2.1")
+		z := zoneObject("zone", example)
+		www := recordObject("www", "zone", "A", "192.0.2.1")
 		w.create(z, www, recordObject("api", "zone", "A", "192.0.2.2"))
 		w.start(0, false)
 		time.Sleep(settled)
 		w.want("api A=192.0.2.2; www A=192.0.2.1", a, b)
+
 		b.set(func() { b.up = false })
 		change(w, z, func(z *v1alpha1.DNSZone) { z.Spec.ServerSelector = selecting("a") })
 		time.Sleep(settled)
 		w.delete(www)
 		time.Sleep(settled)
 		w.want("api A=192.0.2.2", a)
+
 		b.set(func() { b.up = true })
 		time.Sleep(time.Minute)
 		w.want("", b)
@@ -95,13 +101,15 @@ func TestUnreadableKeysKeepTheSettingsOfOtherServers(t *testing.T) {
 		w := newFixture(t)
 		keyed := func(address string) func(s *v1alpha1.DNSServer) {
 			return func(s *v1alpha1.DNSServer) {
-				s.Spec.Address, s.Spec.TSIG = address, &v1alpha1.SecretReference{Name: s.Name}
+				s.Spec.Address = address
+				s.Spec.TSIG = &v1alpha1.SecretReference{Name: s.Name}
 				w.create(&corev1.Secret{
 					ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: s.Name},
 					Data:       map[string][]byte{"name": []byte(s.Name), "secret": []byte("c2VjcmV0")},
 				})
 			}
 		}
+
 		a := w.server("a", v1alpha1.Primary, keyed("192.0.2.1:53"))
 		w.server("b", v1alpha1.Primary, keyed("192.0.2.2:53"))
 		c := w.server("c", v1alpha1.Secondary, keyed("192.0.2.3:53"))
@@ -112,6 +120,7 @@ func TestUnreadableKeysKeepTheSettingsOfOtherServers(t *testing.T) {
 		for _, name := range []string{"b", "d"} {
 			w.delete(&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: name}})
 		}
+
 		for _, phase := range []string{"the same process", "another one"} {
 			time.Sleep(resync + time.Minute)
 			if got := a.settings(example).AllowTransfer; !slices.Equal(got, []string{"192.0.2.3", "192.0.2.4"}) {
@@ -170,17 +179,23 @@ func TestRecordIsNotReadyWhileAPrimaryLacksTheZone(t *testing.T) {
 		w.start(0, false)
 		time.Sleep(settled)
 		w.wantRecord("www-a", "True Answered")
+
 		b := w.server("b", v1alpha1.Primary)
 		b.set(func() { b.up = false })
 		change(w, &v1alpha1.DNSServer{ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: "b"}}, func(*v1alpha1.DNSServer) {})
 		time.Sleep(settled)
 		w.wantRecord("www-a", "False ServerUnreachable")
+
 		b.set(func() { b.up = true })
 		time.Sleep(time.Minute)
 		w.wantRecord("www-a", "True Answered")
-		b.set(func() { clear(b.zones); b.channel = &nameserver.Unreachable{Server: b.name, Err: errIgnored} })
+		b.set(func() {
+			clear(b.zones)
+			b.channel = &nameserver.Unreachable{Server: b.name, Err: errIgnored}
+		})
 		time.Sleep(time.Minute)
 		w.wantRecord("www-a", "False ServerUnreachable")
+
 		b.set(func() { b.channel = nil })
 		time.Sleep(time.Minute)
 		w.wantRecord("www-a", "True Answered")
@@ -223,6 +238,7 @@ func TestDeletingADuplicateZoneKeepsTheSuccessorsRecords(t *testing.T) {
 		time.Sleep(settled)
 		w.wantZone("b-old", "True Serving", "True Accepted", "True DuplicateZone")
 		w.wantRecord("other", "True Answered")
+
 		w.process.stop()
 		w.delete(young)
 		a.set(func() {
@@ -259,6 +275,7 @@ func TestIgnoredDelegationIsReportedAndRetried(t *testing.T) {
 		if text := r.Status.Conditions[0].Message; strings.Contains(text, "nil") || !strings.Contains(text, "child.example.org NS") {
 			t.Error(text)
 		}
+
 		a.set(func() { a.refuses = nil })
 		time.Sleep(time.Minute)
 		w.wantRecord("child-ns", "True Answered")
@@ -373,6 +390,7 @@ func TestPrimaryGetsCatalogMembersThatItMissed(t *testing.T) {
 		if !a.lists(example) || b.lists(example) {
 			t.Fatal("want the zone only in the catalog of the reachable primary")
 		}
+
 		b.set(func() { b.up = true })
 		time.Sleep(time.Minute)
 		a.set(func() { a.up = false })

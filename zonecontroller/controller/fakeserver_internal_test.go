@@ -172,16 +172,24 @@ func (s *fakeServer) sync(zone string) {
 	defer s.transfers.Unlock()
 	s.mu.Lock()
 	z := s.zones[zone]
-	follows, catalog, missedNotify, entries, catalogSerial := s.follows, s.catalog, s.missedNotify, s.entries, s.catalogSerial
+	follows := s.follows
+	catalog := s.catalog
+	missedNotify := s.missedNotify
+	entries := s.entries
+	catalogSerial := s.catalogSerial
 	s.mu.Unlock()
+
 	if catalog != "" && !missedNotify {
 		for _, p := range follows {
 			p.mu.Lock()
-			if c := p.zones[catalog]; c != nil && !c.empty && (entries == nil || rfc2136.Newer(c.serial(), catalogSerial)) {
+			c := p.zones[catalog]
+			hasCatalog := c != nil && !c.empty
+			if hasCatalog && (entries == nil || rfc2136.Newer(c.serial(), catalogSerial)) {
 				entries, catalogSerial = maps.Clone(c.sets), c.serial()
 			}
 			p.mu.Unlock()
 		}
+
 		_, listed := entries[nameserver.CatalogMember(catalog, zone).Key]
 		s.mu.Lock()
 		s.entries, s.catalogSerial = entries, catalogSerial
@@ -196,26 +204,36 @@ func (s *fakeServer) sync(zone string) {
 		}
 		s.mu.Unlock()
 	}
-	if z == nil {
-		return
+	if z != nil {
+		s.fetchFromPrimaries(zone, z)
 	}
+}
+
+// fetchFromPrimaries copies newer versions of a zone into z, unless transfers are delayed. The caller holds s.transfers.
+func (s *fakeServer) fetchFromPrimaries(zone string, z *fakeZone) {
 	s.mu.Lock()
 	waits := !z.empty && (s.stuck || s.missedNotify || time.Since(s.fetched) < s.slow)
 	s.mu.Unlock()
 	if waits {
 		return
 	}
+
 	for _, p := range z.of {
 		p.mu.Lock()
 		src := p.zones[zone]
-		if !p.up || src == nil || src.empty || !z.empty && !rfc2136.Newer(src.serial(), z.serial()) {
+		serves := p.up && src != nil && !src.empty
+		hasNewer := serves && (z.empty || rfc2136.Newer(src.serial(), z.serial()))
+		if !hasNewer {
 			p.mu.Unlock()
 			continue
 		}
 		sets, soa := maps.Clone(src.sets), src.soa
 		p.mu.Unlock()
 		s.mu.Lock()
-		z.sets, z.soa, z.empty, s.fetched = sets, soa, false, time.Now()
+		z.sets = sets
+		z.soa = soa
+		z.empty = false
+		s.fetched = time.Now()
 		s.mu.Unlock()
 	}
 }
@@ -292,18 +310,23 @@ func (h *fakeConn) Apply(_ context.Context, zone string, changes []backend.Chang
 				continue
 			}
 			if h.s.refuses != nil {
-				if err := h.s.refuses(c); errors.Is(err, errIgnored) {
+				err := h.s.refuses(c)
+				if errors.Is(err, errIgnored) {
 					continue
-				} else if err != nil {
+				}
+				if err != nil {
 					kind := backend.Rejected
-					if reported := (*backend.Error)(nil); errors.As(err, &reported) {
+					var reported *backend.Error
+					if errors.As(err, &reported) {
 						kind = reported.Kind
 					}
 					failed = append(failed, &backend.Error{Kind: kind, Op: "fake: update", Zone: zone, Key: c.Key(), Err: err})
 					continue
 				}
 			}
-			if live, found := z.sets[c.Key()]; found && (c.Old == nil || !live.Same(c.Old)) && (c.New == nil || !live.Same(c.New)) {
+			live, found := z.sets[c.Key()]
+			isLive := func(set *backend.RRset) bool { return set != nil && live.Same(set) }
+			if found && !isLive(c.Old) && !isLive(c.New) {
 				failed = append(failed, &backend.Error{Kind: backend.Conflict, Op: "fake: update", Zone: zone, Key: c.Key(), Err: backend.ErrConflict})
 				continue
 			}
@@ -326,7 +349,8 @@ func (h *fakeConn) Answers(_ context.Context, zone string, want []backend.RRset)
 	errs := make([]error, len(want))
 	z, err := h.find(zone)
 	for i := range want {
-		if errs[i] = err; err != nil {
+		errs[i] = err
+		if err != nil {
 			continue
 		}
 		h.s.mu.Lock()
@@ -385,13 +409,16 @@ func (h *fakeConn) Ensure(ctx context.Context, c nameserver.ZoneConfig, fill nam
 		return false, &nameserver.Unreachable{Server: h.s.name, Err: err}
 	}
 	h.s.mu.Lock()
-	z, control, channel := h.s.zones[c.Zone], h.s.control, h.s.channel
+	z := h.s.zones[c.Zone]
+	control := h.s.control
+	channel := h.s.channel
 	h.s.given[c.Zone], h.s.loading = c, false
 	h.s.ensured[c.Zone]++
 	if channel == nil {
 		channel = h.s.fails[c.Zone]
 	}
 	h.s.mu.Unlock()
+
 	has := z != nil && !z.empty
 	switch {
 	case !control && has:
@@ -405,21 +432,9 @@ func (h *fakeConn) Ensure(ctx context.Context, c nameserver.ZoneConfig, fill nam
 		if z != nil {
 			return false, nil
 		}
-		return true, h.p.step("add "+h.s.name, func() error {
-			var of []*fakeServer
-			h.p.w.mu.Lock()
-			for _, s := range h.p.w.servers {
-				if s.role == v1alpha1.Primary {
-					of = append(of, s)
-				}
-			}
-			h.p.w.mu.Unlock()
-			h.s.mu.Lock()
-			defer h.s.mu.Unlock()
-			h.s.zones[c.Zone] = &fakeZone{made: true, empty: true, of: of}
-			return nil
-		})
+		return true, h.addSecondaryZone(c.Zone)
 	}
+
 	promote := func() error {
 		return h.p.step("promote "+h.s.name, func() error {
 			h.s.set(func() { h.s.zones[c.Zone].sealed = false })
@@ -432,6 +447,7 @@ func (h *fakeConn) Ensure(ctx context.Context, c nameserver.ZoneConfig, fill nam
 		}
 		return true, promote()
 	}
+
 	sets, err := fill(ctx)
 	if err != nil {
 		return false, err
@@ -448,6 +464,7 @@ func (h *fakeConn) Ensure(ctx context.Context, c nameserver.ZoneConfig, fill nam
 	if err != nil {
 		return true, err
 	}
+
 	err = h.p.step("fill "+h.s.name, func() error {
 		h.s.mu.Lock()
 		defer h.s.mu.Unlock()
@@ -466,6 +483,24 @@ func (h *fakeConn) Ensure(ctx context.Context, c nameserver.ZoneConfig, fill nam
 		return true, err
 	}
 	return true, promote()
+}
+
+// addSecondaryZone adds an empty zone that follows all primaries.
+func (h *fakeConn) addSecondaryZone(zone string) error {
+	return h.p.step("add "+h.s.name, func() error {
+		var of []*fakeServer
+		h.p.w.mu.Lock()
+		for _, s := range h.p.w.servers {
+			if s.role == v1alpha1.Primary {
+				of = append(of, s)
+			}
+		}
+		h.p.w.mu.Unlock()
+		h.s.mu.Lock()
+		defer h.s.mu.Unlock()
+		h.s.zones[zone] = &fakeZone{made: true, empty: true, of: of}
+		return nil
+	})
 }
 
 // Refresh implements Nameserver.

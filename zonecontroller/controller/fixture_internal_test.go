@@ -190,7 +190,10 @@ func (w *fixture) start(killAt int, after bool) {
 	})
 	p.memory = c.memory
 	var ended sync.WaitGroup
-	p.stop = func() { cancel(); ended.Wait() }
+	p.stop = func() {
+		cancel()
+		ended.Wait()
+	}
 	ended.Go(func() { _ = c.Work(ctx) })
 	ended.Go(func() { w.drive(ctx, c) })
 }
@@ -213,26 +216,26 @@ func (w *fixture) configMaps(p *process) client.Client {
 // drive reconciles everything whenever the manager would reconcile something.
 func (w *fixture) drive(ctx context.Context, c *Controller) {
 	for ctx.Err() == nil {
-		again := time.Hour
-		after := func(r reconcile.Result, err error) {
+		delay := time.Hour
+		requeue := func(r reconcile.Result, err error) {
 			if err != nil {
 				r.RequeueAfter = time.Second
 			}
 			if r.RequeueAfter > 0 {
-				again = min(again, r.RequeueAfter)
+				delay = min(delay, r.RequeueAfter)
 			}
 		}
 		var servers v1alpha1.DNSServerList
 		_ = w.api.List(ctx, &servers)
 		for i := range servers.Items {
-			after(c.ReconcileServer(ctx, reconcile.Request{NamespacedName: keyOf(&servers.Items[i])}))
+			requeue(c.ReconcileServer(ctx, reconcile.Request{NamespacedName: keyOf(&servers.Items[i])}))
 		}
 		for _, key := range w.keys(ctx) {
-			after(c.Reconcile(ctx, reconcile.Request{NamespacedName: key}))
+			requeue(c.Reconcile(ctx, reconcile.Request{NamespacedName: key}))
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(again):
+		case <-time.After(delay):
 		case <-w.changed:
 		case <-c.triggers:
 		}
@@ -443,7 +446,8 @@ func change[T client.Object](w *fixture, o T, f func(T)) {
 		}
 		f(o)
 		o.SetGeneration(o.GetGeneration() + 1)
-		switch err := w.api.Update(w.t.Context(), o); {
+		err := w.api.Update(w.t.Context(), o)
+		switch {
 		case err == nil:
 			return
 		case !apierrors.IsConflict(err): // with a status that was written meanwhile

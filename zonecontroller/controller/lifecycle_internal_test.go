@@ -145,8 +145,9 @@ func TestEditDuringOurUpdateIsReverted(t *testing.T) {
 		w.selectServers("a")
 		a.set(func() {
 			a.refuses = func(backend.Change) error {
-				z, meddled := a.zones[example], rrset("www."+example, "A", "192.0.2.66")
-				z.sets[meddled.Key], a.refuses = meddled, nil
+				z, edited := a.zones[example], rrset("www."+example, "A", "192.0.2.66")
+				z.sets[edited.Key] = edited
+				a.refuses = nil
 				z.setSerial(z.serial() + 2) // for both updates
 				return nil
 			}
@@ -162,7 +163,9 @@ func TestRefusedEditsKeepTheRecord(t *testing.T) {
 		"Conflict":     func(r *v1alpha1.DNSRecord) { r.Spec.Name = "dhcp" },
 		"ZoneNotFound": func(r *v1alpha1.DNSRecord) { r.Spec.Zone.Name = "misspelled" },
 		"ZonesOwn": func(r *v1alpha1.DNSRecord) {
-			r.Spec.Name, r.Spec.Type, r.Spec.Values = "@", "NS", []string{"ns.example.net"}
+			r.Spec.Name = "@"
+			r.Spec.Type = "NS"
+			r.Spec.Values = []string{"ns.example.net"}
 		},
 	} {
 		t.Run(want, func(t *testing.T) {
@@ -298,7 +301,8 @@ func TestTheAdviceEndsADeletionThatWaitsForAServer(t *testing.T) {
 		c.set(func() { c.up = false })
 		w.delete(zoneObject("zone", example))
 		time.Sleep(settled)
-		_, patch, _ := strings.Cut(meta.FindStatusCondition(w.zone("zone").Status.Conditions, v1alpha1.Ready).Message, "--patch=")
+		ready := meta.FindStatusCondition(w.zone("zone").Status.Conditions, v1alpha1.Ready)
+		_, patch, _ := strings.Cut(ready.Message, "--patch=")
 		change(w, zoneObject("zone", example), func(z *v1alpha1.DNSZone) {
 			if err := json.Unmarshal([]byte(strings.Trim(patch, "'`")), z); err != nil {
 				t.Fatal(err)
@@ -350,8 +354,8 @@ func TestWrongNewAndMissingDNSSECKeysAreReported(t *testing.T) {
 
 		a.set(func() { a.ds = c.ds })
 		time.Sleep(2 * settled)
-		if z := w.wantZone("zone", "True Serving", "True Accepted", "False AsWished"); z.Status.DSRecords[0] != c.ds[0] ||
-			!w.hasEvent(EventNewKeys) {
+		z := w.wantZone("zone", "True Serving", "True Accepted", "False AsWished")
+		if z.Status.DSRecords[0] != c.ds[0] || !w.hasEvent(EventNewKeys) {
 			t.Errorf("DS records %q, Events %q; want the new key in both", z.Status.DSRecords, w.events)
 		}
 

@@ -29,6 +29,7 @@ func TestZoneMayBeCreatedAfterItsRecords(t *testing.T) {
 		if len(strings.Fields(s.records(example))) < 50 {
 			t.Errorf("%s holds %s", s.name, s.records(example))
 		}
+
 		w.process.stop()
 		writes := map[string]int{}
 		for _, step := range w.steps {

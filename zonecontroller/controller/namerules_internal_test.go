@@ -24,7 +24,10 @@ func TestNameRulesRejectNewZonesAndKeepServedOnes(t *testing.T) {
 			change(w, server, func(s *v1alpha1.DNSServer) { s.Spec.ZoneNames = []v1alpha1.NameRule{{Names: names}} })
 			time.Sleep(settled)
 		}
-		zone, own, intruder := zoneObject("zone", example), tenant(zoneObject("own", "team.example.org")), tenant(zoneObject("thief", example))
+
+		zone := zoneObject("zone", example)
+		own := tenant(zoneObject("own", "team.example.org"))
+		intruder := tenant(zoneObject("thief", example))
 		zone.CreationTimestamp = metav1.NewTime(time.Now().Add(time.Second)) // the intruder is older
 		own.CreationTimestamp = metav1.NewTime(time.Now().Add(time.Minute))
 		r := recordObject("www", "own", "A", "192.0.2.1")
@@ -34,6 +37,7 @@ func TestNameRulesRejectNewZonesAndKeepServedOnes(t *testing.T) {
 		w.wantCondition(intruder, v1alpha1.Accepted, "False NameNotAllowed", `"team.example.org"`, "dns/a")
 		w.wantCondition(zone, v1alpha1.Ready, "True Serving")
 		w.wantCondition(own, v1alpha1.Accepted, "False NameNotAllowed", `add the namespace "team" to its spec.childNamespaces`)
+
 		change(w, zone, func(z *v1alpha1.DNSZone) { z.Spec.ChildNamespaces = []string{"*"} })
 		time.Sleep(settled)
 		w.wantCondition(own, v1alpha1.Ready, "True Serving")
@@ -44,6 +48,7 @@ func TestNameRulesRejectNewZonesAndKeepServedOnes(t *testing.T) {
 		if got := a.records("team.example.org"); got != "www A=192.0.2.1" {
 			t.Errorf("a mistyped name rule left %q", got)
 		}
+
 		rules("{{namespace}}.example.org")
 		w.wantCondition(own, v1alpha1.Ready, "True Serving")
 		rules("nobody")
@@ -65,12 +70,14 @@ func TestOlderZoneDoesNotDisplaceAServedOne(t *testing.T) {
 			s.Spec.AllowedNamespaces = []string{"*"}
 			s.Spec.ZoneNames = []v1alpha1.NameRule{{Names: []string{"{{namespace}}.example.org"}}}
 		})
-		old, zone := tenant(zoneObject("old", example)), zoneObject("zone", example)
+		old := tenant(zoneObject("old", example))
+		zone := zoneObject("zone", example)
 		zone.CreationTimestamp = metav1.NewTime(time.Now().Add(time.Minute))
 		w.create(old, zone, recordObject("www", "zone", "A", "192.0.2.1"))
 		w.start(0, false)
 		time.Sleep(settled)
 		w.wantCondition(old, v1alpha1.Accepted, "False NameNotAllowed")
+
 		for _, disturb := range []func(){
 			func() {
 				server := &v1alpha1.DNSServer{ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: "a"}}
@@ -85,6 +92,7 @@ func TestOlderZoneDoesNotDisplaceAServedOne(t *testing.T) {
 			w.want("www A=192.0.2.1", a)
 		}
 		w.wantCondition(old, v1alpha1.Accepted, "False DuplicateZone", "DNSZone dns/zone has the name")
+
 		w.delete(zone)
 		time.Sleep(settled)
 		w.wantCondition(old, v1alpha1.Ready, "True Serving")
@@ -96,14 +104,16 @@ func TestNewNameRulesKeepPublishedRecords(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t)
 		a := w.server("a", v1alpha1.Primary)
-		zone, www, api := zoneObject("zone", example), tenant(recordObject("www", "zone",
-			"A", "192.0.2.1")), tenant(recordObject("api", "zone", "A", "192.0.2.2"))
+		zone := zoneObject("zone", example)
+		www := tenant(recordObject("www", "zone", "A", "192.0.2.1"))
+		api := tenant(recordObject("api", "zone", "A", "192.0.2.2"))
 		zone.Spec.RecordNamespaces = []string{"team"}
 		www.Spec.Zone.Namespace, api.Spec.Zone.Namespace = "dns", "dns"
 		w.create(zone, www, api)
 		w.start(0, false)
 		time.Sleep(settled)
 		w.wantCondition(www, v1alpha1.Ready, "True Answered")
+
 		change(w, zone, func(z *v1alpha1.DNSZone) {
 			z.Spec.RecordNames = []v1alpha1.NameRule{{Names: []string{"{{namespace}}", "*.{{namespace}}"}}}
 		})
@@ -114,6 +124,7 @@ func TestNewNameRulesKeepPublishedRecords(t *testing.T) {
 		w.wantCondition(www, v1alpha1.Ready, "False NameNotAllowed",
 			`"www" is not allowed for DNSRecords of the namespace "team"`, `["team" "*.team"]`)
 		w.want("api A=192.0.2.2; www A=192.0.2.1", a)
+
 		w.create(recordObject("www", "zone", "A", "192.0.2.9"))
 		w.delete(api)
 		change(w, fresh, func(r *v1alpha1.DNSRecord) { r.Spec.Name = "new.team" })

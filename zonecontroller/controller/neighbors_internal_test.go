@@ -27,6 +27,7 @@ func TestMoveDistinguishesDeletionsFromLosses(t *testing.T) {
 		s.set(func() { s.up = true })
 		time.Sleep(editSettled)
 	}
+
 	for name, c := range map[string]struct {
 		event func(a, b *fakeServer)
 		want  string

@@ -24,27 +24,33 @@ func (s serving) SOA(context.Context, string) (rfc2136.SOA, error) {
 
 // Such changes come from the DNSZone that owns the name, and must not trigger a reconciliation at every poll.
 func TestPollIgnoresSerialChangesOfRejectedZones(t *testing.T) {
-	at, server := types.NamespacedName{Namespace: "dns", Name: "zone"}, types.NamespacedName{Namespace: "dns", Name: "a"}
+	zone := types.NamespacedName{Namespace: "dns", Name: "zone"}
+	server := types.NamespacedName{Namespace: "dns", Name: "a"}
 	changed := serverState{name: server, state: v1alpha1.Serving, answer: served, serial: 7}
 	late := serverState{
 		name: server, role: v1alpha1.Secondary, state: v1alpha1.Serving, answer: served, serial: 9, behind: time.Now().Add(-behindAfter),
 	}
-	for _, is := range []struct {
+	for _, tt := range []struct {
 		serverState
 		refused   bool
 		triggered int
-	}{{changed, false, 1}, {changed, true, 0}, {late, false, 1}, {late, true, 0}} {
+	}{
+		{serverState: changed, triggered: 1},
+		{serverState: changed, refused: true, triggered: 0},
+		{serverState: late, triggered: 1},
+		{serverState: late, refused: true, triggered: 0},
+	} {
 		c := New(nil, Options{Log: slog.New(slog.DiscardHandler)})
 		c.memory.end(&zoneState{
-			key: at, name: example, serial: 10, refused: is.refused, servers: map[types.NamespacedName]*serverState{server: &is.serverState},
+			key: zone, name: example, serial: 10, refused: tt.refused, servers: map[types.NamespacedName]*serverState{server: &tt.serverState},
 		})
 		for _, p := range c.memory.on(server) {
 			if err := c.pollZone(t.Context(), server, &connection{Server: Server{DNS: serving{serial: 9}}}, p); err != nil {
 				t.Errorf("it was not reached: %v", err)
 			}
 		}
-		if got := len(c.triggers); got != is.triggered {
-			t.Errorf("%+v: reconciled %d times", is, got)
+		if got := len(c.triggers); got != tt.triggered {
+			t.Errorf("%+v: reconciled %d times", tt, got)
 		}
 	}
 }
@@ -53,7 +59,7 @@ func TestPollIgnoresSerialChangesOfRejectedZones(t *testing.T) {
 func TestPollOfASecondaryReconcilesOnlyWhenNeeded(t *testing.T) {
 	now := time.Now()
 	const latest = 10
-	for name, is := range map[string]struct {
+	for name, tt := range map[string]struct {
 		state     v1alpha1.ZoneState
 		behind    time.Duration // how long it has been behind; 0: it is not behind
 		refreshIn time.Duration
@@ -77,16 +83,17 @@ func TestPollOfASecondaryReconcilesOnlyWhenNeeded(t *testing.T) {
 			state: v1alpha1.Failed, behind: time.Second, refreshIn: time.Second, answers: latest, triggered: true, wantSince: time.Second,
 		},
 	} {
-		z, s := &zoneState{serial: latest}, &serverState{role: v1alpha1.Secondary, state: is.state, answer: served, serial: 8}
-		if is.behind > 0 {
-			s.behind, s.refreshAt = now.Add(-is.behind), now.Add(is.refreshIn)
+		z := &zoneState{serial: latest}
+		s := &serverState{role: v1alpha1.Secondary, state: tt.state, answer: served, serial: 8}
+		if tt.behind > 0 {
+			s.behind, s.refreshAt = now.Add(-tt.behind), now.Add(tt.refreshIn)
 		}
-		triggered := z.updateFromPoll(s, served, is.answers, now)
+		triggered := z.updateFromPoll(s, served, tt.answers, now)
 		since := time.Duration(-1)
 		if !s.behind.IsZero() {
 			since = now.Sub(s.behind)
 		}
-		if triggered != is.triggered || since != is.wantSince {
+		if triggered != tt.triggered || since != tt.wantSince {
 			t.Errorf("%s: reconciled: %t, behind since %s", name, triggered, since)
 		}
 	}

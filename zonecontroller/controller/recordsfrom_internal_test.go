@@ -43,10 +43,12 @@ func TestRecordIsPublishedInEveryZoneThatSelectsIt(t *testing.T) {
 		w := newFixture(t)
 		a := w.server("a", v1alpha1.Primary)
 		outside, shop := map[string]string{"dns": "outside"}, map[string]string{"app": "shop"}
-		first, second := withRecordsFrom(zoneObject("first", example), outside, shop), withRecordsFrom(zoneObject("second", "example.com"), shop)
+		first := withRecordsFrom(zoneObject("first", example), outside, shop)
+		second := withRecordsFrom(zoneObject("second", "example.com"), shop)
 		named := labelled(recordObject("named", "first", "A", "192.0.2.9"), shop)
 		both := labelled(recordObject("both", "", "A", "192.0.2.1"), shop)
-		one, none := labelled(recordObject("one", "", "A", "192.0.2.2"), outside), recordObject("none", "", "A", "192.0.2.3")
+		one := labelled(recordObject("one", "", "A", "192.0.2.2"), outside)
+		none := recordObject("none", "", "A", "192.0.2.3")
 		w.create(first, second, named, both, one, none)
 		w.start(0, false)
 		time.Sleep(settled)
@@ -94,7 +96,8 @@ func TestRecordRejectedByOneZoneStaysInTheOther(t *testing.T) {
 		w := newFixture(t)
 		a := w.server("a", v1alpha1.Primary)
 		shop := map[string]string{"app": "shop"}
-		first, second := withRecordsFrom(zoneObject("first", example), shop), withRecordsFrom(zoneObject("second", "example.com"), shop)
+		first := withRecordsFrom(zoneObject("first", example), shop)
+		second := withRecordsFrom(zoneObject("second", "example.com"), shop)
 		second.Spec.RecordNamespaces = []string{"team"}
 		second.Spec.RecordNames = []v1alpha1.NameRule{{Names: []string{"{{namespace}}"}}}
 		alias := recordObject("www", "second", "CNAME", "host.example.net")
@@ -110,10 +113,12 @@ func TestRecordRejectedByOneZoneStaysInTheOther(t *testing.T) {
 		}
 		w.wantIn("www-a", "dns/first www.example.org Answered", "dns/second  NameTaken")
 		w.wantRecord("www-a", "False NameTaken")
+
 		err := w.api.Get(t.Context(), keyOf(guest), guest)
 		if err != nil || len(guest.Status.Zones) != 1 || guest.Status.Zones[0].Reason != v1alpha1.ReasonNameNotAllowed {
 			t.Errorf("%v, %+v", err, guest.Status)
 		}
+
 		w.delete(second)
 		time.Sleep(settled)
 		w.wantRecord("www-a", "True Answered")

@@ -35,9 +35,26 @@ func TestRejectedZoneDoesNotBlockServerDeletion(t *testing.T) {
 		least, most   time.Duration
 		holds         string
 	}{
-		"unreachable at first":    {func(s *fakeServer) { s.up = false }, func(s *fakeServer) { s.up = true }, 0, settled, "-"},
-		"permanently unreachable": {func(s *fakeServer) { s.up = false }, func(*fakeServer) {}, orphanAfter, orphanAfter + time.Minute, "-"},
-		"published":               {func(*fakeServer) {}, func(*fakeServer) {}, orphanAfter, orphanAfter + time.Minute, "www A=192.0.2.1"},
+		"unreachable at first": {
+			before: func(s *fakeServer) { s.up = false },
+			after:  func(s *fakeServer) { s.up = true },
+			most:   settled,
+			holds:  "-",
+		},
+		"permanently unreachable": {
+			before: func(s *fakeServer) { s.up = false },
+			after:  func(*fakeServer) {},
+			least:  orphanAfter,
+			most:   orphanAfter + time.Minute,
+			holds:  "-",
+		},
+		"published": {
+			before: func(*fakeServer) {},
+			after:  func(*fakeServer) {},
+			least:  orphanAfter,
+			most:   orphanAfter + time.Minute,
+			holds:  "www A=192.0.2.1",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -82,6 +99,7 @@ func TestCatalogAndZoneWithOneNameAreNotMerged(t *testing.T) {
 		z.Spec.ServerSelector = selecting("a")
 		return z
 	}
+
 	t.Run("the catalog exists first", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			w := newFixture(t)
@@ -101,6 +119,7 @@ func TestCatalogAndZoneWithOneNameAreNotMerged(t *testing.T) {
 			w.want("", a, c)
 		})
 	})
+
 	t.Run("the zone exists first", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			w := newFixture(t)
@@ -115,11 +134,13 @@ func TestCatalogAndZoneWithOneNameAreNotMerged(t *testing.T) {
 			w.wantZone("namesake", "True Serving", "True Accepted", "False AsWished")
 			got := w.wantZone("zone", "True Serving", "True Accepted", "True ServersFailing")
 			wantMessage(t, got.Status.Conditions, v1alpha1.Degraded, "catalog zone "+catalogZone, "dns/a", "DNSZone dns/namesake")
+
 			change(w, member, func(z *v1alpha1.DNSZone) { z.Spec.ServerSelector = selecting("b", "c") })
 			time.Sleep(settled)
 			if got := a.records(catalogZone); got != "www A=192.0.2.1" || !b.lists(example) {
 				t.Errorf("a has %q, b lists it: %t", got, b.lists(example))
 			}
+
 			w.delete(z)
 			change(w, member, func(z *v1alpha1.DNSZone) { z.Spec.ServerSelector = selecting("a", "b", "c") })
 			time.Sleep(time.Minute)

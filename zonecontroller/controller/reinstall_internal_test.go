@@ -13,7 +13,8 @@ func TestReinstalledControllerStillOwnsItsRecords(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t)
 		a := w.server("a", v1alpha1.Primary)
-		z, www := zoneObject("zone", example), recordObject("www", "zone", "A", "192.0.2.1")
+		z := zoneObject("zone", example)
+		www := recordObject("www", "zone", "A", "192.0.2.1")
 		w.create(z, www, recordObject("api", "zone", "A", "192.0.2.2"))
 		w.start(0, false)
 		time.Sleep(settled)

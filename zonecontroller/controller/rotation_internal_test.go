@@ -144,14 +144,14 @@ func TestKeyIsRotatedWithoutLosingControl(t *testing.T) {
 			time.Sleep(time.Second)
 			reported = reported || w.serverCondition("a", v1alpha1.KeyCurrent) == "False KeyNotTaken"
 			for _, name := range []string{"a", "b"} {
-				if is := w.serverCondition(name, v1alpha1.Controlled); is != "True InControl" {
-					t.Fatalf("%s is %s", name, is)
+				if got := w.serverCondition(name, v1alpha1.Controlled); got != "True InControl" {
+					t.Fatalf("%s is %s", name, got)
 				}
 			}
 		}
 		w.wantRotated(servers)
-		if is := w.serverCondition("a", v1alpha1.KeyCurrent); !reported || is != "True KeyInTime" {
-			t.Errorf("KeyNotTaken reported: %t, final condition: %s", reported, is)
+		if got := w.serverCondition("a", v1alpha1.KeyCurrent); !reported || got != "True KeyInTime" {
+			t.Errorf("KeyNotTaken reported: %t, final condition: %s", reported, got)
 		}
 	})
 }
@@ -180,8 +180,8 @@ func TestConcurrentRotationIsNotAnError(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := New(w.api, Options{Log: slog.New(slog.DiscardHandler), Secrets: staleReader{secret: old}})
-	if is := c.rotate(t.Context(), &s, time.Now().Add(time.Hour)); !is.ready {
-		t.Errorf("%+v", is)
+	if got := c.rotate(t.Context(), &s, time.Now().Add(time.Hour)); !got.ready {
+		t.Errorf("%+v", got)
 	}
 }
 
@@ -191,7 +191,9 @@ func TestRotationRecoversFromACrashAtAnyStep(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			w := newFixture(t)
 			_, servers := w.serversWithSharedKey(5 * time.Second)
-			w.start(kill/2, kill%2 == 1)
+			step := kill / 2
+			afterStep := kill%2 == 1
+			w.start(step, afterStep)
 			time.Sleep(3 * time.Minute)
 			w.mu.Lock()
 			killed = w.process.killed
@@ -212,11 +214,23 @@ func TestFailedRotationKeepsTheKeyAndReportsWhy(t *testing.T) {
 		change     func(w *fixture, s *corev1.Secret)
 		is         string
 	}{
-		"named includes nothing": {10000 * time.Hour, func(*fixture, *corev1.Secret) {}, "False KeyNotTaken"},
-		"no control.conf":        {time.Second, func(_ *fixture, s *corev1.Secret) { delete(s.Data, "control.conf") }, "False SecretMalformed"},
-		"also the TSIG key": {time.Second, func(w *fixture, _ *corev1.Secret) {
-			w.server("c", v1alpha1.Primary, func(o *v1alpha1.DNSServer) { o.Spec.TSIG = &v1alpha1.SecretReference{Name: "control"} })
-		}, "False SecretMalformed"},
+		"named includes nothing": {
+			mountDelay: 10000 * time.Hour,
+			change:     func(*fixture, *corev1.Secret) {},
+			is:         "False KeyNotTaken",
+		},
+		"no control.conf": {
+			mountDelay: time.Second,
+			change:     func(_ *fixture, s *corev1.Secret) { delete(s.Data, "control.conf") },
+			is:         "False SecretMalformed",
+		},
+		"also the TSIG key": {
+			mountDelay: time.Second,
+			change: func(w *fixture, _ *corev1.Secret) {
+				w.server("c", v1alpha1.Primary, func(o *v1alpha1.DNSServer) { o.Spec.TSIG = &v1alpha1.SecretReference{Name: "control"} })
+			},
+			is: "False SecretMalformed",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -235,7 +249,8 @@ func TestFailedRotationKeepsTheKeyAndReportsWhy(t *testing.T) {
 				if got := string(w.secret().Data["key"]); got != before {
 					t.Errorf("the key became %s", got)
 				}
-				is, control := w.serverCondition("a", v1alpha1.KeyCurrent), w.serverCondition("a", v1alpha1.Controlled)
+				is := w.serverCondition("a", v1alpha1.KeyCurrent)
+				control := w.serverCondition("a", v1alpha1.Controlled)
 				if is != c.is || control != "True InControl" {
 					t.Errorf("%s, %s; want %s", is, control, c.is)
 				}

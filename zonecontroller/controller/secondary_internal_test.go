@@ -44,11 +44,12 @@ func TestStuckSecondaryIsReportedBehindAndRefreshed(t *testing.T) {
 		time.Sleep(refreshAfter)
 		w.want("www A=192.0.2.1", c)
 		w.wantZone("zone", "True Serving", "True Accepted", "False AsWished")
+
 		time.Sleep(behindAfter)
 		w.wantZone("zone", "False NotServing", "True Accepted", "True ServersFailing")
 		behind := w.onServer("zone", "dns/c")
-		if late := behind.Since.Sub(changed); behind.State != v1alpha1.Behind ||
-			behind.Serial != old.Serial || late < -time.Second || late > 10*time.Second {
+		late := behind.Since.Sub(changed)
+		if behind.State != v1alpha1.Behind || behind.Serial != old.Serial || late < -time.Second || late > 10*time.Second {
 			t.Errorf("%+v, want serial %d since %s", behind, old.Serial, changed)
 		}
 		for _, part := range []string{fmt.Sprintf("at serial %d since", old.Serial), fmt.Sprintf("the zone has %d", a.zones[example].serial())} {
@@ -56,6 +57,7 @@ func TestStuckSecondaryIsReportedBehindAndRefreshed(t *testing.T) {
 				t.Errorf("%q does not contain %q", behind.Message, part)
 			}
 		}
+
 		counts := func() (refreshed, checked int) {
 			c.set(func() { refreshed = c.refreshed })
 			a.set(func() { checked = a.ensured[example] })
@@ -64,17 +66,21 @@ func TestStuckSecondaryIsReportedBehindAndRefreshed(t *testing.T) {
 		if refreshed, _ := counts(); refreshed == 0 || !w.hasEvent(EventBehind) {
 			t.Errorf("it was refreshed %d times; %q", refreshed, w.events)
 		}
+
 		w.start(0, false)
 		time.Sleep(10 * time.Minute)
 		if again := w.onServer("zone", "dns/c"); again != behind {
 			t.Errorf("after a restart: %+v, want %+v", again, behind)
 		}
+
 		refreshed, checked := counts()
 		time.Sleep(10 * maxRefreshInterval)
 		again, rechecked := counts()
-		if n, m := again-refreshed, rechecked-checked; n < 9 || n > 10 || m < n {
-			t.Errorf("in ten minutes it was refreshed %d times, and the settings of its primary were checked %d times", n, m)
+		refreshes, checks := again-refreshed, rechecked-checked
+		if refreshes < 9 || refreshes > 10 || checks < refreshes {
+			t.Errorf("in ten minutes it was refreshed %d times, and the settings of its primary were checked %d times", refreshes, checks)
 		}
+
 		c.set(func() { c.stuck = false })
 		time.Sleep(settled)
 		w.want("new A=192.0.2.2; www A=192.0.2.1", a, c)

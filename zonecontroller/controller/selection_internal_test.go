@@ -19,25 +19,34 @@ func TestChooseAppliesSelectorAndAllowedNamespaces(t *testing.T) {
 		}
 		return s
 	}
+
 	servers := []v1alpha1.DNSServer{
-		server("b", "dns", nil, "tier", "public"), server("a", "dns", nil, "tier", "internal", "site", "x"),
-		server("other", "infra", []string{"dns"}, "tier", "public"), server("closed", "infra", nil, "tier", "public"), server("bare", "dns", nil),
+		server("b", "dns", nil, "tier", "public"),
+		server("a", "dns", nil, "tier", "internal", "site", "x"),
+		server("other", "infra", []string{"dns"}, "tier", "public"),
+		server("closed", "infra", nil, "tier", "public"),
+		server("bare", "dns", nil),
 	}
 	expression := func(key string, op metav1.LabelSelectorOperator, values ...string) metav1.LabelSelector {
 		return metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{{Key: key, Operator: op, Values: values}}}
 	}
+
 	for _, c := range []struct {
 		selector          metav1.LabelSelector
 		chosen, forbidden string
 		wrong             bool
 	}{
-		{metav1.LabelSelector{}, "", "", false},
-		{metav1.LabelSelector{MatchLabels: map[string]string{"tier": "public"}}, "dns/b infra/other ", "infra/closed ", false},
-		{expression("tier", metav1.LabelSelectorOpIn, "internal", "x"), "dns/a ", "", false},
-		{expression("tier", metav1.LabelSelectorOpNotIn, "public"), "dns/a dns/bare ", "", false},
-		{expression("site", metav1.LabelSelectorOpExists), "dns/a ", "", false},
-		{expression("tier", metav1.LabelSelectorOpDoesNotExist), "dns/bare ", "", false},
-		{expression("tier", "Like", "p"), "", "", true},
+		{selector: metav1.LabelSelector{}},
+		{
+			selector:  metav1.LabelSelector{MatchLabels: map[string]string{"tier": "public"}},
+			chosen:    "dns/b infra/other ",
+			forbidden: "infra/closed ",
+		},
+		{selector: expression("tier", metav1.LabelSelectorOpIn, "internal", "x"), chosen: "dns/a "},
+		{selector: expression("tier", metav1.LabelSelectorOpNotIn, "public"), chosen: "dns/a dns/bare "},
+		{selector: expression("site", metav1.LabelSelectorOpExists), chosen: "dns/a "},
+		{selector: expression("tier", metav1.LabelSelectorOpDoesNotExist), chosen: "dns/bare "},
+		{selector: expression("tier", "Like", "p"), wrong: true},
 	} {
 		z := &v1alpha1.DNSZone{ObjectMeta: metav1.ObjectMeta{Namespace: "dns"}, Spec: v1alpha1.DNSZoneSpec{ServerSelector: c.selector}}
 		got, err := choose(z, servers)

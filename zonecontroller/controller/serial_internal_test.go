@@ -12,9 +12,13 @@ import (
 func TestLaterSerialFollowsRFC1982(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := rapid.Uint32().Draw(t, "a"), rapid.Uint32().Draw(t, "b")
-		h := laterSerial(a, b)
-		if h != a && h != b || a != 0 && rfc2136.Newer(a, h) || b != 0 && a != b-1<<31 && rfc2136.Newer(b, h) {
-			t.Errorf("laterSerial(%d, %d) is %d", a, b, h)
+		later := laterSerial(a, b)
+		isNeither := later != a && later != b
+		aIsNewer := a != 0 && rfc2136.Newer(a, later)
+		haveOrder := a != b-1<<31
+		bIsNewer := b != 0 && haveOrder && rfc2136.Newer(b, later)
+		if isNeither || aIsNewer || bIsNewer {
+			t.Errorf("laterSerial(%d, %d) is %d", a, b, later)
 		}
 	})
 }
@@ -22,7 +26,8 @@ func TestLaterSerialFollowsRFC1982(t *testing.T) {
 func TestOvertakeSkipsSerialZero(t *testing.T) {
 	for ahead, want := range map[uint32]uint32{7: 8, 4294967294: 4294967295, 4294967295: 1} {
 		z := &zoneState{serial: ahead - 2}
-		if z.overtake([]*zoneServer{{serverState: &serverState{serial: ahead}}}); z.serial != want {
+		z.overtake([]*zoneServer{{serverState: &serverState{serial: ahead}}})
+		if z.serial != want {
 			t.Errorf("beyond %d is %d, want %d", ahead, z.serial, want)
 		}
 	}

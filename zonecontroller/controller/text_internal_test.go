@@ -40,7 +40,8 @@ func TestFaultsAreWrittenOnce(t *testing.T) {
 		},
 		"skewed": func(_ *fixture, a, _ *fakeServer) {
 			a.set(func() {
-				a.skew, a.channel = 6*time.Minute, &nameserver.ClockSkew{Server: a.name, Skew: 6 * time.Minute}
+				a.skew = 6 * time.Minute
+				a.channel = &nameserver.ClockSkew{Server: a.name, Skew: 6 * time.Minute}
 			})
 		},
 		"leaving": func(w *fixture, a, _ *fakeServer) {
