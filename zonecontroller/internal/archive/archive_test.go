@@ -30,6 +30,7 @@ func TestRecordsReturnToTheirZoneUntilTheyExpire(t *testing.T) {
 		if err := a.Drop(ctx); err != nil {
 			t.Fatal(err)
 		}
+
 		for zone, want := range map[Origin][]backend.RRset{
 			{"example", "dns", "renamed", "a"}:   sets,
 			{"example", "dns", "internal", "b"}:  sets,
@@ -41,10 +42,12 @@ func TestRecordsReturnToTheirZoneUntilTheyExpire(t *testing.T) {
 				t.Errorf("%v gets %.20v, %v; want %.20v", zone, got, err, want)
 			}
 		}
+
 		time.Sleep(time.Hour)
 		if found, _, err := a.Find(ctx, []Origin{origin}); err != nil || len(found) > 0 {
 			t.Errorf("after the retention: %v, %v", found, err)
 		}
+
 		if err := a.Drop(ctx); err != nil {
 			t.Fatal(err)
 		}
