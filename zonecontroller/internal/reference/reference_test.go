@@ -12,13 +12,19 @@ func TestOnlyMistakesAreReported(t *testing.T) {
 		before, now, left, other string // the selector, and the labels of two objects
 		isMistake                bool
 	}{
-		"misspelled selector":          {"hub", "hbu", "hub", "edge", true},
-		"selector of nothing":          {"hub", "elsewhere", "hub", "edge", true},
-		"misspelled label":             {"hub", "hub", "hbu", "hub", true},
-		"move to a similar site":       {"fra", "frb", "fra", "frb", false},
-		"the last object is relabeled": {"hub", "hub", "retired", "edge", false},
-		"short values":                 {"a", "a", "b", "a", false},
-		"numbered values":              {"hub-1", "hub-1", "hub-2", "hub-1", false},
+		"misspelled selector": {before: "hub", now: "hbu", left: "hub", other: "edge", isMistake: true},
+		"selector of nothing": {
+			before:    "hub",
+			now:       "elsewhere",
+			left:      "hub",
+			other:     "edge",
+			isMistake: true,
+		},
+		"misspelled label":             {before: "hub", now: "hub", left: "hbu", other: "hub", isMistake: true},
+		"move to a similar site":       {before: "fra", now: "frb", left: "fra", other: "frb"},
+		"the last object is relabeled": {before: "hub", now: "hub", left: "retired", other: "edge"},
+		"short values":                 {before: "a", now: "a", left: "b", other: "a"},
+		"numbered values":              {before: "hub-1", now: "hub-1", left: "hub-2", other: "hub-1"},
 	} {
 		applied := InSelector("selector", metav1.LabelSelector{MatchLabels: site(c.before)}).IDs()
 		list := InSelector("selector", metav1.LabelSelector{MatchLabels: site(c.now)})
