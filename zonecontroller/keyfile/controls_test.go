@@ -31,10 +31,12 @@ func TestKeysAreAddedAndRemoved(t *testing.T) {
 	if again, err := both.With(next, "rndc"); err != nil || again != both {
 		t.Errorf("added again: %v\n%s", err, again)
 	}
+
 	alone, err := both.Without("rndc")
 	_, rest, _ := strings.Cut(controlsFile, "};")
-	if want := next.Statement()[:len(next.Statement())-1] + strings.Replace(rest, `{ "rndc";`, `{ "next";`, 1); err != nil ||
-		string(alone) != want {
+	withoutLineEnd := next.Statement()[:len(next.Statement())-1]
+	want = withoutLineEnd + strings.Replace(rest, `{ "rndc";`, `{ "next";`, 1)
+	if err != nil || string(alone) != want {
 		t.Errorf("%v\n%s\nwant\n%s", err, alone, want)
 	}
 	if _, err := alone.With(next, "rndc"); err == nil || !strings.Contains(err.Error(), `no controls statement has the key "rndc"`) {
@@ -52,10 +54,11 @@ func TestControlsKeepTheRest(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		blank := rapid.SampledFrom([]string{" ", "\n", " /* x; */ ", "\t# };\n"})
 		var b strings.Builder
-		for _, piece := range strings.Fields(
+		pieces := strings.Fields(
 			`key rndc { algorithm hmac-sha256 ; secret "c2Vj" ; } ;
 controls { inet * allow { any ; } keys { a ; rndc ; } ; unix "/x" perm 0600 keys { "rndc" ; } ; } ;`,
-		) {
+		)
+		for _, piece := range pieces {
 			b.WriteString(piece + blank.Draw(t, "blank"))
 		}
 		c := keyfile.Controls(b.String())
@@ -64,8 +67,9 @@ controls { inet * allow { any ; } keys { a ; rndc ; } ; unix "/x" perm 0600 keys
 		if err != nil || strings.Count(string(with), next.Name) < 3 {
 			t.Fatalf("%v\n%s", err, with)
 		}
-		if without, err := with.Without(next.Name); err != nil ||
-			strings.Join(strings.Fields(string(without)), " ") != strings.Join(strings.Fields(string(c)), " ") {
+		words := func(text keyfile.Controls) string { return strings.Join(strings.Fields(string(text)), " ") }
+		without, err := with.Without(next.Name)
+		if err != nil || words(without) != words(c) {
 			t.Fatalf("%v\n%s\nafter\n%s", err, without, c)
 		}
 	})

@@ -25,12 +25,16 @@ func TestRotationReplacesTheKeyInSteps(t *testing.T) {
 		}
 		return turn
 	}
+
+	// The next key is added.
 	if turn := step(59 * time.Minute); turn != nil {
 		t.Fatalf("too early: %+v", turn)
 	}
 	if turn := step(time.Minute); turn == nil || turn.Await != (keyfile.Key{}) || data["next"] == nil || string(data["name"]) != "rndc" {
 		t.Fatalf("want the next key in the Secret: %+v", turn)
 	}
+
+	// It becomes the current key.
 	turn := step(time.Second)
 	if turn == nil || !turn.Changes || turn.Refused || turn.Await.Name != "rndc-20261220190000" || turn.Used.Name != "rndc" {
 		t.Fatalf("want the next key to become the current one when servers accept it: %+v", turn)
@@ -38,6 +42,8 @@ func TestRotationReplacesTheKeyInSteps(t *testing.T) {
 	if key, err := keyfile.Parse(data); err != nil || key != turn.Await || !strings.Contains(string(data["control.conf"]), `"rndc";`) {
 		t.Fatalf("%v: the key is %+v, and servers must still accept the previous one: %s", err, key, data["control.conf"])
 	}
+
+	// The previous key is removed.
 	ages.Since = ages.Now
 	if turn := step(59 * time.Second); turn != nil {
 		t.Fatalf("too early to remove the previous key: %+v", turn)
@@ -48,10 +54,13 @@ func TestRotationReplacesTheKeyInSteps(t *testing.T) {
 	if turn := step(time.Second); turn == nil || turn.Await.Name != "rndc" || !turn.Refused || len(data) != 2 {
 		t.Fatalf("want the previous key removed from the Secret when servers reject it: %+v", turn)
 	}
+
+	// The next rotation begins an hour later.
 	if turn := step(time.Minute); turn != nil {
 		t.Fatalf("want no further step: %+v", turn)
 	}
-	if step(time.Hour); !strings.Contains(string(data["next"]), `"rndc-20261220200`) {
+	step(time.Hour)
+	if !strings.Contains(string(data["next"]), `"rndc-20261220200`) {
 		t.Errorf("the next one is named %s", data["next"])
 	}
 }
