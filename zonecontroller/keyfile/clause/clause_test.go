@@ -74,6 +74,7 @@ func TestSameIgnoresTheOrderOfOptions(t *testing.T) {
 		}
 		return all
 	}
+
 	const base = `type primary; file "a"; allow-transfer { 10.0.0.0/8; !key "k"; };`
 	for _, tt := range []struct {
 		other string
