@@ -46,7 +46,10 @@ func (c *cluster) begin() (end func()) {
 	c.mu.Unlock()
 	c.onRequest()
 	c.mu.Lock()
-	return func() { c.active--; c.mu.Unlock() }
+	return func() {
+		c.active--
+		c.mu.Unlock()
+	}
 }
 
 func (c *cluster) Get(_ context.Context, key client.ObjectKey, obj client.Object, _ ...client.GetOption) error {

@@ -56,6 +56,7 @@ func TestNextProcessFindsAddedRRsets(t *testing.T) {
 	if n := len(c.stored()); n != 16 || c.writes != 16 {
 		t.Errorf("%d ConfigMaps after %d writes, want 16 of both", n, c.writes)
 	}
+
 	next := loaded(t, c)
 	if diff := cmp.Diff(l.Keys(uid), next.Keys(uid)); diff != "" || len(next.Keys(uid)) != len(keys) {
 		t.Errorf("%d of %d are found (-known +found):\n%s", len(next.Keys(uid)), len(keys), diff)
@@ -68,6 +69,7 @@ func TestNextProcessFindsAddedRRsets(t *testing.T) {
 	if next.Has(uid, key("host00000.example.org AAAA")) || next.Has("another zone", keys[0]) {
 		t.Error("an RRset was found that was not added")
 	}
+
 	if err := l.Add(t.Context(), uid, keys); err != nil || c.writes != 16 {
 		t.Errorf("adding again: %d writes, want none more (%v)", c.writes-16, err)
 	}
@@ -173,6 +175,7 @@ func TestErrorsNameInvalidConfigMaps(t *testing.T) {
 		t.Fatal(err)
 	}
 	first, rest, _ := strings.Cut(string(text), "\n")
+
 	for what, bad := range map[string][]byte{
 		"nothing":               {},
 		"no gzip":               []byte("host00001.example.org A\n"),
@@ -247,6 +250,7 @@ func TestDeletedConfigMapsAreCreatedAgain(t *testing.T) {
 	if n := len(l.Keys(uid)); n != 100 {
 		t.Errorf("%d of 100 are known", n)
 	}
+
 	var removed []backend.Key
 	for _, k := range keys {
 		if err := l.Strike(t.Context(), uid, []backend.Key{k}); errors.As(err, new(*ledger.Changed)) {
@@ -289,27 +293,30 @@ func TestNoPublishedRRsetIsLost(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		c := newCluster()
-		faults, writes := rapid.SliceOfN(rapid.SampledFrom([]int{0, 0, 0, 0, 1, 2}), 1, 40).Draw(rt, "faults"), 0
+		const works, isRefused, isLost = 0, 1, 2
+		faults := rapid.SliceOfN(rapid.SampledFrom([]int{works, works, works, works, isRefused, isLost}), 1, 40).Draw(rt, "faults")
+		writes := 0
 		c.fault = func() (refused, lost bool) {
 			f := faults[writes%len(faults)]
 			writes++
-			return f == 1, f == 2
+			return f == isRefused, f == isLost
 		}
 		leaders := []*ledger.Ledger{ledger.New(c, "dns"), ledger.New(c, "dns")}
 		someKeys := rapid.SliceOfN(rapid.SampledFrom(hosts(30)), 1, 6)
 		published := map[backend.Key]bool{} // successfully added, and not removed since
 		gone := map[backend.Key]bool{}      // successfully removed, and not added since
+
 		for range rapid.IntRange(1, 30).Draw(rt, "steps") {
 			n := rapid.IntRange(0, 1).Draw(rt, "leader")
 			l := leaders[n]
 			switch rapid.IntRange(0, 5).Draw(rt, "step") {
-			case 0:
+			case 0: // restart
 				leaders[n] = ledger.New(c, "dns")
-			case 1:
+			case 1: // read
 				if err := l.Load(t.Context(), uid); err != nil {
 					rt.Fatal(err)
 				}
-			case 2, 3:
+			case 2, 3: // add
 				keys := someKeys.Draw(rt, "added")
 				fresh := rapid.Bool().Draw(rt, "fresh")
 				if fresh {
@@ -326,7 +333,7 @@ func TestNoPublishedRRsetIsLost(t *testing.T) {
 						published[k] = true
 					}
 				}
-			default:
+			default: // remove
 				keys := someKeys.Draw(rt, "removed")
 				// A leader removes only what it has just read.
 				if err := l.Load(t.Context(), uid); err != nil {
@@ -340,6 +347,7 @@ func TestNoPublishedRRsetIsLost(t *testing.T) {
 					}
 				}
 			}
+
 			next := loaded(t, c)
 			for k := range published {
 				if !next.Has(uid, k) {
@@ -377,6 +385,7 @@ func FuzzLoad(f *testing.F) {
 			}
 			return
 		}
+
 		// Stored again, the RRsets are the same.
 		keys := l.Keys(uid)
 		if err := l.Drop(t.Context(), uid); err != nil {
