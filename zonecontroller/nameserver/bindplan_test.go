@@ -42,6 +42,7 @@ func TestNextStepDependsOnTheZoneState(t *testing.T) {
 	users := parseConf(t, `type primary; file "example.org.db"; allow-update { key "k"; };`)
 	elsewhere := parseConf(t, `type primary; file "`+newFile("example.net", "")+`";`)
 	anotherView := parseConf(t, `type primary; file "`+newFile(zone, "inside")+`";`)
+
 	for _, tt := range []struct {
 		name  string
 		found bindZone
@@ -85,8 +86,10 @@ func TestPlanChangesOnlyOwnZones(t *testing.T) {
 		).Draw(r, "file")
 		typ := rapid.SampledFrom([]string{"primary", "master", "secondary", "slave", "forward", ""}).Draw(r, "type")
 		f := bindZone{
-			conf:    []clause.Statement{clause.Of("type", typ), clause.Text("file", file)},
-			serving: rapid.Bool().Draw(r, "serving"), fetched: rapid.Bool().Draw(r, "fetched"), loadError: rapid.String().Draw(r, "why"),
+			conf:      []clause.Statement{clause.Of("type", typ), clause.Text("file", file)},
+			serving:   rapid.Bool().Draw(r, "serving"),
+			fetched:   rapid.Bool().Draw(r, "fetched"),
+			loadError: rapid.String().Draw(r, "why"),
 		}
 		got := plan(f, ZoneConfig{Zone: zone}, v1alpha1.Primary, "", func(string) []clause.Statement { return nil })
 		if own := ours(file, zone, ""); own == (got == keep) {
@@ -105,7 +108,8 @@ func TestFileNamesAreUniqueAndSafe(t *testing.T) {
 		a, b := names.Draw(r, "a"), names.Draw(r, "b")
 		view := rapid.StringMatching(`[a-z]{0,5}`).Draw(r, "view")
 		file := newFile(a, view)
-		if !ours(file, a, view) || a != b && ours(file, b, view) || ours(file, a, view+"x") {
+		belongsToOtherZone := a != b && ours(file, b, view)
+		if !ours(file, a, view) || belongsToOtherZone || ours(file, a, view+"x") {
 			r.Fatalf("%q does not belong to %q only", file, a)
 		}
 		if file == newFile(a, view) {
@@ -128,13 +132,24 @@ func TestWithExistingState(t *testing.T) {
 		z    ZoneConfig
 		want string
 	}{
-		"a signed zone without a policy": {`dnssec-policy default;`, z, `dnssec-policy insecure; inline-signing no;`},
-		"a zone that is losing its signatures": {`dnssec-policy insecure; inline-signing no;`, z,
-			`dnssec-policy insecure; inline-signing no;`},
-		"an unsigned zone":         {``, z, ``},
-		"a signed zone":            {`dnssec-policy default;`, ZoneConfig{Zone: zone, DNSSECPolicy: "default"}, `dnssec-policy default;`},
-		"a zone with a journal":    {`journal "new.jnl";`, z, `journal "new.jnl";`},
-		"a zone with two journals": {`journal "new.jnl"; journal "old.jnl";`, z, `journal "new.jnl";`},
+		"a signed zone without a policy": {
+			conf: `dnssec-policy default;`,
+			z:    z,
+			want: `dnssec-policy insecure; inline-signing no;`,
+		},
+		"a zone that is losing its signatures": {
+			conf: `dnssec-policy insecure; inline-signing no;`,
+			z:    z,
+			want: `dnssec-policy insecure; inline-signing no;`,
+		},
+		"an unsigned zone": {conf: ``, z: z, want: ``},
+		"a signed zone": {
+			conf: `dnssec-policy default;`,
+			z:    ZoneConfig{Zone: zone, DNSSECPolicy: "default"},
+			want: `dnssec-policy default;`,
+		},
+		"a zone with a journal":    {conf: `journal "new.jnl";`, z: z, want: `journal "new.jnl";`},
+		"a zone with two journals": {conf: `journal "new.jnl"; journal "old.jnl";`, z: z, want: `journal "new.jnl";`},
 	} {
 		desired := []clause.Statement{}
 		if c.z.DNSSECPolicy != "" {
@@ -150,14 +165,34 @@ func TestWithExistingState(t *testing.T) {
 // discarded after errors that mean that the file has no complete zone.
 func TestRepairStep(t *testing.T) {
 	for result, want := range map[string]step{
-		rndc.FileNotFound: discard, "unexpected end of input": discard, "unbalanced parentheses": discard,
-		rndc.Dynamic: reopen, "no more": restart, "out of range": restart, "not found": restart,
-		"syntax error": stuck, "unexpected token": stuck, "unbalanced quotes": stuck,
-		"": stuck, "too many records": stuck, "bad zone": stuck, "unknown class/type": stuck, "not a file": stuck, "unexpected error": stuck,
-		"failure":         stuck,
-		rndc.NotPermitted: stuck, "out of memory": stuck, "too many open files": stuck, "I/O error": stuck, "disc full": stuck,
-		"disc quota": stuck, "ran out of space": stuck,
-		"soft quota reached": stuck, "operation canceled": stuck, "lock busy": stuck, "not implemented": stuck,
+		rndc.FileNotFound:               discard,
+		"unexpected end of input":       discard,
+		"unbalanced parentheses":        discard,
+		rndc.Dynamic:                    reopen,
+		"no more":                       restart,
+		"out of range":                  restart,
+		"not found":                     restart,
+		"syntax error":                  stuck,
+		"unexpected token":              stuck,
+		"unbalanced quotes":             stuck,
+		"":                              stuck,
+		"too many records":              stuck,
+		"bad zone":                      stuck,
+		"unknown class/type":            stuck,
+		"not a file":                    stuck,
+		"unexpected error":              stuck,
+		"failure":                       stuck,
+		rndc.NotPermitted:               stuck,
+		"out of memory":                 stuck,
+		"too many open files":           stuck,
+		"I/O error":                     stuck,
+		"disc full":                     stuck,
+		"disc quota":                    stuck,
+		"ran out of space":              stuck,
+		"soft quota reached":            stuck,
+		"operation canceled":            stuck,
+		"lock busy":                     stuck,
+		"not implemented":               stuck,
 		"whatever a later version says": stuck,
 	} {
 		if got := repairStep(result); got != want {

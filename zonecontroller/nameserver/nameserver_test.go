@@ -111,7 +111,8 @@ func TestClockSkewExplainsRejections(t *testing.T) {
 		s := &Server{cfg: Config{Name: "dns-1"}, probe: probe}
 		err := s.explain(t.Context(), denied)
 		var skew *ClockSkew
-		if err == nil || !strings.Contains(err.Error(), tt.want) || errors.As(err, &skew) != strings.Contains(tt.want, "controller's") {
+		wantsSkew := strings.Contains(tt.want, "controller's")
+		if err == nil || !strings.Contains(err.Error(), tt.want) || errors.As(err, &skew) != wantsSkew {
 			t.Errorf("%s: %v; want %q", tt.name, err, tt.want)
 		}
 	}
@@ -120,7 +121,8 @@ func TestClockSkewExplainsRejections(t *testing.T) {
 // TestCatalogMembersHaveStableNames checks that the names of members are unique and never change.
 func TestCatalogMembersHaveStableNames(t *testing.T) {
 	const catalog = "catalog.invalid"
-	if got := CatalogMember(catalog, zone); got.Name != "bfabc37432958b063360d3ad6461c9c4.zones.catalog.invalid" ||
+	got := CatalogMember(catalog, zone)
+	if got.Name != "bfabc37432958b063360d3ad6461c9c4.zones.catalog.invalid" ||
 		!slices.Equal(got.Values, []string{zone}) || got.Type != "PTR" {
 		t.Errorf("%+v; secondaries create a zone again if the name of its member changes", got)
 	}
@@ -148,6 +150,7 @@ func TestKnotTransactions(t *testing.T) {
 	c := newKnotConf("spokedns.db", z, v1alpha1.Primary, key(), p)
 	id := knotID(zone)
 	commands := c.commands(nil, nil, nil)
+
 	for _, want := range []string{
 		"conf-set zone[example.org]",
 		"conf-set zone[example.org].acl " + id + "-key " + id + "-hosts",
@@ -161,6 +164,7 @@ func TestKnotTransactions(t *testing.T) {
 			t.Errorf("%q is not among %q", want, commands)
 		}
 	}
+
 	section := map[string][]string{}
 	for _, i := range c.items {
 		section[i[0]] = strings.Fields(i[1])
@@ -168,14 +172,17 @@ func TestKnotTransactions(t *testing.T) {
 	if !c.same(section) {
 		t.Errorf("%v is not recognised as %v", section, c.items)
 	}
+
 	p.alsoNotify[0].addr = netip.MustParseAddrPort("192.0.2.10:53")
 	if newKnotConf("spokedns.db", z, v1alpha1.Primary, key(), p).same(section) {
 		t.Error("a changed address for notifications is not noticed")
 	}
+
 	section["master"] = []string{"somebody"}
 	if c.same(section) {
 		t.Error("an additional item is not noticed")
 	}
+
 	again := fmt.Sprint(c.commands(section, []string{id + "-n0"}, []string{id + "-key"}))
 	for _, want := range []string{
 		"conf-unset zone[example.org].master", "conf-unset acl[" + id + "-key]", "conf-unset remote[" + id + "-n0]",
