@@ -41,16 +41,34 @@ func tool(t *testing.T, script string) (*Tool, func() string) {
 func TestTransactionsAreCommittedOrAborted(t *testing.T) {
 	commands := [][]string{{"conf-set", "zone[a.test]"}, {"conf-set", "zone[a.test].file", "x; rm"}}
 	for _, tt := range []struct{ name, script, log, fails string }{
-		{"done", "conf-begin) echo OK;;", "conf-begin\nconf-set zone[a.test]\nconf-set zone[a.test].file x; rm\nconf-commit\n", ""},
-		{"a command fails", `conf-set) echo "error: (invalid item)"; exit 1;;`, "conf-begin\nconf-set zone[a.test]\nconf-abort\n",
-			"knotc: conf-set: (invalid item)"},
-		{"the commit fails", `conf-commit) echo "error: (no)"; exit 1;;`,
-			"conf-begin\nconf-set zone[a.test]\nconf-set zone[a.test].file x; rm\nconf-commit\nconf-abort\n", "knotc: conf-commit: (no)"},
-		{"the transaction cannot begin", `conf-begin) echo "error: (denied)"; exit 1;;`, "conf-begin\n", "knotc: conf-begin: (denied)"},
+		{
+			name:   "done",
+			script: "conf-begin) echo OK;;",
+			log:    "conf-begin\nconf-set zone[a.test]\nconf-set zone[a.test].file x; rm\nconf-commit\n",
+		},
+		{
+			name:   "a command fails",
+			script: `conf-set) echo "error: (invalid item)"; exit 1;;`,
+			log:    "conf-begin\nconf-set zone[a.test]\nconf-abort\n",
+			fails:  "knotc: conf-set: (invalid item)",
+		},
+		{
+			name:   "the commit fails",
+			script: `conf-commit) echo "error: (no)"; exit 1;;`,
+			log:    "conf-begin\nconf-set zone[a.test]\nconf-set zone[a.test].file x; rm\nconf-commit\nconf-abort\n",
+			fails:  "knotc: conf-commit: (no)",
+		},
+		{
+			name:   "the transaction cannot begin",
+			script: `conf-begin) echo "error: (denied)"; exit 1;;`,
+			log:    "conf-begin\n",
+			fails:  "knotc: conf-begin: (denied)",
+		},
 	} {
 		k, log := tool(t, tt.script)
 		err := k.Change(t.Context(), commands)
-		if (err == nil) != (tt.fails == "") || err != nil && err.Error() != tt.fails {
+		hasWrongText := err != nil && err.Error() != tt.fails
+		if (err == nil) != (tt.fails == "") || hasWrongText {
 			t.Errorf("%s: %v; want %q", tt.name, err, tt.fails)
 		}
 		if diff := cmp.Diff(tt.log, log()); diff != "" {
