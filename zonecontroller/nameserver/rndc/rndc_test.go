@@ -111,7 +111,11 @@ func TestDoAcceptsOnlyValidResponses(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			text, err := client(t, (&channel{s, tt.answer}).dial).Do(t.Context(), "showzone example.org")
-			if tt.fails == "" && (err != nil || text != tt.text) || tt.fails != "" && (err == nil || !strings.Contains(err.Error(), tt.fails)) {
+			isExpected := err == nil && text == tt.text
+			if tt.fails != "" {
+				isExpected = err != nil && strings.Contains(err.Error(), tt.fails)
+			}
+			if !isExpected {
 				t.Errorf("%q, %v; want %q, %q", text, err, tt.text, tt.fails)
 			}
 		})
@@ -122,10 +126,11 @@ func TestDoAcceptsOnlyValidResponses(t *testing.T) {
 func TestMessagesAreUnique(t *testing.T) {
 	s := signers(t)[2]
 	var seen []table
-	c := client(t, (&channel{s, func(_ int, request table) []byte {
+	answer := func(_ int, request table) []byte {
 		seen = append(seen, request)
 		return reply(s, request, table{{"result", "0"}}, nil)
-	}}).dial)
+	}
+	c := client(t, (&channel{s, answer}).dial)
 	if _, err := c.Do(t.Context(), "notify example.org"); err != nil {
 		t.Fatal(err)
 	}
@@ -142,8 +147,9 @@ func TestMessagesAreUnique(t *testing.T) {
 // and that there is a new one after a pause or a lost connection.
 func TestCommandsShareAConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, greetings := signers(t)[2], 0
-		c := client(t, (&channel{s, func(_ int, request table) []byte {
+		s := signers(t)[2]
+		greetings := 0
+		answer := func(_ int, request table) []byte {
 			switch request.text("_data", "type") {
 			case "null":
 				greetings++
@@ -153,20 +159,29 @@ func TestCommandsShareAConnection(t *testing.T) {
 				return nil
 			}
 			return reply(s, request, table{{"result", "0"}}, nil)
-		}}).dial)
+		}
+
+		c := client(t, (&channel{s, answer}).dial)
 		for _, step := range []struct {
 			pause     time.Duration
 			command   string
 			greetings int
 		}{
-			{0, "status", 1}, {0, "showzone example.org", 1}, {idleTimeout / 2, "status", 1}, {idleTimeout * 3 / 4, "status", 1},
-			{idleTimeout * 2, "status", 2},
-			{0, "hang", 2}, {0, "status", 3},
+			{command: "status", greetings: 1},
+			{command: "showzone example.org", greetings: 1},
+			{pause: idleTimeout / 2, command: "status", greetings: 1},
+			{pause: idleTimeout * 3 / 4, command: "status", greetings: 1},
+			{pause: idleTimeout * 2, command: "status", greetings: 2},
+			{command: "hang", greetings: 2},
+			{command: "status", greetings: 3},
 		} {
 			time.Sleep(step.pause)
 			_, err := c.Do(t.Context(), step.command)
-			refused, unreachable := (*Error)(nil), (*Unreachable)(nil)
-			if errors.As(err, &refused) != (step.command == "showzone example.org") || errors.As(err, &unreachable) != (step.command == "hang") {
+			var refused *Error
+			var unreachable *Unreachable
+			wantsRefused := step.command == "showzone example.org"
+			wantsUnreachable := step.command == "hang"
+			if errors.As(err, &refused) != wantsRefused || errors.As(err, &unreachable) != wantsUnreachable {
 				t.Errorf("%s: %v", step.command, err)
 			}
 			if greetings != step.greetings {
@@ -191,15 +206,23 @@ func TestFailuresHaveTypes(t *testing.T) {
 		dial func(context.Context, string, string) (net.Conn, error)
 		want any
 	}{
-		{"the server rejects the greeting", (&channel{other, success}).dial, &denied},
-		{"no server", func(context.Context, string, string) (net.Conn, error) { return nil, errors.New("refused") }, &unreachable},
-		{"the server never answers", (&channel{s, func(int, table) []byte { return nil }}).dial, &unreachable},
-		{"the server never answers the command", (&channel{s, func(n int, request table) []byte {
-			if n == 0 {
-				return success(n, request)
-			}
-			return nil
-		}}).dial, &unreachable},
+		{name: "the server rejects the greeting", dial: (&channel{other, success}).dial, want: &denied},
+		{
+			name: "no server",
+			dial: func(context.Context, string, string) (net.Conn, error) { return nil, errors.New("refused") },
+			want: &unreachable,
+		},
+		{name: "the server never answers", dial: (&channel{s, func(int, table) []byte { return nil }}).dial, want: &unreachable},
+		{
+			name: "the server never answers the command",
+			dial: (&channel{s, func(n int, request table) []byte {
+				if n == 0 {
+					return success(n, request)
+				}
+				return nil
+			}}).dial,
+			want: &unreachable,
+		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -53,6 +53,7 @@ func TestSignaturesAreVerified(t *testing.T) {
 		if int(binary.BigEndian.Uint32(msg)) != len(msg)-4 {
 			r.Fatal("the length is wrong")
 		}
+
 		got, err := s.verify(msg[4:])
 		if diff := cmp.Diff(want, got, cmp.AllowUnexported(entry{})); err != nil || diff != "" {
 			r.Fatalf("%v\n%s", err, diff)
@@ -62,8 +63,11 @@ func TestSignaturesAreVerified(t *testing.T) {
 				r.Fatalf("want only the signing algorithm to verify the message: %v", err)
 			}
 		}
+
 		changed := bytes.Clone(msg[4:])
-		changed[rapid.IntRange(0, len(changed)-1).Draw(r, "at")] ^= byte(rapid.IntRange(1, 255).Draw(r, "bits"))
+		at := rapid.IntRange(0, len(changed)-1).Draw(r, "at")
+		bits := rapid.IntRange(1, 255).Draw(r, "bits")
+		changed[at] ^= byte(bits)
 		if _, err := s.verify(changed); err == nil {
 			r.Fatal("a changed message was accepted")
 		}
@@ -130,6 +134,7 @@ func FuzzCommandsAreOneZone(f *testing.F) {
 		if err != nil {
 			return
 		}
+
 		// named parses the text after the verb like that after the word zone in named.conf.
 		all, err := clause.Parse("zone " + strings.TrimPrefix(command, "addzone "))
 		words := 2
@@ -142,6 +147,7 @@ func FuzzCommandsAreOneZone(f *testing.F) {
 		if strings.ContainsAny(command, "\r\n\x00") || all[0].Block[1].Value() != file || all[0].Block[2].Block[0].Value() != key {
 			t.Errorf("%q is read as %v", command, all)
 		}
+
 		args, err := z.arguments()
 		if err != nil || len(strings.Fields(args)) != words-1 || strings.ContainsAny(args, "{};\"#\\") || strings.HasPrefix(args, "-") {
 			t.Errorf("the zone is %q, %v", args, err)
