@@ -100,9 +100,9 @@ func TestOfferedZoneIsTransferred(t *testing.T) {
 			if hosts > 1000 && messages < 2 {
 				t.Errorf("%d messages; want several", messages)
 			}
-			first, ok := records[0].(*dns.SOA)
-			last, also := records[len(records)-1].(*dns.SOA)
-			if !ok || !also || first.Serial != 42 || last.Serial != 42 {
+			first, beginsWithSOA := records[0].(*dns.SOA)
+			last, endsWithSOA := records[len(records)-1].(*dns.SOA)
+			if !beginsWithSOA || !endsWithSOA || first.Serial != 42 || last.Serial != 42 {
 				t.Errorf("it begins with %v and ends with %v; want the SOA", records[0], records[len(records)-1])
 			}
 			select {
@@ -168,6 +168,7 @@ func TestOtherRequestsAreRefused(t *testing.T) {
 			t.Errorf("%s: %d records, %v; want none", name, len(records), err)
 		}
 	}
+
 	query := func(name string, typ uint16, edit func(*dns.Msg)) int {
 		t.Helper()
 		m := new(dns.Msg).SetQuestion(name, typ)
@@ -180,6 +181,15 @@ func TestOtherRequestsAreRefused(t *testing.T) {
 		}
 		return in.Rcode
 	}
+	queryWithOldSignature := func() int {
+		m := new(dns.Msg).SetQuestion(zone+".", dns.TypeSOA)
+		m.SetTsig("k.", dns.HmacSHA256, 300, time.Now().Add(-time.Hour).Unix())
+		in, _, err := (&dns.Client{Net: "tcp", TsigSecret: map[string]string{"k.": secret}}).Exchange(m, s.Address())
+		if in == nil {
+			t.Fatal(err)
+		}
+		return in.Rcode
+	}
 	unchanged := func(*dns.Msg) {}
 	for name, rcode := range map[string]int{
 		"another zone":       query("example.net.", dns.TypeSOA, unchanged),
@@ -187,15 +197,7 @@ func TestOtherRequestsAreRefused(t *testing.T) {
 		"another type":       query("example.org.", dns.TypeNS, unchanged),
 		"an update":          query("example.org.", dns.TypeSOA, func(m *dns.Msg) { m.Opcode = dns.OpcodeUpdate }),
 		"a notification":     query("example.org.", dns.TypeSOA, func(m *dns.Msg) { m.Opcode = dns.OpcodeNotify }),
-		"an old signature": func() int {
-			m := new(dns.Msg).SetQuestion(zone+".", dns.TypeSOA)
-			m.SetTsig("k.", dns.HmacSHA256, 300, time.Now().Add(-time.Hour).Unix())
-			in, _, err := (&dns.Client{Net: "tcp", TsigSecret: map[string]string{"k.": secret}}).Exchange(m, s.Address())
-			if in == nil {
-				t.Fatal(err)
-			}
-			return in.Rcode
-		}(),
+		"an old signature":   queryWithOldSignature(),
 	} {
 		if rcode != dns.RcodeRefused {
 			t.Errorf("%s: %s; want REFUSED", name, dns.RcodeToString[rcode])
@@ -275,6 +277,7 @@ func TestRecordsWithAllTypes(t *testing.T) {
 			t.Errorf("%s %q: %v, %v", typ, value, records, err)
 		}
 	}
+
 	rapid.Check(t, func(r *rapid.T) {
 		want := string(rapid.SliceOfN(rapid.Byte(), 0, 700).Draw(r, "text"))
 		records, err := seed.Records(zone, []backend.RRset{soa, set(zone, "TXT", want)})
@@ -287,7 +290,8 @@ func TestRecordsWithAllTypes(t *testing.T) {
 			r.Fatal(err)
 		}
 		got := ""
-		for data := buf[13+10 : n]; len(data) > 0; data = data[1+data[0]:] { // example.org., and the header
+		const nameSize, headerSize = 13, 10
+		for data := buf[nameSize+headerSize : n]; len(data) > 0; data = data[1+data[0]:] { // example.org., and the header
 			got += string(data[1 : 1+data[0]])
 		}
 		if got != want {

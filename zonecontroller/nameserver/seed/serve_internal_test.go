@@ -35,8 +35,14 @@ func serving(t *testing.T, failures ...error) (*Server, <-chan error) {
 	}
 	s.tcp = &failing{s.tcp, failures}
 	done, ended := make(chan error, 1), make(chan struct{})
-	go func() { defer close(ended); done <- s.Serve(ctx) }()
-	t.Cleanup(func() { cancel(); <-ended })
+	go func() {
+		defer close(ended)
+		done <- s.Serve(ctx)
+	}()
+	t.Cleanup(func() {
+		cancel()
+		<-ended
+	})
 	return s, done
 }
 
