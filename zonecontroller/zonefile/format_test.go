@@ -20,13 +20,15 @@ const smallZone = "$TTL 1h\n@ SOA ns1.example.net. root 7 2h 15m 2w 5m\n NS ns1.
 // A file that is no zone in text form is described and not quoted, also if it is included. e2e/zones/zonefile has the files of BIND.
 func TestOtherFileFormatsAreRecognized(t *testing.T) {
 	var gzipped, zipped, tarred bytes.Buffer
-	g, z, a := gzip.NewWriter(&gzipped), zip.NewWriter(&zipped), tar.NewWriter(&tarred)
-	member, err := z.Create("db")
-	if err := errors.Join(err, a.WriteHeader(&tar.Header{Name: "db", Size: int64(len(smallZone))})); err != nil {
+	gzipWriter := gzip.NewWriter(&gzipped)
+	zipWriter := zip.NewWriter(&zipped)
+	tarWriter := tar.NewWriter(&tarred)
+	member, err := zipWriter.Create("db")
+	if err := errors.Join(err, tarWriter.WriteHeader(&tar.Header{Name: "db", Size: int64(len(smallZone))})); err != nil {
 		t.Fatal(err)
 	}
-	_, err = io.WriteString(io.MultiWriter(g, member, a), smallZone)
-	if err := errors.Join(err, g.Close(), z.Close(), a.Close()); err != nil {
+	_, err = io.WriteString(io.MultiWriter(gzipWriter, member, tarWriter), smallZone)
+	if err := errors.Join(err, gzipWriter.Close(), zipWriter.Close(), tarWriter.Close()); err != nil {
 		t.Fatal(err)
 	}
 	wide := func(format string) (text string) {
@@ -35,6 +37,7 @@ func TestOtherFileFormatsAreRecognized(t *testing.T) {
 		}
 		return text
 	}
+
 	for _, c := range []struct{ text, want string }{
 		{gzipped.String(), "compressed with gzip"},
 		{zipped.String(), "a ZIP archive"},
@@ -59,14 +62,15 @@ func TestOtherFileFormatsAreRecognized(t *testing.T) {
 		} {
 			source.Include = func(string) ([]byte, error) { return text, nil }
 			_, err := zonefile.Read(source)
-			if want := prefix + c.want + ", not a zone file in text form: "; err == nil || !strings.HasPrefix(err.Error(), want) ||
-				strings.ContainsAny(err.Error(), `"\`) {
+			want := prefix + c.want + ", not a zone file in text form: "
+			if err == nil || !strings.HasPrefix(err.Error(), want) || strings.ContainsAny(err.Error(), `"\`) {
 				t.Errorf("%.20q: %v, want %s…", c.text, err, want)
 			}
 		}
 	}
-	if _, err := zonefile.Read(zonefile.Source{Name: "db", Zone: "example.org", Text: smallZone + "; H\xf6ste\nwww A x\n"}); err == nil ||
-		!strings.HasPrefix(err.Error(), "db:5: ") {
+
+	_, err = zonefile.Read(zonefile.Source{Name: "db", Zone: "example.org", Text: smallZone + "; H\xf6ste\nwww A x\n"})
+	if err == nil || !strings.HasPrefix(err.Error(), "db:5: ") {
 		t.Errorf("a mistake in a zone file in Latin-1: %v, want its line", err)
 	}
 }
@@ -87,8 +91,12 @@ func TestWarningAboutJoinedStrings(t *testing.T) {
 	} {
 		read, err := zonefile.Read(zonefile.Source{Name: "db", Zone: "example.org", Text: smallZone + record + "\n"})
 		name, _, _ := strings.Cut(record, " ")
-		if err != nil || (len(read.Warnings) > 0) != warns ||
-			warns && !strings.HasPrefix(read.Warnings[0], "db:4: "+name+".example.org TXT: the strings of a record are joined") {
+		isExpected := len(read.Warnings) == 0
+		if warns {
+			want := "db:4: " + name + ".example.org TXT: the strings of a record are joined"
+			isExpected = len(read.Warnings) > 0 && strings.HasPrefix(read.Warnings[0], want)
+		}
+		if err != nil || !isExpected {
 			t.Errorf("%.40s: %v, %q; want a warning: %t", record, err, read.Warnings, warns)
 		}
 	}

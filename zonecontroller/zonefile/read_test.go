@@ -71,30 +71,41 @@ func TestExportsOfOtherProgramsAreRead(t *testing.T) {
 	const soa = "example.org. 3600 IN SOA ada.ns.example.net. dns.example.net. 7 3600 900 604800 300\n"
 	for name, c := range map[string]struct{ text, want, left, warnings string }{
 		"of dnscontrol, without a server and a mailbox in the SOA record": {
-			"$TTL 60\n@ SOA DEFAULT_NOT_SET. DEFAULT_NOT_SET. 7 3600 900 604800 300\n@ NS ns1.example.net.\n",
-			"example.org NS 1m0s ns1.example.net; example.org SOA 1m0s ns1.example.net. hostmaster.example.org. 7 3600 900 604800 300", "",
-			"db:2: the SOA record has no mailbox: hostmaster@example.org is used",
+			text:     "$TTL 60\n@ SOA DEFAULT_NOT_SET. DEFAULT_NOT_SET. 7 3600 900 604800 300\n@ NS ns1.example.net.\n",
+			want:     "example.org NS 1m0s ns1.example.net; example.org SOA 1m0s ns1.example.net. hostmaster.example.org. 7 3600 900 604800 300",
+			warnings: "db:2: the SOA record has no mailbox: hostmaster@example.org is used",
 		},
 		"of Azure, with SRV records at @": {
-			soa + "_sip._tls.@ 60 SRV 100 1 443 sip.example.net.\n",
-			"_sip._tls.example.org SRV 1m0s 100 1 443 sip.example.net; " +
-				"example.org SOA 1h0m0s ada.ns.example.net. dns.example.net. 7 3600 900 604800 300", "",
-			`db:2: "_sip._tls.@" is read as _sip._tls.example.org.`,
+			text: soa + "_sip._tls.@ 60 SRV 100 1 443 sip.example.net.\n",
+			want: "_sip._tls.example.org SRV 1m0s 100 1 443 sip.example.net; " +
+				"example.org SOA 1h0m0s ada.ns.example.net. dns.example.net. 7 3600 900 604800 300",
+			warnings: `db:2: "_sip._tls.@" is read as _sip._tls.example.org.`,
 		},
 		"with an $ORIGIN without a trailing dot": {
-			"$ORIGIN example.org\n" + soa + "www 60 A 10.0.0.1\n",
-			"example.org SOA 1h0m0s ada.ns.example.net. dns.example.net. 7 3600 900 604800 300; www.example.org A 1m0s 10.0.0.1", "",
-			`db:1: $ORIGIN "example.org" has no trailing dot: it is read as example.org.`,
+			text:     "$ORIGIN example.org\n" + soa + "www 60 A 10.0.0.1\n",
+			want:     "example.org SOA 1h0m0s ada.ns.example.net. dns.example.net. 7 3600 900 604800 300; www.example.org A 1m0s 10.0.0.1",
+			warnings: `db:1: $ORIGIN "example.org" has no trailing dot: it is read as example.org.`,
 		},
-		"of Windows, with the age of records": {soa + "@ [AGE:3634093] 600 A 10.0.0.1\n [AGE:3633973] 600 A 10.0.0.2\nold WINS L1 10.0.0.3\n",
-			"example.org A 10m0s 10.0.0.1,10.0.0.2", `old.example.org WINS: db:4: "WINS" is not a record type that DNS servers hand out`, ""},
-		"of dig, with the SOA record at the end": {soa + "www.example.org. 60 IN TXT \"a\\;b\"\n" + soa, "www.example.org TXT 1m0s a;b", "", ""},
-		"of Cloudflare, without a trailing dot, with automatic TTLs": {strings.NewReplacer("example.org.", "example.org", "ada.ns.example.net.",
-			"ada.ns.cloudflare.com.").Replace(soa) +
-			"www.example.org. 1 IN A 10.0.0.1 ; cf_tags=cf-proxied:true\napi.example.org. 2 IN A 10.0.0.1\n",
-			"api.example.org A 2s 10.0.0.1; www.example.org A 5m0s 10.0.0.1", "", ""},
-		"with an alias": {soa + "@ ALIAS lb.example.net.\nwww 60 A 10.0.0.1\n", "www.example.org A 1m0s 10.0.0.1",
-			`example.org ALIAS: db:2: "ALIAS" is not a record type that DNS servers hand out`, ""},
+		"of Windows, with the age of records": {
+			text: soa + "@ [AGE:3634093] 600 A 10.0.0.1\n [AGE:3633973] 600 A 10.0.0.2\nold WINS L1 10.0.0.3\n",
+			want: "example.org A 10m0s 10.0.0.1,10.0.0.2",
+			left: `old.example.org WINS: db:4: "WINS" is not a record type that DNS servers hand out`,
+		},
+		"of dig, with the SOA record at the end": {
+			text: soa + "www.example.org. 60 IN TXT \"a\\;b\"\n" + soa,
+			want: "www.example.org TXT 1m0s a;b",
+		},
+		"of Cloudflare, without a trailing dot, with automatic TTLs": {
+			text: strings.NewReplacer("example.org.", "example.org", "ada.ns.example.net.",
+				"ada.ns.cloudflare.com.").Replace(soa) +
+				"www.example.org. 1 IN A 10.0.0.1 ; cf_tags=cf-proxied:true\napi.example.org. 2 IN A 10.0.0.1\n",
+			want: "api.example.org A 2s 10.0.0.1; www.example.org A 5m0s 10.0.0.1",
+		},
+		"with an alias": {
+			text: soa + "@ ALIAS lb.example.net.\nwww 60 A 10.0.0.1\n",
+			want: "www.example.org A 1m0s 10.0.0.1",
+			left: `example.org ALIAS: db:2: "ALIAS" is not a record type that DNS servers hand out`,
+		},
 	} {
 		got, err := parse(c.text, "example.org", nil)
 		if err != nil {
@@ -155,19 +166,25 @@ func TestInvalidFilesAreExplained(t *testing.T) {
 			"example.org.",
 		strings.Repeat("a TXT x\n", 3<<20): "db:1: the zone has more than 16 MiB",
 	} {
+		zone := "example.org"
 		whole := start + text
 		if text == "" {
+			zone = ""
 			whole = "; nothing\n"
 		}
-		_, err := parse(whole, map[bool]string{true: "", false: "example.org"}[text == ""], map[string]string{
-			"bad": "\nwww x\n", "itself": "$INCLUDE itself\n", "a": "; " + strings.Repeat("x", 6<<20) + "\n$INCLUDE b\n$INCLUDE b\n$INCLUDE b\n",
-			"b": "; " + strings.Repeat("x", 6<<20),
+		_, err := parse(whole, zone, map[string]string{
+			"bad":    "\nwww x\n",
+			"itself": "$INCLUDE itself\n",
+			"a":      "; " + strings.Repeat("x", 6<<20) + "\n$INCLUDE b\n$INCLUDE b\n$INCLUDE b\n",
+			"b":      "; " + strings.Repeat("x", 6<<20),
 		})
 		if err == nil || !strings.Contains(err.Error(), want) || len(err.Error()) > 400 {
 			t.Errorf("%.60q: %v\nwant %q", text, err, want)
 		}
 	}
-	if _, err := parse("@ IN SOA a. b. 1 2 3 4 5\n", "", nil); err == nil ||
+
+	_, err := parse("@ IN SOA a. b. 1 2 3 4 5\n", "", nil)
+	if err == nil ||
 		!strings.Contains(err.Error(), `db:1: "@" is relative, and the file has no $ORIGIN before it: specify the zone's name with --zone`) {
 		t.Errorf("no name: %v", err)
 	}
@@ -184,9 +201,10 @@ func TestIgnoredRecords(t *testing.T) {
 	if err != nil || len(got.Keys) != 1 || len(got.Sets) != 2 {
 		t.Fatalf("%+v, %v", got, err)
 	}
-	if want := []zonefile.Left{
+	want := []zonefile.Left{
 		{Key: backend.Key{Name: "www.example.net", Type: "A"}, Why: "db:4: it is outside the zone example.org"},
-	}; !slices.Equal(got.Left, want) {
+	}
+	if !slices.Equal(got.Left, want) {
 		t.Errorf("left %v, want %v", got.Left, want)
 	}
 }

@@ -36,10 +36,12 @@ func ownRecords() []backend.RRset {
 func TestWrite(t *testing.T) {
 	t.Parallel()
 	sets := append([]backend.RRset{
-		set("www.example.org", "A", 60, "192.0.2.1", "192.0.2.2"), set("example.org", "MX", 300, "0 .", "10 mail.example.org"),
+		set("www.example.org", "A", 60, "192.0.2.1", "192.0.2.2"),
+		set("example.org", "MX", 300, "0 .", "10 mail.example.org"),
 		set("a.www.example.org", "CNAME", 300, "www.example.org"),
 		set("*.apps.example.org", "TXT", 300, "a \"b\" \\ \xc8", strings.Repeat("k", 300)),
-		set("example.org", "CAA", 300, `0 issue "ca.example"`), set("_s._tcp.example.org", "SRV", 300, "0 5 80 www.example.org"),
+		set("example.org", "CAA", 300, `0 issue "ca.example"`),
+		set("_s._tcp.example.org", "SRV", 300, "0 5 80 www.example.org"),
 		set("example.org", "TXT", 300, ""),
 	}, ownRecords()...)
 	var b strings.Builder
@@ -66,8 +68,9 @@ a.www	300	IN	CNAME	www.example.org.
 	if diff := cmp.Diff(want, b.String()); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
-	if err := zonefile.Write(&b, "example.org", []backend.RRset{set("www.example.net", "A", 60, "192.0.2.1")}); err == nil ||
-		!strings.Contains(err.Error(), "www.example.net A is outside the zone example.org") {
+
+	err := zonefile.Write(&b, "example.org", []backend.RRset{set("www.example.net", "A", 60, "192.0.2.1")})
+	if err == nil || !strings.Contains(err.Error(), "www.example.net A is outside the zone example.org") {
 		t.Errorf("%v, want an error for the name", err)
 	}
 }
@@ -170,11 +173,16 @@ func TestSkippedRRsetsAreReported(t *testing.T) {
 	if want := []string{"mail.example.org-cname", "ns1.example.org-aaaa", "www.example.org-a"}; !slices.Equal(kept, want) {
 		t.Errorf("kept %q, want %q", kept, want)
 	}
+
 	why := map[string]string{
-		"a-app.example.org TXT": "belongs to external-dns", "app.example.org A": `belongs to external-dns "hub"`,
-		"loc.example.org LOC": "no DNSRecords of the type",
-		"now.example.org A":   "0: must be a TTL", "a+b.example.org A": "must be labels", `a\046b.example.org A`: "is not a domain name",
-		"example.org MX": "may not point to one", "long.example.org TXT": "more than 4096",
+		"a-app.example.org TXT": "belongs to external-dns",
+		"app.example.org A":     `belongs to external-dns "hub"`,
+		"loc.example.org LOC":   "no DNSRecords of the type",
+		"now.example.org A":     "0: must be a TTL",
+		"a+b.example.org A":     "must be labels",
+		`a\046b.example.org A`:  "is not a domain name",
+		"example.org MX":        "may not point to one",
+		"long.example.org TXT":  "more than 4096",
 	}
 	for _, l := range left {
 		if want, ok := why[l.Key.String()]; !ok || !strings.Contains(l.Why, want) {
@@ -275,7 +283,9 @@ func drawZone(t *rapid.T) []backend.RRset {
 		value := map[string]*rapid.Generator[string]{
 			"A":     rapid.Map(rapid.Byte(), func(b byte) string { return fmt.Sprintf("192.0.2.%d", b) }),
 			"AAAA":  rapid.Map(rapid.Uint16(), func(n uint16) string { return fmt.Sprintf("2001:db8::%x", n) }),
-			"CNAME": host, "PTR": host, "TXT": rapid.Map(rapid.SliceOfN(rapid.Byte(), 0, 600), func(b []byte) string { return string(b) }),
+			"CNAME": host,
+			"PTR":   host,
+			"TXT":   rapid.Map(rapid.SliceOfN(rapid.Byte(), 0, 600), func(b []byte) string { return string(b) }),
 			"MX":    rapid.Map(host, func(h string) string { return "10 " + h }),
 			"SRV":   rapid.Map(host, func(h string) string { return "0 5 443 " + h }),
 			"CAA":   rapid.SampledFrom([]string{`0 issue "ca.example"`, `128 iodef "mailto:a@example.org"`}),
@@ -291,9 +301,10 @@ func drawZone(t *rapid.T) []backend.RRset {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !slices.ContainsFunc(sets, func(o backend.RRset) bool {
+		collides := func(o backend.RRset) bool {
 			return o.Name == name && (o.Type == typ || o.Type == "CNAME" || typ == "CNAME")
-		}) {
+		}
+		if !slices.ContainsFunc(sets, collides) {
 			sets = append(sets, s)
 		}
 	}
@@ -319,6 +330,7 @@ func TestObjectsSpecifyTheZone(t *testing.T) {
 		if diff := cmp.Diff(sorted(sets), specified(t, z, recs)); diff != "" {
 			t.Errorf("(-zone +objects):\n%s", diff)
 		}
+
 		seen := map[string]bool{}
 		for _, r := range recs {
 			if seen[r.Name] || !named.MatchString(r.Name) || len(r.Name) > 253 {
@@ -326,6 +338,7 @@ func TestObjectsSpecifyTheZone(t *testing.T) {
 			}
 			seen[r.Name] = true
 		}
+
 		z, recs, _, err = zonefile.Objects(
 			"example.org", rapid.Permutation(sets).Draw(t, "shuffled"), zonefile.Options{Namespace: "dns", Selector: map[string]string{"a": "b"}},
 		)
@@ -374,12 +387,15 @@ func TestWriteForOtherParsers(t *testing.T) {
 			h := rr.Header()
 			key := backend.Key{Name: strings.TrimSuffix(h.Name, "."), Type: dns.TypeToString[h.Rrtype]}
 			s := got[key]
-			s.Key, s.TTL, s.Values = key, time.Duration(h.Ttl)*time.Second, append(s.Values, valueOf(t, rr))
+			s.Key = key
+			s.TTL = time.Duration(h.Ttl) * time.Second
+			s.Values = append(s.Values, valueOf(t, rr))
 			got[key] = s
 		}
 		if err := parser.Err(); err != nil {
 			t.Fatalf("%v\n%s", err, text)
 		}
+
 		var all []backend.RRset
 		for _, s := range got {
 			slices.Sort(s.Values)
