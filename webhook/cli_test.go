@@ -66,6 +66,7 @@ func TestHelpAndVersion(t *testing.T) {
 			}
 		}
 	}
+
 	for _, command := range []string{"--version", "version"} {
 		printed, err := runCommand(t, command)
 		if err != nil || strings.TrimSpace(printed) != program.Version(version) {

@@ -158,6 +158,7 @@ func TestDemoKeepsEditedFiles(t *testing.T) {
 	if err := <-ended; err != nil || strings.Contains(again.String(), "All answers are correct") {
 		t.Errorf("the program exited with %v after\n%s", err, again)
 	}
+
 	var once logBuffer
 	err := run(t.Context(), []string{"demo", "--once", "--folder=" + d.folder, "--answer=127.0.0.1:0"}, nil, &once, &once)
 	if err != nil || !strings.Contains(once.String(), "10.20.0.99") {

@@ -23,11 +23,13 @@ func TestExplain(t *testing.T) {
 			}
 		}
 	}
+
 	var e page.Explanation
 	text, err := runCommand(t, "explain", "www.example.org", pages, "-o", "json")
 	if err != nil || json.Unmarshal([]byte(text), &e) != nil || e.Views[0].RuleText != "action: rewrite\ntarget: hub" {
 		t.Errorf("%v: %s", err, text)
 	}
+
 	for want, args := range map[string][]string{
 		"www.example.net is in no zone of the views; their zones are example.org": {"www.example.net", pages},
 		"bad..name": {"bad..name", pages},
@@ -36,7 +38,8 @@ func TestExplain(t *testing.T) {
 		"server.pagesListen":                            {"www.example.org", "--url=http://" + r.protocol},
 		"expected \"<name>\"":                           {pages},
 	} {
-		if text, err := runCommand(t, append([]string{"explain"}, args...)...); err == nil || !strings.Contains(err.Error(), want) || text != "" {
+		text, err := runCommand(t, append([]string{"explain"}, args...)...)
+		if err == nil || !strings.Contains(err.Error(), want) || text != "" {
 			t.Errorf("%q: %v, want %q; printed %q", args, err, want, text)
 		}
 	}

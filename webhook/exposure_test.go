@@ -100,7 +100,8 @@ func planOf(t *testing.T, manifests, view string, args ...string) string {
 func publishedBy(t *testing.T, manifests, view string, flags ...string) map[string]string {
 	t.Helper()
 	var p preview.Plan
-	if err := json.Unmarshal([]byte(planOf(t, manifests, view, append([]string{"--output=json"}, flags...)...)), &p); err != nil {
+	out := planOf(t, manifests, view, append([]string{"--output=json"}, flags...)...)
+	if err := json.Unmarshal([]byte(out), &p); err != nil {
 		t.Fatal(err)
 	}
 	all := map[string]string{}
@@ -160,13 +161,16 @@ func TestClassesOfRoutersAndHTTPProxies(t *testing.T) {
 		"contour":   {"HTTPProxy", "projectcontour.io/ingress.class: public, kubernetes.io/ingress.class: private", "private"},
 		"hidden":    {"HTTPProxy", "kubernetes.io/ingress.class: private", "public"},
 	} {
-		api, spec := "traefik.io/v1alpha1", "routes: [{match: 'Host(`"+name+".example.org`)'}]"
+		api := "traefik.io/v1alpha1"
+		spec := "routes: [{match: 'Host(`" + name + ".example.org`)'}]"
 		if o.kind == "HTTPProxy" {
-			api, spec = "projectcontour.io/v1", "virtualhost: {fqdn: "+name+".example.org}"
+			api = "projectcontour.io/v1"
+			spec = "virtualhost: {fqdn: " + name + ".example.org}"
 		}
 		manifests = append(manifests, fmt.Sprintf("{apiVersion: %s, kind: %s, metadata: {name: %s, annotations: {%s, %s}},"+
 			" spec: {ingressClassName: '%s', %s}, status: {currentStatus: valid}}", api, o.kind, name, target, o.annotations, o.class, spec))
 	}
+
 	got := publishedBy(t, strings.Join(manifests, "\n---\n"), "rules: [{match: {ingressClasses: [public]}, action: keep}, {action: drop}]")
 	want := map[string]string{"annotated": "198.51.100.1", "field": "198.51.100.1", "proxy": "198.51.100.1", "contour": "198.51.100.1"}
 	if diff := cmp.Diff(want, got); diff != "" {
@@ -254,12 +258,12 @@ func TestPlanWarnsOfAnInternalNameThatARoutePublishes(t *testing.T) {
 
 func TestPlanWarnsOfNamesThatMayBePublic(t *testing.T) {
 	wildcard := strings.ReplaceAll(shop, "www.example.org", "'*.example.org'")
+	withPublicAddresses := planOf(t, shop, "addresses: public")
+	withWildcard := planOf(t, wildcard, "rules: [{match: {ingressClasses: [nginx]}, action: keep}, {action: drop}]")
 	for want, got := range map[string]string{
 		"1 name may be PUBLIC in view public with another address than the assumed 10.0.0.1; " +
-			"plan with a public --address: www.example.org": planOf(
-			t, shop, "addresses: public"),
-		"view public publishes *.example.org, which also answers for 1 dropped name, such as admin.example.org": planOf(
-			t, wildcard, "rules: [{match: {ingressClasses: [nginx]}, action: keep}, {action: drop}]"),
+			"plan with a public --address: www.example.org": withPublicAddresses,
+		"view public publishes *.example.org, which also answers for 1 dropped name, such as admin.example.org": withWildcard,
 	} {
 		if !strings.Contains(got, "WARNING: "+want+"\n") {
 			t.Errorf("the plan lacks %q:\n%s", want, got)

@@ -16,17 +16,18 @@ import (
 // objectOf returns a manifest. id is KIND/NAMESPACE/NAME, and "dns/" stands for the prefix of external-dns's annotations.
 func objectOf(id, annotations, spec string) string {
 	parts := strings.Split(id, "/")
+	kind, namespace, name := parts[0], parts[1], parts[2]
 	version, known := map[string]string{
 		"Ingress": "networking.k8s.io/v1", "Service": "v1", "DNSEndpoint": "externaldns.k8s.io/v1alpha1",
 		"VirtualService": "networking.istio.io/v1", "EnvoyProxy": "gateway.envoyproxy.io/v1alpha1",
 		"ComputeAddress": "compute.cnrm.cloud.google.com/v1beta1", "HelmRelease": "helm.toolkit.fluxcd.io/v2",
 		"TCPIngress": "configuration.konghq.com/v1beta1", "Host": "getambassador.io/v3alpha1",
-	}[parts[0]]
+	}[kind]
 	if !known {
 		version = "gateway.networking.k8s.io/v1"
 	}
 	return fmt.Sprintf("---\napiVersion: %s\nkind: %s\nmetadata: {namespace: %s, name: %s, annotations: {%s}}\nspec: {%s}\n",
-		version, parts[0], parts[1], parts[2], strings.ReplaceAll(annotations, "dns/", "external-dns.kubernetes.io/"), spec)
+		version, kind, namespace, name, strings.ReplaceAll(annotations, "dns/", "external-dns.kubernetes.io/"), spec)
 }
 
 func ingressOf(id, annotations, class string) string {
@@ -70,7 +71,8 @@ func checkPullRequests(t *testing.T, cases map[string]pullRequest) {
 }
 
 func TestPlanDerivesOrDescribesAddresses(t *testing.T) {
-	www, route := ingressOf("a/www", "", "nginx"), routeOf("net/www", "name: edge")
+	www := ingressOf("a/www", "", "nginx")
+	route := routeOf("net/www", "name: edge")
 	named := gatewayOf("", "addresses: [{type: NamedAddress, value: shop}], ") + route
 	rewrite := viewWith("addresses: public, rules: [{action: rewrite, target: t}]")
 	checkPullRequests(t, map[string]pullRequest{
@@ -108,7 +110,8 @@ func TestPlanDerivesOrDescribesAddresses(t *testing.T) {
 }
 
 func TestPlanNamesTheCauseInTheManifests(t *testing.T) {
-	gateway, route := gatewayOf("", ""), routeOf("net/www", "name: edge")
+	gateway := gatewayOf("", "")
+	route := routeOf("net/www", "name: edge")
 	onSet := routeOf("net/www", "kind: ListenerSet, name: set") +
 		objectOf("ListenerSet/net/set", "", "parentRef: {name: edge}, listeners: [{name: a, protocol: HTTP, port: 81}]")
 	otherHosts := strings.Replace(gateway, "port: 80", "port: 80, hostname: '*.example.net'", 1)
@@ -134,10 +137,12 @@ func TestPlanNamesTheCauseInTheManifests(t *testing.T) {
 
 func TestPlanAcceptsWhatIsExcludedOnPurpose(t *testing.T) {
 	const excluded = "Nothing to do; 1 excluded|!www.example.org"
-	www, rejected := ingressOf("a/www", "", "nginx"), gatewayOf("", "")+routeOf("a/www", "name: edge")
+	www := ingressOf("a/www", "", "nginx")
+	rejected := gatewayOf("", "") + routeOf("a/www", "name: edge")
 	alias := func(name string) string {
 		return objectOf("DNSEndpoint/a/"+name, "for: "+name, "endpoints: [{dnsName: a.example.org, recordType: CNAME, targets: ["+name+".test]}]")
 	}
+
 	checkPullRequests(t, map[string]pullRequest{
 		"configuration": {changed: www, config: "externalDNSFilters: {annotationFilter: a=b}", want: excluded},
 		"namespaces":    {changed: www, config: "externalDNSFilters: {namespaces: [b, c]}", want: excluded},
@@ -158,7 +163,8 @@ func TestPlanAcceptsWhatIsExcludedOnPurpose(t *testing.T) {
 
 func TestPlanOfPullRequests(t *testing.T) {
 	const older = "external-dns.alpha.kubernetes.io/"
-	www, other := ingressOf("a/www", "", "nginx"), ingressOf("b/copy", "", "nginx")
+	www := ingressOf("a/www", "", "nginx")
+	other := ingressOf("b/copy", "", "nginx")
 	twoViews := viewWith("rules: [{action: drop}]}, {name: internal, zones: [example.org], backend: {memory: {}}")
 	chart := objectOf("HelmRelease/a/b", "", "values: {ingress: {hosts: [b.example.org]}}")
 	checkPullRequests(t, map[string]pullRequest{
@@ -255,10 +261,13 @@ spec:
 `
 
 func TestPlanLikeARelease(t *testing.T) {
-	old, manifests := tempFile(t, "old.yaml", renderedRelease), tempFile(t, "shop.yaml", shop)
+	old := tempFile(t, "old.yaml", renderedRelease)
+	manifests := tempFile(t, "shop.yaml", shop)
 	like := func(from, to string, more ...string) []string {
-		return append(more, "-f", manifests, "--strict", "--like="+tempFile(t, "release.yaml", strings.Replace(renderedRelease, from, to, 1)))
+		release := tempFile(t, "release.yaml", strings.Replace(renderedRelease, from, to, 1))
+		return append(more, "-f", manifests, "--strict", "--like="+release)
 	}
+
 	wantPlan(t, "", like("", ""), 2, "taken to be empty", "2 to create.")
 	wantPlan(t, "", like("=one", "=one, --registry=crd"), 2, "2 to create.")
 	wantPlan(t, "", like("", "", "--no-empty-zones"), 1, "/none")
@@ -281,7 +290,8 @@ func TestPlanLikeARelease(t *testing.T) {
 }
 
 func TestDemoAssumesTheAddressOfASite(t *testing.T) {
-	d := startDemo(t, "--file=-", "--config="+tempFile(t, "views.yaml", strings.Replace(hubConfig, "static: [203.0.113.10]", "wanIP: {}", 1)))
+	config := tempFile(t, "views.yaml", strings.Replace(hubConfig, "static: [203.0.113.10]", "wanIP: {}", 1))
+	d := startDemo(t, "--file=-", "--config="+config)
 	d.waitForAnswer(t, "public", "www.example.org", "198.51.100.1")
 	d.waitForText(t, "the WAN address is in no manifest")
 	d.waitForText(t, " --url=http://127.0.0.1:")
@@ -290,7 +300,8 @@ func TestDemoAssumesTheAddressOfASite(t *testing.T) {
 func TestExplainWaitsForARouteThatIsNotAccepted(t *testing.T) {
 	d := startDemo(t, "--file="+tempFile(t, "route.yaml", gatewayOf("", "")+routeOf("net/www", "name: edge, sectionName: x")))
 	d.waitForText(t, " --url=")
-	_, err := runCommand(t, "explain", "httproute/net/www", "--wait=1ms", regexp.MustCompile(`--url=\S+`).FindString(d.screen.String()))
+	urlFlag := regexp.MustCompile(`--url=\S+`).FindString(d.screen.String())
+	_, err := runCommand(t, "explain", "httproute/net/www", "--wait=1ms", urlFlag)
 	if err == nil || errors.As(err, new(page.NotFound)) || !strings.Contains(err.Error(), `has no listener "x"`) {
 		t.Errorf("got %#v, want a temporary error with the cause", err)
 	}
@@ -298,7 +309,8 @@ func TestExplainWaitsForARouteThatIsNotAccepted(t *testing.T) {
 
 func TestPlanDistinguishesMistakesFromMissingManifests(t *testing.T) {
 	const class = "---\n{apiVersion: networking.k8s.io/v1, kind: IngressClass, metadata: {name: nginx}}\n"
-	www, gateway := ingressOf("a/www", "", "nginx"), gatewayOf("", "")
+	www := ingressOf("a/www", "", "nginx")
+	gateway := gatewayOf("", "")
 	withoutNamespace := objectOf("HTTPRoute/a/www", "", "hostnames: [www.example.org], parentRefs: [{name: edge}]")
 	checkPullRequests(t, map[string]pullRequest{
 		"class of a chart":  {changed: class + ingressOf("a/www", "", "traefik"), status: 2, want: "!no IngressClass"},

@@ -58,7 +58,9 @@ func TestRefusedConfigurationIsAnEvent(t *testing.T) {
 	replace(t, path, "views: []\n")
 	eventually(t, "an Event is written", func() bool { return len(got) > 0 })
 	want := event{Type: "Warning", Reason: "ConfigurationRefused", Message: path + ":1:1: views: must contain at least one view"}
-	want.InvolvedObject.Kind, want.InvolvedObject.Namespace, want.InvolvedObject.Name = "Pod", "dns", "external-dns-0"
+	want.InvolvedObject.Kind = "Pod"
+	want.InvolvedObject.Namespace = "dns"
+	want.InvolvedObject.Name = "external-dns-0"
 	if diff := cmp.Diff(want, <-got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
@@ -103,6 +105,7 @@ func TestListensBeforeItIsReady(t *testing.T) {
 	if status, body := get(t, "http://"+r.operations+"/healthz"); status != http.StatusOK {
 		t.Errorf("not alive: %d %s", status, body)
 	}
+
 	status, body := get(t, "http://"+r.operations+"/readyz")
 	if status != http.StatusServiceUnavailable || !strings.Contains(body, "ingresses.networking.k8s.io: not read yet") {
 		t.Errorf("readiness: %d %s", status, body)
@@ -113,6 +116,7 @@ func TestListensBeforeItIsReady(t *testing.T) {
 	if status, body := r.adjust(t); status != http.StatusServiceUnavailable {
 		t.Errorf("adjust: %d %s, want 503: nothing may be decided yet", status, body)
 	}
+
 	close(release)
 	eventually(t, "it is ready", func() bool {
 		status, _ := get(t, "http://"+r.operations+"/readyz")

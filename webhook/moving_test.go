@@ -33,6 +33,7 @@ func TestMovingInFromOtherOperators(t *testing.T) {
 		"example.org 300 A 203.0.113.10", "www.example.org 300 A 203.0.113.10", "*.apps.example.org 300 A 203.0.113.10",
 		"old.example.org 300 CNAME hub.example.net",
 	}
+
 	for _, c := range []struct {
 		name     string
 		service  func(t *testing.T) map[string]string // starts a fake service, and returns the operator's environment
@@ -51,12 +52,14 @@ func TestMovingInFromOtherOperators(t *testing.T) {
 			t.Setenv("CUSTOM_IP", "203.0.113.20")
 			var hosts, owned, moved []string
 			for _, r := range c.existing {
-				f := strings.Fields(r)
-				text := strings.Replace(f[0], "*", "any", 1) + " of default"
-				hosts = append(hosts, f[0])
-				owned = append(owned, "_owner-"+strings.ToLower(f[2])+"."+text)
-				moved = append(moved, f[0]+" 300 A 203.0.113.20", "_owner-a."+text)
+				fields := strings.Fields(r)
+				host, typ := fields[0], fields[2]
+				text := strings.Replace(host, "*", "any", 1) + " of default"
+				hosts = append(hosts, host)
+				owned = append(owned, "_owner-"+strings.ToLower(typ)+"."+text)
+				moved = append(moved, host+" 300 A 203.0.113.20", "_owner-a."+text)
 			}
+
 			cluster := clusterRequesting(t, hosts...)
 			webhook := startPublisher(t, cluster)
 			webhook.put(t, slices.Concat(c.others, c.existing))
@@ -86,8 +89,8 @@ func TestImpossibleTakeoverFailsWithoutAsking(t *testing.T) {
 	}
 	cluster := clusterRequesting(t, "home.example.org")
 	startPublisher(t, cluster).put(t, []string{"home.example.org 300 A 203.0.113.10"})
-	if output, err := runTakeover(t, cluster); err == nil || !strings.Contains(output, "set external-dns's --txt-prefix") ||
-		strings.Contains(output, "Take them over?") {
+	output, err := runTakeover(t, cluster)
+	if err == nil || !strings.Contains(output, "set external-dns's --txt-prefix") || strings.Contains(output, "Take them over?") {
 		t.Errorf("got %v, want an error without a question:\n%s", err, output)
 	}
 }
@@ -196,6 +199,7 @@ func clusterWith(t *testing.T, hosts []string) (kubeconfig string) {
 			&text, "---\napiVersion: networking.k8s.io/v1\nkind: Ingress\nmetadata: {name: web-%d}\nspec: {rules: [{host: %q}]}\n", i, host,
 		)
 	}
+
 	objects, problems := manifest.Read(manifest.Input{
 		Paths:   []string{"-"},
 		Stdin:   strings.NewReader(text.String()),
@@ -225,6 +229,7 @@ func startPublisher(t *testing.T, kubeconfig string) publisher {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	r := dryrun.Settings{Invocation: in, Flags: chartFlags(), Log: slog.New(slog.DiscardHandler)}
 	if err := r.UseCluster(f); err != nil {
 		t.Fatal(err)
@@ -245,13 +250,15 @@ func (p publisher) put(t *testing.T, records []string) {
 	t.Helper()
 	var changes []backend.Change
 	for _, r := range records {
-		f := strings.Fields(r)
-		ttl, err := time.ParseDuration(f[1] + "s")
+		fields := strings.Fields(r)
+		name, seconds, typ := fields[0], fields[1], fields[2]
+		value := strings.Join(fields[3:], " ")
+		ttl, err := time.ParseDuration(seconds + "s")
 		if err != nil {
 			t.Fatal(err)
 		}
 		changes = append(changes, backend.Change{
-			New: &backend.RRset{Key: backend.Key{Name: f[0], Type: f[2]}, TTL: ttl, Values: []string{strings.Join(f[3:], " ")}},
+			New: &backend.RRset{Key: backend.Key{Name: name, Type: typ}, TTL: ttl, Values: []string{value}},
 		})
 	}
 	if err := p.Backend(0).Apply(t.Context(), p.Configuration().Views[0].CanonicalZones()[0], changes); err != nil {

@@ -90,7 +90,8 @@ func TestPlanTakesFlagsOfExternalDNS(t *testing.T) {
 		},
 	} {
 		out, err := runPlan(t, shop, append([]string{"--zone=example.org", "-o=json", "--"}, c.flags...)...)
-		if status := commandline.ExitStatus(0); err != nil && !errors.As(err, &status) {
+		var status commandline.ExitStatus
+		if err != nil && !errors.As(err, &status) {
 			t.Errorf("%q: %v", c.flags, err)
 			continue
 		}
@@ -184,7 +185,9 @@ spec: {routes: [{match: "Host(` + "`blog.example.org`" + `)"}]}
 
 // If a file is invalid, its objects are kept as they were, and the comment on the pull request has the error.
 func TestPlanOfChangedManifestsWithAnInvalidFile(t *testing.T) {
-	config, old, changed := tempFile(t, "views.yaml", hubConfig), t.TempDir(), t.TempDir()
+	config := tempFile(t, "views.yaml", hubConfig)
+	old := t.TempDir()
+	changed := t.TempDir()
 	_, admin, _ := strings.Cut(shop, "---")
 	other := strings.NewReplacer("name: admin", "name: other", "admin.example.org", "other.example.org").Replace(admin)
 	for path, text := range map[string]string{
@@ -194,6 +197,7 @@ func TestPlanOfChangedManifestsWithAnInvalidFile(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	for _, c := range []struct {
 		from, to string
 		fails    bool
@@ -206,8 +210,11 @@ func TestPlanOfChangedManifestsWithAnInvalidFile(t *testing.T) {
 		var out bytes.Buffer
 		err := run(t.Context(), []string{"plan", "--config=" + config, "--file=" + c.to, "--diff=" + c.from, "-o=markdown"},
 			nil, &out, io.Discard)
-		if status := commandline.ExitStatus(0); errors.As(err, &status) == c.fails || !strings.Contains(out.String(), c.want) ||
-			strings.HasPrefix(out.String(), "**Error:** ") != c.fails || !strings.Contains(out.String(), "shop.yaml:") {
+		var status commandline.ExitStatus
+		failed := !errors.As(err, &status)
+		beginsWithError := strings.HasPrefix(out.String(), "**Error:** ")
+		namesTheFile := strings.Contains(out.String(), "shop.yaml:")
+		if failed != c.fails || beginsWithError != c.fails || !namesTheFile || !strings.Contains(out.String(), c.want) {
 			t.Errorf("%v\n%s\nwant %s", err, &out, c.want)
 		}
 	}
@@ -246,19 +253,27 @@ func TestPlanReportsInvalidInput(t *testing.T) {
 		want      string // a part of the error
 		planned   string // a name that is planned despite the error
 	}{
-		{shop, nil, "--zone", ""},
-		{shop, []string{"--zone=example.org", "--", "--rfc2136-create-ptr"}, "is called --create-ptr", ""},
-		{shop, []string{"--zone=example.org", "--diff=/nowhere", "--diff=/nowhere.yaml"}, "must be one configuration file", ""},
+		{manifests: shop, want: "--zone"},
+		{manifests: shop, args: []string{"--zone=example.org", "--", "--rfc2136-create-ptr"}, want: "is called --create-ptr"},
 		{
-			shop + "---\nkind: Ingress\nmetadata: {name: {{ .Release.Name }}}\n", []string{"--zone=example.org"}, "helm template", "www.example.org",
+			manifests: shop,
+			args:      []string{"--zone=example.org", "--diff=/nowhere", "--diff=/nowhere.yaml"},
+			want:      "must be one configuration file",
 		},
-		{shop, []string{"--zone=example.org", "--", "--sauce=ingress"}, "sauce", ""},
-		{shop, []string{"--zone=example.org", "--", "--registry=dynamodb"}, "registry", ""},
-		{shop, []string{"--zone=example.org", "--diff=/nowhere.yaml"}, "--diff", ""},
-		{shop, []string{"--zone=example.org", "--file=/nowhere"}, "/nowhere", "www.example.org"},
+		{
+			manifests: shop + "---\nkind: Ingress\nmetadata: {name: {{ .Release.Name }}}\n",
+			args:      []string{"--zone=example.org"},
+			want:      "helm template",
+			planned:   "www.example.org",
+		},
+		{manifests: shop, args: []string{"--zone=example.org", "--", "--sauce=ingress"}, want: "sauce"},
+		{manifests: shop, args: []string{"--zone=example.org", "--", "--registry=dynamodb"}, want: "registry"},
+		{manifests: shop, args: []string{"--zone=example.org", "--diff=/nowhere.yaml"}, want: "--diff"},
+		{manifests: shop, args: []string{"--zone=example.org", "--file=/nowhere"}, want: "/nowhere", planned: "www.example.org"},
 	} {
 		out, err := runPlan(t, c.manifests, c.args...)
-		if status := commandline.ExitStatus(0); err == nil || errors.As(err, &status) || !strings.Contains(err.Error(), c.want) {
+		var status commandline.ExitStatus
+		if err == nil || errors.As(err, &status) || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%q: %v, want an error with %q", c.args, err, c.want)
 		}
 		if !strings.Contains(out, c.planned) {
@@ -283,29 +298,36 @@ func TestPlanLikeADeploymentWithHiddenValues(t *testing.T) {
 		flags     []string
 		want      string // a part of the error
 	}{
-		{"args: [--source=ingress, --txt-owner-id=one]", nil, ""},
-		{"args: [--source=ingress, --txt-owner-id=$(ID)], env: [{name: ID, value: one}]", nil, ""},
+		{container: "args: [--source=ingress, --txt-owner-id=one]", want: ""},
+		{container: "args: [--source=ingress, --txt-owner-id=$(ID)], env: [{name: ID, value: one}]", want: ""},
 		{
-			"args: [--source=ingress, --txt-owner-id=$(ID)], env: [{name: ID, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}]",
-			nil,
-			"--txt-owner-id",
+			container: "args: [--source=ingress, --txt-owner-id=$(ID)], env: [{name: ID, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}]",
+			want:      "--txt-owner-id",
 		},
-		{"args: [--source=ingress, --txt-owner-id=$(ID)], envFrom: [{configMapRef: {name: ids}}]", nil, "--txt-owner-id"},
 		{
-			"args: [--source=ingress], env: [{name: EXTERNAL_DNS_TXT_OWNER_ID, valueFrom: {configMapKeyRef: {name: ids, key: id}}}]",
-			nil,
-			"--txt-owner-id",
+			container: "args: [--source=ingress, --txt-owner-id=$(ID)], envFrom: [{configMapRef: {name: ids}}]",
+			want:      "--txt-owner-id",
 		},
-		{"args: [--source=ingress, --txt-owner-id=$(ID)], envFrom: [{configMapRef: {name: ids}}]", []string{"--", "--txt-owner-id=one"}, ""},
-		{"args: [--source=ingress, --pdns-api-key=$(KEY)], envFrom: [{secretRef: {name: pdns}}]", nil, ""},
+		{
+			container: "args: [--source=ingress], env: [{name: EXTERNAL_DNS_TXT_OWNER_ID, valueFrom: {configMapKeyRef: {name: ids, key: id}}}]",
+			want:      "--txt-owner-id",
+		},
+		{
+			container: "args: [--source=ingress, --txt-owner-id=$(ID)], envFrom: [{configMapRef: {name: ids}}]",
+			flags:     []string{"--", "--txt-owner-id=one"},
+			want:      "",
+		},
+		{container: "args: [--source=ingress, --pdns-api-key=$(KEY)], envFrom: [{secretRef: {name: pdns}}]", want: ""},
 	} {
 		deployment := "---\napiVersion: apps/v1\nkind: Deployment\nmetadata: {name: external-dns}\n" +
 			"spec: {template: {spec: {containers: [{name: x, " + c.container + "}]}}}\n"
 		_, err := runPlan(t, shop+deployment, append([]string{"--zone=example.org", "--like=deployment/external-dns"}, c.flags...)...)
-		if status := commandline.ExitStatus(0); errors.As(err, &status) {
+		var status commandline.ExitStatus
+		if errors.As(err, &status) {
 			err = nil
 		}
-		if (err != nil) != (c.want != "") || err != nil && !strings.Contains(err.Error(), c.want) {
+		isOtherError := err != nil && !strings.Contains(err.Error(), c.want)
+		if (err != nil) != (c.want != "") || isOtherError {
 			t.Errorf("%s: got %v, want an error with %q", c.container, err, c.want)
 		}
 	}
@@ -373,6 +395,7 @@ status: {loadBalancer: {ingress: [{ip: 10.1.2.6}]}}
 			published[n.Host] += fmt.Sprint(r.Type, " ", r.TTL, r.Values)
 		}
 	}
+
 	want := map[string]string{"sql.example.net": "A 300 [10.1.2.3]", "mail.example.org": "A 300 [10.1.2.4]", "example.org": "A 300 [10.1.2.5]"}
 	if diff := cmp.Diff(want, published); diff != "" {
 		t.Errorf("-want +got:\n%s\n%s", diff, got)

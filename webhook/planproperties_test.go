@@ -31,7 +31,8 @@ func TestExplainShowsProperties(t *testing.T) {
 	objects := tempFile(t, "www.yaml", ingressOf("a/www", "dns/set-identifier: blue, dns/webhook-aws-weight: '7'", "nginx"))
 	d := startDemo(t, "--config="+config, "--file="+objects)
 	d.waitForText(t, " --url=")
-	out, err := runCommand(t, "explain", "www.example.org", "--wait=30s", regexp.MustCompile(`--url=\S+`).FindString(d.screen.String()))
+	urlFlag := regexp.MustCompile(`--url=\S+`).FindString(d.screen.String())
+	out, err := runCommand(t, "explain", "www.example.org", "--wait=30s", urlFlag)
 	if err != nil || !strings.Contains(out, "weight=7") {
 		t.Errorf("got %s (%v), want the weight", out, err)
 	}

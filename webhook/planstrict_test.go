@@ -9,7 +9,8 @@ func TestStrictPlanOnlyFailsForWhatTheChangeCauses(t *testing.T) {
 	const asBefore, exclusive = "as before this change", "names: {exclusive: true}"
 	www := ingressOf("a/www", "", "nginx")
 	added := strings.ReplaceAll(www, "www", "shop")
-	held, ignored := ingressOf("a/www", "dns/webhook-view: none", "nginx"), ingressOf("a/www", "dns/ttl: abc", "nginx")
+	held := ingressOf("a/www", "dns/webhook-view: none", "nginx")
+	ignored := ingressOf("a/www", "dns/ttl: abc", "nginx")
 	denied := www + ingressOf("b/copy", "", "nginx")
 	waiting := gatewayOf("", "") + routeOf("net/www", "name: edge, port: 1")
 	misspelt := strings.Replace(www, "rules", "rule", 1)

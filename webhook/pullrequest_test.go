@@ -26,7 +26,8 @@ func wantPlan(t *testing.T, stdin string, args []string, status commandline.Exit
 		t.Errorf("%q: exit status %d, want %d:\n%s", args, got, status, &out)
 	}
 	for _, text := range texts {
-		if bare, absent := strings.CutPrefix(text, "!"); strings.Contains(out.String(), bare) == absent {
+		bare, mustBeAbsent := strings.CutPrefix(text, "!")
+		if strings.Contains(out.String(), bare) == mustBeAbsent {
 			t.Errorf("%q: want %s:\n%s", args, text, &out)
 		}
 	}
@@ -41,19 +42,77 @@ func TestPlanOfChangedManifestsAndConfiguration(t *testing.T) {
 		status                            commandline.ExitStatus
 		want                              []string
 	}{
-		"no change":       {hubConfig, hubConfig, shop, shop, 0, []string{"Nothing to do; 2 unchanged."}},
-		"new hub address": {hubConfig, changed(".10", ".20"), shop, shop, 2, []string{"203.0.113.10 → 203.0.113.20", "2 to change."}},
-		"added view":      {hubConfig, changed("views:\n", inside), shop, shop, 2, []string{"2 to create; 2 unchanged."}},
-		"removed view":    {changed("views:\n", inside), hubConfig, shop, shop, 0, []string{"view inside: its records there are not"}},
-		"one more zone":   {hubConfig, changed(".org]", ".org, example.net]"), shop, shop, 2, []string{"1 to create; 2 unchanged."}},
-		"first config":    {"", hubConfig, shop, shop, 2, []string{"all names are planned as new", "2 to create."}},
-		"invalid config":  {hubConfig, changed("rewrite", "rewrit"), shop, shop, 1, []string{"**Error:** ", "!Nothing to do"}},
+		"no change": {
+			oldConfig: hubConfig,
+			config:    hubConfig,
+			old:       shop,
+			manifests: shop,
+			status:    0,
+			want:      []string{"Nothing to do; 2 unchanged."},
+		},
+		"new hub address": {
+			oldConfig: hubConfig,
+			config:    changed(".10", ".20"),
+			old:       shop,
+			manifests: shop,
+			status:    2,
+			want:      []string{"203.0.113.10 → 203.0.113.20", "2 to change."},
+		},
+		"added view": {
+			oldConfig: hubConfig,
+			config:    changed("views:\n", inside),
+			old:       shop,
+			manifests: shop,
+			status:    2,
+			want:      []string{"2 to create; 2 unchanged."},
+		},
+		"removed view": {
+			oldConfig: changed("views:\n", inside),
+			config:    hubConfig,
+			old:       shop,
+			manifests: shop,
+			status:    0,
+			want:      []string{"view inside: its records there are not"},
+		},
+		"one more zone": {
+			oldConfig: hubConfig,
+			config:    changed(".org]", ".org, example.net]"),
+			old:       shop,
+			manifests: shop,
+			status:    2,
+			want:      []string{"1 to create; 2 unchanged."},
+		},
+		"first config": {
+			oldConfig: "",
+			config:    hubConfig,
+			old:       shop,
+			manifests: shop,
+			status:    2,
+			want:      []string{"all names are planned as new", "2 to create."},
+		},
+		"invalid config": {
+			oldConfig: hubConfig,
+			config:    changed("rewrite", "rewrit"),
+			old:       shop,
+			manifests: shop,
+			status:    1,
+			want:      []string{"**Error:** ", "!Nothing to do"},
+		},
 		"configuration and manifests": {
-			hubConfig, changed(".10", ".20"), shop, strings.ReplaceAll(shop, "www.", "web."), 2,
-			[]string{"1 to create, 1 to change, 1 to delete."},
+			oldConfig: hubConfig,
+			config:    changed(".10", ".20"),
+			old:       shop,
+			manifests: strings.ReplaceAll(shop, "www.", "web."),
+			status:    2,
+			want:      []string{"1 to create, 1 to change, 1 to delete."},
 		},
 		"a held name": {
-			hubConfig, changed("name: public", "name: outside"), onlyPublic, onlyPublic, 2, []string{"1 held", "!to delete"},
+			oldConfig: hubConfig,
+			config:    changed("name: public", "name: outside"),
+			old:       onlyPublic,
+			manifests: onlyPublic,
+			status:    2,
+			want:      []string{"1 held", "!to delete"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -66,7 +125,8 @@ func TestPlanOfChangedManifestsAndConfiguration(t *testing.T) {
 }
 
 func TestPlanOfEmptyAndInvalidInput(t *testing.T) {
-	config, old := "--config="+tempFile(t, "views.yaml", hubConfig), filepath.Dir(tempFile(t, "shop.yaml", shop))
+	config := "--config=" + tempFile(t, "views.yaml", hubConfig)
+	old := filepath.Dir(tempFile(t, "shop.yaml", shop))
 	invalid := tempFile(t, "renamed.yaml", strings.Replace(shop, "www.example.org", "WWW.example.org", 1))
 	const note = "failed helm template"
 	wantPlan(t, "", []string{config, "-f", t.TempDir()}, 0, note)

@@ -42,6 +42,7 @@ func TestReference(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	flags := map[any]*kong.Flag{} // by the address of the setting each one writes
 	for _, f := range k.Model.Flags {
 		flags[f.Target.Addr().Interface()] = f
@@ -67,10 +68,11 @@ func TestReference(t *testing.T) {
 // between replaces the text between the markers of a generated section.
 func between(t *testing.T, text, name, part string) string {
 	t.Helper()
-	begin, end := "<!-- generated: "+name+" -->\n", "<!-- end of "+name+" -->\n"
-	before, rest, ok := strings.Cut(text, begin)
-	_, after, ok2 := strings.Cut(rest, end)
-	if !ok || !ok2 {
+	begin := "<!-- generated: " + name + " -->\n"
+	end := "<!-- end of " + name + " -->\n"
+	before, rest, hasBegin := strings.Cut(text, begin)
+	_, after, hasEnd := strings.Cut(rest, end)
+	if !hasBegin || !hasEnd {
 		t.Fatalf("%s lacks %q … %q", reference, begin, end)
 	}
 	return before + begin + part + end + after
@@ -85,6 +87,7 @@ func settingsReference(t *testing.T, options *config.Options, flags map[any]*kon
 			b.WriteString(section("`"+f.Name+"`", rowsOf(f, f.Name, reflect.New(f.Type).Elem(), flags)))
 		}
 	}
+
 	v := reflect.ValueOf(options).Elem()
 	var groups []string
 	rows := map[string][]row{}
@@ -97,6 +100,7 @@ func settingsReference(t *testing.T, options *config.Options, flags map[any]*kon
 			rows[group] = append(rows[group], withoutVariable(t, r))
 		}
 	}
+
 	for _, group := range groups {
 		b.WriteString(section(group, rows[group]))
 	}
@@ -120,6 +124,7 @@ func backendReference(t *testing.T, backends *backendkind.Flags, flags map[any]*
 			uses[r]++
 		}
 	}
+
 	var b strings.Builder
 	var common []row
 	for _, kind := range kinds {
@@ -139,6 +144,7 @@ func backendReference(t *testing.T, backends *backendkind.Flags, flags map[any]*
 				common = append(common, r)
 			}
 		}
+
 		b.WriteString(section(kind, own))
 		if len(commonKeys) > 0 {
 			b.WriteString("\n[Common settings](#common-settings):\n" + strings.Join(commonKeys, ", ") + ".\n")
@@ -234,7 +240,7 @@ func rowsOf(f config.Field, key string, v reflect.Value, flags map[any]*kong.Fla
 		out = append(out, r)
 	}
 	switch {
-	case inner == nil:
+	case inner == nil: // there are no nested settings
 	case v.Kind() == reflect.Struct:
 		out = append(out, rowsBelow(key, v, flags)...)
 	default:
@@ -367,12 +373,13 @@ func TestExamplesInTheDocumentation(t *testing.T) {
 			t.Fatal(err)
 		}
 		for i, m := range fence.FindAllSubmatch(text, -1) {
-			if bytes.Contains(m[1], []byte("dns-plan.sh")) || bytes.Contains(m[0], []byte("yaml chart ")) {
+			block, example := m[0], m[1]
+			if bytes.Contains(example, []byte("dns-plan.sh")) || bytes.Contains(block, []byte("yaml chart ")) {
 				continue // a CI pipeline or the values of a chart, which the e2e tests cover
 			}
 			name := fmt.Sprintf("%s, example %d", path, i+1)
-			if err := checkExample(string(m[1])); err != nil {
-				t.Errorf("%s: %s\n%s", name, config.Explain(err), m[1])
+			if err := checkExample(string(example)); err != nil {
+				t.Errorf("%s: %s\n%s", name, config.Explain(err), example)
 			}
 			examples++
 		}
@@ -407,6 +414,7 @@ func checkExample(src string) error {
 			return err
 		}
 	}
+
 	indent := func(by string) string {
 		return by + strings.ReplaceAll(strings.TrimRight(src, "\n"), "\n", "\n"+by) + "\n"
 	}
@@ -415,7 +423,7 @@ func checkExample(src string) error {
 	switch {
 	case keys["apiVersion"] != nil || keys["provider"] != nil || keys["sources"] != nil:
 		return nil // an object for Kubernetes, or values of external-dns's chart
-	case keys["views"] != nil:
+	case keys["views"] != nil: // a complete configuration
 	case keys["backend"] != nil:
 		src = view + indent("  ")
 	case keys["rules"] != nil && keys["targets"] == nil:

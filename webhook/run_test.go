@@ -167,11 +167,13 @@ func TestServesAndEnds(t *testing.T) {
 			t.Errorf("%s: %d %q, want %q", url, status, body, want)
 		}
 	}
+
 	want := `[{"dnsName":"www.example.org","targets":["203.0.113.10"],"recordType":"A","recordTTL":60,` +
 		`"labels":{"resource":"ingress/shop/front"}}]`
 	if status, body := r.adjust(t); status != http.StatusOK || strings.TrimSpace(body) != want {
 		t.Errorf("adjust: %d\n%s\nwant\n%s", status, body, want)
 	}
+
 	_, metrics := get(t, "http://"+r.operations+"/metrics")
 	for _, name := range []string{
 		"spokedns_build_info{", "spokedns_config_last_reload_success 1", "spokedns_requests_total{call=\"adjust\",code=\"200\"} 1",
@@ -193,11 +195,13 @@ func TestPages(t *testing.T) {
 	if status, body := get(t, "http://"+together.operations+"/zones"); status != http.StatusOK || !strings.Contains(body, "example.org") {
 		t.Errorf("beside the metrics: %d %q", status, body)
 	}
+
 	apart := start(t, append(baseFlags, "--pages-listen=[::1]:0")...)
 	own := regexp.MustCompile(`msg=listening .*pages=(\S+)`).FindStringSubmatch(apart.log.String())
 	if own == nil {
 		t.Fatal("the log does not say where the pages are")
 	}
+
 	for url, want := range map[string]int{
 		"http://" + own[1] + "/zones":            http.StatusOK,
 		"http://" + own[1] + "/metrics":          http.StatusNotFound,
@@ -220,16 +224,19 @@ func TestDNSRebindingIsRejected(t *testing.T) {
 			t.Fatal(err)
 		}
 		req.Header.Set("Content-Type", extdns.MediaType)
-		if req.Host = host; method == http.MethodPost {
+		req.Host = host
+		if method == http.MethodPost {
 			req.Header.Set("Origin", "http://"+host)
 		}
 		return send(t, req)
 	}
+
 	const record = `{"create":[{"dnsName":"www.example.org","recordType":"A","targets":["203.0.113.66"]}]}`
 	status, response := request(http.MethodPost, "http://"+r.protocol+"/records", "page.example.net:8888", record)
 	if status != http.StatusForbidden {
 		t.Errorf("a page may write: %d %s", status, response)
 	}
+
 	for _, url := range []string{
 		"http://" + r.protocol + "/records", "http://" + r.operations + "/names", "http://" + r.operations + "/metrics",
 	} {
@@ -252,6 +259,7 @@ func TestReloads(t *testing.T) {
 			return status == http.StatusOK && strings.Contains(body, `"`+address+`"`)
 		}
 	}
+
 	eventually(t, "the first configuration is in use", publishes("203.0.113.10"))
 	replace(t, path, hub("203.0.113.11"))
 	eventually(t, "a new configuration is in use", publishes("203.0.113.11"))
@@ -269,6 +277,7 @@ func TestReloads(t *testing.T) {
 	if !strings.Contains(r.log.String(), "not-an-address!") {
 		t.Error("the log does not say what is wrong")
 	}
+
 	replace(t, path, hub("203.0.113.12")+"log: {level: debug}\n")
 	eventually(t, "the mistake is corrected", publishes("203.0.113.12"))
 	eventually(t, "the new level is in effect", func() bool {
@@ -291,8 +300,8 @@ func TestSettingsThatNeedARestartAreLogged(t *testing.T) {
 	if status, body := send(t, negotiate); status != http.StatusOK || !strings.Contains(body, "example.org") {
 		t.Fatalf("external-dns receives %d %s", status, body)
 	}
-	replace(t, path, strings.Replace(hub("203.0.113.10"), "example.org", "example.net",
-		1)+"log: {format: json}\nserver: {basicAuth: {username: u, passwordFile: f}}\n")
+	withOtherZone := strings.Replace(hub("203.0.113.10"), "example.org", "example.net", 1)
+	replace(t, path, withOtherZone+"log: {format: json}\nserver: {basicAuth: {username: u, passwordFile: f}}\n")
 	for _, setting := range []string{"setting=server", "setting=log.format", "restart external-dns"} {
 		eventually(t, setting+" is named", func() bool { return strings.Contains(r.log.String(), setting) })
 	}
@@ -315,6 +324,7 @@ func TestShutdownCompletesRunningRequests(t *testing.T) {
 	if err != nil || !strings.Contains(string(response[:n]), "100 Continue") {
 		t.Fatalf("got %q, %v", response[:n], err)
 	}
+
 	r.end()
 	eventually(t, "no new requests are accepted", func() bool {
 		c, err := net.Dial("tcp", r.protocol)
@@ -405,6 +415,7 @@ func TestStartFails(t *testing.T) {
 	}
 	defer occupied.Close()
 	baseFlags := []string{"--zone=example.org", "--backend=memory"}
+
 	for _, c := range []struct {
 		name string
 		args []string

@@ -64,9 +64,10 @@ func file(t *testing.T, path []string, value any) string {
 			value = []any{value}
 			continue
 		}
-		value = yaml.MapSlice{{Key: key, Value: value}}
+		item := yaml.MapItem{Key: key, Value: value}
+		value = yaml.MapSlice{item}
 		if i == len(path)-1 {
-			value = yaml.MapSlice{{Key: "colour", Value: "red"}, value.(yaml.MapSlice)[0], {Key: "shade", Value: "dark"}}
+			value = yaml.MapSlice{{Key: "colour", Value: "red"}, item, {Key: "shade", Value: "dark"}}
 		}
 	}
 	text, err := yaml.Marshal(value)
@@ -91,7 +92,9 @@ func wantNoSecret(t *testing.T, what string, args ...string) {
 func TestNoSecretOfAFileIsShown(t *testing.T) {
 	secrets := 0
 	for _, s := range textSettings(reflect.TypeFor[config.File]()) {
-		what, parent, name := strings.Join(s.path, "."), s.path[:len(s.path)-1], s.path[len(s.path)-1]
+		what := strings.Join(s.path, ".")
+		parent := s.path[:len(s.path)-1]
+		name := s.path[len(s.path)-1]
 		texts := map[string]string{"URL": file(t, s.path, secretURL)}
 		if s.secret {
 			secrets++

@@ -20,9 +20,8 @@ func TestViewUsesTheZonesOfAChainedWebhook(t *testing.T) {
 		proxy.Load().ServeHTTP(w, r)
 	}))
 	t.Cleanup(gateway.Close)
-	front := start(
-		t, "--config="+configFile(t, "views: [{name: public, backend: {chain: {url: \""+gateway.URL+"\"}}}]\nkubernetes: {enabled: false}\n"),
-	)
+	path := configFile(t, "views: [{name: public, backend: {chain: {url: \""+gateway.URL+"\"}}}]\nkubernetes: {enabled: false}\n")
+	front := start(t, "--config="+path)
 	status, body := get(t, "http://"+front.operations+"/readyz")
 	if status != http.StatusServiceUnavailable || !strings.Contains(body, "which zones") {
 		t.Errorf("/readyz returns %d %s before the chained webhook has started", status, body)
@@ -30,6 +29,7 @@ func TestViewUsesTheZonesOfAChainedWebhook(t *testing.T) {
 	if status, _ := get(t, "http://"+front.protocol+"/"); status != http.StatusServiceUnavailable {
 		t.Errorf("negotiation is answered with %d before the zones are known", status)
 	}
+
 	chained := start(t, "--backend=memory", "--zone=example.org,example.net", "--no-kubernetes")
 	proxy.Store(httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: chained.protocol}))
 	eventually(t, "it is ready", func() bool {
@@ -46,9 +46,8 @@ func TestViewUsesTheZonesOfAChainedWebhook(t *testing.T) {
 
 // The webhook also shuts down cleanly while it waits for its zones.
 func TestEndWhileWaitingForZones(t *testing.T) {
-	front := start(
-		t, "--config="+configFile(t, "views: [{name: public, backend: {chain: {url: \"http://127.0.0.1:1\"}}}]\nkubernetes: {enabled: false}\n"),
-	)
+	path := configFile(t, "views: [{name: public, backend: {chain: {url: \"http://127.0.0.1:1\"}}}]\nkubernetes: {enabled: false}\n")
+	front := start(t, "--config="+path)
 	if err := front.stop(t); err != nil {
 		t.Error(err)
 	}
