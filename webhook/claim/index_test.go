@@ -62,6 +62,7 @@ func TestSnapshotNeverChanges(t *testing.T) {
 	if complete, _ := before.Watched("ingress"); complete {
 		t.Error("the old snapshot reports ingress as watched")
 	}
+
 	x.Delete(claim.Ref{Kind: "ingress", Namespace: "a", Name: "one"})
 	after := x.Snapshot()
 	if got := names(after.ByHost("a.example.org")); got != "two" {
@@ -88,13 +89,15 @@ func TestWatchedReturnsTheReason(t *testing.T) {
 func TestIndexEqualsItsRebuild(t *testing.T) {
 	hosts := []string{"a.example.org", "b.example.org", "x.a.example.org", "*.example.org", "*.a.example.org"}
 	rapid.Check(t, func(t *rapid.T) {
-		x, left := claim.NewIndex(), map[claim.Ref]*claim.Claim{}
+		x := claim.NewIndex()
+		left := map[claim.Ref]*claim.Claim{}
 		var past claim.Facts
 		var recorded string
 		for range rapid.IntRange(0, 40).Draw(t, "writes") {
-			c := ingress(fmt.Sprintf("i%d", rapid.IntRange(0, 5).Draw(t, "object")),
-				slices.Compact(slices.Sorted(slices.Values(
-					rapid.SliceOfN(rapid.SampledFrom(hosts), 0, 3).Draw(t, "hosts"))))...)
+			name := fmt.Sprintf("i%d", rapid.IntRange(0, 5).Draw(t, "object"))
+			drawn := rapid.SliceOfN(rapid.SampledFrom(hosts), 0, 3).Draw(t, "hosts")
+			sorted := slices.Sorted(slices.Values(drawn))
+			c := ingress(name, slices.Compact(sorted)...)
 			c.Unserved = rapid.SliceOfN(rapid.SampledFrom(append(hosts, "")), 0, 1).Draw(t, "unserved")
 			switch rapid.IntRange(0, 3).Draw(t, "what") {
 			case 0:
@@ -108,6 +111,7 @@ func TestIndexEqualsItsRebuild(t *testing.T) {
 				left[c.Ref] = c
 			}
 		}
+
 		rebuilt := claim.NewIndex()
 		for _, c := range left {
 			rebuilt.Put(c)
@@ -208,7 +212,9 @@ func TestChanges(t *testing.T) {
 			woken = true
 		default:
 		}
-		if now := x.Changes(); woken != step.wakes || now.Version != before.Version != step.wakes {
+		now := x.Changes()
+		hasNewVersion := now.Version != before.Version
+		if woken != step.wakes || hasNewVersion != step.wakes {
 			t.Errorf("%s: woken %v, version %d after %d; want %v", step.what, woken, now.Version, before.Version, step.wakes)
 		}
 	}
