@@ -15,7 +15,9 @@ func TestOutageIsLoggedOnce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var log bytes.Buffer
 		c := newAPIHealth(slog.New(slog.NewTextHandler(&log, nil)))
-		failed, down, begun, over := map[string]int{}, false, 0, 0
+		failed := map[string]int{}
+		down := false
+		var outages, recoveries int
 		for range rapid.IntRange(0, 40).Draw(t, "requests") {
 			client := rapid.SampledFrom([]string{"ingresses", "services", "discovery"}).Draw(t, "client")
 			if rapid.Bool().Draw(t, "answered") {
@@ -23,17 +25,21 @@ func TestOutageIsLoggedOnce(t *testing.T) {
 				delete(failed, client)
 				if down && len(failed) == 0 {
 					down = false
-					over++
+					recoveries++
 				}
 			} else {
 				c.failure(client, errors.New("connection refused"))
-				if failed[client]++; !down && failed[client] > 1 {
+				failed[client]++
+				if !down && failed[client] > 1 {
 					down = true
-					begun++
+					outages++
 				}
 			}
-			if a, b := strings.Count(log.String(), "unreachable"), strings.Count(log.String(), "answers again"); a != begun || b != over {
-				t.Fatalf("logged %d outages and %d recoveries, want %d and %d:\n%s", a, b, begun, over, &log)
+
+			loggedOutages := strings.Count(log.String(), "unreachable")
+			loggedRecoveries := strings.Count(log.String(), "answers again")
+			if loggedOutages != outages || loggedRecoveries != recoveries {
+				t.Fatalf("logged %d outages and %d recoveries, want %d and %d:\n%s", loggedOutages, loggedRecoveries, outages, recoveries, &log)
 			}
 		}
 	})

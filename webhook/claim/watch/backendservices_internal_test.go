@@ -15,72 +15,119 @@ func TestServicesBehindHosts(t *testing.T) {
 	const route = `{"metadata":{"namespace":"shop","name":"r"},"spec":{"hostnames":["www.example.org"],"rules":[%s]}}`
 	for name, tt := range map[string]struct{ resource, object, host, want string }{
 		"paths of a host": {
-			ingresses, `{"metadata":{"namespace":"shop","name":"i"},"spec":{"defaultBackend":{"service":{"name":"404"}},"rules":[
+			resource: ingresses,
+			object: `{"metadata":{"namespace":"shop","name":"i"},"spec":{"defaultBackend":{"service":{"name":"404"}},"rules":[
 				{"host":"www.example.org","http":{"paths":[{"backend":{"service":{"name":"web"}}},{"backend":{"service":{"name":"api"}}},
 				{"backend":{"service":{"name":"web"}}}]}},
 				{"host":"other.example.org","http":{"paths":[{"backend":{"service":{"name":"other"}}}]}}]}}`,
-			"www.example.org", "service/shop/api service/shop/web",
+			host: "www.example.org",
+			want: "service/shop/api service/shop/web",
 		},
 		"a rule without a host serves all": {
-			ingresses, `{"metadata":{"namespace":"shop","name":"i"},"spec":{"rules":[
+			resource: ingresses,
+			object: `{"metadata":{"namespace":"shop","name":"i"},"spec":{"rules":[
 				{"host":"www.example.org","http":{"paths":[{"backend":{"service":{"name":"web"}}}]}},{"host":"b.example.org"},
 				{"http":{"paths":[{"backend":{"service":{"name":"all"}}}]}}]}}`,
-			"www.example.org", "service/shop/all service/shop/web",
+			host: "www.example.org",
+			want: "service/shop/all service/shop/web",
 		},
 		"a host that only has a certificate": {
-			ingresses, `{"metadata":{"namespace":"shop","name":"i"},"spec":{"tls":[{"hosts":["tls.example.org"]}],
+			resource: ingresses,
+			object: `{"metadata":{"namespace":"shop","name":"i"},"spec":{"tls":[{"hosts":["tls.example.org"]}],
 				"rules":[{"host":"www.example.org","http":{"paths":[{"backend":{"service":{"name":"web"}}}]}}]}}`,
-			"tls.example.org", "service/shop/web",
+			host: "tls.example.org",
+			want: "service/shop/web",
 		},
-		"a default backend alone": {ingresses, `{"metadata":{"namespace":"shop","name":"i"},"spec":{"tls":[{"hosts":["www.example.org"]}],
-			"defaultBackend":{"service":{"name":"web"}}}}`, "www.example.org", "service/shop/web"},
+		"a default backend alone": {
+			resource: ingresses,
+			object: `{"metadata":{"namespace":"shop","name":"i"},"spec":{"tls":[{"hosts":["www.example.org"]}],
+			"defaultBackend":{"service":{"name":"web"}}}}`,
+			host: "www.example.org",
+			want: "service/shop/web",
+		},
 		"a bucket": {
-			ingresses, `{"metadata":{"namespace":"shop","name":"i"},"spec":{"rules":[{"host":"www.example.org",
+			resource: ingresses,
+			object: `{"metadata":{"namespace":"shop","name":"i"},"spec":{"rules":[{"host":"www.example.org",
 				"http":{"paths":[{"backend":{"resource":{"kind":"StorageBucket","name":"b"}}}]}}]}}`,
-			"www.example.org", "",
+			host: "www.example.org",
+			want: "",
 		},
-		"a route": {"httproutes." + gatewayGroup, fmt.Sprintf(route, `{"backendRefs":[{"name":"web"},{"name":"green","weight":0},{"name":"api",
-			"namespace":"back"}]}`), "www.example.org", "service/back/api service/shop/web"},
+		"a route": {
+			resource: "httproutes." + gatewayGroup,
+			object: fmt.Sprintf(route, `{"backendRefs":[{"name":"web"},{"name":"green","weight":0},{"name":"api",
+			"namespace":"back"}]}`),
+			host: "www.example.org",
+			want: "service/back/api service/shop/web",
+		},
 		"a route that redirects, too": {
-			"httproutes." + gatewayGroup, fmt.Sprintf(route, `{"backendRefs":[{"name":"web"}]},
-				{"filters":[{"type":"RequestRedirect"}]}`), "www.example.org",
-			"service/shop/web",
+			resource: "httproutes." + gatewayGroup,
+			object: fmt.Sprintf(route, `{"backendRefs":[{"name":"web"}]},
+				{"filters":[{"type":"RequestRedirect"}]}`),
+			host: "www.example.org",
+			want: "service/shop/web",
 		},
 		"a route that only redirects": {
-			"httproutes." + gatewayGroup, fmt.Sprintf(route, `{"filters":[{"type":"RequestRedirect"}]}`), "www.example.org", noBackend,
+			resource: "httproutes." + gatewayGroup,
+			object:   fmt.Sprintf(route, `{"filters":[{"type":"RequestRedirect"}]}`),
+			host:     "www.example.org",
+			want:     noBackend,
 		},
 		"a route of a certificate's solver": {
-			"httproutes." + gatewayGroup,
-			fmt.Sprintf(route, `{"matches":[{"path":{"type":"Exact","value":"/.well-known/acme-challenge/t0ken"}}],
+			resource: "httproutes." + gatewayGroup,
+			object: fmt.Sprintf(route, `{"matches":[{"path":{"type":"Exact","value":"/.well-known/acme-challenge/t0ken"}}],
 				"backendRefs":[{"name":"cm-acme-http-solver-x"}]}`),
-			"www.example.org", noBackend,
+			host: "www.example.org",
+			want: noBackend,
 		},
 		"the Ingress of a certificate's solver": {
-			ingresses, `{"metadata":{"namespace":"shop","name":"cm-acme-http-solver-x"},"spec":{"rules":[{"host":"www.example.org","http":{"paths":[
+			resource: ingresses,
+			object: `{"metadata":{"namespace":"shop","name":"cm-acme-http-solver-x"},"spec":{"rules":[{"host":"www.example.org","http":{"paths":[
 				{"path":"/.well-known/acme-challenge/t0ken","backend":{"service":{"name":"cm-acme-http-solver-x"}}}]}}]}}`,
-			"www.example.org", noBackend,
+			host: "www.example.org",
+			want: noBackend,
 		},
 		"an Ingress with a redirect of the load balancer": {
-			ingresses, `{"metadata":{"namespace":"shop","name":"i"},"spec":{"rules":[{"host":"www.example.org","http":{"paths":[
+			resource: ingresses,
+			object: `{"metadata":{"namespace":"shop","name":"i"},"spec":{"rules":[{"host":"www.example.org","http":{"paths":[
 				{"path":"/","backend":{"service":{"name":"ssl-redirect","port":{"name":"use-annotation"}}}},{"path":"/",
 				"backend":{"service":{"name":"web"}}}]}}]}}`,
-			"www.example.org", "service/shop/web",
+			host: "www.example.org",
+			want: "service/shop/web",
 		},
-		"a route to another cluster": {"httproutes." + gatewayGroup, fmt.Sprintf(route, `{"backendRefs":[{"group":"multicluster.x-k8s.io",
-			"kind":"ServiceImport","name":"web"}]}`), "www.example.org", ""},
-		"a Service": {services, `{"metadata":{"namespace":"shop","name":"web"},
-			"spec":{"type":"LoadBalancer"}}`, "www.example.org", "service/shop/web"},
-		"an ExternalName Service": {services, `{"metadata":{"namespace":"shop","name":"web"},"spec":{"type":"ExternalName",
-			"externalName":"x.example.net"}}`, "www.example.org", ""},
+		"a route to another cluster": {
+			resource: "httproutes." + gatewayGroup,
+			object: fmt.Sprintf(route, `{"backendRefs":[{"group":"multicluster.x-k8s.io",
+			"kind":"ServiceImport","name":"web"}]}`),
+			host: "www.example.org",
+			want: "",
+		},
+		"a Service": {
+			resource: services,
+			object: `{"metadata":{"namespace":"shop","name":"web"},
+			"spec":{"type":"LoadBalancer"}}`,
+			host: "www.example.org",
+			want: "service/shop/web",
+		},
+		"an ExternalName Service": {
+			resource: services,
+			object: `{"metadata":{"namespace":"shop","name":"web"},"spec":{"type":"ExternalName",
+			"externalName":"x.example.net"}}`,
+			host: "www.example.org",
+			want: "",
+		},
 		"a router of Traefik": {
-			"ingressroutes.traefik.io", `{"metadata":{"namespace":"shop","name":"t"},
+			resource: "ingressroutes.traefik.io",
+			object: `{"metadata":{"namespace":"shop","name":"t"},
 				"spec":{"routes":[{"match":"Host(` + "`www.example.org`" + `)","services":[{"name":"web","port":80}]}]}}`,
-			"www.example.org", "service/shop/web",
+			host: "www.example.org",
+			want: "service/shop/web",
 		},
 		"a router of Traefik that only redirects": {
-			"ingressroutes.traefik.io", `{"metadata":{"namespace":"shop","name":"t"},"spec":{"routes":[{"match":"Host(` + "`www.example.org`" + `)",
+			resource: "ingressroutes.traefik.io",
+			object: `{"metadata":{"namespace":"shop","name":"t"},"spec":{"routes":[{"match":"Host(` + "`www.example.org`" + `)",
 				"middlewares":[{"name":"to-https"}],"services":[{"name":"noop@internal","kind":"TraefikService"}]}]}}`,
-			"www.example.org", noBackend,
+			host: "www.example.org",
+			want: noBackend,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -99,7 +146,9 @@ func TestServicesBehindHosts(t *testing.T) {
 				if c.NoBackend {
 					got = append(got, noBackend)
 				}
-				if wanted && strings.Join(got, " ") != tt.want || !wanted && got != nil {
+				hasWrongServices := wanted && strings.Join(got, " ") != tt.want
+				hasUnwantedServices := !wanted && got != nil
+				if hasWrongServices || hasUnwantedServices {
 					t.Errorf("Services %v, want %s only with Keep.Services, which is %v", got, tt.want, wanted)
 				}
 			}

@@ -154,8 +154,9 @@ func (c *cluster) serve(w http.ResponseWriter, r *http.Request) {
 	collection, object := split(r.URL.Path)
 	c.mu.Lock()
 	forbidden, gone := c.forbidden[collection], c.gone[collection]
-	at := strings.LastIndex(collection, "/")
-	known := slices.Contains(c.served[collection[:at]], collection[at+1:])
+	lastSlash := strings.LastIndex(collection, "/")
+	group, plural := collection[:lastSlash], collection[lastSlash+1:]
+	known := slices.Contains(c.served[group], plural)
 	c.mu.Unlock()
 	switch {
 	case forbidden:
@@ -186,12 +187,15 @@ func split(path string) (collection, object string) {
 	if len(parts) < prefix {
 		return path, ""
 	}
-	head, rest := "/"+strings.Join(parts[:prefix], "/"), parts[prefix:]
+	head := "/" + strings.Join(parts[:prefix], "/")
+	rest := parts[prefix:]
 	switch {
 	case len(rest) == 4 && rest[0] == "namespaces":
-		return head + "/" + rest[2], rest[1] + "/" + rest[3]
+		namespace, plural, name := rest[1], rest[2], rest[3]
+		return head + "/" + plural, namespace + "/" + name
 	case len(rest) == 2:
-		return head + "/" + rest[0], "/" + rest[1]
+		plural, name := rest[0], rest[1]
+		return head + "/" + plural, "/" + name
 	}
 	return path, ""
 }
@@ -244,7 +248,8 @@ func (c *cluster) watch(w http.ResponseWriter, r *http.Request, collection strin
 		c.mu.Lock()
 		var events []change
 		if !c.stalled {
-			events, next = c.history[next:], len(c.history)
+			events = c.history[next:]
+			next = len(c.history)
 		}
 		changed := c.changed
 		c.mu.Unlock()
@@ -253,6 +258,7 @@ func (c *cluster) watch(w http.ResponseWriter, r *http.Request, collection strin
 				answer(w, map[string]any{"type": e.kind, "object": e.object})
 			}
 		}
+
 		_ = flush.Flush()
 		if len(events) > 0 {
 			continue

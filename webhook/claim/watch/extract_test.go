@@ -94,7 +94,8 @@ func TestClaimsOfEveryKind(t *testing.T) {
 		label   string
 		want    claim.Claim // except for Ref and annotations
 	}{
-		"ingress: rules, tls and annotations of both prefixes": {`
+		"ingress: rules, tls and annotations of both prefixes": {
+			objects: `
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:
@@ -108,14 +109,17 @@ spec:
   rules: [{host: Rule.example.org}, {http: {}}, {host: "*.wild.example.org"}]
   tls: [{hosts: [tls.example.org, rule.example.org]}]
 status: {loadBalancer: {ingress: [{ip: 10.0.0.1, hostname: LB.example.net}, {ip: "2001:0db8::1"}]}}`,
-			"ingress/a/i", claim.Claim{
+			label: "ingress/a/i",
+			want: claim.Claim{
 				Hosts: []string{
 					"*.wild.example.org", "new.example.org", "old.example.org", "old2.example.org", "rule.example.org", "tls.example.org",
 				},
 				OnlyInTLS:    []string{"tls.example.org"},
 				IngressClass: "nginx", Targets: []string{"10.0.0.1", "2001:db8::1", "lb.example.net"},
-			}},
-		"ingress: legacy class, target annotation, annotated hosts only": {`
+			},
+		},
+		"ingress: legacy class, target annotation, annotated hosts only": {
+			objects: `
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:
@@ -127,11 +131,14 @@ metadata:
     external-dns.alpha.kubernetes.io/hostname: annotated.example.org
     external-dns.alpha.kubernetes.io/ingress-hostname-source: annotation-only
 spec: {rules: [{host: rule.example.org}]}`,
-			"ingress/a/i", claim.Claim{
+			label: "ingress/a/i",
+			want: claim.Claim{
 				Hosts: []string{"annotated.example.org"}, IngressClass: "nginx-internal",
 				Targets: []string{"192.0.2.1", "other.example.org"},
-			}},
-		"ingress: the field beats the legacy class, and defined hosts only": {`
+			},
+		},
+		"ingress: the field beats the legacy class, and defined hosts only": {
+			objects: `
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:
@@ -142,14 +149,20 @@ metadata:
     external-dns.kubernetes.io/hostname: annotated.example.org
     external-dns.kubernetes.io/ingress-hostname-source: defined-hosts-only
 spec: {ingressClassName: new, rules: [{host: rule.example.org}]}`,
-			"ingress/a/i", claim.Claim{Pending: true, Hosts: []string{"rule.example.org"}, IngressClass: "new"}},
-		"ingress: assigned to another controller": {`
+			label: "ingress/a/i",
+			want:  claim.Claim{Pending: true, Hosts: []string{"rule.example.org"}, IngressClass: "new"},
+		},
+		"ingress: assigned to another controller": {
+			objects: `
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata: {name: i, namespace: a, annotations: {external-dns.kubernetes.io/controller: other}}
 spec: {ingressClassName: nginx, rules: [{host: rule.example.org}]}`,
-			"ingress/a/i", claim.Claim{IngressClass: "nginx"}},
-		"service: load balancer, external and internal host names": {`
+			label: "ingress/a/i",
+			want:  claim.Claim{IngressClass: "nginx"},
+		},
+		"service: load balancer, external and internal host names": {
+			objects: `
 apiVersion: v1
 kind: Service
 metadata:
@@ -160,43 +173,61 @@ metadata:
     external-dns.alpha.kubernetes.io/internal-hostname: in.example.org
 spec: {type: LoadBalancer, clusterIP: 10.96.0.1}
 status: {loadBalancer: {ingress: [{ip: 10.0.0.1}]}}`,
-			"service/a/s", claim.Claim{
+			label: "service/a/s",
+			want: claim.Claim{
 				Hosts: []string{"in.example.org", "out.example.org"}, Targets: []string{"10.0.0.1", "10.96.0.1"},
 				HostTargets: map[string][]string{"in.example.org": {"10.96.0.1"}, "out.example.org": {"10.0.0.1"}},
-			}},
-		"service: external addresses beat the status": {`
+			},
+		},
+		"service: external addresses beat the status": {
+			objects: `
 apiVersion: v1
 kind: Service
 metadata: {name: s, namespace: a, annotations: {external-dns.kubernetes.io/hostname: s.example.org}}
 spec: {type: LoadBalancer, externalIPs: [192.0.2.7], selector: {app: x}}
 status: {loadBalancer: {ingress: [{ip: 10.0.0.1}]}}`,
-			"service/a/s", claim.Claim{Hosts: []string{"s.example.org"}, Targets: []string{"192.0.2.7"}, HidesLoadBalancer: true}},
-		"service: external name": {`
+			label: "service/a/s",
+			want:  claim.Claim{Hosts: []string{"s.example.org"}, Targets: []string{"192.0.2.7"}, HidesLoadBalancer: true},
+		},
+		"service: external name": {
+			objects: `
 apiVersion: v1
 kind: Service
 metadata: {name: s, namespace: a, annotations: {external-dns.kubernetes.io/hostname: s.example.org}}
 spec: {type: ExternalName, externalName: else.example.net}`,
-			"service/a/s", claim.Claim{Hosts: []string{"s.example.org"}, Targets: []string{"else.example.net"}}},
-		"service: a headless Service has no targets": {`
+			label: "service/a/s",
+			want:  claim.Claim{Hosts: []string{"s.example.org"}, Targets: []string{"else.example.net"}},
+		},
+		"service: a headless Service has no targets": {
+			objects: `
 apiVersion: v1
 kind: Service
 metadata: {name: s, namespace: a, annotations: {external-dns.kubernetes.io/hostname: s.example.org}}
 spec: {type: ClusterIP, clusterIP: None}`,
-			"service/a/s", claim.Claim{Hosts: []string{"s.example.org"}}},
-		"service: internationalized names": {`
+			label: "service/a/s",
+			want:  claim.Claim{Hosts: []string{"s.example.org"}},
+		},
+		"service: internationalized names": {
+			objects: `
 apiVersion: v1
 kind: Service
 metadata: {name: s, namespace: a, annotations: {external-dns.kubernetes.io/hostname: "Öl.example.org",
     external-dns.kubernetes.io/target: "Öl.example.net"}}
 spec: {type: ClusterIP, clusterIP: 10.96.0.9}`,
-			"service/a/s", claim.Claim{Hosts: []string{"xn--l-0ga.example.org"}, Targets: []string{"xn--l-0ga.example.net"}}},
-		"service: without a host name": {`
+			label: "service/a/s",
+			want:  claim.Claim{Hosts: []string{"xn--l-0ga.example.org"}, Targets: []string{"xn--l-0ga.example.net"}},
+		},
+		"service: without a host name": {
+			objects: `
 apiVersion: v1
 kind: Service
 metadata: {name: s, namespace: a}
 spec: {type: ClusterIP, clusterIP: 10.96.0.9}`,
-			"service/a/s", claim.Claim{}},
-		"dnsendpoint: every name with its own targets": {`
+			label: "service/a/s",
+			want:  claim.Claim{},
+		},
+		"dnsendpoint: every name with its own targets": {
+			objects: `
 apiVersion: externaldns.k8s.io/v1alpha1
 kind: DNSEndpoint
 metadata: {name: d, namespace: a}
@@ -207,7 +238,8 @@ spec:
     - {dnsName: a.example.org, recordType: AAAA, targets: ["2001:db8::1"]}
     - {dnsName: c.example.org., recordType: CNAME, targets: [else.example.net.]}
     - {dnsName: mail.example.org, recordType: MX, targets: [10 mx.example.org]}`,
-			"crd/a/d", claim.Claim{
+			label: "crd/a/d",
+			want: claim.Claim{
 				Hosts:   []string{"a.example.org", "c.example.org", "mail.example.org"},
 				Targets: []string{"192.0.2.1", "2001:db8::1", "else.example.net"},
 				HostTargets: map[string][]string{
@@ -217,8 +249,10 @@ spec:
 				Others:             map[string][]string{"mail.example.org": {"MX 10 mx.example.org"}},
 				HostProperties:     map[string]map[string]string{"a.example.org": {"webhook/view": "public"}},
 				ProviderProperties: map[string][]claim.Property{"a.example.org": {{Type: "A", Name: "alias", Value: "true"}}},
-			}},
-		"dnsendpoint: an invalid target": {`
+			},
+		},
+		"dnsendpoint: an invalid target": {
+			objects: `
 apiVersion: externaldns.k8s.io/v1alpha1
 kind: DNSEndpoint
 metadata: {name: d, namespace: a}
@@ -226,28 +260,36 @@ spec:
   endpoints:
     - {dnsName: a.example.org, recordType: A, targets: [192.0.2.1, 10.1.0.41.]}
     - {dnsName: b.example.org, recordType: CNAME, targets: [192.0.2.1]}`,
-			"crd/a/d", claim.Claim{Hosts: []string{"a.example.org", "b.example.org"}}},
+			label: "crd/a/d",
+			want:  claim.Claim{Hosts: []string{"a.example.org", "b.example.org"}},
+		},
 		"httproute: names it shares with the listeners": {
-			public + "---" + route("HTTPRoute", `hostnames: [www.example.org, own.example.net, www.example.com]`, ``, toPublic),
-			"httproute/shop/r", claim.Claim{
+			objects: public + "---" + route("HTTPRoute", `hostnames: [www.example.org, own.example.net, www.example.com]`, ``, toPublic),
+			label:   "httproute/shop/r",
+			want: claim.Claim{
 				Hosts: []string{"www.example.org"}, GatewayClasses: []string{"hub"}, Targets: both,
 				Unserved: []string{"own.example.net", "www.example.com"},
-			}},
+			},
+		},
 		"httproute: two gateways, two audiences": {
-			public + "---" + route("HTTPRoute", `hostnames: [www.example.org, only.example.net]`, ``, toPublic, toInternal),
-			"httproute/shop/r", claim.Claim{
+			objects: public + "---" + route("HTTPRoute", `hostnames: [www.example.org, only.example.net]`, ``, toPublic, toInternal),
+			label:   "httproute/shop/r",
+			want: claim.Claim{
 				Hosts: []string{"only.example.net", "www.example.org"}, GatewayClasses: []string{"hub", "inner"},
 				Targets: []string{"10.0.0.2", "2001:db8::2", "gw.example.org"},
 				HostTargets: map[string][]string{
 					"only.example.net": {"gw.example.org"}, "www.example.org": {"10.0.0.2", "2001:db8::2", "gw.example.org"},
 				},
 				HostClasses: map[string][]string{"only.example.net": {"inner"}, "www.example.org": {"hub", "inner"}},
-			}},
+			},
+		},
 		"httproute: one section, no names of its own": {
-			public + "---" + route("HTTPRoute", `rules: []`, ``, `{name: public, namespace: infra, sectionName: web}`),
-			"httproute/shop/r", claim.Claim{Hosts: []string{"*.example.org"}, GatewayClasses: []string{"hub"}, Targets: both}},
+			objects: public + "---" + route("HTTPRoute", `rules: []`, ``, `{name: public, namespace: infra, sectionName: web}`),
+			label:   "httproute/shop/r",
+			want:    claim.Claim{Hosts: []string{"*.example.org"}, GatewayClasses: []string{"hub"}, Targets: both},
+		},
 		"httproute: two listeners that select namespaces, and one allows the route": {
-			`apiVersion: gateway.networking.k8s.io/v1
+			objects: `apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata: {name: teams, namespace: infra}
 spec:
@@ -263,53 +305,79 @@ apiVersion: v1
 kind: Namespace
 metadata: {name: shop, labels: {team: web}}
 ---` + route("HTTPRoute", `hostnames: [a.web.example.org, a.mail.example.org]`, ``, `{name: teams, namespace: infra}`),
-			"httproute/shop/r", claim.Claim{
+			label: "httproute/shop/r",
+			want: claim.Claim{
 				Hosts: []string{"a.web.example.org"}, GatewayClasses: []string{"hub"}, Targets: []string{"10.0.0.2"},
 				Unserved: []string{"a.mail.example.org"},
-			}},
+			},
+		},
 		"httproute: another port": {
-			public + "---" + route("HTTPRoute", `hostnames: [www.example.org]`, ``, `{name: public, namespace: infra, port: 80}`),
-			"httproute/shop/r", claim.Claim{GatewayClasses: []string{"hub"}, Unserved: []string{"www.example.org"}}},
+			objects: public + "---" + route("HTTPRoute", `hostnames: [www.example.org]`, ``, `{name: public, namespace: infra, port: 80}`),
+			label:   "httproute/shop/r",
+			want:    claim.Claim{GatewayClasses: []string{"hub"}, Unserved: []string{"www.example.org"}},
+		},
 		"httproute: annotated names only": {
-			public + "---" + route("HTTPRoute", `hostnames: [www.example.org]`,
+			objects: public + "---" + route("HTTPRoute", `hostnames: [www.example.org]`,
 				`external-dns.kubernetes.io/hostname: x.example.org, external-dns.kubernetes.io/gateway-hostname-source: annotation-only`, toPublic),
-			"httproute/shop/r", claim.Claim{Hosts: []string{"x.example.org"}, GatewayClasses: []string{"hub"}, Targets: both}},
+			label: "httproute/shop/r",
+			want:  claim.Claim{Hosts: []string{"x.example.org"}, GatewayClasses: []string{"hub"}, Targets: both},
+		},
 		"httproute: an annotated name without hostnames": {
-			public + "---" + route("HTTPRoute", `rules: []`, `external-dns.kubernetes.io/hostname: x.example.org`, toPublic),
-			"httproute/shop/r", claim.Claim{Hosts: []string{"x.example.org"}, GatewayClasses: []string{"hub"}, Targets: both}},
+			objects: public + "---" + route("HTTPRoute", `rules: []`, `external-dns.kubernetes.io/hostname: x.example.org`, toPublic),
+			label:   "httproute/shop/r",
+			want:    claim.Claim{Hosts: []string{"x.example.org"}, GatewayClasses: []string{"hub"}, Targets: both},
+		},
 		"httproute: a gateway of another controller": {
-			strings.Replace(public, "name: public, namespace: infra",
+			objects: strings.Replace(public, "name: public, namespace: infra",
 				`name: public, namespace: infra, annotations: {external-dns.kubernetes.io/controller: other}`, 1) +
 				"---" + route("HTTPRoute", `hostnames: [www.example.org]`, ``, toPublic),
-			"httproute/shop/r", claim.Claim{GatewayClasses: []string{"hub"}, Unserved: []string{"www.example.org"}}},
+			label: "httproute/shop/r",
+			want:  claim.Claim{GatewayClasses: []string{"hub"}, Unserved: []string{"www.example.org"}},
+		},
 		"httproute: a listener set": {
-			public + "---" + route("HTTPRoute", `hostnames: [set.example.org, refused.example.org]`, ``, `{kind: ListenerSet, name: set}`),
-			"httproute/shop/r", claim.Claim{
+			objects: public + "---" + route("HTTPRoute", `hostnames: [set.example.org, refused.example.org]`, ``, `{kind: ListenerSet, name: set}`),
+			label:   "httproute/shop/r",
+			want: claim.Claim{
 				Hosts: []string{"set.example.org"}, GatewayClasses: []string{"hub"}, Targets: both, Unserved: []string{"refused.example.org"},
-			}},
+			},
+		},
 		"httproute: no such gateway, and a mesh's service": {
-			public + "---" + route("HTTPRoute", `hostnames: [www.example.org]`, ``, `{name: nowhere}`, `{group: "core", kind: Service, name: s}`),
-			"httproute/shop/r", claim.Claim{
+			objects: public + "---" + route("HTTPRoute", `hostnames: [www.example.org]`, ``,
+				`{name: nowhere}`, `{group: "core", kind: Service, name: s}`),
+			label: "httproute/shop/r",
+			want: claim.Claim{
 				Unknown: "gateway shop/nowhere: not seen yet", Unconfirmed: true, Unserved: []string{"www.example.org"},
-			}},
+			},
+		},
 		"httproute: its listener does not exist": {
-			public + "---" + route("HTTPRoute", `hostnames: ["*.example.org"]`, ``, `{name: public, namespace: infra, sectionName: gone}`) +
+			objects: public + "---" + route("HTTPRoute", `hostnames: ["*.example.org"]`, ``, `{name: public, namespace: infra, sectionName: gone}`) +
 				"\n---" + strings.Replace(route("HTTPRoute", `rules: []`, ``, `{name: public, namespace: infra, sectionName: gone}`),
 				"name: r,", "name: other,", 1),
-			"httproute/shop/other", claim.Claim{GatewayClasses: []string{"hub"}, Unserved: []string{""}}},
+			label: "httproute/shop/other",
+			want:  claim.Claim{GatewayClasses: []string{"hub"}, Unserved: []string{""}},
+		},
 		"grpcroute: a listener for its kind only": {
-			public + "---" + route("GRPCRoute", `hostnames: [grpc.example.com]`, ``, toPublic),
-			"grpcroute/shop/r", claim.Claim{Hosts: []string{"grpc.example.com"}, GatewayClasses: []string{"hub"}, Targets: both}},
+			objects: public + "---" + route("GRPCRoute", `hostnames: [grpc.example.com]`, ``, toPublic),
+			label:   "grpcroute/shop/r",
+			want:    claim.Claim{Hosts: []string{"grpc.example.com"}, GatewayClasses: []string{"hub"}, Targets: both},
+		},
 		"tlsroute": {
-			public + "---" + route("TLSRoute", `hostnames: [tls.example.com]`, ``, toPublic),
-			"tlsroute/shop/r", claim.Claim{Hosts: []string{"tls.example.com"}, GatewayClasses: []string{"hub"}, Targets: both}},
+			objects: public + "---" + route("TLSRoute", `hostnames: [tls.example.com]`, ``, toPublic),
+			label:   "tlsroute/shop/r",
+			want:    claim.Claim{Hosts: []string{"tls.example.com"}, GatewayClasses: []string{"hub"}, Targets: both},
+		},
 		"tcproute: names from the annotation": {
-			public + "---" + route("TCPRoute", `rules: []`, `external-dns.kubernetes.io/hostname: tcp.example.com`, toPublic),
-			"tcproute/shop/r", claim.Claim{Hosts: []string{"tcp.example.com"}, GatewayClasses: []string{"hub"}, Targets: both}},
+			objects: public + "---" + route("TCPRoute", `rules: []`, `external-dns.kubernetes.io/hostname: tcp.example.com`, toPublic),
+			label:   "tcproute/shop/r",
+			want:    claim.Claim{Hosts: []string{"tcp.example.com"}, GatewayClasses: []string{"hub"}, Targets: both},
+		},
 		"udproute": {
-			public + "---" + route("UDPRoute", `rules: []`, `external-dns.kubernetes.io/hostname: udp.example.com`, toPublic),
-			"udproute/shop/r", claim.Claim{Hosts: []string{"udp.example.com"}, GatewayClasses: []string{"hub"}, Targets: both}},
-		"istio gateway: addresses of the services that select its pods": {`
+			objects: public + "---" + route("UDPRoute", `rules: []`, `external-dns.kubernetes.io/hostname: udp.example.com`, toPublic),
+			label:   "udproute/shop/r",
+			want:    claim.Claim{Hosts: []string{"udp.example.com"}, GatewayClasses: []string{"hub"}, Targets: both},
+		},
+		"istio gateway: addresses of the services that select its pods": {
+			objects: `
 apiVersion: networking.istio.io/v1
 kind: Gateway
 metadata: {name: g, namespace: a}
@@ -320,23 +388,31 @@ kind: Service
 metadata: {name: gw, namespace: istio-system}
 spec: {type: LoadBalancer, selector: {istio: ingress, app: gw}}
 status: {loadBalancer: {ingress: [{ip: 10.0.0.9}]}}`,
-			"gateway/a/g", claim.Claim{Hosts: []string{"one.example.org", "two.example.org"}, Targets: []string{"10.0.0.9"}}},
-		"istio gateway: addresses of an ingress": {front + `
+			label: "gateway/a/g",
+			want:  claim.Claim{Hosts: []string{"one.example.org", "two.example.org"}, Targets: []string{"10.0.0.9"}},
+		},
+		"istio gateway: addresses of an ingress": {
+			objects: front + `
 ---
 apiVersion: networking.istio.io/v1
 kind: Gateway
 metadata: {name: g, namespace: a, annotations: {external-dns.kubernetes.io/ingress: shop/front}}
 spec: {servers: [{hosts: [one.example.org]}]}`,
-			"gateway/a/g", claim.Claim{Hosts: []string{"one.example.org"}, Targets: []string{"10.0.0.1"}}},
+			label: "gateway/a/g",
+			want:  claim.Claim{Hosts: []string{"one.example.org"}, Targets: []string{"10.0.0.1"}},
+		},
 		"istio gateway: the status of an ingress, not its target annotation": {
-			strings.Replace(front, "namespace: shop", "namespace: shop, annotations: {external-dns.kubernetes.io/target: 192.0.2.1}", 1) + `
+			objects: strings.Replace(front, "namespace: shop", "namespace: shop, annotations: {external-dns.kubernetes.io/target: 192.0.2.1}", 1) + `
 ---
 apiVersion: networking.istio.io/v1
 kind: Gateway
 metadata: {name: g, namespace: a, annotations: {external-dns.kubernetes.io/ingress: shop/front}}
 spec: {servers: [{hosts: [one.example.org]}]}`,
-			"gateway/a/g", claim.Claim{Hosts: []string{"one.example.org"}, Targets: []string{"10.0.0.1"}}},
-		"virtualservice: only gateways that accept the host": {`
+			label: "gateway/a/g",
+			want:  claim.Claim{Hosts: []string{"one.example.org"}, Targets: []string{"10.0.0.1"}},
+		},
+		"virtualservice: only gateways that accept the host": {
+			objects: `
 apiVersion: networking.istio.io/v1
 kind: VirtualService
 metadata: {name: v, namespace: a}
@@ -351,11 +427,14 @@ apiVersion: networking.istio.io/v1
 kind: Gateway
 metadata: {name: closed, namespace: other, annotations: {external-dns.kubernetes.io/target: 192.0.2.2}}
 spec: {servers: [{hosts: ["./*"]}]}`,
-			"virtualservice/a/v", claim.Claim{
+			label: "virtualservice/a/v",
+			want: claim.Claim{
 				Hosts: []string{"one.example.org", "two.example.net"}, Targets: []string{"192.0.2.1"},
 				HostTargets: map[string][]string{"one.example.org": {"192.0.2.1"}, "two.example.net": nil},
-			}},
-		"ingressroute: hosts in rules": {`
+			},
+		},
+		"ingressroute: hosts in rules": {
+			objects: `
 apiVersion: traefik.io/v1alpha1
 kind: IngressRoute
 metadata: {name: t, namespace: a, annotations: {external-dns.alpha.kubernetes.io/target: 192.0.2.1}}
@@ -363,29 +442,40 @@ spec:
   routes:
     - match: "Host(` + "`One.example.org`, `two.example.org`" + `) && PathPrefix(` + "`/Host`" + `) || Host( ` + "`three.example.org`" + `)"
     - match: "HostRegexp(` + "`.+`" + `) || HostHeader(` + "`four.example.org`" + `) || Host(` + "`*`" + `)"`,
-			"ingressroute/a/t", claim.Claim{
+			label: "ingressroute/a/t",
+			want: claim.Claim{
 				Hosts:   []string{"four.example.org", "one.example.org", "three.example.org", "two.example.org"},
 				Targets: []string{"192.0.2.1"},
-			}},
-		"ingressroute: assigned to another controller": {`
+			},
+		},
+		"ingressroute: assigned to another controller": {
+			objects: `
 apiVersion: traefik.io/v1alpha1
 kind: IngressRoute
 metadata: {name: t, namespace: a, annotations: {external-dns.kubernetes.io/controller: other,
     external-dns.kubernetes.io/hostname: two.example.org}}
 spec: {routes: [{match: "Host(` + "`one.example.org`" + `)"}]}`,
-			"ingressroute/a/t", claim.Claim{}},
-		"ingressroutetcp: names of TLS": {`
+			label: "ingressroute/a/t",
+			want:  claim.Claim{},
+		},
+		"ingressroutetcp: names of TLS": {
+			objects: `
 apiVersion: traefik.io/v1alpha1
 kind: IngressRouteTCP
 metadata: {name: t, namespace: a}
 spec: {routes: [{match: "HostSNI(` + "`*`) || HostSNI(`tcp.example.org`" + `)"}]}`,
-			"ingressroutetcp/a/t", claim.Claim{Hosts: []string{"tcp.example.org"}}},
-		"ingressrouteudp: names from the annotation": {`
+			label: "ingressroutetcp/a/t",
+			want:  claim.Claim{Hosts: []string{"tcp.example.org"}},
+		},
+		"ingressrouteudp: names from the annotation": {
+			objects: `
 apiVersion: traefik.io/v1alpha1
 kind: IngressRouteUDP
 metadata: {name: t, namespace: a, annotations: {external-dns.alpha.kubernetes.io/hostname: udp.example.org}}
 spec: {routes: [{services: []}]}`,
-			"ingressrouteudp/a/t", claim.Claim{Hosts: []string{"udp.example.org"}}},
+			label: "ingressrouteudp/a/t",
+			want:  claim.Claim{Hosts: []string{"udp.example.org"}},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cluster := clusterWithAllKinds(t)

@@ -113,7 +113,10 @@ func TestObjectsOutliveBriefRefusals(t *testing.T) {
 			if got := state(2 * listwatch.LastRetry); got != want.State || len(s.index.Kind("ingress")) != want.objects {
 				t.Errorf("%d, after a while: %s, with %v; want %s", status, got, s.index.Kind("ingress"), want.State)
 			}
-			if err := s.synced(); (err == nil) != (want.synced == "") || err != nil && !strings.Contains(err.Error(), want.synced) {
+
+			err := s.synced()
+			isOtherError := err != nil && !strings.Contains(err.Error(), want.synced)
+			if (err == nil) != (want.synced == "") || isOtherError {
 				t.Errorf("%d: ready: %v", status, err)
 			}
 		})
@@ -127,6 +130,7 @@ func TestFeedStaysSyncedDuringABriefOutage(t *testing.T) {
 		if got := state(time.Second); got != Synced {
 			t.Fatalf("with a connection it is %s, want synced", got)
 		}
+
 		close(l.cut)
 		if got := state(listwatch.Patience - time.Second); got != Synced {
 			t.Errorf("%v after the connection was lost it is %s, want synced", listwatch.Patience-time.Second, got)
@@ -134,10 +138,12 @@ func TestFeedStaysSyncedDuringABriefOutage(t *testing.T) {
 		if got := state(2 * listwatch.LastRetry); got != Unreachable {
 			t.Errorf("long after the connection was lost it is %s, want unreachable", got)
 		}
+
 		l.repair()
 		if got := state(2 * listwatch.LastRetry); got != Synced {
 			t.Errorf("with a connection again it is %s, want synced", got)
 		}
+
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		if l.lists != 1 {

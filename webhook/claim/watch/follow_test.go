@@ -34,7 +34,8 @@ func waitForClass(t *testing.T, w *watch.Watcher, label, class, unknown string) 
 		if c == nil {
 			return "there is no claim"
 		}
-		if c.IngressClass != class || !strings.Contains(c.Unknown, unknown) || (unknown == "") != (c.Unknown == "") {
+		hasWantedReason := strings.Contains(c.Unknown, unknown) && (unknown == "") == (c.Unknown == "")
+		if c.IngressClass != class || !hasWantedReason {
 			return fmt.Sprintf("its class is %q, unknown %q", c.IngressClass, c.Unknown)
 		}
 		return ""
@@ -143,8 +144,10 @@ func TestMissingGatewayDoesNotMakeARouteUnknown(t *testing.T) {
 	if got := w.Snapshot().ByRef(ref); got.Unknown != "" || len(got.GatewayClasses) != 1 {
 		t.Errorf("the claim is %+v, want class hub and an empty Unknown", got)
 	}
-	c.apply(t, strings.NewReplacer("name: public", "name: nowhere", "infra", "shop", "hub", "late").Replace(
-		strings.TrimSpace(strings.Split(public, "\n---\n")[0])))
+
+	firstGateway := strings.TrimSpace(strings.Split(public, "\n---\n")[0])
+	rename := strings.NewReplacer("name: public", "name: nowhere", "infra", "shop", "hub", "late")
+	c.apply(t, rename.Replace(firstGateway))
 	eventually(t, "of both classes", func() string {
 		if got := w.Snapshot().ByRef(ref).GatewayClasses; len(got) != 2 {
 			return fmt.Sprint("the classes are ", got)
@@ -162,7 +165,8 @@ func TestEventsCountChangesOfOtherFields(t *testing.T) {
 	c.apply(t, ingress("a"))
 	w := start(t, c, watch.Keep{}, "ingress")
 	eventually(t, "the list is counted", func() string { return failsIf(w.Events() == 0, "no event") })
-	events, before := w.Events(), claimOf(w, "ingress/b/a")
+	events := w.Events()
+	before := claimOf(w, "ingress/b/a")
 	c.apply(t, ingress("b"))
 	eventually(t, "the change is counted", func() string { return failsIf(w.Events() == events, "no event") })
 	if after := claimOf(w, "ingress/b/a"); after == nil || !reflect.DeepEqual(after, before) {

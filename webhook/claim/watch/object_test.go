@@ -30,6 +30,7 @@ func TestMetadataIsKnown(t *testing.T) {
 	if got, want := w.Snapshot().ByRef(www).Created, time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC); !got.Equal(want) {
 		t.Errorf("created at %v, want %v", got, want)
 	}
+
 	labels, _ := w.NamespaceLabels("team-a")
 	if diff := cmp.Diff(map[string]string{"dns": "public"}, labels); diff != "" {
 		t.Errorf("labels (-want +got):\n%s", diff)
@@ -37,11 +38,13 @@ func TestMetadataIsKnown(t *testing.T) {
 	if _, known := w.NamespaceLabels("team-b"); known {
 		t.Error("the labels of a namespace that does not exist are known")
 	}
+
 	got, err := w.Object(t.Context(), www)
 	want := watch.Object{APIVersion: "networking.k8s.io/v1", Kind: "Ingress", Namespace: "team-a", Name: "www", UID: "5f1c"}
 	if diff := cmp.Diff(want, got); err != nil || diff != "" {
 		t.Errorf("%v (-want +got):\n%s", err, diff)
 	}
+
 	for _, ref := range []claim.Ref{
 		{Kind: "ingress", Namespace: "team-a", Name: "gone"}, {Kind: "service", Namespace: "team-a", Name: "www"}, {Kind: "node", Name: "n1"},
 	} {

@@ -64,6 +64,7 @@ func TestClaimsDoNotDependOnTheOrderOfChanges(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			switch rapid.IntRange(0, 5).Draw(t, "what") {
 			case 0:
 				s.delete(r, k)
@@ -88,6 +89,7 @@ func TestClaimsDoNotDependOnTheOrderOfChanges(t *testing.T) {
 				left[i] = text
 			}
 		}
+
 		rebuilt := newStore(resources())
 		for i, text := range left {
 			r := rebuilt.byID[related[i].id]
@@ -116,15 +118,18 @@ func TestGatewayFollowsAnAnnotatedService(t *testing.T) {
 		put(services, `{"metadata":{"namespace":"a","name":"gw","annotations":{"external-dns.kubernetes.io/target":"203.0.113.1"}},
 			"spec":{"type":"LoadBalancer","selector":{"gw":"1"}},"status":{`+status+`}}`)
 	}
+
 	service("")
 	put(istioGateways, `{"metadata":{"namespace":"a","name":"g"},"spec":{"selector":{"gw":"1"},"servers":[{"hosts":["g.example.org"]}]}}`)
 	published := func() []string {
 		return s.index.Get(claim.Ref{Kind: "gateway", Namespace: "a", Name: "g"}).TargetsOf("g.example.org")
 	}
+
 	service(`"loadBalancer":{"ingress":[{"ip":"10.0.1.1"}]}`)
 	if got := published(); !slices.Equal(got, []string{"10.0.1.1"}) {
 		t.Errorf("%q is published after the load balancer got its address", got)
 	}
+
 	service("")
 	if got := published(); len(got) > 0 {
 		t.Errorf("%q is published after the load balancer lost its address", got)
@@ -153,7 +158,10 @@ func TestLookupNeverRestoresADeletedObject(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, meanwhile := range map[string]func(){
-		"deleted":     func() { s.put(r, k, o); s.delete(r, k) },
+		"deleted": func() {
+			s.put(r, k, o)
+			s.delete(r, k)
+		},
 		"listed anew": func() { s.replace(r, nil) },
 	} {
 		s.beginLookup(r, k)
@@ -163,6 +171,7 @@ func TestLookupNeverRestoresADeletedObject(t *testing.T) {
 			t.Errorf("%s meanwhile: the claim %s is back", name, c.Ref)
 		}
 	}
+
 	s.beginLookup(r, k)
 	s.beginLookup(r, k)
 	s.finishLookup(r, k, nil)
@@ -181,6 +190,7 @@ func FuzzRead(f *testing.F) {
 		}
 		f.Add(text)
 	}
+
 	f.Add("{\"metadata\":{\"name\":\"t\"},\"spec\":{\"routes\":[{\"match\":\"Host(`a.example.org`) && HostSNI( `*`\"}]}}")
 	f.Add(`{"metadata":{"name":"e"},"spec":{"endpoints":[null,{"dnsName":"Ä.example.org","recordType":"A","targets":["::ffff:1.2.3.4",
 		"x"]}]}}`)
@@ -194,7 +204,8 @@ func FuzzRead(f *testing.F) {
 			s.put(r, k, o)
 		}
 		for _, c := range claims(s) {
-			if !slices.IsSorted(c.Hosts) || len(slices.Compact(slices.Clone(c.Hosts))) != len(c.Hosts) {
+			hasDuplicates := len(slices.Compact(slices.Clone(c.Hosts))) != len(c.Hosts)
+			if !slices.IsSorted(c.Hosts) || hasDuplicates {
 				t.Errorf("%s requests %q, want sorted and unique", c.Ref, c.Hosts)
 			}
 			for _, h := range c.Hosts {

@@ -22,7 +22,9 @@ func start(t *testing.T, c *cluster, keep watch.Keep, kinds ...string) *watch.Wa
 
 func startWith(t *testing.T, c *cluster, cfg watch.Config) *watch.Watcher {
 	t.Helper()
-	cfg.Client, cfg.Logger, cfg.Poll = c.config(), slog.New(slog.NewTextHandler(t.Output(), nil)), 20*time.Millisecond
+	cfg.Client = c.config()
+	cfg.Logger = slog.New(slog.NewTextHandler(t.Output(), nil))
+	cfg.Poll = 20 * time.Millisecond
 	w, err := watch.New(cfg)
 	if err != nil {
 		t.Fatal(err)
@@ -120,7 +122,10 @@ func TestWatcherListsAgainWhenTheHistoryIsGone(t *testing.T) {
 	c := newCluster(t)
 	c.apply(t, front)
 	w := start(t, c, watch.Keep{})
-	c.do(func() { c.stalled, c.gone["/apis/networking.k8s.io/v1/ingresses"] = true, true })
+	c.do(func() {
+		c.stalled = true
+		c.gone["/apis/networking.k8s.io/v1/ingresses"] = true
+	})
 	c.remove(t, front)
 	c.server.CloseClientConnections()
 	eventually(t, "listed again", func() string {
@@ -161,6 +166,7 @@ func TestMissingPermissionAffectsOnlyItsResource(t *testing.T) {
 	if complete, reason := facts.Watched("httproute"); complete || reason != "" {
 		t.Errorf("Watched(httproute) = %v, %q; want false without a reason: there is no CRD", complete, reason)
 	}
+
 	states := map[string]watch.State{}
 	for _, s := range w.Status() {
 		states[s.Resource] = s.State
@@ -173,6 +179,7 @@ func TestMissingPermissionAffectsOnlyItsResource(t *testing.T) {
 			t.Errorf("%s is %s, want %s", resource, states[resource], want)
 		}
 	}
+
 	c.do(func() { c.forbidden = map[string]bool{} })
 	eventually(t, "granted", func() string {
 		_, reason := w.Snapshot().Watched("service")
@@ -207,6 +214,7 @@ func TestOnlyWantedKindsAreFollowed(t *testing.T) {
 			t.Errorf("%s: watched resources (-want +got):\n%s", kind, diff)
 		}
 	}
+
 	c := newCluster(t)
 	c.forbidden["/api/v1/services"] = true
 	c.apply(t, front)
@@ -218,6 +226,7 @@ func TestOnlyWantedKindsAreFollowed(t *testing.T) {
 	if err := w.Resolve(t.Context(), []claim.Ref{{Kind: "service", Namespace: "shop", Name: "front"}}); err != nil {
 		t.Error(err)
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if len(c.requests) > 0 {
@@ -274,6 +283,7 @@ func TestUnreachableServerIsNotSynced(t *testing.T) {
 	if err := w.Synced(); err == nil || !strings.Contains(err.Error(), "ingresses.networking.k8s.io: not read yet") {
 		t.Errorf("Synced before Run = %v, want every resource named", err)
 	}
+
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error)
 	go func() { done <- w.Run(ctx) }()
@@ -308,6 +318,7 @@ func TestResolveFindsWhatTheWatchHasNotSeen(t *testing.T) {
 	if got := w.Snapshot().ByRef(ghost); got != nil {
 		t.Errorf("a claim without an object: %+v", got)
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if len(c.requests) != 2 {

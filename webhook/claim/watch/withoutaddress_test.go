@@ -97,7 +97,9 @@ func TestHostsWithoutAddress(t *testing.T) {
 			t.Errorf("%s has no address for %q, want %q", object, got, want)
 		}
 	}
-	if g := claimOf(w, "httproute/a/accepted").HostGateways["h.example.org"]; len(g) != 1 || g[0].Name != "g" || g[0].Labels["edge"] != "yes" {
+
+	g := claimOf(w, "httproute/a/accepted").HostGateways["h.example.org"]
+	if len(g) != 1 || g[0].Name != "g" || g[0].Labels["edge"] != "yes" {
 		t.Errorf("the Gateways of the route are %v", g)
 	}
 }
