@@ -81,6 +81,7 @@ func issueUntil(t *testing.T, name, certFile, keyFile string, end time.Time) *x5
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	pkcs8, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
 		t.Fatal(err)
@@ -90,6 +91,7 @@ func issueUntil(t *testing.T, name, certFile, keyFile string, end time.Time) *x5
 			t.Fatal(err)
 		}
 	}
+
 	cert, err := x509.ParseCertificate(der)
 	if err != nil {
 		t.Fatal(err)
@@ -102,12 +104,14 @@ func TestARenewedCertificateIsUsed(t *testing.T) {
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = w.Write([]byte(r.TLS.PeerCertificates[0].DNSNames[0]))
 	}))
-	ca, key := filepath.Join(dir, "server.crt"), filepath.Join(dir, "server.key")
+	ca := filepath.Join(dir, "server.crt")
+	key := filepath.Join(dir, "server.key")
 	issue(t, "server.test", ca, key)
 	pair, err := tls.LoadX509KeyPair(ca, key)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	server.TLS = &tls.Config{Certificates: []tls.Certificate{pair}, ClientAuth: tls.RequireAnyClientCert}
 	server.StartTLS()
 	defer server.Close()
@@ -123,6 +127,7 @@ func TestARenewedCertificateIsUsed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, name := range []string{"first", "renewed"} {
 		issue(t, name, files.CertFile, files.KeyFile)
 		client := &http.Client{Transport: &http.Transport{TLSClientConfig: config}}

@@ -23,20 +23,30 @@ func TestExpiry(t *testing.T) {
 		}
 		both = slices.Concat(both, []byte("a line before\n"), text)
 	}
+
 	for name, text := range map[string][]byte{"both.pem": both, "nonsense.pem": []byte("no PEM"), "empty.pem": nil} {
 		if err := os.WriteFile(path(name), text, 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	for name, c := range map[string]struct {
 		files               clienttls.Files
 		authorities, client time.Time
 	}{
-		"nothing":                {clienttls.Files{}, time.Time{}, time.Time{}},
-		"one of each":            {clienttls.Files{CAFile: path("late.crt"), CertFile: path("soon.crt")}, late, soon},
-		"several, and their key": {clienttls.Files{CAFile: path("both.pem"), CertFile: path("both.pem")}, late, soon},
-		"no certificates":        {clienttls.Files{CAFile: path("nonsense.pem"), CertFile: path("empty.pem")}, time.Time{}, time.Time{}},
-		"missing files":          {clienttls.Files{CAFile: path("missing"), CertFile: path("missing")}, time.Time{}, time.Time{}},
+		"nothing": {files: clienttls.Files{}},
+		"one of each": {
+			files:       clienttls.Files{CAFile: path("late.crt"), CertFile: path("soon.crt")},
+			authorities: late,
+			client:      soon,
+		},
+		"several, and their key": {
+			files:       clienttls.Files{CAFile: path("both.pem"), CertFile: path("both.pem")},
+			authorities: late,
+			client:      soon,
+		},
+		"no certificates": {files: clienttls.Files{CAFile: path("nonsense.pem"), CertFile: path("empty.pem")}},
+		"missing files":   {files: clienttls.Files{CAFile: path("missing"), CertFile: path("missing")}},
 	} {
 		authorities, client := c.files.Expiry()
 		if !authorities.Equal(c.authorities) || !client.Equal(c.client) {

@@ -25,6 +25,7 @@ func TestFollowedRebuildsOnlyAfterChangeOrError(t *testing.T) {
 		return func() error { return os.WriteFile(file, []byte(content), 0o600) }
 	}
 	nothing := func() error { return nil }
+
 	for _, step := range []struct {
 		what   string
 		change func() error
@@ -46,7 +47,10 @@ func TestFollowedRebuildsOnlyAfterChangeOrError(t *testing.T) {
 		if err := step.change(); err != nil {
 			t.Fatal(err)
 		}
-		if got, err := f.Now(); (err == nil) != (step.want > 0) || err == nil && got != step.want {
+		got, err := f.Now()
+		wantsValue := step.want > 0
+		isWrongValue := err == nil && got != step.want
+		if (err == nil) != wantsValue || isWrongValue {
 			t.Errorf("%s: got %d, %v; want %d", step.what, got, err, step.want)
 		}
 	}

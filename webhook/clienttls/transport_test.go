@@ -21,7 +21,8 @@ func TestChangedAuthoritiesAreTrusted(t *testing.T) {
 	ca := filepath.Join(dir, "ca.crt")
 	pairs := map[string]tls.Certificate{}
 	for _, name := range []string{"former", "present"} {
-		cert, key := filepath.Join(dir, name+".crt"), filepath.Join(dir, name+".key")
+		cert := filepath.Join(dir, name+".crt")
+		key := filepath.Join(dir, name+".key")
 		issue(t, name+".test", cert, key)
 		pair, err := tls.LoadX509KeyPair(cert, key)
 		if err != nil {
@@ -29,6 +30,7 @@ func TestChangedAuthoritiesAreTrusted(t *testing.T) {
 		}
 		pairs[name] = pair
 	}
+
 	trust := func(file string) {
 		content, err := os.ReadFile(filepath.Join(dir, file))
 		if err != nil {
@@ -38,6 +40,7 @@ func TestChangedAuthoritiesAreTrusted(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	trust("former.crt")
 	transport, err := clienttls.Files{CAFile: ca}.Transport(&http.Transport{ForceAttemptHTTP2: true})
 	if err != nil {
@@ -49,11 +52,13 @@ func TestChangedAuthoritiesAreTrusted(t *testing.T) {
 	for name, pair := range pairs {
 		s := httptest.NewUnstartedServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 		s.Config.ErrorLog = log.New(io.Discard, "", 0)
-		s.EnableHTTP2, s.TLS = true, &tls.Config{Certificates: []tls.Certificate{pair}}
+		s.EnableHTTP2 = true
+		s.TLS = &tls.Config{Certificates: []tls.Certificate{pair}}
 		s.StartTLS()
 		defer s.Close()
 		servers[name] = s
 	}
+
 	for _, step := range []struct {
 		file string // is copied to the CA file
 		want map[string]string
@@ -70,7 +75,9 @@ func TestChangedAuthoritiesAreTrusted(t *testing.T) {
 				_ = resp.Body.Close()
 			}
 			var refused *tls.CertificateVerificationError
-			if (err == nil) != (want == "") || err != nil && (!errors.As(err, &refused) || !strings.Contains(err.Error(), want)) {
+			isRefusedAsWanted := errors.As(err, &refused) && strings.Contains(err.Error(), want)
+			isOtherError := err != nil && !isRefusedAsWanted
+			if (err == nil) != (want == "") || isOtherError {
 				t.Errorf("authorities of %s, server %s: got %v, want %q", step.file, name, err, want)
 			}
 		}
@@ -78,7 +85,8 @@ func TestChangedAuthoritiesAreTrusted(t *testing.T) {
 }
 
 func TestTransportRejectsMissingCAFile(t *testing.T) {
-	if _, err := (clienttls.Files{CAFile: filepath.Join(t.TempDir(), "missing")}).Transport(&http.Transport{}); field(err) != "caFile" {
+	files := clienttls.Files{CAFile: filepath.Join(t.TempDir(), "missing")}
+	if _, err := files.Transport(&http.Transport{}); field(err) != "caFile" {
 		t.Errorf("got %v, want an error about caFile", err)
 	}
 }
