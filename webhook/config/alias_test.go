@@ -11,7 +11,8 @@ import (
 func TestOwnerIDMayBeSpeltAsInTheChart(t *testing.T) {
 	const views = "views: [{name: a, zones: [example.org], backend: {memory: {}}}]\nexternalDNS: "
 	for _, section := range []string{"{txtOwnerId: blue}", "{txtOwnerID: blue}", "{txtOwnerId: blue, <<: {txtOwnerID: green}}"} {
-		if f, err := config.Decode("f", []byte(views+section), backendkind.All()); err != nil || f.ExternalDNS.TXTOwnerID != "blue" {
+		f, err := config.Decode("f", []byte(views+section), backendkind.All())
+		if err != nil || f.ExternalDNS.TXTOwnerID != "blue" {
 			t.Errorf("%s: %+v, %v", section, f, err)
 		}
 	}

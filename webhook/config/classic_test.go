@@ -111,6 +111,7 @@ func TestClassicMistakesNameTheFlags(t *testing.T) {
 		Zones: []string{"example.org"}, Backend: "shelf", CustomIP: []string{"203.0.113.10"},
 		CustomTTL: config.TTL(time.Minute), ExcludeIngressClasses: []string{"nginx-internal"},
 	}
+
 	for _, c := range []struct {
 		name   string
 		change func(*config.Classic)

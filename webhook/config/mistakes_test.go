@@ -298,12 +298,14 @@ func TestALongLineIsShownInPart(t *testing.T) {
 			t.Errorf("%s: %d bytes, logged are %d:\n%.4000s", name, len(shown), len(err.Error()), shown)
 		}
 	}
+
 	_, err := decode("views: [{name: public, zones: [" + strings.Repeat("a b, ", 10_000) + "], backend: {memory: {}}}]\n")
 	shown := config.Explain(err)
 	if len(shown) > 50_000 || !strings.HasSuffix(shown, "10000 mistakes, of which these are the first 50") ||
 		!strings.HasSuffix(err.Error(), "\nand 9950 more") {
 		t.Errorf("%d bytes of ten thousand mistakes:\n%.1000s", len(shown), shown)
 	}
+
 	_, err = decode("log: {format: " + strings.Repeat(" ", 500) + "loud}\n" + good)
 	lines := strings.Split(config.Explain(err), "\n")
 	if len(lines) < 3 || strings.Index(lines[1], "loud")-len("…")+1 != strings.Index(lines[2], "^") {
@@ -391,13 +393,16 @@ func TestSharingNeedsAnOwnerID(t *testing.T) {
 		"views[0].rules[0].share": inRule("{action: keep, share: true}"),
 		"overrides.share":         good + "overrides: {share: true}\n",
 	} {
-		for options, right := range map[string]bool{"{txtOwnerID: blue}": true, "{}": false, "{registry: noop, txtOwnerID: blue}": false} {
+		for options, isValid := range map[string]bool{"{txtOwnerID: blue}": true, "{}": false, "{registry: noop, txtOwnerID: blue}": false} {
 			f, err := decode(src + "externalDNS: " + options + "\n")
 			if err != nil {
 				t.Fatal(err)
 			}
+			err = f.Consistent()
 			var e *setting.Error
-			if err := f.Consistent(); (err == nil) != right || !right && (!errors.As(err, &e) || e.Field != field) {
+			namesTheField := errors.As(err, &e) && e.Field == field
+			lacksItsError := !isValid && !namesTheField
+			if (err == nil) != isValid || lacksItsError {
 				t.Errorf("%s with externalDNS %s: %v", field, options, err)
 			}
 		}

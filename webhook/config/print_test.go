@@ -103,6 +103,7 @@ func anyFile(t *rapid.T) *config.File {
 		}
 		return out
 	}
+
 	f := &config.File{Options: config.Defaults(), Targets: map[string]policy.Target{"hub": {Static: []string{"203.0.113.10", "2001:db8::1"}}}}
 	for i := range rapid.IntRange(1, 3).Draw(t, "views") {
 		v := config.View{
@@ -118,12 +119,15 @@ func anyFile(t *rapid.T) *config.File {
 				Labels: pairs("labels"), Annotations: pairs("annotations"), TargetCIDRs: []string{"10.0.0.0/8", "fd00::/8"},
 			}}
 			if rapid.Bool().Draw(t, "rewrite") {
-				r.Action, r.Target, r.TTL = policy.Rewrite, "hub", seconds("rule ttl")
+				r.Action = policy.Rewrite
+				r.Target = "hub"
+				r.TTL = seconds("rule ttl")
 			}
 			v.Rules = append(v.Rules, r)
 		}
 		f.Views = append(f.Views, v)
 	}
+
 	f.Overrides = policy.Overrides{Target: flag("target"), View: flag("view"), TTL: flag("ttl override")}
 	f.DryRun = rapid.Bool().Draw(t, "dry run")
 	f.Kubernetes.Enabled = rapid.Bool().Draw(t, "kubernetes")
@@ -145,6 +149,7 @@ func FuzzDecode(f *testing.F) {
 	} {
 		f.Add([]byte(seed))
 	}
+
 	f.Fuzz(func(t *testing.T, src []byte) {
 		got, err := config.Decode("config.yaml", src, kinds)
 		if err != nil {

@@ -57,6 +57,7 @@ func follow(t *testing.T, path string) *runningReloader {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	r := &config.Reloader{
 		Path: path, Applied: content,
 		Apply: func(_ context.Context, content []byte, forced bool) error {
@@ -183,6 +184,7 @@ func TestReloadFollowsAConfigMap(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	version("..2026_1", "one")
 	path := filepath.Join(dir, "config.yaml")
 	if err := os.Symlink("..data/config.yaml", path); err != nil {
@@ -205,10 +207,12 @@ func TestReloadRecoversFromAnInvalidFile(t *testing.T) {
 	if err := await(t, f.failed); err.Error() != "this is wrong" {
 		t.Errorf("reported %v", err)
 	}
+
 	f.expectMetrics(t, 0, 1, 0)
 	if log := f.log.String(); !strings.Contains(log, "level=ERROR") || !strings.Contains(log, "this is wrong") {
 		t.Errorf("log lacks the error:\n%s", log)
 	}
+
 	write(t, path, "one")
 	f.expectMetrics(t, 0, 1, 1)
 	if len(f.applied) > 0 {

@@ -6,7 +6,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/spokedns/spokedns/webhook/config"
 	"github.com/spokedns/spokedns/webhook/zonesource"
 )
 
@@ -49,6 +48,7 @@ func TestZonesFromIsDecodedAndDescribed(t *testing.T) {
 	if !f.FindsZones() {
 		t.Error("FindsZones is false, want true")
 	}
+
 	text, err := f.YAML()
 	if err != nil {
 		t.Fatal(err)
@@ -60,6 +60,7 @@ func TestZonesFromIsDecodedAndDescribed(t *testing.T) {
 	if diff := cmp.Diff(f, again); diff != "" {
 		t.Errorf("printed and read again: %s", diff)
 	}
+
 	for _, sentence := range []string{
 		"view public publishes the zones of DNSZones with publish=public and tier In (a, b) in dns to memory",
 		"view internal publishes Corp.Example.Org. and the zones of every DNSZone to shelf",
@@ -86,8 +87,7 @@ func TestInvalidZonesFromIsRejected(t *testing.T) {
 			t.Errorf("%s: %v, want %s", given, err, want)
 		}
 	}
-	var none *config.File
-	if none, _ = decode("views: [{name: a, zonesFrom: , backend: {memory: {}}}]\n"); none != nil {
+	if f, _ := decode("views: [{name: a, zonesFrom: , backend: {memory: {}}}]\n"); f != nil {
 		t.Error("a view with an empty zonesFrom and no zones was accepted")
 	}
 }
