@@ -88,6 +88,7 @@ func TestRequestsGetTheirStatusAndBody(t *testing.T) {
 		adjust:  func(context.Context, []*endpoint.Endpoint) ([]*endpoint.Endpoint, error) { return nil, failing },
 		apply:   func(context.Context, *plan.Changes) error { return failing },
 	}
+
 	for _, c := range []struct {
 		name     string
 		provider *fake
@@ -209,7 +210,8 @@ func TestBasicAuthRejectsWrongCredentials(t *testing.T) {
 			r.SetBasicAuth(c.user, c.password)
 		}
 		w := do(h, r)
-		if w.Code != c.status || (w.Code == 401) != (w.Header().Get("WWW-Authenticate") != "") {
+		asksForCredentials := w.Header().Get("WWW-Authenticate") != ""
+		if w.Code != c.status || (w.Code == 401) != asksForCredentials {
 			t.Errorf("%s:%s: got %d %v, want %d", c.user, c.password, w.Code, w.Header(), c.status)
 		}
 	}
@@ -230,6 +232,7 @@ func TestLabelledRecordsHaveTheirOwnPath(t *testing.T) {
 	if w := do(h, request("GET", "/labels", "")); w.Code != http.StatusOK {
 		t.Errorf("negotiation: %d %s", w.Code, w.Body)
 	}
+
 	const body = `[{"dnsName":"a.example.org","targets":["192.0.2.1"],"recordType":"A"}]`
 	if w := do(h, request("POST", "/labels/adjustendpoints", body)); strings.TrimSpace(w.Body.String()) != body {
 		t.Errorf("adjusted to %s", w.Body)

@@ -51,8 +51,12 @@ func copies(eps []*endpoint.Endpoint) []*endpoint.Endpoint {
 
 // post sends a body to a PartApplier.
 func post(body []byte) (status int, got *plan.Changes) {
-	p := &inParts{fake{apply: func(_ context.Context, c *plan.Changes) error { got = c; return nil }}}
-	return do(handler(p, extdns.Options{}), request("POST", "/records", string(body))).Code, got
+	p := &inParts{fake{apply: func(_ context.Context, c *plan.Changes) error {
+		got = c
+		return nil
+	}}}
+	response := do(handler(p, extdns.Options{}), request("POST", "/records", string(body)))
+	return response.Code, got
 }
 
 // checkParts compares the combined parts with the result of encoding/json for the complete body.
@@ -126,7 +130,8 @@ func TestUnreadRequestGetsAResponse(t *testing.T) {
 	defer server.Close()
 	for size, want := range map[int]string{7 << 20: "not now", 9 << 20: "9437184 bytes, more than the 8388608 allowed"} {
 		failing.reads = size > 8<<20
-		answer, err := http.Post(server.URL+"/records", extdns.MediaType, io.MultiReader(bytes.NewReader(bytes.Repeat([]byte{' '}, size))))
+		spaces := bytes.NewReader(bytes.Repeat([]byte{' '}, size))
+		answer, err := http.Post(server.URL+"/records", extdns.MediaType, io.MultiReader(spaces))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -169,8 +174,10 @@ func checkAdjustParts(t *testing.T, body []byte) {
 	t.Helper()
 	want := do(handler(&fake{}, extdns.Options{}), request("POST", "/adjustendpoints", string(body)))
 	got := do(handler(&fake{}, extdns.Options{AdjustParts: echoParts}), request("POST", "/adjustendpoints", string(body)))
-	sameBody := got.Body.String() == want.Body.String() || got.Body.String() == "[]\n" && want.Body.String() == "null\n"
-	if got.Code != want.Code || got.Code == http.StatusOK && !sameBody {
+	bothAreEmpty := got.Body.String() == "[]\n" && want.Body.String() == "null\n"
+	sameBody := got.Body.String() == want.Body.String() || bothAreEmpty
+	succeedsWithOtherBody := got.Code == http.StatusOK && !sameBody
+	if got.Code != want.Code || succeedsWithOtherBody {
 		t.Errorf("%.200q: got %d %.200q, want %d %.200q", body, got.Code, got.Body, want.Code, want.Body)
 	}
 }
