@@ -14,9 +14,10 @@ import (
 // record parses "view name type", followed by "shared" or a set identifier.
 func record(text string) exclusive.Record {
 	words := append(strings.Fields(text), "")
-	r := exclusive.Record{View: words[0], Key: backend.Key{Name: words[1], Type: words[2]}, IsShared: words[3] == "shared"}
+	view, name, typ, option := words[0], words[1], words[2], words[3]
+	r := exclusive.Record{View: view, Key: backend.Key{Name: name, Type: typ}, IsShared: option == "shared"}
 	if !r.IsShared {
-		r.SetID = words[3]
+		r.SetID = option
 	}
 	return r
 }
@@ -54,7 +55,9 @@ func TestDecide(t *testing.T) {
 		{"public _acme-challenge.www TXT", "b: internal www A; me: public www A", exclusive.Allowed},
 	} {
 		got, rival := exclusive.Decide(record(tt.requested), holders(tt.holders))
-		if got != tt.want || (rival.Owner == "b") == (got == exclusive.Allowed) {
+		namesRival := rival.Owner == "b"
+		needsRival := got != exclusive.Allowed
+		if got != tt.want || namesRival != needsRival {
 			t.Errorf("%s with %s: got %d because of %q, want %d", tt.requested, tt.holders, got, rival.Owner, tt.want)
 		}
 	}
