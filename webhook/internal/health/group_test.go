@@ -11,7 +11,8 @@ import (
 
 // A webhook can finish its first checks before it has read the state from the API server.
 func TestResumeAfterFirstChecks(t *testing.T) {
-	one, two := netip.MustParseAddr("203.0.113.1"), netip.MustParseAddr("203.0.113.2")
+	one := netip.MustParseAddr("203.0.113.1")
+	two := netip.MustParseAddr("203.0.113.2")
 	down := errors.New("connection refused")
 	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	before := health.Group{Failures: 1}
@@ -27,6 +28,7 @@ func TestResumeAfterFirstChecks(t *testing.T) {
 	if state, _ := after.State(one, time.Minute); state == health.Down {
 		t.Error("an address is down although it has only failed together with all others")
 	}
+
 	after = health.Group{Failures: 1}
 	after.Record(map[netip.Addr]error{one: nil, two: nil}, now)
 	after.Resume(before.Trackers(), now.Add(time.Second))

@@ -21,45 +21,62 @@ var errNoAnswer = errors.New("no answer")
 func TestGroupWithRandomResults(t *testing.T) {
 	all := []string{"203.0.113.1", "203.0.113.2", "203.0.113.3"}
 	rapid.Check(t, func(t *rapid.T) {
-		group, now := health.Group{Failures: rapid.IntRange(1, 4).Draw(t, "failures")}, time.Unix(1e9, 0)
-		published, healthy := slices.Clone(all), map[string]bool{}
+		group := health.Group{Failures: rapid.IntRange(1, 4).Draw(t, "failures")}
+		now := time.Unix(1e9, 0)
+		published := slices.Clone(all)
+		healthy := map[string]bool{}
 		removedAt, answered := map[string]time.Time{}, map[string]bool{}
 		for range rapid.IntRange(1, 200).Draw(t, "rounds") {
-			now = now.Add(time.Duration(rapid.SampledFrom([]int{1, 2, 2, 2, 30, 70, 600}).Draw(t, "seconds")) * time.Second)
+			seconds := rapid.SampledFrom([]int{1, 2, 2, 2, 30, 70, 600}).Draw(t, "seconds")
+			now = now.Add(time.Duration(seconds) * time.Second)
 			if rapid.IntRange(0, 50).Draw(t, "restarts") == 0 {
-				group, answered = health.Group{Failures: group.Failures}, map[string]bool{}
+				group = health.Group{Failures: group.Failures}
+				answered = map[string]bool{}
 				removedAt = map[string]time.Time{}
 			}
 			if rapid.IntRange(0, 3).Draw(t, "changes") == 0 {
 				one := rapid.SampledFrom(all).Draw(t, "address")
 				healthy[one] = !healthy[one]
 			}
-			answers, anyAnswer := map[netip.Addr]error{}, false
+
+			answers := map[netip.Addr]error{}
+			anyAnswer := false
 			for _, address := range all {
-				if answers[netip.MustParseAddr(address)] = errNoAnswer; healthy[address] {
-					answers[netip.MustParseAddr(address)], anyAnswer, answered[address] = nil, true, true
+				addr := netip.MustParseAddr(address)
+				answers[addr] = errNoAnswer
+				if healthy[address] {
+					answers[addr] = nil
+					anyAnswer = true
+					answered[address] = true
 				}
 			}
+
 			group.Record(answers, now)
+
 			state := func(address string) health.State {
 				s, _ := group.State(netip.MustParseAddr(address), ttl)
 				return s
 			}
+
 			next := health.Choose(all, published, state)
 			if len(next) == 0 {
 				t.Fatal("the name has lost its last address")
 			}
+
 			up := slices.ContainsFunc(next, func(a string) bool { return state(a) == health.Up })
 			for _, address := range all {
-				before, after := slices.Contains(published, address), slices.Contains(next, address)
+				before := slices.Contains(published, address)
+				after := slices.Contains(next, address)
+				isRemoved := before && !after
+				isBack := !before && after && !removedAt[address].IsZero()
 				switch {
-				case before && !after && !anyAnswer && up:
+				case isRemoved && !anyAnswer && up:
 					t.Fatalf("%s is removed, but no address responds", address)
-				case before && !after && !answered[address]:
+				case isRemoved && !answered[address]:
 					t.Fatalf("%s is removed, but has never responded", address)
-				case before && !after:
+				case isRemoved:
 					removedAt[address] = now
-				case !before && after && !removedAt[address].IsZero() && now.Sub(removedAt[address]) < ttl && up:
+				case isBack && now.Sub(removedAt[address]) < ttl && up:
 					t.Fatalf("%s returns after %v", address, now.Sub(removedAt[address]))
 				}
 			}
@@ -80,19 +97,23 @@ func TestTracker(t *testing.T) {
 			t.Errorf("the state after %v is %v, want %v", after, got, want)
 		}
 	}
+
 	expect(0, health.Unknown)
 	c.Record(true, start)
 	expect(0, health.Unknown) // it may have recovered just before
 	expect(time.Minute, health.Up)
+
 	c.Record(false, start.Add(2*time.Minute))
 	expect(2*time.Minute, health.Down)
 	c.Record(true, start.Add(3*time.Minute))
 	expect(3*time.Minute, health.Recovering)
 	expect(4*time.Minute, health.Up)
+
 	c.Record(false, start.Add(5*time.Minute))
 	c.Record(true, start.Add(6*time.Minute))
 	expect(7*time.Minute, health.Recovering) // the second delay is longer
 	expect(8*time.Minute, health.Up)
+
 	c.Record(false, start.Add(80*time.Minute)) // earlier failures are forgotten
 	c.Record(true, start.Add(81*time.Minute))
 	expect(82*time.Minute, health.Up)
@@ -100,8 +121,10 @@ func TestTracker(t *testing.T) {
 
 // If the webhook has no IPv6 connection, no IPv6 address is removed.
 func TestAddressFamiliesAreIndependent(t *testing.T) {
-	group, now := health.Group{Failures: 1}, time.Unix(1e9, 0)
-	v4, v6 := netip.MustParseAddr("203.0.113.1"), netip.MustParseAddr("2001:db8::1")
+	group := health.Group{Failures: 1}
+	now := time.Unix(1e9, 0)
+	v4 := netip.MustParseAddr("203.0.113.1")
+	v6 := netip.MustParseAddr("2001:db8::1")
 	group.Record(map[netip.Addr]error{v4: nil, v6: nil}, now)
 	group.Record(map[netip.Addr]error{v4: nil, v6: errNoAnswer}, now.Add(time.Second))
 	group.Record(map[netip.Addr]error{v4: nil, v6: errNoAnswer}, now.Add(time.Hour))
@@ -112,15 +135,20 @@ func TestAddressFamiliesAreIndependent(t *testing.T) {
 
 // An address that has only just begun to respond replaces a failed address without the usual delay.
 func TestRespondingAddressReplacesFailedOne(t *testing.T) {
-	group, now := health.Group{Failures: 1}, time.Unix(1e9, 0)
-	one, other, unanswered := netip.MustParseAddr("203.0.113.1"), netip.MustParseAddr("203.0.113.2"), netip.MustParseAddr("203.0.113.3")
+	group := health.Group{Failures: 1}
+	now := time.Unix(1e9, 0)
+	one := netip.MustParseAddr("203.0.113.1")
+	other := netip.MustParseAddr("203.0.113.2")
+	unanswered := netip.MustParseAddr("203.0.113.3")
 	group.Record(map[netip.Addr]error{one: nil, other: nil, unanswered: errNoAnswer}, now)
 	group.Record(map[netip.Addr]error{one: errNoAnswer, other: nil, unanswered: errNoAnswer}, now.Add(time.Second))
-	chosen := health.Choose([]string{one.String(), other.String(), unanswered.String()}, []string{one.String()},
-		func(address string) health.State {
-			state, _ := group.State(netip.MustParseAddr(address), ttl)
-			return state
-		})
+	stateOf := func(address string) health.State {
+		state, _ := group.State(netip.MustParseAddr(address), ttl)
+		return state
+	}
+	all := []string{one.String(), other.String(), unanswered.String()}
+	published := []string{one.String()}
+	chosen := health.Choose(all, published, stateOf)
 	if !slices.Equal(chosen, []string{other.String()}) {
 		t.Errorf("the answer has %v, want %v", chosen, other)
 	}
