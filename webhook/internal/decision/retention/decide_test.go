@@ -20,9 +20,12 @@ func other(s State, r Result) Object {
 }
 
 func TestDecide(t *testing.T) {
-	hub, kept := Record{Values: []string{hubValue}}, Record{Values: []string{ownValue}}
+	hub := Record{Values: []string{hubValue}}
+	kept := Record{Values: []string{ownValue}}
 	foreign := Record{Values: hub.Values, Foreign: "another instance"}
-	excluded, waiting := own(Reported, Excluded), other(AwaitsAddress, Wanted)
+	excluded := own(Reported, Excluded)
+	waiting := other(AwaitsAddress, Wanted)
+
 	for name, c := range map[string]struct {
 		record  Record
 		objects []Object
@@ -66,17 +69,23 @@ func TestAKeptRecordLosesTheAddressOfAnExcludedObject(t *testing.T) {
 func checkLaws(t *rapid.T) {
 	values := rapid.SliceOfNDistinct(rapid.SampledFrom([]string{ownValue, otherValue, hubValue}), 1, 2, rapid.ID)
 	objects := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) Object {
-		o := other(State(rapid.IntRange(0, int(KindMissing)).Draw(t, "state")), Result(rapid.IntRange(0, int(Unknown)).Draw(t, "result")))
-		o.Cause, o.Values = rapid.SampledFrom([]Cause{ObjectIncomplete, Held}).Draw(t, "cause"), values.Draw(t, "own values")
+		state := State(rapid.IntRange(0, int(KindMissing)).Draw(t, "state"))
+		result := Result(rapid.IntRange(0, int(Unknown)).Draw(t, "result"))
+		o := other(state, result)
+		o.Cause = rapid.SampledFrom([]Cause{ObjectIncomplete, Held}).Draw(t, "cause")
+		o.Values = values.Draw(t, "own values")
 		return o
 	}), 1, 4).Draw(t, "objects")
 	objects[0].Own = true
 	record := &Record{Values: values.Draw(t, "values"), Replacement: Replacement(rapid.IntRange(0, 2).Draw(t, "replacement"))}
 	record.Forbidden = record.Values[:rapid.IntRange(0, len(record.Values)-1).Draw(t, "forbidden")]
-	got, isExcluded := Decide(record, objects), objects[0].Result == Excluded
+
+	got := Decide(record, objects)
+	isExcluded := objects[0].Result == Excluded
 	if got.MustGo() && !isExcluded && record.Replacement != ReplacementRequested {
 		t.Errorf("the record is deleted at once without evidence: %+v", got)
 	}
+
 	allExcluded := !slices.ContainsFunc(objects, func(o Object) bool { return o.Result != Excluded })
 	if allExcluded && record.Replacement == NoReplacement && got.Cause != ExcludedByRule {
 		t.Errorf("an excluded record is kept: %+v", got)
