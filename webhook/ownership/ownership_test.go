@@ -29,6 +29,7 @@ func TestOwnershipRecordDeterminesTheOwner(t *testing.T) {
 		change(&c)
 		return c
 	}
+
 	for _, c := range []struct {
 		name   string
 		config ownership.Config
@@ -149,10 +150,11 @@ func TestValidate(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			err := c.config.Validate()
 			var mistake *setting.Error
+			namesTheField := errors.As(err, &mistake) && mistake.Field == c.field
 			switch {
 			case c.field == "" && err != nil:
 				t.Error(err)
-			case c.field != "" && (!errors.As(err, &mistake) || mistake.Field != c.field):
+			case c.field != "" && !namesTheField:
 				t.Errorf("got %v, want a mistake in %s", err, c.field)
 			}
 		})

@@ -28,11 +28,14 @@ func TestRecordIsFoundByItsOwnershipRecord(t *testing.T) {
 		text := ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "hub", TXTPrefix: prefix}).TextName(name, typ)
 		found := false
 		for n, of := range ownership.Records(text) {
-			found = found || n == name && of == typ
+			if n == name && of == typ {
+				found = true
+			}
 		}
 		if !found {
 			t.Errorf("%s does not lead to %s %s", text, name, typ)
 		}
+
 		prefix = ownership.Prefix(text, name, typ)
 		again := ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "hub", TXTPrefix: prefix}).TextName(name, typ)
 		if again != text {
@@ -70,13 +73,17 @@ func TestNotedAtIsTheInverseOfTextName(t *testing.T) {
 		}
 		name := rapid.SampledFrom([]string{"www.example.org", "*.apps.example.org", "any.example.org", "a-b.example.org"}).Draw(t, "name")
 		typ := rapid.SampledFrom([]string{"A", "AAAA", "CNAME", "MX"}).Draw(t, "type")
-		r, found := ownership.New(c), false
+		r := ownership.New(c)
+		found := false
 		want := mapper.NewAffixNameMapper(c.TXTPrefix, c.TXTSuffix, c.TXTWildcardReplacement).ToTXTName(name, typ)
 		if got := r.TextName(name, typ); got != want {
 			t.Errorf("the ownership record of %s %s is %s, and external-dns writes %s", name, typ, got, want)
 		}
+
 		for n, of := range r.NotedAt(r.TextName(name, typ)) {
-			found = found || n == name && of == typ
+			if n == name && of == typ {
+				found = true
+			}
 			if r.TextName(n, of) != r.TextName(name, typ) {
 				t.Errorf("%s %s has another ownership record than %s %s", n, of, name, typ)
 			}
@@ -103,7 +110,9 @@ func FuzzLabels(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		want, err := endpoint.NewLabelsFromStringPlain(text)
 		got := endpoint.Labels{}
-		if ok := ownership.ReadLabels(got, text); ok != (err == nil) || ok && !maps.Equal(got, want) {
+		ok := ownership.ReadLabels(got, text)
+		hasOtherLabels := ok && !maps.Equal(got, want)
+		if ok != (err == nil) || hasOtherLabels {
 			t.Errorf("%q: %v (%v), external-dns reads %v (%v)", text, got, ok, want, err)
 		}
 	})
@@ -144,6 +153,7 @@ func TestOwnershipRecordsAreRecognizedWithAnyAffix(t *testing.T) {
 			}
 		}
 	}
+
 	for _, text := range []string{"_dmarc.example.org", "www.example.org", "example.org", "", "a", "-.example.org"} {
 		if registry.Notes(text, "www.example.org", "") {
 			t.Errorf("%q is mistaken for an ownership record", text)
