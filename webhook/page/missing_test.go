@@ -20,6 +20,7 @@ func TestMissingExplainsWhyANameIsNotAnswered(t *testing.T) {
 			{Server: "ns2", Records: []view.Record{{Type: "A", Values: []string{"203.0.113.2"}}}},
 		},
 	}
+
 	for name, c := range map[string]struct {
 		views []view.Name
 		want  string

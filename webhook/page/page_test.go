@@ -48,8 +48,10 @@ func TestEveryAnswerHasItsStatus(t *testing.T) {
 			t.Errorf("%s: %d, want %d\n%s", request, got.Code, want, got.Body)
 		}
 	}
+
 	for _, path := range []string{"/", "/names", "/names/www.example.org", "/zones"} {
-		if got := send(nil, "GET", path); got.Code != http.StatusServiceUnavailable || !strings.Contains(got.Body.String(), "no configuration") {
+		got := send(nil, "GET", path)
+		if got.Code != http.StatusServiceUnavailable || !strings.Contains(got.Body.String(), "no configuration") {
 			t.Errorf("%s without a configuration: %d %s", path, got.Code, got.Body)
 		}
 	}
@@ -85,7 +87,10 @@ func TestUntrustedTextIsEscaped(t *testing.T) {
 		Answers: []view.Answer{{Server: evil, Problem: evil, Records: []view.Record{{Type: evil, Values: []string{evil}}}}},
 	}
 	n.History = make([]view.Change, 1)
-	n.History[0].Old, n.History[0].New, n.History[0].Why, n.History[0].By = []string{evil}, []string{evil}, evil, evil
+	n.History[0].Old = []string{evil}
+	n.History[0].New = []string{evil}
+	n.History[0].Why = evil
+	n.History[0].By = evil
 	s.Known = []view.Name{n}
 	s.Is = view.Health{
 		Stopped: []string{evil}, Notes: []string{evil}, Backends: []view.BackendHealth{{View: evil, Kind: evil, Broken: evil, Why: evil}},
@@ -104,8 +109,10 @@ func TestUntrustedTextIsEscaped(t *testing.T) {
 			t.Errorf("%s has no policy", path)
 		}
 	}
+
 	var b strings.Builder
-	if err := (page.Explanation{Host: evil, Views: s.Known}).Text(&b); err != nil || strings.ContainsAny(b.String(), "\x1b\u009b") {
+	explanation := page.Explanation{Host: evil, Views: s.Known}
+	if err := explanation.Text(&b); err != nil || strings.ContainsAny(b.String(), "\x1b\u009b") {
 		t.Errorf("%v: %q", err, b.String())
 	}
 }
@@ -131,7 +138,9 @@ func TestLinksAreRelativeAndValid(t *testing.T) {
 func TestLinksToOtherPagesKeepTheFilters(t *testing.T) {
 	all := pagetest.Site(moment()).All()
 	all.Query = view.Query{Text: "a&b", State: view.Refused, After: "a.example.org", Limit: 10}
-	all.Before, all.Found, all.Next = 10, 30, "m.example.org"
+	all.Before = 10
+	all.Found = 30
+	all.Next = "m.example.org"
 	var b strings.Builder
 	if err := all.Render(&b); err != nil {
 		t.Fatal(err)
@@ -186,7 +195,8 @@ view internal, zone example.org: published
 
 func TestOnlyBrowsersGetTheZonesAsAPage(t *testing.T) {
 	for accept, want := range map[string]string{"*/*": "text/plain", "text/html,*/*;q=0.8": "text/html"} {
-		w, r := httptest.NewRecorder(), httptest.NewRequest(http.MethodGet, "/zones", nil)
+		w := httptest.NewRecorder()
+		r := httptest.NewRequest(http.MethodGet, "/zones", nil)
 		r.Header.Set("Accept", accept)
 		page.Handler(func() page.Source { return pagetest.Site(moment()) }, "v1").ServeHTTP(w, r)
 		if !strings.HasPrefix(w.Header().Get("Content-Type"), want) || !strings.Contains(w.Body.String(), "example.org") {
