@@ -18,7 +18,8 @@ const acme = "_acme-challenge."
 // txtClaim returns a DNSEndpoint with a TXT record.
 func txtClaim(minute int, namespace, name string) *claim.Claim {
 	return made(minute, object("crd/"+namespace+"/txt", name, func(c *claim.Claim) {
-		c.Beside, c.Others = []string{name}, map[string][]string{name: {"TXT " + namespace}}
+		c.Beside = []string{name}
+		c.Others = map[string][]string{name: {"TXT " + namespace}}
 	}))
 }
 
@@ -55,6 +56,7 @@ func TestNamesWithAnUnderscoreFollowTheirHost(t *testing.T) {
 	grant := func(shared bool, namespace, hosts string) policy.Grant {
 		return policy.Grant{Namespaces: strings.Split(namespace, " "), Hosts: []string{hosts}, Shared: shared}
 	}
+
 	for _, tt := range []struct {
 		name      string
 		config    policy.Config
@@ -62,32 +64,107 @@ func TestNamesWithAnUnderscoreFollowTheirHost(t *testing.T) {
 		applicant *claim.Claim
 		message   string // "": the applicant may use the name
 	}{
-		{"a certificate for a foreign host", keep, host(2, "a", shop), txtClaim(1, "b", acme+shop),
-			"_acme-challenge.www.example.org belongs to the owner of www.example.org, namespace a, by ingress/a/www"},
-		{"several labels", keep, host(2, "a", shop), txtClaim(1, "b", "_443._tcp."+shop), "belongs to"},
-		{"a key for mail", keep, host(2, "a", shop), txtClaim(1, "b", "key._domainkey."+shop), "belongs to"},
-		{"its own host", keep, host(2, "a", shop), txtClaim(3, "a", acme+shop), ""},
-		{"the zone's own name", keep, host(2, "a", "example.org"), txtClaim(1, "b", "_dmarc.example.org"), "belongs to"},
-		{"a wildcard", keep, host(2, "a", "*.example.org"), txtClaim(1, "b", "_acme-challenge.example.org"), "belongs to"},
-		{"below a wildcard, if no object has the host", keep, host(2, "a", "*.example.org"), txtClaim(1, "b", acme+shop), ""},
-		{"no object has the host", keep, host(2, "a", "other.example.org"), txtClaim(1, "b", acme+shop), ""},
-		{"an underscore within a host name", keep, host(2, "a", "example.org"), txtClaim(1, "b", "my_app.example.org"), ""},
-		{"not exclusive", oneView(), host(2, "a", shop), txtClaim(1, "b", acme+shop), ""},
-		{"a grant for the host", allowing(keep, grant(false, "a", shop)), host(2, "a", shop), txtClaim(3, "a", acme+shop), ""},
-		{"no grant for the host", allowing(keep, grant(false, "a", shop)), host(2, "a", shop), txtClaim(3, "b", acme+shop),
-			"namespace b is not allowed to publish"},
-		{"a grant for all hosts", allowing(keep, grant(false, "a b", "*")), host(2, "a", shop), txtClaim(1, "b", acme+shop), "belongs to"},
-		{"a host that is shared", allowing(keep, grant(true, "a b", shop)), host(2, "a", shop), txtClaim(1, "b", acme+shop), ""},
-		{"a grant for keys of mail", allowing(keep, grant(false, "a", "*"), grant(false, "b", "*._domainkey.*")), host(2, "a", shop),
-			txtClaim(1, "b", "key._domainkey."+shop), ""},
-		{"a grant for such names", allowing(keep, grant(false, "a", "*"), grant(false, "b", acme+"*")), host(2, "a", shop),
-			txtClaim(1, "b", acme+shop), ""},
+		{
+			name:      "a certificate for a foreign host",
+			config:    keep,
+			owner:     host(2, "a", shop),
+			applicant: txtClaim(1, "b", acme+shop),
+			message:   "_acme-challenge.www.example.org belongs to the owner of www.example.org, namespace a, by ingress/a/www",
+		},
+		{
+			name:      "several labels",
+			config:    keep,
+			owner:     host(2, "a", shop),
+			applicant: txtClaim(1, "b", "_443._tcp."+shop),
+			message:   "belongs to",
+		},
+		{
+			name:      "a key for mail",
+			config:    keep,
+			owner:     host(2, "a", shop),
+			applicant: txtClaim(1, "b", "key._domainkey."+shop),
+			message:   "belongs to",
+		},
+		{name: "its own host", config: keep, owner: host(2, "a", shop), applicant: txtClaim(3, "a", acme+shop)},
+		{
+			name:      "the zone's own name",
+			config:    keep,
+			owner:     host(2, "a", "example.org"),
+			applicant: txtClaim(1, "b", "_dmarc.example.org"),
+			message:   "belongs to",
+		},
+		{
+			name:      "a wildcard",
+			config:    keep,
+			owner:     host(2, "a", "*.example.org"),
+			applicant: txtClaim(1, "b", "_acme-challenge.example.org"),
+			message:   "belongs to",
+		},
+		{
+			name:      "below a wildcard, if no object has the host",
+			config:    keep,
+			owner:     host(2, "a", "*.example.org"),
+			applicant: txtClaim(1, "b", acme+shop),
+		},
+		{
+			name:      "no object has the host",
+			config:    keep,
+			owner:     host(2, "a", "other.example.org"),
+			applicant: txtClaim(1, "b", acme+shop),
+		},
+		{
+			name:      "an underscore within a host name",
+			config:    keep,
+			owner:     host(2, "a", "example.org"),
+			applicant: txtClaim(1, "b", "my_app.example.org"),
+		},
+		{name: "not exclusive", config: oneView(), owner: host(2, "a", shop), applicant: txtClaim(1, "b", acme+shop)},
+		{
+			name:      "a grant for the host",
+			config:    allowing(keep, grant(false, "a", shop)),
+			owner:     host(2, "a", shop),
+			applicant: txtClaim(3, "a", acme+shop),
+		},
+		{
+			name:      "no grant for the host",
+			config:    allowing(keep, grant(false, "a", shop)),
+			owner:     host(2, "a", shop),
+			applicant: txtClaim(3, "b", acme+shop),
+			message:   "namespace b is not allowed to publish",
+		},
+		{
+			name:      "a grant for all hosts",
+			config:    allowing(keep, grant(false, "a b", "*")),
+			owner:     host(2, "a", shop),
+			applicant: txtClaim(1, "b", acme+shop),
+			message:   "belongs to",
+		},
+		{
+			name:      "a host that is shared",
+			config:    allowing(keep, grant(true, "a b", shop)),
+			owner:     host(2, "a", shop),
+			applicant: txtClaim(1, "b", acme+shop),
+		},
+		{
+			name:      "a grant for keys of mail",
+			config:    allowing(keep, grant(false, "a", "*"), grant(false, "b", "*._domainkey.*")),
+			owner:     host(2, "a", shop),
+			applicant: txtClaim(1, "b", "key._domainkey."+shop),
+		},
+		{
+			name:      "a grant for such names",
+			config:    allowing(keep, grant(false, "a", "*"), grant(false, "b", acme+"*")),
+			owner:     host(2, "a", shop),
+			applicant: txtClaim(1, "b", acme+shop),
+		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			claims := []*claim.Claim{tt.owner, tt.applicant}
 			r := adjust(t, tt.config, policy.Facts{Claims: objects(claims...), Published: records()}, reportedFor(claims)...)
 			refused := len(refusedAt(r, tt.applicant.Hosts[0])) > 0
-			if text := fmt.Sprint(r.Decisions); !strings.Contains(text, tt.message) || refused != (tt.message != "") {
+			wantRefused := tt.message != ""
+			text := fmt.Sprint(r.Decisions)
+			if !strings.Contains(text, tt.message) || refused != wantRefused {
 				t.Errorf("decided %s, want %q", text, tt.message)
 			}
 		})
@@ -128,8 +205,10 @@ func TestNamesWithAnUnderscoreNeedPermissionForTheirHost(t *testing.T) {
 				have = append(have, made(age.Draw(t, "age"), ingress(ns+"/www", "nginx", shop, "10.0.0.1")))
 			}
 		}
+
 		asking := rapid.SampledFrom(namespaces).Draw(t, "asking")
-		about, late := txtClaim(age.Draw(t, "age"), asking, name), made(99, ingress(asking+"/late", "nginx", shop, "10.0.0.2"))
+		about := txtClaim(age.Draw(t, "age"), asking, name)
+		late := made(99, ingress(asking+"/late", "nginx", shop, "10.0.0.2"))
 		adjusted := func(claims []*claim.Claim) policy.Result {
 			p, err := policy.New(config)
 			if err != nil {
@@ -141,6 +220,7 @@ func TestNamesWithAnUnderscoreNeedPermissionForTheirHost(t *testing.T) {
 			}
 			return r
 		}
+
 		got := refusedAt(adjusted(append(slices.Clone(have), about)), name)
 		want := refusedAt(adjusted(append(slices.Clone(have), late)), shop)
 		if slices.Contains(got, asking) != slices.Contains(want, asking) {

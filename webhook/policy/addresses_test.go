@@ -49,13 +49,15 @@ func TestInvalidAddressesAreRejected(t *testing.T) {
 		}
 	}
 	c := oneView()
-	if c.Views[0].Addresses = (policy.Addresses{}); c.Validate() == nil {
+	c.Views[0].Addresses = policy.Addresses{}
+	if c.Validate() == nil {
 		t.Error("an empty list was accepted, and would allow all addresses")
 	}
 }
 
 func TestATargetOutsideTheAddressesCausesAWarning(t *testing.T) {
-	found := mistakes(errors.Join(only("private", policy.Rule{Action: policy.Rewrite, Target: "hub"}).Doubts()...))
+	config := only("private", policy.Rule{Action: policy.Rewrite, Target: "hub"})
+	found := mistakes(errors.Join(config.Doubts()...))
 	if len(found) != 1 || found[0].Field != "views[0].rules[0].target" {
 		t.Errorf("the warnings are %v", found)
 	}
@@ -64,7 +66,8 @@ func TestATargetOutsideTheAddressesCausesAWarning(t *testing.T) {
 func TestAHeldNameLosesAddressesThatAreNotAllowed(t *testing.T) {
 	facts := policy.Facts{Claims: objects(), Published: records(ep("www.example.org A 10.0.0.1 198.51.100.1"))}
 	r := adjust(t, only("public"), facts, ep("www.example.org A 10.0.0.2", from("ingress/a/www")))
-	if same(t, r.Endpoints, wants("A 198.51.100.1")); r.Decisions[0].Action != policy.Hold {
+	same(t, r.Endpoints, wants("A 198.51.100.1"))
+	if r.Decisions[0].Action != policy.Hold {
 		t.Errorf("the decision is %v", r.Decisions[0])
 	}
 }
@@ -73,7 +76,8 @@ func TestAHeldNameLosesAddressesThatAreNotAllowed(t *testing.T) {
 func TestAnObjectWithoutAllowedAddressesDisplacesNone(t *testing.T) {
 	old := ingress("a/www", "nginx", wwwHost, "198.51.100.1")
 	route := object("httproute/a/www", wwwHost, func(c *claim.Claim) { c.Targets = []string{"10.0.0.1"} })
-	old.Created, route.Created = time.Unix(2, 0), time.Unix(1, 0)
+	old.Created = time.Unix(2, 0)
+	route.Created = time.Unix(1, 0)
 	for _, prefer := range [][]string{nil, {"httproute"}} {
 		c := only("public")
 		c.Views[0].Prefer = prefer
@@ -100,9 +104,11 @@ func TestPublicAndPrivateViewsDivideAllAddresses(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		in := ep("www.example.org A")
 		for range rapid.IntRange(1, 4).Draw(rt, "count") {
-			first, second := rapid.SampledFrom([]byte{10, 100, 127, 169, 172, 192, 203}).Draw(rt, "first"), rapid.Byte().Draw(rt, "second")
+			first := rapid.SampledFrom([]byte{10, 100, 127, 169, 172, 192, 203}).Draw(rt, "first")
+			second := rapid.Byte().Draw(rt, "second")
 			in.Targets = append(in.Targets, netip.AddrFrom4([4]byte{first, second, 0, 1}).String())
 		}
+
 		var got []string
 		for _, addresses := range []string{"public", "private"} {
 			r := adjust(t, only(addresses), policy.Facts{}, in)
@@ -113,7 +119,10 @@ func TestPublicAndPrivateViewsDivideAllAddresses(t *testing.T) {
 				got = append(got, e.Targets...)
 			}
 		}
-		if slices.Sort(got); !slices.Equal(got, slices.Compact(slices.Sorted(slices.Values(in.Targets)))) {
+
+		slices.Sort(got)
+		want := slices.Compact(slices.Sorted(slices.Values(in.Targets)))
+		if !slices.Equal(got, want) {
 			rt.Errorf("the views have %v of %v", got, in.Targets)
 		}
 	})
@@ -129,7 +138,8 @@ func FuzzAddresses(f *testing.F) {
 			return
 		}
 		facts := policy.Facts{Claims: objects(www(newer+"webhook-target", target)), Published: records(ep("www.example.org A 203.0.113.10"))}
-		for _, e := range adjust(t, only(allowed), facts, ep("www.example.org A 10.0.0.1", from("ingress/a/www"))).Endpoints {
+		r := adjust(t, only(allowed), facts, ep("www.example.org A 10.0.0.1", from("ingress/a/www")))
+		for _, e := range r.Endpoints {
 			for _, value := range e.Targets {
 				if addr, err := netip.ParseAddr(value); err == nil && !prefix.Contains(addr) {
 					t.Errorf("%s is outside %s", addr, prefix)

@@ -31,9 +31,11 @@ func BenchmarkAdjust(b *testing.B) {
 		class := []string{"nginx", "nginx-internal"}[i%2]
 		c := annotated(ingress(fmt.Sprintf("team-%03d/app-%06d", i%500, i), class, host, "10.0.0.1"),
 			newer+"hostname", host, newer+"ttl", "60")
-		x.hosts[host], x.refs[c.Ref] = []*claim.Claim{c}, c
+		x.hosts[host] = []*claim.Claim{c}
+		x.refs[c.Ref] = c
 		in[i] = ep(host+" A 10.0.0.1", from(c.Ref.String()), ttl(60))
 	}
+
 	rand.New(rand.NewPCG(1, 2)).Shuffle(n, func(i, j int) { in[i], in[j] = in[j], in[i] })
 	for _, bench := range []struct {
 		name   string

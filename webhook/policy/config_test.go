@@ -14,23 +14,34 @@ import (
 // All mistakes are reported together, with the field, the value and what is valid.
 func TestInvalidSettingsAreReported(t *testing.T) {
 	valid := func() policy.Config {
+		rewrite := policy.Rule{
+			Match: policy.Match{
+				Kinds:       []string{"Ingress"},
+				Hosts:       []string{"*.Example.org.", "*"},
+				TargetCIDRs: []string{"10.0.0.0/8", "10.0.0.1", "fd00::/8"},
+				Labels:      map[string]string{"a": "*"},
+			},
+			Action: policy.Rewrite, Target: "hub", TTL: time.Minute,
+		}
 		return policy.Config{
-			Views: []policy.View{{Name: "public", Zones: []string{"example.org"}, Rules: []policy.Rule{
-				{Match: policy.Match{Kinds: []string{"Ingress"}, Hosts: []string{"*.Example.org.", "*"},
-					TargetCIDRs: []string{"10.0.0.0/8", "10.0.0.1", "fd00::/8"},
-					Labels:      map[string]string{"a": "*"}}, Action: policy.Rewrite, Target: "hub", TTL: time.Minute},
-				{Action: policy.Keep}}}},
-			Targets: map[string]policy.Target{"hub": {Static: []string{"203.0.113.10", "2001:db8::10"}},
-				"name": {Static: []string{"hub.example.net."}}},
+			Views: []policy.View{{Name: "public", Zones: []string{"example.org"}, Rules: []policy.Rule{rewrite, {Action: policy.Keep}}}},
+			Targets: map[string]policy.Target{
+				"hub":  {Static: []string{"203.0.113.10", "2001:db8::10"}},
+				"name": {Static: []string{"hub.example.net."}},
+			},
 		}
 	}
+
 	if _, err := policy.New(valid()); err != nil {
 		t.Fatal(err)
 	}
-	view := func(f func(*policy.View)) func(*policy.Config) { return func(c *policy.Config) { f(&c.Views[0]) } }
+	view := func(f func(*policy.View)) func(*policy.Config) {
+		return func(c *policy.Config) { f(&c.Views[0]) }
+	}
 	match := func(f func(*policy.Match)) func(*policy.Config) {
 		return func(c *policy.Config) { f(&c.Views[0].Rules[0].Match) }
 	}
+
 	for _, tt := range []struct {
 		field, value string
 		spoil        func(*policy.Config)
@@ -54,7 +65,8 @@ func TestInvalidSettingsAreReported(t *testing.T) {
 		{"views[0].rules[0].match.kinds[0]", "", match(func(m *policy.Match) { m.Kinds[0] = "" })},
 		{"views[0].rules[0].match.namespaces[0]", "a b", match(func(m *policy.Match) { m.Namespaces = []string{"a b"} })},
 		{"views[0].rules[0].match.gatewayClasses", "istio", match(func(m *policy.Match) {
-			m.IngressClasses, m.GatewayClasses = []string{"nginx"}, []string{"istio"}
+			m.IngressClasses = []string{"nginx"}
+			m.GatewayClasses = []string{"istio"}
 		})},
 		{"views[0].rules[0].match.hosts[0]", "a..b", match(func(m *policy.Match) { m.Hosts[0] = "a..b" })},
 		{"views[0].rules[0].match.hosts[0]", ".example.org", match(func(m *policy.Match) { m.Hosts[0] = ".example.org" })},
@@ -91,13 +103,15 @@ func TestInvalidSettingsAreReported(t *testing.T) {
 			tt.spoil(&c)
 			_, err := policy.New(c)
 			got := mistakes(err)
-			if !slices.ContainsFunc(got, func(e *setting.Error) bool {
+			isWanted := func(e *setting.Error) bool {
 				return e.Field == tt.field && strings.HasPrefix(e.Value, tt.value) && e.Want != ""
-			}) {
+			}
+			if !slices.ContainsFunc(got, isWanted) {
 				t.Errorf("mistakes %v, want one about %s %q", got, tt.field, tt.value)
 			}
 		})
 	}
+
 	several := valid()
 	several.Views[0].Name, several.Views[0].Zones[0], several.Views[0].Rules[0].Target = "", "", ""
 	if got := mistakes(several.Validate()); len(got) != 3 {

@@ -119,7 +119,9 @@ func TestARevertIsAcceptedAndASynchronizationChangesNothing(t *testing.T) {
 	rules := rapid.Map(rapid.SliceOfNDistinct(match, 0, 3, rapid.ID), func(all []string) string { return strings.Join(all, ",") })
 	rapid.Check(t, func(t *rapid.T) {
 		all := rapid.SliceOfN(rules, 1, 4).Draw(t, "configurations")
-		if once, twice := problemsAfter(t, all...), problemsAfter(t, append(all, all[len(all)-1])...); once != twice {
+		once := problemsAfter(t, all...)
+		twice := problemsAfter(t, append(all, all[len(all)-1])...)
+		if once != twice {
 			t.Errorf("the problems are %q, and then %q", once, twice)
 		}
 		if got := problemsAfter(t, append(all, all[0])...); got != "" {

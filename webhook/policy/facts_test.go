@@ -37,7 +37,8 @@ func (c *cluster) deny(kind, why string) *cluster {
 func (c *cluster) ByHost(host string) (out []*claim.Claim) {
 	for _, cl := range c.claims {
 		for _, h := range cl.Hosts {
-			if h == host || strings.HasPrefix(h, "*.") && strings.HasSuffix(host, h[1:]) {
+			isCoveringWildcard := strings.HasPrefix(h, "*.") && strings.HasSuffix(host, h[1:])
+			if h == host || isCoveringWildcard {
 				out = append(out, cl)
 				break
 			}
@@ -115,7 +116,8 @@ func eps(e ...*endpoint.Endpoint) []*endpoint.Endpoint { return e }
 func records(all ...*endpoint.Endpoint) func(string, string) []*endpoint.Endpoint {
 	return func(view, name string) (out []*endpoint.Endpoint) {
 		for _, e := range all {
-			if e.DNSName == name && (e.SetIdentifier == "" || e.SetIdentifier == view || strings.HasPrefix(e.SetIdentifier, view+"/")) {
+			isInView := e.SetIdentifier == "" || e.SetIdentifier == view || strings.HasPrefix(e.SetIdentifier, view+"/")
+			if e.DNSName == name && isInView {
 				out = append(out, e)
 			}
 		}

@@ -80,7 +80,9 @@ func FuzzEndpoint(f *testing.F) {
 		found := false
 		seen := map[endpoint.EndpointKey]bool{}
 		for _, e := range r.Endpoints {
-			found = found || e.DNSName == good.DNSName && e.SetIdentifier == "internal"
+			if e.DNSName == good.DNSName && e.SetIdentifier == "internal" {
+				found = true
+			}
 			if seen[e.Key()] {
 				t.Errorf("%v is there twice", e)
 			}

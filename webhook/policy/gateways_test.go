@@ -11,7 +11,8 @@ import (
 // routeOn returns an HTTPRoute on the Gateways external and internal, which have these addresses.
 func routeOn(external, internal string) *claim.Claim {
 	return object("httproute/a/www", wwwHost, func(c *claim.Claim) {
-		c.Targets, c.GatewayClasses = strings.Fields(internal+" "+external), []string{"inside", "outside"}
+		c.Targets = strings.Fields(internal + " " + external)
+		c.GatewayClasses = []string{"inside", "outside"}
 		c.Gateways = []claim.Gateway{
 			{Namespace: "network", Name: "external", Class: "outside", Targets: strings.Fields(external)},
 			{Namespace: "network", Name: "internal", Class: "inside", Targets: strings.Fields(internal)},
@@ -28,7 +29,8 @@ func TestInvalidGatewaysAreRejected(t *testing.T) {
 		"external": "or */external", "a/b,c/d": "must be one Gateway", "!a/b": "must be one Gateway", "a/": "must be one Gateway",
 		"a/b/c/d": "must be one Gateway", "a/b:https": "NAMESPACE/NAME/LISTENER", "": "must be one Gateway",
 	} {
-		found := mistakes(oneView(policy.Rule{Match: policy.Match{Gateways: []string{"*", value}}, Action: policy.Drop}).Validate())
+		config := oneView(policy.Rule{Match: policy.Match{Gateways: []string{"*", value}}, Action: policy.Drop})
+		found := mistakes(config.Validate())
 		if len(found) != 1 || found[0].Field != "views[0].rules[0].match.gateways[1]" || !strings.Contains(found[0].Want, want) {
 			t.Errorf("%q: %v, want %q", value, found, want)
 		}
@@ -45,7 +47,8 @@ func TestAGatewayWithoutAnAddressIsNotReplacedByAnother(t *testing.T) {
 	for _, c := range []policy.Config{oneView(keepExternal()), oneView(byClass), only("public")} {
 		facts := policy.Facts{Claims: objects(routeOn("", "10.0.0.1"))}
 		r := adjust(t, c, facts, ep("www.example.org A 10.0.0.1", from("httproute/a/www")))
-		if d := r.Decisions[0]; len(r.Endpoints) > 0 || d.Action != policy.Hold || !strings.Contains(d.Detail.Reason, "network/external") {
+		d := r.Decisions[0]
+		if len(r.Endpoints) > 0 || d.Action != policy.Hold || !strings.Contains(d.Detail.Reason, "network/external") {
 			t.Errorf("%v publishes %v", d, r.Endpoints)
 		}
 	}
@@ -61,7 +64,9 @@ func TestARouteWithUnknownGatewaysIsHeld(t *testing.T) {
 
 func TestKeepIPv6OfTheMatchingGateway(t *testing.T) {
 	rule := keepExternal()
-	rule.Action, rule.Target, rule.KeepIPv6 = policy.Rewrite, "hub", true
+	rule.Action = policy.Rewrite
+	rule.Target = "hub"
+	rule.KeepIPv6 = true
 	facts := policy.Facts{Claims: objects(routeOn("2001:db8::2", "2001:db8::1"))}
 	r := adjust(t, oneView(rule), facts, ep("www.example.org AAAA 2001:db8::1 2001:db8::2", from("httproute/a/www")))
 	same(t, r.Endpoints,
@@ -98,7 +103,8 @@ func TestOnlyAGatewayThatMayServeTheHostHoldsIt(t *testing.T) {
 		"it has no listener for the host": {claim.Gateway{Name: "second", Class: "inside"}, policy.Keep},
 	} {
 		route := routeOn("198.51.100.1", "")
-		route.Gateways, route.Parents = route.Gateways[:1], []claim.Gateway{route.Gateways[0], tt.second}
+		route.Parents = []claim.Gateway{route.Gateways[0], tt.second}
+		route.Gateways = route.Gateways[:1]
 		r := adjust(t, c, policy.Facts{Claims: objects(route), Published: records()}, ep(wwwHost+" A 198.51.100.1", from("httproute/a/www")))
 		if r.Decisions[0].Action != tt.want {
 			t.Errorf("%s: %v, want %s", name, r.Decisions[0], tt.want)

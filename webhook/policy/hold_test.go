@@ -22,14 +22,17 @@ func gatewayRule() policy.Config {
 func TestNameIsHeldIfInformationIsMissing(t *testing.T) {
 	unknown := func(c *claim.Claim) { c.Unknown = "gateway infra/public: forbidden" }
 	partly := func(c *claim.Claim) {
-		c.Unknown, c.GatewayClasses = "gateway infra/public: forbidden", []string{"internal"}
+		c.Unknown = "gateway infra/public: forbidden"
+		c.GatewayClasses = []string{"internal"}
 	}
+
 	published := records(
 		ep("www.example.org A 198.51.100.9", ttl(77)), ep("www.example.org TXT other"), ep("www.example.org AAAA 2001:db8::9"))
 	held := eps(
 		ep("www.example.org A 198.51.100.9", ttl(77), from("httproute/a/x")), ep("www.example.org AAAA 2001:db8::9", from("httproute/a/x")))
 	in := ep("www.example.org A 10.0.0.1", from("httproute/a/x"))
 	rewritten := eps(ep("www.example.org A 203.0.113.10", from("httproute/a/x")))
+
 	for _, tt := range []struct {
 		name   string
 		config policy.Config
@@ -37,30 +40,71 @@ func TestNameIsHeldIfInformationIsMissing(t *testing.T) {
 		want   []*endpoint.Endpoint
 		reason string // part of the reason; empty: not held
 	}{
-		{"a class that cannot be read", gatewayRule(), objects(object("httproute/a/x", "www.example.org", unknown)), held,
-			"infra/public: forbidden"},
-		{"a class that no rule needs", hubAndSpoke(), objects(object("httproute/a/x", "www.example.org", unknown)), rewritten, ""},
-		{"a class that matches whatever the other is", gatewayRule(), objects(object("httproute/a/x", "www.example.org", partly)),
-			eps(in), ""},
-		{"a kind that cannot be watched", gatewayRule(), objects().deny("httproute", "httproutes: forbidden"), held, "httproutes: forbidden"},
-		{"labels of a kind that cannot be watched", oneView(
-			policy.Rule{Match: policy.Match{Labels: map[string]string{"team": "shop"}}, Action: policy.Drop}),
-			objects().deny("httproute", "httproutes: forbidden"), held, "httproutes: forbidden"},
-		{"a rule by namespace", oneView(policy.Rule{Match: policy.Match{Namespaces: []string{"a"}}, Action: policy.Rewrite, Target: "hub"}),
-			objects().deny("httproute", "httproutes: forbidden"), rewritten, ""},
-		{"an object that is not there, or not yet", hubAndSpoke(), objects(object("httproute/b/y", "other.example.org", partly)), held,
-			"httproute/a/x does not exist"},
-		{"a kind that is not watched", gatewayRule(), objects(), rewritten, ""},
-		{"another claim decides anyway", gatewayRule(), objects(object("httproute/a/x", "www.example.org", unknown),
-			ingress("b/y", "nginx", "www.example.org", "10.0.0.2")), rewritten, ""},
+		{
+			name:   "a class that cannot be read",
+			config: gatewayRule(),
+			claims: objects(object("httproute/a/x", "www.example.org", unknown)),
+			want:   held,
+			reason: "infra/public: forbidden",
+		},
+		{
+			name:   "a class that no rule needs",
+			config: hubAndSpoke(),
+			claims: objects(object("httproute/a/x", "www.example.org", unknown)),
+			want:   rewritten,
+		},
+		{
+			name:   "a class that matches whatever the other is",
+			config: gatewayRule(),
+			claims: objects(object("httproute/a/x", "www.example.org", partly)),
+			want:   eps(in),
+		},
+		{
+			name:   "a kind that cannot be watched",
+			config: gatewayRule(),
+			claims: objects().deny("httproute", "httproutes: forbidden"),
+			want:   held,
+			reason: "httproutes: forbidden",
+		},
+		{
+			name: "labels of a kind that cannot be watched",
+			config: oneView(
+				policy.Rule{Match: policy.Match{Labels: map[string]string{"team": "shop"}}, Action: policy.Drop}),
+			claims: objects().deny("httproute", "httproutes: forbidden"),
+			want:   held,
+			reason: "httproutes: forbidden",
+		},
+		{
+			name:   "a rule by namespace",
+			config: oneView(policy.Rule{Match: policy.Match{Namespaces: []string{"a"}}, Action: policy.Rewrite, Target: "hub"}),
+			claims: objects().deny("httproute", "httproutes: forbidden"),
+			want:   rewritten,
+		},
+		{
+			name:   "an object that is not there, or not yet",
+			config: hubAndSpoke(),
+			claims: objects(object("httproute/b/y", "other.example.org", partly)),
+			want:   held,
+			reason: "httproute/a/x does not exist",
+		},
+		{name: "a kind that is not watched", config: gatewayRule(), claims: objects(), want: rewritten},
+		{
+			name:   "another claim decides anyway",
+			config: gatewayRule(),
+			claims: objects(object("httproute/a/x", "www.example.org", unknown),
+				ingress("b/y", "nginx", "www.example.org", "10.0.0.2")),
+			want: rewritten,
+		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			r := adjust(t, tt.config, policy.Facts{Claims: tt.claims, Published: published}, in, ep("free.example.org TXT x"))
 			same(t, r.Endpoints, append(eps(ep("free.example.org TXT x")), tt.want...))
-			switch d := r.Decisions[1]; {
+			d := r.Decisions[1]
+			isHeldForReason := d.Action == policy.Hold && strings.Contains(d.String(), tt.reason)
+			switch {
 			case tt.reason == "" && d.Action == policy.Hold:
 				t.Errorf("%v, want a decision", d)
-			case tt.reason != "" && (d.Action != policy.Hold || !strings.Contains(d.String(), tt.reason)):
+			case tt.reason != "" && !isHeldForReason:
 				t.Errorf("%v, want held because of %q", d, tt.reason)
 			}
 
@@ -71,7 +115,8 @@ func TestNameIsHeldIfInformationIsMissing(t *testing.T) {
 
 			_, err := compiled(t, tt.config).Adjust(eps(in), policy.Facts{Claims: tt.claims})
 			var unpublished *policy.UnpublishedError
-			if tt.reason != "" && (!errors.As(err, &unpublished) || unpublished.Host != "www.example.org" || unpublished.View != "public") {
+			namesHostAndView := errors.As(err, &unpublished) && unpublished.Host == "www.example.org" && unpublished.View == "public"
+			if tt.reason != "" && !namesHostAndView {
 				t.Errorf("error %v when it is not known what is published, want an *UnpublishedError", err)
 			}
 			if tt.reason == "" && err != nil {
@@ -112,6 +157,7 @@ func TestInvalidEndpointsAreHeld(t *testing.T) {
 	)
 	r := adjust(t, oneView(), published, in...)
 	same(t, r.Endpoints, eps(ep("bad.example.org A 198.51.100.9"), ep("good.example.org A 10.0.0.2")))
+
 	held := 0
 	for _, d := range r.Decisions {
 		if d.Action == policy.Hold && d.Detail != nil && d.Detail.Reason != "" {
@@ -129,7 +175,8 @@ func TestInvalidEndpointsAreHeld(t *testing.T) {
 // read. Its record is kept, although the dropped object has the same address.
 func TestAnAddressOfADroppedAndAKeptObjectIsKept(t *testing.T) {
 	c := oneView(policy.Rule{Match: policy.Match{Namespaces: []string{"canary"}}, Action: policy.Drop}, policy.Rule{Action: policy.Keep})
-	canary, prod := ingress("canary/front", "nginx", shop, "203.0.113.5"), ingress("prod/front", "nginx", shop)
+	canary := ingress("canary/front", "nginx", shop, "203.0.113.5")
+	prod := ingress("prod/front", "nginx", shop)
 	prod.Unknown = "forbidden"
 	facts := policy.Facts{Claims: objects(canary, prod), Published: records(ep(shop + " A 203.0.113.5"))}
 	for published, want := range map[*claim.Claim]int{prod: 1, canary: 0} {

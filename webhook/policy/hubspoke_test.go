@@ -25,6 +25,7 @@ func TestHubAndSpoke(t *testing.T) {
 		ep("shop.example.org A 203.0.113.10", from("ingress/shop/front")),
 		ep("www.example.net A 10.0.0.3", from("ingress/ops/elsewhere")),
 	))
+
 	want := []string{
 		"public grafana.example.org: keep by rule 1 (internal) for ingress/ops/grafana",
 		"public shop.example.org: rewrite to hub by rule 2 (the rest) for ingress/shop/front",
@@ -32,6 +33,7 @@ func TestHubAndSpoke(t *testing.T) {
 	if len(r.Decisions) != len(want) {
 		t.Fatalf("%d decisions, want %d: %v", len(r.Decisions), len(want), r.Decisions)
 	}
+
 	for i := range want {
 		if got := r.Decisions[i].String(); got != want[i] {
 			t.Errorf("decision %d: %q, want %q", i, got, want[i])
@@ -46,6 +48,7 @@ func TestSharedHost(t *testing.T) {
 	merged := "www.example.org A 10.0.0.1 10.0.0.2"
 	drop := policy.Rule{Match: policy.Match{IngressClasses: []string{"nginx-internal"}}, Action: policy.Drop}
 	keep := policy.Rule{Match: policy.Match{IngressClasses: []string{"nginx"}}, Action: policy.Keep}
+
 	for _, tt := range []struct {
 		name   string
 		config policy.Config

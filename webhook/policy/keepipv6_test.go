@@ -14,7 +14,8 @@ func TestKeepIPv6(t *testing.T) {
 	)
 	config.Targets = map[string]policy.Target{"hub": {Static: []string{"203.0.113.10", "2001:db8::10"}}}
 	for address, want := range map[string]string{own: "AAAA " + own, "fd00::1": hub6, "fe80::1": hub6} {
-		c, dropped := ingress("a/www", "nginx", wwwHost, "10.0.0.1", address), ingress("b/www", "internal", wwwHost, other)
+		c := ingress("a/www", "nginx", wwwHost, "10.0.0.1", address)
+		dropped := ingress("b/www", "internal", wwwHost, other)
 		v6 := ep("www.example.org AAAA "+address, from("ingress/a/www"))
 		v6.Targets = append(v6.Targets, other)
 		r := adjust(t, config, policy.Facts{Claims: objects(c, dropped)}, ep("www.example.org A 10.0.0.1", from("ingress/a/www")), v6)

@@ -73,6 +73,7 @@ func drawScenario(t *rapid.T) scenario {
 		}
 		w.config.Views = append(w.config.Views, policy.View{Name: fmt.Sprint("v", i), Zones: zones, TTL: 300e9, Rules: drawRules(t)})
 	}
+
 	var claims []*claim.Claim
 	for i := range rapid.IntRange(0, 7).Draw(t, "claims") {
 		c := &claim.Claim{
@@ -95,7 +96,9 @@ func drawScenario(t *rapid.T) scenario {
 		}
 		claims = append(claims, made(rapid.IntRange(0, 3).Draw(t, "age"), c))
 	}
+
 	w.claims = objects(claims...)
+
 	w.config.Names.Exclusive = rapid.Bool().Draw(t, "exclusive")
 	if rapid.Bool().Draw(t, "grants") {
 		w.config.Names.Allow = []policy.Grant{{Namespaces: []string{"n0", "n1"}, Hosts: []string{"*"}}}
@@ -117,28 +120,30 @@ func (w scenario) facts() policy.Facts {
 func (w scenario) endpoints(seed uint64) []*endpoint.Endpoint {
 	random := rand.New(rand.NewPCG(seed, 1))
 	type key struct{ host, typ string }
-	behind := map[key][]*claim.Claim{}
+	claimsOf := map[key][]*claim.Claim{}
 	targets := map[key][]string{}
 	for _, c := range w.claims.claims {
 		for _, h := range c.Hosts {
 			for _, t := range c.Targets {
 				k := key{h, endpoint.SuitableType(t)}
-				behind[k], targets[k] = append(behind[k], c), append(targets[k], t)
+				claimsOf[k], targets[k] = append(claimsOf[k], c), append(targets[k], t)
 			}
 			k := key{h, "MX"}
-			behind[k], targets[k] = append(behind[k], c), []string{"10.mx.example.org"}
+			claimsOf[k] = append(claimsOf[k], c)
+			targets[k] = []string{"10.mx.example.org"}
 		}
 	}
+
 	var out []*endpoint.Endpoint
 	keys := slices.SortedFunc(maps.Keys(targets), func(a, b key) int { return strings.Compare(a.host+a.typ, b.host+b.typ) })
 	for _, k := range keys {
 		if random.IntN(2) == 0 { // not merged, as before v0.21 and across sources
-			for i, c := range behind[k] {
+			for i, c := range claimsOf[k] {
 				out = append(out, of(c, k.host, k.typ, targets[k][min(i, len(targets[k])-1)]))
 			}
 			continue
 		}
-		c := behind[k][random.IntN(len(behind[k]))]
+		c := claimsOf[k][random.IntN(len(claimsOf[k]))]
 		out = append(out, of(c, k.host, k.typ, slices.Compact(slices.Sorted(slices.Values(targets[k])))...))
 	}
 	random.Shuffle(len(out), func(i, j int) { out[i], out[j] = out[j], out[i] })
@@ -162,7 +167,9 @@ func of(c *claim.Claim, host, typ string, targets ...string) *endpoint.Endpoint 
 func clones(in []*endpoint.Endpoint) (out []*endpoint.Endpoint) {
 	for _, e := range in {
 		c := *e
-		c.Targets, c.ProviderSpecific, c.Labels = slices.Clone(e.Targets), slices.Clone(e.ProviderSpecific), maps.Clone(e.Labels)
+		c.Targets = slices.Clone(e.Targets)
+		c.ProviderSpecific = slices.Clone(e.ProviderSpecific)
+		c.Labels = maps.Clone(e.Labels)
 		out = append(out, &c)
 	}
 	return out
@@ -246,6 +253,7 @@ func (w scenario) checkIsolation(t *rapid.T, in []*endpoint.Endpoint, r policy.R
 				alone.Views[i] = policy.View{Name: alone.Views[i].Name, Zones: []string{"unused.example"}}
 			}
 		}
+
 		p, err := policy.New(alone)
 		if err != nil {
 			t.Fatal(err)
@@ -262,6 +270,7 @@ func (w scenario) checkIsolation(t *rapid.T, in []*endpoint.Endpoint, r policy.R
 			}
 			return out
 		}
+
 		if d := diff(of(single.Endpoints), of(r.Endpoints)); d != "" {
 			t.Errorf("view %s depends on the others:\n%s", v.Name, d)
 		}
@@ -305,6 +314,7 @@ func TestRewritesHideAllOwnAddresses(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		in := w.endpoints(rapid.Uint64().Draw(t, "seed"))
 		r, err := p.Adjust(in, policy.Facts{Claims: w.claims, Published: records()})
 		if err != nil {

@@ -8,9 +8,16 @@ import (
 
 // The published record shows which rule the lost address has matched. Only a rewritten name is returned: the view keeps all others.
 func TestPublishedRecordSelectsTheRuleForALostAddress(t *testing.T) {
-	byAddress := func(cidr string, r policy.Rule) policy.Rule { r.Match.TargetCIDRs = []string{cidr}; return r }
-	keep, drop, toHub := policy.Rule{Action: policy.Keep}, policy.Rule{Action: policy.Drop}, policy.Rule{Action: policy.Rewrite, Target: "hub"}
+	byAddress := func(cidr string, r policy.Rule) policy.Rule {
+		r.Match.TargetCIDRs = []string{cidr}
+		return r
+	}
+
+	keep := policy.Rule{Action: policy.Keep}
+	drop := policy.Rule{Action: policy.Drop}
+	toHub := policy.Rule{Action: policy.Rewrite, Target: "hub"}
 	const hubAddress, own = "203.0.113.10", "198.51.100.1"
+
 	for name, c := range map[string]struct {
 		rules     []policy.Rule
 		published string
@@ -26,7 +33,8 @@ func TestPublishedRecordSelectsTheRuleForALostAddress(t *testing.T) {
 		lost := ingress("a/www", "nginx", shop)
 		lost.Pending = true
 		facts := policy.Facts{Claims: objects(lost), WithoutAddress: lost.Hosts, Published: records(ep(shop + " A " + c.published))}
-		r, got := adjust(t, oneView(c.rules...), facts), ""
+		r := adjust(t, oneView(c.rules...), facts)
+		got := ""
 		for _, e := range r.Endpoints {
 			got += e.Targets.String()
 		}

@@ -11,14 +11,17 @@ import (
 func TestMatch(t *testing.T) {
 	shop := func(c *claim.Claim) {
 		c.IngressClass, c.Targets = "nginx", []string{"10.1.2.3", "fd00::1"}
-		c.Labels, c.Annotations = map[string]string{"team": "shop"}, map[string]string{"tier": "front", "empty": ""}
+		c.Labels = map[string]string{"team": "shop"}
+		c.Annotations = map[string]string{"tier": "front", "empty": ""}
 	}
 	route := func(c *claim.Claim) {
-		c.GatewayClasses, c.Targets = []string{"istio", "public"}, []string{"lb.example.net"}
+		c.GatewayClasses = []string{"istio", "public"}
+		c.Targets = []string{"lb.example.net"}
 	}
-	ing, rt, dns := object("ingress/shop-eu/www", "www.shop.example.org", shop),
-		object("httproute/shop-us/www", "www.shop.example.org", route),
-		object("crd/shop-us/www", "www.shop.example.org", func(*claim.Claim) {})
+
+	ing := object("ingress/shop-eu/www", "www.shop.example.org", shop)
+	rt := object("httproute/shop-us/www", "www.shop.example.org", route)
+	dns := object("crd/shop-us/www", "www.shop.example.org", func(*claim.Claim) {})
 	for _, tt := range []struct {
 		name  string
 		match policy.Match

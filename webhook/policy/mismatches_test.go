@@ -20,7 +20,8 @@ func TestMismatchesNameTheField(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := strings.Join(p.Mismatches("public", shopAndWiki().ByHost(host)[0], host), "; "); got != want {
+		wiki := shopAndWiki().ByHost(host)[0]
+		if got := strings.Join(p.Mismatches("public", wiki, host), "; "); got != want {
 			t.Errorf("%s: got %q, want %q", matches, got, want)
 		}
 	}

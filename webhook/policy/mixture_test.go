@@ -41,41 +41,78 @@ func TestDropKeepsOtherSetIdentifiers(t *testing.T) {
 	with := func(annotation string, c *claim.Claim) *claim.Claim {
 		return annotated(c, newer+"set-identifier", annotation)
 	}
-	dropped, old := ep(shop+" A 10.0.0.1", from("ingress/a/int")), ep(shop+" A 198.51.100.9", from("ingress/b/pub"))
+	dropped := ep(shop+" A 10.0.0.1", from("ingress/a/int"))
+	old := ep(shop+" A 198.51.100.9", from("ingress/b/pub"))
+
 	for _, tt := range []struct {
 		name     string
 		kept     *claim.Claim
 		in, want []*endpoint.Endpoint
 	}{
-		{"an address", with("blue", ingress("b/pub", "nginx", shop, "10.0.0.2")),
-			eps(dropped, ep(shop+" A 10.0.0.2", id("blue"), from("ingress/b/pub"))),
-			eps(ep(shop+" A 10.0.0.2", id("blue"), from("ingress/b/pub")))},
-		{"a host name", object("crd/b/pub", shop, func(c *claim.Claim) { c.Targets, c.SetIDs = []string{"lb.example.net"}, []string{"blue"} }),
-			eps(dropped, ep(shop+" CNAME lb.example.net", id("blue"), from("crd/b/pub"))),
-			eps(ep(shop+" CNAME lb.example.net", id("blue"), from("crd/b/pub")))},
-		{"a host name that is looked up", with("blue", ingress("b/pub", "nginx", shop, "lb.example.net")),
-			eps(dropped, ep(shop+" A 10.0.0.9", id("blue"), from("ingress/b/pub"))),
-			eps(ep(shop+" A 10.0.0.9", id("blue"), from("ingress/b/pub")))},
-		{"addresses that are not known", with("blue", ingress("b/pub", "nginx", shop)),
-			eps(dropped, ep(shop+" A 10.0.0.9", id("blue"), from("ingress/b/pub"))),
-			eps(ep(shop+" A 10.0.0.9", id("blue"), from("ingress/b/pub")))},
-		{"one object with two set identifiers", object("crd/b/pub", shop,
-			func(c *claim.Claim) { c.Targets, c.SetIDs = []string{"10.0.0.2", "10.0.0.3"}, []string{"blue"} }),
-			eps(ep(shop+" A 10.0.0.1 10.0.0.3", from("crd/b/pub")), ep(shop+" A 10.0.0.2", id("blue"), from("crd/b/pub"))),
-			eps(ep(shop+" A 10.0.0.3", from("crd/b/pub")), ep(shop+" A 10.0.0.2", id("blue"), from("crd/b/pub")))},
-		{"only the label identifies the object", ingress("b/pub", "nginx", shop, "10.0.0.2"),
-			eps(ep(shop+" A 10.0.0.2", from("ingress/b/pub")), ep(shop+" A 10.0.0.7", id("blue"), from("ingress/a/int"))),
-			eps(ep(shop+" A 10.0.0.2", from("ingress/b/pub")))},
-		{"unknown addresses without a set identifier", ingress("b/pub", "nginx", shop), eps(dropped), eps(old)},
-		{"the same address", with("blue", ingress("b/pub", "nginx", shop, "10.0.0.1")),
-			eps(dropped, ep(shop+" A 10.0.0.1", id("blue"), from("ingress/b/pub"))),
-			eps(ep(shop+" A 10.0.0.1", id("blue"), from("ingress/b/pub")))},
-		{"unknown addresses with the same set identifier", with("blue", ingress("b/pub", "nginx", shop)),
-			eps(ep(shop+" A 10.0.0.1", id("blue"), from("ingress/a/int"))),
-			eps(ep(shop+" A 198.51.100.8", id("blue"), from("ingress/b/pub")))},
-		{"an address that external-dns has not seen yet", with("blue", ingress("b/pub", "nginx", shop, "10.0.0.3")),
-			eps(ep(shop+" A 10.0.0.1 10.0.0.2", id("blue"), from("ingress/a/int"))),
-			eps(ep(shop+" A 10.0.0.3", id("blue"), from("ingress/b/pub")))},
+		{
+			name: "an address",
+			kept: with("blue", ingress("b/pub", "nginx", shop, "10.0.0.2")),
+			in:   eps(dropped, ep(shop+" A 10.0.0.2", id("blue"), from("ingress/b/pub"))),
+			want: eps(ep(shop+" A 10.0.0.2", id("blue"), from("ingress/b/pub"))),
+		},
+		{
+			name: "a host name",
+			kept: object("crd/b/pub", shop, func(c *claim.Claim) { c.Targets, c.SetIDs = []string{"lb.example.net"}, []string{"blue"} }),
+			in:   eps(dropped, ep(shop+" CNAME lb.example.net", id("blue"), from("crd/b/pub"))),
+			want: eps(ep(shop+" CNAME lb.example.net", id("blue"), from("crd/b/pub"))),
+		},
+		{
+			name: "a host name that is looked up",
+			kept: with("blue", ingress("b/pub", "nginx", shop, "lb.example.net")),
+			in:   eps(dropped, ep(shop+" A 10.0.0.9", id("blue"), from("ingress/b/pub"))),
+			want: eps(ep(shop+" A 10.0.0.9", id("blue"), from("ingress/b/pub"))),
+		},
+		{
+			name: "addresses that are not known",
+			kept: with("blue", ingress("b/pub", "nginx", shop)),
+			in:   eps(dropped, ep(shop+" A 10.0.0.9", id("blue"), from("ingress/b/pub"))),
+			want: eps(ep(shop+" A 10.0.0.9", id("blue"), from("ingress/b/pub"))),
+		},
+		{
+			name: "one object with two set identifiers",
+			kept: object("crd/b/pub", shop,
+				func(c *claim.Claim) {
+					c.Targets = []string{"10.0.0.2", "10.0.0.3"}
+					c.SetIDs = []string{"blue"}
+				}),
+			in:   eps(ep(shop+" A 10.0.0.1 10.0.0.3", from("crd/b/pub")), ep(shop+" A 10.0.0.2", id("blue"), from("crd/b/pub"))),
+			want: eps(ep(shop+" A 10.0.0.3", from("crd/b/pub")), ep(shop+" A 10.0.0.2", id("blue"), from("crd/b/pub"))),
+		},
+		{
+			name: "only the label identifies the object",
+			kept: ingress("b/pub", "nginx", shop, "10.0.0.2"),
+			in:   eps(ep(shop+" A 10.0.0.2", from("ingress/b/pub")), ep(shop+" A 10.0.0.7", id("blue"), from("ingress/a/int"))),
+			want: eps(ep(shop+" A 10.0.0.2", from("ingress/b/pub"))),
+		},
+		{
+			name: "unknown addresses without a set identifier",
+			kept: ingress("b/pub", "nginx", shop),
+			in:   eps(dropped),
+			want: eps(old),
+		},
+		{
+			name: "the same address",
+			kept: with("blue", ingress("b/pub", "nginx", shop, "10.0.0.1")),
+			in:   eps(dropped, ep(shop+" A 10.0.0.1", id("blue"), from("ingress/b/pub"))),
+			want: eps(ep(shop+" A 10.0.0.1", id("blue"), from("ingress/b/pub"))),
+		},
+		{
+			name: "unknown addresses with the same set identifier",
+			kept: with("blue", ingress("b/pub", "nginx", shop)),
+			in:   eps(ep(shop+" A 10.0.0.1", id("blue"), from("ingress/a/int"))),
+			want: eps(ep(shop+" A 198.51.100.8", id("blue"), from("ingress/b/pub"))),
+		},
+		{
+			name: "an address that external-dns has not seen yet",
+			kept: with("blue", ingress("b/pub", "nginx", shop, "10.0.0.3")),
+			in:   eps(ep(shop+" A 10.0.0.1 10.0.0.2", id("blue"), from("ingress/a/int"))),
+			want: eps(ep(shop+" A 10.0.0.3", id("blue"), from("ingress/b/pub"))),
+		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			r := adjust(t, withoutInternal(), policy.Facts{
@@ -153,7 +190,8 @@ func TestSetIdentifierOfAnotherZonesView(t *testing.T) {
 // record.
 func TestATXTRecordAndAnAddressAreIndependent(t *testing.T) {
 	text := object("crd/ops/site-verification", "www.example.org", func(c *claim.Claim) { c.Beside = c.Hosts })
-	address, txt := ep("www.example.org A 10.0.0.1", from("ingress/a/int")), ep("www.example.org TXT x", from("crd/ops/site-verification"))
+	address := ep("www.example.org A 10.0.0.1", from("ingress/a/int"))
+	txt := ep("www.example.org TXT x", from("crd/ops/site-verification"))
 	dropText := oneView(policy.Rule{Match: policy.Match{Kinds: []string{"dnsendpoint"}}, Action: policy.Drop},
 		policy.Rule{Action: policy.Rewrite, Target: "hub"})
 	for name, claims := range map[string]claim.Facts{
@@ -217,8 +255,8 @@ func TestOnlyTheKindOfTheOldestObjectIsPublished(t *testing.T) {
 	ingresses := []*claim.Claim{at(1, ingress("a/old", "nginx", shop, "10.0.0.1")), at(3, ingress("a/other", "nginx", shop, "10.0.0.3"))}
 	r := adjust(t, oneView(), policy.Facts{Claims: objects(append(ingresses, route)...)}, in...)
 	same(t, r.Endpoints, eps(ep(shop+" A 10.0.0.1 10.0.0.3", from("ingress/a/old"))))
-	if d := r.Decisions[0]; d.Detail == nil || !strings.Contains(d.Detail.Conflict,
-		"the name has the address of ingress/a/old until that object is deleted, so those of httproute/a/new are not published") {
+	const conflict = "the name has the address of ingress/a/old until that object is deleted, so those of httproute/a/new are not published"
+	if d := r.Decisions[0]; d.Detail == nil || !strings.Contains(d.Detail.Conflict, conflict) {
 		t.Errorf("%v, want a conflict that names both objects", d)
 	}
 	same(t, adjust(t, oneView(), policy.Facts{Claims: objects(route)}, in[1]).Endpoints, eps(ep(shop+" A 10.0.0.2", from("httproute/a/new"))))

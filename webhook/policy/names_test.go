@@ -49,9 +49,11 @@ func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
 	}
 	text := func(namespace string, minute int, others ...string) *claim.Claim {
 		return made(minute, object("crd/"+namespace+"/txt", shop, func(c *claim.Claim) {
-			c.Beside, c.Others = []string{shop}, map[string][]string{shop: others}
+			c.Beside = []string{shop}
+			c.Others = map[string][]string{shop: others}
 		}))
 	}
+
 	keep := oneView()
 	atHub := ep("www.example.org A 203.0.113.10", from(ours))
 	for _, tt := range []struct {
@@ -65,100 +67,239 @@ func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
 		message    string // in the decision
 		owner      string // the object of the existing records; by default, it is in a third namespace
 	}{
-		{"a foreign target override", exclusive(hubAndSpoke()), []*claim.Claim{a(), b(newer+"webhook-target", "198.51.100.66")}, nil, "",
-			eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from("ingress/team-b/www"))), eps(atHub),
-			"not allowed for ingress/team-b/www: www.example.org belongs to namespace team-a, by ingress/team-a/www", ""},
-		{"an older object adds the name", exclusive(keep), []*claim.Claim{made(9, ingress("team-a/www", "nginx", shop, "10.0.0.1")), b()},
-			nil, "",
-			eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from(ours))), eps(ep("www.example.org A 10.0.0.1", from(ours))),
-			"not allowed for ingress/team-b/www", "ingress/team-a/before"},
-		{"an empty list", allowing(keep, []policy.Grant{}...), []*claim.Claim{a()}, nil, "",
-			eps(ep("www.example.org A 10.0.0.1", from(ours))), nil, "namespace team-a is not allowed to publish", ""},
-		{"a foreign address", exclusive(keep), []*claim.Claim{a(), b()}, nil, "",
-			eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from(ours))), eps(ep("www.example.org A 10.0.0.1", from(ours))),
-			"not allowed for ingress/team-b/www", ""},
-		{"without restrictions", keep, []*claim.Claim{a(), b()}, nil, "",
-			eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from(ours))), eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from(ours))), "", ""},
-		{"the older one has no address yet", exclusive(hubAndSpoke()), []*claim.Claim{made(1, ingress("team-a/www", "nginx", shop)), b()}, nil,
-			"",
-			eps(ep("www.example.org A 10.0.0.2", from("ingress/team-b/www"))), eps(atHub), "not allowed for ingress/team-b/www", ""},
-		{"two objects of one namespace", exclusive(keep), []*claim.Claim{a(), made(3, ingress("team-a/www2", "nginx", shop, "10.0.0.3"))}, nil,
-			"",
-			eps(ep("www.example.org A 10.0.0.1 10.0.0.3", from(ours))), eps(ep("www.example.org A 10.0.0.1 10.0.0.3", from(ours))), "", ""},
-		{"the same age", exclusive(keep), []*claim.Claim{made(1, ingress("team-b/www", "nginx", shop, "10.0.0.2")), a()}, nil, "",
-			eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from(ours))), eps(ep("www.example.org A 10.0.0.1", from(ours))),
-			"not allowed for ingress/team-b/www", ""},
-		{"an object of unknown age", exclusive(keep), []*claim.Claim{a(), ingress("team-b/www", "nginx", shop, "10.0.0.2")}, nil, "",
-			eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from(ours))), eps(ep("www.example.org A 198.51.100.9", from(ours))), "its age is unknown",
-			""},
-		{"shared by name", allowing(exclusive(keep), policy.Grant{Namespaces: []string{"team-a", "team-b"}, Hosts: []string{shop}, Shared: true}),
-			[]*claim.Claim{a(), b()}, nil, "",
-			eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from(ours))), eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from(ours))), "", ""},
-		{"a foreign TXT record", exclusive(keep), []*claim.Claim{a(), text("team-b", 2, "TXT stolen")}, nil, "",
-			eps(ep("www.example.org A 10.0.0.1", from(ours)), ep("www.example.org TXT stolen", from("crd/team-b/txt"))),
-			eps(ep("www.example.org A 10.0.0.1", from(ours))), "not allowed for crd/team-b/txt", ""},
-		{"own and foreign TXT values", exclusive(keep), []*claim.Claim{text("team-a", 1, "TXT ours"), text("team-b", 2, "TXT stolen")}, nil, "",
-			eps(ep("www.example.org TXT ours stolen", from("crd/team-b/txt"))), eps(ep("www.example.org TXT ours", from("crd/team-a/txt"))),
-			"not allowed for crd/team-b/txt", ""},
-		{"a TXT value of no object", exclusive(keep), []*claim.Claim{text("team-a", 1, "TXT ours"), text("team-b", 2, "TXT stolen")}, nil, "",
-			eps(ep("www.example.org TXT ours other", from("crd/team-b/txt"))), eps(ep("www.example.org TXT before", from("crd/team-a/txt"))),
-			"the owner of the values is unknown", ""},
-		{"an address beside our TXT record", exclusive(hubAndSpoke()), []*claim.Claim{text("team-a", 1, "TXT ours"), b()}, nil, "",
-			eps(ep("www.example.org A 10.0.0.2", from("ingress/team-b/www")), ep("www.example.org TXT ours", from("crd/team-a/txt"))),
-			eps(ep("www.example.org TXT ours", from("crd/team-a/txt"))), "not allowed for ingress/team-b/www", ""},
-		{"a foreign set identifier", exclusive(keep), []*claim.Claim{a(), b(newer+"set-identifier", "b")}, nil, "",
-			eps(ep("www.example.org A 10.0.0.1", from(ours)), ep("www.example.org A 10.0.0.2", id("b"), from("ingress/team-b/www"))),
-			eps(ep("www.example.org A 10.0.0.1", from(ours))), "not allowed for ingress/team-b/www", ""},
-
-		{"a name of its own", allowing(hubAndSpoke(), own("*.{{namespace}}.example.org", "www.example.org")...), []*claim.Claim{a()}, nil, "",
-			eps(ep("www.example.org A 10.0.0.1", from(ours))), eps(atHub), "", ""},
-		{"a new name without a grant", allowing(hubAndSpoke(), own("*.{{namespace}}.example.org")...),
-			[]*claim.Claim{made(1, ingress("team-a/new", "nginx", "new.example.org", "10.0.0.1"))}, nil, "",
-			eps(ep("new.example.org A 10.0.0.1", from("ingress/team-a/new"))), nil,
-			"drop, not allowed, for ingress/team-a/new; not allowed for ingress/team-a/new: " +
-				"namespace team-a is not allowed to publish new.example.org", ""},
-		{"its own records are kept", allowing(hubAndSpoke(), own("*.{{namespace}}.example.org")...), []*claim.Claim{a()}, nil, "",
-			eps(ep("www.example.org A 10.0.0.1", from(ours))), eps(ep("www.example.org A 198.51.100.9", from(ours))), "hold",
-			"ingress/team-a/before"},
-		{"foreign records are dropped", allowing(hubAndSpoke(), own("*.{{namespace}}.example.org")...), []*claim.Claim{a()}, nil, "",
-			eps(ep("www.example.org A 10.0.0.1", from(ours))), nil, "drop", "ingress/team-b/www"},
-		{"a TXT record beside a foreign address", exclusive(keep), []*claim.Claim{text("team-a", 1, "TXT ours"), b()}, nil, "",
-			eps(ep("www.example.org A 10.0.0.2", from("ingress/team-b/www")), ep("www.example.org TXT ours", from("crd/team-a/txt"))),
-			eps(ep("www.example.org A 10.0.0.2", from("ingress/team-b/www")), ep("www.example.org TXT before", from("crd/team-a/txt"))),
-			"not allowed for crd/team-a/txt", "ingress/team-b/www; TXT for crd/team-a/txt"},
-		{"addresses that are looked up", exclusive(keep), []*claim.Claim{made(1, ingress("team-a/www", "nginx", shop, "lb.example.net")), b()},
-			nil, "",
-			eps(ep("www.example.org A 10.0.0.2 10.0.0.9", from(ours))), eps(ep("www.example.org A 10.0.0.9", from(ours))),
-			"not allowed for ingress/team-b/www", ""},
-		{"a foreign object whose addresses are not known", exclusive(keep),
-			[]*claim.Claim{made(1, ingress("team-a/www", "nginx", shop)), made(2, object("service/team-b/pods", shop, func(*claim.Claim) {}))}, nil,
-			"",
-			eps(ep("www.example.org A 10.0.0.66", from("service/team-b/pods"))), eps(ep("www.example.org A 198.51.100.9", from(ours))),
-			"not allowed for service/team-b/pods", ""},
-		{"a foreign object with our set identifier", exclusive(keep), []*claim.Claim{
-			made(1, object("crd/team-a/blue", shop, func(c *claim.Claim) { c.Targets, c.SetIDs = []string{"10.0.0.1"}, []string{"blue"} })),
-			made(2, object("crd/team-b/blue", shop, func(c *claim.Claim) { c.Targets, c.SetIDs = []string{"10.0.0.2"}, []string{"blue"} }))}, nil,
-			"",
-			eps(ep("www.example.org A 10.0.0.1 10.0.0.2", id("blue"), from("crd/team-b/blue"))),
-			eps(ep("www.example.org A 10.0.0.1", id("blue"), from("crd/team-a/blue"))), "not allowed for crd/team-b/blue", ""},
-		{"a grant outranks age", allowing(exclusive(hubAndSpoke()), policy.Grant{Namespaces: []string{"team-a"}, Hosts: []string{"*"}}),
-			[]*claim.Claim{made(9, ingress("team-a/www", "nginx", shop, "10.0.0.1")), b()}, nil, "",
-			eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from(ours))), eps(atHub), "namespace team-b is not allowed to publish", ""},
-		{"by a namespace's label", allowing(hubAndSpoke(), policy.Grant{NamespaceLabels: map[string]string{"dns": "*"}, Hosts: []string{shop}}),
-			[]*claim.Claim{a()},
-			map[string]map[string]string{"team-a": {"dns": "yes"}}, "", eps(ep("www.example.org A 10.0.0.1", from(ours))), eps(atHub), "", ""},
-		{"a namespace without the label", allowing(hubAndSpoke(),
-			policy.Grant{NamespaceLabels: map[string]string{"dns": "yes"}, Hosts: []string{"*"}}),
-			[]*claim.Claim{made(1, ingress("team-a/new", "nginx", "new.example.org", "10.0.0.1"))},
-			map[string]map[string]string{"team-a": {"dns": "no"}}, "", eps(ep("new.example.org A 10.0.0.1", from("ingress/team-a/new"))), nil,
-			"is not allowed to publish", ""},
-		{"labels that are not known", allowing(hubAndSpoke(),
-			policy.Grant{NamespaceLabels: map[string]string{"dns": "yes"}, Hosts: []string{"*"}}), []*claim.Claim{a()},
-			nil, "", eps(ep("www.example.org A 10.0.0.1", from(ours))), eps(ep("www.example.org A 198.51.100.9", from(ours))),
-			"the labels of namespace team-a", ""},
-		{"objects that cannot be read", exclusive(keep), nil, nil, "ingresses are forbidden",
-			eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from(ours))), eps(ep("www.example.org A 198.51.100.9", from(ours))),
-			"other objects may request the name, too: ingresses are forbidden", ""},
+		{
+			name:    "a foreign target override",
+			config:  exclusive(hubAndSpoke()),
+			claims:  []*claim.Claim{a(), b(newer+"webhook-target", "198.51.100.66")},
+			in:      eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from("ingress/team-b/www"))),
+			want:    eps(atHub),
+			message: "not allowed for ingress/team-b/www: www.example.org belongs to namespace team-a, by ingress/team-a/www",
+		},
+		{
+			name:    "an older object adds the name",
+			config:  exclusive(keep),
+			claims:  []*claim.Claim{made(9, ingress("team-a/www", "nginx", shop, "10.0.0.1")), b()},
+			in:      eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from(ours))),
+			want:    eps(ep("www.example.org A 10.0.0.1", from(ours))),
+			message: "not allowed for ingress/team-b/www",
+			owner:   "ingress/team-a/before",
+		},
+		{
+			name:    "an empty list",
+			config:  allowing(keep, []policy.Grant{}...),
+			claims:  []*claim.Claim{a()},
+			in:      eps(ep("www.example.org A 10.0.0.1", from(ours))),
+			want:    nil,
+			message: "namespace team-a is not allowed to publish",
+		},
+		{
+			name:    "a foreign address",
+			config:  exclusive(keep),
+			claims:  []*claim.Claim{a(), b()},
+			in:      eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from(ours))),
+			want:    eps(ep("www.example.org A 10.0.0.1", from(ours))),
+			message: "not allowed for ingress/team-b/www",
+		},
+		{
+			name:   "without restrictions",
+			config: keep,
+			claims: []*claim.Claim{a(), b()},
+			in:     eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from(ours))),
+			want:   eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from(ours))),
+		},
+		{
+			name:    "the older one has no address yet",
+			config:  exclusive(hubAndSpoke()),
+			claims:  []*claim.Claim{made(1, ingress("team-a/www", "nginx", shop)), b()},
+			in:      eps(ep("www.example.org A 10.0.0.2", from("ingress/team-b/www"))),
+			want:    eps(atHub),
+			message: "not allowed for ingress/team-b/www",
+		},
+		{
+			name:   "two objects of one namespace",
+			config: exclusive(keep),
+			claims: []*claim.Claim{a(), made(3, ingress("team-a/www2", "nginx", shop, "10.0.0.3"))},
+			in:     eps(ep("www.example.org A 10.0.0.1 10.0.0.3", from(ours))),
+			want:   eps(ep("www.example.org A 10.0.0.1 10.0.0.3", from(ours))),
+		},
+		{
+			name:    "the same age",
+			config:  exclusive(keep),
+			claims:  []*claim.Claim{made(1, ingress("team-b/www", "nginx", shop, "10.0.0.2")), a()},
+			in:      eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from(ours))),
+			want:    eps(ep("www.example.org A 10.0.0.1", from(ours))),
+			message: "not allowed for ingress/team-b/www",
+		},
+		{
+			name:    "an object of unknown age",
+			config:  exclusive(keep),
+			claims:  []*claim.Claim{a(), ingress("team-b/www", "nginx", shop, "10.0.0.2")},
+			in:      eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from(ours))),
+			want:    eps(ep("www.example.org A 198.51.100.9", from(ours))),
+			message: "its age is unknown",
+		},
+		{
+			name:   "shared by name",
+			config: allowing(exclusive(keep), policy.Grant{Namespaces: []string{"team-a", "team-b"}, Hosts: []string{shop}, Shared: true}),
+			claims: []*claim.Claim{a(), b()},
+			in:     eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from(ours))),
+			want:   eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from(ours))),
+		},
+		{
+			name:    "a foreign TXT record",
+			config:  exclusive(keep),
+			claims:  []*claim.Claim{a(), text("team-b", 2, "TXT stolen")},
+			in:      eps(ep("www.example.org A 10.0.0.1", from(ours)), ep("www.example.org TXT stolen", from("crd/team-b/txt"))),
+			want:    eps(ep("www.example.org A 10.0.0.1", from(ours))),
+			message: "not allowed for crd/team-b/txt",
+		},
+		{
+			name:    "own and foreign TXT values",
+			config:  exclusive(keep),
+			claims:  []*claim.Claim{text("team-a", 1, "TXT ours"), text("team-b", 2, "TXT stolen")},
+			in:      eps(ep("www.example.org TXT ours stolen", from("crd/team-b/txt"))),
+			want:    eps(ep("www.example.org TXT ours", from("crd/team-a/txt"))),
+			message: "not allowed for crd/team-b/txt",
+		},
+		{
+			name:    "a TXT value of no object",
+			config:  exclusive(keep),
+			claims:  []*claim.Claim{text("team-a", 1, "TXT ours"), text("team-b", 2, "TXT stolen")},
+			in:      eps(ep("www.example.org TXT ours other", from("crd/team-b/txt"))),
+			want:    eps(ep("www.example.org TXT before", from("crd/team-a/txt"))),
+			message: "the owner of the values is unknown",
+		},
+		{
+			name:    "an address beside our TXT record",
+			config:  exclusive(hubAndSpoke()),
+			claims:  []*claim.Claim{text("team-a", 1, "TXT ours"), b()},
+			in:      eps(ep("www.example.org A 10.0.0.2", from("ingress/team-b/www")), ep("www.example.org TXT ours", from("crd/team-a/txt"))),
+			want:    eps(ep("www.example.org TXT ours", from("crd/team-a/txt"))),
+			message: "not allowed for ingress/team-b/www",
+		},
+		{
+			name:    "a foreign set identifier",
+			config:  exclusive(keep),
+			claims:  []*claim.Claim{a(), b(newer+"set-identifier", "b")},
+			in:      eps(ep("www.example.org A 10.0.0.1", from(ours)), ep("www.example.org A 10.0.0.2", id("b"), from("ingress/team-b/www"))),
+			want:    eps(ep("www.example.org A 10.0.0.1", from(ours))),
+			message: "not allowed for ingress/team-b/www",
+		},
+		{
+			name:   "a name of its own",
+			config: allowing(hubAndSpoke(), own("*.{{namespace}}.example.org", "www.example.org")...),
+			claims: []*claim.Claim{a()},
+			in:     eps(ep("www.example.org A 10.0.0.1", from(ours))),
+			want:   eps(atHub),
+		},
+		{
+			name:   "a new name without a grant",
+			config: allowing(hubAndSpoke(), own("*.{{namespace}}.example.org")...),
+			claims: []*claim.Claim{made(1, ingress("team-a/new", "nginx", "new.example.org", "10.0.0.1"))},
+			in:     eps(ep("new.example.org A 10.0.0.1", from("ingress/team-a/new"))),
+			want:   nil,
+			message: "drop, not allowed, for ingress/team-a/new; not allowed for ingress/team-a/new: " +
+				"namespace team-a is not allowed to publish new.example.org",
+		},
+		{
+			name:    "its own records are kept",
+			config:  allowing(hubAndSpoke(), own("*.{{namespace}}.example.org")...),
+			claims:  []*claim.Claim{a()},
+			in:      eps(ep("www.example.org A 10.0.0.1", from(ours))),
+			want:    eps(ep("www.example.org A 198.51.100.9", from(ours))),
+			message: "hold",
+			owner:   "ingress/team-a/before",
+		},
+		{
+			name:    "foreign records are dropped",
+			config:  allowing(hubAndSpoke(), own("*.{{namespace}}.example.org")...),
+			claims:  []*claim.Claim{a()},
+			in:      eps(ep("www.example.org A 10.0.0.1", from(ours))),
+			want:    nil,
+			message: "drop",
+			owner:   "ingress/team-b/www",
+		},
+		{
+			name:    "a TXT record beside a foreign address",
+			config:  exclusive(keep),
+			claims:  []*claim.Claim{text("team-a", 1, "TXT ours"), b()},
+			in:      eps(ep("www.example.org A 10.0.0.2", from("ingress/team-b/www")), ep("www.example.org TXT ours", from("crd/team-a/txt"))),
+			want:    eps(ep("www.example.org A 10.0.0.2", from("ingress/team-b/www")), ep("www.example.org TXT before", from("crd/team-a/txt"))),
+			message: "not allowed for crd/team-a/txt",
+			owner:   "ingress/team-b/www; TXT for crd/team-a/txt",
+		},
+		{
+			name:    "addresses that are looked up",
+			config:  exclusive(keep),
+			claims:  []*claim.Claim{made(1, ingress("team-a/www", "nginx", shop, "lb.example.net")), b()},
+			in:      eps(ep("www.example.org A 10.0.0.2 10.0.0.9", from(ours))),
+			want:    eps(ep("www.example.org A 10.0.0.9", from(ours))),
+			message: "not allowed for ingress/team-b/www",
+		},
+		{
+			name:   "a foreign object whose addresses are not known",
+			config: exclusive(keep),
+			claims: []*claim.Claim{
+				made(1, ingress("team-a/www", "nginx", shop)),
+				made(2, object("service/team-b/pods", shop, func(*claim.Claim) {})),
+			},
+			in:      eps(ep("www.example.org A 10.0.0.66", from("service/team-b/pods"))),
+			want:    eps(ep("www.example.org A 198.51.100.9", from(ours))),
+			message: "not allowed for service/team-b/pods",
+		},
+		{
+			name:   "a foreign object with our set identifier",
+			config: exclusive(keep),
+			claims: []*claim.Claim{
+				made(1, object("crd/team-a/blue", shop, func(c *claim.Claim) { c.Targets, c.SetIDs = []string{"10.0.0.1"}, []string{"blue"} })),
+				made(2, object("crd/team-b/blue", shop, func(c *claim.Claim) { c.Targets, c.SetIDs = []string{"10.0.0.2"}, []string{"blue"} }))},
+			in:      eps(ep("www.example.org A 10.0.0.1 10.0.0.2", id("blue"), from("crd/team-b/blue"))),
+			want:    eps(ep("www.example.org A 10.0.0.1", id("blue"), from("crd/team-a/blue"))),
+			message: "not allowed for crd/team-b/blue",
+		},
+		{
+			name:    "a grant outranks age",
+			config:  allowing(exclusive(hubAndSpoke()), policy.Grant{Namespaces: []string{"team-a"}, Hosts: []string{"*"}}),
+			claims:  []*claim.Claim{made(9, ingress("team-a/www", "nginx", shop, "10.0.0.1")), b()},
+			in:      eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from(ours))),
+			want:    eps(atHub),
+			message: "namespace team-b is not allowed to publish",
+		},
+		{
+			name:   "by a namespace's label",
+			config: allowing(hubAndSpoke(), policy.Grant{NamespaceLabels: map[string]string{"dns": "*"}, Hosts: []string{shop}}),
+			claims: []*claim.Claim{a()},
+			labels: map[string]map[string]string{"team-a": {"dns": "yes"}},
+			in:     eps(ep("www.example.org A 10.0.0.1", from(ours))),
+			want:   eps(atHub),
+		},
+		{
+			name: "a namespace without the label",
+			config: allowing(hubAndSpoke(),
+				policy.Grant{NamespaceLabels: map[string]string{"dns": "yes"}, Hosts: []string{"*"}}),
+			claims:  []*claim.Claim{made(1, ingress("team-a/new", "nginx", "new.example.org", "10.0.0.1"))},
+			labels:  map[string]map[string]string{"team-a": {"dns": "no"}},
+			in:      eps(ep("new.example.org A 10.0.0.1", from("ingress/team-a/new"))),
+			want:    nil,
+			message: "is not allowed to publish",
+		},
+		{
+			name: "labels that are not known",
+			config: allowing(hubAndSpoke(),
+				policy.Grant{NamespaceLabels: map[string]string{"dns": "yes"}, Hosts: []string{"*"}}),
+			claims:  []*claim.Claim{a()},
+			in:      eps(ep("www.example.org A 10.0.0.1", from(ours))),
+			want:    eps(ep("www.example.org A 198.51.100.9", from(ours))),
+			message: "the labels of namespace team-a",
+		},
+		{
+			name:       "objects that cannot be read",
+			config:     exclusive(keep),
+			unreadable: "ingresses are forbidden",
+			in:         eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from(ours))),
+			want:       eps(ep("www.example.org A 198.51.100.9", from(ours))),
+			message:    "other objects may request the name, too: ingresses are forbidden",
+		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			seen := objects(tt.claims...)
@@ -174,11 +315,16 @@ func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
 					address, _, _ := strings.Cut(tt.owner, "; ")
 					return cmp.Or(address, "ingress/gone/www"), true
 				},
-				NamespaceLabels: func(name string) (map[string]string, bool) { l, ok := tt.labels[name]; return l, ok },
+				NamespaceLabels: func(name string) (map[string]string, bool) {
+					l, ok := tt.labels[name]
+					return l, ok
+				},
 			}, tt.in...)
 			same(t, r.Endpoints, tt.want)
+
 			text := fmt.Sprint(r.Decisions)
-			if !strings.Contains(text, tt.message) || tt.message == "" && strings.Contains(text, "not allowed") {
+			hasUnwantedRefusal := tt.message == "" && strings.Contains(text, "not allowed")
+			if !strings.Contains(text, tt.message) || hasUnwantedRefusal {
 				t.Errorf("decided %s, want %q", text, tt.message)
 			}
 		})
@@ -201,6 +347,7 @@ func TestOtherNamespacesChangeNothing(t *testing.T) {
 				refused[d.Host] = append(refused[d.Host], r.Claim.Ref)
 			}
 		}
+
 		var staying []*claim.Claim
 		held := map[string]bool{}
 		for _, c := range w.claims.claims {
@@ -211,14 +358,16 @@ func TestOtherNamespacesChangeNothing(t *testing.T) {
 			}
 			staying = append(staying, &without)
 		}
+
 		alone := w
 		alone.config.Names = policy.Names{}
 		alone.claims = objects(staying...)
 		want := alone.adjusted(t, 1)
-		of := func(eps []*endpoint.Endpoint) []*endpoint.Endpoint {
+		ofRemainingHosts := func(eps []*endpoint.Endpoint) []*endpoint.Endpoint {
 			return slices.DeleteFunc(slices.Clone(eps), func(e *endpoint.Endpoint) bool { return !held[e.DNSName] })
 		}
-		if d := diff(of(got.Endpoints), of(want.Endpoints)); d != "" {
+
+		if d := diff(ofRemainingHosts(got.Endpoints), ofRemainingHosts(want.Endpoints)); d != "" {
 			t.Errorf("refused %v (-alone +with other namespaces):\n%s", refused, d)
 		}
 	})

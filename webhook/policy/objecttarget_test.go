@@ -15,10 +15,26 @@ func TestTargetThatFollowsAnObject(t *testing.T) {
 		want    []string
 		why     string
 	}{
-		{policy.ObjectAddresses{Values: []string{"10.9.0.1", "fd00::1"}}, []string{"A 10.9.0.1", "AAAA fd00::1"}, "rewrite to edge"},
-		{policy.ObjectAddresses{Values: []string{"lb.example.net"}}, []string{"CNAME lb.example.net"}, "rewrite to edge"},
-		{policy.ObjectAddresses{Values: []string{"10.9.0.1"}, Problem: "deleted"}, []string{"A 10.9.0.1"}, "keeps its last address: deleted"},
-		{policy.ObjectAddresses{Problem: "deleted"}, []string{"A 10.9.0.7"}, "held: the address of target edge is unknown: deleted"},
+		{
+			current: policy.ObjectAddresses{Values: []string{"10.9.0.1", "fd00::1"}},
+			want:    []string{"A 10.9.0.1", "AAAA fd00::1"},
+			why:     "rewrite to edge",
+		},
+		{
+			current: policy.ObjectAddresses{Values: []string{"lb.example.net"}},
+			want:    []string{"CNAME lb.example.net"},
+			why:     "rewrite to edge",
+		},
+		{
+			current: policy.ObjectAddresses{Values: []string{"10.9.0.1"}, Problem: "deleted"},
+			want:    []string{"A 10.9.0.1"},
+			why:     "keeps its last address: deleted",
+		},
+		{
+			current: policy.ObjectAddresses{Problem: "deleted"},
+			want:    []string{"A 10.9.0.7"},
+			why:     "held: the address of target edge is unknown: deleted",
+		},
 	} {
 		r := adjust(t, config, policy.Facts{
 			Claims: objects(www()), Published: records(ep("www.example.org A 10.9.0.7")),

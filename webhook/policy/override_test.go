@@ -96,33 +96,68 @@ func TestMisspellingsAreReported(t *testing.T) {
 		action      policy.Action
 		message     string
 	}{
-		{"an annotation", []string{"external-dns.alpha.kubernetes.io/webhook-traget", "hub"}, "nginx", classes, false, policy.Keep,
-			"webhook-traget: no such annotation is known; did you mean webhook-target?"},
-		{"one of another webhook", []string{"external-dns.alpha.kubernetes.io/webhook-proxied", "true"}, "nginx", classes, false, policy.Keep,
-			""},
-		{"a class", nil, "nginx-internl", classes, false, policy.Keep,
-			`class "nginx-internl": the cluster has no IngressClass of this name; did you mean nginx-internal?`},
-		{"a class with knownClasses", nil, "nginx-internl", classes, true, policy.Hold,
-			`class "nginx-internl": the cluster has no IngressClass of this name`},
-		{"no IngressClasses", nil, "haproxy", []string{}, true, policy.Keep, ""},
-		{"similar to a rule's class", nil, "nginx-internl", []string{}, false, policy.Keep, "did you mean nginx-internal?"},
-		{"a rule's class", nil, "nginx-internal", []string{"haproxy"}, true, policy.Drop, ""},
-		{"unreadable IngressClasses", nil, "haproxy", nil, true, policy.Hold, "the cluster's IngressClasses cannot be read"},
-		{"a class that is right", nil, "nginx-internal", classes, true, policy.Drop, ""},
+		{
+			name:        "an annotation",
+			annotations: []string{"external-dns.alpha.kubernetes.io/webhook-traget", "hub"},
+			class:       "nginx",
+			there:       classes,
+			action:      policy.Keep,
+			message:     "webhook-traget: no such annotation is known; did you mean webhook-target?",
+		},
+		{
+			name:        "one of another webhook",
+			annotations: []string{"external-dns.alpha.kubernetes.io/webhook-proxied", "true"},
+			class:       "nginx",
+			there:       classes,
+			action:      policy.Keep,
+		},
+		{
+			name:    "a class",
+			class:   "nginx-internl",
+			there:   classes,
+			action:  policy.Keep,
+			message: `class "nginx-internl": the cluster has no IngressClass of this name; did you mean nginx-internal?`,
+		},
+		{
+			name:    "a class with knownClasses",
+			class:   "nginx-internl",
+			there:   classes,
+			known:   true,
+			action:  policy.Hold,
+			message: `class "nginx-internl": the cluster has no IngressClass of this name`,
+		},
+		{name: "no IngressClasses", class: "haproxy", there: []string{}, known: true, action: policy.Keep},
+		{
+			name:    "similar to a rule's class",
+			class:   "nginx-internl",
+			there:   []string{},
+			action:  policy.Keep,
+			message: "did you mean nginx-internal?",
+		},
+		{name: "a rule's class", class: "nginx-internal", there: []string{"haproxy"}, known: true, action: policy.Drop},
+		{
+			name:    "unreadable IngressClasses",
+			class:   "haproxy",
+			known:   true,
+			action:  policy.Hold,
+			message: "the cluster's IngressClasses cannot be read",
+		},
+		{name: "a class that is right", class: "nginx-internal", there: classes, known: true, action: policy.Drop},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			config := oneView(hidden)
 			config.Names.KnownClasses = c.known
-			of := www(c.annotations...)
-			of.IngressClass = c.class
-			r := adjust(t, config, policy.Facts{Claims: objects(of), IngressClasses: c.there, Published: records()},
-				ep("www.example.org A 192.0.2.1", from(of.Ref.String())))
+			requester := www(c.annotations...)
+			requester.IngressClass = c.class
+			r := adjust(t, config, policy.Facts{Claims: objects(requester), IngressClasses: c.there, Published: records()},
+				ep("www.example.org A 192.0.2.1", from(requester.Ref.String())))
 			d := r.Decisions[0]
 			got := ""
 			if d.Detail != nil {
 				got = d.Detail.String()
 			}
-			if d.Action != c.action || !strings.Contains(got, c.message) || c.message == "" && got != "" {
+			hasUnwantedDetail := c.message == "" && got != ""
+			if d.Action != c.action || !strings.Contains(got, c.message) || hasUnwantedDetail {
 				t.Errorf("%s, %q, want %s, %q", d.Action, got, c.action, c.message)
 			}
 		})

@@ -21,12 +21,15 @@ func routeFirst(rules ...policy.Rule) policy.Config {
 }
 
 func route(targets ...string) *claim.Claim {
-	return object("httproute/shop/front", shop, func(c *claim.Claim) { c.Targets, c.Created = targets, time.Unix(2, 0) })
+	return object("httproute/shop/front", shop, func(c *claim.Claim) {
+		c.Targets = targets
+		c.Created = time.Unix(2, 0)
+	})
 }
 
 func TestPreferredKindIsPublished(t *testing.T) {
-	old, both := ep(shop+" A 10.0.0.1", from("ingress/shop/front")),
-		eps(ep(shop+" A 10.0.0.1", from("ingress/shop/front")), ep(shop+" A 10.0.0.2", from("httproute/shop/front")))
+	old := ep(shop+" A 10.0.0.1", from("ingress/shop/front"))
+	both := eps(ep(shop+" A 10.0.0.1", from("ingress/shop/front")), ep(shop+" A 10.0.0.2", from("httproute/shop/front")))
 	moved := ep(shop+" A 10.0.0.2", from("httproute/shop/front"))
 	in := func() *claim.Claim {
 		c := ingress("shop/front", "nginx", shop, "10.0.0.1")
@@ -34,7 +37,12 @@ func TestPreferredKindIsPublished(t *testing.T) {
 		return c
 	}
 	asking := func(c *claim.Claim, kinds string) *claim.Claim { return annotated(c, newer+"webhook-prefer", kinds) }
-	allowed := func(c policy.Config) policy.Config { on := true; c.Overrides.Prefer = &on; return c }
+	allowed := func(c policy.Config) policy.Config {
+		on := true
+		c.Overrides.Prefer = &on
+		return c
+	}
+
 	for _, tt := range []struct {
 		name    string
 		config  policy.Config
@@ -43,26 +51,75 @@ func TestPreferredKindIsPublished(t *testing.T) {
 		want    *endpoint.Endpoint
 		message string
 	}{
-		{"both are ready", routeFirst(), []*claim.Claim{in(), route("10.0.0.2")}, both, moved,
-			"httproute/shop/front is ready and comes first, so ingress/shop/front is not published"},
-		{"the route has no address", routeFirst(), []*claim.Claim{in(), route()}, eps(old), old, ""},
-		{"external-dns does not look at routes", routeFirst(), []*claim.Claim{in(), route("10.0.0.2")}, eps(old), old, ""},
-		{"a rule keeps the route out", routeFirst(policy.Rule{Match: policy.Match{Kinds: []string{"httproute"}}, Action: policy.Drop}),
-			[]*claim.Claim{in(), route("10.0.0.2")}, both, old, ""},
-		{"the Ingress is gone", routeFirst(), []*claim.Claim{route("10.0.0.2")}, eps(moved), moved, ""},
-		{"an enabled override", allowed(oneView()), []*claim.Claim{asking(in(), "httproute"), route("10.0.0.2")}, both, moved,
-			"comes first"},
-		{"an override reverses the order", allowed(routeFirst()), []*claim.Claim{in(), asking(route("10.0.0.2"), "ingress, httproute")},
-			both, old, "comes first"},
-		{"a disabled override", routeFirst(), []*claim.Claim{asking(in(), "ingress"), route("10.0.0.2")}, both, moved,
-			"switched off"},
-		{"an invalid override", allowed(routeFirst()), []*claim.Claim{asking(in(), "route"), route("10.0.0.2")}, both, moved,
-			`"route": must be kinds of objects`},
+		{
+			name:    "both are ready",
+			config:  routeFirst(),
+			claims:  []*claim.Claim{in(), route("10.0.0.2")},
+			in:      both,
+			want:    moved,
+			message: "httproute/shop/front is ready and comes first, so ingress/shop/front is not published",
+		},
+		{name: "the route has no address", config: routeFirst(), claims: []*claim.Claim{in(), route()}, in: eps(old), want: old},
+		{
+			name:   "external-dns does not look at routes",
+			config: routeFirst(),
+			claims: []*claim.Claim{in(), route("10.0.0.2")},
+			in:     eps(old),
+			want:   old,
+		},
+		{
+			name:   "a rule keeps the route out",
+			config: routeFirst(policy.Rule{Match: policy.Match{Kinds: []string{"httproute"}}, Action: policy.Drop}),
+			claims: []*claim.Claim{in(), route("10.0.0.2")},
+			in:     both,
+			want:   old,
+		},
+		{
+			name:   "the Ingress is gone",
+			config: routeFirst(),
+			claims: []*claim.Claim{route("10.0.0.2")},
+			in:     eps(moved),
+			want:   moved,
+		},
+		{
+			name:    "an enabled override",
+			config:  allowed(oneView()),
+			claims:  []*claim.Claim{asking(in(), "httproute"), route("10.0.0.2")},
+			in:      both,
+			want:    moved,
+			message: "comes first",
+		},
+		{
+			name:    "an override reverses the order",
+			config:  allowed(routeFirst()),
+			claims:  []*claim.Claim{in(), asking(route("10.0.0.2"), "ingress, httproute")},
+			in:      both,
+			want:    old,
+			message: "comes first",
+		},
+		{
+			name:    "a disabled override",
+			config:  routeFirst(),
+			claims:  []*claim.Claim{asking(in(), "ingress"), route("10.0.0.2")},
+			in:      both,
+			want:    moved,
+			message: "switched off",
+		},
+		{
+			name:    "an invalid override",
+			config:  allowed(routeFirst()),
+			claims:  []*claim.Claim{asking(in(), "route"), route("10.0.0.2")},
+			in:      both,
+			want:    moved,
+			message: `"route": must be kinds of objects`,
+		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			r := adjust(t, tt.config, policy.Facts{Claims: objects(tt.claims...)}, tt.in...)
 			same(t, r.Endpoints, eps(tt.want))
-			if got := r.Decisions[0].String(); !strings.Contains(got, tt.message) || tt.message == "" && strings.Contains(got, "comes first") {
+			got := r.Decisions[0].String()
+			hasUnwantedPreference := tt.message == "" && strings.Contains(got, "comes first")
+			if !strings.Contains(got, tt.message) || hasUnwantedPreference {
 				t.Errorf("the decision is %q, want %q", got, tt.message)
 			}
 		})
@@ -78,7 +135,9 @@ func TestPreferIsValidated(t *testing.T) {
 	} {
 		c := oneView()
 		c.Views[0].Prefer = strings.Split(kinds, ",")
-		if err := c.Validate(); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+		err := c.Validate()
+		isOtherError := err != nil && !strings.Contains(err.Error(), want)
+		if (err == nil) != (want == "") || isOtherError {
 			t.Errorf("%s: %v, want %q", kinds, err, want)
 		}
 	}
@@ -117,11 +176,13 @@ func TestPreferPublishesExactlyOneKind(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		r, err := p.Adjust(rapid.Permutation(in).Draw(t, "endpoints"), policy.Facts{Claims: objects(claims...)})
 		if err != nil {
 			t.Fatal(err)
 		}
-		want := ready[order[slices.IndexFunc(order, func(kind string) bool { return ready[kind] != "" })]]
+		firstReady := slices.IndexFunc(order, func(kind string) bool { return ready[kind] != "" })
+		want := ready[order[firstReady]]
 		if len(r.Endpoints) != 1 || !slices.Equal(r.Endpoints[0].Targets, endpoint.Targets{want}) {
 			t.Fatalf("%v, want %s", r.Endpoints, want)
 		}

@@ -21,7 +21,8 @@ import (
 // Two Ingresses have one host: a rule rewrites the public one to the hub, and keeps the internal one. In any state of the public one, the
 // name has the hub's address.
 func TestTheAddressOfAnInternalObjectIsNotPublished(t *testing.T) {
-	public, internal := ingress("shop/front", "nginx", shop, "10.0.0.1"), ingress("shop/inside", "nginx-internal", shop, "10.0.0.2")
+	public := ingress("shop/front", "nginx", shop, "10.0.0.1")
+	internal := ingress("shop/inside", "nginx-internal", shop, "10.0.0.2")
 	waiting := ingress("shop/front", "nginx", shop)
 	waiting.Pending = true
 	route := func(address string) *claim.Claim {
@@ -35,6 +36,7 @@ func TestTheAddressOfAnInternalObjectIsNotPublished(t *testing.T) {
 			return health.Up
 		}
 	}
+
 	for _, tt := range []struct {
 		name    string
 		claims  []*claim.Claim
@@ -43,19 +45,36 @@ func TestTheAddressOfAnInternalObjectIsNotPublished(t *testing.T) {
 		want    string
 		message string
 	}{
-		{"its pods fail", []*claim.Claim{public, internal}, ready(public), nil, "203.0.113.10", "no ready endpoints: ingress/shop/front"},
-		{"its load balancer is replaced", []*claim.Claim{waiting, internal}, ready(), nil, "203.0.113.10", ""},
 		{
-			"the other kind is preferred", []*claim.Claim{public, route("10.0.0.3")}, ready(), []string{"httproute", "ingress"},
-			"203.0.113.10", "httproute/shop/route comes first, but it is unknown whether it has a public address",
+			name:    "its pods fail",
+			claims:  []*claim.Claim{public, internal},
+			ready:   ready(public),
+			want:    "203.0.113.10",
+			message: "no ready endpoints: ingress/shop/front",
+		},
+		{name: "its load balancer is replaced", claims: []*claim.Claim{waiting, internal}, ready: ready(), want: "203.0.113.10"},
+		{
+			name:    "the other kind is preferred",
+			claims:  []*claim.Claim{public, route("10.0.0.3")},
+			ready:   ready(),
+			prefer:  []string{"httproute", "ingress"},
+			want:    "203.0.113.10",
+			message: "httproute/shop/route comes first, but it is unknown whether it has a public address",
 		},
 		{
-			"the other kind is preferred, and public", []*claim.Claim{public, route("198.51.100.3")}, ready(), []string{"httproute", "ingress"},
-			"198.51.100.3", "httproute/shop/route is ready and comes first",
+			name:    "the other kind is preferred, and public",
+			claims:  []*claim.Claim{public, route("198.51.100.3")},
+			ready:   ready(),
+			prefer:  []string{"httproute", "ingress"},
+			want:    "198.51.100.3",
+			message: "httproute/shop/route is ready and comes first",
 		},
 		{
-			"the preferred kind has no ready pods", []*claim.Claim{public, route("198.51.100.3")}, ready(), []string{"httproute", "ingress"},
-			"203.0.113.10", "",
+			name:   "the preferred kind has no ready pods",
+			claims: []*claim.Claim{public, route("198.51.100.3")},
+			ready:  ready(),
+			prefer: []string{"httproute", "ingress"},
+			want:   "203.0.113.10",
 		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -73,6 +92,7 @@ func TestTheAddressOfAnInternalObjectIsNotPublished(t *testing.T) {
 					in = append(in, ep(shop+" A "+cl.Targets[0], from(cl.Ref.String())))
 				}
 			}
+
 			r := adjust(t, c, policy.Facts{Claims: objects(tt.claims...), Ready: tt.ready, Published: records()}, in...)
 			if len(r.Endpoints) != 1 || strings.Join(r.Endpoints[0].Targets, " ") != tt.want {
 				t.Errorf("%v is published, want %s", r.Endpoints, tt.want)
@@ -115,11 +135,11 @@ func drawObjects(t *rapid.T) (all []drawnObject) {
 			o.Targets = []string{fmt.Sprintf("10.0.0.%d", i+1)}
 		}
 		o.Created = time.Unix(int64(rapid.IntRange(0, 3).Draw(t, "age")), 0)
-		switch value := rapid.SampledFrom([]string{"", "", "", "keep", "10.9.9.9", "198.51.100.99"}).Draw(t, "webhook-target"); {
-		case value == "" || action == policy.Drop:
-		default:
+		value := rapid.SampledFrom([]string{"", "", "", "keep", "10.9.9.9", "198.51.100.99"}).Draw(t, "webhook-target")
+		if value != "" && action != policy.Drop {
 			annotated(o.Claim, newer+"webhook-target", value)
-			if o.action = policy.Rewrite; value == "keep" || value == "10.9.9.9" {
+			o.action = policy.Rewrite
+			if value == "keep" || value == "10.9.9.9" {
 				o.action = policy.Keep // its annotation requests a private address
 			}
 		}
@@ -137,7 +157,7 @@ func endpointsOf(t *rapid.T, all []drawnObject) (in []*endpoint.Endpoint) {
 				return e.RecordType == typ && strings.HasPrefix(e.Labels[endpoint.ResourceLabelKey], o.Kind+"/")
 			})
 			switch {
-			case !o.seen:
+			case !o.seen: // external-dns creates no endpoint for it
 			case i < 0:
 				in = append(in, ep(shop+" "+typ+" "+target, from(o.Ref.String())))
 			default:
@@ -179,6 +199,7 @@ func TestRewrittenNamesHaveNoPrivateAddress(t *testing.T) {
 			}
 			v.Rules = append(v.Rules, rule)
 		}
+
 		p, err := policy.New(c)
 		if err != nil {
 			t.Fatal(err)
@@ -186,24 +207,29 @@ func TestRewrittenNamesHaveNoPrivateAddress(t *testing.T) {
 		var published []*endpoint.Endpoint
 		for range rapid.IntRange(1, 4).Draw(t, "steps") {
 			all := drawObjects(t)
-			claims, states := []*claim.Claim{}, map[claim.Ref]health.State{}
+			claims := []*claim.Claim{}
+			states := map[claim.Ref]health.State{}
 			rewritten := false
 			for _, o := range all {
-				claims, states[o.Ref] = append(claims, o.Claim), o.state
+				claims = append(claims, o.Claim)
+				states[o.Ref] = o.state
 				rewritten = rewritten || o.action == policy.Rewrite
 			}
+
 			hubStates := []health.State{health.Up, health.Down, health.Recovering, health.Unknown}
 			answers := rapid.SliceOfN(rapid.SampledFrom(hubStates), 2, 2).Draw(t, "hub")
 			r, err := p.Adjust(endpointsOf(t, all), policy.Facts{
 				Claims: objects(claims...), Published: records(published...),
 				Ready: func(c *claim.Claim, _ string, _ time.Duration) health.State { return states[c.Ref] },
 				Check: func(_, address string, _ time.Duration) (health.State, error) {
-					return answers[address[len(address)-1]-'0'], errors.New("refused")
+					lastDigit := address[len(address)-1] - '0'
+					return answers[lastDigit], errors.New("refused")
 				},
 			})
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			for _, e := range r.Endpoints {
 				for _, target := range e.Targets {
 					if addr := netip.MustParseAddr(target); rewritten && privateip.Is(addr) {

@@ -52,7 +52,8 @@ func TestEachSetIdentifierHasThePropertiesOfItsOwnObjects(t *testing.T) {
 func TestMergedDNSEndpointsHaveThePropertiesOfBoth(t *testing.T) {
 	plain := object("crd/a/plain", shop, func(c *claim.Claim) { c.Targets = []string{"10.0.0.1"} })
 	green := object("crd/a/green", shop, func(c *claim.Claim) {
-		c.Targets, c.HostProperties = []string{"10.0.0.2"}, map[string]map[string]string{shop: {"webhook/color": "green"}}
+		c.Targets = []string{"10.0.0.2"}
+		c.HostProperties = map[string]map[string]string{shop: {"webhook/color": "green"}}
 	})
 	r := adjust(t, oneView(), policy.Facts{Claims: objects(plain, green)}, ep(shop+" A 10.0.0.1 10.0.0.2", from("crd/a/plain")))
 	if want := (endpoint.ProviderSpecific{{Name: "webhook/color", Value: "green"}}); !cmp.Equal(r.Endpoints[0].ProviderSpecific, want) {
@@ -63,10 +64,12 @@ func TestMergedDNSEndpointsHaveThePropertiesOfBoth(t *testing.T) {
 // external-dns labels a merged endpoint with any one of its objects, so the result must not depend on that.
 func TestUnpublishedDNSEndpointAddsNoProperties(t *testing.T) {
 	green := object("crd/a/green", shop, func(c *claim.Claim) {
-		c.Targets, c.HostProperties = []string{"10.0.0.2"}, map[string]map[string]string{shop: {"webhook/color": "green"}}
+		c.Targets = []string{"10.0.0.2"}
+		c.HostProperties = map[string]map[string]string{shop: {"webhook/color": "green"}}
 	})
 	older := ingress("a/www", "nginx", shop, "10.0.0.1")
-	older.Created, green.Created = time.Unix(1, 0), time.Unix(2, 0)
+	older.Created = time.Unix(1, 0)
+	green.Created = time.Unix(2, 0)
 	reported := ep(shop+" A 10.0.0.2", from("crd/a/green"))
 	reported.SetProviderSpecificProperty("webhook/color", "green")
 	r := adjust(t, oneView(), policy.Facts{Claims: objects(older, green)}, ep(shop+" A 10.0.0.1", from("ingress/a/www")), reported)

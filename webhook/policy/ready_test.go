@@ -16,7 +16,8 @@ import (
 
 // If two objects have one name, the address of the one with ready endpoints is published.
 func TestReadyObjectIsPublished(t *testing.T) {
-	blue, green := ingress("blue/front", "nginx", shop, "10.0.0.1"), ingress("green/front", "nginx", shop, "10.0.0.2")
+	blue := ingress("blue/front", "nginx", shop, "10.0.0.1")
+	green := ingress("green/front", "nginx", shop, "10.0.0.2")
 	both := ep(shop+" A 10.0.0.1 10.0.0.2", from("ingress/blue/front"))
 	for _, tt := range []struct {
 		name        string
@@ -24,13 +25,35 @@ func TestReadyObjectIsPublished(t *testing.T) {
 		want        *endpoint.Endpoint
 		message     string
 	}{
-		{"both are ready", health.Up, health.Up, both, ""},
-		{"both are unknown", health.Unknown, health.Unknown, both, ""},
-		{"one is down", health.Up, health.Down, ep(shop+" A 10.0.0.1", from("ingress/blue/front")), "no ready endpoints: ingress/green/front"},
-		{"both are down", health.Down, health.Down, both, "no ready endpoints: ingress/blue/front, ingress/green/front"},
-		{"one recovers", health.Recovering, health.Up, ep(shop+" A 10.0.0.2", from("ingress/green/front")), ""},
-		{"one recovers, the other is down", health.Recovering, health.Down, ep(shop+" A 10.0.0.1", from("ingress/blue/front")),
-			"no ready endpoints: ingress/green/front"},
+		{name: "both are ready", blue: health.Up, green: health.Up, want: both},
+		{name: "both are unknown", blue: health.Unknown, green: health.Unknown, want: both},
+		{
+			name:    "one is down",
+			blue:    health.Up,
+			green:   health.Down,
+			want:    ep(shop+" A 10.0.0.1", from("ingress/blue/front")),
+			message: "no ready endpoints: ingress/green/front",
+		},
+		{
+			name:    "both are down",
+			blue:    health.Down,
+			green:   health.Down,
+			want:    both,
+			message: "no ready endpoints: ingress/blue/front, ingress/green/front",
+		},
+		{
+			name:  "one recovers",
+			blue:  health.Recovering,
+			green: health.Up,
+			want:  ep(shop+" A 10.0.0.2", from("ingress/green/front")),
+		},
+		{
+			name:    "one recovers, the other is down",
+			blue:    health.Recovering,
+			green:   health.Down,
+			want:    ep(shop+" A 10.0.0.1", from("ingress/blue/front")),
+			message: "no ready endpoints: ingress/green/front",
+		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			ready := func(c *claim.Claim, host string, ttl time.Duration) health.State {
@@ -47,7 +70,8 @@ func TestReadyObjectIsPublished(t *testing.T) {
 			tt.want.RecordTTL = 90
 			same(t, r.Endpoints, eps(tt.want))
 			got := r.Decisions[0].String()
-			if !strings.Contains(got, tt.message) || tt.message == "" && strings.Contains(got, "no ready endpoints") {
+			hasUnwantedMessage := tt.message == "" && strings.Contains(got, "no ready endpoints")
+			if !strings.Contains(got, tt.message) || hasUnwantedMessage {
 				t.Errorf("the decision is %q, want %q", got, tt.message)
 			}
 			tt.want.RecordTTL = 0
@@ -57,7 +81,8 @@ func TestReadyObjectIsPublished(t *testing.T) {
 
 // While the API server is unreachable, and just after a start, excluded objects stay excluded.
 func TestUnknownReadinessChangesNothing(t *testing.T) {
-	blue, green := ingress("blue/front", "nginx", shop, "10.0.0.1"), ingress("green/front", "nginx", shop, "10.0.0.2")
+	blue := ingress("blue/front", "nginx", shop, "10.0.0.1")
+	green := ingress("green/front", "nginx", shop, "10.0.0.2")
 	both := ep(shop+" A 10.0.0.1 10.0.0.2", from("ingress/blue/front"))
 	for existing, want := range map[string]string{
 		"10.0.0.1": "10.0.0.1", "10.0.0.2": "10.0.0.2", "10.0.0.1 10.0.0.2": "10.0.0.1 10.0.0.2",
@@ -79,6 +104,7 @@ func TestOnlyHealthyAddressesArePublished(t *testing.T) {
 	config.Targets = map[string]policy.Target{"hub": {
 		Static: []string{"203.0.113.2", "203.0.113.1", "2001:db8::1"}, Check: &policy.Check{TCP: 443, Every: time.Second, Failures: 3},
 	}}
+
 	for _, tt := range []struct {
 		name     string
 		states   []health.State // of .1 and .2
@@ -86,21 +112,52 @@ func TestOnlyHealthyAddressesArePublished(t *testing.T) {
 		want     string
 		message  string
 	}{
-		{"both answer", []health.State{health.Up, health.Up}, "203.0.113.1", "203.0.113.1 203.0.113.2", ""},
-		{"one fails", []health.State{health.Up, health.Down}, "203.0.113.1 203.0.113.2", "203.0.113.1",
-			"the health check of target hub fails for 203.0.113.2 (refused). Such an address is published only"},
-		{"both fail", []health.State{health.Down, health.Down}, "203.0.113.2", "203.0.113.2",
-			"fails for 203.0.113.1 (refused), 203.0.113.2 (refused): no address responds, so the published addresses are kept"},
-		{"just started", []health.State{health.Unknown, health.Unknown}, "203.0.113.2", "203.0.113.2", ""},
-		{"it never answered", []health.State{health.Up, health.Unknown}, "203.0.113.2", "203.0.113.1 203.0.113.2",
-			"203.0.113.2 (refused; the check has never succeeded"},
-		{"a new name", []health.State{health.Unknown, health.Unknown}, "", "203.0.113.1 203.0.113.2", ""},
-		{"another address is published", []health.State{health.Unknown, health.Up}, "10.0.0.1", "203.0.113.1 203.0.113.2", ""},
+		{
+			name:     "both answer",
+			states:   []health.State{health.Up, health.Up},
+			existing: "203.0.113.1",
+			want:     "203.0.113.1 203.0.113.2",
+		},
+		{
+			name:     "one fails",
+			states:   []health.State{health.Up, health.Down},
+			existing: "203.0.113.1 203.0.113.2",
+			want:     "203.0.113.1",
+			message:  "the health check of target hub fails for 203.0.113.2 (refused). Such an address is published only",
+		},
+		{
+			name:     "both fail",
+			states:   []health.State{health.Down, health.Down},
+			existing: "203.0.113.2",
+			want:     "203.0.113.2",
+			message:  "fails for 203.0.113.1 (refused), 203.0.113.2 (refused): no address responds, so the published addresses are kept",
+		},
+		{
+			name:     "just started",
+			states:   []health.State{health.Unknown, health.Unknown},
+			existing: "203.0.113.2",
+			want:     "203.0.113.2",
+		},
+		{
+			name:     "it never answered",
+			states:   []health.State{health.Up, health.Unknown},
+			existing: "203.0.113.2",
+			want:     "203.0.113.1 203.0.113.2",
+			message:  "203.0.113.2 (refused; the check has never succeeded",
+		},
+		{name: "a new name", states: []health.State{health.Unknown, health.Unknown}, want: "203.0.113.1 203.0.113.2"},
+		{
+			name:     "another address is published",
+			states:   []health.State{health.Unknown, health.Up},
+			existing: "10.0.0.1",
+			want:     "203.0.113.1 203.0.113.2",
+		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			facts := policy.Facts{Published: records(), Check: func(target, address string, ttl time.Duration) (health.State, error) {
 				if i := slices.Index([]string{"203.0.113.1", "203.0.113.2"}, address); i >= 0 && target == "hub" {
-					if tt.states[i] == health.Down || tt.message != "" && tt.states[i] == health.Unknown {
+					hasNeverAnswered := tt.message != "" && tt.states[i] == health.Unknown
+					if tt.states[i] == health.Down || hasNeverAnswered {
 						return tt.states[i], errors.New("refused")
 					}
 					return tt.states[i], nil

@@ -59,7 +59,8 @@ func TestAnUnreportedOlderObjectGivesNoAddress(t *testing.T) {
 func TestAnObjectCountsIfExternalDNSReportsItDespiteTheFilters(t *testing.T) {
 	c := withoutInternal()
 	c.Filters.IngressClasses = []string{"nginx"}
-	internal, public := ingress("a/int", "nginx-internal", shop, "10.0.0.1"), ingress("a/pub", "nginx", shop, "198.51.100.1")
+	internal := ingress("a/int", "nginx-internal", shop, "10.0.0.1")
+	public := ingress("a/pub", "nginx", shop, "198.51.100.1")
 	facts := policy.Facts{Claims: objects(internal, public)}
 	r := adjust(t, c, facts, ep(shop+" A 10.0.0.1 198.51.100.1", from("ingress/a/pub")))
 	same(t, r.Endpoints, eps(ep(shop+" A 198.51.100.1", from("ingress/a/pub"))))
@@ -89,7 +90,8 @@ func TestNoHoldIfTheCurrentObjectExplainsWhatIsReported(t *testing.T) {
 		index := indexOf(service(shop, "10.0.0.1"))
 		index.Put(c.now)
 		facts := policy.Facts{Claims: index.Snapshot(), Published: records()}
-		if d := adjust(t, oneView(), facts, ep(shop+" A "+c.reported, from("service/a/www"))).Decisions[0]; d.Action != policy.Keep {
+		d := adjust(t, oneView(), facts, ep(shop+" A "+c.reported, from("service/a/www"))).Decisions[0]
+		if d.Action != policy.Keep {
 			t.Errorf("%s: the decision is %v, want keep", name, d)
 		}
 	}
@@ -97,7 +99,8 @@ func TestNoHoldIfTheCurrentObjectExplainsWhatIsReported(t *testing.T) {
 
 // Whether external-dns is behind or lacks the filter, the view must not have the name.
 func TestAnObjectThatIsDroppedAndFilteredAtOnceIsNotHeld(t *testing.T) {
-	c, internal := withoutInternal(), ingress("a/www", "nginx-internal", shop, "10.0.0.1")
+	c := withoutInternal()
+	internal := ingress("a/www", "nginx-internal", shop, "10.0.0.1")
 	c.Filters.IngressClasses = []string{"nginx"}
 	index := indexOf(internal)
 	index.Deselect(internal.Ref)

@@ -16,11 +16,14 @@ func TestATargetIsAnAddressOrAHostNameAlone(t *testing.T) {
 	validate := func(value string) string {
 		c := hubAndSpoke()
 		c.Targets["hub"] = policy.Target{Static: []string{value}}
-		if found := append(mistakes(c.Validate()), mistakes(errors.Join(c.Doubts()...))...); len(found) > 0 {
+		invalid := mistakes(c.Validate())
+		warnings := mistakes(errors.Join(c.Doubts()...))
+		if found := append(invalid, warnings...); len(found) > 0 {
 			return found[0].Error()
 		}
 		return ""
 	}
+
 	for _, value := range []string{"203.0.113.10", "2001:db8::1", "hub.example.org", "hub-1.example.org", "xn--mnchen-3ya.example"} {
 		for _, around := range []string{"V/32", "V:443", "V/", "https://V", "https://V:8443/app?x=1#top", "tcp://V", "user@V",
 			"https://user:word@V/"} {
@@ -35,6 +38,7 @@ func TestATargetIsAnAddressOrAHostNameAlone(t *testing.T) {
 			}
 		}
 	}
+
 	for value, want := range map[string]string{
 		"[2001:db8::1]":          "must be 2001:db8::1 alone",
 		"[::ffff:192.0.2.1]:443": "must be 192.0.2.1 alone",
@@ -66,7 +70,8 @@ func TestInvalidHostNamesAreHeld(t *testing.T) {
 	} {
 		in := &endpoint.Endpoint{DNSName: name, RecordType: "A", Targets: endpoint.Targets{"10.0.0.1"}}
 		r := adjust(t, oneView(), policy.Facts{Published: records()}, in)
-		if got := len(r.Endpoints) == 0 && r.Decisions[0].Action == policy.Hold; got != held {
+		isHeld := len(r.Endpoints) == 0 && r.Decisions[0].Action == policy.Hold
+		if isHeld != held {
 			t.Errorf("%s: %v; want it held: %t", name, r.Decisions, held)
 		}
 	}
@@ -87,7 +92,8 @@ func TestACNAMEToAnInvalidHostIsHeld(t *testing.T) {
 	} {
 		in := &endpoint.Endpoint{DNSName: "www.example.org", RecordType: "CNAME", Targets: endpoint.Targets{target}}
 		r := adjust(t, oneView(), policy.Facts{Published: records(ep("www.example.org A 203.0.113.10"))}, in)
-		if got := len(r.Endpoints) == 1 && r.Endpoints[0].RecordType == "A"; got != held {
+		keepsItsAddress := len(r.Endpoints) == 1 && r.Endpoints[0].RecordType == "A"
+		if keepsItsAddress != held {
 			t.Errorf("%s: published %v; want it held: %t", target, r.Endpoints, held)
 		}
 	}

@@ -18,6 +18,7 @@ func TestAnUnreadableObjectIsHeldIfItsOverridesAreUnknown(t *testing.T) {
 		c.Annotations = map[string]string{annotation: value}
 		return c
 	}
+
 	plain := ingress("a/www", "nginx", shop, reported)
 	for name, test := range map[string]struct {
 		index *claim.Index

@@ -34,15 +34,18 @@ func sites(v4, v6 policy.Reading) func(string) policy.Site {
 
 func TestRewriteToTheSite(t *testing.T) {
 	v4, v6 := known("8.8.8.8"), known("2606:4700::1")
-	absent, unknown := policy.Reading{Absent: true}, policy.Reading{Why: "stale since noon"}
+	absent := policy.Reading{Absent: true}
+	unknown := policy.Reading{Why: "stale since noon"}
 	in := func() *endpoint.Endpoint { return ep("www.example.org A 10.0.0.1", from("ingress/a/x"), ttl(60)) }
-	oldA, oldAAAA := ep("www.example.org A 9.9.9.9", ttl(60)), ep("www.example.org AAAA 2620:fe::9", ttl(60))
+	oldA := ep("www.example.org A 9.9.9.9", ttl(60))
+	oldAAAA := ep("www.example.org AAAA 2620:fe::9", ttl(60))
 	a := func(ip string) *endpoint.Endpoint {
 		return ep("www.example.org A "+ip, from("ingress/a/x"), ttl(60))
 	}
 	aaaa := func(ip string) *endpoint.Endpoint {
 		return ep("www.example.org AAAA "+ip, from("ingress/a/x"), ttl(60))
 	}
+
 	for _, c := range []struct {
 		name      string
 		config    policy.Config
@@ -51,32 +54,139 @@ func TestRewriteToTheSite(t *testing.T) {
 		want      []*endpoint.Endpoint
 		reason    string // part of it; empty: not held
 	}{
-		{"both known", atSite(), v4, v6, eps(oldA), eps(a("8.8.8.8"), aaaa("2606:4700::1")), ""},
-		{"one known, the other absent", atSite(), v4, absent, eps(oldA, oldAAAA), eps(a("8.8.8.8")), ""},
-		{"both unknown", atSite(), unknown, unknown, eps(oldA, oldAAAA), eps(a("9.9.9.9"), aaaa("2620:fe::9")),
-			"A: stale since noon; AAAA: stale since noon"},
-		{"both unknown and nothing published", atSite(), unknown, unknown, nil, nil, "stale"},
-		{"IPv6 unknown", atSite(), v4, unknown, eps(oldA, oldAAAA), eps(a("8.8.8.8"), aaaa("2620:fe::9")), "AAAA: stale since noon"},
-		{"IPv6 unknown and not published", atSite(), v4, unknown, eps(oldA), eps(a("8.8.8.8")), "AAAA"},
-		{"IPv4 unknown", atSite(), unknown, v6, eps(oldA), eps(a("9.9.9.9"), aaaa("2606:4700::1")), "A: stale"},
-		{"IPv4 unknown, IPv6 absent", atSite(), unknown, absent, eps(oldA), eps(a("9.9.9.9")), "stale"},
-		{"both absent", atSite(), absent, absent, eps(oldA), eps(a("9.9.9.9")), "no address family"},
-		{"nothing read yet", atSite(), policy.Reading{}, policy.Reading{}, eps(oldA), eps(a("9.9.9.9")), "nothing has been read yet"},
-		{"a CNAME is kept until both are known", atSite(), v4, unknown, eps(ep("www.example.org CNAME lb.example.net")),
-			eps(ep("www.example.org CNAME lb.example.net", from("ingress/a/x"))), "AAAA"},
-		{"a CNAME is replaced", atSite(), v4, absent, eps(ep("www.example.org CNAME lb.example.net")), eps(a("8.8.8.8")), ""},
-		{"only IPv4 is selected", atSite("ipv4"), v4, unknown, eps(oldA), eps(a("8.8.8.8")), ""},
-		{"only IPv6 is selected", atSite("ipv6"), unknown, v6, eps(oldA), eps(aaaa("2606:4700::1")), ""},
-		{"the selected family is absent", atSite("ipv6"), v4, absent, eps(oldA), eps(a("9.9.9.9")), "no address family"},
+		{
+			name:      "both known",
+			config:    atSite(),
+			v4:        v4,
+			v6:        v6,
+			published: eps(oldA),
+			want:      eps(a("8.8.8.8"), aaaa("2606:4700::1")),
+		},
+		{
+			name:      "one known, the other absent",
+			config:    atSite(),
+			v4:        v4,
+			v6:        absent,
+			published: eps(oldA, oldAAAA),
+			want:      eps(a("8.8.8.8")),
+		},
+		{
+			name:      "both unknown",
+			config:    atSite(),
+			v4:        unknown,
+			v6:        unknown,
+			published: eps(oldA, oldAAAA),
+			want:      eps(a("9.9.9.9"), aaaa("2620:fe::9")),
+			reason:    "A: stale since noon; AAAA: stale since noon",
+		},
+		{name: "both unknown and nothing published", config: atSite(), v4: unknown, v6: unknown, want: nil, reason: "stale"},
+		{
+			name:      "IPv6 unknown",
+			config:    atSite(),
+			v4:        v4,
+			v6:        unknown,
+			published: eps(oldA, oldAAAA),
+			want:      eps(a("8.8.8.8"), aaaa("2620:fe::9")),
+			reason:    "AAAA: stale since noon",
+		},
+		{
+			name:      "IPv6 unknown and not published",
+			config:    atSite(),
+			v4:        v4,
+			v6:        unknown,
+			published: eps(oldA),
+			want:      eps(a("8.8.8.8")),
+			reason:    "AAAA",
+		},
+		{
+			name:      "IPv4 unknown",
+			config:    atSite(),
+			v4:        unknown,
+			v6:        v6,
+			published: eps(oldA),
+			want:      eps(a("9.9.9.9"), aaaa("2606:4700::1")),
+			reason:    "A: stale",
+		},
+		{
+			name:      "IPv4 unknown, IPv6 absent",
+			config:    atSite(),
+			v4:        unknown,
+			v6:        absent,
+			published: eps(oldA),
+			want:      eps(a("9.9.9.9")),
+			reason:    "stale",
+		},
+		{
+			name:      "both absent",
+			config:    atSite(),
+			v4:        absent,
+			v6:        absent,
+			published: eps(oldA),
+			want:      eps(a("9.9.9.9")),
+			reason:    "no address family",
+		},
+		{
+			name:      "nothing read yet",
+			config:    atSite(),
+			v4:        policy.Reading{},
+			v6:        policy.Reading{},
+			published: eps(oldA),
+			want:      eps(a("9.9.9.9")),
+			reason:    "nothing has been read yet",
+		},
+		{
+			name:      "a CNAME is kept until both are known",
+			config:    atSite(),
+			v4:        v4,
+			v6:        unknown,
+			published: eps(ep("www.example.org CNAME lb.example.net")),
+			want:      eps(ep("www.example.org CNAME lb.example.net", from("ingress/a/x"))),
+			reason:    "AAAA",
+		},
+		{
+			name:      "a CNAME is replaced",
+			config:    atSite(),
+			v4:        v4,
+			v6:        absent,
+			published: eps(ep("www.example.org CNAME lb.example.net")),
+			want:      eps(a("8.8.8.8")),
+		},
+		{
+			name:      "only IPv4 is selected",
+			config:    atSite("ipv4"),
+			v4:        v4,
+			v6:        unknown,
+			published: eps(oldA),
+			want:      eps(a("8.8.8.8")),
+		},
+		{
+			name:      "only IPv6 is selected",
+			config:    atSite("ipv6"),
+			v4:        unknown,
+			v6:        v6,
+			published: eps(oldA),
+			want:      eps(aaaa("2606:4700::1")),
+		},
+		{
+			name:      "the selected family is absent",
+			config:    atSite("ipv6"),
+			v4:        v4,
+			v6:        absent,
+			published: eps(oldA),
+			want:      eps(a("9.9.9.9")),
+			reason:    "no address family",
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := adjust(t, c.config, policy.Facts{Site: sites(c.v4, c.v6), Published: records(c.published...)}, in(), ep("free.example.org TXT x"))
 			same(t, r.Endpoints, append(eps(ep("free.example.org TXT x")), c.want...))
 			d := r.Decisions[1]
+			isRewrittenToSite := d.Action == policy.Rewrite && d.Target == "site"
+			isHeldForReason := d.Action == policy.Hold && strings.Contains(d.String(), c.reason)
 			switch {
-			case c.reason == "" && (d.Action != policy.Rewrite || d.Target != "site"):
+			case c.reason == "" && !isRewrittenToSite:
 				t.Errorf("%v, want a rewrite to the site", d)
-			case c.reason != "" && (d.Action != policy.Hold || !strings.Contains(d.String(), c.reason)):
+			case c.reason != "" && !isHeldForReason:
 				t.Errorf("%v, want it held because of %q", d, c.reason)
 			}
 		})
@@ -89,7 +199,8 @@ func TestTheSiteIsUnknownWithoutAReader(t *testing.T) {
 	r := adjust(t, atSite(), policy.Facts{Published: records(old)}, in)
 	same(t, r.Endpoints, eps(old))
 	_, err := compiled(t, atSite()).Adjust(eps(in), policy.Facts{})
-	if unpublished := (*policy.UnpublishedError)(nil); !errors.As(err, &unpublished) || !strings.Contains(err.Error(), "unknown") {
+	var unpublished *policy.UnpublishedError
+	if !errors.As(err, &unpublished) || !strings.Contains(err.Error(), "unknown") {
 		t.Errorf("got %v, want an UnpublishedError", err)
 	}
 }
@@ -132,7 +243,9 @@ func TestAnUnknownSiteRemovesNoRecords(t *testing.T) {
 				return known(addrs[i-2])
 			}
 		}
-		v4, v6 := reading("v4", "8.8.8.8", "9.9.9.9"), reading("v6", "2606:4700::1")
+
+		v4 := reading("v4", "8.8.8.8", "9.9.9.9")
+		v6 := reading("v6", "2606:4700::1")
 		published := rapid.SampledFrom([][]*endpoint.Endpoint{
 			nil, eps(ep("www.example.org A 9.9.9.9")), eps(ep("www.example.org AAAA 2620:fe::9")),
 			eps(ep("www.example.org A 9.9.9.9"), ep("www.example.org AAAA 2620:fe::9")), eps(ep("www.example.org CNAME lb.example.net")),
@@ -142,6 +255,7 @@ func TestAnUnknownSiteRemovesNoRecords(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		once, err := p.Adjust(eps(ep("www.example.org A 10.0.0.1")), facts)
 		if err != nil {
 			t.Fatal(err)
@@ -149,12 +263,14 @@ func TestAnUnknownSiteRemovesNoRecords(t *testing.T) {
 		if len(published) > 0 && len(once.Endpoints) == 0 {
 			t.Fatalf("%v, %v: the name is left without an answer", v4, v6)
 		}
+
 		allowed := []string{}
 		for _, r := range []policy.Reading{v4, v6} {
 			if r.Addr.IsValid() {
 				allowed = append(allowed, r.Addr.String())
 			}
 		}
+
 		for _, e := range published {
 			allowed = append(allowed, e.Targets...)
 		}

@@ -70,6 +70,7 @@ func TestTheKindsOfExternalDNSCauseNoWarning(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	label := regexp.MustCompile(`Sprintf\("([A-Za-z0-9-]+)/%s`)
 	// The sources create these labels from the kind of the route.
 	kinds := map[string]bool{"httproute": true, "grpcroute": true, "tlsroute": true, "tcproute": true, "udproute": true}
@@ -85,6 +86,7 @@ func TestTheKindsOfExternalDNSCauseNoWarning(t *testing.T) {
 	if len(kinds) < 20 {
 		t.Fatalf("only %d kinds were found", len(kinds))
 	}
+
 	c := hubAndSpoke()
 	c.Views[0].Rules[0].Match.Kinds = slices.Sorted(maps.Keys(kinds))
 	if doubts := c.Doubts(); len(doubts) > 0 {
@@ -98,7 +100,8 @@ func TestNamesThatNeverMatchCauseWarnings(t *testing.T) {
 		names := []string{value}
 		for _, m := range []policy.Match{{IngressClasses: names}, {GatewayClasses: names}, {Namespaces: names}} {
 			c := oneView(policy.Rule{Match: m, Action: policy.Keep})
-			if found := mistakes(errors.Join(c.Doubts()...)); c.Validate() != nil || len(found) != 1 || !strings.Contains(found[0].Want, want) {
+			found := mistakes(errors.Join(c.Doubts()...))
+			if c.Validate() != nil || len(found) != 1 || !strings.Contains(found[0].Want, want) {
 				t.Errorf("%+v: %v, want a warning with %q", m, found, want)
 			}
 		}
@@ -107,10 +110,16 @@ func TestNamesThatNeverMatchCauseWarnings(t *testing.T) {
 
 func TestDroppingOnlyAnIngressClassCausesAWarning(t *testing.T) {
 	t.Parallel()
-	drop, toHub := policy.Rule{Action: policy.Drop}, policy.Rule{Action: policy.Rewrite, Target: "hub"}
-	of := func(r policy.Rule, m policy.Match) policy.Rule { r.Match = m; return r }
+	drop := policy.Rule{Action: policy.Drop}
+	toHub := policy.Rule{Action: policy.Rewrite, Target: "hub"}
+	of := func(r policy.Rule, m policy.Match) policy.Rule {
+		r.Match = m
+		return r
+	}
+
 	zone := policy.Match{Hosts: []string{"*.example.org"}}
-	gateway, service := policy.Match{Gateways: []string{"a/b"}}, policy.Match{Kinds: []string{"Service"}}
+	gateway := policy.Match{Gateways: []string{"a/b"}}
+	service := policy.Match{Kinds: []string{"Service"}}
 	for name, c := range map[string]struct {
 		rules              []policy.Rule
 		addresses, sources string
@@ -129,11 +138,16 @@ func TestDroppingOnlyAnIngressClassCausesAWarning(t *testing.T) {
 		"VirtualServices are read":  {rules: []policy.Rule{toHub}, sources: "ingress istio-virtualservice", want: "all routes"},
 	} {
 		config := oneView(append([]policy.Rule{of(drop, policy.Match{IngressClasses: []string{"internal"}})}, c.rules...)...)
-		if config.Filters.Sources = strings.Fields(c.sources); c.addresses != "" {
+		config.Filters.Sources = strings.Fields(c.sources)
+		if c.addresses != "" {
 			config.Views[0].Addresses = policy.Addresses{c.addresses}
 		}
 		found := mistakes(errors.Join(config.Doubts()...))
-		if c.want == "" && len(found) > 0 || c.want != "" && (len(found) != 1 || !strings.Contains(found[0].Want, "publishes "+c.want+",")) {
+		warnsAsWanted := len(found) == 0
+		if c.want != "" {
+			warnsAsWanted = len(found) == 1 && strings.Contains(found[0].Want, "publishes "+c.want+",")
+		}
+		if !warnsAsWanted {
 			t.Errorf("%s: %v, want %q", name, found, c.want)
 		}
 	}

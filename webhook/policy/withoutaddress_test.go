@@ -42,16 +42,37 @@ func TestObjectsWithoutAddress(t *testing.T) {
 		want   string // the record; "": none
 		action policy.Action
 	}{
-		"included":         {[]policy.Rule{including()}, withoutAddress(route), toHub, policy.Rewrite},
-		"off by default":   {[]policy.Rule{plain}, withoutAddress(route), "", ""},
-		"by another rule":  {[]policy.Rule{forTeamB, plain}, withoutAddress(route), "", ""},
-		"kept":             {[]policy.Rule{forTeamB}, withoutAddress(route), "", ""},
-		"dropped":          {[]policy.Rule{forTeamB, {Action: policy.Drop}}, withoutAddress(route), "", policy.Drop},
-		"kept by override": {[]policy.Rule{including()}, withoutAddress(route, annotation("webhook-target", "keep")), "", ""},
-		"an unknown view":  {[]policy.Rule{including()}, withoutAddress(route, annotation("webhook-view", "pubic")), "", policy.Hold},
+		"included": {
+			rules:  []policy.Rule{including()},
+			object: withoutAddress(route),
+			want:   toHub,
+			action: policy.Rewrite,
+		},
+		"off by default":  {rules: []policy.Rule{plain}, object: withoutAddress(route), want: ""},
+		"by another rule": {rules: []policy.Rule{forTeamB, plain}, object: withoutAddress(route), want: ""},
+		"kept":            {rules: []policy.Rule{forTeamB}, object: withoutAddress(route), want: ""},
+		"dropped": {
+			rules:  []policy.Rule{forTeamB, {Action: policy.Drop}},
+			object: withoutAddress(route),
+			want:   "",
+			action: policy.Drop,
+		},
+		"kept by override": {
+			rules:  []policy.Rule{including()},
+			object: withoutAddress(route, annotation("webhook-target", "keep")),
+			want:   "",
+		},
+		"an unknown view": {
+			rules:  []policy.Rule{including()},
+			object: withoutAddress(route, annotation("webhook-view", "pubic")),
+			want:   "",
+			action: policy.Hold,
+		},
 		"target by override": {
-			[]policy.Rule{including()}, withoutAddress(route, annotation("webhook-target", "198.51.100.1")),
-			"www.example.org A 198.51.100.1", policy.Rewrite,
+			rules:  []policy.Rule{including()},
+			object: withoutAddress(route, annotation("webhook-target", "198.51.100.1")),
+			want:   "www.example.org A 198.51.100.1",
+			action: policy.Rewrite,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -61,7 +82,11 @@ func TestObjectsWithoutAddress(t *testing.T) {
 				want = eps(ep(c.want, from(route)))
 			}
 			same(t, r.Endpoints, want)
-			if len(r.Decisions) != min(len(c.action), 1) || c.action != "" && r.Decisions[0].Action != c.action {
+			decidesAsWanted := len(r.Decisions) == 0
+			if c.action != "" {
+				decidesAsWanted = len(r.Decisions) == 1 && r.Decisions[0].Action == c.action
+			}
+			if !decidesAsWanted {
 				t.Errorf("the decisions are %v, want %q", r.Decisions, c.action)
 			}
 		})
@@ -87,7 +112,8 @@ func TestObjectsWithoutAddressHaveTheirAnnotations(t *testing.T) {
 
 // An object that is no longer allowed to use its name keeps its records, and gets no new ones.
 func TestPermissionsApplyWithoutAddress(t *testing.T) {
-	c, existing := withoutAddress("ingressroute/a/www"), ep("www.example.org A 203.0.113.9")
+	c := withoutAddress("ingressroute/a/www")
+	existing := ep("www.example.org A 203.0.113.9")
 	config := allowing(oneView(including()), policy.Grant{Namespaces: []string{"b"}, Hosts: []string{"*"}})
 	facts := policy.Facts{Claims: objects(c), WithoutAddress: c.Hosts, Published: records()}
 	if r := adjust(t, config, facts); len(r.Endpoints) != 0 || r.Decisions[0].Rule != policy.Refused {
@@ -99,10 +125,12 @@ func TestPermissionsApplyWithoutAddress(t *testing.T) {
 }
 
 func TestReadyAndPreferApplyWithoutAddress(t *testing.T) {
-	route, old := withoutAddress("ingressroute/a/www"), ingress("a/www", "nginx", wwwHost, "10.0.0.1")
+	route := withoutAddress("ingressroute/a/www")
+	old := ingress("a/www", "nginx", wwwHost, "10.0.0.1")
 	config := oneView(policy.Rule{Match: policy.Match{Kinds: []string{"ingress"}}, Action: policy.Rewrite, Target: "old"}, including())
 	config.Targets = map[string]policy.Target{"hub": {Static: []string{"203.0.113.10"}}, "old": {Static: []string{"203.0.113.1"}}}
-	config.Views[0].Prefer, config.Views[0].Rules[1].Ready = []string{"ingressroute"}, true
+	config.Views[0].Prefer = []string{"ingressroute"}
+	config.Views[0].Rules[1].Ready = true
 	for state, want := range map[health.State]string{health.Up: "203.0.113.10", health.Down: "203.0.113.1"} {
 		r := adjust(t, config, policy.Facts{
 			Claims: objects(old, route), WithoutAddress: route.Hosts,
@@ -116,11 +144,14 @@ func TestReadyAndPreferApplyWithoutAddress(t *testing.T) {
 
 func TestFilters(t *testing.T) {
 	c := withoutAddress("ingress/a/www", func(c *claim.Claim) {
-		c.IngressClass, c.Labels, c.Annotations = "nginx", map[string]string{"dns": "yes"}, map[string]string{"team": "a"}
+		c.IngressClass = "nginx"
+		c.Labels = map[string]string{"dns": "yes"}
+		c.Annotations = map[string]string{"team": "a"}
 		c.HostGateways = map[string][]claim.Gateway{wwwHost: {
 			{Namespace: "infra", Name: "public", Labels: map[string]string{"edge": "yes"}}, {Namespace: "x", Name: "set", ListenerSet: true},
 		}}
 	})
+
 	for _, tt := range []struct {
 		filters policy.Filters
 		want    string
@@ -143,12 +174,16 @@ func TestFilters(t *testing.T) {
 		if got := compiled(t, config).FilteredBy(c, wwwHost); strings.TrimPrefix(got, "externalDNSFilters.") != tt.want {
 			t.Errorf("%+v: filtered by %q, want %q", tt.filters, got, tt.want)
 		}
-		if r := adjust(t, config, policy.Facts{Claims: objects(c), WithoutAddress: c.Hosts}); (len(r.Endpoints) == 0) != (tt.want != "") {
+		r := adjust(t, config, policy.Facts{Claims: objects(c), WithoutAddress: c.Hosts})
+		isFiltered := len(r.Endpoints) == 0
+		if isFiltered != (tt.want != "") {
 			t.Errorf("%+v: published %v", tt.filters, r.Endpoints)
 		}
 	}
+
 	config := oneView(including())
-	config.Filters.IngressClasses, c.HasDefaultClass = []string{"nginx"}, true
+	config.Filters.IngressClasses = []string{"nginx"}
+	c.HasDefaultClass = true
 	if got := compiled(t, config).FilteredBy(c, wwwHost); got != "externalDNSFilters.ingressClasses" {
 		t.Errorf("an Ingress with the default class is filtered by %q, but external-dns skips it", got)
 	}
@@ -158,10 +193,12 @@ func TestMistakesInRewritesAndFilters(t *testing.T) {
 	edge := &policy.Object{Namespace: "infra", Name: "edge"}
 	for field, change := range map[string]func(*policy.Config){
 		"views[0].rules[0].evenWithoutAddress": func(c *policy.Config) {
-			c.Views[0].Rules[0].Action, c.Views[0].Rules[0].Target = policy.Keep, ""
+			c.Views[0].Rules[0].Action = policy.Keep
+			c.Views[0].Rules[0].Target = ""
 		},
 		"views[0].rules[0].keepIPv6": func(c *policy.Config) {
-			c.Views[0].Rules[0].KeepIPv6, c.Targets["hub"] = true, policy.Target{Static: []string{"hub.example.net"}}
+			c.Views[0].Rules[0].KeepIPv6 = true
+			c.Targets["hub"] = policy.Target{Static: []string{"hub.example.net"}}
 		},
 		"targets.hub.service":            func(c *policy.Config) { c.Targets["hub"] = policy.Target{Service: edge, Gateway: edge} },
 		"targets.hub.gateway.namespace":  func(c *policy.Config) { c.Targets["hub"] = policy.Target{Gateway: &policy.Object{Name: "a"}} },
