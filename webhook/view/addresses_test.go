@@ -47,7 +47,8 @@ func TestARecordThatWaitsForItsDeletionOnlyKeepsAllowedAddresses(t *testing.T) {
 	s := one()
 	s.views[0].Addresses = policy.Addresses{"public"}
 	s.change = func(c *view.Config) {
-		c.DeleteAfter, c.Registry = time.Hour, ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "hub"})
+		c.DeleteAfter = time.Hour
+		c.Registry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "hub"})
 	}
 	r := start(t, s)
 	var existing []backend.Change

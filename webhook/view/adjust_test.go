@@ -79,8 +79,9 @@ func TestAdjustFillsAndClampsTTL(t *testing.T) {
 		e.RecordTTL = ttl
 		return e
 	}
-	check(t, "adjusted", lines(r.adjust(t, withTTL("none.example.org", 0), withTTL("low.example.org", 1),
-		withTTL("high.example.org", 1<<40), withTTL("fine.example.org", 77), withTTL("negative.example.org", -5))),
+	got := r.adjust(t, withTTL("none.example.org", 0), withTTL("low.example.org", 1),
+		withTTL("high.example.org", 1<<40), withTTL("fine.example.org", 77), withTTL("negative.example.org", -5))
+	check(t, "adjusted", lines(got),
 		"fine.example.org A 1m17s 192.0.2.1", "high.example.org A 1h0m0s 192.0.2.1", "low.example.org A 30s 192.0.2.1",
 		"negative.example.org A 1m0s 192.0.2.1", "none.example.org A 1m0s 192.0.2.1")
 }
@@ -101,10 +102,11 @@ func TestAdjustStripsWhatTheBackendCannotStore(t *testing.T) {
 func TestAdjustSkipsInvalidNames(t *testing.T) {
 	r := start(t, one())
 	long := strings.Repeat("x", 64) + ".example.org"
-	check(t, "adjusted", lines(r.adjust(t,
+	got := r.adjust(t,
 		a("", "192.0.2.1"), a("a..example.org", "192.0.2.1"), a("sp ace.example.org", "192.0.2.1"), a(long, "192.0.2.1"),
 		a("a,b.example.org", "192.0.2.1"), a("\xff\xfe.example.org", "192.0.2.1"), a("nothing.example.org"),
-		record("", "untyped.example.org", "192.0.2.1"), a("fine.example.org", "192.0.2.9"), nil)),
+		record("", "untyped.example.org", "192.0.2.1"), a("fine.example.org", "192.0.2.9"), nil)
+	check(t, "adjusted", lines(got),
 		"fine.example.org A 5m0s 192.0.2.9")
 }
 
@@ -114,9 +116,10 @@ func TestAdjustHoldsWhatItRefuses(t *testing.T) {
 	r.backends[0].Put("example.org",
 		backend.RRset{Key: backend.Key{Name: "m.example.org", Type: "MX"}, TTL: 77e9, Values: []string{"10 mail.example.org"}})
 	for range 2 {
-		check(t, "adjusted", lines(r.adjust(t,
+		got := r.adjust(t,
 			record("MX", "M.example.org", "ten mail"), record("MX", "new.example.org", "nonsense"),
-			record("CAA", "caa.example.org", "0 issue x"), a("fine.example.org", "192.0.2.9"))),
+			record("CAA", "caa.example.org", "0 issue x"), a("fine.example.org", "192.0.2.9"))
+		check(t, "adjusted", lines(got),
 			"fine.example.org A 5m0s 192.0.2.9", "m.example.org MX 1m17s 10 mail.example.org")
 	}
 	if n := strings.Count(r.log.String(), "record not published"); n != 3 {
@@ -125,6 +128,7 @@ func TestAdjustHoldsWhatItRefuses(t *testing.T) {
 	if n := r.counter(t, "spokedns_endpoints_refused", "view", "public"); n != 3 {
 		t.Errorf("%v refusals are counted", n)
 	}
+
 	r.adjust(t)
 	if n := r.counter(t, "spokedns_endpoints_refused", "view", "public"); n != 0 {
 		t.Errorf("%v refusals are counted after they are gone", n)
@@ -137,8 +141,9 @@ func TestAdjustHoldsAddressesForARefusedAlias(t *testing.T) {
 	for typ, value := range map[string]string{"A": "192.0.2.1", "AAAA": "2001:db8::1", "MX": "10 mail.example.org"} {
 		r.backends[0].Put("example.org", backend.RRset{Key: backend.Key{Name: "example.org", Type: typ}, TTL: 77e9, Values: []string{value}})
 	}
-	check(t, "adjusted", lines(r.adjust(t, a("a.example.org", "192.0.2.9"),
-		record("CNAME", "example.org", "lb.example.net"), a("z.example.org", "192.0.2.9"))),
+	got := r.adjust(t, a("a.example.org", "192.0.2.9"),
+		record("CNAME", "example.org", "lb.example.net"), a("z.example.org", "192.0.2.9"))
+	check(t, "adjusted", lines(got),
 		"a.example.org A 5m0s 192.0.2.9", "example.org A 1m17s 192.0.2.1", "example.org AAAA 1m17s 2001:db8::1",
 		"z.example.org A 5m0s 192.0.2.9")
 }
@@ -151,10 +156,11 @@ func TestAdjustRewritesByClaim(t *testing.T) {
 	}
 	s.change = func(c *view.Config) { c.Claims = x }
 	r := start(t, s)
-	check(t, "adjusted", lines(r.adjust(t,
+	got := r.adjust(t,
 		labelled(a("www.example.org", "10.0.0.1"), "ingress/shop/front"),
 		labelled(a("back.example.org", "10.0.0.1"), "ingress/shop/back"),
-		labelled(a("late.example.org", "10.0.0.1"), "ingress/shop/late"))),
+		labelled(a("late.example.org", "10.0.0.1"), "ingress/shop/late"))
+	check(t, "adjusted", lines(got),
 		"back.example.org A 1m0s 10.0.0.1", "late.example.org A 1m0s 203.0.113.10", "www.example.org A 1m0s 203.0.113.10")
 	if len(x.lookedUp) != 1 || x.lookedUp[0].Name != "late" {
 		t.Errorf("looked up: %v", x.lookedUp)
@@ -162,6 +168,7 @@ func TestAdjustRewritesByClaim(t *testing.T) {
 	if n := r.counter(t, "spokedns_decisions", "view", "public", "action", "rewrite"); n != 2 {
 		t.Errorf("%v rewrites are counted", n)
 	}
+
 	before := strings.Count(r.log.String(), "msg=decision")
 	r.adjust(t, labelled(a("www.example.org", "10.0.0.1"), "ingress/shop/front"))
 	if after := strings.Count(r.log.String(), "msg=decision"); before != 3 || after != before {
@@ -174,7 +181,10 @@ func TestAdjustWithoutFactsFails(t *testing.T) {
 	x := &index{synced: errors.New("ingresses: forbidden")}
 	s.change = func(c *view.Config) { c.Claims = x }
 	var down *flaky
-	s.wrap = func(b backend.Backend) backend.Backend { down = &flaky{Backend: b}; return down }
+	s.wrap = func(b backend.Backend) backend.Backend {
+		down = &flaky{Backend: b}
+		return down
+	}
 	r := start(t, s)
 	want := func(what, part string) {
 		t.Helper()
@@ -183,6 +193,7 @@ func TestAdjustWithoutFactsFails(t *testing.T) {
 			t.Errorf("%s: got %v, %v", what, lines(out), err)
 		}
 	}
+
 	want("claims not synced", "ingresses: forbidden")
 	down.set(errDown, nil)
 	r2 := start(t, setup{views: s.views, targets: s.targets, change: s.change, wrap: s.wrap})

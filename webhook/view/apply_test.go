@@ -114,6 +114,7 @@ func TestOrphanedOwnershipRecordIsReused(t *testing.T) {
 		r.backends[0].Put("example.org",
 			backend.RRset{Key: backend.Key{Name: "a-www.example.org", Type: "TXT"}, TTL: 300e9, Values: []string{value}})
 	}
+
 	text("heritage=external-dns,external-dns/owner=me,external-dns/resource=ingress/a/b")
 	create := plan.Changes{Create: eps{a("www.example.org", "192.0.2.1"), owner("me", "a", "www.example.org")}}
 	r.records(t)
@@ -209,7 +210,8 @@ func TestMassDeletionWithOldOwnershipTexts(t *testing.T) {
 			Create: eps{record("TXT", fmt.Sprintf("old-h%d.example.org", i), `"heritage=external-dns,external-dns/owner=me"`)},
 		})
 	}
-	if err := r.Apply(t.Context(), &plan.Changes{Delete: all}); err == nil || !strings.Contains(err.Error(), "refused to delete 30 records") {
+	err := r.Apply(t.Context(), &plan.Changes{Delete: all})
+	if err == nil || !strings.Contains(err.Error(), "refused to delete 30 records") {
 		t.Errorf("error %v", err)
 	}
 }
@@ -251,7 +253,10 @@ func TestRepeatsAreCountedForEachRecord(t *testing.T) {
 func TestTheSameFailureIsLoggedOnce(t *testing.T) {
 	s := one()
 	var f *flaky
-	s.wrap = func(b backend.Backend) backend.Backend { f = &flaky{Backend: b}; return f }
+	s.wrap = func(b backend.Backend) backend.Backend {
+		f = &flaky{Backend: b}
+		return f
+	}
 	r := start(t, s)
 	f.set(nil, errDown)
 	for range 3 {
@@ -265,10 +270,12 @@ func TestTheSameFailureIsLoggedOnce(t *testing.T) {
 	if n := r.counter(t, "spokedns_changes_total", "result", "error"); n != 18 {
 		t.Errorf("%v errors are counted, want 3 times 6", n)
 	}
-	if notes := r.Notes(); len(notes) != 1 ||
-		!strings.Contains(notes[0], "6 changes failed in the last synchronization, such as to create h0.example.org A") {
+
+	notes := r.Notes()
+	if len(notes) != 1 || !strings.Contains(notes[0], "6 changes failed in the last synchronization, such as to create h0.example.org A") {
 		t.Errorf("notes: %q", notes)
 	}
+
 	for range 2 { // nothing is requested any more
 		r.records(t)
 	}
@@ -320,7 +327,7 @@ func TestLargeApplyReportsItsProgress(t *testing.T) {
 	ctx, end := context.WithCancel(t.Context())
 	defer end()
 	s := one()
-	s.wrap = func(b backend.Backend) backend.Backend { return &slow{b, 24_000, end} }
+	s.wrap = func(b backend.Backend) backend.Backend { return &slow{Backend: b, remaining: 24_000, end: end} }
 	r := start(t, s)
 	err := r.Apply(ctx, &plan.Changes{Create: ownedRecords(30_000, "h%d.example.org")})
 	if err == nil || !strings.HasPrefix(err.Error(), "24000 of 60000 changes made; the next call continues") {
@@ -329,7 +336,8 @@ func TestLargeApplyReportsItsProgress(t *testing.T) {
 	if got := len(r.records(t)); got != 24_000 {
 		t.Errorf("%d records", got)
 	}
-	made, late := r.counter(t, "spokedns_changes_total", "result", "success"), r.counter(t, "spokedns_changes_total", "result", "late")
+	made := r.counter(t, "spokedns_changes_total", "result", "success")
+	late := r.counter(t, "spokedns_changes_total", "result", "late")
 	if made != 24_000 || late != 36_000 {
 		t.Errorf("%v made and %v late are counted", made, late)
 	}
@@ -339,7 +347,7 @@ func TestLargeApplyReportsItsProgress(t *testing.T) {
 // applied.
 func TestUnattemptedChangesDoNotCountAsApplied(t *testing.T) {
 	s := one()
-	s.wrap = func(b backend.Backend) backend.Backend { return &slow{b, 2, func() {}} }
+	s.wrap = func(b backend.Backend) backend.Backend { return &slow{Backend: b, remaining: 2, end: func() {}} }
 	r := start(t, s)
 	err := r.Apply(t.Context(), &plan.Changes{Create: ownedRecords(3, "h%d.example.org")})
 	if err == nil || !strings.HasPrefix(err.Error(), "2 of 6 changes made; view public: slow: update") {
@@ -376,12 +384,14 @@ func TestApplyToleratesIrregularChanges(t *testing.T) {
 func TestAPanicWhileDeletionsAreReviewedLeavesNothingLocked(t *testing.T) {
 	s := one()
 	s.change = func(c *view.Config) {
-		c.MinDeletes, c.Warn = 1, func(context.Context, string, string) { panic("in the review") }
+		c.MinDeletes = 1
+		c.Warn = func(context.Context, string, string) { panic("in the review") }
 	}
 	r := start(t, s)
 	all := eps{a("a.example.org", "10.0.0.1"), a("b.example.org", "10.0.0.1")}
 	r.apply(t, plan.Changes{Create: all})
-	if backend.Caught(func() { _ = r.Apply(t.Context(), &plan.Changes{Delete: all}) }) == nil {
+	panicked := backend.Caught(func() { _ = r.Apply(t.Context(), &plan.Changes{Delete: all}) })
+	if panicked == nil {
 		t.Fatal("the deletion was not blocked, so there was no panic")
 	}
 	if got := len(r.adjust(t, all...)); got != len(all) {

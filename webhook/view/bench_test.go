@@ -64,6 +64,7 @@ func BenchmarkAdjust(b *testing.B) {
 			b.Fatal(err)
 		}
 	}
+
 	step("peer doing nothing", func(b *testing.B) { // as external-dns's own server would
 		var eps []*endpoint.Endpoint
 		if err := json.Unmarshal(body, &eps); err != nil {
@@ -141,7 +142,8 @@ func (c *copyOnWrite) Apply(_ context.Context, _ string, changes []backend.Chang
 			c.sets[i] = *change.New
 		default: // a deletion moves the last RRset into the gap
 			last := len(c.sets) - 1
-			c.sets[i], c.sets = c.sets[last], c.sets[:last]
+			c.sets[i] = c.sets[last]
+			c.sets = c.sets[:last]
 			if i < last {
 				c.index[c.sets[i].Key] = i
 			}
@@ -159,7 +161,9 @@ func BenchmarkSynchronization(b *testing.B) {
 	s := one()
 	s.wrap = func(m backend.Backend) backend.Backend { return &copyOnWrite{Backend: m, index: map[backend.Key]int{}} }
 	s.change = func(c *view.Config) {
-		c.Claims, c.Changes, c.Registry = &fullIndex{facts: x}, x.Changes, registry
+		c.Claims = &fullIndex{facts: x}
+		c.Changes = x.Changes
+		c.Registry = registry
 		c.Moves = func(string) view.Moves { return view.Moves{} }
 	}
 	r := start(b, s)
@@ -168,6 +172,7 @@ func BenchmarkSynchronization(b *testing.B) {
 		text := endpoint.NewEndpoint(registry.TextName(e.DNSName, e.RecordType), "TXT", value)
 		return eps{e.DeepCopy().WithLabel("owner", "me"), text.WithLabel("ownedRecord", e.DNSName)}
 	}
+
 	var all eps
 	for _, e := range in {
 		all = append(all, owned(e)...)
@@ -185,6 +190,7 @@ func BenchmarkSynchronization(b *testing.B) {
 			b.Fatalf("%d changes (%v), want %d", changes, err, want)
 		}
 	}
+
 	adjust()
 	r.apply(b, plan.Changes{Create: all})
 	readdress(0)
@@ -194,6 +200,7 @@ func BenchmarkSynchronization(b *testing.B) {
 		do()
 		took[what] += time.Since(start)
 	}
+
 	i := 0
 	for b.Loop() {
 		measure("list", func() {
@@ -215,10 +222,12 @@ func BenchmarkSynchronization(b *testing.B) {
 			measure(what, func() { readdress(1) })
 			i++
 		}
+
 		more := owned(a(fmt.Sprintf("extra-%d.example.org", i), "192.0.2.1"))
 		measure("create", func() { r.apply(b, plan.Changes{Create: more}) })
 		measure("delete", func() { r.apply(b, plan.Changes{Delete: more}) })
 	}
+
 	for what, total := range took {
 		b.ReportMetric(float64(total.Microseconds())/1000/float64(b.N), what+"-ms")
 	}

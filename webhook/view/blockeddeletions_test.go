@@ -32,10 +32,18 @@ func TestBlockedDeletionsStayBlocked(t *testing.T) {
 		l.zones["world"] = l.zones["public"]
 		return s
 	}
+
 	for name, change := range map[string]func(*testing.T, *externalDNS, setup){
-		"restarted":                restart,
-		"restarted twice":          func(t *testing.T, l *externalDNS, s setup) { restart(t, l, s); l.synchronize(t); restart(t, l, s) },
-		"restarted twice in a row": func(t *testing.T, l *externalDNS, s setup) { restart(t, l, s); restart(t, l, s) },
+		"restarted": restart,
+		"restarted twice": func(t *testing.T, l *externalDNS, s setup) {
+			restart(t, l, s)
+			l.synchronize(t)
+			restart(t, l, s)
+		},
+		"restarted twice in a row": func(t *testing.T, l *externalDNS, s setup) {
+			restart(t, l, s)
+			restart(t, l, s)
+		},
 		"renamed":                  func(t *testing.T, l *externalDNS, s setup) { l.configure(t, renamed(l, s)) },
 		"restarted, owner unknown": restart,
 		"renamed, owner unknown":   func(t *testing.T, l *externalDNS, s setup) { l.configure(t, renamed(l, s)) },
@@ -69,11 +77,13 @@ func TestBlockedDeletionsStayBlocked(t *testing.T) {
 				if got := strings.Count(l.published(t), "\n") + 1; got != 120 {
 					t.Errorf("%d names are left, want 120", got)
 				}
+
 				l.setObjects(append(kept, deleted...))
 				l.synchronize(t)
 				if left := l.webhook.Provider().BlockedDeletions(); len(left) > 0 {
 					t.Errorf("all are restored, and %v is blocked", left)
 				}
+
 				l.setObjects(append(kept, deleted[1:]...))
 				if got := l.publishedFor(t, "h0.b.example.org"); got > 2*time.Minute {
 					t.Errorf("a name that is deleted later stays for %v", got)

@@ -33,7 +33,12 @@ func (p pipes) Accept() (net.Conn, error) {
 	}
 	return nil, net.ErrClosed
 }
-func (p pipes) Close() error   { close(p); return nil }
+
+func (p pipes) Close() error {
+	close(p)
+	return nil
+}
+
 func (p pipes) Addr() net.Addr { return &net.UnixAddr{} }
 
 func (p pipes) dial(context.Context, string, string) (net.Conn, error) {
@@ -50,7 +55,8 @@ type chained struct {
 }
 
 func startChained(t *testing.T, peer *chaintest.Peer, timeout time.Duration, views ...policy.View) *chained {
-	listener, server := make(pipes), &http.Server{Handler: peer, ReadHeaderTimeout: time.Minute}
+	listener := make(pipes)
+	server := &http.Server{Handler: peer, ReadHeaderTimeout: time.Minute}
 	go func() { _ = server.Serve(listener) }() // Close ends Serve
 	t.Cleanup(func() {
 		_ = server.Close()
@@ -104,6 +110,7 @@ func (c *chained) synchronize(wanted eps) (planned []string, _ error) {
 	if err != nil {
 		return nil, err
 	}
+
 	desired, err := registry.AdjustEndpoints(clone(wanted))
 	if err != nil {
 		return nil, err
@@ -124,10 +131,15 @@ func (c *chained) synchronize(wanted eps) (planned []string, _ error) {
 func (c *chained) settle(step string, wanted eps, invalid ...string) {
 	c.t.Helper()
 	const most, quiet, interval = 50, 2, 10 * time.Second
-	for n, inARow := 0, 0; inARow < quiet; n++ {
+	isValid := func(name string) bool { return !slices.Contains(invalid, name) }
+	inARow := 0
+	for n := 0; inARow < quiet; n++ {
 		planned, err := c.synchronize(wanted)
-		done := (err == nil || len(planned) > 0) && !slices.ContainsFunc(planned, func(s string) bool { return !slices.Contains(invalid, s) })
-		if inARow++; !done {
+		hasPlanned := err == nil || len(planned) > 0
+		done := hasPlanned && !slices.ContainsFunc(planned, isValid)
+		if done {
+			inARow++
+		} else {
 			inARow = 0
 		}
 		if !done && n >= most {
@@ -154,8 +166,9 @@ func (c *chained) held() string {
 
 // manyNames returns 1,000 names in two zones, with a property from a misspelt annotation.
 func manyNames(typ string, targets ...string) (all eps) {
+	topLevelDomains := []string{"org", "net"}
 	for i := range 1000 {
-		e := endpoint.NewEndpoint(fmt.Sprintf("h%03d.example.%s", i, []string{"org", "net"}[i%2]), typ, targets...)
+		e := endpoint.NewEndpoint(fmt.Sprintf("h%03d.example.%s", i, topLevelDomains[i%2]), typ, targets...)
 		all = append(all, e.WithProviderSpecific("webhook/tll", "60"))
 	}
 	return all

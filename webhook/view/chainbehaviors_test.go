@@ -30,7 +30,8 @@ func storing(change func(*chaintest.Endpoint)) func(*chaintest.Peer) {
 func proxied(p *chaintest.Peer) {
 	properties := []chaintest.Property{{Name: "proxied", Value: "true"}}
 	p.Adjust = func(e chaintest.Endpoint) []chaintest.Endpoint {
-		e.RecordTTL, e.ProviderSpecific = 0, append(e.ProviderSpecific, properties...)
+		e.RecordTTL = 0
+		e.ProviderSpecific = append(e.ProviderSpecific, properties...)
 		return []chaintest.Endpoint{e}
 	}
 	storing(func(e *chaintest.Endpoint) { e.RecordTTL, e.ProviderSpecific = 1, properties })(p)
@@ -41,23 +42,27 @@ func TestBehaviorsOfProviders(t *testing.T) {
 	t.Parallel()
 	const slow, limit = 100 * time.Millisecond, 301 // an odd limit separates a record from its ownership record
 	for name, behavior := range map[string]func(*chaintest.Peer){
-		"slow":                         func(p *chaintest.Peer) { p.ChangeTime, p.WriteTimeout = slow, 10*time.Second },
-		"slow, stops on disconnect":    func(p *chaintest.Peer) { p.ChangeTime, p.StopsOnDisconnect = slow, true },
-		"slow, with a short timeout":   func(p *chaintest.Peer) { p.ChangeTime, p.WriteTimeout = slow, 2*time.Second },
-		"slow, behind a proxy":         func(p *chaintest.Peer) { p.ChangeTime, p.GatewayTimeout = slow, 3*time.Second },
-		"every request is too slow":    func(p *chaintest.Peer) { p.RequestTime, p.WriteTimeout = 11*time.Second, 10*time.Second },
-		"needs a listing":              func(p *chaintest.Peer) { p.NeedsListing, p.ChangeTime = true, slow/2 },
-		"lists slowly":                 func(p *chaintest.Peer) { p.NeedsListing, p.ListTime = true, 20*time.Second },
-		"rate limit":                   func(p *chaintest.Peer) { p.ChangesPerMinute = limit },
-		"rate limit, continues":        func(p *chaintest.Peer) { p.ChangesPerMinute, p.ContinuesOnError = limit, true },
-		"rate limit, hides errors":     func(p *chaintest.Peer) { p.ChangesPerMinute, p.HidesErrors = limit, true },
-		"rate limit, in another order": func(p *chaintest.Peer) { p.ChangesPerMinute, p.Unordered, p.NeedsListing = limit, true, true },
-		"lists changes later":          func(p *chaintest.Peer) { p.ListsAfter = 3 * time.Second },
-		"proxied":                      proxied,
-		"drops properties":             storing(func(e *chaintest.Endpoint) { e.ProviderSpecific = nil }),
-		"raises the TTL":               storing(func(e *chaintest.Endpoint) { e.RecordTTL = 600 }),
-		"has no TTL":                   storing(func(e *chaintest.Endpoint) { e.RecordTTL = 0 }),
-		"stores one value":             storing(func(e *chaintest.Endpoint) { e.Targets = e.Targets[:1] }),
+		"slow":                       func(p *chaintest.Peer) { p.ChangeTime, p.WriteTimeout = slow, 10*time.Second },
+		"slow, stops on disconnect":  func(p *chaintest.Peer) { p.ChangeTime, p.StopsOnDisconnect = slow, true },
+		"slow, with a short timeout": func(p *chaintest.Peer) { p.ChangeTime, p.WriteTimeout = slow, 2*time.Second },
+		"slow, behind a proxy":       func(p *chaintest.Peer) { p.ChangeTime, p.GatewayTimeout = slow, 3*time.Second },
+		"every request is too slow":  func(p *chaintest.Peer) { p.RequestTime, p.WriteTimeout = 11*time.Second, 10*time.Second },
+		"needs a listing":            func(p *chaintest.Peer) { p.NeedsListing, p.ChangeTime = true, slow/2 },
+		"lists slowly":               func(p *chaintest.Peer) { p.NeedsListing, p.ListTime = true, 20*time.Second },
+		"rate limit":                 func(p *chaintest.Peer) { p.ChangesPerMinute = limit },
+		"rate limit, continues":      func(p *chaintest.Peer) { p.ChangesPerMinute, p.ContinuesOnError = limit, true },
+		"rate limit, hides errors":   func(p *chaintest.Peer) { p.ChangesPerMinute, p.HidesErrors = limit, true },
+		"rate limit, in another order": func(p *chaintest.Peer) {
+			p.ChangesPerMinute = limit
+			p.Unordered = true
+			p.NeedsListing = true
+		},
+		"lists changes later": func(p *chaintest.Peer) { p.ListsAfter = 3 * time.Second },
+		"proxied":             proxied,
+		"drops properties":    storing(func(e *chaintest.Endpoint) { e.ProviderSpecific = nil }),
+		"raises the TTL":      storing(func(e *chaintest.Endpoint) { e.RecordTTL = 600 }),
+		"has no TTL":          storing(func(e *chaintest.Endpoint) { e.RecordTTL = 0 }),
+		"stores one value":    storing(func(e *chaintest.Endpoint) { e.Targets = e.Targets[:1] }),
 		"changes case and order": func(p *chaintest.Peer) {
 			p.EachValue, p.UnstableOrder = true, true
 			storing(func(e *chaintest.Endpoint) { e.DNSName = strings.ToUpper(e.DNSName) + "." })(p)

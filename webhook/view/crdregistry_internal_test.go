@@ -13,6 +13,7 @@ func TestOldStateWithCRDRegistry(t *testing.T) {
 		return &backend.RRset{Key: backend.Key{Name: "www.example.org", Type: "A"}, Values: []string{address}}
 	}
 	one, two := set("192.0.2.1"), set("192.0.2.2")
+
 	for _, c := range []struct {
 		name          string
 		old, new      *backend.RRset
@@ -34,7 +35,8 @@ func TestOldStateWithCRDRegistry(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			old, err := (&entry{old: c.old, new: c.new}).oldState(c.existing, c.ours, c.refused)
-			if old != c.want || (err == nil) != (c.err == "") || err != nil && !strings.HasPrefix(err.Error(), c.err) {
+			isOtherError := err != nil && !strings.HasPrefix(err.Error(), c.err)
+			if old != c.want || (err == nil) != (c.err == "") || isOtherError {
 				t.Errorf("old state %v, error %v; want %v, %q", old, err, c.want, c.err)
 			}
 			if c.refused && c.new == nil && !errors.Is(err, errAfterAll) {

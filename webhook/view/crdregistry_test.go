@@ -44,11 +44,13 @@ func (c *crd) ApplyChanges(ctx context.Context, changes *plan.Changes) error {
 	}
 	err := c.externalDNS.ApplyChanges(ctx, changes)
 	if c.lost {
-		c.lost, err = false, errors.New("the answer was lost")
+		c.lost = false
+		err = errors.New("the answer was lost")
 	}
 	if err != nil {
 		return err
 	}
+
 	for _, e := range slices.Concat(changes.Create, changes.UpdateNew) {
 		c.stored[e.Key()] = e
 	}
@@ -113,12 +115,14 @@ func TestCRDRegistryDoesNotTakeOwnership(t *testing.T) {
 				rt.Fatalf("the record written by hand is %q; log:\n%s", got, in.rig.log)
 			}
 		}
+
 		want := map[string]string{"x.example.org": "10.0.0.1"}
 		for _, o := range in.objects {
 			if host := o.claim.Hosts[0]; want[host] == "" {
 				want[host] = o.claim.Targets[0]
 			}
 		}
+
 		in.settle(rt)
 		if got := in.existingHosts(rt); !maps.Equal(got, want) {
 			rt.Errorf("the published records are %v, want %v; log:\n%s", got, want, in.rig.log)
@@ -165,12 +169,14 @@ func TestManualRecordIsHandedOver(t *testing.T) {
 			if n := strings.Count(in.rig.log.String(), message); n != 1 {
 				t.Errorf("the message is logged %d times:\n%s", n, in.rig.log)
 			}
+
 			in.changeManually(t, correction)
 			in.synchronize(t)
 			in.synchronize(t)
 			if got := in.existingHosts(t)["x.example.org"]; got != "10.0.0.2" {
 				t.Errorf("the published records are %q; log:\n%s", got, in.rig.log)
 			}
+
 			in.setObjects(nil)
 			in.synchronize(t)
 			if got := in.existingHosts(t); len(got) > 0 {

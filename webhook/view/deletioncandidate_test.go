@@ -59,8 +59,10 @@ const maxWait = 2 * time.Hour
 // publishedFor synchronizes until a host has no address any more, and returns how long that took.
 func (l *externalDNS) publishedFor(t *testing.T, host string) time.Duration {
 	t.Helper()
-	for begun, step := time.Now(), time.Second; time.Since(begun) < maxWait; time.Sleep(step) {
-		if l.synchronize(t); !l.isPublished(t, host) {
+	step := time.Second
+	for begun := time.Now(); time.Since(begun) < maxWait; time.Sleep(step) {
+		l.synchronize(t)
+		if !l.isPublished(t, host) {
 			return time.Since(begun)
 		}
 		if time.Since(begun) > 10*time.Minute {
@@ -99,9 +101,14 @@ func TestHowLongUnrequestedNamesAreKept(t *testing.T) {
 	}
 	unserved := func(hosts ...string) func(object) []object {
 		return func(o object) []object {
-			return []object{o.withClaim(func(c *claim.Claim) { c.Hosts, c.Targets, c.Unserved = nil, nil, hosts })}
+			return []object{o.withClaim(func(c *claim.Claim) {
+				c.Hosts = nil
+				c.Targets = nil
+				c.Unserved = hosts
+			})}
 		}
 	}
+
 	for name, c := range map[string]struct {
 		initial func(object) object // returns the object that first requests the name; nil means an Ingress
 		change  func(object) []object
@@ -110,47 +117,86 @@ func TestHowLongUnrequestedNamesAreKept(t *testing.T) {
 		why     string
 	}{
 		"its object is deleted": {
-			nil, func(object) []object { return nil }, nil, deleteAfter,
-			"neither external-dns nor a known object requests it. If that does not change, it is deleted at",
+			change: func(object) []object { return nil },
+			want:   deleteAfter,
+			why:    "neither external-dns nor a known object requests it. If that does not change, it is deleted at",
 		},
-		"it names another host": {nil, func(o object) []object {
-			return []object{o.withClaim(func(c *claim.Claim) { c.Hosts = []string{"x.example.org"} })}
-		}, nil, deleteAfter, "nor a known object requests it"},
+		"it names another host": {
+			change: func(o object) []object {
+				return []object{o.withClaim(func(c *claim.Claim) { c.Hosts = []string{"x.example.org"} })}
+			},
+			want: deleteAfter,
+			why:  "nor a known object requests it",
+		},
 		"its host is removed": {
-			nil, func(o object) []object { return []object{o.withClaim(func(c *claim.Claim) { c.Hosts = nil })} },
-			nil, deleteAfter, "nor a known object requests it",
+			change: func(o object) []object { return []object{o.withClaim(func(c *claim.Claim) { c.Hosts = nil })} },
+			want:   deleteAfter,
+			why:    "nor a known object requests it",
 		},
 		"its kind is not served": {
-			nil, func(object) []object { return nil }, func(x *claim.Index) { x.Watch("ingress", false, "") },
-			deleteAfter, "nor a known object requests it",
+			change: func(object) []object { return nil },
+			watch:  func(x *claim.Index) { x.Watch("ingress", false, "") },
+			want:   deleteAfter,
+			why:    "nor a known object requests it",
 		},
 		"its kind is not wanted": {
-			nil, func(object) []object { return nil }, func(x *claim.Index) { x.Watch("ingress", false, claim.NotWanted) },
-			5 * time.Minute, "add the kind there, or its --source",
+			change: func(object) []object { return nil },
+			watch:  func(x *claim.Index) { x.Watch("ingress", false, claim.NotWanted) },
+			want:   5 * time.Minute,
+			why:    "add the kind there, or its --source",
 		},
-		"its kind cannot be read": {nil, func(object) []object { return nil }, func(x *claim.Index) {
-			x.Watch("ingress", false, "forbidden")
-		}, maxWait,
-			"cannot check whether ingress/shop/www still requests it: forbidden"},
-		"external-dns does not see it": {nil, func(o object) []object { return []object{o.filteredOut()} }, nil, 5 * time.Minute,
-			"ingress/shop/www requests the name, but external-dns does not report the object. Probable cause: a missing --source"},
+		"its kind cannot be read": {
+			change: func(object) []object { return nil },
+			watch: func(x *claim.Index) {
+				x.Watch("ingress", false, "forbidden")
+			},
+			want: maxWait,
+			why:  "cannot check whether ingress/shop/www still requests it: forbidden",
+		},
+		"external-dns does not see it": {
+			change: func(o object) []object { return []object{o.filteredOut()} },
+			want:   5 * time.Minute,
+			why:    "ingress/shop/www requests the name, but external-dns does not report the object. Probable cause: a missing --source",
+		},
 		"its Route is not accepted": {
-			route, unserved("www.example.org"), nil, keepAddresses,
-			"httproute/shop/www requests the name, but no Gateway accepts the route. Check the route's Accepted condition",
+			initial: route,
+			change:  unserved("www.example.org"),
+			want:    keepAddresses,
+			why:     "httproute/shop/www requests the name, but no Gateway accepts the route. Check the route's Accepted condition",
 		},
-		"its listener is gone":      {route, unserved(""), nil, keepAddresses, "no Gateway accepts the route"},
-		"it is swapped for a Route": {nil, unserved("*.example.org"), nil, keepAddresses, "no Gateway accepts the route"},
-		"its target is invalid": {nil, func(o object) []object {
-			return []object{o.withClaim(func(c *claim.Claim) { c.Kind, c.Targets = "crd", nil })}
-		}, nil, keepAddresses, "no usable address"},
-		"a rule keeps it out of DNS": {nil, func(o object) []object { o.claim.IngressClass = "hidden"; return []object{o} }, nil, 0, ""},
+		"its listener is gone": {
+			initial: route,
+			change:  unserved(""),
+			want:    keepAddresses,
+			why:     "no Gateway accepts the route",
+		},
+		"it is swapped for a Route": {
+			change: unserved("*.example.org"),
+			want:   keepAddresses,
+			why:    "no Gateway accepts the route",
+		},
+		"its target is invalid": {
+			change: func(o object) []object {
+				return []object{o.withClaim(func(c *claim.Claim) { c.Kind, c.Targets = "crd", nil })}
+			},
+			want: keepAddresses,
+			why:  "no usable address",
+		},
+		"a rule keeps it out of DNS": {
+			change: func(o object) []object {
+				o.claim.IngressClass = "hidden"
+				return []object{o}
+			},
+			want: 0,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				l, _ := withDefaultDelays(t, func(s *setup) {
 					s.views[0].Rules = []policy.Rule{{Match: policy.Match{IngressClasses: []string{"hidden"}}, Action: policy.Drop}}
 				})
-				www, others := ingressFor("", "www.example.org"), ingressesIn("a", 5)
+				www := ingressFor("", "www.example.org")
+				others := ingressesIn("a", 5)
 				if c.initial != nil {
 					www = c.initial(www)
 				}
@@ -163,6 +209,7 @@ func TestHowLongUnrequestedNamesAreKept(t *testing.T) {
 				if !l.isPublished(t, "www.example.org") {
 					t.Fatal("the name is not published")
 				}
+
 				l.setObjects(slices.Concat(others, c.change(www)))
 				begun := time.Now()
 				if c.watch != nil {
@@ -179,8 +226,10 @@ func TestHowLongUnrequestedNamesAreKept(t *testing.T) {
 				if changes := l.synchronize(t); changes != nil && c.want > time.Second {
 					t.Errorf("external-dns plans\n%s", describe(changes))
 				}
+
 				waited := time.Since(begun)
-				if got := min(waited+l.publishedFor(t, "www.example.org"), maxWait); got.Round(time.Minute/2) != c.want.Round(time.Minute/2) {
+				got := min(waited+l.publishedFor(t, "www.example.org"), maxWait)
+				if got.Round(time.Minute/2) != c.want.Round(time.Minute/2) {
 					t.Errorf("the name is published for %v, want %v; log:\n%s", got, c.want, l.rig.log)
 				}
 			})
@@ -192,7 +241,8 @@ func TestHowLongUnrequestedNamesAreKept(t *testing.T) {
 func TestOtherRecordTypesAreKept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, _ := withDefaultDelays(t, nil)
-		www, spf := ingressFor("", "www.example.org"), object{claim: &claim.Claim{
+		www := ingressFor("", "www.example.org")
+		spf := object{claim: &claim.Claim{
 			Ref: claim.Ref{Kind: "crd", Namespace: "shop", Name: "spf"}, Hosts: []string{"www.example.org"}, Beside: []string{"www.example.org"},
 			Others: map[string][]string{"www.example.org": {"TXT v=spf1 -all"}},
 		}}
@@ -206,19 +256,23 @@ func TestOtherRecordTypesAreKept(t *testing.T) {
 				t.Errorf("%s: the TXT record exists: %t", when, got)
 			}
 		}
+
 		l.setObjects([]object{www})
 		wantTXT("its object is deleted", true)
 		time.Sleep(deleteAfter - time.Second)
 		wantTXT("just before the delay ends", true)
+
 		l.setObjects([]object{www, spf})
 		wantTXT("its object is back", true)
 		l.setObjects([]object{spf})
 		time.Sleep(deleteAfter)
 		wantTXT("the Ingress is deleted", true)
 		time.Sleep(deleteAfter)
-		if wantTXT("the A record is deleted", true); l.isPublished(t, "www.example.org") {
+		wantTXT("the A record is deleted", true)
+		if l.isPublished(t, "www.example.org") {
 			t.Error("the A record still exists")
 		}
+
 		l.setObjects(nil)
 		wantTXT("all objects are deleted", true)
 		time.Sleep(deleteAfter)
@@ -234,10 +288,12 @@ func TestMassDeletionIsBlocked(t *testing.T) {
 		a, b := ingressesIn("a", 30), ingressesIn("b", 100)
 		count := func(when string, want int) {
 			t.Helper()
-			if l.synchronize(t); strings.Count(l.published(t), "\n")+1 != want {
+			l.synchronize(t)
+			if strings.Count(l.published(t), "\n")+1 != want {
 				t.Errorf("%s: %d names exist, want %d; log:\n%s", when, strings.Count(l.published(t), "\n")+1, want, l.rig.log)
 			}
 		}
+
 		l.setObjects(slices.Concat(a, b))
 		l.settle(t)
 		l.setObjects(a[2:])
@@ -247,6 +303,7 @@ func TestMassDeletionIsBlocked(t *testing.T) {
 		}
 		time.Sleep(deleteAfter)
 		count("after the delay", 128)
+
 		const why = `refused to delete 100 records in view public, ` +
 			`zone example.org: that is more than 50% of the records of owner "me", for namespace b. `
 		if len(*warnings) != 1 || !strings.HasPrefix((*warnings)[0], "DeletionsRefused: "+why) || len(l.rig.Health().Stopped) != 1 {
@@ -258,16 +315,19 @@ func TestMassDeletionIsBlocked(t *testing.T) {
 		if n := l.rig.Explain("h7.b.example.org")[0]; n.State != view.Failed || !strings.Contains(n.Why, "rails.maxDeleteShare") {
 			t.Errorf("%+v, want advice in the reason", n)
 		}
+
 		more := ingressesIn("c", 40)
 		l.setObjects(slices.Concat(a[2:], more))
 		time.Sleep(time.Minute)
 		count("another namespace adds names", 168)
+
 		for i := range 90 {
 			l.setObjects(slices.Concat(a[2:], more, b[:i+1]))
 			l.synchronize(t)
 			time.Sleep(5 * time.Second)
 		}
 		count("restored one after the other", 168)
+
 		s := one()
 		s.change = func(c *view.Config) { c.DeleteAfter, c.MaxDeleteShare = deleteAfter, 0.9 }
 		l.configure(t, s)
@@ -283,7 +343,11 @@ func TestNamesOfAMissingSource(t *testing.T) {
 	for name, c := range map[string]struct {
 		missing, others int
 		kept            bool
-	}{"less than half": {4, 5, false}, "most": {6, 5, true}, "the only one": {1, 0, true}} {
+	}{
+		"less than half": {missing: 4, others: 5, kept: false},
+		"most":           {missing: 6, others: 5, kept: true},
+		"the only one":   {missing: 1, others: 0, kept: true},
+	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				l, _ := withDefaultDelays(t, nil)
@@ -295,11 +359,13 @@ func TestNamesOfAMissingSource(t *testing.T) {
 				}
 				l.setObjects(slices.Concat(a, b))
 				lasted := l.publishedFor(t, "h0.a.example.org")
-				if (lasted == maxWait) != c.kept || !c.kept && lasted.Round(time.Minute) != 5*time.Minute {
+				isKept := lasted == maxWait
+				hasWrongDelay := !c.kept && lasted.Round(time.Minute) != 5*time.Minute
+				if isKept != c.kept || hasWrongDelay {
 					t.Errorf("the names are kept for %v; log:\n%s", lasted, l.rig.log)
 				}
-				if log := l.rig.log.String(); strings.Count(log, "external-dns no longer requests it") > c.missing ||
-					!strings.Contains(log, "Probable cause: ") {
+				log := l.rig.log.String()
+				if strings.Count(log, "external-dns no longer requests it") > c.missing || !strings.Contains(log, "Probable cause: ") {
 					t.Errorf("the message is missing or repeated:\n%s", log)
 				}
 			})
@@ -315,6 +381,30 @@ type partialIndex struct {
 
 func (u *partialIndex) Synced() error { return u.syncErr }
 
+// objectsInStates returns an object for each host whose state is not "gone".
+func objectsInStates(states map[string]string) []object {
+	var objects []object
+	for host, state := range states {
+		o := (&instance{namespace: "a"}).ingress(host, host+".example.org", "10.0.0.1")
+		switch state {
+		case "gone":
+			continue
+		case "pending":
+			o = o.withoutAddress()
+		case "unserved":
+			o = o.withClaim(func(c *claim.Claim) {
+				c.Kind = "httproute"
+				c.Unserved = c.Hosts
+				c.Hosts = nil
+			})
+		case "unseen":
+			o = o.filteredOut()
+		}
+		objects = append(objects, o)
+	}
+	return objects
+}
+
 // Whatever happens to objects, Gateways, permissions, filters, the API server and the webhook: every name exists that an object has
 // requested in the last half minute, and names that were not requested for longer are deleted. If external-dns filters out an object, its
 // name may be deleted after five minutes.
@@ -326,22 +416,31 @@ func TestRequestedNamesAreNeverDeleted(t *testing.T) {
 		}
 		steps := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) step {
 			return step{
-				rapid.SampledFrom([]string{"x", "y", "z"}).Draw(t, "host"),
-				rapid.SampledFrom([]string{
+				host: rapid.SampledFrom([]string{"x", "y", "z"}).Draw(t, "host"),
+				action: rapid.SampledFrom([]string{
 					"served", "served", "gone", "gone", "pending", "unserved", "unseen", "forbid", "allow", "API down", "API up", "restart",
 				}).Draw(t, "what"),
-				rapid.SampledFrom([]int{1, 2, 10, 29, 31, 70}).Draw(t, "seconds"),
+				seconds: rapid.SampledFrom([]int{1, 2, 10, 29, 31, 70}).Draw(t, "seconds"),
 			}
 		}), 1, 25).Draw(rt, "steps")
+
 		var violation string
 		synctest.Test(t, func(t *testing.T) {
 			facts := &partialIndex{}
 			change := func(s *setup) {
 				first := s.change
-				s.change = func(c *view.Config) { first(c); facts.Index = c.Claims.(complete).Index; c.Claims = facts }
+				s.change = func(c *view.Config) {
+					first(c)
+					facts.Index = c.Claims.(complete).Index
+					c.Claims = facts
+				}
 			}
+
 			l, _ := withDefaultDelays(t, change)
-			states, lastRequested, existed, lastUnreadable := map[string]string{}, map[string]time.Time{}, map[string]bool{}, time.Now()
+			states := map[string]string{}
+			lastRequested := map[string]time.Time{}
+			existed := map[string]bool{}
+			lastUnreadable := time.Now()
 			filteredSince := map[string]time.Time{}
 			for i, now := range steps {
 				switch now.action {
@@ -354,7 +453,8 @@ func TestRequestedNamesAreNeverDeleted(t *testing.T) {
 				case "API up":
 					facts.syncErr = nil
 				case "restart":
-					l.webhook, lastUnreadable = view.Switch{}, time.Now()
+					l.webhook = view.Switch{}
+					lastUnreadable = time.Now()
 					s := one()
 					s.change = func(c *view.Config) { c.DeleteAfter, c.KeepAddresses = deleteAfter, keepAddresses }
 					change(&s)
@@ -365,22 +465,8 @@ func TestRequestedNamesAreNeverDeleted(t *testing.T) {
 					}
 					states[now.host] = now.action
 				}
-				var objects []object
-				for host, state := range states {
-					o := (&instance{namespace: "a"}).ingress(host, host+".example.org", "10.0.0.1")
-					switch state {
-					case "gone":
-						continue
-					case "pending":
-						o = o.withoutAddress()
-					case "unserved":
-						o = o.withClaim(func(c *claim.Claim) { c.Kind, c.Unserved, c.Hosts = "httproute", c.Hosts, nil })
-					case "unseen":
-						o = o.filteredOut()
-					}
-					objects = append(objects, o)
-				}
-				l.setObjects(objects)
+				l.setObjects(objectsInStates(states))
+
 				for range now.seconds {
 					for host, state := range states {
 						if state != "gone" {
@@ -394,13 +480,16 @@ func TestRequestedNamesAreNeverDeleted(t *testing.T) {
 					for host, last := range lastRequested {
 						exists := l.isPublished(t, host+".example.org")
 						mayExpire := states[host] == "unseen" && time.Since(filteredSince[host]) >= 5*time.Minute
+						mustStay := existed[host] && time.Since(last) < deleteAfter && !mayExpire
+						mustBeGone := time.Since(last) > deleteAfter+time.Second && time.Since(lastUnreadable) > deleteAfter+time.Second
 						switch {
-						case existed[host] && !exists && time.Since(last) < deleteAfter && !mayExpire:
+						case mustStay && !exists:
 							violation = fmt.Sprintf("step %d: %s is missing, although it was requested %v ago", i, host, time.Since(last))
-						case exists && time.Since(last) > deleteAfter+time.Second && time.Since(lastUnreadable) > deleteAfter+time.Second:
+						case mustBeGone && exists:
 							violation = fmt.Sprintf("step %d: %s exists, although no object has requested it for %v", i, host, time.Since(last))
 						}
-						if existed[host] = exists; violation != "" {
+						existed[host] = exists
+						if violation != "" {
 							violation += "\n" + l.rig.log.String()
 							return
 						}
@@ -423,19 +512,34 @@ func TestANewAddressIsOnlyAwaitedUntilExternalDNSIsCurrent(t *testing.T) {
 		before, after [][]object // successive states of the cluster; only those in before are synchronized
 		awaited       bool
 	}{
-		"it was reported since":                {[][]object{{shop.withoutAddress()}, {shop}}, [][]object{{shop.filteredOut()}}, false},
-		"it has lost and regained its address": {[][]object{{shop}}, [][]object{{shop.withoutAddress()}, {shop.filteredOut()}}, true},
-		"the former object was deleted afterwards": {
-			[][]object{{shop}}, [][]object{{shop, other.withoutAddress()}, {shop, other}, {other}}, false,
+		"it was reported since": {
+			before:  [][]object{{shop.withoutAddress()}, {shop}},
+			after:   [][]object{{shop.filteredOut()}},
+			awaited: false,
 		},
-		"the former object was deleted before": {[][]object{{shop}}, [][]object{{other.withoutAddress()}, {other}}, true},
+		"it has lost and regained its address": {
+			before:  [][]object{{shop}},
+			after:   [][]object{{shop.withoutAddress()}, {shop.filteredOut()}},
+			awaited: true,
+		},
+		"the former object was deleted afterwards": {
+			before:  [][]object{{shop}},
+			after:   [][]object{{shop, other.withoutAddress()}, {shop, other}, {other}},
+			awaited: false,
+		},
+		"the former object was deleted before": {
+			before:  [][]object{{shop}},
+			after:   [][]object{{other.withoutAddress()}, {other}},
+			awaited: true,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				l, _ := withDefaultDelays(t, nil)
 				for i, objects := range slices.Concat(c.before, c.after) {
 					l.setObjects(objects)
-					if time.Sleep(time.Second); i < len(c.before) {
+					time.Sleep(time.Second)
+					if i < len(c.before) {
 						l.settle(t)
 						time.Sleep(time.Second)
 					}

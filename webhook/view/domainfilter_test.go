@@ -15,6 +15,7 @@ func TestAnAddedZoneWaitsForARestartOfExternalDNS(t *testing.T) {
 		s.views[0].Zones = zones
 		return start(t, s)
 	}
+
 	var webhook view.Switch
 	use := func(r *rig) { webhook.Replace(r.Provider) }
 	use(with("example.org"))
@@ -33,6 +34,7 @@ func TestAnAddedZoneWaitsForARestartOfExternalDNS(t *testing.T) {
 	if got := more.DomainFilterOutdated(); got != "" {
 		t.Errorf("after a restart of external-dns: %q", got)
 	}
+
 	fewer := with("example.net")
 	use(fewer)
 	if got := fewer.DomainFilterOutdated(); got != "" {

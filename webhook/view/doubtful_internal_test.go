@@ -8,9 +8,14 @@ import (
 )
 
 func TestADroppedObjectBesideAPublishedOneIsNoConflict(t *testing.T) {
-	for want, dropped := range map[bool][]claim.Ref{true: nil, false: {{Kind: "ingress", Namespace: "a", Name: "internal"}}} {
+	droppedByConflict := map[bool][]claim.Ref{
+		true:  nil,
+		false: {{Kind: "ingress", Namespace: "a", Name: "internal"}},
+	}
+	for want, dropped := range droppedByConflict {
 		d := &policy.Decision{Detail: &policy.Detail{Conflict: "they differ", Dropped: dropped}}
-		if got := new(decisionLog).newRound(0).sharedRuling(0, d).hasConflict; got != want {
+		ruling := new(decisionLog).newRound(0).sharedRuling(0, d)
+		if got := ruling.hasConflict; got != want {
 			t.Errorf("dropped %v: got %t, want %t", dropped, got, want)
 		}
 	}

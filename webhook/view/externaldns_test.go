@@ -43,6 +43,7 @@ func drawObject(t *rapid.T, number int) object {
 	}
 	host := draw("host", "w.example.org", "www.example.org", "*.apps.example.org", "x.apps.example.org", "www.sub.example.org")
 	o := object{claim: &claim.Claim{Ref: ref, Hosts: []string{host}}}
+
 	var ttl endpoint.TTL
 	var props endpoint.ProviderSpecific
 	if ref.Kind != "crd" {
@@ -58,6 +59,7 @@ func drawObject(t *rapid.T, number int) object {
 	if ref.Kind == "ingress" {
 		o.claim.IngressClass = draw("class", "internal", "public")
 	}
+
 	own := map[string][]string{"A": {draw("address", "10.0.0.1", "10.0.0.2")}}
 	switch draw("targets", "A", "A", "A", "AAAA", "CNAME", "MX") {
 	case "AAAA":
@@ -66,15 +68,18 @@ func drawObject(t *rapid.T, number int) object {
 		own = map[string][]string{"CNAME": {"lb.example.net"}}
 	case "MX":
 		if ref.Kind == "crd" {
-			own, o.claim.Beside = map[string][]string{"MX": {"10 mx.example.org"}}, o.claim.Hosts
+			own = map[string][]string{"MX": {"10 mx.example.org"}}
+			o.claim.Beside = o.claim.Hosts
 		}
 	}
+
 	id := draw("set identifier", "", "", "", "blue")
 	if ref.Kind != "crd" {
 		o.claim.Annotations["external-dns.alpha.kubernetes.io/set-identifier"] = id
 	} else if id != "" {
 		o.claim.SetIDs = []string{id}
 	}
+
 	for typ, targets := range own {
 		if typ != "MX" {
 			o.claim.Targets = union(o.claim.Targets, targets)
@@ -125,7 +130,8 @@ func (l *externalDNS) configure(t *testing.T, s setup) {
 	n := 0
 	s.wrap = func(backend.Backend) backend.Backend {
 		name := s.views[n].Name
-		if n++; l.zones[name] == nil {
+		n++
+		if l.zones[name] == nil {
 			zone, err := memory.New(memory.Config{Zones: []string{"example.org", "sub.example.org"}})
 			if err != nil {
 				t.Fatal(err)
@@ -136,7 +142,8 @@ func (l *externalDNS) configure(t *testing.T, s setup) {
 	}
 	change := s.change
 	s.change = func(c *view.Config) {
-		c.Claims, c.Registry = complete{l.index}, l.own
+		c.Claims = complete{l.index}
+		c.Registry = l.own
 		if change != nil {
 			change(c)
 		}
@@ -175,9 +182,12 @@ func (l *externalDNS) sourceEndpoints() eps {
 				}
 			}
 		}
+
 		for _, e := range merged { // in the order of a map, as external-dns does
-			if id := e.RecordType + e.DNSName + "/" + e.SetIdentifier + e.Targets.String(); !seen[id] {
-				seen[id], out = true, append(out, e)
+			id := e.RecordType + e.DNSName + "/" + e.SetIdentifier + e.Targets.String()
+			if !seen[id] {
+				seen[id] = true
+				out = append(out, e)
 			}
 		}
 	}
@@ -256,6 +266,7 @@ func (l *externalDNS) trySynchronize(t rapid.TB) (*plan.Changes, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	desired, err := registry.AdjustEndpoints(l.sourceEndpoints())
 	if err != nil {
 		return nil, err
@@ -285,7 +296,8 @@ func (l *externalDNS) settle(t rapid.TB) {
 
 // published returns the existing records without TXT records.
 func (l *externalDNS) published(t *testing.T) string {
-	return lines(slices.DeleteFunc(slices.Clone(l.rig.records(t)), func(e *endpoint.Endpoint) bool { return e.RecordType == "TXT" }))
+	withoutTXT := slices.DeleteFunc(slices.Clone(l.rig.records(t)), func(e *endpoint.Endpoint) bool { return e.RecordType == "TXT" })
+	return lines(withoutTXT)
 }
 
 func drawSetup(t *rapid.T) setup {
@@ -332,10 +344,12 @@ func uncontested(objects []object, published string) string {
 			address[o.claim.Hosts[0]] = true
 		}
 	}
-	return strings.Join(slices.DeleteFunc(strings.Split(published, "\n"), func(line string) bool {
+	isContested := func(line string) bool {
 		host, _, _ := strings.Cut(line, " ")
 		return mail[host] && address[host]
-	}), "\n")
+	}
+	remaining := slices.DeleteFunc(strings.Split(published, "\n"), isContested)
+	return strings.Join(remaining, "\n")
 }
 
 func checkConvergence(t *testing.T, rt *rapid.T) {
@@ -349,6 +363,7 @@ func checkConvergence(t *testing.T, rt *rapid.T) {
 		s.change = func(c *view.Config) { c.DeleteAfter = wait }
 		return s
 	}
+
 	s := draw()
 	l := newExternalDNS(t, s, config)
 	var objects []object
@@ -362,7 +377,8 @@ func checkConvergence(t *testing.T, rt *rapid.T) {
 			s = draw()
 			calls := rapid.IntRange(0, 3).Draw(rt, "after calls")
 			l.between = func() {
-				if calls--; calls == 0 {
+				calls--
+				if calls == 0 {
 					l.configure(t, s)
 				}
 			}
@@ -375,12 +391,16 @@ func checkConvergence(t *testing.T, rt *rapid.T) {
 		time.Sleep(wait)
 		l.settle(rt)
 	}
+
 	fresh := newExternalDNS(t, s, config)
 	fresh.setObjects(objects)
 	fresh.settle(rt)
-	if got, want := uncontested(objects, l.published(t)), uncontested(objects, fresh.published(t)); got != want {
+	got := uncontested(objects, l.published(t))
+	want := uncontested(objects, fresh.published(t))
+	if got != want {
 		rt.Errorf("the published records are\n%s\nbut a fresh installation publishes\n%s\nlog:\n%s", got, want, l.rig.log)
 	}
+
 	l.setObjects(nil)
 	l.settle(rt)
 	time.Sleep(wait)

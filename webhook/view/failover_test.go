@@ -96,7 +96,8 @@ func (r *rig) plan(t testing.TB, sources ...*endpoint.Endpoint) (c plan.Changes)
 		case old == nil:
 			c.Create = append(c.Create, e)
 		case !old.Targets.Same(e.Targets):
-			c.UpdateOld, c.UpdateNew = append(c.UpdateOld, old), append(c.UpdateNew, e)
+			c.UpdateOld = append(c.UpdateOld, old)
+			c.UpdateNew = append(c.UpdateNew, e)
 		}
 	}
 	return c
@@ -132,6 +133,7 @@ func TestNamesMoveWithTheSite(t *testing.T) {
 	if moved := r.failOver(t); moved != (view.Moved{}) {
 		t.Errorf("without a new address, %+v", moved)
 	}
+
 	w.v4 = append(w.v4, "9.9.9.9")
 	if moved := r.failOver(t); moved != (view.Moved{Records: 1}) {
 		t.Errorf("moved %+v, want the one record", moved)
@@ -264,7 +266,11 @@ func TestFailoverOfAFlappingSiteIsPostponed(t *testing.T) {
 	r := start(t, atSite(w))
 	r.synchronizeAs(t, "hub", a("www.example.org", "10.0.0.1"))
 	asked := 0
-	refuse := func() bool { asked++; return false }
+	refuse := func() bool {
+		asked++
+		return false
+	}
+
 	if moved, err := r.FailOver(t.Context(), refuse); err != nil || moved != (view.Moved{}) || asked > 0 {
 		t.Errorf("with nothing to move: %+v, %v, asked %d times", moved, err, asked)
 	}
@@ -311,7 +317,10 @@ func TestADryRunMovesNothing(t *testing.T) {
 	s := atSite(w)
 	s.wrap = func(backend.Backend) backend.Backend { return first.backends[0] }
 	change := s.change
-	s.change = func(c *view.Config) { change(c); c.DryRun = true }
+	s.change = func(c *view.Config) {
+		change(c)
+		c.DryRun = true
+	}
 	r := start(t, s)
 	r.adjust(t, a("www.example.org", "10.0.0.1"))
 	w.v4 = append(w.v4, "9.9.9.9")
@@ -356,6 +365,7 @@ func TestFailoverTouchesNothingElse(t *testing.T) {
 				want[name] = "9.9.9.9"
 			}
 		}
+
 		r.apply(t, changes)
 		r.adjust(t, in...)
 		w.v4 = append(w.v4, "9.9.9.9")
@@ -394,7 +404,8 @@ func (h hanging) Apply(ctx context.Context, zone string, changes []backend.Chang
 func TestAServiceThatHangsStopsNoOther(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &wan{v4: []string{"8.8.8.8"}}
-		s, down := atSite(w), &atomic.Bool{}
+		s := atSite(w)
+		down := &atomic.Bool{}
 		s.views = append(s.views, policy.View{Name: "second", Zones: []string{"example.org"}, Rules: s.views[0].Rules})
 		s.wrap = func(b backend.Backend) backend.Backend {
 			return hanging{b, down}
@@ -417,12 +428,14 @@ func TestAServiceThatHangsStopsNoOther(t *testing.T) {
 		if _, err := r.FailOver(ctx, func() bool { return true }); err == nil || !strings.Contains(err.Error(), "1 of 2 changes made") {
 			t.Errorf("got %v, want one of two records to be updated", err)
 		}
+
 		// Completed changes are not repeated.
 		ctx, cancel = context.WithTimeout(t.Context(), 15*time.Second)
 		defer cancel()
 		if _, err := r.FailOver(ctx, func() bool { return true }); err == nil || !strings.Contains(err.Error(), "0 of 1 changes made") {
 			t.Errorf("got %v, want only the failed change to be retried", err)
 		}
+
 		down.Store(false)
 		check(t, "published records", r.addresses(t),
 			"other.internal.example.org A 10.0.0.2", "www.example.org A 8.8.8.8", "www.example.org A 9.9.9.9")
@@ -439,7 +452,10 @@ func TestNamesMoveInAZoneThatCouldNotBeRead(t *testing.T) {
 	var all []*flaky
 	s := atSite(w)
 	s.views = append(s.views, policy.View{Name: "internal", Zones: []string{"example.org"}})
-	s.wrap = func(b backend.Backend) backend.Backend { all = append(all, &flaky{Backend: b}); return all[len(all)-1] }
+	s.wrap = func(b backend.Backend) backend.Backend {
+		all = append(all, &flaky{Backend: b})
+		return all[len(all)-1]
+	}
 	r := start(t, s)
 	www := func() *endpoint.Endpoint { return a("www.example.org", "10.0.0.1") }
 	created := r.adjust(t, www())
@@ -448,6 +464,7 @@ func TestNamesMoveInAZoneThatCouldNotBeRead(t *testing.T) {
 		text.SetIdentifier = e.SetIdentifier
 		created = append(created, text)
 	}
+
 	r.apply(t, plan.Changes{Create: created})
 	all[0].set(errDown, errDown)
 	r.records(t)
@@ -456,6 +473,7 @@ func TestNamesMoveInAZoneThatCouldNotBeRead(t *testing.T) {
 	if moved, err := r.FailOver(t.Context(), func() bool { return true }); err == nil {
 		t.Errorf("got %+v while the server is down, want an error that causes a retry", moved)
 	}
+
 	all[0].set(nil, nil)
 	if moved := r.failOver(t); moved.Records != 1 {
 		t.Errorf("%+v, want the record of the public view", moved)
@@ -471,7 +489,8 @@ func TestFailoverContinuesAfterAReload(t *testing.T) {
 		s := atSite(w)
 		l := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "hub", ManagedDNSRecordTypes: []string{"A"}})
 		l.rig.synchronizeAs(t, "hub", endpoint.NewEndpoint("www.example.org", "A", "10.0.0.1"))
-		s.views[0].TTL, s.change = time.Hour, func(c *view.Config) {
+		s.views[0].TTL = time.Hour
+		s.change = func(c *view.Config) {
 			atSite(w).change(c)
 			c.Places = map[string]string{"public": server}
 		}

@@ -23,15 +23,17 @@ func jobOf(lines ...string) *job {
 	j := &job{}
 	for _, line := range lines {
 		line, setID, _ := strings.Cut(strings.TrimSuffix(line, ")"), " (")
+		sign := line[0]
 		fields := append(strings.Fields(line[1:]), "")
-		x := &entry{key: backend.Key{Name: fields[0], Type: fields[1], SetID: setID}, unit: fields[0]}
-		if fields[1] == "TXT" {
+		name, typ := fields[0], fields[1]
+		x := &entry{key: backend.Key{Name: name, Type: typ, SetID: setID}, unit: name}
+		if typ == "TXT" {
 			x.registry, x.unit = true, fields[2]
 		}
-		if line[0] != '+' {
+		if sign != '+' {
 			x.old = &backend.RRset{Key: x.key}
 		}
-		if line[0] != '-' {
+		if sign != '-' {
 			x.new = &backend.RRset{Key: x.key}
 		}
 		j.entries = append(j.entries, x)
@@ -56,18 +58,39 @@ func TestRelatedChangesAreKeptBack(t *testing.T) {
 		forbidden string
 		applied   string
 	}{
-		{"nothing is forbidden", []string{"-www A", "-a.www TXT www"}, "", "-www A, -a.www TXT"},
-		{"ownership record is kept", []string{"-www A", "-a.www TXT www", "-shop A", "-a.shop TXT shop"}, "www A", "-shop A, -a.shop TXT"},
-		{"replacement is blocked", []string{"-www CNAME", "-cname.www TXT www", "+www A", "+a.www TXT www"}, "www CNAME", ""},
-		{"other type is updated", []string{"-www AAAA", "-aaaa.www TXT www", "~www A", "~a.www TXT www"}, "www AAAA", "~www A, ~a.www TXT"},
-		{"other set is created", []string{"-www A (blue)", "-a.www TXT www (blue)", "+www A (green)"}, "www A (blue)", "+www A (green)"},
+		{name: "nothing is forbidden", changes: []string{"-www A", "-a.www TXT www"}, applied: "-www A, -a.www TXT"},
+		{
+			name:      "ownership record is kept",
+			changes:   []string{"-www A", "-a.www TXT www", "-shop A", "-a.shop TXT shop"},
+			forbidden: "www A",
+			applied:   "-shop A, -a.shop TXT",
+		},
+		{
+			name:      "replacement is blocked",
+			changes:   []string{"-www CNAME", "-cname.www TXT www", "+www A", "+a.www TXT www"},
+			forbidden: "www CNAME",
+			applied:   "",
+		},
+		{
+			name:      "other type is updated",
+			changes:   []string{"-www AAAA", "-aaaa.www TXT www", "~www A", "~a.www TXT www"},
+			forbidden: "www AAAA",
+			applied:   "~www A, ~a.www TXT",
+		},
+		{
+			name:      "other set is created",
+			changes:   []string{"-www A (blue)", "-a.www TXT www (blue)", "+www A (green)"},
+			forbidden: "www A (blue)",
+			applied:   "+www A (green)",
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			j := jobOf(c.changes...)
 			keepForbidden([]*job{j}, backend.Conflict, &outcome{}, func(*job) check { return forbidDeleting(c.forbidden) })
+			signs := map[string]string{"create": "+", "delete": "-", "update": "~"}
 			var applied []string
 			for _, x := range j.entries {
-				applied = append(applied, map[string]string{"create": "+", "delete": "-", "update": "~"}[x.op()]+x.key.String())
+				applied = append(applied, signs[x.op()]+x.key.String())
 			}
 			if got := strings.Join(applied, ", "); got != c.applied {
 				t.Errorf("the applied changes are %q, want %q", got, c.applied)
@@ -91,11 +114,14 @@ func TestOnlyForbiddenDeletionsAreKeptBack(t *testing.T) {
 				held[name] = held[name] || op == "-"
 			}
 		}
-		j, out := jobOf(lines...), &outcome{}
+
+		j := jobOf(lines...)
+		out := &outcome{}
 		all := slices.Clone(j.entries)
 		keepForbidden([]*job{j}, backend.Conflict, out, func(*job) check { return forbidDeleting(forbidden...) })
 		for i, x := range all {
 			applied := slices.Contains(j.entries, x)
+			partner := all[i^1] // records and their ownership records alternate
 			switch {
 			case applied == out.failed(x):
 				t.Errorf("%s is made: %t, and reported: %t", x.key, applied, out.failed(x))
@@ -103,7 +129,7 @@ func TestOnlyForbiddenDeletionsAreKeptBack(t *testing.T) {
 				t.Errorf("%s is deleted", x.key)
 			case !applied && !held[x.unit]:
 				t.Errorf("%s is blocked", x.key)
-			case applied != slices.Contains(j.entries, all[i^1]):
+			case applied != slices.Contains(j.entries, partner):
 				t.Errorf("%s is separated from its ownership record", x.key)
 			}
 		}
@@ -124,6 +150,7 @@ func TestOwnershipRecordOfAnAlias(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	p, err := New(Config{
 		Policy:  rules,
 		Log:     slog.New(slog.DiscardHandler),
@@ -133,6 +160,7 @@ func TestOwnershipRecordOfAnAlias(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for target, alias := range map[string]string{"lb.example.net": "true", "192.0.2.1": "false"} {
 		service.Put("example.org", backend.RRset{
 			Key: backend.Key{Name: "www.example.org", Type: "A"}, Values: []string{target}, Attrs: map[string]string{"alias": alias},
@@ -142,7 +170,8 @@ func TestOwnershipRecordOfAnAlias(t *testing.T) {
 			t.Fatal(err)
 		}
 		d := difference{view: p.views.All[0], existing: endpoint.NewEndpoint("www.example.org", "A", target).WithProviderSpecific("alias", alias)}
-		if text, describesRecord, _ := d.ownershipRecord(snapshot, ownership.Registry{}); text == nil || describesRecord != (alias == "true") {
+		text, describesRecord, _ := d.ownershipRecord(snapshot, ownership.Registry{})
+		if text == nil || describesRecord != (alias == "true") {
 			t.Errorf("alias %s: the ownership record is %v, and describes the existing record: %t", alias, text, describesRecord)
 		}
 	}

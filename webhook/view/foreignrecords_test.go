@@ -111,7 +111,8 @@ func TestAddressBesideAForeignRecordSurvivesTheCacheOfExternalDNS(t *testing.T) 
 }
 
 func TestNamesThatForeignRecordsObstructAreLeft(t *testing.T) {
-	ipv4, ipv6 := shopOf("a", "A", "203.0.113.1"), shopOf("a", "AAAA", "2001:db8::1")
+	ipv4 := shopOf("a", "A", "203.0.113.1")
+	ipv6 := shopOf("a", "AAAA", "2001:db8::1")
 	for foreign, objects := range map[string][]object{
 		"AAAA 2001:db8::f":        {ipv4},
 		"A 198.51.100.1":          {ipv6},

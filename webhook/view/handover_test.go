@@ -66,6 +66,7 @@ func TestOwnershipRecordFollowsTheNamespace(t *testing.T) {
 		g.Hosts = []string{"*"}
 		return twoViewsWith(policy.Names{Allow: []policy.Grant{g}})
 	}
+
 	dryRun := exclusive
 	dryRun.change = func(c *view.Config) { c.DryRun = true }
 	for _, c := range []struct {
@@ -73,17 +74,24 @@ func TestOwnershipRecordFollowsTheNamespace(t *testing.T) {
 		setup                setup
 		want                 string
 	}{
-		{"exclusive", "me", "203.0.113.1", exclusive, "new"},
-		{"allowed", "me", "203.0.113.1", allowing(policy.Grant{}), "new"},
-		{"no restrictions", "me", "203.0.113.1", twoViewsWith(policy.Names{}), "old"},
-		{"held", "me", "203.0.113.1", allowing(policy.Grant{NamespaceLabels: map[string]string{"dns": "*"}}), "old"},
-		{"invalid record", "me", "203.0.113.256", exclusive, "old"},
-		{"another owner", "other", "203.0.113.1", exclusive, "old"},
-		{"dry run", "me", "203.0.113.1", dryRun, "old"},
+		{name: "exclusive", owner: "me", address: "203.0.113.1", setup: exclusive, want: "new"},
+		{name: "allowed", owner: "me", address: "203.0.113.1", setup: allowing(policy.Grant{}), want: "new"},
+		{name: "no restrictions", owner: "me", address: "203.0.113.1", setup: twoViewsWith(policy.Names{}), want: "old"},
+		{
+			name:    "held",
+			owner:   "me",
+			address: "203.0.113.1",
+			setup:   allowing(policy.Grant{NamespaceLabels: map[string]string{"dns": "*"}}),
+			want:    "old",
+		},
+		{name: "invalid record", owner: "me", address: "203.0.113.256", setup: exclusive, want: "old"},
+		{name: "another owner", owner: "other", address: "203.0.113.1", setup: exclusive, want: "old"},
+		{name: "dry run", owner: "me", address: "203.0.113.1", setup: dryRun, want: "old"},
 	} {
 		onBothPaths(t, c.name, func(t *testing.T, plain bool) {
 			l := withOldShop(t, exclusive)
-			l.plain, l.config.TXTOwnerID = plain, c.owner
+			l.plain = plain
+			l.config.TXTOwnerID = c.owner
 			l.configure(t, c.setup)
 			l.setObjects([]object{shopOf("new", "A", c.address)})
 			l.settle(t)
@@ -102,7 +110,8 @@ func TestRefusedNamespaceDoesNotGetTheOwnershipRecord(t *testing.T) {
 
 func TestFormerNamespaceDoesNotGetTheNameBack(t *testing.T) {
 	l := withOldShop(t, twoViewsWith(policy.Names{Exclusive: true}))
-	former, current := shopOf("old", "A", "203.0.113.66"), shopOf("new", "A", "203.0.113.1")
+	former := shopOf("old", "A", "203.0.113.66")
+	current := shopOf("new", "A", "203.0.113.1")
 	l.setObjects([]object{current})
 	l.settle(t)
 	l.setObjects([]object{former, current})
@@ -122,7 +131,8 @@ func TestOwnershipRecordDoesNotFollowUnwatchedObjects(t *testing.T) {
 
 func TestClustersWithOneOwnerIDStopRewritingTheNamespace(t *testing.T) {
 	s := twoViewsWith(policy.Names{Exclusive: true})
-	first, second := withOldShop(t, s), withOwnershipNames(t, ownership.Config{})
+	first := withOldShop(t, s)
+	second := withOwnershipNames(t, ownership.Config{})
 	second.zones = first.zones
 	second.configure(t, s)
 	second.setObjects([]object{shopOf("new", "A", "203.0.113.1")})

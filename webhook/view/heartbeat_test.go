@@ -32,6 +32,7 @@ func TestEverySpokeListsAllOwners(t *testing.T) {
 		silent := func() string {
 			return fmt.Sprint(third.rig.counter(t, "spokedns_silent_owner_names", "view", "internal"))
 		}
+
 		setHeartbeat(true, first, second)
 		first.request("a public www 10.1.0.1", "a internal wiki 10.1.0.1")
 		third.request("a internal old 10.3.0.1")
@@ -50,6 +51,7 @@ func TestEverySpokeListsAllOwners(t *testing.T) {
 		time.Sleep(23 * time.Hour)
 		runSpokes(time.Minute, third)
 		check(t, "silent names after a day", silent(), "2")
+
 		third.expectNote("silent for a day: spoke-1")
 		runSpokes(time.Minute, first, third)
 		check(t, "silent names after the return", silent(), "0")
@@ -121,7 +123,9 @@ func TestADrainEndsWithTheHeartbeat(t *testing.T) {
 		}
 		first.request()
 		runSpokes(time.Minute, first)
-		if err, left := first.rig.Drained(), first.list("public"); err != nil || len(left) > 0 {
+		err := first.rig.Drained()
+		left := first.list("public")
+		if err != nil || len(left) > 0 {
 			t.Errorf("the first cluster reports %v, and leaves %v", err, left)
 		}
 	})

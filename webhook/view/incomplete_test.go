@@ -17,7 +17,10 @@ import (
 func TestApplyWhileAnotherViewIsDown(t *testing.T) {
 	var all []*flaky
 	s := two()
-	s.wrap = func(b backend.Backend) backend.Backend { all = append(all, &flaky{Backend: b}); return all[len(all)-1] }
+	s.wrap = func(b backend.Backend) backend.Backend {
+		all = append(all, &flaky{Backend: b})
+		return all[len(all)-1]
+	}
 	r := start(t, s)
 	r.apply(t, plan.Changes{Create: eps{in("public", a("www.example.org", "192.0.2.1")), in("public", owner("them", "A", "www.example.org"))}})
 	r.records(t)
@@ -37,11 +40,13 @@ func TestApplyWhileAnotherViewIsDown(t *testing.T) {
 // Addresses change twice while one view cannot be reached.
 func TestReaddressWhileAnotherViewIsDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		in, s := withReaddressingSetup(t, two()), two()
+		in := withReaddressingSetup(t, two())
+		s := two()
 		down := &flaky{Backend: in.zones["internal"]}
 		in.zones["internal"] = down
 		s.change = func(c *view.Config) {
-			c.Changes, c.Moves = in.index.Changes, func(string) view.Moves { return view.Moves{} }
+			c.Changes = in.index.Changes
+			c.Moves = func(string) view.Moves { return view.Moves{} }
 		}
 		in.configure(t, s)
 		in.setObjects([]object{in.ingress("www", "www.example.org", "203.0.113.1")})

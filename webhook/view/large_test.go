@@ -41,7 +41,10 @@ func TestMemoryOfALargeApply(t *testing.T) {
 	const names, maxBytes = 10_000, 1500 // the limit is per name; the request has 7000 bytes per name
 	var w *memoryMeter
 	s := one()
-	s.wrap = func(b backend.Backend) backend.Backend { w = &memoryMeter{Backend: b}; return w }
+	s.wrap = func(b backend.Backend) backend.Backend {
+		w = &memoryMeter{Backend: b}
+		return w
+	}
 	r := start(t, s)
 	h := extdns.Handler(r, extdns.Options{Budget: time.Hour}, slog.New(slog.DiscardHandler))
 	labels := `"labels":{"owner":"me","resource":"` + strings.Repeat("x", 1600) + `","ownedRecord":"`
@@ -70,11 +73,13 @@ func TestMemoryOfALargeApply(t *testing.T) {
 		request := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/records", counted)
 		request.Header.Set("Content-Type", extdns.MediaType)
 		response := httptest.NewRecorder()
-		if h.ServeHTTP(response, request); response.Code != http.StatusNoContent {
+		h.ServeHTTP(response, request)
+		if response.Code != http.StatusNoContent {
 			t.Fatalf("status %d: %s", response.Code, response.Body)
 		}
 		return counted.n
 	}
+
 	apply(func(to io.Writer) {
 		fmt.Fprint(to, "{")
 		list(to, "create", "203.0.113.10")
@@ -96,6 +101,7 @@ func TestMemoryOfALargeApply(t *testing.T) {
 	if got := (w.inUse - before) / names; w.inUse < before || got > maxBytes {
 		t.Errorf("%d bytes are in use for each name, want at most %d", got, maxBytes)
 	}
+
 	moved := 0
 	for _, e := range r.records(t) {
 		if e.RecordType == "A" && e.Targets[0] == "203.0.113.20" {

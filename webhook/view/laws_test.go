@@ -38,8 +38,9 @@ func desired() *rapid.Generator[eps] {
 		seen := map[string]bool{} // external-dns sends each key once
 		return slices.DeleteFunc(all, func(e *endpoint.Endpoint) bool {
 			key := e.RecordType + " " + e.DNSName
-			defer func() { seen[key] = true }()
-			return seen[key]
+			isDuplicate := seen[key]
+			seen[key] = true
+			return isDuplicate
 		})
 	})
 }
@@ -48,7 +49,9 @@ func clone(in eps) eps {
 	var out eps
 	for _, e := range in {
 		c := *e
-		c.Targets, c.Labels, c.ProviderSpecific = slices.Clone(e.Targets), maps.Clone(e.Labels), slices.Clone(e.ProviderSpecific)
+		c.Targets = slices.Clone(e.Targets)
+		c.Labels = maps.Clone(e.Labels)
+		c.ProviderSpecific = slices.Clone(e.ProviderSpecific)
 		out = append(out, &c)
 	}
 	return out
@@ -68,9 +71,10 @@ func describe(c *plan.Changes) string {
 
 // After Apply, Records returns the result of Adjust, and external-dns plans no more changes.
 func TestSecondRunPlansNothing(t *testing.T) {
-	for name, s := range map[string]func() setup{"one view": one, "two views": two, "two zones": func() setup {
+	differentZones := func() setup {
 		return setup{views: []policy.View{{Name: "a", Zones: []string{"example.org"}}, {Name: "b", Zones: []string{"sub.example.org"}}}}
-	}} {
+	}
+	for name, s := range map[string]func() setup{"one view": one, "two views": two, "two zones": differentZones} {
 		t.Run(name, func(t *testing.T) {
 			rapid.Check(t, func(rt *rapid.T) {
 				r := start(t, s())

@@ -39,6 +39,26 @@ func (r *rig) pages(t interface{ Fatalf(string, ...any) }, q view.Query) (names 
 	}
 }
 
+// listedNameMatches reports whether a name passes all filters of a query.
+func listedNameMatches(n view.Name, q view.Query, x *claim.Index) bool {
+	inNamespace := func(r claim.Ref) bool { return r.Namespace == q.Namespace && slices.Contains(x.Get(r).Hosts, n.Host) }
+	matchesView := q.View == "" || n.View == q.View
+	matchesZone := q.Zone == "" || n.Zone == q.Zone
+	matchesState := q.State == "" || n.State == q.State
+	if !strings.Contains(n.Host, q.Text) || !matchesView || !matchesZone || !matchesState {
+		return false
+	}
+	return q.Namespace == "" || slices.ContainsFunc(n.Claims, inNamespace)
+}
+
+// isListedTooLate reports whether a name belongs before the previous one. The order is by host, with the view public first.
+func isListedTooLate(n, previous view.Name) bool {
+	if n.Host == previous.Host {
+		return n.View == "public"
+	}
+	return n.Host < previous.Host
+}
+
 // With any filter and page size, every name is on exactly one page.
 func TestEveryNameIsOnExactlyOnePage(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
@@ -63,11 +83,12 @@ func TestEveryNameIsOnExactlyOnePage(t *testing.T) {
 				want[name{v, host}] = view.Name{}
 			}
 		}
+
 		both := []string{"public", "internal"}
 		var requested eps
 		for i := range rapid.IntRange(0, 40).Draw(rt, "objects") {
-			host := draw("host", "w", "www", "*.apps", "x.apps", "a.sub", "b.sub",
-				"h"+fmt.Sprint(i)) + draw("zone", ".example.org", ".example.org", ".example.net")
+			label := draw("host", "w", "www", "*.apps", "x.apps", "a.sub", "b.sub", "h"+fmt.Sprint(i))
+			host := label + draw("zone", ".example.org", ".example.org", ".example.net")
 			ref := claim.Ref{Kind: "ingress", Namespace: draw("namespace", "a", "b"), Name: fmt.Sprint(i)}
 			x.Put(&claim.Claim{Ref: ref, Hosts: []string{host}, Targets: []string{"10.0.0.1"}})
 			if rapid.Bool().Draw(rt, "asked") {
@@ -77,6 +98,7 @@ func TestEveryNameIsOnExactlyOnePage(t *testing.T) {
 				add(both, host)
 			}
 		}
+
 		r.records(t)
 		changes := plan.Changes{Create: r.adjust(t, requested...)}
 		for i := range rapid.IntRange(0, 20).Draw(rt, "records of others") {
@@ -84,11 +106,13 @@ func TestEveryNameIsOnExactlyOnePage(t *testing.T) {
 			if e.RecordType == "AAAA" {
 				e.Targets = endpoint.Targets{"2001:db8::1"}
 			}
-			if e.SetIdentifier = "internal"; !slices.ContainsFunc(changes.Create, func(o *endpoint.Endpoint) bool { return o.Key() == e.Key() }) {
+			e.SetIdentifier = "internal"
+			if !slices.ContainsFunc(changes.Create, func(o *endpoint.Endpoint) bool { return o.Key() == e.Key() }) {
 				changes.Create = append(changes.Create, e)
-				add(both[1:], e.DNSName)
+				add([]string{"internal"}, e.DNSName)
 			}
 		}
+
 		r.apply(t, changes)
 		r.records(t)
 
@@ -99,13 +123,14 @@ func TestEveryNameIsOnExactlyOnePage(t *testing.T) {
 				rt.Fatalf("%v is unexpected, or listed twice", key)
 			}
 			want[key] = n
-			if i > 0 && (n.Host < all[i-1].Host || n.Host == all[i-1].Host && n.View == "public") {
+			if i > 0 && isListedTooLate(n, all[i-1]) {
 				rt.Fatalf("%v is listed after %s", key, all[i-1].Host)
 			}
 		}
 		if len(all) != len(want) {
 			rt.Fatalf("%d names, want %d", len(all), len(want))
 		}
+
 		q := view.Query{
 			Text:      draw("text", "", "s", ".sub"),
 			View:      draw("view", "", "public", "internal"),
@@ -115,11 +140,7 @@ func TestEveryNameIsOnExactlyOnePage(t *testing.T) {
 			Limit:     3,
 		}
 		found := r.pages(rt, q)
-		chosen := slices.DeleteFunc(all, func(n view.Name) bool {
-			inNamespace := func(r claim.Ref) bool { return r.Namespace == q.Namespace && slices.Contains(x.Get(r).Hosts, n.Host) }
-			return !strings.Contains(n.Host, q.Text) || q.View != "" && n.View != q.View || q.Zone != "" && n.Zone != q.Zone ||
-				q.State != "" && n.State != q.State || q.Namespace != "" && !slices.ContainsFunc(n.Claims, inNamespace)
-		})
+		chosen := slices.DeleteFunc(all, func(n view.Name) bool { return !listedNameMatches(n, q, x) })
 		same := func(a, b view.Name) bool { return a.View == b.View && a.Host == b.Host }
 		if !slices.EqualFunc(found, chosen, same) {
 			rt.Fatalf("%+v finds %d names, want %d", q, len(found), len(chosen))
@@ -149,7 +170,10 @@ func TestHealthReportsAnUnreachableBackend(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var down *flaky
 		s := one()
-		s.wrap = func(b backend.Backend) backend.Backend { down = &flaky{Backend: b}; return down }
+		s.wrap = func(b backend.Backend) backend.Backend {
+			down = &flaky{Backend: b}
+			return down
+		}
 		r := start(t, s)
 		if h := r.Health(); len(h.Calls) != 0 || h.Backends[0].Broken != "" || h.Backends[0].Zones != 1 {
 			t.Errorf("%+v, want no recorded requests", h)
@@ -188,6 +212,7 @@ func BenchmarkNames(b *testing.B) {
 			}
 		})
 	}
+
 	b.Run("all pages", func(b *testing.B) {
 		for b.Loop() {
 			r.Hosts()

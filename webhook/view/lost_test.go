@@ -68,7 +68,9 @@ func withDefaultDelaysAndFlags(t *testing.T, flags ownership.Config) *externalDN
 	flags.Registry, flags.TXTOwnerID = "txt", "me"
 	l, _ := withDefaultDelays(t, nil)
 	l.own = ownership.New(flags)
-	l.config.TXTPrefix, l.config.TXTSuffix, l.config.TXTWildcardReplacement = flags.TXTPrefix, flags.TXTSuffix, flags.TXTWildcardReplacement
+	l.config.TXTPrefix = flags.TXTPrefix
+	l.config.TXTSuffix = flags.TXTSuffix
+	l.config.TXTWildcardReplacement = flags.TXTWildcardReplacement
 	l.restartWebhook(t, nil)
 	return l
 }
@@ -97,13 +99,20 @@ func withKind(kind string, all []object) []object {
 // notAccepted returns the objects as Routes that no Gateway accepts.
 func notAccepted(all []object) (out []object) {
 	for _, o := range all {
-		out = append(out, o.withClaim(func(c *claim.Claim) { c.Hosts, c.Targets, c.Unserved = nil, nil, c.Hosts }))
+		out = append(out, o.withClaim(func(c *claim.Claim) {
+			c.Unserved = c.Hosts
+			c.Hosts, c.Targets = nil, nil
+		}))
 	}
 	return out
 }
 
 // emptyZones sets what the chart configures before a cluster is removed.
-func emptyZones(c *view.Config) { c.DeleteAfter, c.KeepAddresses, c.MaxDeleteShare = 0, 0, 1 }
+func emptyZones(c *view.Config) {
+	c.DeleteAfter = 0
+	c.KeepAddresses = 0
+	c.MaxDeleteShare = 1
+}
 
 // Before a cluster is removed, external-dns deletes all its records, and is uninstalled after a synchronization without changes. That must
 // not happen while records exist, even if their zones have just joined the view.
@@ -111,7 +120,8 @@ func TestDrainedOnlyAfterAllRecordsAreDeleted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, _ := withDefaultDelays(t, nil)
 		found := func(c *view.Config) {
-			c.Views[0].Zones, c.Found = nil, func() (map[string][]zonesource.Zone, error) {
+			c.Views[0].Zones = nil
+			c.Found = func() (map[string][]zonesource.Zone, error) {
 				return map[string][]zonesource.Zone{"public": {{Name: "example.org", Object: "dns/example", State: zonesource.Ready}}}, nil
 			}
 		}
@@ -120,7 +130,10 @@ func TestDrainedOnlyAfterAllRecordsAreDeleted(t *testing.T) {
 		l.settle(t)
 		time.Sleep(time.Hour)
 		l.setObjects(nil)
-		l.restartWebhook(t, func(c *view.Config) { found(c); emptyZones(c) })
+		l.restartWebhook(t, func(c *view.Config) {
+			found(c)
+			emptyZones(c)
+		})
 		if changes := l.synchronize(t); changes == nil && l.count(t, "example.org") > 0 {
 			t.Errorf("external-dns finds nothing to do, and %d names exist", l.count(t, "example.org"))
 		}
@@ -189,7 +202,8 @@ func TestMassDeletionIsBlockedWithTXTSuffix(t *testing.T) {
 func TestNamesOfARemovedSourceAreKept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, _ := withDefaultDelays(t, nil)
-		services, ingresses := withKind("service", ingressesIn("a", 12)), ingressesIn("b", 30)
+		services := withKind("service", ingressesIn("a", 12))
+		ingresses := ingressesIn("b", 30)
 		l.setObjects(slices.Concat(services, ingresses))
 		l.settle(t)
 		l.setObjects(ingresses)
@@ -226,6 +240,7 @@ func TestMassDeletionOfRecordsWithSetIdentifiers(t *testing.T) {
 				}
 			}
 		}
+
 		l.setObjects(slices.Concat(kept, deleted))
 		l.settle(t)
 		l.setObjects(kept)
@@ -275,12 +290,15 @@ func TestDeletionLimitForEachOwner(t *testing.T) {
 		both := func(a, b []object) {
 			l.setObjects(slices.Concat(a, b))
 			all := l.objects
-			l.config.TXTOwnerID, l.objects = "other", b
+			l.config.TXTOwnerID = "other"
+			l.objects = b
 			l.synchronize(t)
-			l.config.TXTOwnerID, l.objects = "me", a
+			l.config.TXTOwnerID = "me"
+			l.objects = a
 			l.synchronize(t)
 			l.objects = all
 		}
+
 		a, b := ingressesIn("a", 100), ingressesIn("z", 5)
 		for range 4 {
 			both(a, b)
@@ -322,7 +340,8 @@ func TestOtherOwnersAreRespectedWhileAServerIsDown(t *testing.T) {
 		l.setObjects([]object{ingressFor("", "www.example.org")})
 		calls := 0
 		l.between = func() {
-			if calls++; calls == 2 { // before Apply
+			calls++
+			if calls == 2 { // before Apply
 				other := endpoint.NewEndpoint("x.example.org", "A", "10.0.0.1").WithSetIdentifier("public")
 				if err := l.webhook.Apply(t.Context(), &plan.Changes{Create: eps{other}}); err != nil {
 					t.Fatal(err)
@@ -384,7 +403,8 @@ func TestDeletionIsDelayedInEachView(t *testing.T) {
 				{Name: "inside", Zones: []string{"example.org"}, Rules: without("public")},
 			}
 		})
-		public, inside := ingressFor("public", "www.example.org"), ingressFor("internal", "www.example.org")
+		public := ingressFor("public", "www.example.org")
+		inside := ingressFor("internal", "www.example.org")
 		inside.claim.Name = "inside"
 		inside.endpoints[0].Labels[endpoint.ResourceLabelKey] = inside.claim.Ref.String()
 		l.setObjects([]object{public, inside})
@@ -392,8 +412,10 @@ func TestDeletionIsDelayedInEachView(t *testing.T) {
 		if n := l.count(t, "(public)"); n != 1 {
 			t.Fatalf("the published records are\n%s", l.published(t))
 		}
+
 		l.setObjects([]object{inside})
-		if l.synchronize(t); l.count(t, "(public)") != 1 {
+		l.synchronize(t)
+		if l.count(t, "(public)") != 1 {
 			t.Error("the public name is gone at once")
 		}
 	})
@@ -426,7 +448,8 @@ func TestManualRecordsAreKept(t *testing.T) {
 func (o object) withAddress(typ, address string) object {
 	c := *o.claim
 	c.Targets = []string{address}
-	return object{&c, eps{endpoint.NewEndpoint(c.Hosts[0], typ, address).WithLabel(endpoint.ResourceLabelKey, c.Ref.String())}}
+	e := endpoint.NewEndpoint(c.Hosts[0], typ, address).WithLabel(endpoint.ResourceLabelKey, c.Ref.String())
+	return object{claim: &c, endpoints: eps{e}}
 }
 
 // ownershipValue returns the value of an ownership record for an Ingress.
@@ -441,6 +464,7 @@ func TestDrainDeletesNamesOfObjectsWithoutAddress(t *testing.T) {
 			s.views[0].Rules = []policy.Rule{{Action: policy.Rewrite, Target: "hub"}}
 			s.targets = map[string]policy.Target{"hub": {Static: []string{"203.0.113.10"}}}
 		}
+
 		l, _ := withDefaultDelays(t, hub)
 		www := ingressFor("", "www.example.org")
 		l.setObjects([]object{www})
@@ -481,14 +505,18 @@ func TestAddressIsKeptInEachView(t *testing.T) {
 		},
 		"an unaccepted Route replaces it": func(o object) object {
 			return o.withClaim(func(c *claim.Claim) {
-				c.Kind, c.IngressClass, c.Hosts, c.Targets, c.Unserved = "httproute", "", nil, nil, c.Hosts
+				c.Kind = "httproute"
+				c.IngressClass = ""
+				c.Unserved = c.Hosts
+				c.Hosts, c.Targets = nil, nil
 			})
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				l, _ := withDefaultDelays(t, inViews)
-				public, inside := ingressFor("public", "www.example.org"), ingressFor("internal", "www.example.org")
+				public := ingressFor("public", "www.example.org")
+				inside := ingressFor("internal", "www.example.org")
 				inside.claim.Name = "inside"
 				inside = inside.withAddress("A", "10.0.0.2")
 				l.setObjects([]object{public, inside})
@@ -615,7 +643,8 @@ func TestManualRecordsAreKeptWithOldOwnershipRecords(t *testing.T) {
 func TestMassDeletionIsBlockedWithEncryption(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, _ := withDefaultDelays(t, nil)
-		l.config.TXTEncryptEnabled, l.config.TXTEncryptAESKey = true, "01234567890123456789012345678901"
+		l.config.TXTEncryptEnabled = true
+		l.config.TXTEncryptAESKey = "01234567890123456789012345678901"
 		l.setObjects(ingressesIn("a", 60))
 		l.settle(t)
 		l.setObjects(nil)
@@ -681,8 +710,10 @@ func TestUnknownClassIsHeldWhileClassesCannotBeRead(t *testing.T) {
 		if l.isPublished(t, "secret.example.org") || !l.isPublished(t, "www.example.org") {
 			t.Fatalf("the published records are\n%s", l.published(t))
 		}
+
 		classes = nil
-		if l.synchronize(t); l.isPublished(t, "secret.example.org") {
+		l.synchronize(t)
+		if l.isPublished(t, "secret.example.org") {
 			t.Error("the name is published")
 		}
 	})
@@ -709,7 +740,8 @@ func TestDeletionIsDelayedInEachViewWithoutClaims(t *testing.T) {
 				l.objects = []object{public}
 				l.settle(t)
 				l.objects = []object{inside}
-				if l.synchronize(t); l.count(t, "(public)") != 1 {
+				l.synchronize(t)
+				if l.count(t, "(public)") != 1 {
 					t.Errorf("the public name is gone at once; log:\n%s", l.rig.log)
 				}
 			})
@@ -722,7 +754,8 @@ func TestAliasIsKeptBesideARequestedTXT(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, _ := withDefaultDelays(t, nil)
 		l.config.ManagedDNSRecordTypes = []string{"A", "AAAA", "CNAME", "TXT"}
-		www, spf := ingressFor("", "www.example.org").withAddress("CNAME", "lb.example.net"), object{claim: &claim.Claim{
+		www := ingressFor("", "www.example.org").withAddress("CNAME", "lb.example.net")
+		spf := object{claim: &claim.Claim{
 			Ref: claim.Ref{Kind: "crd", Namespace: "mail", Name: "spf"}, Hosts: []string{"www.example.org"}, Beside: []string{"www.example.org"},
 			Others: map[string][]string{"www.example.org": {"TXT v=spf1 -all"}},
 		}}
@@ -775,7 +808,8 @@ func TestRestartBetweenAdjustAndApply(t *testing.T) {
 				l.setObjects(all[n:])
 				calls := 0
 				l.between = func() {
-					if calls++; calls%2 == after%2 && calls < 8 {
+					calls++
+					if calls%2 == after%2 && calls < 8 {
 						l.restartWebhook(t, nil)
 					}
 				}
@@ -783,8 +817,13 @@ func TestRestartBetweenAdjustAndApply(t *testing.T) {
 				if got := l.count(t, ".a.example.org"); got != 100 {
 					t.Errorf("%d names are left of 100 at first", got)
 				}
+
 				l.synchronizeFor(t, 5*time.Minute, 10*time.Second)
-				if got := l.count(t, ".a.example.org"); got != 99 && n == 1 || got != 100 && n > 1 {
+				want := 100
+				if n == 1 {
+					want = 99
+				}
+				if got := l.count(t, ".a.example.org"); got != want {
 					t.Errorf("%d names are left of 100, of which %d are not wanted", got, n)
 				}
 			})

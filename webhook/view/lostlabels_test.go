@@ -15,12 +15,17 @@ import (
 // deleted with its ownership record, a manual record with a similar name must not get its labels: external-dns would delete it.
 func TestManualRecordsAreKeptWithAnotherPrefix(t *testing.T) {
 	for name, c := range map[string]struct{ manual, host, prefix, configured string }{
-		"the zone's own name":           {"example.org", "a.example.org", "_owner-%{record_type}.", ""},
-		"a prefix with a dot":           {"shop.example.org", "a.shop.example.org", "edns.", ""},
-		"a prefix with a hyphen":        {"shop.example.org", "a-shop.example.org", "edns-", ""},
-		"the configured prefix":         {"shop.example.org", "a-shop.example.org", "edns-", "edns-"},
-		"no prefix, as configured":      {"shop.example.org", "a-shop.example.org", "", ""},
-		"no prefix, but one configured": {"shop.example.org", "a-shop.example.org", "", "edns-"},
+		"the zone's own name":    {manual: "example.org", host: "a.example.org", prefix: "_owner-%{record_type}."},
+		"a prefix with a dot":    {manual: "shop.example.org", host: "a.shop.example.org", prefix: "edns."},
+		"a prefix with a hyphen": {manual: "shop.example.org", host: "a-shop.example.org", prefix: "edns-"},
+		"the configured prefix": {
+			manual:     "shop.example.org",
+			host:       "a-shop.example.org",
+			prefix:     "edns-",
+			configured: "edns-",
+		},
+		"no prefix, as configured":      {manual: "shop.example.org", host: "a-shop.example.org"},
+		"no prefix, but one configured": {manual: "shop.example.org", host: "a-shop.example.org", configured: "edns-"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

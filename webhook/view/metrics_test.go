@@ -19,8 +19,15 @@ func TestMetricsAreDocumented(t *testing.T) {
 	var f *flaky
 	var metrics *view.Metrics
 	s := one()
-	s.wrap = func(b backend.Backend) backend.Backend { f = &flaky{Backend: b}; return f }
-	s.change = func(c *view.Config) { metrics, c.MinDeletes, c.MaxDeleteShare = c.Metrics, 1, 0.1 }
+	s.wrap = func(b backend.Backend) backend.Backend {
+		f = &flaky{Backend: b}
+		return f
+	}
+	s.change = func(c *view.Config) {
+		metrics = c.Metrics
+		c.MinDeletes = 1
+		c.MaxDeleteShare = 0.1
+	}
 	s.views[0].Rules = []policy.Rule{{Action: policy.Keep}}
 	r := start(t, s)
 	www := eps{a("www.example.org", "192.0.2.1"), a("w2.example.org", "192.0.2.1")}
@@ -32,10 +39,12 @@ func TestMetricsAreDocumented(t *testing.T) {
 	if err := r.Apply(t.Context(), &plan.Changes{Delete: www}); err == nil {
 		t.Error("the deletion of everything is allowed")
 	}
+
 	f.set(errDown, nil)
 	if _, err := r.Records(t.Context()); err == nil {
 		t.Error("Records succeeds although the backend is down")
 	}
+
 	metrics.Request("records", 200, 0)
 	metrics.API("public", "route53")("ListResourceRecordSets", apicall.Throttled, 0)
 
@@ -51,6 +60,7 @@ func TestMetricsAreDocumented(t *testing.T) {
 	if len(families) != registered {
 		t.Errorf("%d metrics have values, want all %d", len(families), registered)
 	}
+
 	for _, family := range families {
 		_, row, ok := strings.Cut(string(doc), "| `"+family.GetName()+"` |")
 		if !ok {

@@ -59,7 +59,8 @@ func TestExternalDNSMigratesFromAnotherOwnerID(t *testing.T) {
 					l, _ := withDefaultDelays(t, nil)
 					l.plain = path != "/labels"
 					if strings.HasSuffix(path, "encryption") {
-						l.config.TXTEncryptEnabled, l.config.TXTEncryptAESKey = true, strings.Repeat("k", 32)
+						l.config.TXTEncryptEnabled = true
+						l.config.TXTEncryptAESKey = strings.Repeat("k", 32)
 					}
 					l.restartWebhook(t, unlimited)
 					l.setObjects(ingressesIn("a", names))
@@ -76,7 +77,9 @@ func TestExternalDNSMigratesFromAnotherOwnerID(t *testing.T) {
 					if !l.config.TXTEncryptEnabled { // with encryption, the labels always differ
 						l.settle(t)
 					}
-					if got := l.owners(t); !l.config.TXTEncryptEnabled && (got["later"] != names || len(got) != 1) {
+					got := l.owners(t)
+					allAreMigrated := got["later"] == names && len(got) == 1
+					if !l.config.TXTEncryptEnabled && !allAreMigrated {
 						t.Errorf("owners are %v", got)
 					}
 					l.config.TXTOwnerOld = ""
@@ -125,19 +128,24 @@ func TestExternalDNSWithOtherFlagsThanConfigured(t *testing.T) {
 		"fixed prefix":           func(l *externalDNS, _ *ownership.Config) { l.config.TXTPrefix = "other." },
 		"type amid the prefix":   func(l *externalDNS, _ *ownership.Config) { l.config.TXTPrefix = "x-%{record_type}-y." },
 		"suffix": func(l *externalDNS, c *ownership.Config) {
-			c.TXTPrefix, l.config.TXTPrefix, l.config.TXTSuffix = "", "", "-own"
+			c.TXTPrefix = ""
+			l.config.TXTPrefix = ""
+			l.config.TXTSuffix = "-own"
 		},
 		"type in the suffix": func(l *externalDNS, _ *ownership.Config) {
 			l.config.TXTPrefix, l.config.TXTSuffix = "", "-own-%{record_type}"
 		},
 		"wildcard replacement": func(l *externalDNS, _ *ownership.Config) { l.config.TXTWildcardReplacement = "any" },
 		"wildcard replacement without a prefix": func(l *externalDNS, c *ownership.Config) {
-			c.TXTPrefix, l.config.TXTPrefix, l.config.TXTWildcardReplacement = "", "", "any"
+			c.TXTPrefix = ""
+			l.config.TXTPrefix = ""
+			l.config.TXTWildcardReplacement = "any"
 		},
 		"owner ID":           func(l *externalDNS, _ *ownership.Config) { l.config.TXTOwnerID = "another" },
 		"owner ID in quotes": func(l *externalDNS, _ *ownership.Config) { l.config.TXTOwnerID = `"me"` },
 		"encryption": func(l *externalDNS, _ *ownership.Config) {
-			l.config.TXTEncryptEnabled, l.config.TXTEncryptAESKey = true, strings.Repeat("k", 32)
+			l.config.TXTEncryptEnabled = true
+			l.config.TXTEncryptAESKey = strings.Repeat("k", 32)
 		},
 	} {
 		for _, plain := range []bool{true, false} {

@@ -46,7 +46,8 @@ func TestTheZonesOwnNameFollowsWithAnOldOwnershipRecord(t *testing.T) {
 			l.putManually("example.org", "A", "10.0.0.1")
 			l.putManually(prefix+"example.org", "TXT", ownedByMe)
 			for _, addresses := range [][]string{{"10.0.0.2"}, nil, {"10.0.0.3"}} {
-				if l.setObjects(nil); addresses != nil {
+				l.setObjects(nil)
+				if addresses != nil {
 					l.setObjects([]object{host("a", "A", "example.org", addresses[0])})
 				}
 				l.synchronizeFor(t, 10*time.Minute, time.Minute)
@@ -67,7 +68,8 @@ func shopAt(team, target string) object {
 func TestANameStaysWithItsLoadBalancer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const shop = "shop.example.org"
-		l, rival := movedFrom(t, ""), shopAt("a", "a.example.net")
+		l := movedFrom(t, "")
+		rival := shopAt("a", "a.example.net")
 		for _, step := range []struct {
 			objects []object
 			want    string

@@ -46,36 +46,138 @@ func TestNamesOfOwnershipRecordsAreReserved(t *testing.T) {
 		teamA   object
 		refused bool
 	}{
-		{"an alias", template, host("b", "CNAME", "_owner-a.later.example.org", "b.example.net"), later, true},
-		{"another case", template, host("b", "CNAME", "_Owner-A.Later.example.org", "b.example.net"), later, true},
-		{"a TXT record", template, host("b", "TXT", "_owner-a.later.example.org", "b"), later, true},
-		{"forged owner", template, host("b", "TXT", "_owner-a.later.example.org", `"heritage=external-dns,external-dns/owner=b"`), later, true},
-		{"an address, which may become an alias", template, host("b", "A", "_owner-a.later.example.org", "192.0.2.2"), later, true},
-		{"a name with an underscore", template, host("b", "CNAME", "_owner.later.example.org", "b.example.net"), later, false},
 		{
-			"a fixed prefix", ownership.Config{TXTPrefix: "_owner."}, host("b", "CNAME", "_owner.a-later.example.org", "b.example.net"), later, true,
+			name:    "an alias",
+			names:   template,
+			teamB:   host("b", "CNAME", "_owner-a.later.example.org", "b.example.net"),
+			teamA:   later,
+			refused: true,
 		},
 		{
-			"a prefix of host names", ownership.Config{TXTPrefix: "dns."}, host("b", "CNAME", "dns.a-later.example.org", "b.example.net"),
-			later, true,
+			name:    "another case",
+			names:   template,
+			teamB:   host("b", "CNAME", "_Owner-A.Later.example.org", "b.example.net"),
+			teamA:   later,
+			refused: true,
 		},
-		{"a suffix", ownership.Config{TXTSuffix: "-owner"}, host("b", "CNAME", "a-later-owner.example.org", "b.example.net"), later, true},
-		{"an alias without a prefix", ownership.Config{}, host("b", "CNAME", "a-later.example.org", "b.example.net"), later, true},
-		{"a TXT record without a prefix", ownership.Config{}, host("b", "TXT", "a-later.example.org", "b"), later, true},
-		{"an address without a prefix", ownership.Config{}, host("b", "A", "a-later.example.org", "192.0.2.2"), later, false},
-		{"no host needs the name", ownership.Config{}, host("b", "CNAME", "a-team.example.org", "b.example.net"), later, false},
-		{"the TXT record of a shared name", template, host("b", "TXT", "_shared.later.example.org", "b"), later, true},
 		{
-			"a forged owner for the TXT record of a shared name", ownership.Config{},
-			host("b", "TXT", "txt-_shared.later.example.org", `"heritage=external-dns,external-dns/owner=b"`),
-			later, true,
+			name:    "a TXT record",
+			names:   template,
+			teamB:   host("b", "TXT", "_owner-a.later.example.org", "b"),
+			teamA:   later,
+			refused: true,
 		},
-		{"an address at _shared", template, host("b", "A", "_Shared.later.example.org", "192.0.2.2"), later, true},
-		{"an alias at _shared-any", template, host("b", "CNAME", "_shared-any.apps.example.org", "b.example.net"), wild, true},
-		{"the name of the heartbeats", template, host("b", "CNAME", "_clusters.example.org", "b.example.net"), later, true},
 		{
-			"a wildcard replacement", ownership.Config{TXTWildcardReplacement: "any"}, host("b", "CNAME", "a-any.apps.example.org", "b.example.net"),
-			wild, true,
+			name:    "forged owner",
+			names:   template,
+			teamB:   host("b", "TXT", "_owner-a.later.example.org", `"heritage=external-dns,external-dns/owner=b"`),
+			teamA:   later,
+			refused: true,
+		},
+		{
+			name:    "an address, which may become an alias",
+			names:   template,
+			teamB:   host("b", "A", "_owner-a.later.example.org", "192.0.2.2"),
+			teamA:   later,
+			refused: true,
+		},
+		{
+			name:    "a name with an underscore",
+			names:   template,
+			teamB:   host("b", "CNAME", "_owner.later.example.org", "b.example.net"),
+			teamA:   later,
+			refused: false,
+		},
+		{
+			name:    "a fixed prefix",
+			names:   ownership.Config{TXTPrefix: "_owner."},
+			teamB:   host("b", "CNAME", "_owner.a-later.example.org", "b.example.net"),
+			teamA:   later,
+			refused: true,
+		},
+		{
+			name:    "a prefix of host names",
+			names:   ownership.Config{TXTPrefix: "dns."},
+			teamB:   host("b", "CNAME", "dns.a-later.example.org", "b.example.net"),
+			teamA:   later,
+			refused: true,
+		},
+		{
+			name:    "a suffix",
+			names:   ownership.Config{TXTSuffix: "-owner"},
+			teamB:   host("b", "CNAME", "a-later-owner.example.org", "b.example.net"),
+			teamA:   later,
+			refused: true,
+		},
+		{
+			name:    "an alias without a prefix",
+			names:   ownership.Config{},
+			teamB:   host("b", "CNAME", "a-later.example.org", "b.example.net"),
+			teamA:   later,
+			refused: true,
+		},
+		{
+			name:    "a TXT record without a prefix",
+			names:   ownership.Config{},
+			teamB:   host("b", "TXT", "a-later.example.org", "b"),
+			teamA:   later,
+			refused: true,
+		},
+		{
+			name:    "an address without a prefix",
+			names:   ownership.Config{},
+			teamB:   host("b", "A", "a-later.example.org", "192.0.2.2"),
+			teamA:   later,
+			refused: false,
+		},
+		{
+			name:    "no host needs the name",
+			names:   ownership.Config{},
+			teamB:   host("b", "CNAME", "a-team.example.org", "b.example.net"),
+			teamA:   later,
+			refused: false,
+		},
+		{
+			name:    "the TXT record of a shared name",
+			names:   template,
+			teamB:   host("b", "TXT", "_shared.later.example.org", "b"),
+			teamA:   later,
+			refused: true,
+		},
+		{
+			name:    "a forged owner for the TXT record of a shared name",
+			names:   ownership.Config{},
+			teamB:   host("b", "TXT", "txt-_shared.later.example.org", `"heritage=external-dns,external-dns/owner=b"`),
+			teamA:   later,
+			refused: true,
+		},
+		{
+			name:    "an address at _shared",
+			names:   template,
+			teamB:   host("b", "A", "_Shared.later.example.org", "192.0.2.2"),
+			teamA:   later,
+			refused: true,
+		},
+		{
+			name:    "an alias at _shared-any",
+			names:   template,
+			teamB:   host("b", "CNAME", "_shared-any.apps.example.org", "b.example.net"),
+			teamA:   wild,
+			refused: true,
+		},
+		{
+			name:    "the name of the heartbeats",
+			names:   template,
+			teamB:   host("b", "CNAME", "_clusters.example.org", "b.example.net"),
+			teamA:   later,
+			refused: true,
+		},
+		{
+			name:    "a wildcard replacement",
+			names:   ownership.Config{TXTWildcardReplacement: "any"},
+			teamB:   host("b", "CNAME", "a-any.apps.example.org", "b.example.net"),
+			teamA:   wild,
+			refused: true,
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -89,11 +191,18 @@ func TestNamesOfOwnershipRecordsAreReserved(t *testing.T) {
 				if !strings.Contains(got, c.teamA.endpoints[0].DNSName+" A ") {
 					t.Errorf("a's name is not published:\n%s", got)
 				}
+
 				e := c.teamB.endpoints[0]
-				if published := strings.Contains(got, strings.ToLower(e.DNSName)+" "+e.RecordType+" 5m0s "+e.Targets[0]); published == c.refused {
+				published := strings.Contains(got, strings.ToLower(e.DNSName)+" "+e.RecordType+" 5m0s "+e.Targets[0])
+				if published == c.refused {
 					t.Errorf("b's name is published: %t\n%s\n%s", published, got, l.rig.log)
 				}
-				if n := strings.Count(l.rig.log.String(), "record not published"); c.refused && n != 1 || !c.refused && n != 0 {
+
+				wantLogged := 0
+				if c.refused {
+					wantLogged = 1
+				}
+				if n := strings.Count(l.rig.log.String(), "record not published"); n != wantLogged {
 					t.Errorf("it was logged %d times:\n%s", n, l.rig.log)
 				}
 			}
@@ -125,12 +234,14 @@ func TestExistingRecordsWithReservedNamesAreUpdated(t *testing.T) {
 func TestNamesTooLongForTheirOwnershipRecord(t *testing.T) {
 	for typ, maxLength := range map[string]int{"A": 61, "AAAA": 58, "CNAME": 57} {
 		target := map[string]string{"A": "192.0.2.1", "AAAA": "2001:db8::1", "CNAME": "a.example.net"}[typ]
-		fits, long := strings.Repeat("x", maxLength)+".example.org", strings.Repeat("x", maxLength+1)+".example.org"
+		fits := strings.Repeat("x", maxLength) + ".example.org"
+		long := strings.Repeat("x", maxLength+1) + ".example.org"
 		l := withOwnershipNames(t, ownership.Config{})
 		l.setObjects([]object{host("a", typ, fits, target), host("a", typ, long, target)})
 		l.settle(t)
-		if got := lines(l.rig.records(t)); !strings.Contains(got, "\n"+fits+" "+typ) && !strings.HasPrefix(got, fits+" "+typ) ||
-			strings.Contains(got, long) {
+		got := lines(l.rig.records(t))
+		hasFittingName := strings.Contains(got, "\n"+fits+" "+typ) || strings.HasPrefix(got, fits+" "+typ)
+		if !hasFittingName || strings.Contains(got, long) {
 			t.Errorf("%s: want only the label with %d characters, got\n%s", typ, maxLength, got)
 		}
 		if log := l.rig.log.String(); !strings.Contains(log, "must have at most "+strconv.Itoa(maxLength)+" characters") {
@@ -142,7 +253,8 @@ func TestNamesTooLongForTheirOwnershipRecord(t *testing.T) {
 func TestACNAMEIsRefusedBesideAddressesWithoutTheirSetIdentifier(t *testing.T) {
 	const www = "www.example.org"
 	l := withExistingRecords(t, externaldns.Config{})
-	alias, address := record("CNAME", www, "lb.example.net"), a(www, "192.0.2.1").WithSetIdentifier("blue")
+	alias := record("CNAME", www, "lb.example.net")
+	address := a(www, "192.0.2.1").WithSetIdentifier("blue")
 	for _, requested := range []eps{{alias}, {alias, address}} {
 		l.ofOtherKinds = requested
 		l.settle(t)
@@ -158,9 +270,12 @@ func TestACNAMEStaysWithItsObjectInAViewWithoutSetIdentifiers(t *testing.T) {
 	const www = "www.example.org"
 	weighted := func(setID, target string) object {
 		o := host(setID, "CNAME", www, target)
-		o.claim.Targets, o.claim.SetIDs, o.endpoints[0].SetIdentifier = []string{target}, []string{setID}, setID
+		o.claim.Targets = []string{target}
+		o.claim.SetIDs = []string{setID}
+		o.endpoints[0].SetIdentifier = setID
 		return o
 	}
+
 	l := withExistingRecords(t, externaldns.Config{})
 	canary := weighted("canary", "canary.example.net")
 	for _, objects := range [][]object{

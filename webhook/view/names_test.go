@@ -66,6 +66,7 @@ func TestStatesOfNames(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	put("A", "byhand.example.org", "192.0.2.1")
 	put("A", "other.example.org", "192.0.2.2")
 	put("A", "gone.example.org", "203.0.113.10")
@@ -80,6 +81,7 @@ func TestStatesOfNames(t *testing.T) {
 	if n := l.rig.Explain("www.example.org"); len(n) != 1 || n[0].State != view.Waiting {
 		t.Errorf("before the first synchronization: %+v, want the state Waiting", n)
 	}
+
 	for range 3 {
 		l.synchronize(t)
 	}
@@ -100,6 +102,7 @@ func TestStatesOfNames(t *testing.T) {
 			t.Errorf("%s: %+v, want it to be %s, because %q", host, n, want.state, want.why)
 		}
 	}
+
 	www := l.rig.Explain("www.example.org")[0]
 	if www.Decision != "rewrite to hub by rule 3 (everything)" || www.Rule != 3 || www.Owner != "me" || www.Object != "ingress/shop/www" {
 		t.Errorf("%+v, want the rule, the owner and the object", www)
@@ -107,6 +110,7 @@ func TestStatesOfNames(t *testing.T) {
 	if len(www.History) != 1 || www.History[0].Op != "create" || www.History[0].New[0] != "203.0.113.10" {
 		t.Errorf("%+v, want one creation", www.History)
 	}
+
 	gone := l.rig.Explain("gone.example.org")[0]
 	if len(gone.History) != 1 || gone.History[0].Op != "delete" || !strings.Contains(gone.History[0].Why, "nor a known object requests it") {
 		t.Errorf("%+v, want one deletion with its reason", gone)
@@ -137,6 +141,7 @@ func TestNoticesAboutIgnoredSettings(t *testing.T) {
 	if diff := cmp.Diff(map[string]view.State{"typo.example.org": view.Published, "else.example.net": view.Unasked}, got); diff != "" {
 		t.Error(diff)
 	}
+
 	n := l.rig.Explain("typo.example.org")[0]
 	if n.State != view.Published || len(n.Doubts) != 1 || !strings.Contains(n.Doubts[0], "did you mean nginx?") {
 		t.Errorf("%+v, want a published name with a warning", n)

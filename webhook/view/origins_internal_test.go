@@ -19,7 +19,12 @@ func TestOrigins(t *testing.T) {
 		"the default class public applies":                                 {{IngressClass: "public", HasDefaultClass: true}},
 		"is one of 2 objects with this name, and requests 10.0.0.2":        {{}, {Targets: []string{"10.0.0.2"}}},
 	} {
-		if got := origins(objects, host); len(got) != min(1, len(want)) || !strings.Contains(strings.Join(got, ""), want) {
+		wantCount := 1
+		if want == "" {
+			wantCount = 0
+		}
+		got := origins(objects, host)
+		if len(got) != wantCount || !strings.Contains(strings.Join(got, ""), want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

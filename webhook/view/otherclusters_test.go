@@ -27,10 +27,20 @@ func withTwoSpokes(t *testing.T, test func(t *testing.T, first, second *spoke)) 
 func TestAnotherSpokeCannotMakeANamePublic(t *testing.T) {
 	otherKey := base64.StdEncoding.EncodeToString([]byte(strings.Repeat("k", 32)))
 	for name, tt := range map[string]struct{ firstKey, secondKey, configuredID, owner string }{
-		"plain":                   {"", "", "spoke-2", "spoke-1"},
-		"encrypted":               {encryptionKey, encryptionKey, "spoke-2", "spoke-1"},
-		"two keys":                {encryptionKey, otherKey, "spoke-2", "another encryption key"},
-		"owner ID not configured": {"", "", "default", "spoke-1"},
+		"plain": {configuredID: "spoke-2", owner: "spoke-1"},
+		"encrypted": {
+			firstKey:     encryptionKey,
+			secondKey:    encryptionKey,
+			configuredID: "spoke-2",
+			owner:        "spoke-1",
+		},
+		"two keys": {
+			firstKey:     encryptionKey,
+			secondKey:    otherKey,
+			configuredID: "spoke-2",
+			owner:        "another encryption key",
+		},
+		"owner ID not configured": {configuredID: "default", owner: "spoke-1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withTwoSpokes(t, func(_ *testing.T, first, second *spoke) {
@@ -145,16 +155,19 @@ func TestANewAddressIsNotWrittenAfterATakeover(t *testing.T) {
 			var changes claim.Changes
 			s.change = func(c *view.Config) {
 				c.Views[1].Backend = &outdated{c.Views[1].Backend, s.list("internal")}
-				c.Changes, c.Moves = func() claim.Changes { return changes }, func(string) view.Moves { return view.Moves{} }
+				c.Changes = func() claim.Changes { return changes }
+				c.Moves = func(string) view.Moves { return view.Moves{} }
 			}
 			s.reload()
 			runSpokes(time.Minute, s)
-			if key := (backend.Key{Name: "_owner-a.www.example.org", Type: "TXT"}); isTakenOver {
+			if isTakenOver {
+				key := backend.Key{Name: "_owner-a.www.example.org", Type: "TXT"}
 				taken := backend.RRset{Key: key, Values: []string{"heritage=external-dns,external-dns/owner=spoke-2"}}
 				s.zones["internal"].(*memory.Backend).Put("example.org", taken)
 			}
 			moved := *s.objects[0].claim
-			moved.Targets, changes.Version = []string{"10.1.0.2"}, 1
+			moved.Targets = []string{"10.1.0.2"}
+			changes.Version = 1
 			s.index.Put(&moved)
 			if _, err := s.webhook.Readdress(t.Context()); (err != nil) != isTakenOver {
 				t.Errorf("taken over: %t, but the error is %v", isTakenOver, err)

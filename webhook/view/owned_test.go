@@ -115,6 +115,7 @@ func TestTwoInstancesWithOneOwnerID(t *testing.T) {
 					}
 					before = now
 				}
+
 				want := map[string]string{}
 				for i := range both {
 					both[i].synchronize(rt)
@@ -136,17 +137,21 @@ func TestTwoInstancesWithOneOwnerID(t *testing.T) {
 func TestRecordsOfAnotherInstanceAreReported(t *testing.T) {
 	r := start(t, one())
 	published := func(name, object string) eps { // as external-dns creates and deletes it
-		record, text := a(name, "192.0.2.1"), owner("spoke-1", "a", name)
+		record := a(name, "192.0.2.1")
+		text := owner("spoke-1", "a", name)
 		record.Labels = endpoint.Labels{"owner": "spoke-1", "resource": object}
 		return eps{record, text}
 	}
-	theirs, ours := published("b.example.org", "ingress/team-b/b"), published("a.example.org", "ingress/team-a/a")
+
+	theirs := published("b.example.org", "ingress/team-b/b")
+	ours := published("a.example.org", "ingress/team-a/a")
 	put := func() {
 		for _, e := range theirs {
 			r.backends[0].Put("example.org",
 				backend.RRset{Key: backend.Key{Name: e.DNSName, Type: e.RecordType}, TTL: 300e9, Values: []string{backend.Text(e.Targets[0])}})
 		}
 	}
+
 	put()
 	r.records(t)
 	r.adjust(t)
@@ -164,8 +169,8 @@ func TestRecordsOfAnotherInstanceAreReported(t *testing.T) {
 		}
 		r.records(t)
 		r.adjust(t)
-		if err := r.Apply(t.Context(), &plan.Changes{Delete: slices.Concat(ours, theirs)}); err == nil ||
-			!strings.HasPrefix(err.Error(), "2 of 4 changes made") {
+		err = r.Apply(t.Context(), &plan.Changes{Delete: slices.Concat(ours, theirs)})
+		if err == nil || !strings.HasPrefix(err.Error(), "2 of 4 changes made") {
 			t.Errorf("error %v", err) // the names of this instance are created and deleted
 		}
 	}
@@ -195,6 +200,7 @@ func TestReplicasShareTheirRecords(t *testing.T) {
 				both[i].synchronize(rt)
 			}
 		}
+
 		remaining := &both[rapid.IntRange(0, 1).Draw(rt, "left")]
 		remaining.setObjects(nil)
 		remaining.settle(rt)

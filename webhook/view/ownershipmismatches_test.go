@@ -143,6 +143,7 @@ func TestDeletedOwnershipRecordIsRestored(t *testing.T) {
 			}
 		}
 	}
+
 	both := eps{a("www.example.org", "192.0.2.1"), a("api.example.org", "192.0.2.1")}
 	l.request(t, both...)
 	remove("a-www.example.org")
@@ -175,6 +176,7 @@ func TestNamesOfOtherOwnersAreReported(t *testing.T) {
 	l.request(t, a("nobodys.example.org", "192.0.2.2"), a("moved.example.org", "192.0.2.2"),
 		a("alias.example.org", "192.0.2.2"), a("good.example.org", "192.0.2.2"))
 	l.wantRecord(t, "left alone", "nobodys.example.org", "A", "192.0.2.1")
+
 	log := l.rig.log.String()
 	for _, want := range []string{
 		"run `spokedns takeover`\" view=public record=\"nobodys.example.org A\"", `record="alias.example.org CNAME"`,
@@ -187,11 +189,13 @@ func TestNamesOfOtherOwnersAreReported(t *testing.T) {
 	if got := l.rig.counter(t, "spokedns_names_left_alone", "reason", "without owner"); got != 2 {
 		t.Errorf("%v names without an owner are counted", got)
 	}
+
 	got := strings.Join(l.rig.Notes(), "\n")
 	if !strings.Contains(got, "view public: 1 names have records that external-dns does not own (another owner or prefix). "+
 		"`spokedns explain NAME` says how to correct each one") {
 		t.Errorf("notes: %s", got)
 	}
+
 	l.request(t, a("nobodys.example.org", "192.0.2.1"), a("good.example.org", "192.0.2.2"))
 	if got := l.rig.Notes(); len(got) > 0 {
 		t.Errorf("the notes remain although no record is outdated: %q", got)
@@ -232,6 +236,7 @@ func TestAnotherPrefixIsReported(t *testing.T) {
 	if notes := l.rig.Notes(); len(notes) != 1 || !strings.Contains(notes[0], want) {
 		t.Errorf("notes: %q", notes)
 	}
+
 	l.config.TXTPrefix = "_owner-%{record_type}."
 	l.put("_owner-a.www.example.org", "TXT", heritage("hub", "crd/shop/www.example.org"))
 	l.put("_owner-a.api.example.org", "TXT", heritage("hub", "crd/shop/api.example.org"))
@@ -260,15 +265,20 @@ func (u *unreadable) List(ctx context.Context, zone string) ([]backend.RRset, er
 func TestUnreadableServerIsInTheNotes(t *testing.T) {
 	server := &unreadable{err: errors.New("BADSIG")}
 	s := one()
-	s.wrap = func(b backend.Backend) backend.Backend { server.Backend = b; return server }
+	s.wrap = func(b backend.Backend) backend.Backend {
+		server.Backend = b
+		return server
+	}
 	r := start(t, s)
 	if _, err := r.Records(t.Context()); err == nil {
 		t.Fatal("no error")
 	}
-	if notes := r.Notes(); len(notes) != 1 || !strings.Contains(notes[0], "changes have been paused since") ||
-		!strings.Contains(notes[0], "BADSIG") {
+
+	notes := r.Notes()
+	if len(notes) != 1 || !strings.Contains(notes[0], "changes have been paused since") || !strings.Contains(notes[0], "BADSIG") {
 		t.Errorf("notes: %q", notes)
 	}
+
 	page := func() string {
 		t.Helper()
 		var b strings.Builder
@@ -277,6 +287,7 @@ func TestUnreadableServerIsInTheNotes(t *testing.T) {
 		}
 		return b.String()
 	}
+
 	if got := page(); !strings.Contains(got, "unreadable since") || !strings.Contains(got, "BADSIG") {
 		t.Errorf("the page of zones is\n%s", got)
 	}
@@ -314,8 +325,9 @@ func TestManuallyReplacedTypeIsRestored(t *testing.T) {
 		l := withExistingRecords(t, externaldns.Config{TXTPrefix: "_owner-%{record_type}."})
 		l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "hub", TXTPrefix: "_owner-%{record_type}."})
 		l.configure(t, one())
-		host, alias, gone := a("host.example.org", "192.0.2.1"), record("CNAME",
-			"alias.example.org", "lb.example.net"), a("gone.example.org", "192.0.2.1")
+		host := a("host.example.org", "192.0.2.1")
+		alias := record("CNAME", "alias.example.org", "lb.example.net")
+		gone := a("gone.example.org", "192.0.2.1")
 		l.request(t, host, alias, gone)
 		l.replace(t, "host.example.org", "A", "CNAME", "elsewhere.example.net")
 		l.replace(t, "alias.example.org", "CNAME", "A", "192.0.2.9")
@@ -388,7 +400,8 @@ type reordering struct {
 
 func (r *reordering) List(ctx context.Context, zone string) ([]backend.RRset, error) {
 	all, err := r.Backend.List(ctx, zone)
-	if r.listings++; r.listings%2 == 0 {
+	r.listings++
+	if r.listings%2 == 0 {
 		all = slices.Clone(all)
 		slices.Reverse(all)
 	}

@@ -14,13 +14,15 @@ import (
 // A name is published when external-dns has published what the objects specify now, not what they specified before.
 func TestANameWaitsAfterItsObjectHasChanged(t *testing.T) {
 	l := newExternalDNS(t, one(), externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A"}})
-	www, other := ingressFor("", "www.example.org"), ingressFor("", "other.example.org")
+	www := ingressFor("", "www.example.org")
+	other := ingressFor("", "other.example.org")
 	expect := func(host string, state view.State, why string) {
 		t.Helper()
 		if n := l.rig.Explain(host); len(n) != 1 || n[0].State != state || !strings.Contains(n[0].Why, why) {
 			t.Errorf("%s: %+v, want it %s, because %q", host, n, state, why)
 		}
 	}
+
 	l.setObjects([]object{www, other})
 	for range 3 {
 		l.synchronize(t)
@@ -35,11 +37,13 @@ func TestANameWaitsAfterItsObjectHasChanged(t *testing.T) {
 	l.setObjects([]object{moved, other})
 	expect("www.example.org", view.Waiting, "an object that requests the name has changed")
 	expect("other.example.org", view.Published, "")
+
 	l.synchronize(t)
 	expect("www.example.org", view.Published, "")
 
 	pending := ingressFor("", "www.example.org")
-	pending.claim.Targets, pending.endpoints = nil, nil
+	pending.claim.Targets = nil
+	pending.endpoints = nil
 	l.setObjects([]object{moved, other, {claim: pending.claim}})
 	l.setObjects([]object{moved}) // the other object is deleted, and external-dns has not deleted its name yet
 	expect("www.example.org", view.Published, "")
@@ -50,21 +54,26 @@ func TestDrained(t *testing.T) {
 	l := newExternalDNS(t, one(), externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A"}})
 	expect := func(want string) {
 		t.Helper()
-		if err := l.rig.Drained(); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+		err := l.rig.Drained()
+		isOtherError := err != nil && !strings.Contains(err.Error(), want)
+		if (err == nil) != (want == "") || isOtherError {
 			t.Errorf("%v, want %q", err, want)
 		}
 	}
+
 	expect("not deleted all its records yet")
 	l.setObjects([]object{ingressFor("", "www.example.org")})
 	for range 3 {
 		l.synchronize(t)
 	}
 	expect("not deleted all its records yet")
+
 	l.setObjects(nil)
 	if changes := l.synchronize(t); changes == nil || len(changes.Delete) == 0 {
 		t.Fatalf("external-dns plans %v", changes)
 	}
 	expect("not deleted all its records yet")
+
 	l.synchronize(t)
 	l.synchronize(t) // the next synchronization begins
 	expect("")
@@ -74,7 +83,8 @@ func TestDrained(t *testing.T) {
 func TestDrainedReportsFailedDeletions(t *testing.T) {
 	l := newExternalDNS(t, one(), externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A"}})
 	l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me"})
-	www, stuck := ingressFor("", "www.example.org"), ingressFor("", "stuck.example.org")
+	www := ingressFor("", "www.example.org")
+	stuck := ingressFor("", "stuck.example.org")
 	l.setObjects([]object{www, stuck})
 	for range 3 {
 		l.synchronize(t)
@@ -87,13 +97,14 @@ func TestDrainedReportsFailedDeletions(t *testing.T) {
 	for range 3 {
 		_, _ = l.trySynchronize(t)
 	}
-	if err := l.rig.Drained(); err == nil || !strings.Contains(err.Error(), "not deleted all its records yet") ||
-		!strings.Contains(err.Error(), "refused") {
+	err := l.rig.Drained()
+	if err == nil || !strings.Contains(err.Error(), "not deleted all its records yet") || !strings.Contains(err.Error(), "refused") {
 		t.Errorf("%v, want it to say that the server refuses", err)
 	}
 	if n := l.rig.Explain("stuck.example.org"); len(n) != 1 || n[0].State != view.Failed || !strings.Contains(n[0].Why, "refused") {
 		t.Errorf("%+v, want it to have failed, because the server refuses", n)
 	}
+
 	n := l.rig.Explain("www.example.org")
 	if len(n) != 1 || n[0].State != view.Unasked || !strings.Contains(n[0].Why, "all its records are being deleted") {
 		t.Errorf("%+v, want it to say that everything is to be deleted", n)

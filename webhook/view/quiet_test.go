@@ -24,6 +24,7 @@ func TestSettled(t *testing.T) {
 			endpoints: eps{endpoint.NewEndpoint("www.example.org", "A", reported).WithLabel(endpoint.ResourceLabelKey, ref.String())},
 		}}
 	}
+
 	ordinary := service("10.0.0.1", "10.0.0.1")
 	unreported := []object{ingressesIn("b", 1)[0].filteredOut()}
 	headless := []object{{claim: &claim.Claim{Ref: claim.Ref{Kind: "service", Namespace: "a", Name: "db"}, Hosts: []string{"db.example.org"}}}}
@@ -46,7 +47,8 @@ func TestSettled(t *testing.T) {
 		s.views[0].Rules = []policy.Rule{c.rule}
 		s.targets = map[string]policy.Target{"hub": {Static: []string{"203.0.113.10"}}, "site": {WANIP: &policy.WANIP{Namespace: "a"}}}
 		s.change = func(c *view.Config) {
-			c.DeleteAfter, c.Registry = time.Hour, ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me"})
+			c.DeleteAfter = time.Hour
+			c.Registry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me"})
 		}
 		l := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: everyType})
 		for _, objects := range [][]object{ordinary, c.later} {
@@ -69,13 +71,16 @@ func TestUnsettledByWhatExternalDNSHasNotSeen(t *testing.T) {
 	if !l.rig.Settled() {
 		t.Fatal("not settled after several synchronizations")
 	}
+
 	other := &backend.RRset{Key: backend.Key{Name: "other.example.org", Type: "A"}, TTL: time.Minute, Values: []string{"192.0.2.2"}}
 	if err := l.zones["public"].Apply(t.Context(), "example.org", []backend.Change{{New: other}}); err != nil {
 		t.Fatal(err)
 	}
-	if l.rig.CheckZones(t.Context()); l.rig.Settled() {
+	l.rig.CheckZones(t.Context())
+	if l.rig.Settled() {
 		t.Error("settled although the zone has changed")
 	}
+
 	l.settle(t)
 	fails := func(yield func([]*endpoint.Endpoint, error) bool) { yield(nil, errors.New("interrupted")) }
 	if err := l.rig.AdjustParts(t.Context(), fails, nil); err == nil || l.rig.Settled() {
@@ -95,7 +100,8 @@ func (b *observedBackend) Apply(ctx context.Context, zone string, changes []back
 }
 
 func TestAFailoverStartsNoSynchronizationBeforeItEnds(t *testing.T) {
-	w, observed := &wan{v4: []string{"203.0.113.1"}}, &observedBackend{applied: func() {}}
+	w := &wan{v4: []string{"203.0.113.1"}}
+	observed := &observedBackend{applied: func() {}}
 	s := atSite(w)
 	s.wrap = func(b backend.Backend) backend.Backend {
 		observed.Backend = b
@@ -115,7 +121,8 @@ func TestAFailoverStartsNoSynchronizationBeforeItEnds(t *testing.T) {
 	}
 	w.v4 = append(w.v4, "203.0.113.2")
 	r.failOver(t)
-	observed.applied, w.v4 = func() {}, append(w.v4, "203.0.113.3")
+	observed.applied = func() {}
+	w.v4 = append(w.v4, "203.0.113.3")
 	r.failOver(t)
 	if changed, _ := r.CheckZones(t.Context()); !changed {
 		t.Error("a change is not reported after the failover")
@@ -123,21 +130,27 @@ func TestAFailoverStartsNoSynchronizationBeforeItEnds(t *testing.T) {
 }
 
 func TestAZoneThatIsBackEndsTheQuiet(t *testing.T) {
-	server, s := &flaky{}, one()
+	server := &flaky{}
+	s := one()
 	s.views = append(s.views, policy.View{Name: "internal", Zones: []string{"example.org"}})
 	s.change = func(c *view.Config) {
-		server.Backend, c.Views[1].Backend = c.Views[1].Backend, server
-		c.Claims, c.Changes = &index{}, func() claim.Changes { return claim.Changes{} }
+		server.Backend = c.Views[1].Backend
+		c.Views[1].Backend = server
+		c.Claims = &index{}
+		c.Changes = func() claim.Changes { return claim.Changes{} }
 	}
 	r := start(t, s)
 	server.set(errDown, nil)
 	r.records(t)
 	r.adjust(t)
-	if r.CheckZones(t.Context()); !r.Quiet(0) {
+	r.CheckZones(t.Context())
+	if !r.Quiet(0) {
 		t.Error("external-dns has something to do while the zone cannot be read")
 	}
+
 	server.set(nil, nil)
-	if r.CheckZones(t.Context()); r.Quiet(0) {
+	r.CheckZones(t.Context())
+	if r.Quiet(0) {
 		t.Error("external-dns has nothing to do, although it has not seen the zone yet")
 	}
 }

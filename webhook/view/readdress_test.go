@@ -27,7 +27,8 @@ func withReaddressingSetup(t *testing.T, s setup) *instance {
 	l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "default"})
 	in := &instance{l, "shop"}
 	s.change = func(c *view.Config) {
-		c.Changes, c.Moves = l.index.Changes, func(string) view.Moves { return view.Moves{} }
+		c.Changes = l.index.Changes
+		c.Moves = func(string) view.Moves { return view.Moves{} }
 	}
 	in.configure(t, s)
 	return in
@@ -51,28 +52,46 @@ func TestNewAddressesOfObjects(t *testing.T) {
 		want   string // the answer before the next synchronization
 	}{
 		{
-			"a new public address", nil, func(in *instance) []object { return []object{in.ingress("www", "www.example.org", "203.0.113.2")} },
-			"203.0.113.2",
+			name:  "a new public address",
+			after: func(in *instance) []object { return []object{in.ingress("www", "www.example.org", "203.0.113.2")} },
+			want:  "203.0.113.2",
 		},
 		{
-			"an address that a rule drops", nil,
-			func(in *instance) []object { return []object{in.ingress("www", "www.example.org", "203.0.113.200")} },
-			"203.0.113.1",
+			name:  "an address that a rule drops",
+			after: func(in *instance) []object { return []object{in.ingress("www", "www.example.org", "203.0.113.200")} },
+			want:  "203.0.113.1",
 		},
 		{
-			"a private address", nil, func(in *instance) []object { return []object{in.ingress("www", "www.example.org", "10.0.0.2")} },
-			"203.0.113.1",
+			name:  "a private address",
+			after: func(in *instance) []object { return []object{in.ingress("www", "www.example.org", "10.0.0.2")} },
+			want:  "203.0.113.1",
 		},
-		{"VPN address", nil, func(in *instance) []object { return []object{in.ingress("www", "www.example.org", "100.64.0.2")} }, "203.0.113.1"},
-		{"no address", nil, func(in *instance) []object { return []object{in.ingress("www", "www.example.org", "")} }, "203.0.113.1"},
-		{"a new annotation, whose prefix external-dns may not read", nil, func(in *instance) []object {
-			o := in.ingress("www", "www.example.org", "203.0.113.2")
-			o.claim.Annotations = map[string]string{"external-dns.kubernetes.io/target": "203.0.113.2"}
-			return []object{o}
-		}, "203.0.113.1"},
-		{"two objects request the name", nil, func(in *instance) []object {
-			return []object{in.ingress("www", "www.example.org", "203.0.113.2"), in.ingress("www-b", "www.example.org", "203.0.113.3")}
-		}, "203.0.113.1"},
+		{
+			name:  "VPN address",
+			after: func(in *instance) []object { return []object{in.ingress("www", "www.example.org", "100.64.0.2")} },
+			want:  "203.0.113.1",
+		},
+		{
+			name:  "no address",
+			after: func(in *instance) []object { return []object{in.ingress("www", "www.example.org", "")} },
+			want:  "203.0.113.1",
+		},
+		{
+			name: "a new annotation, whose prefix external-dns may not read",
+			after: func(in *instance) []object {
+				o := in.ingress("www", "www.example.org", "203.0.113.2")
+				o.claim.Annotations = map[string]string{"external-dns.kubernetes.io/target": "203.0.113.2"}
+				return []object{o}
+			},
+			want: "203.0.113.1",
+		},
+		{
+			name: "two objects request the name",
+			after: func(in *instance) []object {
+				return []object{in.ingress("www", "www.example.org", "203.0.113.2"), in.ingress("www-b", "www.example.org", "203.0.113.3")}
+			},
+			want: "203.0.113.1",
+		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -139,8 +158,9 @@ func TestAFlappingAddressIsRateLimited(t *testing.T) {
 		in.setObjects([]object{in.ingress("www", "www.example.org", "203.0.113.1")})
 		in.synchronize(t)
 		writes := 0
+		addresses := []string{"203.0.113.2", "203.0.113.1"}
 		for i := range 600 {
-			in.replace([]object{in.ingress("www", "www.example.org", []string{"203.0.113.2", "203.0.113.1"}[i%2])})
+			in.replace([]object{in.ingress("www", "www.example.org", addresses[i%2])})
 			writes += in.readdress(t)
 			time.Sleep(time.Second)
 		}
@@ -186,7 +206,8 @@ func TestReaddressAgreesWithExternalDNS(t *testing.T) {
 			for _, s := range steps {
 				var objects []object
 				for i, a := range s.names {
-					objects = append(objects, in.ingress(string(rune('a'+i)), string(rune('a'+i))+".example.org", addresses[a]))
+					name := string(rune('a' + i))
+					objects = append(objects, in.ingress(name, name+".example.org", addresses[a]))
 				}
 				in.replace(objects)
 				in.readdress(t)
@@ -197,10 +218,11 @@ func TestReaddressAgreesWithExternalDNS(t *testing.T) {
 				in.synchronize(t)
 				for host, address := range in.existingHosts(t) {
 					now := objects[strings.Index("abc", host[:1])].claim.Targets[0]
-					if was := written[host]; address == now && was != now && was != "" && slices.Contains(addresses, was) {
+					was := written[host]
+					if address == now && was != now && was != "" && slices.Contains(addresses, was) {
 						continue // it was left to external-dns
 					}
-					if was := written[host]; was == now && address != now {
+					if was == now && address != now {
 						t.Fatalf("%s was given %s, and external-dns makes it %s: %v", host, was, address, steps)
 					}
 				}

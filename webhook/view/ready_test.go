@@ -41,7 +41,8 @@ func sites(t *testing.T, names ...string) []*site {
 // start restarts the webhook without its earlier state.
 func (s *site) start(t *testing.T) {
 	ready := s.tracker.State(time.Now(), time.Time{}, resolverTTL) != health.Down
-	s.tracker, s.begun = health.Tracker{}, time.Now()
+	s.tracker = health.Tracker{}
+	s.begun = time.Now()
 	s.tracker.Record(ready, time.Now())
 	rules := one()
 	rules.views[0].Rules = []policy.Rule{{Action: policy.Keep, Share: &policy.Share{Mode: policy.ShareAll}, Ready: true, TTL: resolverTTL}}
@@ -74,6 +75,7 @@ func TestAClusterWithoutReadyPodsLeavesTheAnswer(t *testing.T) {
 			green.runCycle(t)
 			time.Sleep(10 * time.Second)
 		}
+
 		want := func(when, addresses string) {
 			t.Helper()
 			if got := blue.answers(t, "www.example.org"); got != addresses {
@@ -85,6 +87,7 @@ func TestAClusterWithoutReadyPodsLeavesTheAnswer(t *testing.T) {
 				}
 			}
 		}
+
 		want("all pods are ready", "203.0.113.1 203.0.113.2")
 		green.tracker.Record(false, time.Now())
 		green.updateSharedNames(t)
@@ -92,17 +95,20 @@ func TestAClusterWithoutReadyPodsLeavesTheAnswer(t *testing.T) {
 		if names := green.rig.Explain("www.example.org"); !strings.Contains(names[0].Why, "no ready endpoints: ingress/green/www") {
 			t.Errorf("the webhook reports %q", names[0].Why)
 		}
+
 		green.tracker.Record(true, time.Now())
 		green.updateSharedNames(t)
 		want("green's pods have just recovered", "203.0.113.1")
 		time.Sleep(resolverTTL)
 		green.updateSharedNames(t)
 		want("green's pods have been ready for one TTL", "203.0.113.1 203.0.113.2")
+
 		green.tracker.Record(false, time.Now())
 		green.updateSharedNames(t)
 		blue.tracker.Record(false, time.Now())
 		blue.updateSharedNames(t)
 		want("no cluster has ready pods, so the last answer is kept", "203.0.113.1")
+
 		green.tracker.Record(true, time.Now())
 		green.updateSharedNames(t)
 		want("only green has ready pods, so it rejoins at once", "203.0.113.2")
@@ -122,6 +128,7 @@ func TestAClusterThatIsUninstalledDoesNotComeBack(t *testing.T) {
 			green.runCycle(t)
 			time.Sleep(10 * time.Second)
 		}
+
 		green.tracker.Record(false, time.Now())
 		green.updateSharedNames(t)
 		green.setObjects(nil)
@@ -164,12 +171,21 @@ func TestAFailedClusterStaysExcludedWhileOtherPodsRestart(t *testing.T) {
 // With any failures of three clusters, their pods and their API servers, the name has an answer. A cluster that was excluded for unready
 // pods does not rejoin a healthy one before the TTL has passed. In the end, the answer has the clusters with ready pods.
 func TestLawsOfReadyNames(t *testing.T) {
+	const (
+		podsRecover = iota
+		podsFail
+		toggleAPIServer
+		restartWebhook
+		doNothing
+	)
+	type drawnStep struct{ cluster, action, seconds int }
+
 	rapid.Check(t, func(rt *rapid.T) {
-		steps := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) [3]int {
-			return [3]int{
-				rapid.IntRange(0, 2).Draw(t, "cluster"),
-				rapid.IntRange(0, 4).Draw(t, "what"),
-				rapid.SampledFrom([]int{0, 1, 5, 30, 90}).Draw(t, "seconds"),
+		steps := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) drawnStep {
+			return drawnStep{
+				cluster: rapid.IntRange(0, 2).Draw(t, "cluster"),
+				action:  rapid.IntRange(0, doNothing).Draw(t, "what"),
+				seconds: rapid.SampledFrom([]int{0, 1, 5, 30, 90}).Draw(t, "seconds"),
 			}
 		}), 1, 25).Draw(rt, "steps")
 		synctest.Test(t, func(t *testing.T) {
@@ -180,6 +196,7 @@ func TestLawsOfReadyNames(t *testing.T) {
 				}
 				time.Sleep(10 * time.Second)
 			}
+
 			before := strings.Fields(all[0].answers(t, "www.example.org"))
 			checkAnswer := func() {
 				now := strings.Fields(all[0].answers(t, "www.example.org"))
@@ -188,27 +205,29 @@ func TestLawsOfReadyNames(t *testing.T) {
 				}
 				state := func(i int) health.State { return all[i].tracker.State(time.Now(), all[i].begun, resolverTTL) }
 				answered := func(i int, in []string) bool { return slices.Contains(in, fmt.Sprintf("203.0.113.%d", i+1)) }
+				rejoinsEarly := func(i int) bool { return state(i) == health.Recovering && !answered(i, before) && answered(i, now) }
+				staysHealthy := func(i int) bool { return state(i) == health.Up && answered(i, before) && answered(i, now) }
 				for i := range all {
 					for j := range all {
-						if state(i) == health.Recovering && !answered(i, before) && answered(i, now) &&
-							state(j) == health.Up && answered(j, before) && answered(j, now) {
+						if rejoinsEarly(i) && staysHealthy(j) {
 							t.Fatalf("%s is back too early, beside %s: %v", all[i].namespace, all[j].namespace, steps)
 						}
 					}
 				}
 				before = now
 			}
+
 			for _, step := range steps {
-				s := all[step[0]]
-				switch step[1] {
-				case 0, 1:
-					s.tracker.Record(step[1] == 0, time.Now())
-				case 2:
+				s := all[step.cluster]
+				switch step.action {
+				case podsRecover, podsFail:
+					s.tracker.Record(step.action == podsRecover, time.Now())
+				case toggleAPIServer:
 					s.apiReachable = !s.apiReachable
-				case 3:
+				case restartWebhook:
 					s.start(t)
 				}
-				time.Sleep(time.Duration(step[2]) * time.Second)
+				time.Sleep(time.Duration(step.seconds) * time.Second)
 				for _, s := range all {
 					s.updateSharedNames(t)
 					checkAnswer()
@@ -216,6 +235,7 @@ func TestLawsOfReadyNames(t *testing.T) {
 				s.runCycle(t)
 				checkAnswer()
 			}
+
 			var want []string
 			for i, s := range all {
 				s.apiReachable = true
@@ -223,6 +243,7 @@ func TestLawsOfReadyNames(t *testing.T) {
 					want = append(want, fmt.Sprintf("203.0.113.%d", i+1))
 				}
 			}
+
 			for range 60 {
 				time.Sleep(30 * time.Second)
 				for _, s := range all {

@@ -76,7 +76,10 @@ func TestNestedZonesListEachNameOnce(t *testing.T) {
 func TestAViewThatCannotBeReadStopsNoOther(t *testing.T) {
 	var all []*flaky
 	s := two()
-	s.wrap = func(b backend.Backend) backend.Backend { all = append(all, &flaky{Backend: b}); return all[len(all)-1] }
+	s.wrap = func(b backend.Backend) backend.Backend {
+		all = append(all, &flaky{Backend: b})
+		return all[len(all)-1]
+	}
 	r := start(t, s)
 	www := []*endpoint.Endpoint{a("www.example.org", "192.0.2.1")}
 	r.apply(t, plan.Changes{Create: r.adjust(t, www...)})
@@ -85,6 +88,7 @@ func TestAViewThatCannotBeReadStopsNoOther(t *testing.T) {
 	if got := lines(r.records(t)); strings.Contains(got, "internal") || !strings.Contains(got, "public") {
 		t.Errorf("external-dns receives\n%s", got)
 	}
+
 	got := lines(r.adjust(t, append(www, a("new.example.org", "192.0.2.2"))...))
 	if strings.Contains(got, "internal") || !strings.Contains(got, "new.example.org") {
 		t.Errorf("Adjust returns\n%s", got)
@@ -95,15 +99,18 @@ func TestAViewThatCannotBeReadStopsNoOther(t *testing.T) {
 	if got := r.counter(t, "spokedns_zones", "view", "internal", "state", "waiting"); got != 1 {
 		t.Errorf("%v zones of the view wait", got)
 	}
+
 	names := r.Explain("www.example.org")
 	if len(names) != 2 || names[1].State != view.Waiting || !strings.Contains(names[1].Why, "connection refused") {
 		t.Errorf("the names are %+v", names)
 	}
+
 	all[0].set(errDown, errDown)
-	if eps, err := r.Records(t.Context()); err == nil || eps != nil ||
-		!strings.Contains(err.Error(), "view internal: flaky: list example.org: connection refused") {
+	eps, err := r.Records(t.Context())
+	if err == nil || eps != nil || !strings.Contains(err.Error(), "view internal: flaky: list example.org: connection refused") {
 		t.Errorf("without any zone external-dns receives %s, %v", lines(eps), err)
 	}
+
 	all[0].set(nil, nil)
 	all[1].set(nil, nil)
 	if got := lines(r.records(t)); got != both {
@@ -118,7 +125,8 @@ func TestRecordStaysOwnedIfItsOwnershipRecordIsDeletedInAnOutage(t *testing.T) {
 		s.change = func(c *view.Config) { c.DeleteAfter = time.Second }
 		l := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A"}})
 		l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me"})
-		zone, server := l.zones["internal"], &flaky{Backend: l.zones["internal"]}
+		zone := l.zones["internal"]
+		server := &flaky{Backend: l.zones["internal"]}
 		l.zones["internal"] = server
 		l.configure(t, s)
 		l.setObjects(ingressesIn("a", 5))
@@ -131,6 +139,7 @@ func TestRecordStaysOwnedIfItsOwnershipRecordIsDeletedInAnOutage(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		for i := range all {
 			if text := &all[i]; text.Name == "a-h0.a.example.org" {
 				if err := zone.Apply(t.Context(), "example.org", []backend.Change{{Old: text}}); err != nil {
@@ -138,6 +147,7 @@ func TestRecordStaysOwnedIfItsOwnershipRecordIsDeletedInAnOutage(t *testing.T) {
 				}
 			}
 		}
+
 		server.set(nil, nil)
 		l.settle(t)
 		time.Sleep(time.Hour)
@@ -152,7 +162,10 @@ func TestRecordStaysOwnedIfItsOwnershipRecordIsDeletedInAnOutage(t *testing.T) {
 func TestUnreadableZoneIsNotOmittedWithDynamoDBRegistry(t *testing.T) {
 	var all []*flaky
 	s := two()
-	s.wrap = func(b backend.Backend) backend.Backend { all = append(all, &flaky{Backend: b}); return all[len(all)-1] }
+	s.wrap = func(b backend.Backend) backend.Backend {
+		all = append(all, &flaky{Backend: b})
+		return all[len(all)-1]
+	}
 	s.change = func(c *view.Config) {
 		c.Registry = ownership.New(ownership.Config{Registry: "dynamodb", TXTOwnerID: "me"})
 	}
@@ -172,7 +185,10 @@ func TestUnreadableZoneIsNotOmittedWithDynamoDBRegistry(t *testing.T) {
 func TestCanceledRequestMarksNoZoneUnreadable(t *testing.T) {
 	var last *flaky
 	s := one()
-	s.wrap = func(b backend.Backend) backend.Backend { last = &flaky{Backend: b}; return last }
+	s.wrap = func(b backend.Backend) backend.Backend {
+		last = &flaky{Backend: b}
+		return last
+	}
 	r := start(t, s)
 	for _, canceled := range []bool{true, false} {
 		ctx, cancel := context.WithCancel(t.Context())

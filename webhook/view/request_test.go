@@ -50,6 +50,7 @@ func TestPartsChangeNothing(t *testing.T) {
 				both[i] = newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: everyType})
 				both[i].rig.SetPartSize(size)
 			}
+
 			for range rapid.IntRange(1, 3).Draw(rt, "rounds") {
 				objects := drawObjectsForParts(rt)
 				var results [2]string
@@ -76,7 +77,9 @@ func drawObjectsForParts(t *rapid.T) (objects []object) {
 	for number := range rapid.IntRange(0, 8).Draw(t, "objects") {
 		o := drawObject(t, number)
 		if rapid.IntRange(0, 5).Draw(t, "without address") == 0 {
-			o.claim.Pending, o.claim.Targets, o.endpoints = true, nil, nil
+			o.claim.Pending = true
+			o.claim.Targets = nil
+			o.endpoints = nil
 		}
 		objects = append(objects, o)
 	}
@@ -98,7 +101,9 @@ func TestSpellingsOfANameAreDecidedTogether(t *testing.T) {
 		}
 		whole, inParts := start(t, two()), start(t, two())
 		inParts.SetPartSize(1)
-		if got, want := encoded(rt, inParts.adjust(t, clone(in)...)), encoded(rt, whole.adjust(t, clone(in)...)); got != want {
+		got := encoded(rt, inParts.adjust(t, clone(in)...))
+		want := encoded(rt, whole.adjust(t, clone(in)...))
+		if got != want {
 			rt.Fatalf("in parts:\n%s\n\nat once:\n%s", got, want)
 		}
 	})
@@ -109,11 +114,13 @@ func TestIncompleteAdjustChangesNothing(t *testing.T) {
 	r := start(t, one())
 	r.adjust(t, a("a.example.org", "192.0.2.1"), a("b.example.org", "192.0.2.1"))
 	interrupted := errors.New("interrupted")
-	err := r.AdjustParts(t.Context(), func(yield func([]*endpoint.Endpoint, error) bool) {
+	interruptedRequest := func(yield func([]*endpoint.Endpoint, error) bool) {
 		if yield(eps{a("a.example.org", "192.0.2.1")}, nil) {
 			yield(nil, interrupted)
 		}
-	}, func(part []*endpoint.Endpoint) { t.Errorf("the response has %v", part) })
+	}
+	respond := func(part []*endpoint.Endpoint) { t.Errorf("the response has %v", part) }
+	err := r.AdjustParts(t.Context(), interruptedRequest, respond)
 	if decided := r.counter(t, "spokedns_decisions"); !errors.Is(err, interrupted) || decided != 2 {
 		t.Errorf("got the error %v and %v decisions, want %v and 2", err, decided, interrupted)
 	}
@@ -124,8 +131,10 @@ func TestMemoryOfALargeAdjust(t *testing.T) {
 	const names, maxBytes = 50_000, 600 // the limit is per name, and includes the state for later synchronizations
 	r := start(t, one())
 	r.SetPartSize(1000)
-	before, largest, responses := inUse(), uint64(0), 0
-	err := r.AdjustParts(t.Context(), func(yield func([]*endpoint.Endpoint, error) bool) {
+	before := inUse()
+	largest := uint64(0)
+	responses := 0
+	request := func(yield func([]*endpoint.Endpoint, error) bool) {
 		for first := 0; first < names; first += 1000 {
 			var part eps
 			for i := range 1000 {
@@ -136,11 +145,15 @@ func TestMemoryOfALargeAdjust(t *testing.T) {
 				return
 			}
 		}
-	}, func(part []*endpoint.Endpoint) {
-		if responses += len(part); responses > names-2000 {
+	}
+	respond := func(part []*endpoint.Endpoint) {
+		responses += len(part)
+		if responses > names-2000 {
 			largest = max(largest, inUse())
 		}
-	})
+	}
+
+	err := r.AdjustParts(t.Context(), request, respond)
 	if got := (largest - before) / names; err != nil || responses != names || got > maxBytes {
 		t.Errorf("%d endpoints, %v; %d bytes are in use for each, want at most %d", responses, err, got, maxBytes)
 	}

@@ -25,7 +25,10 @@ func TestFailoverIncludesTheNamesOfAnAdjustDuringAReload(t *testing.T) {
 		first.change = func(c *view.Config) {
 			atSite(w).change(c)
 			site := c.Site // each Adjust calls it
-			c.Site = func(target string) policy.Site { reload(); return site(target) }
+			c.Site = func(target string) policy.Site {
+				reload()
+				return site(target)
+			}
 		}
 		l.configure(t, first)
 		l.rig.synchronizeAs(t, "hub", endpoint.NewEndpoint("www.example.org", "A", "10.0.0.1"))
@@ -43,7 +46,8 @@ func TestANewAddressOfAnObjectIsPublishedDirectlyAfterAReload(t *testing.T) {
 		in.synchronize(t)
 		s := one()
 		s.change = func(c *view.Config) {
-			c.Changes, c.Moves = in.index.Changes, func(string) view.Moves { return view.Moves{} }
+			c.Changes = in.index.Changes
+			c.Moves = func(string) view.Moves { return view.Moves{} }
 		}
 		in.configure(t, s)
 		in.replace([]object{in.ingress("www", "www.example.org", "203.0.113.2")})

@@ -35,6 +35,7 @@ func TestAnExcludedRecordThatIsNeverDeletedIsReported(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		for place, text := range map[string]string{
 			"explain": l.rig.Explain("www.example.org")[0].Why, "notes": fmt.Sprint(l.rig.Notes()), "log": l.rig.log.String(),
 		} {
@@ -42,6 +43,7 @@ func TestAnExcludedRecordThatIsNeverDeletedIsReported(t *testing.T) {
 				t.Errorf("%s: want the policy named once in %q", place, text)
 			}
 		}
+
 		l.settle(t)
 		if l.isPublished(t, "www.example.org") || len(l.rig.Notes()) > 0 {
 			t.Errorf("with --policy=sync, the zone has %q, and the notes are %q", l.published(t), l.rig.Notes())
@@ -57,7 +59,8 @@ func TestARecordStaysIfItsReplacementIsNotWritten(t *testing.T) {
 		l.settle(t)
 		alias := ingressFor("", "www.example.org")
 		alias.claim.Targets = []string{"lb.example.net"}
-		alias.endpoints[0].RecordType, alias.endpoints[0].Targets = "CNAME", alias.claim.Targets
+		alias.endpoints[0].RecordType = "CNAME"
+		alias.endpoints[0].Targets = alias.claim.Targets
 		l.setObjects([]object{alias})
 		if got := l.publishedFor(t, "www.example.org"); got != maxWait {
 			t.Errorf("the record is deleted after %v", got)
@@ -140,7 +143,8 @@ func TestAnExcludedRecordThatReturnsIsLeftToItsPublisher(t *testing.T) {
 
 // external-dns reports the address that another object has got later. Unless it can be an old one, external-dns is therefore not behind.
 func TestALaterAddressShowsThatAnObjectIsFilteredOut(t *testing.T) {
-	shop, blog := ingressFor("", "www.example.org"), ingressFor("", "blog.example.org")
+	shop := ingressFor("", "www.example.org")
+	blog := ingressFor("", "blog.example.org")
 	for want, initial := range map[string][]object{"does not report the object": {shop}, "has just got its address": {shop, blog}} {
 		synctest.Test(t, func(t *testing.T) {
 			l, _ := withDefaultDelays(t, nil)

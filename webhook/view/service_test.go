@@ -35,7 +35,8 @@ func (s *aliasing) Adjust(_ context.Context, zone string, sets []backend.RRset) 
 		case r.Type == "CNAME" && strings.HasSuffix(r.Values[0], ".elb.example"):
 			for _, typ := range []string{"AAAA", "A"} {
 				alias := r
-				alias.Type, alias.Attrs = typ, map[string]string{backend.AttrAlias: "true", "health": "true"}
+				alias.Type = typ
+				alias.Attrs = map[string]string{backend.AttrAlias: "true", "health": "true"}
 				out = append(out, alias)
 			}
 		default:
@@ -53,7 +54,8 @@ func withAliases() (setup, *aliasing) {
 		{Name: "internal", Zones: []string{"example.org"}},
 	}}
 	s.limits = memory.Everything()
-	s.limits.Attrs, s.limits.SetIDs = []string{backend.AttrAlias, "health"}, true
+	s.limits.Attrs = []string{backend.AttrAlias, "health"}
+	s.limits.SetIDs = true
 	s.wrap = func(b backend.Backend) backend.Backend {
 		if service.Backend != nil {
 			return b
@@ -89,6 +91,7 @@ func TestAdjustUsesTheBackendsAdjustments(t *testing.T) {
 	if len(got) != len(want) {
 		t.Errorf("%d endpoints, want %d:\n%s", len(got), len(want), lines(got))
 	}
+
 	alias := find(got, "www.example.org", "AAAA", "public")
 	if alias == nil || alias.Labels["resource"] != "ingress/shop/front" || alias.Targets[0] != "lb.elb.example" {
 		t.Errorf("the alias is %v, want the labels of the original CNAME", alias)
@@ -112,8 +115,9 @@ func TestAdjustHoldsWhatTheServiceRefuses(t *testing.T) {
 	r := start(t, s)
 	r.backends[0].Put("example.org",
 		backend.RRset{Key: backend.Key{Name: "p.example.org", Type: "PTR"}, TTL: 77e9, Values: []string{"old.example.org"}})
-	check(t, "adjusted", lines(r.adjust(t, record("PTR", "p.example.org", "new.example.org"),
-		record("PTR", "q.example.org", "new.example.org"), a("z.example.org", "192.0.2.1"))),
+	got := r.adjust(t, record("PTR", "p.example.org", "new.example.org"),
+		record("PTR", "q.example.org", "new.example.org"), a("z.example.org", "192.0.2.1"))
+	check(t, "adjusted", lines(got),
 		"p.example.org PTR 1m17s old.example.org", "z.example.org A 5m0s 192.0.2.1")
 	if n := strings.Count(r.log.String(), "no PTR here"); n != 2 {
 		t.Errorf("%d refusals are logged, want 2:\n%s", n, r.log)

@@ -93,28 +93,34 @@ func TestClustersShareAName(t *testing.T) {
 			}
 			in.setObjects(objects)
 		}
+
 		blue.setShare(t, nil)
 		red.setShare(t, nil)
 		request(blue, "203.0.113.1")
 		want("only blue requests the name", "203.0.113.1")
+
 		request(green, "203.0.113.2")
 		want("blue does not share yet", "203.0.113.1")
 		blue.setShare(t, &policy.Share{Mode: policy.ShareAll})
 		want("blue shares", "203.0.113.1 203.0.113.2")
+
 		request(red, "203.0.113.3")
 		want("red does not share", "203.0.113.1 203.0.113.2")
 		if why := red.rig.Explain("www.example.org")[0].Why; !strings.Contains(why, "clusters blue, green already share") {
 			t.Errorf("the third cluster reports %q", why)
 		}
+
 		red.setShare(t, &policy.Share{Mode: policy.ShareAll})
 		want("red shares", "203.0.113.1 203.0.113.2 203.0.113.3")
 		request(blue, "203.0.113.9")
 		want("blue's address changes", "203.0.113.2 203.0.113.3 203.0.113.9")
+
 		request(green)
 		want("green deletes its object", "203.0.113.3 203.0.113.9")
 		red.setShare(t, &policy.Share{Mode: policy.ShareFirst, Priority: 10})
 		blue.setShare(t, &policy.Share{Mode: policy.ShareFirst, Priority: 20})
 		want("red has priority", "203.0.113.3")
+
 		all = all[:2]
 		time.Sleep(time.Minute)
 		want("red's failure is not detected yet", "203.0.113.3")
@@ -127,10 +133,12 @@ func TestClustersShareAName(t *testing.T) {
 		if notes := strings.Join(blue.rig.Notes(), "\n"); !strings.Contains(notes, "no heartbeat from cluster red") {
 			t.Errorf("the excluded cluster is not reported: %q", notes)
 		}
+
 		all = all[:3]
 		want("red recovers", "203.0.113.3")
 		request(red)
 		want("red deletes its object", "203.0.113.9")
+
 		blue.setShare(t, nil)
 		want("blue stops sharing", "203.0.113.9")
 		request(blue)
@@ -157,6 +165,7 @@ func TestClustersCanStopSharingAName(t *testing.T) {
 				}
 			}
 		}
+
 		for i := range all {
 			all[i].setObjects([]object{all[i].ingress("www", "www.example.org", fmt.Sprintf("203.0.113.%d", i+1))})
 		}
@@ -165,6 +174,7 @@ func TestClustersCanStopSharingAName(t *testing.T) {
 		if got := all[0].answers(t, "www.example.org"); got != "203.0.113.1 203.0.113.2" {
 			t.Fatalf("the answer is %q, want both", got)
 		}
+
 		for i := range all {
 			all[i].setShare(t, nil)
 		}
@@ -202,6 +212,7 @@ func TestARequestedNameOutlivesItsLastSharingCluster(t *testing.T) {
 				time.Sleep(10 * time.Second)
 			}
 		}
+
 		runCycles()
 		blue.setShare(t, nil)
 		runCycles()
@@ -259,7 +270,8 @@ func TestARunningWebhookWritesHeartbeats(t *testing.T) {
 				s.views[0].Rules = []policy.Rule{{Action: policy.Keep, Share: &policy.Share{Mode: policy.ShareAll}}}
 				s.views = append(s.views, policy.View{Name: "internal", Zones: []string{"example.org"}})
 				blue.configure(t, s) // makes the zone
-				internal.Backend, blue.zones["internal"] = blue.zones["internal"], internal
+				internal.Backend = blue.zones["internal"]
+				blue.zones["internal"] = internal
 				blue.configure(t, s)
 				blue.setObjects([]object{blue.ingress("www", "www.example.org", "203.0.113.1")})
 				green.setObjects([]object{green.ingress("www", "www.example.org", "203.0.113.2")})
@@ -320,6 +332,7 @@ func TestImpossibleRepairIsRarelyRetried(t *testing.T) {
 		if service.lists > 30 {
 			t.Errorf("the zone was listed %d times in ten minutes", service.lists)
 		}
+
 		listed, _ := zone.List(t.Context(), "example.org")
 		if !slices.ContainsFunc(listed, func(r backend.RRset) bool { return r.Type == "CNAME" }) {
 			t.Error("the record was deleted")
@@ -340,9 +353,11 @@ func (h hangingWrites) Apply(ctx context.Context, zone string, changes []backend
 
 func TestSharedNamesAreUpdatedRightAfterAnOutage(t *testing.T) {
 	outage := &backend.Error{Kind: backend.Temporary, Err: &backend.Unreachable{Server: "ns1", Err: errors.New("connection refused")}}
-	for name, errs := range map[string][2]error{
-		"the listing fails": {outage, nil}, "the listing hangs": {context.DeadlineExceeded, nil},
-		"the write fails": {nil, outage}, "the write hangs": {nil, context.DeadlineExceeded},
+	for name, errs := range map[string]struct{ list, apply error }{
+		"the listing fails": {list: outage},
+		"the listing hangs": {list: context.DeadlineExceeded},
+		"the write fails":   {apply: outage},
+		"the write hangs":   {apply: context.DeadlineExceeded},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			blue := &sharingClusters(t, "blue")[0]
@@ -356,12 +371,13 @@ func TestSharedNamesAreUpdatedRightAfterAnOutage(t *testing.T) {
 			}
 			zone.Remove("example.org", backend.Key{Name: "www.example.org", Type: "A"})
 			time.Sleep(time.Minute)
-			service.set(errs[0], errs[1])
+			service.set(errs.list, errs.apply)
 			limited, cancel := context.WithTimeout(t.Context(), 15*time.Second)
 			defer cancel()
 			if blue.webhook.UpdateSharedNames(limited) == nil {
 				t.Fatalf("%s: the update reports no error", name)
 			}
+
 			service.set(nil, nil)
 			err := blue.webhook.UpdateSharedNames(t.Context())
 			if got := blue.answers(t, "www.example.org"); err != nil || got != "203.0.113.1" {
@@ -390,7 +406,8 @@ func TestClustersWithDifferentZonesShareAName(t *testing.T) {
 		all[0].zones["public"] = withoutZoneCuts{all[0].zones["public"]}
 		for i, zones := range [][]string{{"example.org", "sub.example.org"}, {"sub.example.org"}} {
 			s := one()
-			s.views[0].Zones, s.views[0].Rules = zones, []policy.Rule{{Action: policy.Keep, Share: &policy.Share{Mode: policy.ShareAll}}}
+			s.views[0].Zones = zones
+			s.views[0].Rules = []policy.Rule{{Action: policy.Keep, Share: &policy.Share{Mode: policy.ShareAll}}}
 			all[i].configure(t, s)
 			all[i].setObjects([]object{all[i].ingress("www", "www.sub.example.org", fmt.Sprintf("203.0.113.%d", i))})
 		}

@@ -52,7 +52,8 @@ func TestAClusterWithACacheWritesEachHeartbeat(t *testing.T) {
 			for _, r := range cache.listed {
 				values = append(values, r.Values...)
 			}
-			if want := fmt.Sprintf(`"green","at":%q`, time.Now().UTC().Format(time.RFC3339)); !strings.Contains(fmt.Sprint(values), want) {
+			want := fmt.Sprintf(`"green","at":%q`, time.Now().UTC().Format(time.RFC3339))
+			if !strings.Contains(fmt.Sprint(values), want) {
 				t.Fatalf("the zone has %s, want %s", values, want)
 			}
 		}

@@ -80,7 +80,9 @@ func (s *spoke) reload() {
 
 // encrypt gives a key to external-dns, and another or none to the webhook.
 func (s *spoke) encrypt(key, keyOfWebhook string) {
-	s.config.TXTEncryptEnabled, s.config.TXTEncryptAESKey, s.ownership.TXTEncryptAESKey = key != "", key, keyOfWebhook
+	s.config.TXTEncryptEnabled = key != ""
+	s.config.TXTEncryptAESKey = key
+	s.ownership.TXTEncryptAESKey = keyOfWebhook
 	s.reload()
 }
 
@@ -89,11 +91,16 @@ func (s *spoke) request(ingresses ...string) {
 	var objects []object
 	for i, text := range ingresses {
 		words := strings.Fields(text)
+		namespace, class, label, addresses := words[0], words[1], words[2], words[3:]
 		c := &claim.Claim{
-			Ref: claim.Ref{Kind: "ingress", Namespace: words[0], Name: words[2]}, IngressClass: words[1],
-			Hosts: []string{words[2] + ".example.org"}, Targets: words[3:], Created: time.Unix(int64(i+1), 0),
+			Ref:          claim.Ref{Kind: "ingress", Namespace: namespace, Name: label},
+			IngressClass: class,
+			Hosts:        []string{label + ".example.org"},
+			Targets:      addresses,
+			Created:      time.Unix(int64(i+1), 0),
 		}
-		objects = append(objects, object{c, eps{a(c.Hosts[0], words[3]).WithLabel(endpoint.ResourceLabelKey, c.Ref.String())}})
+		e := a(c.Hosts[0], addresses[0]).WithLabel(endpoint.ResourceLabelKey, c.Ref.String())
+		objects = append(objects, object{claim: c, endpoints: eps{e}})
 	}
 	s.setObjects(objects)
 	runSpokes(time.Minute, s)
@@ -101,7 +108,8 @@ func (s *spoke) request(ingresses ...string) {
 
 // runSpokes lets some clusters work for a time, and for at least three synchronizations.
 func runSpokes(duration time.Duration, spokes ...*spoke) {
-	for end := time.Now().Add(duration); time.Now().Before(end); time.Sleep(min(duration/3, 2*time.Minute)) {
+	interval := min(duration/3, 2*time.Minute)
+	for end := time.Now().Add(duration); time.Now().Before(end); time.Sleep(interval) {
 		for _, s := range spokes {
 			_, _ = s.trySynchronize(s.t) // the tests check the zones, also after outages
 			_ = s.webhook.UpdateSharedNames(s.t.Context())
@@ -142,7 +150,9 @@ func (s *spoke) expectNotice(state view.State, text string) {
 
 func (s *spoke) expectNote(text string) {
 	s.t.Helper()
-	if notes := strings.Join(s.rig.Notes(), "\n"); !strings.Contains(notes, text) || (text == "" && notes != "") {
+	notes := strings.Join(s.rig.Notes(), "\n")
+	hasUnwantedNotes := text == "" && notes != ""
+	if !strings.Contains(notes, text) || hasUnwantedNotes {
 		s.t.Errorf("got the notes %q, want %q", notes, text)
 	}
 }

@@ -47,7 +47,10 @@ func (g *gate) List(ctx context.Context, zone string) ([]backend.RRset, error) {
 func TestSwitchReportsWhenTheOldProviderIsIdle(t *testing.T) {
 	g := &gate{entered: make(chan struct{}), open: make(chan struct{})}
 	slowly := one()
-	slowly.wrap = func(b backend.Backend) backend.Backend { g.Backend = b; return g }
+	slowly.wrap = func(b backend.Backend) backend.Backend {
+		g.Backend = b
+		return g
+	}
 	old, next := start(t, slowly), start(t, one())
 	var s view.Switch
 	<-s.Replace(old.Provider) // does not block, because there is no previous provider
@@ -66,6 +69,7 @@ func TestSwitchReportsWhenTheOldProviderIsIdle(t *testing.T) {
 	if _, err := s.Records(t.Context()); err != nil || s.Provider() != next.Provider {
 		t.Errorf("the new provider does not serve: %v", err)
 	}
+
 	close(g.open)
 	if err := <-answered; err != nil {
 		t.Errorf("the running request failed: %v", err)

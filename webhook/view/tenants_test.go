@@ -21,12 +21,14 @@ import (
 // drawHostileObject draws an object with which a team may try to take over the names of others.
 func drawHostileObject(t *rapid.T, number int) object {
 	draw := func(name string, from ...string) string { return rapid.SampledFrom(from).Draw(t, name) }
-	part := `spokedns-share/1 {"cluster":"` + draw("as", "aaa", "blue", "green") + `","records":[` +
+	cluster := draw("as", "aaa", "blue", "green")
+	forgedName := draw("about", "_owner-a.www.example.org", "_owner-a.shop.example.org", "_dmarc.example.org")
+	part := `spokedns-share/1 {"cluster":"` + cluster + `","records":[` +
 		`{"type":"A","ttl":60,"values":["198.51.100.66"]},{"type":"MX","ttl":60,"values":["10 b.example.net"]},` +
-		`{"name":"` + draw("about", "_owner-a.www.example.org", "_owner-a.shop.example.org",
-		"_dmarc.example.org") + `","type":"TXT","values":["heritage=external-dns,external-dns/owner=aaa"]}]}`
-	name := draw("name", "_shared.", "_shared.", "_shared-any.", "_clusters.", "_owner-a.",
-		"_owner-cname.") + draw("of", "www.", "shop.", "apps.", "") + "example.org"
+		`{"name":"` + forgedName + `","type":"TXT","values":["heritage=external-dns,external-dns/owner=aaa"]}]}`
+
+	prefix := draw("name", "_shared.", "_shared.", "_shared-any.", "_clusters.", "_owner-a.", "_owner-cname.")
+	name := prefix + draw("of", "www.", "shop.", "apps.", "") + "example.org"
 	typ := draw("type", "TXT", "TXT", "A", "CNAME")
 	target := map[string]string{
 		"A":     "198.51.100.66",
@@ -37,6 +39,7 @@ func drawHostileObject(t *rapid.T, number int) object {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	ref := claim.Ref{Kind: draw("kind", "ingress", "service", "crd"), Namespace: "b", Name: fmt.Sprint("grab-", number)}
 	o := object{claim: &claim.Claim{Ref: ref, Hosts: []string{canonical}, Created: time.Now()}}
 	if typ == "TXT" {
@@ -54,9 +57,12 @@ func drawHostileObject(t *rapid.T, number int) object {
 // No object of a team changes the answers for another team's names or for manual records, with or without shared names.
 func TestATeamCannotChangeTheAnswersOfAnother(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		hostile := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) object { return drawHostileObject(t, rapid.IntRange(0, 1e6).Draw(t, "number")) }),
-			1, 4).Draw(rt, "hostile objects")
-		before, shares := rapid.Bool().Draw(rt, "before the others"), rapid.Bool().Draw(rt, "with a rule that shares all")
+		hostileObject := rapid.Custom(func(t *rapid.T) object {
+			return drawHostileObject(t, rapid.IntRange(0, 1e6).Draw(t, "number"))
+		})
+		hostile := rapid.SliceOfN(hostileObject, 1, 4).Draw(rt, "hostile objects")
+		before := rapid.Bool().Draw(rt, "before the others")
+		shares := rapid.Bool().Draw(rt, "with a rule that shares all")
 		var got string
 		synctest.Test(t, func(t *testing.T) { got = answersDespite(t, hostile, before, shares) })
 		const want = "example.org MX 10 mx.example.org; example.org TXT v=spf1 -all; _dmarc.example.org TXT v=DMARC1; " +
@@ -92,6 +98,7 @@ func answersDespite(t *testing.T, hostile []object, before, sharesAll bool) stri
 		all[i].own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: all[i].config.TXTOwnerID, TXTPrefix: all[i].config.TXTPrefix})
 		all[i].configure(t, s)
 	}
+
 	theirs := []object{blue.ingress("www", "www.example.org", "203.0.113.1"), blue.ingress("shop", "shop.example.org", "203.0.113.2")}
 	steps := [][]object{theirs, append(hostile, theirs...)}
 	if before {
@@ -107,16 +114,18 @@ func answersDespite(t *testing.T, hostile []object, before, sharesAll bool) stri
 			time.Sleep(10 * time.Second)
 		}
 	}
+
 	listed, err := zone.List(t.Context(), "example.org")
 	if err != nil {
 		t.Fatal(err)
 	}
+	keys := []backend.Key{
+		byHand[0].Key, byHand[1].Key, byHand[2].Key,
+		{Name: "www.example.org", Type: "A"},
+		{Name: "shop.example.org", Type: "A"},
+	}
 	var answers []string
-	for _, key := range append(
-		[]backend.Key{byHand[0].Key, byHand[1].Key, byHand[2].Key},
-		backend.Key{Name: "www.example.org", Type: "A"},
-		backend.Key{Name: "shop.example.org", Type: "A"},
-	) {
+	for _, key := range keys {
 		for _, r := range listed {
 			if r.Key == key {
 				answers = append(answers, key.String()[:len(key.Name)]+" "+key.Type+" "+strings.Join(r.Values, " "))

@@ -36,7 +36,9 @@ func TestNameIsKeptWithoutAddress(t *testing.T) {
 		l := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A"}})
 		l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me"})
 		l.configure(t, s)
-		www, gone, fresh := ingressFor("", "www.example.org"), ingressFor("", "gone.example.org"), ingressFor("", "fresh.example.org")
+		www := ingressFor("", "www.example.org")
+		gone := ingressFor("", "gone.example.org")
+		fresh := ingressFor("", "fresh.example.org")
 		l.setObjects([]object{www, gone})
 		l.settle(t)
 		expect := func(when string, want ...string) {
@@ -44,7 +46,9 @@ func TestNameIsKeptWithoutAddress(t *testing.T) {
 			l.settle(t)
 			check(t, when, l.published(t), want...)
 		}
-		hub, inside := "www.example.org A 5m0s 203.0.113.10 (public)", "www.example.org A 5m0s 10.0.0.1 (inside)"
+
+		hub := "www.example.org A 5m0s 203.0.113.10 (public)"
+		inside := "www.example.org A 5m0s 10.0.0.1 (inside)"
 
 		l.setObjects([]object{www.withoutAddress(), fresh.withoutAddress()}) // www loses its address, and fresh never had an address
 		expect("without an address", inside, hub)
@@ -52,6 +56,7 @@ func TestNameIsKeptWithoutAddress(t *testing.T) {
 		if n[0].State != view.Published || n[1].State != view.Held || !strings.Contains(n[1].Why, "no usable address") {
 			t.Errorf("%+v, want the name to be held in view inside, with a reason", n)
 		}
+
 		s.targets = map[string]policy.Target{"hub": {Static: []string{"203.0.113.20"}}}
 		l.configure(t, s)
 		hub = strings.Replace(hub, ".10", ".20", 1)
@@ -100,8 +105,12 @@ func TestNameIsPublishedWithoutAddress(t *testing.T) {
 			l.settle(t)
 			check(t, when, l.published(t), want...)
 		}
-		const a, b, c = "a.example.org A 5m0s 203.0.113.10 (public)", "b.example.org A 5m0s 203.0.113.10 (public)",
-			"c.example.org A 5m0s 203.0.113.10 (public)"
+
+		const (
+			a = "a.example.org A 5m0s 203.0.113.10 (public)"
+			b = "b.example.org A 5m0s 203.0.113.10 (public)"
+			c = "c.example.org A 5m0s 203.0.113.10 (public)"
+		)
 		l.setObjects([]object{route("a", nil), route("b", nil), route("c", nil)})
 		after(24*time.Hour, "created", a, b, c)
 		n := l.rig.Explain("a.example.org")
@@ -117,10 +126,12 @@ func TestNameIsPublishedWithoutAddress(t *testing.T) {
 		if why := l.rig.Explain("c.example.org")[0].Why; !strings.Contains(why, "externalDNSFilters.labelFilter excludes it") {
 			t.Errorf("the reason is %q", why)
 		}
+
 		after(5*time.Minute, "filtered", a, b)
 		if n := l.rig.Explain("c.example.org")[0]; n.State != view.Dropped {
 			t.Errorf("%+v, want the state Dropped", n)
 		}
+
 		l.setObjects([]object{route("a", nil)})
 		after(20*time.Second, "just deleted", a, b)
 		after(11*time.Second, "deleted", a)
@@ -143,8 +154,12 @@ func hubForAll(t *testing.T, names policy.Names, change func(*view.Config), firs
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s.change = func(c *view.Config) {
-		c.Policy, c.DeleteAfter, c.KeepAddresses, c.MaxDeleteShare = rules, 30*time.Second, time.Hour, 0.5
+		c.Policy = rules
+		c.DeleteAfter = 30 * time.Second
+		c.KeepAddresses = time.Hour
+		c.MaxDeleteShare = 0.5
 		if change != nil {
 			change(c)
 		}
@@ -184,7 +199,8 @@ func TestInternalNameStaysInternalWithoutAddress(t *testing.T) {
 	})
 	t.Run("limited by its set identifier", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			l, www := hubForAll(t, policy.Names{}, nil), ingressFor("", "www.example.org")
+			l := hubForAll(t, policy.Names{}, nil)
+			www := ingressFor("", "www.example.org")
 			www.claim.Annotations = map[string]string{"external-dns.kubernetes.io/set-identifier": "inside"}
 			www.endpoints[0].SetIdentifier = "inside"
 			l.publishes(t, "new", []object{www.awaitingAddress()})
@@ -201,7 +217,8 @@ func TestNameIsKeptWhileExternalDNSNoticesTheFirstAddress(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l, www := hubForAll(t, policy.Names{}, change), ingressFor("", "www.example.org")
+				l := hubForAll(t, policy.Names{}, change)
+				www := ingressFor("", "www.example.org")
 				l.publishes(t, "new", []object{www.awaitingAddress()}, wwwAtHub)
 				l.publishes(t, "only the webhook has seen the address", []object{{claim: www.claim}}, wwwAtHub)
 				l.publishes(t, "both have seen it", []object{www}, wwwInside, wwwAtHub)
@@ -218,7 +235,8 @@ func TestNoOtherTeamGetsTheNameOfAnUnreadableObject(t *testing.T) {
 		route := object{claim: &claim.Claim{
 			Ref: claim.Ref{Kind: "ingressroute", Namespace: "a", Name: "www"}, Hosts: other.claim.Hosts, WithoutAddress: other.claim.Hosts,
 		}}
-		route.claim.Created, other.claim.Created = time.Now(), time.Now().Add(time.Hour)
+		route.claim.Created = time.Now()
+		other.claim.Created = time.Now().Add(time.Hour)
 		l.publishes(t, "one team", []object{route}, wwwAtHub)
 		l.publishes(t, "the other team is refused", []object{route, other}, wwwAtHub)
 		l.index.Watch("ingressroute", false, "forbidden")

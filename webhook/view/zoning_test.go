@@ -78,9 +78,13 @@ func withDynamicZones(t testing.TB) (*rig, *dynamicZones) {
 	l := &dynamicZones{found: map[string]zonesource.State{}, failing: map[string]error{}}
 	r := start(t, setup{
 		views: []policy.View{{Name: "public", Zones: []string{"static.test", "x.test", "sub.x.test", "y.test"}}},
-		wrap:  func(b backend.Backend) backend.Backend { l.Backend = b; return l },
+		wrap: func(b backend.Backend) backend.Backend {
+			l.Backend = b
+			return l
+		},
 		change: func(c *view.Config) {
-			c.Views[0].Zones, c.Found = []string{"static.test"}, l.Found
+			c.Views[0].Zones = []string{"static.test"}
+			c.Found = l.Found
 		},
 	})
 	return r, l
@@ -119,12 +123,14 @@ func TestRecordsUpdatesTheListOfZones(t *testing.T) {
 	if f, err := r.Filter(); err != nil || f.IsConfigured() {
 		t.Errorf("the domain filter is limited to %v: %v", f, err)
 	}
+
 	adjusted := func(want string) {
 		t.Helper()
 		if got := names(r.adjust(t, inZone("static.test"), inZone("x.test"), inZone("sub.x.test"), inZone("y.test"))); got != want {
 			t.Errorf("adjusted to %q, want %q", got, want)
 		}
 	}
+
 	adjusted("a.static.test")
 	l.set("x.test", zonesource.Ready)
 	adjusted("a.static.test") // the new zone is only used after the next call of Records
@@ -137,10 +143,13 @@ func TestRecordsUpdatesTheListOfZones(t *testing.T) {
 	if got := r.counter(t, "spokedns_zones", "state", "published"); got != 2 {
 		t.Errorf("%v zones are published, want 2", got)
 	}
-	waiting, refused := r.counter(t, "spokedns_zones", "state", "waiting"), r.counter(t, "spokedns_zones", "state", "refused")
+
+	waiting := r.counter(t, "spokedns_zones", "state", "waiting")
+	refused := r.counter(t, "spokedns_zones", "state", "refused")
 	if waiting != 1 || refused != 1 {
 		t.Errorf("%v wait and %v are refused, want 1 and 1", waiting, refused)
 	}
+
 	var page strings.Builder
 	if err := r.WriteZones(&page); err != nil {
 		t.Fatal(err)
@@ -154,6 +163,7 @@ func TestRecordsUpdatesTheListOfZones(t *testing.T) {
 			t.Errorf("the page is\n%s\nwant %s", page.String(), line)
 		}
 	}
+
 	r.records(t)
 	if got := strings.Count(r.log.String(), "zone not in use"); got != 2 {
 		t.Errorf("logged %d times, want once for each zone:\n%s", got, r.log)
@@ -203,6 +213,7 @@ func TestZoneThatCannotBeListed(t *testing.T) {
 			if err != nil {
 				t.Fatalf("Records returned %v", err)
 			}
+
 			want := "a.static.test a.x.test"
 			if row.waits {
 				want = "a.static.test"
@@ -210,8 +221,10 @@ func TestZoneThatCannotBeListed(t *testing.T) {
 			if got := names(r.adjust(t, inZone("static.test"), inZone("x.test"))); got != want {
 				t.Errorf("adjusted to %q, want %q", got, want)
 			}
+
 			err = r.Apply(t.Context(), &plan.Changes{Create: []*endpoint.Endpoint{inZone("static.test"), inZone("x.test")}})
-			if row.waits != (err != nil) || err != nil && !strings.Contains(err.Error(), "zone x.test of view public is not in use") {
+			isOtherError := err != nil && !strings.Contains(err.Error(), "zone x.test of view public is not in use")
+			if row.waits != (err != nil) || isOtherError {
 				t.Errorf("Apply returned %v", err)
 			}
 			if got, err := l.Backend.List(t.Context(), "static.test"); err != nil || len(got) != 1 {
@@ -281,11 +294,11 @@ func TestReloadDoesNotDelayDeletionsInAZoneThatStays(t *testing.T) {
 		leaves  bool     // the zone is missing in the first listing after the reloads
 		deleted bool
 	}{
-		{"one reload", time.Minute, []string{"a"}, false, true},
-		{"two reloads without a listing", time.Minute, []string{"a", "a"}, false, true},
-		{"the zone is new", 59 * time.Second, []string{"a"}, false, false},
-		{"another server", time.Minute, []string{"b", "b"}, false, false},
-		{"the zone leaves and returns", time.Minute, []string{"a"}, true, false},
+		{name: "one reload", age: time.Minute, servers: []string{"a"}, deleted: true},
+		{name: "two reloads without a listing", age: time.Minute, servers: []string{"a", "a"}, deleted: true},
+		{name: "the zone is new", age: 59 * time.Second, servers: []string{"a"}, deleted: false},
+		{name: "another server", age: time.Minute, servers: []string{"b", "b"}, deleted: false},
+		{name: "the zone leaves and returns", age: time.Minute, servers: []string{"a"}, leaves: true, deleted: false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -294,14 +307,20 @@ func TestReloadDoesNotDelayDeletionsInAZoneThatStays(t *testing.T) {
 				load := func(server string) *rig {
 					r := start(t, setup{
 						views: []policy.View{{Name: "public", Zones: []string{"static.test", "x.test"}}},
-						wrap:  func(b backend.Backend) backend.Backend { l.Backend = cmp.Or(l.Backend, b); return l },
+						wrap: func(b backend.Backend) backend.Backend {
+							l.Backend = cmp.Or(l.Backend, b)
+							return l
+						},
 						change: func(c *view.Config) {
-							c.Views[0].Zones, c.Found, c.Places = []string{"static.test"}, l.Found, map[string]string{"public": server}
+							c.Views[0].Zones = []string{"static.test"}
+							c.Found = l.Found
+							c.Places = map[string]string{"public": server}
 						},
 					})
 					current.Replace(r.Provider)
 					return r
 				}
+
 				r := load("a")
 				r.records(t)
 				r.apply(t, plan.Changes{Create: eps{inZone("x.test")}})
@@ -317,7 +336,10 @@ func TestReloadDoesNotDelayDeletionsInAZoneThatStays(t *testing.T) {
 				r.records(t)
 				r.adjust(t)
 				err := r.Apply(t.Context(), &plan.Changes{Delete: eps{inZone("x.test")}})
-				if c.deleted && err != nil || !c.deleted && (err == nil || !strings.Contains(err.Error(), "has joined view public only now")) {
+				isDelayed := err != nil && strings.Contains(err.Error(), "has joined view public only now")
+				failsWrongly := c.deleted && err != nil
+				lacksDelay := !c.deleted && !isDelayed
+				if failsWrongly || lacksDelay {
 					t.Errorf("the deletion returned %v", err)
 				}
 			})
@@ -331,7 +353,10 @@ func TestNothingIsDeletedInAZoneThatCanJustBeReadAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var all []*flaky
 		s := two()
-		s.wrap = func(b backend.Backend) backend.Backend { all = append(all, &flaky{Backend: b}); return all[len(all)-1] }
+		s.wrap = func(b backend.Backend) backend.Backend {
+			all = append(all, &flaky{Backend: b})
+			return all[len(all)-1]
+		}
 		r := start(t, s)
 		www := a("www.example.org", "192.0.2.1")
 		r.records(t)
@@ -349,6 +374,7 @@ func TestNothingIsDeletedInAZoneThatCanJustBeReadAgain(t *testing.T) {
 		if len(gone) != 1 {
 			t.Fatalf("to be deleted: %s", lines(gone))
 		}
+
 		err := r.Apply(t.Context(), &plan.Changes{Delete: gone})
 		if err == nil || !strings.Contains(err.Error(), "of view internal can be read again only since") {
 			t.Errorf("the deletion returned %v", err)
@@ -367,20 +393,29 @@ type syncLoop struct {
 	adjusted time.Time
 }
 
+// The stages of a syncLoop, named after its next call.
+const (
+	syncStageRecords = iota
+	syncStageAdjust
+	syncStageApply
+	syncStageCount
+)
+
 func (l *syncLoop) step(ctx context.Context, r *rig, want []*endpoint.Endpoint) {
 	var err error
 	switch l.stage {
-	case 0:
+	case syncStageRecords:
 		l.current, err = r.Records(ctx)
-	case 1:
+	case syncStageAdjust:
 		l.wanted, err = r.Adjust(ctx, want)
 		l.adjusted = time.Now()
-	case 2:
+	case syncStageApply:
 		changes := &plan.Changes{Create: without(l.wanted, l.current), Delete: without(l.current, l.wanted)}
 		err = r.Apply(ctx, changes)
 	}
-	if l.stage = (l.stage + 1) % 3; err != nil {
-		l.stage = 0
+	l.stage = (l.stage + 1) % syncStageCount
+	if err != nil {
+		l.stage = syncStageRecords
 	}
 }
 
@@ -403,18 +438,31 @@ type event struct {
 	err                       error
 }
 
+// The actions of an event.
+const (
+	zoneEventSet = iota
+	zoneEventFail
+	zoneEventSleep
+	zoneEventSync
+)
+
 func events(t *rapid.T) []event {
 	zone := rapid.SampledFrom([]string{"x.test", "x.test", "sub.x.test", "y.test"})
 	state := rapid.SampledFrom([]zonesource.State{
 		"", "", zonesource.Ready, zonesource.Ready, zonesource.Ready, zonesource.Unready, zonesource.Leaving, zonesource.Refused,
 	})
 	kind := rapid.SampledFrom([]backend.Kind{-1, -1, backend.Temporary, backend.Denied})
+	action := rapid.SampledFrom([]int{
+		zoneEventSet, zoneEventSet, zoneEventSet, zoneEventFail, zoneEventSleep,
+		zoneEventSync, zoneEventSync, zoneEventSync, zoneEventSync, zoneEventSync, zoneEventSync, zoneEventSync,
+	})
 	return rapid.SliceOfN(rapid.Custom(func(t *rapid.T) event {
 		e := event{
-			action:   rapid.SampledFrom([]int{0, 0, 0, 1, 2, 3, 3, 3, 3, 3, 3, 3}).Draw(t, "what"),
+			action:   action.Draw(t, "what"),
 			syncLoop: rapid.IntRange(0, 1).Draw(t, "loop"),
 			seconds:  rapid.SampledFrom([]int{1, 5, 30, 90}).Draw(t, "seconds"),
-			zone:     zone.Draw(t, "zone"), state: state.Draw(t, "state"),
+			zone:     zone.Draw(t, "zone"),
+			state:    state.Draw(t, "state"),
 		}
 		if k := kind.Draw(t, "kind"); k >= 0 {
 			e.err = listError(k, e.zone)
@@ -432,16 +480,16 @@ func play(t *testing.T, events []event) error {
 	published := map[string]bool{}
 	for i, e := range events {
 		switch e.action {
-		case 0:
+		case zoneEventSet:
 			l.set(e.zone, e.state)
-		case 1:
+		case zoneEventFail:
 			l.fail(e.zone, e.err)
-		case 2:
+		case zoneEventSleep:
 			time.Sleep(time.Duration(e.seconds) * time.Second)
 		default:
 			active := &loops[e.syncLoop]
-			if active.stage == 2 && time.Since(active.adjusted) >= time.Minute {
-				active.stage = 0 // no real synchronization lasts that long
+			if active.stage == syncStageApply && time.Since(active.adjusted) >= time.Minute {
+				active.stage = syncStageRecords // no real synchronization lasts that long
 			}
 			want = want[:0]
 			for _, z := range zones {
