@@ -22,7 +22,8 @@ func TestDomainFilterSelectsZones(t *testing.T) {
 		{filter{Include: []string{"shop.example.org"}, ParentZones: true}, "example.org"},
 		{filter{RegexInclude: `org$`, RegexExclude: `^dev`}, "example.org"},
 	} {
-		got := slices.DeleteFunc([]string{"example.org", "dev.example.org", "example.net"}, func(z string) bool { return !c.filter.Zones()(z) })
+		isFilteredOut := func(zone string) bool { return !c.filter.Zones()(zone) }
+		got := slices.DeleteFunc([]string{"example.org", "dev.example.org", "example.net"}, isFilteredOut)
 		if err := c.filter.Validate(); err != nil || strings.Join(got, " ") != c.want {
 			t.Errorf("%v selects %q (%v), want %q", c.filter, got, err, c.want)
 		}

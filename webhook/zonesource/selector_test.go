@@ -65,7 +65,8 @@ func TestFromValidate(t *testing.T) {
 		),
 	} {
 		err := from.Validate()
-		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+		isOtherError := err != nil && !strings.Contains(err.Error(), want)
+		if (err == nil) != (want == "") || isOtherError {
 			t.Errorf("got %v, want %s", err, want)
 		}
 	}

@@ -50,7 +50,8 @@ func summarize(found map[string][]zonesource.Zone) map[string]string {
 
 func TestAssign(t *testing.T) {
 	unready := object("one.test", 1, "to=public")
-	unready.Ready, unready.Message = false, "0 of 2 servers serve it"
+	unready.Ready = false
+	unready.Message = "0 of 2 servers serve it"
 	leaving := object("one.test", 3, "to=public")
 	leaving.Leaving = true
 	public := zonesource.View{Name: "public", From: withLabels("to=public")}
@@ -59,6 +60,7 @@ func TestAssign(t *testing.T) {
 	everything := func(name string, backend int) zonesource.View {
 		return zonesource.View{Name: name, From: &zonesource.From{}, Backend: backend}
 	}
+
 	for label, row := range map[string]struct {
 		views   []zonesource.View
 		objects []zonesource.Object
@@ -131,7 +133,9 @@ func TestAssign(t *testing.T) {
 			}
 			for view, zones := range got {
 				for _, z := range zones {
-					if (z.Why == "") == (z.State == zonesource.Refused || z.State == zonesource.Unready) {
+					hasReason := z.Why != ""
+					needsReason := z.State == zonesource.Refused || z.State == zonesource.Unready
+					if hasReason != needsReason {
 						t.Errorf("view %s: %s is %s with the reason %q", view, z.Name, z.State, z.Why)
 					}
 				}
@@ -140,35 +144,49 @@ func TestAssign(t *testing.T) {
 	}
 }
 
+func drawViewsToAssign(t *rapid.T) []zonesource.View {
+	var views []zonesource.View
+	for i := range rapid.IntRange(1, 4).Draw(t, "views") {
+		v := zonesource.View{Name: fmt.Sprint("v", i), Backend: rapid.IntRange(0, 1).Draw(t, "backend")}
+		if rapid.Bool().Draw(t, "found") {
+			v.From = withLabels(rapid.SliceOfN(rapid.SampledFrom([]string{"a=1", "b=1"}), 0, 1).Draw(t, "selector")...)
+		} else {
+			v.Zones = []string{fmt.Sprintf("z%d.test", i)}
+		}
+		views = append(views, v)
+	}
+	return views
+}
+
+func drawObjectsToAssign(t *rapid.T) []zonesource.Object {
+	names := rapid.SampledFrom([]string{"test", "a.test", "b.test", "x.a.test", "y.x.a.test", "A.test.", "xa.test", "..", ""})
+	var objects []zonesource.Object
+	for i := range rapid.IntRange(0, 6).Draw(t, "objects") {
+		zone := names.Draw(t, "zone")
+		age := rapid.IntRange(0, 2).Draw(t, "age")
+		labels := rapid.SampledFrom([]string{"", "a=1", "b=1", "a=1 b=1"}).Draw(t, "labels")
+		o := object(zone, age, labels)
+		o.Name = fmt.Sprint("o", i)
+		o.Leaving = rapid.Bool().Draw(t, "leaving")
+		o.Ready = rapid.Bool().Draw(t, "ready")
+		objects = append(objects, o)
+	}
+	return objects
+}
+
 // For any objects in any order, the zones of two views with the same backend never overlap, including their configured zones. A valid
 // zone is refused only because of such an overlap.
 func TestAssignIsSafe(t *testing.T) {
-	names := rapid.SampledFrom([]string{"test", "a.test", "b.test", "x.a.test", "y.x.a.test", "A.test.", "xa.test", "..", ""})
 	rapid.Check(t, func(t *rapid.T) {
-		var views []zonesource.View
-		for i := range rapid.IntRange(1, 4).Draw(t, "views") {
-			v := zonesource.View{Name: fmt.Sprint("v", i), Backend: rapid.IntRange(0, 1).Draw(t, "backend")}
-			if rapid.Bool().Draw(t, "found") {
-				v.From = withLabels(rapid.SliceOfN(rapid.SampledFrom([]string{"a=1", "b=1"}), 0, 1).Draw(t, "selector")...)
-			} else {
-				v.Zones = []string{fmt.Sprintf("z%d.test", i)}
-			}
-			views = append(views, v)
-		}
-		var objects []zonesource.Object
-		for i := range rapid.IntRange(0, 6).Draw(t, "objects") {
-			o := object(names.Draw(t, "zone"), rapid.IntRange(0, 2).Draw(t, "age"),
-				rapid.SampledFrom([]string{"", "a=1", "b=1", "a=1 b=1"}).Draw(t, "labels"))
-			o.Name = fmt.Sprint("o", i)
-			o.Leaving, o.Ready = rapid.Bool().Draw(t, "leaving"), rapid.Bool().Draw(t, "ready")
-			objects = append(objects, o)
-		}
+		views := drawViewsToAssign(t)
+		objects := drawObjectsToAssign(t)
 		got := zonesource.Assign(views, objects)
 		shuffled := slices.Clone(objects)
 		rand.Shuffle(len(shuffled), func(i, j int) { shuffled[i], shuffled[j] = shuffled[j], shuffled[i] })
 		if diff := cmp.Diff(got, zonesource.Assign(views, shuffled)); diff != "" {
 			t.Fatalf("the order of objects matters: %s", diff)
 		}
+
 		zonesOf := func(v zonesource.View) (zones []string) {
 			zones = slices.Clone(v.Zones)
 			for _, z := range got[v.Name] {
@@ -191,7 +209,8 @@ func TestAssignIsSafe(t *testing.T) {
 			}
 			for _, z := range got[v.Name] {
 				conflicts := slices.ContainsFunc(views, func(w zonesource.View) bool {
-					return w.Name != v.Name && w.Backend == v.Backend && slices.ContainsFunc(zonesOf(w), func(o string) bool { return overlap(o, z.Name) })
+					sharesBackend := w.Name != v.Name && w.Backend == v.Backend
+					return sharesBackend && slices.ContainsFunc(zonesOf(w), func(o string) bool { return overlap(o, z.Name) })
 				})
 				if _, err := backend.Name(z.Name); err == nil && z.State == zonesource.Refused && !conflicts {
 					t.Fatalf("%s is refused in view %s without a conflict: %s", z.Name, v.Name, z.Why)
