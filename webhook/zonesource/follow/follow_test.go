@@ -43,6 +43,7 @@ func (s *server) RoundTrip(r *http.Request) (*http.Response, error) {
 	answer := func(code int, body io.ReadCloser) (*http.Response, error) {
 		return &http.Response{StatusCode: code, Header: http.Header{"Content-Type": {"application/json"}}, Body: body}, nil
 	}
+
 	switch {
 	case s.down:
 		return nil, fmt.Errorf("connection refused")
@@ -123,8 +124,14 @@ func startSource(t *testing.T, s *server) *follow.Source {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan struct{})
-	go func() { source.Run(ctx); close(done) }()
-	t.Cleanup(func() { cancel(); <-done })
+	go func() {
+		source.Run(ctx)
+		close(done)
+	}()
+	t.Cleanup(func() {
+		cancel()
+		<-done
+	})
 	return source
 }
 
@@ -138,6 +145,7 @@ func TestObjects(t *testing.T) {
 		if _, err := source.Objects(); err == nil || !strings.Contains(err.Error(), "not been read yet") {
 			t.Errorf("before anything was read: %v", err)
 		}
+
 		s.mu.Unlock()
 		want := zonesource.Object{
 			Namespace: "dns", Name: "one", Labels: map[string]string{"team": "shop"},
@@ -154,6 +162,7 @@ func TestObjects(t *testing.T) {
 				t.Errorf("%s: %s", label, diff)
 			}
 		}
+
 		expect("listed", want)
 
 		one.Status.Conditions = []metav1.Condition{
