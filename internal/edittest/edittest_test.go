@@ -24,6 +24,7 @@ func TestEachOperationIsGenerated(t *testing.T) {
 		names = append(names, e.String())
 		operations[e.Operation] = true
 	}
+
 	for _, want := range []string{
 		"Server a remove zones[0]", "Server a remove labels.site", "Server a from sibling address=127.0.0.2",
 		"Server a respell address=127.0.0.1",
