@@ -13,10 +13,16 @@ func TestACommandThatIgnoresTheSignal(t *testing.T) {
 		needsCleanup bool
 		takes        time.Duration
 		want         error
-	}{{false, time.Second, nil}, {false, time.Minute, errInterrupted}, {true, time.Minute, nil}, {true, time.Hour, errInterrupted}} {
+	}{
+		{needsCleanup: false, takes: time.Second, want: nil},
+		{needsCleanup: false, takes: time.Minute, want: errInterrupted},
+		{needsCleanup: true, takes: time.Minute, want: nil},
+		{needsCleanup: true, takes: time.Hour, want: errInterrupted},
+	} {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, signal := context.WithCancel(t.Context())
 			defer signal()
+
 			err := run(ctx, func(ctx context.Context) error {
 				if c.needsCleanup {
 					NeedsCleanup(ctx)
