@@ -12,7 +12,8 @@ import (
 
 func TestSleepEndsAfterTheDurationOrWithTheContext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		start, cause := time.Now(), errors.New("the program stops")
+		start := time.Now()
+		cause := errors.New("the program stops")
 		ctx, cancel := context.WithTimeoutCause(t.Context(), 3*time.Second, cause)
 		defer cancel()
 		if err := sleep.For(ctx, 2*time.Second); err != nil || time.Since(start) != 2*time.Second {
