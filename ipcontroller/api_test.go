@@ -31,7 +31,10 @@ type apiServer struct {
 func newAPIServer(t *testing.T) *apiServer {
 	a := &apiServer{objects: map[string]map[string]any{}, version: 100, changed: make(chan struct{}), unanswered: map[string]bool{}}
 	a.Server = httptest.NewServer(a)
-	t.Cleanup(func() { a.CloseClientConnections(); a.Close() })
+	t.Cleanup(func() {
+		a.CloseClientConnections()
+		a.Close()
+	})
 	return a
 }
 
@@ -67,7 +70,8 @@ func (a *apiServer) store(key string, o map[string]any) {
 		delete(a.objects, key)
 	} else {
 		meta := o["metadata"].(map[string]any)
-		meta["resourceVersion"], meta["uid"] = strconv.Itoa(a.version), "uid-of-"+key
+		meta["resourceVersion"] = strconv.Itoa(a.version)
+		meta["uid"] = "uid-of-" + key
 		a.objects[key] = o
 		if strings.HasPrefix(key, "configmaps/") {
 			a.writers = append(a.writers, fmt.Sprint(valueAt(o, "metadata", "annotations", "wan.spokedns.io/holder")))
@@ -106,6 +110,7 @@ func (a *apiServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		refuse(w, http.StatusServiceUnavailable, "the server is down")
 		return
 	}
+
 	_, rest, _ := strings.Cut(r.URL.Path, "/namespaces/dns/")
 	kind, name, _ := strings.Cut(rest, "/")
 	if name == "" && r.Method == http.MethodGet {
@@ -113,15 +118,10 @@ func (a *apiServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			a.watch(w, r)
 			return
 		}
-		var items []any
-		_, name, _ := strings.Cut(r.URL.Query().Get("fieldSelector"), "=")
-		if o := a.objects[kind+"/"+name]; o != nil {
-			items = append(items, o)
-		}
-		metadata := map[string]any{"resourceVersion": strconv.Itoa(a.version)}
-		reply(w, http.StatusOK, map[string]any{"kind": "List", "metadata": metadata, "items": items})
+		a.serveList(w, r, kind)
 		return
 	}
+
 	var in map[string]any
 	if r.Method != http.MethodGet {
 		if err := json.NewDecoder(r.Body).Decode(&in); err != nil {
@@ -130,18 +130,40 @@ func (a *apiServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	if kind == "events" {
-		if wrong := validation.NameIsDNSSubdomain(fmt.Sprint(valueAt(in, "metadata", "generateName")), true); len(wrong) > 0 {
-			refuse(w, http.StatusUnprocessableEntity, "Invalid: "+wrong[0])
-			return
-		}
-		a.events = append(a.events, in)
-		reply(w, http.StatusCreated, in)
+		a.serveEventCreation(w, in)
 		return
 	}
 	key := kind + "/" + name
 	if r.Method == http.MethodPost {
 		key = kind + "/" + fmt.Sprint(valueAt(in, "metadata", "name"))
 	}
+	a.serveObject(w, r, key, in)
+}
+
+// serveList responds with a list of the object that the field selector names. The caller holds the lock.
+func (a *apiServer) serveList(w http.ResponseWriter, r *http.Request, kind string) {
+	var items []any
+	_, name, _ := strings.Cut(r.URL.Query().Get("fieldSelector"), "=")
+	if o := a.objects[kind+"/"+name]; o != nil {
+		items = append(items, o)
+	}
+	metadata := map[string]any{"resourceVersion": strconv.Itoa(a.version)}
+	reply(w, http.StatusOK, map[string]any{"kind": "List", "metadata": metadata, "items": items})
+}
+
+// serveEventCreation stores an Event if its name is valid. The caller holds the lock.
+func (a *apiServer) serveEventCreation(w http.ResponseWriter, event map[string]any) {
+	namePrefix := fmt.Sprint(valueAt(event, "metadata", "generateName"))
+	if wrong := validation.NameIsDNSSubdomain(namePrefix, true); len(wrong) > 0 {
+		refuse(w, http.StatusUnprocessableEntity, "Invalid: "+wrong[0])
+		return
+	}
+	a.events = append(a.events, event)
+	reply(w, http.StatusCreated, event)
+}
+
+// serveObject reads, creates or updates one object. The caller holds the lock.
+func (a *apiServer) serveObject(w http.ResponseWriter, r *http.Request, key string, in map[string]any) {
 	old := a.objects[key]
 	switch {
 	case r.Method == http.MethodPost && old != nil:
@@ -152,9 +174,12 @@ func (a *apiServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		reply(w, http.StatusOK, old)
 	case r.Method == http.MethodPut && valueAt(in, "metadata", "resourceVersion") != valueAt(old, "metadata", "resourceVersion"):
 		refuse(w, http.StatusConflict, "Conflict")
-	case r.Method == http.MethodPut || r.Method == http.MethodPost:
+	case r.Method == http.MethodPut:
 		a.store(key, in)
-		reply(w, map[string]int{http.MethodPost: http.StatusCreated, http.MethodPut: http.StatusOK}[r.Method], in)
+		reply(w, http.StatusOK, in)
+	case r.Method == http.MethodPost:
+		a.store(key, in)
+		reply(w, http.StatusCreated, in)
 	default:
 		refuse(w, http.StatusMethodNotAllowed, r.Method)
 	}
@@ -164,9 +189,11 @@ func (a *apiServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (a *apiServer) watch(w http.ResponseWriter, r *http.Request) {
 	_, rest, _ := strings.Cut(r.URL.Path, "/namespaces/dns/")
 	_, name, _ := strings.Cut(r.URL.Query().Get("fieldSelector"), "=")
-	key, sentVersion := rest+"/"+name, r.URL.Query().Get("resourceVersion")
+	key := rest + "/" + name
+	sentVersion := r.URL.Query().Get("resourceVersion")
 	w.Header().Set("Content-Type", "application/json")
 	w.(http.Flusher).Flush()
+
 	for r.Context().Err() == nil && !a.down {
 		if o := a.objects[key]; o != nil && valueAt(o, "metadata", "resourceVersion") != sentVersion {
 			sentVersion = fmt.Sprint(valueAt(o, "metadata", "resourceVersion"))
@@ -177,6 +204,7 @@ func (a *apiServer) watch(w http.ResponseWriter, r *http.Request) {
 				"metadata": map[string]any{"name": name, "resourceVersion": strconv.Itoa(a.version)}}})
 		}
 		w.(http.Flusher).Flush()
+
 		changed := a.changed
 		a.mu.Unlock()
 		select {

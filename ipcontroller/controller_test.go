@@ -45,6 +45,7 @@ func newSite(t *testing.T) *site {
 	if err := os.WriteFile(file, ca.PEM, 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	s := &site{t: t, api: newAPIServer(t), args: []string{
 		"--namespace=dns", "--listen=127.0.0.1:0", "--ca-file=" + file, "--log-level=debug",
 		"--lease-duration=2s", "--renew-deadline=1200ms", "--retry-period=200ms",
@@ -65,8 +66,12 @@ func newSite(t *testing.T) *site {
 
 // reportAddress changes the address that all providers report, or only those in the index range [from, to).
 func (s *site) reportAddress(a string, providers ...int) {
+	from, to := 0, len(s.providers)
+	if len(providers) > 0 {
+		from, to = providers[0], providers[1]
+	}
 	for i, o := range s.providers {
-		if len(providers) == 0 || providers[0] <= i && i < providers[1] {
+		if from <= i && i < to {
 			o.Say(netip.MustParseAddr(a))
 		}
 	}
@@ -104,6 +109,7 @@ func (s *site) start(name string) *replica {
 	if err != nil {
 		s.t.Fatal(err)
 	}
+
 	var ctx context.Context
 	ctx, r.end = context.WithCancel(context.Background())
 	go func() {
@@ -127,10 +133,12 @@ func (s *site) start(name string) *replica {
 // waitFor waits for a condition. Its limit only stops a test that hangs.
 func (s *site) waitFor(what string, condition func() bool) {
 	s.t.Helper()
-	for limit := time.Now().Add(20 * time.Second); !condition(); time.Sleep(10 * time.Millisecond) {
+	limit := time.Now().Add(20 * time.Second)
+	for !condition() {
 		if time.Now().After(limit) {
 			s.t.Fatalf("timeout while waiting for: %s\n%v\n%v", what, s.api.object(cm), s.api.object(lease))
 		}
+		time.Sleep(10 * time.Millisecond)
 	}
 }
 
@@ -167,6 +175,7 @@ func TestLeaderAndFollower(t *testing.T) {
 			return code == http.StatusOK
 		})
 	}
+
 	s.reportAddress(otherIP)
 	s.waitFor("the change", s.published(otherIP))
 	s.waitFor("b serves the new address", func() bool { return strings.Contains(b.body("/raw"), otherIP) })
@@ -179,6 +188,7 @@ func TestLeaderAndFollower(t *testing.T) {
 	} {
 		s.waitFor("metric "+want, func() bool { return strings.Contains(a.body("/metrics"), want) })
 	}
+
 	var raw struct {
 		WAN struct {
 			Usable bool
@@ -194,7 +204,10 @@ func TestLeaderAndFollower(t *testing.T) {
 	}
 }
 
-func (r *replica) body(path string) string { _, b := r.get(path); return b }
+func (r *replica) body(path string) string {
+	_, b := r.get(path)
+	return b
+}
 
 func TestShutdownReleasesTheLease(t *testing.T) {
 	s := newSite(t)
@@ -217,6 +230,7 @@ func TestDisconnectedLeaderIsReplaced(t *testing.T) {
 	a := s.start("a")
 	s.waitFor("published", s.published(siteIP))
 	b := s.start("b")
+
 	s.api.set(func() { s.api.unanswered["a"] = true })
 	s.waitFor("b leads", b.leading)
 	if a.leading() {
@@ -224,6 +238,7 @@ func TestDisconnectedLeaderIsReplaced(t *testing.T) {
 	}
 	s.reportAddress(otherIP)
 	s.waitFor("b writes the change", s.published(otherIP))
+
 	s.api.set(func() { s.api.unanswered["a"] = false })
 	s.waitFor("a follows", func() bool { return strings.Contains(a.body("/raw"), otherIP) })
 	if s.holder() != "b" {
@@ -241,6 +256,7 @@ func TestUnavailableAPIServer(t *testing.T) {
 	a := s.start("a")
 	s.waitFor("published", s.published(siteIP))
 	epoch := a.epoch.Load()
+
 	s.api.set(func() { s.api.down = true })
 	s.waitFor("a stops leading", func() bool { return !a.leading() })
 	s.reportAddress(otherIP)
@@ -256,10 +272,12 @@ func TestLostLease(t *testing.T) {
 	s := newSite(t)
 	a := s.start("a")
 	s.waitFor("published", s.published(siteIP))
-	stolen := s.api.object(lease)
-	spec := stolen["spec"].(map[string]any)
-	spec["holderIdentity"], spec["leaseTransitions"] = "other", 40
-	s.api.put(lease, stolen)
+
+	takenOver := s.api.object(lease)
+	spec := takenOver["spec"].(map[string]any)
+	spec["holderIdentity"] = "other"
+	spec["leaseTransitions"] = 40
+	s.api.put(lease, takenOver)
 	s.waitFor("a stops leading", func() bool { return !a.leading() })
 	s.waitFor("a leads again when the other holder does not renew the Lease", a.leading)
 	if e := a.epoch.Load() - 1; e <= 40 {
@@ -274,6 +292,7 @@ func TestDeletedLease(t *testing.T) {
 	s := newSite(t)
 	a := s.start("a")
 	s.waitFor("published", s.published(siteIP))
+
 	high := s.api.object(lease)
 	high["spec"].(map[string]any)["leaseTransitions"] = 70
 	high["spec"].(map[string]any)["holderIdentity"] = ""
@@ -282,6 +301,7 @@ func TestDeletedLease(t *testing.T) {
 	s.waitFor("a has written the epoch", func() bool {
 		return valueAt(s.api.object(cm), "metadata", "annotations", "wan.spokedns.io/epoch") == fmt.Sprint(a.epoch.Load()-1)
 	})
+
 	a.end()
 	<-a.done
 	s.api.remove(lease)

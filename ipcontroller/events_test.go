@@ -12,7 +12,8 @@ func (s *site) eventCount(reason string) (n int) {
 	s.api.mu.Lock()
 	defer s.api.mu.Unlock()
 	for _, e := range s.api.events {
-		if e["reason"] == reason && valueAt(e, "regarding", "name") == "spokedns-wan-ip" && valueAt(e, "regarding", "uid") == "uid-of-"+cm {
+		regardsConfigMap := valueAt(e, "regarding", "name") == "spokedns-wan-ip" && valueAt(e, "regarding", "uid") == "uid-of-"+cm
+		if e["reason"] == reason && regardsConfigMap {
 			n++
 		}
 	}
@@ -26,6 +27,7 @@ func TestEventsAreNotRepeated(t *testing.T) {
 	s.waitFor("published", s.published(siteIP))
 	s.waitFor("an Event for the change", func() bool { return s.eventCount("WANIPChanged") == 1 })
 	s.waitFor("an Event for the source with another address", func() bool { return s.eventCount("SourceDisagrees") == 1 })
+
 	for _, o := range s.providers[1:] {
 		o.AnswerHTTP(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "", http.StatusInternalServerError) })
 	}

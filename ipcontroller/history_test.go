@@ -25,6 +25,7 @@ func TestNewProblem(t *testing.T) {
 	}
 	verified := detect.Decision{Status: detect.Verified, Addr: netip.MustParseAddr("8.8.8.8")}
 	healthy := detect.Report{Decision: verified, Family: detect.IPv4, Round: true}
+
 	for i, c := range []struct {
 		r    detect.Report
 		want string
@@ -44,7 +45,8 @@ func TestNewProblem(t *testing.T) {
 
 // If the providers agree on a new address, no replica marks them as differing, even while the old address is still published.
 func TestMarksOfARound(t *testing.T) {
-	now, published := time.Now(), netip.MustParseAddr(siteIP)
+	now := time.Now()
+	published := netip.MustParseAddr(siteIP)
 	addresses := map[rune]netip.Addr{'o': published, 'n': netip.MustParseAddr(otherIP)}
 	letters := map[page.Mark]string{page.Good: "+", page.Other: "x", page.Bad: "-"}
 	for answers, want := range map[string]string{ // o: the old address, n: a new one, -: none
@@ -62,14 +64,17 @@ func TestMarksOfARound(t *testing.T) {
 			}
 			r.Answers = append(r.Answers, a)
 		}
+
 		decision := detect.Agree(r.Answers, published, detect.Rules{Family: detect.IPv4, Need: min(3, len(answers))})
 		_, r.Decision = detect.Confirming{Current: published}.Next(decision, 2, netip.Addr{})
 		leader.addReport(r)
 		other.addFinding(detect.IPv4, wanip.Finding{Addr: published, Status: r.Status, Votes: r.WAN().Votes, VerifiedAt: now})
+
 		for replica, h := range map[string]*history{"leader": leader, "other replica": other} {
 			got := ""
 			for i := range answers {
-				got += letters[h.day(detect.IPv4, strconv.Itoa(i), now)[cells-1]]
+				marks := h.day(detect.IPv4, strconv.Itoa(i), now)
+				got += letters[marks[cells-1]]
 			}
 			if got != want {
 				t.Errorf("%s: %s: %s, want %s", answers, replica, got, want)

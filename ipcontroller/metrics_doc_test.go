@@ -68,7 +68,8 @@ func TestMetricsOfESDDNS(t *testing.T) {
 		"endpoint_requests_total{method,endpoint,status}", "configmap_reads", "configmap_read_failures", "fallback_detections",
 		"stale_ip_warnings",
 	} {
-		if !regexp.MustCompile("(?m)^\\| (`[^`]*`, )?`" + regexp.QuoteMeta(name) + "`").MatchString(old) {
+		tableRow := regexp.MustCompile("(?m)^\\| (`[^`]*`, )?`" + regexp.QuoteMeta(name) + "`")
+		if !tableRow.MatchString(old) {
 			t.Errorf("docs/moving.md has no line for %s", name)
 		}
 	}
@@ -83,15 +84,19 @@ func TestMetricsOfESDDNS(t *testing.T) {
 	text := metricsdoc.Section(t, metricsPage, "## The webhook") +
 		metricsdoc.Section(t, metricsPage, "## The ipcontroller") +
 		metricsdoc.Section(t, movingPage, "## Metrics of other operators")
-	used := regexp.MustCompile(`(spokedns_\w+)(?:\{([^}]*)\})?`).FindAllStringSubmatch(text, -1)
+
+	metricPattern := regexp.MustCompile(`(spokedns_\w+)(?:\{([^}]*)\})?`)
+	labelPattern := regexp.MustCompile(`(\w+)(?:=~?"[^"]*")?(?:,|$)`)
+	used := metricPattern.FindAllStringSubmatch(text, -1)
 	for _, use := range used {
-		labels, exists := known[use[1]]
+		selector, name, matchers := use[0], use[1], use[2]
+		labels, exists := known[name]
 		if !exists {
-			t.Errorf("%s is named and not explained", use[1])
+			t.Errorf("%s is named and not explained", name)
 		}
-		for _, l := range regexp.MustCompile(`(\w+)(?:=~?"[^"]*")?(?:,|$)`).FindAllStringSubmatch(use[2], -1) {
-			if !slices.Contains(labels, l[1]) {
-				t.Errorf("%s has no label %s, only %q", use[0], l[1], labels)
+		for _, matcher := range labelPattern.FindAllStringSubmatch(matchers, -1) {
+			if label := matcher[1]; !slices.Contains(labels, label) {
+				t.Errorf("%s has no label %s, only %q", selector, label, labels)
 			}
 		}
 	}
@@ -110,7 +115,8 @@ func TestMetricsOfTheWebhook(t *testing.T) {
 		}
 		code, err := os.ReadFile(path)
 		for name := range labels {
-			if strings.Contains(string(code), `"`+name+`"`) || strings.Contains(string(code), `"`+strings.TrimPrefix(name, "spokedns_")+`"`) {
+			shortName := strings.TrimPrefix(name, "spokedns_")
+			if strings.Contains(string(code), `"`+name+`"`) || strings.Contains(string(code), `"`+shortName+`"`) {
 				delete(missing, name)
 			}
 		}

@@ -28,6 +28,7 @@ func nameServer(t *testing.T, answer func(m *dns.Msg, q dns.Question, tcp bool))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, s := range []*dns.Server{{Listener: listener}, {PacketConn: packets}} {
 		s.Handler = dns.HandlerFunc(func(w dns.ResponseWriter, r *dns.Msg) {
 			m := new(dns.Msg).SetReply(r)
@@ -56,7 +57,8 @@ func add(m *dns.Msg, records ...string) {
 
 func TestLookUp(t *testing.T) {
 	server := nameServer(t, func(m *dns.Msg, q dns.Question, tcp bool) {
-		switch name, _, _ := strings.Cut(q.Name, "."); name {
+		name, _, _ := strings.Cut(q.Name, ".")
+		switch name {
 		case "home":
 			if q.Qtype == dns.TypeA {
 				add(m, q.Name+" 60 IN A "+siteIP)
@@ -66,7 +68,8 @@ func TestLookUp(t *testing.T) {
 		case "elsewhere":
 			add(m, q.Name+" 60 IN CNAME home.example.net.")
 		case "long":
-			if m.Truncated = !tcp; tcp {
+			m.Truncated = !tcp
+			if tcp {
 				add(m, q.Name+" 60 IN A "+siteIP)
 			}
 		case "child":
@@ -79,11 +82,16 @@ func TestLookUp(t *testing.T) {
 			m.Rcode = dns.RcodeNameError
 		}
 	})
+
 	for name, want := range map[string]string{
-		"home": siteIP + " 1m0s", "alias": siteIP + " 20s", "long": siteIP + " 1m0s", "nobody": "",
-		"elsewhere": "the name server refers to another one", "child": "the name server refers to another one",
-		"broken": "the name server responds with SERVFAIL",
-		"empty":  "the name server sent a record without an address",
+		"home":      siteIP + " 1m0s",
+		"alias":     siteIP + " 20s",
+		"long":      siteIP + " 1m0s",
+		"nobody":    "",
+		"elsewhere": "the name server refers to another one",
+		"child":     "the name server refers to another one",
+		"broken":    "the name server responds with SERVFAIL",
+		"empty":     "the name server sent a record without an address",
 	} {
 		r := lookUp(t.Context(), server, name+".example.org", wanip.IPv4)
 		got := ""
@@ -112,24 +120,25 @@ func TestCompare(t *testing.T) {
 		return r
 	}
 	failed := lookup{err: errors.New("no answer")}
+
 	for name, c := range map[string]struct {
 		site       wanip.Snapshot
 		ipv4, ipv6 lookup
 		want       page.Mark
 		why        string
 	}{
-		"the site's address":             {site, addrs(siteIP), lookup{}, page.Good, ""},
-		"another address":                {site, addrs(otherIP), lookup{}, page.Other, ""},
-		"an additional address":          {site, addrs(siteIP, otherIP), lookup{}, page.Other, ""},
-		"no address":                     {site, lookup{}, lookup{}, page.Other, ""},
-		"no answer":                      {site, failed, lookup{}, "", "no answer"},
-		"a family that is not managed":   {site, addrs(siteIP), failed, page.Good, ""},
-		"both families":                  {both, addrs(siteIP), addrs("2001:7fd::1"), page.Good, ""},
-		"only IPv4":                      {both, addrs(siteIP), lookup{}, page.Good, ""},
-		"wrong IPv6 address":             {both, addrs(siteIP), addrs("2001:7fd::2"), page.Other, ""},
-		"no answer for IPv6":             {both, addrs(siteIP), failed, "", "no answer"},
-		"wrong IPv4, no answer for IPv6": {both, addrs(otherIP), failed, page.Other, ""},
-		"before the site is known":       {wanip.Snapshot{}, addrs(siteIP), lookup{}, "", ""},
+		"the site's address":             {site: site, ipv4: addrs(siteIP), ipv6: lookup{}, want: page.Good},
+		"another address":                {site: site, ipv4: addrs(otherIP), ipv6: lookup{}, want: page.Other},
+		"an additional address":          {site: site, ipv4: addrs(siteIP, otherIP), ipv6: lookup{}, want: page.Other},
+		"no address":                     {site: site, ipv4: lookup{}, ipv6: lookup{}, want: page.Other},
+		"no answer":                      {site: site, ipv4: failed, ipv6: lookup{}, want: "", why: "no answer"},
+		"a family that is not managed":   {site: site, ipv4: addrs(siteIP), ipv6: failed, want: page.Good},
+		"both families":                  {site: both, ipv4: addrs(siteIP), ipv6: addrs("2001:7fd::1"), want: page.Good},
+		"only IPv4":                      {site: both, ipv4: addrs(siteIP), ipv6: lookup{}, want: page.Good},
+		"wrong IPv6 address":             {site: both, ipv4: addrs(siteIP), ipv6: addrs("2001:7fd::2"), want: page.Other},
+		"no answer for IPv6":             {site: both, ipv4: addrs(siteIP), ipv6: failed, want: "", why: "no answer"},
+		"wrong IPv4, no answer for IPv6": {site: both, ipv4: addrs(otherIP), ipv6: failed, want: page.Other},
+		"before the site is known":       {site: wanip.Snapshot{}, ipv4: addrs(siteIP), ipv6: lookup{}, want: ""},
 	} {
 		r := compare(page.Record{}, map[wanip.Family]lookup{wanip.IPv4: c.ipv4, wanip.IPv6: c.ipv6}, c.site)
 		if r.Mark != c.want || r.Why != c.why {
@@ -143,7 +152,8 @@ func TestUnknownIsNotWrong(t *testing.T) {
 	addr := rapid.SampledFrom([]netip.Addr{netip.MustParseAddr(siteIP), netip.MustParseAddr(otherIP)})
 	kind := rapid.SampledFrom([]wanip.Kind{wanip.Unknown, wanip.Absent, wanip.Known})
 	rapid.Check(t, func(t *rapid.T) {
-		readings, responses := [2]wanip.Reading{}, map[wanip.Family]lookup{}
+		readings := [2]wanip.Reading{}
+		responses := map[wanip.Family]lookup{}
 		for i, family := range wanip.Families() {
 			readings[i] = wanip.Reading{Kind: kind.Draw(t, "kind"), Addr: addr.Draw(t, "site")}
 			r := lookup{addrs: rapid.SliceOfN(addr, 0, 2).Draw(t, "answer")}
@@ -153,16 +163,23 @@ func TestUnknownIsNotWrong(t *testing.T) {
 			responses[family] = r
 		}
 		got := compare(page.Record{}, responses, wanip.Snapshot{IPv4: readings[0], IPv6: readings[1]})
+
 		unknown, differs := false, false
 		for i, family := range wanip.Families() {
 			if readings[i].Kind != wanip.Absent {
 				unknown = unknown || responses[family].err != nil || readings[i].Kind == wanip.Unknown
 			}
 			for _, a := range responses[family].addrs {
-				differs = differs || readings[i].Kind == wanip.Known && a != readings[i].Addr
+				if readings[i].Kind == wanip.Known && a != readings[i].Addr {
+					differs = true
+				}
 			}
 		}
-		if got.Mark == page.Other && unknown && !differs || got.Mark == page.Good && (unknown || differs) {
+		onlyUnknown := unknown && !differs
+		inSync := !unknown && !differs
+		wronglyOther := got.Mark == page.Other && onlyUnknown
+		wronglyGood := got.Mark == page.Good && !inSync
+		if wronglyOther || wronglyGood {
 			t.Errorf("%+v of %+v: %q", responses, readings, got.Mark)
 		}
 	})
@@ -185,6 +202,7 @@ func TestRecordsAreShown(t *testing.T) {
 	state := func() any {
 		return valueAt(parsed(t, url+"/raw"), "record_state")
 	}
+
 	s.waitFor("not in sync", func() bool { return valueAt(state(), "in_sync") == false })
 	want := map[string]any{
 		"in_sync":     false,
@@ -197,6 +215,7 @@ func TestRecordsAreShown(t *testing.T) {
 	if body := a.body("/"); !strings.Contains(body, "home.example.org") || !strings.Contains(body, "not in sync") {
 		t.Error("the page does not show that the record is out of sync")
 	}
+
 	address.Store(siteIP)
 	s.waitFor("in sync", func() bool { return valueAt(state(), "in_sync") == true })
 }
@@ -216,6 +235,7 @@ func TestWrongRecordSettings(t *testing.T) {
 			t.Errorf("%s: %v, want %q", name, err, c.want)
 		}
 	}
+
 	all, err := recordFlags{Names: []string{"a.example.org", "b.example.org"}, NameServers: []string{"127.0.0.1", "[::1]:5353"}}.queries()
 	if err != nil || len(all) != 4 || all[0].Server != "127.0.0.1:53" || all[3].Server != "[::1]:5353" || all[3].Name != "b.example.org" {
 		t.Errorf("%+v, %v", all, err)

@@ -55,18 +55,24 @@ func TestEndpointsAndMethods(t *testing.T) {
 	s := newSite(t)
 	a := s.start("a")
 	s.waitFor("published", s.published(siteIP))
-	s.waitFor("ready", func() bool { code, _ := a.get("/readyz"); return code == http.StatusOK })
+	s.waitFor("ready", func() bool {
+		code, _ := a.get("/readyz")
+		return code == http.StatusOK
+	})
 	url := s.listen(a)
+
 	for path, content := range map[string]string{
 		"/": "text/html; charset=utf-8", "/raw": "application/json", "/metrics": "text/plain", "/healthz": "text/plain", "/readyz": "text/plain",
 	} {
 		for _, method := range []string{http.MethodGet, http.MethodHead} {
 			status, h, body := sendRequest(t, method, url+path)
-			if status != http.StatusOK || !strings.HasPrefix(h.Get("Content-Type"), content) ||
-				h.Get("Cache-Control") != "no-store" || h.Get("X-Content-Type-Options") != "nosniff" {
+			hasContentType := strings.HasPrefix(h.Get("Content-Type"), content)
+			hasSafetyHeaders := h.Get("Cache-Control") == "no-store" && h.Get("X-Content-Type-Options") == "nosniff"
+			if status != http.StatusOK || !hasContentType || !hasSafetyHeaders {
 				t.Errorf("%s %s: %d %v", method, path, status, h)
 			}
-			if (body == "") != (method == http.MethodHead) {
+			wantBody := method != http.MethodHead
+			if hasBody := body != ""; hasBody != wantBody {
 				t.Errorf("%s %s: %d bytes", method, path, len(body))
 			}
 		}
@@ -79,6 +85,7 @@ func TestEndpointsAndMethods(t *testing.T) {
 			}
 		}
 	}
+
 	if status, _, _ := sendRequest(t, http.MethodGet, url+"/elsewhere"); status != http.StatusNotFound {
 		t.Errorf("/elsewhere: %d", status)
 	}
@@ -100,6 +107,7 @@ func TestLabelsOfRequests(t *testing.T) {
 		method, path, _ := strings.Cut(request, " ")
 		sendRequest(t, method, url+path)
 	}
+
 	_, _, body := sendRequest(t, http.MethodGet, url+"/metrics")
 	var got []string
 	for line := range strings.Lines(body) {
@@ -108,6 +116,7 @@ func TestLabelsOfRequests(t *testing.T) {
 			got = append(got, strings.TrimPrefix(strings.TrimSpace(line), "spokedns_endpoint_"))
 		}
 	}
+
 	want := []string{
 		`request_duration_seconds_count{endpoint="/",method="other"} 1`,
 		`request_duration_seconds_count{endpoint="/raw",method="GET"} 2`,
@@ -137,6 +146,7 @@ func TestRawIsCompatibleWithESDDNS(t *testing.T) {
 	a := s.start("a")
 	url := s.listen(a)
 	raw := func() map[string]any { return parsed(t, url+"/raw") }
+
 	s.waitFor("claimed", func() bool { return valueAt(raw(), "wan_ip_state", "status") == "Holding" })
 	before := raw()
 	want := map[string]any{"usable": false, "IP": nil, "status": "Holding", "age_seconds": nil, "confirmed_at": nil,
@@ -150,6 +160,7 @@ func TestRawIsCompatibleWithESDDNS(t *testing.T) {
 	if date, has := before["poll_date"]; !has || date != nil {
 		t.Errorf("poll_date %v", date)
 	}
+
 	s.reportAddress(siteIP)
 	s.waitFor("known", func() bool { return valueAt(raw(), "wan_ip_state", "usable") == true })
 	after := raw()

@@ -25,6 +25,7 @@ func TestPageOfEveryReplica(t *testing.T) {
 			}
 		}
 	}
+
 	leader := a
 	if b.leading() {
 		leader = b
