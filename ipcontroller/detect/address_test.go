@@ -121,33 +121,36 @@ func FuzzReaders(f *testing.F) {
 			a   netip.Addr
 			err error
 		}
-		var strict, router []result
+		var fromProviders, fromRouters []result
 		a, err := readTrace(string(b), "x", IPv4)
-		strict = append(strict, result{a, err})
-		if m := new(dns.Msg); m.Unpack(b) == nil {
+		fromProviders = append(fromProviders, result{a, err})
+		m := new(dns.Msg)
+		if m.Unpack(b) == nil {
 			a, err = readReply(m, IPv4)
-			strict = append(strict, result{a, err})
+			fromProviders = append(fromProviders, result{a, err})
 		}
 		if text, err := member(string(b), "ip"); err == nil {
 			a, err = parse(text, IPv6)
-			strict = append(strict, result{a, err})
+			fromProviders = append(fromProviders, result{a, err})
 		}
+
 		a, err = readSOAP(string(b))
-		router = append(router, result{a, err})
+		fromRouters = append(fromRouters, result{a, err})
 		if len(b) >= 8 {
 			a, err = readNATPMP(b)
-			router = append(router, result{a, err})
+			fromRouters = append(fromRouters, result{a, err})
 		}
 		if len(b) >= 60 {
 			a, err = readPCP(b)
-			router = append(router, result{a, err})
+			fromRouters = append(fromRouters, result{a, err})
 		}
-		for _, r := range strict {
+
+		for _, r := range fromProviders {
 			if r.err == nil && check(r.a, IPv4) != nil && check(r.a, IPv6) != nil {
 				t.Errorf("accepted %v of %q", r.a, b)
 			}
 		}
-		for _, r := range router {
+		for _, r := range fromRouters {
 			if r.err == nil && (!r.a.Is4() || r.a.IsUnspecified()) {
 				t.Errorf("accepted the router address %v from %q", r.a, b)
 			}

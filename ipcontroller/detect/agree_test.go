@@ -59,61 +59,187 @@ func TestAgree(t *testing.T) {
 		need    int
 		want    want
 	}{
-		{"all agree", "a=A b=A c=A d=A e=A", 3,
-			want{detect.Verified, A, []string{"a", "b", "c", "d", "e"}, nil, nil, 5, 5, "5 of 5 providers agree on " + A}},
-		{"just enough", "a=A b=A c=A d=- e=-", 3,
-			want{detect.Verified, A, []string{"a", "b", "c"}, nil, []string{"d", "e"}, 3, 5, "3 of 5 providers agree on " + A}},
-		{"too few", "a=A b=A c=- d=- e=-", 3,
-			want{detect.Holding, old, []string{"a", "b"}, nil, []string{"c", "d", "e"}, 2, 5,
-				"2 of 5 providers agree on " + A + ", and 3 are needed"}},
-		{"no answers", "a=- b=- c=- d=- e=-", 3,
-			want{detect.Holding, old, nil, nil, []string{"a", "b", "c", "d", "e"}, 0, 5, "none of 5 providers reported an address"}},
-		{"no sources", "", 3, want{detect.Holding, old, nil, nil, nil, 0, 0, "none of 0 providers reported an address"}},
-		{"one dissents", "a=A b=A c=A d=A e=B", 3,
-			want{detect.Verified, A, []string{"a", "b", "c", "d"}, []string{"e"}, nil, 4, 5, "4 of 5 providers agree on " + A}},
-		{"two dissent, with different addresses", "a=A b=A c=A d=B e=C", 3,
-			want{detect.Verified, A, []string{"a", "b", "c"}, []string{"d", "e"}, nil, 3, 5, "3 of 5 providers agree on " + A}},
-		{"another address has two votes", "a=A b=A c=A d=B e=B", 3,
-			want{detect.Ambiguous, old, []string{"a", "b", "c"}, []string{"d", "e"}, nil, 3, 5,
-				"3 of 5 providers report " + A + ", but 2 report " + B}},
-		{"two addresses without a quorum", "a=A b=A c=B d=B e=-", 3,
-			want{detect.Ambiguous, old, []string{"a", "b"}, []string{"c", "d"}, []string{"e"}, 2, 5,
-				"2 of 5 providers report " + A + ", but 2 report " + B}},
-		{"all differ", "a=A b=B c=C d=- e=-", 3,
-			want{detect.Holding, old, []string{"c"}, []string{"a", "b"}, []string{"d", "e"}, 1, 5,
-				"1 of 5 providers agree on " + C + ", and 3 are needed"}},
-		{"many sources of one provider are one vote", "a/a1=A a/a2=A a/a3=A a/a4=A b=-", 3,
-			want{detect.Holding, old, []string{"a1", "a2", "a3", "a4"}, nil, []string{"b"}, 1, 2,
-				"1 of 2 providers agree on " + A + ", and 3 are needed"}},
-		{"one source of a provider is enough for its vote", "a/a1=A a/a2=- b=A c=A", 3,
-			want{detect.Verified, A, []string{"a1", "b", "c"}, nil, []string{"a2"}, 3, 3, "3 of 3 providers agree on " + A}},
-		{"a provider that contradicts itself has no vote", "a/a1=A a/a2=B b=A c=A d=-", 3,
-			want{detect.Holding, old, []string{"b", "c"}, []string{"a1", "a2"}, []string{"d"}, 2, 4,
-				"2 of 4 providers agree on " + A + ", and 3 are needed"}},
-		{"a provider that contradicts itself counts as a dissenter", "a/a1=A a/a2=B b=A c=A d=A e=B", 3,
-			want{detect.Ambiguous, old, []string{"b", "c", "d"}, []string{"a1", "a2", "e"}, nil, 3, 5,
-				"4 of 5 providers report " + A + ", but 2 report " + B}},
-		{"a router has no vote", "a=A b=A r/router=A", 3,
-			want{detect.Holding, old, []string{"a", "b"}, nil, nil, 2, 2, "2 of 2 providers agree on " + A + ", and 3 are needed"}},
-		{"routers cannot prevent a quorum", "a=A b=A c=A r/router1=B s/router2=B", 3,
-			want{detect.Verified, A, []string{"a", "b", "c"}, nil, nil, 3, 3, "3 of 3 providers agree on " + A}},
-		{"two of three", "a=A b=A c=B", 2,
-			want{detect.Verified, A, []string{"a", "b"}, []string{"c"}, nil, 2, 3, "2 of 3 providers agree on " + A}},
-		{"invalid addresses", "a=10.0.0.1 b=10.0.0.1 c=10.0.0.1 d=2606:4700::1 e=2606:4700::1", 2,
-			want{detect.Holding, old, nil, nil, []string{"a", "b", "c", "d", "e"}, 0, 5, "none of 5 providers reported an address"}},
+		{
+			name:    "all agree",
+			answers: "a=A b=A c=A d=A e=A", need: 3,
+			want: want{
+				status: detect.Verified, addr: A,
+				voters: []string{"a", "b", "c", "d", "e"},
+				agreed: 5, asked: 5, reason: "5 of 5 providers agree on " + A,
+			},
+		},
+		{
+			name:    "just enough",
+			answers: "a=A b=A c=A d=- e=-", need: 3,
+			want: want{
+				status: detect.Verified, addr: A,
+				voters: []string{"a", "b", "c"}, silent: []string{"d", "e"},
+				agreed: 3, asked: 5, reason: "3 of 5 providers agree on " + A,
+			},
+		},
+		{
+			name:    "too few",
+			answers: "a=A b=A c=- d=- e=-", need: 3,
+			want: want{
+				status: detect.Holding, addr: old,
+				voters: []string{"a", "b"}, silent: []string{"c", "d", "e"},
+				agreed: 2, asked: 5, reason: "2 of 5 providers agree on " + A + ", and 3 are needed",
+			},
+		},
+		{
+			name:    "no answers",
+			answers: "a=- b=- c=- d=- e=-", need: 3,
+			want: want{
+				status: detect.Holding, addr: old,
+				silent: []string{"a", "b", "c", "d", "e"},
+				agreed: 0, asked: 5, reason: "none of 5 providers reported an address",
+			},
+		},
+		{
+			name:    "no sources",
+			answers: "", need: 3,
+			want: want{
+				status: detect.Holding, addr: old,
+				agreed: 0, asked: 0, reason: "none of 0 providers reported an address",
+			},
+		},
+		{
+			name:    "one dissents",
+			answers: "a=A b=A c=A d=A e=B", need: 3,
+			want: want{
+				status: detect.Verified, addr: A,
+				voters: []string{"a", "b", "c", "d"}, dissenters: []string{"e"},
+				agreed: 4, asked: 5, reason: "4 of 5 providers agree on " + A,
+			},
+		},
+		{
+			name:    "two dissent, with different addresses",
+			answers: "a=A b=A c=A d=B e=C", need: 3,
+			want: want{
+				status: detect.Verified, addr: A,
+				voters: []string{"a", "b", "c"}, dissenters: []string{"d", "e"},
+				agreed: 3, asked: 5, reason: "3 of 5 providers agree on " + A,
+			},
+		},
+		{
+			name:    "another address has two votes",
+			answers: "a=A b=A c=A d=B e=B", need: 3,
+			want: want{
+				status: detect.Ambiguous, addr: old,
+				voters: []string{"a", "b", "c"}, dissenters: []string{"d", "e"},
+				agreed: 3, asked: 5, reason: "3 of 5 providers report " + A + ", but 2 report " + B,
+			},
+		},
+		{
+			name:    "two addresses without a quorum",
+			answers: "a=A b=A c=B d=B e=-", need: 3,
+			want: want{
+				status: detect.Ambiguous, addr: old,
+				voters: []string{"a", "b"}, dissenters: []string{"c", "d"}, silent: []string{"e"},
+				agreed: 2, asked: 5, reason: "2 of 5 providers report " + A + ", but 2 report " + B,
+			},
+		},
+		{
+			name:    "all differ",
+			answers: "a=A b=B c=C d=- e=-", need: 3,
+			want: want{
+				status: detect.Holding, addr: old,
+				voters: []string{"c"}, dissenters: []string{"a", "b"}, silent: []string{"d", "e"},
+				agreed: 1, asked: 5, reason: "1 of 5 providers agree on " + C + ", and 3 are needed",
+			},
+		},
+		{
+			name:    "many sources of one provider are one vote",
+			answers: "a/a1=A a/a2=A a/a3=A a/a4=A b=-", need: 3,
+			want: want{
+				status: detect.Holding, addr: old,
+				voters: []string{"a1", "a2", "a3", "a4"}, silent: []string{"b"},
+				agreed: 1, asked: 2, reason: "1 of 2 providers agree on " + A + ", and 3 are needed",
+			},
+		},
+		{
+			name:    "one source of a provider is enough for its vote",
+			answers: "a/a1=A a/a2=- b=A c=A", need: 3,
+			want: want{
+				status: detect.Verified, addr: A,
+				voters: []string{"a1", "b", "c"}, silent: []string{"a2"},
+				agreed: 3, asked: 3, reason: "3 of 3 providers agree on " + A,
+			},
+		},
+		{
+			name:    "a provider that contradicts itself has no vote",
+			answers: "a/a1=A a/a2=B b=A c=A d=-", need: 3,
+			want: want{
+				status: detect.Holding, addr: old,
+				voters: []string{"b", "c"}, dissenters: []string{"a1", "a2"}, silent: []string{"d"},
+				agreed: 2, asked: 4, reason: "2 of 4 providers agree on " + A + ", and 3 are needed",
+			},
+		},
+		{
+			name:    "a provider that contradicts itself counts as a dissenter",
+			answers: "a/a1=A a/a2=B b=A c=A d=A e=B", need: 3,
+			want: want{
+				status: detect.Ambiguous, addr: old,
+				voters: []string{"b", "c", "d"}, dissenters: []string{"a1", "a2", "e"},
+				agreed: 3, asked: 5, reason: "4 of 5 providers report " + A + ", but 2 report " + B,
+			},
+		},
+		{
+			name:    "a router has no vote",
+			answers: "a=A b=A r/router=A", need: 3,
+			want: want{
+				status: detect.Holding, addr: old,
+				voters: []string{"a", "b"},
+				agreed: 2, asked: 2, reason: "2 of 2 providers agree on " + A + ", and 3 are needed",
+			},
+		},
+		{
+			name:    "routers cannot prevent a quorum",
+			answers: "a=A b=A c=A r/router1=B s/router2=B", need: 3,
+			want: want{
+				status: detect.Verified, addr: A,
+				voters: []string{"a", "b", "c"},
+				agreed: 3, asked: 3, reason: "3 of 3 providers agree on " + A,
+			},
+		},
+		{
+			name:    "two of three",
+			answers: "a=A b=A c=B", need: 2,
+			want: want{
+				status: detect.Verified, addr: A,
+				voters: []string{"a", "b"}, dissenters: []string{"c"},
+				agreed: 2, asked: 3, reason: "2 of 3 providers agree on " + A,
+			},
+		},
+		{
+			name:    "invalid addresses",
+			answers: "a=10.0.0.1 b=10.0.0.1 c=10.0.0.1 d=2606:4700::1 e=2606:4700::1", need: 2,
+			want: want{
+				status: detect.Holding, addr: old,
+				silent: []string{"a", "b", "c", "d", "e"},
+				agreed: 0, asked: 5, reason: "none of 5 providers reported an address",
+			},
+		},
 	} {
+		expand := strings.NewReplacer("=A", "="+A, "=B", "="+B, "=C", "="+C)
 		var answers []detect.Answer
 		for f := range strings.FieldsSeq(tt.answers) {
-			answers = append(answers, answer(strings.NewReplacer("=A", "="+A, "=B", "="+B, "=C", "="+C).Replace(f)))
+			answers = append(answers, answer(expand.Replace(f)))
 		}
+
 		d := detect.Agree(answers, addr(old), detect.Rules{Family: detect.IPv4, Need: tt.need})
-		got := want{d.Status, d.Addr.String(), names(d.Voters), names(d.Dissenters), names(d.Silent), d.Agreed, d.Asked, d.Reason}
+		got := want{
+			status: d.Status, addr: d.Addr.String(),
+			voters: names(d.Voters), dissenters: names(d.Dissenters), silent: names(d.Silent),
+			agreed: d.Agreed, asked: d.Asked, reason: d.Reason,
+		}
 		if diff := cmp.Diff(tt.want, got, cmp.AllowUnexported(want{})); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", tt.name, diff)
 		}
 		if d.Need != tt.need {
 			t.Errorf("%s: Need is %d", tt.name, d.Need)
 		}
+
 		slices.Reverse(answers)
 		again := detect.Agree(answers, addr(old), detect.Rules{Family: detect.IPv4, Need: tt.need})
 		if diff := cmp.Diff(d, again, cmpopts.EquateComparable(netip.Addr{})); diff != "" {
@@ -130,19 +256,24 @@ func TestTwoOfFiveProvidersCannotVerifyAWrongAddress(t *testing.T) {
 	for code := range 3125 {
 		var answers []detect.Answer
 		count := map[string]int{}
-		for i, c := 0, code; i < 5; i, c = i+1, c/5 {
-			count[reported[c%5]]++
-			answers = append(answers, answer(fmt.Sprintf("op%d=%s", i, reported[c%5])))
+		digits := code // in base 5, one for each provider
+		for i := range 5 {
+			address := reported[digits%5]
+			digits /= 5
+			count[address]++
+			answers = append(answers, answer(fmt.Sprintf("op%d=%s", i, address)))
 		}
 		if wrongProviders := 5 - count[siteIPv4] - count["-"]; wrongProviders > 2 {
 			continue
 		}
+
 		rounds++
 		previous := addr("5.9.10.12")
 		d := detect.Agree(answers, previous, detect.Rules{Family: detect.IPv4, Need: 3})
 		want := detect.Verified
+		twoAgreeOnWrongAddress := count[reported[1]] == 2 || count[reported[2]] == 2
 		switch {
-		case count[reported[1]] == 2 || count[reported[2]] == 2:
+		case twoAgreeOnWrongAddress:
 			want = detect.Holding
 			if count[siteIPv4] >= 2 {
 				want = detect.Ambiguous
@@ -150,7 +281,11 @@ func TestTwoOfFiveProvidersCannotVerifyAWrongAddress(t *testing.T) {
 		case count[siteIPv4] < 3:
 			want = detect.Holding
 		}
-		if d.Status != want || (d.Status == detect.Verified && d.Addr != addr(siteIPv4)) || (d.Status != detect.Verified && d.Addr != previous) {
+		wantAddr := previous
+		if want == detect.Verified {
+			wantAddr = addr(siteIPv4)
+		}
+		if d.Status != want || d.Addr != wantAddr {
 			t.Fatalf("%v: %s %v, want %s", count, d.Status, d.Addr, want)
 		}
 		if d.Status == detect.Verified {
@@ -183,6 +318,7 @@ func TestAgreeProperties(t *testing.T) {
 		if rapid.Bool().Draw(t, "known") {
 			previous = addr("5.9.10.12")
 		}
+
 		rules := detect.Rules{Family: detect.IPv4, Need: need}
 		d := detect.Agree(answers, previous, rules)
 		if d.Status == detect.Verified && d.Addr != addr(siteIPv4) {
@@ -197,6 +333,7 @@ func TestAgreeProperties(t *testing.T) {
 		if d.Status == detect.Verified && d.Agreed < need {
 			t.Fatalf("verified by %d of %d", d.Agreed, need)
 		}
+
 		shuffled := rapid.Permutation(answers).Draw(t, "order")
 		if again := detect.Agree(shuffled, previous, rules); !cmp.Equal(d, again, cmpopts.EquateComparable(netip.Addr{})) {
 			t.Fatalf("the result depends on the order: %+v, %+v", d, again)
@@ -216,7 +353,8 @@ func TestAnErrorIsNoVoteEvenWithAnAddress(t *testing.T) {
 		a.Err = errors.New("of another type")
 		answers = append(answers, a)
 	}
-	if d := detect.Agree(answers, netip.Addr{}, detect.Rules{Family: detect.IPv4, Need: 3}); d.Status != detect.Holding || d.Addr.IsValid() {
+	d := detect.Agree(answers, netip.Addr{}, detect.Rules{Family: detect.IPv4, Need: 3})
+	if d.Status != detect.Holding || d.Addr.IsValid() {
 		t.Errorf("got %+v", d)
 	}
 }

@@ -51,8 +51,9 @@ func TestDefaultsUseFiveProviders(t *testing.T) {
 		if p.Family != family || !cmp.Equal(providers, want) || len(p.Sources) != 5 || len(vias) != 3 {
 			t.Errorf("%s: %v", family, providers)
 		}
-		if p.Need != 3 || p.Rounds != 2 || p.Canary != 30*time.Second || p.Audit != 15*time.Minute ||
-			p.PerOperator != 28 || p.Router != nil || p.Static {
+		hasDefaultQuorum := p.Need == 3 && p.Rounds == 2
+		hasDefaultRate := p.Canary == 30*time.Second && p.Audit == 15*time.Minute && p.PerOperator == 28
+		if !hasDefaultQuorum || !hasDefaultRate || p.Router != nil || p.Static {
 			t.Errorf("%s: %+v", family, p)
 		}
 	}
@@ -72,6 +73,7 @@ func TestTheSettingsAreFlagsToo(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
+
 	want := detect.Config{
 		Need: 3, Rounds: 2, PerOperator: 28,
 		Canary: 30 * time.Second, Audit: 10 * time.Minute, Confirm: 4 * time.Second, RouterEvery: time.Second,
@@ -100,7 +102,8 @@ ipv6: {mode: %6}
 		{"off", "prefix, interface: lo, hostID: '::53'", []string{""}},
 	} {
 		var c detect.Config
-		if err := yaml.UnmarshalWithOptions([]byte(strings.NewReplacer("%4", tt.v4, "%6", tt.v6).Replace(text)), &c, yaml.Strict()); err != nil {
+		settings := strings.NewReplacer("%4", tt.v4, "%6", tt.v6).Replace(text)
+		if err := yaml.UnmarshalWithOptions([]byte(settings), &c, yaml.Strict()); err != nil {
 			t.Fatal(err)
 		}
 		plans, err := c.Plans(cluster{})
@@ -108,14 +111,20 @@ ipv6: {mode: %6}
 			t.Errorf("%s and %s: %v, %d plans", tt.v4, tt.v6, err, len(plans))
 			continue
 		}
+
 		for i, p := range plans {
 			p.Confirm = time.Millisecond
 			got := detect.New(p, nil).Settle(t.Context())
-			if tt.want[i] == "" && got.Addr.IsValid() || tt.want[i] != "" && got.Addr != addr(tt.want[i]) {
+			var want netip.Addr
+			if tt.want[i] != "" {
+				want = addr(tt.want[i])
+			}
+			if got.Addr != want {
 				t.Errorf("%s and %s: %s: %+v", tt.v4, tt.v6, p.Family, got)
 			}
 		}
 	}
+
 	var c detect.Config
 	c.IPv4.Mode = detect.ModeNode
 	if _, err := c.Plans(nil); err == nil {
@@ -197,7 +206,7 @@ func TestValidate(t *testing.T) {
 		if err == nil || !strings.HasPrefix(err.Error(), tt.want) {
 			t.Errorf("got %v, want %s…", err, tt.want)
 		}
-		if _, planned := tt.c.Plans(cluster{}); planned == nil {
+		if _, err := tt.c.Plans(cluster{}); err == nil {
 			t.Errorf("%s: Plans accepts the invalid configuration", tt.want)
 		}
 	}
@@ -258,6 +267,7 @@ func TestQuorumOfRealServersWithWrongAnswers(t *testing.T) {
 		t.Cleanup(o.Close)
 		fakes = append(fakes, o)
 	}
+
 	c := detect.Config{CAFile: path, Confirm: 100 * time.Millisecond, Router: "natpmp://" + r.PortMap()}
 	c.IPv4.Sources = []string{
 		"a=" + strings.Replace(fakes[0].URL(), "https", "trace+https", 1) + "/cdn-cgi/trace",
@@ -270,7 +280,11 @@ func TestQuorumOfRealServersWithWrongAnswers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for wrongProviders := range 6 {
+
+	statusByWrongProviders := []detect.Status{
+		0: detect.Verified, 1: detect.Verified, 2: detect.Ambiguous, 3: detect.Ambiguous, 4: detect.Verified, 5: detect.Verified,
+	}
+	for wrongProviders, want := range statusByWrongProviders {
 		for shift := range 5 {
 			for i, o := range fakes {
 				o.Say(addr(siteIPv4))
@@ -278,9 +292,6 @@ func TestQuorumOfRealServersWithWrongAnswers(t *testing.T) {
 					o.Say(addr(otherIPv4))
 				}
 			}
-			want := []detect.Status{
-				detect.Verified, detect.Verified, detect.Ambiguous, detect.Ambiguous, detect.Verified, detect.Verified,
-			}[wrongProviders]
 			got := detect.New(plans[0], nil).Settle(t.Context())
 			if got.Status != want {
 				t.Errorf("%d wrong providers: %+v", wrongProviders, got)

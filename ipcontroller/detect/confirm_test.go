@@ -20,23 +20,23 @@ func TestConfirming(t *testing.T) {
 		rounds    string // A, B, C: verified; h: holding; x: ambiguous
 		published string // address after each round; "." for none, lower case if not verified
 	}{
-		{"the same address", "A", false, "", "A A", "A A"},
-		{"the first address", "", false, "", "A A A", ". A A"},
-		{"a change", "A", false, "", "B B B", "a B B"},
-		{"a change seen once", "A", false, "", "B A B A", "a A a A"},
-		{"two new addresses alternate", "A", false, "", "B C B C C", "a a a a C"},
-		{"a change interrupted by a round without a quorum", "A", false, "", "B h B B", "a a a B"},
-		{"a change interrupted by an ambiguous round", "A", false, "", "B x B B", "a a a B"},
-		{"no quorum ever", "A", false, "", "h x h", "a a a"},
-		{"nothing known and no quorum", "", false, "", "h x", ". ."},
-		{"another leader's address", "A", true, "", "A B B", "A a B"},
-		{"another leader's address differs", "A", true, "", "B B B", "a a B"},
-		{"another leader's address, no quorum first", "A", true, "", "h B B B", "a a a B"},
-		{"no address of another leader", "", true, "", "B B", ". B"},
-		{"the router agrees", "A", false, "B", "B", "B"},
-		{"the router reports a third address", "A", false, "C", "B B", "a B"},
-		{"the router agrees, another leader's address", "A", true, "B", "B B", "a B"},
-		{"the router alone decides nothing", "A", false, "B", "h h", "a a"},
+		{name: "the same address", current: "A", rounds: "A A", published: "A A"},
+		{name: "the first address", rounds: "A A A", published: ". A A"},
+		{name: "a change", current: "A", rounds: "B B B", published: "a B B"},
+		{name: "a change seen once", current: "A", rounds: "B A B A", published: "a A a A"},
+		{name: "two new addresses alternate", current: "A", rounds: "B C B C C", published: "a a a a C"},
+		{name: "a change interrupted by a round without a quorum", current: "A", rounds: "B h B B", published: "a a a B"},
+		{name: "a change interrupted by an ambiguous round", current: "A", rounds: "B x B B", published: "a a a B"},
+		{name: "no quorum ever", current: "A", rounds: "h x h", published: "a a a"},
+		{name: "nothing known and no quorum", rounds: "h x", published: ". ."},
+		{name: "another leader's address", current: "A", inherited: true, rounds: "A B B", published: "A a B"},
+		{name: "another leader's address differs", current: "A", inherited: true, rounds: "B B B", published: "a a B"},
+		{name: "another leader's address, no quorum first", current: "A", inherited: true, rounds: "h B B B", published: "a a a B"},
+		{name: "no address of another leader", inherited: true, rounds: "B B", published: ". B"},
+		{name: "the router agrees", current: "A", router: "B", rounds: "B", published: "B"},
+		{name: "the router reports a third address", current: "A", router: "C", rounds: "B B", published: "a B"},
+		{name: "the router agrees, another leader's address", current: "A", inherited: true, router: "B", rounds: "B B", published: "a B"},
+		{name: "the router alone decides nothing", current: "A", router: "B", rounds: "h h", published: "a a"},
 	} {
 		addrs := map[string]netip.Addr{"A": addr(A), "B": addr(B), "C": addr(C), "": {}}
 		c := detect.Confirming{Current: addrs[tt.current], Inherited: tt.inherited}
@@ -50,6 +50,7 @@ func TestConfirming(t *testing.T) {
 				d = detect.Decision{Status: detect.Ambiguous, Addr: c.Current}
 			}
 			c, d = c.Next(d, 2, addrs[tt.router])
+
 			letter := "."
 			for l, a := range addrs {
 				if a == d.Addr && a.IsValid() {
@@ -62,7 +63,9 @@ func TestConfirming(t *testing.T) {
 			if d.Addr != c.Current {
 				t.Errorf("%s: published %v, current %v", tt.name, d.Addr, c.Current)
 			}
-			if d.Status == detect.Ambiguous && r != "x" || d.Status != detect.Ambiguous && r == "x" {
+			wantAmbiguous := r == "x"
+			isAmbiguous := d.Status == detect.Ambiguous
+			if isAmbiguous != wantAmbiguous {
 				t.Errorf("%s: %s became %s", tt.name, r, d.Status)
 			}
 			published = append(published, letter)
@@ -82,21 +85,22 @@ func TestConfirmingProperties(t *testing.T) {
 		if rapid.Bool().Draw(t, "known") {
 			c.Current = all[0]
 		}
-		row, last := 0, netip.Addr{}
+
+		statuses := rapid.SampledFrom([]detect.Status{detect.Verified, detect.Verified, detect.Verified, detect.Holding, detect.Ambiguous})
+		consecutive := 0
+		var last netip.Addr
 		for range rapid.IntRange(1, 30).Draw(t, "n") {
-			d := detect.Decision{
-				Status: rapid.SampledFrom([]detect.Status{
-					detect.Verified, detect.Verified, detect.Verified, detect.Holding, detect.Ambiguous,
-				}).Draw(t, "status"),
-			}
+			d := detect.Decision{Status: statuses.Draw(t, "status")}
 			if d.Status == detect.Verified {
 				d.Addr = rapid.SampledFrom(all).Draw(t, "addr")
 			}
 			if d.Status == detect.Verified && d.Addr == last {
-				row++
+				consecutive++
 			} else {
-				row, last = 1, d.Addr
+				consecutive = 1
+				last = d.Addr
 			}
+
 			before := c
 			var out detect.Decision
 			c, out = c.Next(d, rounds, netip.Addr{})
@@ -104,14 +108,16 @@ func TestConfirmingProperties(t *testing.T) {
 			if before.Inherited && before.Current.IsValid() {
 				need++
 			}
+			confirmed := d.Status == detect.Verified && consecutive >= need
+			verifiesAnotherAddress := out.Status == detect.Verified && out.Addr != d.Addr
 			switch {
 			case before.Current.IsValid() && !c.Current.IsValid():
 				t.Fatal("a known address got lost")
-			case c.Current != before.Current && (d.Status != detect.Verified || row < need):
-				t.Fatalf("changed after %d rounds of %d", row, need)
-			case d.Status == detect.Verified && d.Addr != before.Current && row >= need && c.Current != d.Addr:
-				t.Fatalf("not changed after %d rounds", row)
-			case out.Addr != c.Current || out.Status == detect.Verified && out.Addr != d.Addr:
+			case c.Current != before.Current && !confirmed:
+				t.Fatalf("changed after %d rounds of %d", consecutive, need)
+			case confirmed && d.Addr != before.Current && c.Current != d.Addr:
+				t.Fatalf("not changed after %d rounds", consecutive)
+			case out.Addr != c.Current || verifiesAnotherAddress:
 				t.Fatalf("published %+v with %+v", out, c)
 			}
 		}

@@ -30,6 +30,7 @@ func TestPackageWanipAcceptsEveryReport(t *testing.T) {
 		w.mu.Unlock()
 		time.Sleep(30 * time.Minute)
 	})
+
 	var f wanip.Finding
 	quorums := 0
 	for _, r := range w.reports {
@@ -49,7 +50,8 @@ func TestPackageWanipAcceptsEveryReport(t *testing.T) {
 			}
 		}
 	}
-	if f.Addr != addr("5.9.10.11") || quorums < 5 || !w.last().Behind(detect.BehindCGNAT) || w.last().Behind(detect.BehindProxy) {
+	onlyBehindCGNAT := w.last().Behind(detect.BehindCGNAT) && !w.last().Behind(detect.BehindProxy)
+	if f.Addr != addr("5.9.10.11") || quorums < 5 || !onlyBehindCGNAT {
 		t.Errorf("in the end %+v after %d quorums, %v", f, quorums, w.last().Findings)
 	}
 }
@@ -89,6 +91,7 @@ func TestThePrefixIsReported(t *testing.T) {
 			seen[15] = byte(i + 1)
 			p.Sources[i] = &detect.HostID{Source: &detect.Static{ID: s.Identity(), Addr: netip.AddrFrom16(seen)}, Bits: 60, Host: addr("::53")}
 		}
+
 		ctx, cancel := context.WithCancel(t.Context())
 		var last wanip.Report
 		go detect.New(p, nil).Run(ctx, detect.Start{}, func(r detect.Report) { last = r.WAN() })

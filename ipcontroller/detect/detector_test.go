@@ -75,6 +75,7 @@ func TestQuietDayStaysWithinTheBudget(t *testing.T) {
 	w, fakes := newInternet(5)
 	w.everyNth = 20
 	run(t, w, plan(fakes), detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) { time.Sleep(24 * time.Hour) })
+
 	all := w.hourlyPeak("")
 	t.Logf("%d queries in a day, at most %d in an hour", w.asked("", time.Time{}), all)
 	if all > 140 {
@@ -88,6 +89,7 @@ func TestQuietDayStaysWithinTheBudget(t *testing.T) {
 			t.Errorf("%d queries to %s in a day: the others get its share", n, f.id.Operator)
 		}
 	}
+
 	audits := 0
 	for _, r := range w.reports {
 		if r.Round && len(r.Answers) == 5 {
@@ -97,17 +99,20 @@ func TestQuietDayStaysWithinTheBudget(t *testing.T) {
 	if audits < 80 || audits > 97 {
 		t.Errorf("%d audits in a day, want about one each quarter of an hour", audits)
 	}
+
 	// The Detector must also use the budget: without queries, it would never be exceeded.
 	if n := w.asked("", time.Time{}); n < 24*110 {
 		t.Errorf("%d queries in a day: too few to detect changes quickly", n)
 	}
-	fresh, longest := time.Time{}, time.Duration(0)
+
+	var lastVerified time.Time
+	var longest time.Duration
 	for _, r := range w.reports {
 		if r.Status == detect.Verified {
-			if !fresh.IsZero() {
-				longest = max(longest, r.At.Sub(fresh))
+			if !lastVerified.IsZero() {
+				longest = max(longest, r.At.Sub(lastVerified))
 			}
-			fresh = r.At
+			lastVerified = r.At
 		}
 	}
 	t.Logf("the address was confirmed every %s at least", longest)
@@ -124,6 +129,7 @@ func TestWithARouterAChangeIsSeenAtOnce(t *testing.T) {
 		defer w.mu.Unlock()
 		return w.addr, nil
 	})
+
 	run(t, w, p, detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) {
 		time.Sleep(3 * time.Hour)
 		from := time.Now()
@@ -131,13 +137,14 @@ func TestWithARouterAChangeIsSeenAtOnce(t *testing.T) {
 		if n := w.asked("", from) - w.asked("router", from); n > 25 {
 			t.Errorf("%d external queries in an hour, want the audits only", n)
 		}
-		quiet := from
+		lastReport := from
 		for _, r := range w.since(from) {
-			if r.At.Sub(quiet) > time.Minute {
-				t.Errorf("no report from %s to %s", quiet, r.At)
+			if r.At.Sub(lastReport) > time.Minute {
+				t.Errorf("no report from %s to %s", lastReport, r.At)
 			}
-			quiet = r.At
+			lastReport = r.At
 		}
+
 		for _, next := range []string{otherIPv4, siteIPv4, otherIPv4} {
 			time.Sleep(10*time.Minute + 300*time.Millisecond)
 			w.set(next)
@@ -158,10 +165,10 @@ func TestNewAddressIsDetectedRightAfterARouterOutage(t *testing.T) {
 		before    time.Duration // from the start to the outage
 		reachable bool          // the providers respond during the outage
 	}{
-		"no address":                        {disconnected, time.Minute, false},
-		"no address, but providers respond": {disconnected, time.Minute, true},
-		"no address since the start":        {disconnected, 0, false},
-		"no response":                       {silent, time.Minute, false},
+		"no address":                        {err: disconnected, before: time.Minute},
+		"no address, but providers respond": {err: disconnected, before: time.Minute, reachable: true},
+		"no address since the start":        {err: disconnected, before: 0},
+		"no response":                       {err: silent, before: time.Minute},
 	} {
 		for outage := 4 * time.Second; outage < 2*time.Minute; outage += 2300 * time.Millisecond {
 			w, fakes := newInternet(5)
@@ -177,6 +184,7 @@ func TestNewAddressIsDetectedRightAfterARouterOutage(t *testing.T) {
 				return w.addr, nil
 			})
 			down.Store(c.before == 0)
+
 			run(t, w, p, detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) {
 				time.Sleep(c.before)
 				down.Store(true)
@@ -217,17 +225,18 @@ func TestDetectionRecoversAfterAnOutage(t *testing.T) {
 		if r := w.last(); r.Status != detect.Holding || r.Addr != addr(siteIPv4) || len(r.Silent) != 5 {
 			t.Errorf("cut off: %+v", r)
 		}
+
 		w.setOffline(false)
 		w.set(otherIPv4)
-		back := time.Now()
+		reconnected := time.Now()
 		time.Sleep(time.Minute)
 		r := w.last()
 		if r.Status != detect.Verified || r.Addr != addr(otherIPv4) {
 			t.Fatalf("a minute after the outage: %+v", r)
 		}
-		for _, r := range w.since(back) {
-			if r.Changed && r.At.Sub(back) > 45*time.Second {
-				t.Errorf("the change was detected after %s", r.At.Sub(back))
+		for _, r := range w.since(reconnected) {
+			if r.Changed && r.At.Sub(reconnected) > 45*time.Second {
+				t.Errorf("the change was detected after %s", r.At.Sub(reconnected))
 			}
 		}
 	})
@@ -247,6 +256,7 @@ func TestAddressIsKeptWithTooFewAnswers(t *testing.T) {
 			return w.addr, nil
 		}
 	}
+
 	run(t, w, plan(fakes), detect.Start{Addr: addr(otherIPv4)}, func(*detect.Detector) {
 		time.Sleep(2 * time.Hour)
 		if r := w.last(); r.Status != detect.Holding || r.Addr != addr(otherIPv4) || r.Agreed != 2 {
@@ -255,6 +265,7 @@ func TestAddressIsKeptWithTooFewAnswers(t *testing.T) {
 		if n := w.hourlyPeak("op4"); n > 28 {
 			t.Errorf("%d queries to one provider in an hour", n)
 		}
+
 		w.mu.Lock()
 		down = false
 		w.mu.Unlock()
@@ -271,13 +282,16 @@ func TestOneWrongProviderIsOutvoted(t *testing.T) {
 	fakes[2].respond = always(otherIPv4)
 	run(t, w, plan(fakes), detect.Start{Addr: addr(siteIPv4)}, func(d *detect.Detector) {
 		time.Sleep(12 * time.Hour)
-		if r := w.last(); r.Status != detect.Verified || r.Addr != addr(siteIPv4) || len(r.Dissenters) != 1 || r.Dissenters[0].Name != "op2" {
+		r := w.last()
+		onlyOp2Dissents := len(r.Dissenters) == 1 && r.Dissenters[0].Name == "op2"
+		if r.Status != detect.Verified || r.Addr != addr(siteIPv4) || !onlyOp2Dissents {
 			t.Errorf("got %+v", r)
 		}
 		if st := d.States()[2]; !st.Differs || st.Last.Addr != addr(otherIPv4) {
 			t.Errorf("state: %+v", st)
 		}
 	})
+
 	if n := w.hourlyPeak("op2"); n > 6 {
 		t.Errorf("the wrong provider was queried %d times in an hour", n)
 	}

@@ -31,11 +31,13 @@ func TestAddressIsStableWithTwoConnections(t *testing.T) {
 		}
 		return n
 	}
+
 	run(t, w, plan(fakes), detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) {
 		time.Sleep(3 * 24 * time.Hour)
 		if n := changes(); n > 10 { // some rounds agree by chance
 			t.Errorf("%d changes in 3 days, although both addresses were always in use", n)
 		}
+
 		w.mu.Lock()
 		both = false
 		w.mu.Unlock()
@@ -52,11 +54,11 @@ func TestFailoverAndFailbackAreDetected(t *testing.T) {
 	run(t, w, plan(fakes), detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) {
 		for range 5 {
 			time.Sleep(time.Hour)
-			for _, now := range []string{otherIPv4, siteIPv4} {
-				w.set(now)
+			for _, address := range []string{otherIPv4, siteIPv4} {
+				w.set(address)
 				time.Sleep(3 * time.Minute)
-				if r := w.last(); r.Addr != addr(now) {
-					t.Errorf("three minutes after the change to %s: %+v", now, r.Decision)
+				if r := w.last(); r.Addr != addr(address) {
+					t.Errorf("three minutes after the change to %s: %+v", address, r.Decision)
 				}
 			}
 		}
@@ -68,19 +70,20 @@ func TestChangeDuringARoundIsDetected(t *testing.T) {
 	w, fakes := newInternet(5)
 	changed := false
 	for _, f := range fakes[:2] {
-		behind := 2 // lookups with the old address: as a canary, and in the round
+		staleLookups := 2 // lookups with the old address: as a canary, and in the round
 		f.respond = func() (netip.Addr, error) {
 			w.mu.Lock()
 			defer w.mu.Unlock()
-			if changed && behind == 0 {
+			if changed && staleLookups == 0 {
 				return addr(otherIPv4), nil
 			}
 			if changed {
-				behind--
+				staleLookups--
 			}
 			return addr(siteIPv4), nil
 		}
 	}
+
 	run(t, w, plan(fakes), detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) {
 		time.Sleep(time.Hour)
 		w.set(otherIPv4)

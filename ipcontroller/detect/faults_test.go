@@ -27,9 +27,9 @@ func TestABreakerHonoursRetryAfter(t *testing.T) {
 		after       time.Duration // Retry-After; 0 if there is none
 		quiet, back time.Duration // not queried before quiet, queried again before back
 	}{
-		{"ten minutes", 10 * time.Minute, 10 * time.Minute, 11*time.Minute + 30*time.Second},
-		{"an hour and more", 100 * time.Hour, time.Hour, time.Hour + 90*time.Second},
-		{"nothing", 0, time.Minute, 5 * time.Minute},
+		{name: "ten minutes", after: 10 * time.Minute, quiet: 10 * time.Minute, back: 11*time.Minute + 30*time.Second},
+		{name: "an hour and more", after: 100 * time.Hour, quiet: time.Hour, back: time.Hour + 90*time.Second},
+		{name: "nothing", after: 0, quiet: time.Minute, back: 5 * time.Minute},
 	} {
 		w, fakes := newInternet(5)
 		throttling := true
@@ -44,6 +44,7 @@ func TestABreakerHonoursRetryAfter(t *testing.T) {
 			}
 			return w.addr, nil
 		}
+
 		run(t, w, plan(fakes), detect.Start{Addr: addr(siteIPv4)}, func(d *detect.Detector) {
 			time.Sleep(30 * time.Second)
 			if st := d.States()[1]; st.Suspended.IsZero() || detect.KindOf(st.Last.Err) != detect.Throttled {
@@ -54,6 +55,7 @@ func TestABreakerHonoursRetryAfter(t *testing.T) {
 				t.Errorf("%s: state %+v", tt.name, st)
 			}
 		})
+
 		if len(asked) < 2 {
 			t.Fatalf("%s: never asked again", tt.name)
 		}
@@ -73,12 +75,18 @@ func TestABreakerWaitsLongerEachTime(t *testing.T) {
 		asked = append(asked, time.Now())
 		return netip.Addr{}, &detect.Error{Kind: detect.Throttled}
 	}
+
 	run(t, w, plan(fakes), detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) { time.Sleep(24 * time.Hour) })
 	if n := len(asked); n < 20 || n > 40 {
 		t.Errorf("asked %d times in a day, want once an hour and a few times before that", n)
 	}
 	for i := 1; i < len(asked); i++ {
-		if gap := asked[i].Sub(asked[i-1]); gap < time.Minute || gap > 80*time.Minute || i > 7 && gap < time.Hour {
+		gap := asked[i].Sub(asked[i-1])
+		minGap := time.Minute
+		if i > 7 {
+			minGap = time.Hour
+		}
+		if gap < minGap || gap > 80*time.Minute {
 			t.Errorf("asked again after %s at attempt %d", gap, i)
 		}
 	}
@@ -104,6 +112,7 @@ func TestCarrierGradeNATIsReported(t *testing.T) {
 			if got := traits(r)[detect.BehindCGNAT]; got != tt.want {
 				t.Errorf("%s: found %v", tt.router, r.Findings)
 			}
+
 			from := time.Now()
 			time.Sleep(time.Hour)
 			// A router that always reports another address does not cause rounds.
@@ -118,25 +127,28 @@ func TestCarrierGradeNATIsReported(t *testing.T) {
 func TestSeveralEgressesAreReported(t *testing.T) {
 	w, fakes := newInternet(5)
 	var mu sync.Mutex
-	n, one := 0, false
+	lookups := 0
+	oneConnection := false
 	for _, f := range fakes {
 		f.respond = func() (netip.Addr, error) {
 			mu.Lock()
 			defer mu.Unlock()
-			n++
-			if one || n%2 == 0 {
+			lookups++
+			if oneConnection || lookups%2 == 0 {
 				return addr(otherIPv4), nil
 			}
 			return addr(siteIPv4), nil
 		}
 	}
+
 	run(t, w, plan(fakes), detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) {
 		time.Sleep(20 * time.Minute)
 		if r := w.last(); !traits(r)[detect.SeveralEgresses] || r.Addr != addr(siteIPv4) {
 			t.Errorf("got %+v", r)
 		}
+
 		mu.Lock()
-		one = true
+		oneConnection = true
 		mu.Unlock()
 		time.Sleep(12 * time.Minute)
 		if r := w.last(); len(r.Findings) > 0 || r.Addr != addr(otherIPv4) {
@@ -170,6 +182,7 @@ func TestProxyIsReported(t *testing.T) {
 			t.Errorf("got %+v", r)
 		}
 	})
+
 	w, fakes = newInternet(5)
 	fakes[0].respond = func() (netip.Addr, error) { return netip.Addr{}, &detect.Error{Kind: detect.Proxied} }
 	run(t, w, plan(fakes), detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) {
@@ -204,12 +217,14 @@ func TestStaticAddressIsPublishedAtOnce(t *testing.T) {
 		if got := d.Settle(context.Background()); got.Status != detect.Fixed || got.Addr != addr(siteIPv4) {
 			t.Errorf("settled on %+v", got)
 		}
+
 		time.Sleep(time.Hour)
 		if n := len(w.since(time.Time{})); n < 3 {
 			t.Errorf("%d reports in an hour", n)
 		}
 		for range 60 {
-			if time.Sleep(time.Minute); time.Since(w.last().At) > wanip.Heartbeat {
+			time.Sleep(time.Minute)
+			if time.Since(w.last().At) > wanip.Heartbeat {
 				t.Fatalf("the last confirmation is %s old, so the address becomes stale for its readers", time.Since(w.last().At))
 			}
 		}
@@ -258,8 +273,13 @@ func TestSettle(t *testing.T) {
 					t.Errorf("observed %s %+v", family, a)
 				}
 			})
+
 			got := d.Settle(t.Context())
-			if got.Status != tt.want || got.Addr.IsValid() != (tt.want == detect.Verified) || got.Addr.IsValid() && got.Addr != addr(siteIPv4) {
+			var wantAddr netip.Addr
+			if tt.want == detect.Verified {
+				wantAddr = addr(siteIPv4)
+			}
+			if got.Status != tt.want || got.Addr != wantAddr {
 				t.Errorf("%s: %+v", tt.name, got)
 			}
 			if n := w.asked("", time.Time{}); n != seen || n > 10 {
@@ -293,7 +313,8 @@ func TestSettleGivesUpIfTheAddressKeepsChanging(t *testing.T) {
 func TestRoundWaitsForSlowDissenters(t *testing.T) {
 	w, fakes := newInternet(5)
 	for _, f := range fakes[:2] {
-		f.respond, f.rtt = always(otherIPv4), 2*time.Second
+		f.respond = always(otherIPv4)
+		f.rtt = 2 * time.Second
 	}
 	run(t, w, plan(fakes), detect.Start{}, func(*detect.Detector) {
 		time.Sleep(time.Minute)
@@ -347,7 +368,9 @@ func TestAuditsAreNotStarved(t *testing.T) {
 	p := plan(fakes)
 	p.PerOperator = 8
 	run(t, w, p, detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) { time.Sleep(24 * time.Hour) })
-	last, longest := w.reports[0].At, time.Duration(0)
+
+	last := w.reports[0].At
+	longest := time.Duration(0)
 	for _, r := range w.reports {
 		if r.Round {
 			longest = max(longest, r.At.Sub(last))

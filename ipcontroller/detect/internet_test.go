@@ -44,14 +44,22 @@ func (f *fake) Identity() detect.Identity { return f.id }
 
 func (f *fake) Lookup(ctx context.Context, _ detect.Family) (netip.Addr, error) {
 	f.mu.Lock()
-	f.queries = append(f.queries, query{time.Now(), f.id.Operator, f.offline})
-	addr, respond, offline, succeeds, refusing := f.addr, f.respond, f.offline, rand.Float64() >= f.failing, f.refusing
+	f.queries = append(f.queries, query{at: time.Now(), provider: f.id.Operator, lost: f.offline})
+	addr := f.addr
+	respond := f.respond
+	offline := f.offline
+	succeeds := rand.Float64() >= f.failing
+	refusing := f.refusing
 	if f.everyNth > 0 && len(f.queries)%f.everyNth == 0 {
 		succeeds = false
 	}
 	f.mu.Unlock()
+
 	wait := f.rtt
-	if offline || !succeeds && !refusing && rand.N(2) == 0 {
+	mayTimeOut := !succeeds && !refusing
+	if offline {
+		wait = time.Hour
+	} else if mayTimeOut && rand.N(2) == 0 {
 		wait = time.Hour
 	}
 	select {
@@ -59,6 +67,7 @@ func (f *fake) Lookup(ctx context.Context, _ detect.Family) (netip.Addr, error) 
 	case <-ctx.Done():
 		return netip.Addr{}, &detect.Error{Kind: detect.NoAnswer, Err: context.Cause(ctx)}
 	}
+
 	if respond != nil {
 		return respond()
 	}
@@ -111,7 +120,8 @@ func (w *internet) asked(provider string, from time.Time) int {
 	defer w.mu.Unlock()
 	n := 0
 	for _, q := range w.queries {
-		if (provider == "" || q.provider == provider) && !q.at.Before(from) {
+		selected := provider == "" || q.provider == provider
+		if selected && !q.at.Before(from) {
 			n++
 		}
 	}
@@ -124,10 +134,12 @@ func (w *internet) hourlyPeak(provider string) int {
 	defer w.mu.Unlock()
 	var times []time.Time
 	for _, q := range w.queries {
-		if (provider == "" || q.provider == provider) && !q.lost {
+		selected := provider == "" || q.provider == provider
+		if selected && !q.lost {
 			times = append(times, q.at)
 		}
 	}
+
 	most, from := 0, 0
 	for i := range times {
 		for times[i].Sub(times[from]) >= time.Hour {
@@ -187,6 +199,7 @@ func run(t *testing.T, w *internet, p detect.Plan, from detect.Start, script fun
 		cancel()
 		<-done
 	})
+
 	// In all tests, a known address is never lost, and a new one needs two rounds.
 	known := netip.Addr{}
 	if from.Addr.IsValid() {
@@ -196,7 +209,9 @@ func run(t *testing.T, w *internet, p detect.Plan, from detect.Start, script fun
 		if known.IsValid() && !r.Addr.IsValid() {
 			t.Errorf("%s: the address was removed", r.At)
 		}
-		if r.Changed != (r.Addr != known) || r.Changed && r.Previous != known {
+		changed := r.Addr != known
+		hasWrongPrevious := r.Changed && r.Previous != known
+		if r.Changed != changed || hasWrongPrevious {
 			t.Errorf("%s: from %v to %v, but the report has Changed %v and Previous %v", r.At, known, r.Addr, r.Changed, r.Previous)
 		}
 		known = r.Addr

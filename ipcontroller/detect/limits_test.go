@@ -30,8 +30,10 @@ func TestAChangeIsSeenSoon(t *testing.T) {
 		time.Sleep(time.Hour)
 		for i := range changes {
 			// With this period, changes happen at all times between two canaries.
-			time.Sleep(20*time.Minute + time.Duration(i)*7919*time.Millisecond%(5*time.Minute))
-			now, next := time.Now(), otherIPv4
+			offset := (time.Duration(i) * 7919 * time.Millisecond) % (5 * time.Minute)
+			time.Sleep(20*time.Minute + offset)
+			now := time.Now()
+			next := otherIPv4
 			if i%2 == 1 {
 				next = siteIPv4
 			}
@@ -45,6 +47,7 @@ func TestAChangeIsSeenSoon(t *testing.T) {
 			}
 		}
 	})
+
 	if len(took) != changes {
 		t.Fatalf("%d of %d changes were seen", len(took), changes)
 	}
@@ -87,12 +90,15 @@ func TestNoHourExceedsTheBudget(t *testing.T) {
 			which int
 		}
 		kinds := []string{"move", "move back", "cut off", "connect", "answer wrongly", "answer correctly", "fail", "recover", "throttle"}
-		script := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) event {
+		events := rapid.Custom(func(t *rapid.T) event {
 			return event{
-				time.Duration(rapid.Int64Range(int64(time.Second), int64(20*time.Minute)).Draw(t, "after")),
-				rapid.SampledFrom(kinds).Draw(t, "kind"), rapid.IntRange(0, 4).Draw(t, "which"),
+				after: time.Duration(rapid.Int64Range(int64(time.Second), int64(20*time.Minute)).Draw(t, "after")),
+				kind:  rapid.SampledFrom(kinds).Draw(t, "kind"),
+				which: rapid.IntRange(0, 4).Draw(t, "which"),
 			}
-		}), 1, 40).Draw(rt, "script")
+		})
+		script := rapid.SliceOfN(events, 1, 40).Draw(rt, "script")
+
 		run(t, w, plan(fakes), detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) {
 			for _, e := range script {
 				time.Sleep(e.after)
@@ -103,21 +109,28 @@ func TestNoHourExceedsTheBudget(t *testing.T) {
 					w.addr = addr(otherIPv4)
 				case "move back":
 					w.addr = addr(siteIPv4)
-				case "cut off", "connect":
-					w.offline = e.kind == "cut off"
+				case "cut off":
+					w.offline = true
+				case "connect":
+					w.offline = false
 				case "answer wrongly":
 					f.respond = always("1.2.3.4")
 				case "throttle":
 					f.respond = func() (a netip.Addr, err error) { return a, &detect.Error{Kind: detect.Throttled} }
 				case "answer correctly":
 					f.respond = nil
-				case "fail", "recover":
-					w.failing = map[string]float64{"fail": 0.3}[e.kind]
+				case "fail":
+					w.failing = 0.3
+				case "recover":
+					w.failing = 0
 				}
 				w.mu.Unlock()
 			}
+
 			w.mu.Lock()
-			w.offline, w.failing, w.addr = false, 0, addr(otherIPv4)
+			w.offline = false
+			w.failing = 0
+			w.addr = addr(otherIPv4)
 			for _, f := range fakes {
 				f.respond = nil
 			}

@@ -23,7 +23,8 @@ func TestStatic(t *testing.T) {
 		{siteIPv4, detect.IPv6, detect.WrongFamily}, {"10.0.0.1", detect.IPv4, detect.NotPublic},
 	} {
 		got := detect.Ask(t.Context(), &detect.Static{Addr: addr(tt.addr)}, tt.family)
-		if detect.KindOf(got.Err) != tt.want || (got.Err == nil && got.Addr != addr(tt.addr)) {
+		wrongAddress := got.Err == nil && got.Addr != addr(tt.addr)
+		if detect.KindOf(got.Err) != tt.want || wrongAddress {
 			t.Errorf("%s as %s: %v %v", tt.addr, tt.family, got.Addr, got.Err)
 		}
 	}
@@ -39,16 +40,16 @@ func TestAddressesOfTheCluster(t *testing.T) {
 		want   string
 		kind   detect.Kind
 	}{
-		{"one address", []string{siteIPv4}, nil, detect.IPv4, siteIPv4, ""},
-		{"of both families", []string{siteIPv6, siteIPv4}, nil, detect.IPv6, siteIPv6, ""},
-		{"a private and a public address", []string{"10.0.0.7", siteIPv4}, nil, detect.IPv4, siteIPv4, ""},
-		{"the same from several nodes", []string{siteIPv4, siteIPv4}, nil, detect.IPv4, siteIPv4, ""},
-		{"mapped", []string{"::ffff:" + siteIPv4}, nil, detect.IPv4, siteIPv4, ""},
-		{"two addresses", []string{siteIPv4, otherIPv4}, nil, detect.IPv4, "", detect.NotAddress},
-		{"private only", []string{"10.0.0.7"}, nil, detect.IPv4, "", detect.NotPublic},
-		{"of the other family only", []string{siteIPv6}, nil, detect.IPv4, "", detect.NoAnswer},
-		{"no address", nil, nil, detect.IPv4, "", detect.NoAnswer},
-		{"unknown", nil, unavailable, detect.IPv4, "", detect.NoAnswer},
+		{name: "one address", list: []string{siteIPv4}, family: detect.IPv4, want: siteIPv4},
+		{name: "of both families", list: []string{siteIPv6, siteIPv4}, family: detect.IPv6, want: siteIPv6},
+		{name: "a private and a public address", list: []string{"10.0.0.7", siteIPv4}, family: detect.IPv4, want: siteIPv4},
+		{name: "the same from several nodes", list: []string{siteIPv4, siteIPv4}, family: detect.IPv4, want: siteIPv4},
+		{name: "mapped", list: []string{"::ffff:" + siteIPv4}, family: detect.IPv4, want: siteIPv4},
+		{name: "two addresses", list: []string{siteIPv4, otherIPv4}, family: detect.IPv4, kind: detect.NotAddress},
+		{name: "private only", list: []string{"10.0.0.7"}, family: detect.IPv4, kind: detect.NotPublic},
+		{name: "of the other family only", list: []string{siteIPv6}, family: detect.IPv4, kind: detect.NoAnswer},
+		{name: "no address", family: detect.IPv4, kind: detect.NoAnswer},
+		{name: "unknown", err: unavailable, family: detect.IPv4, kind: detect.NoAnswer},
 	} {
 		s := &detect.Addresses{List: func(context.Context) ([]netip.Addr, error) {
 			var all []netip.Addr
@@ -57,8 +58,10 @@ func TestAddressesOfTheCluster(t *testing.T) {
 			}
 			return all, tt.err
 		}}
+
 		got := detect.Ask(t.Context(), s, tt.family)
-		if detect.KindOf(got.Err) != tt.kind || (tt.want != "" && got.Addr != addr(tt.want)) {
+		wrongAddress := tt.want != "" && got.Addr != addr(tt.want)
+		if detect.KindOf(got.Err) != tt.kind || wrongAddress {
 			t.Errorf("%s: %v %v", tt.name, got.Addr, got.Err)
 		}
 		if tt.err != nil && !errors.Is(got.Err, unavailable) {
@@ -88,13 +91,16 @@ func TestTheStableAddressOfAnInterface(t *testing.T) {
 	for _, tt := range []struct {
 		name, lines, within, want string
 	}{
-		{"learnt from the router", all + learnt, "", "2606:2800:220:1:211:22ff:fe33:4455"},
-		{"a configured address is preferred", all + learnt + configured, "", "2606:2800:220:1::53"},
-		{"in any order", configured + learnt + all, "", "2606:2800:220:1::53"},
-		{"within a prefix", all + learnt + configured, "2606:2800:220:1:200::/72", "2606:2800:220:1:211:22ff:fe33:4455"},
-		{"outside the prefix", all + learnt, "2606:2800:220:2::/64", ""},
-		{"no stable address", all, "", ""},
-		{"no address", "", "", ""},
+		{name: "learnt from the router", lines: all + learnt, want: "2606:2800:220:1:211:22ff:fe33:4455"},
+		{name: "a configured address is preferred", lines: all + learnt + configured, want: "2606:2800:220:1::53"},
+		{name: "in any order", lines: configured + learnt + all, want: "2606:2800:220:1::53"},
+		{
+			name: "within a prefix", lines: all + learnt + configured, within: "2606:2800:220:1:200::/72",
+			want: "2606:2800:220:1:211:22ff:fe33:4455",
+		},
+		{name: "outside the prefix", lines: all + learnt, within: "2606:2800:220:2::/64", want: ""},
+		{name: "no stable address", lines: all, want: ""},
+		{name: "no address", lines: "", want: ""},
 	} {
 		path := filepath.Join(t.TempDir(), "if_inet6")
 		if err := os.WriteFile(path, []byte(tt.lines), 0o600); err != nil {
@@ -104,6 +110,7 @@ func TestTheStableAddressOfAnInterface(t *testing.T) {
 		if tt.within != "" {
 			s.Within = netip.MustParsePrefix(tt.within)
 		}
+
 		got := detect.Ask(t.Context(), s, detect.IPv6)
 		if tt.want == "" {
 			if detect.KindOf(got.Err) != detect.NoAnswer {
@@ -135,16 +142,17 @@ func TestPrefixAndHostID(t *testing.T) {
 		bits             int
 		kind             detect.Kind
 	}{
-		{siteIPv6, "::53", "2606:2800:21f:cb07::53", 64, ""},
-		{siteIPv6, "::1:0:0:0:53", "2606:2800:21f:cb01::53", 60, ""},
-		{siteIPv6, "::8:0:0:0:1", "2606:2800:21f:cb08::1", 56, ""},
-		{siteIPv6, siteIPv6, siteIPv6, 128, ""},
-		{"fd00::1", "::53", "", 64, detect.NotPublic},
-		{siteIPv4, "::53", "", 64, detect.WrongFamily},
+		{seen: siteIPv6, host: "::53", want: "2606:2800:21f:cb07::53", bits: 64},
+		{seen: siteIPv6, host: "::1:0:0:0:53", want: "2606:2800:21f:cb01::53", bits: 60},
+		{seen: siteIPv6, host: "::8:0:0:0:1", want: "2606:2800:21f:cb08::1", bits: 56},
+		{seen: siteIPv6, host: siteIPv6, want: siteIPv6, bits: 128},
+		{seen: "fd00::1", host: "::53", bits: 64, kind: detect.NotPublic},
+		{seen: siteIPv4, host: "::53", bits: 64, kind: detect.WrongFamily},
 	} {
 		s := &detect.HostID{Source: &detect.Static{Addr: addr(tt.seen)}, Bits: tt.bits, Host: addr(tt.host)}
 		got := detect.Ask(t.Context(), s, detect.IPv6)
-		if detect.KindOf(got.Err) != tt.kind || (tt.want != "" && got.Addr != addr(tt.want)) {
+		wrongAddress := tt.want != "" && got.Addr != addr(tt.want)
+		if detect.KindOf(got.Err) != tt.kind || wrongAddress {
 			t.Errorf("%s/%d and %s: %v %v, want %s", tt.seen, tt.bits, tt.host, got.Addr, got.Err, tt.want)
 		}
 	}
@@ -154,21 +162,23 @@ func TestPrefixAndHostID(t *testing.T) {
 func TestPrefixAndHostIDProperty(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		raw := rapid.SliceOfN(rapid.Byte(), 16, 16)
-		p, h := [16]byte(raw.Draw(t, "prefix")), [16]byte(raw.Draw(t, "host"))
-		p[0] = 0x26 // usually a public address
+		prefixBytes := [16]byte(raw.Draw(t, "prefix"))
+		hostBytes := [16]byte(raw.Draw(t, "host"))
+		prefixBytes[0] = 0x26 // usually a public address
 		bits := rapid.IntRange(0, 128).Draw(t, "bits")
-		seen := netip.AddrFrom16(p)
-		source := &detect.HostID{Source: &detect.Static{Addr: seen}, Bits: bits, Host: netip.AddrFrom16(h)}
+		seen := netip.AddrFrom16(prefixBytes)
+		source := &detect.HostID{Source: &detect.Static{Addr: seen}, Bits: bits, Host: netip.AddrFrom16(hostBytes)}
 		got := detect.Ask(context.Background(), source, detect.IPv6)
 		if got.Err != nil {
 			return
 		}
+
 		if prefix := netip.PrefixFrom(seen, bits); !prefix.Contains(got.Addr) {
 			t.Errorf("%v is not in %v", got.Addr, prefix)
 		}
 		out := got.Addr.As16()
 		for i := bits; i < 128; i++ {
-			if mask := byte(0x80 >> (i % 8)); out[i/8]&mask != h[i/8]&mask {
+			if mask := byte(0x80 >> (i % 8)); out[i/8]&mask != hostBytes[i/8]&mask {
 				t.Fatalf("bit %d of %v is not the host's", i, got.Addr)
 			}
 		}

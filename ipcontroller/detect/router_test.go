@@ -55,6 +55,7 @@ func TestDisconnectedRouterReportsNoAddress(t *testing.T) {
 			t.Errorf("%s: %v %v", name, got.Addr, got.Err)
 		}
 	}
+
 	r.Say(addr(siteIPv4))
 	for name, s := range routers(r) {
 		if got := detect.Ask(t.Context(), s, detect.IPv4); got.Addr != addr(siteIPv4) {
@@ -75,6 +76,7 @@ func TestPortMapFallsBackToPCP(t *testing.T) {
 	if n := r.Mappings(); n != 1 {
 		t.Errorf("%d mappings on the router, want the same one each time", n)
 	}
+
 	for code, want := range map[byte]detect.Kind{2: detect.Refused, 7: detect.NoAnswer, 12: detect.Refused, 8: detect.Refused} {
 		r.PCPOnly(code)
 		if got := detect.Ask(t.Context(), s, detect.IPv4); detect.KindOf(got.Err) != want {
@@ -95,6 +97,7 @@ func TestUPnPErrorsAreClassified(t *testing.T) {
 		`<controlURL>http://192.0.2.1/ctl</controlURL></service></serviceList></device></root>`
 	sameHost := `<root><device><serviceList><service><serviceType>urn:schemas-upnp-org:service:WANIPConnection:1</serviceType>` +
 		`<controlURL>/ctl</controlURL></service></serviceList></device></root>`
+
 	for _, tt := range []struct {
 		name, description, answer string
 		status                    int
@@ -123,10 +126,12 @@ func TestUPnPErrorsAreClassified(t *testing.T) {
 			w.WriteHeader(tt.status)
 			fmt.Fprint(w, tt.answer)
 		})
+
 		s := routers(r)["UPnP"]
 		if got := detect.Ask(t.Context(), s, detect.IPv4); detect.KindOf(got.Err) != tt.want {
 			t.Errorf("%s: %v %v, want %s", tt.name, got.Addr, got.Err, tt.want)
 		}
+
 		r.Say(addr(siteIPv4))
 		if got := detect.Ask(t.Context(), s, detect.IPv4); got.Addr != addr(siteIPv4) {
 			t.Errorf("%s: it did not recover: %v %v", tt.name, got.Addr, got.Err)
@@ -137,7 +142,8 @@ func TestUPnPErrorsAreClassified(t *testing.T) {
 func TestSTUNErrorsAreClassified(t *testing.T) {
 	build := func(t *testing.T, reply []byte, setters ...stun.Setter) [][]byte {
 		t.Helper()
-		m, err := stun.Build(append([]stun.Setter{stun.NewTransactionIDSetter([12]byte(reply[8:20]))}, setters...)...)
+		transactionID := stun.NewTransactionIDSetter([12]byte(reply[8:20]))
+		m, err := stun.Build(append([]stun.Setter{transactionID}, setters...)...)
 		if err != nil {
 			t.Error(err)
 		}

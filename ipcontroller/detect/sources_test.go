@@ -96,7 +96,8 @@ func TestInvalidAddressesOfSourcesAreRejected(t *testing.T) {
 	} {
 		o, ca := provider(t, "127.0.0.1", tt.reported)
 		for name, s := range sources(o, ca) {
-			if got := detect.Ask(t.Context(), s, detect.IPv4); !tt.want[detect.KindOf(got.Err)] || got.Addr.IsValid() {
+			got := detect.Ask(t.Context(), s, detect.IPv4)
+			if !tt.want[detect.KindOf(got.Err)] || got.Addr.IsValid() {
 				t.Errorf("%s reports %s: %v %v, want %v", name, tt.reported, got.Addr, got.Err, tt.want)
 			}
 		}
@@ -126,6 +127,7 @@ func TestHTTPSErrorsAreClassified(t *testing.T) {
 			fmt.Fprint(w, body)
 		}
 	}
+
 	portal := "<html><body>Welcome to the airport! Your address is " + siteIPv4 + "</body></html>"
 	for _, tt := range []struct {
 		name  string
@@ -288,7 +290,7 @@ func altered(t *testing.T, change func(*dnsmessage.Message)) func([]byte) [][]by
 }
 
 func TestDNSErrorsAreClassified(t *testing.T) {
-	second := func(m *dnsmessage.Message) {
+	addSecondAddress := func(m *dnsmessage.Message) {
 		m.Answers = append(m.Answers, dnsmessage.Resource{Header: m.Answers[0].Header, Body: &dnsmessage.AResource{A: addr(otherIPv4).As4()}})
 	}
 	for _, tt := range []struct {
@@ -296,7 +298,7 @@ func TestDNSErrorsAreClassified(t *testing.T) {
 		change func(*dnsmessage.Message)
 		want   detect.Kind
 	}{
-		{"two addresses", second, detect.NotAddress},
+		{"two addresses", addSecondAddress, detect.NotAddress},
 		{"no answer", func(m *dnsmessage.Message) { m.Answers = nil }, detect.NotAddress},
 		{"refused", func(m *dnsmessage.Message) { m.RCode = dnsmessage.RCodeRefused }, detect.Refused},
 		{"no such name", func(m *dnsmessage.Message) { m.RCode = dnsmessage.RCodeNameError }, detect.Refused},
@@ -323,20 +325,23 @@ func TestForgedPacketsAreIgnored(t *testing.T) {
 		m.ID ^= 0x5555
 		m.Answers[0].Body = &dnsmessage.AResource{A: addr(otherIPv4).As4()}
 	})
+
 	o.AnswerPackets(func(reply []byte) [][]byte {
 		return [][]byte{{}, []byte("nonsense"), forged(reply)[0], reply}
 	})
 	if got := detect.Ask(t.Context(), sources(o, ca)["dns udp"], detect.IPv4); got.Addr != addr(siteIPv4) {
 		t.Errorf("dns: %v %v", got.Addr, got.Err)
 	}
+
 	o.AnswerPackets(func(reply []byte) [][]byte {
-		id := [12]byte(reply[8:20])
-		id[11] ^= 1
-		return [][]byte{{}, []byte("nonsense"), detecttest.STUNReply(id, addr(otherIPv4)), reply}
+		transactionID := [12]byte(reply[8:20])
+		transactionID[11] ^= 1
+		return [][]byte{{}, []byte("nonsense"), detecttest.STUNReply(transactionID, addr(otherIPv4)), reply}
 	})
 	if got := detect.Ask(t.Context(), sources(o, ca)["stun"], detect.IPv4); got.Addr != addr(siteIPv4) {
 		t.Errorf("stun: %v %v", got.Addr, got.Err)
 	}
+
 	// Without a valid response, forged ones are ignored until the timeout.
 	o.AnswerPackets(func(reply []byte) [][]byte {
 		return [][]byte{detecttest.STUNReply([12]byte{1}, addr(otherIPv4))}

@@ -16,20 +16,23 @@ func FuzzSTUN(f *testing.F) {
 		{stun.BindingSuccess, stun.RawAttribute{Type: legacyXORMapped, Value: []byte{0, 1, 2, 3, 4, 5, 6, 7}}},
 		{stun.BindingSuccess},
 	} {
-		m, err := stun.Build(append([]stun.Setter{stun.NewTransactionIDSetter([12]byte(request[8:]))}, setters...)...)
+		transactionID := stun.NewTransactionIDSetter([12]byte(request[8:]))
+		m, err := stun.Build(append([]stun.Setter{transactionID}, setters...)...)
 		if err != nil {
 			f.Fatal(err)
 		}
 		f.Add(m.Raw)
 	}
+
 	f.Fuzz(func(t *testing.T, packet []byte) {
 		if len(packet) >= stunHeader {
 			copy(packet[4:], request[4:stunHeader])
 		}
 		m := new(stun.Message)
-		whole := stun.Decode(packet, m) == nil
+		decodable := stun.Decode(packet, m) == nil
 		if !answersBinding(packet, request) {
-			if whole && packet[0]>>6 == 0 && (m.Type == stun.BindingSuccess || m.Type == stun.BindingError) {
+			isBindingResponse := m.Type == stun.BindingSuccess || m.Type == stun.BindingError
+			if decodable && packet[0]>>6 == 0 && isBindingResponse {
 				t.Errorf("%x is an answer", packet)
 			}
 			return
@@ -37,7 +40,9 @@ func FuzzSTUN(f *testing.F) {
 		for _, typ := range []uint16{xorMappedAddress, errorCode} {
 			value, ok := attribute(packet, typ)
 			want, err := m.Get(stun.AttrType(typ))
-			if whole && (ok != (err == nil) || !bytes.Equal(value, want)) {
+			wantOK := err == nil
+			sameAttribute := ok == wantOK && bytes.Equal(value, want)
+			if decodable && !sameAttribute {
 				t.Errorf("%x: attribute %x is %x, %t; want %x, %v", packet, typ, value, ok, want, err)
 			}
 		}
