@@ -24,6 +24,7 @@ func TestDraw(t *testing.T) {
 		cells[i] = Good
 	}
 	cells[50], cells[95] = Bad, Other
+
 	got := draw(Family{
 		Spans: []Span{
 			{Addr: "5.9.10.11", From: at("2026-11-01 00:00"), To: at("2026-11-21 00:07")},
@@ -32,6 +33,7 @@ func TestDraw(t *testing.T) {
 		},
 		Sources: []Source{{Name: "a", Cells: cells}},
 	}, now)
+
 	want := picture{
 		Height: 82, Foot: 76,
 		Ticks: []tick{{X: 74.51, Label: "06:00"}, {X: 49.51, Label: "00:00"}, {X: 24.51, Label: "18:00"}},
@@ -48,6 +50,7 @@ func TestDraw(t *testing.T) {
 			{X: 99.51, W: 0.49, Y: 41, H: 14, Mark: Other, Title: "differs, 12:00 to 12:07 UTC"},
 		}}},
 	}
+
 	description := got.Description
 	got.Description = ""
 	if diff := cmp.Diff(want, got); diff != "" {
@@ -64,27 +67,21 @@ func TestDraw(t *testing.T) {
 func TestElementsStayInsideTheChart(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		now := time.Unix(rapid.Int64Range(1.7e9, 1.8e9).Draw(t, "now"), 0)
-		moment := now.Add(-time.Duration(rapid.Int64Range(0, int64(3*Day)).Draw(t, "first")))
-		var f Family
-		for range rapid.IntRange(0, 8).Draw(t, "changes") {
-			to := moment.Add(time.Duration(rapid.Int64Range(0, int64(now.Sub(moment))).Draw(t, "lasts")))
-			f.Spans = append(f.Spans, Span{Addr: rapid.SampledFrom([]string{"5.9.10.11", "2a01::1", ""}).Draw(t, "addr"), From: moment, To: to})
-			moment = to
-		}
-		marks := rapid.SliceOfN(rapid.SampledFrom([]Mark{"", Good, Other, Bad}), 0, 100)
-		for range rapid.IntRange(0, 4).Draw(t, "sources") {
-			f.Sources = append(f.Sources, Source{Cells: marks.Draw(t, "cells")})
-		}
+		f := randomChartFamily(t, now)
 		p := draw(f, now)
+
 		inside := func(x, w float64) bool { return x >= 0 && w > 0 && x+w <= 100.71 }
 		for i, b := range p.Bands {
-			if !inside(b.X, b.W) || i > 0 && b.X < p.Bands[i-1].X {
+			outOfOrder := i > 0 && b.X < p.Bands[i-1].X
+			if !inside(b.X, b.W) || outOfOrder {
 				t.Fatalf("band %d: %+v", i, p.Bands)
 			}
 		}
 		for _, r := range p.Rows {
 			for i, b := range r.Bars {
-				if !inside(b.X, b.W) || b.Y < 0 || b.Y+b.H > p.Height || i > 0 && b.X < r.Bars[i-1].X {
+				exceedsHeight := b.Y < 0 || b.Y+b.H > p.Height
+				outOfOrder := i > 0 && b.X < r.Bars[i-1].X
+				if !inside(b.X, b.W) || exceedsHeight || outOfOrder {
 					t.Fatalf("bar %d: %+v", i, r.Bars)
 				}
 			}
@@ -98,6 +95,26 @@ func TestElementsStayInsideTheChart(t *testing.T) {
 			t.Fatalf("%d of %d addresses, %d of %d sources", len(p.Bands), len(f.Spans), len(p.Rows), len(f.Sources))
 		}
 	})
+}
+
+// randomChartFamily generates sources, and consecutive spans within the three days before now.
+func randomChartFamily(t *rapid.T, now time.Time) Family {
+	age := time.Duration(rapid.Int64Range(0, int64(3*Day)).Draw(t, "first"))
+	from := now.Add(-age)
+	var f Family
+	for range rapid.IntRange(0, 8).Draw(t, "changes") {
+		lasts := time.Duration(rapid.Int64Range(0, int64(now.Sub(from))).Draw(t, "lasts"))
+		addr := rapid.SampledFrom([]string{"5.9.10.11", "2a01::1", ""}).Draw(t, "addr")
+		to := from.Add(lasts)
+		f.Spans = append(f.Spans, Span{Addr: addr, From: from, To: to})
+		from = to
+	}
+
+	marks := rapid.SliceOfN(rapid.SampledFrom([]Mark{"", Good, Other, Bad}), 0, 100)
+	for range rapid.IntRange(0, 4).Draw(t, "sources") {
+		f.Sources = append(f.Sources, Source{Cells: marks.Draw(t, "cells")})
+	}
+	return f
 }
 
 func TestOnlyTheLatestChangesAreListed(t *testing.T) {

@@ -94,9 +94,9 @@ func TestStatesAreDescribedInWords(t *testing.T) {
 func TestPageLoadsNoExternalResources(t *testing.T) {
 	for name, v := range pagetest.Samples(moment()) {
 		got := strings.ReplaceAll(render(t, v), "xmlns='http://www.w3.org/2000/svg'", "") // an XML namespace, not a link
-		for _, not := range []string{"http:", "https:", "<script", "url(", "@import", "<img", "src=", "ZgotmplZ"} {
-			if strings.Contains(got, not) {
-				t.Errorf("%s has %q", name, not)
+		for _, forbidden := range []string{"http:", "https:", "<script", "url(", "@import", "<img", "src=", "ZgotmplZ"} {
+			if strings.Contains(got, forbidden) {
+				t.Errorf("%s has %q", name, forbidden)
 			}
 		}
 		if strings.Count(got, "<link") != 1 || !strings.Contains(got, `<link rel="icon" href="data:image/svg+xml,`) {
@@ -107,14 +107,15 @@ func TestPageLoadsNoExternalResources(t *testing.T) {
 
 // Responses of address providers are escaped.
 func TestResponsesOfSourcesAreEscaped(t *testing.T) {
-	const evil = `"><script>alert(1)</script><svg onload=x>`
+	const untrusted = `"><script>alert(1)</script><svg onload=x>`
 	v := pagetest.Site(moment())
-	v.Problem, v.Holder, v.Node, v.ConfigMap, v.Version = evil, evil, evil, evil, evil
-	v.Notes = []string{evil}
+	v.Problem, v.Holder, v.Node, v.ConfigMap, v.Version = untrusted, untrusted, untrusted, untrusted, untrusted
+	v.Notes = []string{untrusted}
 	f := &v.Families[0]
-	f.Addr, f.Status, f.Why = evil, evil, evil
-	f.Spans[0].Addr = evil
-	f.Sources[0].Name, f.Sources[0].Operator, f.Sources[0].Says = evil, evil, evil
+	f.Addr, f.Status, f.Why = untrusted, untrusted, untrusted
+	f.Spans[0].Addr = untrusted
+	f.Sources[0].Name, f.Sources[0].Operator, f.Sources[0].Says = untrusted, untrusted, untrusted
+
 	got := render(t, v)
 	if strings.Contains(got, "<script") || strings.Contains(got, "<svg onload") {
 		t.Error("untrusted text is not escaped")
