@@ -101,7 +101,7 @@ func (a *apiServer) commit(kind string, cm *corev1.ConfigMap) *corev1.ConfigMap 
 }
 
 // request handles the common part of all requests of a Writer. It returns a fault that affects the response.
-func (a *apiServer) request(ctx context.Context, call, name string) (after error, err error) {
+func (a *apiServer) request(ctx context.Context, call, name string) (responseErr error, err error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -135,8 +135,8 @@ func (a *apiServer) request(ctx context.Context, call, name string) (after error
 func (a *apiServer) Get(ctx context.Context, name string, _ metav1.GetOptions) (*corev1.ConfigMap, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if after, err := a.request(ctx, "get", name); err != nil || after != nil {
-		return nil, errors.Join(after, err)
+	if responseErr, err := a.request(ctx, "get", name); err != nil || responseErr != nil {
+		return nil, errors.Join(responseErr, err)
 	}
 	cm, ok := a.objects[name]
 	if !ok {
@@ -148,7 +148,7 @@ func (a *apiServer) Get(ctx context.Context, name string, _ metav1.GetOptions) (
 func (a *apiServer) Create(ctx context.Context, cm *corev1.ConfigMap, _ metav1.CreateOptions) (*corev1.ConfigMap, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	after, err := a.request(ctx, "create", cm.Name)
+	responseErr, err := a.request(ctx, "create", cm.Name)
 	if err != nil {
 		return nil, err
 	}
@@ -162,8 +162,8 @@ func (a *apiServer) Create(ctx context.Context, cm *corev1.ConfigMap, _ metav1.C
 	cm.UID = types.UID(fmt.Sprint("uid-", a.version))
 	a.writes = append(a.writes, cm)
 	cm = a.commit("ADDED", cm)
-	if after != nil {
-		return nil, after
+	if responseErr != nil {
+		return nil, responseErr
 	}
 	return cm, nil
 }
@@ -171,25 +171,29 @@ func (a *apiServer) Create(ctx context.Context, cm *corev1.ConfigMap, _ metav1.C
 func (a *apiServer) Update(ctx context.Context, cm *corev1.ConfigMap, _ metav1.UpdateOptions) (*corev1.ConfigMap, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	after, err := a.request(ctx, "update", cm.Name)
+	responseErr, err := a.request(ctx, "update", cm.Name)
 	if err != nil {
 		return nil, err
 	}
 	stored, ok := a.objects[cm.Name]
-	switch {
-	case !ok:
+	if !ok {
 		return nil, apierrors.NewNotFound(resource(), cm.Name)
-	case cm.UID != "" && cm.UID != stored.UID, cm.ResourceVersion != "" && cm.ResourceVersion != stored.ResourceVersion:
+	}
+	otherObject := cm.UID != "" && cm.UID != stored.UID
+	otherVersion := cm.ResourceVersion != "" && cm.ResourceVersion != stored.ResourceVersion
+	switch {
+	case otherObject || otherVersion:
 		return nil, apierrors.NewConflict(resource(), cm.Name, errors.New("the object has been modified"))
 	case stored.Immutable != nil && *stored.Immutable:
 		return nil, apierrors.NewInvalid(schema.GroupKind{Kind: "ConfigMap"}, cm.Name, nil)
 	}
+
 	a.writes = append(a.writes, cm.DeepCopy())
 	if !maps.Equal(cm.Data, stored.Data) || !maps.Equal(cm.Annotations, stored.Annotations) {
 		stored = a.commit("MODIFIED", cm)
 	}
-	if after != nil {
-		return nil, after
+	if responseErr != nil {
+		return nil, responseErr
 	}
 	return stored.DeepCopy(), nil
 }
@@ -260,6 +264,7 @@ func (a *apiServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.Context().Err() != nil {
 		return
 	}
+
 	q := r.URL.Query()
 	name, named := strings.CutPrefix(q.Get("fieldSelector"), "metadata.name=")
 	verb := "list"
@@ -294,64 +299,74 @@ func (a *apiServer) list(w http.ResponseWriter, name string) {
 }
 
 func (a *apiServer) watch(w http.ResponseWriter, r *http.Request, name string) {
-	from, err := strconv.Atoi(r.URL.Query().Get("resourceVersion"))
-	seconds, err2 := strconv.Atoi(r.URL.Query().Get("timeoutSeconds"))
-	if err != nil || err2 != nil {
-		refuse(w, http.StatusBadRequest, fmt.Sprint(err, err2))
+	from, versionErr := strconv.Atoi(r.URL.Query().Get("resourceVersion"))
+	seconds, timeoutErr := strconv.Atoi(r.URL.Query().Get("timeoutSeconds"))
+	if versionErr != nil || timeoutErr != nil {
+		refuse(w, http.StatusBadRequest, fmt.Sprint(versionErr, timeoutErr))
 		return
 	}
 	if from < a.compacted {
 		refuse(w, http.StatusGone, "too old resource version")
 		return
 	}
+
 	flush := http.NewResponseController(w)
-	end, bookmark := time.NewTimer(time.Duration(seconds)*time.Second), time.NewTicker(time.Minute)
+	end := time.NewTimer(time.Duration(seconds) * time.Second)
+	bookmark := time.NewTicker(time.Minute)
 	defer end.Stop()
 	defer bookmark.Stop()
 	cut := a.cut
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(http.StatusOK)
+
 	for {
 		if from < a.compacted {
 			status := map[string]any{"kind": "Status", "code": 410, "message": "too old resource version"}
 			answer(w, map[string]any{"type": "ERROR", "object": status})
 			return
 		}
-		for _, e := range a.history {
-			if e.version > from && !a.stalled && e.object.Name == name {
-				answer(w, map[string]any{"type": e.kind, "object": e.object})
-			}
-		}
 		if !a.stalled {
+			a.sendChangesSince(w, name, from)
 			from = a.version
 		}
 		_ = flush.Flush()
+
 		changed := a.changed
 		a.mu.Unlock()
-		var done, mark bool
+		var timedOut, bookmarkDue bool
 		select {
 		case <-changed:
 		case <-bookmark.C:
-			mark = true
+			bookmarkDue = true
 		case <-cut:
 			a.mu.Lock()
 			panic(http.ErrAbortHandler)
 		case <-end.C:
-			done = true
+			timedOut = true
 		case <-r.Context().Done():
 			a.mu.Lock()
 			return
 		}
+
 		a.mu.Lock()
 		if a.stalled {
 			continue
 		}
-		if mark && from == a.version { // otherwise the client would miss changes
+		if bookmarkDue && from == a.version { // otherwise the client would miss changes
 			metadata := map[string]string{"resourceVersion": strconv.Itoa(from)}
 			answer(w, map[string]any{"type": "BOOKMARK", "object": map[string]any{"metadata": metadata}})
 		}
-		if done {
+		if timedOut {
 			return
+		}
+	}
+}
+
+// sendChangesSince sends the changes of one object after a version. The caller holds the lock.
+func (a *apiServer) sendChangesSince(w http.ResponseWriter, name string, version int) {
+	for _, e := range a.history {
+		if e.version > version && e.object.Name == name {
+			answer(w, map[string]any{"type": e.kind, "object": e.object})
 		}
 	}
 }

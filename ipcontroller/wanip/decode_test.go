@@ -20,9 +20,9 @@ import (
 func rehash(cm *corev1.ConfigMap) {
 	covered := map[string]string{}
 	for k, v := range cm.Data {
-		own := strings.HasPrefix(k, "ipv4_") || strings.HasPrefix(k, "ipv6_") || k == "ipv4" || k == "ipv6" ||
-			k == "current_ip" || k == "timestamp" || k == "detected_at" || k == "sequence" || k == "history"
-		if own {
+		ofFamily := strings.HasPrefix(k, "ipv4_") || strings.HasPrefix(k, "ipv6_") || k == "ipv4" || k == "ipv6"
+		ofESDDNS := k == "current_ip" || k == "timestamp" || k == "detected_at"
+		if ofFamily || ofESDDNS || k == "sequence" || k == "history" {
 			covered[k] = v
 		}
 	}
@@ -37,27 +37,42 @@ func rehash(cm *corev1.ConfigMap) {
 }
 
 func TestDecodeRejectsInvalidConfigMaps(t *testing.T) {
-	const note = "wan.spokedns.io/"
+	const prefix = "wan.spokedns.io/"
 	for want, corrupt := range map[string]func(*corev1.ConfigMap){
-		"annotation wan.spokedns.io/schema is missing":        func(cm *corev1.ConfigMap) { delete(cm.Annotations, note+"schema") },
-		`schema: "2": must be "1"`:                            func(cm *corev1.ConfigMap) { cm.Annotations[note+"schema"] = "2" },
-		"annotation wan.spokedns.io/sha256 is missing":        func(cm *corev1.ConfigMap) { delete(cm.Annotations, note+"sha256") },
+		"annotation wan.spokedns.io/schema is missing":        func(cm *corev1.ConfigMap) { delete(cm.Annotations, prefix+"schema") },
+		`schema: "2": must be "1"`:                            func(cm *corev1.ConfigMap) { cm.Annotations[prefix+"schema"] = "2" },
+		"annotation wan.spokedns.io/sha256 is missing":        func(cm *corev1.ConfigMap) { delete(cm.Annotations, prefix+"sha256") },
 		"edited by hand: it does not match its checksum":      func(cm *corev1.ConfigMap) { cm.Data["ipv4"] = "9.9.9.9" },
 		"edited by hand: it does not match its checksum in":   func(cm *corev1.ConfigMap) { delete(cm.Data, "ipv6_status") },
 		"edited by hand: it does not match its checksum in a": func(cm *corev1.ConfigMap) { cm.Data = nil },
-		`epoch: "x": must be a whole number`:                  func(cm *corev1.ConfigMap) { cm.Annotations[note+"epoch"] = "x"; rehash(cm) },
-		`epoch: "-1": must be a whole number`:                 func(cm *corev1.ConfigMap) { cm.Annotations[note+"epoch"] = "-1"; rehash(cm) },
+		`epoch: "x": must be a whole number`: func(cm *corev1.ConfigMap) {
+			cm.Annotations[prefix+"epoch"] = "x"
+			rehash(cm)
+		},
+		`epoch: "-1": must be a whole number`: func(cm *corev1.ConfigMap) {
+			cm.Annotations[prefix+"epoch"] = "-1"
+			rehash(cm)
+		},
 		`sequence: "9999999999999999999999": must be`: func(cm *corev1.ConfigMap) {
 			cm.Data["sequence"] = strings.Repeat("9", 22)
 			rehash(cm)
 		},
-		"sequence: 0: must be 1 or more": func(cm *corev1.ConfigMap) { cm.Data["sequence"] = "0"; rehash(cm) },
-		"timestamp is missing":           func(cm *corev1.ConfigMap) { delete(cm.Data, "timestamp"); rehash(cm) },
+		"sequence: 0: must be 1 or more": func(cm *corev1.ConfigMap) {
+			cm.Data["sequence"] = "0"
+			rehash(cm)
+		},
+		"timestamp is missing": func(cm *corev1.ConfigMap) {
+			delete(cm.Data, "timestamp")
+			rehash(cm)
+		},
 		`timestamp: "2026-11-21T12:00:01+01:00": must be a time`: func(cm *corev1.ConfigMap) {
 			cm.Data["timestamp"] = "2026-11-21T12:00:01+01:00"
 			rehash(cm)
 		},
-		"history: invalid character": func(cm *corev1.ConfigMap) { cm.Data["history"] = "<html>"; rehash(cm) },
+		"history: invalid character": func(cm *corev1.ConfigMap) {
+			cm.Data["history"] = "<html>"
+			rehash(cm)
+		},
 		"history: change 0: must have rising sequences and addresses of their families": func(cm *corev1.ConfigMap) {
 			cm.Data["history"] = `[{"sequence":1}]`
 			rehash(cm)
@@ -66,7 +81,10 @@ func TestDecodeRejectsInvalidConfigMaps(t *testing.T) {
 			cm.Data["history"] = `[{"sequence":2,"family":"ipv4","ip":"8.8.8.8"},{"sequence":1,"family":"ipv4","ip":"8.8.4.4"}]`
 			rehash(cm)
 		},
-		`family "ipv5": must be ipv4 or ipv6`: func(cm *corev1.ConfigMap) { cm.Data["history"] = `[{"family":"ipv5"}]`; rehash(cm) },
+		`family "ipv5": must be ipv4 or ipv6`: func(cm *corev1.ConfigMap) {
+			cm.Data["history"] = `[{"family":"ipv5"}]`
+			rehash(cm)
+		},
 		"33 changes: must be at most 32": func(cm *corev1.ConfigMap) {
 			cm.Data["history"] = "[" + strings.Repeat(`{"family":"ipv4","ip":"8.8.8.8"},`, 32) + `{"family":"ipv4","ip":"8.8.8.8"}]`
 			rehash(cm)
@@ -89,6 +107,7 @@ func TestDecodeRejectsInvalidConfigMaps(t *testing.T) {
 			t.Errorf("with %q IPv4 is %v, IPv6 %v; want both unknown", want, r4, r6)
 		}
 	}
+
 	for name, cm := range map[string]*corev1.ConfigMap{
 		"nil": nil, "empty": {}, "from ESDDNS": {Data: map[string]string{"current_ip": "8.8.8.8"}},
 	} {
@@ -106,7 +125,9 @@ func TestInvalidFamilyDoesNotAffectTheOther(t *testing.T) {
 			}
 		}
 	}
-	remove := func(key string) func(map[string]string) { return func(data map[string]string) { delete(data, key) } }
+	remove := func(key string) func(map[string]string) {
+		return func(data map[string]string) { delete(data, key) }
+	}
 	for _, row := range []struct {
 		family  wanip.Family
 		corrupt func(map[string]string)
@@ -149,7 +170,8 @@ func TestInvalidFamilyDoesNotAffectTheOther(t *testing.T) {
 		for _, f := range wanip.Families() {
 			got := s.Of(f)
 			if f == row.family {
-				if diff := cmp.Diff(wanip.Finding{Problem: got.Problem}, got, equal()); diff != "" || !strings.Contains(got.Problem, row.want) {
+				diff := cmp.Diff(wanip.Finding{Problem: got.Problem}, got, equal())
+				if diff != "" || !strings.Contains(got.Problem, row.want) {
 					t.Errorf("%v with %q: %q %s", f, row.want, got.Problem, diff)
 				}
 			} else if diff := cmp.Diff(example().Of(f), got, equal()); diff != "" {
@@ -169,55 +191,75 @@ func FuzzDecode(f *testing.F) {
 	for k, v := range cm.Annotations {
 		f.Add(k, v+"0", "current_ip", "8.8.8.8", false)
 	}
-	f.Fuzz(func(t *testing.T, key1, value1, key2, value2 string, sealed bool) {
+
+	f.Fuzz(func(t *testing.T, key1, value1, key2, value2 string, withChecksum bool) {
 		cm := encoded(t, example())
 		original := maps.Clone(cm.Data)
-		for _, pair := range [][2]string{{key1, value1}, {key2, value2}} {
-			to := cm.Data
-			if strings.Contains(pair[0], "/") {
-				to = cm.Annotations
+		set := func(key, value string) {
+			if strings.Contains(key, "/") {
+				cm.Annotations[key] = value
+			} else {
+				cm.Data[key] = value
 			}
-			to[pair[0]] = pair[1]
 		}
-		if sealed {
+		set(key1, value1)
+		set(key2, value2)
+		if withChecksum {
 			rehash(cm)
 		}
+
 		s, err := wanip.Decode(cm)
 		r4, r6 := s.At(noon)
-		if err != nil && (r4.Kind != wanip.Unknown || r6.Kind != wanip.Unknown) {
+		bothUnknown := r4.Kind == wanip.Unknown && r6.Kind == wanip.Unknown
+		if err != nil && !bothUnknown {
 			t.Fatalf("%v, and yet IPv4 is %v, IPv6 %v", err, r4, r6)
 		}
 		for family, r := range map[wanip.Family]wanip.Reading{wanip.IPv4: r4, wanip.IPv6: r6} {
 			text := cm.Data[family.String()]
-			if !sealed && err == nil && text != original[family.String()] {
+			if !withChecksum && err == nil && text != original[family.String()] {
 				t.Fatalf("%v was changed without a checksum, and read", family)
 			}
-			switch r.Kind {
-			case wanip.Known:
-				a, err := netip.ParseAddr(text)
-				if err != nil || a != r.Addr || wanip.Public(a) != nil || wanip.FamilyOf(a) != family {
-					t.Fatalf("%q was read as %v", text, r)
-				}
-				at, err := time.Parse(time.RFC3339, cm.Data[family.String()+"_detected_at"])
-				if err != nil || noon.Sub(at) > wanip.StaleAfter || at.Sub(noon) > wanip.Skew {
-					t.Fatalf("%v was read at %v", at, noon)
-				}
-			case wanip.Absent:
-				if text != "" {
-					t.Fatalf("%q was read as %v", text, r)
-				}
-			case wanip.Unknown:
-				if r.Why == "" || r.Addr.IsValid() {
-					t.Fatalf("unknown without a reason: %+v", r)
-				}
-			}
+			checkReadingMatchesData(t, r, family, cm.Data)
 		}
 		if err == nil && s.IPv4.Problem == "" && s.IPv6.Problem == "" {
-			if again, err := wanip.Encode(s); err != nil {
-				t.Fatalf("the decoded State cannot be encoded: %v", err)
-			} else if back, err := wanip.Decode(again); err != nil || cmp.Diff(s, back, equal()) != "" {
-				t.Fatalf("read, written and read: %v %s", err, cmp.Diff(s, back, equal()))
-			}
+			checkStateSurvivesEncoding(t, s)
 		}
 	})
+}
+
+// checkReadingMatchesData stops the test unless the data of a ConfigMap justifies the Reading of a family at noon.
+func checkReadingMatchesData(t *testing.T, r wanip.Reading, family wanip.Family, data map[string]string) {
+	t.Helper()
+	text := data[family.String()]
+	switch r.Kind {
+	case wanip.Known:
+		a, err := netip.ParseAddr(text)
+		if err != nil || a != r.Addr || wanip.Public(a) != nil || wanip.FamilyOf(a) != family {
+			t.Fatalf("%q was read as %v", text, r)
+		}
+		at, err := time.Parse(time.RFC3339, data[family.String()+"_detected_at"])
+		if err != nil || noon.Sub(at) > wanip.StaleAfter || at.Sub(noon) > wanip.Skew {
+			t.Fatalf("%v was read at %v", at, noon)
+		}
+	case wanip.Absent:
+		if text != "" {
+			t.Fatalf("%q was read as %v", text, r)
+		}
+	case wanip.Unknown:
+		if r.Why == "" || r.Addr.IsValid() {
+			t.Fatalf("unknown without a reason: %+v", r)
+		}
+	}
+}
+
+func checkStateSurvivesEncoding(t *testing.T, s wanip.State) {
+	t.Helper()
+	again, err := wanip.Encode(s)
+	if err != nil {
+		t.Fatalf("the decoded State cannot be encoded: %v", err)
+	}
+	back, err := wanip.Decode(again)
+	if diff := cmp.Diff(s, back, equal()); err != nil || diff != "" {
+		t.Fatalf("read, written and read: %v %s", err, diff)
+	}
 }

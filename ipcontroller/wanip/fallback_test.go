@@ -52,7 +52,8 @@ func (d *detector) since() []string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	asked := d.asked
-	d.asked, d.start = nil, time.Now()
+	d.asked = nil
+	d.start = time.Now()
 	return asked
 }
 
@@ -64,14 +65,17 @@ func (d *detector) answer(f wanip.Family, address string) {
 
 func TestFallbackIsCalledOnlyWithoutAValidAddress(t *testing.T) {
 	d := &detector{delay: 2 * time.Second, answers: map[wanip.Family]string{wanip.IPv4: v4.String()}}
-	withReader(t, func(c *wanip.ReaderConfig) { c.Fallback = d.detect }, func(s *site) {
+	configure := func(c *wanip.ReaderConfig) { c.Fallback = d.detect }
+	before := func(s *site) {
 		d.since()
 		s.publish(v4, wanip.Finding{})
-	}, func(t *testing.T, s *site) {
+	}
+	withReader(t, configure, before, func(t *testing.T, s *site) {
 		s.heartbeats(20 * time.Minute)
 		if asked := d.since(); len(asked) != 0 {
 			t.Errorf("Fallback was called while the address was valid: %v", asked)
 		}
+
 		s.remove(name)
 		time.Sleep(wanip.StaleAfter - wanip.Heartbeat)
 		s.expect(t, "deleted", wanip.Known, wanip.FromMemory, "there is no ConfigMap")
@@ -80,10 +84,12 @@ func TestFallbackIsCalledOnlyWithoutAValidAddress(t *testing.T) {
 		d.since()
 		time.Sleep(20 * time.Minute)
 		asked := d.since()
-		if len(asked) != 3 || slices.ContainsFunc(asked, func(s string) bool { return !strings.HasPrefix(s, "ipv4 ") }) {
+		askedForOtherFamily := slices.ContainsFunc(asked, func(call string) bool { return !strings.HasPrefix(call, "ipv4 ") })
+		if len(asked) != 3 || askedForOtherFamily {
 			t.Errorf("calls in 20 minutes: %v, want every five minutes, for IPv4", asked)
 		}
 		s.expect(t, "20 minutes later", wanip.Known, wanip.FromFallback, "there is no ConfigMap")
+
 		d.answer(wanip.IPv4, "")
 		time.Sleep(20 * time.Minute)
 		s.expect(t, "without a quorum", wanip.Unknown, "", "; detecting it here failed: no quorum")
@@ -117,8 +123,15 @@ func TestResultOfFallbackIsValidated(t *testing.T) {
 
 func TestFallbackHasATimeLimitAndWaitsForTheFirstAnswer(t *testing.T) {
 	d := &detector{delay: time.Hour}
-	families := func(c *wanip.ReaderConfig) { c.Fallback, c.FallbackFamilies = d.detect, wanip.Families() }
-	withReader(t, families, func(s *site) { d.since(); s.transport.setDown(true) }, func(t *testing.T, s *site) {
+	configure := func(c *wanip.ReaderConfig) {
+		c.Fallback = d.detect
+		c.FallbackFamilies = wanip.Families()
+	}
+	before := func(s *site) {
+		d.since()
+		s.transport.setDown(true)
+	}
+	withReader(t, configure, before, func(t *testing.T, s *site) {
 		time.Sleep(29 * time.Second)
 		if d.busy.Load() != 0 {
 			t.Error("Fallback was called during the grace period for the API server")

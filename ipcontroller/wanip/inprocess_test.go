@@ -28,6 +28,7 @@ func (c *inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
 	if down {
 		return nil, errors.New("connection refused")
 	}
+
 	read, write := io.Pipe()
 	w := &responder{header: http.Header{}, body: write, started: make(chan struct{})}
 	go func() {
@@ -46,6 +47,7 @@ func (c *inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
 		_ = read.CloseWithError(r.Context().Err())
 		return nil, r.Context().Err()
 	}
+
 	stop := make(chan struct{})
 	go func() {
 		select {
@@ -54,7 +56,8 @@ func (c *inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
 		case <-stop:
 		}
 	}()
-	return &http.Response{StatusCode: w.code, Header: w.header, Body: &body{read, sync.OnceFunc(func() { close(stop) })}}, nil
+	responseBody := &body{PipeReader: read, stop: sync.OnceFunc(func() { close(stop) })}
+	return &http.Response{StatusCode: w.code, Header: w.header, Body: responseBody}, nil
 }
 
 type body struct {

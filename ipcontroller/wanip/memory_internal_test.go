@@ -23,15 +23,17 @@ func TestMemoryReturnsOnlyValidReadings(t *testing.T) {
 			addr     netip.Addr
 			detected time.Time
 		}
-		first := map[seen]time.Time{} // when it was first read
-		var last netip.Addr           // last valid address in a ConfigMap
-		absent := now.Add(-24 * time.Hour)
+		firstRead := map[seen]time.Time{} // when it was first read
+		var last netip.Addr               // last valid address in a ConfigMap
+		lastUnmanaged := now.Add(-24 * time.Hour)
 		unmanaged := false // the current ConfigMap does not have IPv4
-		leave := func() {
+		endUnmanaged := func() {
 			if unmanaged {
-				absent, unmanaged = now, false
+				lastUnmanaged = now
+				unmanaged = false
 			}
 		}
+
 		t.Repeat(map[string]func(*rapid.T){
 			"time": func(t *rapid.T) {
 				now = now.Add(time.Duration(rapid.IntRange(1, 700).Draw(t, "seconds")) * time.Second)
@@ -43,38 +45,39 @@ func TestMemoryReturnsOnlyValidReadings(t *testing.T) {
 					// Whole minutes, so that some times occur twice.
 					DetectedAt: now.Truncate(time.Minute).Add(time.Duration(rapid.IntRange(-15, 3).Draw(t, "minutes")) * time.Minute),
 				}
-				if _, ok := first[seen{f.Addr, f.DetectedAt}]; !ok {
-					first[seen{f.Addr, f.DetectedAt}] = now
+				if _, ok := firstRead[seen{f.Addr, f.DetectedAt}]; !ok {
+					firstRead[seen{f.Addr, f.DetectedAt}] = now
 				}
-				first[seen{f.Addr, now}] = now
+				firstRead[seen{f.Addr, now}] = now
 				if f.Addr.Is4() && Public(f.Addr) == nil {
 					last = f.Addr
 				}
-				leave()
-				m.configMapRead(State{IPv4: f, Sequence: int64(rapid.IntRange(0, 100).Draw(t, "sequence"))}, nil, now)
+				endUnmanaged()
+				sequence := int64(rapid.IntRange(0, 100).Draw(t, "sequence"))
+				m.configMapRead(State{IPv4: f, Sequence: sequence}, nil, now)
 			},
 			"unmanaged": func(*rapid.T) {
 				m.configMapRead(State{}, nil, now)
 				unmanaged = true
 			},
 			"garbage": func(*rapid.T) {
-				leave()
+				endUnmanaged()
 				broken := Finding{Problem: "garbage"}
 				m.configMapRead(State{IPv4: broken, IPv6: broken}, errors.New("garbage"), now)
 			},
 			"lost": func(*rapid.T) {
-				leave()
+				endUnmanaged()
 				m.configMapMissing("gone", now)
 			},
 			"detected": func(t *rapid.T) {
 				a := addresses[rapid.IntRange(0, 1).Draw(t, "address")]
-				first[seen{a, now}] = now
+				firstRead[seen{a, now}] = now
 				m.fallbackResult(IPv4, a, nil, now)
 			},
 			"": func(t *rapid.T) {
 				switch r := m.reading(IPv4, now); r.Kind {
 				case Known:
-					at, ok := first[seen{r.Addr, r.At}]
+					at, ok := firstRead[seen{r.Addr, r.At}]
 					if !ok || Public(r.Addr) != nil || !r.Addr.Is4() {
 						t.Fatalf("%+v was never seen", r)
 					}
@@ -88,8 +91,8 @@ func TestMemoryReturnsOnlyValidReadings(t *testing.T) {
 						t.Fatalf("%+v was detected at %v, and now it is %v", r, at, now)
 					}
 				case Absent:
-					if !unmanaged && now.Sub(absent) > StaleAfter {
-						t.Fatalf("absent at %v, but the family was last unmanaged at %v", now, absent)
+					if !unmanaged && now.Sub(lastUnmanaged) > StaleAfter {
+						t.Fatalf("absent at %v, but the family was last unmanaged at %v", now, lastUnmanaged)
 					}
 				case Unknown:
 					if r.Addr.IsValid() {
@@ -109,6 +112,7 @@ func TestAReplacedAddressNeverReturns(t *testing.T) {
 	configMapRead := func(a netip.Addr, at time.Time, ahead time.Duration) {
 		m.configMapRead(State{Sequence: m.state.Sequence + 1, IPv4: Finding{Status: Verified, Addr: a, DetectedAt: at.Add(ahead)}}, nil, at)
 	}
+
 	configMapRead(first, noon, 0)
 	configMapRead(second, noon.Add(time.Minute), 0)
 	configMapRead(third, noon.Add(2*time.Minute), time.Hour)
@@ -116,10 +120,12 @@ func TestAReplacedAddressNeverReturns(t *testing.T) {
 	if r := m.reading(IPv4, corrected); r.Addr != third || r.Why != clockAhead || m.clockProblem(corrected) != clockAhead {
 		t.Errorf("%+v, want the address that was written last, and a warning", r)
 	}
+
 	m.configMapMissing("gone", corrected)
 	if r := m.reading(IPv4, corrected); r.Addr != third {
 		t.Errorf("without the ConfigMap: %+v", r)
 	}
+
 	configMapRead(third, corrected.Add(time.Minute), 0)
 	if r := m.reading(IPv4, corrected.Add(time.Minute)); r.Addr != third || r.Why != "" {
 		t.Errorf("with the right time: %+v", r)

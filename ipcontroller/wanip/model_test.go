@@ -22,7 +22,7 @@ func TestWritesStayConsistentUnderRandomFaults(t *testing.T) {
 		rapid.Check(struct{ *testing.T }{t}, func(t *rapid.T) {
 			a := newAPIServer()
 			leaders := []*wanip.Writer{writer(a, 0, wanip.IPv4)}
-			one := func() *wanip.Writer { return rapid.SampledFrom(leaders).Draw(t, "leader") }
+			anyLeader := func() *wanip.Writer { return rapid.SampledFrom(leaders).Draw(t, "leader") }
 			var last wanip.State
 			checkWrites := func() {
 				for _, cm := range a.writes {
@@ -33,8 +33,11 @@ func TestWritesStayConsistentUnderRandomFaults(t *testing.T) {
 					if s.Sequence <= last.Sequence {
 						t.Fatalf("sequence %d after %d", s.Sequence, last.Sequence)
 					}
-					kept := last.History[max(0, len(last.History)+len(newChanges(last, s))-wanip.HistoryLength):]
-					if diff := cmp.Diff(append(append([]wanip.Change{}, kept...), newChanges(last, s)...), s.History, equal()); diff != "" {
+					added := newChanges(last, s)
+					dropped := max(0, len(last.History)+len(added)-wanip.HistoryLength)
+					wantHistory := append([]wanip.Change{}, last.History[dropped:]...)
+					wantHistory = append(wantHistory, added...)
+					if diff := cmp.Diff(wantHistory, s.History, equal()); diff != "" {
 						t.Fatal("the history was rewritten:", diff)
 					}
 					if last.IPv4.Addr.IsValid() && !s.IPv4.Addr.IsValid() {
@@ -44,20 +47,21 @@ func TestWritesStayConsistentUnderRandomFaults(t *testing.T) {
 				}
 				a.writes = nil
 			}
+
 			t.Repeat(map[string]func(*rapid.T){
 				"wait":  func(*rapid.T) { time.Sleep(40 * time.Second) },
 				"elect": func(*rapid.T) { leaders = append(leaders, writer(a, int64(len(leaders)), wanip.IPv4)) },
-				"claim": func(t *rapid.T) { _, _ = one().Claim(t.Context()) },
+				"claim": func(t *rapid.T) { _, _ = anyLeader().Claim(t.Context()) },
 				"report": func(t *rapid.T) {
-					_, _ = one().Write(t.Context(), quorum(rapid.SampledFrom(found).Draw(t, "address")))
+					_, _ = anyLeader().Write(t.Context(), quorum(rapid.SampledFrom(found).Draw(t, "address")))
 				},
 				"canary": func(t *rapid.T) {
-					_, _ = one().Write(t.Context(), canary(rapid.SampledFrom(found).Draw(t, "address")))
+					_, _ = anyLeader().Write(t.Context(), canary(rapid.SampledFrom(found).Draw(t, "address")))
 				},
 				"hold": func(t *rapid.T) {
-					_, _ = one().Write(t.Context(), wanip.Report{Family: wanip.IPv4, At: time.Now(), Status: wanip.Holding})
+					_, _ = anyLeader().Write(t.Context(), wanip.Report{Family: wanip.IPv4, At: time.Now(), Status: wanip.Holding})
 				},
-				"check": func(t *rapid.T) { _ = one().Check(t.Context()) },
+				"check": func(t *rapid.T) { _ = anyLeader().Check(t.Context()) },
 				"fault": func(t *rapid.T) {
 					a.faults = rapid.SliceOfN(rapid.SampledFrom([]fault{none, refused, lost, hangs, conflict}), 1, 4).Draw(t, "faults")
 				},
@@ -68,6 +72,7 @@ func TestWritesStayConsistentUnderRandomFaults(t *testing.T) {
 				},
 				"": func(*rapid.T) { checkWrites() },
 			})
+
 			a.faults = nil
 			w := writer(a, 1000, wanip.IPv4)
 			if _, err := w.Claim(t.Context()); err != nil {
@@ -80,6 +85,7 @@ func TestWritesStayConsistentUnderRandomFaults(t *testing.T) {
 			if r4, _ := last.At(time.Now()); r4.Addr != v4 || last.Epoch != 1000 {
 				t.Fatalf("in the end the ConfigMap has %+v", last)
 			}
+
 			for _, deposed := range leaders {
 				_, _ = deposed.Write(t.Context(), quorum(found[1]))
 			}

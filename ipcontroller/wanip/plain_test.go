@@ -28,8 +28,13 @@ func TestDecodePlain(t *testing.T) {
 	} {
 		s, _ := wanip.DecodePlain(&corev1.ConfigMap{Data: map[string]string{"current_ip": c.ip, "detected_at": c.at, "timestamp": "now"}})
 		v4, v6 := s.At(noon)
-		if c.wrong == "" && (v4.Addr != netip.MustParseAddr(c.ip) || v6.Kind != wanip.Absent) ||
-			c.wrong != "" && (v4.Kind != wanip.Unknown || !strings.Contains(v4.Why, c.wrong)) {
+		var asExpected bool
+		if c.wrong == "" {
+			asExpected = v4.Addr == netip.MustParseAddr(c.ip) && v6.Kind == wanip.Absent
+		} else {
+			asExpected = v4.Kind == wanip.Unknown && strings.Contains(v4.Why, c.wrong)
+		}
+		if !asExpected {
 			t.Errorf("%s: %+v and %+v, want %q", name, v4, v6, c.wrong)
 		}
 	}
@@ -51,12 +56,18 @@ func TestDecodePlain(t *testing.T) {
 // A Reader accepts the ConfigMap of ESDDNS only if ReaderConfig.Plain is set.
 func TestReaderOfAPlainConfigMap(t *testing.T) {
 	for _, plain := range []bool{false, true} {
-		withReader(t, func(c *wanip.ReaderConfig) { c.Name, c.Plain = "esddns-wan-ip", plain }, nil, func(t *testing.T, s *site) {
+		configure := func(c *wanip.ReaderConfig) {
+			c.Name = "esddns-wan-ip"
+			c.Plain = plain
+		}
+		withReader(t, configure, nil, func(t *testing.T, s *site) {
 			now := time.Now()
 			detectedAt := now.UTC().Format("2006-01-02T15:04:05.000000")
 			s.put("esddns-wan-ip", &corev1.ConfigMap{Data: map[string]string{"current_ip": "8.8.8.8", "detected_at": detectedAt}})
 			synctest.Wait()
-			if got := s.Snapshot(now); (got.IPv4.Addr == netip.MustParseAddr("8.8.8.8")) != plain {
+			got := s.Snapshot(now)
+			accepted := got.IPv4.Addr == netip.MustParseAddr("8.8.8.8")
+			if accepted != plain {
 				t.Errorf("plain %t: %+v", plain, got)
 			}
 		})

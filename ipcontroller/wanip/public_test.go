@@ -126,8 +126,8 @@ func TestPublicAgreesWithTheRows(t *testing.T) {
 		b := p.Addr().AsSlice()
 		noise := rapid.SliceOfN(rapid.Byte(), len(b), len(b)).Draw(t, "noise")
 		for i := range b {
-			keep := min(max(p.Bits()-8*i, 0), 8)
-			b[i] |= noise[i] & (0xff >> keep)
+			prefixBits := min(max(p.Bits()-8*i, 0), 8)
+			b[i] |= noise[i] & (0xff >> prefixBits)
 		}
 		a, _ := netip.AddrFromSlice(b)
 		if wanip.Public(a) == nil {

@@ -47,11 +47,13 @@ func withReader(t *testing.T, configure func(*wanip.ReaderConfig), before func(*
 		if before != nil {
 			before(s)
 		}
+
 		ctx, cancel := context.WithCancel(t.Context())
 		done := make(chan error)
 		go func() { done <- r.Run(ctx) }()
 		synctest.Wait()
 		test(t, s)
+
 		cancel()
 		if err := <-done; err != nil {
 			t.Errorf("Run = %v", err)
@@ -84,8 +86,10 @@ func (s *site) expect(t *testing.T, when string, kind wanip.Kind, origin wanip.O
 	t.Helper()
 	synctest.Wait()
 	got := s.Snapshot(time.Now()).IPv4
-	if got.Kind != kind || got.Origin != origin || !strings.Contains(got.Why, why) || (why == "" && got.Why != "") ||
-		(kind == wanip.Known && got.Addr != v4) {
+	unexpectedReason := why == "" && got.Why != ""
+	wrongReason := !strings.Contains(got.Why, why) || unexpectedReason
+	wrongAddress := kind == wanip.Known && got.Addr != v4
+	if got.Kind != kind || got.Origin != origin || wrongReason || wrongAddress {
 		t.Errorf("%s: %+v, want %v from %q: %q", when, got, kind, origin, why)
 	}
 }
@@ -110,11 +114,13 @@ func TestReaderFollowsTheConfigMap(t *testing.T) {
 		if got := s.changes.Load(); got != 1 {
 			t.Errorf("%d changes, want 1", got)
 		}
+
 		s.heartbeats(20 * time.Minute)
 		s.expect(t, "20 minutes later", wanip.Known, wanip.FromConfigMap, "")
 		if got := s.changes.Load(); got != 1 {
 			t.Errorf("%d changes with heartbeats only, want 1", got)
 		}
+
 		s.publish(netip.MustParseAddr("9.9.9.9"), wanip.Finding{})
 		synctest.Wait()
 		if got := s.Snapshot(time.Now()).IPv4.Addr.String(); got != "9.9.9.9" || s.changes.Load() != 2 {
@@ -142,32 +148,51 @@ func TestLastGoodAddressIsKeptUntilItIsStale(t *testing.T) {
 		disrupt func(*site)
 		why     string
 	}{
-		"deleted": {func(s *site) { s.remove(name) }, "there is no ConfigMap dns/spokedns-wan-ip"},
-		"edited": {func(s *site) {
-			s.edit(name, func(cm *corev1.ConfigMap) { cm.Data["ipv4"], cm.Data["current_ip"] = "9.9.9.9", "9.9.9.9" })
-		}, "edited by hand"},
-		"emptied": {func(s *site) {
-			s.edit(name, func(cm *corev1.ConfigMap) { cm.Data, cm.Annotations = nil, nil })
-		}, "schema is missing"},
-		"private": {func(s *site) {
-			s.edit(name, func(cm *corev1.ConfigMap) {
-				cm.Data["ipv4"], cm.Data["current_ip"] = "10.0.0.1", "10.0.0.1"
-				rehash(cm)
-			})
-		}, "10.0.0.1 is private (RFC 1918)"},
-		"restored from a backup": {func(s *site) {
-			s.published.IPv4.DetectedAt = time.Now().UTC().Add(-24 * time.Hour)
-			s.store()
-		}, "is stale: last confirmed 24h"},
-		"without an address": {func(s *site) {
-			s.published.IPv4 = wanip.Finding{Status: wanip.Holding}
-			s.store()
-		}, "no IPv4 address has been agreed on yet (Holding)"},
+		"deleted": {
+			disrupt: func(s *site) { s.remove(name) },
+			why:     "there is no ConfigMap dns/spokedns-wan-ip",
+		},
+		"edited": {
+			disrupt: func(s *site) {
+				s.edit(name, func(cm *corev1.ConfigMap) { cm.Data["ipv4"], cm.Data["current_ip"] = "9.9.9.9", "9.9.9.9" })
+			},
+			why: "edited by hand",
+		},
+		"emptied": {
+			disrupt: func(s *site) {
+				s.edit(name, func(cm *corev1.ConfigMap) { cm.Data, cm.Annotations = nil, nil })
+			},
+			why: "schema is missing",
+		},
+		"private": {
+			disrupt: func(s *site) {
+				s.edit(name, func(cm *corev1.ConfigMap) {
+					cm.Data["ipv4"], cm.Data["current_ip"] = "10.0.0.1", "10.0.0.1"
+					rehash(cm)
+				})
+			},
+			why: "10.0.0.1 is private (RFC 1918)",
+		},
+		"restored from a backup": {
+			disrupt: func(s *site) {
+				s.published.IPv4.DetectedAt = time.Now().UTC().Add(-24 * time.Hour)
+				s.store()
+			},
+			why: "is stale: last confirmed 24h",
+		},
+		"without an address": {
+			disrupt: func(s *site) {
+				s.published.IPv4 = wanip.Finding{Status: wanip.Holding}
+				s.store()
+			},
+			why: "no IPv4 address has been agreed on yet (Holding)",
+		},
 	} {
 		t.Run(label, func(t *testing.T) {
 			withReader(t, nil, nil, func(t *testing.T, s *site) {
 				s.publish(v4, wanip.Finding{})
 				time.Sleep(time.Minute)
+
 				row.disrupt(s)
 				s.expect(t, "disrupted", wanip.Known, wanip.FromMemory, row.why)
 				time.Sleep(wanip.StaleAfter - time.Minute)
@@ -178,6 +203,7 @@ func TestLastGoodAddressIsKeptUntilItIsStale(t *testing.T) {
 				if got := s.changes.Load(); got != 2 {
 					t.Errorf("%d changes, want 2: to known, and back to unknown", got)
 				}
+
 				s.publish(v4, wanip.Finding{})
 				s.expect(t, "repaired", wanip.Known, wanip.FromConfigMap, "")
 			})
@@ -245,42 +271,61 @@ func TestReaderRecoversFromServerFailures(t *testing.T) {
 		disrupt, restore func(*site)
 		trouble          string
 	}{
-		"down": {func(s *site) { s.transport.setDown(true); s.disconnect() }, func(s *site) { s.transport.setDown(false) }, "connection refused"},
+		"down": {
+			disrupt: func(s *site) {
+				s.transport.setDown(true)
+				s.disconnect()
+			},
+			restore: func(s *site) { s.transport.setDown(false) },
+			trouble: "connection refused",
+		},
 		"forbidden": {
-			func(s *site) { s.do(func() { s.forbidden = true }); s.disconnect() },
-			func(s *site) { s.do(func() { s.forbidden = false }) },
-			"configmaps is forbidden: User \"webhook\" cannot list resource (needed: get, list and watch of it by its name)",
+			disrupt: func(s *site) {
+				s.do(func() { s.forbidden = true })
+				s.disconnect()
+			},
+			restore: func(s *site) { s.do(func() { s.forbidden = false }) },
+			trouble: "configmaps is forbidden: User \"webhook\" cannot list resource (needed: get, list and watch of it by its name)",
 		},
 		"a portal": {
-			func(s *site) {
+			disrupt: func(s *site) {
 				s.do(func() { s.portal, s.portalType = "<html>please log in</html>", "text/html" })
 				s.disconnect()
 			},
-			func(s *site) { s.do(func() { s.portal = "" }) }, "answered with text/html",
+			restore: func(s *site) { s.do(func() { s.portal = "" }) },
+			trouble: "answered with text/html",
 		},
 		"a portal that returns JSON": {
-			func(s *site) {
+			disrupt: func(s *site) {
 				s.do(func() { s.portal, s.portalType = "{}", "application/json" })
 				s.disconnect()
 			},
-			func(s *site) { s.do(func() { s.portal = "" }) }, "",
+			restore: func(s *site) { s.do(func() { s.portal = "" }) },
+			trouble: "",
 		},
 		"slow": {
-			func(s *site) { s.do(func() { s.slow = time.Hour }); s.disconnect() },
-			func(s *site) { s.do(func() { s.slow = 0 }) }, "context deadline exceeded",
+			disrupt: func(s *site) {
+				s.do(func() { s.slow = time.Hour })
+				s.disconnect()
+			},
+			restore: func(s *site) { s.do(func() { s.slow = 0 }) },
+			trouble: "context deadline exceeded",
 		},
 	} {
 		t.Run(label, func(t *testing.T) {
 			withReader(t, nil, nil, func(t *testing.T, s *site) {
 				s.publish(v4, wanip.Finding{})
 				synctest.Wait()
+
 				row.disrupt(s)
 				time.Sleep(wanip.StaleAfter)
 				s.expect(t, "disrupted", wanip.Known, wanip.FromConfigMap, "")
 				problem := s.Snapshot(time.Now()).Problem
-				if !strings.Contains(problem, row.trouble) && !strings.Contains(problem, strings.Replace(row.trouble, "list", "watch", 1)) {
+				troubleOfWatch := strings.Replace(row.trouble, "list", "watch", 1)
+				if !strings.Contains(problem, row.trouble) && !strings.Contains(problem, troubleOfWatch) {
 					t.Errorf("the problem is %q, want %q", problem, row.trouble)
 				}
+
 				time.Sleep(time.Second)
 				s.expect(t, "stale", wanip.Unknown, "", "8.9.10.11 is stale: last confirmed 10m1s ago (Verified); "+
 					"ConfigMap dns/spokedns-wan-ip cannot be followed: ")
@@ -288,6 +333,7 @@ func TestReaderRecoversFromServerFailures(t *testing.T) {
 				if requests > 150 {
 					t.Errorf("%d requests in ten minutes", requests)
 				}
+
 				s.publish(v4, wanip.Finding{})
 				row.restore(s)
 				time.Sleep(5 * time.Minute) // a slow request first has to end
@@ -301,10 +347,11 @@ func TestReaderRecoversFromServerFailures(t *testing.T) {
 }
 
 func TestReaderRetriesUntilItHasPermission(t *testing.T) {
-	withReader(t, nil, func(s *site) {
+	before := func(s *site) {
 		s.forbidden = true
 		s.publish(v4, wanip.Finding{})
-	}, func(t *testing.T, s *site) {
+	}
+	withReader(t, nil, before, func(t *testing.T, s *site) {
 		s.expect(t, "forbidden", wanip.Unknown, "", "has not been read yet; "+
 			"ConfigMap dns/spokedns-wan-ip cannot be followed: configmaps is forbidden")
 		s.do(func() { s.forbidden = false })
@@ -362,7 +409,11 @@ func TestHangingWatchIsGivenUp(t *testing.T) {
 		s.do(func() { s.stalled = true })
 		time.Sleep(time.Minute)
 		s.publish(netip.MustParseAddr("9.9.9.9"), wanip.Finding{})
-		s.do(func() { s.stalled = false; s.faults = nil; s.changed = make(chan struct{}) }) // does not wake the stalled watch
+		s.do(func() {
+			s.stalled = false
+			s.faults = nil
+			s.changed = make(chan struct{}) // does not wake the stalled watch
+		})
 		time.Sleep(3 * time.Minute)
 		if got := s.Snapshot(time.Now()).IPv4.Addr.String(); got != "9.9.9.9" {
 			t.Errorf("it is still %s", got)
@@ -386,6 +437,7 @@ func TestReaderOverARealConnection(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error)
 	go func() { done <- r.Run(ctx) }()
+
 	s := &site{apiServer: a}
 	for _, address := range []string{"8.8.8.8", "9.9.9.9", "1.1.1.1"} {
 		s.publish(netip.MustParseAddr(address), wanip.Finding{})
@@ -394,6 +446,7 @@ func TestReaderOverARealConnection(t *testing.T) {
 		}
 		a.disconnect()
 	}
+
 	cancel()
 	if err := <-done; err != nil {
 		t.Error(err)

@@ -20,32 +20,70 @@ func TestAfterKeepsFieldsThatTheReportOmits(t *testing.T) {
 		change(&r)
 		return r
 	}
-	other, net := netip.MustParseAddr("2a02::1"), netip.MustParsePrefix("2a02::/48")
+	other := netip.MustParseAddr("2a02::1")
+	otherPrefix := netip.MustParsePrefix("2a02::/48")
+
 	for label, row := range map[string]struct {
 		report wanip.Report
 		want   func(*wanip.Finding)
 	}{
-		"a canary": {report(func(*wanip.Report) {}), func(f *wanip.Finding) { f.Status, f.DetectedAt = wanip.Verified, rounded }},
-		"a quorum": {report(func(r *wanip.Report) { r.Quorum = true }), func(f *wanip.Finding) {
-			f.Status, f.DetectedAt, f.VerifiedAt = wanip.Verified, rounded, rounded
-		}},
-		"another address": {report(func(r *wanip.Report) { r.Quorum, r.Addr = true, other }), func(f *wanip.Finding) {
-			f.Status, f.Addr, f.DetectedAt, f.VerifiedAt, f.ChangedAt, f.Prefix = wanip.Verified, other, rounded, rounded, rounded, netip.Prefix{}
-		}},
-		"a static address": {
-			report(func(r *wanip.Report) { r.Status, r.Addr, r.Prefix, r.Mode = wanip.Static, other, net, wanip.ModeStatic }),
-			func(f *wanip.Finding) {
-				f.Status, f.Addr, f.DetectedAt, f.VerifiedAt, f.ChangedAt = wanip.Static, other, rounded, rounded, rounded
-				f.Prefix, f.Mode = net, wanip.ModeStatic
+		"a canary": {
+			report: report(func(*wanip.Report) {}),
+			want: func(f *wanip.Finding) {
+				f.Status = wanip.Verified
+				f.DetectedAt = rounded
 			},
 		},
-		"no quorum": {report(func(r *wanip.Report) {
-			r.Status, r.Addr = wanip.Ambiguous, netip.Addr{}
-			r.Votes = wanip.Votes{Agree: 2, Asked: 5, Sources: []wanip.Source{{Name: "a\xff", Operator: "b", Error: strings.Repeat("é", 200)}}}
-		}), func(f *wanip.Finding) {
-			f.Status = wanip.Ambiguous
-			f.Votes = wanip.Votes{Agree: 2, Asked: 5, Sources: []wanip.Source{{Name: "a?", Operator: "b", Error: strings.Repeat("é", 100)}}}
-		}},
+		"a quorum": {
+			report: report(func(r *wanip.Report) { r.Quorum = true }),
+			want: func(f *wanip.Finding) {
+				f.Status = wanip.Verified
+				f.DetectedAt = rounded
+				f.VerifiedAt = rounded
+			},
+		},
+		"another address": {
+			report: report(func(r *wanip.Report) {
+				r.Quorum = true
+				r.Addr = other
+			}),
+			want: func(f *wanip.Finding) {
+				f.Status = wanip.Verified
+				f.Addr = other
+				f.DetectedAt = rounded
+				f.VerifiedAt = rounded
+				f.ChangedAt = rounded
+				f.Prefix = netip.Prefix{}
+			},
+		},
+		"a static address": {
+			report: report(func(r *wanip.Report) {
+				r.Status = wanip.Static
+				r.Addr = other
+				r.Prefix = otherPrefix
+				r.Mode = wanip.ModeStatic
+			}),
+			want: func(f *wanip.Finding) {
+				f.Status = wanip.Static
+				f.Addr = other
+				f.DetectedAt = rounded
+				f.VerifiedAt = rounded
+				f.ChangedAt = rounded
+				f.Prefix = otherPrefix
+				f.Mode = wanip.ModeStatic
+			},
+		},
+		"no quorum": {
+			report: report(func(r *wanip.Report) {
+				r.Status = wanip.Ambiguous
+				r.Addr = netip.Addr{}
+				r.Votes = wanip.Votes{Agree: 2, Asked: 5, Sources: []wanip.Source{{Name: "a\xff", Operator: "b", Error: strings.Repeat("é", 200)}}}
+			}),
+			want: func(f *wanip.Finding) {
+				f.Status = wanip.Ambiguous
+				f.Votes = wanip.Votes{Agree: 2, Asked: 5, Sources: []wanip.Source{{Name: "a?", Operator: "b", Error: strings.Repeat("é", 100)}}}
+			},
+		},
 	} {
 		want := old
 		row.want(&want)
@@ -60,13 +98,18 @@ func TestNextLosesNothing(t *testing.T) {
 	base := example()
 	leader := wanip.Leader{Holder: "b", Epoch: 5}
 	none := wanip.Finding{Status: wanip.Holding}
+
 	// The leader has not detected an address yet.
 	got := wanip.Next(base, map[wanip.Family]wanip.Finding{wanip.IPv4: none, wanip.IPv6: none}, true, leader, noon.Add(time.Hour))
 	want := base
-	want.Leader, want.Sequence, want.WrittenAt, want.IPv4.Status = leader, 8, noon.Add(time.Hour), wanip.Holding
+	want.Leader = leader
+	want.Sequence = 8
+	want.WrittenAt = noon.Add(time.Hour)
+	want.IPv4.Status = wanip.Holding
 	if diff := cmp.Diff(want, got, equal()); diff != "" {
 		t.Error(diff)
 	}
+
 	// The history contains only the latest changes.
 	found := base.IPv4
 	for i := range 40 {
@@ -79,6 +122,7 @@ func TestNextLosesNothing(t *testing.T) {
 	if len(got.History) != wanip.HistoryLength || got.History[0].Addr.String() != "8.8.8.8" {
 		t.Errorf("%d changes from %v", len(got.History), got.History[0])
 	}
+
 	// Two States from the same base do not share memory.
 	base.History = append(make([]wanip.Change, 0, 8), base.History...)
 	found.Addr = netip.MustParseAddr("9.9.9.9")
@@ -93,15 +137,18 @@ func TestNextLosesNothing(t *testing.T) {
 func TestDueReturnsTheReason(t *testing.T) {
 	for want, change := range map[string]func(stored, next *wanip.State){
 		"": func(_, next *wanip.State) {
-			next.Sequence, next.WrittenAt = 8, noon.Add(time.Hour)
+			next.Sequence = 8
+			next.WrittenAt = noon.Add(time.Hour)
 			next.IPv4.DetectedAt = next.IPv4.DetectedAt.Add(wanip.Heartbeat - 1)
-			next.IPv4.VerifiedAt, next.IPv4.Votes = noon.Add(time.Hour), wanip.Votes{}
+			next.IPv4.VerifiedAt = noon.Add(time.Hour)
+			next.IPv4.Votes = wanip.Votes{}
 			next.IPv6.DetectedAt = next.IPv6.DetectedAt.Add(-wanip.Skew)
 		},
 		"claim":  func(_, next *wanip.State) { next.Epoch++ },
 		"repair": func(stored, _ *wanip.State) { stored.IPv6 = wanip.Finding{Problem: "garbage"} },
 		"address": func(_, next *wanip.State) {
-			next.IPv6.Addr, next.IPv6.Status = netip.MustParseAddr("2a00:1450:1:2::54"), wanip.Verified
+			next.IPv6.Addr = netip.MustParseAddr("2a00:1450:1:2::54")
+			next.IPv6.Status = wanip.Verified
 		},
 		"status":    func(_, next *wanip.State) { next.IPv4.Status = wanip.Ambiguous },
 		"mode":      func(_, next *wanip.State) { next.IPv6.Mode = wanip.ModeEcho },
@@ -114,11 +161,13 @@ func TestDueReturnsTheReason(t *testing.T) {
 			t.Errorf("Due = %q, want %q", got, want)
 		}
 	}
+
 	stored, next := example(), example()
 	stored.IPv4.DetectedAt = noon.Add(time.Hour) // written with a wrong clock
 	if got := wanip.Due(stored, next); got != "heartbeat" {
 		t.Errorf("Due = %q after a time in the future", got)
 	}
+
 	stored, next = example(), example()
 	next.IPv6.Prefix = netip.MustParsePrefix("2a00:1450:1::/48")
 	if got := wanip.Due(stored, next); got != "mode" {

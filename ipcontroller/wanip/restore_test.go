@@ -23,6 +23,7 @@ func TestDeletedConfigMapIsRestored(t *testing.T) {
 		if s.IPv4.Addr != v4 || s.IPv6.Addr != v6 || s.Sequence != 3 || len(s.History) != 2 {
 			t.Errorf("after Check, the ConfigMap has %+v", s)
 		}
+
 		a.remove(name) // the next write detects this
 		time.Sleep(wanip.Heartbeat)
 		if changes := write(t, w, canary(v4)); len(changes) != 0 {
@@ -73,8 +74,11 @@ func TestClaimDiscardsAManualEdit(t *testing.T) {
 		a := newAPIServer()
 		write(t, claimed(t, a, 5), quorum(v4), quorum(v6))
 		a.edit(name, func(cm *corev1.ConfigMap) {
-			cm.Data["ipv4"], cm.Data["current_ip"], cm.Annotations["wan.spokedns.io/epoch"] = "9.9.9.9", "9.9.9.9", "999"
+			cm.Data["ipv4"] = "9.9.9.9"
+			cm.Data["current_ip"] = "9.9.9.9"
+			cm.Annotations["wan.spokedns.io/epoch"] = "999"
 		})
+
 		w := claimed(t, a, 6)
 		s := storedState(t, a)
 		if r4, _ := s.At(time.Now()); r4.Kind != wanip.Unknown || s.Sequence != 3 {

@@ -77,6 +77,7 @@ func TestEncodeWritesTheContract(t *testing.T) {
 	if diff := cmp.Diff(want, cm.Data); diff != "" {
 		t.Error("data:", diff)
 	}
+
 	sum := cm.Annotations["wan.spokedns.io/sha256"]
 	if len(sum) != 64 {
 		t.Errorf("the checksum is %q", sum)
@@ -92,7 +93,8 @@ func TestEncodeWritesTheContract(t *testing.T) {
 
 func TestUnmanagedFamilyHasNoKeyAtAll(t *testing.T) {
 	s := example()
-	s.IPv4, s.BehindCGNAT = wanip.Finding{}, false
+	s.IPv4 = wanip.Finding{}
+	s.BehindCGNAT = false
 	cm := encoded(t, s)
 	for k, v := range cm.Data {
 		if strings.HasPrefix(k, "ipv4") || k == "current_ip" || k == "detected_at" || v == "" {
@@ -111,7 +113,9 @@ func TestUnmanagedFamilyHasNoKeyAtAll(t *testing.T) {
 
 func moments() *rapid.Generator[time.Time] {
 	return rapid.Custom(func(t *rapid.T) time.Time {
-		return time.Unix(rapid.Int64Range(1, 4e9).Draw(t, "s"), rapid.Int64Range(0, 999).Draw(t, "ms")*1e6).UTC()
+		seconds := rapid.Int64Range(1, 4e9).Draw(t, "s")
+		milliseconds := rapid.Int64Range(0, 999).Draw(t, "ms")
+		return time.Unix(seconds, milliseconds*1e6).UTC()
 	})
 }
 
@@ -148,19 +152,26 @@ func findings(f wanip.Family) *rapid.Generator[wanip.Finding] {
 				}
 			}
 		}
+
 		out.Votes = wanip.Votes{Agree: rapid.IntRange(0, 5).Draw(t, "agree"), Asked: rapid.IntRange(0, 5).Draw(t, "asked")}
 		for range rapid.IntRange(0, 3).Draw(t, "sources") {
 			out.Votes.Sources = append(out.Votes.Sources, wanip.Source{
-				Name: rapid.String().Draw(t, "name"), Operator: rapid.String().Draw(t, "operator"), Error: rapid.String().Draw(t, "error"),
-				RTT: time.Duration(rapid.Int64().Draw(t, "rtt")),
+				Name:     rapid.String().Draw(t, "name"),
+				Operator: rapid.String().Draw(t, "operator"),
+				Error:    rapid.String().Draw(t, "error"),
+				RTT:      time.Duration(rapid.Int64().Draw(t, "rtt")),
 			})
 		}
+
 		out.Status = rapid.SampledFrom([]wanip.Status{wanip.Holding, wanip.Ambiguous, wanip.Verified, wanip.Static}).Draw(t, "status")
-		if (out.Status == wanip.Holding || out.Status == wanip.Ambiguous) && rapid.Bool().Draw(t, "none yet") {
+		lacksQuorum := out.Status == wanip.Holding || out.Status == wanip.Ambiguous
+		if lacksQuorum && rapid.Bool().Draw(t, "none yet") {
 			return out
 		}
 		out.Addr = addresses(f, out.Prefix).Draw(t, "address")
-		out.DetectedAt, out.VerifiedAt, out.ChangedAt = moments().Draw(t, "d"), moments().Draw(t, "v"), moments().Draw(t, "c")
+		out.DetectedAt = moments().Draw(t, "d")
+		out.VerifiedAt = moments().Draw(t, "v")
+		out.ChangedAt = moments().Draw(t, "c")
 		return out
 	})
 }
@@ -168,12 +179,15 @@ func findings(f wanip.Family) *rapid.Generator[wanip.Finding] {
 func states() *rapid.Generator[wanip.State] {
 	return rapid.Custom(func(t *rapid.T) wanip.State {
 		s := wanip.State{
-			IPv4: findings(wanip.IPv4).Draw(t, "ipv4"), IPv6: findings(wanip.IPv6).Draw(t, "ipv6"),
-			WrittenAt: moments().Draw(t, "written"), Sequence: rapid.Int64Range(1, 1<<53).Draw(t, "sequence"),
+			IPv4:        findings(wanip.IPv4).Draw(t, "ipv4"),
+			IPv6:        findings(wanip.IPv6).Draw(t, "ipv6"),
+			WrittenAt:   moments().Draw(t, "written"),
+			Sequence:    rapid.Int64Range(1, 1<<53).Draw(t, "sequence"),
 			BehindCGNAT: rapid.Bool().Draw(t, "cgnat"),
 			Leader: wanip.Leader{
-				Holder: rapid.String().Draw(t, "holder"), Node: rapid.String().Draw(t, "node"),
-				Epoch: rapid.Int64Range(0, 1<<53).Draw(t, "epoch"),
+				Holder: rapid.String().Draw(t, "holder"),
+				Node:   rapid.String().Draw(t, "node"),
+				Epoch:  rapid.Int64Range(0, 1<<53).Draw(t, "epoch"),
 			},
 		}
 		for i := range rapid.IntRange(0, wanip.HistoryLength).Draw(t, "changes") {
@@ -193,6 +207,7 @@ func TestDecodeIsTheInverseOfEncode(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		// A ConfigMap is sent as JSON, and other programs may add keys.
 		text, err := json.Marshal(cm)
 		if err != nil {
@@ -205,7 +220,10 @@ func TestDecodeIsTheInverseOfEncode(t *testing.T) {
 		if back.Data == nil {
 			back.Data = map[string]string{}
 		}
-		back.Data["note"], back.Annotations["kubectl.kubernetes.io/x"], back.Labels = "foreign", "y", map[string]string{"a": "b"}
+		back.Data["note"] = "foreign"
+		back.Annotations["kubectl.kubernetes.io/x"] = "y"
+		back.Labels = map[string]string{"a": "b"}
+
 		got, err := wanip.Decode(&back)
 		if err != nil {
 			t.Fatal(err)
@@ -258,7 +276,8 @@ func TestAtReturnsOnlyRecentAddresses(t *testing.T) {
 		{1000 * time.Hour, wanip.Unknown, "stale"},
 	} {
 		got, _ := s.At(noon.Add(row.after))
-		if got.Kind != row.kind || !strings.Contains(got.Why, row.why) || (got.Kind == wanip.Known) != got.Addr.IsValid() {
+		isKnown := got.Kind == wanip.Known
+		if got.Kind != row.kind || !strings.Contains(got.Why, row.why) || isKnown != got.Addr.IsValid() {
 			t.Errorf("after %v: %v, want %v %s", row.after, got, row.kind, row.why)
 		}
 	}

@@ -75,6 +75,7 @@ func TestFirstLeaderCreatesAndWrites(t *testing.T) {
 		if _, err := w.Write(t.Context(), quorum(v4)); err == nil || len(a.calls) != 0 {
 			t.Errorf("before a claim: %v, %v", err, a.calls)
 		}
+
 		before, err := w.Claim(t.Context())
 		if err != nil || before.Sequence != 0 {
 			t.Fatalf("Claim = %+v, %v", before, err)
@@ -83,6 +84,7 @@ func TestFirstLeaderCreatesAndWrites(t *testing.T) {
 		if s.Holder != "a" || s.IPv4.Status != wanip.Holding || s.IPv6.Managed() || s.Sequence != 1 {
 			t.Errorf("after the claim the ConfigMap has %+v", s)
 		}
+
 		changes := write(t, w, quorum(v4))
 		if len(changes) != 1 || changes[0].Addr != v4 || changes[0].Sequence != 2 {
 			t.Errorf("the changes are %+v", changes)
@@ -131,6 +133,7 @@ func TestNoReportRemovesAnAddress(t *testing.T) {
 				t.Errorf("%s: %+v", status, s.IPv4)
 			}
 		}
+
 		for want, r := range map[string]wanip.Report{
 			"has no address":      {Family: wanip.IPv4, Status: wanip.Verified, Quorum: true},
 			"and has no quorum":   canary(netip.MustParseAddr("9.9.9.9")),
@@ -142,11 +145,12 @@ func TestNoReportRemovesAnAddress(t *testing.T) {
 			"is not managed":      quorum(v6),
 			"detected_at is miss": {Family: wanip.IPv4, Status: wanip.Static, Addr: v4},
 		} {
-			if _, err := w.Write(t.Context(), r); err == nil || !strings.Contains(err.Error(), want) {
-				// If several times are missing, the error contains any of them.
-				if want != "detected_at is miss" || err == nil || !strings.Contains(err.Error(), "is missing") {
-					t.Errorf("a report that %q: %v", want, err)
-				}
+			_, err := w.Write(t.Context(), r)
+			errorContains := func(text string) bool { return err != nil && strings.Contains(err.Error(), text) }
+			// If several times are missing, the error contains any of them.
+			namesAnyMissingTime := want == "detected_at is miss" && errorContains("is missing")
+			if !errorContains(want) && !namesAnyMissingTime {
+				t.Errorf("a report that %q: %v", want, err)
 			}
 		}
 		if s := storedState(t, a); s.IPv4.Addr != v4 || s.IPv4.Status != wanip.Holding || len(s.History) != 1 {
@@ -162,7 +166,10 @@ func TestNewLeaderInheritsTheStateAndFencesTheOld(t *testing.T) {
 		write(t, old, quorum(v4), quorum(v6))
 		old.SetBehindCGNAT(true)
 		write(t, old)
-		a.edit(name, func(cm *corev1.ConfigMap) { cm.Labels, cm.Data["note"] = map[string]string{"x": "y"}, "foreign" })
+		a.edit(name, func(cm *corev1.ConfigMap) {
+			cm.Labels = map[string]string{"x": "y"}
+			cm.Data["note"] = "foreign"
+		})
 
 		w := writer(a, 4)
 		before, err := w.Claim(t.Context())
@@ -170,41 +177,53 @@ func TestNewLeaderInheritsTheStateAndFencesTheOld(t *testing.T) {
 			t.Fatalf("Claim = %+v, %v", before, err)
 		}
 		s := storedState(t, a)
-		if s.Epoch != 4 || s.Node != "node-e" || s.IPv4.Addr != v4 || s.IPv6.Addr != v6 || !s.BehindCGNAT || len(s.History) != 2 {
+		hasNewLeader := s.Epoch == 4 && s.Node == "node-e"
+		keepsState := s.IPv4.Addr == v4 && s.IPv6.Addr == v6 && s.BehindCGNAT && len(s.History) == 2
+		if !hasNewLeader || !keepsState {
 			t.Errorf("after the claim the ConfigMap has %+v", s)
 		}
 		if cm := a.stored(name); cm.Data["note"] != "foreign" || cm.Labels["x"] != "y" {
 			t.Errorf("the keys or labels of other programs were removed: %+v", cm)
 		}
+
 		// The new leader detects no address, so the last one is kept.
 		write(t, w, wanip.Report{Family: wanip.IPv4, At: time.Now(), Status: wanip.Holding})
 		if s := storedState(t, a); s.IPv4.Addr != v4 || s.IPv4.Status != wanip.Holding {
 			t.Errorf("without a quorum, IPv4 is %+v", s.IPv4)
 		}
+
 		// The old leader can reach the API server again.
-		writes := len(a.writes)
-		_, err = old.Write(t.Context(), quorum(netip.MustParseAddr("9.9.9.9")))
-		var fenced *wanip.FencedError
-		if !errors.As(err, &fenced) || fenced.Stored.Epoch != 4 || fenced.Own.Epoch != 3 {
-			t.Errorf("the old leader gets %v", err)
-		}
-		calls := len(a.calls)
-		if _, err := old.Write(t.Context()); !errors.As(err, &fenced) || len(a.calls) != calls {
-			t.Errorf("its next Write returns %v, with %d more requests", err, len(a.calls)-calls)
-		}
-		if err := old.Check(t.Context()); !errors.As(err, &fenced) {
-			t.Errorf("its Check returns %v", err)
-		}
-		if len(a.writes) != writes {
-			t.Error("the old leader has written")
-		}
-		if _, err := writer(a, 3).Claim(t.Context()); !errors.As(err, &fenced) {
-			t.Errorf("a late claim of the old epoch: %v", err)
-		}
-		if want := "deposed: e on node-e has written with epoch 4, and this is d with epoch 3"; !strings.Contains(err.Error(), want) {
-			t.Errorf("%v, want %q", err, want)
-		}
+		checkOldLeaderIsFenced(t, a, old)
 	})
+}
+
+// checkOldLeaderIsFenced checks that old, the leader of epoch 3, cannot write after the claim of epoch 4.
+func checkOldLeaderIsFenced(t *testing.T, a *apiServer, old *wanip.Writer) {
+	t.Helper()
+	writes := len(a.writes)
+	_, err := old.Write(t.Context(), quorum(netip.MustParseAddr("9.9.9.9")))
+	var fenced *wanip.FencedError
+	if !errors.As(err, &fenced) || fenced.Stored.Epoch != 4 || fenced.Own.Epoch != 3 {
+		t.Errorf("the old leader gets %v", err)
+	}
+
+	calls := len(a.calls)
+	if _, err := old.Write(t.Context()); !errors.As(err, &fenced) || len(a.calls) != calls {
+		t.Errorf("its next Write returns %v, with %d more requests", err, len(a.calls)-calls)
+	}
+	if err := old.Check(t.Context()); !errors.As(err, &fenced) {
+		t.Errorf("its Check returns %v", err)
+	}
+	if len(a.writes) != writes {
+		t.Error("the old leader has written")
+	}
+
+	if _, err := writer(a, 3).Claim(t.Context()); !errors.As(err, &fenced) {
+		t.Errorf("a late claim of the old epoch: %v", err)
+	}
+	if want := "deposed: e on node-e has written with epoch 4, and this is d with epoch 3"; !strings.Contains(err.Error(), want) {
+		t.Errorf("%v, want %q", err, want)
+	}
 }
 
 func TestLaterClaimOfTheSameEpochWins(t *testing.T) {
@@ -243,25 +262,28 @@ func TestWriteRecoversFromServerFaults(t *testing.T) {
 		fails  bool // whether the call with the faults fails; the next one always succeeds
 		writes int  // number of writes that the server has received
 	}{
-		"nothing":        {nil, false, 1},
-		"a conflict":     {[]fault{none, conflict}, false, 1},
-		"five conflicts": {[]fault{none, conflict, none, conflict, none, conflict, none, conflict, none, conflict}, false, 1},
+		"nothing":        {faults: nil, writes: 1},
+		"a conflict":     {faults: []fault{none, conflict}, writes: 1},
+		"five conflicts": {faults: []fault{none, conflict, none, conflict, none, conflict, none, conflict, none, conflict}, writes: 1},
 		"too many conflicts": {
-			[]fault{none, conflict, none, conflict, none, conflict, none, conflict, none, conflict, none, conflict}, true, 1,
+			faults: []fault{none, conflict, none, conflict, none, conflict, none, conflict, none, conflict, none, conflict},
+			fails:  true, writes: 1,
 		},
-		"unreadable":                    {[]fault{refused}, true, 1},
-		"refused":                       {[]fault{none, refused}, true, 1},
-		"no reply":                      {[]fault{none, hangs}, true, 1},
-		"a lost reply":                  {[]fault{none, lost}, true, 1},
-		"a conflict, then unreadable":   {[]fault{none, conflict, refused}, true, 1},
-		"a conflict, then a lost reply": {[]fault{none, conflict, none, lost}, true, 1},
+		"unreadable":                    {faults: []fault{refused}, fails: true, writes: 1},
+		"refused":                       {faults: []fault{none, refused}, fails: true, writes: 1},
+		"no reply":                      {faults: []fault{none, hangs}, fails: true, writes: 1},
+		"a lost reply":                  {faults: []fault{none, lost}, fails: true, writes: 1},
+		"a conflict, then unreadable":   {faults: []fault{none, conflict, refused}, fails: true, writes: 1},
+		"a conflict, then a lost reply": {faults: []fault{none, conflict, none, lost}, fails: true, writes: 1},
 	} {
 		t.Run(label, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				a := newAPIServer()
 				w := claimed(t, a, 0, wanip.IPv4)
 				write(t, w, quorum(v4))
-				a.writes, a.faults = nil, row.faults
+
+				a.writes = nil
+				a.faults = row.faults
 				changes, err := w.Write(t.Context(), quorum(next))
 				if (err != nil) != row.fails {
 					t.Fatalf("Write = %v", err)
@@ -269,6 +291,7 @@ func TestWriteRecoversFromServerFaults(t *testing.T) {
 				if err != nil {
 					changes = write(t, w)
 				}
+
 				if len(changes) != 1 || changes[0].Addr != next {
 					t.Errorf("the changes are %+v", changes)
 				}
