@@ -31,7 +31,8 @@ func TestOnlyASeedMakesRetriesRepeatable(t *testing.T) {
 				t.Errorf("%s: the times are the same: %t, want %t", name, same, want)
 			}
 		}
-		seeded, unseeded := sleep.WithSeed(t.Context(), "1"), sleep.WithOwnJitter(t.Context(), "ingresses")
+		seeded := sleep.WithSeed(t.Context(), "1")
+		unseeded := sleep.WithOwnJitter(t.Context(), "ingresses")
 		check("one seed", seeded, seeded, true)
 		check("another seed", seeded, sleep.WithSeed(t.Context(), "2"), false)
 		check("another loop", seeded, sleep.WithOwnJitter(seeded, "ingresses"), false)

@@ -66,6 +66,7 @@ func TestListReadsPageByPage(t *testing.T) {
 			fmt.Fprint(w, `{"items":[{"metadata":{"name":"c"}}],"metadata":{"resourceVersion":"8"}}`)
 		}
 	})
+
 	var got []string
 	version, err := c.List(t.Context(), path, url.Values{"fieldSelector": {"a=b"}}, names(&got))
 	if err != nil || version != "8" || !slices.Equal(got, []string{"a", "b", "c"}) {
@@ -109,18 +110,29 @@ func TestWatchDeliversChanges(t *testing.T) {
 		stream, version, want string
 		events                []string
 	}{
-		"changes": {`{"type":"ADDED","object":{"metadata":{"name":"a","resourceVersion":"8"}}}
+		"changes": {
+			stream: `{"type":"ADDED","object":{"metadata":{"name":"a","resourceVersion":"8"}}}
 			{"type":"BOOKMARK","object":{"metadata":{"resourceVersion":"12"}}}
-			{"type":"DELETED","object":{"metadata":{"name":"b","resourceVersion":"13"}}}`, "13", "", []string{"ADDED a", "DELETED b"}},
+			{"type":"DELETED","object":{"metadata":{"name":"b","resourceVersion":"13"}}}`,
+			version: "13",
+			events:  []string{"ADDED a", "DELETED b"},
+		},
 		"too old": {
-			`{"type":"ERROR","object":{"kind":"Status","code":410,"message":"too old resource version"}}`,
-			"7", "too old resource version", nil,
+			stream:  `{"type":"ERROR","object":{"kind":"Status","code":410,"message":"too old resource version"}}`,
+			version: "7",
+			want:    "too old resource version",
 		},
 		"truncated": {
-			`{"type":"ADDED","object":{"metadata":{"name":"a","resourceVersion":"8"}}}{"type":`,
-			"8", "read the stream of changes", []string{"ADDED a"},
+			stream:  `{"type":"ADDED","object":{"metadata":{"name":"a","resourceVersion":"8"}}}{"type":`,
+			version: "8",
+			want:    "read the stream of changes",
+			events:  []string{"ADDED a"},
 		},
-		"no object": {`{}`, "7", "read a change", nil},
+		"no object": {
+			stream:  `{}`,
+			version: "7",
+			want:    "read a change",
+		},
 	} {
 		t.Run(label, func(t *testing.T) {
 			c := newClient(t, func(w http.ResponseWriter, query url.Values) {
@@ -129,6 +141,7 @@ func TestWatchDeliversChanges(t *testing.T) {
 				}
 				fmt.Fprint(w, row.stream)
 			})
+
 			var events []string
 			opened := 0
 			version, err := c.Watch(t.Context(), path, nil, "7", func() { opened++ }, func(kind string, read listwatch.Decode) {
@@ -138,8 +151,12 @@ func TestWatchDeliversChanges(t *testing.T) {
 				}
 				events = append(events, kind+" "+one.Metadata.Name)
 			})
-			if opened != 1 || version != row.version || (err == nil) != (row.want == "") ||
-				err != nil && !strings.Contains(err.Error(), row.want) {
+
+			errorAsExpected := err == nil
+			if row.want != "" {
+				errorAsExpected = err != nil && strings.Contains(err.Error(), row.want)
+			}
+			if opened != 1 || version != row.version || !errorAsExpected {
 				t.Errorf("opened %d times, version %q, error %v, want %q and %q", opened, version, err, row.version, row.want)
 			}
 			if diff := cmp.Diff(row.events, events); diff != "" {
@@ -174,7 +191,8 @@ type script struct {
 
 func (s *script) next(ctx context.Context, call string, opened func()) (string, error) {
 	s.calls = append(s.calls, call)
-	return s.steps[min(len(s.calls), len(s.steps))-1](ctx, opened)
+	current := min(len(s.calls), len(s.steps)) - 1
+	return s.steps[current](ctx, opened)
 }
 
 func (s *script) following() listwatch.Following {
@@ -200,36 +218,44 @@ func TestFollow(t *testing.T) {
 		}
 	}
 	forever := watched(24*time.Hour, "", nil)
-	cut := errors.New("connection reset")
+	errReset := errors.New("connection reset")
 	slow := func(ctx context.Context, _ func()) (string, error) {
 		listwatch.Wait(ctx, listwatch.Patience)
-		return "9", cut
+		return "9", errReset
 	}
+
 	for label, row := range map[string]struct {
 		steps []step
 		calls []string
 		brief []bool
 	}{
 		"resumes at the last version": {
-			[]step{listed, watched(time.Minute, "9", nil), watched(time.Minute, "12", cut), forever},
-			[]string{"list", "watch 7", "watch 9", "watch 12"}, []bool{true},
+			steps: []step{listed, watched(time.Minute, "9", nil), watched(time.Minute, "12", errReset), forever},
+			calls: []string{"list", "watch 7", "watch 9", "watch 12"},
+			brief: []bool{true},
 		},
 		"lists again if the version is too old": {
-			[]step{listed, fails(&listwatch.Refusal{Code: 410}), listed, forever},
-			[]string{"list", "watch 7", "list", "watch 7"}, nil,
+			steps: []step{listed, fails(&listwatch.Refusal{Code: 410}), listed, forever},
+			calls: []string{"list", "watch 7", "list", "watch 7"},
 		},
 		"lists again after a refusal": {
-			[]step{listed, watched(time.Minute, "9", &listwatch.Refusal{Code: 403}), listed, forever},
-			[]string{"list", "watch 7", "list", "watch 7"}, []bool{true},
+			steps: []step{listed, watched(time.Minute, "9", &listwatch.Refusal{Code: 403}), listed, forever},
+			calls: []string{"list", "watch 7", "list", "watch 7"},
+			brief: []bool{true},
 		},
 		"failures before the first watch are not brief": {
-			[]step{fails(cut), fails(cut), listed, forever},
-			[]string{"list", "list", "list", "watch 7"}, []bool{false, false},
+			steps: []step{fails(errReset), fails(errReset), listed, forever},
+			calls: []string{"list", "list", "list", "watch 7"},
+			brief: []bool{false, false},
 		},
-		"a watch that ends at once": {[]step{listed, watched(0, "7", nil), forever}, []string{"list", "watch 7", "watch 7"}, nil},
+		"a watch that ends at once": {
+			steps: []step{listed, watched(0, "7", nil), forever},
+			calls: []string{"list", "watch 7", "watch 7"},
+		},
 		"a long outage is not brief": {
-			[]step{listed, watched(time.Minute, "9", cut), watched(0, "9", nil), slow, forever},
-			[]string{"list", "watch 7", "watch 9", "watch 9", "watch 9"}, []bool{true, false},
+			steps: []step{listed, watched(time.Minute, "9", errReset), watched(0, "9", nil), slow, forever},
+			calls: []string{"list", "watch 7", "watch 9", "watch 9", "watch 9"},
+			brief: []bool{true, false},
 		},
 	} {
 		t.Run(label, func(t *testing.T) {
@@ -277,7 +303,8 @@ func TestGetLimitsTheResponseSize(t *testing.T) {
 	t.Parallel()
 	c := newClient(t, func(w http.ResponseWriter, _ url.Values) {
 		_, err := io.WriteString(w, `{"metadata":{"name":"`)
-		for part := strings.Repeat("x", 1<<20); err == nil; {
+		part := strings.Repeat("x", 1<<20)
+		for err == nil {
 			_, err = io.WriteString(w, part)
 		}
 	})
