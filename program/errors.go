@@ -20,6 +20,7 @@ func PrintError(w io.Writer, name, message string) {
 			message = strings.ReplaceAll(message, arg, secret.Shown("", arg))
 		}
 	}
+
 	var b strings.Builder
 	for line := range strings.SplitSeq(name+": "+message, "\n") {
 		b.WriteString(secret.Clipped(secret.HideInURLs(line), maxLine) + "\n")
@@ -30,26 +31,31 @@ func PrintError(w io.Writer, name, message string) {
 // hideSecrets hides secrets in an error about the command line: in URLs, and in passwords that start with a dash or have a
 // space, so that they were parsed as other arguments.
 func hideSecrets(message string, args []string) string {
-	var replace []string
+	var replacements []string
 	hide := func(name, value string) {
 		if shown := secret.Shown(name, value); shown != value {
-			replace = append(replace, strconv.Quote(value), strconv.Quote(shown), "argument "+value, "argument "+shown)
+			replacements = append(replacements, strconv.Quote(value), strconv.Quote(shown))
+			replacements = append(replacements, "argument "+value, "argument "+shown)
 		}
 	}
-	flag, wantsValue := "", false
+
+	lastFlag := ""
+	nextIsSecret := false
 	for _, arg := range args {
-		if wantsValue || !strings.HasPrefix(arg, "--") {
-			hide(flag, arg)
-			wantsValue = false
+		if nextIsSecret || !strings.HasPrefix(arg, "--") {
+			hide(lastFlag, arg)
+			nextIsSecret = false
 			continue
 		}
 		name, value, hasValue := strings.Cut(arg, "=")
 		hide(name, value)
-		flag, wantsValue = name, !hasValue && secret.Named(name)
+		lastFlag = name
+		nextIsSecret = !hasValue && secret.Named(name)
 	}
+
 	for _, variable := range os.Environ() {
 		name, value, _ := strings.Cut(variable, "=")
 		hide(name, value)
 	}
-	return strings.NewReplacer(replace...).Replace(message)
+	return strings.NewReplacer(replacements...).Replace(message)
 }

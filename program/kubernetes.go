@@ -37,13 +37,14 @@ func (k Kubernetes) Config(userAgent string) (*rest.Config, error) {
 func (k Kubernetes) load() (*rest.Config, error) {
 	if k.Kubeconfig == "" {
 		cfg, err := rest.InClusterConfig()
-		home, _ := os.UserHomeDir()
-		own := filepath.Join(home, ".kube", "config")
-		if _, statErr := os.Stat(own); !errors.Is(err, rest.ErrNotInCluster) || home == "" || statErr != nil {
+		outsidePod := errors.Is(err, rest.ErrNotInCluster)
+		file, exists := homeKubeconfig()
+		if !outsidePod || !exists {
 			return cfg, err
 		}
-		k.Kubeconfig = own
+		k.Kubeconfig = file
 	}
+
 	rules := &clientcmd.ClientConfigLoadingRules{Precedence: filepath.SplitList(k.Kubeconfig)}
 	for _, file := range rules.Precedence {
 		const maxSize = 16 << 20 // sufficient for thousands of clusters
@@ -54,7 +55,17 @@ func (k Kubernetes) load() (*rest.Config, error) {
 	if len(rules.Precedence) == 1 { // in a list, missing files are ignored
 		rules = &clientcmd.ClientConfigLoadingRules{ExplicitPath: k.Kubeconfig}
 	}
-	return clientcmd.NewNonInteractiveDeferredLoadingClientConfig(rules, &clientcmd.ConfigOverrides{CurrentContext: k.Context}).ClientConfig()
+
+	overrides := &clientcmd.ConfigOverrides{CurrentContext: k.Context}
+	return clientcmd.NewNonInteractiveDeferredLoadingClientConfig(rules, overrides).ClientConfig()
+}
+
+// homeKubeconfig returns the path of ~/.kube/config, and whether that file exists.
+func homeKubeconfig() (file string, exists bool) {
+	home, _ := os.UserHomeDir()
+	file = filepath.Join(home, ".kube", "config")
+	_, err := os.Stat(file)
+	return file, home != "" && err == nil
 }
 
 // podNamespace is the file with the pod's own namespace.

@@ -21,9 +21,11 @@ func Frugal(ctx context.Context, bytes uint64) {
 	if os.Getenv("GOMEMLIMIT") != "" {
 		return
 	}
+
 	tick := time.NewTicker(2 * time.Second)
 	defer tick.Stop()
-	previous, idleTicks := measure(), 0
+	previous := measure()
+	idleTicks := 0
 	debug.SetMemoryLimit(memoryLimit(bytes, grant.Memory(), previous.live))
 	for ticks := 1; ; ticks++ {
 		select {
@@ -31,6 +33,7 @@ func Frugal(ctx context.Context, bytes uint64) {
 		case <-ctx.Done():
 			return
 		}
+
 		current := measure()
 		debug.SetMemoryLimit(memoryLimit(bytes, grant.Memory(), current.live))
 		if current.hasIdleMemory(previous) {
@@ -38,7 +41,8 @@ func Frugal(ctx context.Context, bytes uint64) {
 		} else {
 			idleTicks = 0
 		}
-		if ticks == 1 || idleTicks == 3 {
+		afterStartup := ticks == 1
+		if afterStartup || idleTicks == 3 {
 			idleTicks = 0
 			debug.FreeOSMemory()
 		}
@@ -48,10 +52,13 @@ func Frugal(ctx context.Context, bytes uint64) {
 
 // memoryLimit returns the heap limit. live is the number of bytes in use. granted is the container's memory limit, or 0 if it has no limit.
 func memoryLimit(minimum, granted, live uint64) int64 {
+	needed := live + live/3
 	if granted == 0 {
-		return int64(max(minimum, live+live/3))
+		return int64(max(minimum, needed))
 	}
-	return int64(min(max(granted/4*3, live+live/3), granted/16*15)) // the rest is for the program file and the kernel
+	preferred := max(granted/4*3, needed)
+	ceiling := granted / 16 * 15 // the rest is for the program file and the kernel
+	return int64(min(preferred, ceiling))
 }
 
 // memory has the runtime's memory statistics, in bytes.
@@ -62,17 +69,26 @@ type memory struct {
 }
 
 func measure() memory {
-	s := []metrics.Sample{
-		{Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"},
+	samples := []metrics.Sample{
+		{Name: "/gc/heap/live:bytes"},
+		{Name: "/memory/classes/total:bytes"},
+		{Name: "/memory/classes/heap/released:bytes"},
 		{Name: "/gc/heap/allocs:bytes"},
 	}
-	metrics.Read(s)
-	return memory{live: s[0].Value.Uint64(), held: s[1].Value.Uint64() - s[2].Value.Uint64(), allocated: s[3].Value.Uint64()}
+	metrics.Read(samples)
+
+	live := samples[0].Value.Uint64()
+	total := samples[1].Value.Uint64()
+	released := samples[2].Value.Uint64()
+	allocated := samples[3].Value.Uint64()
+	return memory{live: live, held: total - released, allocated: allocated}
 }
 
 // hasIdleMemory reports whether the runtime has much more memory than is in use, and little was allocated since the previous measurement.
 // The runtime always keeps some megabytes after a collection, which are not worth another collection.
 func (m memory) hasIdleMemory(previous memory) bool {
 	const maxAllocated, minUnused = 2 << 20, 16 << 20
-	return m.allocated-previous.allocated < maxAllocated && m.held > m.live+m.live/4+minUnused
+	isIdle := m.allocated-previous.allocated < maxAllocated
+	hasUnused := m.held > m.live+m.live/4+minUnused
+	return isIdle && hasUnused
 }

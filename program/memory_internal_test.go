@@ -41,9 +41,11 @@ func TestFrugalReturnsMemory(t *testing.T) {
 	t.Setenv("GOMEMLIMIT", "")
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
-		defer debug.SetMemoryLimit(debug.SetMemoryLimit(-1))
+		previousLimit := debug.SetMemoryLimit(-1)
+		defer debug.SetMemoryLimit(previousLimit)
 		go Frugal(ctx, 1<<30)
 		time.Sleep(5 * time.Second) // the memory of the startup is returned
+
 		burst := make([]byte, 100<<20)
 		for i := range burst {
 			burst[i] = 1
@@ -51,6 +53,7 @@ func TestFrugalReturnsMemory(t *testing.T) {
 		held := measure().held
 		runtime.KeepAlive(burst)
 		runtime.GC() // the runtime would do this after two minutes at the latest
+
 		time.Sleep(8 * time.Second)
 		cancel()
 		synctest.Wait()

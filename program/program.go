@@ -44,17 +44,19 @@ type Parser struct {
 // Parser returns a parser for target, a pointer to a struct with kong's tags. The environment variable of a flag is its name in upper case:
 // --log-level is LOG_LEVEL. This variable takes precedence over the flag's other variables. A flag with `env:"-"` has no variable.
 func (f Flags) Parser(target any, options ...kong.Option) (*Parser, error) {
-	k, err := kong.New(target, append([]kong.Option{
+	common := []kong.Option{
 		kong.Name(f.Name),
 		kong.Description(f.About),
 		kong.Vars{"version": f.Version},
 		kong.Writers(f.Stdout, f.Stderr),
 		kong.ConfigureHelp(kong.HelpOptions{WrapUpperBound: 80, NoAppDescFormat: true}),
 		kong.ValueFormatter(help),
-	}, options...)...)
+	}
+	k, err := kong.New(target, append(common, options...)...)
 	if err != nil {
 		return nil, err
 	}
+
 	nameEnvironment(k.Model.Node)
 	k.Model.HelpFlag.Help = "Print this and exit."
 	p := &Parser{Kong: k}
@@ -79,7 +81,8 @@ func (p *Parser) Parse(args []string) (*kong.Context, error) {
 func withoutEqualsSign(args []string) []string {
 	args = slices.Clone(args)
 	for i, arg := range args {
-		if len(arg) > 2 && arg[0] == '-' && arg[1] != '-' && arg[2] == '=' {
+		isShortFlagWithEquals := len(arg) > 2 && arg[0] == '-' && arg[1] != '-' && arg[2] == '='
+		if isShortFlagWithEquals {
 			args[i] = arg[:2] + arg[3:]
 		}
 	}
@@ -89,6 +92,7 @@ func withoutEqualsSign(args []string) []string {
 // nameEnvironment adds the environment variable to every flag. Empty variables are ignored, because many deployments set
 // them.
 func nameEnvironment(node *kong.Node) {
+	isEmpty := func(env string) bool { return os.Getenv(env) == "" }
 	for _, flag := range node.Flags {
 		own := strings.ToUpper(strings.ReplaceAll(flag.Name, "-", "_"))
 		switch {
@@ -97,7 +101,7 @@ func nameEnvironment(node *kong.Node) {
 		case !slices.Contains(flag.Envs, own):
 			flag.Envs = append([]string{own}, flag.Envs...)
 		}
-		flag.Tag.Envs = slices.DeleteFunc(slices.Clone(flag.Envs), func(env string) bool { return os.Getenv(env) == "" })
+		flag.Tag.Envs = slices.DeleteFunc(slices.Clone(flag.Envs), isEmpty)
 	}
 	for _, child := range node.Children {
 		nameEnvironment(child)

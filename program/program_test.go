@@ -34,7 +34,8 @@ func parse(t *testing.T, args ...string) (s settings, out string, done bool, err
 		t.Fatal(err)
 	}
 	ctx, err := p.Parse(args)
-	return s, stdout.String(), ctx == nil && err == nil, err
+	done = ctx == nil && err == nil
+	return s, stdout.String(), done, err
 }
 
 func TestPrecedenceOfFlagsAndVariables(t *testing.T) {
@@ -42,6 +43,7 @@ func TestPrecedenceOfFlagsAndVariables(t *testing.T) {
 	if s, _, _, err := parse(t, "run"); err != nil || s.Zone != "other.example" {
 		t.Errorf("%q, %v", s.Zone, err)
 	}
+
 	t.Setenv("ZONE", "own.example")
 	t.Setenv("EVERY", "3s") // flag of a command
 	t.Setenv("QUIET", "true")
@@ -50,6 +52,7 @@ func TestPrecedenceOfFlagsAndVariables(t *testing.T) {
 	if err != nil || s.Zone != "own.example" || s.Run.Every != 3*time.Second || s.Quiet || s.LogLevel != slog.LevelInfo {
 		t.Errorf("%+v, %v", s, err)
 	}
+
 	if s, _, _, err = parse(t, "run", "--zone=flag.example"); err != nil || s.Zone != "flag.example" {
 		t.Errorf("%q, %v", s.Zone, err)
 	}
@@ -65,6 +68,7 @@ func TestHelpAndVersion(t *testing.T) {
 			t.Errorf("help lacks %q:\n%s", want, out)
 		}
 	}
+
 	if _, out, done, err = parse(t, "--version"); err != nil || !done || out != "v1\n" {
 		t.Errorf("%q, %v, %v", out, done, err)
 	}
@@ -90,8 +94,9 @@ func TestErrorsHideSecrets(t *testing.T) {
 		}
 		t.Setenv("EVERY", "1s")
 	}
-	if _, _, _, err := parse(t, "run", "--every=soon"); err == nil ||
-		!strings.Contains(err.Error(), `--every: expected duration but got "soon"`) {
+
+	_, _, _, err := parse(t, "run", "--every=soon")
+	if err == nil || !strings.Contains(err.Error(), `--every: expected duration but got "soon"`) {
 		t.Errorf("%v, want the flag, its value and what is valid", err)
 	}
 }
@@ -138,16 +143,18 @@ func TestElectionCheck(t *testing.T) {
 func TestKubernetesConfig(t *testing.T) {
 	t.Setenv("KUBERNETES_SERVICE_HOST", "")
 	home := t.TempDir()
-	for _, none := range []string{"", home} {
-		t.Setenv("HOME", none)
+	for _, emptyHome := range []string{"", home} {
+		t.Setenv("HOME", emptyHome)
 		if _, err := (program.Kubernetes{}).Config("tool/v1"); !errors.Is(err, program.ErrNoCluster) {
-			t.Errorf("HOME=%q: %v", none, err)
+			t.Errorf("HOME=%q: %v", emptyHome, err)
 		}
 	}
+
 	missing := filepath.Join(t.TempDir(), "none")
 	if _, err := (program.Kubernetes{Kubeconfig: missing}).Config("tool/v1"); err == nil || !strings.Contains(err.Error(), missing) {
 		t.Error(err)
 	}
+
 	if err := os.Mkdir(filepath.Join(home, ".kube"), 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -158,6 +165,7 @@ func TestKubernetesConfig(t *testing.T) {
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, given := range []string{file, ""} {
 		for context, want := range map[string]string{"": "https://a", "b": "https://b"} {
 			cfg, err := program.Kubernetes{Kubeconfig: given, Context: context}.Config("tool/v1")
@@ -166,6 +174,7 @@ func TestKubernetesConfig(t *testing.T) {
 			}
 		}
 	}
+
 	if ns, err := program.Namespace("dns", "the Lease"); err != nil || ns != "dns" {
 		t.Error(ns, err)
 	}
