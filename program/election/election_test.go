@@ -26,19 +26,21 @@ func TestWaitForExpiry(t *testing.T) {
 		want      time.Duration
 		available bool
 	}{
-		"unknown":                          {nil, 0, 2 * time.Second, false},
-		"just renewed":                     {leaseOf("b", 15, 1), 0, 2 * time.Second, false},
-		"about to expire":                  {leaseOf("b", 15, 1), 14 * time.Second, time.Second + time.Millisecond, false},
-		"expired":                          {leaseOf("b", 15, 1), 15*time.Second + 1, 2 * time.Second, true},
-		"released":                         {leaseOf("", 1, 1), 0, time.Second + time.Millisecond, true},
-		"of this replica before a restart": {leaseOf("a", 15, 1), 0, 2 * time.Second, true},
-		"without a duration":               {leaseOf("b", 0, 1), 0, time.Second + time.Millisecond, false},
-		"very long duration":               {leaseOf("b", math.MaxInt32, 1), 61 * time.Second, 2 * time.Second, true},
-		"very long duration, renewed":      {leaseOf("b", math.MaxInt32, 1), 30 * time.Second, 2 * time.Second, false},
-		"negative duration":                {leaseOf("b", -5, 1), 2 * time.Second, 2 * time.Second, true},
+		"unknown":                          {lease: nil, want: 2 * time.Second},
+		"just renewed":                     {lease: leaseOf("b", 15, 1), want: 2 * time.Second},
+		"about to expire":                  {lease: leaseOf("b", 15, 1), seen: 14 * time.Second, want: time.Second + time.Millisecond},
+		"expired":                          {lease: leaseOf("b", 15, 1), seen: 15*time.Second + 1, want: 2 * time.Second, available: true},
+		"released":                         {lease: leaseOf("", 1, 1), want: time.Second + time.Millisecond, available: true},
+		"of this replica before a restart": {lease: leaseOf("a", 15, 1), want: 2 * time.Second, available: true},
+		"without a duration":               {lease: leaseOf("b", 0, 1), want: time.Second + time.Millisecond},
+
+		"very long duration":          {lease: leaseOf("b", math.MaxInt32, 1), seen: 61 * time.Second, want: 2 * time.Second, available: true},
+		"very long duration, renewed": {lease: leaseOf("b", math.MaxInt32, 1), seen: 30 * time.Second, want: 2 * time.Second},
+		"negative duration":           {lease: leaseOf("b", -5, 1), seen: 2 * time.Second, want: 2 * time.Second, available: true},
 	} {
 		e := New(Config{Identity: "a", Times: program.Election{LeaseDuration: 15 * time.Second}})
-		e.lease, e.seen = c.lease, now.Add(-c.seen)
+		e.lease = c.lease
+		e.seen = now.Add(-c.seen)
 		if got := e.wait(now, 2*time.Second); got != c.want {
 			t.Errorf("%s: wait %s, want %s", name, got, c.want)
 		}
@@ -65,7 +67,8 @@ func TestLeaderAddress(t *testing.T) {
 	leader.setHolder(lease, 2, time.Now())
 	for holder, want := range map[string]string{"a": "10.0.0.1:8080", "b": "", "c": "", "": ""} {
 		lease.Spec.HolderIdentity = &holder
-		if e.storeLease(lease); e.LeaderAddress() != want {
+		e.storeLease(lease)
+		if e.LeaderAddress() != want {
 			t.Errorf("leader %q: address %q, want %q", holder, e.LeaderAddress(), want)
 		}
 	}
@@ -75,7 +78,8 @@ func TestLeaderAddress(t *testing.T) {
 func TestLeaseDurationIsRoundedUp(t *testing.T) {
 	for configured, want := range map[time.Duration]int32{15 * time.Second: 15, 2900 * time.Millisecond: 3, 1001 * time.Millisecond: 2} {
 		lease := leaseOf("", 1, 1)
-		New(Config{Identity: "a", Times: program.Election{LeaseDuration: configured}}).setHolder(lease, 2, time.Now())
+		e := New(Config{Identity: "a", Times: program.Election{LeaseDuration: configured}})
+		e.setHolder(lease, 2, time.Now())
 		if got := *lease.Spec.LeaseDurationSeconds; got != want {
 			t.Errorf("%s: got %d seconds, want %d", configured, got, want)
 		}
