@@ -47,20 +47,23 @@ func TestRequests(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var log bytes.Buffer
-			server := httpserver.New(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) }),
-				slog.New(slog.NewTextHandler(&log, nil)))
-			at := context.WithValue(t.Context(), http.LocalAddrContextKey, &net.TCPAddr{IP: net.ParseIP(c.at), Port: 8080})
-			request := httptest.NewRequestWithContext(at, c.method, "/records", nil)
+			noContent := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) })
+			server := httpserver.New(noContent, slog.New(slog.NewTextHandler(&log, nil)))
+			ctx := context.WithValue(t.Context(), http.LocalAddrContextKey, &net.TCPAddr{IP: net.ParseIP(c.at), Port: 8080})
+			request := httptest.NewRequestWithContext(ctx, c.method, "/records", nil)
 			request.Host = c.host
 			if c.origin != "" {
 				request.Header.Set("Origin", c.origin)
 			}
+
 			response := httptest.NewRecorder()
 			server.Handler.ServeHTTP(response, request)
 			if response.Code != c.want {
 				t.Errorf("status %d, want %d: %s", response.Code, c.want, response.Body)
 			}
-			if refused := c.want == http.StatusForbidden; refused != strings.Contains(log.String(), "request refused") || log.Len() > 500 {
+			wantRefusal := c.want == http.StatusForbidden
+			loggedRefusal := strings.Contains(log.String(), "request refused")
+			if loggedRefusal != wantRefusal || log.Len() > 500 {
 				t.Errorf("the log has %.600q", log.String())
 			}
 		})
