@@ -20,19 +20,23 @@ func TestContrast(t *testing.T) {
 		t.Fatal("no dark colours")
 	}
 	dark, _, _ = strings.Cut(dark, "}}")
+
 	for name, css := range map[string]string{"light": light, "dark": dark} {
 		colours := map[string]float64{}
 		for _, m := range regexp.MustCompile(`--(\w+):#([0-9a-f]{3,6})`).FindAllStringSubmatch(css, -1) {
-			colours[m[1]] = luminance(t, m[2])
+			variable, hex := m[1], m[2]
+			colours[variable] = luminance(t, hex)
 		}
 		contrast := func(a, b string, want float64) {
 			t.Helper()
 			x, okX := colours[a]
 			y, okY := colours[b]
-			if got := (max(x, y) + .05) / (min(x, y) + .05); !okX || !okY || got < want {
+			got := (max(x, y) + .05) / (min(x, y) + .05)
+			if !okX || !okY || got < want {
 				t.Errorf("%s: %s on %s has a contrast of %.2f, want %.1f", name, a, b, got, want)
 			}
 		}
+
 		for _, text := range []string{"ink", "soft", "good", "other", "bad"} {
 			contrast(text, "card", 4.5)
 			contrast(text, "bg", 4.5)
