@@ -27,6 +27,7 @@ func TestOneKey(t *testing.T) {
 			t.Errorf("%s: %+v, %v; want %+v", name, got, err, want)
 		}
 	}
+
 	for name, c := range map[string]struct{ text, want string }{
 		"nothing":                  {"", "0 keys"},
 		"two":                      {printed + printed, "2 keys"},
@@ -47,13 +48,12 @@ func TestOneKey(t *testing.T) {
 
 // TestParseWrittenKeys checks that random keys are parsed as they were written.
 func TestParseWrittenKeys(t *testing.T) {
+	startsNoComment := func(s string) bool { return !strings.HasPrefix(s, "//") }
 	rapid.Check(t, func(t *rapid.T) {
 		k := namedconf.Key{
 			Name:      rapid.StringMatching(`[a-z0-9._-]{1,20}`).Draw(t, "name"),
 			Algorithm: rapid.StringMatching(`hmac-sha[0-9]{1,3}`).Draw(t, "algorithm"),
-			Secret: rapid.StringMatching(`[A-Za-z0-9+/]{4,40}={0,2}`).Filter(
-				func(s string) bool { return !strings.HasPrefix(s, "//") },
-			).Draw(t, "secret"),
+			Secret:    rapid.StringMatching(`[A-Za-z0-9+/]{4,40}={0,2}`).Filter(startsNoComment).Draw(t, "secret"),
 		}
 		quote := rapid.SampledFrom([]string{"", `"`}).Draw(t, "quote")
 		text := "key " + quote + k.Name + quote + " { algorithm " + k.Algorithm + "; secret " + quote + k.Secret + quote + "; };"
