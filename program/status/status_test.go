@@ -69,10 +69,12 @@ func TestServe(t *testing.T) {
 			t.Errorf("%s: %d %q, %v; want %d with %q", path, resp.StatusCode, body, err, code, text)
 		}
 	}
+
 	expect("/healthz", http.StatusOK, "ok")
 	expect("/readyz", http.StatusOK, "ok")
 	expect("/metrics", http.StatusOK, "it_leads 0")
 	expect("/metrics", http.StatusOK, `spokedns_build_info{version="v1"} 1`)
+
 	close(r.elected)
 	expect("/metrics", http.StatusOK, "it_leads 1")
 	r.err = errors.New("forbidden")
