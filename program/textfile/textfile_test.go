@@ -32,6 +32,7 @@ func TestRead(t *testing.T) {
 			t.Errorf("%s: %q, %v", name, got, err)
 		}
 	}
+
 	if _, err := textfile.Read("none"); !os.IsNotExist(err) {
 		t.Errorf("no file: %v", err)
 	}
@@ -49,6 +50,7 @@ func TestPipes(t *testing.T) {
 	if _, err := textfile.Read(path); err == nil || !strings.Contains(err.Error(), "pipe: is a named pipe: must be a plain file") {
 		t.Errorf("no writer: %v", err)
 	}
+
 	r, w, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)
