@@ -47,9 +47,14 @@ func TestTooDeep(t *testing.T) {
 		"a hundred thousand keys":   {keys(100_000), 11_300},
 		"aliases of aliases":        {nestedAliases(9), 6},
 	} {
+		minLine, maxLine := c.line*9/10, c.line*11/10
+		if c.line < 10 {
+			minLine, maxLine = c.line, c.line
+		}
+
 		var deep *TooDeep
-		if _, err := Parse([]byte(c.text)); !errors.As(err, &deep) || deep.Line < c.line*9/10 || deep.Line > c.line*11/10 ||
-			c.line < 10 && deep.Line != c.line {
+		_, err := Parse([]byte(c.text))
+		if !errors.As(err, &deep) || deep.Line < minLine || deep.Line > maxLine {
 			t.Errorf("%s: %v; want line %d", name, err, c.line)
 		}
 		if err := Unmarshal([]byte(c.text), new(any)); !errors.As(err, &deep) {
@@ -71,6 +76,7 @@ func TestRealisticFiles(t *testing.T) {
 		fmt.Fprintf(&deep, "%schart%d:\n", strings.Repeat("  ", i), i)
 	}
 	brackets := strings.Repeat("[{", 50_000)
+
 	for name, text := range map[string]string{
 		"a thousand views":  views.String(),
 		"values of charts":  deep.String(),
@@ -151,9 +157,10 @@ func trees(depth int) *rapid.Generator[any] {
 
 func TestEstimate(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
-		text, err := yaml.MarshalWithOptions(
-			trees(5).Draw(r, "tree"), yaml.Flow(rapid.Bool().Draw(r, "flow")), yaml.IndentSequence(rapid.Bool().Draw(r, "indent")),
-		)
+		tree := trees(5).Draw(r, "tree")
+		flow := rapid.Bool().Draw(r, "flow")
+		indent := rapid.Bool().Draw(r, "indent")
+		text, err := yaml.MarshalWithOptions(tree, yaml.Flow(flow), yaml.IndentSequence(indent))
 		if err != nil {
 			r.Fatal(err)
 		}
