@@ -38,6 +38,7 @@ func converted(t *testing.T, manifests string) (string, error) {
 	if err := os.WriteFile(file, []byte(manifests), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	var values, report bytes.Buffer
 	err := Run(t.Context(), "test", []string{"--like=" + file}, &values, &report)
 	text, invalid := yaml.YAMLToJSON(values.Bytes())
@@ -60,119 +61,246 @@ func TestConversions(t *testing.T) {
 		return object("ServiceAccount",
 			"name: "+name+", annotations: {eks.amazonaws.com/role-arn: 'arn:aws:iam::123456789012:role/"+name+"'}", "")
 	}
+
 	const keyFile = mount + ", env: [{name: GOOGLE_APPLICATION_CREDENTIALS, value: /etc/kubernetes/key.json}]"
 	awsAccount := func(zoneType, secret string) string {
 		const file = mount + ", env: [{name: AWS_SHARED_CREDENTIALS_FILE, value: /etc/kubernetes/aws}]"
 		return deployment(zoneType, "--provider=aws --aws-zone-type="+zoneType, file, "", strings.Replace(azure, "azure", secret, 1))
 	}
+
 	withPathFromConfigMap := strings.NewReplacer("value: /etc/kubernetes/aws", "valueFrom: {configMapKeyRef: {name: c, key: path}}").Replace
 	configMapWithPath := object("ConfigMap", "name: c", "data: {path: /etc/kubernetes/aws}")
 	withSharedParentMount := strings.NewReplacer(
 		"volumeMounts: [", "volumeMounts: [{name: shared, mountPath: /etc}, ",
 		"volumes: [", "volumes: [{name: shared, configMap: {name: shared}}, ").Replace
+
 	const awsKey = "env: [{name: AWS_SECRET_ACCESS_KEY, value: HIDDEN}]"
 	privateAWS := plain("b", "--provider=aws --aws-zone-type=private")
 	withPodAnnotation := strings.NewReplacer("template: {", "template: {metadata: {annotations: {iam.amazonaws.com/role: writer}}, ").Replace
-	for name, c := range map[string]struct{ manifests, want string }{
-		"a key in a flag": {plain("a", bind+"--rfc2136-tsig-secret HIDDEN --rfc2136-min-ttl=1m"),
-			"defaultTTL:1m,minTTL:1m,servers:[[2001:db8::53]:53]|create secret generic dns-a-rfc2136-tsig-secret"},
-		"flags in a Secret": {deployment("a", bind, "envFrom: [{secretRef: {name: s}}]", "", "") +
-			object("Secret", "name: s", "stringData: {EXTERNAL_DNS_RFC2136_TSIG_SECRET: HIDDEN, EXTERNAL_DNS_INGRESS_CLASS: inside}"),
-			"secretFile:/etc/credentials/s/EXTERNAL_DNS_RFC2136_TSIG_SECRET|ingressClasses:[inside]"},
-		"a value that contains the program's name":    {plain("a", memory+"--txt-owner-id external-dns-a"), "txtOwnerId:external-dns-a"},
-		"a string that YAML could parse as a boolean": {plain("a", memory+"--ingress-class=on"), "ingressClasses:[on]"},
-		"the same owner with another prefix":          {plain("a", memory) + plain("b", memory+"--txt-prefix=b-"), "--from-owner=default --skip"},
-		"a flag of both instances": {plain("a", memory+"--fqdn-template={{.Name}}") + plain("b", memory+"--fqdn-template={{.Name}}"),
-			"extraArgs:[--fqdn-template={{.Name}}]|'--fqdn-template={{.Name}}'"},
-		"a filter of one instance for Contour": {plain("a", memory) + plain("b", memory+"--source=contour-httpproxy --label-filter=a"),
-			"kubernetes:{kinds:[ingress,httpproxy]}"},
-		"a flag for a source of one instance": {plain("a", memory) + plain("b", memory+"--source=service --publish-internal-services"),
-			"extraArgs:[--publish-internal-services]"},
-		"a token in a URL": {deployment("a", "--provider=pdns", "env: [{name: HTTPS_PROXY, value: 'http://HIDDEN@proxy'}]", "", ""),
-			"https-proxy"},
-		"a temporary directory": {deployment("a", "--provider=pdns", "volumeMounts: [{name: t, mountPath: /tmp}]", "", ""),
-			"provider:pdns"},
-		"no ownership records": {plain("a", memory+"--registry=noop") + plain("b", memory+"--registry=noop --txt-owner-id=b"),
-			"4. End the dry"},
-		"a better prefix": {plain("a", memory) + plain("b", memory+"--txt-prefix=%{record_type}."),
-			"make it the first --like"},
-		"etcd": {deployment("a", "--provider=coredns", "env: [{name: ETCD_USERNAME, value: u}, {name: ETCD_PASSWORD, value: HIDDEN}]", "", ""),
-			"passwordFile:/etc/credentials/dns-a-etcd-password/value,username:u"},
-		"Gandi": {deployment("a", "--provider=gandi", "env: [{name: GANDI_PAT, valueFrom: {secretKeyRef: {name: s, key: k}}}]", "", ""),
-			"personalAccessTokenFile:/etc/credentials/s/k"},
-		"two roles in AWS": {deployment("a", "--provider=aws --aws-zone-type=public", "", "", "serviceAccountName: a") + role("a") +
-			deployment("b", "--provider=aws --aws-zone-type=private", "", "", "serviceAccountName: b") + role("b"),
-			"roleArn:arn:aws:iam::123456789012:role/a|webIdentity:{role:arn:aws:iam::123456789012:role/b|grant it to default/dns-webhook"},
-		"two key files at one path": {deployment("a", "--provider=google --google-zone-visibility=public", keyFile, "", azure) +
-			deployment("b", "--provider=google --google-zone-visibility=private", keyFile, "", strings.Replace(azure, "azure", "b", 1)),
-			"credentialsFile:/etc/kubernetes/key.json|credentialsFile:/views/b/etc/kubernetes/key.json|mountPath:/views/b/etc/kubernetes"},
-		"one file in a variable of both instances": {awsAccount("public", "a") + awsAccount("private", "a"), "value:/etc/kubernetes/aws"},
-		"a file in a variable of the second instance": {deployment("a", memory, mount, "", azure) + awsAccount("private", "b"),
-			"value:/views/private/etc/kubernetes/aws"},
-		"one file at a path from a ConfigMap": {withPathFromConfigMap(awsAccount("public", "a") + awsAccount("private", "a")),
-			"configMapKeyRef:{key:path,name:c}"},
-		"a moved file at a path from a ConfigMap": {deployment("a", memory, mount, "", azure) +
-			withPathFromConfigMap(awsAccount("private", "b")) + configMapWithPath, "value:/views/private/etc/kubernetes/aws"},
-		"azure.json": {deployment("a", "--provider=azure-private-dns", mount, "", azure) + object("Secret", "name: azure",
-			strings.ReplaceAll(`stringData: {azure.json: '{"subscriptionId": ID, "tenantId": ID, "aadClientId": ID, "resourceGroup": "dns", `,
-				"ID", `"00000000-0000-0000-0000-000000000001"`)+`"aadClientSecret": "HIDDEN"}'}`),
-			"resourceGroups:[dns]|type:private|method:clientSecret"},
-		"two providers": {plain("a", "--provider=pdns --pdns-api-key=HIDDEN --pdns-server=http://u:HIDDEN@pdns") + deployment("b",
-			"--provider=webhook", "", "{name: webhook, image: unifi, args: [--pw, HIDDEN], env: [{name: SK, value: HIDDEN}]}", ""),
-			"name:EXTERNAL_DNS_PDNS_API_KEY|{name:SERVER_PORT,value:8890}|port:8890|--pw=$(pw0)"},
-		"both types of hosted zones": {plain("a", "--provider=aws --exclude-domains=Dev.example.org. --aws-zone-match-parent"),
-			"zoneType:public|zoneType:private|domainFilter:{exclude:[dev.example.org],include:[example.org],parentZones:true}"},
-		"a regular expression": {plain("a", "--provider=google --regex-domain-filter=org$"), "domainFilter:{regexInclude:org$}"},
-		"one zone twice": {plain("a", bind+"--rfc2136-insecure --ingress-class=a") + plain("b", bind+"--rfc2136-insecure --txt-owner-id=b"),
-			"shares view a|ingressClasses:[a],kinds:[ingress]}},{action:keep,match:{kinds:[ingress]}},{action:drop}|# kubectl"},
-		"azure.json in a ConfigMap": {deployment("a", "--provider=azure", mount, "", "volumes: [{name: file, configMap: {name: c}}]") +
-			object("ConfigMap", "name: c", `data: {azure.json: '{"subscriptionId": "s", "useManagedIdentityExtension": true}'}`),
-			"subscriptions:[s],tags:true"},
-		"the identity of the pod": {withPodAnnotation(plain("a", "--provider=aws")), "podAnnotations:{iam.amazonaws.com/role:writer}"},
-		"affinity, resources and interval": {deployment("a", "--provider=aws --interval=5m", "resources: {limits: {memory: 64Mi}}", "",
-			"affinity: {nodeAffinity: {}, podAntiAffinity: {}}"),
-			"affinity:{nodeAffinity:{}}|left out: podAntiAffinity|limits:{memory:64Mi},requests:{memory:64Mi}|cache:5m|--interval=5m"},
-		"DynamoDB": {deployment("a", "--provider=aws --registry=dynamodb", awsKey, "", ""), "env:[{name:AWS_SECRET_ACCESS_KEY|interval:1m"},
-		"one name of a Secret in two namespaces": {plain("a", memory) + strings.Replace(awsAccount("private", "s"), "private}",
-			"private, namespace: b}", 1), "Copy Secret b/s to default/b-s|secretName:b-s"},
+	azureJSON := `{"subscriptionId": ID, "tenantId": ID, "aadClientId": ID, "resourceGroup": "dns", `
+	azureJSON = strings.ReplaceAll(azureJSON, "ID", `"00000000-0000-0000-0000-000000000001"`)
+	azureJSON += `"aadClientSecret": "HIDDEN"}`
 
-		"a key of one instance": {deployment("a", "--provider=aws --aws-zone-type=public", awsKey, "", "") + privateAWS,
-			"NOT CONVERTED|AWS_SECRET_ACCESS_KEY differs from deployment/external-dns-b, and is left out"},
-		"a default file of one instance": {deployment("a", "--provider=aws --aws-zone-type=public",
-			"volumeMounts: [{name: file, mountPath: /.aws}]", "", azure) + privateAWS, "NOT CONVERTED|/.aws is left out"},
-		"selectors that can overlap": {plain("a", "--provider=aws --zone-id-filter=Z1") + privateAWS, "NOT CONVERTED|values for zoneIDs"},
-		"a role of one instance": {deployment("a", "--provider=aws --aws-zone-type=public", "", "", "serviceAccountName: a") + role("a") +
-			privateAWS, "NOT CONVERTED|would use the identity of deployment/external-dns-a"},
-		"a pod identity of one instance": {withPodAnnotation(plain("a", "--provider=aws --aws-zone-type=public")) + privateAWS,
-			"NOT CONVERTED|iam.amazonaws.com/role is left out"},
-		"a flag of one instance": {plain("a", memory) + plain("b", memory+"--ignore-ingress-tls-spec"), "NOT CONVERTED|tls-spec differs"},
-		"an unknown flag":        {plain("a", memory+"--future=HIDDEN"), "NOT CONVERTED|--future is unknown"},
-		"two policies":           {plain("a", memory) + plain("b", memory+"--policy=upsert-only"), "NOT CONVERTED|policy:upsert-only"},
-		"two prefixes": {plain("a", memory) + plain("b", memory+"--annotation-prefix=b.example/"),
-			"NOT CONVERTED: --annotation-prefix"},
-		"a missing setting":   {plain("a", "--provider=aws --aws-profile=a --aws-profile=b"), "NOT CONVERTED|no setting for --aws-profile"},
-		"annotations of Gloo": {plain("a", "--provider=aws --source=gloo-proxy"), "NOT CONVERTED|as webhook-aws-weight"},
-		"a missing file":      {plain("a", "--provider=azure"), "NOT CONVERTED|azure.json cannot be read"},
-		"an unreadable value": {plain("a", memory+"--txt-owner-id=$(ID)"), "NOT CONVERTED|Replace $(ID)"},
-		"an old algorithm": {plain("a", bind+"--rfc2136-tsig-secret=HIDDEN --rfc2136-tsig-secret-alg=hmac-md5"),
-			"NOT CONVERTED|hmac-sha256"},
-		"one zone with two keys": {plain("a", bind+"--rfc2136-insecure") + plain("b", bind+"--rfc2136-tsig-secret=HIDDEN"),
-			"NOT CONVERTED|same zones as deployment/external-dns-a|different values for tsig"},
-		"two files in one variable": {awsAccount("public", "a") + awsAccount("private", "b"),
-			"NOT CONVERTED|AWS_SHARED_CREDENTIALS_FILE differs"},
-		"two files at a path from a ConfigMap": {withPathFromConfigMap(awsAccount("public", "a")+awsAccount("private", "b")) + configMapWithPath,
-			"NOT CONVERTED|AWS_SHARED_CREDENTIALS_FILE differs"},
-		"two files inside a shared mount": {withSharedParentMount(awsAccount("public", "a") + awsAccount("private", "b")),
-			"NOT CONVERTED|AWS_SHARED_CREDENTIALS_FILE differs"},
-		"two files at an unreadable path": {withPathFromConfigMap(awsAccount("public", "a") + awsAccount("private", "b")),
-			"NOT CONVERTED|The path in AWS_SHARED_CREDENTIALS_FILE cannot be read"},
-		"Pi-hole": {plain("a", "--provider=cloudflare") + plain("b", "--provider=pihole --registry=noop --pihole-password=HIDDEN"),
-			"NOT CONVERTED|only one of external-dns's providers"},
+	for name, c := range map[string]struct{ manifests, want string }{
+		"a key in a flag": {
+			manifests: plain("a", bind+"--rfc2136-tsig-secret HIDDEN --rfc2136-min-ttl=1m"),
+			want:      "defaultTTL:1m,minTTL:1m,servers:[[2001:db8::53]:53]|create secret generic dns-a-rfc2136-tsig-secret",
+		},
+		"flags in a Secret": {
+			manifests: deployment("a", bind, "envFrom: [{secretRef: {name: s}}]", "", "") +
+				object("Secret", "name: s", "stringData: {EXTERNAL_DNS_RFC2136_TSIG_SECRET: HIDDEN, EXTERNAL_DNS_INGRESS_CLASS: inside}"),
+			want: "secretFile:/etc/credentials/s/EXTERNAL_DNS_RFC2136_TSIG_SECRET|ingressClasses:[inside]",
+		},
+		"a value that contains the program's name": {
+			manifests: plain("a", memory+"--txt-owner-id external-dns-a"),
+			want:      "txtOwnerId:external-dns-a",
+		},
+		"a string that YAML could parse as a boolean": {
+			manifests: plain("a", memory+"--ingress-class=on"),
+			want:      "ingressClasses:[on]",
+		},
+		"the same owner with another prefix": {
+			manifests: plain("a", memory) + plain("b", memory+"--txt-prefix=b-"),
+			want:      "--from-owner=default --skip",
+		},
+		"a flag of both instances": {
+			manifests: plain("a", memory+"--fqdn-template={{.Name}}") + plain("b", memory+"--fqdn-template={{.Name}}"),
+			want:      "extraArgs:[--fqdn-template={{.Name}}]|'--fqdn-template={{.Name}}'",
+		},
+		"a filter of one instance for Contour": {
+			manifests: plain("a", memory) + plain("b", memory+"--source=contour-httpproxy --label-filter=a"),
+			want:      "kubernetes:{kinds:[ingress,httpproxy]}",
+		},
+		"a flag for a source of one instance": {
+			manifests: plain("a", memory) + plain("b", memory+"--source=service --publish-internal-services"),
+			want:      "extraArgs:[--publish-internal-services]",
+		},
+		"a token in a URL": {
+			manifests: deployment("a", "--provider=pdns", "env: [{name: HTTPS_PROXY, value: 'http://HIDDEN@proxy'}]", "", ""),
+			want:      "https-proxy",
+		},
+		"a temporary directory": {
+			manifests: deployment("a", "--provider=pdns", "volumeMounts: [{name: t, mountPath: /tmp}]", "", ""),
+			want:      "provider:pdns",
+		},
+		"no ownership records": {
+			manifests: plain("a", memory+"--registry=noop") + plain("b", memory+"--registry=noop --txt-owner-id=b"),
+			want:      "4. End the dry",
+		},
+		"a better prefix": {
+			manifests: plain("a", memory) + plain("b", memory+"--txt-prefix=%{record_type}."),
+			want:      "make it the first --like",
+		},
+		"etcd": {
+			manifests: deployment("a", "--provider=coredns",
+				"env: [{name: ETCD_USERNAME, value: u}, {name: ETCD_PASSWORD, value: HIDDEN}]", "", ""),
+			want: "passwordFile:/etc/credentials/dns-a-etcd-password/value,username:u",
+		},
+		"Gandi": {
+			manifests: deployment("a", "--provider=gandi", "env: [{name: GANDI_PAT, valueFrom: {secretKeyRef: {name: s, key: k}}}]", "", ""),
+			want:      "personalAccessTokenFile:/etc/credentials/s/k",
+		},
+		"two roles in AWS": {
+			manifests: deployment("a", "--provider=aws --aws-zone-type=public", "", "", "serviceAccountName: a") + role("a") +
+				deployment("b", "--provider=aws --aws-zone-type=private", "", "", "serviceAccountName: b") + role("b"),
+			want: "roleArn:arn:aws:iam::123456789012:role/a|webIdentity:{role:arn:aws:iam::123456789012:role/b|grant it to default/dns-webhook",
+		},
+		"two key files at one path": {
+			manifests: deployment("a", "--provider=google --google-zone-visibility=public", keyFile, "", azure) +
+				deployment("b", "--provider=google --google-zone-visibility=private", keyFile, "", strings.Replace(azure, "azure", "b", 1)),
+			want: "credentialsFile:/etc/kubernetes/key.json|credentialsFile:/views/b/etc/kubernetes/key.json|mountPath:/views/b/etc/kubernetes",
+		},
+		"one file in a variable of both instances": {
+			manifests: awsAccount("public", "a") + awsAccount("private", "a"),
+			want:      "value:/etc/kubernetes/aws",
+		},
+		"a file in a variable of the second instance": {
+			manifests: deployment("a", memory, mount, "", azure) + awsAccount("private", "b"),
+			want:      "value:/views/private/etc/kubernetes/aws",
+		},
+		"one file at a path from a ConfigMap": {
+			manifests: withPathFromConfigMap(awsAccount("public", "a") + awsAccount("private", "a")),
+			want:      "configMapKeyRef:{key:path,name:c}",
+		},
+		"a moved file at a path from a ConfigMap": {
+			manifests: deployment("a", memory, mount, "", azure) +
+				withPathFromConfigMap(awsAccount("private", "b")) + configMapWithPath,
+			want: "value:/views/private/etc/kubernetes/aws",
+		},
+		"azure.json": {
+			manifests: deployment("a", "--provider=azure-private-dns", mount, "", azure) +
+				object("Secret", "name: azure", "stringData: {azure.json: '"+azureJSON+"'}"),
+			want: "resourceGroups:[dns]|type:private|method:clientSecret",
+		},
+		"two providers": {
+			manifests: plain("a", "--provider=pdns --pdns-api-key=HIDDEN --pdns-server=http://u:HIDDEN@pdns") +
+				deployment("b", "--provider=webhook", "", "{name: webhook, image: unifi, args: [--pw, HIDDEN], env: [{name: SK, value: HIDDEN}]}", ""),
+			want: "name:EXTERNAL_DNS_PDNS_API_KEY|{name:SERVER_PORT,value:8890}|port:8890|--pw=$(pw0)",
+		},
+		"both types of hosted zones": {
+			manifests: plain("a", "--provider=aws --exclude-domains=Dev.example.org. --aws-zone-match-parent"),
+			want:      "zoneType:public|zoneType:private|domainFilter:{exclude:[dev.example.org],include:[example.org],parentZones:true}",
+		},
+		"a regular expression": {
+			manifests: plain("a", "--provider=google --regex-domain-filter=org$"),
+			want:      "domainFilter:{regexInclude:org$}",
+		},
+		"one zone twice": {
+			manifests: plain("a", bind+"--rfc2136-insecure --ingress-class=a") + plain("b", bind+"--rfc2136-insecure --txt-owner-id=b"),
+			want:      "shares view a|ingressClasses:[a],kinds:[ingress]}},{action:keep,match:{kinds:[ingress]}},{action:drop}|# kubectl",
+		},
+		"azure.json in a ConfigMap": {
+			manifests: deployment("a", "--provider=azure", mount, "", "volumes: [{name: file, configMap: {name: c}}]") +
+				object("ConfigMap", "name: c", `data: {azure.json: '{"subscriptionId": "s", "useManagedIdentityExtension": true}'}`),
+			want: "subscriptions:[s],tags:true",
+		},
+		"the identity of the pod": {
+			manifests: withPodAnnotation(plain("a", "--provider=aws")),
+			want:      "podAnnotations:{iam.amazonaws.com/role:writer}",
+		},
+		"affinity, resources and interval": {
+			manifests: deployment("a", "--provider=aws --interval=5m", "resources: {limits: {memory: 64Mi}}", "",
+				"affinity: {nodeAffinity: {}, podAntiAffinity: {}}"),
+			want: "affinity:{nodeAffinity:{}}|left out: podAntiAffinity|limits:{memory:64Mi},requests:{memory:64Mi}|cache:5m|--interval=5m",
+		},
+		"DynamoDB": {
+			manifests: deployment("a", "--provider=aws --registry=dynamodb", awsKey, "", ""),
+			want:      "env:[{name:AWS_SECRET_ACCESS_KEY|interval:1m",
+		},
+		"one name of a Secret in two namespaces": {
+			manifests: plain("a", memory) + strings.Replace(awsAccount("private", "s"), "private}", "private, namespace: b}", 1),
+			want:      "Copy Secret b/s to default/b-s|secretName:b-s",
+		},
+
+		"a key of one instance": {
+			manifests: deployment("a", "--provider=aws --aws-zone-type=public", awsKey, "", "") + privateAWS,
+			want:      "NOT CONVERTED|AWS_SECRET_ACCESS_KEY differs from deployment/external-dns-b, and is left out",
+		},
+		"a default file of one instance": {
+			manifests: deployment("a", "--provider=aws --aws-zone-type=public",
+				"volumeMounts: [{name: file, mountPath: /.aws}]", "", azure) + privateAWS,
+			want: "NOT CONVERTED|/.aws is left out",
+		},
+		"selectors that can overlap": {
+			manifests: plain("a", "--provider=aws --zone-id-filter=Z1") + privateAWS,
+			want:      "NOT CONVERTED|values for zoneIDs",
+		},
+		"a role of one instance": {
+			manifests: deployment("a", "--provider=aws --aws-zone-type=public", "", "", "serviceAccountName: a") + role("a") +
+				privateAWS,
+			want: "NOT CONVERTED|would use the identity of deployment/external-dns-a",
+		},
+		"a pod identity of one instance": {
+			manifests: withPodAnnotation(plain("a", "--provider=aws --aws-zone-type=public")) + privateAWS,
+			want:      "NOT CONVERTED|iam.amazonaws.com/role is left out",
+		},
+		"a flag of one instance": {
+			manifests: plain("a", memory) + plain("b", memory+"--ignore-ingress-tls-spec"),
+			want:      "NOT CONVERTED|tls-spec differs",
+		},
+		"an unknown flag": {
+			manifests: plain("a", memory+"--future=HIDDEN"),
+			want:      "NOT CONVERTED|--future is unknown",
+		},
+		"two policies": {
+			manifests: plain("a", memory) + plain("b", memory+"--policy=upsert-only"),
+			want:      "NOT CONVERTED|policy:upsert-only",
+		},
+		"two prefixes": {
+			manifests: plain("a", memory) + plain("b", memory+"--annotation-prefix=b.example/"),
+			want:      "NOT CONVERTED: --annotation-prefix",
+		},
+		"a missing setting": {
+			manifests: plain("a", "--provider=aws --aws-profile=a --aws-profile=b"),
+			want:      "NOT CONVERTED|no setting for --aws-profile",
+		},
+		"annotations of Gloo": {
+			manifests: plain("a", "--provider=aws --source=gloo-proxy"),
+			want:      "NOT CONVERTED|as webhook-aws-weight",
+		},
+		"a missing file": {
+			manifests: plain("a", "--provider=azure"),
+			want:      "NOT CONVERTED|azure.json cannot be read",
+		},
+		"an unreadable value": {
+			manifests: plain("a", memory+"--txt-owner-id=$(ID)"),
+			want:      "NOT CONVERTED|Replace $(ID)",
+		},
+		"an old algorithm": {
+			manifests: plain("a", bind+"--rfc2136-tsig-secret=HIDDEN --rfc2136-tsig-secret-alg=hmac-md5"),
+			want:      "NOT CONVERTED|hmac-sha256",
+		},
+		"one zone with two keys": {
+			manifests: plain("a", bind+"--rfc2136-insecure") + plain("b", bind+"--rfc2136-tsig-secret=HIDDEN"),
+			want:      "NOT CONVERTED|same zones as deployment/external-dns-a|different values for tsig",
+		},
+		"two files in one variable": {
+			manifests: awsAccount("public", "a") + awsAccount("private", "b"),
+			want:      "NOT CONVERTED|AWS_SHARED_CREDENTIALS_FILE differs",
+		},
+		"two files at a path from a ConfigMap": {
+			manifests: withPathFromConfigMap(awsAccount("public", "a")+awsAccount("private", "b")) + configMapWithPath,
+			want:      "NOT CONVERTED|AWS_SHARED_CREDENTIALS_FILE differs",
+		},
+		"two files inside a shared mount": {
+			manifests: withSharedParentMount(awsAccount("public", "a") + awsAccount("private", "b")),
+			want:      "NOT CONVERTED|AWS_SHARED_CREDENTIALS_FILE differs",
+		},
+		"two files at an unreadable path": {
+			manifests: withPathFromConfigMap(awsAccount("public", "a") + awsAccount("private", "b")),
+			want:      "NOT CONVERTED|The path in AWS_SHARED_CREDENTIALS_FILE cannot be read",
+		},
+		"Pi-hole": {
+			manifests: plain("a", "--provider=cloudflare") + plain("b", "--provider=pihole --registry=noop --pihole-password=HIDDEN"),
+			want:      "NOT CONVERTED|only one of external-dns's providers",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got, err := converted(t, c.manifests)
-			missing := slices.DeleteFunc(strings.Split(c.want, "|"), func(want string) bool { return strings.Contains(got, want) })
-			if len(missing) > 0 || strings.Contains(got, "HIDDEN") || errors.Is(err, Incomplete) != strings.HasPrefix(c.want, "NOT") {
+			isPrinted := func(want string) bool { return strings.Contains(got, want) }
+			missing := slices.DeleteFunc(strings.Split(c.want, "|"), isPrinted)
+			wantIncomplete := strings.HasPrefix(c.want, "NOT")
+			if len(missing) > 0 || strings.Contains(got, "HIDDEN") || errors.Is(err, Incomplete) != wantIncomplete {
 				t.Errorf("error %v, missing %q:\n%s", err, missing, got)
 			}
 		})
@@ -194,16 +322,19 @@ func TestAnInvalidDeploymentIsNotSkipped(t *testing.T) {
 // The domain filter of external-dns is the judge.
 func TestTheUnionOfScopesHasTheNamesOfBoth(t *testing.T) {
 	names := []string{"org", "a.org", "b.org", "x.a.org", "y.x.a.org", "z.a.org", "net"}
-	domains := rapid.Map(rapid.SliceOfN(rapid.SampledFrom(append(names, ".a.org", ".x.a.org")), 0, 2), canonicalDomains)
+	domain := rapid.SampledFrom(append(names, ".a.org", ".x.a.org"))
+	domains := rapid.Map(rapid.SliceOfN(domain, 0, 2), canonicalDomains)
 	scopes := rapid.Custom(func(t *rapid.T) scope {
 		return scope{filter: zonesource.DomainFilter{Include: domains.Draw(t, "include"), Exclude: domains.Draw(t, "exclude")}}
 	})
+
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := scopes.Draw(t, "a"), scopes.Draw(t, "b")
 		both, ok := a.union(b)
 		for _, name := range names {
 			inA, inB := a.filter.Names().Match(name), b.filter.Names().Match(name)
-			if ok && both.filter.Names().Match(name) != (inA || inB) {
+			inEither := inA || inB
+			if ok && both.filter.Names().Match(name) != inEither {
 				t.Errorf("the union %v is wrong for %s", both, name)
 			}
 			if inA && inB && !a.mayShareZone(b) {
@@ -219,9 +350,14 @@ func TestWithoutSubtractsAddressRanges(t *testing.T) {
 		return netip.PrefixFrom(address.Draw(t, "address"), rapid.IntRange(19, 32).Draw(t, "bits")).Masked()
 	})
 	rapid.Check(t, func(t *rapid.T) {
-		p, others, a := prefix.Draw(t, "range"), rapid.SliceOfN(prefix, 0, 3).Draw(t, "others"), address.Draw(t, "address")
+		p := prefix.Draw(t, "range")
+		others := rapid.SliceOfN(prefix, 0, 3).Draw(t, "others")
+		a := address.Draw(t, "address")
 		contains := func(p netip.Prefix) bool { return p.Contains(a) }
-		if rest := without(p, others); slices.ContainsFunc(rest, contains) != (p.Contains(a) && !slices.ContainsFunc(others, contains)) {
+
+		rest := without(p, others)
+		wantInRest := p.Contains(a) && !slices.ContainsFunc(others, contains)
+		if slices.ContainsFunc(rest, contains) != wantInRest {
 			t.Errorf("the rest is %v", rest)
 		}
 	})

@@ -10,7 +10,9 @@ func TestNoCredentialIsPrinted(t *testing.T) {
 		"-v -pw HIDDEN", "serve --pw=HIDDEN", "-pHIDDEN", "--pdns-api-key HIDDEN", "--pw one HIDDEN", "--url=https://a/?x-y=HIDDEN",
 		"--url=https://a/hooks/HIDDEN123456", "TOKEN=HIDDEN /provider",
 	} {
-		for _, args := range []string{`"` + words + `"`, `"` + strings.ReplaceAll(words, " ", `", "`) + `"`} {
+		asOneArgument := `"` + words + `"`
+		asSeparateArguments := `"` + strings.ReplaceAll(words, " ", `", "`) + `"`
+		for _, args := range []string{asOneArgument, asSeparateArguments} {
 			manifest := deployment("a", "--provider=webhook ARGS", "", `{name: webhook, image: unifi, args: ["ARGS"]}`, "")
 			got, err := converted(t, strings.ReplaceAll(manifest, `"ARGS"`, args))
 			if strings.Contains(got, "HIDDEN") || !strings.Contains(got, "image:unifi") {
