@@ -13,11 +13,11 @@ import (
 //   - changes of A, AAAA and NS records, if one of them is deleted, because another one may replace it;
 //   - the NS records of a delegation and its DS records.
 func Units(changes []backend.Change) []backend.Change {
-	changesCNAME, losesAddressOrNS := map[string]bool{}, map[string]bool{}
+	addsOrDeletesCNAME, losesAddressOrNS := map[string]bool{}, map[string]bool{}
 	for _, c := range changes {
 		switch k := c.Key(); {
 		case k.Type == "CNAME" && (c.Old == nil || c.New == nil):
-			changesCNAME[k.Name] = true
+			addsOrDeletesCNAME[k.Name] = true
 		case isAddressOrNS(k.Type) && c.New == nil:
 			losesAddressOrNS[k.Name] = true
 		}
@@ -27,7 +27,7 @@ func Units(changes []backend.Change) []backend.Change {
 	for i := range changes {
 		k := changes[i].Key()
 		switch {
-		case changesCNAME[k.Name]:
+		case addsOrDeletesCNAME[k.Name]:
 			k.Type = "CNAME"
 		case losesAddressOrNS[k.Name] && (isAddressOrNS(k.Type) || k.Type == "DS"):
 			k.Type = "A"

@@ -10,7 +10,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/zonesource"
 )
 
-// assumedZones returns the zones that a dry run assumes for views that find theirs, if it does not ask the services.
+// assumedZones returns the zones that a run on copies assumes for views that find theirs, if it does not ask the services.
 func (s *Server) assumedZones(f *config.File) map[string][]zonesource.Zone {
 	found := map[string][]zonesource.Zone{}
 	for i, v := range f.Views {

@@ -13,21 +13,21 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/server/zonecopy"
 )
 
-// Originals are the zones that a dry run copies. The zero value selects the zones of the backends.
+// Originals are the zones that are copied. The zero value selects the zones of the backends.
 type Originals struct {
 	Delays    bool    // keep names as long as the configuration says; otherwise the final result is reached at once
 	Empty     bool    // assume empty zones, and do not read those of the backends
 	OfCluster bool    // the objects are those of a real cluster, whose identity can be compared with heartbeats
-	Earlier   *Server // another dry run of the same views, whose result is copied
+	Earlier   *Server // another run on copies of the same views, whose result is copied
 }
 
-// zoneCopies has the copies of zones that a dry run changes.
+// zoneCopies has the copies that are changed instead of the zones.
 type zoneCopies struct {
 	Originals
 	byBackend map[backend.Backend]*zonecopy.Backend // keyed by the original backend, which another configuration can reuse
 }
 
-// of returns the backend that a view writes to: a copy of b, or b itself without a dry run.
+// of returns the backend that a view writes to: a copy of b, or b itself without copies.
 func (c *zoneCopies) of(view int, b backend.Backend) backend.Backend {
 	switch {
 	case c == nil:
@@ -67,7 +67,7 @@ func (s *Server) ZoneCopy(view int) *zonecopy.Backend {
 // Backend returns the backend of a view. view is its index in the configuration.
 func (s *Server) Backend(view int) backend.Backend { return s.backends[view].Backend }
 
-// WriteZones ends the dry run: from now on, the zones themselves are changed.
+// WriteZones ends the run on copies: from now on, the zones themselves are changed.
 func (s *Server) WriteZones(ctx context.Context) error {
 	s.copies = nil
 	return s.Use(ctx, s.Configuration(), true)

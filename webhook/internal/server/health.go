@@ -12,7 +12,7 @@ import (
 )
 
 // updateHealthChecks starts and stops what the rules and targets of a configuration require: health checks of addresses, and watching which
-// Services have ready endpoints. A dry run has neither, and shows all names as they are published.
+// Services have ready endpoints. A run on copies has neither, and shows all names as they are published.
 func (s *Server) updateHealthChecks(f *config.File) error {
 	if s.copies != nil {
 		return nil

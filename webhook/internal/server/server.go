@@ -43,7 +43,7 @@ type Server struct {
 	metrics             *view.Metrics
 	cluster             *rest.Config   // nil: objects are not watched
 	watcher             *watch.Watcher // nil without a cluster
-	objectEvents        *objectEvents  // nil in a dry run, and without a cluster
+	objectEvents        *objectEvents  // nil in a run on copies, and without a cluster
 	clusterID           *clusterid.Reader
 	sites               *sites
 	targets             *probe.Targets
@@ -53,7 +53,7 @@ type Server struct {
 	objectTargetChanged chan struct{}                  // has an element after the object of a target has got new addresses
 	background          context.Context                // for work that continues after a call; it ends with the program
 	opener              backendkind.Opener
-	copies              *zoneCopies // the copies of the zones that a dry run changes; nil outside a dry run
+	copies              *zoneCopies // the copies of the zones; only set by NewOnCopies
 	views               atomic.Pointer[view.Switch]
 	file                atomic.Pointer[config.File] // the configuration in use; nil before the first
 	targetsOf           atomic.Pointer[config.File] // the configuration whose targets are followed and checked

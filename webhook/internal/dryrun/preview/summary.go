@@ -38,8 +38,8 @@ func (n *Name) isUnpublished() bool {
 
 // hasIgnoredSettings reports whether the objects of a published name have settings that are ignored, such as misspelt annotations.
 func (n *Name) hasIgnoredSettings() bool {
-	isPublished := n.Action.Changes() || n.Action == Keep
-	return isPublished && len(n.Ignored) > 0
+	isChangedOrKept := n.Action.Changes() || n.Action == Keep
+	return isChangedOrKept && len(n.Ignored) > 0
 }
 
 // changesWithDeniedObject reports whether the records of a name change, while one of its objects is not allowed to use the name.
