@@ -140,15 +140,18 @@ PARALLEL := -p $$(($$(nproc) + 1))
 UNITS := ./webhook/view ./zonecontroller/controller ./corednsconfig/controller ./webhook/backend/route53 ./ipcontroller ./webhook \
          ./webhook/backend/... ./webhook/internal/simulation ./webhook/internal/server ./...
 
+# The cache of test results does not notice another seed.
+UNCACHED := $(if $(filter-out 1,$(RAPID_SEED)),-count=1)
+
 .PHONY: unit race race-build
 unit: ## Run the unit, property and fuzz-corpus tests
 	$(call heading,unit tests)
-	@GOGC=400 go test -vet=off -p $$(($$(nproc) + 3)) $(UNITS)
+	@GOGC=400 go test -vet=off -p $$(($$(nproc) + 3)) $(UNCACHED) $(UNITS)
 
 RACED ?= $(UNITS)
 race: ## Run the unit tests with the race detector, and a fifth of the random cases (RACED=packages: only these)
 	$(call heading,unit tests with the race detector)
-	@CGO_ENABLED=1 GOGC=400 RAPID_CHECKS=20 go test -vet=off -race -timeout 30m $(PARALLEL) $(RACED)
+	@CGO_ENABLED=1 GOGC=400 RAPID_CHECKS=20 go test -vet=off -race -timeout 30m $(PARALLEL) $(UNCACHED) $(RACED)
 
 race-build:
 	@CGO_ENABLED=1 GOGC=400 go list -race -export -test $(RACED) >/dev/null
@@ -295,7 +298,8 @@ new-seeds: ## Run the property tests, simulate, edits and compare with new rando
 FUZZTIME ?= 30s
 .PHONY: fuzz
 fuzz: ## Run every fuzz target for FUZZTIME (30s each)
-	@git grep -o '^func Fuzz[A-Za-z0-9_]*' -- '*_test.go' | while IFS=': ' read -r file _ target; do \
+	@git grep --no-line-number --no-column --no-color -o '^func Fuzz[A-Za-z0-9_]*' -- '*_test.go' | \
+	while IFS=': ' read -r file _ target; do \
 	  dir=$$(dirname $$file); echo "==> $$dir $$target"; \
 	  go test -C $$dir -vet=off -run '^$$' -fuzz "^$$target$$" -fuzztime $(FUZZTIME) || { tail -v $$dir/testdata/fuzz/$$target/*; exit 1; }; \
 	done
