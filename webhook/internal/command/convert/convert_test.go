@@ -374,3 +374,30 @@ func TestAFilterThatRulesCannotApplyIsNotConverted(t *testing.T) {
 		}
 	}
 }
+
+func TestNestedMountsMoveTogether(t *testing.T) {
+	instance := func(name, flags, outer, inner string) string {
+		mounts := "{name: outer, mountPath: /certs}"
+		volumes := "{name: outer, secret: {secretName: " + outer + "}}"
+		if inner != "" {
+			mounts += ", {name: inner, mountPath: /certs/ca}"
+			volumes += ", {name: inner, secret: {secretName: " + inner + "}}"
+		}
+		return deployment(name, flags, "volumeMounts: ["+mounts+"]", "", "volumes: ["+volumes+"]")
+	}
+	first := instance("a", memory, "certs", "ca")
+	for name, c := range map[string]struct {
+		outer, inner string
+		moved        int
+	}{
+		"same volumes":       {outer: "certs", inner: "ca", moved: 0},
+		"other outer volume": {outer: "other", inner: "ca", moved: 2},
+		"other inner volume": {outer: "certs", inner: "other", moved: 2},
+		"no inner volume":    {outer: "certs", moved: 1},
+	} {
+		got, err := converted(t, first+instance("b", "--provider=aws --aws-zone-type=private", c.outer, c.inner))
+		if err != nil || strings.Count(got, "mountPath:/views/b/certs") != c.moved {
+			t.Errorf("%s: %v; want %d moved mounts in\n%s", name, err, c.moved, got)
+		}
+	}
+}

@@ -34,7 +34,8 @@ func (in *instance) convertEnvironment() {
 
 func (in *instance) convertMounts() {
 	for _, mount := range in.Container.VolumeMounts {
-		if reflect.DeepEqual(in.earlierMountAt(mount.MountPath), in.mountAt(mount.MountPath)) {
+		isMountedAlready := in.earlierMountAt(mount.MountPath) != nil && !in.isMoved(mount.MountPath)
+		if isMountedAlready {
 			continue
 		}
 		hasOtherFile := func(other *instance) bool {
@@ -94,7 +95,7 @@ func (in *instance) pathIn(e corev1.EnvVar) string {
 
 // hasMovedFiles reports whether a volume of the instance has another path in the webhook's container.
 func (in *instance) hasMovedFiles() bool {
-	isMoved := func(mount corev1.VolumeMount) bool { return in.file(mount.MountPath) != mount.MountPath }
+	isMoved := func(mount corev1.VolumeMount) bool { return in.isMoved(mount.MountPath) }
 	return slices.ContainsFunc(in.Container.VolumeMounts, isMoved)
 }
 
@@ -115,10 +116,38 @@ func (in *instance) otherReaderOf(e corev1.EnvVar, file string) *instance {
 
 // file returns the path of an instance's file in the webhook's container. The path changes if an earlier instance has another file there.
 func (in *instance) file(name string) string {
-	if earlier := in.earlierMountAt(name); earlier != nil && !reflect.DeepEqual(earlier, in.mountAt(name)) {
+	if in.isMoved(name) {
 		return path.Join("/views", in.name, name)
 	}
 	return name
+}
+
+// isMoved reports whether a file needs another path. A mount moves as a whole, with the mounts inside it.
+func (in *instance) isMoved(name string) bool {
+	for _, mount := range in.Container.VolumeMounts {
+		if _, hasFile := release.PathInVolume(mount, name); hasFile && in.collidesWithin(mount) {
+			return true
+		}
+	}
+	return in.collidesAt(name)
+}
+
+// collidesWithin reports whether an earlier instance has another file anywhere in a mount.
+func (in *instance) collidesWithin(outer corev1.VolumeMount) bool {
+	for _, other := range in.instances {
+		for _, mount := range other.Container.VolumeMounts {
+			if _, isInside := release.PathInVolume(outer, mount.MountPath); isInside && in.collidesAt(mount.MountPath) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// collidesAt reports whether an earlier instance has another file at a path.
+func (in *instance) collidesAt(name string) bool {
+	earlier := in.earlierMountAt(name)
+	return earlier != nil && !reflect.DeepEqual(earlier, in.mountAt(name))
 }
 
 // mountedFile identifies a file independently of the path at which a container mounts it.
