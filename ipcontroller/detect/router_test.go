@@ -94,7 +94,7 @@ func TestUPnPErrorsAreClassified(t *testing.T) {
 			`</NewExternalIPAddress></u:GetExternalIPAddressResponse>`)
 	}
 	otherHost := `<root><device><serviceList><service><serviceType>urn:schemas-upnp-org:service:WANIPConnection:1</serviceType>` +
-		`<controlURL>http://192.0.2.1/ctl</controlURL></service></serviceList></device></root>`
+		`<controlURL>http://127.0.0.2:1/ctl</controlURL></service></serviceList></device></root>`
 	sameHost := `<root><device><serviceList><service><serviceType>urn:schemas-upnp-org:service:WANIPConnection:1</serviceType>` +
 		`<controlURL>/ctl</controlURL></service></serviceList></device></root>`
 

@@ -46,10 +46,9 @@ func (in *instance) readdress(t *testing.T) int {
 func TestNewAddressesOfObjects(t *testing.T) {
 	hidden := policy.Rule{Match: policy.Match{TargetCIDRs: []string{"203.0.113.128/25"}}, Action: policy.Drop}
 	for _, tt := range []struct {
-		name   string
-		before []object
-		after  func(in *instance) []object
-		want   string // the answer before the next synchronization
+		name  string
+		after func(in *instance) []object
+		want  string // the answer before the next synchronization
 	}{
 		{
 			name:  "a new public address",

@@ -291,8 +291,8 @@ func TestRecordsWithAllTypes(t *testing.T) {
 		}
 		got := ""
 		const nameSize, headerSize = 13, 10
-		for data := buf[nameSize+headerSize : n]; len(data) > 0; data = data[1+data[0]:] { // example.org., and the header
-			got += string(data[1 : 1+data[0]])
+		for data := buf[nameSize+headerSize : n]; len(data) > 0; data = data[1+int(data[0]):] { // example.org., and the header
+			got += string(data[1 : 1+int(data[0])])
 		}
 		if got != want {
 			r.Fatalf("%q becomes %q", want, got)
