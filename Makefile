@@ -90,7 +90,7 @@ test: server-packages build ## Run the unit tests, the conformance tests and the
 	@$(MAKE) demo ONCE=1
 	$(call elapsed,tests have passed)
 
-test-all: test test-more upgrade procedures ## Run test, check, e2e, race, oldest, the demos, upgrade and procedures (takes two hours)
+test-all: test test-more upgrade procedures ## Run test, check, e2e, race, oldest, most demos, upgrade and procedures (takes two hours)
 
 # Downloads, linkers and the end-to-end tests often leave processors idle. Linters and compilers use that time, because they have no
 # timeouts.

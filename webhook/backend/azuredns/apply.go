@@ -10,13 +10,13 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/azidentity"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/internal/batchwrite"
 	"github.com/spokedns/spokedns/webhook/backend/internal/hosted"
-	"github.com/spokedns/spokedns/webhook/backend/internal/write"
 )
 
 type (
-	record = write.Record[stored]
-	edit   = write.Edit[stored]
+	record = batchwrite.Record[stored]
+	edit   = batchwrite.Edit[stored]
 )
 
 // stored is what Azure stores of a record set in addition to the RRset.
@@ -27,9 +27,9 @@ type stored struct {
 }
 
 // Batches implements hosted.Service.
-func (s *service) Batches(_ context.Context, zone *hosted.Zone[zoneID, stored], _ []backend.Change) write.Batches[stored] {
+func (s *service) Batches(_ context.Context, zone *hosted.Zone[zoneID, stored], _ []backend.Change) batchwrite.Batches[stored] {
 	// A throttled zone does not delay the others, because each Apply has its own requests.
-	return write.Batches[stored]{Service: writer{zone, s}, Scope: write.RRset, Parallel: s.config.Concurrency, Page: pageSize}
+	return batchwrite.Batches[stored]{Service: writer{zone, s}, Scope: batchwrite.RRset, Parallel: s.config.Concurrency, Page: pageSize}
 }
 
 // writer writes to a zone during one Apply.
@@ -38,10 +38,10 @@ type writer struct {
 	service *service
 }
 
-// Encode implements write.Service. A record set gets its ETag when it is written.
+// Encode implements batchwrite.Service. A record set gets its ETag when it is written.
 func (w writer) Encode(*backend.RRset) stored { return stored{} }
 
-// At implements write.Service.
+// At implements batchwrite.Service.
 func (w writer) At(ctx context.Context, name string, types []string, known []record) ([]record, error) {
 	for _, r := range known {
 		if !slices.Contains(types, r.Type) {
@@ -61,7 +61,7 @@ func (w writer) At(ctx context.Context, name string, types []string, known []rec
 	return records, nil
 }
 
-// Send implements write.Service. It writes one record set if the existing one still has the known ETag, or still does not exist.
+// Send implements batchwrite.Service. It writes one record set if the existing one still has the known ETag, or still does not exist.
 func (w writer) Send(ctx context.Context, edits []edit) (err error) {
 	e := edits[0]
 	etag := ""
@@ -101,25 +101,25 @@ func (w writer) put(ctx context.Context, e edit, etag string) (err error) {
 // errUnguarded means that a write could overwrite changes of other programs.
 var errUnguarded = errors.New("the record set has no ETag that identifies its version, so it is not changed until it has one")
 
-// Refusal implements write.Service.
-func (w writer) Refusal(err error, _ []edit) write.Refusal {
+// Refusal implements batchwrite.Service.
+func (w writer) Refusal(err error, _ []edit) batchwrite.Refusal {
 	var throttled *throttledError
 	var identity *azidentity.AuthenticationFailedError
-	r := write.Refusal{Reason: write.Failed, Kind: kindOf(err), Err: err}
+	r := batchwrite.Refusal{Reason: batchwrite.Failed, Kind: kindOf(err), Err: err}
 	switch {
 	case errors.As(err, &throttled):
-		r.Reason = write.Late
+		r.Reason = batchwrite.Late
 	case hasStatus(err, http.StatusNotFound): // the zone, its resource group or its subscription does not exist
 		w.service.Forget()
-		r.Reason = write.Closed
+		r.Reason = batchwrite.Closed
 	case hasStatus(err, http.StatusUnauthorized), errors.As(err, &identity):
-		r.Reason = write.Closed
+		r.Reason = batchwrite.Closed
 	case r.Kind == backend.Conflict, errors.Is(err, errUnguarded):
-		r.Reason = write.Stale
+		r.Reason = batchwrite.Stale
 	case r.Kind == backend.Rejected:
-		r.Reason = write.Unfit
+		r.Reason = batchwrite.Unfit
 	case r.Kind == backend.Denied:
-		r.Reason = write.Forbidden
+		r.Reason = batchwrite.Forbidden
 	}
 	return r
 }

@@ -15,8 +15,8 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/apicall"
+	"github.com/spokedns/spokedns/webhook/backend/internal/batchwrite"
 	"github.com/spokedns/spokedns/webhook/backend/internal/hosted"
-	"github.com/spokedns/spokedns/webhook/backend/internal/write"
 	"github.com/spokedns/spokedns/webhook/clienttls"
 	"github.com/spokedns/spokedns/webhook/setting"
 )
@@ -96,13 +96,13 @@ func (s *service) Close() error {
 }
 
 // Read implements hosted.Service. Every write changes ETags, so only the RRsets are compared with the last listing.
-func (s *service) Read(ctx context.Context, zone string, last *write.Content[stored]) (zoneID, *write.Content[stored], error) {
+func (s *service) Read(ctx context.Context, zone string, last *batchwrite.Content[stored]) (zoneID, *batchwrite.Content[stored], error) {
 	began := time.Now()
 	z, records, err := s.read(ctx, zone)
 	if err != nil {
 		return z, nil, err
 	}
-	c := write.NewContent[stored](len(records))
+	c := batchwrite.NewContent[stored](len(records))
 	for _, r := range records {
 		c.Add(r)
 	}

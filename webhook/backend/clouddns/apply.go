@@ -7,8 +7,8 @@ import (
 	"google.golang.org/api/dns/v1"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/internal/batchwrite"
 	"github.com/spokedns/spokedns/webhook/backend/internal/hosted"
-	"github.com/spokedns/spokedns/webhook/backend/internal/write"
 )
 
 const (
@@ -18,7 +18,7 @@ const (
 	page = 1000
 )
 
-// The indexes of the quantities in a write.Cost.
+// The indexes of the quantities in a batchwrite.Cost.
 const (
 	costAdditions = iota
 	costDeletions
@@ -26,10 +26,10 @@ const (
 )
 
 // Batches implements hosted.Service.
-func (s *service) Batches(_ context.Context, zone *hosted.Zone[managedZone, *recordSet], _ []backend.Change) write.Batches[*recordSet] {
-	return write.Batches[*recordSet]{
+func (s *service) Batches(_ context.Context, zone *hosted.Zone[managedZone, *recordSet], _ []backend.Change) batchwrite.Batches[*recordSet] {
+	return batchwrite.Batches[*recordSet]{
 		Service: &writer{Zone: zone, service: s}, Parallel: parallel, Page: page,
-		Room: write.Cost{costAdditions: s.config.BatchSize, costDeletions: s.config.BatchSize, costData: maxData},
+		Room: batchwrite.Cost{costAdditions: s.config.BatchSize, costDeletions: s.config.BatchSize, costData: maxData},
 	}
 }
 
@@ -43,10 +43,10 @@ type writer struct {
 	tooMany int   // the smallest number of record sets that could not be added
 }
 
-// Encode implements write.Service.
+// Encode implements batchwrite.Service.
 func (w *writer) Encode(r *backend.RRset) *recordSet { return encode(r) }
 
-// At implements write.Service.
+// At implements batchwrite.Service.
 func (w *writer) At(ctx context.Context, name string, _ []string, _ []record) (records []record, err error) {
 	err = w.service.client.records(ctx, w.ID, name, func(page []*recordSet) {
 		for _, raw := range page {
@@ -56,8 +56,8 @@ func (w *writer) At(ctx context.Context, name string, _ []string, _ []record) (r
 	return records, w.Failure(ctx, err)
 }
 
-// Cost implements write.Service. Cloud DNS limits the additions, the deletions, and the data of both.
-func (w *writer) Cost(e edit) (c write.Cost) {
+// Cost implements batchwrite.Service. Cloud DNS limits the additions, the deletions, and the data of both.
+func (w *writer) Cost(e edit) (c batchwrite.Cost) {
 	if e.After != nil {
 		c[costAdditions] = 1
 		c[costData] += data(e.After.Raw.Rrdatas)
@@ -69,7 +69,7 @@ func (w *writer) Cost(e edit) (c write.Cost) {
 	return c
 }
 
-// Send implements write.Service. Requests that a full zone would reject are not sent.
+// Send implements batchwrite.Service. Requests that a full zone would reject are not sent.
 func (w *writer) Send(ctx context.Context, edits []edit) error {
 	added := growth(edits)
 	w.mu.Lock()
@@ -105,29 +105,29 @@ func growth(edits []edit) (n int) {
 	return n
 }
 
-// Refusal implements write.Service.
-func (w *writer) Refusal(err error, edits []edit) write.Refusal {
+// Refusal implements batchwrite.Service.
+func (w *writer) Refusal(err error, edits []edit) batchwrite.Refusal {
 	what := classify(err)
 	change := request(edits)
-	r := write.Refusal{Kind: what.kind(), Err: explain(err, change, backend.Key{}), Named: culpritsOf(err, change)}
+	r := batchwrite.Refusal{Kind: what.kind(), Err: explain(err, change, backend.Key{}), Named: culpritsOf(err, change)}
 	r.About = func(key backend.Key) error { return explain(err, change, key) }
 
 	switch what {
 	case stale:
-		r.Reason, r.Kind = write.Stale, backend.Temporary // the kind if the records turn out to be as expected
+		r.Reason, r.Kind = batchwrite.Stale, backend.Temporary // the kind if the records turn out to be as expected
 	case refused:
-		r.Reason = write.Unfit
+		r.Reason = batchwrite.Unfit
 	case full:
-		r.Reason, r.Named = write.Unfit, nil
+		r.Reason, r.Named = batchwrite.Unfit, nil
 		for _, e := range edits {
 			if e.Before == nil {
 				r.Named = append(r.Named, e.Key())
 			}
 		}
 	case faulty:
-		r.Reason = write.Failed
+		r.Reason = batchwrite.Failed
 	default:
-		r.Reason, r.Err = write.Closed, w.service.explain(err)
+		r.Reason, r.Err = batchwrite.Closed, w.service.explain(err)
 	}
 	return r
 }

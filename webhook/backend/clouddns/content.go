@@ -11,15 +11,15 @@ import (
 	"google.golang.org/api/dns/v1"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/backend/internal/write"
+	"github.com/spokedns/spokedns/webhook/backend/internal/batchwrite"
 )
 
 type (
 	recordSet = dns.ResourceRecordSet
 
-	content = write.Content[*recordSet]
-	record  = write.Record[*recordSet] // Raw is as Cloud DNS returned it, because a deletion must contain exactly that
-	edit    = write.Edit[*recordSet]
+	content = batchwrite.Content[*recordSet]
+	record  = batchwrite.Record[*recordSet] // Raw is as Cloud DNS returned it, because a deletion must contain exactly that
+	edit    = batchwrite.Edit[*recordSet]
 )
 
 // Read implements hosted.Service.
@@ -33,7 +33,7 @@ func (s *service) Read(ctx context.Context, zone string, last *content) (managed
 	if last != nil {
 		size = last.Count
 	}
-	c := write.NewContent[*recordSet](size)
+	c := batchwrite.NewContent[*recordSet](size)
 	complete := false
 	err = s.client.records(ctx, m, "", func(page []*recordSet) {
 		for _, raw := range page {

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/internal/batchwrite"
 	"github.com/spokedns/spokedns/webhook/backend/internal/hosted"
-	"github.com/spokedns/spokedns/webhook/backend/internal/write"
 )
 
 const (
@@ -23,13 +23,13 @@ const (
 )
 
 // Batches implements hosted.Service.
-func (a *account) Batches(ctx context.Context, zone *hosted.Zone[string, record], changes []backend.Change) write.Batches[record] {
+func (a *account) Batches(ctx context.Context, zone *hosted.Zone[string, record], changes []backend.Change) batchwrite.Batches[record] {
 	if a.zoneFirst(ctx, zone.ID, changes) {
 		zone.Listed = nil
 	}
-	return write.Batches[record]{
+	return batchwrite.Batches[record]{
 		Service: &writer{Zone: zone, account: a}, ZoneState: a.states.Of(zone.ID),
-		Scope: write.Name, Parallel: parallel, Page: perPage, Margin: margin, Careful: true,
+		Scope: batchwrite.Name, Parallel: parallel, Page: perPage, Margin: margin, Careful: true,
 	}
 }
 
@@ -39,8 +39,8 @@ type writer struct {
 	account *account
 
 	mu     sync.Mutex
-	seen   *write.Content[record] // the zone when it was read during this Apply, nil if it was not
-	denied error                  // why no write is permitted
+	seen   *batchwrite.Content[record] // the zone when it was read during this Apply, nil if it was not
+	denied error                       // why no write is permitted
 }
 
 // zoneFirst reports whether it takes fewer requests to read the whole domain than to read each name before it is written. Only as many
@@ -75,7 +75,7 @@ func (a *account) capacity(ctx context.Context) int {
 	return int(min(many, l.Tokens()+refill))
 }
 
-// Form implements write.Service. An RRset that cannot be stored cannot be deleted either, because it was never listed.
+// Form implements batchwrite.Service. An RRset that cannot be stored cannot be deleted either, because it was never listed.
 func (w *writer) Form(c backend.Change) (backend.Change, error) {
 	if c.New == nil {
 		return c, w.account.limits.Check(w.Name, *c.Old)
@@ -83,10 +83,10 @@ func (w *writer) Form(c backend.Change) (backend.Change, error) {
 	return w.Zone.Form(c)
 }
 
-// Encode implements write.Service.
+// Encode implements batchwrite.Service.
 func (w *writer) Encode(r *backend.RRset) record { return written(*r, w.ID) }
 
-// At implements write.Service.
+// At implements batchwrite.Service.
 func (w *writer) At(ctx context.Context, name string, _ []string, known []entry) ([]entry, error) {
 	entries, err := w.read(ctx, w.spellings(name, known))
 	for i, e := range entries {
@@ -112,8 +112,8 @@ func (w *writer) read(ctx context.Context, spellings []string) (entries []entry,
 	return markDuplicates(entries), nil
 }
 
-// All implements write.Service.
-func (w *writer) All(ctx context.Context) (*write.Content[record], error) {
+// All implements batchwrite.Service.
+func (w *writer) All(ctx context.Context) (*batchwrite.Content[record], error) {
 	c, err := w.Zone.All(ctx)
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -122,14 +122,14 @@ func (w *writer) All(ctx context.Context) (*write.Content[record], error) {
 }
 
 // contains reports whether the zone contained a record set when it was read during this Apply.
-func contains(seen *write.Content[record], e *entry) bool {
+func contains(seen *batchwrite.Content[record], e *entry) bool {
 	return seen != nil && slices.ContainsFunc(seen.Names[e.Name], func(o entry) bool { return o.Key == e.Key && o.Set.Same(e.Set) })
 }
 
 // errChanged means that the existing record is not the expected one.
 var errChanged = errors.New("the existing record is not the one that should be replaced")
 
-// Send implements write.Service for record sets of one name. LiveDNS creates a record set only if there is none. Before a record set is
+// Send implements batchwrite.Service for record sets of one name. LiveDNS creates a record set only if there is none. Before a record set is
 // replaced or deleted, it is read, unless the whole zone was read during this Apply.
 func (w *writer) Send(ctx context.Context, edits []edit) error {
 	w.mu.Lock()
@@ -170,7 +170,7 @@ func (w *writer) Send(ctx context.Context, edits []edit) error {
 }
 
 // needsRead reports whether the name of the edits must be read before they are written.
-func needsRead(edits []edit, seen *write.Content[record]) bool {
+func needsRead(edits []edit, seen *batchwrite.Content[record]) bool {
 	if len(edits) > 1 {
 		return true
 	}
@@ -238,23 +238,23 @@ func (w *writer) writeOne(ctx context.Context, e edit) error {
 	})
 }
 
-// Refusal implements write.Service.
-func (w *writer) Refusal(err error, _ []edit) write.Refusal {
+// Refusal implements batchwrite.Service.
+func (w *writer) Refusal(err error, _ []edit) batchwrite.Refusal {
 	w.account.forget(w.Name, err)
-	r := write.Refusal{Reason: write.Failed, Kind: kindOf(err), Err: err}
+	r := batchwrite.Refusal{Reason: batchwrite.Failed, Kind: kindOf(err), Err: err}
 	switch {
 	case errors.Is(err, errChanged), errors.Is(err, errExists), refused(err):
-		r.Reason = write.Stale
+		r.Reason = batchwrite.Stale
 		if status(err) == http.StatusConflict {
 			r.Kind = backend.Temporary // the record was deleted since, or is not listed yet
 		}
 	case r.Kind == backend.Denied:
-		r.Reason = write.Forbidden
+		r.Reason = batchwrite.Forbidden
 		w.mu.Lock()
 		w.denied = err // permissions are for a whole domain
 		w.mu.Unlock()
 	case r.Kind == backend.Rejected:
-		r.Reason = write.Unfit
+		r.Reason = batchwrite.Unfit
 	}
 	return r
 }

@@ -21,8 +21,8 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/apicall"
+	"github.com/spokedns/spokedns/webhook/backend/internal/batchwrite"
 	"github.com/spokedns/spokedns/webhook/backend/internal/hosted"
-	"github.com/spokedns/spokedns/webhook/backend/internal/write"
 	"github.com/spokedns/spokedns/webhook/backend/listing"
 	"github.com/spokedns/spokedns/webhook/setting"
 )
@@ -66,7 +66,7 @@ type account struct {
 	limits  backend.Limits
 	domains *listing.Cache[string] // by zone
 	traffic traffics
-	states  write.ZoneStates[record] // by domain, so that there is one Apply at a time in each
+	states  batchwrite.ZoneStates[record] // by domain, so that there is one Apply at a time in each
 }
 
 // Classify implements hosted.Service.

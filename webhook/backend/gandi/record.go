@@ -7,12 +7,12 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/backend/internal/write"
+	"github.com/spokedns/spokedns/webhook/backend/internal/batchwrite"
 )
 
 type (
-	entry = write.Record[record] // Raw is as LiveDNS returned it
-	edit  = write.Edit[record]
+	entry = batchwrite.Record[record] // Raw is as LiveDNS returned it
+	edit  = batchwrite.Edit[record]
 )
 
 // relative returns a name without the domain, or "@" for the apex.

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/backend/internal/write"
+	"github.com/spokedns/spokedns/webhook/backend/internal/batchwrite"
 )
 
 // Find implements hosted.Service. It returns the domain that contains a zone: the zone itself, or the nearest name above it that the
@@ -95,7 +95,7 @@ var errSamePage = errors.New("the service returns the same page again without th
 	"Check whether a proxy removes the query of the request and the header Total-Count of the response")
 
 // Read implements hosted.Service.
-func (a *account) Read(ctx context.Context, zone string, last *write.Content[record]) (string, *write.Content[record], error) {
+func (a *account) Read(ctx context.Context, zone string, last *batchwrite.Content[record]) (string, *batchwrite.Content[record], error) {
 	domain, err := a.Find(ctx, zone)
 	if err != nil {
 		return "", nil, err
@@ -182,8 +182,8 @@ func byNameAndType(a, b record) int {
 func sameNameAndType(a, b record) bool { return byNameAndType(a, b) == 0 }
 
 // content returns the content of a zone from the records of its domain.
-func (a *account) content(all []record, domain, zone string) *write.Content[record] {
-	c := write.NewContent[record](len(all))
+func (a *account) content(all []record, domain, zone string) *batchwrite.Content[record] {
+	c := batchwrite.NewContent[record](len(all))
 	var entries []entry
 	for _, r := range all {
 		if e, ok := read(r, domain); ok && backend.InZone(e.Name, zone) {

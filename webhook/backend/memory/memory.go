@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/backend/internal/write"
+	"github.com/spokedns/spokedns/webhook/backend/internal/batchwrite"
 )
 
 // Config contains the zones and their limits.
@@ -34,7 +34,7 @@ func Everything() backend.Limits {
 // Backend implements backend.Backend in memory. It rejects the same changes as a DNS server.
 type Backend struct {
 	limits     backend.Limits
-	zoneStates write.ZoneStates[raw]
+	zoneStates batchwrite.ZoneStates[raw]
 
 	mu    sync.Mutex
 	zones map[string]*zone
@@ -85,8 +85,8 @@ func (b *Backend) Apply(ctx context.Context, name string, changes []backend.Chan
 	if err != nil {
 		return err
 	}
-	return write.Batches[raw]{
-		Service: z, Op: op, Zone: name, ZoneState: b.zoneStates.Of(name), Room: write.Cost{b.limits.MaxBatch},
+	return batchwrite.Batches[raw]{
+		Service: z, Op: op, Zone: name, ZoneState: b.zoneStates.Of(name), Room: batchwrite.Cost{b.limits.MaxBatch},
 	}.Apply(ctx, nil, changes)
 }
 

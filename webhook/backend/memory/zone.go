@@ -5,18 +5,18 @@ import (
 	"slices"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/backend/internal/write"
+	"github.com/spokedns/spokedns/webhook/backend/internal/batchwrite"
 )
 
 // raw is empty: a record set has no data other than its values.
 type raw struct{}
 
 type (
-	record = write.Record[raw]
-	edit   = write.Edit[raw]
+	record = batchwrite.Record[raw]
+	edit   = batchwrite.Edit[raw]
 )
 
-// zone contains the records of one zone by name, and implements write.Service.
+// zone contains the records of one zone by name, and implements batchwrite.Service.
 type zone struct {
 	name   string
 	limits backend.Limits
@@ -49,31 +49,31 @@ func (z *zone) set(k backend.Key, r *backend.RRset) {
 	z.listed = nil
 }
 
-// Form implements write.Service.
+// Form implements batchwrite.Service.
 func (z *zone) Form(c backend.Change) (backend.Change, error) {
-	return write.Formed(z.limits, z.name, c)
+	return batchwrite.Formed(z.limits, z.name, c)
 }
 
-// Flattens implements write.Flattener.
+// Flattens implements batchwrite.Flattener.
 func (z *zone) Flattens(name string) bool { return name == z.name && z.limits.Flattens() }
 
-// Encode implements write.Service.
+// Encode implements batchwrite.Service.
 func (z *zone) Encode(*backend.RRset) raw { return raw{} }
 
-// At implements write.Service.
+// At implements batchwrite.Service.
 func (z *zone) At(_ context.Context, name string, _ []string, _ []record) ([]record, error) {
 	return z.names[name], nil
 }
 
-// All implements write.Service.
-func (z *zone) All(context.Context) (*write.Content[raw], error) {
-	return &write.Content[raw]{Names: z.names, Count: len(z.names)}, nil
+// All implements batchwrite.Service.
+func (z *zone) All(context.Context) (*batchwrite.Content[raw], error) {
+	return &batchwrite.Content[raw]{Names: z.names, Count: len(z.names)}, nil
 }
 
-// Cost implements write.Service.
-func (z *zone) Cost(edit) write.Cost { return write.Cost{1} }
+// Cost implements batchwrite.Service.
+func (z *zone) Cost(edit) batchwrite.Cost { return batchwrite.Cost{1} }
 
-// Send implements write.Service. It always succeeds, because the backend is locked and no other client can have changed the zone.
+// Send implements batchwrite.Service. It always succeeds, because the backend is locked and no other client can have changed the zone.
 func (z *zone) Send(_ context.Context, edits []edit) error {
 	for _, e := range edits {
 		if e.After == nil {
@@ -85,7 +85,7 @@ func (z *zone) Send(_ context.Context, edits []edit) error {
 	return nil
 }
 
-// Refusal implements write.Service.
-func (z *zone) Refusal(err error, _ []edit) write.Refusal {
-	return write.Refusal{Reason: write.Failed, Err: err}
+// Refusal implements batchwrite.Service.
+func (z *zone) Refusal(err error, _ []edit) batchwrite.Refusal {
+	return batchwrite.Refusal{Reason: batchwrite.Failed, Err: err}
 }

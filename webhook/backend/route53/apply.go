@@ -14,15 +14,15 @@ import (
 	"github.com/aws/smithy-go"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/internal/batchwrite"
 	"github.com/spokedns/spokedns/webhook/backend/internal/hosted"
-	"github.com/spokedns/spokedns/webhook/backend/internal/write"
 )
 
 // Batches implements hosted.Service. Route 53 accepts one request for a zone at a time (API reference, PriorRequestNotComplete).
 func (a *account) Batches(
 	_ context.Context, zone *hosted.Zone[hostedZone, *types.ResourceRecordSet], _ []backend.Change,
-) write.Batches[*types.ResourceRecordSet] {
-	return write.Batches[*types.ResourceRecordSet]{Service: writer{zone, a}, Room: room(), Parallel: 1, Page: pageSize}
+) batchwrite.Batches[*types.ResourceRecordSet] {
+	return batchwrite.Batches[*types.ResourceRecordSet]{Service: writer{zone, a}, Room: room(), Parallel: 1, Page: pageSize}
 }
 
 // writer writes to a hosted zone during one Apply.
@@ -31,7 +31,7 @@ type writer struct {
 	account *account
 }
 
-// Form implements write.Service.
+// Form implements batchwrite.Service.
 func (w writer) Form(c backend.Change) (backend.Change, error) {
 	if c.Old != nil {
 		if old, err := w.account.forms.attrs(w.Name, *c.Old); err == nil {
@@ -47,10 +47,10 @@ func (w writer) Form(c backend.Change) (backend.Change, error) {
 	return c, err
 }
 
-// Encode implements write.Service.
+// Encode implements batchwrite.Service.
 func (w writer) Encode(r *backend.RRset) *types.ResourceRecordSet { return toService(w.ID, r) }
 
-// At implements write.Service.
+// At implements batchwrite.Service.
 func (w writer) At(ctx context.Context, name string, _ []string, _ []record) (all []record, err error) {
 	err = w.account.page(ctx, w.ID, wireName(name), func(raw *types.ResourceRecordSet) bool {
 		r := w.account.read(w.ID, raw)
@@ -63,18 +63,20 @@ func (w writer) At(ctx context.Context, name string, _ []string, _ []record) (al
 	return all, w.Failure(ctx, err)
 }
 
-// The indexes of the quantities in a write.Cost.
+// The indexes of the quantities in a batchwrite.Cost.
 const (
 	costValues = iota
 	costCharacters
 )
 
 // room returns the largest size of a request: the number of values, and of characters in them.
-func room() write.Cost { return write.Cost{costValues: batchRecords, costCharacters: batchCharacters} }
+func room() batchwrite.Cost {
+	return batchwrite.Cost{costValues: batchRecords, costCharacters: batchCharacters}
+}
 
-// Cost implements write.Service (Developer Guide, Quotas, Maximums on ChangeResourceRecordSets requests). An alias has no values, but is
+// Cost implements batchwrite.Service (Developer Guide, Quotas, Maximums on ChangeResourceRecordSets requests). An alias has no values, but is
 // counted as one, because the limit for aliases is not documented.
-func (w writer) Cost(e edit) (c write.Cost) {
+func (w writer) Cost(e edit) (c batchwrite.Cost) {
 	for _, r := range []*record{e.Before, e.After} {
 		switch {
 		case r == nil:
@@ -92,7 +94,7 @@ func (w writer) Cost(e edit) (c write.Cost) {
 	return c
 }
 
-// Send implements write.Service. An RRset that is too large to be replaced in one request is deleted first, and restored if the new one
+// Send implements batchwrite.Service. An RRset that is too large to be replaced in one request is deleted first, and restored if the new one
 // cannot be created.
 func (w writer) Send(ctx context.Context, edits []edit) error {
 	before, after := edits[0].Before, edits[0].After
@@ -139,13 +141,13 @@ func (w writer) request(ctx context.Context, edits []edit) error {
 	return err
 }
 
-// Refusal implements write.Service. The messages of Route 53 contain the names of record sets, the target of an alias, or a value.
-func (w writer) Refusal(err error, edits []edit) write.Refusal {
-	r := write.Refusal{Reason: reasonOf(err), Kind: kindOf(err), Err: plain(err)}
-	if r.Reason == write.Closed {
+// Refusal implements batchwrite.Service. The messages of Route 53 contain the names of record sets, the target of an alias, or a value.
+func (w writer) Refusal(err error, edits []edit) batchwrite.Refusal {
+	r := batchwrite.Refusal{Reason: reasonOf(err), Kind: kindOf(err), Err: plain(err)}
+	if r.Reason == batchwrite.Closed {
 		w.account.Forget()
 	}
-	if r.Reason != write.Stale {
+	if r.Reason != batchwrite.Stale {
 		return r
 	}
 	text := explained(err)
@@ -158,24 +160,24 @@ func (w writer) Refusal(err error, edits []edit) write.Refusal {
 }
 
 // reasonOf returns why a batch was not made.
-func reasonOf(err error) write.Reason {
+func reasonOf(err error) batchwrite.Reason {
 	var api smithy.APIError
 	var outer, inner *smithy.OperationError
 	switch kind := kindOf(err); {
 	case isGone(err):
-		return write.Closed
+		return batchwrite.Closed
 	case !errors.As(err, &api):
-		return write.Failed
+		return batchwrite.Failed
 	case errors.As(err, &outer) && errors.As(outer.Err, &inner): // an error of STS
-		return write.Failed
+		return batchwrite.Failed
 	case api.ErrorCode() == "InvalidChangeBatch": // only its messages, if there are any, contain the reason
-		return write.Stale
+		return batchwrite.Stale
 	case kind == backend.Rejected:
-		return write.Unfit
+		return batchwrite.Unfit
 	case kind == backend.Denied && strings.HasPrefix(api.ErrorCode(), "AccessDenied"): // permissions can depend on the record's name and type
-		return write.Forbidden
+		return batchwrite.Forbidden
 	}
-	return write.Failed
+	return batchwrite.Failed
 }
 
 // mentionsEdit reports whether a message contains the name of an edit, the target of its new alias, or one of its new values.

@@ -17,7 +17,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/apicall"
-	"github.com/spokedns/spokedns/webhook/backend/internal/write"
+	"github.com/spokedns/spokedns/webhook/backend/internal/batchwrite"
 )
 
 func TestErrorsOfTheService(t *testing.T) {
@@ -98,7 +98,7 @@ func TestKindsOfRejections(t *testing.T) {
 		{of(&smithy.OperationError{ServiceID: "STS", Err: coded("AccessDenied")}), false},
 		{errors.New("connection reset"), false},
 	} {
-		if got := reasonOf(c.err) != write.Failed; got != c.want {
+		if got := reasonOf(c.err) != batchwrite.Failed; got != c.want {
 			t.Errorf("%v: %v, want %v", c.err, got, c.want)
 		}
 	}

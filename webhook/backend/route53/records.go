@@ -10,14 +10,14 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/apicall"
+	"github.com/spokedns/spokedns/webhook/backend/internal/batchwrite"
 	"github.com/spokedns/spokedns/webhook/backend/internal/hosted"
-	"github.com/spokedns/spokedns/webhook/backend/internal/write"
 )
 
 type (
-	content = write.Content[*types.ResourceRecordSet]
-	record  = write.Record[*types.ResourceRecordSet]
-	edit    = write.Edit[*types.ResourceRecordSet]
+	content = batchwrite.Content[*types.ResourceRecordSet]
+	record  = batchwrite.Record[*types.ResourceRecordSet]
+	edit    = batchwrite.Edit[*types.ResourceRecordSet]
 )
 
 // errForeign is the reason why a record set is not managed: spokedns could not restore it.
@@ -33,7 +33,7 @@ func (a *account) Read(ctx context.Context, name string, last *content) (hostedZ
 	if last != nil {
 		size = last.Count
 	}
-	c := write.NewContent[*types.ResourceRecordSet](size)
+	c := batchwrite.NewContent[*types.ResourceRecordSet](size)
 	err = a.page(ctx, z, "", func(raw *types.ResourceRecordSet) bool {
 		c.Add(a.read(z, raw))
 		return true

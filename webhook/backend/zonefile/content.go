@@ -12,7 +12,7 @@ import (
 
 	"github.com/spokedns/spokedns/program/textfile"
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/backend/internal/write"
+	"github.com/spokedns/spokedns/webhook/backend/internal/batchwrite"
 )
 
 // minimalZone describes the records that a file must have before the first change. They name the zone's servers, which this webhook does
@@ -26,7 +26,7 @@ var errContent = errors.New("the zone file cannot be used")
 
 // content is a parsed zone file. It is never modified.
 type content struct {
-	*write.Content[raw]
+	*batchwrite.Content[raw]
 	file    []byte
 	records []record // in the file's order
 	trailer string   // the text after the last record
@@ -126,7 +126,7 @@ func splitText(text string) (before, record string) {
 }
 
 // sets groups records into RRsets. RRsets that this backend could not write are marked as Foreign, and are never changed.
-func (z *zone) sets(records []record) *write.Content[raw] {
+func (z *zone) sets(records []record) *batchwrite.Content[raw] {
 	sets := make(map[backend.Key]*entry, len(records))
 	var keys []backend.Key
 	for _, r := range records {
@@ -150,7 +150,7 @@ func (z *zone) sets(records []record) *write.Content[raw] {
 		}
 	}
 
-	c := write.NewContent[raw](len(keys))
+	c := batchwrite.NewContent[raw](len(keys))
 	for _, key := range keys {
 		e := *sets[key]
 		set, err := backend.Canonical(*e.Set)

@@ -15,7 +15,7 @@ import (
 	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/program/textfile"
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/backend/internal/write"
+	"github.com/spokedns/spokedns/webhook/backend/internal/batchwrite"
 )
 
 // settleTime is how long a changed file must stay the same before it is parsed, because another program may still be writing it.
@@ -25,11 +25,11 @@ const settleTime = 20 * time.Millisecond
 type raw struct{}
 
 type (
-	entry = write.Record[raw]
-	edit  = write.Edit[raw]
+	entry = batchwrite.Record[raw]
+	edit  = batchwrite.Edit[raw]
 )
 
-// zone implements write.Service for a zone file during one call. All changes of a call are written at once.
+// zone implements batchwrite.Service for a zone file during one call. All changes of a call are written at once.
 type zone struct {
 	*Backend
 	op, name, path string
@@ -63,15 +63,15 @@ func (z *zone) read(ctx context.Context) (*content, error) {
 	}
 }
 
-// Form implements write.Service.
+// Form implements batchwrite.Service.
 func (z *zone) Form(c backend.Change) (backend.Change, error) {
-	return write.Formed(z.limits, z.name, c)
+	return batchwrite.Formed(z.limits, z.name, c)
 }
 
-// Encode implements write.Service.
+// Encode implements batchwrite.Service.
 func (z *zone) Encode(*backend.RRset) raw { return raw{} }
 
-// At implements write.Service.
+// At implements batchwrite.Service.
 func (z *zone) At(ctx context.Context, name string, _ []string, _ []entry) ([]entry, error) {
 	all, err := z.All(ctx)
 	if err != nil {
@@ -80,8 +80,8 @@ func (z *zone) At(ctx context.Context, name string, _ []string, _ []entry) ([]en
 	return all.Names[name], nil
 }
 
-// All implements write.Service.
-func (z *zone) All(ctx context.Context) (*write.Content[raw], error) {
+// All implements batchwrite.Service.
+func (z *zone) All(ctx context.Context) (*batchwrite.Content[raw], error) {
 	c, err := z.read(ctx)
 	if err != nil {
 		return nil, z.fail(err)
@@ -89,10 +89,10 @@ func (z *zone) All(ctx context.Context) (*write.Content[raw], error) {
 	return c.Content, nil
 }
 
-// Cost implements write.Service.
-func (z *zone) Cost(edit) write.Cost { return write.Cost{} }
+// Cost implements batchwrite.Service.
+func (z *zone) Cost(edit) batchwrite.Cost { return batchwrite.Cost{} }
 
-// Send implements write.Service. The RRsets to be replaced must still be in the file. Other records may have changed.
+// Send implements batchwrite.Service. The RRsets to be replaced must still be in the file. Other records may have changed.
 func (z *zone) Send(ctx context.Context, edits []edit) error {
 	return replace(ctx, z.path, func() (old, text []byte, err error) {
 		current, err := z.read(ctx)
@@ -111,15 +111,15 @@ func (z *zone) Send(ctx context.Context, edits []edit) error {
 	})
 }
 
-// Refusal implements write.Service.
-func (z *zone) Refusal(err error, _ []edit) write.Refusal {
+// Refusal implements batchwrite.Service.
+func (z *zone) Refusal(err error, _ []edit) batchwrite.Refusal {
 	switch {
 	case errors.Is(err, errChanged):
-		return write.Refusal{Reason: write.Stale, Kind: backend.Temporary, Err: err}
+		return batchwrite.Refusal{Reason: batchwrite.Stale, Kind: backend.Temporary, Err: err}
 	case errors.Is(err, errUnfit):
-		return write.Refusal{Reason: write.Unfit, Kind: backend.Rejected, Err: err}
+		return batchwrite.Refusal{Reason: batchwrite.Unfit, Kind: backend.Rejected, Err: err}
 	}
-	return write.Refusal{Reason: write.Closed, Kind: kindOf(err), Err: err}
+	return batchwrite.Refusal{Reason: batchwrite.Closed, Kind: kindOf(err), Err: err}
 }
 
 func (z *zone) fail(err error) error {

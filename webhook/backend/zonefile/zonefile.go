@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/backend/internal/write"
+	"github.com/spokedns/spokedns/webhook/backend/internal/batchwrite"
 	"github.com/spokedns/spokedns/webhook/backend/listing"
 )
 
@@ -22,7 +22,7 @@ type Backend struct {
 	cfg        Config
 	limits     backend.Limits
 	listings   *listing.Cache[*content] // if a volume hangs, only one goroutine waits for it
-	zoneStates write.ZoneStates[raw]
+	zoneStates batchwrite.ZoneStates[raw]
 	known      sync.Map // zone → the last *content that was read or written
 }
 
@@ -76,7 +76,7 @@ func (b *Backend) List(ctx context.Context, name string) ([]backend.RRset, error
 func (b *Backend) Apply(ctx context.Context, name string, changes []backend.Change) error {
 	z := b.zone("file: apply", name)
 	defer b.listings.Writing(name)()
-	return write.Batches[raw]{
+	return batchwrite.Batches[raw]{
 		Service: z, Op: z.op, Zone: name, ZoneState: b.zoneStates.Of(name),
 	}.Apply(ctx, nil, changes)
 }

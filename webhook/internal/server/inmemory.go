@@ -7,13 +7,13 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/config"
-	"github.com/spokedns/spokedns/webhook/internal/server/probe"
+	"github.com/spokedns/spokedns/webhook/internal/server/healthcheck"
 )
 
 // Network replaces the connections of a Server to DNS services and to the addresses that it checks.
 type Network struct {
 	Backend func(config.View) backend.Backend
-	Dial    probe.Dial
+	Dial    healthcheck.Dial
 	// IdleWaitPerRecord overrides idleWaitPerRecord, so that a test with a few records gets the long idle wait of a large cluster.
 	IdleWaitPerRecord time.Duration
 }

@@ -24,8 +24,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/backendkind"
 	"github.com/spokedns/spokedns/webhook/internal/commandline"
 	"github.com/spokedns/spokedns/webhook/internal/server/clusterid"
+	"github.com/spokedns/spokedns/webhook/internal/server/healthcheck"
 	"github.com/spokedns/spokedns/webhook/internal/server/objecttarget"
-	"github.com/spokedns/spokedns/webhook/internal/server/probe"
 	"github.com/spokedns/spokedns/webhook/internal/server/ready"
 	"github.com/spokedns/spokedns/webhook/ownership"
 	"github.com/spokedns/spokedns/webhook/page"
@@ -46,7 +46,7 @@ type Server struct {
 	objectEvents        *objectEvents  // nil in a run on copies, and without a cluster
 	clusterID           *clusterid.Reader
 	sites               *sites
-	targets             *probe.Targets
+	targets             *healthcheck.Targets
 	objectTargets       *objecttarget.Targets
 	readyServices       atomic.Pointer[ready.Services] // nil: no rule has ready: true
 	readinessChanged    chan struct{}                  // has an element after the readiness of a Service has changed
@@ -111,7 +111,7 @@ func New(in *commandline.Invocation, f *config.File, api *rest.Config, log *slog
 	}
 	s.objectTargets = objecttarget.New(api, log, func() { notify(s.objectTargetChanged) })
 	s.views.Store(new(view.Switch))
-	s.targets = probe.New(log, s.sites.signal)
+	s.targets = healthcheck.New(log, s.sites.signal)
 
 	registry.MustRegister(
 		collectors.NewGoCollector(),

@@ -11,7 +11,7 @@ import (
 	"github.com/spokedns/spokedns/listwatch"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/internal/backendkind"
-	"github.com/spokedns/spokedns/webhook/internal/server/probe"
+	"github.com/spokedns/spokedns/webhook/internal/server/healthcheck"
 	"github.com/spokedns/spokedns/webhook/internal/server/statelease"
 	"github.com/spokedns/spokedns/webhook/view"
 )
@@ -20,7 +20,7 @@ import (
 // where that is stored.
 type savedState struct {
 	Deletions []view.BlockedDeletions      `json:"blockedDeletions,omitempty"`
-	Targets   probe.State                  `json:"targets,omitempty"`
+	Targets   healthcheck.State            `json:"targets,omitempty"`
 	Backends  map[string][]json.RawMessage `json:"backends,omitempty"` // the states of the backends, by kind of backend
 	Edits     view.Edits                   `json:"edits,omitzero"`
 }

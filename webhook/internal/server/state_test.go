@@ -9,7 +9,7 @@ import (
 
 	"github.com/spokedns/spokedns/program/election"
 	"github.com/spokedns/spokedns/webhook/config"
-	"github.com/spokedns/spokedns/webhook/internal/server/probe"
+	"github.com/spokedns/spokedns/webhook/internal/server/healthcheck"
 	"github.com/spokedns/spokedns/webhook/internal/server/statelease"
 	"github.com/spokedns/spokedns/webhook/view"
 )
@@ -18,7 +18,7 @@ import (
 func serverWithBlockedDeletions(t *testing.T, leases *leaseServer, namespaces int) *Server {
 	t.Helper()
 	s := &Server{log: slog.New(slog.DiscardHandler)}
-	s.targets = probe.New(s.log, func() {})
+	s.targets = healthcheck.New(s.log, func() {})
 	s.state.Lease = &statelease.Lease{Leases: &leaseClient{leaseServer: leases}, Name: "webhook"}
 	p, err := providerFor(memoryZone(t), func(*view.Config) {})
 	if err != nil {

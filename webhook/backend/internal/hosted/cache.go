@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/backend/internal/write"
+	"github.com/spokedns/spokedns/webhook/backend/internal/batchwrite"
 )
 
 // cachedZone is a zone of a backend with a cache. Reads and writes update its listing, which is renewed in the background.
@@ -68,7 +68,7 @@ func (z *cachedZone[Z, R]) last() (_ content[Z, R], ok bool) {
 	if c == nil {
 		return content[Z, R]{}, false
 	}
-	return content[Z, R]{new(*c), z.id}, true // with a new address, it replaces all that write.ZoneState knows
+	return content[Z, R]{new(*c), z.id}, true // with a new address, it replaces all that batchwrite.ZoneState knows
 }
 
 // read returns the content for List.
@@ -167,7 +167,7 @@ func (z *cachedZone[Z, R]) startListing(isAwaited bool) {
 func (z *cachedZone[Z, R]) list(ctx context.Context, p *pace) error {
 	var (
 		id     Z
-		listed *write.Content[R]
+		listed *batchwrite.Content[R]
 	)
 	last, _ := z.last()
 	began := z.now()

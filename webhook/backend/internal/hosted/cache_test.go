@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/backend/internal/write"
+	"github.com/spokedns/spokedns/webhook/backend/internal/batchwrite"
 )
 
 func TestWritesAndConflictsUpdateTheListing(t *testing.T) {
@@ -153,12 +153,12 @@ func TestAnOldListingDoesNotChangeAnothersRecord(t *testing.T) {
 	update := []backend.Change{{Old: txt("a", "1"), New: txt("a", "2")}, {Old: txt("b", "1"), New: txt("b", "1"), Unit: "a." + zone}}
 	deletion := []backend.Change{{Old: txt("a", "1")}, {Old: txt("b", "1"), Unit: "a." + zone}}
 	for _, c := range []struct {
-		scope    write.Scope
+		scope    batchwrite.Scope
 		changes  []backend.Change
 		requests string
 	}{
-		{write.Zone, update, "read:2 write:1"}, {write.Zone, deletion, "read:2 write:1"},
-		{write.RRset, update, "read:1"}, {write.RRset, deletion, "read:2"},
+		{batchwrite.Zone, update, "read:2 write:1"}, {batchwrite.Zone, deletion, "read:2 write:1"},
+		{batchwrite.RRset, update, "read:1"}, {batchwrite.RRset, deletion, "read:2"},
 	} {
 		withService(t, func(s *service) {
 			s.scope = c.scope

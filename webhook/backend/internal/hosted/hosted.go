@@ -10,18 +10,18 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/backend/internal/write"
+	"github.com/spokedns/spokedns/webhook/backend/internal/batchwrite"
 	"github.com/spokedns/spokedns/webhook/backend/listing"
 )
 
-// Service is a DNS service. Z identifies one of its zones, and R is what it stores of a record set besides the RRset (see write.Record).
+// Service is a DNS service. Z identifies one of its zones, and R is what it stores of a record set besides the RRset (see batchwrite.Record).
 type Service[Z comparable, R any] interface {
 	// Find returns the zone of this name.
 	Find(ctx context.Context, name string) (Z, error)
 	// Read finds a zone and reads all its record sets. If they have not changed, it returns last, which is nil at first.
-	Read(ctx context.Context, name string, last *write.Content[R]) (Z, *write.Content[R], error)
+	Read(ctx context.Context, name string, last *batchwrite.Content[R]) (Z, *batchwrite.Content[R], error)
 	// Batches returns how to write these changes to a zone. Backend adds Op, Zone, and the ZoneState if it is nil.
-	Batches(ctx context.Context, zone *Zone[Z, R], changes []backend.Change) write.Batches[R]
+	Batches(ctx context.Context, zone *Zone[Z, R], changes []backend.Change) batchwrite.Batches[R]
 	// Classify returns what an error about a zone means, and the error as users should read it. It is not called for a *backend.Error.
 	Classify(ctx context.Context, err error) (backend.Kind, error)
 	// Close is called after the last request.
@@ -34,7 +34,7 @@ type Backend[Z comparable, R any] struct {
 	ops     Ops
 	limits  backend.Limits
 	records *listing.Cache[content[Z, R]] // by name of the zone; only used without a cache
-	states  write.ZoneStates[R]           // by name of the zone
+	states  batchwrite.ZoneStates[R]      // by name of the zone
 
 	lifetime   time.Duration // of a cached listing; 0: there is no cache
 	background *background
@@ -50,7 +50,7 @@ type Ops struct {
 
 // content is what a zone contained when it was read.
 type content[Z comparable, R any] struct {
-	*write.Content[R]
+	*batchwrite.Content[R]
 	zone Z
 }
 
@@ -93,7 +93,7 @@ func (b *Backend[Z, R]) read(ctx context.Context, zone string) (content[Z, R], e
 		if err != nil {
 			return content[Z, R]{}, b.failure(ctx, b.ops.Read, zone, err)
 		}
-		// write.ZoneState recognizes a new listing by its address. An unchanged listing shows that our later writes were reverted.
+		// batchwrite.ZoneState recognizes a new listing by its address. An unchanged listing shows that our later writes were reverted.
 		return content[Z, R]{new(*records), id}, nil
 	})
 	if _, ok := errors.AsType[*backend.Error](err); err != nil && !ok {
@@ -193,23 +193,23 @@ func (b *Backend[Z, R]) failure(ctx context.Context, op, zone string, err error)
 	return &backend.Error{Kind: classified.Kind, Op: cmp.Or(classified.Op, op), Zone: zone, Err: classified.Err}
 }
 
-// Zone is a zone during one Apply. It implements those methods of write.Service that are the same for most services.
+// Zone is a zone during one Apply. It implements those methods of batchwrite.Service that are the same for most services.
 type Zone[Z comparable, R any] struct {
 	ID      Z
 	Name    string
-	Listed  *write.Content[R] // what the zone contained when it was last listed; nil: it is read before anything is written
+	Listed  *batchwrite.Content[R] // what the zone contained when it was last listed; nil: it is read before anything is written
 	backend *Backend[Z, R]
 
 	isReadOnly bool // it is used for List or Refresh instead
 }
 
-// Form implements write.Service for a service that stores RRsets within its limits unchanged.
+// Form implements batchwrite.Service for a service that stores RRsets within its limits unchanged.
 func (z *Zone[Z, R]) Form(c backend.Change) (backend.Change, error) {
-	return write.Formed(z.backend.limits, z.Name, c)
+	return batchwrite.Formed(z.backend.limits, z.Name, c)
 }
 
-// All implements write.Service.
-func (z *Zone[Z, R]) All(ctx context.Context) (*write.Content[R], error) {
+// All implements batchwrite.Service.
+func (z *Zone[Z, R]) All(ctx context.Context) (*batchwrite.Content[R], error) {
 	c, err := z.backend.readNow(ctx, z.Name)
 	if err == nil && c.zone != z.ID {
 		err = &backend.Error{Kind: backend.Temporary, Err: errors.New("another zone has this name now")}
@@ -217,8 +217,8 @@ func (z *Zone[Z, R]) All(ctx context.Context) (*write.Content[R], error) {
 	return c.Content, z.Failure(ctx, err)
 }
 
-// Cost implements write.Service for a service that does not limit the size of a request.
-func (z *Zone[Z, R]) Cost(write.Edit[R]) write.Cost { return write.Cost{} }
+// Cost implements batchwrite.Service for a service that does not limit the size of a request.
+func (z *Zone[Z, R]) Cost(batchwrite.Edit[R]) batchwrite.Cost { return batchwrite.Cost{} }
 
 // Failure returns err, if it is not nil, as an error about the zone.
 func (z *Zone[Z, R]) Failure(ctx context.Context, err error) error {

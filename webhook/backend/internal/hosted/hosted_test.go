@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/internal/batchwrite"
 	"github.com/spokedns/spokedns/webhook/backend/internal/hosted"
-	"github.com/spokedns/spokedns/webhook/backend/internal/write"
 )
 
 // recreated is a service with one zone, which gets another ID when it is created again.
@@ -15,13 +15,13 @@ type recreated struct{ id, reads int }
 
 func (r *recreated) Find(context.Context, string) (int, error) { return r.id, nil }
 
-func (r *recreated) Read(context.Context, string, *write.Content[int]) (int, *write.Content[int], error) {
+func (r *recreated) Read(context.Context, string, *batchwrite.Content[int]) (int, *batchwrite.Content[int], error) {
 	r.reads++
-	return r.id, &write.Content[int]{}, nil
+	return r.id, &batchwrite.Content[int]{}, nil
 }
 
-func (r *recreated) Batches(context.Context, *hosted.Zone[int, int], []backend.Change) write.Batches[int] {
-	return write.Batches[int]{}
+func (r *recreated) Batches(context.Context, *hosted.Zone[int, int], []backend.Change) batchwrite.Batches[int] {
+	return batchwrite.Batches[int]{}
 }
 
 func (r *recreated) Classify(_ context.Context, err error) (backend.Kind, error) {

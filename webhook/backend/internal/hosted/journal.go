@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/backend/internal/write"
+	"github.com/spokedns/spokedns/webhook/backend/internal/batchwrite"
 )
 
 // moment is a value of a logical clock, because two events can have the same time.
@@ -16,12 +16,12 @@ type moment int64
 type fact[R any] struct {
 	at      moment // the start of a read, or the end of a write: a read never replaces a write that it may have missed
 	covers  func(backend.Key) bool
-	records []write.Record[R] // those of the covered keys that exist
+	records []batchwrite.Record[R] // those of the covered keys that exist
 }
 
 // journal is a listing with the results of later reads and writes. The zero value is empty. It is not safe for concurrent use.
 type journal[R any] struct {
-	content   *write.Content[R]      // nil before the first listing
+	content   *batchwrite.Content[R] // nil before the first listing
 	listedAt  moment                 // the start of that listing
 	facts     map[string][]fact[R]   // by name, oldest first; a listing in progress may lack them
 	unapplied []string               // names with facts that content lacks
@@ -29,15 +29,15 @@ type journal[R any] struct {
 }
 
 // current returns the listing with all facts, or nil.
-func (j *journal[R]) current() *write.Content[R] {
+func (j *journal[R]) current() *batchwrite.Content[R] {
 	if j.content == nil || len(j.unapplied) == 0 {
 		return j.content
 	}
-	names := make(map[string][]write.Record[R], len(j.unapplied))
+	names := make(map[string][]batchwrite.Record[R], len(j.unapplied))
 	for _, name := range j.unapplied {
 		records := slices.Clone(j.content.Names[name])
 		for _, f := range j.facts[name] {
-			records = slices.DeleteFunc(records, func(r write.Record[R]) bool { return f.covers(r.Key) })
+			records = slices.DeleteFunc(records, func(r batchwrite.Record[R]) bool { return f.covers(r.Key) })
 			records = append(records, f.records...)
 		}
 		names[name] = records
@@ -78,7 +78,7 @@ func (j *journal[R]) doubted() []backend.Key {
 }
 
 // replace stores a newer listing, and keeps the facts that it may lack.
-func (j *journal[R]) replace(listed *write.Content[R], began moment) {
+func (j *journal[R]) replace(listed *batchwrite.Content[R], began moment) {
 	last := j.current()
 	for name, facts := range j.facts {
 		j.facts[name] = slices.DeleteFunc(facts, func(f fact[R]) bool { return f.at < began })

@@ -10,7 +10,7 @@ import (
 
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/apicall"
-	"github.com/spokedns/spokedns/webhook/backend/internal/write"
+	"github.com/spokedns/spokedns/webhook/backend/internal/batchwrite"
 )
 
 // The longest delays before a failed unit is sent again. That after a temporary error is short, because an outage can end at any time.
@@ -25,7 +25,7 @@ type failedUnits[R any] map[string]*failedUnit[R]
 type failedUnit[R any] struct {
 	retry
 	changes  []backend.Change
-	existing map[string][]write.Record[R] // the records at its names after the attempt
+	existing map[string][]batchwrite.Record[R] // the records at its names after the attempt
 	err      error
 	at       time.Time
 }
@@ -66,7 +66,7 @@ func (z *cachedZone[Z, R]) due(changes []backend.Change) (due []backend.Change, 
 }
 
 // find returns the last failure of a unit, or nil if its changes or the records at its names differ from that attempt.
-func (u failedUnits[R]) find(unit []backend.Change, zone *write.Content[R]) *failedUnit[R] {
+func (u failedUnits[R]) find(unit []backend.Change, zone *batchwrite.Content[R]) *failedUnit[R] {
 	f := u[unit[0].Group()]
 	isNew := func(c backend.Change) bool { return !f.has(c) }
 	if f == nil || len(f.changes) != len(unit) || slices.ContainsFunc(unit, isNew) || !f.isCurrent(zone) {
@@ -80,9 +80,9 @@ func (f *failedUnit[R]) has(c backend.Change) bool {
 }
 
 // isCurrent reports whether the names of the unit have the same records as after its last attempt.
-func (f *failedUnit[R]) isCurrent(zone *write.Content[R]) bool {
+func (f *failedUnit[R]) isCurrent(zone *batchwrite.Content[R]) bool {
 	for name, records := range f.existing {
-		if !write.SameRecords(records, zone.Names[name]) {
+		if !batchwrite.SameRecords(records, zone.Names[name]) {
 			return false
 		}
 	}
@@ -122,7 +122,7 @@ func (z *cachedZone[Z, R]) noteResult(ctx context.Context, changes []backend.Cha
 
 		f := z.failed.find(unit, zone)
 		if f == nil {
-			f = &failedUnit[R]{changes: unit, existing: map[string][]write.Record[R]{}}
+			f = &failedUnit[R]{changes: unit, existing: map[string][]batchwrite.Record[R]{}}
 		}
 		for _, c := range unit {
 			f.existing[c.Key().Name] = zone.Names[c.Key().Name]

@@ -6,18 +6,18 @@ import (
 	"slices"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/backend/internal/write"
+	"github.com/spokedns/spokedns/webhook/backend/internal/batchwrite"
 )
 
-// recorder is a write.Service that updates a cached listing with all that it reads and writes.
+// recorder is a batchwrite.Service that updates a cached listing with all that it reads and writes.
 type recorder[Z comparable, R any] struct {
-	write.Service[R]
+	batchwrite.Service[R]
 	cache *cachedZone[Z, R]
 	zone  *Zone[Z, R]
 }
 
-// At implements write.Service.
-func (r recorder[Z, R]) At(ctx context.Context, name string, types []string, known []write.Record[R]) ([]write.Record[R], error) {
+// At implements batchwrite.Service.
+func (r recorder[Z, R]) At(ctx context.Context, name string, types []string, known []batchwrite.Record[R]) ([]batchwrite.Record[R], error) {
 	began := r.cache.now()
 	covered := slices.Clone(types)
 	records, err := r.Service.At(ctx, name, types, known)
@@ -36,8 +36,8 @@ func (r recorder[Z, R]) At(ctx context.Context, name string, types []string, kno
 	return records, nil
 }
 
-// Send implements write.Service.
-func (r recorder[Z, R]) Send(ctx context.Context, edits []write.Edit[R]) error {
+// Send implements batchwrite.Service.
+func (r recorder[Z, R]) Send(ctx context.Context, edits []batchwrite.Edit[R]) error {
 	if err := r.Service.Send(ctx, edits); err != nil {
 		return err
 	}
@@ -46,7 +46,7 @@ func (r recorder[Z, R]) Send(ctx context.Context, edits []write.Edit[R]) error {
 			key := e.Key()
 			written := fact[R]{at: r.cache.now(), covers: func(k backend.Key) bool { return k == key }}
 			if e.After != nil {
-				written.records = []write.Record[R]{*e.After}
+				written.records = []batchwrite.Record[R]{*e.After}
 			}
 			j.learn(key.Name, written)
 		}
@@ -54,10 +54,10 @@ func (r recorder[Z, R]) Send(ctx context.Context, edits []write.Edit[R]) error {
 	return nil
 }
 
-// Refusal implements write.Service. Even a rejected request may have had an effect, because an earlier attempt can have succeeded.
-func (r recorder[Z, R]) Refusal(err error, edits []write.Edit[R]) write.Refusal {
+// Refusal implements batchwrite.Service. Even a rejected request may have had an effect, because an earlier attempt can have succeeded.
+func (r recorder[Z, R]) Refusal(err error, edits []batchwrite.Edit[R]) batchwrite.Refusal {
 	refusal := r.Service.Refusal(err, edits)
-	if refusal.Reason == write.Late { // it was not sent
+	if refusal.Reason == batchwrite.Late { // it was not sent
 		return refusal
 	}
 	r.cache.update(r.zone.ID, func(j *journal[R]) {

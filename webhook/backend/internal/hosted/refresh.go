@@ -8,13 +8,13 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/spokedns/spokedns/webhook/backend"
-	"github.com/spokedns/spokedns/webhook/backend/internal/write"
+	"github.com/spokedns/spokedns/webhook/backend/internal/batchwrite"
 )
 
-// RangeReader is implemented by a write.Service that can read several names in one request.
+// RangeReader is implemented by a batchwrite.Service that can read several names in one request.
 type RangeReader[R any] interface {
 	// AtEach calls found with all records of each name, also if there are none. It needs no more requests than a listing.
-	AtEach(ctx context.Context, names []string, found func(name string, records []write.Record[R])) error
+	AtEach(ctx context.Context, names []string, found func(name string, records []batchwrite.Record[R])) error
 }
 
 // abandonedRetention is how long a read is used if its caller has timed out. It is longer than the default interval of external-dns.
@@ -123,7 +123,7 @@ func (z *cachedZone[Z, R]) readKeys(ctx context.Context, keys []backend.Key) err
 	if ranges, ok := batches.Service.(RangeReader[R]); ok {
 		began := z.now()
 		all := func(backend.Key) bool { return true }
-		return ranges.AtEach(ctx, names, func(name string, records []write.Record[R]) {
+		return ranges.AtEach(ctx, names, func(name string, records []batchwrite.Record[R]) {
 			z.update(zone.ID, func(j *journal[R]) { j.learn(name, fact[R]{began, all, records}) })
 		})
 	}

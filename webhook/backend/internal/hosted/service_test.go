@@ -14,8 +14,8 @@ import (
 
 	"github.com/spokedns/spokedns/internal/sleep"
 	"github.com/spokedns/spokedns/webhook/backend"
+	"github.com/spokedns/spokedns/webhook/backend/internal/batchwrite"
 	"github.com/spokedns/spokedns/webhook/backend/internal/hosted"
-	"github.com/spokedns/spokedns/webhook/backend/internal/write"
 	"github.com/spokedns/spokedns/webhook/backend/memory"
 )
 
@@ -35,7 +35,7 @@ var (
 type service struct {
 	*hosted.Backend[int, int]
 	t     *testing.T
-	scope write.Scope
+	scope batchwrite.Scope
 
 	mu       sync.Mutex
 	texts    map[string]string // by label
@@ -144,14 +144,14 @@ func (s *service) request(ctx context.Context, operation string, do func() error
 	return errors.Join(err, f.err, sleep.For(ctx, f.delay))
 }
 
-func (s *service) at(label string) []write.Record[int] {
+func (s *service) at(label string) []batchwrite.Record[int] {
 	if set := txt(label, s.texts[label]); set != nil {
-		return []write.Record[int]{{Key: set.Key, Set: set}}
+		return []batchwrite.Record[int]{{Key: set.Key, Set: set}}
 	}
 	return nil
 }
 
-// api implements hosted.Service and write.Service.
+// api implements hosted.Service and batchwrite.Service.
 type api struct {
 	*hosted.Zone[int, int]
 	service *service
@@ -161,10 +161,10 @@ func (api) Find(context.Context, string) (int, error) { return 1, nil }
 func (api) Close() error                              { return nil }
 func (api) Encode(*backend.RRset) int                 { return 0 }
 
-func (a api) Read(ctx context.Context, _ string, _ *write.Content[int]) (int, *write.Content[int], error) {
+func (a api) Read(ctx context.Context, _ string, _ *batchwrite.Content[int]) (int, *batchwrite.Content[int], error) {
 	isThrottled := func(err error) bool { return errors.Is(err, errThrottled) }
-	c, err := hosted.Page(ctx, isThrottled, func() (*write.Content[int], error) {
-		c := write.NewContent[int](0)
+	c, err := hosted.Page(ctx, isThrottled, func() (*batchwrite.Content[int], error) {
+		c := batchwrite.NewContent[int](0)
 		return c, a.service.request(ctx, "list", func() error {
 			for label := range a.service.texts {
 				for _, r := range a.service.at(label) {
@@ -177,8 +177,8 @@ func (a api) Read(ctx context.Context, _ string, _ *write.Content[int]) (int, *w
 	return 1, c, err
 }
 
-func (a api) Batches(_ context.Context, z *hosted.Zone[int, int], _ []backend.Change) write.Batches[int] {
-	return write.Batches[int]{Service: api{z, a.service}, Page: 1, Scope: a.service.scope}
+func (a api) Batches(_ context.Context, z *hosted.Zone[int, int], _ []backend.Change) batchwrite.Batches[int] {
+	return batchwrite.Batches[int]{Service: api{z, a.service}, Page: 1, Scope: a.service.scope}
 }
 
 func (api) Classify(_ context.Context, err error) (backend.Kind, error) {
@@ -188,7 +188,7 @@ func (api) Classify(_ context.Context, err error) (backend.Kind, error) {
 	return backend.Temporary, err
 }
 
-func (a api) At(ctx context.Context, name string, _ []string, _ []write.Record[int]) (records []write.Record[int], _ error) {
+func (a api) At(ctx context.Context, name string, _ []string, _ []batchwrite.Record[int]) (records []batchwrite.Record[int], _ error) {
 	err := a.service.request(ctx, "read", func() error {
 		records = a.service.at(labelOf(name))
 		return nil
@@ -196,9 +196,9 @@ func (a api) At(ctx context.Context, name string, _ []string, _ []write.Record[i
 	return records, a.Failure(ctx, err)
 }
 
-func (a api) Send(ctx context.Context, edits []write.Edit[int]) error {
+func (a api) Send(ctx context.Context, edits []batchwrite.Edit[int]) error {
 	return a.service.request(ctx, "write", func() error {
-		isStale := func(e write.Edit[int]) bool { return !e.AppliesTo(a.service.at(labelOf(e.Key().Name))) }
+		isStale := func(e batchwrite.Edit[int]) bool { return !e.AppliesTo(a.service.at(labelOf(e.Key().Name))) }
 		if slices.ContainsFunc(edits, isStale) {
 			return errStale
 		}
@@ -212,12 +212,12 @@ func (a api) Send(ctx context.Context, edits []write.Edit[int]) error {
 	})
 }
 
-func (api) Refusal(err error, _ []write.Edit[int]) write.Refusal {
+func (api) Refusal(err error, _ []batchwrite.Edit[int]) batchwrite.Refusal {
 	switch {
 	case errors.Is(err, errStale):
-		return write.Refusal{Reason: write.Stale, Err: err}
+		return batchwrite.Refusal{Reason: batchwrite.Stale, Err: err}
 	case errors.Is(err, errDenied):
-		return write.Refusal{Reason: write.Forbidden, Kind: backend.Denied, Err: err}
+		return batchwrite.Refusal{Reason: batchwrite.Forbidden, Kind: backend.Denied, Err: err}
 	}
-	return write.Refusal{Reason: write.Failed, Err: err}
+	return batchwrite.Refusal{Reason: batchwrite.Failed, Err: err}
 }

@@ -1,6 +1,6 @@
-// Package write makes changes in a zone: it compares them with the existing records, sends them in as few requests as the service allows,
+// Package batchwrite makes changes in a zone: it compares them with the existing records, sends them in as few requests as the service allows,
 // and reports errors for each RRset. A service only reads records and makes requests.
-package write
+package batchwrite
 
 import (
 	"cmp"

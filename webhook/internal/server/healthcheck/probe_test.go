@@ -1,4 +1,4 @@
-package probe_test
+package healthcheck_test
 
 import (
 	"encoding/json"
@@ -17,7 +17,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
 	"github.com/spokedns/spokedns/webhook/internal/health"
-	"github.com/spokedns/spokedns/webhook/internal/server/probe"
+	"github.com/spokedns/spokedns/webhook/internal/server/healthcheck"
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
@@ -65,7 +65,7 @@ func TestFailingAddress(t *testing.T) {
 	reserve(t, "127.0.0.4", port, one)
 
 	changes := make(chan struct{}, 100)
-	targets := probe.New(slog.New(slog.DiscardHandler), func() { changes <- struct{}{} })
+	targets := healthcheck.New(slog.New(slog.DiscardHandler), func() { changes <- struct{}{} })
 	hub := policy.Target{
 		Static: []string{"127.0.0.2", "127.0.0.3", "127.0.0.4"},
 		Check:  &policy.Check{TCP: int(port), Every: 50 * time.Millisecond, Failures: 2},
@@ -116,7 +116,7 @@ spokedns_target_address_up{address="127.0.0.4",target="hub"} 0
 
 func TestRepeatedAddressHasOneMetric(t *testing.T) {
 	port := netip.MustParseAddrPort(listen(t, "127.0.0.2", 0).Addr().String()).Port()
-	targets := probe.New(slog.New(slog.DiscardHandler), func() {})
+	targets := healthcheck.New(slog.New(slog.DiscardHandler), func() {})
 	hub := policy.Target{Static: []string{"127.0.0.2", "127.0.0.2"}, Check: &policy.Check{TCP: int(port), Every: time.Second, Failures: 2}}
 	if err := targets.Use(t.Context(), map[string]policy.Target{"hub": hub}); err != nil {
 		t.Fatal(err)
@@ -151,7 +151,7 @@ func TestHTTPS(t *testing.T) {
 	defer other.Close()
 	reserve(t, "127.0.0.4", portNumber, server.Listener)
 
-	targets := probe.New(slog.New(slog.DiscardHandler), func() {})
+	targets := healthcheck.New(slog.New(slog.DiscardHandler), func() {})
 	err := targets.Use(t.Context(), map[string]policy.Target{"hub": {
 		Static: []string{"127.0.0.2", "127.0.0.3", "127.0.0.4"},
 		Check:  &policy.Check{HTTPS: "www.example.org:" + port + "/healthz?token=hush", Every: 50 * time.Millisecond, Failures: 1},
@@ -205,7 +205,7 @@ func TestStateIsKeptAfterReload(t *testing.T) {
 			one := listen(t, "127.0.0.2", 0)
 			port := netip.MustParseAddrPort(one.Addr().String()).Port()
 			two := listen(t, "127.0.0.3", port)
-			targets := probe.New(slog.New(slog.DiscardHandler), func() {})
+			targets := healthcheck.New(slog.New(slog.DiscardHandler), func() {})
 			hub := policy.Target{
 				Static: []string{"127.0.0.2", "127.0.0.3"},
 				Check:  &policy.Check{TCP: int(port), Every: 20 * time.Millisecond, Failures: 2},
@@ -248,14 +248,14 @@ func TestStateIsKeptAfterRestart(t *testing.T) {
 		Static: []string{"127.0.0.2", "127.0.0.3"},
 		Check:  &policy.Check{TCP: int(port), Every: 20 * time.Millisecond, Failures: 1},
 	}
-	var before probe.State
+	var before healthcheck.State
 	text := `{"hub":{"127.0.0.2":{"up":true,"since":"2026-01-01T00:00:00Z"},` +
 		`"127.0.0.3":{"up":false,"since":"2026-01-01T00:00:00Z","falls":3}}}`
 	if err := json.Unmarshal([]byte(text), &before); err != nil {
 		t.Fatal(err)
 	}
 
-	targets := probe.New(slog.New(slog.DiscardHandler), func() {})
+	targets := healthcheck.New(slog.New(slog.DiscardHandler), func() {})
 	if err := targets.Use(t.Context(), map[string]policy.Target{"hub": hub}); err != nil {
 		t.Fatal(err)
 	}

@@ -1,5 +1,5 @@
-// Package probe checks whether the addresses of targets respond. Package health decides what follows from the results.
-package probe
+// Package healthcheck checks whether the addresses of targets respond. Package health decides what follows from the results.
+package healthcheck
 
 import (
 	"cmp"
