@@ -1,6 +1,7 @@
 package apicalltest
 
 import (
+	"math"
 	"strconv"
 	"strings"
 )
@@ -19,6 +20,13 @@ func Texts(v string) (texts []string, ok bool) {
 	return texts, true
 }
 
+// escapeDigits is the number of digits in the escape \DDD, which stands for one byte.
+const escapeDigits = 3
+
+func startsWithDecimalEscape(afterBackslash string) bool {
+	return len(afterBackslash) >= escapeDigits && strings.Trim(afterBackslash[:escapeDigits], "0123456789") == ""
+}
+
 // cutQuoted returns the content of the quoted string at the beginning of v, and what follows it.
 func cutQuoted(v string) (text, rest string, ok bool) {
 	if v[0] != '"' {
@@ -26,19 +34,20 @@ func cutQuoted(v string) (text, rest string, ok bool) {
 	}
 	var content []byte
 	for i := 1; i < len(v); i++ {
-		switch c := v[i]; {
+		c, following := v[i], v[i+1:]
+		switch {
 		case c == '"':
-			return string(content), v[i+1:], true
+			return string(content), following, true
 		case c != '\\':
 			content = append(content, c)
-		case i+3 < len(v) && strings.Trim(v[i+1:i+4], "0123456789") == "": // \DDD
-			n, err := strconv.Atoi(v[i+1 : i+4])
-			if err != nil || n > 255 {
+		case startsWithDecimalEscape(following): // \DDD
+			n, err := strconv.Atoi(following[:escapeDigits])
+			if err != nil || n > math.MaxUint8 {
 				return "", "", false
 			}
 			content = append(content, byte(n))
-			i += 3
-		case i+1 < len(v): // \X
+			i += escapeDigits
+		case following != "": // \X
 			i++
 			content = append(content, v[i])
 		}
