@@ -42,7 +42,7 @@ func (f *Fresh[T]) refreshWhileUsed(compute func() T) {
 		inUse = time.Since(f.requested) < retention
 		f.mu.Unlock()
 
-		var value T
+		var value T // stays zero if the value is no longer in use, which frees its memory
 		start := time.Now()
 		if inUse {
 			// After a panic, the next Get calls compute itself, so that its caller gets the panic.
@@ -50,7 +50,9 @@ func (f *Fresh[T]) refreshWhileUsed(compute func() T) {
 				value = compute()
 				return nil
 			})
-			inUse = refresh() == nil
+			if err := refresh(); err != nil {
+				inUse = false
+			}
 		}
 		f.mu.Lock()
 		f.value = value

@@ -32,7 +32,8 @@ func InChunks(n int, do func(chunk, from, to int)) error {
 	g.SetLimit(runtime.GOMAXPROCS(0))
 	for chunk := range Chunks(n) {
 		g.Go(Caught(func() error {
-			do(chunk, chunk*chunkSize, min(n, (chunk+1)*chunkSize))
+			from := chunk * chunkSize
+			do(chunk, from, min(n, from+chunkSize))
 			return nil
 		}))
 	}
