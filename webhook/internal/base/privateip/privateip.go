@@ -7,6 +7,6 @@ import "net/netip"
 // VPNs also use.
 func Is(a netip.Addr) bool {
 	a = a.Unmap()
-	carrierGradeNAT := netip.PrefixFrom(netip.AddrFrom4([4]byte{100, 64}), 10)
+	carrierGradeNAT := netip.PrefixFrom(netip.AddrFrom4([4]byte{100, 64, 0, 0}), 10) // 100.64.0.0/10
 	return a.IsPrivate() || a.IsLoopback() || a.IsLinkLocalUnicast() || a.IsUnspecified() || carrierGradeNAT.Contains(a)
 }
