@@ -20,10 +20,12 @@ func (r Record) joins(other Record) bool {
 	areSiblings := r.SetID != "" && other.SetID != "" && r.SetID != other.SetID
 	areShared := r.IsShared && other.IsShared
 	canCoexist := areSiblings || areShared
-	return r.isBeside(other) && canCoexist
+	return r.hasSameViewAndName(other) && canCoexist
 }
 
-func (r Record) isBeside(other Record) bool { return r.View == other.View && r.Name == other.Name }
+func (r Record) hasSameViewAndName(other Record) bool {
+	return r.View == other.View && r.Name == other.Name
+}
 
 // Holder is a cluster that has a record, according to an ownership record.
 type Holder struct {
@@ -48,7 +50,7 @@ func (h Holder) String() string {
 func (h Holder) blocks(r Record) bool {
 	areAddresses := slices.Contains(AddressTypes(), h.Type) && slices.Contains(AddressTypes(), r.Type)
 	typesCollide := h.Type == r.Type || areAddresses
-	return h.Exists && h.isBeside(r) && h.SetID == r.SetID && typesCollide
+	return h.Exists && h.hasSameViewAndName(r) && h.SetID == r.SetID && typesCollide
 }
 
 // AddressTypes returns the types of the records that determine the addresses of a name.
@@ -75,14 +77,14 @@ func Decide(requested Record, holders []Holder) (Result, Holder) {
 		}
 	}
 	for _, h := range holders {
-		hasItsHost := h.Name != requested.Name && slices.ContainsFunc(own, func(o Holder) bool { return o.Name == h.Name })
-		if !h.IsOwn && !hasItsHost && !isPartner(h.Owner, own, holders) {
+		isOfOwnHost := h.Name != requested.Name && slices.ContainsFunc(own, func(o Holder) bool { return o.Name == h.Name })
+		if !h.IsOwn && !isOfOwnHost && !isPartner(h.Owner, own, holders) {
 			rivals = append(rivals, h)
 		}
 	}
 
 	blocker := slices.IndexFunc(holders, func(h Holder) bool { return !h.IsOwn && h.blocks(requested) && !h.joins(requested) })
-	isPublished := slices.ContainsFunc(own, func(h Holder) bool { return h.isBeside(requested) })
+	isPublished := slices.ContainsFunc(own, func(h Holder) bool { return h.hasSameViewAndName(requested) })
 	joinsRequested := func(h Holder) bool { return !h.IsOwn && h.joins(requested) }
 	switch {
 	case blocker >= 0 && !isPublished:

@@ -13,7 +13,7 @@ import (
 
 // record parses "view name type", followed by "shared" or a set identifier.
 func record(text string) exclusive.Record {
-	words := append(strings.Fields(text), "")
+	words := append(strings.Fields(text), "") // the option is empty if the text has none
 	view, name, typ, option := words[0], words[1], words[2], words[3]
 	r := exclusive.Record{View: view, Key: backend.Key{Name: name, Type: typ}, IsShared: option == "shared"}
 	if !r.IsShared {
