@@ -77,8 +77,10 @@ func checkLaws(t *rapid.T) {
 		return o
 	}), 1, 4).Draw(t, "objects")
 	objects[0].Own = true
-	record := &Record{Values: values.Draw(t, "values"), Replacement: Replacement(rapid.IntRange(0, 2).Draw(t, "replacement"))}
-	record.Forbidden = record.Values[:rapid.IntRange(0, len(record.Values)-1).Draw(t, "forbidden")]
+	record := &Record{Values: values.Draw(t, "values")}
+	record.Replacement = Replacement(rapid.IntRange(0, int(ReplacementNotStorable)).Draw(t, "replacement"))
+	forbiddenCount := rapid.IntRange(0, len(record.Values)-1).Draw(t, "forbidden") // at least one value is allowed
+	record.Forbidden = record.Values[:forbiddenCount]
 
 	got := Decide(record, objects)
 	isExcluded := objects[0].Result == Excluded

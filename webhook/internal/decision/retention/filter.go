@@ -36,23 +36,23 @@ func (f Filter) String() string {
 type Sources map[string]map[string]bool
 
 // Add adds an object, such as "ingress/shop/front".
-func (r Sources) Add(object string) {
+func (s Sources) Add(object string) {
 	kind, _, _ := strings.Cut(object, "/")
-	if r[kind] == nil {
-		r[kind] = map[string]bool{}
+	if s[kind] == nil {
+		s[kind] = map[string]bool{}
 	}
-	r[kind][ownership.Namespace(object)] = true
+	s[kind][ownership.Namespace(object)] = true
 }
 
 // FilterOf returns the probable reason why an object is not among them. mayEmpty is true if the configuration allows to delete everything.
-func (r Sources) FilterOf(object string, mayEmpty bool) Filter {
+func (s Sources) FilterOf(object string, mayEmpty bool) Filter {
 	kind, _, _ := strings.Cut(object, "/")
 	switch {
-	case len(r) == 0 && mayEmpty:
+	case len(s) == 0 && mayEmpty:
 		return EmptyLabelFilter
-	case r[kind] == nil:
+	case s[kind] == nil:
 		return missingSource
-	case !r[kind][ownership.Namespace(object)]:
+	case !s[kind][ownership.Namespace(object)]:
 		return namespaceFilter
 	}
 	return objectFilter
