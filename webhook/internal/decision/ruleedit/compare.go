@@ -2,6 +2,7 @@ package ruleedit
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/spokedns/spokedns/internal/spelling"
@@ -61,7 +62,9 @@ func (m *Memory) remember(ids []uint32) {
 	ended := filter(ids, func(id uint32) bool { return !slices.Contains(accepted, id) })
 	older := filter(m.Known, func(id uint32) bool { return !slices.Contains(ended, id) })
 	m.Known = append(older, ended...)
-	m.Known = m.Known[max(0, len(m.Known)-maxKnown):]
+	if excess := len(m.Known) - maxKnown; excess > 0 {
+		m.Known = m.Known[excess:]
+	}
 }
 
 // rulesOfSameView returns the current rules of a former rule's view. If it has none, it may have been renamed to one of the new views.
@@ -78,27 +81,27 @@ func (m Memory) rulesOfSameView(former Rule, current []Rule) []Rule {
 // closestEdit returns the new rule that has most probably taken the place of a former one. Of equally similar rules, it prefers one that
 // selects objects: the others were added, and are merely unused. It returns the zero value if the former rule was removed.
 func closestEdit(former Rule, added []Rule, objects Objects) (closest Dangling) {
-	shortest := -1
+	shortest := math.MaxInt
 	for _, r := range added {
 		if r.drops() != former.drops() {
 			continue
 		}
 		edit := Dangling{Rule: r, Former: former, Condition: danglingCondition(r, former, objects)}
-		hasOtherFields := len(former.Conditions) > 0 && r.textOf(former) == ""
+		hasOtherFields := len(former.Conditions) > 0 && r.textForFieldsOf(former) == ""
 		if hasOtherFields && correctSpelling(edit.Condition, objects) == "" {
 			continue
 		}
-		distance := spelling.Edits(former.textOf(former), r.textOf(former))
+		distance := spelling.Edits(former.textForFieldsOf(former), r.textForFieldsOf(former))
 		winsTie := distance == shortest && closest.refersToNothing()
-		if shortest < 0 || distance < shortest || winsTie {
+		if distance < shortest || winsTie {
 			closest, shortest = edit, distance
 		}
 	}
 	return closest
 }
 
-// danglingCondition returns a new condition of a rule that selects no object, alone or together with the others. Otherwise it returns the
-// zero value.
+// danglingCondition returns a new condition of a rule that selects no object, alone or together with the others. If there is none, it
+// returns the zero value.
 func danglingCondition(r, former Rule, objects Objects) Condition {
 	added := filter(r.Conditions, func(c Condition) bool { return !slices.Contains(former.Conditions, c) })
 	unmatched := filter(added, func(c Condition) bool { return !objects.Selects(r.only(c)) })
@@ -110,9 +113,10 @@ func danglingCondition(r, former Rule, objects Objects) Condition {
 	}
 	removed := filter(former.Conditions, func(c Condition) bool { return !slices.Contains(r.Conditions, c) })
 	for _, c := range unmatched {
-		count := func(all []Condition) int { return len(Rule{Conditions: all}.Values(c.Field)) }
+		countInField := func(all []Condition) int { return len(Rule{Conditions: all}.Values(c.Field)) }
 		// If other new values take the place of all former ones, this one is merely unused.
-		isAdditional := count(added)-count(unmatched) >= max(1, count(removed))
+		matching := countInField(added) - countInField(unmatched)
+		isAdditional := matching > 0 && matching >= countInField(removed)
 		if !isAdditional || correctSpelling(c, objects) != "" {
 			return c
 		}

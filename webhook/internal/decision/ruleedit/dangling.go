@@ -10,7 +10,7 @@ import (
 type Dangling struct {
 	Rule, Former Rule
 	Condition           // the one that selects no object
-	Closest      string // the most similar value that does; "" if there is none
+	Closest      string // the most similar value that selects an object; "" if there is none
 }
 
 func (d Dangling) refersToNothing() bool { return d.Condition != Condition{} }

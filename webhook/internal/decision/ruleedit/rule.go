@@ -51,8 +51,8 @@ func (r Rule) only(c Condition) Rule {
 	return r
 }
 
-// textOf returns the conditions for the fields that another rule has.
-func (r Rule) textOf(fields Rule) string {
+// textForFieldsOf returns the conditions for the fields that another rule has.
+func (r Rule) textForFieldsOf(fields Rule) string {
 	var text strings.Builder
 	for _, c := range r.Conditions {
 		if fields.Values(c.Field) != nil {
