@@ -7,14 +7,19 @@ import (
 )
 
 // Group tracks the addresses of one target, which are checked together. An address only fails while another one of its family responds.
-// Otherwise the webhook's own network connection may be down, and the health is unknown.
+// If none responds, the webhook's own network connection may be down, and the health is unknown.
 type Group struct {
 	Failures int // failed checks in a row until an address is down
 
 	startedAt   time.Time
-	lastAnswers map[bool]time.Time // last response in each family (true: IPv4); State uses it as the current time
+	lastAnswers map[family]time.Time // last response in each family; State uses it as the current time
 	members     map[netip.Addr]*member
 }
+
+// family is IPv4 or IPv6.
+type family struct{ isIPv4 bool }
+
+func familyOf(addr netip.Addr) family { return family{isIPv4: addr.Is4()} }
 
 // member is the state of one address.
 type member struct {
@@ -39,7 +44,7 @@ func (g *Group) Record(answers map[netip.Addr]error, now time.Time) (changed boo
 	g.start(now)
 	for addr, err := range answers {
 		if err == nil {
-			g.lastAnswers[addr.Is4()] = now
+			g.lastAnswers[familyOf(addr)] = now
 		}
 	}
 	for addr, err := range answers {
@@ -63,7 +68,7 @@ func (g *Group) recordCheck(addr netip.Addr, err error, now time.Time) (changed 
 	}
 
 	m.missedChecks++
-	hasOtherAnswered := g.lastAnswers[addr.Is4()].Equal(now)
+	hasOtherAnswered := g.lastAnswers[familyOf(addr)].Equal(now)
 	if m.answered && hasOtherAnswered {
 		m.failures++
 		if m.failures >= g.Failures {
@@ -85,7 +90,7 @@ func (g *Group) member(addr netip.Addr) *member {
 func (g *Group) start(now time.Time) {
 	if g.members == nil {
 		g.startedAt = now
-		g.lastAnswers = map[bool]time.Time{}
+		g.lastAnswers = map[family]time.Time{}
 		g.members = map[netip.Addr]*member{}
 	}
 }
@@ -123,7 +128,7 @@ func (g *Group) State(addr netip.Addr, ttl time.Duration) (State, error) {
 	if m == nil {
 		return Unknown, nil
 	}
-	state := m.State(g.lastAnswers[addr.Is4()], g.startedAt, ttl)
+	state := m.State(g.lastAnswers[familyOf(addr)], g.startedAt, ttl)
 	if state == Unknown && m.answered { // checked too briefly to be Up, but preferable to a failing address
 		state = Recovering
 	}

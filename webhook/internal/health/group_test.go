@@ -32,7 +32,7 @@ func TestResumeAfterFirstChecks(t *testing.T) {
 	after = health.Group{Failures: 1}
 	after.Record(map[netip.Addr]error{one: nil, two: nil}, now)
 	after.Resume(before.Trackers(), now.Add(time.Second))
-	if two := after.Trackers()[two]; two.InUseAt(time.Minute).Sub(now) != time.Minute {
-		t.Errorf("an address that has just recovered is in use after %v, want a minute", two.InUseAt(time.Minute).Sub(now))
+	if tracker := after.Trackers()[two]; tracker.InUseAt(time.Minute).Sub(now) != time.Minute {
+		t.Errorf("an address that has just recovered is in use after %v, want a minute", tracker.InUseAt(time.Minute).Sub(now))
 	}
 }

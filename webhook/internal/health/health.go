@@ -49,7 +49,7 @@ type trackerJSON struct {
 
 // MarshalJSON implements json.Marshaler. The Tracker must have a result.
 func (t Tracker) MarshalJSON() ([]byte, error) {
-	return json.Marshal(trackerJSON{t.state == Up, t.since.UTC().Truncate(time.Second), t.falls})
+	return json.Marshal(trackerJSON{Up: t.state == Up, Since: t.since.UTC().Truncate(time.Second), Falls: t.falls})
 }
 
 // UnmarshalJSON implements json.Unmarshaler.
@@ -58,7 +58,8 @@ func (t *Tracker) UnmarshalJSON(text []byte) error {
 	if err := json.Unmarshal(text, &stored); err != nil {
 		return err
 	}
-	*t = Tracker{state: Down, since: stored.Since, falls: min(max(stored.Falls, 0), maxFalls)}
+	falls := max(stored.Falls, 0)
+	*t = Tracker{state: Down, since: stored.Since, falls: min(falls, maxFalls)}
 	if stored.Up {
 		t.state = Up
 	}
@@ -103,7 +104,8 @@ func (t *Tracker) InUseAt(ttl time.Duration) time.Time {
 	if t.falls == 0 {
 		return t.since
 	}
-	return t.since.Add(cacheTime(ttl) << (t.falls - 1))
+	delay := cacheTime(ttl) << (t.falls - 1) // doubles with each failure after the first
+	return t.since.Add(delay)
 }
 
 // cacheTime returns how long resolvers cache answers.
@@ -130,6 +132,7 @@ func Choose(all, published []string, stateOf func(string) State) []string {
 	isRecovering := func(_ string, state State) bool { return state == Recovering }
 	isInAnswer := func(address string, _ State) bool { return isPublished(address) }
 
+	// The first of these conditions that any address meets selects the answer.
 	for _, usable := range []func(string, State) bool{isInUse, isRecovering, isInAnswer} {
 		var chosen []string
 		for _, s := range all {

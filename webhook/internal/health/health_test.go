@@ -63,20 +63,20 @@ func TestGroupWithRandomResults(t *testing.T) {
 				t.Fatal("the name has lost its last address")
 			}
 
-			up := slices.ContainsFunc(next, func(a string) bool { return state(a) == health.Up })
+			isAnyUp := slices.ContainsFunc(next, func(a string) bool { return state(a) == health.Up })
 			for _, address := range all {
 				before := slices.Contains(published, address)
 				after := slices.Contains(next, address)
 				isRemoved := before && !after
 				isBack := !before && after && !removedAt[address].IsZero()
 				switch {
-				case isRemoved && !anyAnswer && up:
+				case isRemoved && !anyAnswer && isAnyUp:
 					t.Fatalf("%s is removed, but no address responds", address)
 				case isRemoved && !answered[address]:
 					t.Fatalf("%s is removed, but has never responded", address)
 				case isRemoved:
 					removedAt[address] = now
-				case isBack && now.Sub(removedAt[address]) < ttl && up:
+				case isBack && now.Sub(removedAt[address]) < ttl && isAnyUp:
 					t.Fatalf("%s returns after %v", address, now.Sub(removedAt[address]))
 				}
 			}
@@ -90,32 +90,33 @@ func TestGroupWithRandomResults(t *testing.T) {
 
 func TestTracker(t *testing.T) {
 	start := time.Unix(1e9, 0)
-	var c health.Tracker
+	const passed, failed = true, false
+	var tracker health.Tracker
 	expect := func(after time.Duration, want health.State) {
 		t.Helper()
-		if got := c.State(start.Add(after), start, ttl); got != want {
+		if got := tracker.State(start.Add(after), start, ttl); got != want {
 			t.Errorf("the state after %v is %v, want %v", after, got, want)
 		}
 	}
 
 	expect(0, health.Unknown)
-	c.Record(true, start)
+	tracker.Record(passed, start)
 	expect(0, health.Unknown) // it may have recovered just before
 	expect(time.Minute, health.Up)
 
-	c.Record(false, start.Add(2*time.Minute))
+	tracker.Record(failed, start.Add(2*time.Minute))
 	expect(2*time.Minute, health.Down)
-	c.Record(true, start.Add(3*time.Minute))
+	tracker.Record(passed, start.Add(3*time.Minute))
 	expect(3*time.Minute, health.Recovering)
 	expect(4*time.Minute, health.Up)
 
-	c.Record(false, start.Add(5*time.Minute))
-	c.Record(true, start.Add(6*time.Minute))
+	tracker.Record(failed, start.Add(5*time.Minute))
+	tracker.Record(passed, start.Add(6*time.Minute))
 	expect(7*time.Minute, health.Recovering) // the second delay is longer
 	expect(8*time.Minute, health.Up)
 
-	c.Record(false, start.Add(80*time.Minute)) // earlier failures are forgotten
-	c.Record(true, start.Add(81*time.Minute))
+	tracker.Record(failed, start.Add(80*time.Minute)) // earlier failures are forgotten
+	tracker.Record(passed, start.Add(81*time.Minute))
 	expect(82*time.Minute, health.Up)
 }
 
