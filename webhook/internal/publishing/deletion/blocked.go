@@ -39,7 +39,7 @@ func (t *Tracker) Restore(all []Blocked, now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.blocked = map[blockedKey]Blocked{}
-	earlier := now.Add(-time.Second)
+	earlier := now.Add(-time.Second) // shareBeforeRestart only counts blocks that began before the zone was first read
 	for _, b := range all {
 		if b.Since.After(earlier) { // the clock of the previous leader may be ahead
 			b.Since = earlier
@@ -55,7 +55,8 @@ func (t *Tracker) Restore(all []Blocked, now time.Time) {
 func (r *review) shareBeforeRestart(d *Candidate) (share float64) {
 	readSince := r.readSince[zoneKey{d.View, d.viewZone.Zone}]
 	for _, before := range r.blocked {
-		if !readSince.IsZero() && !before.Since.Before(readSince) {
+		beganAfterFirstRead := !readSince.IsZero() && !before.Since.Before(readSince)
+		if beganAfterFirstRead {
 			continue
 		}
 		same := before.Zone == d.viewZone.Zone && before.Owner == d.owner && before.Namespace == ownership.Namespace(d.object)
@@ -70,9 +71,9 @@ func (r *review) shareBeforeRestart(d *Candidate) (share float64) {
 	return share
 }
 
-// recentlyRead reports whether the webhook has read a zone for less than otherInstanceGrace. Until then, deletions blocked before its
+// isNewlyReadable reports whether the webhook has read a zone for less than otherInstanceGrace. Until then, deletions blocked before its
 // restart stay blocked, because another external-dns may not have synchronized yet.
-func (r *review) recentlyRead(zone zoneKey) bool {
+func (r *review) isNewlyReadable(zone zoneKey) bool {
 	since, read := r.readSince[zone]
 	return !read || r.Now.Sub(since) < otherInstanceGrace
 }
@@ -89,14 +90,14 @@ func (r *review) updateBlocked(candidates []*Candidate) {
 		if !r.readSince[zone].IsZero() {
 			readSince[zone] = r.readSince[zone]
 		}
-		if !r.recentlyRead(zone) {
+		if !r.isNewlyReadable(zone) {
 			reviewed[content.Zone] = true
 		}
 	}
 
 	for key, before := range r.blocked {
 		zone := zoneKey{before.View, before.Zone}
-		current := !readSince[zone].IsZero() && !r.recentlyRead(zone)
+		current := !readSince[zone].IsZero() && !r.isNewlyReadable(zone)
 		renamed := r.Views.ByName[before.View] == nil && reviewed[before.Zone]
 		isSuperseded := current || renamed
 		if !r.complete || !isSuperseded {
@@ -109,7 +110,9 @@ func (r *review) updateBlocked(candidates []*Candidate) {
 		if share == 0 {
 			continue
 		}
-		blocked := Blocked{d.View, d.viewZone.Zone, d.owner, ownership.Namespace(d.object), share, r.Now}
+		blocked := Blocked{
+			View: d.View, Zone: d.viewZone.Zone, Owner: d.owner, Namespace: ownership.Namespace(d.object), Share: share, Since: r.Now,
+		}
 		if before, known := r.blocked[blocked.key()]; known {
 			blocked.Since = before.Since
 		}

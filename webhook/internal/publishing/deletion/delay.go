@@ -30,7 +30,8 @@ func (s Settings) delay(why retention.Cause) (wait time.Duration, expires bool) 
 	case retention.ObjectIncomplete:
 		return max(s.DeleteAfter, s.KeepAddresses), true
 	case retention.NotSelected:
-		if s.Limit.Share < 1 && s.DeleteAfter > 0 {
+		hasLimit := s.Limit.Share < 1
+		if hasLimit && s.DeleteAfter > 0 {
 			return filteredDelay, true
 		}
 		return min(s.DeleteAfter, filteredDelay), true

@@ -47,9 +47,9 @@ func inputWith(t *testing.T) (Input, *policy.Policy) {
 		Views:    &zones.Views{All: []*zones.View{v}, Names: []string{v.Name}, ByName: map[string]*zones.View{v.Name: v}},
 	}
 
-	labels := []string{"a", "b", "c", "d", "e"}
-	gauge := func(n int) *prometheus.GaugeVec {
-		return prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "gauge"}, labels[:n])
+	labels := []string{"a", "b", "c", "d", "e"} // only the number of labels of each metric matters
+	gauge := func(labelCount int) *prometheus.GaugeVec {
+		return prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "gauge"}, labels[:labelCount])
 	}
 	lister := zones.New(zones.Config{
 		Views: *in.Views, Registry: in.Registry, Log: slog.New(slog.DiscardHandler), Seen: func(*zones.Snapshot) {},
@@ -59,7 +59,8 @@ func inputWith(t *testing.T) (Input, *policy.Policy) {
 			Records:    gauge(2), Zones: gauge(2), Degraded: gauge(2),
 		},
 	})
-	if in.Snapshot, err = lister.List(t.Context(), true); err != nil {
+	const renewZones = true
+	if in.Snapshot, err = lister.List(t.Context(), renewZones); err != nil {
 		t.Fatal(err)
 	}
 	in.Zoning = lister.Zoning()
@@ -129,7 +130,8 @@ func TestEachCauseHasItsDelayAndLimit(t *testing.T) {
 			if c.newZone {
 				in.Zoning.Of[in.Zoning.Places[0]] = zones.Membership{Since: start}
 			}
-			for i := 1 + c.others; i < publishedNames; i++ {
+			unrequested := 1 + c.others
+			for i := unrequested; i < publishedNames; i++ {
 				requested = append(requested, Key{View: "public", Name: host(i), Type: "A"})
 			}
 
@@ -141,7 +143,7 @@ func TestEachCauseHasItsDelayAndLimit(t *testing.T) {
 				}
 				tracker.ReviewUnrequested(in, candidates)
 				tracker.DeletedBy(attempts(candidates), in.Snapshot)
-				if err != nil || len(tracker.Pending(now)) != 1+c.others {
+				if err != nil || len(tracker.Pending(now)) != unrequested {
 					t.Fatalf("%v; pending: %v", err, tracker.Pending(now))
 				}
 				return tracker.Pending(now)[0]
@@ -149,8 +151,9 @@ func TestEachCauseHasItsDelayAndLimit(t *testing.T) {
 
 			first := verdictAt(start)
 			last := verdictAt(start.Add(2 * time.Hour))
-			delay := max(first.Until.Sub(start), 0)
-			if first.Cause != c.cause || delay != c.delay || first.Action != c.first || last.Action != c.last {
+			delay := max(first.Until.Sub(start), 0) // 0 if the delay never ends
+			hasWantedActions := first.Action == c.first && last.Action == c.last
+			if first.Cause != c.cause || delay != c.delay || !hasWantedActions {
 				t.Errorf("got the verdicts\n%+v\n%+v\nwant cause %v, delay %v, and actions %v and %v", first, last, c.cause, c.delay, c.first, c.last)
 			}
 		})

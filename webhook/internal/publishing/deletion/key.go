@@ -35,19 +35,22 @@ func typeGroup(typ string) string {
 	return typ
 }
 
+// maxTypesInGroup is the size of the largest typeGroup: A, AAAA and CNAME.
+const maxTypesInGroup = 3
+
 // recordState is what the webhook remembers about the records of a Key, whose Type is a typeGroup.
 type recordState struct {
-	origins [3]origin // how each RRset of the group was created; see the method origin
-	types   uint8     // the RRsets of the group that the last Adjust requested; a bit for each indexOf
-	adjust  uint32    // the number of the last Adjust in which external-dns requested the record; 0 if it never did
-	began   int64     // when that Adjust began, in Unix nanoseconds
+	origins [maxTypesInGroup]origin // how each RRset of the group was created; see the method origin
+	types   uint8                   // the RRsets of the group that the last Adjust requested; see typeBit
+	adjust  uint32                  // the number of the last Adjust in which external-dns requested the record; 0 if it never did
+	began   int64                   // when that Adjust began, in Unix nanoseconds
 }
 
 // origin returns the origin of the RRset with a type.
-func (s *recordState) origin(typ string) *origin { return &s.origins[indexOf(typ)] }
+func (s *recordState) origin(typ string) *origin { return &s.origins[indexInGroup(typ)] }
 
-// indexOf distinguishes the types of a typeGroup.
-func indexOf(typ string) int {
+// indexInGroup distinguishes the types of a typeGroup.
+func indexInGroup(typ string) int {
 	switch typ {
 	case endpoint.RecordTypeAAAA:
 		return 1
@@ -56,6 +59,9 @@ func indexOf(typ string) int {
 	}
 	return 0
 }
+
+// typeBit returns the bit of a type in recordState.types.
+func typeBit(typ string) uint8 { return 1 << indexInGroup(typ) }
 
 // recordStates has the states of all records, by their keys without the name, and then by name: there can be 100,000 names, but few views,
 // types and set identifiers. Keys are not replaced by hashes, because a collision could delete a record by mistake.

@@ -41,7 +41,7 @@ func (r *review) applyLimit(candidates []*Candidate, zone zones.ViewZone) {
 		}
 		otherMayRequest := d.finding.Cause == retention.NotSelected && r.verdict(d).IsDelayed() && r.verdict(d).IsRecent()
 		if !otherMayRequest && d.isLimited() {
-			key := limitGroup{d.owner, d.finding.Cause == retention.ObjectIncomplete}
+			key := limitGroup{owner: d.owner, incomplete: d.finding.Cause == retention.ObjectIncomplete}
 			groups[key] = append(groups[key], d)
 		}
 	}
@@ -73,7 +73,7 @@ func (r *review) limitDeletionsOf(key limitGroup, grouped []*Candidate, content 
 	existing, total := r.Snapshot.OwnedBy(content, key.owner, func(set *backend.RRset) bool {
 		return r.requests(GroupOf(content.View, set.Key))
 	})
-	if existing == nil {
+	if existing == nil { // without ownership records, total only counts the requested records
 		total += sumOf(deletions)
 	}
 	blocked := limit.blocked(deletions, existing, total)
@@ -114,7 +114,9 @@ func (l Limit) blocked(deletions, records map[string]int, total int) (blocked []
 			otherRecords -= records[namespace]
 		}
 	}
-	if len(blocked) == 0 || len(blocked) == len(all) || float64(otherDeletions) > l.Share*float64(otherRecords) {
+	isConfined := len(blocked) > 0 && len(blocked) < len(all)
+	othersExceedShare := float64(otherDeletions) > l.Share*float64(otherRecords)
+	if !isConfined || othersExceedShare {
 		return all
 	}
 	return blocked

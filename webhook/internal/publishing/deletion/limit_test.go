@@ -73,7 +73,8 @@ func TestLimitIsNeverExceeded(t *testing.T) {
 		sourceFailed := rapid.Bool().Draw(t, "source failed")
 		for namespace, n := range records {
 			if sourceFailed {
-				deletions[namespace] = min(n, int(lost*float64(n))+1)
+				aboveFraction := int(lost*float64(n)) + 1
+				deletions[namespace] = min(n, aboveFraction)
 			} else if deleted := rapid.IntRange(0, n).Draw(t, "deletions of "+namespace); deleted > 0 {
 				deletions[namespace] = deleted
 			}

@@ -57,11 +57,11 @@ func (t *Tracker) NoteExisting(s *zones.Snapshot) {
 func (t *Tracker) NoteChanges(made iter.Seq[Change]) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for x := range made {
-		key := GroupOf(x.View, x.Key)
+	for change := range made {
+		key := GroupOf(change.View, change.Key)
 		state := t.states.add(key)
-		created := state.origin(x.Key.Type)
-		if x.New != nil {
+		created := state.origin(change.Key.Type)
+		if change.New != nil {
 			*created = originRequested
 			continue
 		}
@@ -72,10 +72,10 @@ func (t *Tracker) NoteChanges(made iter.Seq[Change]) {
 			if len(t.deletedFor) == maxDeletedRecords {
 				clear(t.deletedFor)
 			}
-			t.deletedFor[KeyOf(x.View, x.Key)] = x.Object
+			t.deletedFor[KeyOf(change.View, change.Key)] = change.Object
 		}
 		*created = originOther
-		hasNoKnownOrigin := state.origins == [3]origin{}
+		hasNoKnownOrigin := state.origins == [maxTypesInGroup]origin{}
 		if hasNoKnownOrigin && state.adjust != t.adjusts {
 			t.states.remove(key)
 		}
@@ -90,7 +90,7 @@ func (t *Tracker) noteRequested(requested []Key, began time.Time) {
 		if state.adjust != t.adjusts {
 			state.types = 0
 		}
-		state.types |= 1 << indexOf(key.Type)
+		state.types |= typeBit(key.Type)
 		*state.origin(key.Type) = originRequested
 		state.adjust = t.adjusts
 		state.began = began.UnixNano()
@@ -103,7 +103,7 @@ func (t *Tracker) requests(key Key) bool { return t.states.get(key).adjust == t.
 // requestsRRset is requests for a single type. The caller must hold mu.
 func (t *Tracker) requestsRRset(key Key) bool {
 	state := t.states.get(key.group())
-	return state.adjust == t.adjusts && state.types&(1<<indexOf(key.Type)) != 0
+	return state.adjust == t.adjusts && state.types&typeBit(key.Type) != 0
 }
 
 // originOf returns the origin of a record whose ownership record names object. If external-dns had deleted the record for the same object,

@@ -36,11 +36,13 @@ func TestTheOriginDecidesWhetherARecordMayBeDeleted(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			err := c.origin.deletionError("spoke-1", "ingress/a/www", c.elsewhere)
-			isAsWanted := err == nil
-			if c.remedy != "" {
-				isAsWanted = err != nil && strings.Contains(err.Error(), "If there is only one instance, "+c.remedy)
+			if c.remedy == "" {
+				if err != nil {
+					t.Errorf("got %v, want no error", err)
+				}
+				return
 			}
-			if !isAsWanted {
+			if err == nil || !strings.Contains(err.Error(), "If there is only one instance, "+c.remedy) {
 				t.Errorf("got %v, want %q", err, c.remedy)
 			}
 		})

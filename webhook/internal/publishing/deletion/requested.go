@@ -44,7 +44,7 @@ func (t *Tracker) DeletedBy(changes iter.Seq[Change], snapshot *zones.Snapshot) 
 		before, known := t.pending[d.Key]
 		isUnrequested := func(set *backend.RRset) bool { return !t.requestsRRset(KeyOf(d.viewZone.View, set.Key)) }
 		switch {
-		case !slices.ContainsFunc(d.rrsets, isUnrequested):
+		case !slices.ContainsFunc(d.rrsets, isUnrequested): // all its RRsets are still requested
 			d.Record.IsRevoked = true
 			undecided = append(undecided, d)
 		case known:
@@ -120,7 +120,11 @@ func (t *Tracker) CheckCreation(c Change) error {
 // record at the name explains why external-dns omits these. It then does not manage their type, so no replacement will ever be written.
 func (t *Tracker) hasOnlyUnmanagedFamily(d *Candidate, snapshot *zones.Snapshot) bool {
 	requests := func(typ string) bool { return t.requestsRRset(Key{d.View, d.Name, typ, d.SetID}) }
-	if d.excludesType(endpoint.RecordTypeA) || requests(endpoint.RecordTypeA) == requests(endpoint.RecordTypeAAAA) {
+	if d.excludesType(endpoint.RecordTypeA) { // the deleted record is a CNAME
+		return false
+	}
+	requestsBothOrNeither := requests(endpoint.RecordTypeA) == requests(endpoint.RecordTypeAAAA)
+	if requestsBothOrNeither {
 		return false
 	}
 	for _, existing := range snapshot.RRsets(d.viewZone.View, d.Name) {

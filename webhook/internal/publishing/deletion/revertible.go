@@ -26,7 +26,7 @@ const (
 
 // Revertible are the records that changes of the configuration have published. The limit does not block their withdrawal by a later change.
 type Revertible struct {
-	Configuration string        `json:"configuration,omitempty"` // identifies that of the last synchronization
+	Configuration string        `json:"configuration,omitempty"` // identifies the configuration of the last synchronization
 	Previous      string        `json:"previous,omitempty"`      // identifies the one before it
 	ChangedAt     time.Time     `json:"changedAt,omitzero"`      // zero for the first configuration
 	Published     []Publication `json:"published,omitempty"`
@@ -97,7 +97,7 @@ func (r *Revertible) add(view, zone string, hashes map[uint32]bool) {
 	case i < 0:
 		i = len(r.Published)
 		r.Published = append(r.Published, Publication{View: view, Zone: zone, ChangedAt: r.ChangedAt, Previous: r.Previous})
-	case len(r.Published[i].Hashes) == 0:
+	case len(r.Published[i].Hashes) == 0: // the publication already stands for the whole zone
 		return
 	}
 	p := &r.Published[i]

@@ -17,16 +17,17 @@ func TestRevertibleRecordsFitIntoALeaseAndExpire(t *testing.T) {
 			hashes[hash] = true
 		}
 		tracker.revertible.add("public", zone, hashes)
-		tracker.revertible.add("public", zone, map[uint32]bool{count: true})
+		tracker.revertible.add("public", zone, map[uint32]bool{count: true}) // one more hash
 	}
 
-	wantHashes := map[string]int{"small": 31, "medium": 9001, "large": 0}
+	wantHashes := map[string]int{"small": 31, "medium": 9001, "large": 0} // "large" exceeds maxRevertible
 	for _, p := range tracker.Revertible().Published {
 		if got, want := len(p.decode()), wantHashes[p.Zone]; got != want {
 			t.Errorf("zone %s has %d hashes, want %d", p.Zone, got, want)
 		}
 	}
-	if text, err := json.Marshal(tracker.Revertible()); err != nil || len(text) > 64<<10 {
+	const maxBytes = 64 << 10
+	if text, err := json.Marshal(tracker.Revertible()); err != nil || len(text) > maxBytes {
 		t.Errorf("the state has %d bytes; error: %v", len(text), err)
 	}
 

@@ -64,9 +64,11 @@ func (r *review) setDelay(d *Candidate) {
 	case known && hasNoObject: // the objects may be restored one by one, after their CRD
 		d.blockedShare = before.blockedShare
 	}
-	d.attempted = d.attempted || !r.complete
+	if !r.complete { // the candidates are the deletions of an Apply
+		d.attempted = true
+	}
 	d.restoredShare = before.restoredShare
-	if !known && r.recentlyRead(zoneKey{d.View, d.viewZone.Zone}) {
+	if !known && r.isNewlyReadable(zoneKey{d.View, d.viewZone.Zone}) {
 		d.restoredShare = r.shareBeforeRestart(d)
 	}
 

@@ -101,7 +101,8 @@ func (r *review) ownCandidates(content *zones.Content, rrsets []*backend.RRset) 
 		known := slices.Contains(before.types, set.Type)
 		state := r.states.get(key)
 		isFormerTypeOfGroup := state.adjust == r.adjusts && *state.origin(set.Type) == originRequested
-		wasRequested := state.adjust == r.adjusts-1 || isFormerTypeOfGroup
+		wasInPreviousAdjust := state.adjust == r.adjusts-1
+		wasRequested := wasInPreviousAdjust || isFormerTypeOfGroup
 		if !known && r.Registry.OwnsAllRecords() && !wasRequested {
 			continue // without ownership records, external-dns owns what it has requested; it may not manage the type of other records
 		}
@@ -146,5 +147,6 @@ func (r *review) isOwned(v *zones.View, set *backend.RRset) bool {
 	case owner != "":
 		return !r.Registry.Doubts(owner)
 	}
-	return r.Registry.Owns(set.Name, set.Type, func(string) []string { return nil })
+	noOwnershipTexts := func(string) []string { return nil }
+	return r.Registry.Owns(set.Name, set.Type, noOwnershipTexts)
 }

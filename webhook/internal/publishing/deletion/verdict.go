@@ -32,7 +32,7 @@ type Verdict struct {
 	IsAttempted  bool      // external-dns has requested the deletion
 	IsIgnored    bool      // external-dns could have deleted the record, and has not tried to
 
-	at time.Time
+	at time.Time // when the verdict was made
 }
 
 // BlockedAdvice follows the reason in the explanation of Block.
