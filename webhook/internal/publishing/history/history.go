@@ -79,13 +79,14 @@ func (h *History) Note(view, host string, c Change) {
 		h.recent = map[uint64]*storedChange{}
 		h.changes = 0
 	}
-	h.changes -= h.recent[name].keep(maxChangesPerName)
-	h.changes += last.keep(maxChangesPerName)
+	// Replace the name's former number of changes by its new one. The former list is within the limit, so it is only counted.
+	h.changes -= h.recent[name].trimTo(maxChangesPerName)
+	h.changes += last.trimTo(maxChangesPerName)
 	h.recent[name] = last
 
 	if h.changes > maxRecentChanges {
 		for _, c := range h.recent {
-			c.keep(1)
+			c.trimTo(1)
 		}
 		h.changes = len(h.recent)
 		clear(h.common)
@@ -112,8 +113,8 @@ func (h *History) lastChange(name uint64) *storedChange {
 	return h.older[name]
 }
 
-// keep removes all but the last n changes of a name, and returns how many changes are left.
-func (c *storedChange) keep(n int) (kept int) {
+// trimTo removes all but the last n changes of a name, and returns how many changes are left.
+func (c *storedChange) trimTo(n int) (kept int) {
 	for ; c != nil; c = c.earlier {
 		kept++
 		if kept == n {

@@ -16,7 +16,8 @@ func TestMemoryIsLimited(t *testing.T) {
 	const (
 		names     = 100_000
 		rounds    = 5
-		maxMemory = 80 << 20
+		mebibyte  = 1 << 20
+		maxMemory = 80 * mebibyte
 	)
 	memoryInUse := func() int {
 		runtime.GC()
@@ -24,28 +25,30 @@ func TestMemoryIsLimited(t *testing.T) {
 		runtime.ReadMemStats(&m)
 		return int(m.HeapAlloc)
 	}
+	address := func(round, i int) []string { return []string{fmt.Sprintf("10.%d.%d.%d", round, i/256, i%256)} }
 
 	before := memoryInUse()
 	h := history.New()
 	for round := range rounds {
 		for i := range names {
-			address := func(round int) []string { return []string{fmt.Sprintf("10.%d.%d.%d", round, i>>8, i&255)} }
 			h.Note("public", fmt.Sprintf("host%d.example.org", i), history.Change{
-				Time: time.Unix(int64(round), 0), Op: "update", Type: "A", Old: address(round), New: address(round + 1),
+				Time: time.Unix(int64(round), 0), Op: "update", Type: "A", Old: address(round, i), New: address(round+1, i),
 				By: "hub", Why: "keep by rule 1",
 			})
 		}
 	}
 
 	if got := memoryInUse() - before; got > maxMemory {
-		t.Errorf("%d MiB are in use, want at most %d", got>>20, maxMemory>>20)
+		t.Errorf("%d MiB are in use, want at most %d", got/mebibyte, maxMemory/mebibyte)
 	}
-	if got := h.Of("public", "host99999.example.org"); len(got) == 0 || got[0].New[0] != "10.5.390.159" {
+	lastAddress := address(rounds, names-1)[0]
+	if got := h.Of("public", "host99999.example.org"); len(got) == 0 || got[0].New[0] != lastAddress {
 		t.Errorf("got the changes %+v, want the last one", got)
 	}
 }
 
 func TestTheLastFiveChangesAreKept(t *testing.T) {
+	const kept = 5
 	one, two := []string{"198.51.100.1"}, []string{"198.51.100.1", "198.51.100.2"}
 	h := history.New()
 	var want []history.Change
@@ -64,7 +67,10 @@ func TestTheLastFiveChangesAreKept(t *testing.T) {
 		c.Why = "keep by rule 1"
 		h.Note("public", "www.example.org", c)
 		h.Note("private", "www.example.org", history.Change{Op: "create", New: two})
-		want = slices.Insert(want[:min(len(want), 4)], 0, c)
+		want = slices.Insert(want, 0, c)
+		if len(want) > kept {
+			want = want[:kept]
+		}
 		if got := h.Of("public", "www.example.org"); !reflect.DeepEqual(got, want) {
 			t.Errorf("after change %d: got %+v, want %+v", i, got, want)
 		}
