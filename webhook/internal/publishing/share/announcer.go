@@ -59,5 +59,6 @@ func (a *Announcer) Attempted(now time.Time) {
 // intervalOf returns the time between two heartbeats: 15 to 20 minutes, so that clusters that start together do not write together.
 func intervalOf(owner string) time.Duration {
 	hash := sha256.Sum256([]byte(owner))
-	return ShortestInterval + time.Duration(hash[0])*time.Second
+	jitter := time.Duration(hash[0]) * time.Second // 0 to 255 seconds
+	return ShortestInterval + jitter
 }

@@ -91,7 +91,7 @@ func (z *Zone) apply(
 			failed = append(failed, errorFor(unit, &backend.Error{Kind: kind, Op: "share: update", Zone: z.name, Err: err}))
 		}
 		writes = append(writes, written...)
-		isRewritten := len(written) > 0 && &written[0] != &unit[0]
+		isRewritten := len(written) > 0 && &written[0] != &unit[0] // for a host that is not shared, changesFor returns unit itself
 		if isRewritten {
 			for _, w := range written {
 				shared[w.Key()] = unit
@@ -136,7 +136,9 @@ func (z *Zone) rotated(units [][]backend.Change) [][]backend.Change {
 	h := fnv.New32a()
 	_, _ = h.Write([]byte(z.registry.Owner()))
 	const spread = 2654435769 // 2³² divided by the golden ratio: owner IDs that differ in one digit get distant starts
-	at := int(uint64(h.Sum32()*spread) * uint64(len(units)) >> 32)
+	const hashRange = 1 << 32
+	hash := uint64(h.Sum32() * spread)
+	at := int(hash * uint64(len(units)) / hashRange)
 	return slices.Concat(units[at:], units[:at])
 }
 
@@ -243,7 +245,7 @@ func withChanges(records []backend.RRset, unit []backend.Change) ([]backend.RRse
 func (z *Zone) newName(host string) *Name {
 	n := &Name{Host: host, Answer: z.unshared(host)}
 	if unanswered := z.unanswered[host]; unanswered != nil {
-		n.Clusters = unanswered.replacing(ClusterRecords{Cluster: z.registry.Owner()})
+		n.Clusters = unanswered.without(z.registry.Owner())
 		n.txt = unanswered.txt
 	}
 	return n
@@ -268,9 +270,14 @@ func addsRecord(unit []backend.Change, existing []backend.RRset) bool {
 	return slices.ContainsFunc(unit, creates) && !slices.ContainsFunc(unit, changesOther)
 }
 
+// without returns the records of all other clusters.
+func (n *Name) without(cluster string) []ClusterRecords {
+	return slices.DeleteFunc(slices.Clone(n.Clusters), func(p ClusterRecords) bool { return p.Cluster == cluster })
+}
+
 // replacing returns the records of all clusters, with the entry of own.Cluster replaced by own, or removed if own has no records.
 func (n *Name) replacing(own ClusterRecords) []ClusterRecords {
-	clusters := slices.DeleteFunc(slices.Clone(n.Clusters), func(p ClusterRecords) bool { return p.Cluster == own.Cluster })
+	clusters := n.without(own.Cluster)
 	if len(own.Records) == 0 {
 		return clusters
 	}
@@ -303,7 +310,7 @@ func (z *Zone) answerChanges(host string, oldTXT, newTXT *backend.RRset, oldAnsw
 			continue
 		}
 		if existing != nil && !z.mayReplace(host, existing, oldAnswer) {
-			existing = nil
+			existing = nil // the change becomes a creation, which cannot overwrite the record
 		}
 		changes = append(changes, backend.Change{Old: existing, New: r, Unit: host})
 	}

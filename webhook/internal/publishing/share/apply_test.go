@@ -46,13 +46,12 @@ func TestFailedChangesAreReported(t *testing.T) {
 
 // If a later version has written the records of the only shared name, its answer and the heartbeats of its clusters are kept.
 func TestRecordsOfALaterVersionAreKept(t *testing.T) {
-	values := []string{
-		encode(heartbeatHeader, heartbeat{"blue", "2027-01-15T07:59:00Z"}),
-		encode(heartbeatHeader, heartbeat{"green", "2027-01-15T07:59:00Z"}),
-	}
+	blueHeartbeat := encode(heartbeatHeader, heartbeat{"blue", "2027-01-15T07:59:00Z"}) // a minute before the time of newZone
+	greenHeartbeat := encode(heartbeatHeader, heartbeat{"green", "2027-01-15T07:59:00Z"})
 	w := newZone(t,
 		set("www.example.org", "A", "203.0.113.1"), set("a-www.example.org", "TXT", "heritage=external-dns,external-dns/owner="+Owner),
-		set("_shared.www.example.org", "TXT", "spokedns-share/2 blue and green"), set("_clusters.example.org", "TXT", values...))
+		set("_shared.www.example.org", "TXT", "spokedns-share/2 blue and green"),
+		set("_clusters.example.org", "TXT", blueHeartbeat, greenHeartbeat))
 	before := w.String()
 
 	blue := &cluster{
@@ -67,8 +66,8 @@ func TestRecordsOfALaterVersionAreKept(t *testing.T) {
 	w.now = w.now.Add(time.Hour)
 	blue.run()
 	z := w.zone(blue.registry)
-	isGreenKept := z.heartbeats.values["green"] == values[1]
-	isBlueRenewed := z.heartbeats.values["blue"] != values[0] && z.heartbeats.values["blue"] != ""
+	isGreenKept := z.heartbeats.values["green"] == greenHeartbeat
+	isBlueRenewed := z.heartbeats.values["blue"] != blueHeartbeat && z.heartbeats.values["blue"] != ""
 	if !isGreenKept || !isBlueRenewed {
 		t.Errorf("the heartbeats are %q", z.heartbeats.txt.Values)
 	}
@@ -77,14 +76,16 @@ func TestRecordsOfALaterVersionAreKept(t *testing.T) {
 // A cluster with a longer timeout writes its heartbeats often enough for the others.
 func TestClustersMayHaveDifferentTimeouts(t *testing.T) {
 	w := newZone(t)
+	owners := []string{"a", "b"}
 	for i, timeout := range []time.Duration{DefaultTimeout, time.Hour} {
 		w.clusters = append(w.clusters, &cluster{
-			world: w, registry: registryOf(string(rune('a' + i))), monitor: HeartbeatMonitor{Timeout: timeout},
+			world: w, registry: registryOf(owners[i]), monitor: HeartbeatMonitor{Timeout: timeout},
 			wants: map[string]string{"www.example.org": "203.0.113.1"}, running: true,
 		})
 	}
 
-	for range 120 {
+	const minutes = 120 // twice the longer timeout
+	for range minutes {
 		for _, c := range w.clusters {
 			c.run()
 			for _, p := range w.zone(ownership.Registry{}).Names["www.example.org"].Clusters {

@@ -3,6 +3,7 @@
 package share
 
 import (
+	"math"
 	"slices"
 
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -41,11 +42,9 @@ func answerAndSources(host string, clusters []ClusterRecords) (answer []backend.
 	if slices.ContainsFunc(chosen, func(p ClusterRecords) bool { return !p.Excluded }) {
 		chosen = slices.DeleteFunc(chosen, func(p ClusterRecords) bool { return p.Excluded })
 	}
-	lowest := 0
-	for i, p := range chosen {
-		if i == 0 || p.Priority < lowest {
-			lowest = p.Priority
-		}
+	lowest := math.MaxInt
+	for _, p := range chosen {
+		lowest = min(lowest, p.Priority)
 	}
 	for _, p := range chosen {
 		if p.Priority == lowest {
@@ -62,10 +61,13 @@ func answerAndSources(host string, clusters []ClusterRecords) (answer []backend.
 func merge(host string, answer, records []backend.RRset) (merged []backend.RRset, ok bool) {
 	merged = slices.Clone(answer)
 	for _, r := range records {
-		if r.Type == "TXT" && r.Name != host {
+		if r.Type == "TXT" && r.Name != host { // an ownership record
 			r.Values = []string{"heritage=external-dns,external-dns/owner=" + Owner}
 		}
-		conflicts := func(o backend.RRset) bool { return o.Name == r.Name && (o.Type == "CNAME") != (r.Type == "CNAME") }
+		conflicts := func(o backend.RRset) bool {
+			involvesCNAME := o.Type == "CNAME" || r.Type == "CNAME"
+			return o.Name == r.Name && o.Type != r.Type && involvesCNAME
+		}
 		i := find(merged, r.Key)
 		switch {
 		case i < 0 && slices.ContainsFunc(merged, conflicts):

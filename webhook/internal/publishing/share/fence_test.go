@@ -114,10 +114,11 @@ func TestTheAnswerIsRestored(t *testing.T) {
 // If another record prevents the heartbeats, no cluster is excluded from the answer.
 func TestNoClusterIsLostWhereHeartbeatsCannotBeWritten(t *testing.T) {
 	w := newZone(t, set("_clusters.example.org", "CNAME", "b.example.net"))
+	addresses := []string{"203.0.113.1", "203.0.113.2"}
 	for i, name := range []string{"blue", "green"} {
 		w.clusters = append(w.clusters, &cluster{
 			world: w, registry: registryOf(name), monitor: HeartbeatMonitor{Timeout: DefaultTimeout},
-			wants: map[string]string{"www.example.org": []string{"203.0.113.1", "203.0.113.2"}[i]}, running: true,
+			wants: map[string]string{"www.example.org": addresses[i]}, running: true,
 		})
 	}
 	expectBoth := func(when string) {
@@ -135,7 +136,7 @@ func TestNoClusterIsLostWhereHeartbeatsCannotBeWritten(t *testing.T) {
 	w.Remove(zoneName, backend.Key{Name: "_clusters.example.org", Type: "CNAME"})
 	expectBoth("after that record is deleted")
 
-	w.clusters = w.clusters[:1]
+	w.clusters = w.clusters[:1] // green stops
 	w.runFor(20 * time.Minute)
 	if r := w.existing("www.example.org", "A"); !slices.Equal(r.Values, []string{"203.0.113.1"}) {
 		t.Errorf("the answer is %q after green has stopped, want only blue's address", r.Values)

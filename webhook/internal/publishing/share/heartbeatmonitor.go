@@ -60,7 +60,10 @@ const DefaultTimeout = 5 * time.Minute
 
 // Interval returns the time between two heartbeats, which is also the longest time between two checks. A Timeout above the default does not
 // make it longer, because other clusters may have the default.
-func (m *HeartbeatMonitor) Interval() time.Duration { return min(m.Timeout, DefaultTimeout) / 4 }
+func (m *HeartbeatMonitor) Interval() time.Duration {
+	const heartbeatsPerTimeout = 4
+	return min(m.Timeout, DefaultTimeout) / heartbeatsPerTimeout
+}
 
 // Due returns the changes that this cluster makes without a request of external-dns: its heartbeat, the exclusion of lost clusters and of
 // its own records while it has no ready pods, the first sharing of existing records, and repairs of the answer. Until external-dns has
@@ -97,7 +100,7 @@ func (m *HeartbeatMonitor) withdrawals(z *Zone) (changes []backend.Change, unwan
 			continue
 		}
 		unwanted[host] = true
-		clusters, _ := z.remaining(n.replacing(ClusterRecords{Cluster: own.Cluster}))
+		clusters, _ := z.remaining(n.without(own.Cluster))
 		if len(clusters) == 0 && own.Excluded {
 			continue
 		}
@@ -324,6 +327,7 @@ func (n *Name) reviewed(own string, lost []string, policy Policy) []ClusterRecor
 
 // repairs returns the changes that restore the answer of a name, or nil if the existing records already match the answer.
 func (z *Zone) repairs(n *Name) []backend.Change {
+	// The first change is always there: it only checks that the TXT record is unchanged.
 	if changes := z.answerChanges(n.Host, n.txt, n.txt, n.Answer, n.Answer); len(changes) > 1 {
 		return changes
 	}

@@ -122,7 +122,7 @@ func (m *HeartbeatMonitors) Presence(view, zone string, now time.Time) map[strin
 	defer m.mu.Unlock()
 	last, ok := m.checks[viewZone{view, zone}]
 	if ok && now.After(last.until) {
-		return map[string]Presence{}
+		return map[string]Presence{} // the check is outdated, so all clusters are Unknown
 	}
 	return last.presence
 }

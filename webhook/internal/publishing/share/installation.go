@@ -20,7 +20,7 @@ const installationHeader = heartbeatKind + "2 "
 type Installation struct {
 	Owner    string
 	Cluster  string    // the identity of its cluster; "" if it only writes heartbeats for shared names
-	Version  string    // of its webhook; "" likewise
+	Version  string    // of its webhook; "" if Cluster is ""
 	LastSeen time.Time // by its own clock; zero without a heartbeat
 
 	txt *backend.RRset // nil if Cluster is ""
@@ -53,8 +53,9 @@ func (i Installation) Record() *backend.RRset { return i.txt }
 // installationKey returns the key of an owner's TXT record. An owner ID can be any text, so the name has its hash. The first label is one
 // that all releases reserve.
 func installationKey(owner, zone string) backend.Key {
+	const hashBytesInName = 6
 	hash := sha256.Sum256([]byte(owner))
-	return backend.Key{Name: fmt.Sprintf("%s._%x.%s", heartbeatsLabel, hash[:6], zone), Type: "TXT"}
+	return backend.Key{Name: fmt.Sprintf("%s._%x.%s", heartbeatsLabel, hash[:hashBytesInName], zone), Type: "TXT"}
 }
 
 func (i Installation) encode(zone string) *backend.RRset {

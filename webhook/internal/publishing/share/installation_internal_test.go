@@ -23,16 +23,21 @@ func FuzzInstallation(f *testing.F) {
 }
 
 func TestStoredHeartbeatsOfInstallations(t *testing.T) {
-	for value, want := range map[string]bool{
-		"spokedns-cluster/2 owner=spoke-1 cluster=0a1b version=1.2.3 at=2026-01-02T03:04:05Z":           true,
-		"spokedns-cluster/2 owner=spoke-1 cluster=0a1b version=9.0.0 at=2026-01-02T03:04:05Z region=eu": true,
-		"spokedns-cluster/2 owner=spoke-2 cluster=0a1b version=1.2.3 at=2026-01-02T03:04:05Z":           false,
-		"spokedns-cluster/2 owner=spoke-1 cluster=0a1b version=1.2.3 at=today":                          false,
-		"spokedns-cluster/3 owner=spoke-1 cluster=0a1b version=1.2.3 at=2026-01-02T03:04:05Z":           false,
+	const timestamp = " at=2026-01-02T03:04:05Z"
+	for name, c := range map[string]struct {
+		value   string
+		isValid bool
+	}{
+		"this release":    {value: "spokedns-cluster/2 owner=spoke-1 cluster=0a1b version=1.2.3" + timestamp, isValid: true},
+		"a later field":   {value: "spokedns-cluster/2 owner=spoke-1 cluster=0a1b version=9.0.0" + timestamp + " region=eu", isValid: true},
+		"another owner":   {value: "spokedns-cluster/2 owner=spoke-2 cluster=0a1b version=1.2.3" + timestamp},
+		"an invalid time": {value: "spokedns-cluster/2 owner=spoke-1 cluster=0a1b version=1.2.3 at=today"},
+		"a later format":  {value: "spokedns-cluster/3 owner=spoke-1 cluster=0a1b version=1.2.3" + timestamp},
 	} {
-		txt := &backend.RRset{Key: backend.Key{Name: "_clusters._d28cae6776d9.example.org", Type: "TXT"}, Values: []string{value}}
-		if _, ok := decodeInstallation(txt, "example.org"); ok != want {
-			t.Errorf("%q is valid: %t, want %t", value, ok, want)
+		// The name contains the hash of "spoke-1".
+		txt := &backend.RRset{Key: backend.Key{Name: "_clusters._d28cae6776d9.example.org", Type: "TXT"}, Values: []string{c.value}}
+		if _, ok := decodeInstallation(txt, "example.org"); ok != c.isValid {
+			t.Errorf("%s: %q is valid: %t, want %t", name, c.value, ok, c.isValid)
 		}
 	}
 }

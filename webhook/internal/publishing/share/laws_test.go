@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -62,6 +63,9 @@ type cluster struct {
 	pods            health.Tracker // as its webhook has seen them
 	started         time.Time      // when the webhook started
 }
+
+// The states of a cluster's pods.
+const podsReady, podsNotReady = true, false
 
 // cacheTime is how long resolvers cache the answers of these tests.
 const cacheTime = time.Minute
@@ -223,13 +227,15 @@ func (c *cluster) synchronize() (changes int) {
 		}
 	}
 	if len(todo) > 0 {
+		// A failed change is planned again in the next synchronization.
 		_ = z.WithPresence(c.monitor.Presence()).Apply(context.Background(), slog.New(slog.DiscardHandler), c, todo, c.policies())
 	}
 	return len(todo)
 }
 
 func (c *cluster) maintain() {
-	for range 2 { // again if another cluster was faster
+	const attempts = 2
+	for range attempts { // again if another cluster was faster
 		z := c.zone(c.registry)
 		due := c.monitor.Due(z, c.policies(), c.now.Add(c.skew))
 		if overtaken, _ := z.Write(context.Background(), slog.New(slog.DiscardHandler), c, due); !overtaken {
@@ -263,7 +269,7 @@ func newWorld(t *rapid.T) *world {
 			priority:        rapid.IntRange(0, 1).Draw(t, "priority"),
 			checksReadiness: rapid.Bool().Draw(t, "ready"),
 		})
-		w.clusters[i].restart(true)
+		w.clusters[i].restart(podsReady)
 	}
 	return w
 }
@@ -376,7 +382,7 @@ func (w *world) check(t *rapid.T, host string) {
 // addressesOfRunningClusters returns the addresses that clusters with ready pods request at the lowest priority, and those of clusters
 // without ready pods.
 func (w *world) addressesOfRunningClusters(host string) (preferred, unready []string) {
-	lowest := 9
+	lowest := math.MaxInt
 	for _, c := range w.clusters {
 		address := c.wants[host]
 		if !c.running || address == "" {

@@ -42,7 +42,7 @@ func (p Policy) podState(records []backend.RRset) health.State {
 // in use at once.
 func (n *Name) withExclusion(own ClusterRecords, lost []string, policy Policy) ClusterRecords {
 	before := n.recordsOf(own.Cluster)
-	others := n.replacing(ClusterRecords{Cluster: own.Cluster})
+	others := n.without(own.Cluster)
 	otherInUse := slices.ContainsFunc(others, func(p ClusterRecords) bool { return !p.Excluded && !slices.Contains(lost, p.Cluster) })
 	inUse := len(others) == 0
 	switch policy.podState(own.Records) {
@@ -66,11 +66,11 @@ func (n *Name) withExclusion(own ClusterRecords, lost []string, policy Policy) C
 	lowestLost := slices.ContainsFunc(others, func(p ClusterRecords) bool { return p.Priority == lowest && slices.Contains(lost, p.Cluster) })
 	switch {
 	case len(before.Records) == 0: // this cluster begins to share the name
-		own.Priority = max(own.Priority, lowest+1)
+		own.Priority = max(own.Priority, lowest+1) // behind the clusters in the answer
 	case !before.Excluded || lowestLost:
-		own.Priority = min(own.Priority, lowest-1)
+		own.Priority = min(own.Priority, lowest-1) // ahead of all others
 	case policy.failedRecently:
-		own.Priority = min(own.Priority, lowest)
+		own.Priority = min(own.Priority, lowest) // together with the clusters in the answer
 	}
 	return own
 }

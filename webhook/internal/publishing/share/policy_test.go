@@ -10,7 +10,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/health"
 )
 
-// The records of a cluster are written as its name, "-" if they are excluded, and their priority. The first are those of this cluster,
+// The records of a cluster are written as "name:priority" or "name:priority:excluded". The first are those of this cluster,
 // whose rules have priority 5. "new" means that this cluster has no records yet.
 func TestExclusionAndPriorityOfAClustersRecords(t *testing.T) {
 	for _, c := range []struct {
@@ -20,36 +20,54 @@ func TestExclusionAndPriorityOfAClustersRecords(t *testing.T) {
 		silent   []string
 		want     string
 	}{
-		{name: "ready", state: health.Up, clusters: "own-5 blue5", want: "own5"},
-		{name: "ready, and the rules have another priority", state: health.Up, clusters: "own7 blue5", want: "own5"},
-		{name: "not ready, while another cluster is ready", state: health.Down, clusters: "own5 blue5", want: "own-5"},
-		{name: "not ready, and alone", state: health.Down, clusters: "own5", want: "own5"},
-		{name: "the last to fail", state: health.Down, clusters: "own5 blue-5 red-2", want: "own-1"},
-		{name: "the last to fail, with the lowest priority already", state: health.Down, clusters: "own5 blue-9", want: "own-5"},
-		{name: "the last to fail, later", state: health.Down, clusters: "own-1 blue-5 red-2", want: "own-1"},
-		{name: "the last to fail, after a restart", state: health.Unknown, clusters: "own-1 blue-5 red-2", want: "own-1"},
-		{name: "the last to fail is ready again", state: health.Recovering, clusters: "own-1 blue-5", want: "own5"},
-		{name: "the last to fail, and another cluster is ready again", state: health.Down, clusters: "own-1 blue5", want: "own-5"},
-		{name: "not the last to fail", state: health.Down, clusters: "own-5 blue-4", want: "own-5"},
-		{name: "not the last to fail, and ready again", state: health.Recovering, clusters: "own-5 blue-4", want: "own5"},
-		{name: "ready again, while another cluster is ready", state: health.Recovering, clusters: "own-5 blue4", want: "own-5"},
-		{name: "the last to fail runs a release that keeps its priority", state: health.Down, clusters: "own-5 blue-5", want: "own-5"},
-		{name: "not ready when it begins to share the name", state: health.Down, clusters: "new blue-5", want: "own-6"},
-		{name: "not known when it begins to share the name", state: health.Unknown, clusters: "new blue5", want: "own5"},
-		{name: "the last to fail is gone", state: health.Down, clusters: "own-5 blue-4", silent: []string{"blue"}, want: "own-3"},
+		{name: "ready", state: health.Up, clusters: "own:5:excluded blue:5", want: "own:5"},
+		{name: "ready, and the rules have another priority", state: health.Up, clusters: "own:7 blue:5", want: "own:5"},
+		{name: "not ready, while another cluster is ready", state: health.Down, clusters: "own:5 blue:5", want: "own:5:excluded"},
+		{name: "not ready, and alone", state: health.Down, clusters: "own:5", want: "own:5"},
+		{name: "the last to fail", state: health.Down, clusters: "own:5 blue:5:excluded red:2:excluded", want: "own:1:excluded"},
+		{
+			name:  "the last to fail, with the lowest priority already",
+			state: health.Down, clusters: "own:5 blue:9:excluded", want: "own:5:excluded",
+		},
+		{name: "the last to fail, later", state: health.Down, clusters: "own:1:excluded blue:5:excluded red:2:excluded", want: "own:1:excluded"},
+		{
+			name:  "the last to fail, after a restart",
+			state: health.Unknown, clusters: "own:1:excluded blue:5:excluded red:2:excluded", want: "own:1:excluded",
+		},
+		{name: "the last to fail is ready again", state: health.Recovering, clusters: "own:1:excluded blue:5:excluded", want: "own:5"},
+		{
+			name:  "the last to fail, and another cluster is ready again",
+			state: health.Down, clusters: "own:1:excluded blue:5", want: "own:5:excluded",
+		},
+		{name: "not the last to fail", state: health.Down, clusters: "own:5:excluded blue:4:excluded", want: "own:5:excluded"},
+		{name: "not the last to fail, and ready again", state: health.Recovering, clusters: "own:5:excluded blue:4:excluded", want: "own:5"},
+		{
+			name:  "ready again, while another cluster is ready",
+			state: health.Recovering, clusters: "own:5:excluded blue:4", want: "own:5:excluded",
+		},
+		{
+			name:  "the last to fail runs a release that keeps its priority",
+			state: health.Down, clusters: "own:5:excluded blue:5:excluded", want: "own:5:excluded",
+		},
+		{name: "not ready when it begins to share the name", state: health.Down, clusters: "new blue:5:excluded", want: "own:6:excluded"},
+		{name: "not known when it begins to share the name", state: health.Unknown, clusters: "new blue:5", want: "own:5"},
+		{
+			name:  "the last to fail is gone",
+			state: health.Down, clusters: "own:5:excluded blue:4:excluded", silent: []string{"blue"}, want: "own:3:excluded",
+		},
 		{
 			name:     "the last to fail is gone, and another one has replaced it",
 			state:    health.Down,
-			clusters: "own-5 blue-4 red-3",
+			clusters: "own:5:excluded blue:4:excluded red:3:excluded",
 			silent:   []string{"blue"},
-			want:     "own-5",
+			want:     "own:5:excluded",
 		},
 		{
 			name:     "the only included cluster is gone",
 			state:    health.Down,
-			clusters: "own-5 blue5 red-5",
+			clusters: "own:5:excluded blue:5 red:5:excluded",
 			silent:   []string{"blue"},
-			want:     "own-4",
+			want:     "own:4:excluded",
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -59,9 +77,9 @@ func TestExclusionAndPriorityOfAClustersRecords(t *testing.T) {
 				if text == "new" {
 					continue
 				}
-				cluster := strings.TrimRight(text, "-0123456789")
-				rest, excluded := strings.CutPrefix(strings.TrimPrefix(text, cluster), "-")
-				priority, err := strconv.Atoi(rest)
+				entry, excluded := strings.CutSuffix(text, ":excluded")
+				cluster, number, _ := strings.Cut(entry, ":")
+				priority, err := strconv.Atoi(number)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -74,11 +92,10 @@ func TestExclusionAndPriorityOfAClustersRecords(t *testing.T) {
 			}
 
 			own = n.withExclusion(own, c.silent, Policy{Share: true, Priority: 5, Ready: func(time.Duration) health.State { return c.state }})
-			got := own.Cluster
+			got := own.Cluster + ":" + strconv.Itoa(own.Priority)
 			if own.Excluded {
-				got += "-"
+				got += ":excluded"
 			}
-			got += strconv.Itoa(own.Priority)
 			if got != c.want {
 				t.Errorf("got %s, want %s", got, c.want)
 			}
@@ -95,13 +112,13 @@ func TestClustersThatFailTogetherStay(t *testing.T) {
 				world: w, registry: registryOf(name), monitor: HeartbeatMonitor{Timeout: DefaultTimeout}, checksReadiness: true,
 				wants: map[string]string{"www.example.org": "203.0.113." + strconv.Itoa(i+1)}, running: true,
 			}
-			c.restart(true)
+			c.restart(podsReady)
 			w.clusters = append(w.clusters, c)
 		}
 		w.runFor(10 * time.Minute)
 
 		for _, c := range w.clusters {
-			c.pods.Record(false, w.now)
+			c.pods.Record(podsNotReady, w.now)
 			c.maintain()
 			w.now = w.now.Add(between)
 		}

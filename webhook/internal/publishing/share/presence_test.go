@@ -86,10 +86,11 @@ func TestANameIsDeletedWithItsLastRunningCluster(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newZone(t)
+			addresses := []string{"203.0.113.1", "203.0.113.2"}
 			for i, name := range []string{"blue", "green"} {
 				w.clusters = append(w.clusters, &cluster{
 					world: w, registry: registryOf(name), monitor: HeartbeatMonitor{Timeout: DefaultTimeout},
-					wants: map[string]string{host: []string{"203.0.113.1", "203.0.113.2"}[i]}, running: true,
+					wants: map[string]string{host: addresses[i]}, running: true,
 				})
 			}
 			blue, green := w.clusters[0], w.clusters[1]
@@ -143,7 +144,7 @@ func TestAnOldCachedListingLeavesNoClusterOut(t *testing.T) {
 	green.running = false
 	w.runFor(2 * time.Minute)
 	for age := time.Duration(0); age < 2*DefaultTimeout; age += 5 * time.Second {
-		blue.monitor.Due(w.zone(blue.registry), nil, w.now.Add(age))
+		blue.monitor.Due(w.zone(blue.registry), nil, w.now.Add(age)) // updates Lost; the outage prevents the changes
 		if lost := blue.monitor.Lost(); len(lost) > 0 {
 			t.Fatalf("a listing that is %v old leaves out %v", age, lost)
 		}
@@ -169,15 +170,19 @@ func TestACachedListingExcludesNoClusterThatHasReturned(t *testing.T) {
 			green.maintain()
 		}
 
-		blue.monitor.Due(cachedZone, blue.policies(), w.now)
+		blue.monitor.Due(cachedZone, blue.policies(), w.now) // only to update Lost
 		if lost := blue.monitor.Lost(); len(lost) > 0 {
 			t.Errorf("%q is lost by a listing from before its timeout", lost)
 		}
 
-		blue.maintain()
-		blue.maintain()
-		if lost := blue.monitor.Lost(); (len(lost) == 0) != returns {
-			t.Errorf("green returns: %t, but lost are %q", returns, lost)
+		blue.maintain() // writes a heartbeat, which renews the cache
+		blue.maintain() // decides with the current listing
+		lost := blue.monitor.Lost()
+		if returns && len(lost) > 0 {
+			t.Errorf("green has returned, but lost are %q", lost)
+		}
+		if !returns && len(lost) == 0 {
+			t.Error("green has not returned, but is not lost")
 		}
 	}
 }

@@ -41,7 +41,7 @@ func (z *Zone) Remove(cluster string, requested func(host string) bool) ([]Remov
 			}
 		}
 
-		rest := Name{Clusters: n.replacing(ClusterRecords{Cluster: cluster})}
+		rest := Name{Clusters: n.without(cluster)}
 		if requested(host) && len(n.recordsOf(own).Records) == 0 {
 			r.Taken = true
 			gone.Records = z.ownRecords(host, gone)
@@ -49,7 +49,7 @@ func (z *Zone) Remove(cluster string, requested func(host string) bool) ([]Remov
 			rest.Clusters = rest.replacing(gone)
 		}
 		if !requested(host) && !n.uses(own) { // this cluster's webhook has not withdrawn its unused records yet
-			rest.Clusters = rest.replacing(ClusterRecords{Cluster: own})
+			rest.Clusters = rest.without(own)
 		}
 		rest.Clusters = n.keepingOut(rest.Clusters, func(other string) bool {
 			isWantedHere := other == own && requested(host)
@@ -58,7 +58,8 @@ func (z *Zone) Remove(cluster string, requested func(host string) bool) ([]Remov
 		})
 
 		for _, p := range rest.Clusters {
-			if !r.Taken || p.Cluster != own {
+			isNewOwner := r.Taken && p.Cluster == own
+			if !isNewOwner {
 				r.Others = append(r.Others, p.Cluster)
 			}
 		}
@@ -100,7 +101,8 @@ func (z *Zone) ownRecords(host string, former ClusterRecords) (records []backend
 			}
 		}
 		for i, value := range text.Values {
-			text.Values[i] = strings.Replace(value, takenOverLabel, "", 1) + takenOverLabel
+			withoutLabel := strings.Replace(value, takenOverLabel, "", 1) // an earlier takeover may have added it
+			text.Values[i] = withoutLabel + takenOverLabel
 		}
 		records = append(records, r, text)
 	}

@@ -140,8 +140,8 @@ func decodeClusters(host string, txt *backend.RRset, registry ownership.Registry
 	}
 
 	slices.SortFunc(clusters, byCluster)
-	for i := range clusters[1:] {
-		if clusters[i].Cluster == clusters[i+1].Cluster {
+	for i := 1; i < len(clusters); i++ {
+		if clusters[i].Cluster == clusters[i-1].Cluster {
 			return nil, fmt.Errorf("cluster %q is in it twice", clusters[i].Cluster)
 		}
 	}

@@ -97,6 +97,7 @@ func parseZone(
 	return z
 }
 
+// sameSlice reports whether two slices have the same length and share their memory.
 func sameSlice(a, b []backend.RRset) bool { return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0]) }
 
 // readTXT reads a TXT record with heartbeats or with the records of clusters. It ignores a TXT record that has an ownership record, because
