@@ -22,7 +22,8 @@ type degradedBackend struct {
 func (p *degradedBackend) Away(zone string) []backend.Absence {
 	for i, z := range p.without {
 		if z == zone {
-			return []backend.Absence{{Server: "s1", Since: time.Date(2026, 1, 1, 12-i, 0, 0, 0, time.UTC), Err: errors.New("no answer")}}
+			hour := 12 - i // noon for the first zone, and an hour earlier for the second
+			return []backend.Absence{{Server: "s1", Since: time.Date(2026, 1, 1, hour, 0, 0, 0, time.UTC), Err: errors.New("no answer")}}
 		}
 	}
 	return nil
@@ -34,7 +35,7 @@ func TestDegradedViewIsLogged(t *testing.T) {
 	var log bytes.Buffer
 	server := &degradedBackend{without: zones}
 	p := lister(&log, server, zones...)
-	contains := func(text string, times int, output string) {
+	expectCount := func(text string, times int, output string) {
 		t.Helper()
 		if strings.Count(output, text) != times {
 			t.Errorf("%q does not occur %d times in %q", text, times, output)
@@ -51,19 +52,19 @@ func TestDegradedViewIsLogged(t *testing.T) {
 	for range 3 {
 		p.CheckServers(context.Background())
 	}
-	contains("degraded", 1, log.String())
-	contains("view public is degraded since 2026-01-01 11:00:00 UTC: primary server s1 is excluded from 2 zones "+
+	expectCount("degraded", 1, log.String())
+	expectCount("view public is degraded since 2026-01-01 11:00:00 UTC: primary server s1 is excluded from 2 zones "+
 		"until it responds and has received the missed changes: no answer", 1, strings.Join(p.Notes(), "\n"))
-	contains("degraded since 2026-01-01 12:00:00 UTC", 1, page())
-	contains("without s1: no answer", 2, page())
+	expectCount("degraded since 2026-01-01 12:00:00 UTC", 1, page())
+	expectCount("without s1: no answer", 2, page())
 	if got := testutil.ToFloat64(p.Metrics.Degraded.WithLabelValues("public", "s1")); got != 2 {
 		t.Errorf("the server is excluded from %g zones, want 2", got)
 	}
 
 	server.without = nil
 	p.CheckServers(context.Background())
-	contains("in use again", 1, log.String())
-	contains("degraded", 0, strings.Join(p.Notes(), "\n")+page())
+	expectCount("in use again", 1, log.String())
+	expectCount("degraded", 0, strings.Join(p.Notes(), "\n")+page())
 	if n := testutil.CollectAndCount(p.Metrics.Degraded); n != 0 {
 		t.Errorf("%d servers are counted as excluded, want 0", n)
 	}

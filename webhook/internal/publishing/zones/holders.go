@@ -108,8 +108,11 @@ func (r *Records) ownerOfRecord(v *View, record *backend.RRset) string {
 // isFirstOfOwner reports whether no earlier record of the same name has that owner.
 func (r *Records) isFirstOfOwner(v *View, record *backend.RRset, owner string) bool {
 	for _, other := range r.RRsets(v, record.Name) {
-		if other == record || r.ownerOfRecord(v, other) == owner {
-			return other == record
+		if other == record {
+			return true
+		}
+		if r.ownerOfRecord(v, other) == owner {
+			return false
 		}
 	}
 	return false

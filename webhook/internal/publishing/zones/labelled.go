@@ -32,7 +32,7 @@ func (r *Records) withLabelsOf(owners []*backend.RRset) iter.Seq[*endpoint.Endpo
 			if owners != nil {
 				owner, rest = rest[0], rest[1:]
 			}
-			if owner == set {
+			if owner == set { // set is an ownership record
 				continue
 			}
 			*e = endpoint.Endpoint{}
@@ -64,7 +64,7 @@ func (r *Records) findOwners() (owners []*backend.RRset, ok bool) {
 	owners = make([]*backend.RRset, 0, r.Len())
 	for content, set := range r.each() {
 		if OwnerOf(set) != "" {
-			if !r.resolved(content.View, set) {
+			if !r.isUnderstood(content.View, set) {
 				return nil, false
 			}
 			owners = append(owners, set)
@@ -86,11 +86,11 @@ func resemblesOwnership(value string) bool {
 	return ownership.Sealed(value) || ownership.ReadLabels(endpoint.Labels{}, value)
 }
 
-// resolved reports whether an ownership record describes an existing record, or a name without records.
-func (r *Records) resolved(v *View, owner *backend.RRset) bool {
-	named, exists := false, false
+// isUnderstood reports whether an ownership record describes an existing record, or a name without records.
+func (r *Records) isUnderstood(v *View, owner *backend.RRset) bool {
+	matchesSettings, hasOtherRecords := false, false
 	for name, typ := range r.registry.NotedAt(owner.Name) {
-		named = true
+		matchesSettings = true
 		for _, set := range r.RRsets(v, name) {
 			if OwnerOf(set) != "" {
 				continue
@@ -98,15 +98,15 @@ func (r *Records) resolved(v *View, owner *backend.RRset) bool {
 			if set.Type == typ && set.SetID == owner.SetID {
 				return true
 			}
-			exists = true
+			hasOtherRecords = true
 		}
 	}
-	return named && !exists && !r.otherAffix(v, owner)
+	return matchesSettings && !hasOtherRecords && !r.fitsOtherAffix(v, owner)
 }
 
-// otherAffix reports whether an ownership record would, with another prefix or suffix, describe an existing record that seems to have no
-// owner. external-dns may run with flags that differ from the configuration.
-func (r *Records) otherAffix(v *View, owner *backend.RRset) bool {
+// fitsOtherAffix reports whether an ownership record would, with another prefix or suffix, describe an existing record that seems to have
+// no owner. external-dns may run with flags that differ from the configuration.
+func (r *Records) fitsOtherAffix(v *View, owner *backend.RRset) bool {
 	for name, typ := range ownership.WithAnyAffix(owner.Name) {
 		for _, set := range r.RRsets(v, name) {
 			if set.Type == typ && set.SetID == owner.SetID && r.ownershipRecordAt(v, r.registry.TextName(name, typ), set.SetID) == nil {

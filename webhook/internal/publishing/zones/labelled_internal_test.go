@@ -58,7 +58,7 @@ func read(t *rapid.T, c ownership.Config, old string, records []*endpoint.Endpoi
 // recordsWith returns the records of a zone with these endpoints.
 func recordsWith(endpoints []*endpoint.Endpoint, registry ownership.Registry) *Records {
 	v := &View{Name: "public"}
-	l := Content{ViewZone: ViewZone{View: v, Zone: "example.org"}}
+	content := Content{ViewZone: ViewZone{View: v, Zone: "example.org"}}
 	for _, e := range endpoints {
 		r := backend.RRset{Key: backend.Key{Name: e.DNSName, Type: e.RecordType}, Values: slices.Clone(e.Targets)}
 		if e.RecordType == endpoint.RecordTypeTXT {
@@ -67,9 +67,9 @@ func recordsWith(endpoints []*endpoint.Endpoint, registry ownership.Registry) *R
 		if alias, ok := e.GetProviderSpecificProperty("alias"); ok {
 			r.Attrs = map[string]string{"alias": alias}
 		}
-		l.RRsets = append(l.RRsets, r)
+		content.RRsets = append(content.RRsets, r)
 	}
-	return recordsOf([]Content{l}, &Views{All: []*View{v}, ByName: map[string]*View{v.Name: v}}, registry)
+	return recordsOf([]Content{content}, &Views{All: []*View{v}, ByName: map[string]*View{v.Name: v}}, registry)
 }
 
 // TestLabelsMatchOwnershipRecords checks that external-dns's own registry reads the same from labels as from ownership records, whatever
@@ -108,33 +108,33 @@ func TestLabelsMatchOwnershipRecords(t *testing.T) {
 			labels := []string{"www", "api", "*", "any", "a-www", "cname-api", "txt-a-www", "_owner-a.www"}
 			name := rapid.SampledFrom(labels).Draw(t, "name") + ".example.org"
 			typ := rapid.SampledFrom([]string{"A", "AAAA", "CNAME", "TXT"}).Draw(t, "type")
-			target := map[string]string{
+			targets := map[string]string{
 				"A": "192.0.2.1", "AAAA": "2001:db8::1", "CNAME": "example.net",
 				"TXT": rapid.SampledFrom([]string{"hello", "heritage=external-dns"}).Draw(t, "words"),
-			}[typ]
-			record := endpoint.NewEndpoint(name, typ, target)
+			}
+			record := endpoint.NewEndpoint(name, typ, targets[typ])
 			if typ == "A" && rapid.IntRange(0, 9).Draw(t, "alias") == 0 {
 				record.WithProviderSpecific("alias", "true")
 			}
 
 			owner := rapid.SampledFrom([]string{"us", "them"}).Draw(t, "owner")
 			text := fmt.Sprintf(`"heritage=external-dns,external-dns/owner=%s,external-dns/resource=ingress/shop/%s"`, owner, name)
-			at := ours.TextName(name, typ)
+			textName := ours.TextName(name, typ)
 			switch rapid.IntRange(0, 9).Draw(t, "text") {
-			case 0:
-				at = ownership.New(others).TextName(name, typ)
+			case 0: // written with another's flags
+				textName = ownership.New(others).TextName(name, typ)
 			case 1:
-				at = "txt-" + name // the format before v0.12
-			case 2:
-				at = ""
-			case 3:
+				textName = "txt-" + name // the format before v0.12
+			case 2: // no ownership record
+				textName = ""
+			case 3: // only an ownership record
 				record = nil
 			}
 			if record != nil {
 				add(record)
 			}
-			if at != "" {
-				add(endpoint.NewEndpoint(at, "TXT", text))
+			if textName != "" {
+				add(endpoint.NewEndpoint(textName, "TXT", text))
 			}
 		}
 

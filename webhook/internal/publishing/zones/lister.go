@@ -109,7 +109,7 @@ type listFailure struct {
 // Begin lists all zones at the start of a synchronization. external-dns logs only the status of a failed request, so Notes reports the
 // error.
 func (z *Lister) Begin(ctx context.Context) (*Snapshot, error) {
-	s, err := z.List(ctx, true)
+	s, err := z.List(ctx, renewZones)
 	if isCanceled(ctx) {
 		return s, err // external-dns has disconnected
 	}
@@ -134,7 +134,7 @@ func (z *Lister) Current(ctx context.Context) (*Snapshot, error) {
 	if s := z.last.Load(); s != nil && !z.Changed(s) && !z.Registry.IgnoresZones() {
 		return s, nil
 	}
-	return z.List(ctx, false)
+	return z.List(ctx, keepZones)
 }
 
 // Whole adds to a snapshot the zones that were skipped because they could not be read, if wanted selects them and they can be read now. It
@@ -154,7 +154,8 @@ func (z *Lister) Whole(ctx context.Context, s *Snapshot, wanted func(ViewZone) b
 	}
 	errs := make([]error, len(more))
 	eachZone(more, func(i int) {
-		if err := z.listOne(ctx, round, &more[i], false); err != nil {
+		const brief = false
+		if err := z.listOne(ctx, round, &more[i], brief); err != nil {
 			more[i].Failed = true
 			errs[i] = fmt.Errorf("view %s: %w", more[i].View.Name, err)
 		}
@@ -180,6 +181,9 @@ func (z *Lister) Whole(ctx context.Context, s *Snapshot, wanted func(ViewZone) b
 	whole.Records = recordsOf(whole.Contents, &z.Views, z.Registry)
 	return whole, errors.Join(errs...)
 }
+
+// The values for List's parameter renew.
+const renewZones, keepZones = true, false
 
 // List lists all zones. Concurrent calls wait for each other, because backends answer the second one from their caches. If some zones fail,
 // it returns the error and a snapshot of what is known, so that other views can continue; the snapshot is nil if nothing is known. With
@@ -284,7 +288,7 @@ type listAttempt struct {
 // tryList lists one zone for listAll, or marks it as failed. before is its membership in the last synchronization.
 func (z *Lister) tryList(ctx context.Context, round *round, content *Content, m, before Membership, mayWait bool) listAttempt {
 	waited := mayWait && before.Waits != ""
-	if waited && z.outages.of(content.ViewZone) != nil {
+	if waited && z.outages.knownError(content.ViewZone) != nil {
 		if _, why := z.outages.reasonFor(content.ViewZone); why != "" {
 			content.Failed = true
 			return listAttempt{stillDown: why}
@@ -324,7 +328,7 @@ func (z *Lister) listOne(ctx context.Context, round *round, content *Content, br
 		defer cancel()
 		ctx = limited
 	}
-	if brief || z.outages.of(content.ViewZone) != nil {
+	if brief || z.outages.knownError(content.ViewZone) != nil {
 		limited, cancel := context.WithTimeout(ctx, unreadyTime)
 		defer cancel()
 		ctx = limited
@@ -350,7 +354,7 @@ func (z *Lister) listOne(ctx context.Context, round *round, content *Content, br
 
 	round.note(content.View, err)
 	if errors.Is(err, context.DeadlineExceeded) {
-		err = cmp.Or(z.outages.of(content.ViewZone), err)
+		err = cmp.Or(z.outages.knownError(content.ViewZone), err)
 	}
 	z.Metrics.Operation(content.View, content.Zone, "list", time.Since(start), err)
 	return err
@@ -358,8 +362,8 @@ func (z *Lister) listOne(ctx context.Context, round *round, content *Content, br
 
 // Holds reports whether a name belongs to this zone, not to a zone below it. A backend without zone cuts lists the records of a child zone
 // in the parent zone, too.
-func (l *Content) Holds(name string) bool {
-	return !slices.ContainsFunc(l.below, func(child string) bool { return backend.InZone(name, child) })
+func (content *Content) Holds(name string) bool {
+	return !slices.ContainsFunc(content.below, func(child string) bool { return backend.InZone(name, child) })
 }
 
 // assemble sets the records that external-dns receives. If nothing has changed, they are the same object as before, so that callers can

@@ -36,8 +36,8 @@ func (m *Metrics) countZones(views []*View, z *Zoning) {
 			counts[[2]string{v.Name, state}] = 0
 		}
 	}
-	for p, membership := range z.Of {
-		counts[[2]string{p.View.Name, membership.state()}]++
+	for zone, membership := range z.Of {
+		counts[[2]string{zone.View.Name, membership.state()}]++
 	}
 	Replace(m.Zones, counts)
 }

@@ -46,13 +46,16 @@ func indexByName(contents []Content) map[*View]*nameIndex {
 	}
 
 	for _, x := range views {
-		x.slots = make([]slot, len(x.records)*3/2+1) // find needs an empty slot to end its search
+		spareSlots := len(x.records)/2 + 1 // they keep searches short, and find needs at least one to end its search
+		x.slots = make([]slot, len(x.records)+spareSlots)
+		// Each record is put at the front of its name's list, so going backwards keeps the order of the zone.
 		for i := range slices.Backward(x.records) {
-			_, set := x.record(int32(i) + 1)
+			number := int32(i) + 1
+			_, set := x.record(number)
 			s, hash := x.find(set.Name)
 			x.records[i].next = s.first
 			s.hash = hash
-			s.first = int32(i) + 1
+			s.first = number
 		}
 	}
 	return views
@@ -84,7 +87,7 @@ func (x *nameIndex) record(number int32) (*Content, *backend.RRset) {
 func (x *nameIndex) find(name string) (*slot, uint32) {
 	h := maphash.String(x.seed, name)
 	size := uint64(len(x.slots))
-	hash := uint32(h >> 32)
+	hash := uint32(h >> 32) // the upper half
 	for i := h % size; ; i = (i + 1) % size {
 		s := &x.slots[i]
 		if s.first == 0 {

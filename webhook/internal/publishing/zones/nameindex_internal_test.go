@@ -19,21 +19,21 @@ func TestRecordsAreFoundByName(t *testing.T) {
 		var contents []Content
 		for _, v := range views {
 			for _, zone := range []string{"example.org", "sub.example.org"} {
-				l := Content{ViewZone: v.In(zone)}
+				content := Content{ViewZone: v.In(zone)}
 				if zone == "example.org" && rapid.Bool().Draw(t, "has a zone below it") {
-					l.below = []string{"sub.example.org"}
+					content.below = []string{"sub.example.org"}
 				}
 				for _, name := range rapid.SliceOfN(names, 0, 50).Draw(t, "names") {
-					l.RRsets = append(l.RRsets, backend.RRset{Key: backend.Key{Name: name, Type: "A"}})
+					content.RRsets = append(content.RRsets, backend.RRset{Key: backend.Key{Name: name, Type: "A"}})
 				}
-				contents = append(contents, l)
+				contents = append(contents, content)
 			}
 		}
 		r := recordsOf(contents, &Views{All: views}, ownership.Registry{})
 
 		if rapid.Bool().Draw(t, "the zones change") {
 			last := r
-			last.index()
+			last.index() // builds the index, so that it can be reused
 			contents = slices.Clone(contents)
 			for i := range contents {
 				contents[i].RRsets = slices.Clone(contents[i].RRsets)
@@ -41,8 +41,8 @@ func TestRecordsAreFoundByName(t *testing.T) {
 					contents[i].RRsets[j].Values = []string{"192.0.2.1"}
 				}
 			}
-			if l := &contents[0]; len(l.RRsets) > 0 && rapid.Bool().Draw(t, "a name changes") {
-				l.RRsets[0].Name = names.Draw(t, "new name")
+			if content := &contents[0]; len(content.RRsets) > 0 && rapid.Bool().Draw(t, "a name changes") {
+				content.RRsets[0].Name = names.Draw(t, "new name")
 			}
 			r = recordsOf(contents, &Views{All: views}, ownership.Registry{})
 			r.reuseIndex(last)
@@ -51,8 +51,8 @@ func TestRecordsAreFoundByName(t *testing.T) {
 		v := rapid.SampledFrom(views).Draw(t, "view")
 		name := names.Draw(t, "name")
 		var want, got []*backend.RRset
-		for l, set := range r.each() {
-			if l.View == v && set.Name == name {
+		for content, set := range r.each() {
+			if content.View == v && set.Name == name {
 				want = append(want, set)
 			}
 		}

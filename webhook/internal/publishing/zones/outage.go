@@ -87,8 +87,8 @@ func (o *outages) begin(ctx context.Context, log *slog.Logger, zone ViewZone, er
 	o.results[zone] = result{unreachable: slices.Sorted(maps.Keys(down)), time: now}
 }
 
-// listed records why a zone could not be listed although its servers respond, or that it could be.
-func (o *outages) listed(zone ViewZone, err error, now time.Time) {
+// noteListing records why a zone could not be listed although its servers respond, or that it could be.
+func (o *outages) noteListing(zone ViewZone, err error, now time.Time) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if err == nil || backend.IsOutage(err) {
@@ -132,13 +132,13 @@ func (z *Lister) recordOutages(ctx context.Context, s *Snapshot, errs []error) {
 	now := time.Now()
 	reported := map[string]bool{}
 	listings := s.Contents
-	z.outages.only(s.Zoning.has)
+	z.outages.keepOnly(s.Zoning.has)
 	for i, err := range errs {
 		hasNoResult := err == nil || isCanceled(ctx)
 		if listings[i].Failed && hasNoResult {
 			continue // the zone was skipped, or its listing was interrupted
 		}
-		z.outages.listed(listings[i].ViewZone, err, now)
+		z.outages.noteListing(listings[i].ViewZone, err, now)
 		z.outages.begin(ctx, z.Log, listings[i].ViewZone, err, now)
 		if backend.IsOutage(err) {
 			down := backend.UnreachableIn(err)
@@ -152,16 +152,16 @@ func (z *Lister) recordOutages(ctx context.Context, s *Snapshot, errs []error) {
 	z.outages.end(ctx, z.Log, now)
 }
 
-// only removes the zones that the views no longer have.
-func (o *outages) only(has func(ViewZone) bool) {
+// keepOnly removes the zones that the views no longer have.
+func (o *outages) keepOnly(has func(ViewZone) bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	maps.DeleteFunc(o.results, func(zone ViewZone, _ result) bool { return !has(zone) })
 	maps.DeleteFunc(o.unread, func(zone ViewZone, _ outage) bool { return !has(zone) })
 }
 
-// of returns an error if the servers of a zone are known to be unreachable, and CheckServers will notice when they respond again.
-func (o *outages) of(zone ViewZone) error {
+// knownError returns an error if the servers of a zone are known to be unreachable, and CheckServers will notice when they respond again.
+func (o *outages) knownError(zone ViewZone) error {
 	if _, probes := zone.View.Backend.(backend.Prober); !probes {
 		return nil
 	}
@@ -279,8 +279,8 @@ func (z *Lister) Trouble(zone ViewZone) (since, why string) { return z.outages.r
 func (z *Lister) Notes() (notes []string) {
 	if last := z.last.Load(); last != nil {
 		for i := range last.Contents {
-			if l := &last.Contents[i]; l.misnamed.records > 0 {
-				notes = append(notes, fmt.Sprintf("view %s, zone %s: %s", l.View.Name, l.Zone, l.misnamed))
+			if content := &last.Contents[i]; content.misnamed.records > 0 {
+				notes = append(notes, fmt.Sprintf("view %s, zone %s: %s", content.View.Name, content.Zone, content.misnamed))
 			}
 		}
 	}

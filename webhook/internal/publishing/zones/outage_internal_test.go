@@ -40,14 +40,14 @@ func TestOutagesAreLoggedOnce(t *testing.T) {
 		for i := range rapid.IntRange(1, 20).Draw(t, "requests") {
 			zone := rapid.SampledFrom([]string{"a", "b"}).Draw(t, "zone")
 			answer := rapid.SampledFrom([]string{"success", "denied", "timed out", "s1", "s2", "both"}).Draw(t, "answer")
-			before := [2]bool{isDown("s1"), isDown("s2")}
+			wasDown := map[string]bool{"s1": isDown("s1"), "s2": isDown("s2")}
 			if answer != "timed out" {
 				down[zone] = map[string]bool{"s1": answer == "s1" || answer == "both", "s2": answer == "s2" || answer == "both"}
 			}
-			for i, server := range []string{"s1", "s2"} {
-				if !before[i] && isDown(server) {
+			for _, server := range []string{"s1", "s2"} {
+				if !wasDown[server] && isDown(server) {
 					started++
-				} else if before[i] && !isDown(server) {
+				} else if wasDown[server] && !isDown(server) {
 					over++
 				}
 			}
@@ -61,7 +61,8 @@ func TestOutagesAreLoggedOnce(t *testing.T) {
 			}
 			since, _ := o.reasonFor(ViewZone{views[zone], zone})
 			isZoneDown := down[zone]["s1"] || down[zone]["s2"]
-			if (since != "") != isZoneDown {
+			isReportedDown := since != ""
+			if isReportedDown != isZoneDown {
 				t.Fatalf("zone %s is %q while %v are down", zone, since, down[zone])
 			}
 			if got, want := len(o.notes()), started-over; got != want {
@@ -117,34 +118,34 @@ func lister(log io.Writer, b backend.Backend, zones ...string) *Lister {
 func TestServersAreChecked(t *testing.T) {
 	var log bytes.Buffer
 	server := &flakyBackend{}
-	p := lister(&log, server, "example.org", "example.net")
-	p.CheckServers(t.Context())
+	z := lister(&log, server, "example.org", "example.net")
+	z.CheckServers(t.Context())
 	if server.requests.Load() != 0 {
 		t.Errorf("%d requests before the first synchronization", server.requests.Load())
 	}
 
-	if _, err := p.List(t.Context(), true); err != nil {
+	if _, err := z.List(t.Context(), renewZones); err != nil {
 		t.Fatal(err)
 	}
-	p.CheckServers(t.Context())
+	z.CheckServers(t.Context())
 	if server.requests.Load() != 3 {
 		t.Errorf("%d requests, want two by external-dns and one to check", server.requests.Load())
 	}
 
 	server.fails = true
-	if s, err := p.List(t.Context(), true); err != nil || len(s.Contents) != 1 {
+	if s, err := z.List(t.Context(), renewZones); err != nil || len(s.Contents) != 1 {
 		t.Errorf("a zone that cannot be read stops the other: %v", err)
 	}
 	for range 3 {
-		p.CheckServers(t.Context())
+		z.CheckServers(t.Context())
 	}
-	if strings.Contains(log.String(), "answers again") || len(p.outages.notes()) != 1 {
+	if strings.Contains(log.String(), "answers again") || len(z.outages.notes()) != 1 {
 		t.Errorf("the outage has ended although one zone still fails:\n%s", &log)
 	}
 
 	server.fails = false
-	p.CheckServers(t.Context())
-	if !strings.Contains(log.String(), "answers again") || len(p.outages.notes()) != 0 {
+	z.CheckServers(t.Context())
+	if !strings.Contains(log.String(), "answers again") || len(z.outages.notes()) != 0 {
 		t.Errorf("the outage has not ended:\n%s", &log)
 	}
 }
@@ -176,9 +177,9 @@ func TestSynchronizationDoesNotWaitForKnownOutage(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
 			server := &busyBackend{}
-			p := lister(io.Discard, server, c.zones...)
+			z := lister(io.Discard, server, c.zones...)
 			check := func(when string, want int) {
-				s, err := p.Begin(ctx)
+				s, err := z.Begin(ctx)
 				var isAsWanted bool
 				if want == 0 {
 					isAsWanted = backend.IsOutage(err)
@@ -188,18 +189,18 @@ func TestSynchronizationDoesNotWaitForKnownOutage(t *testing.T) {
 				if !isAsWanted {
 					t.Fatalf("%s, %s: got error %v, want a listing of %d zones", name, when, err, want)
 				}
-				if notes := p.Notes(); len(notes) != len(c.zones)-want {
+				if notes := z.Notes(); len(notes) != len(c.zones)-want {
 					t.Errorf("%s, %s: got the notes %q, want one for each unreachable zone", name, when, notes)
 				}
 			}
 
 			check("before the outage", len(c.zones))
 			server.fails = true
-			_ = p.Answered(ctx, p.Views.All[0].In("example.net"), server.Probe(ctx, "example.net"))
+			_ = z.Answered(ctx, z.Views.All[0].In("example.net"), server.Probe(ctx, "example.net")) // reports a failed write
 			server.fails = c.stillDown
 			check("after the failed write", c.listed)
 			server.fails = false
-			p.CheckServers(ctx)
+			z.CheckServers(ctx)
 			check("after the outage", len(c.zones))
 		})
 	}
@@ -209,9 +210,9 @@ func TestWriteWithoutTimeLeftIsNoOutage(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 0)
 	defer cancel()
 	server := &flakyBackend{fails: true}
-	p := lister(io.Discard, server, "example.net")
-	_ = p.Answered(ctx, p.Views.All[0].In("example.net"), server.Probe(ctx, "example.net"))
-	if notes := p.Notes(); len(notes) > 0 {
+	z := lister(io.Discard, server, "example.net")
+	_ = z.Answered(ctx, z.Views.All[0].In("example.net"), server.Probe(ctx, "example.net")) // reports a failed write
+	if notes := z.Notes(); len(notes) > 0 {
 		t.Errorf("got the notes %q, want none", notes)
 	}
 }

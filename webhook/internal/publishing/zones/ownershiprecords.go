@@ -47,13 +47,13 @@ func (r *Records) described(v *View, record *backend.RRset) (keys []backend.Key)
 // unresolvedOwnership returns the ownership records that cannot be found by their names, by the records that they describe.
 func (r *Records) unresolvedOwnership() map[viewKey]*backend.RRset {
 	unresolved := map[viewKey]*backend.RRset{}
-	for l, record := range r.each() {
+	for content, record := range r.each() {
 		if OwnerOf(record) == "" || r.isResolved(record.Name) {
 			continue
 		}
-		for _, k := range r.described(l.View, record) {
-			if _, known := unresolved[viewKey{l.View, k}]; !known {
-				unresolved[viewKey{l.View, k}] = record
+		for _, k := range r.described(content.View, record) {
+			if _, known := unresolved[viewKey{content.View, k}]; !known {
+				unresolved[viewKey{content.View, k}] = record
 			}
 		}
 	}
@@ -119,11 +119,11 @@ func NamespaceOf(record *backend.RRset) string {
 }
 
 // Labels returns the labels that external-dns has stored for a record of a zone, even if its ownership record has been deleted since.
-func (r *Records) Labels(l *Content, k backend.Key) endpoint.Labels {
-	if record := r.OwnershipRecord(l.View, k); record != nil {
+func (r *Records) Labels(content *Content, k backend.Key) endpoint.Labels {
+	if record := r.OwnershipRecord(content.View, k); record != nil {
 		return LabelsOf(record)
 	}
-	return l.LostLabels[k]
+	return content.LostLabels[k]
 }
 
 // LabelsOf returns the labels in an ownership record.
@@ -138,26 +138,26 @@ func LabelsOf(record *backend.RRset) endpoint.Labels {
 
 // OwnedBy counts the records of an owner in a zone by the namespaces of their objects. If the zone has no ownership records of that owner,
 // because external-dns uses another registry or encryption, it counts the requested records instead, and byNamespace is nil.
-func (r *Records) OwnedBy(l *Content, owner string, requested func(*backend.RRset) bool) (byNamespace map[string]int, total int) {
+func (r *Records) OwnedBy(content *Content, owner string, requested func(*backend.RRset) bool) (byNamespace map[string]int, total int) {
 	byNamespace = map[string]int{}
-	others := 0
-	for i := range l.RRsets {
-		set := &l.RRsets[i]
+	requestedCount := 0
+	for i := range content.RRsets {
+		set := &content.RRsets[i]
 		if OwnerOf(set) != "" {
 			continue
 		}
-		record := r.OwnershipRecord(l.View, set.Key)
+		record := r.OwnershipRecord(content.View, set.Key)
 		if owner != "" && OwnerOf(record) == owner {
 			object := LabelsOf(record)[endpoint.ResourceLabelKey]
 			byNamespace[ownership.Namespace(object)]++
 			total++
 		}
 		if requested(set) {
-			others++
+			requestedCount++
 		}
 	}
 	if total == 0 {
-		return nil, others
+		return nil, requestedCount
 	}
 	return byNamespace, total
 }
@@ -166,19 +166,19 @@ func (r *Records) OwnedBy(l *Content, owner string, requested func(*backend.RRse
 // external-dns could not change or delete these records any more. With the labels, it creates the ownership records again. If the
 // name of an ownership record has several possible meanings, it is ignored: it may have described another record, which is deleted, and
 // external-dns would then delete a record that it does not own. A record with new values is ignored, too: somebody has replaced ours.
-func (r *Records) findLostLabels(l, before *Content) {
-	l.LostLabels = map[backend.Key]endpoint.Labels{}
+func (r *Records) findLostLabels(content, before *Content) {
+	content.LostLabels = map[backend.Key]endpoint.Labels{}
 	formerSets := sync.OnceValue(before.byKey)
 	wasOurs := func(set *backend.RRset) bool {
 		former := formerSets()[set.Key]
 		return former != nil && former.Same(set)
 	}
 	restore := func(k backend.Key, labels endpoint.Labels) {
-		for content, set := range r.RRsets(l.View, k.Name) {
+		for listedIn, set := range r.RRsets(content.View, k.Name) {
 			coversType := set.Type == k.Type || k.Type == ""
 			matches := set.SetID == k.SetID && coversType && OwnerOf(set) == ""
-			if content == l && matches && r.OwnershipRecord(l.View, set.Key) == nil && wasOurs(set) {
-				l.LostLabels[set.Key] = labels
+			if listedIn == content && matches && r.OwnershipRecord(content.View, set.Key) == nil && wasOurs(set) {
+				content.LostLabels[set.Key] = labels
 			}
 		}
 	}
@@ -189,20 +189,20 @@ func (r *Records) findLostLabels(l, before *Content) {
 	for i := range before.RRsets {
 		old := &before.RRsets[i]
 		// This is fast for nearly all records, if the backend keeps those that have not changed.
-		unchanged := i < len(l.RRsets) && l.RRsets[i].Key == old.Key && sameSlice(l.RRsets[i].Values, old.Values)
-		if unchanged || OwnerOf(old) == "" || r.isAmbiguous(old.Name) || r.ownershipRecordAt(l.View, old.Name, old.SetID) != nil {
+		unchanged := i < len(content.RRsets) && content.RRsets[i].Key == old.Key && sameSlice(content.RRsets[i].Values, old.Values)
+		if unchanged || OwnerOf(old) == "" || r.isAmbiguous(old.Name) || r.ownershipRecordAt(content.View, old.Name, old.SetID) != nil {
 			continue
 		}
-		for _, k := range r.described(l.View, old) {
+		for _, k := range r.described(content.View, old) {
 			restore(k, LabelsOf(old))
 		}
 	}
 }
 
-func (l *Content) byKey() map[backend.Key]*backend.RRset {
-	sets := make(map[backend.Key]*backend.RRset, len(l.RRsets))
-	for i := range l.RRsets {
-		sets[l.RRsets[i].Key] = &l.RRsets[i]
+func (content *Content) byKey() map[backend.Key]*backend.RRset {
+	sets := make(map[backend.Key]*backend.RRset, len(content.RRsets))
+	for i := range content.RRsets {
+		sets[content.RRsets[i].Key] = &content.RRsets[i]
 	}
 	return sets
 }

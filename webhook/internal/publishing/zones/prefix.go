@@ -39,7 +39,7 @@ func (r *Records) findMisnamed(content *Content) (found misnamed) {
 		}
 		found.records++
 		found.prefix = ownership.Prefix(record.Name, k.Name, k.Type)
-		found.example = max(found.example, record.Name)
+		found.example = max(found.example, record.Name) // the same example for any order of the listing
 	}
 	return found
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/base/parallel"
 )
 
-// probeCostFactor is how many times its duration a successful probe is not repeated. Listings and writes of its zone can wait behind it.
+// probeCostFactor times the duration of a slow probe is the pause after it. Listings and writes of a zone can wait behind a probe.
 const probeCostFactor = 5
 
 // probes tracks the probes of each view.

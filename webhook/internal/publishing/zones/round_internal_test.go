@@ -52,7 +52,7 @@ func (s *delayedServer) List(ctx context.Context, _ string) ([]backend.RRset, er
 	if err := s.answer(ctx); err != nil {
 		return nil, err
 	}
-	return nil, s.answer(ctx)
+	return nil, s.answer(ctx) // a listing needs two answers: see answersPerListing
 }
 
 // twoViews is a Lister of an internal view, and of a public view with one zone. It has listed all zones once.
@@ -143,7 +143,7 @@ func TestFailoverDoesNotWaitForKnownOutage(t *testing.T) {
 func TestSlowServerStaysInItsView(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		z := newTwoViews(t, 1)
-		z.internal.setDelay(4 * time.Second)
+		z.internal.setDelay(4 * time.Second) // the two answers of a listing exceed usualPatience, but not maxPatience
 		z.expectZones(t, budget, 1)
 		for range 3 {
 			z.CheckServers(t.Context())
@@ -163,7 +163,7 @@ func TestZoneIsOnlyLateIfOthersCanContinue(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			z := newTwoViews(t, 1)
-			z.internal.setDelay(6 * time.Second)
+			z.internal.setDelay(6 * time.Second) // the two answers of a listing exceed maxPatience, but not the budget
 			change(z)
 			s, err := z.Begin(within(t, budget))
 			if err != nil || s.Contents[0].View.Name != "internal" {

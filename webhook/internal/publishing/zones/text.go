@@ -20,10 +20,11 @@ func textOf(target string) string {
 // otherwise.
 func targetOf(text string) string {
 	text = ownership.Stored(text)
-	if strings.HasSuffix(text, `"`) && text[0] != '"' && ownership.Of(text) != "" {
+	startsWithQuote := strings.HasPrefix(text, `"`)
+	if strings.HasSuffix(text, `"`) && !startsWithQuote && ownership.Of(text) != "" {
 		return ownership.Inner(text) + "," // external-dns ignores all quotes at the end, also those of an owner ID
 	}
-	if text != "" && text[0] != '"' && utf8.ValidString(text) {
+	if text != "" && !startsWithQuote && utf8.ValidString(text) {
 		return text
 	}
 	return backend.QuoteText(text)

@@ -40,7 +40,8 @@ func TestOwnerIDsAreReadAsWritten(t *testing.T) {
 		if rapid.Bool().Draw(t, "with an object") {
 			labels[endpoint.ResourceLabelKey] = "ingress/a/www"
 		}
-		text := textOf(labels.SerializePlain(true))
+		const withQuotes = true
+		text := textOf(labels.SerializePlain(withQuotes))
 		if owner := ownership.Of(text); owner != labels[endpoint.OwnerLabelKey] {
 			t.Errorf("the owner of %s is %s", text, owner)
 		}

@@ -36,7 +36,7 @@ type typeFilter struct {
 }
 
 func (r *Records) newTypeFilter() typeFilter {
-	f := typeFilter{maphash.MakeSeed(), make([]typeSet, r.Len()+1)}
+	f := typeFilter{maphash.MakeSeed(), make([]typeSet, r.Len()+1)} // at least one slot, even without records
 	for _, set := range r.each() {
 		if OwnerOf(set) == "" {
 			*f.slot(set.Name) |= typeSetOf(set.Type)
@@ -49,13 +49,18 @@ func (f typeFilter) slot(name string) *typeSet {
 	return &f.slots[maphash.String(f.seed, name)%uint64(len(f.slots))]
 }
 
+func (f typeFilter) mayHaveAny(name string, types typeSet) bool {
+	present := *f.slot(name)
+	return present&types != 0
+}
+
 // MayHaveOtherAddressType returns false only if a name has no A, AAAA or CNAME record in any view, except of the type typ.
 func (r *Records) MayHaveOtherAddressType(name, typ string) bool {
 	others := (typeA | typeAAAA | typeCNAME) &^ typeSetOf(typ)
-	return *r.types().slot(name)&others != 0
+	return r.types().mayHaveAny(name, others)
 }
 
 // MayHaveNonAddress returns false only if a name has nothing but A, AAAA, CNAME and ownership records in all views.
 func (r *Records) MayHaveNonAddress(name string) bool {
-	return *r.types().slot(name)&typeNoAddress != 0
+	return r.types().mayHaveAny(name, typeNoAddress)
 }

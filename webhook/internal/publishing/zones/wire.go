@@ -16,7 +16,8 @@ import (
 // If the endpoint is invalid, it returns the reason, and an RRset that has only the key, as far as that is valid.
 func (v *View) RRsetOf(e *endpoint.Endpoint, id string) (backend.RRset, error) {
 	name, err := idn.ASCII(e.DNSName)
-	seconds := min(max(e.RecordTTL, 0), endpoint.TTL(backend.MaxTTL/time.Second))
+	seconds := max(e.RecordTTL, 0)
+	seconds = min(seconds, endpoint.TTL(backend.MaxTTL/time.Second))
 	r := backend.RRset{
 		Key:   backend.Key{Name: name, Type: e.RecordType, SetID: id},
 		TTL:   time.Duration(seconds) * time.Second,
@@ -73,7 +74,7 @@ func valuesOf(typ string, targets []string) ([]string, error) {
 		}
 		values := make([]string, len(targets))
 		for i, t := range targets {
-			head, host := "", strings.TrimSpace(t)
+			head, host := "", strings.TrimSpace(t) // in MX and SRV values, numbers precede the host
 			if at := strings.LastIndexByte(host, ' '); at >= 0 {
 				head, host = host[:at+1], host[at+1:]
 			}
@@ -110,9 +111,9 @@ func targetsOf(r *backend.RRset) endpoint.Targets {
 		return endpoint.Targets(r.Values)
 	}
 	if i := slices.IndexFunc(r.Values, func(v string) bool { return ownership.Of(v) != "" }); i > 0 {
-		first := *r
-		first.Values = slices.Concat(r.Values[i:i+1], r.Values[:i], r.Values[i+1:])
-		r = &first
+		reordered := *r
+		reordered.Values = slices.Concat(r.Values[i:i+1], r.Values[:i], r.Values[i+1:])
+		r = &reordered
 	}
 	for i, v := range r.Values {
 		if targetOf(v) == v {

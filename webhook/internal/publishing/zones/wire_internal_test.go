@@ -1,6 +1,7 @@
 package zones
 
 import (
+	"math"
 	"testing"
 	"time"
 
@@ -44,7 +45,7 @@ func TestWireKeepsRRsets(t *testing.T) {
 				Type:  typ,
 				SetID: rapid.SampledFrom([]string{"", "blue"}).Draw(t, "set"),
 			},
-			TTL:    time.Duration(rapid.Int64Range(0, 1<<31-1).Draw(t, "ttl")) * time.Second,
+			TTL:    time.Duration(rapid.Int64Range(0, math.MaxInt32).Draw(t, "ttl")) * time.Second,
 			Values: rapid.SliceOfN(values[typ], 1, 4).Draw(t, "values"),
 			Attrs:  rapid.SampledFrom([]map[string]string{nil, {"weight": "5"}, {"weight": "5", "region": "eu"}}).Draw(t, "attrs"),
 		})

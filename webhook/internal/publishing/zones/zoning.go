@@ -116,13 +116,13 @@ func static(views []*View) *Zoning {
 // order sets Places and inside.
 func (z *Zoning) order(views []*View) {
 	z.inside = map[ViewZone][]string{}
-	for p, m := range z.Of {
+	for viewZone, m := range z.Of {
 		if m.Waits == "" {
-			z.Places = append(z.Places, p)
+			z.Places = append(z.Places, viewZone)
 		}
-		for rest := parentOf(p.Zone); rest != ""; rest = parentOf(rest) {
-			if around := (ViewZone{p.View, rest}); z.has(around) {
-				z.inside[around] = append(z.inside[around], p.Zone)
+		for rest := parentOf(viewZone.Zone); rest != ""; rest = parentOf(rest) {
+			if around := (ViewZone{viewZone.View, rest}); z.has(around) {
+				z.inside[around] = append(z.inside[around], viewZone.Zone)
 			}
 		}
 	}
@@ -149,15 +149,15 @@ func parentOf(name string) string {
 // with returns a Zoning in which found, by the name of the view, replaces the zones that were found before.
 func (z *Zoning) with(views []*View, found map[string][]zonesource.Zone) *Zoning {
 	next := &Zoning{Of: map[ViewZone]Membership{}}
-	for p, m := range z.Of {
+	for viewZone, m := range z.Of {
 		if m.Found == nil {
-			next.Of[p] = Membership{Since: m.Since} // without the reason to wait: the zone may be readable again
+			next.Of[viewZone] = Membership{Since: m.Since} // without the reason to wait: the zone may be readable again
 		}
 	}
 	for _, v := range views {
 		for _, zone := range found[v.Name] {
-			p := ViewZone{v, zone.Name}
-			if next.has(p) {
+			viewZone := ViewZone{v, zone.Name}
+			if next.has(viewZone) {
 				continue // the configuration has the zone, too
 			}
 			m := Membership{Found: &zone}
@@ -167,7 +167,7 @@ func (z *Zoning) with(views []*View, found map[string][]zonesource.Zone) *Zoning
 			case zonesource.Refused:
 				m.Waits = cmp.Or(zone.Why, "it was rejected")
 			}
-			next.Of[p] = m
+			next.Of[viewZone] = m
 		}
 	}
 	next.order(views)
@@ -180,34 +180,34 @@ func (z *Zoning) withWaiting(views []*View, why map[ViewZone]string) *Zoning {
 		return z
 	}
 	next := &Zoning{Of: make(map[ViewZone]Membership, len(z.Of))}
-	for p, m := range z.Of {
-		m.Waits = cmp.Or(m.Waits, why[p])
-		next.Of[p] = m
+	for viewZone, m := range z.Of {
+		m.Waits = cmp.Or(m.Waits, why[viewZone])
+		next.Of[viewZone] = m
 	}
 	next.order(views)
 	return next
 }
 
-func (z *Zoning) has(p ViewZone) bool {
-	_, ok := z.Of[p]
+func (z *Zoning) has(viewZone ViewZone) bool {
+	_, ok := z.Of[viewZone]
 	return ok
 }
 
 // joined sets since when each zone belongs to its view. Only the goroutine that created z may call it.
 func (z *Zoning) joined(last *Zoning, beforeReload *joinTimes, isFirst bool, now time.Time) {
-	for p, m := range z.Of {
+	for viewZone, m := range z.Of {
 		if m.Waits != "" {
 			continue
 		}
 		m.Since = now
-		if last.serves(p) {
-			m.Since = last.Of[p].Since
-		} else if since, ok := beforeReload.of(p); ok {
+		if last.serves(viewZone) {
+			m.Since = last.Of[viewZone].Since
+		} else if since, ok := beforeReload.of(viewZone); ok {
 			m.Since = since
 		} else if isFirst && !m.hasObject() {
 			m.Since = time.Time{}
 		}
-		z.Of[p] = m
+		z.Of[viewZone] = m
 	}
 }
 
@@ -217,9 +217,9 @@ type joinTimes map[zoneNames]time.Time
 type zoneNames struct{ view, zone string }
 
 // of returns when a zone has joined its view. t may be nil.
-func (t *joinTimes) of(p ViewZone) (since time.Time, ok bool) {
+func (t *joinTimes) of(viewZone ViewZone) (since time.Time, ok bool) {
 	if t != nil {
-		since, ok = (*t)[zoneNames{p.View.Name, p.Zone}]
+		since, ok = (*t)[zoneNames{viewZone.View.Name, viewZone.Zone}]
 	}
 	return since, ok
 }
@@ -231,19 +231,21 @@ func (z *Lister) Succeed(old *Lister, moved func(view string) bool) {
 	if unused := old.beforeReload.Load(); unused != nil {
 		maps.Copy(times, *unused)
 	} else {
-		for p, m := range old.Zoning().Of {
+		for viewZone, m := range old.Zoning().Of {
 			if m.Found != nil && m.Waits == "" {
-				times[zoneNames{p.View.Name, p.Zone}] = m.Since
+				times[zoneNames{viewZone.View.Name, viewZone.Zone}] = m.Since
 			}
 		}
 	}
-	maps.DeleteFunc(times, func(p zoneNames, _ time.Time) bool { return z.Views.ByName[p.view] == nil || moved(p.view) })
+	maps.DeleteFunc(times, func(viewZone zoneNames, _ time.Time) bool {
+		return z.Views.ByName[viewZone.view] == nil || moved(viewZone.view)
+	})
 	z.beforeReload.Store(&times)
 }
 
 // serves reports whether the zone is updated.
-func (z *Zoning) serves(p ViewZone) bool {
-	m, ok := z.Of[p]
+func (z *Zoning) serves(viewZone ViewZone) bool {
+	m, ok := z.Of[viewZone]
 	return ok && m.Waits == ""
 }
 
@@ -278,7 +280,7 @@ func (z *Zoning) ZoneAround(v *View, name string) (zone string, ok bool) {
 func (z *Lister) find() (*Zoning, error) {
 	base := z.zoning.Load()
 	if z.Found == nil {
-		if len(base.Places) < len(base.Of) {
+		if len(base.Places) < len(base.Of) { // some zones were skipped, and are tried again
 			base = base.with(z.Views.All, nil)
 		}
 		return base, nil
