@@ -39,7 +39,7 @@ func (c *certificates) Collect(to chan<- prometheus.Metric) {
 			to <- prometheus.MustNewConstMetric(c.expiry, prometheus.GaugeValue, float64(expiry.Unix()), view, backend, certificate)
 		}
 	}
-	send("", "", "server", clienttls.Expiry(f.Server.TLS.CertFile))
+	send("", "", "server", clienttls.Expiry(f.Server.TLS.CertFile)) // the webhook's own certificate has no view and no backend
 	for _, v := range f.Views {
 		authorities, client := backendkind.TLSFiles(v.Backend.Settings).Expiry()
 		send(v.Name, v.Backend.Kind, "authorities", authorities)

@@ -62,7 +62,9 @@ func TestMetricsShowExpiryOfCertificates(t *testing.T) {
 
 	f = &config.File{}
 	f.Server.TLS.CertFile = file
+	// A key has the labels backend, certificate and view, each followed by a space. The server has no backend and no view.
 	want := []string{" server  "}
+	foundBackends := 0
 	for kind, settings := range map[string]config.Settings{
 		"azuredns": &azuredns.Config{TLS: files},
 		"chain":    &chain.Config{TLS: files},
@@ -75,12 +77,13 @@ func TestMetricsShowExpiryOfCertificates(t *testing.T) {
 	} {
 		f.Views = append(f.Views, config.View{View: policy.View{Name: "v-" + kind}, Backend: config.Section{Kind: kind, Settings: settings}})
 		if backendkind.TLSFiles(settings) == files {
+			foundBackends++
 			want = append(want, fmt.Sprintf("%s authorities v-%s ", kind, kind), fmt.Sprintf("%s client v-%s ", kind, kind))
 		}
 	}
-	const withTLS = 6
-	if len(want) != 1+2*withTLS {
-		t.Errorf("certificates of %d backends are found, want %d", (len(want)-1)/2, withTLS)
+	const withTLS = 6 // all but route53 and memory
+	if foundBackends != withTLS {
+		t.Errorf("certificates of %d backends are found, want %d", foundBackends, withTLS)
 	}
 	got := gather()
 	if len(got) != len(want) {

@@ -27,8 +27,8 @@ type zoneCopies struct {
 	byBackend map[backend.Backend]*zonecopy.Backend // keyed by the original backend, which another configuration can reuse
 }
 
-// of returns the backend that a view writes to: a copy of b, or b itself without copies.
-func (c *zoneCopies) of(view int, b backend.Backend) backend.Backend {
+// backendFor returns the backend that a view writes to: a copy of b, or b itself without copies.
+func (c *zoneCopies) backendFor(view int, b backend.Backend) backend.Backend {
 	switch {
 	case c == nil:
 		return b
@@ -70,7 +70,7 @@ func (s *Server) Backend(view int) backend.Backend { return s.backends[view].Bac
 // WriteZones ends the run on copies: from now on, the zones themselves are changed.
 func (s *Server) WriteZones(ctx context.Context) error {
 	s.copies = nil
-	return s.Use(ctx, s.Configuration(), true)
+	return s.Use(ctx, s.Configuration(), reopenBackends)
 }
 
 // Watcher returns the watcher of Kubernetes objects, or nil without an API server.

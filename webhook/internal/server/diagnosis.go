@@ -32,13 +32,13 @@ func newDiagnosisHandler(ctx context.Context, s *Server) *diagnosisHandler {
 // observe returns a handler that notices whether external-dns runs. A request can stay open for minutes.
 func (h *diagnosisHandler) observe(protocol http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		h.count(1)
-		defer h.count(-1)
+		h.addOpenRequests(1)
+		defer h.addOpenRequests(-1)
 		protocol.ServeHTTP(w, r)
 	})
 }
 
-func (h *diagnosisHandler) count(requests int) {
+func (h *diagnosisHandler) addOpenRequests(requests int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.openRequests += requests

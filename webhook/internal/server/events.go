@@ -115,7 +115,8 @@ func createEvent(ctx context.Context, cfg *rest.Config, object watch.Object, typ
 	if resp.StatusCode == http.StatusCreated {
 		return nil
 	}
-	answer, _ := io.ReadAll(io.LimitReader(resp.Body, 512))
+	const maxErrorBytes = 512
+	answer, _ := io.ReadAll(io.LimitReader(resp.Body, maxErrorBytes))
 	err = fmt.Errorf("%s: %s", resp.Status, bytes.TrimSpace(answer))
 	if resp.StatusCode == http.StatusForbidden {
 		err = fmt.Errorf("%w: %w", errEventsForbidden, err)

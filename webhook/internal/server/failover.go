@@ -41,7 +41,8 @@ func (s *Server) moveRecords(ctx context.Context, limit *rate.Limiter) {
 		allowed = allowed || limit.Allow() // all attempts count once towards the rate limit
 		return allowed
 	}
-	for attempt := range failoverAttempts {
+	delay := failoverRetryDelay
+	for range failoverAttempts {
 		err := s.whileLeading(ctx, func(ctx context.Context) error { return s.tryMoveRecords(ctx, allow) })
 		if err == nil {
 			return
@@ -52,7 +53,8 @@ func (s *Server) moveRecords(ctx context.Context, limit *rate.Limiter) {
 		case <-s.sites.addressChanged:
 			s.sites.signal() // failOver continues with the latest address
 			return
-		case <-time.After(failoverRetryDelay << attempt):
+		case <-time.After(delay):
+			delay *= 2
 		}
 	}
 }
@@ -65,12 +67,13 @@ func (s *Server) tryMoveRecords(ctx context.Context, allow func() bool) error {
 		s.log.WarnContext(ctx, "records still have the site's old address, because their owner or prefix does not match externalDNS in the "+
 			"configuration; external-dns updates those it owns at its next synchronization", "records", moved.Left)
 	}
+	isPostponed := moved.Put // by the rate limit
 	switch {
 	case err != nil:
 		s.log.ErrorContext(ctx, "failover", "records", moved.Records, "error", err)
 		s.createPodEvent(ctx, eventWarning, "FailoverFailed", fmt.Sprintf("Not all names could be changed to the site's new address at once; "+
 			"external-dns updates the rest at its next synchronization: %v", err))
-	case moved.Put:
+	case isPostponed:
 		s.log.WarnContext(ctx, "the site's address changes too often, so records are updated at external-dns's next synchronization",
 			"records", moved.Records)
 		s.createPodEvent(ctx, eventWarning, "FailoverPutOff", fmt.Sprintf("The site's address changes too often, so %d records are updated "+

@@ -119,8 +119,10 @@ func TestFailoverIsRepeatedAfterErrors(t *testing.T) {
 					t.Errorf("%d attempts, want %d", s.backend.attempts, c.attempts)
 				}
 				s.expectRecord(t, c.address)
-				if logged := strings.Contains(s.logged.String(), "no route to host"); logged != (c.failures > 0) {
-					t.Errorf("the error is logged: %t, want %t; the log is:\n%s", logged, c.failures > 0, s.logged.String())
+				logged := strings.Contains(s.logged.String(), "no route to host")
+				wantLogged := c.failures > 0
+				if logged != wantLogged {
+					t.Errorf("the error is logged: %t, want %t; the log is:\n%s", logged, wantLogged, s.logged.String())
 				}
 			})
 		})
@@ -165,7 +167,7 @@ func TestFailoverIsLimited(t *testing.T) {
 			for range times {
 				// As after a synchronization of external-dns with the old address.
 				restore := backend.Change{Old: wwwWith(newAddress), New: wwwWith(oldAddress)}
-				_ = s.backend.Backend.Apply(t.Context(), "example.org", []backend.Change{restore})
+				_ = s.backend.Backend.Apply(t.Context(), "example.org", []backend.Change{restore}) // the address may already be the old one
 				s.address = newAddress
 				if _, err := s.Current().Records(t.Context()); err != nil {
 					t.Fatal(err)

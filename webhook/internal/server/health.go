@@ -71,10 +71,10 @@ func (s *Server) addressMoves(target string) view.Moves {
 	if !s.targets.Has(target) {
 		return s.sites.moves(target)
 	}
-	healthy := func(v4 bool) view.Move {
+	healthy := func(f family) view.Move {
 		return view.Move{Choose: func(existing []string, ttl time.Duration) []string {
-			return s.targets.Choose(target, v4, existing, ttl)
+			return s.targets.Choose(target, f == ipv4, existing, ttl)
 		}}
 	}
-	return view.Moves{V4: healthy(true), V6: healthy(false)}
+	return view.Moves{V4: healthy(ipv4), V6: healthy(ipv6)}
 }

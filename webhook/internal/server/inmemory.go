@@ -24,9 +24,10 @@ func (s *Server) StartOn(ctx context.Context, network Network, f *config.File) (
 	s.opener.Replace = network.Backend
 	s.targets.Dial = network.Dial
 	s.idleWaitPerRecord = network.IdleWaitPerRecord
-	stop, err = s.start(ctx, f, nil, "")
+	const noPagesAddress, noPassword = "", ""
+	stop, err = s.start(ctx, f, nil, noPagesAddress)
 	if err != nil {
 		return nil, nil, err
 	}
-	return s.protocolHandler(ctx, f.Server, ""), stop, nil
+	return s.protocolHandler(ctx, f.Server, noPassword), stop, nil
 }

@@ -24,7 +24,7 @@ func TestStandbyServesPagesOfLeader(t *testing.T) {
 	api := &leaseServer{lease: &coordinationv1.Lease{
 		ObjectMeta: metav1.ObjectMeta{
 			Name: "external-dns", ResourceVersion: "1",
-			Annotations: map[string]string{"dns.spokedns.io/leader-address": "a " + leader.Listener.Addr().String()},
+			Annotations: map[string]string{"dns.spokedns.io/leader-address": holder + " " + leader.Listener.Addr().String()},
 		},
 		Spec: coordinationv1.LeaseSpec{HolderIdentity: &holder, LeaseDurationSeconds: &seconds, RenewTime: &now},
 	}}

@@ -34,6 +34,9 @@ func leaseTimes() program.Election {
 	return program.Election{LeaseDuration: 12 * time.Second, RenewDeadline: 8 * time.Second, RetryPeriod: time.Second}
 }
 
+// leaseRequestTimeout is short enough that a request without a response is retried before the term ends.
+func leaseRequestTimeout() time.Duration { return leaseTimes().RenewDeadline / 2 }
+
 const (
 	// standbyReadInterval is how often a standby replica reads the zones, so that its backends have cached them when it becomes the leader.
 	standbyReadInterval = 30 * time.Second
@@ -215,7 +218,8 @@ func (s *Server) setUpLeases(settings config.Server, pagesAddress string) error 
 	}
 
 	host, _ := os.Hostname()
-	identity := cmp.Or(os.Getenv("POD_NAME"), host+"_"+rand.Text()[:8])
+	randomSuffix := rand.Text()[:8] // outside pods, several replicas can have the same host name
+	identity := cmp.Or(os.Getenv("POD_NAME"), host+"_"+randomSuffix)
 	if stateLease == settings.Lease {
 		s.state.Holder = identity
 	}
@@ -371,7 +375,7 @@ func (s *Server) leases() (coordinationclient.LeaseInterface, error) {
 		return nil, errors.New("server.lease, server.stateLease: the namespace of the Lease is not known; set POD_NAMESPACE to it")
 	}
 	api := rest.CopyConfig(s.cluster)
-	api.Timeout = leaseTimes().RenewDeadline / 2 // so that a request without a response is retried before the term ends
+	api.Timeout = leaseRequestTimeout()
 	client, err := coordinationclient.NewForConfig(api)
 	if err != nil {
 		return nil, fmt.Errorf("server.lease: %w", err)

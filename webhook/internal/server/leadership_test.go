@@ -143,7 +143,9 @@ func TestOnlyLeaderWrites(t *testing.T) {
 				b := api.replica(t.Context(), "b")
 				time.Sleep(time.Minute)
 				var standby *standbyError
-				if err := b.write(t, 0); !errors.As(err, &standby) || standby.leader != "a" || !alreadyLogged(err) {
+				err := b.write(t, 0)
+				namesLeader := errors.As(err, &standby) && standby.leader == "a"
+				if !namesLeader || !alreadyLogged(err) {
 					t.Fatalf("a write of b returned %v, want that a is the leader", err)
 				}
 				if err := a.write(t, time.Second); err != nil {
@@ -177,7 +179,7 @@ func TestOnlyLeaderWrites(t *testing.T) {
 					t.Errorf("%d terms of a and %d of b have ended, want 1 and 0", a.ended, b.ended)
 				}
 
-				if a.disconnected.Swap(false) {
+				if wasDisconnected := a.disconnected.Swap(false); wasDisconnected {
 					time.Sleep(time.Minute)
 					b.stop()
 					a.await(t.Context())

@@ -107,7 +107,8 @@ func (l *listeners) close() error {
 
 // serve serves until ctx ends and running requests of external-dns are completed. Operations and pages are served until it returns.
 func (l *listeners) serve(ctx context.Context, protocol http.Handler, operations *chi.Mux, pages http.Handler) error {
-	failed := make(chan error, 3)
+	const maxServers = 3 // for the protocol, operations and pages
+	failed := make(chan error, maxServers)
 	start := func(on net.Listener, h http.Handler) *http.Server {
 		s := httpserver.New(h, l.log)
 		go func() { failed <- s.Serve(on) }()

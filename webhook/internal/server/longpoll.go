@@ -83,18 +83,20 @@ func (l *longPoll) wait(request context.Context) {
 		p.EndSynchronization()
 	}
 	if p == nil || !p.Quiet(changes.Version) {
-		l.countUnchanged(true, events)
+		const changed = true // there is already something to do
+		l.noteEndOfWait(changed, events)
 		return
 	}
 
-	isLate := func(listing time.Duration) bool { return time.Since(start) > requestBudget-3*listing }
+	const reservedListings = 3 // the wait leaves time for this many listings
+	isLate := func(listing time.Duration) bool { return time.Since(start) > requestBudget-reservedListings*listing }
 	if idleWait := l.idleWaitOf(p, events); idleWait > maxWait && ctx.Err() == nil {
 		ctx, cancelWait = context.WithDeadline(running, start.Add(idleWait))
 		defer cancelWait()
 		isLate = func(time.Duration) bool { return l.events() != events || !p.Settled() }
 	}
 	changed := l.awaitChange(ctx, p, changes, isLate)
-	l.countUnchanged(changed || !p.Settled(), events)
+	l.noteEndOfWait(changed || !p.Settled(), events)
 }
 
 // idleWaitOf returns how long the response may be delayed if nothing has changed for a long time, and 0 otherwise.
@@ -112,8 +114,8 @@ func (l *longPoll) idleWaitOf(p *view.Provider, events uint64) time.Duration {
 	return idleWait
 }
 
-// countUnchanged stores how a wait has ended. events is the number of watch events at the start of that wait.
-func (l *longPoll) countUnchanged(changed bool, events uint64) {
+// noteEndOfWait stores how a wait has ended. events is the number of watch events at the start of that wait.
+func (l *longPoll) noteEndOfWait(changed bool, events uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if changed || events != l.lastEvents {
@@ -163,8 +165,8 @@ func (l *longPoll) awaitChange(ctx context.Context, p *view.Provider, changes cl
 
 // onlyUnreported reports whether the only change is one that external-dns does not have to receive.
 func onlyUnreported(before, now claim.Changes) bool {
-	n := len(now.Recent)
-	return now.Version == before.Version+1 && n > len(before.Recent) && now.Recent[n-1].Unreported
+	hasOneNewChange := now.Version == before.Version+1 && len(now.Recent) > len(before.Recent)
+	return hasOneNewChange && now.Recent[len(now.Recent)-1].Unreported
 }
 
 // waitOnStandby returns when this replica may write, or after standbyWait.

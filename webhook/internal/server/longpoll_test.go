@@ -22,6 +22,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
+// isWatched tells claim.Index.Watch that the objects of a kind are known.
+const isWatched = true
+
 // syncedClaims are the claims of a watcher that has read all objects.
 type syncedClaims struct{ *claim.Index }
 
@@ -35,7 +38,7 @@ func TestSynchronizationsBeginAfterChanges(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 		claims := claim.NewIndex()
-		claims.Watch("ingress", true, "")
+		claims.Watch("ingress", isWatched, "")
 		zone := memoryZone(t)
 		p, err := providerFor(zone, func(c *view.Config) { c.Claims, c.Changes = syncedClaims{claims}, claims.Changes })
 		if err != nil {
@@ -77,7 +80,7 @@ func TestSynchronizationsBeginAfterChanges(t *testing.T) {
 		for i := range changes {
 			time.Sleep(time.Duration(random.ExpFloat64() * float64(40*time.Second)))
 			host := fmt.Sprintf("h%d.example.org", random.IntN(20))
-			address := fmt.Sprintf("10.0.%d.%d", i/250, i%250+1)
+			address := fmt.Sprintf("10.0.%d.%d", i/250, i%250+1) // another one for each change
 			webhookFirst := random.IntN(2) == 0
 			lag := time.Duration(random.ExpFloat64() * float64(30*time.Millisecond))
 			changeWebhook := func() {
@@ -100,7 +103,7 @@ func TestSynchronizationsBeginAfterChanges(t *testing.T) {
 
 		before := synchronizations.Load()
 		time.Sleep(time.Hour)
-		if n := synchronizations.Load() - before; n > 400 {
+		if n := synchronizations.Load() - before; n > 400 { // one for each maxWait would be 360
 			t.Errorf("%d synchronizations in an hour without a change, want at most 400", n)
 		}
 	})
@@ -112,7 +115,7 @@ func TestWaitIsLongerWhileNothingChanges(t *testing.T) {
 		claims := claim.NewIndex()
 		zone := memoryZone(t)
 		external := &externalDNS{addresses: map[string]string{}}
-		claims.Watch("ingress", true, "")
+		claims.Watch("ingress", isWatched, "")
 		add := func(host string) {
 			external.set(host, "10.0.0.1")
 			ref := claim.Ref{Kind: "ingress", Namespace: "a", Name: host}
@@ -134,7 +137,7 @@ func TestWaitIsLongerWhileNothingChanges(t *testing.T) {
 		poll.prepareResponse = func(view.Labelled) {}
 		poll.idleWait = time.Minute
 
-		expect := func(what string, seconds ...int) {
+		expectWaitSeconds := func(what string, seconds ...int) {
 			t.Helper()
 			for i, want := range seconds {
 				start := time.Now()
@@ -148,28 +151,28 @@ func TestWaitIsLongerWhileNothingChanges(t *testing.T) {
 			}
 		}
 
-		expect("after the start", 0, 10, 10, 10, 10, 30)
+		expectWaitSeconds("after the start", 0, 10, 10, 10, 10, 30)
 		time.AfterFunc(14500*time.Millisecond, func() { events.Add(1) })
-		expect("an event that changes no claim", 15, 10, 10, 10)
+		expectWaitSeconds("an event that changes no claim", 15, 10, 10, 10)
 		time.AfterFunc(20*time.Second, func() { add("new.example.org") })
-		expect("a new object", 20, 10, 10, 10, 10)
+		expectWaitSeconds("a new object", 20, 10, 10, 10, 10)
 		poll.idleWait = 25 * time.Second
-		expect("a lower limit", 25)
+		expectWaitSeconds("a lower limit", 25)
 
 		request, cancel := context.WithTimeout(t.Context(), 24*time.Second)
 		defer cancel()
 		poll.wait(request)
-		expect("external-dns has timed out", 12)
+		expectWaitSeconds("external-dns has timed out", 12) // half of its timeout
 	})
 }
 
 // After external-dns has timed out, the webhook responds earlier. A request that ends within a second is not a timeout.
 func TestWaitIsShortenedAfterTimeout(t *testing.T) {
 	for _, c := range []struct{ timeout, wait time.Duration }{
-		{300 * time.Millisecond, 10 * time.Second},
-		{time.Second, 500 * time.Millisecond},
-		{2 * time.Second, time.Second},
-		{15 * time.Second, 10 * time.Second},
+		{timeout: 300 * time.Millisecond, wait: 10 * time.Second},
+		{timeout: time.Second, wait: 500 * time.Millisecond},
+		{timeout: 2 * time.Second, wait: time.Second},
+		{timeout: 15 * time.Second, wait: 10 * time.Second},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			poll := standbyPoll(t, func(ctx context.Context) { <-ctx.Done() })
@@ -255,11 +258,11 @@ func TestOnlyANewObjectWithoutAnAddressNeedsNoDelay(t *testing.T) {
 		changes []func()
 		want    bool
 	}{
-		{"a new object without an address", []func(){put("a", without)}, true},
-		{"a change that is not about an object", []func(){claims.Stir}, false},
-		{"a new object with an address", []func(){put("b", with)}, false},
-		{"an object loses its address", []func(){put("b", without)}, false},
-		{"two changes", []func(){put("c", with), put("d", without)}, false},
+		{name: "a new object without an address", changes: []func(){put("a", without)}, want: true},
+		{name: "a change that is not about an object", changes: []func(){claims.Stir}, want: false},
+		{name: "a new object with an address", changes: []func(){put("b", with)}, want: false},
+		{name: "an object loses its address", changes: []func(){put("b", without)}, want: false},
+		{name: "two changes", changes: []func(){put("c", with), put("d", without)}, want: false},
 	} {
 		before := claims.Changes()
 		for _, change := range tt.changes {
@@ -292,7 +295,7 @@ func TestEndOfWaitIsNoOutage(t *testing.T) {
 		claims := claim.NewIndex()
 		metrics := prometheus.NewRegistry()
 		log := &strings.Builder{}
-		claims.Watch("ingress", true, "")
+		claims.Watch("ingress", isWatched, "")
 		p, err := providerFor(distantBackend{memoryZone(t)}, func(c *view.Config) {
 			c.Claims = syncedClaims{claims}
 			c.Changes = claims.Changes
@@ -307,6 +310,7 @@ func TestEndOfWaitIsNoOutage(t *testing.T) {
 		poll.provider = func() *view.Provider { return p }
 		poll.changes = claims.Changes
 		poll.prepareResponse = func(view.Labelled) {}
+		// The waits end before, during and after the check of the zones that begins after about a second.
 		for poll.maxWait = time.Second; poll.maxWait < 1030*time.Millisecond; poll.maxWait += 3 * time.Millisecond {
 			if err := new(externalDNS).synchronize(t.Context(), p); err != nil {
 				t.Fatal(err)

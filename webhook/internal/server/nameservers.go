@@ -13,7 +13,8 @@ import (
 
 // AskNameServers adds an answer for each name server that lacks a name which its primary has.
 func (s pageSource) AskNameServers(ctx context.Context, names []view.Name) {
-	resolver, err := delegation.NewResolver("")
+	const ofThisMachine = ""
+	resolver, err := delegation.NewResolver(ofThisMachine)
 	if err != nil {
 		return
 	}

@@ -74,7 +74,7 @@ func TestEventsAreRepeatedAfterAnHour(t *testing.T) {
 			refused = append(refused, policy.Refusal{Claim: object, Host: "www.example.org"})
 		}
 
-		for synchronization, want := range []int{20, 10, 0} {
+		for synchronization, want := range []int{20, 10, 0} { // at most maxEventsPerCall of the 30
 			events.reportRefusals(t.Context(), refused)
 			synctest.Wait()
 			if got := len(created); got != want {
@@ -166,12 +166,12 @@ func TestOnlyEventsAboutDroppedNamesAreDelayed(t *testing.T) {
 		dropped = append(dropped, view.Notice{Object: object, View: "public", Host: "www.example.org", State: view.Dropped})
 	}
 
-	events.due(noticeEvents(held), time.Now())
+	events.due(noticeEvents(held), time.Now()) // returns all but 5 Events
 	if got := events.due(nil, time.Now()); len(got) > 0 {
 		t.Errorf("%d Events about names that are no longer held, want none", len(got))
 	}
 
-	events.due(noticeEvents(dropped), time.Now())
+	events.due(noticeEvents(dropped), time.Now()) // returns all but 5 Events
 	if got := events.due(nil, time.Now()); len(got) != 5 {
 		t.Errorf("%d delayed Events about names that a rule excludes, want 5", len(got))
 	}

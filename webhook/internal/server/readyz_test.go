@@ -10,10 +10,10 @@ import (
 )
 
 func TestReadyzWithRequirements(t *testing.T) {
-	var ready, drained error
+	var readyErr, drainedErr error
 	z := &readyzHandler{
-		ready:   func() ([]string, error) { return []string{"a note"}, ready },
-		drained: func() error { return drained },
+		ready:   func() ([]string, error) { return []string{"a note"}, readyErr },
+		drained: func() error { return drainedErr },
 	}
 	expect := func(query string, status int, body string) {
 		t.Helper()
@@ -39,9 +39,9 @@ func TestReadyzWithRequirements(t *testing.T) {
 	request("/labels/records")
 	expect("?require=external-dns", http.StatusOK, "ok")
 	expect("?require=drained", http.StatusOK, "ok")
-	drained = errors.New("records are left")
+	drainedErr = errors.New("records are left")
 	expect("?require=drained", http.StatusServiceUnavailable, "records are left")
 	expect("?require=else", http.StatusServiceUnavailable, `require: "else": must be external-dns or drained`)
-	ready = errors.New("not ready")
+	readyErr = errors.New("not ready")
 	expect("?require=external-dns", http.StatusServiceUnavailable, "not ready")
 }

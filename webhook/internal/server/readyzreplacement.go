@@ -169,7 +169,8 @@ func readOneZone(ctx context.Context, b backendkind.Opened, found []zonesource.Z
 	service, canFind := b.Backend.(backend.ZoneFinder)
 	switch {
 	case canFind && b.View.FindsZonesAtService():
-		_, err = service.FindZones(ctx, func(string) bool { return false })
+		noZone := func(string) bool { return false } // only the success of the request matters
+		_, err = service.FindZones(ctx, noZone)
 	case len(zones) > 0:
 		_, err = b.List(ctx, zones[0])
 	}

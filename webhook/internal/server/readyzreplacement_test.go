@@ -53,7 +53,8 @@ func TestOnlyErrorsOfThePodBlockAReplacement(t *testing.T) {
 		"the credentials are refused": {err: denied, blocking: []viewState{viewWorks, viewUnknown}},
 	} {
 		for _, inLeader := range states {
-			if got := blocksReplacement(c.err, c.sidecar, inLeader); got != slices.Contains(c.blocking, inLeader) {
+			want := slices.Contains(c.blocking, inLeader)
+			if got := blocksReplacement(c.err, c.sidecar, inLeader); got != want {
 				t.Errorf("%s, and the leader's state is %q: blocks: %t", name, inLeader, got)
 			}
 		}
@@ -61,12 +62,13 @@ func TestOnlyErrorsOfThePodBlockAReplacement(t *testing.T) {
 }
 
 func TestAReplacementWaitsUntilItWorksOrLeads(t *testing.T) {
+	const noRequirement = ""
 	for _, becomesLeader := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			var z readyzHandler
 			z.synchronized.Store(true)
 			z.replacement.leaderAddress = func() string { return "leader" }
-			if z.check("") == nil {
+			if z.check(noRequirement) == nil {
 				t.Error("the replica is ready before its first trial")
 			}
 
@@ -80,15 +82,16 @@ func TestAReplacementWaitsUntilItWorksOrLeads(t *testing.T) {
 			}
 			go z.replacement.run(t.Context(), leads.Load, try, func(error) { reports.Add(1) })
 			time.Sleep(time.Hour)
-			if z.check("") == nil || z.hesitate() == 0 || reports.Load() != 1 {
-				t.Errorf("while it fails: %v, waits %s for the Lease, %d reports", z.check(""), z.hesitate(), reports.Load())
+			holdsBack := z.check(noRequirement) != nil && z.hesitate() != 0
+			if !holdsBack || reports.Load() != 1 {
+				t.Errorf("while it fails: %v, waits %s for the Lease, %d reports", z.check(noRequirement), z.hesitate(), reports.Load())
 			}
 
 			leads.Store(becomesLeader)
 			works.Store(!becomesLeader)
 			time.Sleep(time.Minute)
-			if z.check("") != nil || z.hesitate() != 0 {
-				t.Errorf("afterwards: %v, waits %s for the Lease", z.check(""), z.hesitate())
+			if z.check(noRequirement) != nil || z.hesitate() != 0 {
+				t.Errorf("afterwards: %v, waits %s for the Lease", z.check(noRequirement), z.hesitate())
 			}
 		})
 	}
@@ -107,7 +110,8 @@ func TestAReplacementReportsAFewDifferentFailures(t *testing.T) {
 			return fmt.Errorf("denied %d", trials)
 		}
 		var reports []string
-		check.run(t.Context(), func() bool { return trials == 20 }, try, func(err error) {
+		leads := func() bool { return trials == 20 } // ends the run
+		check.run(t.Context(), leads, try, func(err error) {
 			reports = append(reports, errors.Unwrap(err).Error())
 		})
 		if want := []string{"refused", "denied 6", "denied 7"}; !slices.Equal(reports, want) {
@@ -141,10 +145,13 @@ func TestOneUnclearTrialDoesNotReplaceTheLeader(t *testing.T) {
 			check := replacementCheck{leaderAddress: func() string { return "leader" }}
 			trials := 0
 			try := func(string) error {
+				last := len(c.results) - 1
+				result := c.results[min(trials, last)]
 				trials++
-				return c.results[min(trials, len(c.results))-1]
+				return result
 			}
-			go check.run(t.Context(), func() bool { return false }, try, func(error) {})
+			neverLeads := func() bool { return false }
+			go check.run(t.Context(), neverLeads, try, func(error) {})
 			time.Sleep(outageConfirmation / 2)
 			isReadySoon := check.err() == nil
 			time.Sleep(time.Hour)

@@ -29,12 +29,17 @@ type encodedResponse struct {
 	body    []byte
 }
 
+// The values for the parameter labelled.
+const ownersAsLabels, ownersAsRecords = true, false
+
 // withLabels returns the records with their owners as labels.
-func (r *recordsResponse) withLabels(ctx context.Context) ([]byte, error) { return r.get(ctx, true) }
+func (r *recordsResponse) withLabels(ctx context.Context) ([]byte, error) {
+	return r.get(ctx, ownersAsLabels)
+}
 
 // withOwnershipRecords returns the records as other webhooks do.
 func (r *recordsResponse) withOwnershipRecords(ctx context.Context) ([]byte, error) {
-	return r.get(ctx, false)
+	return r.get(ctx, ownersAsRecords)
 }
 
 func (r *recordsResponse) get(ctx context.Context, labelled bool) ([]byte, error) {
@@ -53,7 +58,7 @@ func (r *recordsResponse) prepare(records view.Labelled) {
 	case size == 0:
 		return
 	case max(int(size), bytesPerRecord*records.Len()) < largeResponse:
-		r.encode(records, r.labelled.Load())
+		r.encode(records, r.labelled.Load()) // caches the response
 	default:
 		records.FindOwners()
 		go debug.FreeOSMemory()
@@ -70,7 +75,8 @@ func (r *recordsResponse) encode(records view.Labelled, labelled bool) []byte {
 	}
 
 	lastSize := int(r.lastSize.Load())
-	capacity := max(bytesPerRecord*records.Len(), lastSize+lastSize/64)
+	roomToGrow := lastSize / 64 // so that a few more records need no second allocation
+	capacity := max(bytesPerRecord*records.Len(), lastSize+roomToGrow)
 	body := extdns.AppendAll(make([]byte, 0, capacity), records.All())
 	r.lastSize.Store(int64(len(body)))
 

@@ -42,17 +42,18 @@ func TestResponseIsReused(t *testing.T) {
 		return body
 	}
 
-	if text := string(get(true)); !strings.Contains(text, `"owner":"us"`) || strings.Contains(text, "heritage") {
+	if text := string(get(ownersAsLabels)); !strings.Contains(text, `"owner":"us"`) || strings.Contains(text, "heritage") {
 		t.Errorf("got %s, want the owner as a label", text)
 	}
 	records, err := p.Records(t.Context())
-	if got, want := get(false), extdns.AppendEndpoints(nil, records); err != nil || !bytes.Equal(got, want) {
+	if got, want := get(ownersAsRecords), extdns.AppendEndpoints(nil, records); err != nil || !bytes.Equal(got, want) {
 		t.Errorf("got %s without labels, want %s (%v)", got, want, err)
 	}
 
-	for i, labelled := range []bool{true, false} {
+	isSameBuffer := func(a, b []byte) bool { return &a[0] == &b[0] }
+	for i, labelled := range []bool{ownersAsLabels, ownersAsRecords} {
 		first := get(labelled)
-		if second := get(labelled); &second[0] != &first[0] {
+		if second := get(labelled); !isSameBuffer(first, second) {
 			t.Errorf("labelled %t: the same records were encoded again", labelled)
 		}
 
@@ -65,7 +66,7 @@ func TestResponseIsReused(t *testing.T) {
 
 		response.encoded.Store(nil)
 		response.prepare(p.LastLabelled())
-		if prepared := response.encoded.Load().body; &get(labelled)[0] != &prepared[0] {
+		if prepared := response.encoded.Load().body; !isSameBuffer(get(labelled), prepared) {
 			t.Errorf("labelled %t: the prepared response was not sent", labelled)
 		}
 	}

@@ -36,6 +36,9 @@ func (s *Server) reload(ctx context.Context, content []byte, forced bool) error 
 	return s.Use(ctx, f, forced)
 }
 
+// The values for Use's parameter reopen.
+const reopenBackends, reuseBackends = true, false
+
 // Use applies a configuration. Running calls finish with the previous configuration, whose unused backends are closed after that. If reopen
 // is set, no backend is reused. After an error, the previous configuration is still in use.
 func (s *Server) Use(ctx context.Context, f *config.File, reopen bool) error {
@@ -74,7 +77,7 @@ func (s *Server) useLocked(ctx context.Context, f *config.File, reopen bool) err
 		return err
 	}
 
-	edits := cmp.Or(s.Current().Provider(), p).Edits()
+	edits := cmp.Or(s.Current().Provider(), p).Edits() // there is no current provider before the first configuration
 	s.keepFields(f, rules, edits.Rules)
 	s.logLevel.Set(f.Log.SlogLevel())
 	idle := s.Current().Replace(p)
@@ -88,7 +91,7 @@ func (s *Server) useLocked(ctx context.Context, f *config.File, reopen bool) err
 // useTargets follows and checks the targets of a configuration. From then on, the addresses of targets are unknown to the rules of other
 // configurations, in which the same name may mean another target.
 func (s *Server) useTargets(f *config.File, sites map[string]siteTarget) error {
-	before := s.targetsOf.Swap(f)
+	before := s.targetsFile.Swap(f)
 	err := errors.Join(
 		s.sites.update(s.background, sites),
 		s.objectTargets.Use(s.background, f.Targets),
@@ -96,7 +99,7 @@ func (s *Server) useTargets(f *config.File, sites map[string]siteTarget) error {
 	)
 	if err != nil && before != nil {
 		sites, _ = s.sites.targetsOf(before) // this configuration was valid when it was applied
-		s.targetsOf.Store(nil)               // a failed rollback is not rolled back
+		s.targetsFile.Store(nil)             // a failed rollback is not rolled back
 		return errors.Join(err, s.useTargets(before, sites))
 	}
 	return err
@@ -105,9 +108,9 @@ func (s *Server) useTargets(f *config.File, sites map[string]siteTarget) error {
 // ifTargetsOf returns a function that returns the result of read while the targets of f are in use, and otherwise the zero value.
 func ifTargetsOf[T any](s *Server, f *config.File, read func(target string) T) func(string) T {
 	return func(target string) (unknown T) {
-		before := s.targetsOf.Load()
+		before := s.targetsFile.Load()
 		value := read(target)
-		if before == nil || before != s.targetsOf.Load() {
+		if before == nil || before != s.targetsFile.Load() { // no targets are in use, or they were replaced during the read
 			return unknown
 		}
 		if before == f || reflect.DeepEqual(before.Targets[target], f.Targets[target]) {

@@ -155,7 +155,8 @@ func TestZoneIsCorrectAfterManyLeaders(t *testing.T) {
 		for i := range steadyHosts {
 			external.set(steadyHost(i), "10.0.0.1")
 		}
-		pods := []*pod{zone.startPod(leases, "a", external), zone.startPod(leases, "b", external)}
+		podNames := []string{"a", "b"}
+		pods := []*pod{zone.startPod(leases, podNames[0], external), zone.startPod(leases, podNames[1], external)}
 		time.Sleep(time.Minute)
 
 		for round := range 1000 {
@@ -181,15 +182,15 @@ func TestZoneIsCorrectAfterManyLeaders(t *testing.T) {
 				t.Fatalf("round %d: there is no leader", round)
 			}
 			switch zone.random(3) {
-			case 0:
+			case 0: // the leader crashes, and restarts
 				pods[leader].kill()
 				time.Sleep(time.Second)
 				changeNames()
-				pods[leader] = zone.startPod(leases, string(rune('a'+leader)), external)
-			case 1:
+				pods[leader] = zone.startPod(leases, podNames[leader], external)
+			case 1: // another pod replaces the leader
 				pods[leader].shutDown()
-				pods[leader] = zone.startPod(leases, fmt.Sprintf("%c%d", 'a'+leader, round), external)
-			default:
+				pods[leader] = zone.startPod(leases, fmt.Sprintf("%s%d", podNames[leader], round), external)
+			default: // the leader loses the API server for a while
 				pods[leader].api.disconnected.Store(true)
 				zone.sleep(15 * time.Second)
 				changeNames()

@@ -56,7 +56,7 @@ type Server struct {
 	copies              *zoneCopies // the copies of the zones; only set by NewOnCopies
 	views               atomic.Pointer[view.Switch]
 	file                atomic.Pointer[config.File] // the configuration in use; nil before the first
-	targetsOf           atomic.Pointer[config.File] // the configuration whose targets are followed and checked
+	targetsFile         atomic.Pointer[config.File] // the configuration whose targets are followed and checked
 	leadership          leadership
 	state               stateStore
 	reloader            *config.Reloader
@@ -293,7 +293,7 @@ func (s *Server) newProvider(
 			Zones:       v.CanonicalZones(),
 			Names:       v.NameFilter(),
 			TTL:         v.TTL,
-			Backend:     s.copies.of(i, backends[i].Backend),
+			Backend:     s.copies.backendFor(i, backends[i].Backend),
 			BackendName: v.Backend.Kind,
 		})
 	}

@@ -24,8 +24,11 @@ func similarNames(host string, objects claim.Facts) (all []string) {
 			continue
 		}
 		requesters := objects.ByHost(other)
-		i := max(0, slices.IndexFunc(requesters, func(c *claim.Claim) bool { return c.Names(other) }))
-		all = append(all, requesters[i].String()+" requests "+requested)
+		requester := requesters[0]
+		if i := slices.IndexFunc(requesters, func(c *claim.Claim) bool { return c.Names(other) }); i >= 0 {
+			requester = requesters[i]
+		}
+		all = append(all, requester.String()+" requests "+requested)
 	}
 	slices.Sort(all)
 	return all[:min(len(all), maxSimilar)]
@@ -39,6 +42,7 @@ func isSimilar(a, b string) bool {
 		return domain != otherDomain
 	}
 	const maxLengthDifference = 1
-	isPossible := domain == otherDomain && max(len(a)-len(b), len(b)-len(a)) <= maxLengthDifference
+	lengthDifference := max(len(a)-len(b), len(b)-len(a))
+	isPossible := domain == otherDomain && lengthDifference <= maxLengthDifference
 	return isPossible && spelling.IsTypo(otherFirst, first)
 }

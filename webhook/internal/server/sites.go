@@ -82,7 +82,9 @@ func (r *siteReader) remember(addrs ...netip.Addr) {
 			r.seen = append(r.seen, addr)
 		}
 	}
-	r.seen = r.seen[max(0, len(r.seen)-maxSeenAddresses):]
+	if excess := len(r.seen) - maxSeenAddresses; excess > 0 {
+		r.seen = r.seen[excess:]
+	}
 }
 
 // former returns the addresses of a family that records of the site can still have.

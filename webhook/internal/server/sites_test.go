@@ -143,7 +143,11 @@ func TestTargetsShareTheReaderOfAConfigMap(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(families) != 2 || families[1].GetName() != "spokedns_wan_ip_known" || families[1].GetMetric()[0].GetGauge().GetValue() != 0 {
+	if len(families) != 2 {
+		t.Fatalf("got the metrics %v, want two", families)
+	}
+	known := families[1] // sorted after spokedns_wan_ip_clock_wrong
+	if known.GetName() != "spokedns_wan_ip_known" || known.GetMetric()[0].GetGauge().GetValue() != 0 {
 		t.Errorf("got the metrics %v, want that the address is unknown", families)
 	}
 }

@@ -56,10 +56,11 @@ func (s *Server) readState(ctx context.Context) (savedState, error) {
 		return savedState{}, err
 	}
 
-	if text == "" && time.Since(s.state.syncedAt) < 2*leaseCheckInterval {
+	knowsRecentContent := time.Since(s.state.syncedAt) < 2*leaseCheckInterval
+	if text == "" && knowsRecentContent {
 		// The Lease was deleted, which also ends the term of the leader. This replica still knows the Lease's content.
 		text = s.state.text
-		s.state.text = ""
+		s.state.text = "" // so that saveState writes the Lease again
 	} else {
 		s.state.text = text
 	}
@@ -181,7 +182,7 @@ func (s *Server) saveState(ctx context.Context) {
 		return
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, leaseTimes().RenewDeadline/2)
+	ctx, cancel := context.WithTimeout(ctx, leaseRequestTimeout())
 	defer cancel()
 	err = s.state.Write(ctx, string(text))
 	if err == nil {
@@ -204,7 +205,7 @@ func (s *Server) readStateOnStandby(ctx context.Context) {
 	if s.leadership.election == nil || time.Since(s.state.syncedAt) < leaseCheckInterval {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, leaseTimes().RenewDeadline/2)
+	ctx, cancel := context.WithTimeout(ctx, leaseRequestTimeout())
 	defer cancel()
 	if text, err := s.state.Read(ctx); err == nil && text != "" {
 		s.state.text = text

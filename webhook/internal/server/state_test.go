@@ -89,7 +89,7 @@ func TestStandbyKnowsStateOfDeletedLease(t *testing.T) {
 		standby.leadership.useElection(election.Config{
 			Leases: &leaseClient{leaseServer: leases}, Name: "webhook", Identity: "standby", Log: standby.log,
 		}, nil, nil)
-		standby.saveState(t.Context())
+		standby.saveState(t.Context()) // on standby, this reads the state
 		leases.lease = nil
 		expectStored(t, standby, 1)
 	})

@@ -58,7 +58,7 @@ func withListedZones(ctx context.Context, f *config.File, backends []backendkind
 // useFirst applies the first configuration. If a service cannot list its zones yet, for example because its container in the same pod
 // starts later, useFirst retries in the background. Until then, external-dns gets the status 503.
 func (s *Server) useFirst(ctx context.Context, f *config.File) error {
-	err := s.Use(ctx, f, false)
+	err := s.Use(ctx, f, reuseBackends)
 	backendErr, ok := errors.AsType[*backend.Error](err)
 	isTemporary := ok && backendErr.Kind == backend.Temporary
 	if !isTemporary {
@@ -97,7 +97,7 @@ func (s *Server) useIfFirst(ctx context.Context, f *config.File) error {
 	if s.Configuration() != nil {
 		return nil
 	}
-	err := s.useLocked(ctx, f, false)
+	err := s.useLocked(ctx, f, reuseBackends)
 	if err == nil {
 		s.log.Info("the service responds")
 	}

@@ -29,7 +29,7 @@ func TestFirstConfigurationDoesNotReplaceNewerOne(t *testing.T) {
 	s.background = t.Context()
 	t.Cleanup(s.Close)
 
-	if err := s.Use(t.Context(), newer, false); err != nil {
+	if err := s.Use(t.Context(), newer, reuseBackends); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.useIfFirst(t.Context(), first); err != nil {
