@@ -19,6 +19,7 @@ import (
 const (
 	timeout    = 3 * time.Second
 	retryDelay = 30 * time.Second
+	idBytes    = 6 // how many bytes of the hash are the identity
 )
 
 // Reader reads the identity when it is needed, and remembers it.
@@ -68,5 +69,5 @@ func (r *Reader) request(ctx context.Context) (string, error) {
 		return "", fmt.Errorf("the identity of this cluster is unknown, because the webhook cannot get namespace kube-system: %w", err)
 	}
 	hash := sha256.Sum256([]byte(namespace.UID))
-	return hex.EncodeToString(hash[:6]), nil
+	return hex.EncodeToString(hash[:idBytes]), nil
 }
