@@ -15,7 +15,7 @@ import (
 
 const (
 	parallelServers = 3   // how many servers of a zone get a query at the same time
-	maxLookups      = 100 // of names of servers, for one zone
+	maxLookups      = 100 // how many names of servers are resolved for one zone
 )
 
 var (
@@ -59,7 +59,8 @@ func (r *Resolver) Internet(ctx context.Context) (*Internet, error) {
 // reachesFamilyOf reports whether this computer reaches the Internet with the IP version of an address.
 func (in *Internet) reachesFamilyOf(ctx context.Context, address netip.Addr) bool {
 	roots := anyOf(in.roots)
-	roots.addresses = slices.DeleteFunc(roots.addresses, func(a netip.AddrPort) bool { return a.Addr().Is4() != address.Is4() })
+	isOfOtherFamily := func(a netip.AddrPort) bool { return a.Addr().Is4() != address.Is4() }
+	roots.addresses = slices.DeleteFunc(roots.addresses, isOfOtherFamily)
 	_, err := roots.answer(ctx, ".", dns.TypeSOA)
 	return err == nil
 }

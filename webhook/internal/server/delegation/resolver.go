@@ -81,11 +81,14 @@ func (s *Server) add(set backend.RRset) {
 
 func canonical(name string) string { return strings.TrimSuffix(dns.CanonicalName(name), ".") }
 
+// firstField returns the first field of a record's data, such as an address, or the target of a CNAME.
+func firstField(rr dns.RR) string { return dns.Field(rr, 1) }
+
 func addressesIn(records []dns.RR) (all []backend.RRset) {
 	for _, rr := range records {
 		if h := rr.Header(); h.Rrtype == dns.TypeA || h.Rrtype == dns.TypeAAAA {
 			key := backend.Key{Name: canonical(h.Name), Type: dns.TypeToString[h.Rrtype]}
-			all = append(all, backend.RRset{Key: key, Values: []string{dns.Field(rr, 1)}})
+			all = append(all, backend.RRset{Key: key, Values: []string{firstField(rr)}})
 		}
 	}
 	return all

@@ -72,10 +72,11 @@ type version struct {
 }
 
 func (z Zone) versionAt(ctx context.Context, primary backend.Asker, nameServer string) (v version) {
+	const primaryField, serialField = 0, 2 // positions in the value of a SOA record
 	for _, set := range z.recordsAt(ctx, primary, z.Name, "SOA") {
-		if fields := strings.Fields(set.Values[0]); len(fields) > 2 {
-			serial, _ := strconv.ParseUint(fields[2], 10, 32) // the backend has formatted it
-			v.primary = dns.CanonicalName(fields[0])
+		if fields := strings.Fields(set.Values[0]); len(fields) > serialField {
+			serial, _ := strconv.ParseUint(fields[serialField], 10, 32) // the backend has formatted it
+			v.primary = dns.CanonicalName(fields[primaryField])
 			v.serial = uint32(serial)
 		}
 	}
@@ -123,7 +124,7 @@ func (z Zone) whyOutdated(ctx context.Context, s Server, published []backend.RRs
 		return ""
 	}
 
-	isBehind := int32(served.serial-current.serial) < 0 // RFC 1982
+	isBehind := int32(served.serial-current.serial) < 0 // serials wrap around (RFC 1982)
 	for _, set := range published {
 		answer, err := s.answer(ctx, set.Name, dns.StringToType[set.Type])
 		if err == nil && lacks(answer, set, isBehind) {
@@ -139,7 +140,7 @@ func lacks(answer []dns.RR, set backend.RRset, isBehind bool) bool {
 	var values []string
 	for _, rr := range answer {
 		if dns.TypeToString[rr.Header().Rrtype] == set.Type {
-			values = append(values, canonical(dns.Field(rr, 1)))
+			values = append(values, canonical(firstField(rr)))
 		}
 	}
 	slices.Sort(values)

@@ -73,7 +73,11 @@ func anyOf(servers []Server) (all Server) {
 }
 
 func question(name string, typ uint16) *dns.Msg {
-	q := new(dns.Msg).SetQuestion(dns.Fqdn(name), typ).SetEdns0(1232, false)
+	const (
+		maxUDPSize = 1232 // avoids fragmentation
+		withDNSSEC = false
+	)
+	q := new(dns.Msg).SetQuestion(dns.Fqdn(name), typ).SetEdns0(maxUDPSize, withDNSSEC)
 	q.RecursionDesired = false
 	return q
 }
@@ -101,7 +105,7 @@ func (s Server) query(ctx context.Context, q *dns.Msg, check func(*dns.Msg) erro
 		if r.err == nil {
 			return r.Msg, nil
 		}
-		if !isResponse(err) {
+		if !isResponse(err) { // an error about a response says more than a timeout, so it is kept
 			err = r.err
 		}
 	}
