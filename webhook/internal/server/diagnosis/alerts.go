@@ -40,31 +40,94 @@ func (s *State) alerts() []alert {
 	expiresSoon := func(m Series) bool { return m.asTime().Sub(s.Now) < certificateWarning }
 
 	isStale := s.cannotList() || s.ago(s.lastListing()) > maxSilence
-	works := !s.isFailing() && s.Counts[view.Failed] == 0 && !slices.ContainsFunc(s.Zones, isUnavailable)
-	deletes := len(s.Health.Stopped) == 0
+	worksNow := !s.isFailing() && s.Counts[view.Failed] == 0 && !slices.ContainsFunc(s.Zones, isUnavailable)
+	noDeletionIsBlocked := len(s.Health.Stopped) == 0
 	denied := slices.Concat(s.where("errors_total", isDenied), s.where("api_requests_total", isDenied))
 	return []alert{
-		{"SpokednsNotSynced", Failed, "the zones are not read", wholeWebhookIf(isStale), false},
-		{"SpokednsSoftErrors", Warning, "synchronizations fail", wholeWebhookIf(s.isFailing()), false},
-		{"SpokednsErrors", Warning, "requests to a DNS service fail", s.where("errors_total", hasIncreased), works},
-		{"SpokednsDegraded", Warning, "a server is down or outdated", s.where("degraded", isPositive), false},
-		{"SpokednsDeletionsRefused", Failed, "deletions are blocked", s.where("deletions_refused_total", hasIncreased), deletes},
-		{"SpokednsThrottled", Warning, "a DNS service limits the requests", s.where("api_requests_total", isThrottled), false},
-		{"SpokednsDenied", Failed, "a DNS service rejects the credentials", denied, works},
-		{"SpokednsChangesRepeat", Warning, "a change was undone repeatedly", s.where("repeated_changes_total", hasIncreased), false},
-		{"SpokednsNamesWait", Warning, "names are held", s.where("decisions", isHeld), false},
-		{"SpokednsNamesLeftAlone", Warning, "names are not owned by external-dns", s.where("names_left_alone", isPositive), false},
-		{"SpokednsOwnerSilent", Warning, "a silent owner has names", s.where("silent_owner_names", isPositive), false},
-		{"SpokednsNamesFailing", Warning, "an address fails its check, or has no ready endpoints", s.where("names_failing", isPositive), false},
-		{"SpokednsEndpointsRefused", Warning, "records are rejected", s.where("endpoints_refused", isPositive), false},
-		{"SpokednsZonesWait", Warning, "zones are not used", s.where("zones", isUnpublished), false},
-		{"SpokednsSiteAddressUnknown", Failed, "a site's address is unknown", s.where("wan_ip_known", isZero), false},
-		{"SpokednsTargetAddressUnknown", Failed, "a target's address is unknown", s.where("target_address_known", isZero), false},
-		{"SpokednsSiteAddressFallback", Warning, "ipcontroller gives no address", s.where("wan_ip_fallback", isPositive), false},
-		{"SpokednsFailoverIncomplete", Warning, "names get new addresses late", s.where("failover_records_left", isPositive), false},
-		{"SpokednsFailoverFails", Warning, "names got a new address late", s.where("failovers_total", isFailure), works},
-		{"SpokednsConfigurationRefused", Warning, "the configuration is invalid", s.where("config_last_reload_success", isZero), false},
-		{"SpokednsCertificateExpires", Warning, "a certificate expires", s.where("certificate_expiry_timestamp_seconds", expiresSoon), false},
+		{
+			name: "SpokednsNotSynced", status: Failed, meaning: "the zones are not read",
+			causes: wholeWebhookIf(isStale),
+		},
+		{
+			name: "SpokednsSoftErrors", status: Warning, meaning: "synchronizations fail",
+			causes: wholeWebhookIf(s.isFailing()),
+		},
+		{
+			name: "SpokednsErrors", status: Warning, meaning: "requests to a DNS service fail",
+			causes: s.where("errors_total", hasIncreased), ended: worksNow,
+		},
+		{
+			name: "SpokednsDegraded", status: Warning, meaning: "a server is down or outdated",
+			causes: s.where("degraded", isPositive),
+		},
+		{
+			name: "SpokednsDeletionsRefused", status: Failed, meaning: "deletions are blocked",
+			causes: s.where("deletions_refused_total", hasIncreased), ended: noDeletionIsBlocked,
+		},
+		{
+			name: "SpokednsThrottled", status: Warning, meaning: "a DNS service limits the requests",
+			causes: s.where("api_requests_total", isThrottled),
+		},
+		{
+			name: "SpokednsDenied", status: Failed, meaning: "a DNS service rejects the credentials",
+			causes: denied, ended: worksNow,
+		},
+		{
+			name: "SpokednsChangesRepeat", status: Warning, meaning: "a change was undone repeatedly",
+			causes: s.where("repeated_changes_total", hasIncreased),
+		},
+		{
+			name: "SpokednsNamesWait", status: Warning, meaning: "names are held",
+			causes: s.where("decisions", isHeld),
+		},
+		{
+			name: "SpokednsNamesLeftAlone", status: Warning, meaning: "names are not owned by external-dns",
+			causes: s.where("names_left_alone", isPositive),
+		},
+		{
+			name: "SpokednsOwnerSilent", status: Warning, meaning: "a silent owner has names",
+			causes: s.where("silent_owner_names", isPositive),
+		},
+		{
+			name: "SpokednsNamesFailing", status: Warning, meaning: "an address fails its check, or has no ready endpoints",
+			causes: s.where("names_failing", isPositive),
+		},
+		{
+			name: "SpokednsEndpointsRefused", status: Warning, meaning: "records are rejected",
+			causes: s.where("endpoints_refused", isPositive),
+		},
+		{
+			name: "SpokednsZonesWait", status: Warning, meaning: "zones are not used",
+			causes: s.where("zones", isUnpublished),
+		},
+		{
+			name: "SpokednsSiteAddressUnknown", status: Failed, meaning: "a site's address is unknown",
+			causes: s.where("wan_ip_known", isZero),
+		},
+		{
+			name: "SpokednsTargetAddressUnknown", status: Failed, meaning: "a target's address is unknown",
+			causes: s.where("target_address_known", isZero),
+		},
+		{
+			name: "SpokednsSiteAddressFallback", status: Warning, meaning: "ipcontroller gives no address",
+			causes: s.where("wan_ip_fallback", isPositive),
+		},
+		{
+			name: "SpokednsFailoverIncomplete", status: Warning, meaning: "names get new addresses late",
+			causes: s.where("failover_records_left", isPositive),
+		},
+		{
+			name: "SpokednsFailoverFails", status: Warning, meaning: "names got a new address late",
+			causes: s.where("failovers_total", isFailure), ended: worksNow,
+		},
+		{
+			name: "SpokednsConfigurationRefused", status: Warning, meaning: "the configuration is invalid",
+			causes: s.where("config_last_reload_success", isZero),
+		},
+		{
+			name: "SpokednsCertificateExpires", status: Warning, meaning: "a certificate expires",
+			causes: s.where("certificate_expiry_timestamp_seconds", expiresSoon),
+		},
 	}
 }
 

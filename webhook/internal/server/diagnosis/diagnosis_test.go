@@ -129,7 +129,7 @@ func seriesFor(rule string) (all []Series) {
 
 func TestEachAlertOfTheChartIsALine(t *testing.T) {
 	chart, err := os.ReadFile("../../../../charts/webhook/alerts.yaml")
-	rules := strings.Split(string(chart), "- alert: ")[1:]
+	rules := strings.Split(string(chart), "- alert: ")[1:] // without the text before the first alert
 	if known := len(healthy().alerts()); err != nil || len(rules) != known {
 		t.Fatalf("the chart has %d alerts, and doctor %d: %v", len(rules), known, err)
 	}
@@ -142,7 +142,8 @@ func TestEachAlertOfTheChartIsALine(t *testing.T) {
 		if strings.Contains(rule, "severity: critical") {
 			status = Failed
 		}
-		want := fmt.Sprintf("%s alert: %s:", status, strings.Fields(rule)[0])
+		alertName := strings.Fields(rule)[0]
+		want := fmt.Sprintf("%s alert: %s:", status, alertName)
 		if got := strings.Join(problems(s), "\n"); !strings.Contains(got, want) {
 			t.Errorf("want %q in:\n%s", want, got)
 		}
@@ -155,7 +156,7 @@ func TestAnIncreaseCountsForTenMinutes(t *testing.T) {
 		counter := promauto.With(registry).NewCounter(prometheus.CounterOpts{Name: "spokedns_errors_total"})
 		s := NewSampler(registry)
 		go s.Run(t.Context())
-		time.Sleep(time.Hour + time.Second)
+		time.Sleep(time.Hour + time.Second) // until just after a sample
 		counter.Add(3)
 		time.Sleep(window)
 		during := s.Current()[0].Increase

@@ -26,6 +26,7 @@ type Series struct {
 	Increase float64 // in the last ten minutes
 }
 
+// asTime returns the time of a series whose value is in Unix seconds.
 func (m Series) asTime() time.Time { return time.UnixMicro(int64(m.Value * 1e6)) }
 
 func (m Series) id() string { return m.Name + " " + m.labelText() }
@@ -55,7 +56,7 @@ func NewSampler(metrics prometheus.Gatherer) *Sampler {
 
 // Run takes samples until ctx ends.
 func (s *Sampler) Run(ctx context.Context) {
-	const kept = int(window/sampleInterval) + 1
+	const kept = int(window/sampleInterval) + 1 // with a sample at each end of the window
 	for sleep.For(ctx, sampleInterval) == nil {
 		sample := map[string]float64{}
 		for _, m := range s.Current() {
@@ -63,7 +64,9 @@ func (s *Sampler) Run(ctx context.Context) {
 		}
 		s.mu.Lock()
 		s.samples = append(s.samples, sample)
-		s.samples = s.samples[max(0, len(s.samples)-kept):]
+		if excess := len(s.samples) - kept; excess > 0 {
+			s.samples = s.samples[excess:]
+		}
 		s.mu.Unlock()
 	}
 }
@@ -80,7 +83,8 @@ func (s *Sampler) Current() (all []Series) {
 			continue
 		}
 		for _, metric := range family.GetMetric() {
-			m := Series{Name: name, Labels: map[string]string{}, Value: metric.GetGauge().GetValue() + metric.GetCounter().GetValue()}
+			value := metric.GetGauge().GetValue() + metric.GetCounter().GetValue() // the getter for the other type returns 0
+			m := Series{Name: name, Labels: map[string]string{}, Value: value}
 			for _, label := range metric.GetLabel() {
 				m.Labels[label.GetName()] = label.GetValue()
 			}

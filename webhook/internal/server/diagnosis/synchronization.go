@@ -2,6 +2,7 @@ package diagnosis
 
 import (
 	"fmt"
+	"net/http"
 	"slices"
 	"time"
 
@@ -22,7 +23,7 @@ func (s *State) lastCall(name string) view.Call {
 	return view.Call{}
 }
 
-func hasFailed(c view.Call) bool { return c.Status >= 400 }
+func hasFailed(c view.Call) bool { return c.Status >= http.StatusBadRequest }
 
 // hasSynchronized reports whether external-dns has tried to synchronize.
 func (s *State) hasSynchronized() bool {
@@ -54,7 +55,7 @@ func (s *State) isFailing() bool {
 
 func (s *State) ago(t time.Time) time.Duration { return s.Now.Sub(t).Round(time.Second) }
 
-func (s *State) readLog() string {
+func (s *State) adviceToReadLog() string {
 	if s.LogCommand == "" {
 		return "read the log of external-dns"
 	}
@@ -62,7 +63,7 @@ func (s *State) readLog() string {
 }
 
 func (s *State) checkSynchronization() Result {
-	r := Result{Status: Failed, Check: "sync", Fix: s.readLog()}
+	r := Result{Status: Failed, Check: "sync", Fix: s.adviceToReadLog()}
 	silence := s.ago(s.LastRequest)
 	switch {
 	case !s.hasSynchronized():
