@@ -73,7 +73,8 @@ func get(ctx context.Context, dial Dial, u *url.URL, addr netip.Addr) error {
 		return err
 	}
 	defer response.Body.Close()
-	_, _ = io.CopyN(io.Discard, response.Body, 4096)
+	const maxBodyBytes = 4096
+	_, _ = io.CopyN(io.Discard, response.Body, maxBodyBytes) // only the status decides the check
 	if response.StatusCode >= http.StatusBadRequest {
 		return fmt.Errorf("it answers %s", response.Status)
 	}

@@ -21,6 +21,12 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
+const (
+	anyPort  = 0
+	ipv4     = true            // selects the family in Targets.Choose
+	shortTTL = time.Nanosecond // with this TTL, an address that responds is up without a delay
+)
+
 // listen opens a port on an address of the loopback network; 0: any free port.
 func listen(t *testing.T, address string, port uint16) net.Listener {
 	t.Helper()
@@ -59,7 +65,7 @@ func waitUntil(t *testing.T, description string, condition func() bool) {
 }
 
 func TestFailingAddress(t *testing.T) {
-	one := listen(t, "127.0.0.2", 0)
+	one := listen(t, "127.0.0.2", anyPort)
 	port := netip.MustParseAddrPort(one.Addr().String()).Port()
 	two := listen(t, "127.0.0.3", port)
 	reserve(t, "127.0.0.4", port, one)
@@ -78,7 +84,7 @@ func TestFailingAddress(t *testing.T) {
 	}
 
 	state := func(address string) health.State {
-		s, _ := targets.Health("hub", address, time.Nanosecond)
+		s, _ := targets.Health("hub", address, shortTTL)
 		return s
 	}
 	waitUntil(t, "both addresses are up", func() bool { return state("127.0.0.2") == health.Up && state("127.0.0.3") == health.Up })
@@ -88,10 +94,10 @@ func TestFailingAddress(t *testing.T) {
 	if len(changes) == 0 {
 		t.Error("the change is not reported")
 	}
-	if got := targets.Choose("hub", true, hub.Static, time.Nanosecond); !slices.Equal(got, []string{"127.0.0.2", "127.0.0.4"}) {
+	if got := targets.Choose("hub", ipv4, hub.Static, shortTTL); !slices.Equal(got, []string{"127.0.0.2", "127.0.0.4"}) {
 		t.Errorf("got %v, want all but the failed address; one that has never responded is kept", got)
 	}
-	if got := targets.Choose("hub", true, []string{"127.0.0.2", "127.0.0.9"}, time.Nanosecond); got != nil {
+	if got := targets.Choose("hub", ipv4, []string{"127.0.0.2", "127.0.0.9"}, shortTTL); got != nil {
 		t.Errorf("%v replace an address that does not belong to the target", got)
 	}
 
@@ -115,7 +121,7 @@ spokedns_target_address_up{address="127.0.0.4",target="hub"} 0
 }
 
 func TestRepeatedAddressHasOneMetric(t *testing.T) {
-	port := netip.MustParseAddrPort(listen(t, "127.0.0.2", 0).Addr().String()).Port()
+	port := netip.MustParseAddrPort(listen(t, "127.0.0.2", anyPort).Addr().String()).Port()
 	targets := healthcheck.New(slog.New(slog.DiscardHandler), func() {})
 	hub := policy.Target{Static: []string{"127.0.0.2", "127.0.0.2"}, Check: &policy.Check{TCP: int(port), Every: time.Second, Failures: 2}}
 	if err := targets.Use(t.Context(), map[string]policy.Target{"hub": hub}); err != nil {
@@ -139,7 +145,7 @@ func TestHTTPS(t *testing.T) {
 		w.Header().Set("Location", "https://elsewhere.test/")
 		w.WriteHeader(code)
 	}))
-	server.Listener = listen(t, "127.0.0.2", 0)
+	server.Listener = listen(t, "127.0.0.2", anyPort)
 	server.StartTLS()
 	defer server.Close()
 
@@ -161,11 +167,11 @@ func TestHTTPS(t *testing.T) {
 	}
 
 	up := func() bool {
-		s, _ := targets.Health("hub", "127.0.0.2", time.Nanosecond)
+		s, _ := targets.Health("hub", "127.0.0.2", shortTTL)
 		return s == health.Up
 	}
 	waitUntil(t, "the address is up", up)
-	if _, why := targets.Health("hub", "127.0.0.4", time.Nanosecond); why == nil || strings.Contains(why.Error(), "hush") {
+	if _, why := targets.Health("hub", "127.0.0.4", shortTTL); why == nil || strings.Contains(why.Error(), "hush") {
 		t.Errorf("the error of a closed port is %v, want one without the token", why)
 	}
 
@@ -176,7 +182,7 @@ func TestHTTPS(t *testing.T) {
 	code = http.StatusServiceUnavailable
 	mu.Unlock()
 	waitUntil(t, "the status 503 is reported", func() bool {
-		_, why := targets.Health("hub", "127.0.0.2", time.Nanosecond)
+		_, why := targets.Health("hub", "127.0.0.2", shortTTL)
 		return why != nil && strings.Contains(why.Error(), "503")
 	})
 	if !up() {
@@ -202,7 +208,7 @@ func TestStateIsKeptAfterReload(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			one := listen(t, "127.0.0.2", 0)
+			one := listen(t, "127.0.0.2", anyPort)
 			port := netip.MustParseAddrPort(one.Addr().String()).Port()
 			two := listen(t, "127.0.0.3", port)
 			targets := healthcheck.New(slog.New(slog.DiscardHandler), func() {})
@@ -221,7 +227,7 @@ func TestStateIsKeptAfterReload(t *testing.T) {
 			waitUntil(t, "the failure is reported", func() bool {
 				return len(targets.Notes()) == 1 && strings.Contains(targets.Notes()[0], "no address responds")
 			})
-			if got := targets.Choose("hub", true, both, time.Nanosecond); !slices.Equal(got, both) {
+			if got := targets.Choose("hub", ipv4, both, shortTTL); !slices.Equal(got, both) {
 				t.Errorf("got %v, want %v, because all addresses fail", got, both)
 			}
 
@@ -233,7 +239,7 @@ func TestStateIsKeptAfterReload(t *testing.T) {
 				t.Fatal(err)
 			}
 			waitUntil(t, "the added address replaces the others", func() bool {
-				return slices.Equal(targets.Choose(target, true, both, time.Nanosecond), []string{"127.0.0.4"})
+				return slices.Equal(targets.Choose(target, ipv4, both, shortTTL), []string{"127.0.0.4"})
 			})
 		})
 	}
@@ -241,7 +247,7 @@ func TestStateIsKeptAfterReload(t *testing.T) {
 
 // The growing delay of an unstable address is kept after a restart.
 func TestStateIsKeptAfterRestart(t *testing.T) {
-	one := listen(t, "127.0.0.2", 0)
+	one := listen(t, "127.0.0.2", anyPort)
 	port := netip.MustParseAddrPort(one.Addr().String()).Port()
 	release := reserve(t, "127.0.0.3", port, one)
 	hub := policy.Target{

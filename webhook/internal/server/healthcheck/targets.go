@@ -167,7 +167,7 @@ func (t *Targets) Notes() (notes []string) {
 		target := t.byName[name]
 		var failing []string
 		for _, addr := range target.addresses {
-			if _, why := target.group.State(addr, 0); why != nil {
+			if why := target.whyFailing(addr); why != nil {
 				failing = append(failing, fmt.Sprintf("%s (%v)", addr, why))
 			}
 		}
@@ -215,9 +215,18 @@ func (t *Targets) run(ctx context.Context, name string, target *checkedTarget) {
 	}
 }
 
+// whyFailing returns why an address fails its check, or nil. The caller must hold Targets.mu.
+func (c *checkedTarget) whyFailing(addr netip.Addr) error {
+	const anyTTL = 0 // the error does not depend on it
+	_, why := c.group.State(addr, anyTTL)
+	return why
+}
+
 // checkAll checks all addresses concurrently.
 func (c *checkedTarget) checkAll(ctx context.Context) map[netip.Addr]error {
-	ctx, cancel := context.WithTimeout(ctx, min(maxTimeout, max(c.Check.Every, time.Second)))
+	const minTimeout = time.Second
+	timeout := max(c.Check.Every, minTimeout)
+	ctx, cancel := context.WithTimeout(ctx, min(timeout, maxTimeout))
 	defer cancel()
 	errs := make([]error, len(c.addresses))
 	var all sync.WaitGroup
@@ -284,7 +293,7 @@ func (t *Targets) Collect(to chan<- prometheus.Metric) {
 	for _, name := range slices.Sorted(maps.Keys(t.byName)) {
 		for _, addr := range t.byName[name].addresses {
 			up := 1.0
-			if _, why := t.byName[name].group.State(addr, 0); why != nil {
+			if t.byName[name].whyFailing(addr) != nil {
 				up = 0
 			}
 			to <- prometheus.MustNewConstMetric(t.up, prometheus.GaugeValue, up, name, addr.String())
