@@ -143,7 +143,9 @@ func (r *reader) store(ctx context.Context, o *object) {
 		r.missing = ""
 		r.seen = slices.DeleteFunc(r.seen, func(v string) bool { return slices.Contains(values, v) })
 		r.seen = append(r.seen, values...)
-		r.seen = r.seen[max(0, len(r.seen)-maxSeen):]
+		if excess := len(r.seen) - maxSeen; excess > 0 {
+			r.seen = r.seen[excess:]
+		}
 	}
 	r.mu.Unlock()
 

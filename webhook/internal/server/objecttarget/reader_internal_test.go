@@ -17,27 +17,50 @@ func TestTheLastAddressStays(t *testing.T) {
 	}
 	status := func(ingress string) string { return `{"status":{"loadBalancer":{"ingress":[` + ingress + `]}}}` }
 	for _, step := range []struct {
-		object, want, problem string
-		changes               int
+		name, object, want, problem string
+		changes                     int // the total so far
 	}{
-		{object: `null`, want: "", problem: "service/infra/edge does not exist", changes: 0},
-		{object: status(`{"ip":"FD00:0::1"},{"ip":"10.0.0.1","hostname":"lb.example.net"}`), want: "10.0.0.1 fd00::1", changes: 1},
-		{object: status(`{"ip":"10.0.0.1"},{"ip":"fd00::1"}`), want: "10.0.0.1 fd00::1", changes: 1},
-		{object: status(``), want: "10.0.0.1 fd00::1", problem: "service/infra/edge has no address", changes: 1},
 		{
+			name:   "no object",
+			object: `null`, want: "", problem: "service/infra/edge does not exist", changes: 0,
+		},
+		{
+			name:   "addresses take precedence over a host name",
+			object: status(`{"ip":"FD00:0::1"},{"ip":"10.0.0.1","hostname":"lb.example.net"}`), want: "10.0.0.1 fd00::1", changes: 1,
+		},
+		{
+			name:   "the same addresses",
+			object: status(`{"ip":"10.0.0.1"},{"ip":"fd00::1"}`), want: "10.0.0.1 fd00::1", changes: 1,
+		},
+		{
+			name:   "an empty status",
+			object: status(``), want: "10.0.0.1 fd00::1", problem: "service/infra/edge has no address", changes: 1,
+		},
+		{
+			name:    "unusable values",
 			object:  status(`{"ip":"0.0.0.0"},{"hostname":"localhost"}`),
 			want:    "10.0.0.1 fd00::1",
 			problem: "service/infra/edge has no address",
 			changes: 1,
 		},
-		{object: status(`{"hostname":"b.example.net"},{"hostname":"A.example.net."}`), want: "a.example.net", changes: 2},
 		{
+			name:   "only host names",
+			object: status(`{"hostname":"b.example.net"},{"hostname":"A.example.net."}`), want: "a.example.net", changes: 2,
+		},
+		{
+			name:    "external IPs take precedence",
 			object:  `{"spec":{"externalIPs":["10.0.0.2"]},"status":{"loadBalancer":{"ingress":[{"ip":"10.0.0.3"}]}}}`,
 			want:    "10.0.0.2",
 			changes: 3,
 		},
-		{object: `{"status":{"addresses":[{"value":"10.0.0.4"}]}}`, want: "10.0.0.4", changes: 4},
-		{object: `null`, want: "10.0.0.4", problem: "service/infra/edge does not exist", changes: 4},
+		{
+			name:   "a Gateway",
+			object: `{"status":{"addresses":[{"value":"10.0.0.4"}]}}`, want: "10.0.0.4", changes: 4,
+		},
+		{
+			name:   "the object is deleted",
+			object: `null`, want: "10.0.0.4", problem: "service/infra/edge does not exist", changes: 4,
+		},
 	} {
 		var o *object
 		if err := json.Unmarshal([]byte(step.object), &o); err != nil {
@@ -46,7 +69,7 @@ func TestTheLastAddressStays(t *testing.T) {
 		r.store(t.Context(), o)
 		got := strings.Join(r.current.Values, " ")
 		if got != step.want || r.current.Problem != step.problem || changes != step.changes {
-			t.Errorf("after %s: %+v and %d changes, want %q, %q and %d", step.object, r.current, changes, step.want, step.problem, step.changes)
+			t.Errorf("%s: %+v and %d changes, want %q, %q and %d", step.name, r.current, changes, step.want, step.problem, step.changes)
 		}
 	}
 }
