@@ -93,7 +93,8 @@ func (s *Services) State(c *claim.Claim, host string, ttl time.Duration) health.
 	now := time.Now()
 	states := make([]health.State, len(refs))
 	var withoutSlices health.Tracker
-	withoutSlices.Record(true, s.knownSince)
+	const isUp = true
+	withoutSlices.Record(isUp, s.knownSince)
 	for i, ref := range refs {
 		svc := s.services[key{ref.Namespace, ref.Name}]
 		if svc == nil {
@@ -156,9 +157,9 @@ func (s *Services) list(ctx context.Context) (string, error) {
 	}
 	s.slices = found
 	for _, slice := range found {
-		s.count(slice, 1)
+		s.addToCounts(slice, 1)
 	}
-	s.listed()
+	s.updateAll()
 	return version, nil
 }
 
@@ -169,9 +170,10 @@ func (s *Services) watch(ctx context.Context, version string, opened func()) (st
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		if s.knownSince.IsZero() {
-			s.listed()
+			s.updateAll()
 		}
-		if len(s.services) > 2*len(s.slices)+maxUnused {
+		areMostUnused := len(s.services) > 2*len(s.slices)+maxUnused // each Service in use has at least one EndpointSlice
+		if areMostUnused {
 			maps.DeleteFunc(s.services, func(_ key, svc *service) bool { return svc.slices == 0 })
 		}
 	}
@@ -187,23 +189,24 @@ func (s *Services) watch(ctx context.Context, version string, opened func()) (st
 		defer s.mu.Unlock()
 		old, existed := s.slices[k]
 		if existed {
-			s.count(old, -1)
+			s.addToCounts(old, -1)
 		}
 		if kind == "DELETED" {
 			delete(s.slices, k)
 		} else {
 			s.slices[k] = slice
-			s.count(slice, 1)
+			s.addToCounts(slice, 1)
 		}
 		oldChanged := existed && s.updateHealth(old.service)
-		if s.updateHealth(slice.service) || oldChanged {
+		newChanged := s.updateHealth(slice.service)
+		if oldChanged || newChanged {
 			s.onChange()
 		}
 	})
 }
 
-// count adds n to the numbers of EndpointSlices of a Service.
-func (s *Services) count(slice endpointSlice, n int) {
+// addToCounts adds n to the numbers of EndpointSlices of a Service.
+func (s *Services) addToCounts(slice endpointSlice, n int) {
 	svc := s.services[slice.service]
 	if svc == nil {
 		svc = &service{}
@@ -215,8 +218,8 @@ func (s *Services) count(slice endpointSlice, n int) {
 	}
 }
 
-// listed updates all Services after the EndpointSlices were listed, or the watch has continued.
-func (s *Services) listed() {
+// updateAll updates all Services after the EndpointSlices were listed, or the watch has continued.
+func (s *Services) updateAll() {
 	s.err = nil
 	s.deniedSince = time.Time{}
 	if s.knownSince.IsZero() {
@@ -224,7 +227,9 @@ func (s *Services) listed() {
 	}
 	changed := false
 	for k := range s.services {
-		changed = s.updateHealth(k) || changed
+		if s.updateHealth(k) {
+			changed = true
+		}
 	}
 	if changed {
 		s.onChange()
@@ -272,10 +277,12 @@ func decodeSlice(read listwatch.Decode) (key, endpointSlice, error) {
 		} `json:"endpoints"`
 	}
 	err := read(&object)
-	namespace := unique.Make(object.Metadata.Namespace).Value()
+	namespace := unique.Make(object.Metadata.Namespace).Value() // EndpointSlices of a namespace share the string
 	slice := endpointSlice{service: key{namespace, object.Metadata.Labels["kubernetes.io/service-name"]}}
 	for _, e := range object.Endpoints {
-		slice.ready = slice.ready || e.Conditions.Ready == nil || *e.Conditions.Ready
+		if e.Conditions.Ready == nil || *e.Conditions.Ready { // for Kubernetes, a missing condition means ready
+			slice.ready = true
+		}
 	}
 	return key{namespace, object.Metadata.Name}, slice, err
 }

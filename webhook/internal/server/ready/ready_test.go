@@ -182,7 +182,7 @@ func TestUnreadableEndpointSlices(t *testing.T) {
 
 		api.forbidden.Store(true)
 		api.unreachable.Store(false)
-		time.Sleep(14 * time.Second)
+		time.Sleep(14 * time.Second) // for 15 s, a missing permission counts as an accident
 		expect("forbidden for 14 s", health.Unknown, "keep the published records")
 		time.Sleep(time.Minute)
 		expect("forbidden", health.Up, "treat every object as ready; allow get, list and watch")
