@@ -39,10 +39,10 @@ type Finder struct {
 // search is the state of one view.
 type search struct {
 	View
-	zones   []backend.HostedZone
-	unknown error         // why no list has been read yet
-	running chan struct{} // is closed when the current request ends; nil if there is none
-	endedAt time.Time
+	zones      []backend.HostedZone
+	whyUnknown error         // why no list has been read yet
+	running    chan struct{} // is closed when the current request ends; nil if there is none
+	endedAt    time.Time
 }
 
 var errNoResponse = errors.New("the service has not responded yet")
@@ -51,7 +51,7 @@ var errNoResponse = errors.New("the service has not responded yet")
 func New(views []View) *Finder {
 	f := &Finder{}
 	for _, v := range views {
-		f.views = append(f.views, &search{View: v, unknown: errNoResponse})
+		f.views = append(f.views, &search{View: v, whyUnknown: errNoResponse})
 	}
 	return f
 }
@@ -90,9 +90,9 @@ func (f *Finder) request(ctx context.Context, s *search) {
 	defer f.mu.Unlock()
 	if err == nil {
 		s.zones = zones
-		s.unknown = nil
-	} else if s.unknown != nil { // later failures also affect the listings of the zones, which report them
-		s.unknown = err
+		s.whyUnknown = nil
+	} else if s.whyUnknown != nil { // later failures also affect the listings of the zones, which report them
+		s.whyUnknown = err
 	}
 	close(s.running)
 	s.running = nil
@@ -111,11 +111,11 @@ func (f *Finder) Zones(ctx context.Context) (map[string][]zonesource.Zone, error
 		switch {
 		case s.IsFixed:
 			continue
-		case s.unknown == nil:
+		case s.whyUnknown == nil:
 			found[s.Name] = s.assign(f.views[:i])
 		default:
-			errs = append(errs, fmt.Errorf("view %s: its zones cannot be found: %w", s.Name, s.unknown))
-			found[s.Name] = []zonesource.Zone{{Name: "*", State: zonesource.Refused, Why: "the zones cannot be found: " + s.unknown.Error()}}
+			errs = append(errs, fmt.Errorf("view %s: its zones cannot be found: %w", s.Name, s.whyUnknown))
+			found[s.Name] = []zonesource.Zone{{Name: "*", State: zonesource.Refused, Why: "the zones cannot be found: " + s.whyUnknown.Error()}}
 		}
 	}
 	return found, errors.Join(errs...)
@@ -126,8 +126,8 @@ func (s *search) conflict(kind string, zone backend.HostedZone) string {
 	switch {
 	case kind != s.Kind:
 		return ""
-	case s.unknown != nil && s.Selects(zone.Name):
-		return "view " + s.Name + " may have the same zone, but its zones cannot be found: " + s.unknown.Error()
+	case s.whyUnknown != nil && s.Selects(zone.Name):
+		return "view " + s.Name + " may have the same zone, but its zones cannot be found: " + s.whyUnknown.Error()
 	case slices.Contains(s.zones, zone):
 		return "view " + s.Name + " has the same zone; exclude it in domainFilter, or use one view for both"
 	}

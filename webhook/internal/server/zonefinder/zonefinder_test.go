@@ -33,19 +33,28 @@ func viewOf(name string, s *service, include ...string) View {
 	return View{Name: name, Service: s, Selects: zonesource.DomainFilter{Include: include}.Zones()}
 }
 
-// expect checks the zones of a view after the next refresh.
-func expect(t *testing.T, f *Finder, view, want string, fails bool) {
+// zonesUnknown is the placeholder that a view has until its service has responded: a refused zone with the name "*".
+const zonesUnknown = "* refused"
+
+// Whether Finder.Zones is expected to return an error.
+const withError, withoutError = true, false
+
+// expect checks the zones of a view after the next refresh. want has the name and the state of each zone.
+func expect(t *testing.T, f *Finder, view, want string, wantError bool) {
 	t.Helper()
 	time.Sleep(refreshInterval)
-	_, _ = f.Zones(t.Context())
+	_, _ = f.Zones(t.Context()) // starts the refresh in the background
 	synctest.Wait()
 	found, err := f.Zones(t.Context())
 	var got []string
 	for _, z := range found[view] {
 		got = append(got, z.Name+" "+string(z.State))
 	}
-	if strings.Join(got, ", ") != want || (err != nil) != fails {
+	if strings.Join(got, ", ") != want {
 		t.Errorf("view %s has %q with the error %v, want %q", view, got, err, want)
+	}
+	if gotError := err != nil; gotError != wantError {
+		t.Errorf("view %s: got the error %v, want an error: %t", view, err, wantError)
 	}
 }
 
@@ -53,16 +62,16 @@ func TestZonesFollowTheServiceButNotItsFailures(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &service{err: errors.New("denied")}
 		f := New([]View{viewOf("a", s, "org")})
-		expect(t, f, "a", "* refused", true)
+		expect(t, f, "a", zonesUnknown, withError)
 		*s = service{zones: []string{"b.org", "a.net", "a.org"}}
-		expect(t, f, "a", "a.org ready, b.org ready", false)
+		expect(t, f, "a", "a.org ready, b.org ready", withoutError)
 		*s = service{err: errors.New("throttled")}
-		expect(t, f, "a", "a.org ready, b.org ready", false)
-		*s = service{zones: []string{"c.org"}, delay: time.Second}
-		expect(t, f, "a", "a.org ready, b.org ready", false)
+		expect(t, f, "a", "a.org ready, b.org ready", withoutError)
+		*s = service{zones: []string{"c.org"}, delay: time.Second} // the former zones stay until it responds
+		expect(t, f, "a", "a.org ready, b.org ready", withoutError)
 		f.Await(t.Context())
 		s.delay = 0
-		expect(t, f, "a", "c.org ready", false)
+		expect(t, f, "a", "c.org ready", withoutError)
 	})
 }
 
@@ -73,9 +82,9 @@ func TestAZoneHasOneView(t *testing.T) {
 		first := &service{zones: s.zones, err: errors.New("denied")}
 		fixed.IsFixed = true
 		f := New([]View{fixed, viewOf("first", first, "a.org"), viewOf("second", s)})
-		expect(t, f, "second", "a.org refused, b.org ready, c.org refused", true)
+		expect(t, f, "second", "a.org refused, b.org ready, c.org refused", withError)
 		first.err = nil
-		expect(t, f, "first", "a.org ready", false)
-		expect(t, f, "second", "a.org refused, b.org ready, c.org refused", false)
+		expect(t, f, "first", "a.org ready", withoutError)
+		expect(t, f, "second", "a.org refused, b.org ready, c.org refused", withoutError)
 	})
 }
