@@ -89,7 +89,7 @@ func (q *adjustRequest) checkComplete(d *delivery) error {
 func (q *adjustRequest) result(d *delivery) ([]backend.RRset, error) {
 	var out []backend.RRset
 	causes := map[nameKey]error{}
-	got := map[backend.Key]bool{}
+	returned := map[backend.Key]bool{}
 	converted := map[nameKey]bool{} // the name has a result of a type that was not requested
 	var existing existingRecords
 	if last, listed := q.backend.records.Last(allZones); listed {
@@ -100,7 +100,7 @@ func (q *adjustRequest) result(d *delivery) ([]backend.RRset, error) {
 		r, err := q.results[i].rrset()
 		requested := q.requested[nameKeyOf(r.Key)]
 		switch {
-		case requested == nil || got[r.Key]:
+		case requested == nil || returned[r.Key]:
 			continue
 		case err != nil:
 			causes[nameKeyOf(r.Key)] = err
@@ -109,12 +109,12 @@ func (q *adjustRequest) result(d *delivery) ([]backend.RRset, error) {
 		origin := slices.IndexFunc(requested, func(s backend.RRset) bool { return s.Type == r.Type })
 		if origin < 0 {
 			converted[nameKeyOf(r.Key)] = true
-			origin = 0
+			origin = 0 // the first requested record stands in for the converted one
 		}
 		if requested[origin].TTL == 0 {
 			r.TTL = 0
 		}
-		got[r.Key] = true
+		returned[r.Key] = true
 		r = q.backend.config.withoutUnread(r, existing.sets)
 		out = append(out, q.backend.stored.formOf(existing.find(r.Key), r))
 	}
@@ -122,7 +122,7 @@ func (q *adjustRequest) result(d *delivery) ([]backend.RRset, error) {
 	var errs []error
 	for name, requested := range q.requested {
 		for _, s := range requested {
-			if got[s.Key] || converted[name] {
+			if returned[s.Key] || converted[name] {
 				continue
 			}
 			err := cmp.Or(d.rejected[s.Name], causes[name], errNotReturned)

@@ -61,7 +61,7 @@ func TestAdjustReturnsRecordsAsThePeerStoresThem(t *testing.T) {
 		rrset("none.zone.example", "TXT", 0, `a "text"`),
 		rrset("app.zone.example", "A", time.Hour, "192.0.2.1", "192.0.2.2"), rrset("app.zone.example", "AAAA", time.Hour, "2001:db8::1"),
 	}
-	want[1].TTL = time.Minute
+	want[1].TTL = time.Minute // blue gets the minimum TTL, too
 	for i := range want {
 		want[i].Attrs = proxied
 	}
@@ -90,9 +90,9 @@ func TestAdjustIsolatesAnUnsupportedRecord(t *testing.T) {
 	for name, style := range map[string]func(p *chaintest.Peer){
 		"400":         func(p *chaintest.Peer) { p.Refuse = refusing(400, "h0003.zone.example").Refuse },
 		"500":         func(p *chaintest.Peer) { p.Refuse = refusing(500, "h0003.zone.example").Refuse },
-		"left out":    func(p *chaintest.Peer) { p.Adjust = without("h0003.zone.example", nil) },
-		"no value":    func(p *chaintest.Peer) { p.Adjust = without("h0003.zone.example", []string{}) },
-		"no address":  func(p *chaintest.Peer) { p.Adjust = without("h0003.zone.example", []string{"nonsense"}) },
+		"left out":    func(p *chaintest.Peer) { p.Adjust = withTargets("h0003.zone.example", nil) },
+		"no value":    func(p *chaintest.Peer) { p.Adjust = withTargets("h0003.zone.example", []string{}) },
+		"no address":  func(p *chaintest.Peer) { p.Adjust = withTargets("h0003.zone.example", []string{"nonsense"}) },
 		"other set":   func(p *chaintest.Peer) { p.Adjust = otherSet("h0003.zone.example") },
 		"other names": func(p *chaintest.Peer) { p.Adjust = renamed("h0003.zone.example") },
 	} {
@@ -108,14 +108,17 @@ func TestAdjustIsolatesAnUnsupportedRecord(t *testing.T) {
 				}
 			}
 			got, err := b.Adjust(t.Context(), zone, wanted)
-			if names, kind := failed(err); !slices.Equal(names, []string{"h0003.zone.example"}) || kind != backend.Rejected || len(got) != 19 {
+			names, kind := failed(err)
+			rejectsOnlyUnsupported := slices.Equal(names, []string{"h0003.zone.example"}) && kind == backend.Rejected
+			if !rejectsOnlyUnsupported || len(got) != len(wanted)-1 {
 				t.Errorf("%d RRsets and %v", len(got), err)
 			}
 		})
 	}
 }
 
-func without(name string, targets []string) func(chaintest.Endpoint) []chaintest.Endpoint {
+// withTargets returns an Adjust function that replaces the targets of one name. With nil targets, it omits the record.
+func withTargets(name string, targets []string) func(chaintest.Endpoint) []chaintest.Endpoint {
 	return func(e chaintest.Endpoint) []chaintest.Endpoint {
 		if e.DNSName == name {
 			if targets == nil {
@@ -161,10 +164,12 @@ func TestAdjustFailsForTheZoneIfAllRecordsAreRejected(t *testing.T) {
 		}
 		got, err := b.Adjust(t.Context(), zone, wanted)
 		all := backend.Errors(err)
-		if len(got) != 0 || len(all) != 1 || all[0].Key != (backend.Key{}) || all[0].Kind == backend.Conflict {
+		isOneZoneError := len(all) == 1 && all[0].Key == (backend.Key{})
+		if len(got) != 0 || !isOneZoneError || all[0].Kind == backend.Conflict {
 			t.Errorf("status %d: %d RRsets and %v, want one error about the zone", status, len(got), err)
 		}
-		if n := p.Requests()["POST /adjustendpoints"]; n > 4 {
+		const maxRequests = 4 // one with all records, and three with one sample each
+		if n := p.Requests()["POST /adjustendpoints"]; n > maxRequests {
 			t.Errorf("status %d: %d requests", status, n)
 		}
 		if status != 400 && all[0].Kind != kind {

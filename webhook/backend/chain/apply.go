@@ -161,7 +161,7 @@ func (a *applyCall) fit(units []string) int {
 	changes := 0
 	for i, name := range units {
 		changes += len(a.pending[name].writes)
-		if i > 0 && changes > a.backend.pace.changes {
+		if i > 0 && changes > a.backend.pace.changes { // the first unit is sent even if it is too large
 			return i
 		}
 	}
@@ -173,7 +173,8 @@ func (a *applyCall) publish(accepted map[string]bool) {
 	d := &a.delivery
 	p := &progress{errs: slices.Clone(a.errs), end: d.end, noResults: !d.delivered && len(d.rejected) == 0}
 	for _, name := range a.remaining(a.order) {
-		switch u := a.pending[name]; {
+		u := a.pending[name]
+		switch {
 		case d.rejected[name] != nil:
 			p.errs = append(p.errs, a.errorsOf(u.open(), d.rejected[name])...)
 		case !accepted[name]:

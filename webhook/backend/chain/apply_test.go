@@ -15,6 +15,12 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/chain/chaintest"
 )
 
+const (
+	recordsPerHost  = 2  // an address and its ownership record
+	maxSearchWrites = 64 // the requests in which one call may search for invalid records
+	maxRetryWrites  = 8  // the requests in which one call may retry records that are known to be invalid
+)
+
 // hosts returns the creation of n hosts, each with its ownership record in one unit.
 func hosts(n int) []backend.Change {
 	var out []backend.Change
@@ -80,10 +86,12 @@ func TestARefusedRecordIsIsolated(t *testing.T) {
 			if !slices.Equal(names, want) || kind != c.kind {
 				t.Errorf("the failed names are %q as %s, want %q as %s", names, kind, want, c.kind)
 			}
-			if n := len(p.Held()); n != 2*497 {
-				t.Errorf("%d records were made, want %d", n, 2*497)
+			wantRecords := recordsPerHost * (500 - len(bad))
+			if n := len(p.Held()); n != wantRecords {
+				t.Errorf("%d records were made, want %d", n, wantRecords)
 			}
-			if got := p.Requests(); got["POST /records"] > 64 || got["GET /records"] > got["POST /records"]+6 {
+			const maxExtraListings = 6 // in addition to one after each write
+			if got := p.Requests(); got["POST /records"] > maxSearchWrites || got["GET /records"] > got["POST /records"]+maxExtraListings {
 				t.Errorf("the requests were %v", got)
 			}
 
@@ -91,12 +99,12 @@ func TestARefusedRecordIsIsolated(t *testing.T) {
 			if names, _ := failed(b.Apply(t.Context(), zone, hosts(510))); !slices.Equal(names, want) {
 				t.Errorf("in the second call, the failed names are %q", names)
 			}
-			if got := p.Requests(); got["POST /records"] > 4 || len(p.Held()) != 2*507 {
+			if got := p.Requests(); got["POST /records"] > 1+len(bad) || len(p.Held()) != recordsPerHost*(510-len(bad)) {
 				t.Errorf("the second time the requests were %v, and there are %d records", got, len(p.Held()))
 			}
 
 			p.Do(func() { p.Refuse = nil })
-			if err := b.Apply(t.Context(), zone, hosts(510)); err != nil || len(p.Held()) != 2*510 {
+			if err := b.Apply(t.Context(), zone, hosts(510)); err != nil || len(p.Held()) != recordsPerHost*510 {
 				t.Errorf("once all are accepted: %v, and there are %d records", err, len(p.Held()))
 			}
 		})
@@ -114,7 +122,9 @@ func TestAPeerThatRejectsEverythingGetsFewRequests(t *testing.T) {
 			if err := b.Apply(t.Context(), zone, hosts(200)); err == nil {
 				t.Errorf("status %d: no error", status)
 			}
-			if got := p.Requests(); got["POST /records"] > 4 || got["GET /records"] > 5 {
+			const maxWrites = 4 // one with all records, and three with one sample each
+			const maxListings = maxWrites + 1
+			if got := p.Requests(); got["POST /records"] > maxWrites || got["GET /records"] > maxListings {
 				t.Errorf("status %d: the requests were %v", status, got)
 			}
 		}
@@ -138,17 +148,18 @@ func TestManyRejectedRecordsDoNotBlockValidRecords(t *testing.T) {
 		if err == nil {
 			t.Fatal("no error")
 		}
-		if got := p.Requests(); got["POST /records"] > 64+8 {
+		if got := p.Requests(); got["POST /records"] > maxSearchWrites+maxRetryWrites {
 			t.Fatalf("call %d took %v", i, got)
 		}
 	}
-	if n := len(p.Held()); n != 2*270 {
-		t.Errorf("%d records were made, want %d", n, 2*270)
+	const validHosts = 270 // every tenth host is rejected
+	if n := len(p.Held()); n != recordsPerHost*validHosts {
+		t.Errorf("%d records were made, want %d", n, recordsPerHost*validHosts)
 	}
 	if err := b.Apply(t.Context(), zone, hosts(300)); err == nil {
 		t.Error("no error")
 	}
-	if got := p.Requests(); got["POST /records"] > 9 {
+	if got := p.Requests(); got["POST /records"] > 1+maxRetryWrites {
 		t.Errorf("when the bad ones are known, the requests are %v", got)
 	}
 }
@@ -251,7 +262,7 @@ func TestZeroTTLAcceptsThePeersTTL(t *testing.T) {
 
 func TestNamesOutsideTheFilterAreRejected(t *testing.T) {
 	t.Parallel()
-	for filter, out := range map[string]string{
+	for filter, excludedHost := range map[string]string{
 		`{"include":["zone.example"],"exclude":["h0001.zone.example"]}`:                       "h0001",
 		`{"include":[".zone.example"],"exclude":[".h0001.zone.example"]}`:                     "",
 		`{"regexInclude":"(a-)?h000[02]"}`:                                                    "h0001",
@@ -264,15 +275,15 @@ func TestNamesOutsideTheFilterAreRejected(t *testing.T) {
 		b := open(t, chain.Config{URL: serve(t, p)})
 		err := b.Apply(t.Context(), zone, hosts(3))
 		names, kind := failed(err)
-		want := []string{"a-" + out + ".zone.example", out + ".zone.example"}
+		want := []string{"a-" + excludedHost + ".zone.example", excludedHost + ".zone.example"}
 		isAsExpected := err == nil
-		wantRecords := 6
-		if out != "" {
+		wantRecords := 3 * recordsPerHost
+		if excludedHost != "" {
 			isAsExpected = kind == backend.Rejected && slices.Equal(names, want)
-			wantRecords = 4
+			wantRecords -= recordsPerHost
 		}
 		if !isAsExpected {
-			t.Errorf("filter %s: %v, want %q left out", filter, err, out)
+			t.Errorf("filter %s: %v, want %q left out", filter, err, excludedHost)
 		}
 		if n := len(p.Held()); n != wantRecords {
 			t.Errorf("filter %s: %d records were made", filter, n)
@@ -314,7 +325,8 @@ func TestARecordCreatedByAnotherClientIsNotSentAgain(t *testing.T) {
 		}
 	})
 	names, kind := failed(b.Apply(t.Context(), zone, hosts(6)))
-	if !slices.Equal(names, []string{"a-h0004.zone.example", "h0004.zone.example"}) || kind != backend.Rejected || len(p.Held()) != 10 {
+	rejectsOnlyBadHost := slices.Equal(names, []string{"a-h0004.zone.example", "h0004.zone.example"}) && kind == backend.Rejected
+	if !rejectsOnlyBadHost || len(p.Held()) != 5*recordsPerHost {
 		t.Errorf("the failed names are %q as %s; %d records are held", names, kind, len(p.Held()))
 	}
 }

@@ -27,7 +27,7 @@ type attempts struct {
 type failure struct {
 	missing string // the desired records that did not exist; see unit.missing
 	err     error
-	times   int
+	times   int // the number of consecutive failures
 	until   time.Time
 }
 
@@ -55,8 +55,10 @@ func (a *applyCall) noteFailures(sent []string, err error, took time.Duration) {
 		if !failedAgain || rateLimited {
 			f.times = 0
 		}
-		delay := min(delayFactor*took<<min(f.times, 10), maxDelay)
-		if notListed && !slices.ContainsFunc(u.writes, func(w write) bool { return a.backend.listsType(w.Key().Type) }) {
+		doublings := min(f.times, maxDoublings)
+		delay := min((delayFactor*took)<<doublings, maxDelay)
+		hasListedType := func(w write) bool { return a.backend.listsType(w.Key().Type) }
+		if notListed && !slices.ContainsFunc(u.writes, hasListedType) {
 			delay = unlistedDelay
 		}
 		if a.attempts.failures == nil {

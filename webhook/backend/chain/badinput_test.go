@@ -17,6 +17,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/chain/chaintest"
 )
 
+// maxErrorLength is the length in bytes up to which an error message counts as short.
+const maxErrorLength = 700
+
 // calls contains the methods of a backend, each with the request that the test changes.
 func calls() map[string]func(context.Context, *chain.Backend) error {
 	www := rrset("www.zone.example", "A", time.Minute, "192.0.2.1")
@@ -39,6 +42,7 @@ func calls() map[string]func(context.Context, *chain.Backend) error {
 	}
 }
 
+// noResult returns err, and adds to its text if the failed call has also returned n results.
 func noResult(n int, err error) error {
 	if err != nil && n != 0 {
 		return fmt.Errorf("a result of %d together with %w", n, err)
@@ -104,7 +108,7 @@ func TestUnexpectedStatusesAreClassified(t *testing.T) {
 			err := do(t.Context(), b)
 			if err == nil || backend.KindOf(err) != want {
 				t.Errorf("%s answered with %d: %v, want %s", call, status, err, want)
-			} else if status != 304 && !strings.Contains(err.Error(), fmt.Sprint(status)) {
+			} else if status != http.StatusNotModified && !strings.Contains(err.Error(), fmt.Sprint(status)) {
 				t.Errorf("%s answered with %d: the error does not say so: %v", call, status, err)
 			}
 		}
@@ -132,7 +136,9 @@ func TestInvalidBodiesAreTemporaryErrors(t *testing.T) {
 			}
 			p := misbehaving(call, text(200, body))
 			b := open(t, chain.Config{URL: serve(t, p)})
-			if err := do(t.Context(), b); err == nil || backend.KindOf(err) != backend.Temporary || len(err.Error()) > 700 {
+			err := do(t.Context(), b)
+			isTemporary := err != nil && backend.KindOf(err) == backend.Temporary
+			if !isTemporary || len(err.Error()) > maxErrorLength {
 				t.Errorf("%s answered with %s: %v, want a temporary error, and a short one", call, name, err)
 			}
 
@@ -202,7 +208,7 @@ func TestResponsesAreReadUpToALimit(t *testing.T) {
 		}
 
 		b := open(t, chain.Config{URL: serve(t, misbehaving(call, refusal))})
-		if err := do(t.Context(), b); backend.KindOf(err) != backend.Denied || len(err.Error()) > 700 {
+		if err := do(t.Context(), b); backend.KindOf(err) != backend.Denied || len(err.Error()) > maxErrorLength {
 			t.Errorf("%s refused without end: %v", call, err)
 		}
 	}
@@ -298,9 +304,9 @@ func TestZonesOutsideTheFilterAreRejected(t *testing.T) {
 		p := chaintest.New()
 		p.Filter = filter
 		b := open(t, chain.Config{URL: serve(t, p)})
-		_, listing := b.List(t.Context(), "example.org")
-		applying := b.Apply(t.Context(), "example.org", []backend.Change{{New: &www}})
-		for _, err := range []error{listing, applying} {
+		_, listErr := b.List(t.Context(), "example.org")
+		applyErr := b.Apply(t.Context(), "example.org", []backend.Change{{New: &www}})
+		for _, err := range []error{listErr, applyErr} {
 			isAsExpected := err == nil
 			if !served {
 				isAsExpected = err != nil && backend.KindOf(err) == backend.Rejected
@@ -315,8 +321,8 @@ func TestZonesOutsideTheFilterAreRejected(t *testing.T) {
 				}
 			}
 		}
-		if strings.Contains(filter, "example.net") && !strings.Contains(listing.Error(), "example.net") {
-			t.Errorf("the error does not say what is served: %v", listing)
+		if strings.Contains(filter, "example.net") && !strings.Contains(listErr.Error(), "example.net") {
+			t.Errorf("the error does not say what is served: %v", listErr)
 		}
 	}
 }

@@ -17,7 +17,7 @@ func BenchmarkChain(b *testing.B) {
 	var all []chaintest.Endpoint
 	for i := range 100_000 {
 		name := fmt.Sprintf("host%06d.zone.example", i)
-		all = append(all, wire(rrset(name, "A", time.Minute, fmt.Sprintf("10.0.%d.%d", i>>8&255, i&255))),
+		all = append(all, wire(rrset(name, "A", time.Minute, fmt.Sprintf("10.0.%d.%d", i/256%256, i%256))),
 			wire(rrset("a-"+name, "TXT", time.Minute, "heritage=external-dns,external-dns/owner=hub,external-dns/resource=ingress/shop/www")))
 	}
 	body, err := json.Marshal(all)
@@ -25,7 +25,7 @@ func BenchmarkChain(b *testing.B) {
 		b.Fatal(err)
 	}
 
-	changing := false
+	changing := false // whether the peer changes a record before each listing; set for each benchmark below
 	turn := 0
 	p := answering("")
 	p.Replace = func(w http.ResponseWriter, r *http.Request) bool {
@@ -44,7 +44,8 @@ func BenchmarkChain(b *testing.B) {
 	}
 
 	url := serve(b, p)
-	for _, changing = range []bool{false, true} {
+	for _, changesRecord := range []bool{false, true} {
+		changing = changesRecord
 		c := open(b, chain.Config{URL: url, Timeout: time.Minute})
 		b.Run(fmt.Sprintf("list/changing=%v", changing), func(b *testing.B) {
 			b.SetBytes(int64(len(body)))

@@ -32,8 +32,8 @@ type call struct {
 	name   string // for metrics and messages
 	method string
 	path   string
-	want   int // the only successful status
-	limit  int64
+	want   int   // the only successful status
+	limit  int64 // maximum size of the response in bytes
 }
 
 func negotiation() call { return call{"negotiate", http.MethodGet, "", http.StatusOK, maxFilter} }
@@ -167,7 +167,7 @@ func (c *client) request(ctx context.Context, what call, body any) (*http.Reques
 func read(resp *http.Response, hint, limit int64) ([]byte, error) {
 	var b bytes.Buffer
 	b.Grow(int(max(hint, 0)) + bytes.MinRead)
-	n, err := b.ReadFrom(io.LimitReader(resp.Body, limit+1))
+	n, err := b.ReadFrom(io.LimitReader(resp.Body, limit+1)) // one more byte shows whether the limit is exceeded
 	if err == nil && n > limit {
 		err = fmt.Errorf("the answer is longer than %d bytes", limit)
 	}
@@ -228,10 +228,10 @@ func decodeList(body []byte, each func(*endpoint)) error {
 
 // excerpt returns the beginning of a text in one line.
 func excerpt(b []byte) string {
-	const most = 200
-	beginning := strings.ToValidUTF8(string(b[:min(len(b), most)]), "?")
+	const maxBytes = 200
+	beginning := strings.ToValidUTF8(string(b[:min(len(b), maxBytes)]), "?")
 	text := strings.Join(strings.Fields(beginning), " ")
-	if len(b) > most {
+	if len(b) > maxBytes {
 		text += "…"
 	}
 	return text
@@ -245,7 +245,12 @@ func (c *client) negotiate(ctx context.Context) (*filter, error) {
 		if err == nil {
 			return readFilter(header, body)
 		}
-		if i == tries-1 || !isTransient(err) || sleep.For(ctx, firstWait<<i) != nil {
+		isLastTry := i == tries-1
+		if isLastTry || !isTransient(err) {
+			return nil, err
+		}
+		wait := firstWait << i
+		if sleep.For(ctx, wait) != nil {
 			return nil, err
 		}
 	}
@@ -253,7 +258,8 @@ func (c *client) negotiate(ctx context.Context) (*filter, error) {
 
 func readFilter(header http.Header, body []byte) (*filter, error) {
 	answered := header.Get("Content-Type")
-	if typ, params, err := mime.ParseMediaType(answered); err != nil || typ+";version="+params["version"] != mediaType {
+	typ, params, err := mime.ParseMediaType(answered)
+	if err != nil || typ+";version="+params["version"] != mediaType {
 		return nil, &protocolError{fmt.Errorf("the server is not an external-dns webhook: its media type is %q and must be %q; it responded %q",
 			answered, mediaType, excerpt(body))}
 	}

@@ -96,13 +96,17 @@ func openOn(t *testing.T, c Config, over http.RoundTripper) (*Backend, *seen) {
 func TestNegotiationIsRepeated(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		answers []int // 0: connection refused; the last one is repeated
-		want    []string
-		kind    backend.Kind
-		fine    bool
+		answers  []int // 0: connection refused; the last one is repeated
+		want     []string
+		kind     backend.Kind
+		succeeds bool
 	}{
-		"up":             {answers: []int{200}, want: []string{"negotiate ok"}, fine: true},
-		"up soon":        {answers: []int{0, 503, 200}, want: []string{"negotiate no_answer", "negotiate failed", "negotiate ok"}, fine: true},
+		"up": {answers: []int{200}, want: []string{"negotiate ok"}, succeeds: true},
+		"up soon": {
+			answers:  []int{0, 503, 200},
+			want:     []string{"negotiate no_answer", "negotiate failed", "negotiate ok"},
+			succeeds: true,
+		},
 		"down":           {answers: []int{0}, want: slices.Repeat([]string{"negotiate no_answer"}, 4), kind: backend.Temporary},
 		"failing":        {answers: []int{500}, want: slices.Repeat([]string{"negotiate failed"}, 4), kind: backend.Temporary},
 		"denying":        {answers: []int{401}, want: []string{"negotiate denied"}, kind: backend.Denied},
@@ -126,8 +130,11 @@ func TestNegotiationIsRepeated(t *testing.T) {
 				}))
 				zones, err := b.Zones(t.Context())
 				hasZone := slices.Equal(zones, []string{"zone.example"})
-				hasWrongKind := err != nil && backend.KindOf(err) != c.kind
-				if c.fine != (err == nil) || c.fine != hasZone || hasWrongKind {
+				isAsExpected := err == nil && hasZone
+				if !c.succeeds {
+					isAsExpected = err != nil && backend.KindOf(err) == c.kind && !hasZone
+				}
+				if !isAsExpected {
 					t.Errorf("got %v, %v", zones, err)
 				}
 				if !slices.Equal(s.all(), c.want) {
@@ -158,7 +165,8 @@ func TestASlowListingIsUsedByTheNextCall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := chaintest.New()
 		b, s := openOn(t, Config{Timeout: time.Minute}, toPeer(p, delayOnlyCall("GET/records", 20*time.Second)))
-		loop := func(do func(context.Context) error) error {
+		// Each synchronization times out before a listing ends, and is followed by a pause in which the listing can end.
+		synchronize := func(do func(context.Context) error) error {
 			ctx, cancel := context.WithTimeout(t.Context(), 13*time.Second)
 			defer cancel()
 			defer time.Sleep(30 * time.Second)
@@ -172,18 +180,18 @@ func TestASlowListingIsUsedByTheNextCall(t *testing.T) {
 		apply := func(ctx context.Context) error {
 			return b.Apply(ctx, "zone.example", []backend.Change{{New: &www}})
 		}
-		if err := loop(list); backend.KindOf(err) != backend.Temporary || !strings.Contains(err.Error(), "next call") {
+		if err := synchronize(list); backend.KindOf(err) != backend.Temporary || !strings.Contains(err.Error(), "next call") {
 			t.Errorf("the first list: %v", err)
 		}
-		if err := loop(list); err != nil {
+		if err := synchronize(list); err != nil {
 			t.Errorf("the second list: %v", err)
 		}
-		if err := loop(apply); err != nil || len(p.Held()) != 1 {
+		if err := synchronize(apply); err != nil || len(p.Held()) != 1 {
 			t.Errorf("the apply: %v; %v is held", err, p.Held())
 		}
 
 		for range 20 { // later listings are made in advance
-			if err := loop(list); err != nil {
+			if err := synchronize(list); err != nil {
 				t.Errorf("a later list: %v", err)
 			}
 		}
@@ -267,28 +275,32 @@ func TestARefusedSwapIsTriedAgainAfterAWhile(t *testing.T) {
 		}
 		p.Put(chaintest.Endpoint{DNSName: "www.zone.example", RecordType: "A", RecordTTL: 60, Targets: []string{"192.0.2.1"}})
 		b, _ := openOn(t, Config{}, toPeer(p, immediately))
-		swap := func(held string) {
+		swapAndExpect := func(wantType string) {
 			t.Helper()
 			err := b.Apply(t.Context(), "zone.example", []backend.Change{
 				{Old: &backend.RRset{Key: backend.Key{Name: "www.zone.example", Type: "A"}, TTL: time.Minute, Values: []string{"192.0.2.1"}}},
 				{New: &backend.RRset{Key: backend.Key{Name: "www.zone.example", Type: "CNAME"}, TTL: time.Minute, Values: []string{"lb.example.net"}}},
 			})
-			if all := p.Held(); len(all) != 1 || all[0].RecordType != held || (err == nil) != (held == "CNAME") {
-				t.Errorf("%v is held, %v; want %s", all, err, held)
+			all := p.Held()
+			holdsWantedType := len(all) == 1 && all[0].RecordType == wantType
+			succeeded := err == nil
+			wantSuccess := wantType == "CNAME"
+			if !holdsWantedType || succeeded != wantSuccess {
+				t.Errorf("%v is held, %v; want %s", all, err, wantType)
 			}
 		}
 
-		swap("A")
+		swapAndExpect("A")
 		p.Do(func() { p.Refuse = nil })
-		swap("A")
+		swapAndExpect("A")
 		again, _ := openOn(t, Config{}, toPeer(p, immediately)) // after a restart
 		if err := again.Resume(b.State()); err != nil {
 			t.Fatal(err)
 		}
 		b = again
-		swap("A")
+		swapAndExpect("A")
 		time.Sleep(firstDelay)
-		swap("CNAME")
+		swapAndExpect("CNAME")
 	})
 }
 
@@ -382,7 +394,7 @@ func TestErrorsNameTheProvidersTimeout(t *testing.T) {
 				return nil, io.EOF
 			}))
 			var err error
-			for range 2 {
+			for range 2 { // the second call learns the error of the listing that the first call began
 				ctx, cancel := context.WithTimeout(t.Context(), 13*time.Second)
 				_, err = b.List(ctx, "zone.example")
 				cancel()

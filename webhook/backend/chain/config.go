@@ -101,7 +101,7 @@ func wantURL(s string) string {
 		return "must not contain a user or password; set username and passwordFile instead"
 	case u.RawQuery != "" || u.Fragment != "":
 		return "must be a URL without ? and #, " + example
-	case u.Scheme == "unix" && (u.Host != "" || len(u.Path) < 2):
+	case u.Scheme == "unix" && (u.Host != "" || len(u.Path) <= len("/")):
 		return "must be unix:// and the absolute path of the socket, for example unix:///run/webhook/provider.sock"
 	case u.Scheme == "unix":
 		return ""

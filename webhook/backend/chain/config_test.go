@@ -93,7 +93,8 @@ func TestLimitsFollowTheTypes(t *testing.T) {
 	t.Parallel()
 	b := open(t, chain.Config{URL: "http://127.0.0.1:1", Types: []string{"TXT", "CNAME", "AAAA", "A"}})
 	l := b.Limits()
-	if !slices.Equal(l.Types, []string{"A", "AAAA", "CNAME", "TXT"}) || l.Missing["MX"] == "" || l.Missing["A"] != "" {
+	explainsOnlyMissing := l.Missing["MX"] != "" && l.Missing["A"] == ""
+	if !slices.Equal(l.Types, []string{"A", "AAAA", "CNAME", "TXT"}) || !explainsOnlyMissing {
 		t.Errorf("types %v, missing %v", l.Types, l.Missing)
 	}
 	err := l.Check("example.org", backend.RRset{Key: backend.Key{Name: "example.org", Type: "MX"}, Values: []string{"10 mail.example.org"}})

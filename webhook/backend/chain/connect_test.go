@@ -108,7 +108,8 @@ func TestRedirectsAreNotFollowed(t *testing.T) {
 	elsewhere := serve(t, p)
 	url := serve(t, http.RedirectHandler(elsewhere, http.StatusMovedPermanently))
 	_, err := open(t, chain.Config{URL: url}).List(t.Context(), zone)
-	if backend.KindOf(err) != backend.Rejected || !strings.Contains(err.Error(), elsewhere) || len(p.Requests()) != 0 {
+	namesTarget := backend.KindOf(err) == backend.Rejected && strings.Contains(err.Error(), elsewhere)
+	if !namesTarget || len(p.Requests()) != 0 {
 		t.Errorf("got %v, want an error that names the target", err)
 	}
 }
@@ -137,9 +138,9 @@ func TestTLS(t *testing.T) {
 	for name, c := range map[string]struct {
 		files clienttls.Files
 		kind  backend.Kind
-		text  string // empty: it works
+		text  string // part of the expected error; empty: no error
 	}{
-		"valid files": {clienttls.Files{CAFile: cert, CertFile: cert, KeyFile: key, ServerName: "webhook.internal"}, 0, ""},
+		"valid files": {files: clienttls.Files{CAFile: cert, CertFile: cert, KeyFile: key, ServerName: "webhook.internal"}},
 		"unknown authority": {
 			clienttls.Files{CertFile: cert, KeyFile: key, ServerName: "webhook.internal"},
 			backend.Denied, "unknown authority",

@@ -73,7 +73,7 @@ func join(a, b backend.RRset) backend.RRset {
 	}
 	attrs := maps.Clone(b.Attrs)
 	for name, value := range a.Attrs {
-		if other, both := attrs[name]; !both || value < other {
+		if other, both := attrs[name]; !both || value < other { // the lower value wins, so that the order does not matter
 			attrs[name] = value
 		}
 	}

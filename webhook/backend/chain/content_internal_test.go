@@ -39,7 +39,8 @@ func FuzzAnswer(f *testing.F) {
 			}
 			e := endpointOf(s)
 			again, err := e.rrset()
-			if err != nil || !again.Same(s) || again.TTL != s.TTL {
+			isUnchanged := again.Same(s) && again.TTL == s.TTL
+			if err != nil || !isUnchanged {
 				t.Fatalf("%v is written as %v and read as %v, %v", s, e, again, err)
 			}
 		}

@@ -41,7 +41,12 @@ func (e existingRecords) find(key backend.Key) *backend.RRset {
 }
 
 // identical reports whether two RRsets have the same values, properties and TTL, or are both nil.
-func identical(x, y *backend.RRset) bool { return x.Same(y) && (x == nil || x.TTL == y.TTL) }
+func identical(x, y *backend.RRset) bool {
+	if !x.Same(y) {
+		return false
+	}
+	return x == nil || x.TTL == y.TTL
+}
 
 // decideUnit determines the necessary writes of a unit, whose changes are made together or not at all. If one change is not allowed, it
 // returns an error for every change, and the unit has no writes.
@@ -53,7 +58,7 @@ func (a *applyCall) decideUnit(u *unit) []*backend.Error {
 		current := a.existing.find(c.Key())
 		needed, kind, err := a.decideChange(c, current)
 		if errors.Is(err, backend.ErrConflict) && u.isHalfMade(c, current) {
-			needed, err = true, nil
+			needed, err = true, nil // the difference comes from our own earlier request
 		}
 		if err != nil {
 			refused = append(refused, &backend.Error{Kind: kind, Key: c.Key(), Err: err})
@@ -115,18 +120,18 @@ func (a *applyCall) decideChange(c *backend.Change, current *backend.RRset) (nee
 
 // hasValidAlias reports whether a name with existing RRsets has no CNAME after the unit's writes, or nothing that excludes one.
 func hasValidAlias(u *unit, existing []backend.RRset, name string, flattened bool) bool {
-	after := map[backend.Key]bool{}
+	existsAfter := map[backend.Key]bool{}
 	for _, r := range existing {
-		after[r.Key] = true
+		existsAfter[r.Key] = true
 	}
 	for _, w := range u.writes {
 		if w.Key().Name == name {
-			after[w.Key()] = w.New != nil
+			existsAfter[w.Key()] = w.New != nil
 		}
 	}
 
 	aliases, others := 0, 0
-	for key, exists := range after {
+	for key, exists := range existsAfter {
 		switch {
 		case !exists:
 			continue

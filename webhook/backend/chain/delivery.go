@@ -15,11 +15,11 @@ type delivery struct {
 	// fit returns how many of the units fit into one request, at least one. If nil, all units fit.
 	fit func(units []string) int
 
-	queue      []group
-	rejections int  // the number of rejected requests
-	fruitless  int  // the number of rejected requests since the last change that was made
-	alone      int  // how many of the fruitless requests had a single unit
-	delivered  bool // the service has accepted a change
+	queue          []group
+	rejections     int  // the number of rejected requests
+	rejectedInARow int  // the number of rejected requests since the last change that was made
+	singlesInARow  int  // how many of these requests had a single unit
+	delivered      bool // the service has accepted a change
 
 	rejected map[string]error // by unit: the error that concerns only this unit
 	suspects []string         // the units that were rejected alone
@@ -100,7 +100,7 @@ func (d *delivery) sendSuspects(suspects []string) (rest []string) {
 			break
 		}
 		if d.delivered {
-			d.fruitless = 0 // rejections of suspects are expected
+			d.rejectedInARow = 0 // rejections of suspects are expected
 		}
 		n := 1
 		first := suspects[0]
@@ -146,11 +146,11 @@ func (d *delivery) sendQueue() {
 func (d *delivery) sendGroup(g group) {
 	err := d.send(g.units)
 	left := d.stillOpen(g.units)
-	d.fruitless++
+	d.rejectedInARow++
 	if err == nil || len(left) < len(g.units) {
 		d.delivered = true
-		d.fruitless = 0
-		d.alone = 0
+		d.rejectedInARow = 0
+		d.singlesInARow = 0
 	}
 	switch {
 	case err == nil:
@@ -172,11 +172,11 @@ func (d *delivery) sendGroup(g group) {
 	case len(left) == 1:
 		d.rejected[left[0]] = err
 		d.suspects = append(d.suspects, left[0])
-		d.alone++
+		d.singlesInARow++
 		if d.rejectsAll() {
 			d.end = errRejectsAll
 		}
-	case !g.suspected || d.fruitless > sampleSize:
+	case !g.suspected || d.rejectedInARow > sampleSize:
 		d.queue = slices.Insert(d.queue, 0, sample(left)...)
 	default: // at the end of the queue, so that large groups come first, and most units are applied early
 		middle := len(left) / 2
@@ -186,14 +186,14 @@ func (d *delivery) sendGroup(g group) {
 
 // rejectsAll reports whether so many single units were rejected in a row that further requests would fail, too.
 func (d *delivery) rejectsAll() bool {
-	if d.alone < sampleSize {
+	if d.singlesInARow < sampleSize {
 		return false
 	}
 	if !d.delivered {
 		return true
 	}
 	// A service that has accepted changes may have reached its rate limit. Then only Apply stops, because its next call continues the search.
-	return d.remaining != nil && d.fruitless > sampleSize
+	return d.remaining != nil && d.rejectedInARow > sampleSize
 }
 
 func (d *delivery) stillOpen(units []string) []string {
@@ -207,9 +207,11 @@ func (d *delivery) stillOpen(units []string) []string {
 func sample(units []string) []group {
 	middle, last := len(units)/2, len(units)-1
 	groups := []group{suspectedGroup(units[:1])}
+	var afterMiddle []string
 	if middle < last {
 		groups = append(groups, suspectedGroup(units[middle:middle+1]))
+		afterMiddle = units[middle+1 : last]
 	}
-	others := slices.Concat(units[1:middle], units[min(middle+1, last):last])
+	others := slices.Concat(units[1:middle], afterMiddle)
 	return append(groups, suspectedGroup(units[last:]), suspectedGroup(others))
 }

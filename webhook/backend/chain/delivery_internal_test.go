@@ -13,34 +13,34 @@ import (
 // fakeService accepts a request as a whole, unless one of its units is invalid. Then it applies nothing,
 // or the units before the invalid one.
 type fakeService struct {
-	bad       map[string]bool
-	stops     bool // applies the units before the invalid one
-	after     int  // number of requests until it fails; 0: never
-	made      map[string]bool
-	requests  int
-	largest   int // number of units in a request
-	refusedAs error
+	bad            map[string]bool
+	appliesPart    bool // applies the units before the invalid one
+	failsAfter     int  // number of requests until it fails; 0: never
+	made           map[string]bool
+	requests       int
+	largestRequest int // number of units in the largest request
+	refusedAs      error
 }
 
 func (p *fakeService) send(units []string) error {
 	p.requests++
-	p.largest = max(p.largest, len(units))
-	if p.after > 0 && p.requests > p.after {
+	p.largestRequest = max(p.largestRequest, len(units))
+	if p.failsAfter > 0 && p.requests > p.failsAfter {
 		return errors.New("connection refused")
 	}
 	for i, u := range units {
 		if p.bad[u] {
-			if p.stops {
-				p.make(units[:i])
+			if p.appliesPart {
+				p.apply(units[:i])
 			}
 			return p.refusedAs
 		}
 	}
-	p.make(units)
+	p.apply(units)
 	return nil
 }
 
-func (p *fakeService) make(units []string) {
+func (p *fakeService) apply(units []string) {
 	for _, u := range units {
 		p.made[u] = true
 	}
@@ -60,11 +60,11 @@ func TestEveryUnitIsAppliedRejectedOrUntried(t *testing.T) {
 			units = append(units, fmt.Sprint("u", i))
 		}
 		p := &fakeService{
-			bad:       map[string]bool{},
-			made:      map[string]bool{},
-			stops:     rapid.Bool().Draw(t, "stops"),
-			after:     rapid.IntRange(0, 30).Draw(t, "after"),
-			refusedAs: &statusError{status: rapid.SampledFrom([]int{http.StatusBadRequest, http.StatusInternalServerError}).Draw(t, "status")},
+			bad:         map[string]bool{},
+			made:        map[string]bool{},
+			appliesPart: rapid.Bool().Draw(t, "stops"),
+			failsAfter:  rapid.IntRange(0, 30).Draw(t, "after"),
+			refusedAs:   &statusError{status: rapid.SampledFrom([]int{http.StatusBadRequest, http.StatusInternalServerError}).Draw(t, "status")},
 		}
 		for _, u := range rapid.SliceOfDistinct(rapid.SampledFrom(units), rapid.ID).Draw(t, "bad") {
 			p.bad[u] = true
@@ -87,10 +87,10 @@ func TestEveryUnitIsAppliedRejectedOrUntried(t *testing.T) {
 				t.Fatalf("%s: bad %v, made %v, refused %v, end %v", u, p.bad[u], p.made[u], refused, d.end)
 			}
 		}
-		if d.rejections > maxRejections || p.largest > size {
-			t.Fatalf("%d rejected requests, the largest with %d of %d units", d.rejections, p.largest, size)
+		if d.rejections > maxRejections || p.largestRequest > size {
+			t.Fatalf("%d rejected requests, the largest with %d of %d units", d.rejections, p.largestRequest, size)
 		}
-		if p.after == 0 && len(p.bad) == 0 && d.end != nil {
+		if p.failsAfter == 0 && len(p.bad) == 0 && d.end != nil {
 			t.Fatalf("nothing is bad, but not all were sent: %v", d.end)
 		}
 	})
@@ -105,17 +105,19 @@ func TestRepeatedDeliveriesConverge(t *testing.T) {
 			units = append(units, fmt.Sprint("u", i))
 		}
 		p := &fakeService{
-			bad:       map[string]bool{},
-			made:      map[string]bool{},
-			stops:     rapid.Bool().Draw(t, "stops"),
-			refusedAs: &statusError{status: http.StatusInternalServerError},
+			bad:         map[string]bool{},
+			made:        map[string]bool{},
+			appliesPart: rapid.Bool().Draw(t, "stops"),
+			refusedAs:   &statusError{status: http.StatusInternalServerError},
 		}
 		for _, u := range rapid.SliceOfNDistinct(rapid.SampledFrom(units), 0, 60, rapid.ID).Draw(t, "bad") {
 			p.bad[u] = true
 		}
 		calls := 40
 		if rapid.Bool().Draw(t, "slow") {
-			p.after, calls = 1, 40+20*len(p.bad)
+			const callsPerBadUnit = 20
+			p.failsAfter = 1
+			calls += callsPerBadUnit * len(p.bad)
 		}
 
 		var last search

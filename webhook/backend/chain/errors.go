@@ -127,7 +127,9 @@ func kindOf(err error) backend.Kind {
 	switch s := answered.status; {
 	case s == http.StatusUnauthorized || s == http.StatusForbidden || s == http.StatusProxyAuthRequired:
 		return backend.Denied
-	case s == http.StatusTooManyRequests || s == http.StatusRequestTimeout || s == http.StatusTooEarly || s >= 500 || s < 300:
+	case s == http.StatusTooManyRequests || s == http.StatusRequestTimeout || s == http.StatusTooEarly:
+		return backend.Temporary
+	case s >= 500, s < 300: // a server error, or another success status than the protocol's
 		return backend.Temporary
 	}
 	return backend.Rejected

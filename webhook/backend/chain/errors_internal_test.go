@@ -16,42 +16,43 @@ import (
 
 func TestKindOf(t *testing.T) {
 	t.Parallel()
+	const aboutRecord, aboutRequest = true, false
 	status := func(n int) error { return fmt.Errorf("ask: %w", &statusError{status: n, want: 200}) }
 	for _, c := range []struct {
-		err  error
-		kind backend.Kind
-		one  bool // may concern a single record
+		err           error
+		kind          backend.Kind
+		isAboutRecord bool // may concern a single record
 	}{
-		{status(200), backend.Temporary, false},
-		{status(301), backend.Rejected, false},
-		{status(400), backend.Rejected, true},
-		{status(401), backend.Denied, false},
-		{status(403), backend.Denied, false},
-		{status(404), backend.Rejected, false},
-		{status(408), backend.Temporary, false},
-		{status(409), backend.Rejected, true},
-		{status(413), backend.Rejected, true},
-		{status(415), backend.Rejected, false},
-		{status(422), backend.Rejected, true},
-		{status(429), backend.Temporary, false},
-		{status(500), backend.Temporary, true},
-		{status(501), backend.Temporary, false},
-		{status(502), backend.Temporary, false},
-		{status(503), backend.Temporary, true},
-		{status(504), backend.Temporary, false},
-		{status(507), backend.Temporary, true},
-		{status(599), backend.Temporary, false},
-		{&protocolError{errors.New("nginx")}, backend.Rejected, false},
-		{io.ErrUnexpectedEOF, backend.Temporary, false},
-		{syscall.ECONNREFUSED, backend.Temporary, false},
-		{context.DeadlineExceeded, backend.Temporary, false},
-		{timeoutError(5), backend.Temporary, false},
-		{&tls.CertificateVerificationError{Err: x509.UnknownAuthorityError{}}, backend.Denied, false},
-		{&net.OpError{Op: "remote error", Err: errors.New("tls: certificate required")}, backend.Denied, false},
-		{&net.OpError{Op: "remote error", Err: errors.New("tls: handshake failure")}, backend.Temporary, false},
+		{status(200), backend.Temporary, aboutRequest},
+		{status(301), backend.Rejected, aboutRequest},
+		{status(400), backend.Rejected, aboutRecord},
+		{status(401), backend.Denied, aboutRequest},
+		{status(403), backend.Denied, aboutRequest},
+		{status(404), backend.Rejected, aboutRequest},
+		{status(408), backend.Temporary, aboutRequest},
+		{status(409), backend.Rejected, aboutRecord},
+		{status(413), backend.Rejected, aboutRecord},
+		{status(415), backend.Rejected, aboutRequest},
+		{status(422), backend.Rejected, aboutRecord},
+		{status(429), backend.Temporary, aboutRequest},
+		{status(500), backend.Temporary, aboutRecord},
+		{status(501), backend.Temporary, aboutRequest},
+		{status(502), backend.Temporary, aboutRequest},
+		{status(503), backend.Temporary, aboutRecord},
+		{status(504), backend.Temporary, aboutRequest},
+		{status(507), backend.Temporary, aboutRecord},
+		{status(599), backend.Temporary, aboutRequest},
+		{&protocolError{errors.New("nginx")}, backend.Rejected, aboutRequest},
+		{io.ErrUnexpectedEOF, backend.Temporary, aboutRequest},
+		{syscall.ECONNREFUSED, backend.Temporary, aboutRequest},
+		{context.DeadlineExceeded, backend.Temporary, aboutRequest},
+		{timeoutError(5), backend.Temporary, aboutRequest},
+		{&tls.CertificateVerificationError{Err: x509.UnknownAuthorityError{}}, backend.Denied, aboutRequest},
+		{&net.OpError{Op: "remote error", Err: errors.New("tls: certificate required")}, backend.Denied, aboutRequest},
+		{&net.OpError{Op: "remote error", Err: errors.New("tls: handshake failure")}, backend.Temporary, aboutRequest},
 	} {
-		if kind, one := kindOf(c.err), concernsRecord(c.err); kind != c.kind || one != c.one {
-			t.Errorf("%v: %s, about one record %v; want %s, %v", c.err, kind, one, c.kind, c.one)
+		if kind, isAboutRecord := kindOf(c.err), concernsRecord(c.err); kind != c.kind || isAboutRecord != c.isAboutRecord {
+			t.Errorf("%v: %s, about one record %v; want %s, %v", c.err, kind, isAboutRecord, c.kind, c.isAboutRecord)
 		}
 	}
 }

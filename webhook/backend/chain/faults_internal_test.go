@@ -19,11 +19,14 @@ func record(name, typ string, values ...string) *backend.RRset {
 	return &backend.RRset{Key: backend.Key{Name: name + "." + testZone, Type: typ}, TTL: time.Minute, Values: values}
 }
 
-// failFor rejects the records of a type, or all for "", for the duration d.
+// everyType makes failFor reject all records.
+const everyType = ""
+
+// failFor rejects the records of a type for the duration d.
 func failFor(d time.Duration, typ string) func(chaintest.Endpoint) int {
 	end := time.Now().Add(d)
 	return func(e chaintest.Endpoint) int {
-		if time.Now().Before(end) && (typ == "" || e.RecordType == typ) {
+		if time.Now().Before(end) && (typ == everyType || e.RecordType == typ) {
 			return http.StatusInternalServerError
 		}
 		return 0
@@ -52,11 +55,18 @@ func replaceByAlias(p *chaintest.Peer) []backend.Change {
 
 // A change of only the TTL that had no effect may have failed silently, or the provider ignores such changes.
 func TestAWriteWithoutEffectIsRepeatedTwice(t *testing.T) {
-	for failing, want := range map[time.Duration]int{time.Second: 2, 100 * time.Hour: 3} {
+	for _, c := range []struct {
+		failing     time.Duration
+		wantWrites  int
+		wantsNewTTL bool
+	}{
+		{failing: time.Second, wantWrites: 2, wantsNewTTL: true},
+		{failing: 100 * time.Hour, wantWrites: 3, wantsNewTTL: false},
+	} {
 		synctest.Test(t, func(t *testing.T) {
 			p := chaintest.New()
 			p.HidesErrors = true
-			p.RefuseWrite = failFor(failing, "")
+			p.RefuseWrite = failFor(c.failing, everyType)
 			changes := update(p, address("www", "192.0.2.1"), "192.0.2.1")
 			changes[0].New.TTL = time.Hour
 			b, _ := openOn(t, Config{}, toPeer(p, immediately))
@@ -67,9 +77,8 @@ func TestAWriteWithoutEffectIsRepeatedTwice(t *testing.T) {
 				time.Sleep(2 * time.Hour)
 			}
 			hasNewTTL := func() bool { return p.Held()[0].RecordTTL == 3600 }
-			wantsNewTTL := want == 2
-			if got := len(p.Applied()); got != want || hasNewTTL() != wantsNewTTL {
-				t.Errorf("failing for %s: %d writes, want %d; the peer has %v", failing, got, want, p.Held())
+			if got := len(p.Applied()); got != c.wantWrites || hasNewTTL() != c.wantsNewTTL {
+				t.Errorf("failing for %s: %d writes, want %d; the peer has %v", c.failing, got, c.wantWrites, p.Held())
 			}
 		})
 	}
@@ -100,8 +109,9 @@ func TestTheLagOfListingsIsRemembered(t *testing.T) {
 			{{New: address("a", "192.0.2.1")}, {New: address("b", "192.0.2.1")}, {New: record("c", "AAAA", "2001:db8::1")}},
 		} {
 			err := b.Apply(t.Context(), testZone, changes)
-			hasRefusedType := i == 2
-			if (err != nil) != hasRefusedType || p.Faults().Duplicates > 0 {
+			failed := err != nil
+			wantFailure := i == 2 // only the last call has an AAAA record
+			if failed != wantFailure || p.Faults().Duplicates > 0 {
 				t.Errorf("call %d: %v, or a record was created twice", i, err)
 			}
 		}
@@ -114,7 +124,7 @@ func TestTheOnlyRecordOfATypeIsRestored(t *testing.T) {
 		p := chaintest.New()
 		p.HidesErrors = true
 		p.DeletesFirst = true
-		p.RefuseWrite = failFor(time.Minute, "")
+		p.RefuseWrite = failFor(time.Minute, everyType)
 		b, _ := openOn(t, Config{}, toPeer(p, immediately))
 		err := b.Apply(t.Context(), testZone, update(p, record("www", "AAAA", "2001:db8::1"), "2001:db8::2"))
 		time.Sleep(repairTime)
@@ -146,7 +156,7 @@ func TestAFormerLeaderStopsRepairing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := chaintest.New()
 		p.DeletesFirst = true
-		p.RefuseWrite = failFor(time.Hour, "")
+		p.RefuseWrite = failFor(time.Hour, everyType)
 		b, _ := openOn(t, Config{}, toPeer(p, immediately))
 		leading, stop := context.WithCancel(t.Context())
 		if b.Apply(leaderterm.With(t.Context(), leading), testZone, update(p, address("www", "192.0.2.1"), "192.0.2.2")) == nil {
@@ -154,7 +164,7 @@ func TestAFormerLeaderStopsRepairing(t *testing.T) {
 		}
 		stop()
 		time.Sleep(finishTime + time.Second)
-		p.Applied()
+		p.Applied() // discards the requests so far
 		time.Sleep(repairTime)
 		if late := p.Applied(); len(late) > 0 {
 			t.Errorf("it still wrote %v", late)
@@ -169,7 +179,7 @@ func TestCloseFinishesTheRunningChange(t *testing.T) {
 		p.RequestTime = 12 * time.Second
 		p.RefuseWrite = failFor(time.Hour, "CNAME")
 		changes := replaceByAlias(p)
-		for range 2 {
+		for range 2 { // the old backend, then the new one
 			b, err := peers.New(Config{URL: "http://peer.invalid"}, nil, slog.New(slog.DiscardHandler))
 			if err != nil {
 				t.Fatal(err)

@@ -74,7 +74,8 @@ func (b *Backend) content(ctx context.Context, since time.Time) (content, error)
 			return last.content, nil
 		}
 		deadline, limited := ctx.Deadline()
-		cannotWait := limited && deadline.Sub(now) < 2*last.took
+		timeNeeded := 2 * last.took // with a margin for a slower listing
+		cannotWait := limited && deadline.Sub(now) < timeNeeded
 		age := now.Sub(last.ended())
 		if cannotWait && age <= maxListingAge {
 			if age > maxListingAge/2 {
@@ -92,7 +93,9 @@ func (b *Backend) content(ctx context.Context, since time.Time) (content, error)
 			return content{}, fmt.Errorf("%w; the previous listing failed: %w", err, last.err)
 		case err != nil:
 			return c, err
-		case !c.ended().Before(now) && c.writes == b.peer.writes.Load():
+		}
+		isCurrent := !c.ended().Before(now) && c.writes == b.peer.writes.Load()
+		if isCurrent {
 			return c, nil
 		}
 	}
@@ -101,7 +104,7 @@ func (b *Backend) content(ctx context.Context, since time.Time) (content, error)
 // startListing starts a listing for later callers.
 func (b *Backend) startListing(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
-	cancel()
+	cancel()                                    // with an ended context, Get starts the listing and does not wait for it
 	_, _ = b.records.Get(ctx, allZones, b.list) // list stores the result
 }
 

@@ -7,6 +7,7 @@ import (
 	"pgregory.net/rapid"
 )
 
+// With a timeout of 10 seconds, the goal for a request is 5 seconds, or 1.5 times the duration of a slow request with minChanges.
 func TestPace(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -15,7 +16,7 @@ func TestPace(t *testing.T) {
 		made            bool
 		want            int
 	}{
-		"fast":                      {before: 10, changes: 10, took: time.Millisecond, made: true, want: 160},
+		"fast":                      {before: 10, changes: 10, took: time.Millisecond, made: true, want: 160}, // limited by maxGrowth
 		"half the goal":             {before: 100, changes: 100, took: 2500 * time.Millisecond, made: true, want: 200},
 		"twice the goal":            {before: 100, changes: 100, took: 10 * time.Second, made: true, want: 50},
 		"a small request":           {before: 5000, changes: 2, took: time.Second, made: true, want: 5000},
@@ -40,7 +41,8 @@ func TestPaceApproachesTheGoal(t *testing.T) {
 		took := time.Duration(0)
 		for range 40 {
 			took = fixed + time.Duration(p.changes)*each
-			p = p.after(p.changes, took, true)
+			const allMade = true
+			p = p.after(p.changes, took, allMade)
 		}
 		if took > p.goal() || took < p.goal()*3/4 {
 			t.Fatalf("%d changes take %s, and the goal is %s", p.changes, took, p.goal())

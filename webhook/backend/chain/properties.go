@@ -36,13 +36,18 @@ func isSpelledDifferently(property string, listed []backend.RRset) bool {
 	if len(listed) == 0 || !isOfCloudflare {
 		return false
 	}
-	differs := false
+	// Every record lists the property "proxied", so its name shows the provider's prefix.
+	hasOtherPrefix := false
 	for name := range listed[0].Attrs {
 		isProxied := name == cloudflareProxied || strings.HasSuffix(name, "/cloudflare-proxied")
-		if isProxied && strings.HasPrefix(property, strings.TrimSuffix(name, "proxied")) {
+		if !isProxied {
+			continue
+		}
+		prefix := strings.TrimSuffix(name, "proxied")
+		if strings.HasPrefix(property, prefix) {
 			return false
 		}
-		differs = differs || isProxied
+		hasOtherPrefix = true
 	}
-	return differs
+	return hasOtherPrefix
 }

@@ -14,10 +14,10 @@ func TestPropertiesThatAProviderDoesNotReadAreRemoved(t *testing.T) {
 		provider, listed string
 		want             []string
 	}{
-		{"cloudflare", cloudflareProxied, []string{cloudflareProxied}},
-		{"cloudflare", older, []string{older}},
-		{"pdns", "", nil},
-		{"", "", []string{"aws/weight", cloudflareProxied, older}},
+		{provider: "cloudflare", listed: cloudflareProxied, want: []string{cloudflareProxied}},
+		{provider: "cloudflare", listed: older, want: []string{older}},
+		{provider: "pdns", want: nil},
+		{provider: "", want: []string{"aws/weight", cloudflareProxied, older}},
 	} {
 		requested := backend.RRset{Attrs: map[string]string{"aws/weight": "1", cloudflareProxied: "true", older: "true"}}
 		got := Config{Provider: c.provider}.withoutUnread(requested, []backend.RRset{{Attrs: map[string]string{c.listed: "false"}}})

@@ -70,9 +70,9 @@ func (r *sentRequest) learnSpelling(texts *listedTexts) {
 // tryOtherSpelling retries units (changes that are made together) with the other quoting of their old TXT values, if an accepted request
 // has left these values in the zone and the quoting may be the cause.
 func (a *applyCall) tryOtherSpelling(ctx context.Context, names []string, used spelling) error {
-	left := slices.DeleteFunc(a.remaining(names), func(name string) bool {
-		return slices.ContainsFunc(a.pending[name].writes, func(w write) bool { return w.Key().Type != "TXT" || w.current == nil })
-	})
+	hasNoOldText := func(w write) bool { return w.Key().Type != "TXT" || w.current == nil }
+	failedForOtherReason := func(name string) bool { return slices.ContainsFunc(a.pending[name].writes, hasNoOldText) }
+	left := slices.DeleteFunc(a.remaining(names), failedForOtherReason)
 	if a.existing.texts.anyQuoted || len(left) == 0 {
 		return errNotListed
 	}

@@ -42,7 +42,7 @@ func (p *textProvider) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		old := p.stored(append(c.Delete, c.UpdateOld...))
 		p.held = slices.DeleteFunc(p.held, func(v string) bool { return slices.Contains(old, v) })
 		p.held = append(p.held, p.stored(c.UpdateNew)...)
-		if i := slices.Index(p.held, `"refused"`); i >= 0 {
+		if i := slices.Index(p.held, `"refused"`); i >= 0 { // the only value that this service rejects
 			p.held = slices.Delete(p.held, i, i+1)
 			w.WriteHeader(http.StatusInternalServerError)
 			return
@@ -93,7 +93,9 @@ func TestExistingTXTValuesAreSentAsTheProviderFindsThem(t *testing.T) {
 			err := b.Apply(t.Context(), zone, []backend.Change{change})
 			p.mu.Lock()
 			defer p.mu.Unlock()
-			if (err != nil) != (name == "refused") || !slices.Equal(p.held, c.want) {
+			failed := err != nil
+			wantFailure := name == "refused"
+			if failed != wantFailure || !slices.Equal(p.held, c.want) {
 				t.Errorf("got %v, and the service has %q, want %q", err, p.held, c.want)
 			}
 		})

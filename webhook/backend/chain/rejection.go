@@ -18,10 +18,14 @@ type rejection struct {
 // firstDelay is the delay after the first rejection, which may have had a temporary cause.
 const firstDelay = 10 * time.Minute
 
+// maxDoublings limits how often the delay of a failing change is doubled.
+const maxDoublings = 10
+
 // isPostponed reports whether it is too early for another attempt. During each attempt, resolvers may cache that the name does not
 // exist. So the delay is doubled each time, up to a week.
 func (r rejection) isPostponed(wants string, now time.Time) bool {
-	doublings := min(max(r.Times-1, 0), 10)
+	repetitions := max(r.Times-1, 0)
+	doublings := min(repetitions, maxDoublings)
 	return r.Wants == wants && now.Sub(r.At) < firstDelay<<doublings
 }
 
@@ -30,7 +34,7 @@ func (r rejection) next(wants string, now time.Time) rejection {
 	if r.Wants != wants {
 		r.Times = 0
 	}
-	return rejection{wants, now, r.Times + 1}
+	return rejection{Wants: wants, At: now, Times: r.Times + 1}
 }
 
 type rejectionStore struct {
@@ -47,6 +51,7 @@ func (r *rejectionStore) get(unit string) rejection {
 	return r.units[unit]
 }
 
+// set stores the rejection of a unit. The zero value removes it.
 func (r *rejectionStore) set(unit string, latest rejection) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -57,7 +62,7 @@ func (r *rejectionStore) set(unit string, latest rejection) {
 }
 
 // retention is how long a rejection is stored: twice the maximum backoff.
-const retention = 2 * firstDelay << 10
+const retention = 2 * (firstDelay << maxDoublings)
 
 // State implements backend.Resumer. It returns the rejections by zone and unit.
 func (b *Backend) State() json.RawMessage {

@@ -20,7 +20,7 @@ func TestARejectedAliasIsRetriedWithBackoff(t *testing.T) {
 			tries++
 		}
 	}
-	if tries != 8 {
+	if tries != 8 { // at once, and after delays of 10, 20, 40, 80, 160, 320 and 640 minutes
 		t.Errorf("it is tried %d times in a day, want 8", tries)
 	}
 	if r.isPostponed("other", start.Add(24*time.Hour)) {
@@ -28,7 +28,8 @@ func TestARejectedAliasIsRetriedWithBackoff(t *testing.T) {
 	}
 
 	r = r.next("other", start)
-	if r.isPostponed("other", start.Add(firstDelay)) || !r.isPostponed("other", start.Add(firstDelay-1)) {
+	due := start.Add(firstDelay)
+	if r.isPostponed("other", due) || !r.isPostponed("other", due.Add(-time.Nanosecond)) {
 		t.Errorf("the delay for another target is not %v", firstDelay)
 	}
 }

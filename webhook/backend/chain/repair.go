@@ -69,7 +69,8 @@ func (u *unit) repairs(existing existingRecords) (changes []backend.Change) {
 	if u.replaced == nil || !slices.ContainsFunc(u.changes, isRecord) {
 		return nil
 	}
-	if !slices.ContainsFunc(u.writes, func(w write) bool { return isRecord(w.Change) }) {
+	onlyOwnershipLeft := !slices.ContainsFunc(u.writes, func(w write) bool { return isRecord(w.Change) })
+	if onlyOwnershipLeft {
 		for _, w := range u.writes {
 			changes = append(changes, backend.Change{Old: w.current, New: w.New, Unit: w.Unit})
 		}
@@ -150,7 +151,10 @@ func hasLostText(before, now, wanted *backend.RRset) bool {
 	hasMore := func(x, y *backend.RRset) bool {
 		return slices.ContainsFunc(x.Values, func(value string) bool { return !slices.Contains(y.Values, value) })
 	}
-	return hasMore(before, now) && hasMore(wanted, now) && !hasMore(now, before)
+	lostOld := hasMore(before, now)
+	lacksWanted := hasMore(wanted, now)
+	gainedNew := hasMore(now, before)
+	return lostOld && lacksWanted && !gainedNew
 }
 
 // try makes one attempt with a listing that is no older than since. The caller must hold peer.applying.
@@ -191,9 +195,11 @@ func (r *repair) keepRetryable() {
 			again[key] = e.Kind == backend.Temporary
 		}
 	}
-	r.units = slices.DeleteFunc(r.units, func(u unitRepair) bool {
-		return !again[backend.Key{}] && !slices.ContainsFunc(u.changes, func(c backend.Change) bool { return again[c.Key()] })
-	})
+	if again[backend.Key{}] {
+		return
+	}
+	isRetryable := func(c backend.Change) bool { return again[c.Key()] }
+	r.units = slices.DeleteFunc(r.units, func(u unitRepair) bool { return !slices.ContainsFunc(u.changes, isRetryable) })
 }
 
 func (u unitRepair) isOutdated(existing existingRecords) bool {

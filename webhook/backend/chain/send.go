@@ -80,6 +80,7 @@ func (a *applyCall) deleteFirst(ctx, background context.Context, u *unit) error 
 	if err := a.write(ctx, background, []string{u.name}, func(w write) bool { return w.New == nil }); err != nil {
 		return err
 	}
+	// The records are deleted now, so the second request is sent even if ctx has ended.
 	err := a.write(background, background, []string{u.name}, everyWrite)
 	rejections := a.backend.zoneState(a.zone).rejections
 	next := rejection{}
@@ -187,7 +188,7 @@ func (r *sentRequest) awaitResult(ctx context.Context) error {
 	a := r.call
 	timeout := r.call.backend.config.Timeout
 	last := a.existing
-	since := time.Now()
+	lastProgress := time.Now()
 	incomplete := false
 	for pause := timeout / checksPerTimeout; ; pause = min(2*pause, timeout/2) {
 		listing, err := a.backend.content(ctx, time.Now())
@@ -206,10 +207,10 @@ func (r *sentRequest) awaitResult(ctx context.Context) error {
 			changed := r.differ(last, existing)
 			if changed {
 				last = existing
-				since = time.Now()
+				lastProgress = time.Now()
 			}
 			incomplete = true
-			if r.hasStopped(since, changed) {
+			if r.hasStopped(lastProgress, changed) {
 				return nil
 			}
 			if mayContinue(r.err) {
@@ -258,7 +259,7 @@ func (r *sentRequest) differ(x, y existingRecords) bool {
 // noteStored remembers the form in which the service has stored the written records, and logs if it differs from the requested form.
 func (r *sentRequest) noteStored(ctx context.Context, existing existingRecords) {
 	b := r.call.backend
-	var others []write
+	var altered []write
 	for _, w := range r.writes {
 		listed := existing.find(w.Key())
 		if listed == nil {
@@ -276,14 +277,14 @@ func (r *sentRequest) noteStored(ctx context.Context, existing existingRecords) 
 		}
 		differs := b.stored.note(w.New, listed, accepted, unchanged)
 		if differs && !isOwnership(w.Change) {
-			others = append(others, write{w.Change, listed})
+			altered = append(altered, write{w.Change, listed})
 		}
 	}
 
-	if len(others) > 0 {
+	if len(altered) > 0 {
 		b.log.WarnContext(ctx, "the service has stored records with another TTL, other properties or fewer values; they are not written again",
-			"zone", r.call.zone, "records", len(others), "example", others[0].Key().String(),
-			"requested", describe(others[0].New), "stored", describe(others[0].current))
+			"zone", r.call.zone, "records", len(altered), "example", altered[0].Key().String(),
+			"requested", describe(altered[0].New), "stored", describe(altered[0].current))
 	}
 }
 

@@ -23,7 +23,7 @@ type storedForm struct {
 	written, listed backend.RRset
 	// until is when the form stops being accepted, or zero for never. It is set after a write without effect, which may have failed silently.
 	until    time.Time
-	attempts int
+	attempts int // the number of consecutive writes without effect
 }
 
 // confirmationDelay returns how long a form is accepted after a number of writes without effect; 0: for ever.
@@ -48,7 +48,8 @@ func (s *storedForms) hasValues(r, wanted *backend.RRset) bool {
 	if slices.Equal(r.Values, wanted.Values) {
 		return true
 	}
-	return !s.allValues && slices.Equal(r.Values, wanted.Values[:1])
+	mayStoreOnlyFirst := !s.allValues
+	return mayStoreOnlyFirst && slices.Equal(r.Values, wanted.Values[:1])
 }
 
 // note stores the result of a write, and reports whether listed is another form of the written record. accepted means that the other

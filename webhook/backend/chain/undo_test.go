@@ -86,25 +86,28 @@ func TestAnAddressIsDeletedFirstIfItBlocksTheAlias(t *testing.T) {
 		p := chaintest.New()
 		p.Jealous, p.CreatesFirst, p.AllOrNothing = true, true, true
 		changes := swap(p)
-		others := slices.Clone(changes)
-		for i := range 40 {
+		const otherHosts = 40
+		const wantRecords = otherHosts + 2 // with www and its ownership record
+		withHosts := slices.Clone(changes)
+		for i := range otherHosts {
 			r := rrset(fmt.Sprintf("h%02d.zone.example", i), "A", time.Minute, "192.0.2.1")
-			others = append(others, backend.Change{New: &r, Unit: r.Name})
+			withHosts = append(withHosts, backend.Change{New: &r, Unit: r.Name})
 		}
 		b := open(t, chain.Config{URL: serve(t, p)})
 		if !accepted {
 			p.Do(func() { p.Refuse = refusing(http.StatusBadRequest, "cname-www.zone.example").Refuse })
 		}
-		if err := b.Apply(t.Context(), zone, others); (err == nil) != accepted {
+		err := b.Apply(t.Context(), zone, withHosts)
+		if succeeded := err == nil; succeeded != accepted {
 			t.Errorf("accepted %v: %v", accepted, err)
 		}
-		if held := len(p.Held()); held != 42 {
-			t.Errorf("accepted %v: the peer holds %d records, want 42", accepted, held)
+		if held := len(p.Held()); held != wantRecords {
+			t.Errorf("accepted %v: the peer holds %d records, want %d", accepted, held, wantRecords)
 		}
 		if accepted {
 			continue
 		}
-		p.Applied()
+		p.Applied() // discards the requests so far
 		if err := b.Apply(t.Context(), zone, changes); err == nil {
 			t.Error("no error when it is refused again")
 		}
@@ -116,11 +119,12 @@ func TestAnAddressIsDeletedFirstIfItBlocksTheAlias(t *testing.T) {
 		}
 
 		p.Do(func() { p.Refuse = nil })
-		changes[1].New.Values = []string{"other.example.net"}
+		alias := changes[1].New
+		alias.Values = []string{"other.example.net"}
 		if err := b.Apply(t.Context(), zone, changes); err != nil {
 			t.Errorf("another target: %v", err)
 		}
-		want := slices.Concat([]string{`cname-www TXT "owner"`}, hostLines(40), []string{"www CNAME other.example.net"})
+		want := slices.Concat([]string{`cname-www TXT "owner"`}, hostLines(otherHosts), []string{"www CNAME other.example.net"})
 		requireHeld(t, p, want...)
 	}
 }

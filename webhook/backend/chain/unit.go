@@ -35,7 +35,9 @@ func isRecord(c backend.Change) bool { return !isOwnership(c) }
 // changesAlias reports whether a CNAME is created or deleted together with other changes at its name.
 func (u *unit) changesAlias() bool {
 	for _, alias := range u.writes {
-		createsOrDeletes := (alias.current == nil) != (alias.New == nil)
+		creates := alias.current == nil && alias.New != nil
+		deletes := alias.current != nil && alias.New == nil
+		createsOrDeletes := creates || deletes
 		if alias.Key().Type != "CNAME" || !createsOrDeletes {
 			continue
 		}
@@ -74,7 +76,8 @@ func (u *unit) missing() string {
 func (u *unit) open() []backend.Change {
 	return slices.DeleteFunc(slices.Clone(u.changes), func(c backend.Change) bool {
 		mayBeUndone := c.New == nil && u.replaced[c.Key()] != nil
-		return !u.needs(c.Key()) && !mayBeUndone
+		isOpen := u.needs(c.Key()) || mayBeUndone
+		return !isOpen
 	})
 }
 
@@ -99,9 +102,17 @@ func (u *unit) isHalfMade(c *backend.Change, current *backend.RRset) bool {
 	if !sent {
 		return false
 	}
+	if current == nil {
+		return true
+	}
 	has := func(r *backend.RRset, value string) bool { return r != nil && slices.Contains(r.Values, value) }
-	isUnexpected := func(v string) bool { return !has(before, v) && !has(c.New, v) }
-	return current == nil || !slices.ContainsFunc(current.Values, isUnexpected)
+	for _, value := range current.Values {
+		isOldOrNew := has(before, value) || has(c.New, value)
+		if !isOldOrNew {
+			return false
+		}
+	}
+	return true
 }
 
 // hasLostRecords reports whether a request has deleted an RRset of the unit while desired records are still missing.

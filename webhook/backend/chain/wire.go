@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/spokedns/spokedns/webhook/backend"
 )
@@ -103,7 +104,8 @@ var errNoTargets = errors.New("it has no targets")
 
 // rrset converts an endpoint. After an error, the result still has a key, as far as the key could be read.
 func (e *endpoint) rrset() (backend.RRset, error) {
-	seconds := min(max(e.RecordTTL, 0), int64(backend.MaxTTL/time.Second))
+	seconds := max(e.RecordTTL, 0)
+	seconds = min(seconds, int64(backend.MaxTTL/time.Second))
 	r := backend.RRset{
 		Key: backend.Key{Name: e.DNSName, Type: strings.ToUpper(e.RecordType), SetID: e.SetIdentifier},
 		TTL: time.Duration(seconds) * time.Second,
@@ -142,9 +144,11 @@ func (e *endpoint) rrset() (backend.RRset, error) {
 // asciiHost converts the host at the end of a value to A-labels. Invalid hosts are returned unchanged and rejected by Canonical.
 func asciiHost(v string) string {
 	trimmed := strings.TrimSpace(v)
-	cut := strings.LastIndexByte(trimmed, ' ') + 1
-	head, host := trimmed[:cut], trimmed[cut:]
-	if !strings.ContainsFunc(host, func(r rune) bool { return r >= 0x80 }) {
+	head, host := "", trimmed
+	if space := strings.LastIndexByte(trimmed, ' '); space >= 0 {
+		head, host = trimmed[:space+1], trimmed[space+1:]
+	}
+	if !strings.ContainsFunc(host, func(r rune) bool { return r > unicode.MaxASCII }) {
 		return v
 	}
 	if name, err := canonicalName(host); err == nil {

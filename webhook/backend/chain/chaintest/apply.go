@@ -49,7 +49,7 @@ func (p *Peer) respondToApply(ctx context.Context, c Changes) int {
 		respond(status)
 	})
 
-	p.mu.Unlock()
+	p.mu.Unlock() // the goroutine needs the lock while this call waits
 	defer p.mu.Lock()
 	select {
 	case status := <-response:
@@ -71,13 +71,13 @@ func (p *Peer) apply(ctx context.Context, c Changes, respond func(status int)) i
 
 	p.sleep(p.RequestTime)
 	steps := p.steps(c)
-	held, written := p.held, p.written
+	held, written := p.held, p.written // what AllOrNothing restores after a rejection
 	if p.AllOrNothing {
 		p.sleep(time.Duration(len(steps)) * p.ChangeTime)
 		held, written = maps.Clone(held), maps.Clone(written)
 	}
 
-	failed := 0
+	failedStatus := 0
 	for _, s := range steps {
 		if !p.AllOrNothing {
 			p.sleep(p.ChangeTime)
@@ -96,31 +96,31 @@ func (p *Peer) apply(ctx context.Context, c Changes, respond func(status int)) i
 		case p.RespondsOnError:
 			respond(status)
 		case p.ContinuesOnError:
-			failed = status
+			failedStatus = status
 		default:
 			return status
 		}
 	}
-	return cmp.Or(failed, http.StatusNoContent)
+	return cmp.Or(failedStatus, http.StatusNoContent)
 }
 
 // steps returns the changes in the order in which they are made.
 func (p *Peer) steps(c Changes) []step {
-	as := func(op operation, eps []Endpoint) (steps []step) {
+	stepsOf := func(op operation, eps []Endpoint) (steps []step) {
 		for _, e := range eps {
 			steps = append(steps, step{e, op})
 		}
 		return steps
 	}
-	steps := slices.Concat(as(opDelete, c.Delete), as(opUpdate, c.UpdateNew), as(opCreate, c.Create))
+	steps := slices.Concat(stepsOf(opDelete, c.Delete), stepsOf(opUpdate, c.UpdateNew), stepsOf(opCreate, c.Create))
 	if p.CreatesFirst {
-		steps = slices.Concat(as(opCreate, c.Create), as(opUpdate, c.UpdateNew), as(opDelete, c.Delete))
+		steps = slices.Concat(stepsOf(opCreate, c.Create), stepsOf(opUpdate, c.UpdateNew), stepsOf(opDelete, c.Delete))
 	}
 	if p.Unordered {
 		slices.Reverse(steps)
 	}
 	if p.DeletesFirst {
-		steps = append(as(opRemoveOld, c.UpdateOld), steps...)
+		steps = append(stepsOf(opRemoveOld, c.UpdateOld), steps...)
 	}
 	return steps
 }
@@ -143,7 +143,9 @@ func (p *Peer) rejects(s step) int {
 	if status == 0 && p.RefuseWrite != nil {
 		status = p.RefuseWrite(s.Endpoint)
 	}
-	if _, exists := p.held[keyOf(s.Endpoint)]; status == 0 && !exists && p.Jealous && p.conflictsWithAlias(s.Endpoint) {
+	_, exists := p.held[keyOf(s.Endpoint)]
+	wouldCreate := status == 0 && !exists
+	if wouldCreate && p.Jealous && p.conflictsWithAlias(s.Endpoint) {
 		return http.StatusInternalServerError
 	}
 	return status
@@ -175,7 +177,10 @@ func (p *Peer) execute(s step) {
 // conflictsWithAlias reports whether a CNAME would exist beside other records.
 func (p *Peer) conflictsWithAlias(e Endpoint) bool {
 	for k := range p.held {
-		if k.name == e.DNSName && (k.typ == "CNAME") != (e.RecordType == "CNAME") {
+		if k.name != e.DNSName || k.typ == e.RecordType {
+			continue
+		}
+		if k.typ == "CNAME" || e.RecordType == "CNAME" {
 			return true
 		}
 	}

@@ -88,13 +88,13 @@ type Peer struct {
 	held     map[key]Endpoint
 	requests map[string]int
 	applied  []Changes
-	turn     int
+	turn     int // by how many records UnstableOrder rotates the listing
 
 	listed   bool              // the records were listed since the last apply
 	written  map[key]lastWrite // the last write of each existing record
-	applying int
-	minute   time.Time // when the current minute of the rate limit began
-	changes  int       // number of changes in that minute
+	applying int               // number of running applies
+	minute   time.Time         // when the current minute of the rate limit began
+	changes  int               // number of changes in that minute
 	faults   Faults
 }
 
@@ -173,7 +173,9 @@ func (p *Peer) Applied() []Changes {
 }
 
 func (p *Peer) sorted() []Endpoint {
-	all := slices.AppendSeq(slices.Grow([]Endpoint(nil), len(p.held)), maps.Values(p.held))
+	var all []Endpoint
+	all = slices.Grow(all, len(p.held))
+	all = slices.AppendSeq(all, maps.Values(p.held))
 	slices.SortFunc(all, func(a, b Endpoint) int {
 		if order := strings.Compare(a.DNSName, b.DNSName); order != 0 {
 			return order
