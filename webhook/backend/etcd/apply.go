@@ -14,10 +14,10 @@ import (
 )
 
 const (
-	maxOps      = 128       // etcd's default limit for operations, and for conditions, in a transaction
-	maxBytes    = 512 << 10 // in one transaction; etcd's limit is 1.5 MiB
-	inFlight    = 8
-	maxAttempts = 6
+	maxOps                  = 128       // etcd's default limit for operations, and for conditions, in a transaction
+	maxBytes                = 512 << 10 // in one transaction; etcd's limit is 1.5 MiB
+	maxParallelTransactions = 8
+	maxAttempts             = 6
 )
 
 var (
@@ -113,7 +113,7 @@ func (a *apply) reportUnreached(ctx context.Context) {
 // round plans the units in order, and sends each transaction as soon as it is full.
 func (a *apply) round(ctx context.Context, units [][]backend.Change, attempt int) {
 	var g errgroup.Group
-	g.SetLimit(inFlight)
+	g.SetLimit(maxParallelTransactions)
 	send := func(b *batch) {
 		if len(b.plans) > 0 {
 			g.Go(func() error {
@@ -138,7 +138,8 @@ func (a *apply) round(ctx context.Context, units [][]backend.Change, attempt int
 			a.retry(unit)
 			continue
 		case p.isEmpty():
-			a.succeed(0, p)
+			const noRevision = 0 // nothing is written
+			a.succeed(noRevision, p)
 			continue
 		}
 
@@ -150,14 +151,14 @@ func (a *apply) round(ctx context.Context, units [][]backend.Change, attempt int
 			continue
 		}
 		// After two conflicts with other writers, a unit gets its own transaction, so that it does not delay others.
-		if !current.fits(p) || attempt > 1 {
+		if !current.fits(p) || attempt >= 2 {
 			send(current)
 			current = newBatch()
 		}
 		current.add(p)
 	}
 	send(current)
-	_ = g.Wait() // failures are collected in a
+	_ = g.Wait() // failures are collected in a.errs
 }
 
 // commit sends one transaction. If etcd rejects it because of its size, each unit is sent separately.
@@ -202,7 +203,8 @@ func (a *apply) commitLarge(ctx context.Context, p *plan) {
 	}
 	size := maxOps
 	if _, _, bytes := p.size(); bytes > maxBytes {
-		size = 4 // for very long TXT values
+		const longTextsPerTransaction = 4
+		size = longTextsPerTransaction
 	}
 
 	rev := p.rev

@@ -18,17 +18,18 @@ func newBatch() *batch {
 
 // size returns the size of a transaction with only this plan.
 func (p *plan) size() (compares, ops, bytes int) {
-	compares = len(p.spans) + len(p.absent) + len(p.dels) + len(p.keeps)
-	ops = len(p.puts) + len(p.dels)
-	for _, a := range p.parents {
-		if a.guarded {
+	compares = len(p.spans) + len(p.absent) + len(p.deletes) + len(p.keeps)
+	ops = len(p.puts) + len(p.deletes)
+	for _, parent := range p.parents {
+		if parent.guarded {
 			compares++
 		} else {
 			ops++
 		}
 	}
-	for _, w := range p.puts {
-		bytes += len(w.key) + len(w.value) + 64
+	const overheadPerPut = 64 // an estimate in bytes
+	for _, put := range p.puts {
+		bytes += len(put.key) + len(put.value) + overheadPerPut
 	}
 	return compares, ops, bytes
 }
@@ -57,10 +58,11 @@ func (b *batch) add(p *plan) {
 		b.spans[s.first] = struct{}{}
 	}
 	compares, ops, bytes := p.size()
-	for _, a := range p.parents {
-		if _, seen := b.guards[a.name]; !seen {
-			b.guards[a.name] = a.guarded
-		} else if a.guarded {
+	// A guard that the batch already checks or writes is not counted again.
+	for _, parent := range p.parents {
+		if _, seen := b.guards[parent.name]; !seen {
+			b.guards[parent.name] = parent.guarded
+		} else if parent.guarded {
 			compares--
 		} else {
 			ops--

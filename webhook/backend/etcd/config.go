@@ -101,10 +101,12 @@ func isOneSegment(path string) bool {
 // isUnderscoreLabel reports whether a label is valid and has the form _name.
 func isUnderscoreLabel(label string) bool {
 	const labelCharacters = "abcdefghijklmnopqrstuvwxyz0123456789-_"
-	if len(label) < 2 || len(label) > 63 {
+	const maxLabelLength = 63
+	if len(label) <= len("_") || len(label) > maxLabelLength {
 		return false
 	}
-	return label[0] == '_' && strings.Trim(label, labelCharacters) == ""
+	hasOnlyLabelCharacters := strings.Trim(label, labelCharacters) == ""
+	return label[0] == '_' && hasOnlyLabelCharacters
 }
 
 // password returns the password. The file is read for every login, so a change needs no restart.

@@ -144,7 +144,10 @@ func (c *conn) commit(ctx context.Context, cmps []*pb.Compare, ops []*pb.Request
 		resp, err := clientv3.RetryKVClient(c.Client).Txn(ctx, &pb.TxnRequest{Compare: cmps, Success: ops},
 			grpc.WaitForReady(true), grpc.MaxCallSendMsgSize(maxRequest))
 		err = clientv3.ContextError(ctx, err)
-		if !lacksLeader(err) || sleep.For(ctx, leaderRetryDelay) != nil {
+		if !lacksLeader(err) {
+			return resp, err
+		}
+		if sleep.For(ctx, leaderRetryDelay) != nil {
 			return resp, err
 		}
 	}

@@ -31,7 +31,11 @@ func TestHandshakesUseTheCurrentCAFile(t *testing.T) {
 		&failed,
 	}
 	authority := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
-	for _, step := range []struct{ content, want string }{{"nothing yet", "tls.caFile"}, {string(authority), ""}, {"", "tls.caFile"}} {
+	for _, step := range []struct{ content, wantErr string }{
+		{content: "nothing yet", wantErr: "tls.caFile"},
+		{content: string(authority)},
+		{content: "", wantErr: "tls.caFile"},
+	} {
 		if err := os.WriteFile(ca, []byte(step.content), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -41,12 +45,13 @@ func TestHandshakesUseTheCurrentCAFile(t *testing.T) {
 		}
 		_, _, err = h.ClientHandshake(context.WithoutCancel(t.Context()), server.Listener.Addr().String(), raw)
 		_ = raw.Close()
-		hasFailed := err != nil
-		wantsFailure := step.want != ""
-		hasWrongMessage := err != nil && !strings.Contains(err.Error(), step.want)
 		hasStoredFailure := failed.Load() != nil
-		if hasFailed != wantsFailure || hasWrongMessage || hasStoredFailure != hasFailed {
-			t.Errorf("%.20q: got %v, want %q", step.content, err, step.want)
+		isAsExpected := err == nil && !hasStoredFailure
+		if step.wantErr != "" {
+			isAsExpected = err != nil && strings.Contains(err.Error(), step.wantErr) && hasStoredFailure
+		}
+		if !isAsExpected {
+			t.Errorf("%.20q: got %v, want %q", step.content, err, step.wantErr)
 		}
 	}
 }

@@ -69,12 +69,16 @@ func (f *fields) text(name string) string {
 		return ""
 	}
 	b := f.rest
-	for i := 1; i < len(b) && b[0] == '"'; i++ {
+	if len(b) == 0 || b[0] != '"' {
+		f.unusual = true
+		return ""
+	}
+	for i := 1; i < len(b); i++ {
 		switch c := b[i]; {
 		case c == '"':
 			f.rest = b[i+1:]
 			return string(b[1:i])
-		case c < ' ' || c >= 0x7f || c == '\\':
+		case !isPrintableASCII(c) || c == '\\':
 			f.unusual = true
 			return ""
 		}
@@ -83,6 +87,8 @@ func (f *fields) text(name string) string {
 	return ""
 }
 
+func isPrintableASCII(c byte) bool { return ' ' <= c && c <= '~' }
+
 func (f *fields) number(name string) int64 {
 	if !f.next(name) {
 		return 0
@@ -90,7 +96,7 @@ func (f *fields) number(name string) int64 {
 	field, _, _ := bytes.Cut(f.rest, []byte(","))
 	digits := string(field)
 	n, err := strconv.ParseInt(digits, 10, 32)
-	if err != nil || strconv.FormatInt(n, 10) != digits {
+	if err != nil || strconv.FormatInt(n, 10) != digits { // ParseInt also accepts +1 and 01, which are not JSON
 		f.unusual = true
 	}
 	f.rest = f.rest[len(field):]

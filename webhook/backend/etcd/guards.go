@@ -16,12 +16,13 @@ func (a *apply) removeGuards(ctx context.Context) {
 		return
 	}
 	for _, level := range a.zone.idleGuards(a.deletedNames) {
-		for names := range slices.Chunk(level, maxOps/2) {
+		for names := range slices.Chunk(level, maxOps/2) { // each name needs two conditions
 			var compares []*pb.Compare
 			var ops []*pb.RequestOp
 			for _, name := range names {
 				key := a.zone.guardKey(name)
 				dir := a.zone.path(name)
+				// The guard must be the only key below the name. Appending a zero byte gives the next possible key.
 				before := span{first: dir + "/", end: key}
 				after := span{first: key + "\x00", end: dir + "0"} // "0" is the byte after "/"
 				compares = append(compares, before.isEmpty(), after.isEmpty())
@@ -45,7 +46,8 @@ func (z *zone) idleGuards(names []string) [][]string {
 	depths := map[int][]string{}
 	seen := map[string]bool{}
 	consider := func(name string) {
-		if _, exists := z.replica.guards[name]; exists && !seen[name] && !z.replica.needsGuard(name) {
+		_, hasGuard := z.replica.guards[name]
+		if hasGuard && !seen[name] && !z.replica.needsGuard(name) {
 			depth := strings.Count(name, ".")
 			depths[depth] = append(depths[depth], name)
 		}
@@ -53,7 +55,7 @@ func (z *zone) idleGuards(names []string) [][]string {
 	}
 	for _, name := range names {
 		consider(name)
-		z.forEachParent(name, typeA, consider)
+		z.forEachParent(name, typeA, consider) // typeA includes the parents of the apex addresses
 	}
 
 	const maxDepth = 128 // no name has more labels

@@ -28,6 +28,7 @@ func (h handshake) ClientHandshake(ctx context.Context, authority string, raw ne
 		h.failed.Store(&err)
 		return nil, nil, err
 	}
+	// A rejection by the server stays stored until a read succeeds; see unconfirmedConn.
 	if last := h.failed.Load(); last != nil && !tlserror.IsRemote(*last) {
 		h.failed.CompareAndSwap(last, nil)
 	}

@@ -17,7 +17,7 @@ import (
 //
 // An ID consists of the type and a hash of the value. Writing a value twice therefore writes the same key, and different values have
 // different keys. No label begins with the ID's first byte, so IDs and names cannot be confused. This byte sorts before letters, digits
-// and "-", so the keys of a name are before those of the names below it. Otherwise, CoreDNS would use the group of a name below.
+// and "-", so the keys of a name are before those of the names below it. In another order, CoreDNS would use a lower name's group.
 const (
 	idMark   = "$"
 	idEnd    = "%" // the byte after idMark: IDs are the keys from "$" up to here
@@ -40,7 +40,7 @@ func (l layout) path(name string) string { return string(l.appendPath(make([]byt
 func (l layout) appendPath(dst []byte, name string) []byte {
 	dst = append(dst, l.prefix...)
 	for end := len(name); end > 0; {
-		start := strings.LastIndexByte(name[:end], '.') + 1
+		start := lastPartStart(name[:end], '.')
 		dst = append(dst, '/')
 		if start == 0 && l.wildcard != "" && name[:end] == "*" {
 			return append(dst, l.wildcard...)
@@ -49,6 +49,14 @@ func (l layout) appendPath(dst []byte, name string) []byte {
 		end = start - 1
 	}
 	return dst
+}
+
+// lastPartStart returns the index after the last separator, or 0 if there is none.
+func lastPartStart(s string, separator byte) int {
+	if i := strings.LastIndexByte(s, separator); i >= 0 {
+		return i + 1
+	}
+	return 0
 }
 
 // span is a range of keys that includes first and excludes end.
@@ -60,7 +68,7 @@ func (l layout) zoneSpan() span {
 	return span{p + "/", p + "0"} // "0" is the byte after "/"
 }
 
-// idSpan returns the range of our keys directly below a path, without the guard.
+// idSpan returns the range of our keys directly below a path, without the guard. Their IDs continue with a letter after idMark.
 func idSpan(path string) span { return span{path + "/" + idMark + "a", path + "/" + idEnd} }
 
 // dir returns the path below which the keys of a name's records of type t are stored.
@@ -95,7 +103,7 @@ func hash(t rrType, value string) valueHash {
 
 	var h valueHash
 	for i := range h {
-		h[i] = digits[sum[i]&31]
+		h[i] = digits[int(sum[i])%len(digits)]
 	}
 	return h
 }
@@ -108,7 +116,7 @@ func (l layout) stripCount(name string, t rrType) int {
 	case name == l.zone && t.isAddress():
 		return 3 // apexPath and the ID
 	}
-	return 1
+	return 1 // the ID
 }
 
 // forEachParent calls f with every name above the record, up to the zone's apex. Each of these names needs a guard.
@@ -133,16 +141,16 @@ func (l layout) parseKey(key string) (name, id string, ok bool) {
 	if !ok {
 		return "", "", false
 	}
-	if i := strings.LastIndexByte(rest, '/'); strings.HasPrefix(rest[i+1:], idMark) {
-		if i < 0 {
+	if start := lastPartStart(rest, '/'); strings.HasPrefix(rest[start:], idMark) {
+		if start == 0 {
 			return "", "", false
 		}
-		rest, id = rest[:i], rest[i+1:]
+		rest, id = rest[:start-1], rest[start:]
 	}
 
 	b := make([]byte, 0, 64)
 	for end := len(rest); end >= 0; {
-		start := strings.LastIndexByte(rest[:end], '/') + 1
+		start := lastPartStart(rest[:end], '/')
 		if start == end {
 			return "", "", false
 		}

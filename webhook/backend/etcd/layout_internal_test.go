@@ -17,6 +17,12 @@ import (
 
 const testZone = "example.org"
 
+// Arguments for keys whose revision and lease do not matter.
+const (
+	firstRevision = 1
+	notLeased     = false
+)
+
 var testLayout = layout{prefix: "/skydns", zone: testZone, wildcard: "_wildcard"}
 
 // testConfig enables all features.
@@ -81,21 +87,24 @@ func texts() *rapid.Generator[string] {
 // Written records are read again with the same values, and their keys are recognized as ours.
 func TestKeysAreReadAsTheyWereWritten(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
+		const ttl, revision = 300, 7
 		set := sets().Draw(t, "set")
 		typ := typeOf(set.Type)
 		for _, v := range set.Values {
-			s, err := testLayout.service(set.Name, typ, v, 300)
+			s, err := testLayout.service(set.Name, typ, v, ttl)
 			if err != nil {
 				t.Fatal(err)
 			}
 			key := testLayout.keyOf(set.Name, typ, hash(typ, v))
-			got, err := testLayout.read(key, []byte(s.encode()), 7, false)
+			got, err := testLayout.read(key, []byte(s.encode()), revision, notLeased)
 			if err != nil {
 				t.Fatalf("%s = %s: %v", key, s.encode(), err)
 			}
 
 			it := got.items[0]
-			if got.n != 1 || got.name != set.Name || it.typ != typ || it.value != v || it.ttl != 300 || it.mod != 7 || it.form != exact {
+			isSameRecord := got.name == set.Name && it.typ == typ && it.value == v && it.ttl == ttl
+			isOurKey := got.n == 1 && it.modRevision == revision && it.form == exact
+			if !isSameRecord || !isOurKey {
 				t.Fatalf("%s = %s is read as %q %+v", key, s.encode(), got.name, it)
 			}
 			if again := testLayout.keyOfItem(got.name, &it); again != key {
@@ -109,13 +118,13 @@ func TestKeysAreReadAsTheyWereWritten(t *testing.T) {
 func TestDifferentRecordsHaveDifferentKeys(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := sets().Draw(t, "one"), sets().Draw(t, "other")
-		ka := testLayout.keyOf(a.Name, typeOf(a.Type), hash(typeOf(a.Type), a.Values[0]))
-		kb := testLayout.keyOf(b.Name, typeOf(b.Type), hash(typeOf(b.Type), b.Values[0]))
-		same := a.Key == b.Key && a.Values[0] == b.Values[0]
-		if same != (ka == kb) {
-			t.Fatalf("%s %q is at %s, %s %q at %s", a.Key, a.Values[0], ka, b.Key, b.Values[0], kb)
+		keyA := testLayout.keyOf(a.Name, typeOf(a.Type), hash(typeOf(a.Type), a.Values[0]))
+		keyB := testLayout.keyOf(b.Name, typeOf(b.Type), hash(typeOf(b.Type), b.Values[0]))
+		sameRecord := a.Key == b.Key && a.Values[0] == b.Values[0]
+		if sameKey := keyA == keyB; sameKey != sameRecord {
+			t.Fatalf("%s %q is at %s, %s %q at %s", a.Key, a.Values[0], keyA, b.Key, b.Values[0], keyB)
 		}
-		if a.Name != b.Name && ka == testLayout.guardKey(b.Name) {
+		if a.Name != b.Name && keyA == testLayout.guardKey(b.Name) {
 			t.Fatalf("%s is at the guard of %s", a.Key, b.Name)
 		}
 	})
@@ -237,9 +246,8 @@ func TestFillsMakeWeightsAddUp(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		set := sets().Filter(func(r backend.RRset) bool { return r.Type == "SRV" }).Draw(t, "set")
 		sums := map[int]int{}
-		for i, values := range [][]string{set.Values, weightFills(&set)} {
+		addWeights := func(typ rrType, values []string) {
 			for _, v := range values {
-				typ := []rrType{typeSRV, typeFill}[i]
 				s, err := testLayout.service(set.Name, typ, v, 60)
 				if err != nil {
 					t.Fatal(err)
@@ -247,6 +255,8 @@ func TestFillsMakeWeightsAddUp(t *testing.T) {
 				sums[s.Priority] += s.Weight
 			}
 		}
+		addWeights(typeSRV, set.Values)
+		addWeights(typeFill, weightFills(&set))
 		for priority, sum := range sums {
 			if sum != 100 {
 				t.Fatalf("the weights of priority %d are %d", priority, sum)
@@ -271,8 +281,9 @@ func FuzzDecode(f *testing.F) {
 			t.Fatalf("%q is scanned as %+v; it is %+v, %v", value, short, full, err)
 		}
 		got, decodeErr := decode(value)
-		hasWrongResult := err == nil && got != full
-		if (decodeErr == nil) != (err == nil) || hasWrongResult {
+		bothFail := err != nil && decodeErr != nil
+		bothAgree := err == nil && decodeErr == nil && got == full
+		if !bothFail && !bothAgree {
 			t.Fatalf("%q is decoded as %+v, %v; it is %+v, %v", value, got, decodeErr, full, err)
 		}
 		if again, err := decode([]byte(full.encode())); err == nil && again != full && full.Host != "" {
@@ -302,7 +313,7 @@ func FuzzRead(f *testing.F) {
 	f.Add("/skydns/org/example//", []byte(`{"host":".","mail":true,"targetstrip":9}`))
 	limits := limitsOf(testConfig())
 	f.Fuzz(func(t *testing.T, key string, value []byte) {
-		got, err := testLayout.read(key, value, 1, false)
+		got, err := testLayout.read(key, value, firstRevision, notLeased)
 		if err != nil || got.guard {
 			return
 		}
@@ -312,7 +323,9 @@ func FuzzRead(f *testing.F) {
 			}
 			set := backend.RRset{Key: backend.Key{Name: got.name, Type: it.typ.String()}, Values: []string{it.value}}
 			canonical, err := backend.Canonical(set)
-			if err != nil || !canonical.Same(&set) || !slices.Contains(limits.Types, set.Type) || !backend.InZone(set.Name, testZone) {
+			isCanonical := err == nil && canonical.Same(&set)
+			fitsZone := slices.Contains(limits.Types, set.Type) && backend.InZone(set.Name, testZone)
+			if !isCanonical || !fitsZone {
 				t.Fatalf("%q = %q is read as %s %q, which is not canonical (%v)", key, value, set.Key, set.Values, err)
 			}
 			if back := testLayout.keyOfItem(got.name, &it); back != key {
@@ -348,11 +361,14 @@ func TestWildcardsNeedTheirLabel(t *testing.T) {
 			contains: "no wildcards",
 		},
 	} {
-		off := limitsOf(setting.WithDefaults(Config{})).Check(tt.zone, tt.set)
-		on := limitsOf(testConfig()).Check(tt.zone, tt.set)
-		hasWrongMessage := on != nil && !strings.Contains(on.Error(), tt.contains)
-		if (off == nil) != tt.off || (on == nil) != tt.on || hasWrongMessage {
-			t.Errorf("%s: without the label %v, with it %v", tt.set.Key, off, on)
+		errOff := limitsOf(setting.WithDefaults(Config{})).Check(tt.zone, tt.set)
+		if accepted := errOff == nil; accepted != tt.off {
+			t.Errorf("%s: without the label %v", tt.set.Key, errOff)
+		}
+		errOn := limitsOf(testConfig()).Check(tt.zone, tt.set)
+		hasWrongMessage := errOn != nil && !strings.Contains(errOn.Error(), tt.contains)
+		if accepted := errOn == nil; accepted != tt.on || hasWrongMessage {
+			t.Errorf("%s: with the label %v", tt.set.Key, errOn)
 		}
 	}
 }

@@ -46,11 +46,11 @@ func (c Config) validateRRset(zone string, r backend.RRset) error {
 	if err := c.validateName(zone, r); err != nil {
 		return err
 	}
-	text := 0
+	textBytes := 0
 	for _, v := range r.Values {
-		text += len(v)
-		if r.Type == "TXT" && text > maxText {
-			return fmt.Errorf("TXT values of %d bytes and more, at most %d fit into a response", text, maxText)
+		textBytes += len(v)
+		if r.Type == "TXT" && textBytes > maxText {
+			return fmt.Errorf("TXT values of %d bytes and more, at most %d fit into a response", textBytes, maxText)
 		}
 		if err := validateValue(zone, r.Name, typeOf(r.Type), v); err != nil {
 			return err
@@ -87,7 +87,7 @@ func (c Config) validateName(zone string, r backend.RRset) error {
 }
 
 func validateValue(zone, name string, t rrType, v string) error {
-	host := v[strings.LastIndexByte(v, ' ')+1:]
+	host := v[lastPartStart(v, ' '):]
 	switch t {
 	case typeCNAME:
 		if backend.InZone(host, name) {

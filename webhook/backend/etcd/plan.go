@@ -14,7 +14,7 @@ type plan struct {
 	unit    []backend.Change
 	rev     int64         // revision of the zone's copy that the plan is based on
 	puts    []keyValue    // keys to write
-	dels    []keyRevision // keys to delete
+	deletes []keyRevision // keys to delete
 	keeps   []keyRevision // unchanged keys of changed RRsets
 	absent  []string      // keys outside of spans that must not exist yet
 	spans   []span        // keys that must not have changed since rev
@@ -25,8 +25,8 @@ type keyValue struct{ key, value string }
 
 // keyRevision is a key and its expected revision.
 type keyRevision struct {
-	key string
-	mod int64
+	key         string
+	modRevision int64
 }
 
 // parent is a name above a record.
@@ -62,7 +62,7 @@ func (r *replica) plan(unit []backend.Change, rev int64, limits backend.Limits) 
 		existing := currentSet(name, t, items)
 		write, err := backend.Decide(existing, c)
 		if err != nil && large && partlyMade(existing, c) {
-			write, err = true, nil
+			write, err = true, nil // not a conflict: the interrupted change is continued
 		}
 		if err != nil {
 			return nil, &rejection{backend.Conflict, c.Key(), err}
@@ -70,7 +70,7 @@ func (r *replica) plan(unit []backend.Change, rev int64, limits backend.Limits) 
 
 		// Keys of other programs are replaced even if they have the same values.
 		if !write && c.New != nil {
-			write = !allExact(items)
+			write = !areAsWeWriteThem(items)
 		}
 		if write {
 			if err := w.replace(name, t, c.New); err != nil {
@@ -90,16 +90,23 @@ func isLarge(unit []backend.Change) bool {
 	for _, c := range unit {
 		n += len(values(c.Old)) + len(values(c.New))
 	}
-	return n > maxOps/2
+	return n > maxOps/2 // a transaction also needs room for guards and spans
 }
 
 // partlyMade reports whether the existing RRset may be the result of an interrupted change, in a unit that needs several transactions.
 func partlyMade(existing *backend.RRset, c backend.Change) bool {
-	return existing != nil && !slices.ContainsFunc(existing.Values, func(v string) bool {
-		_, old := slices.BinarySearch(values(c.Old), v)
-		_, wanted := slices.BinarySearch(values(c.New), v)
-		return !old && !wanted
-	})
+	if existing == nil {
+		return false
+	}
+	for _, v := range existing.Values {
+		_, isOld := slices.BinarySearch(values(c.Old), v)
+		_, isNew := slices.BinarySearch(values(c.New), v)
+		belongsToChange := isOld || isNew
+		if !belongsToChange {
+			return false
+		}
+	}
+	return true
 }
 
 func values(set *backend.RRset) []string {
@@ -109,12 +116,18 @@ func values(set *backend.RRset) []string {
 	return set.Values
 }
 
-func allExact(items []item) bool {
-	return !slices.ContainsFunc(items, func(it item) bool { return it.form != exact || it.ttl != items[0].ttl })
+// areAsWeWriteThem reports whether the items of an RRset have the keys and values that this backend writes, and a common TTL.
+func areAsWeWriteThem(items []item) bool {
+	for _, it := range items {
+		if it.form != exact || it.ttl != items[0].ttl {
+			return false
+		}
+	}
+	return true
 }
 
 // isEmpty reports whether no change is necessary.
-func (p *plan) isEmpty() bool { return len(p.puts) == 0 && len(p.dels) == 0 }
+func (p *plan) isEmpty() bool { return len(p.puts) == 0 && len(p.deletes) == 0 }
 
 // compares appends the conditions for the plan.
 func (p *plan) compares(out []*pb.Compare) []*pb.Compare {
@@ -124,9 +137,9 @@ func (p *plan) compares(out []*pb.Compare) []*pb.Compare {
 	for _, key := range p.absent {
 		out = append(out, isAbsent(key))
 	}
-	for _, keys := range [][]keyRevision{p.dels, p.keeps} {
-		for _, h := range keys {
-			out = append(out, h.isUnchanged())
+	for _, keys := range [][]keyRevision{p.deletes, p.keeps} {
+		for _, expected := range keys {
+			out = append(out, expected.isUnchanged())
 		}
 	}
 	return out
@@ -134,11 +147,11 @@ func (p *plan) compares(out []*pb.Compare) []*pb.Compare {
 
 // operations appends the writes, then the deletions.
 func (p *plan) operations(out []*pb.RequestOp) []*pb.RequestOp {
-	for _, w := range p.puts {
-		out = append(out, putOp(w.key, w.value))
+	for _, put := range p.puts {
+		out = append(out, putOp(put.key, put.value))
 	}
-	for _, h := range p.dels {
-		out = append(out, deleteOp(h.key))
+	for _, deleted := range p.deletes {
+		out = append(out, deleteOp(deleted.key))
 	}
 	return out
 }

@@ -10,13 +10,13 @@ import (
 
 // item is one value of an RRset, read from a key. It is small because there are hundreds of thousands of them.
 type item struct {
-	value string    // canonical
-	key   string    // full key, if another program wrote it
-	mod   int64     // revision of the key's last change
-	ttl   uint32    // as returned by CoreDNS
-	hash  valueHash // hash in the ID, if the key is ours
-	typ   rrType
-	form  form
+	value       string    // canonical
+	key         string    // full key, if another program wrote it
+	modRevision int64     // revision of the key's last change
+	ttl         uint32    // as returned by CoreDNS
+	hash        valueHash // hash in the ID, if the key is ours
+	typ         rrType
+	form        form
 }
 
 // form describes how an item's key differs from the key that this backend would write for the record.
@@ -40,16 +40,16 @@ type parsedKey struct {
 	name  string
 	guard bool    // the key is not a record but the name's guard; see the function guard
 	items [2]item // two if the key has a host and a text
-	n     int
+	n     int     // number of used elements of items
 }
 
 // errNoName is about a key that does not belong to a record name. CoreDNS may still return it for some queries.
 var errNoName = errors.New("its path cannot be queried as a name: labels must be in lower case, and below the zone")
 
 // read parses a key. leased reports whether the key is deleted when a lease ends.
-func (l layout) read(key string, value []byte, mod int64, leased bool) (parsedKey, error) {
+func (l layout) read(key string, value []byte, modRevision int64, leased bool) (parsedKey, error) {
 	name, id, ok := l.parseKey(key)
-	if !ok || !canonicalName(name) {
+	if !ok || !isCanonicalName(name) {
 		return parsedKey{}, errNoName
 	}
 	s, err := decode(value)
@@ -77,7 +77,7 @@ func (l layout) read(key string, value []byte, mod int64, leased bool) (parsedKe
 	ttl := cmp.Or(s.TTL, serverTTL)
 	r.n = n
 	for i, rec := range records[:n] {
-		it := item{value: rec.value, key: key, mod: mod, ttl: ttl, typ: rec.typ}
+		it := item{value: rec.value, key: key, modRevision: modRevision, ttl: ttl, typ: rec.typ}
 		if n == 1 {
 			l.markOwn(&it, r.name, name, id, &s)
 		}
@@ -105,17 +105,17 @@ func (l layout) markOwn(it *item, name, pathName, id string, s *service) {
 	}
 
 	if it.typ != typePTR {
-		h, ok := strings.CutPrefix(id, idMark)
+		hashText, ok := strings.CutPrefix(id, idMark)
 		if ok {
-			h, ok = strings.CutPrefix(h, it.typ.idPrefix())
+			hashText, ok = strings.CutPrefix(hashText, it.typ.idPrefix())
 		}
-		if !ok || len(h) != len(it.hash) {
+		if !ok || len(hashText) != len(it.hash) {
 			return
 		}
-		copy(it.hash[:], h)
+		copy(it.hash[:], hashText)
 	}
 
-	it.key = ""
+	it.key = "" // our own keys are not stored, because keyOfItem can derive them
 	want, err := l.service(name, it.typ, it.value, s.TTL)
 	if err == nil && *s == want {
 		it.form = exact
@@ -160,13 +160,14 @@ func (l layout) isApexPath(name, id string, s *service) bool {
 	return parent == "apex.dns."
 }
 
-// canonicalName reports whether the name is in canonical form, with a fast path for ordinary names.
-func canonicalName(name string) bool {
+// isCanonicalName reports whether the name is in canonical form, with a fast path for ordinary names.
+func isCanonicalName(name string) bool {
 	plain := true
 	for i := range len(name) {
 		plain = plain && isPlainByte(name[i])
 	}
-	if plain && len(name) <= 63 {
+	const maxLabelLength = 63 // in a name of this length, no label can be too long
+	if plain && len(name) <= maxLabelLength {
 		return true
 	}
 	n, err := backend.Name(name)

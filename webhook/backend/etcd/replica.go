@@ -42,14 +42,14 @@ func newReplica(l layout, log *slog.Logger, keys int) *replica {
 }
 
 // put sets a key's new value.
-func (r *replica) put(key string, value []byte, mod int64, leased bool) {
+func (r *replica) put(key string, value []byte, modRevision int64, leased bool) {
 	r.remove(key)
-	r.add(key, value, mod, leased)
+	r.add(key, value, modRevision, leased)
 }
 
 // add adds a new key.
-func (r *replica) add(key string, value []byte, mod int64, leased bool) {
-	got, err := r.read(key, value, mod, leased)
+func (r *replica) add(key string, value []byte, modRevision int64, leased bool) {
+	got, err := r.read(key, value, modRevision, leased)
 	if err != nil { // CoreDNS logs the same error for every affected query
 		r.invalid[key] = err
 		r.log.Warn("a key in etcd is not a record, so it is not changed", "zone", r.zone, "key", key, "error", err)
@@ -77,7 +77,9 @@ func (r *replica) add(key string, value []byte, mod int64, leased bool) {
 	}
 
 	hasHostAndText := got.n == 2
-	if host := &got.items[0]; hasHostAndText && host.form == unreliable && !host.typ.isAddress() && !leased {
+	host := &got.items[0]
+	isHiddenByText := hasHostAndText && host.form == unreliable && !leased
+	if isHiddenByText && !host.typ.isAddress() {
 		r.unanswered = append(r.unanswered, key)
 	}
 	r.markDirty(got.name)
@@ -241,32 +243,32 @@ func (u *update) rewrite(name string) {
 	if e == nil {
 		return
 	}
-	n := 0
+	written := 0
 	for items := e.items; len(items) > 0; {
 		t := items[0].typ
-		same := e.ofType(t)
-		items = items[len(same):]
+		ofType := e.ofType(t)
+		items = items[len(ofType):]
 		if t == typeFill {
 			continue
 		}
-		set := rrset(name, t, same)
-		if slices.ContainsFunc(same, func(it item) bool { return it.form == unreliable }) {
+		set := rrset(name, t, ofType)
+		if slices.ContainsFunc(ofType, func(it item) bool { return it.form == unreliable }) {
 			set.TTL = 0 // external-dns requests another TTL and therefore writes the record again
 		}
 		switch {
-		case n >= len(e.indexes):
+		case written >= len(e.indexes):
 			u.copyList()
 			e.indexes = append(e.indexes, int32(len(u.list)))
 			u.list = append(u.list, set)
-		case !set.Same(&u.list[e.indexes[n]]) || set.TTL != u.list[e.indexes[n]].TTL:
+		case !set.Same(&u.list[e.indexes[written]]) || set.TTL != u.list[e.indexes[written]].TTL:
 			u.copyList()
-			u.list[e.indexes[n]] = set
+			u.list[e.indexes[written]] = set
 		}
-		n++
+		written++
 	}
 
-	u.freeIndexes = append(u.freeIndexes, e.indexes[n:]...)
-	e.indexes = e.indexes[:n]
+	u.freeIndexes = append(u.freeIndexes, e.indexes[written:]...)
+	e.indexes = e.indexes[:written]
 	if len(e.items) == 0 {
 		delete(u.names, name)
 	}
@@ -279,13 +281,15 @@ func (u *update) compact() {
 	}
 	u.copyList()
 	slices.Sort(u.freeIndexes)
+	// The highest index is first, so that the RRset that is moved is never a deleted one.
 	for _, index := range slices.Backward(u.freeIndexes) {
 		last := int32(len(u.list) - 1)
 		if index != last {
 			moved := u.list[last]
 			u.list[index] = moved
-			at := u.names[moved.Name].indexes
-			at[slices.Index(at, last)] = index
+			indexes := u.names[moved.Name].indexes
+			position := slices.Index(indexes, last)
+			indexes[position] = index
 		}
 		u.list[last] = backend.RRset{}
 		u.list = u.list[:last]

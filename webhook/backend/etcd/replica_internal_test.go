@@ -22,22 +22,22 @@ type store map[string]string
 func (s store) replica() *replica {
 	r := newReplica(testLayout, slog.New(slog.DiscardHandler), len(s))
 	for _, key := range slices.Sorted(maps.Keys(s)) {
-		r.add(key, []byte(s[key]), 1, false)
+		r.add(key, []byte(s[key]), firstRevision, notLeased)
 	}
 	return r
 }
 
 // apply executes a plan.
 func (s store) apply(p *plan) {
-	for _, w := range p.puts {
-		s[w.key] = w.value
+	for _, put := range p.puts {
+		s[put.key] = put.value
 	}
-	for _, h := range p.dels {
-		delete(s, h.key)
+	for _, deleted := range p.deletes {
+		delete(s, deleted.key)
 	}
-	for _, a := range p.parents {
-		g := guard(a.name)
-		s[p.guardKey(a.name)] = g.encode()
+	for _, parent := range p.parents {
+		g := guard(parent.name)
+		s[p.guardKey(parent.name)] = g.encode()
 	}
 }
 
@@ -68,7 +68,7 @@ func TestAnUpdatedReplicaEqualsAFreshReplica(t *testing.T) {
 				r.remove(key)
 			} else {
 				s[key] = values.Draw(t, "value")
-				r.put(key, []byte(s[key]), int64(i+2), false)
+				r.put(key, []byte(s[key]), int64(firstRevision+1+i), notLeased)
 			}
 
 			after := r.rrsets()
@@ -105,7 +105,7 @@ func TestPlanProducesTheDesiredRecords(t *testing.T) {
 					c.New = nil
 				}
 			}
-			p, rejected := s.replica().plan([]backend.Change{c}, 1, limits)
+			p, rejected := s.replica().plan([]backend.Change{c}, firstRevision, limits)
 			if rejected != nil {
 				if rejected.kind != backend.Conflict || !aliasBeside(existing, set) {
 					t.Fatalf("%s is refused: %v", set.Key, rejected.err)
@@ -121,7 +121,7 @@ func TestPlanProducesTheDesiredRecords(t *testing.T) {
 			if diff := cmp.Diff(sorted(slices.Collect(maps.Values(existing))), sorted(r.rrsets())); diff != "" {
 				t.Fatalf("after %s (-want +got):\n%s", set.Key, diff)
 			}
-			if again, rejected := r.plan([]backend.Change{c}, 1, limits); rejected != nil || !again.isEmpty() {
+			if again, rejected := r.plan([]backend.Change{c}, firstRevision, limits); rejected != nil || !again.isEmpty() {
 				t.Fatalf("the same change again: %+v %+v", again, rejected)
 			}
 
@@ -150,7 +150,7 @@ func TestPlanReplacesKeysOfOtherPrograms(t *testing.T) {
 		"/skydns/org/example/api/2badcafe": `{"host":"192.0.2.3","ttl":60,"targetstrip":1}`,
 	}
 	www := backend.RRset{Key: backend.Key{Name: "www.example.org", Type: "A"}, TTL: time.Minute, Values: []string{"192.0.2.1", "192.0.2.2"}}
-	p, rejected := s.replica().plan([]backend.Change{{Old: &www, New: &www}}, 1, limitsOf(testConfig()))
+	p, rejected := s.replica().plan([]backend.Change{{Old: &www, New: &www}}, firstRevision, limitsOf(testConfig()))
 	if rejected != nil {
 		t.Fatal(rejected.err)
 	}
@@ -173,56 +173,57 @@ func TestPlanReplacesKeysOfOtherPrograms(t *testing.T) {
 
 // Records that CoreDNS does not return, or only until a lease ends, are listed without a TTL, and written again when they are requested.
 func TestUnreliableRecordsAreWrittenAgain(t *testing.T) {
-	lease := `{"host":"192.0.2.1","port":-1,"priority":-1,"ttl":60,"targetstrip":1,"group":"x.example.org"}`
+	ourKey := "x/$a-" + hashOf("192.0.2.1")
+	ourValue := `{"host":"192.0.2.1","port":-1,"priority":-1,"ttl":60,"targetstrip":1,"group":"x.example.org"}`
 	for _, tt := range []struct {
 		name, key, value string
 		leased           bool
-		lasting          map[string]bool // by type
+		listedWithTTL    map[string]bool // by type
 	}{
-		{name: "address", key: "x/0badcafe", value: `{"host":"192.0.2.1","ttl":60,"targetstrip":1}`, lasting: map[string]bool{"A": true}},
+		{name: "address", key: "x/0badcafe", value: `{"host":"192.0.2.1","ttl":60,"targetstrip":1}`, listedWithTTL: map[string]bool{"A": true}},
 		{
-			name:    "address and text",
-			key:     "x/0badcafe",
-			value:   `{"host":"192.0.2.1","text":"t","ttl":60,"targetstrip":1}`,
-			lasting: map[string]bool{"A": true, "TXT": false},
+			name:          "address and text",
+			key:           "x/0badcafe",
+			value:         `{"host":"192.0.2.1","text":"t","ttl":60,"targetstrip":1}`,
+			listedWithTTL: map[string]bool{"A": true, "TXT": false},
 		},
 		{
-			name:    "alias and text",
-			key:     "x/0badcafe",
-			value:   `{"host":"lb.example.net","text":"t","ttl":60,"targetstrip":1}`,
-			lasting: map[string]bool{"CNAME": false, "TXT": true},
+			name:          "alias and text",
+			key:           "x/0badcafe",
+			value:         `{"host":"lb.example.net","text":"t","ttl":60,"targetstrip":1}`,
+			listedWithTTL: map[string]bool{"CNAME": false, "TXT": true},
 		},
 		{
-			name:    "service and text",
-			key:     "x/0badcafe",
-			value:   `{"host":"lb.example.net","port":80,"text":"t","ttl":60,"targetstrip":1}`,
-			lasting: map[string]bool{"SRV": false, "TXT": true},
+			name:          "service and text",
+			key:           "x/0badcafe",
+			value:         `{"host":"lb.example.net","port":80,"text":"t","ttl":60,"targetstrip":1}`,
+			listedWithTTL: map[string]bool{"SRV": false, "TXT": true},
 		},
 		{
-			name:    "lease",
-			key:     "x/0badcafe",
-			value:   `{"host":"192.0.2.1","ttl":60,"targetstrip":1}`,
-			leased:  true,
-			lasting: map[string]bool{"A": false},
+			name:          "lease",
+			key:           "x/0badcafe",
+			value:         `{"host":"192.0.2.1","ttl":60,"targetstrip":1}`,
+			leased:        true,
+			listedWithTTL: map[string]bool{"A": false},
 		},
-		{name: "lease on a key of ours", key: "x/$a-" + hashOf("192.0.2.1"), value: lease, leased: true, lasting: map[string]bool{"A": false}},
-		{name: "key of ours", key: "x/$a-" + hashOf("192.0.2.1"), value: lease, lasting: map[string]bool{"A": true}},
+		{name: "lease on a key of ours", key: ourKey, value: ourValue, leased: true, listedWithTTL: map[string]bool{"A": false}},
+		{name: "key of ours", key: ourKey, value: ourValue, listedWithTTL: map[string]bool{"A": true}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			r := store{}.replica()
-			r.add("/skydns/org/example/"+tt.key, []byte(tt.value), 1, tt.leased)
+			r.add("/skydns/org/example/"+tt.key, []byte(tt.value), firstRevision, tt.leased)
 			got := map[string]bool{}
 			for _, set := range r.rrsets() {
 				got[set.Type] = set.TTL == time.Minute
 				wanted := set
 				wanted.TTL = time.Minute
-				p, rejected := r.plan([]backend.Change{{Old: &set, New: &wanted}}, 1, limitsOf(testConfig()))
+				p, rejected := r.plan([]backend.Change{{Old: &set, New: &wanted}}, firstRevision, limitsOf(testConfig()))
 				staysUnreliable := rejected == nil && set.TTL == 0 && len(p.puts) == 0
 				if rejected != nil || staysUnreliable {
 					t.Errorf("%s is not written again: %+v %+v", set.Key, p, rejected)
 				}
 			}
-			if diff := cmp.Diff(tt.lasting, got); diff != "" {
+			if diff := cmp.Diff(tt.listedWithTTL, got); diff != "" {
 				t.Errorf("which are listed with their TTL (-want +got):\n%s", diff)
 			}
 		})
@@ -238,27 +239,28 @@ func hashOf(address string) string {
 func TestOnlyALargeInterruptedUnitContinues(t *testing.T) {
 	limits := limitsOf(testConfig())
 	for _, tt := range []struct {
-		values int
-		want   bool
-	}{{2, false}, {300, true}} {
+		values    int
+		continues bool
+	}{{values: 2, continues: false}, {values: 300, continues: true}} {
 		key := backend.Key{Name: "big.example.org", Type: "A"}
 		old := backend.RRset{Key: key, TTL: time.Minute}
 		wanted := backend.RRset{Key: key, TTL: time.Minute}
 		for i := range tt.values {
-			old.Values = append(old.Values, fmt.Sprintf("10.0.%d.%d", i>>8, i&255))
-			wanted.Values = append(wanted.Values, fmt.Sprintf("10.1.%d.%d", i>>8, i&255))
+			old.Values = append(old.Values, fmt.Sprintf("10.0.%d.%d", i/256, i%256))
+			wanted.Values = append(wanted.Values, fmt.Sprintf("10.1.%d.%d", i/256, i%256))
 		}
 		slices.Sort(old.Values)
 		slices.Sort(wanted.Values)
 
 		half := old
-		half.Values = slices.Sorted(slices.Values(append(slices.Clone(old.Values), wanted.Values[0])))
+		half.Values = append(slices.Clone(old.Values), wanted.Values[0])
+		slices.Sort(half.Values)
 		s := store{}
-		p, _ := s.replica().plan([]backend.Change{{New: &half}}, 1, limits)
+		p, _ := s.replica().plan([]backend.Change{{New: &half}}, firstRevision, limits)
 		s.apply(p)
-		p, rejected := s.replica().plan([]backend.Change{{Old: &old, New: &wanted}}, 1, limits)
-		if got := rejected == nil; got != tt.want {
-			t.Errorf("%d values, half made: planned %v, want %v", tt.values, got, tt.want)
+		p, rejected := s.replica().plan([]backend.Change{{Old: &old, New: &wanted}}, firstRevision, limits)
+		if got := rejected == nil; got != tt.continues {
+			t.Errorf("%d values, half made: planned %v, want %v", tt.values, got, tt.continues)
 		}
 		if rejected == nil && !p.large() {
 			t.Errorf("%d values are planned as one transaction", tt.values)
@@ -267,33 +269,35 @@ func TestOnlyALargeInterruptedUnitContinues(t *testing.T) {
 }
 
 func TestLimitsRefuseWhatCoreDNSCannotAnswer(t *testing.T) {
+	const accepted, refused = true, false
 	limits := limitsOf(setting.WithDefaults(Config{}))
 	for _, tt := range []struct {
 		name, typ string
 		values    []string
 		fine      bool
 	}{
-		{"www.example.org", "A", []string{"192.0.2.1"}, true},
-		{"*.example.org", "A", []string{"192.0.2.1"}, false},
-		{"any.example.org", "A", []string{"192.0.2.1"}, false},
-		{"many.example.org", "A", []string{"192.0.2.1"}, true},
-		{"0/25.example.org", "A", []string{"192.0.2.1"}, false},
-		{"apex.dns.example.org", "A", []string{"192.0.2.1"}, false},
-		{"x.apex.dns.example.org", "TXT", []string{"x"}, false},
-		{"ns.dns.example.org", "A", []string{"192.0.2.1"}, true},
-		{"www.example.org", "CNAME", []string{"www.example.net"}, true},
-		{"www.example.org", "CNAME", []string{"lb.www.example.org"}, false},
-		{"example.org", "MX", []string{"10 mail.example.org"}, true},
-		{"example.org", "MX", []string{"10 mail.example.net"}, false},
-		{"_sip._tcp.example.org", "SRV", []string{"1 1 1 sip.example.net"}, true},
-		{"sip.example.org", "SRV", []string{"1 1 1 sip.example.net"}, false},
-		{"1.example.org", "PTR", []string{"host.example.net"}, false},
-		{"note.example.org", "TXT", []string{strings.Repeat("x", 60_000)}, true},
-		{"note.example.org", "TXT", []string{strings.Repeat("x", 40_000), strings.Repeat("y", 40_000)}, false},
-		{"sub.example.org", "NS", []string{"ns.example.net"}, false},
+		{"www.example.org", "A", []string{"192.0.2.1"}, accepted},
+		{"*.example.org", "A", []string{"192.0.2.1"}, refused},
+		{"any.example.org", "A", []string{"192.0.2.1"}, refused},
+		{"many.example.org", "A", []string{"192.0.2.1"}, accepted},
+		{"0/25.example.org", "A", []string{"192.0.2.1"}, refused},
+		{"apex.dns.example.org", "A", []string{"192.0.2.1"}, refused},
+		{"x.apex.dns.example.org", "TXT", []string{"x"}, refused},
+		{"ns.dns.example.org", "A", []string{"192.0.2.1"}, accepted},
+		{"www.example.org", "CNAME", []string{"www.example.net"}, accepted},
+		{"www.example.org", "CNAME", []string{"lb.www.example.org"}, refused},
+		{"example.org", "MX", []string{"10 mail.example.org"}, accepted},
+		{"example.org", "MX", []string{"10 mail.example.net"}, refused},
+		{"_sip._tcp.example.org", "SRV", []string{"1 1 1 sip.example.net"}, accepted},
+		{"sip.example.org", "SRV", []string{"1 1 1 sip.example.net"}, refused},
+		{"1.example.org", "PTR", []string{"host.example.net"}, refused},
+		{"note.example.org", "TXT", []string{strings.Repeat("x", 60_000)}, accepted},
+		{"note.example.org", "TXT", []string{strings.Repeat("x", 40_000), strings.Repeat("y", 40_000)}, refused},
+		{"sub.example.org", "NS", []string{"ns.example.net"}, refused},
 	} {
 		set := backend.RRset{Key: backend.Key{Name: tt.name, Type: tt.typ}, Values: tt.values}
-		if err := limits.Check(testZone, set); (err == nil) != tt.fine {
+		err := limits.Check(testZone, set)
+		if fine := err == nil; fine != tt.fine {
 			t.Errorf("%s %.80q: %v, want fine: %v", set.Key, tt.values, err, tt.fine)
 		}
 	}

@@ -58,21 +58,21 @@ func (l layout) service(name string, t rrType, value string, ttl uint32) (servic
 	case typePTR:
 		return service{Host: value, TTL: ttl}, nil
 	case typeMX:
-		n, host, err := splitNumbers(value, 1)
-		s.Priority = mailOffset + n[0]
+		numbers, host, err := splitNumbers(value, 1)
+		s.Priority = mailOffset + numbers[0]
 		s.Mail = true
 		s.setTarget("$mx.", host)
 		return s, err
 	case typeSRV:
-		n, host, err := splitNumbers(value, 3)
-		s.Priority, s.Weight, s.Port = storedNumber(n[0]), storedNumber(n[1]), storedNumber(n[2])
+		numbers, host, err := splitNumbers(value, 3)
+		s.Priority, s.Weight, s.Port = storedNumber(numbers[0]), storedNumber(numbers[1]), storedNumber(numbers[2])
 		s.setTarget("$srv.", host)
 		return s, err
 	case typeFill:
-		n, _, err := splitNumbers(value+" .", 2)
+		numbers, _, err := splitNumbers(value, 2)
 		s.Host = name
-		s.Priority = n[0]
-		s.Weight = n[1]
+		s.Priority = numbers[0]
+		s.Weight = numbers[1]
 		return s, err
 	}
 	return s, nil
@@ -214,7 +214,7 @@ func (s *service) target(t rrType) (string, error) {
 	return backend.Name(host)
 }
 
-// answerNumber formats a number like CoreDNS in an answer.
+// answerNumber formats the lower 16 bits of a number, like CoreDNS in an answer.
 func answerNumber(n int) string { return strconv.Itoa(n & 0xffff) }
 
 // stripLabels removes the first n labels of a host. A host with n labels or fewer is returned unchanged.
@@ -234,45 +234,45 @@ func stripLabels(host string, n int) string {
 func (s *service) encode() string {
 	var buf [512]byte
 	b := append(buf[:0], '{')
-	name := func(n string) {
-		if len(b) > 1 {
+	addName := func(n string) {
+		if len(b) > 1 { // not the first field
 			b = append(b, ',')
 		}
 		b = append(b, '"')
 		b = append(b, n...)
 		b = append(b, '"', ':')
 	}
-	text := func(n, v string) {
+	addText := func(n, v string) {
 		if v != "" {
-			name(n)
+			addName(n)
 			b = appendString(b, v)
 		}
 	}
-	num := func(n string, v int64) {
+	addNumber := func(n string, v int64) {
 		if v != 0 {
-			name(n)
+			addName(n)
 			b = strconv.AppendInt(b, v, 10)
 		}
 	}
 
-	text("host", s.Host)
-	num("port", int64(s.Port))
-	num("priority", int64(s.Priority))
-	num("weight", int64(s.Weight))
-	text("text", s.Text)
+	addText("host", s.Host)
+	addNumber("port", int64(s.Port))
+	addNumber("priority", int64(s.Priority))
+	addNumber("weight", int64(s.Weight))
+	addText("text", s.Text)
 	if s.Mail {
-		name("mail")
+		addName("mail")
 		b = append(b, "true"...)
 	}
-	num("ttl", int64(s.TTL))
-	num("targetstrip", int64(s.TargetStrip))
-	text("group", s.Group)
+	addNumber("ttl", int64(s.TTL))
+	addNumber("targetstrip", int64(s.TargetStrip))
+	addText("group", s.Group)
 	return string(append(b, '}'))
 }
 
 func appendString(b []byte, v string) []byte {
 	for i := range len(v) {
-		if c := v[i]; c < ' ' || c >= 0x7f || c == '"' || c == '\\' {
+		if c := v[i]; !isPrintableASCII(c) || c == '"' || c == '\\' {
 			quoted, _ := json.Marshal(v) // a string cannot fail
 			return append(b, quoted...)
 		}

@@ -2,6 +2,7 @@ package etcd
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"unicode/utf8"
 )
@@ -22,22 +23,22 @@ func escapeText(text string) (string, error) {
 	}
 	var b strings.Builder
 	for i := 0; i < len(text); {
-		unit, n := escapeAt(text, i)
+		escaped, n := escapeAt(text, i)
 		room := stringLength - b.Len()%stringLength
-		if len(unit) > room && unit[0] == '\\' {
-			if room > 1 {
+		if len(escaped) > room && escaped[0] == '\\' {
+			if room > 1 { // only a single byte can be filled to move the escape sequence to the next string
 				return "", errText
 			}
 			b.WriteByte('\\') // fills the string, and CoreDNS ignores it
 		}
-		b.WriteString(unit)
+		b.WriteString(escaped)
 		i += n
 	}
 	return b.String(), nil
 }
 
 // escapeAt returns the stored form of the character at i, and its length in the text.
-func escapeAt(text string, i int) (unit string, n int) {
+func escapeAt(text string, i int) (escaped string, n int) {
 	if text[i] == '\\' {
 		return `\\`, 1
 	}
@@ -45,8 +46,7 @@ func escapeAt(text string, i int) (unit string, n int) {
 	if r != utf8.RuneError || n > 1 {
 		return text[i : i+n], n
 	}
-	c := text[i] // JSON cannot contain bytes that are not UTF-8
-	return string([]byte{'\\', '0' + c/100, '0' + c/10%10, '0' + c%10}), 1
+	return fmt.Sprintf(`\%03d`, text[i]), 1 // JSON cannot contain bytes that are not UTF-8
 }
 
 // unescapeText returns the TXT value that CoreDNS returns for a stored text.
@@ -66,7 +66,8 @@ func unescapeText(stored string) string {
 			rest := part[i+1:]
 			switch {
 			case len(rest) >= 3 && isDigit(rest[0]) && isDigit(rest[1]) && isDigit(rest[2]):
-				b.WriteByte((rest[0]-'0')*100 + (rest[1]-'0')*10 + rest[2] - '0')
+				hundreds, tens, ones := rest[0]-'0', rest[1]-'0', rest[2]-'0'
+				b.WriteByte(hundreds*100 + tens*10 + ones)
 				i += 3
 			case len(rest) > 0:
 				b.WriteByte(rest[0])

@@ -23,16 +23,16 @@ func (s span) isEmpty() *pb.Compare {
 // isUnchanged returns the condition that the key still has its revision.
 func (k keyRevision) isUnchanged() *pb.Compare {
 	return &pb.Compare{
-		Key: []byte(k.key), Target: pb.Compare_MOD, Result: pb.Compare_EQUAL, TargetUnion: &pb.Compare_ModRevision{ModRevision: k.mod},
+		Key: []byte(k.key), Target: pb.Compare_MOD, Result: pb.Compare_EQUAL, TargetUnion: &pb.Compare_ModRevision{ModRevision: k.modRevision},
 	}
 }
 
-// isAbsent returns the condition that a key does not exist.
+// isAbsent returns the condition that a key does not exist: its creation revision is 0.
 func isAbsent(key string) *pb.Compare {
 	return &pb.Compare{Key: []byte(key), Target: pb.Compare_CREATE, Result: pb.Compare_EQUAL, TargetUnion: &pb.Compare_CreateRevision{}}
 }
 
-// isPresent returns the condition that a key exists.
+// isPresent returns the condition that a key exists: its creation revision is greater than 0.
 func isPresent(key string) *pb.Compare {
 	c := isAbsent(key)
 	c.Result = pb.Compare_GREATER

@@ -50,7 +50,8 @@ func newZone(lifetime context.Context, l layout, log *slog.Logger) *zone {
 
 // refresh updates the copy, so that it contains everything that was written before the call. It needs one linearizable read of one key.
 func (z *zone) refresh(ctx context.Context, c *conn) error {
-	for range 3 {
+	const maxLoads = 3 // a copy that turns out to be unusable is loaded again
+	for range maxLoads {
 		known, err := z.load(ctx, c)
 		if err != nil {
 			return err
@@ -87,14 +88,14 @@ func (z *zone) waitFor(ctx context.Context, c *conn, rev int64) error {
 	defer cancel()
 	for {
 		z.mu.Lock()
-		loaded := z.rev >= rev
+		reached := z.rev >= rev
 		discarded := z.replica == nil
 		changed := z.changed
 		z.mu.Unlock()
 		switch {
 		case discarded:
 			return errLagging
-		case loaded:
+		case reached:
 			return nil
 		}
 		// Writes to other keys in etcd cause no event here, so the current revision must be requested.
@@ -180,7 +181,9 @@ func (z *zone) readPages(c *conn) (r *replica, rev int64, cluster uint64, err er
 		return out
 	}
 
-	for next := fetch(s.first, 0); next != nil; {
+	const latestRevision = 0
+	next := fetch(s.first, latestRevision)
+	for next != nil {
 		p := <-next
 		if p.err != nil {
 			return nil, 0, 0, p.err
@@ -191,7 +194,8 @@ func (z *zone) readPages(c *conn) (r *replica, rev int64, cluster uint64, err er
 		next = nil
 		if p.More && len(p.Kvs) > 0 {
 			last := p.Kvs[len(p.Kvs)-1]
-			next = fetch(string(last.Key)+"\x00", rev)
+			afterLast := string(last.Key) + "\x00"
+			next = fetch(afterLast, rev)
 		}
 		if r == nil {
 			r = newReplica(z.layout, z.log, int(p.Count))

@@ -72,7 +72,7 @@ func (w *writer) write(name, dir string, t rrType, items []item, values []string
 		it, exists := existing[key]
 		if exists {
 			delete(existing, key)
-			w.plan.keeps = append(w.plan.keeps, keyRevision{key, it.mod})
+			w.plan.keeps = append(w.plan.keeps, keyRevision{key, it.modRevision})
 			if it.form == exact && it.ttl == ttl && it.value == v {
 				continue
 			}
@@ -108,17 +108,18 @@ func (w *writer) keyFor(name, dir string, t rrType, v string) string {
 
 // delete deletes a key. If it also contains a record of another type, that record is written to its own key.
 func (w *writer) delete(name, key string, it *item) error {
-	h := keyRevision{key, it.mod}
-	if slices.Contains(w.plan.dels, h) {
+	deletion := keyRevision{key, it.modRevision}
+	if slices.Contains(w.plan.deletes, deletion) {
 		return nil
 	}
-	w.plan.dels = append(w.plan.dels, h)
-	if it.key == "" {
+	w.plan.deletes = append(w.plan.deletes, deletion)
+	if it.key == "" { // our own keys contain only one record
 		return nil
 	}
 	e := w.names[name]
 	for _, other := range e.items {
-		if other.key != key || other.typ == it.typ || w.hasChanged(name, other.typ) || w.inUnit(name, other.typ) {
+		sharesKey := other.key == key && other.typ != it.typ
+		if !sharesKey || w.hasChanged(name, other.typ) || w.inUnit(name, other.typ) {
 			continue
 		}
 		if err := w.replace(name, other.typ, currentSet(name, other.typ, e.ofType(other.typ))); err != nil {
@@ -153,7 +154,7 @@ func weightFills(set *backend.RRset) []string {
 
 // fillPriority returns the priority of a fill, which determines its key.
 func fillPriority(v string) string {
-	n, _, _ := splitNumbers(v+" .", 2)
+	n, _, _ := splitNumbers(v, 2) // the priority and the weight
 	return strconv.Itoa(n[0])
 }
 
@@ -171,7 +172,7 @@ func (w *writer) checkAliases() *rejection {
 				after[other.typ] = other.set != nil
 			}
 		}
-		if after.mixed() && !before.mixed() {
+		if after.hasAliasConflict() && !before.hasAliasConflict() {
 			err := fmt.Errorf("a CNAME cannot have other records at its name (RFC 2181 §10.1): %w", backend.ErrConflict)
 			return &rejection{backend.Conflict, c.set.Key, err}
 		}
@@ -191,10 +192,12 @@ func (w *writer) types(name string) (t typeSet) {
 	return t
 }
 
-func (t typeSet) mixed() bool {
+func (t typeSet) hasAliasConflict() bool {
 	if !t[typeCNAME] {
 		return false
 	}
-	t[typeCNAME], t[typeFill] = false, false
-	return slices.Contains(t[:], true)
+	others := t
+	others[typeCNAME] = false
+	others[typeFill] = false // not a record
+	return slices.Contains(others[:], true)
 }
