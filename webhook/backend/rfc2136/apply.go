@@ -23,7 +23,7 @@ func (s *session) unitsPerMessage() int {
 	if s.roundTrip > 0 && s.roundTrip < lowLatency {
 		return smallMessage
 	}
-	return wire.MaxMessage
+	return wire.MaxMessage // no limit: a message has fewer units than bytes
 }
 
 // run is one Apply on one server. If a message is rejected, the next one has half as many units, until the invalid unit is alone in its
@@ -76,7 +76,8 @@ func (r *run) step(ctx context.Context) error {
 		code = wire.BadKey
 	case err != nil:
 		if isSlow(err) { // the next call sends smaller messages
-			r.maxUnits = max(1, n/4)
+			const shrinkFactor = 4
+			r.maxUnits = max(1, n/shrinkFactor)
 		}
 		return err
 	case code == wire.NoError:
@@ -106,10 +107,11 @@ func (r *run) noteAccepted(n int) {
 		r.made += len(u.changes)
 	}
 	r.pending = r.pending[n:]
-	r.limit = max(1, min(2*r.limit, len(r.pending)))
+	doubled := min(2*r.limit, len(r.pending))
+	r.limit = max(1, doubled)
 	r.maxUnits *= 2
 	if r.maxUnits > wire.MaxMessage {
-		r.maxUnits = 0
+		r.maxUnits = 0 // no limit
 	}
 }
 
@@ -172,7 +174,8 @@ func (r *run) resolve(ctx context.Context, n int) error {
 		r.limit = max(1, n/2)
 		if !r.waited { // a change whose response was lost may not be visible yet
 			r.waited = true
-			if err := sleep.For(ctx, visibilityDelay/8); err != nil {
+			const shortPause = visibilityDelay / 8
+			if err := sleep.For(ctx, shortPause); err != nil {
 				return err
 			}
 		}
@@ -215,8 +218,8 @@ func (r *run) decidePending(n int) {
 }
 
 // rejectNext removes the first pending unit and reports the error.
-func (r *run) rejectNext(v *rejection) {
-	r.report(r.pending[0], v)
+func (r *run) rejectNext(rejected *rejection) {
+	r.report(r.pending[0], rejected)
 	r.pending = r.pending[1:]
 }
 
@@ -239,17 +242,17 @@ func (r *run) rejectNextFor(cause error) {
 	}
 }
 
-func (r *run) report(u *unit, v *rejection) {
-	r.errs = append(r.errs, v.errors(r.zone, u.changes)...)
+func (r *run) report(u *unit, rejected *rejection) {
+	r.errs = append(r.errs, rejected.errors(r.zone, u.changes)...)
 }
 
 // errors returns an error for every RRset of the unit.
-func (v *rejection) errors(zone string, changes []backend.Change) []error {
-	errs := []error{&backend.Error{Kind: v.kind, Op: opUpdate, Zone: zone, Key: v.key, Err: v.err}}
+func (rejected *rejection) errors(zone string, changes []backend.Change) []error {
+	errs := []error{&backend.Error{Kind: rejected.kind, Op: opUpdate, Zone: zone, Key: rejected.key, Err: rejected.err}}
 	for _, c := range changes {
-		if k := c.Key(); k != v.key {
-			errs = append(errs, &backend.Error{Kind: v.kind, Op: opUpdate, Zone: zone, Key: k,
-				Err: fmt.Errorf("not changed, because %s cannot be", v.key)})
+		if k := c.Key(); k != rejected.key {
+			errs = append(errs, &backend.Error{Kind: rejected.kind, Op: opUpdate, Zone: zone, Key: k,
+				Err: fmt.Errorf("not changed, because %s cannot be", rejected.key)})
 		}
 	}
 	return errs

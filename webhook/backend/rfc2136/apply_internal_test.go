@@ -12,20 +12,26 @@ import (
 // With a low latency, smaller messages need less time in total.
 func TestMessagesAreSmallerWithLowLatency(t *testing.T) {
 	t.Parallel()
-	for distance, want := range map[time.Duration]int{0: 1000, 100 * time.Microsecond: 400, 20 * time.Millisecond: 1000} {
+	const allUnits, smallMessage = 1000, 400
+	const unknown = 0
+	for roundTrip, want := range map[time.Duration]int{
+		unknown:                allUnits,
+		100 * time.Microsecond: smallMessage,
+		20 * time.Millisecond:  allUnits,
+	} {
 		message, err := wire.NewUpdate("example.org")
 		if err != nil {
 			t.Fatal(err)
 		}
-		r := &run{session: &session{scope: recordScope(), roundTrip: distance}, message: message, limit: 1000}
-		for i := range 1000 {
+		r := &run{session: &session{scope: recordScope(), roundTrip: roundTrip}, message: message, limit: allUnits}
+		for i := range allUnits {
 			host := &backend.RRset{
 				Key: backend.Key{Name: fmt.Sprintf("host%d.example.org", i), Type: "A"}, TTL: time.Minute, Values: []string{"192.0.2.1"},
 			}
 			r.pending = append(r.pending, &unit{changes: []backend.Change{{New: host}}})
 		}
 		if n := r.fill(); n != want {
-			t.Errorf("a server that answers after %s is given %d names at a time, want %d", distance, n, want)
+			t.Errorf("a server that answers after %s is given %d names at a time, want %d", roundTrip, n, want)
 		}
 	}
 }

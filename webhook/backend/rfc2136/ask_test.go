@@ -42,7 +42,7 @@ func TestAskReturnsCurrentAnswersOverOneConnection(t *testing.T) {
 	if got := b.Ask(t.Context(), zone, "gone.example.org", []string{"A"}); got[0].Err == nil || got[0].Err.Error() != "answers NXDOMAIN" {
 		t.Errorf("%+v, want NXDOMAIN", got)
 	}
-	if n := f.most.Load(); n != 1 {
+	if n := f.maxConnected.Load(); n != 1 {
 		t.Errorf("%d connections at once, want one shared connection", n)
 	}
 

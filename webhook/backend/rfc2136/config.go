@@ -80,15 +80,15 @@ func (c Config) Validate() error {
 	durations := []struct {
 		field string
 		value time.Duration
-		most  time.Duration
+		limit time.Duration
 	}{
 		{"timeout", c.Timeout, time.Hour},
 		{"minTTL", c.MinTTL, backend.MaxTTL},
 		{"defaultTTL", c.DefaultTTL, backend.MaxTTL},
 	}
 	for _, d := range durations {
-		if d.value < 0 || d.value > d.most {
-			want := fmt.Sprintf("must be a duration from 0s to %s", d.most)
+		if d.value < 0 || d.value > d.limit {
+			want := fmt.Sprintf("must be a duration from 0s to %s", d.limit)
 			errs = append(errs, &setting.Error{Field: d.field, Value: d.value.String(), Want: want})
 		}
 	}
@@ -118,7 +118,8 @@ func (t TSIG) Validate() error {
 	if _, err := backend.Name(t.Name); err != nil {
 		errs.Add("name", t.Name, "must be a domain name, the same as in the server's configuration")
 	}
-	if _, err := wire.NewKey("x", t.algorithm(), nil); err != nil {
+	const anyName = "x" // only the algorithm is checked
+	if _, err := wire.NewKey(anyName, t.algorithm(), nil); err != nil {
 		errs.Add("algorithm", t.Algorithm, "must be hmac-sha256, hmac-sha384 or hmac-sha512")
 	}
 	switch {

@@ -115,7 +115,8 @@ func TestNewReadsTheFiles(t *testing.T) {
 		{rfc2136.TSIG{}, rfc2136.TLS{Enabled: true, Files: clienttls.Files{CertFile: nonsense, KeyFile: nonsense}}, []string{"tls.certFile"}},
 	} {
 		_, err := rfc2136.New(rfc2136.Config{Servers: []string{"192.0.2.53:53"}, TSIG: c.tsig, TLS: c.tls})
-		if got := wrongFields(err); !slices.Equal(got, c.want) || (err == nil) != (c.want == nil) {
+		failsUnexpectedly := c.want == nil && err != nil
+		if got := wrongFields(err); !slices.Equal(got, c.want) || failsUnexpectedly {
 			t.Errorf("%+v: names %v, want %v: %v", c, got, c.want, err)
 		}
 	}
@@ -171,8 +172,9 @@ func TestDocumentedConfigurationIsValid(t *testing.T) {
 // A file may be read while another program writes it.
 func TestIncompleteKerberosFilesAreRejected(t *testing.T) {
 	t.Parallel()
+	const keyVersion = 1
 	keys := keytab.New()
-	if err := keys.AddEntry("svc-dns", "EXAMPLE.ORG", "password", time.Unix(0, 0), 1, etypeID.AES256_CTS_HMAC_SHA1_96); err != nil {
+	if err := keys.AddEntry("svc-dns", "EXAMPLE.ORG", "password", time.Unix(0, 0), keyVersion, etypeID.AES256_CTS_HMAC_SHA1_96); err != nil {
 		t.Fatal(err)
 	}
 	whole, err := keys.Marshal()
@@ -204,8 +206,10 @@ func TestIncompleteKerberosFilesAreRejected(t *testing.T) {
 		"a long file": strings.Repeat("# nothing\n", 1<<20),
 	} {
 		write(c.GSSTSIG.ConfigFile, []byte(text))
-		if _, err := rfc2136.New(c); !slices.Equal(wrongFields(err), []string{"gssTSIG.configFile"}) ||
-			len(err.Error()) > 2000 || strings.Contains(err.Error(), "\n") {
+		const maxErrorLength = 2000
+		_, err := rfc2136.New(c)
+		isOneShortLine := err != nil && len(err.Error()) <= maxErrorLength && !strings.Contains(err.Error(), "\n")
+		if !slices.Equal(wrongFields(err), []string{"gssTSIG.configFile"}) || !isOneShortLine {
 			t.Errorf("%s: %.3000v", name, err)
 		}
 	}
@@ -221,11 +225,12 @@ func TestIncompleteKerberosFilesAreRejected(t *testing.T) {
 		write(c.GSSTSIG.KeytabFile, whole[:n])
 		_, err := rfc2136.New(c)
 		rejectsWhole := n == len(whole) && err != nil
-		acceptsPart := n < len(whole)-4 && err == nil
+		const optionalTail = 4 // an entry may end without its 32-bit key version
+		acceptsPart := n < len(whole)-optionalTail && err == nil
 		if rejectsWhole || acceptsPart {
 			t.Errorf("%d of %d bytes: %v", n, len(whole), err)
 		}
-		if err != nil && strings.Contains(err.Error(), "svc-dns\x00") {
+		if err != nil && strings.Contains(err.Error(), "svc-dns\x00") { // the user's name as it is in the file's raw bytes
 			t.Fatalf("%d of %d bytes are shown: %q", n, len(whole), err)
 		}
 	}

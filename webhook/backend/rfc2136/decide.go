@@ -46,7 +46,7 @@ func checkUnit(l backend.Limits, zone string, changes []backend.Change) ([]backe
 		}
 		if c.Old != nil {
 			// Only the name and type are checked; the server checks the existing values.
-			if err := l.Check(zone, backend.RRset{Key: c.Old.Key, Values: []string{""}}); err != nil {
+			if err := checkKey(l, zone, c.Old.Key); err != nil {
 				return nil, &rejection{c.Key(), backend.Rejected, err}
 			}
 		}
@@ -64,6 +64,12 @@ func checkUnit(l backend.Limits, zone string, changes []backend.Change) ([]backe
 		}
 	}
 	return u.changes, nil
+}
+
+// checkKey checks whether the zone can store records of a name and type.
+func checkKey(l backend.Limits, zone string, k backend.Key) error {
+	const placeholder = "" // Check rejects an RRset without values
+	return l.Check(zone, backend.RRset{Key: k, Values: []string{placeholder}})
 }
 
 // decide compares the unit with the existing records. It returns the changes that are still necessary, with the existing RRset as Old.
@@ -94,11 +100,14 @@ func decide(u *unit, existing *zoneCopy) ([]backend.Change, *rejection) {
 func conflictingType(u *unit, existing *zoneCopy, created backend.Key) string {
 	for _, t := range existing.scope.types {
 		other := t.String()
-		canCoexist := (created.Type == "CNAME") == (other == "CNAME")
-		if canCoexist || existing.find(created.Name, t) == nil {
+		involvesAlias := created.Type == "CNAME" || other == "CNAME"
+		conflicts := involvesAlias && other != created.Type
+		if !conflicts || existing.find(created.Name, t) == nil {
 			continue
 		}
-		if c := u.find(created.Name, other); c == nil || c.New != nil {
+		change := u.find(created.Name, other)
+		isDeleted := change != nil && change.New == nil
+		if !isDeleted {
 			return other
 		}
 	}

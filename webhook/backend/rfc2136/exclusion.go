@@ -29,9 +29,9 @@ func (b *Backend) Away(zone string) []backend.Absence {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	var out []backend.Absence
-	for i, a := range p.excluded {
-		if a != nil {
-			out = append(out, backend.Absence{Server: p.sessions[i].server.addr, Since: a.since, Err: a.cause})
+	for i, absence := range p.excluded {
+		if absence != nil {
+			out = append(out, backend.Absence{Server: p.sessions[i].server.addr, Since: absence.since, Err: absence.cause})
 		}
 	}
 	return out
@@ -99,9 +99,9 @@ func (p *primaries) finishRound(ctx context.Context, units []*unit, errs []error
 	p.excludeFailed(ctx, asked, failed)
 
 	var excluded []*exclusion
-	for i, a := range p.excluded {
-		if a != nil {
-			excluded = append(excluded, a)
+	for i, absence := range p.excluded {
+		if absence != nil {
+			excluded = append(excluded, absence)
 			errs[i] = nil
 		}
 	}
@@ -109,8 +109,8 @@ func (p *primaries) finishRound(ctx context.Context, units []*unit, errs []error
 		return missing
 	}
 	for _, c := range successfulChanges(units, errors.Join(errs...)) {
-		for _, a := range excluded {
-			a.missedChanges[c.Key()] = c
+		for _, absence := range excluded {
+			absence.missedChanges[c.Key()] = c
 		}
 	}
 	return missing

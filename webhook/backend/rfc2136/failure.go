@@ -110,7 +110,8 @@ func invalidHostName(r *backend.RRset) string {
 	switch r.Type {
 	case "MX", "NS", "SRV":
 		for _, v := range r.Values {
-			if host := v[strings.LastIndexByte(v, ' ')+1:]; host != "." && !isHost(host) {
+			fields := strings.Split(v, " ")
+			if host := fields[len(fields)-1]; host != "." && !isHost(host) {
 				return host
 			}
 		}
@@ -122,7 +123,8 @@ func invalidHostName(r *backend.RRset) string {
 func isHost(name string) bool {
 	for label := range strings.SplitSeq(name, ".") {
 		invalid := func(c rune) bool { return !isHostCharacter(c) }
-		if label == "" || strings.ContainsFunc(label, invalid) || label[0] == '-' || label[len(label)-1] == '-' {
+		hasOuterHyphen := strings.HasPrefix(label, "-") || strings.HasSuffix(label, "-")
+		if label == "" || strings.ContainsFunc(label, invalid) || hasOuterHyphen {
 			return false
 		}
 	}

@@ -36,7 +36,8 @@ func (c Config) validateGSSTSIG() error {
 	g := c.GSSTSIG
 	var errs setting.Errors
 	if !g.Enabled {
-		if g.Realm+g.Username+g.Password+g.PasswordFile+g.KeytabFile+g.ConfigFile+g.ServerName != "" || len(g.KDCs) > 0 {
+		hasTextSetting := cmp.Or(g.Realm, g.Username, g.Password, g.PasswordFile, g.KeytabFile, g.ConfigFile, g.ServerName) != ""
+		if hasTextSetting || len(g.KDCs) > 0 {
 			errs.Add("enabled", "false", "must be true when other settings of GSS-TSIG are set")
 		}
 		return errors.Join(errs...)
@@ -80,9 +81,11 @@ func (g GSSTSIG) validateServerName(errs *setting.Errors, servers []string) {
 	}
 }
 
+const kerberosPort = "88"
+
 func withPort(kdc string) string {
 	if _, _, err := net.SplitHostPort(kdc); err != nil {
-		return net.JoinHostPort(strings.Trim(kdc, "[]"), "88")
+		return net.JoinHostPort(strings.Trim(kdc, "[]"), kerberosPort)
 	}
 	return kdc
 }
@@ -105,13 +108,13 @@ func (g GSSTSIG) user() (*client.Client, error) {
 		conf.Realms = append(conf.Realms, given) // the last entry of a realm is used
 	}
 
-	plain := client.DisablePAFXFAST(true) // Active Directory does not accept this library's FAST pre-authentication
+	withoutFAST := client.DisablePAFXFAST(true) // Active Directory does not accept this library's FAST pre-authentication
 	if g.KeytabFile != "" {
 		keys, err := g.keytab(realm)
 		if err != nil {
 			return nil, err
 		}
-		return client.NewWithKeytab(g.Username, realm, keys, conf, plain), nil
+		return client.NewWithKeytab(g.Username, realm, keys, conf, withoutFAST), nil
 	}
 
 	password := g.Password
@@ -125,7 +128,7 @@ func (g GSSTSIG) user() (*client.Client, error) {
 			return nil, &setting.Error{Field: "passwordFile", Value: g.PasswordFile, Want: "must contain the user's password"}
 		}
 	}
-	return client.NewWithPassword(g.Username, realm, password, conf, plain), nil
+	return client.NewWithPassword(g.Username, realm, password, conf, withoutFAST), nil
 }
 
 func (g GSSTSIG) keytab(realm string) (*keytab.Keytab, error) {

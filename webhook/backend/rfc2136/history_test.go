@@ -83,15 +83,15 @@ func TestListReturnsTheCurrentZoneAfterAnyChanges(t *testing.T) {
 				return []*dns.Msg{message(t, q, h.soa(len(h)-1))}
 			case dns.TypeIXFR:
 				from := int(q.Ns[0].(*dns.SOA).Serial) - 1
-				switch rapid.IntRange(0, 3).Draw(rt, "answer") {
-				case 0:
+				const refuse, wholeZone, condensed, eachStep = 0, 1, 2, 3
+				style := rapid.IntRange(refuse, eachStep).Draw(rt, "answer")
+				switch style {
+				case refuse:
 					return rcode(q, dns.RcodeRefused)
-				case 1:
+				case wholeZone:
 					return pieces(rt, h.full()).to(t, q)
-				case 2:
-					return pieces(rt, h.since(from, true)).to(t, q)
 				}
-				return pieces(rt, h.since(from, false)).to(t, q)
+				return pieces(rt, h.since(from, style == condensed)).to(t, q)
 			}
 			return pieces(rt, h.full()).to(t, q)
 		})
@@ -124,10 +124,11 @@ func TestListReturnsTheCurrentZoneAfterAnyChanges(t *testing.T) {
 func requireZoneVersion(rt *rapid.T, sets []backend.RRset, version map[string]bool) {
 	listed := 0
 	for _, r := range sets {
+		label := r.Name[:len("n0")]
 		for _, v := range r.Values {
-			line := fmt.Sprintf("%s 60 A %s", r.Name[:2], v)
+			line := fmt.Sprintf("%s 60 A %s", label, v)
 			if r.Type == "TXT" {
-				line = fmt.Sprintf(`%s 60 TXT "%s"`, r.Name[:2], v)
+				line = fmt.Sprintf(`%s 60 TXT "%s"`, label, v)
 			}
 			listed++
 			if !version[line] {

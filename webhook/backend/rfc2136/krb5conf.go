@@ -23,7 +23,7 @@ func (g GSSTSIG) conf() (*config.Config, error) {
 	path := cmp.Or(g.ConfigFile, strings.TrimPrefix(os.Getenv("KRB5_CONFIG"), "FILE:"))
 	text, err := readConf(cmp.Or(path, "/etc/krb5.conf"))
 	if path == "" && errors.Is(err, os.ErrNotExist) {
-		err = nil
+		err = nil // the default file is optional
 	}
 	parsed := krb5Conf{kdcs: map[string][]string{}}
 	if err == nil {
@@ -44,8 +44,8 @@ func (g GSSTSIG) conf() (*config.Config, error) {
 	if len(conf.LibDefaults.DefaultTktEnctypeIDs) == 0 { // the file only has types that this library does not support
 		conf.LibDefaults.DefaultTktEnctypeIDs = gss.SignTypes()
 	}
-	conf.LibDefaults.DNSLookupKDC = true // for realms without a KDC in the file
-	conf.LibDefaults.UDPPreferenceLimit = 1
+	conf.LibDefaults.DNSLookupKDC = true    // for realms without a KDC in the file
+	conf.LibDefaults.UDPPreferenceLimit = 1 // 1 means that only TCP is used
 	conf.LibDefaults.DefaultTGSEnctypeIDs = gss.SignTypes()
 	return conf, nil
 }
@@ -115,7 +115,7 @@ var errBraces = errors.New("its braces do not match")
 
 // read adds the settings of a text. If a setting occurs twice, the first value is used.
 func (k *krb5Conf) read(text string, include func(directive, path string) []string) error {
-	section := []string{""} // the section and its open blocks
+	section := []string{""} // the name of the section, empty before the first one, and then those of its open blocks
 	previous := ""          // the last name before a brace
 	for line := range strings.Lines(text) {
 		if comment := strings.IndexAny(line, "#;"); comment >= 0 {
@@ -125,16 +125,17 @@ func (k *krb5Conf) read(text string, include func(directive, path string) []stri
 		name = strings.TrimSpace(name)
 		value = strings.Trim(value, "\" \t\r\n")
 		directive, path, _ := strings.Cut(name, " ")
+		inBlock := len(section) > 1
 		isInclude := directive == "include" || directive == "includedir"
 
 		switch {
 		case strings.HasPrefix(name, "["):
-			if len(section) > 1 {
+			if inBlock {
 				return errBraces
 			}
 			section = []string{strings.Trim(name, "[]*")}
 		case strings.HasPrefix(name, "}"):
-			if len(section) < 2 {
+			if !inBlock {
 				return errBraces
 			}
 			section = section[:len(section)-1]
@@ -144,7 +145,7 @@ func (k *krb5Conf) read(text string, include func(directive, path string) []stri
 			section = append(section, previous)
 		case include != nil && isInclude:
 			for _, text := range include(directive, strings.TrimSpace(path)) {
-				if err := k.read(text, nil); err != nil {
+				if err := k.read(text, nil); err != nil { // an included file cannot include others
 					return fmt.Errorf("%s: %w", name, err)
 				}
 			}
@@ -160,10 +161,13 @@ func (k *krb5Conf) read(text string, include func(directive, path string) []stri
 }
 
 func (k *krb5Conf) set(section []string, name, value string) {
+	inRealm := len(section) == 2 && section[0] == "realms"
+	inLibDefaults := len(section) == 1 && section[0] == "libdefaults"
 	switch {
-	case len(section) == 2 && section[0] == "realms" && name == "kdc":
-		k.kdcs[section[1]] = append(k.kdcs[section[1]], withPort(value))
-	case len(section) != 1 || section[0] != "libdefaults":
+	case inRealm && name == "kdc":
+		realm := section[1]
+		k.kdcs[realm] = append(k.kdcs[realm], withPort(value))
+	case !inLibDefaults:
 		return
 	case name == "default_realm":
 		k.realm = cmp.Or(k.realm, value)

@@ -84,9 +84,12 @@ func TestKrb5ConfOfRedHatIsAccepted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, kdcs, err := conf.GetKDCs("AD.TEST", true)
-	if d := conf.LibDefaults; err != nil || d.DefaultRealm != "AD.TEST" || kdcs[1] != "dc1.ad.test:88" ||
-		d.Clockskew != time.Minute || len(d.DefaultTktEnctypeIDs) == 0 {
+	const overTCP = true
+	_, kdcs, err := conf.GetKDCs("AD.TEST", overTCP) // numbered from 1
+	d := conf.LibDefaults
+	hasKDC := err == nil && kdcs[1] == "dc1.ad.test:88"
+	hasDefaults := d.DefaultRealm == "AD.TEST" && d.Clockskew == time.Minute && len(d.DefaultTktEnctypeIDs) > 0
+	if !hasKDC || !hasDefaults {
 		t.Errorf("realm %s with KDCs %v, %+v: %v", d.DefaultRealm, kdcs, d, err)
 	}
 }
@@ -97,7 +100,7 @@ func TestOtherSettingsOfKrb5ConfDoNotMatter(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		lines := []string{"[libdefaults]", "default_realm = AD.TEST", "[realms]", "AD.TEST = {", "kdc = dc1.ad.test", "}"}
 		for range rapid.IntRange(1, 5).Draw(t, "more") {
-			other := rapid.StringMatching(`[a-z_]{1,10}_x( = [ -:<-z|~]{0,20})?`).Draw(t, "line")
+			other := rapid.StringMatching(`[a-z_]{1,10}_x( = [ -:<-z|~]{0,20})?`).Draw(t, "line") // a value without ; and braces
 			lines = slices.Insert(lines, rapid.IntRange(0, len(lines)).Draw(t, "place"), other)
 		}
 		got, want := confWith(""), confWith("AD.TEST", "dc1.ad.test:88")
@@ -112,6 +115,6 @@ func FuzzKrb5Conf(f *testing.F) {
 	f.Add("include x\n} = {\n{\n}")
 	f.Fuzz(func(_ *testing.T, text string) {
 		k := confWith("")
-		_ = k.read(text, func(string, string) []string { return []string{text} })
+		_ = k.read(text, func(string, string) []string { return []string{text} }) // only a panic fails the test
 	})
 }

@@ -22,11 +22,11 @@ type lastChange struct {
 const visibilityDelay = 2 * time.Second
 
 // note stores the last change that alters values. TTLs are ignored, because servers have their own limits for them.
-func (w *lastChange) note(units []*unit, now time.Time) {
+func (l *lastChange) note(units []*unit, now time.Time) {
 	for _, u := range slices.Backward(units) {
 		for _, c := range slices.Backward(u.changes) {
 			if !c.Old.Same(c.New) {
-				w.change(c, now)
+				l.change(c, now)
 				return
 			}
 		}
@@ -35,14 +35,14 @@ func (w *lastChange) note(units []*unit, now time.Time) {
 
 // change stores a change. Two changes of the same RRset are merged. All strings are cloned, because the originals would keep a large
 // request in memory.
-func (w *lastChange) change(c backend.Change, now time.Time) {
-	if k := c.Key(); k.Name != w.key.Name || k.Type != w.key.Type {
-		w.key = backend.Key{Name: strings.Clone(k.Name), Type: k.Type}
-		w.before = clonedValues(c.Old)
+func (l *lastChange) change(c backend.Change, now time.Time) {
+	if k := c.Key(); k.Name != l.key.Name || k.Type != l.key.Type {
+		l.key = backend.Key{Name: strings.Clone(k.Name), Type: k.Type}
+		l.before = clonedValues(c.Old)
 	}
-	w.at = now
-	if slices.Equal(w.before, clonedValues(c.New)) {
-		*w = lastChange{} // the original values were restored
+	l.at = now
+	if slices.Equal(l.before, clonedValues(c.New)) {
+		*l = lastChange{} // the original values were restored
 	}
 }
 
@@ -58,15 +58,15 @@ func clonedValues(r *backend.RRset) []string {
 }
 
 // missingFrom reports whether a copy of the zone still has the RRset's values from before the change.
-func (w *lastChange) missingFrom(existing *zoneCopy) bool {
-	if w.at.IsZero() {
+func (l *lastChange) missingFrom(existing *zoneCopy) bool {
+	if l.at.IsZero() {
 		return false
 	}
-	found := existing.get(w.key)
+	found := existing.get(l.key)
 	if found == nil {
-		return w.before == nil
+		return l.before == nil
 	}
-	return slices.Equal(found.Values, w.before)
+	return slices.Equal(found.Values, l.before)
 }
 
 // refresh updates the session's copy until it contains the last accepted change. After an error, the copy is unchanged.

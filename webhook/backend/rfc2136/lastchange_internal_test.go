@@ -14,9 +14,9 @@ import (
 func TestOnlyAnOutdatedCopyMissesTheLastChange(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		before := newZoneCopy("example.org", recordScope(), 0)
-		now := newZoneCopy("example.org", recordScope(), 0)
+		current := newZoneCopy("example.org", recordScope(), 0)
 		value := rapid.SampledFrom([]string{"", "192.0.2.1", "192.0.2.2"})
-		set := func(name, value string) *backend.RRset {
+		addressOrNil := func(name, value string) *backend.RRset {
 			if value == "" {
 				return nil
 			}
@@ -31,28 +31,31 @@ func TestOnlyAnOutdatedCopyMissesTheLastChange(t *testing.T) {
 		}
 		names := []string{"a.example.org", "b.example.org"}
 		for _, name := range names {
-			r := set(name, value.Draw(t, "before"))
+			r := addressOrNil(name, value.Draw(t, "before"))
 			put(before, name, r)
-			put(now, name, r)
+			put(current, name, r)
 		}
-		var w lastChange
-		last := ""
+		var noted lastChange
+		lastName := ""
 		for range rapid.IntRange(0, 6).Draw(t, "changes") {
 			name := rapid.SampledFrom(names).Draw(t, "name")
-			c := backend.Change{Old: now.find(name, wire.A), New: set(name, value.Draw(t, "after"))}
+			c := backend.Change{Old: current.find(name, wire.A), New: addressOrNil(name, value.Draw(t, "after"))}
 			if c.Old.Same(c.New) {
 				continue
 			}
-			if name != last {
+			if name != lastName {
 				put(before, name, c.Old)
-				last = name
+				lastName = name
 			}
-			w.note([]*unit{{changes: []backend.Change{c}}}, time.Now())
-			put(now, name, c.New)
+			noted.note([]*unit{{changes: []backend.Change{c}}}, time.Now())
+			put(current, name, c.New)
 		}
-		differs := last != "" && !before.find(last, wire.A).Same(now.find(last, wire.A))
-		if w.missingFrom(now) || w.missingFrom(before) != differs {
-			t.Fatalf("%v: missing now %t; before %t, want %t", w, w.missingFrom(now), w.missingFrom(before), differs)
+		differs := lastName != "" && !before.find(lastName, wire.A).Same(current.find(lastName, wire.A))
+		if noted.missingFrom(current) {
+			t.Fatalf("%v is missing from the current copy", noted)
+		}
+		if missing := noted.missingFrom(before); missing != differs {
+			t.Fatalf("%v: missing before %t, want %t", noted, missing, differs)
 		}
 	})
 }

@@ -6,15 +6,18 @@ import "fmt"
 // third of that limit, because two copies of the zone exist during a full transfer, and the program needs memory for other tasks. The
 // maximum of 2 GiB is enough for five million records.
 func zoneMemoryLimit(granted uint64) int {
-	const most = 2 << 30
+	const maxBytes = 2 << 30
 	if granted == 0 {
-		return most
+		return maxBytes
 	}
-	return int(min(granted/3, most))
+	return int(min(granted/3, maxBytes))
 }
 
 // recordMemory estimates how many bytes a record uses: its strings, the RRset and the index entry.
-func recordMemory(name, value string) int { return 300 + len(name) + len(value) }
+func recordMemory(name, value string) int {
+	const rrsetAndIndexEntry = 300
+	return rrsetAndIndexEntry + len(name) + len(value)
+}
 
 // tooLarge is the error about a transfer that was stopped at the memory limit.
 type tooLarge struct {

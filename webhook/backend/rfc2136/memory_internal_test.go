@@ -3,6 +3,7 @@ package rfc2136
 import (
 	"errors"
 	"fmt"
+	"math"
 	"net"
 	"strings"
 	"testing"
@@ -12,7 +13,9 @@ import (
 )
 
 func TestAZoneMayUseAThirdOfTheMemory(t *testing.T) {
-	for granted, want := range map[uint64]int{0: 2 << 30, 512 << 20: (512 << 20) / 3, 1 << 40: 2 << 30, 1<<63 - 1: 2 << 30} {
+	const mib, gib = 1 << 20, 1 << 30
+	const noLimit, maximum = 0, 2 * gib
+	for granted, want := range map[uint64]int{noLimit: maximum, 512 * mib: 512 * mib / 3, 1024 * gib: maximum, math.MaxInt64: maximum} {
 		if got := zoneMemoryLimit(granted); got != want {
 			t.Errorf("of %d bytes one zone may take %d, want %d", granted, got, want)
 		}
@@ -32,14 +35,15 @@ func TestAnEndlessTransferIsStopped(t *testing.T) {
 		return record(fmt.Sprintf("example.org. 60 SOA ns.example.org. hostmaster.example.org. %d 60 60 60 60", serial))
 	}
 
+	const incremental, full = true, false
 	for name, c := range map[string]struct {
 		differences bool
 		record      func(i int) dns.RR
 	}{
-		"of names":           {false, func(i int) dns.RR { return record(fmt.Sprintf("h%d.example.org. 60 A 192.0.2.1", i)) }},
-		"of one name":        {false, func(i int) dns.RR { return record(fmt.Sprintf("h.example.org. 60 TXT t%d", i)) }},
-		"of skipped records": {false, func(i int) dns.RR { return record("h.example.org. 60 HINFO a b") }},
-		"of differences":     {true, func(i int) dns.RR { return record(fmt.Sprintf("h%d.example.org. 60 A 192.0.2.1", i)) }},
+		"of names":           {full, func(i int) dns.RR { return record(fmt.Sprintf("h%d.example.org. 60 A 192.0.2.1", i)) }},
+		"of one name":        {full, func(i int) dns.RR { return record(fmt.Sprintf("h.example.org. 60 TXT t%d", i)) }},
+		"of skipped records": {full, func(i int) dns.RR { return record("h.example.org. 60 HINFO a b") }},
+		"of differences":     {incremental, func(i int) dns.RR { return record(fmt.Sprintf("h%d.example.org. 60 A 192.0.2.1", i)) }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -69,8 +73,9 @@ func TestAnEndlessTransferIsStopped(t *testing.T) {
 
 			before := s.copy
 			var limitErr *tooLarge
-			if err := s.refresh(t.Context()); !errors.As(err, &limitErr) ||
-				!strings.HasPrefix(err.Error(), s.server.addr+" has sent ") || s.copy != before {
+			err = s.refresh(t.Context())
+			reportsLimit := errors.As(err, &limitErr) && strings.HasPrefix(err.Error(), s.server.addr+" has sent ")
+			if !reportsLimit || s.copy != before {
 				t.Errorf("%v; want the transfer ended and the copy kept", err)
 			}
 		})
@@ -104,7 +109,8 @@ func answerEndlessly(conn net.Conn, transfers int, soa func(int) dns.RR, differe
 		}
 		i := 1
 		for {
-			for range 500 {
+			const recordsPerMessage = 500
+			for range recordsPerMessage {
 				m.Answer = append(m.Answer, next(i))
 				i++
 			}

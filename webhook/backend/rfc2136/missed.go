@@ -32,7 +32,9 @@ func catchUpChanges(existing *zoneCopy, others []backend.RRset, missedChanges ma
 	for i := range others {
 		wanted := &others[i]
 		unit, owned := ownedByOthers[wanted.Key]
-		if _, newer := missedChanges[wanted.Key]; newer || !owned || wanted.TTL == 0 { // TTL 0 means that the active servers disagree
+		_, hasNewerChange := missedChanges[wanted.Key]
+		isDisputed := wanted.TTL == 0 // the active servers disagree
+		if hasNewerChange || !owned || isDisputed {
 			continue
 		}
 		old := existing.get(wanted.Key)
@@ -49,20 +51,20 @@ func catchUpChanges(existing *zoneCopy, others []backend.RRset, missedChanges ma
 func ownedSets(sets []backend.RRset) map[backend.Key]string {
 	owned := map[backend.Key]string{}
 	for i := range sets {
-		text := &sets[i]
-		if text.Type != "TXT" || !strings.HasPrefix(strings.TrimPrefix(text.Values[0], `"`), "heritage=external-dns,") {
+		ownership := &sets[i]
+		if ownership.Type != "TXT" || !strings.HasPrefix(strings.TrimPrefix(ownership.Values[0], `"`), "heritage=external-dns,") {
 			continue
 		}
-		owned[text.Key] = text.Name
+		owned[ownership.Key] = ownership.Name
 		wordStart := 0
-		for i, c := range []byte(text.Name) {
+		for i, c := range []byte(ownership.Name) {
 			if c != '-' && c != '.' && c != '_' {
 				continue
 			}
-			if t, ok := wire.TypeOf(strings.ToUpper(text.Name[wordStart:i])); ok {
-				record := backend.Key{Name: text.Name[i+1:], Type: t.String()}
+			if t, ok := wire.TypeOf(strings.ToUpper(ownership.Name[wordStart:i])); ok {
+				record := backend.Key{Name: ownership.Name[i+1:], Type: t.String()}
 				owned[record] = record.Name
-				owned[text.Key] = record.Name
+				owned[ownership.Key] = record.Name
 			}
 			wordStart = i + 1
 		}
@@ -92,10 +94,12 @@ func successfulChanges(units []*unit, err error) []backend.Change {
 				continue
 			}
 			kept := &backend.RRset{Key: backend.Key{Name: strings.Clone(k.Name), Type: k.Type}, Values: clonedValues(c.New)}
-			change := backend.Change{Old: kept, Unit: strings.Clone(c.Unit)}
-			if c.New != nil {
+			change := backend.Change{Unit: strings.Clone(c.Unit)}
+			if c.New == nil {
+				change.Old = kept
+			} else {
 				kept.TTL = c.New.TTL
-				change.Old, change.New = nil, kept
+				change.New = kept
 			}
 			all = append(all, change)
 		}

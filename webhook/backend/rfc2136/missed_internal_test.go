@@ -19,9 +19,9 @@ func sets(text string) []backend.RRset {
 	for part := range strings.SplitSeq(text, ", ") {
 		f := strings.Fields(part)
 		switch {
-		case len(f) == 2:
+		case len(f) == 2: // the name and "own"
 			out = append(out, *rrset(f[0]+"."+testZone, "TXT", ownerText))
-		case len(f) == 3:
+		case len(f) == 3: // name, type and value
 			out = append(out, *rrset(f[0]+"."+testZone, f[1], f[2]))
 		}
 	}
@@ -31,8 +31,8 @@ func sets(text string) []backend.RRset {
 func TestAnExcludedServerGetsMissedChangesAndOwnedRecords(t *testing.T) {
 	for name, c := range map[string]struct {
 		existing, others string
-		missedChanges    string // "www A -" is a deletion
-		want             []string
+		missedChanges    string   // "www A -" is a deletion
+		want             []string // each change as "name type: old > new in unit"; "-" is no record, and "own" is the ownership text
 	}{
 		"nothing":              {existing: "www A 1, a-www own", others: "www A 1, a-www own"},
 		"emptied":              {others: "www A 1, a-www own", want: []string{"a-www TXT: - > own in www", "www A: - > 1 in www"}},

@@ -55,7 +55,7 @@ func (s *server) negotiate(ctx context.Context, conn net.Conn, service string, t
 	}
 	b, err := s.exchange(ctx, conn, msg)
 	if err != nil {
-		return nil, s.transportError(ctx, "begin a GSS context with", err, false)
+		return nil, s.transportError(ctx, "begin a GSS context with", err, notSlow)
 	}
 
 	answer, err := wire.ReadToken(b, id, name)
@@ -77,11 +77,12 @@ func (s *server) negotiate(ctx context.Context, conn net.Conn, service string, t
 
 // contextEnd returns until when a new context is used: not longer than its ticket, the lifetime that the server reports (0: unknown) and
 // maxAge (0: no limit).
-func contextEnd(now, ticket time.Time, lifetime, maxAge time.Duration) time.Time {
-	if server := now.Add(lifetime); lifetime > 0 && server.Before(ticket) {
-		ticket = server
+func contextEnd(now, ticketEnd time.Time, lifetime, maxAge time.Duration) time.Time {
+	expiry := ticketEnd
+	if reported := now.Add(lifetime); lifetime > 0 && reported.Before(expiry) {
+		expiry = reported
 	}
-	end := gss.Renewal(now, ticket)
+	end := gss.Renewal(now, expiry)
 	if forgotten := now.Add(maxAge); maxAge > 0 && forgotten.Before(end) {
 		return forgotten
 	}
@@ -91,7 +92,7 @@ func contextEnd(now, ticket time.Time, lifetime, maxAge time.Duration) time.Time
 // exchange sends one message over a new connection and reads the response.
 func (s *server) exchange(ctx context.Context, conn net.Conn, msg []byte) ([]byte, error) {
 	_ = conn.SetDeadline(time.Now().Add(s.timeout))
-	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
+	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(pastDeadline()) })
 	defer stop()
 	length := binary.BigEndian.AppendUint16(nil, uint16(len(msg)))
 	if _, err := conn.Write(append(length, msg...)); err != nil {
@@ -101,7 +102,7 @@ func (s *server) exchange(ctx context.Context, conn net.Conn, msg []byte) ([]byt
 	if err != nil {
 		return nil, err
 	}
-	if !stop() {
+	if !stop() { // ctx has ended
 		return nil, context.Cause(ctx)
 	}
 	return answer, conn.SetDeadline(time.Time{})

@@ -5,6 +5,7 @@ import (
 	"time"
 )
 
+// A context is renewed after five sixths of the ticket's or the reported lifetime, whichever is shorter, and at the latest after maxAge.
 func TestContextsEndBeforeServersForgetThem(t *testing.T) {
 	t.Parallel()
 	now := time.Now()

@@ -46,7 +46,8 @@ func (p *primaries) query(ctx context.Context, query func(i int, s *session) err
 			return active, nil
 		}
 		errs = append(errs, err)
-		if len(errs) > p.backend.replicas || ctx.Err() != nil {
+		triedAll := len(errs) > p.backend.replicas
+		if triedAll || ctx.Err() != nil {
 			return nil, errors.Join(errs...)
 		}
 	}
@@ -167,7 +168,7 @@ func (p *primaries) unitsFor(s *session, units []*unit) []*unit {
 			if reported, ok := disputed[c.Key()]; ok && c.Old.Same(&reported) {
 				c.Old = s.copy.get(c.Key())
 			}
-			if c.Old != nil || c.New != nil { // otherwise the RRset to be deleted does not exist
+			if c.Old != nil || c.New != nil { // both are nil for the deletion of an RRset that this server lacks
 				own.changes = append(own.changes, c)
 			}
 		}
@@ -187,25 +188,25 @@ func agree(copies [][]backend.RRset) (agreed []backend.RRset, disputed map[backe
 	byKey := groupByKey(copies)
 	agreed = make([]backend.RRset, 0, len(byKey))
 	disputed = map[backend.Key]backend.RRset{}
-	for key, all := range byKey {
-		first := all[0]
+	for key, versions := range byKey {
+		first := versions[0]
 		differs := func(r *backend.RRset) bool { return r == nil || !r.Same(first) || r.TTL != first.TTL }
-		if !slices.ContainsFunc(all, differs) {
+		if !slices.ContainsFunc(versions, differs) {
 			agreed = append(agreed, *first)
 			continue
 		}
 
 		union := backend.RRset{Key: key}
-		same := true
-		for _, r := range all {
-			same = same && r.Same(first)
+		sameValues := true
+		for _, r := range versions {
+			sameValues = sameValues && r.Same(first)
 			if r != nil {
 				union.Values = append(union.Values, r.Values...)
 			}
 		}
 		slices.Sort(union.Values)
 		union.Values = slices.Compact(union.Values)
-		if !same {
+		if !sameValues {
 			disputed[key] = union
 		}
 		agreed = append(agreed, union)

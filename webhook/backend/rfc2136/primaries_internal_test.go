@@ -194,8 +194,8 @@ func TestAFailingServerIsExcludedUntilItCatchesUp(t *testing.T) {
 	}
 
 	for name, c := range map[string]struct {
-		refuse  func(*dns.Msg) int
-		wantErr string // "": the server stays active
+		refuse         func(*dns.Msg) int
+		exclusionCause string // "": the server stays active
 	}{
 		"loading, or broken":      {always(dns.RcodeServerFailure), "SERVFAIL"},
 		"without the zone":        {always(dns.RcodeRefused), "REFUSED"},
@@ -210,47 +210,48 @@ func TestAFailingServerIsExcludedUntilItCatchesUp(t *testing.T) {
 		}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := &fixture{fatal: t.Fatal, servers: []*primary{startPrimary(t), startPrimary(t)}}
-			w.restart()
-			defer w.backend.Close()
-			healthy, failing := w.servers[0], w.servers[1]
-			if _, err := w.backend.List(t.Context(), testZone); err != nil {
+			f := &fixture{fatal: t.Fatal, servers: []*primary{startPrimary(t), startPrimary(t)}}
+			f.restart()
+			defer f.backend.Close()
+			healthy, failing := f.servers[0], f.servers[1]
+			if _, err := f.backend.List(t.Context(), testZone); err != nil {
 				t.Fatal(err)
 			}
 
 			failing.set(func() { failing.refuse = c.refuse })
 			a := rrset("a.example.org", "A", "192.0.2.1")
-			err := w.backend.Apply(t.Context(), testZone, []backend.Change{{New: a}})
-			if (err == nil) != (c.wantErr != "") {
+			err := f.backend.Apply(t.Context(), testZone, []backend.Change{{New: a}})
+			wantSuccess := c.exclusionCause != "" // the error of an excluded server is not returned
+			if succeeded := err == nil; succeeded != wantSuccess {
 				t.Errorf("the error is %v", err)
 			}
 
-			excluded := w.backend.Away(testZone)
-			if c.wantErr == "" {
+			excluded := f.backend.Away(testZone)
+			if c.exclusionCause == "" {
 				if len(excluded) > 0 {
 					t.Errorf("%+v are excluded", excluded)
 				}
 				return
 			}
-			if len(excluded) != 1 || excluded[0].Server != failing.addr || !strings.Contains(excluded[0].Err.Error(), c.wantErr) {
-				t.Errorf("%+v are excluded, want %s for %s", excluded, failing.addr, c.wantErr)
+			if len(excluded) != 1 || excluded[0].Server != failing.addr || !strings.Contains(excluded[0].Err.Error(), c.exclusionCause) {
+				t.Errorf("%+v are excluded, want %s for %s", excluded, failing.addr, c.exclusionCause)
 			}
-			if listed, err := w.backend.List(t.Context(), testZone); err != nil || len(listed) != 1 || listed[0].TTL == 0 {
+			if listed, err := f.backend.List(t.Context(), testZone); err != nil || len(listed) != 1 || listed[0].TTL == 0 {
 				t.Errorf("%+v are listed (%v)", listed, err)
 			}
 
 			failing.set(func() { failing.refuse = nil })
 			end := time.Now().Add(time.Minute)
-			for len(w.backend.Away(testZone)) > 0 && time.Now().Before(end) {
+			for len(f.backend.Away(testZone)) > 0 && time.Now().Before(end) {
 				time.Sleep(time.Millisecond)
 			}
 			// A record may be rejected just before the server works again. The next synchronization detects the missing record and
 			// writes it.
-			listed, err := w.backend.List(t.Context(), testZone)
+			listed, err := f.backend.List(t.Context(), testZone)
 			if err != nil || len(listed) != 1 {
 				t.Fatalf("%+v are listed in the end (%v)", listed, err)
 			}
-			if err := w.backend.Apply(t.Context(), testZone, []backend.Change{{Old: &listed[0], New: a}}); err != nil {
+			if err := f.backend.Apply(t.Context(), testZone, []backend.Change{{Old: &listed[0], New: a}}); err != nil {
 				t.Error(err)
 			}
 			for _, s := range []*primary{healthy, failing} {
@@ -271,22 +272,22 @@ type fixture struct {
 	wanted  map[string]string // addresses by name
 }
 
-func (w *fixture) restart() {
-	if w.backend != nil {
-		_ = w.backend.Close()
+func (f *fixture) restart() {
+	if f.backend != nil {
+		_ = f.backend.Close()
 	}
 	var c Config
-	for _, s := range w.servers {
+	for _, s := range f.servers {
 		c.Servers = append(c.Servers, s.addr)
 	}
 	b, err := New(c)
 	if err != nil {
-		w.fatal(err)
+		f.fatal(err)
 	}
 	for _, s := range b.servers {
 		s.retryInterval = time.Millisecond
 	}
-	w.backend = b
+	f.backend = b
 }
 
 const ownerText = `"heritage=external-dns,external-dns/owner=hub"`
@@ -295,9 +296,9 @@ func rrset(name, typ, value string) *backend.RRset {
 	return &backend.RRset{Key: backend.Key{Name: name, Type: typ}, TTL: time.Minute, Values: []string{strings.Trim(value, `"`)}}
 }
 
-// loop is one synchronization of external-dns: it compares addresses, and writes each together with its ownership record.
-func (w *fixture) loop(t *testing.T) error {
-	sets, err := w.backend.List(t.Context(), testZone)
+// synchronize is one synchronization of external-dns: it compares addresses, and writes each together with its ownership record.
+func (f *fixture) synchronize(t *testing.T) error {
+	sets, err := f.backend.List(t.Context(), testZone)
 	if err != nil {
 		return err
 	}
@@ -308,21 +309,24 @@ func (w *fixture) loop(t *testing.T) error {
 	var changes []backend.Change
 	for _, name := range names() {
 		for _, typ := range []string{"A", "CNAME"} {
-			wanted := typeOf(w.wanted[name]) == typ
-			value := w.wanted[name]
+			wanted := typeOf(f.wanted[name]) == typ
+			value := f.wanted[name]
 			r, text := rrset(name, typ, value), rrset(strings.ToLower(typ)+"-"+name, "TXT", ownerText)
-			is, isText := listed[r.Key], listed[text.Key]
+			listedRecord, listedOwner := listed[r.Key], listed[text.Key]
 			switch {
-			case !wanted && is != nil && isText != nil:
-				changes = append(changes, backend.Change{Old: is, Unit: name}, backend.Change{Old: isText, Unit: name})
-			case wanted && is == nil:
-				changes = append(changes, backend.Change{New: r, Unit: name}, backend.Change{New: text, Old: isText, Unit: name})
-			case wanted && isText != nil && (!is.Same(r) || is.TTL != r.TTL):
-				changes = append(changes, backend.Change{Old: is, New: r, Unit: name}, backend.Change{Old: isText, New: text, Unit: name})
+			case !wanted && listedRecord != nil && listedOwner != nil:
+				changes = append(changes, backend.Change{Old: listedRecord, Unit: name})
+				changes = append(changes, backend.Change{Old: listedOwner, Unit: name})
+			case wanted && listedRecord == nil:
+				changes = append(changes, backend.Change{New: r, Unit: name})
+				changes = append(changes, backend.Change{New: text, Old: listedOwner, Unit: name})
+			case wanted && listedOwner != nil && (!listedRecord.Same(r) || listedRecord.TTL != r.TTL):
+				changes = append(changes, backend.Change{Old: listedRecord, New: r, Unit: name})
+				changes = append(changes, backend.Change{Old: listedOwner, New: text, Unit: name})
 			}
 		}
 	}
-	return w.backend.Apply(t.Context(), testZone, changes)
+	return f.backend.Apply(t.Context(), testZone, changes)
 }
 
 // typeOf returns the type of a record with the value, or "" if there must be none.
@@ -344,28 +348,28 @@ func names() []string { return []string{"a.example.org", "b.example.org", "c.exa
 // running server. At the end, all servers must have the desired records, and manually created records must be unchanged.
 func TestPrimariesConvergeAfterOutages(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		w := &fixture{fatal: rt.Fatal, wanted: map[string]string{}}
+		f := &fixture{fatal: rt.Fatal, wanted: map[string]string{}}
 		for range rapid.IntRange(2, 3).Draw(rt, "servers") {
-			w.servers = append(w.servers, startPrimary(t))
-			w.saved = append(w.saved, content{})
+			f.servers = append(f.servers, startPrimary(t))
+			f.saved = append(f.saved, content{})
 		}
 		manual := backend.Key{Name: "hand.example.org", Type: "A"}
-		w.servers[0].sets[manual] = []string{"192.0.2.9"}
-		w.restart()
-		defer func() { _ = w.backend.Close() }()
+		f.servers[0].sets[manual] = []string{"192.0.2.9"}
+		f.restart()
+		defer func() { _ = f.backend.Close() }()
 
-		published := make([]content, len(w.servers)) // records that must not disappear
+		published := make([]content, len(f.servers)) // records that must not disappear
 		for range rapid.IntRange(1, 25).Draw(rt, "steps") {
-			i := rapid.IntRange(0, len(w.servers)-1).Draw(rt, "server")
-			s := w.servers[i]
+			i := rapid.IntRange(0, len(f.servers)-1).Draw(rt, "server")
+			s := f.servers[i]
 			step := rapid.SampledFrom([]string{
-				"want", "want", "want", "loop", "down", "up", "up", "wait", "empty", "save", "put back", "restart",
+				"want", "want", "want", "synchronize", "down", "up", "up", "wait", "empty", "save", "put back", "restart",
 			}).Draw(rt, "step")
 			switch step {
 			case "down", "up":
 				s.set(func() { s.down = step == "down" })
 			case "save":
-				w.saved[i], _ = s.state()
+				f.saved[i], _ = s.state()
 			case "empty":
 				s.set(func() {
 					s.sets = content{}
@@ -374,37 +378,37 @@ func TestPrimariesConvergeAfterOutages(t *testing.T) {
 				})
 			case "put back":
 				s.set(func() {
-					s.sets = maps.Clone(w.saved[i])
+					s.sets = maps.Clone(f.saved[i])
 					s.serial = 1
 					published[i] = nil
 				})
 			case "want":
 				name := rapid.SampledFrom(names()).Draw(rt, "name")
-				w.wanted[name] = rapid.SampledFrom([]string{"", "192.0.2.1", "192.0.2.2", hub}).Draw(rt, "address")
-				_ = w.loop(t) // it fails if all servers are down
-			case "loop":
-				_ = w.loop(t)
+				f.wanted[name] = rapid.SampledFrom([]string{"", "192.0.2.1", "192.0.2.2", hub}).Draw(rt, "address")
+				_ = f.synchronize(t) // it fails if all servers are down
+			case "synchronize":
+				_ = f.synchronize(t)
 			case "wait":
 				time.Sleep(5 * time.Millisecond)
 			case "restart":
-				w.restart()
+				f.restart()
 				clear(published) // the last message of the previous process may still be in progress
 				time.Sleep(2 * time.Millisecond)
 				continue
 			}
-			w.requireNothingVanished(rt, published, manual)
+			f.requireNothingVanished(rt, published, manual)
 		}
 
-		for _, s := range w.servers {
+		for _, s := range f.servers {
 			s.set(func() { s.down = false })
 		}
-		want := w.wantedContent()
+		want := f.wantedContent()
 		var wrong string
 		for end := time.Now().Add(3 * visibilityDelay); time.Now().Before(end); {
-			err := w.loop(t)
-			w.requireNothingVanished(rt, published, manual)
-			wrong = w.describeDifferences(want, manual)
-			excluded := w.backend.Away(testZone)
+			err := f.synchronize(t)
+			f.requireNothingVanished(rt, published, manual)
+			wrong = f.describeDifferences(want, manual)
+			excluded := f.backend.Away(testZone)
 			if wrong == "" && len(excluded) == 0 {
 				return
 			}
@@ -420,12 +424,12 @@ func TestPrimariesConvergeAfterOutages(t *testing.T) {
 
 // requireNothingVanished requires that each server still has its published records that are desired, and that only the first one has
 // the manual record. It then updates published.
-func (w *fixture) requireNothingVanished(rt *rapid.T, published []content, manual backend.Key) {
-	excluded := w.backend.Away(testZone)
-	for i, s := range w.servers {
+func (f *fixture) requireNothingVanished(rt *rapid.T, published []content, manual backend.Key) {
+	excluded := f.backend.Away(testZone)
+	for i, s := range f.servers {
 		sets, up := s.state()
 		for k := range published[i] {
-			mustStay := k == manual || typeOf(w.wanted[k.Name]) == k.Type
+			mustStay := k == manual || typeOf(f.wanted[k.Name]) == k.Type
 			if up && mustStay && sets[k] == nil {
 				rt.Fatalf("%s has vanished from server %d", k, i)
 			}
@@ -441,9 +445,9 @@ func (w *fixture) requireNothingVanished(rt *rapid.T, published []content, manua
 }
 
 // wantedContent returns the desired records with their ownership records.
-func (w *fixture) wantedContent() content {
+func (f *fixture) wantedContent() content {
 	want := content{}
-	for name, value := range w.wanted {
+	for name, value := range f.wanted {
 		if typ := typeOf(value); typ != "" {
 			want[backend.Key{Name: name, Type: typ}] = []string{strings.Replace(value, hub, hub+".", 1)}
 			want[backend.Key{Name: strings.ToLower(typ) + "-" + name, Type: "TXT"}] = []string{ownerText}
@@ -453,9 +457,9 @@ func (w *fixture) wantedContent() content {
 }
 
 // describeDifferences describes the servers whose records differ from want, apart from the manual one. It returns "" if there are none.
-func (w *fixture) describeDifferences(want content, manual backend.Key) string {
+func (f *fixture) describeDifferences(want content, manual backend.Key) string {
 	wrong := ""
-	for i, s := range w.servers {
+	for i, s := range f.servers {
 		sets, _ := s.state()
 		// An ownership record may remain after the type of its record has changed, if the server missed the deletion. It says
 		// nothing about the existing records.

@@ -25,7 +25,7 @@ func TestDomainControllersAreUsedOneAtATime(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	listed := func(want ...*backend.RRset) {
+	requireListed := func(want ...*backend.RRset) {
 		t.Helper()
 		sets, err := b.List(t.Context(), testZone)
 		if err != nil || len(sets) != len(want) {
@@ -39,27 +39,30 @@ func TestDomainControllersAreUsedOneAtATime(t *testing.T) {
 		}
 	}
 
-	holds := func(p *primary, want ...*backend.RRset) {
+	requireHeld := func(p *primary, want ...*backend.RRset) {
 		t.Helper()
 		if sets, _ := p.state(); len(sets) != len(want) {
 			t.Errorf("%s holds %v, want %d RRsets", p.addr, sets, len(want))
 		}
 	}
 
-	listed()
+	requireListed() // nothing
 	write(a)
-	listed(a)
-	holds(second)
+	requireListed(a)
+	requireHeld(second) // nothing
 
 	replicated, _ := first.state()
-	second.set(func() { second.sets, second.serial = replicated, 2 })
+	second.set(func() {
+		second.sets = replicated
+		second.serial = 2 // each domain controller has its own serial
+	})
 	first.set(func() { first.down = true })
-	listed(a)
+	requireListed(a)
 	write(other)
 	first.set(func() { first.down = false })
-	listed(a, other)
-	holds(first, a)
-	holds(second, a, other)
+	requireListed(a, other)
+	requireHeld(first, a)
+	requireHeld(second, a, other)
 
 	for _, p := range []*primary{first, second} {
 		p.set(func() { p.down = true })
@@ -102,9 +105,9 @@ func TestAChangeIsSentToOneDomainController(t *testing.T) {
 	if err := <-done; err != nil {
 		t.Fatal(err)
 	}
-	ours, _ := first.state()
-	theirs, _ := second.state()
-	if len(ours)+len(theirs) != 1 {
-		t.Errorf("one holds %v, the other one %v", ours, theirs)
+	onFirst, _ := first.state()
+	onSecond, _ := second.state()
+	if len(onFirst)+len(onSecond) != 1 {
+		t.Errorf("one holds %v, the other one %v", onFirst, onSecond)
 	}
 }

@@ -147,7 +147,8 @@ func (b *Backend) Probe(ctx context.Context, zone string) error { return b.prima
 // Apply implements backend.Backend.
 func (b *Backend) Apply(ctx context.Context, zone string, changes []backend.Change) error {
 	b.applied.Store(true)
-	defer b.listings.Writing(zone)()
+	doneWriting := b.listings.Writing(zone)
+	defer doneWriting()
 	units, errs := permittedUnits(b.limits, zone, changes)
 	errs = append(errs, b.primaries(zone).apply(ctx, units))
 	return errors.Join(errs...)

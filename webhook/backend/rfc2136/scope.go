@@ -30,7 +30,7 @@ func (sc *scope) wants(zone string, r *wire.Record) bool {
 	if sc.whole {
 		return !madeByServer(r.Type)
 	}
-	return r.Type.HasText() && r.Plain && !ownNS(zone, r.Name, r.Type)
+	return r.Type.HasText() && r.Plain && !isApexNS(zone, r.Name, r.Type)
 }
 
 // zoneScope is the scope for managing whole zones.
@@ -45,8 +45,8 @@ func zoneScope() *scope {
 	return sc
 }
 
-// ownNS reports whether an RRset is the NS RRset at the zone's apex.
-func ownNS(zone, name string, t wire.Type) bool { return t == wire.NS && name == zone }
+// isApexNS reports whether an RRset is the NS RRset at the zone's apex.
+func isApexNS(zone, name string, t wire.Type) bool { return t == wire.NS && name == zone }
 
 // madeByServer reports whether servers create records of the type themselves, or the type cannot be in a zone.
 func madeByServer(t wire.Type) bool {

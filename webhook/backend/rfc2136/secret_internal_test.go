@@ -11,7 +11,7 @@ import (
 func TestSecretFiles(t *testing.T) {
 	const secret = "MTIzNDU2Nzg5MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTI="
 	printed := "key \"externaldns\" {\n\talgorithm hmac-sha256;\n\tsecret \"" + secret + "\";\n};\n"
-	for name, c := range map[string]struct{ text, wrong string }{
+	for name, c := range map[string]struct{ text, wantErr string }{
 		"the secret":             {secret, ""},
 		"with a newline":         {secret + "\r\n", ""},
 		"in quotes":              {`"` + secret + `"`, ""},
@@ -30,11 +30,12 @@ func TestSecretFiles(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err := TSIG{Name: "externaldns.", SecretFile: path}.key()
+		explainsSafely := err != nil && strings.Contains(err.Error(), c.wantErr) && !strings.Contains(err.Error(), secret)
 		switch {
-		case c.wrong == "" && err != nil:
+		case c.wantErr == "" && err != nil:
 			t.Errorf("%s: %v", name, err)
-		case c.wrong != "" && (err == nil || !strings.Contains(err.Error(), c.wrong) || strings.Contains(err.Error(), secret)):
-			t.Errorf("%s: %v, want it to say %q and no secret", name, err, c.wrong)
+		case c.wantErr != "" && !explainsSafely:
+			t.Errorf("%s: %v, want it to say %q and no secret", name, err, c.wantErr)
 		}
 	}
 	want, _ := base64.StdEncoding.DecodeString(secret)

@@ -27,9 +27,9 @@ type fake struct {
 	key    rfc2136.TSIG                // signs the responses, unless it is zero
 	ahead  time.Duration               // how far its clock is ahead
 
-	connected, most atomic.Int64 // current and maximum number of connections
+	connected, maxConnected atomic.Int64 // current and maximum number of connections
 
-	turn atomic.Int64 // orders the responses of consecutive connections
+	turn atomic.Int64 // never read: its updates order the calls of answer on consecutive connections for the race detector
 
 	mu    sync.Mutex
 	asked []*dns.Msg
@@ -49,7 +49,8 @@ func startFake(t *testing.T, answer func(q *dns.Msg) []*dns.Msg) *fake {
 			if err != nil {
 				return
 			}
-			f.most.Store(max(f.most.Load(), f.connected.Add(1)))
+			connected := f.connected.Add(1)
+			f.maxConnected.Store(max(f.maxConnected.Load(), connected))
 			all.Go(func() {
 				defer f.connected.Add(-1)
 				defer conn.Close()
@@ -109,8 +110,9 @@ func (f *fake) pack(q, m *dns.Msg) ([]byte, error) {
 	if f.key.Name == "" || q.IsTsig() == nil || m.IsTsig() != nil {
 		return m.Pack()
 	}
-	m.SetTsig(dns.Fqdn(f.key.Name), dns.HmacSHA256, 300, time.Now().Add(f.ahead).Unix())
-	b, _, err := dns.TsigGenerate(m, f.key.Secret, q.IsTsig().MAC, false)
+	const fudgeSeconds, timersOnly = 300, false
+	m.SetTsig(dns.Fqdn(f.key.Name), dns.HmacSHA256, fudgeSeconds, time.Now().Add(f.ahead).Unix())
+	b, _, err := dns.TsigGenerate(m, f.key.Secret, q.IsTsig().MAC, timersOnly)
 	return b, err
 }
 
@@ -167,7 +169,7 @@ func message(t *testing.T, q *dns.Msg, lines ...string) *dns.Msg {
 	return m
 }
 
-// rows formats RRsets with sorted values: "www.example.org A 60 192.0.2.1 192.0.2.2".
+// rows formats RRsets with sorted values: "www.example.org A 1m0s 192.0.2.1 192.0.2.2".
 func rows(sets []backend.RRset) map[string]bool {
 	out := map[string]bool{}
 	for _, r := range sets {

@@ -58,7 +58,7 @@ type session struct {
 	keepsSOATTL      bool          // the server ignores the TTL of the SOA in updates
 	maxUnits         int           // maximum number of units in one message, reduced after a timeout; 0: no limit
 	roundTrip        time.Duration // duration of the last SOA query; 0: unknown
-	timeout          error         // of the last query to which the server did not respond
+	timeoutErr       error         // the error of the last query to which the server did not respond
 	timeoutAt        time.Time
 }
 
@@ -85,17 +85,17 @@ func (s *session) withLock(ctx context.Context, use func() error) error {
 	return use()
 }
 
-// query is like withLock, but if the query that holds the lock times out, it returns that error. Otherwise the queries to a hanging server
+// query is like withLock, but if the query that holds the lock times out, it returns that error. Without this, queries to a hanging server
 // would time out one after the other, later than their callers, and nobody would learn of the outage.
 func (s *session) query(ctx context.Context, use func() error) error {
 	queued := time.Now()
 	return s.withLock(ctx, func() error {
 		if s.timeoutAt.After(queued) {
-			return s.timeout
+			return s.timeoutErr
 		}
 		err := use()
 		if failed, ok := errors.AsType[net.Error](err); ok && failed.Timeout() && ctx.Err() == nil {
-			s.timeout = err
+			s.timeoutErr = err
 			s.timeoutAt = time.Now()
 		}
 		return err
@@ -219,7 +219,8 @@ func (a *answer) next(ctx context.Context) error {
 	if a.Header, err = wire.ReadHeader(a.Message); err != nil {
 		return err
 	}
-	if h := a.Header; h.ID != a.id || !h.Response || h.Opcode != a.opcode || h.Truncated {
+	answersRequest := a.Header.Response && a.Header.ID == a.id && a.Header.Opcode == a.opcode
+	if !answersRequest || a.Header.Truncated {
 		s.close()
 		return fmt.Errorf("%s sent something else instead of the response", s.server.addr)
 	}
@@ -292,7 +293,7 @@ func (s *session) renew(ctx context.Context) error {
 func (s *server) dial(ctx context.Context) (net.Conn, *wire.Key, error) {
 	conn, err := s.dialServer(ctx)
 	if err != nil {
-		return nil, nil, s.transportError(ctx, "connect to", err, false)
+		return nil, nil, s.transportError(ctx, "connect to", err, notSlow)
 	}
 	key, err := s.newKey(ctx, conn)
 	if err != nil {
@@ -319,13 +320,22 @@ func (s *server) dialServer(ctx context.Context) (net.Conn, error) {
 func (s *session) setDeadline(ctx context.Context) (stop func()) {
 	conn := s.conn
 	_ = conn.SetDeadline(time.Now().Add(s.server.timeout))
-	unregister := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
+	unregister := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(pastDeadline()) })
 	return func() {
 		if !unregister() { // ctx has ended, and the function above could still expire the deadline during a later request
 			s.close()
 		}
 	}
 }
+
+// pastDeadline returns a deadline that interrupts reads and writes at once.
+func pastDeadline() time.Time { return time.Unix(1, 0) }
+
+// Values of transportError.slow.
+const (
+	tooSlow = true
+	notSlow = false
+)
 
 // transportError is a connection error, in contrast to an error response.
 type transportError struct {

@@ -19,7 +19,7 @@ import (
 // After a change of the secret, a server rejects messages on existing connections. Callers must not notice this.
 func TestAChangedSecretIsUsedAtOnce(t *testing.T) {
 	t.Parallel()
-	const after = "YW5vdGhlciBzZWNyZXQgYW5vdGhlciBzZWNyZXQ="
+	const newSecret = "YW5vdGhlciBzZWNyZXQgYW5vdGhlciBzZWNyZXQ="
 	path := filepath.Join(t.TempDir(), "secret")
 	write := func(s string) {
 		if err := os.WriteFile(path, []byte(s), 0o600); err != nil {
@@ -28,10 +28,10 @@ func TestAChangedSecretIsUsedAtOnce(t *testing.T) {
 	}
 	f := startFake(t, nil)
 	f.key = rfc2136.TSIG{Name: "key", Secret: secret}
-	var changed atomic.Bool
+	var rotateAtNextQuery atomic.Bool
 	f.answer = func(q *dns.Msg) []*dns.Msg {
-		if changed.CompareAndSwap(true, false) {
-			f.key.Secret = after
+		if rotateAtNextQuery.CompareAndSwap(true, false) {
+			f.key.Secret = newSecret
 			m := new(dns.Msg).SetRcode(q, dns.RcodeNotAuth)
 			m.Extra = []dns.RR{&dns.TSIG{
 				Hdr:       dns.RR_Header{Name: "key.", Rrtype: dns.TypeTSIG, Class: dns.ClassANY},
@@ -75,8 +75,8 @@ func TestAChangedSecretIsUsedAtOnce(t *testing.T) {
 			t.Fatalf("%s: %v", name, err)
 		}
 
-		write(after)
-		changed.Store(true)
+		write(newSecret)
+		rotateAtNextQuery.Store(true)
 		if err := ask(); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -99,7 +99,7 @@ func TestAnEchoedSignatureIsNotTrusted(t *testing.T) {
 			case q.Opcode == dns.OpcodeUpdate && made.Load():
 				return rcode(q, dns.RcodeYXDomain)
 			case q.Opcode == dns.OpcodeUpdate:
-				made.Store(!lies)
+				made.Store(!lies) // a lying server confirms the update without making it
 				m := new(dns.Msg).SetReply(q)
 				m.Extra = []dns.RR{q.IsTsig()}
 				return []*dns.Msg{m}
@@ -114,7 +114,8 @@ func TestAnEchoedSignatureIsNotTrusted(t *testing.T) {
 		}
 		defer b.Close()
 		set := backend.RRset{Key: backend.Key{Name: "www." + zone, Type: "A"}, TTL: time.Minute, Values: []string{"192.0.2.1"}}
-		if err := b.Apply(t.Context(), zone, []backend.Change{{New: &set}}); (err != nil) != lies {
+		err = b.Apply(t.Context(), zone, []backend.Change{{New: &set}})
+		if failed := err != nil; failed != lies {
 			t.Errorf("a server that lies (%t): %v", lies, err)
 		}
 	}
@@ -197,7 +198,7 @@ func checkUnsignedRejection(t *testing.T, code int, echoes, forgot bool) {
 		if n := updates.Add(1); forgot && n > 1 {
 			return rcode(q, dns.RcodeSuccess)
 		}
-		f.key = rfc2136.TSIG{}
+		f.key = rfc2136.TSIG{} // the rejection is not signed
 		m := rcode(q, code)
 		if echoes {
 			m[0].Extra = []dns.RR{q.IsTsig()}
@@ -220,7 +221,8 @@ func checkUnsignedRejection(t *testing.T, code int, echoes, forgot bool) {
 	}
 
 	first, err := apply()
-	if (err == nil) != forgot {
+	wantSuccess := forgot
+	if succeeded := err == nil; succeeded != wantSuccess {
 		t.Fatalf("after %d messages: %v", first, err)
 	}
 	second, err := apply()

@@ -221,7 +221,7 @@ func (t *transfer) record(r *wire.Record) error {
 	case opening:
 		return errNoStart
 	case choosing:
-		t.fill()
+		t.beginFull()
 		return t.full.load(r)
 	case filling:
 		return t.full.load(r)
@@ -240,12 +240,12 @@ func (t *transfer) boundary(v wire.Version) error {
 		t.target = v
 		t.phase = choosing
 		if t.base == nil {
-			t.fill()
+			t.beginFull()
 		}
 	case choosing:
 		if v.Serial != t.base.version.Serial {
-			t.fill()
-			return t.boundary(v)
+			t.beginFull()
+			return t.boundary(v) // this record ends the full transfer of a zone that has only its SOA record
 		}
 		t.phase = removing
 	case filling:
@@ -284,7 +284,7 @@ func (t *transfer) memory() int {
 	return 0
 }
 
-func (t *transfer) fill() {
+func (t *transfer) beginFull() {
 	t.full = newZoneCopy(t.zone, t.scope, t.size)
 	t.phase = filling
 }

@@ -171,8 +171,8 @@ func TestListNeverReturnsAPartialZone(t *testing.T) {
 			if sets != nil || err == nil {
 				t.Fatalf("%d RRsets are listed, error %v; want an error alone", len(sets), err)
 			}
-			if backend.KindOf(err) != c.kind || !strings.Contains(err.Error(), c.wantErr) ||
-				!strings.HasPrefix(err.Error(), "rfc2136: list example.org: ") {
+			hasWantedText := strings.HasPrefix(err.Error(), "rfc2136: list example.org: ") && strings.Contains(err.Error(), c.wantErr)
+			if backend.KindOf(err) != c.kind || !hasWantedText {
 				t.Errorf("the error is %s: %v; want %s and %q", backend.KindOf(err), err, c.kind, c.wantErr)
 			}
 		})
@@ -184,6 +184,8 @@ func base() []string {
 	return []string{"SOA 10", "one 60 A 192.0.2.1", "two 60 A 192.0.2.2", "two 60 A 192.0.2.3", "three 60 TXT t", "SOA 10"}
 }
 
+// An incremental transfer begins and ends with the newest SOA. Each difference in between consists of the old SOA, the deleted records,
+// the new SOA and the added records (RFC 1995 §4).
 func TestListAppliesIncrementalTransfers(t *testing.T) {
 	t.Parallel()
 	one := "one.example.org A 1m0s 192.0.2.1"
@@ -406,7 +408,7 @@ func TestListHandlesSerialWraparound(t *testing.T) {
 		return transfers{{"SOA 4294967295", "SOA 4294967295"}}.to(t, q)
 	})
 	b := f.open()
-	for range 2 {
+	for range 2 { // a full transfer, then an incremental one
 		if _, err := b.List(t.Context(), zone); err != nil {
 			t.Fatal(err)
 		}

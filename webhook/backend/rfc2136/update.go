@@ -31,7 +31,7 @@ func (u *unit) add(c backend.Change) {
 	switch {
 	case i < 0:
 		u.changes = append(u.changes, c)
-	case u.changes[i].Old == nil && c.New == nil:
+	case u.changes[i].Old == nil && c.New == nil: // a creation and a deletion cancel each other
 		u.changes = slices.Delete(u.changes, i, i+1)
 	default:
 		u.changes[i].New = c.New
@@ -43,7 +43,7 @@ func (u *unit) add(c backend.Change) {
 // records (RFC 2136 §3.4.2.2). Only at the apex, new NS records are added before the old NS records are deleted, because a server never
 // deletes the last NS record there (§3.4.2.4).
 func (u *unit) encode(m *wire.Update, existing *zoneCopy, sc *scope) error {
-	keep := make([][]string, len(u.changes)) // by RRset: the values that are not written again
+	keep := make([][]string, len(u.changes)) // indexed like u.changes: the values that are not written again
 	for i, c := range u.changes {
 		t, _ := wire.TypeOf(c.Key().Type)
 		if c.Old == nil {
@@ -57,7 +57,7 @@ func (u *unit) encode(m *wire.Update, existing *zoneCopy, sc *scope) error {
 			return err
 		}
 
-		if isUnchanged(c) || ownNS(m.Zone(), c.Old.Name, t) {
+		if isUnchanged(c) || isApexNS(m.Zone(), c.Old.Name, t) {
 			continue
 		}
 		keep[i] = keptValues(c, t, existing)
@@ -91,8 +91,8 @@ func (u *unit) encodeNew(m *wire.Update, keep [][]string) error {
 			}
 			m.Add(c.New.Name, t, uint32(c.New.TTL.Seconds()), data)
 		}
-		if c.Old != nil && ownNS(m.Zone(), c.New.Name, t) {
-			if err := replaceOwnNS(m, c); err != nil {
+		if c.Old != nil && isApexNS(m.Zone(), c.New.Name, t) {
+			if err := replaceApexNS(m, c); err != nil {
 				return err
 			}
 		}
@@ -146,9 +146,9 @@ func deleteRecords(m *wire.Update, name string, t wire.Type, values []string) er
 	return nil
 }
 
-// replaceOwnNS deletes the obsolete apex NS records individually, after the new records are added. Knot only changes the TTL of an RRset
+// replaceApexNS deletes the obsolete apex NS records individually, after the new records are added. Knot only changes the TTL of an RRset
 // when a record is added, so a change of the TTL adds and deletes a temporary record.
-func replaceOwnNS(m *wire.Update, c backend.Change) error {
+func replaceApexNS(m *wire.Update, c backend.Change) error {
 	values := without(c.Old.Values, c.New.Values)
 	if c.Old.TTL != c.New.TTL {
 		const temporary = "spokedns.invalid"
@@ -201,7 +201,7 @@ func differOnlyInCase(values []string) bool {
 func (u *unit) requireAbsent(m *wire.Update, i int, t wire.Type, sc *scope) {
 	name := u.changes[i].Key().Name
 	createdHere := func(c backend.Change) bool { return c.Key().Name == name && c.Old == nil }
-	first := slices.IndexFunc(u.changes, createdHere) == i
+	isFirstCreation := slices.IndexFunc(u.changes, createdHere) == i
 	nothingReplaced := !slices.ContainsFunc(u.changes, func(c backend.Change) bool { return c.Key().Name == name && c.Old != nil })
 	assumedNew := !u.decided && name != m.Zone()
 	needsUnusedName := t == wire.CNAME || assumedNew
@@ -209,7 +209,7 @@ func (u *unit) requireAbsent(m *wire.Update, i int, t wire.Type, sc *scope) {
 	case nothingReplaced && needsUnusedName:
 		// The first attempt assumes that the name is new, which needs one prerequisite instead of one for each type. If this is wrong,
 		// the unit is decided again with the existing records.
-		if first {
+		if isFirstCreation {
 			m.RequireUnused(name)
 		}
 	case t == wire.CNAME:
@@ -220,7 +220,7 @@ func (u *unit) requireAbsent(m *wire.Update, i int, t wire.Type, sc *scope) {
 		}
 	default:
 		m.RequireNone(name, t)
-		if first && u.find(name, "CNAME") == nil {
+		if isFirstCreation && u.find(name, "CNAME") == nil {
 			m.RequireNone(name, wire.CNAME)
 		}
 	}

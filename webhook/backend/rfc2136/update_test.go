@@ -31,10 +31,14 @@ func set(line string) *backend.RRset {
 	return &backend.RRset{Key: backend.Key{Name: name, Type: f[1]}, TTL: ttl, Values: f[3:]}
 }
 
-func create(line string) backend.Change            { return backend.Change{New: set(line)} }
-func remove(line string) backend.Change            { return backend.Change{Old: set(line)} }
-func replace(from, to string) backend.Change       { return backend.Change{Old: set(from), New: set(to)} }
-func in(u string, c backend.Change) backend.Change { c.Unit = u; return c }
+func create(line string) backend.Change      { return backend.Change{New: set(line)} }
+func remove(line string) backend.Change      { return backend.Change{Old: set(line)} }
+func replace(from, to string) backend.Change { return backend.Change{Old: set(from), New: set(to)} }
+
+func inUnit(unit string, c backend.Change) backend.Change {
+	c.Unit = unit
+	return c
+}
 
 // sections formats an UPDATE: its prerequisites, deletions and additions.
 func sections(m *dns.Msg) []string {
@@ -87,8 +91,8 @@ func TestEveryChangeHasPrerequisites(t *testing.T) {
 		},
 		"change an address but not its ownership record": {
 			changes: []backend.Change{
-				in("www", replace("www A 60 192.0.2.1", "www A 60 192.0.2.2")),
-				in("www", replace("a-www TXT 60 mine", "a-www TXT 60 mine")),
+				inUnit("www", replace("www A 60 192.0.2.1", "www A 60 192.0.2.2")),
+				inUnit("www", replace("a-www TXT 60 mine", "a-www TXT 60 mine")),
 			},
 			want: []string{
 				"is www.example.org. A 192.0.2.1", `is a-www.example.org. TXT "mine"`, "delete www.example.org. A",
@@ -124,13 +128,13 @@ func TestEveryChangeHasPrerequisites(t *testing.T) {
 			want:    []string{"none www.example.org. ANY", `add www.example.org. TXT "x"`},
 		},
 		"swap for an alias": {
-			changes: []backend.Change{in("u", create("www CNAME 60 lb.example.net")), in("u", remove("www A 60 192.0.2.1"))},
+			changes: []backend.Change{inUnit("u", create("www CNAME 60 lb.example.net")), inUnit("u", remove("www A 60 192.0.2.1"))},
 			want: []string{"none www.example.org. AAAA", "none www.example.org. CNAME", "none www.example.org. MX", "none www.example.org. NAPTR",
 				"none www.example.org. NS", "none www.example.org. PTR", "none www.example.org. SRV", "none www.example.org. TXT",
 				"is www.example.org. A 192.0.2.1", "delete www.example.org. A", "add www.example.org. CNAME lb.example.net."},
 		},
 		"swap for addresses": {
-			changes: []backend.Change{in("u", create("www A 60 192.0.2.1")), in("u", remove("www CNAME 60 lb.example.net"))},
+			changes: []backend.Change{inUnit("u", create("www A 60 192.0.2.1")), inUnit("u", remove("www CNAME 60 lb.example.net"))},
 			want: []string{
 				"none www.example.org. A", "is www.example.org. CNAME lb.example.net.",
 				"delete www.example.org. CNAME", "add www.example.org. A 192.0.2.1",
@@ -171,7 +175,8 @@ func TestApplyReadsTheZoneIfANameIsInUse(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := []string{"none www.example.org. A", "none www.example.org. CNAME", "add www.example.org. A 192.0.2.1"}
-	if diff := cmp.Diff(want, sections(f.seen()[2])); diff != "" {
+	secondUpdate := f.seen()[2] // after the first update and the transfer
+	if diff := cmp.Diff(want, sections(secondUpdate)); diff != "" {
 		t.Errorf("the second update (-want +got):\n%s", diff)
 	}
 }
@@ -231,10 +236,11 @@ func TestApplyStopsIfAllUpdatesAreRejected(t *testing.T) {
 			f := startFake(t, func(q *dns.Msg) []*dns.Msg { return rcode(q, code) })
 			err := f.open().Apply(t.Context(), zone, hosts(1000))
 			all := backend.Errors(err)
-			if len(all) != 1 || all[0].Kind != kind || all[0].Key != (backend.Key{}) || !strings.Contains(err.Error(), f.addr) {
+			isOneZoneError := len(all) == 1 && all[0].Kind == kind && all[0].Key == (backend.Key{})
+			if !isOneZoneError || !strings.Contains(err.Error(), f.addr) {
 				t.Errorf("want one %s error about the zone, got: %v", kind, err)
 			}
-			if n := len(f.seen()); n > 2 {
+			if n := len(f.seen()); n > 2 { // the update, and an empty one as a probe
 				t.Errorf("%d messages to learn that nothing is accepted", n)
 			}
 		})
@@ -279,7 +285,8 @@ func TestApplyStopsBetweenMessages(t *testing.T) {
 func TestDomainControllersGetSignedUpdatesAndUnsignedQueries(t *testing.T) {
 	t.Parallel()
 	f := startFake(t, func(q *dns.Msg) []*dns.Msg {
-		if signed := q.IsTsig() != nil; signed != (q.Opcode == dns.OpcodeUpdate) {
+		wantSigned := q.Opcode == dns.OpcodeUpdate
+		if signed := q.IsTsig() != nil; signed != wantSigned {
 			t.Errorf("a message with opcode %d is signed: %t", q.Opcode, signed)
 		}
 
@@ -373,7 +380,7 @@ func TestApplyRejectsInvalidChanges(t *testing.T) {
 		"an empty label":      {create("a..b A 60 192.0.2.1")},
 		"a label too long":    {create(strings.Repeat("l", 64) + " A 60 192.0.2.1")},
 		"no values":           {create("www A 60")},
-		"a partly valid unit": {in("u", create("good A 60 192.0.2.1")), in("u", create("bad A 60 nonsense"))},
+		"a partly valid unit": {inUnit("u", create("good A 60 192.0.2.1")), inUnit("u", create("bad A 60 nonsense"))},
 	} {
 		err := b.Apply(t.Context(), zone, append(changes, create("fine A 60 192.0.2.9")))
 		if backend.KindOf(err) != backend.Rejected || len(backend.Errors(err)) != len(changes) {

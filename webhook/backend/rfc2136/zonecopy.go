@@ -92,11 +92,11 @@ func (c *zoneCopy) keepUnusual(k key, r *wire.Record, value string) (err error) 
 	switch {
 	case data == nil && stored == nil:
 		return nil
-	case data == nil:
+	case data == nil: // a usual record after an unusual one
 		if data, err = wire.AppendData(nil, r.Type, value); err != nil {
 			return err
 		}
-	case stored == nil:
+	case stored == nil: // the first unusual record: the earlier records are stored, too
 		if before := c.find(r.Name, r.Type); before != nil {
 			for _, v := range before.Values {
 				usual, err := wire.AppendData(nil, r.Type, v)
@@ -169,12 +169,13 @@ var errDiverged = errors.New("the difference does not fit the copy of the zone")
 func newPatch(base *zoneCopy) *patch {
 	p := &patch{base: base, edits: map[key]*backend.RRset{}, sets: make(chan []backend.RRset, 1)}
 	go func() {
-		roomForNew := len(base.sets)/32 + 64
+		roomForNew := len(base.sets)/32 + 64 // about 3%, and a minimum for small zones
 		p.sets <- append(make([]backend.RRset, 0, len(base.sets)+roomForNew), base.sets...)
 	}()
 	return p
 }
 
+// edit returns the patch's own copy of the record's RRset, and the record's value.
 func (p *patch) edit(r *wire.Record) (*backend.RRset, string, error) {
 	value, err := p.base.value(r)
 	if err != nil {

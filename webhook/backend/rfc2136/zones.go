@@ -110,13 +110,13 @@ func (z *Zones) Apply(ctx context.Context, zone string, changes []backend.Change
 	err := z.withSession(ctx, zone, func(s *session) error {
 		started = true
 		errs := []error{s.apply(ctx, units)}
-		for _, a := range soaChanges {
-			if err := s.applySOA(ctx, a); err != nil {
+		for _, change := range soaChanges {
+			if err := s.applySOA(ctx, change); err != nil {
 				kind := kindOf(err)
 				if errors.Is(err, backend.ErrConflict) {
 					kind = backend.Conflict
 				}
-				errs = append(errs, a.failure(kind, zone, s.server.explain(err)))
+				errs = append(errs, change.failure(kind, zone, s.server.explain(err)))
 			}
 		}
 		return errors.Join(errs...)
@@ -134,13 +134,13 @@ func (z *Zones) splitSOA(zone string, changes []backend.Change) (soaChanges []so
 			rest = append(rest, c)
 			continue
 		}
-		a, err := readSOAChange(zone, c)
+		change, err := readSOAChange(zone, c)
 		if err != nil {
-			errs = append(errs, a.failure(backend.Rejected, zone, err))
+			errs = append(errs, change.failure(backend.Rejected, zone, err))
 			continue
 		}
-		a.ttl = uint32(z.limits.Clamp(c.New.TTL).Seconds())
-		soaChanges = append(soaChanges, a)
+		change.ttl = uint32(z.limits.Clamp(c.New.TTL).Seconds())
+		soaChanges = append(soaChanges, change)
 	}
 	return soaChanges, rest, errs
 }

@@ -52,7 +52,8 @@ func (z *Zones) Answers(ctx context.Context, zone string, want []backend.RRset) 
 			errs[i] = fmt.Errorf("%s: %w", r.Key, err)
 		case !got.matches(r):
 			errs[i] = &Mismatch{r.Key, z.server.addr, got.mismatch(r)}
-			if name, ok := sibling(r.Name, zone); ok && len(r.Values) == 0 && len(got.values) > 0 {
+			existsUnexpectedly := len(r.Values) == 0 && len(got.values) > 0
+			if name, ok := sibling(r.Name, zone); ok && existsUnexpectedly {
 				unexpected = append(unexpected, unexpectedAnswer{i, got, question{name, questions[i].typ, wire.ClassIN}})
 			}
 		}
@@ -77,8 +78,8 @@ func (z *Zones) ignoreWildcardAnswers(ctx context.Context, zone string, unexpect
 	}
 	for i, reply := range z.querier.query(ctx, questions) {
 		u := unexpected[i]
-		control, err := z.readReply(zone, u.sibling, reply)
-		if err == nil && u.got.ttl == control.ttl && slices.Equal(u.got.values, control.values) {
+		siblingAnswer, err := z.readReply(zone, u.sibling, reply)
+		if err == nil && u.got.ttl == siblingAnswer.ttl && slices.Equal(u.got.values, siblingAnswer.values) {
 			errs[u.index] = nil
 		}
 	}
@@ -149,13 +150,13 @@ func readAnswer(zone string, q question, msg []byte) (rrsetAnswer, error) {
 	}
 
 	var got rrsetAnswer
-	refers := h.Rcode == wire.NoError && h.Counts[wire.AnswerCount] == 0 && delegated != ""
+	isReferral := h.Rcode == wire.NoError && h.Counts[wire.AnswerCount] == 0 && delegated != ""
 	switch {
 	case h.Authority:
 		got = found[wire.Answer]
-	case refers && delegated == q.name && q.typ == wire.NS:
+	case isReferral && delegated == q.name && q.typ == wire.NS:
 		got = found[wire.Authority]
-	case refers:
+	case isReferral:
 		got = found[wire.Additional]
 	default:
 		return rrsetAnswer{rcode: h.Rcode}, r.Err()
@@ -213,9 +214,9 @@ func (a rrsetAnswer) mismatch(want backend.RRset) string {
 }
 
 func firstValues(values []string) string {
-	const most = 4
-	if len(values) > most {
-		return fmt.Sprintf("%q and %d more", values[:most], len(values)-most)
+	const maxShown = 4
+	if len(values) > maxShown {
+		return fmt.Sprintf("%q and %d more", values[:maxShown], len(values)-maxShown)
 	}
 	return fmt.Sprintf("%q", values)
 }

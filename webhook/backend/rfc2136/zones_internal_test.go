@@ -35,9 +35,11 @@ func TestOnlyNamesInTheZoneHaveSiblings(t *testing.T) {
 		"*.example.org":      "", "example.org": "",
 	} {
 		got, ok := sibling(name, "example.org")
-		wantsSibling := want != ""
-		isWrongSibling := ok && got != want
-		if ok != wantsSibling || isWrongSibling {
+		isAsExpected := ok && got == want
+		if want == "" { // the name has no sibling
+			isAsExpected = !ok
+		}
+		if !isAsExpected {
 			t.Errorf("the sibling of %s is %q, %v; want %q", name, got, ok, want)
 		}
 	}
@@ -95,10 +97,11 @@ func FuzzAnswer(f *testing.F) {
 		}
 		f.Add(b)
 	}
-	seed(true, "www.example.org. 60 A 192.0.2.1")
-	seed(false, "www.example.org. 60 A 192.0.2.1")
-	seed(false, "", "www.example.org. 60 NS ns.www.example.org.", "www.example.org. 60 A 192.0.2.1")
-	seed(false, "", "example.org. 60 NS www.example.org.", "www.example.org. 60 A 192.0.2.1")
+	const authoritative, notAuthoritative = true, false
+	seed(authoritative, "www.example.org. 60 A 192.0.2.1")
+	seed(notAuthoritative, "www.example.org. 60 A 192.0.2.1")
+	seed(notAuthoritative, "", "www.example.org. 60 NS ns.www.example.org.", "www.example.org. 60 A 192.0.2.1")
+	seed(notAuthoritative, "", "example.org. 60 NS www.example.org.", "www.example.org. 60 A 192.0.2.1")
 
 	q := question{"www.example.org", wire.A, wire.ClassIN}
 	want := backend.RRset{Key: backend.Key{Name: "www.example.org", Type: "A"}, Values: []string{"192.0.2.1"}}

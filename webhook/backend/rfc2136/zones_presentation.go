@@ -20,7 +20,8 @@ func Presentation(typ, value string) (string, error) {
 		return "", fmt.Errorf("type %q is unknown: must be a name such as AAAA, or TYPE with its number", typ)
 	}
 	if t.HasText() {
-		r, err := backend.Canonical(backend.RRset{Key: backend.Key{Name: "x", Type: t.String()}, Values: []string{value}})
+		const anyName = "x" // only the value is used
+		r, err := backend.Canonical(backend.RRset{Key: backend.Key{Name: anyName, Type: t.String()}, Values: []string{value}})
 		if err != nil {
 			return "", err
 		}

@@ -34,10 +34,11 @@ func TestPresentation(t *testing.T) {
 		{"DNAME", "Other.Example", "other.example."},
 		{"TYPE65280", `\# 3 AB CDEF`, `\# 3 abcdef`},
 		{"TLSA", `\# 4 030101AB`, "3 1 1 ab"},
-		{"TYPE52", "3 1 1 ab", ""},
+		{"TYPE52", "3 1 1 ab", ""}, // a type with a name must be given by that name
 	} {
 		got, err := rfc2136.Presentation(c.typ, c.value)
-		if got != c.want || (err == nil) != (c.want != "") {
+		wantFailure := c.want == ""
+		if failed := err != nil; failed != wantFailure || got != c.want {
 			t.Errorf("%s %q is %q (%v), want %q", c.typ, c.value, got, err, c.want)
 		}
 	}
@@ -65,7 +66,7 @@ func TestPresentationRejectsInvalidValues(t *testing.T) {
 func drawOtherType(t *rapid.T) (typ, value string) {
 	name := rapid.StringMatching(`([a-zA-Z0-9_-]{1,10}\.){0,4}[a-zA-Z0-9_-]{1,10}\.?`)
 	number := func(most int) string { return fmt.Sprint(rapid.IntRange(0, most).Draw(t, "number")) }
-	hexa := rapid.StringMatching(`([0-9a-fA-F]{2}){1,40}`)
+	hexDigits := rapid.StringMatching(`([0-9a-fA-F]{2}){1,40}`)
 	text := rapid.Custom(func(t *rapid.T) string {
 		var b strings.Builder
 		for _, c := range rapid.SliceOfN(rapid.Byte(), 0, 40).Draw(t, "text") {
@@ -91,12 +92,12 @@ func drawOtherType(t *rapid.T) (typ, value string) {
 		}
 		return typ, number(65535) + " " + rapid.SampledFrom([]string{".", name.Draw(t, "target")}).Draw(t, "name") + value
 	case "TLSA":
-		return typ, number(255) + " " + number(255) + " " + number(255) + " " + hexa.Draw(t, "data")
+		return typ, number(255) + " " + number(255) + " " + number(255) + " " + hexDigits.Draw(t, "data")
 	case "SSHFP":
-		return typ, number(255) + " " + number(255) + " " + hexa.Draw(t, "data")
+		return typ, number(255) + " " + number(255) + " " + hexDigits.Draw(t, "data")
 	case "SOA":
 		value = name.Draw(t, "primary") + " " + name.Draw(t, "contact")
-		for range 5 {
+		for range 5 { // serial, refresh, retry, expire and minimum
 			value += fmt.Sprintf(" %d", rapid.Uint32().Draw(t, "number"))
 		}
 		return typ, value
@@ -109,7 +110,7 @@ func drawOtherType(t *rapid.T) (typ, value string) {
 	case "HINFO":
 		return typ, text.Draw(t, "CPU") + " " + text.Draw(t, "OS")
 	}
-	data := hexa.Draw(t, "data")
+	data := hexDigits.Draw(t, "data")
 	return typ, fmt.Sprintf(`\# %d %s`, len(data)/2, data)
 }
 
@@ -142,7 +143,9 @@ func packed(t *rapid.T, typ, value string) []byte {
 	if err != nil {
 		t.Fatalf("%s %q: %v", typ, value, err)
 	}
-	return b[len("\x01x\x00")+10 : n]
+	const nameLen = len("\x01x\x00")
+	const fixedFieldsLen = 10 // type, class, TTL and the length of the data
+	return b[nameLen+fixedFieldsLen : n]
 }
 
 func TestPresentationIsTheSameRecord(t *testing.T) {

@@ -45,7 +45,7 @@ func (z *Zones) Probe(ctx context.Context) (Identity, error) {
 		}
 	}
 	var m dns.Msg
-	if m.Unpack(replies[0].message) == nil {
+	if versionReply := replies[0]; m.Unpack(versionReply.message) == nil {
 		for _, rr := range m.Answer {
 			if txt, ok := rr.(*dns.TXT); ok {
 				id.Version = strings.Join(txt.Txt, "")
@@ -70,7 +70,7 @@ func skew(sent, received, second time.Time) time.Duration {
 // server publishes (RFC 4034 §5). The result is empty for an unsigned zone. DS returns the same errors as the method SOA.
 func (z *Zones) DS(ctx context.Context, zone string) ([]string, error) {
 	r := z.querier.query(ctx, []question{{zone, wire.Type(dns.TypeDNSKEY), wire.ClassIN}})[0]
-	if err := z.served("rfc2136: keys of", zone, r); err != nil {
+	if err := z.checkServed("rfc2136: keys of", zone, r); err != nil {
 		return nil, err
 	}
 	var m dns.Msg
@@ -81,7 +81,8 @@ func (z *Zones) DS(ctx context.Context, zone string) ([]string, error) {
 	var ds []string
 	for _, rr := range m.Answer {
 		key, ok := rr.(*dns.DNSKEY)
-		if !ok || key.Flags&dns.SEP == 0 || key.Flags&dns.REVOKE != 0 {
+		isKeySigningKey := ok && key.Flags&dns.SEP != 0
+		if !isKeySigningKey || key.Flags&dns.REVOKE != 0 {
 			continue
 		}
 		if d := key.ToDS(dns.SHA256); d != nil {
@@ -99,7 +100,7 @@ func (z *Zones) SOA(ctx context.Context, zone string) (SOA, error) {
 	z.lastQueried = zone
 	z.mu.Unlock()
 	r := z.querier.query(ctx, []question{{zone, wire.SOA, wire.ClassIN}})[0]
-	if err := z.served("rfc2136: authority of", zone, r); err != nil {
+	if err := z.checkServed("rfc2136: authority of", zone, r); err != nil {
 		return SOA{}, err
 	}
 
@@ -127,8 +128,8 @@ type NotServed struct {
 
 func (e *NotServed) Error() string { return fmt.Sprintf("zone %s is not served (%s)", e.Zone, e.Rcode) }
 
-// served returns an error if the reply is not an authoritative answer about the zone.
-func (z *Zones) served(op, zone string, r reply) error {
+// checkServed returns an error if the reply is not an authoritative answer about the zone.
+func (z *Zones) checkServed(op, zone string, r reply) error {
 	switch {
 	case r.err != nil:
 		return z.failed(op, zone, r.err)

@@ -61,8 +61,9 @@ func (q *querier) query(ctx context.Context, questions []question) []reply {
 // queryBatch uses the open connection. If the server has closed it or no longer accepts its key, unanswered questions are sent once more
 // on a new connection.
 func (q *querier) queryBatch(ctx context.Context, questions []question, replies []reply) {
-	for range 2 {
-		c, kept, err := q.connection(ctx)
+	const attempts = 2 // on the open connection, then on a new one
+	for range attempts {
+		c, reused, err := q.connection(ctx)
 		if err != nil {
 			for i := range replies {
 				if replies[i].message == nil {
@@ -71,27 +72,28 @@ func (q *querier) queryBatch(ctx context.Context, questions []question, replies 
 			}
 			return
 		}
-		if !kept && q.server.tls != nil { // see session.requestAfterHandshake
+		if !reused && q.server.tls != nil { // see session.requestAfterHandshake
 			c.query(ctx, questions[:1], replies[:1])
 		}
 		c.query(ctx, questions, replies)
-		retry := slices.ContainsFunc(replies, func(r reply) bool { return isStale(r.err) })
-		if !kept || !retry || ctx.Err() != nil {
+		hasStaleReply := slices.ContainsFunc(replies, func(r reply) bool { return isStale(r.err) })
+		retry := reused && hasStaleReply && ctx.Err() == nil
+		if !retry {
 			return
 		}
 	}
 }
 
-// connection returns the open connection or a new one. kept reports whether a response was already received on it.
-func (q *querier) connection(ctx context.Context) (c *queryConn, kept bool, err error) {
+// connection returns the open connection or a new one. reused reports whether a response was already received on it.
+func (q *querier) connection(ctx context.Context) (c *queryConn, reused bool, err error) {
 	if err := q.sem.Acquire(ctx, 1); err != nil {
-		return nil, false, q.server.transportError(ctx, "connect to", err, false)
+		return nil, false, q.server.transportError(ctx, "connect to", err, notSlow)
 	}
 	defer q.sem.Release(1)
 	c = q.conn.Load()
 	if c != nil {
-		if alive, kept := c.state(); alive && !c.key.Ended(time.Now()) {
-			return c, kept, nil
+		if alive, reused := c.state(); alive && !c.key.Ended(time.Now()) {
+			return c, reused, nil
 		}
 		c.close(net.ErrClosed) // pending queries are retried on the new connection
 	}
@@ -142,7 +144,7 @@ type batch struct {
 	done chan struct{} // closed when left is 0
 }
 
-func (c *queryConn) state() (alive, kept bool) {
+func (c *queryConn) state() (alive, reused bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.err == nil, c.answered
@@ -236,9 +238,9 @@ func (c *queryConn) abandon(ctx context.Context, b *batch, ids []uint16, err err
 		err = c.err
 	}
 	for _, id := range ids {
-		if a := c.pending[id]; a != nil && a.batch == b && a.reply != nil { // another batch may use the ID of an answered query
-			a.reply.err = c.server.transportError(ctx, "read the answer of", err, true)
-			a.reply = nil
+		if p := c.pending[id]; p != nil && p.batch == b && p.reply != nil { // another batch may use the ID of an answered query
+			p.reply.err = c.server.transportError(ctx, "read the answer of", err, tooSlow)
+			p.reply = nil
 		}
 	}
 }
@@ -267,24 +269,25 @@ func (c *queryConn) deliver(msg []byte) error {
 	now := time.Now()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	a := c.pending[h.ID]
-	if a == nil || !h.Response || h.Opcode != wire.OpQuery || !a.answers(msg, h) {
+	p := c.pending[h.ID]
+	isQueryResponse := h.Response && h.Opcode == wire.OpQuery
+	if p == nil || !isQueryResponse || !p.isAnsweredBy(msg, h) {
 		return fmt.Errorf("%s sent something else instead of the response", c.server.addr)
 	}
 	delete(c.pending, h.ID)
 	c.answered = true
-	if a.reply == nil {
+	if p.reply == nil {
 		return nil
 	}
 
-	*a.reply = reply{message: msg, header: h, sent: a.reply.sent, received: now}
-	if err = a.verify(msg, h, now); err != nil {
-		*a.reply = reply{err: err, sent: a.reply.sent, received: now}
+	*p.reply = reply{message: msg, header: h, sent: p.reply.sent, received: now}
+	if err = p.verify(msg, h, now); err != nil {
+		*p.reply = reply{err: err, sent: p.reply.sent, received: now}
 	}
-	a.reply.signed = a.verifier.Signed()
-	a.batch.left--
-	if a.batch.left == 0 {
-		close(a.batch.done)
+	p.reply.signed = p.verifier.Signed()
+	p.batch.left--
+	if p.batch.left == 0 {
+		close(p.batch.done)
 	}
 	if isSignatureError(err) { // the server would also reject the next query
 		c.closeLocked(err)
@@ -292,19 +295,19 @@ func (c *queryConn) deliver(msg []byte) error {
 	return nil
 }
 
-// answers reports whether a message repeats the question. An error response may lack it if the server could not parse the query.
-func (a *pendingQuery) answers(msg []byte, h wire.Header) bool {
+// isAnsweredBy reports whether a message repeats the question. An error response may lack it if the server could not parse the query.
+func (p *pendingQuery) isAnsweredBy(msg []byte, h wire.Header) bool {
 	if h.Counts[wire.QuestionCount] == 0 {
 		return h.Rcode != wire.NoError
 	}
 	name, typ, class, err := wire.ReadQuestion(msg)
-	return err == nil && name == a.name && typ == a.typ && class == a.class
+	return err == nil && name == p.name && typ == p.typ && class == p.class
 }
 
 // verify checks the signature. Error responses may be unsigned, because some servers cannot sign them. NOTAUTH in response to a query
 // always means that the signature was rejected (RFC 8945 §5.2).
-func (a *pendingQuery) verify(msg []byte, h wire.Header, now time.Time) error {
-	err := a.verifier.Verify(msg, now)
+func (p *pendingQuery) verify(msg []byte, h wire.Header, now time.Time) error {
+	err := p.verifier.Verify(msg, now)
 	switch {
 	case isSignatureError(err):
 		return err

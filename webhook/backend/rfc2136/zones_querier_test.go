@@ -42,8 +42,9 @@ func TestResponsesMayArriveInAnyOrder(t *testing.T) {
 	var held []*dns.Msg
 	f := startFake(t, func(q *dns.Msg) []*dns.Msg {
 		held = append(held, byNumber(t, q))
-		if len(held)%50 != 0 {
-			return []*dns.Msg{}
+		const batchSize = 50
+		if len(held) < batchSize {
+			return []*dns.Msg{} // no response yet, and the connection stays open
 		}
 		out := slices.Clone(held)
 		held = nil
@@ -55,7 +56,7 @@ func TestResponsesMayArriveInAnyOrder(t *testing.T) {
 			t.Errorf("host%d: %v", i, err)
 		}
 	}
-	if n := f.most.Load(); n != 1 {
+	if n := f.maxConnected.Load(); n != 1 {
 		t.Errorf("%d connections", n)
 	}
 }
@@ -147,6 +148,7 @@ const secret = "c3Bva2VkbnMgc3Bva2VkbnMgc3Bva2VkbnMgc3Bva2U="
 
 func TestProbeMeasuresClockSkew(t *testing.T) {
 	t.Parallel()
+	const permittedSkew = 5 * time.Minute
 	for _, c := range []struct{ ahead, least, most time.Duration }{
 		{ahead: 0, least: 0, most: 0},
 		{ahead: 30 * time.Second, least: 28 * time.Second, most: 31 * time.Second},
@@ -165,7 +167,7 @@ func TestProbeMeasuresClockSkew(t *testing.T) {
 				}}
 				return []*dns.Msg{m}
 			}
-			if c.ahead.Abs() < 5*time.Minute {
+			if c.ahead.Abs() < permittedSkew {
 				return rcode(q, dns.RcodeRefused)
 			}
 			m := new(dns.Msg).SetRcode(q, dns.RcodeNotAuth)
@@ -177,12 +179,13 @@ func TestProbeMeasuresClockSkew(t *testing.T) {
 		}
 		z := f.zones()
 		id, err := z.Probe(t.Context())
-		if err != nil || id.Version != "9.18.1" || id.Skew < c.least || id.Skew > c.most {
+		isSkewInRange := c.least <= id.Skew && id.Skew <= c.most
+		if err != nil || id.Version != "9.18.1" || !isSkewInRange {
 			t.Errorf("a clock %s ahead: %+v (%v)", c.ahead, id, err)
 		}
 
 		_, err = z.SOA(t.Context(), zone)
-		if c.ahead.Abs() > 5*time.Minute {
+		if c.ahead.Abs() > permittedSkew {
 			if backend.KindOf(err) != backend.Denied || !strings.Contains(err.Error(), "BADTIME") {
 				t.Errorf("a clock %s ahead: %v", c.ahead, err)
 			}
@@ -206,8 +209,9 @@ func TestAnUnsignedAnswerIsNotTrusted(t *testing.T) {
 		}
 		defer z.Close()
 		_, err = z.SOA(t.Context(), zone)
-		var not *rfc2136.NotServed
-		if errors.As(err, &not) != trusted || err == nil {
+		var notServed *rfc2136.NotServed
+		gotTrusted := errors.As(err, &notServed) // only a trusted response shows that the zone is not served
+		if err == nil || gotTrusted != trusted {
 			t.Errorf("%s: %v", dns.RcodeToString[code], err)
 		}
 	}
@@ -230,8 +234,8 @@ func TestSOANeedsAuthority(t *testing.T) {
 			return []*dns.Msg{m}
 		})
 		_, err := f.zones().SOA(t.Context(), zone)
-		var not *rfc2136.NotServed
-		if !errors.As(err, &not) || not.Zone != zone || not.Rcode == "" {
+		var notServed *rfc2136.NotServed
+		if !errors.As(err, &notServed) || notServed.Zone != zone || notServed.Rcode == "" {
 			t.Errorf("%s: want the zone reported as not served, got %v", name, err)
 		}
 	}

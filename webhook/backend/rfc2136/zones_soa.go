@@ -32,7 +32,7 @@ func (s SOA) Value() string {
 	return fmt.Sprintf("%s %s %d %d %d %d %d", dns.Fqdn(s.MName), dns.Fqdn(s.RName), s.Serial, s.Refresh, s.Retry, s.Expire, s.Minimum)
 }
 
-// Newer reports whether a serial is later than another one (RFC 1982 §3.2).
+// Newer reports whether a serial is later than another one (RFC 1982 §3.2). Serials wrap around, so the difference is signed.
 func Newer(serial, than uint32) bool { return int32(serial-than) > 0 }
 
 // Same reports whether both are equal except for their serials, which servers change with every update.
@@ -62,44 +62,44 @@ var (
 	errSOAName    = errors.New("an SOA record can only be at the zone's own name")
 )
 
-func readSOAChange(zone string, c backend.Change) (a soaChange, err error) {
-	a = soaChange{key: c.Key(), oldUnknown: c.Old == nil}
+func readSOAChange(zone string, c backend.Change) (sc soaChange, err error) {
+	sc = soaChange{key: c.Key(), oldUnknown: c.Old == nil}
 	switch {
-	case a.key.Name != zone:
-		return a, errSOAName
+	case sc.key.Name != zone:
+		return sc, errSOAName
 	case c.New == nil:
-		return a, errSOADeleted
+		return sc, errSOADeleted
 	case len(c.New.Values) != 1:
-		return a, errSOAValues
+		return sc, errSOAValues
 	case c.Old != nil && len(c.Old.Values) != 1:
-		return a, errSOAValues
+		return sc, errSOAValues
 	}
 	if c.Old != nil {
-		if a.old, err = ParseSOA(c.Old.Values[0]); err != nil {
-			return a, err
+		if sc.old, err = ParseSOA(c.Old.Values[0]); err != nil {
+			return sc, err
 		}
 	}
-	a.new, err = ParseSOA(c.New.Values[0])
-	return a, err
+	sc.new, err = ParseSOA(c.New.Values[0])
+	return sc, err
 }
 
-func (a soaChange) failure(kind backend.Kind, zone string, err error) error {
-	return &backend.Error{Kind: kind, Op: opUpdate, Zone: zone, Key: a.key, Err: err}
+func (sc soaChange) failure(kind backend.Kind, zone string, err error) error {
+	return &backend.Error{Kind: kind, Op: opUpdate, Zone: zone, Key: sc.key, Err: err}
 }
 
 // decide compares the change with the existing SOA. It returns the SOA to be written, nil if none is necessary, or backend.ErrConflict.
 // The existing serial may be later than the requested serial. The written serial is always later than the existing serial.
-func (a soaChange) decide(existing SOA, ttl uint32) (write *SOA, err error) {
-	matches := existing.Same(a.new)
-	if matches && ttl == a.ttl && !Newer(a.new.Serial, existing.Serial) {
+func (sc soaChange) decide(existing SOA, ttl uint32) (write *SOA, err error) {
+	matches := existing.Same(sc.new)
+	if matches && ttl == sc.ttl && !Newer(sc.new.Serial, existing.Serial) {
 		return nil, nil
 	}
-	matchesOld := !a.oldUnknown && existing.Same(a.old)
+	matchesOld := !sc.oldUnknown && existing.Same(sc.old)
 	if !matches && !matchesOld {
 		return nil, backend.ErrConflict
 	}
 
-	s := a.new
+	s := sc.new
 	if !Newer(s.Serial, existing.Serial) {
 		s.Serial = existing.Serial + 1
 		if s.Serial == 0 { // servers interpret 0 as missing
@@ -111,7 +111,7 @@ func (a soaChange) decide(existing SOA, ttl uint32) (write *SOA, err error) {
 
 // applySOA writes the SOA and then checks it: a server silently ignores an SOA record if its serial is not higher than the current one
 // (RFC 2136 §3.4.2.2). PowerDNS ignores only the TTL, which is then not written again.
-func (s *session) applySOA(ctx context.Context, a soaChange) error {
+func (s *session) applySOA(ctx context.Context, sc soaChange) error {
 	message, err := wire.NewUpdate(s.zone)
 	if err != nil {
 		return err
@@ -121,13 +121,13 @@ func (s *session) applySOA(ctx context.Context, a soaChange) error {
 		if err != nil {
 			return err
 		}
-		if try > 0 && ttl != a.ttl && SOA(existing).Same(a.new) {
+		if try > 0 && ttl != sc.ttl && SOA(existing).Same(sc.new) {
 			s.keepsSOATTL = true
 		}
 		if s.keepsSOATTL {
-			ttl = a.ttl
+			ttl = sc.ttl
 		}
-		write, err := a.decide(SOA(existing), ttl)
+		write, err := sc.decide(SOA(existing), ttl)
 		if err != nil || write == nil {
 			return err
 		}
@@ -137,7 +137,7 @@ func (s *session) applySOA(ctx context.Context, a soaChange) error {
 			return err
 		}
 		message.Reset()
-		message.Add(s.zone, wire.SOA, a.ttl, data)
+		message.Add(s.zone, wire.SOA, sc.ttl, data)
 		code, err := s.send(ctx, message)
 		if err != nil {
 			return err

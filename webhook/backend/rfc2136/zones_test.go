@@ -127,8 +127,8 @@ func TestApexNSRecordsAreAddedBeforeOthersAreDeleted(t *testing.T) {
 type soaServer struct {
 	serial atomic.Uint32
 	retry  atomic.Uint32
-	steps  uint32
-	writes bool
+	steps  uint32 // added to the serial after each query
+	writes bool   // whether updates are applied; all are confirmed
 }
 
 func (s *soaServer) answer(q *dns.Msg) []*dns.Msg {
@@ -167,7 +167,7 @@ func TestAnSOAChangeIsAppliedOrReported(t *testing.T) {
 	live := rfc2136.SOA{
 		MName:   "ns.example.org",
 		RName:   "hostmaster.example.org",
-		Serial:  4294967290,
+		Serial:  4294967290, // shortly before it wraps around
 		Refresh: 3600,
 		Retry:   600,
 		Expire:  604800,
@@ -198,7 +198,7 @@ func TestAnSOAChangeIsAppliedOrReported(t *testing.T) {
 			to:      wanted,
 			kind:    backend.Temporary,
 			wantErr: "another one",
-			updates: 4,
+			updates: 4, // the first attempt and three retries
 		},
 		"serial keeps rising": {
 			server:  &soaServer{writes: true, steps: 5},
@@ -206,7 +206,7 @@ func TestAnSOAChangeIsAppliedOrReported(t *testing.T) {
 			to:      wanted,
 			kind:    backend.Temporary,
 			wantErr: "another one",
-			updates: 4,
+			updates: 4, // the first attempt and three retries
 		},
 		"another SOA exists": {
 			server:  &soaServer{writes: true},
@@ -267,14 +267,15 @@ func TestAnSOAChangeIsIndependentOfItsUnit(t *testing.T) {
 	broken := soaChange(live, wanted)
 	broken.New = &backend.RRset{Key: broken.New.Key, Values: []string{"nonsense"}}
 	err := f.zones().Apply(t.Context(), zone, []backend.Change{
-		in("u", create("bad A 60 192.0.2.1")), in("u", soaChange(live, wanted)), broken, create("@ A 60 192.0.2.1"),
+		inUnit("u", create("bad A 60 192.0.2.1")), inUnit("u", soaChange(live, wanted)), broken, create("@ A 60 192.0.2.1"),
 	})
 	var named []string
 	for _, e := range backend.Errors(err) {
 		named = append(named, e.Kind.String()+" "+e.Key.String())
 	}
 	slices.Sort(named)
-	if diff := cmp.Diff([]string{"denied bad.example.org A", "rejected example.org SOA"}, named); diff != "" || s.retry.Load() != 77 {
+	wantNamed := []string{"denied bad.example.org A", "rejected example.org SOA"}
+	if diff := cmp.Diff(wantNamed, named); diff != "" || s.retry.Load() != wanted.Retry {
 		t.Errorf("the SOA has %d, the rejected changes are (-want +got):\n%s\n%v", s.retry.Load(), diff, err)
 	}
 }
@@ -296,7 +297,7 @@ func TestFewConnectionsAreKept(t *testing.T) {
 			}
 		}
 	}
-	if n := f.most.Load(); n > 20 { // the fake may notice closed connections late
+	if n := f.maxConnected.Load(); n > 20 { // the fake may notice closed connections late
 		t.Errorf("%d connections were open at once", n)
 	}
 }
@@ -307,10 +308,10 @@ func TestQueriesEndWithTheirContext(t *testing.T) {
 	z := f.zones()
 	ctx, cancel := context.WithCancelCause(t.Context())
 	time.AfterFunc(20*time.Millisecond, func() { cancel(errors.New("the budget is spent")) })
-	_, asked := z.SOA(ctx, zone)
-	_, probed := z.Probe(ctx)
+	_, soaErr := z.SOA(ctx, zone)
+	_, probeErr := z.Probe(ctx)
 	for what, err := range map[string]error{
-		"SOA": asked, "probe": probed,
+		"SOA": soaErr, "probe": probeErr,
 		"answers": z.Answers(ctx, zone, []backend.RRset{*set("www A 60 192.0.2.1")})[0],
 	} {
 		if backend.KindOf(err) != backend.Temporary || err == nil || !strings.Contains(err.Error(), "the budget is spent") {

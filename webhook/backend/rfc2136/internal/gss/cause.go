@@ -77,6 +77,7 @@ type rejectedSecret struct {
 	until  time.Time
 }
 
+// note remembers the secret if err says that it is wrong. It returns err unchanged.
 func (r *rejectedSecret) note(c *credentials.Credentials, now time.Time, err error) error {
 	if refused, ok := err.(*Refused); ok && refused.secret { //nolint:errorlint // it comes from explain
 		*r = rejectedSecret{secretOf(c), err, now.Add(secretRetryDelay)}
@@ -89,7 +90,7 @@ func (r *rejectedSecret) check(c *credentials.Credentials, now time.Time) error 
 	if r.err == nil || !now.Before(r.until) || secretOf(c) != r.secret {
 		return nil
 	}
-	return &Refused{fmt.Sprintf("%v; the next attempt is after a change, or at %s", r.err, r.until.Format(time.TimeOnly)), true}
+	return &Refused{text: fmt.Sprintf("%v; the next attempt is after a change, or at %s", r.err, r.until.Format(time.TimeOnly)), secret: true}
 }
 
 func secretOf(c *credentials.Credentials) string {

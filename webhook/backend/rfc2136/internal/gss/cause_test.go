@@ -13,16 +13,17 @@ import (
 
 func TestKDCErrorsAreExplained(t *testing.T) {
 	t.Parallel()
+	const refusal, other = true, false
 	for text, want := range map[string]struct {
 		words   string
 		refused bool
 	}{
-		"KRB Error: (24) KDC_ERR_PREAUTH_FAILED Pre-authentication information was invalid": {"another password for u@R", true},
-		"client password/keytab incorrect: clock skew with KDC too large":                   {"clocks", true},
-		"KRB Error: (7) KDC_ERR_S_PRINCIPAL_UNKNOWN":                                        {"no service DNS/ns", true},
-		"KRB Error: (32) KRB_AP_ERR_TKT_EXPIRED":                                            {"ticket of u@R has expired", true},
-		"Networking_Error: communication error with KDC via TCP: nobody there":              {"no KDC answers for u@R: nobody there", false},
-		"something else": {"something else", false},
+		"KRB Error: (24) KDC_ERR_PREAUTH_FAILED Pre-authentication information was invalid": {"another password for u@R", refusal},
+		"client password/keytab incorrect: clock skew with KDC too large":                   {"clocks", refusal},
+		"KRB Error: (7) KDC_ERR_S_PRINCIPAL_UNKNOWN":                                        {"no service DNS/ns", refusal},
+		"KRB Error: (32) KRB_AP_ERR_TKT_EXPIRED":                                            {"ticket of u@R has expired", refusal},
+		"Networking_Error: communication error with KDC via TCP: nobody there":              {"no KDC answers for u@R: nobody there", other},
+		"something else": {"something else", other},
 	} {
 		err := explain(errors.New(text), "u@R", "DNS/ns")
 		var refused *Refused
@@ -41,12 +42,12 @@ func TestARejectedPasswordIsRetriedAfterADelay(t *testing.T) {
 	if err := r.check(wrong, now); err != nil {
 		t.Errorf("a password that nobody refused: %v", err)
 	}
-	_ = r.note(wrong, now, explain(errors.New("KDC_ERR_CLIENT_REVOKED"), "u@R", "DNS/ns"))
+	_ = r.note(wrong, now, explain(errors.New("KDC_ERR_CLIENT_REVOKED"), "u@R", "DNS/ns")) // note only returns the error that it is given
 	if err := r.check(wrong, now); err != nil {
 		t.Errorf("the password is not to blame for a locked account: %v", err)
 	}
 	_ = r.note(wrong, now, explain(errors.New("KDC_ERR_PREAUTH_FAILED"), "u@R", "DNS/ns"))
-	if err := r.check(wrong, now.Add(secretRetryDelay-1)); err == nil || strings.Contains(err.Error(), "wrong") {
+	if err := r.check(wrong, now.Add(secretRetryDelay-time.Nanosecond)); err == nil || strings.Contains(err.Error(), "wrong") {
 		t.Errorf("the refused password is tried again, or shown: %v", err)
 	}
 	if err := errors.Join(r.check(other, now), r.check(wrong, now.Add(secretRetryDelay))); err != nil {

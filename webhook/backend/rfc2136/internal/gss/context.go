@@ -42,6 +42,12 @@ const (
 	failure   = mechanism + "\x03\x00"
 )
 
+// The header of a MIC token has micID twice, the flags, micFiller five times, and the sequence number.
+const (
+	micID     = 4
+	micFiller = 0xff
+)
+
 // micHeader is the length of a MIC token without its HMAC.
 const micHeader = 16
 
@@ -53,8 +59,9 @@ func (t *Ticket) Begin() (c *Context, token []byte, err error) {
 	}
 
 	// No channel bindings, and the flags that DNS servers require (RFC 4121 §4.1.1, RFC 3645 §3.1.1).
-	sum := binary.LittleEndian.AppendUint32(nil, 16)
-	sum = append(sum, make([]byte, 16)...)
+	const bindingsLength = 16
+	sum := binary.LittleEndian.AppendUint32(nil, bindingsLength)
+	sum = append(sum, make([]byte, bindingsLength)...)
 	sum = binary.LittleEndian.AppendUint32(sum, gssapi.ContextFlagMutual|gssapi.ContextFlagReplay|gssapi.ContextFlagInteg)
 	c.proof.Cksum = types.Checksum{CksumType: chksumtype.GSSAPI, Checksum: sum}
 
@@ -143,10 +150,10 @@ func (c *Context) Digest(ours bool) hash.Hash {
 
 // Sign returns the signature of one of our messages.
 func (c *Context) Sign(digest hash.Hash) []byte {
-	token := []byte{4, 4, c.flags, 0xff, 0xff, 0xff, 0xff, 0xff}
+	token := []byte{micID, micID, c.flags, micFiller, micFiller, micFiller, micFiller, micFiller}
 	token = binary.BigEndian.AppendUint64(token, c.sequence)
 	c.sequence++
-	return c.seal(digest, token)
+	return c.appendHMAC(digest, token)
 }
 
 // Verify reports whether the token is the server's signature of the message. The sequence number is not checked, because TSIG binds the
@@ -155,16 +162,16 @@ func (c *Context) Verify(digest hash.Hash, token []byte) bool {
 	if len(token) != c.Size() {
 		return false
 	}
-	isMIC := token[0] == 4 && token[1] == 4
+	isMIC := token[0] == micID && token[1] == micID
 	isFromServer := token[2]&gssapi.MICTokenFlagSentByAcceptor != 0
 	if !isMIC || !isFromServer {
 		return false
 	}
 	header := slices.Clone(token[:micHeader])
-	return hmac.Equal(token, c.seal(digest, header))
+	return hmac.Equal(token, c.appendHMAC(digest, header))
 }
 
-func (c *Context) seal(digest hash.Hash, header []byte) []byte {
+func (c *Context) appendHMAC(digest hash.Hash, header []byte) []byte {
 	digest.Write(header)
 	return append(header, digest.Sum(nil)[:c.etype.GetHMACBitLength()/8]...)
 }

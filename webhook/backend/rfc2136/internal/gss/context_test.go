@@ -34,13 +34,15 @@ func drawKey(t *rapid.T) types.EncryptionKey {
 func TestTokensAreThoseOfAnotherImplementation(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
+		const ourMessages, serverMessages = true, false
+		const expectFromAcceptor = false
 		key := drawKey(t)
 		message := rapid.SliceOfN(rapid.Byte(), 1, 100).Draw(t, "message")
 		number := rapid.Uint64().Draw(t, "number")
 		c := established(t, key, number)
 		cut := rapid.IntRange(0, len(message)).Draw(t, "cut")
 
-		digest := c.Digest(true)
+		digest := c.Digest(ourMessages)
 		digest.Write(message[:cut])
 		digest.Write(message[cut:])
 		ours := c.Sign(digest)
@@ -49,7 +51,7 @@ func TestTokensAreThoseOfAnotherImplementation(t *testing.T) {
 		}
 
 		var token gssapi.MICToken
-		if err := token.Unmarshal(ours, false); err != nil {
+		if err := token.Unmarshal(ours, expectFromAcceptor); err != nil {
 			t.Fatal(err)
 		}
 		token.Payload = message
@@ -66,7 +68,7 @@ func TestTokensAreThoseOfAnotherImplementation(t *testing.T) {
 			t.Fatal(err)
 		}
 		trusted := func(message, token []byte) bool {
-			digest := c.Digest(false)
+			digest := c.Digest(serverMessages)
 			digest.Write(message)
 			return c.Verify(digest, token)
 		}
@@ -80,7 +82,9 @@ func TestTokensAreThoseOfAnotherImplementation(t *testing.T) {
 		place := rapid.IntRange(0, len(b)-1).Draw(t, "place")
 		bit := rapid.IntRange(0, 7).Draw(t, "bit")
 		forged[place] ^= 1 << bit
-		if trusted(message, forged) || trusted(append(message, 0), b) || trusted(message, b[:len(b)-1]) || trusted(message, nil) {
+		trustsAltered := trusted(message, forged) || trusted(append(message, 0), b)
+		trustsIncomplete := trusted(message, b[:len(b)-1]) || trusted(message, nil)
+		if trustsAltered || trustsIncomplete {
 			t.Fatal("a forged token is trusted")
 		}
 	})
@@ -98,8 +102,8 @@ func TestOnlyAESSigns(t *testing.T) {
 func FuzzFinish(f *testing.F) {
 	key := types.EncryptionKey{KeyType: SignTypes()[0], KeyValue: make([]byte, 32)}
 	f.Add([]byte(reply))
-	f.Add([]byte(failure + "\x7e\x00"))
-	f.Add([]byte(reply + "\x6f\x03\x30\x01\x00"))
+	f.Add([]byte(failure + "\x7e\x00"))           // an empty KRB-ERROR
+	f.Add([]byte(reply + "\x6f\x03\x30\x01\x00")) // an incomplete AP-REP
 	oneByteEncrypted := "\x6f\x1a\x30\x18\xa0\x03\x02\x01\x05\xa1\x03\x02\x01\x0f\xa2\x0c\x30\x0a\xa0\x03\x02\x01\x12\xa2\x03\x04\x01\x00"
 	f.Add([]byte(reply + oneByteEncrypted))
 	f.Fuzz(func(t *testing.T, token []byte) {

@@ -53,9 +53,9 @@ func NewTickets(service string, login *Login) *Tickets {
 	return &Tickets{service: service, login: login, sem: semaphore.NewWeighted(1)}
 }
 
-// Get returns a ticket. kept reports whether the ticket is from the cache. A request to the KDC continues after ctx has ended, and the next
-// call uses its result.
-func (t *Tickets) Get(ctx context.Context) (ticket *Ticket, kept bool, err error) {
+// Get returns a ticket. fromCache reports whether the ticket is from the cache. A request to the KDC continues after ctx has ended, and
+// the next call uses its result.
+func (t *Tickets) Get(ctx context.Context) (ticket *Ticket, fromCache bool, err error) {
 	if t.sem.Acquire(ctx, 1) != nil {
 		return nil, false, context.Cause(ctx)
 	}
@@ -109,28 +109,32 @@ func (t *Tickets) fetch(now time.Time) (*Ticket, error) {
 	if err != nil {
 		return nil, fail(err)
 	}
-	login, err := user.ASExchange(realm, request, 0)
+	const referrals, isRenewal = 0, false
+	login, err := user.ASExchange(realm, request, referrals)
 	if err != nil {
 		return nil, t.login.refused.note(user.Credentials, now, fail(err))
 	}
 
 	service := types.NewPrincipalName(nametype.KRB_NT_PRINCIPAL, t.service)
-	_, reply, err := user.TGSREQGenerateAndExchange(service, realm, login.Ticket, login.DecryptedEncPart.Key, false)
+	_, reply, err := user.TGSREQGenerateAndExchange(service, realm, login.Ticket, login.DecryptedEncPart.Key, isRenewal)
 	if err != nil {
 		return nil, fail(err)
 	}
 
 	ticket := &Ticket{message: reply.Ticket, key: reply.DecryptedEncPart.Key, realm: realm, user: name, until: reply.DecryptedEncPart.EndTime}
 	if !now.Before(ticket.until) {
-		return nil, &Refused{fmt.Sprintf("the ticket for %s has expired as it comes, at %s: "+
-			"the clocks differ, or the KDC gives tickets for too short a time", t.service, ticket.until.Format(time.RFC3339)), false}
+		return nil, &Refused{text: fmt.Sprintf("the ticket for %s has expired as it comes, at %s: "+
+			"the clocks differ, or the KDC gives tickets for too short a time", t.service, ticket.until.Format(time.RFC3339))}
 	}
 	ticket.renew = Renewal(now, ticket.until)
 	return ticket, nil
 }
 
 // Renewal returns when to replace a ticket or context that expires at until: early enough for running requests to complete.
-func Renewal(now, until time.Time) time.Time { return now.Add(until.Sub(now) * 5 / 6) }
+func Renewal(now, until time.Time) time.Time {
+	mostOfLifetime := until.Sub(now) * 5 / 6
+	return now.Add(mostOfLifetime)
+}
 
 // SignTypes returns the supported encryption types. RC4 and DES are insecure and have another token format.
 func SignTypes() []int32 {

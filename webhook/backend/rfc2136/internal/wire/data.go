@@ -10,6 +10,16 @@ import (
 	"github.com/miekg/dns"
 )
 
+// maxString is the maximum length of one string of a TXT record. Each string follows a byte with its length.
+const maxString = 255
+
+// How many numbers precede the name in a record's data.
+const (
+	noNumbers  = 0
+	mxNumbers  = 1 // preference
+	srvNumbers = 3 // priority, weight and port
+)
+
 // AppendData appends a record's data in wire format, without its length. value has the form of backend.Canonical, or the form of Text for
 // types that Canonical does not support. A TXT value is split into strings of 255 bytes. Names are not compressed, because servers differ
 // in the types for which they permit compression, and compressed data cannot be compared.
@@ -17,21 +27,25 @@ func AppendData(b []byte, t Type, value string) ([]byte, error) {
 	switch t {
 	case A, AAAA:
 		addr, err := netip.ParseAddr(value)
-		if err != nil || addr.Is4() != (t == A) || addr.Zone() != "" {
+		addrType := AAAA
+		if addr.Is4() {
+			addrType = A
+		}
+		if err != nil || addrType != t || addr.Zone() != "" {
 			return nil, fmt.Errorf("%q is not an %s value", value, t)
 		}
 		return append(b, addr.AsSlice()...), nil
 	case CNAME, NS, PTR:
 		return AppendName(b, value)
 	case MX:
-		return appendNumbersAndName(b, t, value, 1)
+		return appendNumbersAndName(b, t, value, mxNumbers)
 	case SRV:
-		return appendNumbersAndName(b, t, value, 3)
+		return appendNumbersAndName(b, t, value, srvNumbers)
 	case TXT:
-		for len(value) > 255 {
-			b = append(b, 255)
-			b = append(b, value[:255]...)
-			value = value[255:]
+		for len(value) > maxString {
+			b = append(b, maxString)
+			b = append(b, value[:maxString]...)
+			value = value[maxString:]
 		}
 		b = append(b, byte(len(value)))
 		return append(b, value...), nil
@@ -72,11 +86,11 @@ func appendDataText(b, msg []byte, off, end int, t Type) ([]byte, error) {
 	case TXT:
 		return appendText(b, data)
 	case CNAME, NS, PTR:
-		return appendNumbersAndNameText(b, msg[:end], off, t, 0)
+		return appendNumbersAndNameText(b, msg[:end], off, t, noNumbers)
 	case MX:
-		return appendNumbersAndNameText(b, msg[:end], off, t, 1)
+		return appendNumbersAndNameText(b, msg[:end], off, t, mxNumbers)
 	case SRV:
-		return appendNumbersAndNameText(b, msg[:end], off, t, 3)
+		return appendNumbersAndNameText(b, msg[:end], off, t, srvNumbers)
 	case NAPTR:
 		r, ok := unpack(t, msg, off, end).(*dns.NAPTR)
 		if !ok || r.Replacement == "" {
@@ -134,8 +148,8 @@ func appendText(b, data []byte) ([]byte, error) {
 // isUsualSplit reports whether a TXT record is split into strings as AppendData would split it.
 func isUsualSplit(data []byte) bool {
 	first := true
-	for len(data) > 256 && data[0] == 255 {
-		data = data[256:]
+	for len(data) > 1+maxString && data[0] == maxString {
+		data = data[1+maxString:]
 		first = false
 	}
 	if len(data) == 0 {

@@ -16,10 +16,10 @@ import (
 
 // answer returns a message with one record of the zone example.org in its answer section.
 func answer(name []byte, t wire.Type, data []byte) []byte {
-	msg := []byte{0, 1, 0x80, 0, 0, 0, 0, 1, 0, 0, 0, 0}
+	msg := []byte{0, 1, 0x80, 0, 0, 0, 0, 1, 0, 0, 0, 0} // the header: ID 1, a response, one answer
 	msg = append(msg, name...)
 	msg = binary.BigEndian.AppendUint16(msg, uint16(t))
-	msg = append(msg, 0, 1, 0, 0, 0, 60)
+	msg = append(msg, 0, 1, 0, 0, 0, 60) // class IN, TTL 60
 	msg = binary.BigEndian.AppendUint16(msg, uint16(len(data)))
 	return append(msg, data...)
 }
@@ -98,7 +98,8 @@ func TestTXTWithAnotherSplitIsUnusual(t *testing.T) {
 	} {
 		var data []byte
 		for _, s := range strs {
-			data = append(append(data, byte(len(s))), s...)
+			data = append(data, byte(len(s)))
+			data = append(data, s...)
 		}
 		r, value, err := readOne(answer([]byte{0}, wire.TXT, data))
 		if err != nil || value != strings.Join(strs, "") {
@@ -111,16 +112,17 @@ func TestTXTWithAnotherSplitIsUnusual(t *testing.T) {
 }
 
 func TestNamesAreReadInLowerCaseAndMarked(t *testing.T) {
+	const plain, escaped = true, false
 	for raw, want := range map[string]struct {
 		name  string
 		plain bool
 	}{
-		"\x03WwW\x07EXAMPLE\x03org\x00": {"www.example.org", true},
-		"\x01*\x03org\x00":              {"*.org", true},
-		"\x01a\x01*\x03org\x00":         {"a.*.org", true},
-		"\x03a.b\x03org\x00":            {`a\046b.org`, false},
-		"\x02a \x00":                    {`a\032`, false},
-		"\x00":                          {".", true},
+		"\x03WwW\x07EXAMPLE\x03org\x00": {"www.example.org", plain},
+		"\x01*\x03org\x00":              {"*.org", plain},
+		"\x01a\x01*\x03org\x00":         {"a.*.org", plain},
+		"\x03a.b\x03org\x00":            {`a\046b.org`, escaped},
+		"\x02a \x00":                    {`a\032`, escaped},
+		"\x00":                          {".", plain},
 	} {
 		r, _, err := readOne(answer([]byte(raw), wire.TXT, []byte{0}))
 		if err != nil || r.Name != want.name || r.Plain != want.plain {
@@ -134,6 +136,7 @@ func TestNamesAreReadInLowerCaseAndMarked(t *testing.T) {
 }
 
 func TestMalformedMessagesAreErrors(t *testing.T) {
+	const classOffset, dataOffset = 15, 23 // in an answer for the root, whose name is a single zero byte
 	for what, msg := range map[string][]byte{
 		"no header":          {1, 2, 3},
 		"no record":          {0, 1, 0x80, 0, 0, 0, 0, 1, 0, 0, 0, 0},
@@ -148,8 +151,8 @@ func TestMalformedMessagesAreErrors(t *testing.T) {
 		"more than a name":   answer([]byte{0}, wire.CNAME, []byte{1, 'a', 0, 0}),
 		"short MX":           answer([]byte{0}, wire.MX, []byte{0}),
 		"short NAPTR":        answer([]byte{0}, wire.NAPTR, []byte{0, 1, 0, 1, 3, 'a'}),
-		"data over the end":  answer([]byte{0}, wire.A, []byte{1, 2, 3, 4})[:25],
-		"another class":      slices.Replace(answer([]byte{0}, wire.A, []byte{1, 2, 3, 4}), 15, 17, 0, 3),
+		"data over the end":  answer([]byte{0}, wire.A, []byte{1, 2, 3, 4})[:dataOffset+2],
+		"another class":      slices.Replace(answer([]byte{0}, wire.A, []byte{1, 2, 3, 4}), classOffset, classOffset+2, 0, wire.ClassChaos),
 		"name of 256 bytes":  answer(append(bytes.Repeat([]byte("\x3f"+strings.Repeat("x", 63)), 4), 0), wire.A, []byte{1, 2, 3, 4}),
 		"question over end":  {0, 1, 0x80, 0, 0, 1, 0, 1, 0, 0, 0, 0, 9},
 		"truncated question": {0, 1, 0x80, 0, 0, 1, 0, 1, 0, 0, 0, 0, 0},

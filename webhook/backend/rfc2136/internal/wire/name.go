@@ -14,6 +14,7 @@ const maxName = 255
 const (
 	maxLabel    = 63
 	pointerMark = 0xc0
+	pointerLen  = 2
 )
 
 var (
@@ -44,7 +45,7 @@ func AppendName(b []byte, name string) ([]byte, error) {
 func appendLabels(b []byte, name string) ([]byte, error) {
 	for rest := name; rest != ""; {
 		sizeAt := len(b)
-		b = append(b, 0)
+		b = append(b, 0) // the label's size, which is set below
 		i := 0
 		for ; i < len(rest) && rest[i] != '.'; i++ {
 			c := rest[i]
@@ -72,18 +73,18 @@ func appendLabels(b []byte, name string) ([]byte, error) {
 // unescape decodes the escape sequence at the start of s (\DDD or \X) and returns its length, or 0 if it is invalid.
 func unescape(s string) (c byte, n int) {
 	switch {
-	case len(s) < 2:
+	case len(s) < len(`\X`):
 		return 0, 0
 	case !isDigit(s[1]):
-		return s[1], 2
-	case len(s) < 4 || !isDigit(s[2]) || !isDigit(s[3]):
+		return s[1], len(`\X`)
+	case len(s) < len(`\DDD`) || !isDigit(s[2]) || !isDigit(s[3]):
 		return 0, 0
 	}
 	v := int(s[1]-'0')*100 + int(s[2]-'0')*10 + int(s[3]-'0')
 	if v > 255 {
 		return 0, 0
 	}
-	return byte(v), 4
+	return byte(v), len(`\DDD`)
 }
 
 func isDigit(c byte) bool { return '0' <= c && c <= '9' }
@@ -93,7 +94,7 @@ func isDigit(c byte) bool { return '0' <= c && c <= '9' }
 func appendNameText(b, msg []byte, off int) (text []byte, next int, plain bool, err error) {
 	start := len(b)
 	length := 0
-	low := off
+	lowestOffset := off
 	plain = true
 	next = -1 // unknown until the first pointer or the root label
 	for {
@@ -115,14 +116,14 @@ func appendNameText(b, msg []byte, off int) (text []byte, next int, plain bool, 
 				return nil, 0, false, errTruncated
 			}
 			if next < 0 {
-				next = off + 2
+				next = off + pointerLen
 			}
 			// A pointer refers to an earlier offset (RFC 1035 §4.1.4). Decreasing offsets prevent loops.
 			target := (c&^pointerMark)<<8 | int(msg[off+1])
-			if target >= low {
+			if target >= lowestOffset {
 				return nil, 0, false, errPointer
 			}
-			off, low = target, target
+			off, lowestOffset = target, target
 		case c > maxLabel:
 			return nil, 0, false, errPointer
 		default:
@@ -177,7 +178,7 @@ func skipName(msg []byte, off int) (int, error) {
 		case c == 0:
 			return off + 1, nil
 		case c >= pointerMark:
-			return off + 2, nil
+			return off + pointerLen, nil
 		case c > maxLabel:
 			return 0, errPointer
 		default:

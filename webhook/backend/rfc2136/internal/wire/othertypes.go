@@ -21,11 +21,11 @@ const genericPrefix = `\#`
 // Text returns the canonical text of a record's data, or an error if the data is invalid for the type.
 func Text(t Type, data []byte) (string, error) {
 	if !t.HasText() {
-		f := readOther(t, data, 0, len(data))
-		if f.malformed && dns.TypeToRR[uint16(t)] != nil {
+		other := readOther(t, data, 0, len(data))
+		if other.malformed && dns.TypeToRR[uint16(t)] != nil {
 			return "", errData(t)
 		}
-		return f.text, nil
+		return other.text, nil
 	}
 	b, err := appendDataText(nil, data, 0, len(data), t)
 	return string(b), err
@@ -97,7 +97,9 @@ func appendGenericData(b []byte, t Type, value string) ([]byte, error) {
 	fields := strings.Fields(value)
 	if len(fields) > 1 && fields[0] == genericPrefix {
 		data, err := hex.DecodeString(strings.Join(fields[2:], ""))
-		if n, numErr := strconv.ParseUint(fields[1], 10, 16); err == nil && numErr == nil && len(data) == int(n) {
+		length, lengthErr := strconv.ParseUint(fields[1], 10, 16)
+		hasStatedLength := lengthErr == nil && len(data) == int(length)
+		if err == nil && hasStatedLength {
 			return append(b, data...), nil
 		}
 	}
@@ -113,24 +115,24 @@ type otherData struct {
 }
 
 func readOther(t Type, msg []byte, off, end int) otherData {
-	f := otherData{raw: msg[off:end], data: msg[off:end], malformed: true}
+	other := otherData{raw: msg[off:end], data: msg[off:end], malformed: true}
 	if rr := unpack(t, msg, off, end); rr != nil {
-		f.malformed = strings.HasSuffix(rr.String(), " ") // the last field is missing
+		other.malformed = strings.HasSuffix(rr.String(), " ") // the last field is missing
 		packed, err := pack(rr)
-		isEquivalent := bytes.Equal(packed, f.raw) || mayBeCompressed(t)
+		isEquivalent := bytes.Equal(packed, other.raw) || mayBeCompressed(t)
 		if err == nil && isEquivalent {
-			f.raw = packed
+			other.raw = packed
 			lowerNames(reflect.ValueOf(rr).Elem())
-			if f.data, err = pack(rr); err != nil {
-				f.data = f.raw
+			if other.data, err = pack(rr); err != nil {
+				other.data = other.raw
 			}
-			f.text = strings.TrimPrefix(rr.String(), rr.Header().String())
+			other.text = strings.TrimPrefix(rr.String(), rr.Header().String())
 		}
 	}
-	if again, err := appendOtherData(nil, t, f.text); err != nil || !bytes.Equal(again, f.data) {
-		f.text = strings.TrimSpace(fmt.Sprintf("%s %d %x", genericPrefix, len(f.data), f.data))
+	if again, err := appendOtherData(nil, t, other.text); err != nil || !bytes.Equal(again, other.data) {
+		other.text = strings.TrimSpace(fmt.Sprintf("%s %d %x", genericPrefix, len(other.data), other.data))
 	}
-	return f
+	return other
 }
 
 // unpack parses the record data msg[off:end] with the library. It returns nil if the data is invalid for the type.
@@ -155,13 +157,14 @@ func mayBeCompressed(t Type) bool {
 
 // pack returns the uncompressed data of a record.
 func pack(rr dns.RR) ([]byte, error) {
-	const head = 1 + 10 // the root's name, type, class, TTL and length
+	const head = 1 + recordFieldsLen // the root's name, type, class, TTL and length
+	const compress = false
 	rr.Header().Name = "."
 	b := make([]byte, dns.Len(rr)+head)
-	end, err := dns.PackRR(rr, b, 0, nil, false)
+	end, err := dns.PackRR(rr, b, 0, nil, compress)
 	if err != nil { // the length is an estimate
 		b = make([]byte, MaxMessage)
-		if end, err = dns.PackRR(rr, b, 0, nil, false); err != nil {
+		if end, err = dns.PackRR(rr, b, 0, nil, compress); err != nil {
 			return nil, err
 		}
 	}

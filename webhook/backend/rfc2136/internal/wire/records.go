@@ -58,13 +58,14 @@ type Records struct {
 	// Section is the section of the current record.
 	Section Section
 
-	msg  []byte
-	next int
-	left int
-	all  bool   // read all sections, see ResetAll
-	more [2]int // number of records in the following sections
-	name []byte // reused by read
-	err  error
+	msg    []byte
+	next   int    // offset of the next record
+	left   int    // number of unread records in the current section
+	all    bool   // read all sections, see ResetAll
+	inNext int    // number of records in the next section
+	inLast int    // number of records in the section after the next
+	name   []byte // reused by read
+	err    error
 }
 
 // Reset continues with the answer section of the next message.
@@ -85,7 +86,7 @@ func (r *Records) Reset(msg []byte) error {
 	r.left = int(h.Counts[AnswerCount])
 	r.Section = Answer
 	r.all = false
-	r.more = [2]int{}
+	r.inNext, r.inLast = 0, 0
 	return nil
 }
 
@@ -96,16 +97,18 @@ func (r *Records) ResetAll(msg []byte) error {
 	}
 	h, err := ReadHeader(msg)
 	r.all = true
-	r.more = [2]int{int(h.Counts[AuthorityCount]), int(h.Counts[AdditionalCount])}
+	r.inNext = int(h.Counts[AuthorityCount])
+	r.inLast = int(h.Counts[AdditionalCount])
 	return err
 }
 
 // Next reads the next record of the message. It returns false at the end and after an error, see Err.
 func (r *Records) Next() bool {
 	for {
-		for r.left == 0 && r.more != [2]int{} {
-			r.left = r.more[0]
-			r.more = [2]int{r.more[1]}
+		for r.left == 0 && r.inNext+r.inLast > 0 {
+			r.left = r.inNext
+			r.inNext = r.inLast
+			r.inLast = 0
 			r.Section++
 		}
 		if r.left == 0 || r.err != nil {
@@ -142,15 +145,15 @@ func (r *Records) read() error {
 	head := r.msg[off : off+recordFieldsLen]
 	r.Plain = plain
 	r.Type = Type(binary.BigEndian.Uint16(head))
-	r.TTL = binary.BigEndian.Uint32(head[4:])
+	r.TTL = binary.BigEndian.Uint32(head[ttlOffset:])
 	r.Record.msg = r.msg
 	r.off = off + recordFieldsLen
-	r.end = r.off + int(binary.BigEndian.Uint16(head[8:]))
+	r.end = r.off + int(binary.BigEndian.Uint16(head[dataLenOffset:]))
 	if r.end > len(r.msg) {
 		return errTruncated
 	}
 	r.next = r.end
-	if class := binary.BigEndian.Uint16(head[2:]); class != ClassIN {
+	if class := binary.BigEndian.Uint16(head[classOffset:]); class != ClassIN {
 		return errClass
 	}
 	return nil
@@ -168,7 +171,7 @@ func ReadQuestion(msg []byte) (name string, t Type, class uint16, err error) {
 	if off+questionFieldsLen > len(msg) {
 		return "", 0, 0, errTruncated
 	}
-	return string(text), Type(binary.BigEndian.Uint16(msg[off:])), binary.BigEndian.Uint16(msg[off+2:]), nil
+	return string(text), Type(binary.BigEndian.Uint16(msg[off:])), binary.BigEndian.Uint16(msg[off+classOffset:]), nil
 }
 
 // Version is the data of a zone's SOA record (RFC 1035 §3.3.13). If two versions are equal, the zone has not changed.
@@ -189,11 +192,12 @@ func readVersion(msg []byte, off, end int) (v Version, err error) {
 		}
 		*name = string(text)
 	}
-	if end-off != 20 {
+	const numbers, numberLen = 5, 4
+	if end-off != numbers*numberLen {
 		return v, errData(SOA)
 	}
 	for i, n := range []*uint32{&v.Serial, &v.Refresh, &v.Retry, &v.Expire, &v.Minimum} {
-		*n = binary.BigEndian.Uint32(msg[off+4*i:])
+		*n = binary.BigEndian.Uint32(msg[off+numberLen*i:])
 	}
 	return v, nil
 }

@@ -48,6 +48,7 @@ func ReadToken(msg []byte, id uint16, name string) (Token, error) {
 	for _, rr := range m.Answer {
 		if key, ok := rr.(*dns.TKEY); ok && dns.CanonicalName(key.Hdr.Name) == dns.CanonicalName(name) {
 			data, err := hex.DecodeString(key.Key)
+			// The times wrap around, so their difference is read as a signed number.
 			lifetime := time.Duration(int32(key.Expiration-key.Inception)) * time.Second
 			return Token{Refused: Rcode(key.Error), HasTKEY: true, Data: data, Lifetime: max(0, lifetime)}, err
 		}

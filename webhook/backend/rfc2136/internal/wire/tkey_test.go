@@ -10,10 +10,12 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/rfc2136/internal/wire"
 )
 
-// offered returns the server's response to a message with a token.
-func offered(t testing.TB, change func(*dns.Msg, *dns.TKEY)) wire.Token {
+const tokenQueryID = 4711
+
+// tokenResponse returns the server's response to a message with a token.
+func tokenResponse(t testing.TB, change func(*dns.Msg, *dns.TKEY)) wire.Token {
 	t.Helper()
-	msg, err := wire.AppendToken(nil, 4711, "1.spokedns", []byte("ours"), time.Now())
+	msg, err := wire.AppendToken(nil, tokenQueryID, "1.spokedns", []byte("ours"), time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -22,13 +24,15 @@ func offered(t testing.TB, change func(*dns.Msg, *dns.TKEY)) wire.Token {
 		t.Fatal(err)
 	}
 	asked := q.Extra[0].(*dns.TKEY)
-	if token, _ := hex.DecodeString(asked.Key); string(token) != "ours" || asked.Mode != 3 ||
-		asked.Algorithm != "gss-tsig." || q.Question[0].Qtype != dns.TypeTKEY {
+	const modeGSS = 3
+	isGSSQuery := asked.Mode == modeGSS && asked.Algorithm == "gss-tsig." && q.Question[0].Qtype == dns.TypeTKEY
+	if token, _ := hex.DecodeString(asked.Key); string(token) != "ours" || !isGSSQuery {
 		t.Errorf("the server is asked %v", &q)
 	}
-	m, key := new(dns.Msg).SetReply(&q), *asked
+	m := new(dns.Msg).SetReply(&q)
+	key := *asked
 	key.Key = hex.EncodeToString([]byte("theirs"))
-	key.KeySize = 6
+	key.KeySize = uint16(len("theirs"))
 	key.Expiration = key.Inception + 60
 	change(m, &key)
 	m.Answer = []dns.RR{&key}
@@ -36,7 +40,7 @@ func offered(t testing.TB, change func(*dns.Msg, *dns.TKEY)) wire.Token {
 	if err != nil {
 		t.Fatal(err)
 	}
-	token, err := wire.ReadToken(answer, 4711, "1.spokedns")
+	token, err := wire.ReadToken(answer, tokenQueryID, "1.spokedns")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -44,23 +48,23 @@ func offered(t testing.TB, change func(*dns.Msg, *dns.TKEY)) wire.Token {
 }
 
 func TestReadTokenParsesTKEYResponses(t *testing.T) {
-	got := offered(t, func(*dns.Msg, *dns.TKEY) {})
+	got := tokenResponse(t, func(*dns.Msg, *dns.TKEY) {})
 	if string(got.Data) != "theirs" || got.Lifetime != time.Minute || got.Refused != wire.NoError {
 		t.Errorf("%+v", got)
 	}
-	if got := offered(t, func(_ *dns.Msg, k *dns.TKEY) { k.Error = dns.RcodeBadKey }); got.Refused != wire.BadKey || !got.HasTKEY {
+	if got := tokenResponse(t, func(_ *dns.Msg, k *dns.TKEY) { k.Error = dns.RcodeBadKey }); got.Refused != wire.BadKey || !got.HasTKEY {
 		t.Errorf("a refused token: %+v", got)
 	}
-	if got := offered(t, func(m *dns.Msg, _ *dns.TKEY) { m.Rcode = dns.RcodeRefused }); got.Refused != wire.Refused || got.HasTKEY {
+	if got := tokenResponse(t, func(m *dns.Msg, _ *dns.TKEY) { m.Rcode = dns.RcodeRefused }); got.Refused != wire.Refused || got.HasTKEY {
 		t.Errorf("a server without GSS contexts: %+v", got)
 	}
-	if got := offered(t, func(_ *dns.Msg, k *dns.TKEY) { k.Expiration = 0 }); got.Lifetime != 0 {
+	if got := tokenResponse(t, func(_ *dns.Msg, k *dns.TKEY) { k.Expiration = 0 }); got.Lifetime != 0 {
 		t.Errorf("a server that reports no lifetime: %+v", got)
 	}
 }
 
 func FuzzReadToken(f *testing.F) {
-	msg, _ := wire.AppendToken(nil, 4711, "1.spokedns", []byte("ours"), time.Now())
+	msg, _ := wire.AppendToken(nil, tokenQueryID, "1.spokedns", []byte("ours"), time.Now())
 	f.Add(msg)
-	f.Fuzz(func(_ *testing.T, msg []byte) { _, _ = wire.ReadToken(msg, 4711, "1.spokedns") })
+	f.Fuzz(func(_ *testing.T, msg []byte) { _, _ = wire.ReadToken(msg, tokenQueryID, "1.spokedns") })
 }

@@ -24,6 +24,18 @@ const contextAlgorithm = "gss-tsig"
 // maxUnsigned is the maximum number of messages between two signed ones in a response (RFC 8945 §5.3.1).
 const maxUnsigned = 99
 
+// Lengths in the data of a TSIG record (RFC 8945 §4.2).
+const (
+	timeLen       = 6
+	tsigFieldsLen = 16 // time, fudge, length of the signature, original ID, error, and length of the other data
+)
+
+// Arguments of Signer.Digest.
+const (
+	ourMessages    = true
+	serverMessages = false
+)
+
 // Key signs messages (RFC 8945). A nil *Key neither signs nor verifies.
 type Key struct {
 	name      []byte // wire form
@@ -91,7 +103,7 @@ func (k *Key) Overhead() int {
 	if k == nil {
 		return 0
 	}
-	return len(k.name) + recordFieldsLen + len(k.algorithm) + 16 + k.signer.Size()
+	return len(k.name) + recordFieldsLen + len(k.algorithm) + tsigFieldsLen + k.signer.Size()
 }
 
 // Sign appends the signature to an unsigned message and returns a Verifier for the response.
@@ -99,7 +111,7 @@ func (k *Key) Sign(msg []byte, now time.Time) ([]byte, *Verifier) {
 	if k == nil {
 		return msg, &Verifier{}
 	}
-	digest := k.signer.Digest(true)
+	digest := k.signer.Digest(ourMessages)
 	digest.Write(msg)
 	signed := uint64(now.Unix())
 	k.digestVariables(digest, signed, fudge, NoError, nil)
@@ -109,8 +121,8 @@ func (k *Key) Sign(msg []byte, now time.Time) ([]byte, *Verifier) {
 	msg = append(msg, k.name...)
 	msg = binary.BigEndian.AppendUint16(msg, uint16(TSIG))
 	msg = binary.BigEndian.AppendUint16(msg, classAny)
-	msg = append(msg, 0, 0, 0, 0)
-	msg = binary.BigEndian.AppendUint16(msg, uint16(len(k.algorithm)+16+len(sum)))
+	msg = append(msg, 0, 0, 0, 0) // the TTL
+	msg = binary.BigEndian.AppendUint16(msg, uint16(len(k.algorithm)+tsigFieldsLen+len(sum)))
 	msg = append(msg, k.algorithm...)
 	msg = appendTime(msg, signed, fudge)
 	msg = binary.BigEndian.AppendUint16(msg, uint16(len(sum)))
@@ -132,7 +144,7 @@ func addToAdditionalCount(msg []byte, n int) {
 func (k *Key) digestVariables(w hash.Hash, signed uint64, fudge uint16, code Rcode, other []byte) {
 	w.Write(k.name)
 	b := binary.BigEndian.AppendUint16(nil, classAny)
-	b = append(b, 0, 0, 0, 0)
+	b = append(b, 0, 0, 0, 0) // the TTL
 	b = append(b, k.algorithm...)
 	b = appendTime(b, signed, fudge)
 	b = binary.BigEndian.AppendUint16(b, uint16(code))
@@ -183,7 +195,7 @@ type Verifier struct {
 	mac      []byte    // signature of the previous message
 	hash     hash.Hash // hashes mac and the unsigned messages after it; nil until the next message arrives
 	started  bool      // a signed message was received
-	unsigned int
+	unsigned int       // number of messages since the last signed one
 	signed   time.Time // time of the last signature, by the server's clock
 }
 
@@ -196,7 +208,7 @@ func (v *Verifier) Verify(msg []byte, now time.Time) error {
 		return nil
 	}
 	if v.hash == nil {
-		v.hash = v.key.signer.Digest(false)
+		v.hash = v.key.signer.Digest(serverMessages)
 		v.hash.Write(binary.BigEndian.AppendUint16(nil, uint16(len(v.mac))))
 		v.hash.Write(v.mac)
 	}
@@ -236,8 +248,8 @@ func (v *Verifier) check(msg []byte, sig *dns.TSIG, start int, now time.Time) er
 	}
 	if code := Rcode(sig.Error); code != NoError {
 		e := &SignatureError{Code: code}
-		if code == BadTime && len(other) == 6 {
-			seconds := binary.BigEndian.Uint64(append([]byte{0, 0}, other...))
+		if code == BadTime && len(other) == timeLen {
+			seconds := binary.BigEndian.Uint64(append([]byte{0, 0}, other...)) // padded to 64 bits
 			e.Server = time.Unix(int64(seconds), 0)
 		}
 		return e
@@ -249,6 +261,7 @@ func (v *Verifier) check(msg []byte, sig *dns.TSIG, start int, now time.Time) er
 		return ErrEchoed
 	}
 
+	// The signature covers the message as it was before the TSIG record was added.
 	head := bytes.Clone(msg[:headerLen])
 	binary.BigEndian.PutUint16(head, sig.OrigId)
 	addToAdditionalCount(head, -1)
@@ -318,7 +331,7 @@ func skipRecord(msg []byte, off int) (int, error) {
 	if off+recordFieldsLen > len(msg) {
 		return 0, errTruncated
 	}
-	off += recordFieldsLen + int(binary.BigEndian.Uint16(msg[off+8:]))
+	off += recordFieldsLen + int(binary.BigEndian.Uint16(msg[off+dataLenOffset:]))
 	if off > len(msg) {
 		return 0, errTruncated
 	}

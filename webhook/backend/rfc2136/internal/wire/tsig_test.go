@@ -43,7 +43,8 @@ func TestAnotherImplementationAcceptsOurSignature(t *testing.T) {
 		k := newKey(t, algorithm)
 		unsigned := query(t)
 		signed, _ := k.Sign(query(t), time.Now())
-		if err := dns.TsigVerify(signed, encoded(), "", false); err != nil {
+		const requestMAC, timersOnly = "", false
+		if err := dns.TsigVerify(signed, encoded(), requestMAC, timersOnly); err != nil {
 			t.Errorf("%s: %v", algorithm, err)
 		}
 		if got := len(signed) - len(unsigned); got != k.Overhead() {
@@ -63,8 +64,10 @@ func signedAnswers(t testing.TB, request []byte, n int) [][]byte {
 	var out [][]byte
 	for i := range n {
 		m := new(dns.Msg).SetReply(&q)
-		m.SetTsig("key.example.", dns.HmacSHA256, 300, time.Now().Unix())
-		b, next, err := dns.TsigGenerate(m, encoded(), mac, i > 0)
+		const fudgeSeconds = 300
+		timersOnly := i > 0
+		m.SetTsig("key.example.", dns.HmacSHA256, fudgeSeconds, time.Now().Unix())
+		b, next, err := dns.TsigGenerate(m, encoded(), mac, timersOnly)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -88,13 +91,15 @@ func TestResponsesWithSeveralMessagesAreVerified(t *testing.T) {
 
 func TestTamperedResponsesAreRejected(t *testing.T) {
 	now := time.Now()
-	unsigned := []byte{0x12, 0x67, 0x80, 0, 0, 0, 0, 0, 0, 0, 0, 0}
+	unsigned := []byte{0x12, 0x67, 0x80, 0, 0, 0, 0, 0, 0, 0, 0, 0} // only a header: a response with the query's ID, 4711
+	const rcodeOffset = 3
+	const macFromEnd = 7 // the last byte of the signature is followed by six bytes of other fields
 	for what, c := range map[string]struct {
 		change func(msgs [][]byte) [][]byte
 		now    time.Time
 	}{
-		"a changed byte":           {func(m [][]byte) [][]byte { m[1][3] ^= 1; return m }, now},
-		"a changed signature":      {func(m [][]byte) [][]byte { m[2][len(m[2])-7] ^= 1; return m }, now},
+		"a changed byte":           {func(m [][]byte) [][]byte { m[1][rcodeOffset] ^= 1; return m }, now},
+		"a changed signature":      {func(m [][]byte) [][]byte { m[2][len(m[2])-macFromEnd] ^= 1; return m }, now},
 		"a message missing":        {func(m [][]byte) [][]byte { return [][]byte{m[0], m[2]} }, now},
 		"a message twice":          {func(m [][]byte) [][]byte { return [][]byte{m[0], m[1], m[1]} }, now},
 		"a message put in":         {func(m [][]byte) [][]byte { return [][]byte{m[0], unsigned, m[1]} }, now},
@@ -104,7 +109,7 @@ func TestTamperedResponsesAreRejected(t *testing.T) {
 		"no message":               {func([][]byte) [][]byte { return nil }, now},
 		"signed long ago":          {func(m [][]byte) [][]byte { return m }, now.Add(time.Hour)},
 		"more than 99 unsigned":    {func(m [][]byte) [][]byte { return append(m[:1:1], manyTimes(unsigned, 100)...) }, now},
-		"cut inside the signature": {func(m [][]byte) [][]byte { m[0] = m[0][:len(m[0])-8]; return m }, now},
+		"cut inside the signature": {func(m [][]byte) [][]byte { m[0] = m[0][:len(m[0])-macFromEnd-1]; return m }, now},
 	} {
 		signed, v := newKey(t, "hmac-sha256").Sign(query(t), now)
 		var err error
@@ -148,7 +153,7 @@ func TestServerRefusesTheSignature(t *testing.T) {
 			OrigId:    q.Id,
 		}
 		if code == dns.RcodeBadTime {
-			tsig.OtherLen = 6
+			tsig.OtherLen = 6 // the server's time has 48 bits
 			tsig.OtherData = fmt.Sprintf("%012x", time.Date(2024, 5, 1, 0, 0, 0, 0, time.UTC).Unix())
 		}
 		m.Extra = append(m.Extra, tsig)

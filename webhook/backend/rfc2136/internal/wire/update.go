@@ -7,12 +7,12 @@ import "encoding/binary"
 //
 // Err returns the first error. Nothing is added after it.
 type Update struct {
-	zone    string
-	head    []byte // header and zone section
-	pre     section
-	changes section
-	owners  []owner // names of the prerequisites since the last Mark
-	err     error
+	zone          string
+	head          []byte // header and zone section
+	prerequisites section
+	changes       section
+	owners        []owner // names of the prerequisites since the last Mark
+	err           error
 }
 
 // owner is an owner name in the message to which compression pointers can refer.
@@ -22,8 +22,8 @@ type owner struct {
 }
 
 type section struct {
-	b []byte
-	n int
+	records []byte
+	count   int
 }
 
 // Mark is a state of an Update for Rollback.
@@ -52,18 +52,20 @@ func (u *Update) Reset() { u.Rollback(Mark{}) }
 func (u *Update) Err() error { return u.err }
 
 // Len returns the length of the message without a signature.
-func (u *Update) Len() int { return len(u.head) + len(u.pre.b) + len(u.changes.b) }
+func (u *Update) Len() int {
+	return len(u.head) + len(u.prerequisites.records) + len(u.changes.records)
+}
 
 // Mark returns the current state.
 func (u *Update) Mark() Mark {
 	u.owners = u.owners[:0]
-	return Mark{len(u.pre.b), u.pre.n, len(u.changes.b), u.changes.n}
+	return Mark{len(u.prerequisites.records), u.prerequisites.count, len(u.changes.records), u.changes.count}
 }
 
 // Rollback restores a state and clears the error.
 func (u *Update) Rollback(m Mark) {
-	u.pre = section{u.pre.b[:m.preLen], m.preCount}
-	u.changes = section{u.changes.b[:m.changesLen], m.changesCount}
+	u.prerequisites = section{u.prerequisites.records[:m.preLen], m.preCount}
+	u.changes = section{u.changes.records[:m.changesLen], m.changesCount}
 	u.owners = u.owners[:0]
 	u.err = nil
 }
@@ -72,30 +74,32 @@ func (u *Update) Rollback(m Mark) {
 func (u *Update) Message(b []byte, id uint16) []byte {
 	start := len(b)
 	b = append(b, u.head...)
-	copy(b[start:], appendHeader(nil, id, OpUpdate, [4]uint16{1, uint16(u.pre.n), uint16(u.changes.n)}))
-	b = append(b, u.pre.b...)
-	return append(b, u.changes.b...)
+	const zoneCount = 1
+	counts := [4]uint16{zoneCount, uint16(u.prerequisites.count), uint16(u.changes.count)}
+	copy(b[start:], appendHeader(nil, id, OpUpdate, counts))
+	b = append(b, u.prerequisites.records...)
+	return append(b, u.changes.records...)
 }
 
 // RequireUnused adds the prerequisite that the name has no records (RFC 2136 §2.4.5).
 func (u *Update) RequireUnused(name string) {
-	u.add(&u.pre, name, Any, classNone, 0, nil)
+	u.add(&u.prerequisites, name, Any, classNone, 0, nil)
 }
 
 // RequireNone adds the prerequisite that the name has no records of the type (RFC 2136 §2.4.3).
 func (u *Update) RequireNone(name string, t Type) {
-	u.add(&u.pre, name, t, classNone, 0, nil)
+	u.add(&u.prerequisites, name, t, classNone, 0, nil)
 }
 
 // RequireRecord adds a record to the prerequisite that an RRset consists of exactly the given records (RFC 2136 §2.4.2). Call it once for
 // each record of the RRset.
 func (u *Update) RequireRecord(name string, t Type, data []byte) {
-	u.add(&u.pre, name, t, ClassIN, 0, data)
+	u.add(&u.prerequisites, name, t, ClassIN, 0, data)
 }
 
 // RequireSome adds the prerequisite that the name has any records of the type (RFC 2136 §2.4.1).
 func (u *Update) RequireSome(name string, t Type) {
-	u.add(&u.pre, name, t, classAny, 0, nil)
+	u.add(&u.prerequisites, name, t, classAny, 0, nil)
 }
 
 // DeleteRRset deletes all records of name and type (RFC 2136 §2.5.2).
@@ -126,27 +130,28 @@ func (u *Update) add(s *section, name string, t Type, class uint16, ttl uint32, 
 	b = binary.BigEndian.AppendUint16(b, class)
 	b = binary.BigEndian.AppendUint32(b, ttl)
 	b = binary.BigEndian.AppendUint16(b, uint16(len(data)))
-	s.b = append(b, data...)
-	s.n++
+	s.records = append(b, data...)
+	s.count++
 }
 
 // appendOwner appends a name of the zone, with pointers to the same name in the prerequisites or to the zone section.
 func (u *Update) appendOwner(s *section, name string) ([]byte, error) {
 	if name == u.zone {
-		return append(s.b, pointerMark, headerLen), nil
+		return append(s.records, pointerMark, headerLen), nil // the zone's name follows the header
 	}
 	for _, o := range u.owners {
 		if o.name == name {
-			return append(s.b, pointerMark|byte(o.offset>>8), byte(o.offset)), nil
+			return append(s.records, pointerMark|byte(o.offset>>8), byte(o.offset)), nil
 		}
 	}
 
-	below := len(name) - len(u.zone) - 1
-	if below < 1 || name[below] != '.' || name[below+1:] != u.zone {
-		return AppendName(s.b, name)
+	prefixLen := len(name) - len(u.zone) - 1
+	isBelowZone := prefixLen > 0 && name[prefixLen] == '.' && name[prefixLen+1:] == u.zone
+	if !isBelowZone {
+		return AppendName(s.records, name)
 	}
-	start := len(s.b)
-	b, err := appendLabels(s.b, name[:below])
+	start := len(s.records)
+	b, err := appendLabels(s.records, name[:prefixLen])
 	if err != nil {
 		return nil, err
 	}
@@ -154,7 +159,8 @@ func (u *Update) appendOwner(s *section, name string) ([]byte, error) {
 	if len(b)-start+zoneLen > maxName {
 		return nil, errNameTooLong
 	}
-	if offset := len(u.head) + start; s == &u.pre && offset < maxPointer {
+	// Only the offsets of prerequisites are final: each new prerequisite moves the changes.
+	if offset := len(u.head) + start; s == &u.prerequisites && offset < maxPointer {
 		u.owners = append(u.owners, owner{name, offset})
 	}
 	return append(b, pointerMark, headerLen), nil

@@ -31,7 +31,8 @@ func TestAnotherImplementationParsesOurUpdate(t *testing.T) {
 	if err := u.Err(); err != nil {
 		t.Fatal(err)
 	}
-	raw := u.Message(nil, 99)
+	const id = 99
+	raw := u.Message(nil, id)
 	if len(raw) != u.Len() {
 		t.Errorf("Len is %d, the message has %d bytes", u.Len(), len(raw))
 	}
@@ -56,7 +57,7 @@ func TestAnotherImplementationParsesOurUpdate(t *testing.T) {
 	for _, rr := range m.Ns {
 		got = append(got, "upd "+rr.String())
 	}
-	if diff := cmp.Diff(want, got); diff != "" || m.Id != 99 || m.Opcode != dns.OpcodeUpdate {
+	if diff := cmp.Diff(want, got); diff != "" || m.Id != id || m.Opcode != dns.OpcodeUpdate {
 		t.Errorf("id %d opcode %d (-want +got):\n%s", m.Id, m.Opcode, diff)
 	}
 }
@@ -114,7 +115,7 @@ func TestUpdateRefusesNamesThatAreTooLong(t *testing.T) {
 		name := first + strings.Repeat(".x", 120) + ".example.org" // 253 bytes and 254
 		u := newUpdate(t)
 		u.DeleteRRset(name, wire.A)
-		if (u.Err() == nil) != fits {
+		if accepted := u.Err() == nil; accepted != fits {
 			t.Errorf("a name of %d bytes: %v", len(name), u.Err())
 		}
 	}

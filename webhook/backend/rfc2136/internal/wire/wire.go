@@ -96,6 +96,26 @@ const (
 	recordFieldsLen   = 10 // type, class, TTL and the length of the data
 )
 
+// Offsets within the fixed fields after a name.
+const (
+	classOffset   = 2
+	ttlOffset     = 4
+	dataLenOffset = 8
+)
+
+// The layout of a header (RFC 1035 §4.1.1).
+const (
+	flagsOffset  = 2
+	rcodeOffset  = 3
+	countsOffset = 4
+
+	responseFlag  = 0x80
+	authorityFlag = 0x04
+	truncatedFlag = 0x02
+	opcodeShift   = 3
+	codeMask      = 0x0f // an opcode and a response code have four bits
+)
+
 // Header contains the relevant fields of a message header.
 type Header struct {
 	ID        uint16
@@ -122,7 +142,7 @@ const (
 )
 
 // OpcodeOf returns the opcode of a message, which must have a header.
-func OpcodeOf(msg []byte) uint8 { return msg[2] >> 3 & 15 }
+func OpcodeOf(msg []byte) uint8 { return (msg[flagsOffset] >> opcodeShift) & codeMask }
 
 // ReadHeader parses the header of a message.
 func ReadHeader(msg []byte) (Header, error) {
@@ -131,21 +151,21 @@ func ReadHeader(msg []byte) (Header, error) {
 	}
 	h := Header{
 		ID:        binary.BigEndian.Uint16(msg),
-		Response:  msg[2]&0x80 != 0,
+		Response:  msg[flagsOffset]&responseFlag != 0,
 		Opcode:    OpcodeOf(msg),
-		Authority: msg[2]&0x04 != 0,
-		Truncated: msg[2]&0x02 != 0,
-		Rcode:     Rcode(msg[3] & 15),
+		Authority: msg[flagsOffset]&authorityFlag != 0,
+		Truncated: msg[flagsOffset]&truncatedFlag != 0,
+		Rcode:     Rcode(msg[rcodeOffset] & codeMask),
 	}
 	for i := range h.Counts {
-		h.Counts[i] = binary.BigEndian.Uint16(msg[4+2*i:])
+		h.Counts[i] = binary.BigEndian.Uint16(msg[countsOffset+2*i:])
 	}
 	return h, nil
 }
 
 func appendHeader(b []byte, id uint16, opcode byte, counts [4]uint16) []byte {
 	b = binary.BigEndian.AppendUint16(b, id)
-	b = append(b, opcode<<3, 0)
+	b = append(b, opcode<<opcodeShift, byte(NoError))
 	for _, n := range counts {
 		b = binary.BigEndian.AppendUint16(b, n)
 	}
@@ -154,7 +174,7 @@ func appendHeader(b []byte, id uint16, opcode byte, counts [4]uint16) []byte {
 
 // AppendQuestion appends a query with one question.
 func AppendQuestion(b []byte, id uint16, name string, t Type, class uint16) ([]byte, error) {
-	b, err := AppendName(appendHeader(b, id, OpQuery, [4]uint16{1}), name)
+	b, err := AppendName(appendHeader(b, id, OpQuery, [4]uint16{QuestionCount: 1}), name)
 	if err != nil {
 		return nil, err
 	}
