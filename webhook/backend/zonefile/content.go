@@ -41,6 +41,14 @@ type record struct {
 	text   string      // empty if $GENERATE created the record
 }
 
+// writtenName returns the name at the start of the record's text, or "" if the text has none.
+func (r record) writtenName() string {
+	if end := strings.IndexAny(r.text, " \t"); end >= 0 {
+		return r.text[:end]
+	}
+	return ""
+}
+
 // parse parses a zone file. It does not include other files.
 func (z *zone) parse(file []byte) (*content, error) {
 	text := string(textfile.Decode(file))
@@ -117,7 +125,10 @@ func splitText(text string) (before, record string) {
 	record = text
 	for record != "" {
 		line, rest, _ := strings.Cut(record, "\n")
-		if bare := strings.TrimSpace(line); bare != "" && bare[0] != ';' && line[0] != '$' {
+		bare := strings.TrimSpace(line)
+		isComment := strings.HasPrefix(bare, ";")
+		isDirective := strings.HasPrefix(line, "$")
+		if bare != "" && !isComment && !isDirective {
 			break
 		}
 		record = rest

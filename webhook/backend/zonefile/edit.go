@@ -65,17 +65,17 @@ func (c *content) render(edits []edit, serial uint32) string {
 		wanted[e.Key()] = recordLines(e.After)
 	}
 	var b strings.Builder
-	defaultTTL := false // a $TTL was seen
-	moved := false      // the preceding record was changed or deleted
+	hasDefaultTTL := false // a $TTL was seen
+	followsChange := false // the preceding record was changed or deleted
 	for _, r := range c.records {
 		b.WriteString(r.before)
-		defaultTTL = defaultTTL || ttlDirective.MatchString(r.before)
+		hasDefaultTTL = hasDefaultTTL || ttlDirective.MatchString(r.before)
 		text, changed := wanted[r.key]
 		switch {
 		case changed:
-			wanted[r.key] = ""
-		case moved && r.text != "":
-			text = r.explicitText(defaultTTL)
+			wanted[r.key] = "" // the new RRset is written only once
+		case followsChange && r.text != "":
+			text = r.explicitText(hasDefaultTTL)
 		default:
 			text = r.text
 		}
@@ -84,9 +84,9 @@ func (c *content) render(edits []edit, serial uint32) string {
 		}
 		b.WriteString(text)
 		if changed {
-			moved = true
+			followsChange = true
 		} else if r.text != "" {
-			moved = false
+			followsChange = false
 		}
 	}
 
@@ -108,13 +108,12 @@ func withSerial(text string, serial uint32) string {
 }
 
 // explicitText returns the text of a record with its own name and TTL, so that it does not depend on the previous record.
-func (r record) explicitText(defaultTTL bool) string {
+func (r record) explicitText(hasDefaultTTL bool) string {
 	head := r.Header().Name
-	if !defaultTTL && !ttlOfRecord.MatchString(r.text) {
+	if !hasDefaultTTL && !ttlOfRecord.MatchString(r.text) {
 		head = fmt.Sprint(head, " ", r.Header().Ttl)
 	}
-	nameEnd := max(strings.IndexAny(r.text, " \t"), 0)
-	return head + r.text[nameEnd:]
+	return head + strings.TrimPrefix(r.text, r.writtenName())
 }
 
 // recordLines returns an RRset's records with complete names and TTLs, so that their meaning does not depend on their position.
@@ -142,7 +141,8 @@ func recordData(typ, v string) string {
 // serialAfter returns the next serial (RFC 1982 §3.1). If the serial is a past date (YYYYMMDDnn), the next serial begins with today's date.
 func serialAfter(serial uint32, now time.Time) uint32 {
 	today := uint32(now.Year()*1_000_000 + int(now.Month())*10_000 + now.Day()*100)
-	if serial >= 1990_00_00_00 && serial < today {
+	const earliestDate = 1990_00_00_00 // lower serials are counters or Unix times
+	if serial >= earliestDate && serial < today {
 		return today
 	}
 	return serial + 1

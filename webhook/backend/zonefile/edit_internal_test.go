@@ -14,10 +14,15 @@ func TestSerialAfter(t *testing.T) {
 	t.Parallel()
 	now := time.Date(2026, 12, 20, 12, 0, 0, 0, time.UTC)
 	for serial, want := range map[uint32]uint32{
-		0: 1, 7: 8, 1<<32 - 1: 0,
-		2024010105: 2026122000, 2026122000: 2026122001, 2026122099: 2026122100, 2027010100: 2027010101,
+		0:          1,
+		7:          8,
+		1<<32 - 1:  0,          // wraps around
+		2024010105: 2026122000, // a past date
+		2026122000: 2026122001, // today
+		2026122099: 2026122100, // the last serial of today
+		2027010100: 2027010101, // a future date
 		1797768000: 1797768001, // Unix time
-		20240101:   20240102,
+		20240101:   20240102,   // a date without a counter
 	} {
 		if got := serialAfter(serial, now); got != want {
 			t.Errorf("the serial after %d is %d, want %d", serial, got, want)
@@ -40,15 +45,15 @@ func TestHandwrittenFilesAcceptEveryEdit(t *testing.T) {
 	}
 	z := b.zone("test", "example.org")
 	rapid.Check(t, func(t *rapid.T) {
-		one := func(of ...string) string { return rapid.SampledFrom(of).Draw(t, "part") }
-		text := one("", "$TTL 2h\n") + "@ 1h SOA ns host ( 1 ; SOA\n 2 3 4 5 )\n"
+		oneOf := func(choices ...string) string { return rapid.SampledFrom(choices).Draw(t, "part") }
+		text := oneOf("", "$TTL 2h\n") + "@ 1h SOA ns host ( 1 ; SOA\n 2 3 4 5 )\n"
 		for range rapid.IntRange(0, 12).Draw(t, "lines") {
-			lineBefore := one("", "", "; note\n", "\n", "$ORIGIN sub\n", "$TTL 5\n", "$GENERATE 1-2 g$ A 192.0.2.$\n")
-			owner := one("", "", "a", "B", "c.example.org.")
-			space := one(" ", "\t ")
-			ttlAndClass := one("", "", "60 ", "1h IN ", "IN ", "IN 7 ")
-			typeAndData := one("A 192.0.2.1", "A (192.0.2.2\n)", "TXT a \"b ; c\"", "CAA 0 issue x", "MX 1 @")
-			lineEnd := one("\n", " ; why\n")
+			lineBefore := oneOf("", "", "; note\n", "\n", "$ORIGIN sub\n", "$TTL 5\n", "$GENERATE 1-2 g$ A 192.0.2.$\n")
+			owner := oneOf("", "", "a", "B", "c.example.org.")
+			space := oneOf(" ", "\t ")
+			ttlAndClass := oneOf("", "", "60 ", "1h IN ", "IN ", "IN 7 ")
+			typeAndData := oneOf("A 192.0.2.1", "A (192.0.2.2\n)", "TXT a \"b ; c\"", "CAA 0 issue x", "MX 1 @")
+			lineEnd := oneOf("\n", " ; why\n")
 			text += lineBefore + owner + space + ttlAndClass + typeAndData + lineEnd
 		}
 		c, err := z.parse([]byte(text))
@@ -59,7 +64,7 @@ func TestHandwrittenFilesAcceptEveryEdit(t *testing.T) {
 		var edits []edit
 		for _, set := range c.Sets {
 			e := edit{Before: &entry{Key: set.Key, Set: &set}}
-			switch one("keep", "delete", "change") {
+			switch oneOf("keep", "delete", "change") {
 			case "keep":
 				continue
 			case "change":

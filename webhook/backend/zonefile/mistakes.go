@@ -16,7 +16,7 @@ import (
 const maxQuoted = 100
 
 // nameChecker finds names that a DNS server reads differently than their author intended. Such a mistake is only reported to explain why a
-// file has no SOA record of its zone. Otherwise the file is read as the server reads it.
+// file has no SOA record of its zone. A file with that record is read as the server reads it.
 type nameChecker struct {
 	*zone
 	line       int    // the number of lines that were checked
@@ -42,8 +42,7 @@ func (c *nameChecker) check(r record) error {
 		return fmt.Errorf("%w: %s:%d: $ORIGIN %s has no trailing dot, so it means %s: add the dot",
 			errContent, c.path, c.originLine, c.origin, doubled)
 	}
-	nameEnd := max(0, strings.IndexAny(r.text, " \t"))
-	if name := r.text[:nameEnd]; zonetext.EndsWithAt(name) {
+	if name := r.writtenName(); zonetext.EndsWithAt(name) {
 		return fmt.Errorf("%w: %s:%d: %s: @ only means the origin if it is the whole name: remove the .@",
 			errContent, c.path, c.line+1, secret.Clipped(name, maxQuoted))
 	}
@@ -56,8 +55,8 @@ var badAddress = regexp.MustCompile(`dns: bad (A|AAAA) A+: "(.*)" at line: (\d+)
 
 // explain returns the cause of a parser's error in terms of the file, if it is known.
 func (z *zone) explain(err error, text string) error {
-	if isYAML := zonetext.CheckYAML(z.path, text); isYAML != nil {
-		return fmt.Errorf("%w: %w", errContent, isYAML)
+	if yamlErr := zonetext.CheckYAML(z.path, text); yamlErr != nil {
+		return fmt.Errorf("%w: %w", errContent, yamlErr)
 	}
 	if found := badAddress.FindStringSubmatch(err.Error()); found != nil {
 		typ, value, line := found[1], found[2], found[3]

@@ -66,8 +66,8 @@ func writeNext(next *os.File, path string, change func() (old, text []byte, err 
 	return os.Rename(next.Name(), path)
 }
 
-// copyPermissions copies the mode and owner of a file. If the owner cannot be set, the file must be readable for everyone. Otherwise,
-// the DNS server might lose access.
+// copyPermissions copies the mode and owner of a file. If the owner cannot be set, the file must be readable for everyone, so that
+// the DNS server keeps its access.
 func copyPermissions(next *os.File, path string) error {
 	original, err := os.Stat(path)
 	if err != nil {
@@ -76,7 +76,8 @@ func copyPermissions(next *os.File, path string) error {
 	if owner, ok := original.Sys().(*syscall.Stat_t); ok {
 		err := next.Chown(int(owner.Uid), int(owner.Gid))
 		if err != nil {
-			_ = next.Chown(-1, int(owner.Gid))
+			const sameUser = -1
+			_ = next.Chown(sameUser, int(owner.Gid)) // setting only the group may be permitted
 		}
 		readableForAll := original.Mode()&0o004 != 0
 		if err != nil && !readableForAll {
@@ -95,6 +96,7 @@ func lock(ctx context.Context, path string) (*os.File, error) {
 		}
 		err = syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
 		if err == nil {
+			// The previous holder of the lock may have renamed or removed the file since it was opened.
 			locked, _ := f.Stat()
 			if current, err := os.Lstat(path); err == nil && os.SameFile(locked, current) {
 				return f, nil

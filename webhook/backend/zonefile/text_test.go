@@ -21,6 +21,7 @@ func set(name, typ string, values ...string) *backend.RRset {
 func TestUnchangedRecordsKeepTheirText(t *testing.T) {
 	t.Parallel()
 	const soa = "@ 3600 IN SOA ns1.example.net. hostmaster.example.net. 7 7200 3600 1209600 3600\n"
+	nextSOA := strings.Replace(soa, " 7 ", " 8 ", 1) // with the next serial
 	for name, c := range map[string]struct {
 		before  string
 		changes []backend.Change
@@ -75,22 +76,22 @@ new.example.org. 60 IN TXT "a \"quoted\"; text"
 		"saved on Windows": {
 			"\uFEFF" + strings.ReplaceAll(soa+"www 60 A 192.0.2.1", "\n", "\r\n"),
 			[]backend.Change{{Old: set("www.example.org", "A", "192.0.2.1"), New: set("www.example.org", "A", "192.0.2.2")}},
-			strings.Replace(soa, " 7 ", " 8 ", 1) + "www.example.org. 60 IN A 192.0.2.2\n",
+			nextSOA + "www.example.org. 60 IN A 192.0.2.2\n",
 		},
 		"a TTL inherited from a deleted record": {
 			soa + "a 60 A 192.0.2.1\nb IN A 192.0.2.2 ; b\nc A 192.0.2.3\n",
 			[]backend.Change{{Old: set("a.example.org", "A", "192.0.2.1")}},
-			strings.Replace(soa, " 7 ", " 8 ", 1) + "b.example.org. 60 IN A 192.0.2.2 ; b\nc A 192.0.2.3\n",
+			nextSOA + "b.example.org. 60 IN A 192.0.2.2 ; b\nc A 192.0.2.3\n",
 		},
 		"relative origins": {
 			"$ORIGIN .\n$ORIGIN example.org\n" + soa + "$ORIGIN sub\na 60 A 192.0.2.1\n",
 			[]backend.Change{{Old: set("a.sub.example.org", "A", "192.0.2.1")}},
-			"$ORIGIN .\n$ORIGIN example.org\n" + strings.Replace(soa, " 7 ", " 8 ", 1) + "$ORIGIN sub\n",
+			"$ORIGIN .\n$ORIGIN example.org\n" + nextSOA + "$ORIGIN sub\n",
 		},
 		"names that are probably mistakes": {
 			soa + "a.@ 60 A 192.0.2.1\nb 60 A 192.0.2.2\n$ORIGIN example.org\nc 60 TXT c\n",
 			[]backend.Change{{Old: set("b.example.org", "A", "192.0.2.2")}},
-			strings.Replace(soa, " 7 ", " 8 ", 1) + "a.@ 60 A 192.0.2.1\n$ORIGIN example.org\nc.example.org.example.org. 60 TXT c\n",
+			nextSOA + "a.@ 60 A 192.0.2.1\n$ORIGIN example.org\nc.example.org.example.org. 60 TXT c\n",
 		},
 		"nothing to do": {
 			soa + "a 60 A 192.0.2.1",
@@ -151,13 +152,13 @@ func TestInvalidFilesAreRejected(t *testing.T) {
 			path := filepath.Join(directory, "db.example.org")
 			save(t, path, c.text)
 			b := open(t, directory)
-			_, listed := b.List(t.Context(), "example.org")
+			_, listErr := b.List(t.Context(), "example.org")
 			for _, err := range []error{
-				listed,
+				listErr,
 				b.Apply(t.Context(), "example.org", []backend.Change{{New: set("a.example.org", "A", "192.0.2.1")}}),
 			} {
-				if err == nil || !strings.Contains(err.Error(), c.want) ||
-					backend.KindOf(err) != backend.Rejected || strings.Contains(err.Error(), "TXT secret") {
+				isWantedRejection := err != nil && strings.Contains(err.Error(), c.want) && backend.KindOf(err) == backend.Rejected
+				if !isWantedRejection || strings.Contains(err.Error(), "TXT secret") {
 					t.Errorf("%v, want %s", err, c.want)
 				}
 			}
@@ -186,7 +187,8 @@ func TestInvalidFilesAreRejected(t *testing.T) {
 func TestNoFileBecomesTooLong(t *testing.T) {
 	t.Parallel()
 	directory := t.TempDir()
-	save(t, filepath.Join(directory, "db.example.org"), smallest+strings.Repeat("; sixteen chars\n", 1<<20-20))
+	const linesJustBelowLimit = 1<<20 - 20 // 1<<20 lines of 16 bytes would be 16 MiB
+	save(t, filepath.Join(directory, "db.example.org"), smallest+strings.Repeat("; sixteen chars\n", linesJustBelowLimit))
 	changes := []backend.Change{{New: set("a.example.org", "TXT", strings.Repeat("x", 1000))}}
 	err := open(t, directory).Apply(t.Context(), "example.org", changes)
 	if err == nil || !strings.Contains(err.Error(), "more than 16 MiB") || backend.KindOf(err) != backend.Rejected {

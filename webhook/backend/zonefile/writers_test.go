@@ -17,7 +17,7 @@ import (
 // Several webhooks and an editor write one file, and no change is lost.
 func TestConcurrentWritersLoseNoChange(t *testing.T) {
 	t.Parallel()
-	const writers, each = 4, 10
+	const writers, changesEach = 4, 10
 	directory := t.TempDir()
 	path := filepath.Join(directory, "db.example.org")
 	save(t, path, smallest)
@@ -25,12 +25,14 @@ func TestConcurrentWritersLoseNoChange(t *testing.T) {
 	for w := range writers {
 		b := open(t, directory)
 		all.Go(func() {
-			for i := range each {
+			for i := range changesEach {
 				change := []backend.Change{{New: set(fmt.Sprintf("w%d-%d.example.org", w, i), "A", "192.0.2.1")}}
-				err := errors.New("not tried")
-				for err != nil { // external-dns retries, too
-					err = b.Apply(t.Context(), "example.org", change)
-					if err != nil && backend.KindOf(err) != backend.Temporary {
+				for { // external-dns retries, too
+					err := b.Apply(t.Context(), "example.org", change)
+					if err == nil {
+						break
+					}
+					if backend.KindOf(err) != backend.Temporary {
 						t.Error(err)
 						return
 					}
@@ -40,7 +42,7 @@ func TestConcurrentWritersLoseNoChange(t *testing.T) {
 	}
 
 	all.Go(func() {
-		for i := range each { // an editor that detects changes by others
+		for i := range changesEach { // an editor that detects changes by others
 			for {
 				old, err := os.ReadFile(path)
 				if err != nil {
@@ -65,8 +67,10 @@ func TestConcurrentWritersLoseNoChange(t *testing.T) {
 
 	sets, err := open(t, directory).List(t.Context(), "example.org")
 	text, _ := os.ReadFile(path)
-	if err != nil || len(sets) != writers*each || strings.Count(string(text), "; note") != each {
-		t.Errorf("%d of %d names and %d of %d notes are left, %v", len(sets), writers*each, strings.Count(string(text), "; note"), each, err)
+	notes := strings.Count(string(text), "; note")
+	isComplete := len(sets) == writers*changesEach && notes == changesEach
+	if err != nil || !isComplete {
+		t.Errorf("%d of %d names and %d of %d notes are left, %v", len(sets), writers*changesEach, notes, changesEach, err)
 	}
 }
 

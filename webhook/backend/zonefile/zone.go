@@ -49,7 +49,8 @@ func (z *zone) read(ctx context.Context) (*content, error) {
 		if known, ok := z.known.Load(z.name); ok && bytes.Equal(file, known.(*content).file) {
 			return known.(*content), nil
 		}
-		if last != nil && bytes.Equal(file, last) {
+		hasSettled := last != nil && bytes.Equal(file, last)
+		if hasSettled {
 			c, err := z.parse(file)
 			if err == nil {
 				z.known.Store(z.name, c)

@@ -75,7 +75,8 @@ func (b *Backend) List(ctx context.Context, name string) ([]backend.RRset, error
 // Apply implements backend.Backend.
 func (b *Backend) Apply(ctx context.Context, name string, changes []backend.Change) error {
 	z := b.zone("file: apply", name)
-	defer b.listings.Writing(name)()
+	doneWriting := b.listings.Writing(name)
+	defer doneWriting()
 	return batchwrite.Batches[raw]{
 		Service: z, Op: z.op, Zone: name, ZoneState: b.zoneStates.Of(name),
 	}.Apply(ctx, nil, changes)
