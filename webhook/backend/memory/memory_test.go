@@ -85,7 +85,7 @@ func TestListIsTheSameSliceUntilTheZoneChanges(t *testing.T) {
 	}
 	apply()
 	first := list()
-	apply()
+	apply() // the record already exists
 	if second := list(); &first[0] != &second[0] {
 		t.Error("a list after a change that changed nothing is another slice")
 	}
