@@ -34,9 +34,9 @@ type Cache[T any] struct {
 }
 
 type zone[T any] struct {
-	last   T    // the last listing, of any age
-	listed bool // last is set
-	until  time.Time
+	last   T          // the last listing, of any age
+	listed bool       // whether last contains a listing
+	until  time.Time  // when Get stops returning last
 	once   bool       // Get returns last only one more time
 	writes int        // number of writes in progress
 	flight *flight[T] // the listing in progress, or nil
@@ -47,7 +47,7 @@ type flight[T any] struct {
 	done    chan struct{} // closed when content and err are set
 	content T
 	err     error
-	waiting int
+	waiting int // number of callers that wait for the result
 }
 
 // New returns an empty cache. Get reuses a listing for lifetime; 0 disables this.
@@ -125,7 +125,8 @@ func (c *Cache[T]) run(z *zone[T], f *flight[T], last T, list func(context.Conte
 	z.listed = true
 	z.until = began.Add(c.lifetime)
 	z.once = false
-	if f.waiting == 0 && time.Until(z.until) <= 0 {
+	wouldBeUnused := f.waiting == 0 && time.Until(z.until) <= 0
+	if wouldBeUnused {
 		z.until = time.Now().Add(resultRetention)
 		z.once = true
 	}

@@ -35,14 +35,15 @@ func (s *service) list(ctx context.Context, last int) (int, error) {
 	return n, err
 }
 
-func opened(t *testing.T, lifetime time.Duration) *listing.Cache[int] {
+func newCache(t *testing.T, lifetime time.Duration) *listing.Cache[int] {
 	t.Helper()
 	c := listing.New[int](lifetime)
 	t.Cleanup(func() { _ = c.Close() })
 	return c
 }
 
-func get(t *testing.T, c *listing.Cache[int], s *service, want int) {
+// requireListing requires that Get returns the service's listing with the number want. The first listing has the number 1.
+func requireListing(t *testing.T, c *listing.Cache[int], s *service, want int) {
 	t.Helper()
 	if got, err := c.Get(t.Context(), "z", s.list); err != nil || got != want {
 		t.Fatalf("got listing %d, %v; want %d", got, err, want)
@@ -50,9 +51,9 @@ func get(t *testing.T, c *listing.Cache[int], s *service, want int) {
 }
 
 func TestWithoutALifetimeEachGetLists(t *testing.T) {
-	c, s := opened(t, 0), &service{}
-	get(t, c, s, 1)
-	get(t, c, s, 2)
+	c, s := newCache(t, 0), &service{}
+	requireListing(t, c, s, 1)
+	requireListing(t, c, s, 2)
 	if last, ok := c.Last("z"); !ok || last != 2 {
 		t.Errorf("Last is %d, %t; want 2", last, ok)
 	}
@@ -63,26 +64,26 @@ func TestWithoutALifetimeEachGetLists(t *testing.T) {
 
 func TestAListingIsGoodForItsLifetime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := opened(t, time.Minute)
+		c := newCache(t, time.Minute)
 		s := &service{took: time.Second}
-		get(t, c, s, 1)
-		time.Sleep(58 * time.Second)
-		get(t, c, s, 1)
+		requireListing(t, c, s, 1)
+		time.Sleep(58 * time.Second) // with the listing's own second, one second of the lifetime is left
+		requireListing(t, c, s, 1)
 		time.Sleep(time.Second) // counted from when it began
-		get(t, c, s, 2)
+		requireListing(t, c, s, 2)
 		c.Changed("z")
-		get(t, c, s, 3)
+		requireListing(t, c, s, 3)
 	})
 }
 
 // A listing that begins during a write may lack the written record. A backend that relied on it would skip the record's deletion.
 func TestLastIgnoresListingsDuringAWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := opened(t, time.Minute)
+		c := newCache(t, time.Minute)
 		s := &service{took: time.Second}
-		get(t, c, s, 1)
+		requireListing(t, c, s, 1)
 		done := c.Writing("z")
-		get(t, c, s, 2) // only this caller gets the listing
+		requireListing(t, c, s, 2) // only this caller gets the listing
 		if last, ok := c.Last("z"); !ok || last != 1 {
 			t.Errorf("during the write Last returns %d, %v; want the listing from before the write", last, ok)
 		}
@@ -93,7 +94,7 @@ func TestLastIgnoresListingsDuringAWrite(t *testing.T) {
 		if last, ok := c.Last("z"); !ok || last != 1 {
 			t.Errorf("after the write Last returns %d, %v; want the listing from before the write", last, ok)
 		}
-		get(t, c, s, 4)
+		requireListing(t, c, s, 4)
 		if last, ok := c.Last("z"); !ok || last != 4 {
 			t.Errorf("Last returns %d, %v; want the one that began after the write", last, ok)
 		}
@@ -102,11 +103,11 @@ func TestLastIgnoresListingsDuringAWrite(t *testing.T) {
 
 func TestConcurrentCallersShareOneListing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := opened(t, 0)
+		c := newCache(t, 0)
 		s := &service{took: time.Second}
 		var all sync.WaitGroup
 		for range 10 {
-			all.Go(func() { get(t, c, s, 1) })
+			all.Go(func() { requireListing(t, c, s, 1) })
 		}
 		all.Wait()
 	})
@@ -114,7 +115,7 @@ func TestConcurrentCallersShareOneListing(t *testing.T) {
 
 func TestAListingOutlivesItsCaller(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := opened(t, 0)
+		c := newCache(t, 0)
 		s := &service{took: 20 * time.Second}
 		ctx, cancel := context.WithTimeoutCause(t.Context(), 13*time.Second, errors.New("out of time"))
 		defer cancel()
@@ -122,16 +123,16 @@ func TestAListingOutlivesItsCaller(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), "continues") || !strings.Contains(err.Error(), "out of time") {
 			t.Fatalf("got %v, want an error with the cause, and that the listing continues", err)
 		}
-		time.Sleep(47 * time.Second)
-		get(t, c, s, 1) // the next call gets the result
-		get(t, c, s, 2) // a later call lists again
+		time.Sleep(47 * time.Second) // until a minute after the first call
+		requireListing(t, c, s, 1)   // the next call gets the result
+		requireListing(t, c, s, 2)   // a later call lists again
 
 		abandon(t, c, s)
 		time.Sleep(5 * time.Minute) // an old result is discarded
-		get(t, c, s, 4)
+		requireListing(t, c, s, 4)
 		abandon(t, c, s)
 		c.Changed("z") // a result from before a write is discarded
-		get(t, c, s, 6)
+		requireListing(t, c, s, 6)
 	})
 }
 
@@ -147,20 +148,20 @@ func abandon(t *testing.T, c *listing.Cache[int], s *service) {
 
 func TestAChangeInvalidatesTheRunningListing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := opened(t, time.Minute)
+		c := newCache(t, time.Minute)
 		s := &service{took: 10 * time.Second}
 		var before sync.WaitGroup
-		before.Go(func() { get(t, c, s, 1) }) // this call began before the change, so it may miss it
+		before.Go(func() { requireListing(t, c, s, 1) }) // this call began before the change, so it may miss it
 		time.Sleep(time.Second)
 		c.Changed("z")
-		get(t, c, s, 2)
+		requireListing(t, c, s, 2)
 		before.Wait()
-		get(t, c, s, 2)
+		requireListing(t, c, s, 2)
 	})
 }
 
 func TestErrorsAndPanicsAreNotKept(t *testing.T) {
-	c := opened(t, time.Minute)
+	c := newCache(t, time.Minute)
 	s := &service{err: errors.New("throttled")}
 	for range 2 {
 		if _, err := c.Get(t.Context(), "z", s.list); err == nil || err.Error() != "throttled" {
@@ -172,12 +173,12 @@ func TestErrorsAndPanicsAreNotKept(t *testing.T) {
 		t.Errorf("got %v, want the panic as an error", err)
 	}
 	s.err = nil
-	get(t, c, s, 3)
+	requireListing(t, c, s, 3)
 }
 
 func TestCloseEndsListings(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := opened(t, 0)
+		c := newCache(t, 0)
 		s := &service{took: time.Hour}
 		var all sync.WaitGroup
 		all.Go(func() {
@@ -197,8 +198,8 @@ func TestCloseEndsListings(t *testing.T) {
 }
 
 func TestListReceivesThePreviousListing(t *testing.T) {
-	c, s := opened(t, 0), &service{}
-	get(t, c, s, 1)
+	c, s := newCache(t, 0), &service{}
+	requireListing(t, c, s, 1)
 	got, err := c.Get(t.Context(), "z", func(_ context.Context, last int) (int, error) { return last + 100, nil })
 	if err != nil || got != 101 {
 		t.Errorf("got %d, %v; want 101", got, err)
