@@ -1,5 +1,5 @@
-// Package batchwrite makes changes in a zone: it compares them with the existing records, sends them in as few requests as the service allows,
-// and reports errors for each RRset. A service only reads records and makes requests.
+// Package batchwrite makes changes in a zone: it compares them with the existing records, sends them in as few requests as the service
+// allows, and reports errors for each RRset. A service only reads records and makes requests.
 package batchwrite
 
 import (
@@ -66,7 +66,11 @@ type Batches[R any] struct {
 
 // ListingIsCheaper reports whether a listing of that many records takes fewer requests than reading that many names.
 func (b Batches[R]) ListingIsCheaper(names, records int) bool {
-	return b.Page == 0 || names > 1+records/b.Page
+	if b.Page == 0 {
+		return true
+	}
+	pages := 1 + records/b.Page
+	return names > pages
 }
 
 // Edit is the change of one RRset in a request. Before is nil if the RRset is created, and After is nil if it is deleted.
@@ -136,20 +140,25 @@ func (b Batches[R]) Apply(ctx context.Context, listed *Content[R], changes []bac
 		return nil
 	}
 	b.Parallel = max(b.Parallel, 1)
-	begin, cancel := context.WithCancelCause(ctx)
+	// Requests are only begun until startCtx ends. They run with ctx, which lasts Margin longer.
+	startCtx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	if deadline, ok := ctx.Deadline(); ok && b.Margin > 0 {
 		var end func()
-		begin, end = context.WithDeadlineCause(begin, deadline.Add(-b.Margin), fmt.Errorf("%w: %w", errNoTimeLeft, context.DeadlineExceeded))
+		cause := fmt.Errorf("%w: %w", errNoTimeLeft, context.DeadlineExceeded)
+		startCtx, end = context.WithDeadlineCause(startCtx, deadline.Add(-b.Margin), cause)
 		defer end()
 	}
 
-	if b.ZoneState.lock.Acquire(begin, 1) != nil {
-		return backend.Unfinished(begin, b.Op, b.Zone, changes, 0)
+	if b.ZoneState.lock.Acquire(startCtx, 1) != nil {
+		return backend.Unfinished(startCtx, b.Op, b.Zone, changes, 0)
 	}
 	defer b.ZoneState.lock.Release(1)
 	b.ZoneState.startApply(listed)
-	a := &apply[R]{Batches: b, report: report{op: b.Op, zone: b.Zone, begin: begin, late: cancel, enoughFailures: 1 + b.Parallel}}
+	a := &apply[R]{Batches: b, report: report{
+		op: b.Op, zone: b.Zone, startCtx: startCtx, cancelStart: cancel,
+		enoughFailures: 1 + b.Parallel, // a single outage can fail all concurrent requests
+	}}
 	if listed == nil {
 		if err := a.refresh(ctx, nil); err != nil {
 			return err
@@ -179,7 +188,7 @@ func (a *apply[R]) prepare(changes []backend.Change) []backend.Change {
 	for i, c := range changes {
 		var err error
 		if formed[i], err = a.Form(c); err != nil {
-			_ = a.refuse(changes, backend.Rejected, c.Key(), err)
+			_ = a.refuse(changes, backend.Rejected, c.Key(), err) // it is recorded for the result of Apply
 			return nil
 		}
 	}
@@ -202,19 +211,19 @@ func Formed(l backend.Limits, zone string, c backend.Change) (backend.Change, er
 // remaining units are planned again as long as any unit succeeds.
 func (a *apply[R]) write(ctx context.Context, units []*unit[R]) {
 	for len(units) > 0 {
-		ready, waiting, doubts := a.plan(units)
+		ready, waiting, keysToRead := a.plan(units)
 		a.sendAll(ctx, ready)
 		switch {
-		case a.ended(waiting):
+		case a.skipIfEnded(waiting):
 			return
-		case len(doubts) > 0:
-			if err := a.refresh(ctx, doubts); err != nil {
+		case len(keysToRead) > 0:
+			if err := a.refresh(ctx, keysToRead); err != nil {
 				a.stop(err, waiting)
 				return
 			}
-		case len(ready) == 0:
+		case len(ready) == 0: // no progress, so the conflicts are final
 			for _, u := range waiting {
-				_ = a.refuse(u.changes, backend.Conflict, u.conflict.key, u.conflict.err)
+				_ = a.refuse(u.changes, backend.Conflict, u.conflict.key, u.conflict.err) // it is recorded for the result of Apply
 			}
 			return
 		}
@@ -222,37 +231,37 @@ func (a *apply[R]) write(ctx context.Context, units []*unit[R]) {
 	}
 }
 
-// plan divides units into ready and waiting units. doubts are the keys that must be read first, because the listing may be outdated. If two
+// plan divides units into ready and waiting units. keysToRead must be read first, because the listing may be outdated. If two
 // units change the same name, the second unit waits for the first.
-func (a *apply[R]) plan(units []*unit[R]) (ready, waiting []*unit[R], doubts []backend.Key) {
+func (a *apply[R]) plan(units []*unit[R]) (ready, waiting []*unit[R], keysToRead []backend.Key) {
 	mayBeSplitOnOldListing := a.Cached && a.Scope != Zone
 	written := map[string]bool{}
 	isNameWritten := func(e Edit[R]) bool { return written[e.Key().Name] }
 	for _, u := range units {
-		doubted := u.plan(a.ZoneState, a.Service)
+		unverified := u.plan(a.ZoneState, a.Service)
 		if a.Careful || mayBeSplitOnOldListing {
-			doubted = append(doubted, u.notRead(a.ZoneState)...)
+			unverified = append(unverified, u.notRead(a.ZoneState)...)
 		}
 		if a.Cached {
-			doubted = append(doubted, a.checkUnchanged(u)...)
+			unverified = append(unverified, a.checkUnchanged(u)...)
 		}
-		doubts = append(doubts, doubted...)
+		keysToRead = append(keysToRead, unverified...)
 
-		if len(doubted) > 0 || u.conflict != nil || slices.ContainsFunc(u.edits, isNameWritten) {
+		if len(unverified) > 0 || u.conflict != nil || slices.ContainsFunc(u.edits, isNameWritten) {
 			waiting = append(waiting, u)
 			continue
 		}
 		for _, e := range u.edits {
 			written[e.Key().Name] = true
 		}
-		ready = append(ready, a.withEdits(u)...)
+		ready = append(ready, a.unlessAlreadyMade(u)...)
 	}
-	return ready, waiting, doubts
+	return ready, waiting, keysToRead
 }
 
 // checkUnchanged makes the edits of a unit depend on the records that it leaves unchanged. If they fit into its request, they are replaced
 // by themselves, so that the service checks them. Otherwise their keys are returned, to be read first.
-func (a *apply[R]) checkUnchanged(u *unit[R]) (doubts []backend.Key) {
+func (a *apply[R]) checkUnchanged(u *unit[R]) (keysToRead []backend.Key) {
 	if len(u.edits) == 0 || u.conflict != nil {
 		return nil
 	}
@@ -263,20 +272,21 @@ func (a *apply[R]) checkUnchanged(u *unit[R]) (doubts []backend.Key) {
 			continue
 		}
 		same := Edit[R]{Before: existing, After: new(*existing)}
-		if cost := u.cost.plus(a.Cost(same)); a.Scope == Zone && cost.Fits(a.Room) {
+		cost := u.cost.plus(a.Cost(same))
+		if a.Scope == Zone && cost.Fits(a.Room) {
 			u.edits = append(u.edits, same)
 			u.cost = cost
 		} else {
-			doubts = append(doubts, c.Key())
+			keysToRead = append(keysToRead, c.Key())
 		}
 	}
-	return doubts
+	return keysToRead
 }
 
-// withEdits returns the unit, or nothing if the zone already has its records.
-func (a *apply[R]) withEdits(u *unit[R]) []*unit[R] {
+// unlessAlreadyMade returns the unit, or nothing if the zone already has its records.
+func (a *apply[R]) unlessAlreadyMade(u *unit[R]) []*unit[R] {
 	if len(u.edits) == 0 {
-		a.made(u.changes)
+		a.noteMade(u.changes)
 		return nil
 	}
 	return []*unit[R]{u}
@@ -291,11 +301,11 @@ func (a *apply[R]) refresh(ctx context.Context, keys []backend.Key) error {
 		}
 	}
 
-	records, facts := a.ZoneState.size()
+	records, revision := a.ZoneState.size()
 	if len(types) == 0 || a.ListingIsCheaper(len(types), records) {
 		all, err := a.All(ctx)
 		if err == nil {
-			a.ZoneState.replaceListing(all, facts)
+			a.ZoneState.replaceListing(all, revision)
 		}
 		return err
 	}

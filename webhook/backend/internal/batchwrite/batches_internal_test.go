@@ -16,24 +16,24 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
-// registry is a service that other programs write, too. Raw is the version of a record set.
-type registry struct {
-	mu       sync.Mutex
-	sets     map[backend.Key]Record[int]
-	version  int
-	requests int
-	unfit    map[string]bool // values that it cannot store
-	names    bool            // its errors name the record sets that it refuses
-	fault    func(request int) error
+// fakeService is a service that other programs write, too. Raw is the version of a record set.
+type fakeService struct {
+	mu            sync.Mutex
+	sets          map[backend.Key]Record[int]
+	version       int
+	requests      int
+	unfit         map[string]bool // values that it cannot store
+	namesCulprits bool            // its errors name the record sets that it refuses
+	fault         func(request int) error
 }
 
-func newRegistry() *registry {
-	return &registry{sets: map[backend.Key]Record[int]{}, unfit: map[string]bool{}}
+func newFakeService() *fakeService {
+	return &fakeService{sets: map[backend.Key]Record[int]{}, unfit: map[string]bool{}}
 }
 
-func (g *registry) put(r backend.RRset) {
-	g.version++
-	g.sets[r.Key] = Record[int]{Key: r.Key, Set: &r, Raw: g.version}
+func (fake *fakeService) put(r backend.RRset) {
+	fake.version++
+	fake.sets[r.Key] = Record[int]{Key: r.Key, Set: &r, Raw: fake.version}
 }
 
 var (
@@ -48,15 +48,15 @@ type refused struct {
 	keys []backend.Key
 }
 
-func (g *registry) Form(c backend.Change) (backend.Change, error) {
+func (fake *fakeService) Form(c backend.Change) (backend.Change, error) {
 	return Formed(backend.Limits{Types: []string{"A", "CNAME", "TXT"}, DefaultTTL: time.Minute}, "example.org", c)
 }
-func (g *registry) Encode(*backend.RRset) int { return 0 }
-func (g *registry) At(_ context.Context, name string, _ []string, _ []Record[int]) (records []Record[int], err error) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	g.requests++
-	for _, r := range g.sets {
+func (fake *fakeService) Encode(*backend.RRset) int { return 0 }
+func (fake *fakeService) At(_ context.Context, name string, _ []string, _ []Record[int]) (records []Record[int], err error) {
+	fake.mu.Lock()
+	defer fake.mu.Unlock()
+	fake.requests++
+	for _, r := range fake.sets {
 		if r.Name == name {
 			records = append(records, r)
 		}
@@ -64,25 +64,25 @@ func (g *registry) At(_ context.Context, name string, _ []string, _ []Record[int
 	return records, nil
 }
 
-func (g *registry) All(context.Context) (*Content[int], error) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	g.requests++
+func (fake *fakeService) All(context.Context) (*Content[int], error) {
+	fake.mu.Lock()
+	defer fake.mu.Unlock()
+	fake.requests++
 	c := NewContent[int](0)
-	for _, r := range g.sets {
+	for _, r := range fake.sets {
 		c.Add(r)
 	}
 	return c, nil
 }
 
-func (g *registry) Cost(e Edit[int]) Cost {
-	c := Cost{1}
+func (fake *fakeService) Cost(e Edit[int]) Cost {
+	bytes := 0
 	for _, r := range []*Record[int]{e.Before, e.After} {
 		if r != nil {
-			c[1] += len(strings.Join(r.Set.Values, ""))
+			bytes += len(strings.Join(r.Set.Values, ""))
 		}
 	}
-	return c
+	return Cost{1, bytes} // one record set, and the size of its values
 }
 
 // meetsPreconditionOf reports whether sets has the record that the edit expects, or none if it expects none.
@@ -98,20 +98,20 @@ func meetsPreconditionOf(e Edit[int], sets map[backend.Key]Record[int]) bool {
 	return e.Before.Raw == 0 || e.Before.Raw == existing.Raw
 }
 
-func (g *registry) Send(_ context.Context, edits []Edit[int]) error {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	g.requests++
+func (fake *fakeService) Send(_ context.Context, edits []Edit[int]) error {
+	fake.mu.Lock()
+	defer fake.mu.Unlock()
+	fake.requests++
 	var err error
-	if g.fault != nil {
-		err = g.fault(g.requests)
+	if fake.fault != nil {
+		err = fake.fault(fake.requests)
 		if err != nil && !errors.Is(err, errLost) {
 			return err
 		}
 	}
 
 	var taken, unfit []backend.Key
-	next := maps.Clone(g.sets)
+	next := maps.Clone(fake.sets)
 	for _, e := range edits {
 		if !meetsPreconditionOf(e, next) {
 			taken = append(taken, e.Key())
@@ -122,16 +122,17 @@ func (g *registry) Send(_ context.Context, edits []Edit[int]) error {
 		if e.After == nil {
 			continue
 		}
-		if slices.ContainsFunc(e.After.Set.Values, func(v string) bool { return g.unfit[v] }) {
+		if slices.ContainsFunc(e.After.Set.Values, func(v string) bool { return fake.unfit[v] }) {
 			unfit = append(unfit, e.Key())
 		}
 		for k := range next {
-			if k.Name == e.Key().Name && (k.Type == "CNAME") != (e.Key().Type == "CNAME") {
+			onlyOneIsCNAME := (k.Type == "CNAME") != (e.Key().Type == "CNAME")
+			if k.Name == e.Key().Name && onlyOneIsCNAME {
 				taken = append(taken, e.Key())
 			}
 		}
-		g.version++
-		next[e.Key()] = Record[int]{Key: e.Key(), Set: e.After.Set, Raw: g.version}
+		fake.version++
+		next[e.Key()] = Record[int]{Key: e.Key(), Set: e.After.Set, Raw: fake.version}
 	}
 	switch {
 	case len(taken) > 0:
@@ -139,11 +140,11 @@ func (g *registry) Send(_ context.Context, edits []Edit[int]) error {
 	case len(unfit) > 0:
 		return &refused{errUnfit, unfit}
 	}
-	g.sets = next
+	fake.sets = next
 	return err
 }
 
-func (g *registry) Refusal(err error, _ []Edit[int]) Refusal {
+func (fake *fakeService) Refusal(err error, _ []Edit[int]) Refusal {
 	r := Refusal{Reason: Failed, Err: err}
 	var why *refused
 	if errors.As(err, &why) {
@@ -151,7 +152,7 @@ func (g *registry) Refusal(err error, _ []Edit[int]) Refusal {
 		if errors.Is(why.error, errTaken) {
 			r.Reason, r.Kind = Stale, backend.Temporary
 		}
-		if g.names {
+		if fake.namesCulprits {
 			r.Named = why.keys
 		}
 	}
@@ -167,40 +168,40 @@ func host(i int, typ, value string) backend.RRset {
 func TestApplyWithRandomFaults(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
-		g := newRegistry()
-		g.names = rapid.Bool().Draw(t, "errors name the record sets")
-		g.unfit["unfit"] = true
+		fake := newFakeService()
+		fake.namesCulprits = rapid.Bool().Draw(t, "errors name the record sets")
+		fake.unfit["unfit"] = true
 		const hosts = 12
 		b := Batches[int]{
-			Service: g, Op: "test: update", Zone: "example.org", ZoneState: new(ZoneStates[int]).Of(""), Parallel: 2, Page: 5,
+			Service: fake, Op: "test: update", Zone: "example.org", ZoneState: new(ZoneStates[int]).Of(""), Parallel: 2, Page: 5,
 			Scope: rapid.SampledFrom([]Scope{Zone, Name, RRset}).Draw(t, "scope"), Careful: rapid.Bool().Draw(t, "careful"),
 			Room: Cost{rapid.IntRange(1, 9).Draw(t, "room"), 60},
 		}
-		for _, r := range drawOwnedHosts(t, "existing", hosts, false) {
-			g.put(r)
+		for _, r := range drawOwnedHosts(t, "existing", hosts, onlyValid) {
+			fake.put(r)
 		}
-		listed, _ := g.All(t.Context())
-		changes := difference(listed, drawOwnedHosts(t, "wanted", hosts, true))
+		listed, _ := fake.All(t.Context())
+		changes := difference(listed, drawOwnedHosts(t, "wanted", hosts, someUnfit))
 
 		theirs := map[backend.Key]backend.RRset{}
 		for range rapid.IntRange(0, 3).Draw(t, "others") { // changes of other programs since the listing
 			r := host(rapid.IntRange(0, hosts-1).Draw(t, "theirs"), "TXT", "theirs")
-			if _, alias := g.sets[backend.Key{Name: r.Name, Type: "CNAME"}]; !alias {
-				g.put(r)
+			if _, alias := fake.sets[backend.Key{Name: r.Name, Type: "CNAME"}]; !alias {
+				fake.put(r)
 				theirs[r.Key] = r
 			}
 		}
 
-		bad := rapid.IntRange(0, 8).Draw(t, "bad request")
-		how := rapid.SampledFrom([]error{errBroken, errLost}).Draw(t, "how")
-		g.fault = func(n int) error {
-			if bad > 0 && n == bad+1 {
-				return how
+		faultyRequest := rapid.IntRange(0, 8).Draw(t, "bad request") // 0: none
+		faultErr := rapid.SampledFrom([]error{errBroken, errLost}).Draw(t, "how")
+		fake.fault = func(n int) error {
+			if faultyRequest > 0 && n == faultyRequest+1 { // the listing above was the first request
+				return faultErr
 			}
 			return nil
 		}
 
-		before := maps.Clone(g.sets)
+		before := maps.Clone(fake.sets)
 		failed := map[backend.Key]bool{}
 		for _, e := range backend.Errors(b.Apply(t.Context(), listed, changes)) {
 			failed[e.Key] = true
@@ -208,34 +209,40 @@ func TestApplyWithRandomFaults(t *testing.T) {
 				t.Fatalf("unexpected error about the whole zone: %v", e)
 			}
 		}
-		requireMadeOrFailed(t, g, changes, failed)
+		requireMadeOrFailed(t, fake, changes, failed)
 
 		for _, unit := range backend.Units(changes) {
 			refused := slices.ContainsFunc(unit, func(c backend.Change) bool { return failed[c.Key()] })
-			changed := slices.ContainsFunc(unit, func(c backend.Change) bool { return !g.sets[c.Key()].Set.Same(before[c.Key()].Set) })
-			if bad == 0 && refused && changed {
+			changed := slices.ContainsFunc(unit, func(c backend.Change) bool { return !fake.sets[c.Key()].Set.Same(before[c.Key()].Set) })
+			if faultyRequest == 0 && refused && changed {
 				t.Fatalf("%s is changed in part, although there was no temporary error", unit[0].Group())
 			}
 		}
 
 		for key, r := range theirs {
-			if got := g.sets[key]; !got.Set.Same(&r) {
+			if got := fake.sets[key]; !got.Set.Same(&r) {
 				t.Fatalf("%s is %v, but another client wrote it after the listing", key, got.Set)
 			}
 		}
 
-		g.fault = nil
-		listed, _ = g.All(t.Context())
-		want := drawOwnedHosts(t, "at last", hosts, false)
+		fake.fault = nil
+		listed, _ = fake.All(t.Context())
+		want := drawOwnedHosts(t, "at last", hosts, onlyValid)
 		if err := b.Apply(t.Context(), listed, difference(listed, want)); err != nil {
 			t.Fatal(err)
 		}
-		listed, _ = g.All(t.Context())
+		listed, _ = fake.All(t.Context())
 		if len(difference(listed, want)) > 0 {
 			t.Fatalf("%d changes are left after an Apply without faults", len(difference(listed, want)))
 		}
 	})
 }
+
+// Values for the parameter unfit of drawOwnedHosts.
+const (
+	onlyValid = false
+	someUnfit = true
+)
 
 // drawOwnedHosts draws records with their ownership records. With unfit, some have a value that cannot be stored.
 func drawOwnedHosts(t *rapid.T, label string, hosts int, unfit bool) map[backend.Key]backend.RRset {
@@ -259,12 +266,12 @@ func drawOwnedHosts(t *rapid.T, label string, hosts int, unfit bool) map[backend
 }
 
 // requireMadeOrFailed requires an error for each change that was not made, or cannot be stored.
-func requireMadeOrFailed(t *rapid.T, g *registry, changes []backend.Change, failed map[backend.Key]bool) {
+func requireMadeOrFailed(t *rapid.T, fake *fakeService, changes []backend.Change, failed map[backend.Key]bool) {
 	for _, c := range changes {
-		got, there := g.sets[c.Key()]
-		made := !there
+		got, exists := fake.sets[c.Key()]
+		made := !exists
 		if c.New != nil {
-			made = there && got.Set.Same(c.New)
+			made = exists && got.Set.Same(c.New)
 		}
 		if !made && !failed[c.Key()] {
 			t.Fatalf("%s was not made and not reported", c.Key())
@@ -299,36 +306,40 @@ func difference(have *Content[int], want map[backend.Key]backend.RRset) (changes
 // If one request panics, the others are made.
 func TestAPanicInARequest(t *testing.T) {
 	t.Parallel()
-	g := newRegistry()
-	g.fault = func(n int) error {
+	fake := newFakeService()
+	fake.fault = func(n int) error {
 		if n == 1 {
 			panic("a fault of ours")
 		}
 		return nil
 	}
 	one, two := host(1, "TXT", "a"), host(2, "TXT", "a")
-	err := applied(t, g, NewContent[int](0), RRset, backend.Change{New: &one}, backend.Change{New: &two})
+	err := applySerially(t, fake, NewContent[int](0), RRset, backend.Change{New: &one}, backend.Change{New: &two})
 	requireFailed(t, err, one.Key)
-	if !strings.Contains(err.Error(), "panic: ") || len(g.sets) != 1 {
-		t.Errorf("%d record sets, and %v", len(g.sets), err)
+	if !strings.Contains(err.Error(), "panic: ") || len(fake.sets) != 1 {
+		t.Errorf("%d record sets, and %v", len(fake.sets), err)
 	}
 }
 
 // After two failed requests in a row, no other is sent.
 func TestRequestsStopAfterFailures(t *testing.T) {
 	t.Parallel()
-	g := newRegistry()
-	g.fault = func(int) error { return errBroken }
+	fake := newFakeService()
+	fake.fault = func(int) error { return errBroken }
 	var changes []backend.Change
 	for i := range 50 {
 		r := host(i, "TXT", "a")
 		changes = append(changes, backend.Change{New: &r})
 	}
-	b := batchesOf(g)
-	b.Room, b.Page = Cost{10}, 1
+	b := batchesOf(fake)
+	b.Room = Cost{10} // changes in a request
+	b.Page = 1
 	err := b.Apply(t.Context(), NewContent[int](0), changes)
 	const message = "0 changes were made before, 30 were not tried"
-	if n := len(backend.Errors(err)); g.requests != 2 || n != 21 || !strings.Contains(err.Error(), message) {
-		t.Errorf("%d requests, %d errors: %.300v", g.requests, n, err)
+	const wantErrors = 2*10 + 1 // one for each change of the two requests, and one for the rest
+	n := len(backend.Errors(err))
+	stoppedAfterTwo := fake.requests == 2 && n == wantErrors
+	if !stoppedAfterTwo || !strings.Contains(err.Error(), message) {
+		t.Errorf("%d requests, %d errors: %.300v", fake.requests, n, err)
 	}
 }

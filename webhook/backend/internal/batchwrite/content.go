@@ -14,10 +14,11 @@ func (c *Content[R]) With(names map[string][]Record[R]) *Content[R] {
 	setsDiffer := false
 	for name, records := range names {
 		before := c.Names[name]
-		if len(before)+len(records) == 0 || reflect.DeepEqual(before, records) {
+		staysEmpty := len(before) == 0 && len(records) == 0
+		if staysEmpty || reflect.DeepEqual(before, records) {
 			continue
 		}
-		if next == c {
+		if next == c { // c is immutable, so the first change copies it
 			next = &Content[R]{Sets: c.Sets, Names: maps.Clone(c.Names), Count: c.Count}
 		}
 		next.Count += len(records) - len(before)
@@ -25,7 +26,7 @@ func (c *Content[R]) With(names map[string][]Record[R]) *Content[R] {
 		if len(records) == 0 {
 			delete(next.Names, name)
 		}
-		setsDiffer = setsDiffer || !hasSets(before, records) || !hasSets(records, before)
+		setsDiffer = setsDiffer || !sameSets(before, records)
 	}
 	if setsDiffer {
 		next.Sets = replaceSets(c.Sets, names)
@@ -67,8 +68,10 @@ func (c *Content[R]) WithSetsOf(last *Content[R]) *Content[R] {
 // SameRecords reports whether two lists have the same keys and RRsets, in any order.
 func SameRecords[R any](a, b []Record[R]) bool {
 	isNew := func(r Record[R]) bool { return find(a, r.Key) == nil }
-	return len(a) == len(b) && !slices.ContainsFunc(b, isNew) && hasSets(a, b) && hasSets(b, a)
+	return len(a) == len(b) && !slices.ContainsFunc(b, isNew) && sameSets(a, b)
 }
+
+func sameSets[R any](a, b []Record[R]) bool { return hasSets(a, b) && hasSets(b, a) }
 
 // hasSets reports whether records contains each RRset of wanted, with its TTL.
 func hasSets[R any](records, wanted []Record[R]) bool {

@@ -14,7 +14,7 @@ import (
 
 // unreadable is a service with names that cannot be read.
 type unreadable struct {
-	*registry
+	*fakeService
 	hidden map[string]bool
 }
 
@@ -24,22 +24,22 @@ func (s unreadable) At(ctx context.Context, name string, types []string, known [
 	if s.hidden[name] {
 		return nil, errHidden
 	}
-	return s.registry.At(ctx, name, types, known)
+	return s.fakeService.At(ctx, name, types, known)
 }
 
 func (s unreadable) All(ctx context.Context) (*Content[int], error) {
 	if len(s.hidden) > 0 {
 		return nil, errHidden
 	}
-	return s.registry.All(ctx)
+	return s.fakeService.All(ctx)
 }
 
 func batchesOf(s Service[int]) Batches[int] {
 	return Batches[int]{Service: s, Op: "test", Zone: "example.org", ZoneState: new(ZoneStates[int]).Of(""), Parallel: 1, Page: 1000}
 }
 
-// applied makes changes, one request after the other.
-func applied(t *testing.T, s Service[int], listed *Content[int], scope Scope, changes ...backend.Change) error {
+// applySerially makes changes, one request after the other.
+func applySerially(t *testing.T, s Service[int], listed *Content[int], scope Scope, changes ...backend.Change) error {
 	t.Helper()
 	b := batchesOf(s)
 	b.Scope = scope
@@ -72,42 +72,42 @@ func TestAnUnreadableNameDoesNotAffectOthers(t *testing.T) {
 	t.Parallel()
 	hidden, other := host(1, "TXT", "a"), host(2, "TXT", "a")
 	changes := []backend.Change{{New: &hidden}, {New: &other}}
-	for _, known := range []bool{true, false} {
-		s := &unreadable{newRegistry(), map[string]bool{}}
+	for _, isConflictListed := range []bool{true, false} {
+		s := &unreadable{newFakeService(), map[string]bool{}}
 		listed := NewContent[int](0)
 		s.put(host(1, "TXT", "theirs"))
-		if known {
+		if isConflictListed {
 			listed, _ = s.All(t.Context())
 		}
 		s.hidden[hidden.Name] = true
-		requireFailed(t, applied(t, s, listed, RRset, changes...), hidden.Key)
+		requireFailed(t, applySerially(t, s, listed, RRset, changes...), hidden.Key)
 		if got := s.sets[other.Key].Set; !got.Same(&other) {
-			t.Errorf("known: %v: %s was not written", known, other.Key)
+			t.Errorf("known: %v: %s was not written", isConflictListed, other.Key)
 		}
 	}
 }
 
 // closing is a service that accepts some requests, and then refuses all.
 type closing struct {
-	*registry
-	open int
+	*fakeService
+	accepts int
 }
 
 var errClosed = errors.New("closed")
 
 func (s *closing) Send(ctx context.Context, edits []Edit[int]) error {
-	s.open--
-	if s.open < 0 {
+	s.accepts--
+	if s.accepts < 0 {
 		return errClosed
 	}
-	return s.registry.Send(ctx, edits)
+	return s.fakeService.Send(ctx, edits)
 }
 
 func (s *closing) Refusal(err error, edits []Edit[int]) Refusal {
 	if errors.Is(err, errClosed) {
 		return Refusal{Reason: Closed, Kind: backend.Denied, Err: err}
 	}
-	return s.registry.Refusal(err, edits)
+	return s.fakeService.Refusal(err, edits)
 }
 
 // Changes that were made before a service closed have no error. An error about the whole zone would include them.
@@ -120,35 +120,37 @@ func TestChangesBeforeTheServiceClosedHaveNoError(t *testing.T) {
 		changes = append(changes, backend.Change{New: &r})
 		keys = append(keys, r.Key)
 	}
-	err := applied(t, &closing{newRegistry(), 2}, NewContent[int](0), RRset, changes...)
+	err := applySerially(t, &closing{fakeService: newFakeService(), accepts: 2}, NewContent[int](0), RRset, changes...)
 	requireFailed(t, err, keys[2:]...)
 	if backend.KindOf(err) != backend.Denied {
 		t.Errorf("%v, want it denied", err)
 	}
-	requireFailed(t, applied(t, &closing{newRegistry(), 0}, NewContent[int](0), RRset, changes...), backend.Key{})
+	err = applySerially(t, &closing{fakeService: newFakeService(), accepts: 0}, NewContent[int](0), RRset, changes...)
+	requireFailed(t, err, backend.Key{}) // the whole zone
 }
 
 func TestNothingIsReadAfterTheServiceClosed(t *testing.T) {
 	t.Parallel()
-	g := newRegistry()
+	fake := newFakeService()
 	theirs, ours, other := host(1, "TXT", "theirs"), host(1, "TXT", "a"), host(2, "TXT", "a")
-	g.put(theirs)
-	listed, _ := g.All(t.Context())
-	g.requests = 0
-	_ = applied(t, &closing{g, 0}, listed, RRset, backend.Change{New: &ours}, backend.Change{New: &other})
-	if g.requests > 0 {
-		t.Errorf("got %d reads, want 0", g.requests)
+	fake.put(theirs)
+	listed, _ := fake.All(t.Context())
+	fake.requests = 0
+	// The call fails. Only its reads are of interest.
+	_ = applySerially(t, &closing{fakeService: fake, accepts: 0}, listed, RRset, backend.Change{New: &ours}, backend.Change{New: &other})
+	if fake.requests > 0 {
+		t.Errorf("got %d reads, want 0", fake.requests)
 	}
 }
 
 // Errors while undoing changes are reported, also if the records are not the cause.
 func TestErrorsWhileUndoingAreReported(t *testing.T) {
 	t.Parallel()
-	g := newRegistry()
+	fake := newFakeService()
 	address, alias := host(1, "A", "192.0.2.1"), host(1, "CNAME", "a.example")
-	g.put(address)
-	listed, _ := g.All(t.Context())
-	err := applied(t, &closing{g, 1}, listed, RRset, backend.Change{Old: &address}, backend.Change{New: &alias})
+	fake.put(address)
+	listed, _ := fake.All(t.Context())
+	err := applySerially(t, &closing{fakeService: fake, accepts: 1}, listed, RRset, backend.Change{Old: &address}, backend.Change{New: &alias})
 	requireFailed(t, err, alias.Key)
 	if !strings.Contains(err.Error(), "h1.example.org A could not be put back: closed") {
 		t.Error(err)
@@ -158,17 +160,17 @@ func TestErrorsWhileUndoingAreReported(t *testing.T) {
 // Records that were deleted after the listing cause no conflict.
 func TestRecordsDeletedAfterTheListingCauseNoConflict(t *testing.T) {
 	t.Parallel()
-	g := newRegistry()
-	g.put(host(1, "TXT", "theirs"))
-	g.put(host(2, "TXT", "theirs"))
-	g.put(host(2, "A", "192.0.2.1"))
-	listed, _ := g.All(t.Context())
-	clear(g.sets)
+	fake := newFakeService()
+	fake.put(host(1, "TXT", "theirs"))
+	fake.put(host(2, "TXT", "theirs"))
+	fake.put(host(2, "A", "192.0.2.1"))
+	listed, _ := fake.All(t.Context())
+	clear(fake.sets)
 	text, alias := host(1, "TXT", "a"), host(2, "CNAME", "a.example")
 	for i := range 5 {
-		g.put(host(10+i, "A", "192.0.2.1"))
+		fake.put(host(10+i, "A", "192.0.2.1"))
 	}
-	if err := applied(t, g, listed, Zone, backend.Change{New: &text, Unit: "u"}, backend.Change{New: &alias, Unit: "u"}); err != nil {
+	if err := applySerially(t, fake, listed, Zone, backend.Change{New: &text, Unit: "u"}, backend.Change{New: &alias, Unit: "u"}); err != nil {
 		t.Error(err)
 	}
 }
@@ -186,17 +188,17 @@ func TestAGuardIsReadBeforeTheFirstRequest(t *testing.T) {
 		"deleted":  {{Old: &before, Unit: former.Name, Guard: true}, {Old: &address, Unit: former.Name}},
 	} {
 		for _, scope := range []Scope{Zone, Name, RRset} {
-			g := newRegistry()
-			g.put(before)
-			g.put(address)
-			listed, _ := g.All(t.Context())
-			g.put(after)
+			fake := newFakeService()
+			fake.put(before)
+			fake.put(address)
+			listed, _ := fake.All(t.Context())
+			fake.put(after)
 			written := false
-			g.fault = func(int) error {
+			fake.fault = func(int) error {
 				written = true
 				return nil
 			}
-			requireFailed(t, applied(t, g, listed, scope, changes...), before.Key, address.Key)
+			requireFailed(t, applySerially(t, fake, listed, scope, changes...), before.Key, address.Key)
 			if written {
 				t.Errorf("%s in scope %d: something was written", name, scope)
 			}
@@ -206,18 +208,18 @@ func TestAGuardIsReadBeforeTheFirstRequest(t *testing.T) {
 
 // overlapping is a service in which a deletion waits for the next listing to begin, and that listing for the deletion.
 type overlapping struct {
-	*registry
-	listings int
-	again    chan struct{}
+	*fakeService
+	listings      int
+	secondListing chan struct{}
 }
 
 func (s *overlapping) All(ctx context.Context) (*Content[int], error) {
-	c, err := s.registry.All(ctx)
+	c, err := s.fakeService.All(ctx)
 	s.listings++
 	if s.listings == 1 {
 		s.put(host(2, "TXT", "theirs"))
 	} else {
-		close(s.again)
+		close(s.secondListing)
 		time.Sleep(time.Second)
 	}
 	return c, err
@@ -225,36 +227,37 @@ func (s *overlapping) All(ctx context.Context) (*Content[int], error) {
 
 func (s *overlapping) Send(ctx context.Context, edits []Edit[int]) error {
 	if edits[0].After == nil {
-		<-s.again
+		<-s.secondListing
 	}
-	return s.registry.Send(ctx, edits)
+	return s.fakeService.Send(ctx, edits)
 }
 
 // One unit conflicts with an address that another one deletes. At the same time, the zone is listed because of a third unit.
 func TestAListingDoesNotRestoreRecordsDeletedInTheMeantime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := &overlapping{registry: newRegistry(), again: make(chan struct{})}
+		s := &overlapping{fakeService: newFakeService(), secondListing: make(chan struct{})}
 		address, alias := host(1, "A", "192.0.2.1"), host(1, "CNAME", "a.example")
 		one, two := host(2, "TXT", "a"), host(3, "TXT", "a")
 		s.put(address)
 		b := batchesOf(s)
-		b.Room, b.Parallel = Cost{2}, 2
+		b.Room = Cost{2} // changes in a request
+		b.Parallel = 2
 		requireFailed(t, b.Apply(t.Context(), nil, []backend.Change{
 			{New: &one, Unit: "u"}, {New: &two, Unit: "u"}, {Old: &address, Unit: "v"}, {New: &alias, Unit: "w"}}), one.Key, two.Key)
 	})
 }
 
 // slow is a service that needs a second to read a name.
-type slow struct{ *registry }
+type slow struct{ *fakeService }
 
 func (s slow) At(ctx context.Context, name string, types []string, known []Record[int]) ([]Record[int], error) {
 	time.Sleep(time.Second)
-	return s.registry.At(ctx, name, types, known)
+	return s.fakeService.At(ctx, name, types, known)
 }
 
 func TestNamesAreReadConcurrently(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := slow{newRegistry()}
+		s := slow{newFakeService()}
 		var changes []backend.Change
 		for i := range 8 {
 			r := host(i, "TXT", "a")
@@ -264,6 +267,7 @@ func TestNamesAreReadConcurrently(t *testing.T) {
 		listed, _ := s.All(t.Context())
 		began := time.Now()
 		b := Batches[int]{Service: s, Op: "test", Zone: "example.org", ZoneState: new(ZoneStates[int]).Of(""), Parallel: 4, Page: 1}
+		// Eight reads of a second each, four at a time.
 		if err := b.Apply(t.Context(), listed, changes); err != nil || time.Since(began) != 2*time.Second {
 			t.Errorf("took %s, and %v", time.Since(began), err)
 		}

@@ -85,8 +85,8 @@ func (u *unit[R]) needsAliasTarget(created map[backend.Key]*unit[R]) bool {
 		if e.After == nil || !e.After.Set.Alias() {
 			return false
 		}
-		by := created[backend.Key{Name: e.After.Set.Values[0], Type: e.After.Type}]
-		return by != nil && by != u
+		creator := created[backend.Key{Name: e.After.Set.Values[0], Type: e.After.Type}]
+		return creator != nil && creator != u
 	})
 }
 
@@ -119,7 +119,7 @@ func fill[R any](units []*unit[R], room Cost) [][]*unit[R] {
 		if requests := spread(ordered, n, room); requests != nil {
 			return requests
 		}
-		n += 1 + n/100
+		n += 1 + n/100 // steps of about 1 % keep the number of attempts small
 	}
 }
 
@@ -129,13 +129,14 @@ func spread[R any](ordered []*unit[R], n int, room Cost) [][]*unit[R] {
 	requests := make([][]*unit[R], n)
 	costs := make([]Cost, n)
 	for _, u := range ordered {
-		best, least := -1, 0.0
+		best := -1 // the index of a request with room for the unit, once one is found
+		var leastOverlap float64
 		for i, c := range costs {
 			if !c.plus(u.cost).Fits(room) {
 				continue
 			}
-			if common := c.overlap(u.cost, room); best < 0 || common < least {
-				best, least = i, common
+			if overlap := c.overlap(u.cost, room); best < 0 || overlap < leastOverlap {
+				best, leastOverlap = i, overlap
 			}
 		}
 		if best < 0 {
@@ -166,7 +167,8 @@ func (b Batches[R]) splitUnit(u *unit[R]) (parts [][]backend.Change) {
 		sum = sum.plus(cost)
 		continuesName := b.Scope == Name && key.Name == last.Name && replaced[key.Name]
 		together := b.Scope == Zone || continuesName
-		if parts == nil || !together || !sum.Fits(b.Room) {
+		joinsLastPart := parts != nil && together && sum.Fits(b.Room)
+		if !joinsLastPart {
 			parts = append(parts, nil)
 			sum = cost
 		}

@@ -17,20 +17,20 @@ func text(name string, bytes int) *backend.RRset {
 	return &backend.RRset{Key: backend.Key{Name: name, Type: "TXT"}, TTL: time.Minute, Values: []string{strings.Repeat("x", bytes)}}
 }
 
-// costing returns a unit with this cost.
-func costing(i int, c Cost) *unit[int] {
+// unitWithCost returns a unit with this cost.
+func unitWithCost(i int, c Cost) *unit[int] {
 	r := text(fmt.Sprintf("h%d.example.org", i), 1)
 	return &unit[int]{changes: []backend.Change{{New: r}}, edits: []Edit[int]{{After: &Record[int]{Key: r.Key, Set: r}}}, cost: c}
 }
 
-func fewest(units []*unit[int], room Cost) int {
+func fewestRequests(units []*unit[int], room Cost) int {
 	var total Cost
 	for _, u := range units {
 		total = total.plus(u.cost)
 	}
 	n := 0
 	for i := range room {
-		n = max(n, (total[i]+room[i]-1)/room[i])
+		n = max(n, (total[i]+room[i]-1)/room[i]) // rounded up
 	}
 	return n
 }
@@ -47,12 +47,12 @@ func TestPack(t *testing.T) {
 			for j := range c {
 				c[j] = rapid.IntRange(1, most[j]).Draw(t, "cost")
 			}
-			units[i] = costing(i, c)
+			units[i] = unitWithCost(i, c)
 		}
 
 		rounds := Batches[int]{Room: room}.pack(units)
 		requests := slices.Concat(rounds[:]...)
-		least := fewest(units, room)
+		least := fewestRequests(units, room)
 		if len(requests) > least+1 && len(requests)*100 > least*105 {
 			t.Fatalf("%d requests, the minimum is %d", len(requests), least)
 		}
@@ -64,7 +64,8 @@ func TestPack(t *testing.T) {
 				if seen[u] {
 					t.Fatal("a unit is in two requests")
 				}
-				seen[u], sum = true, sum.plus(u.cost)
+				seen[u] = true
+				sum = sum.plus(u.cost)
 			}
 			if !sum.Fits(room) {
 				t.Fatalf("a request of %v does not fit", sum)
@@ -80,7 +81,8 @@ func TestPack(t *testing.T) {
 func TestPackNeedsAlmostTheFewestRequests(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(1, 2))
-	for name, one := range map[string]func() Cost{
+	// A cost consists of additions, deletions and bytes. An address has 7 bytes here, and an ownership record 90.
+	for name, drawCost := range map[string]func() Cost{
 		"names with their ownership":  func() Cost { return Cost{2, 0, 97} },
 		"deletions":                   func() Cost { return Cost{0, 2, 97} },
 		"creations and deletions":     func() Cost { n := random.IntN(2); return Cost{2 * n, 2 - 2*n, 97} },
@@ -91,11 +93,11 @@ func TestPackNeedsAlmostTheFewestRequests(t *testing.T) {
 	} {
 		units := make([]*unit[int], 10_000)
 		for i := range units {
-			units[i] = costing(i, one())
+			units[i] = unitWithCost(i, drawCost())
 		}
 		room := Cost{1000, 1000, 100_000}
 		got := len(fill(units, room))
-		least := fewest(units, room)
+		least := fewestRequests(units, room)
 		if float64(got) > 1.05*float64(least) {
 			t.Errorf("%s: %d requests, the minimum is %d", name, got, least)
 		}
@@ -114,7 +116,9 @@ func TestAliasesAreSentAfterTheirTargets(t *testing.T) {
 	}
 	target := backend.RRset{Key: backend.Key{Name: "lb.example.org", Type: "A"}, Values: []string{"192.0.2.1"}}
 	rounds := Batches[int]{}.pack([]*unit[int]{unitOf(alias), unitOf(target)})
-	if len(rounds[0]) != 1 || rounds[0][0][0].changes[0].New.Name != "lb.example.org" || len(rounds[1]) != 1 {
+	firstName := func(request []*unit[int]) string { return request[0].changes[0].New.Name }
+	isTargetFirst := len(rounds[0]) == 1 && firstName(rounds[0][0]) == "lb.example.org"
+	if !isTargetFirst || len(rounds[1]) != 1 {
 		t.Errorf("%d requests first, %d then", len(rounds[0]), len(rounds[1]))
 	}
 }
@@ -127,19 +131,19 @@ func TestPartsFitAndKeepTheOrder(t *testing.T) {
 		{Unit: "www.zone.example", New: text("a-www.zone.example", big)},
 		{Unit: "www.zone.example", New: text("b-www.zone.example", 10)},
 	}
-	b := Batches[int]{Service: newRegistry(), Room: Cost{1000, 100_000}}
+	b := Batches[int]{Service: newFakeService(), Room: Cost{1000, 100_000}}
 	large := &unit[int]{changes: changes, cost: Cost{3, 200_000}}
-	cut := b.splitUnit(large)
-	if len(cut) != 2 {
-		t.Fatalf("%d parts, want 2", len(cut))
+	parts := b.splitUnit(large)
+	if len(parts) != 2 {
+		t.Fatalf("%d parts, want 2", len(parts))
 	}
 	sameKey := func(a, b backend.Change) bool { return a.Key() == b.Key() }
-	if joined := slices.Concat(cut...); !slices.EqualFunc(joined, backend.Sequence(changes), sameKey) {
+	if joined := slices.Concat(parts...); !slices.EqualFunc(joined, backend.Sequence(changes), sameKey) {
 		t.Errorf("the order is %v", joined)
 	}
-	b.Room[0] = 1
-	if cut := b.splitUnit(large); len(cut) != 3 {
-		t.Errorf("%d parts of one RRset each, want 3", len(cut))
+	b.Room[0] = 1 // record sets in a request
+	if parts := b.splitUnit(large); len(parts) != 3 {
+		t.Errorf("%d parts of one RRset each, want 3", len(parts))
 	}
 }
 
@@ -158,7 +162,7 @@ func TestDivideSeparatesTheNamedUnits(t *testing.T) {
 
 	for _, c := range []struct {
 		named []backend.Key
-		first int
+		first int // units in the first group; if none or all are named, the units are halved
 	}{
 		{named: nil, first: 1},
 		{named: named("b"), first: 1},

@@ -14,9 +14,9 @@ import (
 // report collects the results of one Apply.
 type report struct {
 	op, zone       string
-	begin          context.Context //nolint:containedctx // after it ends, no request is begun; running requests have more time
-	late           context.CancelCauseFunc
-	enoughFailures int // failed requests in a row after which no more requests are sent
+	startCtx       context.Context         //nolint:containedctx // after it ends, no request is begun; running requests have more time
+	cancelStart    context.CancelCauseFunc // ends startCtx
+	enoughFailures int                     // failed requests in a row after which no more requests are sent
 
 	mu        sync.Mutex
 	errs      []error
@@ -37,15 +37,15 @@ func (r *report) outcome() error {
 		e := backend.Unreached(r.op, r.zone, r.skipped, why)
 		e.Kind = r.stopped.Kind
 		if r.done == 0 && len(r.errs) == 0 {
-			e.Key, e.Rest = backend.Key{}, nil
+			e.Key, e.Rest = backend.Key{}, nil // makes it an error about the whole zone
 		}
 		r.errs = append(r.errs, e)
 	}
-	unfinished := backend.Unfinished(r.begin, r.op, r.zone, r.unreached, r.done)
+	unfinished := backend.Unfinished(r.startCtx, r.op, r.zone, r.unreached, r.done)
 	return errors.Join(append(r.errs, unfinished)...)
 }
 
-func (r *report) made(changes []backend.Change) {
+func (r *report) noteMade(changes []backend.Change) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.done += len(changes)
@@ -86,8 +86,8 @@ func (r *report) refuse(changes []backend.Change, kind backend.Kind, culprit bac
 	return first
 }
 
-// add appends more to the error e, and reports e if that has not happened yet.
-func (r *report) add(e *backend.Error, more error) {
+// appendCause appends more to the error e, and reports e if that has not happened yet.
+func (r *report) appendCause(e *backend.Error, more error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	e.Err = fmt.Errorf("%w; %w", e.Err, more)
@@ -119,7 +119,7 @@ func (a *apply[R]) fail(units []*unit[R], why Refusal) (failed *backend.Error) {
 	defer a.mu.Unlock()
 	switch why.Reason {
 	case Late:
-		a.late(why.Err)
+		a.cancelStart(why.Err)
 	case Forbidden:
 		a.denials++
 	case Failed:
@@ -141,15 +141,15 @@ func (r *report) deniedTooOften() bool {
 // stop ends the Apply for a reason that does not concern these units.
 func (a *apply[R]) stop(err error, units []*unit[R]) {
 	a.mu.Lock()
-	if a.stopped == nil && a.begin.Err() == nil {
+	if a.stopped == nil && a.startCtx.Err() == nil {
 		a.stopped = backend.Errors(err)[0]
 	}
 	a.mu.Unlock()
-	a.ended(units)
+	a.skipIfEnded(units)
 }
 
-// ended reports whether no more requests are sent. If so, the units are reported later.
-func (a *apply[R]) ended(units []*unit[R]) bool {
+// skipIfEnded reports whether no more requests are sent. If so, the units are reported later.
+func (a *apply[R]) skipIfEnded(units []*unit[R]) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	switch {
@@ -157,7 +157,7 @@ func (a *apply[R]) ended(units []*unit[R]) bool {
 		for _, u := range units {
 			a.skipped = append(a.skipped, u.changes...)
 		}
-	case a.begin.Err() != nil:
+	case a.startCtx.Err() != nil:
 		for _, u := range units {
 			a.unreached = append(a.unreached, u.changes...)
 		}
@@ -167,7 +167,7 @@ func (a *apply[R]) ended(units []*unit[R]) bool {
 	return true
 }
 
-// notTried returns an error for units that were not sent. It does not report them, because the method ended has recorded them.
+// notTried returns an error for units that were not sent. It does not report them, because the method skipIfEnded has recorded them.
 func (a *apply[R]) notTried(units []*unit[R]) *backend.Error {
 	return &backend.Error{Kind: backend.Temporary, Op: a.op, Zone: a.zone, Key: units[0].changes[0].Key(), Err: errNotTried}
 }

@@ -23,12 +23,12 @@ func (a *apply[R]) sendAll(ctx context.Context, units []*unit[R]) {
 		for _, units := range requests {
 			group.Go(func() error {
 				if panicked := backend.Caught(func() { a.sendOrSplit(ctx, units) }); panicked != nil {
-					_ = a.fail(units, Refusal{Reason: Failed, Err: panicked})
+					_ = a.fail(units, Refusal{Reason: Failed, Err: panicked}) // it is recorded for the result of Apply
 				}
 				return nil
 			})
 		}
-		_ = group.Wait()
+		_ = group.Wait() // the goroutines return no errors
 	}
 }
 
@@ -47,7 +47,7 @@ func (a *apply[R]) sendOrSplit(ctx context.Context, units []*unit[R]) {
 func (a *apply[R]) send(ctx context.Context, units []*unit[R]) *backend.Error {
 	var failed *backend.Error
 	for refreshes := 0; len(units) > 0; refreshes++ {
-		if a.ended(units) {
+		if a.skipIfEnded(units) {
 			return cmp.Or(failed, a.notTried(units))
 		}
 		var edits []Edit[R]
@@ -58,7 +58,7 @@ func (a *apply[R]) send(ctx context.Context, units []*unit[R]) *backend.Error {
 		if err == nil {
 			a.ZoneState.wrote(edits)
 			for _, u := range units {
-				a.made(u.changes)
+				a.noteMade(u.changes)
 			}
 			return failed
 		}
@@ -85,7 +85,7 @@ func (a *apply[R]) handleRefusal(ctx context.Context, units []*unit[R], r Refusa
 	switch {
 	case len(units) == 1 && isCausedByService: // this error has more details than one about the deadline
 		return a.fail(units, r)
-	case a.ended(units):
+	case a.skipIfEnded(units):
 		return a.notTried(units)
 	case r.Reason == Closed:
 		a.stop(&backend.Error{Kind: r.Kind, Err: r.Err}, units)
@@ -136,7 +136,7 @@ func (a *apply[R]) refreshAndPlan(
 		same := slices.EqualFunc(before, u.edits, samePrecondition[R])
 		changed = changed || !same
 		u.confirmed = same && u.wasRefreshed(keys)
-		next = append(next, a.withEdits(u)...)
+		next = append(next, a.unlessAlreadyMade(u)...)
 	}
 	return next, refused, changed
 }
@@ -163,7 +163,7 @@ func (a *apply[R]) sendParts(ctx context.Context, changes []backend.Change, part
 		if u.conflict != nil {
 			failed = a.refuse(part, backend.Conflict, u.conflict.key, u.conflict.err)
 		} else {
-			failed = a.send(ctx, a.withEdits(u))
+			failed = a.send(ctx, a.unlessAlreadyMade(u))
 		}
 		if failed == nil {
 			done = append(done, u.edits)
@@ -174,13 +174,18 @@ func (a *apply[R]) sendParts(ctx context.Context, changes []backend.Change, part
 		for _, c := range slices.Concat(parts[i+1:]...) {
 			notMade = append(notMade, c.Key())
 		}
-		left := slices.DeleteFunc(slices.Clone(changes), func(c backend.Change) bool { return !slices.Contains(notMade, c.Key()) })
+		var unreported []backend.Change
+		for _, c := range changes {
+			if slices.Contains(notMade, c.Key()) {
+				unreported = append(unreported, c)
+			}
+		}
 		switch {
-		case len(left) == 0: // all are reported already
+		case len(unreported) == 0: // all are reported already
 		case errors.Is(failed, errNotTried):
-			a.ended([]*unit[R]{{changes: left}})
+			a.skipIfEnded([]*unit[R]{{changes: unreported}})
 		default:
-			_ = a.refuse(left, failed.Kind, failed.Key, failed.Err)
+			_ = a.refuse(unreported, failed.Kind, failed.Key, failed.Err) // it is recorded for the result of Apply
 		}
 		return
 	}
@@ -225,7 +230,7 @@ func (a *apply[R]) undoRequest(ctx context.Context, failed *backend.Error, edits
 		case len(edits) > 1:
 			undone = append(undone, a.undoRequest(ctx, failed, []Edit[R]{e})...)
 		default:
-			a.add(failed, fmt.Errorf("%s could not be put back: %w", e.Key(), err))
+			a.appendCause(failed, fmt.Errorf("%s could not be put back: %w", e.Key(), err))
 		}
 	}
 	return undone
@@ -233,15 +238,15 @@ func (a *apply[R]) undoRequest(ctx context.Context, failed *backend.Error, edits
 
 // revert makes the opposite of edits in one request. After temporary errors, it tries again as long as there is time.
 func (a *apply[R]) revert(ctx context.Context, edits []Edit[R]) error {
-	back := inverse(edits)
+	reversal := inverse(edits)
 	for {
-		err := a.Send(ctx, back)
+		err := a.Send(ctx, reversal)
 		if err == nil {
-			a.ZoneState.wrote(back)
+			a.ZoneState.wrote(reversal)
 			return nil
 		}
 
-		r := a.Refusal(err, back)
+		r := a.Refusal(err, reversal)
 		if r.Reason == Stale && len(edits) == 1 { // an earlier attempt succeeded without a response, or another program has changed the record
 			key := edits[0].Key()
 			known, _ := a.ZoneState.at(key.Name)
@@ -268,13 +273,13 @@ func (a *apply[R]) revert(ctx context.Context, edits []Edit[R]) error {
 
 // inverse returns the edits that undo edits.
 func inverse[R any](edits []Edit[R]) []Edit[R] {
-	var back []Edit[R]
+	var reversal []Edit[R]
 	for _, e := range slices.Backward(edits) {
 		opposite := Edit[R]{Before: e.After}
 		if e.Before != nil {
 			opposite.After = new(*e.Before) // a copy, because Send may change it, and the original belongs to the listing
 		}
-		back = append(back, opposite)
+		reversal = append(reversal, opposite)
 	}
-	return back
+	return reversal
 }

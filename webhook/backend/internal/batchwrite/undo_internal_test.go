@@ -14,7 +14,7 @@ import (
 
 // refusing is a service that returns its errors one after the other, and then always the last one.
 type refusing struct {
-	*registry
+	*fakeService
 	errs        []error
 	asked       int
 	failedReads int // number of reads that fail
@@ -26,7 +26,7 @@ func (s *refusing) Send(ctx context.Context, edits []Edit[int]) error {
 	if err != nil {
 		return err
 	}
-	err = s.registry.Send(ctx, edits)
+	err = s.fakeService.Send(ctx, edits)
 	for _, e := range edits {
 		if e.After != nil {
 			e.After.Raw = s.sets[e.Key()].Raw
@@ -40,7 +40,7 @@ func (s *refusing) At(ctx context.Context, name string, types []string, known []
 	if s.failedReads >= 0 {
 		return nil, errHidden
 	}
-	return s.registry.At(ctx, name, types, known)
+	return s.fakeService.At(ctx, name, types, known)
 }
 
 func (s *refusing) Refusal(err error, edits []Edit[int]) Refusal {
@@ -50,10 +50,11 @@ func (s *refusing) Refusal(err error, edits []Edit[int]) Refusal {
 	case errors.Is(err, errClosed):
 		return Refusal{Reason: Closed, Err: err}
 	}
-	return s.registry.Refusal(err, edits)
+	return s.fakeService.Refusal(err, edits)
 }
 
 func TestUndoingIsRepeatedAfterTemporaryErrors(t *testing.T) {
+	const attemptsIn20Seconds = 40 // one after each undoPause
 	for _, c := range []struct {
 		name        string
 		errs        []error
@@ -62,13 +63,13 @@ func TestUndoingIsRepeatedAfterTemporaryErrors(t *testing.T) {
 		took        time.Duration
 		message     string // in the error; "": no error
 	}{
-		{name: "fails for 20 seconds", errs: append(slices.Repeat([]error{errBroken}, 40), nil), took: 20 * time.Second},
+		{name: "fails for 20 seconds", errs: append(slices.Repeat([]error{errBroken}, attemptsIn20Seconds), nil), took: 20 * time.Second},
 		{name: "always fails", errs: []error{errBroken}, took: undoTime, message: "out of order"},
-		{name: "unreachable for 20 seconds", errs: append(slices.Repeat([]error{errClosed}, 40), nil), took: 20 * time.Second},
+		{name: "unreachable for 20 seconds", errs: append(slices.Repeat([]error{errClosed}, attemptsIn20Seconds), nil), took: 20 * time.Second},
 		{
 			name:        "already restored, but unreadable for 20 seconds",
 			errs:        []error{&refused{errTaken, nil}},
-			failedReads: 40,
+			failedReads: attemptsIn20Seconds,
 			existing:    "a",
 			took:        20 * time.Second,
 		},
@@ -78,7 +79,7 @@ func TestUndoingIsRepeatedAfterTemporaryErrors(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				s := &refusing{registry: newRegistry(), errs: c.errs, failedReads: c.failedReads}
+				s := &refusing{fakeService: newFakeService(), errs: c.errs, failedReads: c.failedReads}
 				if c.existing != "" {
 					s.put(host(1, "TXT", c.existing))
 				}
@@ -98,10 +99,12 @@ func TestUndoingIsRepeatedAfterTemporaryErrors(t *testing.T) {
 					t.Error("the undo modified the listing")
 				}
 				existing := s.sets[was.Key].Set
+				isRestored := failed.Err.Error() == "it failed" && len(undone) == 1 && existing.Same(&was)
+				isFailureReported := len(undone) == 0 && strings.Contains(failed.Error(), c.message)
 				switch {
-				case c.message == "" && (failed.Err.Error() != "it failed" || len(undone) != 1 || !existing.Same(&was)):
+				case c.message == "" && !isRestored:
 					t.Errorf("%v; undone: %v, exists: %v", failed, undone, existing)
-				case c.message != "" && (len(undone) > 0 || !strings.Contains(failed.Error(), c.message)):
+				case c.message != "" && !isFailureReported:
 					t.Errorf("%v, want %q; undone: %v", failed, c.message, undone)
 				}
 			})

@@ -26,16 +26,16 @@ type conflict struct {
 // errMixed is the reason of a conflict between record sets with and without a set identifier.
 var errMixed = errors.New("a record set without a set identifier must be the only one of its name and type; not changed")
 
-// plan finds the edits that the unit needs, or its conflict. No edits are needed if the zone already has its records. doubts are the keys
-// to read again, because the result depends on an old listing: the service checks the preconditions of edits, but not unchanged records. A
+// plan finds the edits that the unit needs, or its conflict. No edits are needed if the zone already has its records. keysToRead must be
+// read again, because the result depends on an old listing: the service checks the preconditions of edits, but not unchanged records. A
 // no-op change needs no check unless it is a guard, because external-dns sends a no-op for the ownership record of each updated record.
-func (u *unit[R]) plan(s *ZoneState[R], service Service[R]) (doubts []backend.Key) {
+func (u *unit[R]) plan(s *ZoneState[R], service Service[R]) (keysToRead []backend.Key) {
 	u.edits = nil
 	u.cost = Cost{}
 	u.conflict = nil
 	u.confirmed = false
 
-	drafts := map[string][]Record[R]{}
+	drafts := map[string][]Record[R]{} // by name: the records after the edits so far
 	for _, c := range u.changes {
 		key := c.Key()
 		records, fresh := s.at(key.Name)
@@ -45,7 +45,7 @@ func (u *unit[R]) plan(s *ZoneState[R], service Service[R]) (doubts []backend.Ke
 		before := find(records, key)
 		write, err := decide(before, c)
 		if !fresh && dependsOnListing(c, write, err) {
-			doubts = append(doubts, key)
+			keysToRead = append(keysToRead, key)
 		}
 		if err != nil && u.conflict == nil {
 			u.conflict = &conflict{key, err}
@@ -70,11 +70,11 @@ func (u *unit[R]) plan(s *ZoneState[R], service Service[R]) (doubts []backend.Ke
 		if other, err := checkNeighbors(*e.After, drafts[e.After.Name], flattens(service, e.After.Name)); err != nil {
 			u.conflict = &conflict{e.After.Key, err}
 			if _, fresh := s.at(other.Name); !fresh {
-				doubts = append(doubts, other)
+				keysToRead = append(keysToRead, other)
 			}
 		}
 	}
-	return doubts
+	return keysToRead
 }
 
 // dependsOnListing reports whether the result of decide for a change is only right if the listing is current.
@@ -92,14 +92,14 @@ func (u *unit[R]) hasEdit(key backend.Key) bool {
 
 // notRead returns the RRsets that the unit replaces and that were not read during this Apply, if it changes several names.
 func (u *unit[R]) notRead(s *ZoneState[R]) (keys []backend.Key) {
-	several := false
+	changesSeveralNames := false
 	for _, e := range u.edits {
-		several = several || e.Key().Name != u.edits[0].Key().Name
+		changesSeveralNames = changesSeveralNames || e.Key().Name != u.edits[0].Key().Name
 		if _, fresh := s.at(e.Key().Name); e.Before != nil && !fresh {
 			keys = append(keys, e.Key())
 		}
 	}
-	if !several {
+	if !changesSeveralNames {
 		return nil
 	}
 	return keys
@@ -134,7 +134,7 @@ func (u *unit[R]) add(e Edit[R]) {
 	switch {
 	case i < 0:
 		u.edits = append(u.edits, e)
-	case u.edits[i].Before == nil && e.After == nil:
+	case u.edits[i].Before == nil && e.After == nil: // created, then deleted again
 		u.edits = slices.Delete(u.edits, i, i+1)
 	default:
 		u.edits[i].After = e.After
@@ -152,16 +152,17 @@ func find[R any](records []Record[R], key backend.Key) *Record[R] {
 // each type has either one record set without a set identifier, or several record sets with set identifiers.
 func checkNeighbors[R any](r Record[R], records []Record[R], flattened bool) (other backend.Key, err error) {
 	for _, o := range records {
+		onlyOneHasSetID := (r.SetID == "") != (o.SetID == "")
 		switch {
 		case o.isEmpty():
 			continue
 		case !backend.Coexist(r.Type, o.Type, flattened):
 			return o.Key, &besideCNAME{o.Key}
-		case r.Type == o.Type && (r.SetID == "") != (o.SetID == ""):
+		case r.Type == o.Type && onlyOneHasSetID:
 			return o.Key, errMixed
 		}
 	}
-	return other, nil
+	return backend.Key{}, nil
 }
 
 // Flattener is implemented by a Service that can flatten a CNAME. See backend.Limits.Flattens.

@@ -82,25 +82,25 @@ func (s *ZoneStates[R]) Of(zone string) *ZoneState[R] {
 type ZoneState[R any] struct {
 	lock *semaphore.Weighted
 
-	mu           sync.Mutex
-	base         *Content[R] // the listing with which the last Apply began
-	listed       *Content[R]
-	fresh        bool                    // listed was read during this Apply
-	names        map[string]nameState[R] // names that were read or written after listed
-	facts        int                     // number of reads and writes so far
-	factsAtStart int                     // value of facts when this Apply began
+	mu              sync.Mutex
+	base            *Content[R]             // the listing with which the last Apply began
+	listed          *Content[R]             // the newest listing: base, or one that was read later
+	fresh           bool                    // listed was read during this Apply
+	names           map[string]nameState[R] // names that were read or written after listed
+	revision        int                     // number of reads and writes so far
+	revisionAtStart int                     // value of revision when this Apply began
 }
 
 // nameState contains the records of a name. They are never changed in place.
 type nameState[R any] struct {
 	records []Record[R]
-	learned int // value of ZoneState.facts when the records were read or written
+	learned int // value of ZoneState.revision when the records were read or written
 }
 
 // startApply begins an Apply with a listing. If it is the same listing as last time, later reads and writes are still valid: a listing that
 // was begun before a write has ended is never returned as the last one (see listing.Cache.Writing).
 func (s *ZoneState[R]) startApply(listed *Content[R]) {
-	s.factsAtStart = s.facts
+	s.revisionAtStart = s.revision
 	if s.base != listed || s.names == nil {
 		s.base = listed
 		s.listed = listed
@@ -117,19 +117,19 @@ func (s *ZoneState[R]) at(name string) (records []Record[R], fresh bool) {
 }
 
 func (s *ZoneState[R]) lookup(name string) (records []Record[R], fresh bool) {
-	if k, ok := s.names[name]; ok {
-		return k.records, k.learned > s.factsAtStart
+	if state, ok := s.names[name]; ok {
+		return state.records, state.learned > s.revisionAtStart
 	}
 	return s.listed.Names[name], s.fresh
 }
 
 // replaceListing stores a new listing. It keeps the names that were read or written after the listing was requested.
-func (s *ZoneState[R]) replaceListing(all *Content[R], factsAtRequest int) {
+func (s *ZoneState[R]) replaceListing(all *Content[R], revisionAtRequest int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.listed = all
 	s.fresh = true
-	maps.DeleteFunc(s.names, func(_ string, k nameState[R]) bool { return k.learned <= factsAtRequest })
+	maps.DeleteFunc(s.names, func(_ string, state nameState[R]) bool { return state.learned <= revisionAtRequest })
 }
 
 func (s *ZoneState[R]) learn(name string, records []Record[R]) {
@@ -139,18 +139,18 @@ func (s *ZoneState[R]) learn(name string, records []Record[R]) {
 }
 
 func (s *ZoneState[R]) set(name string, records []Record[R]) {
-	s.facts++
-	s.names[name] = nameState[R]{records, s.facts}
+	s.revision++
+	s.names[name] = nameState[R]{records, s.revision}
 }
 
 // size returns the number of records in the listing, and the number of reads and writes so far.
-func (s *ZoneState[R]) size() (records, facts int) {
+func (s *ZoneState[R]) size() (records, revision int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.listed != nil {
 		records = s.listed.Count
 	}
-	return records, s.facts
+	return records, s.revision
 }
 
 // wrote stores the result of edits.
