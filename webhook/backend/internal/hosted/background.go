@@ -48,7 +48,7 @@ func (b *background) start(do func(context.Context) error) *job {
 		defer close(j.done)
 		ctx, cancel := context.WithTimeoutCause(b.ctx, jobTimeout, fmt.Errorf("no complete listing within %s", jobTimeout))
 		defer cancel()
-		j.err = caught(func() error { return do(apicall.Together(ctx)) })
+		j.err = catchPanic(func() error { return do(apicall.Together(ctx)) })
 		j.ended = time.Now()
 	})
 	return j
@@ -83,8 +83,8 @@ func (j *job) isUsable(maxAge time.Duration) bool {
 	}
 }
 
-// caught returns the error of do, or its panic as an error.
-func caught(do func() error) (err error) {
+// catchPanic returns the error of do, or its panic as an error.
+func catchPanic(do func() error) (err error) {
 	panicked := backend.Caught(func() { err = do() })
 	return cmp.Or(err, panicked)
 }

@@ -24,12 +24,14 @@ type cachedZone[Z comparable, R any] struct {
 	id        Z // the zone that journal describes
 	journal   journal[R]
 	schedule  schedule
-	listing   *job  // the listing in progress, or nil
-	pace      *pace // of that listing
-	abandoned []sharedRead
+	listing   *job         // the listing in progress, or nil
+	pace      *pace        // of that listing
+	abandoned []sharedRead // reads whose callers have timed out
 	failed    failedUnits[R]
 
-	lookups, listings, rereads readRetry // of the zone's ID, of all its records, and of doubted keys
+	lookupRetry  readRetry // for finding the zone's ID
+	listingRetry readRetry // for listing all records
+	rereadRetry  readRetry // for reading the keys of failed writes
 }
 
 // cached returns the cache of a zone, or nil if the backend has none.
@@ -53,12 +55,13 @@ func (b *Backend[Z, R]) Expire() {
 	defer b.mu.Unlock()
 	for _, z := range b.caches {
 		z.mu.Lock()
-		z.schedule.listed = time.Time{}
+		z.schedule.expire()
 		z.mu.Unlock()
 	}
 }
 
-func (z *cachedZone[Z, R]) now() moment { return moment(z.clock.Add(1)) }
+// tick advances the logical clock and returns its value.
+func (z *cachedZone[Z, R]) tick() moment { return moment(z.clock.Add(1)) }
 
 // last returns what is known about the zone, of any age. ok is false if it was never listed.
 func (z *cachedZone[Z, R]) last() (_ content[Z, R], ok bool) {
@@ -68,7 +71,8 @@ func (z *cachedZone[Z, R]) last() (_ content[Z, R], ok bool) {
 	if c == nil {
 		return content[Z, R]{}, false
 	}
-	return content[Z, R]{new(*c), z.id}, true // with a new address, it replaces all that batchwrite.ZoneState knows
+	// The content is copied, because batchwrite.ZoneState only replaces what it knows if a listing has a new address.
+	return content[Z, R]{new(*c), z.id}, true
 }
 
 // read returns the content for List.
@@ -87,33 +91,34 @@ func (z *cachedZone[Z, R]) read(ctx context.Context) (content[Z, R], error) {
 // checkID discards the listing if the name no longer refers to its zone, because that was deleted or the settings select another.
 func (z *cachedZone[Z, R]) checkID(ctx context.Context) {
 	z.mu.Lock()
-	isDue := !z.schedule.listed.IsZero() && z.lookups.isDue()
+	isDue := !z.schedule.listed.IsZero() && z.lookupRetry.isDue()
 	z.mu.Unlock()
 	if !isDue {
 		return
 	}
 
 	id, err := z.backend.service.Find(ctx, z.name)
-	isUnknown := err != nil && z.backend.failure(ctx, "", z.name, err).Kind == backend.Temporary
+	isTemporaryFailure := err != nil && z.backend.failure(ctx, "", z.name, err).Kind == backend.Temporary
 
 	z.mu.Lock()
 	defer z.mu.Unlock()
-	z.lookups.note(ctx, err, z.backend.lifetime)
+	z.lookupRetry.note(ctx, err, z.backend.lifetime)
 	isSameZone := err == nil && id == z.id
-	if !isUnknown && !isSameZone {
-		z.schedule.listed = time.Time{}
+	if isTemporaryFailure || isSameZone {
+		return
 	}
+	z.schedule.expire()
 }
 
 // awaitUsable starts a listing if one is due, and waits for it only if the last one cannot be used.
 func (z *cachedZone[Z, R]) awaitUsable(ctx context.Context) error {
 	z.mu.Lock()
 	now := time.Now()
-	lastErr := z.listings.err
+	lastErr := z.listingRetry.err
 	isRenewing := z.listing != nil || lastErr != nil
 	isUsable := z.schedule.isUsable(now, isRenewing)
 	isDue := !isUsable || !now.Before(z.schedule.renewal)
-	if isDue && z.listings.isDue() {
+	if isDue && z.listingRetry.isDue() {
 		z.startListing(!isUsable)
 	}
 	listing := z.listing
@@ -135,14 +140,15 @@ func (z *cachedZone[Z, R]) awaitUsable(ctx context.Context) error {
 
 // listNow returns after a listing that began during the call.
 func (z *cachedZone[Z, R]) listNow(ctx context.Context) error {
-	called := z.now()
+	called := z.tick()
 	for {
 		z.mu.Lock()
 		if z.journal.listedAt > called {
 			z.mu.Unlock()
 			return nil
 		}
-		z.startListing(true)
+		const isAwaited = true
+		z.startListing(isAwaited)
 		listing := z.listing
 		z.mu.Unlock()
 		if err := listing.wait(ctx); err != nil {
@@ -170,8 +176,8 @@ func (z *cachedZone[Z, R]) list(ctx context.Context, p *pace) error {
 		listed *batchwrite.Content[R]
 	)
 	last, _ := z.last()
-	began := z.now()
-	err := caught(func() (err error) {
+	began := z.tick()
+	err := catchPanic(func() (err error) {
 		id, listed, err = z.backend.service.Read(context.WithValue(ctx, paceKey{}, p), z.name, last.Content)
 		return err
 	})
@@ -182,10 +188,10 @@ func (z *cachedZone[Z, R]) list(ctx context.Context, p *pace) error {
 	z.mu.Lock()
 	defer z.mu.Unlock()
 	z.listing = nil
-	z.listings.note(ctx, err, z.backend.lifetime)
+	z.listingRetry.note(ctx, err, z.backend.lifetime)
 	if err != nil {
 		if backend.KindOf(err) != backend.Temporary {
-			z.schedule.listed = time.Time{} // waiting does not help, so users see the error at once
+			z.schedule.expire() // waiting does not help, so users see the error at once
 		}
 		return err
 	}

@@ -13,13 +13,13 @@ import (
 func TestWritesAndConflictsUpdateTheListing(t *testing.T) {
 	t.Parallel()
 	withService(t, func(s *service) {
-		s.succeed(errors.Join(s.change("a", "1", "2"), s.change("b", "1", ""), s.change("c", "", "1")))
-		s.require("a=2 c=1", "write:3")
+		s.requireNoError(errors.Join(s.change("a", "1", "2"), s.change("b", "1", ""), s.change("c", "", "1")))
+		s.requireListed("a=2 c=1", "write:3")
 		s.put("d", "theirs")
 		if err := s.change("d", "", "1"); backend.KindOf(err) != backend.Conflict {
 			s.t.Errorf("got %v, want a conflict", err)
 		}
-		s.require("a=2 c=1 d=theirs", "read:1 write:1")
+		s.requireListed("a=2 c=1 d=theirs", "read:1 write:1")
 	})
 }
 
@@ -28,23 +28,23 @@ func TestKeysAreReadAfterALostResponse(t *testing.T) {
 	withService(t, func(s *service) {
 		s.inject("write", fault{err: errDown})
 		s.inject("read", fault{err: errDown})
-		_ = s.change("a", "1", "2")
+		_ = s.change("a", "1", "2") // fails, although the service makes the change
 		if sets, err := s.List(s.t.Context(), zone); !errors.Is(err, errDown) {
 			s.t.Errorf("listed %v, %v, although the result of a write is unknown", sets, err)
 		}
 		s.inject("read", fault{})
-		s.require("a=2 b=1", "read:2 write:1")
-		s.require("a=2 b=1", "")
+		s.requireListed("a=2 b=1", "read:2 write:1")
+		s.requireListed("a=2 b=1", "")
 	})
 }
 
 func TestAnUnchangedZoneStaysTheSameSlice(t *testing.T) {
 	t.Parallel()
 	withService(t, func(s *service) {
-		s.succeed(s.change("a", "1", "2"))
+		s.requireNoError(s.change("a", "1", "2"))
 		before := s.list()
 		for _, keys := range [][]backend.Key{keys("b", "missing"), nil} {
-			s.succeed(s.Refresh(s.t.Context(), zone, keys))
+			s.requireNoError(s.Refresh(s.t.Context(), zone, keys))
 			if &s.list()[0] != &before[0] {
 				s.t.Errorf("another slice after reading %v", keys)
 			}
@@ -55,27 +55,27 @@ func TestAnUnchangedZoneStaysTheSameSlice(t *testing.T) {
 func TestARenewalNeitherDelaysNorLosesAWrite(t *testing.T) {
 	t.Parallel()
 	withService(t, func(s *service) {
-		s.put("b", "")
+		s.remove("b")
 		s.inject("list", fault{delay: 2 * time.Minute})
 		time.Sleep(lifetime - time.Second)
-		s.require("a=1 b=1", "list:1")
+		s.requireListed("a=1 b=1", "list:1")
 		time.Sleep(time.Minute)
-		s.succeed(s.change("a", "1", "2"))
-		s.require("a=2 b=1", "write:1")
+		s.requireNoError(s.change("a", "1", "2"))
+		s.requireListed("a=2 b=1", "write:1")
 		time.Sleep(time.Minute + time.Second)
-		s.require("a=2", "")
+		s.requireListed("a=2", "")
 	})
 }
 
 func TestAnExpiredListingIsNotReturned(t *testing.T) {
 	t.Parallel()
 	withService(t, func(s *service) {
-		s.put("b", "")
+		s.remove("b")
 		time.Sleep(lifetime)
-		s.require("a=1", "list:1")
+		s.requireListed("a=1", "list:1")
 		s.put("a", "2")
 		s.Expire()
-		s.require("a=2", "list:1")
+		s.requireListed("a=2", "list:1")
 	})
 }
 
@@ -84,8 +84,9 @@ func TestAZoneThatKeepsFailingBecomesAnError(t *testing.T) {
 	withService(t, func(s *service) {
 		s.inject("list", fault{err: errDown})
 		for age := time.Duration(0); age < 2*lifetime; age += time.Second {
-			isTooOld := age >= lifetime*3/2
-			if _, err := s.List(s.t.Context(), zone); errors.Is(err, errDown) != isTooOld {
+			wantError := age >= lifetime*3/2 // a listing lasts half a lifetime longer while it is being renewed
+			_, err := s.List(s.t.Context(), zone)
+			if gotError := errors.Is(err, errDown); gotError != wantError {
 				s.t.Fatalf("after %s: %v", age, err)
 			}
 			time.Sleep(time.Second)
@@ -95,7 +96,7 @@ func TestAZoneThatKeepsFailingBecomesAnError(t *testing.T) {
 		}
 		s.inject("list", fault{})
 		time.Sleep(time.Minute)
-		s.require("a=1 b=1", "list:1")
+		s.requireListed("a=1 b=1", "list:1")
 	})
 }
 
@@ -104,7 +105,7 @@ func TestADeniedRenewalIsAnErrorAtOnce(t *testing.T) {
 	withService(t, func(s *service) {
 		s.inject("list", fault{err: errDenied})
 		time.Sleep(lifetime - time.Second)
-		s.require("a=1 b=1", "list:1")
+		s.requireListed("a=1 b=1", "list:1")
 		if _, err := s.List(s.t.Context(), zone); backend.KindOf(err) != backend.Denied {
 			s.t.Errorf("got %v, want it to be denied", err)
 		}
@@ -116,7 +117,7 @@ func TestAThrottledListingContinues(t *testing.T) {
 	withService(t, func(s *service) {
 		s.inject("list", fault{err: errThrottled})
 		time.AfterFunc(5*time.Minute, func() { s.inject("list", fault{}) })
-		s.succeed(s.Refresh(s.t.Context(), zone, nil))
+		s.requireNoError(s.Refresh(s.t.Context(), zone, nil))
 	})
 }
 
@@ -132,12 +133,12 @@ func TestRenewalsAreSpreadOverTheLifetime(t *testing.T) {
 			time.Sleep(lifetime/10 - time.Second)
 			before := len(renewed)
 			for _, s := range all {
-				s.list()
+				s.list() // starts a renewal if one is due
 				if s.counts()["list"] > 0 {
 					renewed[s] = true
 				}
 			}
-			if n := len(renewed) - before; n > 40 {
+			if n := len(renewed) - before; n > 40 { // about 10 are expected; the rest is room for chance
 				t.Errorf("%d of 100 listings in a tenth of the time", n)
 			}
 		}
@@ -166,7 +167,7 @@ func TestAnOldListingDoesNotChangeAnothersRecord(t *testing.T) {
 			if err := s.Apply(s.t.Context(), zone, c.changes); backend.KindOf(err) != backend.Conflict {
 				s.t.Errorf("got %v, want a conflict", err)
 			}
-			s.require("a=1 b=theirs", c.requests)
+			s.requireListed("a=1 b=theirs", c.requests)
 		})
 	}
 }

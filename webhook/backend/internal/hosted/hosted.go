@@ -14,7 +14,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/listing"
 )
 
-// Service is a DNS service. Z identifies one of its zones, and R is what it stores of a record set besides the RRset (see batchwrite.Record).
+// Service is a DNS service. Z identifies one of its zones, and R is what the service stores of a record set besides the RRset (see
+// batchwrite.Record).
 type Service[Z comparable, R any] interface {
 	// Find returns the zone of this name.
 	Find(ctx context.Context, name string) (Z, error)
@@ -54,7 +55,7 @@ type content[Z comparable, R any] struct {
 	zone Z
 }
 
-// New returns a backend, which lists a zone about once in the time cache, or for each List if that is 0.
+// New returns a backend. cache is how long a listing of a zone is used again; with 0, each List reads the zone.
 func New[Z comparable, R any](service Service[Z, R], ops Ops, limits backend.Limits, cache time.Duration) *Backend[Z, R] {
 	return &Backend[Z, R]{
 		service: service, ops: ops, limits: limits, records: listing.New[content[Z, R]](0),
@@ -187,8 +188,8 @@ func (b *Backend[Z, R]) apply(ctx context.Context, zone string, changes []backen
 func (b *Backend[Z, R]) failure(ctx context.Context, op, zone string, err error) *backend.Error {
 	classified, ok := errors.AsType[*backend.Error](err)
 	if !ok {
-		kind, text := b.service.Classify(ctx, err)
-		classified = &backend.Error{Kind: kind, Err: text}
+		kind, explained := b.service.Classify(ctx, err)
+		classified = &backend.Error{Kind: kind, Err: explained}
 	}
 	return &backend.Error{Kind: classified.Kind, Op: cmp.Or(classified.Op, op), Zone: zone, Err: classified.Err}
 }
@@ -200,7 +201,7 @@ type Zone[Z comparable, R any] struct {
 	Listed  *batchwrite.Content[R] // what the zone contained when it was last listed; nil: it is read before anything is written
 	backend *Backend[Z, R]
 
-	isReadOnly bool // it is used for List or Refresh instead
+	isReadOnly bool // the Zone serves a List or Refresh, not an Apply
 }
 
 // Form implements batchwrite.Service for a service that stores RRsets within its limits unchanged.

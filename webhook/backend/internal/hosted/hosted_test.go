@@ -36,7 +36,12 @@ func TestListReadsARecreatedZone(t *testing.T) {
 	service := &recreated{id: 1}
 	b := hosted.New(service, hosted.Ops{}, backend.Limits{}, time.Hour)
 	defer b.Close()
-	for _, step := range []struct{ id, reads int }{{1, 1}, {1, 1}, {2, 2}, {2, 2}} {
+	for _, step := range []struct{ id, reads int }{
+		{id: 1, reads: 1},
+		{id: 1, reads: 1}, // cached
+		{id: 2, reads: 2}, // the zone was created again
+		{id: 2, reads: 2}, // cached
+	} {
 		service.id = step.id
 		if _, err := b.List(t.Context(), "zone.example"); err != nil {
 			t.Fatal(err)

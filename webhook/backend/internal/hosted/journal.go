@@ -25,7 +25,7 @@ type journal[R any] struct {
 	listedAt  moment                 // the start of that listing
 	facts     map[string][]fact[R]   // by name, oldest first; a listing in progress may lack them
 	unapplied []string               // names with facts that content lacks
-	doubts    map[backend.Key]moment // when a write has failed that may have changed the key
+	doubts    map[backend.Key]moment // keys that a failed write may have changed, with the moment of the failure
 }
 
 // current returns the listing with all facts, or nil.
@@ -87,5 +87,6 @@ func (j *journal[R]) replace(listed *batchwrite.Content[R], began moment) {
 	j.content = listed
 	j.listedAt = began
 	j.unapplied = slices.Collect(maps.Keys(j.facts))
-	j.content = j.current().WithSetsOf(last)
+	withFacts := j.current()
+	j.content = withFacts.WithSetsOf(last)
 }

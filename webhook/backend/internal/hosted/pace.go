@@ -21,13 +21,14 @@ const (
 type pace struct {
 	isAwaited, wasThrottled atomic.Bool
 	pages                   int
-	pauses                  time.Duration // what is left for them
+	pauseBudget             time.Duration // the time that is left for pauses
 }
 
 // paceKey is the key of the *pace in the context of a listing.
 type paceKey struct{}
 
-func newPace(lifetime time.Duration) *pace { return &pace{pauses: min(maxPauses, lifetime/20)} }
+// newPace returns a pace whose pauses take at most 5 % of the lifetime of a listing.
+func newPace(lifetime time.Duration) *pace { return &pace{pauseBudget: min(maxPauses, lifetime/20)} }
 
 // nextPause returns the pause before the next page.
 func (p *pace) nextPause(ctx context.Context) time.Duration {
@@ -35,8 +36,8 @@ func (p *pace) nextPause(ctx context.Context) time.Duration {
 	if p.pages == 1 || p.isAwaited.Load() {
 		return 0
 	}
-	pause := min(sleep.Jitter(ctx, maxPagePause), p.pauses)
-	p.pauses -= pause
+	pause := min(sleep.Jitter(ctx, maxPagePause), p.pauseBudget)
+	p.pauseBudget -= pause
 	return pause
 }
 

@@ -11,14 +11,14 @@ func TestOnlyARenewalPausesBetweenPages(t *testing.T) {
 		lifetime, want time.Duration
 		isAwaited      bool
 	}{
-		{lifetime: time.Hour, want: time.Minute},
-		{lifetime: time.Minute, want: 3 * time.Second},
+		{lifetime: time.Hour, want: time.Minute},       // maxPauses
+		{lifetime: time.Minute, want: 3 * time.Second}, // 5 % of the lifetime
 		{lifetime: time.Hour, want: 0, isAwaited: true},
 	} {
 		p := newPace(c.lifetime)
 		p.isAwaited.Store(c.isAwaited)
 		var sum time.Duration
-		for range 1000 {
+		for range 1000 { // enough pages to use up the time for pauses
 			sum += p.nextPause(t.Context())
 		}
 		if sum != c.want {

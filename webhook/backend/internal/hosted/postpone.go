@@ -13,7 +13,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/internal/batchwrite"
 )
 
-// The longest delays before a failed unit is sent again. That after a temporary error is short, because an outage can end at any time.
+// The longest delays before a failed unit is sent again. maxTemporaryDelay is short, because an outage can end at any time.
 const (
 	maxUnitDelay      = 5 * time.Minute
 	maxTemporaryDelay = 15 * time.Second
@@ -27,7 +27,7 @@ type failedUnit[R any] struct {
 	changes  []backend.Change
 	existing map[string][]batchwrite.Record[R] // the records at its names after the attempt
 	err      error
-	at       time.Time
+	failedAt time.Time
 }
 
 // Postponed implements backend.Postponer.
@@ -39,7 +39,8 @@ func (b *Backend[Z, R]) Postponed(zone string, c backend.Change) *backend.Error 
 	z.mu.Lock()
 	defer z.mu.Unlock()
 	f := z.failed[c.Group()]
-	if f == nil || f.isDue() || !f.has(c) || !f.isCurrent(z.journal.current()) {
+	isDelayed := f != nil && !f.isDue() && f.has(c)
+	if !isDelayed || !f.isCurrent(z.journal.current()) {
 		return nil
 	}
 	for _, e := range backend.Errors(f.err) {
@@ -68,8 +69,12 @@ func (z *cachedZone[Z, R]) due(changes []backend.Change) (due []backend.Change, 
 // find returns the last failure of a unit, or nil if its changes or the records at its names differ from that attempt.
 func (u failedUnits[R]) find(unit []backend.Change, zone *batchwrite.Content[R]) *failedUnit[R] {
 	f := u[unit[0].Group()]
+	if f == nil {
+		return nil
+	}
 	isNew := func(c backend.Change) bool { return !f.has(c) }
-	if f == nil || len(f.changes) != len(unit) || slices.ContainsFunc(unit, isNew) || !f.isCurrent(zone) {
+	hasSameChanges := len(f.changes) == len(unit) && !slices.ContainsFunc(unit, isNew)
+	if !hasSameChanges || !f.isCurrent(zone) {
 		return nil
 	}
 	return f
@@ -111,7 +116,8 @@ func (z *cachedZone[Z, R]) noteResult(ctx context.Context, changes []backend.Cha
 	zone := z.journal.current()
 	now := time.Now()
 	byKey := errorsByKey(result)
-	maps.DeleteFunc(z.failed, func(_ string, f *failedUnit[R]) bool { return now.Sub(f.at) > 2*maxUnitDelay })
+	// A unit is forgotten if it was not attempted again long after its delay.
+	maps.DeleteFunc(z.failed, func(_ string, f *failedUnit[R]) bool { return now.Sub(f.failedAt) > 2*maxUnitDelay })
 
 	for _, unit := range backend.Units(changes) {
 		err := errorOf(unit, byKey)
@@ -132,7 +138,7 @@ func (z *cachedZone[Z, R]) noteResult(ctx context.Context, changes []backend.Cha
 			longest = maxTemporaryDelay
 		}
 		f.err = err
-		f.at = now
+		f.failedAt = now
 		f.noteFailure(ctx, min(longest, z.backend.lifetime))
 		z.failed[unit[0].Group()] = f
 	}

@@ -11,7 +11,8 @@ import (
 // keepFailing tries to create c once a second. Its ownership record differs each time, like an encrypted one.
 func (s *service) keepFailing(kind backend.Kind) (writes int) {
 	s.t.Helper()
-	for i := range 600 {
+	const tenMinutes = 600 // seconds
+	for i := range tenMinutes {
 		time.Sleep(time.Second)
 		if errs := backend.Errors(s.create("1", strconv.Itoa(i))); len(errs) != 2 || errs[0].Kind != kind {
 			s.t.Fatalf("got %v, want two errors of the kind %s", errs, kind)
@@ -28,13 +29,13 @@ func TestAFailingChangeIsRepeatedLessOften(t *testing.T) {
 	t.Parallel()
 	withService(t, func(s *service) {
 		s.inject("write", fault{err: errDenied})
-		if writes := s.keepFailing(backend.Denied); writes > 12 {
+		if writes := s.keepFailing(backend.Denied); writes > 12 { // the delay doubles after each failure
 			s.t.Errorf("%d writes in ten minutes", writes)
 		}
 		s.inject("write", fault{})
-		s.succeed(s.change("a", "1", "2"))
-		time.Sleep(5 * time.Minute)
-		s.succeed(s.create("1", "ours"))
+		s.requireNoError(s.change("a", "1", "2"))
+		time.Sleep(5 * time.Minute) // the longest delay
+		s.requireNoError(s.create("1", "ours"))
 	})
 }
 
@@ -43,11 +44,13 @@ func TestAnotherChangeOfAFailingNameIsSentAtOnce(t *testing.T) {
 	withService(t, func(s *service) {
 		s.inject("write", fault{err: errDenied})
 		s.keepFailing(backend.Denied)
-		if s.Postponed(zone, backend.Change{New: txt("c", "1")}) == nil || s.Postponed(zone, backend.Change{New: txt("c", "2")}) != nil {
+		failed := backend.Change{New: txt("c", "1")}
+		other := backend.Change{New: txt("c", "2")}
+		if s.Postponed(zone, failed) == nil || s.Postponed(zone, other) != nil {
 			s.t.Error("exactly the failed change must be postponed")
 		}
 		s.inject("write", fault{})
-		s.succeed(s.create("2", "ours"))
+		s.requireNoError(s.create("2", "ours"))
 	})
 }
 
@@ -56,9 +59,9 @@ func TestAChangeIsRepeatedAtOnceIfItsConflictIsGone(t *testing.T) {
 	withService(t, func(s *service) {
 		s.put("c", "theirs")
 		s.keepFailing(backend.Conflict)
-		s.put("c", "")
-		s.succeed(s.Refresh(s.t.Context(), zone, nil))
-		s.succeed(s.create("1", "ours"))
+		s.remove("c")
+		s.requireNoError(s.Refresh(s.t.Context(), zone, nil))
+		s.requireNoError(s.create("1", "ours"))
 	})
 }
 
@@ -68,8 +71,8 @@ func TestAChangeIsRepeatedSoonAfterAnOutage(t *testing.T) {
 		s.put("c", "theirs")
 		s.inject("read", fault{err: errDown})
 		s.keepFailing(backend.Temporary)
-		s.put("c", "")
-		time.Sleep(15 * time.Second)
-		s.succeed(s.create("1", "ours"))
+		s.remove("c")
+		time.Sleep(15 * time.Second) // the longest delay after a temporary error
+		s.requireNoError(s.create("1", "ours"))
 	})
 }

@@ -18,7 +18,7 @@ type recorder[Z comparable, R any] struct {
 
 // At implements batchwrite.Service.
 func (r recorder[Z, R]) At(ctx context.Context, name string, types []string, known []batchwrite.Record[R]) ([]batchwrite.Record[R], error) {
-	began := r.cache.now()
+	began := r.cache.tick()
 	covered := slices.Clone(types)
 	records, err := r.Service.At(ctx, name, types, known)
 	if err != nil {
@@ -32,7 +32,7 @@ func (r recorder[Z, R]) At(ctx context.Context, name string, types []string, kno
 		covered = append(covered, record.Type)
 	}
 	covers := func(k backend.Key) bool { return slices.Contains(covered, k.Type) }
-	r.cache.update(r.zone.ID, func(j *journal[R]) { j.learn(name, fact[R]{began, covers, records}) })
+	r.cache.update(r.zone.ID, func(j *journal[R]) { j.learn(name, fact[R]{at: began, covers: covers, records: records}) })
 	return records, nil
 }
 
@@ -44,7 +44,7 @@ func (r recorder[Z, R]) Send(ctx context.Context, edits []batchwrite.Edit[R]) er
 	r.cache.update(r.zone.ID, func(j *journal[R]) {
 		for _, e := range edits {
 			key := e.Key()
-			written := fact[R]{at: r.cache.now(), covers: func(k backend.Key) bool { return k == key }}
+			written := fact[R]{at: r.cache.tick(), covers: func(k backend.Key) bool { return k == key }}
 			if e.After != nil {
 				written.records = []batchwrite.Record[R]{*e.After}
 			}
@@ -62,7 +62,7 @@ func (r recorder[Z, R]) Refusal(err error, edits []batchwrite.Edit[R]) batchwrit
 	}
 	r.cache.update(r.zone.ID, func(j *journal[R]) {
 		for _, e := range edits {
-			j.doubt(e.Key(), r.cache.now())
+			j.doubt(e.Key(), r.cache.tick())
 		}
 	})
 	return refusal

@@ -49,14 +49,14 @@ func (b *Backend[Z, R]) Refresh(ctx context.Context, zone string, keys []backend
 	return nil
 }
 
-// startReads returns reads that cover the keys: abandoned ones, and a new one for the rest. One of the whole zone is used only once. The
-// others are kept, because the caller may need them again after it has timed out in another zone.
+// startReads returns reads that cover the keys: abandoned ones, and a new one for the rest. A read of the whole zone is used only once.
+// Other reads are kept, because the caller may need them again after it has timed out in another zone.
 func (z *cachedZone[Z, R]) startReads(keys []backend.Key) (reads []sharedRead) {
 	z.mu.Lock()
 	defer z.mu.Unlock()
 	z.abandoned = slices.DeleteFunc(z.abandoned, func(r sharedRead) bool { return !r.isUsable(abandonedRetention) })
 	for i, r := range z.abandoned {
-		if len(keys) == 0 && len(r.keys) == 0 {
+		if len(keys) == 0 && len(r.keys) == 0 { // both are about the whole zone
 			z.abandoned = slices.Delete(z.abandoned, i, i+1)
 			return []sharedRead{r}
 		}
@@ -93,19 +93,19 @@ func (z *cachedZone[Z, R]) abandon(reads []sharedRead) {
 func (z *cachedZone[Z, R]) readDoubted(ctx context.Context) error {
 	z.mu.Lock()
 	keys := z.journal.doubted()
-	rereads := z.rereads
+	rereadRetry := z.rereadRetry
 	z.mu.Unlock()
 	switch {
 	case len(keys) == 0:
 		return nil
-	case !rereads.isDue():
-		return rereads.err
+	case !rereadRetry.isDue():
+		return rereadRetry.err
 	}
 	err := z.readKeys(ctx, keys)
 	if ctx.Err() == nil {
 		z.mu.Lock()
 		defer z.mu.Unlock()
-		z.rereads.note(ctx, err, z.backend.lifetime)
+		z.rereadRetry.note(ctx, err, z.backend.lifetime)
 	}
 	return err
 }
@@ -121,10 +121,10 @@ func (z *cachedZone[Z, R]) readKeys(ctx context.Context, keys []backend.Key) err
 	zone := &Zone[Z, R]{ID: last.zone, Name: z.name, Listed: last.Content, backend: z.backend, isReadOnly: true}
 	batches := z.backend.service.Batches(ctx, zone, nil)
 	if ranges, ok := batches.Service.(RangeReader[R]); ok {
-		began := z.now()
+		began := z.tick()
 		all := func(backend.Key) bool { return true }
 		return ranges.AtEach(ctx, names, func(name string, records []batchwrite.Record[R]) {
-			z.update(zone.ID, func(j *journal[R]) { j.learn(name, fact[R]{began, all, records}) })
+			z.update(zone.ID, func(j *journal[R]) { j.learn(name, fact[R]{at: began, covers: all, records: records}) })
 		})
 	}
 	if batches.ListingIsCheaper(len(names), last.Count) {
@@ -139,7 +139,7 @@ func (z *cachedZone[Z, R]) readKeys(ctx context.Context, keys []backend.Key) err
 			_, err := service.At(ctx, name, types[name], last.Names[name])
 			return err
 		}
-		group.Go(func() error { return caught(read) })
+		group.Go(func() error { return catchPanic(read) })
 	}
 	return group.Wait()
 }

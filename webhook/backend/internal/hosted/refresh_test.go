@@ -11,13 +11,13 @@ import (
 func TestRefreshReadsKeysUnlessAListingIsCheaper(t *testing.T) {
 	t.Parallel()
 	withService(t, func(s *service) {
-		s.put("a", "")
+		s.remove("a")
 		s.put("b", "2")
 		s.put("c", "1")
-		s.succeed(s.Refresh(s.t.Context(), zone, keys("a", "c")))
-		s.require("b=1 c=1", "read:2")
-		s.succeed(s.Refresh(s.t.Context(), zone, keys("w", "x", "y", "z")))
-		s.require("b=2 c=1", "list:1")
+		s.requireNoError(s.Refresh(s.t.Context(), zone, keys("a", "c")))
+		s.requireListed("b=1 c=1", "read:2")
+		s.requireNoError(s.Refresh(s.t.Context(), zone, keys("w", "x", "y", "z")))
+		s.requireListed("b=2 c=1", "list:1")
 	})
 }
 
@@ -25,9 +25,9 @@ func TestASlowReadDoesNotReplaceALaterWrite(t *testing.T) {
 	t.Parallel()
 	withService(t, func(s *service) {
 		s.inject("read", fault{delay: 2 * time.Second})
-		time.AfterFunc(time.Second, func() { _ = s.change("a", "1", "2") })
-		s.succeed(s.Refresh(s.t.Context(), zone, keys("a")))
-		s.require("a=2 b=1", "read:1 write:1")
+		time.AfterFunc(time.Second, func() { _ = s.change("a", "1", "2") }) // the listing below shows its result
+		s.requireNoError(s.Refresh(s.t.Context(), zone, keys("a")))
+		s.requireListed("a=2 b=1", "read:1 write:1")
 	})
 }
 
@@ -36,10 +36,10 @@ func TestRefreshDoesNotUseAListingThatBeganEarlier(t *testing.T) {
 	withService(t, func(s *service) {
 		s.inject("list", fault{delay: time.Second})
 		time.Sleep(lifetime - time.Second)
-		s.require("a=1 b=1", "list:1")
+		s.requireListed("a=1 b=1", "list:1")
 		s.put("a", "2")
-		s.succeed(s.Refresh(s.t.Context(), zone, nil))
-		s.require("a=2 b=1", "list:1")
+		s.requireNoError(s.Refresh(s.t.Context(), zone, nil))
+		s.requireListed("a=2 b=1", "list:1")
 	})
 }
 
@@ -57,8 +57,8 @@ func TestASlowRefreshSucceedsInTheNextCall(t *testing.T) {
 			if refresh() == nil {
 				s.t.Error("Refresh has not waited for the response")
 			}
-			s.succeed(refresh())
-			s.require("a=2 b=1", operation+":1")
+			s.requireNoError(refresh())
+			s.requireListed("a=2 b=1", operation+":1")
 			time.Sleep(2 * time.Minute)
 			if refresh() == nil {
 				s.t.Error("Refresh has used an old response")

@@ -20,19 +20,24 @@ type schedule struct {
 
 // noteListing schedules the next listing. After a throttled one, the phase changes, because other clusters probably have the same.
 func (s *schedule) noteListing(ctx context.Context, now time.Time, wasThrottled bool) {
-	period := s.lifetime - s.lifetime/20
+	period := s.lifetime - s.lifetime/20 // 5 % shorter, so that a renewal begins before the listing expires
 	switch {
 	case s.renewal.IsZero():
-		s.renewal = now.Add(-sleep.Jitter(ctx, period))
+		s.renewal = now.Add(-sleep.Jitter(ctx, period)) // the first listing chooses the phase
 	case wasThrottled:
-		s.renewal = s.renewal.Add(-sleep.Jitter(ctx, period) / 3)
+		s.renewal = s.renewal.Add(-sleep.Jitter(ctx, period) / 3) // up to a third of a period earlier
 	}
+
+	// The renewal advances by whole periods, which keeps its phase, until it is more than 2 % of the lifetime away.
 	earliest := now.Add(s.lifetime / 50)
 	if overdue := earliest.Sub(s.renewal); overdue >= 0 {
 		s.renewal = s.renewal.Add(overdue.Truncate(period)).Add(period)
 	}
 	s.listed = now
 }
+
+// expire makes the last listing unusable.
+func (s *schedule) expire() { s.listed = time.Time{} }
 
 // isUsable reports whether the last listing may be returned. While it is being renewed, it lasts half a lifetime longer.
 func (s *schedule) isUsable(now time.Time, isRenewing bool) bool {
@@ -55,8 +60,10 @@ type retry struct {
 // noteFailure sets the delay: none after the first failure, then about 2, 4, 8, … seconds, up to longest.
 func (r *retry) noteFailure(ctx context.Context, longest time.Duration) {
 	if r.failures > 0 {
-		delay := min(time.Second<<min(r.failures, 20), longest)
-		r.next = time.Now().Add(delay - sleep.Jitter(ctx, delay)/4)
+		const maxDoublings = 20 // prevents an overflow
+		doublings := min(r.failures, maxDoublings)
+		delay := min(time.Second<<doublings, longest)
+		r.next = time.Now().Add(delay - sleep.Jitter(ctx, delay)/4) // up to a quarter earlier
 	}
 	r.failures++
 }

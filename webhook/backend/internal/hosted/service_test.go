@@ -60,10 +60,11 @@ func newService(t *testing.T) *service {
 	s := &service{t: t, texts: map[string]string{"a": "1", "b": "1"}, requests: map[string]int{}, faults: map[string]fault{}}
 	s.Backend = hosted.New(api{service: s}, hosted.Ops{}, memory.Everything(), lifetime)
 	t.Cleanup(func() { _ = s.Close() })
-	s.require("a=1 b=1", "list:1")
+	s.requireListed("a=1 b=1", "list:1")
 	return s
 }
 
+// txt returns a TXT record, or nil for an empty text.
 func txt(label, text string) *backend.RRset {
 	if text == "" {
 		return nil
@@ -87,6 +88,9 @@ func (s *service) put(label, text string) {
 	s.texts[label] = text
 }
 
+// remove deletes a record as another program would.
+func (s *service) remove(label string) { s.put(label, "") }
+
 func (s *service) inject(operation string, f fault) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -106,7 +110,7 @@ func (s *service) change(label, from, to string) error {
 	return s.Apply(s.t.Context(), zone, []backend.Change{{Old: txt(label, from), New: txt(label, to)}})
 }
 
-func (s *service) succeed(err error) {
+func (s *service) requireNoError(err error) {
 	s.t.Helper()
 	if err != nil {
 		s.t.Fatal(err)
@@ -116,19 +120,20 @@ func (s *service) succeed(err error) {
 func (s *service) list() []backend.RRset {
 	s.t.Helper()
 	sets, err := s.List(s.t.Context(), zone)
-	s.succeed(err)
+	s.requireNoError(err)
 	return sets
 }
 
-// require checks the result of List, and the requests since the last check.
-func (s *service) require(records, requests string) {
+// requireListed checks the result of List, such as "a=1 b=2", and the requests since the last check, such as "read:2 write:1".
+func (s *service) requireListed(records, requests string) {
 	s.t.Helper()
 	var got []string
 	for _, r := range s.list() {
 		got = append(got, labelOf(r.Name)+"="+r.Values[0])
 	}
 	slices.Sort(got)
-	if counts := fmt.Sprint(s.counts()); strings.Join(got, " ") != records || counts != "map["+requests+"]" {
+	counts := fmt.Sprint(s.counts()) // sorted by operation
+	if strings.Join(got, " ") != records || counts != "map["+requests+"]" {
 		s.t.Errorf("listed %v after %s, want %q after %q", got, counts, records, requests)
 	}
 }

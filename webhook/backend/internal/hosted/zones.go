@@ -55,16 +55,16 @@ func (z *Zones[Z, L]) Find(ctx context.Context, name string) (Z, error) {
 	began := z.clock.Add(1)
 	since := z.oldest.Load()
 	for {
-		cached := false
+		usedOldList := false
 		found, err := z.choose(ctx, name, func(id string) (L, error) {
 			l, err := z.list(ctx, id, since)
-			cached = cached || l.requested < began
+			usedOldList = usedOldList || l.requested < began
 			return l.list, err
 		})
 		missing, isMissing := errors.AsType[*NotListed](err)
 		switch {
-		case isMissing && cached:
-			since = began
+		case isMissing && usedOldList:
+			since = began // the second attempt only accepts new lists
 			continue
 		case isMissing:
 			err = missing.Err

@@ -33,8 +33,10 @@ func TestFindReadsListsAgain(t *testing.T) {
 	defer z.Close()
 
 	for _, step := range []struct {
-		name, want, requests string
-		change               func()
+		name     string
+		want     string // the list that has the zone; "": none
+		requests string // the lists that are read
+		change   func()
 	}{
 		{name: "a.example", want: "one", requests: "one"},
 		{name: "a.example", want: "one"},
@@ -50,7 +52,8 @@ func TestFindReadsListsAgain(t *testing.T) {
 		requests = nil
 		got, err := z.Find(t.Context(), step.name)
 		lacksError := step.want == "" && !errors.Is(err, errMissing)
-		if got != step.want || lacksError || strings.Join(requests, " ") != step.requests {
+		isWrongResult := got != step.want || lacksError
+		if isWrongResult || strings.Join(requests, " ") != step.requests {
 			t.Errorf("%s is in %q (%v) after requests for %q, want %q after %q", step.name, got, err, requests, step.want, step.requests)
 		}
 	}
