@@ -63,7 +63,7 @@ func (w writer) At(ctx context.Context, name string, types []string, known []rec
 
 // Send implements batchwrite.Service. It writes one record set if the existing one still has the known ETag, or still does not exist.
 func (w writer) Send(ctx context.Context, edits []edit) (err error) {
-	e := edits[0]
+	e := edits[0] // with the scope RRset, a request has one edit
 	etag := ""
 	if e.Before != nil {
 		etag = e.Before.Raw.etag
@@ -84,7 +84,7 @@ func (w writer) Send(ctx context.Context, edits []edit) (err error) {
 
 // put writes the new record set of an edit, and stores its metadata and its new ETag in e.After.
 func (w writer) put(ctx context.Context, e edit, etag string) (err error) {
-	after := *e.After
+	after := *e.After // a copy, so that an empty record set gets its RRset only for this request
 	switch {
 	case after.Set == nil: // an empty record set is restored
 		after.Set = &backend.RRset{Key: after.Key, TTL: after.Raw.emptyTTL}

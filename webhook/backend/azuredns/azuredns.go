@@ -119,13 +119,14 @@ func (s *service) Read(ctx context.Context, zone string, last *batchwrite.Conten
 // read finds a zone and reads its record sets. If the zone no longer exists, it is searched again, because it can be in another resource
 // group.
 func (s *service) read(ctx context.Context, zone string) (zoneID, []record, error) {
+	const maxAttempts = 2
 	for attempt := 1; ; attempt++ {
 		z, err := s.Find(ctx, zone)
 		if err != nil {
 			return z, nil, err
 		}
 		records, err := s.client.list(ctx, z)
-		if !hasStatus(err, http.StatusNotFound) || attempt == 2 {
+		if !hasStatus(err, http.StatusNotFound) || attempt == maxAttempts {
 			return z, records, err
 		}
 		s.Forget()

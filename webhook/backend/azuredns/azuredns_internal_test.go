@@ -160,7 +160,8 @@ func TestRequestsStayWithinTheRateLimit(t *testing.T) {
 		began = time.Now()
 		for zone, want := range map[string]time.Duration{"zone reads": 0, "other writes": 0, "zone writes": 30 * time.Second} {
 			err := p.wait(t.Context(), nil, zone)
-			isWrongWait := time.Since(began) != want && want > 0
+			// The order of the map is random, so the time is only known for the zone that waits.
+			isWrongWait := want > 0 && time.Since(began) != want
 			if err != nil || isWrongWait {
 				t.Errorf("%s waited %s, %v; want %s", zone, time.Since(began), err, want)
 			}
@@ -187,12 +188,12 @@ func TestSubjects(t *testing.T) {
 		{group + "dnsZones/z.example", "/A/www"},
 		{group + "privateDnsZones/z", "/A/a.b.c"},
 	} {
-		subscription, zone := subjects(path.zone + path.rest)
-		if want := strings.ToLower(path.zone[1:]); subscription != "s" || zone != want {
+		subscription, zone := subscriptionAndZone(path.zone + path.rest)
+		if want := strings.ToLower(strings.TrimPrefix(path.zone, "/")); subscription != "s" || zone != want {
 			t.Errorf("%s is about %q in %q, want %q", path, zone, subscription, want)
 		}
 	}
-	if subscription, zone := subjects("/"); subscription != "" || zone != "/" {
+	if subscription, zone := subscriptionAndZone("/"); subscription != "" || zone != "/" {
 		t.Errorf("/ is about %q in %q", zone, subscription)
 	}
 }
@@ -200,17 +201,18 @@ func TestSubjects(t *testing.T) {
 func TestSplitTextIsJoinedUnchanged(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
-		v := strings.Repeat(rapid.StringN(0, 40, -1).Draw(t, "text"), rapid.IntRange(1, 30).Draw(t, "times"))
+		const anyByteLength = -1
+		v := strings.Repeat(rapid.StringN(0, 40, anyByteLength).Draw(t, "text"), rapid.IntRange(1, 30).Draw(t, "times"))
 		if rapid.Bool().Draw(t, "quoted") {
 			v = `"` + v + `"`
 		}
-		cut := parts(v)
-		for _, p := range cut {
+		parts := splitText(v)
+		for _, p := range parts {
 			if len(p) > maxPart || !utf8.ValidString(p) {
 				t.Fatalf("a string of %d bytes, valid %v", len(p), utf8.ValidString(p))
 			}
 		}
-		if got := text(cut); got != v {
+		if got := joinText(parts); got != v {
 			t.Fatalf("got %q, want %q", got, v)
 		}
 	})
@@ -222,7 +224,7 @@ func TestNumbers(t *testing.T) {
 		"10 mail.example.org": "10 mail.example.org", "0 .": "0 .", "10 60 5060 sip.example.org": "10 60 5060 sip.example.org",
 		"1.2.3.4": "1.2.3.4", "5 10": "5 10",
 	} {
-		n, host := numbers(v)
+		n, host := splitNumbers(v)
 		if got := numbersAndHost(host, n...); got != want {
 			t.Errorf("%q became %q", v, got)
 		}
@@ -238,7 +240,7 @@ func TestClouds(t *testing.T) {
 		config                        Config
 		name                          string
 		endpoint, authority, audience string
-		ownAuthority                  bool
+		customAuthority               bool
 	}{
 		{
 			config:    Config{},
@@ -290,29 +292,31 @@ func TestClouds(t *testing.T) {
 			audience:  "https://management.core.windows.net/",
 		},
 		{
-			config:       Config{Cloud: "custom", Endpoint: "https://arm.example", Authority: "https://id.example"},
-			name:         customCloud,
-			endpoint:     "https://arm.example",
-			authority:    "https://id.example",
-			audience:     "https://arm.example",
-			ownAuthority: true,
+			config:          Config{Cloud: "custom", Endpoint: "https://arm.example", Authority: "https://id.example"},
+			name:            customCloud,
+			endpoint:        "https://arm.example",
+			authority:       "https://id.example",
+			audience:        "https://arm.example",
+			customAuthority: true,
 		},
 		{
-			config:       Config{Cloud: "AZURESTACKCLOUD", Endpoint: "https://arm.example", Authority: "https://id.example", Audience: "https://a"},
-			name:         customCloud,
-			endpoint:     "https://arm.example",
-			authority:    "https://id.example",
-			audience:     "https://a",
-			ownAuthority: true,
+			config: Config{
+				Cloud: "AZURESTACKCLOUD", Endpoint: "https://arm.example", Authority: "https://id.example", Audience: "https://a",
+			},
+			name:            customCloud,
+			endpoint:        "https://arm.example",
+			authority:       "https://id.example",
+			audience:        "https://a",
+			customAuthority: true,
 		},
 	} {
-		h, err := c.config.home()
+		h, err := c.config.cloudSettings()
 		if err != nil {
 			t.Fatal(err)
 		}
 		manager := h.configuration.Services[cloud.ResourceManager]
-		got := []any{h.name, manager.Endpoint, h.configuration.ActiveDirectoryAuthorityHost, manager.Audience, h.ownAuthority}
-		if diff := cmp.Diff([]any{c.name, c.endpoint, c.authority, c.audience, c.ownAuthority}, got); diff != "" {
+		got := []any{h.name, manager.Endpoint, h.configuration.ActiveDirectoryAuthorityHost, manager.Audience, h.customAuthority}
+		if diff := cmp.Diff([]any{c.name, c.endpoint, c.authority, c.audience, c.customAuthority}, got); diff != "" {
 			t.Errorf("%+v (-want +got):\n%s", c.config, diff)
 		}
 	}
@@ -358,7 +362,7 @@ func TestMethodsOfAuthentication(t *testing.T) {
 
 func TestMissingCredentialsAreNamed(t *testing.T) {
 	t.Parallel()
-	who := Auth{TenantID: "11111111-1111-1111-1111-111111111111", ClientID: "c"}
+	principal := Auth{TenantID: "11111111-1111-1111-1111-111111111111", ClientID: "c"}
 	for _, c := range []struct {
 		change  func(*Auth)
 		message string
@@ -375,7 +379,7 @@ func TestMissingCredentialsAreNamed(t *testing.T) {
 		{func(a *Auth) { a.ClientCertificateFile = "azuredns_internal_test.go" },
 			`auth.clientCertificateFile: "azuredns_internal_test.go": must be a certificate and its key in PEM or PKCS #12`},
 	} {
-		auth := who
+		auth := principal
 		c.change(&auth)
 		_, err := open(Config{Subscriptions: []string{"s"}, Auth: auth}, nil, nil, nil, func(string) string { return "" })
 		var e *setting.Error

@@ -86,7 +86,7 @@ func TestConformanceOfPrivateZones(t *testing.T) {
 		azurednstest.Options{PageSize: 50, MaxText: 1024}))
 }
 
-func harness(kind azurednstest.Kind, with func(*azuredns.Config), o azurednstest.Options) backendtest.Harness {
+func harness(kind azurednstest.Kind, configure func(*azuredns.Config), o azurednstest.Options) backendtest.Harness {
 	return backendtest.Harness{
 		Unknown: "unknown.example",
 		Fresh: func(t *testing.T) backendtest.Subject {
@@ -96,7 +96,7 @@ func harness(kind azurednstest.Kind, with func(*azuredns.Config), o azurednstest
 				ids[name] = a.AddZone(sub, group, name, kind)
 			}
 			c := a.config()
-			with(&c)
+			configure(&c)
 			return backendtest.Subject{
 				Backend: a.open(t, c),
 				Zone:    "zone.example",
@@ -176,7 +176,7 @@ func TestOneRequestForEachChange(t *testing.T) {
 
 	update := func() { apply(t.Context(), t, b, backend.Change{Old: &one, New: &two}) }
 	a.requireRequests(t, map[string]int{"RecordSets_CreateOrUpdate": 1}, update)
-	a.requireRequests(t, map[string]int{"RecordSets_Get": 1}, update)
+	a.requireRequests(t, map[string]int{"RecordSets_Get": 1}, update) // already made, which one read confirms
 	a.requireRequests(t, map[string]int{"RecordSets_ListAllByDNSZone": 1}, func() { list(t, b, "zone.example") })
 
 	a.requireRequests(t, map[string]int{"RecordSets_Delete": 2}, func() {
@@ -184,11 +184,10 @@ func TestOneRequestForEachChange(t *testing.T) {
 	})
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	want := map[string]int{"Token ok": 1, "Zones_List ok": 1, "RecordSets_ListAllByDNSZone ok": 2, "RecordSets_CreateOrUpdate ok": 3,
+	want := map[string]int{"Zones_List ok": 1, "RecordSets_ListAllByDNSZone ok": 2, "RecordSets_CreateOrUpdate ok": 3,
 		"RecordSets_Get ok": 1, "RecordSets_Delete ok": 2}
 	got := maps.Clone(a.seen)
 	delete(got, "Token ok")
-	delete(want, "Token ok")
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("observed (-want +got):\n%s", diff)
 	}

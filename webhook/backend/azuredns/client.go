@@ -23,50 +23,50 @@ const (
 	firstWait   = 500 * time.Millisecond // backoff before the first retry; the SDK doubles it and adds jitter
 	longestWait = 5 * time.Minute        // the longest Retry-After that is waited for
 
-	repeats      = 4 // retries per request
-	tokenRepeats = 2 // retries per token request, which the SDK sends twice
+	maxRetries      = 4 // retries per request
+	maxTokenRetries = 2 // retries per token request, which the SDK sends twice
 )
 
 // client sends requests with the SDK.
 type client struct {
 	*arm.Client // for lists
-	singles     map[apiService]recordSetClient
+	recordSets  map[apiService]recordSetClient
 	managesTags bool // see Config.Tags
 }
 
 // connect returns a client. It does no network I/O.
 func (c Config) connect(transport policy.Transporter, observe apicall.Observer) (*client, error) {
-	h, err := c.home()
+	azureCloud, err := c.cloudSettings()
 	if err != nil {
 		return nil, err
 	}
 	base := azcore.ClientOptions{
-		Cloud:     h.configuration,
+		Cloud:     azureCloud.configuration,
 		Transport: transport,
 		Telemetry: policy.TelemetryOptions{ApplicationID: application},
 	}
 
 	tokens := base
-	tokens.Retry = policy.RetryOptions{TryTimeout: c.Timeout, ShouldRetry: repeatToken}
+	tokens.Retry = policy.RetryOptions{TryTimeout: c.Timeout, ShouldRetry: shouldRetryToken}
 	if c.Auth.method() != managedIdentity { // the SDK has its own backoff for managed identity
-		tokens.Retry.MaxRetries = tokenRepeats
+		tokens.Retry.MaxRetries = maxTokenRetries
 		tokens.Retry.RetryDelay = firstWait
 	}
 	tokens.PerRetryPolicies = []policy.Policy{&observed{observe: observe, operation: "Token"}}
-	credential, err := c.Auth.identity(tokens, h.ownAuthority)
+	credential, err := c.Auth.identity(tokens, azureCloud.customAuthority)
 	if err != nil {
 		return nil, err
 	}
 
 	p := newPace(c)
-	base.PerCallPolicies = []policy.Policy{attempted{}, p}
+	base.PerCallPolicies = []policy.Policy{trackAttempts{}, p}
 	base.PerRetryPolicies = []policy.Policy{rejectPages{}, learning{p}, &observed{observe: observe}}
 	base.Retry = policy.RetryOptions{
-		MaxRetries:    repeats,
+		MaxRetries:    maxRetries,
 		TryTimeout:    c.Timeout,
 		RetryDelay:    firstWait,
 		MaxRetryDelay: longestWait,
-		ShouldRetry:   repeat,
+		ShouldRetry:   shouldRetry,
 	}
 
 	// Registering resource providers needs permissions for the subscription, and is not necessary where zones exist.
@@ -75,8 +75,8 @@ func (c Config) connect(transport policy.Transporter, observe apicall.Observer) 
 	if err != nil {
 		return nil, err
 	}
-	singles, err := c.recordSetClients(credential, options)
-	return &client{Client: lists, singles: singles}, err
+	recordSets, err := c.recordSetClients(credential, options)
+	return &client{Client: lists, recordSets: recordSets}, err
 }
 
 // rejectPages rejects successful responses that are a web page, for example the login page of a proxy. If no content is expected, the SDK
@@ -111,7 +111,7 @@ func (o *observed) Do(req *policy.Request) (*http.Response, error) {
 		status = resp.StatusCode
 	}
 	result := apicall.ResultOf(status, err)
-	if resp != nil && busy(resp) {
+	if resp != nil && isBusy(resp) {
 		result = apicall.Failed // no conflict with a record
 	}
 	name, _ := req.Raw().Context().Value(runtime.CtxAPINameKey{}).(string)
@@ -120,8 +120,8 @@ func (o *observed) Do(req *policy.Request) (*http.Response, error) {
 	return resp, err
 }
 
-// attempted stores the deadline and the number of attempts of a call for the function repeat, because each attempt has its own context.
-type attempted struct{}
+// trackAttempts stores the deadline and the number of attempts of a call for shouldRetry, because each attempt has its own context.
+type trackAttempts struct{}
 
 type attemptsKey struct{}
 
@@ -132,17 +132,17 @@ type attempts struct {
 }
 
 // Do implements policy.Policy.
-func (attempted) Do(req *policy.Request) (*http.Response, error) {
+func (trackAttempts) Do(req *policy.Request) (*http.Response, error) {
 	a := &attempts{}
 	a.deadline, _ = req.Raw().Context().Deadline()
 	ctx := context.WithValue(req.Raw().Context(), attemptsKey{}, a)
 	return req.WithContext(ctx).Next()
 }
 
-// repeat reports whether a request is retried: if the service failed, throttles, or is busy with the same record set, and if there was no
-// response. It is not retried after the caller's deadline, because the last response explains more than "deadline exceeded", nor if the
+// shouldRetry reports whether a request is retried: if the service failed, throttles, or is busy with the same record set, and if there was
+// no response. It is not retried after the caller's deadline, because the last response explains more than "deadline exceeded", nor if the
 // server's certificate is not trusted.
-func repeat(resp *http.Response, err error) bool {
+func shouldRetry(resp *http.Response, err error) bool {
 	if err != nil {
 		return !apicall.Untrusted(err)
 	}
@@ -157,7 +157,9 @@ func repeat(resp *http.Response, err error) bool {
 	a.failed++
 	wait := retryAfter(resp)
 	if wait == 0 {
-		wait = firstWait * time.Duration(1<<a.failed-1) * 13 / 10 // with the SDK's largest jitter
+		// The SDK waits 1, 3, 7, … times firstWait, and its jitter adds up to 30 %.
+		backoff := firstWait * time.Duration(1<<a.failed-1)
+		wait = backoff * 13 / 10
 	}
 	return time.Until(a.deadline) > wait
 }
@@ -169,13 +171,14 @@ func isTransient(resp *http.Response) bool {
 		http.StatusServiceUnavailable, http.StatusGatewayTimeout:
 		return true
 	case http.StatusConflict:
-		return busy(resp)
+		return isBusy(resp)
 	}
 	return false
 }
 
-// repeatToken reports whether a token request is retried. A machine's metadata service can respond with 404 and 410 after it has started.
-func repeatToken(resp *http.Response, err error) bool {
+// shouldRetryToken reports whether a token request is retried. A machine's metadata service can respond with 404 and 410 after it has
+// started.
+func shouldRetryToken(resp *http.Response, err error) bool {
 	if err != nil {
 		return !apicall.Untrusted(err)
 	}

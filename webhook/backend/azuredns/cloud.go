@@ -36,23 +36,24 @@ func cloudName(s string) (string, error) {
 		if s == "" {
 			return "", nil
 		}
-		return publicCloud, nil
+		return publicCloud, nil // for example "AzureCloud"
 	}
 	return "", &setting.Error{Field: "cloud", Value: s, Want: "must be AzurePublic, AzureChina, AzureUSGovernment or Custom"}
 }
 
-// home is the cloud that contains the zones.
-type home struct {
-	name          string
-	configuration cloud.Configuration
-	ownAuthority  bool // the SDK does not know the authority, and must not look it up at a known authority (instance discovery)
+// cloudSettings is the cloud that contains the zones.
+type cloudSettings struct {
+	name            string
+	configuration   cloud.Configuration
+	customAuthority bool // the SDK does not know the authority, and must not look it up at a known authority (instance discovery)
 }
 
-// home returns the configured cloud. The default is the cloud of the authority, which workload identity sets, or else the public cloud.
-func (c Config) home() (home, error) {
+// cloudSettings returns the configured cloud. The default is the cloud of the authority, which workload identity sets, or else the public
+// cloud.
+func (c Config) cloudSettings() (cloudSettings, error) {
 	name, err := cloudName(c.Cloud)
 	if err != nil {
-		return home{}, err
+		return cloudSettings{}, err
 	}
 	name = cmp.Or(name, cloudOf(c.Authority))
 	var known cloud.Configuration
@@ -65,17 +66,19 @@ func (c Config) home() (home, error) {
 		known = cloud.AzurePublic
 	}
 
-	h := home{name: name, configuration: cloud.Configuration{ActiveDirectoryAuthorityHost: known.ActiveDirectoryAuthorityHost}}
+	settings := cloudSettings{name: name, configuration: cloud.Configuration{ActiveDirectoryAuthorityHost: known.ActiveDirectoryAuthorityHost}}
 	if c.Authority != "" && hostOf(c.Authority) != hostOf(known.ActiveDirectoryAuthorityHost) {
-		h.configuration.ActiveDirectoryAuthorityHost = c.Authority
-		h.ownAuthority = cloudOf(c.Authority) == publicCloud && hostOf(c.Authority) != hostOf(cloud.AzurePublic.ActiveDirectoryAuthorityHost)
+		settings.configuration.ActiveDirectoryAuthorityHost = c.Authority
+		isNational := cloudOf(c.Authority) != publicCloud
+		isPublic := hostOf(c.Authority) == hostOf(cloud.AzurePublic.ActiveDirectoryAuthorityHost)
+		settings.customAuthority = !isNational && !isPublic
 	}
 
 	manager := known.Services[cloud.ResourceManager]
 	manager.Endpoint = cmp.Or(c.Endpoint, manager.Endpoint)
 	manager.Audience = cmp.Or(c.Audience, manager.Audience, manager.Endpoint)
-	h.configuration.Services = map[cloud.ServiceName]cloud.ServiceConfiguration{cloud.ResourceManager: manager}
-	return h, nil
+	settings.configuration.Services = map[cloud.ServiceName]cloud.ServiceConfiguration{cloud.ResourceManager: manager}
+	return settings, nil
 }
 
 // cloudOf returns the cloud of an authority. Unknown authorities belong to the public cloud.

@@ -122,7 +122,9 @@ func TestErrorsAboutSettings(t *testing.T) {
 		if diff := cmp.Diff(c.want, got); diff != "" {
 			t.Errorf("(-want +got):\n%s", diff)
 		}
-		if _, err := azuredns.New(config, nil, nil); (err != nil) != (c.want != nil) {
+		_, err := azuredns.New(config, nil, nil)
+		wantError := c.want != nil
+		if gotError := err != nil; gotError != wantError {
 			t.Errorf("New of %+v: %v", config, err)
 		}
 	}
@@ -154,12 +156,30 @@ func TestLimitsFollowTheConfiguration(t *testing.T) {
 		return b.Limits()
 	}
 	l := limits(azuredns.Config{})
-	if !slices.Contains(l.Types, "NS") || l.MaxText != 4096 || l.MaxValues != 20 || l.DefaultTTL != 5*time.Minute {
+	if !slices.Contains(l.Types, "NS") {
+		t.Errorf("public: %+v", l)
+	}
+	if l.MaxText != 4096 {
+		t.Errorf("public: %+v", l)
+	}
+	if l.MaxValues != 20 {
+		t.Errorf("public: %+v", l)
+	}
+	if l.DefaultTTL != 5*time.Minute {
 		t.Errorf("public: %+v", l)
 	}
 
 	l = limits(azuredns.Config{Type: "private", MaxRecords: 100, DefaultTTL: time.Minute})
-	if slices.Contains(l.Types, "NS") || l.Missing["NS"] == "" || l.MaxValues != 100 || l.DefaultTTL != time.Minute {
+	if slices.Contains(l.Types, "NS") {
+		t.Errorf("private: %+v", l)
+	}
+	if l.Missing["NS"] == "" {
+		t.Errorf("private: %+v", l)
+	}
+	if l.MaxValues != 100 {
+		t.Errorf("private: %+v", l)
+	}
+	if l.DefaultTTL != time.Minute {
 		t.Errorf("private: %+v", l)
 	}
 	l = limits(azuredns.Config{Cloud: "AzureUSGovernment"})
@@ -177,9 +197,11 @@ func TestLimitsFollowTheConfiguration(t *testing.T) {
 		"zone.example":           "",
 	} {
 		err := check(rrset(name, "TXT", "x"))
-		wantsError := message != ""
-		hasWrongMessage := err != nil && !strings.Contains(err.Error(), message)
-		if (err != nil) != wantsError || hasWrongMessage {
+		isAsWanted := err == nil
+		if message != "" {
+			isAsWanted = err != nil && strings.Contains(err.Error(), message)
+		}
+		if !isAsWanted {
 			t.Errorf("%s: %v, want %q", name, err, message)
 		}
 	}

@@ -29,6 +29,7 @@ func (c Config) fromEnvironment(getenv func(string) string) Config {
 	if a.ClientSecret == "" && a.ClientSecretFile == "" {
 		a.ClientSecret = getenv("AZURE_CLIENT_SECRET")
 	}
+	// The password in the environment only belongs to the certificate that the environment names.
 	if a.ClientCertificatePassword == "" && a.ClientCertificateFile == getenv("AZURE_CLIENT_CERTIFICATE_PATH") {
 		a.ClientCertificatePassword = getenv("AZURE_CLIENT_CERTIFICATE_PASSWORD")
 	}
@@ -58,8 +59,8 @@ type identity struct {
 }
 
 // identity returns the credentials. It reads the files, to report mistakes at once.
-func (a Auth) identity(options azcore.ClientOptions, ownAuthority bool) (identity, error) {
-	load := func() (azcore.TokenCredential, error) { return a.credential(options, ownAuthority) }
+func (a Auth) identity(options azcore.ClientOptions, customAuthority bool) (identity, error) {
+	load := func() (azcore.TokenCredential, error) { return a.credential(options, customAuthority) }
 	i := identity{clienttls.Follow(load, a.ClientSecretFile, a.ClientCertificateFile, a.TokenFile)}
 	_, err := i.Now()
 	return i, err
@@ -67,11 +68,11 @@ func (a Auth) identity(options azcore.ClientOptions, ownAuthority bool) (identit
 
 // GetToken implements azcore.TokenCredential.
 func (i identity) GetToken(ctx context.Context, o policy.TokenRequestOptions) (azcore.AccessToken, error) {
-	now, err := i.Now()
+	current, err := i.Now()
 	if err != nil {
 		return azcore.AccessToken{}, &fileError{err}
 	}
-	return now.GetToken(ctx, o)
+	return current.GetToken(ctx, o)
 }
 
 // fileError is an error about a file that was valid at startup.
@@ -84,7 +85,7 @@ func (e *fileError) Unwrap() error { return e.error }
 func (e *fileError) NonRetriable() {}
 
 // credential returns the SDK's credential for the current content of the files.
-func (a Auth) credential(options azcore.ClientOptions, ownAuthority bool) (azcore.TokenCredential, error) {
+func (a Auth) credential(options azcore.ClientOptions, customAuthority bool) (azcore.TokenCredential, error) {
 	method := a.method()
 	if method != managedIdentity {
 		if a.TenantID == "" {
@@ -97,16 +98,17 @@ func (a Auth) credential(options azcore.ClientOptions, ownAuthority bool) (azcor
 
 	switch method {
 	case clientSecret:
-		return a.secretCredential(options, ownAuthority)
+		return a.secretCredential(options, customAuthority)
 	case clientCertificate:
-		return a.certificateCredential(options, ownAuthority)
+		return a.certificateCredential(options, customAuthority)
 	case workloadIdentity:
 		if a.TokenFile == "" {
 			return nil, &setting.Error{Field: "auth.tokenFile", Want: "is missing (or AZURE_FEDERATED_TOKEN_FILE); " +
 				"does the pod have the label azure.workload.identity/use: \"true\"?"}
 		}
 		return azidentity.NewWorkloadIdentityCredential(&azidentity.WorkloadIdentityCredentialOptions{
-			ClientOptions: options, ClientID: a.ClientID, TenantID: a.TenantID, TokenFilePath: a.TokenFile, DisableInstanceDiscovery: ownAuthority,
+			ClientOptions: options, ClientID: a.ClientID, TenantID: a.TenantID, TokenFilePath: a.TokenFile,
+			DisableInstanceDiscovery: customAuthority,
 		})
 	}
 	o := &azidentity.ManagedIdentityCredentialOptions{ClientOptions: options}
@@ -116,7 +118,7 @@ func (a Auth) credential(options azcore.ClientOptions, ownAuthority bool) (azcor
 	return azidentity.NewManagedIdentityCredential(o)
 }
 
-func (a Auth) secretCredential(options azcore.ClientOptions, ownAuthority bool) (azcore.TokenCredential, error) {
+func (a Auth) secretCredential(options azcore.ClientOptions, customAuthority bool) (azcore.TokenCredential, error) {
 	secret := a.ClientSecret
 	if a.ClientSecretFile != "" {
 		b, err := textfile.Read(a.ClientSecretFile)
@@ -129,11 +131,11 @@ func (a Auth) secretCredential(options azcore.ClientOptions, ownAuthority bool) 
 		return nil, &setting.Error{Field: "auth.clientSecret", Want: "is missing (or AZURE_CLIENT_SECRET, or auth.clientSecretFile)"}
 	}
 	return azidentity.NewClientSecretCredential(a.TenantID, a.ClientID, secret, &azidentity.ClientSecretCredentialOptions{
-		ClientOptions: options, DisableInstanceDiscovery: ownAuthority,
+		ClientOptions: options, DisableInstanceDiscovery: customAuthority,
 	})
 }
 
-func (a Auth) certificateCredential(options azcore.ClientOptions, ownAuthority bool) (azcore.TokenCredential, error) {
+func (a Auth) certificateCredential(options azcore.ClientOptions, customAuthority bool) (azcore.TokenCredential, error) {
 	wrong := func(want string) error {
 		return &setting.Error{Field: "auth.clientCertificateFile", Value: a.ClientCertificateFile, Want: want}
 	}
@@ -149,6 +151,6 @@ func (a Auth) certificateCredential(options azcore.ClientOptions, ownAuthority b
 		return nil, wrong("must be a certificate and its key in PEM or PKCS #12: " + err.Error())
 	}
 	return azidentity.NewClientCertificateCredential(a.TenantID, a.ClientID, certificates, key, &azidentity.ClientCertificateCredentialOptions{
-		ClientOptions: options, DisableInstanceDiscovery: ownAuthority,
+		ClientOptions: options, DisableInstanceDiscovery: customAuthority,
 	})
 }

@@ -270,7 +270,7 @@ func TestRevokedTokensAreDenied(t *testing.T) {
 	if err == nil || backend.KindOf(err) != backend.Denied {
 		t.Errorf("got %v", err)
 	}
-	if n := a.Counts()["RecordSets_CreateOrUpdate"]; n > 50 {
+	if n := a.Counts()["RecordSets_CreateOrUpdate"]; n > 50 { // only the first concurrent requests, with some room
 		t.Errorf("%d of 1000 changes were tried without a valid token", n)
 	}
 	a.requireRecords(t, id)

@@ -41,7 +41,7 @@ func kindOfAnswer(e *azcore.ResponseError) backend.Kind {
 		return backend.Denied
 	case status == http.StatusPreconditionFailed:
 		return backend.Conflict
-	case status == http.StatusTooManyRequests || status == http.StatusRequestTimeout || status >= 500:
+	case status == http.StatusTooManyRequests || status == http.StatusRequestTimeout || status >= http.StatusInternalServerError:
 		return backend.Temporary
 	}
 	return backend.Rejected
@@ -62,8 +62,8 @@ func kindOfConflict(code, message string) backend.Kind {
 	return backend.Temporary
 }
 
-// busy reports whether the service has not finished an earlier request.
-func busy(resp *http.Response) bool {
+// isBusy reports whether the service has not finished an earlier request.
+func isBusy(resp *http.Response) bool {
 	return resp.StatusCode == http.StatusConflict && kindOf(runtime.NewResponseError(resp)) == backend.Temporary
 }
 
@@ -72,7 +72,9 @@ func kindOfIdentity(e *azidentity.AuthenticationFailedError) backend.Kind {
 	switch {
 	case e.RawResponse == nil && strings.Contains(e.Error(), "x509: "):
 		return backend.Denied // the SDK returns only the text of this error
-	case e.RawResponse == nil || e.RawResponse.StatusCode == http.StatusTooManyRequests || e.RawResponse.StatusCode >= 500:
+	case e.RawResponse == nil:
+		return backend.Temporary
+	case e.RawResponse.StatusCode == http.StatusTooManyRequests || e.RawResponse.StatusCode >= http.StatusInternalServerError:
 		return backend.Temporary
 	}
 	return backend.Denied

@@ -14,9 +14,13 @@ func TestNoWriteWithoutAnETag(t *testing.T) {
 	www := backend.RRset{Key: backend.Key{Name: "www.example.org", Type: "A"}, Values: []string{"192.0.2.1"}}
 	r := record{Key: www.Key, Set: &www}
 	w := writer{service: &service{}} // it has no client, so a request would panic
-	for _, edits := range [][]edit{{{Before: &r}}, {{Before: &r, After: &r}}} {
+	deletion := []edit{{Before: &r}}
+	update := []edit{{Before: &r, After: &r}}
+	for _, edits := range [][]edit{deletion, update} {
 		err := w.Send(t.Context(), edits)
-		if why := w.Refusal(err, edits); !errors.Is(err, errUnguarded) || why.Reason != batchwrite.Stale || why.Kind != backend.Temporary {
+		why := w.Refusal(err, edits)
+		isReadAgain := why.Reason == batchwrite.Stale && why.Kind == backend.Temporary
+		if !errors.Is(err, errUnguarded) || !isReadAgain {
 			t.Errorf("%v is %+v, want a temporary error with the reason Stale", err, why)
 		}
 	}

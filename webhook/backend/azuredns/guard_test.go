@@ -227,16 +227,46 @@ func TestConflictsWithOtherClients(t *testing.T) {
 		conflict       bool
 		held           string
 	}{
-		{"another client created the same record", nil, &one, backend.Change{New: &one}, false, "www A 192.0.2.1"},
-		{"another client created a different record", nil, &two, backend.Change{New: &one}, true, "www A 192.0.2.2"},
-		{"another client made the same update", &one, &two, backend.Change{Old: &one, New: &two}, false, "www A 192.0.2.2"},
-		{"another client made a different update", &one, &three, backend.Change{Old: &one, New: &two}, true, "www A 192.0.2.3"},
-		{"another client rewrote the old value", &one, &one, backend.Change{Old: &one, New: &two}, false, "www A 192.0.2.2"},
-		{"another client restored the old value", &two, &one, backend.Change{Old: &one, New: &two}, false, "www A 192.0.2.2"},
-		{"another client deleted the record before our update", &one, nil, backend.Change{Old: &one, New: &two}, true, ""},
-		{"another client deleted the record before our delete", &one, nil, backend.Change{Old: &one}, false, ""},
-		{"another client changed the record before our delete", &one, &two, backend.Change{Old: &one}, true, "www A 192.0.2.2"},
-		{"another client rewrote the record before our delete", &one, &one, backend.Change{Old: &one}, false, ""},
+		{
+			name: "another client created the same record", listed: nil, actual: &one,
+			change: backend.Change{New: &one}, conflict: false, held: "www A 192.0.2.1",
+		},
+		{
+			name: "another client created a different record", listed: nil, actual: &two,
+			change: backend.Change{New: &one}, conflict: true, held: "www A 192.0.2.2",
+		},
+		{
+			name: "another client made the same update", listed: &one, actual: &two,
+			change: backend.Change{Old: &one, New: &two}, conflict: false, held: "www A 192.0.2.2",
+		},
+		{
+			name: "another client made a different update", listed: &one, actual: &three,
+			change: backend.Change{Old: &one, New: &two}, conflict: true, held: "www A 192.0.2.3",
+		},
+		{
+			name: "another client rewrote the old value", listed: &one, actual: &one,
+			change: backend.Change{Old: &one, New: &two}, conflict: false, held: "www A 192.0.2.2",
+		},
+		{
+			name: "another client restored the old value", listed: &two, actual: &one,
+			change: backend.Change{Old: &one, New: &two}, conflict: false, held: "www A 192.0.2.2",
+		},
+		{
+			name: "another client deleted the record before our update", listed: &one, actual: nil,
+			change: backend.Change{Old: &one, New: &two}, conflict: true, held: "",
+		},
+		{
+			name: "another client deleted the record before our delete", listed: &one, actual: nil,
+			change: backend.Change{Old: &one}, conflict: false, held: "",
+		},
+		{
+			name: "another client changed the record before our delete", listed: &one, actual: &two,
+			change: backend.Change{Old: &one}, conflict: true, held: "www A 192.0.2.2",
+		},
+		{
+			name: "another client rewrote the record before our delete", listed: &one, actual: &one,
+			change: backend.Change{Old: &one}, conflict: false, held: "",
+		},
 	} {
 		a, b, id := startWithZone(t, azurednstest.Public)
 		store := func(state *backend.RRset) {
@@ -286,22 +316,22 @@ func TestLostResponsesAreNoConflict(t *testing.T) {
 func TestFailedReplacementIsUndone(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
-		name string
-		harm func(a *azure)
-		kind backend.Kind
-		held []string // the ownership records that remain
+		name        string
+		injectFault func(a *azure)
+		kind        backend.Kind
+		held        []string // the ownership records that remain
 	}{
 		{
-			name: "refused",
-			harm: func(a *azure) { a.Refuse("CNAME/www", http.StatusBadRequest) },
-			kind: backend.Rejected,
-			held: []string{"a-www TXT owner"},
+			name:        "refused",
+			injectFault: func(a *azure) { a.Refuse("CNAME/www", http.StatusBadRequest) },
+			kind:        backend.Rejected,
+			held:        []string{"a-www TXT owner"},
 		},
 		{
-			name: "unavailable",
-			harm: func(a *azure) { a.Refuse("CNAME/www", http.StatusServiceUnavailable) },
-			kind: backend.Temporary,
-			held: []string{"a-www TXT owner", "cname-www TXT owner"},
+			name:        "unavailable",
+			injectFault: func(a *azure) { a.Refuse("CNAME/www", http.StatusServiceUnavailable) },
+			kind:        backend.Temporary,
+			held:        []string{"a-www TXT owner", "cname-www TXT owner"},
 		},
 	} {
 		a, b, id := startWithZone(t, azurednstest.Public)
@@ -313,23 +343,23 @@ func TestFailedReplacementIsUndone(t *testing.T) {
 		a.Put(id, owner)
 		list(t, b, "zone.example")
 
-		c.harm(a)
+		c.injectFault(a)
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 		err := b.Apply(ctx, "zone.example", []backend.Change{
 			{Old: &old, Unit: old.Name}, {New: &alias, Unit: old.Name}, {New: &aliasOwner, Unit: old.Name}, {Old: &owner, Unit: old.Name}})
 		cancel()
 		t.Log(c.name, err)
-		wrong := []backend.Key{alias.Key, old.Key, owner.Key}
+		failedKeys := []backend.Key{alias.Key, old.Key, owner.Key}
 		if c.kind != backend.Temporary {
-			wrong = append(wrong, aliasOwner.Key)
+			failedKeys = append(failedKeys, aliasOwner.Key)
 		}
-		requireErrors(t, err, c.kind, wrong...)
+		requireErrors(t, err, c.kind, failedKeys...)
 		a.requireRecords(t, id, append(c.held, "www A 192.0.2.1")...)
 		if raw := a.Raw(id, "www", "A"); !strings.Contains(raw, `"team":"shop"`) {
 			t.Errorf("%s: the restored record set is %s", c.name, raw)
 		}
 
-		a.Refuse("", 0)
+		a.Refuse("", 0) // ends the fault
 		list(t, b, "zone.example")
 		changes := []backend.Change{{Old: &old, Unit: old.Name}, {New: &alias, Unit: old.Name}, {New: &aliasOwner, Unit: old.Name},
 			{Old: &owner, Unit: old.Name}}

@@ -54,13 +54,14 @@ func (c Config) limits(isPrivate func(zone string) bool) backend.Limits {
 
 // Limits returns what the service can store, as far as it is known without a connection.
 func (c Config) Limits() backend.Limits {
-	return setting.WithDefaults(c).limits(func(string) bool { return false })
+	neverPrivate := func(string) bool { return false }
+	return setting.WithDefaults(c).limits(neverPrivate)
 }
 
 // maxText: "Azure DNS supports a total string length of up to 4096 characters in each TXT record set […]
 // National clouds are limited to 1024 characters".
 func (c Config) maxText() int {
-	if h, err := c.home(); err == nil && h.name != publicCloud {
+	if cloud, err := c.cloudSettings(); err == nil && cloud.name != publicCloud {
 		return 1024
 	}
 	return 4096
@@ -69,13 +70,13 @@ func (c Config) maxText() int {
 // refuse returns why a record set cannot be stored for reasons that the fields of backend.Limits cannot express.
 func refuse(zone string, r backend.RRset, maxText int) error {
 	name := r.Name
-	if wild, ok := strings.CutPrefix(name, "*."); ok {
+	if parent, ok := strings.CutPrefix(name, "*."); ok {
 		if r.Type == "NS" {
 			return errors.New("a wildcard cannot be of type NS")
 		}
-		name = wild
+		name = parent
 	}
-	if i := strings.IndexFunc(strings.TrimSuffix(name, zone), unusual); i >= 0 {
+	if i := strings.IndexFunc(strings.TrimSuffix(name, zone), isForbiddenInName); i >= 0 {
 		why := fmt.Errorf("the name has %q; only letters, digits, hyphens and underscores can be stored, and * as the first label", name[i])
 		if name[i] == '*' && r.Type == "TXT" {
 			return fmt.Errorf("%w; start external-dns with --txt-wildcard-replacement", why)
@@ -106,9 +107,9 @@ func refuseTexts(values []string, maxText int) error {
 	return nil
 }
 
-// unusual reports whether Azure rejects a character of a name: "Each label must only contain letters,
+// isForbiddenInName reports whether Azure rejects a character of a name: "Each label must only contain letters,
 // numbers, underscores, and/or dashes."
-func unusual(c rune) bool {
+func isForbiddenInName(c rune) bool {
 	isLetter := 'a' <= c && c <= 'z'
 	isDigit := '0' <= c && c <= '9'
 	return !isLetter && !isDigit && c != '-' && c != '_' && c != '.'

@@ -20,25 +20,26 @@ import (
 // returns how many tokens are left, so pace has the same buckets. The DNS services limit the requests per zone, and only report when that
 // limit is exceeded. Then all requests for the zone wait as long as the response specifies.
 type pace struct {
-	reads, writes, burst int
+	reads, writes int // per second; negative: no limit
+	burst         int
 
-	mu      sync.Mutex
-	buckets map[string]*rate.Limiter // by subscription and class
-	closed  map[string]time.Time     // when the next request is allowed, by the key that gate returns
+	mu           sync.Mutex
+	buckets      map[string]*rate.Limiter // by subscription and class
+	blockedUntil map[string]time.Time     // when the next request is allowed, by the key that throttleKey returns
 }
 
-// longestClosed is the maximum Retry-After that is obeyed. A wrong response, for example of a proxy, should not require a restart.
-const longestClosed = time.Hour
+// maxRetryAfter is the maximum Retry-After that is obeyed. A wrong response, for example of a proxy, should not require a restart.
+const maxRetryAfter = time.Hour
 
 func newPace(c Config) *pace {
 	return &pace{
 		reads: c.ReadsPerSecond, writes: c.WritesPerSecond, burst: c.Burst,
-		buckets: map[string]*rate.Limiter{}, closed: map[string]time.Time{},
+		buckets: map[string]*rate.Limiter{}, blockedUntil: map[string]time.Time{},
 	}
 }
 
-// class returns the limit of Resource Manager that applies to a method.
-func class(method string) string {
+// classOf returns the limit of Resource Manager that applies to a method.
+func classOf(method string) string {
 	switch method {
 	case http.MethodPut:
 		return "writes"
@@ -48,10 +49,10 @@ func class(method string) string {
 	return "reads"
 }
 
-// gate returns the key of the requests that wait together if a zone is throttled: its reads, or its writes and deletes. If deletes did not
-// wait with writes, an address could be deleted for a CNAME that cannot be created yet.
-func gate(zone, kind string) string {
-	if kind == "reads" {
+// throttleKey returns the key of the requests that wait together if a zone is throttled: its reads, or its writes and deletes. If deletes
+// did not wait with writes, an address could be deleted for a CNAME that cannot be created yet.
+func throttleKey(zone, class string) string {
+	if class == "reads" {
 		return zone + " reads"
 	}
 	return zone + " changes"
@@ -59,17 +60,17 @@ func gate(zone, kind string) string {
 
 // Do implements policy.Policy. It delays each call once, because the SDK retries requests rarely and more slowly.
 func (p *pace) Do(req *policy.Request) (*http.Response, error) {
-	kind := class(req.Raw().Method)
-	subscription, zone := subjects(req.Raw().URL.Path)
-	bucket := p.bucket(subscription+" "+kind, kind)
-	if err := p.wait(req.Raw().Context(), bucket, gate(zone, kind)); err != nil {
+	class := classOf(req.Raw().Method)
+	subscription, zone := subscriptionAndZone(req.Raw().URL.Path)
+	bucket := p.bucket(subscription+" "+class, class)
+	if err := p.wait(req.Raw().Context(), bucket, throttleKey(zone, class)); err != nil {
 		return nil, err
 	}
 	return req.Next()
 }
 
 // wait waits until a request is allowed. If that is after the deadline of ctx, it returns an error at once.
-func (p *pace) wait(ctx context.Context, bucket *rate.Limiter, zone string) error {
+func (p *pace) wait(ctx context.Context, bucket *rate.Limiter, key string) error {
 	if bucket != nil {
 		r := bucket.Reserve()
 		if delay := r.Delay(); delay > 0 {
@@ -81,12 +82,12 @@ func (p *pace) wait(ctx context.Context, bucket *rate.Limiter, zone string) erro
 	}
 	for {
 		p.mu.Lock()
-		closed := time.Until(p.closed[zone])
+		remaining := time.Until(p.blockedUntil[key])
 		p.mu.Unlock()
-		if closed <= 0 {
+		if remaining <= 0 {
 			return nil
 		}
-		if err := waitInTime(ctx, closed); err != nil {
+		if err := waitInTime(ctx, remaining); err != nil {
 			return err
 		}
 	}
@@ -107,10 +108,10 @@ type learning struct{ *pace }
 func (p learning) Do(req *policy.Request) (*http.Response, error) {
 	resp, err := req.Next()
 	if err == nil {
-		kind := class(req.Raw().Method)
-		subscription, zone := subjects(req.Raw().URL.Path)
-		bucket := p.bucket(subscription+" "+kind, kind)
-		p.learn(resp, bucket, gate(zone, kind), kind)
+		class := classOf(req.Raw().Method)
+		subscription, zone := subscriptionAndZone(req.Raw().URL.Path)
+		bucket := p.bucket(subscription+" "+class, class)
+		p.learn(resp, bucket, throttleKey(zone, class), class)
 		if resp.StatusCode == http.StatusTooManyRequests {
 			hosted.NoteThrottled(req.Raw().Context())
 		}
@@ -119,31 +120,32 @@ func (p learning) Do(req *policy.Request) (*http.Response, error) {
 }
 
 // learn reads the limits in a response.
-func (p *pace) learn(resp *http.Response, bucket *rate.Limiter, zone, kind string) {
+func (p *pace) learn(resp *http.Response, bucket *rate.Limiter, key, class string) {
 	if resp.StatusCode == http.StatusTooManyRequests {
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		if until := time.Now().Add(min(retryAfter(resp), longestClosed)); until.After(p.closed[zone]) {
-			p.closed[zone] = until
+		wait := min(retryAfter(resp), maxRetryAfter)
+		if until := time.Now().Add(wait); until.After(p.blockedUntil[key]) {
+			p.blockedUntil[key] = until
 		}
 		return
 	}
-	// For services with their own limits, such as DNS, Resource Manager sends the "resource-" headers instead of the header for kind.
-	remaining := func(of string) string { return resp.Header.Get("x-ms-ratelimit-remaining-subscription-" + of) }
-	left, err := strconv.Atoi(cmp.Or(remaining("resource-requests"), remaining("resource-entities-read"), remaining(kind)))
+	// For services with their own limits, such as DNS, Resource Manager sends the "resource-" headers instead of the header for class.
+	remaining := func(suffix string) string { return resp.Header.Get("x-ms-ratelimit-remaining-subscription-" + suffix) }
+	left, err := strconv.Atoi(cmp.Or(remaining("resource-requests"), remaining("resource-entities-read"), remaining(class)))
 	if err != nil || bucket == nil {
 		return
 	}
 	// Other clients with the same credentials share the bucket.
-	if more := int(bucket.Tokens()) - left; more > 0 {
-		bucket.AllowN(time.Now(), more)
+	if usedByOthers := int(bucket.Tokens()) - left; usedByOthers > 0 {
+		bucket.AllowN(time.Now(), usedByOthers) // removes these tokens
 	}
 }
 
 // bucket returns the bucket of a subscription and class, nil when there is no limit.
-func (p *pace) bucket(name, kind string) *rate.Limiter {
+func (p *pace) bucket(name, class string) *rate.Limiter {
 	perSecond := p.writes
-	if kind == "reads" {
+	if class == "reads" {
 		perSecond = p.reads
 	}
 	if perSecond < 0 {
@@ -159,9 +161,9 @@ func (p *pace) bucket(name, kind string) *rate.Limiter {
 	return b
 }
 
-// subjects returns the subscription of a request, and its zone or list of zones:
+// subscriptionAndZone returns the subscription of a request, and its zone or list of zones:
 // "/subscriptions/S[/resourceGroups/G]/providers/Microsoft.Network/dnsZones[/Z[/…]]".
-func subjects(path string) (subscription, zone string) {
+func subscriptionAndZone(path string) (subscription, zone string) {
 	parts := strings.Split(strings.ToLower(strings.Trim(path, "/")), "/")
 	if len(parts) < 2 {
 		return "", path

@@ -14,8 +14,8 @@ func TestWebPageIsNoResponseToADelete(t *testing.T) {
 	t.Parallel()
 	a, b, id := startWithZone(t, azurednstest.Public)
 	www := rrset("www.zone.example", "A", "192.0.2.1")
-	a.Put(id, www) // after we listed, so that the delete begins with a read
-	a.Page(1, http.StatusNotFound)
+	a.Put(id, www)                 // after we listed, so that the delete begins with a read
+	a.Page(1, http.StatusNotFound) // the next response is a web page
 	err := b.Apply(t.Context(), "zone.example", []backend.Change{{Old: &www}})
 	if err == nil || errors.Is(err, backend.ErrConflict) {
 		t.Errorf("got %v, want the error of the read", err)

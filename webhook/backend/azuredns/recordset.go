@@ -49,14 +49,15 @@ func (s *recordSet) values() (values []string) {
 		values = append(values, numbersAndHost(v.Target, v.Priority, v.Weight, v.Port))
 	}
 	for _, t := range p.TXTRecords {
-		values = append(values, text(t.Value))
+		values = append(values, joinText(t.Value))
 	}
 	return values
 }
 
 // recordType returns the last part of the resource type, for example "TXT".
 func (s *recordSet) recordType() string {
-	return strings.ToUpper(s.Type[strings.LastIndexByte(s.Type, '/')+1:])
+	afterLastSlash := strings.LastIndexByte(s.Type, '/') + 1 // 0 if there is no slash
+	return strings.ToUpper(s.Type[afterLastSlash:])
 }
 
 // record converts a record set. ok is false for the SOA and NS records of the apex.

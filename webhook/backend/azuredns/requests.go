@@ -120,8 +120,9 @@ func (c *client) get(ctx context.Context, z zoneID, key backend.Key) (*record, e
 
 // recordSet returns a record set as Azure sends it.
 func (c *client) recordSet(ctx context.Context, z zoneID, key backend.Key) (*recordSet, error) {
+	// The SDK's result types differ between the services, so the raw response is captured and decoded.
 	var resp *http.Response
-	if err := c.singles[z.service()].get(policy.WithCaptureResponse(ctx, &resp), z, key); err != nil {
+	if err := c.recordSets[z.service()].get(policy.WithCaptureResponse(ctx, &resp), z, key); err != nil {
 		return nil, err
 	}
 	s := &recordSet{}
@@ -130,14 +131,14 @@ func (c *client) recordSet(ctx context.Context, z zoneID, key backend.Key) (*rec
 
 // put writes a record set if the existing one has this ETag or, without an ETag, if it does not exist. It returns the new ETag.
 func (c *client) put(ctx context.Context, z zoneID, r record, etag string) (string, error) {
-	written, err := c.singles[z.service()].put(ctx, z, r, etag)
-	if err != nil || written == nil {
+	newETag, err := c.recordSets[z.service()].put(ctx, z, r, etag)
+	if err != nil || newETag == nil {
 		return "", err
 	}
-	return *written, nil
+	return *newETag, nil
 }
 
 // remove deletes a record set if it has this ETag.
 func (c *client) remove(ctx context.Context, z zoneID, key backend.Key, etag string) error {
-	return c.singles[z.service()].remove(ctx, z, key, etag)
+	return c.recordSets[z.service()].remove(ctx, z, key, etag)
 }

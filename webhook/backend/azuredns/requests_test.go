@@ -10,7 +10,7 @@ import (
 // 10,000 names with ownership records take 22 requests to list: one for the zones, and one for each page of 1,000.
 func TestRequestsToListTenThousandNames(t *testing.T) {
 	t.Parallel()
-	a := start(t, azurednstest.Options{MaxRecordSets: -1})
+	a := start(t, azurednstest.Options{MaxRecordSets: -1}) // no limit
 	id := a.AddZone(sub, group, "zone.example", azurednstest.Public)
 	const names = 10_000
 	for i := range names {
@@ -19,6 +19,7 @@ func TestRequestsToListTenThousandNames(t *testing.T) {
 		a.Put(id, rrset("a-"+name, "TXT", "owner"))
 	}
 	b := a.open(t, a.config())
+	// The zone's SOA and NS records make the 21st page necessary.
 	a.requireRequests(t, map[string]int{"Zones_List": 1, "RecordSets_ListAllByDNSZone": 21}, func() {
 		if got := len(list(t, b, "zone.example")); got != 2*names {
 			t.Errorf("%d record sets are listed, want %d", got, 2*names)

@@ -17,7 +17,7 @@ import (
 // documented at the methods of client with the same names.
 type recordSetClient interface {
 	get(ctx context.Context, z zoneID, key backend.Key) error
-	put(ctx context.Context, z zoneID, r record, etag string) (written *string, err error)
+	put(ctx context.Context, z zoneID, r record, etag string) (newETag *string, err error)
 	remove(ctx context.Context, z zoneID, key backend.Key, etag string) error
 }
 
@@ -73,8 +73,8 @@ func (c publicClient) put(ctx context.Context, z zoneID, r record, etag string) 
 	o := &armdns.RecordSetsClientCreateOrUpdateOptions{}
 	o.IfMatch, o.IfNoneMatch = precondition(etag)
 	set := armdns.RecordSet{Properties: publicProperties(r)}
-	written, err := c.CreateOrUpdate(ctx, z.group, z.name, z.relative(r.Name), armdns.RecordType(r.Type), set, o)
-	return written.Etag, err
+	result, err := c.CreateOrUpdate(ctx, z.group, z.name, z.relative(r.Name), armdns.RecordType(r.Type), set, o)
+	return result.Etag, err
 }
 
 func (c publicClient) remove(ctx context.Context, z zoneID, key backend.Key, etag string) error {
@@ -86,7 +86,7 @@ func (c publicClient) remove(ctx context.Context, z zoneID, key backend.Key, eta
 func publicProperties(r record) *armdns.RecordSetProperties {
 	p := &armdns.RecordSetProperties{TTL: new(int64(r.Set.TTL.Seconds())), Metadata: r.Raw.metadata}
 	for _, v := range r.Set.Values {
-		n, host := numbers(v)
+		numbers, host := splitNumbers(v) // only used for MX and SRV
 		switch r.Type {
 		case "A":
 			p.ARecords = append(p.ARecords, &armdns.ARecord{IPv4Address: &v})
@@ -95,15 +95,15 @@ func publicProperties(r record) *armdns.RecordSetProperties {
 		case "CNAME":
 			p.CnameRecord = &armdns.CnameRecord{Cname: &v}
 		case "MX":
-			p.MxRecords = append(p.MxRecords, &armdns.MxRecord{Preference: n[0], Exchange: &host})
+			p.MxRecords = append(p.MxRecords, &armdns.MxRecord{Preference: numbers[0], Exchange: &host})
 		case "NS":
 			p.NsRecords = append(p.NsRecords, &armdns.NsRecord{Nsdname: &v})
 		case "PTR":
 			p.PtrRecords = append(p.PtrRecords, &armdns.PtrRecord{Ptrdname: &v})
 		case "SRV":
-			p.SrvRecords = append(p.SrvRecords, &armdns.SrvRecord{Priority: n[0], Weight: n[1], Port: n[2], Target: &host})
+			p.SrvRecords = append(p.SrvRecords, &armdns.SrvRecord{Priority: numbers[0], Weight: numbers[1], Port: numbers[2], Target: &host})
 		case "TXT":
-			p.TxtRecords = append(p.TxtRecords, &armdns.TxtRecord{Value: to.SliceOfPtrs(parts(v)...)})
+			p.TxtRecords = append(p.TxtRecords, &armdns.TxtRecord{Value: to.SliceOfPtrs(splitText(v)...)})
 		}
 	}
 	return p
@@ -123,8 +123,8 @@ func (c privateClient) put(ctx context.Context, z zoneID, r record, etag string)
 	o := &armprivatedns.RecordSetsClientCreateOrUpdateOptions{}
 	o.IfMatch, o.IfNoneMatch = precondition(etag)
 	set := armprivatedns.RecordSet{Properties: privateProperties(r)}
-	written, err := c.CreateOrUpdate(ctx, z.group, z.name, armprivatedns.RecordType(r.Type), z.relative(r.Name), set, o)
-	return written.Etag, err
+	result, err := c.CreateOrUpdate(ctx, z.group, z.name, armprivatedns.RecordType(r.Type), z.relative(r.Name), set, o)
+	return result.Etag, err
 }
 
 func (c privateClient) remove(ctx context.Context, z zoneID, key backend.Key, etag string) error {
@@ -136,7 +136,7 @@ func (c privateClient) remove(ctx context.Context, z zoneID, key backend.Key, et
 func privateProperties(r record) *armprivatedns.RecordSetProperties {
 	p := &armprivatedns.RecordSetProperties{TTL: new(int64(r.Set.TTL.Seconds())), Metadata: r.Raw.metadata}
 	for _, v := range r.Set.Values {
-		n, host := numbers(v)
+		numbers, host := splitNumbers(v)
 		switch r.Type {
 		case "A":
 			p.ARecords = append(p.ARecords, &armprivatedns.ARecord{IPv4Address: &v})
@@ -145,13 +145,13 @@ func privateProperties(r record) *armprivatedns.RecordSetProperties {
 		case "CNAME":
 			p.CnameRecord = &armprivatedns.CnameRecord{Cname: &v}
 		case "MX":
-			p.MxRecords = append(p.MxRecords, &armprivatedns.MxRecord{Preference: n[0], Exchange: &host})
+			p.MxRecords = append(p.MxRecords, &armprivatedns.MxRecord{Preference: numbers[0], Exchange: &host})
 		case "PTR":
 			p.PtrRecords = append(p.PtrRecords, &armprivatedns.PtrRecord{Ptrdname: &v})
 		case "SRV":
-			p.SrvRecords = append(p.SrvRecords, &armprivatedns.SrvRecord{Priority: n[0], Weight: n[1], Port: n[2], Target: &host})
+			p.SrvRecords = append(p.SrvRecords, &armprivatedns.SrvRecord{Priority: numbers[0], Weight: numbers[1], Port: numbers[2], Target: &host})
 		case "TXT":
-			p.TxtRecords = append(p.TxtRecords, &armprivatedns.TxtRecord{Value: to.SliceOfPtrs(parts(v)...)})
+			p.TxtRecords = append(p.TxtRecords, &armprivatedns.TxtRecord{Value: to.SliceOfPtrs(splitText(v)...)})
 		}
 	}
 	return p

@@ -33,7 +33,7 @@ func TestReplacementWaitsForABusyService(t *testing.T) {
 		a, b, id := startWithZone(t, kind)
 		_, _, changes := replaceWithCNAME(a, id)
 		list(t, b, "zone.example")
-		a.Busy("CNAME/www", 0, 2)
+		a.Busy("CNAME/www", 0, 2) // refuses the first two writes
 		apply(t.Context(), t, b, changes...)
 		a.requireRecords(t, id, "cname-www TXT owner", "www CNAME lb.example.net")
 		a.mu.Lock()
@@ -50,8 +50,8 @@ func TestUndoWaitsForABusyService(t *testing.T) {
 	a, b, id := startWithZone(t, azurednstest.Public)
 	address, alias, changes := replaceWithCNAME(a, id)
 	list(t, b, "zone.example")
-	a.Busy("CNAME/www", 0, 1000)
-	a.Busy("A/www", 1, 2) // the delete passes
+	a.Busy("CNAME/www", 0, 1000) // refuses every write
+	a.Busy("A/www", 1, 2)        // the delete passes, and the next two writes are refused
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 	defer cancel()
 	err := b.Apply(ctx, "zone.example", changes)
@@ -86,7 +86,7 @@ func TestUndoWaitsForAThrottledZone(t *testing.T) {
 	id := a.AddZone(sub, group, "zone.example", azurednstest.Public)
 	b, err := azuredns.New(a.config(), func(_ string, result apicall.Result, _ time.Duration) {
 		if result == apicall.Rejected {
-			a.Throttle(5, time.Second)
+			a.Throttle(5, time.Second) // the first attempt of the undo and its four retries
 		}
 	}, nil)
 	if err != nil {
@@ -96,8 +96,9 @@ func TestUndoWaitsForAThrottledZone(t *testing.T) {
 	_, _, changes := replaceWithCNAME(a, id)
 	list(t, b, "zone.example")
 	a.Refuse("CNAME/www", http.StatusBadRequest)
-	if err := b.Apply(t.Context(), "zone.example", changes[:2]); backend.KindOf(err) != backend.Rejected ||
-		strings.Contains(err.Error(), "put back") {
+	withoutOwnership := changes[:2]
+	err = b.Apply(t.Context(), "zone.example", withoutOwnership)
+	if backend.KindOf(err) != backend.Rejected || strings.Contains(err.Error(), "put back") {
 		t.Errorf("got %v", err)
 	}
 	a.requireRecords(t, id, "a-www TXT owner", "www A 192.0.2.1")

@@ -15,6 +15,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/azuredns/azurednstest"
 )
 
+// allRequests is more requests than a test with a lasting fault sends.
+const allRequests = 1000
+
 func hosts(n int) []backend.RRset {
 	out := make([]backend.RRset, n)
 	for i := range out {
@@ -52,13 +55,14 @@ func TestLongThrottlingFailsBeforeTheDeadline(t *testing.T) {
 	a, b, id := startWithZone(t, azurednstest.Public)
 	other := a.AddZone(sub, group, "other.example", azurednstest.Public)
 	list(t, b, "other.example")
-	a.Throttle(16, time.Minute)
+	const concurrency = 16 // the default
+	a.Throttle(concurrency, time.Minute)
 	a.Forget()
 	ctx, cancel := context.WithTimeout(t.Context(), 13*time.Second)
 	defer cancel()
 	err := b.Apply(ctx, "zone.example", creates(hosts(500)))
-	if err == nil || backend.KindOf(err) != backend.Temporary ||
-		!strings.Contains(err.Error(), "throttled: 429 TooManyRequests: The request was throttled. (retry after 1m0s)") {
+	isTemporary := err != nil && backend.KindOf(err) == backend.Temporary
+	if !isTemporary || !strings.Contains(err.Error(), "throttled: 429 TooManyRequests: The request was throttled. (retry after 1m0s)") {
 		t.Errorf("got %v", err)
 	}
 	if ctx.Err() != nil {
@@ -67,14 +71,14 @@ func TestLongThrottlingFailsBeforeTheDeadline(t *testing.T) {
 	if !strings.Contains(err.Error(), " changes were made before the timeout; this one is the next: ") {
 		t.Errorf("the error does not contain the number of changes that were made: %v", err)
 	}
-	if n := a.Counts()["RecordSets_CreateOrUpdate"]; n > 16 {
+	if n := a.Counts()["RecordSets_CreateOrUpdate"]; n > concurrency {
 		t.Errorf("%d requests to a throttling service, want only those that had already begun", n)
 	}
 	if got := len(a.Records(id)); got != 0 {
 		t.Errorf("%d record sets exist", got)
 	}
 
-	a.Throttle(0, 0)
+	a.Throttle(0, 0) // ends the fault
 	www := rrset("www.other.example", "A", "192.0.2.1")
 	if err := b.Apply(ctx, "other.example", []backend.Change{{New: &www}}); err != nil || len(a.Records(other)) != 1 {
 		t.Errorf("the other zone: %v", err)
@@ -85,7 +89,8 @@ func TestLongThrottlingFailsBeforeTheDeadline(t *testing.T) {
 
 	err = b.Apply(ctx, "zone.example", creates(hosts(1)))
 	var e *backend.Error
-	if !errors.As(err, &e) || e.Kind != backend.Temporary || !strings.Contains(err.Error(), "throttled: the next request is allowed in ") {
+	isTemporary = errors.As(err, &e) && e.Kind == backend.Temporary
+	if !isTemporary || !strings.Contains(err.Error(), "throttled: the next request is allowed in ") {
 		t.Errorf("a write in the meantime: %v", err)
 	}
 }
@@ -94,7 +99,7 @@ func TestLongThrottlingFailsBeforeTheDeadline(t *testing.T) {
 func TestThrottlingWithoutRetryAfter(t *testing.T) {
 	t.Parallel()
 	a, b, _ := startWithZone(t, azurednstest.Public)
-	a.Throttle(1000, 0)
+	a.Throttle(allRequests, 0)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 	defer cancel()
 	www := rrset("www.zone.example", "A", "192.0.2.1")
@@ -146,7 +151,7 @@ func TestFailedRequestsAreRepeated(t *testing.T) {
 func TestPersistentFailureIsTemporary(t *testing.T) {
 	t.Parallel()
 	a, b, _ := startWithZone(t, azurednstest.Public)
-	a.Fail(1000, http.StatusServiceUnavailable)
+	a.Fail(allRequests, http.StatusServiceUnavailable)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 	defer cancel()
 	www := rrset("www.zone.example", "A", "192.0.2.1")
@@ -188,7 +193,8 @@ func TestFiftySpokesWithTheChartsExample(t *testing.T) {
 	a := start(t, azurednstest.Options{ListingsPerMinute: 60})
 	a.AddZone(sub, group, "zone.example", azurednstest.Public)
 	c := a.config()
-	c.Cache, err = time.ParseDuration(string(caches[0][1]))
+	firstDuration := string(caches[0][1])
+	c.Cache, err = time.ParseDuration(firstDuration)
 	if c.Cache < time.Minute {
 		t.Fatalf("cache: %s, %v", c.Cache, err)
 	}

@@ -14,21 +14,22 @@ func seconds(n int64) time.Duration { return time.Duration(n) * time.Second }
 func numbersAndHost(host string, numbers ...*int32) string {
 	var b strings.Builder
 	for _, n := range numbers {
-		if n == nil {
-			n = new(int32)
+		value := 0
+		if n != nil {
+			value = int(*n)
 		}
-		b.WriteString(strconv.Itoa(int(*n)) + " ")
+		b.WriteString(strconv.Itoa(value) + " ")
 	}
 	b.WriteString(cmp.Or(host, ".")) // the root, RFC 7505 and RFC 2782
 	return b.String()
 }
 
-// numbers is the opposite of numbersAndHost. The text must be canonical.
-func numbers(v string) (numbers []*int32, host string) {
+// splitNumbers is the opposite of numbersAndHost. The text must be canonical.
+func splitNumbers(v string) (numbers []*int32, host string) {
 	fields := strings.Fields(v)
 	for i, f := range fields {
 		n, err := strconv.ParseUint(f, 10, 16)
-		if err != nil || i == len(fields)-1 {
+		if err != nil || i == len(fields)-1 { // the last field is the host, even if it looks like a number
 			return numbers, fields[i]
 		}
 		numbers = append(numbers, new(int32(n)))
@@ -36,9 +37,9 @@ func numbers(v string) (numbers []*int32, host string) {
 	return numbers, ""
 }
 
-// text joins the strings of a TXT record. The Azure provider of external-dns adds quotes around its ownership records, which are removed.
-// Quotes in our own TXT values are in a separate string, see parts.
-func text(parts []string) string {
+// joinText joins the strings of a TXT record. The Azure provider of external-dns adds quotes around its ownership records, which are
+// removed. Quotes in our own TXT values are in a separate string, see splitText.
+func joinText(parts []string) string {
 	if len(parts) == 1 {
 		if inner, ok := unquoted(parts[0]); ok {
 			return inner
@@ -63,9 +64,9 @@ func unquoted(v string) (inner string, ok bool) {
 // maxPart is the longest string of a TXT record (RFC 1035 §3.3).
 const maxPart = 255
 
-// parts cuts a text into strings of a TXT record, but never inside a character, because JSON cannot contain a partial character. If the
-// text has quotes around it, the opening quote becomes a separate string, so that func text keeps them. For DNS it is the same value.
-func parts(v string) []string {
+// splitText cuts a text into strings of a TXT record, but never inside a character, because JSON cannot contain a partial character. If the
+// text has quotes around it, the opening quote becomes a separate string, so that joinText keeps them. For DNS it is the same value.
+func splitText(v string) []string {
 	var out []string
 	if _, quoted := unquoted(v); quoted {
 		out = append(out, v[:1])

@@ -49,11 +49,11 @@ type zoneID struct {
 
 // parseZoneID parses a resource ID. The error describes a valid one.
 func parseZoneID(id string) (zoneID, error) {
-	want := errors.New("must be the resource ID of a zone: " +
+	errInvalid := errors.New("must be the resource ID of a zone: " +
 		"/subscriptions/…/resourceGroups/…/providers/Microsoft.Network/dnsZones/example.org, or privateDnsZones")
 	r, err := arm.ParseResourceID(id)
 	if err != nil || r.ResourceGroupName == "" || !strings.EqualFold(r.ResourceType.Namespace, "Microsoft.Network") {
-		return zoneID{}, want
+		return zoneID{}, errInvalid
 	}
 	z := zoneID{subscription: r.SubscriptionID, group: r.ResourceGroupName, id: id}
 	switch {
@@ -62,10 +62,10 @@ func parseZoneID(id string) (zoneID, error) {
 	case strings.EqualFold(r.ResourceType.Type, "privateDnsZones"):
 		z.kind = private
 	default:
-		return zoneID{}, want
+		return zoneID{}, errInvalid
 	}
 	if z.name, err = backend.Name(r.Name); err != nil {
-		return zoneID{}, want
+		return zoneID{}, errInvalid
 	}
 	return z, nil
 }

@@ -29,15 +29,16 @@ func (b *Backend) FindZones(ctx context.Context, selects func(name string) bool)
 	}
 	for _, k := range b.service.kinds() {
 		listed, err := b.service.List(ctx, string(k))
-		if err = cmp.Or(err, listed.denied); err != nil {
+		err = cmp.Or(err, listed.denied)
+		if err != nil {
 			return nil, fmt.Errorf("azuredns: find zones: %w", err)
 		}
 		zones = append(zones, listed.zones...)
 	}
 
 	for _, z := range zones {
-		isPreferred := func(earlier backend.HostedZone) bool { return earlier.Name == z.name } // as in choose
-		if selects(z.name) && !slices.ContainsFunc(found, isPreferred) {
+		hasSameName := func(earlier backend.HostedZone) bool { return earlier.Name == z.name } // the first one wins, as in choose
+		if selects(z.name) && !slices.ContainsFunc(found, hasSameName) {
 			found = append(found, backend.HostedZone{Name: z.name, ID: b.service.config.Endpoint + strings.ToLower(z.id)})
 		}
 	}
@@ -55,7 +56,7 @@ func (s *service) kinds() []kind {
 // choose returns the zone whose ID is in the settings, or the only one of this name. Public zones are preferred to private ones. Two zones
 // of a kind are an error that names both.
 func (s *service) choose(_ context.Context, name string, list func(id string) (zoneList, error)) (zoneID, error) {
-	for _, id := range slices.Backward(s.config.Zones) {
+	for _, id := range s.config.Zones { // Validate ensures that their names differ
 		if z, err := parseZoneID(id); err == nil && z.name == name {
 			return z, nil
 		}
@@ -89,7 +90,8 @@ func (s *service) choose(_ context.Context, name string, list func(id string) (z
 func (s *service) list(ctx context.Context, id string) (all zoneList, err error) {
 	groups := s.config.ResourceGroups
 	if len(groups) == 0 {
-		groups = []string{""}
+		const wholeSubscription = ""
+		groups = []string{wholeSubscription}
 	}
 	hasSeveralPlaces := len(s.config.Subscriptions)*len(groups) > 1
 	for _, subscription := range s.config.Subscriptions {
@@ -100,8 +102,8 @@ func (s *service) list(ctx context.Context, id string) (all zoneList, err error)
 				// Not every subscription has every resource group.
 			case err != nil:
 				cause := hosted.Reword(err, explained(ctx, err).Error())
-				text := fmt.Errorf("look for %s zones in %s: %w", id, place(subscription, group), cause)
-				failure := &backend.Error{Kind: kindOf(err), Err: text}
+				withPlace := fmt.Errorf("look for %s zones in %s: %w", id, place(subscription, group), cause)
+				failure := &backend.Error{Kind: kindOf(err), Err: withPlace}
 				if !hasStatus(err, http.StatusForbidden) {
 					return zoneList{}, failure
 				}

@@ -17,7 +17,8 @@ func requireZoneError(t *testing.T, err error, kind backend.Kind, texts ...strin
 		t.Fatalf("no error, want %s", kind)
 	}
 	e := backend.Errors(err)[0]
-	if e.Kind != kind || e.Zone != "zone.example" || e.Key != (backend.Key{}) {
+	isAboutZone := e.Zone == "zone.example" && e.Key == backend.Key{}
+	if e.Kind != kind || !isAboutZone {
 		t.Errorf("got %s about zone %q and %q, want %s: %v", e.Kind, e.Zone, e.Key, kind, err)
 	}
 	for _, text := range texts {
@@ -69,11 +70,11 @@ func TestPublicZonesArePreferred(t *testing.T) {
 	a := start(t, azurednstest.Options{})
 	a.withMark(a.AddZone(sub, group, "zone.example", azurednstest.Private), "private")
 	c := a.config()
-	only := a.open(t, c)
-	requireMark(t, only, "private")
+	b := a.open(t, c)
+	requireMark(t, b, "private")
 	a.requireRequests(t, map[string]int{"RecordSets_List": 2}, func() {
-		requireMark(t, only, "private")
-		requireMark(t, only, "private")
+		requireMark(t, b, "private")
+		requireMark(t, b, "private")
 	})
 	a.withMark(a.AddZone(sub, group, "zone.example", azurednstest.Public), "public")
 	a.requireRequests(t, map[string]int{"Zones_List": 1, "RecordSets_ListAllByDNSZone": 1}, func() { requireMark(t, a.open(t, c), "public") })
@@ -101,7 +102,8 @@ func TestTwoZonesWithOneName(t *testing.T) {
 	c.ResourceGroups = []string{"OTHER-rg"}
 	requireMark(t, a.open(t, c), "two")
 	c.ResourceGroups = nil
-	c.Zones = []string{strings.ToUpper(one[:20]) + one[20:]}
+	partlyUpperCase := strings.ToUpper(one[:20]) + one[20:] // IDs are not case-sensitive
+	c.Zones = []string{partlyUpperCase}
 	a.requireRequests(t, map[string]int{"RecordSets_ListAllByDNSZone": 1}, func() { requireMark(t, a.open(t, c), "one") })
 }
 
@@ -151,7 +153,8 @@ func TestZoneInAnotherResourceGroup(t *testing.T) {
 	a.RemoveZone(moved)
 	www := rrset("www.zone.example", "A", "192.0.2.1")
 	err := b.Apply(t.Context(), "zone.example", []backend.Change{{New: &www}})
-	if err == nil || backend.KindOf(err) != backend.Rejected || !strings.Contains(err.Error(), "ParentResourceNotFound") {
+	isRejected := err != nil && backend.KindOf(err) == backend.Rejected
+	if !isRejected || !strings.Contains(err.Error(), "ParentResourceNotFound") {
 		t.Errorf("apply to a zone that is gone: %v", err)
 	}
 	_, err = b.List(t.Context(), "zone.example")
@@ -225,7 +228,8 @@ func TestAnUnchangedZoneIsTheSameSlice(t *testing.T) {
 	}
 	a.Put(id, rrset("www.zone.example", "A", "192.0.2.2"))
 	third, err := b.List(t.Context(), "zone.example")
-	if err != nil || &third[0] == &first[0] || third[0].Values[0] != "192.0.2.2" {
+	isNewSlice := err == nil && &third[0] != &first[0]
+	if !isNewSlice || third[0].Values[0] != "192.0.2.2" {
 		t.Errorf("a changed zone is listed in the old slice, error %v", err)
 	}
 }

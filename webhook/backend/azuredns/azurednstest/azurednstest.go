@@ -30,7 +30,7 @@ const (
 
 // Options change the services. The zero value is the documented behavior of Azure's public cloud.
 type Options struct {
-	// PageSize is the number of elements in a page without $top, and the largest number. 0: 100, and 1,000 if $top requests them.
+	// PageSize limits the elements in a page. With 0, a page has 100 elements, or as many as $top requests.
 	PageSize int
 	// LargestPage is the highest $top. 0: 1,000.
 	LargestPage int
@@ -95,10 +95,10 @@ func (s *Server) AddZone(subscription, resourceGroup, name string, kind Kind) st
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if kind == Public {
-		z.add(newRecordSet("@", "SOA", 3600, "ns1-01.azure-dns.com. azuredns-hostmaster.microsoft.com 1"), s.etag())
-		z.add(newRecordSet("@", "NS", 172800, "ns1-01.azure-dns.com.", "ns2-01.azure-dns.net."), s.etag())
+		z.add(newRecordSet("@", "SOA", 3600, "ns1-01.azure-dns.com. azuredns-hostmaster.microsoft.com 1"), s.newETag())
+		z.add(newRecordSet("@", "NS", 172800, "ns1-01.azure-dns.com.", "ns2-01.azure-dns.net."), s.newETag())
 	} else {
-		z.add(newRecordSet("@", "SOA", 3600, "azureprivatedns.net azuredns-hostmaster.microsoft.com 1"), s.etag())
+		z.add(newRecordSet("@", "SOA", 3600, "azureprivatedns.net azuredns-hostmaster.microsoft.com 1"), s.newETag())
 	}
 	s.zones.Put(strings.ToLower(z.id()), z)
 	return z.id()
@@ -120,7 +120,7 @@ func (s *Server) Put(id string, r backend.RRset) {
 	if err := s.refuse(z, set); err != nil {
 		panic(fmt.Sprintf("azurednstest: put %s: %v", r.Key, err))
 	}
-	z.add(set, s.etag())
+	z.add(set, s.newETag())
 }
 
 // PutRaw adds or replaces a record set with these properties of the REST API, for example with metadata, an alias or a CAA record.
@@ -131,7 +131,7 @@ func (s *Server) PutRaw(id, relativeName, typ, properties string) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.mustZone(id).add(set, s.etag())
+	s.mustZone(id).add(set, s.newETag())
 }
 
 // Raw returns the properties of a record set in JSON, or "" if it does not exist.
@@ -159,7 +159,7 @@ func (s *Server) Records(id string) (records []backend.RRset) {
 	defer s.mu.Unlock()
 	z := s.mustZone(id)
 	for _, set := range z.sets.From("") {
-		if !set.ofZone() {
+		if !set.isApexSOAOrNS() {
 			records = append(records, set.rrset(z))
 		}
 	}
@@ -192,8 +192,8 @@ func (s *Server) mustZone(id string) *zone {
 	return z
 }
 
-// etag returns a new ETag. Each write gets its own (dns-zones-records, "Etags"). mu is locked.
-func (s *Server) etag() string {
+// newETag returns a new ETag. Each write gets its own (dns-zones-records, "Etags"). mu is locked.
+func (s *Server) newETag() string {
 	s.serial++
 	return fmt.Sprintf("%08x-0000-4000-8000-%012x", s.serial, s.serial)
 }

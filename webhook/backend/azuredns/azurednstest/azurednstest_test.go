@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -54,7 +55,7 @@ func start(t *testing.T, o azurednstest.Options) *azure {
 		Cloud: cloud.Configuration{ActiveDirectoryAuthorityHost: s.URL() + "/", Services: map[cloud.ServiceName]cloud.ServiceConfiguration{
 			cloud.ResourceManager: {Endpoint: s.URL(), Audience: "https://management.azure.com"}}},
 		Transport: s.Client(),
-		Retry:     policy.RetryOptions{MaxRetries: -1},
+		Retry:     policy.RetryOptions{MaxRetries: -1}, // no retries
 	}
 	cred, err := azidentity.NewClientSecretCredential(azurednstest.Tenant, azurednstest.ClientID, azurednstest.ClientSecret,
 		&azidentity.ClientSecretCredentialOptions{ClientOptions: options, DisableInstanceDiscovery: true})
@@ -149,6 +150,7 @@ func TestRefusals(t *testing.T) {
 		}
 		return set
 	}
+	over4096Bytes := slices.Repeat([]string{strings.Repeat("x", 250)}, 17)
 	many := make([]string, 21)
 	for i := range many {
 		many[i] = fmt.Sprintf("192.0.2.%d", i)
@@ -182,7 +184,7 @@ func TestRefusals(t *testing.T) {
 		{"an address beside an alias", "alias", "A", aSet(60, "192.0.2.1"), 409, "Conflict"},
 		{"a string of 256 bytes", "www", "TXT", texts(strings.Repeat("x", 256)), 400, "BadRequest"},
 		{"an empty text", "www", "TXT", texts(""), 400, "BadRequest"},
-		{"too much text", "www", "TXT", texts(strings.Split(strings.Repeat(strings.Repeat("x", 250)+" ", 17), " ")[:17]...), 400, "BadRequest"},
+		{"too much text", "www", "TXT", texts(over4096Bytes...), 400, "BadRequest"},
 		{"a type that is created with the zone", "www", "SOA", aSet(60), 400, "BadRequest"},
 	} {
 		_, err := a.records.CreateOrUpdate(t.Context(), group, "zone.example", c.name, c.typ, c.set, nil)
@@ -242,7 +244,10 @@ func TestTinyPages(t *testing.T) {
 			names[*set.Name+" "+*set.Type] = true
 		}
 	}
-	if pages != 4 || len(names) != 12 || !names["h7 Microsoft.Network/dnszones/A"] || !names["@ Microsoft.Network/dnszones/SOA"] {
+	if pages != 4 || len(names) != 12 { // ten hosts, SOA and NS
+		t.Errorf("%d pages with %v", pages, names)
+	}
+	if !names["h7 Microsoft.Network/dnszones/A"] || !names["@ Microsoft.Network/dnszones/SOA"] {
 		t.Errorf("%d pages with %v", pages, names)
 	}
 
@@ -254,7 +259,7 @@ func TestTinyPages(t *testing.T) {
 		}
 		private += len(page.Value)
 	}
-	if private != 11 {
+	if private != 11 { // ten hosts and SOA
 		t.Errorf("%d private record sets", private)
 	}
 
@@ -266,14 +271,18 @@ func TestTinyPages(t *testing.T) {
 		}
 		zones += len(page.Value)
 	}
-	if zones != 11 {
+	if zones != 11 { // with zone.example
 		t.Errorf("%d zones", zones)
 	}
 
 	_, err := a.zones.NewListPager(&armdns.ZonesClientListOptions{Top: new(int32(1001))}).NextPage(t.Context())
 	requireRejected(t, err, http.StatusBadRequest, "BadRequest")
-	if c := a.Counts(); c["RecordSets_ListAllByDNSZone"] != 4 || c["RecordSets_List"] != 4 || c["Zones_List"] != 5 || c["Token"] != 1 {
-		t.Errorf("counts %v", c)
+	// Each list has four pages. The rejected request counts, too.
+	counts := a.Counts()
+	for operation, want := range map[string]int{"RecordSets_ListAllByDNSZone": 4, "RecordSets_List": 4, "Zones_List": 5, "Token": 1} {
+		if counts[operation] != want {
+			t.Errorf("counts %v", counts)
+		}
 	}
 }
 
@@ -308,7 +317,7 @@ func TestPermissionsTokensAndThrottling(t *testing.T) {
 	err = get(t.Context())
 	requireRejected(t, err, http.StatusTooManyRequests, "TooManyRequests")
 	var refused *azcore.ResponseError
-	errors.As(err, &refused)
+	errors.As(err, &refused) // requireRejected has checked the type
 	if refused.RawResponse.Header.Get("Retry-After") != "7" {
 		t.Errorf("Retry-After is %q", refused.RawResponse.Header.Get("Retry-After"))
 	}
@@ -328,7 +337,9 @@ func TestLostResponses(t *testing.T) {
 		t.Error("the response was not lost")
 	}
 	got := a.Records(a.public)
-	if len(got) != 1 || got[0].Name != "www.zone.example" || got[0].TTL != time.Minute || got[0].Values[0] != "192.0.2.1" {
+	hasOnlyWWW := len(got) == 1 && got[0].Name == "www.zone.example"
+	isWritten := hasOnlyWWW && got[0].TTL == time.Minute && got[0].Values[0] == "192.0.2.1"
+	if !isWritten {
 		t.Errorf("the zone holds %v", got)
 	}
 }
@@ -336,7 +347,7 @@ func TestLostResponses(t *testing.T) {
 func TestBusyRecordSet(t *testing.T) {
 	t.Parallel()
 	a := start(t, azurednstest.Options{})
-	a.Busy("A/www", 1, 2)
+	a.Busy("A/www", 1, 2) // allows one write, and refuses the next two
 	put := func(name string) error {
 		_, err := a.records.CreateOrUpdate(t.Context(), group, "zone.example", name, armdns.RecordTypeA, aSet(60, "192.0.2.1"), nil)
 		return err
@@ -363,12 +374,14 @@ func TestPropertiesInBothAPIs(t *testing.T) {
 	a.PutRaw(a.public, "alias", "A", `{"TTL":60,"targetResource":{"id":"/subscriptions/x"}}`)
 	a.PutRaw(a.private, "vm", "A", `{"TTL":10,"isAutoRegistered":true,"ARecords":[{"ipv4Address":"10.0.0.4"}],"metadata":{"a":"b"}}`)
 	alias, err := a.records.Get(t.Context(), group, "zone.example", "alias", armdns.RecordTypeA, nil)
-	if err != nil || *alias.Properties.TargetResource.ID != "/subscriptions/x" || *alias.Properties.Fqdn != "alias.zone.example." {
+	hasTarget := err == nil && *alias.Properties.TargetResource.ID == "/subscriptions/x"
+	if !hasTarget || *alias.Properties.Fqdn != "alias.zone.example." {
 		t.Errorf("got %+v, %v", alias.Properties, err)
 	}
 	vm, err := a.privateRecords.Get(t.Context(), group, "zone.example", armprivatedns.RecordTypeA, "vm", nil)
-	if err != nil || !*vm.Properties.IsAutoRegistered || *vm.Properties.TTL != 10 || *vm.Properties.ARecords[0].IPv4Address != "10.0.0.4" ||
-		*vm.Properties.Metadata["a"] != "b" {
+	hasRecord := err == nil && *vm.Properties.TTL == 10 && *vm.Properties.ARecords[0].IPv4Address == "10.0.0.4"
+	hasAttributes := err == nil && *vm.Properties.IsAutoRegistered && *vm.Properties.Metadata["a"] == "b"
+	if !hasRecord || !hasAttributes {
 		t.Errorf("got %+v, %v", vm.Properties, err)
 	}
 	if raw := a.Raw(a.private, "vm", "A"); !strings.Contains(raw, "isAutoRegistered") {

@@ -72,8 +72,8 @@ func (s *Server) Page(n, status int) {
 // Delay delays every response.
 func (s *Server) Delay(d time.Duration) { s.delay.Store(int64(d)) }
 
-// meet counts and delays a request, and returns what happens to it.
-func (s *Server) meet(ctx context.Context, operation, recordSet string) fault {
+// receive counts and delays a request, and returns what happens to it.
+func (s *Server) receive(ctx context.Context, operation, recordSet string) fault {
 	f := s.Meet(operation, recordSet)
 	apicalltest.Wait(ctx, time.Duration(s.delay.Load()))
 	return f

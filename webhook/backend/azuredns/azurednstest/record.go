@@ -143,14 +143,14 @@ func parseRecordSet(name, typ string, properties []byte) (*recordSet, error) {
 // ttl returns the TTL in seconds, or -1 if there is none.
 func (r *recordSet) ttl() int64 {
 	ttl := int64(-1)
-	_ = json.Unmarshal(r.properties["TTL"], &ttl)
+	_ = json.Unmarshal(r.properties["TTL"], &ttl) // an error leaves the -1
 	return ttl
 }
 
 // records returns the records of a type. Their fields are numbers, strings, and lists of strings.
 func (r *recordSet) records(typ string) (records []map[string]any, err error) {
 	raw := r.properties[recordKey(typ)]
-	if len(raw) > 0 && raw[0] == '{' {
+	if len(raw) > 0 && raw[0] == '{' { // CNAME and SOA have one object instead of a list
 		raw = slices.Concat([]byte("["), raw, []byte("]"))
 	}
 	if raw != nil {
@@ -184,8 +184,8 @@ func stringsOf(field any) (all []string) {
 	return all
 }
 
-// ofZone reports whether the record set is the SOA or NS record set of the apex.
-func (r *recordSet) ofZone() bool { return r.name == "@" && (r.typ == "SOA" || r.typ == "NS") }
+// isApexSOAOrNS reports whether the record set is the SOA or NS record set of the apex.
+func (r *recordSet) isApexSOAOrNS() bool { return r.name == "@" && (r.typ == "SOA" || r.typ == "NS") }
 
 func (r *recordSet) rrset(z *zone) backend.RRset {
 	set := backend.RRset{Key: backend.Key{Name: z.absolute(r.name), Type: r.typ}, TTL: seconds(max(0, r.ttl())), Values: r.values()}
@@ -202,7 +202,7 @@ func newRecordSet(name, typ string, ttl int64, values ...string) *recordSet {
 		records[i] = newRecord(typ, v)
 	}
 	properties := map[string]json.RawMessage{"TTL": apicalltest.JSON(ttl), recordKey(typ): apicalltest.JSON(records)}
-	if strings.HasSuffix(recordKey(typ), "Record") {
+	if strings.HasSuffix(recordKey(typ), "Record") { // singular: one object instead of a list
 		properties[recordKey(typ)] = apicalltest.JSON(records[0])
 	}
 	return &recordSet{name: name, typ: typ, properties: properties}
@@ -213,7 +213,7 @@ func newRecord(typ, value string) map[string]any {
 	fields := recordTypes()[typ]
 	record := map[string]any{fields[0]: value}
 	if typ == "TXT" {
-		record[fields[0]] = chunks(value, 255)
+		record[fields[0]] = chunks(value, maxStringLength)
 	}
 	if len(fields) == 1 {
 		return record

@@ -2,11 +2,19 @@ package azurednstest
 
 import (
 	"fmt"
+	"math"
 	"net/http"
 	"net/netip"
 	"slices"
 	"strings"
 	"time"
+)
+
+// The limits of DNS, in bytes.
+const (
+	maxLabelLength  = 63
+	maxNameLength   = 253
+	maxStringLength = 255 // of one string in a TXT record
 )
 
 // refusal is an error response.
@@ -33,7 +41,7 @@ func seconds(n int64) time.Duration { return time.Duration(n) * time.Second }
 // refuse returns why the service does not store a record set, or nil. Each check quotes the source of its rule. mu is locked.
 func (s *Server) refuse(z *zone, set *recordSet) error {
 	checks := []func(*zone, *recordSet) *refusal{
-		s.refuseType, s.refuseName, s.refuseTTL, s.refuseRecords, s.refuseText, s.refuseNeighbours, s.refuseNumber,
+		s.refuseType, s.refuseName, s.refuseTTL, s.refuseRecords, s.refuseText, s.refuseNeighbours, s.refuseFullZone,
 	}
 	for _, check := range checks {
 		if r := check(z, set); r != nil {
@@ -73,17 +81,17 @@ func (s *Server) refuseName(z *zone, set *recordSet) *refusal {
 	if (wildcard || set.name == "*") && set.typ == "NS" {
 		return badRequest("Wildcard record sets of type 'NS' are not supported.")
 	}
-	hasValidLabels := plainName(rest) || set.name == "*"
-	if !hasValidLabels || len(z.absolute(set.name)) > 253 {
+	hasValidLabels := isPlainName(rest) || set.name == "*"
+	if !hasValidLabels || len(z.absolute(set.name)) > maxNameLength {
 		return badRequest("The domain name '%s' is invalid. The provided record set relative name '%s' is invalid.", z.absolute(set.name),
 			set.name)
 	}
 	return nil
 }
 
-func plainName(name string) bool {
+func isPlainName(name string) bool {
 	for label := range strings.SplitSeq(name, ".") {
-		if label == "" || len(label) > 63 {
+		if label == "" || len(label) > maxLabelLength {
 			return false
 		}
 		for _, c := range label {
@@ -97,7 +105,7 @@ func plainName(name string) bool {
 
 // refuseTTL: "any TTL value between 1 and 2,147,483,647 seconds" (dns-zones-records, "Time-to-live").
 func (s *Server) refuseTTL(_ *zone, set *recordSet) *refusal {
-	if ttl := set.ttl(); ttl < 1 || ttl > 1<<31-1 {
+	if ttl := set.ttl(); ttl < 1 || ttl > math.MaxInt32 {
 		return badRequest("The TTL of record set '%s' is invalid. It must be between 1 and 2147483647.", set.name)
 	}
 	return nil
@@ -125,7 +133,7 @@ func (s *Server) refuseRecords(_ *zone, set *recordSet) *refusal {
 		case "CNAME", "NS", "PTR", "MX", "SRV":
 			fields := strings.Fields(v)
 			name := strings.TrimSuffix(fields[len(fields)-1], ".")
-			isMalformed := strings.ContainsAny(v, `"\`) || len(name) > 253
+			isMalformed := strings.ContainsAny(v, `"\`) || len(name) > maxNameLength
 			if name != "" && isMalformed {
 				return badRequest("The domain name '%s' is invalid.", name)
 			}
@@ -137,7 +145,13 @@ func (s *Server) refuseRecords(_ *zone, set *recordSet) *refusal {
 // isAddress reports whether v is a value of the type, which is A or AAAA.
 func isAddress(typ, v string) bool {
 	a, err := netip.ParseAddr(v)
-	return err == nil && a.Is4() == (typ == "A") && !a.Is4In6() && a.Zone() == ""
+	if err != nil || a.Is4In6() || a.Zone() != "" {
+		return false
+	}
+	if typ == "A" {
+		return a.Is4()
+	}
+	return a.Is6()
 }
 
 // refuseText: strings of up to 255 characters, 4,096 in all records of the set and 1,024 in national clouds (dns-zones-records, "TXT
@@ -151,7 +165,7 @@ func (s *Server) refuseText(_ *zone, set *recordSet) *refusal {
 	for _, r := range texts {
 		size := 0
 		for _, part := range stringsOf(r["value"]) {
-			if len(part) > 255 {
+			if len(part) > maxStringLength {
 				return badRequest("The text string of record set '%s' is longer than 255 characters.", set.name)
 			}
 			size += len(part)
@@ -186,9 +200,9 @@ func (s *Server) refuseNeighbours(z *zone, set *recordSet) *refusal {
 	return nil
 }
 
-// refuseNumber: 10,000 record sets in a public zone, 25,000 in a private one (includes/dns-limits.md). The message is from
+// refuseFullZone: 10,000 record sets in a public zone, 25,000 in a private one (includes/dns-limits.md). The message is from
 // openshift/console-operator#927.
-func (s *Server) refuseNumber(z *zone, set *recordSet) *refusal {
+func (s *Server) refuseFullZone(z *zone, set *recordSet) *refusal {
 	limit := s.options.MaxRecordSets
 	if limit == 0 {
 		limit = map[Kind]int{Public: 10000, Private: 25000}[z.kind]

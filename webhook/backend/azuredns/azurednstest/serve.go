@@ -27,7 +27,7 @@ type call struct {
 func (s *Server) handler() http.Handler {
 	mux := http.NewServeMux()
 	s.handleTokens(mux)
-	for kind, names := range map[Kind]struct{ zones, client, all string }{
+	for kind, names := range map[Kind]struct{ zones, client, listOperation string }{
 		Public:  {"dnszones", "Zones", "RecordSets_ListAllByDNSZone"},
 		Private: {"privatednszones", "PrivateZones", "RecordSets_List"},
 	} {
@@ -38,7 +38,7 @@ func (s *Server) handler() http.Handler {
 			"GET " + subscription + zones:                       names.client + "_List",
 			"GET " + group + zones:                              names.client + "_ListByResourceGroup",
 			"GET " + group + zones + "/{zone}":                  names.client + "_Get",
-			"GET " + group + zones + "/{zone}/all":              names.all,
+			"GET " + group + zones + "/{zone}/all":              names.listOperation,
 			"GET " + group + zones + "/{zone}/{type}/{name}":    "RecordSets_Get",
 			"PUT " + group + zones + "/{zone}/{type}/{name}":    "RecordSets_CreateOrUpdate",
 			"DELETE " + group + zones + "/{zone}/{type}/{name}": "RecordSets_Delete",
@@ -53,7 +53,7 @@ func (s *Server) handler() http.Handler {
 		}
 	}
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
-		write(w, &refusal{status: http.StatusNotFound, code: "InvalidResourceType",
+		writeError(w, &refusal{status: http.StatusNotFound, code: "InvalidResourceType",
 			message: "The resource type could not be found in the namespace 'Microsoft.Network' for api version '" +
 				r.URL.Query().Get("api-version") + "'."})
 	})
@@ -69,23 +69,23 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *Server) serve(w http.ResponseWriter, c call) {
-	fault := s.meet(c.Context(), c.operation, c.typ+"/"+c.relativeName)
+	fault := s.receive(c.Context(), c.operation, c.typ+"/"+c.relativeName)
 	err := fault.refusal
 	if err == nil {
 		err = s.admit(c, w.Header())
 	}
 	if err != nil {
-		write(w, err)
+		writeError(w, err)
 		return
 	}
 	s.mu.Lock()
-	status, content, err := s.carryOut(c)
+	status, content, err := s.execute(c)
 	s.mu.Unlock()
 	switch {
 	case fault.loseReply:
 		panic(http.ErrAbortHandler) // closes the connection
 	case err != nil:
-		write(w, err)
+		writeError(w, err)
 	case content == nil:
 		w.WriteHeader(status)
 	default:
@@ -130,8 +130,8 @@ func (s *Server) admit(c call, header http.Header) error {
 	return s.limit(c, header)
 }
 
-// write writes an error in the form of the service that returns it.
-func write(w http.ResponseWriter, err error) {
+// writeError writes an error in the form of the service that returns it.
+func writeError(w http.ResponseWriter, err error) {
 	r := &refusal{}
 	if !errors.As(err, &r) {
 		r = &refusal{status: http.StatusInternalServerError, code: "InternalServerError", message: err.Error()}
@@ -152,8 +152,8 @@ func write(w http.ResponseWriter, err error) {
 	}
 }
 
-// carryOut executes a request and returns the status and the content of the response. mu is locked.
-func (s *Server) carryOut(c call) (status int, content any, err error) {
+// execute carries out a request and returns the status and the content of the response. mu is locked.
+func (s *Server) execute(c call) (status int, content any, err error) {
 	z := s.zones.Get(c.scope())
 	switch {
 	case c.zone == "":
@@ -177,9 +177,9 @@ func (s *Server) carryOut(c call) (status int, content any, err error) {
 		}
 		err = refused(http.StatusNotFound, "NotFound", "The resource record '%s' does not exist in resource group '%s' of subscription '%s'.",
 			c.relativeName, c.group, c.subscription)
-	case strings.HasSuffix(c.operation, "_Get"):
+	case strings.HasSuffix(c.operation, "_Get"): // of a zone
 		content = z.json()
-	default:
+	default: // the list of record sets
 		content, err = list(s, c, z.sets, func(set *recordSet) json.RawMessage { return set.json })
 	}
 	return http.StatusOK, content, err
@@ -202,14 +202,14 @@ func (s *Server) put(z *zone, c call) (status int, content any, err error) {
 	if err := refusePrecondition(existing, c); err != nil {
 		return 0, nil, err
 	}
-	if existing != nil && existing.ofZone() {
+	if existing != nil && existing.isApexSOAOrNS() {
 		return 0, nil, badRequest("The record set of type '%s' at the zone apex is not changed by this fake.", c.typ)
 	}
 	if err := s.refuse(z, set); err != nil {
 		return 0, nil, err
 	}
 
-	z.add(set, s.etag())
+	z.add(set, s.newETag())
 	if existing == nil {
 		return http.StatusCreated, set.json, nil
 	}
@@ -222,7 +222,7 @@ func remove(z *zone, c call) (status int, err error) {
 	switch {
 	case existing == nil:
 		return http.StatusNoContent, nil // "If you specify a record set that doesn't exist" (RecordSets_Delete)
-	case existing.ofZone(): // RecordSets_Delete; dns-zones-records, "NS records"
+	case existing.isApexSOAOrNS(): // RecordSets_Delete; dns-zones-records, "NS records"
 		return 0, badRequest("The record set of type '%s' at the zone apex cannot be deleted.", c.typ)
 	}
 	if err := refusePrecondition(existing, c); err != nil {

@@ -45,9 +45,9 @@ func (s *Server) handleTokens(mux *http.ServeMux) {
 // platform, "OAuth 2.0 client credentials flow"; the codes are in "Microsoft Entra authentication and authorization error codes").
 func (s *Server) serveAuthority(w http.ResponseWriter, r *http.Request) {
 	tenant := r.PathValue("tenant")
-	f := s.meet(r.Context(), "Token", "")
+	f := s.receive(r.Context(), "Token", "")
 	if f.refusal != nil {
-		write(w, f.refusal)
+		writeError(w, f.refusal)
 		return
 	}
 	refuse := func(code, description string) {
@@ -69,18 +69,18 @@ func (s *Server) serveAuthority(w http.ResponseWriter, r *http.Request) {
 		refuse("unsupported_grant_type", "AADSTS70003: The app requested an unsupported grant type.")
 	case len(scopes) == 0 || !strings.HasSuffix(scopes[0], "/.default"):
 		refuse("invalid_scope", "AADSTS70011: The provided value for the input parameter 'scope' is not valid.")
-	case assertion != "" && !trusted(assertion):
+	case assertion != "" && !isTrusted(assertion):
 		refuse("invalid_client", "AADSTS700213: No matching federated identity record found for presented assertion.")
 	case assertion == "" && r.Form.Get("client_secret") != ClientSecret:
 		refuse("invalid_client", "AADSTS7000215: Invalid client secret provided.")
 	default:
-		apicalltest.WriteJSON(w, http.StatusOK, s.issue())
+		apicalltest.WriteJSON(w, http.StatusOK, s.issueToken())
 	}
 }
 
-// trusted reports whether an assertion is the federated token, or one signed with a certificate, whose issuer is the client (RFC 7523 §3).
-// The signature is not checked.
-func trusted(assertion string) bool {
+// isTrusted reports whether an assertion is the federated token, or one signed with a certificate, whose issuer is the client (RFC 7523
+// §3). The signature is not checked.
+func isTrusted(assertion string) bool {
 	if assertion == FederatedToken {
 		return true
 	}
@@ -90,32 +90,32 @@ func trusted(assertion string) bool {
 }
 
 // serveManaged returns a token for the identity of a machine, or for a user-assigned one.
-func (s *Server) serveManaged(w http.ResponseWriter, r *http.Request, proven bool) {
-	f := s.meet(r.Context(), "Token", "")
+func (s *Server) serveManaged(w http.ResponseWriter, r *http.Request, hasRequiredHeader bool) {
+	f := s.receive(r.Context(), "Token", "")
 	if f.refusal != nil {
-		write(w, f.refusal)
+		writeError(w, f.refusal)
 		return
 	}
 	id := r.URL.Query().Get("client_id")
 	switch {
-	case !proven:
+	case !hasRequiredHeader:
 		apicalltest.WriteJSON(w, http.StatusBadRequest, map[string]any{"error": "invalid_request",
 			"error_description": "Required metadata header not specified"})
 	case id != "" && id != ClientID:
 		apicalltest.WriteJSON(w, http.StatusBadRequest, map[string]any{"error": "invalid_request", "error_description": "Identity not found"})
 	default:
-		token := s.issue()
+		token := s.issueToken()
 		token["expires_on"] = fmt.Sprint(time.Now().Add(s.options.TokenLife).Unix())
 		token["resource"] = r.URL.Query().Get("resource")
 		apicalltest.WriteJSON(w, http.StatusOK, token)
 	}
 }
 
-// issue returns a new access token.
-func (s *Server) issue() map[string]any {
+// issueToken returns a new access token.
+func (s *Server) issueToken() map[string]any {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	token := "token-" + s.etag()
+	token := "token-" + s.newETag()
 	s.tokens[token] = time.Now().Add(s.options.TokenLife)
 	return map[string]any{"access_token": token, "token_type": "Bearer", "expires_in": int(s.options.TokenLife.Seconds()),
 		"ext_expires_in": int(s.options.TokenLife.Seconds())}
