@@ -26,7 +26,9 @@ const (
 )
 
 // Batches implements hosted.Service.
-func (s *service) Batches(_ context.Context, zone *hosted.Zone[managedZone, *recordSet], _ []backend.Change) batchwrite.Batches[*recordSet] {
+func (s *service) Batches(
+	_ context.Context, zone *hosted.Zone[managedZone, *recordSet], _ []backend.Change,
+) batchwrite.Batches[*recordSet] {
 	return batchwrite.Batches[*recordSet]{
 		Service: &writer{Zone: zone, service: s}, Parallel: parallel, Page: page,
 		Room: batchwrite.Cost{costAdditions: s.config.BatchSize, costDeletions: s.config.BatchSize, costData: maxData},
@@ -38,9 +40,9 @@ type writer struct {
 	*hosted.Zone[managedZone, *recordSet]
 	service *service
 
-	mu      sync.Mutex
-	full    error // why record sets cannot be added, nil if they can
-	tooMany int   // the smallest number of record sets that could not be added
+	mu            sync.Mutex
+	fullErr       error // why record sets cannot be added, nil if they can
+	refusedGrowth int   // the smallest number of record sets that could not be added
 }
 
 // Encode implements batchwrite.Service.
@@ -50,7 +52,7 @@ func (w *writer) Encode(r *backend.RRset) *recordSet { return encode(r) }
 func (w *writer) At(ctx context.Context, name string, _ []string, _ []record) (records []record, err error) {
 	err = w.service.client.records(ctx, w.ID, name, func(page []*recordSet) {
 		for _, raw := range page {
-			records = append(records, read(w.Name, raw))
+			records = append(records, toRecord(w.Name, raw))
 		}
 	})
 	return records, w.Failure(ctx, err)
@@ -60,11 +62,11 @@ func (w *writer) At(ctx context.Context, name string, _ []string, _ []record) (r
 func (w *writer) Cost(e edit) (c batchwrite.Cost) {
 	if e.After != nil {
 		c[costAdditions] = 1
-		c[costData] += data(e.After.Raw.Rrdatas)
+		c[costData] += dataSize(e.After.Raw.Rrdatas)
 	}
 	if e.Before != nil {
 		c[costDeletions] = 1
-		c[costData] += data(e.Before.Raw.Rrdatas)
+		c[costData] += dataSize(e.Before.Raw.Rrdatas)
 	}
 	return c
 }
@@ -73,21 +75,21 @@ func (w *writer) Cost(e edit) (c batchwrite.Cost) {
 func (w *writer) Send(ctx context.Context, edits []edit) error {
 	added := growth(edits)
 	w.mu.Lock()
-	why, tooMany := w.full, w.tooMany
+	fullErr, refusedGrowth := w.fullErr, w.refusedGrowth
 	w.mu.Unlock()
-	if why != nil && added >= tooMany {
-		return why
+	if fullErr != nil && added >= refusedGrowth {
+		return fullErr
 	}
 
 	err := w.service.client.change(ctx, w.ID, request(edits))
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	isBelowKnownLimit := w.full == nil || added < w.tooMany
+	isBelowKnownLimit := w.fullErr == nil || added < w.refusedGrowth
 	switch {
 	case err == nil && added < 0:
-		w.full = nil // there is room again
+		w.fullErr = nil // there is room again
 	case classify(err) == full && added > 0 && isBelowKnownLimit:
-		w.full, w.tooMany = err, added
+		w.fullErr, w.refusedGrowth = err, added
 	}
 	return err
 }
@@ -107,17 +109,17 @@ func growth(edits []edit) (n int) {
 
 // Refusal implements batchwrite.Service.
 func (w *writer) Refusal(err error, edits []edit) batchwrite.Refusal {
-	what := classify(err)
+	reason := classify(err)
 	change := request(edits)
-	r := batchwrite.Refusal{Kind: what.kind(), Err: explain(err, change, backend.Key{}), Named: culpritsOf(err, change)}
+	r := batchwrite.Refusal{Kind: reason.kind(), Err: explain(err, change, backend.Key{}), Named: culpritsOf(err, change)}
 	r.About = func(key backend.Key) error { return explain(err, change, key) }
 
-	switch what {
+	switch reason {
 	case stale:
-		r.Reason, r.Kind = batchwrite.Stale, backend.Temporary // the kind if the records turn out to be as expected
+		r.Reason, r.Kind = batchwrite.Stale, backend.Temporary // Kind is reported only if reading again shows no conflict
 	case refused:
 		r.Reason = batchwrite.Unfit
-	case full:
+	case full: // only new record sets are to blame
 		r.Reason, r.Named = batchwrite.Unfit, nil
 		for _, e := range edits {
 			if e.Before == nil {

@@ -67,18 +67,19 @@ func deletes(changes []backend.Change) []backend.Change {
 // With ownership records, 10,000 names are 20,002 RRsets on 21 pages. Each change has 1,000 additions or deletions.
 func TestRequestsForTenThousandNames(t *testing.T) {
 	t.Parallel()
-	s, c := started(t)
-	b := opened(t, c)
-	all := published(10_000, "192.0.2.1")
+	s, c := startFake(t)
+	b := openBackend(t, c)
+	all := createHosts(10_000, "192.0.2.1")
 	mustList(t, b)
+	onePercent, rest := all[:200], all[200:]
 	for _, step := range []struct {
 		name    string
 		changes []backend.Change
 		writes  int
 	}{
 		{"create", all, 20},
-		{"change 1 %", updatesTo(all[:200], "192.0.2.2"), 1},
-		{"delete", deletes(slices.Concat(withAddress(all[:200], "192.0.2.2"), all[200:])), 20},
+		{"change 1 %", updatesTo(onePercent, "192.0.2.2"), 1},
+		{"delete", deletes(slices.Concat(withAddress(onePercent, "192.0.2.2"), rest)), 20},
 	} {
 		s.ResetCalls()
 		mustApply(t, b, step.changes)
@@ -123,14 +124,14 @@ func TestRejectedRecordsDoNotAffectOthers(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s, c := started(t)
+			s, c := startFake(t)
 			s.Limit(limit)
 			s.Limit(func(l *clouddnstest.Limits) { l.RecordsPerSet = 2 })
-			b := opened(t, c)
+			b := openBackend(t, c)
 			mustList(t, b)
-			changes := published(100, "192.0.2.1")
+			changes := createHosts(100, "192.0.2.1")
 			for _, i := range []int{37, 80} {
-				invalid := *changes[2*i].New
+				invalid := *changes[2*i].New // each host has two changes, its address first
 				invalid.Values = []string{"192.0.2.1", "192.0.2.2", "192.0.2.3"}
 				changes[2*i].New = &invalid
 			}
@@ -149,13 +150,14 @@ func TestRejectedRecordsDoNotAffectOthers(t *testing.T) {
 
 func TestFullZoneStillAcceptsUpdates(t *testing.T) {
 	t.Parallel()
-	s, c := started(t)
-	old := published(50, "192.0.2.1")
+	s, c := startFake(t)
+	old := createHosts(50, "192.0.2.1")
 	put(s, old)
-	s.Limit(func(l *clouddnstest.Limits) { l.SetsPerZone = 2 + 100 + 20 })
-	b := opened(t, c)
+	s.Limit(func(l *clouddnstest.Limits) { l.SetsPerZone = 2 + 100 + 20 }) // SOA and NS, the existing RRsets, and room for 20 more
+	b := openBackend(t, c)
 	mustList(t, b)
-	changes := slices.Concat(published(500, "192.0.2.1")[100:], updatesTo(old, "192.0.2.2"))
+	additions := createHosts(500, "192.0.2.1")[len(old):]
+	changes := slices.Concat(additions, updatesTo(old, "192.0.2.2"))
 	err := b.Apply(t.Context(), zone, changes)
 	for _, e := range backend.Errors(err) {
 		if e.Kind != backend.Rejected || !strings.Contains(e.Err.Error(), "rrsetsPerManagedZone") {
@@ -184,17 +186,18 @@ func TestRepeatsAreHarmless(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s, c := started(t)
-			b := opened(t, c)
+			s, c := startFake(t)
+			b := openBackend(t, c)
 			mustList(t, b)
-			all := published(60, "192.0.2.1")
+			all := createHosts(60, "192.0.2.1")
 			for _, changes := range [][]backend.Change{all, updatesTo(all, "192.0.2.2"), deletes(withAddress(all, "192.0.2.2"))} {
 				fault.Operation = "changes.create"
 				s.Fail(fault)
 				mustApply(t, b, changes)
 				for i, c := range changes {
 					held := find(s, strings.TrimSuffix(c.Key().Name, "."+zone), c.Key().Type)
-					if (held == nil) != (c.New == nil) {
+					exists := held != nil
+					if wantExists := c.New != nil; exists != wantExists {
 						t.Fatalf("change %d of %s was not made", i, c.Key())
 					}
 				}
@@ -207,10 +210,10 @@ func TestRepeatsAreHarmless(t *testing.T) {
 // Another client has written all records since the last listing.
 func TestManyChangesByOthers(t *testing.T) {
 	t.Parallel()
-	s, c := started(t)
-	all := published(3000, "192.0.2.1")
+	s, c := startFake(t)
+	all := createHosts(3000, "192.0.2.1")
 	put(s, all)
-	b := opened(t, c)
+	b := openBackend(t, c)
 	mustList(t, b)
 	for _, change := range updatesTo(all, "192.0.2.1") {
 		r := record(*change.New)
@@ -222,7 +225,8 @@ func TestManyChangesByOthers(t *testing.T) {
 	if r := find(s, "host02999", "A"); r.Rrdatas[0] != "192.0.2.2" || r.TTL != 300 {
 		t.Errorf("the service has %v", r)
 	}
-	if calls := s.Calls(); calls["resourceRecordSets.list"] > 4*7 || calls["changes.create"] > 12 {
+	const maxListings, pagesPerListing = 4, 7
+	if calls := s.Calls(); calls["resourceRecordSets.list"] > maxListings*pagesPerListing || calls["changes.create"] > 12 {
 		t.Errorf("got the requests %v", calls)
 	}
 }
@@ -230,13 +234,13 @@ func TestManyChangesByOthers(t *testing.T) {
 // The message does not contain the RRset in conflict.
 func TestConflictWithoutDetails(t *testing.T) {
 	t.Parallel()
-	s, c := started(t)
+	s, c := startFake(t)
 	s.Limit(func(l *clouddnstest.Limits) { l.VagueMessage = true })
-	b := opened(t, c)
+	b := openBackend(t, c)
 	mustList(t, b)
 	theirs := set("host00003", "A", "198.51.100.1")
 	s.Put(project, "main", record(theirs))
-	requireErrors(t, b.Apply(t.Context(), zone, published(10, "192.0.2.1")), backend.Conflict, "host00003.zone.example A",
+	requireErrors(t, b.Apply(t.Context(), zone, createHosts(10, "192.0.2.1")), backend.Conflict, "host00003.zone.example A",
 		"a-host00003.zone.example TXT")
 	if got := mustList(t, b); len(got) != 19 {
 		t.Errorf("%d RRsets, want 18 and theirs", len(got))
@@ -245,12 +249,12 @@ func TestConflictWithoutDetails(t *testing.T) {
 
 func TestUnsupportedRecordsAreConflicts(t *testing.T) {
 	t.Parallel()
-	s, c := started(t)
+	s, c := startFake(t)
 	s.Put(project, "main", clouddnstest.Record{Name: "routed.zone.example.", Type: "A", TTL: 60,
 		RoutingPolicy: map[string]any{"wrr": map[string]any{}}})
 	s.Put(project, "main", clouddnstest.Record{Name: "caa.zone.example.", Type: "CAA", TTL: 60, Rrdatas: []string{`0 issue "ca.example"`}})
 	before := len(s.Records(project, "main"))
-	b := opened(t, c)
+	b := openBackend(t, c)
 	mustList(t, b)
 	requireErrors(t, b.Apply(t.Context(), zone, create(set("routed", "A", "192.0.2.1"))), backend.Conflict, "routed.zone.example A")
 	old := set("routed", "A", "192.0.2.1")
@@ -265,8 +269,8 @@ func TestUnsupportedRecordsAreConflicts(t *testing.T) {
 // A unit can create a CNAME after other units have deleted the records of that name.
 func TestUnitsThatDependOnEachOther(t *testing.T) {
 	t.Parallel()
-	_, c := started(t)
-	b := opened(t, c)
+	_, c := startFake(t)
+	b := openBackend(t, c)
 	old, txt := set("www", "A", "192.0.2.1"), set("www", "TXT", "owner")
 	mustApply(t, b, create(old, txt))
 	mustList(t, b)
@@ -280,12 +284,12 @@ func TestUnitsThatDependOnEachOther(t *testing.T) {
 // The deletion must contain the TTL of 0.
 func TestATTLOfZeroIsReplaced(t *testing.T) {
 	t.Parallel()
-	s, c := started(t)
+	s, c := startFake(t)
 	old := set("www", "A", "192.0.2.1")
 	r := record(old)
 	r.TTL = 0
 	s.Put(project, "main", r)
-	b := opened(t, c)
+	b := openBackend(t, c)
 	mustList(t, b)
 	s.ResetCalls()
 	mustApply(t, b, updatesTo(create(old), "192.0.2.2"))
@@ -297,10 +301,10 @@ func TestATTLOfZeroIsReplaced(t *testing.T) {
 // The deletion must contain the values in their existing form.
 func TestTXTValuesOfOtherClients(t *testing.T) {
 	t.Parallel()
-	s, c := started(t)
+	s, c := startFake(t)
 	s.Put(project, "main", clouddnstest.Record{Name: "note.zone.example.", Type: "TXT", TTL: 60,
 		Rrdatas: []string{`"grüße" "\; und mehr"`, "bare words"}})
-	b := opened(t, c)
+	b := openBackend(t, c)
 	sets := mustList(t, b)
 	if want := []string{"barewords", "grüße; und mehr"}; len(sets) != 1 || !slices.Equal(sets[0].Values, want) {
 		t.Fatalf("listed %q, want %q", sets, want)
@@ -314,9 +318,9 @@ func TestTXTValuesOfOtherClients(t *testing.T) {
 
 func TestUnitLargerThanARequest(t *testing.T) {
 	t.Parallel()
-	s, c := started(t)
+	s, c := startFake(t)
 	c.BatchSize = 3
-	b := opened(t, c)
+	b := openBackend(t, c)
 	var changes []backend.Change
 	for i := range 10 {
 		r := set(fmt.Sprintf("part%d", i), "A", "192.0.2.1")
@@ -348,10 +352,10 @@ func TestUnitLargerThanARequest(t *testing.T) {
 
 func TestNextApplyContinuesAfterATimeout(t *testing.T) {
 	t.Parallel()
-	s, c := started(t)
-	b := opened(t, c)
+	s, c := startFake(t)
+	b := openBackend(t, c)
 	mustList(t, b)
-	all := published(5000, "192.0.2.1")
+	all := createHosts(5000, "192.0.2.1")
 	s.Fail(clouddnstest.Fault{Operation: "changes.create", After: 4, Times: 1000, Delay: time.Minute})
 	ctx, cancel := context.WithCancelCause(t.Context())
 	defer cancel(nil)
@@ -362,8 +366,8 @@ func TestNextApplyContinuesAfterATimeout(t *testing.T) {
 		cancel(errors.New("out of time"))
 	}()
 	err := b.Apply(ctx, zone, all)
-	if err == nil || backend.KindOf(err) != backend.Temporary || len(backend.Errors(err)) != 1 ||
-		!strings.Contains(err.Error(), "4000 of 10000 changes were made before the timeout") {
+	isOneTemporaryError := err != nil && backend.KindOf(err) == backend.Temporary && len(backend.Errors(err)) == 1
+	if !isOneTemporaryError || !strings.Contains(err.Error(), "4000 of 10000 changes were made before the timeout") {
 		t.Errorf("got %v", err)
 	}
 
@@ -377,12 +381,12 @@ func TestNextApplyContinuesAfterATimeout(t *testing.T) {
 // The changes in other requests are made.
 func TestFailureOfOneRequest(t *testing.T) {
 	t.Parallel()
-	s, c := started(t)
+	s, c := startFake(t)
 	c.BatchSize = 2
-	b := opened(t, c)
+	b := openBackend(t, c)
 	mustList(t, b)
 	s.Fail(clouddnstest.Fault{Operation: "changes.create", Status: 501, Message: "not implemented"})
-	err := b.Apply(t.Context(), zone, published(4, "192.0.2.1"))
+	err := b.Apply(t.Context(), zone, createHosts(4, "192.0.2.1"))
 	if got := errorKinds(err); len(got) != 2 || backend.KindOf(err) != backend.Temporary {
 		t.Errorf("got %v, want one unit to fail", err)
 	}
@@ -394,12 +398,12 @@ func TestFailureOfOneRequest(t *testing.T) {
 // One error is returned for all changes, and few of them are tried.
 func TestMissingPermissions(t *testing.T) {
 	t.Parallel()
-	s, c := started(t)
-	b := opened(t, c)
+	s, c := startFake(t)
+	b := openBackend(t, c)
 	mustList(t, b)
 	s.Fail(clouddnstest.Fault{Operation: "changes.create", Times: 1000, Status: 403, Reason: "forbidden", Message: "Forbidden"})
-	requireZoneError(t, b.Apply(t.Context(), zone, published(5000, "192.0.2.1")), backend.Denied, "Forbidden", "10000 were not tried")
-	if n := s.Calls()["changes.create"]; n > 4 {
+	requireZoneError(t, b.Apply(t.Context(), zone, createHosts(5000, "192.0.2.1")), backend.Denied, "Forbidden", "10000 were not tried")
+	if n := s.Calls()["changes.create"]; n > 4 { // the number of concurrent requests
 		t.Errorf("too many requests: %d", n)
 	}
 }

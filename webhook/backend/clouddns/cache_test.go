@@ -9,8 +9,8 @@ import (
 
 func TestTheCacheAgreesWithTheService(t *testing.T) {
 	t.Parallel()
-	_, c := started(t)
-	other := opened(t, c)
+	_, c := startFake(t)
+	other := openBackend(t, c)
 	c.Cache = time.Hour
-	hostedtest.Run(t, opened(t, c), other, zone)
+	hostedtest.Run(t, openBackend(t, c), other, zone)
 }

@@ -11,6 +11,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/clouddns/clouddnstest"
 )
 
+// chaosNames is the number of names that the test changes.
+const chaosNames = 20
+
 // chaos is a zone that other clients change, too, in a service that sometimes fails.
 type chaos struct {
 	random *rand.Rand
@@ -24,7 +27,7 @@ func TestChaos(t *testing.T) {
 	for seed := range uint64(4) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
-			s, c := started(t)
+			s, c := startFake(t)
 			c.BatchSize = 10
 			s.Limit(func(l *clouddnstest.Limits) {
 				l.Page = 9
@@ -32,7 +35,7 @@ func TestChaos(t *testing.T) {
 				l.VagueMessage = seed%2 == 0
 				l.IndexedMessage = seed == 1
 			})
-			z := &chaos{random: rand.New(rand.NewPCG(seed, 7)), server: s, b: opened(t, c)}
+			z := &chaos{random: rand.New(rand.NewPCG(seed, 7)), server: s, b: openBackend(t, c)}
 			for range 12 {
 				z.round(t)
 			}
@@ -44,7 +47,7 @@ func (z *chaos) round(t *testing.T) {
 	t.Helper()
 	changes := z.plan(mustList(t, z.b), z.intended())
 	theirs := z.changeAsOthers()
-	z.fault()
+	z.injectRandomFault()
 	err := z.b.Apply(t.Context(), zone, changes)
 	z.server.Heal()
 	z.check(t, changes, theirs, err)
@@ -60,7 +63,7 @@ func (z *chaos) round(t *testing.T) {
 func (z *chaos) intended() map[backend.Key]backend.RRset {
 	want := map[backend.Key]backend.RRset{}
 	add := func(r backend.RRset) { want[r.Key] = r }
-	for i := range 20 {
+	for i := range chaosNames {
 		label := fmt.Sprintf("n%d", i)
 		value := fmt.Sprintf("192.0.2.%d", z.random.IntN(3))
 		switch z.random.IntN(4) {
@@ -106,7 +109,7 @@ func unitOf(name string) string { return strings.TrimPrefix(name, "own-") }
 func (z *chaos) changeAsOthers() map[backend.Key]backend.RRset {
 	theirs := map[backend.Key]backend.RRset{}
 	for range z.random.IntN(4) {
-		label := fmt.Sprintf("n%d", z.random.IntN(20))
+		label := fmt.Sprintf("n%d", z.random.IntN(chaosNames))
 		if find(z.server, label, "CNAME") != nil {
 			continue // the service rejects an address beside a CNAME
 		}
@@ -115,12 +118,12 @@ func (z *chaos) changeAsOthers() map[backend.Key]backend.RRset {
 		theirs[r.Key] = r
 	}
 	if z.random.IntN(3) == 0 {
-		z.server.Remove(project, "main", fmt.Sprintf("own-n%d.%s.", z.random.IntN(20), zone), "TXT")
+		z.server.Remove(project, "main", fmt.Sprintf("own-n%d.%s.", z.random.IntN(chaosNames), zone), "TXT")
 	}
 	return theirs
 }
 
-func (z *chaos) fault() {
+func (z *chaos) injectRandomFault() {
 	f := clouddnstest.Fault{Operation: "changes.create", After: z.random.IntN(4)}
 	switch z.random.IntN(6) {
 	case 0:
@@ -130,8 +133,9 @@ func (z *chaos) fault() {
 	case 2:
 		f.Status, f.Reason = http.StatusNotImplemented, "notImplemented" // is not repeated
 	case 3:
-		f.Status, f.Reason, f.Message = http.StatusBadRequest, "invalid", "Bad Request" // names no record set
-	default:
+		f.Status, f.Reason = http.StatusBadRequest, "invalid"
+		f.Message = "Bad Request" // names no record set
+	default: // no fault in two of six rounds
 		return
 	}
 	z.server.Fail(f)
@@ -154,10 +158,10 @@ func (z *chaos) check(t *testing.T, changes []backend.Change, theirs map[backend
 		existing[r.Key] = r
 	}
 	for _, c := range changes {
-		got, there := existing[c.Key()]
-		made := !there
+		got, exists := existing[c.Key()]
+		made := !exists
 		if c.New != nil {
-			made = there && got.Same(c.New)
+			made = exists && got.Same(c.New)
 		}
 		if !made && !failed[c.Key()] {
 			t.Fatalf("%s was not made and not reported: it is %q; %v", c.Key(), got.Values, err)

@@ -46,14 +46,14 @@ func newClient(c Config, through http.RoundTripper, observe apicall.Observer, lo
 	if through == nil {
 		through = transport
 	}
-	repeating := apicall.Client(apicall.Options{
+	retrying := apicall.Client(apicall.Options{
 		Base: &bounded{through, c.Timeout}, Operation: operation, Result: result, Observe: observe, Log: log,
 	})
 
 	// An endpoint in the options keeps Google's client from choosing the endpoint for client certificates, which this transport does not have.
 	defaultEndpoint := "https://dns." + cmp.Or(os.Getenv("GOOGLE_CLOUD_UNIVERSE_DOMAIN"), "googleapis.com") + "/"
 	service, err := dns.NewService(context.Background(), option.WithEndpoint(cmp.Or(c.Endpoint, defaultEndpoint)),
-		option.WithHTTPClient(&http.Client{Transport: &authorized{repeating.Transport, t}}))
+		option.WithHTTPClient(&http.Client{Transport: &authorized{retrying.Transport, t}}))
 	if err != nil {
 		return nil, err
 	}
@@ -106,10 +106,10 @@ func (c *client) change(ctx context.Context, m managedZone, change *dns.Change) 
 // send makes a request of Google's client. It returns an error for a response that is not a JSON object.
 func send[T any](do func(...googleapi.CallOption) (*T, error)) (*T, error) {
 	r, err := do()
-	_, noJSON := errors.AsType[*json.SyntaxError](err)
-	_, otherJSON := errors.AsType[*json.UnmarshalTypeError](err)
+	_, isMalformed := errors.AsType[*json.SyntaxError](err)
+	_, hasWrongType := errors.AsType[*json.UnmarshalTypeError](err)
 	switch {
-	case noJSON || otherJSON:
+	case isMalformed || hasWrongType:
 		return nil, fmt.Errorf("the response is invalid: %w", err)
 	case err == nil && r == nil:
 		return nil, errors.New("the response is invalid: it is null")
@@ -125,27 +125,27 @@ type authorized struct {
 
 // RoundTrip implements http.RoundTripper.
 func (a *authorized) RoundTrip(req *http.Request) (*http.Response, error) {
-	g, resp, err := a.try(req)
+	access, resp, err := a.try(req)
 	if err != nil || resp.StatusCode != http.StatusUnauthorized {
 		return resp, err
 	}
-	a.tokens.forget(g)
-	again := req
+	a.tokens.forget(access)
+	retry := req
 	if req.Body != nil {
 		body, err := req.GetBody() // it is in memory
 		if err != nil {
 			return resp, nil //nolint:nilerr // the first response is valid
 		}
-		again = req.Clone(req.Context())
-		again.Body = body
+		retry = req.Clone(req.Context())
+		retry.Body = body
 	}
 	_ = resp.Body.Close()
-	_, resp, err = a.try(again)
+	_, resp, err = a.try(retry)
 	return resp, err
 }
 
-func (a *authorized) try(req *http.Request) (*granted, *http.Response, error) {
-	g, err := a.tokens.get(req.Context())
+func (a *authorized) try(req *http.Request) (*accessToken, *http.Response, error) {
+	access, err := a.tokens.get(req.Context())
 	if err != nil {
 		if req.Body != nil {
 			_ = req.Body.Close() // as every RoundTripper does
@@ -153,26 +153,26 @@ func (a *authorized) try(req *http.Request) (*granted, *http.Response, error) {
 		return nil, nil, err
 	}
 	req = req.Clone(req.Context())
-	g.token.SetAuthHeader(req)
-	if g.quota != "" {
-		req.Header.Set("X-Goog-User-Project", g.quota)
+	access.token.SetAuthHeader(req)
+	if access.quota != "" {
+		req.Header.Set("X-Goog-User-Project", access.quota)
 	}
 	resp, err := a.next.RoundTrip(req)
 	if err == nil && resp.StatusCode == http.StatusNoContent {
 		resp.StatusCode = http.StatusOK // Google's client would not report that the content is missing
 	}
-	return g, resp, err
+	return access, resp, err
 }
 
 // bounded cancels a request whose response is not complete within a timeout.
 type bounded struct {
 	next    http.RoundTripper
-	longest time.Duration
+	timeout time.Duration
 }
 
 // RoundTrip implements http.RoundTripper.
 func (b *bounded) RoundTrip(req *http.Request) (*http.Response, error) {
-	ctx, cancel := context.WithTimeoutCause(req.Context(), b.longest, fmt.Errorf("no answer within %s", b.longest))
+	ctx, cancel := context.WithTimeoutCause(req.Context(), b.timeout, fmt.Errorf("no answer within %s", b.timeout))
 	resp, err := b.next.RoundTrip(req.WithContext(ctx))
 	if err != nil {
 		if req.Context().Err() == nil && ctx.Err() != nil {

@@ -69,7 +69,7 @@ func (s *service) explain(err error) error {
 	if classify(err) == gone {
 		s.Forget()
 	}
-	return explain(err, nil, backend.Key{})
+	return explainZoneError(err)
 }
 
 // Close implements hosted.Service.

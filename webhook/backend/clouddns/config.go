@@ -34,11 +34,11 @@ const (
 
 // Places identifies where the zones are. Views with a common place publish into the same zones.
 func (c Config) Places() []string {
-	whose := any(c.Projects)
+	projectSource := any(c.Projects)
 	if len(c.Projects) == 0 {
-		whose = c.CredentialsFile
+		projectSource = c.CredentialsFile // the credentials determine the project
 	}
-	return []string{fmt.Sprintf("%q", []any{c.Endpoint, whose, c.ManagedZones, c.Visibility})}
+	return []string{fmt.Sprintf("%q", []any{c.Endpoint, projectSource, c.ManagedZones, c.Visibility})}
 }
 
 // FindsZones marks that the backend implements backend.ZoneFinder.

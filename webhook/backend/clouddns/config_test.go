@@ -41,17 +41,19 @@ func TestValidate(t *testing.T) {
 				t.Errorf("%s: %v does not name %s", c.name, err, field)
 			}
 		}
-		if n := count(err); n != len(c.fields) {
+		if n := countSettingErrors(err); n != len(c.fields) {
 			t.Errorf("%s: %d errors, want %d: %v", c.name, n, len(c.fields), err)
 		}
-		if _, again := clouddns.New(c.config, nil, nil); (again == nil) != (err == nil) {
-			t.Errorf("%s: New returns %v", c.name, again)
+		_, newErr := clouddns.New(c.config, nil, nil)
+		wantError := err != nil
+		if gotError := newErr != nil; gotError != wantError {
+			t.Errorf("%s: New returns %v", c.name, newErr)
 		}
 	}
 }
 
-// count returns the number of wrong settings in an error.
-func count(err error) int {
+// countSettingErrors returns the number of wrong settings in an error.
+func countSettingErrors(err error) int {
 	if joined, ok := err.(interface{ Unwrap() []error }); ok {
 		return len(joined.Unwrap())
 	}

@@ -22,8 +22,8 @@ const (
 	zone    = "zone.example"
 )
 
-// started returns a fake with a zone, and the settings of a backend with a key file for it.
-func started(t *testing.T) (*clouddnstest.Server, clouddns.Config) {
+// startFake returns a fake with a zone, and the settings of a backend with a key file for it.
+func startFake(t *testing.T) (*clouddnstest.Server, clouddns.Config) {
 	t.Helper()
 	s, err := clouddnstest.New()
 	if err != nil {
@@ -44,7 +44,7 @@ func file(t *testing.T, content []byte) string {
 	return name
 }
 
-func opened(t *testing.T, c clouddns.Config) *clouddns.Backend {
+func openBackend(t *testing.T, c clouddns.Config) *clouddns.Backend {
 	t.Helper()
 	b, err := clouddns.New(c, nil, nil)
 	if err != nil {
@@ -62,22 +62,26 @@ func TestConformance(t *testing.T) {
 // Messages have the format of earlier years.
 func TestConformanceWithTinyPages(t *testing.T) {
 	t.Parallel()
-	backendtest.Run(t, harness(func(l *clouddnstest.Limits) { l.Page, l.ZonesPage, l.IndexedMessage = 7, 1, true }))
+	backendtest.Run(t, harness(func(l *clouddnstest.Limits) {
+		l.Page = 7
+		l.ZonesPage = 1
+		l.IndexedMessage = true
+	}))
 }
 
 func harness(limit func(*clouddnstest.Limits)) backendtest.Harness {
 	return backendtest.Harness{
 		Unknown: "unknown.example",
 		Fresh: func(t *testing.T) backendtest.Subject {
-			s, c := started(t)
+			s, c := startFake(t)
 			s.AddZone(clouddnstest.Zone{Project: project, Name: "other", DNSName: "other.example", Visibility: "private"})
 			s.Limit(limit)
 			managed := map[string]string{zone: "main", "other.example": "other"}
 			return backendtest.Subject{
-				Backend: opened(t, c), Zone: zone, Other: "other.example",
+				Backend: openBackend(t, c), Zone: zone, Other: "other.example",
 				Put:    func(_ *testing.T, zone string, r backend.RRset) { s.Put(project, managed[zone], record(r)) },
 				Remove: func(_ *testing.T, zone string, k backend.Key) { s.Remove(project, managed[zone], k.Name+".", k.Type) },
-				Reopen: func(t *testing.T) backend.Backend { return opened(t, c) },
+				Reopen: func(t *testing.T) backend.Backend { return openBackend(t, c) },
 				Verify: func(t *testing.T, zone string, want []backend.RRset) {
 					verify(t, s.Records(project, managed[zone]), want)
 				},
@@ -103,15 +107,19 @@ func record(r backend.RRset) clouddnstest.Record {
 
 // texts returns a TXT value in quotes, with only the necessary escape sequences.
 func texts(v string) string {
+	if v == "" {
+		return `""`
+	}
+	const maxStringLength = 255
 	var parts []string
-	for first := true; first || v != ""; first = false {
-		n := min(len(v), 255)
+	for v != "" {
+		n := min(len(v), maxStringLength)
 		var b strings.Builder
 		for _, c := range []byte(v[:n]) {
 			switch {
 			case c == '"' || c == '\\':
 				b.WriteString(`\` + string(c))
-			case c < ' ' || c == 0x7f:
+			case c < ' ' || c == 0x7f: // control characters
 				fmt.Fprintf(&b, `\%03d`, c)
 			default:
 				b.WriteByte(c)
@@ -153,13 +161,14 @@ func wire(t *testing.T, r clouddnstest.Record) []string {
 		if err != nil {
 			t.Fatal(err)
 		}
-		packed := make([]byte, 65535)
-		n, err := mdns.PackRR(rr, packed, 0, nil, false)
+		packed := make([]byte, mdns.MaxMsgSize)
+		const compress = false
+		n, err := mdns.PackRR(rr, packed, 0, nil, compress)
 		if err != nil {
 			t.Fatal(err)
 		}
-		const before = 3 + 10 // the name x., type, class, TTL and length
-		data := string(packed[before:n])
+		const headerLength = 3 + 10 // the name x., type, class, TTL and length
+		data := string(packed[headerLength:n])
 		if r.Type == "TXT" {
 			var text strings.Builder
 			for data != "" {
@@ -193,8 +202,8 @@ func create(sets ...backend.RRset) []backend.Change {
 	return changes
 }
 
-// published returns changes that create n names, each with an address and an ownership record.
-func published(n int, value string) []backend.Change {
+// createHosts returns changes that create n names, each with an address and an ownership record.
+func createHosts(n int, value string) []backend.Change {
 	var changes []backend.Change
 	for i := range n {
 		label := fmt.Sprintf("host%05d", i)

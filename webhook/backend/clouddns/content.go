@@ -24,9 +24,9 @@ type (
 
 // Read implements hosted.Service.
 func (s *service) Read(ctx context.Context, zone string, last *content) (managedZone, *content, error) {
-	m, err := s.Find(ctx, zone)
+	managed, err := s.Find(ctx, zone)
 	if err != nil {
-		return m, nil, err
+		return managed, nil, err
 	}
 
 	size := 0
@@ -35,21 +35,22 @@ func (s *service) Read(ctx context.Context, zone string, last *content) (managed
 	}
 	c := batchwrite.NewContent[*recordSet](size)
 	complete := false
-	err = s.client.records(ctx, m, "", func(page []*recordSet) {
+	const allNames = ""
+	err = s.client.records(ctx, managed, allNames, func(page []*recordSet) {
 		for _, raw := range page {
 			if raw.Type == "SOA" && nameOf(raw) == zone {
 				complete = true
 			}
-			c.Add(read(zone, raw))
+			c.Add(toRecord(zone, raw))
 		}
 	})
 	switch {
 	case err != nil:
-		return m, nil, err
+		return managed, nil, err
 	case !complete: // every managed zone has a SOA record
-		return m, nil, fmt.Errorf("the listing of %s has no SOA record, so it is incomplete", m)
+		return managed, nil, fmt.Errorf("the listing of %s has no SOA record, so it is incomplete", managed)
 	}
-	return m, c.Or(last), nil
+	return managed, c.Or(last), nil
 }
 
 // nameOf returns the canonical name of a record set, or its name without the last dot if it has no canonical form.
@@ -60,8 +61,8 @@ func nameOf(raw *recordSet) string {
 	return strings.TrimSuffix(raw.Name, ".")
 }
 
-// read converts a record set.
-func read(zone string, raw *recordSet) record {
+// toRecord converts a record set.
+func toRecord(zone string, raw *recordSet) record {
 	r := record{Key: backend.Key{Name: nameOf(raw), Type: raw.Type}, Raw: raw}
 	set, err := decode(zone, raw)
 	if err != nil {

@@ -19,52 +19,52 @@ import (
 
 func TestWorkloadIdentity(t *testing.T) {
 	t.Parallel()
-	s, c := started(t)
+	s, c := startFake(t)
 	subject := filepath.Join(t.TempDir(), "token")
 	if err := os.WriteFile(subject, []byte("from-the-cluster"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	c.CredentialsFile = file(t, s.WorkloadIdentityFile(subject))
-	_, err := opened(t, c).List(t.Context(), zone)
+	_, err := openBackend(t, c).List(t.Context(), zone)
 	requireZoneError(t, err, backend.Denied, "no access token", "rejected by the attribute condition")
 	s.SubjectToken("from-the-cluster")
-	mustList(t, opened(t, c))
+	mustList(t, openBackend(t, c))
 
 	c.Projects = nil // these credentials contain no project
-	_, err = opened(t, c).List(t.Context(), zone)
+	_, err = openBackend(t, c).List(t.Context(), zone)
 	requireZoneError(t, err, backend.Denied, "specify one in projects")
 }
 
 // These tests set environment variables, so they are not parallel.
 func TestDefaultCredentials(t *testing.T) {
 	t.Run("key file", func(t *testing.T) {
-		s, c := started(t)
+		s, c := startFake(t)
 		t.Setenv("GOOGLE_APPLICATION_CREDENTIALS", c.CredentialsFile)
 		c.CredentialsFile, c.Projects = "", nil
-		mustApply(t, opened(t, c), create(set("www", "A", "192.0.2.1")))
+		mustApply(t, openBackend(t, c), create(set("www", "A", "192.0.2.1")))
 		if find(s, "www", "A") == nil {
 			t.Error("nothing was written")
 		}
 	})
 	t.Run("metadata server", func(t *testing.T) {
-		s, c := started(t)
+		s, c := startFake(t)
 		t.Setenv("GOOGLE_APPLICATION_CREDENTIALS", "")
 		t.Setenv("HOME", t.TempDir())
 		t.Setenv("GCE_METADATA_HOST", s.Host())
 		s.Metadata(project)
 		c.CredentialsFile, c.Projects = "", nil
-		mustApply(t, opened(t, c), create(set("www", "A", "192.0.2.1")))
+		mustApply(t, openBackend(t, c), create(set("www", "A", "192.0.2.1")))
 		if find(s, "www", "A") == nil {
 			t.Error("nothing was written")
 		}
 	})
 	t.Run("metadata server that starts later", func(t *testing.T) {
-		s, c := started(t)
+		s, c := startFake(t)
 		t.Setenv("GOOGLE_APPLICATION_CREDENTIALS", "")
 		t.Setenv("HOME", t.TempDir())
 		t.Setenv("GCE_METADATA_HOST", apicalltest.ClosedPort(t))
 		c.CredentialsFile, c.Projects = "", nil
-		b := opened(t, c)
+		b := openBackend(t, c)
 		_, err := b.List(t.Context(), zone)
 		requireZoneError(t, err, backend.Temporary, "no credentialsFile is set")
 		t.Setenv("GCE_METADATA_HOST", s.Host())
@@ -74,18 +74,18 @@ func TestDefaultCredentials(t *testing.T) {
 		mustList(t, b)
 	})
 	t.Run("impersonation", func(t *testing.T) {
-		s, c := started(t)
+		s, c := startFake(t)
 		c.CredentialsFile = file(t, s.ImpersonationFile(project))
-		mustList(t, opened(t, c))
+		mustList(t, openBackend(t, c))
 		t.Setenv("GOOGLE_APPLICATION_CREDENTIALS", c.CredentialsFile)
 		c.CredentialsFile = ""
-		mustList(t, opened(t, c))
+		mustList(t, openBackend(t, c))
 	})
 	t.Run("missing file", func(t *testing.T) {
-		_, c := started(t)
+		_, c := startFake(t)
 		t.Setenv("GOOGLE_APPLICATION_CREDENTIALS", "/nowhere/key.json")
 		c.CredentialsFile = ""
-		_, err := opened(t, c).List(t.Context(), zone)
+		_, err := openBackend(t, c).List(t.Context(), zone)
 		requireZoneError(t, err, backend.Denied, "/nowhere/key.json")
 	})
 }
@@ -99,7 +99,7 @@ func TestQuotaProject(t *testing.T) {
 		{"of-the-environment", "of-the-file", "of-the-environment"},
 	} {
 		t.Setenv("GOOGLE_CLOUD_QUOTA_PROJECT", c.environment)
-		s, config := started(t)
+		s, config := startFake(t)
 		var key map[string]string
 		if err := json.Unmarshal(s.KeyFile(project), &key); err != nil {
 			t.Fatal(err)
@@ -120,14 +120,14 @@ func TestQuotaProject(t *testing.T) {
 			next.ServeHTTP(w, r)
 		}))
 		config.Endpoint = front.URL
-		mustList(t, opened(t, config))
+		mustList(t, openBackend(t, config))
 		front.Close()
 	}
 }
 
 func TestCredentialFilesThatAreWrong(t *testing.T) {
 	t.Parallel()
-	s, c := started(t)
+	s, c := startFake(t)
 	deleted, err := s.WrongKeyFile(project)
 	if err != nil {
 		t.Fatal(err)
@@ -142,7 +142,7 @@ func TestCredentialFilesThatAreWrong(t *testing.T) {
 		"a deleted key": {file(t, deleted), "invalid_grant"},
 	} {
 		c.CredentialsFile = bad.file
-		b := opened(t, c)
+		b := openBackend(t, c)
 		_, err := b.List(t.Context(), zone)
 		requireZoneError(t, err, backend.Denied, bad.message)
 		requireZoneError(t, b.Apply(t.Context(), zone, create(set(name, "A", "192.0.2.1"))), backend.Denied, bad.message)
@@ -151,8 +151,8 @@ func TestCredentialFilesThatAreWrong(t *testing.T) {
 
 func TestTokensAreRenewed(t *testing.T) {
 	t.Parallel()
-	s, c := started(t)
-	b := opened(t, c)
+	s, c := startFake(t)
+	b := openBackend(t, c)
 	mustList(t, b)
 	s.Expire()
 	mustList(t, b)
@@ -162,7 +162,7 @@ func TestTokensAreRenewed(t *testing.T) {
 
 // The new key can belong to another account, so it is used although the old token is still valid.
 func TestAChangedKeyFileIsUsed(t *testing.T) {
-	s, c := started(t)
+	s, c := startFake(t)
 	path := c.CredentialsFile
 	wrong, err := s.WrongKeyFile(project)
 	if err != nil {
@@ -176,18 +176,21 @@ func TestAChangedKeyFileIsUsed(t *testing.T) {
 		},
 	} {
 		set()
-		b := opened(t, c)
+		b := openBackend(t, c)
 		mustList(t, b)
 		for _, key := range []struct {
 			content []byte
 			good    bool
-		}{{wrong, false}, {s.KeyFile(project), true}} {
+		}{{content: wrong, good: false}, {content: s.KeyFile(project), good: true}} {
 			if err := os.WriteFile(path, key.content, 0o600); err != nil {
 				t.Fatal(err)
 			}
 			_, err := b.List(t.Context(), zone)
-			hasWrongMessage := err != nil && !strings.Contains(err.Error(), "invalid_grant")
-			if (err == nil) != key.good || hasWrongMessage {
+			isAsWanted := err == nil
+			if !key.good {
+				isAsWanted = err != nil && strings.Contains(err.Error(), "invalid_grant")
+			}
+			if !isAsWanted {
 				t.Errorf("file named %s: got %v after the key changed (new key is valid: %t)", where, err, key.good)
 			}
 		}
@@ -197,8 +200,8 @@ func TestAChangedKeyFileIsUsed(t *testing.T) {
 
 func TestPermissionsThatChange(t *testing.T) {
 	t.Parallel()
-	s, c := started(t)
-	b := opened(t, c)
+	s, c := startFake(t)
+	b := openBackend(t, c)
 	s.Deny(true)
 	_, err := b.List(t.Context(), zone)
 	requireZoneError(t, err, backend.Denied, "Forbidden", "docs/backends/clouddns.md")
@@ -209,7 +212,7 @@ func TestPermissionsThatChange(t *testing.T) {
 // The caller does not wait longer than its timeout.
 func TestUnreachableTokenEndpoint(t *testing.T) {
 	t.Parallel()
-	s, c := started(t)
+	s, c := startFake(t)
 	slow, err := clouddnstest.New()
 	if err != nil {
 		t.Fatal(err)
@@ -219,12 +222,12 @@ func TestUnreachableTokenEndpoint(t *testing.T) {
 	t.Cleanup(func() { _ = slow.Close() })
 	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 	defer cancel()
-	_, err = opened(t, c).List(ctx, zone)
+	_, err = openBackend(t, c).List(ctx, zone)
 	requireZoneError(t, err, backend.Temporary)
 
 	closedURL := "http://" + apicalltest.ClosedPort(t)
 	c.CredentialsFile = file(t, bytes.ReplaceAll(slow.KeyFile(project), []byte(slow.URL()), []byte(closedURL)))
-	_, err = opened(t, c).List(t.Context(), zone)
+	_, err = openBackend(t, c).List(t.Context(), zone)
 	requireZoneError(t, err, backend.Temporary, "no access token")
 	if n := len(s.Calls()); n != 0 {
 		t.Errorf("%d requests without a token", n)

@@ -19,42 +19,42 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/internal/hosted"
 )
 
-// meaning is the reason why a request failed.
-type meaning int
+// failureReason is the reason why a request failed.
+type failureReason int
 
 const (
-	none       meaning = iota // it did not fail
-	stale                     // the existing records are not the expected ones
-	refused                   // something in the change cannot be stored, or there is too much of it
-	full                      // the zone contains as many record sets as allowed
-	gone                      // the managed zone does not exist
-	denied                    // the credentials lack a permission
-	throttled                 // too many requests
-	faulty                    // Cloud DNS failed
-	noResponse                // no response, or an invalid one
+	none       failureReason = iota // it did not fail
+	stale                           // the existing records are not the expected ones
+	refused                         // something in the change cannot be stored, or there is too much of it
+	full                            // the zone contains as many record sets as allowed
+	gone                            // the managed zone does not exist
+	denied                          // the credentials lack a permission
+	throttled                       // too many requests
+	faulty                          // Cloud DNS failed
+	noResponse                      // no response, or an invalid one
 )
 
 // classify reads the error of a request. Reasons are those of https://cloud.google.com/dns/docs/error-messages
 // and of https://cloud.google.com/apis/design/errors.
-func classify(err error) meaning {
+func classify(err error) failureReason {
 	var answer *googleapi.Error
 	var token *tokenError
 	switch {
 	case err == nil:
 		return none
 	case errors.As(err, &answer):
-		return readAnswer(answer)
+		return classifyAnswer(answer)
 	case apicall.Ended(err):
 		return noResponse
 	case errors.As(err, &token):
-		return token.meaning()
+		return token.failureReason()
 	case apicall.Untrusted(err):
 		return denied
 	}
 	return noResponse
 }
 
-func readAnswer(e *googleapi.Error) meaning {
+func classifyAnswer(e *googleapi.Error) failureReason {
 	switch {
 	case e.Code >= http.StatusInternalServerError || e.Code == http.StatusRequestTimeout:
 		return faulty
@@ -63,7 +63,7 @@ func readAnswer(e *googleapi.Error) meaning {
 	case e.Code == http.StatusUnauthorized:
 		return denied
 	case e.Code == http.StatusForbidden:
-		return readForbidden(e)
+		return classifyForbidden(e)
 	case e.Code == http.StatusNotFound && !strings.Contains(e.Message, "entity.change"):
 		return gone
 	case e.Code == http.StatusNotFound, e.Code == http.StatusConflict, e.Code == http.StatusPreconditionFailed,
@@ -73,8 +73,8 @@ func readAnswer(e *googleapi.Error) meaning {
 	return refused
 }
 
-// readForbidden distinguishes missing permissions, too many requests, and full zones or changes, which have the same status.
-func readForbidden(e *googleapi.Error) meaning {
+// classifyForbidden distinguishes missing permissions, too many requests, and full zones or changes, which have the same status.
+func classifyForbidden(e *googleapi.Error) failureReason {
 	switch {
 	case hasReason(e, "rateLimitExceeded", "userRateLimitExceeded", "dailyLimitExceeded", "servingLimitExceeded"):
 		return throttled
@@ -93,8 +93,8 @@ func hasReason(e *googleapi.Error, reasons ...string) bool {
 }
 
 // kind returns the kind for backend.Error.
-func (m meaning) kind() backend.Kind {
-	switch m {
+func (r failureReason) kind() backend.Kind {
+	switch r {
 	case stale:
 		return backend.Conflict
 	case refused, full:
@@ -110,8 +110,8 @@ func result(resp *http.Response) apicall.Result {
 	if resp.StatusCode < http.StatusBadRequest {
 		return apicall.OK
 	}
-	const longest = 1 << 20
-	body := io.NopCloser(bytes.NewReader(apicall.Body(resp, longest)))
+	const maxBodyBytes = 1 << 20
+	body := io.NopCloser(bytes.NewReader(apicall.Body(resp, maxBodyBytes)))
 	err := googleapi.CheckResponse(&http.Response{StatusCode: resp.StatusCode, Header: resp.Header, Body: body})
 	switch classify(err) {
 	case stale:
@@ -137,14 +137,13 @@ func explain(err error, change *dns.Change, key backend.Key) error {
 	}
 
 	reason, text := "", strings.TrimSpace(answer.Message)
-	for i, item := range answer.Errors {
-		about := slices.Contains(culprits(item.Message, change), key)
-		if i == 0 || about {
-			reason, text = " "+item.Reason, item.Message
+	if len(answer.Errors) > 0 {
+		item := answer.Errors[0]
+		isAboutKey := func(e googleapi.ErrorItem) bool { return slices.Contains(culprits(e.Message, change), key) }
+		if i := slices.IndexFunc(answer.Errors, isAboutKey); i >= 0 {
+			item = answer.Errors[i]
 		}
-		if about {
-			break
-		}
+		reason, text = " "+item.Reason, item.Message
 	}
 	if text == "" {
 		text = fmt.Sprintf("%.200s", answer.Body)
@@ -160,6 +159,9 @@ func explain(err error, change *dns.Change, key backend.Key) error {
 	}
 	return hosted.Reword(err, fmt.Sprintf("%s (%d%s)", text, answer.Code, reason))
 }
+
+// explainZoneError is explain for an error that is not about a change.
+func explainZoneError(err error) error { return explain(err, nil, backend.Key{}) }
 
 // culpritsOf returns the record sets that an error response names.
 func culpritsOf(err error, change *dns.Change) []backend.Key {

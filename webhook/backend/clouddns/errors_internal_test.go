@@ -26,13 +26,13 @@ func TestClassify(t *testing.T) {
 	answer := func(code int, reason, message string) error {
 		return &googleapi.Error{Code: code, Message: message, Errors: []googleapi.ErrorItem{{Reason: reason, Message: message}}}
 	}
-	granting := func(status int) error {
+	tokenRefusal := func(status int) error {
 		return &url.Error{Op: "Get", URL: "x", Err: &tokenError{&oauth2.RetrieveError{Response: &http.Response{StatusCode: status}}}}
 	}
 	for _, c := range []struct {
 		name string
 		err  error
-		want meaning
+		want failureReason
 		kind backend.Kind
 	}{
 		{"success", nil, none, backend.Temporary},
@@ -62,9 +62,9 @@ func TestClassify(t *testing.T) {
 		{"wrapped", fmt.Errorf("project x: %w", answer(403, "forbidden", "x")), denied, backend.Denied},
 		{"out of time", fmt.Errorf("x: %w", context.DeadlineExceeded), noResponse, backend.Temporary},
 		{"connection lost", io.ErrUnexpectedEOF, noResponse, backend.Temporary},
-		{"no token for that key", granting(400), denied, backend.Denied},
-		{"token endpoint unavailable", granting(503), faulty, backend.Temporary},
-		{"token endpoint throttles", granting(429), faulty, backend.Temporary},
+		{"no token for that key", tokenRefusal(400), denied, backend.Denied},
+		{"token endpoint unavailable", tokenRefusal(503), faulty, backend.Temporary},
+		{"token endpoint throttles", tokenRefusal(429), faulty, backend.Temporary},
 		{"no token without a network", &tokenError{&net.OpError{Op: "dial", Err: errors.New("refused")}}, noResponse, backend.Temporary},
 		{"security token service unavailable", &tokenError{errors.New("oauth2/google: status code 503: x")}, noResponse,
 			backend.Temporary},

@@ -55,8 +55,8 @@ func forward(t *testing.T, s *clouddnstest.Server) http.Handler {
 	return httputil.NewSingleHostReverseProxy(target)
 }
 
-// secured returns the fake with TLS and an unknown certificate.
-func secured(t *testing.T, s *clouddnstest.Server) *httptest.Server {
+// tlsProxy returns the fake with TLS and an unknown certificate.
+func tlsProxy(t *testing.T, s *clouddnstest.Server) *httptest.Server {
 	t.Helper()
 	front := httptest.NewUnstartedServer(forward(t, s))
 	front.Config.ErrorLog = log.New(io.Discard, "", 0)

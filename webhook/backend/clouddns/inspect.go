@@ -33,7 +33,7 @@ func (b *Backend) Inspect(ctx context.Context, zone string) (backend.Hosting, er
 // identity returns the account of the credentials; "" if there are none.
 func (t *tokens) identity(ctx context.Context) string {
 	if _, file := t.source(); file == "" {
-		email, _ := metadata.EmailWithContext(ctx, "default")
+		email, _ := metadata.EmailWithContext(ctx, "default") // "" after an error
 		return email
 	}
 	creds, err := t.credentials(ctx)
@@ -48,6 +48,7 @@ func (t *tokens) identity(ctx context.Context) string {
 	if json.Unmarshal(creds.JSON, &file) != nil {
 		return ""
 	}
+	// The URL ends with /serviceAccounts/EMAIL:generateAccessToken.
 	_, impersonated, _ := strings.Cut(strings.TrimSuffix(file.Impersonation, ":generateAccessToken"), "/serviceAccounts/")
 	return cmp.Or(impersonated, file.Email, file.Audience, file.Type)
 }

@@ -57,7 +57,8 @@ func limits(batch int, defaultTTL time.Duration, isPrivate func(zone string) boo
 // Limits returns what the service can store, as far as it is known without a connection.
 func (c Config) Limits() backend.Limits {
 	c = setting.WithDefaults(c)
-	return limits(c.BatchSize, c.DefaultTTL, func(string) bool { return false })
+	neverPrivate := func(string) bool { return false }
+	return limits(c.BatchSize, c.DefaultTTL, neverPrivate)
 }
 
 // refuse returns why an RRset cannot be stored, for reasons that the fields of backend.Limits cannot express.
@@ -68,14 +69,14 @@ func refuse(r backend.RRset) error {
 	case r.Type == "NS" && len(r.Values) > maxDelegation:
 		return fmt.Errorf("%d name servers, at most %d can be stored", len(r.Values), maxDelegation)
 	}
-	if n := data(encode(&r).Rrdatas); n > maxSet {
+	if n := dataSize(encode(&r).Rrdatas); n > maxSet {
 		return fmt.Errorf("values of %d bytes in all, with quotes and escapes; at most %d can be stored", n, maxSet)
 	}
 	return nil
 }
 
-// data returns the size of rrdatas in bytes, which counts towards maxData.
-func data(rrdatas []string) int {
+// dataSize returns the size of rrdatas in bytes, which counts towards maxData.
+func dataSize(rrdatas []string) int {
 	n := 0
 	for _, v := range rrdatas {
 		n += len(v)

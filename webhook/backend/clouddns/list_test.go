@@ -34,7 +34,8 @@ func keys(sets []backend.RRset) []string {
 func requireZoneError(t *testing.T, err error, kind backend.Kind, message ...string) {
 	t.Helper()
 	var e *backend.Error
-	if !errors.As(err, &e) || e.Kind != kind || e.Zone != zone || e.Key != (backend.Key{}) {
+	isAboutZone := errors.As(err, &e) && e.Zone == zone && e.Key == backend.Key{}
+	if !isAboutZone || e.Kind != kind {
 		t.Fatalf("got %v, want %s about zone %s", err, kind, zone)
 	}
 	for _, s := range message {
@@ -46,7 +47,7 @@ func requireZoneError(t *testing.T, err error, kind backend.Kind, message ...str
 
 func TestUnsupportedRecordsAreNotListed(t *testing.T) {
 	t.Parallel()
-	s, c := started(t)
+	s, c := startFake(t)
 	for _, r := range []clouddnstest.Record{
 		{Name: "www.zone.example.", Type: "A", TTL: 60, Rrdatas: []string{"192.0.2.1"}},
 		{Name: "www.zone.example.", Type: "CAA", TTL: 60, Rrdatas: []string{`0 issue "ca.example"`}},
@@ -59,16 +60,16 @@ func TestUnsupportedRecordsAreNotListed(t *testing.T) {
 		s.Put(project, "main", r)
 	}
 	want := []string{"sub.zone.example NS", "www.zone.example A", "zone.example TXT"}
-	if got := keys(mustList(t, opened(t, c))); !slices.Equal(got, want) {
+	if got := keys(mustList(t, openBackend(t, c))); !slices.Equal(got, want) {
 		t.Errorf("listed %q, want %q", got, want)
 	}
 }
 
 func TestListIsTheSameSliceUntilTheZoneChanges(t *testing.T) {
 	t.Parallel()
-	s, c := started(t)
-	put(s, published(10, "192.0.2.1"))
-	b := opened(t, c)
+	s, c := startFake(t)
+	put(s, createHosts(10, "192.0.2.1"))
+	b := openBackend(t, c)
 	first := mustList(t, b)
 	if second := mustList(t, b); len(second) != 20 || &first[0] != &second[0] {
 		t.Error("an unchanged zone is another slice")
@@ -93,9 +94,9 @@ func TestListIsTheSameSliceUntilTheZoneChanges(t *testing.T) {
 
 func TestCachedListing(t *testing.T) {
 	t.Parallel()
-	s, c := started(t)
+	s, c := startFake(t)
 	c.Cache = time.Hour
-	b := opened(t, c)
+	b := openBackend(t, c)
 	mustList(t, b)
 	s.Put(project, "main", record(set("theirs", "A", "192.0.2.1")))
 	if got := mustList(t, b); len(got) != 0 {
@@ -171,12 +172,12 @@ func TestIncompleteListIsAnError(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			s, config := started(t)
+			s, config := startFake(t)
 			s.Limit(func(l *clouddnstest.Limits) { l.Page = 4 })
-			put(s, published(10, "192.0.2.1"))
+			put(s, createHosts(10, "192.0.2.1"))
 			c.fault.Operation = "resourceRecordSets.list"
 			s.Fail(c.fault)
-			b := opened(t, config)
+			b := openBackend(t, config)
 			sets, err := b.List(t.Context(), zone)
 			requireZoneError(t, err, c.kind, c.message)
 			if sets != nil {
@@ -191,13 +192,13 @@ func TestIncompleteListIsAnError(t *testing.T) {
 
 func TestFailedRequestsAreRepeated(t *testing.T) {
 	t.Parallel()
-	s, c := started(t)
+	s, c := startFake(t)
 	s.Limit(func(l *clouddnstest.Limits) { l.Page = 4 })
-	put(s, published(10, "192.0.2.1"))
+	put(s, createHosts(10, "192.0.2.1"))
 	s.Fail(clouddnstest.Fault{Operation: "resourceRecordSets.list", After: 1, Status: 503})
 	s.Fail(clouddnstest.Fault{Operation: "resourceRecordSets.list", After: 1, LoseReply: true})
 	s.Fail(clouddnstest.Throttled(1))
-	if got := mustList(t, opened(t, c)); len(got) != 20 {
+	if got := mustList(t, openBackend(t, c)); len(got) != 20 {
 		t.Errorf("%d RRsets, want 20", len(got))
 	}
 }
@@ -211,8 +212,8 @@ func TestLongThrottlingFailsBeforeTheDeadline(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s, c := started(t)
-			b := opened(t, c)
+			s, c := startFake(t)
+			b := openBackend(t, c)
 			mustList(t, b)
 			fault.Times, fault.RetryAfter = 1000, 60
 			s.Fail(fault)
@@ -235,8 +236,8 @@ func TestLongThrottlingFailsBeforeTheDeadline(t *testing.T) {
 
 func TestServiceWithoutResponses(t *testing.T) {
 	t.Parallel()
-	s, c := started(t)
-	b := opened(t, c)
+	s, c := startFake(t)
+	b := openBackend(t, c)
 	mustList(t, b)
 	s.Fail(clouddnstest.Fault{Times: 1000, Delay: time.Minute})
 	ctx, cancel := context.WithTimeoutCause(t.Context(), 300*time.Millisecond, errors.New("out of time"))
@@ -244,7 +245,7 @@ func TestServiceWithoutResponses(t *testing.T) {
 	_, err := b.List(ctx, zone)
 	requireZoneError(t, err, backend.Temporary, "out of time")
 	c.Timeout = time.Second
-	withTimeout := opened(t, c)
+	withTimeout := openBackend(t, c)
 	s.Heal()
 	s.Fail(clouddnstest.Fault{Times: 1, Delay: time.Minute})
 	if _, err := withTimeout.List(t.Context(), zone); err != nil {
@@ -254,20 +255,20 @@ func TestServiceWithoutResponses(t *testing.T) {
 
 func TestTLS(t *testing.T) {
 	t.Parallel()
-	s, c := started(t)
-	plain := strings.Replace(s.URL(), "http://", "https://", 1)
-	secure := secured(t, s)
+	s, c := startFake(t)
+	serverWithoutTLS := strings.Replace(s.URL(), "http://", "https://", 1)
+	secure := tlsProxy(t, s)
 	c.Endpoint = secure.URL
-	_, err := opened(t, c).List(t.Context(), zone)
+	_, err := openBackend(t, c).List(t.Context(), zone)
 	requireZoneError(t, err, backend.Denied, "certificate")
 
 	c.TLS.CAFile = file(t, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: secure.Certificate().Raw}))
-	mustList(t, opened(t, c))
+	mustList(t, openBackend(t, c))
 
-	c.Endpoint = plain
+	c.Endpoint = serverWithoutTLS
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
-	_, err = opened(t, c).List(ctx, zone)
+	_, err = openBackend(t, c).List(ctx, zone)
 	requireZoneError(t, err, backend.Temporary)
 
 	c.TLS.CAFile = "/nowhere/ca.pem"
@@ -278,7 +279,7 @@ func TestTLS(t *testing.T) {
 
 func TestEveryRequestIsObserved(t *testing.T) {
 	t.Parallel()
-	s, c := started(t)
+	s, c := startFake(t)
 	seen := &observed{}
 	b, err := clouddns.New(c, seen.saw, nil)
 	if err != nil {
@@ -305,18 +306,18 @@ func TestEveryRequestIsObserved(t *testing.T) {
 // Records are also read while changes are made, where a panic would end the program.
 func TestNullInAListing(t *testing.T) {
 	t.Parallel()
-	s, c := started(t)
+	s, c := startFake(t)
 	target, err := url.Parse(c.Endpoint)
 	if err != nil {
 		t.Fatal(err)
 	}
 	proxy := httputil.NewSingleHostReverseProxy(target)
-	var odd atomic.Bool
+	var isBroken atomic.Bool // while it is set, writes conflict, and the reads that follow contain a null
 	front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch what := path.Base(r.URL.Path); {
-		case odd.Load() && what == "rrsets":
+		switch resource := path.Base(r.URL.Path); {
+		case isBroken.Load() && resource == "rrsets":
 			_, _ = io.WriteString(w, `{"rrsets":[null]}`)
-		case odd.Load() && what == "changes":
+		case isBroken.Load() && resource == "changes":
 			w.WriteHeader(http.StatusConflict)
 			_, _ = io.WriteString(w, `{"error":{"code":409,"message":"it exists","errors":[{"reason":"alreadyExists"}]}}`)
 		default:
@@ -325,15 +326,15 @@ func TestNullInAListing(t *testing.T) {
 	}))
 	t.Cleanup(front.Close)
 	c.Endpoint = front.URL
-	b := opened(t, c)
+	b := openBackend(t, c)
 	mustList(t, b)
-	odd.Store(true)
+	isBroken.Store(true)
 	www := backend.RRset{Key: backend.Key{Name: "www." + zone, Type: "A"}, TTL: time.Minute, Values: []string{"192.0.2.1"}}
 	requireErrors(t, b.Apply(t.Context(), zone, []backend.Change{{New: &www}}), backend.Temporary, "www.zone.example A")
 
 	_, err = b.List(t.Context(), zone)
 	requireZoneError(t, err, backend.Temporary, "record set")
-	odd.Store(false)
+	isBroken.Store(false)
 	if err := b.Apply(t.Context(), zone, []backend.Change{{New: &www}}); err != nil || len(s.Records(project, "main")) == 0 {
 		t.Errorf("afterwards: %v", err)
 	}

@@ -91,12 +91,14 @@ func TestEncodeAndDecode(t *testing.T) {
 	} {
 		set := backend.RRset{Key: backend.Key{Name: "www.zone.example", Type: c.typ}, TTL: time.Minute, Values: []string{c.value}}
 		raw := encode(&set)
-		if raw.Name != "www.zone.example." || raw.Ttl != 60 || !slices.Equal(raw.Rrdatas, []string{c.rrdata}) {
+		hasNameAndTTL := raw.Name == "www.zone.example." && raw.Ttl == 60
+		if !hasNameAndTTL || !slices.Equal(raw.Rrdatas, []string{c.rrdata}) {
 			t.Errorf("%s %s is written %+v, want %s", c.typ, c.value, raw, c.rrdata)
 		}
 
 		back, err := decode("zone.example", raw)
-		if err != nil || !back.Same(&set) || back.TTL != set.TTL {
+		hasSameValues := err == nil && back.Same(&set)
+		if !hasSameValues || back.TTL != set.TTL {
 			t.Errorf("%s %s came back as %+v (%v)", c.typ, c.value, back, err)
 		}
 	}
@@ -120,7 +122,8 @@ func TestDecodeRejectsUnmanagedRecordSets(t *testing.T) {
 		}
 	}
 	below, err := decode("zone.example", &recordSet{Name: `\052.Sub.zone.example.`, Type: "NS", Ttl: 60, Rrdatas: []string{"NS.example."}})
-	if err != nil || below.Name != "*.sub.zone.example" || below.Values[0] != "ns.example" {
+	hasCanonicalName := err == nil && below.Name == "*.sub.zone.example"
+	if !hasCanonicalName || below.Values[0] != "ns.example" {
 		t.Errorf("a delegation is read as %+v (%v)", below, err)
 	}
 }

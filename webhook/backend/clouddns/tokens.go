@@ -26,15 +26,15 @@ type tokens struct {
 
 	flight singleflight.Group
 	mu     sync.Mutex
-	last   *granted
+	last   *accessToken
 }
 
-// granted is a token with what is known about its credentials.
-type granted struct {
-	token   *oauth2.Token
-	from    clienttls.Version // version of the credentials file when the token was fetched
-	project string            // project of the credentials; "" if it is unknown
-	quota   string            // the project whose quota is used, from the environment or the credentials; "": unknown
+// accessToken is a token with what is known about its credentials.
+type accessToken struct {
+	token       *oauth2.Token
+	fileVersion clienttls.Version // version of the credentials file when the token was fetched
+	project     string            // project of the credentials; "" if it is unknown
+	quota       string            // the project whose quota is used, from the environment or the credentials; "": unknown
 }
 
 // tokenError is an error about fetching a token.
@@ -49,8 +49,8 @@ type credentialsError struct{ err error }
 func (e *credentialsError) Error() string { return e.err.Error() }
 func (e *credentialsError) Unwrap() error { return e.err }
 
-// meaning classifies the error. The libraries have a type for one kind of response, and only texts for the others.
-func (e *tokenError) meaning() meaning {
+// failureReason classifies the error. The libraries have a type for one kind of response, and only texts for the others.
+func (e *tokenError) failureReason() failureReason {
 	var answer *oauth2.RetrieveError
 	var credentials *credentialsError
 	switch text := e.err.Error(); {
@@ -63,6 +63,7 @@ func (e *tokenError) meaning() meaning {
 		return faulty
 	case strings.Contains(text, "status code 429"):
 		return throttled
+		// "status code 4" matches every other client error.
 	case strings.Contains(text, "status code 4"), strings.Contains(text, "failed to open credential file"):
 		return denied
 	}
@@ -70,29 +71,30 @@ func (e *tokenError) meaning() meaning {
 }
 
 // get returns a valid token. If ctx ends first, the request for it continues for the next caller.
-func (t *tokens) get(ctx context.Context) (*granted, error) {
+func (t *tokens) get(ctx context.Context) (*accessToken, error) {
 	t.mu.Lock()
 	last := t.last
 	t.mu.Unlock()
-	if last != nil && last.token.Valid() && last.from == t.version() {
+	if last != nil && last.token.Valid() && last.fileVersion == t.version() {
 		return last, nil
 	}
+	fetched := t.flight.DoChan("", func() (any, error) { return t.fetch() }) // all callers use the same key, and share one request
 	select {
-	case r := <-t.flight.DoChan("", func() (any, error) { return t.fetch() }):
+	case r := <-fetched:
 		if r.Err != nil {
 			return nil, &tokenError{r.Err}
 		}
-		return r.Val.(*granted), nil //nolint:forcetypeassert // fetch returns nothing else
+		return r.Val.(*accessToken), nil //nolint:forcetypeassert // fetch returns nothing else
 	case <-ctx.Done():
 		return nil, &tokenError{fmt.Errorf("no response before the timeout: %w", context.Cause(ctx))}
 	}
 }
 
 // forget discards a token that Cloud DNS did not accept, unless there is a newer one.
-func (t *tokens) forget(g *granted) {
+func (t *tokens) forget(access *accessToken) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.last == g {
+	if t.last == access {
 		t.last = nil
 	}
 }
@@ -103,8 +105,8 @@ func (t *tokens) version() clienttls.Version {
 	return clienttls.VersionOf(file)
 }
 
-func (t *tokens) fetch() (*granted, error) {
-	from := t.version()
+func (t *tokens) fetch() (*accessToken, error) {
+	fileVersion := t.version()
 	// Package oauth2 only reads the client from the context, so the client needs the timeout.
 	ctx := context.WithValue(context.Background(), oauth2.HTTPClient, &http.Client{Transport: t.through, Timeout: t.timeout})
 	creds, err := t.credentials(ctx)
@@ -115,17 +117,18 @@ func (t *tokens) fetch() (*granted, error) {
 	if err != nil {
 		return nil, err
 	}
-	var more struct {
+	var file struct {
 		Quota string `json:"quota_project_id"`
 	}
 	if len(creds.JSON) > 0 {
-		if err := json.Unmarshal(creds.JSON, &more); err != nil {
+		if err := json.Unmarshal(creds.JSON, &file); err != nil {
 			return nil, err
 		}
 	}
-	g := &granted{token: token, from: from, project: creds.ProjectID, quota: cmp.Or(os.Getenv("GOOGLE_CLOUD_QUOTA_PROJECT"), more.Quota)}
+	quota := cmp.Or(os.Getenv("GOOGLE_CLOUD_QUOTA_PROJECT"), file.Quota)
+	access := &accessToken{token: token, fileVersion: fileVersion, project: creds.ProjectID, quota: quota}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.last = g
-	return g, nil
+	t.last = access
+	return access, nil
 }

@@ -19,18 +19,18 @@ import (
 type managedZone struct {
 	project, name, id, visibility string
 	dnsName                       string // canonical
-	special                       string // kind of a zone that cannot contain records, such as "peering"; otherwise ""
+	specialKind                   string // kind of a zone that cannot contain records, such as "peering"; otherwise ""
 }
 
 // String returns the text for messages.
 func (m managedZone) String() string {
-	return fmt.Sprintf("managed zone %s/%s (%s, id %s)", m.project, m.name, cmp.Or(m.special, m.visibility), m.id)
+	return fmt.Sprintf("managed zone %s/%s (%s, id %s)", m.project, m.name, cmp.Or(m.specialKind, m.visibility), m.id)
 }
 
 // FindZones implements backend.ZoneFinder.
 func (b *Backend) FindZones(ctx context.Context, selects func(name string) bool) (found []backend.HostedZone, _ error) {
 	failure := func(err error) error {
-		return &backend.Error{Kind: classify(err).kind(), Op: "clouddns: find zones", Err: explain(err, nil, backend.Key{})}
+		return &backend.Error{Kind: classify(err).kind(), Op: "clouddns: find zones", Err: explainZoneError(err)}
 	}
 	projects, err := b.service.projects(ctx)
 	if err != nil {
@@ -63,7 +63,7 @@ func (s *service) choose(ctx context.Context, name string, list func(project str
 		if err != nil {
 			err = fmt.Errorf("project %s: %w", project, err)
 			if classify(err) == gone { // A project that does not exist is a mistake in the settings.
-				err = &backend.Error{Kind: backend.Rejected, Err: explain(err, nil, backend.Key{})}
+				err = &backend.Error{Kind: backend.Rejected, Err: explainZoneError(err)}
 			}
 			return managedZone{}, err
 		}
@@ -99,7 +99,7 @@ func (s *service) isPrivate(zone string) bool {
 // eligible reports whether a zone contains records and the settings allow it.
 func (s *service) eligible(m managedZone) bool {
 	switch {
-	case m.special != "":
+	case m.specialKind != "":
 		return false
 	case s.config.Visibility != "" && m.visibility != s.config.Visibility:
 		return false
@@ -137,14 +137,14 @@ func (s *service) projects(ctx context.Context) ([]string, error) {
 	if len(s.config.Projects) > 0 {
 		return s.config.Projects, nil
 	}
-	g, err := s.client.tokens.get(ctx)
+	access, err := s.client.tokens.get(ctx)
 	switch {
 	case err != nil:
 		return nil, err
-	case g.project == "":
+	case access.project == "":
 		return nil, &tokenError{&credentialsError{errors.New("the credentials belong to no project: specify one in projects")}}
 	}
-	return []string{g.project}, nil
+	return []string{access.project}, nil
 }
 
 // zones reads the managed zones of a project.
@@ -166,7 +166,7 @@ func (c *client) zones(ctx context.Context, project string) ([]managedZone, erro
 			}
 			zones = append(zones, managedZone{
 				project: project, name: z.Name, id: strconv.FormatUint(z.Id, 10),
-				visibility: cmp.Or(z.Visibility, public), dnsName: name, special: special(z),
+				visibility: cmp.Or(z.Visibility, public), dnsName: name, specialKind: specialKind(z),
 			})
 		}
 		if r.NextPageToken == "" {
@@ -176,8 +176,8 @@ func (c *client) zones(ctx context.Context, project string) ([]managedZone, erro
 	}
 }
 
-// special returns the kind of a managed zone that answers queries without records of its own, "" for other zones.
-func special(z *dns.ManagedZone) string {
+// specialKind returns the kind of a managed zone that answers queries without records of its own, "" for other zones.
+func specialKind(z *dns.ManagedZone) string {
 	switch {
 	case z.ForwardingConfig != nil:
 		return "forwarding"

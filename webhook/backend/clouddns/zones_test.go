@@ -13,12 +13,12 @@ import (
 
 func TestTwoManagedZonesOfOneName(t *testing.T) {
 	t.Parallel()
-	s, c := started(t)
+	s, c := startFake(t)
 	inside := s.AddZone(clouddnstest.Zone{Project: project, Name: "inside", DNSName: zone, Visibility: "private"})
 	s.Put(project, "inside", record(set("inside", "A", "10.0.0.1")))
 	s.Put(project, "main", record(set("outside", "A", "192.0.2.1")))
 
-	b := opened(t, c)
+	b := openBackend(t, c)
 	_, err := b.List(t.Context(), zone)
 	requireZoneError(t, err, backend.Rejected, "platform/main (public, id ", fmt.Sprintf("platform/inside (private, id %d)", inside),
 		"visibility: public or private", "managedZones: [")
@@ -33,17 +33,18 @@ func TestTwoManagedZonesOfOneName(t *testing.T) {
 	} {
 		config := c
 		choose(&config)
-		listed := mustList(t, opened(t, config))
-		want := strings.Fields(name)[0] + ".zone.example A"
+		listed := mustList(t, openBackend(t, config))
+		want := strings.Fields(name)[0] + ".zone.example A" // a case begins with the label that its zone has
 		if got := keys(listed); !slices.Equal(got, []string{want}) {
 			t.Errorf("%s: listed %q, want %q", name, got, want)
 		}
 	}
 
 	c.Visibility = "private"
-	if err := opened(t, c).Apply(t.Context(), zone, create(set("www", "A", "10.0.0.2"))); err != nil {
+	if err := openBackend(t, c).Apply(t.Context(), zone, create(set("www", "A", "10.0.0.2"))); err != nil {
 		t.Fatal(err)
 	}
+	// Both zones have SOA, NS and one record from above.
 	if inside, outside := len(s.Records(project, "inside")), len(s.Records(project, "main")); inside != 4 || outside != 3 {
 		t.Errorf("%d RRsets inside and %d outside, want 4 and 3", inside, outside)
 	}
@@ -51,22 +52,24 @@ func TestTwoManagedZonesOfOneName(t *testing.T) {
 
 func TestSeveralProjects(t *testing.T) {
 	t.Parallel()
-	s, c := started(t)
+	s, c := startFake(t)
 	s.AddZone(clouddnstest.Zone{Project: "another-project", Name: "main", DNSName: "another.example"})
 	c.Projects = []string{project, "another-project"}
-	b := opened(t, c)
+	b := openBackend(t, c)
 	for _, name := range []string{zone, "another.example"} {
 		www := set("www", "A", "192.0.2.1")
 		www.Name = "www." + name
 		if err := b.Apply(t.Context(), name, create(www)); err != nil {
 			t.Error(err)
 		}
-		if sets, err := b.List(t.Context(), name); err != nil || len(sets) != 1 || sets[0].Name != www.Name {
+		sets, err := b.List(t.Context(), name)
+		hasOneRRset := err == nil && len(sets) == 1
+		if !hasOneRRset || sets[0].Name != www.Name {
 			t.Errorf("%s holds %v (%v)", name, sets, err)
 		}
 	}
 	s.AddZone(clouddnstest.Zone{Project: "another-project", Name: "twin", DNSName: zone})
-	_, err := opened(t, c).List(t.Context(), zone)
+	_, err := openBackend(t, c).List(t.Context(), zone)
 	requireZoneError(t, err, backend.Rejected, "platform/main", "another-project/twin")
 }
 
@@ -76,35 +79,35 @@ func TestZonesThatHoldNoRecords(t *testing.T) {
 		"forwardingConfig": "forwarding", "peeringConfig": "peering", "serviceDirectoryConfig": "service directory",
 		"reverseLookupConfig": "managed reverse lookup",
 	} {
-		s, c := started(t)
+		s, c := startFake(t)
 		s.AddZone(clouddnstest.Zone{Project: project, Name: "special", DNSName: zone, Visibility: "private", Config: config})
-		if got := mustList(t, opened(t, c)); len(got) != 0 {
+		if got := mustList(t, openBackend(t, c)); len(got) != 0 {
 			t.Errorf("%s: listed %v", config, got)
 		}
 		s.DeleteZone(project, "main")
-		_, err := opened(t, c).List(t.Context(), zone)
+		_, err := openBackend(t, c).List(t.Context(), zone)
 		requireZoneError(t, err, backend.Rejected, "platform/special ("+message, "holding records")
 	}
 }
 
 func TestZoneNotFound(t *testing.T) {
 	t.Parallel()
-	s, c := started(t)
+	s, c := startFake(t)
 	c.ManagedZones = []string{"another"}
-	_, err := opened(t, c).List(t.Context(), zone)
+	_, err := openBackend(t, c).List(t.Context(), zone)
 	requireZoneError(t, err, backend.Rejected, "platform/main (public", "another")
 	s.DeleteZone(project, "main")
-	_, err = opened(t, c).List(t.Context(), zone)
+	_, err = openBackend(t, c).List(t.Context(), zone)
 	requireZoneError(t, err, backend.Rejected, "no managed zone of this name in project platform")
 	s.Fail(clouddnstest.Fault{Status: 404, Reason: "notFound", Message: "The 'parameters.project' resource named 'platform' does not exist."})
-	_, err = opened(t, c).List(t.Context(), zone)
+	_, err = openBackend(t, c).List(t.Context(), zone)
 	requireZoneError(t, err, backend.Rejected, "'parameters.project'")
 }
 
 func TestANewZoneIsFoundAtOnce(t *testing.T) {
 	t.Parallel()
-	s, c := started(t)
-	b := opened(t, c)
+	s, c := startFake(t)
+	b := openBackend(t, c)
 	mustList(t, b)
 	s.AddZone(clouddnstest.Zone{Project: project, Name: "new", DNSName: "new.example"})
 	if _, err := b.List(t.Context(), "new.example"); err != nil {
@@ -120,8 +123,8 @@ func TestANewZoneIsFoundAtOnce(t *testing.T) {
 // The new zone has the same name and another ID.
 func TestRecreatedZone(t *testing.T) {
 	t.Parallel()
-	s, c := started(t)
-	b := opened(t, c)
+	s, c := startFake(t)
+	b := openBackend(t, c)
 	mustList(t, b)
 	s.DeleteZone(project, "main")
 	s.AddZone(clouddnstest.Zone{Project: project, Name: "main", DNSName: zone})
@@ -141,11 +144,11 @@ func TestRecreatedZone(t *testing.T) {
 // Cloud DNS has no NS records in private zones or at wildcards. A zone is known to be private from the settings, or after it was found.
 func TestUnsupportedDelegations(t *testing.T) {
 	t.Parallel()
-	s, c := started(t)
+	s, c := startFake(t)
 	s.AddZone(clouddnstest.Zone{Project: project, Name: "inside", DNSName: "inside.example", Visibility: "private"})
-	only := c
-	only.Visibility = "private"
-	for _, try := range []struct {
+	privateOnly := c
+	privateOnly.Visibility = "private"
+	for _, tt := range []struct {
 		why, name, zone string
 		config          clouddns.Config
 		message         string
@@ -153,20 +156,22 @@ func TestUnsupportedDelegations(t *testing.T) {
 		{"public", "sub." + zone, zone, c, ""},
 		{"a wildcard", "*.sub." + zone, zone, c, "a wildcard cannot be of type NS"},
 		{"private", "sub.inside.example", "inside.example", c, "a private zone has no delegations in Cloud DNS"},
-		{"private by the settings", "sub.inside.example", "inside.example", only, "a private zone has no delegations in Cloud DNS"},
+		{"private by the settings", "sub.inside.example", "inside.example", privateOnly, "a private zone has no delegations in Cloud DNS"},
 	} {
-		b := opened(t, try.config)
-		ns := backend.RRset{Key: backend.Key{Name: try.name, Type: "NS"}, Values: []string{"ns.example.net"}}
-		if try.config.Visibility == "" { // the visibility is only known after a listing
-			if _, err := b.List(t.Context(), try.zone); err != nil {
+		b := openBackend(t, tt.config)
+		ns := backend.RRset{Key: backend.Key{Name: tt.name, Type: "NS"}, Values: []string{"ns.example.net"}}
+		if tt.config.Visibility == "" { // the visibility is only known after a listing
+			if _, err := b.List(t.Context(), tt.zone); err != nil {
 				t.Fatal(err)
 			}
 		}
-		for _, err := range []error{b.Limits().Check(try.zone, ns), b.Apply(t.Context(), try.zone, create(ns))} {
-			wantsError := try.message != ""
-			hasWrongMessage := err != nil && !strings.Contains(err.Error(), try.message)
-			if (err != nil) != wantsError || hasWrongMessage {
-				t.Errorf("%s: got %v, want %q", try.why, err, try.message)
+		for _, err := range []error{b.Limits().Check(tt.zone, ns), b.Apply(t.Context(), tt.zone, create(ns))} {
+			isAsWanted := err == nil
+			if tt.message != "" {
+				isAsWanted = err != nil && strings.Contains(err.Error(), tt.message)
+			}
+			if !isAsWanted {
+				t.Errorf("%s: got %v, want %q", tt.why, err, tt.message)
 			}
 		}
 	}
@@ -174,14 +179,16 @@ func TestUnsupportedDelegations(t *testing.T) {
 
 func TestReverseZones(t *testing.T) {
 	t.Parallel()
-	s, c := started(t)
+	s, c := startFake(t)
 	s.AddZone(clouddnstest.Zone{Project: project, Name: "reverse", DNSName: "2.0.192.in-addr.arpa", Visibility: "private"})
 	ptr := backend.RRset{Key: backend.Key{Name: "10.2.0.192.in-addr.arpa", Type: "PTR"}, Values: []string{"www.zone.example"}}
-	b := opened(t, c)
+	b := openBackend(t, c)
 	if err := b.Apply(t.Context(), "2.0.192.in-addr.arpa", create(ptr)); err != nil {
 		t.Fatal(err)
 	}
-	if sets, err := b.List(t.Context(), "2.0.192.in-addr.arpa"); err != nil || len(sets) != 1 || !sets[0].Same(&ptr) {
+	sets, err := b.List(t.Context(), "2.0.192.in-addr.arpa")
+	hasOneRRset := err == nil && len(sets) == 1
+	if !hasOneRRset || !sets[0].Same(&ptr) {
 		t.Errorf("listed %v (%v)", sets, err)
 	}
 }

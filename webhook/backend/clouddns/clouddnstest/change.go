@@ -47,10 +47,10 @@ func (s *Server) createChange(r *http.Request) (any, *refusal) {
 		return nil, refuse(http.StatusBadRequest, "required", "Required parameter is missing: 'entity.change'")
 	}
 	for i, a := range c.Additions {
-		c.Additions[i] = normal(a)
+		c.Additions[i] = normalized(a)
 	}
 	for i, d := range c.Deletions {
-		c.Deletions[i] = normal(d)
+		c.Deletions[i] = normalized(d)
 	}
 
 	for _, check := range []func(*zone, change) *refusal{s.checkSize, s.checkAdditions, s.checkDeletions, s.checkExisting, s.checkResult} {
@@ -93,7 +93,7 @@ func (s *Server) checkSize(_ *zone, c change) (why *refusal) {
 func (s *Server) checkAdditions(z *zone, c change) (why *refusal) {
 	seen := map[string]bool{}
 	for i, a := range c.Additions {
-		at := s.entry("additions", i, a)
+		at := s.entityPath("additions", i, a)
 		switch {
 		case seen[a.key()]:
 			why = why.and(refuse(http.StatusConflict, "alreadyExists", "The resource '%s' named '%s (%s)' already exists", at, a.Name, a.Type))
@@ -103,7 +103,7 @@ func (s *Server) checkAdditions(z *zone, c change) (why *refusal) {
 			why = why.and(refuse(http.StatusForbidden, "quotaExceeded", "The change would exceed quota for name servers per delegation in '%s'.",
 				at))
 		default:
-			if field, value := wrong(z, a); field != "" {
+			if field, value := invalidField(z, a); field != "" {
 				why = why.and(refuse(http.StatusBadRequest, "invalid", "Invalid value for '%s%s': '%s'", at, field, value))
 			}
 		}
@@ -116,7 +116,7 @@ func (s *Server) checkAdditions(z *zone, c change) (why *refusal) {
 // (https://cloud.google.com/dns/docs/error-messages).
 func (s *Server) checkDeletions(z *zone, c change) (why *refusal) {
 	for i, d := range c.Deletions {
-		at := s.entry("deletions", i, d)
+		at := s.entityPath("deletions", i, d)
 		existing := z.sets.Get(d.key())
 		switch {
 		case existing == nil:
@@ -139,7 +139,7 @@ func (s *Server) checkExisting(z *zone, c change) (why *refusal) {
 		hasSameKey := func(d Record) bool { return d.key() == a.key() }
 		if z.sets.Get(a.key()) != nil && !slices.ContainsFunc(c.Deletions, hasSameKey) {
 			why = why.and(refuse(http.StatusConflict, "alreadyExists", "The resource '%s' named '%s (%s)' already exists",
-				s.entry("additions", i, a), a.Name, a.Type))
+				s.entityPath("additions", i, a), a.Name, a.Type))
 		}
 	}
 	return why
@@ -155,23 +155,26 @@ func (s *Server) checkResult(z *zone, c change) (why *refusal) {
 			"The resource record set of type SOA or NS at the zone apex cannot be deleted."))
 	}
 	for i, a := range c.Additions {
-		if after.sets.Get(apicalltest.Key(a.Name, "CNAME")) == nil || len(after.at(a.Name)) == 1 {
+		hasCNAME := after.sets.Get(apicalltest.Key(a.Name, "CNAME")) != nil
+		if !hasCNAME || len(after.at(a.Name)) == 1 {
 			continue
 		}
 		// The message is from kubernetes-sigs/external-dns#3885.
-		at := s.entry("additions", i, a)
+		at := s.entityPath("additions", i, a)
 		why = why.and(refuse(http.StatusBadRequest, "cnameResourceRecordSetConflict",
 			"The resource record set '%s' is invalid because the DNS name '%s' "+
 				"may have either one CNAME resource record set or resource record sets of other types, but not both.", at, a.Name))
 	}
-	if sets := after.sets.Len(); s.limits.SetsPerZone > 0 && sets > z.sets.Len() && sets > s.limits.SetsPerZone {
+	grows := after.sets.Len() > z.sets.Len()
+	exceedsQuota := s.limits.SetsPerZone > 0 && after.sets.Len() > s.limits.SetsPerZone
+	if grows && exceedsQuota {
 		why = why.and(refuse(http.StatusForbidden, "quotaExceeded", "The change would exceed quota for resource record sets per managed zone."))
 	}
 	return why
 }
 
-// entry returns a part of the change as messages name it.
-func (s *Server) entry(list string, i int, r Record) string {
+// entityPath returns a part of the change as messages name it.
+func (s *Server) entityPath(list string, i int, r Record) string {
 	switch {
 	case s.limits.VagueMessage:
 		return "entity.change"
@@ -181,8 +184,8 @@ func (s *Server) entry(list string, i int, r Record) string {
 	return fmt.Sprintf("entity.change.%s[%s][%s]", list, r.Name, r.Type)
 }
 
-// normal returns an RRset as the service stores it: with a name in lower case and TXT values in quotes.
-func normal(r Record) Record {
+// normalized returns an RRset as the service stores it: with a name in lower case and TXT values in quotes.
+func normalized(r Record) Record {
 	r.Name = strings.ToLower(r.Name)
 	if r.Type != "TXT" {
 		return r

@@ -24,7 +24,7 @@ func refuse(status int, reason, format string, args ...any) *refusal {
 	return &refusal{status: status, items: []item{{Domain: "global", Reason: reason, Message: fmt.Sprintf(format, args...)}}}
 }
 
-// and adds the items of another refusal; the first refusal's status is kept.
+// and adds the items of another refusal; the first refusal's status is kept. r can be nil.
 func (r *refusal) and(other *refusal) *refusal {
 	if r == nil {
 		return other

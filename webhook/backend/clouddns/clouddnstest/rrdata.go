@@ -1,6 +1,7 @@
 package clouddnstest
 
 import (
+	"math"
 	"net/netip"
 	"regexp"
 	"slices"
@@ -10,25 +11,25 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/apicalltest"
 )
 
-// supported returns the types of https://cloud.google.com/dns/docs/records-overview.
-func supported() []string {
+// supportedTypes returns the types of https://cloud.google.com/dns/docs/records-overview.
+func supportedTypes() []string {
 	return []string{
 		"A", "AAAA", "ALIAS", "CAA", "CNAME", "DNSKEY", "DS", "HTTPS", "IPSECKEY", "MX", "NAPTR", "NS", "PTR", "SOA", "SPF", "SRV", "SSHFP",
 		"SVCB", "TLSA", "TXT",
 	}
 }
 
-// wrong returns the field of an addition that the service rejects, with its value, or "". Values are as in zone files (RFC 1035 §5,
+// invalidField returns the field of an addition that the service rejects, with its value, or "". Values are as in zone files (RFC 1035 §5,
 // ResourceRecordSet.rrdatas), with absolute names.
-func wrong(z *zone, r Record) (field, value string) {
+func invalidField(z *zone, r Record) (field, value string) {
 	isInZone := r.Name == z.DNSName || strings.HasSuffix(r.Name, "."+z.DNSName)
 	isSingleValued := r.Type == "CNAME" || r.Type == "ALIAS"
 	switch {
 	case !isName(r.Name) || !isInZone:
 		return ".name", r.Name
-	case !slices.Contains(supported(), r.Type):
+	case !slices.Contains(supportedTypes(), r.Type):
 		return ".type", r.Type
-	case r.TTL < 0 || r.TTL > 1<<31-1: // int32, and RFC 2181 §8
+	case r.TTL < 0 || r.TTL > math.MaxInt32: // int32, and RFC 2181 §8
 		return ".ttl", strconv.FormatInt(r.TTL, 10)
 	case len(r.Rrdatas) == 0 && r.RoutingPolicy == nil:
 		return ".rrdatas", ""
@@ -39,7 +40,7 @@ func wrong(z *zone, r Record) (field, value string) {
 	}
 	for i, v := range r.Rrdatas {
 		isDuplicate := slices.Contains(r.Rrdatas[:i], v)
-		if !valid(r.Type, v) || isDuplicate {
+		if !isValidValue(r.Type, v) || isDuplicate {
 			return ".rrdata[" + strconv.Itoa(i) + "]", v
 		}
 	}
@@ -51,9 +52,9 @@ func (z *zone) allowsType(name, typ string) bool {
 	isApex := name == z.DNSName
 	isPublic := z.Visibility == "public"
 	switch typ {
-	case "CNAME": // beside the SOA
+	case "CNAME": // at the apex, it would be beside the SOA
 		return !isApex
-	case "NS": // the types' notes on NS
+	case "NS": // see the notes on NS in the overview of record types
 		isPrivateDelegation := !isPublic && !isApex
 		return !isPrivateDelegation && !strings.HasPrefix(name, "*.")
 	case "ALIAS": // "only at the zone apex", "only for public zones"
@@ -62,19 +63,22 @@ func (z *zone) allowsType(name, typ string) bool {
 	return true
 }
 
-func valid(typ, v string) bool {
+func isValidValue(typ, v string) bool {
 	fields := strings.Fields(v)
 	switch typ {
-	case "A", "AAAA":
+	case "A":
 		a, err := netip.ParseAddr(v)
-		return err == nil && a.Zone() == "" && a.Is4() == (typ == "A")
+		return err == nil && a.Is4()
+	case "AAAA":
+		a, err := netip.ParseAddr(v)
+		return err == nil && a.Is6() && a.Zone() == ""
 	case "CNAME", "NS", "PTR", "ALIAS":
 		return isName(v)
-	case "MX":
+	case "MX": // preference and host
 		return len(fields) == 2 && isNumber(fields[0]) && isHost(fields[1])
-	case "SRV":
+	case "SRV": // priority, weight, port and host
 		return len(fields) == 4 && isNumber(fields[0]) && isNumber(fields[1]) && isNumber(fields[2]) && isHost(fields[3])
-	case "NAPTR":
+	case "NAPTR": // two numbers, three strings in quotes, and an absolute name
 		return regexp.MustCompile(`^\d+ \d+ ("([^"\\]|\\.)*" ){3}\S*\.$`).MatchString(v)
 	case "TXT":
 		return isText(v)

@@ -42,15 +42,15 @@ type Server struct {
 	http *httptest.Server
 	key  *rsa.PrivateKey
 
-	mu       sync.Mutex
-	limits   Limits
-	zones    []*zone
-	nextID   uint64
-	tokens   map[string]time.Time // when each access token expires
-	subjects map[string]bool      // valid subject tokens
-	project  string               // project that the metadata server reports
-	denied   bool
-	slow     time.Duration // delay before a token is issued
+	mu         sync.Mutex
+	limits     Limits
+	zones      []*zone
+	nextID     uint64
+	tokens     map[string]time.Time // when each access token expires
+	subjects   map[string]bool      // valid subject tokens
+	project    string               // project that the metadata server reports
+	denied     bool                 // no account has permissions
+	tokenDelay time.Duration        // delay before a token is issued
 }
 
 // New starts a server without zones.
@@ -65,7 +65,7 @@ func New() (*Server, error) {
 			Additions: 1000, Deletions: 1000, Bytes: 100_000, RecordsPerSet: 100, Delegation: 8, Page: 1000, ZonesPage: 100,
 			TokenLifetime: time.Hour,
 		},
-		nextID:   1_000_000_000_000_000_000,
+		nextID:   1_000_000_000_000_000_000, // as long as the service's IDs
 		tokens:   map[string]time.Time{},
 		subjects: map[string]bool{},
 	}

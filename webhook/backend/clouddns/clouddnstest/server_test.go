@@ -58,7 +58,7 @@ func many(n int, typ, value string) []*dns.ResourceRecordSet {
 func values(n int) []string {
 	out := make([]string, n)
 	for i := range out {
-		out[i] = fmt.Sprintf("10.0.%d.%d", i>>8, i&255)
+		out[i] = fmt.Sprintf("10.0.%d.%d", i/256, i%256)
 	}
 	return out
 }
@@ -139,7 +139,8 @@ func TestRejections(t *testing.T) {
 func requireRejected(t *testing.T, err error, code int, reason string) {
 	t.Helper()
 	e, ok := err.(*googleapi.Error) //nolint:errorlint // the SDK promises this type
-	if !ok || e.Code != code || len(e.Errors) == 0 || e.Errors[0].Reason != reason {
+	hasReason := ok && len(e.Errors) > 0 && e.Errors[0].Reason == reason
+	if !hasReason || e.Code != code {
 		t.Fatalf("got %v, want %d %s", err, code, reason)
 	}
 }
@@ -199,13 +200,16 @@ func TestZonesAndPages(t *testing.T) {
 		pages++
 		for _, z := range r.ManagedZones {
 			names = append(names, z.Name+" "+z.Visibility)
-			if (z.Name == "forward") != (z.ForwardingConfig != nil) {
+			wantForwarding := z.Name == "forward"
+			if isForwarding := z.ForwardingConfig != nil; isForwarding != wantForwarding {
 				t.Errorf("zone %s has the forwarding configuration %v", z.Name, z.ForwardingConfig)
 			}
 		}
 		return nil
 	})
-	if want := []string{"forward private", "inside private", "main public"}; err != nil || pages != 2 || !slices.Equal(names, want) {
+	want := []string{"forward private", "inside private", "main public"}
+	hasTwoPages := err == nil && pages == 2
+	if !hasTwoPages || !slices.Equal(names, want) {
 		t.Errorf("got %q in %d pages, %v; want %q in 2", names, pages, err, want)
 	}
 	if one, err := client.ManagedZones.List(project).DnsName("corp.example.").Do(); err != nil || len(one.ManagedZones) != 1 {
@@ -225,12 +229,14 @@ func TestZonesAndPages(t *testing.T) {
 		}
 		return nil
 	})
-	if err != nil || pages != 3 || len(sets) != 9 || !slices.IsSorted(sets) {
+	isComplete := err == nil && pages == 3 && len(sets) == 9 // seven hosts, SOA and NS
+	if !isComplete || !slices.IsSorted(sets) {
 		t.Errorf("got %q in %d pages, %v; want 9 sorted in 3", sets, pages, err)
 	}
 
 	one, err := client.ResourceRecordSets.List(project, byID).Name("h0003.zone.example.").Type("A").Do()
-	if err != nil || len(one.Rrsets) != 1 || one.Rrsets[0].Name != "h0003.zone.example." {
+	hasOneRRset := err == nil && len(one.Rrsets) == 1
+	if !hasOneRRset || one.Rrsets[0].Name != "h0003.zone.example." {
 		t.Errorf("one RRset: %v, %v", one, err)
 	}
 	_, err = client.ResourceRecordSets.List(project, byID).Type("A").Do()
@@ -258,7 +264,7 @@ func TestZonesAndPages(t *testing.T) {
 func TestFullZone(t *testing.T) {
 	t.Parallel()
 	s, client := service(t)
-	s.Limit(func(l *clouddnstest.Limits) { l.SetsPerZone = 3 })
+	s.Limit(func(l *clouddnstest.Limits) { l.SetsPerZone = 3 }) // SOA, NS and one more
 	if _, err := client.Changes.Create(project, "main", add(many(1, "A", "192.0.2.1")...)).Do(); err != nil {
 		t.Fatal(err)
 	}

@@ -95,7 +95,7 @@ func (s *Server) Deny(denied bool) {
 func (s *Server) DelayTokens(d time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.slow = d
+	s.tokenDelay = d
 }
 
 // authorize checks the access token and the permissions of a request.
@@ -118,16 +118,17 @@ func (s *Server) authorize(r *http.Request) *refusal {
 // tokenForKey issues a token for a signed assertion (RFC 7523).
 func (s *Server) tokenForKey(w http.ResponseWriter, r *http.Request) {
 	s.mu.Lock()
-	slow := s.slow
+	tokenDelay := s.tokenDelay
 	s.mu.Unlock()
-	scope, err := "", errors.New("unsupported grant type")
 	_ = r.ParseForm() // net/http notices a disconnected client only after the body was read
-	if !apicalltest.Wait(r.Context(), slow) {
+	if !apicalltest.Wait(r.Context(), tokenDelay) {
 		return
 	}
-	if r.FormValue("grant_type") == grantJWT {
-		scope, err = s.verify(r.FormValue("assertion"))
+	if r.FormValue("grant_type") != grantJWT {
+		s.grant(w, errors.New("unsupported grant type"), "", nil)
+		return
 	}
+	scope, err := s.verify(r.FormValue("assertion"))
 	s.grant(w, err, scope, nil)
 }
 
@@ -194,19 +195,19 @@ func (s *Server) metadata(w http.ResponseWriter, r *http.Request) {
 }
 
 // grant responds with an access token, or with an error (RFC 6749 §5).
-func (s *Server) grant(w http.ResponseWriter, why error, scope string, more map[string]any) {
+func (s *Server) grant(w http.ResponseWriter, why error, scope string, extraFields map[string]any) {
 	if why != nil {
 		apicalltest.WriteJSON(w, http.StatusBadRequest, map[string]string{"error": "invalid_grant", "error_description": why.Error()})
 		return
 	}
-	token, lifetime := s.issue(scope)
+	token, lifetime := s.issueToken(scope)
 	answer := map[string]any{"access_token": token, "token_type": "Bearer", "expires_in": int(lifetime.Seconds())}
-	maps.Copy(answer, more)
+	maps.Copy(answer, extraFields)
 	apicalltest.WriteJSON(w, http.StatusOK, answer)
 }
 
-// issue returns a new access token. It ends with its scope.
-func (s *Server) issue(scope string) (token string, lifetime time.Duration) {
+// issueToken returns a new access token. It ends with its scope.
+func (s *Server) issueToken(scope string) (token string, lifetime time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	token = "ya29." + rand.Text() + "." + path.Base(scope)
@@ -230,6 +231,6 @@ func (s *Server) impersonate(w http.ResponseWriter, r *http.Request) {
 		}})
 		return
 	}
-	token, lifetime := s.issue("")
+	token, lifetime := s.issueToken("")
 	apicalltest.WriteJSON(w, http.StatusOK, map[string]any{"accessToken": token, "expireTime": time.Now().Add(lifetime).Format(time.RFC3339)})
 }

@@ -43,7 +43,7 @@ func (s *Server) AddZone(z Zone) uint64 {
 	defer s.mu.Unlock()
 	z.DNSName = strings.TrimSuffix(z.DNSName, ".") + "."
 	z.Visibility = cmp.Or(z.Visibility, "public")
-	s.nextID += 7
+	s.nextID += 7 // an arbitrary step: IDs are not consecutive
 	added := &zone{Zone: z, id: s.nextID, sets: apicalltest.NewSorted[*Record]()}
 	for _, r := range []Record{
 		{Name: z.DNSName, Type: "NS", TTL: 21600, Rrdatas: []string{"ns-cloud-a1.googledomains.com.", "ns-cloud-a2.googledomains.com."}},
@@ -67,7 +67,7 @@ func (s *Server) DeleteZone(project, name string) {
 func (s *Server) Put(project, name string, r Record) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	r = normal(r)
+	r = normalized(r)
 	s.find(project, name).sets.Put(r.key(), &r)
 }
 
@@ -177,13 +177,13 @@ func (s *Server) listSets(r *http.Request) (any, *refusal) {
 
 // page returns the part of a list that maxResults and pageToken specify. Tokens contain the key of the next element. They are encoded,
 // because clients must not interpret them.
-func page[V any](r *http.Request, most int, all apicalltest.Sorted[V]) (found []V, next string, why *refusal) {
+func page[V any](r *http.Request, pageSize int, all apicalltest.Sorted[V]) (found []V, next string, why *refusal) {
 	if v := r.FormValue("maxResults"); v != "" {
 		requested, err := strconv.Atoi(v)
 		if err != nil || requested < 1 {
 			return nil, "", refuse(http.StatusBadRequest, "invalid", "Invalid value for 'parameters.maxResults': '%s'", v)
 		}
-		most = min(most, requested)
+		pageSize = min(pageSize, requested)
 	}
 
 	const prefix = "from "
@@ -197,7 +197,7 @@ func page[V any](r *http.Request, most int, all apicalltest.Sorted[V]) (found []
 		from = key
 	}
 
-	found, next = apicalltest.Page(all.From(from), most)
+	found, next = apicalltest.Page(all.From(from), pageSize)
 	if next != "" {
 		next = base64.RawURLEncoding.EncodeToString([]byte(prefix + next))
 	}
