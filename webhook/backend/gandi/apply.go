@@ -24,8 +24,8 @@ const (
 
 // Batches implements hosted.Service.
 func (a *account) Batches(ctx context.Context, zone *hosted.Zone[string, record], changes []backend.Change) batchwrite.Batches[record] {
-	if a.zoneFirst(ctx, zone.ID, changes) {
-		zone.Listed = nil
+	if a.isListingCheaper(ctx, zone.ID, changes) {
+		zone.Listed = nil // makes Apply list the zone first
 	}
 	return batchwrite.Batches[record]{
 		Service: &writer{Zone: zone, account: a}, ZoneState: a.states.Of(zone.ID),
@@ -38,14 +38,14 @@ type writer struct {
 	*hosted.Zone[string, record]
 	account *account
 
-	mu     sync.Mutex
-	seen   *batchwrite.Content[record] // the zone when it was read during this Apply, nil if it was not
-	denied error                       // why no write is permitted
+	mu           sync.Mutex
+	freshListing *batchwrite.Content[record] // the zone when it was read during this Apply, nil if it was not
+	denied       error                       // why no write is permitted
 }
 
-// zoneFirst reports whether it takes fewer requests to read the whole domain than to read each name before it is written. Only as many
-// names are considered as can be written before the timeout.
-func (a *account) zoneFirst(ctx context.Context, domain string, changes []backend.Change) bool {
+// isListingCheaper reports whether it takes fewer requests to read the whole domain than to read each name before it is written. Only as
+// many names are considered as can be written before the timeout.
+func (a *account) isListingCheaper(ctx context.Context, domain string, changes []backend.Change) bool {
 	changed := map[string]int{} // changes per name; a name with several changes is written as a whole, and always read first
 	for _, c := range changes {
 		if !c.Old.Same(c.New) {
@@ -58,21 +58,21 @@ func (a *account) zoneFirst(ctx context.Context, domain string, changes []backen
 			names++
 		}
 	}
-	nameRequests := min(names, a.capacity(ctx)/2)
-	listingRequests := int(a.traffic.in(domain).pages.Load())
+	nameRequests := min(names, a.capacity(ctx)/2) // each name takes a read and a write
+	listingRequests := int(a.traffic.forDomain(domain).pages.Load())
 	return nameRequests > listingRequests
 }
 
 // capacity returns how many requests can be sent before ctx ends.
 func (a *account) capacity(ctx context.Context) int {
-	const many = 1 << 30
+	const unlimited = 1 << 30
 	deadline, ok := ctx.Deadline()
 	if !ok {
-		return many
+		return unlimited
 	}
 	l := a.client.limiter
 	refill := time.Until(deadline).Seconds() * float64(l.Limit())
-	return int(min(many, l.Tokens()+refill))
+	return int(min(unlimited, l.Tokens()+refill))
 }
 
 // Form implements batchwrite.Service. An RRset that cannot be stored cannot be deleted either, because it was never listed.
@@ -84,13 +84,13 @@ func (w *writer) Form(c backend.Change) (backend.Change, error) {
 }
 
 // Encode implements batchwrite.Service.
-func (w *writer) Encode(r *backend.RRset) record { return written(*r, w.ID) }
+func (w *writer) Encode(r *backend.RRset) record { return toRecord(*r, w.ID) }
 
 // At implements batchwrite.Service.
 func (w *writer) At(ctx context.Context, name string, _ []string, known []entry) ([]entry, error) {
 	entries, err := w.read(ctx, w.spellings(name, known))
 	for i, e := range entries {
-		entries[i] = w.account.checked(w.Name, e)
+		entries[i] = w.account.markIfOutsideLimits(w.Name, e)
 	}
 	return entries, w.Failure(ctx, err)
 }
@@ -98,13 +98,13 @@ func (w *writer) At(ctx context.Context, name string, _ []string, known []entry)
 // read returns the records of a name.
 func (w *writer) read(ctx context.Context, spellings []string) (entries []entry, _ error) {
 	for _, name := range spellings {
-		shown, err := w.account.client.name(ctx, w.ID, name)
+		shown, err := w.account.client.recordsAt(ctx, w.ID, name)
 		if err != nil {
 			return nil, err
 		}
 		for _, r := range shown {
 			r.Name = cmp.Or(r.Name, name)
-			if e, ok := read(r, w.ID); ok && r.Name == name {
+			if e, ok := toEntry(r, w.ID); ok && r.Name == name {
 				entries = append(entries, e)
 			}
 		}
@@ -117,30 +117,31 @@ func (w *writer) All(ctx context.Context) (*batchwrite.Content[record], error) {
 	c, err := w.Zone.All(ctx)
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.seen = c
+	w.freshListing = c
 	return c, err
 }
 
 // contains reports whether the zone contained a record set when it was read during this Apply.
-func contains(seen *batchwrite.Content[record], e *entry) bool {
-	return seen != nil && slices.ContainsFunc(seen.Names[e.Name], func(o entry) bool { return o.Key == e.Key && o.Set.Same(e.Set) })
+func contains(freshListing *batchwrite.Content[record], e *entry) bool {
+	isSame := func(o entry) bool { return o.Key == e.Key && o.Set.Same(e.Set) }
+	return freshListing != nil && slices.ContainsFunc(freshListing.Names[e.Name], isSame)
 }
 
 // errChanged means that the existing record is not the expected one.
 var errChanged = errors.New("the existing record is not the one that should be replaced")
 
-// Send implements batchwrite.Service for record sets of one name. LiveDNS creates a record set only if there is none. Before a record set is
-// replaced or deleted, it is read, unless the whole zone was read during this Apply.
+// Send implements batchwrite.Service for record sets of one name. LiveDNS creates a record set only if there is none. Before a record set
+// is replaced or deleted, it is read, unless the whole zone was read during this Apply.
 func (w *writer) Send(ctx context.Context, edits []edit) error {
 	w.mu.Lock()
-	seen, denied := w.seen, w.denied
+	freshListing, denied := w.freshListing, w.denied
 	w.mu.Unlock()
 	if denied != nil {
 		return denied
 	}
 
-	spellings := w.spell(edits)
-	if !needsRead(edits, seen) {
+	spellings := w.adoptSpelling(edits)
+	if !needsRead(edits, freshListing) {
 		return w.writeOne(ctx, edits[0])
 	}
 
@@ -156,13 +157,13 @@ func (w *writer) Send(ctx context.Context, edits []edit) error {
 	name := spellings[0]
 	canWriteAsWhole := len(spellings) == 1 && name != "@"
 	if len(edits) > 1 && canWriteAsWhole {
-		items, theirs := w.items(existing, edits)
-		if theirs > 0 && slices.ContainsFunc(items, func(r record) bool { return r.Type == "CNAME" }) {
+		items, kept := w.items(existing, edits)
+		if kept > 0 && slices.ContainsFunc(items, func(r record) bool { return r.Type == "CNAME" }) {
 			return errChanged // other records were created at the name of the new CNAME
 		}
 		err := w.writeName(ctx, name, items)
 		// LiveDNS can reject other programs' records in this request, such as an old TTL below 300. Then the edits are written separately.
-		if !refused(err) || theirs == 0 {
+		if !isRefused(err) || kept == 0 {
 			return err
 		}
 	}
@@ -170,17 +171,17 @@ func (w *writer) Send(ctx context.Context, edits []edit) error {
 }
 
 // needsRead reports whether the name of the edits must be read before they are written.
-func needsRead(edits []edit, seen *batchwrite.Content[record]) bool {
+func needsRead(edits []edit, freshListing *batchwrite.Content[record]) bool {
 	if len(edits) > 1 {
 		return true
 	}
 	before := edits[0].Before
-	return before != nil && !contains(seen, before)
+	return before != nil && !contains(freshListing, before)
 }
 
 // writeName replaces all records of a name in one request.
 func (w *writer) writeName(ctx context.Context, name string, items []record) error {
-	return w.account.traffic.in(w.ID).write(ctx, func() error {
+	return w.account.traffic.forDomain(w.ID).write(ctx, func() error {
 		if len(items) == 0 {
 			return w.account.client.remove(ctx, w.ID, name)
 		}
@@ -210,24 +211,24 @@ func (w *writer) writeEach(ctx context.Context, edits []edit) error {
 	return nil
 }
 
-// items returns all records that a name should have after the edits. theirs is the number of existing records that are kept unchanged.
-func (w *writer) items(existing []entry, edits []edit) (items []record, theirs int) {
+// items returns all records that a name should have after the edits. kept is the number of existing records that stay unchanged.
+func (w *writer) items(existing []entry, edits []edit) (items []record, kept int) {
 	for _, e := range existing {
 		if !slices.ContainsFunc(edits, func(ours edit) bool { return ours.Key() == e.Key }) {
 			items = append(items, e.Raw)
 		}
 	}
-	theirs = len(items)
+	kept = len(items)
 	for _, e := range edits {
 		if e.After != nil {
 			items = append(items, e.After.Raw)
 		}
 	}
-	return items, theirs
+	return items, kept
 }
 
 func (w *writer) writeOne(ctx context.Context, e edit) error {
-	return w.account.traffic.in(w.ID).write(ctx, func() error {
+	return w.account.traffic.forDomain(w.ID).write(ctx, func() error {
 		switch {
 		case e.After == nil:
 			return w.account.client.remove(ctx, w.ID, e.Before.Raw.Name, e.Before.Type)
@@ -240,10 +241,10 @@ func (w *writer) writeOne(ctx context.Context, e edit) error {
 
 // Refusal implements batchwrite.Service.
 func (w *writer) Refusal(err error, _ []edit) batchwrite.Refusal {
-	w.account.forget(w.Name, err)
+	w.account.forgetIfGone(w.Name, err)
 	r := batchwrite.Refusal{Reason: batchwrite.Failed, Kind: kindOf(err), Err: err}
 	switch {
-	case errors.Is(err, errChanged), errors.Is(err, errExists), refused(err):
+	case errors.Is(err, errChanged), errors.Is(err, errExists), isRefused(err):
 		r.Reason = batchwrite.Stale
 		if status(err) == http.StatusConflict {
 			r.Kind = backend.Temporary // the record was deleted since, or is not listed yet

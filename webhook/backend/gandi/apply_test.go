@@ -18,13 +18,13 @@ import (
 
 const zone = "example.org"
 
-func example(t *testing.T, records ...ganditest.Record) (*ganditest.Server, *gandi.Backend) {
+func startWithRecords(t *testing.T, records ...ganditest.Record) (*ganditest.Server, *gandi.Backend) {
 	t.Helper()
-	s := served(t, ganditest.Options{Domains: []string{zone}})
+	s := startFake(t, ganditest.Options{Domains: []string{zone}})
 	for _, r := range records {
 		s.Put(zone, r)
 	}
-	return s, opened(t, s, gandi.Config{})
+	return s, openBackend(t, s, gandi.Config{})
 }
 
 func apply(t *testing.T, b backend.Backend, changes ...backend.Change) {
@@ -49,6 +49,10 @@ func remove(sets ...backend.RRset) []backend.Change {
 	}
 	return changes
 }
+
+func createOne(set backend.RRset) backend.Change { return backend.Change{New: &set} }
+
+func removeOne(set backend.RRset) backend.Change { return backend.Change{Old: &set} }
 
 func update(from, to backend.RRset) backend.Change { return backend.Change{Old: &from, New: &to} }
 
@@ -84,7 +88,7 @@ func requireRequests(t *testing.T, s *ganditest.Server, want map[string]int) {
 func TestNumberOfRequests(t *testing.T) {
 	t.Parallel()
 	const n = 1000
-	s, b := example(t)
+	s, b := startWithRecords(t)
 	hosts := func(generation int) (all []backend.RRset) {
 		for i := range n {
 			host := fmt.Sprintf("host%04d.%s", i, zone)
@@ -102,7 +106,8 @@ func TestNumberOfRequests(t *testing.T) {
 	if got := list(t, b, zone); len(got) != 2*n {
 		t.Fatalf("%d RRsets listed, want %d", len(got), 2*n)
 	}
-	pages := 2 * n / 500
+	const perPage = 500
+	pages := 2 * n / perPage
 	requireRequests(t, s, map[string]int{"GET records": pages})
 
 	var changes []backend.Change
@@ -130,11 +135,11 @@ func TestFewChangesReadTheirNamesOnly(t *testing.T) {
 	for i := range 2000 {
 		records = append(records, ganditest.Record{Name: fmt.Sprintf("h%04d", i), Type: "A", TTL: 300, Values: []string{"192.0.2.1"}})
 	}
-	s, b := example(t, records...)
+	s, b := startWithRecords(t, records...)
 	list(t, b, zone)
 	s.Reset()
 	one := rr("h0001."+zone, "A", 5*time.Minute, "192.0.2.1")
-	apply(t, b, update(one, rr("h0001."+zone, "A", 5*time.Minute, "192.0.2.2")), remove(rr("h0002."+zone, "A", 0, "192.0.2.1"))[0])
+	apply(t, b, update(one, rr("h0001."+zone, "A", 5*time.Minute, "192.0.2.2")), removeOne(rr("h0002."+zone, "A", noTTL, "192.0.2.1")))
 	requireRequests(t, s, map[string]int{"GET name": 2, "PUT rrset": 1, "DELETE rrset": 1})
 	apply(t, b, create(rr("h0003."+zone, "A", 5*time.Minute, "192.0.2.1"))...) // exists already
 	requireRequests(t, s, map[string]int{"GET name": 1})
@@ -143,7 +148,7 @@ func TestFewChangesReadTheirNamesOnly(t *testing.T) {
 // If all RRsets of a name are replaced, the name is read just before, even if the zone was read already.
 func TestNamesAreReadBeforeTheyAreReplaced(t *testing.T) {
 	t.Parallel()
-	s, b := example(t)
+	s, b := startWithRecords(t)
 	var gone []backend.RRset
 	for i := range 10 {
 		one, two := fmt.Sprintf("one%d.%s", i, zone), fmt.Sprintf("two%d.%s", i, zone)
@@ -162,7 +167,7 @@ func TestNamesAreReadBeforeTheyAreReplaced(t *testing.T) {
 // A name with two RRsets becomes a CNAME, and the opposite, in one request.
 func TestAllRRsetsOfANameAreReplacedTogether(t *testing.T) {
 	t.Parallel()
-	s, b := example(t,
+	s, b := startWithRecords(t,
 		ganditest.Record{Name: "www", Type: "A", TTL: 300, Values: []string{"192.0.2.1"}},
 		ganditest.Record{Name: "www", Type: "AAAA", TTL: 300, Values: []string{"2001:db8::1"}})
 	www := "www." + zone
@@ -194,17 +199,18 @@ func TestAllRRsetsOfANameAreReplacedTogether(t *testing.T) {
 	// An old record is kept even if LiveDNS would now reject its TTL.
 	s.Put(zone, ganditest.Record{Name: "www", Type: "CAA", TTL: 60, Values: []string{`0 issue "ca.example.net"`}})
 	s.Reset()
-	apply(t, b, update(rr(www, "A", 0, "192.0.2.2"), rr(www, "A", 10*time.Minute, "192.0.2.3")), remove(rr(www, "AAAA", 0, "2001:db8::2"))[0])
+	apply(t, b, update(rr(www, "A", noTTL, "192.0.2.2"), rr(www, "A", 10*time.Minute, "192.0.2.3")),
+		removeOne(rr(www, "AAAA", noTTL, "2001:db8::2")))
 	requireRecords(t, s, "www A 600 192.0.2.3", `www CAA 60 0 issue "ca.example.net"`, `www TXT 1234 "a" "b\195\188"`)
 	requireRequests(t, s, map[string]int{"GET name": 1, "PUT name": 1, "PUT rrset": 1, "DELETE rrset": 1})
-	apply(t, b, update(rr(www, "A", 0, "192.0.2.3"), rr(www, "A", 10*time.Minute, "192.0.2.2")),
-		create(rr(www, "AAAA", 10*time.Minute, "2001:db8::2"))[0])
+	apply(t, b, update(rr(www, "A", noTTL, "192.0.2.3"), rr(www, "A", 10*time.Minute, "192.0.2.2")),
+		createOne(rr(www, "AAAA", 10*time.Minute, "2001:db8::2")))
 
 	s.Remove(zone, "www", "CAA")
 	s.Remove(zone, "www", "TXT")
 	list(t, b, zone)
 	s.Reset()
-	apply(t, b, remove(rr(www, "A", 0, "192.0.2.2"), rr(www, "AAAA", 0, "2001:db8::2"))...)
+	apply(t, b, remove(rr(www, "A", noTTL, "192.0.2.2"), rr(www, "AAAA", noTTL, "2001:db8::2"))...)
 	requireRecords(t, s)
 	requireRequests(t, s, map[string]int{"GET name": 1, "DELETE name": 1})
 }
@@ -212,14 +218,14 @@ func TestAllRRsetsOfANameAreReplacedTogether(t *testing.T) {
 // LiveDNS does not list all records of the domain's own name, so a replacement would delete some.
 func TestRRsetsOfTheDomainAreChangedOneByOne(t *testing.T) {
 	t.Parallel()
-	s, b := example(t,
+	s, b := startWithRecords(t,
 		ganditest.Record{Name: "@", Type: "A", TTL: 300, Values: []string{"192.0.2.1"}},
 		ganditest.Record{Name: "@", Type: "AAAA", TTL: 300, Values: []string{"2001:db8::1"}},
 		ganditest.Record{Name: "@", Type: "MX", TTL: 300, Values: []string{"10 mail"}})
 	list(t, b, zone)
 	s.Reset()
-	apply(t, b, update(rr(zone, "A", 0, "192.0.2.1"), rr(zone, "A", 5*time.Minute, "192.0.2.2")),
-		remove(rr(zone, "AAAA", 0, "2001:db8::1"))[0])
+	apply(t, b, update(rr(zone, "A", noTTL, "192.0.2.1"), rr(zone, "A", 5*time.Minute, "192.0.2.2")),
+		removeOne(rr(zone, "AAAA", noTTL, "2001:db8::1")))
 	requireRecords(t, s, "@ A 300 192.0.2.2", "@ MX 300 10 mail")
 	requireRequests(t, s, map[string]int{"GET name": 1, "PUT rrset": 1, "DELETE rrset": 1})
 }
@@ -227,7 +233,7 @@ func TestRRsetsOfTheDomainAreChangedOneByOne(t *testing.T) {
 // Another client has created a record after the last listing.
 func TestConflictDeletesTheNewOwnershipRecord(t *testing.T) {
 	t.Parallel()
-	s, b := example(t)
+	s, b := startWithRecords(t)
 	list(t, b, zone)
 	s.Put(zone, ganditest.Record{Name: "www", Type: "AAAA", TTL: 300, Values: []string{"2001:db8::bad"}})
 	www := "www." + zone
@@ -253,10 +259,10 @@ func TestConflictDeletesTheNewOwnershipRecord(t *testing.T) {
 // The provider of external-dns loses values, adds dots, and uses the TTL of another record.
 func TestRRsetsKeepTheirValuesAndTTLs(t *testing.T) {
 	t.Parallel()
-	s, b := example(t)
+	s, b := startWithRecords(t)
 	apply(t, b, create(
 		rr("a."+zone, "A", 10*time.Minute, "192.0.2.1", "192.0.2.2"),
-		rr("b."+zone, "A", 0, "192.0.2.3"),
+		rr("b."+zone, "A", noTTL, "192.0.2.3"),
 		rr("c."+zone, "CNAME", time.Second, "lb.example.net"),
 		rr("d."+zone, "MX", 400*24*time.Hour, "10 one.example.net", "20 two."+zone),
 		rr("*.e."+zone, "SRV", time.Hour, "0 0 0 ."),
@@ -269,7 +275,7 @@ func TestRRsetsKeepTheirValuesAndTTLs(t *testing.T) {
 
 func TestRecordsOfOtherClientsAreRead(t *testing.T) {
 	t.Parallel()
-	_, b := example(t,
+	_, b := startWithRecords(t,
 		ganditest.Record{Name: "@", Type: "ALIAS", TTL: 300, Values: []string{"lb.example.net."}},
 		ganditest.Record{Name: "@", Type: "MX", TTL: 10800, Values: []string{"10 spool.mail.gandi.net.", "50 fb"}},
 		ganditest.Record{Name: "@", Type: "NS", TTL: 10800, Values: []string{"ns1.gandi.net."}},
@@ -317,9 +323,9 @@ func TestRecordsOfOtherClientsAreRead(t *testing.T) {
 // Only one of several concurrent updates of a record succeeds.
 func TestConcurrentUpdates(t *testing.T) {
 	t.Parallel()
-	s := served(t, ganditest.Options{Domains: []string{zone}, Latency: 20 * time.Millisecond})
+	s := startFake(t, ganditest.Options{Domains: []string{zone}, Latency: 20 * time.Millisecond})
 	s.Put(zone, ganditest.Record{Name: "www", Type: "A", TTL: 300, Values: []string{"192.0.2.1"}})
-	b := opened(t, s, gandi.Config{})
+	b := openBackend(t, s, gandi.Config{})
 	www := "www." + zone
 	list(t, b, zone)
 	errs := make([]error, 4)
@@ -327,7 +333,7 @@ func TestConcurrentUpdates(t *testing.T) {
 	for i := range errs {
 		all.Go(func() {
 			to := rr(www, "A", 5*time.Minute, fmt.Sprintf("192.0.2.1%d", i))
-			errs[i] = b.Apply(t.Context(), zone, []backend.Change{update(rr(www, "A", 0, "192.0.2.1"), to)})
+			errs[i] = b.Apply(t.Context(), zone, []backend.Change{update(rr(www, "A", noTTL, "192.0.2.1"), to)})
 		})
 	}
 	all.Wait()
@@ -346,14 +352,15 @@ func TestConcurrentUpdates(t *testing.T) {
 
 func TestOnlyRecordsOfTheZoneAreDeleted(t *testing.T) {
 	t.Parallel()
-	s, b := example(t,
+	s, b := startWithRecords(t,
 		ganditest.Record{Name: "www", Type: "A", TTL: 300, Values: []string{"192.0.2.1"}},
 		ganditest.Record{Name: "home", Type: "NS", TTL: 300, Values: []string{"ns1.example.net."}},
 		ganditest.Record{Name: "x.home", Type: "A", TTL: 300, Values: []string{"192.0.2.1"}},
 		ganditest.Record{Name: "x.home", Type: "CAA", TTL: 300, Values: []string{`0 issue "ca"`}})
 	const home = "home." + zone
-	unmanaged := remove(rr("www."+zone, "A", 0, "192.0.2.1"), rr(home, "NS", 0, "ns1.example.net"), rr("x."+home, "CAA", 0, `0 issue "ca"`))
-	invalidUnit := inUnit("x."+home, remove(rr("x/y."+home, "A", 0, "192.0.2.1"), rr("x."+home, "A", 0, "192.0.2.1"))...)
+	unmanaged := remove(rr("www."+zone, "A", noTTL, "192.0.2.1"), rr(home, "NS", noTTL, "ns1.example.net"),
+		rr("x."+home, "CAA", noTTL, `0 issue "ca"`))
+	invalidUnit := inUnit("x."+home, remove(rr("x/y."+home, "A", noTTL, "192.0.2.1"), rr("x."+home, "A", noTTL, "192.0.2.1"))...)
 	err := b.Apply(t.Context(), home, append(unmanaged, invalidUnit...))
 	var failed []string
 	for _, e := range backend.Errors(err) {
@@ -372,8 +379,8 @@ func TestOnlyRecordsOfTheZoneAreDeleted(t *testing.T) {
 // Some changes are made before the timeout. The next call makes the others.
 func TestNextApplyContinuesAfterATimeout(t *testing.T) {
 	t.Parallel()
-	s := served(t, ganditest.Options{Domains: []string{zone}, Latency: 20 * time.Millisecond})
-	b := opened(t, s, gandi.Config{})
+	s := startFake(t, ganditest.Options{Domains: []string{zone}, Latency: 20 * time.Millisecond})
+	b := openBackend(t, s, gandi.Config{})
 	var hosts []backend.RRset
 	for i := range 400 {
 		hosts = append(hosts, rr(fmt.Sprintf("h%03d.%s", i, zone), "A", 5*time.Minute, "192.0.2.1"))
@@ -383,7 +390,9 @@ func TestNextApplyContinuesAfterATimeout(t *testing.T) {
 	defer cancel()
 	err := b.Apply(ctx, zone, create(hosts...))
 	made := len(s.Records(zone))
-	if err == nil || backend.KindOf(err) != backend.Temporary || made == 0 || made == len(hosts) || !errors.Is(err, context.DeadlineExceeded) {
+	isTimeout := errors.Is(err, context.DeadlineExceeded) && backend.KindOf(err) == backend.Temporary
+	isPartlyMade := made != 0 && made != len(hosts)
+	if !isTimeout || !isPartlyMade {
 		t.Fatalf("%d of %d made, and %v; want a part, and a temporary error", made, len(hosts), err)
 	}
 	if want := fmt.Sprintf("%d of %d changes were made", made, len(hosts)); !strings.Contains(err.Error(), want) {

@@ -11,6 +11,6 @@ import (
 
 func TestTheCacheAgreesWithTheService(t *testing.T) {
 	t.Parallel()
-	s := served(t, ganditest.Options{Domains: []string{"zone.example"}})
-	hostedtest.Run(t, opened(t, s, gandi.Config{Cache: time.Hour}), opened(t, s, gandi.Config{}), "zone.example")
+	s := startFake(t, ganditest.Options{Domains: []string{"zone.example"}})
+	hostedtest.Run(t, openBackend(t, s, gandi.Config{Cache: time.Hour}), openBackend(t, s, gandi.Config{}), "zone.example")
 }

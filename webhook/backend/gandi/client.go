@@ -58,7 +58,7 @@ func newClient(c Config, observe apicall.Observer, log *slog.Logger) (*client, e
 	}
 
 	// The burst counts towards the requests per minute, so the steady rate is reduced by it.
-	burst := max(1, c.RequestsPerMinute/15)
+	burst := max(1, c.RequestsPerMinute/15) // the requests of four seconds
 	perSecond := float64(max(1, c.RequestsPerMinute-burst)) / 60
 	limiter := rate.NewLimiter(rate.Limit(perSecond), burst)
 	return &client{
@@ -85,29 +85,34 @@ func operation(r *http.Request) string {
 	return r.Method + " /" + strings.Join(parameters[:n], "/")
 }
 
-// domain checks that LiveDNS has a domain, and that the credentials can read it. An *apiError with status 404 means that it does not exist.
-func (c *client) domain(ctx context.Context, fqdn string) error {
+// checkDomain checks that LiveDNS has a domain, and that the credentials can read it. An *apiError with status 404 means that it does not
+// exist.
+func (c *client) checkDomain(ctx context.Context, fqdn string) error {
 	_, err := c.do(ctx, http.MethodGet, path(fqdn), nil, nil, nil)
 	return err
 }
 
-// page returns the records of a page, and the total number of records or -1 if it is unknown. LiveDNS can return fewer than perPage.
+// unknownTotal is the total of a page without a valid header Total-Count.
+const unknownTotal = -1
+
+// page returns the records of a page, and the total number of records or unknownTotal. LiveDNS can return fewer than perPage.
 func (c *client) page(ctx context.Context, domain string, n int) (records []record, total int, err error) {
 	query := url.Values{"page": {strconv.Itoa(n)}, "per_page": {strconv.Itoa(perPage)}}
 	reply, err := c.do(ctx, http.MethodGet, path(domain, "records"), query, nil, &records)
 	if err != nil {
 		return nil, 0, err
 	}
-	if total, err = strconv.Atoi(reply.header.Get("Total-Count")); err != nil || total < 0 {
-		total = -1
+	total, err = strconv.Atoi(reply.header.Get("Total-Count"))
+	if err != nil || total < 0 {
+		total = unknownTotal
 	}
 	return records, total, nil
 }
 
-// name returns all records of a name. If there are none, the response is an empty list or status 404.
-func (c *client) name(ctx context.Context, domain, name string) (records []record, err error) {
+// recordsAt returns all records of a name. If there are none, the response is an empty list or status 404.
+func (c *client) recordsAt(ctx context.Context, domain, name string) (records []record, err error) {
 	_, err = c.do(ctx, http.MethodGet, path(domain, "records", name), nil, nil, &records)
-	if notFound(err) {
+	if isNotFound(err) {
 		return nil, nil
 	}
 	return records, err
@@ -131,7 +136,7 @@ func (c *client) create(ctx context.Context, domain string, r record) error {
 // replace creates or replaces the RRset of r's name and type.
 func (c *client) replace(ctx context.Context, domain string, r record) error {
 	name, typ := r.Name, r.Type
-	r.Name, r.Type = "", ""
+	r.Name, r.Type = "", "" // they belong in the path, not in the body
 	_, err := c.do(ctx, http.MethodPut, path(domain, "records", name, typ), nil, r, nil)
 	return err
 }
@@ -151,7 +156,7 @@ func (c *client) replaceName(ctx context.Context, domain, name string, records [
 func (c *client) remove(ctx context.Context, domain string, nameAndType ...string) error {
 	below := append([]string{"records"}, nameAndType...)
 	_, err := c.do(ctx, http.MethodDelete, path(domain, below...), nil, nil, nil)
-	if notFound(err) {
+	if isNotFound(err) {
 		return nil
 	}
 	return err
@@ -183,26 +188,26 @@ func (c *client) do(ctx context.Context, method, path string, query url.Values, 
 	}
 	resp, err := c.http.Do(req)
 	if err != nil {
-		return answer{}, unsent(ctx, err)
+		return answer{}, noResponseError(ctx, err)
 	}
 	defer func() { _ = resp.Body.Close() }()
 
 	// The transport's timeouts do not cover reading the body.
-	late := time.AfterFunc(c.timeout, func() { cancel(fmt.Errorf("the answer was not complete within %s", c.timeout)) })
-	defer late.Stop()
-	read, err := io.ReadAll(resp.Body)
+	timer := time.AfterFunc(c.timeout, func() { cancel(fmt.Errorf("the answer was not complete within %s", c.timeout)) })
+	defer timer.Stop()
+	body, err := io.ReadAll(resp.Body)
 	reply := answer{resp.StatusCode, resp.Header, apicall.Repeated(resp)}
 	switch {
 	case err != nil:
 		return answer{}, fmt.Errorf("read the answer: %w", errors.Join(context.Cause(ctx), err))
-	case resp.StatusCode >= 300:
-		return answer{}, newAPIError(resp.StatusCode, read)
-	case out == nil && len(read) == 0:
+	case resp.StatusCode >= http.StatusMultipleChoices:
+		return answer{}, newAPIError(resp.StatusCode, body)
+	case out == nil && len(body) == 0:
 		return reply, nil
 	case out == nil:
 		out = new(any) // require JSON, because a proxy's web page does not mean that the request succeeded
 	}
-	if err := json.Unmarshal(read, out); err != nil {
+	if err := json.Unmarshal(body, out); err != nil {
 		return answer{}, fmt.Errorf("the answer is not what the API documents: %w", err)
 	}
 	return reply, nil
@@ -248,8 +253,8 @@ func (c *client) newRequest(ctx context.Context, method, path string, query url.
 	return req, nil
 }
 
-// unsent returns why there is no response, without the URL that net/http adds.
-func unsent(ctx context.Context, err error) error {
+// noResponseError returns why there is no response, without the URL that net/http adds.
+func noResponseError(ctx context.Context, err error) error {
 	var outer *url.Error
 	for errors.As(err, &outer) {
 		err = outer.Err

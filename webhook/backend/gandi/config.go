@@ -67,10 +67,10 @@ func (c Config) validateCredentials(errs *setting.Errors) {
 	case len(given) > 1:
 		errs.Add(given[1], "", "must be the only credential; these are set: "+strings.Join(given, " and "))
 	}
-	if c.PersonalAccessToken != "" && !sendable(c.PersonalAccessToken) {
+	if c.PersonalAccessToken != "" && !isSendable(c.PersonalAccessToken) {
 		errs.Add("personalAccessToken", "", "must be a token without spaces and line breaks")
 	}
-	if c.APIKey != "" && !sendable(c.APIKey) {
+	if c.APIKey != "" && !isSendable(c.APIKey) {
 		errs.Add("apiKey", "", "must be a key without spaces and line breaks")
 	}
 }
@@ -83,7 +83,7 @@ func (c Config) validateEndpoint(errs *setting.Errors) {
 	switch {
 	case err != nil || !isOrigin(u):
 		errs.Add("endpoint", c.Endpoint, "must be a URL without a path, for example https://api.gandi.net")
-	case u.Scheme == "http" && !loopback(u.Hostname()):
+	case u.Scheme == "http" && !isLoopback(u.Hostname()):
 		errs.Add("endpoint", c.Endpoint, "must be https://, because it receives the credentials; http:// is only allowed for this machine")
 	case u.Scheme == "http" && c.TLS != (clienttls.Files{}):
 		errs.Add("tls", "", "has no effect without an https:// endpoint")
@@ -97,7 +97,7 @@ func isOrigin(u *url.URL) bool {
 	return isHTTP && u.Hostname() != "" && u.User == nil && endsAfterHost
 }
 
-func loopback(host string) bool {
+func isLoopback(host string) bool {
 	if host == "localhost" {
 		return true
 	}
@@ -105,8 +105,8 @@ func loopback(host string) bool {
 	return err == nil && a.IsLoopback()
 }
 
-// sendable reports whether a header can contain a secret.
-func sendable(secret string) bool {
+// isSendable reports whether a header can contain a secret.
+func isSendable(secret string) bool {
 	return !strings.ContainsFunc(secret, func(r rune) bool { return r <= ' ' || r > '~' })
 }
 
@@ -118,7 +118,7 @@ func (c Config) authorization() (string, error) {
 			return "", &secretError{fmt.Errorf("read the %s: %w", what, err)}
 		}
 		secret := strings.TrimSpace(string(b))
-		if secret == "" || !sendable(secret) {
+		if secret == "" || !isSendable(secret) {
 			return "", &secretError{fmt.Errorf("the file %s holds no %s: it must be on one line, without spaces", file, what)}
 		}
 		return scheme + secret, nil

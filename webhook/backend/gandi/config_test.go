@@ -73,17 +73,20 @@ func TestValidate(t *testing.T) {
 			continue
 		}
 		for _, w := range tt.want {
+			// head is the field with its value, and part is a piece of the advice.
 			head, part, _ := strings.Cut(w, ": must")
 			if part == "" {
 				i := strings.LastIndex(w, ": ")
-				head, part = w[:i], w[i+2:]
+				head, part = w[:i], w[i+len(": "):]
 			}
 			matches := func(mistake string) bool { return strings.HasPrefix(mistake, head) && strings.Contains(mistake, part) }
 			if !slices.ContainsFunc(got, matches) {
 				t.Errorf("%s: %q, want %q", tt.name, got, w)
 			}
 		}
-		if _, newErr := gandi.New(tt.config, nil, nil); (newErr == nil) != (err == nil) {
+		_, newErr := gandi.New(tt.config, nil, nil)
+		wantError := err != nil
+		if gotError := newErr != nil; gotError != wantError {
 			t.Errorf("%s: New returns %v and Validate %v", tt.name, newErr, err)
 		}
 	}

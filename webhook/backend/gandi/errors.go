@@ -27,7 +27,7 @@ func (e *apiError) Error() string {
 		what = "the API key or token is not accepted"
 	case e.status == http.StatusForbidden:
 		what = "the token has expired or lacks a permission"
-	case e.status >= 500:
+	case e.status >= http.StatusInternalServerError:
 		what = "the service failed"
 	}
 	message := fmt.Sprintf("%s (%d %s)", what, e.status, http.StatusText(e.status))
@@ -61,11 +61,12 @@ func newAPIError(status int, body []byte) *apiError {
 		parts = append(parts, reply.Message)
 	}
 	for _, f := range reply.Errors {
-		parts = append(parts, strings.TrimPrefix(f.Name+": "+f.Description, ": "))
+		parts = append(parts, strings.TrimPrefix(f.Name+": "+f.Description, ": ")) // the name can be empty
 	}
 	e.text = strings.Join(parts, "; ")
-	if len(e.text) > 500 {
-		e.text = strings.ToValidUTF8(e.text[:500], "") + " …"
+	const maxBytes = 500
+	if len(e.text) > maxBytes {
+		e.text = strings.ToValidUTF8(e.text[:maxBytes], "") + " …"
 	}
 	return e
 }
@@ -83,7 +84,7 @@ func kindOf(err error) backend.Kind {
 			return backend.Denied
 		case s == http.StatusTooManyRequests || s == http.StatusRequestTimeout:
 			return backend.Temporary
-		case s >= 500 && s != http.StatusNotImplemented:
+		case s >= http.StatusInternalServerError && s != http.StatusNotImplemented:
 			return backend.Temporary
 		}
 		return backend.Rejected
@@ -102,14 +103,14 @@ func status(err error) int {
 	return 0
 }
 
-// notFound reports whether something does not exist in LiveDNS. A proxy can return the same status, but without a message.
-func notFound(err error) bool {
+// isNotFound reports whether something does not exist in LiveDNS. A proxy can return the same status, but without a message.
+func isNotFound(err error) bool {
 	var api *apiError
 	return errors.As(err, &api) && api.status == http.StatusNotFound && api.text != ""
 }
 
-// refused reports whether LiveDNS rejected a write because the new records are invalid or conflict with existing records.
-func refused(err error) bool {
+// isRefused reports whether LiveDNS rejected a write because the new records are invalid or conflict with existing records.
+func isRefused(err error) bool {
 	switch status(err) {
 	case http.StatusBadRequest, http.StatusConflict, http.StatusUnprocessableEntity:
 		return true

@@ -55,7 +55,7 @@ func New(c Config, observe apicall.Observer, log *slog.Logger) (*Backend, error)
 		client:  client,
 		limits:  limits(c.DefaultTTL),
 		domains: listing.New[string](c.ZoneCache),
-		traffic: traffics{all: map[string]*traffic{}},
+		traffic: trafficByDomain{all: map[string]*traffic{}},
 	}
 	return &Backend{hosted.New(a, hosted.Ops{List: "gandi: list", Apply: "gandi: apply"}, a.limits, c.Cache), a}, nil
 }
@@ -65,7 +65,7 @@ type account struct {
 	client  *client
 	limits  backend.Limits
 	domains *listing.Cache[string] // by zone
-	traffic traffics
+	traffic trafficByDomain
 	states  batchwrite.ZoneStates[record] // by domain, so that there is one Apply at a time in each
 }
 
@@ -80,8 +80,8 @@ func (a *account) Close() error {
 	return a.domains.Close()
 }
 
-// forget makes the next Find search for the domain of a zone again if the domain does not exist.
-func (a *account) forget(zone string, err error) {
+// forgetIfGone makes the next Find search for the domain of a zone again if the domain does not exist.
+func (a *account) forgetIfGone(zone string, err error) {
 	if status(err) == http.StatusNotFound {
 		a.domains.Changed(zone)
 	}

@@ -86,7 +86,10 @@ func TestRequestsStayWithinTheRateLimit(t *testing.T) {
 			t.Fatal(err)
 		}
 		most := float64(c.limiter.Burst()) + 60*float64(c.limiter.Limit())
-		if allowed := float64(max(perMinute, 2)); most > allowed+1e-6 || most < 0.9*float64(perMinute) {
+		allowed := float64(max(perMinute, 2)) // the burst and the steady rate are at least 1 each
+		const roundingError = 1e-6
+		isTooSlow := most < 0.9*float64(perMinute)
+		if most > allowed+roundingError || isTooSlow {
 			t.Errorf("%d a minute: up to %.1f requests", perMinute, most)
 		}
 	}
@@ -180,9 +183,11 @@ func TestRecordsRoundTrip(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		sent := written(r, domain)
-		e, ok := read(sent, domain)
-		if !ok || e.Set == nil || e.Name != r.Name || !e.Set.Same(&r) || e.Set.TTL != r.TTL {
+		sent := toRecord(r, domain)
+		e, ok := toEntry(sent, domain)
+		isReadable := ok && e.Set != nil
+		isUnchanged := isReadable && e.Name == r.Name && e.Set.Same(&r) && e.Set.TTL == r.TTL
+		if !isUnchanged {
 			t.Fatalf("%v is sent as %+v and read as %v", r, sent, e.Set)
 		}
 

@@ -17,8 +17,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/gandi/ganditest"
 )
 
-// fast is a rate limit that does not delay tests.
-const fast = 60_000_000
+// unlimitedRate is a rate limit that does not delay tests.
+const unlimitedRate = 60_000_000
 
 func TestConformance(t *testing.T) {
 	t.Parallel()
@@ -37,9 +37,9 @@ func harness(zone, other string, o ganditest.Options) backendtest.Harness {
 	return backendtest.Harness{
 		Unknown: "unknown.example",
 		Fresh: func(t *testing.T) backendtest.Subject {
-			s := served(t, o)
+			s := startFake(t, o)
 			return backendtest.Subject{
-				Backend: opened(t, s, gandi.Config{}),
+				Backend: openBackend(t, s, gandi.Config{}),
 				Zone:    zone,
 				Other:   other,
 				Verify:  func(t *testing.T, zone string, want []backend.RRset) { verify(t, s, domainOf(zone), want) },
@@ -49,7 +49,7 @@ func harness(zone, other string, o ganditest.Options) backendtest.Harness {
 				Remove: func(_ *testing.T, zone string, k backend.Key) {
 					s.Remove(domainOf(zone), label(domainOf(zone), k.Name), k.Type)
 				},
-				Reopen: func(t *testing.T) backend.Backend { return opened(t, s, gandi.Config{}) },
+				Reopen: func(t *testing.T) backend.Backend { return openBackend(t, s, gandi.Config{}) },
 			}
 		},
 	}
@@ -61,7 +61,7 @@ func domainOf(zone string) string {
 	return strings.Join(labels[len(labels)-2:], ".")
 }
 
-func served(t *testing.T, o ganditest.Options) *ganditest.Server {
+func startFake(t *testing.T, o ganditest.Options) *ganditest.Server {
 	t.Helper()
 	s, err := ganditest.New(o)
 	if err != nil {
@@ -71,14 +71,14 @@ func served(t *testing.T, o ganditest.Options) *ganditest.Server {
 	return s
 }
 
-// opened returns a backend for the fake, by default with all permissions.
-func opened(t *testing.T, s *ganditest.Server, c gandi.Config) *gandi.Backend {
+// openBackend returns a backend for the fake, by default with all permissions.
+func openBackend(t *testing.T, s *ganditest.Server, c gandi.Config) *gandi.Backend {
 	t.Helper()
 	if c.Endpoint == "" {
 		c.Endpoint = s.URL()
 	}
 	if c.RequestsPerMinute == 0 {
-		c.RequestsPerMinute = fast
+		c.RequestsPerMinute = unlimitedRate
 	}
 	if c.APIKey == "" && c.PersonalAccessToken == "" && c.PersonalAccessTokenFile == "" && c.APIKeyFile == "" {
 		c.PersonalAccessToken = ganditest.Token
@@ -105,11 +105,12 @@ func asOthersWrite(domain string, r backend.RRset) ganditest.Record {
 	for _, v := range r.Values {
 		switch r.Type {
 		case "CNAME", "MX", "NS", "PTR", "SRV", "NAPTR":
-			cut := strings.LastIndexByte(v, ' ') + 1
-			switch host := v[cut:]; {
+			fields := strings.Split(v, " ")
+			host := fields[len(fields)-1]
+			switch {
 			case host == ".": // the root stays as it is
 			case strings.HasSuffix(host, "."+domain):
-				v = v[:cut] + label(domain, host)
+				v = strings.TrimSuffix(v, host) + label(domain, host)
 			default:
 				v += "."
 			}
@@ -157,12 +158,14 @@ func verify(t *testing.T, s *ganditest.Server, domain string, want []backend.RRs
 			zone[name] = map[string][]string{}
 		}
 		zone[name][r.Type] = canonical(t, domain, r)
-		for n := name; n != domain; _, n, _ = strings.Cut(n, ".") {
+		for n := name; n != domain; { // its ancestors exist, too
 			exists[n] = true
+			_, n, _ = strings.Cut(n, ".")
 		}
 	}
 
 	for _, w := range want {
+		// A name that does not exist is answered by the wildcard of its closest existing ancestor, if there is one.
 		name := w.Name
 		for n := name; !exists[n] && n != domain && strings.Contains(n, "."); {
 			_, n, _ = strings.Cut(n, ".")
@@ -191,7 +194,8 @@ func canonical(t *testing.T, domain string, r ganditest.Record) []string {
 		}
 		if r.Type == "TXT" {
 			wire := make([]byte, dns.MaxMsgSize)
-			end, err := dns.PackRR(rr, wire, 0, nil, false)
+			const compress = false
+			end, err := dns.PackRR(rr, wire, 0, nil, compress)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -200,7 +204,7 @@ func canonical(t *testing.T, domain string, r ganditest.Record) []string {
 			data := wire[nameLength+fixedFields : end]
 			text := ""
 			for len(data) > 0 {
-				end := 1 + int(data[0])
+				end := 1 + int(data[0]) // each string begins with its length
 				text += string(data[1:end])
 				data = data[end:]
 			}
@@ -216,6 +220,9 @@ func canonical(t *testing.T, domain string, r ganditest.Record) []string {
 	}
 	return slices.Sorted(slices.Values(set.Values))
 }
+
+// noTTL is the TTL of an RRset that specifies none.
+const noTTL = 0
 
 func rr(name, typ string, ttl time.Duration, values ...string) backend.RRset {
 	return backend.RRset{Key: backend.Key{Name: name, Type: typ}, TTL: ttl, Values: values}

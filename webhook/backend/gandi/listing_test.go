@@ -18,7 +18,7 @@ import (
 
 func TestListIsTheSameSliceUntilTheZoneChanges(t *testing.T) {
 	t.Parallel()
-	s, b := example(t, ganditest.Record{Name: "www", Type: "A", TTL: 300, Values: []string{"192.0.2.1"}})
+	s, b := startWithRecords(t, ganditest.Record{Name: "www", Type: "A", TTL: 300, Values: []string{"192.0.2.1"}})
 	first := list(t, b, zone)
 	if second := list(t, b, zone); &first[0] != &second[0] {
 		t.Error("nothing changed, and the list is another slice")
@@ -31,15 +31,15 @@ func TestListIsTheSameSliceUntilTheZoneChanges(t *testing.T) {
 
 func TestAListingIsKeptForItsLifetime(t *testing.T) {
 	t.Parallel()
-	s := served(t, ganditest.Options{Domains: []string{zone}})
-	b := opened(t, s, gandi.Config{Cache: time.Hour})
+	s := startFake(t, ganditest.Options{Domains: []string{zone}})
+	b := openBackend(t, s, gandi.Config{Cache: time.Hour})
 	list(t, b, zone)
 	s.Put(zone, ganditest.Record{Name: "www", Type: "A", TTL: 300, Values: []string{"192.0.2.1"}})
 	if got := list(t, b, zone); len(got) != 0 {
 		t.Errorf("%d RRsets, want the cached listing", len(got))
 	}
 	// A write detects the conflict although the cached listing lacks the record.
-	err := b.Apply(t.Context(), zone, create(rr("www."+zone, "A", 0, "192.0.2.2")))
+	err := b.Apply(t.Context(), zone, create(rr("www."+zone, "A", noTTL, "192.0.2.2")))
 	requireError(t, "a create on an old listing", err, backend.Conflict)
 	if got := list(t, b, zone); len(got) != 1 {
 		t.Errorf("%d RRsets after an apply, want a new listing", len(got))
@@ -49,7 +49,7 @@ func TestAListingIsKeptForItsLifetime(t *testing.T) {
 // Records that are created or deleted move others to another page. A listing that can lack a record is not used.
 func TestChangesWhilePagesAreRead(t *testing.T) {
 	t.Parallel()
-	const all = 20
+	const all, perPage = 20, 5
 	fill := func(s *ganditest.Server) {
 		for i := range all {
 			s.Put(zone, ganditest.Record{Name: fmt.Sprintf("h%02d", i), Type: "A", TTL: 300, Values: []string{"192.0.2.1"}})
@@ -57,9 +57,9 @@ func TestChangesWhilePagesAreRead(t *testing.T) {
 	}
 	withPageHook := func(t *testing.T, beforePage func(s *ganditest.Server, page int)) (*gandi.Backend, *ganditest.Server) {
 		t.Helper()
-		s := served(t, ganditest.Options{Domains: []string{zone}, PerPage: 5, MaxPerPage: 5})
+		s := startFake(t, ganditest.Options{Domains: []string{zone}, PerPage: perPage, MaxPerPage: perPage})
 		fill(s)
-		var page atomic.Int64
+		var page atomic.Int64 // counts the pages of all readings
 		front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.URL.Query().Get("page") != "" {
 				beforePage(s, int(page.Add(1)))
@@ -67,7 +67,7 @@ func TestChangesWhilePagesAreRead(t *testing.T) {
 			s.ServeHTTP(w, r)
 		}))
 		t.Cleanup(front.Close)
-		return opened(t, s, gandi.Config{Endpoint: front.URL}), s
+		return openBackend(t, s, gandi.Config{Endpoint: front.URL}), s
 	}
 
 	b, s := withPageHook(t, func(s *ganditest.Server, page int) {
@@ -84,7 +84,7 @@ func TestChangesWhilePagesAreRead(t *testing.T) {
 	// The backend notices its own writes even if the total stays the same: h05 moves to the page that was read already, and
 	// another record takes its place in the count.
 	b, s = withPageHook(t, func(_ *ganditest.Server, page int) {
-		if page == all/5+2 { // the second page of the second reading
+		if page == all/perPage+2 { // the second page of the second reading
 			h00 := rr("h00."+zone, "A", 5*time.Minute, "192.0.2.1")
 			zzz := rr("zzz."+zone, "A", 5*time.Minute, "192.0.2.1")
 			changes := append(remove(h00), create(zzz)...)
@@ -93,12 +93,12 @@ func TestChangesWhilePagesAreRead(t *testing.T) {
 			}
 		}
 	})
-	requireAll(t, b, s)
+	requireAll(t, b, s) // the first reading is undisturbed
 	requireAll(t, b, s)
 
 	b, _ = withPageHook(t, func(s *ganditest.Server, page int) {
 		if page%2 == 0 {
-			s.Remove(zone, fmt.Sprintf("h%02d", page%20), "A")
+			s.Remove(zone, fmt.Sprintf("h%02d", page%all), "A")
 		} else {
 			fill(s)
 		}
@@ -126,7 +126,7 @@ func requireAll(t *testing.T, b *gandi.Backend, s *ganditest.Server) {
 // Without the header Total-Count, pages are read until one is empty.
 func TestPagesWithoutATotal(t *testing.T) {
 	t.Parallel()
-	s := served(t, ganditest.Options{Domains: []string{zone}, PerPage: 5, MaxPerPage: 5})
+	s := startFake(t, ganditest.Options{Domains: []string{zone}, PerPage: 5, MaxPerPage: 5})
 	for i := range 12 {
 		s.Put(zone, ganditest.Record{Name: fmt.Sprintf("h%02d", i), Type: "A", TTL: 300, Values: []string{"192.0.2.1"}})
 	}
@@ -137,7 +137,7 @@ func TestPagesWithoutATotal(t *testing.T) {
 		_, _ = w.Write(answer.Body.Bytes())
 	}))
 	t.Cleanup(front.Close)
-	if got := list(t, opened(t, s, gandi.Config{Endpoint: front.URL}), zone); len(got) != 12 {
+	if got := list(t, openBackend(t, s, gandi.Config{Endpoint: front.URL}), zone); len(got) != 12 {
 		t.Errorf("%d RRsets listed, want 12", len(got))
 	}
 }
@@ -145,11 +145,11 @@ func TestPagesWithoutATotal(t *testing.T) {
 // A proxy removes the number of the page from requests, and Total-Count from responses, so every page is the first.
 func TestPagesThatNeverEnd(t *testing.T) {
 	t.Parallel()
-	s := served(t, ganditest.Options{Domains: []string{zone}})
+	s := startFake(t, ganditest.Options{Domains: []string{zone}})
 	s.Put(zone, ganditest.Record{Name: "www", Type: "A", TTL: 300, Values: []string{"192.0.2.1"}})
 	var requests atomic.Int64
 	front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if requests.Add(1) > 50 {
+		if requests.Add(1) > 50 { // ends the test if the backend keeps reading
 			w.WriteHeader(http.StatusTeapot)
 			return
 		}
@@ -160,6 +160,6 @@ func TestPagesThatNeverEnd(t *testing.T) {
 		_, _ = w.Write(answer.Body.Bytes())
 	}))
 	t.Cleanup(front.Close)
-	_, err := opened(t, s, gandi.Config{Endpoint: front.URL}).List(t.Context(), zone)
+	_, err := openBackend(t, s, gandi.Config{Endpoint: front.URL}).List(t.Context(), zone)
 	requireError(t, "list", err, backend.Temporary, "same page")
 }

@@ -14,12 +14,12 @@ import (
 // LiveDNS responds with 200 to the create of an existing record. A later failure must not delete it.
 func TestUndoKeepsExistingRecords(t *testing.T) {
 	t.Parallel()
-	s, b := example(t)
+	s, b := startWithRecords(t)
 	list(t, b, zone)
 	s.Put(zone, ganditest.Record{Name: "a-www", Type: "TXT", TTL: 300, Values: []string{`"owner=hub"`}})
 	s.Put(zone, ganditest.Record{Name: "www", Type: "A", TTL: 300, Values: []string{"192.0.2.99"}})
 	www := "www." + zone
-	changes := create(rr(www, "A", 0, "192.0.2.1"), rr("a-"+www, "TXT", 0, "owner=hub"))
+	changes := create(rr(www, "A", noTTL, "192.0.2.1"), rr("a-"+www, "TXT", noTTL, "owner=hub"))
 	err := b.Apply(t.Context(), zone, inUnit(www, changes...))
 	requireError(t, "apply", err, backend.Conflict, "www.example.org A")
 	requireRecords(t, s, `a-www TXT 300 "owner=hub"`, "www A 300 192.0.2.99")
@@ -28,12 +28,12 @@ func TestUndoKeepsExistingRecords(t *testing.T) {
 // The repeated create finds the record of the first one.
 func TestUndoAfterALostResponse(t *testing.T) {
 	t.Parallel()
-	s, b := example(t)
+	s, b := startWithRecords(t)
 	list(t, b, zone)
 	s.Put(zone, ganditest.Record{Name: "www", Type: "A", TTL: 300, Values: []string{"192.0.2.99"}})
 	s.LoseReply(1)
 	www := "www." + zone
-	changes := create(rr(www, "A", 0, "192.0.2.1"), rr("a-"+www, "TXT", 0, "owner=hub"))
+	changes := create(rr(www, "A", noTTL, "192.0.2.1"), rr("a-"+www, "TXT", noTTL, "owner=hub"))
 	err := b.Apply(t.Context(), zone, inUnit(www, changes...))
 	requireError(t, "apply", err, backend.Conflict, "www.example.org A")
 	requireRecords(t, s, "www A 300 192.0.2.99")
@@ -41,7 +41,7 @@ func TestUndoAfterALostResponse(t *testing.T) {
 
 func TestTTLOfExistingRecordIsCorrected(t *testing.T) {
 	t.Parallel()
-	s, b := example(t)
+	s, b := startWithRecords(t)
 	list(t, b, zone)
 	s.Put(zone, ganditest.Record{Name: "www", Type: "A", TTL: 300, Values: []string{"192.0.2.2", "192.0.2.1"}})
 	s.Reset()
@@ -53,7 +53,7 @@ func TestTTLOfExistingRecordIsCorrected(t *testing.T) {
 // The ownership record of another client's record is deleted, even if the caller's time is over.
 func TestUndoAfterTheTimeout(t *testing.T) {
 	t.Parallel()
-	s := served(t, ganditest.Options{Domains: []string{zone}})
+	s := startFake(t, ganditest.Options{Domains: []string{zone}})
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	b := withResponses(t, s, func(r *http.Request) int {
@@ -61,12 +61,12 @@ func TestUndoAfterTheTimeout(t *testing.T) {
 			cancel()
 			return http.StatusServiceUnavailable
 		}
-		return 0
+		return passThrough
 	})
 	list(t, b, zone)
 	s.Put(zone, ganditest.Record{Name: "www", Type: "A", TTL: 300, Values: []string{"192.0.2.99"}})
 	www := "www." + zone
-	changes := create(rr(www, "A", 0, "192.0.2.1"), rr("a-"+www, "TXT", 0, "owner=hub"))
+	changes := create(rr(www, "A", noTTL, "192.0.2.1"), rr("a-"+www, "TXT", noTTL, "owner=hub"))
 	err := b.Apply(ctx, zone, inUnit(www, changes...))
 	requireError(t, "apply", err, backend.Conflict, "www.example.org A")
 	requireRecords(t, s, "www A 300 192.0.2.99")
@@ -76,11 +76,11 @@ func TestUndoAfterTheTimeout(t *testing.T) {
 func TestWebPageIsNoResponseToADelete(t *testing.T) {
 	t.Parallel()
 	for _, status := range []int{http.StatusNotFound, http.StatusOK} {
-		s, b := example(t, ganditest.Record{Name: "www", Type: "A", TTL: 300, Values: []string{"192.0.2.1"}})
+		s, b := startWithRecords(t, ganditest.Record{Name: "www", Type: "A", TTL: 300, Values: []string{"192.0.2.1"}})
 		list(t, b, zone)
 		for what, page := range map[string]func(n, status int){"read": s.Page, "delete": s.PageWrites} {
 			page(1, status)
-			if err := b.Apply(t.Context(), zone, remove(rr("www."+zone, "A", 0, "192.0.2.1"))); err == nil {
+			if err := b.Apply(t.Context(), zone, remove(rr("www."+zone, "A", noTTL, "192.0.2.1"))); err == nil {
 				t.Errorf("a page with status %d in answer to the %s: the record is reported as deleted", status, what)
 			}
 			requireRecords(t, s, "www A 300 192.0.2.1")
@@ -91,9 +91,9 @@ func TestWebPageIsNoResponseToADelete(t *testing.T) {
 // If a proxy's 404 counted as a missing domain, the records would be read from the parent domain.
 func TestWebPageIsNoResponseAboutADomain(t *testing.T) {
 	t.Parallel()
-	s := served(t, ganditest.Options{Domains: []string{zone, "home." + zone}})
+	s := startFake(t, ganditest.Options{Domains: []string{zone, "home." + zone}})
 	s.Put("home."+zone, ganditest.Record{Name: "www", Type: "A", TTL: 300, Values: []string{"192.0.2.1"}})
-	b := opened(t, s, gandi.Config{})
+	b := openBackend(t, s, gandi.Config{})
 	s.Page(1, http.StatusNotFound)
 	if sets, err := b.List(t.Context(), "home."+zone); err == nil {
 		t.Errorf("listed %v, of the domain above", sets)

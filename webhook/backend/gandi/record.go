@@ -37,13 +37,14 @@ func absolute(name, domain string) string {
 	return name + "." + domain
 }
 
-// read converts a record. ok is false for an unusual name, which spokedns cannot publish.
-func read(r record, domain string) (e entry, ok bool) {
+// toEntry converts a record. ok is false for an unusual name, which spokedns cannot publish.
+func toEntry(r record, domain string) (e entry, ok bool) {
 	name, err := backend.Name(absolute(strings.TrimSuffix(r.Name, "."), domain))
 	if err != nil {
 		return entry{}, false
 	}
 	e = entry{Key: backend.Key{Name: name, Type: r.Type}, Raw: r}
+	// The entry counts as foreign until all its values have been parsed.
 	e.Foreign = fmt.Errorf("%w: its values %.200q cannot be read", backend.ErrConflict, r.Values)
 	if !slices.Contains(types(), r.Type) {
 		return e, true
@@ -69,8 +70,8 @@ func readValue(typ, v, domain string) (string, error) {
 		return readText(v)
 	case "CNAME", "MX", "NAPTR", "NS", "PTR", "SRV":
 		v = strings.TrimSpace(v)
-		cut := strings.LastIndexAny(v, " \t") + 1
-		return v[:cut] + absolute(v[cut:], domain), nil
+		hostStart := strings.LastIndexAny(v, " \t") + 1 // the host is the last field, or the whole value
+		return v[:hostStart] + absolute(v[hostStart:], domain), nil
 	}
 	return v, nil
 }
@@ -88,8 +89,8 @@ func readText(shown string) (string, error) {
 	return text, nil
 }
 
-// written converts an RRset into a record, with absolute names and quoted strings.
-func written(r backend.RRset, domain string) record {
+// toRecord converts an RRset into a record, with absolute names and quoted strings.
+func toRecord(r backend.RRset, domain string) record {
 	out := record{Name: relative(r.Name, domain), Type: r.Type, TTL: int64(r.TTL / time.Second), Values: make([]string, len(r.Values))}
 	for i, v := range r.Values {
 		out.Values[i] = backend.FileValue(r.Type, v)

@@ -41,7 +41,7 @@ func requireError(t *testing.T, what string, err error, kind backend.Kind, want 
 
 func TestCredentials(t *testing.T) {
 	t.Parallel()
-	s := served(t, ganditest.Options{Domains: []string{zone}, ReadToken: "reader", SharingID: "ours"})
+	s := startFake(t, ganditest.Options{Domains: []string{zone}, ReadToken: "reader", SharingID: "ours"})
 	file := filepath.Join(t.TempDir(), "secret")
 	write := func(content string) {
 		t.Helper()
@@ -49,37 +49,37 @@ func TestCredentials(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	try := func(b *gandi.Backend) error {
+	tryList := func(b *gandi.Backend) error {
 		_, err := b.List(t.Context(), zone)
 		return err
 	}
 
-	if err := try(opened(t, s, gandi.Config{APIKey: ganditest.APIKey, SharingID: "ours"})); err != nil || s.Sharing() != "ours" {
+	if err := tryList(openBackend(t, s, gandi.Config{APIKey: ganditest.APIKey, SharingID: "ours"})); err != nil || s.Sharing() != "ours" {
 		t.Errorf("with an API key and a sharing id: %v, sharing id %q", err, s.Sharing())
 	}
-	requireError(t, "a wrong token", try(opened(t, s, gandi.Config{PersonalAccessToken: "wrong"})), backend.Denied,
+	requireError(t, "a wrong token", tryList(openBackend(t, s, gandi.Config{PersonalAccessToken: "wrong"})), backend.Denied,
 		"gandi: list example.org: the API key or token is not accepted (401 Unauthorized)", "your access token has expired")
-	requireError(t, "a wrong key", try(opened(t, s, gandi.Config{APIKey: "wrong"})), backend.Denied, "401")
+	requireError(t, "a wrong key", tryList(openBackend(t, s, gandi.Config{APIKey: "wrong"})), backend.Denied, "401")
 
-	byFile := opened(t, s, gandi.Config{PersonalAccessTokenFile: file})
-	requireError(t, "no file", try(byFile), backend.Denied, "read the personal access token", "no such file")
+	byFile := openBackend(t, s, gandi.Config{PersonalAccessTokenFile: file})
+	requireError(t, "no file", tryList(byFile), backend.Denied, "read the personal access token", "no such file")
 	write(" \n")
-	requireError(t, "an empty file", try(byFile), backend.Denied, "holds no personal access token")
+	requireError(t, "an empty file", tryList(byFile), backend.Denied, "holds no personal access token")
 	write(ganditest.Token + "\n")
-	if err := try(byFile); err != nil {
+	if err := tryList(byFile); err != nil {
 		t.Errorf("a token that came later: %v", err)
 	}
 
 	write(ganditest.APIKey)
-	if err := try(opened(t, s, gandi.Config{APIKeyFile: file})); err != nil {
+	if err := tryList(openBackend(t, s, gandi.Config{APIKeyFile: file})); err != nil {
 		t.Errorf("an API key in a file: %v", err)
 	}
 	s.Expire(true)
 	write(ganditest.Token)
-	requireError(t, "an expired token", try(byFile), backend.Denied, "the token has expired or lacks a permission (403 Forbidden)")
+	requireError(t, "an expired token", tryList(byFile), backend.Denied, "the token has expired or lacks a permission (403 Forbidden)")
 
 	s.Expire(false)
-	if err := try(byFile); err != nil {
+	if err := tryList(byFile); err != nil {
 		t.Errorf("a token that is valid again: %v", err)
 	}
 }
@@ -87,8 +87,8 @@ func TestCredentials(t *testing.T) {
 // Only few changes are tried.
 func TestTokenWithoutPermissionToWrite(t *testing.T) {
 	t.Parallel()
-	s := served(t, ganditest.Options{Domains: []string{zone}, ReadToken: "reader"})
-	b := opened(t, s, gandi.Config{PersonalAccessToken: "reader"})
+	s := startFake(t, ganditest.Options{Domains: []string{zone}, ReadToken: "reader"})
+	b := openBackend(t, s, gandi.Config{PersonalAccessToken: "reader"})
 	var hosts []backend.RRset
 	for i := range 200 {
 		twoLetters := string(rune('a'+i/26)) + string(rune('a'+i%26))
@@ -99,18 +99,18 @@ func TestTokenWithoutPermissionToWrite(t *testing.T) {
 	if named := len(backend.Errors(err)); named != len(hosts) {
 		t.Errorf("%d RRsets are named, want all %d", named, len(hosts))
 	}
-	if n := s.Requests()["POST records"]; n > 50 {
+	if n := s.Requests()["POST records"]; n > 50 { // only the first concurrent requests, with some room
 		t.Errorf("%d writes were tried", n)
 	}
 }
 
 func TestZones(t *testing.T) {
 	t.Parallel()
-	s := served(t, ganditest.Options{Domains: []string{zone, "b.example.org"}})
+	s := startFake(t, ganditest.Options{Domains: []string{zone, "b.example.org"}})
 	s.Put(zone, ganditest.Record{Name: "x.a.b", Type: "A", TTL: 300, Values: []string{"192.0.2.99"}})
 	s.Put("b.example.org", ganditest.Record{Name: "x.a", Type: "A", TTL: 300, Values: []string{"192.0.2.1"}})
 	s.Put("b.example.org", ganditest.Record{Name: "y", Type: "A", TTL: 300, Values: []string{"192.0.2.2"}})
-	b := opened(t, s, gandi.Config{})
+	b := openBackend(t, s, gandi.Config{})
 	if got := names(list(t, b, "a.b.example.org")); !cmp.Equal(got, []string{"x.a.b.example.org A"}) {
 		t.Errorf("the longest domain holds the zone, and only what is in the zone is listed: %v", got)
 	}
@@ -129,9 +129,9 @@ func TestZones(t *testing.T) {
 	_, err = b.List(t.Context(), "home.example.net")
 	requireError(t, "the same, looked up again", err, backend.Rejected, "the account has neither")
 
-	_ = list(t, b, zone)
+	list(t, b, zone) // the backend now knows the domain
 	s.RemoveDomain(zone)
-	err = b.Apply(t.Context(), zone, create(rr("www."+zone, "A", 0, "192.0.2.1")))
+	err = b.Apply(t.Context(), zone, create(rr("www."+zone, "A", noTTL, "192.0.2.1")))
 	requireError(t, "a write to a deleted domain", err, backend.Rejected,
 		"gandi: apply example.org: www.example.org A: refused (404 Not Found)")
 }
@@ -151,15 +151,15 @@ func TestTemporaryFailures(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s, b := example(t, ganditest.Record{Name: "www", Type: "A", TTL: 300, Values: []string{"192.0.2.1"}},
+			s, b := startWithRecords(t, ganditest.Record{Name: "www", Type: "A", TTL: 300, Values: []string{"192.0.2.1"}},
 				ganditest.Record{Name: "gone", Type: "A", TTL: 300, Values: []string{"192.0.2.1"}},
 				ganditest.Record{Name: "alias", Type: "A", TTL: 300, Values: []string{"192.0.2.1"}})
 			list(t, b, zone)
 			fault(s)
 			apply(t, b, update(old, rr(www, "A", 5*time.Minute, "192.0.2.2")),
-				create(rr("new."+zone, "A", 5*time.Minute, "192.0.2.3"))[0],
-				remove(rr("gone."+zone, "A", 0, "192.0.2.1"))[0],
-				remove(rr("alias."+zone, "A", 0, "192.0.2.1"))[0], create(rr("alias."+zone, "CNAME", 5*time.Minute, www))[0])
+				createOne(rr("new."+zone, "A", 5*time.Minute, "192.0.2.3")),
+				removeOne(rr("gone."+zone, "A", noTTL, "192.0.2.1")),
+				removeOne(rr("alias."+zone, "A", noTTL, "192.0.2.1")), createOne(rr("alias."+zone, "CNAME", 5*time.Minute, www)))
 			requireRecords(t, s, "alias CNAME 300 www.example.org.", "new A 300 192.0.2.3", "www A 300 192.0.2.2")
 
 			fault(s)
@@ -173,7 +173,7 @@ func TestTemporaryFailures(t *testing.T) {
 // The errors are temporary and contain the reason, and other changes are made.
 func TestPersistentFailures(t *testing.T) {
 	t.Parallel()
-	soon := func(t *testing.T) context.Context {
+	shortContext := func(t *testing.T) context.Context {
 		t.Helper()
 		ctx, cancel := context.WithTimeout(t.Context(), 1200*time.Millisecond)
 		t.Cleanup(cancel)
@@ -181,29 +181,29 @@ func TestPersistentFailures(t *testing.T) {
 	}
 	t.Run("throttled for a minute", func(t *testing.T) {
 		t.Parallel()
-		s, b := example(t)
+		s, b := startWithRecords(t)
 		list(t, b, zone)
 		s.Throttle(100, time.Minute)
-		_, err := b.List(soon(t), zone)
+		_, err := b.List(shortContext(t), zone)
 		requireError(t, "list", err, backend.Temporary)
-		err = b.Apply(soon(t), zone, create(rr("www."+zone, "A", 0, "192.0.2.1")))
+		err = b.Apply(shortContext(t), zone, create(rr("www."+zone, "A", noTTL, "192.0.2.1")))
 		requireError(t, "apply", err, backend.Temporary, "www.example.org A: throttled (429 Too Many Requests)")
 	})
 	t.Run("hanging", func(t *testing.T) {
 		t.Parallel()
-		s, b := example(t)
+		s, b := startWithRecords(t)
 		list(t, b, zone)
 		s.Hang(100, time.Minute)
-		err := b.Apply(soon(t), zone, create(rr("www."+zone, "A", 0, "192.0.2.1")))
+		err := b.Apply(shortContext(t), zone, create(rr("www."+zone, "A", noTTL, "192.0.2.1")))
 		requireError(t, "apply", err, backend.Temporary, "no response before the timeout", "deadline exceeded")
 	})
 	t.Run("connection refused", func(t *testing.T) {
 		t.Parallel()
-		s, b := example(t)
+		s, b := startWithRecords(t)
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
 		}
-		err := b.Apply(soon(t), zone, create(rr("www."+zone, "A", 0, "192.0.2.1")))
+		err := b.Apply(shortContext(t), zone, create(rr("www."+zone, "A", noTTL, "192.0.2.1")))
 		requireError(t, "apply", err, backend.Temporary)
 	})
 	t.Run("another service", func(t *testing.T) {
@@ -220,8 +220,8 @@ func TestPersistentFailures(t *testing.T) {
 	})
 	t.Run("a record the service refuses", func(t *testing.T) {
 		t.Parallel()
-		s, b := example(t)
-		err := b.Apply(t.Context(), zone, create(rr("bad."+zone, "MX", 0, "10 192.0.2.1"), rr("good."+zone, "A", 0, "192.0.2.1")))
+		s, b := startWithRecords(t)
+		err := b.Apply(t.Context(), zone, create(rr("bad."+zone, "MX", noTTL, "10 192.0.2.1"), rr("good."+zone, "A", noTTL, "192.0.2.1")))
 		requireError(t, "apply", err, backend.Rejected,
 			"bad.example.org MX: refused (400 Bad Request): rrset_values: '10 192.0.2.1.': invalid hostname")
 		requireRecords(t, s, "good A 300 192.0.2.1")
@@ -246,12 +246,12 @@ func TestPersistentFailures(t *testing.T) {
 
 func TestTLS(t *testing.T) {
 	t.Parallel()
-	s := served(t, ganditest.Options{Domains: []string{zone}})
+	s := startFake(t, ganditest.Options{Domains: []string{zone}})
 	secure := httptest.NewUnstartedServer(s)
 	secure.Config.ErrorLog = log.New(io.Discard, "", 0) // the client reports the untrusted certificate
 	secure.StartTLS()
 	t.Cleanup(secure.Close)
-	b := opened(t, s, gandi.Config{Endpoint: secure.URL})
+	b := openBackend(t, s, gandi.Config{Endpoint: secure.URL})
 	_, err := b.List(t.Context(), zone)
 	requireError(t, "an unknown authority", err, backend.Denied, "certificate")
 
@@ -259,7 +259,7 @@ func TestTLS(t *testing.T) {
 	if err := os.WriteFile(ca, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: secure.Certificate().Raw}), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	b = opened(t, s, gandi.Config{Endpoint: secure.URL + "/", TLS: clienttls.Files{CAFile: ca}})
+	b = openBackend(t, s, gandi.Config{Endpoint: secure.URL + "/", TLS: clienttls.Files{CAFile: ca}})
 	if _, err := b.List(t.Context(), zone); err != nil {
 		t.Errorf("a trusted authority: %v", err)
 	}
@@ -273,7 +273,7 @@ func TestTLS(t *testing.T) {
 // Requests are counted by their names in the documentation, including repeated ones.
 func TestEveryRequestIsObserved(t *testing.T) {
 	t.Parallel()
-	s := served(t, ganditest.Options{Domains: []string{zone}})
+	s := startFake(t, ganditest.Options{Domains: []string{zone}})
 	var mu sync.Mutex
 	seen := map[string]int{}
 	b, err := gandi.New(gandi.Config{PersonalAccessToken: ganditest.Token, Endpoint: s.URL()},
@@ -293,7 +293,7 @@ func TestEveryRequestIsObserved(t *testing.T) {
 	apply(t, b, create(one, two)...)
 	list(t, b, zone)
 	apply(t, b, update(one, rr(www, "A", 5*time.Minute, "192.0.2.2")), update(two, rr(www, "AAAA", 5*time.Minute, "2001:db8::2")))
-	apply(t, b, remove(rr(www, "A", 0, "192.0.2.2"))...)
+	apply(t, b, remove(rr(www, "A", noTTL, "192.0.2.2"))...)
 	want := map[string]int{
 		"GET /domains/{fqdn} throttled":                               1,
 		"GET /domains/{fqdn} ok":                                      1,
@@ -308,30 +308,33 @@ func TestEveryRequestIsObserved(t *testing.T) {
 	}
 }
 
-// withResponses returns a backend behind a proxy, which responds with the status that the function returns, or as the fake if that is 0.
+// passThrough is the status with which the proxy of withResponses lets the fake respond.
+const passThrough = 0
+
+// withResponses returns a backend behind a proxy, which responds with the status that the function returns.
 func withResponses(t *testing.T, s *ganditest.Server, status func(r *http.Request) int) *gandi.Backend {
 	t.Helper()
 	front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if code := status(r); code != 0 {
+		if code := status(r); code != passThrough {
 			http.Error(w, "{}", code)
 			return
 		}
 		s.ServeHTTP(w, r)
 	}))
 	t.Cleanup(front.Close)
-	return opened(t, s, gandi.Config{Endpoint: front.URL})
+	return openBackend(t, s, gandi.Config{Endpoint: front.URL})
 }
 
 // A token can be limited to the domain that contains the zone, so requests about the name of the zone are denied.
 func TestTokenForTheParentDomain(t *testing.T) {
 	t.Parallel()
-	s := served(t, ganditest.Options{Domains: []string{zone}})
+	s := startFake(t, ganditest.Options{Domains: []string{zone}})
 	denied := func(names ...string) func(*http.Request) int {
 		return func(r *http.Request) int {
 			if slices.Contains(names, strings.TrimPrefix(r.URL.Path, "/v5/livedns/domains/")) {
 				return http.StatusForbidden
 			}
-			return 0
+			return passThrough
 		}
 	}
 	if _, err := withResponses(t, s, denied("home."+zone)).List(t.Context(), "home."+zone); err != nil {
@@ -344,31 +347,31 @@ func TestTokenForTheParentDomain(t *testing.T) {
 // The service reports that a record exists, but does not return it. A later attempt can succeed.
 func TestConflictWithoutARecord(t *testing.T) {
 	t.Parallel()
-	s := served(t, ganditest.Options{Domains: []string{zone}})
+	s := startFake(t, ganditest.Options{Domains: []string{zone}})
 	b := withResponses(t, s, func(r *http.Request) int {
 		if r.Method == http.MethodPost {
 			return http.StatusConflict
 		}
-		return 0
+		return passThrough
 	})
-	err := b.Apply(t.Context(), zone, create(rr("www."+zone, "A", 0, "192.0.2.1")))
+	err := b.Apply(t.Context(), zone, create(rr("www."+zone, "A", noTTL, "192.0.2.1")))
 	requireError(t, "apply", err, backend.Temporary, "www.example.org A: refused (409 Conflict)")
 }
 
 // The new ownership record cannot be deleted. Only the original error is returned.
 func TestFailedUndo(t *testing.T) {
 	t.Parallel()
-	s := served(t, ganditest.Options{Domains: []string{zone}})
+	s := startFake(t, ganditest.Options{Domains: []string{zone}})
 	b := withResponses(t, s, func(r *http.Request) int {
 		if r.Method == http.MethodDelete {
 			return http.StatusForbidden
 		}
-		return 0
+		return passThrough
 	})
 	list(t, b, zone)
 	s.Put(zone, ganditest.Record{Name: "www", Type: "A", TTL: 300, Values: []string{"192.0.2.99"}})
 	www := "www." + zone
-	changes := create(rr(www, "A", 0, "192.0.2.1"), rr("a-"+www, "TXT", 0, "owner=hub"))
+	changes := create(rr(www, "A", noTTL, "192.0.2.1"), rr("a-"+www, "TXT", noTTL, "owner=hub"))
 	err := b.Apply(t.Context(), zone, inUnit(www, changes...))
 	requireError(t, "apply", err, backend.Conflict, "www.example.org A")
 	if named := backend.Errors(err); len(named) != 1 {
@@ -380,7 +383,7 @@ func TestFailedUndo(t *testing.T) {
 // If the existing records cannot be read, nothing is written.
 func TestNoWriteWithoutReading(t *testing.T) {
 	t.Parallel()
-	s := served(t, ganditest.Options{Domains: []string{zone}})
+	s := startFake(t, ganditest.Options{Domains: []string{zone}})
 	var all []backend.RRset
 	for i := range 5 {
 		all = append(all, rr(string(rune('a'+i))+"."+zone, "A", 5*time.Minute, "192.0.2.1"))
@@ -390,7 +393,7 @@ func TestNoWriteWithoutReading(t *testing.T) {
 		if r.Method == http.MethodGet && denyReads.Load() {
 			return http.StatusForbidden
 		}
-		return 0
+		return passThrough
 	})
 	apply(t, b, create(all...)...)
 	list(t, b, zone)

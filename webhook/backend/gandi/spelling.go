@@ -12,7 +12,7 @@ import (
 func (w *writer) spellings(name string, known []entry) (all []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if listed := cmp.Or(w.seen, w.Listed); listed != nil {
+	if listed := cmp.Or(w.freshListing, w.Listed); listed != nil {
 		known = slices.Concat(known, listed.Names[name])
 	}
 	for _, e := range known {
@@ -26,8 +26,8 @@ func (w *writer) spellings(name string, known []entry) (all []string) {
 	return all
 }
 
-// spell gives the new records of edits the spelling of the existing ones, and returns all spellings of their name.
-func (w *writer) spell(edits []edit) []string {
+// adoptSpelling gives the new records of edits the spelling of the existing ones, and returns all spellings of their name.
+func (w *writer) adoptSpelling(edits []edit) []string {
 	var replaced []entry
 	for _, e := range edits {
 		if e.Before != nil {

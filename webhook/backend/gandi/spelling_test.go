@@ -9,12 +9,12 @@ import (
 
 func TestNamesAreAddressedAsListed(t *testing.T) {
 	t.Parallel()
-	s, b := example(t)
+	s, b := startWithRecords(t)
 	name := "demov3." + zone
-	old := rr(name, "A", 0, "192.0.2.1")
-	changed := rr(name, "A", 0, "192.0.2.2")
-	text := rr(name, "TXT", 0, "x")
-	alias := rr(name, "CNAME", 0, "example.net")
+	old := rr(name, "A", noTTL, "192.0.2.1")
+	changed := rr(name, "A", noTTL, "192.0.2.2")
+	text := rr(name, "TXT", noTTL, "x")
+	alias := rr(name, "CNAME", noTTL, "example.net")
 	s.Put(zone, ganditest.Record{Name: "demoV3", Type: "A", TTL: 300, Values: old.Values})
 	s.Put(zone, ganditest.Record{Name: "demov3", Type: "TXT", TTL: 300, Values: []string{`"x"`}})
 	list(t, b, zone)

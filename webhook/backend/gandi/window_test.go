@@ -23,12 +23,12 @@ func addresses(labels ...string) (records []ganditest.Record) {
 // Before many changes, the whole zone is read again, because the last listing can be old.
 func TestChangesAreCheckedAgainstNewRecords(t *testing.T) {
 	t.Parallel()
-	s, b := example(t, addresses("www", "one", "two", "three")...)
+	s, b := startWithRecords(t, addresses("www", "one", "two", "three")...)
 	list(t, b, zone)
 	s.Put(zone, ganditest.Record{Name: "www", Type: "A", TTL: 300, Values: []string{"192.0.2.99"}})
 	changes := create(rr("one."+zone, "A", 5*time.Minute, "192.0.2.1"), rr("two."+zone, "A", 5*time.Minute, "192.0.2.1"),
 		rr("three."+zone, "A", 5*time.Minute, "192.0.2.1"))
-	changes = append(changes, update(rr("www."+zone, "A", 0, "192.0.2.1"), rr("www."+zone, "A", 0, "192.0.2.2")))
+	changes = append(changes, update(rr("www."+zone, "A", noTTL, "192.0.2.1"), rr("www."+zone, "A", noTTL, "192.0.2.2")))
 	err := b.Apply(t.Context(), zone, changes)
 	requireError(t, "apply", err, backend.Conflict, "www.example.org A")
 	requireRecords(t, s, "one A 300 192.0.2.1", "three A 300 192.0.2.1", "two A 300 192.0.2.1", "www A 300 192.0.2.99")
@@ -37,30 +37,30 @@ func TestChangesAreCheckedAgainstNewRecords(t *testing.T) {
 // The second call reads the zone after the first one has written.
 func TestConcurrentCalls(t *testing.T) {
 	t.Parallel()
-	s := served(t, ganditest.Options{Domains: []string{zone}})
+	s := startFake(t, ganditest.Options{Domains: []string{zone}})
 	for _, r := range addresses("one", "two", "three", "www") {
 		s.Put(zone, r)
 	}
 	reached, proceed := make(chan struct{}), make(chan struct{})
-	var waiting atomic.Bool
+	var hasBlocked atomic.Bool
 	b := withResponses(t, s, func(r *http.Request) int {
-		if r.Method == http.MethodPut && waiting.CompareAndSwap(false, true) {
+		if r.Method == http.MethodPut && hasBlocked.CompareAndSwap(false, true) { // only the first write waits
 			close(reached)
 			<-proceed
 		}
-		return 0
+		return passThrough
 	})
 	list(t, b, zone)
-	was, wanted := rr("www."+zone, "A", 0, "192.0.2.1"), rr("www."+zone, "A", 0, "192.0.2.2")
+	was, wanted := rr("www."+zone, "A", noTTL, "192.0.2.1"), rr("www."+zone, "A", noTTL, "192.0.2.2")
 	first, second := make(chan error), make(chan error)
 	go func() { first <- b.Apply(t.Context(), zone, []backend.Change{update(was, wanted)}) }()
 	<-reached
 	s.Put(zone, ganditest.Record{Name: "new", Type: "A", TTL: 300, Values: []string{"192.0.2.1"}}) // so that the zone is not as it was listed
 	go func() {
-		second <- b.Apply(t.Context(), zone, remove(rr("one."+zone, "A", 0, "192.0.2.1"), rr("two."+zone, "A", 0, "192.0.2.1"),
-			rr("three."+zone, "A", 0, "192.0.2.1"), was))
+		second <- b.Apply(t.Context(), zone, remove(rr("one."+zone, "A", noTTL, "192.0.2.1"), rr("two."+zone, "A", noTTL, "192.0.2.1"),
+			rr("three."+zone, "A", noTTL, "192.0.2.1"), was))
 	}()
-	time.Sleep(200 * time.Millisecond)
+	time.Sleep(200 * time.Millisecond) // lets the second call begin
 	close(proceed)
 	if err := <-first; err != nil {
 		t.Error(err)
@@ -72,12 +72,12 @@ func TestConcurrentCalls(t *testing.T) {
 // Another client has created a TXT record after the last listing.
 func TestCNAMEConflictKeepsTheAddress(t *testing.T) {
 	t.Parallel()
-	s, b := example(t, addresses("www")...)
+	s, b := startWithRecords(t, addresses("www")...)
 	list(t, b, zone)
 	s.Put(zone, ganditest.Record{Name: "www", Type: "TXT", TTL: 300, Values: []string{`"theirs"`}})
 	www := "www." + zone
-	changes := remove(rr(www, "A", 0, "192.0.2.1"))
-	changes = append(changes, create(rr(www, "CNAME", 0, "lb.example.net"))...)
+	changes := remove(rr(www, "A", noTTL, "192.0.2.1"))
+	changes = append(changes, create(rr(www, "CNAME", noTTL, "lb.example.net"))...)
 	err := b.Apply(t.Context(), zone, changes)
 	requireError(t, "apply", err, backend.Conflict, "www.example.org TXT exists there")
 	requireRecords(t, s, "www A 300 192.0.2.1", `www TXT 300 "theirs"`)
@@ -86,12 +86,12 @@ func TestCNAMEConflictKeepsTheAddress(t *testing.T) {
 // LiveDNS would reject an existing RRset of the name today, so the others are changed one by one. If one fails, they are undone.
 func TestRRsetsOfANameAreAllChangedOrNone(t *testing.T) {
 	t.Parallel()
-	s, b := example(t, ganditest.Record{Name: "www", Type: "CAA", TTL: 60, Values: []string{`0 issue "ca.example.net"`}},
+	s, b := startWithRecords(t, ganditest.Record{Name: "www", Type: "CAA", TTL: 60, Values: []string{`0 issue "ca.example.net"`}},
 		ganditest.Record{Name: "www", Type: "MX", TTL: 300, Values: []string{"10 mail"}})
 	list(t, b, zone)
 	www := "www." + zone
-	changes := create(rr(www, "A", 0, "192.0.2.1"), rr("a-"+www, "TXT", 0, "owner=hub"))
-	changes = append(changes, update(rr(www, "MX", 0, "10 mail."+zone), rr(www, "MX", 0, "10 192.0.2.1")))
+	changes := create(rr(www, "A", noTTL, "192.0.2.1"), rr("a-"+www, "TXT", noTTL, "owner=hub"))
+	changes = append(changes, update(rr(www, "MX", noTTL, "10 mail."+zone), rr(www, "MX", noTTL, "10 192.0.2.1")))
 	err := b.Apply(t.Context(), zone, inUnit(www, changes...))
 	requireError(t, "apply", err, backend.Rejected, "www.example.org MX: refused (400 Bad Request)")
 	requireRecords(t, s, `www CAA 60 0 issue "ca.example.net"`, "www MX 300 10 mail")
@@ -100,7 +100,8 @@ func TestRRsetsOfANameAreAllChangedOrNone(t *testing.T) {
 // Another client has changed the ownership record, so the record is never deleted, not even for a moment.
 func TestOwnershipRecordIsCheckedBeforeADelete(t *testing.T) {
 	t.Parallel()
-	s, b := example(t, append(addresses("www"), ganditest.Record{Name: "a-www", Type: "TXT", TTL: 300, Values: []string{`"owner=hub"`}})...)
+	ownership := ganditest.Record{Name: "a-www", Type: "TXT", TTL: 300, Values: []string{`"owner=hub"`}}
+	s, b := startWithRecords(t, append(addresses("www"), ownership)...)
 	for i := range 1000 { // in a large zone, names are read separately
 		s.Put(zone, addresses(fmt.Sprintf("h%04d", i))[0])
 	}
@@ -108,7 +109,7 @@ func TestOwnershipRecordIsCheckedBeforeADelete(t *testing.T) {
 	s.Put(zone, ganditest.Record{Name: "a-www", Type: "TXT", TTL: 300, Values: []string{`"owner=spoke"`}})
 	s.Reset()
 	www := "www." + zone
-	changes := remove(rr(www, "A", 0, "192.0.2.1"), rr("a-"+www, "TXT", 0, "owner=hub"))
+	changes := remove(rr(www, "A", noTTL, "192.0.2.1"), rr("a-"+www, "TXT", noTTL, "owner=hub"))
 	err := b.Apply(t.Context(), zone, inUnit(www, changes...))
 	requireError(t, "apply", err, backend.Conflict, "a-www.example.org TXT")
 	if n := s.Requests()["DELETE rrset"]; n > 0 {
@@ -118,17 +119,17 @@ func TestOwnershipRecordIsCheckedBeforeADelete(t *testing.T) {
 
 func TestUndoKeepsChangesOfOthers(t *testing.T) {
 	t.Parallel()
-	s := served(t, ganditest.Options{Domains: []string{zone}})
+	s := startFake(t, ganditest.Options{Domains: []string{zone}})
 	b := withResponses(t, s, func(r *http.Request) int {
-		if r.Method == http.MethodPost && len(s.Records(zone)) == 1 {
+		if r.Method == http.MethodPost && len(s.Records(zone)) == 1 { // the ownership record was created, and the address follows
 			s.Put(zone, ganditest.Record{Name: "a-www", Type: "TXT", TTL: 300, Values: []string{`"owner=another"`}})
 			return http.StatusBadRequest
 		}
-		return 0
+		return passThrough
 	})
 	list(t, b, zone)
 	www := "www." + zone
-	changes := create(rr(www, "A", 0, "192.0.2.1"), rr("a-"+www, "TXT", 0, "owner=hub"))
+	changes := create(rr(www, "A", noTTL, "192.0.2.1"), rr("a-"+www, "TXT", noTTL, "owner=hub"))
 	err := b.Apply(t.Context(), zone, inUnit(www, changes...))
 	requireError(t, "apply", err, backend.Rejected, "www.example.org A")
 	if !strings.Contains(err.Error(), "a-www.example.org TXT could not be put back") {
@@ -140,7 +141,7 @@ func TestUndoKeepsChangesOfOthers(t *testing.T) {
 // The name always has a record while a CNAME is undone.
 func TestUndoOfACNAMEInOneRequest(t *testing.T) {
 	t.Parallel()
-	s := served(t, ganditest.Options{Domains: []string{zone}})
+	s := startFake(t, ganditest.Options{Domains: []string{zone}})
 	s.Put(zone, addresses("www")[0])
 	s.Put(zone, ganditest.Record{Name: "a-www", Type: "TXT", TTL: 300, Values: []string{`"owner=hub"`}})
 	var wasEmpty atomic.Bool
@@ -151,12 +152,12 @@ func TestUndoOfACNAMEInOneRequest(t *testing.T) {
 		if r.Method == http.MethodDelete && strings.Contains(r.URL.Path, "/a-www") {
 			return http.StatusBadRequest
 		}
-		return 0
+		return passThrough
 	})
 	list(t, b, zone)
 	www := "www." + zone
-	changes := remove(rr(www, "A", 0, "192.0.2.1"), rr("a-"+www, "TXT", 0, "owner=hub"))
-	changes = append(changes, create(rr(www, "CNAME", 0, "lb.example.net"))...)
+	changes := remove(rr(www, "A", noTTL, "192.0.2.1"), rr("a-"+www, "TXT", noTTL, "owner=hub"))
+	changes = append(changes, create(rr(www, "CNAME", noTTL, "lb.example.net"))...)
 	err := b.Apply(t.Context(), zone, inUnit(www, changes...))
 	requireError(t, "apply", err, backend.Rejected, "a-www.example.org TXT")
 	requireRecords(t, s, `a-www TXT 300 "owner=hub"`, "www A 300 192.0.2.1")

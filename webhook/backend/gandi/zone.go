@@ -23,9 +23,9 @@ func (a *account) Find(ctx context.Context, zone string) (string, error) {
 	return a.domains.Get(ctx, zone, func(ctx context.Context, _ string) (string, error) {
 		var denied error
 		for name := zone; strings.Contains(name, "."); name = parentOf(name) {
-			err := a.client.domain(ctx, name)
+			err := a.client.checkDomain(ctx, name)
 			switch {
-			case notFound(err):
+			case isNotFound(err):
 				continue
 			case status(err) == http.StatusForbidden:
 				// A token can be limited to a parent domain.
@@ -57,15 +57,16 @@ type traffic struct {
 	pages  atomic.Int64        // how many requests it took to read the domain
 }
 
+// wholeGate is more than the number of concurrent writes can ever be.
 const wholeGate = 1 << 20
 
-// traffics contains the traffic of all domains.
-type traffics struct {
+// trafficByDomain contains the traffic of all domains.
+type trafficByDomain struct {
 	mu  sync.Mutex
 	all map[string]*traffic
 }
 
-func (t *traffics) in(domain string) *traffic {
+func (t *trafficByDomain) forDomain(domain string) *traffic {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.all[domain] == nil {
@@ -81,12 +82,12 @@ func (t *traffic) write(ctx context.Context, do func() error) error {
 	}
 	defer t.gate.Release(1)
 	t.writes.Add(1)
-	defer t.writes.Add(1)
+	defer t.writes.Add(1) // so that a listing also notices a write that began before it
 	return do()
 }
 
-// readings is the number of attempts to read a domain that changes in the meantime.
-const readings = 4
+// maxReadAttempts is the number of attempts to read a domain that changes in the meantime.
+const maxReadAttempts = 4
 
 var errChangedBetweenPages = errors.New("the domain changed while its pages were read")
 
@@ -102,7 +103,7 @@ func (a *account) Read(ctx context.Context, zone string, last *batchwrite.Conten
 	}
 	all, err := a.readDomain(ctx, domain)
 	if err != nil {
-		a.forget(zone, err)
+		a.forgetIfGone(zone, err)
 		return domain, nil, err
 	}
 	return domain, a.content(all, domain, zone).Or(last), nil
@@ -112,24 +113,24 @@ func (a *account) Read(ctx context.Context, zone string, last *batchwrite.Conten
 // records move to a page that has been read already. The domain is read again if the numbers of records differ, if a record is returned
 // twice, or if this backend has written to it. No writes are allowed during the last attempt.
 func (a *account) readDomain(ctx context.Context, domain string) ([]record, error) {
-	t := a.traffic.in(domain)
-	for try := 1; ; try++ {
-		if try == readings {
+	t := a.traffic.forDomain(domain)
+	for attempt := 1; ; attempt++ {
+		if attempt == maxReadAttempts {
 			if err := t.gate.Acquire(ctx, wholeGate); err != nil {
 				return nil, fmt.Errorf("waited for writes: %w", context.Cause(ctx))
 			}
 			defer t.gate.Release(wholeGate)
 		}
-		before := t.writes.Load()
+		writesBefore := t.writes.Load()
 		all, pages, err := a.readPages(ctx, domain)
-		if err == nil && pages > 1 && t.writes.Load() != before {
+		if err == nil && pages > 1 && t.writes.Load() != writesBefore {
 			err = errChangedBetweenPages
 		}
 		switch {
 		case err == nil:
 			t.pages.Store(int64(pages))
 			return all, nil
-		case !errors.Is(err, errChangedBetweenPages) || try == readings:
+		case !errors.Is(err, errChangedBetweenPages) || attempt == maxReadAttempts:
 			return nil, err
 		}
 	}
@@ -138,28 +139,28 @@ func (a *account) readDomain(ctx context.Context, domain string) ([]record, erro
 // readPages reads every record of a domain, and sorts them by name and type. Each page has the total number of records. Without that
 // number, an empty page is the last one.
 func (a *account) readPages(ctx context.Context, domain string) (all []record, pages int, err error) {
-	announced := -1
-	var before []record
+	announced := unknownTotal
+	var previous []record
 	for more := true; more; {
 		pages++
 		page, total, err := a.client.page(ctx, domain, pages)
 		if err != nil {
 			return nil, 0, err
 		}
-		if total < 0 && len(page) > 0 && slices.EqualFunc(page, before, sameNameAndType) {
+		if total == unknownTotal && len(page) > 0 && slices.EqualFunc(page, previous, sameNameAndType) {
 			return nil, 0, errSamePage
 		}
-		before = page
+		previous = page
 		all = append(all, page...)
 
 		totalChanged := pages > 1 && total != announced
-		hasTooMany := total >= 0 && len(all) > total
+		hasTooMany := total != unknownTotal && len(all) > total
 		endsEarly := len(page) == 0 && len(all) < total
 		if totalChanged || hasTooMany || endsEarly {
 			return nil, 0, errChangedBetweenPages
 		}
 		announced = total
-		if total < 0 {
+		if total == unknownTotal {
 			more = len(page) > 0
 		} else {
 			more = len(all) < total
@@ -186,18 +187,18 @@ func (a *account) content(all []record, domain, zone string) *batchwrite.Content
 	c := batchwrite.NewContent[record](len(all))
 	var entries []entry
 	for _, r := range all {
-		if e, ok := read(r, domain); ok && backend.InZone(e.Name, zone) {
+		if e, ok := toEntry(r, domain); ok && backend.InZone(e.Name, zone) {
 			entries = append(entries, e)
 		}
 	}
 	for _, e := range markDuplicates(entries) {
-		c.Add(a.checked(zone, e))
+		c.Add(a.markIfOutsideLimits(zone, e))
 	}
 	return c
 }
 
-// checked marks a record set as foreign if it is outside the limits.
-func (a *account) checked(zone string, e entry) entry {
+// markIfOutsideLimits marks a record set as foreign if it is outside the limits.
+func (a *account) markIfOutsideLimits(zone string, e entry) entry {
 	if e.Set != nil {
 		if err := a.limits.Check(zone, *e.Set); err != nil {
 			e.Set, e.Foreign = nil, fmt.Errorf("%w: %w", backend.ErrConflict, err)

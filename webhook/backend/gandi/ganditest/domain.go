@@ -61,8 +61,8 @@ func (d *domain) at(name string) (all []Record) {
 	return all
 }
 
-// key returns the name and type in the path of a request. Names are case-sensitive (DNSControl/dnscontrol#3581).
-func key(r *http.Request) (name, typ string) {
+// nameAndType returns the name and type in the path of a request. Names are case-sensitive (DNSControl/dnscontrol#3581).
+func nameAndType(r *http.Request) (name, typ string) {
 	return r.PathValue("name"), strings.ToUpper(r.PathValue("type"))
 }
 
@@ -93,17 +93,17 @@ func (d *domain) sameValues(existing, rec Record) bool {
 }
 
 func (s *Server) getName(d *domain, r *http.Request) response {
-	name, _ := key(r)
+	name, _ := nameAndType(r)
 	all := d.at(name)
 	if all == nil && s.options.MissingName {
 		return notFound()
 	}
-	return reply(http.StatusOK, append([]Record{}, all...))
+	return reply(http.StatusOK, append([]Record{}, all...)) // never nil, which is null in JSON
 }
 
 // putName is PUT /records/{name}. It replaces all RRsets of the name.
 func (d *domain) putName(r *http.Request) response {
-	name, _ := key(r)
+	name, _ := nameAndType(r)
 	var body struct{ Items []Record }
 	if refused := decode(r, &body); refused != nil {
 		return *refused
@@ -131,7 +131,7 @@ func (d *domain) putName(r *http.Request) response {
 }
 
 func (d *domain) deleteName(r *http.Request) response {
-	name, _ := key(r)
+	name, _ := nameAndType(r)
 	if d.at(name) == nil {
 		return notFound() // a guess; the backend accepts both responses
 	}
@@ -150,7 +150,7 @@ func (d *domain) replace(name string, with []Record) {
 }
 
 func (d *domain) getRRset(r *http.Request) response {
-	name, typ := key(r)
+	name, typ := nameAndType(r)
 	rec := d.records.Get(apicalltest.Key(name, typ))
 	if rec == nil {
 		return failure(http.StatusNotFound, "dns-record", "Not Found", "Can't find the DNS record "+name+"/"+typ+" in the zone")
@@ -163,15 +163,15 @@ func (d *domain) putRRset(r *http.Request) response {
 	if refused := decode(r, &rec); refused != nil {
 		return *refused
 	}
-	rec.Name, rec.Type = key(r)
+	rec.Name, rec.Type = nameAndType(r)
 	return d.put(rec)
 }
 
 func (d *domain) deleteRRset(r *http.Request) response {
-	if d.records.Get(apicalltest.Key(key(r))) == nil {
+	if d.records.Get(apicalltest.Key(nameAndType(r))) == nil {
 		return notFound() // a guess; the backend accepts both responses
 	}
-	d.records.Delete(apicalltest.Key(key(r)))
+	d.records.Delete(apicalltest.Key(nameAndType(r)))
 	return deleted()
 }
 

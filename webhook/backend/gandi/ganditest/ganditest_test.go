@@ -73,9 +73,10 @@ func TestRejections(t *testing.T) {
 	before := s.Records("example.org")
 	long := `"` + strings.Repeat("x", 256) + `"`
 	for _, tt := range []struct {
-		name, method, path, body, as string
-		status                       int
-		want                         string
+		name, method, path, body string
+		authorization            string // "": a valid token; " ": a blank header
+		status                   int
+		want                     string
 	}{
 		{"no credentials", "GET", records, "", " ", 401, `"object":"HTTPUnauthorized"`},
 		{"a wrong token", "GET", records, "", "Bearer wrong", 401, `"cause":"Unauthorized"`},
@@ -109,11 +110,11 @@ func TestRejections(t *testing.T) {
 		{"a page that is no number", "GET", records + "?page=x", "", "", 400, "querystring"},
 		{"another path", "GET", "livedns/zones", "", "", 404, "could not be found"},
 	} {
-		var as []string
-		if tt.as != "" {
-			as = []string{tt.as}
+		var authorization []string
+		if tt.authorization != "" {
+			authorization = []string{tt.authorization}
 		}
-		resp, body := call(t, s, tt.method, tt.path, tt.body, as...)
+		resp, body := call(t, s, tt.method, tt.path, tt.body, authorization...)
 		if resp.status != tt.status || !strings.Contains(body, tt.want) {
 			t.Errorf("%s: %d %s, want %d and %q", tt.name, resp.status, body, tt.status, tt.want)
 		}
@@ -186,7 +187,9 @@ func TestPages(t *testing.T) {
 		if link := resp.Header.Get("Link"); link != "" {
 			next, _, _ = strings.Cut(strings.TrimPrefix(link, "<"+s.URL()+"/v5/"+records+"?"), `>; rel="next"`)
 		}
-		if got := strings.Join(names, " "); got != tt.names || next != tt.next || resp.Header.Get("Total-Count") != "7" {
+		got := strings.Join(names, " ")
+		isWantedPage := got == tt.names && next == tt.next
+		if !isWantedPage || resp.Header.Get("Total-Count") != "7" {
 			t.Errorf("%q: %q, next %q, total %q; want %q, next %q, total 7", tt.query, got, next, resp.Header.Get("Total-Count"), tt.names, tt.next)
 		}
 	}

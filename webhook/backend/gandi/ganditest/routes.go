@@ -21,16 +21,16 @@ func (s *Server) handler() http.Handler {
 	}{
 		"GET /v5/domain/domains":                       {"GET registrations", s.registrations},
 		"GET /v5/livedns/domains":                      {"GET domains", s.listDomains},
-		"GET /v5/livedns/domains/{domain}":             {"GET domain", s.in((*domain).get)},
-		"GET /v5/livedns/domains/{domain}/nameservers": {"GET nameservers", s.in(nameServers)},
-		"GET " + records:                               {"GET records", s.in(s.listRecords)},
-		"POST " + records:                              {"POST records", s.in((*domain).create)},
-		"GET " + records + "/{name}":                   {"GET name", s.in(s.getName)},
-		"PUT " + records + "/{name}":                   {"PUT name", s.in((*domain).putName)},
-		"DELETE " + records + "/{name}":                {"DELETE name", s.in((*domain).deleteName)},
-		"GET " + records + "/{name}/{type}":            {"GET rrset", s.in((*domain).getRRset)},
-		"PUT " + records + "/{name}/{type}":            {"PUT rrset", s.in((*domain).putRRset)},
-		"DELETE " + records + "/{name}/{type}":         {"DELETE rrset", s.in((*domain).deleteRRset)},
+		"GET /v5/livedns/domains/{domain}":             {"GET domain", s.inDomain((*domain).get)},
+		"GET /v5/livedns/domains/{domain}/nameservers": {"GET nameservers", s.inDomain(nameServers)},
+		"GET " + records:                               {"GET records", s.inDomain(s.listRecords)},
+		"POST " + records:                              {"POST records", s.inDomain((*domain).create)},
+		"GET " + records + "/{name}":                   {"GET name", s.inDomain(s.getName)},
+		"PUT " + records + "/{name}":                   {"PUT name", s.inDomain((*domain).putName)},
+		"DELETE " + records + "/{name}":                {"DELETE name", s.inDomain((*domain).deleteName)},
+		"GET " + records + "/{name}/{type}":            {"GET rrset", s.inDomain((*domain).getRRset)},
+		"PUT " + records + "/{name}/{type}":            {"PUT rrset", s.inDomain((*domain).putRRset)},
+		"DELETE " + records + "/{name}/{type}":         {"DELETE rrset", s.inDomain((*domain).deleteRRset)},
 	} {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) { s.serve(w, r, route.operation, route.handle) })
 	}
@@ -40,8 +40,8 @@ func (s *Server) handler() http.Handler {
 	return mux
 }
 
-// in returns a handler for a resource of a domain (octodns: 404 for other domains).
-func (s *Server) in(handle func(*domain, *http.Request) response) handler {
+// inDomain returns a handler for a resource of a domain (octodns: 404 for other domains).
+func (s *Server) inDomain(handle func(*domain, *http.Request) response) handler {
 	return func(r *http.Request) response {
 		d := s.domains.Get(strings.ToLower(r.PathValue("domain")))
 		if d == nil {
@@ -53,7 +53,7 @@ func (s *Server) in(handle func(*domain, *http.Request) response) handler {
 
 // listDomains is GET /v5/livedns/domains. reference: sharing_id "acts like a filter on returned data".
 func (s *Server) listDomains(r *http.Request) response {
-	return page(s, r, s.listed(r, func(d string) any {
+	return page(s, r, s.visibleDomains(r, func(d string) any {
 		href := origin(r) + "/v5/livedns/domains/" + d
 		return map[string]any{"fqdn": d, "domain_href": href, "domain_records_href": href + "/records"}
 	}))
@@ -61,13 +61,13 @@ func (s *Server) listDomains(r *http.Request) response {
 
 // registrations is GET /v5/domain/domains, which the provider of external-dns requests.
 func (s *Server) registrations(r *http.Request) response {
-	return page(s, r, s.listed(r, func(d string) any {
+	return page(s, r, s.visibleDomains(r, func(d string) any {
 		return map[string]any{"fqdn": d, "fqdn_unicode": d, "id": d, "href": origin(r) + "/v5/domain/domains/" + d,
 			"nameserver": map[string]any{"current": "livedns"}, "status": []string{"clientTransferProhibited"}, "sharing_id": s.options.SharingID}
 	}))
 }
 
-func (s *Server) listed(r *http.Request, show func(string) any) (all []any) {
+func (s *Server) visibleDomains(r *http.Request, show func(string) any) (all []any) {
 	if id := r.URL.Query().Get("sharing_id"); id != "" && id != s.options.SharingID {
 		return nil
 	}
@@ -94,10 +94,10 @@ func page[V any](s *Server, r *http.Request, all []V) response {
 	}
 
 	size = min(size, s.options.MaxPerPage)
-	last := max(1, (len(all)+size-1)/size)
+	last := max(1, (len(all)+size-1)/size) // rounded up
 	start := min(len(all), (number-1)*size)
 	end := min(len(all), number*size)
-	resp := reply(http.StatusOK, append([]V{}, all[start:end]...))
+	resp := reply(http.StatusOK, append([]V{}, all[start:end]...)) // never nil, which is null in JSON
 	resp.header.Set("Total-Count", strconv.Itoa(len(all)))
 	if number < last {
 		link := func(n int, rel string) string {

@@ -95,7 +95,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, operation string,
 	s.sharing = r.URL.Query().Get("sharing_id")
 	resp := s.respond(r, fault, handle)
 	s.mu.Unlock()
-	if fault.lose || !apicalltest.Wait(r.Context(), fault.hang) {
+	if fault.loseReply || !apicalltest.Wait(r.Context(), fault.hang) {
 		panic(http.ErrAbortHandler) // closes the connection
 	}
 	maps.Copy(w.Header(), resp.header)
@@ -108,11 +108,11 @@ func (s *Server) respond(r *http.Request, fault fault, handle handler) response 
 	writes := r.Method != http.MethodGet
 	switch {
 	case fault.status == http.StatusTooManyRequests || s.quota.Exceeded():
-		a := failure(http.StatusTooManyRequests, "HTTPTooManyRequests", "Too Many Requests", "Rate limit exceeded.")
-		if fault.after > 0 {
-			a.header.Set("Retry-After", strconv.Itoa(int(fault.after/time.Second)))
+		resp := failure(http.StatusTooManyRequests, "HTTPTooManyRequests", "Too Many Requests", "Rate limit exceeded.")
+		if fault.retryAfter > 0 {
+			resp.header.Set("Retry-After", strconv.Itoa(int(fault.retryAfter/time.Second)))
 		}
-		return a
+		return resp
 	case fault.html:
 		return response{status: fault.status, header: http.Header{"Content-Type": {"text/html"}},
 			body: []byte("<html><h1>" + http.StatusText(fault.status) + "</h1></html>")}
@@ -148,9 +148,9 @@ func (s *Server) authorize(r *http.Request, writes bool) *response {
 		return nil
 	}
 	// octodns: the text of a 401.
-	a := failure(http.StatusUnauthorized, "HTTPUnauthorized", "Unauthorized", "The server could not verify that you authorized to access "+
+	resp := failure(http.StatusUnauthorized, "HTTPUnauthorized", "Unauthorized", "The server could not verify that you authorized to access "+
 		"the document you requested. Either you supplied the wrong credentials (e.g., bad api key), or your access token has expired")
-	return &a
+	return &resp
 }
 
 type response struct {

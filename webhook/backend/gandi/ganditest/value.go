@@ -16,7 +16,8 @@ import (
 func (d *domain) value(typ, v string) (string, error) {
 	switch typ {
 	case "A", "AAAA":
-		if a, err := netip.ParseAddr(v); err != nil || a.Is4() != (typ == "A") {
+		wantIPv4 := typ == "A"
+		if a, err := netip.ParseAddr(v); err != nil || a.Is4() != wantIPv4 {
 			return "", errors.New("invalid IP address")
 		}
 		return v, nil
@@ -32,8 +33,10 @@ func (d *domain) value(typ, v string) (string, error) {
 		return "", errors.New("invalid " + typ + " value")
 	}
 	host := strings.TrimSuffix(target(rr), ".")
-	last := host[strings.LastIndexByte(host, '.')+1:]
-	if last != "" && strings.Trim(last, "0123456789") == "" {
+	labels := strings.Split(host, ".")
+	last := labels[len(labels)-1]
+	endsInNumber := last != "" && strings.Trim(last, "0123456789") == ""
+	if endsInNumber {
 		return "", errors.New("invalid hostname")
 	}
 	return v, nil
@@ -73,7 +76,7 @@ func text(v string) (string, error) {
 		if len(t) > 255 {
 			return "", fmt.Errorf("a string of %d bytes, at most 255 are allowed", len(t))
 		}
-		size += 1 + len(t)
+		size += 1 + len(t) // with its length byte
 		if size > 65535 {
 			return "", errors.New("more than 65535 bytes of text")
 		}
