@@ -44,7 +44,7 @@ func (b *Backend) adjust(zone string, r backend.RRset, inSets map[backend.Key]bo
 		return nil, err
 	}
 	if aliases == nil {
-		formed, err := b.forms.attrs(zone, r)
+		formed, err := b.forms.withCanonicalAttrs(zone, r)
 		return []backend.RRset{formed}, err
 	}
 	for i, a := range aliases {
@@ -52,7 +52,7 @@ func (b *Backend) adjust(zone string, r backend.RRset, inSets map[backend.Key]bo
 			return nil, errors.New("a CNAME that would become an alias, but " + a.Key.String() +
 				" is requested as well; publish only one of them, or set property alias=false")
 		}
-		if aliases[i], err = b.forms.attrs(zone, a); err != nil {
+		if aliases[i], err = b.forms.withCanonicalAttrs(zone, a); err != nil {
 			return nil, err
 		}
 	}
@@ -69,16 +69,16 @@ func (b *Backend) aliases(zone string, r backend.RRset, typesOf func(name string
 	types := []string{"A", "AAAA"}
 	target := r.Values[0]
 	if _, where := impliedZone(zone, r.Name, target); where == inZone {
-		if has := typesOf(target); len(has) > 0 {
-			types = has
+		if targetTypes := typesOf(target); len(targetTypes) > 0 {
+			types = targetTypes
 		}
 	}
 	if endpoint := strings.TrimPrefix(target, r.Name+"."); zoneIn(bucketZones, endpoint) != "" {
-		types = types[:1] // a website has no IPv6 address
+		types = types[:1] // only A, because a website has no IPv6 address
 		target = endpoint
 	}
-	if only := r.Attrs[attrAlias]; isAliasType(only) {
-		types = []string{only}
+	if onlyType := r.Attrs[attrAlias]; isAliasType(onlyType) {
+		types = []string{onlyType}
 	}
 
 	var out []backend.RRset
@@ -106,7 +106,7 @@ func (b *Backend) becomesAlias(zone string, r backend.RRset) (bool, error) {
 	if isSet {
 		return parseBool(attrAlias, given)
 	}
-	return isService(r.Name, r.Values[0]) && !b.forms.PreferCNAME, nil
+	return isAWSResource(r.Name, r.Values[0]) && !b.forms.PreferCNAME, nil
 }
 
 // isAliasType reports whether a value of the property alias requests an alias of only one type.
@@ -117,10 +117,10 @@ func (b *Backend) typesOf(zone string, sets []backend.RRset) func(name string) [
 	requested := sync.OnceValue(func() addressTypes { return b.addressTypesIn(zone, sets) })
 	listed := sync.OnceValue(func() addressTypes { return b.addressTypesIn(zone, hosted.Listed(b.driver, zone)) })
 	return func(name string) []string {
-		if types := requested().of(name); len(types) > 0 {
+		if types := requested().at(name); len(types) > 0 {
 			return types
 		}
-		return listed().of(name)
+		return listed().at(name)
 	}
 }
 
@@ -133,7 +133,7 @@ type nameAndType struct{ name, typ string }
 func (b *Backend) addressTypesIn(zone string, sets []backend.RRset) addressTypes {
 	found := addressTypes{}
 	for _, r := range sets {
-		isAlias, _ := b.becomesAlias(zone, r)
+		isAlias, _ := b.becomesAlias(zone, r) // adjust reports an invalid property
 		switch {
 		case isAlias:
 			found[nameAndType{r.Name, "A"}] = true
@@ -145,7 +145,7 @@ func (b *Backend) addressTypesIn(zone string, sets []backend.RRset) addressTypes
 	return found
 }
 
-func (a addressTypes) of(name string) (types []string) {
+func (a addressTypes) at(name string) (types []string) {
 	for _, typ := range []string{"A", "AAAA"} {
 		if a[nameAndType{name, typ}] {
 			types = append(types, typ)

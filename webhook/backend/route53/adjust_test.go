@@ -34,7 +34,7 @@ func TestAdjust(t *testing.T) {
 	for i := range weightedAliases {
 		weightedAliases[i].SetID = "blue"
 	}
-	plain := func(r backend.RRset) []backend.RRset { return []backend.RRset{r} }
+	single := func(r backend.RRset) []backend.RRset { return []backend.RRset{r} }
 
 	for _, c := range []struct {
 		name string
@@ -44,17 +44,17 @@ func TestAdjust(t *testing.T) {
 		{
 			name: "address",
 			in:   set("www.zone.example", "A", "", nil, "192.0.2.1"),
-			want: plain(set("www.zone.example", "A", "", nil, "192.0.2.1")),
+			want: single(set("www.zone.example", "A", "", nil, "192.0.2.1")),
 		},
 		{
 			name: "CNAME",
 			in:   set("www.zone.example", "CNAME", "", nil, "lb.example.net"),
-			want: plain(set("www.zone.example", "CNAME", "", nil, "lb.example.net")),
+			want: single(set("www.zone.example", "CNAME", "", nil, "lb.example.net")),
 		},
 		{
 			name: "CNAME with alias=false",
 			in:   set("www.zone.example", "CNAME", "", attrs("alias", "false"), "lb.example.net"),
-			want: plain(set("www.zone.example", "CNAME", "", nil, "lb.example.net")),
+			want: single(set("www.zone.example", "CNAME", "", nil, "lb.example.net")),
 		},
 		{
 			name: "CNAME of a load balancer",
@@ -70,22 +70,22 @@ func TestAdjust(t *testing.T) {
 		{
 			name: "alias of a distribution with target health",
 			in:   set("www.zone.example", "A", "", attrs("alias", "true", "evaluate-target-health", "true"), cloudfront),
-			want: plain(alias("A", cloudfront, "evaluate-target-health", "false")),
+			want: single(alias("A", cloudfront, "evaluate-target-health", "false")),
 		},
 		{
 			name: "CNAME of a load balancer with alias=false",
 			in:   set("www.zone.example", "CNAME", "", attrs("alias", "false"), elb),
-			want: plain(set("www.zone.example", "CNAME", "", attrs("alias", "false"), elb)),
+			want: single(set("www.zone.example", "CNAME", "", attrs("alias", "false"), elb)),
 		},
 		{
 			name: "CNAME of a website",
 			in:   set("www.zone.example", "CNAME", "", nil, website),
-			want: plain(alias("A", "s3-website-eu-west-1.amazonaws.com")),
+			want: single(alias("A", "s3-website-eu-west-1.amazonaws.com")),
 		},
 		{
 			name: "CNAME of another bucket's website",
 			in:   set("other.zone.example", "CNAME", "", nil, website),
-			want: plain(set("other.zone.example", "CNAME", "", nil, website)),
+			want: single(set("other.zone.example", "CNAME", "", nil, website)),
 		},
 		{
 			name: "CNAME of the zone as an alias",
@@ -96,55 +96,55 @@ func TestAdjust(t *testing.T) {
 			name: "alias with zone ID",
 			in: set("www.zone.example", "A", "", attrs("alias", "true", "target-hosted-zone", "/hostedzone/z0privatelinkexample0"),
 				"x.vpce.example-service.com"),
-			want: plain(alias("A", "x.vpce.example-service.com", "target-hosted-zone", "Z0PRIVATELINKEXAMPLE0")),
+			want: single(alias("A", "x.vpce.example-service.com", "target-hosted-zone", "Z0PRIVATELINKEXAMPLE0")),
 		},
 		{
 			name: "alias with the zone that is known",
 			in:   set("www.zone.example", "A", "", attrs("alias", "true", "target-hosted-zone", "Z32O12XQLNTSW2"), elb),
-			want: plain(alias("A", elb)),
+			want: single(alias("A", elb)),
 		},
 		{
 			name: "alias in the zone with its id",
 			in:   set("www.zone.example", "A", "", attrs("alias", "true", "target-hosted-zone", "Z0000000000001TEST"), "web.zone.example"),
-			want: plain(alias("A", "web.zone.example")),
+			want: single(alias("A", "web.zone.example")),
 		},
 		{
 			name: "address that cannot be an alias",
 			in:   set("www.zone.example", "A", "", attrs("alias", "true", "evaluate-target-health", "false"), "192.0.2.1"),
-			want: plain(set("www.zone.example", "A", "", nil, "192.0.2.1")),
+			want: single(set("www.zone.example", "A", "", nil, "192.0.2.1")),
 		},
 		{
 			name: "text beside an alias",
 			in: set("a-www.zone.example", "TXT", "",
 				attrs("alias", "true", "evaluate-target-health", "false", "target-hosted-zone", "Z1"), "owner"),
-			want: plain(set("a-www.zone.example", "TXT", "", nil, "owner")),
+			want: single(set("a-www.zone.example", "TXT", "", nil, "owner")),
 		},
 		{
 			name: "no target health",
 			in:   set("www.zone.example", "A", "", attrs("alias", "true", "evaluate-target-health", "0"), elb),
-			want: plain(alias("A", elb, "evaluate-target-health", "false")),
+			want: single(alias("A", elb, "evaluate-target-health", "false")),
 		},
 		{
 			name: "canonical numbers",
 			in:   set("www.zone.example", "A", "blue", attrs("weight", "010"), "192.0.2.1"),
-			want: plain(set("www.zone.example", "A", "blue", attrs("weight", "10"), "192.0.2.1")),
+			want: single(set("www.zone.example", "A", "blue", attrs("weight", "10"), "192.0.2.1")),
 		},
 		{
 			name: "canonical codes",
 			in:   set("www.zone.example", "A", "blue", attrs("geolocation-country-code", "us", "geolocation-subdivision-code", "wa"), "192.0.2.1"),
-			want: plain(set("www.zone.example", "A", "blue",
+			want: single(set("www.zone.example", "A", "blue",
 				attrs("geolocation-country-code", "US", "geolocation-subdivision-code", "WA"), "192.0.2.1")),
 		},
 		{
 			name: "default bias",
 			in:   set("www.zone.example", "A", "blue", attrs("geoproximity-coordinates", "49.220,-74.10"), "192.0.2.1"),
-			want: plain(set("www.zone.example", "A", "blue",
+			want: single(set("www.zone.example", "A", "blue",
 				attrs("geoproximity-coordinates", "49.22,-74.1", "geoproximity-bias", "0"), "192.0.2.1")),
 		},
 		{
 			name: "no multivalue answer",
 			in:   set("www.zone.example", "A", "", attrs("multi-value-answer", "false"), "192.0.2.1"),
-			want: plain(set("www.zone.example", "A", "", nil, "192.0.2.1")),
+			want: single(set("www.zone.example", "A", "", nil, "192.0.2.1")),
 		},
 		{
 			name: "weighted CNAME of a load balancer",
@@ -326,7 +326,8 @@ func TestAdjustRefuses(t *testing.T) {
 			}
 
 			errs := backend.Errors(err)
-			if len(errs) != 1 || errs[0].Kind != backend.Rejected || errs[0].Key != c.in.Key || !strings.Contains(errs[0].Error(), c.want) {
+			isInputRejected := len(errs) == 1 && errs[0].Kind == backend.Rejected && errs[0].Key == c.in.Key
+			if !isInputRejected || !strings.Contains(errs[0].Error(), c.want) {
 				t.Errorf("got %v, want a refusal of %s with %q", err, c.in.Key, c.want)
 			}
 		})
@@ -346,7 +347,7 @@ func TestSettingsOfAliases(t *testing.T) {
 	stays := set("a.zone.example", "CNAME", "", attrs("alias", "false"), elb)
 	becomes := set("b.zone.example", "A", "", attrs("alias", "true", "evaluate-target-health", "false"), elb)
 	becomes.TTL = time.Minute
-	if diff := cmp.Diff([]backend.RRset{stays, becomes}, got[:2]); diff != "" || len(got) != 3 {
+	if diff := cmp.Diff([]backend.RRset{stays, becomes}, got[:2]); diff != "" || len(got) != 3 { // the third is the alias of type AAAA
 		t.Errorf("-want +got (%d):\n%s", len(got), diff)
 	}
 }
@@ -380,7 +381,9 @@ func TestDistributionsInAPrivateZone(t *testing.T) {
 		}
 
 		_, err = b.Adjust(t.Context(), "zone.example", []backend.RRset{set("www.zone.example", "A", "", attrs("alias", "true"), cloudfront)})
-		if errs := backend.Errors(err); len(errs) != 1 || errs[0].Kind != backend.Rejected || !strings.Contains(errs[0].Error(), "use a CNAME") {
+		errs := backend.Errors(err)
+		isRejected := len(errs) == 1 && errs[0].Kind == backend.Rejected
+		if !isRejected || !strings.Contains(errs[0].Error(), "use a CNAME") {
 			t.Errorf("%s: an alias is answered with %v", name, err)
 		}
 		if err := b.Apply(t.Context(), "zone.example", []backend.Change{{New: &want[0]}}); err != nil {
@@ -403,7 +406,9 @@ func TestAliasIsRejectedBesideAnAddress(t *testing.T) {
 	if diff := cmp.Diff([]backend.RRset{address}, got); diff != "" {
 		t.Errorf("-want +got:\n%s", diff)
 	}
-	if errs := backend.Errors(err); len(errs) != 1 || errs[0].Key.Type != "CNAME" || errs[0].Kind != backend.Rejected {
+	errs := backend.Errors(err)
+	isAboutCNAME := len(errs) == 1 && errs[0].Key.Type == "CNAME"
+	if !isAboutCNAME || errs[0].Kind != backend.Rejected {
 		t.Errorf("got %v, want the CNAME refused", err)
 	}
 }

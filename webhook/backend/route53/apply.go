@@ -34,7 +34,7 @@ type writer struct {
 // Form implements batchwrite.Service.
 func (w writer) Form(c backend.Change) (backend.Change, error) {
 	if c.Old != nil {
-		if old, err := w.account.forms.attrs(w.Name, *c.Old); err == nil {
+		if old, err := w.account.forms.withCanonicalAttrs(w.Name, *c.Old); err == nil {
 			c.Old = &old
 		}
 	}
@@ -52,8 +52,8 @@ func (w writer) Encode(r *backend.RRset) *types.ResourceRecordSet { return toSer
 
 // At implements batchwrite.Service.
 func (w writer) At(ctx context.Context, name string, _ []string, _ []record) (all []record, err error) {
-	err = w.account.page(ctx, w.ID, wireName(name), func(raw *types.ResourceRecordSet) bool {
-		r := w.account.read(w.ID, raw)
+	err = w.account.eachRecordSet(ctx, w.ID, wireName(name), func(raw *types.ResourceRecordSet) bool {
+		r := w.account.toRecord(w.ID, raw)
 		if r.Name != name {
 			return false
 		}
@@ -74,8 +74,8 @@ func room() batchwrite.Cost {
 	return batchwrite.Cost{costValues: batchRecords, costCharacters: batchCharacters}
 }
 
-// Cost implements batchwrite.Service (Developer Guide, Quotas, Maximums on ChangeResourceRecordSets requests). An alias has no values, but is
-// counted as one, because the limit for aliases is not documented.
+// Cost implements batchwrite.Service (Developer Guide, Quotas, Maximums on ChangeResourceRecordSets requests). An alias has no values, but
+// is counted as one, because the limit for aliases is not documented.
 func (w writer) Cost(e edit) (c batchwrite.Cost) {
 	for _, r := range []*record{e.Before, e.After} {
 		switch {
@@ -94,8 +94,8 @@ func (w writer) Cost(e edit) (c batchwrite.Cost) {
 	return c
 }
 
-// Send implements batchwrite.Service. An RRset that is too large to be replaced in one request is deleted first, and restored if the new one
-// cannot be created.
+// Send implements batchwrite.Service. An RRset that is too large to be replaced in one request is deleted first, and restored if the new
+// one cannot be created.
 func (w writer) Send(ctx context.Context, edits []edit) error {
 	before, after := edits[0].Before, edits[0].After
 	replacesOneRRset := len(edits) == 1 && before != nil && after != nil
@@ -134,23 +134,23 @@ func (w writer) request(ctx context.Context, edits []edit) error {
 		return err
 	}
 	input := &service.ChangeResourceRecordSetsInput{HostedZoneId: &w.ID.id, ChangeBatch: batch}
-	_, err = client.ChangeResourceRecordSets(ctx, input, inTime(ctx))
+	_, err = client.ChangeResourceRecordSets(ctx, input, retryUntilDeadline(ctx))
 	if err != nil {
-		w.account.log.Debug("a change batch is not made", "zone", w.Name, "changes", len(batch.Changes), "reason", plain(err))
+		w.account.log.Debug("a change batch is not made", "zone", w.Name, "changes", len(batch.Changes), "reason", readable(err))
 	}
 	return err
 }
 
 // Refusal implements batchwrite.Service. The messages of Route 53 contain the names of record sets, the target of an alias, or a value.
 func (w writer) Refusal(err error, edits []edit) batchwrite.Refusal {
-	r := batchwrite.Refusal{Reason: reasonOf(err), Kind: kindOf(err), Err: plain(err)}
+	r := batchwrite.Refusal{Reason: reasonOf(err), Kind: kindOf(err), Err: readable(err)}
 	if r.Reason == batchwrite.Closed {
 		w.account.Forget()
 	}
 	if r.Reason != batchwrite.Stale {
 		return r
 	}
-	text := explained(err)
+	text := refusalText(err)
 	for _, e := range edits {
 		if mentionsEdit(text, e) {
 			r.Named = append(r.Named, e.Key())
@@ -202,7 +202,8 @@ func mentions(text, name string) bool {
 		if at < 0 {
 			return false
 		}
-		if at == 0 || slices.Contains([]byte("' ("), rest[at-1]) {
+		const delimiters = "' (" // after any other character, the match is only the end of a longer name
+		if at == 0 || slices.Contains([]byte(delimiters), rest[at-1]) {
 			return true
 		}
 		rest = rest[at+len(name):]

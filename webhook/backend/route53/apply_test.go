@@ -107,11 +107,13 @@ func asUpdates(t *testing.T, b backend.Backend, wanted []backend.Change) []backe
 	return out
 }
 
+func divideRoundingUp(n, by int) int { return (n + by - 1) / by }
+
 func TestRequestsForTenThousandNames(t *testing.T) {
 	t.Parallel()
 	const names = 10_000
 	s, b, _, _ := start(t, route53test.Options{})
-	smallest := func(changes []backend.Change) int { // the fewest requests that the limits allow
+	fewestRequests := func(changes []backend.Change) int { // the fewest requests that the limits allow
 		records, characters := 0, 0
 		for _, c := range changes {
 			for _, r := range []*backend.RRset{c.Old, c.New} {
@@ -121,15 +123,16 @@ func TestRequestsForTenThousandNames(t *testing.T) {
 				records += len(r.Values)
 				for _, v := range r.Values {
 					if r.Type == "TXT" {
-						v = `"\"` + strings.Trim(v, `"`) + `\""`
+						v = `"\"` + strings.Trim(v, `"`) + `\""` // as it is sent
 					}
 					characters += len(v)
 				}
 			}
 		}
-		return max((records+999)/1000, (characters+31999)/32000)
+		const maxRecords, maxCharacters = 1000, 32000
+		return max(divideRoundingUp(records, maxRecords), divideRoundingUp(characters, maxCharacters))
 	}
-	requests := func(what string, changes []backend.Change) {
+	applyAndCount := func(what string, changes []backend.Change) {
 		t.Helper()
 		s.Reset()
 		if err := b.Apply(t.Context(), "zone.example", changes); err != nil {
@@ -137,9 +140,9 @@ func TestRequestsForTenThousandNames(t *testing.T) {
 		}
 
 		got := s.Counts()
-		least := smallest(changes)
+		least := fewestRequests(changes)
 		t.Logf("%s %d record sets: %v, at least %d batches", what, len(changes), got, least)
-		if n := got["ChangeResourceRecordSets"]; n*100 > least*105 && n > least {
+		if n := got["ChangeResourceRecordSets"]; n*100 > least*105 && n > least { // more than 5 % above the minimum
 			t.Errorf("%s: %d batches, the smallest possible number is %d", what, n, least)
 		}
 		if len(got) > 1 {
@@ -150,20 +153,21 @@ func TestRequestsForTenThousandNames(t *testing.T) {
 		t.Fatalf("a new zone has %d record sets", len(got))
 	}
 
-	requests("create", hosts(names, "192.0.2.1"))
+	applyAndCount("create", hosts(names, "192.0.2.1"))
 	s.Reset()
 	all := list(t, b)
-	want := map[string]int{"ListResourceRecordSets": (2*names + 2 + 299) / 300}
+	const soaAndNS, pageSize = 2, 300
+	want := map[string]int{"ListResourceRecordSets": divideRoundingUp(2*names+soaAndNS, pageSize)}
 	if got := s.Counts(); len(all) != 2*names || !cmp.Equal(got, want) {
 		t.Errorf("listing %d record sets took %v, want %v", len(all), got, want)
 	}
 
-	requests("change 1 %", asUpdates(t, b, hosts(names/100, "192.0.2.2")))
+	applyAndCount("change 1 %", asUpdates(t, b, hosts(names/100, "192.0.2.2")))
 	var gone []backend.Change
 	for _, c := range asUpdates(t, b, hosts(names, "192.0.2.1")) {
 		gone = append(gone, backend.Change{Old: c.Old, Unit: c.Unit})
 	}
-	requests("delete", gone)
+	applyAndCount("delete", gone)
 	if got := list(t, b); len(got) != 0 {
 		t.Errorf("%d record sets are left", len(got))
 	}
@@ -173,11 +177,11 @@ func TestRequestsForTenThousandNames(t *testing.T) {
 func TestRejectedRecordsDoNotAffectOthers(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
-		name    string
-		options route53test.Options
-		bad     []string // attributes
-		target  string
-		most    int // requests
+		name        string
+		options     route53test.Options
+		bad         []string // attributes
+		target      string
+		maxRequests int
 	}{
 		{"named", route53test.Options{}, []string{"alias", "true"}, "nothing.zone.example", 12},
 		{"not named", route53test.Options{Terse: true}, []string{"alias", "true"}, "nothing.zone.example", 80},
@@ -189,7 +193,7 @@ func TestRejectedRecordsDoNotAffectOthers(t *testing.T) {
 			list(t, b)
 			changes := hosts(300, "192.0.2.1")
 			var want []backend.Key
-			for _, i := range []int{3, 150, 151} {
+			for _, i := range []int{3, 150, 151} { // each host has two changes: its address and its ownership record
 				a := set(changes[2*i].New.Name, "A", "", attrs(c.bad...), c.target)
 				if c.bad[0] == "weight" {
 					a.SetID = "blue"
@@ -218,8 +222,8 @@ func TestRejectedRecordsDoNotAffectOthers(t *testing.T) {
 				total += n
 			}
 			t.Logf("requests: %v", s.Counts())
-			if total > c.most {
-				t.Errorf("%d requests, want at most %d", total, c.most)
+			if total > c.maxRequests {
+				t.Errorf("%d requests, want at most %d", total, c.maxRequests)
 			}
 			if got := list(t, b); len(got) != 2*297 {
 				t.Errorf("%d record sets exist, want %d", len(got), 2*297)
@@ -236,8 +240,8 @@ func TestPermissionsForSomeNames(t *testing.T) {
 	s.Deny("host00037.zone.example")
 	err := b.Apply(t.Context(), "zone.example", hosts(100, "192.0.2.1"))
 	errs := backend.Errors(err)
-	if len(errs) != 2 || errs[0].Kind != backend.Denied || errs[0].Key.Name != "host00037.zone.example" ||
-		!strings.Contains(err.Error(), "AccessDenied") {
+	isHostDenied := len(errs) == 2 && errs[0].Kind == backend.Denied && errs[0].Key.Name == "host00037.zone.example"
+	if !isHostDenied || !strings.Contains(err.Error(), "AccessDenied") {
 		t.Errorf("got %v", err)
 	}
 	if got := list(t, b); len(got) != 2*99 {
@@ -250,7 +254,7 @@ func TestPermissionsForSomeNames(t *testing.T) {
 	if n := s.Counts()["ChangeResourceRecordSets"]; backend.KindOf(err) != backend.Denied || n > 40 {
 		t.Errorf("without permissions: %d requests, %.200v", n, err)
 	}
-	if errs := backend.Errors(err); len(errs) != 2*2000-2*99 {
+	if errs := backend.Errors(err); len(errs) != 2*2000-2*99 { // 99 hosts exist already
 		t.Errorf("%d record sets are named, want %d", len(errs), 2*2000-2*99)
 	}
 }
@@ -276,7 +280,7 @@ func TestLostResponses(t *testing.T) {
 				if err != nil {
 					t.Fatalf("after a lost reply: %v", err)
 				}
-				if n := len(s.Records(id)); n != 202 {
+				if n := len(s.Records(id)); n != 202 { // with SOA and NS
 					t.Errorf("%d record sets, want 202", n)
 				}
 				if n := s.Counts()["ChangeResourceRecordSets"]; n > 20 {
@@ -313,7 +317,9 @@ func TestFailedRequests(t *testing.T) {
 		Code: "ServiceUnavailable"})
 	err := b.Apply(t.Context(), "zone.example", asUpdates(t, b, hosts(1000, "192.0.2.2")))
 	failed := backend.Errors(err)
-	if len(failed) == 0 || len(failed) > 1000 || failed[0].Kind != backend.Temporary || failed[0].Key == (backend.Key{}) {
+	isOneBatch := len(failed) != 0 && len(failed) <= 1000
+	isAboutRRsets := isOneBatch && failed[0].Key != backend.Key{}
+	if !isAboutRRsets || failed[0].Kind != backend.Temporary {
 		t.Fatalf("one batch failed in all attempts: %d errors, %.300v", len(failed), err)
 	}
 	if err := b.Apply(t.Context(), "zone.example", asUpdates(t, b, hosts(1000, "192.0.2.2"))); err != nil {
@@ -331,7 +337,8 @@ func TestLongThrottlingFailsBeforeTheDeadline(t *testing.T) {
 	defer cancel()
 	err := b.Apply(ctx, "zone.example", hosts(2, "192.0.2.1"))
 	errs := backend.Errors(err)
-	if len(errs) != 4 || errs[0].Kind != backend.Temporary || !strings.Contains(err.Error(), "throttled: Throttling: injected") {
+	allFailedTemporarily := len(errs) == 4 && errs[0].Kind == backend.Temporary
+	if !allFailedTemporarily || !strings.Contains(err.Error(), "throttled: Throttling: injected") {
 		t.Errorf("got %v", err)
 	}
 	if ctx.Err() != nil {

@@ -56,8 +56,8 @@ func parseBool(property, value string) (bool, error) {
 
 // policy is a routing policy, by which Route 53 chooses between record sets of one name and type.
 type policy struct {
-	name string
-	read []property
+	name       string
+	properties []property
 }
 
 // property is a property of a routing policy. read returns the canonical form of its value, or "" to ignore it.
@@ -80,7 +80,7 @@ func policies() []policy {
 		{"geoproximity", []property{
 			regionProperty(attrNearRegion),
 			{attrNearGroup, readLocalZoneGroup},
-			{attrNearPoint, coordinates},
+			{attrNearPoint, readCoordinates},
 			numberProperty(attrNearBias, -99, 99),
 		}},
 		{"multivalue answer", []property{{attrMultiValue, readMultiValue}}},
@@ -117,7 +117,8 @@ func numberProperty(name string, low, high int) property {
 }
 
 func readLocalZoneGroup(v string) (string, error) {
-	if g := strings.ToLower(strings.TrimSpace(v)); g != "" && len(g) <= 64 {
+	const maxLength = 64
+	if g := strings.ToLower(strings.TrimSpace(v)); g != "" && len(g) <= maxLength {
 		return g, nil
 	}
 	return "", invalidProperty(attrNearGroup, v, "a local zone group, for example us-west-2-den-1")
@@ -138,21 +139,21 @@ func isContinent(s string) bool {
 }
 
 func isCountry(s string) bool {
-	isCode := len(s) == 2 && letters(s)
+	isCode := len(s) == 2 && isUpperCaseLetters(s)
 	return isCode || s == "*"
 }
 
-func isSubdivision(s string) bool { return len(s) > 0 && len(s) <= 3 && letters(s) }
+func isSubdivision(s string) bool { return len(s) > 0 && len(s) <= 3 && isUpperCaseLetters(s) }
 
-func letters(s string) bool {
+func isUpperCaseLetters(s string) bool {
 	return !strings.ContainsFunc(s, func(c rune) bool { return c < 'A' || c > 'Z' })
 }
 
-// coordinates parses "latitude,longitude" in degrees. Route 53 stores two digits after the point.
-func coordinates(v string) (string, error) {
+// readCoordinates parses "latitude,longitude" in degrees. Route 53 stores two digits after the point.
+func readCoordinates(v string) (string, error) {
 	latitude, longitude, ok := strings.Cut(v, ",")
-	lat, isLatitude := degrees(latitude, 90)
-	long, isLongitude := degrees(longitude, 180)
+	lat, isLatitude := parseDegrees(latitude, 90)
+	long, isLongitude := parseDegrees(longitude, 180)
 	if !ok || !isLatitude || !isLongitude {
 		return "", invalidProperty(attrNearPoint, v,
 			`"latitude,longitude" in degrees with at most two digits after the point, for example 49.22,-74.01`)
@@ -160,18 +161,19 @@ func coordinates(v string) (string, error) {
 	return lat + "," + long, nil
 }
 
-func degrees(s string, limit float64) (string, bool) {
+func parseDegrees(s string, limit float64) (string, bool) {
 	f, err := strconv.ParseFloat(strings.TrimSpace(s), 64)
-	out := strconv.FormatFloat(f+0, 'f', -1, 64) // -0 is 0
+	out := strconv.FormatFloat(f+0, 'f', -1, 64) // adding 0 turns -0 into 0
 	_, decimals, _ := strings.Cut(out, ".")
-	return out, err == nil && f >= -limit && f <= limit && len(decimals) <= 2
+	isInRange := err == nil && f >= -limit && f <= limit
+	return out, isInRange && len(decimals) <= 2
 }
 
 // routing writes the canonical properties of the routing policy to out. It returns an error if they contradict each other or the set
 // identifier.
 func routing(r backend.RRset, out map[string]string) (chosen string, err error) {
 	for _, p := range policies() {
-		for _, property := range p.read {
+		for _, property := range p.properties {
 			given, ok := r.Attrs[property.name]
 			if !ok {
 				continue

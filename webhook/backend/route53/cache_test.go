@@ -24,8 +24,10 @@ func TestTheCacheAgreesWithTheService(t *testing.T) {
 func TestRefreshReadsRanges(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
-		labels                string
-		page, found, requests int
+		labels   string // of the names to refresh
+		page     int    // record sets in a page
+		found    int    // record sets listed afterwards; each existing name has two
+		requests int
 	}{
 		{labels: "_owner-cname.b _owner-a.b _owner-aaaa.b", page: 3, found: 2, requests: 1},
 		{labels: "a z", page: 3, found: 4, requests: 2},
@@ -48,7 +50,8 @@ func TestRefreshReadsRanges(t *testing.T) {
 		err := b.Refresh(t.Context(), "zone.example", keys)
 		got := list(t, b)
 		n := s.Counts()["ListResourceRecordSets"]
-		if err != nil || len(got) != c.found || n != c.requests {
+		foundAll := err == nil && len(got) == c.found
+		if !foundAll || n != c.requests {
 			t.Errorf("%+v: listed %v after %d requests: %v", c, got, n, err)
 		}
 	}

@@ -33,9 +33,9 @@ type Budgets struct {
 	byAccount map[string]*rate.Limiter
 }
 
-// of returns the limiter for the account of the zones. The account is known from the last role. Without roles, the same credentials mean
-// the same account. If backends that share a limiter have different settings, the lowest rate is used.
-func (b *Budgets) of(c Config) *rate.Limiter {
+// limiterFor returns the limiter for the account of the zones. The account is known from the last role. Without roles, the same credentials
+// mean the same account. If backends that share a limiter have different settings, the lowest rate is used.
+func (b *Budgets) limiterFor(c Config) *rate.Limiter {
 	account := strings.Join([]string{c.Endpoint, c.Profile, c.AccessKeyID}, " ")
 	role := c.WebIdentity.Role
 	if n := len(c.Roles); n > 0 {
@@ -80,24 +80,24 @@ func observed(observe apicall.Observer, budget *rate.Limiter) func(*middleware.S
 				return output{}, metadata{}, cmp.Or(context.Cause(ctx), errBudget)
 			}
 			began := time.Now()
-			out, more, err := next.HandleDeserialize(ctx, in)
-			if err == nil && isPage(out.RawResponse) {
-				err = errPage
+			out, meta, err := next.HandleDeserialize(ctx, in)
+			if err == nil && isWebPage(out.RawResponse) {
+				err = errWebPage
 			}
 			if isThrottled(err) {
 				hosted.NoteThrottled(ctx)
 			}
 			observe.Saw(awsmiddleware.GetOperationName(ctx), resultOf(err), time.Since(began))
-			return out, more, err
+			return out, meta, err
 		})
 
 	bound := middleware.DeserializeMiddlewareFunc("spokedns:Bound",
 		func(ctx context.Context, in input, next handler) (output, metadata, error) {
-			out, more, err := next.HandleDeserialize(ctx, in)
+			out, meta, err := next.HandleDeserialize(ctx, in)
 			if resp, ok := out.RawResponse.(*smithyhttp.Response); ok && err == nil {
 				apicall.Bound(resp.Response)
 			}
-			return out, more, err
+			return out, meta, err
 		})
 
 	return func(stack *middleware.Stack) error {
@@ -108,11 +108,11 @@ func observed(observe apicall.Observer, budget *rate.Limiter) func(*middleware.S
 	}
 }
 
-// errPage means that the response is a web page, for example the login page of a proxy. The SDK would read it as XML without the expected
-// elements: a zone without records, or a successful change.
-var errPage = errors.New("the response is a web page, not one of AWS's API. Check for a proxy in between")
+// errWebPage means that the response is a web page, for example the login page of a proxy. The SDK would read it as XML without the
+// expected elements: a zone without records, or a successful change.
+var errWebPage = errors.New("the response is a web page, not one of AWS's API. Check for a proxy in between")
 
-func isPage(answer any) bool {
+func isWebPage(answer any) bool {
 	resp, ok := answer.(*smithyhttp.Response)
 	return ok && strings.HasPrefix(resp.Header.Get("Content-Type"), "text/html")
 }
@@ -128,26 +128,26 @@ func newRetryer(attempts int) aws.RetryerV2 {
 	})
 }
 
-// inTime makes a call return the last error if the next attempt would be after the deadline of ctx, because that explains more than
-// "deadline exceeded".
-func inTime(ctx context.Context) func(*service.Options) {
+// retryUntilDeadline makes a call return the last error if the next attempt would be after the deadline of ctx, because that explains more
+// than "deadline exceeded".
+func retryUntilDeadline(ctx context.Context) func(*service.Options) {
 	return func(o *service.Options) {
 		deadline, ok := ctx.Deadline()
 		inner, isV2 := o.Retryer.(aws.RetryerV2)
 		if ok && isV2 {
-			o.Retryer = inDeadline{inner, deadline}
+			o.Retryer = deadlineRetryer{inner, deadline}
 		}
 	}
 }
 
-// inDeadline is a retryer that stops at a deadline.
-type inDeadline struct {
+// deadlineRetryer is a retryer that stops at a deadline.
+type deadlineRetryer struct {
 	aws.RetryerV2
 	deadline time.Time
 }
 
 // RetryDelay implements aws.Retryer.
-func (p inDeadline) RetryDelay(attempt int, cause error) (time.Duration, error) {
+func (p deadlineRetryer) RetryDelay(attempt int, cause error) (time.Duration, error) {
 	wait, err := p.RetryerV2.RetryDelay(attempt, cause)
 	if err == nil && time.Until(p.deadline) < wait {
 		return 0, fmt.Errorf("%w (attempt %d, no time left for another one)", cause, attempt)

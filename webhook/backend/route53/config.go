@@ -126,7 +126,9 @@ func (c Config) validateAccessKey() []error {
 
 func (c Config) validateRoles() []error {
 	var errs setting.Errors
-	if (c.WebIdentity.Role == "") != (c.WebIdentity.TokenFile == "") {
+	hasAny := c.WebIdentity.Role != "" || c.WebIdentity.TokenFile != ""
+	hasBoth := c.WebIdentity.Role != "" && c.WebIdentity.TokenFile != ""
+	if hasAny && !hasBoth {
 		errs.Add("webIdentity", "", "role and tokenFile must be set together")
 	}
 	if c.WebIdentity.Role != "" && c.AccessKeyID != "" {

@@ -84,7 +84,8 @@ func TestUnknownProfile(t *testing.T) {
 	withoutEnvironment(t)
 	_, err := route53.New(route53.Config{Profile: "none"}, nil, slog.New(slog.DiscardHandler))
 	var wrong *setting.Error
-	if !errors.As(err, &wrong) || wrong.Field != "profile" || wrong.Value != "none" {
+	isAboutProfile := errors.As(err, &wrong) && wrong.Field == "profile"
+	if !isAboutProfile || wrong.Value != "none" {
 		t.Errorf("got %v", err)
 	}
 }

@@ -71,24 +71,26 @@ func harness(o route53test.Options) backendtest.Harness {
 
 // samples returns every routing policy and every kind of alias.
 func samples() []backendtest.Policy {
-	sets := func(name string, one, two map[string]string) backendtest.Policy {
+	withSetIDs := func(name string, one, two map[string]string) backendtest.Policy {
 		return backendtest.Policy{Name: name, SetIDs: true, One: one, Two: two}
 	}
 	return []backendtest.Policy{
-		sets("weighted", attrs("weight", "10"), attrs("weight", "0")),
-		sets("weighted, as people write it", attrs("weight", " 010"), attrs("weight", "255")),
-		sets("latency", attrs("region", "EU-West-1"), attrs("region", "us-east-1")),
-		sets("failover", attrs("failover", "primary", "health-check-id", "11111111-2222-3333-4444-555555555555"), attrs("failover", "SECONDARY")),
-		sets("continent", attrs("geolocation-continent-code", "eu"), attrs("geolocation-continent-code", "NA")),
-		sets("country", attrs("geolocation-country-code", "DE"), attrs("geolocation-country-code", "*")),
-		sets("subdivision", attrs("geolocation-country-code", "us", "geolocation-subdivision-code", "wa"),
+		withSetIDs("weighted", attrs("weight", "10"), attrs("weight", "0")),
+		withSetIDs("weighted, as people write it", attrs("weight", " 010"), attrs("weight", "255")),
+		withSetIDs("latency", attrs("region", "EU-West-1"), attrs("region", "us-east-1")),
+		withSetIDs("failover", attrs("failover", "primary", "health-check-id", "11111111-2222-3333-4444-555555555555"),
+			attrs("failover", "SECONDARY")),
+		withSetIDs("continent", attrs("geolocation-continent-code", "eu"), attrs("geolocation-continent-code", "NA")),
+		withSetIDs("country", attrs("geolocation-country-code", "DE"), attrs("geolocation-country-code", "*")),
+		withSetIDs("subdivision", attrs("geolocation-country-code", "us", "geolocation-subdivision-code", "wa"),
 			attrs("geolocation-country-code", "US")),
-		sets("proximity of a region", attrs("geoproximity-region", "eu-west-1"),
+		withSetIDs("proximity of a region", attrs("geoproximity-region", "eu-west-1"),
 			attrs("geoproximity-region", "eu-west-1", "geoproximity-bias", "-099")),
-		sets("proximity of a point", attrs("geoproximity-coordinates", "49.20, -74.00"),
+		withSetIDs("proximity of a point", attrs("geoproximity-coordinates", "49.20, -74.00"),
 			attrs("geoproximity-coordinates", "-0,180", "geoproximity-bias", "5")),
-		sets("proximity of a local zone", attrs("geoproximity-local-zone-group", "us-west-2-den-1"), attrs("geoproximity-region", "us-west-2")),
-		sets("multivalue answer", attrs("multi-value-answer", ""),
+		withSetIDs("proximity of a local zone", attrs("geoproximity-local-zone-group", "us-west-2-den-1"),
+			attrs("geoproximity-region", "us-west-2")),
+		withSetIDs("multivalue answer", attrs("multi-value-answer", ""),
 			attrs("multi-value-answer", "TRUE", "health-check-id", "99999999-2222-3333-4444-555555555555")),
 		{Name: "alias", Alias: true, One: map[string]string{"alias": "true"}, Two: attrs("alias", "true", "evaluate-target-health", "F")},
 		{Name: "weighted alias", Alias: true, SetIDs: true, One: attrs("alias", "true", "weight", "1"),

@@ -35,29 +35,31 @@ func toService(zone hostedZone, r *backend.RRset) *types.ResourceRecordSet {
 
 // setRouting sets the health check and the routing policy of a record set.
 func setRouting(out *types.ResourceRecordSet, attrs map[string]string) {
-	text := func(name string) *string {
+	optional := func(name string) *string {
 		if v, ok := attrs[name]; ok {
 			return &v
 		}
 		return nil
 	}
-	out.HealthCheckId = text(attrHealthCheck)
+	out.HealthCheckId = optional(attrHealthCheck)
 	out.Region = types.ResourceRecordSetRegion(attrs[attrRegion])
 	out.Failover = types.ResourceRecordSetFailover(attrs[attrFailover])
-	if w, ok := integer(attrs[attrWeight]); ok {
+	if w, ok := parseInt32(attrs[attrWeight]); ok {
 		out.Weight = aws.Int64(int64(w))
 	}
 	if attrs[attrMultiValue] == yes {
 		out.MultiValueAnswer = aws.Bool(true)
 	}
 
-	geo := types.GeoLocation{ContinentCode: text(attrContinent), CountryCode: text(attrCountry), SubdivisionCode: text(attrSubdivision)}
+	geo := types.GeoLocation{
+		ContinentCode: optional(attrContinent), CountryCode: optional(attrCountry), SubdivisionCode: optional(attrSubdivision),
+	}
 	if geo != (types.GeoLocation{}) {
 		out.GeoLocation = &geo
 	}
-	if bias, ok := integer(attrs[attrNearBias]); ok {
+	if bias, ok := parseInt32(attrs[attrNearBias]); ok { // in canonical form, geoproximity always has a bias
 		out.GeoProximityLocation = &types.GeoProximityLocation{
-			AWSRegion: text(attrNearRegion), LocalZoneGroup: text(attrNearGroup), Bias: aws.Int32(bias),
+			AWSRegion: optional(attrNearRegion), LocalZoneGroup: optional(attrNearGroup), Bias: aws.Int32(bias),
 		}
 		if lat, long, ok := strings.Cut(attrs[attrNearPoint], ","); ok {
 			out.GeoProximityLocation.Coordinates = &types.Coordinates{Latitude: &lat, Longitude: &long}
@@ -65,7 +67,7 @@ func setRouting(out *types.ResourceRecordSet, attrs map[string]string) {
 	}
 }
 
-func integer(s string) (int32, bool) {
+func parseInt32(s string) (int32, bool) {
 	n, err := strconv.ParseInt(s, 10, 32)
 	return int32(n), err == nil
 }
@@ -113,7 +115,7 @@ func (f forms) fromService(zone hostedZone, s *types.ResourceRecordSet) (backend
 	if err != nil || len(r.Values) == 0 {
 		return r, false
 	}
-	if formed, err := f.attrs(zone.name, r); err == nil {
+	if formed, err := f.withCanonicalAttrs(zone.name, r); err == nil {
 		return formed, true
 	}
 	return r, true // the attributes are invalid, but the record set is listed so that it can be deleted

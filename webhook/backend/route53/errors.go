@@ -41,16 +41,16 @@ func denialCodes() []string {
 
 func kindOf(err error) backend.Kind {
 	var (
-		decided   *backend.Error
-		api       smithy.APIError
-		operation *smithy.OperationError
-		file      *fs.PathError
-		profile   *setting.Error
-		alert     tls.AlertError
+		classified *backend.Error
+		api        smithy.APIError
+		operation  *smithy.OperationError
+		file       *fs.PathError
+		profile    *setting.Error
+		alert      tls.AlertError
 	)
 	switch {
-	case errors.As(err, &decided):
-		return decided.Kind
+	case errors.As(err, &classified):
+		return classified.Kind
 	case apicall.Ended(err), errors.Is(err, errBudget):
 		return backend.Temporary
 	case apicall.Untrusted(err), errors.As(err, &alert):
@@ -93,14 +93,14 @@ func kindOfResponse(err error, api smithy.APIError) backend.Kind {
 // isConflict reports whether a change batch was rejected because of existing records. This depends on the messages of Route 53, and only
 // determines the kind of the error.
 func isConflict(err error) bool {
-	text := explained(err)
+	text := refusalText(err)
 	conflicts := []string{"already exists", "not found", "do not match the current values", "conflict"}
 	return slices.ContainsFunc(conflicts, func(s string) bool { return strings.Contains(text, s) })
 }
 
-// explained returns the reasons for which a change batch was refused, or else the text of the error. Route 53 sends one message with all
+// refusalText returns the reasons for which a change batch was refused, or else the text of the error. Route 53 sends one message with all
 // reasons in square brackets. Its API reference shows a list of messages instead.
-func explained(err error) string {
+func refusalText(err error) string {
 	if batch, ok := errors.AsType[*types.InvalidChangeBatch](err); ok && len(batch.Messages) > 0 {
 		return strings.Join(batch.Messages, "; ")
 	}
@@ -114,15 +114,15 @@ func explained(err error) string {
 	return cmp.Or(api.ErrorMessage(), api.ErrorCode())
 }
 
-// plain returns an error with the text of the service instead of the SDK's, and with a solution if there is one.
-func plain(err error) error {
+// readable returns an error with the text of the service instead of the SDK's, and with a solution if there is one.
+func readable(err error) error {
 	var api smithy.APIError
 	if !errors.As(err, &api) || errors.Is(err, errBudget) {
 		return err
 	}
 	code, message := api.ErrorCode(), api.ErrorMessage()
 	if code == "InvalidChangeBatch" {
-		return hosted.Reword(err, explained(err))
+		return hosted.Reword(err, refusalText(err))
 	}
 	text := fmt.Sprintf("%s: %s", code, message)
 	switch {

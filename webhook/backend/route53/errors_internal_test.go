@@ -71,7 +71,7 @@ func TestErrorsOfTheService(t *testing.T) {
 		if got := resultOf(c.err); got != c.result {
 			t.Errorf("%v is counted as %s, want %s", c.err, got, c.result)
 		}
-		if got := plain(c.err); !strings.Contains(got.Error(), c.message) || !errors.Is(got, c.err) {
+		if got := readable(c.err); !strings.Contains(got.Error(), c.message) || !errors.Is(got, c.err) {
 			t.Errorf("%v reads %q, want %q in it", c.err, got, c.message)
 		}
 	}
@@ -83,23 +83,23 @@ func TestErrorsOfTheService(t *testing.T) {
 // Only if Route 53 rejects the changes themselves can it help to send fewer of them.
 func TestKindsOfRejections(t *testing.T) {
 	t.Parallel()
-	of := func(err error) error { return &smithy.OperationError{ServiceID: "Route 53", Err: err} }
+	fromRoute53 := func(err error) error { return &smithy.OperationError{ServiceID: "Route 53", Err: err} }
 	coded := func(code string) error { return &smithy.GenericAPIError{Code: code, Fault: smithy.FaultClient} }
 	for _, c := range []struct {
-		err  error
-		want bool
+		err            error
+		isAboutChanges bool
 	}{
-		{of(&types.InvalidChangeBatch{}), true},
-		{of(coded("InvalidInput")), true},
-		{of(coded("AccessDenied")), true},
-		{of(coded("AccessDeniedException")), true},
-		{of(coded("ExpiredToken")), false},
-		{of(coded("Throttling")), false},
-		{of(&smithy.OperationError{ServiceID: "STS", Err: coded("AccessDenied")}), false},
-		{errors.New("connection reset"), false},
+		{err: fromRoute53(&types.InvalidChangeBatch{}), isAboutChanges: true},
+		{err: fromRoute53(coded("InvalidInput")), isAboutChanges: true},
+		{err: fromRoute53(coded("AccessDenied")), isAboutChanges: true},
+		{err: fromRoute53(coded("AccessDeniedException")), isAboutChanges: true},
+		{err: fromRoute53(coded("ExpiredToken")), isAboutChanges: false},
+		{err: fromRoute53(coded("Throttling")), isAboutChanges: false},
+		{err: fromRoute53(&smithy.OperationError{ServiceID: "STS", Err: coded("AccessDenied")}), isAboutChanges: false},
+		{err: errors.New("connection reset"), isAboutChanges: false},
 	} {
-		if got := reasonOf(c.err) != batchwrite.Failed; got != c.want {
-			t.Errorf("%v: %v, want %v", c.err, got, c.want)
+		if got := reasonOf(c.err) != batchwrite.Failed; got != c.isAboutChanges {
+			t.Errorf("%v: %v, want %v", c.err, got, c.isAboutChanges)
 		}
 	}
 }

@@ -45,13 +45,16 @@ func withOwnAttributes(r backend.RRset) backend.RRset {
 	}
 
 	for name, value := range given {
+		if !isOfProvider(name) {
+			continue
+		}
 		own := ownPrefix + strings.TrimPrefix(name, providerPrefix)
-		_, isSet := given[own]
-		chosen := policyOf(own)
-		contradictsOwn := ownPolicy != "" && chosen != ownPolicy
-		isIgnored := chosen != "" && (r.SetID == "" || contradictsOwn)
+		_, hasOwnValue := given[own]
+		policyName := policyOf(own)
+		contradictsOwn := ownPolicy != "" && policyName != ownPolicy
+		isIgnored := policyName != "" && (r.SetID == "" || contradictsOwn)
 		switch {
-		case !isOfProvider(name), isSet, isIgnored:
+		case hasOwnValue, isIgnored:
 			continue
 		case own == attrMultiValue: // external-dns does not read its value
 			r.Attrs[own] = yes
@@ -67,7 +70,7 @@ func isOfProvider(attribute string) bool { return strings.HasPrefix(attribute, p
 // policyOf returns the routing policy to which a property belongs, or "".
 func policyOf(attribute string) string {
 	for _, p := range policies() {
-		if slices.ContainsFunc(p.read, func(read property) bool { return read.name == attribute }) {
+		if slices.ContainsFunc(p.properties, func(prop property) bool { return prop.name == attribute }) {
 			return p.name
 		}
 	}

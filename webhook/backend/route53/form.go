@@ -12,20 +12,20 @@ import (
 // forms converts RRsets into the form in which Route 53 stores them.
 type forms struct {
 	Config
-	private func(zone string) bool // whether a zone is known to be private
+	isPrivate func(zone string) bool // whether a zone is known to be private
 }
 
 // form returns the RRset as List returns it, or why it cannot be stored. It is idempotent.
 func (f forms) form(zone string, r backend.RRset) (backend.RRset, error) {
-	r, err := f.attrs(zone, r)
+	r, err := f.withCanonicalAttrs(zone, r)
 	if err != nil {
 		return r, err
 	}
 	return r, refuse(r)
 }
 
-// attrs returns the RRset with canonical attributes. An alias gets the default TTL, because Route 53 stores none for it.
-func (f forms) attrs(zone string, r backend.RRset) (backend.RRset, error) {
+// withCanonicalAttrs returns the RRset with canonical attributes. An alias gets the default TTL, because Route 53 stores none for it.
+func (f forms) withCanonicalAttrs(zone string, r backend.RRset) (backend.RRset, error) {
 	if len(r.Attrs) == 0 && r.SetID == "" && r.Type != "CNAME" {
 		r.Attrs = nil
 		return r, nil
@@ -33,17 +33,18 @@ func (f forms) attrs(zone string, r backend.RRset) (backend.RRset, error) {
 
 	r = withOwnAttributes(r)
 	out := map[string]string{}
-	chosen, err := routing(r, out)
+	routingPolicy, err := routing(r, out)
 	if err != nil {
 		return r, err
 	}
 	if id := strings.TrimSpace(r.Attrs[attrHealthCheck]); id != "" {
-		if len(id) > 64 {
+		const maxIDLength = 64
+		if len(id) > maxIDLength {
 			return r, invalidProperty(attrHealthCheck, id, "the ID of a health check")
 		}
 		out[attrHealthCheck] = id
 	}
-	r, err = f.aliasAttrs(zone, r, chosen, out)
+	r, err = f.aliasAttrs(zone, r, routingPolicy, out)
 	if err != nil {
 		return r, err
 	}
@@ -71,8 +72,8 @@ func (f forms) aliasAttrs(zone string, r backend.RRset, routingPolicy string, ou
 		return r, invalidProperty(attrMultiValue, yes, "unset for an alias, because one answer of many cannot be an alias")
 	case alias:
 		out[attrAlias] = yes
-		return f.target(zone, r, out)
-	case r.Type == "CNAME" && len(r.Values) == 1 && isService(r.Name, r.Values[0]):
+		return f.targetAttrs(zone, r, out)
+	case r.Type == "CNAME" && len(r.Values) == 1 && isAWSResource(r.Name, r.Values[0]):
 		out[attrAlias] = no // otherwise Adjust would convert it into an alias
 	case hasProperty && isAddressType(r.Type):
 		return addresses(r)
@@ -90,10 +91,10 @@ func aliasOf(r backend.RRset) (alias, hasProperty bool, err error) {
 	}
 	alias, err = parseBool(attrAlias, given)
 	if r.Type == "CNAME" || !alias || err != nil {
-		return alias, ok, err
+		return alias, true, err
 	}
 	for _, v := range r.Values {
-		if _, bad := netip.ParseAddr(v); bad == nil {
+		if _, parseErr := netip.ParseAddr(v); parseErr == nil {
 			return false, true, nil
 		}
 	}
@@ -105,7 +106,7 @@ func isAddressType(typ string) bool { return typ == "A" || typ == "AAAA" }
 // addresses makes the values of an A or AAAA RRset canonical. The RRset must not be an alias.
 func addresses(r backend.RRset) (backend.RRset, error) {
 	plain := r
-	plain.Attrs = nil
+	plain.Attrs = nil // with the property alias, the values would be read as names
 	plain, err := backend.Canonical(plain)
 	if err != nil {
 		return r, fmt.Errorf("%w, or an alias of one name", err)
@@ -114,8 +115,8 @@ func addresses(r backend.RRset) (backend.RRset, error) {
 	return plain, nil
 }
 
-// target sets the attributes of an alias: the hosted zone of its target, and whether the target's health is evaluated.
-func (f forms) target(zone string, r backend.RRset, out map[string]string) (backend.RRset, error) {
+// targetAttrs sets the attributes of an alias: the hosted zone of its target, and whether the target's health is evaluated.
+func (f forms) targetAttrs(zone string, r backend.RRset, out map[string]string) (backend.RRset, error) {
 	if len(r.Values) != 1 {
 		return r, fmt.Errorf("an alias has one target, not %d", len(r.Values))
 	}
@@ -132,7 +133,7 @@ func (f forms) target(zone string, r backend.RRset, out map[string]string) (back
 	target := r.Values[0]
 	if isDistribution(target) {
 		out[attrEvaluate] = no // it cannot be anything else (API reference, AliasTarget, EvaluateTargetHealth)
-		if f.private(zone) {
+		if f.isPrivate(zone) {
 			return r, fmt.Errorf(
 				"alias of %s in a private zone, where Route 53 does not support aliases of CloudFront distributions: use a CNAME", target)
 		}
@@ -184,7 +185,7 @@ func awsZone(name, target string) string {
 	if id := zoneIn(bucketZones, strings.TrimPrefix(target, name+".")); id != "" {
 		return id
 	}
-	if !mayBeService(target) {
+	if !mayBeAWSResource(target) {
 		return ""
 	}
 	_, suffix, hasSuffix := strings.Cut(target, ".")
@@ -197,8 +198,8 @@ func awsZone(name, target string) string {
 	return ""
 }
 
-// mayBeService quickly excludes most names that are not of AWS.
-func mayBeService(target string) bool {
+// mayBeAWSResource quickly excludes most names that are not of AWS.
+func mayBeAWSResource(target string) bool {
 	for _, suffix := range []string{
 		".amazonaws.com", ".amazonaws.com.cn", ".cloudfront.net", ".cloudfront.cn", ".awsglobalaccelerator.com", ".elasticbeanstalk.com",
 	} {
@@ -217,8 +218,8 @@ func isDistribution(target string) bool {
 // staysCNAME reports whether a CNAME can never become an alias: "Alias resource record sets for CloudFront can't be
 // created in a private zone" (API reference, AliasTarget, HostedZoneId).
 func (f forms) staysCNAME(zone string, r backend.RRset) bool {
-	return r.Type == "CNAME" && len(r.Values) == 1 && isDistribution(r.Values[0]) && f.private(zone)
+	return r.Type == "CNAME" && len(r.Values) == 1 && isDistribution(r.Values[0]) && f.isPrivate(zone)
 }
 
-// isService reports whether a record of this name can be an alias of target, an AWS resource.
-func isService(name, target string) bool { return awsZone(name, target) != "" }
+// isAWSResource reports whether a record of this name can be an alias of target, an AWS resource.
+func isAWSResource(name, target string) bool { return awsZone(name, target) != "" }

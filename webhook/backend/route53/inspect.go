@@ -18,34 +18,35 @@ func (b *Backend) Inspect(ctx context.Context, zone string) (backend.Hosting, er
 	h := backend.Hosting{Identity: b.account.identity(ctx)}
 	z, err := b.account.Find(ctx, zone)
 	if err != nil {
-		return h, plain(err)
+		return h, readable(err)
 	}
 	h.Public, h.Private = !z.private, z.private
 	if h.Private {
 		return h, nil
 	}
-	err = b.account.page(ctx, z, "", func(set *types.ResourceRecordSet) bool { // the apex is listed first
+	err = b.account.eachRecordSet(ctx, z, fromStart, func(set *types.ResourceRecordSet) bool { // the apex is listed first
 		if set.Type == types.RRTypeNs {
 			for _, r := range set.ResourceRecords {
 				h.NameServers = append(h.NameServers, aws.ToString(r.Value))
 			}
 		}
-		return set.Type != types.RRTypeNs
+		return set.Type != types.RRTypeNs // stops after the first NS record set
 	})
-	return h, plain(err)
+	return h, readable(err)
 }
 
-// identity returns the ARN that STS reports, which needs no permission. Otherwise it returns the configured key and roles.
+// identity returns the ARN that STS reports, which needs no permission. Without an answer from STS, it returns the configured key and
+// roles.
 func (a *account) identity(ctx context.Context) string {
 	first := cmp.Or(a.config.WebIdentity.Role, a.config.AccessKeyID, os.Getenv("AWS_ROLE_ARN"), "the identity from the environment")
-	role := strings.Join(append([]string{first}, a.config.Roles...), ", then ")
+	configured := strings.Join(append([]string{first}, a.config.Roles...), ", then ")
 	client, err := a.client.Now()
 	if err != nil {
-		return role
+		return configured
 	}
 	o := client.Options()
 	if _, err := o.Credentials.Retrieve(ctx); err != nil {
-		return role
+		return configured
 	}
 
 	options := sts.Options{Region: o.Region, Credentials: o.Credentials, HTTPClient: o.HTTPClient, RetryMaxAttempts: 1}
@@ -57,5 +58,5 @@ func (a *account) identity(ctx context.Context) string {
 			return *caller.Arn
 		}
 	}
-	return role
+	return configured
 }

@@ -25,7 +25,8 @@ const (
 
 // Limits returns what the service can store, as far as it is known without a connection.
 func (c Config) Limits() backend.Limits {
-	return limits(forms{setting.WithDefaults(c), func(string) bool { return false }})
+	neverPrivate := func(string) bool { return false }
+	return limits(forms{Config: setting.WithDefaults(c), isPrivate: neverPrivate})
 }
 
 // limits returns what Route 53 can store (Developer Guide, Supported DNS Record Types).

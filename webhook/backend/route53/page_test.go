@@ -20,9 +20,9 @@ func TestWebPageIsNoResponse(t *testing.T) {
 	s := route53test.New(route53test.Options{})
 	t.Cleanup(s.Close)
 	s.AddZone(route53test.Zone{Name: "zone.example"})
-	var pages atomic.Bool
+	var showsLoginPage atomic.Bool
 	front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if pages.Load() && strings.HasSuffix(strings.TrimSuffix(r.URL.Path, "/"), "/rrset") {
+		if showsLoginPage.Load() && strings.HasSuffix(strings.TrimSuffix(r.URL.Path, "/"), "/rrset") {
 			w.Header().Set("Content-Type", "text/html")
 			_, _ = io.WriteString(w, "<html><head><title>Sign in</title></head><body><p>to go on</p></body></html>")
 			return
@@ -41,7 +41,7 @@ func TestWebPageIsNoResponse(t *testing.T) {
 	if err := b.Apply(t.Context(), "zone.example", []backend.Change{{New: &www}}); err != nil {
 		t.Fatal(err)
 	}
-	pages.Store(true)
+	showsLoginPage.Store(true)
 	if sets, err := b.List(t.Context(), "zone.example"); err == nil {
 		t.Errorf("listed %v", sets)
 	}
@@ -49,7 +49,7 @@ func TestWebPageIsNoResponse(t *testing.T) {
 		t.Error("a delete that was not made is reported as made")
 	}
 
-	pages.Store(false)
+	showsLoginPage.Store(false)
 	if got := list(t, b); len(got) != 1 {
 		t.Errorf("the zone holds %v", got)
 	}

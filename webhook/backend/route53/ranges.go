@@ -18,7 +18,7 @@ var _ hosted.RangeReader[*types.ResourceRecordSet] = writer{}
 // AtEach implements hosted.RangeReader. Each page begins at the first name that the earlier ones have not covered.
 func (w writer) AtEach(ctx context.Context, names []string, found func(name string, records []record)) error {
 	names = slices.SortedFunc(slices.Values(names), func(a, b string) int {
-		return strings.Compare(position(wireName(a)), position(wireName(b)))
+		return strings.Compare(sortKey(wireName(a)), sortKey(wireName(b)))
 	})
 	for len(names) > 0 {
 		page, err := w.pageFrom(ctx, names[0])
@@ -27,12 +27,12 @@ func (w writer) AtEach(ctx context.Context, names []string, found func(name stri
 		}
 		byName := map[string][]record{}
 		for _, raw := range page.ResourceRecordSets { // a copy, so that a cached record does not keep the whole page in memory
-			r := w.account.read(w.ID, &raw)
+			r := w.account.toRecord(w.ID, &raw)
 			byName[r.Name] = append(byName[r.Name], r)
 		}
 
-		n := covered(page, names)
-		if n == 0 {
+		n := countCovered(page, names)
+		if n == 0 { // the page is not enough even for the first name, so that name is read on its own
 			n = 1
 			if byName[names[0]], err = w.At(ctx, names[0], nil, nil); err != nil {
 				return err
@@ -53,7 +53,7 @@ func (w writer) pageFrom(ctx context.Context, name string) (*service.ListResourc
 		return nil, err
 	}
 	in := &service.ListResourceRecordSetsInput{HostedZoneId: &w.ID.id, MaxItems: aws.Int32(pageSize), StartRecordName: new(wireName(name))}
-	page, err := client.ListResourceRecordSets(ctx, in, inTime(ctx))
+	page, err := client.ListResourceRecordSets(ctx, in, retryUntilDeadline(ctx))
 	if err == nil && !isComplete(page) {
 		return nil, errIncompletePage
 	}
@@ -68,24 +68,24 @@ func isComplete(page *service.ListResourceRecordSetsOutput) bool {
 	return page.MaxItems != nil && !lacksNextName
 }
 
-// covered returns how many of the sorted names have all their records in a page that begins at the first one. It is 0 if the page does not
-// have the expected order, because a missing name could then be on another page.
-func covered(page *service.ListResourceRecordSetsOutput, names []string) int {
-	positions := []string{position(wireName(names[0]))}
+// countCovered returns how many of the sorted names have all their records in a page that begins at the first one. It is 0 if the page does
+// not have the expected order, because a missing name could then be on another page.
+func countCovered(page *service.ListResourceRecordSetsOutput, names []string) int {
+	sortKeys := []string{sortKey(wireName(names[0]))}
 	for _, raw := range page.ResourceRecordSets {
-		positions = append(positions, position(aws.ToString(raw.Name)))
+		sortKeys = append(sortKeys, sortKey(aws.ToString(raw.Name)))
 	}
 	if page.IsTruncated {
-		positions = append(positions, position(*page.NextRecordName))
+		sortKeys = append(sortKeys, sortKey(*page.NextRecordName))
 	}
-	if !slices.IsSorted(positions) {
+	if !slices.IsSorted(sortKeys) {
 		return 0
 	}
 
-	end := positions[len(positions)-1]
+	end := sortKeys[len(sortKeys)-1]
 	for i, name := range names {
-		at := position(wireName(name))
-		hasEscapes := strings.Contains(at+positions[0]+end, `\`) // their order is not relied on
+		at := sortKey(wireName(name))
+		hasEscapes := strings.Contains(at+sortKeys[0]+end, `\`) // in any of the three; the order of escape sequences is not relied on
 		reachesNextPage := page.IsTruncated && at >= end
 		isOrderUncertain := i > 0 && hasEscapes
 		if reachesNextPage || isOrderUncertain {
@@ -95,9 +95,9 @@ func covered(page *service.ListResourceRecordSetsOutput, names []string) int {
 	return len(names)
 }
 
-// position returns the text by which Route 53 sorts a name: its labels in reverse order, each with a dot (API reference,
+// sortKey returns the text by which Route 53 sorts a name: its labels in reverse order, each with a dot (API reference,
 // ListResourceRecordSets).
-func position(wire string) string {
+func sortKey(wire string) string {
 	labels := strings.Split(strings.TrimSuffix(wire, "."), ".")
 	slices.Reverse(labels)
 	return strings.Join(labels, ".") + "."

@@ -34,8 +34,8 @@ func (a *account) Read(ctx context.Context, name string, last *content) (hostedZ
 		size = last.Count
 	}
 	c := batchwrite.NewContent[*types.ResourceRecordSet](size)
-	err = a.page(ctx, z, "", func(raw *types.ResourceRecordSet) bool {
-		c.Add(a.read(z, raw))
+	err = a.eachRecordSet(ctx, z, fromStart, func(raw *types.ResourceRecordSet) bool {
+		c.Add(a.toRecord(z, raw))
 		return true
 	})
 	if err != nil {
@@ -44,8 +44,8 @@ func (a *account) Read(ctx context.Context, name string, last *content) (hostedZ
 	return z, c.Or(last), nil
 }
 
-// read converts a record set.
-func (a *account) read(z hostedZone, raw *types.ResourceRecordSet) record {
+// toRecord converts a record set.
+func (a *account) toRecord(z hostedZone, raw *types.ResourceRecordSet) record {
 	key := backend.Key{Name: aws.ToString(raw.Name), Type: string(raw.Type), SetID: aws.ToString(raw.SetIdentifier)}
 	r := record{Key: key, Raw: raw}
 	if plain, ok := plainName(r.Name); ok {
@@ -59,9 +59,12 @@ func (a *account) read(z hostedZone, raw *types.ResourceRecordSet) record {
 	return r
 }
 
-// page calls more with the record sets of a zone in the order of Route 53, until it returns false. from is the first name as Route 53
-// writes it, or "" for the whole zone.
-func (a *account) page(ctx context.Context, z hostedZone, from string, more func(*types.ResourceRecordSet) bool) error {
+// fromStart makes eachRecordSet begin at the first record set of a zone.
+const fromStart = ""
+
+// eachRecordSet calls visit with the record sets of a zone in the order of Route 53, until visit returns false. from is the first name as
+// Route 53 writes it, or fromStart for the whole zone.
+func (a *account) eachRecordSet(ctx context.Context, z hostedZone, from string, visit func(*types.ResourceRecordSet) bool) error {
 	client, err := a.client.Now()
 	if err != nil {
 		return err
@@ -72,7 +75,7 @@ func (a *account) page(ctx context.Context, z hostedZone, from string, more func
 	}
 	for {
 		out, err := hosted.Page(ctx, isThrottled, func() (*service.ListResourceRecordSetsOutput, error) {
-			return client.ListResourceRecordSets(ctx, in, inTime(ctx))
+			return client.ListResourceRecordSets(ctx, in, retryUntilDeadline(ctx))
 		})
 		if err != nil {
 			return err
@@ -81,7 +84,7 @@ func (a *account) page(ctx context.Context, z hostedZone, from string, more func
 			return errIncompletePage
 		}
 		for i := range out.ResourceRecordSets {
-			if !more(&out.ResourceRecordSets[i]) {
+			if !visit(&out.ResourceRecordSets[i]) {
 				return nil
 			}
 		}

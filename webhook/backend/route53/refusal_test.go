@@ -2,7 +2,6 @@ package route53_test
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -25,7 +24,10 @@ func TestARefusedRecordIsFoundWithoutListingTheZone(t *testing.T) {
 	} {
 		s, direct, _, _ := start(t, route53test.Options{})
 		target, err := url.Parse(settings(s).Endpoint)
-		if err := errors.Join(err, direct.Apply(t.Context(), "zone.example", hosts(1000, "192.0.2.1"))); err != nil {
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := direct.Apply(t.Context(), "zone.example", hosts(1000, "192.0.2.1")); err != nil {
 			t.Fatal(err)
 		}
 
@@ -47,12 +49,13 @@ func TestARefusedRecordIsFoundWithoutListingTheZone(t *testing.T) {
 		c := settings(s)
 		c.Endpoint = front.URL
 		b := open(t, c)
-		changes := hosts(1050, "192.0.2.1")[2000:]
-		changes[14].New.Values = []string{"192.0.2.66"} // the address of host01007
+		changes := hosts(1050, "192.0.2.1")[2000:]       // the 50 new hosts, with two changes each
+		changes[2*7].New.Values = []string{"192.0.2.66"} // the address of host01007
 		list(t, b)
 		requests.Store(0)
 		err = b.Apply(t.Context(), "zone.example", changes)
-		if n := requests.Load(); n != 4 || backend.KindOf(err) != backend.Rejected || !strings.Contains(err.Error(), "A: "+reason) {
+		isRejected := backend.KindOf(err) == backend.Rejected && strings.Contains(err.Error(), "A: "+reason)
+		if n := requests.Load(); n != 4 || !isRejected {
 			t.Errorf("%d requests, want 4, and the error: %v", n, err)
 		}
 		if n := len(list(t, b)); n != 2*1049 {

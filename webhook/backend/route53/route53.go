@@ -55,7 +55,7 @@ func (b *Budgets) New(c Config, observe apicall.Observer, log *slog.Logger) (*Ba
 		log = slog.New(slog.DiscardHandler)
 	}
 
-	budget := b.of(c)
+	budget := b.limiterFor(c)
 	client := clienttls.Follow(func() (*service.Client, error) { return newClient(c, budget, b.Transport, observe) }, c.files()...)
 	if _, err := client.Now(); err != nil {
 		return nil, err
@@ -94,7 +94,7 @@ func (a *account) Classify(_ context.Context, err error) (backend.Kind, error) {
 	if isGone(err) {
 		a.Forget()
 	}
-	return kindOf(err), plain(err)
+	return kindOf(err), readable(err)
 }
 
 // Close implements hosted.Service.

@@ -26,8 +26,8 @@ import (
 // newClient returns a client, which fetches credentials when they are first needed. It reads AWS's shared configuration files, but does no
 // network I/O. through can be nil.
 func newClient(c Config, budget *rate.Limiter, through http.RoundTripper, observe apicall.Observer) (*service.Client, error) {
-	pod := &lateSTS{}
-	base, err := c.loadAWSConfig(pod, through)
+	podSTS := &lateSTS{}
+	base, err := c.loadAWSConfig(podSTS, through)
 	if err != nil {
 		return nil, err
 	}
@@ -40,7 +40,7 @@ func newClient(c Config, budget *rate.Limiter, through http.RoundTripper, observ
 			o.APIOptions = append(o.APIOptions, observed(observe, nil))
 		})
 	}
-	pod.Client = newSTS(base)
+	podSTS.Client = newSTS(base)
 	if w := c.WebIdentity; w.Role != "" {
 		setSessionName := func(o *stscreds.WebIdentityRoleOptions) { o.RoleSessionName = c.SessionName }
 		provider := stscreds.NewWebIdentityRoleProvider(newSTS(base), w.Role, stscreds.IdentityTokenFile(w.TokenFile), setSessionName)
@@ -65,10 +65,10 @@ func newClient(c Config, budget *rate.Limiter, through http.RoundTripper, observ
 }
 
 // loadAWSConfig combines the settings with the environment and the shared configuration files. through can be nil.
-func (c Config) loadAWSConfig(pod *lateSTS, through http.RoundTripper) (aws.Config, error) {
+func (c Config) loadAWSConfig(podSTS *lateSTS, through http.RoundTripper) (aws.Config, error) {
 	options := []func(*config.LoadOptions) error{
 		config.WithWebIdentityRoleCredentialOptions(func(o *stscreds.WebIdentityRoleOptions) {
-			o.Client = pod
+			o.Client = podSTS
 			o.RoleSessionName = cmp.Or(o.RoleSessionName, c.SessionName)
 		}),
 		config.WithHTTPClient(awshttp.NewBuildableClient().WithTimeout(c.Timeout)),

@@ -132,10 +132,11 @@ func TestWaysToAuthenticate(t *testing.T) {
 			b := open(t, config)
 			_, err := b.List(t.Context(), "zone.example")
 			kind, text, _ := strings.Cut(c.want, " ")
+			isWantedError := err != nil && backend.KindOf(err).String() == kind && strings.Contains(err.Error(), text)
 			switch {
 			case c.want == "" && err != nil:
 				t.Errorf("got %v", err)
-			case c.want != "" && (err == nil || backend.KindOf(err).String() != kind || !strings.Contains(err.Error(), text)):
+			case c.want != "" && !isWantedError:
 				t.Errorf("got %s %v, want %s", backend.KindOf(err), err, c.want)
 			}
 		})
@@ -199,7 +200,7 @@ func TestCorrectedFilesAreReadAgain(t *testing.T) {
 			config := settings(s)
 			c.change(t, &config, path)
 			b := open(t, config)
-			_, _ = b.List(t.Context(), "zone.example")
+			_, _ = b.List(t.Context(), "zone.example") // makes the backend use the first content, valid or not
 			for _, content := range []string{c.wrong, c.right} {
 				if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
 					t.Fatal(err)
@@ -208,7 +209,8 @@ func TestCorrectedFilesAreReadAgain(t *testing.T) {
 				if content == c.right && err != nil {
 					t.Errorf("error after the file was corrected: %v", err)
 				}
-				if content == c.wrong && (backend.KindOf(err) != backend.Denied || !strings.Contains(err.Error(), c.message)) {
+				isDenied := err != nil && backend.KindOf(err) == backend.Denied && strings.Contains(err.Error(), c.message)
+				if content == c.wrong && !isDenied {
 					t.Errorf("got %v, want it denied: %s", err, c.message)
 				}
 			}
@@ -228,7 +230,7 @@ func TestExpiredCredentials(t *testing.T) {
 		t.Errorf("list: %v", err)
 	}
 	err = b.Apply(t.Context(), "zone.example", hosts(2, "192.0.2.1"))
-	if errs := backend.Errors(err); len(errs) != 4 || errs[0].Kind != backend.Denied {
+	if errs := backend.Errors(err); len(errs) != 4 || errs[0].Kind != backend.Denied { // two hosts with their ownership records
 		t.Errorf("apply: %v", err)
 	}
 }

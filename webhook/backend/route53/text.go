@@ -11,6 +11,9 @@ import (
 // Names and TXT values in the format of Route 53 (Developer Guide, DNS Domain Name Format and TXT record type): unusual bytes are \ and
 // three octal digits.
 
+// escapeDigits is the number of digits after the backslash.
+const escapeDigits = 3
+
 // wireName converts a canonical name into the format of Route 53, with a dot at its end.
 func wireName(name string) string {
 	var b strings.Builder
@@ -37,7 +40,7 @@ func plainName(s string) (string, bool) {
 					return "", false // a dot inside a label
 				}
 				b.WriteByte(c)
-				i += 3
+				i += escapeDigits
 				continue
 			}
 			b.WriteByte(s[i])
@@ -50,10 +53,10 @@ func plainName(s string) (string, bool) {
 
 // octal returns the byte of an escape sequence at the beginning of s.
 func octal(s string) (byte, bool) {
-	if len(s) < 4 || s[0] != '\\' {
+	if len(s) <= escapeDigits || s[0] != '\\' {
 		return 0, false
 	}
-	n, err := strconv.ParseUint(s[1:4], 8, 8)
+	n, err := strconv.ParseUint(s[1:1+escapeDigits], 8, 8)
 	return byte(n), err == nil
 }
 
@@ -72,7 +75,7 @@ func wireText(text string) string {
 		switch c := text[i]; {
 		case c == '"':
 			b.WriteString(`\"`)
-		case c == '\\' || c < ' ' || c >= 0x7f:
+		case c == '\\' || c < ' ' || c > '~':
 			fmt.Fprintf(&b, `\%03o`, c)
 		default:
 			b.WriteByte(c)
@@ -84,7 +87,7 @@ func wireText(text string) string {
 
 // plainText joins strings, with or without quotes.
 func plainText(s string) (string, bool) {
-	s = strings.TrimSpace(recoded(s, 8, "%03d"))
+	s = strings.TrimSpace(withDecimalEscapes(s))
 	if !strings.HasPrefix(s, `"`) {
 		s = `"` + strings.Join(strings.Fields(s), "") + `"`
 	}
@@ -98,7 +101,7 @@ func wireValue(typ, v string) string {
 	case "TXT":
 		return wireText(v)
 	case "NAPTR":
-		return absolute(recoded(v, 10, "%03o"))
+		return absolute(withOctalEscapes(v))
 	case "SRV":
 		return absolute(v)
 	}
@@ -113,14 +116,18 @@ func plainValue(typ, v string) (string, bool) {
 	case "TXT":
 		return plainText(v)
 	case "NAPTR":
-		return recoded(v, 8, "%03d"), true
+		return withDecimalEscapes(v), true
 	}
 	return v, true
 }
 
+func withDecimalEscapes(v string) string { return recoded(v, 8, "%03d") }
+
+func withOctalEscapes(v string) string { return recoded(v, 10, "%03o") }
+
 // recoded converts the escape sequences \DDD of a value: zone files use decimal digits (RFC 1035 §5.1), and Route 53 octal ones (Developer
 // Guide, NAPTR record type). Other escape sequences are kept.
-func recoded(v string, base int, digits string) string {
+func recoded(v string, fromBase int, toFormat string) string {
 	if strings.IndexByte(v, '\\') < 0 {
 		return v
 	}
@@ -130,10 +137,12 @@ func recoded(v string, base int, digits string) string {
 		if v[i] != '\\' || i+1 == len(v) {
 			continue
 		}
-		if n, err := strconv.ParseUint(v[i+1:min(i+4, len(v))], base, 8); err == nil && i+3 < len(v) {
-			fmt.Fprintf(&b, digits, n)
-			i += 3
-			continue
+		if rest := v[i+1:]; len(rest) >= escapeDigits {
+			if n, err := strconv.ParseUint(rest[:escapeDigits], fromBase, 8); err == nil {
+				fmt.Fprintf(&b, toFormat, n)
+				i += escapeDigits
+				continue
+			}
 		}
 		i++
 		b.WriteByte(v[i])

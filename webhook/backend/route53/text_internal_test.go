@@ -13,7 +13,7 @@ func TestTextsAndNamesAreReadAsWritten(t *testing.T) {
 		text := string(rapid.SliceOfN(rapid.Byte(), 0, 1000).Draw(t, "text"))
 		wire := wireText(text)
 		for _, c := range []byte(wire) {
-			if c < ' ' || c >= 0x7f {
+			if c < ' ' || c > '~' {
 				t.Fatalf("byte %q in %q", c, wire)
 			}
 		}

@@ -26,7 +26,7 @@ func recordSet(r backend.RRset) route53test.RecordSet {
 	return out
 }
 
-// quoted returns a TXT value in strings, with an escape sequence for every byte except letters and digits.
+// quoted returns a TXT value in strings, with an escape sequence for every byte except letters, digits and a few signs.
 func quoted(text string) string {
 	var b strings.Builder
 	b.WriteByte('"')
@@ -80,39 +80,39 @@ func escaped(name string) string {
 type recordsByName map[string][]route53test.RecordSet
 
 func answersOf(sets []route53test.RecordSet) recordsByName {
-	at := recordsByName{}
+	byName := recordsByName{}
 	for _, s := range sets {
-		at[s.Name] = append(at[s.Name], s)
+		byName[s.Name] = append(byName[s.Name], s)
 		name := s.Name
 		for strings.Contains(name, ".") {
 			_, name, _ = strings.Cut(name, ".")
-			if at[name] == nil {
-				at[name] = nil // the name exists, without records
+			if _, exists := byName[name]; !exists {
+				byName[name] = nil // the name exists, without records
 			}
 		}
 	}
-	return at
+	return byName
 }
 
 // find returns the record set for a query: that of the name, or of the wildcard at the closest encloser (RFC 4592 §2.2.1).
-func (at recordsByName) find(name, typ, id string) (route53test.RecordSet, bool) {
+func (byName recordsByName) find(name, typ, id string) (route53test.RecordSet, bool) {
 	source := name
-	if _, exists := at[name]; !exists {
+	if _, exists := byName[name]; !exists {
 		for !exists {
 			var hasParent bool
 			_, name, hasParent = strings.Cut(name, ".")
 			if !hasParent {
 				break
 			}
-			_, exists = at[name]
+			_, exists = byName[name]
 		}
-		source = `\052.` + name
+		source = `\052.` + name // \052 is *
 	}
-	i := slices.IndexFunc(at[source], func(s route53test.RecordSet) bool { return s.Type == typ && s.SetIdentifier == id })
+	i := slices.IndexFunc(byName[source], func(s route53test.RecordSet) bool { return s.Type == typ && s.SetIdentifier == id })
 	if i < 0 {
 		return route53test.RecordSet{}, false
 	}
-	return at[source][i], true
+	return byName[source][i], true
 }
 
 // hasWantedTTL reports whether the record set has this TTL, or any TTL if want is 0.
@@ -126,9 +126,9 @@ func hasWantedTTL(s route53test.RecordSet, want time.Duration) bool {
 // verify checks that the fake has exactly the values of each RRset.
 func verify(t *testing.T, sets []route53test.RecordSet, want []backend.RRset) {
 	t.Helper()
-	at := answersOf(sets)
+	byName := answersOf(sets)
 	for _, w := range want {
-		s, ok := at.find(escaped(w.Name), w.Type, w.SetID)
+		s, ok := byName.find(escaped(w.Name), w.Type, w.SetID)
 		if len(w.Values) == 0 {
 			if ok {
 				t.Errorf("%s is there as %q", w.Key, s.Values)
@@ -141,7 +141,7 @@ func verify(t *testing.T, sets []route53test.RecordSet, want []backend.RRset) {
 			case "TXT":
 				got[i] = unquoted(t, v)
 			case "CNAME", "NS", "PTR", "MX", "SRV", "NAPTR":
-				if !strings.HasSuffix(v, " .") {
+				if !strings.HasSuffix(v, " .") { // the root keeps its dot
 					got[i] = strings.TrimSuffix(v, ".")
 				}
 			}

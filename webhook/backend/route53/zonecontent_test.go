@@ -22,7 +22,7 @@ func raw(name, typ string, values ...string) route53test.RecordSet {
 func TestRecordsOfOtherClients(t *testing.T) {
 	t.Parallel()
 	s, b, id, _ := start(t, route53test.Options{})
-	sets := func(r route53test.RecordSet, change func(*route53test.RecordSet)) route53test.RecordSet {
+	withPolicy := func(r route53test.RecordSet, change func(*route53test.RecordSet)) route53test.RecordSet {
 		r.SetIdentifier = "blue"
 		change(&r)
 		return r
@@ -46,11 +46,11 @@ func TestRecordsOfOtherClients(t *testing.T) {
 			want: set("text.zone.example", "TXT", "", nil, `a\b`, "ab", "bare", `say "hi"`, "ü", "ü2"),
 		},
 		{
-			put:  sets(raw("weighted", "A", "192.0.2.1"), func(r *route53test.RecordSet) { r.Weight = aws.Int64(7) }),
+			put:  withPolicy(raw("weighted", "A", "192.0.2.1"), func(r *route53test.RecordSet) { r.Weight = aws.Int64(7) }),
 			want: set("weighted.zone.example", "A", "blue", attrs("weight", "7"), "192.0.2.1"),
 		},
 		{
-			put: sets(raw("near", "A", "192.0.2.1"), func(r *route53test.RecordSet) {
+			put: withPolicy(raw("near", "A", "192.0.2.1"), func(r *route53test.RecordSet) {
 				r.GeoProximityLocation = &route53test.GeoProximity{Coordinates: &route53test.Coordinates{Latitude: "+49.20", Longitude: "-074"}}
 			}),
 			want: set("near.zone.example", "A", "blue", attrs("geoproximity-coordinates", "49.2,-74", "geoproximity-bias", "0"), "192.0.2.1"),
@@ -118,7 +118,8 @@ func TestWebsitesOfRegions(t *testing.T) {
 	} {
 		adjusted, err := b.Adjust(t.Context(), "zone.example",
 			[]backend.RRset{set("www.zone.example", "CNAME", "", nil, "www.zone.example."+endpoint)})
-		if err != nil || len(adjusted) != 1 || !adjusted[0].Alias() {
+		isOneAlias := err == nil && len(adjusted) == 1 && adjusted[0].Alias()
+		if !isOneAlias {
 			t.Errorf("%s is adjusted to %v, %v; want an alias", endpoint, adjusted, err)
 			continue
 		}
@@ -225,7 +226,7 @@ func TestAliasesAndTheirTargetsAreInOneBatch(t *testing.T) {
 	if err := b.Apply(t.Context(), "zone.example", changes); err != nil {
 		t.Fatalf("%.300v", err)
 	}
-	if n := len(s.Records(id)); n != 3002 {
+	if n := len(s.Records(id)); n != 3002 { // with SOA and NS
 		t.Errorf("%d record sets", n)
 	}
 	if n := s.Counts()["ChangeResourceRecordSets"]; n > 5 {
@@ -260,7 +261,7 @@ func TestLargeUnits(t *testing.T) {
 	}
 
 	s.Put(id, raw("t2", "TXT", `"somebody else"`))
-	err := b.Apply(t.Context(), "zone.example", asUpdates(t, b, large("c"))[:2])
+	err := b.Apply(t.Context(), "zone.example", asUpdates(t, b, large("c"))[:2]) // only t0 and t1
 	if err != nil {
 		t.Error(err)
 	}
@@ -269,14 +270,14 @@ func TestLargeUnits(t *testing.T) {
 	for i := range update {
 		update[i].Old = old[i].New
 	}
-	err = b.Apply(t.Context(), "zone.example", update[1:])
+	err = b.Apply(t.Context(), "zone.example", update[1:]) // t1 is already updated, and t2 is in conflict
 	if n := len(backend.Errors(err)); backend.KindOf(err) != backend.Conflict || n == 0 {
 		t.Errorf("a part of a large unit is in conflict: %v", err)
 	}
 
-	too := set("too.zone.example", "TXT", "", nil, strings.Repeat("a", 3900), strings.Repeat("b", 3900), strings.Repeat("c", 3900),
+	tooLarge := set("too.zone.example", "TXT", "", nil, strings.Repeat("a", 3900), strings.Repeat("b", 3900), strings.Repeat("c", 3900),
 		strings.Repeat("d", 3900), strings.Repeat("e", 3900))
-	err = b.Apply(t.Context(), "zone.example", []backend.Change{{New: &too}})
+	err = b.Apply(t.Context(), "zone.example", []backend.Change{{New: &tooLarge}})
 	if backend.KindOf(err) != backend.Rejected || !strings.Contains(err.Error(), "at most 16000 can be replaced in one step") {
 		t.Errorf("too large: %v", err)
 	}
@@ -342,7 +343,7 @@ func TestBackendsShareTheRateLimitOfAnAccount(t *testing.T) {
 	s.AddZone(route53test.Zone{Name: "zone.example"})
 	s.AddZone(route53test.Zone{Name: "other.example"})
 	c := settings(s)
-	c.RequestsPerSecond = 0
+	c.RequestsPerSecond = 0 // the default of 5
 	var budgets route53.Budgets
 	seen := &observed{}
 	done := make(chan error, 2)
@@ -367,7 +368,8 @@ func TestBackendsShareTheRateLimitOfAnAccount(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	if n := seen.count("ListResourceRecordSets throttled"); n > 0 || seen.count("ListResourceRecordSets ok") != 12 {
+	const zones, listings, pages = 2, 3, 2
+	if n := seen.count("ListResourceRecordSets throttled"); n > 0 || seen.count("ListResourceRecordSets ok") != zones*listings*pages {
 		t.Errorf("%d requests were throttled: %v", n, seen.seen)
 	}
 }

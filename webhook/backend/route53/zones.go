@@ -16,6 +16,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/internal/hosted"
 )
 
+// onlyList is the ID of the single list of zones that an account has.
+const onlyList = ""
+
 // hostedZone is a zone in Route 53.
 type hostedZone struct {
 	id, name string
@@ -41,14 +44,14 @@ func (a *account) isPrivate(name string) bool {
 
 // FindZones implements backend.ZoneFinder.
 func (b *Backend) FindZones(ctx context.Context, selects func(name string) bool) (found []backend.HostedZone, _ error) {
-	zones, err := b.account.List(ctx, "")
+	zones, err := b.account.List(ctx, onlyList)
 	zones = slices.DeleteFunc(slices.Clone(zones), func(z hostedZone) bool { return !selects(z.name) })
 	if err == nil && len(b.account.config.ZoneTags) > 0 {
 		b.account.selected.Store(new(idsOf(zones)))
 		zones, err = b.account.tagged(ctx, zones)
 	}
 	if err != nil {
-		return nil, &backend.Error{Kind: kindOf(err), Op: "route53: find zones", Err: plain(err)}
+		return nil, &backend.Error{Kind: kindOf(err), Op: "route53: find zones", Err: readable(err)}
 	}
 	for _, z := range zones {
 		found = append(found, backend.HostedZone{Name: z.name, ID: b.account.config.Endpoint + "/hostedzone/" + z.id})
@@ -58,9 +61,9 @@ func (b *Backend) FindZones(ctx context.Context, selects func(name string) bool)
 
 // choose returns the only hosted zone of a name that the settings allow.
 func (a *account) choose(ctx context.Context, name string, list func(id string) ([]hostedZone, error)) (hostedZone, error) {
-	all, err := list("")
+	all, err := list(onlyList)
 	if err != nil {
-		return hostedZone{}, fmt.Errorf("find the zone: %w", plain(err))
+		return hostedZone{}, fmt.Errorf("find the zone: %w", readable(err))
 	}
 	missing := &backend.Error{Kind: backend.Rejected, Err: errors.New("there is no such hosted zone" + a.filters())}
 	found := slices.DeleteFunc(slices.Clone(all), func(z hostedZone) bool { return z.name != name })
@@ -69,7 +72,7 @@ func (a *account) choose(ctx context.Context, name string, list func(id string) 
 	}
 	if len(a.config.ZoneTags) > 0 {
 		if found, err = a.tagged(ctx, found); err != nil {
-			return hostedZone{}, fmt.Errorf("find the zone by its tags: %w", plain(err))
+			return hostedZone{}, fmt.Errorf("find the zone by its tags: %w", readable(err))
 		}
 	}
 
@@ -145,12 +148,12 @@ func (a *account) zonesByID(ctx context.Context, client *service.Client) ([]host
 	var all []hostedZone
 	for _, id := range a.config.ZoneIDs {
 		id = zoneID(id)
-		out, err := client.GetHostedZone(ctx, &service.GetHostedZoneInput{Id: &id}, inTime(ctx))
+		out, err := client.GetHostedZone(ctx, &service.GetHostedZoneInput{Id: &id}, retryUntilDeadline(ctx))
 		if isGone(err) {
 			continue
 		}
 		if err != nil {
-			return nil, fmt.Errorf("zone %s: %w", id, plain(err))
+			return nil, fmt.Errorf("zone %s: %w", id, readable(err))
 		}
 		if vpc != "" && !containsVPC(out.VPCs, region, vpc) {
 			continue
@@ -171,7 +174,7 @@ func containsVPC(vpcs []types.VPC, region, id string) bool {
 func zonesOfAccount(ctx context.Context, client *service.Client) ([]hostedZone, error) {
 	var all []hostedZone
 	for pages := service.NewListHostedZonesPaginator(client, &service.ListHostedZonesInput{}); pages.HasMorePages(); {
-		page, err := pages.NextPage(ctx, inTime(ctx))
+		page, err := pages.NextPage(ctx, retryUntilDeadline(ctx))
 		if err != nil {
 			return nil, err
 		}
@@ -188,7 +191,7 @@ func (a *account) zonesOfVPC(ctx context.Context, client *service.Client) ([]hos
 	var all []hostedZone
 	in := &service.ListHostedZonesByVPCInput{VPCId: &vpc, VPCRegion: types.VPCRegion(region)}
 	for {
-		page, err := client.ListHostedZonesByVPC(ctx, in, inTime(ctx))
+		page, err := client.ListHostedZonesByVPC(ctx, in, retryUntilDeadline(ctx))
 		if err != nil {
 			return nil, err
 		}
@@ -221,8 +224,9 @@ func appendZone(all []hostedZone, z *types.HostedZone) []hostedZone {
 func (a *account) tagged(ctx context.Context, zones []hostedZone) ([]hostedZone, error) {
 	ids := idsOf(zones)
 	if selected := a.selected.Load(); selected != nil && len(ids) > 0 {
-		isOther := func(id string) bool { return !slices.Contains(*selected, id) }
-		if !slices.ContainsFunc(ids, isOther) {
+		isUnselected := func(id string) bool { return !slices.Contains(*selected, id) }
+		areAllSelected := !slices.ContainsFunc(ids, isUnselected)
+		if areAllSelected {
 			ids = *selected // their tags are already cached
 		}
 	}
@@ -269,7 +273,7 @@ func (a *account) listTags(ctx context.Context, ids []string) (map[string]map[st
 	out := make(map[string]map[string]string, len(ids))
 	for part := range slices.Chunk(ids, tagsPage) {
 		request := &service.ListTagsForResourcesInput{ResourceType: types.TagResourceTypeHostedzone, ResourceIds: part}
-		answer, err := client.ListTagsForResources(ctx, request, inTime(ctx))
+		answer, err := client.ListTagsForResources(ctx, request, retryUntilDeadline(ctx))
 		if err != nil {
 			return nil, err
 		}

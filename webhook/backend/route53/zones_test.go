@@ -15,7 +15,7 @@ func TestZones(t *testing.T) {
 		name   string
 		change func(*route53.Config)
 		want   string // address of www, or a part of the error
-		calls  string
+		calls  string // an operation that must be requested
 	}{
 		{
 			name:   "by name alone",
@@ -111,11 +111,12 @@ func TestZones(t *testing.T) {
 			config := settings(s)
 			c.change(&config)
 			b := open(t, config)
-			for range 2 {
+			for range 2 { // the second call finds the list of zones in the cache
 				sets, err := b.List(t.Context(), "zone.example")
 				if err != nil {
 					errs := backend.Errors(err)
-					if errs[0].Kind != backend.Rejected || errs[0].Zone != "zone.example" || !strings.Contains(err.Error(), c.want) {
+					isZoneRejected := errs[0].Kind == backend.Rejected && errs[0].Zone == "zone.example"
+					if !isZoneRejected || !strings.Contains(err.Error(), c.want) {
 						t.Errorf("got %v, want %s", err, c.want)
 					}
 					continue
@@ -155,13 +156,16 @@ func TestCreatedAndDeletedZonesAreNoticed(t *testing.T) {
 
 	again := s.AddZone(route53test.Zone{Name: "zone.example"})
 	list(t, b)
+	// The zone then has SOA, NS, the address and its ownership record.
 	if err := b.Apply(t.Context(), "zone.example", hosts(1, "192.0.2.1")); err != nil || len(s.Records(again)) != 4 {
 		t.Errorf("the recreated zone: %v, %d record sets", err, len(s.Records(again)))
 	}
 
 	s.RemoveZone(again)
 	err := b.Apply(t.Context(), "zone.example", hosts(3, "192.0.2.1"))
-	if errs := backend.Errors(err); len(errs) != 1 || errs[0].Key != (backend.Key{}) || errs[0].Kind != backend.Rejected {
+	errs := backend.Errors(err)
+	isAboutZone := len(errs) == 1 && errs[0].Key == (backend.Key{})
+	if !isAboutZone || errs[0].Kind != backend.Rejected {
 		t.Errorf("apply to a zone that is gone: %v, want one error about the zone", err)
 	}
 }

@@ -74,22 +74,26 @@ func TestZones(t *testing.T) {
 	}
 
 	named, err := api.ListHostedZonesByName(t.Context(), &route53.ListHostedZonesByNameInput{DNSName: aws.String("zone.example")})
-	if err != nil || len(named.HostedZones) != 1 || !named.IsTruncated {
+	hasOneByName := err == nil && len(named.HostedZones) == 1
+	if !hasOneByName || !named.IsTruncated {
 		t.Errorf("by name: %+v, %v", named, err)
 	}
 	ofVPC, err := api.ListHostedZonesByVPC(t.Context(), &route53.ListHostedZonesByVPCInput{VPCId: aws.String("vpc-1"), VPCRegion: "eu-west-1"})
-	if err != nil || len(ofVPC.HostedZoneSummaries) != 1 || *ofVPC.HostedZoneSummaries[0].HostedZoneId != private {
+	hasOneByVPC := err == nil && len(ofVPC.HostedZoneSummaries) == 1
+	if !hasOneByVPC || *ofVPC.HostedZoneSummaries[0].HostedZoneId != private {
 		t.Errorf("by VPC: %+v, %v", ofVPC, err)
 	}
 
 	tags, err := api.ListTagsForResources(t.Context(),
 		&route53.ListTagsForResourcesInput{ResourceType: types.TagResourceTypeHostedzone, ResourceIds: []string{private}})
-	if err != nil || len(tags.ResourceTagSets) != 1 || *tags.ResourceTagSets[0].Tags[0].Value != "dns" {
+	hasOneTagSet := err == nil && len(tags.ResourceTagSets) == 1
+	if !hasOneTagSet || *tags.ResourceTagSets[0].Tags[0].Value != "dns" {
 		t.Errorf("tags: %+v, %v", tags, err)
 	}
 
 	one, err := api.GetHostedZone(t.Context(), &route53.GetHostedZoneInput{Id: &private})
-	if err != nil || len(one.VPCs) != 1 || !one.HostedZone.Config.PrivateZone {
+	hasOneVPC := err == nil && len(one.VPCs) == 1
+	if !hasOneVPC || !one.HostedZone.Config.PrivateZone {
 		t.Errorf("one: %+v, %v", one, err)
 	}
 	s.RemoveZone(private)
@@ -179,11 +183,11 @@ func TestCredentials(t *testing.T) {
 	s.AddRole("arn:aws:iam::2:role/dns", "secret handshake", "arn:aws:iam::1:role/hub")
 	s.AddToken("a web identity", "arn:aws:iam::1:role/hub")
 	administrator := credentials.NewStaticCredentialsProvider(route53test.AccessKeyID, route53test.SecretAccessKey, "")
-	of := func(c aws.CredentialsProvider) *sts.Client {
+	stsClient := func(c aws.CredentialsProvider) *sts.Client {
 		return sts.New(sts.Options{Region: "eu-west-1", BaseEndpoint: &s.URL, Credentials: c, Retryer: aws.NopRetryer{}})
 	}
 	assume := func(c aws.CredentialsProvider, arn, external string) aws.CredentialsProvider {
-		return stscreds.NewAssumeRoleProvider(of(c), arn, func(o *stscreds.AssumeRoleOptions) {
+		return stscreds.NewAssumeRoleProvider(stsClient(c), arn, func(o *stscreds.AssumeRoleOptions) {
 			if external != "" {
 				o.ExternalID = &external
 			}
@@ -201,8 +205,9 @@ func TestCredentials(t *testing.T) {
 		{"chain", assume(hub, "arn:aws:iam::2:role/dns", "secret handshake"), ""},
 		{"chain without its first link", assume(administrator, "arn:aws:iam::2:role/dns", "secret handshake"), "AccessDenied"},
 		{"wrong external id", assume(hub, "arn:aws:iam::2:role/dns", "hello"), "AccessDenied"},
-		{"web identity", stscreds.NewWebIdentityRoleProvider(of(nil), "arn:aws:iam::1:role/hub", token("a web identity")), ""},
-		{"wrong web identity", stscreds.NewWebIdentityRoleProvider(of(nil), "arn:aws:iam::1:role/hub", token("another")), "InvalidIdentityToken"},
+		{"web identity", stscreds.NewWebIdentityRoleProvider(stsClient(nil), "arn:aws:iam::1:role/hub", token("a web identity")), ""},
+		{"wrong web identity", stscreds.NewWebIdentityRoleProvider(stsClient(nil), "arn:aws:iam::1:role/hub", token("another")),
+			"InvalidIdentityToken"},
 		{"unknown key", credentials.NewStaticCredentialsProvider("AKIDNOBODY", "x", ""), "InvalidClientTokenId"},
 		{"wrong secret", credentials.NewStaticCredentialsProvider(route53test.AccessKeyID, "x", ""), "SignatureDoesNotMatch"},
 		{"no credentials", aws.AnonymousCredentials{}, "MissingAuthenticationToken"},

@@ -89,8 +89,8 @@ func (s *Server) change(z *zone, c changeRequest) (changeInfo, *refusal) {
 	}
 
 	z.sets = draft.sets
-	s.ids++
-	id := fmt.Sprintf("C%013d", s.ids)
+	s.lastID++
+	id := fmt.Sprintf("C%013d", s.lastID)
 	s.changes[id] = time.Now()
 	return s.info(id), nil
 }
@@ -99,7 +99,7 @@ var errAction = errf("Action is CREATE, DELETE or UPSERT")
 
 // changeOne makes one change in a copy of the zone (ChangeResourceRecordSets, Create, Delete, and Upsert).
 func (s *Server) changeOne(draft *zone, action string, r RecordSet) error {
-	existing := draft.sets.Get(r.order())
+	existing := draft.sets.Get(r.sortKey())
 	which := fmt.Sprintf("[name='%s', type='%s']", r.Name, r.Type)
 	if r.SetIdentifier != "" {
 		which = fmt.Sprintf("[name='%s', type='%s', set-identifier='%s']", r.Name, r.Type, r.SetIdentifier)
@@ -108,7 +108,7 @@ func (s *Server) changeOne(draft *zone, action string, r RecordSet) error {
 	switch action {
 	case "DELETE":
 		if r.AliasTarget != nil {
-			r.AliasTarget = normal(*r.AliasTarget)
+			r.AliasTarget = normalized(*r.AliasTarget)
 		}
 		switch {
 		case r.Name == draft.name && (r.Type == "SOA" || r.Type == "NS"): // Developer Guide, SOA and NS records
@@ -118,7 +118,7 @@ func (s *Server) changeOne(draft *zone, action string, r RecordSet) error {
 		case !existing.same(r):
 			return errf("Tried to delete resource record set %s but the values provided do not match the current values", which)
 		}
-		draft.sets.Delete(r.order())
+		draft.sets.Delete(r.sortKey())
 		return nil
 	case "CREATE":
 		if existing != nil {
@@ -133,14 +133,14 @@ func (s *Server) changeOne(draft *zone, action string, r RecordSet) error {
 		return err
 	}
 	if r.AliasTarget != nil {
-		r.AliasTarget = normal(*r.AliasTarget)
+		r.AliasTarget = normalized(*r.AliasTarget)
 	}
 	draft.put(r)
 	return nil
 }
 
-// normal returns an alias as the service stores it: with a canonical name.
-func normal(a Alias) *Alias {
+// normalized returns an alias as the service stores it: with a canonical name.
+func normalized(a Alias) *Alias {
 	if name, err := canonicalName(a.DNSName); err == nil {
 		a.DNSName = name
 	}

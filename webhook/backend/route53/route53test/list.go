@@ -19,9 +19,9 @@ const (
 	tagsPage    = 10  // ListTagsForResources, ResourceIds
 )
 
-// page returns the size of the page that a request can get.
-func (s *Server) page(query url.Values, most int) (int, *refusal) {
-	n := most
+// pageSize returns the size of the page that a request can get.
+func (s *Server) pageSize(query url.Values, limit int) (int, *refusal) {
+	n := limit
 	if v := query.Get("maxitems"); v != "" {
 		asked, err := strconv.Atoi(v)
 		if err != nil || asked < 1 { // InvalidInput
@@ -36,7 +36,7 @@ func (s *Server) page(query url.Values, most int) (int, *refusal) {
 }
 
 func (s *Server) listRecords(z *zone, query url.Values) (any, *refusal) {
-	most, failure := s.page(query, recordsPage)
+	limit, failure := s.pageSize(query, recordsPage)
 	if failure != nil {
 		return nil, failure
 	}
@@ -52,10 +52,10 @@ func (s *Server) listRecords(z *zone, query url.Values) (any, *refusal) {
 		if err != nil {
 			return nil, refused(http.StatusBadRequest, "InvalidInput", "name "+name+" is not valid")
 		}
-		from = order(canonical, typ, id)
+		from = sortKey(canonical, typ, id)
 	}
 
-	sets, next := apicalltest.Page(z.sets.From(from), most)
+	sets, next := apicalltest.Page(z.sets.From(from), limit)
 	out := struct {
 		ResourceRecordSets   []*RecordSet `xml:"ResourceRecordSets>ResourceRecordSet"`
 		IsTruncated          bool
@@ -63,7 +63,7 @@ func (s *Server) listRecords(z *zone, query url.Values) (any, *refusal) {
 		NextRecordType       string `xml:",omitempty"`
 		NextRecordIdentifier string `xml:",omitempty"`
 		MaxItems             int
-	}{ResourceRecordSets: sets, IsTruncated: next != "", MaxItems: most}
+	}{ResourceRecordSets: sets, IsTruncated: next != "", MaxItems: limit}
 	if r := z.sets.Get(next); r != nil {
 		out.NextRecordName, out.NextRecordType, out.NextRecordIdentifier = r.Name, r.Type, r.SetIdentifier
 	}
@@ -79,9 +79,9 @@ func (z *zone) xml() hostedZoneXML {
 
 // zonesPage returns a page of the zones that keep selects, in the order of their keys, and the first zone of the next page.
 func (s *Server) zonesPage(query url.Values, from string, key func(*zone) string, keep func(*zone) bool) (
-	page []*zone, next *zone, most int, failure *refusal,
+	page []*zone, next *zone, limit int, failure *refusal,
 ) {
-	if most, failure = s.page(query, maxZones); failure != nil {
+	if limit, failure = s.pageSize(query, maxZones); failure != nil {
 		return nil, nil, 0, failure
 	}
 	found := apicalltest.NewSorted[*zone]()
@@ -90,8 +90,8 @@ func (s *Server) zonesPage(query url.Values, from string, key func(*zone) string
 			found.Put(key(z), z)
 		}
 	}
-	page, nextKey := apicalltest.Page(found.From(from), most)
-	return page, found.Get(nextKey), most, nil
+	page, nextKey := apicalltest.Page(found.From(from), limit)
+	return page, found.Get(nextKey), limit, nil
 }
 
 func zoneID(z *zone) string { return z.id }
@@ -107,14 +107,14 @@ func zonesXML(zones []*zone) (out []hostedZoneXML) {
 func (s *Server) listZones(query url.Values) (any, *refusal) {
 	marker := query.Get("marker")
 	privateOnly := query.Get("hostedzonetype") == "PrivateHostedZone"
-	zones, next, most, failure := s.zonesPage(query, marker, zoneID, func(z *zone) bool { return z.spec.Private || !privateOnly })
+	zones, next, limit, failure := s.zonesPage(query, marker, zoneID, func(z *zone) bool { return z.spec.Private || !privateOnly })
 	out := struct {
 		HostedZones []hostedZoneXML `xml:"HostedZones>HostedZone"`
 		Marker      string          `xml:",omitempty"`
 		IsTruncated bool
 		NextMarker  string `xml:",omitempty"`
 		MaxItems    int
-	}{HostedZones: zonesXML(zones), Marker: marker, IsTruncated: next != nil, MaxItems: most}
+	}{HostedZones: zonesXML(zones), Marker: marker, IsTruncated: next != nil, MaxItems: limit}
 	if next != nil {
 		out.NextMarker = next.id
 	}
@@ -128,17 +128,17 @@ func (s *Server) listZonesByName(query url.Values) (any, *refusal) {
 		if err != nil { // ListHostedZonesByName, InvalidDomainName
 			return nil, refused(http.StatusBadRequest, "InvalidDomainName", name)
 		}
-		from = order(canonical, "", query.Get("hostedzoneid"))
+		from = sortKey(canonical, "", query.Get("hostedzoneid"))
 	}
-	byName := func(z *zone) string { return order(z.name, "", z.id) }
-	zones, next, most, failure := s.zonesPage(query, from, byName, func(*zone) bool { return true })
+	byName := func(z *zone) string { return sortKey(z.name, "", z.id) }
+	zones, next, limit, failure := s.zonesPage(query, from, byName, func(*zone) bool { return true })
 	out := struct {
 		HostedZones      []hostedZoneXML `xml:"HostedZones>HostedZone"`
 		IsTruncated      bool
 		NextDNSName      string `xml:",omitempty"`
 		NextHostedZoneID string `xml:"NextHostedZoneId,omitempty"`
 		MaxItems         int
-	}{HostedZones: zonesXML(zones), IsTruncated: next != nil, MaxItems: most}
+	}{HostedZones: zonesXML(zones), IsTruncated: next != nil, MaxItems: limit}
 	if next != nil {
 		out.NextDNSName, out.NextHostedZoneID = next.name, next.id
 	}
@@ -151,7 +151,7 @@ func (s *Server) listZonesByVPC(query url.Values) (any, *refusal) {
 		return nil, refused(http.StatusBadRequest, "InvalidInput", "vpcid and vpcregion are required")
 	}
 	inVPC := func(z *zone) bool { return slices.Contains(z.spec.VPCs, vpc) }
-	zones, next, most, failure := s.zonesPage(query, query.Get("nexttoken"), zoneID, inVPC)
+	zones, next, limit, failure := s.zonesPage(query, query.Get("nexttoken"), zoneID, inVPC)
 	type summary struct {
 		HostedZoneID string `xml:"HostedZoneId"`
 		Name         string
@@ -161,7 +161,7 @@ func (s *Server) listZonesByVPC(query url.Values) (any, *refusal) {
 		Zones     []summary `xml:"HostedZoneSummaries>HostedZoneSummary"`
 		MaxItems  int
 		NextToken string `xml:",omitempty"`
-	}{MaxItems: most}
+	}{MaxItems: limit}
 	for _, z := range zones {
 		out.Zones = append(out.Zones, summary{z.id, z.name, Account})
 	}

@@ -55,12 +55,12 @@ func splitName(s string) ([][]byte, error) {
 				return nil, fmt.Errorf("escape codes have the format \\three-digit octal code")
 			}
 			c = n
-			i += 3
-		case c <= ' ' || c >= 0x7f:
+			i += 3 // the octal digits
+		case c <= ' ' || c > '~':
 			return nil, fmt.Errorf("byte %q is only allowed as an escape code", c)
 		}
 		if 'A' <= c && c <= 'Z' {
-			c += 'a' - 'A'
+			c += 'a' - 'A' // to lower case
 		}
 		label = append(label, c)
 		if len(label) > 63 {
@@ -71,7 +71,7 @@ func splitName(s string) ([][]byte, error) {
 	if len(label) > 0 {
 		labels = append(labels, label)
 	}
-	if len(labels) == 0 || total+len(labels) > 255 {
+	if len(labels) == 0 || total+len(labels) > 255 { // each label also has a length byte
 		return nil, fmt.Errorf("a name has 1 to 255 bytes")
 	}
 	return labels, nil
@@ -86,11 +86,12 @@ func octal(s string) (byte, bool) {
 	return byte(n), err == nil
 }
 
-// order returns the key by which record sets are sorted: the name with reversed labels and a dot at its end (ListResourceRecordSets, "How
+// sortKey returns the key by which record sets are sorted: the name with reversed labels and a dot at its end (ListResourceRecordSets, "How
 // sort order works"), the type, and the set identifier.
-func order(name, typ, setID string) string {
+func sortKey(name, typ, setID string) string {
 	labels := strings.Split(strings.TrimSuffix(name, "."), ".")
 	slices.Reverse(labels)
+	// The separator \x00 sorts before all other bytes.
 	return strings.Join(labels, ".") + ".\x00" + typ + "\x00" + setID
 }
 

@@ -2,6 +2,7 @@ package route53test
 
 import (
 	"fmt"
+	"math"
 	"net/netip"
 	"regexp"
 	"slices"
@@ -39,7 +40,7 @@ func (s *Server) refuse(z *zone, r RecordSet) error {
 	if r.AliasTarget != nil {
 		return s.refuseAlias(z, r)
 	}
-	if r.TTL == nil || *r.TTL < 0 || *r.TTL > 1<<31-1 { // ResourceRecordSet, TTL: 0 to 2147483647
+	if r.TTL == nil || *r.TTL < 0 || *r.TTL > math.MaxInt32 { // ResourceRecordSet, TTL: 0 to 2147483647
 		return fatal("InvalidTTL", r.Name, "TTL is 0 to 2147483647")
 	}
 	return refuseValues(r)
@@ -61,7 +62,7 @@ func refuseValues(r RecordSet) error {
 			return errf("Duplicate Resource Record: '%s'", v)
 		}
 		if len([]rune(v)) > 4000 { // ResourceRecord, Value: not to exceed 4,000 characters
-			return fatal("ValueTooLong", v[:40], "4000 characters at most")
+			return fatal("ValueTooLong", v[:40], "4000 characters at most") // quotes only the beginning
 		}
 		if why := refuseValue(r.Type, v); why != "" {
 			return fatal("InvalidResourceRecord", v, why)
@@ -81,7 +82,9 @@ func refuseValue(typ, v string) string {
 	switch typ {
 	case "A", "AAAA":
 		a, err := netip.ParseAddr(v)
-		if err != nil || a.Is4() != (typ == "A") || a.Zone() != "" {
+		wantIPv4 := typ == "A"
+		isValid := err == nil && a.Is4() == wantIPv4 && a.Zone() == ""
+		if !isValid {
 			return "Value is not a valid IP address"
 		}
 	case "CNAME", "NS", "PTR":
@@ -93,10 +96,12 @@ func refuseValue(typ, v string) string {
 			return "MX record doesn't have 2 fields"
 		}
 	case "SRV":
-		if len(fields) != 4 || !isNumber(fields[0]) || !isNumber(fields[1]) || !isNumber(fields[2]) || !isHost(fields[3]) {
+		hasThreeNumbers := len(fields) == 4 && isNumber(fields[0]) && isNumber(fields[1]) && isNumber(fields[2])
+		if !hasThreeNumbers || !isHost(fields[3]) {
 			return "SRV record doesn't have 4 fields"
 		}
 	case "NAPTR":
+		// Two numbers, three strings in quotes, and a name. The strings consist of:
 		// Printable ASCII, a quotation mark and a backslash behind a backslash, and "all other values in octal format".
 		if !regexp.MustCompile(`^\d{1,5} \d{1,5}( "([ !#-[\]-~]|\\["\\]|\\[0-3][0-7]{2})*"){3} \S+$`).MatchString(v) {
 			return "NAPTR record doesn't have 6 fields"
@@ -109,7 +114,7 @@ func refuseValue(typ, v string) string {
 
 func isNumber(s string) bool {
 	n, err := strconv.Atoi(s)
-	return err == nil && n >= 0 && n <= 65535
+	return err == nil && n >= 0 && n <= math.MaxUint16
 }
 
 func isHost(s string) bool {
@@ -152,13 +157,13 @@ func skipString(v string) (rest, why string) {
 		case c == '\\':
 			sequence := v[i+1:]
 			if _, ok := octal(sequence); ok {
-				i += 3
+				i += 3 // the octal digits
 			} else if strings.HasPrefix(sequence, `"`) || strings.HasPrefix(sequence, `\`) {
 				i++
 			} else {
 				return "", "Value contains an invalid escape sequence"
 			}
-		case c < ' ' || c >= 0x7f:
+		case c < ' ' || c > '~':
 			return "", "Value contains characters that have to be escape codes"
 		}
 		length++

@@ -103,7 +103,7 @@ func policy(r RecordSet) (name, place string, err error) {
 	return all[0].name, all[0].place, nil
 }
 
-// routingPolicy contains the results of the function policy.
+// routingPolicy is the name of a policy, with its region, location or failover role if it has one.
 type routingPolicy struct{ name, place string }
 
 // policiesOf returns each routing policy whose fields are set, or why one of them is invalid.
@@ -166,13 +166,13 @@ func refuseLocation(g GeoLocation) error {
 
 // refuseProximity checks a GeoProximityLocation with its Coordinates.
 func refuseProximity(g GeoProximity) error {
-	n := 0
+	locations := 0
 	for _, set := range []bool{g.AWSRegion != "", g.LocalZoneGroup != "", g.Coordinates != nil} {
 		if set {
-			n++
+			locations++
 		}
 	}
-	if n != 1 {
+	if locations != 1 {
 		return errf("GeoProximityLocation has one of AWSRegion, LocalZoneGroup and Coordinates")
 	}
 	if g.Bias != nil && (*g.Bias < -99 || *g.Bias > 99) {
@@ -200,7 +200,7 @@ func (s *Server) refuseRouting(r RecordSet) error {
 		return errf("multivalue answer record sets cannot have type CNAME")
 	case name == "multivalue answer" && r.AliasTarget != nil: // ResourceRecordSet, MultiValueAnswer: no multivalue answer alias records
 		return errf("multivalue answer record sets cannot be alias records")
-	case r.HealthCheckID != "" && !s.checks[r.HealthCheckID]: // ChangeResourceRecordSets, NoSuchHealthCheck
+	case r.HealthCheckID != "" && !s.healthChecks[r.HealthCheckID]: // ChangeResourceRecordSets, NoSuchHealthCheck
 		return errNoHealthCheck
 	}
 	return nil
@@ -228,13 +228,13 @@ func (z *zone) refuseGroup(name string) []string {
 // refuseSiblings checks the record sets with the same name and type.
 func (z *zone) refuseSiblings(group []RecordSet) []string {
 	var out []string
-	first, _, _ := policy(group[0])
+	firstPolicy, _, _ := policy(group[0])
 	places := map[string]bool{}
 	for _, r := range group {
 		name, place, _ := policy(r)
 		hasOtherTTL := r.TTL != nil && group[0].TTL != nil && *r.TTL != *group[0].TTL
 		switch {
-		case name != first: // ResourceRecordSet, each policy: policies cannot be mixed
+		case name != firstPolicy: // ResourceRecordSet, each policy: policies cannot be mixed
 			out = append(out, fmt.Sprintf("RRSet with DNS name %s, type %s, SetIdentifier %s cannot be created because a non-%s RRSet with the "+
 				"same name and type already exists.", r.Name, r.Type, r.SetIdentifier, name))
 		case place != "" && places[place]: // one record set for each region, location, PRIMARY and SECONDARY

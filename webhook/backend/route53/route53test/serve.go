@@ -19,6 +19,9 @@ type request struct {
 	body      []byte
 }
 
+// stsOperation stands for the operations of STS, which all have the same path.
+const stsOperation = ""
+
 // routes returns a handler for the paths of the service model and of STS.
 func (s *Server) routes() http.Handler {
 	mux := http.NewServeMux()
@@ -33,7 +36,7 @@ func (s *Server) routes() http.Handler {
 		"GET /2013-04-01/tags/hostedzone/{zone}":   "ListTagsForResource",
 		"POST /2013-04-01/tags/hostedzone":         "ListTagsForResources",
 		"/":                                        "unknown",
-		"/{$}":                                     "",
+		"/{$}":                                     stsOperation,
 	} {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) { s.serve(w, r, operation) })
 	}
@@ -49,33 +52,38 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, operation string)
 	if err != nil {
 		return // the client has disconnected
 	}
-	isSTS := operation == "" // it is another service, with its own limit
+	isSTS := operation == stsOperation // STS is another service, with its own limit
 	if isSTS {
 		r.Form, _ = url.ParseQuery(string(body))
 		operation = r.Form.Get("Action")
 	}
 	q := request{operation: operation, zone: r.PathValue("zone"), id: r.PathValue("id"), http: r, body: body}
-	f := s.Meet(q.operation, "")
-	tooMany := !isSTS && s.isLimitExceeded()
+	fault := s.Meet(q.operation, "")
+	isThrottled := !isSTS && s.isLimitExceeded()
+
+	isZoneBusy := false
+	if fault.Delay > 0 {
+		isZoneBusy = !s.wait(q, fault.Delay)
+	}
 
 	var out any
 	var failure *refusal
 	switch {
-	case f.Delay > 0 && !s.wait(q, f.Delay):
+	case isZoneBusy:
 		failure = refused(http.StatusBadRequest, "PriorRequestNotComplete",
 			"The request was rejected because Route 53 was still processing a prior request.")
-	case tooMany:
+	case isThrottled:
 		failure = refused(http.StatusBadRequest, "Throttling", "Rate exceeded")
 	default:
-		fails := f.Cut || f.Status != 0
-		if !fails || f.Done {
-			out, failure = s.carryOut(q)
+		fails := fault.Cut || fault.Status != 0
+		if !fails || fault.Done {
+			out, failure = s.execute(q)
 		}
-		if f.Cut {
+		if fault.Cut {
 			panic(http.ErrAbortHandler) // closes the connection
 		}
-		if f.Status != 0 {
-			failure = refused(f.Status, f.Code, "injected")
+		if fault.Status != 0 {
+			failure = refused(fault.Status, fault.Code, "injected")
 		}
 	}
 	respond(w, operation, out, failure)
@@ -107,8 +115,8 @@ func (s *Server) wait(q request, d time.Duration) (ok bool) {
 	return true
 }
 
-// carryOut authorizes and executes a request.
-func (s *Server) carryOut(q request) (any, *refusal) {
+// execute authorizes and executes a request.
+func (s *Server) execute(q request) (any, *refusal) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch q.operation {

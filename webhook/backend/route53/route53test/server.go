@@ -61,22 +61,22 @@ type Server struct {
 	http            *httptest.Server
 	isLimitExceeded func() bool // counts a request
 
-	mu      sync.Mutex
-	zones   apicalltest.Sorted[*zone] // by ID
-	ids     int                       // number of IDs issued
-	checks  map[string]bool           // IDs of health checks
-	changes map[string]time.Time
-	denied  map[string]bool // operations, and names of records
-	keys    map[string]*key
-	roles   map[string]role
-	tokens  map[string]string // role for each web identity token
+	mu           sync.Mutex
+	zones        apicalltest.Sorted[*zone] // by ID
+	lastID       int                       // number of IDs issued
+	healthChecks map[string]bool           // IDs of health checks
+	changes      map[string]time.Time
+	denied       map[string]bool // operations, and names of records
+	keys         map[string]*key
+	roles        map[string]role
+	tokens       map[string]string // role for each web identity token
 }
 
 // New starts a Server without zones.
 func New(o Options) *Server {
 	s := &Server{
 		options: o, isLimitExceeded: o.newLimit(),
-		zones: apicalltest.NewSorted[*zone](), checks: map[string]bool{}, changes: map[string]time.Time{},
+		zones: apicalltest.NewSorted[*zone](), healthChecks: map[string]bool{}, changes: map[string]time.Time{},
 		denied: map[string]bool{},
 		keys:   map[string]*key{AccessKeyID: {secret: SecretAccessKey, principal: "arn:aws:iam::" + Account + ":user/administrator"}},
 		roles:  map[string]role{}, tokens: map[string]string{},
@@ -100,17 +100,17 @@ func (s *Server) Deny(what string) { s.deny(what, true) }
 // Allow reverts Deny.
 func (s *Server) Allow(what string) { s.deny(what, false) }
 
-func (s *Server) deny(what string, yes bool) {
+func (s *Server) deny(what string, isDenied bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.denied[what] = yes
+	s.denied[what] = isDenied
 }
 
 // AddHealthCheck adds the ID of a health check.
 func (s *Server) AddHealthCheck(id string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.checks[id] = true
+	s.healthChecks[id] = true
 }
 
 // Fault is what happens to requests.

@@ -81,10 +81,10 @@ func text(err error) string {
 
 func TestRejections(t *testing.T) {
 	t.Parallel()
-	many := func(n, length int) []string {
+	distinctTexts := func(n, length int) []string {
 		out := make([]string, n)
 		for i := range out {
-			out[i] = fmt.Sprintf(`"%0*d"`, length-2, i)
+			out[i] = fmt.Sprintf(`"%0*d"`, length-2, i) // length includes the two quotes
 		}
 		return out
 	}
@@ -207,7 +207,7 @@ func TestRejections(t *testing.T) {
 			changes: []types.Change{create(set("www.zone.example", "CNAME", "a.example.net", "b.example.net"))},
 			want:    "TooManyValues",
 		},
-		{name: "401 values", changes: []types.Change{create(set("www.zone.example", "TXT", many(401, 10)...))}, want: "TooManyValues"},
+		{name: "401 values", changes: []types.Change{create(set("www.zone.example", "TXT", distinctTexts(401, 10)...))}, want: "TooManyValues"},
 		{name: "unknown type", changes: []types.Change{create(set("www.zone.example", "LOC", "x"))}, want: "UnsupportedType"},
 		{
 			name:    "MX of one field",
@@ -281,13 +281,13 @@ func TestRejections(t *testing.T) {
 		{
 			name: "32000 characters",
 			changes: batch(320, func(i int) types.Change {
-				return create(set(fmt.Sprintf("h%d.zone.example", i), "TXT", many(1, 100)...))
+				return create(set(fmt.Sprintf("h%d.zone.example", i), "TXT", distinctTexts(1, 100)...))
 			}),
 		},
 		{
 			name: "32100 characters",
 			changes: batch(321, func(i int) types.Change {
-				return create(set(fmt.Sprintf("h%d.zone.example", i), "TXT", many(1, 100)...))
+				return create(set(fmt.Sprintf("h%d.zone.example", i), "TXT", distinctTexts(1, 100)...))
 			}),
 			want: "characters limit of 32000",
 		},
@@ -523,7 +523,9 @@ func TestRejections(t *testing.T) {
 			if !isAsExpected {
 				t.Errorf("got %s, want %q", text(err), c.want)
 			}
-			if diff := cmp.Diff(before, s.Records(zone)); (diff == "") != (c.want != "") {
+			diff := cmp.Diff(before, s.Records(zone))
+			wantChanged := c.want == ""
+			if isChanged := diff != ""; isChanged != wantChanged {
 				t.Errorf("the zone must change if and only if the batch is accepted:\n%s", diff)
 			}
 		})

@@ -75,10 +75,13 @@ func sign(q request, secret string, scope, headers []string) string {
 	body := sha256.Sum256(q.body)
 	canonical.WriteString("\n" + strings.Join(headers, ";") + "\n" + hex.EncodeToString(body[:]))
 
+	signedScope := scope[1:] // without the ID of the key
 	digest := sha256.Sum256([]byte(canonical.String()))
-	text := "AWS4-HMAC-SHA256\n" + q.http.Header.Get("X-Amz-Date") + "\n" + strings.Join(scope[1:], "/") + "\n" + hex.EncodeToString(digest[:])
+	text := "AWS4-HMAC-SHA256\n" + q.http.Header.Get("X-Amz-Date") + "\n" + strings.Join(signedScope, "/") + "\n" +
+		hex.EncodeToString(digest[:])
+		// Each HMAC is the key of the next one.
 	mac := []byte("AWS4" + secret)
-	for _, part := range append(scope[1:], text) {
+	for _, part := range append(signedScope, text) {
 		h := hmac.New(sha256.New, mac)
 		h.Write([]byte(part))
 		mac = h.Sum(nil)

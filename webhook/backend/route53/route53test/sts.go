@@ -100,12 +100,12 @@ type credentials struct {
 
 // session returns new credentials of a role. mu is locked.
 func (s *Server) session(action, arn string, q request) any {
-	s.ids++
+	s.lastID++
 	life := cmp.Or(s.options.CredentialLife, time.Hour)
 	c := credentials{
-		AccessKeyID:     fmt.Sprintf("ASIASESSION%05d", s.ids),
-		SecretAccessKey: fmt.Sprintf("secret/of+session%d", s.ids),
-		SessionToken:    fmt.Sprintf("token//%d==", s.ids),
+		AccessKeyID:     fmt.Sprintf("ASIASESSION%05d", s.lastID),
+		SecretAccessKey: fmt.Sprintf("secret/of+session%d", s.lastID),
+		SessionToken:    fmt.Sprintf("token//%d==", s.lastID),
 	}
 	expires := time.Now().Add(life)
 	c.Expiration = expires.UTC().Format(time.RFC3339)
@@ -119,7 +119,7 @@ func (s *Server) session(action, arn string, q request) any {
 	}
 	user := strings.Replace(arn, ":role/", ":assumed-role/", 1) + "/" + q.http.Form.Get("RoleSessionName")
 	return struct{ Result result }{
-		result{xml.Name{Local: action + "Result"}, c, user, "AROAEXAMPLE:" + q.http.Form.Get("RoleSessionName")},
+		result{XMLName: xml.Name{Local: action + "Result"}, Credentials: c, User: user, ID: "AROAEXAMPLE:" + q.http.Form.Get("RoleSessionName")},
 	}
 }
 

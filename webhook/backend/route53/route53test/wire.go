@@ -58,7 +58,7 @@ type Cidr struct {
 
 // MarshalXML implements xml.Marshaler. Without it, encoding/xml would put all values into one ResourceRecord.
 func (r RecordSet) MarshalXML(e *xml.Encoder, start xml.StartElement) error {
-	type fields RecordSet
+	type fields RecordSet // without this method, which would call itself
 	type resourceRecords struct {
 		ResourceRecord []struct{ Value string }
 	}

@@ -10,7 +10,7 @@ import (
 type zone struct {
 	id, name string // name is canonical, with a trailing dot
 	spec     Zone
-	sets     apicalltest.Sorted[*RecordSet] // keyed by RecordSet.order; a record set is not changed after it was added
+	sets     apicalltest.Sorted[*RecordSet] // keyed by RecordSet.sortKey; a record set is not changed after it was added
 	busy     bool                           // a change is in progress
 }
 
@@ -32,19 +32,19 @@ func (s *Server) AddZone(z Zone) string {
 	name := mustCanonical("zone", z.Name)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.ids++
+	s.lastID++
 	if z.ID == "" {
-		z.ID = fmt.Sprintf("Z%013dTEST", s.ids)
+		z.ID = fmt.Sprintf("Z%013dTEST", s.lastID)
 	}
-	n := &zone{id: z.ID, name: name, spec: z, sets: apicalltest.NewSorted[*RecordSet]()}
+	added := &zone{id: z.ID, name: name, spec: z, sets: apicalltest.NewSorted[*RecordSet]()}
 	for _, r := range []RecordSet{
 		{Name: name, Type: "NS", TTL: new(int64(172800)), Values: []string{"ns-1.awsdns-01.org.", "ns-2.awsdns-02.net."}},
 		{Name: name, Type: "SOA", TTL: new(int64(900)),
 			Values: []string{"ns-1.awsdns-01.org. awsdns-hostmaster.amazon.com. 1 7200 900 1209600 86400"}},
 	} {
-		n.put(r)
+		added.put(r)
 	}
-	s.zones.Put(z.ID, n)
+	s.zones.Put(z.ID, added)
 	return z.ID
 }
 
@@ -67,7 +67,7 @@ func (s *Server) Put(id string, r RecordSet) {
 func (s *Server) Remove(id, name, typ, setID string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.zones.Get(id).sets.Delete(order(mustCanonical("record", name), typ, setID))
+	s.zones.Get(id).sets.Delete(sortKey(mustCanonical("record", name), typ, setID))
 }
 
 // Records returns all record sets of a zone, including its SOA and NS records, in the order of the service.
@@ -80,13 +80,13 @@ func (s *Server) Records(id string) (all []RecordSet) {
 	return all
 }
 
-func (r *RecordSet) order() string { return order(r.Name, r.Type, r.SetIdentifier) }
+func (r *RecordSet) sortKey() string { return sortKey(r.Name, r.Type, r.SetIdentifier) }
 
-func (z *zone) put(r RecordSet) { z.sets.Put(r.order(), &r) }
+func (z *zone) put(r RecordSet) { z.sets.Put(r.sortKey(), &r) }
 
 // named returns the record sets of a name.
 func (z *zone) named(name string) (all []RecordSet) {
-	for _, r := range z.sets.From(order(name, "", "")) {
+	for _, r := range z.sets.From(sortKey(name, "", "")) {
 		if r.Name != name {
 			break
 		}
