@@ -46,8 +46,9 @@ import (
 type Options struct {
 	Engine Engine
 	Fleet  Fleet
-	// Installer installs external-dns; nil: it is not managed. Namespace is this program's.
+	// Installer installs external-dns; nil: external-dns is not managed.
 	Installer Installer
+	// Namespace is the namespace in which this program runs.
 	Namespace string
 	Log       *slog.Logger
 	Metrics   *Metrics
@@ -79,7 +80,8 @@ type Controller struct {
 	jobs        map[request]*job             // the last ones that were enqueued
 	rights      map[string]cachedPermissions // for external-dns, by cluster
 
-	listed    time.Time // only Reconcile uses this field and the next one
+	// Only Reconcile uses these fields.
+	listed    time.Time // when the clusters were last listed
 	selection string    // digest of the specs at the last listing
 }
 
@@ -95,7 +97,7 @@ func New(c client.Client, opts Options) *Controller {
 		client:      c,
 		trigger:     make(chan event.GenericEvent, 1),
 		queue:       priorityqueue.New[request]("cluster"),
-		retries:     workqueue.NewTypedItemExponentialFailureRateLimiter[request](firstRetry, lastRetry),
+		retries:     workqueue.NewTypedItemExponentialFailureRateLimiter[request](firstRetry, longestRetry),
 		forwardings: map[string]*forwarding{},
 		clusters:    map[string]*clusterState{},
 		rights:      map[string]cachedPermissions{},
@@ -106,18 +108,18 @@ func New(c client.Client, opts Options) *Controller {
 func (c *Controller) SetupWithManager(m manager.Manager) error {
 	// Events within a short time are handled together.
 	type queue = workqueue.TypedRateLimitingInterface[reconcile.Request]
-	soon := func(q queue) { q.AddAfter(reconcile.Request{}, c.opts.Settle) }
-	settled := handler.Funcs{
-		CreateFunc:  func(_ context.Context, _ event.CreateEvent, q queue) { soon(q) },
-		UpdateFunc:  func(_ context.Context, _ event.UpdateEvent, q queue) { soon(q) },
-		DeleteFunc:  func(_ context.Context, _ event.DeleteEvent, q queue) { soon(q) },
-		GenericFunc: func(_ context.Context, _ event.GenericEvent, q queue) { soon(q) },
+	enqueueSoon := func(q queue) { q.AddAfter(reconcile.Request{}, c.opts.Settle) }
+	afterSettling := handler.Funcs{
+		CreateFunc:  func(_ context.Context, _ event.CreateEvent, q queue) { enqueueSoon(q) },
+		UpdateFunc:  func(_ context.Context, _ event.UpdateEvent, q queue) { enqueueSoon(q) },
+		DeleteFunc:  func(_ context.Context, _ event.DeleteEvent, q queue) { enqueueSoon(q) },
+		GenericFunc: func(_ context.Context, _ event.GenericEvent, q queue) { enqueueSoon(q) },
 	}
 
 	changed := predicate.Or[client.Object](predicate.GenerationChangedPredicate{}, predicate.AnnotationChangedPredicate{})
 	err := builder.ControllerManagedBy(m).Named("dnsforwarding").
-		Watches(&v1alpha1.DNSForwarding{}, settled, builder.WithPredicates(changed)).
-		WatchesRawSource(source.Channel(c.trigger, settled)).
+		Watches(&v1alpha1.DNSForwarding{}, afterSettling, builder.WithPredicates(changed)).
+		WatchesRawSource(source.Channel(c.trigger, afterSettling)).
 		Complete(c)
 	if err != nil {
 		return err
@@ -153,21 +155,21 @@ func (c *Controller) Reconcile(ctx context.Context, _ reconcile.Request) (reconc
 		return reconcile.Result{}, fmt.Errorf("list DNSForwardings: %w", err)
 	}
 	if err := c.addFinalizers(ctx, list.Items); err != nil {
-		return c.again(err)
+		return c.retryAfterError(err)
 	}
 
 	c.read(list.Items)
 	c.discover(ctx)
 	jobs := c.decide(time.Now())
 	if err := c.write(ctx); err != nil {
-		return c.again(err) // a job may only start if a status lists its cluster
+		return c.retryAfterError(err) // a job may only start if a status lists its cluster
 	}
 	c.enqueue(jobs)
 	return reconcile.Result{RequeueAfter: c.opts.Discover}, nil
 }
 
-// again requests another call of Reconcile after an error. A conflict with another writer is not logged as an error.
-func (c *Controller) again(err error) (reconcile.Result, error) {
+// retryAfterError requests another call of Reconcile after an error. A conflict with another writer is not logged as an error.
+func (c *Controller) retryAfterError(err error) (reconcile.Result, error) {
 	if apierrors.IsConflict(err) {
 		return reconcile.Result{RequeueAfter: c.opts.Settle}, nil
 	}

@@ -33,7 +33,6 @@ func TestRolloutChangesCanaryThenTenPercentThenRest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t, numbered(21)...)
 		w.start(forwarding("landscape", zone))
-		count := func() int { return strings.Count(w.contents(), "=") }
 		for _, step := range []struct {
 			after time.Duration
 			stage v1alpha1.Stage
@@ -47,14 +46,16 @@ func TestRolloutChangesCanaryThenTenPercentThenRest(t *testing.T) {
 		} {
 			time.Sleep(step.after)
 			s := w.get("landscape").Status
-			if s.Stage != step.stage || count() != step.have || s.Ready != step.ready {
-				t.Errorf("after %s: stage %s, %d clusters have it, ready %s; want %+v", step.after, s.Stage, count(), s.Ready, step)
+			if s.Stage != step.stage || w.configured() != step.have || s.Ready != step.ready {
+				t.Errorf("after %s: stage %s, %d clusters have it, ready %s; want %+v", step.after, s.Stage, w.configured(), s.Ready, step)
 			}
 		}
 
 		s := w.get("landscape").Status
-		if !meta.IsStatusConditionTrue(s.Conditions, v1alpha1.Ready) ||
-			!meta.IsStatusConditionTrue(s.Conditions, v1alpha1.Accepted) || s.ObservedGeneration != 1 {
+		if !meta.IsStatusConditionTrue(s.Conditions, v1alpha1.Ready) || !meta.IsStatusConditionTrue(s.Conditions, v1alpha1.Accepted) {
+			t.Errorf("want Ready and Accepted: %+v", s)
+		}
+		if s.ObservedGeneration != 1 {
 			t.Errorf("%+v", s)
 		}
 		if got := len(w.actions()); got != 21 {
@@ -90,12 +91,12 @@ func TestRolloutOrderIsTheSameAfterARestart(t *testing.T) {
 		w.clusters["kubeconfig/dns/z"].Labels["dns.spokedns.io/canary"] = "true"
 		for id, s := range w.clusters {
 			if id != "local" {
-				s.planTime = 3100 * time.Millisecond
+				s.planTime = 3100 * time.Millisecond // slower than the management cluster
 			}
 		}
 		w.start(forwarding("landscape", zone))
 		time.Sleep(20 * time.Minute)
-		w.actions()
+		w.actions() // forget the actions so far
 		want := []string{"apply kubeconfig/dns/z", "apply kubeconfig/dns/a", "apply kubeconfig/dns/b", "apply local"}
 		for _, added := range []v1alpha1.Zone{"a.example", "b.example"} {
 			w.restart()
@@ -116,7 +117,7 @@ func TestTheManagementClusterIsChangedAloneAndLast(t *testing.T) {
 			w := newFixture(t, append(numbered(n-1), "local")...)
 			f := forwarding("landscape", zone)
 			rollouts := []v1alpha1.Rollout{{Canary: 1, Percent: 100}, {Canary: 30, Percent: 10}, {Canary: 1, Percent: 10}}
-			f.Spec.Rollout = rollouts[n%3]
+			f.Spec.Rollout = rollouts[n%len(rollouts)]
 			w.start(f)
 			time.Sleep(5 * time.Minute)
 			if got := w.get("landscape").Status; got.Stage != v1alpha1.StageDone || int(got.Summary.Ready) != n {
@@ -128,7 +129,8 @@ func TestTheManagementClusterIsChangedAloneAndLast(t *testing.T) {
 				return s.calls[firstApply].at
 			}
 			for id, s := range w.clusters {
-				if id != "local" && applied(w.clusters["local"]).Before(applied(s).Add(s.applyTime)) {
+				ended := applied(s).Add(s.applyTime)
+				if id != "local" && applied(w.clusters["local"]).Before(ended) {
 					t.Errorf("%d clusters: the management cluster is changed before the change of %s has ended", n, id)
 				}
 			}
@@ -145,7 +147,7 @@ func TestAMissingPermissionIsGranted(t *testing.T) {
 			s.behavior = "forbidden"
 			w.start(forwarding("landscape", zone))
 			time.Sleep(missing)
-			w.want("landscape", "c000=Unreachable")
+			w.wantStates("landscape", "c000=Unreachable")
 			if c := meta.FindStatusCondition(w.get("landscape").Status.Clusters[0].Conditions, v1alpha1.Reachable); c.Reason != "Forbidden" {
 				t.Errorf("%+v", c)
 			}
@@ -153,7 +155,7 @@ func TestAMissingPermissionIsGranted(t *testing.T) {
 			s.behavior, s.applyTime = "", time.Second
 			w.mu.Unlock()
 			time.Sleep(40 * time.Second)
-			w.want("landscape", "c000=Ready")
+			w.wantStates("landscape", "c000=Ready")
 		})
 	}
 }
@@ -167,13 +169,15 @@ func TestAWarningInTheStatus(t *testing.T) {
 		w.start(forwarding("landscape", zone))
 		for _, want := range []string{"; kubeconfig/dns/c001 has a warning: Corefile:9: autopath", ""} {
 			time.Sleep(15 * time.Minute)
-			w.want("landscape", "c000=Ready c001=Ready")
+			w.wantStates("landscape", "c000=Ready c001=Ready")
 			status := w.get("landscape").Status
 			c := meta.FindStatusCondition(status.Conditions, v1alpha1.Ready)
 			if c.Status != metav1.ConditionTrue || c.Message != "2 of 2 clusters resolve the zones"+want {
 				t.Errorf("%+v, want the warning %q", c, want)
 			}
-			if meta.IsStatusConditionTrue(status.Clusters[1].Conditions, v1alpha1.Warning) != (want != "") {
+			hasWarning := meta.IsStatusConditionTrue(status.Clusters[1].Conditions, v1alpha1.Warning)
+			wantWarning := want != ""
+			if hasWarning != wantWarning {
 				t.Errorf("%+v, want the warning %q", status.Clusters[1].Conditions, want)
 			}
 			w.mu.Lock()
@@ -189,7 +193,7 @@ func TestRollbackHaltsTheRolloutUntilRetry(t *testing.T) {
 		w.clusters["kubeconfig/dns/c001"].behavior = "rollback"
 		w.start(forwarding("landscape", zone))
 		time.Sleep(time.Hour)
-		w.want("landscape", "c000=Ready c001=RolledBack c002=Pending c003=Pending c004=Pending")
+		w.wantStates("landscape", "c000=Ready c001=RolledBack c002=Pending c003=Pending c004=Pending")
 
 		s := w.get("landscape").Status
 		c := meta.FindStatusCondition(s.Conditions, v1alpha1.Halted)
@@ -212,7 +216,7 @@ func TestRollbackHaltsTheRolloutUntilRetry(t *testing.T) {
 			f.Annotations = map[string]string{v1alpha1.RetryAnnotation: "now"}
 		})
 		time.Sleep(10 * time.Minute)
-		w.want("landscape", "c000=Ready c001=Ready c002=Ready c003=Ready c004=Ready")
+		w.wantStates("landscape", "c000=Ready c001=Ready c002=Ready c003=Ready c004=Ready")
 	})
 }
 
@@ -238,7 +242,7 @@ func TestFailingClusterDoesNotBlockOthers(t *testing.T) {
 				time.Sleep(10 * time.Minute)
 				wantOthersReady := func(has string) {
 					t.Helper()
-					w.want("landscape", "c000="+string(c.state)+" c001=Ready c002=Ready")
+					w.wantStates("landscape", "c000="+string(c.state)+" c001=Ready c002=Ready")
 					s := w.get("landscape").Status
 					ready := meta.FindStatusCondition(s.Conditions, v1alpha1.Ready)
 					if ready.Status != metav1.ConditionFalse || ready.Reason != "Failures" ||
@@ -266,7 +270,7 @@ func TestFailingClusterDoesNotBlockOthers(t *testing.T) {
 				w.clusters["kubeconfig/dns/c000"].behavior = ""
 				w.mu.Unlock()
 				time.Sleep(30 * time.Minute)
-				w.want("landscape", "c000=Ready c001=Ready c002=Ready")
+				w.wantStates("landscape", "c000=Ready c001=Ready c002=Ready")
 			})
 		})
 	}
@@ -280,10 +284,10 @@ func TestRolloutWaitsUntilTheCanaryResolves(t *testing.T) {
 		w.clusters["kubeconfig/dns/c000"].Labels["dns.spokedns.io/canary"] = "true"
 		w.start(forwarding("landscape", zone))
 		time.Sleep(time.Hour)
-		w.want("landscape", "c000=Unresolved c001=Pending c002=Pending")
+		w.wantStates("landscape", "c000=Unresolved c001=Pending c002=Pending")
 		w.restart()
 		time.Sleep(time.Hour)
-		w.want("landscape", "c000=Unresolved c001=Pending c002=Pending")
+		w.wantStates("landscape", "c000=Unresolved c001=Pending c002=Pending")
 		if actions := w.actions(); len(actions) != 1 {
 			t.Errorf("%v, want one write however long it lasts", actions)
 		}
@@ -291,7 +295,7 @@ func TestRolloutWaitsUntilTheCanaryResolves(t *testing.T) {
 		w.clusters["kubeconfig/dns/c000"].behavior = ""
 		w.mu.Unlock()
 		time.Sleep(20 * time.Minute)
-		w.want("landscape", "c000=Ready c001=Ready c002=Ready")
+		w.wantStates("landscape", "c000=Ready c001=Ready c002=Ready")
 	})
 }
 
@@ -301,12 +305,12 @@ func TestAFailedTestOfClientsIsRepeated(t *testing.T) {
 		w.clusters["kubeconfig/dns/c000"].behavior = "clients fail"
 		w.start(forwarding("landscape", zone))
 		time.Sleep(time.Hour)
-		w.want("landscape", "c000=Unresolved")
+		w.wantStates("landscape", "c000=Unresolved")
 		w.mu.Lock()
 		w.clusters["kubeconfig/dns/c000"].behavior = ""
 		w.mu.Unlock()
 		time.Sleep(10 * time.Minute)
-		w.want("landscape", "c000=Ready")
+		w.wantStates("landscape", "c000=Ready")
 	})
 }
 
@@ -319,7 +323,7 @@ func TestExpiredCredentialsAreReportedUntilRenewed(t *testing.T) {
 		s.Err = &fleet.Unusable{Reason: fleet.Expired, Text: "valid until yesterday"}
 		w.start(forwarding("landscape", zone))
 		time.Sleep(5 * time.Minute)
-		w.want("landscape", "c000=Unreachable c001=Ready")
+		w.wantStates("landscape", "c000=Unreachable c001=Ready")
 		c := meta.FindStatusCondition(w.get("landscape").Status.Clusters[0].Conditions, v1alpha1.Reachable)
 		if c == nil || c.Status != metav1.ConditionFalse || c.Reason != "Expired" || c.Message != "valid until yesterday" {
 			t.Errorf("%+v", c)
@@ -328,7 +332,7 @@ func TestExpiredCredentialsAreReportedUntilRenewed(t *testing.T) {
 		s.Config, s.Err = good, nil
 		w.mu.Unlock()
 		time.Sleep(5 * time.Minute)
-		w.want("landscape", "c000=Ready c001=Ready")
+		w.wantStates("landscape", "c000=Ready c001=Ready")
 	})
 }
 
@@ -338,7 +342,8 @@ func TestPlanModeShowsTheDiffAndWritesNothing(t *testing.T) {
 		f := forwarding("landscape", zone)
 		f.Spec.Mode = v1alpha1.Plan
 		w.start(f)
-		writes := func(want bool) {
+		const readOnly, mayWrite = false, true
+		wantAccess := func(want bool) {
 			t.Helper()
 			w.mu.Lock()
 			defer w.mu.Unlock()
@@ -348,28 +353,30 @@ func TestPlanModeShowsTheDiffAndWritesNothing(t *testing.T) {
 		}
 
 		time.Sleep(time.Hour)
-		writes(false)
-		w.want("landscape", "c000=Planned c001=Planned")
+		wantAccess(readOnly)
+		w.wantStates("landscape", "c000=Planned c001=Planned")
 		s := w.get("landscape").Status
-		if s.Clusters[0].Diff != "-\n+openmcp.cluster>10.0.0.53\n" || s.Stage != v1alpha1.StagePlan ||
-			len(w.actions()) > 0 || w.contents() != "" {
-			t.Errorf("%s %q, %s", s.Stage, s.Clusters[0].Diff, w.contents())
+		if s.Clusters[0].Diff != "-\n+openmcp.cluster>10.0.0.53\n" || s.Stage != v1alpha1.StagePlan {
+			t.Errorf("%s %q", s.Stage, s.Clusters[0].Diff)
+		}
+		if len(w.actions()) > 0 || w.contents() != "" {
+			t.Errorf("clusters were changed: %s", w.contents())
 		}
 		w.change("landscape", func(f *v1alpha1.DNSForwarding) { f.Spec.Mode = v1alpha1.Apply })
 		time.Sleep(time.Second)
-		writes(true)
+		wantAccess(mayWrite)
 
 		time.Sleep(10 * time.Minute)
-		w.want("landscape", "c000=Ready c001=Ready")
+		w.wantStates("landscape", "c000=Ready c001=Ready")
 		// Back in mode Plan, the applied rules are kept, and the diff compares the new rules with them.
-		w.actions()
+		w.actions() // forget the actions so far
 		w.change("landscape", func(f *v1alpha1.DNSForwarding) {
 			f.Spec.Mode = v1alpha1.Plan
 			f.Spec.Rules[0].Upstreams[0] = "10.9.9.9"
 		})
 		time.Sleep(time.Hour)
-		writes(true) // needed to repair drift
-		w.want("landscape", "c000=Planned c001=Planned")
+		wantAccess(mayWrite) // needed to repair drift
+		w.wantStates("landscape", "c000=Planned c001=Planned")
 
 		got := w.get("landscape").Status.Clusters[0].Diff
 		if got != "-openmcp.cluster>10.0.0.53\n+openmcp.cluster>10.9.9.9\n" || len(w.actions()) > 0 {
@@ -381,7 +388,7 @@ func TestPlanModeShowsTheDiffAndWritesNothing(t *testing.T) {
 			f.Spec.Mode = v1alpha1.Apply
 		})
 		time.Sleep(10 * time.Minute)
-		w.want("landscape", "c000=Ready c001=Ready")
+		w.wantStates("landscape", "c000=Ready c001=Ready")
 	})
 }
 
@@ -399,10 +406,10 @@ func TestPendingClustersKeepTheOldRules(t *testing.T) {
 		w.change("landscape", func(f *v1alpha1.DNSForwarding) { f.Spec.Rules[0].Upstreams[0] = "10.9.9.9" })
 		time.Sleep(5 * time.Minute)
 		w.mu.Lock()
-		w.clusters["kubeconfig/dns/c002"].has = nil // another program removes the rules
+		w.clusters["kubeconfig/dns/c002"].rules = nil // another program removes the rules
 		w.mu.Unlock()
 		time.Sleep(20 * time.Minute)
-		w.want("landscape", "c000=Unresolved c001=Pending c002=Pending")
+		w.wantStates("landscape", "c000=Unresolved c001=Pending c002=Pending")
 		if got, want := w.contents(), "c000=openmcp.cluster>10.9.9.9 c001=openmcp.cluster>10.0.0.53 c002=openmcp.cluster>10.0.0.53"; got != want {
 			t.Errorf("%s, want %s", got, want)
 		}
@@ -422,9 +429,9 @@ func TestOlderForwardingWinsAZoneConflict(t *testing.T) {
 		other := forwarding("third", "third.example")
 		w.start(young, selectOnly(forwarding("old", zone), "c000", "c001"), other)
 		time.Sleep(20 * time.Minute)
-		w.want("old", "c000=Ready c001=Ready")
-		w.want("a-young", "c000=Refused c001=Refused c002=Ready")
-		w.want("third", "c000=Ready c001=Ready c002=Ready")
+		w.wantStates("old", "c000=Ready c001=Ready")
+		w.wantStates("a-young", "c000=Refused c001=Refused c002=Ready")
+		w.wantStates("third", "c000=Ready c001=Ready c002=Ready")
 
 		s := w.get("a-young").Status
 		const wantMessage = "zone openmcp.cluster is forwarded by DNSForwarding old, which is older"
@@ -446,7 +453,7 @@ func TestOlderForwardingWinsAZoneConflict(t *testing.T) {
 
 		w.delete("old")
 		time.Sleep(30 * time.Minute)
-		w.want("a-young", "c000=Ready c001=Ready c002=Ready")
+		w.wantStates("a-young", "c000=Ready c001=Ready c002=Ready")
 		var gone v1alpha1.DNSForwarding
 		if err := w.api.Get(t.Context(), client.ObjectKey{Name: "old"}, &gone); !apierrors.IsNotFound(err) {
 			t.Errorf("%v, want it gone", err)

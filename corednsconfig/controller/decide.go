@@ -15,7 +15,7 @@ import (
 
 // byAge returns the DNSForwardings, the oldest first.
 func (c *Controller) byAge() []*forwarding {
-	return slices.SortedFunc(maps.Values(c.forwardings), func(a, b *forwarding) int { return older(a.object, b.object) })
+	return slices.SortedFunc(maps.Values(c.forwardings), func(a, b *forwarding) int { return compareAge(a.object, b.object) })
 }
 
 // read updates the known DNSForwardings.
@@ -67,8 +67,11 @@ func (c *Controller) updateClusters(l fleet.Listing) {
 			continue
 		}
 		_, s.uncertain = l.Failed[fleet.SourceOf(id)]
-		s.present = s.present && s.uncertain
-		if !s.uncertain && !c.recorded(id) {
+		if s.uncertain {
+			continue
+		}
+		s.present = false
+		if !c.isInAnyStatus(id) {
 			delete(c.clusters, id)
 		}
 	}
@@ -77,7 +80,7 @@ func (c *Controller) updateClusters(l fleet.Listing) {
 		fwd.unlisted = ""
 		for source := range l.Failed {
 			if fwd.selectsFrom(source) {
-				fwd.unlisted = max(fwd.unlisted, source) // independent of the map's order
+				fwd.unlisted = max(fwd.unlisted, source) // the last one by name, so that the map's order does not matter
 			}
 		}
 		for id := range fwd.clusters { // clusters from the status that this process has never listed
@@ -90,7 +93,7 @@ func (c *Controller) updateClusters(l fleet.Listing) {
 	}
 }
 
-func (c *Controller) recorded(id string) bool {
+func (c *Controller) isInAnyStatus(id string) bool {
 	for _, fwd := range c.forwardings {
 		if fwd.clusters[id] != nil {
 			return true
@@ -112,7 +115,7 @@ func (c *Controller) decide(now time.Time) map[request]*job {
 			c.forgetUnknownZones(id)
 		}
 		if fwd.stage == v1alpha1.StageHalted && before != v1alpha1.StageHalted {
-			message := "the roll-out of revision " + fwd.newest.Name + " is halted: " + fwd.rolledBack()
+			message := "the roll-out of revision " + fwd.newest.Name + " is halted: " + fwd.whyRolledBack()
 			c.opts.Events.emit(fwd.object, rollout.Event{Reason: halted, Message: message}, "")
 		}
 	}
@@ -133,11 +136,11 @@ func (c *Controller) decide(now time.Time) map[request]*job {
 			jobs[request{cluster: id}] = j
 		}
 	}
-	c.install(oldestFirst, jobs, now)
+	c.addInstallJobs(oldestFirst, jobs, now)
 
 	for _, fwd := range oldestFirst {
 		fwd.rememberSpec(c.clusters)
-		if why := fwd.kept(); why != "" {
+		if why := fwd.whyKept(); why != "" {
 			c.opts.Events.emit(fwd.object, rollout.Event{Reason: noMatch, Message: why}, "")
 		}
 	}
@@ -151,13 +154,13 @@ func (c *Controller) enqueue(jobs map[request]*job) {
 	defer c.mu.Unlock()
 	for _, externalDNS := range []bool{false, true} { // forwarding rules first: published names are useless until clusters can resolve them
 		for _, id := range slices.Sorted(maps.Keys(c.clusters)) {
-			r := request{id, externalDNS}
+			r := request{cluster: id, externalDNS: externalDNS}
 			j, last := jobs[r], c.jobs[r]
 			if j == nil {
 				continue
 			}
 			changed := last == nil || last.digest != j.digest
-			j.changed = changed || last.changed
+			j.changed = changed || last.changed // an earlier change may not have been started yet
 			if changed {
 				c.retries.Forget(r)
 				c.queue.Add(r)
@@ -167,8 +170,8 @@ func (c *Controller) enqueue(jobs map[request]*job) {
 	c.jobs = jobs
 }
 
-// rolledBack returns the first cluster that was rolled back, and the reason.
-func (fwd *forwarding) rolledBack() string {
+// whyRolledBack returns the first cluster that was rolled back, and the reason.
+func (fwd *forwarding) whyRolledBack() string {
 	for _, rec := range fwd.records() {
 		if rec.State == v1alpha1.StateRolledBack {
 			return "cluster " + rec.Name + " was rolled back: " + rec.RolledBack
@@ -177,10 +180,12 @@ func (fwd *forwarding) rolledBack() string {
 	return ""
 }
 
+const defaultOrphanAfter = time.Hour
+
 // markOrphans marks clusters as orphaned if their forwarding rules could not be removed in time.
 func (c *Controller) markOrphans(now time.Time) {
 	for _, fwd := range c.forwardings {
-		timeout := time.Hour
+		timeout := defaultOrphanAfter
 		if after := fwd.object.Spec.OrphanAfter; after != nil {
 			timeout = after.Duration
 		}
@@ -188,7 +193,9 @@ func (c *Controller) markOrphans(now time.Time) {
 			s := c.clusters[id]
 			stuck := !s.isUsable() || c.hasFailedJob(id)
 			isWaiting := awaitsRemoval(rec) && s.isUsable() && !meta.IsStatusConditionFalse(rec.Conditions, v1alpha1.Reachable)
-			if rec.LeavingSince == nil || isWaiting || !stuck || now.Sub(rec.LeavingSince.Time) < timeout {
+			isOverdue := rec.LeavingSince != nil && now.Sub(rec.LeavingSince.Time) >= timeout
+			isOrphan := isOverdue && stuck && !isWaiting
+			if !isOrphan {
 				continue
 			}
 
@@ -196,7 +203,7 @@ func (c *Controller) markOrphans(now time.Time) {
 				rec.State = v1alpha1.StateOrphaned
 				text := "forwarding rules may be left in the cluster, because they could not be " +
 					"removed within " + timeout.String() + "; " + failureMessage(rec)
-				fwd.set(rec, v1alpha1.Orphaned, metav1.ConditionTrue, "NotRemoved", text)
+				fwd.setCondition(rec, v1alpha1.Orphaned, metav1.ConditionTrue, "NotRemoved", text)
 				c.opts.Events.emit(fwd.object, rollout.Event{Reason: orphaned, Message: text}, id)
 			}
 			if !fwd.deleting() && s.isGone() {
@@ -261,7 +268,7 @@ func (s *clusterState) job(oldestFirst []*forwarding) *job {
 		}
 	}
 
-	j.wish = wish(contributions)
+	j.wish = mergedWish(contributions)
 	j.wish.Beside = keepUnknown && len(j.withdrawn) == 0
 	j.wishDigest = digest(j.wish)
 	planned := j.addPlans(oldestFirst, contributors, contributions)
@@ -300,10 +307,10 @@ func (j *job) addPlans(oldestFirst, contributors []*forwarding, contributions []
 			withNewest = append(withNewest, newest)
 		}
 
-		w := wish(withNewest)
+		w := mergedWish(withNewest)
 		w.Beside = fwd.planning() && rec.Revision == "" && keepsUnknownZones(rec) // the diff shows what mode Apply would write
 		planned[fwd.name()] = digest(w)
-		j.toPlan[fwd.name()] = plannedWish{w, planned[fwd.name()], fwd.newest.Name}
+		j.toPlan[fwd.name()] = plannedWish{wish: w, digest: planned[fwd.name()], revision: fwd.newest.Name}
 	}
 	return planned
 }
@@ -331,22 +338,22 @@ func (s *clusterState) markUnreachable(oldestFirst []*forwarding) {
 	}
 	for _, fwd := range oldestFirst {
 		if rec := fwd.clusters[s.ID]; rec != nil {
-			fwd.unreachable(rec, reason, text)
+			fwd.setUnreachable(rec, reason, text)
 		}
 	}
 }
 
-// unreachable adds the reason to the status of one cluster. Its forwarding rules may still exist.
-func (fwd *forwarding) unreachable(rec *v1alpha1.ClusterStatus, reason, text string) {
-	fwd.set(rec, v1alpha1.Reachable, metav1.ConditionFalse, reason, text)
+// setUnreachable adds the reason to the status of one cluster. Its forwarding rules may still exist.
+func (fwd *forwarding) setUnreachable(rec *v1alpha1.ClusterStatus, reason, text string) {
+	fwd.setCondition(rec, v1alpha1.Reachable, metav1.ConditionFalse, reason, text)
 	if rec.LeavingSince == nil && !fwd.lostZone(rec) {
 		rec.State = v1alpha1.StateUnreachable
 	}
 }
 
-// reachable updates the status after a response of the API server.
-func (fwd *forwarding) reachable(rec *v1alpha1.ClusterStatus) {
+// setReachable updates the status after a response of the API server.
+func (fwd *forwarding) setReachable(rec *v1alpha1.ClusterStatus) {
 	if !meta.IsStatusConditionTrue(rec.Conditions, v1alpha1.Reachable) {
-		fwd.set(rec, v1alpha1.Reachable, metav1.ConditionTrue, "Answers", "its API server responds")
+		fwd.setCondition(rec, v1alpha1.Reachable, metav1.ConditionTrue, "Answers", "its API server responds")
 	}
 }

@@ -84,8 +84,8 @@ func TestEveryFieldIsEdited(t *testing.T) {
 	}
 }
 
-// admitted returns the specs with their defaults, or false if the API server would reject one. It has the rules of the CRD that
-// generated edits can break.
+// admitted returns the specs with their defaults, or false if the API server would reject one. The function checks those rules of the
+// CRD that generated edits can break.
 func admitted(setup edittest.Setup) (map[string]v1alpha1.DNSForwardingSpec, bool) {
 	specs := map[string]v1alpha1.DNSForwardingSpec{}
 	for _, o := range setup {
@@ -110,8 +110,8 @@ func validations(spec v1alpha1.DNSForwardingSpec) []bool {
 	}
 	var zones []string
 	for _, rule := range spec.Rules {
-		isSet := len(slices.Compact(slices.Clone(rule.Upstreams))) == len(rule.Upstreams)
-		valid = append(valid, len(rule.Zones) > 0, len(rule.Upstreams) > 0, isSet)
+		hasNoRepeats := len(slices.Compact(slices.Clone(rule.Upstreams))) == len(rule.Upstreams)
+		valid = append(valid, len(rule.Zones) > 0, len(rule.Upstreams) > 0, hasNoRepeats)
 		for _, z := range rule.Zones {
 			name := string(z)
 			valid = append(valid, name == strings.ToLower(name), !strings.HasSuffix(name, "."), !slices.Contains(zones, name))

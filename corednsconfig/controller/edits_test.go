@@ -35,14 +35,15 @@ func TestEditsKeepAllProperties(t *testing.T) {
 			rejected++
 			continue
 		}
-		if os.Getenv("EDITS") != "all" && i%sampleEvery != 0 && !isRegression(edit) {
+		isSelected := os.Getenv("EDITS") == "all" || i%sampleEvery == 0 || isRegression(edit)
+		if !isSelected {
 			continue
 		}
 		run++
-		kept := t.Run(edit.String(), func(t *testing.T) {
+		passed := t.Run(edit.String(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { checkEdit(t, setup, edit) })
 		})
-		if !kept {
+		if !passed {
 			broken++
 		}
 	}
@@ -121,7 +122,7 @@ func newEditedFleet(t *testing.T) *editedFleet {
 	labels := labelsOfClusters()
 	w := &editedFleet{fixture: newInstallFixture(t), store: &store{objects: map[string]*v1alpha1.DNSForwarding{}}, lost: sets.New[answer]()}
 	for i, id := range numbered(len(labels)) {
-		s := w.cluster(id)
+		s := w.addCluster(id)
 		s.applyTime = 3 * callTime
 		maps.Copy(s.Labels, labels[i])
 	}
@@ -131,6 +132,9 @@ func newEditedFleet(t *testing.T) *editedFleet {
 	return w
 }
 
+// rolloutTime is long enough for all rollouts after an edit.
+const rolloutTime = 150 * time.Second
+
 // apply makes the objects equal to a setup, and waits for all rollouts.
 func (w *editedFleet) apply(setup edittest.Setup) {
 	specs, _ := admitted(setup)
@@ -138,7 +142,7 @@ func (w *editedFleet) apply(setup edittest.Setup) {
 		w.t.Fatal("the deletion of an object has not ended")
 	}
 	w.wake()
-	w.watch(150 * time.Second)
+	w.watch(rolloutTime)
 }
 
 // watch records lost answers. The first loss of a zone must affect only one cluster.
@@ -170,12 +174,12 @@ func (w *editedFleet) answers() sets.Set[answer] {
 	defer w.helm.mu.Unlock()
 	all := sets.New[answer]()
 	for _, s := range w.clusters {
-		for _, rule := range s.has {
+		for _, rule := range s.rules {
 			if slices.Contains(w.served, rule) {
 				all.Insert(answer{s.Name, zoneOfRule(rule)})
 			}
 		}
-		if w.helm.has[s.Name] != "" && !w.helm.drain[s.Name] {
+		if w.helm.releases[s.Name] != "" && !w.helm.draining[s.Name] {
 			all.Insert(answer{s.Name, ownNames})
 		}
 	}
@@ -204,11 +208,11 @@ func (w *editedFleet) checkStatus() {
 	for _, f := range w.store.all() {
 		for _, c := range f.Status.Clusters {
 			if meta.IsStatusConditionTrue(c.Conditions, v1alpha1.ExternalDNSInstalled) {
-				claimed.Insert(answer{short(c.Name), ownNames})
+				claimed.Insert(answer{shortName(c.Name), ownNames})
 			}
 			for name := range strings.SplitSeq(f.Status.Zones, ", ") {
 				if c.State == v1alpha1.StateReady {
-					claimed.Insert(answer{short(c.Name), name})
+					claimed.Insert(answer{shortName(c.Name), name})
 				}
 			}
 		}

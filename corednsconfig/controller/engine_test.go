@@ -8,6 +8,7 @@ import (
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
@@ -74,7 +75,8 @@ func (w *fixture) beginCall(ctx context.Context, what string, c rollout.Cluster)
 	return s, endCall, nil
 }
 
-func zones(w rollout.Wish) []string {
+// rulesOf returns "zone>upstream" for each zone.
+func rulesOf(w rollout.Wish) []string {
 	var out []string
 	for _, f := range w.Forwards {
 		for _, zone := range f.Zones {
@@ -90,9 +92,9 @@ func zoneOfRule(rule string) string {
 }
 
 // merged returns the rules that a cluster has after Apply.
-func merged(has []string, wish rollout.Wish) []string {
-	rules := zones(wish)
-	for _, old := range has {
+func merged(existing []string, wish rollout.Wish) []string {
+	rules := rulesOf(wish)
+	for _, old := range existing {
 		hasSameZone := func(rule string) bool { return zoneOfRule(rule) == zoneOfRule(old) }
 		if wish.Beside && !slices.ContainsFunc(rules, hasSameZone) {
 			rules = append(rules, old)
@@ -103,22 +105,33 @@ func merged(has []string, wish rollout.Wish) []string {
 
 func (w *fixture) resolves(wish rollout.Wish) bool {
 	isUnserved := func(rule string) bool { return !slices.Contains(w.served, rule) }
-	return w.served == nil || !slices.ContainsFunc(zones(wish), isUnserved)
+	return w.served == nil || !slices.ContainsFunc(rulesOf(wish), isUnserved)
 }
 
 func (w *fixture) forwarded(c rollout.Cluster) (names []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if s := w.clusters[c.Name]; s != nil {
-		for _, rule := range s.has {
+		for _, rule := range s.rules {
 			names = append(names, zoneOfRule(rule))
 		}
 	}
 	return names
 }
 
+// The statuses of the conditions, in the order in which report lists them: + is True, - is False, and ? is Unknown.
+const (
+	whenUnsupported = "+-??????"
+	whenRefused     = "++-?????"
+	whenNotWritten  = "+++-??--"
+	whenInConflict  = "+++-??+-"
+	whenUnresolved  = "+++++---"
+	whenReady       = "++++++--"
+	whenRemoved     = "++?-+---"
+)
+
 // report returns a Report with one condition for each character of statuses.
-func report(statuses string, reason string) rollout.Report {
+func report(statuses string, message string) rollout.Report {
 	statusOf := map[byte]metav1.ConditionStatus{
 		'+': metav1.ConditionTrue,
 		'-': metav1.ConditionFalse,
@@ -127,16 +140,16 @@ func report(statuses string, reason string) rollout.Report {
 	r := rollout.Report{Dialect: "corefile", Replicas: 2, LoadedReplicas: 2, RTT: 1500 * time.Microsecond}
 	for i, c := range []string{"Detected", "Supported", "Validated", "Applied", "Loaded", "Resolving", "Conflict", "Degraded"} {
 		status := statusOf[statuses[i]]
-		r.Conditions = append(r.Conditions, metav1.Condition{Type: c, Status: status, Reason: "Test", Message: reason})
+		r.Conditions = append(r.Conditions, metav1.Condition{Type: c, Status: status, Reason: "Test", Message: message})
 	}
 	return r
 }
 
 // snapshot returns the current behavior and forwarded zones of a cluster.
-func (w *fixture) snapshot(s *spoke) (behavior string, has []string) {
+func (w *fixture) snapshot(s *spoke) (behavior string, existing []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return s.behavior, slices.Clone(s.has)
+	return s.behavior, slices.Clone(s.rules)
 }
 
 // Plan implements controller.Engine.
@@ -146,18 +159,18 @@ func (w *fixture) Plan(ctx context.Context, c rollout.Cluster, wish rollout.Wish
 		return rollout.Plan{}, err
 	}
 	defer endCall()
-	behavior, has := w.snapshot(s)
+	behavior, existing := w.snapshot(s)
 	switch behavior {
 	case "unsupported":
-		return rollout.Plan{Report: report("+-??????", "no cluster DNS")}, nil
+		return rollout.Plan{Report: report(whenUnsupported, "no cluster DNS")}, nil
 	case "refuse":
-		return rollout.Plan{Report: report("++-?????", "Corefile:3: syntax")}, nil
+		return rollout.Plan{Report: report(whenRefused, "Corefile:3: syntax")}, nil
 	}
-	p := rollout.Plan{Report: report("+++-??--", "")}
+	p := rollout.Plan{Report: report(whenNotWritten, "")}
 	p.Forwarded = w.forwarded(c)
-	if !slices.Equal(has, merged(has, wish)) {
+	if !slices.Equal(existing, merged(existing, wish)) {
 		p.Drifted = true
-		p.Diff = "-" + strings.Join(has, " ") + "\n+" + strings.Join(zones(wish), " ") + "\n"
+		p.Diff = "-" + strings.Join(existing, " ") + "\n+" + strings.Join(rulesOf(wish), " ") + "\n"
 	}
 	return p, nil
 }
@@ -175,9 +188,9 @@ func (w *fixture) checkRules(ctx context.Context, c rollout.Cluster, wish rollou
 		return rollout.Report{}, err
 	}
 	defer endCall()
-	behavior, has := w.snapshot(s)
-	if !slices.Equal(has, merged(has, wish)) {
-		r := report("+++-??--", "not written")
+	behavior, existing := w.snapshot(s)
+	if !slices.Equal(existing, merged(existing, wish)) {
+		r := report(whenNotWritten, "not written")
 		r.Drifted = true
 		if behavior == "rollback" {
 			r.RolledBack = "names stopped resolving"
@@ -185,17 +198,17 @@ func (w *fixture) checkRules(ctx context.Context, c rollout.Cluster, wish rollou
 		return r, nil
 	}
 	if behavior == "unresolved" || !w.resolves(wish) {
-		return report("+++++---", "upstreams do not answer"), nil
+		return report(whenUnresolved, "upstreams do not answer"), nil
 	}
 	if s.clientsFailed.Load() {
 		return clientsFailing(), nil
 	}
-	return warned(report("++++++--", ""), behavior), nil
+	return warned(report(whenReady, ""), behavior), nil
 }
 
 func clientsFailing() rollout.Report {
-	r := report("+++++---", "clients get no responses")
-	r.Conditions[5].Reason = rollout.ClientsFailing
+	r := report(whenUnresolved, "clients get no responses")
+	meta.FindStatusCondition(r.Conditions, rollout.Resolving).Reason = rollout.ClientsFailing
 	return r
 }
 
@@ -222,30 +235,30 @@ func (w *fixture) applyRules(ctx context.Context, c rollout.Cluster, wish rollou
 	behavior, _ := w.snapshot(s)
 	switch behavior {
 	case "unsupported":
-		return report("+-??????", "no cluster DNS"), nil
+		return report(whenUnsupported, "no cluster DNS"), nil
 	case "refuse":
-		return report("++-?????", "Corefile:3: syntax"), nil
+		return report(whenRefused, "Corefile:3: syntax"), nil
 	case "late refuse":
-		return report("++-?????", "the trial pod exits"), nil
+		return report(whenRefused, "the trial pod exits"), nil
 	case "rollback":
-		r := report("+++-??--", "")
+		r := report(whenNotWritten, "")
 		r.RolledBack, r.Changed = "names stopped resolving", true
 		return r, nil
 	case "conflict":
-		return report("+++-??+-", "eks"), nil
+		return report(whenInConflict, "eks"), nil
 	}
 	w.mu.Lock()
-	changed := !slices.Equal(s.has, merged(s.has, wish))
-	s.has = merged(s.has, wish)
+	changed := !slices.Equal(s.rules, merged(s.rules, wish))
+	s.rules = merged(s.rules, wish)
 	w.mu.Unlock()
 	if behavior == "unresolved" || !w.resolves(wish) {
-		return report("+++++---", "upstreams do not answer"), nil
+		return report(whenUnresolved, "upstreams do not answer"), nil
 	}
 	s.clientsFailed.Store(behavior == "clients fail")
 	if s.clientsFailed.Load() {
 		return clientsFailing(), nil
 	}
-	r := report("++++++--", "")
+	r := report(whenReady, "")
 	r.Changed = changed
 	return warned(r, behavior), nil
 }
@@ -258,9 +271,9 @@ func (w *fixture) Remove(ctx context.Context, c rollout.Cluster) (rollout.Report
 	}
 	defer endCall()
 	w.mu.Lock()
-	s.has = nil
+	s.rules = nil
 	w.mu.Unlock()
-	gone := report("++?-+---", "")
+	gone := report(whenRemoved, "")
 	for i := range gone.Conditions {
 		if gone.Conditions[i].Type == rollout.Applied {
 			gone.Conditions[i].Reason = rollout.Removed

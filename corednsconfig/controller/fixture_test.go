@@ -46,18 +46,18 @@ type fixture struct {
 	failed   map[v1alpha1.Source]error
 	rights   map[string]string // permissions for external-dns at the last listing, by cluster
 	writes   map[string]bool   // whether write permissions were requested, by cluster
-	rounds   int
-	log      []string // "apply kubeconfig/dns/a", "annotate openmcp/x/y openmcp.cluster"
+	rounds   int               // calls of Reconcile
+	log      []string          // "apply kubeconfig/dns/a", "annotate openmcp/x/y openmcp.cluster"
 }
 
 // spoke is one cluster.
 type spoke struct {
-	clientsFailed atomic.Bool // in the last Apply
+	clientsFailed atomic.Bool // the test of the clients failed in the last Apply
 	fleet.Cluster
 	behavior  string // "", refuse, unsupported, rollback, unresolved, hang, error, forbidden, conflict, warn, panic
 	applyTime time.Duration
 	planTime  time.Duration
-	has       []string // the zones forwarded
+	rules     []string // the forwarding rules, each as "zone>upstream"
 	busy      bool
 	calls     []call
 }
@@ -73,18 +73,18 @@ func newFixture(t *testing.T, ids ...string) *fixture {
 		t: t, changed: make(chan struct{}, 1), clusters: map[string]*spoke{}, failed: map[v1alpha1.Source]error{}, recorder: &recorder{},
 	}
 	for _, id := range ids {
-		w.cluster(id)
+		w.addCluster(id)
 	}
 	return w
 }
 
-func (w *fixture) cluster(id string) *spoke {
+func (w *fixture) addCluster(id string) *spoke {
 	parts := strings.Split(id, "/")
 	c := fleet.Cluster{
-		ID: id, Source: fleet.SourceOf(id), Name: parts[len(parts)-1], Labels: map[string]string{"name": parts[len(parts)-1]},
+		ID: id, Source: fleet.SourceOf(id), Name: shortName(id), Labels: map[string]string{"name": shortName(id)},
 		Config: &rest.Config{Host: "https://" + id},
 	}
-	if len(parts) == 3 {
+	if len(parts) == 3 { // source/namespace/name
 		c.Namespace = parts[1]
 	}
 	c.HasObject = c.Source == v1alpha1.OpenMCP
@@ -144,6 +144,7 @@ func (w *fixture) restart() {
 
 // manage reconciles when the manager would.
 func (w *fixture) manage(ctx context.Context, c *controller.Controller) {
+	const settle = 500 * time.Millisecond // the default of Options.Settle
 	for ctx.Err() == nil {
 		r, err := c.Reconcile(ctx, reconcile.Request{})
 		w.mu.Lock()
@@ -156,9 +157,9 @@ func (w *fixture) manage(ctx context.Context, c *controller.Controller) {
 		case <-ctx.Done():
 		case <-time.After(r.RequeueAfter):
 		case <-c.Triggers():
-			_ = sleep.For(ctx, 500*time.Millisecond)
+			_ = sleep.For(ctx, settle)
 		case <-w.changed:
-			_ = sleep.For(ctx, 500*time.Millisecond)
+			_ = sleep.For(ctx, settle)
 		}
 	}
 }
@@ -225,7 +226,7 @@ func (w *fixture) states(name string) string {
 	w.t.Helper()
 	var out []string
 	for _, c := range w.get(name).Status.Clusters {
-		out = append(out, c.Name[strings.LastIndex(c.Name, "/")+1:]+"="+string(c.State))
+		out = append(out, shortName(c.Name)+"="+string(c.State))
 	}
 	return strings.Join(out, " ")
 }
@@ -236,8 +237,8 @@ func (w *fixture) contents() string {
 	defer w.mu.Unlock()
 	var out []string
 	for _, id := range slices.Sorted(maps.Keys(w.clusters)) {
-		if has := w.clusters[id].has; len(has) > 0 {
-			out = append(out, id[strings.LastIndex(id, "/")+1:]+"="+strings.Join(has, ","))
+		if rules := w.clusters[id].rules; len(rules) > 0 {
+			out = append(out, shortName(id)+"="+strings.Join(rules, ","))
 		}
 	}
 	return strings.Join(out, " ")
@@ -257,14 +258,14 @@ func (w *fixture) configured() (n int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, s := range w.clusters {
-		if len(s.has) > 0 {
+		if len(s.rules) > 0 {
 			n++
 		}
 	}
 	return n
 }
 
-func (w *fixture) want(name, want string) {
+func (w *fixture) wantStates(name, want string) {
 	w.t.Helper()
 	if got := w.states(name); got != want {
 		text, _ := json.MarshalIndent(w.get(name).Status, "", " ")

@@ -34,8 +34,8 @@ type forwarding struct {
 	desiredInstalls map[string]desiredInstall    // for external-dns, by cluster
 	written         v1alpha1.DNSForwardingStatus // the last written status
 
-	previous                    *v1alpha1.DNSForwardingSpec // the spec at the last decision; nil: it was edited before this process started
-	unmatched                   []unmatched                 // in spec.clusterSelector
+	previous                    *v1alpha1.DNSForwardingSpec // the spec at the last decision; nil after an edit before this process started
+	unmatched                   []unmatched                 // the parts of spec.clusterSelector that match no cluster
 	deletionSeen                time.Time
 	ruleRemoval, installRemoval removal
 }
@@ -219,7 +219,7 @@ func (fwd *forwarding) resolveConflicts(olderOnes []*forwarding) {
 		}
 		rec.State = v1alpha1.StateRefused
 		rec.Diff = ""
-		fwd.set(rec, rollout.Conflict, metav1.ConditionTrue, zoneTaken,
+		fwd.setCondition(rec, rollout.Conflict, metav1.ConditionTrue, zoneTaken,
 			"zone "+zone+" is forwarded by DNSForwarding "+by+", which is older. Specify the zone in only one of the two")
 	}
 }
@@ -247,7 +247,8 @@ func (fwd *forwarding) lostZone(rec *v1alpha1.ClusterStatus) bool {
 	return c != nil && c.Status == metav1.ConditionTrue && c.Reason == zoneTaken
 }
 
-func (fwd *forwarding) set(rec *v1alpha1.ClusterStatus, condition string, status metav1.ConditionStatus, reason, message string) {
+// setCondition sets a condition in the status of a cluster.
+func (fwd *forwarding) setCondition(rec *v1alpha1.ClusterStatus, condition string, status metav1.ConditionStatus, reason, message string) {
 	meta.SetStatusCondition(&rec.Conditions, fwd.newCondition(condition, status, reason, message))
 }
 
@@ -279,7 +280,7 @@ func (fwd *forwarding) startNext(clusters map[string]*clusterState) (replaced []
 	}
 	stage, next := Next(outcomes, fwd.steps(members, clusters))
 	fwd.stage = stage
-	if stage == v1alpha1.StageDone && fwd.kept() != "" {
+	if stage == v1alpha1.StageDone && fwd.whyKept() != "" {
 		fwd.stage = v1alpha1.StageRefused
 	}
 
@@ -334,8 +335,9 @@ func hasAssignment(rec *v1alpha1.ClusterStatus) bool {
 
 // inRolloutOrder sorts clusters: those with CanaryLabel first, the management cluster last.
 func (fwd *forwarding) inRolloutOrder(ids []string, clusters map[string]*clusterState) []string {
-	slices.SortFunc(ids, func(a, c string) int {
-		return cmp.Or(fwd.rank(a, clusters)-fwd.rank(c, clusters), strings.Compare(a, c))
+	slices.SortFunc(ids, func(a, b string) int {
+		byRank := cmp.Compare(fwd.rank(a, clusters), fwd.rank(b, clusters))
+		return cmp.Or(byRank, strings.Compare(a, b))
 	})
 	return ids
 }

@@ -16,7 +16,7 @@ import (
 const awaitsSuccessor = "AwaitsSuccessor"
 
 // successorOf returns a DNSForwarding that specifies one of the leaving zones, and whose rollout has not reached the cluster. If the
-// rollouts of all such DNSForwardings have reached it, the rules are replaced.
+// rollouts of all such DNSForwardings have reached the cluster, the rules are replaced.
 func (c *Controller) successorOf(fwd *forwarding, rec *v1alpha1.ClusterStatus) (awaited string, isReplaced bool) {
 	for _, other := range c.byAge() {
 		theirs := other.clusters[rec.Name]
@@ -39,7 +39,7 @@ func (c *Controller) successorOf(fwd *forwarding, rec *v1alpha1.ClusterStatus) (
 
 func (fwd *forwarding) setAwaitedSuccessor(rec *v1alpha1.ClusterStatus, successor string) {
 	if successor != "" && awaitsRemoval(rec) {
-		fwd.set(rec, v1alpha1.Warning, metav1.ConditionTrue, awaitsSuccessor, "the rules are kept until the rollout of DNSForwarding "+
+		fwd.setCondition(rec, v1alpha1.Warning, metav1.ConditionTrue, awaitsSuccessor, "the rules are kept until the rollout of DNSForwarding "+
 			successor+" reaches the cluster. To remove them earlier, delete that DNSForwarding or set its mode to Plan")
 	} else if c := meta.FindStatusCondition(rec.Conditions, v1alpha1.Warning); c != nil && c.Reason == awaitsSuccessor {
 		meta.RemoveStatusCondition(&rec.Conditions, v1alpha1.Warning)

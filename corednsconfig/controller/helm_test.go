@@ -19,30 +19,31 @@ import (
 // helm is a fake controller.Installer. It succeeds unless a test sets another behavior for a cluster.
 type helm struct {
 	mu       sync.Mutex
-	has      map[string]string // "namespace/release values" by cluster
-	drain    map[string]bool
+	releases map[string]string // "namespace/release values" by cluster
+	draining map[string]bool
 	behavior map[string]string // fail, hang, panic
 	log      []string
 }
 
 func newHelm() *helm {
-	return &helm{has: map[string]string{}, drain: map[string]bool{}, behavior: map[string]string{}}
+	return &helm{releases: map[string]string{}, draining: map[string]bool{}, behavior: map[string]string{}}
 }
 
-func short(cluster string) string { return cluster[strings.LastIndex(cluster, "/")+1:] }
+func shortName(cluster string) string { return cluster[strings.LastIndex(cluster, "/")+1:] }
 
-func text(w install.Wish) string {
+// releaseText describes a release by its namespace, its name, and the chart value "a", which the tests vary.
+func releaseText(w install.Wish) string {
 	return fmt.Sprintf("%s/%s %v", w.Namespace, w.Release, w.Values["a"])
 }
 
 // Step implements controller.Installer. It takes five seconds. After installing or draining, it requests the next step in ten seconds.
 func (h *helm) Step(ctx context.Context, c install.Cluster, w install.Wish) (install.Report, error) {
 	h.mu.Lock()
-	behavior := h.behavior[short(c.Name)]
+	behavior := h.behavior[shortName(c.Name)]
 	h.mu.Unlock()
 	switch behavior {
 	case "hang":
-		_ = sleep.For(ctx, 14*time.Minute)
+		_ = sleep.For(ctx, 14*time.Minute) // nearly the timeout of a job
 		return install.Report{}, context.DeadlineExceeded
 	case "panic":
 		panic("a fault of Helm's")
@@ -54,25 +55,27 @@ func (h *helm) Step(ctx context.Context, c install.Cluster, w install.Wish) (ins
 	_ = sleep.For(ctx, 5*time.Second)
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	name, had := short(c.Name), h.has[short(c.Name)]
+	name := shortName(c.Name)
+	installed := h.releases[name]
+	removes := w.Values == nil
 	record := func(what install.Step) { h.log = append(h.log, string(what)+" "+name) }
 	switch {
-	case w.Values == nil && had == "":
+	case removes && installed == "":
 		return install.Report{State: install.Gone}, nil
-	case w.Values == nil && !strings.HasPrefix(had, w.Namespace+"/"+w.Release+" "):
-		return install.Report{}, fmt.Errorf("%s/%s is to go, and there is %s", w.Namespace, w.Release, had)
-	case w.Values == nil && !h.drain[name]:
-		h.drain[name] = true
+	case removes && !strings.HasPrefix(installed, w.Namespace+"/"+w.Release+" "):
+		return install.Report{}, fmt.Errorf("%s/%s is to go, and there is %s", w.Namespace, w.Release, installed)
+	case removes && !h.draining[name]:
+		h.draining[name] = true
 		record(install.Drain)
 		return install.Report{State: install.Draining, Did: install.Drain, NamespaceReady: true, Again: 10 * time.Second}, nil
-	case w.Values == nil:
-		delete(h.has, name)
-		delete(h.drain, name)
+	case removes:
+		delete(h.releases, name)
+		delete(h.draining, name)
 		record(install.Uninstall)
 		return install.Report{State: install.Gone, Did: install.Uninstall}, nil
-	case had != text(w) || h.drain[name]:
-		delete(h.drain, name)
-		h.has[name] = text(w)
+	case installed != releaseText(w) || h.draining[name]:
+		delete(h.draining, name)
+		h.releases[name] = releaseText(w)
 		record(install.Install)
 		return install.Report{State: install.Installing, Did: install.Install, NamespaceReady: true, Again: 10 * time.Second}, nil
 	}
@@ -83,14 +86,14 @@ func (h *helm) Step(ctx context.Context, c install.Cluster, w install.Wish) (ins
 func (h *helm) Plan(_ context.Context, c install.Cluster, w install.Wish) (string, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.has[short(c.Name)] == text(w) {
+	if h.releases[shortName(c.Name)] == releaseText(w) {
 		return "", nil
 	}
-	return "install " + text(w) + "\n", nil
+	return "install " + releaseText(w) + "\n", nil
 }
 
 // Digest implements controller.Installer.
-func (h *helm) Digest(w install.Wish) string { return text(w) }
+func (h *helm) Digest(w install.Wish) string { return releaseText(w) }
 
 // Rights implements controller.Installer.
 func (h *helm) Rights(_ context.Context, w install.Wish) ([]install.Right, error) {
@@ -113,8 +116,8 @@ func (h *helm) contents() string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	var out []string
-	for _, name := range slices.Sorted(maps.Keys(h.has)) {
-		out = append(out, name+"="+h.has[name])
+	for _, name := range slices.Sorted(maps.Keys(h.releases)) {
+		out = append(out, name+"="+h.releases[name])
 	}
 	return strings.Join(out, "; ")
 }
@@ -128,7 +131,7 @@ func (h *helm) actions() string {
 	return out
 }
 
-func (h *helm) set(name, behavior string) {
+func (h *helm) setBehavior(name, behavior string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.behavior[name] = behavior

@@ -23,8 +23,8 @@ type Installer interface {
 	Rights(ctx context.Context, w install.Wish) ([]install.Right, error)
 }
 
-// drainTimeout is the default in the CRD of DNSForwarding.
-const drainTimeout = 10 * time.Minute
+// defaultDrainTimeout is the default in the CRD of DNSForwarding.
+const defaultDrainTimeout = 10 * time.Minute
 
 // Reasons of the condition ExternalDNS, besides those of package install and of errors.
 const (
@@ -45,7 +45,7 @@ type desiredInstall struct {
 	wish      install.Wish
 	digest    string
 	specified bool
-	err       error // in its values or selectors; then the release is kept unchanged
+	err       error // an error in its values or selectors; then the release is kept unchanged
 }
 
 // desiredInstallOf returns what a DNSForwarding specifies for a cluster.
@@ -63,8 +63,11 @@ func (c *Controller) specifiedInstall(fwd *forwarding, cluster fleet.Cluster) de
 		return desiredInstall{}
 	}
 	i, err := install.Choose(spec.Installs, cluster.Source, cluster.Labels)
+	if err != nil {
+		return desiredInstall{specified: true, err: err}
+	}
 	if i < 0 {
-		return desiredInstall{err: err, specified: err != nil}
+		return desiredInstall{}
 	}
 	w, err := install.WishOf(spec.Installs[i], install.Place{
 		ClusterName: cluster.Name, ClusterNamespace: cluster.Namespace, Environment: spec.Environment,
@@ -80,12 +83,12 @@ func drainTimeoutOf(fwd *forwarding) time.Duration {
 	if spec := fwd.object.Spec.ExternalDNS; spec != nil && spec.DrainTimeout != nil {
 		return spec.DrainTimeout.Duration
 	}
-	return drainTimeout
+	return defaultDrainTimeout
 }
 
-// install adds the jobs for external-dns. Their rollout has the same steps as that of the forwarding rules, and is
+// addInstallJobs adds the jobs for external-dns. Their rollout has the same steps as that of the forwarding rules, and is
 // independent of it.
-func (c *Controller) install(oldestFirst []*forwarding, jobs map[request]*job, now time.Time) {
+func (c *Controller) addInstallJobs(oldestFirst []*forwarding, jobs map[request]*job, now time.Time) {
 	if c.opts.Installer == nil {
 		return
 	}
@@ -158,7 +161,7 @@ func (c *Controller) startNextInstalls(fwd *forwarding, holders map[string]*forw
 		desired := fwd.desiredInstalls[id]
 		rec := fwd.clusters[id]
 		if rec.ExternalDNS != nil && !samePlace(rec.ExternalDNS, desired.wish) {
-			rec.ExternalDNS.Digest = ""
+			rec.ExternalDNS.Digest = "" // an empty digest starts the removal
 			continue
 		}
 		ready := rec.ExternalDNS != nil && rec.ExternalDNS.NamespaceReady
@@ -166,7 +169,7 @@ func (c *Controller) startNextInstalls(fwd *forwarding, holders map[string]*forw
 			Namespace: desired.wish.Namespace, Release: desired.wish.Release, Digest: desired.digest, NamespaceReady: ready,
 		}
 		rec.InstallDiff = ""
-		fwd.set(rec, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, string(install.Installing), "it is the next in the rollout")
+		fwd.setCondition(rec, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, string(install.Installing), "it is the next in the rollout")
 	}
 }
 
@@ -191,24 +194,25 @@ func (c *Controller) installOutcome(fwd *forwarding, id string, holder *forwardi
 	desired := fwd.desiredInstalls[id]
 	switch {
 	case holder != fwd:
-		fwd.set(rec, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, installConflict,
+		fwd.setCondition(rec, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, installConflict,
 			"DNSForwarding "+holder.name()+" installs external-dns in this cluster. Specify spec.externalDNS in only one of the two")
 		return Blocked
 	case keptBy(rec, byInstallSelector) != "":
-		fwd.set(rec, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, noMatch, keptBy(rec, byInstallSelector))
+		fwd.setCondition(rec, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, noMatch, keptBy(rec, byInstallSelector))
 		return Blocked
 	case desired.err != nil:
-		fwd.set(rec, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, string(install.BadValues), desired.err.Error())
+		fwd.setCondition(rec, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, string(install.BadValues), desired.err.Error())
 		return Blocked
 	case rec.ExternalDNS != nil && rec.ExternalDNS.Digest == desired.digest:
 		return assignedInstallOutcome(rec)
 	case !s.isUsable():
 		return Blocked
 	case rec.ExternalDNS != nil && rec.ExternalDNS.Digest == "" && !samePlace(rec.ExternalDNS, desired.wish):
+		// The release with the former name or namespace is being removed.
 		return c.startedOutcome(request{cluster: id, externalDNS: true})
 	}
 	if !fwd.planning() {
-		fwd.set(
+		fwd.setCondition(
 			rec, v1alpha1.ExternalDNSInstalled, metav1.ConditionFalse, installPending,
 			"waiting for earlier clusters in the rollout; an installed release is kept unchanged",
 		)
@@ -246,7 +250,7 @@ func (fwd *forwarding) installJob(s *clusterState) *job {
 		j.kind = installPlan
 	case installed == nil:
 		return nil // earlier clusters in the rollout come first
-	case installed.Digest == "":
+	case installed.Digest == "": // the release is being removed
 		j.install = install.Wish{Namespace: installed.Namespace, Release: installed.Release, DrainTimeout: drainTimeoutOf(fwd)}
 		j.installDigest = ""
 	case installed.Digest != desired.digest:
@@ -258,12 +262,12 @@ func (fwd *forwarding) installJob(s *clusterState) *job {
 
 // recordInstall adds the result of a job for external-dns to the status, and returns the time until the next one.
 func (c *Controller) recordInstall(r request, j *job) time.Duration {
-	fwd, rec := c.record(j.installFor, r.cluster)
+	fwd, rec := c.statusOf(j.installFor, r.cluster)
 	if rec == nil {
 		return c.opts.Resync
 	}
 	set := func(status metav1.ConditionStatus, reason, message string) {
-		fwd.set(rec, v1alpha1.ExternalDNSInstalled, status, reason, message)
+		fwd.setCondition(rec, v1alpha1.ExternalDNSInstalled, status, reason, message)
 	}
 
 	report := j.installReport

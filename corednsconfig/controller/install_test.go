@@ -29,8 +29,8 @@ func (w *fixture) installs(name string) string {
 	w.t.Helper()
 	var out []string
 	for _, c := range w.get(name).Status.Clusters {
-		if is := meta.FindStatusCondition(c.Conditions, v1alpha1.ExternalDNSInstalled); is != nil {
-			out = append(out, short(c.Name)+"="+is.Reason)
+		if condition := meta.FindStatusCondition(c.Conditions, v1alpha1.ExternalDNSInstalled); condition != nil {
+			out = append(out, shortName(c.Name)+"="+condition.Reason)
 		}
 	}
 	return strings.Join(out, " ")
@@ -76,7 +76,7 @@ func TestInstallStartsWithTheCanaryAndRunsOnce(t *testing.T) {
 			t.Errorf("%q", w.recorder.all())
 		}
 
-		w.helm.actions()
+		w.helm.actions() // forget the actions so far
 		version := w.get("landscape").ResourceVersion
 		time.Sleep(30 * time.Minute)
 		if actions := w.helm.actions(); actions != "" || w.get("landscape").ResourceVersion != version {
@@ -98,8 +98,8 @@ func TestBadInstallStopsAtTheCanary(t *testing.T) {
 		w := newInstallFixture(t, numbered(3)...)
 		w.start(withExternalDNS(forwarding("landscape", zone), "good"))
 		time.Sleep(15 * time.Minute)
-		w.helm.actions()
-		w.helm.set("c000", "fail")
+		w.helm.actions() // forget the actions so far
+		w.helm.setBehavior("c000", "fail")
 		w.change("landscape", func(f *v1alpha1.DNSForwarding) {
 			withExternalDNS(f, "bad")
 			f.Spec.Rules[0].Upstreams = []v1alpha1.Upstream{"10.0.0.54"}
@@ -109,13 +109,13 @@ func TestBadInstallStopsAtTheCanary(t *testing.T) {
 		if actions := w.helm.actions(); actions != "" {
 			t.Errorf("elsewhere: %s", actions)
 		}
-		w.want("landscape", "c000=Ready c001=Ready c002=Ready")
+		w.wantStates("landscape", "c000=Ready c001=Ready c002=Ready")
 		if has := w.contents(); strings.Count(has, "10.0.0.54") != 3 {
 			t.Errorf("the forwarding rules did not reach all clusters: %s", has)
 		}
 
 		// The rollout resumes when the canary recovers.
-		w.helm.set("c000", "")
+		w.helm.setBehavior("c000", "")
 		time.Sleep(20 * time.Minute)
 		w.wantInstalls("landscape", "c000=Installed c001=Installed c002=Installed")
 	})
@@ -127,13 +127,13 @@ func TestFailingInstallBlocksNeitherForwardingNorOtherClusters(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w := newInstallFixture(t, numbered(4)...)
 				w.start(withExternalDNS(forwarding("landscape", zone), "x"))
-				w.helm.set("c003", behavior)
+				w.helm.setBehavior("c003", behavior)
 				time.Sleep(50 * time.Minute)
 				got := w.installs("landscape")
 				if !strings.HasPrefix(got, "c000=Installed c001=Installed c002=Installed c003=") || strings.HasSuffix(got, "c003=Installed") {
 					t.Error(got)
 				}
-				w.want("landscape", "c000=Ready c001=Ready c002=Ready c003=Ready")
+				w.wantStates("landscape", "c000=Ready c001=Ready c002=Ready c003=Ready")
 				// Other clusters are uninstalled while this one still fails.
 				w.change("landscape", func(f *v1alpha1.DNSForwarding) { selectOnly(f, "c003") })
 				time.Sleep(5 * time.Minute)
@@ -158,10 +158,10 @@ func TestUnspecifiedReleaseIsDrainedAndUninstalled(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w := newInstallFixture(t, numbered(2)...)
-				w.cluster("kubeconfig/dns/other").Config = nil // it can be selected, but gets no release
+				w.addCluster("kubeconfig/dns/other").Config = nil // it can be selected, but gets no release
 				w.start(withExternalDNS(forwarding("landscape", zone), "x"))
 				time.Sleep(15 * time.Minute)
-				w.helm.actions()
+				w.helm.actions() // forget the actions so far
 				if change == nil {
 					w.delete("landscape")
 				} else {
@@ -199,7 +199,7 @@ func TestNamespaceChangeDrainsAndReinstalls(t *testing.T) {
 		w := newInstallFixture(t, numbered(1)...)
 		w.start(withExternalDNS(forwarding("landscape", zone), "x"))
 		time.Sleep(5 * time.Minute)
-		w.helm.actions()
+		w.helm.actions() // forget the actions so far
 		w.change("landscape", func(f *v1alpha1.DNSForwarding) { f.Spec.ExternalDNS.Installs[0].Namespace = "dns" })
 		time.Sleep(5 * time.Minute)
 		actions := w.helm.actions()
@@ -236,7 +236,7 @@ func TestPlanModeInstallsNothing(t *testing.T) {
 		}
 
 		// Back in mode Plan, the release is kept even if it is no longer specified.
-		w.helm.actions()
+		w.helm.actions() // forget the actions so far
 		w.change("landscape", func(f *v1alpha1.DNSForwarding) {
 			f.Spec.Mode = v1alpha1.Plan
 			f.Spec.ExternalDNS = nil
@@ -261,7 +261,7 @@ func TestOnlyOneForwardingInstallsInACluster(t *testing.T) {
 		time.Sleep(5 * time.Minute)
 		w.wantInstalls("young", "c000=Installed")
 		w.wantInstalls("old", "c000=Conflict")
-		w.want("old", "c000=Ready")
+		w.wantStates("old", "c000=Ready")
 		w.change("young", func(f *v1alpha1.DNSForwarding) { f.Spec.ExternalDNS = nil })
 		time.Sleep(5 * time.Minute)
 		w.wantInstalls("old", "c000=Installed")
@@ -283,7 +283,7 @@ func TestBadValuesTouchNothing(t *testing.T) {
 		if c == nil || !strings.Contains(c.Message, "values.a: <cluster.nam> is no placeholder") || w.helm.actions() != "" {
 			t.Errorf("%+v", s.Conditions)
 		}
-		w.want("landscape", "c000=Ready")
+		w.wantStates("landscape", "c000=Ready")
 	})
 }
 
@@ -292,6 +292,7 @@ func TestInstallPermissionsAreKeptUntilUninstalled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newInstallFixture(t, "openmcp/x/m")
 		w.start(withExternalDNS(forwarding("landscape", zone), "x"))
+		// want has the format "known [namespace:resource ...]". Permissions for the whole cluster have no namespace.
 		wantPermissions := func(want string) {
 			t.Helper()
 			w.mu.Lock()
@@ -302,13 +303,13 @@ func TestInstallPermissionsAreKeptUntilUninstalled(t *testing.T) {
 		}
 		time.Sleep(5 * time.Minute)
 		wantPermissions("true [:x external-dns:secrets]")
-		w.helm.set("m", "fail")
+		w.helm.setBehavior("m", "fail")
 		w.change("landscape", func(f *v1alpha1.DNSForwarding) { f.Spec.ExternalDNS = nil })
 		time.Sleep(3 * time.Minute)
-		w.helm.set("m", "hang")
+		w.helm.setBehavior("m", "hang")
 		time.Sleep(time.Minute)
 		wantPermissions("false []")
-		w.helm.set("m", "")
+		w.helm.setBehavior("m", "")
 		time.Sleep(30 * time.Minute)
 		wantPermissions("true []")
 	})

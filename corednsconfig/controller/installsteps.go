@@ -15,25 +15,26 @@ const sameDecision = 10 * time.Second
 // skipUnaffected marks the members whose condition ExternalDNS is older than the change that others wait for. A change of one install
 // does not affect the clusters of other installs, so these must not count as its canaries.
 func (fwd *forwarding) skipUnaffected(members []string, outcomes []Outcome) {
-	since := make([]time.Time, len(members))
+	transitionTimes := make([]time.Time, len(members))
 	var waitingSince []time.Time
 	for i, id := range members {
 		rec := fwd.clusters[id]
 		if c := meta.FindStatusCondition(rec.Conditions, v1alpha1.ExternalDNSInstalled); c != nil {
-			since[i] = c.LastTransitionTime.Time
+			transitionTimes[i] = c.LastTransitionTime.Time
 		}
 		if outcomes[i] == Waiting && rec.ExternalDNS != nil {
-			waitingSince = append(waitingSince, since[i])
+			waitingSince = append(waitingSince, transitionTimes[i])
 		}
 	}
 	if len(waitingSince) == 0 {
 		return
 	}
 
-	changed := slices.MinFunc(waitingSince, time.Time.Compare).Add(-sameDecision)
+	firstWaiting := slices.MinFunc(waitingSince, time.Time.Compare)
+	changedAt := firstWaiting.Add(-sameDecision)
 	for i, outcome := range outcomes {
 		isWritten := outcome == Good || outcome == Unproven
-		if isWritten && since[i].Before(changed) {
+		if isWritten && transitionTimes[i].Before(changedAt) {
 			outcomes[i] = Skipped
 		}
 	}

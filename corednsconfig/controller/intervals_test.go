@@ -1,8 +1,8 @@
 package controller_test
 
 import (
-	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -24,11 +24,13 @@ func TestChecksAreRegularAndRetriesBackOff(t *testing.T) {
 		defer w.mu.Unlock()
 		actions := map[string]int{}
 		for _, c := range w.clusters["kubeconfig/dns/c000"].calls {
-			if c.at.Sub(start) > 19*time.Minute {
+			if c.at.Sub(start) > 19*time.Minute { // about the last half hour
 				actions[c.what]++
 			}
 		}
-		if actions["check"] != 3 || actions["plan"] < 25 || actions["plan"] > 29 || actions["apply"] > 0 {
+		fullChecks, quickChecks := actions["check"], actions["plan"]
+		isAboutEveryMinute := 25 <= quickChecks && quickChecks <= 29
+		if fullChecks != 3 || !isAboutEveryMinute || actions["apply"] > 0 {
 			t.Errorf("in half an hour %v, want 3 full checks, and quick checks in between", actions)
 		}
 		if diff := cmp.Diff("10s 20s 40s 1m20s 2m40s 5m0s 5m0s", w.gaps("c001", "plan")); diff != "" {
@@ -61,18 +63,20 @@ func TestACorrectedClusterIsConfiguredWithinAMinute(t *testing.T) {
 
 // gaps returns the intervals between the first calls of one kind to a cluster, rounded to ten seconds.
 func (w *fixture) gaps(name, what string) string {
+	const maxGaps = 7
 	var last time.Time
-	out := ""
+	var gaps []string
 	for _, c := range w.clusters["kubeconfig/dns/"+name].calls {
 		if c.what != what {
 			continue
 		}
-		if !last.IsZero() && len(out) < 34 {
-			out += fmt.Sprintf(" %s", c.at.Sub(last).Round(10*time.Second))
+		if !last.IsZero() && len(gaps) < maxGaps {
+			gap := c.at.Sub(last).Round(10 * time.Second)
+			gaps = append(gaps, gap.String())
 		}
 		last = c.at
 	}
-	return out[min(1, len(out)):]
+	return strings.Join(gaps, " ")
 }
 
 // The order matters if there are more clusters than workers.

@@ -60,8 +60,8 @@ type job struct {
 	wish        rollout.Wish
 	wishDigest  string                 // of wish
 	revisions   map[string]string      // the revision of each DNSForwarding that contributes to wish
-	justStarted bool                   // the rollout of one of them has just started here
-	stable      bool                   // all of them are configured
+	justStarted bool                   // the rollout of a contributor has just started here
+	stable      bool                   // the rules of all contributors are configured
 	withdrawn   []string               // names whose rules are to be removed
 	domain      string                 // annotation of the cluster when the zones resolve
 	toPlan      map[string]plannedWish // by name
@@ -153,7 +153,10 @@ func (c *Controller) dueJob(r request, now time.Time) (*job, time.Duration) {
 	}
 
 	j.toPlan = maps.Clone(j.toPlan)
-	maps.DeleteFunc(j.toPlan, func(name string, rules plannedWish) bool { return !due && s.planDigests[name] == rules.digest })
+	if !due {
+		isAlreadyPlanned := func(name string, rules plannedWish) bool { return s.planDigests[name] == rules.digest }
+		maps.DeleteFunc(j.toPlan, isAlreadyPlanned)
+	}
 	if j.kind == noChange && len(j.toPlan) == 0 {
 		return nil, c.untilNextCheck(s, now)
 	}
@@ -180,7 +183,9 @@ func (j *job) neededKind(due, upToDate bool) kind {
 
 // untilNextCheck returns the time until the next quick or full check of a cluster.
 func (c *Controller) untilNextCheck(s *clusterState, now time.Time) time.Duration {
-	return max(c.opts.Settle, min(c.opts.Drift, s.nextCheck.Sub(now)))
+	untilFullCheck := s.nextCheck.Sub(now)
+	untilAnyCheck := min(c.opts.Drift, untilFullCheck)
+	return max(c.opts.Settle, untilAnyCheck)
 }
 
 func (c *Controller) log(j *job, took time.Duration) {
@@ -201,7 +206,7 @@ func (c *Controller) log(j *job, took time.Duration) {
 }
 
 // do runs a job.
-func (j *job) do(ctx context.Context, e Engine, f Fleet, i Installer) {
+func (j *job) do(ctx context.Context, e Engine, f Fleet, installer Installer) {
 	defer func() {
 		if p := recover(); p != nil {
 			j.err = fmt.Errorf("panic: %v", p)
@@ -211,10 +216,10 @@ func (j *job) do(ctx context.Context, e Engine, f Fleet, i Installer) {
 	cluster := install.Cluster{Name: j.cluster.ID, Config: j.cluster.Config}
 	switch j.kind {
 	case installs:
-		j.installReport, j.err = i.Step(ctx, cluster, j.install)
+		j.installReport, j.err = installer.Step(ctx, cluster, j.install)
 		return
 	case installPlan:
-		j.installPlan, j.err = i.Plan(ctx, cluster, j.install)
+		j.installPlan, j.err = installer.Plan(ctx, cluster, j.install)
 		return
 	}
 
@@ -250,7 +255,7 @@ func (j *job) change(ctx context.Context, e Engine, f Fleet) (*rollout.Report, e
 		cluster.BaseDomain = ""
 	}
 
-	report, err := j.engine(ctx, e)
+	report, err := j.callEngine(ctx, e)
 	if report == nil || err != nil {
 		return nil, err
 	}
@@ -262,8 +267,8 @@ func (j *job) change(ctx context.Context, e Engine, f Fleet) (*rollout.Report, e
 	return report, err
 }
 
-// engine calls the engine. It returns no report if nothing has changed.
-func (j *job) engine(ctx context.Context, e Engine) (*rollout.Report, error) {
+// callEngine calls the engine. It returns no report if nothing has changed.
+func (j *job) callEngine(ctx context.Context, e Engine) (*rollout.Report, error) {
 	var report rollout.Report
 	var err error
 	switch j.kind {

@@ -54,7 +54,8 @@ func (fwd *forwarding) keepDeselected(clusters map[string]*clusterState) {
 		var causes []unmatched
 		if isConfigured && isDeselected {
 			causes = namedBy(keptBy(rec, byClusterSelector), fwd.unmatched)
-			causes = append(causes, explaining(added, former, s.Cluster, false)...)
+			const hasAlternative = false // a DNSForwarding has only one spec.clusterSelector
+			causes = append(causes, possibleCauses(added, former, s.Cluster, hasAlternative)...)
 		}
 		fwd.setKept(rec, byClusterSelector, causes, "Deselected clusters keep their rules and external-dns. "+
 			"To remove them on purpose, select only existing clusters, or delete the DNSForwarding")
@@ -86,10 +87,11 @@ func (fwd *forwarding) affectingRelease(rec *v1alpha1.ClusterStatus, s *clusterS
 	}
 
 	index, selector := chosenInstall(&fwd.object.Spec, s.Cluster)
+	hasEntry := index >= 0
 	_, formerSelector := chosenInstall(fwd.previous, s.Cluster)
 	causes := namedBy(keptBy(rec, byInstallSelector), all)
-	causes = append(causes, explaining(added, formerSelector, s.Cluster, index >= 0)...)
-	if index < 0 {
+	causes = append(causes, possibleCauses(added, formerSelector, s.Cluster, hasEntry)...)
+	if !hasEntry {
 		return causes
 	}
 
@@ -97,6 +99,7 @@ func (fwd *forwarding) affectingRelease(rec *v1alpha1.ClusterStatus, s *clusterS
 	if !hasOtherEntry && samePlace(rec.ExternalDNS, desired.wish) && keptBy(rec, byInstallSelector) == "" {
 		return nil // an ordinary upgrade
 	}
+	// The first matching entry wins, so only a mistake in an earlier entry can have moved the cluster to this one.
 	return slices.DeleteFunc(causes, func(u unmatched) bool { return u.install >= index })
 }
 
@@ -129,7 +132,7 @@ func (fwd *forwarding) setKept(rec *v1alpha1.ClusterStatus, reason string, cause
 		if !strings.HasSuffix(sentence, "?") {
 			sentence += "."
 		}
-		fwd.set(rec, v1alpha1.Kept, metav1.ConditionTrue, reason, sentence+" "+advice)
+		fwd.setCondition(rec, v1alpha1.Kept, metav1.ConditionTrue, reason, sentence+" "+advice)
 	case keptBy(rec, reason) != "":
 		meta.RemoveStatusCondition(&rec.Conditions, v1alpha1.Kept)
 	}
@@ -154,8 +157,8 @@ func (fwd *forwarding) rememberSpec(clusters map[string]*clusterState) {
 	fwd.previous = &fwd.object.Spec
 }
 
-// kept returns why the first kept cluster is kept, or "".
-func (fwd *forwarding) kept() string {
+// whyKept returns why the first kept cluster is kept, or "".
+func (fwd *forwarding) whyKept() string {
 	for _, rec := range fwd.records() {
 		if c := meta.FindStatusCondition(rec.Conditions, v1alpha1.Kept); c != nil {
 			return c.Message

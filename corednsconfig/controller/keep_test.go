@@ -17,7 +17,7 @@ type specs = map[string]v1alpha1.DNSForwardingSpec
 func (w *editedFleet) edit(all specs) {
 	w.store.sync(all)
 	w.wake()
-	w.watch(150 * time.Second)
+	w.watch(rolloutTime)
 }
 
 // inRegion returns a spec with external-dns for the clusters of a region.
@@ -31,8 +31,8 @@ func inRegion(region string) v1alpha1.DNSForwardingSpec {
 func TestOnlyDeliberateRemovalsRemove(t *testing.T) {
 	for name, c := range map[string]struct {
 		history func(w *editedFleet)
-		lost    int
-		message string // in a condition Ready
+		lost    int    // lost answers: each of the two clusters can lose the zone, and its external-dns
+		message string // expected text in a condition Ready
 	}{
 		"the label is taken off the last clusters": {lost: 4, message: "no cluster is selected", history: func(w *editedFleet) {
 			w.stop()
@@ -54,7 +54,7 @@ func TestOnlyDeliberateRemovalsRemove(t *testing.T) {
 		}},
 		"deletion after a typing error": {lost: 4, history: func(w *editedFleet) {
 			w.edit(specs{"a": inRegion("amerika")})
-			w.edit(nil)
+			w.edit(nil) // deletes all objects
 		}},
 		"another selector in mode Plan": {history: func(w *editedFleet) {
 			spec := inRegion("europe")
@@ -62,7 +62,7 @@ func TestOnlyDeliberateRemovalsRemove(t *testing.T) {
 			w.edit(specs{"a": spec})
 		}},
 		"a rename that deletes first": {message: "2 of 2", history: func(w *editedFleet) {
-			w.store.sync(nil)
+			w.store.sync(nil) // deletes all objects
 			w.wake()
 			w.watch(3 * time.Second)
 			w.edit(specs{"b": inRegion("america")})

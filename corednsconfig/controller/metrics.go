@@ -15,17 +15,17 @@ import (
 
 // Metrics are the controller's metrics. Series with the label cluster are deleted together with the cluster.
 type Metrics struct {
-	clusters  *prometheus.GaugeVec   // state
-	applies   *prometheus.CounterVec // result
+	clusters  *prometheus.GaugeVec   // by state
+	applies   *prometheus.CounterVec // by result
 	rollbacks prometheus.Counter
 	drifts    prometheus.Counter
-	events    *prometheus.CounterVec   // reason
-	jobs      *prometheus.HistogramVec // kind
-	probe     *prometheus.GaugeVec     // cluster
-	success   *prometheus.GaugeVec     // cluster
-	expiry    *prometheus.GaugeVec     // cluster
-	installs  *prometheus.CounterVec   // result
-	installed *prometheus.GaugeVec     // state
+	events    *prometheus.CounterVec   // by reason
+	jobs      *prometheus.HistogramVec // by kind
+	probe     *prometheus.GaugeVec     // by cluster
+	success   *prometheus.GaugeVec     // by cluster
+	expiry    *prometheus.GaugeVec     // by cluster
+	installs  *prometheus.CounterVec   // by result
+	installed *prometheus.GaugeVec     // by reason
 
 	mu    sync.Mutex
 	known map[string]bool // clusters with series
@@ -185,7 +185,7 @@ func (m *Metrics) update(c *Controller) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for id := range m.known {
-		if !c.recorded(id) {
+		if !c.isInAnyStatus(id) {
 			m.probe.DeleteLabelValues(id)
 			m.success.DeleteLabelValues(id)
 			delete(m.known, id)

@@ -64,7 +64,7 @@ func TestCertificateExpiryIsExportedPerCluster(t *testing.T) {
 		"broken": {ID: "broken", Config: &rest.Config{TLSClientConfig: rest.TLSClientConfig{CertData: []byte("no PEM")}}},
 	}
 	m.setCertificateExpiry(fleet.Listing{Clusters: clusters})
-	both := map[string]float64{"a": 2e9, "b": 3e9}
+	both := map[string]float64{"a": float64(soon.Unix()), "b": float64(late.Unix())}
 	if diff := cmp.Diff(both, shown()); diff != "" {
 		t.Errorf("want -, got +:\n%s", diff)
 	}
@@ -76,7 +76,7 @@ func TestCertificateExpiryIsExportedPerCluster(t *testing.T) {
 	}
 
 	m.setCertificateExpiry(fleet.Listing{Clusters: clusters})
-	if diff := cmp.Diff(map[string]float64{"a": 2e9}, shown()); diff != "" {
+	if diff := cmp.Diff(map[string]float64{"a": float64(soon.Unix())}, shown()); diff != "" {
 		t.Errorf("a cluster is gone: want -, got +:\n%s", diff)
 	}
 }

@@ -34,8 +34,8 @@ func (c *Controller) Writes(cluster fleet.Cluster) bool {
 
 // Rights returns the permissions that external-dns needs in a cluster, for fleet.Options. During a removal they are
 // unknown, because the values may be deleted already; then the fleet keeps the requested ones. Permissions in the
-// release's own namespace are added when it exists. Rights is called while the fleet is listed, and is safe for concurrent
-// use.
+// release's own namespace are added once that namespace exists. Rights is called while the fleet is listed, and is safe for
+// concurrent use.
 func (c *Controller) Rights(cluster fleet.Cluster) (rights []install.Right, known bool) {
 	if c.opts.Installer == nil {
 		return nil, true
@@ -49,7 +49,7 @@ func (c *Controller) Rights(cluster fleet.Cluster) (rights []install.Right, know
 		return nil, false // nothing is installed after this error
 	}
 	if rec.ExternalDNS == nil || !rec.ExternalDNS.NamespaceReady {
-		all = install.Whole(desired.wish, all)
+		all = install.Whole(desired.wish, all) // without those in the release's namespace
 	}
 	return all, true
 }
@@ -102,7 +102,7 @@ func (c *Controller) permissionsFor(id string, desired desiredInstall, rec v1alp
 	}
 
 	c.mu.Lock()
-	c.rights[id] = cachedPermissions{desired.digest, rights, join}
+	c.rights[id] = cachedPermissions{digest: desired.digest, rights: rights, joined: join}
 	c.mu.Unlock()
 	return rights, nil
 }

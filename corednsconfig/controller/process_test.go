@@ -3,7 +3,6 @@ package controller_test
 import (
 	"context"
 	"errors"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -17,13 +16,13 @@ import (
 func TestNoClusterIsChangedBeforeTheStatusIsWritten(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t, numbered(2)...)
-		broken := true
+		statusWritesFail := true
 		w.funcs.SubResourcePatch = func(
 			ctx context.Context, c client.Client, sub string, o client.Object, p client.Patch, opts ...client.SubResourcePatchOption,
 		) error {
 			w.mu.Lock()
 			defer w.mu.Unlock()
-			if broken {
+			if statusWritesFail {
 				return errors.New("etcdserver: request timed out")
 			}
 			return c.SubResource(sub).Patch(ctx, o, p, opts...)
@@ -35,10 +34,10 @@ func TestNoClusterIsChangedBeforeTheStatusIsWritten(t *testing.T) {
 		}
 
 		w.mu.Lock()
-		broken = false
+		statusWritesFail = false
 		w.mu.Unlock()
 		time.Sleep(20 * time.Minute)
-		w.want("landscape", "c000=Ready c001=Ready")
+		w.wantStates("landscape", "c000=Ready c001=Ready")
 	})
 }
 
@@ -53,11 +52,12 @@ func TestRolloutResumesAfterARestart(t *testing.T) {
 				w.restart()
 				time.Sleep(20 * time.Second)
 				// No cluster of the next step may start before the current step has finished.
-				again := len(w.actions())
-				exceedsCanary := started <= 1 && again > 1
-				exceedsPart := started <= 3 && again > 2
+				startedAfter := len(w.actions())
+				const canaries, secondStep = 1, 2 // the second step is 10% of 12 clusters, rounded up
+				exceedsCanary := started <= canaries && startedAfter > canaries
+				exceedsPart := started <= canaries+secondStep && startedAfter > secondStep
 				if configured < started && (exceedsCanary || exceedsPart) {
-					t.Errorf("%d were started before, of which %d had finished, and %d after", started, configured, again)
+					t.Errorf("%d were started before, of which %d had finished, and %d after", started, configured, startedAfter)
 				}
 				time.Sleep(20 * time.Minute)
 				if s := w.get("landscape").Status; s.Ready != "12/12" || s.Stage != v1alpha1.StageDone {
@@ -75,7 +75,7 @@ func TestRolloutStaysHaltedAfterARestart(t *testing.T) {
 		w.clusters["kubeconfig/dns/c000"].Labels["dns.spokedns.io/canary"] = "true"
 		w.start(forwarding("landscape", zone))
 		time.Sleep(10 * time.Minute)
-		w.actions()
+		w.actions() // forget the actions so far
 		w.restart()
 		time.Sleep(time.Hour)
 		if actions := w.actions(); len(actions) > 0 || w.get("landscape").Status.Stage != v1alpha1.StageHalted {
@@ -99,17 +99,17 @@ func TestHangingClusterDoesNotDelayOthers(t *testing.T) {
 				time.Sleep(5 * time.Second)
 			}
 			d = time.Since(start)
-			if got := strings.Count(w.contents(), "="); got < 199 {
+			if got := w.configured(); got < 199 {
 				t.Errorf("%d clusters have it after %s", got, d)
 			}
 		})
 		return d
 	}
 
-	alone, beside := took(""), took("hang")
-	t.Logf("200 clusters, an Apply takes 1 min in each, 50 at a time: %s; beside a hung one: %s", alone, beside)
-	if beside > alone+10*time.Second {
-		t.Errorf("with a hung cluster the others take %s, without %s", beside, alone)
+	withoutHanging, withHanging := took(""), took("hang")
+	t.Logf("200 clusters, an Apply takes 1 min in each, 50 at a time: %s; beside a hung one: %s", withoutHanging, withHanging)
+	if withHanging > withoutHanging+10*time.Second {
+		t.Errorf("with a hung cluster the others take %s, without %s", withHanging, withoutHanging)
 	}
 }
 
@@ -127,7 +127,8 @@ func TestControllerDoesNotBusyLoop(t *testing.T) {
 				time.Sleep(time.Hour)
 				w.mu.Lock()
 				defer w.mu.Unlock()
-				if n := w.rounds - before; n > 10*60 {
+				const maxPerHour = 600
+				if n := w.rounds - before; n > maxPerHour {
 					t.Errorf("reconciled %d times in an hour", n)
 				}
 			})
@@ -140,16 +141,16 @@ func TestDriftIsRepairedWithinMinutes(t *testing.T) {
 		w := newFixture(t, numbered(3)...)
 		w.start(forwarding("landscape", zone))
 		time.Sleep(9 * time.Minute)
-		w.actions()
+		w.actions() // forget the actions so far
 		w.mu.Lock()
-		w.clusters["kubeconfig/dns/c002"].has = nil
+		w.clusters["kubeconfig/dns/c002"].rules = nil
 		w.mu.Unlock()
 		time.Sleep(61*time.Second + time.Minute + 5*time.Second) // a quick check, an Apply, and the controller's delays
 		if diff := cmp.Diff([]string{"apply kubeconfig/dns/c002"}, w.actions()); diff != "" {
 			t.Errorf("-want +got\n%s", diff)
 		}
-		w.want("landscape", "c000=Ready c001=Ready c002=Ready")
-		if got := strings.Count(w.contents(), "="); got != 3 {
+		w.wantStates("landscape", "c000=Ready c001=Ready c002=Ready")
+		if got := w.configured(); got != 3 {
 			t.Error(w.contents())
 		}
 	})

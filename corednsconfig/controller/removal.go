@@ -33,7 +33,7 @@ func (r *removal) next(ids []string, outcomeOf map[string]Outcome, steps Steps) 
 		r.started = nil
 	}
 	for _, i := range indexes {
-		next = append(next, ids[i-finished])
+		next = append(next, ids[i-finished]) // outcomes begins with the finished clusters, which are not in ids
 	}
 	r.started = append(r.started, next...)
 	return next
@@ -87,7 +87,7 @@ func (c *Controller) startNextUninstalls(fwd *forwarding, now time.Time) {
 		}
 		s := c.clusters[id]
 		switch {
-		case rec.ExternalDNS.Digest == "":
+		case rec.ExternalDNS.Digest == "": // the removal has started
 			outcomes[id] = c.startedOutcome(request{cluster: id, externalDNS: true})
 		case !s.isUsable() || s.uncertain:
 			outcomes[id] = Blocked
@@ -96,7 +96,7 @@ func (c *Controller) startNextUninstalls(fwd *forwarding, now time.Time) {
 		}
 	}
 	for _, id := range c.nextRemovals(fwd, &fwd.installRemoval, outcomes, now) {
-		fwd.clusters[id].ExternalDNS.Digest = ""
+		fwd.clusters[id].ExternalDNS.Digest = "" // an empty digest starts the removal
 	}
 }
 

@@ -61,19 +61,19 @@ func TestRulesAreRemovedFromDeselectedClusters(t *testing.T) {
 		w.failed[v1alpha1.OpenMCP] = errors.New("no leader")
 		w.mu.Unlock()
 		time.Sleep(2 * time.Hour)
-		w.want("landscape", "c000=Ready c001=Ready a=Ready")
+		w.wantStates("landscape", "c000=Ready c001=Ready a=Ready")
 		w.mu.Lock()
 		w.failed = map[v1alpha1.Source]error{}
 		w.mu.Unlock()
 		w.change("landscape", func(f *v1alpha1.DNSForwarding) { selectOnly(f, "c001", "a") })
 		time.Sleep(5 * time.Minute)
-		w.want("landscape", "c001=Ready a=Ready")
+		w.wantStates("landscape", "c001=Ready a=Ready")
 		if got := w.contents(); strings.Contains(got, "c000") {
 			t.Error(got)
 		}
 		w.change("landscape", func(f *v1alpha1.DNSForwarding) { f.Spec.ClusterSelector = nil })
 		time.Sleep(5 * time.Minute)
-		w.want("landscape", "c000=Ready c001=Ready a=Ready")
+		w.wantStates("landscape", "c000=Ready c001=Ready a=Ready")
 	})
 }
 
@@ -97,7 +97,7 @@ func TestDeletionOrphansUnreachableClustersAfterATimeout(t *testing.T) {
 				w.mu.Unlock()
 				w.delete("landscape")
 				time.Sleep(50 * time.Minute)
-				w.want("landscape", "c001=Leaving")
+				w.wantStates("landscape", "c001=Leaving")
 				time.Sleep(20 * time.Minute)
 				var gone v1alpha1.DNSForwarding
 				if err := w.api.Get(t.Context(), client.ObjectKey{Name: "landscape"}, &gone); !apierrors.IsNotFound(err) {

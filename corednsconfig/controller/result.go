@@ -5,7 +5,6 @@ import (
 	"errors"
 	"math"
 	"net"
-	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -23,7 +22,7 @@ import (
 // zones yet, or whose owners must correct the configuration.
 const (
 	firstRetry      = 10 * time.Second
-	lastRetry       = 5 * time.Minute
+	longestRetry    = 5 * time.Minute
 	notReadyFactor  = 3
 	forbiddenRetry  = 30 * time.Second
 	correctionRetry = 30 * time.Second
@@ -64,7 +63,7 @@ func (c *Controller) recordResult(r request, j *job, now time.Time) time.Duratio
 	case rulesRemain:
 		again = min(again, c.retries.When(r))
 	case !ready:
-		again = min(again, lastRetry, notReadyFactor*c.retries.When(r))
+		again = min(again, longestRetry, notReadyFactor*c.retries.When(r))
 	default:
 		c.retries.Forget(r)
 	}
@@ -77,7 +76,7 @@ func (c *Controller) recordFailure(r request, j *job, s *clusterState) time.Dura
 	s.nextCheck = time.Time{}
 	for _, fwd := range c.forwardings {
 		if rec := fwd.clusters[s.ID]; rec != nil && j.concerns(fwd.name()) {
-			fwd.unreachable(rec, reasonOf(j.err), j.err.Error())
+			fwd.setUnreachable(rec, reasonOf(j.err), j.err.Error())
 		}
 	}
 	again := c.retries.When(r)
@@ -91,19 +90,19 @@ func (c *Controller) recordFailure(r request, j *job, s *clusterState) time.Dura
 func (c *Controller) recordRevisions(j *job, s *clusterState) bool {
 	ready := true
 	for name, revision := range j.revisions {
-		fwd, rec := c.record(name, s.ID)
+		fwd, rec := c.statusOf(name, s.ID)
 		if rec == nil {
 			continue
 		}
 		if awaitsRemoval(rec) {
-			fwd.reachable(rec)
+			fwd.setReachable(rec)
 		}
 		isCurrent := rec.Revision == revision && rec.LeavingSince == nil
 		if !isCurrent || j.report == nil {
 			continue
 		}
 
-		fwd.report(rec, *j.report)
+		fwd.copyReport(rec, *j.report)
 		if keepsUnknownZones(rec) {
 			fwd.setUnknownZones(rec, *j.report, j.wish)
 		}
@@ -121,8 +120,8 @@ func (c *Controller) recordRevisions(j *job, s *clusterState) bool {
 // recordPlans adds the job's plans to the statuses.
 func (c *Controller) recordPlans(j *job, s *clusterState) {
 	for name, plan := range j.plans {
-		if fwd, rec := c.record(name, s.ID); rec != nil && rec.LeavingSince == nil {
-			fwd.planned(rec, plan)
+		if fwd, rec := c.statusOf(name, s.ID); rec != nil && rec.LeavingSince == nil {
+			fwd.copyPlan(rec, plan)
 			if rec.Revision == "" {
 				fwd.setUnknownZones(rec, plan.Report, j.toPlan[name].wish)
 			}
@@ -134,12 +133,12 @@ func (c *Controller) recordPlans(j *job, s *clusterState) {
 // recordWithdrawals updates the statuses of the DNSForwardings whose rules the job was to remove.
 func (c *Controller) recordWithdrawals(j *job, s *clusterState) (rulesRemain bool) {
 	for _, name := range j.withdrawn {
-		fwd, rec := c.record(name, s.ID)
+		fwd, rec := c.statusOf(name, s.ID)
 		if rec == nil || rec.LeavingSince == nil {
 			continue
 		}
-		fwd.report(rec, *j.report)
-		if !gone(*j.report) {
+		fwd.copyReport(rec, *j.report)
+		if !rulesAreGone(*j.report) {
 			rulesRemain = true
 			continue
 		}
@@ -156,7 +155,9 @@ func (c *Controller) recordWithdrawals(j *job, s *clusterState) (rulesRemain boo
 func (j *job) untilCorrectionIsNoticed() time.Duration {
 	isRefused := false
 	for _, plan := range j.plans {
-		isRefused = isRefused || !plan.Is(rollout.Supported) || isFalse(plan.Report, rollout.Validated)
+		if !plan.Is(rollout.Supported) || isFalse(plan.Report, rollout.Validated) {
+			isRefused = true
+		}
 	}
 	switch {
 	case j.report != nil && j.report.Condition(rollout.Validated).Reason == rollout.KeptElsewhere:
@@ -164,12 +165,13 @@ func (j *job) untilCorrectionIsNoticed() time.Duration {
 	case isRefused && len(j.revisions) == 0:
 		return correctionRetry
 	case isRefused:
-		return lastRetry
+		return longestRetry
 	}
-	return math.MaxInt64
+	const unlimited = time.Duration(math.MaxInt64)
+	return unlimited
 }
 
-func (c *Controller) record(name, id string) (*forwarding, *v1alpha1.ClusterStatus) {
+func (c *Controller) statusOf(name, id string) (*forwarding, *v1alpha1.ClusterStatus) {
 	if fwd := c.forwardings[name]; fwd != nil {
 		return fwd, fwd.clusters[id]
 	}
@@ -195,8 +197,8 @@ func isTimeout(err error) bool {
 	if errors.Is(err, context.DeadlineExceeded) {
 		return true
 	}
-	var late interface{ Timeout() bool } // not all timeouts are DeadlineExceeded, for example that of the TLS handshake
-	if errors.As(err, &late) && late.Timeout() {
+	var timeoutErr interface{ Timeout() bool } // not all timeouts are DeadlineExceeded, for example that of the TLS handshake
+	if errors.As(err, &timeoutErr) && timeoutErr.Timeout() {
 		return true
 	}
 	return apierrors.IsTimeout(err) || apierrors.IsServerTimeout(err)
@@ -227,33 +229,36 @@ func stateOf(r rollout.Report) v1alpha1.State {
 	return v1alpha1.StateUnresolved
 }
 
-// gone reports whether all rules that should be removed are gone. Text that others have changed is no longer ours.
-func gone(r rollout.Report) bool {
+// rulesAreGone reports whether all rules that should be removed are gone. Text that others have changed is no longer ours.
+func rulesAreGone(r rollout.Report) bool {
 	if isFalse(r, rollout.Detected) || isFalse(r, rollout.Supported) {
 		return false // the cluster was not checked
 	}
 	if r.RolledBack != "" || isFalse(r, rollout.Validated) || r.Is(rollout.Conflict) {
 		return false
 	}
-	return !isFalse(r, rollout.Applied) || r.Condition(rollout.Applied).Reason == rollout.Removed
+	if isFalse(r, rollout.Applied) {
+		return r.Condition(rollout.Applied).Reason == rollout.Removed
+	}
+	return true
 }
 
 func isFalse(r rollout.Report, condition string) bool {
 	return r.Condition(condition).Status == metav1.ConditionFalse
 }
 
-// report copies a report to the status of a cluster.
-func (fwd *forwarding) report(rec *v1alpha1.ClusterStatus, r rollout.Report) {
-	fwd.reachable(rec)
+// copyReport copies a report to the status of a cluster.
+func (fwd *forwarding) copyReport(rec *v1alpha1.ClusterStatus, r rollout.Report) {
+	fwd.setReachable(rec)
 	lostZone := fwd.lostZone(rec)
 	for _, c := range r.Conditions {
 		if lostZone && c.Type == rollout.Conflict {
 			continue // keep the conflict of two DNSForwardings, which the engine does not know
 		}
-		fwd.set(rec, c.Type, c.Status, c.Reason, c.Message)
+		fwd.setCondition(rec, c.Type, c.Status, c.Reason, c.Message)
 	}
 	if len(r.Warnings) > 0 {
-		fwd.set(rec, v1alpha1.Warning, metav1.ConditionTrue, "SideEffects", strings.Join(r.Warnings, "\n"))
+		fwd.setCondition(rec, v1alpha1.Warning, metav1.ConditionTrue, "SideEffects", strings.Join(r.Warnings, "\n"))
 	} else {
 		meta.RemoveStatusCondition(&rec.Conditions, v1alpha1.Warning)
 	}
@@ -267,10 +272,10 @@ func (fwd *forwarding) report(rec *v1alpha1.ClusterStatus, r rollout.Report) {
 	rec.ProbeMilliseconds = int32(min(roundedUp, math.MaxInt32))
 }
 
-// planned copies a plan to the status of a cluster. While the cluster has older rules, only errors of the plan change its
+// copyPlan copies a plan to the status of a cluster. While the cluster has older rules, only errors of the plan change its
 // state.
-func (fwd *forwarding) planned(rec *v1alpha1.ClusterStatus, p rollout.Plan) {
-	fwd.report(rec, p.Report)
+func (fwd *forwarding) copyPlan(rec *v1alpha1.ClusterStatus, p rollout.Plan) {
+	fwd.copyReport(rec, p.Report)
 	meta.RemoveStatusCondition(&rec.Conditions, v1alpha1.Orphaned)
 	switch {
 	case isFalse(p.Report, rollout.Detected) || isFalse(p.Report, rollout.Supported):
@@ -278,12 +283,12 @@ func (fwd *forwarding) planned(rec *v1alpha1.ClusterStatus, p rollout.Plan) {
 	case isFalse(p.Report, rollout.Validated):
 		rec.State = v1alpha1.StateRefused
 	case fwd.planning():
-		text := p.Diff
-		for _, warning := range slices.Backward(p.Warnings) {
-			text = "# " + warning + "\n" + text
+		var comments strings.Builder
+		for _, warning := range p.Warnings {
+			comments.WriteString("# " + warning + "\n")
 		}
 		rec.State = v1alpha1.StatePlanned
-		rec.Diff = secret.Clipped(text, maxDiff)
+		rec.Diff = secret.Clipped(comments.String()+p.Diff, maxDiff)
 	default:
 		rec.State = v1alpha1.StatePending
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 func TestReasonOfClassifiesHTTPClientErrors(t *testing.T) {
-	ask := func(client *http.Client, url string) error {
+	errorOfGet := func(client *http.Client, url string) error {
 		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url, nil)
 		if err != nil {
 			t.Fatal(err)
@@ -36,15 +36,15 @@ func TestReasonOfClassifiesHTTPClientErrors(t *testing.T) {
 		want string
 	}{
 		"handshake": {
-			ask(
+			errorOfGet(
 				&http.Client{Transport: &http.Transport{TLSClientConfig: trust, TLSHandshakeTimeout: time.Millisecond}},
 				"https://"+silent.Addr().String(),
 			),
 			"Timeout",
 		},
-		"request":  {ask(&http.Client{Timeout: time.Millisecond}, "http://"+silent.Addr().String()), "Timeout"},
+		"request":  {errorOfGet(&http.Client{Timeout: time.Millisecond}, "http://"+silent.Addr().String()), "Timeout"},
 		"deadline": {context.DeadlineExceeded, "Timeout"},
-		"refused":  {ask(http.DefaultClient, "http://127.0.0.1:1"), "NoConnection"},
+		"refused":  {errorOfGet(http.DefaultClient, "http://127.0.0.1:1"), "NoConnection"},
 		"name":     {&net.DNSError{Err: "no such host", Name: "c.invalid", IsNotFound: true}, "NoConnection"},
 		"cut":      {io.ErrUnexpectedEOF, "Error"},
 		"any":      {errors.New("it does not work"), "Error"},

@@ -38,7 +38,8 @@ func toStrings[S ~string](in []S) []string {
 func digest(v any) string {
 	text, _ := json.Marshal(v) // strings, numbers and addresses cannot fail
 	sum := sha256.Sum256(text)
-	return hex.EncodeToString(sum[:6])
+	const digestBytes = 6
+	return hex.EncodeToString(sum[:digestBytes])
 }
 
 func zonesOf(r v1alpha1.Revision) []string {
@@ -64,8 +65,8 @@ func (c contribution) isSuperseded(zone string, all []contribution) bool {
 	})
 }
 
-// wish merges all contributions. If several have the same zone, the first one that is not leaving is used.
-func wish(contributions []contribution) rollout.Wish {
+// mergedWish merges all contributions. If several have the same zone, the first one that is not leaving is used.
+func mergedWish(contributions []contribution) rollout.Wish {
 	var w rollout.Wish
 	seenZones := map[string]bool{}
 	var attempts []string
@@ -113,14 +114,14 @@ func inAnyZone(name string, zones map[string]bool) bool {
 
 // strictest returns the strictest of the load gates.
 func strictest(contributions []contribution) rollout.GateMode {
-	off := len(contributions) > 0
+	allOff := len(contributions) > 0
 	for _, c := range contributions {
 		if c.gate == string(rollout.GateRequire) {
 			return rollout.GateRequire
 		}
-		off = off && c.gate == string(rollout.GateOff)
+		allOff = allOff && c.gate == string(rollout.GateOff)
 	}
-	if off {
+	if allOff {
 		return rollout.GateOff
 	}
 	return rollout.GateAuto
@@ -147,8 +148,8 @@ func baseDomain(f *v1alpha1.DNSForwarding, r v1alpha1.Revision, c fleet.Cluster)
 	return ""
 }
 
-// older orders DNSForwardings by age, and then by name.
-func older(a, b *v1alpha1.DNSForwarding) int {
+// compareAge orders DNSForwardings by age, and then by name.
+func compareAge(a, b *v1alpha1.DNSForwarding) int {
 	return cmp.Or(a.CreationTimestamp.Compare(b.CreationTimestamp.Time), strings.Compare(a.Name, b.Name))
 }
 

@@ -21,14 +21,16 @@ const maxQuote = 120
 // sourcesKey stands for the field sources. It is not a valid key of a label.
 const sourcesKey = "(sources)"
 
-// maxTypingErrors is by how many bytes a misspelled label can differ. Two swapped letters are two.
+// maxTypingErrors is by how many bytes a misspelled label can differ. Swapping two letters counts as two errors.
 const maxTypingErrors = 2
 
 // unmatched is a selector, or a part of one, that matches no cluster.
 type unmatched struct {
-	what, field, suggestion string
-	key                     string // of the label; sourcesKey; or empty for the whole selector
-	install                 int    // index in spec.externalDNS.installs
+	what       string // the source, label or selector that matches nothing
+	field      string // its path in the spec
+	suggestion string // a hint for the end of the message
+	key        string // the key of the label; sourcesKey for a source; empty for the whole selector
+	install    int    // index in spec.externalDNS.installs
 }
 
 // subject is the beginning of the message. It does not depend on the position in a list.
@@ -131,10 +133,10 @@ func introduced(before, after []unmatched) []unmatched {
 	return slices.DeleteFunc(slices.Clone(after), func(u unmatched) bool { return added[u.what] <= 0 })
 }
 
-// explaining returns the added parts that can be the reason why former, a selector before the edit, no longer applies to a cluster. They
-// resemble one of its labels, or replace a value of former. If a whole selector matches nothing and the cluster has no alternative,
+// possibleCauses returns the added parts that can be the reason why former, a selector before the edit, no longer applies to a cluster.
+// They resemble one of its labels, or replace a value of former. If a whole selector matches nothing and the cluster has no alternative,
 // all parts count. Any other edit narrows the selection on purpose, for example to revert a selector that was too wide.
-func explaining(added []unmatched, former *v1alpha1.ClusterSelector, c fleet.Cluster, hasAlternative bool) (causes []unmatched) {
+func possibleCauses(added []unmatched, former *v1alpha1.ClusterSelector, c fleet.Cluster, hasAlternative bool) (causes []unmatched) {
 	selectsNothing := false
 	for _, u := range added {
 		if u.key == "" {

@@ -36,7 +36,7 @@ func (fwd *forwarding) status() v1alpha1.DNSForwardingStatus {
 	used := map[string]bool{fwd.newest.Name: true}
 	for _, rec := range fwd.records() {
 		rec = rec.DeepCopy()
-		slices.SortFunc(rec.Conditions, func(a, c metav1.Condition) int { return cmp.Compare(conditionOrder(a.Type), conditionOrder(c.Type)) })
+		slices.SortFunc(rec.Conditions, func(a, b metav1.Condition) int { return cmp.Compare(conditionOrder(a.Type), conditionOrder(b.Type)) })
 		out.Clusters = append(out.Clusters, *rec)
 		used[rec.Revision] = true
 		addToSummary(&out.Summary, rec)
@@ -84,9 +84,9 @@ func (fwd *forwarding) setConditions(out *v1alpha1.DNSForwardingStatus) {
 	fwd.setStalled(out)
 	fwd.setInstalled(out)
 	if fwd.stage == v1alpha1.StageHalted {
-		fwd.setTrue(out, v1alpha1.Halted, "RolledBack", fwd.rolledBack())
+		fwd.setTrue(out, v1alpha1.Halted, "RolledBack", fwd.whyRolledBack())
 	} else {
-		fwd.setFalse(out, v1alpha1.Halted, "Running", fwd.rolledBack())
+		fwd.setFalse(out, v1alpha1.Halted, "Running", fwd.whyRolledBack())
 	}
 }
 
@@ -105,7 +105,7 @@ func (fwd *forwarding) newCondition(condition string, status metav1.ConditionSta
 }
 
 func (fwd *forwarding) setAccepted(out *v1alpha1.DNSForwardingStatus) {
-	zoneConflict := fwd.conflict()
+	zoneConflict := fwd.firstConflict()
 	switch {
 	case fwd.problem != "":
 		fwd.setFalse(out, v1alpha1.Accepted, "BadSpec", fwd.problem)
@@ -118,8 +118,8 @@ func (fwd *forwarding) setAccepted(out *v1alpha1.DNSForwardingStatus) {
 
 // setReady sets the condition Ready. Removals, and problems of the spec or the selection, take precedence over the progress.
 func (fwd *forwarding) setReady(out *v1alpha1.DNSForwardingStatus) {
-	kept := fwd.kept()
-	removing := fwd.removing()
+	kept := fwd.whyKept()
+	removing := fwd.countLeaving()
 	switch {
 	case fwd.deleting():
 		fwd.setFalse(out, v1alpha1.Ready, "Removing", fwd.removalMessage(len(fwd.clusters)))
@@ -141,10 +141,10 @@ func (fwd *forwarding) setReady(out *v1alpha1.DNSForwardingStatus) {
 }
 
 func (fwd *forwarding) setStalled(out *v1alpha1.DNSForwardingStatus) {
-	kept := fwd.kept()
+	kept := fwd.whyKept()
 	stalled := fwd.problem
 	if fwd.stage == v1alpha1.StageHalted {
-		stalled = fwd.rolledBack()
+		stalled = fwd.whyRolledBack()
 	}
 	switch {
 	case stalled != "" && !fwd.deleting():
@@ -171,7 +171,7 @@ func (fwd *forwarding) setReadyByProgress(out *v1alpha1.DNSForwardingStatus) {
 		readyReason, message = "Planned", " clusters have a plan, see their diff; mode is Plan: nothing is written"
 	}
 	message = countOf(done, int(s.Selected)) + message
-	if text := cmp.Or(fwd.failures(), fwd.warning()); text != "" {
+	if text := cmp.Or(fwd.firstFailure(), fwd.firstWarning()); text != "" {
 		message += "; " + text
 	}
 
@@ -187,8 +187,8 @@ func (fwd *forwarding) setReadyByProgress(out *v1alpha1.DNSForwardingStatus) {
 	}
 }
 
-// removing returns the number of reachable clusters that are leaving.
-func (fwd *forwarding) removing() (count int) {
+// countLeaving returns the number of reachable clusters that are leaving.
+func (fwd *forwarding) countLeaving() (count int) {
 	for _, rec := range fwd.clusters {
 		if rec.LeavingSince != nil && rec.State != v1alpha1.StateOrphaned && meta.IsStatusConditionTrue(rec.Conditions, v1alpha1.Reachable) {
 			count++
@@ -209,8 +209,8 @@ func (fwd *forwarding) removalMessage(clusters int) string {
 
 func countOf(n, all int) string { return fmt.Sprintf("%d of %d", n, all) }
 
-// conflict returns the first cluster in which an older DNSForwarding has one of our zones.
-func (fwd *forwarding) conflict() string {
+// firstConflict returns the first cluster in which an older DNSForwarding has one of our zones.
+func (fwd *forwarding) firstConflict() string {
 	for _, rec := range fwd.records() {
 		if fwd.lostZone(rec) {
 			return "cluster " + rec.Name + ": " + meta.FindStatusCondition(rec.Conditions, "Conflict").Message
@@ -219,8 +219,8 @@ func (fwd *forwarding) conflict() string {
 	return ""
 }
 
-// failures returns the first cluster with a problem.
-func (fwd *forwarding) failures() string {
+// firstFailure returns the first cluster with a problem.
+func (fwd *forwarding) firstFailure() string {
 	for _, rec := range fwd.records() {
 		var s v1alpha1.Summary
 		addToSummary(&s, rec)
@@ -231,8 +231,8 @@ func (fwd *forwarding) failures() string {
 	return ""
 }
 
-// warning returns the first cluster with a warning.
-func (fwd *forwarding) warning() string {
+// firstWarning returns the first cluster with a warning.
+func (fwd *forwarding) firstWarning() string {
 	for _, rec := range fwd.records() {
 		c := meta.FindStatusCondition(rec.Conditions, v1alpha1.UnknownZones)
 		if c == nil {
@@ -277,7 +277,8 @@ func truncate(s *v1alpha1.DNSForwardingStatus) {
 		}
 	}
 
-	for _, limit := range []int{maxMessage, 128, 16, 0} {
+	const shortMessage, shortestMessage, noMessage = 128, 16, 0 // bytes
+	for _, limit := range []int{maxMessage, shortMessage, shortestMessage, noMessage} {
 		if text, _ := json.Marshal(s); len(text) <= maxStatus { // texts, numbers and times cannot fail
 			return
 		}
@@ -285,14 +286,14 @@ func truncate(s *v1alpha1.DNSForwardingStatus) {
 			for k := range s.Clusters[i].Conditions {
 				c := &s.Clusters[i].Conditions[k]
 				isDroppedFirst := limit == maxMessage && isHealthy(*c)
-				isDispensable := limit == 0 || isDroppedFirst
-				if isDispensable && c.Type != v1alpha1.Kept { // its message is read again after a restart
+				isDispensable := limit == noMessage || isDroppedFirst
+				if isDispensable && c.Type != v1alpha1.Kept { // the message of Kept is read again after a restart
 					c.Message = ""
 				} else {
-					c.Message = secret.Clipped(c.Message, max(limit, 16))
+					c.Message = secret.Clipped(c.Message, max(limit, shortestMessage))
 				}
 			}
-			s.Clusters[i].RolledBack = secret.Clipped(s.Clusters[i].RolledBack, max(limit, 128))
+			s.Clusters[i].RolledBack = secret.Clipped(s.Clusters[i].RolledBack, max(limit, shortMessage))
 		}
 	}
 }

@@ -17,14 +17,14 @@ import (
 )
 
 // maxStatusSize is etcd's size limit for an object, minus room for the spec and metadata.
-const maxStatusSize = 1<<20 + 256<<10
+const maxStatusSize = 1280 << 10 // 1.25 MiB
 
 // Truncation shortens texts, but drops no cluster.
 func TestTruncatedStatusFitsIntoAnObject(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.SampledFrom([]int{1, 10, 200, 500, 700}).Draw(t, "clusters")
-		message := strings.Repeat("ä", rapid.IntRange(0, maxMessage/2).Draw(t, "message"))
-		diff := strings.Repeat("+x\n", rapid.IntRange(0, maxDiff/3).Draw(t, "diff"))
+		message := strings.Repeat("ä", rapid.IntRange(0, maxMessage/len("ä")).Draw(t, "message"))
+		diff := strings.Repeat("+x\n", rapid.IntRange(0, maxDiff/len("+x\n")).Draw(t, "diff"))
 		s := v1alpha1.DNSForwardingStatus{}
 		for i := range n {
 			c := v1alpha1.ClusterStatus{
@@ -71,7 +71,7 @@ func rule(upstream string, zones ...string) v1alpha1.RevisionRule {
 
 // If several contributions have the same zone, the oldest one wins.
 func TestContributionsAreMergedWithEachZoneOnce(t *testing.T) {
-	got := wish([]contribution{
+	got := mergedWish([]contribution{
 		{
 			revision: revision("", rule("10.0.0.1", "a.example", "b.example"), rule("[2001:db8::1]:5353", "c.example")),
 			probes:   []v1alpha1.Domain{"www.a.example"},
@@ -99,10 +99,10 @@ func TestContributionsAreMergedWithEachZoneOnce(t *testing.T) {
 
 	logged := rule("10.0.0.1", "a.example")
 	logged.Log = true
-	if got := wish([]contribution{{revision: revision("", logged)}}); !got.Forwards[0].Log {
+	if got := mergedWish([]contribution{{revision: revision("", logged)}}); !got.Forwards[0].Log {
 		t.Errorf("%+v: want it logged", got.Forwards)
 	}
-	if empty := wish(nil); len(empty.Forwards) > 0 {
+	if empty := mergedWish(nil); len(empty.Forwards) > 0 {
 		t.Errorf("%+v", empty)
 	}
 }
@@ -116,13 +116,14 @@ func TestStrictestLoadGateWins(t *testing.T) {
 		{[]string{"Off"}, rollout.GateOff},
 		{[]string{"Off", "Auto"}, rollout.GateAuto},
 		{[]string{""}, rollout.GateAuto},
-		{[]string{"Off", "Require", "Auto"}, rollout.GateRequire}, {[]string{"Off", "Off"}, rollout.GateOff},
+		{[]string{"Off", "Require", "Auto"}, rollout.GateRequire},
+		{[]string{"Off", "Off"}, rollout.GateOff},
 	} {
 		var parts []contribution
 		for _, g := range c.gates {
 			parts = append(parts, contribution{gate: g})
 		}
-		if got := wish(parts).Gate; got != c.want {
+		if got := mergedWish(parts).Gate; got != c.want {
 			t.Errorf("%v: %q, want %q", c.gates, got, c.want)
 		}
 	}

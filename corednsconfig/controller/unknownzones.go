@@ -12,7 +12,7 @@ import (
 )
 
 // A restore creates DNSForwardings one by one, without status. So the first rollout of a DNSForwarding in a cluster keeps the zones that
-// it finds there. The condition UnknownZones stores this until they are specified again, or the next rollout removes them.
+// it finds there. The condition UnknownZones lists these zones until they are specified again, or the next rollout removes them.
 
 func keepsUnknownZones(rec *v1alpha1.ClusterStatus) bool {
 	return meta.IsStatusConditionTrue(rec.Conditions, v1alpha1.UnknownZones)
@@ -31,8 +31,9 @@ func (fwd *forwarding) setUnknownZones(rec *v1alpha1.ClusterStatus, r rollout.Re
 		meta.RemoveStatusCondition(&rec.Conditions, v1alpha1.UnknownZones)
 		return
 	}
-	fwd.set(rec, v1alpha1.UnknownZones, metav1.ConditionTrue, "NotSpecified", "zones of a DNSForwarding that may not be restored yet "+
-		"are kept: "+strings.Join(unknown, ", ")+". To remove them, set annotation "+v1alpha1.RetryAnnotation+" to a new value")
+	fwd.setCondition(rec, v1alpha1.UnknownZones, metav1.ConditionTrue, "NotSpecified",
+		"zones of a DNSForwarding that may not be restored yet are kept: "+strings.Join(unknown, ", ")+
+			". To remove them, set annotation "+v1alpha1.RetryAnnotation+" to a new value")
 }
 
 // forgetUnknownZones lets the next job remove all zones from a cluster that are not specified.

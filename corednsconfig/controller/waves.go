@@ -34,7 +34,7 @@ type Steps struct {
 // All clusters of a step start at the same time. The next step starts when no cluster is under way, and most of them are
 // good. If nothing was written in a cluster, another one takes its place. A rollback in any cluster ends the rollout.
 func Next(outcomes []Outcome, s Steps) (v1alpha1.Stage, []int) {
-	var count [RolledBack + 1]int
+	count := map[Outcome]int{}
 	for _, o := range outcomes {
 		count[o]++
 	}
@@ -76,8 +76,8 @@ func Next(outcomes []Outcome, s Steps) (v1alpha1.Stage, []int) {
 	return stages[step], next
 }
 
-// currentStep returns the step that the started clusters have reached. If it is full and the rollout may advance, it returns the next one
-// that has room.
+// currentStep returns the step that the started clusters have reached. If that step is full and the rollout may advance, the result is
+// the next step that has room.
 func currentStep(limits [3]int, started int, mayAdvance bool) int {
 	step := 0
 	for started > limits[step] {
@@ -93,7 +93,11 @@ func currentStep(limits [3]int, started int, mayAdvance bool) int {
 
 // limits returns how many clusters have been started at the end of each step.
 func (s Steps) limits(total int) [3]int {
-	canary := min(max(s.Canary, 1), total)
-	secondStep := max((total*s.Percent+99)/100, 1)
-	return [3]int{canary, min(canary+secondStep, total), total}
+	canaries := max(s.Canary, 1)
+	shareRoundedUp := (total*s.Percent + 99) / 100
+	secondStep := max(shareRoundedUp, 1)
+
+	afterCanaries := min(canaries, total)
+	afterSecondStep := min(afterCanaries+secondStep, total)
+	return [3]int{afterCanaries, afterSecondStep, total}
 }

@@ -14,13 +14,22 @@ import (
 // outcomes reads one letter for each cluster.
 func outcomes(t *testing.T, text string) []controller.Outcome {
 	t.Helper()
+	byLetter := map[rune]controller.Outcome{
+		'w': controller.Waiting,
+		'b': controller.Blocked,
+		's': controller.Skipped,
+		'u': controller.UnderWay,
+		'g': controller.Good,
+		'n': controller.Unproven,
+		'r': controller.RolledBack,
+	}
 	var out []controller.Outcome
-	for _, r := range text {
-		i := slices.Index([]rune("wbsugnr"), r)
-		if i < 0 {
-			t.Fatalf("%c", r)
+	for _, letter := range text {
+		outcome, known := byLetter[letter]
+		if !known {
+			t.Fatalf("%c", letter)
 		}
-		out = append(out, controller.Outcome(i))
+		out = append(out, outcome)
 	}
 	return out
 }
@@ -51,7 +60,7 @@ func TestNext(t *testing.T) {
 		"good: a tenth, at least one":    {defaults, "gwww", part, []int{1}},
 		"a tenth of 20":                  {defaults, "gwwwwwwwwwwwwwwwwwww", part, []int{1, 2}},
 		"a tenth of 21, rounded up":      {defaults, "gwwwwwwwwwwwwwwwwwwww", part, []int{1, 2, 3}},
-		"the tenth under way":            {defaults, "gugwwwwwwwwwwwwwwwwww"[:20], part, nil},
+		"the tenth under way":            {defaults, "gugwwwwwwwwwwwwwwwww", part, nil},
 		"the rest":                       {defaults, "ggwww", rest, []int{2, 3, 4}},
 		"one of three does not resolve":  {controller.Steps{Canary: 1, Percent: 40}, "ggnww", rest, []int{3, 4}},
 		"half do not resolve":            {controller.Steps{Canary: 1, Percent: 20}, "gnwww", part, nil},
@@ -78,8 +87,21 @@ func TestNext(t *testing.T) {
 
 func TestNextWithTheLastAlone(t *testing.T) {
 	for clusters, want := range map[string][]int{ // the letters of TestNext
-		"w": {0}, "bsw": {2}, "www": {0, 1}, "guw": nil, "ggw": {2}, "nnw": nil, "gnw": nil, "ggnw": {3},
-		"ggggwww": {4, 5}, "gggggww": {5}, "ggggguw": nil, "ggggggw": {6}, "gggggwu": nil, "gggggwg": {5}, "gggggwb": {5},
+		"w":       {0},    // the only cluster
+		"bsw":     {2},    // no other cluster can be changed
+		"www":     {0, 1}, // the last one is no canary
+		"guw":     nil,    // a canary is under way
+		"ggw":     {2},    // all others are good
+		"nnw":     nil,    // no other is good
+		"gnw":     nil,    // only half are good
+		"ggnw":    {3},    // most are good
+		"ggggwww": {4, 5}, // the last step starts without the last cluster
+		"gggggww": {5},    // one other is left
+		"ggggguw": nil,    // one other is under way
+		"ggggggw": {6},    // all others have finished
+		"gggggwu": nil,    // the last one is under way
+		"gggggwg": {5},    // the last one has finished
+		"gggggwb": {5},    // the last one is blocked
 	} {
 		_, next := controller.Next(outcomes(t, clusters), controller.Steps{Canary: 3, Percent: 10, LastAlone: true})
 		if !slices.Equal(next, want) {
@@ -95,7 +117,7 @@ func TestNextKeepsItsInvariantsInRandomRollouts(t *testing.T) {
 		clusters := make([]controller.Outcome, n)
 		for range 20 * n {
 			stage, next := controller.Next(clusters, s)
-			check(t, clusters, s, stage, next)
+			checkInvariants(t, clusters, s, stage, next)
 			for _, i := range next {
 				clusters[i] = controller.UnderWay
 			}
@@ -114,7 +136,7 @@ func TestNextKeepsItsInvariantsInRandomRollouts(t *testing.T) {
 	})
 }
 
-func check(t *rapid.T, clusters []controller.Outcome, s controller.Steps, stage v1alpha1.Stage, next []int) {
+func checkInvariants(t *rapid.T, clusters []controller.Outcome, s controller.Steps, stage v1alpha1.Stage, next []int) {
 	count := map[controller.Outcome]int{}
 	for _, o := range clusters {
 		count[o]++
