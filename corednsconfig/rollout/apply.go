@@ -52,7 +52,8 @@ func (r *rollout) apply(ctx context.Context) error {
 	}
 
 	before, err := r.baseline(ctx)
-	isBroken := errors.Is(err, errReported) && len(notAnswering(health{}, before)) > 0
+	var noHistory health
+	isBroken := errors.Is(err, errReported) && len(notAnswering(noHistory, before)) > 0
 	if isBroken && r.state.unfinished(r.change.Edits) {
 		err = r.rollBack(ctx, assumedHealthy(), "the cluster's own names do not resolve, and there is no earlier check that succeeded")
 		r.report.RolledBack = ""
@@ -75,7 +76,8 @@ func (r *rollout) apply(ctx context.Context) error {
 	r.report.Drifted = false
 	r.report.setTrue(Applied, "Written", "the configuration is written")
 	r.notify(EventWritten, "forwards %s", describe(r.wish.Forwards))
-	return r.verify(ctx, old, health{}.add(before))
+	healthBefore := noHistory.add(before)
+	return r.verify(ctx, old, healthBefore)
 }
 
 func describe(forwards []corefile.Forward) string {
@@ -95,7 +97,7 @@ func describe(forwards []corefile.Forward) string {
 func (r *rollout) baseline(ctx context.Context) (round, error) {
 	all := servers(r.dns, r.dns, r.change, sinceWritten(time.Now()))
 	var seen round
-	for try := range failures {
+	for try := range failureLimit {
 		if try > 0 {
 			if sleep.For(ctx, time.Second) != nil {
 				return seen, ctx.Err()
@@ -114,8 +116,8 @@ func (r *rollout) baseline(ctx context.Context) (round, error) {
 		return seen, fmt.Errorf("nothing is written, because cluster DNS cannot be checked: %w", missing)
 	}
 	why := "no replica could be queried"
-	for _, r := range seen.Replicas {
-		why = cmp.Or(r.names.Why, why)
+	for _, replica := range seen.Replicas {
+		why = cmp.Or(replica.names.Why, why)
 	}
 	if len(r.dns.Cluster.Site.Bind) > 0 {
 		why += fmt.Sprintf(" (it is bound to %s, and queried at the loopback address of its pod)", strings.Join(r.dns.Cluster.Site.Bind, " "))

@@ -34,7 +34,7 @@ func (r *rollout) observe(ctx context.Context) error {
 		return err
 	}
 
-	r.report.Hash = all[0].expect.Hash
+	r.report.Hash = all[0].expect.Hash // the first server is the cluster DNS
 	r.report.Replicas = len(seen.Replicas)
 	r.report.setDegraded(seen)
 	if len(r.change.Edits) > 0 {
@@ -104,12 +104,12 @@ func resolve(ctx context.Context, a *access, seen round, all []question) resolut
 			return nil
 		})
 	}
-	_ = queries.Wait()
+	_ = queries.Wait() // the goroutines return no errors
 
 	out := resolution{allQueried: len(seen.Replicas) > 0, byReplica: map[string]answers{}}
 	for _, got := range results {
 		for replica, byName := range got.byReplica {
-			maps.Copy(byName, out.byReplica[replica])
+			maps.Copy(byName, out.byReplica[replica]) // add this replica's answers to earlier questions
 			out.byReplica[replica] = byName
 		}
 		out.queried += got.queried

@@ -23,7 +23,7 @@ const ClientsFailing = "ClientsFailing"
 
 // trialFindings are the stored results of the last tests in trial pods. An empty text means that nothing has failed.
 type trialFindings struct {
-	Unanswered        string `json:"unanswered,omitempty"` // by the addresses that clients use
+	Unanswered        string `json:"unanswered,omitempty"` // what the addresses that clients use did not answer
 	UnusableUpstreams string `json:"unusableUpstreams,omitempty"`
 	OtherAnswers      string `json:"otherAnswers,omitempty"`
 	ComparedAnswers   string `json:"comparedAnswers,omitempty"` // the digest of the replicas' answers at that time
@@ -46,8 +46,8 @@ func (r *rollout) checkClients(ctx context.Context) error {
 		return nil
 	}
 
-	parent := ctx
-	ctx, cancel := context.WithTimeout(parent, r.opts.Trial)
+	callerCtx := ctx
+	ctx, cancel := context.WithTimeout(callerCtx, r.opts.Trial)
 	defer cancel()
 	addrs := r.dns.Cluster.Addresses
 	if r.dns.NodeLocal != nil {
@@ -55,7 +55,7 @@ func (r *rollout) checkClients(ctx context.Context) error {
 	}
 
 	problems := make([]string, len(addrs))
-	got := make([]answers, len(addrs))
+	answersByAddress := make([]answers, len(addrs))
 	var trials sync.WaitGroup
 	for i, addr := range addrs {
 		trials.Go(func() {
@@ -65,19 +65,19 @@ func (r *rollout) checkClients(ctx context.Context) error {
 				return
 			}
 			problems[i] = clientProblem(addr, result)
-			got[i] = result.Answers
+			answersByAddress[i] = result.Answers
 		})
 	}
-	unusable, byUpstream := r.queryUpstreams(parent)
+	unusable, byUpstream := r.queryUpstreams(callerCtx)
 	trials.Wait()
-	if err := parent.Err(); err != nil {
+	if err := callerCtx.Err(); err != nil {
 		return err
 	}
 
 	byServer := map[string]answers{}
 	maps.Copy(byServer, r.replicaAnswers)
 	for i, addr := range addrs {
-		byServer[addr.String()] = got[i]
+		byServer[addr.String()] = answersByAddress[i]
 	}
 	found := trialFindings{
 		Unanswered: joinProblems(problems), UnusableUpstreams: unusable,
@@ -93,7 +93,7 @@ func (r *rollout) checkClients(ctx context.Context) error {
 	}
 	r.state.trialFindings = found
 	r.reportClients()
-	return r.state.save(parent, r.cluster)
+	return r.state.save(callerCtx, r.cluster)
 }
 
 // withComparisonOf returns the findings of an incomplete comparison: what an earlier one has found stays until the answers change.

@@ -29,36 +29,39 @@ func TestClientProblemNamesTheFailedQuery(t *testing.T) {
 
 func TestClientTrialForwardsAllQueries(t *testing.T) {
 	for _, addr := range []string{"10.96.0.10", "fd00::a", "169.254.20.10"} {
-		v := &rollout{dns: &dialect.Dialect{}, wish: Wish{Forwards: []corefile.Forward{{Zones: []string{"openmcp.cluster"}}}}}
-		v.dns.Cluster.Site.Port = 1053
-		c := v.clientTrial(netip.MustParseAddr(addr))
+		r := &rollout{dns: &dialect.Dialect{}, wish: Wish{Forwards: []corefile.Forward{{Zones: []string{"openmcp.cluster"}}}}}
+		r.dns.Cluster.Site.Port = 1053
+		c := r.clientTrial(netip.MustParseAddr(addr))
 		file, err := corefile.Parse(c.Corefile, c.Process)
 		if err != nil {
 			t.Fatalf("%s: %v\n%s", addr, err, c.Corefile)
 		}
 		blocks := file.Blocks()
-		if len(blocks) != 1 || len(blocks[0].Keys) != 1 || canonicalZone(blocks[0].Keys[0].Zone) != "." ||
-			c.Forwarded == nil || c.Domain != fallbackDomain {
+		hasOneZone := len(blocks) == 1 && len(blocks[0].Keys) == 1
+		if !hasOneZone || canonicalZone(blocks[0].Keys[0].Zone) != "." {
 			t.Errorf("%s: %+v", addr, blocks)
+		}
+		if c.Forwarded == nil || c.Domain != fallbackDomain {
+			t.Errorf("%s: queries %v, domain %q", addr, c.Forwarded, c.Domain)
 		}
 	}
 }
 
 func TestClientFailuresAreReportedAndCleared(t *testing.T) {
-	v := &rollout{report: newReport(), state: &state{trialFindings: trialFindings{Unanswered: "10.96.0.10 does not answer"}}}
-	v.report.setTrue(Resolving, "Resolving", "answered")
-	v.reportClients()
-	if c := v.report.Condition(Resolving); c.Reason != ClientsFailing || v.report.Is(Resolving) {
+	r := &rollout{report: newReport(), state: &state{trialFindings: trialFindings{Unanswered: "10.96.0.10 does not answer"}}}
+	r.report.setTrue(Resolving, "Resolving", "answered")
+	r.reportClients()
+	if c := r.report.Condition(Resolving); c.Reason != ClientsFailing || r.report.Is(Resolving) {
 		t.Fatalf("%+v", c)
 	}
-	v.state.Unanswered = ""
-	v.reportClients()
-	if !v.report.Is(Resolving) {
-		t.Errorf("%+v", v.report.Condition(Resolving))
+	r.state.Unanswered = ""
+	r.reportClients()
+	if !r.report.Is(Resolving) {
+		t.Errorf("%+v", r.report.Condition(Resolving))
 	}
-	v.state.Unanswered, v.wish.Gate = "as it was once", GateOff
-	v.reportClients()
-	if !v.report.Is(Resolving) {
-		t.Errorf("an old failure is reported although the gate is off: %+v", v.report.Condition(Resolving))
+	r.state.Unanswered, r.wish.Gate = "as it was once", GateOff
+	r.reportClients()
+	if !r.report.Is(Resolving) {
+		t.Errorf("an old failure is reported although the gate is off: %+v", r.report.Condition(Resolving))
 	}
 }

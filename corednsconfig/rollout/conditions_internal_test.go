@@ -10,27 +10,27 @@ import (
 func TestAppliedReportsWhyAChangeIsNotWritten(t *testing.T) {
 	w := Wish{Forwards: forwardTo("192.0.2.1:53", "a.example")}
 	refused := &rejectedWish{Wish: w.Forwards, Why: "it broke"}
-	before := &rejectedWish{Wish: w.Forwards, Attempt: "1", Why: "it broke"}
-	ours, owners := editOf([]byte("x"), []byte("y")), editOf([]byte("x"), []byte("y"))
-	owners.How = dialect.Report
+	earlier := &rejectedWish{Wish: w.Forwards, Attempt: "1", Why: "it broke"}
+	ours, ownerOnly := editOf([]byte("x"), []byte("y")), editOf([]byte("x"), []byte("y"))
+	ownerOnly.How = dialect.Report
 	for name, c := range map[string]struct {
 		edits             []dialect.Edit
 		state             state
-		applied, conflict string
+		applied, conflict string // the expected conditions, as "status/reason"
 	}{
 		"written":                     {nil, state{}, "True/Written", "False/None"},
 		"pending":                     {[]dialect.Edit{ours}, state{}, "False/Differs", "False/None"},
 		"rolled back":                 {[]dialect.Edit{ours}, state{Rejected: refused}, "False/RolledBack", "False/None"},
-		"earlier attempt rolled back": {[]dialect.Edit{ours}, state{Rejected: before, GivenWay: before}, "False/Differs", "False/None"},
+		"earlier attempt rolled back": {[]dialect.Edit{ours}, state{Rejected: earlier, GivenWay: earlier}, "False/Differs", "False/None"},
 		"stopped after a conflict":    {[]dialect.Edit{ours}, state{GivenWay: refused}, "False/GivenWay", "True/GivenWay"},
-		"only its owner can write":    {[]dialect.Edit{owners}, state{Rejected: refused}, "False/OwnerOnly", "False/None"},
+		"only its owner can write":    {[]dialect.Edit{ownerOnly}, state{Rejected: refused}, "False/OwnerOnly", "False/None"},
 		"written despite a conflict":  {nil, state{GivenWay: refused}, "True/Written", "True/GivenWay"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newReport()
 			r.setApplied(dialect.Change{Edits: c.edits}, &c.state, w)
 			expectConditions(t, r, map[string]string{Applied: c.applied, Conflict: c.conflict})
-			if r.Drifted != (len(c.edits) > 0) {
+			if wantDrifted := len(c.edits) > 0; r.Drifted != wantDrifted {
 				t.Errorf("drifted %t with %d edits", r.Drifted, len(c.edits))
 			}
 		})

@@ -41,13 +41,13 @@ type fakeCluster struct {
 	dialErr         error // returned for every port of a pod
 	lag             time.Duration
 
-	mu      sync.Mutex
-	loaded  string
-	read    string
-	hash    string
-	failed  int
-	seen    string
-	changed time.Time
+	mu         sync.Mutex
+	loaded     string    // the Corefile that CoreDNS runs
+	read       string    // the last Corefile that CoreDNS has tried to load
+	hashLabels string    // the metric labels with the hash of read
+	failed     int       // rejected reloads
+	seen       string    // the Corefile in the ConfigMap at the last connection
+	changed    time.Time // when seen has changed
 }
 
 const initialCorefile = `.:53 {
@@ -64,12 +64,12 @@ func never(string) bool { return false }
 
 func newFakeCluster(t *testing.T) *fakeCluster {
 	t.Helper()
-	w := &fakeCluster{
+	spoke := &fakeCluster{
 		t: t, loaded: initialCorefile, read: initialCorefile, seen: initialCorefile, rejects: never, breaks: never, lag: 20 * time.Second,
 	}
 	meta := metav1.ObjectMeta{Namespace: "kube-system", Name: "coredns"}
 	labels := map[string]string{"k8s-app": "kube-dns"}
-	w.api = fake.NewClientBuilder().WithScheme(scheme.Scheme).WithObjects(
+	spoke.api = fake.NewClientBuilder().WithScheme(scheme.Scheme).WithObjects(
 		&corev1.Service{
 			ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "kube-dns", Labels: labels},
 			Spec: corev1.ServiceSpec{ClusterIP: "10.96.0.10", ClusterIPs: []string{"10.96.0.10"}, Selector: labels, Ports: []corev1.ServicePort{
@@ -94,33 +94,33 @@ func newFakeCluster(t *testing.T) *fakeCluster {
 			}}},
 		},
 	).Build()
-	return w
+	return spoke
 }
 
 // engine returns an Engine that is connected to the fake cluster.
-func (w *fakeCluster) engine(opts Options) *Engine {
-	w.t.Helper()
-	opts.Dial = w.dial
+func (spoke *fakeCluster) engine(opts Options) *Engine {
+	spoke.t.Helper()
+	opts.Dial = spoke.dial
 	e, err := New(opts)
 	if err != nil {
-		w.t.Fatal(err)
+		spoke.t.Fatal(err)
 	}
 	e.client = func(*rest.Config) (client.Client, error) {
-		return interceptor.NewClient(w.api, interceptor.Funcs{
+		return interceptor.NewClient(spoke.api, interceptor.Funcs{
 			Create: func(ctx context.Context, c client.WithWatch, o client.Object, opts ...client.CreateOption) error {
-				if err := w.mutating(ctx); err != nil {
+				if err := spoke.mutating(ctx); err != nil {
 					return err
 				}
 				return c.Create(ctx, o, opts...)
 			},
 			Update: func(ctx context.Context, c client.WithWatch, o client.Object, opts ...client.UpdateOption) error {
-				if err := w.mutating(ctx); err != nil {
+				if err := spoke.mutating(ctx); err != nil {
 					return err
 				}
 				return c.Update(ctx, o, opts...)
 			},
 			Delete: func(ctx context.Context, c client.WithWatch, o client.Object, opts ...client.DeleteOption) error {
-				if err := w.mutating(ctx); err != nil {
+				if err := spoke.mutating(ctx); err != nil {
 					return err
 				}
 				return c.Delete(ctx, o, opts...)
@@ -130,142 +130,143 @@ func (w *fakeCluster) engine(opts Options) *Engine {
 	return e
 }
 
-func (w *fakeCluster) mutating(ctx context.Context) error {
-	w.writes++
-	if w.beforeWrite != nil {
-		if err := w.beforeWrite(w.writes); err != nil {
+func (spoke *fakeCluster) mutating(ctx context.Context) error {
+	spoke.writes++
+	if spoke.beforeWrite != nil {
+		if err := spoke.beforeWrite(spoke.writes); err != nil {
 			return err
 		}
 	}
 	return ctx.Err()
 }
 
-func (w *fakeCluster) wish() Wish {
+func (spoke *fakeCluster) wish() Wish {
 	return Wish{
 		Gate:     GateOff,
 		Forwards: []corefile.Forward{{Zones: []string{"openmcp.cluster"}, Upstreams: []netip.AddrPort{netip.MustParseAddrPort("192.0.2.1:53")}}},
 	}
 }
 
-func (w *fakeCluster) cluster() Cluster {
+func (spoke *fakeCluster) cluster() Cluster {
 	return Cluster{Name: "world", Config: &rest.Config{Host: "http://world"}}
 }
 
-func (w *fakeCluster) text() string {
-	w.t.Helper()
+func (spoke *fakeCluster) corefile() string {
+	spoke.t.Helper()
 	var cm corev1.ConfigMap
-	if err := w.api.Get(context.Background(), types.NamespacedName{Namespace: "kube-system", Name: "coredns"}, &cm); err != nil {
-		w.t.Fatal(err)
+	if err := spoke.api.Get(context.Background(), types.NamespacedName{Namespace: "kube-system", Name: "coredns"}, &cm); err != nil {
+		spoke.t.Fatal(err)
 	}
 	return cm.Data["Corefile"]
 }
 
-func (w *fakeCluster) edit(text string) {
-	w.t.Helper()
+func (spoke *fakeCluster) edit(text string) {
+	spoke.t.Helper()
 	var cm corev1.ConfigMap
-	if err := w.api.Get(context.Background(), types.NamespacedName{Namespace: "kube-system", Name: "coredns"}, &cm); err != nil {
-		w.t.Fatal(err)
+	if err := spoke.api.Get(context.Background(), types.NamespacedName{Namespace: "kube-system", Name: "coredns"}, &cm); err != nil {
+		spoke.t.Fatal(err)
 	}
 	cm.Data["Corefile"] = text
-	if err := w.api.Update(context.Background(), &cm, client.FieldOwner("kubectl-edit")); err != nil {
-		w.t.Fatal(err)
+	if err := spoke.api.Update(context.Background(), &cm, client.FieldOwner("kubectl-edit")); err != nil {
+		spoke.t.Fatal(err)
 	}
 }
 
 // reload simulates the reload plugin, and the delay with which the kubelet updates the mounted ConfigMap.
-func (w *fakeCluster) reload() {
-	if now := w.text(); now != w.seen {
-		w.seen, w.changed = now, time.Now()
+func (spoke *fakeCluster) reload() {
+	if now := spoke.corefile(); now != spoke.seen {
+		spoke.seen, spoke.changed = now, time.Now()
 	}
-	if w.read == w.seen || time.Since(w.changed) < w.lag {
+	if spoke.read == spoke.seen || time.Since(spoke.changed) < spoke.lag {
 		return
 	}
-	file, err := corefile.Parse([]byte(w.seen),
+	file, err := corefile.Parse([]byte(spoke.seen),
 		corefile.Process{Path: "/etc/coredns/Corefile", Imports: map[string][]byte{}, Env: map[string]string{}})
 	if err != nil {
 		return // CoreDNS only logs a warning
 	}
 	algorithm, sum, err := file.Hash(corefile.Version{Major: 1, Minor: 12})
 	if err != nil {
-		w.t.Error(err)
+		spoke.t.Error(err)
 	}
-	w.read, w.hash = w.seen, algorithm+`",value="`+sum
-	if w.rejects(w.seen) {
-		w.failed++
+	spoke.read = spoke.seen
+	spoke.hashLabels = fmt.Sprintf("hash=%q,value=%q", algorithm, sum)
+	if spoke.rejects(spoke.seen) {
+		spoke.failed++
 		return
 	}
-	w.loaded = w.seen
+	spoke.loaded = spoke.seen
 }
 
-func (w *fakeCluster) dial(_ context.Context, _ Cluster, _ *corev1.Pod, port int) (net.Conn, error) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.dialErr != nil {
-		return nil, w.dialErr
+func (spoke *fakeCluster) dial(_ context.Context, _ Cluster, _ *corev1.Pod, port int) (net.Conn, error) {
+	spoke.mu.Lock()
+	defer spoke.mu.Unlock()
+	if spoke.dialErr != nil {
+		return nil, spoke.dialErr
 	}
-	w.reload()
+	spoke.reload()
 	clientConn, podConn := net.Pipe()
 	switch port {
 	case 53:
-		go w.answer(podConn)
+		go spoke.answer(podConn)
 	case 9153:
-		go w.serveMetrics(podConn)
+		go spoke.serveMetrics(podConn)
 	default:
 		return nil, fmt.Errorf("nothing at port %d", port)
 	}
 	return clientConn, nil
 }
 
-func (w *fakeCluster) answer(conn net.Conn) {
+func (spoke *fakeCluster) answer(conn net.Conn) {
 	defer conn.Close()
 	c := &dns.Conn{Conn: conn}
 	req, err := c.ReadMsg()
 	if err != nil {
 		return
 	}
-	w.mu.Lock()
+	spoke.mu.Lock()
 	reply := new(dns.Msg).SetReply(req)
 	name := req.Question[0].Name
 	switch {
-	case strings.HasSuffix(name, "cluster.local.") && w.breaks(w.loaded):
+	case strings.HasSuffix(name, "cluster.local.") && spoke.breaks(spoke.loaded):
 		reply.Rcode = dns.RcodeRefused
 	case name == "kubernetes.default.svc.cluster.local.":
 		reply.Answer = append(reply.Answer,
 			&dns.A{Hdr: dns.RR_Header{Name: name, Rrtype: dns.TypeA, Class: dns.ClassINET}, A: net.IPv4(10, 96, 0, 1)})
-	case strings.HasSuffix(name, "openmcp.cluster.") && strings.Contains(w.loaded, "openmcp.cluster") && !w.upstreamDown:
+	case strings.HasSuffix(name, "openmcp.cluster.") && strings.Contains(spoke.loaded, "openmcp.cluster") && !spoke.upstreamDown:
 		// The upstream responds with NOERROR and no records.
 	case strings.HasSuffix(name, "openmcp.cluster."):
 		reply.Rcode = dns.RcodeServerFailure
 	default:
 		reply.Rcode = dns.RcodeNameError
 	}
-	w.mu.Unlock()
-	if w.upstreamSilent && reply.Rcode == dns.RcodeServerFailure {
+	spoke.mu.Unlock()
+	if spoke.upstreamSilent && reply.Rcode == dns.RcodeServerFailure {
 		time.Sleep(5 * time.Second)
 	}
 	_ = c.WriteMsg(reply)
 }
 
-func (w *fakeCluster) serveMetrics(conn net.Conn) {
+func (spoke *fakeCluster) serveMetrics(conn net.Conn) {
 	defer conn.Close()
 	if _, err := http.ReadRequest(bufio.NewReader(conn)); err != nil {
 		return
 	}
-	w.mu.Lock()
+	spoke.mu.Lock()
 	body := fmt.Sprintf(
-		"# TYPE coredns_reload_failed_total counter\ncoredns_reload_failed_total %d\n# TYPE coredns_plugin_enabled gauge\n", w.failed,
+		"# TYPE coredns_reload_failed_total counter\ncoredns_reload_failed_total %d\n# TYPE coredns_plugin_enabled gauge\n", spoke.failed,
 	)
 	zones := []string{"."}
-	if strings.Contains(w.loaded, "openmcp.cluster") {
+	if strings.Contains(spoke.loaded, "openmcp.cluster") {
 		zones = append(zones, "openmcp.cluster.")
 	}
 	for _, z := range zones {
 		body += fmt.Sprintf("coredns_plugin_enabled{name=\"forward\",server=\"dns://:53\",view=\"\",zone=%q} 1\n", z)
 	}
-	if w.hash != "" {
-		body += fmt.Sprintf("# TYPE coredns_reload_version_info gauge\ncoredns_reload_version_info{hash=\"%s\"} 1\n", w.hash)
+	if spoke.hashLabels != "" {
+		body += fmt.Sprintf("# TYPE coredns_reload_version_info gauge\ncoredns_reload_version_info{%s} 1\n", spoke.hashLabels)
 	}
-	w.mu.Unlock()
+	spoke.mu.Unlock()
 	fmt.Fprintf(conn, "HTTP/1.1 200 OK\r\nContent-Length: %d\r\nConnection: close\r\n\r\n%s", len(body), body)
 }
 

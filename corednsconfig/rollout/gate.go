@@ -19,8 +19,8 @@ import (
 // gate runs the load test: it starts a separate CoreDNS with a configuration.
 type gate struct {
 	name        string
-	parallel    int
-	sameProgram bool // it runs the program that the cluster runs, with the same files
+	parallel    int  // how many trials can run at the same time
+	sameProgram bool // the trial runs the program that the cluster runs, with the same files
 	// run tests one configuration. An error means that the test cannot run here.
 	run func(context.Context, trial) (trialResult, error)
 }
@@ -43,7 +43,7 @@ func (g gate) try(ctx context.Context, current, candidate trial) (before, after 
 // trial is a configuration to test, with the queries for it.
 type trial struct {
 	dialect.Candidate
-	Edits     []dialect.Edit // compared with the cluster
+	Edits     []dialect.Edit // how the configuration differs from the cluster's
 	Domain    string         // of the cluster's own names
 	Forwarded []question
 }
@@ -118,7 +118,7 @@ func (r *rollout) loadGate(ctx context.Context) (tested bool, err error) {
 
 // gates returns the ways to run the load test, in the order in which they are tried.
 func (r *rollout) gates() []gate {
-	sameProgram := len(r.dns.Cluster.Template.InitContainers) == 0 // they could write files, and the trial pod has none
+	sameProgram := len(r.dns.Cluster.Template.InitContainers) == 0 // init containers could write files, and the trial pod has none
 	gates := []gate{{name: "a pod in the cluster", parallel: 2, sameProgram: sameProgram, run: r.tryInPod}}
 	if len(r.opts.Command) > 0 {
 		gates = append(gates, gate{name: "a CoreDNS on this machine", parallel: 1, run: r.tryLocally})

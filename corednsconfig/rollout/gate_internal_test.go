@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/coredns/caddy/caddyfile"
 	"github.com/google/go-cmp/cmp"
@@ -53,14 +54,14 @@ func TestCompareTrials(t *testing.T) {
 		"upstreams that have never answered": {before: fine, after: noUpstream, want: failed},
 		"outage of proven upstreams":         {before: fine, after: noUpstream, proven: true, want: passed},
 	} {
-		if got, why := compareTrials(c.before, c.after, c.proven, !c.other); got != c.want || why == "" {
+		sameProgram := !c.other
+		if got, why := compareTrials(c.before, c.after, c.proven, sameProgram); got != c.want || why == "" {
 			t.Errorf("%s: got %s (%s), want %s", name, got, why, c.want)
 		}
 	}
 }
 
 func TestTrialPod(t *testing.T) {
-	yes := true
 	server := dialect.Server{
 		Namespace: "kube-system", Container: "coredns", Source: dialect.Source{Namespace: "kube-system", Name: "coredns", Key: "Corefile"},
 		Template: corev1.PodSpec{
@@ -84,7 +85,7 @@ func TestTrialPod(t *testing.T) {
 					},
 				}}},
 				{Name: "custom", VolumeSource: corev1.VolumeSource{ConfigMap: &corev1.ConfigMapVolumeSource{
-					LocalObjectReference: corev1.LocalObjectReference{Name: "coredns-custom"}, Optional: &yes,
+					LocalObjectReference: corev1.LocalObjectReference{Name: "coredns-custom"}, Optional: new(true),
 				}}},
 				{Name: "token", VolumeSource: corev1.VolumeSource{Projected: &corev1.ProjectedVolumeSource{Sources: []corev1.VolumeProjection{
 					{ConfigMap: &corev1.ConfigMapProjection{LocalObjectReference: corev1.LocalObjectReference{Name: "kube-root-ca.crt"}}},
@@ -93,7 +94,7 @@ func TestTrialPod(t *testing.T) {
 			},
 		},
 	}
-	maps := []corev1.ConfigMap{{
+	configMaps := []corev1.ConfigMap{{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "coredns"},
 		Data:       map[string]string{"Corefile": "old", "NodeHosts": "192.0.2.1 node", "Corefile-backup": "older"},
 	}}
@@ -102,7 +103,7 @@ func TestTrialPod(t *testing.T) {
 		Candidate: dialect.Candidate{Corefile: []byte("new")},
 		Edits:     []dialect.Edit{{Ref: custom, Key: "spokedns.server", After: []byte("ours")}},
 	}
-	pod, copies, err := trialPod(server, maps, candidate, "trial", 1)
+	pod, copies, err := trialPod(server, configMaps, candidate, "trial", time.Nanosecond)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -113,13 +114,19 @@ func TestTrialPod(t *testing.T) {
 	}
 
 	c := pod.Spec.Containers[0]
-	if len(pod.Spec.Containers) != 1 || c.Image != "coredns:v1.12.0" || c.LivenessProbe != nil || c.Ports != nil {
+	if len(pod.Spec.Containers) != 1 || c.Image != "coredns:v1.12.0" {
+		t.Errorf("want only CoreDNS: %+v", pod.Spec.Containers)
+	}
+	if c.LivenessProbe != nil || c.Ports != nil {
 		t.Errorf("container: %+v", pod.Spec.Containers)
 	}
 
 	keepsPlacement := pod.Spec.HostNetwork || pod.Spec.NodeName != "" || pod.Spec.PriorityClassName != ""
 	restarts := pod.Spec.RestartPolicy != corev1.RestartPolicyNever
-	if keepsPlacement || restarts || pod.Spec.ServiceAccountName != "coredns" || pod.Labels["k8s-app"] != "" {
+	if keepsPlacement || restarts {
+		t.Errorf("placement and restart policy: %+v", pod.Spec)
+	}
+	if pod.Spec.ServiceAccountName != "coredns" || pod.Labels["k8s-app"] != "" {
 		t.Errorf("pod: %+v %v", pod.Spec, pod.Labels)
 	}
 	if token := pod.Spec.Volumes[2]; token.Name != "token" || token.Projected.Sources[0].ConfigMap.Name != "kube-root-ca.crt" {

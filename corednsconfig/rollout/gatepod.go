@@ -21,9 +21,11 @@ import (
 // trialLabel marks our pods, so that they can be distinguished from those of the cluster DNS Service.
 const trialLabel = "corednsconfig.spokedns.io/trial"
 
+// trialLifetime is the time after which a trial pod ends even if it could not be deleted.
+func (r *rollout) trialLifetime() time.Duration { return 2 * r.opts.Trial }
+
 func (r *rollout) tryInPod(ctx context.Context, t trial) (trialResult, error) {
-	lifetime := 2 * r.opts.Trial // if the pod cannot be deleted
-	pod, files, err := trialPod(r.dns.Cluster, r.configMaps, t, "spokedns-trial-"+rand.String(8), lifetime)
+	pod, files, err := trialPod(r.dns.Cluster, r.configMaps, t, "spokedns-trial-"+rand.String(8), r.trialLifetime())
 	if err != nil {
 		return trialResult{}, err
 	}
@@ -150,9 +152,10 @@ func trialConfigMaps(s dialect.Server, originals []corev1.ConfigMap, t trial, me
 			}
 			copies[name] = c
 		}
-		c.BinaryData[key] = text
 		if text == nil {
 			delete(c.BinaryData, key)
+		} else {
+			c.BinaryData[key] = text
 		}
 	}
 
@@ -172,7 +175,7 @@ func (r *rollout) deleteLeftovers(ctx context.Context) {
 		return
 	}
 	for _, p := range pods.Items {
-		if time.Since(p.CreationTimestamp.Time) > 2*r.opts.Trial {
+		if time.Since(p.CreationTimestamp.Time) > r.trialLifetime() {
 			deleteTrialPod(ctx, r.cluster, &p)
 		}
 	}

@@ -144,15 +144,16 @@ func resolvePaths(dir string, content []byte, env map[string]string) []byte {
 		content = bytes.ReplaceAll(content, []byte("{$"+name+"}"), []byte(value))
 		content = bytes.ReplaceAll(content, []byte("{%"+name+"%}"), []byte(value))
 	}
-	return regexp.MustCompile(`(?m)^([ \t]*import[ \t]+)/`).ReplaceAll(content, []byte("${1}"+dir+"/"))
+	absoluteImport := regexp.MustCompile(`(?m)^([ \t]*import[ \t]+)/`)
+	return absoluteImport.ReplaceAll(content, []byte("${1}"+dir+"/"))
 }
 
 // standaloneKeys returns the addresses of a block that belong to cluster DNS, with our port. Others are omitted.
 func standaloneKeys(keys []string, t trial, clusterPort, port int) []string {
 	var out []string
 	for _, key := range keys {
-		key, plain := strings.CutPrefix(strings.TrimSuffix(key, ","), "dns://")
-		if !plain && strings.Contains(key, "://") {
+		key, hasDNSScheme := strings.CutPrefix(strings.TrimSuffix(key, ","), "dns://")
+		if !hasDNSScheme && strings.Contains(key, "://") {
 			continue
 		}
 		zone, keyPort := key, strconv.Itoa(cmp.Or(t.Process.Port, 53))
@@ -169,7 +170,7 @@ func standaloneKeys(keys []string, t trial, clusterPort, port int) []string {
 func writeDirective(b *strings.Builder, name string, tokens []caddyfile.Token, t trial) {
 	switch name {
 	case "bind", "health", "ready", "prometheus", "reload", "pprof", "trace", "dnstap", "loop", "autopath", "k8s_external", "tls":
-		return
+		return // omitted outside the cluster
 	case "kubernetes":
 		fmt.Fprintf(b, "    template IN A %s {\n        match ^%s$\n        answer \"{{ .Name }} 5 IN A 192.0.2.1\"\n       "+
 			" fallthrough\n    }\n",
@@ -178,7 +179,8 @@ func writeDirective(b *strings.Builder, name string, tokens []caddyfile.Token, t
 		return
 	}
 
-	line, file := -1, ""
+	const noLine = -1 // so that the first token begins a line
+	line, file := noLine, ""
 	for _, token := range tokens {
 		if token.Line != line || token.File != file {
 			b.WriteString("\n   ")

@@ -18,12 +18,14 @@ func probed(at time.Time, probes map[string]probe) round {
 	return seen
 }
 
+// A replica that has answered before is broken after three failures (failureLimit) within 15 seconds (failureWindow).
 func TestHealth(t *testing.T) {
 	const ok, bad, down = "ok", "SERVFAIL", ""
+	replicaNames := [2]string{"a", "b"}
 	for name, c := range map[string]struct {
-		rounds [][2]string // what two replicas answer
+		rounds [][2]string // what the replicas a and b answer
 		every  time.Duration
-		broken string
+		broken string // who is reported as broken; empty: nobody
 	}{
 		"all is well":                         {[][2]string{{ok, ok}, {ok, ok}, {ok, ok}}, 2 * time.Second, ""},
 		"three failures of one":               {[][2]string{{ok, ok}, {ok, bad}, {ok, bad}, {ok, bad}}, 2 * time.Second, "b"},
@@ -36,7 +38,7 @@ func TestHealth(t *testing.T) {
 		"one unreachable, one never answered": {[][2]string{{ok, down}, {down, bad}, {down, bad}, {down, bad}}, 2 * time.Second, wholeDNS},
 	} {
 		t.Run(name, func(t *testing.T) {
-			var w health
+			var history health
 			now := time.Unix(1000, 0)
 			for _, r := range c.rounds {
 				round := map[string]probe{}
@@ -45,13 +47,12 @@ func TestHealth(t *testing.T) {
 					if message != ok {
 						result = probe{Why: message}
 					}
-					replicaName := string(rune('a' + i))
-					round[replicaName] = result
+					round[replicaNames[i]] = result
 				}
-				w = w.add(probed(now, round))
+				history = history.add(probed(now, round))
 				now = now.Add(c.every)
 			}
-			if who, _, _ := w.broken(); who != c.broken {
+			if who, _, _ := history.broken(); who != c.broken {
 				t.Errorf("got %q, want %q", who, c.broken)
 			}
 		})
@@ -61,55 +62,55 @@ func TestHealth(t *testing.T) {
 // Fewer than three failures never count as broken. Three consecutive failures of a replica that has responded before always do.
 func TestHealthProperty(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		var w health
+		var history health
 		now := time.Unix(1000, 0)
 		failed := 0
-		w = w.add(probed(now, map[string]probe{"a": {OK: true}, "b": {OK: true}}))
+		history = history.add(probed(now, map[string]probe{"a": {OK: true}, "b": {OK: true}}))
 		for range rapid.IntRange(0, 30).Draw(t, "rounds") {
 			now = now.Add(time.Duration(rapid.IntRange(1, 10).Draw(t, "pause")) * time.Second)
 			round := map[string]probe{}
 			for _, name := range []string{"a", "b"} {
 				switch rapid.IntRange(0, 9).Draw(t, name) {
-				case 0:
+				case 0: // one query in ten fails
 					round[name] = probe{Why: "SERVFAIL"}
 					failed++
-				case 1:
+				case 1: // one in ten cannot be sent
 					round[name] = probe{}
 				default:
 					round[name] = probe{OK: true}
 				}
 			}
-			w = w.add(probed(now, round))
-			who, why, isBroken := w.broken()
-			isUnfounded := failed < failures || who == "" || why == ""
+			history = history.add(probed(now, round))
+			who, why, isBroken := history.broken()
+			isUnfounded := failed < failureLimit || who == "" || why == ""
 			if isBroken && isUnfounded {
 				t.Fatalf("broken by %q (%s) after %d failures", who, why, failed)
 			}
 		}
 
-		for range failures {
+		for range failureLimit {
 			now = now.Add(2 * time.Second)
-			w = w.add(probed(now, map[string]probe{"a": {Why: "SERVFAIL"}, "b": {OK: true}}))
+			history = history.add(probed(now, map[string]probe{"a": {Why: "SERVFAIL"}, "b": {OK: true}}))
 		}
-		if who, _, _ := w.broken(); who != "a" && who != "b" {
+		if who, _, _ := history.broken(); who != "a" && who != "b" {
 			t.Fatal("three failures in a row went unnoticed")
 		}
 	})
 }
 
 func TestHealthDropsFailuresOutsideTheWindow(t *testing.T) {
-	var w health
+	var history health
 	now := time.Unix(1000, 0)
-	w = w.add(probed(now, map[string]probe{"a": {OK: true}}))
+	history = history.add(probed(now, map[string]probe{"a": {OK: true}}))
 	for i := range 100 {
 		result := probe{OK: true}
 		if i%3 == 0 {
 			result = probe{Why: "x"}
 		}
 		at := now.Add(time.Duration(i) * 6 * time.Second)
-		w = w.add(probed(at, map[string]probe{"a": result}))
+		history = history.add(probed(at, map[string]probe{"a": result}))
 	}
-	if n := len(w.failed["a"]); n > failures {
+	if n := len(history.failed["a"]); n > failureLimit {
 		t.Errorf("%d failures are kept, want those of the window", n)
 	}
 }

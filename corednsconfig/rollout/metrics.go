@@ -16,13 +16,18 @@ import (
 
 // metrics are CoreDNS's metrics about its configuration.
 type metrics struct {
-	// Hash of the last file that it has read, "sha512:…", even if it was rejected; empty before the first reload.
+	// Hash of the last file that CoreDNS has read, "sha512:…", even if the file was rejected; empty before the first reload.
 	Hash string
 	// Failed is the number of rejected reloads since the start. Files that cannot be parsed are not counted.
 	Failed float64
 	// Zones with a forward plugin, if their server block also has a prometheus plugin: "openmcp.cluster.".
 	Zones map[string]bool
 }
+
+const (
+	maxMetricsBytes = 8 << 20
+	maxQuotedBytes  = 200 // how much of an error response is reported
+)
 
 func readMetrics(ctx context.Context, a *access, pod *corev1.Pod, port int) (*metrics, error) {
 	ctx, cancel := context.WithTimeout(ctx, a.timeout)
@@ -40,9 +45,9 @@ func readMetrics(ctx context.Context, a *access, pod *corev1.Pod, port int) (*me
 	}
 	defer resp.Body.Close()
 
-	body, err := io.ReadAll(io.LimitReader(resp.Body, 8<<20))
+	body, err := io.ReadAll(io.LimitReader(resp.Body, maxMetricsBytes))
 	if err == nil && resp.StatusCode != http.StatusOK {
-		beginning := string(body[:min(len(body), 200)])
+		beginning := string(body[:min(len(body), maxQuotedBytes)])
 		err = fmt.Errorf("%s: %s", resp.Status, strings.TrimSpace(beginning))
 	}
 	if err != nil {
@@ -59,7 +64,7 @@ func parseMetrics(r io.Reader) (*metrics, error) {
 	}
 
 	parsed := &metrics{Zones: map[string]bool{}}
-	eachSeries := func(name string, take func(labels map[string]string)) {
+	eachActiveSeries := func(name string, take func(labels map[string]string)) {
 		for _, m := range families[name].GetMetric() {
 			labels := map[string]string{}
 			for _, l := range m.GetLabel() {
@@ -71,8 +76,8 @@ func parseMetrics(r io.Reader) (*metrics, error) {
 		}
 	}
 
-	eachSeries("coredns_reload_version_info", func(labels map[string]string) { parsed.Hash = labels["hash"] + ":" + labels["value"] })
-	eachSeries("coredns_plugin_enabled", func(labels map[string]string) {
+	eachActiveSeries("coredns_reload_version_info", func(labels map[string]string) { parsed.Hash = labels["hash"] + ":" + labels["value"] })
+	eachActiveSeries("coredns_plugin_enabled", func(labels map[string]string) {
 		if labels["name"] == "forward" {
 			parsed.Zones[labels["zone"]] = true
 		}

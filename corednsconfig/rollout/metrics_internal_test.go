@@ -28,7 +28,10 @@ coredns_reload_version_info{hash="sha512",value="953949"} 1
 	if d := cmp.Diff(want, got); d != "" {
 		t.Error(d)
 	}
-	if got, err = parseMetrics(strings.NewReader("")); err != nil || got.Hash != "" || got.Failed != 0 || len(got.Zones) != 0 {
+
+	got, err = parseMetrics(strings.NewReader(""))
+	isEmpty := err == nil && got.Hash == "" && got.Failed == 0 && len(got.Zones) == 0
+	if !isEmpty {
 		t.Errorf("a CoreDNS that was never reloaded: %+v, %v", got, err)
 	}
 	if _, err = parseMetrics(strings.NewReader("<html>")); err == nil {

@@ -77,7 +77,10 @@ func hasOtherOrigin(answer string, ofUpstreams []string) bool {
 	if answer == "" || len(ofUpstreams) == 0 || slices.Contains(ofUpstreams, "") {
 		return false
 	}
-	expected := strings.Split(strings.Join(ofUpstreams, valueSeparator), valueSeparator)
+	var expected []string
+	for _, ofUpstream := range ofUpstreams {
+		expected = append(expected, strings.Split(ofUpstream, valueSeparator)...)
+	}
 	values := strings.Split(answer, valueSeparator)
 	return !slices.ContainsFunc(values, func(value string) bool { return slices.Contains(expected, value) })
 }

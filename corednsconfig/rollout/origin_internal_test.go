@@ -22,24 +22,25 @@ func answerFrom(t *testing.T, lines string) string {
 }
 
 func TestAnswersAreComparedWithoutWhatVaries(t *testing.T) {
-	for _, c := range []struct {
+	const unknown, atSecondUpstream = "", "10.9.9.9"
+	for name, c := range map[string]struct {
 		inCluster, atUpstream string
 		isOther               bool
 	}{
-		{"a. 5 SOA ns. mail. 1 2 3 4 5", "A. 30 SOA NS. mail. 9 2 3 4 5", false},
-		{"a. SOA public. mail. 1 2 3 4 5", "a. SOA ns. mail. 1 2 3 4 5", true},
-		{"a. A 10.0.0.2\na. A 10.0.0.1", "a. A 10.0.0.2\na. A 10.0.0.3", false},
-		{"a. A 203.0.113.1", "a. A 10.0.0.1", true},
-		{"a. CNAME b.\nb. A 10.0.0.1", "a. CNAME b.", false},
-		{"", "a. A 10.0.0.1", true},
-		{"", "", false},
+		"other TTL, case and serial":   {inCluster: "a. 5 SOA ns. mail. 1 2 3 4 5", atUpstream: "A. 30 SOA NS. mail. 9 2 3 4 5"},
+		"other name server":            {inCluster: "a. SOA public. mail. 1 2 3 4 5", atUpstream: "a. SOA ns. mail. 1 2 3 4 5", isOther: true},
+		"one address in common":        {inCluster: "a. A 10.0.0.2\na. A 10.0.0.1", atUpstream: "a. A 10.0.0.2\na. A 10.0.0.3"},
+		"no address in common":         {inCluster: "a. A 203.0.113.1", atUpstream: "a. A 10.0.0.1", isOther: true},
+		"records behind a CNAME":       {inCluster: "a. CNAME b.\nb. A 10.0.0.1", atUpstream: "a. CNAME b."},
+		"records only at the upstream": {inCluster: "", atUpstream: "a. A 10.0.0.1", isOther: true},
+		"no records":                   {inCluster: "", atUpstream: ""},
 	} {
 		got, expected := answerFrom(t, c.inCluster), answerFrom(t, c.atUpstream)
-		if hasOtherOrigin(got, []string{"10.9.9.9", expected}) != c.isOther {
-			t.Errorf("%q and %q: want different origins: %t", got, expected, c.isOther)
+		if hasOtherOrigin(got, []string{atSecondUpstream, expected}) != c.isOther {
+			t.Errorf("%s: %q and %q: want different origins: %t", name, got, expected, c.isOther)
 		}
-		if hasOtherOrigin(got, []string{expected, ""}) || hasOtherOrigin("", []string{expected}) {
-			t.Errorf("%q and %q: an unknown answer counts as different", got, expected)
+		if hasOtherOrigin(got, []string{expected, unknown}) || hasOtherOrigin(unknown, []string{expected}) {
+			t.Errorf("%s: %q and %q: an unknown answer counts as different", name, got, expected)
 		}
 	}
 }
@@ -57,8 +58,8 @@ func TestOnlyAnotherAnswerChangesTheDigest(t *testing.T) {
 
 func TestACheckAsksForANewComparisonOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newFakeCluster(t)
-		e, wish := w.engine(Options{}), w.wish()
+		spoke := newFakeCluster(t)
+		e, wish := spoke.engine(Options{}), spoke.wish()
 		wish.Gate = GateAuto
 		needsTrialPods := func(r Report, err error) bool {
 			if err != nil || !r.Is(Resolving) {
@@ -67,11 +68,11 @@ func TestACheckAsksForANewComparisonOnce(t *testing.T) {
 			return r.NeedsTrialPods()
 		}
 		for _, name := range []string{"a.openmcp.cluster", "b.openmcp.cluster"} {
-			if needsTrialPods(e.Apply(t.Context(), w.cluster(), wish)) || needsTrialPods(e.Check(t.Context(), w.cluster(), wish)) {
+			if needsTrialPods(e.Apply(t.Context(), spoke.cluster(), wish)) || needsTrialPods(e.Check(t.Context(), spoke.cluster(), wish)) {
 				t.Error("the same answers are compared again")
 			}
 			wish.Probe = []string{name}
-			if !needsTrialPods(e.Check(t.Context(), w.cluster(), wish)) {
+			if !needsTrialPods(e.Check(t.Context(), spoke.cluster(), wish)) {
 				t.Errorf("the answer for %s is not compared", name)
 			}
 		}

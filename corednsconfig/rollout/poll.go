@@ -32,6 +32,7 @@ type replica struct {
 // queryable reports whether the replica runs and should resolve the cluster's own names.
 func (r replica) queryable() bool { return r.server.domain != "" && !r.Started.IsZero() }
 
+// round is the result of polling all replicas once.
 type round struct {
 	At       time.Time
 	Replicas []replica
@@ -83,7 +84,7 @@ func poll(ctx context.Context, a *access, all []server) (round, error) {
 			return nil
 		})
 	}
-	_ = g.Wait()
+	_ = g.Wait() // the goroutines return no errors
 	seen.At = time.Now()
 	return seen, ctx.Err()
 }
@@ -123,6 +124,7 @@ func isIPv6Only(addrs []netip.Addr) bool {
 
 func dnsPort(s corefile.Site) int { return cmp.Or(s.Port, 53) }
 
+// server is a group of replicas: the cluster DNS, or its node-local cache.
 type server struct {
 	dialect.Server
 	expect expectation
@@ -134,12 +136,12 @@ const fallbackDomain = "cluster.local"
 
 func domainOf(d *dialect.Dialect) string { return cmp.Or(d.ClusterDomain, fallbackDomain) }
 
-// servers returns the groups of replicas that have to load the change. old is the configuration before it.
+// servers returns the groups of replicas that have to load the change. old is the configuration before the change.
 func servers(d, old *dialect.Dialect, change dialect.Change, since expectation) []server {
-	all := []server{{Server: d.Cluster, domain: domainOf(d), expect: since.of(change.Cluster, d.Cluster, old.Cluster)}}
+	all := []server{{Server: d.Cluster, domain: domainOf(d), expect: since.forCandidate(change.Cluster, d.Cluster, old.Cluster)}}
 	if d.NodeLocal != nil {
 		before := cmp.Or(old.NodeLocal, &dialect.Server{})
-		all = append(all, server{Server: *d.NodeLocal, expect: since.of(change.NodeLocal, *d.NodeLocal, *before)})
+		all = append(all, server{Server: *d.NodeLocal, expect: since.forCandidate(change.NodeLocal, *d.NodeLocal, *before)})
 	}
 	return all
 }
@@ -147,6 +149,6 @@ func servers(d, old *dialect.Dialect, change dialect.Change, since expectation) 
 // metricsPort returns the port with a pod's metrics, or 0. Port-forwarding also reaches loopback addresses.
 func metricsPort(s dialect.Server) int {
 	_, port, _ := net.SplitHostPort(s.Site.Prometheus)
-	own, _ := strconv.Atoi(port)
-	return cmp.Or(s.MetricsPort, own)
+	inCorefile, _ := strconv.Atoi(port)
+	return cmp.Or(s.MetricsPort, inCorefile)
 }

@@ -27,6 +27,12 @@ import (
 // because the SPDY library compresses headers with the largest possible window.
 const maxForwards = 16
 
+// How much of an error message is read.
+const (
+	maxNodeErrorBytes = 1 << 10
+	maxAPIErrorBytes  = 4 << 10
+)
+
 // forwarder connects to ports of pods with the subresource portforward of the API server. client-go's implementation would
 // listen on this machine, wait forever for an API server that does not respond, and not distinguish a closed port from a
 // broken connection. The channel limits the connections to all clusters.
@@ -45,7 +51,7 @@ func (f forwarder) dial(ctx context.Context, c Cluster, pod *corev1.Pod, port in
 	}
 	conn, raw, err := upgrade(ctx, c.Config, pod)
 	if err != nil {
-		<-f
+		f.releaseSlot()
 		return failed(err)
 	}
 
@@ -53,7 +59,7 @@ func (f forwarder) dial(ctx context.Context, c Cluster, pod *corev1.Pod, port in
 	context.AfterFunc(lifetime, func() {
 		_ = conn.Close() // sends a message, and blocks if the server does not respond
 		_ = raw.Close()
-		<-f
+		f.releaseSlot()
 	})
 	errorStream, data, err := openStreams(ctx, conn, port)
 	if err != nil {
@@ -67,12 +73,14 @@ func (f forwarder) dial(ctx context.Context, c Cluster, pod *corev1.Pod, port in
 	}
 	go func() {
 		defer close(p.portReported)
-		if text, _ := io.ReadAll(io.LimitReader(errorStream, 1024)); len(text) > 0 {
+		if text, _ := io.ReadAll(io.LimitReader(errorStream, maxNodeErrorBytes)); len(text) > 0 {
 			end(forwardError(pod, port, strings.TrimSpace(string(text))))
 		}
 	}()
 	return p, nil
 }
+
+func (f forwarder) releaseSlot() { <-f }
 
 // upgrade asks the API server for a connection to the pod's node. raw is the underlying connection.
 func upgrade(ctx context.Context, cfg *rest.Config, pod *corev1.Pod) (conn httpstream.Connection, raw io.Closer, err error) {
@@ -103,7 +111,7 @@ func upgrade(ctx context.Context, cfg *rest.Config, pod *corev1.Pod) (conn https
 
 	body, ok := resp.Body.(io.ReadWriteCloser)
 	if resp.StatusCode != http.StatusSwitchingProtocols || !ok {
-		message, _ := io.ReadAll(io.LimitReader(resp.Body, 4<<10))
+		message, _ := io.ReadAll(io.LimitReader(resp.Body, maxAPIErrorBytes))
 		resp.Body.Close()
 		var status metav1.Status
 		if json.Unmarshal(message, &status) == nil && status.Reason != "" {
@@ -153,8 +161,8 @@ func forwardError(pod *corev1.Pod, port int, message string) error {
 // podConn is a connection to a port of a pod. Its deadline closes it, which is sufficient for a single request.
 type podConn struct {
 	byteStream
-	end          context.CancelCauseFunc // the first reason counts
-	reason       func() error            // nil: it is open
+	end          context.CancelCauseFunc // ends the connection; the first reason counts
+	reason       func() error            // returns why the connection has ended, or nil
 	portReported chan struct{}           // closed after the node has sent all errors about the port
 }
 

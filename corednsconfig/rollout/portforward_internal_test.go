@@ -33,6 +33,9 @@ const (
 	broken  = 5 // the node reports an error
 )
 
+// forwardSlots is how many connections the forwarders in these tests allow.
+const forwardSlots = 3
+
 // connCounts counts the connections to an API server.
 type connCounts struct{ open, peak atomic.Int32 }
 
@@ -46,23 +49,23 @@ type countedConn struct {
 	closed func()
 }
 
-func (l countedConn) Close() error {
-	defer l.closed()
-	return l.ReadWriteCloser.Close()
+func (c countedConn) Close() error {
+	defer c.closed()
+	return c.ReadWriteCloser.Close()
 }
 
-func (l counting) RoundTrip(req *http.Request) (*http.Response, error) {
-	resp, err := l.RoundTripper.RoundTrip(req)
+func (c counting) RoundTrip(req *http.Request) (*http.Response, error) {
+	resp, err := c.RoundTripper.RoundTrip(req)
 	if err != nil || resp.StatusCode != http.StatusSwitchingProtocols {
 		return resp, err
 	}
-	open := l.open.Add(1)
-	for {
-		if peak := l.peak.Load(); open <= peak || l.peak.CompareAndSwap(peak, open) {
+	open := c.open.Add(1)
+	for { // raise the peak to open
+		if peak := c.peak.Load(); open <= peak || c.peak.CompareAndSwap(peak, open) {
 			break
 		}
 	}
-	resp.Body = countedConn{resp.Body.(io.ReadWriteCloser), sync.OnceFunc(func() { l.open.Add(-1) })}
+	resp.Body = countedConn{resp.Body.(io.ReadWriteCloser), sync.OnceFunc(func() { c.open.Add(-1) })}
 	return resp, nil
 }
 
@@ -85,22 +88,22 @@ func newForwardingServer(t *testing.T) (Cluster, *connCounts) {
 			streams <- s
 			return nil
 		})
-		message, data := <-streams, <-streams
+		errorStream, data := <-streams, <-streams
 		switch data.Headers().Get(corev1.PortHeader) {
 		case strconv.Itoa(echoes):
 			_, _ = io.Copy(data, data)
 		case strconv.Itoa(refuses):
 			_ = data.Close()
 			time.Sleep(50 * time.Millisecond)
-			_, _ = io.WriteString(message, "dial tcp4 127.0.0.1:2: connect: connection refused")
+			_, _ = io.WriteString(errorStream, "dial tcp4 127.0.0.1:2: connect: connection refused")
 		case strconv.Itoa(hangsUp):
 			_ = data.Close()
 		case strconv.Itoa(silent):
 			return
 		case strconv.Itoa(broken):
-			_, _ = io.WriteString(message, "no such namespace")
+			_, _ = io.WriteString(errorStream, "no such namespace")
 		}
-		_ = message.Close()
+		_ = errorStream.Close()
 	}))
 	t.Cleanup(server.Close)
 	counted := &connCounts{}
@@ -124,7 +127,7 @@ func exchange(ctx context.Context, f forwarder, c Cluster, port int) error {
 	if _, err := io.WriteString(conn, "hello"); err != nil {
 		return err
 	}
-	answer := make([]byte, 5)
+	answer := make([]byte, len("hello"))
 	if _, err := io.ReadFull(conn, answer); err != nil {
 		return err
 	}
@@ -136,10 +139,12 @@ func exchange(ctx context.Context, f forwarder, c Cluster, port int) error {
 
 // No connection may leak in either case.
 func TestPortForwardDistinguishesPodAndConnectionErrors(t *testing.T) {
-	f := make(forwarder, 3)
+	f := make(forwarder, forwardSlots)
 	c, connCounts := newForwardingServer(t)
 	for port, want := range map[int]error{echoes: nil, refuses: syscall.ECONNREFUSED, hangsUp: io.EOF, silent: os.ErrDeadlineExceeded} {
-		if err := exchange(t.Context(), f, c, port); !errors.Is(err, want) || unresponsive(err) != (want != nil) {
+		err := exchange(t.Context(), f, c, port)
+		wantUnresponsive := want != nil
+		if !errors.Is(err, want) || unresponsive(err) != wantUnresponsive {
 			t.Errorf("port %d: %v, want %v", port, err, want)
 		}
 	}
@@ -150,7 +155,7 @@ func TestPortForwardDistinguishesPodAndConnectionErrors(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	time.Sleep(200 * time.Millisecond)
+	time.Sleep(200 * time.Millisecond) // until the node's error has arrived
 	if _, err := io.WriteString(conn, "hello"); err == nil || !strings.Contains(err.Error(), "no such namespace") || unresponsive(err) {
 		t.Errorf("a connection that breaks before the first write: %v", err)
 	}
@@ -171,7 +176,7 @@ func TestPortForwardDistinguishesPodAndConnectionErrors(t *testing.T) {
 
 // Every caller gets a connection eventually, unless its context ends while it waits.
 func TestPortForwardLimitsOpenConnections(t *testing.T) {
-	f := make(forwarder, 3)
+	f := make(forwarder, forwardSlots)
 	c, connCounts := newForwardingServer(t)
 	var all errgroup.Group
 	for range 20 {
@@ -180,13 +185,13 @@ func TestPortForwardLimitsOpenConnections(t *testing.T) {
 	if err := all.Wait(); err != nil {
 		t.Error(err)
 	}
-	if n := connCounts.peak.Load(); n > 3 {
-		t.Errorf("%d were open at a time, want at most 3", n)
+	if n := connCounts.peak.Load(); n > forwardSlots {
+		t.Errorf("%d were open at a time, want at most %d", n, forwardSlots)
 	}
 
 	var held []net.Conn
 	pod := podNamed("coredns")
-	for range 3 {
+	for range forwardSlots {
 		conn, err := f.dial(t.Context(), c, &pod, echoes)
 		if err != nil {
 			t.Fatal(err)
@@ -205,13 +210,13 @@ func TestPortForwardLimitsOpenConnections(t *testing.T) {
 	expectNoneOpen(t, f, connCounts)
 }
 
-func expectNoneOpen(t *testing.T, open forwarder, l *connCounts) {
+func expectNoneOpen(t *testing.T, open forwarder, c *connCounts) {
 	t.Helper()
 	for range 100 {
-		if len(open) == 0 && l.open.Load() == 0 {
+		if len(open) == 0 && c.open.Load() == 0 {
 			return
 		}
 		time.Sleep(50 * time.Millisecond)
 	}
-	t.Errorf("%d slots are in use, and %d connections open; want none", len(open), l.open.Load())
+	t.Errorf("%d slots are in use, and %d connections open; want none", len(open), c.open.Load())
 }

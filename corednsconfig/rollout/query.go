@@ -41,8 +41,8 @@ func noSuchService(domain string) question {
 	}}
 }
 
-// forwarded returns a query for an existing name in a zone. The name may have no records of this type.
-func forwarded(zone, name string, rrtype uint16) question {
+// forwardedName returns a query for an existing name in a zone. The name may have no records of this type.
+func forwardedName(zone, name string, rrtype uint16) question {
 	return question{Zone: zone, Name: name, Type: rrtype, Timeout: upstreamTimeout, Accept: func(m *dns.Msg) bool {
 		return m.Rcode == dns.RcodeSuccess
 	}}

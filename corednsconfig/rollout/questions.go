@@ -15,12 +15,12 @@ func (r *rollout) questions() (all []question) {
 	zones := zonesOf(r.wish.Forwards)
 	for _, name := range r.wish.Probe {
 		name = dns.CanonicalName(name)
-		all = append(all, forwarded(longestZone(zones, name), name, dns.TypeA))
+		all = append(all, forwardedName(longestZone(zones, name), name, dns.TypeA))
 	}
 	for _, zone := range zones {
 		hasProbe := slices.ContainsFunc(all, func(q question) bool { return q.Zone == zone })
 		if !hasProbe && !slices.Contains(r.keptZones, zone) {
-			all = append(all, forwarded(zone, zone, dns.TypeSOA))
+			all = append(all, forwardedName(zone, zone, dns.TypeSOA))
 		}
 	}
 	return all

@@ -39,23 +39,23 @@ func TestEveryZoneAndUpstreamIsQueried(t *testing.T) {
 
 func TestApplyBesideKeepsOtherZonesWithoutQueryingThem(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newFakeCluster(t)
-		e, wish := w.engine(Options{}), w.wish()
+		spoke := newFakeCluster(t)
+		e, wish := spoke.engine(Options{}), spoke.wish()
 		wish.Forwards[0].Zones = append(wish.Forwards[0].Zones, "unanswered.example")
 		wish.Probe = []string{"ns.openmcp.cluster"}
-		r, err := e.Apply(t.Context(), w.cluster(), wish)
+		r, err := e.Apply(t.Context(), spoke.cluster(), wish)
 		if err != nil {
 			t.Fatal(err)
 		}
 		expectConditions(t, r, map[string]string{Resolving: "False/UpstreamsFailing"})
-		wish = w.wish()
+		wish = spoke.wish()
 		wish.Beside = true
-		if r, err = e.Apply(t.Context(), w.cluster(), wish); err != nil {
+		if r, err = e.Apply(t.Context(), spoke.cluster(), wish); err != nil {
 			t.Fatal(err)
 		}
 		expectConditions(t, r, map[string]string{Resolving: "True"})
-		if !slices.Contains(r.Forwarded, "unanswered.example") || !strings.Contains(w.text(), "unanswered.example") {
-			t.Errorf("%v\n%s", r.Forwarded, w.text())
+		if !slices.Contains(r.Forwarded, "unanswered.example") || !strings.Contains(spoke.corefile(), "unanswered.example") {
+			t.Errorf("%v\n%s", r.Forwarded, spoke.corefile())
 		}
 	})
 }

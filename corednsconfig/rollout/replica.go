@@ -17,7 +17,7 @@ import (
 
 // expectation describes how a replica that has loaded the candidate differs from others.
 type expectation struct {
-	// Hash that it reports; empty: unknown.
+	// Hash that such a replica reports; empty: unknown.
 	Hash string
 	// Zones are listed with a forward plugin in its metrics, and Gone are not listed any more.
 	Zones, Gone []string
@@ -25,7 +25,7 @@ type expectation struct {
 	ZonesDiffer bool
 	// Written is when the candidate was written. A process that started after MountsFresh cannot have read an older file.
 	Written, MountsFresh time.Time
-	// Reloads is the longest time until a process loads a changed file. Zero: it does not.
+	// Reloads is the longest time until a process loads a changed file. Zero: processes never reload.
 	Reloads time.Duration
 }
 
@@ -34,16 +34,16 @@ func (e expectation) follows(t time.Time) bool { return !t.Before(e.Written.Trun
 
 // mustHaveRead reports whether a process that has never reloaded must have read the candidate at its start: otherwise it
 // would have reloaded by now.
-func (e expectation) mustHaveRead(m sample) bool {
-	return e.Reloads > 0 && m.Metrics.Hash == "" && m.At.After(e.Written.Add(staleMount+e.Reloads))
+func (e expectation) mustHaveRead(s sample) bool {
+	return e.Reloads > 0 && s.Metrics.Hash == "" && s.At.After(e.Written.Add(staleMount+e.Reloads))
 }
 
 // startedWithCandidate reports whether a process has read the candidate at its start.
-func (e expectation) startedWithCandidate(m sample) bool {
-	if !e.follows(m.Started) {
+func (e expectation) startedWithCandidate(s sample) bool {
+	if !e.follows(s.Started) {
 		return false
 	}
-	return e.follows(m.Created) || m.Started.After(e.MountsFresh) || e.mustHaveRead(m)
+	return e.follows(s.Created) || s.Started.After(e.MountsFresh) || e.mustHaveRead(s)
 }
 
 // staleMount is how long a restarted container may see an old file, because the kubelet updates the mounts of an existing
@@ -63,8 +63,8 @@ func sinceLoaded(s *state) expectation {
 	return sinceWritten(s.Written)
 }
 
-func (e expectation) of(candidate *dialect.Candidate, now, old dialect.Server) expectation {
-	e.Hash = predict(candidate)
+func (e expectation) forCandidate(candidate *dialect.Candidate, now, old dialect.Server) expectation {
+	e.Hash = predictHash(candidate)
 	if now.Reload.Watched {
 		e.Reloads = now.Reload.Interval + now.Reload.Jitter
 	}
@@ -78,8 +78,8 @@ func (e expectation) of(candidate *dialect.Candidate, now, old dialect.Server) e
 	return e
 }
 
-// predict returns the hash that replicas will report for the candidate, or "" if it is unknown.
-func predict(c *dialect.Candidate) string {
+// predictHash returns the hash that replicas will report for the candidate, or "" if it is unknown.
+func predictHash(c *dialect.Candidate) string {
 	if c == nil || c.Derived {
 		return ""
 	}
@@ -135,7 +135,7 @@ type sample struct {
 }
 
 // process identifies the process that serves DNS. Its counters start at zero.
-func (m sample) process() string { return fmt.Sprintf("%s/%d", m.Pod, m.Restarts) }
+func (s sample) process() string { return fmt.Sprintf("%s/%d", s.Pod, s.Restarts) }
 
 func rejections(seen round) map[string]float64 {
 	counts := map[string]float64{}
@@ -161,61 +161,63 @@ type progress struct {
 	State replicaState
 	// failed is the number of rejected reloads of other configurations.
 	failed  float64
-	counted bool
+	counted bool // failed has been initialized
 	last    sample
 	hits    int // samples in a row that show the candidate
 }
 
+const requiredHits = 2
+
 // add adds a sample. A replica has loaded the candidate after two consecutive samples show it, because CoreDNS reports the
 // new hash shortly before it counts a rejected reload.
-func (s progress) add(m sample, want expectation) progress {
-	seenBefore := s.last.Pod != ""
-	restartedSinceLastSample := seenBefore && m.Restarts > s.last.Restarts
-	newPodRestarted := m.Restarts > 0 && want.follows(m.Created)
-	if seenBefore && m.process() != s.last.process() {
-		s = progress{counted: true, State: s.State} // its counter started at zero
-		if s.State == loaded {
-			s.State = waiting
+func (p progress) add(s sample, want expectation) progress {
+	seenBefore := p.last.Pod != ""
+	restartedSinceLastSample := seenBefore && s.Restarts > p.last.Restarts
+	newPodRestarted := s.Restarts > 0 && want.follows(s.Created)
+	if seenBefore && s.process() != p.last.process() {
+		p = progress{counted: true, State: p.State} // its counter started at zero
+		if p.State == loaded {
+			p.State = waiting
 		}
 	}
-	s.last = m
+	p.last = s
 
-	candidateIsSuspect := restartedSinceLastSample || newPodRestarted || s.State == rejected
-	if m.Crashing && candidateIsSuspect {
-		s.State = rejected
-		s.hits = 0
-		return s
+	candidateIsSuspect := restartedSinceLastSample || newPodRestarted || p.State == rejected
+	if s.Crashing && candidateIsSuspect {
+		p.State = rejected
+		p.hits = 0
+		return p
 	}
-	reported := m.Metrics
+	reported := s.Metrics
 	if reported == nil {
-		s.State = cmp.Or(s.State, unseen)
-		return s
+		p.State = cmp.Or(p.State, unseen)
+		return p
 	}
 	hasOtherHash := want.Hash != "" && reported.Hash != want.Hash
-	if !s.counted || hasOtherHash {
-		s.failed = reported.Failed
-		s.counted = true
+	if !p.counted || hasOtherHash {
+		p.failed = reported.Failed
+		p.counted = true
 	}
 
-	shown := stateInSample(m, want, reported.Failed > s.failed)
+	shown := stateInSample(s, want, reported.Failed > p.failed)
 	if shown != loaded {
-		s.State = shown
-		s.hits = 0
-		return s
+		p.State = shown
+		p.hits = 0
+		return p
 	}
-	s.hits++
-	if s.hits >= 2 {
-		s.State = loaded
-	} else if s.State != loaded {
-		s.State = waiting
+	p.hits++
+	if p.hits >= requiredHits {
+		p.State = loaded
+	} else if p.State != loaded {
+		p.State = waiting
 	}
-	return s
+	return p
 }
 
 // stateInSample returns the state according to a single sample. failing: a reload of the candidate was rejected since it
 // was written.
-func stateInSample(m sample, want expectation, failing bool) replicaState {
-	reported := m.Metrics
+func stateInSample(s sample, want expectation, failing bool) replicaState {
+	reported := s.Metrics
 	if reported == nil {
 		return unseen
 	}
@@ -224,13 +226,13 @@ func stateInSample(m sample, want expectation, failing bool) replicaState {
 	switch {
 	case failing && mayBeCandidate:
 		return rejected
-	case !want.matchesZones(reported.Zones): // also between the old servers and the new
+	case !want.matchesZones(reported.Zones): // this also happens while CoreDNS replaces its servers
 		return waiting
 	case sameHash:
 		return loaded
 	case want.Hash != "" && reported.Hash != "":
 		return waiting
-	case want.ZonesDiffer || want.startedWithCandidate(m):
+	case want.ZonesDiffer || want.startedWithCandidate(s):
 		return loaded
 	case want.Hash == "":
 		return unseen
@@ -239,23 +241,32 @@ func stateInSample(m sample, want expectation, failing bool) replicaState {
 }
 
 func (e expectation) matchesZones(zones map[string]bool) bool {
-	return !slices.ContainsFunc(e.Zones, func(z string) bool { return !zones[z] }) &&
-		!slices.ContainsFunc(e.Gone, func(z string) bool { return zones[z] })
+	for _, zone := range e.Zones {
+		if !zones[zone] {
+			return false
+		}
+	}
+	for _, zone := range e.Gone {
+		if zones[zone] {
+			return false
+		}
+	}
+	return true
 }
 
 func sampleOf(pod *corev1.Pod, container string) sample {
-	m := sample{At: time.Now(), Pod: pod.UID, Created: pod.CreationTimestamp.Time}
+	s := sample{At: time.Now(), Pod: pod.UID, Created: pod.CreationTimestamp.Time}
 	for _, c := range pod.Status.ContainerStatuses {
 		if c.Name != container {
 			continue
 		}
-		m.Restarts = c.RestartCount
+		s.Restarts = c.RestartCount
 		if c.State.Running != nil {
-			m.Started = c.State.Running.StartedAt.Time
+			s.Started = c.State.Running.StartedAt.Time
 		}
 		exitedWithError := c.State.Terminated != nil && c.State.Terminated.ExitCode != 0
 		isInCrashLoop := c.State.Waiting != nil && c.State.Waiting.Reason == "CrashLoopBackOff"
-		m.Crashing = exitedWithError || isInCrashLoop
+		s.Crashing = exitedWithError || isInCrashLoop
 	}
-	return m
+	return s
 }

@@ -13,64 +13,64 @@ func TestProgress(t *testing.T) {
 	late := written.Add(3 * time.Minute)
 	const zone = "openmcp.cluster."
 	zones := func(names ...string) map[string]bool {
-		m := map[string]bool{".": true}
+		set := map[string]bool{".": true}
 		for _, n := range names {
-			m[n] = true
+			set[n] = true
 		}
-		return m
+		return set
 	}
-	running := func(hash string, failed float64, z map[string]bool) sample {
-		return sample{Pod: "1", Created: old, Started: old, Metrics: &metrics{Hash: hash, Failed: failed, Zones: z}}
+	running := func(hash string, rejectedReloads float64, z map[string]bool) sample {
+		return sample{Pod: "1", Created: old, Started: old, Metrics: &metrics{Hash: hash, Failed: rejectedReloads, Zones: z}}
 	}
-	with := func(m sample, f func(*sample)) sample {
-		f(&m)
-		return m
+	with := func(s sample, f func(*sample)) sample {
+		f(&s)
+		return s
 	}
 
-	first := expectation{Hash: "new", Zones: []string{".", zone}, ZonesDiffer: true, Written: written, MountsFresh: written.Add(staleMount)}
-	upstreams := first
-	upstreams.ZonesDiffer, upstreams.Reloads = false, 45*time.Second
-	sameSecond := upstreams
+	newZone := expectation{Hash: "new", Zones: []string{".", zone}, ZonesDiffer: true, Written: written, MountsFresh: written.Add(staleMount)}
+	newUpstreams := newZone
+	newUpstreams.ZonesDiffer, newUpstreams.Reloads = false, 45*time.Second
+	sameSecond := newUpstreams
 	sameSecond.Written = written.Add(400 * time.Millisecond)
-	restarted := func(m *sample) { m.Restarts, m.Started, m.At = 1, fresh, written.Add(3*time.Minute) }
+	restarted := func(s *sample) { s.Restarts, s.Started, s.At = 1, fresh, written.Add(3*time.Minute) }
 	removal := expectation{
 		Hash: "new", Zones: []string{"."}, Gone: []string{zone}, ZonesDiffer: true, Written: written, MountsFresh: written.Add(staleMount),
 	}
-	unknown := first
-	unknown.Hash = ""
+	unknownHash := newZone
+	unknownHash.Hash = ""
 
 	for name, c := range map[string]struct {
-		want    expectation
+		expect  expectation
 		samples []sample
 		state   replicaState
 	}{
 		"loaded": {
-			want:    first,
+			expect:  newZone,
 			samples: []sample{running("old", 0, zones()), running("new", 0, zones(zone)), running("new", 0, zones(zone))},
 			state:   loaded,
 		},
 		"seen once is not enough, the failure is counted a moment later": {
-			want:    first,
+			expect:  newZone,
 			samples: []sample{running("old", 0, zones()), running("new", 0, zones(zone))},
 			state:   waiting,
 		},
 		"rejected: the hash is that of the candidate all the same": {
-			want:    first,
+			expect:  newZone,
 			samples: []sample{running("old", 0, zones()), running("new", 1, zones()), running("new", 1, zones())},
 			state:   rejected,
 		},
 		"rejected, and the zones were there before": {
-			want:    upstreams,
+			expect:  newUpstreams,
 			samples: []sample{running("old", 0, zones(zone)), running("new", 1, zones(zone)), running("new", 1, zones(zone))},
 			state:   rejected,
 		},
 		"rejected between two samples": {
-			want:    upstreams,
+			expect:  newUpstreams,
 			samples: []sample{running("old", 2, zones(zone)), running("new", 2, zones(zone)), running("new", 3, zones(zone))},
 			state:   rejected,
 		},
 		"another writer's file was rejected in between": {
-			want: first,
+			expect: newZone,
 			samples: []sample{
 				running("old", 0, zones()),
 				running("other", 1, zones()),
@@ -80,65 +80,65 @@ func TestProgress(t *testing.T) {
 			state: loaded,
 		},
 		"absent before the first reload": {
-			want:    first,
+			expect:  newZone,
 			samples: []sample{running("", 0, zones()), running("", 0, zones())},
 			state:   waiting,
 		},
 		"between the old servers and the new": {
-			want:    first,
+			expect:  newZone,
 			samples: []sample{running("old", 0, zones()), running("new", 0, zones()), running("new", 0, zones())},
 			state:   waiting,
 		},
 		"removed": {
-			want:    removal,
+			expect:  removal,
 			samples: []sample{running("old", 0, zones(zone)), running("new", 0, zones()), running("new", 0, zones())},
 			state:   loaded,
 		},
 		"not removed yet": {
-			want:    removal,
+			expect:  removal,
 			samples: []sample{running("old", 0, zones(zone)), running("old", 0, zones(zone))},
 			state:   waiting,
 		},
 		"hash unknown, zones match": {
-			want:    unknown,
+			expect:  unknownHash,
 			samples: []sample{running("", 0, zones()), running("x", 0, zones(zone)), running("x", 0, zones(zone))},
 			state:   loaded,
 		},
 		"hash unknown, rejected": {
-			want:    unknown,
+			expect:  unknownHash,
 			samples: []sample{running("", 0, zones()), running("x", 1, zones()), running("x", 1, zones())},
 			state:   rejected,
 		},
 		"no metrics": {
-			want:    first,
+			expect:  newZone,
 			samples: []sample{{Pod: "1", Started: old}, {Pod: "1", Started: old}},
 			state:   unseen,
 		},
 		"missing metrics keep the state": {
-			want:    first,
+			expect:  newZone,
 			samples: []sample{running("old", 0, zones()), running("new", 0, zones(zone)), running("new", 0, zones(zone)), {Pod: "1", Started: old}},
 			state:   loaded,
 		},
 		"a new pod has read nothing else": {
-			want: upstreams,
+			expect: newUpstreams,
 			samples: []sample{
 				running("old", 0, zones(zone)),
-				with(running("", 0, zones(zone)), func(m *sample) { m.Pod, m.Created, m.Started = "2", fresh, fresh }),
-				with(running("", 0, zones(zone)), func(m *sample) { m.Pod, m.Created, m.Started = "2", fresh, fresh }),
+				with(running("", 0, zones(zone)), func(s *sample) { s.Pod, s.Created, s.Started = "2", fresh, fresh }),
+				with(running("", 0, zones(zone)), func(s *sample) { s.Pod, s.Created, s.Started = "2", fresh, fresh }),
 			},
 			state: loaded,
 		},
 		"a restarted container may have read an old file": {
-			want: upstreams,
+			expect: newUpstreams,
 			samples: []sample{
 				running("old", 0, zones(zone)),
-				with(running("", 0, zones(zone)), func(m *sample) { m.Restarts, m.Started = 1, fresh }),
-				with(running("", 0, zones(zone)), func(m *sample) { m.Restarts, m.Started = 1, fresh }),
+				with(running("", 0, zones(zone)), func(s *sample) { s.Restarts, s.Started = 1, fresh }),
+				with(running("", 0, zones(zone)), func(s *sample) { s.Restarts, s.Started = 1, fresh }),
 			},
 			state: waiting,
 		},
 		"a restarted container that would have reloaded an old file by now": {
-			want: upstreams,
+			expect: newUpstreams,
 			samples: []sample{
 				running("old", 0, zones(zone)),
 				with(running("", 0, zones(zone)), restarted),
@@ -147,7 +147,7 @@ func TestProgress(t *testing.T) {
 			state: loaded,
 		},
 		"one that has reloaded another file": {
-			want: upstreams,
+			expect: newUpstreams,
 			samples: []sample{
 				running("old", 0, zones(zone)),
 				with(running("x", 0, zones(zone)), restarted),
@@ -156,25 +156,25 @@ func TestProgress(t *testing.T) {
 			state: waiting,
 		},
 		"a pod that was created in the second of the write": {
-			want: sameSecond,
+			expect: sameSecond,
 			samples: []sample{
 				running("old", 0, zones(zone)),
-				with(running("", 0, zones(zone)), func(m *sample) { m.Pod, m.Created, m.Started = "2", written, fresh }),
-				with(running("", 0, zones(zone)), func(m *sample) { m.Pod, m.Created, m.Started = "2", written, fresh }),
+				with(running("", 0, zones(zone)), func(s *sample) { s.Pod, s.Created, s.Started = "2", written, fresh }),
+				with(running("", 0, zones(zone)), func(s *sample) { s.Pod, s.Created, s.Started = "2", written, fresh }),
 			},
 			state: loaded,
 		},
 		"a container restarted when mounts were fresh": {
-			want: upstreams,
+			expect: newUpstreams,
 			samples: []sample{
 				running("old", 0, zones(zone)),
-				with(running("", 0, zones(zone)), func(m *sample) { m.Restarts, m.Started = 1, late }),
-				with(running("", 0, zones(zone)), func(m *sample) { m.Restarts, m.Started = 1, late }),
+				with(running("", 0, zones(zone)), func(s *sample) { s.Restarts, s.Started = 1, late }),
+				with(running("", 0, zones(zone)), func(s *sample) { s.Restarts, s.Started = 1, late }),
 			},
 			state: loaded,
 		},
 		"crashes after the write": {
-			want: first,
+			expect: newZone,
 			samples: []sample{
 				running("old", 0, zones()),
 				{Pod: "1", Restarts: 1, Crashing: true}, {Pod: "1", Restarts: 1, Crashing: true},
@@ -182,23 +182,23 @@ func TestProgress(t *testing.T) {
 			state: rejected,
 		},
 		"a new pod crashes after the write": {
-			want:    first,
+			expect:  newZone,
 			samples: []sample{{Pod: "2", Created: fresh, Restarts: 1, Crashing: true}},
 			state:   rejected,
 		},
 		"crashed before the write": {
-			want:    first,
+			expect:  newZone,
 			samples: []sample{{Pod: "1", Restarts: 7, Crashing: true}, {Pod: "1", Restarts: 7, Crashing: true}},
 			state:   unseen,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			var s progress
-			for _, m := range c.samples {
-				s = s.add(m, c.want)
+			var p progress
+			for _, s := range c.samples {
+				p = p.add(s, c.expect)
 			}
-			if s.State != c.state {
-				t.Errorf("got %s, want %s", s.State, c.state)
+			if p.State != c.state {
+				t.Errorf("got %s, want %s", p.State, c.state)
 			}
 		})
 	}
@@ -209,7 +209,7 @@ func TestSampleOf(t *testing.T) {
 		{Name: "sidecar", RestartCount: 9},
 		{Name: "coredns", RestartCount: 2, State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff"}}},
 	}}}
-	if m := sampleOf(pod, "coredns"); !m.Crashing || m.Restarts != 2 || !m.Started.IsZero() {
-		t.Errorf("got %+v", m)
+	if s := sampleOf(pod, "coredns"); !s.Crashing || s.Restarts != 2 || !s.Started.IsZero() {
+		t.Errorf("got %+v", s)
 	}
 }

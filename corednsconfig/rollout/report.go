@@ -117,24 +117,24 @@ func (r *Report) setApplied(change dialect.Change, s *state, w Wish) {
 	r.setValidated(change.Doubts, untried)
 }
 
-// setValidated sets Validated for a change that no CoreDNS has loaded. more contains the reason.
-func (r *Report) setValidated(doubts []string, more string) {
+// setValidated sets Validated for a change that no CoreDNS has loaded. whyUntested is added to the message.
+func (r *Report) setValidated(doubts []string, whyUntested string) {
 	if len(doubts) > 0 {
 		r.setUnknown(
 			Validated, doubtful,
 			"the cluster's DNS may not accept the configuration, because of other content beside the forwarding rules%s\n%s",
-			more, strings.Join(doubts, "\n"),
+			whyUntested, strings.Join(doubts, "\n"),
 		)
 		return
 	}
-	r.setTrue(Validated, "StaticGate", "no problems were found%s", more)
+	r.setTrue(Validated, "StaticGate", "no problems were found%s", whyUntested)
 }
 
 func (r *Report) setDegraded(seen round) {
 	var problems []string
-	for _, r := range seen.Replicas {
-		if r.names.Why != "" {
-			problems = append(problems, fmt.Sprintf("pod %s: %s", r.pod.Name, r.names.Why))
+	for _, replica := range seen.Replicas {
+		if replica.names.Why != "" {
+			problems = append(problems, fmt.Sprintf("pod %s: %s", replica.pod.Name, replica.names.Why))
 		}
 	}
 	slices.Sort(problems)
@@ -154,17 +154,18 @@ func (r *Report) setDegraded(seen round) {
 func (r *Report) setLoaded(seen round) {
 	counts := map[replicaState]int{}
 	var missing []string
-	refused := ""
+	refusingPod := ""
 	for _, replica := range seen.Replicas {
 		name := replica.pod.Name
 		expect := replica.server.expect
-		got := stateInSample(replica.sample, expect, false)
+		const failing = false // a single round cannot show that the count of rejected reloads has grown
+		got := stateInSample(replica.sample, expect, failing)
 		counts[got]++
 		if got != loaded {
 			missing = append(missing, name)
 		}
 		if got == waiting && expect.Hash != "" && replica.Metrics.Hash == expect.Hash {
-			refused = name
+			refusingPod = name
 		}
 	}
 	slices.Sort(missing)
@@ -173,8 +174,8 @@ func (r *Report) setLoaded(seen round) {
 	switch {
 	case len(seen.Replicas) > 0 && len(missing) == 0:
 		r.setRunning("Loaded", "%d of %d replicas have loaded it", counts[loaded], len(seen.Replicas))
-	case refused != "":
-		r.setFalse(Loaded, "Rejected", "pod %s has read it, but not loaded it", refused)
+	case refusingPod != "":
+		r.setFalse(Loaded, "Rejected", "pod %s has read it, but not loaded it", refusingPod)
 	case counts[waiting] > 0:
 		r.setFalse(
 			Loaded, "Waiting", "%d of %d replicas have loaded it; not: %s", counts[loaded], len(seen.Replicas),

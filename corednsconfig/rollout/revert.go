@@ -18,7 +18,8 @@ import (
 // detectReverts detects that another program has reverted our change. After several times, the change is no longer
 // written.
 func (r *rollout) detectReverts(ctx context.Context) error {
-	if r.state.Phase != settled || !sameForwards(r.state.Good, r.wish.Forwards) || !r.state.reverted(r.change.Edits) {
+	wasVerified := r.state.Phase == settled && sameForwards(r.state.Good, r.wish.Forwards)
+	if !wasVerified || !r.state.reverted(r.change.Edits) {
 		return nil
 	}
 	if r.state.GivenWay != nil {
@@ -29,7 +30,7 @@ func (r *rollout) detectReverts(ctx context.Context) error {
 	if err := r.countRevert(ctx, by); err != nil {
 		return err
 	}
-	if r.state.GivenWay != nil {
+	if r.state.GivenWay != nil { // this revert was one too many
 		if err := r.observe(ctx); err != nil {
 			return err
 		}
@@ -42,7 +43,7 @@ func (r *rollout) detectReverts(ctx context.Context) error {
 // countRevert stores the revert, and the conflict after too many of them.
 func (r *rollout) countRevert(ctx context.Context, by string) error {
 	now := time.Now()
-	if !r.state.addRevert(now, by) {
+	if tooMany := r.state.addRevert(now, by); !tooMany {
 		return r.state.save(ctx, r.cluster)
 	}
 	why := fmt.Sprintf("%s reverted the configuration %d times within %s, so corednsconfig stopped applying it. Resolve "+
@@ -96,7 +97,7 @@ func stillWritten(ctx context.Context, a *access, entries []entry) bool {
 		if err := a.Get(ctx, name, &cm); err != nil && !apierrors.IsNotFound(err) {
 			continue // an unreadable object is not a revert
 		}
-		if !equal(textOf(cm, e.Key), e.After) {
+		if !sameText(textOf(cm, e.Key), e.After) {
 			return false
 		}
 	}

@@ -16,8 +16,11 @@ import (
 // recoveryTimeout limits the wait for the cluster's names after a rollback.
 const recoveryTimeout = 60 * time.Second
 
+// recoveryInterval is the time between two checks during that wait.
+const recoveryInterval = roundEvery / 4
+
 // rollBack restores the last good state, and restarts replicas, which would otherwise load the restored file much later.
-func (r *rollout) rollBack(ctx context.Context, names health, why string) error {
+func (r *rollout) rollBack(ctx context.Context, history health, why string) error {
 	detected := time.Now()
 	r.report.RolledBack = why
 	r.cluster.log.Warn("rolling back the DNS configuration of the cluster", "why", why)
@@ -33,28 +36,28 @@ func (r *rollout) rollBack(ctx context.Context, names health, why string) error 
 	r.report.Changed = true
 	r.report.setFalse(Applied, "RolledBack", "rolled back: %s", why)
 	r.report.setFalse(Validated, "RolledBack", "%s", why)
-	r.state.rolledBack(detected, why)
+	r.state.markRolledBack(detected, why)
 	if err := r.state.save(ctx, r.cluster); err != nil {
 		return err
 	}
 	r.notify(EventRolledBack, "rolled back: %s", why)
-	return r.awaitRecovery(ctx, names, detected)
+	return r.awaitRecovery(ctx, history, detected)
 }
 
 // awaitRecovery waits until the cluster's names resolve again on every replica that has resolved them before. After a
 // failure, the other replicas are restarted, too: until the kubelet updates their mounts, CoreDNS could still load the
 // rejected file.
-func (r *rollout) awaitRecovery(ctx context.Context, names health, detected time.Time) error {
+func (r *rollout) awaitRecovery(ctx context.Context, history health, detected time.Time) error {
 	all := servers(r.dns, r.dns, dialect.Change{}, sinceWritten(detected))
 	deadline := detected.Add(recoveryTimeout)
-	_, _, broken := names.broken()
-	var stale []string
+	_, _, broken := history.broken()
+	var stale []string // pods that may still have the rejected file
 	for first := true; ; first = false {
 		seen, err := poll(ctx, r.cluster, all)
 		if err != nil {
 			return err
 		}
-		failing := notAnswering(names, seen)
+		failing := notAnswering(history, seen)
 		hasFailed := broken || len(failing) > 0
 		if first && hasFailed {
 			stale = clusterDNSPods(seen)
@@ -81,7 +84,7 @@ func (r *rollout) awaitRecovery(ctx context.Context, names health, detected time
 		next := nextToRestart(seen, stale, failing)
 		stale = slices.DeleteFunc(stale, func(name string) bool { return slices.Contains(next, name) })
 		restart(ctx, r.cluster, seen, next)
-		if sleep.For(ctx, roundEvery/4) != nil {
+		if sleep.For(ctx, recoveryInterval) != nil {
 			return ctx.Err()
 		}
 	}
@@ -109,13 +112,13 @@ func nextToRestart(seen round, stale, failing []string) []string {
 }
 
 // notAnswering returns the replicas that have resolved the cluster's names before, and do not now.
-func notAnswering(names health, seen round) []string {
+func notAnswering(history health, seen round) []string {
 	var all []string
 	for _, r := range seen.Replicas {
 		if !r.queryable() || r.names.OK {
 			continue
 		}
-		if names.good[r.pod.Name] || r.names.Why != "" {
+		if history.good[r.pod.Name] || r.names.Why != "" {
 			all = append(all, r.pod.Name)
 		}
 	}
@@ -179,9 +182,9 @@ func restoreExactly(ctx context.Context, a *access, e entry) (bool, error) {
 
 	current := textOf(cm, e.Key)
 	switch {
-	case e.Before != nil && equal(current, e.Before):
+	case e.Before != nil && sameText(current, e.Before):
 		return true, nil
-	case !equal(current, e.After):
+	case !sameText(current, e.After):
 		return false, nil
 	case e.Before == nil:
 		delete(cm.Data, e.Key)

@@ -10,8 +10,8 @@ import (
 func TestNextToRestart(t *testing.T) {
 	for name, c := range map[string]struct {
 		answers string // "a+" answers, "b-" does not, "c?" is starting
-		stale   string
-		want    string
+		stale   string // the pods that may have the bad file; n and m are new pods
+		want    string // the pods to restart
 	}{
 		"the failing replica":               {"a- b+ c+", "a b c", "a"},
 		"all failing replicas at once":      {"a- b- c+", "a b c", "a b"},

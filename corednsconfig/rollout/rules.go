@@ -13,16 +13,16 @@ func Rules() []rbacv1.PolicyRule { return slices.Concat(ReadRules(), WriteRules(
 
 // ReadRules returns the permissions for Plan.
 func ReadRules() []rbacv1.PolicyRule {
-	return []rbacv1.PolicyRule{core("get", "secrets", SecretName)}
+	return []rbacv1.PolicyRule{coreRule("get", "secrets", SecretName)}
 }
 
 // WriteRules returns the additional permissions for all other calls. With GateOff they are sufficient if the Secret
 // exists.
 func WriteRules() []rbacv1.PolicyRule {
 	return []rbacv1.PolicyRule{
-		core("update", "secrets", SecretName),
-		core("delete", "pods"),             // to restart replicas after a rollback
-		core("create", "pods/portforward"), // to read metrics and send queries
+		coreRule("update", "secrets", SecretName),
+		coreRule("delete", "pods"),             // to restart replicas after a rollback
+		coreRule("create", "pods/portforward"), // to read metrics and send queries
 	}
 }
 
@@ -30,11 +30,11 @@ func WriteRules() []rbacv1.PolicyRule {
 // use of every ServiceAccount in the namespace, because a pod can run as any of them, and a Secret can get its token.
 func TrialRules() []rbacv1.PolicyRule {
 	return []rbacv1.PolicyRule{
-		core("create", "secrets"), core("delete", "secrets", SecretName),
-		core("get create", "pods"), core("create", "configmaps"),
+		coreRule("create", "secrets"), coreRule("delete", "secrets", SecretName),
+		coreRule("get create", "pods"), coreRule("create", "configmaps"),
 	}
 }
 
-func core(verbs, resource string, names ...string) rbacv1.PolicyRule {
+func coreRule(verbs, resource string, names ...string) rbacv1.PolicyRule {
 	return rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{resource}, ResourceNames: names, Verbs: strings.Fields(verbs)}
 }

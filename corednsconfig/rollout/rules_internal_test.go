@@ -16,8 +16,8 @@ import (
 )
 
 // restrictedEngine returns an engine that lacks the permissions of TrialRules.
-func (w *fakeCluster) restrictedEngine() *Engine {
-	e := w.engine(Options{})
+func (spoke *fakeCluster) restrictedEngine() *Engine {
+	e := spoke.engine(Options{})
 	newClient := e.client
 	forbidden := func(o client.Object) error {
 		return apierrors.NewForbidden(schema.GroupResource{Resource: "objects"}, o.GetName(), nil)
@@ -49,16 +49,16 @@ func TestApplyAndRemoveWorkWithoutTrialPermissions(t *testing.T) {
 		GateAuto: {"it was not tested: a pod in the cluster: ", "it was not tested before the change"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			w := newFakeCluster(t)
+			spoke := newFakeCluster(t)
 			stateSecret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: SecretName}}
-			if err := w.api.Create(t.Context(), stateSecret); err != nil {
+			if err := spoke.api.Create(t.Context(), stateSecret); err != nil {
 				t.Fatal(err)
 			}
-			e, wish := w.restrictedEngine(), w.wish()
+			e, wish := spoke.restrictedEngine(), spoke.wish()
 			wish.Gate = gate
 
-			for range 2 {
-				r, err := e.Apply(t.Context(), w.cluster(), wish)
+			for range 2 { // the second round uses the Secret that the first removal has left
+				r, err := e.Apply(t.Context(), spoke.cluster(), wish)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -66,13 +66,13 @@ func TestApplyAndRemoveWorkWithoutTrialPermissions(t *testing.T) {
 				if message := r.Condition(Validated).Message; !strings.Contains(message, wants.first) {
 					t.Errorf("%q: Validated has message %q, want %q", gate, message, wants.first)
 				}
-				if r, err = e.Check(t.Context(), w.cluster(), wish); err != nil || !strings.Contains(r.Condition(Validated).Message, wants.later) {
+				if r, err = e.Check(t.Context(), spoke.cluster(), wish); err != nil || !strings.Contains(r.Condition(Validated).Message, wants.later) {
 					t.Errorf("%q: later Validated has message %q, %v; want %q", gate, r.Condition(Validated).Message, err, wants.later)
 				}
-				if _, err := e.Remove(t.Context(), w.cluster()); err != nil || w.text() != initialCorefile {
-					t.Errorf("%q: removal: %v, left behind\n%s", gate, err, w.text())
+				if _, err := e.Remove(t.Context(), spoke.cluster()); err != nil || spoke.corefile() != initialCorefile {
+					t.Errorf("%q: removal: %v, left behind\n%s", gate, err, spoke.corefile())
 				}
-				if err := w.api.Get(t.Context(), client.ObjectKeyFromObject(stateSecret), stateSecret); err != nil {
+				if err := spoke.api.Get(t.Context(), client.ObjectKeyFromObject(stateSecret), stateSecret); err != nil {
 					t.Fatalf("the Secret must be kept, because it cannot be created again: %v", err)
 				}
 				if left, err := decodeState(stateSecret.Data); err != nil || left.Phase != idle || len(left.Entries) > 0 {

@@ -48,8 +48,8 @@ type state struct {
 	Rejections map[string]float64 `json:"rejections,omitempty"`
 
 	Reverts  []revert      `json:"reverts,omitempty"`
-	GivenWay *rejectedWish `json:"givenWay,omitempty"`
-	Rejected *rejectedWish `json:"rejected,omitempty"`
+	GivenWay *rejectedWish `json:"givenWay,omitempty"` // what is no longer written after too many reverts
+	Rejected *rejectedWish `json:"rejected,omitempty"` // what was rolled back
 	Entries  []entry       `json:"entries,omitempty"`
 	Loaded   time.Time     `json:"loaded,omitzero"` // when all replicas had loaded Wish
 	trialFindings
@@ -145,7 +145,8 @@ func (s *state) begin(now time.Time, w Wish, edits []dialect.Edit, tested bool, 
 			s.Entries = append(s.Entries, entry{Object: edit.Ref.String(), Key: edit.Key, Original: edit.Before, Before: edit.Before})
 		}
 		e := &s.Entries[i]
-		if !again || !equal(e.After, edit.Before) {
+		replacesOwnText := again && sameText(e.After, edit.Before)
+		if !replacesOwnText {
 			e.Before = edit.Before
 		}
 		e.How = edit.How
@@ -163,13 +164,13 @@ func (s *state) begin(now time.Time, w Wish, edits []dialect.Edit, tested bool, 
 	s.Rejections = rejections
 }
 
-func (s *state) verified(now time.Time) {
+func (s *state) markVerified(now time.Time) {
 	s.Phase = settled
 	s.Good = s.Wish
 	s.Loaded = now
 }
 
-func (s *state) rolledBack(now time.Time, why string) {
+func (s *state) markRolledBack(now time.Time, why string) {
 	s.Rejected = &rejectedWish{Wish: s.Wish, Attempt: s.Attempt, Why: why, At: now}
 	s.Wish = s.Good
 	s.Tested = len(s.Good) > 0
@@ -193,11 +194,12 @@ func (s *state) managedElsewhere(platform string) string {
 // unfinished reports whether the cluster still has the text of an unverified write, according to the current plan.
 func (s *state) unfinished(edits []dialect.Edit) bool {
 	return s.Phase == trying && slices.ContainsFunc(s.Entries, func(e entry) bool {
-		if equal(e.Before, e.After) {
+		if sameText(e.Before, e.After) {
 			return false
 		}
 		i := slices.IndexFunc(edits, e.isFor)
-		return i < 0 || equal(edits[i].Before, e.After)
+		needsNoEdit := i < 0
+		return needsNoEdit || sameText(edits[i].Before, e.After)
 	})
 }
 
@@ -205,7 +207,7 @@ func (s *state) unfinished(edits []dialect.Edit) bool {
 func (s *state) reverted(edits []dialect.Edit) bool {
 	return slices.ContainsFunc(s.Entries, func(e entry) bool {
 		i := slices.IndexFunc(edits, e.isFor)
-		return i >= 0 && !equal(e.After, edits[i].Before)
+		return i >= 0 && !sameText(e.After, edits[i].Before)
 	})
 }
 
@@ -324,5 +326,10 @@ func normalized(forwards []corefile.Forward) []string {
 	return all
 }
 
-// equal compares two texts. A missing text differs from an empty one.
-func equal(a, b []byte) bool { return (a == nil) == (b == nil) && bytes.Equal(a, b) }
+// sameText compares two texts. A missing text differs from an empty one.
+func sameText(a, b []byte) bool {
+	if a == nil || b == nil {
+		return a == nil && b == nil
+	}
+	return bytes.Equal(a, b)
+}

@@ -26,21 +26,24 @@ func editOf(before, after []byte) dialect.Edit {
 
 func TestStateRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		var m state
+		var s state
 		bytes := rapid.OneOf(rapid.Just([]byte(nil)), rapid.SliceOf(rapid.Byte()))
-		now := time.Unix(rapid.Int64Range(1, 4e9).Draw(t, "now"), 0).UTC()
+		const maxUnixTime = 4e9 // in 2096
+		now := time.Unix(rapid.Int64Range(1, maxUnixTime).Draw(t, "now"), 0).UTC()
 		w := Wish{Forwards: forwardTo("192.0.2.1:53", "z.example"), Attempt: rapid.String().Draw(t, "attempt")}
 		edit := editOf(bytes.Draw(t, "before"), bytes.Draw(t, "after"))
 		tested := rapid.Bool().Draw(t, "tested")
-		m.begin(now, w, []dialect.Edit{edit}, tested, map[string]float64{"1/0": 3})
+		process := sample{Pod: "1"}.process()
+		rejectedReloads := map[string]float64{process: 3}
+		s.begin(now, w, []dialect.Edit{edit}, tested, rejectedReloads)
 		if rapid.Bool().Draw(t, "settled") {
-			m.verified(now)
+			s.markVerified(now)
 		}
-		if rapid.Bool().Draw(t, "fell") {
-			m.rolledBack(now, "why")
+		if rapid.Bool().Draw(t, "rolled back") {
+			s.markRolledBack(now, "why")
 		}
-		m.addRevert(now, "eks")
-		data, err := m.encode()
+		s.addRevert(now, "eks")
+		data, err := s.encode()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -49,7 +52,7 @@ func TestStateRoundTrip(t *testing.T) {
 			t.Fatal(err)
 		}
 		sameAddress := cmp.Comparer(func(a, b netip.AddrPort) bool { return a == b })
-		if d := cmp.Diff(&m, got, sameAddress, cmp.AllowUnexported(state{})); d != "" {
+		if d := cmp.Diff(&s, got, sameAddress, cmp.AllowUnexported(state{})); d != "" {
 			t.Fatal(d)
 		}
 	})
@@ -57,15 +60,19 @@ func TestStateRoundTrip(t *testing.T) {
 
 func TestStateTracksTextsAndRollbacks(t *testing.T) {
 	now := time.Unix(1000, 0)
-	var m state
+	var s state
 	a := Wish{Forwards: forwardTo("192.0.2.1:53", "a.example")}
 	b := Wish{Forwards: forwardTo("192.0.2.1:53", "b.example")}
-	m.begin(now, a, []dialect.Edit{editOf([]byte("x"), []byte("x+a"))}, true, nil)
+	write := func(w Wish, before, after string) {
+		const tested = true
+		s.begin(now, w, []dialect.Edit{editOf([]byte(before), []byte(after))}, tested, nil)
+	}
+	write(a, "x", "x+a")
 
 	// After a conflict with another writer, the edit is planned again.
-	m.begin(now, a, []dialect.Edit{editOf([]byte("y"), []byte("y+a"))}, true, nil)
-	m.verified(now)
-	m.begin(now, b, []dialect.Edit{editOf([]byte("y+a"), []byte("y+b"))}, true, nil)
+	write(a, "y", "y+a")
+	s.markVerified(now)
+	write(b, "y+a", "y+b")
 	want := entry{
 		Object:   "ConfigMap kube-system/coredns",
 		Key:      "Corefile",
@@ -74,27 +81,31 @@ func TestStateTracksTextsAndRollbacks(t *testing.T) {
 		Before:   []byte("y+a"),
 		After:    []byte("y+b"),
 	}
-	if d := cmp.Diff([]entry{want}, m.Entries); d != "" {
+	if d := cmp.Diff([]entry{want}, s.Entries); d != "" {
 		t.Error(d)
 	}
-	if !sameForwards(m.Good, a.Forwards) || !sameForwards(m.Wish, b.Forwards) {
-		t.Errorf("good %v, wish %v", m.Good, m.Wish)
+	if !sameForwards(s.Good, a.Forwards) || !sameForwards(s.Wish, b.Forwards) {
+		t.Errorf("good %v, wish %v", s.Good, s.Wish)
 	}
 
-	m.rolledBack(now, "it broke")
-	if !sameForwards(m.Wish, a.Forwards) || m.Phase != settled || !m.Rejected.appliesTo(b) || m.Rejected.appliesTo(a) {
-		t.Errorf("after a rollback: %+v", m)
+	s.markRolledBack(now, "it broke")
+	if !sameForwards(s.Wish, a.Forwards) || s.Phase != settled {
+		t.Errorf("the last good rules are not restored: %+v", s)
+	}
+	if !s.Rejected.appliesTo(b) || s.Rejected.appliesTo(a) {
+		t.Errorf("after a rollback: %+v", s)
 	}
 
 	again := b
 	again.Attempt = "2"
-	if m.Rejected.appliesTo(again) {
+	if s.Rejected.appliesTo(again) {
 		t.Error("another attempt is not to be refused")
 	}
 }
 
+// Three reverts (maxReverts) within ten minutes (revertWindow) are too many.
 func TestOnlyRevertsWithinTheWindowCount(t *testing.T) {
-	var m state
+	var s state
 	start := time.Unix(1000, 0)
 	for i, c := range []struct {
 		after   time.Duration
@@ -102,14 +113,14 @@ func TestOnlyRevertsWithinTheWindowCount(t *testing.T) {
 	}{
 		{after: 0},
 		{after: 9 * time.Minute},
-		{after: 11 * time.Minute},
+		{after: 11 * time.Minute}, // the first revert has left the window
 		{after: 12 * time.Minute, tooMany: true},
 	} {
-		if got := m.addRevert(start.Add(c.after), "eks"); got != c.tooMany {
+		if got := s.addRevert(start.Add(c.after), "eks"); got != c.tooMany {
 			t.Errorf("revert %d: got %t, want %t", i, got, c.tooMany)
 		}
 	}
-	if d := cmp.Diff([]string{"eks"}, m.revertedBy()); d != "" {
+	if d := cmp.Diff([]string{"eks"}, s.revertedBy()); d != "" {
 		t.Error(d)
 	}
 }
@@ -120,11 +131,11 @@ func TestSameForwards(t *testing.T) {
 		b    []corefile.Forward
 		same bool
 	}{
-		"spelled otherwise": {forwardTo("192.0.2.1:0", "a.example", "b.example"), true},
-		"other upstream":    {forwardTo("192.0.2.2:53", "a.example", "b.example"), false},
-		"other zone":        {forwardTo("192.0.2.1:53", "a.example"), false},
-		"none":              {nil, false},
-		"logged":            {[]corefile.Forward{{Zones: a[0].Zones, Upstreams: a[0].Upstreams, Log: true}}, false},
+		"spelled otherwise": {b: forwardTo("192.0.2.1:0", "a.example", "b.example"), same: true},
+		"other upstream":    {b: forwardTo("192.0.2.2:53", "a.example", "b.example"), same: false},
+		"other zone":        {b: forwardTo("192.0.2.1:53", "a.example"), same: false},
+		"none":              {b: nil, same: false},
+		"logged":            {b: []corefile.Forward{{Zones: a[0].Zones, Upstreams: a[0].Upstreams, Log: true}}, same: false},
 	} {
 		if got := sameForwards(a, c.b); got != c.same {
 			t.Errorf("%s: got %t", name, got)

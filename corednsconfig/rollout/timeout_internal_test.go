@@ -15,16 +15,16 @@ import (
 
 func TestUnresponsiveUpstreamDelaysCheckByOneTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newFakeCluster(t)
-		e := w.engine(Options{})
-		wish := w.wish()
+		spoke := newFakeCluster(t)
+		e := spoke.engine(Options{})
+		wish := spoke.wish()
 		wish.Probe = []string{"a.openmcp.cluster", "b.openmcp.cluster", "c.openmcp.cluster", "d.openmcp.cluster"}
-		if _, err := e.Apply(t.Context(), w.cluster(), wish); err != nil {
+		if _, err := e.Apply(t.Context(), spoke.cluster(), wish); err != nil {
 			t.Fatal(err)
 		}
-		w.upstreamDown, w.upstreamSilent = true, true
+		spoke.upstreamDown, spoke.upstreamSilent = true, true
 		began := time.Now()
-		r, err := e.Check(t.Context(), w.cluster(), wish)
+		r, err := e.Check(t.Context(), spoke.cluster(), wish)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -38,18 +38,18 @@ func TestUnresponsiveUpstreamDelaysCheckByOneTimeout(t *testing.T) {
 // Apply stops after Options.Converge without reporting cluster DNS as broken. The next Apply continues the rollout.
 func TestChangeIsKeptIfAPIServerHangsAfterTheWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newFakeCluster(t)
-		var silent atomic.Bool
-		hang := func(ctx context.Context) error {
-			if silent.Load() {
+		spoke := newFakeCluster(t)
+		var apiServerHangs atomic.Bool
+		waitIfHanging := func(ctx context.Context) error {
+			if apiServerHangs.Load() {
 				<-ctx.Done()
 			}
 			return ctx.Err()
 		}
 
-		e := w.engine(Options{Notify: func(_ string, e Event) {
+		e := spoke.engine(Options{Notify: func(_ string, e Event) {
 			if e.Reason == EventWritten {
-				silent.Store(true)
+				apiServerHangs.Store(true)
 			}
 		}})
 		newClient := e.client
@@ -60,13 +60,13 @@ func TestChangeIsKeptIfAPIServerHangsAfterTheWrite(t *testing.T) {
 			}
 			return interceptor.NewClient(c.(client.WithWatch), interceptor.Funcs{
 				Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, o client.Object, opts ...client.GetOption) error {
-					if err := hang(ctx); err != nil {
+					if err := waitIfHanging(ctx); err != nil {
 						return err
 					}
 					return c.Get(ctx, key, o, opts...)
 				},
 				List: func(ctx context.Context, c client.WithWatch, l client.ObjectList, opts ...client.ListOption) error {
-					if err := hang(ctx); err != nil {
+					if err := waitIfHanging(ctx); err != nil {
 						return err
 					}
 					return c.List(ctx, l, opts...)
@@ -74,7 +74,7 @@ func TestChangeIsKeptIfAPIServerHangsAfterTheWrite(t *testing.T) {
 			}), nil
 		}
 		began := time.Now()
-		r, err := e.Apply(t.Context(), w.cluster(), w.wish())
+		r, err := e.Apply(t.Context(), spoke.cluster(), spoke.wish())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -82,24 +82,24 @@ func TestChangeIsKeptIfAPIServerHangsAfterTheWrite(t *testing.T) {
 		if took := time.Since(began); took < defaultConverge || took > defaultConverge+time.Minute {
 			t.Errorf("given up after %s, want some more than %s", took, defaultConverge)
 		}
-		if !ours(w.text()) {
+		if !hasOurZone(spoke.corefile()) {
 			t.Error("the change was rolled back although no failure was observed")
 		}
 
-		w.reload() // the fake CoreDNS notices changes only when it is queried
-		time.Sleep(w.lag)
-		silent.Store(false)
-		if r, err = e.Apply(t.Context(), w.cluster(), w.wish()); err != nil {
+		spoke.reload() // the fake CoreDNS notices changes only when it is queried
+		time.Sleep(spoke.lag)
+		apiServerHangs.Store(false)
+		if r, err = e.Apply(t.Context(), spoke.cluster(), spoke.wish()); err != nil {
 			t.Fatal(err)
 		}
 		expectConditions(t, r, map[string]string{Applied: "True", Loaded: "True", Resolving: "True", Degraded: "False"})
 
 		var stateSecret corev1.Secret
-		if err := w.api.Get(t.Context(), client.ObjectKey{Namespace: "kube-system", Name: SecretName}, &stateSecret); err != nil {
+		if err := spoke.api.Get(t.Context(), client.ObjectKey{Namespace: "kube-system", Name: SecretName}, &stateSecret); err != nil {
 			t.Fatal(err)
 		}
-		if m, err := decodeState(stateSecret.Data); err != nil || m.Phase != settled {
-			t.Errorf("%+v, %v: want it settled", m, err)
+		if stored, err := decodeState(stateSecret.Data); err != nil || stored.Phase != settled {
+			t.Errorf("%+v, %v: want it settled", stored, err)
 		}
 	})
 }

@@ -10,8 +10,8 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// CoreDNS only queries a rule's second upstream while the first one fails, so the replicas' answers say nothing about it. After a change,
-// a CoreDNS in a pod therefore forwards the zones to each upstream alone.
+// CoreDNS only queries a rule's second upstream while the first one fails, so the replicas' answers say nothing about the second one.
+// After a change, a CoreDNS in a pod therefore forwards the zones to each upstream alone.
 
 // UpstreamUnusable is the reason of the condition Resolving if the zones resolve, but not at every upstream. Only Apply repeats the test.
 const UpstreamUnusable = "UpstreamUnusable"
@@ -37,7 +37,7 @@ func (r *rollout) queryUpstreams(ctx context.Context) (string, map[netip.AddrPor
 			return nil
 		})
 	}
-	_ = trials.Wait()
+	_ = trials.Wait() // the goroutines return no errors
 
 	byUpstream := map[netip.AddrPort]answers{}
 	for i, upstream := range upstreams {
@@ -64,7 +64,7 @@ func (r *rollout) queryUpstream(ctx context.Context, upstream netip.AddrPort, qu
 		r.cluster.log.Info("an upstream was not checked", "upstream", upstream, "err", err, "because", result.Cluster.Why)
 		return "", nil
 	}
-	// The replicas have shown that a zone's only upstream works. A NetworkPolicy may keep other pods from it.
+	// The replicas have shown that a zone's only upstream works. A NetworkPolicy may keep other pods from reaching that upstream.
 	hasAlternative := func(q question) bool { return len(upstreamsOf(r.wish.Forwards, q.Zone)) > 1 }
 	if !result.Forwarded.OK && slices.ContainsFunc(queries, hasAlternative) {
 		problem = fmt.Sprintf("upstream %s: %s", upstream, result.Forwarded.Why)

@@ -47,6 +47,7 @@ type limits struct {
 	Pending  []string // zones that another program has not rendered yet
 }
 
+// step returns the state after a round, the outcome, and the reason if the verification ends without success.
 func (v verification) step(seen round, l limits) (verification, outcome, string) {
 	next, summary := v.withRound(seen)
 	if name, why, broken := next.Health.broken(); broken {
@@ -73,7 +74,7 @@ func (v verification) step(seen round, l limits) (verification, outcome, string)
 		if next.HealthyRounds >= healthyRounds {
 			return next, finished, ""
 		}
-	case !l.Watched && seen.At.Sub(v.Written) >= window:
+	case !l.Watched && seen.At.Sub(v.Written) >= failureWindow:
 		return next, stopWaiting, "the pods do not load changes automatically: restart them to apply it"
 	case late && noneLoaded && !l.Tested && isRendered:
 		return next, mustRollBack, fmt.Sprintf("no replica loaded it within %s, and it was not tested before", l.Converge)
@@ -88,9 +89,9 @@ func (v verification) step(seen round, l limits) (verification, outcome, string)
 
 // roundSummary describes the replicas that have not loaded the candidate.
 type roundSummary struct {
-	missing    []string // all of them
-	rejectedBy string   // one that has rejected it, if any
-	confirming bool     // one shows it, but has to do so once more
+	missing    []string // the names of these replicas
+	rejectedBy string   // a replica that has rejected the candidate, if any
+	confirming bool     // a replica shows the candidate, but has to do so once more
 }
 
 // withRound returns the state with the health and the progress of the replicas after a round. Its HealthyRounds is zero.
@@ -130,10 +131,10 @@ func (v verification) undecided() bool {
 	return v.Counts[unseen] > 0 && v.Counts[waiting] == 0 && len(v.Health.failed) == 0
 }
 
-// Cluster DNS is broken if a replica fails to resolve the cluster's own names this often within window.
+// Cluster DNS is broken if a replica fails to resolve the cluster's own names failureLimit times within failureWindow.
 const (
-	failures = 3
-	window   = 15 * time.Second
+	failureLimit  = 3
+	failureWindow = 15 * time.Second
 )
 
 // health is the history of queries for the cluster's own names, by replica.
@@ -160,7 +161,7 @@ func (h health) add(seen round) health {
 	maps.Copy(next.good, h.good)
 	for name, failures := range h.failed {
 		for _, f := range failures {
-			if seen.At.Sub(f.At) < window {
+			if seen.At.Sub(f.At) < failureWindow {
 				next.failed[name] = append(next.failed[name], f)
 			}
 		}
@@ -184,7 +185,7 @@ func (h health) add(seen round) health {
 
 func (h health) broken() (name, why string, broken bool) {
 	for _, name := range slices.Sorted(maps.Keys(h.failed)) {
-		if f := h.failed[name]; len(f) >= failures {
+		if f := h.failed[name]; len(f) >= failureLimit {
 			return name, f[len(f)-1].Why, true
 		}
 	}

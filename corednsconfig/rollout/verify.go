@@ -9,9 +9,9 @@ import (
 )
 
 // verify checks the replicas until they have loaded the change, and rolls it back after failures, except for removals. old
-// is the configuration before the change, and names is the health before it.
-func (r *rollout) verify(ctx context.Context, old *dialect.Dialect, names health) error {
-	v := verification{Health: names, Rejections: r.state.Rejections, Written: r.state.Written}
+// is the configuration before the change.
+func (r *rollout) verify(ctx context.Context, old *dialect.Dialect, healthBefore health) error {
+	v := verification{Health: healthBefore, Rejections: r.state.Rejections, Written: r.state.Written}
 	removal := len(r.wish.Forwards) == 0
 	for {
 		if !removal {
@@ -21,7 +21,7 @@ func (r *rollout) verify(ctx context.Context, old *dialect.Dialect, names health
 		}
 
 		all := servers(r.dns, old, r.change, sinceWritten(v.Written))
-		r.report.Hash = all[0].expect.Hash
+		r.report.Hash = all[0].expect.Hash // the first server is the cluster DNS
 		seen, err := poll(ctx, r.cluster, all)
 		if ctx.Err() != nil {
 			return r.interrupted(ctx)
@@ -52,6 +52,7 @@ func (r *rollout) verify(ctx context.Context, old *dialect.Dialect, names health
 		case result == stopWaiting:
 			return r.reportResolving(ctx, seen)
 		case undecided && resolve(ctx, r.cluster, seen, r.questions()).complete():
+			// The metrics do not show that the change is loaded, but the answers do.
 			v.LoadedAt = seen.At
 			return r.finish(ctx, v, seen)
 		}
@@ -77,7 +78,7 @@ func (r *rollout) finish(ctx context.Context, v verification, seen round) error 
 	}
 
 	r.state.Wish = r.wish.Forwards
-	r.state.verified(time.Now())
+	r.state.markVerified(time.Now())
 	if err := r.state.save(ctx, r.cluster); err != nil {
 		return err
 	}

@@ -20,12 +20,14 @@ const maxAttempts = 5
 
 // retry repeats planning and writing after conflicts with other writers.
 func retry(ctx context.Context, write func(again bool) error) (err error) {
+	const maxJitter = 1.0 // as a share of the backoff
+	backoff := 50 * time.Millisecond
 	for try := range maxAttempts {
 		if try > 0 {
-			backoff := 50 * time.Millisecond << (try - 1)
-			if sleep.For(ctx, wait.Jitter(backoff, 1)) != nil {
+			if sleep.For(ctx, wait.Jitter(backoff, maxJitter)) != nil {
 				return ctx.Err()
 			}
+			backoff *= 2
 		}
 		err = write(try > 0)
 		if !outdated(err) {
@@ -56,7 +58,7 @@ func (r *rollout) write(ctx context.Context, tested bool, rejections map[string]
 			if err = r.plan(); err != nil {
 				return err
 			}
-			tested = tested && reflect.DeepEqual(site, r.dns.Cluster.Site)
+			tested = tested && reflect.DeepEqual(site, r.dns.Cluster.Site) // the test says nothing about another site
 		}
 		if len(r.change.Edits) == 0 {
 			return nil
