@@ -48,7 +48,7 @@ func OpenChart(files fs.FS, dir string) (*Chart, error) {
 	c := &Chart{slots: make(chan struct{}, maxRenders)}
 	sum := sha256.New()
 	err := fs.WalkDir(files, dir, func(name string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() || d.Name() == "README.md" { // it does not affect the release
+		if err != nil || d.IsDir() || d.Name() == "README.md" { // the README does not affect the release
 			return err
 		}
 		data, err := fs.ReadFile(files, name)
@@ -64,7 +64,7 @@ func OpenChart(files fs.FS, dir string) (*Chart, error) {
 		return nil, err
 	}
 	c.digest = hex.EncodeToString(sum.Sum(nil))
-	_, err = c.load()
+	_, err = c.load() // to report an invalid chart early
 	return c, err
 }
 
@@ -118,17 +118,18 @@ func (c *Chart) Render(ctx context.Context, w Wish) ([]*unstructured.Unstructure
 	if !ok {
 		return nil, fmt.Errorf("helm rendered a %T", resources)
 	}
-	return objects(rendered.Manifest, w.Namespace)
+	return parseManifest(rendered.Manifest, w.Namespace)
 }
 
 // minKubernetes is the oldest Kubernetes version that the chart supports. The installation checks the cluster's own
 // version.
 const minKubernetes = "v1.29.0"
 
-// objects parses a manifest. Objects without a namespace get the given one, except for well-known cluster-wide types.
-func objects(manifest, namespace string) ([]*unstructured.Unstructured, error) {
+// parseManifest parses a manifest. Objects without a namespace get the given one, except for well-known cluster-wide types.
+func parseManifest(manifest, namespace string) ([]*unstructured.Unstructured, error) {
 	var out []*unstructured.Unstructured
-	d := yaml.NewYAMLOrJSONDecoder(bytes.NewBufferString(manifest), 4096)
+	const lookaheadBytes = 4096 // to tell JSON from YAML
+	d := yaml.NewYAMLOrJSONDecoder(bytes.NewBufferString(manifest), lookaheadBytes)
 	for {
 		u := &unstructured.Unstructured{}
 		if err := d.Decode(&u.Object); errors.Is(err, io.EOF) {

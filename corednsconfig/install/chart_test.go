@@ -108,7 +108,8 @@ func TestOpenChartRejectsMissingFiles(t *testing.T) {
 func TestDigest(t *testing.T) {
 	c := chart(t)
 	digest := c.Digest(wish(t, nil))
-	if again := chart(t).Digest(wish(t, nil)); again != digest || len(digest) != 16 {
+	const hexDigits = 16
+	if again := chart(t).Digest(wish(t, nil)); again != digest || len(digest) != hexDigits {
 		t.Errorf("%s and %s", digest, again)
 	}
 
@@ -148,12 +149,13 @@ func TestRights(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	granted := map[string]bool{}
+	type permission struct{ namespace, group, resource, verb string }
+	granted := map[permission]bool{}
 	for _, r := range all {
 		for _, rule := range r.Rules {
 			for _, verb := range rule.Verbs {
 				for _, resource := range rule.Resources {
-					granted[strings.Join([]string{r.Namespace, rule.APIGroups[0], resource, verb}, " ")] = true
+					granted[permission{r.Namespace, rule.APIGroups[0], resource, verb}] = true
 					checkPermissionIsLimited(t, w, r, rule, verb, resource)
 				}
 			}
@@ -167,18 +169,24 @@ func TestRights(t *testing.T) {
 		if u.GetKind() != "ClusterRole" {
 			continue
 		}
-		for _, want := range []string{" gateway.networking.k8s.io httproutes watch", "  services list", " networking.k8s.io ingresses list"} {
+		for _, want := range []permission{
+			{group: "gateway.networking.k8s.io", resource: "httproutes", verb: "watch"},
+			{resource: "services", verb: "list"},
+			{group: "networking.k8s.io", resource: "ingresses", verb: "list"},
+		} {
 			if !granted[want] {
-				t.Errorf("missing permission: %s", want)
+				t.Errorf("missing permission: %+v", want)
 			}
 		}
 	}
-	for _, want := range []string{
-		"wan rbac.authorization.k8s.io roles patch", "wan  configmaps get", "external-dns  pods/proxy get",
-		"  namespaces create",
+	for _, want := range []permission{
+		{namespace: "wan", group: "rbac.authorization.k8s.io", resource: "roles", verb: "patch"},
+		{namespace: "wan", resource: "configmaps", verb: "get"},
+		{namespace: "external-dns", resource: "pods/proxy", verb: "get"},
+		{resource: "namespaces", verb: "create"},
 	} {
 		if !granted[want] {
-			t.Errorf("missing permission: %s", want)
+			t.Errorf("missing permission: %+v", want)
 		}
 	}
 	for _, r := range install.Whole(w, all) {
@@ -236,7 +244,7 @@ func TestChoose(t *testing.T) {
 	for name, c := range map[string]struct {
 		source v1alpha1.Source
 		labels map[string]string
-		want   int
+		want   int // index in installs; -1: none
 	}{
 		"the first":     {v1alpha1.OpenMCP, map[string]string{"region": "eu"}, 0},
 		"by source":     {v1alpha1.OpenMCP, nil, 1},

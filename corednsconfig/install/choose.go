@@ -12,7 +12,7 @@ import (
 
 // Choose returns the index of the first install that selects a cluster with these labels and this source, or -1. An error
 // is about an invalid selector, with its path in the spec.
-func Choose(installs []v1alpha1.Install, source v1alpha1.Source, has map[string]string) (int, error) {
+func Choose(installs []v1alpha1.Install, source v1alpha1.Source, clusterLabels map[string]string) (int, error) {
 	for i, install := range installs {
 		s := install.ClusterSelector
 		if s == nil {
@@ -25,7 +25,7 @@ func Choose(installs []v1alpha1.Install, source v1alpha1.Source, has map[string]
 		if err != nil {
 			return -1, fmt.Errorf("spec.externalDNS.installs[%d].clusterSelector: %w", i, err)
 		}
-		if selector.Matches(labels.Set(has)) {
+		if selector.Matches(labels.Set(clusterLabels)) {
 			return i, nil
 		}
 	}

@@ -57,7 +57,7 @@ type Found struct {
 	Keeps bool
 }
 
-// pendingTimeout is the time after which an incomplete action is considered to be interrupted. Ours take seconds.
+// pendingTimeout is the time after which an incomplete action is considered to be interrupted. Our own actions take seconds.
 const pendingTimeout = 5 * time.Minute
 
 // Decide returns the next step for a release, and the reason. wanted is the digest of the specification, or empty if there
@@ -65,7 +65,7 @@ const pendingTimeout = 5 * time.Minute
 //
 // A release that another program installed is never changed. Interrupted actions are completed or rolled back first. A
 // release is only uninstalled after its records are withdrawn, or after the timeout for that.
-func Decide(wanted string, f Found, drain time.Duration) (Step, string) {
+func Decide(wanted string, f Found, drainTimeout time.Duration) (Step, string) {
 	switch {
 	case f.Status == Absent && wanted == "":
 		return DoNothing, "there is no release"
@@ -90,7 +90,7 @@ func Decide(wanted string, f Found, drain time.Duration) (Step, string) {
 	case f.Status == Pending:
 		return Release, fmt.Sprintf("the first attempt began %s ago and was not completed", f.Age.Round(time.Second))
 	case wanted == "":
-		return decideRemoval(f, drain)
+		return decideRemoval(f, drainTimeout)
 	case f.Status == Broken:
 		return Retry, "the last attempt failed"
 	case f.Digest != wanted || f.Drains:
@@ -102,7 +102,7 @@ func Decide(wanted string, f Found, drain time.Duration) (Step, string) {
 }
 
 // decideRemoval returns the next step for a release that is no longer specified.
-func decideRemoval(f Found, drain time.Duration) (Step, string) {
+func decideRemoval(f Found, drainTimeout time.Duration) (Step, string) {
 	switch {
 	case f.Keeps:
 		return Uninstall, "records stay: the policy of external-dns forbids deletions, its registry does not track ownership, or " +
@@ -111,10 +111,11 @@ func decideRemoval(f Found, drain time.Duration) (Step, string) {
 		return Drain, "its records are withdrawn first"
 	case f.Status == Stands && f.Drained:
 		return Uninstall, "external-dns has withdrawn all its records"
-	case f.DrainingFor >= drain:
-		return Uninstall, fmt.Sprintf("external-dns did not withdraw all its records within %s: some may be left", drain)
+	case f.DrainingFor >= drainTimeout:
+		return Uninstall, fmt.Sprintf("external-dns did not withdraw all its records within %s: some may be left", drainTimeout)
 	case f.Status == Broken:
 		return Drain, "the withdrawal of its records could not be started, and is tried again"
 	}
-	return Wait, fmt.Sprintf("external-dns has been withdrawing its records for %s, and may take %s", f.DrainingFor.Round(time.Second), drain)
+	return Wait, fmt.Sprintf("external-dns has been withdrawing its records for %s, and may take %s",
+		f.DrainingFor.Round(time.Second), drainTimeout)
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/install"
 )
 
-const drain = 10 * time.Minute
+const drainTimeout = 10 * time.Minute
 
 func TestDecide(t *testing.T) {
 	ours := func(f install.Found) install.Found {
@@ -18,7 +18,7 @@ func TestDecide(t *testing.T) {
 		return f
 	}
 	for name, c := range map[string]struct {
-		wanted string
+		wanted string // the digest of the specification; empty: no release is specified
 		found  install.Found
 		want   install.Step
 	}{
@@ -105,7 +105,7 @@ func TestDecide(t *testing.T) {
 			want:  install.Uninstall,
 		},
 		"drain timed out": {
-			found: ours(install.Found{Status: install.Stands, Drains: true, DrainingFor: drain}),
+			found: ours(install.Found{Status: install.Stands, Drains: true, DrainingFor: drainTimeout}),
 			want:  install.Uninstall,
 		},
 		"drain failed": {
@@ -113,7 +113,7 @@ func TestDecide(t *testing.T) {
 			want:  install.Drain,
 		},
 		"drain failed and timed out": {
-			found: ours(install.Found{Status: install.Broken, Drains: true, DrainingFor: drain}),
+			found: ours(install.Found{Status: install.Broken, Drains: true, DrainingFor: drainTimeout}),
 			want:  install.Uninstall,
 		},
 		"records are kept": {
@@ -132,7 +132,7 @@ func TestDecide(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got, why := install.Decide(c.wanted, c.found, drain)
+			got, why := install.Decide(c.wanted, c.found, drainTimeout)
 			if got != c.want || why == "" {
 				t.Errorf("%q: %s; want %q", got, why, c.want)
 			}
@@ -140,16 +140,17 @@ func TestDecide(t *testing.T) {
 	}
 }
 
-func found(t *rapid.T) install.Found {
+func drawFound(t *rapid.T) install.Found {
+	const maxSeconds = int(2 * drainTimeout / time.Second)
 	return install.Found{
 		Status:      install.Status(rapid.IntRange(int(install.Absent), int(install.Leaving)).Draw(t, "status")),
 		Ours:        rapid.Bool().Draw(t, "ours"),
 		Digest:      rapid.SampledFrom([]string{"", "a", "b"}).Draw(t, "digest"),
-		Age:         time.Duration(rapid.IntRange(0, 1200).Draw(t, "age")) * time.Second,
+		Age:         time.Duration(rapid.IntRange(0, maxSeconds).Draw(t, "age")) * time.Second,
 		Good:        rapid.IntRange(0, 3).Draw(t, "good"),
 		Drifted:     rapid.Bool().Draw(t, "drifted"),
 		Drains:      rapid.Bool().Draw(t, "drains"),
-		DrainingFor: time.Duration(rapid.IntRange(0, 1200).Draw(t, "draining")) * time.Second,
+		DrainingFor: time.Duration(rapid.IntRange(0, maxSeconds).Draw(t, "draining")) * time.Second,
 		Drained:     rapid.Bool().Draw(t, "drained"),
 		Keeps:       rapid.Bool().Draw(t, "keeps"),
 	}
@@ -161,8 +162,8 @@ func found(t *rapid.T) install.Found {
 func TestDecideTakesNoUnsafeStep(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		wanted := rapid.SampledFrom([]string{"", "a", "b"}).Draw(t, "wanted")
-		f := found(t)
-		step, why := install.Decide(wanted, f, drain)
+		f := drawFound(t)
+		step, why := install.Decide(wanted, f, drainTimeout)
 		isForeign := f.Status != install.Absent && !f.Ours
 		if isForeign && step != install.DoNothing && step != install.Refuse {
 			t.Fatalf("%s for a release of another program: %s", step, why)
@@ -171,7 +172,7 @@ func TestDecideTakesNoUnsafeStep(t *testing.T) {
 			t.Fatalf("a specified release is drained: %s", why)
 		}
 
-		recordsDone := f.Keeps || f.DrainingFor >= drain || f.Drained
+		recordsDone := f.Keeps || f.DrainingFor >= drainTimeout || f.Drained
 		skipsDrain := !f.Drains && !f.Keeps
 		mustStay := wanted != "" || !recordsDone || skipsDrain
 		if step == install.Uninstall && f.Status != install.Leaving && mustStay {
@@ -191,12 +192,16 @@ func TestDecideTakesNoUnsafeStep(t *testing.T) {
 // FuzzDecide checks that from every state, the steps end with the specified release, without a release, or with a
 // release of another program.
 func FuzzDecide(f *testing.F) {
-	f.Add(uint8(3), true, "a", uint16(400), uint8(0), true, true, uint16(30), false, "b")
-	f.Add(uint8(1), true, "a", uint16(0), uint8(2), false, false, uint16(0), true, "")
+	const statusCount = int(install.Leaving) + 1
+	const maxSteps = 12
+
+	// The seeds are an interrupted installation, and an unspecified release that keeps its records.
+	f.Add(uint8(install.Pending), true, "a", uint16(400), uint8(0), true, true, uint16(30), false, "b")
+	f.Add(uint8(install.Stands), true, "a", uint16(0), uint8(2), false, false, uint16(0), true, "")
 	f.Fuzz(func(t *testing.T, status uint8, ours bool, digest string, age uint16, good uint8, drifted, drains bool, draining uint16,
 		keeps bool, wanted string) {
 		state := install.Found{
-			Status:      install.Status(int(status) % 5),
+			Status:      install.Status(int(status) % statusCount),
 			Ours:        ours,
 			Digest:      digest,
 			Age:         time.Duration(age) * time.Second,
@@ -207,8 +212,8 @@ func FuzzDecide(f *testing.F) {
 			Keeps:       keeps,
 		}
 		var steps []string
-		for range 12 {
-			step, _ := install.Decide(wanted, state, drain)
+		for range maxSteps {
+			step, _ := install.Decide(wanted, state, drainTimeout)
 			steps = append(steps, string(step))
 			switch step {
 			case install.DoNothing, install.Refuse:
@@ -229,8 +234,8 @@ func FuzzDecide(f *testing.F) {
 			case install.Uninstall:
 				state = install.Found{}
 			case install.Wait:
-				state.Age += drain
-				state.DrainingFor += drain
+				state.Age += drainTimeout
+				state.DrainingFor += drainTimeout
 			}
 		}
 		t.Fatalf("the steps do not end: %s", strings.Join(steps, " → "))

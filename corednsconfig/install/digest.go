@@ -10,8 +10,8 @@ import (
 // Digest returns a hash of a specification; see [Chart.Digest].
 func (e *Engine) Digest(w Wish) string { return e.opts.Chart.Digest(w) }
 
-// wanted returns the digest for [Decide].
-func (e *Engine) wanted(w Wish) string {
+// wantedDigest returns the digest for [Decide].
+func (e *Engine) wantedDigest(w Wish) string {
 	if w.Values == nil {
 		return ""
 	}
@@ -47,5 +47,6 @@ func (e *Engine) Rights(ctx context.Context, w Wish) ([]Right, error) {
 func (c *Chart) Digest(w Wish) string {
 	text, _ := json.Marshal([]any{c.digest, w.Namespace, w.Release, w.Values, w.Secrets}) // values were read from JSON
 	sum := sha256.Sum256(text)
-	return hex.EncodeToString(sum[:8])
+	const digestBytes = 8
+	return hex.EncodeToString(sum[:digestBytes])
 }

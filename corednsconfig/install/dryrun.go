@@ -35,7 +35,7 @@ func (t postRenderer) Run(rendered *bytes.Buffer) (*bytes.Buffer, error) { retur
 // ignored, because the timeout of the drain also applies to its failures.
 func (r *helmRelease) validateObjects(ctx context.Context, drains bool) postRenderer {
 	return func(rendered *bytes.Buffer) (*bytes.Buffer, error) {
-		resources, err := objects(rendered.String(), r.wish.Namespace)
+		resources, err := parseManifest(rendered.String(), r.wish.Namespace)
 		if err != nil {
 			return nil, err
 		}
@@ -111,8 +111,12 @@ func (r *helmRelease) canGrantMore(ctx context.Context, written *unstructured.Un
 	i := slices.IndexFunc(r.resources, func(u *unstructured.Unstructured) bool {
 		return u.GetKind() == written.GetKind() && u.GetName() == written.GetName() && u.GetNamespace() == written.GetNamespace()
 	})
-	if i < 0 || withoutEvents(r.resources[i]) == nil || withoutEvents(written) != nil {
+	if i < 0 {
 		return false
 	}
-	return r.dryRunError(ctx, r.resources[i]) == nil
+	specified := r.resources[i]
+	wasReduced := grantsEvents(specified) && !grantsEvents(written)
+	return wasReduced && r.dryRunError(ctx, specified) == nil
 }
+
+func grantsEvents(role *unstructured.Unstructured) bool { return withoutEvents(role) != nil }

@@ -72,6 +72,7 @@ type managedRelease interface {
 
 // Delays before the next step.
 const (
+	atOnce        = time.Millisecond // 0 would mean that no step is necessary
 	pollInterval  = 3 * time.Second
 	retryInterval = 30 * time.Second
 	// startTimeout is the time after which pods that are not available are reported as a failure.
@@ -97,7 +98,7 @@ func (e *Engine) step(ctx context.Context, release managedRelease, w Wish) (Repo
 	switch {
 	case err != nil:
 		return Report{}, err
-	case !exists && reason != "": // it is being deleted
+	case !exists && reason != "": // the namespace is being deleted
 		r := Report{State: Removing, Message: reason, Again: pollInterval}
 		if w.Values != nil {
 			r.State = Installing
@@ -110,7 +111,7 @@ func (e *Engine) step(ctx context.Context, release managedRelease, w Wish) (Repo
 			return Report{}, err
 		}
 		// Permissions in the new namespace may have to be requested first, so the installation is a separate step.
-		return Report{State: Installing, Message: "namespace " + w.Namespace + " was made", NamespaceReady: true, Again: time.Millisecond}, nil
+		return Report{State: Installing, Message: "namespace " + w.Namespace + " was made", NamespaceReady: true, Again: atOnce}, nil
 	}
 	report, err := e.stepInNamespace(ctx, release, w)
 	report.NamespaceReady = report.State != Gone
@@ -118,7 +119,7 @@ func (e *Engine) step(ctx context.Context, release managedRelease, w Wish) (Repo
 }
 
 func (e *Engine) stepInNamespace(ctx context.Context, release managedRelease, w Wish) (Report, error) {
-	wanted := e.wanted(w)
+	wanted := e.wantedDigest(w)
 	if w.Values != nil {
 		if reason, why, err := release.Copy(ctx, w.Secrets); err != nil || reason != "" {
 			return failed(reason, why), err
@@ -162,11 +163,11 @@ func inspect(ctx context.Context, release managedRelease, wanted string) (found 
 		found.Drained = drained && err == nil
 		whyNotDrained = why
 	case found.Ours && found.Digest == wanted:
-		what, err := release.Drifted(ctx)
+		changedObject, err := release.Drifted(ctx)
 		if err != nil {
 			return Found{}, "", err
 		}
-		found.Drifted = what != ""
+		found.Drifted = changedObject != ""
 	}
 	return found, whyNotDrained, nil
 }

@@ -17,14 +17,14 @@ import (
 // cluster is a fake managedRelease, which logs the calls that change it.
 type cluster struct {
 	found     Found
-	drift     string
-	undrained string
-	down      string
-	namespace bool
-	deleting  string
+	drift     string // what others have changed
+	undrained string // why the records are not withdrawn yet
+	down      string // why the pods are not available
+	namespace bool   // the namespace exists
+	deleting  string // the message while the namespace is being deleted
 	whyKept   string
-	reason    Reason // why a Secret cannot be copied
-	fails     map[string]error
+	reason    Reason           // why a Secret cannot be copied
+	fails     map[string]error // the errors to return, by call
 	log       []string
 }
 
@@ -267,14 +267,21 @@ func TestStep(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r, err := e.step(t.Context(), &c.cluster, c.wish)
-			if !errors.Is(err, c.err) || r.State != c.want || r.Reason != c.reason || !strings.Contains(r.Message, c.message) {
-				t.Errorf("%+v, %v: want %s %s, %q", r, err, c.want, c.reason, c.message)
+			if !errors.Is(err, c.err) {
+				t.Errorf("error %v, want %v", err, c.err)
+			}
+			if r.State != c.want || r.Reason != c.reason {
+				t.Errorf("%+v: want %s %s", r, c.want, c.reason)
+			}
+			if !strings.Contains(r.Message, c.message) {
+				t.Errorf("%+v: want the message %q", r, c.message)
 			}
 			if diff := cmp.Diff(c.log, c.cluster.log); diff != "" {
 				t.Errorf("-want +did\n%s", diff)
 			}
-			waits := r.State == Installing || r.State == Draining || r.State == Removing
-			if waits != (r.Again > 0) && r.Reason == "" {
+			wantNextStep := r.State == Installing || r.State == Draining || r.State == Removing
+			hasNextStep := r.Again > 0
+			if r.Reason == "" && hasNextStep != wantNextStep {
 				t.Errorf("%s: again in %s", r.State, r.Again)
 			}
 		})
@@ -306,6 +313,7 @@ func TestStepReportsRecordsLeft(t *testing.T) {
 }
 
 func TestDescribePlan(t *testing.T) {
+	const namespaceExists, namespaceMissing = true, false
 	w := Wish{
 		Namespace: "dns",
 		Release:   "edge",
@@ -314,14 +322,14 @@ func TestDescribePlan(t *testing.T) {
 	}
 	old := map[string]any{"a": map[string]any{"b": "old-and-secret", "c": 1.0}, "e": true}
 	want := "= Secret s as dns/t\nupgrade release dns/edge: because\n~ a.b: \"new\"\n+ d: [\"x\"]\n- e\n"
-	if got := describePlan(w, true, Upgrade, "because", old); got != want {
+	if got := describePlan(w, namespaceExists, Upgrade, "because", old); got != want {
 		t.Errorf("%s\nwant\n%s", got, want)
 	}
 	want = "+ namespace dns\n= Secret s as dns/t\ninstall release dns/edge: because\n+ a.b: \"new\"\n+ a.c: 1\n+ d: [\"x\"]\n"
-	if got := describePlan(w, false, Install, "because", nil); got != want {
+	if got := describePlan(w, namespaceMissing, Install, "because", nil); got != want {
 		t.Errorf("%s\nwant\n%s", got, want)
 	}
-	got := describePlan(Wish{Namespace: "dns", Release: "edge"}, true, Drain, "because", old)
+	got := describePlan(Wish{Namespace: "dns", Release: "edge"}, namespaceExists, Drain, "because", old)
 	if got != "drain and uninstall release dns/edge: because\n" {
 		t.Error(got)
 	}
@@ -345,11 +353,11 @@ func TestKeepsRecords(t *testing.T) {
 		values map[string]any
 		want   bool
 	}{
-		"by default":  {nil, false},
-		"sync":        {map[string]any{"externalDNS": map[string]any{"policy": "sync", "registry": "dynamodb"}}, false},
-		"upsert-only": {map[string]any{"externalDNS": map[string]any{"policy": "upsert-only"}}, true},
-		"create-only": {map[string]any{"externalDNS": map[string]any{"policy": "create-only"}}, true},
-		"no registry": {map[string]any{"externalDNS": map[string]any{"registry": "noop"}}, true},
+		"by default":  {values: nil, want: false},
+		"sync":        {values: map[string]any{"externalDNS": map[string]any{"policy": "sync", "registry": "dynamodb"}}, want: false},
+		"upsert-only": {values: map[string]any{"externalDNS": map[string]any{"policy": "upsert-only"}}, want: true},
+		"create-only": {values: map[string]any{"externalDNS": map[string]any{"policy": "create-only"}}, want: true},
+		"no registry": {values: map[string]any{"externalDNS": map[string]any{"registry": "noop"}}, want: true},
 	} {
 		if got := keepsRecords(&helmchart.Chart{Values: map[string]any{"drain": false}}, c.values); got != c.want {
 			t.Errorf("%s: %v", name, got)

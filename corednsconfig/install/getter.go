@@ -12,17 +12,17 @@ import (
 
 // getter is Helm's access to a cluster. It only uses the given config, and no files of this machine.
 type getter struct {
-	config    *rest.Config
-	namespace string
-	finder    discovery.CachedDiscoveryInterface
-	mapper    meta.RESTMapper
+	config          *rest.Config
+	namespace       string
+	discoveryClient discovery.CachedDiscoveryInterface
+	mapper          meta.RESTMapper
 }
 
 func newGetter(config *rest.Config, namespace string) *getter {
 	g := &getter{config: config, namespace: namespace}
-	if finder, err := discovery.NewDiscoveryClientForConfig(config); err == nil { // the typed clients return the same error
-		g.finder = memory.NewMemCacheClient(finder)
-		g.mapper = restmapper.NewDeferredDiscoveryRESTMapper(g.finder)
+	if discoveryClient, err := discovery.NewDiscoveryClientForConfig(config); err == nil { // the typed clients return the same error
+		g.discoveryClient = memory.NewMemCacheClient(discoveryClient)
+		g.mapper = restmapper.NewDeferredDiscoveryRESTMapper(g.discoveryClient)
 	}
 	return g
 }
@@ -32,7 +32,7 @@ func (g *getter) ToRESTConfig() (*rest.Config, error) { return rest.CopyConfig(g
 
 // ToDiscoveryClient implements Helm's RESTClientGetter.
 func (g *getter) ToDiscoveryClient() (discovery.CachedDiscoveryInterface, error) {
-	return g.finder, nil
+	return g.discoveryClient, nil
 }
 
 // ToRESTMapper implements Helm's RESTClientGetter.

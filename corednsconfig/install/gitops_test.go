@@ -72,16 +72,18 @@ func TestGitOpsExamples(t *testing.T) {
 		t.Fatalf("%d, %v: the example does not select the cluster", index, err)
 	}
 
-	w, err := install.WishOf(f.Spec.ExternalDNS.Installs[0], install.Place{ClusterName: "spoke-1"}, 0)
+	const drainTimeout = 0 // irrelevant for rendering
+	const minObjects = 8   // so that the comparisons below are not trivial
+	w, err := install.WishOf(f.Spec.ExternalDNS.Installs[0], install.Place{ClusterName: "spoke-1"}, drainTimeout)
 	if err != nil {
 		t.Fatal(err)
 	}
 	want, err := chart(t).Render(t.Context(), w)
-	if err != nil || len(want) < 8 {
+	if err != nil || len(want) < minObjects {
 		t.Fatalf("%d objects, %v", len(want), err)
 	}
 
-	str := func(object map[string]any, path ...string) string {
+	stringAt := func(object map[string]any, path ...string) string {
 		t.Helper()
 		s, found, err := unstructured.NestedString(object, path...)
 		if err != nil || !found {
@@ -89,7 +91,7 @@ func TestGitOpsExamples(t *testing.T) {
 		}
 		return s
 	}
-	nested := func(object map[string]any, path ...string) any {
+	valueAt := func(object map[string]any, path ...string) any {
 		t.Helper()
 		v, found, err := unstructured.NestedFieldNoCopy(object, path...)
 		if err != nil || !found {
@@ -100,10 +102,11 @@ func TestGitOpsExamples(t *testing.T) {
 
 	t.Run("Flux", func(t *testing.T) {
 		release := documents(t, "examples", "gitops", "flux", "external-dns.yaml")["HelmRelease"]
-		if name := str(release, "spec", "chart", "spec", "chart"); name != "webhook" {
+		if name := stringAt(release, "spec", "chart", "spec", "chart"); name != "webhook" {
 			t.Errorf("chart %s", name)
 		}
-		got := rendered(t, str(release, "spec", "targetNamespace"), str(release, "spec", "releaseName"), nested(release, "spec", "values"))
+		got := rendered(t, stringAt(release, "spec", "targetNamespace"), stringAt(release, "spec", "releaseName"),
+			valueAt(release, "spec", "values"))
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("-want +got\n%s", diff)
 		}
@@ -111,13 +114,13 @@ func TestGitOpsExamples(t *testing.T) {
 
 	t.Run("Argo CD", func(t *testing.T) {
 		application := documents(t, "examples", "gitops", "argocd", "external-dns.yaml")["Application"]
-		if name := str(application, "spec", "source", "chart"); name != "webhook" {
+		if name := stringAt(application, "spec", "source", "chart"); name != "webhook" {
 			t.Errorf("chart %s", name)
 		}
 		got := rendered(
-			t, str(application, "spec", "destination", "namespace"),
-			str(application, "spec", "source", "helm", "releaseName"),
-			nested(application, "spec", "source", "helm", "valuesObject"),
+			t, stringAt(application, "spec", "destination", "namespace"),
+			stringAt(application, "spec", "source", "helm", "releaseName"),
+			valueAt(application, "spec", "source", "helm", "valuesObject"),
 		)
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("-want +got\n%s", diff)

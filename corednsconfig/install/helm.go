@@ -29,6 +29,12 @@ const maxHistory = 5
 // remain incomplete.
 const actionTimeout = time.Minute
 
+// Whether an action withdraws the records, for validateObjects.
+const (
+	forDrain    = true
+	notForDrain = false
+)
+
 // helmRelease implements managedRelease with the Helm SDK.
 type helmRelease struct {
 	*Engine
@@ -116,11 +122,11 @@ func (r *helmRelease) Find(context.Context) (Found, error) {
 	}
 	slices.SortFunc(all, func(a, b *release.Release) int { return a.Version - b.Version })
 	r.last = all[len(all)-1]
-	return found(all, r.opts.Now()), nil
+	return releaseState(all, r.opts.Now()), nil
 }
 
-// found returns the state of a release from its revisions, the oldest first.
-func found(all []*release.Release, now time.Time) Found {
+// releaseState returns the state of a release from its revisions, the oldest first.
+func releaseState(all []*release.Release, now time.Time) Found {
 	last := all[len(all)-1]
 	f := Found{
 		Ours: last.Labels[managedBy] == manager, Digest: last.Labels[digestLabel], Age: now.Sub(last.Info.LastDeployed),
@@ -163,7 +169,7 @@ func (r *helmRelease) Install(ctx context.Context, digest string) error {
 	install.DisableHooks = true
 	install.SkipCRDs = true
 	install.DisableOpenAPIValidation = true
-	install.PostRenderer = r.validateObjects(ctx, false)
+	install.PostRenderer = r.validateObjects(ctx, notForDrain)
 	install.PostRenderStrategy = action.PostRenderStrategyNoHooks
 	_, err = install.RunWithContext(context.WithoutCancel(ctx), chart, clone(r.wish.Values))
 	return err
@@ -174,7 +180,7 @@ func (r *helmRelease) Upgrade(ctx context.Context, digest string) error {
 	if err != nil {
 		return err
 	}
-	u := r.upgrade(ctx, false)
+	u := r.upgrade(ctx, notForDrain)
 	u.Labels = map[string]string{managedBy: manager, digestLabel: digest, drainLabel: dropLabel}
 	_, err = u.RunWithContext(context.WithoutCancel(ctx), r.wish.Release, chart, clone(r.wish.Values))
 	return err
@@ -189,7 +195,7 @@ func (r *helmRelease) Drain(ctx context.Context) error {
 	if since == "" {
 		since = strconv.FormatInt(r.opts.Now().Unix(), 10)
 	}
-	u := r.upgrade(ctx, true)
+	u := r.upgrade(ctx, forDrain)
 	u.Labels = map[string]string{managedBy: manager, drainLabel: since}
 	_, err := u.RunWithContext(context.WithoutCancel(ctx), r.last.Name, r.last.Chart, withDrain(r.last.Config))
 	return err

@@ -37,7 +37,7 @@ type Wish struct {
 }
 
 // WishOf returns the desired release for a cluster that the install selects. If its values are invalid, the Wish has none.
-func WishOf(install v1alpha1.Install, place Place, drain time.Duration) (Wish, error) {
+func WishOf(install v1alpha1.Install, place Place, drainTimeout time.Duration) (Wish, error) {
 	var raw []byte
 	if install.Values != nil {
 		raw = install.Values.Raw
@@ -45,7 +45,7 @@ func WishOf(install v1alpha1.Install, place Place, drain time.Duration) (Wish, e
 	values, err := Values(raw, place)
 	return Wish{
 		Namespace: cmp.Or(install.Namespace, v1alpha1.InstallName), Release: cmp.Or(install.ReleaseName, v1alpha1.InstallName),
-		Values: values, Secrets: install.Secrets, DrainTimeout: drain,
+		Values: values, Secrets: install.Secrets, DrainTimeout: drainTimeout,
 	}, err
 }
 
@@ -80,7 +80,7 @@ const (
 // Report is the result of a step.
 type Report struct {
 	State  State
-	Reason Reason // of Failed
+	Reason Reason // why State is Failed
 	// Message is for users.
 	Message string
 	// Did is the step, for an Event; empty: nothing was changed.

@@ -24,7 +24,7 @@ import (
 // Drifted implements managedRelease. It compares each object with the result of a dry run, in which the API server applies
 // the manifest again. So differences in notation do not matter, and fields that others have added are ignored.
 func (r *helmRelease) Drifted(ctx context.Context) (string, error) {
-	resources, err := objects(r.last.Manifest, r.wish.Namespace)
+	resources, err := parseManifest(r.last.Manifest, r.wish.Namespace)
 	if err != nil {
 		return "", err
 	}
@@ -65,14 +65,14 @@ func addHelmMetadata(u *unstructured.Unstructured, name, namespace string) {
 
 // equalObjects compares two versions of an object without the API server's own metadata.
 func equalObjects(a, b *unstructured.Unstructured) bool {
-	plain := func(u *unstructured.Unstructured) map[string]any {
+	withoutServerFields := func(u *unstructured.Unstructured) map[string]any {
 		u = u.DeepCopy()
 		for _, field := range []string{"managedFields", "resourceVersion", "generation"} {
 			unstructured.RemoveNestedField(u.Object, "metadata", field)
 		}
 		return u.Object
 	}
-	return equality.Semantic.DeepEqual(plain(a), plain(b))
+	return equality.Semantic.DeepEqual(withoutServerFields(a), withoutServerFields(b))
 }
 
 func (r *helmRelease) resource(u *unstructured.Unstructured) (dynamic.ResourceInterface, error) {
@@ -89,7 +89,7 @@ func (r *helmRelease) resource(u *unstructured.Unstructured) (dynamic.ResourceIn
 }
 
 func (r *helmRelease) Up(ctx context.Context) (bool, string, error) {
-	resources, err := objects(r.last.Manifest, r.wish.Namespace)
+	resources, err := parseManifest(r.last.Manifest, r.wish.Namespace)
 	if err != nil {
 		return false, "", err
 	}
@@ -195,7 +195,8 @@ func (r *helmRelease) Drained(ctx context.Context) (bool, string, error) {
 // metricValue returns the value of a metric without labels in Prometheus's text format, or 0.
 func metricValue(text []byte, metric string) float64 {
 	lines := bufio.NewScanner(bytes.NewReader(text))
-	lines.Buffer(nil, 1<<20)
+	const maxLineBytes = 1 << 20
+	lines.Buffer(nil, maxLineBytes)
 	for lines.Scan() {
 		name, value, _ := strings.Cut(lines.Text(), " ")
 		if name != metric {

@@ -19,7 +19,7 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
 )
 
-func (r *helmRelease) Namespace(ctx context.Context) (bool, string, error) {
+func (r *helmRelease) Namespace(ctx context.Context) (exists bool, reason string, err error) {
 	ns, err := r.kube.CoreV1().Namespaces().Get(ctx, r.wish.Namespace, metav1.GetOptions{})
 	switch {
 	case apierrors.IsNotFound(err):
@@ -39,7 +39,7 @@ func (r *helmRelease) CreateNamespace(ctx context.Context) error {
 	return err
 }
 
-func (r *helmRelease) RemoveNamespace(ctx context.Context) (string, error) {
+func (r *helmRelease) RemoveNamespace(ctx context.Context) (whyKept string, err error) {
 	ns, err := r.kube.CoreV1().Namespaces().Get(ctx, r.wish.Namespace, metav1.GetOptions{})
 	if err != nil {
 		return "", client.IgnoreNotFound(err)
@@ -62,7 +62,7 @@ func (r *helmRelease) RemoveNamespace(ctx context.Context) (string, error) {
 // Roles and Leases are ignored: they have no effect by themselves, and some of them contain our own permissions and the
 // webhook's state.
 func (r *helmRelease) foreignObject(ctx context.Context) (string, error) {
-	lists, err := r.getter.finder.ServerPreferredNamespacedResources()
+	lists, err := r.getter.discoveryClient.ServerPreferredNamespacedResources()
 	if err != nil { // an API service that does not respond must not block the removal
 		return "its content cannot be listed: " + err.Error(), nil //nolint:nilerr // the namespace is kept
 	}
@@ -107,6 +107,7 @@ func (r *helmRelease) expectedObject(u *unstructured.Unstructured) bool {
 	return false
 }
 
+// Copy implements managedRelease. A problem that users must solve is returned as a reason and a message.
 func (r *helmRelease) Copy(ctx context.Context, secrets []v1alpha1.SecretCopy) (Reason, string, error) {
 	for _, s := range secrets {
 		source := &corev1.Secret{}

@@ -31,7 +31,7 @@ func (e *Engine) Plan(ctx context.Context, c Cluster, w Wish) (string, error) {
 		}
 	}
 
-	step, why := Decide(e.wanted(w), f, w.DrainTimeout)
+	step, why := Decide(e.wantedDigest(w), f, w.DrainTimeout)
 	if step == DoNothing {
 		return "", nil
 	}

@@ -59,7 +59,7 @@ func Rights(w Wish, resources []*unstructured.Unstructured) ([]Right, error) {
 		r := rule(k.group, k.resource, slices.Compact(list), "get", "create", "patch", "delete")
 		rights = append(rights, Right{Namespace: k.namespace, Rules: []rbacv1.PolicyRule{r}})
 	}
-	return Join(rights, nil), nil
+	return Join(rights, nil), nil // merged and sorted
 }
 
 // Whole returns the permissions for the whole cluster and for other namespaces. They can be requested before the namespace

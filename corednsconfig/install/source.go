@@ -144,7 +144,7 @@ func (s Source) download() ([]byte, error) {
 	}
 
 	credentialsURL := cmp.Or(s.Repository, s.Chart)
-	server, err := download.NewHTTPGetter( // it sends the credentials only to the server of this URL
+	httpGetter, err := download.NewHTTPGetter( // it sends the credentials only to the server of this URL
 		download.WithURL(credentialsURL), download.WithBasicAuth(username, password),
 		download.WithTransport(transport), download.WithTimeout(fetchTimeout),
 	)
@@ -154,7 +154,7 @@ func (s Source) download() ([]byte, error) {
 
 	address := s.Chart
 	if s.Repository != "" {
-		index, err := server.Get(strings.TrimSuffix(s.Repository, "/") + "/index.yaml")
+		index, err := httpGetter.Get(strings.TrimSuffix(s.Repository, "/") + "/index.yaml")
 		if err != nil {
 			return nil, err
 		}
@@ -162,7 +162,7 @@ func (s Source) download() ([]byte, error) {
 			return nil, err
 		}
 	}
-	data, err := server.Get(address)
+	data, err := httpGetter.Get(address)
 	if err != nil {
 		return nil, err
 	}
@@ -184,7 +184,7 @@ func (s Source) find(index []byte) (string, error) {
 }
 
 // credentials reads the current credentials of the server, and adds the CA certificate to the TLS configuration.
-func (s Source) credentials(trust *tls.Config) (username, password string, err error) {
+func (s Source) credentials(tlsConfig *tls.Config) (username, password string, err error) {
 	if s.Credentials == "" {
 		return "", "", nil
 	}
@@ -197,8 +197,8 @@ func (s Source) credentials(trust *tls.Config) (username, password string, err e
 		texts[name] = strings.TrimSpace(string(text))
 	}
 	if texts["ca.crt"] != "" {
-		trust.RootCAs = x509.NewCertPool()
-		if !trust.RootCAs.AppendCertsFromPEM([]byte(texts["ca.crt"])) {
+		tlsConfig.RootCAs = x509.NewCertPool()
+		if !tlsConfig.RootCAs.AppendCertsFromPEM([]byte(texts["ca.crt"])) {
 			return "", "", fmt.Errorf("%s: must be certificates in PEM", filepath.Join(s.Credentials, "ca.crt"))
 		}
 	}

@@ -11,7 +11,7 @@ func TestValidateSource(t *testing.T) {
 	const repository = "https://charts.example.org"
 	for name, c := range map[string]struct {
 		source install.Source
-		want   string
+		want   string // a part of the error; empty: valid
 	}{
 		"none":       {source: install.Source{}},
 		"an archive": {source: install.Source{Chart: repository + "/a-1.2.3.tgz"}},
@@ -52,9 +52,17 @@ func TestValidateSource(t *testing.T) {
 		},
 	} {
 		err := c.source.Validate()
-		hasWrongText := err != nil && (!strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "secret"))
-		if (err == nil) != (c.want == "") || hasWrongText {
+		if err == nil {
+			if c.want != "" {
+				t.Errorf("%s: accepted, want %q", name, c.want)
+			}
+			continue
+		}
+		if c.want == "" || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want %q", name, err, c.want)
+		}
+		if strings.Contains(err.Error(), "secret") {
+			t.Errorf("%s: the error shows the password: %v", name, err)
 		}
 	}
 }
@@ -63,13 +71,13 @@ func TestValidateSource(t *testing.T) {
 // unavailable.
 func TestDigestOfNamedChartDependsOnSource(t *testing.T) {
 	one := install.Source{Chart: "a", Repository: "https://charts.example.org", Version: "1.2.3", Credentials: "/x"}
-	other := one
-	other.Version = "1.2.4"
-	again := one
-	again.Credentials = "/y"
+	otherVersion := one
+	otherVersion.Version = "1.2.4"
+	otherCredentials := one
+	otherCredentials.Credentials = "/y"
 	w := wish(t, nil)
 	digest := install.NamedChart(one).Digest(w)
-	if digest == install.NamedChart(other).Digest(w) || digest != install.NamedChart(again).Digest(w) {
+	if digest == install.NamedChart(otherVersion).Digest(w) || digest != install.NamedChart(otherCredentials).Digest(w) {
 		t.Error("want another digest for another version, and the same for other credentials")
 	}
 }

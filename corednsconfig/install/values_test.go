@@ -35,7 +35,7 @@ func TestValues(t *testing.T) {
 		"in objects":    {`{"a": {"b": {"c": "<cluster.name>"}}}`, `{"a": {"b": {"c": "spoke-1"}}}`},
 		"keys stay":     {`{"<cluster.name>": "x"}`, `{"<cluster.name>": "x"}`},
 		"not strings":   {`{"a": 1, "b": true, "c": null, "d": 0.5}`, `{"a": 1, "b": true, "c": null, "d": 0.5}`},
-		"whole numbers": {`{"a": 9007199254740993}`, `{"a": 9007199254740993}`},
+		"whole numbers": {`{"a": 9007199254740993}`, `{"a": 9007199254740993}`}, // too precise for a float64
 		"not placeholders": {`{"a": "1 < 2 > 1", "b": "<>", "c": "<1>", "d": "< cluster.name >"}`,
 			`{"a": "1 < 2 > 1", "b": "<>", "c": "<1>", "d": "< cluster.name >"}`},
 		"templates": {`{"a": "{{.Name}}.<cluster.name>"}`, `{"a": "{{.Name}}.spoke-1"}`},
@@ -107,7 +107,7 @@ func TestInvalidValues(t *testing.T) {
 func tree() *rapid.Generator[map[string]any] {
 	word := rapid.StringMatching(`[a-z]{1,4}`)
 	leaf := rapid.OneOf(
-		rapid.Map(rapid.StringMatching(`[ -;=?-~]{0,12}`), func(s string) any { return s }),
+		rapid.Map(rapid.StringMatching(`[ -;=?-~]{0,12}`), func(s string) any { return s }), // printable ASCII without < and >
 		rapid.Map(rapid.Int64(), func(n int64) any { return n }),
 		rapid.Map(rapid.Bool(), func(b bool) any { return b }),
 	)
@@ -150,11 +150,11 @@ func FuzzValues(f *testing.F) {
 		if json.NewDecoder(strings.NewReader(string(raw))).Decode(&before) != nil {
 			t.Fatalf("invalid JSON was accepted: %q", raw)
 		}
-		shape(t, before, after, "values")
+		checkSameShape(t, before, after, "values")
 	})
 }
 
-func shape(t *testing.T, before, after any, path string) {
+func checkSameShape(t *testing.T, before, after any, path string) {
 	t.Helper()
 	switch b := before.(type) {
 	case map[string]any:
@@ -163,7 +163,7 @@ func shape(t *testing.T, before, after any, path string) {
 			t.Fatalf("%s: %v became %v", path, before, after)
 		}
 		for key := range b {
-			shape(t, b[key], a[key], path+"."+key)
+			checkSameShape(t, b[key], a[key], path+"."+key)
 		}
 	case []any:
 		a, ok := after.([]any)
@@ -171,7 +171,7 @@ func shape(t *testing.T, before, after any, path string) {
 			t.Fatalf("%s: %v became %v", path, before, after)
 		}
 		for i := range b {
-			shape(t, b[i], a[i], path)
+			checkSameShape(t, b[i], a[i], path)
 		}
 	case string:
 		a, ok := after.(string)
