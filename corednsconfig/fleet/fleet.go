@@ -136,7 +136,7 @@ type Listing struct {
 // withdraws the requests for others. Config and Err are not set yet when wanted is called.
 func (f *Fleet) List(ctx context.Context, wanted func(Cluster) bool) Listing {
 	out := Listing{Clusters: map[string]Cluster{}, Failed: map[v1alpha1.Source]error{}}
-	hosts := map[string]string{}
+	idByHost := map[string]string{}
 	for _, source := range AllSources() {
 		if !slices.Contains(f.opts.Sources, source) {
 			continue
@@ -149,7 +149,7 @@ func (f *Fleet) List(ctx context.Context, wanted func(Cluster) bool) Listing {
 		slices.SortFunc(found, func(a, b Cluster) int { return strings.Compare(a.ID, b.ID) })
 		for _, c := range found {
 			if c.Config != nil {
-				c = f.prepare(c, hosts)
+				c = f.prepare(c, idByHost)
 			}
 			out.Clusters[c.ID] = c
 		}
@@ -163,7 +163,7 @@ func (f *Fleet) list(ctx context.Context, source v1alpha1.Source, wanted func(Cl
 		local := f.cluster(source, "", "local", nil)
 		return []Cluster{local.withConfig(rest.CopyConfig(f.opts.Local), nil)}, nil
 	case v1alpha1.Kubeconfig:
-		return f.secrets(ctx)
+		return f.clustersOfSecrets(ctx)
 	case v1alpha1.ClusterAPI:
 		return f.clusterAPI(ctx)
 	default:
@@ -205,12 +205,12 @@ func (c Cluster) withConfig(cfg *rest.Config, err *Unusable) Cluster {
 
 // prepare sets the client options. If an earlier cluster has the same API server, it returns the cluster with an error,
 // because two configurations of one cluster would overwrite each other.
-func (f *Fleet) prepare(c Cluster, hosts map[string]string) Cluster {
-	if first, known := hosts[c.Config.Host]; known {
+func (f *Fleet) prepare(c Cluster, idByHost map[string]string) Cluster {
+	if first, known := idByHost[c.Config.Host]; known {
 		text := fmt.Sprintf("its API server %s is that of cluster %s; each cluster must come from one source only", c.Config.Host, first)
 		return c.withConfig(nil, &Unusable{SameCluster, text})
 	}
-	hosts[c.Config.Host] = c.ID
+	idByHost[c.Config.Host] = c.ID
 	c.Config.UserAgent = f.opts.UserAgent
 	// Each cluster gets few requests, and a slow one does not delay the others.
 	c.Config.QPS, c.Config.Burst = 50, 100

@@ -65,7 +65,7 @@ func object(kind schema.GroupVersionKind, namespace, name string, spec map[strin
 	u.SetGroupVersionKind(kind)
 	u.SetNamespace(namespace)
 	u.SetName(name)
-	u.SetUID("uid-of-" + "x")
+	u.SetUID("uid-of-x")
 	return u
 }
 
@@ -175,7 +175,7 @@ func TestAccess(t *testing.T) {
 		t.Helper()
 		got := f.List(ctx, wanted)
 		m := got.Clusters["openmcp/landscape/m"]
-		if got := summarize(got)[1]; got != "openmcp/landscape/m "+want {
+		if got := summarize(got)[1]; got != "openmcp/landscape/m "+want { // the local cluster is listed first
 			t.Fatalf("%s (%v), want %s", got, m.Err, want)
 		}
 		for _, s := range texts {
@@ -194,7 +194,7 @@ func TestAccess(t *testing.T) {
 		}
 		return u
 	}
-	status := func(status map[string]any) {
+	setStatus := func(status map[string]any) {
 		t.Helper()
 		u := request()
 		u.Object["status"] = status
@@ -223,23 +223,23 @@ func TestAccess(t *testing.T) {
 		t.Errorf("the unchanged request was written again: resource version %s after %s", got, version)
 	}
 
-	status(map[string]any{"phase": "Granted", "secretRef": map[string]any{"name": "m.access"}})
+	setStatus(map[string]any{"phase": "Granted", "secretRef": map[string]any{"name": "m.access"}})
 	expect(all, "NoKubeconfig", "landscape/m.access")
 	if err := c.Create(ctx, secret("landscape", "m.access", "kubeconfig", kubeconfig("https://m", "", "token: abc"), nil)); err != nil {
 		t.Fatal(err)
 	}
 	expect(all, "https://m")
 
-	status(
+	setStatus(
 		map[string]any{"phase": "Granted", "observedGeneration": request().GetGeneration() - 1, "secretRef": map[string]any{"name": "m.access"}},
 	)
 	expect(all, "AccessPending", "earlier permissions")
 
-	status(
+	setStatus(
 		map[string]any{"phase": "Granted", "observedGeneration": request().GetGeneration(), "secretRef": map[string]any{"name": "m.access"}},
 	)
 	expect(all, "https://m")
-	status(map[string]any{"phase": "Denied", "conditions": []any{map[string]any{"status": "False", "message": "no such profile"}}})
+	setStatus(map[string]any{"phase": "Denied", "conditions": []any{map[string]any{"status": "False", "message": "no such profile"}}})
 	expect(all, "AccessDenied", "no such profile")
 
 	// The request is updated when more permissions are needed.
@@ -274,16 +274,20 @@ func TestAnnotationExcludesCluster(t *testing.T) {
 		annotations map[string]string
 		ignored     bool
 	}{
-		"both":     {map[string]string{"openmcp.cloud/operation": "ignore"}, true},
-		"dns":      {map[string]string{"dns.openmcp.cloud/operation": "ignore"}, true},
-		"dns wins": {map[string]string{"openmcp.cloud/operation": "ignore", "dns.openmcp.cloud/operation": "reconcile"}, false},
+		"both": {annotations: map[string]string{"openmcp.cloud/operation": "ignore"}, ignored: true},
+		"dns":  {annotations: map[string]string{"dns.openmcp.cloud/operation": "ignore"}, ignored: true},
+		"dns wins": {
+			annotations: map[string]string{"openmcp.cloud/operation": "ignore", "dns.openmcp.cloud/operation": "reconcile"},
+			ignored:     false,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := object(mcp(), "landscape", "m", nil)
 			m.SetAnnotations(c.annotations)
 			api := fakeClient([]schema.GroupVersionKind{mcp(), access()}, interceptor.Funcs{}, m)
 			l := fleet.New(options(api)).List(t.Context(), all)
-			if err := l.Clusters["openmcp/landscape/m"].Err; (err.Reason == fleet.Ignored) != c.ignored {
+			err := l.Clusters["openmcp/landscape/m"].Err
+			if ignored := err.Reason == fleet.Ignored; ignored != c.ignored {
 				t.Errorf("%v", err)
 			}
 		})
@@ -307,6 +311,7 @@ func TestAnnotate(t *testing.T) {
 		return fmt.Sprint(u.GetAnnotations())
 	}
 
+	// Each step is repeated, to check that the second call changes nothing.
 	for _, step := range []struct{ domain, want string }{
 		{"openmcp.cluster", "map[dns.openmcp.cloud/base-domain:openmcp.cluster mine:stays]"},
 		{"openmcp.cluster", "map[dns.openmcp.cloud/base-domain:openmcp.cluster mine:stays]"},

@@ -27,55 +27,56 @@ func Parse(raw []byte, now time.Time) (*rest.Config, *Unusable) {
 	}
 	cfg, err := clientcmd.Load(raw)
 	if err != nil {
-		return nil, bad("%s", firstLine(err))
+		return nil, badKubeconfig("%s", firstLine(err))
 	}
 
 	context, ok := cfg.Contexts[cfg.CurrentContext]
 	if !ok || context == nil {
-		return nil, bad("current-context: %q: must be the name of a context in the file", cfg.CurrentContext)
+		return nil, badKubeconfig("current-context: %q: must be the name of a context in the file", cfg.CurrentContext)
 	}
 	cluster, ok := cfg.Clusters[context.Cluster]
 	if !ok || cluster == nil {
-		return nil, bad("contexts[%s].cluster: %q: must be the name of a cluster in the file", cfg.CurrentContext, context.Cluster)
+		return nil, badKubeconfig("contexts[%s].cluster: %q: must be the name of a cluster in the file", cfg.CurrentContext, context.Cluster)
 	}
 	user, ok := cfg.AuthInfos[context.AuthInfo]
 	if !ok || user == nil {
-		return nil, bad("contexts[%s].user: %q: must be the name of a user in the file", cfg.CurrentContext, context.AuthInfo)
+		return nil, badKubeconfig("contexts[%s].user: %q: must be the name of a user in the file", cfg.CurrentContext, context.AuthInfo)
 	}
 
-	if u := unsafe(cluster, user, context); u != nil {
-		return nil, u
+	if problem := checkSafe(cluster, user, context); problem != nil {
+		return nil, problem
 	}
-	if u := incomplete(cluster, user, context); u != nil {
-		return nil, u
+	if problem := checkComplete(cluster, user, context); problem != nil {
+		return nil, problem
 	}
-	if u := expired(user, context.AuthInfo, now); u != nil {
-		return nil, u
+	if problem := checkNotExpired(user, context.AuthInfo, now); problem != nil {
+		return nil, problem
 	}
 
 	out, err := clientcmd.NewDefaultClientConfig(*cfg, nil).ClientConfig()
 	if err != nil {
-		return nil, bad("%s", firstLine(err))
+		return nil, badKubeconfig("%s", firstLine(err))
 	}
 	if _, err := rest.TLSConfigFor(out); err != nil { // reports invalid certificates
-		return nil, bad("%s", firstLine(err))
+		return nil, badKubeconfig("%s", firstLine(err))
 	}
 	return out, nil
 }
 
-func bad(format string, args ...any) *Unusable {
+func badKubeconfig(format string, args ...any) *Unusable {
 	return &Unusable{BadKubeconfig, "kubeconfig: " + fmt.Sprintf(format, args...)}
 }
 
 // firstLine returns the first line of an error, without possible secrets: parsers quote invalid input.
 func firstLine(err error) string {
 	line, _, _ := strings.Cut(err.Error(), "\n")
-	return secret.Clipped(line, 200)
+	const maxBytes = 200
+	return secret.Clipped(line, maxBytes)
 }
 
-func unsafe(c *clientcmdapi.Cluster, u *clientcmdapi.AuthInfo, ctx *clientcmdapi.Context) *Unusable {
-	user := "users[" + ctx.AuthInfo + "]."
-	cluster := "clusters[" + ctx.Cluster + "]."
+func checkSafe(c *clientcmdapi.Cluster, u *clientcmdapi.AuthInfo, context *clientcmdapi.Context) *Unusable {
+	user := "users[" + context.AuthInfo + "]."
+	cluster := "clusters[" + context.Cluster + "]."
 	for _, field := range []struct {
 		name, remedy string
 		set          bool
@@ -99,27 +100,28 @@ func unsafe(c *clientcmdapi.Cluster, u *clientcmdapi.AuthInfo, ctx *clientcmdapi
 	return nil
 }
 
-func incomplete(c *clientcmdapi.Cluster, u *clientcmdapi.AuthInfo, ctx *clientcmdapi.Context) *Unusable {
+func checkComplete(c *clientcmdapi.Cluster, u *clientcmdapi.AuthInfo, context *clientcmdapi.Context) *Unusable {
 	server, err := url.Parse(c.Server)
 	if err != nil || server.Scheme != "https" || server.Hostname() == "" {
-		return bad("clusters[%s].server: %q: must be the URL of an API server, https://host:port", ctx.Cluster, secret.Shown("server", c.Server))
+		return badKubeconfig("clusters[%s].server: %q: must be the URL of an API server, https://host:port",
+			context.Cluster, secret.Shown("server", c.Server))
 	}
 	hasCertificate := len(u.ClientCertificateData) > 0
 	hasKey := len(u.ClientKeyData) > 0
-	if hasCertificate != hasKey {
-		return bad("users[%s]: client-certificate-data and client-key-data: must be set together", ctx.AuthInfo)
+	if hasCertificate != hasKey { // only one of the two
+		return badKubeconfig("users[%s]: client-certificate-data and client-key-data: must be set together", context.AuthInfo)
 	}
 	if !hasCertificate && u.Token == "" && u.Username == "" {
-		return bad("users[%s]: must have a token or a client certificate", ctx.AuthInfo)
+		return badKubeconfig("users[%s]: must have a token or a client certificate", context.AuthInfo)
 	}
 	return nil
 }
 
-func expired(u *clientcmdapi.AuthInfo, name string, now time.Time) *Unusable {
+func checkNotExpired(u *clientcmdapi.AuthInfo, name string, now time.Time) *Unusable {
 	if len(u.ClientCertificateData) > 0 {
 		pair, err := tls.X509KeyPair(u.ClientCertificateData, u.ClientKeyData)
 		if err != nil {
-			return bad("users[%s].client-certificate-data: %s", name, firstLine(err))
+			return badKubeconfig("users[%s].client-certificate-data: %s", name, firstLine(err))
 		}
 		if now.After(pair.Leaf.NotAfter) {
 			return &Unusable{
@@ -154,7 +156,7 @@ func CertificateEnd(cfg *rest.Config) (time.Time, bool) {
 // tokenEnd returns when a JWT expires (RFC 7519 §4.1.4), for example the token of a service account.
 func tokenEnd(token string) (time.Time, bool) {
 	parts := strings.Split(token, ".")
-	if len(parts) != 3 {
+	if len(parts) != 3 { // header.payload.signature
 		return time.Time{}, false
 	}
 	payload, err := base64.RawURLEncoding.DecodeString(parts[1])
@@ -168,6 +170,7 @@ func tokenEnd(token string) (time.Time, bool) {
 		return time.Time{}, false
 	}
 	const furthest = 253402300799 // 9999-12-31
-	seconds := min(max(*claims.Exp, 0), furthest)
+	seconds := max(*claims.Exp, 0)
+	seconds = min(seconds, furthest)
 	return time.Unix(int64(seconds), 0), true
 }

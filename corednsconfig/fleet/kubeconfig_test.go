@@ -49,9 +49,13 @@ func certificate(t testing.TB, end time.Time) (cert, key string) {
 
 // token returns a JWT that expires at end.
 func token(end time.Time) string {
-	return "e30." + base64.RawURLEncoding.EncodeToString(fmt.Appendf(nil, `{"exp":%d}`, end.Unix())) + ".c2ln"
+	encode := func(part string) string { return base64.RawURLEncoding.EncodeToString([]byte(part)) }
+	const header, signature = "{}", "sig"
+	payload := fmt.Sprintf(`{"exp":%d}`, end.Unix())
+	return encode(header) + "." + encode(payload) + "." + encode(signature)
 }
 
+// kubeconfig returns a kubeconfig. cluster and user are their fields in YAML; those of the cluster begin with a comma.
 func kubeconfig(server, cluster, user string) string {
 	return fmt.Sprintf(`apiVersion: v1
 kind: Config
@@ -65,7 +69,7 @@ users: [{name: u, user: {%s}}]
 func TestParse(t *testing.T) {
 	cert, key := certificate(t, now().Add(time.Hour))
 	old, oldKey := certificate(t, now().Add(-time.Hour))
-	_, other := certificate(t, now())
+	_, otherKey := certificate(t, now())
 	const server = "https://spoke.example:6443"
 	ca := ", certificate-authority-data: " + cert
 	for name, c := range map[string]struct {
@@ -139,7 +143,7 @@ func TestParse(t *testing.T) {
 			want:   "must be set together",
 		},
 		"foreign key": {
-			text:   kubeconfig(server, ca, "client-certificate-data: "+cert+", client-key-data: "+other),
+			text:   kubeconfig(server, ca, "client-certificate-data: "+cert+", client-key-data: "+otherKey),
 			reason: fleet.BadKubeconfig,
 			want:   "client-certificate-data",
 		},
@@ -222,7 +226,9 @@ func FuzzParse(f *testing.F) {
 	f.Add([]byte(kubeconfig("https://x", "", "token: "+token(now()))))
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		cfg, unusable := fleet.Parse(raw, now())
-		if (cfg == nil) == (unusable == nil) {
+		hasBoth := cfg != nil && unusable != nil
+		hasNeither := cfg == nil && unusable == nil
+		if hasBoth || hasNeither {
 			t.Fatalf("%v and %v", cfg, unusable)
 		}
 		if cfg == nil {

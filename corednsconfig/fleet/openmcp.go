@@ -46,7 +46,8 @@ func (f *Fleet) openMCP(ctx context.Context, wanted func(Cluster) bool) ([]Clust
 		c := f.fromObject(v1alpha1.OpenMCP, u)
 		purposes, _, _ := unstructured.NestedStringSlice(u.Object, "spec", "purposes")
 		for _, purpose := range purposes {
-			if label := v1alpha1.PurposeLabelPrefix + purpose; len(validation.IsQualifiedName(label)) == 0 {
+			label := v1alpha1.PurposeLabelPrefix + purpose
+			if problems := validation.IsQualifiedName(label); len(problems) == 0 {
 				c.Labels[label] = "true"
 			}
 		}
@@ -59,13 +60,13 @@ func (f *Fleet) openMCP(ctx context.Context, wanted func(Cluster) bool) ([]Clust
 		if operationValue == "ignore" {
 			return c.withConfig(nil, &Unusable{Ignored, fmt.Sprintf("annotation %s or %s says ignore", dnsOperation, operation)})
 		}
-		return f.access(ctx, c, wanted(c))
+		return f.syncAccess(ctx, c, wanted(c))
 	}), nil
 }
 
-// access creates, updates or deletes the cluster's AccessRequest, and returns the cluster with its kubeconfig if access
+// syncAccess creates, updates or deletes the cluster's AccessRequest, and returns the cluster with its kubeconfig if access
 // has been granted.
-func (f *Fleet) access(ctx context.Context, c Cluster, wanted bool) Cluster {
+func (f *Fleet) syncAccess(ctx context.Context, c Cluster, wanted bool) Cluster {
 	request := &unstructured.Unstructured{}
 	request.SetGroupVersionKind(c.object.gvk.GroupVersion().WithKind("AccessRequest"))
 	key := client.ObjectKey{Namespace: c.Namespace, Name: c.Name + requestSuffix}
@@ -99,7 +100,7 @@ func (f *Fleet) access(ctx context.Context, c Cluster, wanted bool) Cluster {
 		more, known = f.opts.More(c)
 		rights = slices.Concat(rights, more)
 	}
-	desired, digest, err := f.request(c, rights)
+	desired, digest, err := f.desiredRequest(c, rights)
 	if err != nil {
 		return fail(AccessPending, err)
 	}
@@ -133,7 +134,7 @@ func (f *Fleet) granted(ctx context.Context, c Cluster, request *unstructured.Un
 		return fail(AccessPending, errors.New("phase Granted, but status.secretRef.name is empty"))
 	}
 	namespace = cmp.Or(namespace, request.GetNamespace())
-	return c.withConfig(f.secret(ctx, namespace, name, "kubeconfig"))
+	return c.withConfig(f.readKubeconfig(ctx, namespace, name, "kubeconfig"))
 }
 
 // conditionMessage returns the message of the first condition that is not True.
@@ -147,8 +148,8 @@ func conditionMessage(u *unstructured.Unstructured) string {
 	return "no condition says why"
 }
 
-// request returns the desired AccessRequest and a digest of its spec.
-func (f *Fleet) request(c Cluster, rights []Right) (*unstructured.Unstructured, string, error) {
+// desiredRequest returns the desired AccessRequest and a digest of its spec.
+func (f *Fleet) desiredRequest(c Cluster, rights []Right) (*unstructured.Unstructured, string, error) {
 	var permissions []any
 	for _, right := range rights {
 		permission := map[string]any{}
@@ -176,7 +177,8 @@ func (f *Fleet) request(c Cluster, rights []Right) (*unstructured.Unstructured, 
 		return nil, "", err
 	}
 	sum := sha256.Sum256(text)
-	digest := hex.EncodeToString(sum[:8])
+	const digestBytes = 8
+	digest := hex.EncodeToString(sum[:digestBytes])
 
 	u := &unstructured.Unstructured{Object: map[string]any{"spec": spec}}
 	u.SetGroupVersionKind(c.object.gvk.GroupVersion().WithKind("AccessRequest"))

@@ -17,13 +17,18 @@ import (
 // and are kept while they are unknown.
 func TestAdditionalPermissionsAreRequested(t *testing.T) {
 	c := fakeClient([]schema.GroupVersionKind{mcp(), access()}, interceptor.Funcs{}, object(mcp(), "landscape", "m", nil))
-	more, known := []fleet.Right(nil), true
+	type additional struct {
+		rights []fleet.Right
+		known  bool
+	}
+	var current additional // what Options.More returns
 	o := options(c)
-	o.More = func(fleet.Cluster) ([]fleet.Right, bool) { return more, known }
+	o.More = func(fleet.Cluster) ([]fleet.Right, bool) { return current.rights, current.known }
 	f := fleet.New(o)
-	namespaces := func() string {
+	requestedNamespaces := func(more additional) string {
 		t.Helper()
-		f.List(t.Context(), all)
+		current = more
+		f.List(t.Context(), all) // writes the AccessRequest
 		u := &unstructured.Unstructured{}
 		u.SetGroupVersionKind(access())
 		if err := c.Get(t.Context(), client.ObjectKey{Namespace: "landscape", Name: "m.spokedns-corednsconfig"}, u); err != nil {
@@ -37,24 +42,22 @@ func TestAdditionalPermissionsAreRequested(t *testing.T) {
 		return fmt.Sprint(out)
 	}
 
-	if got := namespaces(); got != "[kube-system]" {
+	if got := requestedNamespaces(additional{known: true}); got != "[kube-system]" {
 		t.Errorf("without additional permissions: %s", got)
 	}
-	more = []fleet.Right{
+	more := []fleet.Right{
 		{Namespace: "external-dns",
 			Rules: []rbacv1.PolicyRule{{APIGroups: []string{""}, Resources: []string{"secrets"}, Verbs: []string{"get"}}}},
 	}
-	if got := namespaces(); got != "[kube-system external-dns]" {
+	if got := requestedNamespaces(additional{rights: more, known: true}); got != "[kube-system external-dns]" {
 		t.Errorf("with additional permissions: %s", got)
 	}
 
-	more, known = nil, false
-	if got := namespaces(); got != "[kube-system external-dns]" {
+	if got := requestedNamespaces(additional{known: false}); got != "[kube-system external-dns]" {
 		t.Errorf("while the additional permissions are unknown: %s", got)
 	}
 
-	known = true
-	if got := namespaces(); got != "[kube-system]" {
+	if got := requestedNamespaces(additional{known: true}); got != "[kube-system]" {
 		t.Errorf("after the additional permissions were removed: %s", got)
 	}
 }

@@ -18,8 +18,8 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/api/v1alpha1"
 )
 
-// secrets returns the clusters of labeled kubeconfig Secrets.
-func (f *Fleet) secrets(ctx context.Context) ([]Cluster, error) {
+// clustersOfSecrets returns the clusters of labeled kubeconfig Secrets.
+func (f *Fleet) clustersOfSecrets(ctx context.Context) ([]Cluster, error) {
 	var list corev1.SecretList
 	err := f.opts.Client.List(ctx, &list, client.InNamespace(f.opts.Namespace), client.MatchingLabels{v1alpha1.KubeconfigLabel: "true"})
 	if err != nil {
@@ -52,8 +52,8 @@ func (f *Fleet) kubeconfig(s *corev1.Secret, keys ...string) (*rest.Config, *Unu
 		s.Namespace, s.Name, strings.Join(slices.Sorted(maps.Keys(s.Data)), ", "), strings.Join(keys, " or "))}
 }
 
-// secret reads the kubeconfig in a Secret. If the Secret cannot be read, only this cluster is affected.
-func (f *Fleet) secret(ctx context.Context, namespace, name string, keys ...string) (*rest.Config, *Unusable) {
+// readKubeconfig reads the kubeconfig in a Secret. If the Secret cannot be read, only this cluster is affected.
+func (f *Fleet) readKubeconfig(ctx context.Context, namespace, name string, keys ...string) (*rest.Config, *Unusable) {
 	var s corev1.Secret
 	if err := f.opts.Client.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, &s); err != nil {
 		return nil, &Unusable{NoKubeconfig, fmt.Sprintf("Secret %s/%s: %s", namespace, name, firstLine(err))}
@@ -69,7 +69,7 @@ func (f *Fleet) clusterAPI(ctx context.Context) ([]Cluster, error) {
 	}
 	return inParallel(objects, func(u *unstructured.Unstructured) Cluster {
 		c := f.fromObject(v1alpha1.ClusterAPI, u)
-		return c.withConfig(f.secret(ctx, c.Namespace, c.Name+"-kubeconfig", "value"))
+		return c.withConfig(f.readKubeconfig(ctx, c.Namespace, c.Name+"-kubeconfig", "value"))
 	}), nil
 }
 
