@@ -31,7 +31,7 @@ func compileGrants(all []Grant) []grant {
 
 // permission is what a grant allows to one namespace.
 type permission struct {
-	grant       int
+	grant       int // index in Policy.grants
 	shared      bool
 	certain     bool // the namespace's labels are known
 	hosts       []pattern.Pattern
@@ -65,9 +65,6 @@ func (r *run) permissionsOf(namespace string) []permission {
 		permissions = append(permissions, out)
 	}
 
-	if r.permissions == nil {
-		r.permissions = map[string][]permission{}
-	}
 	r.permissions[namespace] = permissions
 	return permissions
 }
@@ -84,17 +81,23 @@ func (r *run) hasLabels(g *grant, namespace string) certainty {
 	if !known {
 		return maybe
 	}
-	return matchPairs(g.labels, labels, &request{})
+	if hasPairs(g.labels, labels) {
+		return yes
+	}
+	return no
 }
 
 // baseHost returns the host name to which a name with a label such as _acme-challenge, _dmarc or _tcp belongs: www.example.org for
 // _443._tcp.www.example.org. It returns "" for a host name, and for reserved names, which objects cannot have.
 func baseHost(name string) string {
-	at := strings.LastIndex(name, "._") + 1
-	if name[at] != '_' || backend.Reserved(name) {
+	tail := name // begins at the last label with an underscore, if there is one
+	if dot := strings.LastIndex(name, "._"); dot >= 0 {
+		tail = name[dot+1:]
+	}
+	if !strings.HasPrefix(tail, "_") || backend.Reserved(name) {
 		return ""
 	}
-	_, host, _ := strings.Cut(name[at:], ".")
+	_, host, _ := strings.Cut(tail, ".")
 	return host
 }
 
@@ -175,7 +178,7 @@ func (r *run) checkAccess(host string, covering []*claim.Claim) {
 		case no:
 			r.refuse(req, nil, host)
 		case maybe:
-			req.uncertain = "the labels of namespace " + req.claim.Namespace + ", which decide whether it may publish the name, are unknown"
+			req.whyUncertain = "the labels of namespace " + req.claim.Namespace + ", which decide whether it may publish the name, are unknown"
 		}
 	}
 	if r.policy.exclusive {
@@ -206,8 +209,8 @@ func (r *run) checkBaseHost(name string) {
 		if !r.competesWith(req, owner, name) || r.hasOwnGrant(req.claim.Namespace, name) {
 			continue
 		}
-		if owner.uncertain != "" {
-			req.uncertain = cmp.Or(req.uncertain, owner.uncertain)
+		if owner.whyUncertain != "" {
+			req.whyUncertain = cmp.Or(req.whyUncertain, owner.whyUncertain)
 		} else {
 			r.refuse(req, owner.claim, name)
 		}
@@ -217,17 +220,16 @@ func (r *run) checkBaseHost(name string) {
 // ownerOf returns the oldest object in the namespace that owns a host, or nil if no object may use the host. The host can differ from
 // r.name.
 func (r *run) ownerOf(host string) *request {
-	requests, refused := r.requests, r.refused
-	defer func() { r.requests, r.refused = requests, refused }()
-	r.requests, r.refused = nil, nil
+	// A separate run leaves the requests and refusals of the current host untouched.
+	separate := run{policy: r.policy, facts: r.facts, permissions: r.permissions}
 	covering := r.facts.Claims.ByHost(host)
 	for _, c := range withoutWildcards(covering, host) {
 		if req := r.knownRequest(c, host); req.selection == selected {
-			r.requests = append(r.requests, req)
+			separate.requests = append(separate.requests, req)
 		}
 	}
-	r.checkAccess(host, covering)
-	return r.oldest(func(*request) bool { return true })
+	separate.checkAccess(host, covering)
+	return oldestAllowed(separate.requests, anyRequest)
 }
 
 func (r *run) refuse(req *request, owner *claim.Claim, host string) {
@@ -237,19 +239,18 @@ func (r *run) refuse(req *request, owner *claim.Claim, host string) {
 
 // checkUnservedOwner refuses the host to other namespaces while it is still published for a route that has lost its Gateway.
 func (r *run) checkUnservedOwner(host string, covering []*claim.Claim) {
-	active := len(r.requests)
+	var unserved []request
 	for _, c := range covering {
 		lacksGateway := !c.Names(host) && c.Wants(host)
 		if lacksGateway && r.policy.FilteredBy(c, host) == "" && r.mayPublish(c.Namespace, host) != no {
-			r.requests = append(r.requests, request{claim: c})
+			unserved = append(unserved, request{claim: c})
 		}
 	}
-	if len(r.requests) == active {
+	if len(unserved) == 0 {
 		return
 	}
 
-	owner := r.currentOwner(host)
-	r.requests = r.requests[:active]
+	owner := r.currentOwner(host, slices.Concat(r.requests, unserved))
 	if owner == nil || owner.claim.Names(host) {
 		return
 	}
@@ -269,13 +270,13 @@ func (r *run) checkExclusive(host string) {
 		r.markUncertain("other objects may request the name, too: " + r.requests[i].missingReason)
 		return
 	}
-	owner := r.oldest(func(*request) bool { return true })
+	owner := oldestAllowed(r.requests, anyRequest)
 	isOfOtherNamespace := func(req request) bool { return !req.refused && req.claim.Namespace != owner.claim.Namespace }
 	if owner == nil || !slices.ContainsFunc(r.requests, isOfOtherNamespace) {
 		return
 	}
 
-	current := r.currentOwner(host)
+	current := r.currentOwner(host, r.requests)
 	if why := r.whyOwnerIsUnknown(host); why != "" && current == nil {
 		r.markUncertain(why)
 		return
@@ -290,8 +291,8 @@ func (r *run) checkExclusive(host string) {
 		case current == nil && req.claim.Created.IsZero():
 			r.markUncertain(refText(req.claim) + " may be the oldest object that requests the name: its age is unknown")
 			return
-		case owner.uncertain != "":
-			req.uncertain = owner.uncertain
+		case owner.whyUncertain != "":
+			req.whyUncertain = owner.whyUncertain
 		default:
 			r.refuse(req, owner.claim, host)
 		}
@@ -314,11 +315,13 @@ func (r *run) whyOwnerIsUnknown(host string) string {
 	return ""
 }
 
-// oldest returns the oldest request that is not refused and for which among returns true.
-func (r *run) oldest(among func(*request) bool) (first *request) {
-	for i := range r.requests {
-		req := &r.requests[i]
-		if req.refused || !among(req) {
+func anyRequest(*request) bool { return true }
+
+// oldestAllowed returns the oldest request that is not refused and for which isCandidate returns true.
+func oldestAllowed(requests []request, isCandidate func(*request) bool) (first *request) {
+	for i := range requests {
+		req := &requests[i]
+		if req.refused || !isCandidate(req) {
 			continue
 		}
 		if first == nil || older(req.claim, first.claim) {
@@ -329,11 +332,11 @@ func (r *run) oldest(among func(*request) bool) (first *request) {
 }
 
 // currentOwner returns the oldest object in the namespace for which the host is published now, if that namespace still requests it.
-// Otherwise a namespace could take the host by adding it to an old object. Addresses are considered before other records.
+// If only age counted, a namespace could take the host by adding it to an old object. Addresses are considered before other records.
 // Views can name different namespaces while one of them keeps a former record. The oldest object of these namespaces then owns the host.
-func (r *run) currentOwner(host string) *request {
+func (r *run) currentOwner(host string, requests []request) *request {
 	oldestIn := func(namespaces []string) *request {
-		return r.oldest(func(req *request) bool { return slices.Contains(namespaces, req.claim.Namespace) })
+		return oldestAllowed(requests, func(req *request) bool { return slices.Contains(namespaces, req.claim.Namespace) })
 	}
 	ofAddresses, ofOthers := r.publishedNamespaces(host)
 	return cmp.Or(oldestIn(ofAddresses), oldestIn(ofOthers))
@@ -370,14 +373,17 @@ func (r *run) publishedNamespaces(host string) (ofAddresses, ofOthers []string) 
 
 func (r *run) markUncertain(why string) {
 	for i := range r.requests {
-		r.requests[i].uncertain = cmp.Or(r.requests[i].uncertain, why)
+		r.requests[i].whyUncertain = cmp.Or(r.requests[i].whyUncertain, why)
 	}
 }
 
 // older orders claims by age, then by namespace and name. Claims of unknown age come last.
 func older(a, b *claim.Claim) bool {
-	if a.Created.IsZero() != b.Created.IsZero() {
-		return b.Created.IsZero()
+	switch {
+	case a.Created.IsZero() && !b.Created.IsZero():
+		return false
+	case !a.Created.IsZero() && b.Created.IsZero():
+		return true
 	}
 	order := cmp.Or(
 		a.Created.Compare(b.Created),

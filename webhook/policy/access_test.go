@@ -15,9 +15,17 @@ import (
 
 const acme = "_acme-challenge."
 
+// The minutes at which objects are created.
+const (
+	beforeOwner  = 1
+	ownerCreated = 2
+	afterOwner   = 3
+	afterAll     = 99
+)
+
 // txtClaim returns a DNSEndpoint with a TXT record.
 func txtClaim(minute int, namespace, name string) *claim.Claim {
-	return made(minute, object("crd/"+namespace+"/txt", name, func(c *claim.Claim) {
+	return createdAt(minute, object("crd/"+namespace+"/txt", name, func(c *claim.Claim) {
 		c.Beside = []string{name}
 		c.Others = map[string][]string{name: {"TXT " + namespace}}
 	}))
@@ -49,12 +57,12 @@ func reportedFor(claims []*claim.Claim) (in []*endpoint.Endpoint) {
 }
 
 func TestNamesWithAnUnderscoreFollowTheirHost(t *testing.T) {
-	host := func(minute int, namespace, name string) *claim.Claim {
-		return made(minute, ingress(namespace+"/www", "nginx", name, "10.0.0.1"))
+	host := func(namespace, name string) *claim.Claim {
+		return createdAt(ownerCreated, ingress(namespace+"/www", "nginx", name, "10.0.0.1"))
 	}
 	keep := exclusive(oneView())
-	grant := func(shared bool, namespace, hosts string) policy.Grant {
-		return policy.Grant{Namespaces: strings.Split(namespace, " "), Hosts: []string{hosts}, Shared: shared}
+	grant := func(namespaces, hosts string) policy.Grant {
+		return policy.Grant{Namespaces: strings.Split(namespaces, " "), Hosts: []string{hosts}}
 	}
 
 	for _, tt := range []struct {
@@ -67,95 +75,95 @@ func TestNamesWithAnUnderscoreFollowTheirHost(t *testing.T) {
 		{
 			name:      "a certificate for a foreign host",
 			config:    keep,
-			owner:     host(2, "a", shop),
-			applicant: txtClaim(1, "b", acme+shop),
+			owner:     host("a", shop),
+			applicant: txtClaim(beforeOwner, "b", acme+shop),
 			message:   "_acme-challenge.www.example.org belongs to the owner of www.example.org, namespace a, by ingress/a/www",
 		},
 		{
 			name:      "several labels",
 			config:    keep,
-			owner:     host(2, "a", shop),
-			applicant: txtClaim(1, "b", "_443._tcp."+shop),
+			owner:     host("a", shop),
+			applicant: txtClaim(beforeOwner, "b", "_443._tcp."+shop),
 			message:   "belongs to",
 		},
 		{
 			name:      "a key for mail",
 			config:    keep,
-			owner:     host(2, "a", shop),
-			applicant: txtClaim(1, "b", "key._domainkey."+shop),
+			owner:     host("a", shop),
+			applicant: txtClaim(beforeOwner, "b", "key._domainkey."+shop),
 			message:   "belongs to",
 		},
-		{name: "its own host", config: keep, owner: host(2, "a", shop), applicant: txtClaim(3, "a", acme+shop)},
+		{name: "its own host", config: keep, owner: host("a", shop), applicant: txtClaim(afterOwner, "a", acme+shop)},
 		{
 			name:      "the zone's own name",
 			config:    keep,
-			owner:     host(2, "a", "example.org"),
-			applicant: txtClaim(1, "b", "_dmarc.example.org"),
+			owner:     host("a", "example.org"),
+			applicant: txtClaim(beforeOwner, "b", "_dmarc.example.org"),
 			message:   "belongs to",
 		},
 		{
 			name:      "a wildcard",
 			config:    keep,
-			owner:     host(2, "a", "*.example.org"),
-			applicant: txtClaim(1, "b", "_acme-challenge.example.org"),
+			owner:     host("a", "*.example.org"),
+			applicant: txtClaim(beforeOwner, "b", "_acme-challenge.example.org"),
 			message:   "belongs to",
 		},
 		{
 			name:      "below a wildcard, if no object has the host",
 			config:    keep,
-			owner:     host(2, "a", "*.example.org"),
-			applicant: txtClaim(1, "b", acme+shop),
+			owner:     host("a", "*.example.org"),
+			applicant: txtClaim(beforeOwner, "b", acme+shop),
 		},
 		{
 			name:      "no object has the host",
 			config:    keep,
-			owner:     host(2, "a", "other.example.org"),
-			applicant: txtClaim(1, "b", acme+shop),
+			owner:     host("a", "other.example.org"),
+			applicant: txtClaim(beforeOwner, "b", acme+shop),
 		},
 		{
 			name:      "an underscore within a host name",
 			config:    keep,
-			owner:     host(2, "a", "example.org"),
-			applicant: txtClaim(1, "b", "my_app.example.org"),
+			owner:     host("a", "example.org"),
+			applicant: txtClaim(beforeOwner, "b", "my_app.example.org"),
 		},
-		{name: "not exclusive", config: oneView(), owner: host(2, "a", shop), applicant: txtClaim(1, "b", acme+shop)},
+		{name: "not exclusive", config: oneView(), owner: host("a", shop), applicant: txtClaim(beforeOwner, "b", acme+shop)},
 		{
 			name:      "a grant for the host",
-			config:    allowing(keep, grant(false, "a", shop)),
-			owner:     host(2, "a", shop),
-			applicant: txtClaim(3, "a", acme+shop),
+			config:    allowing(keep, grant("a", shop)),
+			owner:     host("a", shop),
+			applicant: txtClaim(afterOwner, "a", acme+shop),
 		},
 		{
 			name:      "no grant for the host",
-			config:    allowing(keep, grant(false, "a", shop)),
-			owner:     host(2, "a", shop),
-			applicant: txtClaim(3, "b", acme+shop),
+			config:    allowing(keep, grant("a", shop)),
+			owner:     host("a", shop),
+			applicant: txtClaim(afterOwner, "b", acme+shop),
 			message:   "namespace b is not allowed to publish",
 		},
 		{
 			name:      "a grant for all hosts",
-			config:    allowing(keep, grant(false, "a b", "*")),
-			owner:     host(2, "a", shop),
-			applicant: txtClaim(1, "b", acme+shop),
+			config:    allowing(keep, grant("a b", "*")),
+			owner:     host("a", shop),
+			applicant: txtClaim(beforeOwner, "b", acme+shop),
 			message:   "belongs to",
 		},
 		{
 			name:      "a host that is shared",
-			config:    allowing(keep, grant(true, "a b", shop)),
-			owner:     host(2, "a", shop),
-			applicant: txtClaim(1, "b", acme+shop),
+			config:    allowing(keep, policy.Grant{Namespaces: []string{"a", "b"}, Hosts: []string{shop}, Shared: true}),
+			owner:     host("a", shop),
+			applicant: txtClaim(beforeOwner, "b", acme+shop),
 		},
 		{
 			name:      "a grant for keys of mail",
-			config:    allowing(keep, grant(false, "a", "*"), grant(false, "b", "*._domainkey.*")),
-			owner:     host(2, "a", shop),
-			applicant: txtClaim(1, "b", "key._domainkey."+shop),
+			config:    allowing(keep, grant("a", "*"), grant("b", "*._domainkey.*")),
+			owner:     host("a", shop),
+			applicant: txtClaim(beforeOwner, "b", "key._domainkey."+shop),
 		},
 		{
 			name:      "a grant for such names",
-			config:    allowing(keep, grant(false, "a", "*"), grant(false, "b", acme+"*")),
-			owner:     host(2, "a", shop),
-			applicant: txtClaim(1, "b", acme+shop),
+			config:    allowing(keep, grant("a", "*"), grant("b", acme+"*")),
+			owner:     host("a", shop),
+			applicant: txtClaim(beforeOwner, "b", acme+shop),
 		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -174,7 +182,7 @@ func TestNamesWithAnUnderscoreFollowTheirHost(t *testing.T) {
 // If a new restriction refuses a name, its existing records are kept.
 func TestAnExistingRecordOfARefusedNamespaceStays(t *testing.T) {
 	name := acme + shop
-	claims := []*claim.Claim{made(2, ingress("a/www", "nginx", shop, "10.0.0.1")), txtClaim(1, "b", name)}
+	claims := []*claim.Claim{createdAt(ownerCreated, ingress("a/www", "nginx", shop, "10.0.0.1")), txtClaim(beforeOwner, "b", name)}
 	r := adjust(t, exclusive(oneView()), policy.Facts{
 		Claims: objects(claims...), Published: records(ep(name + " TXT before")),
 		Object: func(_, host, _ string) (string, bool) { return "crd/b/txt", host == name },
@@ -198,17 +206,17 @@ func TestNamesWithAnUnderscoreNeedPermissionForTheirHost(t *testing.T) {
 			config = allowing(config, policy.Grant{Namespaces: some.Draw(t, "allowed"), Hosts: []string{"*.example.org"}},
 				policy.Grant{Namespaces: some.Draw(t, "sharing"), Hosts: []string{shop}, Shared: true})
 		}
-		var have []*claim.Claim
+		var existing []*claim.Claim
 		age := rapid.IntRange(1, 9)
 		for _, ns := range namespaces {
 			if rapid.Bool().Draw(t, ns+" has the host") {
-				have = append(have, made(age.Draw(t, "age"), ingress(ns+"/www", "nginx", shop, "10.0.0.1")))
+				existing = append(existing, createdAt(age.Draw(t, "age"), ingress(ns+"/www", "nginx", shop, "10.0.0.1")))
 			}
 		}
 
 		asking := rapid.SampledFrom(namespaces).Draw(t, "asking")
-		about := txtClaim(age.Draw(t, "age"), asking, name)
-		late := made(99, ingress(asking+"/late", "nginx", shop, "10.0.0.2"))
+		forUnderscoreName := txtClaim(age.Draw(t, "age"), asking, name)
+		forHost := createdAt(afterAll, ingress(asking+"/late", "nginx", shop, "10.0.0.2"))
 		adjusted := func(claims []*claim.Claim) policy.Result {
 			p, err := policy.New(config)
 			if err != nil {
@@ -221,9 +229,11 @@ func TestNamesWithAnUnderscoreNeedPermissionForTheirHost(t *testing.T) {
 			return r
 		}
 
-		got := refusedAt(adjusted(append(slices.Clone(have), about)), name)
-		want := refusedAt(adjusted(append(slices.Clone(have), late)), shop)
-		if slices.Contains(got, asking) != slices.Contains(want, asking) {
+		got := refusedAt(adjusted(append(slices.Clone(existing), forUnderscoreName)), name)
+		want := refusedAt(adjusted(append(slices.Clone(existing), forHost)), shop)
+		isRefused := slices.Contains(got, asking)
+		wantRefused := slices.Contains(want, asking)
+		if isRefused != wantRefused {
 			t.Errorf("refused %s to %q, and %s to %q", name, got, shop, want)
 		}
 	})

@@ -60,6 +60,7 @@ func (s *addressSet) add(text string) error {
 		s.private = true
 	default:
 		p, err := parsePrefix(text)
+		// If the text is a range with a mistake, the error of parsePrefix is more specific.
 		if err != nil && !p.IsValid() {
 			return errors.New("must be public, private, or one address range like 10.0.0.0/8 or fd00::/8")
 		}
@@ -69,9 +70,11 @@ func (s *addressSet) add(text string) error {
 	return nil
 }
 
+func (s *addressSet) allowsAll() bool { return s.text == "" }
+
 // allows reports whether a target is in the set. Host names are always allowed, because their addresses are unknown.
 func (s *addressSet) allows(target string) bool {
-	if s.text == "" {
+	if s.allowsAll() {
 		return true
 	}
 	addr, err := netip.ParseAddr(target)
@@ -102,7 +105,7 @@ func (s *addressSet) filter(typ string, values []string) []string {
 
 // Allowed returns the values of a record without the addresses that View.Addresses excludes. It does not modify the slice.
 func (p *Policy) Allowed(view, typ string, values []string) []string {
-	if i := slices.Index(p.names, view); i >= 0 {
+	if i := slices.Index(p.viewNames, view); i >= 0 {
 		return p.views[i].addresses.filter(typ, values)
 	}
 	return values
@@ -116,12 +119,14 @@ func (r *run) lacksUsableTarget(v *view, i int) bool {
 // onlyAllowedAliases returns the CNAME targets of some objects, if all others only have addresses that the view does not allow. Those
 // must not displace the CNAME. It returns nil if one object has both, because its host name probably stands for its addresses.
 func (r *run) onlyAllowedAliases(v *view, recs []rec, kind string) []string {
-	if v.addresses.text == "" || len(recs) < 2 || recs[len(recs)-1].typ != endpoint.RecordTypeCNAME {
+	hasCNAMEBesideAddress := len(recs) > 1 && recs[len(recs)-1].typ == endpoint.RecordTypeCNAME // a CNAME is sorted last
+	if v.addresses.allowsAll() || !hasCNAMEBesideAddress {
 		return nil
 	}
 	for i := range r.requests {
 		mayHaveAddress := len(r.requests[i].unclaimed) > 0 || slices.ContainsFunc(r.targetsOf(i), isAddress)
-		if !r.dropped(i) && !r.requests[i].isAbsent() && mayHaveAddress && !r.lacksUsableTarget(v, i) {
+		isPublished := !r.isDropped(i) && !r.requests[i].isAbsent()
+		if isPublished && mayHaveAddress && !r.lacksUsableTarget(v, i) {
 			return nil
 		}
 	}
@@ -138,7 +143,7 @@ func (p *publisher) restrict(first int) {
 	removed, hasAddress := p.removeForbidden(first)
 	isEmpty := len(p.run.out.Endpoints) == first
 	if len(removed) > 0 {
-		p.addNote("addresses: " + p.view.addresses.text + " does not allow " + strings.Join(sorted(removed), ", "))
+		p.addNote("addresses: " + p.view.addresses.text + " does not allow " + strings.Join(sortedSet(removed), ", "))
 	}
 
 	lacksAllowed := len(removed) > 0 || p.withoutGateway
@@ -152,7 +157,7 @@ func (p *publisher) restrict(first int) {
 	if len(removed) == 0 {
 		p.addNote("external-dns reports no address of the Gateways that the rule matches")
 	}
-	p.verdict.by.rank = NoAddress
+	p.verdict.winner.rank = NoAddress
 	if isEmpty {
 		p.verdict.action = Drop
 	}
@@ -182,5 +187,13 @@ func (p *publisher) removeForbidden(first int) (removed []string, hasAddress boo
 
 // addNote adds a message to Detail.Note.
 func (p *publisher) addNote(text string) {
-	p.verdict.note = strings.TrimPrefix(p.verdict.note+"; "+text, "; ")
+	p.verdict.note = appendMessage(p.verdict.note, text)
+}
+
+// appendMessage adds a message to a list that is separated by semicolons.
+func appendMessage(list, message string) string {
+	if list == "" {
+		return message
+	}
+	return list + "; " + message
 }

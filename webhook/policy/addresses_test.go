@@ -15,22 +15,24 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
-// only returns a configuration whose view has these addresses.
-func only(addresses string, rules ...policy.Rule) policy.Config {
+// viewWith returns a configuration whose view has these addresses.
+func viewWith(addresses string, rules ...policy.Rule) policy.Config {
 	c := oneView(rules...)
 	c.Views[0].Addresses = strings.Fields(addresses)
 	return c
 }
 
 func TestWhichAddressesArePrivate(t *testing.T) {
-	public := compiled(t, only("public"))
-	for address, isPrivate := range map[string]bool{
+	public := compiled(t, viewWith("public"))
+	for address, wantRemoved := range map[string]bool{
 		"10.0.0.0": true, "172.16.0.0": true, "172.31.255.255": true, "192.168.1.1": true, "100.64.0.0": true, "100.127.255.255": true,
 		"127.0.0.1": true, "169.254.1.1": true, "0.0.0.0": true, "fc00::1": true, "fd12::1": true, "fe80::1": true, "::1": true,
 		"::ffff:10.0.0.1": true,
 		"172.32.0.0":      false, "100.128.0.0": false, "192.0.2.1": false, "198.51.100.1": false, "203.0.113.1": false, "2001:db8::1": false,
 	} {
-		if got := public.Allowed("public", "AAAA", []string{address}); (len(got) == 0) != isPrivate {
+		got := public.Allowed("public", "AAAA", []string{address})
+		isRemoved := len(got) == 0
+		if isRemoved != wantRemoved {
 			t.Errorf("a public view allows %v of %s", got, address)
 		}
 	}
@@ -44,7 +46,8 @@ func TestInvalidAddressesAreRejected(t *testing.T) {
 		c := oneView()
 		c.Views[0].Addresses = policy.Addresses{"public", value}
 		found := mistakes(c.Validate())
-		if len(found) != 1 || found[0].Field != "views[0].addresses[1]" || !strings.Contains(found[0].Want, want) {
+		namesTheField := len(found) == 1 && found[0].Field == "views[0].addresses[1]"
+		if !namesTheField || !strings.Contains(found[0].Want, want) {
 			t.Errorf("%q: %v, want %q", value, found, want)
 		}
 	}
@@ -56,7 +59,7 @@ func TestInvalidAddressesAreRejected(t *testing.T) {
 }
 
 func TestATargetOutsideTheAddressesCausesAWarning(t *testing.T) {
-	config := only("private", policy.Rule{Action: policy.Rewrite, Target: "hub"})
+	config := viewWith("private", policy.Rule{Action: policy.Rewrite, Target: "hub"})
 	found := mistakes(errors.Join(config.Doubts()...))
 	if len(found) != 1 || found[0].Field != "views[0].rules[0].target" {
 		t.Errorf("the warnings are %v", found)
@@ -65,7 +68,7 @@ func TestATargetOutsideTheAddressesCausesAWarning(t *testing.T) {
 
 func TestAHeldNameLosesAddressesThatAreNotAllowed(t *testing.T) {
 	facts := policy.Facts{Claims: objects(), Published: records(ep("www.example.org A 10.0.0.1 198.51.100.1"))}
-	r := adjust(t, only("public"), facts, ep("www.example.org A 10.0.0.2", from("ingress/a/www")))
+	r := adjust(t, viewWith("public"), facts, ep("www.example.org A 10.0.0.2", from("ingress/a/www")))
 	same(t, r.Endpoints, wants("A 198.51.100.1"))
 	if r.Decisions[0].Action != policy.Hold {
 		t.Errorf("the decision is %v", r.Decisions[0])
@@ -79,7 +82,7 @@ func TestAnObjectWithoutAllowedAddressesDisplacesNone(t *testing.T) {
 	old.Created = time.Unix(2, 0)
 	route.Created = time.Unix(1, 0)
 	for _, prefer := range [][]string{nil, {"httproute"}} {
-		c := only("public")
+		c := viewWith("public")
 		c.Views[0].Prefer = prefer
 		r := adjust(t, c, policy.Facts{Claims: objects(old, route)},
 			ep("www.example.org A 198.51.100.1", from("ingress/a/www")), ep("www.example.org A 10.0.0.1", from("httproute/a/www")))
@@ -88,7 +91,7 @@ func TestAnObjectWithoutAllowedAddressesDisplacesNone(t *testing.T) {
 }
 
 func TestTheLastAllowedAddressIsKeptIfItsCheckFails(t *testing.T) {
-	c := only("public", policy.Rule{Action: policy.Rewrite, Target: "hub"})
+	c := viewWith("public", policy.Rule{Action: policy.Rewrite, Target: "hub"})
 	check := &policy.Check{TCP: 1, Every: time.Second, Failures: 1}
 	c.Targets["hub"] = policy.Target{Static: []string{"10.0.0.9", "203.0.113.10"}, Check: check}
 	facts := policy.Facts{Published: records(), Check: func(_, address string, _ time.Duration) (health.State, error) {
@@ -104,6 +107,7 @@ func TestPublicAndPrivateViewsDivideAllAddresses(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		in := ep("www.example.org A")
 		for range rapid.IntRange(1, 4).Draw(rt, "count") {
+			// Most of these bytes begin a private range.
 			first := rapid.SampledFrom([]byte{10, 100, 127, 169, 172, 192, 203}).Draw(rt, "first")
 			second := rapid.Byte().Draw(rt, "second")
 			in.Targets = append(in.Targets, netip.AddrFrom4([4]byte{first, second, 0, 1}).String())
@@ -111,8 +115,10 @@ func TestPublicAndPrivateViewsDivideAllAddresses(t *testing.T) {
 
 		var got []string
 		for _, addresses := range []string{"public", "private"} {
-			r := adjust(t, only(addresses), policy.Facts{}, in)
-			if (len(r.Endpoints) == 0) != (r.Decisions[0].Action == policy.Drop) {
+			r := adjust(t, viewWith(addresses), policy.Facts{}, in)
+			isDropped := r.Decisions[0].Action == policy.Drop
+			wantDropped := len(r.Endpoints) == 0
+			if isDropped != wantDropped {
 				rt.Errorf("%v publishes %v", r.Decisions[0], r.Endpoints)
 			}
 			for _, e := range r.Endpoints {
@@ -134,11 +140,11 @@ func FuzzAddresses(f *testing.F) {
 	f.Add("2001:db8::/32", "2001:db8::1, 10.0.0.1")
 	f.Fuzz(func(t *testing.T, allowed, target string) {
 		prefix, err := netip.ParsePrefix(allowed)
-		if err != nil || only(allowed).Validate() != nil {
+		if err != nil || viewWith(allowed).Validate() != nil {
 			return
 		}
 		facts := policy.Facts{Claims: objects(www(newer+"webhook-target", target)), Published: records(ep("www.example.org A 203.0.113.10"))}
-		r := adjust(t, only(allowed), facts, ep("www.example.org A 10.0.0.1", from("ingress/a/www")))
+		r := adjust(t, viewWith(allowed), facts, ep("www.example.org A 10.0.0.1", from("ingress/a/www")))
 		for _, e := range r.Endpoints {
 			for _, value := range e.Targets {
 				if addr, err := netip.ParseAddr(value); err == nil && !prefix.Contains(addr) {
@@ -151,21 +157,21 @@ func FuzzAddresses(f *testing.F) {
 
 func TestAnAddressThatIsNotAllowedDoesNotDisplaceTheCNAMEOfAnotherKind(t *testing.T) {
 	route := object("httproute/a/www", wwwHost, func(c *claim.Claim) { c.Targets = []string{"10.0.0.1"} })
-	r := adjust(t, only("public"), policy.Facts{Claims: objects(ingress("a/www", "nginx", wwwHost, "lb.example.net"), route)},
+	r := adjust(t, viewWith("public"), policy.Facts{Claims: objects(ingress("a/www", "nginx", wwwHost, "lb.example.net"), route)},
 		ep("www.example.org CNAME lb.example.net", from("ingress/a/www")), ep("www.example.org A 10.0.0.1", from("httproute/a/www")))
 	same(t, r.Endpoints, wants("CNAME lb.example.net"))
 }
 
 func TestAnExcludedAddressOnlyDisplacesTheCNAMEOfItsOwnObject(t *testing.T) {
-	with := func(name string, targets ...string) *claim.Claim {
+	ingressAt := func(name string, targets ...string) *claim.Claim {
 		return ingress("a/"+name, "", "www.example.org", targets...)
 	}
 	address := ep("www.example.org A 10.0.0.1", from("ingress/a/one"))
-	facts := policy.Facts{Claims: objects(with("one", "10.0.0.1"), with("www", "lb.example.net")), Published: records()}
-	r := adjust(t, only("public"), facts, address, ep("www.example.org CNAME lb.example.net", from("ingress/a/www")))
+	facts := policy.Facts{Claims: objects(ingressAt("one", "10.0.0.1"), ingressAt("www", "lb.example.net")), Published: records()}
+	r := adjust(t, viewWith("public"), facts, address, ep("www.example.org CNAME lb.example.net", from("ingress/a/www")))
 	same(t, r.Endpoints, wants("CNAME lb.example.net"))
 
-	facts.Claims = objects(with("one", "10.0.0.1", "lb.example.net"))
-	r = adjust(t, only("public"), facts, address, ep("www.example.org CNAME lb.example.net", from("ingress/a/one")))
+	facts.Claims = objects(ingressAt("one", "10.0.0.1", "lb.example.net"))
+	r = adjust(t, viewWith("public"), facts, address, ep("www.example.org CNAME lb.example.net", from("ingress/a/one")))
 	same(t, r.Endpoints, wants())
 }

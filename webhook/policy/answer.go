@@ -18,7 +18,7 @@ import (
 type answer struct {
 	name    string // in decisions: the target's name, or the values
 	v4, v6  []string
-	host    []string // has at most one element. It is a slice, like the targets of a record
+	host    []string // the host name, if there is one; a slice, like the targets of a record
 	invalid string   // why the values of a target are invalid. The lists are then empty
 	wan     wan      // set if the addresses are those of a site, which can change
 	private bool     // at least one address is private
@@ -34,6 +34,9 @@ func (a *answer) dynamicTarget() string {
 	}
 	return a.wan.target
 }
+
+// isOfSite reports whether the addresses are those of a site.
+func (a *answer) isOfSite() bool { return a.wan != (wan{}) }
 
 // wan selects the addresses of a site. The zero value selects none.
 type wan struct {
@@ -63,7 +66,7 @@ func parseAnswer(values []string) (a *answer, bad int, err error) {
 		}
 	}
 
-	a.v4, a.v6, a.host = sorted(a.v4), sorted(a.v6), sorted(a.host)
+	a.v4, a.v6, a.host = sortedSet(a.v4), sortedSet(a.v6), sortedSet(a.host)
 	a.private = slices.ContainsFunc(slices.Concat(a.v4, a.v6), isPrivate)
 	hasHostBesideAddress := len(a.host) == 1 && len(a.v4)+len(a.v6) > 0
 	if len(a.host) > 1 || hasHostBesideAddress {
@@ -97,7 +100,7 @@ func parseValue(s string) (typ, text string, err error) {
 
 // IsHostName reports whether a canonical name can be the value of a target.
 func IsHostName(name string) bool {
-	return strings.Contains(name, ".") && isHost(name) && strings.Trim(name, hostBytes+".*") == ""
+	return strings.Contains(name, ".") && isHost(name) && consistsOf(name, hostBytes+".*")
 }
 
 // hostBytes are the characters that labels of host names can have.
@@ -106,13 +109,25 @@ const hostBytes = "abcdefghijklmnopqrstuvwxyz0123456789-_"
 // isHost reports whether a canonical name can be a host name. DNS allows more names, so values that are no host names can look like one:
 // "10.0.0.1:443" has a colon, and "10.0.0.1/32" and "10.0.0.300" end in a label that host names cannot end in (RFC 1123 §2.1).
 func isHost(name string) bool {
-	last := name[strings.LastIndexByte(name, '.')+1:]
-	return strings.Trim(last, "0123456789") != "" && strings.Trim(last, hostBytes) == "" && !strings.Contains(name, ":")
+	last := lastLabel(name)
+	return !consistsOf(last, digits) && consistsOf(last, hostBytes) && !strings.Contains(name, ":")
+}
+
+const digits = "0123456789"
+
+// consistsOf reports whether s has no other characters than the allowed ones.
+func consistsOf(s, allowed string) bool { return strings.Trim(s, allowed) == "" }
+
+func lastLabel(name string) string {
+	if dot := strings.LastIndexByte(name, '.'); dot >= 0 {
+		return name[dot+1:]
+	}
+	return name
 }
 
 // canHaveAddress reports whether a canonical name can be the name of an A, AAAA or CNAME record that clients look up.
 func canHaveAddress(name string) bool {
-	return strings.Trim(strings.TrimPrefix(name, "*"), hostBytes+".") == ""
+	return consistsOf(strings.TrimPrefix(name, "*"), hostBytes+".")
 }
 
 // looksLikeHost reports whether DNS allows s as a name with a dot. Earlier releases accepted this as the only value of a target.
@@ -121,8 +136,7 @@ func looksLikeHost(s string) bool {
 	if err != nil || !strings.Contains(name, ".") {
 		return false
 	}
-	lastLabel := name[strings.LastIndexByte(name, '.')+1:]
-	return strings.Trim(lastLabel, "0123456789") != ""
+	return !consistsOf(lastLabel(name), digits)
 }
 
 // targetError returns an error about a value that is neither an address nor a host name, with a correction if possible.
@@ -148,7 +162,9 @@ func hostPart(s string) string {
 	if end := strings.IndexAny(s, "/?#"); end >= 0 {
 		s = s[:end]
 	}
-	s = s[strings.LastIndexByte(s, '@')+1:]
+	if at := strings.LastIndexByte(s, '@'); at >= 0 {
+		s = s[at+1:]
+	}
 	if host, _, err := net.SplitHostPort(s); err == nil {
 		return host
 	}
@@ -161,8 +177,8 @@ func isPrivate(target string) bool {
 	return err == nil && privateip.Is(addr)
 }
 
-// sorted returns the values sorted and without duplicates, in place.
-func sorted(values []string) []string {
+// sortedSet returns the values sorted and without duplicates, in place.
+func sortedSet(values []string) []string {
 	slices.Sort(values)
 	return slices.Compact(values)
 }

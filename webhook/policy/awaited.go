@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/spokedns/spokedns/webhook/claim"
@@ -9,8 +10,8 @@ import (
 // awaitedGateway is a Gateway that an object names, and that gives it no address for the host now.
 type awaitedGateway struct {
 	claim.Gateway
-	certainty certainty // of a rule that matches this Gateway
-	problem   string
+	certainty certainty // the result of a rule that matches this Gateway: earlier or later
+	problem   string    // the end of a message, such as "does not exist"
 }
 
 // awaitedGateways returns the Gateways that may change the result for a request when they exist, accept it, or get an address.
@@ -87,8 +88,8 @@ func (req *request) awaitedReason() string {
 	if len(req.awaited) == 0 {
 		return ""
 	}
-	g := slices.MaxFunc(req.awaited, func(a, b awaitedGateway) int { return int(a.certainty - b.certainty) })
-	if g.Name == "" {
+	g := slices.MaxFunc(req.awaited, func(a, b awaitedGateway) int { return cmp.Compare(a.certainty, b.certainty) })
+	if g.Name == "" { // the Gateway of a missing ListenerSet is unknown
 		return "one of its ListenerSets " + g.problem
 	}
 	return "its Gateway " + g.Namespace + "/" + g.Name + " " + g.problem

@@ -24,12 +24,14 @@ func (x index) Watched(kind string) (bool, string) { return kind == "ingress", "
 // BenchmarkAdjust decides about 100,000 names, each requested by an Ingress, in random order like that of external-dns.
 func BenchmarkAdjust(b *testing.B) {
 	const n = 100_000
+	const namespaces = 500
+	classes := []string{"nginx", "nginx-internal"}
 	x := index{map[string][]*claim.Claim{}, map[claim.Ref]*claim.Claim{}}
 	in := make([]*endpoint.Endpoint, n)
 	for i := range n {
 		host := fmt.Sprintf("host-%06d.apps.example.org", i)
-		class := []string{"nginx", "nginx-internal"}[i%2]
-		c := annotated(ingress(fmt.Sprintf("team-%03d/app-%06d", i%500, i), class, host, "10.0.0.1"),
+		class := classes[i%len(classes)]
+		c := annotated(ingress(fmt.Sprintf("team-%03d/app-%06d", i%namespaces, i), class, host, "10.0.0.1"),
 			newer+"hostname", host, newer+"ttl", "60")
 		x.hosts[host] = []*claim.Claim{c}
 		x.refs[c.Ref] = c

@@ -45,13 +45,13 @@ func (r *run) classify(req *request) retention.State {
 func (r *run) classifyByLabel(req *request) retention.State {
 	// external-dns only merges endpoints of one kind.
 	mayHaveAddress := func(rc rec) bool {
-		return rc.address() && req.claim.MergedWith(kindOf(rc.labels[endpoint.ResourceLabelKey]))
+		return rc.isAddressOrCNAME() && req.claim.MergedWith(kindOf(rc.labels[endpoint.ResourceLabelKey]))
 	}
-	isReported := req.claim.Kind == "" || slices.ContainsFunc(r.found, req.isInLabelOf)
+	isReported := req.claim.Kind == "" || slices.ContainsFunc(r.reported, req.isInLabelOf)
 	switch {
-	case isReported && len(r.requests) > 1 && !slices.ContainsFunc(r.found, mayHaveAddress):
+	case isReported && len(r.requests) > 1 && !slices.ContainsFunc(r.reported, mayHaveAddress):
 		return retention.OnlyOtherRecords
-	case isReported && r.heldFor != "":
+	case isReported && r.holdReason != "":
 		return retention.Outdated
 	case isReported:
 		return retention.Reported
@@ -69,7 +69,7 @@ func (r *run) classifyForType(req *request, typ string) retention.State {
 	switch {
 	case req.isLabelOnly() && req.isAbsent(), req.state == retention.FilteredOut:
 		return req.state
-	case req.isLabelOnly(), slices.ContainsFunc(r.found, isOfType):
+	case req.isLabelOnly(), slices.ContainsFunc(r.reported, isOfType):
 		return retention.Reported
 	}
 	return retention.Omitted
@@ -77,11 +77,11 @@ func (r *run) classifyForType(req *request, typ string) retention.State {
 
 // reportsAddressOf reports whether one of the addresses that external-dns reports may be the object's.
 func (r *run) reportsAddressOf(req *request) bool {
-	isIn := func(rc rec) bool { return rc.address() && req.appearsIn(rc) }
+	isIn := func(rc rec) bool { return rc.isAddressOrCNAME() && req.appearsIn(rc) }
 	if !req.claim.Names(r.name) { // the same address does not show that an object requests the host
-		isIn = func(rc rec) bool { return rc.address() && req.isInLabelOf(rc) }
+		isIn = func(rc rec) bool { return rc.isAddressOrCNAME() && req.isInLabelOf(rc) }
 	}
-	return len(req.unclaimed) > 0 || slices.ContainsFunc(r.found, isIn)
+	return len(req.unclaimed) > 0 || slices.ContainsFunc(r.reported, isIn)
 }
 
 // isUnserved reports whether a route may request the host, but no Gateway serves it. The route can have the host from a listener.

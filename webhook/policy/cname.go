@@ -1,7 +1,6 @@
 package policy
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -16,11 +15,11 @@ func (p *publisher) keepCurrentCNAME(recs []rec) bool {
 	if len(p.run.requests) < 2 || p.run.facts.Published == nil {
 		return false
 	}
-	targets := p.run.ownTargets(recs, "")
+	targets := p.run.ownTargets(recs, anyKind)
 	if slices.ContainsFunc(targets, isAddress) {
 		return false
 	}
-	targets = sorted(targets)
+	targets = sortedSet(targets)
 	if len(targets) < 2 {
 		return false
 	}
@@ -37,12 +36,12 @@ func (p *publisher) keepCurrentCNAME(recs []rec) bool {
 // currentTarget returns the target that is published, or else the new one of the object in the ownership record, or "".
 func (p *publisher) currentTarget(rc *rec, targets []string) string {
 	isRequested := func(target string) bool { return slices.Contains(targets, target) }
-	existing, _ := p.existing(rc, isAddressType) // the caller has checked that they are known
+	existing, _ := p.existing(rc, isAddressType) // the caller has checked that the existing records are known
 	for _, ep := range existing {
 		candidates := slices.Clone(ep.Targets)
 		for i := range p.run.requests {
 			req := &p.run.requests[i]
-			if !p.run.dropped(i) && p.run.isPublishedFor(req, p.view, p.name, ep) {
+			if !p.run.isDropped(i) && p.run.isPublishedFor(req, p.view, p.name, ep) {
 				candidates = append(candidates, p.run.knownTargets(req)...)
 			}
 		}
@@ -59,13 +58,15 @@ func (p *publisher) labelsOfCNAME(rc *rec, target string) map[string]string {
 	var first *claim.Ref
 	for i := range p.run.requests {
 		req := &p.run.requests[i]
-		if p.run.dropped(i) || req.isAbsent() || !slices.Contains(p.run.knownTargets(req), target) {
+		if p.run.isDropped(i) || req.isAbsent() || !slices.Contains(p.run.knownTargets(req), target) {
 			continue
 		}
 		if refIs(&req.claim.Ref, labels[endpoint.ResourceLabelKey]) {
 			return labels
 		}
-		first = cmp.Or(first, &req.claim.Ref)
+		if first == nil {
+			first = &req.claim.Ref
+		}
 	}
 	if first == nil {
 		return labels
@@ -79,7 +80,7 @@ func (r *run) knownTargets(req *request) (targets []string) {
 	if req.targets != nil || req.claim.Name == "" {
 		return req.targets
 	}
-	for _, rc := range r.found {
+	for _, rc := range r.reported {
 		if rc.typ == endpoint.RecordTypeCNAME && req.isInLabelOf(rc) {
 			targets = append(targets, rc.targets...)
 		}

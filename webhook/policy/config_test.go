@@ -113,7 +113,9 @@ func TestInvalidSettingsAreReported(t *testing.T) {
 	}
 
 	several := valid()
-	several.Views[0].Name, several.Views[0].Zones[0], several.Views[0].Rules[0].Target = "", "", ""
+	several.Views[0].Name = ""
+	several.Views[0].Zones[0] = ""
+	several.Views[0].Rules[0].Target = ""
 	if got := mistakes(several.Validate()); len(got) != 3 {
 		t.Errorf("%d mistakes, want all 3: %v", len(got), got)
 	}
@@ -139,8 +141,8 @@ func TestPolicyReportsItsViewsAndTheKeysThatRulesRead(t *testing.T) {
 	if got := p.Views(); !slices.Equal(got, []string{"public", "internal"}) {
 		t.Errorf("views %v", got)
 	}
-	for key, want := range map[string]bool{"team": true, "example.org/zone": false} {
-		if p.ReadsLabel(key) != want || p.ReadsAnnotation(key) == want {
+	for key, want := range map[string]struct{ label, annotation bool }{"team": {label: true}, "example.org/zone": {annotation: true}} {
+		if p.ReadsLabel(key) != want.label || p.ReadsAnnotation(key) != want.annotation {
 			t.Errorf("%s: read as label %v, as annotation %v", key, p.ReadsLabel(key), p.ReadsAnnotation(key))
 		}
 	}

@@ -28,14 +28,14 @@ func (r *run) contributes(req *request, recs []rec) bool {
 		if req.hasSetID(&rc) {
 			return true
 		}
-		isPlainSibling := rc.id == "" && recs[0].id != ""
+		isPlainSibling := rc.setID == "" && recs[0].setID != ""
 		return isPlainSibling && req.appearsIn(rc) && !slices.ContainsFunc(recs, req.isInLabelOf)
 	}
 
 	switch {
 	case req.role == placeholder && req.isAbsent():
 		_, id := r.splitSetID(r.name, req.claim.SetIDsOf("")[0])
-		return requestsID || recs[0].id == id
+		return requestsID || recs[0].setID == id
 	case req.hasOnlyOtherRecords() || req.isAbsent():
 		return false
 	case req.isLabelOnly():
@@ -47,7 +47,7 @@ func (r *run) contributes(req *request, recs []rec) bool {
 	case mayHaveSeveralIDs && len(req.targets) > 0 && !slices.ContainsFunc(req.targets, isUnreported):
 		return false
 	}
-	return requestsID || recs[0].id == ""
+	return requestsID || recs[0].setID == ""
 }
 
 // appearsIn reports whether a record has the claim's label, or one of its targets.
@@ -70,10 +70,10 @@ func (req *request) hasSetID(rc *rec) bool {
 		isAnnotated := req.claim.Annotations[newerPrefix+annotation] == id || req.claim.Annotations[olderPrefix+annotation] == id
 		return isAnnotated || slices.Contains(req.claim.SetIDs, id)
 	}
-	if requests(rc.id) {
+	if requests(rc.setID) {
 		return true
 	}
-	return rc.view != allViews && requests(SetID(rc.view, rc.id))
+	return rc.view != allViews && requests(SetID(rc.view, rc.setID))
 }
 
 // oldestPublished returns the oldest claim that is kept and contributes to recs. others names the claims that differ from it in kind and
@@ -84,7 +84,7 @@ func (r *run) oldestPublished(v *view, recs []rec) (first *request, others []str
 		return nil, nil
 	}
 	publishes := func(i int) bool {
-		return len(r.requests[i].targets) > 0 && !r.dropped(i) && r.contributes(&r.requests[i], recs)
+		return len(r.requests[i].targets) > 0 && !r.isDropped(i) && r.contributes(&r.requests[i], recs)
 	}
 	for i := range r.requests {
 		if !publishes(i) || r.lacksUsableTarget(v, i) {
@@ -113,10 +113,10 @@ func (r *run) oldestPublished(v *view, recs []rec) (first *request, others []str
 func (r *run) unreadableRival(recs []rec) (why string) {
 	for i := range r.requests {
 		req := &r.requests[i]
-		if !req.isUnreadable() || r.dropped(i) || !r.contributes(req, recs) {
+		if !req.isUnreadable() || r.isDropped(i) || !r.contributes(req, recs) {
 			continue
 		}
-		isRival := func(other int) bool { return !r.dropped(other) && r.requests[other].claim.Kind != req.claim.Kind }
+		isRival := func(other int) bool { return !r.isDropped(other) && r.requests[other].claim.Kind != req.claim.Kind }
 		if r.fromAny(recs, isRival) {
 			return refText(req.claim) + " may be the oldest object that requests the name: " + req.missingReason
 		}
@@ -127,7 +127,7 @@ func (r *run) unreadableRival(recs []rec) (why string) {
 // onlyOfUnknown returns why recs must be held if no wanted object contributes to them, but one that may be dropped does. The object
 // for which the host is rewritten may have no address, or another set identifier.
 func (r *run) onlyOfUnknown(recs []rec) (why string) {
-	isWanted := func(i int) bool { return len(r.outcomesOf(i)) == 1 && !r.dropped(i) }
+	isWanted := func(i int) bool { return r.isCertain(i) && !r.isDropped(i) }
 	for i := range r.requests {
 		mayBeDropped := len(r.outcomesOf(i)) > 1 && slices.ContainsFunc(r.outcomesOf(i), func(o outcome) bool { return o.action == Drop })
 		if mayBeDropped && r.contributes(&r.requests[i], recs) && !r.fromAny(recs, isWanted) {
@@ -142,36 +142,36 @@ func (r *run) onlyOfUnknown(recs []rec) (why string) {
 // remain.
 func (r *run) ownTargets(recs []rec, kind string) (targets []string) {
 	var excluded []string
-	// complete means that the targets of all kept claims are known. hidden means that the targets of a refused claim are unknown.
-	complete, hidden := true, false
+	areKeptTargetsKnown := true
+	hasUnknownRefusedTargets := false
 	for i := range r.requests {
 		req := &r.requests[i]
 		if !r.contributes(req, recs) {
 			continue
 		}
-		isOfOtherKind := kind != "" && len(req.targets) > 0 && req.claim.Kind != kind
+		isOfOtherKind := kind != anyKind && len(req.targets) > 0 && req.claim.Kind != kind
 		switch {
-		case r.dropped(i), isOfOtherKind:
+		case r.isDropped(i), isOfOtherKind:
 			excluded = append(excluded, req.targets...)
 			if !r.isMergedWithKept(req, recs) {
 				excluded = append(excluded, req.unclaimed...)
 			}
 			if req.refused && req.targets == nil {
-				hidden = true
+				hasUnknownRefusedTargets = true
 			}
 		case r.hasDefaultTargets(req):
 			isUnreported := func(t string) bool { return !hasTarget(recs, t) }
 			defaults := slices.DeleteFunc(slices.Clone(req.unclaimed), isUnreported)
 			targets = append(targets, defaults...)
-		case req.targets == nil || req.resolved(recs):
-			complete = false
+		case req.targets == nil || req.isResolvedIn(recs):
+			areKeptTargetsKnown = false
 		default:
 			excluded = append(excluded, req.statusTargets...)
 			targets, excluded = r.appendTargetsOf(i, recs, targets, excluded)
 		}
 	}
 
-	if complete || hidden {
+	if areKeptTargetsKnown || hasUnknownRefusedTargets {
 		return targets // if the addresses of a refused claim are unknown, any other address in recs may belong to that claim
 	}
 	for i := range recs {
@@ -187,7 +187,7 @@ func (r *run) ownTargets(recs []rec, kind string) (targets []string) {
 // isMergedWithKept reports whether recs can come from a kept claim whose endpoints external-dns merges with those of the request.
 func (r *run) isMergedWithKept(req *request, recs []rec) bool {
 	return r.fromAny(recs, func(other int) bool {
-		return !r.dropped(other) && r.requests[other].claim.MergedWith(req.claim.Kind)
+		return !r.isDropped(other) && r.requests[other].claim.MergedWith(req.claim.Kind)
 	})
 }
 
@@ -195,7 +195,7 @@ func (r *run) isMergedWithKept(req *request, recs []rec) bool {
 func (r *run) appendTargetsOf(i int, recs []rec, kept, excluded []string) (allKept, allExcluded []string) {
 	req := &r.requests[i]
 	// external-dns may filter out some targets, and a DNSEndpoint may have targets in records with another set identifier.
-	// If it reports those of no object, a flag hides them. Otherwise, it has not seen the new targets of this one yet.
+	// If it reports the targets of no object, a flag hides them. If it only reports those of others, it has not seen this object's yet.
 	isUnseen := !r.reportsTargetOf(*req) && slices.ContainsFunc(r.requests, r.reportsTargetOf)
 	selected := r.targetsOf(i)
 	for _, t := range req.targets {
@@ -211,15 +211,15 @@ func (r *run) appendTargetsOf(i int, recs []rec, kept, excluded []string) (allKe
 // keptValues returns the values of a record that is never rewritten, without those that only dropped claims request. ok is false if it is
 // unknown which claim requests a value.
 func (r *run) keptValues(host string, rc *rec) (values []string, ok bool) {
+	const anyValue = ""
 	requests := func(i int, value string) bool {
 		return slices.ContainsFunc(otherValues(r.requests[i].claim, host, rc.typ), func(own string) bool {
-			return value == "" || strings.TrimSuffix(own, ".") == strings.TrimSuffix(value, ".")
+			return value == anyValue || strings.TrimSuffix(own, ".") == strings.TrimSuffix(value, ".")
 		})
 	}
-	const anyValue = ""
 	hasDroppedValues := false
 	for i := range r.requests {
-		if r.dropped(i) && requests(i, anyValue) {
+		if r.isDropped(i) && requests(i, anyValue) {
 			hasDroppedValues = true
 			break
 		}
@@ -232,8 +232,8 @@ func (r *run) keptValues(host string, rc *rec) (values []string, ok bool) {
 		kept, dropped := false, false
 		for i := range r.requests {
 			if requests(i, value) {
-				kept = kept || !r.dropped(i)
-				dropped = dropped || r.dropped(i)
+				kept = kept || !r.isDropped(i)
+				dropped = dropped || r.isDropped(i)
 			}
 		}
 		switch {
@@ -252,13 +252,13 @@ func (r *run) hasDefaultTargets(req *request) bool {
 		return false
 	}
 	mayHaveThem := func(other request) bool { return other.mayHaveAnyAddress(r.name) || r.reportsTargetOf(other) }
-	isReplaced := func(rc rec) bool { return rc.address() && r.hasReplacedTargets(&rc) }
-	return slices.ContainsFunc(r.found, isReplaced) && !slices.ContainsFunc(r.requests, mayHaveThem)
+	isReplaced := func(rc rec) bool { return rc.isAddressOrCNAME() && r.hasReplacedTargets(&rc) }
+	return slices.ContainsFunc(r.reported, isReplaced) && !slices.ContainsFunc(r.requests, mayHaveThem)
 }
 
-// resolved reports whether external-dns has replaced the host names that the claim publishes by their addresses. It does not do so for a
-// DNSEndpoint.
-func (req *request) resolved(recs []rec) bool {
+// isResolvedIn reports whether external-dns has replaced the host names that the claim publishes by their addresses. It does not do so for
+// a DNSEndpoint.
+func (req *request) isResolvedIn(recs []rec) bool {
 	if req.claim.Kind == "crd" {
 		return false
 	}
@@ -283,6 +283,6 @@ func answerOf(targets []string) *answer {
 			a.v4 = append(a.v4, t)
 		}
 	}
-	a.v4, a.v6, a.host = sorted(a.v4), sorted(a.v6), sorted(a.host)
+	a.v4, a.v6, a.host = sortedSet(a.v4), sortedSet(a.v6), sortedSet(a.host)
 	return a
 }

@@ -17,14 +17,14 @@ type Decision struct {
 	Name   string         // name of that rule, if it has one
 	Target string         // the name of the target to which the host is rewritten, or the values of the override
 	Claims []*claim.Claim // all claims that request the host, sorted; must not be modified
-	Detail *Detail        // nil for most hosts
-	// Site is the host's target if its addresses can change: one with wanIP, a health check, or an object that it follows.
+	Detail *Detail        // further messages for users; nil for most hosts
+	// Site is the name of the host's target, if that target has wanIP or a health check, or follows an object. It is "" for other targets.
 	Site string
-	// Behind are the claims of which at least one must have ready endpoints; nil: this is not required.
+	// Behind lists the objects that serve the host. At least one of them must have ready endpoints. It is nil if readiness is not checked.
 	Behind []claim.Ref
 	// Share defines how the host is shared with other clusters; nil: it is not shared.
 	Share *Share
-	// Unreported means that an object has an address that external-dns does not report: it is behind, or has a filter that is unknown here.
+	// Unreported is true if external-dns omits an address of an object, because external-dns lags, or has a filter that is unknown here.
 	Unreported bool
 }
 
@@ -40,13 +40,13 @@ const (
 
 // Detail is the part of a Decision that only few hosts have.
 type Detail struct {
-	Reason   string   // why the host, or a part of its records, is held
-	Conflict string   // how its claims contradict each other, and the result
-	Chosen   string   // which object is preferred by its kind, and which are not published
-	Failing  string   // which addresses fail their health check, or which objects have no ready endpoints, and the result
-	Note     string   // which object is published without an address or kept out by its set identifier, and which addresses are not allowed
-	Ignored  []string // ignored annotations, and why
-	Refused  []Refusal
+	Reason   string      // why the host, or a part of its records, is held
+	Conflict string      // a message about claims that contradict each other
+	Chosen   string      // a message that names the object of the preferred kind, and the objects that it supersedes
+	Failing  string      // a message about failed health checks, or about objects without ready endpoints
+	Note     string      // any other message, for example about addresses that the view does not allow
+	Ignored  []string    // one message for each ignored annotation or class
+	Refused  []Refusal   // the claims that are not allowed to use the host
 	Dropped  []claim.Ref // the objects that the view drops, although it publishes the host for another one
 	Paused   bool        // the host is held by the annotation webhook-pause
 }
@@ -59,7 +59,8 @@ func (d Decision) String() string {
 	}
 	b.WriteString(d.Host + ": " + d.Outcome())
 	matchesNoRule := d.Rule == NoRule && d.Action != Hold
-	if matchesNoRule || d.Rule == Refused || d.Rule == NoAddress {
+	endsWithRemark := matchesNoRule || d.Rule == Refused || d.Rule == NoAddress // as in "keep, no rule matches"
+	if endsWithRemark {
 		b.WriteString(",")
 	}
 

@@ -27,6 +27,7 @@ func (c Config) Misspelled(claims claim.Facts) []ruleedit.Dangling {
 	selections := c.selections()
 	for i, g := range c.Names.Allow {
 		conditions := conditionsOf(Match{Namespaces: g.Namespaces})
+		// A grant applies to all views. Without a view, it would count as externalDNSFilters.
 		selections = append(selections, ruleedit.Rule{View: "*", Path: fmt.Sprintf("names.allow[%d]", i), Conditions: conditions})
 	}
 	return ruleedit.Misspelled(selections, &inventory{compile(c), claims})
@@ -41,7 +42,7 @@ func (p *Policy) FormerKeys(earlier ruleedit.Memory) (keys []string) {
 		annotationKeys := keysOf(r.annotations, r.selectors.annotations)
 		keys = append(keys, slices.DeleteFunc(annotationKeys, p.ReadsAnnotation)...)
 	}
-	return sorted(keys)
+	return sortedSet(keys)
 }
 
 func keysOf(pairs []pair, selectors ...labels.Selector) (keys []string) {
@@ -63,7 +64,7 @@ func compileSelection(r ruleedit.Rule) *rule {
 	var errs setting.Errors
 	match.validate("", &errs)
 	if len(errs) > 0 {
-		match = Match{Kinds: []string{"invalid"}}
+		match = Match{Kinds: []string{"invalid"}} // no object has this kind
 	}
 	return new(compileRule(r.Index, Rule{Match: match, Action: Action(r.Action)}, nil))
 }
@@ -91,7 +92,7 @@ func (e *danglingEdit) matchFormer(req *request, host string, recs []rec) certai
 
 // canHave reports whether any value of a field of Match or Filters could select an object of a kind.
 func canHave(kind, field string) bool {
-	hasClass, hasGateways := classes(kind)
+	hasClass, hasGateways := possibleClasses(kind)
 	switch {
 	case field == "ingressClasses":
 		return hasClass

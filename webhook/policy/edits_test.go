@@ -152,7 +152,7 @@ func FuzzStoredRules(f *testing.F) {
 		}
 		conditions := []ruleedit.Condition{{Field: "ingressClasses", Value: "public"}, {Field: field, Value: value}}
 		stored := ruleedit.Memory{Accepted: []ruleedit.Rule{{View: "public", Action: "keep", Conditions: conditions}, {Conditions: conditions}}}
-		p.FormerKeys(stored)
+		p.FormerKeys(stored) // must not panic
 		if _, next := p.Edits(stored, shopAndWiki()); len(next.Accepted) != 2 {
 			t.Errorf("the accepted rules are %v, want the filters and one rule", next.Accepted)
 		}

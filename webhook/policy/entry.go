@@ -16,8 +16,9 @@ type entry struct {
 	ep   *endpoint.Endpoint
 }
 
-// sort returns the endpoints, sorted by canonical name. Those with names that are invalid in DNS get a Decision, and are not published.
-func (r *run) sort(in []*endpoint.Endpoint) []entry {
+// sortedEntries returns the endpoints, sorted by canonical name. Those with names that are invalid in DNS get a Decision, and are not
+// published.
+func (r *run) sortedEntries(in []*endpoint.Endpoint) []entry {
 	r.entries = emptied(r.entries, len(in))
 	entries := r.entries
 	var invalid []Decision
@@ -45,13 +46,13 @@ func sortEntries(entries []entry) {
 	if len(entries) == 0 {
 		return
 	}
-	common := len(entries[0].name)
+	prefixLength := len(entries[0].name)
 	for i := range entries {
-		common = min(common, commonPrefix(entries[0].name[:common], entries[i].name))
+		prefixLength = commonPrefixLength(entries[0].name[:prefixLength], entries[i].name)
 	}
 	for i := range entries {
 		var b [8]byte
-		copy(b[:], entries[i].name[common:])
+		copy(b[:], entries[i].name[prefixLength:])
 		entries[i].key = binary.BigEndian.Uint64(b[:])
 	}
 	slices.SortFunc(entries, func(a, b entry) int {
@@ -62,7 +63,7 @@ func sortEntries(entries []entry) {
 	})
 }
 
-func commonPrefix(a, b string) int {
+func commonPrefixLength(a, b string) int {
 	n := min(len(a), len(b))
 	for i := range n {
 		if a[i] != b[i] {

@@ -25,15 +25,15 @@ const (
 // depend on an address or Gateway that the object may get later.
 func (p Parts) Excludes(view string, c *claim.Claim, host string) Exclusion {
 	r := p.run
-	r.gather(host, nil)
+	r.gather(host, nil) // without endpoints from external-dns
 	r.recsInView = nil
-	req := r.inactive(r.knownRequest(c, host))
+	req := r.completeInactive(r.knownRequest(c, host))
 	switch {
 	case req.state == retention.FilteredOut:
 		return ExcludedByFilter
 	case req.refused:
 		return ExcludedByNames
-	case !slices.Contains(r.policy.names, view):
+	case !slices.Contains(r.policy.viewNames, view):
 		return NotExcluded
 	}
 	if req.targets != nil && c.Names(host) { // the caller asks what happens if external-dns reports the object as it is
@@ -42,10 +42,12 @@ func (p Parts) Excludes(view string, c *claim.Claim, host string) Exclusion {
 	}
 
 	v := r.policy.view(view)
+	mayAwaitGateway := req.state == retention.Reported && len(req.awaited) > 0
+	const typeWithoutAddresses = endpoint.RecordTypeTXT // View.Addresses does not apply to it, so only rules and overrides count
 	switch {
-	case req.state == retention.Reported && len(req.awaited) > 0 && r.ruling(v, &req, "").Result == retention.Unknown:
+	case mayAwaitGateway && r.ruling(v, &req, addressTypes).Result == retention.Unknown:
 		return AwaitsGateway
-	case r.ruling(v, &req, endpoint.RecordTypeTXT).Result == retention.Excluded: // a type to which View.Addresses does not apply
+	case r.ruling(v, &req, typeWithoutAddresses).Result == retention.Excluded:
 		return ExcludedByRule
 	}
 	return NotExcluded

@@ -76,6 +76,7 @@ func object(ref, host string, with func(*claim.Claim)) *claim.Claim {
 	return c
 }
 
+// annotated sets the annotations of a claim. pairs has keys and values in turn.
 func annotated(c *claim.Claim, pairs ...string) *claim.Claim {
 	c.Annotations = map[string]string{}
 	for i := 0; i < len(pairs); i += 2 {
@@ -86,8 +87,8 @@ func annotated(c *claim.Claim, pairs ...string) *claim.Claim {
 
 // ep parses an endpoint: "www.example.org A 10.0.0.1 10.0.0.2", then options.
 func ep(s string, with ...func(*endpoint.Endpoint)) *endpoint.Endpoint {
-	f := strings.Fields(s)
-	e := &endpoint.Endpoint{DNSName: f[0], RecordType: f[1], Targets: f[2:]}
+	fields := strings.Fields(s)
+	e := &endpoint.Endpoint{DNSName: fields[0], RecordType: fields[1], Targets: fields[2:]}
 	for _, w := range with {
 		w(e)
 	}
@@ -102,6 +103,7 @@ func id(s string) func(*endpoint.Endpoint) {
 	return func(e *endpoint.Endpoint) { e.SetIdentifier = s }
 }
 
+// ttl sets the TTL, in seconds.
 func ttl(n int64) func(*endpoint.Endpoint) {
 	return func(e *endpoint.Endpoint) { e.RecordTTL = endpoint.TTL(n) }
 }
@@ -160,6 +162,14 @@ func adjust(t testing.TB, c policy.Config, f policy.Facts, in ...*endpoint.Endpo
 		t.Fatal(err)
 	}
 	return r
+}
+
+// hasMessage reports whether got contains want. If want is empty, got must be empty, too.
+func hasMessage(got, want string) bool {
+	if want == "" {
+		return got == ""
+	}
+	return strings.Contains(got, want)
 }
 
 // same compares endpoints like external-dns, for which nil and empty are equal.

@@ -3,6 +3,7 @@ package policy_test
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"sigs.k8s.io/external-dns/endpoint"
 
@@ -127,12 +128,12 @@ func TestKeptTargetsAreCanonical(t *testing.T) {
 func TestTTLOfARuleHasPriority(t *testing.T) {
 	view := func(rule policy.Rule) policy.Config {
 		c := oneView(rule)
-		c.Views[0].TTL = 300e9
+		c.Views[0].TTL = 5 * time.Minute
 		return c
 	}
 
 	keep := policy.Rule{Action: policy.Keep}
-	minute := policy.Rule{Action: policy.Keep, TTL: 60e9}
+	minute := policy.Rule{Action: policy.Keep, TTL: time.Minute}
 	for _, tt := range []struct {
 		name     string
 		rule     policy.Rule

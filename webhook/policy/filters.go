@@ -34,7 +34,8 @@ func (p *Policy) SelectedGateways() func(claim.Gateway) bool {
 	if f.GatewayName == "" && f.GatewayNamespace == "" && f.GatewayLabelFilter == "" {
 		return nil
 	}
-	return func(g claim.Gateway) bool { return p.filters.gatewayFilter([]claim.Gateway{g}, false) == "" }
+	const withoutAddress = false
+	return func(g claim.Gateway) bool { return f.gatewayFilter([]claim.Gateway{g}, withoutAddress) == "" }
 }
 
 // filtersField is the name of Filters in the configuration.
@@ -48,14 +49,14 @@ func (f Filters) validate(errs *setting.Errors) {
 				"must be "+newerPrefix+" or "+olderPrefix+"; another prefix belongs into kubernetes.annotationPrefix")
 		}
 	}
-	known := []string{"pod", "node"} // these resemble other names
+	known := []string{"pod", "node"} // these sources are not watched, and could be mistaken for misspellings
 	for _, kind := range slices.Concat(claim.Kinds(), claim.OptionalKinds()) {
 		known = append(known, claim.Source(kind))
 	}
 	for i, source := range f.Sources {
 		// external-dns has more sources, whose objects are not watched.
 		meant := spelling.Nearest(source, known)
-		if meant != "" && meant != source && spelling.Edits(source, meant) <= 2 {
+		if meant != "" && meant != source && spelling.Edits(source, meant) <= maxTypos {
 			errs.Add(fmt.Sprintf("%s.sources[%d]", filtersField, i), source, "must be a source of external-dns; did you mean "+meant+"?")
 		}
 	}
@@ -89,7 +90,9 @@ func (p *Policy) FilteredBy(c *claim.Claim, host string) string {
 		field = "labelFilter"
 	case !f.annotations.Matches(labels.Set(c.Annotations)):
 		field = "annotationFilter"
-	case c.Kind == "ingress" && excludes(f.IngressClasses, c.IngressClass), c.HasDefaultClass && len(f.IngressClasses) > 0:
+	case c.Kind == "ingress" && excludes(f.IngressClasses, c.IngressClass):
+		field = "ingressClasses"
+	case c.HasDefaultClass && len(f.IngressClasses) > 0:
 		field = "ingressClasses" // external-dns does not know the default class
 	case c.Kind == "service" && excludes(f.ServiceTypes, cmp.Or(c.ServiceType, "LoadBalancer")):
 		field = "serviceTypes"
@@ -122,5 +125,5 @@ func (f *filters) gatewayFilter(gateways []claim.Gateway, withoutAddress bool) s
 			return ""
 		}
 	}
-	return strings.Join(sorted(fields), " and ")
+	return strings.Join(sortedSet(fields), " and ")
 }

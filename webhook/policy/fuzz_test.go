@@ -45,7 +45,7 @@ func FuzzOverride(f *testing.F) {
 		f.Add(s, s, s, s, s)
 	}
 	f.Fuzz(func(t *testing.T, to, view, ttl, hubTo, hubType string) {
-		c := www(newer+"webhook-target", to, newer+"webhook-view", view, newer+"webhook-ttl", ttl, target, hubTo, typ, hubType)
+		c := www(newer+"webhook-target", to, newer+"webhook-view", view, newer+"webhook-ttl", ttl, hubTargetKey, hubTo, hubTypeKey, hubType)
 		in := ep("www.example.org A 10.0.0.1", from("ingress/a/www"))
 		facts := policy.Facts{Claims: objects(c), Published: records(ep("www.example.org A 203.0.113.10"))}
 		r := adjust(t, hubAndSpoke(), facts, in)
@@ -72,11 +72,11 @@ func FuzzEndpoint(f *testing.F) {
 	f.Add("www.example.org", "A", "10.0.0.1", "10.0.0.300", "blue", "ingress/a/b")
 	f.Add("\\052.EXAMPLE.org.", "CNAME", "lb.", "..", "public/", "//")
 	f.Fuzz(func(t *testing.T, name, typ, a, b, setID, label string) {
-		odd := &endpoint.Endpoint{DNSName: name, RecordType: typ, Targets: []string{a, b}, SetIdentifier: setID,
+		fuzzed := &endpoint.Endpoint{DNSName: name, RecordType: typ, Targets: []string{a, b}, SetIdentifier: setID,
 			Labels: map[string]string{"resource": label}}
 		good := ep("good.corp.example A 10.0.0.9", from("service/a/good"))
 		facts := policy.Facts{Published: records()}
-		r := adjust(t, splitHorizon(), facts, odd, good)
+		r := adjust(t, splitHorizon(), facts, fuzzed, good)
 		found := false
 		seen := map[endpoint.EndpointKey]bool{}
 		for _, e := range r.Endpoints {

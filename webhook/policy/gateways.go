@@ -30,14 +30,14 @@ type gatewayPattern struct {
 // parseGatewayPattern parses NAMESPACE/NAME, NAMESPACE/NAME/LISTENER or "*". Upper case is accepted, and converted to lower case.
 func parseGatewayPattern(text string) (gatewayPattern, error) {
 	parts := strings.Split(strings.ToLower(strings.TrimSpace(text)), "/")
-	invalid := func(part string) bool { return part == "" || strings.Trim(part, hostBytes+".*") != "" }
+	invalid := func(part string) bool { return part == "" || !consistsOf(part, hostBytes+".*") }
 	switch {
 	case len(parts) > 3 || slices.ContainsFunc(parts, invalid):
 		return gatewayPattern{}, errors.New("must be one Gateway, as NAMESPACE/NAME or NAMESPACE/NAME/LISTENER; * matches any characters")
 	case len(parts) == 1 && parts[0] != "*":
 		return gatewayPattern{}, errors.New("must be NAMESPACE/" + parts[0] + ", or */" + parts[0] + " for all namespaces")
 	}
-	parts = append(parts, "*", "*")
+	parts = append(parts, "*", "*") // an omitted name or listener matches all
 	namespace, name, listener := parts[0], parts[1], parts[2]
 	return gatewayPattern{
 		namespace:    pattern.Parse(namespace),
@@ -70,9 +70,9 @@ func (r *rule) matchGateways(req *request, host string) certainty {
 		return yes
 	}
 	c := req.claim
-	_, hasGateways := classes(c.Kind)
+	_, hasGateways := possibleClasses(c.Kind)
 	onlyByClass := len(r.gateways) == 0 && r.selectors.gatewayLabels.Empty()
-	mayNameOne := len(c.Parents) == 0 || slices.ContainsFunc(c.Parents, r.matchGateway)
+	mayNameMatchingGateway := len(c.Parents) == 0 || slices.ContainsFunc(c.Parents, r.matchGateway)
 	switch {
 	case slices.ContainsFunc(servingGateways(c, host), r.matchGateway):
 		return yes
@@ -80,7 +80,7 @@ func (r *rule) matchGateways(req *request, host string) certainty {
 		return yes
 	case r.action == Drop && r.matchesEvery(c.Parents): // the spec is enough to exclude a route, but not to publish it
 		return yes
-	case hasGateways && req.missing >= classMissing && mayNameOne:
+	case hasGateways && req.missing >= classMissing && mayNameMatchingGateway:
 		return maybe
 	}
 	return req.matchAwaited(r.matchGateway)
@@ -91,7 +91,8 @@ func (r *rule) matchGateways(req *request, host string) certainty {
 func (r *rule) matchGateway(g claim.Gateway) bool {
 	byName := len(r.gateways) == 0 || slices.ContainsFunc(r.gateways, func(p gatewayPattern) bool { return p.match(g) })
 	if g.Missing {
-		return byName || g.Name == ""
+		isNameUnknown := g.Name == ""
+		return byName || isNameUnknown
 	}
 	hasClass := g.Class != "" && pattern.Any(r.gatewayClasses, g.Class)
 	byClass := len(r.gatewayClasses) == 0 || hasClass
@@ -107,7 +108,7 @@ func (r *rule) matchesEvery(parents []claim.Gateway) bool {
 			return false
 		}
 		if len(g.Listeners) != 1 { // it is unknown which listener would serve the host
-			g.Listeners = []string{}
+			g.Listeners = []string{} // unlike nil, this only matches a pattern for all listeners
 		}
 		if !r.matchGateway(g) {
 			return false

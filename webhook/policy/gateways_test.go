@@ -31,7 +31,8 @@ func TestInvalidGatewaysAreRejected(t *testing.T) {
 	} {
 		config := oneView(policy.Rule{Match: policy.Match{Gateways: []string{"*", value}}, Action: policy.Drop})
 		found := mistakes(config.Validate())
-		if len(found) != 1 || found[0].Field != "views[0].rules[0].match.gateways[1]" || !strings.Contains(found[0].Want, want) {
+		namesTheField := len(found) == 1 && found[0].Field == "views[0].rules[0].match.gateways[1]"
+		if !namesTheField || !strings.Contains(found[0].Want, want) {
 			t.Errorf("%q: %v, want %q", value, found, want)
 		}
 	}
@@ -44,11 +45,12 @@ func TestInvalidGatewaysAreRejected(t *testing.T) {
 
 func TestAGatewayWithoutAnAddressIsNotReplacedByAnother(t *testing.T) {
 	byClass := policy.Rule{Match: policy.Match{GatewayClasses: []string{"outside"}}, Action: policy.Keep}
-	for _, c := range []policy.Config{oneView(keepExternal()), oneView(byClass), only("public")} {
+	for _, c := range []policy.Config{oneView(keepExternal()), oneView(byClass), viewWith("public")} {
 		facts := policy.Facts{Claims: objects(routeOn("", "10.0.0.1"))}
 		r := adjust(t, c, facts, ep("www.example.org A 10.0.0.1", from("httproute/a/www")))
 		d := r.Decisions[0]
-		if len(r.Endpoints) > 0 || d.Action != policy.Hold || !strings.Contains(d.Detail.Reason, "network/external") {
+		isHeldForGateway := d.Action == policy.Hold && strings.Contains(d.Detail.Reason, "network/external")
+		if len(r.Endpoints) > 0 || !isHeldForGateway {
 			t.Errorf("%v publishes %v", d, r.Endpoints)
 		}
 	}
@@ -84,7 +86,7 @@ func TestTheClassOfARouterNeedsNoIngressClass(t *testing.T) {
 
 func TestTheAddressOfAGatewayThatIsNotKnownYetIsNotKept(t *testing.T) {
 	route := routeOn("198.51.100.1", "")
-	route.Gateways = route.Gateways[:1]
+	route.Gateways = route.Gateways[:1] // only the Gateway external
 	in := ep("www.example.org A 10.0.0.1 198.51.100.1", from("httproute/a/www"))
 	r := adjust(t, oneView(keepExternal()), policy.Facts{Claims: objects(route)}, in)
 	same(t, r.Endpoints, eps(ep("www.example.org A 198.51.100.1", from("httproute/a/www"))))
@@ -104,7 +106,7 @@ func TestOnlyAGatewayThatMayServeTheHostHoldsIt(t *testing.T) {
 	} {
 		route := routeOn("198.51.100.1", "")
 		route.Parents = []claim.Gateway{route.Gateways[0], tt.second}
-		route.Gateways = route.Gateways[:1]
+		route.Gateways = route.Gateways[:1] // only the Gateway external
 		r := adjust(t, c, policy.Facts{Claims: objects(route), Published: records()}, ep(wwwHost+" A 198.51.100.1", from("httproute/a/www")))
 		if r.Decisions[0].Action != tt.want {
 			t.Errorf("%s: %v, want %s", name, r.Decisions[0], tt.want)
@@ -113,9 +115,9 @@ func TestOnlyAGatewayThatMayServeTheHostHoldsIt(t *testing.T) {
 }
 
 func TestARouteWithoutItsGatewayKeepsAnExclusiveName(t *testing.T) {
-	route := made(1, object("httproute/a/www", wwwHost, func(c *claim.Claim) { c.Hosts, c.Unserved = nil, c.Hosts }))
+	route := createdAt(1, object("httproute/a/www", wwwHost, func(c *claim.Claim) { c.Hosts, c.Unserved = nil, c.Hosts }))
 	facts := policy.Facts{
-		Claims:    indexOf(route, made(2, ingress("b/www", "nginx", wwwHost, "10.0.0.2"))).Snapshot(),
+		Claims:    indexOf(route, createdAt(2, ingress("b/www", "nginx", wwwHost, "10.0.0.2"))).Snapshot(),
 		Published: records(ep(wwwHost + " A 10.0.0.1")),
 		Object:    func(string, string, string) (string, bool) { return route.Ref.String(), true },
 	}

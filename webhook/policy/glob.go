@@ -13,8 +13,6 @@ var errHostGlob = errors.New("must be a host name, in which * matches any charac
 // parseHostGlob parses a pattern for canonical host names. It returns an error if the pattern cannot match any.
 func parseHostGlob(s string) (pattern.Pattern, error) {
 	s = strings.TrimSuffix(strings.ToLower(s), ".")
-	// With each * replaced by a valid character, the pattern must be a valid name.
-	probe := strings.ReplaceAll(s, "*", "x")
 	if s == "*" {
 		return pattern.Parse(s), nil
 	}
@@ -24,8 +22,9 @@ func parseHostGlob(s string) (pattern.Pattern, error) {
 	if strings.Contains(s, "**") {
 		return pattern.Pattern{}, errors.New("one * matches any number of characters already; use for example *.example.org")
 	}
-	_, err := backend.Name(strings.Trim(probe, "."))
-	if err != nil || strings.HasPrefix(probe, ".") || strings.HasSuffix(probe, ".") {
+	example := exampleOf(s)
+	_, err := backend.Name(strings.Trim(example, "."))
+	if err != nil || strings.HasPrefix(example, ".") || strings.HasSuffix(example, ".") {
 		return pattern.Pattern{}, errHostGlob
 	}
 	return pattern.Parse(s), nil
@@ -33,6 +32,10 @@ func parseHostGlob(s string) (pattern.Pattern, error) {
 
 // matchesHosts reports whether a pattern of parseHostGlob can match a host name, and not only other names that DNS allows.
 func matchesHosts(s string) bool {
-	name, err := backend.Name(strings.ReplaceAll(s, "*", "x"))
-	return err != nil || isHost(name)
+	name, err := backend.Name(exampleOf(s))
+	isInvalid := err != nil // parseHostGlob reports that mistake
+	return isInvalid || isHost(name)
 }
+
+// exampleOf returns a name that a pattern matches.
+func exampleOf(glob string) string { return strings.ReplaceAll(glob, "*", "x") }

@@ -15,7 +15,7 @@ func (p *publisher) holdAddresses(recs []rec, reason string) error {
 	return p.hold(&recs[0], isAddressType)
 }
 
-func isAddressType(typ string) bool { return rank(typ) < rankOther }
+func isAddressType(typ string) bool { return typeRank(typ) < rankOther }
 
 // hold keeps the published records that have these types and the set identifier of rc, and creates no records.
 func (p *publisher) hold(rc *rec, ofType func(string) bool) error {
@@ -46,7 +46,7 @@ func (p *publisher) awaitObject() bool {
 
 	for i := range r.requests {
 		req := &r.requests[i]
-		if req.awaitsGateway() && !req.refused && r.ruling(p.view, req, "").Result == retention.Unknown {
+		if req.awaitsGateway() && !req.refused && r.ruling(p.view, req, addressTypes).Result == retention.Unknown {
 			p.holds = awaitsObject
 			p.verdict.reason = req.unknownReason()
 			return true
@@ -58,7 +58,7 @@ func (p *publisher) awaitObject() bool {
 // recordOf describes a published endpoint of the host.
 func (p *publisher) recordOf(ep *endpoint.Endpoint) *retention.Record {
 	record := &retention.Record{View: p.view.name, Name: p.name, Values: ep.Targets}
-	_, record.SetID, _ = SplitSetID(p.run.policy.names, ep.SetIdentifier)
+	_, record.SetID, _ = SplitSetID(p.run.policy.viewNames, ep.SetIdentifier)
 	if !isAddressType(ep.RecordType) {
 		record.Type = ep.RecordType
 	}
@@ -104,10 +104,10 @@ func (p *publisher) keepPublished(rc *rec, ep *endpoint.Endpoint, labels map[str
 		return false
 	}
 	out := p.run.newEndpoint(ep)
-	id := rc.id
+	id := rc.setID
 	out.Targets = found.Remaining(ep.Targets)
 	if !p.sameSetID(ep.SetIdentifier, id) {
-		id = ""
+		id = "" // the record is stored without a set identifier
 	}
 	out.DNSName = p.name
 	out.SetIdentifier = p.setID(id)
@@ -143,9 +143,9 @@ func (p *publisher) existing(rc *rec, ofType func(string) bool) (eps []*endpoint
 		}
 		return eps
 	}
-	hasNoSetID := func(other rec) bool { return other.id == "" && other.isIn(p.view.name) && ofType(other.typ) }
-	eps = withSetID(rc.id)
-	if eps == nil && rc.id != "" && !slices.ContainsFunc(p.run.recs, hasNoSetID) {
+	hasNoSetID := func(other rec) bool { return other.setID == "" && other.isIn(p.view.name) && ofType(other.typ) }
+	eps = withSetID(rc.setID)
+	if eps == nil && rc.setID != "" && !slices.ContainsFunc(p.run.recs, hasNoSetID) {
 		return withSetID(""), nil
 	}
 	return eps, nil
@@ -156,7 +156,7 @@ func onlyType(typ string) func(string) bool { return func(t string) bool { retur
 
 // sameSetID reports whether a published set identifier equals an object's own identifier, with or without the view's name as a prefix.
 func (p *publisher) sameSetID(published, own string) bool {
-	if view, orig, ok := SplitSetID(p.run.policy.names, published); ok {
+	if view, orig, ok := SplitSetID(p.run.policy.viewNames, published); ok {
 		return view == p.view.name && orig == own
 	}
 	return published == own

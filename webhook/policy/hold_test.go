@@ -21,7 +21,7 @@ func gatewayRule() policy.Config {
 // If required information is unavailable, the name is held. Other names are not affected.
 func TestNameIsHeldIfInformationIsMissing(t *testing.T) {
 	unknown := func(c *claim.Claim) { c.Unknown = "gateway infra/public: forbidden" }
-	partly := func(c *claim.Claim) {
+	partlyKnown := func(c *claim.Claim) {
 		c.Unknown = "gateway infra/public: forbidden"
 		c.GatewayClasses = []string{"internal"}
 	}
@@ -56,7 +56,7 @@ func TestNameIsHeldIfInformationIsMissing(t *testing.T) {
 		{
 			name:   "a class that matches whatever the other is",
 			config: gatewayRule(),
-			claims: objects(object("httproute/a/x", "www.example.org", partly)),
+			claims: objects(object("httproute/a/x", "www.example.org", partlyKnown)),
 			want:   eps(in),
 		},
 		{
@@ -83,7 +83,7 @@ func TestNameIsHeldIfInformationIsMissing(t *testing.T) {
 		{
 			name:   "an object that is not there, or not yet",
 			config: hubAndSpoke(),
-			claims: objects(object("httproute/b/y", "other.example.org", partly)),
+			claims: objects(object("httproute/b/y", "other.example.org", partlyKnown)),
 			want:   held,
 			reason: "httproute/a/x does not exist",
 		},
@@ -99,7 +99,7 @@ func TestNameIsHeldIfInformationIsMissing(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			r := adjust(t, tt.config, policy.Facts{Claims: tt.claims, Published: published}, in, ep("free.example.org TXT x"))
 			same(t, r.Endpoints, append(eps(ep("free.example.org TXT x")), tt.want...))
-			d := r.Decisions[1]
+			d := r.Decisions[1] // the first is about free.example.org
 			isHeldForReason := d.Action == policy.Hold && strings.Contains(d.String(), tt.reason)
 			switch {
 			case tt.reason == "" && d.Action == policy.Hold:
@@ -164,7 +164,7 @@ func TestInvalidEndpointsAreHeld(t *testing.T) {
 			held++
 		}
 	}
-	if held != 4 {
+	if held != 4 { // all names except good.example.org
 		t.Errorf("%d decisions are holds with a reason, want 4: %v", held, r.Decisions)
 	}
 	r = adjust(t, oneView(policy.Rule{Action: policy.Rewrite, Target: "hub"}), policy.Facts{}, in[1])

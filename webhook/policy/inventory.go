@@ -30,33 +30,34 @@ func (in *inventory) requests() iter.Seq2[*request, string] {
 	}
 }
 
-func (in *inventory) has(is func(req *request, host string) bool) bool {
+func (in *inventory) anyMatches(matches func(req *request, host string) bool) bool {
 	for req, host := range in.requests() {
-		if is(req, host) {
+		if matches(req, host) {
 			return true
 		}
 	}
 	return false
 }
 
-// selector returns whether a rule certainly matches a request, or whether filters select it.
-func selector(r ruleedit.Rule) func(req *request, host string) bool {
-	if r.View != "" {
+// matcherOf returns a function that reports whether a rule certainly matches a request, or whether filters select it.
+func matcherOf(r ruleedit.Rule) func(req *request, host string) bool {
+	isRuleOfView := r.View != "" // externalDNSFilters belongs to no view
+	if isRuleOfView {
 		compiled := compileSelection(r)
 		return func(req *request, host string) bool { return compiled.match(req, host, nil) == yes }
 	}
 	settings := settingsOf[Filters](r)
-	settings.ListenerSets = true
+	settings.ListenerSets = true // the conditions do not store this setting, so it must exclude nothing
 	filtering := &Policy{filters: settings.compile()}
 	return func(req *request, host string) bool {
-		isConcerned := len(r.Conditions) != 1 || canHave(req.claim.Kind, r.Conditions[0].Field)
-		return isConcerned && filtering.FilteredBy(req.claim, host) == ""
+		isOnlyForOtherKinds := len(r.Conditions) == 1 && !canHave(req.claim.Kind, r.Conditions[0].Field)
+		return !isOnlyForOtherKinds && filtering.FilteredBy(req.claim, host) == ""
 	}
 }
 
 // Selects implements ruleedit.Objects.
 func (in *inventory) Selects(r ruleedit.Rule) bool {
-	return slices.ContainsFunc(r.Values("kinds"), in.isUnwatched) || in.has(selector(r))
+	return slices.ContainsFunc(r.Values("kinds"), in.isUnwatched) || in.anyMatches(matcherOf(r))
 }
 
 // isUnwatched reports whether external-dns may have objects of a kind that the webhook never reads, such as pods.
@@ -80,13 +81,13 @@ func (in *inventory) Affects(d ruleedit.Dangling) bool {
 		}
 	}
 	if d.IsOfFilters() {
-		before := selector(d.Former)
-		now := selector(d.Rule)
-		return in.has(func(req *request, host string) bool { return before(req, host) && !now(req, host) })
+		before := matcherOf(d.Former)
+		now := matcherOf(d.Rule)
+		return in.anyMatches(func(req *request, host string) bool { return before(req, host) && !now(req, host) })
 	}
 	edit := danglingEdit{d, compileSelection(d.Former)}
 	upToEdited := in.policy.view(d.Rule.View).rules[:d.Rule.Index+1]
-	return in.has(func(req *request, host string) bool {
+	return in.anyMatches(func(req *request, host string) bool {
 		applies := func(r rule) bool { return r.match(req, host, nil) == yes }
 		return edit.matchFormer(req, host, nil) > no && !slices.ContainsFunc(upToEdited, applies)
 	})

@@ -10,7 +10,7 @@ import (
 func (p *publisher) ownIPv6(recs []rec) (addresses []string) {
 	r := p.run
 	i := slices.IndexFunc(recs, func(rc rec) bool { return rc.typ == endpoint.RecordTypeAAAA })
-	if i < 0 || !p.verdict.by.keepIPv6 || r.pending != "" { // the records of a pending host come from the zone, not from its objects
+	if i < 0 || !p.verdict.winner.keepIPv6 || r.pending != "" { // the records of a pending host come from the zone, not from its objects
 		return nil
 	}
 	for _, address := range recs[i].targets {

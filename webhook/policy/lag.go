@@ -13,15 +13,15 @@ import (
 
 // This file decides whether external-dns is behind the webhook, or ahead of it.
 
-// outdated returns why the host must be held if external-dns and the webhook have read different versions of its objects. Rules would
+// whyOutdated returns why the host must be held if external-dns and the webhook have read different versions of its objects. Rules would
 // otherwise attribute the former address of one object to another object. A difference between endpoints and claims is not enough evidence,
 // because flags of external-dns can change names and targets.
-func (r *run) outdated(host string) (why string) {
+func (r *run) whyOutdated(host string) (why string) {
 	if r.facts.Interrupted == "" && !claim.AnyChangedRecently(r.facts.Claims) {
 		return ""
 	}
-	for i := range r.found {
-		rc := &r.found[i]
+	for i := range r.reported {
+		rc := &r.reported[i]
 		ref, known := claim.ParseRef(rc.labels[endpoint.ResourceLabelKey])
 		watched, unreadable := r.facts.Claims.Watched(ref.Kind)
 		if !known || unreadable != "" {
@@ -31,7 +31,7 @@ func (r *run) outdated(host string) (why string) {
 		report := claim.Report{Kind: ref.Kind, Host: host, SetID: rc.ep.SetIdentifier}
 		former, unknown := r.unexplained(report, rc.targets)
 		if ref.Kind == "service" && claim.LostUnknownAddresses(r.facts.Claims, host) && slices.ContainsFunc(r.requests, r.reportsTargetOf) {
-			former = cmp.Or(former, unknown) // no flag has replaced the targets, so it is probably one of these addresses
+			former = cmp.Or(former, unknown) // no flag has replaced the targets, so the unknown value is probably a lost address
 		}
 		mayBeByTemplate := unknown != "" && r.existsWithoutHost(ref, host)
 		if former == "" && !mayBeByTemplate {
@@ -94,16 +94,16 @@ func (req *request) mayHaveAnyAddress(host string) bool {
 
 // isOutdated reports whether external-dns may report another version of an object than the webhook has read.
 func (r *run) isOutdated(req *request) bool {
-	if r.heldFor == "" {
+	if r.holdReason == "" {
 		return req.selection == justExcluded
 	}
 	mayHaveAddress := req.claim.Names(r.name) && !isWithoutAddress(req.claim, r.name)
-	return mayHaveAddress || slices.ContainsFunc(r.found, req.isInLabelOf)
+	return mayHaveAddress || slices.ContainsFunc(r.reported, req.isInLabelOf)
 }
 
 // isReportedAfterItsEnd reports whether the object of a record has given up the name, and external-dns has not read that yet.
 func (r *run) isReportedAfterItsEnd(record *retention.Record) bool {
-	return r.heldFor != "" && !r.gaveUpAt(record.Object.Kind, record).IsZero()
+	return r.holdReason != "" && !r.gaveUpAt(record.Object.Kind, record).IsZero()
 }
 
 // selectionOfReported returns the selection of an object that the filters exclude, and that external-dns reports nevertheless.
@@ -125,8 +125,9 @@ func (r *run) mayBeUnread(c *claim.Claim) bool {
 	if r.reviewed == nil {
 		return true
 	}
-	seen := []time.Time{r.reviewed.RequestedAt, r.gaveUpAt(c.Kind, r.reviewed), r.reviewed.Progress.Of(c.Ref)}
-	return !slices.ContainsFunc(seen, completed.Before)
+	noticedChanges := []time.Time{r.reviewed.RequestedAt, r.gaveUpAt(c.Kind, r.reviewed), r.reviewed.Progress.Of(c.Ref)}
+	isAfterCompletion := func(at time.Time) bool { return at.After(completed) }
+	return !slices.ContainsFunc(noticedChanges, isAfterCompletion)
 }
 
 // gaveUpAt returns when the object of a record stopped requesting it, if that was in the last minutes, and the object has this kind.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"pgregory.net/rapid"
 	"sigs.k8s.io/external-dns/endpoint"
@@ -54,15 +55,21 @@ func drawRules(t *rapid.T) []policy.Rule {
 			r.Target = rapid.SampledFrom([]string{"v4", "dual", "name"}).Draw(t, "target")
 		}
 		if r.Action != policy.Drop && rapid.Bool().Draw(t, "with TTL") {
-			r.TTL = 60e9
+			r.TTL = time.Minute
 		}
 		rules = append(rules, r)
 	}
 	return rules
 }
 
+// drawUpTo draws from 1 to limit different values, and sorts them.
+func drawUpTo(t *rapid.T, limit int, values []string, label string) []string {
+	drawn := rapid.SliceOfNDistinct(rapid.SampledFrom(values), 1, limit, rapid.ID).Draw(t, label)
+	return slices.Sorted(slices.Values(drawn))
+}
+
 func drawScenario(t *rapid.T) scenario {
-	w := scenario{config: policy.Config{Targets: map[string]policy.Target{
+	s := scenario{config: policy.Config{Targets: map[string]policy.Target{
 		"v4": {Static: []string{"203.0.113.10"}}, "dual": {Static: []string{"203.0.113.10", "2001:db8::10"}},
 		"name": {Static: []string{"hub.example.net"}},
 	}}}
@@ -71,16 +78,16 @@ func drawScenario(t *rapid.T) scenario {
 		if i > 0 {
 			zones = zones[rapid.IntRange(0, 1).Draw(t, "zones"):]
 		}
-		w.config.Views = append(w.config.Views, policy.View{Name: fmt.Sprint("v", i), Zones: zones, TTL: 300e9, Rules: drawRules(t)})
+		s.config.Views = append(s.config.Views, policy.View{Name: fmt.Sprint("v", i), Zones: zones, TTL: 5 * time.Minute, Rules: drawRules(t)})
 	}
 
 	var claims []*claim.Claim
 	for i := range rapid.IntRange(0, 7).Draw(t, "claims") {
 		c := &claim.Claim{
 			Ref:   claim.Ref{Kind: "ingress", Namespace: fmt.Sprint("n", i%3), Name: fmt.Sprint("i", i)},
-			Hosts: slices.Sorted(slices.Values(rapid.SliceOfNDistinct(rapid.SampledFrom(drawnHosts), 1, 2, rapid.ID).Draw(t, "hosts"))),
+			Hosts: drawUpTo(t, 2, drawnHosts, "hosts"),
 			// External-dns creates no endpoint for an object without targets.
-			Targets:      slices.Sorted(slices.Values(rapid.SliceOfNDistinct(rapid.SampledFrom(drawnTargets), 1, 3, rapid.ID).Draw(t, "targets"))),
+			Targets:      drawUpTo(t, 3, drawnTargets, "targets"),
 			IngressClass: rapid.SampledFrom(drawnClasses).Draw(t, "class"),
 		}
 		if rapid.Bool().Draw(t, "labelled") {
@@ -94,39 +101,40 @@ func drawScenario(t *rapid.T) scenario {
 			value := rapid.SampledFrom([]string{"keep", "v4", "192.0.2.1", "v0", "v1,v0", "30", "true", "nonsense"}).Draw(t, "value")
 			annotated(c, newer+key, value)
 		}
-		claims = append(claims, made(rapid.IntRange(0, 3).Draw(t, "age"), c))
+		claims = append(claims, createdAt(rapid.IntRange(0, 3).Draw(t, "age"), c))
 	}
 
-	w.claims = objects(claims...)
+	s.claims = objects(claims...)
 
-	w.config.Names.Exclusive = rapid.Bool().Draw(t, "exclusive")
+	s.config.Names.Exclusive = rapid.Bool().Draw(t, "exclusive")
 	if rapid.Bool().Draw(t, "grants") {
-		w.config.Names.Allow = []policy.Grant{{Namespaces: []string{"n0", "n1"}, Hosts: []string{"*"}}}
+		s.config.Names.Allow = []policy.Grant{{Namespaces: []string{"n0", "n1"}, Hosts: []string{"*"}}}
 	}
 	for _, h := range drawnHosts {
 		if rapid.Bool().Draw(t, "published") {
-			w.published = append(w.published, ep(h+" A 198.51.100.9"), ep(h+" MX 20.old."+"example.org", ttl(77)))
+			s.published = append(s.published, ep(h+" A 198.51.100.9"), ep(h+" MX 20.old.example.org", ttl(77)))
 		}
 	}
-	return w
+	return s
 }
 
-func (w scenario) facts() policy.Facts {
-	return policy.Facts{Claims: w.claims, Published: records(w.published...)}
+func (s scenario) facts() policy.Facts {
+	return policy.Facts{Claims: s.claims, Published: records(s.published...)}
 }
 
 // endpoints returns what external-dns would send: endpoints merged from several claims, in any order, each with the label and the
 // properties of one of them.
-func (w scenario) endpoints(seed uint64) []*endpoint.Endpoint {
+func (s scenario) endpoints(seed uint64) []*endpoint.Endpoint {
 	random := rand.New(rand.NewPCG(seed, 1))
 	type key struct{ host, typ string }
 	claimsOf := map[key][]*claim.Claim{}
 	targets := map[key][]string{}
-	for _, c := range w.claims.claims {
+	for _, c := range s.claims.claims {
 		for _, h := range c.Hosts {
 			for _, t := range c.Targets {
 				k := key{h, endpoint.SuitableType(t)}
-				claimsOf[k], targets[k] = append(claimsOf[k], c), append(targets[k], t)
+				claimsOf[k] = append(claimsOf[k], c)
+				targets[k] = append(targets[k], t)
 			}
 			k := key{h, "MX"}
 			claimsOf[k] = append(claimsOf[k], c)
@@ -139,26 +147,27 @@ func (w scenario) endpoints(seed uint64) []*endpoint.Endpoint {
 	for _, k := range keys {
 		if random.IntN(2) == 0 { // not merged, as before v0.21 and across sources
 			for i, c := range claimsOf[k] {
-				out = append(out, of(c, k.host, k.typ, targets[k][min(i, len(targets[k])-1)]))
+				own := min(i, len(targets[k])-1) // each claim has its own address, but all share one MX value
+				out = append(out, endpointOf(c, k.host, k.typ, targets[k][own]))
 			}
 			continue
 		}
 		c := claimsOf[k][random.IntN(len(claimsOf[k]))]
-		out = append(out, of(c, k.host, k.typ, slices.Compact(slices.Sorted(slices.Values(targets[k])))...))
+		out = append(out, endpointOf(c, k.host, k.typ, slices.Compact(slices.Sorted(slices.Values(targets[k])))...))
 	}
 	random.Shuffle(len(out), func(i, j int) { out[i], out[j] = out[j], out[i] })
 	return out
 }
 
-// of returns the endpoint that external-dns creates for a claim.
-func of(c *claim.Claim, host, typ string, targets ...string) *endpoint.Endpoint {
+// endpointOf returns the endpoint that external-dns creates for a claim.
+func endpointOf(c *claim.Claim, host, typ string, targets ...string) *endpoint.Endpoint {
 	e := ep(host+" "+typ, from(c.Ref.String()))
 	e.Targets = targets
 	for key, value := range c.Annotations {
-		if name := key[len(newer):]; name == "alias" && value == "true" {
+		if name := strings.TrimPrefix(key, newer); name == "alias" && value == "true" {
 			e.SetProviderSpecificProperty("alias", "true")
 		} else if name != "alias" {
-			e.SetProviderSpecificProperty("webhook/"+name[len("webhook-"):], value)
+			e.SetProviderSpecificProperty("webhook/"+strings.TrimPrefix(name, "webhook-"), value)
 		}
 	}
 	return e
@@ -177,15 +186,15 @@ func clones(in []*endpoint.Endpoint) (out []*endpoint.Endpoint) {
 
 func TestAdjustKeepsItsInvariants(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		w := drawScenario(t)
-		p, err := policy.New(w.config)
+		s := drawScenario(t)
+		p, err := policy.New(s.config)
 		if err != nil {
 			t.Fatal(err)
 		}
 		seed := rapid.Uint64().Draw(t, "seed")
-		in := w.endpoints(seed)
+		in := s.endpoints(seed)
 		before := clones(in)
-		r, err := p.Adjust(in, w.facts())
+		r, err := p.Adjust(in, s.facts())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -193,7 +202,7 @@ func TestAdjustKeepsItsInvariants(t *testing.T) {
 			t.Fatalf("the input was modified:\n%s", d)
 		}
 
-		again, err := p.Adjust(r.Endpoints, w.facts())
+		again, err := p.Adjust(r.Endpoints, s.facts())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -201,7 +210,7 @@ func TestAdjustKeepsItsInvariants(t *testing.T) {
 			t.Errorf("a second Adjust changes the result (-once +twice):\n%s", d)
 		}
 
-		other, err := p.Adjust(w.endpoints(seed+1), w.facts())
+		other, err := p.Adjust(s.endpoints(seed+1), s.facts())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -209,26 +218,26 @@ func TestAdjustKeepsItsInvariants(t *testing.T) {
 			t.Errorf("the result depends on the order or the labels of the endpoints:\n%s", d)
 		}
 
-		w.checkHolds(t, r)
-		w.checkIsolation(t, in, r)
+		s.checkHolds(t, r)
+		s.checkIsolation(t, in, r)
 		checkEndpoints(t, r)
 	})
 }
 
 // checkHolds checks that a held host keeps exactly its published records.
-func (w scenario) checkHolds(t *rapid.T, r policy.Result) {
+func (s scenario) checkHolds(t *rapid.T, r policy.Result) {
 	for _, d := range r.Decisions {
 		if d.Action != policy.Hold {
 			continue
 		}
 		var want, got []string
-		for _, e := range w.published {
+		for _, e := range s.published {
 			if e.DNSName == d.Host {
 				want = append(want, e.RecordType+" "+e.Targets.String())
 			}
 		}
 		for _, e := range r.Endpoints {
-			view, _, _ := policy.SplitSetID(names(w.config), e.SetIdentifier)
+			view, _, _ := policy.SplitSetID(viewNames(s.config), e.SetIdentifier)
 			if e.DNSName == d.Host && view == d.View {
 				got = append(got, e.RecordType+" "+e.Targets.String())
 			}
@@ -240,13 +249,13 @@ func (w scenario) checkHolds(t *rapid.T, r policy.Result) {
 }
 
 // checkIsolation checks that the decisions of a view do not depend on other views.
-func (w scenario) checkIsolation(t *rapid.T, in []*endpoint.Endpoint, r policy.Result) {
-	if len(w.config.Views) == 1 {
+func (s scenario) checkIsolation(t *rapid.T, in []*endpoint.Endpoint, r policy.Result) {
+	if len(s.config.Views) == 1 {
 		return
 	}
-	for _, v := range w.config.Views {
+	for _, v := range s.config.Views {
 		// The other views still exist, because overrides can name them, but their rules and zones have no effect.
-		alone := w.config
+		alone := s.config
 		alone.Views = slices.Clone(alone.Views)
 		for i := range alone.Views {
 			if alone.Views[i].Name != v.Name {
@@ -258,11 +267,11 @@ func (w scenario) checkIsolation(t *rapid.T, in []*endpoint.Endpoint, r policy.R
 		if err != nil {
 			t.Fatal(err)
 		}
-		single, err := p.Adjust(in, w.facts())
+		single, err := p.Adjust(in, s.facts())
 		if err != nil {
 			t.Fatal(err)
 		}
-		of := func(all []*endpoint.Endpoint) (out []*endpoint.Endpoint) {
+		inView := func(all []*endpoint.Endpoint) (out []*endpoint.Endpoint) {
 			for _, e := range all {
 				if e.SetIdentifier == v.Name {
 					out = append(out, e)
@@ -271,7 +280,7 @@ func (w scenario) checkIsolation(t *rapid.T, in []*endpoint.Endpoint, r policy.R
 			return out
 		}
 
-		if d := diff(of(single.Endpoints), of(r.Endpoints)); d != "" {
+		if d := diff(inView(single.Endpoints), inView(r.Endpoints)); d != "" {
 			t.Errorf("view %s depends on the others:\n%s", v.Name, d)
 		}
 	}
@@ -293,7 +302,7 @@ func checkEndpoints(t *rapid.T, r policy.Result) {
 	}
 }
 
-func names(c policy.Config) (out []string) {
+func viewNames(c policy.Config) (out []string) {
 	for _, v := range c.Views {
 		out = append(out, v.Name)
 	}
@@ -303,20 +312,20 @@ func names(c policy.Config) (out []string) {
 // If everything is rewritten, only the addresses of targets are published.
 func TestRewritesHideAllOwnAddresses(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		w := drawScenario(t)
+		s := drawScenario(t)
 		off := false
-		w.config.Overrides.Target = &off
-		for i := range w.config.Views {
+		s.config.Overrides.Target = &off
+		for i := range s.config.Views {
 			target := rapid.SampledFrom([]string{"v4", "dual", "name"}).Draw(t, "to")
-			w.config.Views[i].Rules = []policy.Rule{{Action: policy.Rewrite, Target: target}}
+			s.config.Views[i].Rules = []policy.Rule{{Action: policy.Rewrite, Target: target}}
 		}
-		p, err := policy.New(w.config)
+		p, err := policy.New(s.config)
 		if err != nil {
 			t.Fatal(err)
 		}
 
-		in := w.endpoints(rapid.Uint64().Draw(t, "seed"))
-		r, err := p.Adjust(in, policy.Facts{Claims: w.claims, Published: records()})
+		in := s.endpoints(rapid.Uint64().Draw(t, "seed"))
+		r, err := p.Adjust(in, policy.Facts{Claims: s.claims, Published: records()})
 		if err != nil {
 			t.Fatal(err)
 		}

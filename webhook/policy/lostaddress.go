@@ -14,10 +14,10 @@ func (r *run) findPublished(v *view, req *request) {
 	if req.state != retention.AwaitsAddress {
 		return
 	}
-	alone := !slices.ContainsFunc(r.requests, func(other request) bool { return other.targets != nil && !other.refused })
+	hasRivalWithAddress := slices.ContainsFunc(r.requests, func(other request) bool { return other.targets != nil && !other.refused })
 	for _, e := range r.publishedAddresses(v) {
 		r.wasPublished = true
-		if alone || r.isPublishedFor(req, v, r.name, e) {
+		if !hasRivalWithAddress || r.isPublishedFor(req, v, r.name, e) {
 			req.published = append(req.published, e.Targets...)
 		}
 	}
@@ -67,14 +67,14 @@ func (v *view) byAnyAddress(req *request, host string) (all []outcome) {
 }
 
 // byLostAddress returns the outcome that a request had before its object lost its address. It infers that outcome from the published
-// records. The parameter without is the outcome that the rules give the request now.
-func (r *run) byLostAddress(v *view, req *request, host string, without outcome) outcome {
+// records. The parameter current is the outcome that the rules give the request now.
+func (r *run) byLostAddress(v *view, req *request, host string, current outcome) outcome {
 	possible := v.byAnyAddress(req, host)
-	if len(possible) == 0 || without.evenWithoutAddress {
-		return without
+	if len(possible) == 0 || current.evenWithoutAddress {
+		return current
 	}
-	if without.action != Drop {
-		possible = append(possible, without)
+	if current.action != Drop {
+		possible = append(possible, current)
 	}
 
 	isPublished := func(value string) bool { return slices.Contains(req.published, value) }
@@ -89,6 +89,7 @@ func (r *run) byLostAddress(v *view, req *request, host string, without outcome)
 	}
 	rewrites := func(o outcome) bool { return o.action == Rewrite } // its target has another address now
 
+	// The explanations are tried from the most to the least specific.
 	for _, explains := range []func(outcome) bool{rewritesToPublished, keepsPublished, rewrites} {
 		if i := slices.IndexFunc(possible, explains); i >= 0 {
 			return possible[i]
@@ -99,10 +100,10 @@ func (r *run) byLostAddress(v *view, req *request, host string, without outcome)
 
 // valuesOf returns the known values of a target.
 func (r *run) valuesOf(a *answer) []string {
-	p := publisher{run: r}
+	p := publisher{run: r} // only for reading the target; the messages that it collects are discarded
 	if a.follows {
 		a = p.followed(a)
-	} else if a.wan != (wan{}) {
+	} else if a.isOfSite() {
 		a, _, _ = p.site(a)
 	}
 	return slices.Concat(a.v4, a.v6, a.host)

@@ -16,6 +16,7 @@ func TestPublishedRecordSelectsTheRuleForALostAddress(t *testing.T) {
 	keep := policy.Rule{Action: policy.Keep}
 	drop := policy.Rule{Action: policy.Drop}
 	toHub := policy.Rule{Action: policy.Rewrite, Target: "hub"}
+	const held = "" // no address is returned
 	const hubAddress, own = "203.0.113.10", "198.51.100.1"
 
 	for name, c := range map[string]struct {
@@ -26,9 +27,9 @@ func TestPublishedRecordSelectsTheRuleForALostAddress(t *testing.T) {
 		"only a range is rewritten":          {[]policy.Rule{byAddress("10.0.0.0/8", toHub), drop}, hubAddress, hubAddress},
 		"the same, after the hub has moved":  {[]policy.Rule{byAddress("10.0.0.0/8", toHub), drop}, "203.0.113.9", hubAddress},
 		"it was outside the kept range":      {[]policy.Rule{byAddress("198.51.100.0/24", keep), toHub}, hubAddress, hubAddress},
-		"it was in the kept range":           {[]policy.Rule{byAddress("198.51.100.0/24", keep), toHub}, own, ""},
+		"it was in the kept range":           {[]policy.Rule{byAddress("198.51.100.0/24", keep), toHub}, own, held},
 		"it was in the rewritten range":      {[]policy.Rule{byAddress("10.0.0.0/8", toHub)}, hubAddress, hubAddress},
-		"it was outside the rewritten range": {[]policy.Rule{byAddress("10.0.0.0/8", toHub)}, own, ""},
+		"it was outside the rewritten range": {[]policy.Rule{byAddress("10.0.0.0/8", toHub)}, own, held},
 	} {
 		lost := ingress("a/www", "nginx", shop)
 		lost.Pending = true
@@ -39,10 +40,11 @@ func TestPublishedRecordSelectsTheRuleForALostAddress(t *testing.T) {
 			got += e.Targets.String()
 		}
 		action := policy.Rewrite
-		if c.want == "" {
+		if c.want == held {
 			action = policy.Hold
 		}
-		if got != c.want || len(r.Decisions) != 1 || r.Decisions[0].Action != action {
+		hasWantedAction := len(r.Decisions) == 1 && r.Decisions[0].Action == action
+		if got != c.want || !hasWantedAction {
 			t.Errorf("%s: %q is published by %v, want %q", name, got, r.Decisions, c.want)
 		}
 	}

@@ -36,10 +36,7 @@ func (r *rule) match(req *request, host string, recs []rec) certainty {
 // matchObject is match without regard to addresses.
 func (r *rule) matchObject(req *request, host string) certainty {
 	c := req.claim
-	switch {
-	case !r.matchesKind(c.Kind),
-		len(r.hosts) > 0 && !pattern.Any(r.hosts, host),
-		r.wildcard != nil && *r.wildcard != strings.HasPrefix(host, "*."):
+	if !r.matchesKind(c.Kind) || !r.matchesHost(host) {
 		return no
 	}
 	return min(
@@ -54,10 +51,19 @@ func (r *rule) matchObject(req *request, host string) certainty {
 	)
 }
 
+// matchesHost reports whether a host satisfies the rule's fields hosts and wildcard.
+func (r *rule) matchesHost(host string) bool {
+	if len(r.hosts) > 0 && !pattern.Any(r.hosts, host) {
+		return false
+	}
+	isWildcard := strings.HasPrefix(host, "*.")
+	return r.wildcard == nil || *r.wildcard == isWildcard
+}
+
 // unlabeledKinds returns the kinds whose endpoints have no label "resource": pods, and the Proxy of Gloo.
 func unlabeledKinds() []string { return []string{"pod", "proxy"} }
 
-// matchesKind reports whether the rule applies to a kind. It is "" for an endpoint without a label.
+// matchesKind reports whether the rule applies to a kind. The kind is "" for an endpoint without a label.
 func (r *rule) matchesKind(kind string) bool {
 	if kind == "" {
 		return slices.ContainsFunc(unlabeledKinds(), r.matchesKind)
@@ -95,7 +101,7 @@ func (r *rule) matchIngressClass(req *request) certainty {
 	if class != "" && pattern.Any(r.ingressClasses, class) {
 		return yes
 	}
-	hasClass, _ := classes(req.claim.Kind)
+	hasClass, _ := possibleClasses(req.claim.Kind)
 	switch {
 	case hasClass && req.missing >= classMissing:
 		return maybe
@@ -105,8 +111,8 @@ func (r *rule) matchIngressClass(req *request) certainty {
 	return no
 }
 
-// classes returns which classes an object of this kind can have.
-func classes(kind string) (ingress, gateway bool) {
+// possibleClasses returns which classes an object of this kind can have.
+func possibleClasses(kind string) (ingress, gateway bool) {
 	switch kind {
 	case "httproute", "grpcroute", "tlsroute", "tcproute", "udproute":
 		return false, true
@@ -136,12 +142,20 @@ func matchPairs(pairs []pair, have map[string]string, req *request) certainty {
 	if len(pairs) > 0 && req.missing >= objectMissing {
 		return maybe
 	}
+	if hasPairs(pairs, have) {
+		return yes
+	}
+	return no
+}
+
+// hasPairs reports whether have contains the key of every pair, with a matching value.
+func hasPairs(pairs []pair, have map[string]string) bool {
 	for _, p := range pairs {
 		if v, ok := have[p.key]; !ok || !p.value.Match(v) {
-			return no
+			return false
 		}
 	}
-	return yes
+	return true
 }
 
 // matchTargets reports whether an address that the claim publishes, or may have caused, is in one of the ranges.
@@ -149,7 +163,7 @@ func (r *rule) matchTargets(req *request, recs []rec) certainty {
 	inRange := r.inRange(req.targets) || r.inRange(req.unclaimed)
 	hasUnknownTargets := req.targets == nil && len(req.unclaimed) == 0
 	if hasUnknownTargets && !req.isAbsent() && req.state != retention.Outdated {
-		inRange = slices.ContainsFunc(recs, func(rc rec) bool { return rc.address() && r.inRange(rc.targets) })
+		inRange = slices.ContainsFunc(recs, func(rc rec) bool { return rc.isAddressOrCNAME() && r.inRange(rc.targets) })
 	}
 
 	isOutside := func(target string) bool { return !r.inRange([]string{target}) }

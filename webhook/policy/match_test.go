@@ -9,6 +9,7 @@ import (
 
 // Each field with an object that matches, and with one that does not.
 func TestMatch(t *testing.T) {
+	const matches, noMatch = true, false
 	shop := func(c *claim.Claim) {
 		c.IngressClass, c.Targets = "nginx", []string{"10.1.2.3", "fd00::1"}
 		c.Labels = map[string]string{"team": "shop"}
@@ -20,49 +21,49 @@ func TestMatch(t *testing.T) {
 	}
 
 	ing := object("ingress/shop-eu/www", "www.shop.example.org", shop)
-	rt := object("httproute/shop-us/www", "www.shop.example.org", route)
-	dns := object("crd/shop-us/www", "www.shop.example.org", func(*claim.Claim) {})
+	httpRoute := object("httproute/shop-us/www", "www.shop.example.org", route)
+	dnsEndpoint := object("crd/shop-us/www", "www.shop.example.org", func(*claim.Claim) {})
 	for _, tt := range []struct {
 		name  string
 		match policy.Match
 		claim *claim.Claim
 		want  bool
 	}{
-		{"everything", policy.Match{}, ing, true},
-		{"kind", policy.Match{Kinds: []string{"service", "Ingress"}}, ing, true},
-		{"another kind", policy.Match{Kinds: []string{"service"}}, ing, false},
-		{"a DNSEndpoint by its own name", policy.Match{Kinds: []string{"DNSEndpoint"}}, dns, true},
-		{"namespace", policy.Match{Namespaces: []string{"shop-*"}}, ing, true},
-		{"another namespace", policy.Match{Namespaces: []string{"shop"}}, ing, false},
-		{"ingress class", policy.Match{IngressClasses: []string{"nginx"}}, ing, true},
-		{"any ingress class", policy.Match{IngressClasses: []string{"*"}}, ing, true},
-		{"an object without class", policy.Match{IngressClasses: []string{"*"}}, rt, false},
-		{"class names are compared whole", policy.Match{IngressClasses: []string{"ngin"}}, ing, false},
-		{"one of the gateway classes", policy.Match{GatewayClasses: []string{"public"}}, rt, true},
-		{"no gateway class", policy.Match{GatewayClasses: []string{"*"}}, ing, false},
-		{"host", policy.Match{Hosts: []string{"www.shop.example.org"}}, ing, true},
-		{"any depth", policy.Match{Hosts: []string{"*.example.org"}}, ing, true},
-		{"star inside", policy.Match{Hosts: []string{"www.*.org"}}, ing, true},
-		{"the name itself is not below", policy.Match{Hosts: []string{"*.www.shop.example.org"}}, ing, false},
-		{"label", policy.Match{Labels: map[string]string{"team": "sh*"}}, ing, true},
-		{"a label that is not there", policy.Match{Labels: map[string]string{"team": "*", "x": "*"}}, ing, false},
-		{"annotation", policy.Match{Annotations: map[string]string{"tier": "front"}}, ing, true},
-		{"an empty annotation", policy.Match{Annotations: map[string]string{"empty": ""}}, ing, true},
-		{"another value", policy.Match{Annotations: map[string]string{"tier": "back"}}, ing, false},
-		{"address range", policy.Match{TargetCIDRs: []string{"192.0.2.0/24", "10.0.0.0/8"}}, ing, true},
-		{"v6 range", policy.Match{TargetCIDRs: []string{"fd00::/8"}}, ing, true},
-		{"outside the range", policy.Match{TargetCIDRs: []string{"10.2.0.0/16"}}, ing, false},
-		{"an address that the object's host name was resolved to", policy.Match{TargetCIDRs: []string{"10.9.9.9"}}, rt, true},
-		{"an address that the object has got just now", policy.Match{TargetCIDRs: []string{"10.9.9.9"}}, ing, true},
-		{"the record's address where the object has none", policy.Match{TargetCIDRs: []string{"10.9.9.9"}}, dns, true},
-		{"label selector", policy.Match{LabelFilter: "team in (shop, blog),!stage"}, ing, true},
-		{"another label selector", policy.Match{LabelFilter: "team!=shop"}, ing, false},
-		{"a missing label has another value", policy.Match{LabelFilter: "team!=shop"}, dns, true},
-		{"annotation selector", policy.Match{AnnotationFilter: "empty"}, ing, true},
-		{"another annotation selector", policy.Match{AnnotationFilter: "tier notin (front)"}, ing, false},
-		{"an Ingress has no Gateway", policy.Match{GatewayLabelFilter: "!public"}, ing, false},
-		{"an Ingress has no Service type", policy.Match{ServiceTypes: []string{"LoadBalancer"}}, ing, false},
-		{"fields are ANDed", policy.Match{Kinds: []string{"ingress"}, Namespaces: []string{"other"}}, ing, false},
+		{"everything", policy.Match{}, ing, matches},
+		{"kind", policy.Match{Kinds: []string{"service", "Ingress"}}, ing, matches},
+		{"another kind", policy.Match{Kinds: []string{"service"}}, ing, noMatch},
+		{"a DNSEndpoint by its own name", policy.Match{Kinds: []string{"DNSEndpoint"}}, dnsEndpoint, matches},
+		{"namespace", policy.Match{Namespaces: []string{"shop-*"}}, ing, matches},
+		{"another namespace", policy.Match{Namespaces: []string{"shop"}}, ing, noMatch},
+		{"ingress class", policy.Match{IngressClasses: []string{"nginx"}}, ing, matches},
+		{"any ingress class", policy.Match{IngressClasses: []string{"*"}}, ing, matches},
+		{"an object without class", policy.Match{IngressClasses: []string{"*"}}, httpRoute, noMatch},
+		{"class names are compared whole", policy.Match{IngressClasses: []string{"ngin"}}, ing, noMatch},
+		{"one of the gateway classes", policy.Match{GatewayClasses: []string{"public"}}, httpRoute, matches},
+		{"no gateway class", policy.Match{GatewayClasses: []string{"*"}}, ing, noMatch},
+		{"host", policy.Match{Hosts: []string{"www.shop.example.org"}}, ing, matches},
+		{"any depth", policy.Match{Hosts: []string{"*.example.org"}}, ing, matches},
+		{"star inside", policy.Match{Hosts: []string{"www.*.org"}}, ing, matches},
+		{"the name itself is not below", policy.Match{Hosts: []string{"*.www.shop.example.org"}}, ing, noMatch},
+		{"label", policy.Match{Labels: map[string]string{"team": "sh*"}}, ing, matches},
+		{"a label that is not there", policy.Match{Labels: map[string]string{"team": "*", "x": "*"}}, ing, noMatch},
+		{"annotation", policy.Match{Annotations: map[string]string{"tier": "front"}}, ing, matches},
+		{"an empty annotation", policy.Match{Annotations: map[string]string{"empty": ""}}, ing, matches},
+		{"another value", policy.Match{Annotations: map[string]string{"tier": "back"}}, ing, noMatch},
+		{"address range", policy.Match{TargetCIDRs: []string{"192.0.2.0/24", "10.0.0.0/8"}}, ing, matches},
+		{"v6 range", policy.Match{TargetCIDRs: []string{"fd00::/8"}}, ing, matches},
+		{"outside the range", policy.Match{TargetCIDRs: []string{"10.2.0.0/16"}}, ing, noMatch},
+		{"an address that the object's host name was resolved to", policy.Match{TargetCIDRs: []string{"10.9.9.9"}}, httpRoute, matches},
+		{"an address that the object has got just now", policy.Match{TargetCIDRs: []string{"10.9.9.9"}}, ing, matches},
+		{"the record's address where the object has none", policy.Match{TargetCIDRs: []string{"10.9.9.9"}}, dnsEndpoint, matches},
+		{"label selector", policy.Match{LabelFilter: "team in (shop, blog),!stage"}, ing, matches},
+		{"another label selector", policy.Match{LabelFilter: "team!=shop"}, ing, noMatch},
+		{"a missing label has another value", policy.Match{LabelFilter: "team!=shop"}, dnsEndpoint, matches},
+		{"annotation selector", policy.Match{AnnotationFilter: "empty"}, ing, matches},
+		{"another annotation selector", policy.Match{AnnotationFilter: "tier notin (front)"}, ing, noMatch},
+		{"an Ingress has no Gateway", policy.Match{GatewayLabelFilter: "!public"}, ing, noMatch},
+		{"an Ingress has no Service type", policy.Match{ServiceTypes: []string{"LoadBalancer"}}, ing, noMatch},
+		{"fields are ANDed", policy.Match{Kinds: []string{"ingress"}, Namespaces: []string{"other"}}, ing, noMatch},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			r := adjust(t, oneView(policy.Rule{Match: tt.match, Action: policy.Drop}), policy.Facts{Claims: objects(tt.claim)},
@@ -75,9 +76,9 @@ func TestMatch(t *testing.T) {
 }
 
 func TestHostNameMatchesNoAddressRange(t *testing.T) {
-	rt := object("httproute/shop/www", "www.example.org", func(c *claim.Claim) { c.Targets = []string{"lb.example.net"} })
+	httpRoute := object("httproute/shop/www", "www.example.org", func(c *claim.Claim) { c.Targets = []string{"lb.example.net"} })
 	r := adjust(t, oneView(policy.Rule{Match: policy.Match{TargetCIDRs: []string{"0.0.0.0/0"}}, Action: policy.Drop}),
-		policy.Facts{Claims: objects(rt)}, ep("www.example.org CNAME lb.example.net", from(rt.Ref.String())))
+		policy.Facts{Claims: objects(httpRoute)}, ep("www.example.org CNAME lb.example.net", from(httpRoute.Ref.String())))
 	if len(r.Endpoints) != 1 {
 		t.Errorf("dropped: %v", r.Decisions)
 	}

@@ -17,7 +17,7 @@ func (p *Policy) Mismatches(view string, c *claim.Claim, host string) (reasons [
 		switch {
 		case r.View != view:
 			continue
-		case selector(r)(req, host):
+		case selects(r, req, host):
 			return reasons
 		case Action(r.Action) != Drop:
 			reasons = append(reasons, fmt.Sprintf("rule %d does not match %s: %s", r.Index+1, c.Ref, mismatch(r, req, host)))
@@ -26,13 +26,18 @@ func (p *Policy) Mismatches(view string, c *claim.Claim, host string) (reasons [
 	return reasons
 }
 
+func selects(r ruleedit.Rule, req *request, host string) bool {
+	matches := matcherOf(r)
+	return matches(req, host)
+}
+
 // mismatch describes the first field of a rule that does not match a request.
 func mismatch(r ruleedit.Rule, req *request, host string) string {
 	for _, c := range r.Conditions {
 		isOfOtherField := func(other ruleedit.Condition) bool { return other.Field != c.Field }
 		onlyThisField := r
 		onlyThisField.Conditions = slices.DeleteFunc(slices.Clone(r.Conditions), isOfOtherField)
-		if selector(onlyThisField)(req, host) {
+		if selects(onlyThisField, req, host) {
 			continue
 		}
 		text := "it requires " + c.Field + " " + strings.Join(r.Values(c.Field), ", ")
@@ -44,7 +49,7 @@ func mismatch(r ruleedit.Rule, req *request, host string) string {
 	return "no single Gateway of the route satisfies all fields"
 }
 
-// shownValues returns what a field is compared with, unless the names of the object and the host show it, or it may be confidential.
+// shownValues returns the object's values for a field. It omits values that may be confidential, or are evident from the names.
 func shownValues(req *request, field string) (values []string, isShown bool) {
 	switch field {
 	case "ingressClasses", "gatewayClasses", "gateways":

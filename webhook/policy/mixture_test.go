@@ -38,8 +38,8 @@ func TestRecordsOfADroppedClaimAreNotPublished(t *testing.T) {
 // external-dns only merges endpoints with the same set identifier, so a kept claim does not contribute to the records of another one. If it
 // may contribute, but its targets are unknown, the published records are kept.
 func TestDropKeepsOtherSetIdentifiers(t *testing.T) {
-	with := func(annotation string, c *claim.Claim) *claim.Claim {
-		return annotated(c, newer+"set-identifier", annotation)
+	withSetID := func(setID string, c *claim.Claim) *claim.Claim {
+		return annotated(c, newer+"set-identifier", setID)
 	}
 	dropped := ep(shop+" A 10.0.0.1", from("ingress/a/int"))
 	old := ep(shop+" A 198.51.100.9", from("ingress/b/pub"))
@@ -51,7 +51,7 @@ func TestDropKeepsOtherSetIdentifiers(t *testing.T) {
 	}{
 		{
 			name: "an address",
-			kept: with("blue", ingress("b/pub", "nginx", shop, "10.0.0.2")),
+			kept: withSetID("blue", ingress("b/pub", "nginx", shop, "10.0.0.2")),
 			in:   eps(dropped, ep(shop+" A 10.0.0.2", id("blue"), from("ingress/b/pub"))),
 			want: eps(ep(shop+" A 10.0.0.2", id("blue"), from("ingress/b/pub"))),
 		},
@@ -63,13 +63,13 @@ func TestDropKeepsOtherSetIdentifiers(t *testing.T) {
 		},
 		{
 			name: "a host name that is looked up",
-			kept: with("blue", ingress("b/pub", "nginx", shop, "lb.example.net")),
+			kept: withSetID("blue", ingress("b/pub", "nginx", shop, "lb.example.net")),
 			in:   eps(dropped, ep(shop+" A 10.0.0.9", id("blue"), from("ingress/b/pub"))),
 			want: eps(ep(shop+" A 10.0.0.9", id("blue"), from("ingress/b/pub"))),
 		},
 		{
 			name: "addresses that are not known",
-			kept: with("blue", ingress("b/pub", "nginx", shop)),
+			kept: withSetID("blue", ingress("b/pub", "nginx", shop)),
 			in:   eps(dropped, ep(shop+" A 10.0.0.9", id("blue"), from("ingress/b/pub"))),
 			want: eps(ep(shop+" A 10.0.0.9", id("blue"), from("ingress/b/pub"))),
 		},
@@ -97,19 +97,19 @@ func TestDropKeepsOtherSetIdentifiers(t *testing.T) {
 		},
 		{
 			name: "the same address",
-			kept: with("blue", ingress("b/pub", "nginx", shop, "10.0.0.1")),
+			kept: withSetID("blue", ingress("b/pub", "nginx", shop, "10.0.0.1")),
 			in:   eps(dropped, ep(shop+" A 10.0.0.1", id("blue"), from("ingress/b/pub"))),
 			want: eps(ep(shop+" A 10.0.0.1", id("blue"), from("ingress/b/pub"))),
 		},
 		{
 			name: "unknown addresses with the same set identifier",
-			kept: with("blue", ingress("b/pub", "nginx", shop)),
+			kept: withSetID("blue", ingress("b/pub", "nginx", shop)),
 			in:   eps(ep(shop+" A 10.0.0.1", id("blue"), from("ingress/a/int"))),
 			want: eps(ep(shop+" A 198.51.100.8", id("blue"), from("ingress/b/pub"))),
 		},
 		{
 			name: "an address that external-dns has not seen yet",
-			kept: with("blue", ingress("b/pub", "nginx", shop, "10.0.0.3")),
+			kept: withSetID("blue", ingress("b/pub", "nginx", shop, "10.0.0.3")),
 			in:   eps(ep(shop+" A 10.0.0.1 10.0.0.2", id("blue"), from("ingress/a/int"))),
 			want: eps(ep(shop+" A 10.0.0.3", id("blue"), from("ingress/b/pub"))),
 		},
@@ -218,10 +218,10 @@ func TestTTLDoesNotDependOnTheReportedObject(t *testing.T) {
 		ingress("a/web", "nginx", "www.example.org", "10.0.0.1"),
 	)}
 	for _, config := range []policy.Config{oneView(), hubAndSpoke()} {
-		with := adjust(t, config, facts, ep("www.example.org A 10.0.0.1", ttl(60), from("ingress/a/api"))).Endpoints
-		same(t, adjust(t, config, facts, ep("www.example.org A 10.0.0.1", from("ingress/a/web"))).Endpoints, with)
-		if with[0].RecordTTL != 60 {
-			t.Errorf("TTL %d, want 60", with[0].RecordTTL)
+		withTTL := adjust(t, config, facts, ep("www.example.org A 10.0.0.1", ttl(60), from("ingress/a/api"))).Endpoints
+		same(t, adjust(t, config, facts, ep("www.example.org A 10.0.0.1", from("ingress/a/web"))).Endpoints, withTTL)
+		if withTTL[0].RecordTTL != 60 {
+			t.Errorf("TTL %d, want 60", withTTL[0].RecordTTL)
 		}
 	}
 }
@@ -246,13 +246,16 @@ func TestOverrideDoesNotDependOnTheReportedDNSEndpoint(t *testing.T) {
 
 // In a migration from Ingresses to HTTPRoutes, the name gets the new address when the Ingress is deleted.
 func TestOnlyTheKindOfTheOldestObjectIsPublished(t *testing.T) {
-	at := func(day int, c *claim.Claim) *claim.Claim {
+	createdOnDay := func(day int, c *claim.Claim) *claim.Claim {
 		c.Created = time.Date(2026, 1, day, 0, 0, 0, 0, time.UTC)
 		return c
 	}
-	route := at(2, object("httproute/a/new", shop, func(c *claim.Claim) { c.Targets = []string{"10.0.0.2"} }))
+	route := createdOnDay(2, object("httproute/a/new", shop, func(c *claim.Claim) { c.Targets = []string{"10.0.0.2"} }))
 	in := eps(ep(shop+" A 10.0.0.1 10.0.0.3", from("ingress/a/old")), ep(shop+" A 10.0.0.2", from("httproute/a/new")))
-	ingresses := []*claim.Claim{at(1, ingress("a/old", "nginx", shop, "10.0.0.1")), at(3, ingress("a/other", "nginx", shop, "10.0.0.3"))}
+	ingresses := []*claim.Claim{
+		createdOnDay(1, ingress("a/old", "nginx", shop, "10.0.0.1")),
+		createdOnDay(3, ingress("a/other", "nginx", shop, "10.0.0.3")),
+	}
 	r := adjust(t, oneView(), policy.Facts{Claims: objects(append(ingresses, route)...)}, in...)
 	same(t, r.Endpoints, eps(ep(shop+" A 10.0.0.1 10.0.0.3", from("ingress/a/old"))))
 	const conflict = "the name has the address of ingress/a/old until that object is deleted, so those of httproute/a/new are not published"

@@ -37,7 +37,7 @@ func (n Names) validate(path string, errs *setting.Errors) {
 	for i, g := range n.Allow {
 		path := fmt.Sprintf("%s.allow[%d]", path, i)
 		for j, s := range g.Namespaces {
-			if s == "" || strings.Trim(s, "abcdefghijklmnopqrstuvwxyz0123456789-*") != "" {
+			if s == "" || !consistsOf(s, "abcdefghijklmnopqrstuvwxyz0123456789-*") {
 				errs.Add(fmt.Sprintf("%s.namespaces[%d]", path, j), s,
 					"must be the name of a namespace: lower-case letters, digits and hyphens; * matches any characters")
 			}
@@ -50,7 +50,7 @@ func (n Names) validate(path string, errs *setting.Errors) {
 				`must be the names that may be published: [www.example.org, "*.{{namespace}}.example.org"], or ["*"] for all`)
 		}
 		for j, h := range g.Hosts {
-			if err := validHosts(h); err != nil {
+			if err := validateHostPattern(h); err != nil {
 				errs.Add(fmt.Sprintf("%s.hosts[%d]", path, j), h, err.Error())
 			}
 		}
@@ -60,9 +60,10 @@ func (n Names) validate(path string, errs *setting.Errors) {
 	}
 }
 
-func validHosts(text string) error {
-	_, err := hostsOf(text, "namespace")
-	if err == nil && !matchesHosts(pattern.In("namespace", text)) {
+func validateHostPattern(text string) error {
+	const exampleNamespace = "namespace"
+	_, err := hostsOf(text, exampleNamespace)
+	if err == nil && !matchesHosts(pattern.In(exampleNamespace, text)) {
 		err = errHostGlob
 	}
 	if err != nil && strings.Contains(text, "{{") {

@@ -15,8 +15,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/policy"
 )
 
-// made sets the creation time of an object.
-func made(minute int, c *claim.Claim) *claim.Claim {
+// createdAt sets the creation time of an object.
+func createdAt(minute int, c *claim.Claim) *claim.Claim {
 	c.Created = time.Date(2026, 1, 1, 0, minute, 0, 0, time.UTC)
 	return c
 }
@@ -38,17 +38,17 @@ const (
 )
 
 func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
-	a := func(with ...string) *claim.Claim {
-		return annotated(made(1, ingress("team-a/www", "nginx", shop, "10.0.0.1")), with...)
+	teamA := func(with ...string) *claim.Claim {
+		return annotated(createdAt(1, ingress("team-a/www", "nginx", shop, "10.0.0.1")), with...)
 	}
-	b := func(with ...string) *claim.Claim {
-		return annotated(made(2, ingress("team-b/www", "nginx", shop, "10.0.0.2")), with...)
+	teamB := func(with ...string) *claim.Claim {
+		return annotated(createdAt(2, ingress("team-b/www", "nginx", shop, "10.0.0.2")), with...)
 	}
-	own := func(values ...string) []policy.Grant {
+	grantToTeams := func(values ...string) []policy.Grant {
 		return []policy.Grant{{Namespaces: []string{"team-*"}, Hosts: values}}
 	}
 	text := func(namespace string, minute int, others ...string) *claim.Claim {
-		return made(minute, object("crd/"+namespace+"/txt", shop, func(c *claim.Claim) {
+		return createdAt(minute, object("crd/"+namespace+"/txt", shop, func(c *claim.Claim) {
 			c.Beside = []string{shop}
 			c.Others = map[string][]string{shop: others}
 		}))
@@ -66,11 +66,12 @@ func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
 		want       []*endpoint.Endpoint
 		message    string // in the decision
 		owner      string // the object of the existing records; by default, it is in a third namespace
+		txtOwner   string // the object of the existing TXT record, if it differs
 	}{
 		{
 			name:    "a foreign target override",
 			config:  exclusive(hubAndSpoke()),
-			claims:  []*claim.Claim{a(), b(newer+"webhook-target", "198.51.100.66")},
+			claims:  []*claim.Claim{teamA(), teamB(newer+"webhook-target", "198.51.100.66")},
 			in:      eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from("ingress/team-b/www"))),
 			want:    eps(atHub),
 			message: "not allowed for ingress/team-b/www: www.example.org belongs to namespace team-a, by ingress/team-a/www",
@@ -78,7 +79,7 @@ func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
 		{
 			name:    "an older object adds the name",
 			config:  exclusive(keep),
-			claims:  []*claim.Claim{made(9, ingress("team-a/www", "nginx", shop, "10.0.0.1")), b()},
+			claims:  []*claim.Claim{createdAt(9, ingress("team-a/www", "nginx", shop, "10.0.0.1")), teamB()},
 			in:      eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from(ours))),
 			want:    eps(ep("www.example.org A 10.0.0.1", from(ours))),
 			message: "not allowed for ingress/team-b/www",
@@ -87,7 +88,7 @@ func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
 		{
 			name:    "an empty list",
 			config:  allowing(keep, []policy.Grant{}...),
-			claims:  []*claim.Claim{a()},
+			claims:  []*claim.Claim{teamA()},
 			in:      eps(ep("www.example.org A 10.0.0.1", from(ours))),
 			want:    nil,
 			message: "namespace team-a is not allowed to publish",
@@ -95,7 +96,7 @@ func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
 		{
 			name:    "a foreign address",
 			config:  exclusive(keep),
-			claims:  []*claim.Claim{a(), b()},
+			claims:  []*claim.Claim{teamA(), teamB()},
 			in:      eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from(ours))),
 			want:    eps(ep("www.example.org A 10.0.0.1", from(ours))),
 			message: "not allowed for ingress/team-b/www",
@@ -103,14 +104,14 @@ func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
 		{
 			name:   "without restrictions",
 			config: keep,
-			claims: []*claim.Claim{a(), b()},
+			claims: []*claim.Claim{teamA(), teamB()},
 			in:     eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from(ours))),
 			want:   eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from(ours))),
 		},
 		{
 			name:    "the older one has no address yet",
 			config:  exclusive(hubAndSpoke()),
-			claims:  []*claim.Claim{made(1, ingress("team-a/www", "nginx", shop)), b()},
+			claims:  []*claim.Claim{createdAt(1, ingress("team-a/www", "nginx", shop)), teamB()},
 			in:      eps(ep("www.example.org A 10.0.0.2", from("ingress/team-b/www"))),
 			want:    eps(atHub),
 			message: "not allowed for ingress/team-b/www",
@@ -118,14 +119,14 @@ func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
 		{
 			name:   "two objects of one namespace",
 			config: exclusive(keep),
-			claims: []*claim.Claim{a(), made(3, ingress("team-a/www2", "nginx", shop, "10.0.0.3"))},
+			claims: []*claim.Claim{teamA(), createdAt(3, ingress("team-a/www2", "nginx", shop, "10.0.0.3"))},
 			in:     eps(ep("www.example.org A 10.0.0.1 10.0.0.3", from(ours))),
 			want:   eps(ep("www.example.org A 10.0.0.1 10.0.0.3", from(ours))),
 		},
 		{
 			name:    "the same age",
 			config:  exclusive(keep),
-			claims:  []*claim.Claim{made(1, ingress("team-b/www", "nginx", shop, "10.0.0.2")), a()},
+			claims:  []*claim.Claim{createdAt(1, ingress("team-b/www", "nginx", shop, "10.0.0.2")), teamA()},
 			in:      eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from(ours))),
 			want:    eps(ep("www.example.org A 10.0.0.1", from(ours))),
 			message: "not allowed for ingress/team-b/www",
@@ -133,7 +134,7 @@ func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
 		{
 			name:    "an object of unknown age",
 			config:  exclusive(keep),
-			claims:  []*claim.Claim{a(), ingress("team-b/www", "nginx", shop, "10.0.0.2")},
+			claims:  []*claim.Claim{teamA(), ingress("team-b/www", "nginx", shop, "10.0.0.2")},
 			in:      eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from(ours))),
 			want:    eps(ep("www.example.org A 198.51.100.9", from(ours))),
 			message: "its age is unknown",
@@ -141,14 +142,14 @@ func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
 		{
 			name:   "shared by name",
 			config: allowing(exclusive(keep), policy.Grant{Namespaces: []string{"team-a", "team-b"}, Hosts: []string{shop}, Shared: true}),
-			claims: []*claim.Claim{a(), b()},
+			claims: []*claim.Claim{teamA(), teamB()},
 			in:     eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from(ours))),
 			want:   eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from(ours))),
 		},
 		{
 			name:    "a foreign TXT record",
 			config:  exclusive(keep),
-			claims:  []*claim.Claim{a(), text("team-b", 2, "TXT stolen")},
+			claims:  []*claim.Claim{teamA(), text("team-b", 2, "TXT stolen")},
 			in:      eps(ep("www.example.org A 10.0.0.1", from(ours)), ep("www.example.org TXT stolen", from("crd/team-b/txt"))),
 			want:    eps(ep("www.example.org A 10.0.0.1", from(ours))),
 			message: "not allowed for crd/team-b/txt",
@@ -172,7 +173,7 @@ func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
 		{
 			name:    "an address beside our TXT record",
 			config:  exclusive(hubAndSpoke()),
-			claims:  []*claim.Claim{text("team-a", 1, "TXT ours"), b()},
+			claims:  []*claim.Claim{text("team-a", 1, "TXT ours"), teamB()},
 			in:      eps(ep("www.example.org A 10.0.0.2", from("ingress/team-b/www")), ep("www.example.org TXT ours", from("crd/team-a/txt"))),
 			want:    eps(ep("www.example.org TXT ours", from("crd/team-a/txt"))),
 			message: "not allowed for ingress/team-b/www",
@@ -180,22 +181,22 @@ func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
 		{
 			name:    "a foreign set identifier",
 			config:  exclusive(keep),
-			claims:  []*claim.Claim{a(), b(newer+"set-identifier", "b")},
+			claims:  []*claim.Claim{teamA(), teamB(newer+"set-identifier", "b")},
 			in:      eps(ep("www.example.org A 10.0.0.1", from(ours)), ep("www.example.org A 10.0.0.2", id("b"), from("ingress/team-b/www"))),
 			want:    eps(ep("www.example.org A 10.0.0.1", from(ours))),
 			message: "not allowed for ingress/team-b/www",
 		},
 		{
 			name:   "a name of its own",
-			config: allowing(hubAndSpoke(), own("*.{{namespace}}.example.org", "www.example.org")...),
-			claims: []*claim.Claim{a()},
+			config: allowing(hubAndSpoke(), grantToTeams("*.{{namespace}}.example.org", "www.example.org")...),
+			claims: []*claim.Claim{teamA()},
 			in:     eps(ep("www.example.org A 10.0.0.1", from(ours))),
 			want:   eps(atHub),
 		},
 		{
 			name:   "a new name without a grant",
-			config: allowing(hubAndSpoke(), own("*.{{namespace}}.example.org")...),
-			claims: []*claim.Claim{made(1, ingress("team-a/new", "nginx", "new.example.org", "10.0.0.1"))},
+			config: allowing(hubAndSpoke(), grantToTeams("*.{{namespace}}.example.org")...),
+			claims: []*claim.Claim{createdAt(1, ingress("team-a/new", "nginx", "new.example.org", "10.0.0.1"))},
 			in:     eps(ep("new.example.org A 10.0.0.1", from("ingress/team-a/new"))),
 			want:   nil,
 			message: "drop, not allowed, for ingress/team-a/new; not allowed for ingress/team-a/new: " +
@@ -203,8 +204,8 @@ func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
 		},
 		{
 			name:    "its own records are kept",
-			config:  allowing(hubAndSpoke(), own("*.{{namespace}}.example.org")...),
-			claims:  []*claim.Claim{a()},
+			config:  allowing(hubAndSpoke(), grantToTeams("*.{{namespace}}.example.org")...),
+			claims:  []*claim.Claim{teamA()},
 			in:      eps(ep("www.example.org A 10.0.0.1", from(ours))),
 			want:    eps(ep("www.example.org A 198.51.100.9", from(ours))),
 			message: "hold",
@@ -212,26 +213,27 @@ func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
 		},
 		{
 			name:    "foreign records are dropped",
-			config:  allowing(hubAndSpoke(), own("*.{{namespace}}.example.org")...),
-			claims:  []*claim.Claim{a()},
+			config:  allowing(hubAndSpoke(), grantToTeams("*.{{namespace}}.example.org")...),
+			claims:  []*claim.Claim{teamA()},
 			in:      eps(ep("www.example.org A 10.0.0.1", from(ours))),
 			want:    nil,
 			message: "drop",
 			owner:   "ingress/team-b/www",
 		},
 		{
-			name:    "a TXT record beside a foreign address",
-			config:  exclusive(keep),
-			claims:  []*claim.Claim{text("team-a", 1, "TXT ours"), b()},
-			in:      eps(ep("www.example.org A 10.0.0.2", from("ingress/team-b/www")), ep("www.example.org TXT ours", from("crd/team-a/txt"))),
-			want:    eps(ep("www.example.org A 10.0.0.2", from("ingress/team-b/www")), ep("www.example.org TXT before", from("crd/team-a/txt"))),
-			message: "not allowed for crd/team-a/txt",
-			owner:   "ingress/team-b/www; TXT for crd/team-a/txt",
+			name:     "a TXT record beside a foreign address",
+			config:   exclusive(keep),
+			claims:   []*claim.Claim{text("team-a", 1, "TXT ours"), teamB()},
+			in:       eps(ep("www.example.org A 10.0.0.2", from("ingress/team-b/www")), ep("www.example.org TXT ours", from("crd/team-a/txt"))),
+			want:     eps(ep("www.example.org A 10.0.0.2", from("ingress/team-b/www")), ep("www.example.org TXT before", from("crd/team-a/txt"))),
+			message:  "not allowed for crd/team-a/txt",
+			owner:    "ingress/team-b/www",
+			txtOwner: "crd/team-a/txt",
 		},
 		{
 			name:    "addresses that are looked up",
 			config:  exclusive(keep),
-			claims:  []*claim.Claim{made(1, ingress("team-a/www", "nginx", shop, "lb.example.net")), b()},
+			claims:  []*claim.Claim{createdAt(1, ingress("team-a/www", "nginx", shop, "lb.example.net")), teamB()},
 			in:      eps(ep("www.example.org A 10.0.0.2 10.0.0.9", from(ours))),
 			want:    eps(ep("www.example.org A 10.0.0.9", from(ours))),
 			message: "not allowed for ingress/team-b/www",
@@ -240,8 +242,8 @@ func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
 			name:   "a foreign object whose addresses are not known",
 			config: exclusive(keep),
 			claims: []*claim.Claim{
-				made(1, ingress("team-a/www", "nginx", shop)),
-				made(2, object("service/team-b/pods", shop, func(*claim.Claim) {})),
+				createdAt(1, ingress("team-a/www", "nginx", shop)),
+				createdAt(2, object("service/team-b/pods", shop, func(*claim.Claim) {})),
 			},
 			in:      eps(ep("www.example.org A 10.0.0.66", from("service/team-b/pods"))),
 			want:    eps(ep("www.example.org A 198.51.100.9", from(ours))),
@@ -251,8 +253,8 @@ func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
 			name:   "a foreign object with our set identifier",
 			config: exclusive(keep),
 			claims: []*claim.Claim{
-				made(1, object("crd/team-a/blue", shop, func(c *claim.Claim) { c.Targets, c.SetIDs = []string{"10.0.0.1"}, []string{"blue"} })),
-				made(2, object("crd/team-b/blue", shop, func(c *claim.Claim) { c.Targets, c.SetIDs = []string{"10.0.0.2"}, []string{"blue"} }))},
+				createdAt(1, object("crd/team-a/blue", shop, func(c *claim.Claim) { c.Targets, c.SetIDs = []string{"10.0.0.1"}, []string{"blue"} })),
+				createdAt(2, object("crd/team-b/blue", shop, func(c *claim.Claim) { c.Targets, c.SetIDs = []string{"10.0.0.2"}, []string{"blue"} }))},
 			in:      eps(ep("www.example.org A 10.0.0.1 10.0.0.2", id("blue"), from("crd/team-b/blue"))),
 			want:    eps(ep("www.example.org A 10.0.0.1", id("blue"), from("crd/team-a/blue"))),
 			message: "not allowed for crd/team-b/blue",
@@ -260,7 +262,7 @@ func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
 		{
 			name:    "a grant outranks age",
 			config:  allowing(exclusive(hubAndSpoke()), policy.Grant{Namespaces: []string{"team-a"}, Hosts: []string{"*"}}),
-			claims:  []*claim.Claim{made(9, ingress("team-a/www", "nginx", shop, "10.0.0.1")), b()},
+			claims:  []*claim.Claim{createdAt(9, ingress("team-a/www", "nginx", shop, "10.0.0.1")), teamB()},
 			in:      eps(ep("www.example.org A 10.0.0.1 10.0.0.2", from(ours))),
 			want:    eps(atHub),
 			message: "namespace team-b is not allowed to publish",
@@ -268,7 +270,7 @@ func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
 		{
 			name:   "by a namespace's label",
 			config: allowing(hubAndSpoke(), policy.Grant{NamespaceLabels: map[string]string{"dns": "*"}, Hosts: []string{shop}}),
-			claims: []*claim.Claim{a()},
+			claims: []*claim.Claim{teamA()},
 			labels: map[string]map[string]string{"team-a": {"dns": "yes"}},
 			in:     eps(ep("www.example.org A 10.0.0.1", from(ours))),
 			want:   eps(atHub),
@@ -277,7 +279,7 @@ func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
 			name: "a namespace without the label",
 			config: allowing(hubAndSpoke(),
 				policy.Grant{NamespaceLabels: map[string]string{"dns": "yes"}, Hosts: []string{"*"}}),
-			claims:  []*claim.Claim{made(1, ingress("team-a/new", "nginx", "new.example.org", "10.0.0.1"))},
+			claims:  []*claim.Claim{createdAt(1, ingress("team-a/new", "nginx", "new.example.org", "10.0.0.1"))},
 			labels:  map[string]map[string]string{"team-a": {"dns": "no"}},
 			in:      eps(ep("new.example.org A 10.0.0.1", from("ingress/team-a/new"))),
 			want:    nil,
@@ -287,7 +289,7 @@ func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
 			name: "labels that are not known",
 			config: allowing(hubAndSpoke(),
 				policy.Grant{NamespaceLabels: map[string]string{"dns": "yes"}, Hosts: []string{"*"}}),
-			claims:  []*claim.Claim{a()},
+			claims:  []*claim.Claim{teamA()},
 			in:      eps(ep("www.example.org A 10.0.0.1", from(ours))),
 			want:    eps(ep("www.example.org A 198.51.100.9", from(ours))),
 			message: "the labels of namespace team-a",
@@ -309,11 +311,10 @@ func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
 			r := adjust(t, tt.config, policy.Facts{
 				Claims: seen, Published: records(ep("www.example.org A 198.51.100.9"), ep("www.example.org TXT before")),
 				Object: func(_, _, typ string) (string, bool) {
-					if _, text, ok := strings.Cut(tt.owner, "; TXT for "); ok && typ == "TXT" {
-						return text, true
+					if typ == "TXT" && tt.txtOwner != "" {
+						return tt.txtOwner, true
 					}
-					address, _, _ := strings.Cut(tt.owner, "; ")
-					return cmp.Or(address, "ingress/gone/www"), true
+					return cmp.Or(tt.owner, "ingress/gone/www"), true
 				},
 				NamespaceLabels: func(name string) (map[string]string, bool) {
 					l, ok := tt.labels[name]
@@ -334,10 +335,10 @@ func TestNamespacesPublishOnlyAllowedNames(t *testing.T) {
 // If a namespace owns a name, requests of other namespaces do not change its records.
 func TestOtherNamespacesChangeNothing(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		w := drawScenario(t)
-		w.config.Names.Exclusive = true
-		// No record is published for any of them.
-		got := w.adjusted(t, rapid.Uint64().Draw(t, "random"))
+		s := drawScenario(t)
+		s.config.Names.Exclusive = true
+		// The existing records belong to none of the drawn namespaces.
+		got := s.adjusted(t, rapid.Uint64().Draw(t, "random"))
 		refused := map[string][]claim.Ref{}
 		for _, d := range got.Decisions {
 			if d.Detail == nil {
@@ -349,22 +350,23 @@ func TestOtherNamespacesChangeNothing(t *testing.T) {
 		}
 
 		var staying []*claim.Claim
-		held := map[string]bool{}
-		for _, c := range w.claims.claims {
+		isStillRequested := map[string]bool{}
+		for _, c := range s.claims.claims {
 			without := *c
 			without.Hosts = slices.DeleteFunc(slices.Clone(c.Hosts), func(h string) bool { return slices.Contains(refused[h], c.Ref) })
 			for _, h := range without.Hosts {
-				held[h] = true
+				isStillRequested[h] = true
 			}
 			staying = append(staying, &without)
 		}
 
-		alone := w
+		alone := s
 		alone.config.Names = policy.Names{}
 		alone.claims = objects(staying...)
-		want := alone.adjusted(t, 1)
+		const anySeed = 1
+		want := alone.adjusted(t, anySeed)
 		ofRemainingHosts := func(eps []*endpoint.Endpoint) []*endpoint.Endpoint {
-			return slices.DeleteFunc(slices.Clone(eps), func(e *endpoint.Endpoint) bool { return !held[e.DNSName] })
+			return slices.DeleteFunc(slices.Clone(eps), func(e *endpoint.Endpoint) bool { return !isStillRequested[e.DNSName] })
 		}
 
 		if d := diff(ofRemainingHosts(got.Endpoints), ofRemainingHosts(want.Endpoints)); d != "" {
@@ -373,14 +375,14 @@ func TestOtherNamespacesChangeNothing(t *testing.T) {
 	})
 }
 
-func (w scenario) adjusted(t *rapid.T, seed uint64) policy.Result {
-	p, err := policy.New(w.config)
+func (s scenario) adjusted(t *rapid.T, seed uint64) policy.Result {
+	p, err := policy.New(s.config)
 	if err != nil {
 		t.Fatal(err)
 	}
-	facts := w.facts()
+	facts := s.facts()
 	facts.Object = func(string, string, string) (string, bool) { return "ingress/gone/x", true }
-	r, err := p.Adjust(w.endpoints(seed), facts)
+	r, err := p.Adjust(s.endpoints(seed), facts)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -43,8 +43,8 @@ type ObjectAddresses struct {
 
 // followed returns the current values of a target that follows an object.
 func (p *publisher) followed(a *answer) *answer {
-	current, read := p.run.objects[a.name]
-	if !read && p.run.facts.Addresses != nil {
+	current, isCached := p.run.objects[a.name]
+	if !isCached && p.run.facts.Addresses != nil {
 		current = p.run.facts.Addresses(a.name)
 		p.run.objects[a.name] = current
 	}

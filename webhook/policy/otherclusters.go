@@ -18,16 +18,16 @@ func BaseHosts(name string) []string {
 	return nil
 }
 
-// Grants reports whether names.allow lets a namespace publish a name, although another one has held, which is that name or one of its
-// BaseHosts.
-func (p Parts) Grants(namespace, name, otherNamespace, held string) bool {
+// Grants reports whether names.allow lets a namespace publish a name, although otherNamespace owns ownedName. ownedName is the name
+// itself, or one of its BaseHosts.
+func (p Parts) Grants(namespace, name, otherNamespace, ownedName string) bool {
 	if p.run.mayShare(otherNamespace, namespace, name) {
 		return true
 	}
-	return held != name && p.run.hasOwnGrant(namespace, name)
+	return ownedName != name && p.run.hasOwnGrant(namespace, name)
 }
 
-// hasOwnGrant reports whether a grant lists a name with its label that begins with an underscore, such as _acme-challenge.*.
+// hasOwnGrant reports whether a grant matches a name by a pattern with an underscore label, such as _acme-challenge.*.
 func (r *run) hasOwnGrant(namespace, name string) bool {
 	return slices.ContainsFunc(r.permissionsOf(namespace), func(p permission) bool { return p.certain && pattern.Any(p.underscored, name) })
 }

@@ -53,13 +53,13 @@ type overrideTexts struct {
 
 // overrideValues contains the parsed override annotations of a claim.
 type overrideValues struct {
-	keep   bool
-	answer *answer  // rewrite to these values
-	views  []string // publish only in these views; nil: in all
-	noView string   // why the views are unknown, so that the name is held
-	ttl    endpoint.TTL
-	share  *Share
-	order  kindOrder
+	keep            bool
+	answer          *answer  // rewrite to these values
+	views           []string // publish only in these views; nil: in all
+	whyViewsUnknown string   // why the views are unknown, so that the name is held
+	ttl             endpoint.TTL
+	share           *Share
+	order           kindOrder
 
 	bySetID        bool // views follows from the object's set identifiers
 	replacesStatus bool // an annotation has set request.targets
@@ -69,11 +69,11 @@ type overrideValues struct {
 // used, so that the result does not depend on their order.
 func (t *overrideTexts) fromProperties(props endpoint.ProviderSpecific) {
 	for _, p := range props {
-		t.property(p.Name, p.Value)
+		t.setProperty(p.Name, p.Value)
 	}
 }
 
-func (t *overrideTexts) property(name, value string) {
+func (t *overrideTexts) setProperty(name, value string) {
 	switch name {
 	case propTarget:
 		t.target = lesser(t.target, value)
@@ -157,6 +157,7 @@ func (t *overrideTexts) set(name, value string) {
 			return
 		}
 		meant := spelling.Nearest(own, overrideNames())
+		// Among several misspellings, max chooses the same one for every order of the annotations.
 		if meant != "" {
 			t.misspelt = max(t.misspelt, own)
 		}
@@ -178,31 +179,32 @@ func (r *run) readOverrides(req *request) {
 	}
 	r.reportIneffective(req)
 
-	on := r.policy.overrides
+	enabled := r.policy.overrides
 	switch {
-	case on.target:
+	case enabled.target:
 		r.readHubAnnotations(req)
 	case req.texts.hubTarget != "":
 		r.ignore(req, hubTarget, req.texts.hubTarget, switchedOff)
 	case req.texts.hubType != "":
 		r.ignore(req, hubType, req.texts.hubType, switchedOff)
 	}
-	if on.scout { // first, so that webhook-target and webhook-ttl take precedence
-		r.applyOverride(req, scoutTarget, req.texts.scoutTarget, on.target, r.policy.parseTarget)
-		r.applyOverride(req, scoutTTL, req.texts.scoutTTL, on.ttl, parseTTL)
+	if enabled.scout { // first, so that webhook-target and webhook-ttl take precedence
+		r.applyOverride(req, scoutTarget, req.texts.scoutTarget, enabled.target, r.policy.parseTarget)
+		r.applyOverride(req, scoutTTL, req.texts.scoutTTL, enabled.ttl, parseTTL)
 	}
 
-	r.applyOverride(req, "webhook-target", req.texts.target, on.target, r.policy.parseTarget)
-	r.applyOverride(req, "webhook-view", req.texts.view, on.view, r.policy.parseView)
-	isView := func(name string) bool { return slices.Contains(r.policy.names, name) }
-	if on.view && req.texts.view == "" && slices.ContainsFunc(words(req.texts.misspeltView), isView) {
-		req.overrides.noView = "a misspelt annotation names the view " + strconv.Quote(req.texts.misspeltView) + "; it must be webhook-view"
+	r.applyOverride(req, "webhook-target", req.texts.target, enabled.target, r.policy.parseTarget)
+	r.applyOverride(req, "webhook-view", req.texts.view, enabled.view, r.policy.parseView)
+	isView := func(name string) bool { return slices.Contains(r.policy.viewNames, name) }
+	if enabled.view && req.texts.view == "" && slices.ContainsFunc(words(req.texts.misspeltView), isView) {
+		req.overrides.whyViewsUnknown = "a misspelt annotation names the view " + strconv.Quote(req.texts.misspeltView) +
+			"; it must be webhook-view"
 	}
-	r.applyOverride(req, "webhook-ttl", req.texts.ttl, on.ttl, parseTTL)
-	r.applyOverride(req, "webhook-share", req.texts.share, on.share, parseShare)
-	r.applyOverride(req, "webhook-prefer", req.texts.prefer, on.prefer, parsePrefer)
+	r.applyOverride(req, "webhook-ttl", req.texts.ttl, enabled.ttl, parseTTL)
+	r.applyOverride(req, "webhook-share", req.texts.share, enabled.share, parseShare)
+	r.applyOverride(req, "webhook-prefer", req.texts.prefer, enabled.prefer, parsePrefer)
 
-	if !req.byProperty() {
+	if !req.usesProperties() {
 		var own overrideValues
 		_ = parseTTL(&own, req.texts.recordTTL) // external-dns reports errors in this annotation
 		req.ttl = own.ttl
@@ -225,11 +227,11 @@ func (r *run) reportIneffective(req *request) {
 }
 
 // applyOverride parses one override with apply, or reports why it is ignored.
-func (r *run) applyOverride(req *request, name, text string, on bool, apply func(*overrideValues, string) string) {
+func (r *run) applyOverride(req *request, name, text string, enabled bool, apply func(*overrideValues, string) string) {
 	switch {
 	case text == "":
 		return
-	case !on:
+	case !enabled:
 		r.ignore(req, name, text, switchedOff)
 	default:
 		if why := apply(&req.overrides, text); why != "" {
@@ -280,17 +282,17 @@ func (p *Policy) parseTarget(values *overrideValues, text string) (why string) {
 func (p *Policy) parseView(values *overrideValues, text string) (why string) {
 	var unknown []string
 	for _, name := range words(text) {
-		if slices.Contains(p.names, name) {
+		if slices.Contains(p.viewNames, name) {
 			values.views = append(values.views, name)
 		} else {
 			unknown = append(unknown, name)
 		}
 	}
 	if len(unknown) > 0 {
-		why = "no such view: " + strings.Join(unknown, ", ") + " (there are " + strings.Join(p.names, ", ") + ")"
+		why = "no such view: " + strings.Join(unknown, ", ") + " (there are " + strings.Join(p.viewNames, ", ") + ")"
 	}
 	if values.views == nil {
-		values.noView = "webhook-view " + strconv.Quote(text) + ": " + cmp.Or(why, "must be one of "+strings.Join(p.names, ", "))
+		values.whyViewsUnknown = "webhook-view " + strconv.Quote(text) + ": " + cmp.Or(why, "must be one of "+strings.Join(p.viewNames, ", "))
 		return ""
 	}
 	return why

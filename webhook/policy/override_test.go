@@ -11,10 +11,10 @@ import (
 )
 
 const (
-	older  = "external-dns.alpha.kubernetes.io/"
-	newer  = "external-dns.kubernetes.io/"
-	target = "hub-dns-operator.io/target-hostname"
-	typ    = "hub-dns-operator.io/record-type"
+	older        = "external-dns.alpha.kubernetes.io/"
+	newer        = "external-dns.kubernetes.io/"
+	hubTargetKey = "hub-dns-operator.io/target-hostname"
+	hubTypeKey   = "hub-dns-operator.io/record-type"
 )
 
 // www returns an Ingress for www.example.org with annotations, of a class that is rewritten.
@@ -22,6 +22,7 @@ func www(pairs ...string) *claim.Claim {
 	return annotated(ingress("a/www", "nginx", "www.example.org", "10.0.0.1"), pairs...)
 }
 
+// wants returns the expected records of the Ingress that www returns. Each is written like "A 10.0.0.1".
 func wants(s ...string) (out []*endpoint.Endpoint) {
 	for _, x := range s {
 		out = append(out, ep("www.example.org "+x, from("ingress/a/www")))
@@ -47,22 +48,22 @@ func TestOverrides(t *testing.T) {
 		{"an address with a port", www(newer+"webhook-target", "192.0.2.1:443"), wants(rewritten),
 			`"192.0.2.1:443" is neither "keep" nor a configured target, so it must be 192.0.2.1 alone`},
 		{"a URL", www(newer+"webhook-target", "https://lb.example.net"), wants(rewritten), "must be lb.example.net alone"},
-		{"the hub operator's URL", www(target, "https://lb.example.net"), wants(rewritten), "must be lb.example.net alone"},
+		{"the hub operator's URL", www(hubTargetKey, "https://lb.example.net"), wants(rewritten), "must be lb.example.net alone"},
 		{"address and name", www(newer+"webhook-target", "192.0.2.1 lb.example.net"), wants(rewritten), "webhook-target"},
 		{"nothing but commas", www(newer+"webhook-target", " , "), wants(rewritten), "names nothing"},
 		{"a view", www(newer+"webhook-view", "public"), wants(rewritten), ""},
 		{"one of two views is unknown", www(newer+"webhook-view", "pubic, public"), wants(rewritten), "no such view: pubic"},
 		{"a wrong TTL", www(newer+"webhook-ttl", "soon"), wants(rewritten), "webhook-ttl"},
 		{"a TTL of 0", www(newer+"webhook-ttl", "0"), wants(rewritten), "webhook-ttl"},
-		{"the hub operator's host name is not rewritten", www(target, "lb.example.net"), wants("CNAME lb.example.net"), ""},
-		{"the hub operator's address is rewritten", www(target, "10.0.0.7"), wants(rewritten), ""},
-		{"the hub operator's type", www(typ, "cname"), wants(rewritten), "record-type"},
-		{"the hub operator's type with an address", www(typ, "CNAME", target, "10.0.0.7"), wants(rewritten), "record-type"},
+		{"the hub operator's host name is not rewritten", www(hubTargetKey, "lb.example.net"), wants("CNAME lb.example.net"), ""},
+		{"the hub operator's address is rewritten", www(hubTargetKey, "10.0.0.7"), wants(rewritten), ""},
+		{"the hub operator's type", www(hubTypeKey, "cname"), wants(rewritten), "record-type"},
+		{"the hub operator's type with an address", www(hubTypeKey, "CNAME", hubTargetKey, "10.0.0.7"), wants(rewritten), "record-type"},
 		{"scout's addresses", www("bindy.firestoned.io/ip", "192.0.2.1,192.0.2.2"), wants("A 192.0.2.1 192.0.2.2"), ""},
 		{"scout's address is wrong", www("bindy.firestoned.io/ip", "192.0.2.300"), wants(rewritten), `bindy.firestoned.io/ip "192.0.2.300"`},
 		{"our override before scout's", www(newer+"webhook-target", "other", "bindy.firestoned.io/ip", "192.0.2.1"), wants("A 198.51.100.7"), ""},
 		{"scout's TTL is wrong", www("bindy.firestoned.io/ttl", "soon"), wants(rewritten), "bindy.firestoned.io/ttl"},
-		{"ours overrides the hub operator's", www(newer+"webhook-target", "other", target, "lb.example.net"), wants("A 198.51.100.7"), ""},
+		{"ours overrides the hub operator's", www(newer+"webhook-target", "other", hubTargetKey, "lb.example.net"), wants("A 198.51.100.7"), ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			config := hubAndSpoke()
@@ -71,7 +72,9 @@ func TestOverrides(t *testing.T) {
 			r := adjust(t, config, policy.Facts{Claims: objects(tt.claim)}, ep("www.example.org A 10.0.0.1", from("ingress/a/www")))
 			same(t, r.Endpoints, tt.want)
 			got := r.Decisions[0].String()
-			if strings.Contains(got, "ignored") != (tt.ignored != "") || !strings.Contains(got, tt.ignored) {
+			isIgnored := strings.Contains(got, "ignored")
+			wantIgnored := tt.ignored != ""
+			if isIgnored != wantIgnored || !strings.Contains(got, tt.ignored) {
 				t.Errorf("decision %q, want ignored: %q", got, tt.ignored)
 			}
 
@@ -88,19 +91,19 @@ func TestMisspellingsAreReported(t *testing.T) {
 	classes := []string{"nginx", "nginx-internal"}
 	hidden := policy.Rule{Match: policy.Match{IngressClasses: []string{"nginx-internal"}}, Action: policy.Drop}
 	for _, c := range []struct {
-		name        string
-		annotations []string
-		class       string
-		there       []string
-		known       bool // names.knownClasses
-		action      policy.Action
-		message     string
+		name         string
+		annotations  []string
+		class        string
+		inCluster    []string
+		knownClasses bool // names.knownClasses
+		action       policy.Action
+		message      string
 	}{
 		{
 			name:        "an annotation",
 			annotations: []string{"external-dns.alpha.kubernetes.io/webhook-traget", "hub"},
 			class:       "nginx",
-			there:       classes,
+			inCluster:   classes,
 			action:      policy.Keep,
 			message:     "webhook-traget: no such annotation is known; did you mean webhook-target?",
 		},
@@ -108,56 +111,55 @@ func TestMisspellingsAreReported(t *testing.T) {
 			name:        "one of another webhook",
 			annotations: []string{"external-dns.alpha.kubernetes.io/webhook-proxied", "true"},
 			class:       "nginx",
-			there:       classes,
+			inCluster:   classes,
 			action:      policy.Keep,
 		},
 		{
-			name:    "a class",
-			class:   "nginx-internl",
-			there:   classes,
-			action:  policy.Keep,
-			message: `class "nginx-internl": the cluster has no IngressClass of this name; did you mean nginx-internal?`,
+			name:      "a class",
+			class:     "nginx-internl",
+			inCluster: classes,
+			action:    policy.Keep,
+			message:   `class "nginx-internl": the cluster has no IngressClass of this name; did you mean nginx-internal?`,
 		},
 		{
-			name:    "a class with knownClasses",
-			class:   "nginx-internl",
-			there:   classes,
-			known:   true,
-			action:  policy.Hold,
-			message: `class "nginx-internl": the cluster has no IngressClass of this name`,
+			name:         "a class with knownClasses",
+			class:        "nginx-internl",
+			inCluster:    classes,
+			knownClasses: true,
+			action:       policy.Hold,
+			message:      `class "nginx-internl": the cluster has no IngressClass of this name`,
 		},
-		{name: "no IngressClasses", class: "haproxy", there: []string{}, known: true, action: policy.Keep},
+		{name: "no IngressClasses", class: "haproxy", inCluster: []string{}, knownClasses: true, action: policy.Keep},
 		{
-			name:    "similar to a rule's class",
-			class:   "nginx-internl",
-			there:   []string{},
-			action:  policy.Keep,
-			message: "did you mean nginx-internal?",
+			name:      "similar to a rule's class",
+			class:     "nginx-internl",
+			inCluster: []string{},
+			action:    policy.Keep,
+			message:   "did you mean nginx-internal?",
 		},
-		{name: "a rule's class", class: "nginx-internal", there: []string{"haproxy"}, known: true, action: policy.Drop},
+		{name: "a rule's class", class: "nginx-internal", inCluster: []string{"haproxy"}, knownClasses: true, action: policy.Drop},
 		{
-			name:    "unreadable IngressClasses",
-			class:   "haproxy",
-			known:   true,
-			action:  policy.Hold,
-			message: "the cluster's IngressClasses cannot be read",
+			name:         "unreadable IngressClasses",
+			class:        "haproxy",
+			knownClasses: true,
+			action:       policy.Hold,
+			message:      "the cluster's IngressClasses cannot be read",
 		},
-		{name: "a class that is right", class: "nginx-internal", there: classes, known: true, action: policy.Drop},
+		{name: "a class that is right", class: "nginx-internal", inCluster: classes, knownClasses: true, action: policy.Drop},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			config := oneView(hidden)
-			config.Names.KnownClasses = c.known
+			config.Names.KnownClasses = c.knownClasses
 			requester := www(c.annotations...)
 			requester.IngressClass = c.class
-			r := adjust(t, config, policy.Facts{Claims: objects(requester), IngressClasses: c.there, Published: records()},
+			r := adjust(t, config, policy.Facts{Claims: objects(requester), IngressClasses: c.inCluster, Published: records()},
 				ep("www.example.org A 192.0.2.1", from(requester.Ref.String())))
 			d := r.Decisions[0]
 			got := ""
 			if d.Detail != nil {
 				got = d.Detail.String()
 			}
-			hasUnwantedDetail := c.message == "" && got != ""
-			if d.Action != c.action || !strings.Contains(got, c.message) || hasUnwantedDetail {
+			if d.Action != c.action || !hasMessage(got, c.message) {
 				t.Errorf("%s, %q, want %s, %q", d.Action, got, c.action, c.message)
 			}
 		})
@@ -167,35 +169,35 @@ func TestMisspellingsAreReported(t *testing.T) {
 func TestHubOperatorAnnotationsOnKeptObjects(t *testing.T) {
 	config := oneView()
 	in := ep("www.example.org A 10.0.0.1", from("ingress/a/www"))
-	r := adjust(t, config, policy.Facts{Claims: objects(www(target, "10.0.0.7"))}, in)
+	r := adjust(t, config, policy.Facts{Claims: objects(www(hubTargetKey, "10.0.0.7"))}, in)
 	same(t, r.Endpoints, wants("A 10.0.0.7"))
 	scout := objects(www("bindy.firestoned.io/ttl", "60"))
-	same(t, adjust(t, config, policy.Facts{Claims: scout}, in).Endpoints, eps(in)) // it may be left over
+	same(t, adjust(t, config, policy.Facts{Claims: scout}, in).Endpoints, eps(in)) // ignored by default: it may be left over
 	config.Overrides.Scout = new(true)
 	r = adjust(t, config, policy.Facts{Claims: scout}, in)
 	same(t, r.Endpoints, eps(ep("www.example.org A 10.0.0.1", from("ingress/a/www"), ttl(60))))
 
-	lb := annotated(ingress("a/www", "nginx", "www.example.org", "lb.example.net"), typ, "CNAME")
+	lb := annotated(ingress("a/www", "nginx", "www.example.org", "lb.example.net"), hubTypeKey, "CNAME")
 	r = adjust(t, hubAndSpoke(), policy.Facts{Claims: objects(lb)}, ep("www.example.org CNAME lb.example.net", from("ingress/a/www")))
 	same(t, r.Endpoints, wants("CNAME lb.example.net"))
 }
 
 // If the annotations of an object are unknown, its overrides are read from properties, which are never published.
 func TestOverridesByProperty(t *testing.T) {
-	props := func(ref string) *endpoint.Endpoint {
+	withOverrides := func(ref string) *endpoint.Endpoint {
 		return ep("www.example.org A 10.0.0.1", from(ref), prop("webhook/target", "keep"), prop("webhook/view", "public"),
 			prop("webhook/ttl", "90"), prop("webhook/weight", "1"))
 	}
-	clean := func(s, ref string, n int64) *endpoint.Endpoint {
-		return ep("www.example.org "+s, from(ref), ttl(n), prop("webhook/weight", "1"))
+	withoutOverrides := func(s, ref string, seconds int64) *endpoint.Endpoint {
+		return ep("www.example.org "+s, from(ref), ttl(seconds), prop("webhook/weight", "1"))
 	}
 	crd := object("crd/a/x", "www.example.org", func(*claim.Claim) {})
-	r := adjust(t, hubAndSpoke(), policy.Facts{Claims: objects(crd)}, props("crd/a/x"))
-	same(t, r.Endpoints, eps(clean("A 10.0.0.1", "crd/a/x", 90)))
-	r = adjust(t, hubAndSpoke(), policy.Facts{}, props("route/a/x"))
-	same(t, r.Endpoints, eps(clean("A 10.0.0.1", "route/a/x", 90)))
-	r = adjust(t, hubAndSpoke(), policy.Facts{Claims: objects(www())}, props("ingress/a/www"))
-	same(t, r.Endpoints, eps(clean("A 203.0.113.10", "ingress/a/www", 0)))
+	r := adjust(t, hubAndSpoke(), policy.Facts{Claims: objects(crd)}, withOverrides("crd/a/x"))
+	same(t, r.Endpoints, eps(withoutOverrides("A 10.0.0.1", "crd/a/x", 90)))
+	r = adjust(t, hubAndSpoke(), policy.Facts{}, withOverrides("route/a/x"))
+	same(t, r.Endpoints, eps(withoutOverrides("A 10.0.0.1", "route/a/x", 90)))
+	r = adjust(t, hubAndSpoke(), policy.Facts{Claims: objects(www())}, withOverrides("ingress/a/www"))
+	same(t, r.Endpoints, eps(withoutOverrides("A 203.0.113.10", "ingress/a/www", 0)))
 }
 
 // An override can restrict the views of an object, but cannot publish it where a rule drops it.

@@ -7,7 +7,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 )
 
-// pauses reports whether a value of the annotation webhook-pause holds names. Every text that does not mean no does, so it can be a reason.
+// pauses reports whether a value of the annotation webhook-pause holds names. Any text except a negation does, such as a reason.
 func pauses(text string) bool {
 	switch strings.ToLower(strings.TrimSpace(text)) {
 	case "", "false", "no", "off", "0":
@@ -37,7 +37,7 @@ func (r *run) pausedBy() *request {
 		if !req.isPaused() {
 			continue
 		}
-		if req.role == standby || !r.dropped(i) {
+		if req.role == standby || !r.isDropped(i) { // a standby request counts as dropped, but can still pause the host
 			return req
 		}
 	}

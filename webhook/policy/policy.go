@@ -22,7 +22,7 @@ import (
 // Policy is a compiled Config. It is immutable and safe for concurrent use.
 type Policy struct {
 	views        []view
-	names        []string // of the views, in the order of the configuration
+	viewNames    []string // in the order of the configuration
 	targets      map[string]*answer
 	overrides    switches
 	exclusive    bool // a name can only be used by one namespace
@@ -49,7 +49,7 @@ func New(c Config) (*Policy, error) {
 }
 
 // Views returns the names of the views in the order of the configuration.
-func (p *Policy) Views() []string { return p.names }
+func (p *Policy) Views() []string { return p.viewNames }
 
 // Fingerprint returns a text that differs between configurations.
 func (p *Policy) Fingerprint() string { return p.fingerprint }
@@ -77,10 +77,10 @@ func (p *Policy) Shares() bool {
 	return p.overrides.share || p.anyRule(func(r *rule) bool { return r.share != nil })
 }
 
-func (p *Policy) anyRule(is func(*rule) bool) bool {
+func (p *Policy) anyRule(matches func(*rule) bool) bool {
 	for i := range p.views {
 		for j := range p.views[i].rules {
-			if is(&p.views[i].rules[j]) {
+			if matches(&p.views[i].rules[j]) {
 				return true
 			}
 		}
@@ -89,7 +89,7 @@ func (p *Policy) anyRule(is func(*rule) bool) bool {
 }
 
 // view returns the view with this name, which must exist.
-func (p *Policy) view(name string) *view { return &p.views[slices.Index(p.names, name)] }
+func (p *Policy) view(name string) *view { return &p.views[slices.Index(p.viewNames, name)] }
 
 // Facts is the information for a decision in addition to the endpoints, all of the same moment.
 type Facts struct {
@@ -189,7 +189,7 @@ func (p *Policy) InParts(f Facts) Parts { return Parts{newRun(p, f)} }
 func (p Parts) Adjust(in []*endpoint.Endpoint, withoutAddress []string) (Result, error) {
 	r := p.run
 	r.reset(len(in) + len(withoutAddress))
-	entries := r.sort(in)
+	entries := r.sortedEntries(in)
 	unreported := withoutAddress
 	for len(entries)+len(unreported) > 0 {
 		var name string
@@ -198,7 +198,7 @@ func (p Parts) Adjust(in []*endpoint.Endpoint, withoutAddress []string) (Result,
 		for n < len(entries) && entries[n].name == name {
 			n++
 		}
-		if err := r.host(name, entries[:n]); err != nil {
+		if err := r.decideHost(name, entries[:n]); err != nil {
 			return Result{}, err
 		}
 		entries = entries[n:]

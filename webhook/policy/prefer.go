@@ -33,16 +33,17 @@ func parseKindOrder(kinds []string) (o kindOrder, wrong, why string) {
 
 // before reports whether the order contains the kinds of both requests, and prefers the kind of first.
 func (o kindOrder) before(first, other *request) bool {
-	a := slices.Index(o, first.claim.Kind)
-	b := slices.Index(o, other.claim.Kind)
-	return a >= 0 && a < b
+	firstPosition := slices.Index(o, first.claim.Kind)
+	otherPosition := slices.Index(o, other.claim.Kind)
+	containsBoth := firstPosition >= 0 && otherPosition >= 0
+	return containsBoth && firstPosition < otherPosition
 }
 
 // kindOrderFor returns the order of kinds for the current host: the annotation webhook-prefer of an object, or else the view's order.
 func (r *run) kindOrderFor(v *view) kindOrder {
 	for i := range r.requests {
 		req := &r.requests[i]
-		if req.overrides.order != nil && !r.dropped(i) {
+		if req.overrides.order != nil && !r.isDropped(i) {
 			return req.overrides.order
 		}
 	}
@@ -56,12 +57,12 @@ func (r *run) preferred(v *view, o kindOrder, ready readiness) (first *request) 
 	best := ready.best()
 	for i := range r.requests {
 		req := &r.requests[i]
-		if !r.affectsAddress(i) || r.dropped(i) || r.lacksUsableTarget(v, i) {
+		if !r.affectsAddress(i) || r.isDropped(i) || r.lacksUsableTarget(v, i) {
 			continue
 		}
-		canServe := r.hasReportedAddress(v, i) || r.included(i)
+		canServe := r.hasReportedAddress(v, i) || r.isIncludedWithoutAddress(i)
 		if state, known := ready[req]; known {
-			canServe = canServe && passes(state, best)
+			canServe = canServe && isHealthyEnough(state, best)
 		}
 		if !canServe || !slices.Contains(o, req.claim.Kind) {
 			continue
@@ -81,7 +82,7 @@ func (r *run) hasReportedAddress(v *view, i int) bool {
 		hasAddress = r.hasAllowedAddress(v, req, &r.outcomesOf(i)[0])
 	}
 	isReported := func(rc rec) bool { return rc.isIn(v.name) && req.appearsIn(rc) } // a merged record only has one of the labels
-	return hasAddress && slices.ContainsFunc(r.found, isReported)
+	return hasAddress && slices.ContainsFunc(r.reported, isReported)
 }
 
 // mayBePreferred reports whether a request has an address, and would supersede another one if the view published it.
@@ -104,7 +105,7 @@ func (r *run) applyPreference(v *view, recs []rec, ready readiness) (message str
 	}
 
 	before, _ := r.winner()
-	rewritten := before.toPublic()
+	wasRewrittenToPublic := before.rewritesToPublic()
 	var others []*request
 	var names []string
 	for i := range r.requests {
@@ -120,7 +121,9 @@ func (r *run) applyPreference(v *view, recs []rec, ready readiness) (message str
 	}
 
 	r.evaluate(v)
-	if after, _ := r.winner(); rewritten && !after.toPublic() && !r.allPublic(recs) {
+	after, _ := r.winner()
+	mayBecomePrivate := wasRewrittenToPublic && !after.rewritesToPublic() && !r.allPublic(recs)
+	if mayBecomePrivate { // the preference is undone
 		for _, req := range others {
 			req.role = regular
 		}
@@ -135,7 +138,7 @@ func (r *run) allPublic(recs []rec) bool {
 	notPublic := func(target string) bool { return !isAddress(target) || isPrivate(target) }
 	for i := range r.requests {
 		req := &r.requests[i]
-		if !r.affectsAddress(i) || r.dropped(i) {
+		if !r.affectsAddress(i) || r.isDropped(i) {
 			continue
 		}
 		if o := &r.outcomesOf(i)[0]; o.action == Rewrite {
@@ -144,7 +147,7 @@ func (r *run) allPublic(recs []rec) bool {
 			}
 			continue
 		}
-		if len(req.targets) == 0 || req.resolved(recs) || slices.ContainsFunc(r.targetsOf(i), notPublic) {
+		if len(req.targets) == 0 || req.isResolvedIn(recs) || slices.ContainsFunc(r.targetsOf(i), notPublic) {
 			return false
 		}
 	}

@@ -2,6 +2,7 @@ package policy_test
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -31,13 +32,13 @@ func TestPreferredKindIsPublished(t *testing.T) {
 	old := ep(shop+" A 10.0.0.1", from("ingress/shop/front"))
 	both := eps(ep(shop+" A 10.0.0.1", from("ingress/shop/front")), ep(shop+" A 10.0.0.2", from("httproute/shop/front")))
 	moved := ep(shop+" A 10.0.0.2", from("httproute/shop/front"))
-	in := func() *claim.Claim {
+	oldIngress := func() *claim.Claim {
 		c := ingress("shop/front", "nginx", shop, "10.0.0.1")
 		c.Created = time.Unix(1, 0) // older than the route
 		return c
 	}
-	asking := func(c *claim.Claim, kinds string) *claim.Claim { return annotated(c, newer+"webhook-prefer", kinds) }
-	allowed := func(c policy.Config) policy.Config {
+	preferring := func(c *claim.Claim, kinds string) *claim.Claim { return annotated(c, newer+"webhook-prefer", kinds) }
+	withOverrideEnabled := func(c policy.Config) policy.Config {
 		on := true
 		c.Overrides.Prefer = &on
 		return c
@@ -54,23 +55,23 @@ func TestPreferredKindIsPublished(t *testing.T) {
 		{
 			name:    "both are ready",
 			config:  routeFirst(),
-			claims:  []*claim.Claim{in(), route("10.0.0.2")},
+			claims:  []*claim.Claim{oldIngress(), route("10.0.0.2")},
 			in:      both,
 			want:    moved,
 			message: "httproute/shop/front is ready and comes first, so ingress/shop/front is not published",
 		},
-		{name: "the route has no address", config: routeFirst(), claims: []*claim.Claim{in(), route()}, in: eps(old), want: old},
+		{name: "the route has no address", config: routeFirst(), claims: []*claim.Claim{oldIngress(), route()}, in: eps(old), want: old},
 		{
 			name:   "external-dns does not look at routes",
 			config: routeFirst(),
-			claims: []*claim.Claim{in(), route("10.0.0.2")},
+			claims: []*claim.Claim{oldIngress(), route("10.0.0.2")},
 			in:     eps(old),
 			want:   old,
 		},
 		{
 			name:   "a rule keeps the route out",
 			config: routeFirst(policy.Rule{Match: policy.Match{Kinds: []string{"httproute"}}, Action: policy.Drop}),
-			claims: []*claim.Claim{in(), route("10.0.0.2")},
+			claims: []*claim.Claim{oldIngress(), route("10.0.0.2")},
 			in:     both,
 			want:   old,
 		},
@@ -83,16 +84,16 @@ func TestPreferredKindIsPublished(t *testing.T) {
 		},
 		{
 			name:    "an enabled override",
-			config:  allowed(oneView()),
-			claims:  []*claim.Claim{asking(in(), "httproute"), route("10.0.0.2")},
+			config:  withOverrideEnabled(oneView()),
+			claims:  []*claim.Claim{preferring(oldIngress(), "httproute"), route("10.0.0.2")},
 			in:      both,
 			want:    moved,
 			message: "comes first",
 		},
 		{
 			name:    "an override reverses the order",
-			config:  allowed(routeFirst()),
-			claims:  []*claim.Claim{in(), asking(route("10.0.0.2"), "ingress, httproute")},
+			config:  withOverrideEnabled(routeFirst()),
+			claims:  []*claim.Claim{oldIngress(), preferring(route("10.0.0.2"), "ingress, httproute")},
 			in:      both,
 			want:    old,
 			message: "comes first",
@@ -100,15 +101,15 @@ func TestPreferredKindIsPublished(t *testing.T) {
 		{
 			name:    "a disabled override",
 			config:  routeFirst(),
-			claims:  []*claim.Claim{asking(in(), "ingress"), route("10.0.0.2")},
+			claims:  []*claim.Claim{preferring(oldIngress(), "ingress"), route("10.0.0.2")},
 			in:      both,
 			want:    moved,
 			message: "switched off",
 		},
 		{
 			name:    "an invalid override",
-			config:  allowed(routeFirst()),
-			claims:  []*claim.Claim{asking(in(), "route"), route("10.0.0.2")},
+			config:  withOverrideEnabled(routeFirst()),
+			claims:  []*claim.Claim{preferring(oldIngress(), "route"), route("10.0.0.2")},
 			in:      both,
 			want:    moved,
 			message: `"route": must be kinds of objects`,
@@ -136,8 +137,11 @@ func TestPreferIsValidated(t *testing.T) {
 		c := oneView()
 		c.Views[0].Prefer = strings.Split(kinds, ",")
 		err := c.Validate()
-		isOtherError := err != nil && !strings.Contains(err.Error(), want)
-		if (err == nil) != (want == "") || isOtherError {
+		isAsWanted := err == nil
+		if want != "" {
+			isAsWanted = err != nil && strings.Contains(err.Error(), want)
+		}
+		if !isAsWanted {
 			t.Errorf("%s: %v, want %q", kinds, err, want)
 		}
 	}
@@ -154,14 +158,14 @@ func TestPreferPublishesExactlyOneKind(t *testing.T) {
 			if !rapid.Bool().Draw(t, kind) {
 				continue
 			}
-			address := "10.0.0." + string(rune('1'+i))
-			has := rapid.Bool().Draw(t, kind+" has an address")
+			address := "10.0.0." + strconv.Itoa(i+1)
+			hasAddress := rapid.Bool().Draw(t, kind+" has an address")
 			claims = append(claims, object(kind+"/shop/front", shop, func(c *claim.Claim) {
-				if has {
+				if hasAddress {
 					c.Targets = []string{address}
 				}
 			}))
-			if has {
+			if hasAddress {
 				ready[kind] = address
 				in = append(in, ep(shop+" A "+address, from(kind+"/shop/front")))
 			}

@@ -28,7 +28,8 @@ func TestTheAddressOfAnInternalObjectIsNotPublished(t *testing.T) {
 	route := func(address string) *claim.Claim {
 		return object("httproute/shop/route", shop, func(c *claim.Claim) { c.Targets = []string{address} })
 	}
-	ready := func(down ...*claim.Claim) func(*claim.Claim, string, time.Duration) health.State {
+	unreadyRoute := route("198.51.100.3")
+	readyExcept := func(down ...*claim.Claim) func(*claim.Claim, string, time.Duration) health.State {
 		return func(c *claim.Claim, _ string, _ time.Duration) health.State {
 			if slices.Contains(down, c) {
 				return health.Down
@@ -37,6 +38,7 @@ func TestTheAddressOfAnInternalObjectIsNotPublished(t *testing.T) {
 		}
 	}
 
+	allReady := readyExcept()
 	for _, tt := range []struct {
 		name    string
 		claims  []*claim.Claim
@@ -48,15 +50,15 @@ func TestTheAddressOfAnInternalObjectIsNotPublished(t *testing.T) {
 		{
 			name:    "its pods fail",
 			claims:  []*claim.Claim{public, internal},
-			ready:   ready(public),
+			ready:   readyExcept(public),
 			want:    "203.0.113.10",
 			message: "no ready endpoints: ingress/shop/front",
 		},
-		{name: "its load balancer is replaced", claims: []*claim.Claim{waiting, internal}, ready: ready(), want: "203.0.113.10"},
+		{name: "its load balancer is replaced", claims: []*claim.Claim{waiting, internal}, ready: allReady, want: "203.0.113.10"},
 		{
 			name:    "the other kind is preferred",
 			claims:  []*claim.Claim{public, route("10.0.0.3")},
-			ready:   ready(),
+			ready:   allReady,
 			prefer:  []string{"httproute", "ingress"},
 			want:    "203.0.113.10",
 			message: "httproute/shop/route comes first, but it is unknown whether it has a public address",
@@ -64,15 +66,15 @@ func TestTheAddressOfAnInternalObjectIsNotPublished(t *testing.T) {
 		{
 			name:    "the other kind is preferred, and public",
 			claims:  []*claim.Claim{public, route("198.51.100.3")},
-			ready:   ready(),
+			ready:   allReady,
 			prefer:  []string{"httproute", "ingress"},
 			want:    "198.51.100.3",
 			message: "httproute/shop/route is ready and comes first",
 		},
 		{
 			name:   "the preferred kind has no ready pods",
-			claims: []*claim.Claim{public, route("198.51.100.3")},
-			ready:  ready(),
+			claims: []*claim.Claim{public, unreadyRoute},
+			ready:  readyExcept(unreadyRoute),
 			prefer: []string{"httproute", "ingress"},
 			want:   "203.0.113.10",
 		},
@@ -83,9 +85,6 @@ func TestTheAddressOfAnInternalObjectIsNotPublished(t *testing.T) {
 				policy.Rule{Action: policy.Keep, Ready: true},
 			)
 			c.Views[0].Prefer = tt.prefer
-			if tt.name == "the preferred kind has no ready pods" {
-				tt.ready = ready(tt.claims[1])
-			}
 			var in []*endpoint.Endpoint
 			for _, cl := range tt.claims {
 				if len(cl.Targets) > 0 {
@@ -114,6 +113,7 @@ type drawnObject struct {
 
 // drawObjects draws the objects with the host, each with its own addresses, or none yet.
 func drawObjects(t *rapid.T) (all []drawnObject) {
+	// Repeated values are drawn more often. The namespace of an object is the action of its rule.
 	kinds := []string{"ingress", "ingress", "httproute", "service", "grpcroute"}
 	states := []health.State{health.Up, health.Up, health.Down, health.Recovering, health.Unknown, health.Unchecked}
 	for i := range rapid.IntRange(1, 5).Draw(t, "objects") {
@@ -122,7 +122,7 @@ func drawObjects(t *rapid.T) (all []drawnObject) {
 			Claim:  object(fmt.Sprintf("%s/%s/o%d", rapid.SampledFrom(kinds).Draw(t, "kind"), action, i), shop, func(*claim.Claim) {}),
 			action: action,
 			state:  rapid.SampledFrom(states).Draw(t, "state"),
-			seen:   rapid.IntRange(0, 4).Draw(t, "seen") > 0,
+			seen:   rapid.IntRange(0, 4).Draw(t, "seen") > 0, // most objects are seen
 		}
 		switch rapid.IntRange(0, 5).Draw(t, "address") {
 		case 0:
@@ -222,8 +222,8 @@ func TestRewrittenNamesHaveNoPrivateAddress(t *testing.T) {
 				Claims: objects(claims...), Published: records(published...),
 				Ready: func(c *claim.Claim, _ string, _ time.Duration) health.State { return states[c.Ref] },
 				Check: func(_, address string, _ time.Duration) (health.State, error) {
-					lastDigit := address[len(address)-1] - '0'
-					return answers[lastDigit], errors.New("refused")
+					i := slices.Index(c.Targets["hub"].Static, address)
+					return answers[i], errors.New("refused")
 				},
 			})
 			if err != nil {

@@ -19,19 +19,19 @@ const (
 // because the properties from external-dns are incomplete. It reports nothing for an object without an address, picks an arbitrary object
 // if several share a record, and omits some properties since v0.22.
 func (p *publisher) properties(rc *rec, targets []string) endpoint.ProviderSpecific {
-	rewritten := p.verdict.action == Rewrite && rc.address()
+	rewritten := p.verdict.action == Rewrite && rc.isAddressOrCNAME()
 	requests := p.run.requests
 	kept := p.propertiesOfUnreadable(rc)
-	hasOnlyReported := len(requests) == 1 && len(requests[0].claim.Annotations)+len(requests[0].claim.ProviderProperties)+len(kept) == 0
+	hasOnlyReported := len(requests) == 1 && !mayHaveProperties(requests[0].claim) && len(kept) == 0
 	if len(requests) == 0 || hasOnlyReported {
 		return withoutOverrides(rc.props, rewritten)
 	}
 
 	hasRecord := func(i int) bool {
-		if p.run.dropped(i) {
+		if p.run.isDropped(i) {
 			return false
 		}
-		return !rc.address() || requests[i].role == placeholder || p.run.sharesRecord(&requests[i], targets, rewritten)
+		return !rc.isAddressOrCNAME() || requests[i].role == placeholder || p.run.sharesRecord(&requests[i], targets, rewritten)
 	}
 	var all endpoint.ProviderSpecific
 	for i := range requests {
@@ -50,13 +50,17 @@ func (p *publisher) properties(rc *rec, targets []string) endpoint.ProviderSpeci
 	return withoutOverrides(all, rewritten)
 }
 
+func mayHaveProperties(c *claim.Claim) bool {
+	return len(c.Annotations) > 0 || len(c.ProviderProperties) > 0
+}
+
 // reportedProperties returns the properties from external-dns that apply to a record, sorted by value. hasRecord reports whether the
 // record belongs to request i.
 func (p *publisher) reportedProperties(rc *rec, hasRecord func(i int) bool) (reported endpoint.ProviderSpecific) {
 	requests := p.run.requests
-	setsPropertiesOfRecord := func(i int) bool { return requests[i].byProperty() && hasRecord(i) }
-	for _, found := range p.run.found {
-		if found.typ != rc.typ || found.id != rc.id || !found.isIn(p.view.name) {
+	setsPropertiesOfRecord := func(i int) bool { return requests[i].usesProperties() && hasRecord(i) }
+	for _, found := range p.run.reported {
+		if found.typ != rc.typ || found.setID != rc.setID || !found.isIn(p.view.name) {
 			continue
 		}
 		labeled := p.labeledRequest(&found)
@@ -104,7 +108,7 @@ func (p *publisher) propertiesOf(c *claim.Claim, rc *rec) (all endpoint.Provider
 	if len(ids) != 1 {
 		return nil
 	}
-	if _, id := p.run.splitSetID(p.name, ids[0]); id != rc.id && len(p.run.requests) > 1 {
+	if _, id := p.run.splitSetID(p.name, ids[0]); id != rc.setID && len(p.run.requests) > 1 {
 		return nil
 	}
 	if c.Kind != "crd" {
@@ -112,7 +116,11 @@ func (p *publisher) propertiesOf(c *claim.Claim, rc *rec) (all endpoint.Provider
 	}
 	requestsType := func(req request) bool { return req.claim != c && otherValues(req.claim, p.name, rc.typ) != nil }
 	isMerged := otherValues(c, p.name, rc.typ) != nil && slices.ContainsFunc(p.run.requests, requestsType)
-	isItsRecord := isMerged || rc.address() != c.OnlyBeside(p.name)
+	requestsSuchRecord := c.OnlyBeside(p.name)
+	if rc.isAddressOrCNAME() {
+		requestsSuchRecord = !c.OnlyBeside(p.name)
+	}
+	isItsRecord := isMerged || requestsSuchRecord
 	for name, value := range c.HostProperties[p.name] {
 		if len(p.run.requests) > 1 && isItsRecord {
 			all = append(all, endpoint.ProviderSpecificProperty{Name: name, Value: value})
@@ -129,19 +137,19 @@ func (p *publisher) labeledRequest(rc *rec) int {
 // withoutOverrides removes the properties with overrides. For a rewritten record, it also removes alias, because that belongs to the
 // original target.
 func withoutOverrides(props endpoint.ProviderSpecific, rewritten bool) endpoint.ProviderSpecific {
-	keep := 0
+	keptCount := 0
 	for _, p := range props {
 		if !isOverride(p.Name, rewritten) {
-			keep++
+			keptCount++
 		}
 	}
-	switch keep {
+	switch keptCount {
 	case len(props):
 		return props
 	case 0:
 		return nil
 	}
-	out := make(endpoint.ProviderSpecific, 0, keep)
+	out := make(endpoint.ProviderSpecific, 0, keptCount)
 	for _, p := range props {
 		if !isOverride(p.Name, rewritten) {
 			out = append(out, p)

@@ -81,7 +81,7 @@ func TestUnpublishedDNSEndpointAddsNoProperties(t *testing.T) {
 func TestARecordKeepsItsProviderPropertiesWhileItsObjectCannotBeRead(t *testing.T) {
 	existing := ep(shop+" A 10.0.0.1").WithProviderSpecific("cloudflare/proxied", "false").WithProviderSpecific("webhook/colour", "green")
 	claims := claim.NewIndex()
-	claims.Watch("ingress", false, "forbidden")
+	makeIngressesUnreadable(claims, "forbidden")
 	facts := policy.Facts{Claims: claims.Snapshot()}
 	facts.Published = func(string, string) []*endpoint.Endpoint { return []*endpoint.Endpoint{existing} }
 	got := adjust(t, oneView(), facts, ep(shop+" A 10.0.0.2", from("ingress/a/www"))).Endpoints[0]
@@ -93,7 +93,7 @@ func TestARecordKeepsItsProviderPropertiesWhileItsObjectCannotBeRead(t *testing.
 
 func TestARecordKeepsItsWeightWhileItsObjectCannotBeRead(t *testing.T) {
 	claims := claim.NewIndex()
-	claims.Watch("ingress", false, "forbidden")
+	makeIngressesUnreadable(claims, "forbidden")
 	facts := policy.Facts{Claims: claims.Snapshot()}
 	facts.Published = func(string, string) []*endpoint.Endpoint {
 		return []*endpoint.Endpoint{ep(shop+" A 10.0.0.1").WithProviderSpecific("webhook/aws-weight", "7")}
@@ -113,6 +113,7 @@ func TestARecordKeepsItsWeightWhileItsObjectCannotBeRead(t *testing.T) {
 
 func TestPreferAliasAppliesToAllObjectsOfAName(t *testing.T) {
 	const target = "lb.example.net"
+	// If the dropped object has the annotation alias, the property is its own. With any other annotation, it comes from --prefer-alias.
 	for annotation, want := range map[string]string{"ttl": "true", "alias": ""} {
 		dropped := annotated(ingress("a/admin", "nginx-internal", shop, target), newer+annotation, "true")
 		facts := policy.Facts{Claims: objects(dropped, ingress("a/www", "nginx", shop, target))}
@@ -126,6 +127,7 @@ func TestPreferAliasAppliesToAllObjectsOfAName(t *testing.T) {
 
 func TestARecordFromNAT64HasThePropertiesOfItsDNSEndpoint(t *testing.T) {
 	const v6 = "64:ff9b::a00:1"
+	// The A record only comes from NAT64, and has the weight of the AAAA record, if the object has no IPv4 address.
 	for want, targets := range map[string][]string{"5": {v6}, "": {"10.0.0.1", v6}} {
 		weighted := object("crd/a/www", shop, func(c *claim.Claim) {
 			c.Targets = targets

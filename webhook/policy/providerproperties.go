@@ -57,7 +57,7 @@ func (r *run) fromDNSEndpoint(c *claim.Claim, rc *rec) (out endpoint.ProviderSpe
 			hasType = r.isDerived(c, rc)
 		}
 		isInView := view == allViews || view == rc.view
-		if !hasType || id != rc.id || !isInView {
+		if !hasType || id != rc.setID || !isInView {
 			continue
 		}
 
@@ -74,13 +74,13 @@ func (r *run) fromDNSEndpoint(c *claim.Claim, rc *rec) (out endpoint.ProviderSpe
 // record that may have another type.
 func (r *run) isDerived(c *claim.Claim, rc *rec) bool {
 	isInRecord := func(target string) bool { return slices.Contains(rc.targets, target) }
-	return rc.address() && !slices.ContainsFunc(c.TargetsOf(r.name), isInRecord)
+	return rc.isAddressOrCNAME() && !slices.ContainsFunc(c.TargetsOf(r.name), isInRecord)
 }
 
 // appendProperty appends a property in the forms in which the providers of all releases read and list it.
 func appendProperty(to endpoint.ProviderSpecific, name, value string) endpoint.ProviderSpecific {
 	if name == "azure/tags" {
-		value = cmp.Or(sortedTags(value), strings.TrimSpace(value)) // the backend reports a value without any pair
+		value = cmp.Or(sortedTags(value), strings.TrimSpace(value)) // a value without any pair is passed on, so that the backend reports it
 		if value == "" {
 			return to
 		}

@@ -19,9 +19,9 @@ type publisher struct {
 	verdict verdict
 
 	holds          holding
-	withoutGateway bool // a record has no address of a Gateway that its rule matches
-	fetched        bool
-	published      []*endpoint.Endpoint
+	withoutGateway bool                 // a record has no address of a Gateway that its rule matches
+	fetched        bool                 // published has been read
+	published      []*endpoint.Endpoint // the existing records of the host in the view
 }
 
 // holding is whether a publisher leaves existing records unchanged.
@@ -36,27 +36,31 @@ const (
 // publish decides about the host, and adds its endpoints to the result. decided is false if there is nothing to say about it in this view.
 func (p *publisher) publish() (decided bool, err error) {
 	r, v := p.run, p.view
-	recs := r.enter(v)
+	recs := r.enterView(v)
 	// An object without an address has no records. It still needs a decision if a rule may publish it, or if its name is still published.
 	if len(r.recs) == 0 && !slices.ContainsFunc(r.requests, func(req request) bool { return r.mayHavePlaceholder(&req) }) {
 		return false, nil
 	}
 
 	p.verdict = r.decide(v, p.name, recs)
-	isDropped := len(r.requests) > 0 && !slices.ContainsFunc(r.outcomes, func(o outcome) bool { return o.action != Drop })
+	mayBePublished := slices.ContainsFunc(r.outcomes, func(o outcome) bool { return o.action != Drop })
+	isDropped := len(r.requests) > 0 && !mayBePublished
 	paused := r.pausedBy()
 	switch {
 	case paused != nil:
 		p.verdict = verdict{action: Hold, reason: paused.pauseReason(), isPaused: true}
-	case !canHaveAddress(p.name) && slices.ContainsFunc(recs, func(rc rec) bool { return rc.address() }):
+	case !canHaveAddress(p.name) && slices.ContainsFunc(recs, func(rc rec) bool { return rc.isAddressOrCNAME() }):
 		p.verdict = verdict{action: Hold, reason: strconv.Quote(p.name) + ": must be a host name, without scheme, port or path"}
-	case r.heldFor != "" && !isDropped:
-		p.verdict = verdict{action: Hold, reason: r.heldFor}
+	case r.holdReason != "" && !isDropped:
+		p.verdict = verdict{action: Hold, reason: r.holdReason}
 	}
 
 	recs = r.withoutAddress(v, p.name, recs, &p.verdict)
 	if len(recs) == 0 && p.verdict.action != Drop {
-		return p.verdict.action == Keep && p.awaitObject(), nil
+		if p.verdict.action != Keep {
+			return false, nil
+		}
+		return p.awaitObject(), nil
 	}
 	first := len(r.out.Endpoints)
 	if err := p.publishAll(recs); err != nil {
@@ -69,14 +73,14 @@ func (p *publisher) publish() (decided bool, err error) {
 // publishAll publishes the records. They are sorted by set identifier, and addresses come first.
 func (p *publisher) publishAll(recs []rec) error {
 	for len(recs) > 0 {
-		n := 1
-		for n < len(recs) && recs[n].id == recs[0].id {
-			n++
+		setSize := 1
+		for setSize < len(recs) && recs[setSize].setID == recs[0].setID {
+			setSize++
 		}
-		if err := p.publishSet(recs[:n]); err != nil {
+		if err := p.publishSet(recs[:setSize]); err != nil {
 			return err
 		}
-		recs = recs[n:]
+		recs = recs[setSize:]
 	}
 	return nil
 }
@@ -84,7 +88,7 @@ func (p *publisher) publishAll(recs []rec) error {
 // publishSet publishes the records of one set identifier.
 func (p *publisher) publishSet(recs []rec) error {
 	addressCount := 0
-	for addressCount < len(recs) && recs[addressCount].address() {
+	for addressCount < len(recs) && recs[addressCount].isAddressOrCNAME() {
 		addressCount++
 	}
 	if addressCount > 0 {
@@ -105,7 +109,7 @@ func (p *publisher) publishOther(rc *rec) error {
 	switch {
 	case p.verdict.action == Hold:
 		return p.hold(rc, onlyType(rc.typ))
-	case p.dropped(rc):
+	case p.isDropped(rc):
 		return p.keepRefused(rc, onlyType(rc.typ))
 	}
 	values, known := p.run.keptValues(p.name, rc)
@@ -120,15 +124,15 @@ func (p *publisher) publishOther(rc *rec) error {
 	return nil
 }
 
-// dropped reports whether the view drops every claim that the record can come from. external-dns only merges endpoints of one kind, so only
-// claims of the kind in the record's label are considered. If no claim has that kind, all claims are considered.
-func (p *publisher) dropped(rc *rec) bool {
+// isDropped reports whether the view drops every claim that the record can come from. external-dns only merges endpoints of one kind, so
+// only claims of the kind in the record's label are considered. If no claim has that kind, all claims are considered.
+func (p *publisher) isDropped(rc *rec) bool {
 	dropsOneOfKind, dropsAll := false, true
 	kind := kindOf(rc.labels[endpoint.ResourceLabelKey])
 	for i := range p.run.requests {
 		isOfKind := p.run.requests[i].claim.MergedWith(kind)
 		switch {
-		case p.run.dropped(i):
+		case p.run.isDropped(i):
 			dropsOneOfKind = dropsOneOfKind || isOfKind
 		case isOfKind:
 			return false
@@ -145,12 +149,12 @@ func (p *publisher) publishAddresses(recs []rec) error {
 	// narrowed means that the records may contain addresses of Gateways that the rule does not match.
 	narrowed := action == Keep && p.run.fromAny(recs, p.run.narrowed)
 	// mixed means that the records may contain addresses that must not be published, so the addresses are taken from the objects instead.
-	hasUnpublished := func(i int) bool { return p.run.dropped(i) || p.run.requests[i].overrides.replacesStatus }
+	hasUnpublished := func(i int) bool { return p.run.isDropped(i) || p.run.requests[i].overrides.replacesStatus }
 	mixed := narrowed
 	if !mixed && action != Hold {
 		mixed = p.run.fromAny(recs, hasUnpublished)
 	}
-	isPublished := func(i int) bool { return !p.run.dropped(i) }
+	isPublished := func(i int) bool { return !p.run.isDropped(i) }
 	if mixed && !p.run.fromAny(recs, isPublished) {
 		action = Drop // even if claims with other set identifiers are published
 	}
@@ -171,11 +175,11 @@ func (p *publisher) rewriteAddresses(recs []rec) error {
 	if why := p.run.onlyOfUnknown(recs); why != "" {
 		return p.holdAddresses(recs, why)
 	}
-	if p.verdict.by.answer.wan != (wan{}) {
-		return p.rewriteToSite(recs, p.verdict.by.answer)
+	if p.verdict.winner.answer.isOfSite() {
+		return p.rewriteToSite(recs, p.verdict.winner.answer)
 	}
 
-	values, why := p.resolve(p.verdict.by.answer)
+	values, why := p.resolve(p.verdict.winner.answer)
 	if why != "" {
 		return p.holdAddresses(recs, why)
 	}
@@ -189,12 +193,12 @@ func (p *publisher) rewriteAddresses(recs []rec) error {
 
 // keepAddresses publishes the objects' own addresses. See publishAddresses for narrowed and mixed.
 func (p *publisher) keepAddresses(recs []rec, narrowed, mixed bool) error {
-	if p.run.late {
+	if p.run.late { // the caller decides how long the objects' own addresses are kept; see Facts.Pending
 		return nil
 	}
 	for i := range recs {
-		if recs[i].bad != nil {
-			return p.holdAddresses(recs, recs[i].bad.Error())
+		if recs[i].targetErr != nil {
+			return p.holdAddresses(recs, recs[i].targetErr.Error())
 		}
 	}
 	if why := p.run.unreadableRival(recs); why != "" {
@@ -204,7 +208,7 @@ func (p *publisher) keepAddresses(recs []rec, narrowed, mixed bool) error {
 		return nil
 	}
 
-	kind := ""
+	kind := anyKind
 	if oldest, others := p.run.oldestPublished(p.view, recs); len(others) > 0 {
 		kind = oldest.claim.Kind
 		mixed = true
@@ -256,7 +260,7 @@ func (p *publisher) keep(recs []rec) {
 		rc := &recs[i]
 		targets := rc.targets
 		if rc.typ == endpoint.RecordTypeCNAME {
-			if i > 0 {
+			if i > 0 { // A and AAAA records are sorted before the CNAME
 				p.addConflict("a CNAME cannot have addresses at its name (RFC 1034 §3.6.2), so " + strings.Join(targets, ", ") + " is not published")
 				return
 			}
@@ -281,10 +285,7 @@ func (p *publisher) validAnswer(a *answer) *answer {
 }
 
 func (p *publisher) addConflict(text string) {
-	if p.verdict.conflict != "" {
-		p.verdict.conflict += "; "
-	}
-	p.verdict.conflict += text
+	p.verdict.conflict = appendMessage(p.verdict.conflict, text)
 }
 
 // emitAnswer publishes an answer instead of the records, which can have other types.
@@ -327,7 +328,7 @@ func (p *publisher) emit(rc *rec, typ string, targets []string, ttl endpoint.TTL
 	ep.RecordType = typ
 	ep.Targets = targets
 	ep.RecordTTL = ttl
-	ep.SetIdentifier = p.setID(rc.id)
+	ep.SetIdentifier = p.setID(rc.setID)
 	if typ == endpoint.RecordTypeCNAME && p.verdict.action == Keep && len(p.run.requests) > 1 {
 		ep.Labels = p.labelsOfCNAME(rc, targets[0])
 	} else {
@@ -353,7 +354,7 @@ func (p *publisher) labels(rc *rec) map[string]string {
 	for i := range p.run.requests {
 		// The label names an object that the view drops, but the record is published for an unlabelled object, such as a pod. The label is
 		// removed, because the record would otherwise be deleted as a record of the dropped object.
-		if p.run.dropped(i) && refIs(&p.run.requests[i].claim.Ref, rc.labels[endpoint.ResourceLabelKey]) {
+		if p.run.isDropped(i) && refIs(&p.run.requests[i].claim.Ref, rc.labels[endpoint.ResourceLabelKey]) {
 			labels := maps.Clone(rc.labels)
 			delete(labels, endpoint.ResourceLabelKey)
 			return labels
@@ -401,11 +402,11 @@ func (p *publisher) mayRepresent(i int, rc *rec) bool {
 		return false
 	case p.verdict.action == Hold:
 		return true
-	case p.run.dropped(i):
+	case p.run.isDropped(i):
 		return false
 	case req.isAbsent() && req.role != placeholder:
 		return false
-	case p.verdict.action == Keep && rc.address():
+	case p.verdict.action == Keep && rc.isAddressOrCNAME():
 		return !p.run.lacksUsableTarget(p.view, i)
 	}
 	return true

@@ -31,10 +31,10 @@ func (r *run) readiness(v *view, host string, recs []rec) readiness {
 	required := false
 	for i := range r.requests {
 		req := &r.requests[i]
-		if !r.affectsAddress(i) || r.dropped(i) || r.lacksUsableTarget(v, i) {
+		if !r.affectsAddress(i) || r.isDropped(i) || r.lacksUsableTarget(v, i) {
 			continue
 		}
-		if !req.foundByExternalDNS(host, recs) && !r.included(i) {
+		if !req.foundByExternalDNS(host, recs) && !r.isIncludedWithoutAddress(i) {
 			continue
 		}
 		states[req] = health.Up
@@ -53,9 +53,9 @@ func (r *run) readiness(v *view, host string, recs []rec) readiness {
 
 func (s readiness) best() health.State { return health.Best(slices.Collect(maps.Values(s))) }
 
-// passes reports whether a request in this state is published: no other request is healthier, or its health is not checked. best is the
-// state of the healthiest request.
-func passes(state, best health.State) bool {
+// isHealthyEnough reports whether a request in this state is published: no other request is healthier, or its health is not checked. best
+// is the state of the healthiest request.
+func isHealthyEnough(state, best health.State) bool {
 	mayBeAsHealthy := best == health.Up && state == health.Unknown
 	return state == best || state == health.Unchecked || best == health.Down || mayBeAsHealthy
 }
@@ -69,9 +69,9 @@ func (r *run) excludeUnready(v *view, all readiness) (needReady []claim.Ref, mes
 		return nil, ""
 	}
 	action := winner.action
-	public := winner.toPublic()
+	public := winner.rewritesToPublic()
 	hasSameAction := func(i int) bool {
-		return r.affectsAddress(i) && r.outcomesOf(i)[0].action == action && r.outcomesOf(i)[0].toPublic() == public
+		return r.affectsAddress(i) && r.outcomesOf(i)[0].action == action && r.outcomesOf(i)[0].rewritesToPublic() == public
 	}
 	states := readiness{}
 	for i := range r.requests {
@@ -94,7 +94,7 @@ func (r *run) excludeUnready(v *view, all readiness) (needReady []claim.Ref, mes
 		switch {
 		case !hasSameAction(i):
 			continue
-		case !found || !passes(state, best):
+		case !found || !isHealthyEnough(state, best):
 			others = append(others, req)
 			excludesAny = excludesAny || found
 		case state != health.Unchecked:
@@ -142,7 +142,7 @@ func (r *run) delayUnseen(v *view, host string, recs []rec, states readiness) {
 		})
 	}
 	for req, state := range states {
-		if state != health.Unknown || len(req.targets) == 0 || req.resolved(recs) {
+		if state != health.Unknown || len(req.targets) == 0 || req.isResolvedIn(recs) {
 			continue
 		}
 		if !isPublished(req) && !besidePublished(req) {
@@ -157,7 +157,7 @@ func (req *request) foundByExternalDNS(host string, recs []rec) bool {
 	if req.claim.Awaits(host) {
 		return false
 	}
-	return len(req.targets) == 0 || req.overrides.replacesStatus || req.resolved(recs) || slices.ContainsFunc(recs, req.appearsIn)
+	return len(req.targets) == 0 || req.overrides.replacesStatus || req.isResolvedIn(recs) || slices.ContainsFunc(recs, req.appearsIn)
 }
 
 // cacheTime returns how long resolvers cache the records, as far as this is known before they are published; 0: the default.
@@ -220,7 +220,8 @@ func (p *publisher) healthyOfFamily(rc *rec, a *answer, typ string) ([]string, e
 		return state
 	})
 
-	p.reportFailing(a.name, failing, len(failing) == len(all))
+	allFail := len(failing) == len(all)
+	p.reportFailing(a.name, failing, allFail)
 	for _, address := range all {
 		if failing[address] == "" && !slices.Contains(chosen, address) {
 			p.addHealthNote(address + " of target " + a.name + " passes its health check again. " +
@@ -231,12 +232,12 @@ func (p *publisher) healthyOfFamily(rc *rec, a *answer, typ string) ([]string, e
 }
 
 // reportFailing adds a message about the addresses of a target that fail their check.
-func (p *publisher) reportFailing(target string, failing map[string]string, all bool) {
+func (p *publisher) reportFailing(target string, failing map[string]string, allFail bool) {
 	if len(failing) == 0 {
 		return
 	}
 	message := "the health check of target " + target + " fails for " + strings.Join(slices.Sorted(maps.Values(failing)), ", ")
-	if all {
+	if allFail {
 		message += ": no address responds, so the published addresses are kept"
 	} else {
 		message += ". Such an address is published only if no other address passes"
@@ -246,7 +247,7 @@ func (p *publisher) reportFailing(target string, failing map[string]string, all 
 
 // addHealthNote adds a message about health to the decision.
 func (p *publisher) addHealthNote(text string) {
-	p.verdict.failing = strings.TrimPrefix(p.verdict.failing+"; "+text, "; ")
+	p.verdict.failing = appendMessage(p.verdict.failing, text)
 }
 
 // Health is the result of Facts.Check and Facts.Ready.

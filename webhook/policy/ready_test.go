@@ -74,7 +74,7 @@ func TestReadyObjectIsPublished(t *testing.T) {
 			if !strings.Contains(got, tt.message) || hasUnwantedMessage {
 				t.Errorf("the decision is %q, want %q", got, tt.message)
 			}
-			tt.want.RecordTTL = 0
+			tt.want.RecordTTL = 0 // some cases use the shared input as their wanted endpoint
 		})
 	}
 }
@@ -106,11 +106,12 @@ func TestOnlyHealthyAddressesArePublished(t *testing.T) {
 	}}
 
 	for _, tt := range []struct {
-		name     string
-		states   []health.State // of .1 and .2
-		existing string
-		want     string
-		message  string
+		name          string
+		states        []health.State // of 203.0.113.1 and 203.0.113.2
+		neverAnswered bool           // the checks of an address of unknown health fail
+		existing      string
+		want          string
+		message       string
 	}{
 		{
 			name:     "both answer",
@@ -139,11 +140,12 @@ func TestOnlyHealthyAddressesArePublished(t *testing.T) {
 			want:     "203.0.113.2",
 		},
 		{
-			name:     "it never answered",
-			states:   []health.State{health.Up, health.Unknown},
-			existing: "203.0.113.2",
-			want:     "203.0.113.1 203.0.113.2",
-			message:  "203.0.113.2 (refused; the check has never succeeded",
+			name:          "it never answered",
+			neverAnswered: true,
+			states:        []health.State{health.Up, health.Unknown},
+			existing:      "203.0.113.2",
+			want:          "203.0.113.1 203.0.113.2",
+			message:       "203.0.113.2 (refused; the check has never succeeded",
 		},
 		{name: "a new name", states: []health.State{health.Unknown, health.Unknown}, want: "203.0.113.1 203.0.113.2"},
 		{
@@ -156,7 +158,7 @@ func TestOnlyHealthyAddressesArePublished(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			facts := policy.Facts{Published: records(), Check: func(target, address string, ttl time.Duration) (health.State, error) {
 				if i := slices.Index([]string{"203.0.113.1", "203.0.113.2"}, address); i >= 0 && target == "hub" {
-					hasNeverAnswered := tt.message != "" && tt.states[i] == health.Unknown
+					hasNeverAnswered := tt.neverAnswered && tt.states[i] == health.Unknown
 					if tt.states[i] == health.Down || hasNeverAnswered {
 						return tt.states[i], errors.New("refused")
 					}

@@ -19,33 +19,39 @@ const allViews = ""
 
 // rec is one record of a host: the merged endpoints with one type, set identifier and view.
 type rec struct {
-	typ     string
-	id      string // the set identifier, without the name of a view
-	view    string // the only view that publishes it, or allViews
-	targets []string
-	ttl     endpoint.TTL
-	labels  map[string]string
-	props   endpoint.ProviderSpecific
-	bad     error              // why its targets cannot be published
-	ep      *endpoint.Endpoint // one of its endpoints
+	typ       string
+	setID     string // the set identifier, without the name of a view
+	view      string // the only view that publishes it, or allViews
+	targets   []string
+	ttl       endpoint.TTL
+	labels    map[string]string
+	props     endpoint.ProviderSpecific
+	targetErr error              // why its targets cannot be published
+	ep        *endpoint.Endpoint // one of its endpoints
 }
 
-// address reports whether the record has an address or a CNAME. These records of a host are decided together.
-func (r *rec) address() bool { return rank(r.typ) < rankOther }
+// isAddressOrCNAME reports whether the record has an address or a CNAME. These records of a host are decided together.
+func (r *rec) isAddressOrCNAME() bool { return typeRank(r.typ) < rankOther }
 
 // isIn reports whether a view can publish the record.
 func (r *rec) isIn(view string) bool { return r.view == allViews || r.view == view }
 
-const rankOther = 3
+// The order of the record types of a host.
+const (
+	rankA = iota
+	rankAAAA
+	rankCNAME
+	rankOther
+)
 
-func rank(typ string) int {
+func typeRank(typ string) int {
 	switch typ {
 	case endpoint.RecordTypeA:
-		return 0
+		return rankA
 	case endpoint.RecordTypeAAAA:
-		return 1
+		return rankAAAA
 	case endpoint.RecordTypeCNAME:
-		return 2
+		return rankCNAME
 	}
 	return rankOther
 }
@@ -53,8 +59,8 @@ func rank(typ string) int {
 // compare orders records by set identifier, and then by type, so that the addresses of a host are adjacent.
 func (r *rec) compare(o *rec) int {
 	return cmp.Or(
-		strings.Compare(r.id, o.id),
-		rank(r.typ)-rank(o.typ),
+		strings.Compare(r.setID, o.setID),
+		cmp.Compare(typeRank(r.typ), typeRank(o.typ)),
 		strings.Compare(r.typ, o.typ),
 		strings.Compare(r.view, o.view),
 	)
@@ -63,15 +69,15 @@ func (r *rec) compare(o *rec) int {
 // newRec converts an endpoint of the host. It shares the slice of targets if they are canonical.
 func (r *run) newRec(name string, ep *endpoint.Endpoint) rec {
 	out := rec{typ: ep.RecordType, ttl: ep.RecordTTL, labels: ep.Labels, props: ep.ProviderSpecific, ep: ep}
-	out.view, out.id = r.splitSetID(name, ep.SetIdentifier)
-	out.targets, out.bad = canonicalTargets(ep.RecordType, ep.Targets)
+	out.view, out.setID = r.splitSetID(name, ep.SetIdentifier)
+	out.targets, out.targetErr = canonicalTargets(ep.RecordType, ep.Targets)
 	return out
 }
 
 // splitSetID returns the only view in which a host is published with a set identifier, or allViews, and the rest of the identifier.
 func (r *run) splitSetID(host, id string) (view, own string) {
 	if len(r.policy.views) > 1 && id != "" {
-		if view, own, ok := SplitSetID(r.policy.names, id); ok && r.covers(r.policy.view(view), host) {
+		if view, own, ok := SplitSetID(r.policy.viewNames, id); ok && r.covers(r.policy.view(view), host) {
 			return view, own
 		}
 	}
@@ -94,10 +100,10 @@ func merged(recs []rec) rec {
 				out.labels[k] = v
 			}
 		}
-		out.bad = lesserError(out.bad, rc.bad)
+		out.targetErr = lesserError(out.targetErr, rc.targetErr)
 	}
 
-	out.targets = sorted(out.targets)
+	out.targets = sortedSet(out.targets)
 	slices.SortFunc(out.props, func(a, b endpoint.ProviderSpecificProperty) int {
 		return cmp.Or(strings.Compare(a.Name, b.Name), strings.Compare(a.Value, b.Value))
 	})
@@ -115,11 +121,12 @@ func lesserError(a, b error) error {
 
 // gatherRecs sets r.recs to the records of one host.
 func (r *run) gatherRecs(group []entry) {
-	r.found = r.found[:0]
+	r.reported = r.reported[:0]
 	for _, e := range group {
-		r.found = append(r.found, r.newRec(e.name, e.ep))
+		r.reported = append(r.reported, r.newRec(e.name, e.ep))
 	}
-	r.recs = mergeRecs(append(r.recs[:0], r.found...))
+	r.recs = append(r.recs[:0], r.reported...)
+	r.recs = mergeRecs(r.recs)
 }
 
 // mergeRecs sorts records and merges those of one type, set identifier and view, in place.
@@ -130,16 +137,16 @@ func mergeRecs(recs []rec) []rec {
 	slices.SortFunc(recs, func(a, b rec) int { return a.compare(&b) })
 	kept := 0
 	for i := 0; i < len(recs); {
-		n := i + 1
-		for n < len(recs) && recs[n].compare(&recs[i]) == 0 {
-			n++
+		end := i + 1
+		for end < len(recs) && recs[end].compare(&recs[i]) == 0 {
+			end++
 		}
 		recs[kept] = recs[i]
-		if n > i+1 {
-			recs[kept] = merged(recs[i:n])
+		if end > i+1 {
+			recs[kept] = merged(recs[i:end])
 		}
 		kept++
-		i = n
+		i = end
 	}
 	return recs[:kept]
 }
@@ -165,7 +172,7 @@ var errNoTargets = errors.New("it has no targets")
 // canonicalTargets returns the targets of a record in canonical form, sorted and without duplicates. If they already are, it returns the
 // same slice. Targets of types that are never rewritten are only sorted. On error, it returns the valid targets.
 func canonicalTargets(typ string, targets []string) ([]string, error) {
-	if rank(typ) == rankOther {
+	if typeRank(typ) == rankOther {
 		if !slices.IsSorted(targets) {
 			targets = slices.Sorted(slices.Values(targets))
 		}
@@ -181,8 +188,8 @@ func canonicalTargets(typ string, targets []string) ([]string, error) {
 	out := make([]string, 0, len(targets))
 	bad := ""
 	for _, t := range targets {
-		kind, text, err := canonicalTarget(typ, t)
-		if err != nil || kind != typ {
+		parsedType, text, err := canonicalTarget(typ, t)
+		if err != nil || parsedType != typ {
 			bad = lesser(bad, fmt.Sprintf("%q", t))
 			continue
 		}
@@ -190,11 +197,11 @@ func canonicalTargets(typ string, targets []string) ([]string, error) {
 	}
 	switch {
 	case bad != "" && typ == endpoint.RecordTypeCNAME: // external-dns creates a CNAME for every target that is not an address
-		return sorted(out), errors.New(bad + " is neither an IP address nor a host name")
+		return sortedSet(out), errors.New(bad + " is neither an IP address nor a host name")
 	case bad != "":
-		return sorted(out), errors.New(bad + " is no target for a record of type " + typ)
+		return sortedSet(out), errors.New(bad + " is no target for a record of type " + typ)
 	}
-	return sorted(out), nil
+	return sortedSet(out), nil
 }
 
 // areCanonicalAndSorted reports, without allocating, whether the targets are certainly canonical, sorted and without duplicates.
@@ -209,7 +216,7 @@ func areCanonicalAndSorted(typ string, targets []string) bool {
 }
 
 // canonicalTarget parses a target from an object. Unlike parseValue, it accepts every name that can be resolved.
-func canonicalTarget(typ, t string) (kind, text string, err error) {
+func canonicalTarget(typ, t string) (parsedType, text string, err error) {
 	if typ == endpoint.RecordTypeCNAME {
 		t, err = idn.ASCII(t)
 		if err == nil {
@@ -230,17 +237,24 @@ func isCanonical(typ, t string) bool {
 	}
 	a, err := netip.ParseAddr(t)
 	wantsIPv4 := typ == endpoint.RecordTypeA
-	if err != nil || a.Zone() != "" || a.Is4In6() || a.Is4() != wantsIPv4 {
+	isOfWantedFamily := a.Is4() == wantsIPv4
+	if err != nil || a.Zone() != "" || a.Is4In6() || !isOfWantedFamily {
 		return false
 	}
-	var buf [64]byte
+	var buf [64]byte // enough for the text of any address
 	return string(a.AppendTo(buf[:0])) == t
 }
+
+// Maximum lengths in DNS (RFC 1035).
+const (
+	maxLabelLength = 63
+	maxNameLength  = 253
+)
 
 // isPlainName reports, without allocating, whether a name is certainly canonical: it only has lower-case letters, digits, "-" and "_", in
 // labels of valid length. All other names need backend.Name.
 func isPlainName(s string) bool {
-	if len(s) == 0 || len(s) > 253 {
+	if len(s) == 0 || len(s) > maxNameLength {
 		return false
 	}
 	labelLength := 0
@@ -248,13 +262,13 @@ func isPlainName(s string) bool {
 		switch c := s[i]; {
 		case 'a' <= c && c <= 'z', '0' <= c && c <= '9', c == '-', c == '_':
 			labelLength++
-		case c == '.' && 0 < labelLength && labelLength <= 63:
+		case c == '.' && 0 < labelLength && labelLength <= maxLabelLength:
 			labelLength = 0
 		default:
 			return false
 		}
 	}
-	return 0 < labelLength && labelLength <= 63
+	return 0 < labelLength && labelLength <= maxLabelLength
 }
 
 func canonicalName(s string) (string, error) {

@@ -8,13 +8,13 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 )
 
-// attribute sets request.unclaimed: which further reported addresses may belong to each request. external-dns only merges endpoints of one
-// kind, but if endpoints of several kinds are equal, it reports only one endpoint.
-func (r *run) attribute() {
+// attributeUnclaimed sets request.unclaimed: which further reported addresses may belong to each request. external-dns only merges
+// endpoints of one kind, but if endpoints of several kinds are equal, it reports only one endpoint.
+func (r *run) attributeUnclaimed() {
 	hasAnonymousRequest := slices.ContainsFunc(r.requests, func(req request) bool { return req.claim.Kind == "" })
-	for j := range r.found {
-		rc := &r.found[j]
-		if !rc.address() {
+	for j := range r.reported {
+		rc := &r.reported[j]
+		if !rc.isAddressOrCNAME() {
 			continue
 		}
 		label := rc.labels[endpoint.ResourceLabelKey]
@@ -24,10 +24,10 @@ func (r *run) attribute() {
 		}
 
 		isReplaced := r.hasReplacedTargets(rc)
-		isOfUnknown := slices.ContainsFunc(r.requests, func(req request) bool {
+		hasObjectWithUnknownAddresses := slices.ContainsFunc(r.requests, func(req request) bool {
 			return req.claim.Kind == kindOf(label) && r.hasUnknownAddresses(&req)
 		})
-		mayBeResolved := slices.ContainsFunc(r.requests, func(req request) bool { return req.isInLabelOf(*rc) && req.resolved(r.found) })
+		mayBeResolved := slices.ContainsFunc(r.requests, func(req request) bool { return req.isInLabelOf(*rc) && req.isResolvedIn(r.reported) })
 		mayBeOfAnyKind := label == "" && !hasAnonymousRequest
 
 		for i := range r.requests {
@@ -36,7 +36,7 @@ func (r *run) attribute() {
 			switch {
 			case isReplaced: // external-dns only replaces the targets of objects that have some
 				mayHaveThem = !isWithoutAddress(req.claim, r.name)
-			case isOfUnknown: // another object accounts for them
+			case hasObjectWithUnknownAddresses: // another object accounts for them
 				mayHaveThem = mayHaveThem && !isWithoutAddress(req.claim, r.name) && !r.reportsTargetOf(*req)
 			case mayBeResolved:
 				mayHaveThem = mayHaveThem && !isWithoutAddress(req.claim, r.name)
@@ -61,7 +61,8 @@ func (r *run) hasReplacedTargets(rc *rec) bool {
 		mayBeResolved := kind == "service" && !slices.ContainsFunc(req.targets, isAddress)
 		return isItsRecord && req.targets != nil && !mayBeResolved
 	}
-	return len(r.unclaimedIn(rc, kind)) == len(rc.targets) && slices.ContainsFunc(r.requests, isReplaced)
+	areAllUnclaimed := len(r.unclaimedIn(rc, kind)) == len(rc.targets)
+	return areAllUnclaimed && slices.ContainsFunc(r.requests, isReplaced)
 }
 
 // reportsTargetOf reports whether external-dns reports one of the object's own targets.
@@ -86,20 +87,23 @@ func isWithoutAddress(c *claim.Claim, host string) bool {
 
 // hasAnonymousAddress reports whether an address has no label, and no claim has it. The source pod of external-dns sets no labels.
 func (r *run) hasAnonymousAddress() bool {
-	return slices.ContainsFunc(r.found, func(rc rec) bool {
-		return rc.address() && rc.labels[endpoint.ResourceLabelKey] == "" && len(r.unclaimedIn(&rc, "")) > 0
+	return slices.ContainsFunc(r.reported, func(rc rec) bool {
+		return rc.isAddressOrCNAME() && rc.labels[endpoint.ResourceLabelKey] == "" && len(r.unclaimedIn(&rc, anyKind)) > 0
 	})
 }
+
+// anyKind selects the claims of all kinds.
+const anyKind = ""
 
 // unclaimedIn returns the targets of a record that no claim of the kind has; "" is any kind. external-dns can resolve the host names of
 // load balancers, or take addresses from pods, nodes and its flags.
 func (r *run) unclaimedIn(rc *rec, kind string) (targets []string) {
 	for _, t := range rc.targets {
-		has := func(req request) bool {
-			isOfKind := kind == "" || req.claim.MergedWith(kind)
+		hasThisTarget := func(req request) bool {
+			isOfKind := kind == anyKind || req.claim.MergedWith(kind)
 			return isOfKind && slices.Contains(req.targets, t)
 		}
-		if !slices.ContainsFunc(r.requests, has) {
+		if !slices.ContainsFunc(r.requests, hasThisTarget) {
 			targets = append(targets, t)
 		}
 	}
@@ -118,7 +122,7 @@ func (r *run) removeFiltered(host string) {
 	var evident []request
 	for _, req := range all {
 		provesRequest := func(rc rec) bool { return r.isEvidentIn(&req, host, &rc) }
-		if filtered(req) && slices.ContainsFunc(r.found, provesRequest) {
+		if filtered(req) && slices.ContainsFunc(r.reported, provesRequest) {
 			req.selection = r.selectionOfReported(req.claim)
 			evident = append(evident, req)
 		}

@@ -11,7 +11,8 @@ import (
 
 func indexOf(claims ...*claim.Claim) *claim.Index {
 	index := claim.NewIndex()
-	index.Watch("ingress", true, "")
+	const isComplete = true
+	index.Watch("ingress", isComplete, "")
 	for _, c := range claims {
 		index.Put(c)
 	}
@@ -32,21 +33,22 @@ func TestAnAddressThatNoObjectHas(t *testing.T) {
 				t.Errorf("%s: %s is published, want %s", when, got, want)
 			}
 		}
-		expect("no object ever had it", "", "10.0.0.7", "10.0.0.7")
+		const uninterrupted = ""
+		expect("no object ever had it", uninterrupted, "10.0.0.7", "10.0.0.7")
 		expect("a watch is interrupted", "connection refused", "10.0.0.7", "198.51.100.9")
 		expect("a watch is interrupted, and both agree", "connection refused", "10.0.0.1", "10.0.0.1")
 		index.Put(ingress("a/www", "nginx", shop, "10.0.0.2"))
-		expect("the object has just had it", "", "10.0.0.1", "198.51.100.9")
-		expect("external-dns has caught up", "", "10.0.0.2", "10.0.0.2")
-		time.Sleep(11 * time.Minute)
-		expect("the object had it long ago", "", "10.0.0.1", "10.0.0.1")
+		expect("the object has just had it", uninterrupted, "10.0.0.1", "198.51.100.9")
+		expect("external-dns has caught up", uninterrupted, "10.0.0.2", "10.0.0.2")
+		time.Sleep(11 * time.Minute) // the index remembers former addresses for 10 minutes
+		expect("the object had it long ago", uninterrupted, "10.0.0.1", "10.0.0.1")
 	})
 }
 
 // Whether or not the configuration repeats the filters, an object that external-dns does not report gives no address.
 func TestAnUnreportedOlderObjectGivesNoAddress(t *testing.T) {
-	route := made(1, object("httproute/a/git", shop, func(c *claim.Claim) { c.Targets = []string{"10.0.0.1"} }))
-	public := made(2, ingress("a/git", "nginx", shop, "198.51.100.1"))
+	route := createdAt(1, object("httproute/a/git", shop, func(c *claim.Claim) { c.Targets = []string{"10.0.0.1"} }))
+	public := createdAt(2, ingress("a/git", "nginx", shop, "198.51.100.1"))
 	reported := ep(shop+" A 198.51.100.1", from("ingress/a/git"))
 	for _, sources := range [][]string{nil, {"ingress"}} {
 		c := oneView()

@@ -19,18 +19,18 @@ type request struct {
 	selection selection
 
 	targets       []string         // the claim's own targets; nil if they are unknown
-	statusTargets []string         // those of the object's status, if an annotation replaces them
-	unclaimed     []string         // addresses in the host's records of its kind that no claim has
+	statusTargets []string         // the targets in the object's status, if an annotation replaces them
+	unclaimed     []string         // reported addresses that no claim has, and that may belong to this object
 	awaited       []awaitedGateway // its Gateways that give it no address now
 	missing       missingInfo
 	missingReason string // why information is missing
 
-	ttl       endpoint.TTL // of the claim's annotation; 0: none
+	ttl       endpoint.TTL // the value of the claim's annotation ttl; 0: none
 	texts     overrideTexts
 	overrides overrideValues
 
-	refused   bool   // the claim is not allowed to use the name
-	uncertain string // why it is unknown whether the claim is allowed to use the name
+	refused      bool   // the claim is not allowed to use the name
+	whyUncertain string // why it is unknown whether the claim is allowed to use the name
 
 	// These fields belong to the current view.
 	role      role
@@ -79,15 +79,15 @@ func (req *request) isUnreadable() bool {
 	return req.missing >= classMissing && req.targets == nil && req.missingReason != claim.NotWanted
 }
 
-// byProperty reports whether the claim's overrides are read from the properties of its endpoints. This applies to DNSEndpoints, which have
-// properties in their spec, and to unwatched objects, whose annotations are unknown. For all other objects, the annotations are used,
+// usesProperties reports whether the claim's overrides are read from the properties of its endpoints. This applies to DNSEndpoints, which
+// have properties in their spec, and to unwatched objects, whose annotations are unknown. For all other objects, the annotations are used,
 // because merged endpoints only have the properties of one claim.
-func (req *request) byProperty() bool {
+func (req *request) usesProperties() bool {
 	return req.isLabelOnly() || req.claim.Kind == "crd"
 }
 
-// gatherRequests sets r.requests and r.claims to all claims that count for the host, sorted. It sets r.heldFor if an object should be known
-// but is not, or if external-dns has read another state of it.
+// gatherRequests sets r.requests and r.claims to all claims that count for the host, sorted. It sets r.holdReason if an object should be
+// known but is not, or if external-dns has read another state of it.
 func (r *run) gatherRequests(host string, group []entry) {
 	r.requests = r.requests[:0]
 	r.claims = nil
@@ -103,22 +103,22 @@ func (r *run) gatherRequests(host string, group []entry) {
 		r.requests = append(r.requests, r.knownRequest(c, host))
 	}
 	unknown := r.followLabels(host, group)
-	r.heldFor = r.outdated(host)
+	r.holdReason = r.whyOutdated(host)
 	r.removeFiltered(host)
 	if len(r.requests) == 0 && unknown != "" {
 		r.claims = nil
-		r.heldFor = unknown + " does not exist, or has not been read yet"
+		r.holdReason = unknown + " does not exist, or has not been read yet"
 		return
 	}
 
 	hasOnlyUnlabeled := len(r.requests) == 0 && len(group) > 0
 	if hasOnlyUnlabeled || r.hasAnonymousAddress() {
-		r.requests = append(r.requests, anonymous(group))
+		r.requests = append(r.requests, anonymousRequest(group))
 	}
 	r.sortRequests()
-	if r.heldFor == "" { // otherwise an address may be the former one of another object
-		r.attribute()
-		r.heldFor = r.unreadablePublisher(host)
+	if r.holdReason == "" { // while the host is held, a reported address may be the former one of another object
+		r.attributeUnclaimed()
+		r.holdReason = r.unreadablePublisher(host)
 	}
 	r.checkAccess(host, covering)
 	for i := range r.requests {
@@ -148,13 +148,14 @@ func (r *run) complete(req *request) {
 	r.readOverrides(req)
 	r.limitToViewsOfSetIDs(req, r.name)
 	if req.selection == justExcluded {
-		req.overrides.noView = "externalDNSFilters excludes it now, but external-dns has not read that change yet"
+		req.overrides.whyViewsUnknown = "externalDNSFilters excludes it now, but external-dns has not read that change yet"
 	}
 }
 
 // limitToViewsOfSetIDs keeps a request out of all other views if each of its set identifiers names a view.
 func (r *run) limitToViewsOfSetIDs(req *request, host string) {
-	if len(r.policy.views) == 1 || req.isLabelOnly() || len(req.claim.Annotations)+len(req.claim.SetIDs) == 0 {
+	mayHaveSetID := len(req.claim.Annotations) > 0 || len(req.claim.SetIDs) > 0
+	if len(r.policy.views) == 1 || req.isLabelOnly() || !mayHaveSetID {
 		return
 	}
 	var views []string
@@ -167,7 +168,7 @@ func (r *run) limitToViewsOfSetIDs(req *request, host string) {
 	}
 
 	isUnread := req.state == retention.Outdated && len(r.policy.filters.AnnotationPrefixes) > 0
-	isIgnored := len(r.found) > 0 && !slices.ContainsFunc(r.found, func(rc rec) bool { return req.hasSetID(&rc) })
+	isIgnored := len(r.reported) > 0 && !slices.ContainsFunc(r.reported, func(rc rec) bool { return req.hasSetID(&rc) })
 	if isIgnored && !isUnread && !req.isAbsent() {
 		return // the annotation set-identifier has a prefix that external-dns does not read
 	}
@@ -245,21 +246,21 @@ func (r *run) followLabels(host string, group []entry) (missing string) {
 			}
 			req, ok := r.requestByRef(ref, host)
 			if !ok {
-				missing = max(missing, label)
+				missing = max(missing, label) // the same result for every order of the endpoints
 				continue
 			}
 			i = len(r.requests)
 			r.requests = append(r.requests, req)
 		}
-		if req := &r.requests[i]; len(e.ep.ProviderSpecific) > 0 && req.byProperty() {
+		if req := &r.requests[i]; len(e.ep.ProviderSpecific) > 0 && req.usesProperties() {
 			req.texts.fromProperties(e.ep.ProviderSpecific)
 		}
 	}
 	return missing
 }
 
-// anonymous returns the request for endpoints without a label.
-func anonymous(group []entry) request {
+// anonymousRequest returns the request for endpoints without a label.
+func anonymousRequest(group []entry) request {
 	req := request{claim: &claim.Claim{}, missing: kindUnwatched}
 	for _, e := range group {
 		if _, labelled := claim.ParseRef(e.ep.Labels[endpoint.ResourceLabelKey]); !labelled {
@@ -271,11 +272,11 @@ func anonymous(group []entry) request {
 
 // withoutWildcards removes the claims that only match the host with a wildcard, because the wildcard is a separate record.
 func withoutWildcards(claims []*claim.Claim, host string) []*claim.Claim {
-	covers := func(c *claim.Claim) bool { return !c.Names(host) }
-	if !slices.ContainsFunc(claims, covers) {
+	matchesOnlyByWildcard := func(c *claim.Claim) bool { return !c.Names(host) }
+	if !slices.ContainsFunc(claims, matchesOnlyByWildcard) {
 		return claims
 	}
-	return slices.DeleteFunc(slices.Clone(claims), covers)
+	return slices.DeleteFunc(slices.Clone(claims), matchesOnlyByWildcard)
 }
 
 // knownRequest returns the request of a known claim.
@@ -288,7 +289,7 @@ func (r *run) knownRequest(c *claim.Claim, host string) request {
 		req.targets = own
 	}
 	for name, value := range c.HostProperties[host] {
-		req.texts.property(name, value)
+		req.texts.setProperty(name, value)
 	}
 	if c.Unknown != "" {
 		req.missing, req.missingReason = classMissing, c.Unknown

@@ -17,9 +17,9 @@ func (p Parts) Review(record *retention.Record, in []*endpoint.Endpoint) retenti
 	r.reset(len(in))
 	r.reviewed = record
 	defer func() { r.reviewed = nil }()
-	r.gather(record.Name, r.sort(in))
+	r.gather(record.Name, r.sortedEntries(in))
 	pub := publisher{run: r, view: &view{name: record.View}, name: record.Name}
-	if slices.Contains(r.policy.names, record.View) {
+	if slices.Contains(r.policy.viewNames, record.View) { // a view that the configuration lacks has no rules
 		pub.view = r.policy.view(record.View)
 	}
 	_, _ = pub.publish() // the only error is that the existing records are unknown, but the caller has passed one
@@ -34,7 +34,7 @@ func (p *publisher) find(record *retention.Record) retention.Finding {
 	if r.facts.Claims == nil {
 		record.Unrequested = "external-dns no longer requests it"
 	}
-	if record.Type == "" {
+	if record.Type == addressTypes {
 		record.Forbidden = slices.DeleteFunc(slices.Clone(record.Values), p.view.addresses.allows)
 	}
 
@@ -49,7 +49,7 @@ func (p *publisher) find(record *retention.Record) retention.Finding {
 
 	hasOwn := slices.ContainsFunc(objects, func(o retention.Object) bool { return o.Own })
 	if !hasOwn && r.isReportedAfterItsEnd(record) {
-		objects = append(objects, retention.Object{Ref: record.Object, Own: true, State: retention.Outdated, Ruling: heldBecause(r.heldFor)})
+		objects = append(objects, retention.Object{Ref: record.Object, Own: true, State: retention.Outdated, Ruling: heldBecause(r.holdReason)})
 	}
 	return retention.Decide(record, objects)
 }
@@ -67,7 +67,7 @@ func (r *run) inactiveRequests(record *retention.Record) (inactive []request) {
 	for _, c := range r.facts.Claims.ByHost(r.name) {
 		requestsHost := c.Names(r.name) || c.Wants(r.name)
 		if requestsHost && !isActive(c.Ref) {
-			inactive = append(inactive, r.inactive(r.knownRequest(c, r.name)))
+			inactive = append(inactive, r.completeInactive(r.knownRequest(c, r.name)))
 		}
 	}
 
@@ -83,19 +83,19 @@ func (r *run) inactiveRequests(record *retention.Record) (inactive []request) {
 		return inactive
 	}
 
-	own = r.inactive(own)
+	own = r.completeInactive(own)
 	if r.mayStillRequest(&own, record) {
 		inactive = append(inactive, own)
 	}
 	return inactive
 }
 
-// inactive completes a request that is not in r.requests.
-func (r *run) inactive(req request) request {
+// completeInactive completes a request that is not in r.requests.
+func (r *run) completeInactive(req request) request {
 	ignored := r.ignored
 	req.refused = r.mayPublish(req.claim.Namespace, r.name) == no
 	r.complete(&req)
-	r.ignored = ignored
+	r.ignored = ignored // discards the messages about the annotations of an object that has no effect
 	return req
 }
 
@@ -159,7 +159,7 @@ func (p *publisher) describe(req *request, record *retention.Record) (o retentio
 // objectOf returns the state and the values of a request's object for a record, and whether it may request the record's type.
 func (r *run) objectOf(req *request, record *retention.Record) (o retention.Object, requestsType bool) {
 	o = retention.Object{Ref: req.claim.Ref, State: req.state, Values: req.targets}
-	if record.Type == "" {
+	if record.Type == addressTypes {
 		requestsType = req.isLabelOnly() || !req.claim.OnlyBeside(r.name)
 	} else {
 		o.Values = otherValues(req.claim, r.name, record.Type)
@@ -173,12 +173,12 @@ func (r *run) objectOf(req *request, record *retention.Record) (o retention.Obje
 // describeIncluded completes an object that the view does not exclude: the values of its target, and why it may keep the record.
 func (p *publisher) describeIncluded(o *retention.Object, req *request, record *retention.Record) {
 	r := p.run
-	if record.Type == "" {
+	if record.Type == addressTypes {
 		o.Values = slices.Concat(o.Values, p.rewrittenValues(req))
 	}
 	isHeldWithHost := o.State == retention.Outdated || o.HasPlaceholder
-	if isHeldWithHost && r.heldFor != "" {
-		o.Ruling = heldBecause(r.heldFor)
+	if isHeldWithHost && r.holdReason != "" {
+		o.Ruling = heldBecause(r.holdReason)
 	}
 	if reason := r.stateReason(req, o.State, record); reason != "" {
 		o.Reason = reason
@@ -191,7 +191,7 @@ func (p *publisher) describeIncluded(o *retention.Object, req *request, record *
 
 // rewrittenValues returns the addresses to which the view may rewrite an object. A dropped object can have the same ones of its own.
 func (p *publisher) rewrittenValues(req *request) (values []string) {
-	for _, o := range p.run.possible(p.view, req, nil) {
+	for _, o := range p.run.possibleOutcomes(p.view, req, nil) {
 		if o.action == Rewrite {
 			values = append(values, p.run.valuesOf(o.answer)...)
 		}
@@ -208,7 +208,7 @@ func (p *publisher) rulingOfHost(typ string) retention.Ruling {
 	switch {
 	case p.holds == holdsRecords && p.verdict.reason != "":
 		return heldBecause(p.verdict.reason)
-	case typ == "" && p.verdict.by.rank == NoAddress:
+	case typ == addressTypes && p.verdict.winner.rank == NoAddress:
 		return p.view.noAddressLeft()
 	}
 	return retention.Ruling{Result: retention.Wanted}
@@ -216,8 +216,12 @@ func (p *publisher) rulingOfHost(typ string) retention.Ruling {
 
 // isOwn reports whether a record was published for an object. If no ownership record names the object, it reports whether that may be so.
 func isOwn(o *retention.Object, record *retention.Record) bool {
-	if o.Ref == record.Object || record.Object != (claim.Ref{}) { // a pod has no Ref, and neither has its ownership record
-		return o.Ref == record.Object
+	if o.Ref == record.Object { // also for a pod, where both are empty
+		return true
+	}
+	namesOtherObject := record.Object != (claim.Ref{})
+	if namesOtherObject {
+		return false
 	}
 	hasItsValue := slices.ContainsFunc(o.Values, func(value string) bool { return slices.Contains(record.Values, value) })
 	return !record.HasOwnership || hasItsValue || o.State == retention.Omitted
@@ -228,7 +232,7 @@ func (r *run) reportsType(req *request, typ string) bool {
 	isOfItsKind := func(rc rec) bool {
 		return rc.typ == typ && req.claim.MergedWith(kindOf(rc.labels[endpoint.ResourceLabelKey]))
 	}
-	return req.claim.Kind != "crd" && slices.ContainsFunc(r.found, isOfItsKind)
+	return req.claim.Kind != "crd" && slices.ContainsFunc(r.reported, isOfItsKind)
 }
 
 // otherValues returns the values that a claim requests for a record such as TXT.

@@ -55,7 +55,7 @@ type pair struct {
 	value pattern.Pattern
 }
 
-// compile compiles a valid configuration.
+// compile compiles a valid configuration. Config.Validate has ruled out the errors that it and compileRule discard.
 func compile(c Config) *Policy {
 	p := &Policy{
 		targets:                make(map[string]*answer, len(c.Targets)),
@@ -85,7 +85,7 @@ func compile(c Config) *Policy {
 			p.classesInRules = append(p.classesInRules, r.Match.IngressClasses...)
 		}
 		p.views = append(p.views, out)
-		p.names = append(p.names, v.Name)
+		p.viewNames = append(p.viewNames, v.Name)
 	}
 	return p
 }
@@ -113,6 +113,7 @@ func compileTarget(name string, t Target) *answer {
 	return a
 }
 
+// fingerprint returns the first 8 bytes of the configuration's hash, in hexadecimal.
 func (c Config) fingerprint() string {
 	text, _ := json.Marshal(c) // it has no type that could fail
 	return fmt.Sprintf("%.8x", sha256.Sum256(text))
@@ -149,7 +150,7 @@ func compileRule(index int, r Rule, targets map[string]*answer) rule {
 	for _, h := range r.Match.Hosts {
 		g, _ := parseHostGlob(h)
 		if g.Everything() {
-			out.hosts = nil
+			out.hosts = nil // an empty list matches all hosts
 			break
 		}
 		out.hosts = append(out.hosts, g)

@@ -11,19 +11,23 @@ import (
 // excludedReason is the reason for the record of an object that a rule or an annotation keeps out of a view.
 const excludedReason = "it is not to be published in this view any more"
 
-// ruling returns whether a view wants the records of an object with a type; "" stands for A, AAAA and CNAME. It ignores whether the object
+// addressTypes is the value of retention.Record.Type that stands for A, AAAA and CNAME.
+const addressTypes = ""
+
+// ruling returns whether a view wants the records of an object with a type, which can be addressTypes. It ignores whether the object
 // may use the name, and whether another one is preferred, because neither takes back an exclusion.
 func (r *run) ruling(v *view, req *request, typ string) retention.Ruling {
-	now := r.possible(v, req, nil)
+	now := r.possibleOutcomes(v, req, nil)
 	if len(now) > 1 {
 		return heldBecause(req.unknownReason())
 	}
 	if now[0].action != Drop {
-		needsAddress := typ == ""
+		needsAddress := typ == addressTypes
 		if !needsAddress || r.hasAllowedAddress(v, req, &now[0]) {
 			return retention.Ruling{Result: retention.Wanted}
 		}
 	}
+	// The object gets no address now. It counts as incomplete, not as excluded, if a rule that may have matched earlier would give it one.
 	for _, o := range r.byRules(v, req, earlier, nil) {
 		if r.hasAllowedAddress(v, req, &o) || r.mayGetAllowedAddress(v, req, &o) {
 			return retention.Ruling{Result: retention.Unknown, Cause: retention.ObjectIncomplete, Reason: req.unknownReason()}
@@ -41,7 +45,7 @@ func heldBecause(reason string) retention.Ruling {
 
 func (v *view) noAddressLeft() retention.Ruling {
 	reason := "no address is left that the view may publish"
-	if v.addresses.text != "" {
+	if !v.addresses.allowsAll() {
 		reason += " with addresses: " + v.addresses.text
 	}
 	return retention.Ruling{Result: retention.Excluded, Reason: reason}
@@ -52,25 +56,27 @@ func (req *request) unknownReason() string {
 	if req.danglingEdit != nil {
 		return refText(req.claim) + ": " + req.danglingEdit.String()
 	}
-	otherwise := "external-dns does not report all its current addresses"
+	fallback := "external-dns does not report all its current addresses"
 	if req.missing == defaultClassMissing {
-		otherwise = "it has no class, and the cluster has no default IngressClass"
+		fallback = "it has no class, and the cluster has no default IngressClass"
 	}
-	return refText(req.claim) + ": " + cmp.Or(req.uncertain, req.missingReason, req.overrides.noView, req.awaitedReason(), otherwise)
+	reason := cmp.Or(req.whyUncertain, req.missingReason, req.overrides.whyViewsUnknown, req.awaitedReason(), fallback)
+	return refText(req.claim) + ": " + reason
 }
 
-// possible appends the possible outcomes of a request to out. There are several only if missing information makes a difference.
-func (r *run) possible(v *view, req *request, out []outcome) []outcome {
+// possibleOutcomes appends the possible outcomes of a request to out. There are several only if missing information makes a difference.
+func (r *run) possibleOutcomes(v *view, req *request, out []outcome) []outcome {
 	start := len(out)
 	out = r.byRules(v, req, maybe, out)
 	// An object that is not published as things are needs no hold, so its records have the delay of an incomplete object.
 	if req.awaitsGateway() && r.hasAllowedAddress(v, req, &out[start]) {
 		out = r.byRules(v, req, later, out[:start])
 	}
-	if req.hidesOthers() && len(out) == start+1 {
+	isCertain := len(out[start:]) == 1
+	if req.hidesOthers() && isCertain {
 		out = append(out, r.hiddenRivals(v, req, &out[start])...)
 	}
-	isInDoubt := req.uncertain != "" || req.overrides.noView != "" || r.hasUnknownOverrides(req)
+	isInDoubt := req.whyUncertain != "" || req.overrides.whyViewsUnknown != "" || r.hasUnknownOverrides(req)
 	if isInDoubt && slices.ContainsFunc(out[start:], func(o outcome) bool { return o.action != Drop }) {
 		out = append(out, outcome{action: Drop, rank: Override})
 	}
@@ -82,7 +88,7 @@ func (r *run) byRules(v *view, req *request, atLeast certainty, out []outcome) [
 	start := len(out)
 	add := func(o outcome) {
 		o = v.withOverrides(req, o)
-		if !slices.ContainsFunc(out[start:], func(b outcome) bool { return b.same(&o) }) {
+		if !slices.ContainsFunc(out[start:], func(b outcome) bool { return b.hasSameEffect(&o) }) {
 			out = append(out, o)
 		}
 	}
@@ -142,8 +148,10 @@ func (r *run) hasUnattributedAddress(v *view, req *request) bool {
 	if req.targets != nil {
 		return false
 	}
-	mayBeAllowed := func(rc rec) bool { return req.isInLabelOf(rc) && rc.address() && v.addresses.allowsAny(rc.targets) }
-	return v.addresses.text == "" || slices.ContainsFunc(r.found, mayBeAllowed)
+	mayBeAllowed := func(rc rec) bool {
+		return req.isInLabelOf(rc) && rc.isAddressOrCNAME() && v.addresses.allowsAny(rc.targets)
+	}
+	return v.addresses.allowsAll() || slices.ContainsFunc(r.reported, mayBeAllowed)
 }
 
 // mayGetAllowedAddress reports whether an outcome keeps an allowed address that external-dns does not report now: the object has it, may

@@ -23,23 +23,23 @@ type run struct {
 	blocks  [][]endpoint.Endpoint // memory for the endpoints of the result
 	used    int                   // number of endpoints in blocks that are in use
 
-	name        string // of the current host
-	found       []rec  // one for each endpoint of the host
-	recs        []rec
-	viewRecs    []rec // the records of one view, if they differ from recs
+	name        string // the current host
+	reported    []rec  // one record for each endpoint that external-dns reports for the host
+	recs        []rec  // the reported records, sorted and merged
+	viewRecs    []rec  // the records of one view, if they differ from recs
 	requests    []request
-	claims      []*claim.Claim    // of the requests
-	heldFor     string            // why the host must be held in all views that do not exclude it
-	reviewed    *retention.Record // the argument of Review; nil in Adjust
-	ignored     []string
-	refused     []Refusal                  // of the current host; a new slice for each one
+	claims      []*claim.Claim             // the claim of each request
+	holdReason  string                     // why the host must be held in all views that do not exclude it
+	reviewed    *retention.Record          // the argument of Review; nil in Adjust
+	ignored     []string                   // messages about the ignored annotations and classes of the current host
+	refused     []Refusal                  // the claims that may not use the current host; a new slice for each host
 	permissions map[string][]permission    // by namespace
 	suggestions map[string]string          // similar classes, by the unknown class
 	sites       map[string]Site            // by target, so that all names get the same addresses
-	objects     map[string]ObjectAddresses // likewise
+	objects     map[string]ObjectAddresses // by target, for the same reason
 	unreadable  map[string]string          // why objects cannot be read, by kind; only if rules include objects without an address
-	pending     string                     // see Facts.Pending
-	late        bool
+	pending     string                     // why the endpoints of the current host come from its existing records; see Facts.Pending
+	late        bool                       // only the rewritten addresses of the pending host are published
 
 	// These fields belong to the current view.
 	recsInView   []rec
@@ -52,6 +52,7 @@ func newRun(p *Policy, f Facts) *run {
 	return &run{
 		policy:      p,
 		facts:       f,
+		permissions: map[string][]permission{},
 		suggestions: map[string]string{},
 		sites:       map[string]Site{},
 		objects:     map[string]ObjectAddresses{},
@@ -61,8 +62,8 @@ func newRun(p *Policy, f Facts) *run {
 }
 
 // reset empties the result for a part with this number of endpoints.
-func (r *run) reset(size int) {
-	size *= len(r.policy.views)
+func (r *run) reset(endpoints int) {
+	size := endpoints * len(r.policy.views)
 	r.used = 0
 	r.out = Result{Endpoints: emptied(r.out.Endpoints, size), Decisions: emptied(r.out.Decisions, size)}
 }
@@ -70,13 +71,14 @@ func (r *run) reset(size int) {
 // emptied returns an empty slice with room for n elements, which is never nil. It uses the memory of s if that is sufficient.
 func emptied[T any](s []T, n int) []T {
 	if s == nil || cap(s) < n {
-		return make([]T, 0, n+n/16) // the next part may be a little larger
+		reserve := n / 16 // the next part may be a little larger
+		return make([]T, 0, n+reserve)
 	}
 	return s[:0]
 }
 
-// host decides about one name in all views.
-func (r *run) host(name string, group []entry) error {
+// decideHost decides about one name in all views.
+func (r *run) decideHost(name string, group []entry) error {
 	start := len(r.out.Endpoints)
 	gathered, covered := false, false
 	for i := range r.policy.views {
@@ -103,10 +105,11 @@ func (r *run) host(name string, group []entry) error {
 	}
 
 	if !covered && len(group) > 0 {
-		r.out.Outside = append(r.out.Outside, Outside{name, group[0].ep.Labels[endpoint.ResourceLabelKey]})
+		r.out.Outside = append(r.out.Outside, Outside{Host: name, Object: group[0].ep.Labels[endpoint.ResourceLabelKey]})
+		const isRewritten = false // no rule applies outside the zones
 		for _, e := range group {
 			ep := r.newEndpoint(e.ep)
-			ep.ProviderSpecific = withoutOverrides(ep.ProviderSpecific, false)
+			ep.ProviderSpecific = withoutOverrides(ep.ProviderSpecific, isRewritten)
 			r.out.Endpoints = append(r.out.Endpoints, ep)
 		}
 	}
@@ -139,8 +142,8 @@ func (r *run) gather(name string, group []entry) {
 	r.gatherRequests(name, group)
 }
 
-// enter makes v the current view, and returns the records that it can publish.
-func (r *run) enter(v *view) []rec {
+// enterView makes v the current view, and returns the records that it can publish.
+func (r *run) enterView(v *view) []rec {
 	r.recsInView = r.recsOf(v.name)
 	r.wasPublished = false
 	for i := range r.requests {
@@ -153,23 +156,23 @@ func (r *run) enter(v *view) []rec {
 
 // report adds the Decision.
 func (r *run) report(pub *publisher) {
-	d := &pub.verdict
+	decided := &pub.verdict
 	out := Decision{
 		View:   pub.view.name,
 		Host:   r.name,
-		Action: d.action,
+		Action: decided.action,
 		Rule:   NoRule,
 		Claims: r.claims,
-		Share:  d.by.share,
-		Behind: d.needReady,
+		Share:  decided.winner.share,
+		Behind: decided.needReady,
 	}
 	switch {
 	case pub.holds != holdsNothing:
 		out.Action = Hold
-	case d.by.rank == Refused, d.by.rank == Override, d.by.rank == NoAddress:
-		out.Rule = d.by.rank
-	case d.by.rule != nil:
-		out.Rule, out.Name = d.by.rule.index, d.by.rule.name
+	case decided.winner.rank == Refused, decided.winner.rank == Override, decided.winner.rank == NoAddress:
+		out.Rule = decided.winner.rank
+	case decided.winner.rule != nil:
+		out.Rule, out.Name = decided.winner.rule.index, decided.winner.rule.name
 	}
 
 	isUnreported := func(target string) bool { return !hasTarget(r.recs, target) }
@@ -177,42 +180,42 @@ func (r *run) report(pub *publisher) {
 		return !req.overrides.replacesStatus && slices.ContainsFunc(req.targets, isUnreported)
 	})
 	if out.Action == Rewrite {
-		out.Target = d.by.answer.name
+		out.Target = decided.winner.answer.name
 	}
-	if d.action == Rewrite {
-		out.Site = d.by.answer.dynamicTarget()
+	if decided.action == Rewrite {
+		out.Site = decided.winner.answer.dynamicTarget()
 	}
 
 	bySetID := func(req request) bool { return req.overrides.bySetID }
 	i := slices.IndexFunc(r.requests, bySetID)
 	if i >= 0 && out.Action == Drop && out.Rule == Override {
-		d.note = "the set identifier of " + refText(r.requests[i].claim) + " names the only view that may publish it"
+		decided.note = "the set identifier of " + refText(r.requests[i].claim) + " names the only view that may publish it"
 	}
 	if r.pending != "" && out.Action == Keep {
 		out.Action = Hold
-		d.reason = r.pending
+		decided.reason = r.pending
 	}
-	out.Detail = r.detailOf(d)
+	out.Detail = r.detailOf(decided)
 	r.out.Decisions = append(r.out.Decisions, out)
 }
 
 // detailOf returns the Detail for the current host, or nil if there is nothing to add to its Decision.
-func (r *run) detailOf(d *verdict) *Detail {
-	hasMessage := d.reason != "" || d.conflict != "" || d.chosen != "" || d.failing != "" || d.note != ""
-	listsObjects := len(r.ignored) > 0 || len(r.refused) > 0 || len(d.dropped) > 0
+func (r *run) detailOf(decided *verdict) *Detail {
+	hasMessage := decided.reason != "" || decided.conflict != "" || decided.chosen != "" || decided.failing != "" || decided.note != ""
+	listsObjects := len(r.ignored) > 0 || len(r.refused) > 0 || len(decided.dropped) > 0
 	if !hasMessage && !listsObjects {
 		return nil
 	}
 	return &Detail{
-		Reason:   d.reason,
-		Conflict: d.conflict,
-		Chosen:   d.chosen,
-		Failing:  d.failing,
-		Note:     d.note,
+		Reason:   decided.reason,
+		Conflict: decided.conflict,
+		Chosen:   decided.chosen,
+		Failing:  decided.failing,
+		Note:     decided.note,
 		Ignored:  r.ignored,
 		Refused:  r.refused,
-		Dropped:  d.dropped,
-		Paused:   d.isPaused,
+		Dropped:  decided.dropped,
+		Paused:   decided.isPaused,
 	}
 }
 

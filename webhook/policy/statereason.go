@@ -43,7 +43,7 @@ func (r *run) omissionReason(req *request, record *retention.Record) string {
 	case req.isLabelOnly():
 		return fmt.Sprintf("cannot check whether %s still requests it, because kubernetes.kinds does not include its kind, "+
 			"and external-dns reports no object of that kind: add the kind there, or its --source to external-dns", c.Ref)
-	case req.targets == nil && record.Type == "":
+	case req.targets == nil && record.Type == addressTypes:
 		return fmt.Sprintf("%s requests the name and has no address, but %s excludes it", c.Ref, r.policy.FilteredBy(c, r.name))
 	}
 	return fmt.Sprintf("%s requests the name, but external-dns does not report the object. Probable cause: %s", c.Ref, record.Filter)

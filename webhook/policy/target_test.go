@@ -25,13 +25,14 @@ func TestATargetIsAnAddressOrAHostNameAlone(t *testing.T) {
 	}
 
 	for _, value := range []string{"203.0.113.10", "2001:db8::1", "hub.example.org", "hub-1.example.org", "xn--mnchen-3ya.example"} {
-		for _, around := range []string{"V/32", "V:443", "V/", "https://V", "https://V:8443/app?x=1#top", "tcp://V", "user@V",
+		// V stands for the value.
+		for _, template := range []string{"V/32", "V:443", "V/", "https://V", "https://V:8443/app?x=1#top", "tcp://V", "user@V",
 			"https://user:word@V/"} {
 			inner := value
-			if strings.Contains(value, ":") && strings.Contains(around, "V:") {
+			if strings.Contains(value, ":") && strings.Contains(template, "V:") {
 				inner = "[" + value + "]"
 			}
-			wrong := strings.ReplaceAll(around, "V", inner)
+			wrong := strings.ReplaceAll(template, "V", inner)
 			want := `targets.hub.static[0]: "` + strings.Replace(wrong, "user:word@", "(redacted)@", 1) + `": must be ` + value + " alone"
 			if got := validate(wrong); !strings.HasPrefix(got, want) {
 				t.Errorf("%s: %q, want %q", wrong, got, want)
@@ -55,7 +56,7 @@ func TestATargetIsAnAddressOrAHostNameAlone(t *testing.T) {
 		"hub.example.org.": "", "HUB.Example.ORG": "", "_hub._tcp.example.org": "", "*.hub.example.org": "", "1.hub.example.1a": "",
 		" 203.0.113.10 ": "",
 	} {
-		if got := validate(value); (got == "") != (want == "") || !strings.Contains(got, want) {
+		if got := validate(value); !hasMessage(got, want) {
 			t.Errorf("%s: %q, want %q", value, got, want)
 		}
 	}

@@ -35,7 +35,7 @@ func (r *run) hasUnknownOverrides(req *request) bool {
 	return own == nil || req.texts.lacksOverridesOf(own) || slices.ContainsFunc(last.ByHost(r.name), hadOtherOverrides)
 }
 
-// lastRead returns the value for request.lastRead.
+// lastRead returns the object as it was before its kind became unreadable, or nil.
 func (r *run) lastRead(req *request) *claim.Claim {
 	if !req.hidesOthers() {
 		return nil
@@ -55,10 +55,10 @@ func (req *request) mayHaveUnreportedTargets(recs []rec) bool {
 
 // lacksOverridesOf reports whether the annotations of a claim would add an override.
 func (t *overrideTexts) lacksOverridesOf(c *claim.Claim) bool {
-	all := *t
-	all.fromAnnotations(c.Annotations)
-	all.recordTTL, all.routeTarget = t.recordTTL, t.routeTarget // external-dns applies these itself
-	return all != *t
+	withAnnotations := *t
+	withAnnotations.fromAnnotations(c.Annotations)
+	withAnnotations.recordTTL, withAnnotations.routeTarget = t.recordTTL, t.routeTarget // external-dns applies these itself
+	return withAnnotations != *t
 }
 
 // hiddenRivals returns the outcomes that other objects of an unreadable kind may have, and that would change the result for the one object
@@ -68,13 +68,15 @@ func (r *run) hiddenRivals(v *view, req *request, own *outcome) []outcome {
 		return nil
 	}
 	// A single address is that of the named object, so a dropped object has added nothing.
-	hasOneAddress := len(r.found) == 1 && len(r.found[0].targets) == 1
+	hasOneAddress := len(r.reported) == 1 && len(r.reported[0].targets) == 1
+	// Only the kind of the other objects is known.
 	hidden := *req
 	hidden.missing = namespaceMissing
-	return slices.DeleteFunc(r.byRules(v, &hidden, maybe, nil), func(o outcome) bool {
+	outcomesOfHidden := r.byRules(v, &hidden, maybe, nil)
+	return slices.DeleteFunc(outcomesOfHidden, func(o outcome) bool {
 		addsNoAddress := own.action == Rewrite || hasOneAddress
-		yields := addsNoAddress && !o.precedes(own)
-		return yields || o.same(own)
+		losesToOwn := addsNoAddress && !o.precedes(own)
+		return losesToOwn || o.hasSameEffect(own)
 	})
 }
 

@@ -72,7 +72,7 @@ func (t Target) validate(path, name string, errs *setting.Errors) {
 
 func (t Target) validateStatic(path string, errs *setting.Errors) {
 	if _, bad, err := parseAnswer(t.Static); err != nil {
-		isTolerated := len(t.Static) == 1 && looksLikeHost(t.Static[bad])
+		isTolerated := len(t.Static) == 1 && looksLikeHost(t.Static[bad]) // Config.Doubts warns about this value
 		if !isTolerated {
 			errs.Add(fmt.Sprintf("%s.static[%d]", path, bad), t.Static[bad], err.Error())
 		}
@@ -83,7 +83,9 @@ func (t Target) validateStatic(path string, errs *setting.Errors) {
 }
 
 func (c Check) validate(path string, static []string, errs *setting.Errors) {
-	if a, _, err := parseAnswer(static); err == nil && static != nil && len(a.v4) < 2 && len(a.v6) < 2 {
+	a, _, err := parseAnswer(static)
+	hasValidStatic := err == nil && static != nil
+	if hasValidStatic && len(a.v4) < 2 && len(a.v6) < 2 {
 		errs.Add(path, strings.Join(static, ", "),
 			"requires several static addresses of one family, because the last address of a name is never removed")
 	}
@@ -167,16 +169,16 @@ func (v View) validate(path string, targets map[string]Target, errs *setting.Err
 // CatchAll returns the index of the first rule that matches everything, or -1. Later rules are never reached. That is the only mistake
 // that Config.Validate reports for a rule as a whole, and not for one of its fields.
 func (v View) CatchAll() int {
-	return slices.IndexFunc(v.Rules, func(r Rule) bool { return r.Match.empty() })
+	return slices.IndexFunc(v.Rules, func(r Rule) bool { return r.Match.matchesEverything() })
 }
 
 func (r Rule) validate(path string, targets map[string]Target, errs *setting.Errors) {
 	switch r.Action {
 	case Rewrite:
 		if r.Target == "" {
-			errs.Add(path+".target", "", "a rewrite needs a target; "+oneOf(targets))
+			errs.Add(path+".target", "", "a rewrite needs a target; "+adviceOnTargets(targets))
 		} else if _, ok := targets[r.Target]; !ok {
-			errs.Add(path+".target", r.Target, "no such target; "+oneOf(targets))
+			errs.Add(path+".target", r.Target, "no such target; "+adviceOnTargets(targets))
 		}
 	case Keep, Drop:
 		if r.Target != "" {
@@ -227,13 +229,13 @@ func (s *Share) validate(path string, action Action, errs *setting.Errors) {
 	}
 }
 
-func (t Match) validate(path string, errs *setting.Errors) {
+func (m Match) validate(path string, errs *setting.Errors) {
 	for _, list := range []struct {
 		field  string
 		values []string
 	}{
-		{"kinds", t.Kinds}, {"namespaces", t.Namespaces},
-		{"ingressClasses", t.IngressClasses}, {"gatewayClasses", t.GatewayClasses},
+		{"kinds", m.Kinds}, {"namespaces", m.Namespaces},
+		{"ingressClasses", m.IngressClasses}, {"gatewayClasses", m.GatewayClasses},
 	} {
 		for i, s := range list.values {
 			if !isNameGlob(s) {
@@ -242,44 +244,44 @@ func (t Match) validate(path string, errs *setting.Errors) {
 		}
 	}
 
-	validateSelectors(path, t.LabelFilter, t.AnnotationFilter, t.GatewayLabelFilter, errs)
-	for i, typ := range t.ServiceTypes {
+	validateSelectors(path, m.LabelFilter, m.AnnotationFilter, m.GatewayLabelFilter, errs)
+	for i, typ := range m.ServiceTypes {
 		if !slices.Contains([]string{"ClusterIP", "NodePort", "LoadBalancer", "ExternalName"}, typ) {
 			errs.Add(fmt.Sprintf("%s.serviceTypes[%d]", path, i), typ, "must be ClusterIP, NodePort, LoadBalancer or ExternalName")
 		}
 	}
 
-	t.validateGateways(path, errs)
-	for i, h := range t.Hosts {
+	m.validateGateways(path, errs)
+	for i, h := range m.Hosts {
 		if _, err := parseHostGlob(h); err != nil {
 			errs.Add(fmt.Sprintf("%s.hosts[%d]", path, i), h, err.Error())
 		}
 	}
-	for i, s := range t.TargetCIDRs {
+	for i, s := range m.TargetCIDRs {
 		if _, err := parsePrefix(s); err != nil {
 			errs.Add(fmt.Sprintf("%s.targetCIDRs[%d]", path, i), s, err.Error())
 		}
 	}
-	if _, ok := t.Labels[""]; ok {
+	if _, ok := m.Labels[""]; ok {
 		errs.Add(path+".labels", "", "must have a key before the colon")
 	}
-	if _, ok := t.Annotations[""]; ok {
+	if _, ok := m.Annotations[""]; ok {
 		errs.Add(path+".annotations", "", "must have a key before the colon")
 	}
 }
 
-func (t Match) validateGateways(path string, errs *setting.Errors) {
+func (m Match) validateGateways(path string, errs *setting.Errors) {
 	const twoRules = "matches nothing together with ingressClasses, because no object has both; make two rules"
-	if len(t.IngressClasses) > 0 && len(t.GatewayClasses) > 0 {
-		errs.Add(path+".gatewayClasses", strings.Join(t.GatewayClasses, ","), twoRules)
+	if len(m.IngressClasses) > 0 && len(m.GatewayClasses) > 0 {
+		errs.Add(path+".gatewayClasses", strings.Join(m.GatewayClasses, ","), twoRules)
 	}
-	if len(t.IngressClasses) > 0 && len(t.Gateways) > 0 {
-		errs.Add(path+".gateways", strings.Join(t.Gateways, ","), twoRules)
+	if len(m.IngressClasses) > 0 && len(m.Gateways) > 0 {
+		errs.Add(path+".gateways", strings.Join(m.Gateways, ","), twoRules)
 	}
-	if t.Gateways != nil && len(t.Gateways) == 0 { // a template that finds no Gateway must not make the rule match everything
+	if m.Gateways != nil && len(m.Gateways) == 0 { // a template that finds no Gateway must not make the rule match everything
 		errs.Add(path+".gateways", "[]", "must have at least one Gateway; remove it to match all objects")
 	}
-	for i, g := range t.Gateways {
+	for i, g := range m.Gateways {
 		if _, err := parseGatewayPattern(g); err != nil {
 			errs.Add(fmt.Sprintf("%s.gateways[%d]", path, i), g, err.Error())
 		}
@@ -289,15 +291,15 @@ func (t Match) validateGateways(path string, errs *setting.Errors) {
 // isNameGlob reports whether s can match the name of an object.
 func isNameGlob(s string) bool { return s != "" && !strings.ContainsAny(s, " \t/") }
 
-// empty reports whether it matches everything.
-func (t Match) empty() bool {
-	hasAllHosts := len(t.Hosts) == 0 || slices.Contains(t.Hosts, "*")
-	byName := !hasAllHosts || t.Wildcard != nil
-	byObject := len(t.Kinds) > 0 || len(t.Namespaces) > 0 || len(t.ServiceTypes) > 0
-	byController := len(t.IngressClasses) > 0 || len(t.GatewayClasses) > 0 || t.Gateways != nil
-	byMetadata := len(t.Labels) > 0 || len(t.Annotations) > 0
-	bySelector := strings.TrimSpace(t.LabelFilter+t.AnnotationFilter+t.GatewayLabelFilter) != ""
-	byAddress := len(t.TargetCIDRs) > 0
+// matchesEverything reports whether no field restricts the match.
+func (m Match) matchesEverything() bool {
+	hasAllHosts := len(m.Hosts) == 0 || slices.Contains(m.Hosts, "*")
+	byName := !hasAllHosts || m.Wildcard != nil
+	byObject := len(m.Kinds) > 0 || len(m.Namespaces) > 0 || len(m.ServiceTypes) > 0
+	byController := len(m.IngressClasses) > 0 || len(m.GatewayClasses) > 0 || m.Gateways != nil
+	byMetadata := len(m.Labels) > 0 || len(m.Annotations) > 0
+	bySelector := strings.TrimSpace(m.LabelFilter+m.AnnotationFilter+m.GatewayLabelFilter) != ""
+	byAddress := len(m.TargetCIDRs) > 0
 	return !byName && !byObject && !byController && !byMetadata && !bySelector && !byAddress
 }
 
@@ -327,10 +329,10 @@ func validateTTL(field string, ttl time.Duration, errs *setting.Errors) {
 // isWord reports whether s is valid as the name of a view or target. Such a name can be distinguished from set identifiers ("view/own"),
 // lists with commas, and host names, which have dots.
 func isWord(s string) bool {
-	return s != "" && len(s) <= 63 && strings.Trim(s, hostBytes) == ""
+	return s != "" && len(s) <= maxLabelLength && consistsOf(s, hostBytes)
 }
 
-func oneOf(targets map[string]Target) string {
+func adviceOnTargets(targets map[string]Target) string {
 	if len(targets) == 0 {
 		return "define it under targets"
 	}

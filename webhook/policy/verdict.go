@@ -13,19 +13,19 @@ import (
 // outcome is what a view decides about one request.
 type outcome struct {
 	action Action
-	rank   int // of what decided: an override comes before all rules, then the rules in their order, then the default
+	rank   int // the precedence, lowest first: Override, then the index of a rule, then the number of rules if none matches
 	rule   *rule
 	answer *answer // the values for Rewrite
 	ttl    endpoint.TTL
 	share  *Share
 	ready  bool // the rule requires ready endpoints
 
-	evenWithoutAddress, keepIPv6 bool  // of the rule
+	evenWithoutAddress, keepIPv6 bool  // copied from the rule
 	byGateway                    *rule // the rule, if it matches by Gateway; an annotation does not replace it
 }
 
-// same reports whether both have the same effect.
-func (o *outcome) same(b *outcome) bool {
+// hasSameEffect reports whether both have the same effect.
+func (o *outcome) hasSameEffect(b *outcome) bool {
 	if o.action != b.action || o.ttl != b.ttl || o.evenWithoutAddress != b.evenWithoutAddress || o.keepIPv6 != b.keepIPv6 {
 		return false
 	}
@@ -48,25 +48,30 @@ func (o *outcome) contradicts(b *outcome) bool {
 // private address in the override of one object does not replace the public one of another object.
 func (o *outcome) outranks(b *outcome) bool {
 	areBothPrivate := o.answer.private && b.answer.private
-	if o.toPublic() != b.toPublic() && !areBothPrivate {
-		return o.toPublic()
+	isOnlyOnePublic := o.rewritesToPublic() != b.rewritesToPublic()
+	if isOnlyOnePublic && !areBothPrivate {
+		return o.rewritesToPublic()
 	}
-	return cmp.Or(cmp.Compare(o.rank, b.rank), strings.Compare(o.answer.name, b.answer.name)) < 0
+	if o.rank != b.rank {
+		return o.rank < b.rank
+	}
+	return o.answer.name < b.answer.name
 }
 
-// toPublic reports whether the host is rewritten to a public address. This is assumed of all rewrites, except to a private address in an
-// annotation.
-func (o *outcome) toPublic() bool {
+// rewritesToPublic reports whether the host is rewritten to a public address. This is assumed of all rewrites, except to a private address
+// in an annotation.
+func (o *outcome) rewritesToPublic() bool {
 	if o.action != Rewrite {
 		return false
 	}
-	return o.rank != Override || !o.answer.private
+	isPrivateByAnnotation := o.rank == Override && o.answer.private
+	return !isPrivateByAnnotation
 }
 
 // verdict is what a view decides about a host.
 type verdict struct {
 	action    Action
-	by        outcome      // the outcome that decided
+	winner    outcome      // the outcome that decided
 	ttl       endpoint.TTL // 0: the records keep their TTL
 	reason    string       // why the host is held
 	conflict  string       // see Detail.Conflict
@@ -121,16 +126,16 @@ func (r *run) decide(v *view, host string, recs []rec) verdict {
 		return verdict{action: Hold, reason: reason}
 	}
 	if winner == nil {
-		return verdict{action: Drop, by: outcome{action: Drop, rank: Refused}}
+		return verdict{action: Drop, winner: outcome{action: Drop, rank: Refused}}
 	}
 
-	out := verdict{action: winner.action, by: *winner, chosen: chosen, needReady: needReady, failing: failing, dropped: dropped}
+	out := verdict{action: winner.action, winner: *winner, chosen: chosen, needReady: needReady, failing: failing, dropped: dropped}
 	if differ {
 		out.conflict = r.disagreement()
 	}
 	out.ttl = cmp.Or(r.requestedTTL(), winner.ttl)
 	if share := r.requestedShare(); share != nil {
-		out.by.share = share.orNil()
+		out.winner.share = share.orNil()
 	}
 	return out
 }
@@ -138,7 +143,7 @@ func (r *run) decide(v *view, host string, recs []rec) verdict {
 // evaluate finds the possible outcomes of every request. A request is dropped if it is superseded by a preferred or healthier request.
 func (r *run) evaluate(v *view) {
 	r.outcomes = r.outcomes[:0]
-	r.spans = append(r.spans[:0], 0)
+	r.spans = append(r.spans[:0], 0) // the outcomes of the first request begin at index 0
 	for i := range r.requests {
 		req := &r.requests[i]
 		switch {
@@ -147,9 +152,11 @@ func (r *run) evaluate(v *view) {
 		case req.refused:
 			r.outcomes = append(r.outcomes, outcome{action: Drop, rank: Refused})
 		default:
-			r.outcomes = r.possible(v, req, r.outcomes)
+			r.outcomes = r.possibleOutcomes(v, req, r.outcomes)
 			own := r.outcomes[r.spans[i]:]
-			if len(own) == 1 && req.published != nil && req.overrides.noView == "" {
+			isCertain := len(own) == 1 && req.overrides.whyViewsUnknown == ""
+			hasLostAddress := req.published != nil
+			if isCertain && hasLostAddress {
 				own[0] = r.byLostAddress(v, req, r.name, own[0])
 			}
 		}
@@ -160,15 +167,18 @@ func (r *run) evaluate(v *view) {
 // outcomesOf returns the possible outcomes of request i.
 func (r *run) outcomesOf(i int) []outcome { return r.outcomes[r.spans[i]:r.spans[i+1]] }
 
-// dropped reports whether request i is certainly dropped.
-func (r *run) dropped(i int) bool {
-	return len(r.outcomesOf(i)) == 1 && r.outcomesOf(i)[0].action == Drop
+// isCertain reports whether request i has only one possible outcome.
+func (r *run) isCertain(i int) bool { return len(r.outcomesOf(i)) == 1 }
+
+// isDropped reports whether request i is certainly dropped.
+func (r *run) isDropped(i int) bool {
+	return r.isCertain(i) && r.outcomesOf(i)[0].action == Drop
 }
 
 // affectsAddress reports whether request i certainly affects the address of the host.
 func (r *run) affectsAddress(i int) bool {
 	req := &r.requests[i]
-	return len(r.outcomesOf(i)) == 1 && !req.refused && req.role != standby && !r.isBesideAddress(req)
+	return r.isCertain(i) && !req.refused && req.role != standby && !r.isBesideAddress(req)
 }
 
 // droppedBesideOthers returns the claims that the view drops, if it publishes the host for another one.
@@ -177,7 +187,7 @@ func (r *run) droppedBesideOthers() (dropped []claim.Ref) {
 		return nil
 	}
 	for i := range r.requests {
-		if r.affectsAddress(i) && r.dropped(i) {
+		if r.affectsAddress(i) && r.isDropped(i) {
 			dropped = append(dropped, r.requests[i].claim.Ref)
 		}
 	}
@@ -213,6 +223,7 @@ func (o *outcome) precedes(b *outcome) bool {
 	return o.rank < b.rank
 }
 
+// strength ranks the actions. The strongest action among the requests decides for the host.
 func strength(action Action) int {
 	switch action {
 	case Rewrite:
@@ -231,9 +242,9 @@ func (r *run) undecidedReason(v *view, winner *outcome) (reason string) {
 		if len(possible) == 1 {
 			continue
 		}
-		replacesWinner := func(o outcome) bool { return o.action == Rewrite && o.outranks(winner) && !o.same(winner) }
+		replacesWinner := func(o outcome) bool { return o.action == Rewrite && o.outranks(winner) && !o.hasSameEffect(winner) }
 		matters := winner == nil || winner.action != Rewrite || slices.ContainsFunc(possible, replacesWinner)
-		if matters || r.mayBePreferred(v, &r.requests[i]) || r.requests[i].overrides.noView != "" {
+		if matters || r.mayBePreferred(v, &r.requests[i]) || r.requests[i].overrides.whyViewsUnknown != "" {
 			return r.requests[i].unknownReason()
 		}
 	}
@@ -243,7 +254,7 @@ func (r *run) undecidedReason(v *view, winner *outcome) (reason string) {
 // requestedTTL returns the lowest TTL in the overrides of published claims; 0 if there is none.
 func (r *run) requestedTTL() (ttl endpoint.TTL) {
 	for i := range r.requests {
-		if !r.dropped(i) {
+		if !r.isDropped(i) {
 			ttl = lowerTTL(ttl, r.requests[i].overrides.ttl)
 		}
 	}
@@ -253,7 +264,7 @@ func (r *run) requestedTTL() (ttl endpoint.TTL) {
 // requestedShare returns the sharing in the override of a published claim; nil if there is none.
 func (r *run) requestedShare() *Share {
 	for i := range r.requests {
-		if share := r.requests[i].overrides.share; share != nil && !r.dropped(i) {
+		if share := r.requests[i].overrides.share; share != nil && !r.isDropped(i) {
 			return share
 		}
 	}
@@ -268,8 +279,8 @@ func (r *run) recordTTL(view string, read endpoint.TTL) (ttl endpoint.TTL) {
 	for i := range r.requests {
 		own := r.requests[i].ttl
 		annotated = annotated || own > 0
-		anyDropped = anyDropped || r.dropped(i)
-		if !r.dropped(i) {
+		anyDropped = anyDropped || r.isDropped(i)
+		if !r.isDropped(i) {
 			ttl = lowerTTL(ttl, own)
 		}
 	}
@@ -285,14 +296,14 @@ func (r *run) recordTTL(view string, read endpoint.TTL) (ttl endpoint.TTL) {
 // reportedTTL returns the lowest TTL that external-dns reports for the addresses of published claims. If a claim of the host is annotated
 // with a TTL, only the claims count whose TTL the webhook cannot read from annotations.
 func (r *run) reportedTTL(view string, annotated bool) (ttl endpoint.TTL) {
-	for _, rc := range r.found {
-		if !rc.address() || !rc.isIn(view) || r.hasDroppedTTL(&rc) {
+	for _, rc := range r.reported {
+		if !rc.isAddressOrCNAME() || !rc.isIn(view) || r.hasDroppedTTL(&rc) {
 			continue
 		}
 		for i := range r.requests {
 			req := &r.requests[i]
-			mayHaveSetTTL := req.byProperty() || !annotated
-			if !r.dropped(i) && mayHaveSetTTL && req.appearsIn(rc) {
+			mayHaveSetTTL := req.usesProperties() || !annotated
+			if !r.isDropped(i) && mayHaveSetTTL && req.appearsIn(rc) {
 				ttl = lowerTTL(ttl, rc.ttl)
 			}
 		}
@@ -303,7 +314,7 @@ func (r *run) reportedTTL(view string, annotated bool) (ttl endpoint.TTL) {
 // hasDroppedTTL reports whether a record has the label and the TTL of a dropped claim.
 func (r *run) hasDroppedTTL(rc *rec) bool {
 	for i := range r.requests {
-		if r.dropped(i) && r.requests[i].ttl == rc.ttl && refIs(&r.requests[i].claim.Ref, rc.labels[endpoint.ResourceLabelKey]) {
+		if r.isDropped(i) && r.requests[i].ttl == rc.ttl && refIs(&r.requests[i].claim.Ref, rc.labels[endpoint.ResourceLabelKey]) {
 			return true
 		}
 	}

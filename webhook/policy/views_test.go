@@ -2,6 +2,7 @@ package policy_test
 
 import (
 	"testing"
+	"time"
 
 	"github.com/spokedns/spokedns/webhook/policy"
 )
@@ -13,7 +14,7 @@ func splitHorizon() policy.Config {
 		Views: []policy.View{
 			{Name: "public", Zones: []string{"example.org"}, Rules: []policy.Rule{
 				{Match: policy.Match{IngressClasses: []string{"nginx-internal"}}, Action: policy.Drop},
-				{Action: policy.Rewrite, Target: "hub", TTL: 60e9},
+				{Action: policy.Rewrite, Target: "hub", TTL: time.Minute},
 			}},
 			{Name: "internal", Zones: []string{"example.org", "corp.example"}},
 		},
@@ -61,13 +62,13 @@ func TestSetID(t *testing.T) {
 		id, view, orig string
 		ok             bool
 	}{
-		{"public", "public", "", true},
-		{"internal/blue", "internal", "blue", true},
-		{"internal/a/b", "internal", "a/b", true},
-		{"blue", "", "blue", false},
-		{"publicity", "", "publicity", false},
-		{"public/", "", "public/", false},
-		{"", "", "", false},
+		{id: "public", view: "public", orig: "", ok: true},
+		{id: "internal/blue", view: "internal", orig: "blue", ok: true},
+		{id: "internal/a/b", view: "internal", orig: "a/b", ok: true},
+		{id: "blue", view: "", orig: "blue", ok: false},
+		{id: "publicity", view: "", orig: "publicity", ok: false},
+		{id: "public/", view: "", orig: "public/", ok: false},
+		{id: "", view: "", orig: "", ok: false},
 	} {
 		view, orig, ok := policy.SplitSetID(views, tt.id)
 		if view != tt.view || orig != tt.orig || ok != tt.ok {

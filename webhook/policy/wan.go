@@ -22,8 +22,8 @@ type Site struct{ V4, V6 Reading }
 // site returns the known addresses of a target with wanIP, the record types with an unknown address, and why it is unknown. Families that
 // the target does not use are ignored.
 func (p *publisher) site(a *answer) (values *answer, unknownTypes []string, why string) {
-	site, read := p.run.sites[a.wan.target]
-	if !read && p.run.facts.Site != nil {
+	site, isCached := p.run.sites[a.wan.target]
+	if !isCached && p.run.facts.Site != nil {
 		site = p.run.facts.Site(a.wan.target)
 		p.run.sites[a.wan.target] = site
 	}
@@ -75,5 +75,5 @@ func (p *publisher) rewriteToSite(recs []rec, a *answer) error {
 		return p.holdAddresses(recs, why)
 	}
 	p.emitAnswer(recs, values)
-	return p.hold(&recs[0], func(typ string) bool { return typ == unknownTypes[0] }) // only one family is unknown
+	return p.hold(&recs[0], onlyType(unknownTypes[0])) // only one family is unknown
 }

@@ -52,7 +52,7 @@ func TestRewriteToTheSite(t *testing.T) {
 		v4, v6    policy.Reading
 		published []*endpoint.Endpoint
 		want      []*endpoint.Endpoint
-		reason    string // part of it; empty: not held
+		reason    string // a part of the reason for the hold; empty: not held
 	}{
 		{
 			name:      "both known",
@@ -180,7 +180,7 @@ func TestRewriteToTheSite(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			r := adjust(t, c.config, policy.Facts{Site: sites(c.v4, c.v6), Published: records(c.published...)}, in(), ep("free.example.org TXT x"))
 			same(t, r.Endpoints, append(eps(ep("free.example.org TXT x")), c.want...))
-			d := r.Decisions[1]
+			d := r.Decisions[1] // the first is about free.example.org
 			isRewrittenToSite := d.Action == policy.Rewrite && d.Target == "site"
 			isHeldForReason := d.Action == policy.Hold && strings.Contains(d.String(), c.reason)
 			switch {
@@ -217,7 +217,9 @@ func TestTwoSitesDisagree(t *testing.T) {
 		Claims: objects(ingress("a/x", "nginx", "www.example.org", "10.0.0.1"), ingress("b/y", "nginx", "www.example.org", "10.0.0.2")),
 		Site:   sites(known("8.8.8.8"), policy.Reading{Absent: true}),
 	}, ep("www.example.org A 10.0.0.1 10.0.0.2", from("ingress/a/x")))
-	if d := r.Decisions[0]; d.Target != "site" || d.Detail == nil || d.Detail.Conflict == "" {
+	d := r.Decisions[0]
+	namesConflict := d.Detail != nil && d.Detail.Conflict != ""
+	if d.Target != "site" || !namesConflict {
 		t.Errorf("%v, want the earlier rule's target and the disagreement named", d)
 	}
 }
@@ -234,14 +236,11 @@ func TestAnAnnotationMayNameTheSite(t *testing.T) {
 func TestAnUnknownSiteRemovesNoRecords(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		reading := func(label string, addrs ...string) policy.Reading {
-			switch i := rapid.IntRange(0, len(addrs)+1).Draw(t, label); i {
-			case 0:
-				return policy.Reading{Why: "stale"}
-			case 1:
-				return policy.Reading{Absent: true}
-			default:
-				return known(addrs[i-2])
+			choices := []policy.Reading{{Why: "stale"}, {Absent: true}}
+			for _, addr := range addrs {
+				choices = append(choices, known(addr))
 			}
+			return choices[rapid.IntRange(0, len(choices)-1).Draw(t, label)]
 		}
 
 		v4 := reading("v4", "8.8.8.8", "9.9.9.9")

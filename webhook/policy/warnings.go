@@ -45,8 +45,8 @@ func (c Config) Doubts() []error {
 	return errs
 }
 
-func (t Match) warnings(path string, errs *setting.Errors) {
-	for i, k := range t.Kinds {
+func (m Match) warnings(path string, errs *setting.Errors) {
+	for i, k := range m.Kinds {
 		if want := unknownKind(k); want != "" {
 			errs.Add(fmt.Sprintf("%s.kinds[%d]", path, i), k, want)
 		}
@@ -54,7 +54,7 @@ func (t Match) warnings(path string, errs *setting.Errors) {
 	for _, list := range []struct {
 		field  string
 		values []string
-	}{{"namespaces", t.Namespaces}, {"ingressClasses", t.IngressClasses}, {"gatewayClasses", t.GatewayClasses}} {
+	}{{"namespaces", m.Namespaces}, {"ingressClasses", m.IngressClasses}, {"gatewayClasses", m.GatewayClasses}} {
 		for i, name := range list.values {
 			field := fmt.Sprintf("%s.%s[%d]", path, list.field, i)
 			switch {
@@ -66,7 +66,7 @@ func (t Match) warnings(path string, errs *setting.Errors) {
 		}
 	}
 
-	for i, h := range t.Hosts {
+	for i, h := range m.Hosts {
 		if !matchesHosts(h) {
 			errs.Add(fmt.Sprintf("%s.hosts[%d]", path, i), h, errHostGlob.Error())
 		}
@@ -78,6 +78,9 @@ func kinds() []string {
 	others := []string{"dnsendpoint", "node", "f5-virtualserver", "f5-transportserver"}
 	return slices.Concat(claim.Kinds(), claim.OptionalKinds(), unlabeledKinds(), others)
 }
+
+// maxTypos is the number of edits up to which a word counts as a misspelling of another word.
+const maxTypos = 2
 
 // unknownKind returns what is wrong with a kind that no source has; "" if the kind is valid.
 func unknownKind(kind string) string {
@@ -93,7 +96,7 @@ func unknownKind(kind string) string {
 	if slices.Contains(known, "f5-"+bare) {
 		return want + "; did you mean f5-" + bare + "?"
 	}
-	if meant := spelling.Nearest(bare, known); meant != "" && spelling.Edits(bare, meant) <= 2 {
+	if meant := spelling.Nearest(bare, known); meant != "" && spelling.Edits(bare, meant) <= maxTypos {
 		want += "; did you mean " + meant + "?"
 	}
 	return want
@@ -111,7 +114,7 @@ func (v View) warnOfOpenKinds(path string, sources []string, errs *setting.Error
 		return
 	}
 
-	var open []string
+	var unrestricted []string
 	for _, kind := range claim.Kinds() {
 		source := claim.Source(kind)
 		isRead := len(sources) == 0 || slices.Contains(sources, source)
@@ -120,15 +123,15 @@ func (v View) warnOfOpenKinds(path string, sources []string, errs *setting.Error
 		}
 		switch {
 		case kind == "service":
-			open = append(open, "all Services")
+			unrestricted = append(unrestricted, "all Services")
 		case kind == "virtualservice" || strings.HasPrefix(source, "gateway-"):
-			open = append(open, "all routes")
+			unrestricted = append(unrestricted, "all routes")
 		}
 	}
 
-	if len(open) > 0 {
+	if len(unrestricted) > 0 {
 		errs.Add(fmt.Sprintf("%s.rules[%d].match.ingressClasses", path, first), strings.Join(v.Rules[first].Match.IngressClasses, ","),
-			"view "+v.Name+" drops Ingresses by class, but publishes "+strings.Join(sorted(open), " and ")+", also internal ones; "+
+			"view "+v.Name+" drops Ingresses by class, but publishes "+strings.Join(sortedSet(unrestricted), " and ")+", also internal ones; "+
 				"match what it should publish by ingressClasses and gateways, and end with {action: drop}")
 	}
 }
@@ -136,6 +139,7 @@ func (v View) warnOfOpenKinds(path string, sources []string, errs *setting.Error
 // publishesAll reports whether the view publishes all objects of a kind that has no ingress class: no rule can drop such an object,
 // and it is published even if no rule names it and its address is internal.
 func (v View) publishesAll(kind string) bool {
+	// The rules are tried on an example object, with names that only a wildcard matches.
 	const unnamed = "x--any--x"
 	object := &claim.Claim{Ref: claim.Ref{Kind: kind, Namespace: unnamed}}
 	host := unnamed

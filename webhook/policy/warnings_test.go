@@ -18,11 +18,17 @@ import (
 func TestWarningsDoNotPreventPublishing(t *testing.T) {
 	t.Parallel()
 	for value, field := range map[string]string{
-		"https://example.org": "views[0].zones[1]", "example.org/": "views[0].zones[1]", "10.0.0.1": "views[0].zones[1]",
-		"pool": "views[0].rules[0].match.kinds[0]", "port": "views[0].rules[0].match.kinds[0]", "httproutes": "views[0].rules[0].match.kinds[0]",
-		"*.example.org:443": "views[0].rules[0].match.hosts[0]", "10.0.0.0/8": "views[0].rules[0].match.hosts[0]",
-		"hub.example.org:443": "targets.hub.static[0]", "https://hub.example.org": "targets.hub.static[0]",
-		"203.0.113.10/32": "targets.hub.static[0]",
+		"https://example.org":     "views[0].zones[1]",
+		"example.org/":            "views[0].zones[1]",
+		"10.0.0.1":                "views[0].zones[1]",
+		"pool":                    "views[0].rules[0].match.kinds[0]",
+		"port":                    "views[0].rules[0].match.kinds[0]",
+		"httproutes":              "views[0].rules[0].match.kinds[0]",
+		"*.example.org:443":       "views[0].rules[0].match.hosts[0]",
+		"10.0.0.0/8":              "views[0].rules[0].match.hosts[0]",
+		"hub.example.org:443":     "targets.hub.static[0]",
+		"https://hub.example.org": "targets.hub.static[0]",
+		"203.0.113.10/32":         "targets.hub.static[0]",
 	} {
 		c := hubAndSpoke()
 		rule := policy.Rule{Action: policy.Drop}
@@ -40,7 +46,8 @@ func TestWarningsDoNotPreventPublishing(t *testing.T) {
 			c.Views[0].Rules = append([]policy.Rule{rule}, c.Views[0].Rules...)
 		}
 		found := mistakes(errors.Join(c.Doubts()...))
-		if len(found) != 1 || found[0].Field != field || found[0].Value != value || found[0].Want == "" {
+		namesTheSetting := len(found) == 1 && found[0].Field == field && found[0].Value == value
+		if !namesTheSetting || found[0].Want == "" {
 			t.Errorf("%s %s: %v", field, value, found)
 		}
 		p, err := policy.New(c)
@@ -53,7 +60,8 @@ func TestWarningsDoNotPreventPublishing(t *testing.T) {
 			want = "203.0.113.9" // the existing address
 		}
 		r, err := p.Adjust(eps(ep("www.example.org A 10.0.0.1")), policy.Facts{Published: records(ep("www.example.org A 203.0.113.9"))})
-		if err != nil || len(r.Endpoints) != 1 || r.Endpoints[0].Targets[0] != want {
+		publishesWanted := len(r.Endpoints) == 1 && r.Endpoints[0].Targets[0] == want
+		if err != nil || !publishesWanted {
 			t.Errorf("%s %s: published %v, %v; want %s", field, value, r.Endpoints, err, want)
 		}
 	}
@@ -83,7 +91,8 @@ func TestTheKindsOfExternalDNSCauseNoWarning(t *testing.T) {
 			kinds[m[1]] = true
 		}
 	}
-	if len(kinds) < 20 {
+	const minKinds = 20 // with fewer, the pattern no longer fits the code of external-dns
+	if len(kinds) < minKinds {
 		t.Fatalf("only %d kinds were found", len(kinds))
 	}
 
@@ -101,7 +110,8 @@ func TestNamesThatNeverMatchCauseWarnings(t *testing.T) {
 		for _, m := range []policy.Match{{IngressClasses: names}, {GatewayClasses: names}, {Namespaces: names}} {
 			c := oneView(policy.Rule{Match: m, Action: policy.Keep})
 			found := mistakes(errors.Join(c.Doubts()...))
-			if c.Validate() != nil || len(found) != 1 || !strings.Contains(found[0].Want, want) {
+			hasWantedWarning := len(found) == 1 && strings.Contains(found[0].Want, want)
+			if c.Validate() != nil || !hasWantedWarning {
 				t.Errorf("%+v: %v, want a warning with %q", m, found, want)
 			}
 		}
@@ -112,7 +122,7 @@ func TestDroppingOnlyAnIngressClassCausesAWarning(t *testing.T) {
 	t.Parallel()
 	drop := policy.Rule{Action: policy.Drop}
 	toHub := policy.Rule{Action: policy.Rewrite, Target: "hub"}
-	of := func(r policy.Rule, m policy.Match) policy.Rule {
+	matching := func(r policy.Rule, m policy.Match) policy.Rule {
 		r.Match = m
 		return r
 	}
@@ -128,16 +138,16 @@ func TestDroppingOnlyAnIngressClassCausesAWarning(t *testing.T) {
 		"the rest is kept":          {want: "all Services and all routes"},
 		"the rest is rewritten":     {rules: []policy.Rule{toHub}, addresses: "public", want: "all Services and all routes"},
 		"public addresses are kept": {addresses: "public"},
-		"a Gateway is dropped":      {rules: []policy.Rule{of(drop, gateway), toHub}, want: "all Services"},
-		"Services are dropped":      {rules: []policy.Rule{of(drop, service), toHub}, want: "all routes"},
-		"Services are listed":       {rules: []policy.Rule{of(toHub, service), drop}, want: "all Services"},
-		"a Gateway is listed":       {rules: []policy.Rule{of(toHub, gateway), drop}},
-		"the whole zone is listed":  {rules: []policy.Rule{of(toHub, zone), drop}, want: "all Services and all routes"},
-		"all Gateways are listed":   {rules: []policy.Rule{of(toHub, policy.Match{Gateways: []string{"*/*"}}), drop}, want: "all routes"},
+		"a Gateway is dropped":      {rules: []policy.Rule{matching(drop, gateway), toHub}, want: "all Services"},
+		"Services are dropped":      {rules: []policy.Rule{matching(drop, service), toHub}, want: "all routes"},
+		"Services are listed":       {rules: []policy.Rule{matching(toHub, service), drop}, want: "all Services"},
+		"a Gateway is listed":       {rules: []policy.Rule{matching(toHub, gateway), drop}},
+		"the whole zone is listed":  {rules: []policy.Rule{matching(toHub, zone), drop}, want: "all Services and all routes"},
+		"all Gateways are listed":   {rules: []policy.Rule{matching(toHub, policy.Match{Gateways: []string{"*/*"}}), drop}, want: "all routes"},
 		"only Ingresses are read":   {rules: []policy.Rule{toHub}, sources: "ingress"},
 		"VirtualServices are read":  {rules: []policy.Rule{toHub}, sources: "ingress istio-virtualservice", want: "all routes"},
 	} {
-		config := oneView(append([]policy.Rule{of(drop, policy.Match{IngressClasses: []string{"internal"}})}, c.rules...)...)
+		config := oneView(append([]policy.Rule{matching(drop, policy.Match{IngressClasses: []string{"internal"}})}, c.rules...)...)
 		config.Filters.Sources = strings.Fields(c.sources)
 		if c.addresses != "" {
 			config.Views[0].Addresses = policy.Addresses{c.addresses}

@@ -31,9 +31,9 @@ func (r *run) needsPlaceholder(i int, action Action) bool {
 	if !r.mayHavePlaceholder(&r.requests[i]) {
 		return false
 	}
-	isCertain := len(r.outcomesOf(i)) == 1
+	isCertain := r.isCertain(i)
 	staysRewritten := r.hasLostAddress(&r.requests[i]) && isCertain && r.outcomesOf(i)[0].action == Rewrite
-	isRewritten := r.included(i) || staysRewritten
+	isRewritten := r.isIncludedWithoutAddress(i) || staysRewritten
 	switch action {
 	case Rewrite:
 		return isRewritten
@@ -43,32 +43,32 @@ func (r *run) needsPlaceholder(i int, action Action) bool {
 	return action == Drop
 }
 
-// included reports whether request i has no address, but is published because its rule has evenWithoutAddress.
-func (r *run) included(i int) bool {
+// isIncludedWithoutAddress reports whether request i has no address, but is published because its rule has evenWithoutAddress.
+func (r *run) isIncludedWithoutAddress(i int) bool {
 	outcomes := r.outcomesOf(i)
 	return r.mayInclude(&r.requests[i]) && len(outcomes) == 1 && outcomes[0].evenWithoutAddress
 }
 
 // withoutAddress returns recs with a placeholder record for each object that external-dns omits because the object has no address. A
 // placeholder has no targets, so it is only added if the verdict rewrites it, or holds or drops the existing records.
-func (r *run) withoutAddress(v *view, host string, recs []rec, d *verdict) []rec {
+func (r *run) withoutAddress(v *view, host string, recs []rec, decided *verdict) []rec {
 	added := false
 	for i := range r.requests {
-		if !r.needsPlaceholder(i, d.action) {
+		if !r.needsPlaceholder(i, decided.action) {
 			continue
 		}
 		req := &r.requests[i]
 		req.role = placeholder
 		own := r.unreportedRec(req.claim, host)
 		isForOtherView := own.view != "" && own.view != v.name
-		isSameRecord := func(rc rec) bool { return rc.address() && rc.id == own.id }
+		isSameRecord := func(rc rec) bool { return rc.isAddressOrCNAME() && rc.setID == own.setID }
 		if isForOtherView || slices.ContainsFunc(recs, isSameRecord) {
 			continue
 		}
 		recs = append(slices.Clip(recs), own)
 		added = true
-		if d.action == Rewrite && r.included(i) {
-			d.note = refText(req.claim) + " has no address, so externalDNSFilters applies instead of external-dns's own filters"
+		if decided.action == Rewrite && r.isIncludedWithoutAddress(i) {
+			decided.note = refText(req.claim) + " has no address, so externalDNSFilters applies instead of external-dns's own filters"
 		}
 	}
 	if added {
@@ -85,7 +85,7 @@ func (r *run) unreportedRec(c *claim.Claim, host string) rec {
 		Labels:           endpoint.Labels{endpoint.ResourceLabelKey: c.Ref.String()},
 		ProviderSpecific: fromAnnotations(c.Annotations),
 	})
-	out.bad = errNoTargets
+	out.targetErr = errNoTargets
 	return out
 }
 

@@ -28,6 +28,7 @@ func annotation(name, value string) func(*claim.Claim) {
 	return func(c *claim.Claim) { c.Annotations = map[string]string{newer + name: value} }
 }
 
+// including returns a rule that rewrites all objects to the hub, including those without an address.
 func including() policy.Rule {
 	return policy.Rule{Action: policy.Rewrite, Target: "hub", EvenWithoutAddress: true}
 }
@@ -100,6 +101,7 @@ func TestObjectsWithoutAddressHaveTheirAnnotations(t *testing.T) {
 	text := ep("www.example.org TXT other", from("ingressroute/a/www"))
 	r := adjust(t, oneView(including()), policy.Facts{Claims: objects(c), WithoutAddress: []string{"elsewhere.example", wwwHost}},
 		ep("a.example.org A 10.0.0.1"), text, ep("z.example.org A 10.0.0.1"))
+	// The endpoints are sorted: a, the address and the TXT record of www, and z.
 	if len(r.Endpoints) != 4 || len(r.Outside) != 0 {
 		t.Fatalf("published %v, outside %v", r.Endpoints, r.Outside)
 	}
@@ -154,7 +156,7 @@ func TestFilters(t *testing.T) {
 
 	for _, tt := range []struct {
 		filters policy.Filters
-		want    string
+		want    string // the settings that exclude the object
 	}{
 		{policy.Filters{}, ""},
 		{policy.Filters{Sources: []string{"ingress"}, Namespaces: []string{"a"}, IngressClasses: []string{"nginx"}}, ""},
@@ -176,7 +178,8 @@ func TestFilters(t *testing.T) {
 		}
 		r := adjust(t, config, policy.Facts{Claims: objects(c), WithoutAddress: c.Hosts})
 		isFiltered := len(r.Endpoints) == 0
-		if isFiltered != (tt.want != "") {
+		wantFiltered := tt.want != ""
+		if isFiltered != wantFiltered {
 			t.Errorf("%+v: published %v", tt.filters, r.Endpoints)
 		}
 	}
