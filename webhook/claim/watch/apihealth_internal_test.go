@@ -14,23 +14,23 @@ import (
 func TestOutageIsLoggedOnce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var log bytes.Buffer
-		c := newAPIHealth(slog.New(slog.NewTextHandler(&log, nil)))
+		health := newAPIHealth(slog.New(slog.NewTextHandler(&log, nil)))
 		failed := map[string]int{}
 		down := false
 		var outages, recoveries int
 		for range rapid.IntRange(0, 40).Draw(t, "requests") {
 			client := rapid.SampledFrom([]string{"ingresses", "services", "discovery"}).Draw(t, "client")
 			if rapid.Bool().Draw(t, "answered") {
-				c.success(client)
+				health.success(client)
 				delete(failed, client)
 				if down && len(failed) == 0 {
 					down = false
 					recoveries++
 				}
 			} else {
-				c.failure(client, errors.New("connection refused"))
+				health.failure(client, errors.New("connection refused"))
 				failed[client]++
-				if !down && failed[client] > 1 {
+				if !down && failed[client] > 1 { // a single failure is no outage
 					down = true
 					outages++
 				}

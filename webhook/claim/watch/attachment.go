@@ -52,27 +52,27 @@ func (s *store) attachment(object lookup, host string) Attachment {
 func (r *route) attachment(s *store, host string) Attachment {
 	out := Attachment{Mesh: len(r.parents) == 0}
 	var reasons []string
-	direct := false
+	isServedByGateway := false
 	for _, p := range r.parents {
 		a, _ := s.attach(p)
 		if a == nil {
-			out.Named = append(out.Named, s.named(p, nil))
-			reasons = merge(reasons, []string{p.describe() + " does not exist"})
+			out.Named = append(out.Named, s.gatewayNamedBy(p, nil))
+			reasons = union(reasons, []string{p.describe() + " does not exist"})
 			continue
 		}
 		out.Named = append(out.Named, a.gateway)
 		switch {
 		case r.servedHosts(r.listeners(s, p, a))[host] == nil:
-			reasons = merge(reasons, []string{p.describe() + " " + r.rejection(s, p, a)})
+			reasons = union(reasons, []string{p.describe() + " " + r.rejection(s, p, a)})
 		case p.resource == gateways:
-			direct = true
+			isServedByGateway = true
 		default:
 			out.ListenerSet = p.String()
 		}
 	}
 
 	out.Rejected = strings.Join(reasons, "; ")
-	if direct {
+	if isServedByGateway {
 		out.ListenerSet = ""
 	}
 	return out
@@ -94,7 +94,7 @@ func (r *route) rejection(s *store, p parent, a *attachment) string {
 		best = max(best, m)
 		names = append(names, l.name)
 		if m == noMismatch {
-			hostnames = merge(hostnames, []string{cmp.Or(l.hostname, "valid host names")})
+			hostnames = union(hostnames, []string{cmp.Or(l.hostname, "valid host names")})
 		}
 	}
 	switch {

@@ -27,7 +27,9 @@ func (r *reader) setServices(c *claim.Claim, backends []serviceRef) {
 	for _, s := range backends {
 		isOfCoreGroup := s.Group == "" || s.Group == "core"
 		switch {
-		case s.Weight != nil && *s.Weight == 0, strings.HasSuffix(s.Name, "@internal"): // a service of Traefik itself, such as noop@internal
+		case s.Weight != nil && *s.Weight == 0: // it gets no traffic
+			continue
+		case strings.HasSuffix(s.Name, "@internal"): // a service of Traefik itself, such as noop@internal
 			continue
 		case !isOfCoreGroup || cmp.Or(s.Kind, "Service") != "Service":
 			return
@@ -72,7 +74,7 @@ func (r *reader) setIngressServices(c *claim.Claim, spec *ingressSpec) {
 	perHost := map[string][]claim.Ref{}
 	var all []claim.Ref
 	for _, rule := range spec.Rules {
-		name, _ := host(rule.Host)
+		name, _ := canonicalHost(rule.Host)
 		for _, path := range rule.HTTP.Paths {
 			if isCertificateChallenge(path.Path) || path.Backend.isAction() {
 				continue
@@ -95,11 +97,12 @@ func (r *reader) setIngressServices(c *claim.Claim, spec *ingressSpec) {
 	if len(c.Hosts) < 2 || len(c.Services) < 2 {
 		return
 	}
+	ofRulesWithoutHost := perHost[""]
 	c.HostServices = make(map[string][]claim.Ref, len(c.Hosts))
 	for _, h := range c.Hosts {
 		c.HostServices[h] = c.Services
 		if len(perHost[h]) > 0 {
-			c.HostServices[h] = distinct(slices.Concat(perHost[h], perHost[""]))
+			c.HostServices[h] = distinct(slices.Concat(perHost[h], ofRulesWithoutHost))
 		}
 	}
 }

@@ -132,9 +132,9 @@ func TestServicesBehindHosts(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newStore(resources()).byID[tt.resource]
-			for _, wanted := range []bool{true, false} {
+			for _, keepsServices := range []bool{true, false} {
 				decode := func(into any) error { return json.Unmarshal([]byte(tt.object), into) }
-				_, o, err := r.readObject(newReader(Keep{Services: wanted}, ""), decode)
+				_, o, err := r.readObject(newReader(Keep{Services: keepsServices}, ""), decode)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -146,10 +146,10 @@ func TestServicesBehindHosts(t *testing.T) {
 				if c.NoBackend {
 					got = append(got, noBackend)
 				}
-				hasWrongServices := wanted && strings.Join(got, " ") != tt.want
-				hasUnwantedServices := !wanted && got != nil
+				hasWrongServices := keepsServices && strings.Join(got, " ") != tt.want
+				hasUnwantedServices := !keepsServices && got != nil
 				if hasWrongServices || hasUnwantedServices {
-					t.Errorf("Services %v, want %s only with Keep.Services, which is %v", got, tt.want, wanted)
+					t.Errorf("Services %v, want %s only with Keep.Services, which is %v", got, tt.want, keepsServices)
 				}
 			}
 		})

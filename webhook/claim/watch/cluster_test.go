@@ -26,7 +26,7 @@ type cluster struct {
 	forbidden map[string]bool // collections
 	changed   chan struct{}   // closed and replaced at every change
 	gone      map[string]bool // collections whose next watch gets status 410 Gone
-	requests  []string        // "GET path" of single objects
+	requests  []string        // the collection and key of each request for a single object
 	stalled   bool            // watches receive no events
 }
 
@@ -124,17 +124,20 @@ func locate(o map[string]any) (collection, name string) {
 	if version == "v1" {
 		path = "/api/v1"
 	}
-	plural := strings.ToLower(o["kind"].(string))
-	plural += "s"
-	if base, ok := strings.CutSuffix(plural, "xys"); ok {
-		plural = base + "xies"
-	}
-	if strings.HasSuffix(plural, "ss") {
-		plural = plural[:len(plural)-1] + "es"
-	}
+	plural := pluralOf(strings.ToLower(o["kind"].(string)))
 	m := o["metadata"].(map[string]any)
 	namespace, _ := m["namespace"].(string)
 	return path + "/" + plural, namespace + "/" + m["name"].(string)
+}
+
+func pluralOf(kind string) string {
+	switch {
+	case strings.HasSuffix(kind, "xy"): // httpproxy
+		return strings.TrimSuffix(kind, "y") + "ies"
+	case strings.HasSuffix(kind, "s"): // ingress
+		return kind + "es"
+	}
+	return kind + "s"
 }
 
 func (c *cluster) serve(w http.ResponseWriter, r *http.Request) {
@@ -180,15 +183,15 @@ func (c *cluster) serve(w http.ResponseWriter, r *http.Request) {
 // split splits "/apis/g/v/namespaces/ns/plural/name" into the collection and the object's key.
 func split(path string) (collection, object string) {
 	parts := strings.Split(strings.TrimPrefix(path, "/"), "/")
-	prefix := 3
+	headLength := 3 // apis/GROUP/VERSION
 	if parts[0] == "api" {
-		prefix = 2
+		headLength = 2 // api/VERSION
 	}
-	if len(parts) < prefix {
+	if len(parts) < headLength {
 		return path, ""
 	}
-	head := "/" + strings.Join(parts[:prefix], "/")
-	rest := parts[prefix:]
+	head := "/" + strings.Join(parts[:headLength], "/")
+	rest := parts[headLength:]
 	switch {
 	case len(rest) == 4 && rest[0] == "namespaces":
 		namespace, plural, name := rest[1], rest[2], rest[3]
@@ -223,9 +226,10 @@ func (c *cluster) list(w http.ResponseWriter, r *http.Request, collection string
 	}
 	slices.Sort(names)
 	meta := map[string]string{"resourceVersion": fmt.Sprint(len(c.history))}
-	if len(names) > 2 {
-		names = names[:2]
-		meta["continue"] = names[1]
+	const pageSize = 2
+	if len(names) > pageSize {
+		names = names[:pageSize]
+		meta["continue"] = names[pageSize-1]
 	}
 	items := []any{}
 	for _, name := range names {

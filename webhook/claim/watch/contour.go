@@ -26,7 +26,7 @@ func readHTTPProxy(r *reader, m *meta, spec *httpProxySpec, status *loadBalancer
 	// Unlike other controllers, Contour prefers the annotations to the field.
 	annotated := cmp.Or(m.Annotations["projectcontour.io/ingress.class"], m.Annotations[ingressClassAnnotation])
 	c.IngressClass = intern(cmp.Or(annotated, spec.IngressClassName))
-	if r.ignored(m) {
+	if r.isIgnored(m) {
 		return standalone{c}
 	}
 	if len(spec.Includes) > 0 {

@@ -24,7 +24,7 @@ type dnsEndpointSpec struct {
 // readDNSEndpoint reads a DNSEndpoint. The names of its endpoints are the hosts, and the values of addresses and CNAMEs are the targets. A
 // host that only has other types is also in Beside.
 func readDNSEndpoint(r *reader, m *meta, spec *dnsEndpointSpec, _ *ignoredPart) object {
-	c := r.base("crd", m)
+	c := r.baseClaim("crd", m)
 	perHost := map[string][]string{}
 	hasTarget := map[string]bool{}
 	setIDs := map[string][]string{}
@@ -32,7 +32,7 @@ func readDNSEndpoint(r *reader, m *meta, spec *dnsEndpointSpec, _ *ignoredPart) 
 		if e == nil {
 			continue
 		}
-		h, ok := host(e.DNSName)
+		h, ok := canonicalHost(e.DNSName)
 		if !ok {
 			continue
 		}
@@ -44,12 +44,11 @@ func readDNSEndpoint(r *reader, m *meta, spec *dnsEndpointSpec, _ *ignoredPart) 
 		} else {
 			addOtherValues(c, h, e.RecordType, e.Targets)
 		}
-		perHost[h] = merge(perHost[h], published)
+		perHost[h] = union(perHost[h], published)
 
-		setIDs[h] = merge(setIDs[h], []string{e.SetID})
+		setIDs[h] = union(setIDs[h], []string{e.SetID})
 		if e.SetID != "" && !slices.Contains(c.SetIDs, e.SetID) {
 			c.SetIDs = append(c.SetIDs, e.SetID)
-			c.HostSetIDs = setIDs
 		}
 		for _, p := range e.Properties {
 			if strings.HasPrefix(p.Name, "webhook/") {
@@ -60,6 +59,9 @@ func readDNSEndpoint(r *reader, m *meta, spec *dnsEndpointSpec, _ *ignoredPart) 
 		}
 	}
 
+	if len(c.SetIDs) > 0 {
+		c.HostSetIDs = setIDs
+	}
 	setTargets(c, perHost)
 	for _, h := range c.Hosts {
 		if !hasTarget[h] {

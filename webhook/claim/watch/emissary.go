@@ -17,22 +17,22 @@ type emissaryHostSpec struct {
 }
 
 func readEmissaryHost(r *reader, m *meta, spec *emissaryHostSpec, _ *ignoredPart) object {
-	c := r.base("host", m)
+	c := r.baseClaim("host", m)
 	c.Targets = r.targetAnnotation(m)
 	annotation, isPublished := m.Annotations[emissary.ServiceAnnotation]
 	if isPublished {
-		c.Hosts = hosts(spec.Hostname)
+		c.Hosts = canonicalHosts(spec.Hostname)
 	}
 	if !isPublished || c.Targets != nil {
 		return standalone{c}
 	}
 	namespace, name := emissary.Service(annotation)
-	return &emissaryHost{c, key{namespace, name}, r}
+	return &emissaryHost{base: c, service: key{namespace, name}, reader: r}
 }
 
 func (h *emissaryHost) claim(s *store) *claim.Claim {
 	c := *h.base
-	if why := s.unknown(services); why != "" {
+	if why := s.whyUnknown(services); why != "" {
 		c.Unknown = "service " + h.service.String() + ": " + why
 		return &c
 	}

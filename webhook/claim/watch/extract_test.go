@@ -88,7 +88,7 @@ status: {parents: [` + strings.Join(accepted, ", ") + `]}`
 }
 
 func TestClaimsOfEveryKind(t *testing.T) {
-	both := []string{"10.0.0.2", "2001:db8::2"}
+	publicIPs := []string{"10.0.0.2", "2001:db8::2"}
 	for name, c := range map[string]struct {
 		objects string
 		label   string
@@ -267,7 +267,7 @@ spec:
 			objects: public + "---" + route("HTTPRoute", `hostnames: [www.example.org, own.example.net, www.example.com]`, ``, toPublic),
 			label:   "httproute/shop/r",
 			want: claim.Claim{
-				Hosts: []string{"www.example.org"}, GatewayClasses: []string{"hub"}, Targets: both,
+				Hosts: []string{"www.example.org"}, GatewayClasses: []string{"hub"}, Targets: publicIPs,
 				Unserved: []string{"own.example.net", "www.example.com"},
 			},
 		},
@@ -286,7 +286,7 @@ spec:
 		"httproute: one section, no names of its own": {
 			objects: public + "---" + route("HTTPRoute", `rules: []`, ``, `{name: public, namespace: infra, sectionName: web}`),
 			label:   "httproute/shop/r",
-			want:    claim.Claim{Hosts: []string{"*.example.org"}, GatewayClasses: []string{"hub"}, Targets: both},
+			want:    claim.Claim{Hosts: []string{"*.example.org"}, GatewayClasses: []string{"hub"}, Targets: publicIPs},
 		},
 		"httproute: two listeners that select namespaces, and one allows the route": {
 			objects: `apiVersion: gateway.networking.k8s.io/v1
@@ -320,12 +320,12 @@ metadata: {name: shop, labels: {team: web}}
 			objects: public + "---" + route("HTTPRoute", `hostnames: [www.example.org]`,
 				`external-dns.kubernetes.io/hostname: x.example.org, external-dns.kubernetes.io/gateway-hostname-source: annotation-only`, toPublic),
 			label: "httproute/shop/r",
-			want:  claim.Claim{Hosts: []string{"x.example.org"}, GatewayClasses: []string{"hub"}, Targets: both},
+			want:  claim.Claim{Hosts: []string{"x.example.org"}, GatewayClasses: []string{"hub"}, Targets: publicIPs},
 		},
 		"httproute: an annotated name without hostnames": {
 			objects: public + "---" + route("HTTPRoute", `rules: []`, `external-dns.kubernetes.io/hostname: x.example.org`, toPublic),
 			label:   "httproute/shop/r",
-			want:    claim.Claim{Hosts: []string{"x.example.org"}, GatewayClasses: []string{"hub"}, Targets: both},
+			want:    claim.Claim{Hosts: []string{"x.example.org"}, GatewayClasses: []string{"hub"}, Targets: publicIPs},
 		},
 		"httproute: a gateway of another controller": {
 			objects: strings.Replace(public, "name: public, namespace: infra",
@@ -338,7 +338,7 @@ metadata: {name: shop, labels: {team: web}}
 			objects: public + "---" + route("HTTPRoute", `hostnames: [set.example.org, refused.example.org]`, ``, `{kind: ListenerSet, name: set}`),
 			label:   "httproute/shop/r",
 			want: claim.Claim{
-				Hosts: []string{"set.example.org"}, GatewayClasses: []string{"hub"}, Targets: both, Unserved: []string{"refused.example.org"},
+				Hosts: []string{"set.example.org"}, GatewayClasses: []string{"hub"}, Targets: publicIPs, Unserved: []string{"refused.example.org"},
 			},
 		},
 		"httproute: no such gateway, and a mesh's service": {
@@ -359,22 +359,22 @@ metadata: {name: shop, labels: {team: web}}
 		"grpcroute: a listener for its kind only": {
 			objects: public + "---" + route("GRPCRoute", `hostnames: [grpc.example.com]`, ``, toPublic),
 			label:   "grpcroute/shop/r",
-			want:    claim.Claim{Hosts: []string{"grpc.example.com"}, GatewayClasses: []string{"hub"}, Targets: both},
+			want:    claim.Claim{Hosts: []string{"grpc.example.com"}, GatewayClasses: []string{"hub"}, Targets: publicIPs},
 		},
 		"tlsroute": {
 			objects: public + "---" + route("TLSRoute", `hostnames: [tls.example.com]`, ``, toPublic),
 			label:   "tlsroute/shop/r",
-			want:    claim.Claim{Hosts: []string{"tls.example.com"}, GatewayClasses: []string{"hub"}, Targets: both},
+			want:    claim.Claim{Hosts: []string{"tls.example.com"}, GatewayClasses: []string{"hub"}, Targets: publicIPs},
 		},
 		"tcproute: names from the annotation": {
 			objects: public + "---" + route("TCPRoute", `rules: []`, `external-dns.kubernetes.io/hostname: tcp.example.com`, toPublic),
 			label:   "tcproute/shop/r",
-			want:    claim.Claim{Hosts: []string{"tcp.example.com"}, GatewayClasses: []string{"hub"}, Targets: both},
+			want:    claim.Claim{Hosts: []string{"tcp.example.com"}, GatewayClasses: []string{"hub"}, Targets: publicIPs},
 		},
 		"udproute": {
 			objects: public + "---" + route("UDPRoute", `rules: []`, `external-dns.kubernetes.io/hostname: udp.example.com`, toPublic),
 			label:   "udproute/shop/r",
-			want:    claim.Claim{Hosts: []string{"udp.example.com"}, GatewayClasses: []string{"hub"}, Targets: both},
+			want:    claim.Claim{Hosts: []string{"udp.example.com"}, GatewayClasses: []string{"hub"}, Targets: publicIPs},
 		},
 		"istio gateway: addresses of the services that select its pods": {
 			objects: `
@@ -479,7 +479,8 @@ spec: {routes: [{services: []}]}`,
 	} {
 		t.Run(name, func(t *testing.T) {
 			cluster := clusterWithAllKinds(t)
-			cluster.apply(t, strings.TrimSuffix(strings.ReplaceAll(c.objects, "\n\n---", "\n---"), "\n"))
+			manifests := strings.ReplaceAll(c.objects, "\n\n---", "\n---")
+			cluster.apply(t, strings.TrimSuffix(manifests, "\n"))
 			w := start(t, cluster, watch.Keep{})
 			c.want.Ref, _ = claim.ParseRef(c.label)
 			eventually(t, "as wanted", func() string {
@@ -492,8 +493,8 @@ spec: {routes: [{services: []}]}`,
 				return cmp.Diff(c.want, bare)
 			})
 			for _, h := range c.want.Hosts {
-				found := func(other *claim.Claim) bool { return other.Ref == c.want.Ref }
-				if claims := w.Snapshot().ByHost(h); !slices.ContainsFunc(claims, found) || !claimOf(w, c.label).Names(h) {
+				isWanted := func(other *claim.Claim) bool { return other.Ref == c.want.Ref }
+				if claims := w.Snapshot().ByHost(h); !slices.ContainsFunc(claims, isWanted) || !claimOf(w, c.label).Names(h) {
 					t.Errorf("ByHost(%s) does not find %s", h, c.want.Ref)
 				}
 			}

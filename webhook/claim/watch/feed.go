@@ -52,13 +52,13 @@ func (f *feed) watch(ctx context.Context, version string, opened func()) (string
 		f.apiHealth.success(f.id())
 		f.report(Synced, "")
 	}
-	return f.api.Watch(ctx, f.path(f.version), nil, version, connected, func(kind string, read decode) {
+	return f.api.Watch(ctx, f.path(f.version), nil, version, connected, func(eventType string, read decode) {
 		defer f.store.events.Add(1)
 		k, o, err := f.readObject(f.reader, read)
 		switch {
 		case err != nil:
 			f.log.Warn("unreadable change", "resource", f.id(), "error", err)
-		case kind == "DELETED":
+		case eventType == "DELETED":
 			f.store.delete(f.resource, k)
 		default:
 			f.store.put(f.resource, k, o)
@@ -90,7 +90,7 @@ func (f *feed) failed(err error, brief bool) {
 }
 
 func (f *feed) report(state State, reason string) {
-	defer f.store.interrupt(f.resource, nil)
+	defer f.store.interrupt(f.resource, nil) // ends an interruption, after the state has been set
 	if !f.store.report(f.resource, state, reason) {
 		return
 	}
@@ -106,7 +106,7 @@ func (f *feed) report(state State, reason string) {
 func (r *resource) readObject(rd *reader, read decode) (key, object, error) {
 	m, o, err := r.read(rd, read)
 	if _, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && m.Name != "" {
-		broken := rd.base(r.kind, &m)
+		broken := rd.baseClaim(r.kind, &m)
 		broken.Unknown = "unreadable: " + err.Error()
 		o = standalone{broken}
 		err = nil

@@ -27,23 +27,23 @@ type connection struct {
 }
 
 // repair allows new connections.
-func (l *connection) repair() {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.cut = make(chan struct{})
+func (conn *connection) repair() {
+	conn.mu.Lock()
+	defer conn.mu.Unlock()
+	conn.cut = make(chan struct{})
 }
 
-func (l *connection) RoundTrip(r *http.Request) (*http.Response, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	cut := l.cut
+func (conn *connection) RoundTrip(r *http.Request) (*http.Response, error) {
+	conn.mu.Lock()
+	defer conn.mu.Unlock()
+	cut := conn.cut
 	select {
 	case <-cut:
 		return nil, errors.New("connection refused")
 	default:
 	}
-	if l.refusal != 0 {
-		return &http.Response{StatusCode: l.refusal, Body: http.NoBody}, nil
+	if conn.refusal != 0 {
+		return &http.Response{StatusCode: conn.refusal, Body: http.NoBody}, nil
 	}
 	body := io.NopCloser(strings.NewReader(`{"metadata":{"resourceVersion":"7"},"items":[]}`))
 	if r.URL.Query().Get("watch") != "" {
@@ -58,14 +58,14 @@ func (l *connection) RoundTrip(r *http.Request) (*http.Response, error) {
 		}()
 		body = stream
 	} else {
-		l.lists++
+		conn.lists++
 	}
 	return &http.Response{StatusCode: http.StatusOK, Header: http.Header{"Content-Type": {"application/json"}}, Body: body}, nil
 }
 
 // startFeed runs a feed of Ingresses until the test ends, and returns a function that returns its state after a time.
-func (l *connection) startFeed(t *testing.T) (*store, func(after time.Duration) State) {
-	api, err := listwatch.New(&rest.Config{Host: "http://server", Transport: l})
+func (conn *connection) startFeed(t *testing.T) (*store, func(after time.Duration) State) {
+	api, err := listwatch.New(&rest.Config{Host: "http://server", Transport: conn})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -91,32 +91,35 @@ func (l *connection) startFeed(t *testing.T) (*store, func(after time.Duration) 
 func TestObjectsOutliveBriefRefusals(t *testing.T) {
 	for status, want := range map[int]struct {
 		State
-		objects int
-		synced  string
+		objects   int
+		syncError string // a part of the error of synced; "": no error
 	}{
-		http.StatusForbidden:    {Forbidden, 0, ""},
-		http.StatusUnauthorized: {Unreachable, 1, "Unauthorized"},
+		http.StatusForbidden:    {State: Forbidden, objects: 0},
+		http.StatusUnauthorized: {State: Unreachable, objects: 1, syncError: "Unauthorized"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			l := &connection{cut: make(chan struct{})}
-			s, state := l.startFeed(t)
-			state(time.Second)
+			conn := &connection{cut: make(chan struct{})}
+			s, stateAfter := conn.startFeed(t)
+			stateAfter(time.Second) // lets the feed list the objects and open its watch
 			s.put(s.byID[ingresses], key{"shop", "www"}, standalone{&claim.Claim{Ref: claim.Ref{Kind: "ingress", Namespace: "shop", Name: "www"}}})
-			l.mu.Lock()
-			l.refusal = status
-			close(l.cut)
-			l.mu.Unlock()
-			l.repair()
-			if got := state(listwatch.Patience - time.Second); got != Synced || len(s.index.Kind("ingress")) != 1 {
+			conn.mu.Lock()
+			conn.refusal = status
+			close(conn.cut)
+			conn.mu.Unlock()
+			conn.repair()
+			if got := stateAfter(listwatch.Patience - time.Second); got != Synced || len(s.index.Kind("ingress")) != 1 {
 				t.Errorf("%d, after a moment: %s, with %v", status, got, s.index.Kind("ingress"))
 			}
-			if got := state(2 * listwatch.LastRetry); got != want.State || len(s.index.Kind("ingress")) != want.objects {
+			if got := stateAfter(2 * listwatch.LastRetry); got != want.State || len(s.index.Kind("ingress")) != want.objects {
 				t.Errorf("%d, after a while: %s, with %v; want %s", status, got, s.index.Kind("ingress"), want.State)
 			}
 
 			err := s.synced()
-			isOtherError := err != nil && !strings.Contains(err.Error(), want.synced)
-			if (err == nil) != (want.synced == "") || isOtherError {
+			isAsWanted := err == nil
+			if want.syncError != "" {
+				isAsWanted = err != nil && strings.Contains(err.Error(), want.syncError)
+			}
+			if !isAsWanted {
 				t.Errorf("%d: ready: %v", status, err)
 			}
 		})
@@ -125,29 +128,29 @@ func TestObjectsOutliveBriefRefusals(t *testing.T) {
 
 func TestFeedStaysSyncedDuringABriefOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := &connection{cut: make(chan struct{})}
-		_, state := l.startFeed(t)
-		if got := state(time.Second); got != Synced {
+		conn := &connection{cut: make(chan struct{})}
+		_, stateAfter := conn.startFeed(t)
+		if got := stateAfter(time.Second); got != Synced {
 			t.Fatalf("with a connection it is %s, want synced", got)
 		}
 
-		close(l.cut)
-		if got := state(listwatch.Patience - time.Second); got != Synced {
+		close(conn.cut)
+		if got := stateAfter(listwatch.Patience - time.Second); got != Synced {
 			t.Errorf("%v after the connection was lost it is %s, want synced", listwatch.Patience-time.Second, got)
 		}
-		if got := state(2 * listwatch.LastRetry); got != Unreachable {
+		if got := stateAfter(2 * listwatch.LastRetry); got != Unreachable {
 			t.Errorf("long after the connection was lost it is %s, want unreachable", got)
 		}
 
-		l.repair()
-		if got := state(2 * listwatch.LastRetry); got != Synced {
+		conn.repair()
+		if got := stateAfter(2 * listwatch.LastRetry); got != Synced {
 			t.Errorf("with a connection again it is %s, want synced", got)
 		}
 
-		l.mu.Lock()
-		defer l.mu.Unlock()
-		if l.lists != 1 {
-			t.Errorf("%d lists, want the watch to resume without another list", l.lists)
+		conn.mu.Lock()
+		defer conn.mu.Unlock()
+		if conn.lists != 1 {
+			t.Errorf("%d lists, want the watch to resume without another list", conn.lists)
 		}
 	})
 }

@@ -3,6 +3,7 @@ package watch_test
 import (
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -17,6 +18,12 @@ apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata: {name: plain, namespace: shop}
 spec: {rules: [{host: plain.example.org}]}`
+
+// Values for the parameter isDefault of class.
+const (
+	asDefault  = true
+	notDefault = false
+)
 
 func class(name, created string, isDefault bool) string {
 	return fmt.Sprintf(`
@@ -34,7 +41,10 @@ func waitForClass(t *testing.T, w *watch.Watcher, label, class, unknown string) 
 		if c == nil {
 			return "there is no claim"
 		}
-		hasWantedReason := strings.Contains(c.Unknown, unknown) && (unknown == "") == (c.Unknown == "")
+		hasWantedReason := strings.Contains(c.Unknown, unknown)
+		if unknown == "" {
+			hasWantedReason = c.Unknown == ""
+		}
 		if c.IngressClass != class || !hasWantedReason {
 			return fmt.Sprintf("its class is %q, unknown %q", c.IngressClass, c.Unknown)
 		}
@@ -47,15 +57,15 @@ func TestClasslessIngressFollowsTheDefaultClass(t *testing.T) {
 	c.apply(t, classless)
 	w := start(t, c, watch.Keep{})
 	waitForClass(t, w, "ingress/shop/plain", "", "")
-	c.apply(t, class("old", "2020-01-01T00:00:00Z", true))
+	c.apply(t, class("old", "2020-01-01T00:00:00Z", asDefault))
 	waitForClass(t, w, "ingress/shop/plain", "old", "")
-	c.apply(t, class("new", "2021-01-01T00:00:00Z", true))
+	c.apply(t, class("new", "2021-01-01T00:00:00Z", asDefault))
 	waitForClass(t, w, "ingress/shop/plain", "new", "")
-	c.apply(t, class("also-new", "2021-01-01T00:00:00Z", true))
+	c.apply(t, class("also-new", "2021-01-01T00:00:00Z", asDefault))
 	waitForClass(t, w, "ingress/shop/plain", "also-new", "")
-	c.apply(t, class("also-new", "2021-01-01T00:00:00Z", false))
+	c.apply(t, class("also-new", "2021-01-01T00:00:00Z", notDefault))
 	waitForClass(t, w, "ingress/shop/plain", "new", "")
-	c.remove(t, class("new", "2021-01-01T00:00:00Z", true))
+	c.remove(t, class("new", "2021-01-01T00:00:00Z", asDefault))
 	waitForClass(t, w, "ingress/shop/plain", "old", "")
 	if diff := cmp.Diff([]string{"also-new", "old"}, w.IngressClasses()); diff != "" {
 		t.Error(diff)
@@ -69,7 +79,7 @@ func TestDefaultClassIsUnknownWithoutPermission(t *testing.T) {
 	c.forbidden["/apis/networking.k8s.io/v1/ingressclasses"] = true
 	c.apply(t, classless)
 	c.apply(t, front)
-	c.apply(t, class("only", "2020-01-01T00:00:00Z", true))
+	c.apply(t, class("only", "2020-01-01T00:00:00Z", asDefault))
 	w := start(t, c, watch.Keep{})
 	waitForClass(t, w, "ingress/shop/plain", "", "ingressclasses is forbidden")
 	if known := w.IngressClasses(); known != nil {
@@ -123,7 +133,7 @@ func TestResolveFindsGatewaysOfRoutes(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := w.Snapshot().ByRef(ref)
-	if got == nil || len(got.Hosts) != 1 || len(got.GatewayClasses) != 1 || got.GatewayClasses[0] != "hub" {
+	if got == nil || len(got.Hosts) != 1 || !slices.Equal(got.GatewayClasses, []string{"hub"}) {
 		t.Errorf("the claim is %+v, want one of class hub", got)
 	}
 }

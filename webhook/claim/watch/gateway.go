@@ -118,11 +118,11 @@ type gatewayStatus struct {
 func readGateway(r *reader, m *meta, spec *gatewaySpec, status *gatewayStatus) object {
 	g := &gateway{
 		class:    intern(spec.GatewayClassName),
-		labels:   r.base("", m).Labels,
+		labels:   r.keptLabels(m),
 		override: r.targetAnnotation(m),
 		from:     intern(cmp.Or(spec.AllowedListeners.Namespaces.From, "None")),
 	}
-	if r.ignored(m) {
+	if r.isIgnored(m) {
 		return g
 	}
 	for _, l := range spec.Listeners {
@@ -156,7 +156,7 @@ func readListenerSet(r *reader, m *meta, spec *listenerSetSpec, status *listener
 	set := &listenerSet{
 		gateway:  key{intern(cmp.Or(spec.ParentRef.Namespace, m.Namespace)), spec.ParentRef.Name},
 		override: r.targetAnnotation(m),
-		accepted: status.Conditions.accepted() && !r.ignored(m),
+		accepted: status.Conditions.accepted() && !r.isIgnored(m),
 	}
 	var accepted []string
 	for _, l := range status.Listeners {
@@ -174,9 +174,9 @@ func readListenerSet(r *reader, m *meta, spec *listenerSetSpec, status *listener
 
 // allows reports whether the Gateway allows ListenerSets from a namespace. It does not evaluate a selector, because the caller also checks
 // the Accepted condition of the ListenerSet, which depends on the selector.
-func (g *gateway) allows(own, namespace string) bool {
+func (g *gateway) allows(gatewayNamespace, namespace string) bool {
 	if g.from == "Same" {
-		return own == namespace
+		return gatewayNamespace == namespace
 	}
 	return g.from == "All" || g.from == "Selector"
 }
@@ -238,7 +238,7 @@ type uncertainty struct {
 
 // missing returns why an object is not in the store. The result is zero if the object does not exist.
 func (s *store) missing(what, id string, k key) uncertainty {
-	why := s.unknown(id)
+	why := s.whyUnknown(id)
 	lacksCRD := why == "" && s.state[id].State == Absent
 	if s.confirmedMissing[lookup{id, k}] || lacksCRD {
 		return uncertainty{}
@@ -261,7 +261,8 @@ type namespace struct{ labels map[string]string }
 func (*namespace) claim(*store) *claim.Claim { return nil }
 
 func readNamespace(_ *reader, m *meta, _, _ *ignoredPart) object {
-	return &namespace{filter(m.Labels, func(string) bool { return true })}
+	everyKey := func(string) bool { return true }
+	return &namespace{labels: filter(m.Labels, everyKey)} // filter also interns the keys
 }
 
 // selected reports whether the selector matches the namespace. If its labels are unknown, it returns true: the Accepted condition of the

@@ -39,12 +39,12 @@ func (l loadBalancerAddresses) targets() []string {
 // behindLoadBalancer returns the claim of an object that has hosts in its spec, and addresses in its status. Its annotations can add
 // hosts, and replace the addresses.
 func (r *reader) behindLoadBalancer(kind string, m *meta, inSpec, inStatus []string) *claim.Claim {
-	c := r.base(kind, m)
+	c := r.baseClaim(kind, m)
 	c.Targets = firstNonNil(r.targetAnnotation(m), inStatus)
-	if r.ignored(m) {
+	if r.isIgnored(m) {
 		return c
 	}
-	c.Hosts = hosts(append(r.hostnames(m, "hostname"), inSpec...)...)
+	c.Hosts = canonicalHosts(append(r.hostnames(m, "hostname"), inSpec...)...)
 	c.Pending = c.Targets == nil
 	r.setWithoutAddress(c)
 	return c
@@ -70,10 +70,10 @@ type ingressSpec struct {
 // readIngress reads an Ingress. Its hosts come from its rules, its TLS section and the hostname annotation, unless the annotation
 // ingress-hostname-source restricts these sources.
 func readIngress(r *reader, m *meta, spec *ingressSpec, status *loadBalancer) object {
-	c := r.base("ingress", m)
+	c := r.baseClaim("ingress", m)
 	published := status.targets()
 	c.Targets = firstNonNil(r.targetAnnotation(m), published)
-	if !r.ignored(m) {
+	if !r.isIgnored(m) {
 		r.setIngressHosts(c, m, spec)
 		c.Pending = c.Targets == nil
 		r.setWithoutAddress(c)
@@ -83,7 +83,7 @@ func readIngress(r *reader, m *meta, spec *ingressSpec, status *loadBalancer) ob
 	if c.IngressClass != "" && slices.Equal(c.Targets, published) {
 		return standalone{c}
 	}
-	return &ingress{c, published}
+	return &ingress{base: c, status: published}
 }
 
 // setIngressHosts sets Claim.Hosts and Claim.OnlyInTLS.
@@ -99,6 +99,7 @@ func (r *reader) setIngressHosts(c *claim.Claim, m *meta, spec *ingressSpec) {
 	annotated := r.hostnames(m, "hostname")
 	if source, ok := r.annotation(m, "ingress-hostname-source"); ok {
 		source = strings.ToLower(source)
+		// An unknown value selects no source.
 		if source != "defined-hosts-only" {
 			defined, inTLS = nil, nil
 		}
@@ -107,9 +108,9 @@ func (r *reader) setIngressHosts(c *claim.Claim, m *meta, spec *ingressSpec) {
 		}
 	}
 
-	c.Hosts = hosts(append(defined, annotated...)...)
-	if further := slices.DeleteFunc(hosts(inTLS...), c.Names); len(further) > 0 {
-		c.Hosts = merge(c.Hosts, further)
+	c.Hosts = canonicalHosts(append(defined, annotated...)...)
+	if further := slices.DeleteFunc(canonicalHosts(inTLS...), c.Names); len(further) > 0 {
+		c.Hosts = union(c.Hosts, further)
 		c.OnlyInTLS = further
 	}
 }
@@ -127,7 +128,7 @@ func (i *ingress) claim(s *store) *claim.Claim {
 	}
 	c := *i.base
 	c.HasDefaultClass = true
-	if why := s.unknown(ingressClasses); why != "" {
+	if why := s.whyUnknown(ingressClasses); why != "" {
 		c.Unknown = "default ingress class: " + why
 		return &c
 	}
@@ -137,7 +138,9 @@ func (i *ingress) claim(s *store) *claim.Claim {
 
 // noteDefaultClass updates lastDefaultClass after an IngressClass was added or changed.
 func (s *store) noteDefaultClass(changed string) {
-	if current := defaultClass(s.objects[ingressClasses]); current != "" || changed == s.lastDefaultClass {
+	current := defaultClass(s.objects[ingressClasses])
+	wasDefault := changed == s.lastDefaultClass // the class is forgotten if an edit has removed its mark as the default
+	if current != "" || wasDefault {
 		s.lastDefaultClass = current
 	}
 }
@@ -183,7 +186,7 @@ type ingressClass struct {
 func (*ingressClass) claim(*store) *claim.Claim { return nil }
 
 func readIngressClass(_ *reader, m *meta, _, _ *ignoredPart) object {
-	return &ingressClass{m.Annotations[defaultClassAnnotation] == "true", m.CreationTimestamp}
+	return &ingressClass{isDefault: m.Annotations[defaultClassAnnotation] == "true", created: m.CreationTimestamp}
 }
 
 // defaultClass returns the class that the API server would set, or "" if there is no default class. Among several default classes, the

@@ -31,17 +31,17 @@ type istioServer struct {
 }
 
 func readIstioGateway(r *reader, m *meta, spec *istioGatewaySpec, _ *ignoredPart) object {
-	g := &istioGateway{base: r.base("gateway", m), servers: spec.Servers, selector: spec.Selector, reader: r}
+	g := &istioGateway{base: r.baseClaim("gateway", m), servers: spec.Servers, selector: spec.Selector, reader: r}
 	g.base.Targets = r.targetAnnotation(m)
 	if v, _ := r.annotation(m, "ingress"); v != "" {
-		g.ingress = reference(v, m.Namespace)
+		g.ingress = parseReference(v, m.Namespace)
 	}
-	if !r.ignored(m) {
+	if !r.isIgnored(m) {
 		names := r.hostnames(m, "hostname")
 		for _, server := range spec.Servers {
 			names = append(names, withoutNamespaces(server.Hosts)...)
 		}
-		g.base.Hosts = hosts(names...)
+		g.base.Hosts = canonicalHosts(names...)
 	}
 	return g
 }
@@ -56,7 +56,7 @@ func (g *istioGateway) claim(s *store) *claim.Claim {
 	}
 	c.Gateways = []claim.Gateway{g.forClaim(g.servers, c.Targets)}
 	for _, server := range g.servers {
-		for _, host := range hosts(withoutNamespaces(server.Hosts)...) {
+		for _, host := range canonicalHosts(withoutNamespaces(server.Hosts)...) {
 			addGateway(&c, host, g.forClaim([]istioServer{server}, c.Targets))
 		}
 	}
@@ -98,14 +98,14 @@ type virtualServiceSpec struct {
 }
 
 func readVirtualService(r *reader, m *meta, spec *virtualServiceSpec, _ *ignoredPart) object {
-	v := &virtualService{base: r.base("virtualservice", m), exportTo: spec.ExportTo, reader: r}
+	v := &virtualService{base: r.baseClaim("virtualservice", m), exportTo: spec.ExportTo, reader: r}
 	v.base.Targets = r.targetAnnotation(m)
-	if !r.ignored(m) {
+	if !r.isIgnored(m) {
 		v.hosts = append(withoutNamespaces(spec.Hosts), r.hostnames(m, "hostname")...)
 	}
 	for _, g := range spec.Gateways {
 		if g != "" && g != "mesh" { // "mesh" stands for the sidecars, which accept no requests from outside the cluster
-			v.gateways = append(v.gateways, reference(g, m.Namespace))
+			v.gateways = append(v.gateways, parseReference(g, m.Namespace))
 		}
 	}
 	return v
@@ -117,12 +117,12 @@ func (v *virtualService) claim(s *store) *claim.Claim {
 		v.setGateways(s, &c)
 	}
 	dependsOnGateways := v.base.Targets == nil || v.reader.keep.Gateways
-	why := s.unknown(istioGateways)
+	why := s.whyUnknown(istioGateways)
 	if why != "" && len(v.gateways) > 0 && dependsOnGateways {
 		c.Unknown = "gateway " + v.gateways[0].String() + ": " + why
 	}
 	if v.base.Targets != nil {
-		c.Hosts = hosts(v.hosts...)
+		c.Hosts = canonicalHosts(v.hosts...)
 		return &c
 	}
 
@@ -130,7 +130,7 @@ func (v *virtualService) claim(s *store) *claim.Claim {
 	pending := false
 	served := map[string]bool{}
 	for _, written := range v.hosts {
-		h, ok := host(written)
+		h, ok := canonicalHost(written)
 		if !ok {
 			continue
 		}
@@ -138,7 +138,7 @@ func (v *virtualService) claim(s *store) *claim.Claim {
 		for _, k := range v.gateways {
 			if g, ok := s.objects[istioGateways][k].(*istioGateway); ok && len(v.servers(g, written)) > 0 {
 				addresses := g.targets(s)
-				published = merge(published, addresses)
+				published = union(published, addresses)
 				pending = pending || len(addresses) == 0
 				served[h] = true
 			}
@@ -166,7 +166,7 @@ func (v *virtualService) setGateways(s *store, c *claim.Claim) {
 		targets := firstNonNil(v.base.Targets, g.targets(s))
 		c.Gateways = append(c.Gateways, g.forClaim(g.servers, targets))
 		for _, written := range v.hosts {
-			name, valid := host(written)
+			name, valid := canonicalHost(written)
 			if servers := v.servers(g, written); valid && len(servers) > 0 {
 				addGateway(c, name, g.forClaim(servers, targets))
 			}
@@ -177,8 +177,8 @@ func (v *virtualService) setGateways(s *store, c *claim.Claim) {
 // servers returns the servers of the Gateway that accept the host for this VirtualService. The VirtualService must be exported to the
 // namespace of the Gateway, and a server must have the host for the namespace of the VirtualService.
 func (v *virtualService) servers(g *istioGateway, host string) []istioServer {
-	own, theirs := v.base.Namespace, g.base.Namespace
-	exported := func(to string) bool { return selectsNamespace(to, own, theirs) }
+	serviceNamespace, gatewayNamespace := v.base.Namespace, g.base.Namespace
+	exported := func(to string) bool { return selectsNamespace(to, serviceNamespace, gatewayNamespace) }
 	if len(v.exportTo) > 0 && !slices.ContainsFunc(v.exportTo, exported) {
 		return nil
 	}
@@ -188,7 +188,7 @@ func (v *virtualService) servers(g *istioGateway, host string) []istioServer {
 			namespace = "*"
 			name = written
 		}
-		if !selectsNamespace(namespace, theirs, own) {
+		if !selectsNamespace(namespace, gatewayNamespace, serviceNamespace) {
 			return false
 		}
 		return name == "*" || name == host || covers(name, host)
@@ -197,7 +197,7 @@ func (v *virtualService) servers(g *istioGateway, host string) []istioServer {
 	return slices.DeleteFunc(slices.Clone(g.servers), rejects)
 }
 
-// selectsNamespace reports whether a selector of Istio includes a namespace. It is a name, "*" for all, or "." for writtenIn, the
+// selectsNamespace reports whether a selector of Istio includes a namespace. The selector is a name, "*" for all, or "." for writtenIn, the
 // namespace of the object that contains it.
 func selectsNamespace(selector, writtenIn, namespace string) bool {
 	if selector == "*" || selector == namespace {
@@ -220,8 +220,8 @@ func withoutNamespaces(written []string) []string {
 	return names
 }
 
-// reference parses "namespace/name" or "name".
-func reference(s, namespace string) key {
+// parseReference parses "namespace/name" or "name".
+func parseReference(s, namespace string) key {
 	if ns, name, ok := strings.Cut(s, "/"); ok {
 		return key{ns, name}
 	}

@@ -19,9 +19,9 @@ type openShiftRouteStatus struct {
 // readOpenShiftRoute reads a Route of OpenShift. Its hosts are the names that a router has admitted, and the names in the hostname
 // annotation. Without a target annotation, its target is the first canonical host name of a router that has admitted the Route.
 func readOpenShiftRoute(r *reader, m *meta, spec *openShiftRouteSpec, status *openShiftRouteStatus) object {
-	c := r.base("route", m)
+	c := r.baseClaim("route", m)
 	c.Targets = r.targetAnnotation(m)
-	if r.ignored(m) {
+	if r.isIgnored(m) {
 		return standalone{c}
 	}
 	var admitted []string
@@ -33,9 +33,9 @@ func readOpenShiftRoute(r *reader, m *meta, spec *openShiftRouteSpec, status *op
 	}
 
 	r.setServices(c, slices.Concat([]serviceRef{spec.To}, spec.AlternateBackends))
-	c.Hosts = hosts(append(r.hostnames(m, "hostname"), admitted...)...)
+	c.Hosts = canonicalHosts(append(r.hostnames(m, "hostname"), admitted...)...)
 	if len(admitted) == 0 {
-		c.Unserved = slices.DeleteFunc(hosts(spec.Host), c.Names)
+		c.Unserved = slices.DeleteFunc(canonicalHosts(spec.Host), c.Names)
 	}
 	c.Pending = c.Targets == nil && len(admitted) > 0
 	r.setWithoutAddress(c)

@@ -29,7 +29,8 @@ func TestAnotherAnnotationPrefix(t *testing.T) {
 			t.Errorf("annotation %s is %q, want %q", name, got.Annotations[ownPrefix+name], value)
 		}
 	}
-	if diff := cmp.Diff([]string{"in.example.org"}, got.Hosts); diff != "" || len(got.Annotations) != 4 {
+	wantAnnotations := 2 * len(want) // each is kept with the configured prefix, and with the usual one
+	if diff := cmp.Diff([]string{"in.example.org"}, got.Hosts); diff != "" || len(got.Annotations) != wantAnnotations {
 		t.Errorf("hosts (-want +got):\n%s\nannotations %v", diff, got.Annotations)
 	}
 }

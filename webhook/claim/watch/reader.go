@@ -70,15 +70,19 @@ type meta struct {
 
 func (m *meta) key() key { return key{intern(m.Namespace), m.Name} }
 
-// base returns a claim with the metadata of an object.
-func (r *reader) base(kind string, m *meta) *claim.Claim {
+// baseClaim returns a claim with the metadata of an object.
+func (r *reader) baseClaim(kind string, m *meta) *claim.Claim {
 	return &claim.Claim{
 		Ref:           claim.Ref{Kind: kind, Namespace: intern(m.Namespace), Name: m.Name},
-		Labels:        filter(m.Labels, func(k string) bool { return r.keep.Label != nil && r.keep.Label(k) }),
+		Labels:        r.keptLabels(m),
 		Annotations:   r.annotations(m),
 		Created:       m.CreationTimestamp,
 		IsTerminating: !m.DeletionTimestamp.IsZero(),
 	}
+}
+
+func (r *reader) keptLabels(m *meta) map[string]string {
+	return filter(m.Labels, func(k string) bool { return r.keep.Label != nil && r.keep.Label(k) })
 }
 
 // annotations returns the annotations to keep.
@@ -144,7 +148,8 @@ func (r *reader) hostnames(m *meta, name string) []string {
 			continue
 		}
 		all = append(all, splitList(list)...)
-		if len(r.keep.Prefixes) > 0 || r.keep.WithoutAddress {
+		isPrefixKnown := len(r.keep.Prefixes) > 0
+		if isPrefixKnown || r.keep.WithoutAddress {
 			break
 		}
 	}
@@ -159,16 +164,16 @@ func (r *reader) targetAnnotation(m *meta) []string {
 		return nil
 	}
 	valid := targets(splitList(list)...)
-	return append([]string{}, valid...)
+	return append([]string{}, valid...) // never nil
 }
 
-// ignored reports whether external-dns ignores the object, because an annotation assigns it to another controller.
-func (r *reader) ignored(m *meta) bool {
+// isIgnored reports whether external-dns ignores the object, because an annotation assigns it to another controller.
+func (r *reader) isIgnored(m *meta) bool {
 	v, ok := r.annotation(m, "controller")
 	return ok && v != "dns-controller"
 }
 
-// splitList splits a list in the same way as external-dns. Otherwise external-dns could publish a name that has no claim.
+// splitList splits a list in the same way as external-dns, so that every name that external-dns publishes has a claim.
 func splitList(s string) []string {
 	list := annotations.SplitHostnameAnnotation(s)
 	for i := range list {
@@ -177,18 +182,18 @@ func splitList(s string) []string {
 	return list
 }
 
-// hosts returns the canonical form of all valid host names, sorted and without duplicates.
-func hosts(names ...string) []string {
+// canonicalHosts returns the canonical form of all valid host names, sorted and without duplicates.
+func canonicalHosts(names ...string) []string {
 	var canonical []string
 	for _, n := range names {
-		if c, ok := host(n); ok {
+		if c, ok := canonicalHost(n); ok {
 			canonical = append(canonical, c)
 		}
 	}
 	return sortedSet(canonical)
 }
 
-func host(name string) (string, bool) {
+func canonicalHost(name string) (string, bool) {
 	name, err := idn.ASCII(name)
 	if err != nil {
 		return "", false
@@ -203,7 +208,7 @@ func targets(values ...string) []string {
 	for _, v := range values {
 		if addr, err := netip.ParseAddr(v); err == nil {
 			canonical = append(canonical, intern(addr.String()))
-		} else if name, ok := host(v); ok {
+		} else if name, ok := canonicalHost(v); ok {
 			canonical = append(canonical, intern(name))
 		}
 	}
@@ -219,7 +224,7 @@ func setTargets(c *claim.Claim, perHost map[string][]string) {
 			differ = !slices.Equal(t, c.Targets)
 		}
 		c.Hosts = append(c.Hosts, h)
-		c.Targets = merge(c.Targets, t)
+		c.Targets = union(c.Targets, t)
 	}
 	slices.Sort(c.Hosts)
 	if differ {
@@ -239,8 +244,8 @@ func (r *reader) setWithoutAddress(c *claim.Claim) {
 	}
 }
 
-// merge returns the sorted union of two sorted lists.
-func merge(a, b []string) []string {
+// union returns the sorted union of two sorted lists.
+func union(a, b []string) []string {
 	if len(a) == 0 {
 		return b
 	}

@@ -19,8 +19,11 @@ import (
 )
 
 const (
-	maxLookups  = 16              // the number of simultaneous lookups
-	notFoundTTL = 2 * time.Second // how long "not found" responses and the results of API discovery are cached
+	maxLookups   = 16                    // the number of simultaneous lookups
+	notFoundTTL  = 2 * time.Second       // how long "not found" responses and the results of API discovery are cached
+	parentLevels = 2                     // a Route's ListenerSet, then that set's Gateway
+	syncPoll     = 20 * time.Millisecond // how often rediscover checks whether the objects are listed
+	pruneAbove   = 1000                  // the size of notFoundCache above which expired entries are removed
 )
 
 // Resolve requests objects that have no claim yet from the API server, and unknown Gateways of Routes, because external-dns may have seen
@@ -29,7 +32,7 @@ func (w *Watcher) Resolve(ctx context.Context, refs []claim.Ref) error {
 	if err := w.lookUp(ctx, w.unknownObjects(ctx, refs)); err != nil {
 		return err
 	}
-	for range 2 { // a Route's ListenerSet, then that set's Gateway
+	for range parentLevels {
 		unknownParents := w.store.notStored(w.store.parents(refs))
 		if err := w.lookUp(ctx, unknownParents); err != nil {
 			return err
@@ -43,7 +46,7 @@ func (w *Watcher) Resolve(ctx context.Context, refs []claim.Ref) error {
 func (w *Watcher) Refresh(ctx context.Context, refs []claim.Ref) error {
 	wanted := w.objects(refs)
 	read := map[lookup]bool{}
-	for range 3 { // a Route, its ListenerSet, then that set's Gateway
+	for range 1 + parentLevels { // the objects themselves, then their parents
 		wanted = slices.DeleteFunc(wanted, func(l lookup) bool { return read[l] })
 		for _, l := range wanted {
 			read[l] = true
@@ -62,8 +65,8 @@ func (w *Watcher) objects(refs []claim.Ref) []lookup {
 	var all []lookup
 	for _, ref := range refs {
 		hasKind := func(r *resource) bool { return r.kind != "" && r.kind == ref.Kind }
-		if i := slices.IndexFunc(w.all, hasKind); i >= 0 {
-			all = append(all, lookup{w.all[i].id(), key{ref.Namespace, ref.Name}})
+		if i := slices.IndexFunc(w.watched, hasKind); i >= 0 {
+			all = append(all, lookup{w.watched[i].id(), key{ref.Namespace, ref.Name}})
 		}
 	}
 	return all
@@ -84,7 +87,7 @@ func (s *store) parents(refs []claim.Ref) (all []lookup) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, ref := range refs {
-		id := ref.Kind + "s." + gatewayGroup
+		id := ref.Kind + "s." + gatewayGroup // such as httproutes.gateway.networking.k8s.io
 		r, ok := s.objects[id][key{ref.Namespace, ref.Name}].(*route)
 		if !ok {
 			continue
@@ -160,11 +163,11 @@ type Object struct {
 
 // Object requests the identity of a claiming object from the API server.
 func (w *Watcher) Object(ctx context.Context, ref claim.Ref) (Object, error) {
-	i := slices.IndexFunc(w.all, func(r *resource) bool { return r.kind == ref.Kind })
+	i := slices.IndexFunc(w.watched, func(r *resource) bool { return r.kind == ref.Kind })
 	if i < 0 {
 		return Object{}, fmt.Errorf("%s: objects of this kind are not watched", ref)
 	}
-	f := w.feed(w.all[i].id())
+	f := w.feed(w.watched[i].id())
 	if f == nil {
 		return Object{}, fmt.Errorf("%s: the API server does not serve its kind", ref)
 	}
@@ -177,7 +180,7 @@ func (w *Watcher) Object(ctx context.Context, ref claim.Ref) (Object, error) {
 	if err := w.api.Get(ctx, f.objectPath(f.version, key{ref.Namespace, ref.Name}), &found); err != nil {
 		return Object{}, fmt.Errorf("%s: %w", ref, err)
 	}
-	return Object{found.APIVersion, found.Kind, ref.Namespace, ref.Name, found.Metadata.UID}, nil
+	return Object{APIVersion: found.APIVersion, Kind: found.Kind, Namespace: ref.Namespace, Name: ref.Name, UID: found.Metadata.UID}, nil
 }
 
 // feed returns the feed of a resource, or nil if there is none.
@@ -202,7 +205,7 @@ func (w *Watcher) rediscover(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, notFoundTTL)
 	defer cancel()
 	for w.Synced() != nil && ctx.Err() == nil {
-		_ = sleep.For(ctx, notFoundTTL/100)
+		_ = sleep.For(ctx, syncPoll) // the loop checks the context
 	}
 }
 
@@ -214,23 +217,23 @@ type notFoundCache struct {
 
 func newNotFoundCache() *notFoundCache { return &notFoundCache{until: map[lookup]time.Time{}} }
 
-func (m *notFoundCache) has(l lookup, now time.Time) bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return now.Before(m.until[l])
+func (c *notFoundCache) has(l lookup, now time.Time) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return now.Before(c.until[l])
 }
 
-func (m *notFoundCache) forget(l lookup) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	delete(m.until, l)
+func (c *notFoundCache) forget(l lookup) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.until, l)
 }
 
-func (m *notFoundCache) add(l lookup, now time.Time) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if len(m.until) > 1000 {
-		maps.DeleteFunc(m.until, func(_ lookup, until time.Time) bool { return now.After(until) })
+func (c *notFoundCache) add(l lookup, now time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if len(c.until) > pruneAbove {
+		maps.DeleteFunc(c.until, func(_ lookup, until time.Time) bool { return now.After(until) })
 	}
-	m.until[l] = now.Add(notFoundTTL)
+	c.until[l] = now.Add(notFoundTTL)
 }

@@ -122,8 +122,9 @@ func resourcesFor(all []*resource, kinds []string, withNamespaces bool) []*resou
 		return all
 	}
 	wanted := map[string]bool{namespaces: withNamespaces}
-	for found := true; found; {
-		found = false
+	hasGrown := true
+	for hasGrown { // each round adds the resources that affect those of earlier rounds
+		hasGrown = false
 		for _, r := range all {
 			if wanted[r.id()] {
 				continue
@@ -131,7 +132,7 @@ func resourcesFor(all []*resource, kinds []string, withNamespaces bool) []*resou
 			affectsWanted := slices.ContainsFunc(r.affects, func(id string) bool { return wanted[id] })
 			if affectsWanted || slices.Contains(kinds, r.kind) {
 				wanted[r.id()] = true
-				found = true
+				hasGrown = true
 			}
 		}
 	}

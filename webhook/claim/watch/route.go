@@ -31,7 +31,7 @@ type route struct {
 	base      *claim.Claim // without the fields that depend on the parents
 	protocols []string
 	hosts     []string // the requested hosts; "" stands for the host of the listener
-	parents   []parent
+	parents   []parent // the references in the spec, followed by the accepted entries of the status
 	reader    *reader
 }
 
@@ -111,8 +111,8 @@ type routeStatus struct {
 }
 
 func (p routeProtocol) read(r *reader, m *meta, spec *routeSpec, status *routeStatus) object {
-	out := &route{base: r.base(p.kind, m), protocols: p.protocols, reader: r}
-	if !r.ignored(m) {
+	out := &route{base: r.baseClaim(p.kind, m), protocols: p.protocols, reader: r}
+	if !r.isIgnored(m) {
 		out.hosts = r.routeHosts(m, spec.Hostnames)
 	}
 	r.setServices(out.base, spec.backends())
@@ -121,16 +121,19 @@ func (p routeProtocol) read(r *reader, m *meta, spec *routeSpec, status *routeSt
 			out.parents = append(out.parents, p)
 		}
 	}
-	specified := len(out.parents)
+	inSpec := out.parents
 	for _, status := range status.Parents {
 		p, ok := status.ParentRef.read(m.Namespace)
-		if ok && status.Conditions.accepted() && slices.ContainsFunc(out.parents[:specified], p.isSameObject) {
+		if ok && status.Conditions.accepted() && slices.ContainsFunc(inSpec, p.isSameObject) {
 			p.accepted = true
 			out.parents = append(out.parents, p)
 		}
 	}
 	return out
 }
+
+// hostsOfListeners is what a Route without a host of its own requests.
+const hostsOfListeners = ""
 
 // routeHosts returns the hosts that a Route requests, as selected by its annotation gateway-hostname-source. If the Route names no host, it
 // returns "", which represents the listeners' hosts. Before v0.23, external-dns publishes the listeners' hosts besides annotated hosts.
@@ -145,7 +148,7 @@ func (r *reader) routeHosts(m *meta, defined []string) []string {
 	}
 	named := slices.DeleteFunc(slices.Concat(defined, annotated), func(name string) bool { return name == "" })
 	if len(named) == 0 {
-		return []string{""}
+		return []string{hostsOfListeners}
 	}
 	return named
 }
@@ -209,10 +212,10 @@ func (r *route) addServedHosts(s *store, c *claim.Claim, p parent, a *attachment
 	servesWithoutAddress := keep.WithoutAddress && len(a.targets) == 0
 	needsHostGateways := keep.Gateway != nil || keep.Gateways || servesWithoutAddress
 	for host, serving := range r.servedHosts(listeners) {
-		byHost.targets[host] = merge(byHost.targets[host], a.targets)
-		byHost.classes[host] = merge(byHost.classes[host], []string{a.class})
+		byHost.targets[host] = union(byHost.targets[host], a.targets)
+		byHost.classes[host] = union(byHost.classes[host], []string{a.class})
 		if keep.Gateway != nil && keep.Gateway(a.gateway) {
-			byHost.selectedTargets[host] = merge(byHost.selectedTargets[host], a.targets)
+			byHost.selectedTargets[host] = union(byHost.selectedTargets[host], a.targets)
 		}
 		if needsHostGateways {
 			addGateway(c, host, r.gatewayOf(p, a, serving))
@@ -257,15 +260,16 @@ func (r *route) listeners(s *store, p parent, a *attachment) []listener {
 // unserved returns the hosts that the Route requests, but no listener serves.
 func (r *route) unserved(c *claim.Claim) (names []string) {
 	for _, wanted := range r.hosts {
-		name, ok := host(wanted)
+		if wanted == hostsOfListeners {
+			if len(c.Hosts) == 0 {
+				names = append(names, hostsOfListeners)
+			}
+			continue
+		}
+		name, ok := canonicalHost(wanted)
 		served := c.Names(name)
 		if strings.HasPrefix(name, "*.") {
 			served = served || slices.ContainsFunc(c.Hosts, func(h string) bool { return covers(name, h) })
-		}
-		if wanted == "" {
-			name = ""
-			ok = true
-			served = len(c.Hosts) > 0
 		}
 		if ok && !served {
 			names = append(names, name)
@@ -296,12 +300,12 @@ func (r *route) gatewayOf(p parent, a *attachment, listeners []listener) claim.G
 	}
 	g.Class = a.class
 	g.Targets = a.targets
-	g.Listeners = []string{}
+	g.Listeners = []string{} // nil would mean any listener
 	for _, l := range listeners {
-		names := func(ref parent) bool {
+		isSpecReference := func(ref parent) bool {
 			return !ref.accepted && p.isSameObject(ref) && ref.selects(&l)
 		}
-		if slices.ContainsFunc(r.parents, names) {
+		if slices.ContainsFunc(r.parents, isSpecReference) {
 			g.Listeners = append(g.Listeners, l.name)
 		}
 	}
@@ -317,7 +321,7 @@ func (p parent) selects(l *listener) bool {
 
 // parentOf describes, for a claim, a reference in the Route's spec. a is nil if the parent is unknown.
 func (r *route) parentOf(s *store, p parent, a *attachment) claim.Gateway {
-	g := s.named(p, a)
+	g := s.gatewayNamedBy(p, a)
 	if a == nil {
 		g.Missing = true
 		return g
@@ -337,13 +341,13 @@ func (r *route) parentOf(s *store, p parent, a *attachment) claim.Gateway {
 
 // unaccepted returns Gateway.Unaccepted for a reference in the Route's spec. served are the listeners that it selects, by host.
 func (r *route) unaccepted(p parent, served map[string][]listener) (names map[string][]string) {
-	isEntry := func(entry parent) bool { return entry.accepted && p.isSameObject(entry) }
-	if !slices.ContainsFunc(r.parents, isEntry) {
+	isStatusEntry := func(entry parent) bool { return entry.accepted && p.isSameObject(entry) }
+	if !slices.ContainsFunc(r.parents, isStatusEntry) {
 		return nil
 	}
 	for host, listeners := range served {
 		for _, l := range listeners {
-			if slices.ContainsFunc(r.parents, func(entry parent) bool { return isEntry(entry) && entry.selects(&l) }) {
+			if slices.ContainsFunc(r.parents, func(entry parent) bool { return isStatusEntry(entry) && entry.selects(&l) }) {
 				continue
 			}
 			if names == nil {
@@ -355,8 +359,9 @@ func (r *route) unaccepted(p parent, served map[string][]listener) (names map[st
 	return names
 }
 
-// named returns the Gateway that p refers to. a is nil if the parent does not exist. The Gateway of an unknown ListenerSet has no name.
-func (s *store) named(p parent, a *attachment) (g claim.Gateway) {
+// gatewayNamedBy returns the Gateway that p refers to. a is nil if the parent does not exist. The Gateway of an unknown ListenerSet has no
+// name.
+func (s *store) gatewayNamedBy(p parent, a *attachment) (g claim.Gateway) {
 	if set, ok := s.objects[p.resource][p.key].(*listenerSet); ok {
 		g.Namespace, g.Name = set.gateway.namespace, set.gateway.name
 	} else if p.resource == gateways {
@@ -414,10 +419,10 @@ func isComparable(wanted, listener string) bool {
 // overlap returns the more specific of two host names if one covers the other. "" covers all names.
 func overlap(a, b string) (string, bool) {
 	if a == "" || b == "" {
-		return host(cmp.Or(a, b))
+		return canonicalHost(cmp.Or(a, b))
 	}
-	a, isValidA := host(a)
-	b, isValidB := host(b)
+	a, isValidA := canonicalHost(a)
+	b, isValidB := canonicalHost(b)
 	switch {
 	case !isValidA || !isValidB:
 		return "", false

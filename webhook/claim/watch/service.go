@@ -38,7 +38,7 @@ func readService(r *reader, m *meta, spec *serviceSpec, status *loadBalancer) ob
 		public, internal = annotated, annotated
 	}
 
-	c := r.base("service", m)
+	c := r.baseClaim("service", m)
 	c.Targets = public
 	if r.keep.Filtered != nil {
 		c.ServiceType = intern(cmp.Or(spec.Type, "ClusterIP"))
@@ -51,13 +51,13 @@ func readService(r *reader, m *meta, spec *serviceSpec, status *loadBalancer) ob
 	if len(spec.ExternalIPs) > 0 && slices.Equal(public, external) {
 		c.HidesLoadBalancer = slices.ContainsFunc(status.targets(), func(address string) bool { return !slices.Contains(public, address) })
 	}
-	if !r.ignored(m) {
+	if !r.isIgnored(m) {
 		perHost := map[string][]string{}
-		for _, h := range hosts(r.hostnames(m, "hostname")...) {
+		for _, h := range canonicalHosts(r.hostnames(m, "hostname")...) {
 			perHost[h] = public
 		}
-		for _, h := range hosts(r.hostnames(m, "internal-hostname")...) {
-			perHost[h] = merge(perHost[h], internal)
+		for _, h := range canonicalHosts(r.hostnames(m, "internal-hostname")...) {
+			perHost[h] = union(perHost[h], internal)
 		}
 		if len(perHost) > 0 {
 			setTargets(c, perHost)
@@ -67,7 +67,7 @@ func readService(r *reader, m *meta, spec *serviceSpec, status *loadBalancer) ob
 	if len(external) == 0 {
 		return standalone{c}
 	}
-	return &service{c, spec.Selector, external}
+	return &service{base: c, selector: spec.Selector, addresses: external}
 }
 
 // targetsByType returns the targets for the annotations hostname and internal-hostname. external are the Service's external addresses.
@@ -97,7 +97,7 @@ func (s *store) servicesSelecting(selector map[string]string) []string {
 	var addresses []string
 	for _, o := range s.objects[services] {
 		if service, ok := o.(*service); ok && wanted.Matches(labels.Set(service.selector)) {
-			addresses = merge(addresses, service.addresses)
+			addresses = union(addresses, service.addresses)
 		}
 	}
 	return addresses

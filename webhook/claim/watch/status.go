@@ -55,7 +55,7 @@ func (s *store) report(r *resource, state State, reason string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	before := s.state[r.id()]
-	current := Status{r.id(), r.kind, state, reason}
+	current := Status{Resource: r.id(), Kind: r.kind, State: state, Reason: reason}
 	if before == current {
 		return false
 	}
@@ -63,7 +63,8 @@ func (s *store) report(r *resource, state State, reason string) bool {
 	if r.kind != "" {
 		s.index.Watch(r.kind, state == Synced, reason)
 	}
-	if !before.State.known() || !state.known() {
+	staysKnown := before.State.known() && state.known()
+	if !staysKnown {
 		s.deriveAffected(r)
 	}
 	if s.hasReadAll() { // a Route that was listed before its Gateway would seem to have just got its address
@@ -82,8 +83,8 @@ func (s *store) hasReadAll() bool {
 	return true
 }
 
-// unknown returns why not all objects of a resource are known, or "" if they are.
-func (s *store) unknown(id string) string {
+// whyUnknown returns why not all objects of a resource are known, or "" if they are.
+func (s *store) whyUnknown(id string) string {
 	if status := s.state[id]; !status.State.known() {
 		return cmp.Or(status.Reason, string(status.State))
 	}
@@ -125,6 +126,6 @@ func (w *Watcher) Interrupted() string {
 	if len(w.store.interrupted) == 0 {
 		return ""
 	}
-	id := slices.Min(slices.Collect(maps.Keys(w.store.interrupted)))
+	id := slices.Min(slices.Collect(maps.Keys(w.store.interrupted))) // the first by name, for a stable message
 	return fmt.Sprintf("the watch of %s is interrupted: %v", id, w.store.interrupted[id])
 }

@@ -41,7 +41,7 @@ type store struct {
 
 // lookup identifies an object to request from the API server.
 type lookup struct {
-	id string
+	id string // the id of the object's resource
 	key
 }
 
@@ -66,26 +66,32 @@ func newStore(all []*resource) *store {
 func (s *store) replace(r *resource, objects map[key]object) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	changed := false
+	affectsOthers := false
 	for k := range s.objects[r.id()] {
 		if _, exists := objects[k]; !exists {
-			changed = s.remove(r, k) || changed
+			if s.remove(r, k) {
+				affectsOthers = true
+			}
 		}
 	}
 	if r.kind != "" {
 		for _, ref := range s.index.Kind(r.kind) {
 			k := key{ref.Namespace, ref.Name}
 			if _, exists := objects[k]; !exists {
-				changed = s.remove(r, k) || changed
+				if s.remove(r, k) {
+					affectsOthers = true
+				}
 			}
 		}
 	}
 
 	for k, o := range objects {
-		changed = s.set(r, k, o) || changed
+		if s.set(r, k, o) {
+			affectsOthers = true
+		}
 	}
 	maps.DeleteFunc(s.activeLookups, func(l lookup, _ int) bool { return l.id == r.id() })
-	if changed {
+	if affectsOthers {
 		s.deriveAffected(r)
 	}
 }
@@ -121,13 +127,13 @@ func (s *store) finishLookup(r *resource, k key, o object) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	l := lookup{r.id(), k}
-	n, waiting := s.activeLookups[l]
-	if n > 1 {
+	unfinished, isStillWanted := s.activeLookups[l]
+	if unfinished > 1 {
 		s.activeLookups[l]--
 	} else {
 		delete(s.activeLookups, l)
 	}
-	if waiting && o != nil && s.set(r, k, o) {
+	if isStillWanted && o != nil && s.set(r, k, o) {
 		s.deriveAffected(r)
 	}
 }
@@ -169,6 +175,7 @@ func (s *store) set(r *resource, k key, o object) bool {
 	return !stored || !reflect.DeepEqual(before, o)
 }
 
+// remove deletes an object. It reports whether the claims of other objects may have to change.
 func (s *store) remove(r *resource, k key) bool {
 	delete(s.objects[r.id()], k)
 	if r.kind != "" {

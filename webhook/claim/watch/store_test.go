@@ -14,7 +14,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 )
 
-// related contains objects that depend on each other in every possible way. "%d" is a version of the object.
+// related contains objects that depend on each other in every possible way. "%[1]d" stands for a version of the object.
 var related = []struct{ id, object string }{
 	{ingressClasses, `{"metadata":{"name":"one","creationTimestamp":"2020-01-0%[1]dT00:00:00Z",
 		"annotations":{"ingressclass.kubernetes.io/is-default-class":"true"}}}`},
@@ -52,7 +52,7 @@ func readJSON(r *resource, text string) (key, object, error) {
 func TestClaimsDoNotDependOnTheOrderOfChanges(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := newStore(resources())
-		left := map[int]string{}
+		remaining := map[int]string{}
 		for range rapid.IntRange(1, 60).Draw(t, "changes") {
 			i := rapid.IntRange(0, len(related)-1).Draw(t, "object")
 			r := s.byID[related[i].id]
@@ -68,30 +68,30 @@ func TestClaimsDoNotDependOnTheOrderOfChanges(t *testing.T) {
 			switch rapid.IntRange(0, 5).Draw(t, "what") {
 			case 0:
 				s.delete(r, k)
-				delete(left, i)
+				delete(remaining, i)
 			case 1: // a list with this object and some of the others of its resource
 				replacement := map[key]object{k: o}
 				for j := range related {
 					if j == i || related[j].id != related[i].id {
 						continue
 					}
-					if text, ok := left[j]; ok && rapid.Bool().Draw(t, "kept") {
+					if text, ok := remaining[j]; ok && rapid.Bool().Draw(t, "kept") {
 						k, o, _ := readJSON(r, text)
 						replacement[k] = o
 					} else {
-						delete(left, j)
+						delete(remaining, j)
 					}
 				}
 				s.replace(r, replacement)
-				left[i] = text
+				remaining[i] = text
 			default:
 				s.put(r, k, o)
-				left[i] = text
+				remaining[i] = text
 			}
 		}
 
 		rebuilt := newStore(resources())
-		for i, text := range left {
+		for i, text := range remaining {
 			r := rebuilt.byID[related[i].id]
 			k, o, _ := readJSON(r, text)
 			rebuilt.put(r, k, o)

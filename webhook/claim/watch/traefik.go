@@ -18,10 +18,10 @@ type ingressRouteSpec struct {
 // and from the hostname annotation. Its targets come from the target annotation, because routers have no status.
 func readIngressRoute(kind string) func(*reader, *meta, *ingressRouteSpec, *ignoredPart) object {
 	return func(r *reader, m *meta, spec *ingressRouteSpec, _ *ignoredPart) object {
-		c := r.base(kind, m)
+		c := r.baseClaim(kind, m)
 		c.Targets = r.targetAnnotation(m)
 		c.IngressClass = intern(cmp.Or(spec.IngressClassName, m.Annotations[ingressClassAnnotation]))
-		if !r.ignored(m) {
+		if !r.isIgnored(m) {
 			names := r.hostnames(m, "hostname")
 			var backends []serviceRef
 			for _, route := range spec.Routes {
@@ -29,7 +29,7 @@ func readIngressRoute(kind string) func(*reader, *meta, *ingressRouteSpec, *igno
 				backends = append(backends, route.Services...)
 			}
 			r.setServices(c, backends)
-			c.Hosts = hosts(names...)
+			c.Hosts = canonicalHosts(names...)
 			if c.Targets == nil && r.keep.WithoutAddress {
 				c.WithoutAddress = c.Hosts
 			}

@@ -35,13 +35,15 @@ type Config struct {
 	Poll time.Duration
 }
 
+const defaultPoll = 5 * time.Second
+
 // Watcher watches the objects of an API server. It is safe for concurrent use.
 type Watcher struct {
 	api       *listwatch.Client
 	log       *slog.Logger
 	prefix    string
 	poll      time.Duration
-	all       []*resource // the watched resources
+	watched   []*resource
 	store     *store
 	missing   *notFoundCache
 	apiHealth *apiHealth
@@ -49,7 +51,7 @@ type Watcher struct {
 	mu         sync.Mutex
 	reader     *reader
 	feeds      map[string]*feed
-	run        context.Context // the context of Run; nil before Run is called
+	runCtx     context.Context // the context of Run; nil before Run is called
 	discovered time.Time       // when rediscover has last requested the resources
 }
 
@@ -59,7 +61,7 @@ func New(cfg Config) (*Watcher, error) {
 	if err != nil {
 		return nil, err
 	}
-	// An optional kind that is not watched has no state. Otherwise its names would be held: kept unchanged for lack of information.
+	// An optional kind that is not watched gets no state. With one, its names would be held: kept unchanged for lack of information.
 	known := slices.DeleteFunc(resources(), func(r *resource) bool {
 		return slices.Contains(claim.OptionalKinds(), r.kind) && !slices.Contains(cfg.Kinds, r.kind)
 	})
@@ -67,8 +69,8 @@ func New(cfg Config) (*Watcher, error) {
 		api:     api,
 		log:     cfg.Logger,
 		prefix:  cfg.AnnotationPrefix,
-		poll:    cmp.Or(cfg.Poll, 5*time.Second),
-		all:     resourcesFor(known, cfg.Kinds, cfg.Namespaces),
+		poll:    cmp.Or(cfg.Poll, defaultPoll),
+		watched: resourcesFor(known, cfg.Kinds, cfg.Namespaces),
 		missing: newNotFoundCache(),
 		feeds:   map[string]*feed{},
 	}
@@ -77,7 +79,7 @@ func New(cfg Config) (*Watcher, error) {
 	w.store = newStore(known)
 	w.store.filtered = cfg.Keep.Filtered
 	for _, r := range known {
-		if slices.Contains(w.all, r) {
+		if slices.Contains(w.watched, r) {
 			w.store.report(r, Listing, "not read yet")
 		} else {
 			w.store.report(r, Unlisted, claim.NotWanted)
@@ -89,7 +91,7 @@ func New(cfg Config) (*Watcher, error) {
 // Run watches the API server until the context is canceled, then returns nil.
 func (w *Watcher) Run(ctx context.Context) error {
 	w.mu.Lock()
-	w.run = ctx
+	w.runCtx = ctx
 	w.mu.Unlock()
 	tick := time.NewTicker(w.poll)
 	defer tick.Stop()
@@ -123,7 +125,7 @@ func (w *Watcher) Stir() { w.store.index.Stir() }
 
 // FollowsNamespaces reports whether the labels of namespaces are watched.
 func (w *Watcher) FollowsNamespaces() bool {
-	return slices.ContainsFunc(w.all, func(r *resource) bool { return r.id() == namespaces })
+	return slices.ContainsFunc(w.watched, func(r *resource) bool { return r.id() == namespaces })
 }
 
 // NamespaceLabels returns the labels of a namespace, and whether they are known.
@@ -166,22 +168,23 @@ func (w *Watcher) discover(ctx context.Context) {
 	w.recordDiscovery(served)
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if ctx.Err() != nil || w.run == nil {
+	if ctx.Err() != nil || w.runCtx == nil {
 		return
 	}
 
-	for _, r := range w.all {
+	for _, r := range w.watched {
 		answer := served[r.group]
 		version, err := answer.version(r)
 		f := w.feeds[r.id()]
+		isServed := version != ""
 		switch {
-		case version != "" && f == nil:
+		case isServed && f == nil:
 			w.start(r, version)
-		case version != "": // its feed is running
+		case isServed: // its feed is running
 		case err != nil && f == nil:
 			w.store.report(r, Unreachable, err.Error())
 		case err != nil: // the feed detects the error itself
-		case f != nil:
+		case f != nil: // the API server no longer serves the resource
 			f.stop()
 			delete(w.feeds, r.id())
 			w.store.replace(r, nil)
@@ -205,7 +208,7 @@ func (w *Watcher) recordDiscovery(served map[string]group) {
 }
 
 func (w *Watcher) start(r *resource, version string) {
-	ctx, cancel := context.WithCancel(w.run)
+	ctx, cancel := context.WithCancel(w.runCtx)
 	var running sync.WaitGroup
 	f := &feed{resource: r, version: version, api: w.api, reader: w.reader, store: w.store, apiHealth: w.apiHealth, log: w.log}
 	f.stop = func() {
@@ -239,7 +242,7 @@ func (g group) version(r *resource) (string, error) {
 // served requests the served resources of every API group that has a watched resource.
 func (w *Watcher) served(ctx context.Context) map[string]group {
 	byGroup := map[string][]*resource{}
-	for _, r := range w.all {
+	for _, r := range w.watched {
 		byGroup[r.group] = append(byGroup[r.group], r)
 	}
 	var mu sync.Mutex
@@ -269,7 +272,7 @@ func (w *Watcher) servedGroup(ctx context.Context, members []*resource) group {
 					Name string `json:"name"`
 				} `json:"resources"`
 			}
-			g.resources[v] = nil
+			g.resources[v] = nil // marks the version as requested
 			err := w.api.Get(ctx, r.groupPath(v), &list)
 			if listwatch.Refused(err, http.StatusNotFound) {
 				continue

@@ -191,13 +191,13 @@ func TestMissingPermissionAffectsOnlyItsResource(t *testing.T) {
 // others, the reason must be known.
 func TestOnlyWantedKindsAreFollowed(t *testing.T) {
 	const gateway, istio = ".gateway.networking.k8s.io", ".networking.istio.io"
-	lists := []string{"namespaces", "gateways" + gateway, "listenersets" + gateway, "xlistenersets.gateway.networking.x-k8s.io"}
+	parentsOfRoutes := []string{"namespaces", "gateways" + gateway, "listenersets" + gateway, "xlistenersets.gateway.networking.x-k8s.io"}
 	ingress := []string{"ingressclasses.networking.k8s.io", "ingresses.networking.k8s.io"}
 	for kind, want := range map[string][]string{
 		"service":        {"services"},
 		"ingress":        ingress,
 		"crd":            {"dnsendpoints.externaldns.k8s.io"},
-		"tlsroute":       append([]string{"tlsroutes" + gateway}, lists...),
+		"tlsroute":       append([]string{"tlsroutes" + gateway}, parentsOfRoutes...),
 		"gateway":        append([]string{"gateways" + istio, "services"}, ingress...),
 		"virtualservice": append([]string{"gateways" + istio, "virtualservices" + istio, "services"}, ingress...),
 		"ingressroute":   {"ingressroutes.traefik.io"},
@@ -305,9 +305,9 @@ func TestResolveFindsWhatTheWatchHasNotSeen(t *testing.T) {
 	c.do(func() { c.stalled = true })
 	c.apply(t, front)
 	ref := claim.Ref{Kind: "ingress", Namespace: "shop", Name: "front"}
-	ghost := claim.Ref{Kind: "ingress", Namespace: "shop", Name: "ghost"}
-	refs := []claim.Ref{ref, ghost, ghost, {Kind: "node", Name: "n1"}, {Kind: "httproute", Namespace: "a", Name: "b"}}
-	for range 3 {
+	nonexistent := claim.Ref{Kind: "ingress", Namespace: "shop", Name: "ghost"}
+	refs := []claim.Ref{ref, nonexistent, nonexistent, {Kind: "node", Name: "n1"}, {Kind: "httproute", Namespace: "a", Name: "b"}}
+	for range 3 { // the repetitions must cause no further requests
 		if err := w.Resolve(t.Context(), refs); err != nil {
 			t.Fatal(err)
 		}
@@ -315,7 +315,7 @@ func TestResolveFindsWhatTheWatchHasNotSeen(t *testing.T) {
 	if got := w.Snapshot().ByRef(ref); got == nil || got.IngressClass != "nginx" {
 		t.Errorf("the claim is %+v, want one of class nginx", got)
 	}
-	if got := w.Snapshot().ByRef(ghost); got != nil {
+	if got := w.Snapshot().ByRef(nonexistent); got != nil {
 		t.Errorf("a claim without an object: %+v", got)
 	}
 
