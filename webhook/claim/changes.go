@@ -48,7 +48,7 @@ func (c *changes) record(old, current *Claim) {
 	if !affectsRecords || reflect.DeepEqual(old, current) {
 		return
 	}
-	if len(c.recent) == 2*keptChanges { // callers may still read the old slice
+	if len(c.recent) == 2*keptChanges { // discard the older half; the rest is copied, because callers may still read the old slice
 		c.recent = slices.Clone(c.recent[keptChanges:])
 	}
 	unreported := old == nil && slices.Equal(current.Hosts, current.WithoutAddress) && len(current.Others) == 0

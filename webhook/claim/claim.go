@@ -22,7 +22,7 @@ type Ref struct {
 
 // MarshalJSON implements json.Marshaler. It writes each key in lower case, and also capitalized for compatibility with the first release.
 func (r Ref) MarshalJSON() ([]byte, error) {
-	type ref Ref
+	type ref Ref // has no MarshalJSON, and provides the capitalized keys
 	return json.Marshal(struct {
 		LowerKind      string `json:"kind"`
 		LowerNamespace string `json:"namespace"`

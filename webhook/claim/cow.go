@@ -5,14 +5,14 @@ import (
 	"maps"
 )
 
-// shards is the number of maps in a table. A write after a copy clones only one of them.
-const shards = 256
+// shardCount is the number of maps in a table. A write after a copy clones only one of them.
+const shardCount = 256
 
 // table is a copy-on-write map: a copy shares every shard, and the first write to a shared shard clones that shard. Writers need a lock.
 // Reading a copy needs no lock.
 type table[K comparable, V any] struct {
 	seed   maphash.Seed
-	shards [shards]shard[K, V]
+	shards [shardCount]shard[K, V]
 }
 
 type shard[K comparable, V any] struct {
@@ -22,7 +22,10 @@ type shard[K comparable, V any] struct {
 
 func newTable[K comparable, V any]() *table[K, V] { return &table[K, V]{seed: maphash.MakeSeed()} }
 
-func (t *table[K, V]) shard(k K) *shard[K, V] { return &t.shards[maphash.Comparable(t.seed, k)%shards] }
+func (t *table[K, V]) shard(k K) *shard[K, V] {
+	hash := maphash.Comparable(t.seed, k)
+	return &t.shards[hash%shardCount]
+}
 
 func (t *table[K, V]) get(k K) V { return t.shard(k).entries[k] }
 

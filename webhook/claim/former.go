@@ -55,8 +55,8 @@ func (c *Claim) reports(yield func(Report) bool) {
 // former contains the reports that claims have stopped causing, and events of objects, each with the time. It stores only their hashes,
 // because all objects of a cluster can change at once. At worst, a hash collision keeps a name unchanged for a while.
 type former struct {
-	*table[uint64, int64]
-	nextExpiry time.Time // when expire has to check the entries again; zero if there are no entries
+	*table[uint64, int64]           // the time in Unix nanoseconds, by hash
+	nextExpiry            time.Time // when expire has to check the entries again; zero if there are no entries
 }
 
 // event is an entry of former about an object as a whole.
@@ -76,7 +76,7 @@ const (
 // leftWithUnknownAddresses is an entry of former for a host that a Service with the addresses of nodes or pods has given up.
 type leftWithUnknownAddresses string
 
-func add[T comparable](f *former, key T, now time.Time) {
+func remember[T comparable](f *former, key T, now time.Time) {
 	f.set(maphash.Comparable(f.seed, key), now.UnixNano())
 	if f.nextExpiry.IsZero() {
 		f.nextExpiry = now.Add(formerRetention)
@@ -87,24 +87,24 @@ func add[T comparable](f *former, key T, now time.Time) {
 func (f *former) record(old, current *Claim, now time.Time) {
 	withoutAddress := func(host string) bool { return len(old.TargetsOf(host)) == 0 && !old.OnlyBeside(host) }
 	if old.Pending || len(old.Unserved) > 0 || slices.ContainsFunc(old.Hosts, withoutAddress) {
-		add(f, event{old.Ref, wasIncomplete}, now)
+		remember(f, event{old.Ref, wasIncomplete}, now)
 	}
 	hasTargets := current != nil && len(current.Targets) > 0
 	if len(old.Targets) > 0 && !hasTargets {
-		add(f, event{old.Ref, lostTargets}, now)
+		remember(f, event{old.Ref, lostTargets}, now)
 	}
 
 	isGivenUp := func(host string) bool { return current == nil || !current.Names(host) }
 	for _, host := range old.Hosts {
 		hadUnknownAddresses := old.Kind == "service" && withoutAddress(host) && !old.Awaits(host)
 		if hadUnknownAddresses && isGivenUp(host) {
-			add(f, leftWithUnknownAddresses(host), now)
+			remember(f, leftWithUnknownAddresses(host), now)
 		}
 	}
 
 	for r := range old.reports {
 		if !current.Causes(r) {
-			add(f, r, now)
+			remember(f, r, now)
 		}
 	}
 }
@@ -113,15 +113,15 @@ func (f *former) record(old, current *Claim, now time.Time) {
 func (x *Index) Deselect(object Ref) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	x.last = nil
-	add(&x.former, event{object, wasDeselected}, time.Now())
+	x.cached = nil
+	remember(&x.former, event{object, wasDeselected}, time.Now())
 }
 
 // ForgetFormer forgets the former states of all claims, so that they count as unchanged.
 func (x *Index) ForgetFormer() {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	x.last = nil
+	x.cached = nil
 	x.former = former{table: newTable[uint64, int64]()}
 }
 
@@ -174,13 +174,13 @@ func IncompleteUntil(f Facts, object Ref) time.Time {
 	return formerUntil(f, event{object, wasIncomplete})
 }
 
-func formerUntil[T comparable](f Facts, key T) (until time.Time) {
+func formerUntil[T comparable](f Facts, key T) time.Time {
 	if s, ok := f.(*snapshot); ok && s.former != nil {
 		if at := s.former.get(maphash.Comparable(s.former.seed, key)); at != 0 {
 			return time.Unix(0, at)
 		}
 	}
-	return until
+	return time.Time{}
 }
 
 // AnyChangedRecently reports whether Formerly can be true.

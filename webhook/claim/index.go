@@ -18,7 +18,7 @@ type Index struct {
 	wildcardCount int                      // the number of wildcards in all claims
 	pending       *table[Ref, *Claim]
 	watched       map[string]watchState // by kind; replaced for each change, because snapshots share the map
-	last          *snapshot             // the cached snapshot; nil after a write
+	cached        *snapshot             // the cached snapshot; nil after a write
 
 	changes changes
 	former  former
@@ -46,7 +46,7 @@ func NewIndex() *Index {
 func (x *Index) Put(c *Claim) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	x.last = nil
+	x.cached = nil
 	old := x.byRef.get(c.Ref)
 	if old != nil {
 		x.unlink(old)
@@ -57,20 +57,22 @@ func (x *Index) Put(c *Claim) {
 	if c.Pending || len(c.WithoutAddress) > 0 {
 		x.pending.set(c.Ref, c)
 	}
-	for names, key := range x.entries(c, 1) {
-		names.set(key, with(names.get(key), c))
+	for names, key := range x.entries(c) {
+		if names == x.wildcards {
+			x.wildcardCount++
+		}
+		names.set(key, withClaim(names.get(key), c))
 	}
 }
 
-// entries yields the table and key of each host that a claim requests. For each wildcard, it adds n to wildcardCount.
-func (x *Index) entries(c *Claim, n int) iter.Seq2[*table[string, []*Claim], string] {
+// entries yields the table and key of each host that a claim requests.
+func (x *Index) entries(c *Claim) iter.Seq2[*table[string, []*Claim], string] {
 	return func(yield func(*table[string, []*Claim], string) bool) {
 		for _, hosts := range [2][]string{c.Hosts, c.Unserved} {
 			for _, host := range hosts {
 				names := x.byHost
 				if parent, ok := strings.CutPrefix(host, "*."); ok {
 					names, host = x.wildcards, parent
-					x.wildcardCount += n
 				}
 				if host != "" && !yield(names, host) {
 					return
@@ -88,7 +90,7 @@ func (x *Index) Delete(r Ref) {
 	if old == nil {
 		return
 	}
-	x.last = nil
+	x.cached = nil
 	x.unlink(old)
 	x.byRef.remove(r)
 	x.former.record(old, nil, time.Now())
@@ -133,7 +135,7 @@ func (x *Index) Kind(kind string) []Ref {
 func (x *Index) Watch(kind string, complete bool, reason string) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	x.last = nil
+	x.cached = nil
 	watched := make(map[string]watchState, len(x.watched)+1)
 	maps.Copy(watched, x.watched)
 	state := watchState{complete: complete, reason: reason}
@@ -173,14 +175,16 @@ func (x *Index) copyClaims() *snapshot {
 func (x *Index) Snapshot() Facts {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if x.former.expire(time.Now()) || x.last == nil {
-		x.last = x.copyClaims()
-		x.last.watched = x.watched
-		if !x.former.nextExpiry.IsZero() {
-			x.last.former = x.former.copy()
+	hasExpired := x.former.expire(time.Now())
+	if hasExpired || x.cached == nil {
+		x.cached = x.copyClaims()
+		x.cached.watched = x.watched
+		hasFormerEntries := !x.former.nextExpiry.IsZero()
+		if hasFormerEntries {
+			x.cached.former = x.former.copy()
 		}
 	}
-	return x.last
+	return x.cached
 }
 
 // unlink removes a claim from the tables by host.
@@ -188,8 +192,11 @@ func (x *Index) unlink(c *Claim) {
 	if c.Pending || len(c.WithoutAddress) > 0 {
 		x.pending.remove(c.Ref)
 	}
-	for names, key := range x.entries(c, -1) {
-		if rest := without(names.get(key), c.Ref); len(rest) > 0 {
+	for names, key := range x.entries(c) {
+		if names == x.wildcards {
+			x.wildcardCount--
+		}
+		if rest := withoutClaim(names.get(key), c.Ref); len(rest) > 0 {
 			names.set(key, rest)
 		} else {
 			names.remove(key)
@@ -197,8 +204,8 @@ func (x *Index) unlink(c *Claim) {
 	}
 }
 
-// with returns a new slice that also contains c, sorted by Ref. Snapshots may still use the old slice.
-func with(claims []*Claim, c *Claim) []*Claim {
+// withClaim returns a new slice that also contains c, sorted by Ref. Snapshots may still use the old slice.
+func withClaim(claims []*Claim, c *Claim) []*Claim {
 	i, found := slices.BinarySearchFunc(claims, c.Ref, byRef)
 	if found {
 		claims = slices.Clone(claims)
@@ -211,7 +218,7 @@ func with(claims []*Claim, c *Claim) []*Claim {
 	return append(grown, claims[i:]...)
 }
 
-func without(claims []*Claim, r Ref) []*Claim {
+func withoutClaim(claims []*Claim, r Ref) []*Claim {
 	i, found := slices.BinarySearchFunc(claims, r, byRef)
 	if !found {
 		return claims

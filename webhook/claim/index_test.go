@@ -55,7 +55,8 @@ func TestSnapshotNeverChanges(t *testing.T) {
 	before := x.Snapshot()
 	x.Put(ingress("one", "b.example.org"))
 	x.Put(ingress("two", "a.example.org"))
-	x.Watch("ingress", true, "")
+	const isComplete = true
+	x.Watch("ingress", isComplete, "")
 	if got := names(before.ByHost("a.example.org")); got != "one" {
 		t.Errorf("the old snapshot finds %q, want one", got)
 	}
@@ -75,7 +76,8 @@ func TestSnapshotNeverChanges(t *testing.T) {
 
 func TestWatchedReturnsTheReason(t *testing.T) {
 	x := claim.NewIndex()
-	x.Watch("service", false, "forbidden")
+	const isComplete = false
+	x.Watch("service", isComplete, "forbidden")
 	if complete, reason := x.Snapshot().Watched("service"); complete || reason != "forbidden" {
 		t.Errorf("Watched(service) = %v, %q; want false, forbidden", complete, reason)
 	}
@@ -84,17 +86,20 @@ func TestWatchedReturnsTheReason(t *testing.T) {
 	}
 }
 
+// objectCount is the number of different objects that are drawn.
+const objectCount = 6
+
 // TestIndexEqualsItsRebuild checks that the index equals a new one with the remaining claims, whatever the order of writes, and that an
 // earlier snapshot is unchanged.
 func TestIndexEqualsItsRebuild(t *testing.T) {
 	hosts := []string{"a.example.org", "b.example.org", "x.a.example.org", "*.example.org", "*.a.example.org"}
 	rapid.Check(t, func(t *rapid.T) {
 		x := claim.NewIndex()
-		left := map[claim.Ref]*claim.Claim{}
+		remaining := map[claim.Ref]*claim.Claim{}
 		var past claim.Facts
 		var recorded string
 		for range rapid.IntRange(0, 40).Draw(t, "writes") {
-			name := fmt.Sprintf("i%d", rapid.IntRange(0, 5).Draw(t, "object"))
+			name := fmt.Sprintf("i%d", rapid.IntRange(0, objectCount-1).Draw(t, "object"))
 			drawn := rapid.SliceOfN(rapid.SampledFrom(hosts), 0, 3).Draw(t, "hosts")
 			sorted := slices.Sorted(slices.Values(drawn))
 			c := ingress(name, slices.Compact(sorted)...)
@@ -102,18 +107,18 @@ func TestIndexEqualsItsRebuild(t *testing.T) {
 			switch rapid.IntRange(0, 3).Draw(t, "what") {
 			case 0:
 				x.Delete(c.Ref)
-				delete(left, c.Ref)
+				delete(remaining, c.Ref)
 			case 1:
 				past = x.Snapshot()
 				recorded = answers(past, hosts)
 			default:
 				x.Put(c)
-				left[c.Ref] = c
+				remaining[c.Ref] = c
 			}
 		}
 
 		rebuilt := claim.NewIndex()
-		for _, c := range left {
+		for _, c := range remaining {
 			rebuilt.Put(c)
 		}
 		if diff := cmp.Diff(answers(rebuilt.Snapshot(), hosts), answers(x.Snapshot(), hosts)); diff != "" {
@@ -130,7 +135,7 @@ func answers(f claim.Facts, hosts []string) string {
 	for _, host := range append(hosts, "other.example.org", "deep.down.a.example.org", "example.org") {
 		fmt.Fprintf(&b, "%s: %s\n", host, names(f.ByHost(host)))
 	}
-	for i := range 6 {
+	for i := range objectCount {
 		if c := f.ByRef(claim.Ref{Kind: "ingress", Namespace: "a", Name: fmt.Sprintf("i%d", i)}); c != nil {
 			fmt.Fprintf(&b, "%s: %v\n", c.Ref, c.Hosts)
 		}
@@ -162,8 +167,8 @@ func TestWantsMatchesUnservedHosts(t *testing.T) {
 		"www.example.net": true, "a.www.example.net": false, "a.example.org": true, "a.b.example.org": true,
 		"*.example.org": true, "example.org": false, "": true,
 	} {
-		if c.Wants(host) != want {
-			t.Errorf("%q: %t, want %t", host, !want, want)
+		if got := c.Wants(host); got != want {
+			t.Errorf("%q: %t, want %t", host, got, want)
 		}
 	}
 	x := claim.NewIndex()
@@ -179,7 +184,9 @@ func TestNamesAndOnlyBesideMatchExactly(t *testing.T) {
 		c := ingress("a", slices.Sorted(slices.Values(hosts.Draw(t, "hosts")))...)
 		c.Beside = slices.Sorted(slices.Values(hosts.Draw(t, "beside")))
 		for _, h := range []string{"*.example.org", "a.example.org", "b.example.org", "x.example.org"} {
-			if c.Names(h) != slices.Contains(c.Hosts, h) || c.OnlyBeside(h) != slices.Contains(c.Beside, h) {
+			wantNames := slices.Contains(c.Hosts, h)
+			wantBeside := slices.Contains(c.Beside, h)
+			if c.Names(h) != wantNames || c.OnlyBeside(h) != wantBeside {
 				t.Errorf("%s: %v %v", h, c.Names(h), c.OnlyBeside(h))
 			}
 		}
@@ -188,6 +195,7 @@ func TestNamesAndOnlyBesideMatchExactly(t *testing.T) {
 
 // TestChanges checks that callers are only woken by changes that can affect what external-dns publishes.
 func TestChanges(t *testing.T) {
+	const wakes, wakesNobody = true, false
 	ref := claim.Ref{Kind: "ingress", Namespace: "shop", Name: "front"}
 	hosts := []string{"www.example.org"}
 	x := claim.NewIndex()
@@ -196,13 +204,13 @@ func TestChanges(t *testing.T) {
 		do    func()
 		wakes bool
 	}{
-		{"a new object waits for an address", func() { x.Put(&claim.Claim{Ref: ref, Hosts: hosts, Pending: true}) }, false},
-		{"it gets an address", func() { x.Put(&claim.Claim{Ref: ref, Hosts: hosts, Targets: []string{"192.0.2.1"}}) }, true},
-		{"nothing is new", func() { x.Put(&claim.Claim{Ref: ref, Hosts: hosts, Targets: []string{"192.0.2.1"}}) }, false},
-		{"the address is gone", func() { x.Put(&claim.Claim{Ref: ref, Hosts: hosts, Pending: true}) }, true},
-		{"the object is gone", func() { x.Delete(ref) }, true},
-		{"a new object without hosts", func() { x.Put(&claim.Claim{Ref: ref}) }, false},
-		{"the object without hosts is deleted", func() { x.Delete(ref) }, false},
+		{"a new object waits for an address", func() { x.Put(&claim.Claim{Ref: ref, Hosts: hosts, Pending: true}) }, wakesNobody},
+		{"it gets an address", func() { x.Put(&claim.Claim{Ref: ref, Hosts: hosts, Targets: []string{"192.0.2.1"}}) }, wakes},
+		{"nothing is new", func() { x.Put(&claim.Claim{Ref: ref, Hosts: hosts, Targets: []string{"192.0.2.1"}}) }, wakesNobody},
+		{"the address is gone", func() { x.Put(&claim.Claim{Ref: ref, Hosts: hosts, Pending: true}) }, wakes},
+		{"the object is gone", func() { x.Delete(ref) }, wakes},
+		{"a new object without hosts", func() { x.Put(&claim.Claim{Ref: ref}) }, wakesNobody},
+		{"the object without hosts is deleted", func() { x.Delete(ref) }, wakesNobody},
 	} {
 		before := x.Changes()
 		step.do()
