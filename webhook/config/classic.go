@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/spokedns/spokedns/webhook/policy"
 )
@@ -28,7 +29,8 @@ type TTL time.Duration
 // UnmarshalText parses, for example, "300" or "5m".
 func (t *TTL) UnmarshalText(text []byte) error {
 	s := strings.TrimSpace(string(text))
-	if n, err := strconv.ParseUint(s, 10, 31); err == nil {
+	const ttlBits = 31 // RFC 2181, section 8
+	if n, err := strconv.ParseUint(s, 10, ttlBits); err == nil {
 		*t = TTL(time.Duration(n) * time.Second)
 		return nil
 	}
@@ -109,8 +111,10 @@ func FlagSuffix(path string) string {
 	for i := range len(path) {
 		c := path[i]
 		switch {
-		case c == '[' || c == ']':
-			inIndex = c == '['
+		case c == '[':
+			inIndex = true
+		case c == ']':
+			inIndex = false
 		case inIndex:
 			continue
 		case c == '.':
@@ -119,7 +123,7 @@ func FlagSuffix(path string) string {
 			if beginsWord(path, i) {
 				b.WriteByte('-')
 			}
-			b.WriteByte(c + 'a' - 'A')
+			b.WriteRune(unicode.ToLower(rune(c)))
 		default:
 			b.WriteByte(c)
 		}

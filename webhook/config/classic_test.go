@@ -107,7 +107,7 @@ targets:
 }
 
 func TestClassicMistakesNameTheFlags(t *testing.T) {
-	ok := config.Classic{
+	valid := config.Classic{
 		Zones: []string{"example.org"}, Backend: "shelf", CustomIP: []string{"203.0.113.10"},
 		CustomTTL: config.TTL(time.Minute), ExcludeIngressClasses: []string{"nginx-internal"},
 	}
@@ -132,7 +132,7 @@ func TestClassicMistakesNameTheFlags(t *testing.T) {
 		{"the backend's settings", func(*config.Classic) {}, "--shelf-servers: must be at least one server"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			classic := ok
+			classic := valid
 			c.change(&classic)
 			_, err := classic.File(new(shelf))
 			if err == nil {

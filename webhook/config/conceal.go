@@ -57,25 +57,28 @@ func (c *concealer) shows(t *token.Token) bool {
 	case token.MappingStartType, token.SequenceStartType:
 		c.depth++
 	case token.MappingEndType, token.SequenceEndType:
-		c.close(c.depth, 0)
+		c.close(c.depth, allColumns)
 		c.depth--
 	case token.CollectEntryType:
-		c.close(c.depth, 0)
+		c.close(c.depth, allColumns)
 	case token.SequenceEntryType:
-		c.close(c.depth, t.Position.Column+1)
+		c.close(c.depth, t.Position.Column+1) // the key of a list can be in the same column as its dashes
 	case token.MappingValueType, token.MappingKeyType, token.LiteralType, token.FoldedType,
 		token.DocumentHeaderType, token.DocumentEndType:
 		return true
 	case token.CommentType:
-		return !strings.ContainsAny(t.Value, ":=") // otherwise it may be a setting that was commented out
+		return !strings.ContainsAny(t.Value, ":=") // a comment with these characters may be a setting that was commented out
 	default:
 		if !isKey(t) {
-			return takesText(c.valueType()) && secret.Shown("", t.Value) == t.Value
+			return takesText(c.valueType()) && !looksSecret(t.Value)
 		}
 		c.open(t)
 	}
 	return true
 }
+
+// looksSecret reports whether a value has to be hidden under any key, such as a URL with a password.
+func looksSecret(value string) bool { return secret.Shown("", value) != value }
 
 // isKey reports whether a token is a key, which has a colon after it. In invalid YAML, it is not a key if there is another colon before
 // it on the same line, as in "password: a: b", or if it has several lines, for example because of a wrong indentation.
@@ -99,28 +102,28 @@ func (c *concealer) valueType() reflect.Type {
 
 // open pushes a key onto c.keys, with the type of its value.
 func (c *concealer) open(t *token.Token) {
-	misplaced := c.nearby(t.Value)
+	typeIfMisplaced := c.typeNearby(t.Value)
 	if c.depth == 0 {
 		c.close(0, t.Position.Column)
 	}
 	valueType := c.valueType()
 	if t.Type != token.MergeKeyType {
 		outer := valueType
-		valueType = c.below(outer, t.Value)
+		valueType = c.typeBelow(outer, t.Value)
 		if valueType == nil && outer != nil && c.depth == 0 {
-			valueType = misplaced
+			valueType = typeIfMisplaced
 		}
 	}
 	c.keys = append(c.keys, openKey{c.depth, t.Position.Column, valueType})
 }
 
-// nearby returns the type of a non-secret setting with exactly this name in an enclosing mapping, or nil. This recognizes a key that is
+// typeNearby returns the type of a non-secret setting with exactly this name in an enclosing mapping, or nil. This recognizes a key that is
 // indented wrongly.
-func (c *concealer) nearby(key string) reflect.Type {
+func (c *concealer) typeNearby(key string) reflect.Type {
 	if secret.Named(key) || key == "key" {
 		return nil
 	}
-	for _, open := range slices.Backward(c.keys) {
+	for _, open := range slices.Backward(c.keys) { // the innermost mapping first
 		t := element(open.valueType)
 		if t == nil || t.Kind() != reflect.Struct || setting.IsText(t) {
 			continue
@@ -142,9 +145,12 @@ func element(t reflect.Type) reflect.Type {
 	return t
 }
 
+// allColumns makes close remove every key of a depth.
+const allColumns = 0
+
 // close removes the keys inside more brackets than depth, and those at the same depth that are not left of column.
 func (c *concealer) close(depth, column int) {
-	for i, key := range slices.Backward(c.keys) {
+	for i, key := range slices.Backward(c.keys) { // the innermost key first
 		endsAtColumn := key.depth == depth && key.column >= column
 		hasEnded := key.depth > depth || endsAtColumn
 		if !hasEnded {
@@ -154,8 +160,8 @@ func (c *concealer) close(depth, column int) {
 	}
 }
 
-// below returns the type of a key's value in a mapping of type t, or nil if it is secret or unknown.
-func (c *concealer) below(t reflect.Type, key string) reflect.Type {
+// typeBelow returns the type of a key's value in a mapping of type t, or nil if it is secret or unknown.
+func (c *concealer) typeBelow(t reflect.Type, key string) reflect.Type {
 	t = element(t)
 	switch {
 	case t == nil || setting.IsText(t) || secret.Named(key):
@@ -190,9 +196,10 @@ func harmless(key string, known []string) string {
 	if strings.HasSuffix(nearest, "File") || spelling.Edits(strings.ToLower(key), strings.ToLower(nearest)) > maxEdits {
 		return ""
 	}
+	maxEditsOfSecret := len(key)/2 + 1 // generous, because hiding too much does no harm
 	for _, name := range append(known, "password", "secret", "token", "key") {
 		isSecret := secret.Named(name) || name == "key"
-		if isSecret && spelling.Edits(strings.ToLower(key), strings.ToLower(name)) <= len(key)/2+1 {
+		if isSecret && spelling.Edits(strings.ToLower(key), strings.ToLower(name)) <= maxEditsOfSecret {
 			return ""
 		}
 	}
@@ -219,5 +226,6 @@ func hide(text string) string {
 	if inner == "" {
 		return text
 	}
-	return strings.Replace(text, inner, secret.Hidden+strings.Repeat("\n", strings.Count(inner, "\n")), 1)
+	lineBreaks := strings.Repeat("\n", strings.Count(inner, "\n"))
+	return strings.Replace(text, inner, secret.Hidden+lineBreaks, 1)
 }

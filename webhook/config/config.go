@@ -106,10 +106,11 @@ func (f *File) watchedKinds(optional ...string) []string {
 // WatchesAllSources reports whether external-dns is known to read only objects that the webhook watches, too.
 func (f *File) WatchesAllSources() bool {
 	watched := f.WatchedKinds()
+	isUnwatched := func(kind string) bool { return !slices.Contains(watched, kind) }
 	for _, source := range f.Filters.Sources {
 		kinds := slices.Concat(claim.Kinds(), claim.OptionalKinds())
 		kinds = slices.DeleteFunc(kinds, func(kind string) bool { return claim.Source(kind) != source })
-		if len(kinds) == 0 || slices.ContainsFunc(kinds, func(kind string) bool { return !slices.Contains(watched, kind) }) {
+		if len(kinds) == 0 || slices.ContainsFunc(kinds, isUnwatched) {
 			return false
 		}
 	}
@@ -125,8 +126,8 @@ func (f *File) FindsZones() bool {
 func (f *File) ZoneViews() []zonesource.View {
 	out := make([]zonesource.View, len(f.Views))
 	for i, v := range f.Views {
-		same := slices.IndexFunc(f.Views, func(o View) bool { return o.Backend.Equal(v.Backend) })
-		out[i] = zonesource.View{Name: v.Name, Zones: v.CanonicalZones(), From: v.ZonesFrom, Backend: same}
+		firstWithSameBackend := slices.IndexFunc(f.Views, func(o View) bool { return o.Backend.Equal(v.Backend) })
+		out[i] = zonesource.View{Name: v.Name, Zones: v.CanonicalZones(), From: v.ZonesFrom, Backend: firstWithSameBackend}
 	}
 	return out
 }
@@ -173,7 +174,7 @@ func Decode(name string, src []byte, kinds Kinds) (*File, error) {
 		pos := syntax.Token.Position
 		return nil, Mistakes{{
 			Setting: &setting.Error{Want: "not valid YAML: " + yamltext.Explain(syntax.Message)}, File: name,
-			Line: pos.Line, Column: pos.Column, Excerpt: excerpt(kinds.lines(src), pos.Line, pos.Column),
+			Line: pos.Line, Column: pos.Column, Excerpt: excerpt(kinds.concealedLines(src), pos.Line, pos.Column),
 		}}
 	}
 	if err != nil {
@@ -208,7 +209,7 @@ func parse(src []byte) (ast.Node, error) {
 			continue
 		}
 		if body != nil {
-			return nil, fmt.Errorf("line %d: a second document begins; there must be only one", start(doc.Body).Line)
+			return nil, fmt.Errorf("line %d: a second document begins; there must be only one", startOf(doc.Body).Line)
 		}
 		body = doc.Body
 	}

@@ -22,23 +22,23 @@ const (
 // decoder decodes a YAML tree into Go values. Unlike the YAML library's decoder, it does not stop at the first mistake, and stores the
 // position of each field.
 type decoder struct {
-	kinds   Kinds
-	anchors map[string]ast.Node
-	merges  int                        // mappings merged so far
-	places  map[string]*token.Position // position of each field, by path
-	wrong   []wrong
-	meant   []string // fields whose names were probably misspelt, and which are therefore not reported as missing
+	kinds    Kinds
+	anchors  map[string]ast.Node
+	merges   int                        // mappings merged so far
+	places   map[string]*token.Position // position of each field, by path
+	failures []decodeFailure
+	meant    []string // fields whose names were probably misspelt, and which are therefore not reported as missing
 }
 
 // value decodes node, the value of the field at path, into dst.
 func (d *decoder) value(path string, node ast.Node, dst reflect.Value) {
-	node = d.target(path, node)
+	node = d.resolveOrFail(path, node)
 	if node == nil || node.Type() == ast.NullType {
 		return // a key without a value, such as "rules:", is the same as no key
 	}
-	if short, has := dst.Addr().Interface().(interface{ SetWord(text string) error }); has && isScalar(node) {
-		if err := short.SetWord(text(node)); err != nil {
-			d.fail(start(node), path, text(node), err.Error())
+	if withShortForm, has := dst.Addr().Interface().(interface{ SetWord(text string) error }); has && isScalar(node) {
+		if err := withShortForm.SetWord(text(node)); err != nil {
+			d.fail(startOf(node), path, text(node), err.Error())
 		}
 		return
 	}
@@ -74,8 +74,8 @@ func (d *decoder) mapping(path string, node ast.Node, dst reflect.Value) {
 			d.meant = append(d.meant, join(path, spelling.Nearest(e.key, names)))
 			continue
 		}
-		at := d.place(join(path, e.key), e)
-		d.value(at, e.value, dst.FieldByIndex(fields[i].Index))
+		fieldPath := d.storePosition(join(path, e.key), e)
+		d.value(fieldPath, e.value, dst.FieldByIndex(fields[i].Index))
 	}
 }
 
@@ -88,8 +88,8 @@ func (d *decoder) dictionary(path string, node ast.Node, dst reflect.Value) {
 	for _, e := range d.entries(path, node) {
 		v := reflect.New(t.Elem()).Elem()
 		setting.Defaults(v.Addr().Interface())
-		at := d.place(join(path, e.key), e)
-		d.value(at, e.value, v)
+		fieldPath := d.storePosition(join(path, e.key), e)
+		d.value(fieldPath, e.value, v)
 		dst.SetMapIndex(reflect.ValueOf(e.key).Convert(t.Key()), v)
 	}
 }
@@ -107,18 +107,18 @@ func (d *decoder) sequence(path string, node ast.Node, dst reflect.Value) {
 
 	out := reflect.MakeSlice(dst.Type(), len(seq.Values), len(seq.Values))
 	for i, item := range seq.Values {
-		at := fmt.Sprintf("%s[%d]", path, i)
-		d.places[at] = start(item)
+		fieldPath := fmt.Sprintf("%s[%d]", path, i)
+		d.places[fieldPath] = startOf(item)
 		setting.Defaults(out.Index(i).Addr().Interface())
-		item = d.target(at, item)
+		item = d.resolveOrFail(fieldPath, item)
 		if item == nil {
 			continue
 		}
 		if item.Type() == ast.NullType {
-			d.fail(d.places[at], at, "", "is empty: give it a value or remove it")
+			d.fail(d.places[fieldPath], fieldPath, "", "is empty: give it a value or remove it")
 			continue
 		}
-		d.value(at, item, out.Index(i))
+		d.value(fieldPath, item, out.Index(i))
 	}
 	dst.Set(out)
 }
@@ -128,18 +128,18 @@ func (d *decoder) section(path string, node ast.Node, dst *Section) {
 	entries := d.entries(path, node)
 	if len(entries) != 1 {
 		if _, isMap := node.(ast.MapNode); isMap {
-			d.fail(start(node), path, "", "must have exactly one kind of backend: "+d.kinds.String())
+			d.fail(startOf(node), path, "", "must have exactly one kind of backend: "+d.kinds.String())
 		}
 		return
 	}
 	e := entries[0]
-	at := d.place(join(path, e.key), e)
+	fieldPath := d.storePosition(join(path, e.key), e)
 	settings, err := d.kinds.New(e.key)
 	if err != nil {
-		d.fail(e.pos, at, "", err.Error())
+		d.fail(e.pos, fieldPath, "", err.Error())
 		return
 	}
-	d.value(at, e.value, reflect.ValueOf(settings).Elem())
+	d.value(fieldPath, e.value, reflect.ValueOf(settings).Elem())
 	*dst = Section{Kind: e.key, Settings: settings}
 }
 
@@ -154,7 +154,7 @@ type entry struct {
 func (d *decoder) entries(path string, node ast.Node) []entry {
 	m, ok := node.(ast.MapNode)
 	if !ok {
-		d.fail(start(node), path, "", "must be a mapping, like {key: value}")
+		d.fail(startOf(node), path, "", "must be a mapping, like {key: value}")
 		return nil
 	}
 	var own, inherited []entry
@@ -173,8 +173,8 @@ func (d *decoder) entries(path string, node ast.Node) []entry {
 		}
 		for _, parent := range d.parents(path, it.Value()) {
 			d.merges++
-			if d.merges == maxMerges {
-				d.fail(start(it.Value()), path, "", "merges too much, or itself; write the keys out")
+			if d.merges == maxMerges { // reported only once
+				d.fail(startOf(it.Value()), path, "", "merges too much, or itself; write the keys out")
 			}
 			if d.merges < maxMerges {
 				inherited = append(inherited, d.entries(path, parent)...)
@@ -192,7 +192,7 @@ func (d *decoder) entries(path string, node ast.Node) []entry {
 
 // parents returns the mappings to which a merge key refers.
 func (d *decoder) parents(path string, node ast.Node) []ast.Node {
-	node = d.target(path, node)
+	node = d.resolveOrFail(path, node)
 	if node == nil {
 		return nil
 	}
@@ -202,7 +202,7 @@ func (d *decoder) parents(path string, node ast.Node) []ast.Node {
 	}
 	out := make([]ast.Node, 0, len(seq.Values))
 	for _, v := range seq.Values {
-		v = d.target(path, v)
+		v = d.resolveOrFail(path, v)
 		if v != nil {
 			out = append(out, v)
 		}
@@ -210,11 +210,11 @@ func (d *decoder) parents(path string, node ast.Node) []ast.Node {
 	return out
 }
 
-// target resolves the value of the field at path, and reports an alias without an anchor.
-func (d *decoder) target(path string, node ast.Node) ast.Node {
+// resolveOrFail resolves the value of the field at path, and reports an alias without an anchor.
+func (d *decoder) resolveOrFail(path string, node ast.Node) ast.Node {
 	resolved := d.resolve(node)
 	if alias, ok := node.(*ast.AliasNode); ok && resolved == nil {
-		d.fail(start(node), path, "*"+alias.Value.GetToken().Value,
+		d.fail(startOf(node), path, "*"+alias.Value.GetToken().Value,
 			"a star at the beginning refers to an anchor, and the file has none of that name; put the value in quotes")
 	}
 	return resolved
@@ -245,17 +245,17 @@ func (d *decoder) Visit(node ast.Node) ast.Visitor {
 	return d
 }
 
-// place stores the position of the field at path: where the value begins if it is a scalar, otherwise where the key begins.
-func (d *decoder) place(path string, e entry) string {
+// storePosition stores the position of the field at path: where the value begins if it is a scalar, otherwise where the key begins.
+func (d *decoder) storePosition(path string, e entry) string {
 	d.places[path] = e.pos
 	if s, ok := e.value.(ast.ScalarNode); ok && s.Type() != ast.NullType {
-		d.places[path] = start(s)
+		d.places[path] = startOf(s)
 	}
 	return path
 }
 
 func (d *decoder) fail(pos *token.Position, path, value, want string) {
-	d.wrong = append(d.wrong, wrong{pos, path, value, want})
+	d.failures = append(d.failures, decodeFailure{pos, path, value, want})
 }
 
 func join(path, key string) string { return strings.TrimPrefix(path+"."+key, ".") }
@@ -263,11 +263,11 @@ func join(path, key string) string { return strings.TrimPrefix(path+"."+key, "."
 // scalar decodes a single value, which is not a list or mapping.
 func (d *decoder) scalar(path string, node ast.Node, dst reflect.Value) {
 	if !isScalar(node) {
-		d.fail(start(node), path, "", "must be a single value, not a list or mapping")
+		d.fail(startOf(node), path, "", "must be a single value, not a list or mapping")
 		return
 	}
 	if err := setting.SetText(dst, text(node)); err != nil {
-		d.fail(start(node), path, text(node), err.Error())
+		d.fail(startOf(node), path, text(node), err.Error())
 	}
 }
 
@@ -289,8 +289,8 @@ func text(node ast.Node) string {
 	return ""
 }
 
-// start returns the position of a node in the file.
-func start(node ast.Node) *token.Position {
+// startOf returns the position of a node in the file.
+func startOf(node ast.Node) *token.Position {
 	if node == nil || node.GetToken() == nil {
 		return &token.Position{Line: 1, Column: 1}
 	}

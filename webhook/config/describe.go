@@ -19,15 +19,15 @@ func (f *File) Describe() string {
 			fmt.Fprintf(&b, "  it reads and changes %s\n", v.DomainFilter)
 		}
 
-		unmatched := true // whether an object can match none of the rules
+		lacksCatchAll := true // an object may match none of the rules
 		rest := "everything"
 		for i, r := range v.Rules {
 			objects := describeMatch(r.Match)
 			fmt.Fprintf(&b, "  %d. %s: %s%s\n", i+1, cmp.Or(objects, rest), f.describeOutcome(r), nameSuffix(r))
-			unmatched = objects != ""
+			lacksCatchAll = objects != ""
 			rest = "everything else"
 		}
-		if unmatched {
+		if lacksCatchAll {
 			fmt.Fprintf(&b, "  -  %s: keep the object's own targets\n", rest)
 		}
 
@@ -38,7 +38,7 @@ func (f *File) Describe() string {
 			fmt.Fprintf(&b, "  if several objects have one name, the first ready kind of this list is published: %s\n", strings.Join(v.Prefer, ", "))
 		}
 		if v.TTL != 0 {
-			fmt.Fprintf(&b, "  records that specify no TTL get %s\n", short(v.TTL))
+			fmt.Fprintf(&b, "  records that specify no TTL get %s\n", shortDuration(v.TTL))
 		}
 	}
 
@@ -100,7 +100,7 @@ func (f *File) describeOutcome(r policy.Rule) string {
 		what += ", even without an address"
 	}
 	if r.TTL != 0 {
-		what += ", TTL " + short(r.TTL)
+		what += ", TTL " + shortDuration(r.TTL)
 	}
 	switch {
 	case r.Shares() && r.Share.Mode == policy.ShareFirst:

@@ -77,8 +77,8 @@ func Explain(err error) string {
 	return strings.TrimRight(b.String(), "\n")
 }
 
-// wrong is a mistake found while decoding.
-type wrong struct {
+// decodeFailure is a mistake found while decoding.
+type decodeFailure struct {
 	pos         *token.Position
 	field       string
 	value, want string
@@ -87,7 +87,7 @@ type wrong struct {
 // mistakes merges the errors of decoding and validation. It skips validation errors of fields that could not be decoded, because they would
 // report the same mistake twice.
 func (d *decoder) mistakes(name string, src []byte, f *File) error {
-	lines := d.kinds.lines(src)
+	lines := d.kinds.concealedLines(src)
 	var out Mistakes
 	add := func(pos *token.Position, e *setting.Error) {
 		m := &Mistake{Setting: e, File: name}
@@ -98,14 +98,14 @@ func (d *decoder) mistakes(name string, src []byte, f *File) error {
 		}
 		out = append(out, m)
 	}
-	for _, w := range d.wrong {
+	for _, w := range d.failures {
 		add(w.pos, &setting.Error{Field: w.field, Value: w.value, Want: w.want})
 	}
 
 	seemsUnreached := d.seeminglyUnreachedRules(f.Views)
 	for _, e := range settingErrors(f.Validate()) {
 		if !d.isUndecoded(e.Field) && !seemsUnreached[e.Field] {
-			add(d.at(e.Field), e)
+			add(d.positionOf(e.Field), e)
 		}
 	}
 	if len(out) == 0 {
@@ -119,8 +119,8 @@ func (d *decoder) mistakes(name string, src []byte, f *File) error {
 
 // isUndecoded reports whether the name of a field is misspelt, or decoding has found a mistake in, above or below it.
 func (d *decoder) isUndecoded(field string) bool {
-	overlaps := func(w wrong) bool { return within(field, w.field) || within(w.field, field) }
-	return slices.ContainsFunc(d.wrong, overlaps) || slices.Contains(d.meant, field)
+	overlaps := func(w decodeFailure) bool { return within(field, w.field) || within(w.field, field) }
+	return slices.ContainsFunc(d.failures, overlaps) || slices.Contains(d.meant, field)
 }
 
 // seeminglyUnreachedRules returns the paths of rules that only seem unreachable because the match of an earlier rule could not be decoded.
@@ -139,13 +139,17 @@ func (d *decoder) seeminglyUnreachedRules(views []View) map[string]bool {
 	return paths
 }
 
-// at returns the position of a field, or of the nearest outer field that has one.
-func (d *decoder) at(field string) *token.Position {
+// positionOf returns the position of a field, or of the nearest outer field that has one.
+func (d *decoder) positionOf(field string) *token.Position {
 	for field != "" {
 		if pos := d.places[field]; pos != nil {
 			return pos
 		}
-		field = field[:max(0, strings.LastIndexAny(field, ".["))]
+		endOfOuter := strings.LastIndexAny(field, ".[")
+		if endOfOuter < 0 {
+			break
+		}
+		field = field[:endOfOuter]
 	}
 	return nil
 }
@@ -177,8 +181,8 @@ func settingErrors(err error) []*setting.Error {
 	return []*setting.Error{{Want: err.Error()}}
 }
 
-// lines returns the lines of a configuration without secrets.
-func (k Kinds) lines(src []byte) []string {
+// concealedLines returns the lines of a configuration without secrets.
+func (k Kinds) concealedLines(src []byte) []string {
 	return strings.Split(strings.TrimRight(k.conceal(string(src)), "\n"), "\n")
 }
 
@@ -189,26 +193,29 @@ const maxLineWidth = 160
 func excerpt(lines []string, line, column int) string {
 	var b strings.Builder
 	from := 0
-	mark := max(0, column-1)
-	if column > maxLineWidth {
+	markIndent := max(0, column-1)
+	if column > maxLineWidth { // show the part around the column
 		from = column - maxLineWidth/2
-		mark = maxLineWidth / 2
+		markIndent = maxLineWidth / 2
 	}
-	for n := max(1, line-2); n <= min(line+1, len(lines)); n++ {
+	const linesBefore, linesAfter = 2, 1
+	first := max(1, line-linesBefore)
+	last := min(line+linesAfter, len(lines))
+	for n := first; n <= last; n++ {
 		sign := ' '
 		if n == line {
 			sign = '>'
 		}
-		fmt.Fprintf(&b, "%c %4d | %s\n", sign, n, part(strings.TrimRight(lines[n-1], "\r"), from))
+		fmt.Fprintf(&b, "%c %4d | %s\n", sign, n, clipLine(strings.TrimRight(lines[n-1], "\r"), from))
 		if n == line {
-			fmt.Fprintf(&b, "       | %s^\n", strings.Repeat(" ", mark))
+			fmt.Fprintf(&b, "       | %s^\n", strings.Repeat(" ", markIndent))
 		}
 	}
 	return b.String()
 }
 
-// part returns at most maxLineWidth characters of a line, beginning at index from. An ellipsis marks each cut.
-func part(line string, from int) string {
+// clipLine returns at most maxLineWidth characters of a line, beginning at index from. An ellipsis marks each cut.
+func clipLine(line string, from int) string {
 	all := []rune(line)
 	begin := min(from, len(all))
 	end := min(from+maxLineWidth, len(all))

@@ -76,7 +76,7 @@ func TestInvalidConfigurationsAreExplained(t *testing.T) {
 		{"an undefined merge", good + "rails: {<<: *strict}\n", []string{`rails: "*strict": a star at the beginning refers to an anchor`}},
 		{"yes instead of true", good + "dryRun: yes\n", []string{`config.yaml:2:9: dryRun: "yes": must be true or false`}},
 		{
-			"a number without unit", good[:len(good)-3] + ", ttl: 300}]\n",
+			"a number without unit", strings.TrimSuffix(good, "}]\n") + ", ttl: 300}]\n",
 			[]string{`views[0].ttl: "300": must be a duration with its unit, like 30s or 5m`},
 		},
 		{"no number", good + "rails: {maxDeleteMin: many}\n", []string{`rails.maxDeleteMin: "many": must be a whole number`}},
@@ -294,21 +294,26 @@ func TestALongLineIsShownInPart(t *testing.T) {
 		if err == nil {
 			t.Fatalf("%s: accepted", name)
 		}
-		if shown := config.Explain(err); len(shown) > 3000 || len(err.Error()) > 1500 {
+		const maxShownBytes, maxLoggedBytes = 3000, 1500
+		if shown := config.Explain(err); len(shown) > maxShownBytes || len(err.Error()) > maxLoggedBytes {
 			t.Errorf("%s: %d bytes, logged are %d:\n%.4000s", name, len(shown), len(err.Error()), shown)
 		}
 	}
 
 	_, err := decode("views: [{name: public, zones: [" + strings.Repeat("a b, ", 10_000) + "], backend: {memory: {}}}]\n")
 	shown := config.Explain(err)
-	if len(shown) > 50_000 || !strings.HasSuffix(shown, "10000 mistakes, of which these are the first 50") ||
-		!strings.HasSuffix(err.Error(), "\nand 9950 more") {
+	showsCount := strings.HasSuffix(shown, "10000 mistakes, of which these are the first 50")
+	logsCount := strings.HasSuffix(err.Error(), "\nand 9950 more")
+	if len(shown) > 50_000 || !showsCount || !logsCount {
 		t.Errorf("%d bytes of ten thousand mistakes:\n%.1000s", len(shown), shown)
 	}
 
 	_, err = decode("log: {format: " + strings.Repeat(" ", 500) + "loud}\n" + good)
 	lines := strings.Split(config.Explain(err), "\n")
-	if len(lines) < 3 || strings.Index(lines[1], "loud")-len("…")+1 != strings.Index(lines[2], "^") {
+	const sourceLine, markLine = 1, 2
+	const extraBytes = len("…") - 1 // the ellipsis has several bytes, but takes one column
+	isMarked := len(lines) > markLine && strings.Index(lines[sourceLine], "loud")-extraBytes == strings.Index(lines[markLine], "^")
+	if !isMarked {
 		t.Errorf("the mark is not below the mistake:\n%s", strings.Join(lines, "\n"))
 	}
 }
@@ -349,13 +354,13 @@ func TestWronglyIndentedSettingsAreShownWithoutSecrets(t *testing.T) {
 }
 
 func TestAnInvalidMatchDoesNotMatchEverything(t *testing.T) {
-	for rule, unreached := range map[string]bool{
+	for rule, wantUnreached := range map[string]bool{
 		"{match: {ingressClass: [a]}, action: drop}":   false,
 		"{macth: {ingressClasses: [a]}, action: drop}": false,
 		"{action: drop, tll: 1m}":                      true,
 	} {
 		_, err := decode("views: [{name: a, zones: [example.org], backend: {memory: {}}, rules: [" + rule + ", {action: keep}]}]\n")
-		if err == nil || strings.Contains(err.Error(), "never reached") != unreached {
+		if err == nil || strings.Contains(err.Error(), "never reached") != wantUnreached {
 			t.Errorf("%s: %v", rule, err)
 		}
 	}
@@ -400,9 +405,11 @@ func TestSharingNeedsAnOwnerID(t *testing.T) {
 			}
 			err = f.Consistent()
 			var e *setting.Error
-			namesTheField := errors.As(err, &e) && e.Field == field
-			lacksItsError := !isValid && !namesTheField
-			if (err == nil) != isValid || lacksItsError {
+			isAsWanted := err == nil
+			if !isValid {
+				isAsWanted = errors.As(err, &e) && e.Field == field
+			}
+			if !isAsWanted {
 				t.Errorf("%s with externalDNS %s: %v", field, options, err)
 			}
 		}

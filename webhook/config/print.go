@@ -53,7 +53,7 @@ func encode(v reflect.Value) any {
 		}
 	}
 	if d, ok := v.Interface().(time.Duration); ok {
-		return short(d)
+		return shortDuration(d)
 	}
 
 	switch v.Kind() {
@@ -107,8 +107,8 @@ func encodeField(f Field, v reflect.Value) (any, bool) {
 	return item, true
 }
 
-// short formats a duration without the zero units of time.Duration.String: "5m", not "5m0s".
-func short(d time.Duration) string {
+// shortDuration formats a duration without the zero units of time.Duration.String: "5m", not "5m0s".
+func shortDuration(d time.Duration) string {
 	s := d.String()
 	if strings.HasSuffix(s, "m0s") {
 		s = strings.TrimSuffix(s, "0s")

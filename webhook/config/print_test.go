@@ -2,6 +2,7 @@ package config_test
 
 import (
 	"fmt"
+	"math"
 	"strings"
 	"testing"
 	"time"
@@ -81,10 +82,13 @@ func word(t *rapid.T, label string) string {
 
 func anyFile(t *rapid.T) *config.File {
 	flag := func(label string) *bool {
-		return rapid.OneOf(rapid.Just((*bool)(nil)), rapid.Ptr(rapid.Bool(), false)).Draw(t, label)
+		const allowNil = false
+		unset := rapid.Just[*bool](nil)
+		set := rapid.Ptr(rapid.Bool(), allowNil)
+		return rapid.OneOf(unset, set).Draw(t, label)
 	}
 	seconds := func(label string) time.Duration {
-		return time.Duration(rapid.IntRange(1, 1<<31-1).Draw(t, label)) * time.Second
+		return time.Duration(rapid.IntRange(1, math.MaxInt32).Draw(t, label)) * time.Second
 	}
 	words := func(label string) []string {
 		var out []string

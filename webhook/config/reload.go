@@ -65,9 +65,9 @@ func (r *Reloader) setRefused(err error) {
 }
 
 type reloadMetrics struct {
-	total   *prometheus.CounterVec
-	success prometheus.Gauge
-	at      prometheus.Gauge
+	total     *prometheus.CounterVec
+	success   prometheus.Gauge
+	appliedAt prometheus.Gauge
 }
 
 // Register creates the metrics. It must be called once, before Run.
@@ -81,16 +81,17 @@ func (r *Reloader) Register(reg prometheus.Registerer) {
 			Name: "spokedns_config_last_reload_success",
 			Help: "1 when the current configuration file is applied, 0 when it is invalid and the previous one stays active.",
 		}),
-		at: prometheus.NewGauge(prometheus.GaugeOpts{
+		appliedAt: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "spokedns_config_last_reload_success_timestamp_seconds",
 			Help: "When the active configuration was applied, in seconds since 1970.",
 		}),
 	}
+	// Both series are exported from the start, with the value 0.
 	r.metrics.total.WithLabelValues("success")
 	r.metrics.total.WithLabelValues("failure")
 	r.metrics.success.Set(1)
-	r.metrics.at.SetToCurrentTime()
-	reg.MustRegister(r.metrics.total, r.metrics.success, r.metrics.at)
+	r.metrics.appliedAt.SetToCurrentTime()
+	reg.MustRegister(r.metrics.total, r.metrics.success, r.metrics.appliedAt)
 }
 
 // Run watches the file until ctx ends. A signal on hangup applies the file at once, even if it has not changed. Run returns an error if
@@ -110,12 +111,13 @@ func (r *Reloader) Run(ctx context.Context, hangup <-chan os.Signal) error {
 	quiet := time.NewTimer(quietTime) // the first check is for changes since the program has read the file
 	retries := time.NewTicker(cmp.Or(r.Retry, defaultRetry))
 	defer retries.Stop()
-	var unread time.Time // time of the first change since the file was last read
-	changed := func() {
-		if unread.IsZero() {
-			unread = time.Now()
+	var firstChange time.Time // time of the first change since the file was last read
+	scheduleRead := func() {
+		if firstChange.IsZero() {
+			firstChange = time.Now()
 		}
-		quiet.Reset(min(quietTime, time.Until(unread.Add(maxReadDelay))))
+		deadline := firstChange.Add(maxReadDelay)
+		quiet.Reset(min(quietTime, time.Until(deadline)))
 	}
 	for {
 		select {
@@ -125,21 +127,27 @@ func (r *Reloader) Run(ctx context.Context, hangup <-chan os.Signal) error {
 			if !ok {
 				return nil
 			}
-			changed()
+			scheduleRead()
 		case err := <-watcher.Errors:
 			r.Log.Warn("changes of the configuration may not be detected", "file", r.Path, "error", err)
-			changed()
+			scheduleRead()
 		case <-quiet.C:
-			unread = time.Time{}
-			r.reload(ctx, false)
+			firstChange = time.Time{}
+			r.reload(ctx, onlyIfChanged)
 		case <-retries.C:
 			r.retry(ctx)
 		case <-hangup:
 			r.Log.Info("asked to reload the configuration", "file", r.Path)
-			r.reload(ctx, true)
+			r.reload(ctx, evenIfUnchanged)
 		}
 	}
 }
+
+// Values for the parameter forced of reload.
+const (
+	onlyIfChanged   = false
+	evenIfUnchanged = true
+)
 
 // reload reads the file, and applies it if it has changed or forced is true.
 func (r *Reloader) reload(ctx context.Context, forced bool) {
@@ -164,24 +172,24 @@ func (r *Reloader) retry(ctx context.Context) {
 	}
 }
 
-// errSame is returned by use if the content is already active.
-var errSame = errors.New("in use already")
+// errAlreadyActive is returned by use if the content is already active.
+var errAlreadyActive = errors.New("in use already")
 
-// use applies a content. err is the error from reading it.
-func (r *Reloader) use(ctx context.Context, content []byte, err error) error {
-	if err != nil {
-		return err
+// use applies a content. readErr is the error from reading it.
+func (r *Reloader) use(ctx context.Context, content []byte, readErr error) error {
+	if readErr != nil {
+		return readErr
 	}
 	r.seen = content
 	if bytes.Equal(content, r.Applied) && !r.forced {
-		return errSame
+		return errAlreadyActive
 	}
 	return r.Apply(ctx, content, r.forced)
 }
 
 // finish stores, logs and counts the result of use.
 func (r *Reloader) finish(ctx context.Context, content []byte, err error) {
-	if errors.Is(err, errSame) {
+	if errors.Is(err, errAlreadyActive) {
 		r.setRefused(nil)
 		r.metrics.success.Set(1)
 		r.Log.Info("the configuration file has the active configuration again", "file", r.Path)
@@ -202,6 +210,6 @@ func (r *Reloader) finish(ctx context.Context, content []byte, err error) {
 	r.Applied = content
 	r.metrics.total.WithLabelValues("success").Inc()
 	r.metrics.success.Set(1)
-	r.metrics.at.SetToCurrentTime()
+	r.metrics.appliedAt.SetToCurrentTime()
 	r.Log.Info("new configuration applied", "file", r.Path)
 }

@@ -116,13 +116,16 @@ func write(t *testing.T, path, content string) {
 	}
 }
 
+// reloadCounts are the values of the reload metrics.
+type reloadCounts struct{ successes, failures, lastSucceeded float64 }
+
 // expectMetrics waits until the reload metrics have the given values.
-func (f *runningReloader) expectMetrics(t *testing.T, success, failure, last float64) {
+func (f *runningReloader) expectMetrics(t *testing.T, counts reloadCounts) {
 	t.Helper()
 	want := map[string]float64{
-		"spokedns_config_reload_total success": success,
-		"spokedns_config_reload_total failure": failure,
-		"spokedns_config_last_reload_success":  last,
+		"spokedns_config_reload_total success": counts.successes,
+		"spokedns_config_reload_total failure": counts.failures,
+		"spokedns_config_last_reload_success":  counts.lastSucceeded,
 	}
 	var diff string
 	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(time.Millisecond) {
@@ -147,7 +150,7 @@ func (f *runningReloader) metrics(t *testing.T) map[string]float64 {
 			for _, l := range m.GetLabel() {
 				name += " " + l.GetValue()
 			}
-			got[name] = m.GetCounter().GetValue() + m.GetGauge().GetValue()
+			got[name] = m.GetCounter().GetValue() + m.GetGauge().GetValue() // the getter of the other type returns 0
 		}
 	}
 	if got["spokedns_config_last_reload_success_timestamp_seconds"] == 0 {
@@ -165,7 +168,7 @@ func TestReloadFollowsAFile(t *testing.T) {
 	if got := await(t, f.applied); got != "two" {
 		t.Errorf("applied %q, want two", got)
 	}
-	f.expectMetrics(t, 1, 0, 1)
+	f.expectMetrics(t, reloadCounts{successes: 1, failures: 0, lastSucceeded: 1})
 }
 
 // TestReloadFollowsAConfigMap updates the file like a kubelet: the file is a link through "..data", which an update replaces.
@@ -191,10 +194,10 @@ func TestReloadFollowsAConfigMap(t *testing.T) {
 		t.Fatal(err)
 	}
 	f := follow(t, path)
-	for i, content := range []string{"two", "three"} {
-		version("..2026_"+string(rune('2'+i)), content)
-		if got := await(t, f.applied); got != content {
-			t.Errorf("applied %q, want %q", got, content)
+	for _, update := range []struct{ dir, content string }{{"..2026_2", "two"}, {"..2026_3", "three"}} {
+		version(update.dir, update.content)
+		if got := await(t, f.applied); got != update.content {
+			t.Errorf("applied %q, want %q", got, update.content)
 		}
 	}
 }
@@ -208,13 +211,13 @@ func TestReloadRecoversFromAnInvalidFile(t *testing.T) {
 		t.Errorf("reported %v", err)
 	}
 
-	f.expectMetrics(t, 0, 1, 0)
+	f.expectMetrics(t, reloadCounts{successes: 0, failures: 1, lastSucceeded: 0})
 	if log := f.log.String(); !strings.Contains(log, "level=ERROR") || !strings.Contains(log, "this is wrong") {
 		t.Errorf("log lacks the error:\n%s", log)
 	}
 
 	write(t, path, "one")
-	f.expectMetrics(t, 0, 1, 1)
+	f.expectMetrics(t, reloadCounts{successes: 0, failures: 1, lastSucceeded: 1})
 	if len(f.applied) > 0 {
 		t.Errorf("applied %q, which was in use", <-f.applied)
 	}
@@ -224,7 +227,7 @@ func TestReloadRecoversFromAnInvalidFile(t *testing.T) {
 	if err := await(t, f.failed); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("reported %v, want that the file is gone", err)
 	}
-	f.expectMetrics(t, 0, 2, 0)
+	f.expectMetrics(t, reloadCounts{successes: 0, failures: 2, lastSucceeded: 0})
 }
 
 // A file to which the configuration refers, such as a mounted Secret, may be created later.
@@ -257,7 +260,7 @@ func TestReloadOnHangupIsForced(t *testing.T) {
 	if got := await(t, f.applied); got != "!one" {
 		t.Errorf("applied %q, want the content in use, forced", got)
 	}
-	f.expectMetrics(t, 1, 0, 1)
+	f.expectMetrics(t, reloadCounts{successes: 1, failures: 0, lastSucceeded: 1})
 }
 
 func TestReloadIgnoresNeighbours(t *testing.T) {
@@ -266,13 +269,13 @@ func TestReloadIgnoresNeighbours(t *testing.T) {
 	write(t, path, "one")
 	f := follow(t, path)
 	write(t, path, "wrong")
-	_ = await(t, f.failed)
+	_ = await(t, f.failed) // wait until the content has been refused
 	write(t, filepath.Join(dir, "neighbour"), "x")
 	write(t, path, "two") // the next value is this content, not another error
 	if got := await(t, f.applied); got != "two" {
 		t.Errorf("applied %q, want two", got)
 	}
-	f.expectMetrics(t, 1, 1, 1)
+	f.expectMetrics(t, reloadCounts{successes: 1, failures: 1, lastSucceeded: 1})
 }
 
 func TestReloadWorksInABusyDirectory(t *testing.T) {

@@ -17,7 +17,7 @@ func (f *File) Validate() error {
 		path := fmt.Sprintf("views[%d]", i)
 		errs = append(errs, setting.Under(path, v.validate()))
 		for j, other := range f.Views[:i] {
-			errs = append(errs, setting.Under(path, v.disjoint(other, j)))
+			errs = append(errs, setting.Under(path, v.checkDisjoint(other, j)))
 		}
 	}
 	return errors.Join(errs...)
@@ -98,8 +98,9 @@ func (v View) validate() error {
 	return errors.Join(errs...)
 }
 
-// disjoint reports zones that v and an earlier view both publish to the same backend, because each view would manage the other's records.
-func (v View) disjoint(earlier View, index int) error {
+// checkDisjoint reports zones that v and an earlier view both publish to the same backend, because each view would manage the other's
+// records.
+func (v View) checkDisjoint(earlier View, index int) error {
 	if !v.Backend.SharesZones(earlier.Backend) {
 		return nil
 	}
