@@ -21,19 +21,27 @@ type Error struct {
 	Want  string // what would be valid, for users: "must be host:port, for example 192.0.2.53:53"
 }
 
+// The lengths to which Error clips its texts.
+const (
+	maxMessageLength = 1000
+	maxPartLength    = 200 // for the field and for the value
+)
+
 // Error returns, for example, `views[0].backend.rfc2136.server: "dns": must be host:port`. It hides secrets.
 func (e *Error) Error() string {
 	text := e.Want
 	if i := strings.Index(text, "://"); i >= 0 { // a quoted URL can contain a password
 		text = text[:i] + secret.Shown("", text[i:])
 	}
-	text = secret.Clipped(text, 1000)
+	text = secret.Clipped(text, maxMessageLength)
 	if e.Value != "" {
-		name := e.Field[strings.LastIndexByte(e.Field, '.')+1:]
-		text = fmt.Sprintf("%q: %s", secret.Clipped(secret.Shown(name, e.Value), 200), text)
+		path := strings.Split(e.Field, ".")
+		name := path[len(path)-1]
+		value := secret.Shown(name, e.Value)
+		text = fmt.Sprintf("%q: %s", secret.Clipped(value, maxPartLength), text)
 	}
 	if e.Field != "" {
-		text = secret.Clipped(e.Field, 200) + ": " + text
+		text = secret.Clipped(e.Field, maxPartLength) + ": " + text
 	}
 	return text
 }

@@ -84,12 +84,12 @@ func SetText(dst reflect.Value, s string) error {
 	return nil
 }
 
-// errorUnless returns an error with the text what, unless ok is true.
-func errorUnless(ok bool, what string) error {
+// errorUnless returns an error with the message, unless ok is true.
+func errorUnless(ok bool, message string) error {
 	if ok {
 		return nil
 	}
-	return errors.New(what)
+	return errors.New(message)
 }
 
 // IsText reports whether a type implements encoding.TextUnmarshaler. Its values are set by one text, even if it is a struct or slice.
