@@ -42,7 +42,7 @@ func (r Registry) Decrypt(text string) string {
 
 // Stored returns a result of Decrypt as the zone has it.
 func Stored(text string) string {
-	if strings.IndexByte(text, 0) < 0 { // a shortcut for nearly all values
+	if strings.IndexByte(text, '\x00') < 0 { // a fast test: nearly all values lack this byte of storedMark
 		return text
 	}
 	if plain, encrypted, _ := strings.Cut(text, storedMark); Of(plain) != "" && Sealed(encrypted) {

@@ -51,31 +51,32 @@ func (c Config) Validate() error {
 
 // Registry reports which records one external-dns owns.
 type Registry struct {
-	kind, owner string
-	namespace   string // "" for all namespaces
-	key         string // for encrypted ownership records; "" if there is none
-	names       mapper.AffixNameMapper
-	affixes     unique.Handle[affixes] // only set for the kind "txt"
-	untyped     affix                  // see UntypedTextName
-	wildcard    string                 // replaces the * of a wildcard in the names of ownership records; "" if nothing does
-	underscore  bool                   // the names of the ownership records are not valid host names
-	longest     int                    // by how many bytes the name of an ownership record can be longer than the record's name
+	kind, owner    string
+	namespace      string // "" for all namespaces
+	key            string // for encrypted ownership records; "" if there is none
+	names          mapper.AffixNameMapper
+	affixes        unique.Handle[affixes] // only set for the kind "txt"
+	untyped        affix                  // see UntypedTextName
+	wildcard       string                 // replaces the * of a wildcard in the names of ownership records; "" if nothing does
+	underscore     bool                   // the names of the ownership records are not valid host names
+	maxAddedLength int                    // by how many bytes the name of an ownership record can be longer than the record's name
 }
 
 // New returns the Registry of an external-dns with these flags.
 func New(c Config) Registry {
 	withoutType := func(text string) string { return strings.ReplaceAll(strings.ToLower(text), "%{record_type}", "") }
 	untyped := affix{before: withoutType(c.TXTPrefix), after: withoutType(c.TXTSuffix)}
+	const longestType = "-naptr"
 	r := Registry{
-		kind:       c.Registry,
-		owner:      c.TXTOwnerID,
-		namespace:  c.Namespace,
-		wildcard:   strings.ToLower(c.TXTWildcardReplacement),
-		names:      mapper.NewAffixNameMapper(c.TXTPrefix, c.TXTSuffix, c.TXTWildcardReplacement),
-		key:        parseKey(c.TXTEncryptAESKey),
-		untyped:    untyped,
-		underscore: strings.Contains(untyped.before+untyped.after, "_"),
-		longest:    len(c.TXTPrefix+c.TXTSuffix) + len("-naptr") + len(c.TXTWildcardReplacement),
+		kind:           c.Registry,
+		owner:          c.TXTOwnerID,
+		namespace:      c.Namespace,
+		wildcard:       strings.ToLower(c.TXTWildcardReplacement),
+		names:          mapper.NewAffixNameMapper(c.TXTPrefix, c.TXTSuffix, c.TXTWildcardReplacement),
+		key:            parseKey(c.TXTEncryptAESKey),
+		untyped:        untyped,
+		underscore:     strings.Contains(untyped.before+untyped.after, "_"),
+		maxAddedLength: len(c.TXTPrefix+c.TXTSuffix) + len(longestType) + len(c.TXTWildcardReplacement),
 	}
 	if r.kind == "txt" {
 		r.affixes = unique.Make(affixesOf(r.names))

@@ -23,6 +23,7 @@ const (
 )
 
 func TestOwnershipRecordDeterminesTheOwner(t *testing.T) {
+	const owned, notOwned = true, false
 	txt := ownership.Config{Registry: "txt", TXTOwnerID: "hub"}
 	with := func(change func(*ownership.Config)) ownership.Config {
 		c := txt
@@ -37,43 +38,43 @@ func TestOwnershipRecordDeterminesTheOwner(t *testing.T) {
 		zone   zone
 		want   bool
 	}{
-		{"ours", txt, "www.example.org A", zone{"a-www.example.org": {ours}}, true},
-		{"another owner", txt, "www.example.org A", zone{"a-www.example.org": {theirs}}, false},
-		{"of another type", txt, "www.example.org AAAA", zone{"a-www.example.org": {ours}}, false},
-		{"IPv6", txt, "www.example.org AAAA", zone{"aaaa-www.example.org": {ours}}, true},
-		{"no owner", txt, "www.example.org A", zone{}, false},
-		{"some text", txt, "www.example.org A", zone{"a-www.example.org": {"v=spf1 -all"}}, false},
-		{"encrypted", txt, "www.example.org A", zone{"a-www.example.org": {"dGhlIHF1aWNrIGJyb3duIGZveA=="}}, false},
-		{"without a type, as before v0.12", txt, "www.example.org A", zone{"www.example.org": {ours}}, false},
-		{"a longer, similar owner ID", txt, "www.example.org A", zone{"a-www.example.org": {strings.Replace(ours, "hub", "hub2", 1)}}, false},
-		{"among other texts", txt, "www.example.org A", zone{"a-www.example.org": {"v=spf1 -all", ours}}, true},
+		{"ours", txt, "www.example.org A", zone{"a-www.example.org": {ours}}, owned},
+		{"another owner", txt, "www.example.org A", zone{"a-www.example.org": {theirs}}, notOwned},
+		{"of another type", txt, "www.example.org AAAA", zone{"a-www.example.org": {ours}}, notOwned},
+		{"IPv6", txt, "www.example.org AAAA", zone{"aaaa-www.example.org": {ours}}, owned},
+		{"no owner", txt, "www.example.org A", zone{}, notOwned},
+		{"some text", txt, "www.example.org A", zone{"a-www.example.org": {"v=spf1 -all"}}, notOwned},
+		{"encrypted", txt, "www.example.org A", zone{"a-www.example.org": {"dGhlIHF1aWNrIGJyb3duIGZveA=="}}, notOwned},
+		{"without a type, as before v0.12", txt, "www.example.org A", zone{"www.example.org": {ours}}, notOwned},
+		{"a longer, similar owner ID", txt, "www.example.org A", zone{"a-www.example.org": {strings.Replace(ours, "hub", "hub2", 1)}}, notOwned},
+		{"among other texts", txt, "www.example.org A", zone{"a-www.example.org": {"v=spf1 -all", ours}}, owned},
 		{
 			"a prefix", with(func(c *ownership.Config) { c.TXTPrefix = "edns." }), "www.example.org A",
-			zone{"edns.a-www.example.org": {ours}}, true,
+			zone{"edns.a-www.example.org": {ours}}, owned,
 		},
-		{"a prefix that was not given", txt, "www.example.org A", zone{"edns.a-www.example.org": {ours}}, false},
+		{"a prefix that was not given", txt, "www.example.org A", zone{"edns.a-www.example.org": {ours}}, notOwned},
 		{
 			"a prefix with the type", with(func(c *ownership.Config) { c.TXTPrefix = "edns-%{record_type}." }), "example.org A",
-			zone{"edns-a.example.org": {ours}}, true,
+			zone{"edns-a.example.org": {ours}}, owned,
 		},
-		{"a suffix", with(func(c *ownership.Config) { c.TXTSuffix = "-txt" }), "www.example.org A", zone{"a-www-txt.example.org": {ours}}, true},
-		{"a wildcard", txt, "*.example.org A", zone{"a-*.example.org": {ours}}, true},
+		{"a suffix", with(func(c *ownership.Config) { c.TXTSuffix = "-txt" }), "www.example.org A", zone{"a-www-txt.example.org": {ours}}, owned},
+		{"a wildcard", txt, "*.example.org A", zone{"a-*.example.org": {ours}}, owned},
 		{
 			"a wildcard replaced", with(func(c *ownership.Config) { c.TXTWildcardReplacement = "any" }), "*.example.org A",
-			zone{"a-any.example.org": {ours}}, true,
+			zone{"a-any.example.org": {ours}}, owned,
 		},
-		{"no registry", ownership.Config{Registry: "noop"}, "www.example.org A", zone{}, true},
+		{"no registry", ownership.Config{Registry: "noop"}, "www.example.org A", zone{}, owned},
 		{
 			"a registry in DynamoDB", ownership.Config{Registry: "dynamodb", TXTOwnerID: "hub"}, "www.example.org A",
-			zone{"a-www.example.org": {ours}}, false,
+			zone{"a-www.example.org": {ours}}, notOwned,
 		},
 		{
 			"a registry of objects", ownership.Config{Registry: "crd", TXTOwnerID: "hub"}, "www.example.org A",
-			zone{"a-www.example.org": {ours}}, false,
+			zone{"a-www.example.org": {ours}}, notOwned,
 		},
 		{
 			"not configured", ownership.Config{}, "www.example.org A",
-			zone{"a-www.example.org": {"heritage=external-dns,external-dns/owner="}}, false,
+			zone{"a-www.example.org": {"heritage=external-dns,external-dns/owner="}}, notOwned,
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -90,11 +91,11 @@ func TestObjectsOfOtherNamespacesAreRecognized(t *testing.T) {
 		namespace, object string
 		want              bool
 	}{
-		{"shop", "ingress/shop/www", false},
-		{"shop", "ingress/shop-2/www", true},
-		{"shop", "node/shop-2", false}, // a cluster-scoped object
-		{"shop", "", false},
-		{"", "ingress/shop-2/www", false},
+		{namespace: "shop", object: "ingress/shop/www", want: false},
+		{namespace: "shop", object: "ingress/shop-2/www", want: true},
+		{namespace: "shop", object: "node/shop-2", want: false}, // a cluster-scoped object
+		{namespace: "shop", object: "", want: false},
+		{namespace: "", object: "ingress/shop-2/www", want: false},
 	} {
 		if got := ownership.New(ownership.Config{Registry: "txt", Namespace: c.namespace}).Elsewhere(c.object); got != c.want {
 			t.Errorf("%q is elsewhere than in namespace %q: %t, want %t", c.object, c.namespace, got, c.want)
@@ -107,12 +108,13 @@ func TestTheOwnerIsReadAsExternalDNSDoes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		labels := endpoint.Labels{}
 		word := rapid.StringMatching(`[a-zA-Z0-9 ./_-]{0,8}`)
-		for _, key := range []string{"aardvark", endpoint.OwnerLabelKey, endpoint.ResourceLabelKey} {
+		for _, key := range []string{"aardvark", endpoint.OwnerLabelKey, endpoint.ResourceLabelKey} { // one key sorts before the owner
 			if rapid.Bool().Draw(t, "has "+key) {
 				labels[key] = word.Draw(t, key)
 			}
 		}
-		text := labels.SerializePlain(false)
+		const withQuotes = false
+		text := labels.SerializePlain(withQuotes)
 		read, err := endpoint.NewLabelsFromStringPlain(text)
 		if err != nil {
 			t.Fatal(err)

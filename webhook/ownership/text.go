@@ -81,7 +81,7 @@ func labelsIn(label string) iter.Seq[string] {
 
 // typeOf returns the record type that a word names in any case, or "".
 func typeOf(word string) string {
-	if len(word) > len(endpoint.RecordTypeNAPTR) {
+	if len(word) > len(endpoint.RecordTypeNAPTR) { // no type has a longer name
 		return ""
 	}
 	if t := strings.ToUpper(word); slices.Contains(Types(), t) {
@@ -165,8 +165,10 @@ func (r Registry) Notes(text, host, typ string) bool {
 		return true
 	}
 
+	// For the A record of www, the three forms are "owner-a-www", "a-www-owner" and "www-a-owner".
 	if prefix, ok := strings.CutSuffix(label, first); ok && prefix != "" {
-		return strings.ContainsAny(prefix[len(prefix)-1:], separators) && namesType(prefix)
+		endsWithSeparator := strings.ContainsAny(prefix[len(prefix)-1:], separators)
+		return endsWithSeparator && namesType(prefix)
 	}
 	if suffix, ok := strings.CutPrefix(label, typ+"-"+first); ok {
 		return strings.ContainsAny(suffix[:1], separators)
@@ -208,8 +210,9 @@ type affix struct{ typ, before, after string }
 type affixes [15]affix
 
 func affixesOf(names mapper.AffixNameMapper) (all affixes) {
+	const marker = "\x00" // a first label that no affix contains
 	for i, typ := range Types() {
-		before, after, _ := strings.Cut(names.ToTXTName("\x00.", typ), "\x00")
+		before, after, _ := strings.Cut(names.ToTXTName(marker+".", typ), marker)
 		all[i] = affix{typ, before, strings.TrimSuffix(after, ".")}
 	}
 	return all
@@ -221,12 +224,14 @@ func (a affix) cut(text string) (name string, ok bool) {
 	if !ok || a.after == "" {
 		return name, ok && name != ""
 	}
+	// The suffix begins in the first label, and can continue with further labels.
 	first, _, _ := strings.Cut(name, ".")
-	own, _, _ := strings.Cut(a.after, ".")
-	label, ok := strings.CutSuffix(first, own)
-	rest, follows := strings.CutPrefix(name[len(label):], a.after)
+	suffixInFirstLabel, _, _ := strings.Cut(a.after, ".")
+	label, ok := strings.CutSuffix(first, suffixInFirstLabel)
+	rest, hasWholeSuffix := strings.CutPrefix(name[len(label):], a.after)
 	endsLabel := rest == "" || rest[0] == '.'
-	return label + rest, ok && follows && label != "" && endsLabel
+	isMatch := ok && hasWholeSuffix && label != "" && endsLabel
+	return label + rest, isMatch
 }
 
 // Text returns the shortest value of an ownership record of the external-dns.
@@ -308,16 +313,17 @@ func ReadLabels(labels endpoint.Labels, text string) (ok bool) {
 // record without an ownership record, and never delete it.
 func (r Registry) CheckNameLength(name, typ string) error {
 	first, _, _ := strings.Cut(name, ".")
-	if r.kind != "txt" || len(name)+r.longest <= maxLabel { // nearly all names are this short
+	if r.kind != "txt" || len(name)+r.maxAddedLength <= maxLabel { // nearly all names are this short
 		return nil
 	}
+	const shownLength = 24
 	text := r.TextName(name, typ)
 	for label := range strings.SplitSeq(text, ".") {
 		if over := len(label) - maxLabel; over > 0 {
 			return fmt.Errorf("external-dns could not create its ownership record: %s… would be too long for a name; "+
 				"must have at most %d characters before the first dot, not %d, "+
 				"or --txt-prefix must end with a dot, as _owner-%%{record_type}. does",
-				text[:min(len(text), 24)], len(first)-over, len(first))
+				text[:min(len(text), shownLength)], len(first)-over, len(first))
 		}
 	}
 	if over := len(text) - maxName; over > 0 {

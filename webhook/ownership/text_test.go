@@ -27,8 +27,8 @@ func TestRecordIsFoundByItsOwnershipRecord(t *testing.T) {
 		typ := rapid.SampledFrom([]string{"A", "AAAA", "CNAME", "TXT", "MX", "CAA"}).Draw(t, "type")
 		text := ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "hub", TXTPrefix: prefix}).TextName(name, typ)
 		found := false
-		for n, of := range ownership.Records(text) {
-			if n == name && of == typ {
+		for foundName, foundType := range ownership.Records(text) {
+			if foundName == name && foundType == typ {
 				found = true
 			}
 		}
@@ -52,8 +52,8 @@ func TestRecordIsFoundWithUnknownAffixes(t *testing.T) {
 		name := rapid.SampledFrom([]string{"www.example.org", "*.apps.example.org", "a-b.example.org"}).Draw(t, "name")
 		typ := rapid.SampledFrom([]string{"A", "AAAA", "CNAME", "MX"}).Draw(t, "type")
 		text := ownership.New(c).TextName(name, typ)
-		for n, of := range ownership.WithAnyAffix(text) {
-			if n == name && of == typ {
+		for foundName, foundType := range ownership.WithAnyAffix(text) {
+			if foundName == name && foundType == typ {
 				return
 			}
 		}
@@ -80,12 +80,12 @@ func TestNotedAtIsTheInverseOfTextName(t *testing.T) {
 			t.Errorf("the ownership record of %s %s is %s, and external-dns writes %s", name, typ, got, want)
 		}
 
-		for n, of := range r.NotedAt(r.TextName(name, typ)) {
-			if n == name && of == typ {
+		for foundName, foundType := range r.NotedAt(r.TextName(name, typ)) {
+			if foundName == name && foundType == typ {
 				found = true
 			}
-			if r.TextName(n, of) != r.TextName(name, typ) {
-				t.Errorf("%s %s has another ownership record than %s %s", n, of, name, typ)
+			if r.TextName(foundName, foundType) != r.TextName(name, typ) {
+				t.Errorf("%s %s has another ownership record than %s %s", foundName, foundType, name, typ)
 			}
 		}
 		if !found {
@@ -112,7 +112,8 @@ func FuzzLabels(f *testing.F) {
 		got := endpoint.Labels{}
 		ok := ownership.ReadLabels(got, text)
 		hasOtherLabels := ok && !maps.Equal(got, want)
-		if ok != (err == nil) || hasOtherLabels {
+		wantOK := err == nil
+		if ok != wantOK || hasOtherLabels {
 			t.Errorf("%q: %v (%v), external-dns reads %v (%v)", text, got, ok, want, err)
 		}
 	})
@@ -171,10 +172,13 @@ func TestTooLongOwnershipNamesAreRejected(t *testing.T) {
 		}
 		r := ownership.New(c)
 		label := strings.Repeat("x", rapid.IntRange(1, 63).Draw(t, "first"))
-		name := label + strings.Repeat("."+strings.Repeat("y", 61), rapid.IntRange(0, 3).Draw(t, "more"))
+		longLabel := "." + strings.Repeat("y", 61) // three of these bring the name close to the limit of 253 bytes
+		name := label + strings.Repeat(longLabel, rapid.IntRange(0, 3).Draw(t, "more"))
 		typ := rapid.SampledFrom(ownership.Types()).Draw(t, "type")
 		_, err := backend.Name(r.TextName(name, typ))
-		if got := r.CheckNameLength(name, typ); (got == nil) != (err == nil) {
+		wantValid := err == nil
+		got := r.CheckNameLength(name, typ)
+		if isValid := got == nil; isValid != wantValid {
 			t.Errorf("%s %s, with the ownership record %s: %v, want %v", name, typ, r.TextName(name, typ), got, err)
 		}
 		if err := ownership.New(ownership.Config{Registry: "noop"}).CheckNameLength(name, typ); err != nil {
