@@ -20,12 +20,14 @@ type Files struct {
 
 // Validate reports every wrong setting as a *setting.Error. It does not read the files.
 func (f Files) Validate() error {
-	if (f.CertFile == "") == (f.KeyFile == "") {
-		return nil
-	}
-	missing := "keyFile"
-	if f.CertFile == "" {
+	var missing string
+	switch {
+	case f.CertFile != "" && f.KeyFile == "":
+		missing = "keyFile"
+	case f.CertFile == "" && f.KeyFile != "":
 		missing = "certFile"
+	default:
+		return nil
 	}
 	return &setting.Error{Field: missing, Want: "certFile and keyFile must be set together"}
 }

@@ -21,8 +21,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/setting"
 )
 
-// field returns the field a setting error names.
-func field(err error) string {
+// fieldOf returns the field a setting error names.
+func fieldOf(err error) string {
 	var e *setting.Error
 	if errors.As(err, &e) {
 		return e.Field
@@ -36,7 +36,7 @@ func TestValidate(t *testing.T) {
 		"keyFile":  {CertFile: "c"},
 		"certFile": {KeyFile: "k"},
 	} {
-		if got := field(f.Validate()); got != want {
+		if got := fieldOf(f.Validate()); got != want {
 			t.Errorf("%+v: error about %q, want %q", f, got, want)
 		}
 	}
@@ -55,7 +55,7 @@ func TestConfigRejectsInvalidFiles(t *testing.T) {
 		{clienttls.Files{CAFile: nonsense + "-missing"}, "caFile"},
 		{clienttls.Files{CertFile: nonsense, KeyFile: nonsense}, "certFile"},
 	} {
-		if _, err := c.files.Config(); field(err) != c.want {
+		if _, err := c.files.Config(); fieldOf(err) != c.want {
 			t.Errorf("%+v: %v, want an error about %s", c.files, err, c.want)
 		}
 	}
@@ -135,7 +135,7 @@ func TestARenewedCertificateIsUsed(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got := make([]byte, 20)
+		got := make([]byte, 20) // enough for both names
 		n, _ := resp.Body.Read(got)
 		_ = resp.Body.Close()
 		client.CloseIdleConnections()

@@ -16,7 +16,7 @@ func VersionOf(files ...string) Version {
 	h := sha256.New()
 	for _, file := range files {
 		content, _ := textfile.Raw(file)
-		_, _ = fmt.Fprintf(h, "%d:", len(content))
+		_, _ = fmt.Fprintf(h, "%d:", len(content)) // so that the hash changes if bytes move to another file
 		_, _ = h.Write(content)
 	}
 	return Version(h.Sum(nil))
@@ -27,10 +27,10 @@ type Followed[T any] struct {
 	build func() (T, error)
 	files []string
 
-	mu    sync.Mutex
-	built bool
-	from  Version
-	value T
+	mu        sync.Mutex
+	built     bool
+	builtFrom Version
+	value     T
 }
 
 // Follow returns a Followed that creates its value with build. It does not read the files yet.
@@ -42,13 +42,13 @@ func Follow[T any](build func() (T, error), files ...string) *Followed[T] {
 func (f *Followed[T]) Now() (T, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	now := VersionOf(f.files...) // before build, so that a change in between is seen next time
-	if f.built && f.from == now {
+	current := VersionOf(f.files...) // before build, so that a change in between is seen next time
+	if f.built && f.builtFrom == current {
 		return f.value, nil
 	}
 	value, err := f.build()
 	f.value = value
-	f.from = now
+	f.builtFrom = current
 	f.built = err == nil
 	return value, err
 }

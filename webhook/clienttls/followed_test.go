@@ -20,18 +20,19 @@ func TestFollowedRebuildsOnlyAfterChangeOrError(t *testing.T) {
 			err = errors.New("bad")
 		}
 		return builds, err
-	}, one, two, "")
+	}, one, two, "") // "" is a file that is not configured
 	write := func(file, content string) func() error {
 		return func() error { return os.WriteFile(file, []byte(content), 0o600) }
 	}
 	nothing := func() error { return nil }
 
+	const fails = 0
 	for _, step := range []struct {
 		what   string
 		change func() error
-		want   int // 0: an error
+		want   int // the number of builds so far, including failed ones
 	}{
-		{"the file is missing", nothing, 0},
+		{"the file is missing", nothing, fails},
 		{"the file is created", write(one, "a"), 2},
 		{"nothing changes", nothing, 2},
 		{"the file is written as it was", write(one, "a"), 2},
@@ -39,8 +40,8 @@ func TestFollowedRebuildsOnlyAfterChangeOrError(t *testing.T) {
 		{"an additional file is created", write(two, ""), 3},
 		{"an additional file changes", write(two, "b"), 4},
 		{"bytes move from one to the other", func() error { return errors.Join(write(one, "bb")(), write(two, "")()) }, 5},
-		{"the file is wrong", write(one, "bad"), 0},
-		{"the file stays wrong", nothing, 0},
+		{"the file is wrong", write(one, "bad"), fails},
+		{"the file stays wrong", nothing, fails},
 		{"the file is corrected", write(one, "b"), 8},
 		{"an additional file is deleted", func() error { return os.Remove(two) }, 8},
 	} {
@@ -48,9 +49,11 @@ func TestFollowedRebuildsOnlyAfterChangeOrError(t *testing.T) {
 			t.Fatal(err)
 		}
 		got, err := f.Now()
-		wantsValue := step.want > 0
-		isWrongValue := err == nil && got != step.want
-		if (err == nil) != wantsValue || isWrongValue {
+		isAsWanted := err == nil && got == step.want
+		if step.want == fails {
+			isAsWanted = err != nil
+		}
+		if !isAsWanted {
 			t.Errorf("%s: got %d, %v; want %d", step.what, got, err, step.want)
 		}
 	}

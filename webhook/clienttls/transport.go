@@ -27,7 +27,7 @@ func (f Files) Transport(base *http.Transport) (*Transport, error) {
 		return last, nil
 	}
 	t := &Transport{followed: Follow(build, f.CAFile)}
-	_, err := t.followed.Now()
+	_, err := t.followed.Now() // reports invalid files before the first request
 	return t, err
 }
 

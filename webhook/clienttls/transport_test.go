@@ -60,8 +60,8 @@ func TestChangedAuthoritiesAreTrusted(t *testing.T) {
 	}
 
 	for _, step := range []struct {
-		file string // is copied to the CA file
-		want map[string]string
+		file string            // is copied to the CA file
+		want map[string]string // a part of the error, by server; "": no error
 	}{
 		{"former.crt", map[string]string{"former": "", "present": "unknown authority"}},
 		{"present.crt", map[string]string{"former": "unknown authority", "present": ""}},
@@ -75,9 +75,11 @@ func TestChangedAuthoritiesAreTrusted(t *testing.T) {
 				_ = resp.Body.Close()
 			}
 			var refused *tls.CertificateVerificationError
-			isRefusedAsWanted := errors.As(err, &refused) && strings.Contains(err.Error(), want)
-			isOtherError := err != nil && !isRefusedAsWanted
-			if (err == nil) != (want == "") || isOtherError {
+			isAsWanted := err == nil
+			if want != "" {
+				isAsWanted = errors.As(err, &refused) && strings.Contains(err.Error(), want)
+			}
+			if !isAsWanted {
 				t.Errorf("authorities of %s, server %s: got %v, want %q", step.file, name, err, want)
 			}
 		}
@@ -86,7 +88,7 @@ func TestChangedAuthoritiesAreTrusted(t *testing.T) {
 
 func TestTransportRejectsMissingCAFile(t *testing.T) {
 	files := clienttls.Files{CAFile: filepath.Join(t.TempDir(), "missing")}
-	if _, err := files.Transport(&http.Transport{}); field(err) != "caFile" {
+	if _, err := files.Transport(&http.Transport{}); fieldOf(err) != "caFile" {
 		t.Errorf("got %v, want an error about caFile", err)
 	}
 }
