@@ -122,11 +122,13 @@ func features(all []backendLimits) string {
 		return "[" + l.kind + "](backends/" + l.kind + ".md)"
 	})
 	line("---", func(backendLimits) string { return "---" })
+	// Types that the same backends support share a line.
 	for types := typesOf(all); len(types) > 0; {
-		first := backendsSupporting(all, types[0])
-		alike := func(typ string) bool { return slices.Equal(backendsSupporting(all, typ), first) }
-		line(strings.Join(slices.DeleteFunc(slices.Clone(types), func(typ string) bool { return !alike(typ) }), ", "),
-			func(l backendLimits) string { return mark(slices.Contains(first, l.kind)) })
+		supporters := backendsSupporting(all, types[0])
+		alike := func(typ string) bool { return slices.Equal(backendsSupporting(all, typ), supporters) }
+		group := slices.DeleteFunc(slices.Clone(types), func(typ string) bool { return !alike(typ) })
+		line(strings.Join(group, ", "),
+			func(l backendLimits) string { return mark(slices.Contains(supporters, l.kind)) })
 		types = slices.DeleteFunc(types, alike)
 	}
 	line("at the zone's own name", func(l backendLimits) string { return apex(l.Limits) })
@@ -144,7 +146,8 @@ func features(all []backendLimits) string {
 		return fmt.Sprintf("%d s", l.DefaultTTL/time.Second)
 	})
 	line("values in one RRset", func(l backendLimits) string { return atMost(l.MaxValues) })
-	line("bytes in one text", func(l backendLimits) string { return atMost(cmp.Or(l.MaxText, 65000)) })
+	const defaultMaxText = 65000
+	line("bytes in one text", func(l backendLimits) string { return atMost(cmp.Or(l.MaxText, defaultMaxText)) })
 	line("changes in one step", func(l backendLimits) string { return atomicity(l.Limits) })
 
 	b.WriteString("\nWhy a type cannot be stored:\n\n| types | why |\n| --- | --- |\n")

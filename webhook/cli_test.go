@@ -55,9 +55,12 @@ func TestHelpAndVersion(t *testing.T) {
 			t.Fatal(err)
 		}
 		for want := range strings.FieldsSeq(c.want) {
-			absent := strings.HasPrefix(want, "!")
-			if strings.Contains(help, strings.TrimPrefix(want, "!")) == absent {
-				t.Errorf("%v, %s:\n%s", c.args, want, help)
+			if unwanted, mustBeAbsent := strings.CutPrefix(want, "!"); mustBeAbsent {
+				if strings.Contains(help, unwanted) {
+					t.Errorf("%v: want no %s:\n%s", c.args, unwanted, help)
+				}
+			} else if !strings.Contains(help, want) {
+				t.Errorf("%v: want %s:\n%s", c.args, want, help)
 			}
 		}
 		for line := range strings.Lines(help) {

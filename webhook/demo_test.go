@@ -45,7 +45,7 @@ func (d *runningDemo) waitForText(t *testing.T, text string) {
 	eventually(t, "the screen shows "+text, func() bool {
 		select {
 		case err := <-d.ended:
-			d.ended <- nil
+			d.ended <- nil // the cleanup waits for a result, too
 			t.Fatalf("the program exited with %v:\n%s", err, d.screen)
 		default:
 		}

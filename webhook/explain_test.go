@@ -11,7 +11,7 @@ import (
 
 func TestExplain(t *testing.T) {
 	r := start(t, "--config="+configFile(t, hub("203.0.113.10")))
-	r.adjust(t)
+	r.adjust(t) // tells the webhook about www.example.org
 	pages := "--url=http://" + r.operations
 	for _, typed := range []string{"www.example.org", "WWW.Example.ORG."} {
 		text, err := runCommand(t, "explain", typed, pages)
@@ -26,7 +26,10 @@ func TestExplain(t *testing.T) {
 
 	var e page.Explanation
 	text, err := runCommand(t, "explain", "www.example.org", pages, "-o", "json")
-	if err != nil || json.Unmarshal([]byte(text), &e) != nil || e.Views[0].RuleText != "action: rewrite\ntarget: hub" {
+	if err == nil {
+		err = json.Unmarshal([]byte(text), &e)
+	}
+	if err != nil || e.Views[0].RuleText != "action: rewrite\ntarget: hub" {
 		t.Errorf("%v: %s", err, text)
 	}
 
@@ -39,21 +42,24 @@ func TestExplain(t *testing.T) {
 		"expected \"<name>\"":                           {pages},
 	} {
 		text, err := runCommand(t, append([]string{"explain"}, args...)...)
-		if err == nil || !strings.Contains(err.Error(), want) || text != "" {
-			t.Errorf("%q: %v, want %q; printed %q", args, err, want, text)
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: %v, want %q", args, err, want)
+		}
+		if text != "" {
+			t.Errorf("%q: printed %q, want only an error", args, text)
 		}
 	}
 }
 
 func TestArgumentsOfThePlugin(t *testing.T) {
-	for _, tt := range []struct{ Command, want []string }{
+	for _, tt := range []struct{ command, want []string }{
 		{[]string{"/home/me/.local/bin/kubectl-dns", "explain", "www.example.org"}, []string{"explain", "--plugin", "www.example.org"}},
 		{[]string{"kubectl-dns", "plan"}, []string{"plan"}},
 		{[]string{"spokedns", "explain", "www.example.org"}, []string{"explain", "www.example.org"}},
 		{[]string{"kubectl-dns"}, []string{}},
 	} {
-		if got := arguments(tt.Command); !slices.Equal(got, tt.want) {
-			t.Errorf("%q: %q, want %q", tt.Command, got, tt.want)
+		if got := arguments(tt.command); !slices.Equal(got, tt.want) {
+			t.Errorf("%q: %q, want %q", tt.command, got, tt.want)
 		}
 	}
 }

@@ -121,20 +121,20 @@ func TestRulesByGateway(t *testing.T) {
 	rewritten := maps.Clone(external)
 	rewritten["shop"], rewritten["b2b"], rewritten["set"] = hub, hub, hub
 	for rule, want := range map[string]names{
-		"gateways: [network/external]}, action: keep":                    external,
-		"gateways: [Network/External]}, action: rewrite, target: hub":    rewritten,
-		"gateways: ['*/external'], gatewayClasses: ['*']}, action: keep": external,
-		"gateways: [network/external/web]}, action: keep":                {"shop": outside, "both": outside},
-		"gateways: [network/external/partners]}, action: keep":           {"b2b": outside, "both": outside},
-		"gateways: ['network/*/own']}, action: keep":                     {"set": outside},
-		"gateways: ['a/*']}, action: keep":                               {},
-		"gateways: ['*/*/https']}, action: keep":                         {"mesh": "198.51.100.2"},
-		"gateways: ['*/internal']}, action: keep": {
+		"match: {gateways: [network/external]}, action: keep":                    external,
+		"match: {gateways: [Network/External]}, action: rewrite, target: hub":    rewritten,
+		"match: {gateways: ['*/external'], gatewayClasses: ['*']}, action: keep": external,
+		"match: {gateways: [network/external/web]}, action: keep":                {"shop": outside, "both": outside},
+		"match: {gateways: [network/external/partners]}, action: keep":           {"b2b": outside, "both": outside},
+		"match: {gateways: ['network/*/own']}, action: keep":                     {"set": outside},
+		"match: {gateways: ['a/*']}, action: keep":                               {},
+		"match: {gateways: ['*/*/https']}, action: keep":                         {"mesh": "198.51.100.2"},
+		"match: {gateways: ['*/internal']}, action: keep": {
 			"admin": inside, "both": inside, "mesh": "10.0.0.2", "own": "10.0.0.2", "pinned": "10.0.0.3",
 		},
-		"gatewayClasses: [envoy], hosts: [both.example.org]}, action: keep": {"both": inside + " " + outside},
+		"match: {gatewayClasses: [envoy], hosts: [both.example.org]}, action: keep": {"both": inside + " " + outside},
 	} {
-		got := publishedBy(t, twoGateways, "rules: [{match: {"+rule+"}, {action: drop}]", "--", "--gateway-listener-sets")
+		got := publishedBy(t, twoGateways, "rules: [{"+rule+"}, {action: drop}]", "--", "--gateway-listener-sets")
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", rule, diff)
 		}
@@ -152,12 +152,13 @@ func TestAVirtualServiceIsNotPublishedWhileItsDroppedGatewayIsMissing(t *testing
 
 func TestClassesOfRoutersAndHTTPProxies(t *testing.T) {
 	const target = "external-dns.alpha.kubernetes.io/target: 198.51.100.1"
+	const unrelated = "a: b" // an annotation that sets no class
 	var manifests []string
 	for name, o := range map[string]struct{ kind, annotations, class string }{
 		"annotated": {"IngressRoute", "kubernetes.io/ingress.class: public", ""},
 		"field":     {"IngressRoute", "kubernetes.io/ingress.class: private", "public"},
-		"none":      {"IngressRoute", "a: b", ""},
-		"proxy":     {"HTTPProxy", "a: b", "public"},
+		"none":      {"IngressRoute", unrelated, ""},
+		"proxy":     {"HTTPProxy", unrelated, "public"},
 		"contour":   {"HTTPProxy", "projectcontour.io/ingress.class: public, kubernetes.io/ingress.class: private", "private"},
 		"hidden":    {"HTTPProxy", "kubernetes.io/ingress.class: private", "public"},
 	} {

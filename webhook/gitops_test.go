@@ -51,7 +51,7 @@ func viewWith(settings string) string {
 type pullRequest struct {
 	config, old, changed, flags string
 	status                      commandline.ExitStatus
-	want                        string // texts for wantPlan, separated by |
+	want                        string // parts of the output, separated by |; a part after ! must be absent
 }
 
 func checkPullRequests(t *testing.T, cases map[string]pullRequest) {
@@ -65,7 +65,9 @@ func checkPullRequests(t *testing.T, cases map[string]pullRequest) {
 			if c.old != "" {
 				args = append(args, "--diff="+tempFile(t, "old.yaml", c.old))
 			}
-			wantPlan(t, c.changed, append(args, strings.Fields(c.flags)...), c.status, strings.Split(c.want+"|!10.0.255.", "|")...)
+			const noPlaceholder = "!10.0.255." // the placeholders for the assumed address 10.0.0.1 begin like this
+			texts := append(strings.Split(c.want, "|"), noPlaceholder)
+			wantPlan(t, c.changed, append(args, strings.Fields(c.flags)...), c.status, texts...)
 		})
 	}
 }
@@ -76,30 +78,43 @@ func TestPlanDerivesOrDescribesAddresses(t *testing.T) {
 	named := gatewayOf("", "addresses: [{type: NamedAddress, value: shop}], ") + route
 	rewrite := viewWith("addresses: public, rules: [{action: rewrite, target: t}]")
 	checkPullRequests(t, map[string]pullRequest{
-		"move to a Gateway": {old: www, changed: route, status: 2, want: "address of ingress class nginx → address of Gateway net/edge"},
-		"other class":       {old: www, changed: ingressOf("a/www", "", "other"), status: 2, want: "→ address of ingress class other"},
-		"renamed Ingress":   {old: www, changed: ingressOf("a/web", "", "nginx"), want: "Nothing to do"},
-		"JSON":              {changed: www, flags: "-o=json --address=10.9.9.9", status: 2, want: `"10.9.9.9"|"address of ingress class nginx"`},
-		"named address":     {changed: named, status: 2, want: "address of Gateway net/edge (shop)|!CNAME"},
-		"reserved address":  {changed: named + objectOf("ComputeAddress/net/shop", "", "address: 10.1.1.1"), status: 2, want: " 10.1.1.1 "},
-		"Kong":              {changed: objectOf("TCPIngress/a/db", "", "rules: [{host: db.example.org}]"), status: 2, want: "address of Kong"},
+		"move to a Gateway": {
+			old: www, changed: route, status: exitChanges, want: "address of ingress class nginx → address of Gateway net/edge",
+		},
+		"other class":     {old: www, changed: ingressOf("a/www", "", "other"), status: exitChanges, want: "→ address of ingress class other"},
+		"renamed Ingress": {old: www, changed: ingressOf("a/web", "", "nginx"), want: "Nothing to do"},
+		"JSON": {
+			changed: www, flags: "-o=json --address=10.9.9.9", status: exitChanges, want: `"10.9.9.9"|"address of ingress class nginx"`,
+		},
+		"named address": {changed: named, status: exitChanges, want: "address of Gateway net/edge (shop)|!CNAME"},
+		"reserved address": {
+			changed: named + objectOf("ComputeAddress/net/shop", "", "address: 10.1.1.1"), status: exitChanges, want: " 10.1.1.1 ",
+		},
+		"Kong": {
+			changed: objectOf("TCPIngress/a/db", "", "rules: [{host: db.example.org}]"), status: exitChanges, want: "address of Kong",
+		},
 		"Emissary": {
 			changed: objectOf("Host/a/www", "external-dns.ambassador-service: edge.net", "hostname: www.example.org"),
-			status:  2, want: "address of Service net/edge",
+			status:  exitChanges, want: "address of Service net/edge",
 		},
 		"annotation for the Service": {
-			changed: route + gatewayOf("", "infrastructure: {annotations: {lbipam.cilium.io/ips: 10.1.1.2}}, "), status: 2, want: " 10.1.1.2 ",
+			changed: route + gatewayOf("", "infrastructure: {annotations: {lbipam.cilium.io/ips: 10.1.1.2}}, "), status: exitChanges,
+			want: " 10.1.1.2 ",
 		},
 		"EnvoyProxy": {
 			changed: route + gatewayOf("", "infrastructure: {parametersRef: {kind: EnvoyProxy, name: p}}, ") +
 				objectOf("EnvoyProxy/net/p", "", "provider: {kubernetes: {envoyService: {loadBalancerIP: 10.1.1.3}}}"),
-			status: 2, want: " 10.1.1.3 ",
+			status: exitChanges, want: " 10.1.1.3 ",
 		},
-		"NodePort": {changed: objectOf("Service/a/b", "dns/hostname: b.example.org", "type: NodePort"), status: 2, want: "of the nodes"},
-		"headless": {changed: objectOf("Service/a/b", "dns/hostname: b.example.org", "clusterIP: None"), status: 2, want: "of the pods"},
-		"site":     {config: rewrite + "targets: {t: {wanIP: {}}}", changed: www, status: 2, want: "www.example.org  WAN address"},
+		"NodePort": {
+			changed: objectOf("Service/a/b", "dns/hostname: b.example.org", "type: NodePort"), status: exitChanges, want: "of the nodes",
+		},
+		"headless": {
+			changed: objectOf("Service/a/b", "dns/hostname: b.example.org", "clusterIP: None"), status: exitChanges, want: "of the pods",
+		},
+		"site": {config: rewrite + "targets: {t: {wanIP: {}}}", changed: www, status: exitChanges, want: "www.example.org  WAN address"},
 		"Service of a chart": {
-			config: rewrite + "targets: {t: {service: {namespace: a, name: lb}}}", changed: www, status: 2,
+			config: rewrite + "targets: {t: {service: {namespace: a, name: lb}}}", changed: www, status: exitChanges,
 			want: "www.example.org  address of Service a/lb",
 		},
 		"rule by address": {
@@ -116,21 +131,27 @@ func TestPlanNamesTheCauseInTheManifests(t *testing.T) {
 		objectOf("ListenerSet/net/set", "", "parentRef: {name: edge}, listeners: [{name: a, protocol: HTTP, port: 81}]")
 	otherHosts := strings.Replace(gateway, "port: 80", "port: 80, hostname: '*.example.net'", 1)
 	checkPullRequests(t, map[string]pullRequest{
-		"listener":          {changed: gateway + routeOf("net/www", "name: edge, sectionName: x"), status: 3, want: "must be one of web"},
-		"port":              {changed: gateway + routeOf("net/www", "name: edge, port: 1"), status: 3, want: "on port 1"},
-		"namespace":         {changed: gateway + routeOf("a/www", "name: edge"), status: 3, want: "no routes from namespace a"},
-		"beside an Ingress": {changed: gateway + routeOf("a/www", "name: edge") + ingressOf("a/www", "", "x"), status: 3, want: "no routes from"},
-		"protocol":          {changed: strings.Replace(gateway, "HTTP", "UDP", 1) + route, status: 3, want: "this kind of route"},
-		"host":              {changed: otherHosts + route, status: 3, want: "only has listeners for *.example.net"},
-		"deleted Gateway":   {old: gateway + route, changed: route, status: 3, want: "Gateway net/edge does not exist"},
-		"unread set":        {changed: onSet, status: 3, want: "only with --gateway-listener-sets"},
-		"read set":          {changed: onSet, config: "externalDNSFilters: {listenerSets: true}", status: 2, want: "1 to create."},
-		"rejected set":      {changed: gateway + onSet, status: 3, want: "allowedListeners"},
-		"on the Gateway":    {changed: gatewayOf("dns/hostname: db.example.org", ""), want: "WARNING: db.example.org is not published"},
-		"ClusterIP":         {changed: objectOf("Service/a/b", "dns/hostname: b.example.org", ""), status: 3, want: "internal-hostname"},
+		"listener": {
+			changed: gateway + routeOf("net/www", "name: edge, sectionName: x"), status: exitUnpublished, want: "must be one of web",
+		},
+		"port":      {changed: gateway + routeOf("net/www", "name: edge, port: 1"), status: exitUnpublished, want: "on port 1"},
+		"namespace": {changed: gateway + routeOf("a/www", "name: edge"), status: exitUnpublished, want: "no routes from namespace a"},
+		"beside an Ingress": {
+			changed: gateway + routeOf("a/www", "name: edge") + ingressOf("a/www", "", "x"), status: exitUnpublished, want: "no routes from",
+		},
+		"protocol":        {changed: strings.Replace(gateway, "HTTP", "UDP", 1) + route, status: exitUnpublished, want: "this kind of route"},
+		"host":            {changed: otherHosts + route, status: exitUnpublished, want: "only has listeners for *.example.net"},
+		"deleted Gateway": {old: gateway + route, changed: route, status: exitUnpublished, want: "Gateway net/edge does not exist"},
+		"unread set":      {changed: onSet, status: exitUnpublished, want: "only with --gateway-listener-sets"},
+		"read set":        {changed: onSet, config: "externalDNSFilters: {listenerSets: true}", status: exitChanges, want: "1 to create."},
+		"rejected set":    {changed: gateway + onSet, status: exitUnpublished, want: "allowedListeners"},
+		"on the Gateway":  {changed: gatewayOf("dns/hostname: db.example.org", ""), want: "WARNING: db.example.org is not published"},
+		"ClusterIP": {
+			changed: objectOf("Service/a/b", "dns/hostname: b.example.org", ""), status: exitUnpublished, want: "internal-hostname",
+		},
 		"record type": {
 			changed: objectOf("DNSEndpoint/a/b", "", "endpoints: [{dnsName: b.example.org, recordType: TXT, targets: [a]}]"),
-			status:  3, want: "lacks TXT",
+			status:  exitUnpublished, want: "lacks TXT",
 		},
 	})
 }
@@ -154,10 +175,12 @@ func TestPlanAcceptsWhatIsExcludedOnPurpose(t *testing.T) {
 		"other Gateway": {changed: rejected, flags: "-- --gateway-name=other", want: excluded},
 		"rule":          {changed: rejected, config: viewWith("rules: [{action: drop}]"), want: "1 excluded by a rule"},
 		"mesh":          {changed: objectOf("VirtualService/a/b", "", "hosts: [www.example.org]"), want: excluded},
-		"one of two":    {changed: alias("in") + alias("out"), flags: "-- --annotation-filter=for=out", status: 2, want: "out.test|!in.test"},
-		"upsert-only":   {old: www, flags: "-- --policy=upsert-only", want: "Ingress a/www was deleted, but|!wait"},
+		"one of two": {
+			changed: alias("in") + alias("out"), flags: "-- --annotation-filter=for=out", status: exitChanges, want: "out.test|!in.test",
+		},
+		"upsert-only": {old: www, flags: "-- --policy=upsert-only", want: "Ingress a/www was deleted, but|!wait"},
 		"repeated value": {changed: gatewayOf("dns/target: lb.test", "") + strings.Replace(routeOf("net/www", "name: edge"), "{}",
-			"{external-dns.kubernetes.io/target: lb.test}", 1), status: 2, want: "!ignored"},
+			"{external-dns.kubernetes.io/target: lb.test}", 1), status: exitChanges, want: "!ignored"},
 	})
 }
 
@@ -165,26 +188,29 @@ func TestPlanOfPullRequests(t *testing.T) {
 	const older = "external-dns.alpha.kubernetes.io/"
 	www := ingressOf("a/www", "", "nginx")
 	other := ingressOf("b/copy", "", "nginx")
-	twoViews := viewWith("rules: [{action: drop}]}, {name: internal, zones: [example.org], backend: {memory: {}}")
+	twoViews := "views: [{name: public, zones: [example.org], backend: {memory: {}}, rules: [{action: drop}]}, " +
+		"{name: internal, zones: [example.org], backend: {memory: {}}}]\n"
 	chart := objectOf("HelmRelease/a/b", "", "values: {ingress: {hosts: [b.example.org]}}")
 	checkPullRequests(t, map[string]pullRequest{
 		"another team's name": {
-			config: "names: {exclusive: true}", old: www, changed: other + www, flags: "-o=markdown", status: 3,
+			config: "names: {exclusive: true}", old: www, changed: other + www, flags: "-o=markdown", status: exitUnpublished,
 			want: "not allowed for ingress/b/copy|!refuse:",
 		},
-		"two teams at once": {config: "names: {exclusive: true}", changed: www + other, status: 3, want: "1 rejected for another object"},
-		"internal deletion": {config: twoViews, old: www, status: 2, want: "Ingress a/www was deleted|\n1 to delete."},
-		"renamed host":      {old: www, changed: strings.Replace(www, "www.", "web.", 1), status: 2, want: "a/www no longer requests"},
+		"two teams at once": {
+			config: "names: {exclusive: true}", changed: www + other, status: exitUnpublished, want: "1 rejected for another object",
+		},
+		"internal deletion": {config: twoViews, old: www, status: exitChanges, want: "Ingress a/www was deleted|\n1 to delete."},
+		"renamed host":      {old: www, changed: strings.Replace(www, "www.", "web.", 1), status: exitChanges, want: "a/www no longer requests"},
 		"both prefixes": {
 			changed: ingressOf("a/www", older+"hostname: more.example.org, "+older+"target: old.test, dns/target: new.test", "nginx"),
-			status:  2, want: "more.example.org  CNAME new.test|!old.test",
+			status:  exitChanges, want: "more.example.org  CNAME new.test|!old.test",
 		},
 		"older prefix is not read": {
 			changed: ingressOf("a/www", older+"target: old.test", "x"), flags: "-- --annotation-prefix=external-dns.kubernetes.io/",
-			status: 2, want: "!old.test",
+			status: exitChanges, want: "!old.test",
 		},
 		"values of a chart": {old: chart, changed: strings.Replace(chart, "[b.", "[c.", 1), want: "WARNING: host names in the values"},
-		"variable":          {changed: strings.Replace(www, "www.example.org", `"www.${ZONE}"`, 1), status: 1, want: "flux build"},
+		"variable":          {changed: strings.Replace(www, "www.example.org", `"www.${ZONE}"`, 1), status: exitError, want: "flux build"},
 	})
 }
 
@@ -213,7 +239,7 @@ func TestPlanIgnoresWhatIsNotAboutDNS(t *testing.T) {
 		"a/ns.yaml": namespace, "b/ns.yaml": namespace, "renovate.json": "{ // a comment\n",
 		"kustomization.yaml": "namespace: a\nresources: [www.yaml]\npatches: [{target: {kind: Deployment}, patch: x}]\n",
 	})
-	wantPlan(t, "", []string{"--zone=example.org", "--strict", "-f", dir}, 2, "1 to create.", "!Note", "!WARNING")
+	wantPlan(t, "", []string{"--zone=example.org", "--strict", "-f", dir}, exitChanges, "1 to create.", "!Note", "!WARNING")
 }
 
 func TestStrictPlanRejectsWhatKustomizeChanges(t *testing.T) {
@@ -222,8 +248,8 @@ func TestStrictPlanRejectsWhatKustomizeChanges(t *testing.T) {
 		"resources: [www.yaml]\npatches: [{patch: 'kind: Ingress'}]", "resources: [www.yaml]\nreplacements: [{}]",
 	} {
 		dir := folderOf(t, map[string]string{"www.yaml": ingressOf("a/www", "", "nginx"), "kustomization.yaml": text})
-		wantPlan(t, "", []string{"--zone=example.org", "-f", dir}, 2, "WARNING: ")
-		wantPlan(t, "", []string{"--zone=example.org", "-f", dir, "--strict"}, 1, "kustomize build "+dir)
+		wantPlan(t, "", []string{"--zone=example.org", "-f", dir}, exitChanges, "WARNING: ")
+		wantPlan(t, "", []string{"--zone=example.org", "-f", dir, "--strict"}, exitError, "kustomize build "+dir)
 	}
 }
 
@@ -237,9 +263,10 @@ a-www 300 TXT "heritage=external-dns,external-dns/owner=one,external-dns/resourc
 	owner := func(id string) []string {
 		return []string{"--zone=example.org", "--backend=file", "--file-directory=" + dir, "-f", "-", "--", "--txt-owner-id=" + id}
 	}
-	wantPlan(t, ingressOf("a/www", "", "nginx"), owner("one"), 0, "Nothing to do", "as if DNS has the right ones")
-	wantPlan(t, routeOf("net/www", "name: edge"), owner("one"), 2, "10.1.1.1 → address of Gateway net/edge")
-	wantPlan(t, ingressOf("a/www", "dns/target: 10.1.1.1", "nginx"), owner("two"), 0, "takeover --from-owner=one", "!Nothing to do")
+	wantPlan(t, ingressOf("a/www", "", "nginx"), owner("one"), exitUnchanged, "Nothing to do", "as if DNS has the right ones")
+	wantPlan(t, routeOf("net/www", "name: edge"), owner("one"), exitChanges, "10.1.1.1 → address of Gateway net/edge")
+	wantPlan(t, ingressOf("a/www", "dns/target: 10.1.1.1", "nginx"), owner("two"), exitUnchanged,
+		"takeover --from-owner=one", "!Nothing to do")
 }
 
 const renderedRelease = `apiVersion: v1
@@ -263,30 +290,31 @@ spec:
 func TestPlanLikeARelease(t *testing.T) {
 	old := tempFile(t, "old.yaml", renderedRelease)
 	manifests := tempFile(t, "shop.yaml", shop)
+	// like returns the flags for the release in which from is replaced by to.
 	like := func(from, to string, more ...string) []string {
 		release := tempFile(t, "release.yaml", strings.Replace(renderedRelease, from, to, 1))
 		return append(more, "-f", manifests, "--strict", "--like="+release)
 	}
 
-	wantPlan(t, "", like("", ""), 2, "taken to be empty", "2 to create.")
-	wantPlan(t, "", like("=one", "=one, --registry=crd"), 2, "2 to create.")
-	wantPlan(t, "", like("", "", "--no-empty-zones"), 1, "/none")
-	wantPlan(t, "", like("", "", "--diff="+manifests, "--diff="+old), 0, "Nothing to do")
-	wantPlan(t, "", like("", "", "--diff="+tempFile(t, "empty.yaml", ""), "--diff="+manifests), 2, "all names are planned as new")
-	wantPlan(t, "", like("=one", "=one, --ingress-class=nginx", "--diff="+old), 2,
+	wantPlan(t, "", like("", ""), exitChanges, "taken to be empty", "2 to create.")
+	wantPlan(t, "", like("=one", "=one, --registry=crd"), exitChanges, "2 to create.")
+	wantPlan(t, "", like("", "", "--no-empty-zones"), exitError, "/none")
+	wantPlan(t, "", like("", "", "--diff="+manifests, "--diff="+old), exitUnchanged, "Nothing to do")
+	wantPlan(t, "", like("", "", "--diff="+tempFile(t, "empty.yaml", ""), "--diff="+manifests), exitChanges, "all names are planned as new")
+	wantPlan(t, "", like("=one", "=one, --ingress-class=nginx", "--diff="+old), exitChanges,
 		"--ingress-class excludes Ingress shop/admin", "1 to delete")
-	wantPlan(t, "", like("=one", "=two", "--diff="+old), 3, "spokedns takeover -n dns", "--from-owner=one")
-	wantPlan(t, "", like("=one", "=one, --txt-prefix=x-", "--diff="+old), 3, "takeover")
-	wantPlan(t, "", like("--source=ingress, ", ""), 1, "no Deployment there runs external-dns")
+	wantPlan(t, "", like("=one", "=two", "--diff="+old), exitUnpublished, "spokedns takeover -n dns", "--from-owner=one")
+	wantPlan(t, "", like("=one", "=one, --txt-prefix=x-", "--diff="+old), exitUnpublished, "takeover")
+	wantPlan(t, "", like("--source=ingress, ", ""), exitError, "no Deployment there runs external-dns")
 
 	all := tempFile(t, "all.yaml", renderedRelease+"---"+strings.ReplaceAll(shop, "www.", "web."))
-	wantPlan(t, "", []string{"-f", all, "--like", all, "--diff", tempFile(t, "a.yaml", renderedRelease+"---"+shop)}, 2,
+	wantPlan(t, "", []string{"-f", all, "--like", all, "--diff", tempFile(t, "a.yaml", renderedRelease+"---"+shop)}, exitChanges,
 		"1 to create, 1 to delete")
 	values := tempFile(t, "my-values.yaml", "webhook: {config: {views: []}}\n")
 	for _, flag := range []string{"--config=", "--like="} {
-		wantPlan(t, "", []string{"-f", manifests, flag + values}, 1, "these are Helm values", "helm template dns charts/spokedns")
+		wantPlan(t, "", []string{"-f", manifests, flag + values}, exitError, "these are Helm values", "helm template dns charts/spokedns")
 	}
-	wantPlan(t, "", []string{"-f", manifests, "--config=" + old}, 1, "--like="+old)
+	wantPlan(t, "", []string{"-f", manifests, "--config=" + old}, exitError, "--like="+old)
 }
 
 func TestDemoAssumesTheAddressOfASite(t *testing.T) {
@@ -313,34 +341,37 @@ func TestPlanDistinguishesMistakesFromMissingManifests(t *testing.T) {
 	gateway := gatewayOf("", "")
 	withoutNamespace := objectOf("HTTPRoute/a/www", "", "hostnames: [www.example.org], parentRefs: [{name: edge}]")
 	checkPullRequests(t, map[string]pullRequest{
-		"class of a chart":  {changed: class + ingressOf("a/www", "", "traefik"), status: 2, want: "!no IngressClass"},
-		"second class":      {changed: class + ingressOf("a/www", "", "nginx2"), status: 2, want: "!no IngressClass"},
-		"misspelt class":    {changed: class + ingressOf("a/www", "", "ngnix"), status: 3, want: "did you mean nginx"},
-		"second Gateway":    {changed: gateway + routeOf("net/www", "name: edge-b"), status: 2, want: "!did you mean"},
-		"misspelt Gateway":  {changed: gateway + routeOf("net/www", "name: egde"), status: 1, want: "did you mean Gateway net/edge"},
-		"missing namespace": {changed: gateway + withoutNamespace, status: 1, want: "did you mean Gateway net/edge"},
-		"misspelt group":    {old: www, changed: strings.Replace(www, "k8s", "k8", 1), status: 1, want: "networking.k8.io|!to delete"},
-		"misspelt field":    {old: www, changed: strings.Replace(www, "rules", "rule", 1), status: 1, want: "spec.rule|!to delete"},
+		"class of a chart":  {changed: class + ingressOf("a/www", "", "traefik"), status: exitChanges, want: "!no IngressClass"},
+		"second class":      {changed: class + ingressOf("a/www", "", "nginx2"), status: exitChanges, want: "!no IngressClass"},
+		"misspelt class":    {changed: class + ingressOf("a/www", "", "ngnix"), status: exitUnpublished, want: "did you mean nginx"},
+		"second Gateway":    {changed: gateway + routeOf("net/www", "name: edge-b"), status: exitChanges, want: "!did you mean"},
+		"misspelt Gateway":  {changed: gateway + routeOf("net/www", "name: egde"), status: exitError, want: "did you mean Gateway net/edge"},
+		"missing namespace": {changed: gateway + withoutNamespace, status: exitError, want: "did you mean Gateway net/edge"},
+		"misspelt group":    {old: www, changed: strings.Replace(www, "k8s", "k8", 1), status: exitError, want: "networking.k8.io|!to delete"},
+		"misspelt field":    {old: www, changed: strings.Replace(www, "rules", "rule", 1), status: exitError, want: "spec.rule|!to delete"},
 		"deleted target": {
 			config: viewWith("rules: [{action: rewrite, target: t}]") + "targets: {t: {service: {namespace: a, name: lb}}}",
-			old:    www + objectOf("Service/a/lb", "", "type: LoadBalancer, loadBalancerIP: 10.5.5.5"), changed: www, status: 3, want: "1 held",
+			old:    www + objectOf("Service/a/lb", "", "type: LoadBalancer, loadBalancerIP: 10.5.5.5"), changed: www, status: exitUnpublished,
+			want: "1 held",
 		},
 	})
 }
 
 func TestPlanSaysWhyRecordsStay(t *testing.T) {
 	var many strings.Builder
-	for i := range 30 {
+	for i := range 30 { // more than may be deleted at once
 		many.WriteString(strings.ReplaceAll(ingressOf("a/www", "", "nginx"), "www", fmt.Sprint("n", i)))
 	}
 	www := ingressOf("a/www", "team: a", "nginx")
 	alias := objectOf("DNSEndpoint/a/x", "", "endpoints: [{dnsName: www.example.org, recordType: CNAME, targets: [example.net]}]")
 	checkPullRequests(t, map[string]pullRequest{
-		"limit":       {old: www + many.String(), changed: www, status: 3, want: "Ingress a/n1 was deleted. The record is kept"},
+		"limit":       {old: www + many.String(), changed: www, status: exitUnpublished, want: "Ingress a/n1 was deleted. The record is kept"},
 		"upsert-only": {old: www + many.String(), changed: www, flags: "-- --policy=upsert-only", want: "!maxDeleteShare"},
-		"create-only": {old: www, changed: ingressOf("a/www", "", "b"), flags: "-- --policy=create-only", status: 3, want: "create-only"},
+		"create-only": {
+			old: www, changed: ingressOf("a/www", "", "b"), flags: "-- --policy=create-only", status: exitUnpublished, want: "create-only",
+		},
 		"filter": {
-			old: www, changed: ingressOf("a/www", "", "nginx"), flags: "-- --annotation-filter=team", status: 3,
+			old: www, changed: ingressOf("a/www", "", "nginx"), flags: "-- --annotation-filter=team", status: exitUnpublished,
 			want: "excludes Ingress a/www. The record is kept",
 		},
 		"dropped under upsert-only": {
@@ -351,7 +382,7 @@ func TestPlanSaysWhyRecordsStay(t *testing.T) {
 		"unreachable view": {
 			config: "views: [{name: a, zones: [example.org], backend: {memory: {}}}, " +
 				"{name: b, zones: [example.org], backend: {rfc2136: {servers: ['127.0.0.1:1'], tsig: {name: k, secret: c2VjcmV0}}}}]",
-			changed: www, status: 1, want: "view b: zone example.org cannot be read",
+			changed: www, status: exitError, want: "view b: zone example.org cannot be read",
 		},
 		"other zone": {
 			config: strings.Replace(viewWith(""), ".org", ".net", 1), old: www, changed: www,
@@ -370,9 +401,11 @@ func TestPlanShowsASharedNameOnce(t *testing.T) {
 	www := ingressOf("a/www", "", "nginx")
 	shop := strings.ReplaceAll(www, "www", "shop")
 	checkPullRequests(t, map[string]pullRequest{
-		"unchanged":      {config: shared, old: www, changed: www, want: "Nothing to do|!_shared"},
-		"added":          {config: shared, old: www, changed: www + shop, status: 2, want: "1 to create|!_shared"},
-		"deleted":        {config: shared, old: www + shop, changed: www, status: 2, want: "1 to delete|!_shared"},
-		"another object": {config: shared, old: www, changed: ingressOf("b/www", "dns/ttl: '60'", "nginx"), status: 2, want: "!_shared"},
+		"unchanged": {config: shared, old: www, changed: www, want: "Nothing to do|!_shared"},
+		"added":     {config: shared, old: www, changed: www + shop, status: exitChanges, want: "1 to create|!_shared"},
+		"deleted":   {config: shared, old: www + shop, changed: www, status: exitChanges, want: "1 to delete|!_shared"},
+		"another object": {
+			config: shared, old: www, changed: ingressOf("b/www", "dns/ttl: '60'", "nginx"), status: exitChanges, want: "!_shared",
+		},
 	})
 }

@@ -57,7 +57,7 @@ var version string
 
 func main() {
 	err := interrupt.Run(func(ctx context.Context) error { return run(ctx, arguments(os.Args), os.Stdin, os.Stdout, os.Stderr) })
-	if status := commandline.ExitStatus(0); errors.As(err, &status) {
+	if status, ok := errors.AsType[commandline.ExitStatus](err); ok {
 		os.Exit(int(status))
 	}
 	if err != nil {

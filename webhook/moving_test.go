@@ -54,6 +54,7 @@ func TestMovingInFromOtherOperators(t *testing.T) {
 			for _, r := range c.existing {
 				fields := strings.Fields(r)
 				host, typ := fields[0], fields[2]
+				// require writes an ownership record as "NAME of OWNER".
 				text := strings.Replace(host, "*", "any", 1) + " of default"
 				hosts = append(hosts, host)
 				owned = append(owned, "_owner-"+strings.ToLower(typ)+"."+text)
@@ -209,9 +210,11 @@ func clusterWith(t *testing.T, hosts []string) (kubeconfig string) {
 		t.Fatal(problems)
 	}
 	return apiServer(t, func(mux *http.ServeMux) {
-		all := &httputil.ReverseProxy{Rewrite: func(*httputil.ProxyRequest) {}, Transport: objects.Config().Transport, FlushInterval: -1}
+		const immediately = -1 // watches must not be buffered
+		transport := objects.Config().Transport
+		proxy := &httputil.ReverseProxy{Rewrite: func(*httputil.ProxyRequest) {}, Transport: transport, FlushInterval: immediately}
 		for _, path := range []string{"/api", "/api/", "/apis", "/apis/"} {
-			mux.Handle(path, all)
+			mux.Handle(path, proxy)
 		}
 	})
 }
@@ -230,19 +233,19 @@ func startPublisher(t *testing.T, kubeconfig string) publisher {
 		t.Fatal(err)
 	}
 
-	r := dryrun.Settings{Invocation: in, Flags: chartFlags(), Log: slog.New(slog.DiscardHandler)}
-	if err := r.UseCluster(f); err != nil {
+	settings := dryrun.Settings{Invocation: in, Flags: chartFlags(), Log: slog.New(slog.DiscardHandler)}
+	if err := settings.UseCluster(f); err != nil {
 		t.Fatal(err)
 	}
-	b, err := r.Start(t.Context(), f)
+	session, err := settings.Start(t.Context(), f)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(b.Stop)
-	if err := b.WriteZones(t.Context()); err != nil {
+	t.Cleanup(session.Stop)
+	if err := session.WriteZones(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	return publisher{b}
+	return publisher{session}
 }
 
 // put writes records like another client of the zone.

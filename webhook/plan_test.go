@@ -203,18 +203,22 @@ func TestPlanOfChangedManifestsWithAnInvalidFile(t *testing.T) {
 		fails    bool
 		want     string
 	}{
-		{old, changed, true, "**DNS:** The plan is incomplete because of errors; 1 to create; 2 unchanged."},
-		{old + "/", changed + "/.", true, "**DNS:** The plan is incomplete because of errors; 1 to create; 2 unchanged."},
-		{changed, old, false, "**DNS:** 1 to create, 1 to delete; 1 unchanged."},
+		{from: old, to: changed, fails: true, want: "**DNS:** The plan is incomplete because of errors; 1 to create; 2 unchanged."},
+		{from: old + "/", to: changed + "/.", fails: true, want: "**DNS:** The plan is incomplete because of errors; 1 to create; 2 unchanged."},
+		{from: changed, to: old, fails: false, want: "**DNS:** 1 to create, 1 to delete; 1 unchanged."},
 	} {
 		var out bytes.Buffer
 		err := run(t.Context(), []string{"plan", "--config=" + config, "--file=" + c.to, "--diff=" + c.from, "-o=markdown"},
 			nil, &out, io.Discard)
 		var status commandline.ExitStatus
-		failed := !errors.As(err, &status)
-		beginsWithError := strings.HasPrefix(out.String(), "**Error:** ")
+		if failed := !errors.As(err, &status); failed != c.fails {
+			t.Errorf("got %v, want a failure: %t", err, c.fails)
+		}
+		if beginsWithError := strings.HasPrefix(out.String(), "**Error:** "); beginsWithError != c.fails {
+			t.Errorf("want an error at the beginning: %t\n%s", c.fails, &out)
+		}
 		namesTheFile := strings.Contains(out.String(), "shop.yaml:")
-		if failed != c.fails || beginsWithError != c.fails || !namesTheFile || !strings.Contains(out.String(), c.want) {
+		if !namesTheFile || !strings.Contains(out.String(), c.want) {
 			t.Errorf("%v\n%s\nwant %s", err, &out, c.want)
 		}
 	}
@@ -230,7 +234,7 @@ func TestStrictPlan(t *testing.T) {
 		status    error
 		summary   string
 	}{
-		{held, nil, nil, "No record would change; 1 held.\n"},
+		{manifests: held, summary: "No record would change; 1 held.\n"},
 		{held, []string{"--strict"}, plan.Unpublished, "No record would change; 1 held.\n"},
 		{shop, []string{"--strict"}, plan.Changes, "2 to create.\n"},
 		{
@@ -326,8 +330,11 @@ func TestPlanLikeADeploymentWithHiddenValues(t *testing.T) {
 		if errors.As(err, &status) {
 			err = nil
 		}
-		isOtherError := err != nil && !strings.Contains(err.Error(), c.want)
-		if (err != nil) != (c.want != "") || isOtherError {
+		if c.want == "" {
+			if err != nil {
+				t.Errorf("%s: %v", c.container, err)
+			}
+		} else if err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got %v, want an error with %q", c.container, err, c.want)
 		}
 	}

@@ -6,6 +6,8 @@ import (
 	"testing"
 )
 
+// In the expected output, | separates texts, and a text after ! must be absent.
+
 func TestPlanShowsProperties(t *testing.T) {
 	route53 := strings.Replace(viewWith(""), "memory: {}", "route53: {}", 1)
 	provider := strings.Replace(viewWith(""), "memory: {}", "chain: {url: 'http://127.0.0.1:1'}", 1)
@@ -14,14 +16,16 @@ func TestPlanShowsProperties(t *testing.T) {
 	}
 	proxied := func(value string) string { return ingressOf("a/www", "dns/cloudflare-proxied: '"+value+"'", "nginx") }
 	checkPullRequests(t, map[string]pullRequest{
-		"weight":      {config: route53, old: weighted("100"), changed: weighted("0"), status: 2, want: "weight 100 → 0"},
+		"weight":      {config: route53, old: weighted("100"), changed: weighted("0"), status: exitChanges, want: "weight 100 → 0"},
 		"same weight": {config: route53, old: weighted("100"), changed: weighted("100"), want: "Nothing to do"},
-		"invalid":     {config: route53, old: weighted("100"), changed: weighted("256"), status: 3, want: "1 rejected"},
-		"proxy":       {config: provider, old: proxied("true"), changed: proxied("false"), status: 2, want: "proxied true → false"},
-		"proxy, once": {config: provider, changed: proxied("false"), flags: "--empty-zones", status: 2, want: "(cloudflare/proxied=false)"},
+		"invalid":     {config: route53, old: weighted("100"), changed: weighted("256"), status: exitUnpublished, want: "1 rejected"},
+		"proxy":       {config: provider, old: proxied("true"), changed: proxied("false"), status: exitChanges, want: "proxied true → false"},
+		"proxy, once": {
+			config: provider, changed: proxied("false"), flags: "--empty-zones", status: exitChanges, want: "(cloudflare/proxied=false)",
+		},
 		"alias": {
 			config: route53, changed: ingressOf("a/www", "dns/target: a-1.eu-west-1.elb.amazonaws.com", "nginx"), flags: "--empty-zones",
-			status: 2, want: "alias=true|!CNAME",
+			status: exitChanges, want: "alias=true|!CNAME",
 		},
 	})
 }

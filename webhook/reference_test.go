@@ -38,19 +38,19 @@ func TestReference(t *testing.T) {
 		t.Fatal(err)
 	}
 	text := string(old)
-	in, k, err := commandline.NewParser(serving(&serveFlags{}), io.Discard, io.Discard)
+	in, parser, err := commandline.NewParser(serving(&serveFlags{}), io.Discard, io.Discard)
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	flags := map[any]*kong.Flag{} // by the address of the setting each one writes
-	for _, f := range k.Model.Flags {
+	for _, f := range parser.Model.Flags {
 		flags[f.Target.Addr().Interface()] = f
 	}
 	for name, part := range map[string]string{
 		"settings": settingsReference(t, &in.Options, flags),
 		"backends": backendReference(t, &in.Backends, flags),
-		"flags":    flagReference(append([]*kong.Flag{k.Model.HelpFlag}, k.Model.Flags...), "Configuration", "Without a file"),
+		"flags":    flagReference(append([]*kong.Flag{parser.Model.HelpFlag}, parser.Model.Flags...), "Configuration", "Without a file"),
 	} {
 		text = between(t, text, name, part)
 	}
@@ -83,7 +83,7 @@ func settingsReference(t *testing.T, options *config.Options, flags map[any]*kon
 	t.Helper()
 	var b strings.Builder
 	for _, f := range config.Fields(reflect.TypeFor[config.File]()) {
-		if len(f.Index) == 1 {
+		if isEmbedded := len(f.Index) != 1; !isEmbedded {
 			b.WriteString(section("`"+f.Name+"`", rowsOf(f, f.Name, reflect.New(f.Type).Elem(), flags)))
 		}
 	}
@@ -126,6 +126,7 @@ func backendReference(t *testing.T, backends *backendkind.Flags, flags map[any]*
 	}
 
 	var b strings.Builder
+	const minCommonUses = 3
 	var common []row
 	for _, kind := range kinds {
 		if len(rows[kind]) == 0 {
@@ -135,7 +136,7 @@ func backendReference(t *testing.T, backends *backendkind.Flags, flags map[any]*
 		var own []row
 		var commonKeys []string
 		for _, r := range rows[kind] {
-			if uses[r] < 3 {
+			if uses[r] < minCommonUses {
 				own = append(own, r)
 				continue
 			}
@@ -197,7 +198,7 @@ const (
 	keyColumn = iota
 	flagColumn
 	variableColumn
-	_
+	defaultColumn
 	meaningColumn
 )
 
@@ -233,7 +234,7 @@ func rowsOf(f config.Field, key string, v reflect.Value, flags map[any]*kong.Fla
 	var out []row
 	kind, inner, suffix := describe(f.Type)
 	if f.Help != "" { // a mapping without help only groups its nested settings
-		r := row{code(key), "", "", cmp.Or(code(f.Default), kind), sentence(f.Help)}
+		r := row{keyColumn: code(key), defaultColumn: cmp.Or(code(f.Default), kind), meaningColumn: sentence(f.Help)}
 		if flag := flags[v.Addr().Interface()]; flag != nil {
 			r[flagColumn], r[variableColumn] = flagRow(flag)[flagColumn], flagRow(flag)[variableColumn]
 		}
@@ -293,7 +294,12 @@ func flagRow(f *kong.Flag) row {
 	for i, env := range f.Envs {
 		envs[i] = code(env)
 	}
-	return row{"", strings.Join(names, ", "), strings.Join(envs, ", "), code(f.Default), sentence(f.Help)}
+	return row{
+		flagColumn:     strings.Join(names, ", "),
+		variableColumn: strings.Join(envs, ", "),
+		defaultColumn:  code(f.Default),
+		meaningColumn:  sentence(f.Help),
+	}
 }
 
 func code(s string) string {
@@ -340,7 +346,7 @@ func TestEverySettingIsExplained(t *testing.T) {
 
 // Without a configuration file, an error names the flag of a setting, so that flag must exist.
 func TestFlagsInErrorMessagesExist(t *testing.T) {
-	_, k, err := commandline.NewParser(serving(&serveFlags{}), io.Discard, io.Discard)
+	_, parser, err := commandline.NewParser(serving(&serveFlags{}), io.Discard, io.Discard)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -353,7 +359,7 @@ func TestFlagsInErrorMessagesExist(t *testing.T) {
 				continue
 			}
 			flag := kind + config.FlagSuffix(key)
-			if !slices.ContainsFunc(k.Model.Flags, func(f *kong.Flag) bool { return f.Name == flag }) {
+			if !slices.ContainsFunc(parser.Model.Flags, func(f *kong.Flag) bool { return f.Name == flag }) {
 				t.Errorf("setting %s%s has no flag --%s", kind, key, flag)
 			}
 		}
@@ -407,6 +413,7 @@ func documents(t *testing.T) []string {
 }
 
 func checkExample(src string) error {
+	// All documents must be YAML. The keys of the last one show what kind of example this is.
 	var keys map[string]any
 	for part := range strings.SplitSeq(src, "\n---\n") {
 		keys = nil

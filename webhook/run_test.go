@@ -281,7 +281,7 @@ func TestReloads(t *testing.T) {
 	replace(t, path, hub("203.0.113.12")+"log: {level: debug}\n")
 	eventually(t, "the mistake is corrected", publishes("203.0.113.12"))
 	eventually(t, "the new level is in effect", func() bool {
-		_ = publishes("203.0.113.12")()
+		_ = publishes("203.0.113.12")() // a request causes a debug message
 		return strings.Contains(r.log.String(), "level=DEBUG")
 	})
 	if err := r.stop(t); err != nil {

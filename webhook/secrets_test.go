@@ -23,6 +23,9 @@ const (
 	secretURL   = "https://user:" + secretValue + "@dns.example.org"
 )
 
+// knownSecrets is the least number of secret settings. If a test finds fewer, its search is broken.
+const knownSecrets = 9
+
 // textSetting is a setting of the file that is given as text.
 type textSetting struct {
 	path   []string // keys; "[]" is an element of a list
@@ -59,6 +62,7 @@ func textSettings(t reflect.Type, path ...string) []textSetting {
 // file returns a configuration with value at path, between two unknown settings.
 func file(t *testing.T, path []string, value any) string {
 	t.Helper()
+	// The value is wrapped from the innermost key outwards.
 	for i, key := range slices.Backward(path) {
 		if key == "[]" {
 			value = []any{value}
@@ -114,7 +118,7 @@ func TestNoSecretOfAFileIsShown(t *testing.T) {
 			wantNoSecret(t, what+", "+variant+",", "--check", "--config="+configFile(t, text))
 		}
 	}
-	if secrets < 9 {
+	if secrets < knownSecrets {
 		t.Errorf("%d secrets were found among the settings", secrets)
 	}
 }
@@ -147,7 +151,7 @@ func TestNoSecretOfAFlagOrVariableIsShown(t *testing.T) {
 			})
 		}
 	}
-	if secrets < 9 {
+	if secrets < knownSecrets {
 		t.Errorf("%d secrets were found among the flags", secrets)
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 // A view without zones uses those of the chained webhook, which may start later.
 func TestViewUsesTheZonesOfAChainedWebhook(t *testing.T) {
+	// The gateway aborts all requests until it gets the proxy to the chained webhook.
 	var proxy atomic.Pointer[httputil.ReverseProxy]
 	gateway := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if proxy.Load() == nil {
