@@ -36,7 +36,8 @@ func IsRefusal(err error) bool {
 func TryCredentials(ctx context.Context, v config.View) error {
 	if c, ok := v.Backend.Settings.(*rfc2136.Config); ok && c.TSIG.Name != "" {
 		firstZone := cmp.Or(v.CanonicalZones()...)
-		return tryKey(ctx, *c, cmp.Or(firstZone, "."))
+		const rootZone = "."
+		return tryKey(ctx, *c, cmp.Or(firstZone, rootZone))
 	}
 	canReadZones := len(v.Zones) > 0 || v.FindsZonesAtService()
 	if !canReadZones || !hasCredentials(v.Backend.Settings) {
@@ -50,7 +51,8 @@ func TryCredentials(ctx context.Context, v config.View) error {
 	}
 	defer Close(opened, nil, log)
 	if service, canFind := opened[0].Backend.(backend.ZoneFinder); canFind && v.FindsZonesAtService() {
-		_, err = service.FindZones(ctx, func(string) bool { return false })
+		selectsNoZone := func(string) bool { return false }
+		_, err = service.FindZones(ctx, selectsNoZone)
 		return err
 	}
 	_, err = opened[0].List(ctx, v.CanonicalZones()[0])
@@ -93,7 +95,7 @@ func sendSignedQuery(ctx context.Context, c rfc2136.Config, zone string) error {
 	return err
 }
 
-// hasCredentials reports whether a backend logs in with a secret. Otherwise, it needs the identity or the sidecars of the webhook's pod.
+// hasCredentials reports whether a backend logs in with a secret. Other backends need the identity or sidecars of the webhook's pod.
 func hasCredentials(settings config.Settings) bool {
 	switch c := settings.(type) {
 	case *etcd.Config, *gandi.Config:
@@ -107,7 +109,8 @@ func hasCredentials(settings config.Settings) bool {
 		key, _ := os.ReadFile(c.CredentialsFile)
 		return strings.Contains(string(key), `"private_key"`)
 	case *route53.Config:
-		return c.AccessKeyID != "" && c.SecretKey+c.SecretFile != ""
+		hasSecret := c.SecretKey != "" || c.SecretFile != ""
+		return c.AccessKeyID != "" && hasSecret
 	}
 	return false
 }
@@ -122,11 +125,12 @@ func UsesServer(settings config.Settings, servers []string) bool {
 		addresses = c.Endpoints
 	}
 	return slices.ContainsFunc(addresses, func(address string) bool {
-		at, err := url.Parse(address)
-		if err != nil || at.Host == "" {
-			at = &url.URL{Host: address}
+		parsed, err := url.Parse(address)
+		if err != nil || parsed.Host == "" {
+			parsed = &url.URL{Host: address}
 		}
-		isInHostname := func(server string) bool { return strings.Contains("."+at.Hostname()+".", "."+server+".") }
+		// With the dots, only whole labels match.
+		isInHostname := func(server string) bool { return strings.Contains("."+parsed.Hostname()+".", "."+server+".") }
 		return slices.ContainsFunc(servers, isInHostname)
 	})
 }

@@ -68,9 +68,10 @@ func Close(old, kept []Opened, log *slog.Logger) {
 // CheckSharing returns an error if a rule shares names in a view whose backend does not support that.
 func CheckSharing(f *config.File, backends []Opened) error {
 	for i, v := range f.Views {
-		if at := slices.IndexFunc(v.Rules, policy.Rule.Shares); at >= 0 && backends[i].Limits().Unshared != "" {
+		sharingRule := slices.IndexFunc(v.Rules, policy.Rule.Shares)
+		if sharingRule >= 0 && backends[i].Limits().Unshared != "" {
 			return &setting.Error{
-				Field: fmt.Sprintf("views[%d].rules[%d].share", i, at),
+				Field: fmt.Sprintf("views[%d].rules[%d].share", i, sharingRule),
 				Want:  "cannot share names with backend " + v.Backend.Kind + ": " + backends[i].Limits().Unshared,
 			}
 		}

@@ -15,7 +15,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// closable counts how often it is closed. Nothing else of it is called.
+// closable counts how often it is closed. Its other methods must not be called.
 type closable struct {
 	backend.Backend
 	closed int
@@ -29,8 +29,8 @@ func (c *closable) Close() error {
 
 // Without these methods, two views could publish into the same zone and delete each other's records, and the demo would accept everything.
 func TestEveryKindHasPlacesAndLimits(t *testing.T) {
-	for kind, fresh := range All() {
-		settings := fresh()
+	for kind, newSettings := range All() {
+		settings := newSettings()
 		if _, ok := settings.(interface{ Places() []string }); !ok {
 			t.Errorf("the settings of %s have no method Places", kind)
 		}
@@ -52,19 +52,19 @@ func TestBackendsSurviveAReload(t *testing.T) {
 
 	changed := memoryView("a", "a.org")
 	changed.Rules = []policy.Rule{{Action: policy.Drop}}
-	now, err := new(Opener).OpenAll([]config.View{changed, memoryView("b", "other.org")},
+	reloaded, err := new(Opener).OpenAll([]config.View{changed, memoryView("b", "other.org")},
 		inUse, view.NewMetrics(prometheus.NewRegistry()), log)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if now[0].Backend != backend.Backend(kept) {
+	if reloaded[0].Backend != backend.Backend(kept) {
 		t.Error("the backend of a view whose rules changed was not kept")
 	}
-	if now[1].Backend == backend.Backend(gone) {
+	if reloaded[1].Backend == backend.Backend(gone) {
 		t.Error("the backend of a view with other zones was kept")
 	}
 
-	Close(inUse, now, log)
+	Close(inUse, reloaded, log)
 	if kept.closed != 0 || gone.closed != 1 {
 		t.Errorf("kept was closed %d times, gone %d times; want 0 and 1", kept.closed, gone.closed)
 	}

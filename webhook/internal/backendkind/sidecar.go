@@ -17,9 +17,9 @@ func UsesSidecar(settings config.Settings) bool {
 	if c.Provider != "" && c.URL == "" {
 		return true
 	}
-	at, err := url.Parse(c.URL)
+	address, err := url.Parse(c.URL)
 	if err != nil {
 		return false
 	}
-	return at.Scheme == "unix" || at.Hostname() == "localhost" || net.ParseIP(at.Hostname()).IsLoopback()
+	return address.Scheme == "unix" || address.Hostname() == "localhost" || net.ParseIP(address.Hostname()).IsLoopback()
 }
