@@ -18,6 +18,7 @@ func TestOnlyARefusalFailsTheAccessCheck(t *testing.T) {
 	untrusted := httptest.NewTLSServer(fake)
 	defer untrusted.Close()
 
+	// want is a part of the output, which is followed by "error: " and the error.
 	for _, c := range []struct{ mode, endpoint, token, want string }{
 		{mode: "", endpoint: fake.URL(), token: "personalAccessToken: wrong", want: "own targets\nerror: <nil>"},
 		{mode: "fail", endpoint: fake.URL(), token: "personalAccessToken: right", want: "own targets\nerror: <nil>"},
@@ -31,7 +32,10 @@ func TestOnlyARefusalFailsTheAccessCheck(t *testing.T) {
 			fmt.Sprintf("views: [{name: public, zones: [example.org], backend: {gandi: {endpoint: %q, %s}}}]", c.endpoint, c.token))
 		got := fmt.Sprint(output, "error: ", err)
 		wantError := strings.HasPrefix(c.want, "error")
-		if !strings.Contains(got, c.want) || (err != nil) != wantError {
+		if gotError := err != nil; gotError != wantError {
+			t.Errorf("%+v: got the error %v", c, err)
+		}
+		if !strings.Contains(got, c.want) {
 			t.Errorf("%+v: got\n%s", c, got)
 		}
 	}

@@ -59,21 +59,22 @@ func checkFiles(f *config.File, stdout io.Writer) (absent []string, err error) {
 }
 
 // splitFileErrors selects the errors about existing files, and the paths of absent files.
-func splitFileErrors(err error) (absent []string, wrong error) {
+func splitFileErrors(err error) (absent []string, ofExistingFiles error) {
 	if all, ok := err.(interface{ Unwrap() []error }); ok {
 		var found []error
 		for _, sub := range all.Unwrap() {
-			more, wrong := splitFileErrors(sub)
+			more, subErr := splitFileErrors(sub)
 			absent = append(absent, more...)
-			found = append(found, wrong)
+			found = append(found, subErr)
 		}
 		return absent, errors.Join(found...)
 	}
 	mistake, ok := errors.AsType[*setting.Error](err)
+	isAboutFile := ok && strings.HasSuffix(mistake.Field, "File") && mistake.Value != ""
 	switch {
-	case !ok || !strings.HasSuffix(mistake.Field, "File") || mistake.Value == "":
+	case !isAboutFile:
 		return nil, nil
-	case isFilled(filepath.Dir(mistake.Value)):
+	case hasFiles(filepath.Dir(mistake.Value)):
 		return nil, mistake
 	}
 	return []string{mistake.Value}, nil
@@ -91,9 +92,9 @@ func describeAbsent(file, mounts string) string {
 	return file + " was not checked, because it does not exist here"
 }
 
-// isFilled reports whether a directory has files. If not, its Secret may be created later. The volume of an empty Secret only has names
+// hasFiles reports whether a directory has files. If not, its Secret may be created later. The volume of an empty Secret only has names
 // that begin with two dots.
-func isFilled(dir string) bool {
+func hasFiles(dir string) bool {
 	entries, _ := os.ReadDir(dir)
 	return slices.ContainsFunc(entries, func(e os.DirEntry) bool { return !strings.HasPrefix(e.Name(), "..") })
 }

@@ -75,11 +75,11 @@ dry run: nothing is written
 // An editor or a redirection on Windows saves UTF-16, a byte-order mark, and carriage returns.
 func TestAConfigurationSavedOnWindowsIsAccepted(t *testing.T) {
 	text := strings.ReplaceAll("views: [{name: public, zones: [example.org], backend: {memory: {}}}]\n", "\n", "\r\n")
-	wide := "\xFF\xFE"
+	utf16 := "\xFF\xFE" // the byte-order mark for little-endian
 	for _, c := range []byte(text) {
-		wide += string([]byte{c, 0})
+		utf16 += string([]byte{c, 0})
 	}
-	for _, saved := range []string{"\uFEFF" + text, wide} {
+	for _, saved := range []string{"\uFEFF" + text, utf16} {
 		if got, err := checked(t, saved); err != nil || !strings.Contains(got, "publishes example.org to memory") {
 			t.Errorf("%q…: %v, %s", saved[:20], err, got)
 		}
@@ -191,9 +191,10 @@ func TestCheckNamesAMissingSecret(t *testing.T) {
 
 func TestCheckWarnsAboutPiholeWithTheTXTRegistry(t *testing.T) {
 	const views = "views: [{name: lan, zones: [example.org], backend: {chain: {provider: pihole}}}]\n"
-	for registry, warns := range map[string]bool{"txt": true, "noop": false} {
+	for registry, wantWarning := range map[string]bool{"txt": true, "noop": false} {
 		got, err := checked(t, views+"externalDNS: {registry: "+registry+"}")
-		if err != nil || strings.Contains(got, "WARNING: view lan: Pi-hole") != warns {
+		gotWarning := strings.Contains(got, "WARNING: view lan: Pi-hole")
+		if err != nil || gotWarning != wantWarning {
 			t.Errorf("%s: %v\n%s", registry, err, got)
 		}
 	}
