@@ -31,7 +31,7 @@ func (in *instance) convertProvider() (kind string, b tree) {
 		kind = "gandi"
 		b.set("personalAccessTokenFile", in.credentialFile("GANDI_PAT"))
 		b.set("apiKeyFile", in.credentialFile("GANDI_KEY"))
-		b.set("sharingID", in.value("GANDI_SHARING_ID"))
+		b.set("sharingID", in.take("GANDI_SHARING_ID"))
 		b.set("defaultTTL", "10m")
 	case "inmemory":
 		kind = "memory"
@@ -45,8 +45,9 @@ func (in *instance) convertProvider() (kind string, b tree) {
 	if kind != "chain" {
 		in.convertEnvironment()
 	}
-	for _, flag := range in.matching("^" + regexp.QuoteMeta(in.cloud()) + "-|^zone-id-filter$|^ETCD_TLS_") {
-		if !slices.Contains(in.matching(unneeded), flag) {
+	flagsOfProvider := "^" + regexp.QuoteMeta(in.cloud()) + "-|^zone-id-filter$|^ETCD_TLS_"
+	for _, flag := range in.flagsMatching(flagsOfProvider) {
+		if !slices.Contains(in.flagsMatching(unneededFlags), flag) {
 			in.problem("Backend %s has no setting for %s. See docs/backends/%[1]s.md for what it does instead.", kind, spelled(flag))
 			delete(in.flags, flag)
 		}
@@ -56,19 +57,19 @@ func (in *instance) convertProvider() (kind string, b tree) {
 
 // convertInterval makes the release send no more periodic requests than the instance did.
 func (in *instance) convertInterval(kind string, b tree) {
-	given := in.value("interval")
+	given := in.take("interval")
 	interval := cmp.Or(given, "1m")
 	if !slices.Contains([]string{"rfc2136", "etcd", "memory"}, kind) {
-		b.set("cache", cmp.Or(in.value("provider-cache-time"), interval))
+		b.set("cache", cmp.Or(in.take("provider-cache-time"), interval))
 	}
 	if kind == "route53" || kind == "azuredns" {
-		b.set("zoneCache", in.value(in.cloud()+"-zones-cache-duration"))
+		b.set("zoneCache", in.take(in.cloud()+"-zones-cache-duration"))
 	}
 	polls := in.storesOwnersElsewhere() || slices.Contains(in.sources, "skipper-routegroup")
 	switch {
 	case polls: // each synchronization sends requests that the webhook cannot save
 		in.values.set("externalDNS.interval", interval)
-		in.values.set("externalDNS.events", in.isOn("events"))
+		in.values.set("externalDNS.events", in.takeSwitch("events"))
 	case given != "":
 		in.note("Changes are published at once instead of after --interval=%s, and zones are read every %s. "+
 			"To keep the interval, set webhook.externalDNS.interval.", given, cmp.Or[any](b["cache"], "second"))
@@ -77,36 +78,36 @@ func (in *instance) convertInterval(kind string, b tree) {
 
 func (in *instance) rfc2136() tree {
 	b := tree{}
-	port := cmp.Or(in.value("rfc2136-port"), "53")
-	hosts := in.list("rfc2136-host")
+	port := cmp.Or(in.take("rfc2136-port"), "53")
+	hosts := in.takeAll("rfc2136-host")
 	for _, host := range hosts {
 		b.add("servers", net.JoinHostPort(host, port))
 	}
-	in.value("rfc2136-load-balancing-strategy") // only removes the flag
+	in.take("rfc2136-load-balancing-strategy") // only removes the flag
 	if len(hosts) > 1 {
 		in.problem("external-dns writes to one --rfc2136-host, and the webhook to all servers. Keep only one if they replicate the zones.")
 	}
 
-	if in.isOn("rfc2136-gss-tsig") {
+	if in.takeSwitch("rfc2136-gss-tsig") {
 		b.set("gssTSIG.enabled", true)
-		b.set("gssTSIG.realm", in.value("rfc2136-kerberos-realm"))
-		b.set("gssTSIG.username", in.value("rfc2136-kerberos-username"))
+		b.set("gssTSIG.realm", in.take("rfc2136-kerberos-realm"))
+		b.set("gssTSIG.username", in.take("rfc2136-kerberos-username"))
 		b.set("gssTSIG.passwordFile", in.credentialFile("rfc2136-kerberos-password"))
 		in.note("If the servers are domain controllers, set activeDirectory (docs/backends/rfc2136.md).")
-	} else if !in.isOn("rfc2136-insecure") {
-		b.set("tsig.name", in.value("rfc2136-tsig-keyname"))
-		b.set("tsig.algorithm", in.value("rfc2136-tsig-secret-alg"))
+	} else if !in.takeSwitch("rfc2136-insecure") {
+		b.set("tsig.name", in.take("rfc2136-tsig-keyname"))
+		b.set("tsig.algorithm", in.take("rfc2136-tsig-secret-alg"))
 		b.set("tsig.secretFile", in.credentialFile("rfc2136-tsig-secret"))
 	}
-	if in.isOn("rfc2136-use-tls") {
+	if in.takeSwitch("rfc2136-use-tls") {
 		b.set("tls.enabled", true)
 		in.convertTLS(b, "tls-ca", "tls-client-cert", "tls-client-cert-key")
 	}
-	if cmp.Or(in.value("rfc2136-axfr"), in.value("rfc2136-tsig-axfr")) != "true" {
+	if cmp.Or(in.take("rfc2136-axfr"), in.take("rfc2136-tsig-axfr")) != "true" {
 		in.prepare("Allow the key of %s to transfer its zones. The webhook reads them before it writes.", in.object)
 	}
 
-	ttl := in.value("rfc2136-min-ttl")
+	ttl := in.take("rfc2136-min-ttl")
 	b.set("minTTL", ttl)
 	b.set("defaultTTL", cmp.Or(ttl, "1s"))
 	if ttl == "" {
@@ -116,36 +117,36 @@ func (in *instance) rfc2136() tree {
 }
 
 func (in *instance) convertTLS(b tree, ca, certificate, key string) {
-	b.set("tls.caFile", in.file(in.value(ca)))
-	b.set("tls.certFile", in.file(in.value(certificate)))
-	b.set("tls.keyFile", in.file(in.value(key)))
+	b.set("tls.caFile", in.pathInWebhook(in.take(ca)))
+	b.set("tls.certFile", in.pathInWebhook(in.take(certificate)))
+	b.set("tls.keyFile", in.pathInWebhook(in.take(key)))
 }
 
 func (in *instance) etcd() tree {
-	b := tree{"endpoints": strings.Split(cmp.Or(in.value("ETCD_URLS"), "http://localhost:2379"), ",")}
-	b.set("prefix", strings.TrimSuffix(in.value("coredns-prefix"), "/"))
-	b.set("username", in.value("ETCD_USERNAME"))
+	b := tree{"endpoints": strings.Split(cmp.Or(in.take("ETCD_URLS"), "http://localhost:2379"), ",")}
+	b.set("prefix", strings.TrimSuffix(in.take("coredns-prefix"), "/"))
+	b.set("username", in.take("ETCD_USERNAME"))
 	b.set("passwordFile", in.credentialFile("ETCD_PASSWORD"))
-	b.set("tls.serverName", in.value("ETCD_TLS_SERVER_NAME"))
+	b.set("tls.serverName", in.take("ETCD_TLS_SERVER_NAME"))
 	in.convertTLS(b, "ETCD_CA_FILE", "ETCD_CERT_FILE", "ETCD_KEY_FILE")
 	return b
 }
 
 func (in *instance) route53() tree {
 	b := tree{}
-	b.set("zoneIDs", in.list("zone-id-filter"))
-	b.set("zoneType", in.value("aws-zone-type"))
-	b.set("zoneTags", in.list("aws-zone-tags"))
-	b.set("roles", in.list("aws-assume-role"))
-	b.set("preferCNAME", in.isOn("aws-prefer-cname"))
-	b.set("ignoreTargetHealth", in.value("aws-evaluate-target-health") == "false")
-	if in.Before(22) && b["preferCNAME"] == nil {
+	b.set("zoneIDs", in.takeAll("zone-id-filter"))
+	b.set("zoneType", in.take("aws-zone-type"))
+	b.set("zoneTags", in.takeAll("aws-zone-tags"))
+	b.set("roles", in.takeAll("aws-assume-role"))
+	b.set("preferCNAME", in.takeSwitch("aws-prefer-cname"))
+	b.set("ignoreTargetHealth", in.take("aws-evaluate-target-health") == "false")
+	if in.Before(22) && b["preferCNAME"] == nil { // external-dns before v0.22
 		in.note("The new external-dns gives each alias a further ownership record, and the type AAAA if it lacks that. The plan shows both.")
 	}
 	if len(in.flags["aws-profile"]) == 1 {
-		b.set("profile", in.value("aws-profile"))
+		b.set("profile", in.take("aws-profile"))
 	}
-	if in.value("aws-assume-role-external-id") != "" {
+	if in.take("aws-assume-role-external-id") != "" {
 		in.problem("--aws-assume-role-external-id is not printed. Set it as externalID in the backend of view %s.", in.name)
 	}
 	role := in.convertIdentity("aws.roleArn", "eks.amazonaws.com/role-arn")
@@ -157,10 +158,10 @@ func (in *instance) route53() tree {
 
 func (in *instance) cloudDNS() tree {
 	b := tree{}
-	b.set("projects", in.list("google-project"))
-	b.set("visibility", in.value("google-zone-visibility"))
-	b.set("managedZones", in.list("zone-id-filter"))
-	b.set("credentialsFile", in.file(in.value("GOOGLE_APPLICATION_CREDENTIALS")))
+	b.set("projects", in.takeAll("google-project"))
+	b.set("visibility", in.take("google-zone-visibility"))
+	b.set("managedZones", in.takeAll("zone-id-filter"))
+	b.set("credentialsFile", in.pathInWebhook(in.take("GOOGLE_APPLICATION_CREDENTIALS")))
 	if b["credentialsFile"] != nil {
 		return b
 	}
@@ -184,13 +185,14 @@ func (in *instance) azureDNS() tree {
 	if in.provider == "azure-private-dns" {
 		b.set("type", "private")
 	}
-	b.set("subscriptions", strings.Fields(cmp.Or(in.value("azure-subscription-id"), f.SubscriptionID)))
-	b.set("resourceGroups", strings.Fields(cmp.Or(in.value("azure-resource-group"), f.ResourceGroup)))
-	b.set("tags", b["type"] == "public" && !in.Before(22))
+	// Fields turns a value into a list, and "" into an empty one.
+	b.set("subscriptions", strings.Fields(cmp.Or(in.take("azure-subscription-id"), f.SubscriptionID)))
+	b.set("resourceGroups", strings.Fields(cmp.Or(in.take("azure-resource-group"), f.ResourceGroup)))
+	b.set("tags", b["type"] == "public" && !in.Before(22)) // since external-dns v0.22
 
 	isPartial := func(id string) bool { return !strings.HasPrefix(id, "/subscriptions/") }
 	if ids := in.peek("zone-id-filter"); ids != nil && !slices.ContainsFunc(ids, isPartial) {
-		b["zones"] = in.list("zone-id-filter")
+		b["zones"] = in.takeAll("zone-id-filter")
 		delete(b, "subscriptions") // no other zones are searched
 		delete(b, "resourceGroups")
 	}
@@ -200,14 +202,14 @@ func (in *instance) azureDNS() tree {
 	b.set("audience", f.ResourceManagerAudience)
 	b.set("authority", f.ActiveDirectoryAuthorityHost)
 
-	managed := cmp.Or(in.value("azure-user-assigned-identity-client-id"), f.UserAssignedIdentityID)
+	managedClientID := cmp.Or(in.take("azure-user-assigned-identity-client-id"), f.UserAssignedIdentityID)
 	switch {
-	case f.AADClientSecret != "" && !strings.EqualFold(f.AADClientSecret, "msi"):
+	case f.AADClientSecret != "" && !strings.EqualFold(f.AADClientSecret, "msi"): // "msi" stands for a managed identity
 		file := in.mountKey(in.inSecret("aadClientSecret", f.AADClientSecret).SecretKeyRef)
 		b["auth"] = tree{"method": "clientSecret", "tenantID": f.TenantID, "clientID": f.AADClientID, "clientSecretFile": file}
 	case f.UseManagedIdentityExtension && !f.UseWorkloadIdentityExtension:
 		b.set("auth.method", "managedIdentity")
-		b.set("auth.managedIdentityClientID", managed)
+		b.set("auth.managedIdentityClientID", managedClientID)
 	default:
 		b.set("auth.method", "workloadIdentity")
 		b.set("auth.tenantID", f.TenantID)
@@ -221,7 +223,7 @@ func (in *instance) azureDNS() tree {
 
 // readAzureFile reads azure.json, and removes its mount.
 func (in *instance) readAzureFile() (f azureFile) {
-	name := cmp.Or(in.value("azure-config-file"), "/etc/kubernetes/azure.json")
+	name := cmp.Or(in.take("azure-config-file"), "/etc/kubernetes/azure.json")
 	_ = yaml.Unmarshal([]byte(in.readFile(name)), &f) // the error could quote the client secret
 	in.Container.VolumeMounts = slices.DeleteFunc(in.Container.VolumeMounts, func(mount corev1.VolumeMount) bool {
 		_, isMounted := release.PathInVolume(mount, name)

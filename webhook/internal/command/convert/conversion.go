@@ -40,19 +40,19 @@ type instance struct {
 	sources           []string
 	account           corev1.ServiceAccount // empty if it cannot be read
 	ownership         []string              // the values of ownershipFlags
-	selection         []string              // see selectingFlags
+	selection         []string              // the flags that select its objects and names
 	flags             map[string][]string
 	env               []corev1.EnvVar
 	get               getter
 
 	// The conversion sets these fields.
 	scope            scope
-	matches          []tree // each becomes a rule with this action
-	action           tree
-	identity         string // in the cloud, from the ServiceAccount
+	matches          []tree // the match of each of its rules
+	action           tree   // the action of these rules
+	identity         string // the cloud identity of its ServiceAccount
 	providerSettings tree   // its entry in the chart's providers, without the zones
 	hasOwnBackend    bool   // the webhook's container mounts its volumes
-	sharesView       bool   // with an earlier instance
+	sharesView       bool   // its view also replaces an earlier instance
 }
 
 // getter reads a Secret, ConfigMap or ServiceAccount in an instance's namespace. It returns false if the object cannot be read.
@@ -71,11 +71,12 @@ func (c *conversion) add(namespace, object string, running *externaldns.Running,
 	}
 	in.readFlags()
 	in.selection = in.selectingFlags()
-	in.provider = in.value("provider")
-	in.sources = in.list("source")
+	in.provider = in.take("provider")
+	in.sources = in.takeAll("source")
 
 	words := strings.Fields(notInViewName.ReplaceAllString(path.Base(object), " "))
-	shortened := fmt.Sprintf("%.30s", strings.Join(words, "-"))
+	const maxNameLength = 30
+	shortened := fmt.Sprintf("%.*s", maxNameLength, strings.Join(words, "-"))
 	in.name = cmp.Or(strings.TrimRight(shortened, "-"), in.provider)
 	if slices.ContainsFunc(c.instances, func(other *instance) bool { return other.name == in.name }) {
 		in.name += fmt.Sprint("-", len(c.instances)+1)

@@ -300,7 +300,13 @@ func TestConversions(t *testing.T) {
 			isPrinted := func(want string) bool { return strings.Contains(got, want) }
 			missing := slices.DeleteFunc(strings.Split(c.want, "|"), isPrinted)
 			wantIncomplete := strings.HasPrefix(c.want, "NOT")
-			if len(missing) > 0 || strings.Contains(got, "HIDDEN") || errors.Is(err, Incomplete) != wantIncomplete {
+			if incomplete := errors.Is(err, Incomplete); incomplete != wantIncomplete {
+				t.Errorf("error %v, want incomplete %t:\n%s", err, wantIncomplete, got)
+			}
+			if strings.Contains(got, "HIDDEN") {
+				t.Errorf("a credential is printed:\n%s", got)
+			}
+			if len(missing) > 0 {
 				t.Errorf("error %v, missing %q:\n%s", err, missing, got)
 			}
 		})
@@ -313,13 +319,14 @@ func TestAnInvalidDeploymentIsNotSkipped(t *testing.T) {
 		"a wrong type": deployment("b", memory, "env: text", "", ""),
 	} {
 		got, err := converted(t, plain("a", memory)+invalid)
-		if err == nil || errors.Is(err, Incomplete) || !strings.Contains(err.Error(), "releases.yaml:") || strings.Contains(got, "views") {
+		rejectsFile := err != nil && !errors.Is(err, Incomplete) && strings.Contains(err.Error(), "releases.yaml:")
+		if !rejectsFile || strings.Contains(got, "views") {
 			t.Errorf("%s: error %v, and:\n%s", name, err, got)
 		}
 	}
 }
 
-// The domain filter of external-dns is the judge.
+// The domain filter of external-dns decides which names a scope has.
 func TestTheUnionOfScopesHasTheNamesOfBoth(t *testing.T) {
 	names := []string{"org", "a.org", "b.org", "x.a.org", "y.x.a.org", "z.a.org", "net"}
 	domain := rapid.SampledFrom(append(names, ".a.org", ".x.a.org"))
@@ -345,6 +352,7 @@ func TestTheUnionOfScopesHasTheNamesOfBoth(t *testing.T) {
 }
 
 func TestWithoutSubtractsAddressRanges(t *testing.T) {
+	// There are only 256 addresses, spread over 10.0.0.0/20, so that the ranges often overlap.
 	address := rapid.Map(rapid.Byte(), func(b byte) netip.Addr { return netip.AddrFrom4([4]byte{10, 0, b >> 4, b << 4}) })
 	prefix := rapid.Custom(func(t *rapid.T) netip.Prefix {
 		return netip.PrefixFrom(address.Draw(t, "address"), rapid.IntRange(19, 32).Draw(t, "bits")).Masked()
@@ -357,7 +365,8 @@ func TestWithoutSubtractsAddressRanges(t *testing.T) {
 
 		rest := without(p, others)
 		wantInRest := p.Contains(a) && !slices.ContainsFunc(others, contains)
-		if slices.ContainsFunc(rest, contains) != wantInRest {
+		inRest := slices.ContainsFunc(rest, contains)
+		if inRest != wantInRest {
 			t.Errorf("the rest is %v", rest)
 		}
 	})

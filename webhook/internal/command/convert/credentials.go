@@ -29,7 +29,8 @@ func isCredential(flag string) bool {
 
 // hasCredential reports whether a value may contain a credential, in a URL or a command line.
 func hasCredential(value string) bool {
-	return loginOrQuery.MatchString(value) || secret.Shown("", value) != value
+	needsRedaction := secret.Shown("", value) != value
+	return loginOrQuery.MatchString(value) || needsRedaction
 }
 
 // withoutCredentials replaces the credentials in the URLs of a value by a reference.

@@ -17,9 +17,9 @@ type scope struct {
 
 // readScope converts the flags that select zones and names.
 func (in *instance) readScope() (s scope) {
-	include, exclude := in.list("domain-filter"), in.list("exclude-domains")
-	s.filter.RegexInclude = in.value("regex-domain-filter")
-	s.filter.RegexExclude = in.value("regex-domain-exclusion")
+	include, exclude := in.takeAll("domain-filter"), in.takeAll("exclude-domains")
+	s.filter.RegexInclude = in.take("regex-domain-filter")
+	s.filter.RegexExclude = in.take("regex-domain-exclusion")
 	if !s.isByRegex() {
 		s.filter.Include, s.filter.Exclude = canonicalDomains(include), canonicalDomains(exclude)
 	} else if len(include)+len(exclude) > 0 {
@@ -27,35 +27,35 @@ func (in *instance) readScope() (s scope) {
 	}
 
 	family := in.cloud()
-	matchesParent := family == "aws" && in.isOn("aws-zone-match-parent")
-	var named []string
+	matchesParent := family == "aws" && in.takeSwitch("aws-zone-match-parent")
+	var namedZones []string
 	switch family {
 	case "rfc2136":
-		named = in.list("rfc2136-zone")
+		namedZones = in.takeAll("rfc2136-zone")
 	case "azure":
-		named = in.list("zone-name-filter")
+		namedZones = in.takeAll("zone-name-filter")
 	}
 	isCloud := slices.Contains([]string{"aws", "azure", "google"}, family)
 	switch {
 	case isCloud && in.givenZones == nil:
-		s.filter.ParentZones = matchesParent || named != nil
+		s.filter.ParentZones = matchesParent || namedZones != nil
 		in.note("Its view finds the zones at the service. For a fixed list instead, run convert with --zone=example.org for each zone.")
 		return s
-	case named == nil || isCloud:
-		named = zonesOf(s.filter.Include, in.givenZones)
+	case namedZones == nil || isCloud:
+		namedZones = zonesOf(s.filter.Include, in.givenZones)
 	}
 
-	if len(named) == 0 {
+	if len(namedZones) == 0 {
 		in.problem("No --domain-filter names its zones. Run convert again with --zone=example.org for each zone.")
 	}
 	s.zones = []string{}
-	for _, zone := range named {
+	for _, zone := range namedZones {
 		s.zones = appendNew(s.zones, canonical(zone))
 	}
 	return s
 }
 
-func (s scope) isByRegex() bool { return s.filter.RegexInclude+s.filter.RegexExclude != "" }
+func (s scope) isByRegex() bool { return s.filter.RegexInclude != "" || s.filter.RegexExclude != "" }
 
 // writeTo sets the zones and the domain filter of a view.
 func (s scope) writeTo(view tree) {
@@ -87,7 +87,7 @@ func (s scope) domains() (all []string) {
 	return all
 }
 
-// contains reports whether the scope has a domain. It can still exclude a part of it.
+// contains reports whether the scope has a domain. The scope can still exclude subdomains.
 func (s scope) contains(domain string) bool {
 	isIncluded := s.domains() == nil || isWithin(domain, s.domains())
 	return isIncluded && !isWithin(domain, s.filter.Exclude)
@@ -95,6 +95,7 @@ func (s scope) contains(domain string) bool {
 
 // mayShareZone reports whether two scopes at one service can have the same zone.
 func (s scope) mayShareZone(other scope) bool {
+	// reaches reports whether a zone of b can be in a zone of a, or be the same.
 	reaches := func(a, b scope) bool {
 		switch {
 		case a.zones != nil:
@@ -172,9 +173,12 @@ func zonesOf(domains, known []string) (zones []string) {
 		return known
 	}
 	for _, domain := range domains {
-		related := slices.DeleteFunc(slices.Clone(known), func(zone string) bool {
-			return !backend.InZone(canonical(domain), canonical(zone)) && !backend.InZone(canonical(zone), canonical(domain))
-		})
+		var related []string
+		for _, zone := range known {
+			if backend.InZone(canonical(domain), canonical(zone)) || backend.InZone(canonical(zone), canonical(domain)) {
+				related = append(related, zone)
+			}
+		}
 		zones = append(zones, related...)
 		if len(related) == 0 {
 			zones = append(zones, domain)

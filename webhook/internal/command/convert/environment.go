@@ -47,7 +47,7 @@ func (in *instance) convertMounts() {
 		}
 		volume := in.volume(mount)
 		mount.Name = in.name + "-" + mount.Name
-		mount.MountPath = in.file(mount.MountPath)
+		mount.MountPath = in.pathInWebhook(mount.MountPath)
 		volume.Name = mount.Name
 		in.values.add("extraVolumes", volume)
 		in.values.add("extraVolumeMounts", mount)
@@ -58,7 +58,7 @@ func (in *instance) convertVariables() {
 	for _, e := range in.env {
 		file := in.pathIn(e)
 		other := in.otherReaderOf(e, file)
-		if moved := in.file(file); moved != file {
+		if moved := in.pathInWebhook(file); moved != file {
 			e = corev1.EnvVar{Name: e.Name, Value: moved}
 		}
 		earlier, exists := in.webhookEnv[e.Name]
@@ -85,7 +85,7 @@ func (in *instance) convertVariables() {
 
 func isFileVariable(e corev1.EnvVar) bool { return strings.HasSuffix(e.Name, "_FILE") }
 
-// pathIn returns the value of a variable. If that is a path in a Secret or ConfigMap, it reads it from there.
+// pathIn returns the value of a variable. A path that is stored in a Secret or ConfigMap is read from that object.
 func (in *instance) pathIn(e corev1.EnvVar) string {
 	if e.ValueFrom != nil && isFileVariable(e) {
 		return in.resolve("$(" + e.Name + ")")
@@ -102,20 +102,21 @@ func (in *instance) hasMovedFiles() bool {
 // otherReaderOf returns an instance that lacks a variable, and whose backend would take credentials from it, or nil.
 func (in *instance) otherReaderOf(e corev1.EnvVar, file string) *instance {
 	for _, other := range in.instances {
-		readsIt := strings.HasPrefix(e.Name, strings.ToUpper(other.cloud())+"_") && !regionVariable.MatchString(e.Name)
-		if !readsIt {
+		readsVariable := strings.HasPrefix(e.Name, strings.ToUpper(other.cloud())+"_") && !regionVariable.MatchString(e.Name)
+		if !readsVariable {
 			continue
 		}
-		hasIt := slices.ContainsFunc(other.env, func(own corev1.EnvVar) bool { return reflect.DeepEqual(own, e) })
-		if !hasIt || !reflect.DeepEqual(other.mountAt(file), in.mountAt(file)) {
+		hasVariable := slices.ContainsFunc(other.env, func(own corev1.EnvVar) bool { return reflect.DeepEqual(own, e) })
+		if !hasVariable || !reflect.DeepEqual(other.mountAt(file), in.mountAt(file)) {
 			return other
 		}
 	}
 	return nil
 }
 
-// file returns the path of an instance's file in the webhook's container. The path changes if an earlier instance has another file there.
-func (in *instance) file(name string) string {
+// pathInWebhook returns the path of an instance's file in the webhook's container.
+// The path changes if an earlier instance has another file there.
+func (in *instance) pathInWebhook(name string) string {
 	if in.isMoved(name) {
 		return path.Join("/views", in.name, name)
 	}
@@ -191,13 +192,15 @@ func (in *instance) readFile(name string) string {
 		if i := slices.IndexFunc(source.items, func(item corev1.KeyToPath) bool { return path.Clean(item.Path) == key }); i >= 0 {
 			key = source.items[i].Key
 		}
-		var configMap corev1.ConfigMap
+		var data map[string]string
 		if source.kind == "Secret" {
-			configMap.Data, _ = in.secret(*source.name)
+			data, _ = in.secret(*source.name)
 		} else {
+			var configMap corev1.ConfigMap
 			in.get(source.kind, *source.name, &configMap)
+			data = configMap.Data
 		}
-		if content, found := configMap.Data[key]; found {
+		if content, found := data[key]; found {
 			return content
 		}
 	}

@@ -14,13 +14,15 @@ func (in *instance) convertFilters(view tree) {
 	in.matches = in.matchesByKind()
 	in.action = tree{"action": "keep"}
 	in.convertRanges(view, match)
-	match.set("namespaces", split(in.list("namespace")))
-	match.set("labelFilter", in.value("label-filter"))
-	match.set("annotationFilter", in.value("annotation-filter"))
-	view.set("ttl", in.value("min-ttl")) // in spite of its name, it only applies to records without a TTL
-	forcesTargets := in.isOn("force-default-targets") || in.Before(18)
+	match.set("namespaces", split(in.takeAll("namespace")))
+	match.set("labelFilter", in.take("label-filter"))
+	match.set("annotationFilter", in.take("annotation-filter"))
+	view.set("ttl", in.take("min-ttl")) // in spite of its name, it only applies to records without a TTL
+
+	// Before v0.18, external-dns always forces the default targets.
+	forcesTargets := in.takeSwitch("force-default-targets") || in.Before(18)
 	if forcesTargets && in.flags["default-targets"] != nil {
-		in.values.set("config.targets."+in.name+".static", in.list("default-targets"))
+		in.values.set("config.targets."+in.name+".static", in.takeAll("default-targets"))
 		in.action = tree{"action": "rewrite", "target": in.name}
 	}
 	for _, ofKinds := range in.matches {
@@ -31,10 +33,10 @@ func (in *instance) convertFilters(view tree) {
 // matchesByKind returns one match for each kind-specific filter, such as --ingress-class, and one for all remaining kinds.
 func (in *instance) matchesByKind() []tree {
 	ingresses, services, routes, others := tree{}, tree{}, tree{}, tree{}
-	ingresses.set("ingressClasses", in.list("ingress-class"))
-	services.set("serviceTypes", in.list("service-type-filter"))
-	routes.set("gatewayLabelFilter", in.value("gateway-label-filter"))
-	gateway := cmp.Or(in.value("gateway-namespace"), "*") + "/" + cmp.Or(in.value("gateway-name"), "*")
+	ingresses.set("ingressClasses", in.takeAll("ingress-class"))
+	services.set("serviceTypes", in.takeAll("service-type-filter"))
+	routes.set("gatewayLabelFilter", in.take("gateway-label-filter"))
+	gateway := cmp.Or(in.take("gateway-namespace"), "*") + "/" + cmp.Or(in.take("gateway-name"), "*")
 	if gateway != "*/*" {
 		routes.add("gateways", gateway)
 	}
@@ -55,7 +57,7 @@ func (in *instance) matchesByKind() []tree {
 
 func (in *instance) convertRanges(view, match tree) {
 	included, excluded := in.ranges("target-net-filter"), in.ranges("exclude-target-net")
-	if in.Before(24) { // these releases also exclude CNAMEs
+	if in.Before(24) { // releases before v0.24 also exclude CNAMEs
 		match.set("targetCIDRs", included)
 	}
 	if included == nil && excluded != nil {
@@ -71,7 +73,7 @@ func (in *instance) convertRanges(view, match tree) {
 }
 
 func (in *instance) ranges(flag string) (all []netip.Prefix) {
-	for _, text := range in.list(flag) {
+	for _, text := range in.takeAll(flag) {
 		if p, err := netip.ParsePrefix(text); err != nil {
 			in.note("--%s=%s is not an address range, so external-dns ignores it.", flag, text)
 		} else {
@@ -83,10 +85,11 @@ func (in *instance) ranges(flag string) (all []netip.Prefix) {
 
 // without returns the parts of range p that no range in others covers.
 func without(p netip.Prefix, others []netip.Prefix) []netip.Prefix {
+	coversAll := func(other netip.Prefix) bool { return other.Bits() <= p.Bits() && other.Overlaps(p) }
 	switch {
 	case !slices.ContainsFunc(others, p.Overlaps):
 		return []netip.Prefix{p}
-	case slices.ContainsFunc(others, func(o netip.Prefix) bool { return o.Bits() <= p.Bits() && o.Overlaps(p) }):
+	case slices.ContainsFunc(others, coversAll):
 		return nil
 	}
 	lower, upper := halves(p)
@@ -96,7 +99,9 @@ func without(p netip.Prefix, others []netip.Prefix) []netip.Prefix {
 // halves splits a range of at least two addresses.
 func halves(p netip.Prefix) (lower, upper netip.Prefix) {
 	bytes := p.Addr().AsSlice()
-	bytes[p.Bits()/8] |= 0x80 >> (p.Bits() % 8)
+	// The upper half begins where the first bit after the prefix is set.
+	byteIndex, bitIndex := p.Bits()/8, p.Bits()%8
+	bytes[byteIndex] |= 0b1000_0000 >> bitIndex
 	middle, _ := netip.AddrFromSlice(bytes)
 	return netip.PrefixFrom(p.Addr(), p.Bits()+1), netip.PrefixFrom(middle, p.Bits()+1)
 }

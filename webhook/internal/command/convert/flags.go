@@ -25,9 +25,10 @@ func (in *instance) readFlags() {
 				c.Env = append(c.Env, corev1.EnvVar{Name: from.Prefix + key, ValueFrom: keyOf(from, key)})
 			}
 		}
-		return found
+		return found // an expanded envFrom is removed
 	})
 
+	// The pod is read again, now with the expanded variables.
 	metadata := in.Metadata
 	in.Running = externaldns.RunningIn(in.Pod)
 	in.env = slices.Clone(c.Env)
@@ -47,9 +48,9 @@ func (in *instance) readFlags() {
 
 // selectingFlags returns the flags that determine which objects and names the instance publishes.
 func (in *instance) selectingFlags() (args []string) {
-	others := externaldns.WithoutFilters(in.Flags)
-	for _, flag := range in.matching("") {
-		if externaldns.HasFlag(in.Flags, flag) && !externaldns.HasFlag(others, flag) {
+	withoutFilters := externaldns.WithoutFilters(in.Flags)
+	for _, flag := range in.remainingFlags() {
+		if externaldns.HasFlag(in.Flags, flag) && !externaldns.HasFlag(withoutFilters, flag) {
 			args = append(args, externaldns.FormatFlag(flag, in.peek(flag))...)
 		}
 	}
@@ -116,8 +117,8 @@ func (in *instance) resolve(text string) string {
 	return text
 }
 
-// list removes a flag that is not a credential, and returns its values.
-func (in *instance) list(flag string) []string {
+// takeAll removes a flag that is not a credential, and returns its values.
+func (in *instance) takeAll(flag string) []string {
 	values := in.peek(flag)
 	if unknown := reference.FindString(strings.Join(values, " ")); unknown != "" {
 		in.problem("The value of %s cannot be read or printed. Replace %s in the values.", spelled(flag), unknown)
@@ -126,19 +127,23 @@ func (in *instance) list(flag string) []string {
 	return values
 }
 
-func (in *instance) value(flag string) string { return cmp.Or(in.list(flag)...) }
+// take is like takeAll, but only returns the first value that is not empty.
+func (in *instance) take(flag string) string { return cmp.Or(in.takeAll(flag)...) }
 
-func (in *instance) isOn(flag string) bool { return in.value(flag) == "true" }
+func (in *instance) takeSwitch(flag string) bool { return in.take(flag) == "true" }
 
-// matching returns the names of the remaining flags that match an expression.
-func (in *instance) matching(expression string) []string {
+// remainingFlags returns the names of the flags that have not been taken yet.
+func (in *instance) remainingFlags() []string { return slices.Sorted(maps.Keys(in.flags)) }
+
+// flagsMatching returns the names of the remaining flags that match an expression.
+func (in *instance) flagsMatching(expression string) []string {
 	matches := regexp.MustCompile(expression).MatchString
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(in.flags)), func(flag string) bool { return !matches(flag) })
+	return slices.DeleteFunc(in.remainingFlags(), func(flag string) bool { return !matches(flag) })
 }
 
 // spelled returns a flag as users write it.
 func spelled(flag string) string {
-	if flag == strings.ToUpper(flag) {
+	if flag == strings.ToUpper(flag) { // a variable
 		return flag
 	}
 	return "--" + flag

@@ -14,10 +14,10 @@ var (
 	// ofOldRelease matches the labels and annotations that only describe the old release, or its port for metrics.
 	ofOldRelease = regexp.MustCompile(`^(app|k8s-app|name|application|component|version|release|chart|heritage|pod-template-hash)$|` +
 		`^checksum|(^|\.)(app\.kubernetes\.io|helm\.sh|kubectl\.kubernetes\.io|fluxcd\.io|argoproj\.io|prometheus\.io)/`)
-	// ofIdentity matches those that the chart sets from the value identity.
+	// ofIdentity matches the keys that the chart sets from the value identity.
 	ofIdentity = regexp.MustCompile(`^(eks\.amazonaws\.com/role-arn|iam\.gke\.io/gcp-service-account|` +
 		`azure\.workload\.identity/(use|client-id))$`)
-	// mayBeIdentity matches those with which other agents give credentials to a pod.
+	// mayBeIdentity matches the keys with which other agents give credentials to a pod.
 	mayBeIdentity = regexp.MustCompile(`(?i)role|identity|idbinding|iam\.|vault`)
 )
 
@@ -31,10 +31,10 @@ func (in *instance) convertPod() {
 		in.note("The new pod has the nodeSelector, tolerations, affinity, priority and pull secrets of %s, which differ.", first.object)
 	}
 
-	in.convertMetadata("podLabels", func(of *instance) map[string]string { return of.Metadata.Labels })
-	in.convertMetadata("podAnnotations", func(of *instance) map[string]string { return of.Metadata.Annotations })
-	in.convertMetadata("serviceAccount.labels", func(of *instance) map[string]string { return of.account.Labels })
-	in.convertMetadata("serviceAccount.annotations", func(of *instance) map[string]string { return of.account.Annotations })
+	in.convertMetadata("podLabels", func(owner *instance) map[string]string { return owner.Metadata.Labels })
+	in.convertMetadata("podAnnotations", func(owner *instance) map[string]string { return owner.Metadata.Annotations })
+	in.convertMetadata("serviceAccount.labels", func(owner *instance) map[string]string { return owner.account.Labels })
+	in.convertMetadata("serviceAccount.annotations", func(owner *instance) map[string]string { return owner.account.Annotations })
 
 	if unused := in.unusedPodSettings(); unused != nil {
 		in.note("These parts of its pod are left out: %s.", strings.Join(unused, ", "))
@@ -164,7 +164,8 @@ func (c *conversion) convertResources() {
 
 	const gibibyte = 1 << 30
 	if memory := *requests.Memory(); memory.Value() > gibibyte && limits.Memory().IsZero() { // the chart's limit could be lower
-		memory.Mul(2)
+		const limitPerRequest = 2
+		memory.Mul(limitPerRequest)
 		limits[corev1.ResourceMemory] = memory
 	}
 	if len(requests) > 0 {

@@ -29,7 +29,7 @@ func (in *instance) providerOfExternalDNS() tree {
 	}
 	p := in.providerEntry(in.Container, in.env)
 	prefix := regexp.QuoteMeta(strings.Replace(in.provider, "alibabacloud", "alibaba", 1))
-	for _, flag := range in.matching("^(" + prefix + "|tls|zone|batch)-") {
+	for _, flag := range in.flagsMatching("^(" + prefix + "|tls|zone|batch)-") {
 		values := in.flags[flag]
 		args := externaldns.FormatFlag(flag, values)
 		switch {
@@ -95,7 +95,7 @@ func (in *instance) otherWebhook() tree {
 	c := in.Sidecar()
 	port := in.WebhookURL().Port()
 	if c == nil {
-		return tree{"url": in.value("webhook-provider-url")}
+		return tree{"url": in.take("webhook-provider-url")}
 	}
 	if !externaldns.AreLongFlags(c.Args) {
 		in.problem("The arguments of container %s may contain credentials, and are not printed. Add its flags to webhook.providers.%s.args.",
@@ -103,14 +103,17 @@ func (in *instance) otherWebhook() tree {
 		c.Args = nil
 	}
 
-	earlier := slices.Index(in.instances, in)
+	// All providers run in one pod, so each needs its own ports.
+	const defaultPort, firstFreePort, firstHealthPort = "8888", 8889, 8081
+	position := slices.Index(in.instances, in)
 	protocol, health := portSettings(c.Image)
-	if earlier > 0 || slices.ContainsFunc(in.instances, (*instance).servedByExternalDNS) || port != "8888" {
-		port = strconv.Itoa(8889 + earlier)
+	defaultMayBeTaken := position > 0 || slices.ContainsFunc(in.instances, (*instance).servedByExternalDNS)
+	if defaultMayBeTaken || port != defaultPort {
+		port = strconv.Itoa(firstFreePort + position)
 		setPort(c, cmp.Or(protocol, "SERVER_PORT="), port)
 	}
 	if health != "" {
-		setPort(c, health, strconv.Itoa(8081+earlier))
+		setPort(c, health, strconv.Itoa(firstHealthPort+position))
 	}
 	if protocol == "" || c.Command != nil {
 		in.problem("Check that webhook.providers.%s needs no command, listens on port %s, and does not need port 8080.", in.name, port)
@@ -127,7 +130,7 @@ func (in *instance) otherWebhook() tree {
 				value = "$(" + e.Name + ")"
 				p.add("env", e)
 			}
-			p.add("args", "--"+flag+strings.TrimSuffix("="+value, "=true"))
+			p.add("args", "--"+flag+strings.TrimSuffix("="+value, "=true")) // a switch has no value
 		}
 	}
 	in.values.set("providers."+in.name, p)

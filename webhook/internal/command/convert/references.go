@@ -1,7 +1,6 @@
 package convert
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -12,7 +11,7 @@ import (
 type objectReference struct {
 	kind  string
 	name  *string
-	items []corev1.KeyToPath // of a volume
+	items []corev1.KeyToPath // the keys that a volume selects
 }
 
 // objectsIn returns the Secrets and ConfigMaps of a volume.
@@ -49,7 +48,11 @@ func objectsOf(pod *corev1.PodSpec) (all []objectReference) {
 			}
 		}
 		for _, e := range c.Env {
-			if from := cmp.Or(e.ValueFrom, &corev1.EnvVarSource{}); from.SecretKeyRef != nil {
+			from := e.ValueFrom
+			if from == nil {
+				continue
+			}
+			if from.SecretKeyRef != nil {
 				all = append(all, objectReference{kind: "Secret", name: &from.SecretKeyRef.Name})
 			} else if from.ConfigMapKeyRef != nil {
 				all = append(all, objectReference{kind: "ConfigMap", name: &from.ConfigMapKeyRef.Name})
@@ -60,7 +63,7 @@ func objectsOf(pod *corev1.PodSpec) (all []objectReference) {
 }
 
 // renameCopies gives new names to the Secrets and ConfigMaps of an instance in another namespace, which users copy to that of the release.
-// Otherwise its view could get the credentials that another instance has under the same name.
+// With the old names, its view could get the credentials that another instance has under the same name.
 func (in *instance) renameCopies(namespace string) {
 	if in.namespace == namespace {
 		return

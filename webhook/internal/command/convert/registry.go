@@ -2,7 +2,8 @@ package convert
 
 import "github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
 
-// storesOwnersElsewhere reports whether the registry is not in the zones. It then stores set identifiers, which several views would change.
+// storesOwnersElsewhere reports whether the registry is not in the zones. Such a registry stores set identifiers, which several views would
+// change.
 func (c *conversion) storesOwnersElsewhere() bool {
 	registry := c.values.get("externalDNS.registry")
 	return registry != "txt" && registry != "noop"

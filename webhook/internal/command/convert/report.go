@@ -28,29 +28,29 @@ func (c *conversion) steps() []string {
 	first := c.instances[0]
 	install := "helm upgrade --install dns charts/spokedns -n " + first.namespace + " --values my-values.yaml --wait"
 
-	var stop, takeover, back string
-	var owners []string
+	var stop, takeover, rollback string
+	var ownerFlags []string
 	for _, in := range c.instances {
 		stop += "\nkubectl -n " + in.namespace + " scale " + in.object + " --replicas=0"
 		needsTakeover := c.values.get("externalDNS.registry") == "txt" && !slices.Equal(in.ownership, first.ownership)
-		owner := "--from-owner=" + in.ownership[ownerIDIndex]
-		if needsTakeover && !slices.Contains(owners, owner) {
-			owners = append(owners, owner)
-			takeover += c.commandInPod("takeover", nil, owner, "--skip-unowned", "--no-dry-run")
+		ownerFlag := "--from-owner=" + in.ownership[ownerIDIndex]
+		if needsTakeover && !slices.Contains(ownerFlags, ownerFlag) {
+			ownerFlags = append(ownerFlags, ownerFlag)
+			takeover += c.commandInPod("takeover", nil, ownerFlag, "--skip-unowned", "--no-dry-run")
 		}
 		if needsTakeover && in.sharesView {
 			flags := slices.Clone(in.selection)
 			for i, flag := range ownershipFlags() {
 				flags = append(flags, "--"+flag+"="+in.ownership[i])
 			}
-			back += c.commandInPod("takeover", flags, "--from-owner="+first.ownership[ownerIDIndex], "--skip-unowned", "--no-dry-run")
+			rollback += c.commandInPod("takeover", flags, "--from-owner="+first.ownership[ownerIDIndex], "--skip-unowned", "--no-dry-run")
 		}
 	}
 
 	steps := []string{
 		"Install the release as a dry run, which writes nothing:\nhelm dependency build charts/spokedns\n" +
 			install + " --set webhook.config.dryRun=true",
-		"Compare it with DNS. Continue only if the plan has no change that you do not want:" + c.commandInPod("plan", nil, owners...),
+		"Compare it with DNS. Continue only if the plan has no change that you do not want:" + c.commandInPod("plan", nil, ownerFlags...),
 		"Stop the old instances. If Flux or Argo CD manages them, suspend that first:" + stop,
 	}
 	if takeover != "" {
@@ -61,9 +61,9 @@ func (c *conversion) steps() []string {
 		"End the dry run. The restart applies that at once:\n"+install+"\nkubectl -n "+first.namespace+" rollout restart deploy/dns-webhook",
 		"When all works, uninstall the old releases. If `helm get manifest` lists Secrets or ConfigMaps that the values name, "+
 			"first replace these by copies of your own.")
-	if back != "" { // the command is a comment, so that nobody runs it with the others
+	if rollback != "" { // the command is a comment, so that nobody runs it with the others
 		steps = append(steps, "Only to go back: install the dry run again, and return the names to their old owner ID:"+
-			strings.ReplaceAll(back, "\n", "\n# "))
+			strings.ReplaceAll(rollback, "\n", "\n# "))
 	}
 	return steps
 }

@@ -11,14 +11,17 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/dryrun/externaldns"
 )
 
+// noAdvice lets merge accept different values without reporting a problem.
+const noAdvice = ""
+
 const ownRelease = "convert this instance alone, for a release of its own"
 
-// unneeded matches the flags that have no effect on records here: the chart and the backends have their own settings for these purposes.
-const unneeded = `^(log-|metrics-|webhook-provider-|kube-api-|inmemory-|traefik-disable-legacy$|events$|request-timeout$)|` +
+// unneededFlags matches the flags that have no effect on records here: the chart and the backends have their own settings for them.
+const unneededFlags = `^(log-|metrics-|webhook-provider-|kube-api-|inmemory-|traefik-disable-legacy$|events$|request-timeout$)|` +
 	`interval$|batch-|cache-|retries|axfr$|^rfc2136-(tsig|kerberos)-`
 
-// otherProviders matches the flags that only providers read.
-const otherProviders = `^(aws|azure|google|rfc2136|coredns|cloudflare|pdns|pihole|ovh|oci|ns1|godaddy|exoscale|alibaba|tls|zone)-|^[A-Z]`
+// providerFlags matches the flags that only providers read.
+const providerFlags = `^(aws|azure|google|rfc2136|coredns|cloudflare|pdns|pihole|ovh|oci|ns1|godaddy|exoscale|alibaba|tls|zone)-|^[A-Z]`
 
 // ownershipFlags returns the flags that determine which records external-dns owns.
 func ownershipFlags() []string {
@@ -45,6 +48,7 @@ func (c *conversion) convertSharedSettings() {
 	dns.set("registry", registries[0])
 
 	policies := c.merge("policy", "The values have the one that changes least. If that is not enough", "sync")
+	// Each of these policies changes less than the one before, so the last match wins.
 	for _, policy := range []string{"sync", "upsert-only", "create-only"} {
 		if slices.Contains(policies, policy) {
 			dns.set("policy", policy)
@@ -59,8 +63,8 @@ func (c *conversion) convertSharedSettings() {
 	}
 
 	c.convertAnnotationPrefixes(dns)
-	dns.set("eventsEmit", c.merge("events-emit", ""))
-	dns.set("gateway.listenerSets", slices.Contains(c.merge("gateway-listener-sets", ""), "true"))
+	dns.set("eventsEmit", c.merge("events-emit", noAdvice))
+	dns.set("gateway.listenerSets", slices.Contains(c.merge("gateway-listener-sets", noAdvice), "true"))
 	dns.set("ingressClasses", c.ingressClasses())
 	c.convertSharedFilters(dns)
 }
@@ -71,7 +75,7 @@ func (c *conversion) convertOwnership(dns tree) {
 	suitsApex := regexp.MustCompile(`%\{record_type}.*\.$`).MatchString
 	for _, in := range c.instances {
 		for _, flag := range ownershipFlags() {
-			in.ownership = append(in.ownership, in.value(flag))
+			in.ownership = append(in.ownership, in.take(flag))
 		}
 		in.ownership[ownerIDIndex] = cmp.Or(in.ownership[ownerIDIndex], "default")
 		if suitsApex(in.ownership[prefixIndex]) && !suitsApex(first.ownership[prefixIndex]) {
@@ -88,8 +92,8 @@ func (c *conversion) convertSharedFilters(dns tree) {
 	// If all instances have the same filter, external-dns gets it instead of the rules, so that it reads fewer objects.
 	filters := map[string]string{"namespace": "namespace", "label-filter": "labelFilter", "annotation-filter": "annotationFilter"}
 	for _, flag := range slices.Sorted(maps.Keys(filters)) {
-		if c.differing(first, flag) == nil && first.filterFitsChart(flag) {
-			dns.set(filters[flag], cmp.Or(c.merge(flag, "")...))
+		if c.otherWithDifferentFlag(first, flag) == nil && first.filterFitsChart(flag) {
+			dns.set(filters[flag], cmp.Or(c.merge(flag, noAdvice)...))
 		} else {
 			c.supportFilterInRules(flag)
 		}
@@ -116,7 +120,7 @@ func (c *conversion) ingressClasses() (all []string) {
 // merge removes a flag from all instances, and returns all its values. Unless advice is empty, differing values are reported as a problem.
 func (c *conversion) merge(flag, advice string, defaults ...string) (all []string) {
 	for _, in := range c.instances {
-		values := slices.Sorted(slices.Values(in.list(flag)))
+		values := slices.Sorted(slices.Values(in.takeAll(flag)))
 		if values == nil {
 			values = slices.Clone(defaults)
 		}
@@ -131,9 +135,10 @@ func (c *conversion) merge(flag, advice string, defaults ...string) (all []strin
 }
 
 func (c *conversion) convertAnnotationPrefixes(dns tree) {
-	unknown := slices.ContainsFunc(c.instances, func(in *instance) bool { return !externaldns.HasFlag(in.Flags, "annotation-prefix") })
-	prefixes := c.merge("annotation-prefix", "", externaldns.Prefix)
-	if slices.Contains(c.merge(externaldns.LegacyPrefixFlag, ""), "true") || unknown {
+	lacksPrefixFlag := func(in *instance) bool { return !externaldns.HasFlag(in.Flags, "annotation-prefix") }
+	hasUnknownPrefix := slices.ContainsFunc(c.instances, lacksPrefixFlag)
+	prefixes := c.merge("annotation-prefix", noAdvice, externaldns.Prefix)
+	if slices.Contains(c.merge(externaldns.LegacyPrefixFlag, noAdvice), "true") || hasUnknownPrefix {
 		prefixes = append(prefixes, externaldns.AlphaPrefix)
 	}
 	switch {
@@ -147,11 +152,13 @@ func (c *conversion) convertAnnotationPrefixes(dns tree) {
 	}
 }
 
-// differing returns another instance that the flag applies to and that has a different value for it, or nil.
-func (c *conversion) differing(in *instance, flag string) *instance {
+// otherWithDifferentFlag returns another instance that the flag applies to and that has a different value for it, or nil.
+func (c *conversion) otherWithDifferentFlag(in *instance, flag string) *instance {
+	// A flag whose name has none of these sources applies to all instances.
 	source := regexp.MustCompile(`ingress|service|traefik|crd|gateway|pod|openshift|gloo`).FindString(flag)
 	for _, other := range c.instances {
-		if strings.Contains(strings.Join(other.sources, " "), source) && !slices.Equal(other.peek(flag), in.peek(flag)) {
+		flagApplies := strings.Contains(strings.Join(other.sources, " "), source)
+		if flagApplies && !slices.Equal(other.peek(flag), in.peek(flag)) {
 			return other
 		}
 	}
@@ -162,7 +169,7 @@ func (c *conversion) differing(in *instance, flag string) *instance {
 func (c *conversion) convertRemainingFlags() {
 	for _, in := range c.instances {
 		var unused []string
-		for _, flag := range in.matching(unneeded + "|" + otherProviders) {
+		for _, flag := range in.flagsMatching(unneededFlags + "|" + providerFlags) {
 			unused = append(unused, spelled(flag))
 			delete(in.flags, flag)
 		}
@@ -170,8 +177,8 @@ func (c *conversion) convertRemainingFlags() {
 			in.note("These flags are left out, because they have no effect on records here: %s.", strings.Join(unused, ", "))
 		}
 
-		for _, flag := range in.matching("") {
-			other := c.differing(in, flag)
+		for _, flag := range in.remainingFlags() {
+			other := c.otherWithDifferentFlag(in, flag)
 			switch {
 			case externaldns.FormatFlag(flag, in.flags[flag]) == nil:
 				in.problem("--%s is unknown here. If the chart's external-dns has it, add it to webhook.externalDNS.extraArgs.", flag)
@@ -185,7 +192,7 @@ func (c *conversion) convertRemainingFlags() {
 				in.problem("--%s differs from %s, and is left out. To use it for all views, add it to webhook.externalDNS.extraArgs. Otherwise, %s.",
 					flag, other.object, ownRelease)
 			default:
-				for _, arg := range externaldns.FormatFlag(flag, c.merge(flag, "")) {
+				for _, arg := range externaldns.FormatFlag(flag, c.merge(flag, noAdvice)) {
 					c.values.add("externalDNS.extraArgs", arg)
 					c.planFlags = append(c.planFlags, arg)
 				}

@@ -51,8 +51,9 @@ func (c *conversion) supportFilterInRules(flag string) {
 		for _, source := range in.sources {
 			readable := readableKinds(source)
 			kinds = appendNew(kinds, readable...)
-			isInLabel := flag == "namespace" && strings.HasPrefix(source, "f5-")
-			if len(readable) == 0 && in.peek(flag) != nil && !isInLabel {
+			// For F5, external-dns reports the namespace in the label "resource", so the webhook need not read the object.
+			worksWithoutObject := flag == "namespace" && strings.HasPrefix(source, "f5-")
+			if len(readable) == 0 && in.peek(flag) != nil && !worksWithoutObject {
 				in.problem("Rules cannot apply --%s to --source=%s, and would drop its names. Give all instances the same single value, or %s.",
 					flag, source, ownRelease)
 			}

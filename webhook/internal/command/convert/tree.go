@@ -71,15 +71,17 @@ func format(n *yaml.Node) (width int) {
 		byRisingPriority := []string{
 			"kinds", "match", "domainFilter", "zones", "providers", "secrets", "externalDNS", "secretName", "image", "name",
 		}
-		pairs := slices.SortedStableFunc(slices.Chunk(n.Content, 2), func(a, b []*yaml.Node) int {
-			return slices.Index(byRisingPriority, b[0].Value) - slices.Index(byRisingPriority, a[0].Value)
-		})
+		// Content has keys and values in turn. Keys that are not in the list come last.
+		priority := func(pair []*yaml.Node) int { return slices.Index(byRisingPriority, pair[0].Value) }
+		pairs := slices.Collect(slices.Chunk(n.Content, 2))
+		slices.SortStableFunc(pairs, func(a, b []*yaml.Node) int { return priority(b) - priority(a) })
 		n.Content = slices.Concat(pairs...)
 	}
 	for _, child := range n.Content {
 		width += format(child) + len(", ")
 	}
-	if n.Content != nil && width < 100 {
+	const maxWidth = 100
+	if n.Content != nil && width < maxWidth {
 		n.Style = yaml.FlowStyle
 	}
 	return width + len(n.Value)

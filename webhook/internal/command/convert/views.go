@@ -41,7 +41,9 @@ func (in *instance) convertViews() []*newView {
 }
 
 func (v newView) withZoneType(zoneType string) *newView {
-	v.name = strings.TrimRight(fmt.Sprintf("%.22s", v.name), "-") + "-" + zoneType
+	const maxPrefixLength = 22 // leaves room for "-private"
+	prefix := fmt.Sprintf("%.*s", maxPrefixLength, v.name)
+	v.name = strings.TrimRight(prefix, "-") + "-" + zoneType
 	v.backend = maps.Clone(v.backend)
 	v.backend["zoneType"] = zoneType
 	return &v
@@ -101,6 +103,7 @@ func (v *newView) merge(other *newView) (difference string) {
 	both, ok := v.scope.union(other.scope)
 	instances := slices.Concat(v.instances, other.instances)
 	// A rule that drops the domains which only one instance excludes also applies to all later rules.
+	// So only one instance can have such exclusions, and it must be the last.
 	slices.SortStableFunc(instances, func(a, b *instance) int { return len(a.ownExclusions(both)) - len(b.ownExclusions(both)) })
 	secondLast := instances[len(instances)-2]
 	if !ok || len(secondLast.ownExclusions(both)) > 0 {
