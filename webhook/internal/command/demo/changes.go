@@ -71,11 +71,12 @@ func (k rowKey) compare(other rowKey) int {
 
 // changeFrom returns the change from an old answer, such as "10.0.0.1 → 203.0.113.10"; "" if there is none.
 func (a Answer) changeFrom(old Answer) string {
-	same := slices.Equal(a.Values, old.Values)
+	sameValues := slices.Equal(a.Values, old.Values)
+	isNew := a.Rule != "" && old.Rule == ""
 	switch {
-	case !same && len(old.Values) > 0:
+	case !sameValues && len(old.Values) > 0:
 		return old.text() + " → " + a.text()
-	case !same, a.Rule != "" && old.Rule == "":
+	case !sameValues || isNew:
 		return a.text()
 	case a.Rule != "" && a.Rule != old.Rule: // Why is not compared, because its rule number changes when a rule is inserted above
 		return "still " + a.text()

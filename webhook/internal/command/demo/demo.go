@@ -45,21 +45,21 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 		return err
 	}
 
-	sampleManifests := len(own.File) == 0
-	sampleRules := in.Config == "" && in.ForgetVariables()
-	unchanged := false // the folder contains exactly the samples
-	if sampleManifests || sampleRules {
+	useSampleManifests := len(own.File) == 0
+	useSampleRules := in.Config == "" && in.ForgetVariables() // ForgetVariables is false if flags configure the rules
+	unchanged := false                                        // the folder contains exactly the samples
+	if useSampleManifests || useSampleRules {
 		if _, statErr := os.Stat(own.Folder); own.Once && statErr != nil { // --once leaves no new folder
 			if own.Folder, err = os.MkdirTemp("", "spokedns-demo-"); err != nil {
 				return fmt.Errorf("%w: set TMPDIR to a folder that can be written", err)
 			}
 			defer func() { _ = os.RemoveAll(own.Folder) }()
 		}
-		if unchanged, err = Write(own.Folder, sampleManifests); err != nil {
+		if unchanged, err = Write(own.Folder, useSampleManifests); err != nil {
 			return fmt.Errorf("--folder=%s: %w: must be a folder that can be written", own.Folder, err)
 		}
 	}
-	own.selectInput(in, sampleManifests, sampleRules)
+	own.selectInput(in, useSampleManifests, useSampleRules)
 
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -75,10 +75,10 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 	}
 	fmt.Fprintf(s.screen, "\n%s%s", s.table.Text(s.screen.columns), s.notes())
 	switch {
-	case sampleManifests && !unchanged:
+	case useSampleManifests && !unchanged:
 		fmt.Fprintf(s.screen, "\n  These are your edited samples. To restore the original ones, stop the demo,\n"+
 			"  delete %s, and start it again.\n", own.Folder)
-	case sampleManifests && sampleRules:
+	case useSampleManifests && useSampleRules:
 		if err := s.table.Check(); err != nil {
 			return err
 		}
@@ -97,11 +97,11 @@ func Run(ctx context.Context, version string, args []string, stdin io.Reader, st
 }
 
 // selectInput points the flags to the samples that are used. Other rules get the backend memory by default.
-func (own *flags) selectInput(in *commandline.Invocation, sampleManifests, sampleRules bool) {
-	if sampleManifests {
+func (own *flags) selectInput(in *commandline.Invocation, useSampleManifests, useSampleRules bool) {
+	if useSampleManifests {
 		own.File = []string{own.Folder}
 	}
-	if sampleRules {
+	if useSampleRules {
 		in.Config = filepath.Join(own.Folder, Rules)
 	} else {
 		in.Classic.Backend = cmp.Or(in.Classic.Backend, "memory")

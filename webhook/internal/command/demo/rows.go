@@ -31,8 +31,10 @@ func (t *Table) Add(host string, claims []*claim.Claim, names []view.Name, stopp
 	}
 	for _, n := range names {
 		for _, r := range n.Records {
-			typ := strings.Replace(r.Type, "CNAME", "A", 1)
-			targets[typ] = slices.Clip(targets[typ]) // adds the key, so that there is a row
+			typ := strings.Replace(r.Type, "CNAME", "A", 1) // both share a row
+			if _, hasRow := targets[typ]; !hasRow {
+				targets[typ] = nil // a row without targets
+			}
 		}
 	}
 	if len(targets) == 0 && len(objects) > 0 {

@@ -21,7 +21,10 @@ func TestEverythingFitsIntoEightyColumns(t *testing.T) {
 		hasAnswers := strings.Contains(got, "203.0.113.10 (pending)  203.0.113.10 (pending)\n")
 		unwrapped := strings.Join(strings.Fields(got), " ")
 		hasWholeReason := strings.Contains(unwrapped, strings.TrimSpace(why))
-		if widest(got) > 80 || !hasAnswers || !hasWholeReason {
+		if !hasAnswers || !hasWholeReason {
+			t.Errorf("the answers or the reason are incomplete:\n%s", got)
+		}
+		if widest(got) > 80 {
 			t.Errorf("%d columns:\n%s", widest(got), got)
 		}
 	}

@@ -81,7 +81,7 @@ func start(
 		return nil, err
 	}
 	s.cluster = manifest.NewServer(s.readManifests())
-	if s.input.Previous.Count == 0 {
+	if s.input.Previous.Count == 0 { // Previous has the objects that were just read
 		return nil, errors.New("--file: no Kubernetes object was found")
 	}
 
@@ -92,7 +92,8 @@ func start(
 	if s.Session, err = settings.Start(ctx, f); err != nil {
 		return nil, err
 	}
-	s.nameServers = dryrun.NewNameServers(ctx, own.Answer, true, screen)
+	const anyPort = true // if the requested one is in use
+	s.nameServers = dryrun.NewNameServers(ctx, own.Answer, anyPort, screen)
 	return s, nil
 }
 
@@ -234,7 +235,7 @@ func (s *session) printChanges(table *Table) {
 		return
 	}
 	changes := table.ChangesSince(s.table)
-	views := s.table.Views
+	oldViews := s.table.Views
 	s.table = table
 	s.printErrors("deletions", s.Current().Provider().Health().Stopped...)
 	if s.rulesApplied && len(changes) == 0 {
@@ -252,7 +253,7 @@ func (s *session) printChanges(table *Table) {
 		fmt.Fprintf(s.screen, "  … and %d more\n", more)
 	}
 	fmt.Fprintf(s.screen, "\n%s%s\n", table.Text(s.screen.columns), s.notes())
-	if !slices.Equal(table.Views, views) {
+	if !slices.Equal(table.Views, oldViews) {
 		s.printQueries()
 	}
 }

@@ -57,12 +57,12 @@ func (t *Table) Text(columns int) string {
 	if len(t.Rows) == 0 {
 		return "  No object requests a name.\n"
 	}
-	text := t.format(true, true)
+	text := t.format(optionalColumns{targets: true, objects: true})
 	if columns > 0 && widest(text) > columns {
-		text = t.format(true, false)
+		text = t.format(optionalColumns{targets: true})
 	}
 	if columns > 0 && widest(text) > columns {
-		text = t.format(false, false)
+		text = t.format(optionalColumns{})
 	}
 	return text + t.reasons()
 }
@@ -74,15 +74,18 @@ func widest(text string) (width int) {
 	return width
 }
 
-func (t *Table) format(withTargets, withObjects bool) string {
+// optionalColumns selects which of the columns are shown that may not fit on a narrow screen.
+type optionalColumns struct{ targets, objects bool }
+
+func (t *Table) format(show optionalColumns) string {
 	var b strings.Builder
 	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	line := func(cells []string, objects string) {
-		if !withTargets {
+		if !show.targets {
 			const targetsColumn = 1
 			cells = slices.Delete(cells, targetsColumn, targetsColumn+1)
 		}
-		if withObjects {
+		if show.objects {
 			cells = append(cells, objects)
 		}
 		fmt.Fprintln(table, "  "+strings.Join(cells, "\t"))
@@ -130,16 +133,17 @@ func (t *Table) reasons() string {
 
 // Example returns a name to query, preferably with different answers in the views. For the samples, it is the name that the README uses.
 func (t *Table) Example() string {
-	most, name := -1, "NAME"
+	name := "NAME"
+	mostAnswers := 0
 	for _, r := range t.Rows {
-		different := map[string]bool{}
+		distinctAnswers := map[string]bool{}
 		for _, a := range r.Answers {
 			if len(a.Values) > 0 {
-				different[a.text()] = true
+				distinctAnswers[a.text()] = true
 			}
 		}
-		if r.Type == "A" && len(different) >= most {
-			most, name = len(different), r.Host
+		if r.Type == "A" && len(distinctAnswers) >= mostAnswers {
+			mostAnswers, name = len(distinctAnswers), r.Host
 		}
 	}
 	return name

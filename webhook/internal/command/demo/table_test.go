@@ -115,8 +115,8 @@ func TestEveryChangedAnswerHasALine(t *testing.T) {
 		}
 		before, now := draw("before "), draw("now ")
 
-		answers := func(of *demo.Table, host string) string {
-			for _, r := range of.Rows {
+		answers := func(source *demo.Table, host string) string {
+			for _, r := range source.Rows {
 				if r.Host == host {
 					return strings.Join(slices.Concat(r.Answers[0].Values, r.Answers[1].Values), " ")
 				}
@@ -128,10 +128,11 @@ func TestEveryChangedAnswerHasALine(t *testing.T) {
 		for _, host := range []string{"a", "b", "c"} {
 			i := slices.IndexFunc(lines, func(line string) bool { return strings.HasPrefix(line, host+" A: ") })
 			changed := answers(before, host) != answers(now, host)
-			if changed != (i >= 0) {
+			hasLine := i >= 0
+			if hasLine != changed {
 				t.Fatalf("%s: %q, then %q, with the lines %q", host, answers(before, host), answers(now, host), lines)
 			}
-			if i >= 0 {
+			if hasLine {
 				lines = slices.Delete(lines, i, i+1)
 			}
 		}
@@ -257,8 +258,9 @@ func TestWriteKeepsExistingFiles(t *testing.T) {
 		for _, file := range files {
 			got = append(got, file.Name())
 			text, err := os.ReadFile(filepath.Join(folder, file.Name()))
-			mine := slices.Contains(strings.Fields(c.existing), file.Name())
-			if err != nil || mine != (string(text) == "mine") {
+			wantMine := slices.Contains(strings.Fields(c.existing), file.Name())
+			isMine := string(text) == "mine"
+			if err != nil || isMine != wantMine {
 				t.Errorf("with the files %q: %s contains %q, %v", c.existing, file.Name(), text, err)
 			}
 		}
