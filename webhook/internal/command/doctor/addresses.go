@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// checkAddresses warns of records that the view's addresses does not allow. The webhook only removes its own.
+// checkAddresses warns of records that the view's setting "addresses" does not allow. The webhook only removes records that it owns.
 func (z *zone) checkAddresses() {
 	found := findings{}
 	for _, r := range z.records {

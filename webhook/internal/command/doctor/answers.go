@@ -14,25 +14,25 @@ import (
 
 // checkAnswers waits until the zone's name servers answer with a record.
 func (z *zone) checkAnswers(ctx context.Context, want *backend.RRset) {
-	var current, outdated, unreachable []string
+	var upToDate, outdated, unreachable []string
 	wait := z.PropagationTime()
 	if z.Wait != nil {
 		wait = *z.Wait
 	}
 	await(ctx, wait, func() bool {
-		current, outdated, unreachable = z.askNameServers(ctx, want)
+		upToDate, outdated, unreachable = z.askNameServers(ctx, want)
 		return len(outdated) == 0
 	})
-	noneResponds := len(current)+len(outdated) == 0
+	noneResponds := len(upToDate)+len(outdated) == 0
 	if asker, ok := z.Backend.(backend.Asker); ok {
 		for _, a := range asker.Ask(ctx, z.zone, want.Name, []string{want.Type}) {
 			if len(a.RRsets) > 0 && a.RRsets[0].Same(want) { // a hidden primary need not allow queries
-				current = append(current, a.Server)
+				upToDate = append(upToDate, a.Server)
 			}
 		}
 	}
 
-	mayBeOtherView := !z.isPublic() && len(current) > 0 && len(z.file.Views) > 1
+	mayBeOtherView := !z.isPublic() && len(upToDate) > 0 && len(z.file.Views) > 1
 	switch {
 	case ctx.Err() != nil:
 		return
@@ -42,8 +42,8 @@ func (z *zone) checkAnswers(ctx context.Context, want *backend.RRset) {
 	case len(outdated) > 0:
 		z.add(failed, "answers", fmt.Sprintf("after %s, the test record is missing on %s", wait, strings.Join(outdated, ", ")),
 			"check transfers to secondaries, reloads of zone files, and that the backend writes to the zone and view of these servers")
-	case len(current) > 0:
-		z.add(passed, "answers", "the test record is on "+strings.Join(current, ", "), "")
+	case len(upToDate) > 0:
+		z.add(passed, "answers", "the test record is on "+strings.Join(upToDate, ", "), "")
 	case len(unreachable) == 0:
 		z.add(skipped, "answers", "the zone's name servers are unknown, or do not answer here", "")
 	}
@@ -60,7 +60,7 @@ func (z *zone) checkAnswers(ctx context.Context, want *backend.RRset) {
 }
 
 // askNameServers queries all addresses of the zone's name servers. A server is unreachable if none of its addresses responds.
-func (z *zone) askNameServers(ctx context.Context, want *backend.RRset) (current, outdated, unreachable []string) {
+func (z *zone) askNameServers(ctx context.Context, want *backend.RRset) (upToDate, outdated, unreachable []string) {
 	var addresses []delegation.Server
 	for _, s := range z.servers {
 		addresses = append(addresses, s.Each()...)
@@ -73,17 +73,19 @@ func (z *zone) askNameServers(ctx context.Context, want *backend.RRset) (current
 	}
 	running.Wait()
 
+	// A server is removed from this list when one of its addresses responds.
 	unreachable = slices.Compact(delegation.Names(z.servers))
 	for i, s := range addresses {
-		if errs[i] != nil && !errors.Is(errs[i], delegation.ErrNotServed) {
+		responded := errs[i] == nil || errors.Is(errs[i], delegation.ErrNotServed)
+		if !responded {
 			continue
 		}
 		unreachable = slices.DeleteFunc(unreachable, func(name string) bool { return name == s.Name })
 		if slices.Equal(values[i], want.Values) {
-			current = append(current, s.Name)
+			upToDate = append(upToDate, s.Name)
 		} else {
 			outdated = append(outdated, s.String())
 		}
 	}
-	return slices.Compact(current), outdated, unreachable
+	return slices.Compact(upToDate), outdated, unreachable
 }

@@ -31,12 +31,14 @@ func (d *doctor) checkCluster(ctx context.Context, r *report) (zones map[string]
 	inMemory.Views = slices.Clone(d.file.Views)
 	for i := range inMemory.Views {
 		inMemory.Views[i].Backend = config.Section{Kind: "memory", Settings: &backendkind.Memory{InsteadOf: d.file.Views[i].Backend.Settings}}
-		inMemory.Views[i].Zones = append(slices.Clip(inMemory.Views[i].Zones), "invalid") // a dummy, in case only the provider knows the zones
+		// A backend in memory needs a zone, but a view has none if only its provider knows them. The domain "invalid" is reserved.
+		inMemory.Views[i].Zones = append(slices.Clip(inMemory.Views[i].Zones), "invalid")
 	}
 	cluster, err := server.NewOnCopies(ctx, s.Invocation, &inMemory, s.Cluster, s.Log, server.Originals{Empty: true})
 	if err == nil {
 		cluster.KeepMetadata(keysOf(d.file).Concerns)
-		err = cluster.Use(ctx, &inMemory, false)
+		const reopenBackends = false
+		err = cluster.Use(ctx, &inMemory, reopenBackends)
 	}
 	if err != nil {
 		r.add(failed, "objects", err.Error(), "correct the configuration")
@@ -57,7 +59,8 @@ func (d *doctor) checkCluster(ctx context.Context, r *report) (zones map[string]
 	})
 	// The readers of targets and DNSZones report a problem until they have read their objects.
 	var targets *report
-	await(ctx, min(5*time.Second, d.Timeout), func() bool {
+	const maxReadTime = 5 * time.Second
+	await(ctx, min(maxReadTime, d.Timeout), func() bool {
 		targets = d.checkTargets()
 		zones, err = cluster.FoundZones()
 		return err == nil && !slices.ContainsFunc(targets.Checks, func(c result) bool { return c.Status == failed })

@@ -93,9 +93,9 @@ func (z *zone) checkParent(ctx context.Context, internet *delegation.Internet) {
 // checkNameServers reports each address that does not serve the zone, and sets z.servers to the others.
 func (z *zone) checkNameServers(found *delegation.Delegation, probes []delegation.Probe) {
 	const check = "delegation"
-	ifDead := failed
+	statusIfDead := failed
 	if slices.ContainsFunc(probes, found.LeadsTo) { // resolvers try the next address
-		ifDead = warning
+		statusIfDead = warning
 	}
 	z.servers = nil
 	for _, p := range probes {
@@ -108,7 +108,7 @@ func (z *zone) checkNameServers(found *delegation.Delegation, probes []delegatio
 		case delegation.Lame:
 			z.add(failed, check, message, "add the zone to that server, correct its address or glue, or remove its NS record")
 		case delegation.Dead:
-			z.add(ifDead, check, message, "correct the name, or set the server's public address in its zone and as glue at the registrar")
+			z.add(statusIfDead, check, message, "correct the name, or set the server's public address in its zone and as glue at the registrar")
 		case delegation.Unreachable: // many firewalls do not forward internal queries for their public address
 			z.add(warning, check, fmt.Sprintf("%s cannot be queried from here: %v", p.Server, p.Err), "check its name, and query it from outside")
 		case delegation.NotTested:

@@ -252,7 +252,9 @@ func (d *doctor) findZones(ctx context.Context, service backend.ZoneFinder, v co
 func (d *doctor) retry(ctx context.Context, request func(context.Context) error) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, d.Timeout)
 	defer cancel()
-	await(ctx, min(10*time.Second, d.Timeout/2), func() bool {
+	const maxRetryTime = 10 * time.Second
+	retryTime := min(maxRetryTime, d.Timeout/2) // the other half is left for the last request
+	await(ctx, retryTime, func() bool {
 		err = request(ctx)
 		return err == nil || backend.KindOf(err) != backend.Temporary
 	})

@@ -63,8 +63,8 @@ func (d *doctor) whyOmitted(c *claim.Claim, host string, hasRecords bool) string
 		return ""
 	}
 	flag := d.selection.ExcludedBy(c, host)
-	isOnlyPossible := strings.HasPrefix(flag, "--ignore-") // an object can have the host in several fields
-	isPublishedAnyway := isOnlyPossible && hasRecords
+	ignoresOneField := strings.HasPrefix(flag, "--ignore-") // an object can have the host in several fields
+	isPublishedAnyway := ignoresOneField && hasRecords
 	types := slices.Concat(d.selection.UnmanagedTypes(c, host), d.selection.UnmanagedTargetTypes(c, host))
 	switch {
 	case !d.selection.Manages(host):

@@ -8,14 +8,14 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
-// checkHidden warns of requested names that the zone has in vain, because NS records delegate their domain to other servers.
+// checkHidden warns of requested names that clients cannot resolve in this zone, because NS records delegate their domain to other servers.
 func (z *zone) checkHidden() {
-	for _, cut := range z.records {
-		if cut.Type != "NS" || cut.Name == z.zone {
+	for _, delegation := range z.records {
+		if delegation.Type != "NS" || delegation.Name == z.zone {
 			continue
 		}
-		if hidden := z.requested(namesHiddenBy(cut, z.records)); len(hidden) > 0 {
-			z.add(warning, "zones", "the NS records of "+cut.Name+" hide "+describe(hidden),
+		if hidden := z.requested(namesHiddenBy(delegation, z.records)); len(hidden) > 0 {
+			z.add(warning, "zones", "the NS records of "+delegation.Name+" hide "+describe(hidden),
 				"delete these NS records, or add the delegated zone to a view")
 		}
 	}
@@ -32,8 +32,8 @@ func (z *zone) checkChildZones() {
 		if err != nil || child == z.zone || !backend.InZone(child, z.zone) {
 			continue
 		}
-		cut := backend.RRset{Key: backend.Key{Name: child}}
-		if hidden := z.requested(namesHiddenBy(cut, z.records)); len(hidden) > 0 {
+		delegation := backend.RRset{Key: backend.Key{Name: child}}
+		if hidden := z.requested(namesHiddenBy(delegation, z.records)); len(hidden) > 0 {
 			z.add(warning, "zones", "on servers with both zones, DNSZone "+o.Namespace+"/"+o.Name+" ("+child+") hides "+describe(hidden),
 				"give it the labels that the view's zonesFrom selects, or delete it")
 		}
@@ -41,10 +41,10 @@ func (z *zone) checkChildZones() {
 }
 
 // namesHiddenBy returns the names with addresses at or below a delegation, except for its glue.
-func namesHiddenBy(cut backend.RRset, records []backend.RRset) (names []string) {
+func namesHiddenBy(delegation backend.RRset, records []backend.RRset) (names []string) {
 	for _, r := range records {
 		isGlue := func(server string) bool { return strings.TrimSuffix(server, ".") == r.Name }
-		if zones.IsAddressOrCNAME(r.Type) && backend.InZone(r.Name, cut.Name) && !slices.ContainsFunc(cut.Values, isGlue) {
+		if zones.IsAddressOrCNAME(r.Type) && backend.InZone(r.Name, delegation.Name) && !slices.ContainsFunc(delegation.Values, isGlue) {
 			names = append(names, r.Name)
 		}
 	}

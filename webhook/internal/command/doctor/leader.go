@@ -55,6 +55,7 @@ func (d *doctor) askLeader(ctx context.Context) diagnosis.Report {
 		return aboutLeader(skipped, "no running webhook is asked. Omit the configuration to check a release, or add --url", "")
 	}
 	found, err := requestReport(ctx, pages)
+	// In the pod of helm test, no webhook listens.
 	isTestPod := d.URL == "" && errors.Is(err, syscall.ECONNREFUSED)
 	switch {
 	case isTestPod:

@@ -14,6 +14,7 @@ import (
 
 func TestTheLeaderIsOnlyAskedAgainAboutAZoneThatIsBack(t *testing.T) {
 	for access, want := range map[status]status{passed: passed, failed: warning} {
+		// The leader warns about the zone only in its first response.
 		var wasAsked atomic.Bool
 		leader := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			zone := result{Status: warning, Check: "zone", Zone: "example.org"}

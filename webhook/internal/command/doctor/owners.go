@@ -35,10 +35,10 @@ func (z *zone) checkOwners(ctx context.Context) {
 
 	shared := share.ReadZone(z.zone, z.records, registry, nil)
 	installations := shared.Installations()
-	names := map[string][]string{}
-	for owner, last := range installations {
-		if last.PresenceAt(time.Now()) != share.Gone {
-			names[owner] = nil
+	names := map[string][]string{} // by owner
+	for owner, installation := range installations {
+		if installation.PresenceAt(time.Now()) != share.Gone {
+			names[owner] = nil // a present owner is reported even without names
 		}
 	}
 	for _, o := range all {
@@ -58,12 +58,12 @@ func (z *zone) checkOwners(ctx context.Context) {
 	if isReadable || len(names[own]) > 0 {
 		z.add(passed, "owners", fmt.Sprintf("this cluster (%q) has %s%s", own, describe(names[own]), lastSeen(installations[own])), "")
 	}
-	ofOwn := slices.DeleteFunc(all, func(o owners.Owned) bool { return o.Owner != own })
-	z.checkPrefixes(ofOwn)
-	z.checkPlainText(ofOwn, registry)
+	ownRecords := slices.DeleteFunc(all, func(o owners.Owned) bool { return o.Owner != own })
+	z.checkPrefixes(ownRecords)
+	z.checkPlainText(ownRecords, registry)
 	if z.cluster != nil {
 		z.checkHeartbeat(ctx, installations[own], names[own])
-		z.checkObjectsExist(ofOwn, registry)
+		z.checkObjectsExist(ownRecords, registry)
 	}
 
 	for _, owner := range slices.Sorted(maps.Keys(names)) {
@@ -81,6 +81,7 @@ func (z *zone) checkOwners(ctx context.Context) {
 // checkUnowned reports requested names whose addresses have no ownership record. byOwner has the names that have one.
 func (z *zone) checkUnowned(byOwner map[string][]string) {
 	isParent := func(zone string) bool { return zone != z.zone && backend.InZone(z.zone, zone) }
+	// The ownership record of the apex can be in a parent zone.
 	mayHaveOwner := map[string]bool{z.zone: slices.ContainsFunc(z.View.CanonicalZones(), isParent)}
 	for _, hosts := range byOwner {
 		for _, host := range hosts {
@@ -129,7 +130,7 @@ func (z *zone) checkEncryption(registry ownership.Registry) bool {
 		}
 		for host := range registry.NotedAt(r.Name) {
 			hosts = append(hosts, host)
-			break
+			break // the first candidate is enough for the message
 		}
 	}
 	switch {
@@ -151,7 +152,9 @@ func (z *zone) checkPrefixes(own []owners.Owned) {
 	found := map[*backend.RRset]bool{}
 	hidden := map[string][]string{} // by prefix
 	for _, o := range own {
-		found[o.Record] = found[o.Record] || !o.OtherPrefix
+		if !o.OtherPrefix {
+			found[o.Record] = true
+		}
 	}
 	for _, o := range own {
 		if !found[o.Record] {
@@ -182,22 +185,23 @@ const copiedIDFix = "give each cluster its own owner ID (in the chart: webhook.e
 	"If this cluster replaces that one, "
 
 // checkHeartbeat checks whether the heartbeat of this owner ID is current, and is this cluster's.
-func (z *zone) checkHeartbeat(ctx context.Context, last share.Installation, names []string) {
-	exists := last.Record() != nil
+func (z *zone) checkHeartbeat(ctx context.Context, installation share.Installation, names []string) {
+	exists := installation.Record() != nil
 	if !exists && !z.file.Heartbeat {
 		return
 	}
 	cluster, err := z.cluster.ClusterID(ctx)
-	isCurrent := exists && last.PresenceAt(time.Now()) == share.Running
+	isCurrent := exists && installation.PresenceAt(time.Now()) == share.Running
 	switch {
 	case err != nil && z.file.Heartbeat:
 		z.add(failed, "owners", err.Error(), "allow that. Until then, the webhook writes no heartbeat, and may not delete names")
-	case err == nil && exists && cluster != last.Cluster:
-		z.add(warning, "owners", fmt.Sprintf("the heartbeat of owner ID %q is that of another cluster, so this one deletes nothing", last.Owner),
-			copiedIDFix+"wait an hour, or delete "+last.Record().String())
+	case err == nil && exists && cluster != installation.Cluster:
+		z.add(warning, "owners",
+			fmt.Sprintf("the heartbeat of owner ID %q is that of another cluster, so this one deletes nothing", installation.Owner),
+			copiedIDFix+"wait an hour, or delete "+installation.Record().String())
 	case !z.file.Heartbeat:
 		z.add(warning, "owners", "heartbeat is off, but this owner ID still has one, so other clusters will report it as silent",
-			"unless another cluster has the same ID, delete "+last.Record().String())
+			"unless another cluster has the same ID, delete "+installation.Record().String())
 	case len(names) > 0 && !isCurrent:
 		z.add(warning, "owners", "this cluster has no current heartbeat here, so other clusters can take over its names",
 			"check that the webhook runs, and look for heartbeat in its log")
@@ -234,36 +238,36 @@ func (z *zone) missingObjects(owned []owners.Owned, registry ownership.Registry)
 }
 
 // checkOtherOwner reports another owner ID. requested are those of its names that objects here request.
-func (z *zone) checkOtherOwner(owner string, last share.Installation, names, requested []string) {
-	has := fmt.Sprintf("owner %q has %s%s", owner, describe(names), lastSeen(last))
-	blocks := ". Objects here request " + describe(requested) + ", which this cluster will never update"
+func (z *zone) checkOtherOwner(owner string, installation share.Installation, names, requested []string) {
+	summary := fmt.Sprintf("owner %q has %s%s", owner, describe(names), lastSeen(installation))
+	blockedNames := ". Objects here request " + describe(requested) + ", which this cluster will never update"
 	command := "spokedns takeover --from-owner=" + shell.Quote(owner)
-	switch presence := last.PresenceAt(time.Now()); {
+	switch presence := installation.PresenceAt(time.Now()); {
 	case presence == share.Gone:
-		z.add(warning, "owners", has+". It has been silent for more than a day, and whoever gets its addresses next can answer for its names",
+		z.add(warning, "owners", summary+". It has been silent for more than a day, and whoever gets its addresses next can answer for its names",
 			"if its cluster was removed, use `"+command+" --delete-unrequested`")
 	case len(requested) > 0 && presence == share.Running:
-		z.add(warning, "owners", has+blocks, "remove these names from one of the two clusters")
+		z.add(warning, "owners", summary+blockedNames, "remove these names from one of the two clusters")
 	case len(requested) > 0:
-		z.add(warning, "owners", has+blocks, "if that external-dns no longer runs, use `"+command+"`")
+		z.add(warning, "owners", summary+blockedNames, "if that external-dns no longer runs, use `"+command+"`")
 	case presence == share.Late:
-		z.add(warning, "owners", has+". Its heartbeat is late", "check the webhook of that cluster")
+		z.add(warning, "owners", summary+". Its heartbeat is late", "check the webhook of that cluster")
 	case presence == share.Unknown:
-		z.add(passed, "owners", has+". It writes no heartbeat, so it is unknown whether it still runs (docs/several-clusters.md)", "")
+		z.add(passed, "owners", summary+". It writes no heartbeat, so it is unknown whether it still runs (docs/several-clusters.md)", "")
 	default:
-		z.add(passed, "owners", has, "")
+		z.add(passed, "owners", summary, "")
 	}
 }
 
 // lastSeen describes the last heartbeat of an installation, as the end of a sentence.
-func lastSeen(last share.Installation) string {
+func lastSeen(installation share.Installation) string {
 	switch {
-	case last.LastSeen.IsZero():
+	case installation.LastSeen.IsZero():
 		return ""
-	case last.Version == "":
-		return "; last seen " + zones.Stamp(last.LastSeen)
+	case installation.Version == "":
+		return "; last seen " + zones.Stamp(installation.LastSeen)
 	}
-	return fmt.Sprintf("; version %q, last seen %s", last.Version, zones.Stamp(last.LastSeen))
+	return fmt.Sprintf("; version %q, last seen %s", installation.Version, zones.Stamp(installation.LastSeen))
 }
 
 // requested returns the subset of hosts that objects request in this view.
@@ -273,11 +277,12 @@ func (z *zone) requested(hosts []string) []string {
 	}
 	objects := z.cluster.Watcher().Snapshot()
 	parts := z.rules.InParts(policy.Facts{})
-	return slices.DeleteFunc(slices.Clone(hosts), func(host string) bool {
-		return !slices.ContainsFunc(objects.ByHost(host), func(c *claim.Claim) bool {
+	isRequested := func(host string) bool {
+		return slices.ContainsFunc(objects.ByHost(host), func(c *claim.Claim) bool {
 			return c.Names(host) && parts.Excludes(z.view, c, host) == policy.NotExcluded
 		})
-	})
+	}
+	return slices.DeleteFunc(slices.Clone(hosts), func(host string) bool { return !isRequested(host) })
 }
 
 // describe returns the number of different names, and an example.

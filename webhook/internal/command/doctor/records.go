@@ -15,8 +15,8 @@ func (z *zone) checkRecords() {
 // zoneIndex has what the records of a zone say about the targets of other records.
 type zoneIndex struct {
 	zone    string
-	exists  map[string]bool // a delegation counts as a wildcard
-	aliases map[string]string
+	exists  map[string]bool   // the names with records; a delegation counts as a wildcard
+	aliases map[string]string // the target of each CNAME, by name
 }
 
 // brokenRecords returns the mistakes that a zone shows by itself.
@@ -53,7 +53,8 @@ func brokenRecords(zone string, records []backend.RRset) findings {
 
 // targetIn returns the host name at the end of a value, or "" for the root.
 func targetIn(value string) string {
-	return strings.TrimSuffix(value[strings.LastIndex(value, " ")+1:], ".")
+	words := strings.Split(value, " ")
+	return strings.TrimSuffix(words[len(words)-1], ".")
 }
 
 // checkTarget returns why a record cannot have a target, or "".
@@ -90,8 +91,13 @@ func (index zoneIndex) answers(name string) bool {
 // checkPolicies returns why mail servers ignore the SPF or DMARC policy in some TXT values, or "".
 func checkPolicies(values []string) string {
 	for _, version := range []string{"v=spf1", "v=DMARC1"} {
-		isPolicy := func(value string) bool { return strings.HasPrefix(value, version) }
-		if first := slices.IndexFunc(values, isPolicy); first >= 0 && slices.ContainsFunc(values[first+1:], isPolicy) {
+		policies := 0
+		for _, value := range values {
+			if strings.HasPrefix(value, version) {
+				policies++
+			}
+		}
+		if policies > 1 {
 			return "it has several TXT values with " + version + ", so mail servers use none: merge them"
 		}
 	}

@@ -13,6 +13,7 @@ func TestBrokenRecords(t *testing.T) {
 		typ, values, _ := strings.Cut(text, " ")
 		return backend.RRset{Key: backend.Key{Name: name + "example.org", Type: typ}, Values: strings.Split(values, ",")}
 	}
+	// Each key is the record of www.example.org, and each value a part of its problem.
 	for text, want := range map[string]string{
 		"CNAME lb.example.org":            "",
 		"CNAME lb.example.net":            "",
@@ -40,7 +41,8 @@ func TestBrokenRecords(t *testing.T) {
 				got += problem
 			}
 		}
-		if !strings.Contains(got, want) || (got == "") != (want == "") {
+		isUnexpected := want == "" && got != ""
+		if isUnexpected || !strings.Contains(got, want) {
 			t.Errorf("%s: got %q, want %q", text, got, want)
 		}
 	}

@@ -27,7 +27,7 @@ func (z *zone) checkWrite(ctx context.Context) {
 	interrupt.NeedsCleanup(ctx)
 	current, err := z.put(ctx, key, ownRecord(z.records, key))
 	if err == nil {
-		current, err = z.put(ctx, key, current)
+		current, err = z.put(ctx, key, current) // changes the value
 	}
 	if err == nil {
 		z.checkPrimaries("write")
@@ -73,7 +73,8 @@ func (z *zone) testRecordKey() backend.Key {
 			domain = name
 		}
 	}
-	return backend.Key{Name: fmt.Sprintf("_%s%x.%s", marker, hash[:4], domain), Type: "TXT"}
+	shortHash := hash[:4]
+	return backend.Key{Name: fmt.Sprintf("_%s%x.%s", marker, shortHash, domain), Type: "TXT"}
 }
 
 // ownRecord returns the test record, or nil. A record with other values belongs to somebody else.
@@ -89,7 +90,7 @@ func ownRecord(records []backend.RRset, key backend.Key) *backend.RRset {
 
 // put creates the record, or replaces it, with a new value. A sent request is never canceled, or the cleanup could overtake it.
 func (z *zone) put(ctx context.Context, key backend.Key, old *backend.RRset) (*backend.RRset, error) {
-	sets := []backend.RRset{{Key: key, TTL: z.Limits().Clamp(0), Values: []string{marker + rand.Text()}}}
+	sets := []backend.RRset{{Key: key, TTL: z.Limits().Clamp(0), Values: []string{marker + rand.Text()}}} // 0: the default TTL
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}

@@ -78,8 +78,8 @@ func (z *zone) checkAccess(ctx context.Context) bool {
 
 // checkPrimaries reports a failure for each primary server that the backend has excluded.
 func (z *zone) checkPrimaries(check string) {
-	if several, ok := z.Backend.(backend.Degraded); ok {
-		for _, away := range several.Away(z.zone) {
+	if withPrimaries, ok := z.Backend.(backend.Degraded); ok {
+		for _, away := range withPrimaries.Away(z.zone) {
 			z.add(failed, check, fmt.Sprintf("server %s: %v", away.Server, away.Err), fixFor(away.Err, z.View.Backend.Kind))
 		}
 	}
@@ -87,7 +87,7 @@ func (z *zone) checkPrimaries(check string) {
 
 // checkZoneKind warns if the clients of the view are not those who can query the zone at its service.
 func (z *zone) checkZoneKind() {
-	use := func(kind string) string {
+	fixWith := func(kind string) string {
 		if setting := z.ZoneKindSetting(); setting != "" {
 			return fmt.Sprintf("create a %s zone, and set %s: %[1]s in the view's backend", kind, setting)
 		}
@@ -99,8 +99,9 @@ func (z *zone) checkZoneKind() {
 		z.add(warning, "zones", "the view is called "+z.view+", but its addresses excludes all names with private addresses",
 			"remove addresses from this view, or set it to [public, private]")
 	case z.hosting.Public && z.IsInternal():
-		z.add(warning, "zones", "the view is internal, but the zone is public, so its names are visible on the Internet", use("private")+intended)
+		z.add(warning, "zones", "the view is internal, but the zone is public, so its names are visible on the Internet",
+			fixWith("private")+intended)
 	case z.hosting.Private && z.IsForInternet() && !z.AllowsPrivate():
-		z.add(warning, "zones", "the view is public, but the zone is private, so its names are not on the Internet", use("public")+intended)
+		z.add(warning, "zones", "the view is public, but the zone is private, so its names are not on the Internet", fixWith("public")+intended)
 	}
 }

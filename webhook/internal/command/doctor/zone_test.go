@@ -6,6 +6,7 @@ import (
 )
 
 func TestAnInternalViewNeedsPrivateAddresses(t *testing.T) {
+	// Each key is the name of a view, followed by its addresses.
 	for view, warnings := range map[string]int{
 		"internal public":         1,
 		"internal public private": 0,

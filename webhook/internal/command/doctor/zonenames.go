@@ -67,10 +67,13 @@ func (d *doctor) whyNoZone(v config.View) string {
 // maxUnusedNamed is the number of DNSZones that whyNoZone names.
 const maxUnusedNamed = 3
 
-// unusedZoneObjects returns the DNSZones that no view selects. That of another view is not what a view was meant to select.
+// unusedZoneObjects returns the DNSZones that no view selects. Only these are suggested to a view without zones.
 func (d *doctor) unusedZoneObjects() []zonesource.Object {
 	byView, _ := d.cluster.FoundZones() // checkCluster reports the error
-	used := slices.Concat(slices.Collect(maps.Values(byView))...)
+	var used []zonesource.Zone
+	for _, zones := range byView {
+		used = append(used, zones...)
+	}
 	return slices.DeleteFunc(slices.Clone(d.cluster.ZoneObjects()), func(o zonesource.Object) bool {
 		return slices.ContainsFunc(used, func(z zonesource.Zone) bool { return z.Object == o.Namespace+"/"+o.Name })
 	})
