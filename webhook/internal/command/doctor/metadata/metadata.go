@@ -14,19 +14,19 @@ import (
 
 // Keys are the labels and annotations that an installation reads.
 type Keys struct {
-	Prefixes            []string // of external-dns's annotations; there is at least one
-	Labels, Annotations []string // in rules
+	Prefixes            []string // the prefixes of external-dns's annotations; there is at least one
+	Labels, Annotations []string // the keys that rules match
 }
 
 // Concerns reports whether a label or annotation may be meant for the installation.
 func (k Keys) Concerns(key string) bool {
-	return k.isForExternalDNS(key) || meant(key, k.Labels) != "" || meant(key, k.Annotations) != ""
+	return k.isForExternalDNS(key) || intendedWord(key, k.Labels) != "" || intendedWord(key, k.Annotations) != ""
 }
 
 func (k Keys) isForExternalDNS(key string) bool {
 	prefix, _ := k.split(key)
 	program, _, _ := strings.Cut(strings.TrimSuffix(prefix, "/"), ".")
-	return slices.Contains(k.Prefixes, prefix) || meant(program, []string{"external-dns"}) != ""
+	return slices.Contains(k.Prefixes, prefix) || intendedWord(program, []string{"external-dns"}) != ""
 }
 
 // split separates the name of an annotation from its prefix, which may wrongly end in a dot.
@@ -35,17 +35,20 @@ func (Keys) split(key string) (prefix, name string) {
 	if end < 0 {
 		end = strings.LastIndex(key, ".")
 	}
+	if end < 0 {
+		return "", key
+	}
 	return key[:end+1], key[end+1:]
 }
 
-// meant returns the known word that a word is, or is without a typing error, or "".
-func meant(word string, known []string) string {
+// intendedWord returns the known word that equals a word or differs from it by a typing error, or "".
+func intendedWord(word string, known []string) string {
 	if slices.Contains(known, word) {
 		return word
 	}
 	for _, candidate := range known {
-		isPossible := len(word) < 2*len(candidate) && len(candidate) < 2*len(word)
-		if isPossible && spelling.IsTypo(word, candidate) {
+		hasSimilarLength := len(word) < 2*len(candidate) && len(candidate) < 2*len(word)
+		if hasSimilarLength && spelling.IsTypo(word, candidate) {
 			return candidate
 		}
 	}
@@ -81,7 +84,7 @@ func (k Keys) checkLabel(c *claim.Claim, key string) string {
 
 // checkKeyOfRules checks a label or annotation that no rule reads.
 func (k Keys) checkKeyOfRules(c *claim.Claim, key string) string {
-	label, annotation := meant(key, k.Labels), meant(key, k.Annotations)
+	label, annotation := intendedWord(key, k.Labels), intendedWord(key, k.Annotations)
 	switch {
 	case len(c.Hosts) == 0:
 		return ""
@@ -110,7 +113,7 @@ func (k Keys) checkAnnotation(c *claim.Claim, key string) string {
 	isStandardOverride := isOverride(name) && isStandard
 	effective := k.keyFor(c, known)
 	switch {
-	case known == "" || isStandardOverride: // it is for a provider or a filter, or the rules check it
+	case known == "" || isStandardOverride: // unknown names are for providers or filters, and the rules check overrides
 		return ""
 	case effective == "":
 		return "is ignored: it must be " + k.Prefixes[0] + known

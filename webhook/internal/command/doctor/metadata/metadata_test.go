@@ -24,6 +24,7 @@ func ingress(annotations map[string]string) *claim.Claim {
 }
 
 func TestMistakes(t *testing.T) {
+	// P/ stands for prefix, and A/ for alpha.
 	for metadata, want := range map[string]string{
 		`annotations: {P/hostname: "*.example.org, Bücher.example.org.,", P/target: "::1,lb.example.org", P/ttl: 5m}`: "",
 		`annotations: {P/aws-weight: "1", P/exclude: "true", P/webhook-ttl: "1", A/ttl: "60", P/ttl: "60", team: a}`:  "",
@@ -69,7 +70,8 @@ func TestMistakes(t *testing.T) {
 func TestAKeyWithAMissingLetterIsFound(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		key := prefix + rapid.SampledFrom(names()).Draw(t, "name")
-		at := rapid.IntRange(0, len(key)-1).Filter(func(i int) bool { return key[i] >= 'a' }).Draw(t, "letter")
+		isLetter := func(i int) bool { return key[i] >= 'a' }
+		at := rapid.IntRange(0, len(key)-1).Filter(isLetter).Draw(t, "letter")
 		got := keys().Mistakes(ingress(map[string]string{key[:at] + key[at+1:]: "value"}))
 		if len(got) != 1 || !strings.HasSuffix(got[0], "must be "+key) {
 			t.Fatalf("got %q, want %s", got, key)
