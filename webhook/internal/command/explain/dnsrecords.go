@@ -12,10 +12,12 @@ import (
 
 // printDNSRecords adds the DNSRecords of a host to the text output. release can be nil.
 func (e *explanation) printDNSRecords(ctx context.Context, release *pod.Pod, to io.Writer) {
-	if release == nil || e.Output != "text" || strings.Contains(e.Name, "/") {
+	isObject := strings.Contains(e.Name, "/")
+	if release == nil || e.Output != "text" || isObject {
 		return
 	}
 	for _, line := range release.DNSRecords(ctx, e.Name) {
-		fmt.Fprintf(to, "\n%s\n", strings.Join(strings.FieldsFunc(line, unicode.IsControl), " "))
+		printable := strings.Join(strings.FieldsFunc(line, unicode.IsControl), " ")
+		fmt.Fprintf(to, "\n%s\n", printable)
 	}
 }

@@ -144,7 +144,7 @@ func (e *explanation) ask(ctx context.Context, object claim.Ref) (knownNames, er
 	requested := page.Hosts{Object: object, Hosts: []string{e.Name}}
 	if object.Namespace != "" {
 		if _, err := fetchInto(ctx, client, base.JoinPath("objects", object.Kind, object.Namespace, object.Name), &requested); err != nil {
-			return knownNames{final: errors.As(err, new(page.NotFound))}, err
+			return knownNames{final: isNotFound(err)}, err
 		}
 	}
 
@@ -159,7 +159,7 @@ func (e *explanation) ask(ctx context.Context, object claim.Ref) (knownNames, er
 		}
 		body, err := fetchInto(ctx, client, address, &known)
 		if err != nil {
-			return knownNames{final: errors.As(err, new(page.NotFound))}, err
+			return knownNames{final: isNotFound(err)}, err
 		}
 		missing = append(missing, known.Missing()...)
 		missing = append(missing, known.Denied(requested.Object)...)
@@ -246,6 +246,8 @@ func (e *explanation) connect(ctx context.Context) (*http.Client, *url.URL, erro
 	return client, server.JoinPath("api", "v1", "namespaces", namespace, resource, fmt.Sprintf("%s:%d", name, e.Port), "proxy"), nil
 }
 
+func isNotFound(err error) bool { return errors.As(err, new(page.NotFound)) }
+
 func isHTTP(u *url.URL) bool { return u.Scheme == "http" || u.Scheme == "https" }
 
 // findPod returns the pod to connect to. It is nil if flags name a Service, or a pod that cannot be listed.
@@ -253,7 +255,7 @@ func (e *explanation) findPod(ctx context.Context) (found *pod.Pod, err error) {
 	if e.throughAPI() && e.Service == "" {
 		found, err = pod.Find(ctx, e.Kubernetes, e.userAgent, e.Namespace, e.Pod)
 		if e.Pod != "" {
-			err = nil
+			err = nil // a named pod can be reached without the permission to list pods
 		}
 	}
 	return found, err

@@ -23,15 +23,16 @@ func explained(t *testing.T, args ...string) (string, error) {
 	return stdout.String(), err
 }
 
-// The API server proxies the request to a Service, or to a pod that is found by its label.
-func TestExplainThroughTheAPIServer(t *testing.T) {
+// startAPIServer starts an API server with these pods in namespace dns, and returns the path of its kubeconfig.
+// Namespace default is empty, and namespace secret is forbidden.
+func startAPIServer(t *testing.T, pods ...string) string {
+	t.Helper()
 	pages := http.NewServeMux()
 	pages.HandleFunc("GET /names/{name}", func(w http.ResponseWriter, q *http.Request) {
 		host := q.PathValue("name")
 		_ = json.NewEncoder(w).Encode(page.Explanation{Host: host, Views: []view.Name{{View: "public", Host: host, State: view.Published}}})
 	})
 
-	pods := []string{"dns-webhook-x"}
 	mux := http.NewServeMux()
 	list := func(w http.ResponseWriter, q *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
@@ -67,48 +68,42 @@ func TestExplainThroughTheAPIServer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	run := func(args ...string) (string, error) {
+	return kubeconfig
+}
+
+// The API server proxies the request to a Service, or to a pod that is found by its label.
+func TestExplainThroughTheAPIServer(t *testing.T) {
+	withOnePod := startAPIServer(t, "dns-webhook-x")
+	run := func(kubeconfig string, args ...string) (string, error) {
 		return explained(t, append([]string{"www.example.org", "--kubeconfig=" + kubeconfig}, args...)...)
 	}
 
 	for _, args := range [][]string{nil, {"-n", "dns"}, {"-n", "dns", "--pod=dns-webhook-x"}, {"-n", "dns", "--service=hook", "--port=80"}} {
-		if text, err := run(args...); err != nil || !strings.Contains(text, "view public") {
+		if text, err := run(withOnePod, args...); err != nil || !strings.Contains(text, "view public") {
 			t.Errorf("%q: %v\n%s", args, err, text)
 		}
 	}
-	if _, err := run("-n", "secret"); err == nil || !strings.Contains(err.Error(), "pods is forbidden") {
+	if _, err := run(withOnePod, "-n", "secret"); err == nil || !strings.Contains(err.Error(), "pods is forbidden") {
 		t.Errorf("%v, want the API server's message", err)
 	}
 	for want, running := range map[string][]string{"no running pod": nil, "one of dns/a, dns/b": {"a", "b"}} {
-		pods = running
-		if _, err := run("-n", "dns"); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := run(startAPIServer(t, running...), "-n", "dns"); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)
 		}
 	}
 }
 
-// With --wait, the command returns when the host name, or all names of the object, are published.
-func TestExplainWaits(t *testing.T) {
-	published, excluded, denied := false, false, false
-	front := claim.Ref{Kind: "crd", Namespace: "shop", Name: "front"}
-	name := func(host string) view.Name {
-		n := view.Name{View: "public", Host: host, State: view.Waiting, Why: "for external-dns", Claims: []claim.Ref{front}}
-		if published {
-			n.State, n.Why = view.Published, ""
-		}
-		if excluded {
-			n.State, n.Decision = view.Dropped, "drop by rule 1"
-		}
-		if denied {
-			n.Denied = []view.Denial{{Object: front, Why: host + " belongs to namespace bank, by ingress/bank/www"}}
-		}
-		return n
-	}
-
-	hosts := []string{"a.example.org", "b.example.org"}
+// startWebhook starts a webhook that reports stateOf for each name, and returns its --url flag. Its only object is front, which
+// requests the hosts, and another name outside the zones.
+func startWebhook(t *testing.T, front claim.Ref, hosts []string, stateOf func(host string) view.Name) string {
+	t.Helper()
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /names/{name}", func(w http.ResponseWriter, q *http.Request) {
-		_ = json.NewEncoder(w).Encode(page.Explanation{Host: q.PathValue("name"), Views: []view.Name{name(q.PathValue("name"))}})
+		n := stateOf(q.PathValue("name"))
+		n.View = "public"
+		n.Host = q.PathValue("name")
+		n.Claims = []claim.Ref{front}
+		_ = json.NewEncoder(w).Encode(page.Explanation{Host: n.Host, Views: []view.Name{n}})
 	})
 	mux.HandleFunc("GET /objects/{kind}/{namespace}/{name}", func(w http.ResponseWriter, q *http.Request) {
 		if q.PathValue("kind") == "ingress" {
@@ -120,48 +115,64 @@ func TestExplainWaits(t *testing.T) {
 	})
 	hook := httptest.NewServer(mux)
 	t.Cleanup(hook.Close)
+	return "--url=" + hook.URL
+}
+
+// With --wait, the command returns when the host name, or all names of the object, are published.
+func TestExplainWaits(t *testing.T) {
+	front := claim.Ref{Kind: "crd", Namespace: "shop", Name: "front"}
+	hosts := []string{"a.example.org", "b.example.org"}
+	pending := startWebhook(t, front, hosts, func(string) view.Name { return view.Name{State: view.Waiting, Why: "for external-dns"} })
+	published := startWebhook(t, front, hosts, func(string) view.Name { return view.Name{State: view.Published} })
 
 	for _, subject := range []string{hosts[0], "dnsendpoint/shop/front"} {
-		published = false
-		text, err := explained(t, subject, "--url="+hook.URL, "--wait=10ms")
+		text, err := explained(t, subject, pending, "--wait=10ms")
 		hasReason := err != nil && strings.Contains(err.Error(), "not published within 10ms: view public: pending: for external-dns")
 		if !hasReason || !strings.Contains(text, hosts[0]) {
 			t.Errorf("%s: %v, want the reason\n%s", subject, err, text)
 		}
 
-		published = true
-		text, err = explained(t, subject, "--url="+hook.URL, "--wait=1m")
-		isObject := subject != hosts[0]
-		showsSecondHost := strings.Contains(text, hosts[1])
-		showsOutsideHost := strings.Contains(text, "www.example.com is in no zone of the views")
-		if err != nil || !strings.Contains(text, hosts[0]) || showsSecondHost != isObject || showsOutsideHost != isObject {
+		text, err = explained(t, subject, published, "--wait=1m")
+		if err != nil || !strings.Contains(text, hosts[0]) {
 			t.Errorf("%s: %v\n%s", subject, err, text)
+		}
+		isObject := subject != hosts[0]
+		for _, aboutOtherHost := range []string{hosts[1], "www.example.com is in no zone of the views"} {
+			isShown := strings.Contains(text, aboutOtherHost)
+			if isObject && !isShown {
+				t.Errorf("%s: %q is missing in\n%s", subject, aboutOtherHost, text)
+			}
+			if !isObject && isShown {
+				t.Errorf("%s: %q must not be in\n%s", subject, aboutOtherHost, text)
+			}
 		}
 	}
 
-	denied = true
-	if _, err := explained(t, hosts[0], "--url="+hook.URL, "--wait=10ms"); err != nil {
+	denied := startWebhook(t, front, hosts, func(host string) view.Name {
+		denial := view.Denial{Object: front, Why: host + " belongs to namespace bank, by ingress/bank/www"}
+		return view.Name{State: view.Published, Denied: []view.Denial{denial}}
+	})
+	if _, err := explained(t, hosts[0], denied, "--wait=10ms"); err != nil {
 		t.Errorf("%v, want no error because the name is published", err)
 	}
-	_, err := explained(t, "dnsendpoints/shop/front", "--url="+hook.URL, "--wait=10ms")
+	_, err := explained(t, "dnsendpoints/shop/front", denied, "--wait=10ms")
 	if want := "view public: not allowed: a.example.org belongs to namespace bank"; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("%v, want %q: the name is published for another object", err, want)
 	}
 
-	denied = false
 	for _, name := range []string{"", ".", "ingress/front", "https://www.example.org"} {
-		_, err := explained(t, name, "--wait=1ms", "--url="+hook.URL)
+		_, err := explained(t, name, "--wait=1ms", published)
 		if err == nil || !strings.Contains(err.Error(), "must be a host name, or an object as KIND/NAMESPACE/NAME") {
 			t.Errorf("%q: %v", name, err)
 		}
 	}
-	_, err = explained(t, "ingress/shop/front", "--url="+hook.URL, "--wait=1h")
+	_, err = explained(t, "ingress/shop/front", published, "--wait=1h")
 	if err == nil || err.Error() != "ingress/shop/front does not exist" {
 		t.Errorf("%v, want an error at once: waiting does not change it", err)
 	}
 
-	excluded = true
-	_, err = explained(t, hosts[0], "--url="+hook.URL, "--wait=1h")
+	excluded := startWebhook(t, front, hosts, func(string) view.Name { return view.Name{State: view.Dropped, Decision: "drop by rule 1"} })
+	_, err = explained(t, hosts[0], excluded, "--wait=1h")
 	if want := "not published, and waiting does not change that: view public: excluded by rule 1"; err == nil || err.Error() != want {
 		t.Errorf("%v, want at once %q", err, want)
 	}

@@ -17,7 +17,7 @@ const killed commandline.ExitStatus = 137
 // runInPod runs the command in a pod whose pages the API server cannot reach. If that pod ends, it continues to wait in another one.
 func (e *explanation) runInPod(ctx context.Context, found *pod.Pod, stdout, stderr io.Writer) error {
 	return repeatWhileKilled(ctx, e.Wait, func(remaining time.Duration) error {
-		if remaining < e.Wait {
+		if isRetry := remaining < e.Wait; isRetry {
 			found, _ = e.findPod(ctx) // its successor may not exist yet
 		}
 		if found == nil {

@@ -12,7 +12,7 @@ func TestTheWaitContinuesAfterItsPodHasEnded(t *testing.T) {
 		var waits []time.Duration
 		err := repeatWhileKilled(t.Context(), time.Minute, func(remaining time.Duration) error {
 			waits = append(waits, remaining)
-			time.Sleep(29 * time.Second)
+			time.Sleep(29 * time.Second) // with the pause before the retry, an attempt takes 30 seconds
 			return killed
 		})
 		if want := []time.Duration{time.Minute, 30 * time.Second}; err == nil || !slices.Equal(waits, want) {
