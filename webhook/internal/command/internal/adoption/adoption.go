@@ -51,7 +51,7 @@ func find(
 
 	var taken []*endpoint.Endpoint
 	for _, n := range all {
-		if n.Left == "" {
+		if n.Left == "" { // there is no reason to leave the name
 			taken = append(taken, n.Records...)
 		}
 	}
@@ -95,7 +95,8 @@ func Simulate(ctx context.Context, s *dryrun.Session, from string) (warnings []s
 	if err != nil {
 		return nil, err
 	}
-	_, changes, err := find(ctx, s, zones, names, from, true)
+	const onlyFrom = true
+	_, changes, err := find(ctx, s, zones, names, from, onlyFrom)
 	if err != nil {
 		return nil, err
 	}
@@ -105,15 +106,15 @@ func Simulate(ctx context.Context, s *dryrun.Session, from string) (warnings []s
 		for _, n := range names[v] {
 			published[n.Host] = n.State == view.Published || n.State == view.LeftAlone
 		}
-		var left []string
-		for name := range zones.exists {
+		var notUpdated []string
+		for name := range zones.recordTypes {
 			if name.view == v && !published[name.host] && slices.Contains(zones.Owners(v, name.host), from) {
-				left = append(left, name.host)
+				notUpdated = append(notUpdated, name.host)
 			}
 		}
-		if left != nil {
+		if notUpdated != nil {
 			warnings = append(warnings, fmt.Sprintf("view %s would not update %s of owner %q, such as %s, because it publishes no object for them",
-				v, preview.Counted(len(left), "name", "names"), from, slices.Min(left)))
+				v, preview.Counted(len(notUpdated), "name", "names"), from, slices.Min(notUpdated)))
 		}
 	}
 

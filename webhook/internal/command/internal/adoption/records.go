@@ -29,7 +29,7 @@ type Name struct {
 // Zones contains the records of all views, as external-dns receives them.
 type Zones struct {
 	viewOf           func(setID string) string
-	exists           map[viewHost][]string // the types of the records
+	recordTypes      map[viewHost][]string // the types of the records
 	owners           map[viewHost][]owner
 	ownershipRecords map[endpoint.EndpointKey]*endpoint.Endpoint
 }
@@ -47,7 +47,7 @@ type owner struct {
 func Read(records []*endpoint.Endpoint, viewOf func(setID string) string) *Zones {
 	z := &Zones{
 		viewOf:           viewOf,
-		exists:           map[viewHost][]string{},
+		recordTypes:      map[viewHost][]string{},
 		owners:           map[viewHost][]owner{},
 		ownershipRecords: map[endpoint.EndpointKey]*endpoint.Endpoint{},
 	}
@@ -61,7 +61,7 @@ func Read(records []*endpoint.Endpoint, viewOf func(setID string) string) *Zones
 			continue
 		}
 		name := viewHost{viewOf(e.SetIdentifier), e.DNSName}
-		z.exists[name] = append(z.exists[name], e.RecordType)
+		z.recordTypes[name] = append(z.recordTypes[name], e.RecordType)
 	}
 	for e, o := range owners {
 		v := viewOf(e.SetIdentifier)
@@ -98,7 +98,7 @@ func (z *Zones) hostsOf(v, text string) (hosts []string) {
 	longest := ""
 	for host := range possibleHosts(text) {
 		isLonger := len(strings.TrimPrefix(host, "*")) > len(strings.TrimPrefix(longest, "*"))
-		if isLonger && z.exists[viewHost{v, host}] != nil {
+		if isLonger && z.recordTypes[viewHost{v, host}] != nil {
 			longest = host
 		}
 	}
@@ -113,7 +113,7 @@ func (z *Zones) hostsOf(v, text string) (hosts []string) {
 func possibleHosts(text string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		label, _, _ := strings.Cut(text, ".")
-		starts := []int{0}
+		starts := []int{0} // where the host can begin: at the start, or after a record type such as "a-"
 		if typ, _, typed := strings.Cut(label, "-"); typed {
 			starts = append(starts, len(typ)+1)
 		}
@@ -121,10 +121,10 @@ func possibleHosts(text string) iter.Seq[string] {
 			if !strings.ContainsRune("-._", rune(text[i])) {
 				continue
 			}
-			if !yield(text[i+1:]) {
+			if !yield(text[i+1:]) { // without a prefix that ends here
 				return
 			}
-			if text[i] == '.' && !yield("*"+text[i:]) {
+			if text[i] == '.' && !yield("*"+text[i:]) { // with the wildcard restored
 				return
 			}
 			for _, start := range starts {
@@ -133,7 +133,7 @@ func possibleHosts(text string) iter.Seq[string] {
 					continue
 				}
 				for end := i; end < len(text); end++ {
-					if text[end] == '.' && !yield(text[start:i]+text[end:]) {
+					if text[end] == '.' && !yield(text[start:i]+text[end:]) { // without the suffix from i to end
 						return
 					}
 				}
@@ -157,9 +157,9 @@ func (z *Zones) Names(names []view.Name, unowned []*endpoint.Endpoint, own, from
 		if !isRequested || !isWanted || len(records[key]) == 0 {
 			continue
 		}
-		t := Name{View: n.View, Host: n.Host, Records: records[key], claims: slices.Concat(n.Claims, labeledObjects(records[key]))}
-		t.Left = z.Left(t, own, from)
-		all = append(all, t)
+		found := Name{View: n.View, Host: n.Host, Records: records[key], claims: slices.Concat(n.Claims, labeledObjects(records[key]))}
+		found.Left = z.Left(found, own, from)
+		all = append(all, found)
 	}
 	return all
 }
@@ -184,15 +184,16 @@ func (z *Zones) Owners(view, host string) (ids []string) {
 // Left returns why external-dns must not take ownership of a name, or "" if it can.
 func (z *Zones) Left(n Name, own, from string) (why string) {
 	for _, o := range z.owners[viewHost{n.View, n.Host}] {
-		if from == "" || o.id != from {
-			why = cmp.Or(why, o.keeps(n.claims, own))
+		isFormerOwner := from != "" && o.id == from
+		if !isFormerOwner {
+			why = cmp.Or(why, o.whyKept(n.claims, own))
 		}
 	}
 	return why
 }
 
-// keeps returns why external-dns must not take ownership from this owner, or "" if the owner is external-dns itself, with another prefix.
-func (o owner) keeps(claims []claim.Ref, own string) string {
+// whyKept returns why external-dns must not take ownership from this owner, or "" if the owner is external-dns itself, with another prefix.
+func (o owner) whyKept(claims []claim.Ref, own string) string {
 	switch {
 	case o.id == "":
 		return "its ownership record " + o.record + " is encrypted"
@@ -245,10 +246,10 @@ func (z *Zones) superseded(taken, ownershipRecords []*endpoint.Endpoint, from st
 // describedBy returns the existing records that an ownership record may describe. If its name has a record type, only that type matches.
 func (z *Zones) describedBy(text *endpoint.Endpoint) (keys []endpoint.EndpointKey) {
 	v := z.viewOf(text.SetIdentifier)
-	named := maps.Collect(ownership.Records(text.DNSName))
+	typeByHost := maps.Collect(ownership.Records(text.DNSName))
 	for _, host := range z.hostsOf(v, text.DNSName) {
-		for _, typ := range z.exists[viewHost{v, host}] {
-			if named[host] == "" || named[host] == typ {
+		for _, typ := range z.recordTypes[viewHost{v, host}] {
+			if typeByHost[host] == "" || typeByHost[host] == typ {
 				keys = append(keys, endpoint.EndpointKey{DNSName: host, RecordType: typ, SetIdentifier: text.SetIdentifier})
 			}
 		}

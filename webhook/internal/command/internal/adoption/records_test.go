@@ -165,6 +165,7 @@ func TestOnlyOwnershipRecordsOfAdoptedRecordsAreSuperseded(t *testing.T) {
 	others := []*endpoint.Endpoint{
 		endpoint.NewEndpoint("www.example.org", "MX", "10 mx.example.org"), endpoint.NewEndpoint("shop.example.org", "A", "10.0.0.2"),
 	}
+	// The value is the number of superseded records if the zone has only this ownership record.
 	for e, want := range map[*endpoint.Endpoint]int{
 		text("a-www", blue):           1,
 		text("k8s.main.a-www", blue):  1,
