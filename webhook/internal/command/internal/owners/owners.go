@@ -35,7 +35,7 @@ func Of(zone []backend.RRset, registry ownership.Registry) (all []Owned) {
 		if o.Owner == "" {
 			continue
 		}
-		o.Record, _ = first(registry.NotedAt(text.Name), text.SetID, records)
+		o.Record, _ = firstExisting(registry.NotedAt(text.Name), text.SetID, records)
 		if o.Record != nil {
 			for name, typ := range registry.NotedAt(text.Name) {
 				if name != o.Record.Name && records[backend.Key{Name: name, Type: typ, SetID: text.SetID}] != nil {
@@ -47,7 +47,7 @@ func Of(zone []backend.RRset, registry ownership.Registry) (all []Owned) {
 		}
 
 		var skipped bool
-		o.Record, skipped = first(ownership.Records(text.Name), text.SetID, records)
+		o.Record, skipped = firstExisting(ownership.Records(text.Name), text.SetID, records)
 		if o.Record == nil {
 			continue
 		}
@@ -71,8 +71,11 @@ func Of(zone []backend.RRset, registry ownership.Registry) (all []Owned) {
 	return all
 }
 
-// first returns the first candidate (name and type) that exists in records. skipped reports whether an earlier candidate had a type.
-func first(candidates iter.Seq2[string, string], setID string, records map[backend.Key]*backend.RRset) (_ *backend.RRset, skipped bool) {
+// firstExisting returns the first candidate (name and type) that exists in records.
+// skipped reports whether an earlier candidate had a type.
+func firstExisting(
+	candidates iter.Seq2[string, string], setID string, records map[backend.Key]*backend.RRset,
+) (_ *backend.RRset, skipped bool) {
 	for name, typ := range candidates {
 		if r := records[backend.Key{Name: name, Type: typ, SetID: setID}]; r != nil {
 			return r, skipped
