@@ -13,10 +13,10 @@ import (
 
 const nameServerLabel = "app.kubernetes.io/name=spokedns-nameserver"
 
-// PossibleCauses returns what in the release can cause some errors, although it is normal otherwise.
-func (p *Pod) PossibleCauses(ctx context.Context, errors string) []Problem {
+// PossibleCauses returns the parts of the release that can explain the errors in a text. Without these errors, they are no problem.
+func (p *Pod) PossibleCauses(ctx context.Context, errorText string) []Problem {
 	mentions := func(words ...string) bool {
-		return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(errors, word) })
+		return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(errorText, word) })
 	}
 	in := &inspection{Pod: p}
 	if mentions("timeout", "timed out", "deadline exceeded", "no response", "no answer") {
@@ -34,7 +34,7 @@ func (p *Pod) PossibleCauses(ctx context.Context, errors string) []Problem {
 	if mentions("no such host", "forbidden", "Unauthorized") && !isExplained {
 		in.add("release", Problem{
 			Severity: Suspicious, Message: "a Service, role or service account of the release may be missing",
-			Fix: p.restoresObjects(),
+			Fix: p.restoreAdvice(),
 		})
 	}
 	return in.problems
@@ -46,8 +46,9 @@ func (in *inspection) suspectNetworkPolicies(ctx context.Context) {
 	for _, policy := range inNamespace[networkingv1.NetworkPolicy](ctx, in, "/apis/networking.k8s.io/v1", "networkpolicies", "") {
 		selector, err := metav1.LabelSelectorAsSelector(&policy.Spec.PodSelector)
 		isSelected := func(p corev1.Pod) bool { return selector.Matches(labels.Set(p.Labels)) }
-		isUsual := policy.Labels[instanceLabel] == in.release() && !slices.Contains(policy.Spec.PolicyTypes, networkingv1.PolicyTypeEgress)
-		if err == nil && !isUsual && slices.ContainsFunc(pods, isSelected) {
+		limitsEgress := slices.Contains(policy.Spec.PolicyTypes, networkingv1.PolicyTypeEgress)
+		isOwnIngressPolicy := policy.Labels[instanceLabel] == in.release() && !limitsEgress
+		if err == nil && !isOwnIngressPolicy && slices.ContainsFunc(pods, isSelected) {
 			in.add("release", Problem{
 				Severity: Suspicious, Message: "networkpolicy/" + policy.Name + " limits the connections of the release's pods",
 				Fix: "check that it allows the DNS services, the cluster's DNS, and the API server",

@@ -29,7 +29,8 @@ func (s Selection) Locate(ctx context.Context, in *commandline.Invocation, like,
 	if in.HasConfiguration() || like != "" {
 		return found, nil
 	}
-	if _, err := os.Stat(commandline.ChartConfig); err == nil && s == (Selection{}) {
+	selectsNoPod := s == Selection{}
+	if _, err := os.Stat(commandline.ChartConfig); err == nil && selectsNoPod {
 		in.Config = commandline.ChartConfig
 		return found, nil
 	}
@@ -56,7 +57,7 @@ func (p *Pod) Arguments(given []string) []string {
 		case "--plugin": // it has no value to skip
 		case "--pod", "--kubeconfig", "--kube-context":
 			if !hasValue {
-				i++
+				i++ // the value is the next argument
 			}
 		default:
 			all = append(all, given[i])
@@ -96,7 +97,8 @@ func (p *Pod) Exec(ctx context.Context, args []string, stdin io.Reader, stdout, 
 	err := kubectl.Run()
 	fmt.Fprint(stderr, exitMessage.ReplaceAllString(messages.String(), ""))
 	if exit, ended := errors.AsType[*exec.ExitError](err); ended {
-		return commandline.ExitStatus(max(1, exit.ExitCode())) // it has printed the reason
+		// kubectl has printed the reason. After a signal, the exit code is -1.
+		return commandline.ExitStatus(max(1, exit.ExitCode()))
 	}
 	return err
 }

@@ -16,41 +16,41 @@ const zonesGroup = "/apis/dns.spokedns.io/v1alpha1"
 // maxOfAKind is the number of objects of one kind whose conditions are reported.
 const maxOfAKind = 5
 
-// conditioned is an object of zonecontroller.
-type conditioned struct {
+// zoneObject is an object of zonecontroller.
+type zoneObject struct {
 	Metadata metav1.ObjectMeta
-	Spec     struct { // of a DNSRecord
+	Spec     struct { // only a DNSRecord has these fields
 		Name, Type string
 		Values     []string
 	}
 	Status struct {
 		Conditions []metav1.Condition
-		FQDN, Zone string // of a DNSRecord
+		FQDN, Zone string // only a DNSRecord has these fields
 	}
 }
 
 // checkConditions reports what zonecontroller says about the release's servers and zones, and about the records of all namespaces.
 func (in *inspection) checkConditions(ctx context.Context) {
-	servers := inNamespace[conditioned](ctx, in, zonesGroup, "dnsservers", "")
+	servers := inNamespace[zoneObject](ctx, in, zonesGroup, "dnsservers", "")
 	in.addConditions("dnsserver", servers)
-	in.addConditions("dnszone", inNamespace[conditioned](ctx, in, zonesGroup, "dnszones", ""))
+	in.addConditions("dnszone", inNamespace[zoneObject](ctx, in, zonesGroup, "dnszones", ""))
 	if len(servers) == 0 {
 		return
 	}
-	records, err := listAll[conditioned](ctx, in.api, zonesGroup+"/dnsrecords", "")
+	records, err := listAll[zoneObject](ctx, in.api, zonesGroup+"/dnsrecords", "")
 	if err != nil {
 		in.unread = append(in.unread, "dnsrecords")
 	}
 	in.addConditions("dnsrecord", records)
 }
 
-func (in *inspection) addConditions(kind string, objects []conditioned) {
+func (in *inspection) addConditions(kind string, objects []zoneObject) {
 	var all []Problem
 	for _, o := range objects {
-		if state := o.trouble(); state != "" {
+		if trouble := o.trouble(); trouble != "" {
 			all = append(all, Problem{
-				Severity: Suspicious, Message: fmt.Sprintf("%s/%s/%s %s", kind, o.Metadata.Namespace, o.Metadata.Name, state),
-				Fix: o.fix(kind, state),
+				Severity: Suspicious, Message: fmt.Sprintf("%s/%s/%s %s", kind, o.Metadata.Namespace, o.Metadata.Name, trouble),
+				Fix: o.fix(kind, trouble),
 			})
 		}
 	}
@@ -60,16 +60,16 @@ func (in *inspection) addConditions(kind string, objects []conditioned) {
 	in.add("status", all...)
 }
 
-func (o *conditioned) fix(kind, trouble string) string {
+func (o *zoneObject) fix(kind, trouble string) string {
 	if o.Status.FQDN != "" && strings.Contains(trouble, "delete it in DNS") {
 		return "first run `spokedns explain " + shell.Quote(o.Status.FQDN) + "`. If it names an object, that would restore a deleted record: " +
 			"remove the name from the object, or delete the DNSRecord"
 	}
-	return hasDetails("kubectl -n " + o.Metadata.Namespace + " describe " + kind + "s.dns.spokedns.io " + o.Metadata.Name)
+	return seeCommand("kubectl -n " + o.Metadata.Namespace + " describe " + kind + "s.dns.spokedns.io " + o.Metadata.Name)
 }
 
 // trouble describes the status of an object that does not work as specified, or returns "".
-func (o *conditioned) trouble() string {
+func (o *zoneObject) trouble() string {
 	ready := meta.FindStatusCondition(o.Status.Conditions, "Ready")
 	degraded := meta.FindStatusCondition(o.Status.Conditions, "Degraded")
 	switch {

@@ -11,7 +11,7 @@ import (
 func (p *Pod) DNSRecords(ctx context.Context, host string) (all []string) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	records, _ := listAll[conditioned](ctx, p.api, zonesGroup+"/dnsrecords", "") // many clusters lack the CRD
+	records, _ := listAll[zoneObject](ctx, p.api, zonesGroup+"/dnsrecords", "") // many clusters lack the CRD
 	for _, r := range records {
 		if r.isFor(strings.ToLower(host)) {
 			all = append(all, fmt.Sprintf("dnsrecord/%s/%s (%s %.200q, zone %q) %s",
@@ -22,9 +22,10 @@ func (p *Pod) DNSRecords(ctx context.Context, host string) (all []string) {
 }
 
 // isFor reports whether a DNSRecord has a host, or may be meant for it while it has no zone.
-func (o *conditioned) isFor(host string) bool {
+func (o *zoneObject) isFor(host string) bool {
 	if o.Status.FQDN != "" {
 		return strings.TrimSuffix(o.Status.FQDN, ".") == host
 	}
+	// The name can be relative. With the dots, only whole labels match.
 	return strings.HasPrefix(host+".", strings.TrimSuffix(o.Spec.Name, ".")+".")
 }

@@ -28,18 +28,19 @@ type Problem struct {
 	Check, Message, Fix string
 }
 
-func hasDetails(command string) string { return "`" + command + "` has the details" }
+func seeCommand(command string) string { return "`" + command + "` has the details" }
 
 // inspection reads the objects of a release with the user's permissions. The webhook may not read them.
 type inspection struct {
 	*Pod
 	problems []Problem
-	unread   []string // resources
+	unread   []string // the resources that could not be listed
 }
 
 // Problems returns what is wrong with the pod's release. The leader cannot know that, for example, its successor crashes.
 func (p *Pod) Problems(ctx context.Context) []Problem {
-	ctx, cancel := context.WithTimeout(ctx, 4*timeout)
+	const inspectionTimeout = 4 * timeout // for all requests together
+	ctx, cancel := context.WithTimeout(ctx, inspectionTimeout)
 	defer cancel()
 	in := &inspection{Pod: p}
 	pods := in.pods(ctx)

@@ -20,8 +20,9 @@ func expectTexts[T any](t *testing.T, describe func(*T) string, wants map[string
 		if err := yaml.Unmarshal([]byte(text), &object); err != nil {
 			t.Fatal(err)
 		}
-		got := strings.Trim(describe(&object), "[]")
-		if !strings.Contains(got, want) || (got == "") != (want == "") {
+		got := strings.Trim(describe(&object), "[]") // an empty list is printed as []
+		isUnexpected := want == "" && got != ""
+		if isUnexpected || !strings.Contains(got, want) {
 			t.Errorf("%s: got %q, want %q", text, got, want)
 		}
 	}
@@ -50,7 +51,7 @@ func TestProblemsOfAService(t *testing.T) {
 
 func TestTroubleInConditions(t *testing.T) {
 	const ready = `{type: Ready, status: "True", observedGeneration: 1}`
-	expectTexts(t, (*conditioned).trouble, map[string]string{
+	expectTexts(t, (*zoneObject).trouble, map[string]string{
 		`status: {conditions: [` + ready + `]}`:                                                 "",
 		`{metadata: {generation: 2}, status: {conditions: [` + ready + `]}}`:                    "no current status",
 		`status: {conditions: [{type: Ready, status: "False", reason: Invalid, message: ttl}]}`: "(Invalid): ttl",

@@ -30,17 +30,17 @@ func (in *inspection) addManualChange(resource string, o *metav1.ObjectMeta) {
 	if fields := manualFields(o.ManagedFields); len(fields) > 0 {
 		in.add("release", Problem{
 			Severity: Suspicious, Message: fmt.Sprintf("%s/%s was edited with kubectl: %.200s", resource, o.Name, strings.Join(fields, ", ")),
-			Fix: "unless that was undone, undo it, or move it into the values. " + in.showsDifferences(),
+			Fix: "unless that was undone, undo it, or move it into the values. " + in.diffAdvice(),
 		})
 	}
 }
 
-func (p *Pod) showsDifferences() string {
+func (p *Pod) diffAdvice() string {
 	return fmt.Sprintf("`helm -n %s get manifest %s | kubectl -n %[1]s diff -f -` shows what was changed or deleted", p.Namespace, p.release())
 }
 
-func (p *Pod) restoresObjects() string {
-	return p.showsDifferences() + ". helm upgrade restores that; after an edit with kubectl, Helm 4 needs --force-conflicts"
+func (p *Pod) restoreAdvice() string {
+	return p.diffAdvice() + ". helm upgrade restores that; after an edit with kubectl, Helm 4 needs --force-conflicts"
 }
 
 // manualFields returns the paths of the fields that a person has set last, except for metadata and the number of replicas.

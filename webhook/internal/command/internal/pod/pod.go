@@ -31,7 +31,7 @@ const (
 type Pod struct {
 	Namespace, Name string
 
-	args             []string // of the webhook's container
+	args             []string // the arguments of the webhook's container
 	externalDNSFlags []string
 	replicas         []*corev1.Pod // all pods of its release
 	pagesListen      string
@@ -133,6 +133,7 @@ func list(ctx context.Context, api *listwatch.Client, path, name string) ([][]*c
 	return slices.Collect(maps.Values(found)), err
 }
 
+// usability ranks pods: a ready one is better than a running one, which is better than any other.
 func usability(p *corev1.Pod) int {
 	switch {
 	case isReady(p):
@@ -148,7 +149,7 @@ func (p *Pod) ServesPagesAt(port int) bool {
 	if p.pagesListen == "" {
 		return true
 	}
-	host, own, _ := net.SplitHostPort(p.pagesListen)
+	host, pagesPort, _ := net.SplitHostPort(p.pagesListen)
 	isLoopback := host == "localhost" || net.ParseIP(host).IsLoopback()
-	return own == strconv.Itoa(port) && !isLoopback
+	return pagesPort == strconv.Itoa(port) && !isLoopback
 }

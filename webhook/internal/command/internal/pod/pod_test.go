@@ -31,7 +31,9 @@ func TestProblemOfAPod(t *testing.T) {
 		if got := problemOf(&p).Message; !strings.HasSuffix(got, want) {
 			t.Errorf("%s: got %q, want %q", status, got, want)
 		}
-		if fix := problemOf(&p).Fix; strings.Contains(fix, "memory limit") != strings.Contains(status, "OOMKilled") {
+		fix := problemOf(&p).Fix
+		wantMemoryAdvice := strings.Contains(status, "OOMKilled")
+		if got := strings.Contains(fix, "memory limit"); got != wantMemoryAdvice {
 			t.Errorf("%s: the fix is %q", status, fix)
 		}
 	}

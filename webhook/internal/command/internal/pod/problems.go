@@ -12,8 +12,8 @@ import (
 // podProblem is why a pod is not ready. It is Suspicious while nothing has failed yet.
 type podProblem struct {
 	Problem
-	crashed  string // the container whose log has the reason, if any
-	previous string // the flag that selects this log, also if the container runs again
+	crashedContainer string // the container whose log has the reason, if any
+	previousFlag     string // the flag that selects this log, also if the container runs again
 }
 
 // checkPods reports the pods that are not ready, and those of failed hooks, whose output a GitOps controller does not show.
@@ -47,8 +47,8 @@ func isJob(p *corev1.Pod) bool { return p.Spec.RestartPolicy != corev1.RestartPo
 func (p *Pod) detailOf(ctx context.Context, name string, problem podProblem) string {
 	var text []byte
 	switch {
-	case problem.crashed != "":
-		text, _ = p.kubectl(ctx, "logs", name, "--container="+problem.crashed, "--tail=3", problem.previous).Output()
+	case problem.crashedContainer != "":
+		text, _ = p.kubectl(ctx, "logs", name, "--container="+problem.crashedContainer, "--tail=3", problem.previousFlag).Output()
 		return lastLines(string(text))
 	case problem.Severity == Suspicious:
 		text, _ = p.kubectl(ctx, "get", "events", "--field-selector=type=Warning,reason!=Unhealthy,involvedObject.name="+name,
@@ -60,11 +60,12 @@ func (p *Pod) detailOf(ctx context.Context, name string, problem podProblem) str
 
 // lastLines returns the end of a log. A short last line, such as that of BIND, rarely has the reason.
 func lastLines(log string) (text string) {
-	const enough, maxLine = 150, 500
+	const enoughBytes, maxLineLength = 150, 500
 	lines := strings.Split(strings.TrimSpace(log), "\n")
-	for i := len(lines) - 1; i >= 0 && len(text) < enough; i-- {
-		if text == "" || len(lines[i]) <= maxLine {
-			text = fmt.Sprintf("%.*s\n%s", maxLine, lines[i], text)
+	// Lines are added from the end. The last line is shortened if it is too long, and earlier long lines are skipped.
+	for i := len(lines) - 1; i >= 0 && len(text) < enoughBytes; i-- {
+		if text == "" || len(lines[i]) <= maxLineLength {
+			text = fmt.Sprintf("%.*s\n%s", maxLineLength, lines[i], text)
 		}
 	}
 	return strings.TrimSpace(text)
@@ -78,7 +79,7 @@ func isReady(p *corev1.Pod) bool {
 
 // problemOf returns the first reason why a pod is not ready.
 func problemOf(p *corev1.Pod) podProblem {
-	describe := hasDetails("kubectl -n " + p.Namespace + " describe pod " + p.Name)
+	describe := seeCommand("kubectl -n " + p.Namespace + " describe pod " + p.Name)
 	for _, c := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
 		if c.Ready {
 			continue
@@ -90,12 +91,12 @@ func problemOf(p *corev1.Pod) podProblem {
 		subject := "container " + c.Name + " of pod " + p.Name
 		switch waiting := c.State.Waiting; {
 		case exit != nil:
-			previous := fmt.Sprint("--previous=", c.State.Running != nil)
-			fix := hasDetails("kubectl -n " + p.Namespace + " logs " + p.Name + " -c " + c.Name + " --tail=20 " + previous)
+			previousFlag := fmt.Sprint("--previous=", c.State.Running != nil)
+			fix := seeCommand("kubectl -n " + p.Namespace + " logs " + p.Name + " -c " + c.Name + " --tail=20 " + previousFlag)
 			if exit.Reason == "OOMKilled" {
 				fix = "raise its memory limit, which is one of the chart's values resources.limits.memory (docs/performance.md)"
 			}
-			return podProblem{crashed: c.Name, previous: previous, Problem: Problem{
+			return podProblem{crashedContainer: c.Name, previousFlag: previousFlag, Problem: Problem{
 				Message: fmt.Sprintf("%s has exited with status %d (%s)", subject, exit.ExitCode, exit.Reason),
 				Fix:     fix,
 			}}

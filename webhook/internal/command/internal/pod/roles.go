@@ -17,7 +17,7 @@ func (in *inspection) checkRoles(ctx context.Context) {
 			return
 		}
 		for _, o := range found {
-			isOfRelease := o.Namespace == in.Namespace || strings.HasPrefix(o.Name, in.Namespace+":") // another one can have the same name
+			isOfRelease := o.Namespace == in.Namespace || strings.HasPrefix(o.Name, in.Namespace+":") // release names are not unique
 			if isOfRelease {
 				all = append(all, o)
 				in.addManualChange(resource, &o.ObjectMeta)
@@ -25,7 +25,7 @@ func (in *inspection) checkRoles(ctx context.Context) {
 		}
 	}
 	for _, message := range unpairedRoles(all) {
-		in.add("release", Problem{Severity: Suspicious, Message: message, Fix: in.restoresObjects()})
+		in.add("release", Problem{Severity: Suspicious, Message: message, Fix: in.restoreAdvice()})
 	}
 }
 
@@ -41,9 +41,9 @@ func unpairedRoles(objects []rbacv1.RoleBinding) (all []string) {
 	}
 	for _, o := range objects {
 		switch role := o.RoleRef.Name; {
-		case role == "" && !isBound[o.Name]:
+		case role == "" && !isBound[o.Name]: // o is a role
 			all = append(all, "permissions are missing, because the role "+o.Name+" has no binding")
-		case role == o.Name && !exists[role]:
+		case role == o.Name && !exists[role]: // o is a binding of the role with its own name
 			all = append(all, "permissions are missing, because the role "+role+" does not exist")
 		}
 	}

@@ -22,7 +22,7 @@ type workload struct {
 	Status struct {
 		Replicas       int
 		Conditions     []appsv1.DeploymentCondition
-		UpdateRevision string // of a StatefulSet
+		UpdateRevision string // the latest revision of a StatefulSet
 	}
 }
 
@@ -30,7 +30,7 @@ type workload struct {
 func (w *workload) problems(kind string) []Problem {
 	name := kind + "/" + w.Metadata.Name
 	kubectl := "kubectl -n " + w.Metadata.Namespace
-	describe := hasDetails(kubectl + " describe " + name)
+	describe := seeCommand(kubectl + " describe " + name)
 	failure := slices.IndexFunc(w.Status.Conditions, func(c appsv1.DeploymentCondition) bool {
 		return c.Type == appsv1.DeploymentReplicaFailure && c.Status == corev1.ConditionTrue
 	})
@@ -81,7 +81,7 @@ func (in *inspection) checkServices(ctx context.Context, pods []corev1.Pod) {
 func serviceProblems(s *corev1.Service, pods []corev1.Pod) []Problem {
 	selector := labels.SelectorFromSet(s.Spec.Selector)
 	isSelected := func(p corev1.Pod) bool { return selector.Matches(labels.Set(p.Labels)) }
-	problem := Problem{Severity: Suspicious, Fix: hasDetails("kubectl -n " + s.Namespace + " describe service " + s.Name)}
+	problem := Problem{Severity: Suspicious, Fix: seeCommand("kubectl -n " + s.Namespace + " describe service " + s.Name)}
 	switch {
 	case len(pods) > 0 && !slices.ContainsFunc(pods, isSelected):
 		problem.Message = fmt.Sprintf("service/%s selects no pod with %s", s.Name, selector)
@@ -105,7 +105,7 @@ func (in *inspection) checkSecrets(ctx context.Context, pods []corev1.Pod) {
 	for i := range pods {
 		for _, name := range requiredSecrets(&pods[i]) {
 			if !slices.Contains(known, name) {
-				known = append(known, name)
+				known = append(known, name) // so that it is only reported once
 				in.add("release", Problem{
 					Message: "secret/" + name + " does not exist, and pod " + pods[i].Name + " needs it for each start",
 					Fix: "restore it, or correct its name in the values. For the release's own name servers, " +
