@@ -93,7 +93,7 @@ func (own *flags) readOldPath(name string, current *release.Release) *oldPath {
 	p := &oldPath{name: name, folder: err == nil && info.IsDir()}
 	p.content, p.err = manifest.ReadFile(name)
 	if p.err == nil && current != nil {
-		p.release, _ = release.Parse(name, p.content, own.Namespace) // otherwise it has manifests or a configuration
+		p.release, _ = release.Parse(name, p.content, own.Namespace) // a file that is no release has manifests or a configuration
 	}
 	return p
 }
@@ -112,8 +112,8 @@ func (own *flags) hasManifests(old, current *release.Release) bool {
 	if slices.Contains(own.File, own.Object) {
 		return true
 	}
-	isOther := func(ref manifest.Ref) bool { return current.Objects.Find(ref) == nil && ref.Namespace != old.Namespace }
-	return len(own.File) > 0 && slices.ContainsFunc(old.Objects.WithHosts(), isOther)
+	isOutsideRelease := func(ref manifest.Ref) bool { return current.Objects.Find(ref) == nil && ref.Namespace != old.Namespace }
+	return len(own.File) > 0 && slices.ContainsFunc(old.Objects.WithHosts(), isOutsideRelease)
 }
 
 // readOld reads what --diff names. For the rest, the base has the current settings and configuration.

@@ -39,7 +39,7 @@ func (own *flags) readObjects(f *config.File, stdin io.Reader, settings *dryrun.
 
 	for _, warning := range objects.Warnings {
 		failsStrictPlan := own.Strict && !old.hasMistake(warning)
-		isError := failsStrictPlan || len(problems) > 0 // it may be the cause of the problems
+		isError := failsStrictPlan || len(problems) > 0 // the warning may be the cause of the problems
 		switch {
 		case warning.Serious && isError:
 			found.Errors = append(found.Errors, warning.Error())

@@ -145,7 +145,7 @@ func (own *flags) simulate(
 		dryrun.AssumeAddresses([]*dryrun.Settings{settings, &old.settings}, []*config.File{f, cmp.Or(old.file, f)})
 	}
 
-	other, err := old.publish(ctx, f, settings)
+	oldZones, err := old.publish(ctx, f, settings)
 	if err != nil {
 		return nil, nil, fmt.Errorf("--diff=%s: %w", strings.Join(own.Diff, " --diff="), err)
 	}
@@ -153,7 +153,7 @@ func (own *flags) simulate(
 	if err != nil {
 		return nil, nil, err
 	}
-	p, err := own.preview(ctx, planned, other)
+	p, err := own.preview(ctx, planned, oldZones)
 	if err == nil {
 		err = old.markPreexisting(ctx, p, settings)
 	}
@@ -173,11 +173,11 @@ func (own *flags) simulate(
 func (own *flags) preview(ctx context.Context, planned *dryrun.Session, other map[string]dryrun.Zones) (*preview.Plan, error) {
 	var warnings []string
 	for _, owner := range own.Owners {
-		left, err := adoption.Simulate(ctx, planned, owner)
+		ownerWarnings, err := adoption.Simulate(ctx, planned, owner)
 		if err != nil {
 			return nil, err
 		}
-		warnings = append(warnings, left...)
+		warnings = append(warnings, ownerWarnings...)
 	}
 	if err := planned.Synchronize(ctx); err != nil {
 		return nil, err
@@ -219,7 +219,8 @@ func (own *flags) configuration(settings *dryrun.Settings) (*config.File, error)
 
 // answer runs DNS servers with the planned zones until ctx ends.
 func answer(ctx context.Context, address netip.AddrPort, planned *dryrun.Session, stderr io.Writer) error {
-	servers := dryrun.NewNameServers(ctx, address, false, stderr)
+	const anyPort = false // a port that is in use is an error
+	servers := dryrun.NewNameServers(ctx, address, anyPort, stderr)
 	if err := servers.Update(planned); err != nil {
 		return err
 	}
