@@ -19,12 +19,12 @@ type heartbeat struct {
 	share.Installation
 	view     int // the index of the view in the configuration
 	zone     string
-	hasNames bool
+	hasNames bool // the other owner has records in the zone
 }
 
 // heartbeats reads the other owner's own heartbeats from all zones. checkStopped handles those for shared names.
 func (t *takeover) heartbeats(ctx context.Context) (all []heartbeat, _ error) {
-	if t.from == "" || t.from == t.ExternalDNS.OwnerID() {
+	if t.fromOwner == "" || t.fromOwner == t.ExternalDNS.OwnerID() {
 		return nil, nil
 	}
 	registry := ownership.New(t.Configuration().ExternalDNS)
@@ -34,9 +34,9 @@ func (t *takeover) heartbeats(ctx context.Context) (all []heartbeat, _ error) {
 			if err != nil {
 				return nil, err
 			}
-			last := share.ReadZone(zone, listed, registry, nil).Installations()[t.from]
+			last := share.ReadZone(zone, listed, registry, nil).Installations()[t.fromOwner]
 			if last.Record() != nil {
-				hasNames := slices.ContainsFunc(owners.Of(listed, registry), func(o owners.Owned) bool { return o.Owner == t.from })
+				hasNames := slices.ContainsFunc(owners.Of(listed, registry), func(o owners.Owned) bool { return o.Owner == t.fromOwner })
 				all = append(all, heartbeat{last, view, zone, hasNames})
 			}
 		}
@@ -54,23 +54,26 @@ func listNow(ctx context.Context, b backend.Backend, zone string) ([]backend.RRs
 	return b.List(ctx, zone)
 }
 
-// checkNotRunning returns an error if the other owner has a recent heartbeat in any zone. isStopped is the user's word that it is not
-// running nevertheless.
+// checkNotRunning returns an error if the other owner has a recent heartbeat in any zone. With isStopped, the user has confirmed that
+// the owner has stopped, and the heartbeat is only printed.
 func (t *takeover) checkNotRunning(ctx context.Context, isStopped bool, to io.Writer) error {
 	all, err := t.heartbeats(ctx)
+	if err != nil {
+		return err
+	}
 	for _, h := range all {
 		if h.PresenceAt(time.Now()) != share.Running {
 			continue
 		}
 		if isStopped {
-			_, err = fmt.Fprintf(to, "The heartbeat of %s, written at %s, is ignored.\n", t.from, zones.Stamp(h.LastSeen))
+			_, err = fmt.Fprintf(to, "The heartbeat of %s, written at %s, is ignored.\n", t.fromOwner, zones.Stamp(h.LastSeen))
 			return err
 		}
 		return fmt.Errorf("cluster %s is still running, or has stopped only recently: its last heartbeat in zone %s is of %s. "+
 			"Stop its webhook, and run this command again an hour after the last heartbeat. If you are sure that it has stopped, "+
-			"or has another owner ID now, add --stopped", t.from, h.zone, zones.Stamp(h.LastSeen))
+			"or has another owner ID now, add --stopped", t.fromOwner, h.zone, zones.Stamp(h.LastSeen))
 	}
-	return err
+	return nil
 }
 
 // removeHeartbeats deletes the other owner's heartbeat from the zones in which it has no names any more.
@@ -82,7 +85,7 @@ func (t *takeover) removeHeartbeats(ctx context.Context) error {
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("all names were changed, but the heartbeat of %s may be left: %w", t.from, err)
+		return fmt.Errorf("all names were changed, but the heartbeat of %s may be left: %w", t.fromOwner, err)
 	}
 	return nil
 }

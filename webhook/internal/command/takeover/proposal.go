@@ -19,14 +19,14 @@ import (
 type proposal struct {
 	names     []adoption.Name // the requested names that external-dns does not own
 	taken     int             // how many of them it will own
-	changes   *plan.Changes   // of their ownership records
+	changes   *plan.Changes   // the changes of their ownership records
 	shared    []sharedZone
 	deletions []deletion
 }
 
 // propose finds the changes. It prints the deletions, and the names that are left.
 func (t *takeover) propose(ctx context.Context, own *flags, stdout io.Writer) (*proposal, error) {
-	names, changes, err := adoption.Find(ctx, t.Session, t.from, own.SkipUnowned)
+	names, changes, err := adoption.Find(ctx, t.Session, t.fromOwner, own.SkipUnowned)
 	if err != nil {
 		return nil, err
 	}
@@ -34,8 +34,8 @@ func (t *takeover) propose(ctx context.Context, own *flags, stdout io.Writer) (*
 	if err != nil {
 		return nil, err
 	}
-	if other := t.OtherOwner(zones); other != "" && t.from == "" {
-		return nil, errors.New(other)
+	if message := t.OtherOwner(zones); message != "" && t.fromOwner == "" {
+		return nil, errors.New(message)
 	}
 	for i := range t.Configuration().Views {
 		t.zoneNames = append(t.zoneNames, t.ZoneCopy(i).Names())
@@ -56,7 +56,7 @@ func (t *takeover) propose(ctx context.Context, own *flags, stdout io.Writer) (*
 	}
 
 	for _, n := range p.names {
-		if n.Left == "" {
+		if n.Left == "" { // there is no reason to leave the name
 			p.taken++
 			continue
 		}
@@ -67,19 +67,19 @@ func (t *takeover) propose(ctx context.Context, own *flags, stdout io.Writer) (*
 
 func (t *takeover) showNothingToDo(stdout io.Writer) {
 	fmt.Fprintln(stdout, "No names to take over: external-dns owns every other requested name, or the name does not exist in DNS yet.")
-	if t.from != "" {
-		fmt.Fprintf(stdout, "If you expected names of %q, `spokedns doctor` lists the owner IDs in the zones.\n", t.from)
+	if t.fromOwner != "" {
+		fmt.Fprintf(stdout, "If you expected names of %q, `spokedns doctor` lists the owner IDs in the zones.\n", t.fromOwner)
 	}
 }
 
 // show prints the names that are taken over, and the shared names. It resets p.taken if no name can be taken over in the zones' copies.
 func (t *takeover) show(ctx context.Context, p *proposal, stdout io.Writer) error {
 	if p.taken > 0 {
-		unowned := len(t.ExternalDNS.Unowned())
+		unownedBefore := len(t.ExternalDNS.Unowned())
 		if err := t.showTaken(ctx, p.names, p.changes, stdout); err != nil {
 			return err
 		}
-		if len(t.ExternalDNS.Unowned()) == unowned {
+		if len(t.ExternalDNS.Unowned()) == unownedBefore {
 			if len(p.shared)+len(p.deletions) == 0 {
 				return errors.New("none of them can be taken over")
 			}
@@ -87,7 +87,7 @@ func (t *takeover) show(ctx context.Context, p *proposal, stdout io.Writer) erro
 		}
 	}
 	for _, zone := range p.shared {
-		zone.show(stdout, t.Configuration().Views[zone.view].Name, t.from, t.ExternalDNS.OwnerID())
+		zone.show(stdout, t.Configuration().Views[zone.view].Name, t.fromOwner, t.ExternalDNS.OwnerID())
 	}
 	return nil
 }
@@ -99,10 +99,11 @@ func (t *takeover) apply(ctx context.Context, p *proposal, stdout io.Writer) err
 			return err
 		}
 		fmt.Fprintf(stdout, "Cluster %s was removed from %s.\n",
-			t.from, preview.Counted(len(zone.removals), "shared name", "shared names"))
+			t.fromOwner, preview.Counted(len(zone.removals), "shared name", "shared names"))
 	}
 	for _, d := range p.deletions {
-		if err := cmp.Or(t.Backend(d.view).Apply(ctx, d.zone, d.changes), t.allServersRespond(d.view, d.zone)); err != nil {
+		applyErr := t.Backend(d.view).Apply(ctx, d.zone, d.changes)
+		if err := cmp.Or(applyErr, t.allServersRespond(d.view, d.zone)); err != nil {
 			return fmt.Errorf("only some of the names may have been deleted. Run this command again to see the others: %w", err)
 		}
 		fmt.Fprintf(stdout, "Deleted %s from zone %s of view %s.\n",

@@ -26,7 +26,7 @@ type sharedZone struct {
 
 // findShared returns the records of the other owner in shared names. It returns an error if that cluster is still running.
 func (t *takeover) findShared(ctx context.Context, now time.Time) (found []sharedZone, _ error) {
-	if t.from == "" || t.from == t.ExternalDNS.OwnerID() {
+	if t.fromOwner == "" || t.fromOwner == t.ExternalDNS.OwnerID() {
 		return nil, nil
 	}
 	for i, v := range t.Configuration().Views {
@@ -37,10 +37,10 @@ func (t *takeover) findShared(ctx context.Context, now time.Time) (found []share
 			if err != nil {
 				return nil, err
 			}
-			below := slices.DeleteFunc(slices.Clone(all), func(z string) bool { return z == zone || !backend.InZone(z, zone) })
+			childZones := slices.DeleteFunc(slices.Clone(all), func(z string) bool { return z == zone || !backend.InZone(z, zone) })
 			selected := zones.Selected(listed, v.NameFilter(), registry)
-			s := sharedZone{view: i, zone: share.ReadZone(zone, selected, registry, nil, below...)}
-			s.removals, err = s.zone.Remove(t.from, func(host string) bool {
+			s := sharedZone{view: i, zone: share.ReadZone(zone, selected, registry, nil, childZones...)}
+			s.removals, err = s.zone.Remove(t.fromOwner, func(host string) bool {
 				names := t.Current().Provider().Explain(host)
 				return slices.ContainsFunc(names, func(n view.Name) bool { return n.View == v.Name && requested(n.State) })
 			})
@@ -66,11 +66,12 @@ func requested(s view.State) bool {
 
 // checkStopped returns an error if the other owner has a recent heartbeat in the zone.
 func (t *takeover) checkStopped(zone *share.Zone, now time.Time) error {
-	last := zone.Heartbeat(t.from)
+	last := zone.Heartbeat(t.fromOwner)
 	timeout := cmp.Or(t.Configuration().Rails.LeaveOutAfter, share.DefaultTimeout)
 	if now.Before(last.Add(timeout)) {
 		return fmt.Errorf("cluster %s is still running, or has stopped only recently: its last heartbeat is of %s. Stop its webhook, "+
-			"or give it its new owner ID, and run this command again %s after the last heartbeat", t.from, last.UTC().Format(time.RFC3339), timeout)
+			"or give it its new owner ID, and run this command again %s after the last heartbeat",
+			t.fromOwner, last.UTC().Format(time.RFC3339), timeout)
 	}
 	return nil
 }
@@ -95,8 +96,8 @@ func (s *sharedZone) show(to io.Writer, view, cluster, own string) {
 
 // removeShared removes the records that were shown, unless another cluster has changed the names in the meantime.
 func (t *takeover) removeShared(ctx context.Context, s sharedZone) error {
-	overtaken, err := s.zone.Write(ctx, t.log, t.Backend(s.view), share.Changes(s.removals))
-	if err == nil && overtaken {
+	changedMeanwhile, err := s.zone.Write(ctx, t.log, t.Backend(s.view), share.Changes(s.removals))
+	if err == nil && changedMeanwhile {
 		err = errors.New("not all shared names were written, because another cluster has changed some of them meanwhile: run this command again")
 	}
 	return err

@@ -2,6 +2,7 @@ package takeover
 
 import (
 	"bytes"
+	"maps"
 	"strings"
 	"testing"
 	"time"
@@ -34,7 +35,8 @@ func TestTakeoverRemovesAClusterFromSharedNames(t *testing.T) {
 	last := time.Now().Truncate(time.Second)
 	put("_clusters.example.org", "TXT", `spokedns-cluster/1 {"cluster":"blue","at":"`+last.UTC().Format(time.RFC3339)+`"}`)
 
-	if _, _, err := adoption.Find(t.Context(), command.Session, command.from, false); err != nil {
+	// Find synchronizes, so that the webhook knows which names are requested.
+	if _, _, err := adoption.Find(t.Context(), command.Session, command.fromOwner, skipUnowned); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := command.findShared(t.Context(), last.Add(time.Minute)); err == nil || !strings.Contains(err.Error(), "still running") {
@@ -70,7 +72,8 @@ func TestTakeoverRemovesAClusterFromSharedNames(t *testing.T) {
 			got[r.Name] = strings.Join(r.Values, " ")
 		}
 	}
-	if len(got) != 2 || got["www.example.org"] != "203.0.113.1" || got["api.example.org"] != "203.0.113.2" {
+	want := map[string]string{"www.example.org": "203.0.113.1", "api.example.org": "203.0.113.2"}
+	if !maps.Equal(got, want) {
 		t.Errorf("the zone has %v", got)
 	}
 }

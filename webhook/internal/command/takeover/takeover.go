@@ -59,8 +59,8 @@ type flags struct {
 // takeover lets external-dns own records. It first changes copies of the zones, to show the result.
 type takeover struct {
 	*dryrun.Session
-	from string // another owner ID whose names are taken, too; "" for none
-	log  *slog.Logger
+	fromOwner string // another owner ID whose names are taken, too; "" for none
+	log       *slog.Logger
 
 	zoneNames [][]string // by the index of the view
 }
@@ -131,7 +131,7 @@ func (own *flags) runHere(ctx context.Context, settings *dryrun.Settings, stdin 
 		return errors.New("no object requests a host name. Check the cluster's context, or set --like")
 	}
 
-	t := &takeover{Session: started, from: own.FromOwner, log: settings.Log}
+	t := &takeover{Session: started, fromOwner: own.FromOwner, log: settings.Log}
 	p, err := t.propose(limited, own, stdout)
 	if err != nil {
 		return err
@@ -150,7 +150,9 @@ func (own *flags) runHere(ctx context.Context, settings *dryrun.Settings, stdin 
 	interrupt.NeedsCleanup(ctx)
 	limited, cancel = context.WithTimeout(ctx, own.Timeout)
 	defer cancel()
-	if err := cmp.Or(t.checkNotRunning(limited, own.Stopped, io.Discard), t.recheck(limited, settings, f, p.deletions)); err != nil {
+	runningErr := t.checkNotRunning(limited, own.Stopped, io.Discard)
+	changedErr := t.recheck(limited, settings, f, p.deletions)
+	if err := cmp.Or(runningErr, changedErr); err != nil {
 		return fmt.Errorf("nothing was written: %w", err)
 	}
 	return t.apply(ctx, p, stdout)
@@ -184,13 +186,13 @@ func requestsHosts(objects claim.Facts) bool {
 
 // showTaken writes the ownership records to the copies of the zones, and prints what external-dns changes in its next synchronization.
 func (t *takeover) showTaken(ctx context.Context, names []adoption.Name, changes *plan.Changes, to io.Writer) error {
-	unowned := len(t.ExternalDNS.Unowned())
-	rejected := t.Current().Apply(ctx, changes)
+	unownedBefore := len(t.ExternalDNS.Unowned())
+	applyErr := t.Current().Apply(ctx, changes)
 	if err := t.Synchronize(ctx); err != nil {
 		return err
 	}
-	if rejected != nil && len(t.ExternalDNS.Unowned()) == unowned {
-		_, err := fmt.Fprintln(to, rejected)
+	if applyErr != nil && len(t.ExternalDNS.Unowned()) == unownedBefore {
+		_, err := fmt.Fprintln(to, applyErr)
 		return err
 	}
 	p, err := t.Preview(ctx, nil)
@@ -198,24 +200,26 @@ func (t *takeover) showTaken(ctx context.Context, names []adoption.Name, changes
 		return err
 	}
 	p.Warnings = nil // the warnings are about other names
-	if rejected != nil {
-		p.Notes = append(p.Notes, "not all of them can be taken over: "+rejected.Error())
+	if applyErr != nil {
+		p.Notes = append(p.Notes, "not all of them can be taken over: "+applyErr.Error())
 	}
 
 	for i := range p.Views {
 		v := &p.Views[i]
 		v.Others = 0
-		v.Names = slices.DeleteFunc(v.Names, func(shown preview.Name) bool {
+		isTaken := func(shown preview.Name) bool {
 			// With its new owner, a name can also appear in views that have refused it until now.
-			return !slices.ContainsFunc(names, func(n adoption.Name) bool {
+			return slices.ContainsFunc(names, func(n adoption.Name) bool {
 				affectsView := n.View == v.Name || shown.Action.Changes()
 				return n.Host == shown.Host && n.Left == "" && affectsView
 			})
-		})
+		}
+		v.Names = slices.DeleteFunc(v.Names, func(shown preview.Name) bool { return !isTaken(shown) })
 	}
 	p.Views = slices.DeleteFunc(p.Views, func(v preview.View) bool { return len(v.Names) == 0 })
 	fmt.Fprintf(to, "Owner %s would own these records, and update them in its next synchronization:\n\n", t.ExternalDNS.OwnerID())
-	return p.Write(to, "text", true)
+	const withUnchanged = true
+	return p.Write(to, "text", withUnchanged)
 }
 
 // approves reports whether the user agrees to the changes, with --yes or when asked.
@@ -244,7 +248,7 @@ func (t *takeover) write(ctx context.Context, names []adoption.Name, changes *pl
 		return err
 	}
 	for _, n := range names {
-		if why := zones.Left(n, t.ExternalDNS.OwnerID(), t.from); n.Left == "" && why != "" {
+		if why := zones.Left(n, t.ExternalDNS.OwnerID(), t.fromOwner); n.Left == "" && why != "" {
 			return fmt.Errorf("nothing was written, because the zones have changed meanwhile: %s: %s", n.Host, why)
 		}
 	}

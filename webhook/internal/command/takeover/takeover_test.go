@@ -17,6 +17,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/dryrun/manifest"
 )
 
+// skipUnowned is the value of --skip-unowned in these tests.
+const skipUnowned = false
+
 // A takeover adds ownership records for existing names, and keeps all other records.
 func TestTakeoverWritesOnlyOwnershipRecords(t *testing.T) {
 	const ownerText = `"heritage=external-dns,external-dns/owner=default,external-dns/resource=ingress/shop/shop,external-dns/taken-over=true"`
@@ -24,7 +27,7 @@ func TestTakeoverWritesOnlyOwnershipRecords(t *testing.T) {
 		name, records string
 		flags         []string // of external-dns
 		taken         string   // names of the new ownership records
-		refused       string
+		refused       string   // a part of the message about a refused name
 	}{
 		{name: "created by hand", records: "www A 192.0.2.1\n", taken: "a-www"},
 		{
@@ -45,7 +48,7 @@ func TestTakeoverWritesOnlyOwnershipRecords(t *testing.T) {
 			}
 
 			command := start(t, toFile(dir), strings.Replace(shop, "www.example.net", "example.org", 1), "", c.flags...)
-			names, changes, err := adoption.Find(t.Context(), command.Session, command.from, false)
+			names, changes, err := adoption.Find(t.Context(), command.Session, command.fromOwner, skipUnowned)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -54,7 +57,9 @@ func TestTakeoverWritesOnlyOwnershipRecords(t *testing.T) {
 			if err := command.showTaken(t.Context(), names, changes, &output); err != nil || !strings.Contains(output.String(), c.refused) {
 				t.Errorf("got %v, and want %q in\n%s", err, c.refused, &output)
 			}
-			if err := command.write(t.Context(), names, changes); (err != nil) != (c.refused != "") {
+			err = command.write(t.Context(), names, changes)
+			wantError := c.refused != ""
+			if gotError := err != nil; gotError != wantError {
 				t.Errorf("got %v, want an error with %q", err, c.refused)
 			}
 
@@ -90,7 +95,7 @@ func TestTakeoverRechecksOwnersBeforeWriting(t *testing.T) {
 
 	write(gone)
 	command := start(t, toFile(dir), shop, "gone")
-	names, changes, err := adoption.Find(t.Context(), command.Session, command.from, false)
+	names, changes, err := adoption.Find(t.Context(), command.Session, command.fromOwner, skipUnowned)
 	if err != nil || len(changes.UpdateNew) != 1 {
 		t.Fatalf("%v: %+v", err, changes)
 	}
@@ -151,5 +156,5 @@ func start(t *testing.T, content, manifests, from string, flags ...string) *take
 		t.Fatal(err)
 	}
 	t.Cleanup(started.Stop)
-	return &takeover{Session: started, from: from, log: log}
+	return &takeover{Session: started, fromOwner: from, log: log}
 }

@@ -32,8 +32,8 @@ type deletion struct {
 // findUnrequested returns the deletions of the records that only the other owner has, and that no object here requests. It prints them.
 func (t *takeover) findUnrequested(ctx context.Context, now time.Time, to io.Writer) (all []deletion, _ error) {
 	f := t.Configuration()
-	if t.from == t.ExternalDNS.OwnerID() || t.from == share.Owner {
-		return nil, fmt.Errorf("--from-owner=%s: must be the owner ID of a removed cluster with --delete-unrequested", t.from)
+	if t.fromOwner == t.ExternalDNS.OwnerID() || t.fromOwner == share.Owner {
+		return nil, fmt.Errorf("--from-owner=%s: must be the owner ID of a removed cluster with --delete-unrequested", t.fromOwner)
 	}
 	if why := t.UnknownHosts(); why != "" {
 		return nil, errors.New("--delete-unrequested: it is unknown which names this cluster requests, because " + why)
@@ -68,7 +68,7 @@ func (t *takeover) deletionsIn(viewName, zone string, owned []owners.Owned, inde
 	deleted := map[backend.Key]bool{}
 	for _, o := range owned {
 		host := o.Record.Name
-		if o.Owner != t.from || !t.isUnrequested(viewName, zone, host) {
+		if o.Owner != t.fromOwner || !t.isUnrequested(viewName, zone, host) {
 			continue
 		}
 		if why := t.whyKept(o, index.Owners(viewName, host)); why != "" {
@@ -98,11 +98,11 @@ func (t *takeover) showReleased(host string, to io.Writer) {
 }
 
 // whyKept returns why an unrequested record of the other owner must not be deleted, or "".
-func (t *takeover) whyKept(o owners.Owned, ofHost []string) string {
+func (t *takeover) whyKept(o owners.Owned, ownersOfHost []string) string {
 	switch {
 	case !t.ExternalDNS.Manages(o.Record.Name):
 		return "external-dns's domain filter excludes the name"
-	case slices.ContainsFunc(ofHost, func(id string) bool { return id != t.from }):
+	case slices.ContainsFunc(ownersOfHost, func(id string) bool { return id != t.fromOwner }):
 		return "the name has another owner, too"
 	case len(o.Text.Values) > 1:
 		return "its ownership record " + o.Text.Name + " has other values, too"
@@ -114,8 +114,8 @@ func (t *takeover) whyKept(o owners.Owned, ofHost []string) string {
 
 // allServersRespond returns an error if a zone has a primary that would keep deleted records.
 func (t *takeover) allServersRespond(view int, zone string) (err error) {
-	if several, ok := t.Backend(view).(backend.Degraded); ok {
-		for _, away := range several.Away(zone) {
+	if withPrimaries, ok := t.Backend(view).(backend.Degraded); ok {
+		for _, away := range withPrimaries.Away(zone) {
 			err = errors.Join(err, fmt.Errorf("zone %s: server %s must work for deletions: %w", zone, away.Server, away.Err))
 		}
 	}
@@ -135,7 +135,7 @@ func (t *takeover) recheck(ctx context.Context, settings *dryrun.Settings, f *co
 	if err := started.Synchronize(ctx); err != nil {
 		return err
 	}
-	again := &takeover{Session: started, from: t.from}
+	again := &takeover{Session: started, fromOwner: t.fromOwner}
 	current, err := again.findUnrequested(ctx, time.Now(), io.Discard)
 	if err == nil && !reflect.DeepEqual(current, confirmed) {
 		err = errors.New("objects or records have changed meanwhile: run this command again")

@@ -16,16 +16,16 @@ import (
 )
 
 func TestOnlyUnrequestedRecordsOfTheOwnerAreDeleted(t *testing.T) {
-	const text = " TXT heritage=external-dns,external-dns/owner="
+	const ownedBy = " TXT heritage=external-dns,external-dns/owner="
 	dir := t.TempDir()
 	zone := strings.Join([]string{
 		"$ORIGIN example.org.\n$TTL 300\n@ SOA ns host 1 2 3 4 5\n@ NS ns",
-		"gone A 10.0.0.1", "gone MX 1 mail", "a-gone" + text + "blue",
-		"prefix CNAME gone", "_owner-cname.prefix" + text + "blue",
-		"www A 10.0.0.1", "a-www" + text + "blue",
-		"other A 10.0.0.1", "a-other" + text + "green",
-		"both A 10.0.0.1", "a-both" + text + "blue", "x-a-both" + text + "green",
-		"manual A 10.0.0.1", "a-team-a-manual" + text + "blue", "",
+		"gone A 10.0.0.1", "gone MX 1 mail", "a-gone" + ownedBy + "blue",
+		"prefix CNAME gone", "_owner-cname.prefix" + ownedBy + "blue",
+		"www A 10.0.0.1", "a-www" + ownedBy + "blue",
+		"other A 10.0.0.1", "a-other" + ownedBy + "green",
+		"both A 10.0.0.1", "a-both" + ownedBy + "blue", "x-a-both" + ownedBy + "green",
+		"manual A 10.0.0.1", "a-team-a-manual" + ownedBy + "blue", "",
 	}, "\n")
 	if err := os.WriteFile(filepath.Join(dir, "db.example.org"), []byte(zone), 0o600); err != nil {
 		t.Fatal(err)
@@ -49,7 +49,7 @@ func TestOnlyUnrequestedRecordsOfTheOwnerAreDeleted(t *testing.T) {
 		t.Errorf("the deletions (-want +got):\n%s", diff)
 	}
 
-	command.from = command.ExternalDNS.OwnerID()
+	command.fromOwner = command.ExternalDNS.OwnerID()
 	if _, err := command.findUnrequested(t.Context(), time.Now(), io.Discard); err == nil {
 		t.Error("the cluster's own names can be deleted")
 	}
