@@ -60,11 +60,11 @@ func Parse(c Command, args []string, stdout, stderr io.Writer) (*Invocation, err
 	}
 	for _, f := range p.Model.Flags {
 		f.Hidden = f.Hidden || !c.shows(f.Group.Key)
-		if f.Name == "config" && c.Name != "spokedns" { // the rest of its help is about the server
+		if f.Name == "config" && !c.isServer() { // the rest of its help is about the server
 			f.Help = "Configuration file in YAML."
 		}
 	}
-	if c.Name == "spokedns" {
+	if c.isServer() {
 		if args, err = selectHelp(p.Model, args); err != nil {
 			return nil, err
 		}
@@ -74,8 +74,8 @@ func Parse(c Command, args []string, stdout, stderr io.Writer) (*Invocation, err
 		return nil, err
 	}
 	for _, flag := range ctx.Model.Flags {
-		if by := givenBy(ctx, flag); by != "" {
-			in.given[flag.Target.Addr().Interface()] = by
+		if source := givenBy(ctx, flag); source != "" {
+			in.given[flag.Target.Addr().Interface()] = source
 		}
 	}
 	return in, nil
@@ -107,9 +107,12 @@ func NewParser(c Command, stdout, stderr io.Writer) (*Invocation, *program.Parse
 	return in, p, nil
 }
 
+// isServer reports whether the command is the webhook itself, instead of a subcommand.
+func (c Command) isServer() bool { return c.Name == "spokedns" }
+
 // shows reports whether the help contains a group of flags. The help of a command only has its own flags.
 func (c Command) shows(group string) bool {
-	return c.Name == "spokedns" || group == "Command" || group == "Configuration"
+	return c.isServer() || group == "Command" || group == "Configuration"
 }
 
 // givenBy returns the flag or environment variable that set a value; "" if none did.
@@ -203,9 +206,9 @@ func (in *Invocation) fileless() (*config.File, error) {
 		return nil, err
 	}
 	for kind := range backendkind.All() {
-		for _, by := range given { // only flags are checked, because variables may be set for other programs
-			if kind != in.Classic.Backend && strings.HasPrefix(by, "--"+kind+"-") {
-				return nil, fmt.Errorf("%s has no effect with backend %s; remove it, or choose backend %s", by, in.Classic.Backend, kind)
+		for _, source := range given { // only flags are checked, because variables may be set for other programs
+			if kind != in.Classic.Backend && strings.HasPrefix(source, "--"+kind+"-") {
+				return nil, fmt.Errorf("%s has no effect with backend %s; remove it, or choose backend %s", source, in.Classic.Backend, kind)
 			}
 		}
 	}
@@ -216,14 +219,14 @@ func (in *Invocation) fileless() (*config.File, error) {
 // shares with the tools of its cloud do not count: AWS_REGION is in every pod of some clusters.
 func (in *Invocation) filelessGiven() []string {
 	classic := in.givenWithin(reflect.ValueOf(&in.Classic).Elem(), func(string) bool { return true })
-	backends := in.givenWithin(reflect.ValueOf(&in.Backends).Elem(), ours)
+	backends := in.givenWithin(reflect.ValueOf(&in.Backends).Elem(), isOwnSetting)
 	return append(classic, backends...)
 }
 
-// givenWithin lists the flags and variables that count, and that have set a value or one of its fields.
-func (in *Invocation) givenWithin(v reflect.Value, counts func(by string) bool) []string {
-	if by := in.given[v.Addr().Interface()]; by != "" && counts(by) {
-		return []string{by}
+// givenWithin lists the flags and variables that have set v or one of its fields, and for which counts is true.
+func (in *Invocation) givenWithin(v reflect.Value, counts func(source string) bool) []string {
+	if source := in.given[v.Addr().Interface()]; source != "" && counts(source) {
+		return []string{source}
 	}
 	if v.Kind() != reflect.Struct {
 		return nil
@@ -237,13 +240,13 @@ func (in *Invocation) givenWithin(v reflect.Value, counts func(by string) bool) 
 	return given
 }
 
-// ours reports whether a flag or variable of a backend is specific to this program.
-func ours(by string) bool {
-	if strings.HasPrefix(by, "--") {
+// isOwnSetting reports whether a flag or variable of a backend is specific to this program.
+func isOwnSetting(source string) bool {
+	if strings.HasPrefix(source, "--") {
 		return true
 	}
 	for kind := range backendkind.All() {
-		if strings.HasPrefix(by, strings.ToUpper(kind)+"_") {
+		if strings.HasPrefix(source, strings.ToUpper(kind)+"_") {
 			return true
 		}
 	}
@@ -274,10 +277,10 @@ func CutFlags(args []string) (own, others []string) {
 // If flags replace the file, too, it changes nothing and returns false.
 func (in *Invocation) ForgetVariables() bool {
 	given := in.filelessGiven()
-	if slices.ContainsFunc(given, func(by string) bool { return strings.HasPrefix(by, "--") }) {
+	if slices.ContainsFunc(given, func(source string) bool { return strings.HasPrefix(source, "--") }) {
 		return false
 	}
-	maps.DeleteFunc(in.given, func(_ any, by string) bool { return slices.Contains(given, by) })
+	maps.DeleteFunc(in.given, func(_ any, source string) bool { return slices.Contains(given, source) })
 	return true
 }
 

@@ -28,6 +28,7 @@ func selectHelp(app *kong.Application, args []string) ([]string, error) {
 	selected := ""
 	args = slices.Clone(args)
 	for i, arg := range args {
+		// --help=true and --help=1 mean --help.
 		if group, ok := strings.CutPrefix(arg, "--help="); ok && group != "true" && group != "1" {
 			if !slices.Contains(groups, group) {
 				return nil, fmt.Errorf("--help: %q: no such group%s", secret.Shown("--help", group), spelling.Suggest(group, groups))

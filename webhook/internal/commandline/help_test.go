@@ -20,10 +20,14 @@ func TestHelpListsOneGroup(t *testing.T) {
 		var out strings.Builder
 		in, err := Parse(command, []string{c.arg}, &out, io.Discard)
 		help := out.String()
-		hasOnlyItsGroup := strings.Contains(help, c.has) && !strings.Contains(help, c.lacks)
-		isTooLong := strings.Count(help, "\n") > c.maxLines
-		if in != nil || err != nil || !hasOnlyItsGroup || isTooLong {
-			t.Errorf("%+v: %v\n%s", c, err, help)
+		if in != nil || err != nil {
+			t.Errorf("%s: got %v, %v; want only the help", c.arg, in, err)
+		}
+		if !strings.Contains(help, c.has) || strings.Contains(help, c.lacks) {
+			t.Errorf("%s: want %s without %s:\n%s", c.arg, c.has, c.lacks, help)
+		}
+		if lines := strings.Count(help, "\n"); lines > c.maxLines {
+			t.Errorf("%s: %d lines, want at most %d", c.arg, lines, c.maxLines)
 		}
 	}
 
