@@ -42,7 +42,8 @@ func AssumeAddresses(dryRuns []*Settings, files []*config.File) {
 	set := placeholder.New(known, ranges)
 	for i, s := range dryRuns {
 		s.Placeholders = set
-		if i == 0 || s.Manifests() != dryRuns[0].Manifests() {
+		sharesManifestsWithFirst := i > 0 && s.Manifests() == dryRuns[0].Manifests()
+		if !sharesManifestsWithFirst {
 			base := dryRuns[len(dryRuns)-1]
 			s.Manifests().AssumeIngressClasses(classes, base.Manifests())
 			s.Manifests().AssumeAddresses(func(description string) netip.Addr {
@@ -100,9 +101,12 @@ func allowedAddress(f *config.File, target string, candidates ...netip.Addr) net
 	if err != nil { // the dry run reports it
 		return candidates[0]
 	}
-	views := slices.DeleteFunc(slices.Clone(f.Views), func(v config.View) bool {
-		return !slices.ContainsFunc(v.Rules, func(r policy.Rule) bool { return r.Target == target })
-	})
+	var views []config.View
+	for _, v := range f.Views {
+		if slices.ContainsFunc(v.Rules, func(r policy.Rule) bool { return r.Target == target }) {
+			views = append(views, v)
+		}
+	}
 	for _, v := range views {
 		for _, text := range v.Addresses {
 			if r, ok := placeholder.ParseRange(text); ok {
@@ -144,10 +148,11 @@ func (s *Session) doubtfulAssumptions() (warnings []string) {
 	}
 	objects := s.settings.Manifests()
 	f := s.Configuration()
+	isRange := func(text string) bool { return strings.ContainsAny(text, ".:") } // unlike "public" and "private"
 	byAddress := len(s.settings.targetNets()) > 0
 	byGateway := f.Filters.GatewayLabelFilter != ""
 	for _, v := range f.Views {
-		byAddress = byAddress || slices.ContainsFunc(v.Addresses, func(text string) bool { return strings.ContainsAny(text, ".:") })
+		byAddress = byAddress || slices.ContainsFunc(v.Addresses, isRange)
 		for _, r := range v.Rules {
 			byAddress = byAddress || len(r.Match.TargetCIDRs) > 0
 			byGateway = byGateway || len(r.Match.GatewayClasses) > 0 || r.Match.GatewayLabelFilter != ""

@@ -51,7 +51,7 @@ type Settings struct {
 	IsFormerRelease bool
 
 	like      Like
-	version   string // of external-dns; "": the latest
+	version   string // the release of external-dns; "": the latest
 	namespace string // where ConfigMaps of sites are, unless the configuration names a namespace; "": the namespace of this process
 
 	// The sources of all kinds that ever had host names. external-dns keeps the sources of kinds whose last object was deleted, and then
@@ -68,6 +68,8 @@ const (
 	// After settledSynchronizations without changes, external-dns has nothing left to do.
 	settledSynchronizations = 2
 	maxSynchronizations     = 6
+	// reopenBackends is false, so that a new configuration reuses the open backends.
+	reopenBackends = false
 )
 
 // Session is a running webhook and external-dns. They change copies of the zones.
@@ -77,10 +79,10 @@ type Session struct {
 
 	settings        *Settings
 	given           *config.File    // the configuration without the effects of flags and assumptions
-	rules           *policy.Policy  // those of the configuration
+	rules           *policy.Policy  // the rules of the configuration
 	ctx             context.Context //nolint:containedctx // external-dns is replaced when its flags change, and ends with the dry run
 	cancel          context.CancelFunc
-	flags           []string // of ExternalDNS
+	flags           []string // the flags with which ExternalDNS was started
 	unplanned       []string // warnings about the sources that flags omits
 	stopExternalDNS context.CancelFunc
 	ownerKnown      bool   // the user has set the owner ID of external-dns
@@ -129,7 +131,7 @@ func (s *Settings) Start(ctx context.Context, f *config.File) (*Session, error) 
 }
 
 func (s *Session) start(f *config.File) error {
-	if err := s.Use(s.ctx, f, false); err != nil {
+	if err := s.Use(s.ctx, f, reopenBackends); err != nil {
 		return err
 	}
 	go func() { _ = s.Watcher().Run(s.ctx) }() // it returns no error when ctx ends
@@ -180,7 +182,7 @@ func (s *Settings) Effective(f *config.File) *config.File {
 
 // Reconfigure applies another configuration. After an error, the previous one is still in use.
 func (s *Session) Reconfigure(ctx context.Context, f *config.File) error {
-	err := s.Use(ctx, s.settings.Effective(f), false)
+	err := s.Use(ctx, s.settings.Effective(f), reopenBackends)
 	if err == nil {
 		s.given = f
 	}
@@ -191,7 +193,7 @@ func (s *Session) Reconfigure(ctx context.Context, f *config.File) error {
 // objects were added to the manifests, or removed.
 func (s *Session) UpdateExternalDNS() (err error) {
 	if f := s.settings.Effective(s.given); !reflect.DeepEqual(f.Targets, s.Configuration().Targets) {
-		if err := s.Use(s.ctx, f, false); err != nil {
+		if err := s.Use(s.ctx, f, reopenBackends); err != nil {
 			return err
 		}
 	}
@@ -222,14 +224,14 @@ func (s *Session) UpdateExternalDNS() (err error) {
 
 // Synchronize lets external-dns synchronize until nothing changes any more.
 func (s *Session) Synchronize(ctx context.Context) error {
-	succeeded := false // the previous synchronization
+	previousSucceeded := false
 	unchanged := 0
 	for count := 0; unchanged < settledSynchronizations; count++ {
 		changes, err := s.ExternalDNS.Synchronize(ctx)
 		switch {
-		case changes == nil:
+		case changes == nil: // external-dns has failed before it had a plan
 			return err
-		case !changes.HasChanges() && succeeded && s.Current().Provider().Settled():
+		case !changes.HasChanges() && previousSucceeded && s.Current().Provider().Settled():
 			s.Current().Provider().EndSynchronization()
 			return nil
 		case !changes.HasChanges():
@@ -240,7 +242,7 @@ func (s *Session) Synchronize(ctx context.Context) error {
 		default:
 			unchanged = 0 // an error is ignored: the names that could not be changed have a reason of their own
 		}
-		succeeded = err == nil
+		previousSucceeded = err == nil
 	}
 	return nil
 }

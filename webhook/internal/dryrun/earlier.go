@@ -13,11 +13,11 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// ContinueAfter simulates other settings with the configuration old in empty zones. The next dry run, which must have the configuration
+// ContinueAfter simulates oldSettings with the configuration old in empty zones. The next dry run, which must have the configuration
 // next, continues with these zones. Everything that it starts is stopped when ctx ends.
-func (s *Settings) ContinueAfter(ctx context.Context, settings *Settings, old, next *config.File) error {
-	settings.EmptyZones, s.EmptyZones = true, true
-	earlier, err := settings.Start(ctx, old)
+func (s *Settings) ContinueAfter(ctx context.Context, oldSettings *Settings, old, next *config.File) error {
+	oldSettings.EmptyZones, s.EmptyZones = true, true
+	earlier, err := oldSettings.Start(ctx, old)
 	if err != nil {
 		return err
 	}
@@ -27,14 +27,14 @@ func (s *Settings) ContinueAfter(ctx context.Context, settings *Settings, old, n
 	}
 	// external-dns must look for the old kinds of objects, too, so that it deletes their names.
 	s.Earlier = earlier
-	s.sources = settings.sources
+	s.sources = oldSettings.sources
 	s.base = earlier
 	if reflect.DeepEqual(old.Views, next.Views) {
 		return nil
 	}
 
 	// This dry run never synchronizes. It only provides the old records in the views of the next configuration.
-	if s.Earlier, err = settings.Start(ctx, next); err != nil {
+	if s.Earlier, err = oldSettings.Start(ctx, next); err != nil {
 		return err
 	}
 	context.AfterFunc(ctx, s.Earlier.Stop)
@@ -44,11 +44,11 @@ func (s *Settings) ContinueAfter(ctx context.Context, settings *Settings, old, n
 			if err != nil {
 				return err
 			}
-			j := slices.IndexFunc(next.Views, func(n config.View) bool { return continues(n, v, zone) })
-			if j < 0 {
+			successor := slices.IndexFunc(next.Views, func(n config.View) bool { return continues(n, v, zone) })
+			if successor < 0 {
 				s.Notes = append(s.Notes,
 					fmt.Sprintf("zone %s is no longer managed at the old backend of view %s: its records there are not deleted", zone, v.Name))
-			} else if err := s.Earlier.ZoneCopy(j).Put(ctx, zone, records); err != nil {
+			} else if err := s.Earlier.ZoneCopy(successor).Put(ctx, zone, records); err != nil {
 				return err
 			}
 		}
@@ -88,7 +88,8 @@ func (s *Session) hiddenEffects() (warnings []string) {
 	oldOwner := base.ExternalDNS.OwnerID()
 	for host := range claim.Hosts(s.Watcher().Snapshot()) {
 		old := slices.DeleteFunc(base.Current().Provider().Explain(host), func(n view.Name) bool { return len(n.Records) == 0 })
-		if len(s.Current().Provider().Explain(host)) < len(old) {
+		hasFewerViews := len(s.Current().Provider().Explain(host)) < len(old)
+		if hasFewerViews {
 			abandoned = append(abandoned, host)
 		}
 		if oldOwner != s.ExternalDNS.OwnerID() && slices.ContainsFunc(old, func(n view.Name) bool { return len(n.Parts) > 0 }) {

@@ -53,7 +53,9 @@ func (s *Settings) Configuration() (*config.File, error) {
 
 // UseFlagsOf reads the flags of external-dns from the release or from the object that runs it, if one is named.
 func (s *Settings) UseFlagsOf(ctx context.Context, l Like) (err error) {
-	if _, err := program.Namespace(os.Getenv("POD_NAMESPACE"), ""); err != nil || l.Object != "" {
+	_, namespaceErr := program.Namespace(os.Getenv("POD_NAMESPACE"), "")
+	isOutsidePod := namespaceErr != nil
+	if isOutsidePod || l.Object != "" {
 		s.namespace = l.Namespace
 	}
 	var running *externaldns.Running

@@ -61,7 +61,8 @@ func (s *Session) Names(zones map[string]Zones) (map[string][]view.Name, error) 
 // requesters returns the objects that request exactly this host, whether or not a Gateway serves it.
 func requesters(objects claim.Facts, host string) []*claim.Claim {
 	return slices.DeleteFunc(slices.Clone(objects.ByHost(host)), func(c *claim.Claim) bool {
-		return !c.Names(host) && !slices.Contains(c.Unserved, host)
+		requestsHost := c.Names(host) || slices.Contains(c.Unserved, host)
+		return !requestsHost
 	})
 }
 
@@ -69,20 +70,20 @@ func requesters(objects claim.Facts, host string) []*claim.Claim {
 // its flags, or what it skips and ignores.
 func (s *Session) ExplainName(host string) []view.Name {
 	names := s.Current().Provider().Explain(host)
-	invalid := s.ExternalDNS.InvalidRecords()[host]
+	whyInvalid := s.ExternalDNS.InvalidRecords()[host]
 	objects := requesters(s.Watcher().Snapshot(), host)
 	for i := range names {
 		n := &names[i]
 		switch {
-		case invalid == "":
+		case whyInvalid == "":
 			s.explainObjects(n, objects)
 		case n.State == view.Unasked:
 			n.State = view.Refused
-			n.Why = invalid
+			n.Why = whyInvalid
 		case n.State == view.Leaving:
-			n.Why = invalid
+			n.Why = whyInvalid
 		default:
-			n.Doubts = append(slices.Clip(n.Doubts), invalid)
+			n.Doubts = append(slices.Clip(n.Doubts), whyInvalid)
 		}
 	}
 	return names
@@ -130,8 +131,8 @@ func (s *Session) explainObjects(n *view.Name, objects []*claim.Claim) {
 // objectFindings are the reasons why the objects of a name are not published as they request.
 type objectFindings struct {
 	exclusions []string // one for each object that flags or rules exclude
-	decision   string   // of the name, if all objects are excluded
-	obstacles  []string // see obstacle
+	decision   string   // the decision for the name, if all objects are excluded
+	obstacles  []string // what keeps external-dns from publishing the other objects
 	ignored    []string // requests and settings that have no effect
 }
 
@@ -173,15 +174,15 @@ func (s *Session) exclusion(c *claim.Claim, host string, attachment watch.Attach
 		named.HostGateways = map[string][]claim.Gateway{host: attachment.Named}
 		c = &named
 	}
-	by := s.rules.FilteredBy(c, host)
-	if by != "" {
-		by = asFlags(by)
+	filter := s.rules.FilteredBy(c, host)
+	if filter != "" {
+		filter = asFlags(filter)
 	} else if unreported {
-		by = s.ExternalDNS.ExcludedBy(c, host)
+		filter = s.ExternalDNS.ExcludedBy(c, host)
 	}
 	switch {
-	case by != "":
-		return fmt.Sprintf("external-dns's %s excludes %s", by, manifest.RefOf(c.Ref))
+	case filter != "":
+		return fmt.Sprintf("external-dns's %s excludes %s", filter, manifest.RefOf(c.Ref))
 	case attachment.Mesh:
 		return manifest.RefOf(c.Ref).String() + " names no Gateway"
 	}
@@ -224,7 +225,7 @@ func (s *Session) UnknownHosts() string {
 	}
 	for c := range claim.All(objects) {
 		switch {
-		case slices.Contains(c.Unserved, ""):
+		case slices.Contains(c.Unserved, ""): // a route without its own host names
 			return c.Ref.String() + " gets its names from a Gateway that does not accept it yet"
 		case c.Pending && externaldns.HasFlag(s.flags, "fqdn-template"):
 			return c.Ref.String() + " has no address yet, and may get names from --fqdn-template"

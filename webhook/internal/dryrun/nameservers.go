@@ -50,7 +50,7 @@ func (n *NameServers) Update(s *Session) error {
 			}
 			server.Replace(s.ZoneCopy(i).Names(), records)
 		} else {
-			server.Replace(nil, nil)
+			server.Replace(nil, nil) // its view was removed
 		}
 	}
 	return nil
@@ -59,7 +59,7 @@ func (n *NameServers) Update(s *Session) error {
 // add starts the server of the next view.
 func (n *NameServers) add() error {
 	port := n.address.Port()
-	if port > 0 {
+	if port > 0 { // with 0, the system chooses each port
 		port += uint16(len(n.servers))
 	}
 	address := netip.AddrPortFrom(n.address.Addr(), port)

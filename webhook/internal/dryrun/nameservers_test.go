@@ -15,7 +15,8 @@ func TestTheFallbackPortIsPrintedIfAPortIsInUse(t *testing.T) {
 	}
 	go func() { _ = first.Serve() }()
 	var output bytes.Buffer
-	n := NewNameServers(t.Context(), first.Addr(), true, &output)
+	const anyPort = true
+	n := NewNameServers(t.Context(), first.Addr(), anyPort, &output)
 	if err := n.add(); err != nil {
 		t.Fatal(err)
 	}

@@ -21,7 +21,7 @@ func (s *Session) OtherOwner(zones map[string]Zones) string {
 		for _, r := range z.Before {
 			if owner := ownership.OwnerOf(r.Type, r.Values); owner != "" {
 				count[owner]++
-				example[owner] = max(example[owner], r.Name)
+				example[owner] = max(example[owner], r.Name) // max makes the choice independent of the order
 			}
 		}
 	}
@@ -30,9 +30,9 @@ func (s *Session) OtherOwner(zones map[string]Zones) string {
 	}
 
 	byCount := func(a, b string) int { return cmp.Compare(count[a], count[b]) }
-	most := slices.MaxFunc(slices.Sorted(maps.Keys(count)), byCount)
+	mainOwner := slices.MaxFunc(slices.Sorted(maps.Keys(count)), byCount)
 	return fmt.Sprintf("%s owned by %q (see %s), none by %q. Select your external-dns with --like=deployment/NAME, or pass its flags after --",
-		preview.Counted(count[most], "name is", "names are"), most, example[most], s.ExternalDNS.OwnerID())
+		preview.Counted(count[mainOwner], "name is", "names are"), mainOwner, example[mainOwner], s.ExternalDNS.OwnerID())
 }
 
 // OutsideZones describes the requested names that are in no zone. It is "" if there are none.
@@ -50,7 +50,7 @@ func (s *Session) outsideZones(byView map[string][]view.Name) string {
 	for host := range claim.Hosts(s.Watcher().Snapshot()) {
 		if !isInside[host] && s.Current().Provider().Explain(host) == nil {
 			count++
-			example = max(example, host)
+			example = max(example, host) // max makes the choice independent of the order
 		}
 	}
 	if count == 0 {

@@ -32,11 +32,11 @@ func (s *Session) Preview(ctx context.Context, other map[string]Zones) (*preview
 			p.Notes = append(p.Notes, "external-dns: "+warning)
 		}
 	}
-	var unfilled []string
+	var withVariables []string
 	if s.settings.Manifests != nil {
 		p.Assumed = s.settings.Address.String()
 		for _, object := range s.settings.Manifests().WithVariables {
-			unfilled = append(unfilled, object.Resource())
+			withVariables = append(withVariables, object.Resource())
 		}
 	}
 
@@ -56,7 +56,7 @@ func (s *Session) Preview(ctx context.Context, other map[string]Zones) (*preview
 		if v.ZonesFrom != nil && len(s.ZoneCopy(i).Names()) == 0 {
 			p.Notes = append(p.Notes, "view "+v.Name+" has its zones from DNSZones, and there are none: with --file, add the manifests with them")
 		}
-		changed, others := preview.Of(names[v.Name], zones[v.Name].Before, zones[v.Name].After, unfilled)
+		changed, others := preview.Of(names[v.Name], zones[v.Name].Before, zones[v.Name].After, withVariables)
 		for j := range changed {
 			s.explainDeletion(&changed[j])
 		}
@@ -70,7 +70,8 @@ func (s *Session) Preview(ctx context.Context, other map[string]Zones) (*preview
 			Others:  others,
 		})
 	}
-	p.IgnoreAssumedChanges(!s.settings.EmptyZones && other == nil)
+	comparesWithRealZones := !s.settings.EmptyZones && other == nil
+	p.IgnoreAssumedChanges(comparesWithRealZones)
 
 	if otherOwner == "" {
 		p.Warnings = s.markUnowned(p)
@@ -111,7 +112,8 @@ func (s *Session) keptByPolicy(p *preview.Plan) (warnings []string) {
 // kept, not as waiting for its deletion.
 func (s *Session) explainDeletion(n *preview.Name) {
 	kept := n.State == view.Leaving && s.ExternalDNS.Policy() != "sync" && !n.Action.Changes() // its other records can still change
-	if n.Action != preview.Delete && !kept && !n.DeletionBlocked {
+	needsReason := n.Action == preview.Delete || kept || n.DeletionBlocked
+	if !needsReason {
 		return
 	}
 

@@ -31,12 +31,13 @@ func (s *Settings) withPlannableSources(flags []string) (rest, warnings []string
 		switch {
 		case source == types.Connector || source == "cloudfoundry":
 			warn("--source="+source, "it reads another server instead of manifests")
-		case source != types.Unstructured || len(resources) > 0:
+		case source == types.Unstructured && len(resources) == 0: // it has nothing left to read
+		default:
 			sources = append(sources, source)
 		}
 	}
 	if len(sources) == 0 {
-		sources = []string{"empty"}
+		sources = []string{"empty"} // external-dns needs a source, and this one reports nothing
 	}
 	rest = externaldns.WithValues(flags, "unstructured-resource", resources)
 	return externaldns.WithValues(rest, "source", sources), warnings
@@ -46,8 +47,8 @@ func (s *Settings) withPlannableSources(flags []string) (rest, warnings []string
 func (s *Session) unreadGroups() []string {
 	const group = "traefik.containo.us"
 	const consequence = "names of objects in the API group " + group + " are not published, because "
-	isReported := externaldns.IsOn(s.flags, "traefik-enable-legacy")
-	mayExist := isReported
+	readsOldGroup := externaldns.IsOn(s.flags, "traefik-enable-legacy")
+	mayExist := readsOldGroup
 	if s.settings.Manifests != nil {
 		isRouter := func(kind schema.GroupKind) bool {
 			return kind.Group == group && strings.HasPrefix(kind.Kind, "IngressRoute")
@@ -56,7 +57,7 @@ func (s *Session) unreadGroups() []string {
 	}
 	watchesNewGroup, _ := s.Watcher().Snapshot().Watched("ingressroute")
 	switch {
-	case mayExist && !isReported:
+	case mayExist && !readsOldGroup:
 		return []string{consequence + "external-dns does not read it: move them to traefik.io"}
 	case mayExist && watchesNewGroup:
 		return []string{consequence + "the webhook looks for them in traefik.io: move them there"}
