@@ -16,6 +16,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
+// dnssecOK is the DO bit of EDNS. The zones are not signed.
+const dnssecOK = false
+
 // Server answers queries for a set of zones.
 type Server struct {
 	current atomic.Pointer[content]
@@ -67,24 +70,24 @@ func (s *Server) Replace(zones []string, records []backend.RRset) {
 func (s *Server) Serve() error {
 	udp := &dns.Server{PacketConn: s.udp, Handler: s}
 	tcp := &dns.Server{Listener: s.tcp, Handler: s}
-	failed := make(chan error, 2)
-	go func() { failed <- udp.ActivateAndServe() }()
-	go func() { failed <- tcp.ActivateAndServe() }()
+	ended := make(chan error, 2)
+	go func() { ended <- udp.ActivateAndServe() }()
+	go func() { ended <- tcp.ActivateAndServe() }()
 	select {
-	case err := <-failed:
+	case err := <-ended:
 		return err
 	case <-s.ctx.Done():
 	}
 	// This stops both servers.
 	_ = s.udp.Close()
 	_ = s.tcp.Close()
-	_, _ = <-failed, <-failed
+	_, _ = <-ended, <-ended // waits for both; their errors result from closing
 	return nil
 }
 
 // Ask returns the values with which a server answers a query, or the target of a CNAME that it cannot resolve.
 func Ask(ctx context.Context, at netip.AddrPort, name, typ string) (values []string, err error) {
-	q := new(dns.Msg).SetQuestion(dns.Fqdn(name), dns.StringToType[typ]).SetEdns0(math.MaxUint16, false)
+	q := new(dns.Msg).SetQuestion(dns.Fqdn(name), dns.StringToType[typ]).SetEdns0(math.MaxUint16, dnssecOK)
 	r, _, err := (&dns.Client{}).ExchangeContext(ctx, q, at.String())
 	if err != nil {
 		return nil, err
@@ -135,7 +138,7 @@ func (s *Server) ServeDNS(w dns.ResponseWriter, q *dns.Msg) {
 	size := dns.MinMsgSize
 	if opt := q.IsEdns0(); opt != nil {
 		size = int(opt.UDPSize())
-		m.SetEdns0(dns.DefaultMsgSize, false)
+		m.SetEdns0(dns.DefaultMsgSize, dnssecOK)
 	}
 	if _, overUDP := w.RemoteAddr().(*net.UDPAddr); overUDP {
 		m.Truncate(size)
@@ -209,7 +212,7 @@ func rrs(owner string, r backend.RRset) (all []dns.RR) {
 		if r.Type == "TXT" {
 			value = backend.Strings(value)
 		}
-		rr, err := dns.NewRR(". IN " + r.Type + " " + value)
+		rr, err := dns.NewRR(". IN " + r.Type + " " + value) // the header is replaced below
 		if err != nil || rr == nil {
 			continue // a value that only its service understands, such as an alias of Route 53
 		}

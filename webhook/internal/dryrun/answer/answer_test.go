@@ -16,6 +16,8 @@ func set(name, typ string, values ...string) backend.RRset {
 }
 
 func TestAnswers(t *testing.T) {
+	const maxString = 255 // longer TXT values are split
+	const udpSize, dnssecOK = 4096, false
 	long := strings.Repeat("x", 300)
 	s, err := answer.Listen(t.Context(), "127.0.0.1:0")
 	if err != nil {
@@ -51,13 +53,13 @@ func TestAnswers(t *testing.T) {
 		"other.below.example.org A":  "NXDOMAIN",
 		"sub.example.org MX":         "NOERROR 10 mx.example.org.",
 		"www.example.net A":          "REFUSED",
-		"text.example.org TXT":       `NOERROR "` + long[:255] + `" "` + long[255:] + `"`,
+		"text.example.org TXT":       `NOERROR "` + long[:maxString] + `" "` + long[maxString:] + `"`,
 		"nobody.sub.example.org TXT": "NXDOMAIN",
 	} {
 		name, typ, _ := strings.Cut(question, " ")
 		for _, network := range []string{"udp", "tcp"} {
 			c := dns.Client{Net: network}
-			q := new(dns.Msg).SetQuestion(dns.Fqdn(name), dns.StringToType[typ]).SetEdns0(4096, false)
+			q := new(dns.Msg).SetQuestion(dns.Fqdn(name), dns.StringToType[typ]).SetEdns0(udpSize, dnssecOK)
 			r, _, err := c.ExchangeContext(t.Context(), q, s.Addr().String())
 			if err != nil {
 				t.Fatal(err)
