@@ -10,10 +10,14 @@ import (
 	"k8s.io/client-go/rest"
 )
 
-// apiVersion is a resource that the linked release requests in one version, and that is read in another one with the same fields.
-type apiVersion struct{ group, resource, linked, read string }
+// apiVersion is a resource that has the same fields in two API versions.
+type apiVersion struct {
+	group, resource string
+	linked          string // the version that the linked release of external-dns requests
+	read            string // the version that is read from the cluster instead
+}
 
-// withAPIVersion returns a cluster whose clients read the other version. If the cluster does not serve it, they warn and read their own.
+// withAPIVersion returns a cluster whose clients get the version v.read. If the cluster does not serve it, they warn and get v.linked.
 func withAPIVersion(cluster *rest.Config, v apiVersion, warn func(string)) *rest.Config {
 	cluster = rest.CopyConfig(cluster)
 	cluster.Wrap(func(next http.RoundTripper) http.RoundTripper { return versionTransport{v, next, warn} })
@@ -35,7 +39,7 @@ func (t versionTransport) RoundTrip(request *http.Request) (*http.Response, erro
 	}
 	other := request.Clone(request.Context())
 	other.URL.Path = before + "/apis/" + read + "/" + after
-	converting := editingTransport{t.next, []byte(read), func(u *unstructured.Unstructured) {
+	converting := editingTransport{next: t.next, marker: []byte(read), edit: func(u *unstructured.Unstructured) {
 		if u.GetAPIVersion() == read {
 			u.SetAPIVersion(linked)
 		}

@@ -21,14 +21,19 @@ func TestTCPRoutesAreReadInTheServedVersion(t *testing.T) {
 		t.Cleanup(api.Close)
 
 		warned := false
-		cluster := withAPIVersion(&rest.Config{Host: api.URL}, otherAPIVersions("")[0], func(string) { warned = true })
+		const latestRelease = ""
+		tcpRoutes := otherAPIVersions(latestRelease)[0]
+		cluster := withAPIVersion(&rest.Config{Host: api.URL}, tcpRoutes, func(string) { warned = true })
 		client, err := Clients(cluster).GatewayClient()
 		if err != nil {
 			t.Fatal(err)
 		}
 		list, err := client.GatewayV1alpha2().TCPRoutes("").List(t.Context(), metav1.ListOptions{})
-		if err != nil || len(list.Items) != 1 || warned != wantWarning {
-			t.Errorf("%s: got %v (%v), and warned is %t, want one route and %t", served, list, err, warned, wantWarning)
+		if err != nil || len(list.Items) != 1 {
+			t.Errorf("%s: got %v (%v), want one route", served, list, err)
+		}
+		if warned != wantWarning {
+			t.Errorf("%s: warned is %t, want %t", served, warned, wantWarning)
 		}
 	}
 }

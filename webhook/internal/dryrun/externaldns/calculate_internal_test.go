@@ -17,7 +17,10 @@ func TestADividedPlanHasTheSameChanges(t *testing.T) {
 			t.Fatal(err)
 		}
 		want := describeChanges(new(randomPlan(names)).Calculate().Changes)
-		if got := describeChanges(got); !slices.Equal(got, want) || len(want) < names/2 {
+		if len(want) < names/2 {
+			t.Errorf("%d names have only %d changes, too few for a useful comparison", names, len(want))
+		}
+		if got := describeChanges(got); !slices.Equal(got, want) {
 			t.Errorf("%d names: the parts have %d changes, and the whole plan has %d", names, len(got), len(want))
 		}
 	}
@@ -27,13 +30,13 @@ func TestADividedPlanHasTheSameChanges(t *testing.T) {
 func randomPlan(names int) plan.Plan {
 	random := rand.New(rand.NewPCG(1, 2))
 	records := func() (all []*endpoint.Endpoint) {
-		for i := range 2 * names {
-			typ := []string{"A", "AAAA"}[i%2]
-			prefix := []string{"10.0.0.", "fd00::"}[i%2]
-			owner := []string{"me", "me", "me", "other"}[random.IntN(4)]
-			e := endpoint.NewEndpoint(fmt.Sprintf("n%d.example.org", i/2), typ, fmt.Sprint(prefix, random.IntN(3)))
-			if random.IntN(2) == 0 {
-				all = append(all, e.WithLabel(endpoint.OwnerLabelKey, owner))
+		for i := range names {
+			for _, family := range []struct{ typ, prefix string }{{"A", "10.0.0."}, {"AAAA", "fd00::"}} {
+				owner := []string{"me", "me", "me", "other"}[random.IntN(4)]
+				e := endpoint.NewEndpoint(fmt.Sprintf("n%d.example.org", i), family.typ, fmt.Sprint(family.prefix, random.IntN(3)))
+				if exists := random.IntN(2) == 0; exists {
+					all = append(all, e.WithLabel(endpoint.OwnerLabelKey, owner))
+				}
 			}
 		}
 		return all

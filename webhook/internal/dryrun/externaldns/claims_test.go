@@ -33,7 +33,7 @@ func TestClaimsMatchExternalDNS(t *testing.T) {
 	generated := map[string]map[string]any{}
 	items := gateways()
 	for i := range 1000 {
-		o := object(i).Example(i)
+		o := object(i).Example(i) // i is also the seed
 		generated[resourceOf(o)] = o
 		items = append(items, o)
 	}
@@ -142,7 +142,7 @@ func claimsOf(t *testing.T, objects *manifest.Objects) claim.Facts {
 		t.Fatal(err)
 	}
 	go func() { _ = watcher.Run(t.Context()) }()
-	for range 1000 {
+	for range 1000 { // about ten seconds
 		if err = watcher.Synced(); err == nil {
 			return watcher.Snapshot()
 		}
@@ -226,7 +226,7 @@ func object(i int) *rapid.Generator[map[string]any] {
 			"ingress": []any{map[string]any{"ip": "192.0.2.9", "hostname": "lb.example.net"}},
 		}}
 		o := map[string]any{"metadata": map[string]any{"name": fmt.Sprint("o", i), "namespace": "team", "annotations": annotated}}
-		add := func(version, kind string, spec, status map[string]any) {
+		setContent := func(version, kind string, spec, status map[string]any) {
 			o["apiVersion"], o["kind"], o["spec"] = version, kind, spec
 			if status != nil {
 				o["status"] = status
@@ -247,34 +247,34 @@ func object(i int) *rapid.Generator[map[string]any] {
 
 		switch rapid.IntRange(0, 7).Draw(t, "kind") {
 		case 0:
-			add("networking.k8s.io/v1", "Ingress", map[string]any{
+			setContent("networking.k8s.io/v1", "Ingress", map[string]any{
 				"rules": []any{map[string]any{"host": host("rule")}}, "tls": []any{map[string]any{"hosts": []any{"*." + host("tls"), host("rule")}}},
 			}, loadBalancerStatus)
 		case 1:
-			add("v1", "Service", map[string]any{
+			setContent("v1", "Service", map[string]any{
 				"type":      rapid.SampledFrom([]string{"LoadBalancer", "ClusterIP", "ExternalName"}).Draw(t, "type"),
 				"clusterIP": "10.96.0.9", "externalName": "Else.example.net.",
 			}, loadBalancerStatus)
 		case 2:
-			add("gateway.networking.k8s.io/v1", "HTTPRoute", map[string]any{
+			setContent("gateway.networking.k8s.io/v1", "HTTPRoute", map[string]any{
 				"hostnames": []any{host("route"), "route.example.net"}, "parentRefs": []any{map[string]any{"name": "edge", "namespace": "infra"}},
 			}, nil)
 		case 3:
-			add("networking.istio.io/v1", "Gateway", map[string]any{
+			setContent("networking.istio.io/v1", "Gateway", map[string]any{
 				"selector": map[string]any{"app": "none"}, "servers": []any{map[string]any{
 					"port": map[string]any{"number": 80, "name": "web", "protocol": "HTTP"}, "hosts": []any{"*", "./" + host("server"), host("Server2")},
 				}},
 			}, nil)
 		case 4:
-			add("networking.istio.io/v1", "VirtualService", map[string]any{
+			setContent("networking.istio.io/v1", "VirtualService", map[string]any{
 				"hosts": []any{host("virtual"), host("Virtual2")}, "gateways": []any{"mesh", "infra/mesh-edge"},
 			}, nil)
 		case 5:
-			add("traefik.io/v1alpha1", "IngressRoute", map[string]any{"routes": match("Host")}, nil)
+			setContent("traefik.io/v1alpha1", "IngressRoute", map[string]any{"routes": match("Host")}, nil)
 		case 6:
-			add("traefik.io/v1alpha1", "IngressRouteTCP", map[string]any{"routes": match("HostSNI")}, nil)
+			setContent("traefik.io/v1alpha1", "IngressRouteTCP", map[string]any{"routes": match("HostSNI")}, nil)
 		case 7:
-			add("externaldns.k8s.io/v1alpha1", "DNSEndpoint", map[string]any{"endpoints": []any{
+			setContent("externaldns.k8s.io/v1alpha1", "DNSEndpoint", map[string]any{"endpoints": []any{
 				map[string]any{
 					"dnsName":    rapid.SampledFrom([]string{host("crd"), host("CRD") + ".", host("crd") + "\n"}).Draw(t, "name"),
 					"recordType": "A", "targets": []any{"192.0.2.1"},

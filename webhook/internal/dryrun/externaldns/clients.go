@@ -34,7 +34,7 @@ func (r readOnlyTransport) RoundTrip(request *http.Request) (*http.Response, err
 		StatusCode:    http.StatusOK,
 		Header:        http.Header{"Content-Type": request.Header["Content-Type"]},
 		Body:          cmp.Or[io.ReadCloser](request.Body, http.NoBody),
-		ContentLength: -1,
+		ContentLength: -1, // unknown
 		Request:       request,
 	}, nil
 }

@@ -48,7 +48,7 @@ func (t editingTransport) RoundTrip(request *http.Request) (*http.Response, erro
 		}
 	}
 	response.Body = &editedBody{Closer: response.Body, values: json.NewDecoder(response.Body), transport: t}
-	response.ContentLength = -1
+	response.ContentLength = -1 // unknown
 	return response, nil
 }
 
@@ -100,6 +100,7 @@ func (b *editedBody) next() (err error) {
 	if err := utiljson.Unmarshal(b.unread, &value); err != nil {
 		return err
 	}
+	// The value is a list with items, an object itself, or an event with an object.
 	items, _ := value["items"].([]any)
 	for _, item := range append(items, value, value["object"]) {
 		if object, ok := item.(map[string]any); ok {

@@ -51,6 +51,9 @@ type flag struct {
 	args []string
 }
 
+// joined returns the flag as one argument: --name=value, or --name.
+func (f flag) joined() string { return strings.Join(f.args, "=") }
+
 // splitFlags splits arguments into flags.
 func splitFlags(args []string) (flags []flag) {
 	for i := 0; i < len(args); i++ {
@@ -58,8 +61,8 @@ func splitFlags(args []string) (flags []flag) {
 		f := flag{strings.TrimPrefix(name, "no-"), args[i : i+1]}
 		nextIsValue := i+1 < len(args) && !strings.HasPrefix(args[i+1], "--")
 		if !hasValue && nextIsValue {
+			f.args = args[i : i+2]
 			i++
-			f.args = args[i-1 : i+1]
 		}
 		flags = append(flags, f)
 	}
@@ -84,7 +87,7 @@ func FlagValue(args []string, name string) (value string, given bool) {
 func FlagValues(args []string, name string) (all []string) {
 	for _, f := range splitFlags(args) {
 		if f.name == name {
-			_, value, _ := strings.Cut(strings.Join(f.args, "="), "=")
+			_, value, _ := strings.Cut(f.joined(), "=")
 			all = append(all, value)
 		}
 	}
@@ -157,7 +160,7 @@ func splitKnown(args []string) (kept, unknown []string) {
 	known := knownFlags()
 	for _, f := range splitFlags(args) {
 		if name := RenamedFlags()[f.name]; name != "" {
-			f.args = []string{strings.Replace(strings.Join(f.args, "="), f.name, name, 1)}
+			f.args = []string{strings.Replace(f.joined(), f.name, name, 1)}
 			f.name = name
 		}
 		_, isKnown := known[f.name]
@@ -175,7 +178,7 @@ func splitKnown(args []string) (kept, unknown []string) {
 func AllFlags(args []string) map[string][]string {
 	all := map[string][]string{}
 	for _, f := range splitFlags(args) {
-		_, value, hasValue := strings.Cut(strings.Join(f.args, "="), "=")
+		_, value, hasValue := strings.Cut(f.joined(), "=")
 		if !hasValue {
 			value = strconv.FormatBool(!strings.HasPrefix(f.args[0], "--no-"))
 		}
@@ -189,7 +192,8 @@ func ChangedFlags(args []string) map[string][]string {
 	known := knownFlags()
 	all := AllFlags(args)
 	maps.DeleteFunc(all, func(name string, values []string) bool {
-		return cmp.Or(values...) == "" || slices.Equal(values, known[name].defaults)
+		isEmpty := cmp.Or(values...) == ""
+		return isEmpty || slices.Equal(values, known[name].defaults)
 	})
 	return all
 }

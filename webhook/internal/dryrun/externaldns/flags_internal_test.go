@@ -49,6 +49,7 @@ func TestFlagsAndReleaseAreReadFromTheContainer(t *testing.T) {
 
 // These flags work differently in v0.24 than in the linked version.
 func TestFlagsBehaveAsInTheGivenRelease(t *testing.T) {
+	// The release "" is the latest. parsed are the flags that the linked version gets, and found the names that pass the filter.
 	for _, c := range []struct{ release, args, parsed, found string }{
 		{release: "", args: "--namespace=a,b --source=service", parsed: "--source=service", found: "a b"},
 		{release: "v0.24.1", args: "--namespace=a --namespace=b", parsed: "", found: "a b"},
@@ -93,7 +94,7 @@ func TestFlagsOfTheLatestReleaseAreKnown(t *testing.T) {
 	if diff := cmp.Diff(want, ChangedFlags(args)); diff != "" {
 		t.Error(diff)
 	}
-	for name, want := range map[string][]string{"rfc2136-axfr-insecure": args[:1], removedFlag: nil} {
+	for name, want := range map[string][]string{"rfc2136-axfr-insecure": {"--rfc2136-axfr-insecure"}, removedFlag: nil} {
 		if got := FormatFlag(name, []string{"true"}); !cmp.Equal(got, want) {
 			t.Errorf("%s is formatted as %q, want %q", name, got, want)
 		}

@@ -26,7 +26,9 @@ func TestErrorOfAPIServerIsReturned(t *testing.T) {
 		defer api.Close()
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		_, err := externaldns.New(ctx, []string{"--provider=webhook", "--source=ingress", "--policy=sync"}, "", &rest.Config{Host: api.URL}, nil)
+		const latestRelease = ""
+		flags := []string{"--provider=webhook", "--source=ingress", "--policy=sync"}
+		_, err := externaldns.New(ctx, flags, latestRelease, &rest.Config{Host: api.URL}, nil)
 		if err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("got %v, want %q", err, c.want)
 		}

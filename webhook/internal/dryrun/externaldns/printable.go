@@ -10,7 +10,7 @@ import (
 
 var longFlag = regexp.MustCompile(`^--[\w.-]+`)
 
-// isLong reports whether the flag is --NAME, with or without a value. Otherwise, what seems to be its name may contain a credential.
+// isLong reports whether the flag is --NAME, with or without a value. The name of any other flag may contain a credential.
 func (f flag) isLong() bool {
 	name, _, _ := strings.Cut(f.args[0], "=")
 	return name != "" && longFlag.FindString(name) == name
@@ -19,7 +19,7 @@ func (f flag) isLong() bool {
 // withPrintableName returns the flag as one argument, whose part before = has no credential.
 func (f flag) withPrintableName() string {
 	if f.isLong() {
-		return strings.Join(f.args, "=")
+		return f.joined()
 	}
 	return strings.TrimSpace(longFlag.FindString(f.args[0]) + " " + secret.Hidden)
 }

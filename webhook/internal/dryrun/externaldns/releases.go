@@ -2,6 +2,7 @@ package externaldns
 
 // This file has all differences between the linked release of external-dns, v0.22, and the other supported releases. The linked code
 // behaves like another release because its flags, the objects that it reads, and the endpoints that it reports are edited.
+// Releases are compared by their minor version: 24 stands for v0.24.
 
 import (
 	"fmt"
@@ -66,9 +67,9 @@ func parseNewerFlags(args []string, release string) (rest []string, newer newerF
 
 // conflicts returns why external-dns would not start with these sources.
 func (f *newerFlags) conflicts(sources []string) (all []string) {
-	readSeveral := []string{types.Service, types.CRD, types.Node, types.GlooProxy, types.Connector, types.Fake, "empty"}
+	supportSeveralNamespaces := []string{types.Service, types.CRD, types.Node, types.GlooProxy, types.Connector, types.Fake, "empty"}
 	for _, name := range sources {
-		if f.namespaces != nil && !slices.Contains(readSeveral, name) {
+		if f.namespaces != nil && !slices.Contains(supportSeveralNamespaces, name) {
 			all = append(all, fmt.Sprintf("it does not start with --source=%s and more than one --namespace", name))
 		}
 	}

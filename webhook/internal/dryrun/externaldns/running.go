@@ -47,8 +47,9 @@ func (r *Running) Sidecar() (found *corev1.Container) {
 		return nil
 	}
 	for i, c := range slices.Concat(r.Pod.Containers, r.Pod.InitContainers) {
-		runs := i < len(r.Pod.Containers) || c.RestartPolicy != nil
-		if !runs || c.Name == r.Container.Name {
+		isInitContainer := i >= len(r.Pod.Containers)
+		endsBeforeStart := isInitContainer && c.RestartPolicy == nil
+		if endsBeforeStart || c.Name == r.Container.Name {
 			continue
 		}
 		if found == nil || strings.Contains(c.Name, "webhook") {
@@ -94,7 +95,8 @@ func pathOf(namespace, object string) string {
 func IsObject(text string) bool {
 	info, err := os.Stat(text)
 	isFile := err == nil && !info.IsDir()
-	return pathOf("", text) != "" && !isFile
+	hasKindAndName := pathOf("", text) != ""
+	return hasKindAndName && !isFile
 }
 
 // FindRunning reads the flags and the release of external-dns from an object such as deployment/external-dns.
@@ -114,7 +116,7 @@ func FindRunning(ctx context.Context, cluster *rest.Config, namespace, object st
 		return nil, err
 	}
 	pod := found.Spec.Template
-	if found.Spec.Containers != nil {
+	if found.Spec.Containers != nil { // the object is a Pod
 		pod = corev1.PodTemplateSpec{ObjectMeta: found.Metadata, Spec: found.Spec.PodSpec}
 	}
 	if r := RunningIn(&pod.Spec); r != nil {
@@ -200,6 +202,7 @@ func environmentFlags(name, text string, isSwitch bool) (args []string) {
 // releaseOf returns the tag of an image, such as v0.22.0 for external-dns:v0.22.0@sha256:….
 func releaseOf(image string) string {
 	image, _, _ = strings.Cut(image, "@")
-	_, name, _ := strings.Cut(image[strings.LastIndex(image, "/")+1:], ":")
-	return name
+	parts := strings.Split(image, "/") // the first part can have a colon, too: before a port
+	_, tag, _ := strings.Cut(parts[len(parts)-1], ":")
+	return tag
 }

@@ -23,7 +23,9 @@ type Selection struct {
 
 // NewSelection returns the Selection of some flags of the latest release. Required flags can be missing.
 func NewSelection(args []string) (*Selection, error) {
-	return selectionOf(MergeFlags(args, []string{"--provider=webhook", "--source=ingress", "--policy=sync"}), "")
+	const latestRelease = ""
+	required := []string{"--provider=webhook", "--source=ingress", "--policy=sync"}
+	return selectionOf(MergeFlags(args, required), latestRelease)
 }
 
 func selectionOf(args []string, release string) (*Selection, error) {
@@ -98,7 +100,7 @@ func (s *Selection) UnmanagedTargetTypes(c *claim.Claim, host string) (types []s
 	return types
 }
 
-// annotation returns an annotation of external-dns. The claim (the object) only has it if external-dns reads its prefix.
+// annotation returns an annotation of external-dns. A claim only has the annotations with a prefix that external-dns reads.
 func annotation(c *claim.Claim, name string) string {
 	if value, has := c.Annotations[Prefix+name]; has {
 		return value

@@ -15,7 +15,7 @@ import (
 	"github.com/spokedns/spokedns/webhook/claim"
 )
 
-// warnings collects the warnings and errors that external-dns logs. It repeats them in each synchronization, and each is kept once.
+// warnings collects the warnings and errors that external-dns logs. A repeated message is only kept once.
 type warnings struct {
 	mu  sync.Mutex
 	all []string
