@@ -84,18 +84,18 @@ func (o *Objects) AssumeAddresses(address func(description string) netip.Addr) {
 		}
 	}
 	hasPods := len(o.OfKind("Node")) > 0 || len(o.OfKind("EndpointSlice")) > 0
-	addressOf := func(what string) string { return address("address of " + what).String() }
+	addressOf := func(subject string) string { return address("address of " + subject).String() }
 
 	for _, u := range o.all {
 		assumed := false
 		hasTarget := annotated(u, "target")
 		switch u.GroupVersionKind().GroupKind().String() {
 		case "Ingress.networking.k8s.io", "HTTPProxy.projectcontour.io":
-			what := defaultClass
+			subject := defaultClass
 			if class := ingressClassOf(u); class != "" {
-				what = "ingress class " + class
+				subject = "ingress class " + class
 			}
-			assumed = setLoadBalancer(u, addressOf(what))
+			assumed = setLoadBalancer(u, addressOf(subject))
 		case "Gateway." + gatewayAPI:
 			assumed = setGatewayAddresses(u, addressOf(describeGateway(u)))
 		case "Route.route.openshift.io":
@@ -131,7 +131,7 @@ func describeGateway(u *unstructured.Unstructured) string {
 // assumeServiceAddresses reports whether a Service publishes an assumed address.
 func (o *Objects) assumeServiceAddresses(u *unstructured.Unstructured, hasPods bool, addressOf func(string) string) (assumed bool) {
 	kind := textOf(u.Object, "spec", "type")
-	what := refOf(u).String()
+	subject := refOf(u).String()
 	headless := textOf(u.Object, "spec", "clusterIP") == "None"
 	publishesPodsOrNodes := headless || kind == "NodePort"
 	if key := annotationKey(u, "hostname"); key != "" && !hasPods && publishesPodsOrNodes {
@@ -140,36 +140,37 @@ func (o *Objects) assumeServiceAddresses(u *unstructured.Unstructured, hasPods b
 			return false
 		}
 		if headless {
-			what = "the pods of " + what
+			subject = "the pods of " + subject
 		} else {
-			what = "the nodes"
+			subject = "the nodes"
 		}
 		targetKey := strings.TrimSuffix(key, "hostname") + "target"
-		return setDefault(u, addressOf(what), "metadata", "annotations", targetKey)
+		return setDefault(u, addressOf(subject), "metadata", "annotations", targetKey)
 	}
 
-	if kind != "ExternalName" && setDefault(u, addressOf(what+" in the cluster"), "spec", "clusterIP") {
+	if kind != "ExternalName" && setDefault(u, addressOf(subject+" in the cluster"), "spec", "clusterIP") {
 		hostnameGetsClusterIP := kind == "ClusterIP" && annotated(u, "hostname")
-		assumed = annotated(u, "internal-hostname") || hostnameGetsClusterIP // otherwise it is not published
+		assumed = annotated(u, "internal-hostname") || hostnameGetsClusterIP // only these annotations publish the cluster IP
 	}
 
 	if name := u.GetLabels()[gatewayLabel]; name != "" {
 		if gateway := o.fieldsOf("Gateway", u.GetNamespace(), name); gateway != nil {
-			what = describeGateway(&unstructured.Unstructured{Object: gateway})
+			subject = describeGateway(&unstructured.Unstructured{Object: gateway})
 		}
 	}
-	if _, written := o.files[identityOf(u)]; !written && mappingOf(u.Object, "spec", "selector") != nil {
-		what = "the Istio gateway with " + u.GetName()
+	// Of the Services that this package adds, only those for Istio have a selector.
+	if _, isInManifests := o.files[identityOf(u)]; !isInManifests && mappingOf(u.Object, "spec", "selector") != nil {
+		subject = "the Istio gateway with " + u.GetName()
 	}
-	if getsLoadBalancer(u) && setLoadBalancer(u, addressOf(what)) {
+	if getsLoadBalancer(u) && setLoadBalancer(u, addressOf(subject)) {
 		return true
 	}
 	return assumed
 }
 
 func getsLoadBalancer(service *unstructured.Unstructured) bool {
-	own, _, _ := unstructured.NestedStringSlice(service.Object, "spec", "externalIPs")
-	return textOf(service.Object, "spec", "type") == "LoadBalancer" && len(own) == 0
+	externalIPs, _, _ := unstructured.NestedStringSlice(service.Object, "spec", "externalIPs")
+	return textOf(service.Object, "spec", "type") == "LoadBalancer" && len(externalIPs) == 0
 }
 
 // setLoadBalancer sets the addresses in the status of an object if it has none, and reports whether it did.

@@ -27,7 +27,8 @@ func Follow(paths ...string) *Files {
 func (f *Files) Changed() bool {
 	current, previous := f.fingerprint(), f.lastChecked
 	f.lastChecked = current
-	if current != previous || current == f.lastRead {
+	isStillChanging := current != previous
+	if isStillChanging || current == f.lastRead {
 		return false
 	}
 	f.lastRead = current

@@ -77,7 +77,7 @@ func TestWatchReportsChanges(t *testing.T) {
 		}
 
 		start := time.Now()
-		limited := watch("resourceVersion=4&timeoutSeconds=300")
+		limited := watch("resourceVersion=4&timeoutSeconds=300") // the current version, after three changes
 		if limited.Scan() || time.Since(start) != 5*time.Minute {
 			t.Errorf("a watch for five minutes ended after %s with %q", time.Since(start), limited.Text())
 		}
@@ -135,7 +135,8 @@ func TestObjectsOfUnreadableFilesAreKept(t *testing.T) {
 		{name: "a deleted file", files: map[string]string{"ab.yaml": ""}, services: "c", problems: 0},
 		{name: "only deleted files", files: map[string]string{"ab.yaml": "", "c.yaml": ""}, services: "", problems: 0},
 		{
-			name:     "temporary files of an editor",
+			name: "temporary files of an editor",
+			// Vim creates the file 4913 to test whether it can write.
 			files:    map[string]string{".c.yaml.swp": "\x00", "c.yaml~": "x: [", "4913": ""},
 			services: "a b c",
 			problems: 0,
@@ -189,6 +190,7 @@ func TestObjectsKeepTheirAge(t *testing.T) {
 	oldB := createdAt(previous, "b")
 	a := createdAt(current, "a")
 	b := createdAt(current, "b")
+	// Timestamps in this format sort like texts.
 	if b != oldB || a <= b {
 		t.Errorf("the creation time of b was %s and is %s, want it unchanged and before that of a, %s", oldB, b, a)
 	}

@@ -37,9 +37,10 @@ func (o *Objects) addClusterFields(before *Objects) {
 
 	for i, u := range o.all {
 		id := identityOf(u)
-		if timestamp := u.GetCreationTimestamp(); timestamp.IsZero() { // it is newer than the objects that already are in a cluster
+		if timestamp := u.GetCreationTimestamp(); timestamp.IsZero() {
 			timestamp, known := previous[id]
 			if !known {
+				// New objects are newer than all others, and a second apart in the order of the files.
 				timestamp = metav1.NewTime(newest.Add(time.Duration(i+1) * time.Second))
 			}
 			u.SetCreationTimestamp(timestamp)
@@ -51,7 +52,7 @@ func (o *Objects) addClusterFields(before *Objects) {
 
 // addNamespaces adds the missing namespaces of objects.
 func (o *Objects) addNamespaces() {
-	exists := map[string]bool{"": true}
+	exists := map[string]bool{"": true} // cluster-scoped objects need no namespace
 	for _, u := range o.all {
 		if u.GetKind() == "Namespace" {
 			exists[u.GetName()] = true

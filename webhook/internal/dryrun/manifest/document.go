@@ -74,13 +74,15 @@ func documents(text []byte) []document {
 	}
 	var all []document
 	line, from := 1, 0
-	separators := documentSeparator.FindAllIndex(text, -1)
-	endOfText := []int{len(text)}
-	for _, next := range append(separators, endOfText) {
-		part := text[from:next[0]]
+	var ends []int
+	for _, separator := range documentSeparator.FindAllIndex(text, -1) {
+		ends = append(ends, separator[0])
+	}
+	for _, end := range append(ends, len(text)) {
+		part := text[from:end]
 		all = append(all, document{line, part})
 		line += bytes.Count(part, []byte("\n"))
-		from = next[0]
+		from = end
 	}
 	return all
 }
@@ -114,7 +116,7 @@ func (r *reader) readDocument(pos position, text []byte) {
 	r.duplicateKey = nil
 	converted, warning, invalid := toJSON(text)
 	if invalid != nil {
-		if invalid.line >= 0 {
+		if invalid.line >= 0 { // the line is known
 			pos.line = first + invalid.line
 		}
 		r.addInvalid(pos, invalid.what)
@@ -256,7 +258,8 @@ func (r *reader) readObject(pos position, u *unstructured.Unstructured, matters 
 		r.duplicateKey = nil
 	}
 	for _, warning := range warnings(r.scheme, gvk, text) {
-		r.addWarning(pos, refOf(u), warning).Serious = isRejected(gvk, warning)
+		added := r.addWarning(pos, refOf(u), warning)
+		added.Serious = isRejected(gvk, warning)
 	}
 	if variable != "" {
 		r.addVariable(pos, u, variable)
@@ -273,7 +276,7 @@ func (r *reader) addOnce(pos position, u *unstructured.Unstructured) error {
 	}
 	other := r.objects.Find(refOf(u))
 	if !affectsDNS(other) {
-		*other = *u
+		*other = *u // replaces the earlier copy
 		return nil
 	}
 	mayRepeat := first.file != pos.file || pos.named // several rendered folders can include one base

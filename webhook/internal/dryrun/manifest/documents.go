@@ -14,7 +14,7 @@ func Documents(content []byte) (all []Document) {
 		converted, _, invalid := toJSON(d.text)
 		out := Document{Line: d.line, Text: string(d.text), JSON: converted}
 		if invalid != nil {
-			out.Line = d.line + max(0, invalid.line)
+			out.Line = d.line + max(0, invalid.line) // an unknown line is negative
 			out.JSON = nil
 			out.Invalid = invalid.what
 		}

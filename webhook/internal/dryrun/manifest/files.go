@@ -17,29 +17,38 @@ import (
 // stdin is the name of the standard input in problems.
 const stdin = "stdin"
 
+// wholeFile is the line of a problem that is not in a particular line.
+const wholeFile = 0
+
+// Whether the user has specified a file itself, or only its folder.
+const (
+	namedByUser   = true
+	foundInFolder = false
+)
+
 // readPath reads a file, a folder or the standard input. It warns if the input is empty, because the program that wrote it may have failed.
 // An empty folder causes no warning if manifests were read before, because its files may have been deleted since.
 func (r *reader) readPath(path string) {
-	before := r.objects.Count + len(r.problems)
-	skipped := len(r.objects.Skipped)
+	countBefore := r.objects.Count + len(r.problems)
+	skippedBefore := len(r.objects.Skipped)
 	info, err := os.Stat(path)
 	switch {
 	case path == "-":
 		path = cmp.Or(r.StdinName, stdin)
-		r.readText(path, r.Stdin, true)
+		r.readText(path, r.Stdin, namedByUser)
 	case err == nil && info.IsDir():
 		r.readFolder(path)
 	default:
-		r.readFile(path, true)
+		r.readFile(path, namedByUser)
 	}
 
-	hasContent := r.objects.Count+len(r.problems) > before
+	hasContent := r.objects.Count+len(r.problems) > countBefore
 	emptied := err == nil && info.IsDir() && r.Previous != nil
 	switch {
 	case hasContent || emptied:
 		return
-	case len(r.objects.Skipped) > skipped:
-		r.addProblem(path, 0, "contains no Kubernetes manifests, only other files such as %s", r.objects.Skipped[skipped])
+	case len(r.objects.Skipped) > skippedBefore:
+		r.addProblem(path, wholeFile, "contains no Kubernetes manifests, only other files such as %s", r.objects.Skipped[skippedBefore])
 	default:
 		r.objects.Warnings = append(r.objects.Warnings, Problem{
 			File: path, What: "contains no Kubernetes manifests. An empty input may also be the result of a failed helm template",
@@ -53,7 +62,7 @@ func (r *reader) readFolder(path string) {
 		file := filepath.Join(path, name)
 		switch {
 		case err != nil:
-			r.addProblem(file, 0, "%s", reason(err))
+			r.addProblem(file, wholeFile, "%s", reason(err))
 		case name != "." && strings.HasPrefix(entry.Name(), "."):
 			if entry.IsDir() {
 				return fs.SkipDir
@@ -62,7 +71,7 @@ func (r *reader) readFolder(path string) {
 			return nil
 		case entry.IsDir():
 			if _, err := os.Stat(filepath.Join(file, "Chart.yaml")); err == nil {
-				r.addProblem(file, 0, "a Helm chart: use its rendered manifests: helm template %s | spokedns plan --file=-", shell.Quote(file))
+				r.addProblem(file, wholeFile, "a Helm chart: use its rendered manifests: helm template %s | spokedns plan --file=-", shell.Quote(file))
 				return fs.SkipDir
 			}
 		case isManifest(name):
@@ -70,7 +79,7 @@ func (r *reader) readFolder(path string) {
 				r.addSkipped(file)
 				return nil
 			}
-			r.readFile(file, false)
+			r.readFile(file, foundInFolder)
 		}
 		return nil
 	})
@@ -79,7 +88,7 @@ func (r *reader) readFolder(path string) {
 func (r *reader) readFile(path string, named bool) {
 	file, err := os.Open(path)
 	if err != nil {
-		r.addProblem(path, 0, "%s", reason(err))
+		r.addProblem(path, wholeFile, "%s", reason(err))
 		return
 	}
 	defer file.Close()
@@ -92,7 +101,7 @@ func (r *reader) readText(name string, from io.Reader, named bool) {
 	case errors.Is(err, errNoManifests) && !named:
 		r.addSkipped(name)
 	case err != nil:
-		r.addProblem(name, 0, "%s", err)
+		r.addProblem(name, wholeFile, "%s", err)
 	default:
 		for _, d := range documents(text) {
 			r.readDocument(position{name, d.line, named}, d.text)

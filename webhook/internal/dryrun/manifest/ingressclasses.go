@@ -16,16 +16,16 @@ func ingressClassOf(u *unstructured.Unstructured) string {
 // AssumeIngressClasses adds the IngressClasses that Ingresses name, because charts usually install them. It omits a class that is in the
 // current manifests, the old manifests or the rules, or that looks like a misspelling of such a class.
 func (o *Objects) AssumeIngressClasses(inRules []string, old *Objects) {
-	var written []string
+	var inManifests []string
 	for _, u := range slices.Concat(o.OfKind("IngressClass"), old.OfKind("IngressClass")) {
-		written = append(written, u.GetName())
+		inManifests = append(inManifests, u.GetName())
 	}
-	added := map[string]bool{"": true}
-	known := slices.Concat(written, inRules)
+	added := map[string]bool{}
+	known := slices.Concat(inManifests, inRules)
 	for _, u := range o.OfKind("Ingress") {
 		class := ingressClassOf(u)
 		resemblesClass := func(k string) bool { return k == class || spelling.IsTypo(class, k) }
-		if added[class] || slices.ContainsFunc(known, resemblesClass) {
+		if class == "" || added[class] || slices.ContainsFunc(known, resemblesClass) {
 			continue
 		}
 		added[class] = true

@@ -185,9 +185,11 @@ var (
 func (m *typeMistake) lineIn(text string) int {
 	rest := m.path // the part of the path whose keys have not been found yet
 	for i, line := range strings.Split(text, "\n") {
-		line, _, _ = strings.Cut(" "+line, " #")
-		for _, key := range mappingKey.FindAllStringSubmatch(line, -1) {
-			if below, found := strings.CutPrefix(rest+".", key[1]+"."); found {
+		line, _, _ = strings.Cut(" "+line, " #") // removes a comment, also at the start of the line
+		for _, match := range mappingKey.FindAllStringSubmatch(line, -1) {
+			key := match[1]
+			// If the key is the next one in the path, it is removed, together with the list indexes after it.
+			if below, found := strings.CutPrefix(rest+".", key+"."); found {
 				rest = strings.TrimSuffix(listIndex.ReplaceAllString(below, ""), ".")
 				if rest == "" {
 					return i

@@ -168,10 +168,10 @@ func (r *reader) addRelease() {
 		return
 	}
 	for _, u := range r.Release.all {
-		file, written := r.Release.files[identityOf(u)]
-		if _, exists := r.positions[identityOf(u)]; written && !exists {
+		file, isInChart := r.Release.files[identityOf(u)]
+		if _, exists := r.positions[identityOf(u)]; isInChart && !exists {
 			r.positions[identityOf(u)] = position{file: file}
-			r.objects.files[identityOf(u)] = ""
+			r.objects.files[identityOf(u)] = "" // it is in no file of the manifests
 			r.objects.add(u.DeepCopy())
 		}
 	}

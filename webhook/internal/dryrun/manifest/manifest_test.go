@@ -79,7 +79,7 @@ func claims(t *testing.T, objects *manifest.Objects) claim.Facts {
 		t.Fatal(err)
 	}
 	go func() { _ = watcher.Run(t.Context()) }()
-	for range 1000 {
+	for range 1000 { // about ten seconds
 		if err = watcher.Synced(); err == nil {
 			break
 		}
@@ -105,10 +105,11 @@ func TestSamplesOfDemo(t *testing.T) {
 	}
 	text = regexp.MustCompile(`(?m)^status: .*\n`).ReplaceAllString(text, "") // like manifests in git
 
+	emptyList := asList(t, "kind: None") // asList skips documents without metadata
 	for name, objects := range map[string]*manifest.Objects{
 		"unchanged":           read(t, text),
 		"as from kubectl get": read(t, asList(t, text)),
-		"several JSON values": read(t, strings.ReplaceAll(asList(t, text), "\n", "")+asList(t, "kind: None")),
+		"several JSON values": read(t, strings.ReplaceAll(asList(t, text), "\n", "")+emptyList),
 		"a file from Windows": read(t, "", folder(t, map[string]string{"a/samples.yml": "\uFEFF" + strings.ReplaceAll(text, "\n", "\r\n")})),
 	} {
 		if objects.Count != 8 || len(objects.WithAssumedAddress) != 5 {

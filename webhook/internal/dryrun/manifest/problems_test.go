@@ -165,8 +165,9 @@ func TestFolders(t *testing.T) {
 type endless struct{}
 
 func (endless) Read(p []byte) (int, error) {
+	const line = "a: b\n"
 	for i := range p {
-		p[i] = "a: b\n"[i%5]
+		p[i] = line[i%len(line)]
 	}
 	return len(p), nil
 }

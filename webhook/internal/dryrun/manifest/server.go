@@ -25,7 +25,7 @@ type Server struct{ current atomic.Pointer[state] }
 // NewServer returns a Server with these objects.
 func NewServer(o *Objects) *Server {
 	s := &Server{}
-	empty := &state{Objects: &Objects{}, next: make(chan struct{})}
+	empty := &state{Objects: &Objects{}, replaced: make(chan struct{})}
 	s.current.Store(empty.successor(o))
 	return s
 }
@@ -38,7 +38,7 @@ func (s *Server) Replace(o *Objects) (changed bool) {
 		return false
 	}
 	s.current.Store(next)
-	close(old.next)
+	close(old.replaced)
 	return true
 }
 
@@ -76,7 +76,7 @@ func (s *Server) RoundTrip(r *http.Request) (*http.Response, error) {
 		StatusCode:    code,
 		Header:        http.Header{"Content-Type": {"application/json"}},
 		Body:          body,
-		ContentLength: -1,
+		ContentLength: -1, // unknown
 		Request:       r,
 	}, nil
 }

@@ -10,11 +10,13 @@ import (
 	"github.com/spokedns/spokedns/program/textfile"
 )
 
+const mebibyte = 1 << 20
+
 // These limits are checked before a text is parsed, which takes a hundred times its size in memory.
 const (
-	maxSize       = 64 << 20 // of a file; sufficient for ten thousand Ingresses in the format of kubectl
-	maxObjectSize = 6 << 20  // twice as much as an API server accepts, for indentation and comments
-	maxOtherSize  = 1 << 20  // of a file without manifests, which may be a configuration
+	maxSize       = 64 * mebibyte // of a file; sufficient for ten thousand Ingresses in the format of kubectl
+	maxObjectSize = 6 * mebibyte  // twice as much as an API server accepts, for indentation and comments
+	maxOtherSize  = 1 * mebibyte  // of a file without manifests, which may be a configuration
 )
 
 var (
@@ -25,12 +27,12 @@ var (
 
 // ReadAll returns a text that may have manifests. If the text is too large, it returns the part that it has read, and an error.
 func ReadAll(from io.Reader) ([]byte, error) {
-	text, err := io.ReadAll(io.LimitReader(from, maxSize+1))
+	text, err := io.ReadAll(io.LimitReader(from, maxSize+1)) // one more byte shows that the text is too long
 	if err != nil {
 		return nil, errors.New(reason(err))
 	}
 	if len(text) > maxSize {
-		return text, fmt.Errorf("longer than %d MiB: must be manifests, in several files if they are that many", maxSize>>20)
+		return text, fmt.Errorf("longer than %d MiB: must be manifests, in several files if they are that many", maxSize/mebibyte)
 	}
 	text = textfile.Decode(text)
 	if len(text) > maxOtherSize && !bytes.Contains(text, []byte("apiVersion")) {
@@ -44,5 +46,6 @@ func checkDocumentSize(text []byte) *yamlError {
 	if len(text) <= maxObjectSize || listKind.Match(text) {
 		return nil
 	}
-	return &yamlError{-1, fmt.Sprintf("the document is longer than %d MiB: must be one Kubernetes object, or a List", maxObjectSize>>20)}
+	what := fmt.Sprintf("the document is longer than %d MiB: must be one Kubernetes object, or a List", maxObjectSize/mebibyte)
+	return &yamlError{unknownLine, what}
 }

@@ -9,8 +9,10 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/dryrun/manifest"
 )
 
+const mebibyte = 1 << 20
+
 func TestALargeFileWithoutManifests(t *testing.T) {
-	data := "samples: [" + strings.Repeat("1,", 1<<20)
+	data := "samples: [" + strings.Repeat("1,", mebibyte)
 	folder := t.TempDir()
 	for name, text := range map[string]string{"data.yaml": data, "shop.yaml": shop} {
 		if err := os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600); err != nil {
@@ -30,9 +32,11 @@ func TestALargeFileWithoutManifests(t *testing.T) {
 }
 
 func TestOnlyAListMayBeLargerThanAnObject(t *testing.T) {
-	for kind, want := range map[string]bool{"List": true, "IngressList": true, "Ingress": false} {
-		text := `{"apiVersion": "v1",` + strings.Repeat(" ", 6<<20) + `"kind": "` + kind + `"}`
-		if invalid := manifest.Documents([]byte(text))[0].Invalid; (invalid == "") != want {
+	const maxObjectSize = 6 * mebibyte
+	for kind, wantAccepted := range map[string]bool{"List": true, "IngressList": true, "Ingress": false} {
+		text := `{"apiVersion": "v1",` + strings.Repeat(" ", maxObjectSize) + `"kind": "` + kind + `"}`
+		invalid := manifest.Documents([]byte(text))[0].Invalid
+		if accepted := invalid == ""; accepted != wantAccepted {
 			t.Errorf("%s: %q", kind, invalid)
 		}
 	}

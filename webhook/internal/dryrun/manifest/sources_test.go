@@ -146,9 +146,9 @@ spec: {routes: [{kind: Rule, match: "Host(` + "`shop.example.org`" + `)"}]}
 			if diff := cmp.Diff(c.want, endpoints(t, objects, c.source)); diff != "" {
 				t.Error(diff)
 			}
-			assumed := strings.Contains(strings.Join(c.want, " "), address)
-			if assumed != (objects.WithAssumedAddress != nil) {
-				t.Errorf("%s have the assumed address, want any: %t", objects.WithAssumedAddress, assumed)
+			wantAssumed := strings.Contains(strings.Join(c.want, " "), address)
+			if got := objects.WithAssumedAddress != nil; got != wantAssumed {
+				t.Errorf("%s have the assumed address, want any: %t", objects.WithAssumedAddress, wantAssumed)
 			}
 		})
 	}

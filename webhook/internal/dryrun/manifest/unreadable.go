@@ -37,6 +37,7 @@ func (r *reader) keepUnreadable() {
 		return
 	}
 
+	// The list is rebuilt: first the objects of the files without problems, then the kept ones.
 	read := r.objects.all
 	r.objects.all = nil
 	r.objects.Count = 0

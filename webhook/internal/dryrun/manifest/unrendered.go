@@ -35,7 +35,7 @@ type kustomization struct {
 
 // checkKustomizations warns about kustomizations that add, change or omit objects that affect DNS.
 func (r *reader) checkKustomizations() {
-	const shown = 3
+	const maxWarnings = 3
 	count := 0
 	for _, k := range r.kustomizations {
 		field := r.unappliedField(k)
@@ -43,7 +43,7 @@ func (r *reader) checkKustomizations() {
 			continue
 		}
 		count++
-		if count > shown {
+		if count > maxWarnings {
 			r.objects.Warnings[len(r.objects.Warnings)-1].More++
 			continue
 		}
@@ -139,13 +139,14 @@ func (k kustomization) mayPatchDNS(patch any) bool {
 		isPattern := regexp.QuoteMeta(kind) != kind
 		return kind == "" || isPattern || isDNSKind(kind)
 	}
+	// The patch is either inline, or the name of a file.
 	text, _ := patch.(string)
 	text += textOf(fields, "patch") + textOf(fields, "path")
 	if content, err := textfile.Read(filepath.Join(filepath.Dir(k.file), text)); err == nil {
 		text = string(content)
 	}
 	kinds := topLevelKind.FindAllStringSubmatch(text, -1)
-	return kinds == nil || slices.ContainsFunc(kinds, func(kind []string) bool { return isDNSKind(kind[1]) })
+	return kinds == nil || slices.ContainsFunc(kinds, func(match []string) bool { return isDNSKind(match[1]) })
 }
 
 // installsChart reports whether a controller installs a Helm chart for objects of a kind.
@@ -162,7 +163,8 @@ func installsChart(gk schema.GroupKind) bool {
 // host names of other objects have changed too, because the manifests may then include the rendered charts.
 func (o *Objects) UnrenderedChanges(before *Objects) (changed []Ref) {
 	old, current := before.hostsByChart(), o.hostsByChart()
-	if old[Ref{}] != current[Ref{}] {
+	var otherObjects Ref // see hostsByChart
+	if old[otherObjects] != current[otherObjects] {
 		return nil
 	}
 	for _, u := range slices.Concat(o.all, before.all) {

@@ -23,9 +23,9 @@ import (
 // state contains the objects of a Server at one moment. It is immutable.
 type state struct {
 	*Objects
-	version int // the resource version of its last change
-	history map[identity]objectHistory
-	next    chan struct{} // closed when the Server has a newer state
+	version  int // the resource version of its last change
+	history  map[identity]objectHistory
+	replaced chan struct{} // closed when the Server has a newer state
 }
 
 // objectHistory contains the resource versions at which an object was created and last changed. Deleted objects are kept, because a client
@@ -39,12 +39,12 @@ type objectHistory struct {
 // successor returns the next state, or nil if it would have the same objects.
 func (s *state) successor(o *Objects) *state {
 	next := &state{
-		Objects: o,
-		version: s.version + 1,
-		history: make(map[identity]objectHistory, len(o.all)),
-		next:    make(chan struct{}),
+		Objects:  o,
+		version:  s.version + 1,
+		history:  make(map[identity]objectHistory, len(o.all)),
+		replaced: make(chan struct{}),
 	}
-	same := s.version > 0
+	same := s.version > 0 // the first state is needed even without objects
 	for _, u := range o.all {
 		id := identityOf(u)
 		old, known := s.history[id]
@@ -111,12 +111,12 @@ func (s selection) matches(u *unstructured.Unstructured) bool {
 }
 
 // object returns an object in the requested API version. The fields that clients read are the same in all versions.
-func (s selection) object(h objectHistory) map[string]any {
-	object := maps.Clone(h.object.Object)
+func (s selection) object(history objectHistory) map[string]any {
+	object := maps.Clone(history.object.Object)
 	object["apiVersion"] = s.GroupVersion().String()
 	metadata, _ := object["metadata"].(map[string]any)
 	metadata = maps.Clone(metadata)
-	metadata["resourceVersion"] = strconv.Itoa(h.changedIn)
+	metadata["resourceVersion"] = strconv.Itoa(history.changedIn)
 	object["metadata"] = metadata
 	return object
 }
@@ -135,23 +135,23 @@ func (s *state) list(selected selection) []map[string]any {
 // was deleted. The order is that of the changes, and the same each time.
 func (s *state) writeChanges(version int, selected selection, write func(event string, object map[string]any)) {
 	var changed []objectHistory
-	for _, h := range s.history {
-		if h.changedIn > version && h.object.GroupVersionKind().GroupKind() == selected.GroupKind() {
-			changed = append(changed, h)
+	for _, history := range s.history {
+		if history.changedIn > version && history.object.GroupVersionKind().GroupKind() == selected.GroupKind() {
+			changed = append(changed, history)
 		}
 	}
 	slices.SortFunc(changed, func(a, b objectHistory) int {
 		return cmp.Or(cmp.Compare(a.changedIn, b.changedIn), cmp.Compare(a.object.GetNamespace(), b.object.GetNamespace()),
 			cmp.Compare(a.object.GetName(), b.object.GetName()))
 	})
-	for _, h := range changed {
+	for _, history := range changed {
 		switch {
-		case !h.deleted && selected.matches(h.object) && h.createdIn > version:
-			write("ADDED", selected.object(h))
-		case !h.deleted && selected.matches(h.object):
-			write("MODIFIED", selected.object(h))
-		case h.createdIn <= version:
-			write("DELETED", selected.object(h))
+		case !history.deleted && selected.matches(history.object) && history.createdIn > version:
+			write("ADDED", selected.object(history))
+		case !history.deleted && selected.matches(history.object):
+			write("MODIFIED", selected.object(history))
+		case history.createdIn <= version:
+			write("DELETED", selected.object(history))
 		}
 	}
 }
@@ -201,7 +201,7 @@ func (s *Server) watch(ctx context.Context, selected selection, query url.Values
 			select {
 			case <-ctx.Done():
 				return
-			case <-current.next:
+			case <-current.replaced:
 			}
 		}
 	}()

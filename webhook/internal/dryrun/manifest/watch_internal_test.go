@@ -16,7 +16,8 @@ import (
 func TestListAndWatchAreConsistent(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		labelled, _ := labels.Parse("tier=front")
-		selected := selection{schema.GroupVersionKind{Version: "v1", Kind: "Service"}, "", fields.Everything(), labelled}
+		services := schema.GroupVersionKind{Version: "v1", Kind: "Service"}
+		selected := selection{GroupVersionKind: services, fields: fields.Everything(), labels: labelled}
 		list := func(s *state) map[string]any {
 			all := map[string]any{}
 			for _, object := range s.list(selected) {
@@ -25,9 +26,10 @@ func TestListAndWatchAreConsistent(t *testing.T) {
 			return all
 		}
 		drawObjects := func() *Objects {
+			const absent = ""
 			o := None()
 			for name := range 4 {
-				if tier := rapid.SampledFrom([]string{"", "front", "back"}).Draw(t, "tier"); tier != "" {
+				if tier := rapid.SampledFrom([]string{absent, "front", "back"}).Draw(t, "tier"); tier != absent {
 					u := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "v1", "kind": "Service"}}
 					u.SetName(fmt.Sprint("s", name))
 					u.SetLabels(map[string]string{"tier": tier})

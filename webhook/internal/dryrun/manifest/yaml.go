@@ -20,6 +20,8 @@ type yamlError struct {
 	what string
 }
 
+const unknownLine = -1
+
 var (
 	errorLine    = regexp.MustCompile(`^line (\d+): `)
 	duplicateKey = regexp.MustCompile(`line (\d+): key "([^"]*)" already set in map`)
@@ -39,26 +41,32 @@ func toJSON(text []byte) (converted []byte, warning, err *yamlError) {
 		return converted, nil, nil
 	}
 	if found := duplicateKey.FindStringSubmatch(strictErr.Error()); found != nil {
-		line, _ := strconv.Atoi(found[1]) // digits
+		line := lineIndex(found[1])
 		key := found[2]
 		if slices.Contains([]string{"apiVersion", "kind", "metadata"}, key) {
-			return nil, nil, &yamlError{line - 1, key + " is twice in one document: put --- on a line of its own between two objects"}
+			return nil, nil, &yamlError{line, key + " is twice in one document: put --- on a line of its own between two objects"}
 		}
-		warning = &yamlError{line - 1, fmt.Sprintf("%s is twice in one mapping: the last one is used", key)}
+		warning = &yamlError{line, fmt.Sprintf("%s is twice in one mapping: the last one is used", key)}
 	}
 
 	converted, lenientErr := yaml.YAMLToJSON(text)
 	if lenientErr == nil {
 		return converted, warning, nil
 	}
-	err = &yamlError{-1, strings.TrimPrefix(lenientErr.Error(), "yaml: ")}
+	err = &yamlError{unknownLine, strings.TrimPrefix(lenientErr.Error(), "yaml: ")}
 	if found := errorLine.FindStringSubmatch(err.what); found != nil {
-		line, _ := strconv.Atoi(found[1]) // digits
-		*err = yamlError{line - 1, err.what[len(found[0]):]}
+		line := lineIndex(found[1])
+		*err = yamlError{line, strings.TrimPrefix(err.what, found[0])}
 	}
 	err.what = yamltext.Explain(err.what)
 	if bytes.Contains(text, []byte("{{")) {
 		err.what = templateProblem
 	}
 	return nil, nil, err
+}
+
+// lineIndex converts a line number of the parser, which starts at 1, to that of a yamlError.
+func lineIndex(digits string) int {
+	number, _ := strconv.Atoi(digits)
+	return number - 1
 }
