@@ -66,19 +66,27 @@ func (s *Set) For(u Unknown) netip.Addr {
 	for s.tried[u.Assumed] < candidates-1 {
 		s.tried[u.Assumed]++
 		distance := candidates - s.tried[u.Assumed]
+		// XOR with the distance changes only the last 16 bits, and gives another address for each distance.
 		bytes := u.Assumed.AsSlice()
 		bytes[len(bytes)-2] ^= byte(distance >> 8)
 		bytes[len(bytes)-1] ^= byte(distance)
 		a, _ := netip.AddrFromSlice(bytes)
-		separates := func(r netip.Prefix) bool { return r.Contains(a) != r.Contains(u.Assumed) }
-		isInSameRanges := privateip.Is(a) == privateip.Is(u.Assumed) && !slices.ContainsFunc(s.ranges, separates)
-		if isInSameRanges && !s.Has(a.String()) {
+		if s.areInSameRanges(a, u.Assumed) && !s.Has(a.String()) {
 			s.byUnknown[u] = a
 			s.byValue[a.String()] = u
 			return a
 		}
 	}
 	return u.Assumed
+}
+
+// areInSameRanges reports whether rules and filters cannot tell two addresses apart.
+func (s *Set) areInSameRanges(a, b netip.Addr) bool {
+	if privateip.Is(a) != privateip.Is(b) {
+		return false
+	}
+	containsOnlyOne := func(r netip.Prefix) bool { return r.Contains(a) != r.Contains(b) }
+	return !slices.ContainsFunc(s.ranges, containsOnlyOne)
 }
 
 // Lookup returns what a value stands for, if it is a placeholder.

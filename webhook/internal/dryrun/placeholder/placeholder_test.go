@@ -2,6 +2,7 @@ package placeholder_test
 
 import (
 	"fmt"
+	"net"
 	"net/netip"
 	"testing"
 
@@ -12,9 +13,11 @@ import (
 )
 
 func placeholdersAreDistinctAndInTheSameRanges(t *rapid.T) {
-	size := rapid.SampledFrom([]int{4, 16}).Draw(t, "size")
+	size := rapid.SampledFrom([]int{net.IPv4len, net.IPv6len}).Draw(t, "size")
 	assumed, _ := netip.AddrFromSlice(rapid.SliceOfN(rapid.ByteRange(1, 254), size, size).Draw(t, "assumed"))
-	within := netip.PrefixFrom(assumed, rapid.IntRange(0, size*8-3).Draw(t, "bits")).Masked()
+	const minHostBits = 3 // room for the assumed address, the known one, and five placeholders
+	within := netip.PrefixFrom(assumed, rapid.IntRange(0, size*8-minHostBits).Draw(t, "bits")).Masked()
+	// The input has the address that would be the first placeholder.
 	known := placeholder.New(nil, []string{within.String()}).For(placeholder.Unknown{Assumed: assumed})
 	set := placeholder.New([]string{known.String()}, []string{"public", within.String()})
 	seen := map[netip.Addr]bool{known: true}
@@ -23,7 +26,10 @@ func placeholdersAreDistinctAndInTheSameRanges(t *rapid.T) {
 		u := placeholder.Unknown{Description: fmt.Sprint("balancer ", i), Assumed: assumed}
 		a := set.For(u)
 		isInSameRanges := within.Contains(a) && privateip.Is(a) == privateip.Is(assumed)
-		if seen[a] || a != set.For(u) || !isInSameRanges {
+		if again := set.For(u); again != a {
+			t.Fatalf("the placeholder changes from %s to %s", a, again)
+		}
+		if seen[a] || !isInSameRanges {
 			t.Fatalf("%s stands for %s in %s, beside %v", a, assumed, within, seen)
 		}
 		seen[a] = true
