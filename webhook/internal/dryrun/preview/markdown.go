@@ -40,7 +40,7 @@ func paragraphs(format string, messages []string) string {
 // row is a name in the table of a view.
 type row struct {
 	*Name
-	view int
+	view int // the index in Plan.Views
 	rank int // rows with a lower rank are more important for a reviewer
 }
 
@@ -94,7 +94,8 @@ func (p *Plan) tables(all bool, size int) string {
 		v := &p.Views[r.view]
 		line := ""
 		if size > 0 {
-			line = v.line(r.Name, tables[r.view] == "")
+			isFirst := tables[r.view] == ""
+			line = v.line(r.Name, isFirst)
 		}
 		size -= len(line)
 		if size > 0 {

@@ -20,6 +20,7 @@ func (v *View) problems(n *Name) (all []problem) {
 	for _, object := range n.Denied {
 		add(object, "denied")
 	}
+	// Such a name is published for its other objects, and the denied ones were added above.
 	refusesOnlyDenied := n.Action == Refuse && actionOf(n.State) == Keep
 	if n.Action.isProblem() && !refusesOnlyDenied {
 		add("", n.Why)

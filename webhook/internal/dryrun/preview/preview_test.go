@@ -26,6 +26,9 @@ func zone(texts ...string) (rrsets []backend.RRset) {
 	return rrsets
 }
 
+// withUnchanged is the value of --all in these tests.
+const withUnchanged = false
+
 const ownedBy = "heritage=external-dns,external-dns/owner="
 
 func TestActions(t *testing.T) {
@@ -113,7 +116,7 @@ func TestMarkdownIsEscaped(t *testing.T) {
 		After: []view.Record{{Type: "TXT", Values: []string{"a|b <script> [c](d) `e`"}}},
 	}}}}}
 	var out bytes.Buffer
-	if err := p.Write(&out, "markdown", false); err != nil {
+	if err := p.Write(&out, "markdown", withUnchanged); err != nil {
 		t.Fatal(err)
 	}
 	const want = "**DNS:** 1 to create.\n\npublic (example.org)\n\n| | name | publishes | why |\n|---|---|---|---|\n" +
@@ -128,7 +131,8 @@ func TestLongCommentFitsAndKeepsFailures(t *testing.T) {
 		{Name: "public", Public: true},
 		{Name: "last", Names: []preview.Name{{Host: "refused.example.org", Action: preview.Refuse, Why: "ask @team about #1"}}},
 	}}
-	for i := range 5000 {
+	const created, maxCommentSize = 5000, 65_000
+	for i := range created {
 		p.Views[0].Names = append(p.Views[0].Names, preview.Name{Host: fmt.Sprintf("n%d.example.org", i), Action: preview.Create})
 		long := strings.Repeat("&ü", 1000)
 		p.Errors = append(p.Errors, long)
@@ -137,13 +141,16 @@ func TestLongCommentFitsAndKeepsFailures(t *testing.T) {
 	}
 
 	var out strings.Builder
-	if err := p.Write(&out, "markdown", false); err != nil {
+	if err := p.Write(&out, "markdown", withUnchanged); err != nil {
 		t.Fatal(err)
 	}
 	text := out.String()
-	rest := fmt.Sprintf(": %d × create.", 5000-strings.Count(text, "| create"))
-	if len(text) > 65_000 || !utf8.ValidString(text) || !strings.Contains(text, "refused.example.org") || !strings.Contains(text, rest) {
-		t.Errorf("got %d bytes, want valid text that fits, has the refused name, and %q", len(text), rest)
+	rest := fmt.Sprintf(": %d × create.", created-strings.Count(text, "| create"))
+	if len(text) > maxCommentSize || !utf8.ValidString(text) {
+		t.Errorf("got %d bytes, want valid text that fits", len(text))
+	}
+	if !strings.Contains(text, "refused.example.org") || !strings.Contains(text, rest) {
+		t.Errorf("the comment lacks the refused name or %q", rest)
 	}
 	if strings.Contains(text, "@team") || strings.Contains(text, "#1") {
 		t.Error("the comment notifies a team, or refers to an issue")

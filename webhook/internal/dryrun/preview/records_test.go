@@ -53,9 +53,10 @@ func TestPropertiesAreComparedAndShown(t *testing.T) {
 	} {
 		names, _ := preview.Of([]view.Name{{Host: "www.example.org", State: view.Published}}, sets(c.before), sets(c.after), nil)
 		p := preview.Plan{Views: []preview.View{{Names: names}}, Placeholders: placeholders}
-		p.IgnoreAssumedChanges(true)
+		const realZones = true
+		p.IgnoreAssumedChanges(realZones)
 		var out strings.Builder
-		if err := p.Write(&out, c.format, false); err != nil || !strings.Contains(out.String(), c.want) {
+		if err := p.Write(&out, c.format, withUnchanged); err != nil || !strings.Contains(out.String(), c.want) {
 			t.Errorf("from %q to %q: got %s (%v), want %q", c.before, c.after, &out, err, c.want)
 		}
 	}

@@ -72,7 +72,7 @@ func (p *Plan) Summary() string {
 	return text + p.unchanged() + "."
 }
 
-// text returns the word for people. For a name that does not change, it is that of its state.
+// text returns the action as users read it. Most actions that change nothing use the word for the state of the name.
 func (a Action) text() string {
 	switch a {
 	case Fail:

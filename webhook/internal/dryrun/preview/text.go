@@ -41,9 +41,10 @@ func (v *View) writeText(b *strings.Builder, all bool) {
 	unchanged := 0
 	for j := range v.Names {
 		n := &v.Names[j]
+		isOrdinary := n.Action == Keep && !n.hasIgnoredSettings() && !n.Notable
 		switch {
 		case n.isExcluded() && !all: // only the summary counts it
-		case n.Action == Keep && !all && !n.hasIgnoredSettings() && !n.Notable:
+		case isOrdinary && !all:
 			unchanged++
 		case n.Action.followsDecision():
 			fmt.Fprintf(table, "  %s %s\t%s\t%s\n", n.Action.symbol(), n.Host, n.change(), n.reason())
@@ -113,6 +114,7 @@ func (n *Name) reason() string {
 		separator = ", "
 	}
 
+	// The objects are listed unless the text already names all of them.
 	words := strings.FieldsFunc(b.String(), func(r rune) bool { return strings.ContainsRune(" :,;", r) })
 	unnamed := func(object string) bool {
 		_, withoutKind, _ := strings.Cut(object, "/")

@@ -151,5 +151,9 @@ func (p *Plan) withoutPlaceholders(forPrograms bool) *Plan {
 
 // isDroppedForUnknownAddress reports whether a name is not published because of an unknown address.
 func (p *Plan) isDroppedForUnknownAddress(n *Name) bool {
-	return n.State == view.Dropped && p.Placeholders.Describe(n.Why) != n.Why
+	if n.State != view.Dropped {
+		return false
+	}
+	reasonHasPlaceholder := p.Placeholders.Describe(n.Why) != n.Why
+	return reasonHasPlaceholder
 }

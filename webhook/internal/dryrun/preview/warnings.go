@@ -48,7 +48,7 @@ func (v *View) publishedDespiteDrop() (all []string) {
 				v.Name, strings.Join(n.Dropped, ", "), n.Host, cmp.Or(strings.Join(others, ", "), "another object")))
 		}
 	}
-	if more := len(all) - maxDroppedWarnings; more > 1 {
+	if more := len(all) - maxDroppedWarnings; more > 1 { // a summary of one warning would save no line
 		all = append(all[:maxDroppedWarnings], fmt.Sprintf("view %s publishes %d more names of objects that it drops", v.Name, more))
 	}
 	return all
