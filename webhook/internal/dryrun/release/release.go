@@ -75,7 +75,7 @@ func find(file string, objects *manifest.Objects) (all []*Release) {
 		return &Release{Ref: manifest.Ref{Kind: u.GetKind(), Namespace: u.GetNamespace(), Name: u.GetName()}, Objects: objects}
 	}
 	for _, u := range objects.OfKind("Deployment", "StatefulSet") {
-		var workload appsv1.Deployment
+		var workload appsv1.Deployment // a StatefulSet has the same pod template
 		if runtime.DefaultUnstructuredConverter.FromUnstructured(u.Object, &workload) != nil {
 			continue
 		}
@@ -148,6 +148,7 @@ func (r *Release) ProviderFlags() map[string][]string {
 
 // PathInVolume returns where a file of a container is in the volume of a mount, and whether it is in that volume at all.
 func PathInVolume(mount corev1.VolumeMount, file string) (_ string, isMounted bool) {
+	// With the slashes, only whole path elements match.
 	below, isMounted := strings.CutPrefix(file+"/", path.Clean(mount.MountPath)+"/")
 	return path.Join(mount.SubPath, below), isMounted
 }
