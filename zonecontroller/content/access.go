@@ -16,9 +16,9 @@ type Claim struct {
 	There bool
 }
 
-// earlier orders claims. Existing zones come before new ones, independent of their age. Otherwise, an older DNSZone that
-// could not be published before would replace a served one.
-func earlier(a, b Claim) int {
+// compareClaims orders claims. Existing zones come before new ones, independent of their age. By age alone, an older DNSZone
+// that could not be published before would replace a served one.
+func compareClaims(a, b Claim) int {
 	switch {
 	case a.There && !b.There:
 		return -1
@@ -41,7 +41,7 @@ func Admit(s *v1alpha1.DNSServer, z Claim, others []Claim) *Fault {
 	}
 	first := z
 	for _, o := range allowedClaims(s, others) {
-		if o.Spec.ZoneName == z.Spec.ZoneName && idOf(o) != idOf(z) && earlier(o, first) < 0 {
+		if o.Spec.ZoneName == z.Spec.ZoneName && idOf(o) != idOf(z) && compareClaims(o, first) < 0 {
 			first = o
 		}
 	}
@@ -83,7 +83,7 @@ func checkAccess(s *v1alpha1.DNSServer, z Claim, above []Claim) *Fault {
 // parentOf returns the closest earlier zone above a zone.
 func parentOf(z Claim, above []Claim) (parent Claim) {
 	for _, o := range above {
-		if !isBelow(z.Spec.ZoneName, o.Spec.ZoneName) || earlier(o, z) >= 0 {
+		if !isBelow(z.Spec.ZoneName, o.Spec.ZoneName) || compareClaims(o, z) >= 0 {
 			continue
 		}
 		if parent.DNSZone == nil || closestFirst(o, parent) < 0 {
@@ -95,7 +95,7 @@ func parentOf(z Claim, above []Claim) (parent Claim) {
 
 // closestFirst orders the zones above a name: longer names first, and then earlier claims.
 func closestFirst(a, b Claim) int {
-	return cmp.Or(len(b.Spec.ZoneName)-len(a.Spec.ZoneName), earlier(a, b))
+	return cmp.Or(len(b.Spec.ZoneName)-len(a.Spec.ZoneName), compareClaims(a, b))
 }
 
 func isBelow(name, zone string) bool { return name != zone && backend.InZone(name, zone) }

@@ -23,7 +23,7 @@ func server(rules ...v1alpha1.NameRule) *v1alpha1.DNSServer {
 
 func names(patterns ...string) v1alpha1.NameRule { return v1alpha1.NameRule{Names: patterns} }
 
-// claim returns a DNSZone that selects the server. The object has the name of the zone.
+// claim returns a DNSZone that selects the server, created at this second, with these childNamespaces. The object has the zone's name.
 func claim(namespace, zoneName string, second int, children ...string) content.Claim {
 	return content.Claim{DNSZone: &v1alpha1.DNSZone{
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: zoneName, CreationTimestamp: metav1.NewTime(time.Unix(int64(second), 0))},
@@ -246,7 +246,7 @@ func drawClaims(t *rapid.T) []content.Claim {
 		children := rapid.SliceOfNDistinct(namespace, 0, 2, rapid.ID).Draw(t, "children")
 		c := claim(owner, zoneName, second, children...)
 		c.Name = fmt.Sprint("z", i)
-		c.There = rapid.IntRange(0, 3).Draw(t, "there") == 0
+		c.There = rapid.IntRange(0, 3).Draw(t, "there") == 0 // one in four
 		all = append(all, c)
 	}
 	return all
@@ -272,10 +272,11 @@ func TestAdmissionIgnoresOrderAndForbiddenZones(t *testing.T) {
 			if diff := cmp.Diff(f, content.Admit(s, z, shuffled)); diff != "" {
 				t.Errorf("%s/%s in another order: %s", z.Namespace, z.Name, diff)
 			}
-			if f != nil && f.Reason == v1alpha1.ReasonNameNotAllowed && z.Namespace == s.Namespace {
+			isForbidden := f != nil && f.Reason == v1alpha1.ReasonNameNotAllowed
+			if isForbidden && z.Namespace == s.Namespace {
 				t.Errorf("the server's own namespace is not allowed: %s", f)
 			}
-			if f == nil || f.Reason != v1alpha1.ReasonNameNotAllowed || z.There {
+			if !isForbidden || z.There {
 				continue
 			}
 			without := slices.DeleteFunc(slices.Clone(all), func(o content.Claim) bool { return o.Name == z.Name })
@@ -298,9 +299,13 @@ func TestOneZonePerName(t *testing.T) {
 			known := slices.Clone(all)
 			i := rapid.IntRange(0, len(all)-1).Draw(t, "zone")
 			for j := range known {
-				known[j].There = known[j].There && (i == j || rapid.Bool().Draw(t, "is known"))
+				if j != i && known[j].There { // zone i may not know yet that zone j exists
+					known[j].There = rapid.Bool().Draw(t, "is known")
+				}
 			}
-			all[i].There = all[i].There || content.Admit(s, all[i], known) == nil
+			if !all[i].There {
+				all[i].There = content.Admit(s, all[i], known) == nil
+			}
 		}
 		admitAll := func() map[string]string {
 			names := map[string]string{}
@@ -337,21 +342,21 @@ func TestRecordNamesRestrictOtherNamespaces(t *testing.T) {
 		namespace, name string
 		allowed         bool
 	}{
-		{nil, "team-a", "www", true},
-		{own, "team-a", "team-a", true},
-		{own, "team-a", "WWW.Team-A", true},
-		{own, "team-a", "www.team-a.example.org.", true},
-		{own, "team-a", "*.team-a", true},
-		{own, "team-a", "www", false},
-		{own, "team-a", "@", false},
-		{own, "team-a", "*", false},
-		{own, "team-a", "www.team-b", false},
-		{own, "team-a", "xteam-a", false},
-		{own, "team-mail", "@", true},
-		{own, "team-mail", "mail2.sub", true},
-		{own, "team-mail", "www", false},
-		{own, "dns", "www", true}, // namespace of the zone
-		{[]v1alpha1.NameRule{names("*.{{ namespace }}")}, "team-a", "www.team-a", true},
+		{rules: nil, namespace: "team-a", name: "www", allowed: true},
+		{rules: own, namespace: "team-a", name: "team-a", allowed: true},
+		{rules: own, namespace: "team-a", name: "WWW.Team-A", allowed: true},
+		{rules: own, namespace: "team-a", name: "www.team-a.example.org.", allowed: true},
+		{rules: own, namespace: "team-a", name: "*.team-a", allowed: true},
+		{rules: own, namespace: "team-a", name: "www", allowed: false},
+		{rules: own, namespace: "team-a", name: "@", allowed: false},
+		{rules: own, namespace: "team-a", name: "*", allowed: false},
+		{rules: own, namespace: "team-a", name: "www.team-b", allowed: false},
+		{rules: own, namespace: "team-a", name: "xteam-a", allowed: false},
+		{rules: own, namespace: "team-mail", name: "@", allowed: true},
+		{rules: own, namespace: "team-mail", name: "mail2.sub", allowed: true},
+		{rules: own, namespace: "team-mail", name: "www", allowed: false},
+		{rules: own, namespace: "dns", name: "www", allowed: true}, // namespace of the zone
+		{rules: []v1alpha1.NameRule{names("*.{{ namespace }}")}, namespace: "team-a", name: "www.team-a", allowed: true},
 	} {
 		z := zone()
 		z.Spec.RecordNamespaces, z.Spec.RecordNames = []string{"*"}, c.rules

@@ -29,10 +29,10 @@ type admission struct {
 
 // rrset is an RRset under construction.
 type rrset struct {
-	ttl    time.Duration
-	size   int // bytes of the values
-	values []string
-	of     []types.NamespacedName
+	ttl     time.Duration
+	size    int // bytes of the values
+	values  []string
+	objects []types.NamespacedName // the DNSRecords that contribute values
 }
 
 // newAdmission returns an admission with the DNSZone's own RRsets (see Zone), and with capacity for the given number of entries.
@@ -74,7 +74,7 @@ func (a *admission) add(e *entry) {
 		a.sets[e.key] = set
 	}
 	set.ttl = min(set.ttl, e.ttl)
-	set.of = append(set.of, e.id)
+	set.objects = append(set.objects, e.id)
 	for _, v := range e.values {
 		if !slices.Contains(set.values, v) {
 			set.values = append(set.values, v)
@@ -147,15 +147,18 @@ func (a *admission) checkCNAME(e *entry) *Fault {
 		return nil
 	}
 	const rule = "a CNAME cannot have other records at its name (RFC 1034 §3.6.2)"
-	alias := first.key.Type == "CNAME"
+	firstIsCNAME, newIsCNAME := first.key.Type == "CNAME", e.key.Type == "CNAME"
 	switch {
-	case alias && e.key.Type == "CNAME" && !slices.Equal(first.values, e.values):
+	case firstIsCNAME && newIsCNAME:
+		if slices.Equal(first.values, e.values) {
+			return nil
+		}
 		return fault(
 			v1alpha1.ReasonNameTaken, "spec.values",
 			"%s: %q of %s is older than %q of %s: there must be only one, because a CNAME has one value", e.key,
 			first.values[0], first.id, e.values[0], e.id,
 		)
-	case alias != (e.key.Type == "CNAME"):
+	case firstIsCNAME || newIsCNAME:
 		return fault(v1alpha1.ReasonNameTaken, "spec.name",
 			"%s of %s has the same name as the older %s of %s, but %s: choose another name, or delete one of the two",
 			e.key, e.id, first.key, first.id, rule)
@@ -195,7 +198,7 @@ func (a *admission) checkDelegated(e *entry) *Fault {
 		return fault(v1alpha1.ReasonDelegated, "spec.name",
 			"%s is delegated by the NS records of %s, so this zone can only have the addresses of its name servers (RFC 1034 "+
 				"§4.2.1): put the record into the zone %s, or all servers of the delegation into its oldest DNSRecord",
-			cut, a.sets[backend.Key{Name: cut, Type: "NS"}].of[0], cut)
+			cut, a.sets[backend.Key{Name: cut, Type: "NS"}].objects[0], cut)
 	}
 	return nil
 }
@@ -233,13 +236,13 @@ func isGlue(e *entry, servers []string) bool {
 
 // checkSize rejects RRsets that do not fit into a message.
 func (a *admission) checkSize(e *entry) *Fault {
-	const each = 12 // bytes of a record besides its values: pointer to the name, type, class, TTL, length
+	const overhead = 12 // bytes of a record besides its values: pointer to the name, type, class, TTL, length
 	size := 0
 	if set := a.sets[e.key]; set != nil {
-		size = set.size + each*len(set.values)
+		size = set.size + overhead*len(set.values)
 	}
 	for _, v := range e.values {
-		size += each + len(v)
+		size += overhead + len(v)
 	}
 	if size > maxSize {
 		return fault(
@@ -260,7 +263,7 @@ func (a *admission) wanted() Wanted {
 	for key, set := range a.sets {
 		slices.Sort(set.values)
 		w.Sets = append(w.Sets, backend.RRset{Key: key, TTL: set.ttl, Values: set.values})
-		w.Of[key] = set.of
+		w.Of[key] = set.objects
 		a.noteDelegated(key, w.Delegated)
 	}
 	for key := range a.own {

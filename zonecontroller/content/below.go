@@ -18,9 +18,9 @@ func (b Below) Hide(zone string, sets []backend.RRset) map[backend.Key]*v1alpha1
 	if len(b) == 0 {
 		return hidden
 	}
-	cuts := referrals(sets)
+	delegations := referrals(sets)
 	for i := range sets {
-		if child := b.hiding(sets[i].Name, zone, cuts); child != nil {
+		if child := b.hiding(sets[i].Name, zone, delegations); child != nil {
 			hidden[sets[i].Key] = child
 		}
 	}
@@ -28,13 +28,13 @@ func (b Below) Hide(zone string, sets []backend.RRset) map[backend.Key]*v1alpha1
 }
 
 // hiding returns the closest child zone that contains a name, or nil if there is none, or the parent zone delegates it.
-func (b Below) hiding(name, zone string, cuts map[string][]string) *v1alpha1.DNSZone {
+func (b Below) hiding(name, zone string, delegations map[string][]string) *v1alpha1.DNSZone {
 	var child *v1alpha1.DNSZone
 	for domain := range nameAndParents(name, zone) {
 		if child == nil {
 			child = b[domain]
 		}
-		if child != nil && cuts[domain] != nil {
+		if child != nil && delegations[domain] != nil {
 			return nil
 		}
 	}
@@ -45,14 +45,14 @@ func (b Below) hiding(name, zone string, cuts map[string][]string) *v1alpha1.DNS
 // sets has several RRsets with the same key, the last one is used.
 func (b Below) Undelegated(zone string, sets []backend.RRset) []*v1alpha1.DNSZone {
 	var all []*v1alpha1.DNSZone
-	cuts := referrals(sets)
+	delegations := referrals(sets)
 	for name, z := range b {
 		_, parent, _ := strings.Cut(name, ".")
-		between := false
+		hasZoneBetween := false
 		for above := range nameAndParents(parent, zone) {
-			between = between || b[above] != nil || cuts[above] != nil
+			hasZoneBetween = hasZoneBetween || b[above] != nil || delegations[above] != nil
 		}
-		if !between && !slices.Equal(cuts[name], NameServers(z)) {
+		if !hasZoneBetween && !slices.Equal(delegations[name], NameServers(z)) {
 			all = append(all, z)
 		}
 	}
@@ -68,11 +68,11 @@ func NameServers(z *v1alpha1.DNSZone) []string {
 
 // referrals returns the values of NS records by name.
 func referrals(sets []backend.RRset) map[string][]string {
-	cuts := map[string][]string{}
+	delegations := map[string][]string{}
 	for i := range sets {
 		if sets[i].Type == "NS" {
-			cuts[sets[i].Name] = sets[i].Values
+			delegations[sets[i].Name] = sets[i].Values
 		}
 	}
-	return cuts
+	return delegations
 }

@@ -92,7 +92,7 @@ func (d *difference) keepOrDelete(set *backend.RRset) {
 		d.kept[set.Name] = append(d.kept[set.Name], set.Key)
 		return
 	}
-	if owned := d.owners.of(set.Key); owned != nil {
+	if owned := d.owners.find(set.Key); owned != nil {
 		d.conflicts[set.Key] = owned
 		d.kept[set.Name] = append(d.kept[set.Name], set.Key)
 		return
@@ -106,7 +106,7 @@ func (d *difference) planWanted(set *backend.RRset) {
 	}
 	existing := d.live[set.Key]
 	if !d.isApex(set.Key) {
-		if owned := d.owners.of(set.Key); owned != nil {
+		if owned := d.owners.find(set.Key); owned != nil {
 			d.conflicts[set.Key] = owned
 			return
 		}
@@ -173,13 +173,18 @@ func (d *difference) hiddenByDelegation(set *backend.RRset) *backend.Key {
 
 // rank is the position of a change in the order.
 func rank(c backend.Change) int {
-	switch t := c.Key().Type; {
+	const (
+		addresses = iota
+		otherRecords
+		deletions
+	)
+	switch {
 	case c.New == nil:
-		return 2
-	case isAddressType(t):
-		return 0
+		return deletions
+	case isAddressType(c.Key().Type):
+		return addresses
 	}
-	return 1
+	return otherRecords
 }
 
 func byKey(sets []backend.RRset) map[backend.Key]*backend.RRset {
@@ -195,10 +200,12 @@ func apexOf(lists ...[]backend.RRset) string {
 	apex := ""
 	for _, sets := range lists {
 		for i := range sets {
-			switch set := &sets[i]; {
+			set := &sets[i]
+			isShortest := apex == "" || len(set.Name) < len(apex)
+			switch {
 			case set.Type == "SOA":
 				return set.Name
-			case set.Type == "NS" && (apex == "" || len(set.Name) < len(apex)):
+			case set.Type == "NS" && isShortest:
 				apex = set.Name
 			}
 		}
@@ -212,5 +219,6 @@ func someOf(values []string) string {
 	if len(values) > few {
 		return fmt.Sprintf("%q and %d more", values[:few], len(values)-few)
 	}
-	return strings.Join(strings.Fields(fmt.Sprintf("%q", values)), " ")
+	quoted := fmt.Sprintf("%q", values)
+	return strings.Join(strings.Fields(quoted), " ") // collapses repeated spaces
 }

@@ -45,7 +45,7 @@ func TestChangesKeepForeignRecords(t *testing.T) {
 	www := set("www.example.org", "A", 300, "192.0.2.1")
 	other := set("www.example.org", "A", 300, "192.0.2.2")
 	alias := set("www.example.org", "CNAME", 300, "host.example.net")
-	mark := set("a-www.example.org", "TXT", 300, heritage)
+	ownership := set("a-www.example.org", "TXT", 300, heritage)
 	sets := func(s ...backend.RRset) []backend.RRset { return s }
 	for name, c := range map[string]struct {
 		wanted, live []backend.RRset // besides those of ownSets
@@ -78,17 +78,17 @@ func TestChangesKeepForeignRecords(t *testing.T) {
 			live:   sets(set("b.example.org", "A", 300, "192.0.2.9")), ours: "b.example.org A",
 			want: []string{`z.example.org A +300["192.0.2.1"]`, `a.example.org MX +300["10 z.example.org"]`, `b.example.org A -300["192.0.2.9"]`},
 		},
-		"owned by external-dns, with the wanted values": {wanted: sets(www), live: sets(www, mark),
+		"owned by external-dns, with the wanted values": {wanted: sets(www), live: sets(www, ownership),
 			conflicts: map[string]string{"www.example.org A": `belongs to external-dns "hub" by the TXT record at a-www.example.org`}},
-		"owned by external-dns, not created yet": {wanted: sets(www), live: sets(mark),
+		"owned by external-dns, not created yet": {wanted: sets(www), live: sets(ownership),
 			conflicts: map[string]string{"www.example.org A": "belongs to external-dns"}},
-		"owned by external-dns, previously ours": {wanted: sets(www), live: sets(other, mark), ours: "www.example.org A",
+		"owned by external-dns, previously ours": {wanted: sets(www), live: sets(other, ownership), ours: "www.example.org A",
 			conflicts: map[string]string{"www.example.org A": "belongs to external-dns"}},
-		"owned by external-dns, not wanted": {live: sets(www, mark), ours: "www.example.org A",
+		"owned by external-dns, not wanted": {live: sets(www, ownership), ours: "www.example.org A",
 			conflicts: map[string]string{"www.example.org A": "belongs to external-dns"}},
-		"of another type": {wanted: sets(set("www.example.org", "AAAA", 300, "2001:db8::1")), live: sets(www, mark),
+		"of another type": {wanted: sets(set("www.example.org", "AAAA", 300, "2001:db8::1")), live: sets(www, ownership),
 			want: []string{`www.example.org AAAA +300["2001:db8::1"]`}},
-		"an ownership record of ours": {live: sets(www, mark), ours: "www.example.org A; a-www.example.org TXT",
+		"an ownership record of ours": {live: sets(www, ownership), ours: "www.example.org A; a-www.example.org TXT",
 			want: []string{"a-www.example.org TXT -300" + fmt.Sprintf("[%q]", heritage), `www.example.org A -300["192.0.2.1"]`}},
 		"a delegation of ours": {live: sets(set("child.example.org", "NS", 300, "ns.example.net")),
 			ours: "child.example.org NS", want: []string{`child.example.org NS -300["ns.example.net"]`}},
@@ -150,8 +150,9 @@ func TestApexNSRecordsAreAlwaysOurs(t *testing.T) {
 	if diff := cmp.Diff(want, format(changes)); diff != "" || len(conflicts) > 0 {
 		t.Errorf("%v (-want +got):\n%s", conflicts, diff)
 	}
+	allOurs := func(backend.Key) bool { return true }
 	for name, live := range map[string][]backend.RRset{"with SOA": live, "without": live[1:]} {
-		if changes, conflicts := content.Changes(nil, func(backend.Key) bool { return true }, live); len(changes) > 0 || len(conflicts) > 0 {
+		if changes, conflicts := content.Changes(nil, allOurs, live); len(changes) > 0 || len(conflicts) > 0 {
 			t.Errorf("%s, nothing wanted: %v, %v; want no changes", name, format(changes), conflicts)
 		}
 	}
@@ -167,13 +168,12 @@ func drawSets(t *rapid.T, label string) []backend.RRset {
 	sets := ownSets()
 	for _, name := range names {
 		for _, typ := range []string{"A", "CNAME", "MX", "NS", "TXT"} {
-			if rapid.IntRange(0, 2).Draw(t, label+" has "+name+" "+typ) > 0 {
+			if rapid.IntRange(0, 2).Draw(t, label+" has "+name+" "+typ) > 0 { // skip two in three
 				continue
 			}
 			s := set(name, typ, rapid.IntRange(1, 2).Draw(t, label+" TTL"), rapid.SampledFrom(values[typ]).Draw(t, label+" value"))
 			collides := func(o backend.RRset) bool { return o.Name == name && (o.Type == "CNAME" || typ == "CNAME") }
-			alone := !slices.ContainsFunc(sets, collides)
-			if alone {
+			if !slices.ContainsFunc(sets, collides) {
 				sets = append(sets, s)
 			}
 		}
@@ -234,12 +234,13 @@ func TestChangesConverge(t *testing.T) {
 
 		for _, c := range changes {
 			before, exists := existing[c.Key()]
+			isOurs := published[c.Key()] || c.Key().String() == "example.org NS"
 			switch {
 			case !isWanted[c.Key()] && !published[c.Key()]:
 				t.Errorf("%s is neither wanted nor ours", c.Key())
 			case conflicts[c.Key()] != nil:
 				t.Errorf("%s is changed, although there is a conflict: %v", c.Key(), conflicts[c.Key()])
-			case exists && !published[c.Key()] && !before.Same(c.New) && c.Key().String() != "example.org NS":
+			case exists && !isOurs && !before.Same(c.New):
 				t.Errorf("%s is overwritten and is not ours", c.Key())
 			}
 		}

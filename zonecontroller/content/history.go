@@ -20,7 +20,8 @@ type History struct {
 	Held map[types.NamespacedName]bool
 }
 
-// precedence decides conflicts between entries (parsed DNSRecords). The entry with the lower value wins.
+// precedence decides conflicts between entries (parsed DNSRecords). The entry with the lower value wins. The values start at -2, so that
+// fresh is the zero value.
 type precedence int
 
 const (
@@ -52,7 +53,7 @@ func (h History) Records(z *v1alpha1.DNSZone, recs []v1alpha1.DNSRecord) (Wanted
 				continue
 			}
 			isUnpublished := e.precedence == edited || e.precedence == fresh
-			if last := h.entry(z, e.id); last != nil && isUnpublished {
+			if last := h.publishedEntry(z, e.id); last != nil && isUnpublished {
 				entries[i] = last
 				faults[e.id] = *f
 				repeat = true
@@ -69,12 +70,12 @@ func (h History) Records(z *v1alpha1.DNSZone, recs []v1alpha1.DNSRecord) (Wanted
 
 // entries returns one entry for each object: its current version if that is valid by itself, and otherwise its published one.
 func (h History) entries(z *v1alpha1.DNSZone, a *admission, recs []v1alpha1.DNSRecord, faults map[types.NamespacedName]Fault) []*entry {
-	has, _ := Members(z) // an error is reported by Zone
+	isMember, _ := Members(z) // an error is reported by Zone
 	entries := make([]*entry, 0, len(recs))
 	valid := make(map[types.NamespacedName]bool, len(recs))
 	for i := range recs {
 		r := &recs[i]
-		if r.DeletionTimestamp != nil || !has(r) {
+		if r.DeletionTimestamp != nil || !isMember(r) {
 			continue
 		}
 		e, f := a.read(z, r)
@@ -85,7 +86,8 @@ func (h History) entries(z *v1alpha1.DNSZone, a *admission, recs []v1alpha1.DNSR
 			faults[idOf(r)] = *f
 			continue
 		}
-		switch last := h.Published[e.id]; {
+		last := h.Published[e.id]
+		switch {
 		case last.Key == e.key && slices.Equal(last.Values, e.values):
 			e.precedence = published
 		case last.Name == e.key.Name:
@@ -99,15 +101,15 @@ func (h History) entries(z *v1alpha1.DNSZone, a *admission, recs []v1alpha1.DNSR
 		if valid[id] {
 			continue
 		}
-		if last := h.entry(z, id); last != nil {
+		if last := h.publishedEntry(z, id); last != nil {
 			entries = append(entries, last)
 		}
 	}
 	return entries
 }
 
-// entry returns the published version of an object, or nil if nothing is published or the zone does not allow the namespace.
-func (h History) entry(z *v1alpha1.DNSZone, id types.NamespacedName) *entry {
+// publishedEntry returns the published version of an object, or nil if nothing is published or the zone does not allow the namespace.
+func (h History) publishedEntry(z *v1alpha1.DNSZone, id types.NamespacedName) *entry {
 	last, known := h.Published[id]
 	isKept := h.Held[id] || Allows(z.Namespace, z.Spec.RecordNamespaces, id.Namespace)
 	if !known || !isKept {

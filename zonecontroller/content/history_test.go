@@ -131,7 +131,7 @@ func TestEditsLoseNothing(t *testing.T) {
 		records := drawRecords(t)
 		history := published(records)
 		unchanged := map[types.NamespacedName]bool{}
-		edits := slices.Concat(drawRecords(t), records)[:len(records)]
+		edits := slices.Concat(drawRecords(t), records)[:len(records)] // one per record; old records fill up a short draw
 		for i, edit := range edits {
 			object := id(records[i].Name)
 			unchanged[object] = rapid.Bool().Draw(t, "unchanged")

@@ -50,15 +50,14 @@ func fqdn(zone, name string) (string, error) {
 
 // checkSpelling rejects names that are valid in DNS, but not in the CRD, such as names that need escapes.
 func checkSpelling(original, name string) error {
-	edge := true // at the start or end of a label, dashes and slashes are invalid
 	for i := range len(name) {
 		c := name[i]
+		startsLabel := i == 0 || name[i-1] == '.'
 		endsLabel := i+1 == len(name) || name[i+1] == '.'
-		isInnerSeparator := (c == '-' || c == '/') && !edge && !endsLabel
+		isInnerSeparator := (c == '-' || c == '/') && !startsLabel && !endsLabel
 		if !isInnerSeparator && !isValidAnywhere(c) {
 			return fmt.Errorf("%q: must be labels of letters, digits, underscores, and dashes or slashes between them", original)
 		}
-		edge = c == '.'
 	}
 	return nil
 }
@@ -88,7 +87,10 @@ func relative(name, zone string) string {
 // nameAndParents yields a name and its parent names, up to but not including the zone's apex.
 func nameAndParents(name, zone string) iter.Seq[string] {
 	return func(yield func(string) bool) {
-		for len(name) > len(zone) && yield(name) {
+		for len(name) > len(zone) {
+			if !yield(name) {
+				return
+			}
 			_, name, _ = strings.Cut(name, ".")
 		}
 	}

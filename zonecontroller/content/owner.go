@@ -23,8 +23,8 @@ type owners struct {
 	byName map[string]*Owned      // owners of all RRsets at a name, except for TXT
 }
 
-// of returns the owner of a record, or nil.
-func (o *owners) of(k backend.Key) *Owned {
+// find returns the owner of a record, or nil.
+func (o *owners) find(k backend.Key) *Owned {
 	if owned := o.byKey[k]; owned != nil {
 		return owned
 	}
@@ -37,54 +37,55 @@ func (o *owners) of(k backend.Key) *Owned {
 // ExternalDNS returns a function that looks up the owner of an RRset. That function returns nil unless external-dns owns the RRset, or the
 // RRset is an ownership record. live must contain all RRsets of the zone.
 func ExternalDNS(live []backend.RRset) func(backend.Key) *Owned {
-	o := readOwners(live, func(backend.Key) bool { return false })
+	noneIsOurs := func(backend.Key) bool { return false }
+	o := readOwners(live, noneIsOurs)
 	return func(k backend.Key) *Owned {
 		if mark := o.byName[k.Name]; mark != nil && k.Type == "TXT" {
 			return &Owned{Key: k, Text: mark.Text, Owner: mark.Owner}
 		}
-		return o.of(k)
+		return o.find(k)
 	}
 }
 
-// readOwners reads the ownership records of a zone. It skips the TXT RRsets for which known is true, which are not from external-dns.
-func readOwners(live []backend.RRset, known func(backend.Key) bool) *owners {
+// readOwners reads the ownership records of a zone. It skips the TXT RRsets for which isOurs is true, which are not from external-dns.
+func readOwners(live []backend.RRset, isOurs func(backend.Key) bool) *owners {
 	o := &owners{byKey: map[backend.Key]*Owned{}, byName: map[string]*Owned{}}
-	var texts []Owned
+	var ownershipRecords []Owned
 	for i := range live {
 		if live[i].Type != "TXT" {
 			continue
 		}
 		for _, text := range live[i].Values {
-			if owner, ok := ownerOf(text); ok && !known(live[i].Key) {
-				texts = append(texts, Owned{Text: live[i].Name, Owner: owner})
+			if owner, ok := ownerOf(text); ok && !isOurs(live[i].Key) {
+				ownershipRecords = append(ownershipRecords, Owned{Text: live[i].Name, Owner: owner})
 				break
 			}
 		}
 	}
-	if len(texts) == 0 {
+	if len(ownershipRecords) == 0 {
 		return o
 	}
 
 	existing := byKey(live)
-	for _, t := range texts {
-		o.byName[t.Text] = &t
-		plain, isPlain := withoutAffixes(t.Text)
+	for _, ownership := range ownershipRecords {
+		o.byName[ownership.Text] = &ownership
+		plain, isPlain := withoutAffixes(ownership.Text)
 		if isPlain {
-			o.mark(plain, &t)
+			o.mark(plain, &ownership)
 		}
 		if isPlain && existing[plain] != nil {
 			continue
 		}
-		for _, k := range withAffixes(t.Text) {
-			o.mark(k, &t)
+		for _, k := range withAffixes(ownership.Text) {
+			o.mark(k, &ownership)
 		}
 	}
 	return o
 }
 
-func (o *owners) mark(k backend.Key, t *Owned) {
+func (o *owners) mark(k backend.Key, ownership *Owned) {
 	if o.byKey[k] == nil {
-		o.byKey[k] = &Owned{Key: k, Text: t.Text, Owner: t.Owner}
+		o.byKey[k] = &Owned{Key: k, Text: ownership.Text, Owner: ownership.Owner}
 	}
 }
 
@@ -121,6 +122,7 @@ func withAffixes(name string) []backend.Key {
 			k := backend.Key{Name: rest, Type: strings.ToUpper(typ)}
 			keys = append(keys, k)
 			label, zone, _ := strings.Cut(rest, ".")
+			// Each separator in the first label may be the start of a suffix.
 			for at := range len(label) {
 				if at > 0 && (label[at] == '-' || label[at] == '_') {
 					keys = append(keys, backend.Key{Name: label[:at] + "." + zone, Type: k.Type})

@@ -13,10 +13,10 @@ import (
 func TestOwnershipRecordsAreRecognized(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		mark  string
-		text  string
-		live  string // another existing record
-		owned []string
+		txtName string
+		text    string
+		live    string // the name of an existing A record
+		owned   []string
 	}{
 		"without flags":                    {"a-www.example.org", heritage, "", []string{"A"}},
 		"in quotes":                        {"a-www.example.org", `"` + heritage + `"`, "", []string{"A"}},
@@ -28,8 +28,8 @@ func TestOwnershipRecordsAreRecognized(t *testing.T) {
 		"a prefix with the type":           {"edns-a.www.example.org", heritage, "", []string{"A"}},
 		"the type alone before a dot":      {"a.www.example.org", heritage, "", []string{"A"}},
 		"a suffix":                         {"a-www-edns.example.org", heritage, "", []string{"A"}},
-		"a name that ends like a suffix":   {"a-www-edns.example.org", heritage, "www-edns.example.org A", nil},
-		"a name that begins like a prefix": {"a-edns.a-www.example.org", heritage, "edns.a-www.example.org A", nil},
+		"a name that ends like a suffix":   {"a-www-edns.example.org", heritage, "www-edns.example.org", nil},
+		"a name that begins like a prefix": {"a-edns.a-www.example.org", heritage, "edns.a-www.example.org", nil},
 		"another name":                     {"a-www2.example.org", heritage, "", nil},
 		"a name below":                     {"a-x.www.example.org", heritage, "", nil},
 		"another text":                     {"a-www.example.org", "v=spf1 -all", "", nil},
@@ -39,20 +39,20 @@ func TestOwnershipRecordsAreRecognized(t *testing.T) {
 		"a type and nothing behind it":     {"a-", heritage, "", nil},
 	} {
 		t.Run(name, func(t *testing.T) {
-			live := []backend.RRset{set(c.mark, "TXT", 300, c.text)}
+			live := []backend.RRset{set(c.txtName, "TXT", 300, c.text)}
 			if c.live != "" {
-				s := set("", "A", 300, "192.0.2.1")
-				s.Name = c.live[:len(c.live)-2]
-				live = append(live, s)
+				live = append(live, set(c.live, "A", 300, "192.0.2.1"))
 			}
 			owner := content.ExternalDNS(live)
 			for _, typ := range []string{"A", "AAAA", "CNAME", "MX"} {
-				if owned := owner(backend.Key{Name: "www.example.org", Type: typ}) != nil; owned != slices.Contains(c.owned, typ) {
+				owned := owner(backend.Key{Name: "www.example.org", Type: typ}) != nil
+				if want := slices.Contains(c.owned, typ); owned != want {
 					t.Errorf("%s: owned %v", typ, owned)
 				}
 			}
-			isOwnershipRecord := c.text != "v=spf1 -all" && c.text != "heritage=external-dnsmasq"
-			if owned := owner(backend.Key{Name: c.mark, Type: "TXT"}) != nil; owned != isOwnershipRecord {
+			wantOwned := c.text != "v=spf1 -all" && c.text != "heritage=external-dnsmasq"
+			owned := owner(backend.Key{Name: c.txtName, Type: "TXT"}) != nil
+			if owned != wantOwned {
 				t.Errorf("the TXT record itself: owned %v", owned)
 			}
 		})

@@ -79,15 +79,15 @@ func TestInvalidObjectsAffectNoOthers(t *testing.T) {
 			t.Errorf("invalid objects change the wanted RRsets (-with +without):\n%s", diff)
 		}
 
-		young := time.Unix(int64(rapid.IntRange(1, 4).Draw(t, "younger ones")), 0)
-		older := slices.DeleteFunc(records, func(r v1alpha1.DNSRecord) bool { return !r.CreationTimestamp.Time.Before(young) })
-		_, before := content.Records(zone(), older)
+		cutoff := time.Unix(int64(rapid.IntRange(1, 4).Draw(t, "younger ones")), 0)
+		older := slices.DeleteFunc(records, func(r v1alpha1.DNSRecord) bool { return !r.CreationTimestamp.Time.Before(cutoff) })
+		_, faultsOfOlder := content.Records(zone(), older)
 		for _, r := range older {
-			_, bad := before[id(r.Name)]
-			if r.Spec.Type == "DS" && bad {
+			wantRefused := contained(faultsOfOlder, id(r.Name))
+			if r.Spec.Type == "DS" && wantRefused {
 				continue // the NS records beside it may be younger
 			}
-			if bad != contained(faults, id(r.Name)) {
+			if refused := contained(faults, id(r.Name)); refused != wantRefused {
 				t.Errorf("younger objects change the result for %s", r.Name)
 			}
 		}

@@ -38,34 +38,46 @@ func Records(z *v1alpha1.DNSZone, recs []v1alpha1.DNSRecord) (Wanted, map[types.
 // answer. Many records with the same age were probably created from one file. Among them, delegations come before the records below them,
 // and CNAMEs before the MX and SRV records that point to them, so that the result does not depend on the names of the objects.
 func compareEntries(a, b *entry) int {
-	byAge := cmp.Or(a.created.Compare(b.created), boolRank(!a.answered)-boolRank(!b.answered))
+	byAge := cmp.Or(a.created.Compare(b.created), trueFirst(a.answered, b.answered))
 	if a.precedence == published { // a restore from a backup changes the creation times
 		byAge = 0
 	}
 	return cmp.Or(
 		// DS records come last: they need NS records, which may be younger, and they never conflict with other records.
-		boolRank(a.key.Type == "DS")-boolRank(b.key.Type == "DS"),
-		int(a.precedence-b.precedence), byAge, a.rank()-b.rank(), len(a.key.Name)-len(b.key.Name),
+		trueFirst(a.key.Type != "DS", b.key.Type != "DS"),
+		int(a.precedence-b.precedence),
+		byAge,
+		a.rank()-b.rank(),
+		len(a.key.Name)-len(b.key.Name), // parents before the names below them
 		strings.Compare(a.id.Namespace, b.id.Namespace), strings.Compare(a.id.Name, b.id.Name),
 	)
 }
 
-func boolRank(value bool) int {
-	if value {
-		return 1
+// trueFirst orders true before false.
+func trueFirst(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return -1
 	}
-	return 0
+	return 1
 }
 
 // rank is the position of an entry among those of the same age.
 func (e *entry) rank() int {
+	const (
+		delegations = iota
+		otherRecords
+		services
+	)
 	switch e.key.Type {
 	case "NS":
-		return 0
+		return delegations
 	case "MX", "SRV":
-		return 2
+		return services
 	}
-	return 1
+	return otherRecords
 }
 
 // Answered reports whether servers answer the current version of a DNSRecord.
@@ -81,7 +93,7 @@ type entry struct {
 	ttl     time.Duration
 	values  []string
 	targets []string // names that values of MX, NS and SRV point to
-	// answered: the servers answer the current version of the object.
+	// answered is true if the servers answer the current version of the object.
 	answered   bool
 	precedence precedence
 }
@@ -99,7 +111,7 @@ func (a *admission) read(z *v1alpha1.DNSZone, r *v1alpha1.DNSRecord) (*entry, *F
 
 	typ := strings.ToUpper(r.Spec.Type)
 	e := &entry{id: idOf(r), created: r.CreationTimestamp.Time, key: backend.Key{Name: name, Type: typ}, ttl: a.ttl, answered: Answered(r)}
-	if ZoneOf(r).Name == "" {
+	if ZoneOf(r).Name == "" { // a record without spec.zone has a status for each of its zones
 		in := In(idOf(z), r)
 		e.answered = in.Ready && in.ObservedGeneration == r.Generation
 	}

@@ -26,7 +26,7 @@ func answered(r v1alpha1.DNSRecord) v1alpha1.DNSRecord {
 
 func TestRecordsBecomeCanonicalRRsets(t *testing.T) {
 	t.Parallel()
-	tlsa := strings.Repeat("0a", 32)
+	digest := strings.Repeat("0a", 32)
 	for name, c := range map[string]struct {
 		records []v1alpha1.DNSRecord
 		want    []string
@@ -54,18 +54,18 @@ func TestRecordsBecomeCanonicalRRsets(t *testing.T) {
 			[]v1alpha1.DNSRecord{
 				record("a", 1, "_sip._tcp", "SRV", "0 5 05060 Sip.example.net."), record("b", 1, "@", "CAA", `0 issue "ca.example"`),
 				record("c", 1, "4", "PTR", "Host.example.org."), record("d", 1, "@", "HTTPS", "1 . alpn=h2"),
-				record("e", 1, "_443._tcp", "TLSA", "3 1 1 "+strings.ToUpper(tlsa)), record("f", 1, "host", "SSHFP", "4 2 "+tlsa),
+				record("e", 1, "_443._tcp", "TLSA", "3 1 1 "+strings.ToUpper(digest)), record("f", 1, "host", "SSHFP", "4 2 "+digest),
 				record("g", 1, "*.apps", "A", "192.0.2.1"), record("h", 1, "_dns", "SVCB", "1 NS1.example.net. port=853"),
 				record("i", 1, "enum", "NAPTR", `100 010 u "E2U+sip" "!^.*$!sip:info@example.org!" .`, `1 1 "s" "SIP+D2U" "" _sip._udp.Example.org.`),
 			},
 			[]string{
 				`*.apps.example.org A 300 ["192.0.2.1"]`, `4.example.org PTR 300 ["host.example.org"]`,
-				`_443._tcp.example.org TLSA 300 ["3 1 1 ` + tlsa + `"]`, `_dns.example.org SVCB 300 ["1 ns1.example.net. port=\"853\""]`,
+				`_443._tcp.example.org TLSA 300 ["3 1 1 ` + digest + `"]`, `_dns.example.org SVCB 300 ["1 ns1.example.net. port=\"853\""]`,
 				`_sip._tcp.example.org SRV 300 ["0 5 5060 sip.example.net"]`,
 				`enum.example.org NAPTR 300 ["1 1 \"s\" \"SIP+D2U\" \"\" _sip._udp.example.org" ` +
 					`"100 10 \"u\" \"E2U+sip\" \"!^.*$!sip:info@example.org!\" ."]`,
 				`example.org CAA 300 ["0 issue \"ca.example\""]`,
-				`example.org HTTPS 300 ["1 . alpn=\"h2\""]`, `host.example.org SSHFP 300 ["4 2 ` + strings.ToUpper(tlsa) + `"]`,
+				`example.org HTTPS 300 ["1 . alpn=\"h2\""]`, `host.example.org SSHFP 300 ["4 2 ` + strings.ToUpper(digest) + `"]`,
 			},
 		},
 		"a name server's other address": {
@@ -81,10 +81,10 @@ func TestRecordsBecomeCanonicalRRsets(t *testing.T) {
 		},
 		"a signed child, whose DS records are older": {
 			[]v1alpha1.DNSRecord{
-				record("ds", 1, "child", "DS", "12345 13 2 "+tlsa, "12345 13 2 "+strings.ToUpper(tlsa)),
+				record("ds", 1, "child", "DS", "12345 13 2 "+digest, "12345 13 2 "+strings.ToUpper(digest)),
 				record("ns", 2, "child", "NS", "ns.example.net."),
 			},
-			[]string{`child.example.org DS 300 ["12345 13 2 ` + strings.ToUpper(tlsa) + `"]`, `child.example.org NS 300 ["ns.example.net"]`},
+			[]string{`child.example.org DS 300 ["12345 13 2 ` + strings.ToUpper(digest) + `"]`, `child.example.org NS 300 ["ns.example.net"]`},
 		},
 		"a delegation after its glue": {
 			[]v1alpha1.DNSRecord{record("b", 1, "ns1.child", "A", "192.0.2.60"), record("a", 2, "child", "NS", "ns1.child.example.org.")},
@@ -519,7 +519,7 @@ func TestInvalidRecordsAreRefused(t *testing.T) {
 			),
 			reason: v1alpha1.ReasonTooLarge,
 			field:  "spec.values",
-			want:   []string{"example.org TXT would have 49"},
+			want:   []string{"example.org TXT would have 49"}, // the first digits of the size: 48 KiB and the headers
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

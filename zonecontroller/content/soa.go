@@ -27,11 +27,12 @@ func SOA(desired, live string, floor uint32) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if next.Serial == 0 || !rfc2136.Newer(next.Serial, current.Serial) {
+	raisesSerial := next.Serial != 0 && rfc2136.Newer(next.Serial, current.Serial)
+	if !raisesSerial {
 		if current.Same(next) {
 			return live, nil
 		}
-		next.Serial = max(current.Serial+1, 1) // 0 means any serial
+		next.Serial = max(current.Serial+1, 1) // skip 0 after an overflow, because it means any serial
 	}
 	return next.Value(), nil
 }

@@ -76,7 +76,8 @@ func TestNewSOAIsAcceptedAndStable(t *testing.T) {
 			t.Fatal(err)
 		}
 		desiredSOA, liveSOA, gotSOA := parse(t, desired), parse(t, live), parse(t, got)
-		if got != live && (!rfc2136.Newer(gotSOA.Serial, liveSOA.Serial) || gotSOA.Serial == 0) {
+		raisesSerial := rfc2136.Newer(gotSOA.Serial, liveSOA.Serial) && gotSOA.Serial != 0
+		if got != live && !raisesSerial {
 			t.Errorf("%q after %q: servers would not accept it", got, live)
 		}
 		if !gotSOA.Same(desiredSOA) {

@@ -23,6 +23,7 @@ func Units(changes []backend.Change) []backend.Change {
 		}
 	}
 
+	// The name of a unit is a key. Changes that belong together get the same type in that key.
 	changes = slices.Clone(changes)
 	for i := range changes {
 		k := changes[i].Key()
@@ -45,13 +46,13 @@ func Together(changes []backend.Change, pairs [][2]backend.Key) {
 	if len(pairs) == 0 {
 		return
 	}
-	units, joined := map[backend.Key]string{}, map[string]string{}
+	units, mergedInto := map[backend.Key]string{}, map[string]string{}
 	for _, c := range changes {
 		units[c.Key()] = c.Unit
 	}
 	mergedUnit := func(unit string) string {
-		for joined[unit] != "" {
-			unit = joined[unit]
+		for mergedInto[unit] != "" {
+			unit = mergedInto[unit]
 		}
 		return unit
 	}
@@ -59,7 +60,7 @@ func Together(changes []backend.Change, pairs [][2]backend.Key) {
 	for _, pair := range pairs {
 		a, b := mergedUnit(units[pair[0]]), mergedUnit(units[pair[1]])
 		if a != "" && b != "" && a != b {
-			joined[a] = b
+			mergedInto[a] = b
 		}
 	}
 	for i := range changes {

@@ -31,6 +31,7 @@ func parseChanges(text ...string) []backend.Change {
 
 func TestDependentChangesShareAUnit(t *testing.T) {
 	t.Parallel()
+	// In together, "|" separates the expected units.
 	for name, c := range map[string]struct{ changes, together string }{
 		"an address beside an MX":             {"+www A,+www MX,-www TXT", "www A|www MX|www TXT"},
 		"both families":                       {"+www A,=www AAAA", "www A|www AAAA"},

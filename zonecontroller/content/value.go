@@ -1,6 +1,7 @@
 package content
 
 import (
+	"encoding/hex"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -60,6 +61,7 @@ func serviceInstance(value string) (string, error) {
 	instance, service, _ := strings.Cut(value, ".")
 	service, err := hostname(service)
 	if err == nil && hasOnlyDecimalEscapes(instance) {
+		// Converting a record validates its value and makes it canonical. The name "x" is arbitrary.
 		header := dns.RR_Header{Name: "x.", Rrtype: dns.TypePTR, Class: dns.ClassINET}
 		sets, err := rfc2136.Sets("x", []dns.RR{&dns.PTR{Hdr: header, Ptr: instance + "." + service + "."}})
 		i := slices.IndexFunc(sets, func(set backend.RRset) bool { return set.Type == "PTR" })
@@ -72,7 +74,8 @@ func serviceInstance(value string) (string, error) {
 
 // hasOnlyDecimalEscapes reports whether each backslash is followed by the three digits of a byte.
 func hasOnlyDecimalEscapes(label string) bool {
-	for _, rest := range strings.Split(label, `\`)[1:] {
+	afterBackslashes := strings.Split(label, `\`)[1:]
+	for _, rest := range afterBackslashes {
 		if len(rest) < 3 {
 			return false
 		}
@@ -87,14 +90,15 @@ func hasOnlyDecimalEscapes(label string) bool {
 func checkDigest(value, canonical string) error {
 	fields := strings.Fields(canonical)
 	digestType, digest := fields[2], fields[3]
-	sizes := map[string]int{"1": 20, "2": 32, "3": 32, "4": 48, "5": 32, "6": 32} // as IANA lists them
+	sizes := map[string]int{"1": 20, "2": 32, "3": 32, "4": 48, "5": 32, "6": 32} // bytes by digest type, as IANA lists them
 	size, known := sizes[digestType]
-	if got := len(digest) / 2; known && got != size {
+	if got := hex.DecodedLen(len(digest)); known && got != size {
 		return fmt.Errorf("%q: the digest has %d bytes: must be %d, as digests of type %s have", value, got, size, digestType)
 	}
 	return nil
 }
 
+// canonicalValue applies backend.Canonical to one value. The name of the RRset is arbitrary.
 func canonicalValue(typ, value string) (string, error) {
 	r, err := backend.Canonical(backend.RRset{Key: backend.Key{Name: "x", Type: typ}, Values: []string{value}})
 	if err != nil {

@@ -66,7 +66,9 @@ func FuzzFQDN(f *testing.F) {
 		if err != nil || !backend.InZone(n, apex) {
 			t.Errorf("FQDN(%q, %q) = %q, which is outside the zone (%v)", zone, name, n, err)
 		}
-		if again, err := content.FQDN(zone, n+"."); n != apex && (err != nil || again != n) {
+		again, err := content.FQDN(zone, n+".")
+		isStable := err == nil && again == n
+		if n != apex && !isStable {
 			t.Errorf("FQDN(%q, %q) = %q, but its absolute form results in %q, %v", zone, name, n, again, err)
 		}
 	})
@@ -82,7 +84,9 @@ func TestPTRValuesCanNameServiceInstances(t *testing.T) {
 		`a.b\032c.example.org`:                      "",
 		strings.Repeat(`\032`, 64) + ".example.org": "",
 	} {
-		if got, _, err := content.Value("PTR", value); got != want || (err != nil) != (want == "") {
+		got, _, err := content.Value("PTR", value)
+		gotErr, wantErr := err != nil, want == ""
+		if got != want || gotErr != wantErr {
 			t.Errorf("%s: got %q, %v; want %q", value, got, err, want)
 		}
 	}

@@ -2,6 +2,7 @@ package content
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -111,7 +112,7 @@ func hostname(s string) (string, error) {
 	return n, checkSpelling(s, n)
 }
 
-// glueOf returns the addresses of a name server, without name and TTL.
+// glueOf returns the addresses of a name server. The caller must replace the placeholder name, and set the TTL.
 func glueOf(server *v1alpha1.NameServer, field string, addFault func(field, format string, args ...any)) []backend.RRset {
 	var sets []backend.RRset
 	for _, family := range []struct {
@@ -151,8 +152,8 @@ func soaValue(s *v1alpha1.SOA, addFault func(field, format string, args ...any))
 		value    int64
 		maxValue int64
 	}{
-		{"serial", serial, 1<<32 - 1}, {"refresh", s.Refresh, 1<<31 - 1}, {"retry", s.Retry, 1<<31 - 1},
-		{"expire", s.Expire, 1<<31 - 1}, {"negativeTTL", s.NegativeTTL, 1<<31 - 1},
+		{"serial", serial, math.MaxUint32}, {"refresh", s.Refresh, math.MaxInt32}, {"retry", s.Retry, math.MaxInt32},
+		{"expire", s.Expire, math.MaxInt32}, {"negativeTTL", s.NegativeTTL, math.MaxInt32},
 	} {
 		if n.value < 0 || n.value > n.maxValue {
 			addFault("spec.soa."+n.field, "%d: must be a number from 0 to %d", n.value, n.maxValue)
@@ -175,7 +176,8 @@ func mailbox(email string) (string, error) {
 		}
 	}
 	host, err := backend.Name(domain)
-	isValidLocal := local != "" && len(local) <= 63 && strings.Trim(local, localPart) == ""
+	const maxLabelLength = 63
+	isValidLocal := local != "" && len(local) <= maxLabelLength && strings.Trim(local, localPartCharacters) == ""
 	isValidHost := err == nil && !strings.Contains(host, "*")
 	if !ok || !isValidLocal || !isValidHost {
 		return "", fmt.Errorf("%q is not an e-mail address: must be one like hostmaster@example.org", email)
@@ -200,8 +202,8 @@ func Email(rname string) string {
 	return rname
 }
 
-// localPart contains the characters before the @ that need no escape in a zone file, except for the dot.
-const localPart = "abcdefghijklmnopqrstuvwxyz0123456789.-_+="
+// localPartCharacters contains the characters before the @ that need no escape in a zone file, except for the dot.
+const localPartCharacters = "abcdefghijklmnopqrstuvwxyz0123456789.-_+="
 
 // firstDot returns the end of the first label.
 func firstDot(name string) int {

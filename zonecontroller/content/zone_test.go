@@ -225,7 +225,7 @@ func TestNamesAreQualifiedAsInZoneFiles(t *testing.T) {
 		{"example.org", "", "", "is not a domain name"},
 		{"example.org", ".", "", "is not a domain name"},
 		{"example.org", "a b", "", "is not a domain name"},
-		{"example.org", strings.Repeat("a.", 122), "", `is outside`},
+		{"example.org", strings.Repeat("a.", 122), "", `is outside`}, // absolute, because it ends with a dot
 		{"example.org", strings.Repeat("a.", 121) + "a", "", "is 255 bytes with the zone's name: must be at most 253"},
 		{"a..b", "www", "", "is not a domain name"},
 	} {
