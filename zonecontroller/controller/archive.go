@@ -20,14 +20,16 @@ func (s *zoneServer) origin() archive.Origin {
 // archiveLastCopies saves the RRsets of other programs if no primary continues to serve the zone. After a failure, the server keeps the
 // zone. Secondaries are only read if no primary can be read.
 func (r *reconciliation) archiveLastCopies(ctx context.Context, leaving []*leavingServer) {
-	if slices.ContainsFunc(r.state.sorted(), func(s *serverState) bool { return s.role == v1alpha1.Primary && s.serves() }) {
+	isServingPrimary := func(s *serverState) bool { return s.role == v1alpha1.Primary && s.serves() }
+	if slices.ContainsFunc(r.state.sortedServers(), isServingPrimary) {
 		return
 	}
 	for _, role := range []v1alpha1.Role{v1alpha1.Primary, v1alpha1.Secondary} {
 		found := false
 		for _, l := range leaving {
 			if l.role == role && l.err == nil && l.successor == nil {
-				found = r.archiveCopy(ctx, l) || found
+				wasRead := r.archiveCopy(ctx, l)
+				found = found || wasRead
 			}
 		}
 		if found {
@@ -39,12 +41,13 @@ func (r *reconciliation) archiveLastCopies(ctx context.Context, leaving []*leavi
 // archiveCopy saves the RRsets of other programs on one server, and reports whether it has read the zone there.
 func (r *reconciliation) archiveCopy(ctx context.Context, l *leavingServer) bool {
 	if !l.controlled() {
-		return l.role == v1alpha1.Primary // it keeps these RRsets
+		return l.role == v1alpha1.Primary // without a control channel, the zone and these RRsets stay on the server
 	}
-	live, soa, err := l.copyOf(ctx)
+	live, soa, err := l.readZone(ctx)
 	if err != nil {
 		isForbiddenCopy := l.role == v1alpha1.Secondary && refuses(err)
-		if l.serial != 0 && classify(err) != notServed && !isForbiddenCopy {
+		mayHaveZone := l.serial != 0 && classify(err) != notServed
+		if mayHaveZone && !isForbiddenCopy {
 			l.noteError(fmt.Errorf("the records of other programs cannot be saved: %w", err))
 		}
 		return false

@@ -39,7 +39,7 @@ type catalog struct {
 // membership is a request to add a zone to a catalog zone, or to remove it.
 type membership struct {
 	zone      string
-	in        bool
+	isMember  bool                   // true adds the zone, false removes it
 	primaries []types.NamespacedName // the zone's primaries, including those from which it is being removed
 	err       error                  // result of the write
 }
@@ -90,7 +90,7 @@ func (r *reconciliation) addToCatalogs(ctx context.Context, primaries []*primary
 		if !served || isListed {
 			continue
 		}
-		err := r.catalog(name).change(ctx, r.state.membership(true), r.servers)
+		err := r.catalog(name).change(ctx, r.state.joinRequest(), r.servers)
 		if err != nil {
 			problems = append(problems, readiness{reason: ReasonServersFailing, message: err.Error()})
 		}
@@ -110,7 +110,7 @@ func (r *reconciliation) removeFromCatalogs(ctx context.Context, leaving []*leav
 		case slices.Contains(inUse, name):
 			l.catalog = name
 		default:
-			l.err = r.catalog(name).change(ctx, r.state.membership(false), r.servers)
+			l.err = r.catalog(name).change(ctx, r.state.leaveRequest(), r.servers)
 			delete(r.state.catalogs, name)
 		}
 	}
@@ -202,15 +202,23 @@ func zoneConflict(catalog string, zones []v1alpha1.DNSZone, primary types.Namesp
 	return nil
 }
 
-// membership returns the request to add the zone to a catalog zone, or to remove it.
-func (z *zoneState) membership(in bool) *membership {
-	m := &membership{zone: z.name, in: in}
+// joinRequest returns the request to add the zone to a catalog zone.
+func (z *zoneState) joinRequest() *membership {
+	return &membership{zone: z.name, isMember: true, primaries: z.primaryNames()}
+}
+
+// leaveRequest returns the request to remove the zone from a catalog zone.
+func (z *zoneState) leaveRequest() *membership {
+	return &membership{zone: z.name, isMember: false, primaries: z.primaryNames()}
+}
+
+func (z *zoneState) primaryNames() (names []types.NamespacedName) {
 	for name, s := range z.servers {
 		if s.role == v1alpha1.Primary {
-			m.primaries = append(m.primaries, name)
+			names = append(names, name)
 		}
 	}
-	return m
+	return names
 }
 
 // change adds or removes a member zone. The caller that gets the lock writes the requests of all waiting callers in one batch.
@@ -225,7 +233,7 @@ func (c *catalog) change(ctx context.Context, m *membership, servers []v1alpha1.
 	batch := c.queue
 	c.queue = nil
 	c.queueing.Unlock()
-	if len(batch) > 0 {
+	if len(batch) > 0 { // an empty batch means that another caller has written m
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), c.opts.Call)
 		defer cancel()
 		err := c.write(ctx, batch, servers)
@@ -301,10 +309,10 @@ func (c *catalog) write(ctx context.Context, batch []*membership, servers []v1al
 		}
 	}
 
-	producers, unread, errs := c.readProducers(ctx, names, zones, servers)
+	producers, mayLackMembers, errs := c.readProducers(ctx, names, zones, servers)
 	maps.Copy(allowed, c.retainedMembers(ctx, zones, producers))
 	var members []backend.RRset
-	for zone := range c.members(allowed, producers, unread, batch) {
+	for zone := range c.members(allowed, producers, mayLackMembers, batch) {
 		members = append(members, nameserver.CatalogMember(c.name, zone))
 	}
 
@@ -312,13 +320,13 @@ func (c *catalog) write(ctx context.Context, batch []*membership, servers []v1al
 	return errors.Join(errs...)
 }
 
-// readProducers transfers the catalog zone from the named servers. unread means that the results may lack members.
+// readProducers transfers the catalog zone from the named servers.
 func (c *catalog) readProducers(
 	ctx context.Context, names map[types.NamespacedName]bool, zones []v1alpha1.DNSZone, servers []v1alpha1.DNSServer,
-) (producers []*producer, unread bool, errs []error) {
+) (producers []*producer, mayLackMembers bool, errs []error) {
 	// A producer with an unknown or lower serial may be restored from a backup that lacks members, while secondaries have a higher serial.
 	known := c.serial
-	unread = !c.isAhead
+	mayLackMembers = !c.isAhead
 	for i := range servers {
 		p := &producer{name: keyOf(&servers[i])}
 		if !names[p.name] {
@@ -326,12 +334,12 @@ func (c *catalog) readProducers(
 		}
 		if err := zoneConflict(c.name, zones, p.name); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", p.name, err))
-			unread = true
+			mayLackMembers = true
 			continue
 		}
 		p.conn = c.connections.get(ctx, &servers[i])
 		if err := p.conn.available(); err != nil {
-			unread = true
+			mayLackMembers = true
 			continue // it is updated when it can be reached again
 		}
 
@@ -339,17 +347,17 @@ func (c *catalog) readProducers(
 		p.live, p.soa, err = transfer(ctx, p.conn.DNS, c.name)
 		if err != nil && classify(err) != notServed {
 			errs = append(errs, fmt.Errorf("%s: %w", p.name, err))
-			unread = true
+			mayLackMembers = true
 			continue
 		}
 		if rfc2136.Newer(known, p.soa.Serial) {
 			c.isAhead = false
-			unread = true
+			mayLackMembers = true
 		}
 		c.serial = laterSerial(c.serial, p.soa.Serial)
 		producers = append(producers, p)
 	}
-	return producers, unread, errs
+	return producers, mayLackMembers, errs
 }
 
 // updateProducers gives all producers the members and the same serial.
@@ -360,13 +368,13 @@ func (c *catalog) updateProducers(
 	floor := laterSerial(nextSerial(c.serial), uint32(time.Now().Unix()))
 	settings := c.newSettings(ctx, servers)
 	for _, p := range producers {
-		had := p.soa.Serial
+		serialBefore := p.soa.Serial
 		if err := c.updatePrimary(ctx, p, settings, members, floor); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", p.name, err))
 			continue
 		}
 		c.serial = laterSerial(c.serial, p.soa.Serial)
-		if p.soa.Serial != had && !c.isAhead {
+		if p.soa.Serial != serialBefore && !c.isAhead {
 			c.serial = laterSerial(c.serial, floor)
 			c.isAhead = true
 		}
@@ -385,7 +393,7 @@ func (c *catalog) updateProducers(
 
 // members returns the new set of member zones: the existing members that are still allowed, with the requested changes. If no primary has
 // the catalog zone, or a primary could not be read, all allowed zones are members, because secondaries delete unlisted zones.
-func (c *catalog) members(allowed map[string]bool, producers []*producer, unread bool, batch []*membership) map[string]bool {
+func (c *catalog) members(allowed map[string]bool, producers []*producer, mayLackMembers bool, batch []*membership) map[string]bool {
 	members := map[string]bool{}
 	found := false
 	for _, p := range producers {
@@ -396,11 +404,11 @@ func (c *catalog) members(allowed map[string]bool, producers []*producer, unread
 			}
 		}
 	}
-	if !found || unread {
+	if !found || mayLackMembers {
 		maps.Copy(members, allowed)
 	}
 	for _, m := range batch { // the last request for a zone wins
-		if m.in {
+		if m.isMember {
 			members[m.zone] = true
 		} else {
 			delete(members, m.zone)
@@ -436,11 +444,12 @@ func (c *catalog) updatePrimary(
 		}
 	}
 
-	entries := map[backend.Key]bool{} // true for entries that we created; other entries are kept
+	isOurs := map[backend.Key]bool{} // entries that we did not create are kept
 	for i := range p.live {
-		_, entries[p.live[i].Key] = memberOf(c.name, &p.live[i])
+		_, ours := memberOf(c.name, &p.live[i])
+		isOurs[p.live[i].Key] = ours
 	}
-	changes, _ := content.Changes(members, func(key backend.Key) bool { return entries[key] }, p.live)
+	changes, _ := content.Changes(members, func(key backend.Key) bool { return isOurs[key] }, p.live)
 	if len(changes) == 0 {
 		return nil
 	}

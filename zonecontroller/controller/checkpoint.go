@@ -54,7 +54,7 @@ func (r *reconciliation) openCheckpoint(ctx context.Context) error {
 			state.location = s.Location
 		}
 	}
-	if saved.UID != r.zone.UID {
+	if saved.UID != r.zone.UID { // the DNSZone was restored or created again
 		z.awaited = awaited{objects: slices.Collect(maps.Keys(z.versions)), arrival: r.now}
 	}
 	return nil
@@ -98,10 +98,11 @@ func (r *reconciliation) saveCheckpoint(ctx context.Context) []readiness {
 	if len(r.state.awaited.objects) > 0 {
 		next.UID = before.UID // the old UID makes the next process wait for the missing DNSRecords, too
 	}
-	for _, s := range r.state.sorted() {
+	for _, s := range r.state.sortedServers() {
 		server := checkpoint.Server{Name: s.name.String(), Role: s.role, Serial: s.serial, Location: s.location}
 		if !r.state.canRepair(s) {
-			server.Serial = cmp.Or(savedSerial(before, server.Name), s.serial) // otherwise every DNS update would cause a write
+			// Keep the saved serial, so that not every DNS update causes a write.
+			server.Serial = cmp.Or(savedSerial(before, server.Name), s.serial)
 		}
 		next.Servers = append(next.Servers, server)
 	}

@@ -36,7 +36,8 @@ func (d *desired) hiddenText() string {
 		childNamespace := d.hidden[key].Namespace
 		records := d.records[key]
 		isElsewhere := func(r types.NamespacedName) bool { return r.Namespace != childNamespace }
-		return childNamespace != d.zone.Namespace && len(records) > 0 && !slices.ContainsFunc(records, isElsewhere)
+		allInChildNamespace := len(records) > 0 && !slices.ContainsFunc(records, isElsewhere)
+		return allInChildNamespace && childNamespace != d.zone.Namespace
 	})
 	if len(keys) == 0 {
 		return ""

@@ -51,7 +51,7 @@ func TestRecordsHiddenByAChildZoneAreNotReady(t *testing.T) {
 		zone := zoneObject("zone", example)
 		www := recordObject("www", "zone", "A", "192.0.2.1")
 		w.create(zone, www, recordObject("api", "zone", "A", "192.0.2.2"))
-		w.start(0, false)
+		w.start()
 		time.Sleep(settled)
 		w.wantCondition(www, v1alpha1.Ready, "True Answered")
 
@@ -60,14 +60,14 @@ func TestRecordsHiddenByAChildZoneAreNotReady(t *testing.T) {
 		time.Sleep(settled)
 		w.wantCondition(child, v1alpha1.Ready, "True Serving")
 		w.wantCondition(www, v1alpha1.Ready, "False HiddenByChildZone", "the zone www.example.org of DNSZone team/child", "on the same server")
-		w.wantCondition(zone, v1alpha1.Ready, "True Serving") // otherwise a tenant could block everything that waits for this zone
+		w.wantCondition(zone, v1alpha1.Ready, "True Serving") // a tenant must not block what waits for this zone
 		w.wantCondition(zone, v1alpha1.Degraded, "True HiddenByChildZone", "www.example.org A", "DNSZone team/child")
 		w.wantRecord("api-a", "True Answered")
 		w.want("api A=192.0.2.2; www A=192.0.2.1", a) // hidden records stay published
 
 		late := recordObject("a.www", "zone", "A", "192.0.2.3")
 		w.create(late)
-		w.start(0, false)
+		w.start()
 		time.Sleep(settled)
 		w.wantCondition(late, v1alpha1.Ready, "False HiddenByChildZone")
 

@@ -52,7 +52,7 @@ func (s *zoneServer) compareWith(ctx context.Context, p *primary) {
 	if s.serial != p.serial {
 		return
 	}
-	live, soa, err := s.copyOf(ctx)
+	live, soa, err := s.readZone(ctx)
 	s.conn.DNS.Forget(s.zone.Spec.ZoneName)
 	isComparable := err == nil && soa.Serial == p.serial
 	if !isComparable && !refuses(err) {
@@ -65,10 +65,10 @@ func (s *zoneServer) compareWith(ctx context.Context, p *primary) {
 	}
 	switch {
 	case len(differ) == 0: // the copy is equal, or may not be transferred
-	case s.diverged:
+	case s.diverged: // the copy already differed at the last comparison
 		s.warning = fmt.Errorf("it has the serial of the primary, but other records: %s; let it transfer the whole zone, "+
 			"with `rndc retransfer` or `knotc zone-retransfer`", listKeys(differ))
-	default:
+	default: // a new difference: assume that the primary was restored from a backup
 		p.rolledBack = true
 		p.settings = nil
 	}

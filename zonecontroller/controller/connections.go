@@ -35,13 +35,13 @@ type connection struct {
 	err     error // why the server cannot be used
 	polling sync.Mutex
 
-	mu              sync.Mutex
-	down            error     // why the server is unreachable; a successful poll resets it
-	recovered       time.Time // when the server last became reachable again, or may have restarted
-	controlAfter    time.Time // time of the next attempt with its control channel
-	controlFailures int
-	// Connection counts (see opened): polled at the last poll, and handled when the server's zones were last read again.
-	polled, handled uint64
+	mu               sync.Mutex
+	down             error     // why the server is unreachable; a successful poll resets it
+	recovered        time.Time // when the server last became reachable again, or may have restarted
+	controlAfter     time.Time // time of the next attempt with its control channel
+	controlFailures  int
+	openedAtPoll     uint64 // the result of opened at the last poll
+	openedAtRecovery uint64 // the result of opened when the server's zones were last read again
 }
 
 func newConnections(secrets client.Reader, dial Dial) *connections {
@@ -53,14 +53,14 @@ func (c *connections) get(ctx context.Context, s *v1alpha1.DNSServer) *connectio
 	c.mu.Lock()
 	conn := c.byServer[keyOf(s)]
 	c.mu.Unlock()
-	if conn == nil || !conn.isOf(s) {
+	if conn == nil || !conn.matchesSpec(s) {
 		conn, _ = c.refresh(ctx, s)
 	}
 	return conn
 }
 
-// isOf reports whether the connection was opened with the current spec. Its Secrets may have changed.
-func (c *connection) isOf(s *v1alpha1.DNSServer) bool {
+// matchesSpec reports whether the connection was opened with the current spec. Its Secrets may have changed.
+func (c *connection) matchesSpec(s *v1alpha1.DNSServer) bool {
 	return c.uid == s.UID && strings.HasPrefix(c.version, generation(s))
 }
 
@@ -75,7 +75,7 @@ func (c *connections) refresh(ctx context.Context, s *v1alpha1.DNSServer) (conn 
 	if old != nil && old.uid == s.UID && old.version == version && sameError(old.err, err) {
 		return old, false
 	}
-	isOldUsable := old != nil && old.isOf(s) && old.Nameserver != nil
+	isOldUsable := old != nil && old.matchesSpec(s) && old.Nameserver != nil
 	if isOldUsable && err != nil && !errors.As(err, new(*content.Fault)) {
 		return old, false // the API server could not be reached, and the keys are probably unchanged
 	}
@@ -140,8 +140,9 @@ func (c *connections) usable() map[types.NamespacedName]*connection {
 func (c *connection) controlFailed(now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	backoff := time.Second << min(c.controlFailures, 5)
-	c.controlAfter = now.Add(min(backoff, 30*time.Second))
+	const maxDoublings, maxBackoff = 5, 30 * time.Second
+	backoff := time.Second << min(c.controlFailures, maxDoublings)
+	c.controlAfter = now.Add(min(backoff, maxBackoff))
 	c.controlFailures++
 }
 
@@ -190,7 +191,7 @@ func (c *connection) markUp() bool {
 	changed := c.down != nil
 	if changed {
 		c.recovered = time.Now()
-		c.handled = c.opened()
+		c.openedAtRecovery = c.opened()
 	}
 	c.down = nil
 	c.controlAfter = time.Time{}
@@ -211,13 +212,15 @@ func (c *connection) opened() uint64 {
 func (c *connection) mayHaveRestarted() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	before := c.polled
-	c.polled = c.opened()
-	if c.polled != before || c.polled <= max(c.handled, 1) {
+	before := c.openedAtPoll
+	c.openedAtPoll = c.opened()
+	isStable := c.openedAtPoll == before
+	hasReconnected := c.openedAtPoll > max(c.openedAtRecovery, 1) // the first connection is no sign of a restart
+	if !isStable || !hasReconnected {
 		return false
 	}
 	c.recovered = time.Now()
-	c.handled = c.polled
+	c.openedAtRecovery = c.openedAtPoll
 	return true
 }
 

@@ -122,6 +122,9 @@ type Controller struct {
 	triggers     chan event.TypedGenericEvent[types.NamespacedName] // zones to reconcile
 }
 
+// maxQueuedTriggers is the number of waiting requests from which reconcileSoon blocks.
+const maxQueuedTriggers = 1024
+
 // New returns a Controller. The client reads from a cache, and writes to the API server.
 func New(c client.Client, opts Options) *Controller {
 	opts.Zones = cmp.Or(opts.Zones, 16)
@@ -143,7 +146,7 @@ func New(c client.Client, opts Options) *Controller {
 		archive:      archive.New(opts.ConfigMaps, opts.Namespace),
 		statuses:     newStatusWriter(c, opts.Writers, opts.Log, opts.Metrics),
 		zoneStatuses: newStatusWriter(c, opts.Zones, opts.Log, opts.Metrics),
-		triggers:     make(chan event.TypedGenericEvent[types.NamespacedName], 1024),
+		triggers:     make(chan event.TypedGenericEvent[types.NamespacedName], maxQueuedTriggers),
 	}
 }
 
@@ -248,17 +251,17 @@ func (c *Controller) relatedZones(ctx context.Context, o client.Object) []reconc
 	zones, err := c.listUpward(ctx, z.Spec.ZoneName)
 	below, belowErr := c.listZones(ctx, client.MatchingFields{byZoneAbove: z.Spec.ZoneName})
 	below = slices.DeleteFunc(below, func(o v1alpha1.DNSZone) bool { return o.Namespace == z.Namespace })
-	return c.requests(z, append(zones, below...), errors.Join(err, belowErr))
+	return c.requests(z.UID, append(zones, below...), errors.Join(err, belowErr))
 }
 
-// requests returns a reconcile request for each zone, except for the zone in but. It logs err, the error from listing the zones.
-func (c *Controller) requests(but *v1alpha1.DNSZone, zones []v1alpha1.DNSZone, err error) []reconcile.Request {
+// requests returns a reconcile request for each zone whose UID is not excludedUID. It logs err, the error from listing them.
+func (c *Controller) requests(excludedUID types.UID, zones []v1alpha1.DNSZone, err error) []reconcile.Request {
 	if err != nil {
 		c.opts.Log.Error("DNSZones cannot be listed", "error", err)
 	}
 	var requests []reconcile.Request
 	for i := range zones {
-		if zones[i].UID != but.UID {
+		if zones[i].UID != excludedUID {
 			requests = append(requests, reconcile.Request{NamespacedName: keyOf(&zones[i])})
 		}
 	}
@@ -268,14 +271,18 @@ func (c *Controller) requests(but *v1alpha1.DNSZone, zones []v1alpha1.DNSZone, e
 // listUpward lists the DNSZones for a name and for its parent domains.
 func (c *Controller) listUpward(ctx context.Context, name string) ([]v1alpha1.DNSZone, error) {
 	var all []v1alpha1.DNSZone
-	for more := true; more; _, name, more = strings.Cut(name, ".") {
+	for {
 		zones, err := c.listZones(ctx, client.MatchingFields{byZoneName: name})
 		if err != nil {
 			return nil, err
 		}
 		all = append(all, zones...)
+		_, parent, hasParent := strings.Cut(name, ".")
+		if !hasParent {
+			return all, nil
+		}
+		name = parent
 	}
-	return all, nil
 }
 
 func (c *Controller) listZones(ctx context.Context, opts ...client.ListOption) ([]v1alpha1.DNSZone, error) {
@@ -302,9 +309,11 @@ func (c *Controller) zonesOfServer(ctx context.Context, o client.Object) []recon
 		selected, err := choose(&z, []v1alpha1.DNSServer{*server})
 		matches := err == nil && len(selected.servers)+len(selected.forbidden) > 0
 		isOnServer := isOn(&z, keyOf(server)) || c.memory.has(&z, keyOf(server))
-		return !matches && !isOnServer && catalogOf(server) != z.Spec.ZoneName
+		isAffected := matches || isOnServer || catalogOf(server) == z.Spec.ZoneName
+		return !isAffected
 	})
-	return c.requests(&v1alpha1.DNSZone{}, zones, err)
+	const excludeNone = ""
+	return c.requests(excludeNone, zones, err)
 }
 
 // reconcileSoon requests the reconciliation of zones.

@@ -54,6 +54,7 @@ func (w *fixture) wantZone(name string, want ...string) v1alpha1.DNSZone {
 	return z
 }
 
+// settled is long enough for the controller to finish its work.
 const settled = 30 * time.Second
 
 func TestRecordsArePublishedAndDeletedOnAllServers(t *testing.T) {
@@ -65,12 +66,17 @@ func TestRecordsArePublishedAndDeletedOnAllServers(t *testing.T) {
 		backup.Name = "backup"
 		backup.UID = "uid-backup"
 		w.create(zoneObject("zone", example), www, recordObject("mail", "zone", "MX", "10 a.example.net"), backup)
-		w.start(0, false)
+		w.start()
 		time.Sleep(settled)
 		w.want("mail MX=10 a.example.net,20 b.example.net; www A=192.0.2.1", a, b, c)
 		z := w.wantZone("zone", "True Serving", "True Accepted", "False AsWished")
-		if z.Status.Ready != "3/3" || z.Status.Records != 3 || len(z.Status.Servers) != 3 ||
-			z.Status.ObservedGeneration != 1 || !slices.Contains(z.Finalizers, v1alpha1.Finalizer) {
+		if z.Status.Ready != "3/3" || len(z.Status.Servers) != 3 {
+			t.Errorf("want three ready servers: %+v", z)
+		}
+		if z.Status.Records != 3 {
+			t.Errorf("want three records: %+v", z)
+		}
+		if z.Status.ObservedGeneration != 1 || !slices.Contains(z.Finalizers, v1alpha1.Finalizer) {
 			t.Errorf("%+v", z)
 		}
 		r := w.wantRecord("www-a", "True Answered")
@@ -91,10 +97,10 @@ func TestRecordsArePublishedAndDeletedOnAllServers(t *testing.T) {
 		}
 
 		w.delete(www)
-		z2 := w.zone("zone")
-		w.delete(&z2)
+		current := w.zone("zone")
+		w.delete(&current)
 		time.Sleep(settled)
-		w.want("-", a, b, c)
+		w.want(zoneAbsent, a, b, c)
 
 		var gone v1alpha1.DNSZone
 		err := w.api.Get(t.Context(), types.NamespacedName{Namespace: "dns", Name: "zone"}, &gone)
@@ -116,7 +122,7 @@ func TestForeignRecordsAreNotOverwritten(t *testing.T) {
 		}
 		a.write(example, "taken.example.org", "A", "192.0.2.3")
 		w.create(zoneObject("zone", example), recordObject("taken", "zone", "A", "192.0.2.1"), recordObject("same", "zone", "A", "192.0.2.2"))
-		w.start(0, false)
+		w.start()
 		time.Sleep(settled)
 		w.want("hand A=192.0.2.9; same A=192.0.2.2; taken A=192.0.2.3", a)
 		w.want("hand A=192.0.2.9; same A=192.0.2.2", b)
@@ -147,7 +153,7 @@ func TestManualEditsOfOwnedRecordsAreReverted(t *testing.T) {
 		w := newFixture(t)
 		a, b := w.server("a", v1alpha1.Primary), w.server("b", v1alpha1.Primary)
 		w.create(zoneObject("zone", example), recordObject("www", "zone", "A", "192.0.2.1"), recordObject("api", "zone", "A", "192.0.2.2"))
-		w.start(0, false)
+		w.start()
 		time.Sleep(settled)
 		a.write(example, "www.example.org", "A", "203.0.113.1")
 		b.write(example, "api.example.org", "A")
@@ -169,7 +175,7 @@ func TestLostZoneIsRestored(t *testing.T) {
 		},
 		"restored, made elsewhere": func(s *fakeServer) {
 			z := s.zones[example]
-			z.made = false
+			z.createdByController = false
 			clear(z.sets)
 			z.setSerial(1)
 		},
@@ -180,7 +186,7 @@ func TestLostZoneIsRestored(t *testing.T) {
 					w := newFixture(t)
 					a, b, c := w.server("a", v1alpha1.Primary), w.server("b", v1alpha1.Primary), w.server("c", v1alpha1.Secondary)
 					w.create(zoneObject("zone", example), recordObject("www", "zone", "A", "192.0.2.1"))
-					w.start(0, false)
+					w.start()
 					time.Sleep(settled)
 					for _, s := range []*fakeServer{a, b} {
 						s.write(example, "foreign.example.org", "TXT", "x")
@@ -190,14 +196,14 @@ func TestLostZoneIsRestored(t *testing.T) {
 					if restart {
 						w.process.stop()
 					}
-					a.set(func() { a.up = false })
+					a.withLock(func() { a.up = false })
 					time.Sleep(settled)
-					a.set(func() {
+					a.withLock(func() {
 						a.up = true
 						wipe(a)
 					})
 					if restart {
-						w.start(0, false)
+						w.start()
 					}
 					time.Sleep(settled)
 					w.want("foreign TXT=x; foreign2 TXT=y; www A=192.0.2.1", a, b, c)
@@ -225,11 +231,11 @@ func TestRecreatedZoneExceedsTheSerialOfItsSecondary(t *testing.T) {
 		w := newFixture(t)
 		a, b, c := w.server("a", v1alpha1.Primary), w.server("b", v1alpha1.Primary), w.server("c", v1alpha1.Secondary)
 		w.create(zoneObject("zone", example), recordObject("www", "zone", "A", "192.0.2.1"))
-		w.start(0, false)
+		w.start()
 		time.Sleep(settled)
 		a.write(example, "only.example.org", "TXT", "x")
 		c.sync(example)
-		a.set(func() { clear(a.zones) })
+		a.withLock(func() { clear(a.zones) })
 		time.Sleep(settled)
 		w.want("www A=192.0.2.1", a, b, c)
 	})
@@ -241,17 +247,17 @@ func TestLargeRRsetsAreAddedAfterTheZoneIsCreated(t *testing.T) {
 		w := newFixture(t)
 		a, b := w.server("a", v1alpha1.Primary), w.server("b", v1alpha1.Primary)
 		var many []string
-		for i := range 150 {
+		for i := range maxValuesToFill + 50 {
 			many = append(many, fmt.Sprintf("10.0.0.%d", i))
 		}
 		w.create(zoneObject("zone", example), recordObject("many", "zone", "A", many...))
-		w.start(0, false)
+		w.start()
 		time.Sleep(settled)
 		for _, s := range []*fakeServer{a, b} {
 			s.write(example, "foreign.example.org", "A", many...)
 		}
 		time.Sleep(settled)
-		a.set(func() { clear(a.zones) })
+		a.withLock(func() { clear(a.zones) })
 		time.Sleep(settled)
 		for _, name := range []string{"many.example.org", "foreign.example.org"} {
 			if got := len(a.zones[example].sets[backend.Key{Name: name, Type: "A"}].Values); got != len(many) {
@@ -262,23 +268,23 @@ func TestLargeRRsetsAreAddedAfterTheZoneIsCreated(t *testing.T) {
 	})
 }
 
-// They are kept even if no other server has them.
+// Foreign records are kept even if no other server has them.
 func TestForeignRecordsOfABackupAreKept(t *testing.T) {
 	for name, c := range map[string]struct {
-		peer, want, differ string
-		outage             bool // the peer is temporarily down
+		peer, want, degraded string
+		outage               bool // the peer is temporarily down
 	}{
-		"the only primary": {want: "kept TXT=x; www A=192.0.2.1", differ: "False AsWished"},
+		"the only primary": {want: "kept TXT=x; www A=192.0.2.1", degraded: "False AsWished"},
 		"one of two": {
-			peer:   "b",
-			want:   "kept TXT=x; later TXT=y; www A=192.0.2.1",
-			differ: "True PrimariesDiffer",
+			peer:     "b",
+			want:     "kept TXT=x; later TXT=y; www A=192.0.2.1",
+			degraded: "True PrimariesDiffer",
 		},
 		"one of two, the other was down": {
-			peer:   "b",
-			want:   "kept TXT=x; later TXT=y; www A=192.0.2.1",
-			differ: "True PrimariesDiffer",
-			outage: true,
+			peer:     "b",
+			want:     "kept TXT=x; later TXT=y; www A=192.0.2.1",
+			degraded: "True PrimariesDiffer",
+			outage:   true,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -290,7 +296,7 @@ func TestForeignRecordsOfABackupAreKept(t *testing.T) {
 					b = w.server(c.peer, v1alpha1.Primary)
 				}
 				w.create(zoneObject("zone", example), recordObject("www", "zone", "A", "192.0.2.1"))
-				w.start(0, false)
+				w.start()
 				time.Sleep(settled)
 				if b != nil {
 					b.write(example, "later.example.org", "TXT", "y")
@@ -298,10 +304,10 @@ func TestForeignRecordsOfABackupAreKept(t *testing.T) {
 				}
 				serial := a.zones[example].serial()
 				if c.outage {
-					b.set(func() { b.up = false })
-					time.AfterFunc(settled, func() { b.set(func() { b.up = true }) })
+					b.withLock(func() { b.up = false })
+					time.AfterFunc(settled, func() { b.withLock(func() { b.up = true }) })
 				}
-				a.set(func() {
+				a.withLock(func() {
 					z := a.zones[example]
 					clear(z.sets)
 					z.sets[backend.Key{Name: "kept.example.org", Type: "TXT"}] = rrset("kept.example.org", "TXT", "x")
@@ -309,7 +315,7 @@ func TestForeignRecordsOfABackupAreKept(t *testing.T) {
 				})
 				time.Sleep(2 * time.Minute)
 				w.want(c.want, a)
-				w.wantZone("zone", "True Serving", "True Accepted", c.differ)
+				w.wantZone("zone", "True Serving", "True Accepted", c.degraded)
 				if now := a.zones[example].serial(); now <= serial {
 					t.Errorf("serial %d, before the backup %d: secondaries do not follow", now, serial)
 				}
@@ -347,11 +353,11 @@ func TestOnlyPrimaryRecoversForeignRecordsFromASecondary(t *testing.T) {
 				time.Sleep(settled)
 				w.want(whole, s)
 				if c.outage > 0 {
-					s.set(func() { s.up = false })
+					s.withLock(func() { s.up = false })
 				}
-				a.set(func() { c.wipe(a) })
+				a.withLock(func() { c.wipe(a) })
 				time.Sleep(c.outage)
-				s.set(func() { s.up = true })
+				s.withLock(func() { s.up = true })
 				time.Sleep(2 * time.Minute)
 				w.want(c.want, a, s)
 				w.wantZone("zone", "True Serving", "True Accepted", "False AsWished")
@@ -371,11 +377,11 @@ func TestRefusedRecordDoesNotBlockTransfersAfterARestore(t *testing.T) {
 			}
 			return nil
 		}
-		w.start(0, false)
+		w.start()
 		time.Sleep(settled)
 		w.create(recordObject("many", "zone", "A", "192.0.2.9"))
 		time.Sleep(settled)
-		a.set(func() { a.zones[example].setSerial(1) })
+		a.withLock(func() { a.zones[example].setSerial(1) })
 		time.Sleep(settled)
 		w.create(recordObject("new", "zone", "A", "192.0.2.2"))
 		time.Sleep(time.Minute)
@@ -404,8 +410,8 @@ func TestFailingServerOrRecordDoesNotAffectOthers(t *testing.T) {
 			state:  v1alpha1.Failed,
 		},
 		"control down": {
-			fail:   func(s *fakeServer) { s.channel = &nameserver.Unreachable{Server: "a", Err: errors.New("refused")} },
-			heal:   func(s *fakeServer) { s.channel = nil },
+			fail:   func(s *fakeServer) { s.controlErr = &nameserver.Unreachable{Server: "a", Err: errors.New("refused")} },
+			heal:   func(s *fakeServer) { s.controlErr = nil },
 			record: "True Answered",
 			state:  v1alpha1.Serving,
 		},
@@ -428,9 +434,9 @@ func TestFailingServerOrRecordDoesNotAffectOthers(t *testing.T) {
 				w := newFixture(t)
 				a, b := w.server("a", v1alpha1.Primary), w.server("b", v1alpha1.Primary)
 				w.create(zoneObject("zone", example), recordObject("www", "zone", "A", "192.0.2.1"))
-				w.start(0, false)
+				w.start()
 				time.Sleep(settled)
-				a.set(func() { c.fail(a) })
+				a.withLock(func() { c.fail(a) })
 				time.Sleep(10 * time.Second)
 				w.create(recordObject("new", "zone", "A", "192.0.2.5"), recordObject("other", "zone", "A", "192.0.2.6"))
 				time.Sleep(settled)
@@ -441,7 +447,7 @@ func TestFailingServerOrRecordDoesNotAffectOthers(t *testing.T) {
 				if z.Status.Servers[0].State != c.state || z.Status.Servers[1].State != v1alpha1.Serving {
 					t.Errorf("%+v", z.Status)
 				}
-				a.set(func() { c.heal(a) })
+				a.withLock(func() { c.heal(a) })
 				time.Sleep(time.Minute)
 				w.want("new A=192.0.2.5; other A=192.0.2.6; www A=192.0.2.1", a, b)
 				w.wantRecord("new-a", "True Answered")
@@ -459,7 +465,7 @@ func TestZoneIsRemovedFromDeselectedServers(t *testing.T) {
 		z := zoneObject("zone", example)
 		z.Spec.OrphanAfter = &metav1.Duration{Duration: 5 * time.Minute}
 		w.create(z, recordObject("www", "zone", "A", "192.0.2.1"))
-		w.start(0, false)
+		w.start()
 		time.Sleep(settled)
 		selectOnly := func(name string) {
 			change(w, z, func(z *v1alpha1.DNSZone) {
@@ -472,7 +478,7 @@ func TestZoneIsRemovedFromDeselectedServers(t *testing.T) {
 		selectOnly("a")
 		time.Sleep(settled)
 		w.want("www A=192.0.2.1", a)
-		w.want("-", b)
+		w.want(zoneAbsent, b)
 		if s := w.zone("zone").Status; s.Ready != "1/1" || len(s.Servers) != 1 {
 			t.Errorf("%+v", s)
 		}
@@ -480,7 +486,7 @@ func TestZoneIsRemovedFromDeselectedServers(t *testing.T) {
 		selectOnly("a b")
 		time.Sleep(settled)
 		w.want("www A=192.0.2.1", a, b)
-		b.set(func() { b.up = false })
+		b.withLock(func() { b.up = false })
 		selectOnly("a")
 		time.Sleep(settled)
 		if s := w.zone("zone").Status; len(s.Servers) != 2 || s.Servers[1].State != v1alpha1.Leaving ||
@@ -502,12 +508,15 @@ func TestServerDeletionRemovesItsZonesFirst(t *testing.T) {
 		w := newFixture(t)
 		a, b := w.server("a", v1alpha1.Primary), w.server("b", v1alpha1.Primary)
 		w.create(zoneObject("zone", example))
-		w.start(0, false)
+		w.start()
 		time.Sleep(settled)
 		var o v1alpha1.DNSServer
 		key := types.NamespacedName{Namespace: "dns", Name: "b"}
 		err := w.api.Get(t.Context(), key, &o)
-		if err != nil || reason(o.Status.Conditions, v1alpha1.Ready) != "True Usable" || o.Status.Zones != 1 || o.Status.Version != "fake 1" {
+		if err != nil || reason(o.Status.Conditions, v1alpha1.Ready) != "True Usable" {
+			t.Errorf("%v, %+v", err, o.Status)
+		}
+		if o.Status.Zones != 1 || o.Status.Version != "fake 1" {
 			t.Errorf("%v, %+v", err, o.Status)
 		}
 		w.delete(&o)
@@ -516,7 +525,7 @@ func TestServerDeletionRemovesItsZonesFirst(t *testing.T) {
 			t.Errorf("%v, %+v", err, o)
 		}
 		w.want("", a)
-		w.want("-", b)
+		w.want(zoneAbsent, b)
 	})
 }
 
@@ -531,10 +540,10 @@ func TestOlderOfTwoDuplicateZonesIsServed(t *testing.T) {
 		young := zoneObject("young", example)
 		young.CreationTimestamp = metav1.NewTime(time.Now().Add(time.Minute))
 		w.create(old, young, recordObject("old", "z-old", "A", "192.0.2.1"), recordObject("young", "young", "A", "192.0.2.2"))
-		w.start(0, false)
+		w.start()
 		time.Sleep(settled)
 		w.want("old A=192.0.2.1", a)
-		w.want("-", b)
+		w.want(zoneAbsent, b)
 		w.wantZone("young", "False NotAccepted", "False DuplicateZone", "none")
 		w.wantRecord("young-a", "False ZoneNotReady")
 
@@ -577,7 +586,7 @@ func TestCrossNamespaceUseMustBeAllowed(t *testing.T) {
 		r := recordObject("www", "zone", "A", "192.0.2.1")
 		r.Namespace, r.Spec.Zone.Namespace = "team", "dns"
 		w.create(z, r)
-		w.start(0, false)
+		w.start()
 		time.Sleep(settled)
 		got := w.wantZone("zone", "False NoServers", "True Accepted", "False AsWished")
 		if !strings.Contains(got.Status.Conditions[1].Message+got.Status.Conditions[0].Message, "infra/a") {
@@ -605,7 +614,7 @@ func TestInvalidEditKeepsThePublishedRecord(t *testing.T) {
 		a, b := w.server("a", v1alpha1.Primary), w.server("b", v1alpha1.Primary)
 		w.create(zoneObject("zone", example), recordObject("www", "zone", "A", "192.0.2.1"),
 			recordObject("mail", "zone", "MX", "10 mx.example.net."))
-		w.start(0, false)
+		w.start()
 		time.Sleep(settled)
 		www := recordObject("www", "zone", "A", "192.0.2.1")
 		change(w, www, func(r *v1alpha1.DNSRecord) { r.Spec.Values, r.Generation = []string{"192.0.2"}, r.Generation+1 })
@@ -614,8 +623,8 @@ func TestInvalidEditKeepsThePublishedRecord(t *testing.T) {
 		w.wantRecord("www-a", "False Invalid")
 		w.want("mail MX=10 mx.example.net; new A=192.0.2.2; www A=192.0.2.1", a, b)
 
-		w.start(0, false)
-		b.set(func() { clear(b.zones) })
+		w.start()
+		b.withLock(func() { clear(b.zones) })
 		time.Sleep(settled)
 		w.want("mail MX=10 mx.example.net; new A=192.0.2.2; www A=192.0.2.1", a, b)
 
@@ -649,7 +658,7 @@ func TestInvalidObjectsAreReportedAndDoNotAffectOthers(t *testing.T) {
 			recordObject("www", "zone", "A", "192.0.2.1"),
 			recordObject("mail", "zone", "MX", "10 192.0.2.1"),
 			recordObject("lost", "nowhere", "A", "192.0.2.1"))
-		w.start(0, false)
+		w.start()
 		time.Sleep(settled)
 		w.want("www A=192.0.2.1", a)
 		w.wantZone("bad", "False NotAccepted", "False Invalid", "none")
@@ -668,14 +677,14 @@ func TestSecondariesFollowTheCatalogZone(t *testing.T) {
 		c := w.server("c", v1alpha1.Secondary, func(s *v1alpha1.DNSServer) {
 			s.Spec.Control = &v1alpha1.Control{Catalog: &v1alpha1.Catalog{Zone: "catalog.example"}}
 		})
-		c.follows, c.catalog = []*fakeServer{a, b}, "catalog.example"
+		c.catalogPrimaries, c.catalog = []*fakeServer{a, b}, "catalog.example"
 		w.create(zoneObject("zone", example), zoneObject("two", "two.example"), recordObject("www", "zone", "A", "192.0.2.1"))
-		w.start(0, false)
+		w.start()
 		time.Sleep(settled)
 		w.want("www A=192.0.2.1", a, b, c)
 		w.wantZone("two", "True Serving", "True Accepted", "False AsWished")
 
-		a.set(func() { clear(a.zones) })
+		a.withLock(func() { clear(a.zones) })
 		time.Sleep(settled)
 		if got := len(a.zones["catalog.example"].sets); got != 4 { // NS, version, two members
 			t.Errorf("%v", a.zones["catalog.example"].sets)
@@ -684,8 +693,8 @@ func TestSecondariesFollowTheCatalogZone(t *testing.T) {
 		z := w.zone("zone")
 		w.delete(&z)
 		time.Sleep(settled)
-		w.want("-", a, b, c)
-		if c.records("two.example") == "-" {
+		w.want(zoneAbsent, a, b, c)
+		if c.records("two.example") == zoneAbsent {
 			t.Error("the other zone is gone, too")
 		}
 	})

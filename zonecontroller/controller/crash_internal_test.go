@@ -17,10 +17,10 @@ import (
 
 // scenario is a change of objects or servers, and the records that are expected afterwards, wherever the controller is killed.
 type scenario struct {
-	before func(w *fixture) // prepares the initial state
-	action func(w *fixture)
-	want   string // of a and b; c is their secondary
-	other  string // of b, when it is not the same
+	before  func(w *fixture) // prepares the initial state
+	action  func(w *fixture)
+	want    string // the records on the primaries a and b, and on their secondary c
+	wantOnB string // the records on b, if they differ from want
 }
 
 func scenarios() map[string]scenario {
@@ -63,7 +63,7 @@ func scenarios() map[string]scenario {
 				z := w.zone("zone")
 				w.delete(&z)
 			},
-			want: "-",
+			want: zoneAbsent,
 		},
 		"deselect": {
 			before: createZone,
@@ -75,8 +75,8 @@ func scenarios() map[string]scenario {
 					}
 				})
 			},
-			want:  "api A=192.0.2.2; www A=192.0.2.1",
-			other: "-",
+			want:    "api A=192.0.2.2; www A=192.0.2.1",
+			wantOnB: zoneAbsent,
 		},
 		"empty": {
 			before: func(w *fixture) {
@@ -88,7 +88,7 @@ func scenarios() map[string]scenario {
 			},
 			action: func(w *fixture) {
 				s := w.servers["dns/a"]
-				s.set(func() { clear(s.zones) })
+				s.withLock(func() { clear(s.zones) })
 			},
 			want: "api A=192.0.2.2; foreign TXT=x; www A=192.0.2.1",
 		},
@@ -96,7 +96,7 @@ func scenarios() map[string]scenario {
 			before: createZone,
 			action: func(w *fixture) {
 				s := w.servers["dns/a"]
-				s.set(func() {
+				s.withLock(func() {
 					z := s.zones[example]
 					clear(z.sets)
 					z.setSerial(1)
@@ -113,14 +113,14 @@ const soon = 7 * time.Second
 // The controller is killed before and after each step of each scenario, and the next process must finish the work.
 func TestControllerRecoversFromACrashAtAnyStep(t *testing.T) {
 	for name, s := range scenarios() {
-		for _, after := range []bool{false, true} {
+		for _, after := range []bool{beforeStep, afterStep} {
 			t.Run(fmt.Sprintf("%s after=%t", name, after), func(t *testing.T) {
 				for kill := 1; ; kill++ {
 					if kill > 200 {
 						t.Fatal("the scenario needs more than 200 steps")
 					}
 					if !s.killedAt(t, kill, after) {
-						if kill < 3 {
+						if kill < 3 { // every scenario has at least two steps
 							t.Errorf("only %d steps were taken", kill-1)
 						}
 						break
@@ -136,31 +136,31 @@ func (s scenario) killedAt(t *testing.T, kill int, after bool) (killed bool) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t)
 		a, b, c := w.server("a", v1alpha1.Primary), w.server("b", v1alpha1.Primary), w.server("c", v1alpha1.Secondary)
-		w.start(0, false)
+		w.start()
 		s.before(w)
 		time.Sleep(soon)
 		w.process.stop()
 		w.steps = nil
 		s.action(w)
-		w.start(kill, after)
+		w.startAndKill(kill, after)
 		time.Sleep(soon)
 		w.mu.Lock()
 		killed = w.process.killed
-		last := w.steps[:min(kill, len(w.steps))]
+		stepsUntilKill := w.steps[:min(kill, len(w.steps))]
 		w.mu.Unlock()
-		w.start(0, false)
+		w.start()
 		time.Sleep(2 * soon)
-		other := s.want
-		if s.other != "" {
-			other = s.other
+		wantOnB := s.want
+		if s.wantOnB != "" {
+			wantOnB = s.wantOnB
 		}
 		w.want(s.want, a, c)
-		w.want(other, b)
+		w.want(wantOnB, b)
 
 		var z v1alpha1.DNSZone
 		err := w.api.Get(t.Context(), types.NamespacedName{Namespace: "dns", Name: "zone"}, &z)
 		switch {
-		case s.want == "-":
+		case s.want == zoneAbsent:
 			if !apierrors.IsNotFound(err) || len(w.ledger) > 0 {
 				t.Errorf("%v, ledger %v", err, w.ledger)
 			}
@@ -171,7 +171,7 @@ func (s scenario) killedAt(t *testing.T, kill int, after bool) (killed bool) {
 			w.wantLedger()
 		}
 		if t.Failed() {
-			t.Errorf("killed at step %d (after it: %t): %s", kill, after, strings.Join(last, ", "))
+			t.Errorf("killed at step %d (after it: %t): %s", kill, after, strings.Join(stepsUntilKill, ", "))
 		}
 	})
 	return killed && !t.Failed()
@@ -179,21 +179,22 @@ func (s scenario) killedAt(t *testing.T, kill int, after bool) (killed bool) {
 
 // The controller is killed at each step of creating a zone, and the DNSZone is deleted before the next process starts.
 func TestZoneDeletedDuringCreationLeavesNothing(t *testing.T) {
-	for kill, killed := 1, true; killed; kill++ {
+	killed := true // false once the process finishes before the step
+	for kill := 1; killed; kill++ {
 		synctest.Test(t, func(t *testing.T) {
 			w := newFixture(t)
 			a, b, c := w.server("a", v1alpha1.Primary), w.server("b", v1alpha1.Primary), w.server("c", v1alpha1.Secondary)
 			z := zoneObject("zone", example)
 			w.create(z, recordObject("www", "zone", "A", "192.0.2.1"))
-			w.start(kill, true)
+			w.startAndKill(kill, afterStep)
 			time.Sleep(soon)
 			w.mu.Lock()
 			killed = w.process.killed
 			w.mu.Unlock()
 			w.delete(z)
-			w.start(0, false)
+			w.start()
 			time.Sleep(2 * soon)
-			w.want("-", a, b, c)
+			w.want(zoneAbsent, a, b, c)
 			if err := w.api.Get(t.Context(), keyOf(z), z); !apierrors.IsNotFound(err) {
 				t.Errorf("killed at step %d: %v, %+v; %q", kill, err, z.Status, w.steps)
 			}

@@ -25,7 +25,7 @@ type desired struct {
 
 // newDesired combines the RRsets of a zone and of its records.
 func newDesired(z *v1alpha1.DNSZone, records []v1alpha1.DNSRecord, history content.History, children content.Below) *desired {
-	own, _ := content.Zone(z) // the zone is accepted
+	own, _ := content.Zone(z) // an accepted zone has no faults
 	wanted, faults := history.Records(z, records)
 	d := &desired{
 		zone:  keyOf(z),

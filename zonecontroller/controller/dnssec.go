@@ -48,7 +48,7 @@ func (z *zoneState) notePolicy(policy string, primaries []*primary) {
 func (r *reconciliation) readKeys(ctx context.Context, primaries []*primary) []string {
 	known := &r.state.signing
 	if policy := r.zone.Spec.DNSSECPolicy; !nameserver.Signs(policy) {
-		if known.Policy == policy && !r.state.hasLeavingPrimary() { // otherwise a server may still sign
+		if known.Policy == policy && !r.state.hasLeavingPrimary() { // no server signs any more
 			if len(known.Announced) > 0 {
 				r.Events.zone(r.zone, EventUnsigned, "the zone is no longer signed; resolvers reject it while the parent zone has these DS records: %q",
 					known.Announced)
@@ -60,21 +60,21 @@ func (r *reconciliation) readKeys(ctx context.Context, primaries []*primary) []s
 
 	forEach(primaries, func(p *primary) { p.readKeys(ctx) })
 	var all []string
-	complete := len(primaries) > 0
-	leftAt := r.now
+	knowsAllKeys := len(primaries) > 0
+	firstDeselection := r.now
 	for _, p := range primaries {
 		all = append(all, p.ds...)
-		complete = complete && len(p.ds) > 0
+		knowsAllKeys = knowsAllKeys && len(p.ds) > 0
 	}
 	for _, s := range r.state.servers {
 		if s.role == v1alpha1.Primary && s.state == v1alpha1.Leaving {
-			complete = false
-			if s.since.Before(leftAt) {
-				leftAt = s.since
+			knowsAllKeys = false
+			if s.since.Before(firstDeselection) {
+				firstDeselection = s.since
 			}
 		}
 	}
-	if !complete {
+	if !knowsAllKeys {
 		all = slices.Concat(all, known.Announced, r.state.status.DSRecords)
 	}
 	slices.Sort(all)
@@ -85,7 +85,8 @@ func (r *reconciliation) readKeys(ctx context.Context, primaries []*primary) []s
 		r.Events.zone(r.zone, EventNewKeys, "a primary has new keys; resolvers reject its signatures until the parent zone has these DS "+
 			"records: %q", added)
 	}
-	deadline := leftAt.Add(-time.Duration(r.zone.Spec.TTL) * time.Second)
+	// A DS record must have been listed for one TTL before a move started.
+	deadline := firstDeselection.Add(-time.Duration(r.zone.Spec.TTL) * time.Second)
 	*known = known.announce(all, r.now, deadline, r.state.hasLeavingPrimary())
 	return all
 }
@@ -100,7 +101,7 @@ func (p *primary) readKeys(ctx context.Context) {
 	case err != nil:
 		p.err = err
 	case len(ds) == 0:
-		p.unsigned = errUnsigned
+		p.unsignedErr = errUnsigned
 		p.settings = nil
 	default:
 		p.ds = ds
@@ -110,7 +111,7 @@ func (p *primary) readKeys(ctx context.Context) {
 // announce returns the state after the status lists the DS records in all. A DS record is announced (assumed to be in the parent zone) once
 // the status has listed it since the deadline. There is no such wait if all announced keys are gone and no primary is being removed.
 func (s signing) announce(all []string, now, deadline time.Time, leaving bool) signing {
-	next := signing{s.Signing, map[string]time.Time{}}
+	next := signing{Signing: s.Signing, listed: map[string]time.Time{}}
 	next.Announced = nil
 	for _, ds := range all {
 		since, isListed := s.listed[ds]
@@ -169,7 +170,12 @@ func (r *reconciliation) followSigner(want *settings, all []string, primaries []
 }
 
 func subset(part, all []string) bool {
-	return !slices.ContainsFunc(part, func(ds string) bool { return !slices.Contains(all, ds) })
+	for _, ds := range part {
+		if !slices.Contains(all, ds) {
+			return false
+		}
+	}
+	return true
 }
 
 func shareKey(a, b []string) bool {

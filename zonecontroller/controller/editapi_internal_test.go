@@ -88,7 +88,7 @@ func (all crdSchemas) rejects(e edittest.Edit) bool {
 // object returns an object with its defaults.
 func (all crdSchemas) object(o edittest.Object) *unstructured.Unstructured {
 	u := &unstructured.Unstructured{Object: runtime.DeepCopyJSON(o.Fields)}
-	all[o.Kind].admit(u.Object["spec"])
+	all[o.Kind].admit(u.Object["spec"]) // only sets the defaults; rejects checks the validity
 	u.SetGroupVersionKind(v1alpha1.GroupVersion().WithKind(o.Kind))
 	u.SetNamespace(o.Namespace)
 	u.SetName(o.Name)
@@ -131,7 +131,7 @@ func (w *editFixture) loseObjects() {
 		change(w.fixture, w.schemas.object(o), func(u *unstructured.Unstructured) { u.SetFinalizers(nil) })
 	}
 	w.apply(nil)
-	w.start(0, false)
+	w.start()
 }
 
 // complaints returns the messages of all DNSZones and DNSRecords that are Degraded or not Ready.
@@ -143,6 +143,7 @@ func (w *editFixture) complaints() string {
 				Status struct{ Conditions []metav1.Condition }
 			}
 		}
+		// The conversion through JSON reads the conditions of both kinds in the same way.
 		listErr := w.api.List(w.t.Context(), list)
 		data, err := json.Marshal(list)
 		if err := errors.Join(listErr, err, json.Unmarshal(data, &objects)); err != nil {

@@ -29,7 +29,7 @@ func newNetwork(w *fixture) *network {
 	n := &network{byAddress: map[string]*fakeServer{}, lost: map[string]bool{}}
 	for i, name := range []string{"first", "second", "follower", "inner", "spare"} {
 		s := &fakeServer{
-			name: name, role: v1alpha1.Primary, up: true, control: true,
+			name: name, role: v1alpha1.Primary, up: true, hasControl: true,
 			zones: map[string]*fakeZone{}, given: map[string]nameserver.ZoneConfig{}, ensured: map[string]int{},
 		}
 		for _, address := range []string{fmt.Sprintf("192.0.2.%d:53", i+1), fmt.Sprintf("192.0.2.%d:953", i+1), name + ":53", "/run/" + name} {
@@ -40,7 +40,8 @@ func newNetwork(w *fixture) *network {
 	}
 	second, follower := w.servers["second"], w.servers["follower"]
 	second.role, follower.role = v1alpha1.Secondary, v1alpha1.Secondary
-	follower.catalog, follower.follows = "catalog.example", n.servers[:1]
+	follower.catalog = "catalog.example"
+	follower.catalogPrimaries = []*fakeServer{w.servers["first"]}
 	w.network = n
 	return n
 }
@@ -61,10 +62,10 @@ func (n *network) answers() (all []string) {
 				s.sync(zone)
 			}
 			records := s.records(zone)
-			if records == "-" {
+			if records == zoneAbsent {
 				continue
 			}
-			s.set(func() {
+			s.withLock(func() {
 				if s.role == v1alpha1.Primary && s.given[zone].DNSSECPolicy == "default" {
 					records += "; signatures"
 				}
@@ -120,12 +121,12 @@ func (c *networkConn) Controls(_ context.Context, other interface {
 		return false, errors.ErrUnsupported
 	}
 	queried := other.(*networkConn)
-	return c.control.s == queried.s, errors.Join(c.control.reach(), queried.reach())
+	return c.control.server == queried.server, errors.Join(c.control.reach(), queried.reach())
 }
 
 func (c *networkConn) Apply(ctx context.Context, zone string, changes []backend.Change) error {
 	defer c.network.observe()
-	if c.s.role == v1alpha1.Secondary {
+	if c.server.role == v1alpha1.Secondary {
 		return &backend.Error{Kind: backend.Denied, Op: "fake: update", Err: errors.New("REFUSED")}
 	}
 	return c.fakeConn.Apply(ctx, zone, changes)
@@ -137,16 +138,16 @@ func (c *networkConn) Ensure(ctx context.Context, z nameserver.ZoneConfig, fill 
 	case c.control == nil:
 		_, err := c.SOA(ctx, z.Zone)
 		return false, err
-	case c.control.s.role != c.c.Role:
+	case c.control.server.role != c.config.Role: // the channel leads to a server with another role than the DNSServer's
 		return false, errOtherServer
 	case !slices.Contains([]string{"", "none", "default"}, z.DNSSECPolicy):
 		return false, &nameserver.Unsupported{Reason: "dnssecPolicy is not applied", Remedy: "it must be default"}
-	case c.c.Role == v1alpha1.Primary:
+	case c.config.Role == v1alpha1.Primary:
 		return c.control.Ensure(ctx, z, fill)
 	case len(z.Primaries) == 0:
 		return false, &nameserver.Unsupported{Reason: "no primary is selected"}
 	}
-	s := c.control.s
+	s := c.control.server
 	s.transfers.Lock()
 	defer s.transfers.Unlock()
 	changed, err := c.control.Ensure(ctx, z, fill)
@@ -157,16 +158,16 @@ func (c *networkConn) Ensure(ctx context.Context, z nameserver.ZoneConfig, fill 
 	for _, p := range z.Primaries {
 		primaries = append(primaries, c.network.at(p.Addr))
 	}
-	s.set(func() { s.zones[z.Zone].of = primaries })
+	s.withLock(func() { s.zones[z.Zone].primaries = primaries })
 	return changed, nil
 }
 
 func (c *networkConn) Remove(ctx context.Context, zone string) error {
 	defer c.network.observe()
 	switch {
-	case c.control == nil && c.c.Control.Catalog == "":
+	case c.control == nil && c.config.Control.Catalog == "":
 		return nil
-	case c.control != nil && c.control.s != c.s:
+	case c.control != nil && c.control.server != c.server:
 		return errOtherServer
 	}
 	return c.fakeConn.Remove(ctx, zone)

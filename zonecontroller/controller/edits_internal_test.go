@@ -31,6 +31,9 @@ const sampleOfEdits = `public rename in two steps=0|internal recreate|inner repl
 // editSettled is how long the controller gets after an edit.
 const editSettled = 8 * time.Second
 
+// clockOffset keeps the test and the controller from acting at the same instant.
+const clockOffset = time.Second / 3
+
 // replaceMachine is the edit that gives a DNSServer the addresses of an empty server.
 const replaceMachine edittest.Operation = "replace the machine"
 
@@ -146,12 +149,12 @@ func newEditFixture(t *testing.T, schemas crdSchemas, setup edittest.Setup) *edi
 	w := &editFixture{fixture: newFixture(t), schemas: schemas}
 	n := newNetwork(w.fixture)
 	for _, name := range []string{"tsig", "rndc"} {
-		key := map[string][]byte{"name": []byte(name), "secret": []byte(strings.Repeat("A", 44))}
+		key := map[string][]byte{"name": []byte(name), "secret": []byte(strings.Repeat("A", 44))} // any valid base64
 		w.create(&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: name}, Data: key})
 	}
 	w.apply(setup)
-	w.start(0, false)
-	time.Sleep(time.Second / 3) // the test and the controller never act at the same instant
+	w.start()
+	time.Sleep(clockOffset)
 	for _, name := range []string{"first", "inner"} {
 		w.servers[name].write(example, "dhcp-"+name+"."+example, "A", "203.0.113.99")
 		w.servers[name].write("team.example", "dhcp.team.example", "A", "203.0.113.99")
@@ -184,13 +187,13 @@ func (w *editFixture) check(e edittest.Edit) {
 		w.apply(withReferences(step, e))
 		time.Sleep(pause)
 	}
-	w.start(0, false)
-	time.Sleep(2*time.Second + time.Second/3)
+	w.start()
+	time.Sleep(2*time.Second + clockOffset)
 	w.checkStatus(e)
 
 	w.apply(original)
 	time.Sleep(editSettled)
-	if w.complaints() != "" {
+	if w.complaints() != "" { // allow time for retries
 		time.Sleep(2 * settled)
 	}
 	if lost := w.lost(); len(lost) > 0 && !requestsRemoval(e) {

@@ -24,9 +24,9 @@ type Events struct {
 	recorder events.EventRecorder
 
 	mu      sync.Mutex
-	written map[string]time.Time
-	minute  time.Time
-	count   int
+	written map[string]time.Time // when each recent Event was created
+	minute  time.Time            // the start of the current minute of the rate limit
+	count   int                  // the Events about records that were requested in that minute
 }
 
 // NewEvents returns Events for a recorder.

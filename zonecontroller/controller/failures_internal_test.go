@@ -36,13 +36,13 @@ func TestClosingABusyConnectionDoesNotBlock(t *testing.T) {
 		ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: "a", UID: "1", Generation: 1},
 		Spec:       v1alpha1.DNSServerSpec{Address: "192.0.2.1"},
 	}
-	_ = c.get(t.Context(), s)
+	_ = c.get(t.Context(), s) // opens the first connection
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
 		next := s.DeepCopy()
 		next.Generation++
-		_ = c.get(t.Context(), next)
+		_ = c.get(t.Context(), next) // replaces the first connection, and closes it
 		c.drop(types.NamespacedName{Namespace: "dns", Name: "a"})
 	}()
 	select {
@@ -76,18 +76,18 @@ func TestDeselectedServerIsCleanedUpWhenItReturns(t *testing.T) {
 		z := zoneObject("zone", example)
 		www := recordObject("www", "zone", "A", "192.0.2.1")
 		w.create(z, www, recordObject("api", "zone", "A", "192.0.2.2"))
-		w.start(0, false)
+		w.start()
 		time.Sleep(settled)
 		w.want("api A=192.0.2.2; www A=192.0.2.1", a, b)
 
-		b.set(func() { b.up = false })
+		b.withLock(func() { b.up = false })
 		change(w, z, func(z *v1alpha1.DNSZone) { z.Spec.ServerSelector = selecting("a") })
 		time.Sleep(settled)
 		w.delete(www)
 		time.Sleep(settled)
 		w.want("api A=192.0.2.2", a)
 
-		b.set(func() { b.up = true })
+		b.withLock(func() { b.up = true })
 		time.Sleep(time.Minute)
 		w.want("", b)
 		if got := w.ledger[z.UID]; got[backend.Key{Name: "www.example.org", Type: "A"}] {
@@ -115,7 +115,7 @@ func TestUnreadableKeysKeepTheSettingsOfOtherServers(t *testing.T) {
 		c := w.server("c", v1alpha1.Secondary, keyed("192.0.2.3:53"))
 		w.server("d", v1alpha1.Secondary, keyed("192.0.2.4:53"))
 		w.create(zoneObject("zone", example), recordObject("www", "zone", "A", "192.0.2.1"))
-		w.start(0, false)
+		w.start()
 		time.Sleep(settled)
 		for _, name := range []string{"b", "d"} {
 			w.delete(&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: name}})
@@ -133,7 +133,7 @@ func TestUnreadableKeysKeepTheSettingsOfOtherServers(t *testing.T) {
 			if !slices.Equal(from, []string{"192.0.2.1:53 a", "192.0.2.2:53 b"}) {
 				t.Errorf("%s: a secondary fetches from %v", phase, from)
 			}
-			w.start(0, false)
+			w.start()
 		}
 	})
 }
@@ -151,7 +151,7 @@ func TestZoneSettingsAreReappliedRegularly(t *testing.T) {
 		w := newFixture(t)
 		a, c := w.server("a", v1alpha1.Primary), w.server("c", v1alpha1.Secondary)
 		w.create(zoneObject("zone", example))
-		w.start(0, false)
+		w.start()
 		time.Sleep(settled)
 		first := map[*fakeServer]int{a: a.ensured[example], c: c.ensured[example]}
 		time.Sleep(3 * resync)
@@ -161,9 +161,9 @@ func TestZoneSettingsAreReappliedRegularly(t *testing.T) {
 			}
 		}
 		before := c.ensured[example]
-		a.set(func() { a.up = false })
+		a.withLock(func() { a.up = false })
 		time.Sleep(settled)
-		a.set(func() { a.up = true })
+		a.withLock(func() { a.up = true })
 		time.Sleep(settled)
 		if more := c.ensured[example] - before; more == 0 || more > 2 {
 			t.Errorf("after another server came back, it was given its settings %d times", more)
@@ -176,33 +176,34 @@ func TestRecordIsNotReadyWhileAPrimaryLacksTheZone(t *testing.T) {
 		w := newFixture(t)
 		w.server("a", v1alpha1.Primary)
 		w.create(zoneObject("zone", example), recordObject("www", "zone", "A", "192.0.2.1"))
-		w.start(0, false)
+		w.start()
 		time.Sleep(settled)
 		w.wantRecord("www-a", "True Answered")
 
 		b := w.server("b", v1alpha1.Primary)
-		b.set(func() { b.up = false })
+		b.withLock(func() { b.up = false })
+		// An empty edit raises the generation, so that the controller connects again.
 		change(w, &v1alpha1.DNSServer{ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: "b"}}, func(*v1alpha1.DNSServer) {})
 		time.Sleep(settled)
 		w.wantRecord("www-a", "False ServerUnreachable")
 
-		b.set(func() { b.up = true })
+		b.withLock(func() { b.up = true })
 		time.Sleep(time.Minute)
 		w.wantRecord("www-a", "True Answered")
-		b.set(func() {
+		b.withLock(func() {
 			clear(b.zones)
-			b.channel = &nameserver.Unreachable{Server: b.name, Err: errIgnored}
+			b.controlErr = &nameserver.Unreachable{Server: b.name, Err: errIgnored}
 		})
 		time.Sleep(time.Minute)
 		w.wantRecord("www-a", "False ServerUnreachable")
 
-		b.set(func() { b.channel = nil })
+		b.withLock(func() { b.controlErr = nil })
 		time.Sleep(time.Minute)
 		w.wantRecord("www-a", "True Answered")
 	})
 }
 
-// Otherwise, nothing would ever remove the zone from the server.
+// If the zone were kept, nothing would ever remove it from the server.
 func TestZoneIsNotKeptForAnInvalidSuccessor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t)
@@ -211,12 +212,12 @@ func TestZoneIsNotKeptForAnInvalidSuccessor(t *testing.T) {
 		successor.CreationTimestamp = metav1.NewTime(time.Now().Add(time.Minute))
 		successor.Spec.NameServers[0].Hostname = "192.0.2.1"
 		w.create(z, successor, recordObject("www", "zone", "A", "192.0.2.1"))
-		w.start(0, false)
+		w.start()
 		time.Sleep(settled)
 		w.wantZone("heir", "False NotAccepted", "False Invalid", "none")
 		w.delete(z)
 		time.Sleep(settled)
-		w.want("-", a)
+		w.want(zoneAbsent, a)
 	})
 }
 
@@ -229,7 +230,7 @@ func TestDeletingADuplicateZoneKeepsTheSuccessorsRecords(t *testing.T) {
 		young.CreationTimestamp = metav1.NewTime(time.Now().Add(time.Minute))
 		young.Spec.ServerSelector, old.Spec.ServerSelector = selecting("a"), selecting("b")
 		w.create(young, old, recordObject("www", "a-young", "A", "192.0.2.1"))
-		w.start(0, false)
+		w.start()
 		time.Sleep(settled)
 		other := recordObject("www", "b-old", "A", "192.0.2.1")
 		other.Name, other.UID = "other", "uid-other"
@@ -241,13 +242,13 @@ func TestDeletingADuplicateZoneKeepsTheSuccessorsRecords(t *testing.T) {
 
 		w.process.stop()
 		w.delete(young)
-		a.set(func() {
+		a.withLock(func() {
 			a.refuses = func(c backend.Change) error {
 				t.Errorf("%s was changed", c.Key())
 				return nil
 			}
 		})
-		w.start(0, false)
+		w.start()
 		time.Sleep(settled)
 		w.want("www A=192.0.2.1", a, b)
 		w.wantZone("b-old", "True Serving", "True Accepted", "False AsWished")
@@ -258,7 +259,7 @@ func TestIgnoredDelegationIsReportedAndRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t)
 		a := w.server("a", v1alpha1.Primary)
-		a.set(func() {
+		a.withLock(func() {
 			a.refuses = func(c backend.Change) error {
 				if c.Key().Name == "child.example.org" {
 					return errIgnored
@@ -267,7 +268,7 @@ func TestIgnoredDelegationIsReportedAndRetried(t *testing.T) {
 			}
 		})
 		w.create(zoneObject("zone", example))
-		w.start(0, false)
+		w.start()
 		time.Sleep(settled)
 		w.create(recordObject("child", "zone", "NS", "ns.example.net"))
 		time.Sleep(settled)
@@ -276,7 +277,7 @@ func TestIgnoredDelegationIsReportedAndRetried(t *testing.T) {
 			t.Error(text)
 		}
 
-		a.set(func() { a.refuses = nil })
+		a.withLock(func() { a.refuses = nil })
 		time.Sleep(time.Minute)
 		w.wantRecord("child-ns", "True Answered")
 	})
@@ -285,11 +286,11 @@ func TestIgnoredDelegationIsReportedAndRetried(t *testing.T) {
 const catalogZone = "catalog.example"
 
 // catalogSecondary adds a secondary that uses the catalog zone.
-func (w *fixture) catalogSecondary(name string, of ...*fakeServer) *fakeServer {
+func (w *fixture) catalogSecondary(name string, primaries ...*fakeServer) *fakeServer {
 	s := w.server(name, v1alpha1.Secondary, func(s *v1alpha1.DNSServer) {
 		s.Spec.Control = &v1alpha1.Control{Catalog: &v1alpha1.Catalog{Zone: catalogZone}}
 	})
-	s.follows, s.catalog = of, catalogZone
+	s.catalogPrimaries, s.catalog = primaries, catalogZone
 	return s
 }
 
@@ -311,16 +312,16 @@ func TestFailedCatalogWriteIsRetried(t *testing.T) {
 		a, b := w.server("a", v1alpha1.Primary), w.server("b", v1alpha1.Primary)
 		c := w.catalogSecondary("c", a, b)
 		w.create(zoneObject("zone", example))
-		w.start(0, false)
+		w.start()
 		time.Sleep(settled)
-		a.set(func() {
+		a.withLock(func() {
 			clear(a.zones)
 			a.fails = map[string]error{catalogZone: &nameserver.Unfetched{Server: a.name, Zone: catalogZone, Err: errIgnored}}
 		})
 		time.Sleep(settled)
 		w.want("", a, b, c)
 		w.wantZone("zone", "True Serving", "True Accepted", "True ServersFailing")
-		a.set(func() { a.fails = nil })
+		a.withLock(func() { a.fails = nil })
 		time.Sleep(time.Minute)
 		if !a.lists(example) {
 			t.Error("the catalog zone was never written again")
@@ -337,10 +338,10 @@ func TestRestoredCatalogDropsNoMembers(t *testing.T) {
 			a := w.server("a", v1alpha1.Primary)
 			c := w.catalogSecondary("c", a)
 			w.create(zoneObject("first", "first.example"))
-			w.start(0, false)
+			w.start()
 			time.Sleep(settled)
 			var backup fakeZone
-			a.set(func() {
+			a.withLock(func() {
 				backup = *a.zones[catalogZone]
 				backup.sets = maps.Clone(backup.sets)
 			})
@@ -354,14 +355,14 @@ func TestRestoredCatalogDropsNoMembers(t *testing.T) {
 			if restarts {
 				w.process.stop()
 			}
-			a.set(func() { a.zones[catalogZone] = &backup })
+			a.withLock(func() { a.zones[catalogZone] = &backup })
 			w.create(zoneObject("zone", example))
 			if restarts {
-				w.start(0, false)
+				w.start()
 			}
 			time.Sleep(settled)
 			for _, zone := range []string{example, "first.example", "third.example"} {
-				if c.records(zone) == "-" {
+				if c.records(zone) == zoneAbsent {
 					t.Errorf("restarted %t: the secondary does not have %s", restarts, zone)
 				}
 			}
@@ -372,7 +373,7 @@ func TestRestoredCatalogDropsNoMembers(t *testing.T) {
 	}
 }
 
-// Otherwise, secondaries would delete the zone that was added while the primary was down.
+// With an outdated catalog, secondaries would delete the zone that was added while the primary was down.
 func TestPrimaryGetsCatalogMembersThatItMissed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t)
@@ -381,9 +382,9 @@ func TestPrimaryGetsCatalogMembersThatItMissed(t *testing.T) {
 		z := zoneObject("zone", example)
 		z.Spec.ServerSelector = selecting("a", "b")
 		w.create(z, zoneObject("first", "first.example"))
-		w.start(0, false)
+		w.start()
 		time.Sleep(settled)
-		b.set(func() { b.up = false })
+		b.withLock(func() { b.up = false })
 		time.Sleep(settled)
 		change(w, z, func(z *v1alpha1.DNSZone) { z.Spec.ServerSelector = selecting("a", "b", "c") })
 		time.Sleep(settled)
@@ -391,9 +392,9 @@ func TestPrimaryGetsCatalogMembersThatItMissed(t *testing.T) {
 			t.Fatal("want the zone only in the catalog of the reachable primary")
 		}
 
-		b.set(func() { b.up = true })
+		b.withLock(func() { b.up = true })
 		time.Sleep(time.Minute)
-		a.set(func() { a.up = false })
+		a.withLock(func() { a.up = false })
 		time.Sleep(settled)
 		w.create(zoneObject("second", "second.example"))
 		time.Sleep(time.Minute)

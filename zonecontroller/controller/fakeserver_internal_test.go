@@ -18,47 +18,47 @@ import (
 
 // fakeServer is a DNS server in memory.
 type fakeServer struct {
-	name          string
-	role          v1alpha1.Role
-	transfers     sync.Mutex // one at a time
-	mu            sync.Mutex
-	up            bool
-	control       bool // zones can be created on it
-	channel       error
-	denied        bool
-	loading       bool                       // it answers for no zone until the next command
-	ds            []string                   // of its zones; nil: the same as on all other servers
-	skew          time.Duration              // of its clock; measurements vary by a second
-	refuses       func(backend.Change) error // returns an error for changes that it rejects
-	zones         map[string]*fakeZone
-	follows       []*fakeServer // primaries of a catalog zone
-	catalog       string
-	entries       map[backend.Key]backend.RRset // of the last transferred catalog zone
-	catalogSerial uint32
-	dropped       int           // zones that it deleted because they left the catalog zone
-	stuck         bool          // transfers to it fail
-	missedNotify  bool          // ignores changes until the next Refresh
-	slow          time.Duration // from one transfer to the next
-	fetched       time.Time     // when the last one was
-	refreshed     int           // calls of Refresh that reached it
-	requests      int
-	given         map[string]nameserver.ZoneConfig // the last settings of each zone
-	ensured       map[string]int                   // calls of Ensure, by zone
-	forgotten     []string                         // arguments of Forget
-	fails         map[string]error                 // errors of Ensure, by zone
-	controls      string                           // the control.conf that it has loaded
-	mounted       string                           // the control.conf that it would load now
+	name             string
+	role             v1alpha1.Role
+	transfers        sync.Mutex // one at a time
+	mu               sync.Mutex
+	up               bool
+	hasControl       bool                       // zones can be created on it
+	controlErr       error                      // the error of its control channel
+	denied           bool                       // it rejects the TSIG key
+	loading          bool                       // it answers for no zone until the next command
+	ds               []string                   // the DS records of its zones; nil: the same as on all other servers
+	skew             time.Duration              // the offset of its clock; measurements vary by a second
+	refuses          func(backend.Change) error // returns an error for changes that it rejects
+	zones            map[string]*fakeZone
+	catalogPrimaries []*fakeServer // primaries of a catalog zone
+	catalog          string
+	entries          map[backend.Key]backend.RRset // the RRsets of the last transferred catalog zone
+	catalogSerial    uint32
+	dropped          int           // zones that it deleted because they left the catalog zone
+	stuck            bool          // transfers to it fail
+	missedNotify     bool          // ignores changes until the next Refresh
+	slow             time.Duration // the minimum time between two transfers
+	fetched          time.Time     // the time of the last transfer
+	refreshed        int           // calls of Refresh that reached it
+	requests         int
+	given            map[string]nameserver.ZoneConfig // the last settings of each zone
+	ensured          map[string]int                   // calls of Ensure, by zone
+	forgotten        []string                         // arguments of Forget
+	fails            map[string]error                 // errors of Ensure, by zone
+	controls         string                           // the control.conf that it has loaded
+	mounted          string                           // the control.conf that it would load now
 }
 
 // errIgnored makes a fakeServer report success for a change that it does not apply.
 var errIgnored = errors.New("ignored")
 
 type fakeZone struct {
-	sets  map[backend.Key]backend.RRset // without the SOA
-	soa   backend.RRset
-	made  bool
-	of    []*fakeServer // a secondary's primaries
-	empty bool
+	sets                map[backend.Key]backend.RRset // without the SOA
+	soa                 backend.RRset
+	createdByController bool
+	primaries           []*fakeServer // a secondary's primaries
+	empty               bool          // the zone is configured, but has no content
 	// sealed means that the zone answers queries, but refuses transfers and updates until it is promoted to a primary zone.
 	sealed bool
 }
@@ -72,9 +72,10 @@ func (z *fakeZone) serial() uint32 {
 }
 
 func (z *fakeZone) setSerial(serial uint32) {
-	f := strings.Fields(z.soa.Values[0])
-	f[2] = fmt.Sprint(serial)
-	z.soa.Values = []string{strings.Join(f, " ")}
+	const serialField = 2
+	fields := strings.Fields(z.soa.Values[0])
+	fields[serialField] = fmt.Sprint(serial)
+	z.soa.Values = []string{strings.Join(fields, " ")}
 }
 
 // put creates a zone without the controller.
@@ -108,13 +109,16 @@ func rrset(name, typ string, values ...string) backend.RRset {
 	return backend.RRset{Key: backend.Key{Name: name, Type: typ}, TTL: 5 * time.Minute, Values: values}
 }
 
-// records returns the records of a zone except NS and SOA, such as "www A=192.0.2.1", or "-" if the server does not have the zone.
+// zoneAbsent is the result of records for a zone that the server does not have.
+const zoneAbsent = "-"
+
+// records returns the records of a zone except NS and SOA, such as "www A=192.0.2.1", or zoneAbsent.
 func (s *fakeServer) records(zone string) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	z := s.zones[zone]
 	if z == nil || z.empty {
-		return "-"
+		return zoneAbsent
 	}
 	var texts []string
 	for key, set := range z.sets {
@@ -127,7 +131,7 @@ func (s *fakeServer) records(zone string) string {
 	return strings.Join(texts, "; ")
 }
 
-func (s *fakeServer) set(f func()) {
+func (s *fakeServer) withLock(f func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	f()
@@ -135,34 +139,35 @@ func (s *fakeServer) set(f func()) {
 
 // fakeConn is a process's connection to a fakeServer.
 type fakeConn struct {
-	p *process
-	s *fakeServer
-	c nameserver.Config
+	process *process
+	server  *fakeServer
+	config  nameserver.Config
 }
 
-func (h *fakeConn) reach() error {
-	if h.p.dead() {
+func (conn *fakeConn) reach() error {
+	if conn.process.dead() {
 		return errKilled
 	}
-	h.s.mu.Lock()
-	defer h.s.mu.Unlock()
-	h.s.requests++
+	conn.server.mu.Lock()
+	defer conn.server.mu.Unlock()
+	conn.server.requests++
 	switch {
-	case !h.s.up:
+	case !conn.server.up:
+		localPort := 30000 + conn.server.requests // differs for each request, as in real errors
 		return &backend.Error{
 			Kind: backend.Temporary,
 			Op:   "fake: ask",
-			Err:  fmt.Errorf("read tcp 192.0.2.99:%d->192.0.2.1:53: connection reset by peer", 30000+h.s.requests),
+			Err:  fmt.Errorf("read tcp 192.0.2.99:%d->192.0.2.1:53: connection reset by peer", localPort),
 		}
-	case h.s.denied:
+	case conn.server.denied:
 		return &backend.Error{Kind: backend.Denied, Op: "fake: ask", Err: errors.New("BADKEY")}
 	}
 	return nil
 }
 
 func (p *process) dead() bool {
-	p.w.mu.Lock()
-	defer p.w.mu.Unlock()
+	p.fixture.mu.Lock()
+	defer p.fixture.mu.Unlock()
 	return p.killed
 }
 
@@ -172,7 +177,7 @@ func (s *fakeServer) sync(zone string) {
 	defer s.transfers.Unlock()
 	s.mu.Lock()
 	z := s.zones[zone]
-	follows := s.follows
+	catalogPrimaries := s.catalogPrimaries
 	catalog := s.catalog
 	missedNotify := s.missedNotify
 	entries := s.entries
@@ -180,7 +185,7 @@ func (s *fakeServer) sync(zone string) {
 	s.mu.Unlock()
 
 	if catalog != "" && !missedNotify {
-		for _, p := range follows {
+		for _, p := range catalogPrimaries {
 			p.mu.Lock()
 			c := p.zones[catalog]
 			hasCatalog := c != nil && !c.empty
@@ -195,7 +200,7 @@ func (s *fakeServer) sync(zone string) {
 		s.entries, s.catalogSerial = entries, catalogSerial
 		switch {
 		case listed && z == nil:
-			z = &fakeZone{empty: true, of: follows, made: true}
+			z = &fakeZone{empty: true, primaries: catalogPrimaries, createdByController: true}
 			s.zones[zone] = z
 		case !listed && z != nil:
 			delete(s.zones, zone)
@@ -218,7 +223,7 @@ func (s *fakeServer) fetchFromPrimaries(zone string, z *fakeZone) {
 		return
 	}
 
-	for _, p := range z.of {
+	for _, p := range z.primaries {
 		p.mu.Lock()
 		src := p.zones[zone]
 		serves := p.up && src != nil && !src.empty
@@ -238,17 +243,17 @@ func (s *fakeServer) fetchFromPrimaries(zone string, z *fakeZone) {
 	}
 }
 
-func (h *fakeConn) find(zone string) (*fakeZone, error) {
-	if err := h.reach(); err != nil {
+func (conn *fakeConn) find(zone string) (*fakeZone, error) {
+	if err := conn.reach(); err != nil {
 		return nil, err
 	}
-	if h.s.role == v1alpha1.Secondary {
-		h.s.sync(zone)
+	if conn.server.role == v1alpha1.Secondary {
+		conn.server.sync(zone)
 	}
-	h.s.mu.Lock()
-	defer h.s.mu.Unlock()
-	z := h.s.zones[zone]
-	if h.s.loading {
+	conn.server.mu.Lock()
+	defer conn.server.mu.Unlock()
+	z := conn.server.zones[zone]
+	if conn.server.loading {
 		return nil, &rfc2136.NotServed{Zone: zone, Rcode: "SERVFAIL"}
 	}
 	if z == nil || z.empty {
@@ -258,24 +263,24 @@ func (h *fakeConn) find(zone string) (*fakeZone, error) {
 }
 
 // SOA implements DNS.
-func (h *fakeConn) SOA(_ context.Context, zone string) (rfc2136.SOA, error) {
-	z, err := h.find(zone)
+func (conn *fakeConn) SOA(_ context.Context, zone string) (rfc2136.SOA, error) {
+	z, err := conn.find(zone)
 	if err != nil {
 		return rfc2136.SOA{}, err
 	}
-	h.s.mu.Lock()
-	defer h.s.mu.Unlock()
+	conn.server.mu.Lock()
+	defer conn.server.mu.Unlock()
 	return rfc2136.SOA{Serial: z.serial()}, nil
 }
 
 // unsealed returns a zone if it allows transfers and updates.
-func (h *fakeConn) unsealed(zone string) (*fakeZone, error) {
-	z, err := h.find(zone)
+func (conn *fakeConn) unsealed(zone string) (*fakeZone, error) {
+	z, err := conn.find(zone)
 	if err != nil {
 		return nil, err
 	}
-	h.s.mu.Lock()
-	defer h.s.mu.Unlock()
+	conn.server.mu.Lock()
+	defer conn.server.mu.Unlock()
 	if z.sealed {
 		return nil, &backend.Error{Kind: backend.Denied, Op: "fake: ask", Zone: zone, Err: errors.New("REFUSED")}
 	}
@@ -283,34 +288,34 @@ func (h *fakeConn) unsealed(zone string) (*fakeZone, error) {
 }
 
 // Transfer implements DNS.
-func (h *fakeConn) Transfer(_ context.Context, zone string) ([]backend.RRset, rfc2136.SOA, error) {
-	z, err := h.unsealed(zone)
+func (conn *fakeConn) Transfer(_ context.Context, zone string) ([]backend.RRset, rfc2136.SOA, error) {
+	z, err := conn.unsealed(zone)
 	if err != nil {
 		return nil, rfc2136.SOA{}, err
 	}
-	h.s.mu.Lock()
-	defer h.s.mu.Unlock()
+	conn.server.mu.Lock()
+	defer conn.server.mu.Unlock()
 	return append(slices.Collect(maps.Values(z.sets)), z.soa), rfc2136.SOA{Serial: z.serial()}, nil
 }
 
 // Apply implements DNS.
-func (h *fakeConn) Apply(_ context.Context, zone string, changes []backend.Change) error {
-	z, err := h.unsealed(zone)
+func (conn *fakeConn) Apply(_ context.Context, zone string, changes []backend.Change) error {
+	z, err := conn.unsealed(zone)
 	if err != nil {
 		return err
 	}
 	var failed []error
-	err = h.p.step("apply "+h.s.name, func() error {
-		h.s.mu.Lock()
-		defer h.s.mu.Unlock()
+	err = conn.process.step("apply "+conn.server.name, func() error {
+		conn.server.mu.Lock()
+		defer conn.server.mu.Unlock()
 		before := z.serial()
 		for _, c := range changes {
 			if c.Key().Type == "SOA" {
 				z.soa = *c.New
 				continue
 			}
-			if h.s.refuses != nil {
-				err := h.s.refuses(c)
+			if conn.server.refuses != nil {
+				err := conn.server.refuses(c)
 				if errors.Is(err, errIgnored) {
 					continue
 				}
@@ -345,99 +350,101 @@ func (h *fakeConn) Apply(_ context.Context, zone string, changes []backend.Chang
 }
 
 // Answers implements DNS.
-func (h *fakeConn) Answers(_ context.Context, zone string, want []backend.RRset) []error {
+func (conn *fakeConn) Answers(_ context.Context, zone string, want []backend.RRset) []error {
 	errs := make([]error, len(want))
-	z, err := h.find(zone)
+	z, err := conn.find(zone)
 	for i := range want {
 		errs[i] = err
 		if err != nil {
 			continue
 		}
-		h.s.mu.Lock()
+		conn.server.mu.Lock()
 		if has, found := z.sets[want[i].Key]; !found || !has.Same(&want[i]) {
 			errs[i] = fmt.Errorf("it answers %v", has.Values)
 		}
-		h.s.mu.Unlock()
+		conn.server.mu.Unlock()
 	}
 	return errs
 }
 
 // DS implements DNS.
-func (h *fakeConn) DS(context.Context, string) ([]string, error) {
-	err := h.reach()
-	h.s.mu.Lock()
-	defer h.s.mu.Unlock()
-	if h.s.ds != nil {
-		return h.s.ds, err
+func (conn *fakeConn) DS(context.Context, string) ([]string, error) {
+	err := conn.reach()
+	conn.server.mu.Lock()
+	defer conn.server.mu.Unlock()
+	if conn.server.ds != nil {
+		return conn.server.ds, err
 	}
 	return []string{"1 13 2 AB"}, err
 }
 
 // Forget implements DNS.
-func (h *fakeConn) Forget(zone string) {
-	h.s.mu.Lock()
-	defer h.s.mu.Unlock()
-	h.s.forgotten = append(h.s.forgotten, zone)
+func (conn *fakeConn) Forget(zone string) {
+	conn.server.mu.Lock()
+	defer conn.server.mu.Unlock()
+	conn.server.forgotten = append(conn.server.forgotten, zone)
 }
 
 // Close implements DNS.
-func (h *fakeConn) Close() error { return nil }
+func (conn *fakeConn) Close() error { return nil }
 
 // Probe implements Nameserver.
-func (h *fakeConn) Probe(context.Context) (nameserver.Health, error) {
-	if err := h.reach(); err != nil {
+func (conn *fakeConn) Probe(context.Context) (nameserver.Health, error) {
+	if err := conn.reach(); err != nil {
 		return nameserver.Health{}, err
 	}
-	h.s.mu.Lock()
-	defer h.s.mu.Unlock()
-	if c := h.c.Control.RNDC; c != nil && !acceptsKey(h.s.controls, c.Key) {
+	conn.server.mu.Lock()
+	defer conn.server.mu.Unlock()
+	if c := conn.config.Control.RNDC; c != nil && !acceptsKey(conn.server.controls, c.Key) {
 		return nameserver.Health{Control: &nameserver.Denied{}}, nil
 	}
-	health := nameserver.Health{Version: "fake 1", Controlled: h.s.control && h.s.channel == nil, Control: h.s.channel}
-	if h.s.skew != 0 {
-		health.Skew = h.s.skew + time.Duration(h.s.requests%2)*time.Second
-		if h.s.channel != nil {
-			health.Control = &nameserver.ClockSkew{Server: h.s.name, Skew: health.Skew}
+	isControlled := conn.server.hasControl && conn.server.controlErr == nil
+	health := nameserver.Health{Version: "fake 1", Controlled: isControlled, Control: conn.server.controlErr}
+	if conn.server.skew != 0 {
+		health.Skew = conn.server.skew + time.Duration(conn.server.requests%2)*time.Second
+		if conn.server.controlErr != nil {
+			health.Control = &nameserver.ClockSkew{Server: conn.server.name, Skew: health.Skew}
 		}
 	}
 	return health, nil
 }
 
 // Ensure implements Nameserver.
-func (h *fakeConn) Ensure(ctx context.Context, c nameserver.ZoneConfig, fill nameserver.Content) (bool, error) {
-	if err := h.reach(); err != nil {
-		return false, &nameserver.Unreachable{Server: h.s.name, Err: err}
+func (conn *fakeConn) Ensure(ctx context.Context, c nameserver.ZoneConfig, fill nameserver.Content) (bool, error) {
+	if err := conn.reach(); err != nil {
+		return false, &nameserver.Unreachable{Server: conn.server.name, Err: err}
 	}
-	h.s.mu.Lock()
-	z := h.s.zones[c.Zone]
-	control := h.s.control
-	channel := h.s.channel
-	h.s.given[c.Zone], h.s.loading = c, false
-	h.s.ensured[c.Zone]++
-	if channel == nil {
-		channel = h.s.fails[c.Zone]
+	conn.server.mu.Lock()
+	z := conn.server.zones[c.Zone]
+	hasControl := conn.server.hasControl
+	controlErr := conn.server.controlErr
+	conn.server.given[c.Zone] = c
+	conn.server.loading = false
+	conn.server.ensured[c.Zone]++
+	if controlErr == nil {
+		controlErr = conn.server.fails[c.Zone]
 	}
-	h.s.mu.Unlock()
+	conn.server.mu.Unlock()
 
 	has := z != nil && !z.empty
 	switch {
-	case !control && has:
+	case !hasControl && has:
 		return false, nil
-	case !control:
-		return false, &nameserver.Unsupported{Server: h.s.name, Zone: c.Zone, Reason: "it does not have it", Remedy: "make it"}
-	case channel != nil:
-		return false, channel
+	case !hasControl:
+		return false, &nameserver.Unsupported{Server: conn.server.name, Zone: c.Zone, Reason: "it does not have it", Remedy: "make it"}
+	case controlErr != nil:
+		return false, controlErr
 	}
-	if h.s.role == v1alpha1.Secondary {
+	if conn.server.role == v1alpha1.Secondary {
 		if z != nil {
 			return false, nil
 		}
-		return true, h.addSecondaryZone(c.Zone)
+		return true, conn.addSecondaryZone(c.Zone)
 	}
 
 	promote := func() error {
-		return h.p.step("promote "+h.s.name, func() error {
-			h.s.set(func() { h.s.zones[c.Zone].sealed = false })
+		return conn.process.step("promote "+conn.server.name, func() error {
+			conn.server.withLock(func() { conn.server.zones[c.Zone].sealed = false })
 			return nil
 		})
 	}
@@ -452,23 +459,24 @@ func (h *fakeConn) Ensure(ctx context.Context, c nameserver.ZoneConfig, fill nam
 	if err != nil {
 		return false, err
 	}
-	if i := slices.IndexFunc(sets, func(r backend.RRset) bool { return len(r.Values) > 100 }); i >= 0 {
+	const maxRecordsPerType = 100 // BIND's default
+	if i := slices.IndexFunc(sets, func(r backend.RRset) bool { return len(r.Values) > maxRecordsPerType }); i >= 0 {
 		return false, fmt.Errorf("%s: too many records", sets[i].Key)
 	}
-	err = h.p.step("add "+h.s.name, func() error {
-		h.s.mu.Lock()
-		defer h.s.mu.Unlock()
-		h.s.zones[c.Zone] = &fakeZone{made: true, empty: true}
+	err = conn.process.step("add "+conn.server.name, func() error {
+		conn.server.mu.Lock()
+		defer conn.server.mu.Unlock()
+		conn.server.zones[c.Zone] = &fakeZone{createdByController: true, empty: true}
 		return nil
 	})
 	if err != nil {
 		return true, err
 	}
 
-	err = h.p.step("fill "+h.s.name, func() error {
-		h.s.mu.Lock()
-		defer h.s.mu.Unlock()
-		z := &fakeZone{made: true, sealed: true, sets: map[backend.Key]backend.RRset{}}
+	err = conn.process.step("fill "+conn.server.name, func() error {
+		conn.server.mu.Lock()
+		defer conn.server.mu.Unlock()
+		z := &fakeZone{createdByController: true, sealed: true, sets: map[backend.Key]backend.RRset{}}
 		for _, set := range sets {
 			if set.Type == "SOA" {
 				z.soa = set
@@ -476,7 +484,7 @@ func (h *fakeConn) Ensure(ctx context.Context, c nameserver.ZoneConfig, fill nam
 				z.sets[set.Key] = set
 			}
 		}
-		h.s.zones[c.Zone] = z
+		conn.server.zones[c.Zone] = z
 		return nil
 	})
 	if err != nil {
@@ -486,31 +494,31 @@ func (h *fakeConn) Ensure(ctx context.Context, c nameserver.ZoneConfig, fill nam
 }
 
 // addSecondaryZone adds an empty zone that follows all primaries.
-func (h *fakeConn) addSecondaryZone(zone string) error {
-	return h.p.step("add "+h.s.name, func() error {
-		var of []*fakeServer
-		h.p.w.mu.Lock()
-		for _, s := range h.p.w.servers {
+func (conn *fakeConn) addSecondaryZone(zone string) error {
+	return conn.process.step("add "+conn.server.name, func() error {
+		var primaries []*fakeServer
+		conn.process.fixture.mu.Lock()
+		for _, s := range conn.process.fixture.servers {
 			if s.role == v1alpha1.Primary {
-				of = append(of, s)
+				primaries = append(primaries, s)
 			}
 		}
-		h.p.w.mu.Unlock()
-		h.s.mu.Lock()
-		defer h.s.mu.Unlock()
-		h.s.zones[zone] = &fakeZone{made: true, empty: true, of: of}
+		conn.process.fixture.mu.Unlock()
+		conn.server.mu.Lock()
+		defer conn.server.mu.Unlock()
+		conn.server.zones[zone] = &fakeZone{createdByController: true, empty: true, primaries: primaries}
 		return nil
 	})
 }
 
 // Refresh implements Nameserver.
-func (h *fakeConn) Refresh(context.Context, string) error {
-	if err := h.reach(); err != nil {
-		return &nameserver.Unreachable{Server: h.s.name, Err: err}
+func (conn *fakeConn) Refresh(context.Context, string) error {
+	if err := conn.reach(); err != nil {
+		return &nameserver.Unreachable{Server: conn.server.name, Err: err}
 	}
-	notified := []*fakeServer{h.s}
-	if h.s.role == v1alpha1.Primary {
-		notified = slices.Collect(maps.Values(h.p.w.servers))
+	notified := []*fakeServer{conn.server}
+	if conn.server.role == v1alpha1.Primary {
+		notified = slices.Collect(maps.Values(conn.process.fixture.servers))
 	}
 	for _, s := range notified {
 		s.mu.Lock()
@@ -522,33 +530,33 @@ func (h *fakeConn) Refresh(context.Context, string) error {
 }
 
 // Remove implements Nameserver.
-func (h *fakeConn) Remove(_ context.Context, zone string) error {
-	if err := h.reach(); err != nil {
-		return &nameserver.Unreachable{Server: h.s.name, Err: err}
+func (conn *fakeConn) Remove(_ context.Context, zone string) error {
+	if err := conn.reach(); err != nil {
+		return &nameserver.Unreachable{Server: conn.server.name, Err: err}
 	}
-	if h.s.catalog != "" {
-		h.s.sync(zone)
-		h.s.mu.Lock()
-		defer h.s.mu.Unlock()
-		if h.s.zones[zone] != nil {
+	if conn.server.catalog != "" {
+		conn.server.sync(zone)
+		conn.server.mu.Lock()
+		defer conn.server.mu.Unlock()
+		if conn.server.zones[zone] != nil {
 			return errors.New("it is still there")
 		}
 		return nil
 	}
-	if !h.s.control {
+	if !conn.server.hasControl {
 		return nil
 	}
-	h.s.mu.Lock()
-	channel := h.s.channel
-	h.s.mu.Unlock()
-	if channel != nil {
-		return channel
+	conn.server.mu.Lock()
+	controlErr := conn.server.controlErr
+	conn.server.mu.Unlock()
+	if controlErr != nil {
+		return controlErr
 	}
-	return h.p.step("remove "+h.s.name, func() error {
-		h.s.mu.Lock()
-		defer h.s.mu.Unlock()
-		if z := h.s.zones[zone]; z != nil && z.made {
-			delete(h.s.zones, zone)
+	return conn.process.step("remove "+conn.server.name, func() error {
+		conn.server.mu.Lock()
+		defer conn.server.mu.Unlock()
+		if z := conn.server.zones[zone]; z != nil && z.createdByController {
+			delete(conn.server.zones, zone)
 		}
 		return nil
 	})

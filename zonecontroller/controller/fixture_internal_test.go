@@ -44,7 +44,7 @@ type fixture struct {
 	mu      sync.Mutex
 	servers map[string]*fakeServer
 	ledger  map[types.UID]map[backend.Key]bool
-	events  []string
+	events  []string // each is "type reason note"
 	steps   []string // the side effects of all processes, in order
 	process *process
 	network *network // if set, servers are found by their addresses, and not by the names of their DNSServers
@@ -52,28 +52,28 @@ type fixture struct {
 
 // process is one run of the controller. It can be killed before a step, or after the step has taken effect but before it returns.
 type process struct {
-	w      *fixture
-	stop   func()
-	killAt int // number of the step; 0: never
-	after  bool
-	count  int
-	killed bool
-	loaded map[types.UID]bool // ledgers
-	memory *memory
+	fixture *fixture
+	stop    func()
+	killAt  int  // number of the step; 0: never
+	after   bool // the kill comes after the step has taken effect
+	count   int  // the number of steps so far
+	killed  bool
+	loaded  map[types.UID]bool // the ledgers that it has loaded
+	memory  *memory
 }
 
 // step runs and counts an operation with a side effect outside the process.
 func (p *process) step(what string, do func() error) error {
-	p.w.mu.Lock()
+	p.fixture.mu.Lock()
 	if p.killed {
-		p.w.mu.Unlock()
+		p.fixture.mu.Unlock()
 		return errKilled
 	}
 	p.count++
-	p.w.steps = append(p.w.steps, what)
+	p.fixture.steps = append(p.fixture.steps, what)
 	kill := p.count == p.killAt
 	p.killed = kill
-	p.w.mu.Unlock()
+	p.fixture.mu.Unlock()
 	if kill && !p.after {
 		return errKilled
 	}
@@ -127,7 +127,7 @@ func newServedFixture(t *testing.T) (w *fixture, primary, secondary *fakeServer)
 	w = newFixture(t)
 	primary, secondary = w.server("a", v1alpha1.Primary), w.server("c", v1alpha1.Secondary)
 	w.create(zoneObject("zone", example), recordObject("www", "zone", "A", "192.0.2.1"))
-	w.start(0, false)
+	w.start()
 	time.Sleep(settled)
 	return w, primary, secondary
 }
@@ -153,15 +153,28 @@ func (i indexes) IndexField(_ context.Context, o client.Object, field string, f 
 	return nil
 }
 
-// start restarts the controller, and kills it before or after step killAt. If killAt is 0, it keeps running.
-func (w *fixture) start(killAt int, after bool) {
+// The moments at which startAndKill can kill the controller.
+const (
+	beforeStep = false
+	afterStep  = true
+)
+
+// start starts or restarts the controller.
+func (w *fixture) start() {
+	w.t.Helper()
+	const never = 0
+	w.startAndKill(never, beforeStep)
+}
+
+// startAndKill restarts the controller, and kills it before or after step killAt. The first step has the number 1.
+func (w *fixture) startAndKill(killAt int, after bool) {
 	w.t.Helper()
 	if w.process != nil {
 		w.process.stop()
 	}
 	ctx, cancel := context.WithCancel(w.t.Context())
 	w.t.Cleanup(cancel)
-	p := &process{w: w, killAt: killAt, after: after, loaded: map[types.UID]bool{}}
+	p := &process{fixture: w, killAt: killAt, after: after, loaded: map[types.UID]bool{}}
 	w.process = p
 	api := interceptor.NewClient(w.api, interceptor.Funcs{
 		Patch: func(ctx context.Context, c client.WithWatch, o client.Object, patch client.Patch, opts ...client.PatchOption) error {
@@ -239,6 +252,7 @@ func (w *fixture) drive(ctx context.Context, c *Controller) {
 		case <-w.changed:
 		case <-c.triggers:
 		}
+		// The next round also handles all triggers of the following second.
 		select {
 		case <-ctx.Done():
 		case <-time.After(time.Second):
@@ -280,81 +294,81 @@ func (w *fixture) hasEvent(reason string) bool {
 }
 
 // fakeLedger is the ledger of a process.
-type fakeLedger struct{ p *process }
+type fakeLedger struct{ process *process }
 
 func (l fakeLedger) Load(_ context.Context, zone types.UID) error {
-	l.p.w.mu.Lock()
-	defer l.p.w.mu.Unlock()
-	l.p.loaded[zone] = true
+	l.process.fixture.mu.Lock()
+	defer l.process.fixture.mu.Unlock()
+	l.process.loaded[zone] = true
 	return nil
 }
 
 func (l fakeLedger) Begin(zone types.UID) {
-	l.p.w.mu.Lock()
-	defer l.p.w.mu.Unlock()
-	l.p.loaded[zone] = true
-	if len(l.p.w.ledger[zone]) > 0 {
-		l.p.w.t.Errorf("the ledger of %s is initialized although it has entries", zone)
+	l.process.fixture.mu.Lock()
+	defer l.process.fixture.mu.Unlock()
+	l.process.loaded[zone] = true
+	if len(l.process.fixture.ledger[zone]) > 0 {
+		l.process.fixture.t.Errorf("the ledger of %s is initialized although it has entries", zone)
 	}
 }
 
 func (l fakeLedger) Has(zone types.UID, key backend.Key) bool {
-	l.p.w.mu.Lock()
-	defer l.p.w.mu.Unlock()
-	return l.p.loaded[zone] && l.p.w.ledger[zone][key]
+	l.process.fixture.mu.Lock()
+	defer l.process.fixture.mu.Unlock()
+	return l.process.loaded[zone] && l.process.fixture.ledger[zone][key]
 }
 
 func (l fakeLedger) Keys(zone types.UID) []backend.Key {
-	l.p.w.mu.Lock()
-	defer l.p.w.mu.Unlock()
+	l.process.fixture.mu.Lock()
+	defer l.process.fixture.mu.Unlock()
 	var keys []backend.Key
-	for key := range l.p.w.ledger[zone] {
+	for key := range l.process.fixture.ledger[zone] {
 		keys = append(keys, key)
 	}
 	return keys
 }
 
 func (l fakeLedger) Add(_ context.Context, zone types.UID, keys []backend.Key) error {
-	return l.p.step("ledger add", func() error {
-		l.p.w.mu.Lock()
-		defer l.p.w.mu.Unlock()
-		if l.p.w.ledger[zone] == nil {
-			l.p.w.ledger[zone] = map[backend.Key]bool{}
+	return l.process.step("ledger add", func() error {
+		l.process.fixture.mu.Lock()
+		defer l.process.fixture.mu.Unlock()
+		if l.process.fixture.ledger[zone] == nil {
+			l.process.fixture.ledger[zone] = map[backend.Key]bool{}
 		}
 		for _, key := range keys {
-			l.p.w.ledger[zone][key] = true
+			l.process.fixture.ledger[zone][key] = true
 		}
 		return nil
 	})
 }
 
 func (l fakeLedger) Strike(_ context.Context, zone types.UID, keys []backend.Key) error {
-	return l.p.step("ledger strike", func() error {
-		l.p.w.mu.Lock()
-		defer l.p.w.mu.Unlock()
+	return l.process.step("ledger strike", func() error {
+		l.process.fixture.mu.Lock()
+		defer l.process.fixture.mu.Unlock()
 		for _, key := range keys {
-			delete(l.p.w.ledger[zone], key)
+			delete(l.process.fixture.ledger[zone], key)
 		}
 		return nil
 	})
 }
 
 func (l fakeLedger) Drop(_ context.Context, zone types.UID) error {
-	return l.p.step("ledger drop", func() error {
-		l.p.w.mu.Lock()
-		defer l.p.w.mu.Unlock()
-		delete(l.p.w.ledger, zone)
+	return l.process.step("ledger drop", func() error {
+		l.process.fixture.mu.Lock()
+		defer l.process.fixture.mu.Unlock()
+		delete(l.process.fixture.ledger, zone)
 		return nil
 	})
 }
 
 func (p *process) dial(c nameserver.Config) (Server, error) {
-	p.w.mu.Lock()
-	defer p.w.mu.Unlock()
-	if p.w.network != nil {
-		return p.w.network.dial(p, c), nil
+	p.fixture.mu.Lock()
+	defer p.fixture.mu.Unlock()
+	if p.fixture.network != nil {
+		return p.fixture.network.dial(p, c), nil
 	}
-	s := p.w.servers[c.Name]
+	s := p.fixture.servers[c.Name]
 	if s == nil {
 		return Server{}, fmt.Errorf("%s: no such server", c.Name)
 	}
@@ -395,13 +409,13 @@ func recordObject(name, zone, typ string, values ...string) *v1alpha1.DNSRecord 
 func (w *fixture) server(name string, role v1alpha1.Role, change ...func(*v1alpha1.DNSServer)) *fakeServer {
 	w.t.Helper()
 	s := &fakeServer{
-		name:    "dns/" + name,
-		role:    role,
-		up:      true,
-		control: true,
-		zones:   map[string]*fakeZone{},
-		given:   map[string]nameserver.ZoneConfig{},
-		ensured: map[string]int{},
+		name:       "dns/" + name,
+		role:       role,
+		up:         true,
+		hasControl: true,
+		zones:      map[string]*fakeZone{},
+		given:      map[string]nameserver.ZoneConfig{},
+		ensured:    map[string]int{},
 	}
 	w.mu.Lock()
 	w.servers[s.name] = s
@@ -423,7 +437,7 @@ func (w *fixture) server(name string, role v1alpha1.Role, change ...func(*v1alph
 	for _, f := range change {
 		f(o)
 	}
-	s.control = o.Spec.Control != nil
+	s.hasControl = o.Spec.Control != nil
 	w.create(o)
 	return s
 }
@@ -450,7 +464,7 @@ func change[T client.Object](w *fixture, o T, f func(T)) {
 		switch {
 		case err == nil:
 			return
-		case !apierrors.IsConflict(err): // with a status that was written meanwhile
+		case !apierrors.IsConflict(err): // a conflict means that a status was written meanwhile, so the edit is repeated
 			w.t.Fatal(err)
 		}
 	}

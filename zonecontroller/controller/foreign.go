@@ -67,8 +67,8 @@ func restoration(has, peer map[backend.Key]*backend.RRset) []backend.Change {
 
 func sameSet(a, b *backend.RRset) bool { return a.TTL == b.TTL && a.Same(b) }
 
-// withForeign returns the primaries that have all foreign RRsets.
-func withForeign(primaries []*primary) []*primary {
+// completePrimaries returns the primaries that have all foreign RRsets.
+func completePrimaries(primaries []*primary) []*primary {
 	return slices.DeleteFunc(slices.Clone(primaries), func(p *primary) bool {
 		return p.live == nil || p.rolledBack || p.filled || p.incomplete
 	})
@@ -124,14 +124,14 @@ func (r *reconciliation) copyForEmpty(
 	for _, l := range leaving {
 		others = append(others, &l.zoneServer)
 		if l.role == v1alpha1.Primary {
-			l.beforeFill, _, _ = l.copyOf(ctx) // handOver reports errors
+			l.beforeFill, _, _ = l.readZone(ctx) // handOver reports errors
 		}
 	}
 	from := r.findCopy(ctx, primaries, others)
 	for _, p := range primaries {
 		from.live = merge(p.inherited, from.live)
 	}
-	if len(withForeign(primaries)) > 0 {
+	if len(completePrimaries(primaries)) > 0 {
 		return from
 	}
 
@@ -154,19 +154,20 @@ func (r *reconciliation) copyForEmpty(
 // findCopy returns the content of another primary, or else the latest copy on one of the other servers. A secondary keeps lost
 // RRsets until its next transfer.
 func (r *reconciliation) findCopy(ctx context.Context, primaries []*primary, others []*zoneServer) peerCopy {
-	if peers := withForeign(primaries); len(peers) > 0 {
+	if peers := completePrimaries(primaries); len(peers) > 0 {
 		return peers[0].verbatim(ctx, peers[0].live)
 	}
 
 	if i := slices.IndexFunc(others, func(s *zoneServer) bool { return s.diverged }); i >= 0 {
-		others = slices.Concat(others[i:], others[:i]) // prefer it: other secondaries with its serial have lost the RRsets, too
+		// Start with the diverged server: other secondaries with its serial have lost the RRsets, too.
+		others = slices.Concat(others[i:], others[:i])
 	}
 	var unavailable error
 	for _, s := range slices.SortedStableFunc(slices.Values(others), latestSerialFirst) {
 		if s.serial == 0 {
 			continue // it never had the zone
 		}
-		live, soa, err := s.copyOf(ctx)
+		live, soa, err := s.readZone(ctx)
 		if err == nil && !rfc2136.Newer(s.serial, soa.Serial) {
 			r.state.noteSerial(soa.Serial)
 			return s.verbatim(ctx, live)
@@ -201,17 +202,17 @@ func latestSerialFirst(a, b *zoneServer) int {
 // verbatim returns the server's RRsets in the form in which another server gets exactly the same records.
 func (s *zoneServer) verbatim(ctx context.Context, live []backend.RRset) (exact peerCopy) {
 	exact.live = live
-	server, can := s.conn.DNS.(interface {
+	server, isSupported := s.conn.DNS.(interface {
 		Verbatim(ctx context.Context, zone string, sets []backend.RRset) ([]backend.RRset, error)
 	})
-	if can {
+	if isSupported {
 		exact.live, exact.err = server.Verbatim(ctx, s.zone.Spec.ZoneName, live)
 	}
 	return exact
 }
 
-// copyOf transfers the zone from the server.
-func (s *zoneServer) copyOf(ctx context.Context) ([]backend.RRset, rfc2136.SOA, error) {
+// readZone transfers the zone from the server.
+func (s *zoneServer) readZone(ctx context.Context) ([]backend.RRset, rfc2136.SOA, error) {
 	if s.err != nil {
 		return nil, rfc2136.SOA{}, s.err
 	}
@@ -222,11 +223,12 @@ func (s *zoneServer) copyOf(ctx context.Context) ([]backend.RRset, rfc2136.SOA, 
 
 // restore finds the foreign RRsets that primaries have lost.
 func (r *reconciliation) restore(ctx context.Context, plan *plan, primaries []*primary, secondaries []*zoneServer) {
-	hasPeers := len(withForeign(primaries)) > 0
+	hasPeers := len(completePrimaries(primaries)) > 0
 	unavailable := slices.ContainsFunc(primaries, func(p *primary) bool { return p.live == nil })
 	for _, p := range primaries {
 		if p.err == nil && p.inherited != nil && !p.filled {
-			p.toRestore = restoration(foreignSets(p.live, plan.ours), foreignSets(merge(p.live, p.inherited), plan.ours))
+			withInherited := merge(p.live, p.inherited)
+			p.toRestore = restoration(foreignSets(p.live, plan.ours), foreignSets(withInherited, plan.ours))
 			continue
 		}
 		mayLackRecords := p.rolledBack || p.incomplete

@@ -13,7 +13,7 @@ type sets = map[backend.Key]*backend.RRset
 
 func anySets(t *rapid.T, label string) sets {
 	all := sets{}
-	names := rapid.MapOf(rapid.SampledFrom([]string{"a", "b", "c", "d", "e"}), rapid.Bool()).Draw(t, label)
+	names := rapid.MapOf(rapid.SampledFrom([]string{"a", "b", "c", "d", "e"}), rapid.Bool()).Draw(t, label) // only the keys are used
 	for name := range names {
 		set := rrset(name+".example.org", "A", rapid.SampledFrom([]string{"192.0.2.1", "192.0.2.2"}).Draw(t, label+name))
 		all[set.Key] = &set

@@ -32,8 +32,8 @@ func (r *reconciliation) handOver(
 		selected = append(selected, &p.zoneServer)
 	}
 	serving := slices.DeleteFunc(slices.Clone(primaries), func(p *primary) bool { return p.err != nil })
-	unreplaced := r.unreplaced(primaries, serving)
-	if unreplaced != nil {
+	keepReason := r.checkReplacement(primaries, serving)
+	if keepReason != nil {
 		needsReplacement := len(primaries) == 0 || r.state.hasLeavingPrimary()
 		want.frozen = want.frozen || needsReplacement
 	}
@@ -48,7 +48,7 @@ func (r *reconciliation) handOver(
 			err = errSameServer
 		case mistake != "" && l.serial != 0:
 			err = keepError{errors.New("it keeps the zone unchanged: " + mistake)}
-			if unreplaced == nil {
+			if keepReason == nil {
 				problems = []readiness{{reason: ReasonHeld, message: "a server was deselected, probably by mistake"}}
 			}
 		case deletedWithoutPrimary && r.zone.Spec.DeletionPolicy == v1alpha1.Retain:
@@ -56,9 +56,9 @@ func (r *reconciliation) handOver(
 			continue
 		case deletedWithoutPrimary: // there is nothing to wait for
 		case l.role == v1alpha1.Primary:
-			err = l.handOver(ctx, plan, serving, unreplaced)
+			err = l.handOver(ctx, plan, serving, keepReason)
 		case !deleted:
-			err = l.checkSecondaryReplaced(ctx, secondaries, unreplaced)
+			err = l.checkSecondaryReplaced(ctx, secondaries, keepReason)
 		}
 		if err == nil {
 			err = l.checkDistinct(ctx, selected)
@@ -89,10 +89,10 @@ func (r *reconciliation) noteHandOver(l *leavingServer, err error) (isReleased b
 }
 
 // checkSecondaryReplaced returns why a leaving secondary must keep the zone, or nil.
-func (l *leavingServer) checkSecondaryReplaced(ctx context.Context, secondaries []*zoneServer, unreplaced error) (err error) {
+func (l *leavingServer) checkSecondaryReplaced(ctx context.Context, secondaries []*zoneServer, keepReason error) (err error) {
 	switch {
-	case unreplaced != nil:
-		_, err = l.read(ctx, unreplaced)
+	case keepReason != nil:
+		_, err = l.read(ctx, keepReason)
 	case slices.ContainsFunc(secondaries, func(s *zoneServer) bool { return s.serial == 0 }):
 		_, err = l.read(ctx, keepError{errors.New("it keeps the zone until the new secondaries have it")})
 	}
@@ -102,8 +102,8 @@ func (l *leavingServer) checkSecondaryReplaced(ctx context.Context, secondaries 
 // ownKeysAfter is how long a promoted secondary may still answer with the keys of its former primary.
 const ownKeysAfter = 5 * time.Second
 
-// unreplaced returns why no selected primary can replace a leaving server, or nil.
-func (r *reconciliation) unreplaced(primaries, serving []*primary) error {
+// checkReplacement returns why no selected primary can replace a leaving server, or nil.
+func (r *reconciliation) checkReplacement(primaries, serving []*primary) error {
 	trusted := func(p *primary) bool {
 		mayHaveFormerKeys := len(p.ds) > 0 && r.now.Sub(p.since) < ownKeysAfter
 		return r.trusts(p) && !mayHaveFormerKeys
@@ -120,33 +120,34 @@ func (r *reconciliation) unreplaced(primaries, serving []*primary) error {
 	return nil
 }
 
-// read returns the content of a leaving server, with unreplaced as the error. Both results are nil if the server has nothing to keep.
-func (l *leavingServer) read(ctx context.Context, unreplaced error) ([]backend.RRset, error) {
-	live, soa, err := l.copyOf(ctx)
+// read returns the content of a leaving server, with keepReason as the error. Both results are nil if the server has nothing to keep.
+func (l *leavingServer) read(ctx context.Context, keepReason error) ([]backend.RRset, error) {
+	live, soa, err := l.readZone(ctx)
 	if err != nil || rfc2136.Newer(l.serial, soa.Serial) {
 		l.resetAt = l.now
 	}
 	var gone *rfc2136.NotServed
+	lacksZone := errors.As(err, &gone) && gone.Rcode != "SERVFAIL" // SERVFAIL: the server has a file that it has not loaded
 	switch {
 	case err == nil:
 		l.serial = soa.Serial
-	case l.serial == 0, errors.As(err, &gone) && gone.Rcode != "SERVFAIL": // SERVFAIL: it has a file that it has not loaded
+	case l.serial == 0 || lacksZone:
 		return nil, nil
-	case unreplaced == nil:
+	case keepReason == nil:
 		return nil, err
 	}
-	return live, unreplaced
+	return live, keepReason
 }
 
 // handOver copies the RRsets of other programs from a leaving primary to the serving primaries. It returns nil if the serving primaries
 // have all records, and can replace the leaving primary.
-func (l *leavingServer) handOver(ctx context.Context, plan *plan, serving []*primary, unreplaced error) error {
+func (l *leavingServer) handOver(ctx context.Context, plan *plan, serving []*primary, keepReason error) error {
 	if i := slices.IndexFunc(serving, func(p *primary) bool { return p.filled }); i >= 0 && l.handedOver == nil {
 		l.handedOver = foreignSets(serving[i].live, plan.ours)
 	}
-	live, unreplaced := l.read(ctx, unreplaced)
+	live, keepReason := l.read(ctx, keepReason)
 	if live == nil || len(serving) == 0 {
-		return unreplaced
+		return keepReason
 	}
 	ctx, cancel := context.WithTimeout(ctx, l.Call)
 	defer cancel()
@@ -157,14 +158,14 @@ func (l *leavingServer) handOver(ctx context.Context, plan *plan, serving []*pri
 
 	foreign := foreignSets(exact.live, plan.ours)
 	var lacking []backend.Key
-	busy := false
+	hasNewWrites := false
 	for _, p := range serving {
 		keys, copied, err := p.takeOver(ctx, plan, l, foreign)
 		if err != nil {
 			return err
 		}
 		lacking = append(lacking, keys...)
-		busy = busy || copied
+		hasNewWrites = hasNewWrites || copied
 		for i := range live {
 			if key := live[i].Key; p.failed[key] != nil && plan.has(key) && !p.has(key) {
 				lacking = append(lacking, key)
@@ -181,10 +182,10 @@ func (l *leavingServer) handOver(ctx context.Context, plan *plan, serving []*pri
 		slices.SortFunc(lacking, content.CompareKeys)
 		return keepError{fmt.Errorf("it keeps the zone unchanged, because a selected primary refuses these records or has other values: %s; "+
 			"make them the same, or delete them on this server", listKeys(slices.Compact(lacking)))}
-	case busy && unreplaced == nil: // an update between the last transfer and the deletion would be lost
+	case hasNewWrites && keepReason == nil: // an update between the last transfer and the deletion would be lost
 		return keepError{errors.New("it keeps the zone while other programs write to it: let them write to the selected primaries")}
 	}
-	return unreplaced
+	return keepReason
 }
 
 func sameValues(a, b *backend.RRset) bool {
@@ -203,7 +204,9 @@ func (p *primary) takeOver(
 ) (lacking []backend.Key, copied bool, err error) {
 	zone := p.zone.Spec.ZoneName
 	live, soa, err := transfer(ctx, p.conn.DNS, zone)
-	if err == nil && !rfc2136.Newer(p.serial, from.serial) && !rfc2136.Newer(from.serial, soa.Serial) {
+	// If both are one server, the serial of from lies between the two that were read from p.
+	mayBeSameServer := !rfc2136.Newer(p.serial, from.serial) && !rfc2136.Newer(from.serial, soa.Serial)
+	if err == nil && mayBeSameServer {
 		err = p.distinguish(ctx, from, live, soa.Serial)
 	}
 	if err != nil {

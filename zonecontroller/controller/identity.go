@@ -60,8 +60,8 @@ func aliasesOf(s *v1alpha1.DNSServer, all []v1alpha1.DNSServer) aliases {
 }
 
 // include reports whether a condition is true for the name of any of the DNSServers.
-func (a aliases) include(is func(types.NamespacedName) bool) bool {
-	return slices.ContainsFunc(a, func(s v1alpha1.DNSServer) bool { return is(keyOf(&s)) })
+func (a aliases) include(matches func(types.NamespacedName) bool) bool {
+	return slices.ContainsFunc(a, func(s v1alpha1.DNSServer) bool { return matches(keyOf(&s)) })
 }
 
 // controls tests whether the control channel of s belongs to the server at the DNS address of other. After an error, that is unknown.
@@ -69,10 +69,10 @@ func (s *zoneServer) controls(ctx context.Context, other *zoneServer) (bool, err
 	if err := errors.Join(s.conn.available(), other.conn.available()); err != nil {
 		return false, err
 	}
-	server, can := s.conn.Nameserver.(interface {
+	server, isSupported := s.conn.Nameserver.(interface {
 		Controls(ctx context.Context, address nameserver.Querier) (bool, error)
 	})
-	if !can {
+	if !isSupported {
 		return false, errors.ErrUnsupported
 	}
 	if !s.conn.controlDue(s.now) {

@@ -14,20 +14,21 @@ import (
 )
 
 func TestForeignRecordsSurviveAKillDuringDeletion(t *testing.T) {
-	for step, killed := 1, true; killed; step++ {
+	killed := true // false once the process finishes before the step
+	for step := 1; killed; step++ {
 		synctest.Test(t, func(t *testing.T) {
-			killed = false
+			killed = false // also ends the loop if this run is aborted
 			w, a, _ := newServedFixture(t)
 			a.write(example, "dhcp."+example, "A", "192.0.2.99")
 			w.process.stop()
 			zone := zoneObject("zone", example)
 			w.delete(zone)
-			w.start(step, true)
+			w.startAndKill(step, afterStep)
 			time.Sleep(time.Second)
 			killed = w.process.dead()
-			w.start(0, false)
+			w.start()
 			time.Sleep(editSettled)
-			w.want("-", a)
+			w.want(zoneAbsent, a)
 			zone.UID = "again"
 			w.create(zone)
 			time.Sleep(editSettled)
@@ -45,8 +46,8 @@ func TestZoneStaysWhileTheArchiveFails(t *testing.T) {
 		if err := w.stored.Create(t.Context(), damaged); err != nil {
 			t.Fatal(err)
 		}
-		a.set(func() { delete(a.zones, example) }) // a lost zone does not wait for the archive
-		w.start(0, false)
+		a.withLock(func() { delete(a.zones, example) }) // a lost zone does not wait for the archive
+		w.start()
 		time.Sleep(editSettled)
 		w.delete(zoneObject("zone", example))
 		time.Sleep(editSettled)
@@ -59,7 +60,7 @@ func TestAnArchivedZoneDoesNotWaitForASecondary(t *testing.T) {
 		w, a, b := newServedFixture(t)
 		a.write(example, "dhcp."+example, "A", "192.0.2.99")
 		time.Sleep(editSettled)
-		b.set(func() { b.up = false })
+		b.withLock(func() { b.up = false })
 		w.delete(&v1alpha1.DNSServer{ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: "a"}})
 		time.Sleep(editSettled)
 		a = w.server("a", v1alpha1.Primary)
@@ -92,17 +93,17 @@ func TestFormerMachineIsReadWhenItIsBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newEditFixture(t, readSchemas(t), readSetup(t))
 		inner := w.servers["inner"]
-		inner.set(func() { inner.up = false })
+		inner.withLock(func() { inner.up = false })
 		change(w.fixture, &v1alpha1.DNSServer{ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: "inner"}}, func(s *v1alpha1.DNSServer) {
 			s.Spec.Address, s.Spec.Control.Knot.Socket = "spare:53", "/run/spare"
 		})
 		time.Sleep(editSettled)
-		w.start(0, false)
+		w.start()
 		time.Sleep(editSettled)
 		if got := w.complaints(); !strings.Contains(got, "former spec.address 192.0.2.4 cannot be read") {
 			t.Errorf("the statuses say %q", got)
 		}
-		inner.set(func() { inner.up = true })
+		inner.withLock(func() { inner.up = true })
 		time.Sleep(formerRetry + settled)
 		w.checkStatus(edittest.Edit{Operation: replaceMachine})
 		if got := w.complaints(); got != "" {

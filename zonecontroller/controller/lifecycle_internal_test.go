@@ -71,17 +71,17 @@ func TestTheLastCopyIsKept(t *testing.T) {
 		w.wantZone("zone", "False NoPrimary", "True Accepted", "True ServersFailing")
 
 		b := w.server("b", v1alpha1.Primary)
-		b.set(func() { b.up = false })
+		b.withLock(func() { b.up = false })
 		w.selectServers("b")
-		w.start(0, false)
+		w.start()
 		time.Sleep(settled)
 		w.want(all, a, c)
 		w.wantDegraded("until a selected primary serves it")
 
-		b.set(func() { b.up = true })
+		b.withLock(func() { b.up = true })
 		time.Sleep(2 * settled)
 		w.want(all, b)
-		w.want("-", a, c)
+		w.want(zoneAbsent, a, c)
 		w.wantZone("zone", "True Serving", "True Accepted", "False AsWished")
 	})
 }
@@ -92,13 +92,13 @@ func TestDeselectedPrimaryHandsOverRecordsWhenItReturns(t *testing.T) {
 		w.selectServers("a")
 		a.write(example, "dhcp."+example, "A", "192.0.2.9")
 		a.write(example, "pc."+example, "A", "192.0.2.7")
-		a.set(func() { a.up = false })
+		a.withLock(func() { a.up = false })
 		b := w.server("b", v1alpha1.Primary)
 		w.selectServers("b")
 		w.want("www A=192.0.2.1", b)
 
 		b.write(example, "pc."+example, "A", "192.0.2.8")
-		a.set(func() { a.up = true })
+		a.withLock(func() { a.up = true })
 		time.Sleep(2 * settled)
 		w.want("dhcp A=192.0.2.9; pc A=192.0.2.8; www A=192.0.2.1", b)
 		w.wantDegraded("pc.example.org A")
@@ -107,7 +107,7 @@ func TestDeselectedPrimaryHandsOverRecordsWhenItReturns(t *testing.T) {
 		a.write(example, "pc."+example, "A")
 		time.Sleep(2 * settled)
 		w.want("pc A=192.0.2.8; www A=192.0.2.1", b)
-		w.want("-", a)
+		w.want(zoneAbsent, a)
 	})
 }
 
@@ -132,7 +132,7 @@ func TestServerThatIsLoadingKeepsAConflict(t *testing.T) {
 		a.write(example, "dhcp."+example, "A", "192.0.2.9")
 		w.create(recordObject("dhcp", "zone", "A", "192.0.2.2"))
 		time.Sleep(settled)
-		a.set(func() { a.loading = true })
+		a.withLock(func() { a.loading = true })
 		time.Sleep(settled)
 		w.want("dhcp A=192.0.2.9; www A=192.0.2.1", a)
 		w.wantRecord("dhcp-a", "False Conflict")
@@ -143,8 +143,8 @@ func TestEditDuringOurUpdateIsReverted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, a, _ := newServedFixture(t)
 		w.selectServers("a")
-		a.set(func() {
-			a.refuses = func(backend.Change) error {
+		a.withLock(func() {
+			a.refuses = func(backend.Change) error { // refuses nothing, but edits the zone once, in the middle of our update
 				z, edited := a.zones[example], rrset("www."+example, "A", "192.0.2.66")
 				z.sets[edited.Key] = edited
 				a.refuses = nil
@@ -175,8 +175,8 @@ func TestRefusedEditsKeepTheRecord(t *testing.T) {
 				www := recordObject("www", "zone", "A")
 				change(w, www, edit)
 				time.Sleep(settled)
-				w.start(0, false)
-				a.set(func() { clear(a.zones) })
+				w.start()
+				a.withLock(func() { clear(a.zones) })
 				time.Sleep(settled)
 				w.wantRecord("www-a", "False "+want)
 				w.want("dhcp A=192.0.2.9; www A=192.0.2.1", a, c)
@@ -192,7 +192,7 @@ func TestRefusedEditsKeepTheRecord(t *testing.T) {
 func TestInvalidEditKeepsTheRecordWhileAnotherFails(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, a, _ := newServedFixture(t)
-		a.set(func() {
+		a.withLock(func() {
 			a.refuses = func(c backend.Change) error {
 				if c.Key().Type == "TXT" {
 					return &backend.Error{Kind: backend.Temporary, Err: errors.New("SERVFAIL")}
@@ -219,10 +219,10 @@ func TestInvalidEditKeepsTheRecordWithoutACheckpoint(t *testing.T) {
 		if err := w.stored.DeleteAllOf(t.Context(), &corev1.ConfigMap{}, client.InNamespace("dns")); err != nil {
 			t.Fatal(err)
 		}
-		a.set(func() { a.up = false })
-		w.start(0, false)
+		a.withLock(func() { a.up = false })
+		w.start()
 		time.Sleep(settled)
-		a.set(func() { a.up = true })
+		a.withLock(func() { a.up = true })
 		time.Sleep(settled)
 		w.want("www A=192.0.2.1", a, c)
 	})
@@ -239,9 +239,9 @@ func TestRestoredObjectsStillOwnTheirRecords(t *testing.T) {
 		w.create(restored(zoneObject("duplicate", example)))
 		time.Sleep(time.Second)
 		w.create(restored(zoneObject("zone", example)))
-		w.start(0, false)
+		w.start()
 		time.Sleep(10 * time.Minute)
-		w.start(0, false)
+		w.start()
 		time.Sleep(settled)
 		w.want("old A=192.0.2.2; www A=192.0.2.1", a, c)
 		w.wantZone("zone", "True Serving", "True Accepted", "True Restoring")
@@ -270,7 +270,7 @@ func TestAPrimaryIsRestoredTogetherWithTheObjects(t *testing.T) {
 				w := newFixture(t)
 				a, b := w.server("a", v1alpha1.Primary), w.server("b", role)
 				w.create(zoneObject("zone", example), recordObject("www", "zone", "A", "192.0.2.1"))
-				w.start(0, false)
+				w.start()
 				time.Sleep(settled)
 				serialOfBackup := a.zones[example].serial()
 				a.write(example, "dhcp."+example, "A", "192.0.2.9")
@@ -280,12 +280,12 @@ func TestAPrimaryIsRestoredTogetherWithTheObjects(t *testing.T) {
 				time.Sleep(settled)
 
 				w.forceDelete(zoneObject("zone", example))
-				a.set(func() {
+				a.withLock(func() {
 					delete(a.zones[example].sets, backend.Key{Name: "dhcp." + example, Type: "A"})
 					a.zones[example].setSerial(serialOfBackup)
 				})
 				w.create(restored(zoneObject("zone", example)))
-				w.start(0, false)
+				w.start()
 				time.Sleep(settled)
 				w.want("dhcp A=192.0.2.9; www A=192.0.2.1", a, b)
 				w.wantZone("zone", "True Serving", "True Accepted", "False AsWished")
@@ -298,7 +298,7 @@ func TestTheAdviceEndsADeletionThatWaitsForAServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, a, c := newServedFixture(t)
 		a.write(example, "dhcp."+example, "A", "192.0.2.9")
-		c.set(func() { c.up = false })
+		c.withLock(func() { c.up = false })
 		w.delete(zoneObject("zone", example))
 		time.Sleep(settled)
 		ready := meta.FindStatusCondition(w.zone("zone").Status.Conditions, v1alpha1.Ready)
@@ -325,7 +325,7 @@ func TestCheckpointFailureDoesNotBlockPublishing(t *testing.T) {
 		})
 		a := w.server("a", v1alpha1.Primary)
 		w.create(zoneObject("zone", example), recordObject("www", "zone", "A", "192.0.2.1"))
-		w.start(0, false)
+		w.start()
 		time.Sleep(settled)
 		w.want("www A=192.0.2.1", a)
 		w.wantZone("zone", "True Serving", "True Accepted", "True Ledger")
@@ -346,20 +346,20 @@ func TestSecondaryKeepsTheZoneWhenTheOnlyPrimaryIsDeleted(t *testing.T) {
 func TestWrongNewAndMissingDNSSECKeysAreReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, a, c := newServedFixture(t)
-		c.set(func() { c.ds = []string{"2 13 2 CD"} })
+		c.withLock(func() { c.ds = []string{"2 13 2 CD"} })
 		change(w, zoneObject("zone", example), func(z *v1alpha1.DNSZone) { z.Spec.DNSSECPolicy = "default" })
 		time.Sleep(settled)
 		w.wantZone("zone", "False NotServing", "True Accepted", "True ServersFailing")
 		w.wantDegraded("dns/c is Failed: resolvers reject its answers")
 
-		a.set(func() { a.ds = c.ds })
+		a.withLock(func() { a.ds = c.ds })
 		time.Sleep(2 * settled)
 		z := w.wantZone("zone", "True Serving", "True Accepted", "False AsWished")
 		if z.Status.DSRecords[0] != c.ds[0] || !w.hasEvent(EventNewKeys) {
 			t.Errorf("DS records %q, Events %q; want the new key in both", z.Status.DSRecords, w.events)
 		}
 
-		a.set(func() { a.ds = []string{} })
+		a.withLock(func() { a.ds = []string{} })
 		a.write(example, "dhcp."+example, "A", "192.0.2.9")
 		time.Sleep(settled)
 		w.wantDegraded("dns/a is Failed: it does not sign")
@@ -372,7 +372,7 @@ func TestNewKeysMustBeListedBeforeAMove(t *testing.T) {
 		change(w, zoneObject("zone", example), func(z *v1alpha1.DNSZone) { z.Spec.DNSSECPolicy = "default" })
 		w.selectServers("a")
 		b := w.server("b", v1alpha1.Primary)
-		b.set(func() { b.ds = []string{"2 13 2 CD"} })
+		b.withLock(func() { b.ds = []string{"2 13 2 CD"} })
 		w.selectServers("a", "b")
 		w.selectServers("b")
 		time.Sleep(time.Hour)
@@ -380,9 +380,9 @@ func TestNewKeysMustBeListedBeforeAMove(t *testing.T) {
 		w.wantDegraded("sign with other keys")
 
 		w.selectServers("a", "b")
-		time.Sleep(300 * time.Second)
+		time.Sleep(300 * time.Second) // the zone's TTL
 		w.selectServers("b")
-		w.want("-", a)
+		w.want(zoneAbsent, a)
 		if ds := w.zone("zone").Status.DSRecords; !slices.Equal(ds, b.ds) {
 			t.Errorf("the DS records are %q, want only %q", ds, b.ds)
 		}
@@ -395,7 +395,7 @@ func TestPromotedServerGetsItsOwnKeysLater(t *testing.T) {
 		change(w, zoneObject("zone", example), func(z *v1alpha1.DNSZone) { z.Spec.DNSSECPolicy = "default" })
 		w.selectServers("a")
 		b := w.server("b", v1alpha1.Primary)
-		time.AfterFunc(3*time.Second, func() { b.set(func() { b.ds = []string{"2 13 2 CD"} }) })
+		time.AfterFunc(3*time.Second, func() { b.withLock(func() { b.ds = []string{"2 13 2 CD"} }) })
 		w.selectServers("b")
 		w.want("www A=192.0.2.1", a, b)
 	})
@@ -404,17 +404,17 @@ func TestPromotedServerGetsItsOwnKeysLater(t *testing.T) {
 func TestSecondariesAreReplacedInOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, _, c := newServedFixture(t)
-		c.set(func() { clear(c.zones) }) // without a restart
+		c.withLock(func() { clear(c.zones) }) // without a restart
 		time.Sleep(settled)
 		w.want("www A=192.0.2.1", c)
 
 		d := w.server("d", v1alpha1.Secondary)
-		d.set(func() { d.up = false })
+		d.withLock(func() { d.up = false })
 		w.selectServers("a", "d")
 		w.want("www A=192.0.2.1", c)
-		d.set(func() { d.up = true })
+		d.withLock(func() { d.up = true })
 		time.Sleep(2 * settled)
-		w.want("-", c)
+		w.want(zoneAbsent, c)
 	})
 }
 
@@ -422,7 +422,7 @@ func TestLossOfARejectedZoneIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, a, _ := newServedFixture(t)
 		w.selectServers("not a label")
-		a.set(func() { clear(a.zones) })
+		a.withLock(func() { clear(a.zones) })
 		time.Sleep(settled)
 		w.wantRecord("www-a", "False ZoneNotReady")
 		if status := w.zone("zone").Status; status.Ready != "1/2" || status.Servers[0].State != v1alpha1.Failed {

@@ -165,5 +165,6 @@ func (m *Metrics) wroteStatus(k kind, err error) {
 	if err != nil {
 		result = "error"
 	}
-	m.statuses.WithLabelValues(strings.ToLower(strings.TrimPrefix(string(k), "DNS")), result).Inc()
+	object := strings.ToLower(strings.TrimPrefix(string(k), "DNS"))
+	m.statuses.WithLabelValues(object, result).Inc()
 }

@@ -19,7 +19,7 @@ func TestNameRulesRejectNewZonesAndKeepServedOnes(t *testing.T) {
 			s.Spec.AllowedNamespaces = []string{"*"}
 			s.Spec.ZoneNames = []v1alpha1.NameRule{{Names: []string{"{{namespace}}.example.org"}}}
 		})
-		rules := func(names ...string) {
+		allowNames := func(names ...string) {
 			server := &v1alpha1.DNSServer{ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: "a"}}
 			change(w, server, func(s *v1alpha1.DNSServer) { s.Spec.ZoneNames = []v1alpha1.NameRule{{Names: names}} })
 			time.Sleep(settled)
@@ -32,7 +32,7 @@ func TestNameRulesRejectNewZonesAndKeepServedOnes(t *testing.T) {
 		own.CreationTimestamp = metav1.NewTime(time.Now().Add(time.Minute))
 		r := recordObject("www", "own", "A", "192.0.2.1")
 		w.create(zone, own, intruder, tenant(r))
-		w.start(0, false)
+		w.start()
 		time.Sleep(settled)
 		w.wantCondition(intruder, v1alpha1.Accepted, "False NameNotAllowed", `"team.example.org"`, "dns/a")
 		w.wantCondition(zone, v1alpha1.Ready, "True Serving")
@@ -43,19 +43,19 @@ func TestNameRulesRejectNewZonesAndKeepServedOnes(t *testing.T) {
 		w.wantCondition(own, v1alpha1.Ready, "True Serving")
 		w.wantCondition(r, v1alpha1.Ready, "True Answered")
 
-		rules("{{namespace}}.example.com")
+		allowNames("{{namespace}}.example.com")
 		w.wantCondition(own, v1alpha1.Accepted, "False NameNotAllowed", "team.example.com")
 		if got := a.records("team.example.org"); got != "www A=192.0.2.1" {
 			t.Errorf("a mistyped name rule left %q", got)
 		}
 
-		rules("{{namespace}}.example.org")
+		allowNames("{{namespace}}.example.org")
 		w.wantCondition(own, v1alpha1.Ready, "True Serving")
-		rules("nobody")
+		allowNames("nobody")
 		w.delete(own)
 		w.delete(zone)
 		time.Sleep(settled)
-		if got := a.records("team.example.org") + a.records(example); got != "--" { // the intruder does not take over
+		if got := a.records("team.example.org") + a.records(example); got != zoneAbsent+zoneAbsent { // the intruder does not take over
 			t.Errorf("the server keeps %q", got)
 		}
 	})
@@ -74,7 +74,7 @@ func TestOlderZoneDoesNotDisplaceAServedOne(t *testing.T) {
 		zone := zoneObject("zone", example)
 		zone.CreationTimestamp = metav1.NewTime(time.Now().Add(time.Minute))
 		w.create(old, zone, recordObject("www", "zone", "A", "192.0.2.1"))
-		w.start(0, false)
+		w.start()
 		time.Sleep(settled)
 		w.wantCondition(old, v1alpha1.Accepted, "False NameNotAllowed")
 
@@ -83,8 +83,8 @@ func TestOlderZoneDoesNotDisplaceAServedOne(t *testing.T) {
 				server := &v1alpha1.DNSServer{ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: "a"}}
 				change(w, server, func(s *v1alpha1.DNSServer) { s.Spec.ZoneNames = nil })
 			},
-			func() { w.start(0, false) },
-			func() { a.set(func() { clear(a.zones) }) },
+			func() { w.start() },
+			func() { a.withLock(func() { clear(a.zones) }) },
 		} {
 			disturb()
 			time.Sleep(settled)
@@ -110,7 +110,7 @@ func TestNewNameRulesKeepPublishedRecords(t *testing.T) {
 		zone.Spec.RecordNamespaces = []string{"team"}
 		www.Spec.Zone.Namespace, api.Spec.Zone.Namespace = "dns", "dns"
 		w.create(zone, www, api)
-		w.start(0, false)
+		w.start()
 		time.Sleep(settled)
 		w.wantCondition(www, v1alpha1.Ready, "True Answered")
 

@@ -21,10 +21,11 @@ func TestMoveDistinguishesDeletionsFromLosses(t *testing.T) {
 		s.write(example, "pc."+example, "A", values...)
 		time.Sleep(editSettled)
 	}
+	remove := func(s *fakeServer) { write(s) } // without values, write deletes the RRset
 	lose := func(s *fakeServer) {
-		s.set(func() { s.up = false })
-		write(s)
-		s.set(func() { s.up = true })
+		s.withLock(func() { s.up = false })
+		remove(s)
+		s.withLock(func() { s.up = true })
 		time.Sleep(editSettled)
 	}
 
@@ -32,13 +33,13 @@ func TestMoveDistinguishesDeletionsFromLosses(t *testing.T) {
 		event func(a, b *fakeServer)
 		want  string
 	}{
-		"deleted on the old primary": {func(a, _ *fakeServer) { write(a) }, deleted},
-		"deleted on the new primary": {func(_, b *fakeServer) { write(b) }, deleted},
+		"deleted on the old primary": {func(a, _ *fakeServer) { remove(a) }, deleted},
+		"deleted on the new primary": {func(_, b *fakeServer) { remove(b) }, deleted},
 		"lost on the old primary":    {func(a, _ *fakeServer) { lose(a) }, kept},
 		"lost on the new primary":    {func(_, b *fakeServer) { lose(b) }, kept},
-		"added again":                {func(a, b *fakeServer) { write(a); write(b); write(b, "192.0.2.7") }, kept},
-		"a conflict is resolved":     {func(a, _ *fakeServer) { write(a, "192.0.2.8"); write(a) }, kept},
-		"changed on the new primary": {func(a, b *fakeServer) { write(a); write(b, "192.0.2.8") }, "pc A=192.0.2.8; " + deleted},
+		"added again":                {func(a, b *fakeServer) { remove(a); remove(b); write(b, "192.0.2.7") }, kept},
+		"a conflict is resolved":     {func(a, _ *fakeServer) { write(a, "192.0.2.8"); remove(a) }, kept},
+		"changed on the new primary": {func(a, b *fakeServer) { remove(a); write(b, "192.0.2.8") }, "pc A=192.0.2.8; " + deleted},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -49,7 +50,7 @@ func TestMoveDistinguishesDeletionsFromLosses(t *testing.T) {
 				c.event(a, b)
 				w.selectServers("b")
 				w.want(c.want, b)
-				w.want("-", a)
+				w.want(zoneAbsent, a)
 			})
 		})
 	}
@@ -74,7 +75,7 @@ func TestChildZoneStartsWithForeignRecords(t *testing.T) {
 		w := newFixture(t)
 		a := w.server("a", v1alpha1.Primary, func(s *v1alpha1.DNSServer) { s.Spec.AllowedNamespaces = []string{"*"} })
 		w.create(zoneObject("zone", example), recordObject("ours.lab", "zone", "A", "192.0.2.1"))
-		w.start(0, false)
+		w.start()
 		time.Sleep(editSettled)
 		a.write(example, lab, "CNAME", "host.example.net")
 		a.write(example, "pc."+lab, "A", "192.0.2.7")
@@ -90,7 +91,7 @@ func TestChildZoneStartsWithForeignRecords(t *testing.T) {
 		w.wantDegraded("lab.example.org CNAME, pc.lab.example.org A")
 
 		a.write(lab, "pc."+lab, "A")
-		a.set(func() { delete(a.zones, lab) })
+		a.withLock(func() { delete(a.zones, lab) })
 		time.Sleep(editSettled)
 		if got := a.records(lab); got != "" {
 			t.Errorf("a deleted record is back after a loss: %q", got)
@@ -104,7 +105,7 @@ func TestSecondSplitHidesNoName(t *testing.T) {
 		w := newFixture(t)
 		a := w.server("a", v1alpha1.Primary)
 		w.create(zoneObject("zone", example), zoneObject("lab", lab))
-		w.start(0, false)
+		w.start()
 		time.Sleep(editSettled)
 		a.write(lab, "archived."+lab, "A", "192.0.2.7")
 		w.delete(zoneObject("lab", lab))
@@ -121,8 +122,8 @@ func TestSecondSplitHidesNoName(t *testing.T) {
 func TestWrongKeyIsNotReportedAsAnOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, a, c := newServedFixture(t)
-		a.set(func() { a.denied = true })
-		c.set(func() { c.denied = true })
+		a.withLock(func() { a.denied = true })
+		c.withLock(func() { c.denied = true })
 		time.Sleep(editSettled)
 		w.wantCondition(zoneObject("zone", example), v1alpha1.Ready, "False NotServing", "2 of 2 servers refuse", "may still answer clients")
 	})
@@ -130,7 +131,8 @@ func TestWrongKeyIsNotReportedAsAnOutage(t *testing.T) {
 
 func TestUnreachableServerReportsItsDeletion(t *testing.T) {
 	server := &v1alpha1.DNSServer{ObjectMeta: metav1.ObjectMeta{DeletionTimestamp: new(metav1.Now())}}
-	status := describe(server, nameserver.Health{}, errors.New("no route"), 1, time.Now())
+	const zones = 1
+	status := describe(server, nameserver.Health{}, errors.New("no route"), zones, time.Now())
 	if c := meta.FindStatusCondition(status.Conditions, v1alpha1.Ready); c.Reason != ReasonInUse || !strings.Contains(c.Message, "no route") {
 		t.Errorf("Ready is %+v", c)
 	}

@@ -46,9 +46,9 @@ func (p *plan) obstacle(key backend.Key) *readiness {
 // plan determines the changes for each primary, and adds new RRsets to the ledger before they are published. source is the content
 // from which primaries without the zone get the RRsets of other programs.
 func (r *reconciliation) plan(ctx context.Context, selected selection, primaries []*primary, source []backend.RRset) (*plan, error) {
-	read := slices.DeleteFunc(slices.Clone(primaries), func(s *primary) bool { return s.live == nil })
+	readable := slices.DeleteFunc(slices.Clone(primaries), func(s *primary) bool { return s.live == nil })
 	var zones [][]backend.RRset
-	for _, s := range read {
+	for _, s := range readable {
 		zones = append(zones, s.live)
 	}
 	if len(zones) == 0 && source != nil {
@@ -57,14 +57,13 @@ func (r *reconciliation) plan(ctx context.Context, selected selection, primaries
 
 	history := content.History{Published: r.state.versions, Held: r.held, Refused: map[types.NamespacedName]content.Fault{}}
 	children := childZones(r.below, selected)
-	var p *plan
-	var changes [][]backend.Change
-	for p == nil || r.correct(history, p, zones) {
+	p, changes := r.compare(newDesired(r.zone, r.records, history, children), zones)
+	for r.correctHistory(history, p, zones) {
 		p, changes = r.compare(newDesired(r.zone, r.records, history, children), zones)
 	}
 
 	moves := p.moves(r.state.versions)
-	for i, s := range read {
+	for i, s := range readable {
 		s.changes = slices.DeleteFunc(changes[i], func(c backend.Change) bool { return p.withheld[c.Key()] != nil })
 		content.Together(s.changes, moves)
 	}
@@ -72,7 +71,7 @@ func (r *reconciliation) plan(ctx context.Context, selected selection, primaries
 	for _, s := range primaries {
 		s.toVerify = maps.Clone(unready)
 	}
-	if len(read) == 0 {
+	if len(readable) == 0 {
 		return p, nil // a server that is still loading the zone may have RRsets of other programs with these names
 	}
 	return p, r.claim(ctx, p, p.sets)

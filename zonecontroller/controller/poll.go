@@ -30,7 +30,8 @@ func (c *Controller) poll(ctx context.Context) {
 	defer tick.Stop()
 	for ticks := 0; ; ticks++ {
 		for name, conn := range c.connections.usable() {
-			if ticks%downFactor != 0 && conn.available() == nil {
+			isDue := ticks%downFactor == 0 || conn.available() != nil
+			if !isDue {
 				continue
 			}
 			if conn.polling.TryLock() {
@@ -53,9 +54,9 @@ func (c *Controller) poll(ctx context.Context) {
 func (c *Controller) pollServer(ctx context.Context, server types.NamespacedName, conn *connection) {
 	queries, pollCtx := errgroup.WithContext(ctx)
 	queries.SetLimit(maxQueries)
-	for i, zone := range c.memory.on(server) {
+	for i, zone := range c.memory.zonesOn(server) {
 		if i > 0 && i%maxZonesPerSecond == 0 {
-			_ = sleep.For(pollCtx, time.Second)
+			_ = sleep.For(pollCtx, time.Second) // a cancellation is handled below
 		}
 		if pollCtx.Err() != nil {
 			break
@@ -78,16 +79,16 @@ func (c *Controller) pollServer(ctx context.Context, server types.NamespacedName
 // reached.
 func (c *Controller) pollZone(ctx context.Context, server types.NamespacedName, conn *connection, zone *zoneState) error {
 	soa, err := c.serial(ctx, conn, zone.name)
-	is := classify(err)
-	if is == unreachable && ctx.Err() == nil {
+	response := classify(err)
+	if response == unreachable && ctx.Err() == nil {
 		soa, err = c.serial(ctx, conn, zone.name) // the server may have closed an old connection
-		is = classify(err)
+		response = classify(err)
 	}
 	if ctx.Err() != nil {
 		return ctx.Err() // canceled, so the state of the server is unknown
 	}
-	c.opts.Metrics.polls.WithLabelValues(string(is)).Inc()
-	if is == unreachable {
+	c.opts.Metrics.polls.WithLabelValues(string(response)).Inc()
+	if response == unreachable {
 		return err
 	}
 	if conn.markUp() {
@@ -97,35 +98,38 @@ func (c *Controller) pollZone(ctx context.Context, server types.NamespacedName, 
 	}
 
 	changed := false
-	c.memory.update(zone, func() { changed = zone.updateFromPoll(zone.servers[server], is, soa.Serial, time.Now()) })
+	c.memory.update(zone, func() { changed = zone.updateFromPoll(zone.servers[server], response, soa.Serial, time.Now()) })
 	if changed {
-		c.opts.Log.Debug("a zone has changed on a server", "zone", zone.name, "server", server, "answer", is, "serial", soa.Serial)
+		c.opts.Log.Debug("a zone has changed on a server", "zone", zone.name, "server", server, "answer", response, "serial", soa.Serial)
 		c.reconcileSoon(ctx, zone.key)
 	}
 	return nil
 }
 
 // updateFromPoll stores the response of a server, and reports whether the zone must be reconciled.
-func (z *zoneState) updateFromPoll(s *serverState, is answer, serial uint32, now time.Time) bool {
+func (z *zoneState) updateFromPoll(s *serverState, response answer, serial uint32, now time.Time) bool {
 	switch {
 	case s.state == v1alpha1.Leaving:
 		return false
 	case z.refused: // the DNSZone is not accepted, so only its status is updated
-		return s.serial != 0 && s.state != v1alpha1.Pending && s.serves() != (is == served)
+		hasServed := s.serial != 0 && s.state != v1alpha1.Pending
+		startedServing := !s.serves() && response == served
+		stoppedServing := s.serves() && response != served
+		return hasServed && (startedServing || stoppedServing)
 	}
 
-	isContentKnown := serial == s.serial && !s.unread
-	same := is == s.answer && (is != served || isContentKnown)
-	if is != served && s.role == v1alpha1.Secondary {
+	hasNewContent := response == served && (serial != s.serial || s.unread)
+	changed := response != s.answer || hasNewContent
+	if response != served && s.role == v1alpha1.Secondary {
 		s.settings = nil // the server has lost the settings together with the zone
 	}
-	isServingSecondary := is == served && s.answer == served && s.role == v1alpha1.Secondary
+	isServingSecondary := response == served && s.answer == served && s.role == v1alpha1.Secondary
 	if !isServingSecondary {
-		return !same
+		return changed
 	}
 
-	fetched := s.state == v1alpha1.Serving && rfc2136.Newer(serial, s.serial) && !rfc2136.Newer(serial, z.serial)
-	if !same && !fetched {
+	isCatchingUp := s.state == v1alpha1.Serving && rfc2136.Newer(serial, s.serial) && !rfc2136.Newer(serial, z.serial)
+	if changed && !isCatchingUp {
 		return true
 	}
 	s.noteAnswer(serial, z.serial, now)
@@ -140,7 +144,7 @@ func (c *Controller) serial(ctx context.Context, conn *connection, zone string) 
 
 // reconcileAll requests the reconciliation of all zones on a server.
 func (c *Controller) reconcileAll(ctx context.Context, server types.NamespacedName) {
-	for _, zone := range c.memory.on(server) {
+	for _, zone := range c.memory.zonesOn(server) {
 		c.reconcileSoon(ctx, zone.key)
 	}
 }

@@ -28,8 +28,8 @@ type primary struct {
 	restoreFirst bool                  // write toRestore before raising the serial, because secondaries may have more lost RRsets
 	toVerify     map[backend.Key]bool  // RRsets that are changed in this reconciliation, or whose records are not ready
 	failed       map[backend.Key]error // rejected RRsets
-	unsigned     error                 // it has no keys, although the zone is signed
-	wrong        map[backend.Key]error // RRsets with other answers than specified
+	unsignedErr  error                 // it has no keys, although the zone is signed
+	wrongAnswers map[backend.Key]error // RRsets with other answers than specified
 
 	inherited    []backend.RRset // the zone at its former address
 	awaitsFormer bool            // its former address cannot be read, and may have the only copy of some RRsets
@@ -85,18 +85,18 @@ func (p *primary) read(ctx context.Context) {
 
 // noteLoss reports at once that a server has lost the zone. The state remains until the zone is restored.
 func (r *reconciliation) noteLoss(p *primary) {
-	what := "the server has lost the zone; it is created again"
+	message := "the server has lost the zone; it is created again"
 	switch {
 	case p.rolledBack:
-		what = fmt.Sprintf("the server has lost changes up to serial %d; missing records are restored, and existing ones are kept", p.serial)
-	case p.err != nil || p.live != nil || p.serial == 0: // otherwise it had the zone before
+		message = fmt.Sprintf("the server has lost changes up to serial %d; missing records are restored, and existing ones are kept", p.serial)
+	case !p.empty() || p.serial == 0: // the zone is not known to be missing, or the server never had it
 		return
 	}
 	if !p.lost {
 		p.lost = true
-		r.Events.zone(r.zone, EventLost, "%s: %s", p.name, what)
+		r.Events.zone(r.zone, EventLost, "%s: %s", p.name, message)
 	}
-	p.set(v1alpha1.Failed, what, r.now)
+	p.set(v1alpha1.Failed, message, r.now)
 	r.state.status.Servers = r.state.serverStatuses()
 	r.zoneStatuses.write(zoneKind, r.zone, r.state.status.DeepCopy())
 }
@@ -172,8 +172,8 @@ func (p *primary) create(ctx context.Context, want *settings, zone *zoneState, f
 	err := p.ensure(ctx, want, first)
 	former := *want
 	former.DNSSECPolicy = zone.signing.Policy
-	unknown := former.DNSSECPolicy == "" && len(zone.signing.Announced) > 0
-	hadOtherPolicy := zone.serial != 0 && former.DNSSECPolicy != want.DNSSECPolicy && !unknown
+	isFormerPolicyUnknown := former.DNSSECPolicy == "" && len(zone.signing.Announced) > 0
+	hadOtherPolicy := zone.serial != 0 && former.DNSSECPolicy != want.DNSSECPolicy && !isFormerPolicyUnknown
 	if errors.As(err, new(*nameserver.Unsupported)) && hadOtherPolicy {
 		return p.ensure(ctx, &former, first)
 	}
@@ -231,11 +231,11 @@ func (r *reconciliation) setStates(primaries []*primary) (healed bool) {
 			p.setFailed(p.err)
 			continue
 		}
-		if p.unsigned != nil && len(r.state.signing.Announced) > 0 {
-			p.setFailed(p.unsigned)
+		if p.unsignedErr != nil && len(r.state.signing.Announced) > 0 {
+			p.setFailed(p.unsignedErr)
 			continue
 		}
-		p.warning = cmp.Or(p.warning, p.unsigned)
+		p.warning = cmp.Or(p.warning, p.unsignedErr)
 		healed = healed || p.lost
 		p.setServing(p.filled)
 	}

@@ -34,7 +34,7 @@ func (p *primary) publish(ctx context.Context, plan *plan, want *settings, highe
 		if p.restoreFirst {
 			return
 		}
-		p.err = nil
+		p.err = nil // a failed restoration must not block our own records
 	}
 	p.apply(ctx, plan, soa)
 	if err := p.failed[plan.soa.Key]; err != nil && p.rolledBack {
@@ -47,6 +47,7 @@ func (p *primary) publish(ctx context.Context, plan *plan, want *settings, highe
 	if len(changes) > 0 {
 		p.Metrics.changed(changes, p.failed, p.err)
 		if soa, err := p.conn.DNS.SOA(ctx, p.zone.Spec.ZoneName); err == nil && !rfc2136.Newer(p.serial, soa.Serial) {
+			// If the serial has risen by more than one, another program may have written, too.
 			p.unread = rfc2136.Newer(soa.Serial, nextSerial(p.serial))
 			p.serial = soa.Serial
 		}
@@ -107,7 +108,7 @@ func (p *primary) apply(ctx context.Context, plan *plan, changes []backend.Chang
 		return false
 	}
 	for _, e := range backend.Errors(err) {
-		if e.Key == (backend.Key{}) {
+		if e.Key == (backend.Key{}) { // the whole update has failed
 			p.err = e
 			return false
 		}
@@ -136,7 +137,7 @@ func (p *primary) verify(ctx context.Context, plan *plan) {
 	if len(queries) > 0 {
 		for i, err := range p.conn.DNS.Answers(ctx, p.zone.Spec.ZoneName, queries) {
 			if err != nil {
-				p.wrong[queries[i].Key] = err
+				p.wrongAnswers[queries[i].Key] = err
 			}
 		}
 	}
@@ -152,9 +153,9 @@ func (p *primary) verifyByTransfer(ctx context.Context, referred []backend.RRset
 		key := referred[i].Key
 		set := has[key]
 		if err != nil {
-			p.wrong[key] = err
+			p.wrongAnswers[key] = err
 		} else if set == nil || !sameSet(set, &referred[i]) {
-			p.wrong[key] = fmt.Errorf("%s: the server's records differ from the DNSRecord. Check whether another program changes them", key)
+			p.wrongAnswers[key] = fmt.Errorf("%s: the server's records differ from the DNSRecord. Check whether another program changes them", key)
 		}
 	}
 }

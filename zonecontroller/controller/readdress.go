@@ -41,6 +41,7 @@ func (r *reconciliation) checkNewAddress(ctx context.Context, s *zoneServer) err
 				address, keyOf(other), s.location.Address)
 		}
 	}
+	// Test whether the control channel and the DNS address of s lead to one server.
 	if isSame, err := s.controls(ctx, s); err == nil && !isSame {
 		return fmt.Errorf("spec.address %s belongs to another server than spec.control: change both, or set the address to %s again",
 			address, s.location.Address)
@@ -78,7 +79,7 @@ func (r *reconciliation) readFormerMachines(ctx context.Context, primaries []*pr
 
 // isServedBeside reports whether another server has served the zone since before s left its address, and so has given s all records.
 func (z *zoneState) isServedBeside(s *serverState) bool {
-	return slices.ContainsFunc(z.sorted(), func(o *serverState) bool {
+	return slices.ContainsFunc(z.sortedServers(), func(o *serverState) bool {
 		return o != s && o.serves() && o.since.Before(s.location.LeftAt) && o.location.LeftAt.IsZero()
 	})
 }
@@ -98,8 +99,9 @@ func (r *reconciliation) readFormer(ctx context.Context, p *primary) peerCopy {
 	former := zoneServer{task: r.task, conn: conn}
 	brief, cancel := context.WithTimeout(ctx, formerTimeout)
 	defer cancel()
+	// A quick query comes first. If it fails, readZone returns its error without waiting for a transfer.
 	_, former.err = former.soa(brief)
-	live, soa, err := former.copyOf(ctx)
+	live, soa, err := former.readZone(ctx)
 	if err != nil {
 		return peerCopy{err: err}
 	}

@@ -29,7 +29,7 @@ type reconciliation struct {
 	below   []v1alpha1.DNSZone
 	state   *zoneState
 
-	held map[types.NamespacedName]bool // see holdRecords
+	held map[types.NamespacedName]bool // DNSRecords that have left the zone by mistake, see holdRecords
 }
 
 // task contains the fields that all steps need.
@@ -43,7 +43,7 @@ type result struct {
 	gone        bool // the zone was removed from all servers
 	again       bool // reconcile again at once
 	incomplete  bool // there are problems, and another attempt may help
-	manyChanges bool // see memory.pause
+	manyChanges bool // the next reconciliation is delayed, see memory.pause
 	// due is the deadline for the next reconciliation, or zero if there is no deadline.
 	due time.Time
 }
@@ -68,40 +68,43 @@ func (c *Controller) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	}
 
 	r.state = c.memory.begin(r.zone)
-	var end result
-	defer func() { r.storeState(ctx, req.NamespacedName, end) }()
+	var outcome result
+	defer func() { r.storeState(ctx, req.NamespacedName, outcome) }()
 	if err := r.load(ctx); err != nil {
 		r.reportUnread(err)
 		return reconcile.Result{}, err
 	}
 	if r.zone.DeletionTimestamp != nil {
-		end, err = r.remove(ctx)
+		outcome, err = r.remove(ctx)
 	} else {
-		end, err = r.serve(ctx)
+		outcome, err = r.serve(ctx)
 	}
-	c.opts.Metrics.reconciled(time.Since(r.now), err != nil, end.incomplete)
+	c.opts.Metrics.reconciled(time.Since(r.now), err != nil, outcome.incomplete)
 	if err != nil {
 		return reconcile.Result{}, err
 	}
 
-	wait := r.state.next(end)
-	if !end.due.IsZero() {
-		wait = min(wait, max(time.Until(end.due), time.Millisecond))
+	wait := r.state.next(outcome)
+	if !outcome.due.IsZero() {
+		untilDue := max(time.Until(outcome.due), time.Millisecond) // 0 would mean no further reconciliation
+		wait = min(wait, untilDue)
 	}
 	return reconcile.Result{RequeueAfter: wait}, nil
 }
 
 // storeState keeps the zone's state for its next reconciliation, unless the zone is gone.
-func (r *reconciliation) storeState(ctx context.Context, zone types.NamespacedName, end result) {
-	if end.gone {
+func (r *reconciliation) storeState(ctx context.Context, zone types.NamespacedName, outcome result) {
+	if outcome.gone {
 		r.memory.forget(zone)
 		return
 	}
-	if end.manyChanges {
-		r.state.pauseUntil = time.Now().Add(min(10*time.Since(r.now), maxPause))
+	if outcome.manyChanges {
+		const pauseFactor = 10 // relative to the duration of this reconciliation
+		pause := min(pauseFactor*time.Since(r.now), maxPause)
+		r.state.pauseUntil = time.Now().Add(pause)
 	}
 	r.memory.end(r.state)
-	if r.state.chosen {
+	if r.state.hasSelectedResults {
 		r.reconcileSoon(ctx, noZone)
 	}
 }
@@ -110,19 +113,24 @@ func (r *reconciliation) storeState(ctx context.Context, zone types.NamespacedNa
 const resync = 10 * time.Minute
 
 // next returns the time until the next reconciliation, unless an event requests it earlier.
-func (z *zoneState) next(end result) time.Duration {
+func (z *zoneState) next(outcome result) time.Duration {
 	switch {
-	case end.gone:
+	case outcome.gone:
 		return 0
-	case end.again:
+	case outcome.again:
 		return time.Millisecond
-	case !end.incomplete:
+	case !outcome.incomplete:
 		z.tries = 0
 		return resync
 	}
 	z.tries++
-	backoff := 500 * time.Millisecond << min(z.tries-1, 6)
-	return min(backoff, 30*time.Second)
+	const (
+		firstBackoff = 500 * time.Millisecond
+		maxBackoff   = 30 * time.Second
+		maxDoublings = 6
+	)
+	backoff := firstBackoff << min(z.tries-1, maxDoublings)
+	return min(backoff, maxBackoff)
 }
 
 // load reads the objects, the checkpoint and the ledger.

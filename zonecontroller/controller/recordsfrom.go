@@ -21,20 +21,23 @@ import (
 // noZone is the zone of DNSRecords without spec.zone.
 var noZone types.NamespacedName //nolint:gochecknoglobals // the zero name, never written
 
+// hasRecordsFrom is the only value in the index bySelecting.
+const hasRecordsFrom = "yes"
+
 func selectsRecords(o client.Object) []string {
 	if len(o.(*v1alpha1.DNSZone).Spec.RecordsFrom) == 0 {
 		return nil
 	}
-	return []string{"yes"}
+	return []string{hasRecordsFrom}
 }
 
 // selectingZones returns the zones with recordsFrom, sorted by name.
 func (c *Controller) selectingZones(ctx context.Context) ([]selectingZone, error) {
-	zones, err := c.listZones(ctx, client.MatchingFields{bySelecting: "yes"})
+	zones, err := c.listZones(ctx, client.MatchingFields{bySelecting: hasRecordsFrom})
 	var all []selectingZone
 	for i := range zones {
-		has, _ := content.Members(&zones[i]) // an error is part of the zone's status
-		all = append(all, selectingZone{&zones[i], has})
+		contains, _ := content.Members(&zones[i]) // an error is part of the zone's status
+		all = append(all, selectingZone{&zones[i], contains})
 	}
 	slices.SortFunc(all, func(a, b selectingZone) int { return strings.Compare(keyOf(a).String(), keyOf(b).String()) })
 	return all, err
@@ -42,7 +45,7 @@ func (c *Controller) selectingZones(ctx context.Context) ([]selectingZone, error
 
 type selectingZone struct {
 	*v1alpha1.DNSZone
-	has func(*v1alpha1.DNSRecord) bool
+	contains func(*v1alpha1.DNSRecord) bool
 }
 
 // recordsIn returns the DNSRecords that name a zone, and those that it selects.
@@ -52,8 +55,8 @@ func (c *Controller) recordsIn(ctx context.Context, z *v1alpha1.DNSZone) ([]v1al
 		return records, err
 	}
 	chosen, err := c.listRecords(ctx, noZone)
-	has, _ := content.Members(z) // after an error, the zone is not accepted
-	return append(records, slices.DeleteFunc(chosen, func(o v1alpha1.DNSRecord) bool { return !has(&o) })...), err
+	contains, _ := content.Members(z) // after an error, the zone is not accepted
+	return append(records, slices.DeleteFunc(chosen, func(o v1alpha1.DNSRecord) bool { return !contains(&o) })...), err
 }
 
 // zonesOfRecord returns the zones that a record belongs to.
@@ -68,7 +71,7 @@ func (c *Controller) zonesOfRecord(ctx context.Context, o client.Object) []recon
 		c.opts.Log.Error("DNSZones cannot be listed", "error", err)
 	}
 	for _, z := range selectors {
-		if z.has(r) {
+		if z.contains(r) {
 			requests = append(requests, reconcile.Request{NamespacedName: keyOf(z)})
 		}
 	}
@@ -88,9 +91,9 @@ func statusIn(zone types.NamespacedName, r *v1alpha1.DNSRecord) v1alpha1.RecordZ
 	if content.ZoneOf(r) != noZone {
 		return statusOf(r)
 	}
-	in := content.In(zone, r)
-	in.Name = ""
-	return in
+	status := content.In(zone, r)
+	status.Name = ""
+	return status
 }
 
 // lastStatus returns the last result of a zone for a record that it selects.
@@ -111,20 +114,20 @@ func (c *Controller) reportSelectedRecords(ctx context.Context, now time.Time) (
 		return reconcile.Result{}, err
 	}
 
-	early := false
+	awaitsZone := false
 	for i := range records {
 		r := &records[i]
 		if r.DeletionTimestamp != nil {
 			continue
 		}
-		in, known := c.zonesWith(r, selectors)
+		results, known := c.zonesWith(r, selectors)
 		switch {
 		case !known: // the zone requests another update after its reconciliation
-		case len(in) > 0:
-			first := slices.IndexFunc(selectors, func(z selectingZone) bool { return keyOf(z).String() == in[0].Name })
-			c.reportRecord(r, statusOf(r), summary(in), selectors[first].Spec.ZoneName, now, in...)
+		case len(results) > 0:
+			first := slices.IndexFunc(selectors, func(z selectingZone) bool { return keyOf(z).String() == results[0].Name })
+			c.reportRecord(r, statusOf(r), summary(results), selectors[first].Spec.ZoneName, now, results...)
 		case now.Sub(r.CreationTimestamp.Time) < 2*missingGrace: // its zone may be created at the same time
-			early = true
+			awaitsZone = true
 		default:
 			c.reportRecord(r, statusOf(r), v1alpha1.RecordZone{
 				ObservedGeneration: r.Generation, Reason: ReasonZoneNotFound,
@@ -132,7 +135,7 @@ func (c *Controller) reportSelectedRecords(ctx context.Context, now time.Time) (
 			}, "", now)
 		}
 	}
-	if early {
+	if awaitsZone {
 		return reconcile.Result{RequeueAfter: missingGrace}, nil
 	}
 	return reconcile.Result{}, nil
@@ -140,9 +143,9 @@ func (c *Controller) reportSelectedRecords(ctx context.Context, now time.Time) (
 
 // zonesWith returns the results of all zones that select a record. They are unknown until each zone has processed the
 // current version of the record.
-func (c *Controller) zonesWith(r *v1alpha1.DNSRecord, selectors []selectingZone) (in []v1alpha1.RecordZone, known bool) {
+func (c *Controller) zonesWith(r *v1alpha1.DNSRecord, selectors []selectingZone) (results []v1alpha1.RecordZone, known bool) {
 	for _, z := range selectors {
-		if !z.has(r) {
+		if !z.contains(r) {
 			continue
 		}
 		s := c.memory.lastStatus(keyOf(z), r)
@@ -150,21 +153,21 @@ func (c *Controller) zonesWith(r *v1alpha1.DNSRecord, selectors []selectingZone)
 			return nil, false
 		}
 		s.Name = keyOf(z).String()
-		in = append(in, s)
+		results = append(results, s)
 	}
-	return in, true
+	return results, true
 }
 
 // summary combines the results of all zones. The record is ready if it is ready in each of them.
-func summary(in []v1alpha1.RecordZone) v1alpha1.RecordZone {
-	is := in[0]
-	if i := slices.IndexFunc(in, func(z v1alpha1.RecordZone) bool { return !z.Ready }); i >= 0 {
-		is = in[i]
+func summary(results []v1alpha1.RecordZone) v1alpha1.RecordZone {
+	combined := results[0]
+	if i := slices.IndexFunc(results, func(z v1alpha1.RecordZone) bool { return !z.Ready }); i >= 0 {
+		combined = results[i]
 	}
-	if !is.Ready && len(in) > 1 {
-		is.Message = clip(is.Name + ": " + is.Message)
+	if !combined.Ready && len(results) > 1 {
+		combined.Message = clip(combined.Name + ": " + combined.Message)
 	}
-	is.Name = ""
-	is.FQDN = in[0].FQDN
-	return is
+	combined.Name = ""
+	combined.FQDN = results[0].FQDN
+	return combined
 }

@@ -29,8 +29,7 @@ func (w *fixture) wantIn(name string, want ...string) {
 	w.t.Helper()
 	var got []string
 	for _, in := range w.record(name).Status.Zones {
-		is := in.Name + " " + in.FQDN + " " + in.Reason
-		got = append(got, is)
+		got = append(got, in.Name+" "+in.FQDN+" "+in.Reason)
 	}
 	if !slices.Equal(got, want) {
 		w.t.Errorf("%s is in %q, want %q", name, got, want)
@@ -50,7 +49,7 @@ func TestRecordIsPublishedInEveryZoneThatSelectsIt(t *testing.T) {
 		one := labelled(recordObject("one", "", "A", "192.0.2.2"), outside)
 		none := recordObject("none", "", "A", "192.0.2.3")
 		w.create(first, second, named, both, one, none)
-		w.start(0, false)
+		w.start()
 		time.Sleep(settled)
 		w.want("both A=192.0.2.1; named A=192.0.2.9; one A=192.0.2.2", a)
 		if got := a.records("example.com"); got != "both A=192.0.2.1" {
@@ -82,7 +81,7 @@ func TestRecordIsPublishedInEveryZoneThatSelectsIt(t *testing.T) {
 		w.wantRecord("none-a", "True Answered")
 
 		before, steps := w.record("both-a").ResourceVersion, len(w.steps)
-		w.start(0, false) // a restart must change nothing
+		w.start() // a restart must change nothing
 		time.Sleep(resync + settled)
 		if w.record("both-a").ResourceVersion != before || len(w.steps) != steps {
 			t.Errorf("unexpected writes: %q", w.steps[steps:])
@@ -105,7 +104,7 @@ func TestRecordRejectedByOneZoneStaysInTheOther(t *testing.T) {
 		guest := labelled(recordObject("guest", "", "A", "192.0.2.2"), shop)
 		guest.Namespace = "team"
 		w.create(first, second, alias, labelled(recordObject("www", "", "A", "192.0.2.1"), shop), guest)
-		w.start(0, false)
+		w.start()
 		time.Sleep(settled)
 		w.want("www A=192.0.2.1", a)
 		if got := a.records("example.com"); got != "www CNAME=host.example.net" {

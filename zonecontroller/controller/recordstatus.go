@@ -32,15 +32,15 @@ func statusOf(r *v1alpha1.DNSRecord) v1alpha1.RecordZone {
 	return s
 }
 
-// reportRecord updates the status of a record if it has changed. in are the zones that select it.
+// reportRecord updates the status of a record if it has changed. selectedBy are the zones that select it.
 func (c *Controller) reportRecord(
-	r *v1alpha1.DNSRecord, before, next v1alpha1.RecordZone, zone string, now time.Time, in ...v1alpha1.RecordZone,
+	r *v1alpha1.DNSRecord, before, next v1alpha1.RecordZone, zone string, now time.Time, selectedBy ...v1alpha1.RecordZone,
 ) {
-	if next == before && slices.Equal(in, r.Status.Zones) {
+	if next == before && slices.Equal(selectedBy, r.Status.Zones) {
 		return
 	}
 	status := v1alpha1.DNSRecordStatus{
-		ObservedGeneration: r.Generation, Conditions: slices.Clone(r.Status.Conditions), FQDN: next.FQDN, Zone: zone, Zones: in,
+		ObservedGeneration: r.Generation, Conditions: slices.Clone(r.Status.Conditions), FQDN: next.FQDN, Zone: zone, Zones: selectedBy,
 	}
 	setCondition(&status.Conditions, r.Generation, now, v1alpha1.Ready, readiness{next.Ready, next.Reason, next.Message})
 	c.statuses.write(recordKind, r, status)
@@ -95,7 +95,7 @@ func (r *reconciliation) reportRecords(plan *plan, primaries []*primary) {
 			return plan.readiness(part.Key, primaries), part.Name
 		case published:
 			return readiness{reason: f.Reason, message: fmt.Sprintf("%v; its earlier version (%s) stays in DNS", f, part.Key)}, part.Name
-		case plan.compared:
+		case plan.compared: // the servers were read, and no published version was found
 			before.FQDN = ""
 		}
 		return readiness{reason: f.Reason, message: f.Error()}, before.FQDN
@@ -103,44 +103,46 @@ func (r *reconciliation) reportRecords(plan *plan, primaries []*primary) {
 }
 
 // reportAllRecords sets the same status for all records. If the zone is still answered, records that are ready keep their status.
-func (r *reconciliation) reportAllRecords(answered bool, is readiness) {
+func (r *reconciliation) reportAllRecords(answered bool, outcome readiness) {
 	r.reportWith(func(record *v1alpha1.DNSRecord, before v1alpha1.RecordZone) (readiness, string) {
 		if before.Ready && before.ObservedGeneration == record.Generation && answered {
 			return readiness{before.Ready, before.Reason, before.Message}, before.FQDN
 		}
-		return is, before.FQDN
+		return outcome, before.FQDN
 	})
 }
 
 // reportWith updates the statuses of all records with the readiness and name that evaluate returns. Results that are not
 // part of the status yet are stored.
-func (r *reconciliation) reportWith(evaluate func(record *v1alpha1.DNSRecord, before v1alpha1.RecordZone) (is readiness, fqdn string)) {
+func (r *reconciliation) reportWith(
+	evaluate func(record *v1alpha1.DNSRecord, before v1alpha1.RecordZone) (outcome readiness, fqdn string),
+) {
 	reported := map[types.UID]v1alpha1.RecordZone{}
 	r.state.records = 0
 	r.state.ready = 0
-	r.state.chosen = false
+	r.state.hasSelectedResults = false
 	for i := range r.records {
 		record := &r.records[i]
 		if record.DeletionTimestamp != nil {
 			continue
 		}
 		before := r.state.lastStatus(record)
-		is, fqdn := evaluate(record, before)
+		outcome, fqdn := evaluate(record, before)
 		next := v1alpha1.RecordZone{
-			ObservedGeneration: record.Generation, FQDN: fqdn, Ready: is.ready, Reason: is.reason, Message: clip(is.message),
+			ObservedGeneration: record.Generation, FQDN: fqdn, Ready: outcome.ready, Reason: outcome.reason, Message: clip(outcome.message),
 		}
 		r.state.records++
-		if is.ready {
+		if outcome.ready {
 			r.state.ready++
 		}
 
-		chosen := content.ZoneOf(record) == noZone
-		if !chosen {
+		isSelectedByLabels := content.ZoneOf(record) == noZone
+		if !isSelectedByLabels {
 			r.reportRecord(record, before, next, r.state.name, r.now)
 		}
 		if next != statusIn(r.state.key, record) {
 			reported[record.UID] = next
-			r.state.chosen = r.state.chosen || chosen
+			r.state.hasSelectedResults = r.state.hasSelectedResults || isSelectedByLabels
 		}
 	}
 	r.state.reported = reported
@@ -148,8 +150,8 @@ func (r *reconciliation) reportWith(evaluate func(record *v1alpha1.DNSRecord, be
 
 // readiness returns the result for an RRset on all primaries.
 func (p *plan) readiness(key backend.Key, primaries []*primary) readiness {
-	if is := p.obstacle(key); is != nil {
-		return *is
+	if outcome := p.obstacle(key); outcome != nil {
+		return *outcome
 	}
 	if len(primaries) == 0 {
 		return readiness{
@@ -161,8 +163,8 @@ func (p *plan) readiness(key backend.Key, primaries []*primary) readiness {
 		}
 	}
 	for _, s := range primaries {
-		if is := s.readiness(key); !is.ready {
-			return is
+		if outcome := s.readiness(key); !outcome.ready {
+			return outcome
 		}
 	}
 	return readiness{ready: true, reason: ReasonAnswered, message: "every primary answers it authoritatively"}
@@ -170,7 +172,7 @@ func (p *plan) readiness(key backend.Key, primaries []*primary) readiness {
 
 // readiness returns the result for an RRset on one primary.
 func (p *primary) readiness(key backend.Key) readiness {
-	failed, wrong := p.failed[key], p.wrong[key]
+	failed, wrong := p.failed[key], p.wrongAnswers[key]
 	mayHaveChanged := p.toVerify[key] || p.serial == 0 || p.lost
 	isVerified := p.updated && p.toVerify[key] && wrong == nil // then p.err is about other RRsets
 	switch {

@@ -136,7 +136,7 @@ func (r *reconciliation) leftRecords(ctx context.Context) (left []*v1alpha1.DNSR
 func (r *reconciliation) appliedReferences() (servers, records []string) {
 	before := r.state.checkpoint.Zone()
 	servers, records = before.ServerReferences, before.RecordReferences
-	if _, selected := r.state.count(); selected == len(r.state.servers) {
+	if _, selected := r.state.countServers(); selected == len(r.state.servers) { // no server is leaving
 		servers = serverReferences(r.zone).IDs()
 	}
 	if len(r.held) == 0 && len(r.state.awaited.objects) == 0 {

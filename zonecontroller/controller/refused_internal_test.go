@@ -31,52 +31,52 @@ func (w *fixture) goneAfter(name string) time.Duration {
 // If the server may have the zone, its deletion waits for orphanAfter, and published records are kept.
 func TestRejectedZoneDoesNotBlockServerDeletion(t *testing.T) {
 	for name, c := range map[string]struct {
-		before, after func(*fakeServer)
-		least, most   time.Duration
-		holds         string
+		before, after    func(*fakeServer)
+		minWait, maxWait time.Duration
+		wantRecords      string
 	}{
 		"unreachable at first": {
-			before: func(s *fakeServer) { s.up = false },
-			after:  func(s *fakeServer) { s.up = true },
-			most:   settled,
-			holds:  "-",
+			before:      func(s *fakeServer) { s.up = false },
+			after:       func(s *fakeServer) { s.up = true },
+			maxWait:     settled,
+			wantRecords: zoneAbsent,
 		},
 		"permanently unreachable": {
-			before: func(s *fakeServer) { s.up = false },
-			after:  func(*fakeServer) {},
-			least:  orphanAfter,
-			most:   orphanAfter + time.Minute,
-			holds:  "-",
+			before:      func(s *fakeServer) { s.up = false },
+			after:       func(*fakeServer) {},
+			minWait:     orphanAfter,
+			maxWait:     orphanAfter + time.Minute,
+			wantRecords: zoneAbsent,
 		},
 		"published": {
-			before: func(*fakeServer) {},
-			after:  func(*fakeServer) {},
-			least:  orphanAfter,
-			most:   orphanAfter + time.Minute,
-			holds:  "www A=192.0.2.1",
+			before:      func(*fakeServer) {},
+			after:       func(*fakeServer) {},
+			minWait:     orphanAfter,
+			maxWait:     orphanAfter + time.Minute,
+			wantRecords: "www A=192.0.2.1",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w := newFixture(t)
 				a, b := w.server("a", v1alpha1.Primary), w.server("b", v1alpha1.Primary)
-				b.set(func() { c.before(b) })
+				b.withLock(func() { c.before(b) })
 				z := zoneObject("zone", example)
 				w.create(z, recordObject("www", "zone", "A", "192.0.2.1"))
-				w.start(0, false)
+				w.start()
 				time.Sleep(settled)
 				change(w, z, func(z *v1alpha1.DNSZone) {
 					z.Spec.ServerSelector = metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{{Key: "a", Operator: "Like"}}}
 				})
 				time.Sleep(settled)
 				w.wantZone("zone", "False NotAccepted", "False InvalidSelector", "none")
-				b.set(func() { c.after(b) })
+				b.withLock(func() { c.after(b) })
 				w.delete(&v1alpha1.DNSServer{ObjectMeta: metav1.ObjectMeta{Namespace: "dns", Name: "b"}})
-				if took := w.goneAfter("b"); took < c.least || took > c.most {
-					t.Errorf("the DNSServer was deleted after %s, want from %s to %s", took, c.least, c.most)
+				if took := w.goneAfter("b"); took < c.minWait || took > c.maxWait {
+					t.Errorf("the DNSServer was deleted after %s, want from %s to %s", took, c.minWait, c.maxWait)
 				}
 				w.want("www A=192.0.2.1", a)
-				w.want(c.holds, b)
+				w.want(c.wantRecords, b)
 			})
 		})
 	}
@@ -106,7 +106,7 @@ func TestCatalogAndZoneWithOneNameAreNotMerged(t *testing.T) {
 			a := w.server("a", v1alpha1.Primary)
 			c := w.catalogSecondary("c", a)
 			w.create(zoneObject("zone", example))
-			w.start(0, false)
+			w.start()
 			time.Sleep(settled)
 			before := a.records(catalogZone)
 			w.create(namesake(), recordObject("www", "namesake", "A", "192.0.2.1"))
@@ -126,7 +126,7 @@ func TestCatalogAndZoneWithOneNameAreNotMerged(t *testing.T) {
 			a, b := w.server("a", v1alpha1.Primary), w.server("b", v1alpha1.Primary)
 			z, member := namesake(), zoneObject("zone", example)
 			w.create(z, recordObject("www", "namesake", "A", "192.0.2.1"))
-			w.start(0, false)
+			w.start()
 			time.Sleep(settled)
 			w.catalogSecondary("c", a, b)
 			w.create(member)

@@ -16,23 +16,23 @@ func (r *reconciliation) reject(ctx context.Context, fault *content.Fault) resul
 	serversRemain := r.releaseDeleted(ctx)
 	answered := r.observe(ctx)
 	message := fault.Error()
-	ofRecords := fmt.Sprintf("DNSZone %s is not accepted: %s", r.state.key, message)
-	r.reportAllRecords(answered, readiness{reason: ReasonZoneNotReady, message: ofRecords})
+	recordMessage := fmt.Sprintf("DNSZone %s is not accepted: %s", r.state.key, message)
+	r.reportAllRecords(answered, readiness{reason: ReasonZoneNotReady, message: recordMessage})
 
 	status := r.state.status.DeepCopy()
 	if status.Ready != "" {
-		serving, wanted := r.state.count()
+		serving, wanted := r.state.countServers()
 		status.Ready = fmt.Sprintf("%d/%d", serving, wanted)
 	}
-	r.condition(status, v1alpha1.Accepted, false, fault.Reason, message)
-	r.condition(status, v1alpha1.Ready, false, ReasonNotAccepted, message)
+	r.setFalse(status, v1alpha1.Accepted, fault.Reason, message)
+	r.setFalse(status, v1alpha1.Ready, ReasonNotAccepted, message)
 	meta.RemoveStatusCondition(&status.Conditions, v1alpha1.Degraded)
 	if c := meta.FindStatusCondition(r.state.status.Conditions, v1alpha1.Accepted); c == nil || c.Reason != fault.Reason {
 		r.Events.zone(r.zone, EventNotAccepted, "%s", message)
 	}
 	r.state.refused = true
 	r.writeStatus(status)
-	return result{incomplete: serversRemain} // otherwise, it is reconciled again after an event
+	return result{incomplete: serversRemain} // without such servers, only an event causes the next reconciliation
 }
 
 // observe updates the states of the servers of a zone that is not accepted, and reports whether all primaries still answer.
@@ -53,8 +53,10 @@ func (r *reconciliation) observe(ctx context.Context) (answered bool) {
 		if s.err != nil {
 			s.setFailed(fmt.Errorf("%w; nothing is restored while the DNSZone is not accepted", s.err))
 		} else if !s.serves() {
-			s.setServing(false)
+			const filled = false
+			s.setServing(filled)
 		}
 	})
-	return !slices.ContainsFunc(servers, func(s *zoneServer) bool { return s.role == v1alpha1.Primary && classify(s.err) == notServed })
+	isPrimaryWithoutZone := func(s *zoneServer) bool { return s.role == v1alpha1.Primary && classify(s.err) == notServed }
+	return !slices.ContainsFunc(servers, isPrimaryWithoutZone)
 }

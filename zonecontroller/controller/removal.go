@@ -33,7 +33,7 @@ func orphanTime(z *v1alpha1.DNSZone) time.Duration {
 type leavingServer struct {
 	zoneServer
 	ledger    types.UID
-	successor *successor // may be nil
+	successor *successor // the DNSZone that takes over the zone on this server, or nil
 	catalog   string     // catalog zone because of which the server keeps the zone
 
 	beforeFill []backend.RRset // the content of a primary before the zone was created on other primaries in this reconciliation
@@ -48,7 +48,8 @@ func (r *reconciliation) remove(ctx context.Context) (result, error) {
 	for _, s := range r.state.servers {
 		s.startLeaving(r.now)
 	}
-	r.reportAllRecords(false, readiness{reason: ReasonZoneNotReady, message: fmt.Sprintf("DNSZone %s is being deleted", r.state.key)})
+	const answered = false
+	r.reportAllRecords(answered, readiness{reason: ReasonZoneNotReady, message: fmt.Sprintf("DNSZone %s is being deleted", r.state.key)})
 	r.release(ctx, r.openLeaving(ctx), nil)
 	r.notifyAgain(ctx)
 	if len(r.state.servers) > 0 {
@@ -68,7 +69,7 @@ func (r *reconciliation) remove(ctx context.Context) (result, error) {
 
 // openLeaving returns the servers from which the zone is being removed.
 func (r *reconciliation) openLeaving(ctx context.Context) (leaving []*leavingServer) {
-	for _, s := range r.state.sorted() {
+	for _, s := range r.state.sortedServers() {
 		if s.state != v1alpha1.Leaving {
 			continue
 		}
@@ -91,7 +92,8 @@ func (r *reconciliation) release(ctx context.Context, leaving []*leavingServer, 
 	deleteOurs := func(l *leavingServer) {
 		l.err = l.deleteOwnRecords(ctx)
 		// A server that rejects the update may still delete the whole zone, for example one that has no content yet.
-		if refuses(l.err) && l.successor == nil && l.removeZone(ctx) == nil && l.unserved(ctx) == nil {
+		mayDeleteZone := refuses(l.err) && l.successor == nil
+		if mayDeleteZone && l.removeZone(ctx) == nil && l.checkUnserved(ctx) == nil {
 			l.err = nil
 		}
 	}
@@ -128,14 +130,14 @@ func (r *reconciliation) release(ctx context.Context, leaving []*leavingServer, 
 // releaseDeleted removes servers that are being deleted from a zone that is not accepted, and reports whether any remain.
 // It deletes nothing in DNS: a server that still has the zone is given up like one that cannot be reached.
 func (r *reconciliation) releaseDeleted(ctx context.Context) (remain bool) {
-	for _, s := range r.state.sorted() {
+	for _, s := range r.state.sortedServers() {
 		if !slices.ContainsFunc(r.servers, func(o v1alpha1.DNSServer) bool { return keyOf(&o) == s.name && o.DeletionTimestamp != nil }) {
 			continue
 		}
 		s.startLeaving(r.now)
 		l := r.newLeavingServer(ctx, s)
 		if l.err == nil {
-			l.err = l.unserved(ctx)
+			l.err = l.checkUnserved(ctx)
 		}
 		if l.finishLeaving() {
 			delete(r.state.servers, s.name)
@@ -146,8 +148,8 @@ func (r *reconciliation) releaseDeleted(ctx context.Context) (remain bool) {
 	return remain
 }
 
-// unserved returns nil if the server does not serve the zone. It deletes a zone that was created there but never served.
-func (l *leavingServer) unserved(ctx context.Context) error {
+// checkUnserved returns nil if the server does not serve the zone. It deletes a zone that was created there but never served.
+func (l *leavingServer) checkUnserved(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, l.Call)
 	defer cancel()
 	_, err := l.conn.DNS.SOA(ctx, l.zone.Spec.ZoneName)

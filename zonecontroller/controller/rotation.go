@@ -36,12 +36,14 @@ func openChannel(c nameserver.RNDC) (Channel, error) {
 // rotationDue reports whether to check the key now. If a server has not accepted a new key for a long time, it is only
 // checked every ten minutes.
 func (c *Controller) rotationDue(s *v1alpha1.DNSServer, now time.Time) bool {
-	is := meta.FindStatusCondition(s.Status.Conditions, v1alpha1.KeyCurrent)
-	if is == nil || is.Reason != ReasonKeyNotTaken || is.ObservedGeneration != s.Generation {
+	condition := meta.FindStatusCondition(s.Status.Conditions, v1alpha1.KeyCurrent)
+	if condition == nil || condition.Reason != ReasonKeyNotTaken || condition.ObservedGeneration != s.Generation {
 		return true
 	}
-	waits := now.Sub(is.LastTransitionTime.Time)
-	return waits < 5*time.Minute || waits%(10*time.Minute) < 2*c.opts.Probe
+	const patience, slowInterval = 5 * time.Minute, 10 * time.Minute
+	waited := now.Sub(condition.LastTransitionTime.Time)
+	startsInterval := waited%slowInterval < 2*c.opts.Probe // this window is long enough to contain a probe
+	return waited < patience || startsInterval
 }
 
 // rotate takes the next step of a key rotation if there is one, and returns the state of the key.
@@ -139,11 +141,11 @@ func (c *Controller) channelsWithKey(ctx context.Context, secret *corev1.Secret)
 // await returns nil if all servers accept the next key or, at the end of the rotation, if all servers reject the previous key. Otherwise it
 // sends rndc reconfig, because the kubelet updates the Secret in the servers' pods with a delay. The current key is tested first: a server
 // gives no reason for a rejection, so a rejection is only meaningful if the current key works.
-func (c *Controller) await(ctx context.Context, channels []nameserver.RNDC, t *keyfile.Turn) error {
-	var waits error
-	for _, to := range channels {
-		to.Key = t.Used
-		control, err := c.opts.Channel(to)
+func (c *Controller) await(ctx context.Context, channels []nameserver.RNDC, turn *keyfile.Turn) error {
+	var pendingErr error
+	for _, channel := range channels {
+		channel.Key = turn.Used
+		control, err := c.opts.Channel(channel)
 		if err == nil {
 			_, err = control.Status(ctx)
 		}
@@ -151,8 +153,8 @@ func (c *Controller) await(ctx context.Context, channels []nameserver.RNDC, t *k
 			return err
 		}
 
-		to.Key = t.Await
-		probe, err := c.opts.Channel(to)
+		channel.Key = turn.Await
+		probe, err := c.opts.Channel(channel)
 		if err == nil {
 			_, err = probe.Status(ctx)
 		}
@@ -160,7 +162,7 @@ func (c *Controller) await(ctx context.Context, channels []nameserver.RNDC, t *k
 		switch {
 		case err != nil && !refused:
 			return err
-		case refused == t.Refused:
+		case refused == turn.Refused: // the server already treats the key as this step requires
 			continue
 		}
 
@@ -169,13 +171,13 @@ func (c *Controller) await(ctx context.Context, channels []nameserver.RNDC, t *k
 			return err
 		}
 		what := "does not accept the next key yet, so the current key is kept"
-		if t.Refused {
+		if turn.Refused {
 			what = "still accepts the previous key"
 		}
-		waits = fmt.Errorf(
+		pendingErr = fmt.Errorf(
 			"%s %s: the Secret can take two minutes to reach the pod; if this persists, check that named.conf includes its control.conf",
-			to.Address, what,
+			channel.Address, what,
 		)
 	}
-	return waits
+	return pendingErr
 }

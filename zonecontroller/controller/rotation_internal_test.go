@@ -22,9 +22,9 @@ import (
 
 // fakeChannel is a process's connection to the control channel of a fakeServer.
 type fakeChannel struct {
-	p *process
-	s *fakeServer
-	c nameserver.RNDC
+	process *process
+	server  *fakeServer
+	config  nameserver.RNDC
 }
 
 // acceptsKey reports whether a controls statement contains a key and its secret.
@@ -34,18 +34,18 @@ func acceptsKey(controls string, k keyfile.Key) bool {
 }
 
 func (p *process) channel(c nameserver.RNDC) (Channel, error) {
-	p.w.mu.Lock()
-	defer p.w.mu.Unlock()
+	p.fixture.mu.Lock()
+	defer p.fixture.mu.Unlock()
 	name, _, _ := strings.Cut(c.Address, ".")
-	return &fakeChannel{p, p.w.servers["dns/"+name], c}, nil
+	return &fakeChannel{p, p.fixture.servers["dns/"+name], c}, nil
 }
 
 // Status implements Channel.
 func (f *fakeChannel) Status(context.Context) (rndc.Status, error) {
-	f.s.mu.Lock()
-	defer f.s.mu.Unlock()
-	if !acceptsKey(f.s.controls, f.c.Key) {
-		return rndc.Status{}, &rndc.Denied{Addr: f.c.Address, Key: f.c.Key.Name}
+	f.server.mu.Lock()
+	defer f.server.mu.Unlock()
+	if !acceptsKey(f.server.controls, f.config.Key) {
+		return rndc.Status{}, &rndc.Denied{Addr: f.config.Address, Key: f.config.Key.Name}
 	}
 	return rndc.Status{}, nil
 }
@@ -55,21 +55,22 @@ func (f *fakeChannel) Reconfig(ctx context.Context) error {
 	if _, err := f.Status(ctx); err != nil {
 		return err
 	}
-	return f.p.step("reconfig "+f.s.name, func() error {
-		f.s.set(func() { f.s.controls = f.s.mounted })
+	return f.process.step("reconfig "+f.server.name, func() error {
+		f.server.withLock(func() { f.server.controls = f.server.mounted })
 		return nil
 	})
 }
 
 // serversWithSharedKey adds two servers whose shared control key is due for rotation in a minute. Secret updates reach them with a delay.
 func (w *fixture) serversWithSharedKey(mountDelay time.Duration) (secret *corev1.Secret, servers []*fakeServer) {
+	const rotateAfter = 720 * time.Hour
 	key := keyfile.Key{Name: "rndc", Algorithm: "hmac-sha256", Secret: "c2VjcmV0"}
 	controls := key.Statement() + "controls { inet * port 953 allow { 10.0.0.0/8; } keys { \"rndc\"; }; };\n"
 	secret = &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace:   "dns",
 			Name:        "control",
-			Annotations: map[string]string{keySince: time.Now().Add(time.Minute - 720*time.Hour).Format(time.RFC3339)},
+			Annotations: map[string]string{keySince: time.Now().Add(time.Minute - rotateAfter).Format(time.RFC3339)},
 		},
 		Data: map[string][]byte{"key": []byte(key.Statement()), "control.conf": []byte(controls)},
 	}
@@ -80,21 +81,21 @@ func (w *fixture) serversWithSharedKey(mountDelay time.Duration) (secret *corev1
 				RNDC: &v1alpha1.RNDC{Address: name + ".example.net:953", Key: v1alpha1.SecretReference{Name: "control"}},
 			}
 			if name == "a" {
-				o.Spec.Control.RNDC.RotateAfter = &metav1.Duration{Duration: 720 * time.Hour}
+				o.Spec.Control.RNDC.RotateAfter = &metav1.Duration{Duration: rotateAfter}
 			}
 		})
-		s.set(func() { s.controls, s.mounted = controls, controls })
+		s.withLock(func() { s.controls, s.mounted = controls, controls })
 		servers = append(servers, s)
 	}
 	go func() {
 		for w.t.Context().Err() == nil {
-			now := w.secret()
+			snapshot := w.secret()
 			select {
 			case <-w.t.Context().Done():
 			case <-time.After(mountDelay):
 			}
 			for _, s := range servers {
-				s.set(func() { s.mounted = string(now.Data["control.conf"]) })
+				s.withLock(func() { s.mounted = string(snapshot.Data["control.conf"]) })
 			}
 		}
 	}()
@@ -118,12 +119,15 @@ func (w *fixture) wantRotated(servers []*fakeServer) {
 	w.t.Helper()
 	secret := w.secret()
 	key, err := keyfile.Parse(secret.Data)
-	if err != nil || !strings.HasPrefix(key.Name, "rndc-2000") || len(secret.Data) != 2 {
+	isNewKey := err == nil && strings.HasPrefix(key.Name, "rndc-2000") // the simulated clock starts in the year 2000
+	hasLeftovers := len(secret.Data) != 2                              // only key and control.conf may remain
+	if !isNewKey || hasLeftovers {
 		w.t.Errorf("%v, key %s; %q", err, key.Name, secret.Data)
 	}
 	want := "\ncontrols { inet * port 953 allow { 10.0.0.0/8; } keys { \"" + key.Name + "\"; }; };\n"
 	for _, s := range servers {
-		if !strings.HasSuffix(s.controls, want) || strings.Count(s.controls, "secret") != 1 || !acceptsKey(s.controls, key) {
+		hasOneKey := strings.HasSuffix(s.controls, want) && strings.Count(s.controls, "secret") == 1
+		if !hasOneKey || !acceptsKey(s.controls, key) {
 			w.t.Errorf("%s has loaded %s\nwant %s", s.name, s.controls, want)
 		}
 	}
@@ -133,10 +137,12 @@ func TestKeyIsRotatedWithoutLosingControl(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t)
 		_, servers := w.serversWithSharedKey(70 * time.Second)
-		w.start(0, false)
+		w.start()
 		time.Sleep(50 * time.Second)
-		if w.secret().Data["next"] != nil || w.serverCondition("a", v1alpha1.KeyCurrent) != "True KeyInTime" ||
-			w.serverCondition("b", v1alpha1.KeyCurrent) != "none" {
+		if w.secret().Data["next"] != nil {
+			t.Errorf("the next key exists too early: %q", w.secret().Data)
+		}
+		if w.serverCondition("a", v1alpha1.KeyCurrent) != "True KeyInTime" || w.serverCondition("b", v1alpha1.KeyCurrent) != "none" {
 			t.Errorf("too early: %q", w.secret().Data)
 		}
 		reported := false
@@ -187,24 +193,28 @@ func TestConcurrentRotationIsNotAnError(t *testing.T) {
 
 // The controller is killed before and after each step.
 func TestRotationRecoversFromACrashAtAnyStep(t *testing.T) {
-	for kill, killed := 2, true; killed; kill++ {
-		synctest.Test(t, func(t *testing.T) {
-			w := newFixture(t)
-			_, servers := w.serversWithSharedKey(5 * time.Second)
-			step := kill / 2
-			afterStep := kill%2 == 1
-			w.start(step, afterStep)
-			time.Sleep(3 * time.Minute)
-			w.mu.Lock()
-			killed = w.process.killed
-			w.mu.Unlock()
-			w.start(0, false)
-			time.Sleep(3 * time.Minute)
-			w.wantRotated(servers)
-			if updates := strings.Count(strings.Join(w.steps, "\n"), "update *v1.Secret"); updates < 4 {
-				t.Errorf("the Secret was written %d times, want every step seen: %q", updates, w.steps)
+	killed := true // false once the process finishes before the step
+	for step := 1; killed; step++ {
+		for _, moment := range []bool{beforeStep, afterStep} {
+			synctest.Test(t, func(t *testing.T) {
+				w := newFixture(t)
+				_, servers := w.serversWithSharedKey(5 * time.Second)
+				w.startAndKill(step, moment)
+				time.Sleep(3 * time.Minute)
+				w.mu.Lock()
+				killed = w.process.killed
+				w.mu.Unlock()
+				w.start()
+				time.Sleep(3 * time.Minute)
+				w.wantRotated(servers)
+				if updates := strings.Count(strings.Join(w.steps, "\n"), "update *v1.Secret"); updates < 4 {
+					t.Errorf("the Secret was written %d times, want every step seen: %q", updates, w.steps)
+				}
+			})
+			if !killed {
+				break
 			}
-		})
+		}
 	}
 }
 
@@ -212,24 +222,24 @@ func TestFailedRotationKeepsTheKeyAndReportsWhy(t *testing.T) {
 	for name, c := range map[string]struct {
 		mountDelay time.Duration
 		change     func(w *fixture, s *corev1.Secret)
-		is         string
+		want       string
 	}{
 		"named includes nothing": {
 			mountDelay: 10000 * time.Hour,
 			change:     func(*fixture, *corev1.Secret) {},
-			is:         "False KeyNotTaken",
+			want:       "False KeyNotTaken",
 		},
 		"no control.conf": {
 			mountDelay: time.Second,
 			change:     func(_ *fixture, s *corev1.Secret) { delete(s.Data, "control.conf") },
-			is:         "False SecretMalformed",
+			want:       "False SecretMalformed",
 		},
 		"also the TSIG key": {
 			mountDelay: time.Second,
 			change: func(w *fixture, _ *corev1.Secret) {
 				w.server("c", v1alpha1.Primary, func(o *v1alpha1.DNSServer) { o.Spec.TSIG = &v1alpha1.SecretReference{Name: "control"} })
 			},
-			is: "False SecretMalformed",
+			want: "False SecretMalformed",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -241,7 +251,7 @@ func TestFailedRotationKeepsTheKeyAndReportsWhy(t *testing.T) {
 				if err := w.api.Update(t.Context(), secret); err != nil {
 					t.Fatal(err)
 				}
-				w.start(0, false)
+				w.start()
 				time.Sleep(time.Hour)
 				if n := strings.Count(strings.Join(w.steps, "\n"), "reconfig"); n > 100 {
 					t.Errorf("servers reloaded their configuration %d times in an hour", n)
@@ -249,10 +259,10 @@ func TestFailedRotationKeepsTheKeyAndReportsWhy(t *testing.T) {
 				if got := string(w.secret().Data["key"]); got != before {
 					t.Errorf("the key became %s", got)
 				}
-				is := w.serverCondition("a", v1alpha1.KeyCurrent)
+				got := w.serverCondition("a", v1alpha1.KeyCurrent)
 				control := w.serverCondition("a", v1alpha1.Controlled)
-				if is != c.is || control != "True InControl" {
-					t.Errorf("%s, %s; want %s", is, control, c.is)
+				if got != c.want || control != "True InControl" {
+					t.Errorf("%s, %s; want %s", got, control, c.want)
 				}
 			})
 		})

@@ -29,7 +29,8 @@ func (s *zoneServer) follow(ctx context.Context, want *settings, latest uint32, 
 		return
 	}
 	hasSource := slices.ContainsFunc(primaries, func(p *primary) bool { return p.live != nil })
-	if s.serial == 0 && s.controlled() && len(primaries) > 0 && !hasSource { // its first transfer would be awaited until the timeout
+	needsFirstTransfer := s.serial == 0 && s.controlled()
+	if needsFirstTransfer && len(primaries) > 0 && !hasSource { // ensure would wait for the transfer until the timeout
 		s.set(v1alpha1.Pending, "waiting until a primary has the zone", s.now)
 		return
 	}
@@ -56,15 +57,15 @@ func (s *zoneServer) catchUp(ctx context.Context, want *settings, latest uint32,
 	switch {
 	case err == nil:
 		s.noteAnswer(soa.Serial, latest, s.now)
-		if !s.behind.IsZero() && hasNewSettings {
+		if !s.behindSince.IsZero() && hasNewSettings {
 			s.refresh(ctx, primaries)
 		}
-		rejected := s.checkKeys(ctx, want)
-		staysRejected := rejected != nil && s.behind.IsZero()
+		keysErr := s.checkKeys(ctx, want)
+		staysRejected := keysErr != nil && s.behindSince.IsZero()
 		if s.diverged || staysRejected {
 			s.retransfer(ctx, want, primaries)
 		}
-		s.setFollowing(latest, want, rejected)
+		s.setFollowing(latest, want, keysErr)
 	case s.answer != notServed:
 		s.noteError(err)
 		s.setFailed(err)
@@ -83,26 +84,26 @@ func (s *zoneServer) controlled() bool {
 
 // noteAnswer stores the serial of a secondary, and since when the secondary has been behind the latest serial without progress.
 func (s *serverState) noteAnswer(serial, latest uint32, now time.Time) {
-	fetched := !s.behind.IsZero() && serial != s.serial
+	fetched := !s.behindSince.IsZero() && serial != s.serial
 	s.serial = serial
 	switch {
 	case fetched || !rfc2136.Newer(latest, serial):
-		s.behind = time.Time{}
-	case s.behind.IsZero():
-		s.behind = now
+		s.behindSince = time.Time{}
+	case s.behindSince.IsZero():
+		s.behindSince = now
 		s.refreshAt = now.Add(refreshAfter)
 	}
 }
 
 // refreshDue reports whether a secondary must be told to transfer the latest serial.
 func (s *serverState) refreshDue(now time.Time) bool {
-	return !s.behind.IsZero() && !now.Before(s.refreshAt)
+	return !s.behindSince.IsZero() && !now.Before(s.refreshAt)
 }
 
 // refresh makes a secondary transfer the latest serial, and schedules the retry. If the secondary has no control channel, the primaries
 // send a NOTIFY instead.
 func (s *zoneServer) refresh(ctx context.Context, primaries []*primary) {
-	backoff := max(s.now.Sub(s.behind), time.Second)
+	backoff := max(s.now.Sub(s.behindSince), time.Second)
 	s.refreshAt = s.now.Add(min(backoff, maxRefreshInterval))
 	if s.controlled() {
 		s.conn.refreshZone(ctx, s.Log, s.zone.Spec.ZoneName)
@@ -115,36 +116,38 @@ func (s *zoneServer) refresh(ctx context.Context, primaries []*primary) {
 
 // retransfer tells a secondary to replace its copy, unless it may have RRsets that a primary still lacks.
 func (s *zoneServer) retransfer(ctx context.Context, want *settings, primaries []*primary) {
-	server, can := s.conn.Nameserver.(interface {
+	server, isSupported := s.conn.Nameserver.(interface {
 		Retransfer(ctx context.Context, zone string) error
 	})
-	if can && !want.frozen && !slices.ContainsFunc(primaries, func(p *primary) bool { return p.err != nil }) {
+	if isSupported && !want.frozen && !slices.ContainsFunc(primaries, func(p *primary) bool { return p.err != nil }) {
 		s.warning = cmp.Or(server.Retransfer(ctx, s.zone.Spec.ZoneName), s.warning)
 	}
 }
 
 // setFollowing sets the state of a secondary that answers for the zone. It is serving after it had the latest serial once.
 // A short delay after each change does not affect the state, unless resolvers reject its answers in the meantime.
-func (s *zoneServer) setFollowing(latest uint32, want *settings, rejected error) {
-	late := s.now.Sub(s.behind) >= behindAfter
+func (s *zoneServer) setFollowing(latest uint32, want *settings, keysErr error) {
+	late := s.now.Sub(s.behindSince) >= behindAfter
+	isBrieflyBehind := s.state == v1alpha1.Serving && !late
 	isTransferOverdue := s.state == v1alpha1.Provisioned && s.now.Sub(s.since) >= refreshAfter
 	switch {
-	case rejected != nil && (s.state == v1alpha1.Failed || isTransferOverdue):
-		s.setFailed(rejected)
-	case rejected != nil:
+	case keysErr != nil && (s.state == v1alpha1.Failed || isTransferOverdue):
+		s.setFailed(keysErr)
+	case keysErr != nil:
 		s.set(v1alpha1.Provisioned, "waiting for a transfer with the keys of a primary", s.now)
-	case s.behind.IsZero(), s.state == v1alpha1.Serving && !late:
-		s.setServing(false)
+	case s.behindSince.IsZero() || isBrieflyBehind:
+		const filled = false
+		s.setServing(filled)
 	case late && want.frozen:
-		s.set(v1alpha1.Behind, "it keeps its former primaries until the selected ones can replace them", s.behind)
+		s.set(v1alpha1.Behind, "it keeps its former primaries until the selected ones can replace them", s.behindSince)
 	case late:
 		message := fmt.Sprintf("it has stayed at serial %d since %s, and the zone has %d: it must reach a primary over TCP "+
 			"and know the TSIG key; its log says why transfers fail",
-			s.serial, s.behind.UTC().Format(time.RFC3339), latest)
+			s.serial, s.behindSince.UTC().Format(time.RFC3339), latest)
 		if s.state != v1alpha1.Behind {
 			s.Events.zone(s.zone, EventBehind, "%s: %s", s.name, message)
 		}
-		s.set(v1alpha1.Behind, message, s.behind)
+		s.set(v1alpha1.Behind, message, s.behindSince)
 	default:
 		s.set(s.state, fmt.Sprintf("it has serial %d, and was notified to fetch %d", s.serial, latest), s.now)
 	}

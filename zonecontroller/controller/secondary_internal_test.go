@@ -38,7 +38,7 @@ func TestStuckSecondaryIsReportedBehindAndRefreshed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, a, c := newServedFixture(t)
 		old := w.onServer("zone", "dns/c")
-		c.set(func() { c.stuck = true })
+		c.withLock(func() { c.stuck = true })
 		w.create(recordObject("new", "zone", "A", "192.0.2.2"))
 		changed := time.Now()
 		time.Sleep(refreshAfter)
@@ -49,7 +49,10 @@ func TestStuckSecondaryIsReportedBehindAndRefreshed(t *testing.T) {
 		w.wantZone("zone", "False NotServing", "True Accepted", "True ServersFailing")
 		behind := w.onServer("zone", "dns/c")
 		late := behind.Since.Sub(changed)
-		if behind.State != v1alpha1.Behind || behind.Serial != old.Serial || late < -time.Second || late > 10*time.Second {
+		if behind.State != v1alpha1.Behind || behind.Serial != old.Serial {
+			t.Errorf("%+v, want Behind with serial %d", behind, old.Serial)
+		}
+		if late < -time.Second || late > 10*time.Second {
 			t.Errorf("%+v, want serial %d since %s", behind, old.Serial, changed)
 		}
 		for _, part := range []string{fmt.Sprintf("at serial %d since", old.Serial), fmt.Sprintf("the zone has %d", a.zones[example].serial())} {
@@ -59,15 +62,15 @@ func TestStuckSecondaryIsReportedBehindAndRefreshed(t *testing.T) {
 		}
 
 		counts := func() (refreshed, checked int) {
-			c.set(func() { refreshed = c.refreshed })
-			a.set(func() { checked = a.ensured[example] })
+			c.withLock(func() { refreshed = c.refreshed })
+			a.withLock(func() { checked = a.ensured[example] })
 			return refreshed, checked
 		}
 		if refreshed, _ := counts(); refreshed == 0 || !w.hasEvent(EventBehind) {
 			t.Errorf("it was refreshed %d times; %q", refreshed, w.events)
 		}
 
-		w.start(0, false)
+		w.start()
 		time.Sleep(10 * time.Minute)
 		if again := w.onServer("zone", "dns/c"); again != behind {
 			t.Errorf("after a restart: %+v, want %+v", again, behind)
@@ -81,7 +84,7 @@ func TestStuckSecondaryIsReportedBehindAndRefreshed(t *testing.T) {
 			t.Errorf("in ten minutes it was refreshed %d times, and the settings of its primary were checked %d times", refreshes, checks)
 		}
 
-		c.set(func() { c.stuck = false })
+		c.withLock(func() { c.stuck = false })
 		time.Sleep(settled)
 		w.want("new A=192.0.2.2; www A=192.0.2.1", a, c)
 		w.wantZone("zone", "True Serving", "True Accepted", "False AsWished")
@@ -101,12 +104,12 @@ func TestSecondaryIsRefreshedAfterAMissedNotify(t *testing.T) {
 					}
 				})
 				if catalog != "" {
-					c.follows, c.catalog = []*fakeServer{a}, catalog
+					c.catalogPrimaries, c.catalog = []*fakeServer{a}, catalog
 				}
 				w.create(zoneObject("zone", example))
-				w.start(0, false)
+				w.start()
 				time.Sleep(settled)
-				c.set(func() { c.missedNotify = true })
+				c.withLock(func() { c.missedNotify = true })
 				w.create(recordObject("www", "zone", "A", "192.0.2.1"))
 				time.Sleep(refreshAfter + settled)
 				w.want("www A=192.0.2.1", c)
@@ -125,13 +128,13 @@ func TestReturningSecondaryIsRefreshedAtOnce(t *testing.T) {
 		t.Run(fmt.Sprintf("with the primary %t", primaryLost), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w, a, c := newServedFixture(t)
-				a.set(func() { a.up = !primaryLost })
-				c.set(func() { c.up, c.missedNotify = false, true })
+				a.withLock(func() { a.up = !primaryLost })
+				c.withLock(func() { c.up, c.missedNotify = false, true })
 				time.Sleep(time.Hour)
 				w.create(recordObject("new", "zone", "A", "192.0.2.2"))
 				time.Sleep(settled)
-				a.set(func() { a.up = true })
-				c.set(func() { c.up = true })
+				a.withLock(func() { a.up = true })
+				c.withLock(func() { c.up = true })
 				for range 50 {
 					time.Sleep(100 * time.Millisecond)
 					if got := w.onServer("zone", "dns/c"); got.State == v1alpha1.Serving && c.records(example) != a.records(example) {
@@ -153,19 +156,19 @@ func TestMissedCatalogNotifyIsRepeated(t *testing.T) {
 		c := w.catalogSecondary("c", a)
 		first := zoneObject("first", "first.example")
 		w.create(first)
-		w.start(0, false)
+		w.start()
 		time.Sleep(settled)
-		c.set(func() { c.missedNotify = true })
+		c.withLock(func() { c.missedNotify = true })
 		w.create(zoneObject("zone", example))
 		time.Sleep(settled)
 		w.wantZone("zone", "True Serving", "True Accepted", "False AsWished")
-		if c.records(example) == "-" {
+		if c.records(example) == zoneAbsent {
 			t.Error("the secondary has not added the zone")
 		}
-		c.set(func() { c.missedNotify = true })
+		c.withLock(func() { c.missedNotify = true })
 		w.delete(first)
 		time.Sleep(settled)
-		if got := c.records("first.example"); got != "-" || len(w.keys(t.Context())) != 1 {
+		if got := c.records("first.example"); got != zoneAbsent || len(w.keys(t.Context())) != 1 {
 			t.Errorf("the secondary still has the zone (%s), and the zones are %v", got, w.keys(t.Context()))
 		}
 	})
@@ -178,7 +181,7 @@ func TestSlowSecondaryThatMakesProgressIsNotBehind(t *testing.T) {
 		c := w.server("c", v1alpha1.Secondary)
 		c.slow = refreshAfter / 2
 		w.create(zoneObject("zone", example))
-		w.start(0, false)
+		w.start()
 		time.Sleep(settled)
 		written := w.statusesWritten()
 		for i := range 100 {

@@ -18,7 +18,7 @@ type selection struct {
 	servers   []*v1alpha1.DNSServer // sorted by name, without those that are being deleted
 	forbidden []string              // selected servers that do not allow the zone's namespace
 	taken     []string              // messages about servers on which another DNSZone has the name
-	all       []v1alpha1.DNSServer  // selected or not
+	all       []v1alpha1.DNSServer  // all DNSServers, selected or not
 }
 
 // choose returns the servers that match a zone's selector and allow its namespace. An empty selector matches none, because
@@ -53,24 +53,24 @@ func (c *selection) has(server types.NamespacedName) bool {
 }
 
 // admit returns why a zone may not be published, or nil. If an existing zone only adds servers to its selection, admit omits the new
-// servers on which another DNSZone has the name. Otherwise, that DNSZone could block all updates of the existing zone.
-func (c *selection) admit(z *v1alpha1.DNSZone, on map[types.NamespacedName]*serverState, above []v1alpha1.DNSZone) *content.Fault {
-	grows := len(on) > 0
-	for name := range on {
-		grows = grows && c.has(name)
+// servers on which another DNSZone has the name. This keeps the other DNSZone from blocking all updates of the existing zone.
+func (c *selection) admit(z *v1alpha1.DNSZone, current map[types.NamespacedName]*serverState, above []v1alpha1.DNSZone) *content.Fault {
+	onlyAddsServers := len(current) > 0
+	for name := range current {
+		onlyAddsServers = onlyAddsServers && c.has(name)
 	}
 	var free []*v1alpha1.DNSServer
 	for _, s := range c.servers {
 		server := aliasesOf(s, c.all)
-		there := server.include(func(name types.NamespacedName) bool { return on[name] != nil })
-		f := content.Admit(s, content.Claim{DNSZone: z, There: there}, claimsOn(server, above))
+		isOnServer := server.include(func(name types.NamespacedName) bool { return current[name] != nil })
+		f := content.Admit(s, content.Claim{DNSZone: z, There: isOnServer}, claimsOn(server, above))
 		switch {
 		case f == nil:
 			free = append(free, s)
-		case f.Reason != v1alpha1.ReasonDuplicateZone || there || !grows:
-			return f
-		default:
+		case f.Reason == v1alpha1.ReasonDuplicateZone && !isOnServer && onlyAddsServers:
 			c.taken = append(c.taken, fmt.Sprintf("%s: %v", keyOf(s), f))
+		default:
+			return f
 		}
 	}
 	c.servers = free
@@ -79,14 +79,14 @@ func (c *selection) admit(z *v1alpha1.DNSZone, on map[types.NamespacedName]*serv
 
 // omitDuplicateServers removes secondaries that are the same server as a primary of the zone, selected or not. A server has a zone
 // in one role, and a DNSServer's role is changed by creating another object.
-func (c *selection) omitDuplicateServers(all []v1alpha1.DNSServer, on map[types.NamespacedName]*serverState) {
+func (c *selection) omitDuplicateServers(all []v1alpha1.DNSServer, current map[types.NamespacedName]*serverState) {
 	isAlsoPrimary := func(s *v1alpha1.DNSServer) bool {
 		for i := range all {
 			other := &all[i]
 			if other.Spec.Role != v1alpha1.Primary || !isSameServer(s, other) {
 				continue
 			}
-			if on[keyOf(other)] != nil || c.has(keyOf(other)) {
+			if current[keyOf(other)] != nil || c.has(keyOf(other)) {
 				return true
 			}
 		}
@@ -104,11 +104,11 @@ func claimsOn(server aliases, zones []v1alpha1.DNSZone) []content.Claim {
 	var all []content.Claim
 	for i := range zones {
 		z := &zones[i]
-		there := server.include(func(name types.NamespacedName) bool { return isOn(z, name) })
+		isOnServer := server.include(func(name types.NamespacedName) bool { return isOn(z, name) })
 		selected, err := choose(z, server)
 		selectsServer := err == nil && z.DeletionTimestamp == nil && len(selected.servers) > 0
-		if there || selectsServer {
-			all = append(all, content.Claim{DNSZone: z, There: there})
+		if isOnServer || selectsServer {
+			all = append(all, content.Claim{DNSZone: z, There: isOnServer})
 		}
 	}
 	return all

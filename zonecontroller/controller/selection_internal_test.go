@@ -34,7 +34,7 @@ func TestChooseAppliesSelectorAndAllowedNamespaces(t *testing.T) {
 	for _, c := range []struct {
 		selector          metav1.LabelSelector
 		chosen, forbidden string
-		wrong             bool
+		wantErr           bool
 	}{
 		{selector: metav1.LabelSelector{}},
 		{
@@ -46,10 +46,13 @@ func TestChooseAppliesSelectorAndAllowedNamespaces(t *testing.T) {
 		{selector: expression("tier", metav1.LabelSelectorOpNotIn, "public"), chosen: "dns/a dns/bare "},
 		{selector: expression("site", metav1.LabelSelectorOpExists), chosen: "dns/a "},
 		{selector: expression("tier", metav1.LabelSelectorOpDoesNotExist), chosen: "dns/bare "},
-		{selector: expression("tier", "Like", "p"), wrong: true},
+		{selector: expression("tier", "Like", "p"), wantErr: true},
 	} {
 		z := &v1alpha1.DNSZone{ObjectMeta: metav1.ObjectMeta{Namespace: "dns"}, Spec: v1alpha1.DNSZoneSpec{ServerSelector: c.selector}}
 		got, err := choose(z, servers)
+		if gotErr := err != nil; gotErr != c.wantErr {
+			t.Errorf("%+v: error %v, want one: %t", c.selector, err, c.wantErr)
+		}
 		chosen, forbidden := "", ""
 		for _, s := range got.servers {
 			chosen += keyOf(s).String() + " "
@@ -57,7 +60,7 @@ func TestChooseAppliesSelectorAndAllowedNamespaces(t *testing.T) {
 		for _, name := range got.forbidden {
 			forbidden += name + " "
 		}
-		if chosen != c.chosen || forbidden != c.forbidden || (err != nil) != c.wrong {
+		if chosen != c.chosen || forbidden != c.forbidden {
 			t.Errorf("%+v: chosen %q, forbidden %q, %v; want %q, %q", c.selector, chosen, forbidden, err, c.chosen, c.forbidden)
 		}
 	}

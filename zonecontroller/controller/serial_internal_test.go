@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"math"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -15,7 +16,8 @@ func TestLaterSerialFollowsRFC1982(t *testing.T) {
 		later := laterSerial(a, b)
 		isNeither := later != a && later != b
 		aIsNewer := a != 0 && rfc2136.Newer(a, later)
-		haveOrder := a != b-1<<31
+		const halfRange = 1 << 31 // serials at this distance have no defined order
+		haveOrder := b-a != halfRange
 		bIsNewer := b != 0 && haveOrder && rfc2136.Newer(b, later)
 		if isNeither || aIsNewer || bIsNewer {
 			t.Errorf("laterSerial(%d, %d) is %d", a, b, later)
@@ -24,8 +26,8 @@ func TestLaterSerialFollowsRFC1982(t *testing.T) {
 }
 
 func TestOvertakeSkipsSerialZero(t *testing.T) {
-	for ahead, want := range map[uint32]uint32{7: 8, 4294967294: 4294967295, 4294967295: 1} {
-		z := &zoneState{serial: ahead - 2}
+	for ahead, want := range map[uint32]uint32{7: 8, math.MaxUint32 - 1: math.MaxUint32, math.MaxUint32: 1} {
+		z := &zoneState{serial: ahead - 2} // any serial below that of the secondary
 		z.overtake([]*zoneServer{{serverState: &serverState{serial: ahead}}})
 		if z.serial != want {
 			t.Errorf("beyond %d is %d, want %d", ahead, z.serial, want)

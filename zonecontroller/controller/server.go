@@ -66,16 +66,18 @@ func (c *Controller) ReconcileServer(ctx context.Context, req reconcile.Request)
 // updateServerStatus probes a server, rotates its control key if that is due, and writes its status.
 func (c *Controller) updateServerStatus(ctx context.Context, s *v1alpha1.DNSServer, conn *connection, zones int) {
 	var health nameserver.Health
-	failed := conn.err
-	if failed == nil {
+	probeErr := conn.err
+	if probeErr == nil {
 		probing, cancel := context.WithTimeout(ctx, c.opts.Call)
-		health, failed = conn.Probe(probing)
+		health, probeErr = conn.Probe(probing)
 		cancel()
 	}
 
 	now := time.Now()
-	status := describe(s, health, failed, zones, now)
-	if control := s.Spec.Control; control == nil || control.RNDC == nil || control.RNDC.RotateAfter == nil {
+	status := describe(s, health, probeErr, zones, now)
+	control := s.Spec.Control
+	rotatesKey := control != nil && control.RNDC != nil && control.RNDC.RotateAfter != nil
+	if !rotatesKey {
 		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.KeyCurrent)
 	} else if conn.err == nil && s.DeletionTimestamp == nil && c.rotationDue(s, now) {
 		setCondition(&status.Conditions, s.Generation, now, v1alpha1.KeyCurrent, c.rotate(ctx, s, now))
@@ -98,15 +100,15 @@ func (c *Controller) zonesOn(ctx context.Context, server types.NamespacedName) (
 }
 
 // describe returns the status of a server. err is why it was not queried, or did not respond.
-func describe(s *v1alpha1.DNSServer, h nameserver.Health, err error, zones int, now time.Time) *v1alpha1.DNSServerStatus {
+func describe(s *v1alpha1.DNSServer, health nameserver.Health, err error, zones int, now time.Time) *v1alpha1.DNSServerStatus {
 	status := s.Status.DeepCopy()
 	status.ObservedGeneration = s.Generation
 	status.Zones = int32(zones)
 	status.ClockSkew = nil
-	status.Version = cmp.Or(h.Version, status.Version)
-	keepSkew(s, &h)
-	if h.Skew.Abs() >= noticedSkew {
-		status.ClockSkew = &metav1.Duration{Duration: h.Skew.Round(time.Second)}
+	status.Version = cmp.Or(health.Version, status.Version)
+	keepSkew(s, &health)
+	if health.Skew.Abs() >= noticedSkew {
+		status.ClockSkew = &metav1.Duration{Duration: health.Skew.Round(time.Second)}
 	}
 
 	var problems []readiness // the first one is the reason of Ready
@@ -126,12 +128,12 @@ func describe(s *v1alpha1.DNSServer, h nameserver.Health, err error, zones int, 
 		reachable = readiness{reason: ReasonUnreachable, message: err.Error()}
 		problems = append(problems, reachable)
 	}
-	if h.Skew.Abs() >= fatalSkew {
+	if health.Skew.Abs() >= fatalSkew {
 		addProblem(ReasonClockSkewed, "its clock differs by %s from the controller's, and signatures are valid for %s: synchronize both clocks",
-			h.Skew.Round(time.Second), fatalSkew)
+			health.Skew.Round(time.Second), fatalSkew)
 	}
-	controlled := controlOf(s.Spec.Control, h)
-	if h.Control != nil {
+	controlled := controlOf(s.Spec.Control, health)
+	if health.Control != nil {
 		problems = append(problems, controlled)
 	}
 
@@ -152,30 +154,30 @@ func describe(s *v1alpha1.DNSServer, h nameserver.Health, err error, zones int, 
 }
 
 // keepSkew keeps the reported clock difference if it has changed only slightly, because it is measured in whole seconds.
-func keepSkew(s *v1alpha1.DNSServer, h *nameserver.Health) {
+func keepSkew(s *v1alpha1.DNSServer, health *nameserver.Health) {
 	was := s.Status.ClockSkew
-	if was == nil || (h.Skew-was.Duration).Abs() >= noticedSkew {
+	if was == nil || (health.Skew-was.Duration).Abs() >= noticedSkew {
 		return
 	}
-	h.Skew = was.Duration
-	if skewErr, ok := errors.AsType[*nameserver.ClockSkew](h.Control); ok {
-		h.Control = &nameserver.ClockSkew{Server: skewErr.Server, Skew: h.Skew}
+	health.Skew = was.Duration
+	if skewErr, ok := errors.AsType[*nameserver.ClockSkew](health.Control); ok {
+		health.Control = &nameserver.ClockSkew{Server: skewErr.Server, Skew: health.Skew}
 	}
 }
 
 // controlOf returns whether zones can be created on a server.
-func controlOf(control *v1alpha1.Control, h nameserver.Health) readiness {
+func controlOf(control *v1alpha1.Control, health nameserver.Health) readiness {
 	switch {
 	case control == nil:
 		return readiness{reason: ReasonMadeElsewhere, message: "there is no control: zones must be created outside the controller"}
 	case control.Catalog != nil:
 		return readiness{ready: true, reason: ReasonInControl, message: "it uses catalog zone " + control.Catalog.Zone}
-	case h.Controlled:
+	case health.Controlled:
 		return readiness{ready: true, reason: ReasonInControl, message: "zones can be created on it"}
-	case errors.As(h.Control, new(*nameserver.Denied)):
-		return readiness{reason: ReasonDenied, message: h.Control.Error()}
-	case h.Control != nil:
-		return readiness{reason: ReasonControlUnreachable, message: h.Control.Error()}
+	case errors.As(health.Control, new(*nameserver.Denied)):
+		return readiness{reason: ReasonDenied, message: health.Control.Error()}
+	case health.Control != nil:
+		return readiness{reason: ReasonControlUnreachable, message: health.Control.Error()}
 	}
 	return readiness{reason: ReasonControlUnreachable, message: "it was not queried"}
 }

@@ -24,6 +24,7 @@ import (
 func readConfig(ctx context.Context, secrets client.Reader, s *v1alpha1.DNSServer) (c nameserver.Config, version string, err error) {
 	c = nameserver.Config{Name: keyOf(s).String(), Role: s.Spec.Role}
 	version = generation(s)
+	// Both functions store the first error in err. key also appends the version of its Secret to version.
 	address := func(field, address, port string) string {
 		full, fieldErr := withPort(address, port)
 		if fieldErr != nil && err == nil {
@@ -97,7 +98,8 @@ func withPort(address, port string) (string, error) {
 		return address, nil
 	}
 	host := strings.TrimSuffix(strings.TrimPrefix(address, "["), "]")
-	if host == "" || strings.Contains(host, "/") || strings.Count(host, ":") == 1 {
+	hasStrayColon := strings.Count(host, ":") == 1 // an IPv6 address has at least two
+	if host == "" || strings.Contains(host, "/") || hasStrayColon {
 		return "", fmt.Errorf("%q is not an address: must be one like 10.0.0.53, 10.0.0.53:5353 or [2001:db8::53]:53", address)
 	}
 	return net.JoinHostPort(host, port), nil

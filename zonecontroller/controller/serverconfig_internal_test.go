@@ -17,7 +17,9 @@ func TestWithPortAddsTheDefaultAndRejectsInvalidAddresses(t *testing.T) {
 		"10.0.0.53:70000":     "",
 		"http://x":            "",
 	} {
-		if got, err := withPort(in, "53"); got != want || (err == nil) != (want != "") {
+		got, err := withPort(in, "53")
+		gotErr, wantErr := err != nil, want == ""
+		if got != want || gotErr != wantErr {
 			t.Errorf("%q: %q, %v; want %q", in, got, err, want)
 		}
 	}

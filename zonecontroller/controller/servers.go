@@ -44,7 +44,7 @@ func (r *reconciliation) openServers(ctx context.Context, selected selection) (p
 		if state.state == "" || state.state == v1alpha1.Leaving { // it is new, or selected again
 			state.set(v1alpha1.Pending, "", r.now)
 			state.settings = nil
-			state.behind = time.Time{}
+			state.behindSince = time.Time{}
 		}
 		state.role = object.Spec.Role
 		s := r.server(ctx, state, object)
@@ -52,7 +52,7 @@ func (r *reconciliation) openServers(ctx context.Context, selected selection) (p
 			s.err = r.checkNewAddress(ctx, &s)
 		}
 		if state.role == v1alpha1.Primary {
-			primaries = append(primaries, &primary{zoneServer: s, failed: map[backend.Key]error{}, wrong: map[backend.Key]error{}})
+			primaries = append(primaries, &primary{zoneServer: s, failed: map[backend.Key]error{}, wrongAnswers: map[backend.Key]error{}})
 		} else {
 			secondaries = append(secondaries, &s)
 		}
@@ -152,7 +152,7 @@ func newSettings(z *v1alpha1.DNSZone, primaries []*primary, secondaries []*zoneS
 		Zone: z.Spec.ZoneName, DNSSECPolicy: z.Spec.DNSSECPolicy,
 		AllowTransfer: slices.Clone(z.Spec.AllowTransfer), AlsoNotify: slices.Clone(z.Spec.AlsoNotify),
 	}}
-	s.UpdateKeys, _ = content.UpdateKeys(z) // the zone is accepted
+	s.UpdateKeys, _ = content.UpdateKeys(z) // an accepted zone has no faults
 
 	invalidate := func(at time.Time) {
 		if at.After(s.invalidatedAt) {
@@ -167,12 +167,12 @@ func newSettings(z *v1alpha1.DNSZone, primaries []*primary, secondaries []*zoneS
 		}
 		s.Primaries = append(s.Primaries, p.conn.endpoint())
 	}
-	for _, o := range secondaries {
-		invalidate(o.conn.recoveredAt())
-		if o.refreshDue(o.now) {
-			invalidate(o.now)
+	for _, secondary := range secondaries {
+		invalidate(secondary.conn.recoveredAt())
+		if secondary.refreshDue(secondary.now) {
+			invalidate(secondary.now)
 		}
-		allowSecondary(&s.ZoneConfig, o.conn)
+		allowSecondary(&s.ZoneConfig, secondary.conn)
 	}
 	return s
 }
@@ -216,7 +216,8 @@ func noContent(context.Context) ([]backend.RRset, error) {
 // settings, and nothing is known to be missing.
 func (s *zoneServer) ensure(ctx context.Context, want *settings, first nameserver.Content) error {
 	configured := s.hasSettings(want)
-	frozen := want.frozen && s.role == v1alpha1.Secondary && s.serial != 0 && s.answer != notServed
+	hasZone := s.serial != 0 && s.answer != notServed
+	frozen := want.frozen && s.role == v1alpha1.Secondary && hasZone
 	isCurrent := configured && s.settingsAreFresh(want, s.now)
 	if frozen || isCurrent {
 		return nil
@@ -263,7 +264,7 @@ func (s *zoneServer) setFailed(err error) {
 	}
 	s.set(v1alpha1.Failed, err.Error(), s.now)
 	if s.err != nil {
-		s.behind = time.Time{} // allow some time for transfers after it can be reached again
+		s.behindSince = time.Time{} // allow some time for transfers after it can be reached again
 	}
 }
 

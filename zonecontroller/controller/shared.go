@@ -17,7 +17,7 @@ import (
 // sharedSets are the RRsets of other programs that two primaries had with the same values. It is immutable.
 type sharedSets struct {
 	sets   map[backend.Key]*backend.RRset
-	epochs [2]epoch
+	epochs [2]epoch // the epochs of both primaries at that time
 }
 
 // epoch changes whenever a primary may have lost RRsets, or may be another machine. A missing RRset then proves no deletion.
@@ -40,7 +40,8 @@ func (s *zoneServer) sharedWith(p *primary) map[backend.Key]*backend.RRset {
 func (s *zoneServer) updateShared(p *primary, here, there map[backend.Key]*backend.RRset) {
 	next := map[types.NamespacedName]sharedSets{}
 	maps.Copy(next, s.shared)
-	next[p.name] = sharedSets{nextShared(s.sharedWith(p), here, there), [2]epoch{s.epoch(), p.epoch()}}
+	sets := nextShared(s.sharedWith(p), here, there)
+	next[p.name] = sharedSets{sets: sets, epochs: [2]epoch{s.epoch(), p.epoch()}}
 	s.shared = next
 }
 
@@ -52,7 +53,7 @@ func (r *reconciliation) noteShared(plan *plan, primaries []*primary, leaving []
 		}
 	}
 	note := func(s *zoneServer, live []backend.RRset) {
-		s.shared = maps.Clone(s.shared)
+		s.shared = maps.Clone(s.shared) // the stored state of the last reconciliation has the same map
 		maps.DeleteFunc(s.shared, func(name types.NamespacedName, _ sharedSets) bool { return r.state.servers[name] == nil })
 		for _, p := range primaries {
 			if p.name != s.name && live != nil && p.live != nil {

@@ -47,7 +47,7 @@ func (r *reconciliation) readParent(ctx context.Context, p *primary, parent *v1a
 	children := childZones(r.below, selection{servers: []*v1alpha1.DNSServer{p.object}})
 	children[r.state.name] = r.zone
 	read := func() ([]backend.RRset, error) {
-		live, _, err := source.copyOf(ctx)
+		live, _, err := source.readZone(ctx)
 		if classify(err) == notServed {
 			return nil, nil
 		}

@@ -23,20 +23,20 @@ import (
 type zoneState struct {
 	uid     types.UID
 	key     types.NamespacedName
-	name    string // in DNS
+	name    string // the zone's name in DNS
 	busy    bool   // it is being reconciled
 	refused bool   // it is not accepted, and is reconciled again after an event
 	status  v1alpha1.DNSZoneStatus
 	servers map[types.NamespacedName]*serverState
 
-	serial       uint32                            // the highest serial of all servers; 0 if unknown
-	overtakes    int                               // how often the primaries' serials were raised above that of a secondary
-	reported     map[types.UID]v1alpha1.RecordZone // results that are not part of the records' statuses yet
-	chosen       bool                              // reported has results for DNSRecords without spec.zone; see reportSelectedRecords
-	waitingSince time.Time                         // since when a primary waits for lost RRsets of other programs
-	catalogs     map[string]bool                   // catalog zones that contain it
-	tries        int                               // consecutive reconciliations with problems
-	pauseUntil   time.Time                         // see memory.pause
+	serial             uint32                            // the highest serial of all servers; 0 if unknown
+	overtakes          int                               // how often the primaries' serials were raised above that of a secondary
+	reported           map[types.UID]v1alpha1.RecordZone // results that are not part of the records' statuses yet
+	hasSelectedResults bool                              // reported has results for DNSRecords without spec.zone
+	waitingSince       time.Time                         // since when a primary waits for lost RRsets of other programs
+	catalogs           map[string]bool                   // catalog zones that contain it
+	tries              int                               // consecutive reconciliations with problems
+	pauseUntil         time.Time                         // the earliest start of the next reconciliation
 
 	checkpoint *checkpoint.Checkpoint // nil until openCheckpoint has succeeded
 	versions   checkpoint.Records     // the last published version of each DNSRecord
@@ -55,9 +55,9 @@ type serverState struct {
 	serial  uint32 // the last known serial; 0 if unknown
 	message string
 	since   time.Time
-	// behind is since when a secondary lacks the zone's latest serial. It is zero if the secondary is up to date or making progress.
-	behind    time.Time
-	refreshAt time.Time // when to trigger the secondary's next refresh
+	// behindSince is since when a secondary lacks the zone's latest serial. It is zero if the secondary is up to date or making progress.
+	behindSince time.Time
+	refreshAt   time.Time // when to trigger the secondary's next refresh
 	// settings were last written to the server by this process.
 	settings    *nameserver.ZoneConfig
 	settingsAt  time.Time // when the settings were written
@@ -76,7 +76,7 @@ type serverState struct {
 	ds         []string  // the last known keys of a primary, as DS records
 	keptAt     time.Time // when a leaving server last had to keep the zone
 
-	shared  map[types.NamespacedName]sharedSets // of a primary, with each other primary
+	shared  map[types.NamespacedName]sharedSets // the foreign RRsets that a primary shares with each other primary
 	resetAt time.Time                           // when the zone was last created or found damaged on a primary
 
 	location     checkpoint.Location
@@ -107,13 +107,13 @@ func newZoneState(zone *v1alpha1.DNSZone) *zoneState {
 
 // addServers adds the servers of a status.
 func (z *zoneState) addServers(servers []v1alpha1.ZoneServer) {
-	for _, is := range servers {
+	for _, status := range servers {
 		s := &serverState{
-			name: serverName(&is), role: is.Role, state: is.State, serial: uint32(is.Serial),
-			message: is.Message, since: is.Since.Time,
+			name: serverName(&status), role: status.Role, state: status.State, serial: uint32(status.Serial),
+			message: status.Message, since: status.Since.Time,
 		}
 		if s.state == v1alpha1.Behind {
-			s.behind = s.since
+			s.behindSince = s.since
 		}
 		z.servers[s.name] = s
 	}
@@ -122,7 +122,7 @@ func (z *zoneState) addServers(servers []v1alpha1.ZoneServer) {
 // serverStatuses returns the servers for the status.
 func (z *zoneState) serverStatuses() []v1alpha1.ZoneServer {
 	var list []v1alpha1.ZoneServer
-	for _, s := range z.sorted() {
+	for _, s := range z.sortedServers() {
 		list = append(list, v1alpha1.ZoneServer{
 			Name: s.name.String(), Role: s.role, State: s.state, Serial: int64(s.serial),
 			Message: clip(s.message), Since: metav1.NewTime(s.since),
@@ -131,12 +131,12 @@ func (z *zoneState) serverStatuses() []v1alpha1.ZoneServer {
 	return list
 }
 
-func (z *zoneState) sorted() []*serverState {
+func (z *zoneState) sortedServers() []*serverState {
 	return slices.SortedFunc(maps.Values(z.servers), func(a, b *serverState) int { return strings.Compare(a.name.String(), b.name.String()) })
 }
 
-// count returns how many servers serve the zone as specified, and how many should.
-func (z *zoneState) count() (serving, wanted int) {
+// countServers returns how many servers serve the zone as specified, and how many should.
+func (z *zoneState) countServers() (serving, wanted int) {
 	for _, s := range z.servers {
 		if s.state == v1alpha1.Serving {
 			serving++
@@ -150,7 +150,8 @@ func (z *zoneState) count() (serving, wanted int) {
 
 // hasLeavingPrimary reports whether a primary that is no longer selected may still have the zone.
 func (z *zoneState) hasLeavingPrimary() bool {
-	return slices.ContainsFunc(z.sorted(), func(s *serverState) bool { return s.role == v1alpha1.Primary && s.state == v1alpha1.Leaving })
+	isLeavingPrimary := func(s *serverState) bool { return s.role == v1alpha1.Primary && s.state == v1alpha1.Leaving }
+	return slices.ContainsFunc(z.sortedServers(), isLeavingPrimary)
 }
 
 // serves reports whether the server answers for the zone, possibly with old content.
@@ -243,12 +244,12 @@ func (m *memory) pause(ctx context.Context, zone types.NamespacedName) {
 		return
 	}
 	if rest := time.Until(z.pauseUntil); rest > 0 {
-		_ = sleep.For(ctx, rest)
+		_ = sleep.For(ctx, rest) // a cancellation only ends the pause early
 	}
 }
 
-// on returns the zones on a server after their last reconciliation, sorted by name.
-func (m *memory) on(server types.NamespacedName) []*zoneState {
+// zonesOn returns the zones on a server after their last reconciliation, sorted by name.
+func (m *memory) zonesOn(server types.NamespacedName) []*zoneState {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	var list []*zoneState

@@ -23,7 +23,7 @@ func (r *reconciliation) successor(ctx context.Context, server *v1alpha1.DNSServ
 	others := claimsOn(same, r.above)
 	for _, o := range others {
 		isCandidate := o.Spec.ZoneName == r.state.name && o.UID != r.zone.UID && o.DeletionTimestamp == nil
-		if !isCandidate || content.Fenced(server, o, others) != nil {
+		if !isCandidate || content.Fenced(server, o, others) != nil { // Fenced: its namespace may not use the name
 			continue
 		}
 		_, faults := content.Zone(o.DNSZone)
@@ -48,7 +48,8 @@ func (r *reconciliation) loadSuccessor(ctx context.Context, z *v1alpha1.DNSZone)
 	if err != nil {
 		return nil, err
 	}
-	return &successor{saved.Ledger, newDesired(z, records, content.History{}, nil)}, r.Ledger.Load(ctx, saved.Ledger)
+	next := &successor{ledger: saved.Ledger, wants: newDesired(z, records, content.History{}, nil)}
+	return next, r.Ledger.Load(ctx, saved.Ledger)
 }
 
 // changesForSuccessor adapts the deletions of our RRsets. Those that the successor requests get its values instead, so that no name is

@@ -26,7 +26,7 @@ func withoutLocalAddress(text string) string {
 			return text
 		}
 		arrow := from + offset
-		begin := strings.LastIndexAny(text[:arrow], " (\"") + 1
+		begin := strings.LastIndexAny(text[:arrow], " (\"") + 1 // the start of the word before the arrow; 0 if it is the first word
 		if _, err := netip.ParseAddrPort(text[begin:arrow]); err != nil {
 			from = arrow + len("->")
 			continue

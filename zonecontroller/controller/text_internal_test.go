@@ -32,20 +32,20 @@ func TestLocalAddressesAreRemovedFromMessages(t *testing.T) {
 // While a problem persists unchanged, the controller writes no status and creates no Event.
 func TestFaultsAreWrittenOnce(t *testing.T) {
 	for name, fail := range map[string]func(w *fixture, a, c *fakeServer){
-		"down":      func(_ *fixture, a, _ *fakeServer) { a.set(func() { a.up = false }) },
-		"secondary": func(_ *fixture, _, c *fakeServer) { c.set(func() { c.up = false }) },
-		"wrong key": func(_ *fixture, a, _ *fakeServer) { a.set(func() { a.denied = true }) },
+		"down":      func(_ *fixture, a, _ *fakeServer) { a.withLock(func() { a.up = false }) },
+		"secondary": func(_ *fixture, _, c *fakeServer) { c.withLock(func() { c.up = false }) },
+		"wrong key": func(_ *fixture, a, _ *fakeServer) { a.withLock(func() { a.denied = true }) },
 		"no control": func(_ *fixture, a, _ *fakeServer) {
-			a.set(func() { a.channel = &nameserver.Unreachable{Server: a.name, Err: errIgnored} })
+			a.withLock(func() { a.controlErr = &nameserver.Unreachable{Server: a.name, Err: errIgnored} })
 		},
 		"skewed": func(_ *fixture, a, _ *fakeServer) {
-			a.set(func() {
+			a.withLock(func() {
 				a.skew = 6 * time.Minute
-				a.channel = &nameserver.ClockSkew{Server: a.name, Skew: 6 * time.Minute}
+				a.controlErr = &nameserver.ClockSkew{Server: a.name, Skew: 6 * time.Minute}
 			})
 		},
 		"leaving": func(w *fixture, a, _ *fakeServer) {
-			a.set(func() { a.up = false })
+			a.withLock(func() { a.up = false })
 			w.delete(&v1alpha1.DNSServer{ObjectMeta: zoneObject("a", example).ObjectMeta})
 		},
 	} {
@@ -55,7 +55,7 @@ func TestFaultsAreWrittenOnce(t *testing.T) {
 				a, c := w.server("a", v1alpha1.Primary), w.server("c", v1alpha1.Secondary)
 				w.server("b", v1alpha1.Primary)
 				w.create(zoneObject("zone", example), recordObject("www", "zone", "A", "192.0.2.1"))
-				w.start(0, false)
+				w.start()
 				time.Sleep(settled)
 				fail(w, a, c)
 				time.Sleep(time.Minute)

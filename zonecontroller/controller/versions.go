@@ -44,7 +44,8 @@ func (r *reconciliation) forgetDeleted(ctx context.Context) (kept absence, err e
 		if err := r.client.Get(ctx, id, &record); client.IgnoreNotFound(err) != nil {
 			return kept, fmt.Errorf("read DNSRecord %s: %w", id, err)
 		}
-		if record.DeletionTimestamp == nil && content.ZoneOf(&record) != noZone && !content.Answered(&record) {
+		namesOtherZone := content.ZoneOf(&record) != noZone // false if the DNSRecord was not found
+		if record.DeletionTimestamp == nil && namesOtherZone && !content.Answered(&record) {
 			kept.moving = true
 		} else {
 			delete(r.state.versions, id)
@@ -65,15 +66,15 @@ func (a absence) problems(missing []types.NamespacedName) []readiness {
 	)}}
 }
 
-// correct updates the history with conflicts and published RRsets found on the servers, and reports whether to plan again.
-func (r *reconciliation) correct(history content.History, p *plan, zones [][]backend.RRset) (corrected bool) {
+// correctHistory updates the history with conflicts and published RRsets found on the servers, and reports whether to plan again.
+func (r *reconciliation) correctHistory(history content.History, p *plan, zones [][]backend.RRset) (corrected bool) {
 	for id, last := range history.Published {
 		key := p.parts[id].Key
 		if key == last.Key {
 			continue
 		}
-		if is := p.obstacle(key); is != nil {
-			history.Refused[id] = content.Fault{Reason: is.reason, Message: is.message}
+		if obstacle := p.obstacle(key); obstacle != nil {
+			history.Refused[id] = content.Fault{Reason: obstacle.reason, Message: obstacle.message}
 			corrected = true
 		}
 	}

@@ -46,7 +46,7 @@ func (p *plan) problems(selected selection, primaries []*primary) []readiness {
 	}
 
 	var foreign []map[backend.Key]*backend.RRset
-	for _, s := range withForeign(primaries) {
+	for _, s := range completePrimaries(primaries) {
 		foreign = append(foreign, foreignSets(s.live, p.ours))
 	}
 	if differ := differences(foreign); len(differ) > 0 {
@@ -97,16 +97,16 @@ func (r *reconciliation) reportProblems(problems []readiness) {
 // reportUnread reports that the stored state of the zone cannot be read. Nothing is changed without it.
 func (r *reconciliation) reportUnread(err error) {
 	status := r.state.status.DeepCopy()
-	r.condition(status, v1alpha1.Ready, false, ReasonLedger, err.Error())
-	r.condition(status, v1alpha1.Degraded, true, ReasonLedger, err.Error())
+	r.setFalse(status, v1alpha1.Ready, ReasonLedger, err.Error())
+	r.setTrue(status, v1alpha1.Degraded, ReasonLedger, err.Error())
 	r.writeStatus(status)
 }
 
 // status returns the status of an accepted zone. undelegated is added to the message of a zone without problems.
 func (r *reconciliation) status(selected selection, problems []readiness, undelegated string) *v1alpha1.DNSZoneStatus {
 	status := r.state.status.DeepCopy()
-	r.condition(status, v1alpha1.Accepted, true, ReasonAccepted, "no problems were found")
-	serving, wanted := r.state.count()
+	r.setTrue(status, v1alpha1.Accepted, ReasonAccepted, "no problems were found")
+	serving, wanted := r.state.countServers()
 	servers := r.summarizeServers()
 	reason := ReasonServersFailing
 	if len(problems) > 0 {
@@ -119,23 +119,23 @@ func (r *reconciliation) status(selected selection, problems []readiness, undele
 
 	switch {
 	case !servers.hasPrimary:
-		is := selected.withoutPrimary(r.zone.Namespace)
-		r.condition(status, v1alpha1.Ready, false, is.reason, servers.text(is.message))
-		texts = slices.Insert(texts, 0, is.message)
+		outcome := selected.withoutPrimary(r.zone.Namespace)
+		r.setFalse(status, v1alpha1.Ready, outcome.reason, servers.text(outcome.message))
+		texts = slices.Insert(texts, 0, outcome.message)
 	case serving < wanted:
-		r.condition(status, v1alpha1.Ready, false, ReasonNotServing, servers.text(r.state.servingText()))
+		r.setFalse(status, v1alpha1.Ready, ReasonNotServing, servers.text(r.state.servingText()))
 	case (reason == ReasonZoneRefused || reason == ReasonLedger) && !problems[0].ready:
-		r.condition(status, v1alpha1.Ready, false, reason, strings.Join(texts, "; "))
+		r.setFalse(status, v1alpha1.Ready, reason, strings.Join(texts, "; "))
 	default:
-		r.condition(status, v1alpha1.Ready, true, ReasonServing, fmt.Sprintf("all %d servers serve it", wanted)+undelegated)
+		r.setTrue(status, v1alpha1.Ready, ReasonServing, fmt.Sprintf("all %d servers serve it", wanted)+undelegated)
 	}
 
 	all := slices.Concat(servers.failing, texts, servers.underway)
 	isServed := serving > 0 || servers.kept
 	if len(all) > 0 && isServed {
-		r.condition(status, v1alpha1.Degraded, true, reason, strings.Join(all, "; "))
+		r.setTrue(status, v1alpha1.Degraded, reason, strings.Join(all, "; "))
 	} else {
-		r.condition(status, v1alpha1.Degraded, false, ReasonAsWished, "the served zones have no problems")
+		r.setFalse(status, v1alpha1.Degraded, ReasonAsWished, "the served zones have no problems")
 	}
 	status.Ready = fmt.Sprintf("%d/%d", serving, wanted)
 	return status
@@ -155,7 +155,7 @@ func (s serverSummary) text(first string) string {
 }
 
 func (r *reconciliation) summarizeServers() (sum serverSummary) {
-	for _, s := range r.state.sorted() {
+	for _, s := range r.state.sortedServers() {
 		if s.state == v1alpha1.Leaving {
 			sum.kept = sum.kept || s.keptAt.Equal(r.now)
 			if s.message != "" {
@@ -176,7 +176,7 @@ func (r *reconciliation) summarizeServers() (sum serverSummary) {
 
 // servingText says how many servers serve the zone. That is unknown for a server that has served it, and now denies the controller access.
 func (z *zoneState) servingText() string {
-	serving, wanted := z.count()
+	serving, wanted := z.countServers()
 	unknown := 0
 	for _, s := range z.servers {
 		if s.state == v1alpha1.Failed && s.answer == denied && s.serial != 0 {
@@ -191,28 +191,29 @@ func (z *zoneState) servingText() string {
 
 // withoutPrimary returns the condition Ready of a zone whose servers include no primary.
 func (c *selection) withoutPrimary(namespace string) readiness {
-	is := readiness{reason: v1alpha1.ReasonNoServers, message: "serverSelector matches no DNSServer: a primary must have its labels"}
+	outcome := readiness{reason: v1alpha1.ReasonNoServers, message: "serverSelector matches no DNSServer: a primary must have its labels"}
 	if len(c.servers) > 0 {
-		is = readiness{reason: ReasonNoPrimary, message: "serverSelector matches only secondaries, whose copies expire: it must match a primary"}
+		outcome.reason = ReasonNoPrimary
+		outcome.message = "serverSelector matches only secondaries, whose copies expire: it must match a primary"
 	}
 	if len(c.forbidden) > 0 {
-		is.message = fmt.Sprintf("serverSelector matches %s, which do not allow namespace %s: add it to their spec.allowedNamespaces",
+		outcome.message = fmt.Sprintf("serverSelector matches %s, which do not allow namespace %s: add it to their spec.allowedNamespaces",
 			strings.Join(c.forbidden, ", "), namespace)
 	}
-	return is
+	return outcome
 }
 
 // removalStatus returns the status of a zone that is being deleted.
 func (r *reconciliation) removalStatus() *v1alpha1.DNSZoneStatus {
 	status := r.state.status.DeepCopy()
 	var waits []string
-	for _, s := range r.state.sorted() {
+	for _, s := range r.state.sortedServers() {
 		waits = append(waits, fmt.Sprintf("%s: %s", s.name, s.message))
 	}
 	const patch = `{"spec":{"orphanAfter":"0s"}}`
 	remedy := fmt.Sprintf(". A deletion cannot be reverted. To end it at once, so that you can create the DNSZone again, run "+
 		"`kubectl -n %s patch dnszone %s --type=merge --patch='%s'`", r.zone.Namespace, r.zone.Name, patch)
-	r.condition(status, v1alpha1.Ready, false, ReasonDeleting, "it must still be removed from "+strings.Join(waits, "; ")+remedy)
+	r.setFalse(status, v1alpha1.Ready, ReasonDeleting, "it must still be removed from "+strings.Join(waits, "; ")+remedy)
 	meta.RemoveStatusCondition(&status.Conditions, v1alpha1.Degraded)
 	return status
 }
@@ -246,16 +247,22 @@ func urgency(c metav1.Condition) int {
 	return 3
 }
 
-func (r *reconciliation) condition(status *v1alpha1.DNSZoneStatus, kind string, good bool, reason, message string) {
-	setCondition(&status.Conditions, r.zone.Generation, r.now, kind, readiness{good, reason, message})
+// setTrue sets a condition of the zone to True.
+func (r *reconciliation) setTrue(status *v1alpha1.DNSZoneStatus, kind, reason, message string) {
+	setCondition(&status.Conditions, r.zone.Generation, r.now, kind, readiness{ready: true, reason: reason, message: message})
 }
 
-func setCondition(conditions *[]metav1.Condition, generation int64, now time.Time, kind string, is readiness) {
+// setFalse sets a condition of the zone to False.
+func (r *reconciliation) setFalse(status *v1alpha1.DNSZoneStatus, kind, reason, message string) {
+	setCondition(&status.Conditions, r.zone.Generation, r.now, kind, readiness{ready: false, reason: reason, message: message})
+}
+
+func setCondition(conditions *[]metav1.Condition, generation int64, now time.Time, kind string, outcome readiness) {
 	c := metav1.Condition{
 		Type: kind, Status: metav1.ConditionFalse, ObservedGeneration: generation,
-		LastTransitionTime: metav1.NewTime(now), Reason: is.reason, Message: clip(is.message),
+		LastTransitionTime: metav1.NewTime(now), Reason: outcome.reason, Message: clip(outcome.message),
 	}
-	if is.ready {
+	if outcome.ready {
 		c.Status = metav1.ConditionTrue
 	}
 	meta.SetStatusCondition(conditions, c)
@@ -264,11 +271,11 @@ func setCondition(conditions *[]metav1.Condition, generation int64, now time.Tim
 // incomplete reports whether there are problems that another attempt may solve.
 func (z *zoneState) incomplete(primaries []*primary, problems []readiness) bool {
 	isNotServing := func(s *serverState) bool { return s.state != v1alpha1.Serving }
-	hasFailedRecords := func(p *primary) bool { return len(p.failed)+len(p.wrong) > 0 }
+	hasFailedRecords := func(p *primary) bool { return len(p.failed)+len(p.wrongAnswers) > 0 }
 	isRetried := func(p readiness) bool {
 		return slices.Contains([]string{ReasonZoneRefused, ReasonServersFailing, ReasonLedger, ReasonFrozen, ReasonUnknownKey}, p.reason)
 	}
-	return slices.ContainsFunc(z.sorted(), isNotServing) ||
+	return slices.ContainsFunc(z.sortedServers(), isNotServing) ||
 		slices.ContainsFunc(primaries, hasFailedRecords) ||
 		slices.ContainsFunc(problems, isRetried)
 }
