@@ -38,7 +38,7 @@ func (o Origin) continues(earlier Origin) bool {
 // Copy describes saved records.
 type Copy struct {
 	Origin
-	Name    string    `json:"name"` // of its ConfigMaps, without the number
+	Name    string    `json:"name"` // the name of its ConfigMaps, without the number
 	Parts   int       `json:"parts"`
 	Serial  uint32    `json:"serial"`
 	Expires time.Time `json:"expires"`
@@ -67,10 +67,11 @@ func (a *Archive) Save(ctx context.Context, from Origin, serial uint32, sets []b
 		return Copy{}, err
 	}
 	parts := encode(sets)
+	const hashBytes = 10
 	sum := sha256.Sum256(fmt.Append(nil, from, parts))
 	saved := Copy{
 		Origin:  from,
-		Name:    fmt.Sprintf("%s-%x", indexName, sum[:10]),
+		Name:    fmt.Sprintf("%s-%x", indexName, sum[:hashBytes]),
 		Parts:   len(parts),
 		Serial:  serial,
 		Expires: time.Now().Add(Retention).Truncate(time.Second),

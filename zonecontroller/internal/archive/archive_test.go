@@ -21,8 +21,9 @@ func TestRecordsReturnToTheirZoneUntilTheyExpire(t *testing.T) {
 			{Key: backend.Key{Name: "a b.example", Type: "TXT"}, TTL: time.Minute, Values: []string{"", "\xff\n\"", strings.Repeat("x", partSize)}},
 			{Key: backend.Key{Name: "example", Type: "TXT"}, Values: []string{"ab"}, Attrs: map[string]string{rfc2136.AttrData: "01610162"}},
 		}
-		origin := Origin{"example", "dns", "internal", "a"}
-		if saved, err := New(api, "dns").Save(ctx, origin, 7, sets); err != nil || saved.Parts != 2 {
+		origin := Origin{ZoneName: "example", Namespace: "dns", DNSZone: "internal", Server: "a"}
+		const serial = 7
+		if saved, err := New(api, "dns").Save(ctx, origin, serial, sets); err != nil || saved.Parts != 2 { // the first RRset fills a part
 			t.Fatal(saved, err)
 		}
 		time.Sleep(Retention - time.Minute)
@@ -32,11 +33,11 @@ func TestRecordsReturnToTheirZoneUntilTheyExpire(t *testing.T) {
 		}
 
 		for zone, want := range map[Origin][]backend.RRset{
-			{"example", "dns", "renamed", "a"}:   sets,
-			{"example", "dns", "internal", "b"}:  sets,
-			{"example", "dns", "public", "b"}:    nil,
-			{"example", "team", "internal", "a"}: nil,
-			{"test", "dns", "internal", "a"}:     nil,
+			{ZoneName: "example", Namespace: "dns", DNSZone: "renamed", Server: "a"}:   sets,
+			{ZoneName: "example", Namespace: "dns", DNSZone: "internal", Server: "b"}:  sets,
+			{ZoneName: "example", Namespace: "dns", DNSZone: "public", Server: "b"}:    nil,
+			{ZoneName: "example", Namespace: "team", DNSZone: "internal", Server: "a"}: nil,
+			{ZoneName: "test", Namespace: "dns", DNSZone: "internal", Server: "a"}:     nil,
 		} {
 			if _, got, err := a.Find(ctx, []Origin{zone}); err != nil || !reflect.DeepEqual(got, want) {
 				t.Errorf("%v gets %.20v, %v; want %.20v", zone, got, err, want)

@@ -53,7 +53,7 @@ func decodeLine(line *strings.Reader) (set backend.RRset, err error) {
 	if data != "" {
 		set.Attrs = map[string]string{rfc2136.AttrData: data}
 	}
-	for line.Len() > 0 || len(set.Values) == 0 {
+	for line.Len() > 0 || len(set.Values) == 0 { // a line without any value is an error
 		var value string
 		if _, err := fmt.Fscanf(line, " %q", &value); err != nil {
 			return set, err
