@@ -10,6 +10,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"maps"
+	"math"
 	"reflect"
 	"slices"
 	"time"
@@ -91,25 +92,27 @@ const partSize = 64 << 10
 
 // Open reads the checkpoint of a DNSZone. If it has none, Exists reports false.
 func (s *Store) Open(ctx context.Context, z *v1alpha1.DNSZone) (*Checkpoint, error) {
-	return s.read(ctx, z, true)
+	const allParts = math.MaxInt
+	return s.read(ctx, z, allParts)
 }
 
 // Zone reads only the part of a checkpoint that is about the whole zone.
 func (s *Store) Zone(ctx context.Context, z *v1alpha1.DNSZone) (Zone, error) {
-	c, err := s.read(ctx, z, false)
+	const maxParts = 1
+	c, err := s.read(ctx, z, maxParts)
 	if err != nil {
 		return Zone{}, err
 	}
 	return c.zone, nil
 }
 
-func (s *Store) read(ctx context.Context, z *v1alpha1.DNSZone, all bool) (*Checkpoint, error) {
+func (s *Store) read(ctx context.Context, z *v1alpha1.DNSZone, maxParts int) (*Checkpoint, error) {
 	sum := sha256.Sum256([]byte(z.Namespace + "/" + z.Name + "/" + z.Spec.ZoneName))
 	c := &Checkpoint{store: s, prefix: fmt.Sprintf("spokedns-checkpoint-%x", sum[:16]), zone: Zone{UID: z.UID, Ledger: z.UID}}
 	if s.client == nil {
 		return c, nil
 	}
-	for i := 0; all || i == 0; i++ {
+	for i := range maxParts {
 		cm := c.object(i)
 		err := s.client.Get(ctx, client.ObjectKeyFromObject(cm), cm)
 		if apierrors.IsNotFound(err) {
@@ -134,7 +137,7 @@ func (c *Checkpoint) Zone() Zone { return c.zone }
 // Records returns a copy of the published versions.
 func (c *Checkpoint) Records() Records {
 	all := Records{}
-	for _, p := range slices.Backward(c.parts) { // after an interrupted Save, two parts can have a record
+	for _, p := range slices.Backward(c.parts) { // after an interrupted Save, two parts can have a record; the first part wins
 		maps.Copy(all, p.records)
 	}
 	return all
@@ -210,9 +213,13 @@ func (p *part) add(id types.NamespacedName, set backend.RRset) bool {
 }
 
 func sizeOf(id types.NamespacedName, set backend.RRset) int {
-	size := len(id.Namespace) + len(id.Name) + len(set.Name) + 16
+	const (
+		lineOverhead  = 16 // an estimate for the type, the TTL and the separators
+		valueOverhead = 3  // two quotes and a space
+	)
+	size := len(id.Namespace) + len(id.Name) + len(set.Name) + lineOverhead
 	for _, value := range set.Values {
-		size += len(value) + 3
+		size += len(value) + valueOverhead
 	}
 	return size
 }

@@ -60,6 +60,7 @@ func TestSavedRecordsAreRead(t *testing.T) {
 		store, records := NewStore(api, "home"), Records{}
 		c, err := store.Open(ctx, dnsZone("first"))
 		for range 4 {
+			// Delete an arbitrary third of the records.
 			maps.DeleteFunc(records, func(id types.NamespacedName, _ backend.RRset) bool { return len(id.Name)%3 == len(records)%3 })
 			for range rapid.IntRange(0, 6).Draw(t, "changes") {
 				id := types.NamespacedName{Namespace: "dns", Name: strings.Repeat("r", rapid.IntRange(1, 8).Draw(t, "object"))}

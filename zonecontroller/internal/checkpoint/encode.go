@@ -64,14 +64,15 @@ func (c *Checkpoint) decode(data map[string]string) error {
 }
 
 func parseRecord(line string) (id types.NamespacedName, set backend.RRset, ok bool) {
-	fields := strings.SplitN(line, " ", 5)
-	if len(fields) < 5 {
+	const fieldCount = 5
+	fields := strings.SplitN(line, " ", fieldCount)
+	if len(fields) < fieldCount {
 		return id, set, false
 	}
 	object, name, typ, seconds, values := fields[0], fields[1], fields[2], fields[3], fields[4]
 
 	id.Namespace, id.Name, ok = strings.Cut(object, "/")
-	ttl, err := strconv.ParseUint(seconds, 10, 31)
+	ttl, err := strconv.ParseUint(seconds, 10, 31) // a TTL has 31 bits (RFC 2181 §8)
 	set = backend.RRset{Key: backend.Key{Name: name, Type: typ}, TTL: time.Duration(ttl) * time.Second}
 	for rest := values; rest != "" && err == nil; {
 		var quoted, value string
