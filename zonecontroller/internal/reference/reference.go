@@ -27,7 +27,7 @@ type List []Reference
 func ToNamespaces(field string, names []string) (list List) {
 	for _, name := range names {
 		if name != "*" {
-			list = append(list, to(field, name, namespaceOf))
+			list = append(list, newReference(field, name, namespaceOf))
 		}
 	}
 	return list
@@ -36,15 +36,15 @@ func ToNamespaces(field string, names []string) (list List) {
 // InSelector returns a reference for each label that a selector requests, and one for the whole selector.
 func InSelector(field string, s metav1.LabelSelector) (list List) {
 	for _, label := range pairs(s.MatchLabels) {
-		list = append(list, to(field, label, labelsOf))
+		list = append(list, newReference(field, label, labelsOf))
 	}
 	for _, e := range s.MatchExpressions {
 		switch e.Operator {
 		case metav1.LabelSelectorOpExists:
-			list = append(list, to(field, e.Key, keysOf))
+			list = append(list, newReference(field, e.Key, keysOf))
 		case metav1.LabelSelectorOpIn:
 			for _, value := range e.Values {
-				list = append(list, to(field, e.Key+"="+value, labelsOf))
+				list = append(list, newReference(field, e.Key+"="+value, labelsOf))
 			}
 		}
 	}
@@ -57,7 +57,7 @@ func InSelector(field string, s metav1.LabelSelector) (list List) {
 	return append(list, Reference{field, selector.String(), matches, noCandidates})
 }
 
-func to(field, value string, candidates func(metav1.Object) []string) Reference {
+func newReference(field, value string, candidates func(metav1.Object) []string) Reference {
 	matches := func(o metav1.Object) bool { return slices.Contains(candidates(o), value) }
 	return Reference{field, value, matches, candidates}
 }
@@ -133,5 +133,5 @@ func IsTypo(text, meant string) bool {
 	return value == meantValue && isMisspelledWord(key, meantKey)
 }
 
-// isMisspelledWord extends spelling.IsTypo to words of three letters, which are common in labels.
+// isMisspelledWord extends spelling.IsTypo to words of three letters, which are common in labels. The prefix only makes both words longer.
 func isMisspelledWord(word, meant string) bool { return spelling.IsTypo("="+word, "="+meant) }

@@ -9,18 +9,19 @@ import (
 func TestOnlyMistakesAreReported(t *testing.T) {
 	site := func(value string) map[string]string { return map[string]string{"site": value} }
 	for name, c := range map[string]struct {
-		before, now, left, other string // the selector, and the labels of two objects
-		isMistake                bool
+		before, now  string // the site in the selector
+		left, other  string // the sites of the object that has left the zone, and of another object
+		wantReported bool
 	}{
-		"misspelled selector": {before: "hub", now: "hbu", left: "hub", other: "edge", isMistake: true},
+		"misspelled selector": {before: "hub", now: "hbu", left: "hub", other: "edge", wantReported: true},
 		"selector of nothing": {
-			before:    "hub",
-			now:       "elsewhere",
-			left:      "hub",
-			other:     "edge",
-			isMistake: true,
+			before:       "hub",
+			now:          "elsewhere",
+			left:         "hub",
+			other:        "edge",
+			wantReported: true,
 		},
-		"misspelled label":             {before: "hub", now: "hub", left: "hbu", other: "hub", isMistake: true},
+		"misspelled label":             {before: "hub", now: "hub", left: "hbu", other: "hub", wantReported: true},
 		"move to a similar site":       {before: "fra", now: "frb", left: "fra", other: "frb"},
 		"the last object is relabeled": {before: "hub", now: "hub", left: "retired", other: "edge"},
 		"short values":                 {before: "a", now: "a", left: "b", other: "a"},
@@ -30,7 +31,7 @@ func TestOnlyMistakesAreReported(t *testing.T) {
 		list := InSelector("selector", metav1.LabelSelector{MatchLabels: site(c.now)})
 		left, other := &metav1.ObjectMeta{Labels: site(c.left)}, &metav1.ObjectMeta{Labels: site(c.other)}
 		got := list.Unresolved(applied, []metav1.Object{left, other}).Explain("DNSServer", left) + list.Misspelled(applied, left)
-		if (got != "") != c.isMistake {
+		if reported := got != ""; reported != c.wantReported {
 			t.Errorf("%s: %q", name, got)
 		}
 	}
