@@ -59,7 +59,8 @@ func (p *compressor) encode(zone string, i int, keys map[backend.Key]struct{}) (
 		lines = append(lines, k.Name+" "+k.Type)
 	}
 	slices.Sort(lines)
-	return p.compress(strings.Join(slices.Concat([]string{header(zone, i)}, lines), "\n") + "\n")
+	lines = slices.Insert(lines, 0, header(zone, i))
+	return p.compress(strings.Join(lines, "\n") + "\n")
 }
 
 // maxDecoded limits the size of decompressed shards. A ConfigMap with more is not from a ledger.
@@ -87,17 +88,17 @@ func decode(zone string, i int, stored []byte) (map[backend.Key]struct{}, error)
 	}
 
 	keys := map[backend.Key]struct{}{}
-	before := ""
+	previousLine := ""
 	for line := range strings.Lines(rest) {
 		name, typ, found := strings.Cut(strings.TrimSuffix(line, "\n"), " ")
 		k := backend.Key{Name: name, Type: typ}
 		isRRset := found && strings.HasSuffix(line, "\n") && checkKey(k) == nil
-		isInPlace := shardOf(k) == i && line > before
+		isInPlace := shardOf(k) == i && line > previousLine
 		if !isRRset || !isInPlace {
 			return nil, fmt.Errorf("line %.100q is no RRset of this part, or not in its place", line)
 		}
 		keys[k] = struct{}{}
-		before = line
+		previousLine = line
 	}
 	return keys, nil
 }

@@ -30,7 +30,8 @@ type cluster struct {
 }
 
 func newCluster() *cluster {
-	return &cluster{objects: map[string]*corev1.ConfigMap{}, onRequest: func() {}, fault: func() (bool, bool) { return false, false }}
+	noFault := func() (refused, lost bool) { return false, false }
+	return &cluster{objects: map[string]*corev1.ConfigMap{}, onRequest: func() {}, fault: noFault}
 }
 
 var (
@@ -39,6 +40,7 @@ var (
 	resource   = schema.GroupResource{Resource: "configmaps"}
 )
 
+// begin counts a request, and locks the cluster until end is called.
 func (c *cluster) begin() (end func()) {
 	c.mu.Lock()
 	c.active++
@@ -53,7 +55,8 @@ func (c *cluster) begin() (end func()) {
 }
 
 func (c *cluster) Get(_ context.Context, key client.ObjectKey, obj client.Object, _ ...client.GetOption) error {
-	defer c.begin()()
+	end := c.begin()
+	defer end()
 	existing, ok := c.objects[key.String()]
 	if !ok {
 		return apierrors.NewNotFound(resource, key.Name)
@@ -64,7 +67,8 @@ func (c *cluster) Get(_ context.Context, key client.ObjectKey, obj client.Object
 
 // write stores obj if check returns no error.
 func (c *cluster) write(obj client.Object, check func(existing *corev1.ConfigMap) error) error {
-	defer c.begin()()
+	end := c.begin()
+	defer end()
 	key := client.ObjectKeyFromObject(obj).String()
 	if err := check(c.objects[key]); err != nil {
 		return err
@@ -107,7 +111,8 @@ func (c *cluster) Update(_ context.Context, obj client.Object, _ ...client.Updat
 }
 
 func (c *cluster) Delete(_ context.Context, obj client.Object, _ ...client.DeleteOption) error {
-	defer c.begin()()
+	end := c.begin()
+	defer end()
 	key := client.ObjectKeyFromObject(obj).String()
 	if c.objects[key] == nil {
 		return apierrors.NewNotFound(resource, obj.GetName())

@@ -22,6 +22,9 @@ import (
 
 const uid = types.UID("0b4e5c2e-6a5f-4d5e-9a53-6d2f3f7c1d11")
 
+// shards is the maximum number of ConfigMaps of a zone.
+const shards = 16
+
 func key(line string) backend.Key {
 	name, typ, _ := strings.Cut(line, " ")
 	return backend.Key{Name: name, Type: typ}
@@ -53,7 +56,7 @@ func TestNextProcessFindsAddedRRsets(t *testing.T) {
 	if err := l.Add(t.Context(), uid, keys); err != nil {
 		t.Fatal(err)
 	}
-	if n := len(c.stored()); n != 16 || c.writes != 16 {
+	if n := len(c.stored()); n != shards || c.writes != shards {
 		t.Errorf("%d ConfigMaps after %d writes, want 16 of both", n, c.writes)
 	}
 
@@ -70,8 +73,8 @@ func TestNextProcessFindsAddedRRsets(t *testing.T) {
 		t.Error("an RRset was found that was not added")
 	}
 
-	if err := l.Add(t.Context(), uid, keys); err != nil || c.writes != 16 {
-		t.Errorf("adding again: %d writes, want none more (%v)", c.writes-16, err)
+	if err := l.Add(t.Context(), uid, keys); err != nil || c.writes != shards {
+		t.Errorf("adding again: %d writes, want none more (%v)", c.writes-shards, err)
 	}
 	if err := next.Strike(t.Context(), uid, append(keys[1:], key("never.example.org A"))); err != nil {
 		t.Fatal(err)
@@ -163,7 +166,7 @@ func TestErrorsNameInvalidConfigMaps(t *testing.T) {
 	if err := l.Add(t.Context(), uid, hosts(100)); err != nil {
 		t.Fatal(err)
 	}
-	const part = "spokedns-ledger-" + string(uid) + "-7"
+	const part = "spokedns-ledger-" + string(uid) + "-7" // an arbitrary shard
 	cm := c.objects["dns/"+part]
 	good := cm.BinaryData["rrsets.gz"]
 	r, err := gzip.NewReader(bytes.NewReader(good))
@@ -184,7 +187,7 @@ func TestErrorsNameInvalidConfigMaps(t *testing.T) {
 		"a flipped bit":         slices.Replace(slices.Clone(good), 20, 21, good[20]^1),
 		"no header":             zip(rest),
 		"another version":       zip(strings.Replace(string(text), "ledger 1", "ledger 2", 1)),
-		"another shard":         zip(strings.Replace(string(text), first, first[:len(first)-1]+"8", 1)),
+		"another shard":         zip(strings.Replace(string(text), first, strings.TrimSuffix(first, "7")+"8", 1)),
 		"names of other shards": zip(first + "\nwww.example.org A\nxxx.example.org A\nyyy.example.org A\n"),
 		"half a line":           zip(strings.TrimSuffix(string(text), "\n")),
 		"a line twice":          zip(first + "\n" + rest + rest),
@@ -224,7 +227,7 @@ func TestConcurrentLeadersLoseNoRRsets(t *testing.T) {
 	}
 	err := a.Strike(t.Context(), uid, keys[:200])
 	var changed *ledger.Changed
-	if !errors.As(err, &changed) || changed.Zone != uid || len(changed.Shards) != 16 {
+	if !errors.As(err, &changed) || changed.Zone != uid || len(changed.Shards) != shards {
 		t.Fatalf("want all shards reported as changed by the other leader, got %v", err)
 	}
 	if n := len(a.Keys(uid)); n != 400 || len(loaded(t, c).Keys(uid)) != 400 {
