@@ -15,9 +15,9 @@ import (
 
 // bind creates zones with BIND's control channel.
 type bind struct {
-	s    *Server
-	rndc *rndc.Client
-	view string
+	server *Server
+	rndc   *rndc.Client
+	view   string
 }
 
 func (b *bind) zone(name string) rndc.Zone { return rndc.Zone{Name: name, View: b.view} }
@@ -32,49 +32,53 @@ const maxSteps = 12
 
 // ensure inspects the zone and performs the next step, until the zone is as specified.
 func (b *bind) ensure(ctx context.Context, z ZoneConfig, content Content, keys *KeyReport) (changed bool, err error) {
-	p, err := b.s.resolve(ctx, z)
+	p, err := b.server.resolve(ctx, z)
 	if err != nil {
-		return false, fmt.Errorf("%s: zone %s: %w", b.s.cfg.Name, z.Zone, err)
+		return false, fmt.Errorf("%s: zone %s: %w", b.server.cfg.Name, z.Zone, err)
 	}
-	desired := func(file string) []clause.Statement { return zoneStatements(file, z, b.s.cfg.Role, b.s.cfg.TSIG, p) }
-	f := contentTransfer{bind: b, z: z, content: content, desired: desired}
-	defer f.release()
+	desired := func(file string) []clause.Statement {
+		return zoneStatements(file, z, b.server.cfg.Role, b.server.cfg.TSIG, p)
+	}
+	transfer := contentTransfer{bind: b, config: z, content: content, desired: desired}
+	defer transfer.release()
 
 	for range maxSteps {
 		current, err := b.inspect(ctx, z.Zone)
 		if err != nil {
 			return changed, b.withRemedy(z.Zone, err)
 		}
-		next := plan(current, z, b.s.cfg.Role, b.view, desired)
+		next := plan(current, z, b.server.cfg.Role, b.view, desired)
 		if next == keep {
-			return changed, notOurs(b.s.cfg.Name, z.Zone, current.serving)
+			return changed, notOurs(b.server.cfg.Name, z.Zone, current.serving)
 		}
-		if err := checkSupported(b.s.cfg, z); err != nil {
+		if err := checkSupported(b.server.cfg, z); err != nil {
 			return changed, err
 		}
 		switch next {
 		case nothing:
-			return changed, b.s.awaitKeys(ctx, z, func() error { return b.rndc.LoadKeys(ctx, b.zone(z.Zone)) })
+			return changed, b.server.awaitKeys(ctx, z, func() error { return b.rndc.LoadKeys(ctx, b.zone(z.Zone)) })
 		case stuck:
 			return changed, b.stuck(z.Zone, current)
 		}
-		changesRole := current.conf != nil && isPrimary(current.conf) != (b.s.cfg.Role == v1alpha1.Primary)
-		if changesRole && f.offered == nil { // otherwise this call has created the zone
-			if err := b.s.checkRoleChange(ctx, z); err != nil {
+		wantPrimary := b.server.cfg.Role == v1alpha1.Primary
+		changesRole := current.conf != nil && isPrimary(current.conf) != wantPrimary
+		isCreatedByThisCall := transfer.offered != nil
+		if changesRole && !isCreatedByThisCall {
+			if err := b.server.checkRoleChange(ctx, z); err != nil {
 				return changed, err
 			}
 		}
 
 		changed = true
-		if err := b.do(ctx, next, &f, current); err != nil {
+		if err := b.do(ctx, next, &transfer, current); err != nil {
 			return changed, b.stepError(next, z, current, err)
 		}
-		keys.noteReplaced(keysIn(current.conf), z, b.s.cfg.TSIG)
+		keys.noteReplaced(keysIn(current.conf), z, b.server.cfg.TSIG)
 		if err := b.awaitStep(ctx, next, z); err != nil {
 			return changed, err
 		}
 	}
-	return changed, fmt.Errorf("%s: zone %s is being changed by another program or user at the same time", b.s.cfg.Name, z.Zone)
+	return changed, fmt.Errorf("%s: zone %s is being changed by another program or user at the same time", b.server.cfg.Name, z.Zone)
 }
 
 // stepError explains why a step has failed.
@@ -82,7 +86,8 @@ func (b *bind) stepError(failed step, z ZoneConfig, current bindZone, err error)
 	inForce, _ := clause.Find(current.conf, "dnssec-policy")
 	configuresPrimary := failed == promote || isPrimary(current.conf)
 	if rndc.Is(err, rndc.NotFound) && configuresPrimary && isNewPolicy(z.DNSSECPolicy, inForce.Value()) {
-		return refusePolicy(b.s.cfg.Name, z, failed != promote, inForce.Value(), err)
+		exists := failed != promote
+		return refusePolicy(b.server.cfg.Name, z, exists, inForce.Value(), err)
 	}
 	return b.withRemedy(z.Zone, err)
 }
@@ -91,43 +96,46 @@ func (b *bind) stepError(failed step, z ZoneConfig, current bindZone, err error)
 func (b *bind) awaitStep(ctx context.Context, done step, z ZoneConfig) error {
 	switch done {
 	case add:
-		_ = b.s.awaitZone(ctx, z.Zone, min(b.s.cfg.Timeout, 2*time.Second)) // after a timeout, the next step is fetch
+		_ = b.server.awaitZone(ctx, z.Zone, min(b.server.cfg.Timeout, 2*time.Second)) // after a timeout, the next step is fetch
 	case promote, fetch:
-		if err := b.s.awaitZone(ctx, z.Zone, b.s.cfg.Timeout); err != nil {
-			return &Unfetched{b.s.cfg.Name, z.Zone, addresses(z.Primaries), err}
+		if err := b.server.awaitZone(ctx, z.Zone, b.server.cfg.Timeout); err != nil {
+			return &Unfetched{b.server.cfg.Name, z.Zone, addresses(z.Primaries), err}
 		}
 	}
 	return nil
 }
 
-func (b *bind) do(ctx context.Context, next step, f *contentTransfer, current bindZone) error {
-	zone := b.zone(f.z.Zone)
+func (b *bind) do(ctx context.Context, next step, transfer *contentTransfer, current bindZone) error {
+	zone := b.zone(transfer.config.Zone)
 	switch next {
 	case fill:
-		return f.fill(ctx)
+		return transfer.fill(ctx)
 	case promote:
-		return f.promote(ctx, current.conf)
+		return transfer.promote(ctx, current.conf)
 	case discard:
 		// Nothing is deleted before the new content is available.
-		if b.s.cfg.Role == v1alpha1.Primary {
-			if err := f.offer(ctx); err != nil {
+		if b.server.cfg.Role == v1alpha1.Primary {
+			if err := transfer.offer(ctx); err != nil {
 				return err
 			}
 		}
-		return b.forget(ctx, f.z.Zone, current)
+		return b.forget(ctx, transfer.config.Zone, current)
 	case reopen:
-		return f.reopen(ctx, current.conf)
+		return transfer.reopen(ctx, current.conf)
 	case restart:
-		journal := clause.Text("journal", strings.TrimSuffix(newFile(f.z.Zone, b.view), ".db")+".jnl")
-		b.s.cfg.Log.WarnContext(ctx,
+		journal := clause.Text("journal", strings.TrimSuffix(newFile(transfer.config.Zone, b.view), ".db")+".jnl")
+		b.server.cfg.Log.WarnContext(ctx,
 			"the server cannot read the journal of the zone; it continues with the zone's file, and the journal is kept there",
-			"server", b.s.cfg.Name, "zone", f.z.Zone, "file", fileOf(current.conf), "answer", current.loadError)
+			"server", b.server.cfg.Name, "zone", transfer.config.Zone, "file", fileOf(current.conf), "answer", current.loadError)
 		withJournal := append([]clause.Statement{journal}, current.conf...)
-		return b.rndc.ModZone(ctx, zone, withExistingState(f.desired(fileOf(current.conf)), withJournal, f.z))
+		desired := transfer.desired(fileOf(current.conf))
+		return b.rndc.ModZone(ctx, zone, withExistingState(desired, withJournal, transfer.config))
 	case add:
-		return ignore(b.rndc.AddZone(ctx, zone, f.desired(newFile(f.z.Zone, b.view))), rndc.Exists)
+		desired := transfer.desired(newFile(transfer.config.Zone, b.view))
+		return ignore(b.rndc.AddZone(ctx, zone, desired), rndc.Exists)
 	case modify:
-		return b.rndc.ModZone(ctx, zone, withExistingState(f.desired(fileOf(current.conf)), current.conf, f.z))
+		desired := transfer.desired(fileOf(current.conf))
+		return b.rndc.ModZone(ctx, zone, withExistingState(desired, current.conf, transfer.config))
 	case fetch:
 		return b.rndc.Retransfer(ctx, zone)
 	}
@@ -169,41 +177,41 @@ func (b *bind) inspect(ctx context.Context, zone string) (bindZone, error) {
 		return bindZone{}, err
 	}
 
-	_, soaErr := b.s.dns.SOA(ctx, zone)
-	f := bindZone{conf: conf, serving: soaErr == nil}
-	if err := b.s.dnsError(soaErr); err != nil {
-		return f, err
+	_, soaErr := b.server.dns.SOA(ctx, zone)
+	state := bindZone{conf: conf, serving: soaErr == nil}
+	if err := b.server.dnsError(soaErr); err != nil {
+		return state, err
 	}
-	if b.s.cfg.Role != v1alpha1.Primary || !ours(fileOf(conf), zone, b.view) {
-		return f, nil
+	if b.server.cfg.Role != v1alpha1.Primary || !ours(fileOf(conf), zone, b.view) {
+		return state, nil
 	}
 	if !isPrimary(conf) {
-		if !f.serving {
-			f.fetched, err = b.hasFile(ctx, zone, fileOf(conf))
+		if !state.serving {
+			state.fetched, err = b.hasFile(ctx, zone, fileOf(conf))
 		}
-		return f, err
+		return state, err
 	}
 
 	status, err := b.rndc.ZoneStatus(ctx, b.zone(zone))
-	f.unapplied = err == nil && status["type"] == "secondary"
-	if f.serving {
-		return f, ignore(err, rndc.NotLoaded, rndc.NotFound)
+	state.unapplied = err == nil && status["type"] == "secondary"
+	if state.serving {
+		return state, ignore(err, rndc.NotLoaded, rndc.NotFound)
 	}
 	if rndc.Is(err, rndc.NotLoaded) { // also while named starts
-		f.loadError, err = b.reload(ctx, zone)
+		state.loadError, err = b.reload(ctx, zone)
 	}
-	f.serving = b.serves(ctx, zone) // it may have loaded the zone in the meantime
-	return f, ignore(err, rndc.NotLoaded, rndc.NotFound)
+	state.serving = b.serves(ctx, zone) // it may have loaded the zone in the meantime
+	return state, ignore(err, rndc.NotLoaded, rndc.NotFound)
 }
 
 // inspectUnshown reads the state of a zone whose configuration the server does not show, with the error showErr.
 func (b *bind) inspectUnshown(ctx context.Context, zone string, showErr error) (bindZone, error) {
-	soa, err := b.s.dns.SOA(ctx, zone)
+	soa, err := b.server.dns.SOA(ctx, zone)
 	switch {
 	case err != nil:
 		return bindZone{}, showErr
 	case isBuiltInEmpty(zone, soa):
-		return bindZone{}, &Unsupported{b.s.cfg.Name, zone, "the server serves this zone empty by itself (RFC 6303)",
+		return bindZone{}, &Unsupported{b.server.cfg.Name, zone, "the server serves this zone empty by itself (RFC 6303)",
 			fmt.Sprintf("set `disable-empty-zone \"%s\";` in the options of its configuration", zone)}
 	default: // without allow-new-zones, the server does not show the zones of its own configuration
 		return bindZone{conf: []clause.Statement{}, serving: true}, nil
@@ -212,7 +220,7 @@ func (b *bind) inspectUnshown(ctx context.Context, zone string, showErr error) (
 
 // serves queries the server for the zone.
 func (b *bind) serves(ctx context.Context, zone string) bool {
-	_, err := b.s.dns.SOA(ctx, zone)
+	_, err := b.server.dns.SOA(ctx, zone)
 	return err == nil
 }
 
@@ -229,14 +237,20 @@ func (b *bind) reload(ctx context.Context, zone string) (string, error) {
 // content.
 func (b *bind) forget(ctx context.Context, zone string, current bindZone) error {
 	if current.serving != b.serves(ctx, zone) {
-		return nil // the next step depends on the new state
+		return nil // the state has changed since the inspection, so the step must be planned again
 	}
 	if isPrimary(current.conf) {
-		b.s.cfg.Log.WarnContext(ctx, "the zone is created again; its file is kept on the server, with the journal beside it",
-			"server", b.s.cfg.Name, "zone", zone, "file", fileOf(current.conf), "answer", current.loadError)
+		b.server.cfg.Log.WarnContext(ctx, "the zone is created again; its file is kept on the server, with the journal beside it",
+			"server", b.server.cfg.Name, "zone", zone, "file", fileOf(current.conf), "answer", current.loadError)
 	}
-	return b.delete(ctx, b.zone(zone), false)
+	return b.delete(ctx, b.zone(zone), keepFiles)
 }
+
+// What happens to the files of a deleted zone.
+const (
+	keepFiles   = false
+	deleteFiles = true
+)
 
 // delete deletes a zone from the server. BIND 9.20 responds before it deletes the stored configuration. If a zone with the
 // same name is created in between, its configuration is deleted, too, and the zone is lost at the next restart. A second
@@ -254,13 +268,13 @@ func (b *bind) stuck(zone string, current bindZone) error {
 	if current.loadError == "" {
 		return fmt.Errorf(
 			"%s: zone %s is loaded and is not answered at %s: look for allow-query and match-clients in the server's configuration, and for its log",
-			b.s.cfg.Name, zone, b.s.cfg.Address)
+			b.server.cfg.Name, zone, b.server.cfg.Address)
 	}
 	return fmt.Errorf(
 		"%s: zone %s has its content in %s, and the server does not load it: %q; see its log. Nothing is changed until you "+
 			"repair the file, or copy it away and run `rndc delzone %s` on the server: the zone is then created again, without "+
 			"records that only this server had",
-		b.s.cfg.Name, zone, fileOf(current.conf), current.loadError, zone)
+		b.server.cfg.Name, zone, fileOf(current.conf), current.loadError, zone)
 }
 
 // checkSupported returns an error if the zone cannot be created without a missing TSIG key, seed server or primary.
@@ -298,13 +312,13 @@ func (b *bind) withRemedy(zone string, err error) error {
 	isAboutConfiguration := rejected.Command == "addzone" || strings.Contains(rejected.Text, "configure_zone")
 	if rejected.Result == rndc.NotFound && isAboutConfiguration {
 		return &Unsupported{
-			b.s.cfg.Name, zone, err.Error(),
+			b.server.cfg.Name, zone, err.Error(),
 			"check that the view, the dnssec-policy and the keys of DNSServer and DNSZone have the same names in the server's configuration",
 		}
 	}
 	if rndc.Is(err, rndc.NotPermitted, rndc.Failure) && rejected.Command != "reload" {
 		return &Unsupported{
-			b.s.cfg.Name, zone, err.Error(),
+			b.server.cfg.Name, zone, err.Error(),
 			"set `allow-new-zones yes;` in the options of the server's configuration, and let its user write to its directory",
 		}
 	}
@@ -312,7 +326,7 @@ func (b *bind) withRemedy(zone string, err error) error {
 }
 
 func (b *bind) refresh(ctx context.Context, zone string) error {
-	if b.s.cfg.Role == v1alpha1.Primary {
+	if b.server.cfg.Role == v1alpha1.Primary {
 		return b.rndc.Notify(ctx, b.zone(zone))
 	}
 	return b.rndc.Refresh(ctx, b.zone(zone))
@@ -330,7 +344,7 @@ func (b *bind) remove(ctx context.Context, zone string) error {
 	if err != nil {
 		return b.withRemedy(zone, err)
 	}
-	if err := b.s.checkIdentity(ctx, zone); err != nil {
+	if err := b.server.checkIdentity(ctx, zone); err != nil {
 		return err
 	}
 	isUnread := isPrimary(conf) && !b.serves(ctx, zone) // its file may have the only copy of some records

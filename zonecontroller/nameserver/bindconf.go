@@ -41,7 +41,8 @@ func filePrefix(zone, view string) string {
 		return '_'
 	}, zone)
 	sum := sha256.Sum256([]byte(view + "\x00" + zone))
-	return mark + legible[:min(len(legible), 100)] + "." + hex.EncodeToString(sum[:5]) + "."
+	const maxLegible, hashBytes = 100, 5
+	return mark + legible[:min(len(legible), maxLegible)] + "." + hex.EncodeToString(sum[:hashBytes]) + "."
 }
 
 // ours reports whether we have created the zone with this file.
@@ -69,7 +70,8 @@ type peer struct {
 // resolve resolves the host names in a zone's settings. Unknown names are ignored for notifications and permissions,
 // because those servers may be created later.
 func (s *Server) resolve(ctx context.Context, z ZoneConfig) (p peers, err error) {
-	addrs := func(hostport string) []netip.AddrPort {
+	// optionalAddrs ignores unknown names, and stores the first other error in err.
+	optionalAddrs := func(hostport string) []netip.AddrPort {
 		if err != nil {
 			return nil
 		}
@@ -90,7 +92,7 @@ func (s *Server) resolve(ctx context.Context, z ZoneConfig) (p peers, err error)
 		}
 	}
 	for _, n := range z.AlsoNotify {
-		for _, a := range addrs(n) {
+		for _, a := range optionalAddrs(n) {
 			p.alsoNotify = append(p.alsoNotify, peer{addr: a})
 		}
 	}
@@ -99,7 +101,7 @@ func (s *Server) resolve(ctx context.Context, z ZoneConfig) (p peers, err error)
 			p.allowTransfer = append(p.allowTransfer, prefix.Masked())
 			continue
 		}
-		for _, a := range addrs(t) {
+		for _, a := range optionalAddrs(t) {
 			p.allowTransfer = append(p.allowTransfer, netip.PrefixFrom(a.Addr(), a.Addr().BitLen()))
 		}
 	}

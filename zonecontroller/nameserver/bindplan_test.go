@@ -29,13 +29,13 @@ func parseConf(t testing.TB, text string) []clause.Statement {
 }
 
 func TestNextStepDependsOnTheZoneState(t *testing.T) {
-	const p, s = v1alpha1.Primary, v1alpha1.Secondary
+	const asPrimary, asSecondary = v1alpha1.Primary, v1alpha1.Secondary
 	file := newFile(zone, "")
 	z := ZoneConfig{Zone: zone}
 	desired := func(role v1alpha1.Role) func(string) []clause.Statement {
 		return func(file string) []clause.Statement { return zoneStatements(file, z, role, key(), peers{}) }
 	}
-	primary, secondary := desired(p)(file), desired(s)(file)
+	primary, secondary := desired(asPrimary)(file), desired(asSecondary)(file)
 	signed := parseConf(t, `type primary; file "`+file+`"; dnssec-policy default;`)
 	other := parseConf(t, `type primary; file "`+file+`"; allow-update { any; };`)
 	seeded := fetchingZone(file, peer{})
@@ -49,27 +49,27 @@ func TestNextStepDependsOnTheZoneState(t *testing.T) {
 		role  v1alpha1.Role
 		want  step
 	}{
-		{"a primary without the zone", bindZone{}, p, fill},
-		{"a secondary without the zone", bindZone{}, s, add},
-		{"as specified", bindZone{conf: primary, serving: true}, p, nothing},
-		{"another configuration", bindZone{conf: other, serving: true}, p, modify},
-		{"the file is lost", bindZone{conf: primary, loadError: rndc.FileNotFound}, p, discard},
-		{"a damaged signed copy", bindZone{conf: signed, loadError: rndc.Dynamic}, p, reopen},
-		{"a secondary that is about to become a primary", bindZone{conf: primary, serving: true, unapplied: true}, p, reopen},
-		{"a damaged journal", bindZone{conf: primary, loadError: "no more"}, p, restart},
-		{"invalid content", bindZone{conf: primary, loadError: "too many records"}, p, stuck},
-		{"loaded, but not served", bindZone{conf: primary}, p, stuck},
-		{"transferred, not promoted", bindZone{conf: seeded, serving: true}, p, promote},
-		{"not transferred", bindZone{conf: seeded}, p, discard},
-		{"an expired secondary that is to be a primary", bindZone{conf: secondary, fetched: true}, p, promote},
-		{"a secondary as specified", bindZone{conf: secondary, serving: true}, s, nothing},
-		{"a secondary without data", bindZone{conf: secondary}, s, fetch},
-		{"a secondary that was a primary", bindZone{conf: primary, serving: true}, s, discard},
-		{"a zone in named.conf", bindZone{conf: users, serving: true}, p, keep},
-		{"a broken zone in named.conf", bindZone{conf: users, loadError: rndc.FileNotFound}, p, keep},
-		{"a zone in named.conf on a secondary", bindZone{conf: users, serving: true}, s, keep},
-		{"a file of another zone", bindZone{conf: elsewhere, serving: true}, p, keep},
-		{"a file of another view", bindZone{conf: anotherView, serving: true}, p, keep},
+		{"a primary without the zone", bindZone{}, asPrimary, fill},
+		{"a secondary without the zone", bindZone{}, asSecondary, add},
+		{"as specified", bindZone{conf: primary, serving: true}, asPrimary, nothing},
+		{"another configuration", bindZone{conf: other, serving: true}, asPrimary, modify},
+		{"the file is lost", bindZone{conf: primary, loadError: rndc.FileNotFound}, asPrimary, discard},
+		{"a damaged signed copy", bindZone{conf: signed, loadError: rndc.Dynamic}, asPrimary, reopen},
+		{"a secondary that is about to become a primary", bindZone{conf: primary, serving: true, unapplied: true}, asPrimary, reopen},
+		{"a damaged journal", bindZone{conf: primary, loadError: "no more"}, asPrimary, restart},
+		{"invalid content", bindZone{conf: primary, loadError: "too many records"}, asPrimary, stuck},
+		{"loaded, but not served", bindZone{conf: primary}, asPrimary, stuck},
+		{"transferred, not promoted", bindZone{conf: seeded, serving: true}, asPrimary, promote},
+		{"not transferred", bindZone{conf: seeded}, asPrimary, discard},
+		{"an expired secondary that is to be a primary", bindZone{conf: secondary, fetched: true}, asPrimary, promote},
+		{"a secondary as specified", bindZone{conf: secondary, serving: true}, asSecondary, nothing},
+		{"a secondary without data", bindZone{conf: secondary}, asSecondary, fetch},
+		{"a secondary that was a primary", bindZone{conf: primary, serving: true}, asSecondary, discard},
+		{"a zone in named.conf", bindZone{conf: users, serving: true}, asPrimary, keep},
+		{"a broken zone in named.conf", bindZone{conf: users, loadError: rndc.FileNotFound}, asPrimary, keep},
+		{"a zone in named.conf on a secondary", bindZone{conf: users, serving: true}, asSecondary, keep},
+		{"a file of another zone", bindZone{conf: elsewhere, serving: true}, asPrimary, keep},
+		{"a file of another view", bindZone{conf: anotherView, serving: true}, asPrimary, keep},
 	} {
 		if got := plan(tt.found, z, tt.role, "", desired(tt.role)); got != tt.want {
 			t.Errorf("%s: %s, want %s", tt.name, got, tt.want)
@@ -92,7 +92,8 @@ func TestPlanChangesOnlyOwnZones(t *testing.T) {
 			loadError: rapid.String().Draw(r, "why"),
 		}
 		got := plan(f, ZoneConfig{Zone: zone}, v1alpha1.Primary, "", func(string) []clause.Statement { return nil })
-		if own := ours(file, zone, ""); own == (got == keep) {
+		gotKeep, wantKeep := got == keep, !ours(file, zone, "")
+		if gotKeep != wantKeep {
 			r.Fatalf("file %q: %s", file, got)
 		}
 		if (got == discard || got == reopen) && isPrimary(f.conf) {
@@ -118,7 +119,8 @@ func TestFileNamesAreUniqueAndSafe(t *testing.T) {
 		if rest := strings.Trim(file, "abcdefghijklmnopqrstuvwxyz0123456789.-_"); rest != "" || !clause.Plain(file) {
 			r.Fatalf("%q has other bytes", file)
 		}
-		if len(file) > 150 || file[0] == '.' {
+		isTooLong, isHidden := len(file) > 150, file[0] == '.'
+		if isTooLong || isHidden {
 			r.Fatalf("%q", file)
 		}
 	})

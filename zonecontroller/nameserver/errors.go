@@ -94,7 +94,7 @@ const maxSkew = 5 * time.Minute
 // clock, but DNS does.
 func (s *Server) explain(ctx context.Context, err error) error {
 	if denied, ok := errors.AsType[*rndc.Denied](err); ok {
-		if id, probed := s.probe(ctx); probed == nil && id.Skew.Abs() >= maxSkew {
+		if id, probeErr := s.probe(ctx); probeErr == nil && id.Skew.Abs() >= maxSkew {
 			return &ClockSkew{s.cfg.Name, id.Skew}
 		}
 		return &Denied{s.cfg.Name, denied}

@@ -68,20 +68,21 @@ func (s *Server) showsMarker(ctx context.Context, control marker, address Querie
 	if err := control.removeMarker(ctx, zone); err != nil { // an interrupted process may have left it
 		return false, err
 	}
+	// The test proves nothing if the address cannot be queried, or already responds as if it had the marker.
 	if _, err := address.SOA(ctx, zone); isEmptyZone(err) || s.dnsError(err) != nil {
 		return false, fmt.Errorf("identify the server: %w", err)
 	}
 	if err := control.addMarker(ctx, zone); err != nil {
 		return false, err
 	}
-	_, response := address.SOA(ctx, zone)
+	_, queryErr := address.SOA(ctx, zone)
 	if err := control.removeMarker(ctx, zone); err != nil {
 		return false, err
 	}
-	if isEmptyZone(response) {
+	if isEmptyZone(queryErr) {
 		return true, nil
 	}
-	return false, s.dnsError(response)
+	return false, s.dnsError(queryErr)
 }
 
 // isEmptyZone reports whether an error is the response for a zone without content. Knot rejects the key if the zone has no ACL for it.
@@ -129,19 +130,19 @@ func (s *Server) isAt(ctx context.Context, e Endpoint) bool {
 
 // addMarker adds a secondary zone, because that needs no file. Its primary is the server itself, so it never gets content.
 func (b *bind) addMarker(ctx context.Context, zone string) error {
-	addrs, err := b.s.addrsOf(ctx, b.s.cfg.Address)
+	addrs, err := b.server.addrsOf(ctx, b.server.cfg.Address)
 	if err != nil {
 		return err
 	}
 	if len(addrs) == 0 {
-		return fmt.Errorf("%s has no address", b.s.cfg.Address)
+		return fmt.Errorf("%s has no address", b.server.cfg.Address)
 	}
 	primaries := clause.Of("primaries").With(peer{addr: addrs[0]}.statement())
 	return b.rndc.AddZone(ctx, b.zone(zone), []clause.Statement{clause.Of("type", "secondary"), primaries})
 }
 
 func (b *bind) removeMarker(ctx context.Context, zone string) error {
-	return ignore(b.rndc.DelZone(ctx, b.zone(zone), false), rndc.NotFound)
+	return ignore(b.rndc.DelZone(ctx, b.zone(zone), keepFiles), rndc.NotFound)
 }
 
 func (k *knotd) addMarker(ctx context.Context, zone string) error {

@@ -15,8 +15,8 @@ import (
 // knotd creates zones with Knot's control tool. In Knot, a zone with the item master is a secondary, and otherwise a
 // primary that keeps its content. So the initial content is transferred from a master, which is removed afterwards.
 type knotd struct {
-	s    *Server
-	tool *knot.Tool
+	server *Server
+	tool   *knot.Tool
 }
 
 func (k *knotd) status(ctx context.Context) (string, error) {
@@ -32,84 +32,84 @@ type knotZone struct {
 }
 
 func (k *knotd) inspect(ctx context.Context, zone string) (knotZone, error) {
-	var o knotZone
+	var current knotZone
 	var err error
-	o.section, err = k.tool.Section(ctx, "zone["+zone+"]")
-	if err != nil || o.section == nil {
-		return o, err
+	current.section, err = k.tool.Section(ctx, "zone["+zone+"]")
+	if err != nil || current.section == nil {
+		return current, err
 	}
-	o.state, err = k.s.State(ctx, zone)
+	current.state, err = k.server.State(ctx, zone)
 	switch {
-	case err != nil && !o.ours() && backend.KindOf(err) == backend.Denied:
-		return o, nil // Knot does not respond to clients without any permission for the zone
+	case err != nil && !current.ours() && backend.KindOf(err) == backend.Denied:
+		return current, nil // Knot does not respond to clients without any permission for the zone
 	case err != nil:
-		return o, k.s.dnsError(err)
+		return current, k.server.dnsError(err)
 	}
-	if o.state.Is == Serving || len(o.section["master"]) > 0 {
-		return o, nil
+	if current.state.Is == Serving || len(current.section["master"]) > 0 {
+		return current, nil
 	}
 
-	signed, err := k.signs(ctx, o)
+	signed, err := k.signs(ctx, current)
 	if err != nil {
-		return o, err
+		return current, err
 	}
 	_, err = k.tool.Run(ctx, "-b", "zone-reload", zone)
 	switch {
 	case err == nil:
-		o.state, err = k.s.State(ctx, zone)
-		return o, k.s.dnsError(err)
+		current.state, err = k.server.State(ctx, zone)
+		return current, k.server.dnsError(err)
 	case knot.Says(err, "not exists") && !signed:
-		o.lost = true
-		return o, nil
+		current.lost = true
+		return current, nil
 	case knot.Says(err, "not exists"):
 		err = fmt.Errorf("%w: a key of the zone is missing, or its file", err)
 	}
-	return o, fmt.Errorf("%s: zone %s is not loaded, and is kept unchanged; see the server's log: %w", k.s.cfg.Name, zone, err)
+	return current, fmt.Errorf("%s: zone %s is not loaded, and is kept unchanged; see the server's log: %w", k.server.cfg.Name, zone, err)
 }
 
 // signs reports whether Knot signs a zone, because then it also needs the keys to load the zone. Our zones specify no template, so they
 // inherit missing items from the template "default".
-func (k *knotd) signs(ctx context.Context, o knotZone) (bool, error) {
+func (k *knotd) signs(ctx context.Context, current knotZone) (bool, error) {
 	template, err := k.tool.Section(ctx, "template[default]")
-	return o.policy() != "" || slices.Equal(template["dnssec-signing"], []string{"on"}), err
+	return current.policy() != "" || slices.Equal(template["dnssec-signing"], []string{"on"}), err
 }
 
 // policy returns the DNSSEC policy in the zone's own configuration, or "".
-func (o knotZone) policy() string {
-	if !slices.Equal(o.section["dnssec-signing"], []string{"on"}) {
+func (current knotZone) policy() string {
+	if !slices.Equal(current.section["dnssec-signing"], []string{"on"}) {
 		return ""
 	}
-	return cmp.Or(strings.Join(o.section["dnssec-policy"], ""), "default")
+	return cmp.Or(strings.Join(current.section["dnssec-policy"], ""), "default")
 }
 
-func (o knotZone) role() v1alpha1.Role {
-	if len(o.section["master"]) > 0 {
+func (current knotZone) role() v1alpha1.Role {
+	if len(current.section["master"]) > 0 {
 		return v1alpha1.Secondary
 	}
 	return v1alpha1.Primary
 }
 
-func (o knotZone) ours() bool {
-	return len(o.section["comment"]) == 1 && strings.HasPrefix(o.section["comment"][0], knotMark)
+func (current knotZone) ours() bool {
+	return len(current.section["comment"]) == 1 && strings.HasPrefix(current.section["comment"][0], knotMark)
 }
 
 func (k *knotd) ensure(ctx context.Context, z ZoneConfig, content Content, keys *KeyReport) (bool, error) {
-	p, err := k.s.resolve(ctx, z)
+	p, err := k.server.resolve(ctx, z)
 	if err != nil {
-		return false, fmt.Errorf("%s: zone %s: %w", k.s.cfg.Name, z.Zone, err)
+		return false, fmt.Errorf("%s: zone %s: %w", k.server.cfg.Name, z.Zone, err)
 	}
 	current, err := k.inspect(ctx, z.Zone)
 	if err != nil {
 		return false, err
 	}
 	if current.section != nil && !current.ours() {
-		return false, notOurs(k.s.cfg.Name, z.Zone, current.state.Is == Serving)
+		return false, notOurs(k.server.cfg.Name, z.Zone, current.state.Is == Serving)
 	}
-	if err := checkSupported(k.s.cfg, z); err != nil {
+	if err := checkSupported(k.server.cfg, z); err != nil {
 		return false, err
 	}
-	if current.section != nil && current.role() != k.s.cfg.Role {
-		if err := k.s.checkRoleChange(ctx, z); err != nil {
+	if current.section != nil && current.role() != k.server.cfg.Role {
+		if err := k.server.checkRoleChange(ctx, z); err != nil {
 			return false, err
 		}
 	}
@@ -122,7 +122,7 @@ func (k *knotd) ensure(ctx context.Context, z ZoneConfig, content Content, keys 
 	if err != nil {
 		return false, err
 	}
-	desired := newKnotConf(file, z, k.s.cfg.Role, k.s.cfg.TSIG, p)
+	desired := newKnotConf(file, z, k.server.cfg.Role, k.server.cfg.TSIG, p)
 	if err := k.checkStaysSigned(z, current); err != nil {
 		return false, err
 	}
@@ -130,7 +130,7 @@ func (k *knotd) ensure(ctx context.Context, z ZoneConfig, content Content, keys 
 		return false, err
 	}
 
-	if k.s.cfg.Role == v1alpha1.Primary && current.empty(z.Zone) {
+	if k.server.cfg.Role == v1alpha1.Primary && current.empty(z.Zone) {
 		return true, k.fill(ctx, z, current, desired, content)
 	}
 	return k.configure(ctx, z, current, desired, keys)
@@ -149,27 +149,27 @@ func (k *knotd) configure(ctx context.Context, z ZoneConfig, current knotZone, d
 		if err := k.change(ctx, current, desired); err != nil {
 			return true, err
 		}
-		keys.noteReplaced(allowed, z, k.s.cfg.TSIG)
+		keys.noteReplaced(allowed, z, k.server.cfg.TSIG)
 	}
 
-	if k.s.cfg.Role == v1alpha1.Secondary && current.state.Is != Serving {
+	if k.server.cfg.Role == v1alpha1.Secondary && current.state.Is != Serving {
 		if err := k.retransfer(ctx, z.Zone); err != nil {
 			return true, err
 		}
 	}
-	if err := k.s.awaitZone(ctx, z.Zone, k.s.cfg.Timeout); err != nil {
-		return true, &Unfetched{k.s.cfg.Name, z.Zone, addresses(z.Primaries), err}
+	if err := k.server.awaitZone(ctx, z.Zone, k.server.cfg.Timeout); err != nil {
+		return true, &Unfetched{k.server.cfg.Name, z.Zone, addresses(z.Primaries), err}
 	}
-	return true, k.s.awaitKeys(ctx, z, func() error { return nil }) // Knot needs no retry of the signing
+	return true, k.server.awaitKeys(ctx, z, func() error { return nil }) // Knot needs no retry of the signing
 }
 
 // checkStaysSigned returns an error if a primary would stop signing the zone.
 func (k *knotd) checkStaysSigned(z ZoneConfig, current knotZone) error {
 	stopsSigning := current.policy() != "" && z.DNSSECPolicy == ""
-	if k.s.cfg.Role != v1alpha1.Primary || !stopsSigning {
+	if k.server.cfg.Role != v1alpha1.Primary || !stopsSigning {
 		return nil
 	}
-	err := &Unsupported{k.s.cfg.Name, z.Zone,
+	err := &Unsupported{k.server.cfg.Name, z.Zone,
 		"it is still signed, because Knot would leave the signatures until they expire, and the zone would fail to validate then",
 		"remove the DS records from the parent zone, wait for their TTL, and then delete the DNSZone and create it again"}
 	return &policyRefused{err, current.policy()}
@@ -177,31 +177,32 @@ func (k *knotd) checkStaysSigned(z ZoneConfig, current knotZone) error {
 
 // checkPolicy returns an error if the zone's new DNSSEC policy is not defined on a primary.
 func (k *knotd) checkPolicy(ctx context.Context, z ZoneConfig, current knotZone) error {
-	if k.s.cfg.Role != v1alpha1.Primary || !isNewPolicy(z.DNSSECPolicy, current.policy()) {
+	if k.server.cfg.Role != v1alpha1.Primary || !isNewPolicy(z.DNSSECPolicy, current.policy()) {
 		return nil
 	}
 	known, err := k.tool.Identifiers(ctx, "policy", "")
 	if err != nil || slices.Contains(known, z.DNSSECPolicy) {
 		return err
 	}
-	return refusePolicy(k.s.cfg.Name, z, current.section != nil, current.policy(), fmt.Errorf("the server has only the policies %q", known))
+	exists := current.section != nil
+	return refusePolicy(k.server.cfg.Name, z, exists, current.policy(), fmt.Errorf("the server has only the policies %q", known))
 }
 
 // empty reports whether a primary needs its initial content: it does not exist, has lost its content, or an earlier
 // attempt was interrupted.
-func (o knotZone) empty(zone string) bool {
-	wasInterrupted := o.state.Is != Serving && slices.Contains(o.section["master"], knotSeed(knotID(zone)))
-	return o.section == nil || o.lost || wasInterrupted
+func (current knotZone) empty(zone string) bool {
+	wasInterrupted := current.state.Is != Serving && slices.Contains(current.section["master"], knotSeed(knotID(zone)))
+	return current.section == nil || current.lost || wasInterrupted
 }
 
 // fill transfers the zone from the seed, the controller's server for initial content, and then changes the zone to a primary.
 func (k *knotd) fill(ctx context.Context, z ZoneConfig, current knotZone, desired knotConf, content Content) error {
-	offer, err := k.s.offer(ctx, z.Zone, content)
+	offer, err := k.server.offer(ctx, z.Zone, content)
 	if err != nil {
 		return err
 	}
 	defer offer.Release()
-	from, err := k.s.seedAddr(ctx)
+	from, err := k.server.seedAddr(ctx)
 	if err != nil {
 		return err
 	}
@@ -216,13 +217,13 @@ func (k *knotd) fill(ctx context.Context, z ZoneConfig, current knotZone, desire
 	seeding.other = append([][]string{
 		{"conf-set", remote},
 		{"conf-set", remote + ".address", knotAddr(from)},
-		{"conf-set", remote + ".key", k.s.cfg.TSIG.Name},
+		{"conf-set", remote + ".key", k.server.cfg.TSIG.Name},
 	}, desired.other...)
 	if err := k.change(ctx, current, seeding); err != nil {
 		return err
 	}
-	if err := k.s.awaitZone(ctx, z.Zone, k.s.cfg.Timeout); err != nil {
-		return &Unfetched{k.s.cfg.Name, z.Zone, []string{k.s.cfg.Seed.Address()}, err}
+	if err := k.server.awaitZone(ctx, z.Zone, k.server.cfg.Timeout); err != nil {
+		return &Unfetched{k.server.cfg.Name, z.Zone, []string{k.server.cfg.Seed.Address()}, err}
 	}
 
 	if current.section, err = k.tool.Section(ctx, desired.zone); err != nil {
@@ -231,13 +232,13 @@ func (k *knotd) fill(ctx context.Context, z ZoneConfig, current knotZone, desire
 	if err := k.change(ctx, current, desired); err != nil {
 		return err
 	}
-	return k.s.awaitZone(ctx, z.Zone, k.s.cfg.Timeout)
+	return k.server.awaitZone(ctx, z.Zone, k.server.cfg.Timeout)
 }
 
 // purge deletes the content of a zone. The keys are kept, because the parent zone refers to them.
-func (k *knotd) purge(ctx context.Context, zone string, known bool) error {
+func (k *knotd) purge(ctx context.Context, zone string, isConfigured bool) error {
 	args := []string{"-f", "zone-purge", "+expire", "+zonefile", "+journal", "+timers", zone}
-	if !known {
+	if !isConfigured {
 		args = []string{"-f", "zone-purge", "+orphan", "+journal", "+timers", zone}
 	}
 	_, err := k.tool.Run(ctx, args...)
@@ -266,7 +267,7 @@ func (k *knotd) identifiers(ctx context.Context, id string) (remotes, acls []str
 
 func (k *knotd) refresh(ctx context.Context, zone string) error {
 	command := "zone-refresh"
-	if k.s.cfg.Role == v1alpha1.Primary {
+	if k.server.cfg.Role == v1alpha1.Primary {
 		command = "zone-notify"
 	}
 	_, err := k.tool.Run(ctx, command, zone)
@@ -283,11 +284,12 @@ func (k *knotd) remove(ctx context.Context, zone string) error {
 	if err != nil || !(knotZone{section: section}).ours() {
 		return err
 	}
-	if err := k.s.checkIdentity(ctx, zone); err != nil {
+	if err := k.server.checkIdentity(ctx, zone); err != nil {
 		return err
 	}
 	// The files must be deleted first, because Knot no longer knows them after the zone is deleted.
-	if err := k.purge(ctx, zone, true); err != nil {
+	const isConfigured = true
+	if err := k.purge(ctx, zone, isConfigured); err != nil {
 		return err
 	}
 	remotes, acls, err := k.identifiers(ctx, knotID(zone))

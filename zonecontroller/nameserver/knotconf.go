@@ -35,9 +35,10 @@ func knotSeed(id string) string { return id + "-seed" }
 
 // newKnotConf returns the final configuration of a zone.
 func newKnotConf(file string, z ZoneConfig, role v1alpha1.Role, key keyfile.Key, p peers) knotConf {
+	const notifyPrefix, primaryPrefix = "n", "p" // in the identifiers of remotes
 	c := knotConf{id: knotID(z.Zone), zone: "zone[" + z.Zone + "]"}
 	acls := c.addACLs(z, role, key, p)
-	notify := c.addRemotes("n", p.alsoNotify)
+	notify := c.addRemotes(notifyPrefix, p.alsoNotify)
 	master := ""
 	if role == v1alpha1.Secondary {
 		var primaries []string
@@ -45,7 +46,7 @@ func newKnotConf(file string, z ZoneConfig, role v1alpha1.Role, key keyfile.Key,
 			primaries = append(primaries, r.addr.Addr().String())
 		}
 		acls = append(acls, c.addACL("told", "address", primaries, "notify")) // notifications are only accepted from our primaries
-		master = c.addRemotes("p", p.primaries)
+		master = c.addRemotes(primaryPrefix, p.primaries)
 	}
 	signing, policy := knotSigning(z, role)
 

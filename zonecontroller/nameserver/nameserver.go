@@ -211,9 +211,9 @@ func (s *Server) EnsureAndReport(ctx context.Context, z ZoneConfig, content Cont
 	changed, err = s.control.ensure(ctx, z, content, &keys)
 	if refused, ok := errors.AsType[*policyRefused](err); ok {
 		z.DNSSECPolicy = refused.inForce
-		var other error
-		changed, other = s.control.ensure(ctx, z, content, &keys)
-		err = cmp.Or(other, err)
+		var retryErr error
+		changed, retryErr = s.control.ensure(ctx, z, content, &keys)
+		err = cmp.Or(retryErr, err)
 	}
 	return changed, keys, s.explain(ctx, err)
 }

@@ -112,7 +112,10 @@ func TestClockSkewExplainsRejections(t *testing.T) {
 		err := s.explain(t.Context(), denied)
 		var skew *ClockSkew
 		wantsSkew := strings.Contains(tt.want, "controller's")
-		if err == nil || !strings.Contains(err.Error(), tt.want) || errors.As(err, &skew) != wantsSkew {
+		if gotSkew := errors.As(err, &skew); gotSkew != wantsSkew {
+			t.Errorf("%s: %T; want a *ClockSkew: %t", tt.name, err, wantsSkew)
+		}
+		if err == nil || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%s: %v; want %q", tt.name, err, tt.want)
 		}
 	}
@@ -129,7 +132,8 @@ func TestCatalogMembersHaveStableNames(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		names := rapid.StringMatching(`[a-z]{1,8}\.test`)
 		a, b := names.Draw(r, "a"), names.Draw(r, "b")
-		if (CatalogMember(catalog, a).Name == CatalogMember(catalog, b).Name) != (a == b) {
+		gotSame := CatalogMember(catalog, a).Name == CatalogMember(catalog, b).Name
+		if wantSame := a == b; gotSame != wantSame {
 			r.Fatalf("%q and %q", a, b)
 		}
 	})
@@ -166,8 +170,9 @@ func TestKnotTransactions(t *testing.T) {
 	}
 
 	section := map[string][]string{}
-	for _, i := range c.items {
-		section[i[0]] = strings.Fields(i[1])
+	for _, item := range c.items {
+		name, values := item[0], item[1]
+		section[name] = strings.Fields(values)
 	}
 	if !c.same(section) {
 		t.Errorf("%v is not recognised as %v", section, c.items)

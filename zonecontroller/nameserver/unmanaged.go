@@ -12,28 +12,28 @@ import (
 
 // unmanaged is a server on which zones are created by its administrator or by a catalog zone. This package only waits for
 // them and checks them.
-type unmanaged struct{ s *Server }
+type unmanaged struct{ server *Server }
 
 func (e *unmanaged) ensure(ctx context.Context, z ZoneConfig, _ Content, _ *KeyReport) (bool, error) {
-	name := e.s.cfg.Name
-	catalog := e.s.cfg.Control.Catalog
+	name := e.server.cfg.Name
+	catalog := e.server.cfg.Control.Catalog
 	if catalog != "" {
-		if err := e.s.awaitZone(ctx, z.Zone, e.s.cfg.Timeout); err != nil {
+		if err := e.server.awaitZone(ctx, z.Zone, e.server.cfg.Timeout); err != nil {
 			return false, &Unfetched{name, z.Zone, addresses(z.Primaries), fmt.Errorf("by catalog zone %s: %w", catalog, err)}
 		}
 		return false, nil
 	}
-	state, err := e.s.State(ctx, z.Zone)
+	state, err := e.server.State(ctx, z.Zone)
 	switch {
 	case err != nil:
-		return false, e.s.dnsError(err)
+		return false, e.server.dnsError(err)
 	case state.Is == Serving:
 		return false, nil
 	}
 
 	remedy := "add the zone to the server's configuration as a primary that allows the TSIG key to update and transfer " +
 		"it, or set spec.control of the DNSServer"
-	if e.s.cfg.Role != v1alpha1.Primary && len(z.Primaries) > 0 { // a primary gets the list, too, and is in it
+	if e.server.cfg.Role != v1alpha1.Primary && len(z.Primaries) > 0 { // a primary gets the list, too, and is in it
 		remedy = fmt.Sprintf(
 			"add the zone to the server's configuration as a secondary of %v, or set spec.control of the DNSServer",
 			addresses(z.Primaries),
@@ -48,19 +48,19 @@ func (e *unmanaged) retransfer(context.Context, string) error { return nil }
 
 // remove returns an error until a server that uses a catalog zone has deleted the zone. A server without a catalog zone keeps the zone.
 func (e *unmanaged) remove(ctx context.Context, zone string) error {
-	if e.s.cfg.Control.Catalog == "" {
+	if e.server.cfg.Control.Catalog == "" {
 		return nil
 	}
-	state, err := e.s.State(ctx, zone)
+	state, err := e.server.State(ctx, zone)
 	switch {
 	case err != nil:
-		return e.s.dnsError(err)
+		return e.server.dnsError(err)
 	case state.Is == Absent:
 		return nil
 	}
 	return fmt.Errorf(
-		"%s: zone %s still exists: the server deletes it after reading catalog zone %s without it", e.s.cfg.Name, zone,
-		e.s.cfg.Control.Catalog,
+		"%s: zone %s still exists: the server deletes it after reading catalog zone %s without it", e.server.cfg.Name, zone,
+		e.server.cfg.Control.Catalog,
 	)
 }
 

@@ -46,7 +46,8 @@ func updatePermissions(z ZoneConfig, own keyfile.Key) clause.Statement {
 	var rules []clause.Statement
 	grant := func(key, match string, names, types []string) {
 		for _, name := range names {
-			rules = append(rules, clause.Of(append([]string{"grant", key + ".", match, name + "."}, types...)...))
+			words := append([]string{"grant", key + ".", match, name + "."}, types...)
+			rules = append(rules, clause.Of(words...))
 		}
 	}
 	grant(own.Name, "subdomain", []string{z.Zone}, []string{"ANY"})
@@ -85,7 +86,7 @@ func (c *knotConf) allowUpdates(keys []v1alpha1.UpdateKey) (acls []string) {
 		for _, name := range names {
 			absolute = append(absolute, name+".")
 		}
-		set("")
+		c.set("acl[" + id + "]")
 		set(".key", key.Name)
 		set(".action", "update")
 		set(".update-owner", "name")
@@ -104,7 +105,7 @@ func (c *knotConf) allowUpdates(keys []v1alpha1.UpdateKey) (acls []string) {
 
 // splitKeys separates the keys that a primary does not have. Knot would reject the whole zone because of one of them.
 func (k *knotd) splitKeys(ctx context.Context, keys []v1alpha1.UpdateKey) (known []v1alpha1.UpdateKey, unknown []string, err error) {
-	if len(keys) == 0 || k.s.cfg.Role != v1alpha1.Primary {
+	if len(keys) == 0 || k.server.cfg.Role != v1alpha1.Primary {
 		return keys, nil, nil
 	}
 	defined, err := k.tool.Identifiers(ctx, "key.id", "")
