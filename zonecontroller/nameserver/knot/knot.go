@@ -187,7 +187,8 @@ func (t *Tool) Identifiers(ctx context.Context, section, prefix string) ([]strin
 	for line := range strings.Lines(text) {
 		path, value, ok := strings.Cut(strings.TrimSpace(line), " = ")
 		value = strings.Trim(value, `"`)
-		if ok && !strings.Contains(path, "[") && strings.HasPrefix(value, prefix) {
+		isIdentifier := ok && !strings.Contains(path, "[") // "acl.id = a", and not "acl[a].key = k"
+		if isIdentifier && strings.HasPrefix(value, prefix) {
 			out = append(out, value)
 		}
 	}

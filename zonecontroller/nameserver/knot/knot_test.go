@@ -67,8 +67,11 @@ func TestTransactionsAreCommittedOrAborted(t *testing.T) {
 	} {
 		k, log := tool(t, tt.script)
 		err := k.Change(t.Context(), commands)
-		hasWrongText := err != nil && err.Error() != tt.fails
-		if (err == nil) != (tt.fails == "") || hasWrongText {
+		gotErr := ""
+		if err != nil {
+			gotErr = err.Error()
+		}
+		if gotErr != tt.fails {
 			t.Errorf("%s: %v; want %q", tt.name, err, tt.fails)
 		}
 		if diff := cmp.Diff(tt.log, log()); diff != "" {
@@ -79,7 +82,7 @@ func TestTransactionsAreCommittedOrAborted(t *testing.T) {
 
 // TestForeignTransactionsAreKept checks that Change waits for an open transaction, and aborts it only if it is empty or ours.
 func TestForeignTransactionsAreKept(t *testing.T) {
-	for diff, aborted := range map[string]bool{"+zone[own.test.].file = own.db": false, "+acl.id = spokedns-1-key": true, "": true} {
+	for diff, wantAborted := range map[string]bool{"+zone[own.test.].file = own.db": false, "+acl.id = spokedns-1-key": true, "": true} {
 		lockFile := filepath.Join(t.TempDir(), "held")
 		if err := os.WriteFile(lockFile, nil, 0o600); err != nil {
 			t.Fatal(err)
@@ -89,11 +92,12 @@ conf-diff) echo "`+diff+`";;
 conf-abort) rm `+lockFile+`;;`)
 		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 		defer cancel()
-		if err := k.Change(ctx, nil); (err == nil) != aborted {
-			t.Errorf("%q: %v; want it aborted: %t", diff, err, aborted)
+		err := k.Change(ctx, nil) // can only succeed after it has aborted the open transaction
+		if succeeded := err == nil; succeeded != wantAborted {
+			t.Errorf("%q: %v; want it aborted: %t", diff, err, wantAborted)
 		}
-		if got := strings.Contains(log(), "conf-abort"); got != aborted {
-			t.Errorf("%q: aborted is %t, want %t", diff, got, aborted)
+		if got := strings.Contains(log(), "conf-abort"); got != wantAborted {
+			t.Errorf("%q: aborted is %t, want %t", diff, got, wantAborted)
 		}
 	}
 }
