@@ -45,11 +45,13 @@ func (c *channel) dial(context.Context, string, string) (net.Conn, error) {
 	return clientConn, nil
 }
 
+const serverNonce = "77"
+
 // reply returns a valid response, with the changes in edit.
 func reply(s *signer, request table, data table, edit map[string]string) []byte {
 	ctrl := table{}
 	for key, value := range map[string]string{
-		"_ser": request.text("_ctrl", "_ser"), "_rpl": "1", "_nonce": "77", "_tim": request.text("_ctrl", "_tim"),
+		"_ser": request.text("_ctrl", "_ser"), "_rpl": "1", "_nonce": serverNonce, "_tim": request.text("_ctrl", "_tim"),
 		"_exp": request.text("_ctrl", "_exp"),
 	} {
 		if v, ok := edit[key]; ok {
@@ -58,6 +60,16 @@ func reply(s *signer, request table, data table, edit map[string]string) []byte 
 		ctrl = append(ctrl, entry{key, value})
 	}
 	return s.message(table{{"_ctrl", ctrl}, {"_data", data}})
+}
+
+// clientSigner returns a signer with the key of client.
+func clientSigner(t *testing.T) *signer {
+	t.Helper()
+	s, err := newSigner("hmac-sha256", secret)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
 }
 
 func client(t *testing.T, dial func(context.Context, string, string) (net.Conn, error)) *Client {
@@ -70,7 +82,7 @@ func client(t *testing.T, dial func(context.Context, string, string) (net.Conn, 
 }
 
 func TestDoAcceptsOnlyValidResponses(t *testing.T) {
-	s := signers(t)[2]
+	s := clientSigner(t)
 	success := table{{"result", "0"}, {"text", "all is well"}}
 	for _, tt := range []struct {
 		name   string
@@ -92,7 +104,8 @@ func TestDoAcceptsOnlyValidResponses(t *testing.T) {
 		{name: "our own message", fails: "something else",
 			answer: func(_ int, request table) []byte { return reply(s, request, success, map[string]string{"_rpl": ""}) }},
 		{name: "an answer of another connection", fails: "another connection", answer: func(n int, request table) []byte {
-			return reply(s, request, success, map[string]string{"_nonce": []string{"77", "78"}[n]})
+			nonces := []string{serverNonce, "78"} // for the greeting, and for the command
+			return reply(s, request, success, map[string]string{"_nonce": nonces[n]})
 		}},
 		{name: "an old answer", fails: "expired",
 			answer: func(_ int, request table) []byte {
@@ -124,7 +137,7 @@ func TestDoAcceptsOnlyValidResponses(t *testing.T) {
 
 // TestMessagesAreUnique checks the nonce, and that each message has another serial.
 func TestMessagesAreUnique(t *testing.T) {
-	s := signers(t)[2]
+	s := clientSigner(t)
 	var seen []table
 	answer := func(_ int, request table) []byte {
 		seen = append(seen, request)
@@ -137,9 +150,12 @@ func TestMessagesAreUnique(t *testing.T) {
 	if len(seen) != 2 || seen[0].text("_data", "type") != "null" || seen[1].text("_data", "type") != "notify example.org" {
 		t.Fatalf("%v; want the greeting and the command", seen)
 	}
-	if seen[0].text("_ctrl", "_nonce") != "" || seen[1].text("_ctrl", "_nonce") != "77" ||
-		seen[0].text("_ctrl", "_ser") == seen[1].text("_ctrl", "_ser") {
-		t.Errorf("%v; want the nonce, and different serials", seen)
+	greeting, command := seen[0], seen[1]
+	if greeting.text("_ctrl", "_nonce") != "" || command.text("_ctrl", "_nonce") != serverNonce {
+		t.Errorf("%v; want the nonce only in the command", seen)
+	}
+	if greeting.text("_ctrl", "_ser") == command.text("_ctrl", "_ser") {
+		t.Errorf("%v; want different serials", seen)
 	}
 }
 
@@ -147,7 +163,7 @@ func TestMessagesAreUnique(t *testing.T) {
 // and that there is a new one after a pause or a lost connection.
 func TestCommandsShareAConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := signers(t)[2]
+		s := clientSigner(t)
 		greetings := 0
 		answer := func(_ int, request table) []byte {
 			switch request.text("_data", "type") {
@@ -193,7 +209,7 @@ func TestCommandsShareAConnection(t *testing.T) {
 }
 
 func TestFailuresHaveTypes(t *testing.T) {
-	s := signers(t)[2]
+	s := clientSigner(t)
 	success := func(_ int, request table) []byte { return reply(s, request, table{{"result", "0"}}, nil) }
 	other, err := newSigner("hmac-sha256", "YW5vdGhlcg==")
 	if err != nil {

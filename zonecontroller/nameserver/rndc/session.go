@@ -28,8 +28,8 @@ func (c *Client) connect(ctx context.Context) (*session, error) {
 	if err != nil {
 		return nil, c.unreachable(ctx, err)
 	}
-	s := &session{client: c, conn: conn, serial: rand.Uint32() >> 1}
-	response, err := s.exchange(ctx, "null")
+	s := &session{client: c, conn: conn, serial: rand.Uint32() >> 1} // the lower half of the range leaves room to count up
+	response, err := s.exchange(ctx, "null")                         // the greeting: a command without effect
 	if err == nil {
 		s.nonce = response.text("_ctrl", "_nonce")
 		if s.nonce != "" {
@@ -56,7 +56,7 @@ func (s *session) exchange(ctx context.Context, command string) (table, error) {
 	if s.closeTimer != nil {
 		s.closeTimer.Stop()
 	}
-	stop := context.AfterFunc(ctx, func() { _ = s.conn.SetDeadline(time.Unix(1, 0)) })
+	stop := context.AfterFunc(ctx, func() { _ = s.conn.SetDeadline(time.Unix(1, 0)) }) // a deadline in the past interrupts reads and writes
 	defer stop()
 
 	s.serial++

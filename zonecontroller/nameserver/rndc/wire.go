@@ -21,6 +21,9 @@ const (
 	maxMessage = 1 << 20
 	maxDepth   = 8
 
+	uint32Size = 4              // the size of a length, and of the version
+	headLength = 1 + uint32Size // the start of a value: its kind, and the length of its body
+
 	kindString = 0
 	kindBytes  = 1
 	kindTable  = 2
@@ -64,9 +67,9 @@ func appendTable(b []byte, t table) []byte {
 			b = binary.BigEndian.AppendUint32(append(b, kindBytes), uint32(len(v)))
 			b = append(b, v...)
 		case table:
-			lengthOffset := len(b) + 1
-			b = appendTable(append(b, kindTable, 0, 0, 0, 0), v)
-			binary.BigEndian.PutUint32(b[lengthOffset:], uint32(len(b)-lengthOffset-4))
+			body := appendTable(nil, v)
+			b = binary.BigEndian.AppendUint32(append(b, kindTable), uint32(len(body)))
+			b = append(b, body...)
 		}
 	}
 	return b
@@ -103,7 +106,6 @@ func readValue(b []byte, depth int) (v any, rest []byte, err error) {
 	if depth > maxDepth {
 		return nil, nil, errors.New("values are nested too deep")
 	}
-	const headLength = 1 + 4 // the kind, and the length of the body
 	if len(b) < headLength || uint64(len(b)-headLength) < uint64(binary.BigEndian.Uint32(b[1:])) {
 		return nil, nil, errors.New("a value is cut")
 	}
@@ -132,8 +134,9 @@ const authLength = 1 + 88
 
 // authHead returns the start of every message's table, before the signature.
 func authHead() []byte {
+	const keyLength = 1 + len("hsha") // the only key in the table _auth, with its length byte
 	b := appendKey(nil, "_auth")
-	b = binary.BigEndian.AppendUint32(append(b, kindTable), uint32(5+5+authLength))
+	b = binary.BigEndian.AppendUint32(append(b, kindTable), uint32(keyLength+headLength+authLength))
 	b = appendKey(b, "hsha")
 	return binary.BigEndian.AppendUint32(append(b, kindBytes), authLength)
 }
@@ -180,11 +183,11 @@ func (s *signer) signature(signed []byte) []byte {
 // message returns the signed message with its length.
 func (s *signer) message(t table) []byte {
 	body := appendTable(nil, t)
-	b := binary.BigEndian.AppendUint32(make([]byte, 4), version)
+	b := binary.BigEndian.AppendUint32(make([]byte, uint32Size), version) // the length is filled in last
 	b = append(b, authHead()...)
 	b = append(b, s.signature(body)...)
 	b = append(b, body...)
-	binary.BigEndian.PutUint32(b, uint32(len(b)-4))
+	binary.BigEndian.PutUint32(b, uint32(len(b)-uint32Size))
 	return b
 }
 
@@ -192,12 +195,16 @@ var errSignature = errors.New("the answer is not signed by the key")
 
 // verify checks a message without its length, and returns the signed part of its table.
 func (s *signer) verify(b []byte) (table, error) {
-	if len(b) < 4 || binary.BigEndian.Uint32(b) != version {
+	if len(b) < uint32Size || binary.BigEndian.Uint32(b) != version {
 		return nil, errors.New("the answer is not one of a control channel")
 	}
-	b, signed := bytes.CutPrefix(b[4:], authHead())
-	if !signed || len(b) < authLength || !hmac.Equal(b[:authLength], s.signature(b[authLength:])) {
+	b, signed := bytes.CutPrefix(b[uint32Size:], authHead())
+	if !signed || len(b) < authLength {
 		return nil, errSignature
 	}
-	return readTable(b[authLength:], 0)
+	signature, body := b[:authLength], b[authLength:]
+	if !hmac.Equal(signature, s.signature(body)) {
+		return nil, errSignature
+	}
+	return readTable(body, 0)
 }

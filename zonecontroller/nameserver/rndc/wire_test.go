@@ -50,21 +50,24 @@ func TestSignaturesAreVerified(t *testing.T) {
 		s := rapid.SampledFrom(all).Draw(r, "algorithm")
 		want := tables(3).Draw(r, "table")
 		msg := s.message(want)
-		if int(binary.BigEndian.Uint32(msg)) != len(msg)-4 {
+		withoutLength := msg[uint32Size:]
+		if int(binary.BigEndian.Uint32(msg)) != len(withoutLength) {
 			r.Fatal("the length is wrong")
 		}
 
-		got, err := s.verify(msg[4:])
+		got, err := s.verify(withoutLength)
 		if diff := cmp.Diff(want, got, cmp.AllowUnexported(entry{})); err != nil || diff != "" {
 			r.Fatalf("%v\n%s", err, diff)
 		}
 		for _, other := range all {
-			if _, err := other.verify(msg[4:]); (err == nil) != (other == s) {
+			_, err := other.verify(withoutLength)
+			accepted, wantAccepted := err == nil, other == s
+			if accepted != wantAccepted {
 				r.Fatalf("want only the signing algorithm to verify the message: %v", err)
 			}
 		}
 
-		changed := bytes.Clone(msg[4:])
+		changed := bytes.Clone(withoutLength)
 		at := rapid.IntRange(0, len(changed)-1).Draw(r, "at")
 		bits := rapid.IntRange(1, 255).Draw(r, "bits")
 		changed[at] ^= byte(bits)
@@ -75,8 +78,8 @@ func TestSignaturesAreVerified(t *testing.T) {
 }
 
 func TestInvalidKeysAreRejected(t *testing.T) {
-	for _, tt := range [][2]string{{"hmac-md5", secret}, {"", secret}, {"hmac-sha256", "?"}, {"hmac-sha256", ""}} {
-		if _, err := newSigner(tt[0], tt[1]); err == nil {
+	for _, tt := range []struct{ algorithm, secret string }{{"hmac-md5", secret}, {"", secret}, {"hmac-sha256", "?"}, {"hmac-sha256", ""}} {
+		if _, err := newSigner(tt.algorithm, tt.secret); err == nil {
 			t.Errorf("%q: no error", tt)
 		}
 	}
@@ -104,6 +107,7 @@ func TestReadInvalidTables(t *testing.T) {
 	for range maxDepth + 1 {
 		deep = append(binary.BigEndian.AppendUint32([]byte{1, 'a', kindTable}, uint32(len(deep))), deep...)
 	}
+	// An entry is the length of its key, the key, the kind, four bytes with the length of the value, and the value.
 	for name, b := range map[string][]byte{
 		"a key that is truncated":      {5, 'a'},
 		"no value":                     {1, 'a'},
@@ -137,19 +141,30 @@ func FuzzCommandsAreOneZone(f *testing.F) {
 
 		// named parses the text after the verb like that after the word zone in named.conf.
 		all, err := clause.Parse("zone " + strings.TrimPrefix(command, "addzone "))
-		words := 2
+		words := 2 // zone NAME
 		if view != "" {
-			words = 4
+			words = 4 // zone NAME IN VIEW
 		}
-		if err != nil || len(all) != 1 || len(all[0].Words) != words || len(all[0].Block) != 3 {
+		if err != nil || len(all) != 1 {
 			t.Fatalf("%q is read as %v, %v", command, all, err)
 		}
-		if strings.ContainsAny(command, "\r\n\x00") || all[0].Block[1].Value() != file || all[0].Block[2].Block[0].Value() != key {
+		parsed := all[0]
+		if len(parsed.Words) != words || len(parsed.Block) != 3 {
+			t.Fatalf("%q is read as %v, want %d words and three statements", command, all, words)
+		}
+		if strings.ContainsAny(command, "\r\n\x00") {
+			t.Errorf("%q has control characters", command)
+		}
+		fileStatement, allowUpdate := parsed.Block[1], parsed.Block[2]
+		if fileStatement.Value() != file || allowUpdate.Block[0].Value() != key {
 			t.Errorf("%q is read as %v", command, all)
 		}
 
 		args, err := z.arguments()
-		if err != nil || len(strings.Fields(args)) != words-1 || strings.ContainsAny(args, "{};\"#\\") || strings.HasPrefix(args, "-") {
+		if err != nil || len(strings.Fields(args)) != words-1 { // without the word zone
+			t.Errorf("the zone is %q, %v", args, err)
+		}
+		if strings.ContainsAny(args, "{};\"#\\") || strings.HasPrefix(args, "-") {
 			t.Errorf("the zone is %q, %v", args, err)
 		}
 	})
