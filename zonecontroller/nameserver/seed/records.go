@@ -1,6 +1,7 @@
 package seed
 
 import (
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"slices"
@@ -32,7 +33,7 @@ func Records(zone string, content []backend.RRset) ([]dns.RR, error) {
 		if data := set.Attrs[rfc2136.AttrData]; data != "" {
 			values = nil
 			for text := range strings.FieldsSeq(data) {
-				values = append(values, fmt.Sprintf(`\# %d %s`, len(text)/2, text)) // RFC 3597 §5
+				values = append(values, fmt.Sprintf(`\# %d %s`, hex.DecodedLen(len(text)), text)) // RFC 3597 §5
 			}
 		}
 		for _, v := range values {
@@ -46,8 +47,9 @@ func Records(zone string, content []backend.RRset) ([]dns.RR, error) {
 	if soaIndex < 0 {
 		return nil, errors.New("there is no SOA record")
 	}
-	first := out[soaIndex]
-	return slices.Insert(slices.Delete(out, soaIndex, soaIndex+1), 0, first), nil
+	soa := out[soaIndex]
+	others := slices.Delete(out, soaIndex, soaIndex+1)
+	return slices.Insert(others, 0, soa), nil
 }
 
 func record(set backend.RRset, value string) (dns.RR, error) {

@@ -154,7 +154,7 @@ func (o *Offer) Release() {
 func (s *Server) markFetched(o *Offer) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, other := range append(slices.Clone(s.offers), o) {
+	for _, other := range append(slices.Clone(s.offers), o) { // o may have been released during the transfer
 		if other.zone == o.zone && other.key == o.key {
 			other.once.Do(func() { close(other.fetched) })
 		}

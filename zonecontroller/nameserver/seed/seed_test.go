@@ -17,9 +17,13 @@ import (
 )
 
 const (
-	zone   = "example.org"
-	secret = "c3Bva2VkbnMgc3Bva2VkbnMgc3Bva2VkbnMgc3Bva2U="
-	other  = "YW5vdGhlcg=="
+	zone        = "example.org"
+	secret      = "c3Bva2VkbnMgc3Bva2VkbnMgc3Bva2VkbnMgc3Bva2U="
+	otherSecret = "YW5vdGhlcg=="
+
+	fudge       = 300 // the seconds for which a signature is valid
+	serial      = 42  // in the SOA record of content
+	apexRecords = 3   // a transfer has the NS record, and the SOA record twice
 )
 
 func key() keyfile.Key { return keyfile.Key{Name: "k", Algorithm: "hmac-sha256", Secret: secret} }
@@ -46,6 +50,7 @@ func set(name, typ string, values ...string) backend.RRset {
 	return backend.RRset{Key: backend.Key{Name: name, Type: typ}, TTL: time.Minute, Values: values}
 }
 
+// content returns the NS record, the SOA record, and a TXT record of varying length for each host.
 func content(hosts int) []backend.RRset {
 	all := []backend.RRset{
 		set(zone, "NS", "ns.example.net"), set(zone, "SOA", "ns.example.net. hostmaster.example.org. 42 3600 600 604800 60"),
@@ -71,7 +76,7 @@ func transfer(addr, secret string) (records []dns.RR, messages int, err error) {
 	tr := &dns.Transfer{TsigSecret: map[string]string{"k.": secret}}
 	m := new(dns.Msg).SetAxfr(zone + ".")
 	if secret != "" {
-		m.SetTsig("k.", dns.HmacSHA256, 300, time.Now().Unix())
+		m.SetTsig("k.", dns.HmacSHA256, fudge, time.Now().Unix())
 	}
 	in, err := tr.In(m, addr)
 	if err != nil {
@@ -94,15 +99,15 @@ func TestOfferedZoneIsTransferred(t *testing.T) {
 			s := start(t)
 			o := offer(t, s, content(hosts))
 			records, messages, err := transfer(s.Address(), secret)
-			if err != nil || len(records) != hosts+3 {
-				t.Fatalf("%d records, %v; want %d", len(records), err, hosts+3)
+			if err != nil || len(records) != hosts+apexRecords {
+				t.Fatalf("%d records, %v; want %d", len(records), err, hosts+apexRecords)
 			}
 			if hosts > 1000 && messages < 2 {
 				t.Errorf("%d messages; want several", messages)
 			}
 			first, beginsWithSOA := records[0].(*dns.SOA)
 			last, endsWithSOA := records[len(records)-1].(*dns.SOA)
-			if !beginsWithSOA || !endsWithSOA || first.Serial != 42 || last.Serial != 42 {
+			if !beginsWithSOA || !endsWithSOA || first.Serial != serial || last.Serial != serial {
 				t.Errorf("it begins with %v and ends with %v; want the SOA", records[0], records[len(records)-1])
 			}
 			select {
@@ -135,11 +140,11 @@ func TestKeysWithTheSameNameGetTheirOwnOffers(t *testing.T) {
 	s := start(t)
 	offer(t, s, content(1))
 	otherKey := key()
-	otherKey.Secret = other
+	otherKey.Secret = otherSecret
 	if _, err := s.Offer(zone, content(2), otherKey); err != nil {
 		t.Fatal(err)
 	}
-	for secret, want := range map[string]int{secret: 4, other: 5} {
+	for secret, want := range map[string]int{secret: 1 + apexRecords, otherSecret: 2 + apexRecords} {
 		if records, _, err := transfer(s.Address(), secret); err != nil || len(records) != want {
 			t.Errorf("secret %s: %d records, %v; want %d", secret, len(records), err, want)
 		}
@@ -151,10 +156,15 @@ func TestSOAIsServedOverUDPAndTCP(t *testing.T) {
 	offer(t, s, content(1))
 	for _, network := range []string{"udp", "tcp"} {
 		m := new(dns.Msg).SetQuestion(zone+".", dns.TypeSOA)
-		m.SetTsig("k.", dns.HmacSHA256, 300, time.Now().Unix())
+		m.SetTsig("k.", dns.HmacSHA256, fudge, time.Now().Unix())
 		c := &dns.Client{Net: network, TsigSecret: map[string]string{"k.": secret}}
 		in, _, err := c.Exchange(m, s.Address())
-		if err != nil || in.Rcode != dns.RcodeSuccess || !in.Authoritative || len(in.Answer) != 1 || in.Answer[0].(*dns.SOA).Serial != 42 {
+		if err != nil || in.Rcode != dns.RcodeSuccess {
+			t.Errorf("%s: %v, %v; want an answer", network, in, err)
+			continue
+		}
+		hasSOA := len(in.Answer) == 1 && in.Answer[0].(*dns.SOA).Serial == serial
+		if !in.Authoritative || !hasSOA {
 			t.Errorf("%s: %v, %v; want the SOA with authority", network, in, err)
 		}
 	}
@@ -163,7 +173,7 @@ func TestSOAIsServedOverUDPAndTCP(t *testing.T) {
 func TestOtherRequestsAreRefused(t *testing.T) {
 	s := start(t)
 	offer(t, s, content(1))
-	for name, secret := range map[string]string{"unsigned": "", "another secret": other} {
+	for name, secret := range map[string]string{"unsigned": "", "another secret": otherSecret} {
 		if records, _, err := transfer(s.Address(), secret); err == nil || len(records) > 0 {
 			t.Errorf("%s: %d records, %v; want none", name, len(records), err)
 		}
@@ -173,7 +183,7 @@ func TestOtherRequestsAreRefused(t *testing.T) {
 		t.Helper()
 		m := new(dns.Msg).SetQuestion(name, typ)
 		edit(m)
-		m.SetTsig("k.", dns.HmacSHA256, 300, time.Now().Unix())
+		m.SetTsig("k.", dns.HmacSHA256, fudge, time.Now().Unix())
 		c := &dns.Client{Net: "tcp", TsigSecret: map[string]string{"k.": secret}}
 		in, _, err := c.Exchange(m, s.Address())
 		if in == nil {
@@ -183,7 +193,7 @@ func TestOtherRequestsAreRefused(t *testing.T) {
 	}
 	queryWithOldSignature := func() int {
 		m := new(dns.Msg).SetQuestion(zone+".", dns.TypeSOA)
-		m.SetTsig("k.", dns.HmacSHA256, 300, time.Now().Add(-time.Hour).Unix())
+		m.SetTsig("k.", dns.HmacSHA256, fudge, time.Now().Add(-time.Hour).Unix())
 		in, _, err := (&dns.Client{Net: "tcp", TsigSecret: map[string]string{"k.": secret}}).Exchange(m, s.Address())
 		if in == nil {
 			t.Fatal(err)
@@ -209,7 +219,7 @@ func TestOnlyTheNewestOpenOfferIsServed(t *testing.T) {
 	s := start(t)
 	o := offer(t, s, content(1))
 	o.Release()
-	o.Release()
+	o.Release() // a second call is allowed
 	if records, _, err := transfer(s.Address(), secret); err == nil {
 		t.Errorf("%d records after the release", len(records))
 	}
@@ -290,9 +300,12 @@ func TestRecordsWithAllTypes(t *testing.T) {
 			r.Fatal(err)
 		}
 		got := ""
-		const nameSize, headerSize = 13, 10
-		for data := buf[nameSize+headerSize : n]; len(data) > 0; data = data[1+int(data[0]):] { // example.org., and the header
-			got += string(data[1 : 1+int(data[0])])
+		const nameSize, headerSize = 13, 10 // example.org., and the type, class, TTL and length
+		data := buf[nameSize+headerSize : n]
+		for len(data) > 0 {
+			length, rest := data[0], data[1:]
+			got += string(rest[:length])
+			data = rest[length:]
 		}
 		if got != want {
 			r.Fatalf("%q becomes %q", want, got)

@@ -16,6 +16,12 @@ const maxMessageSize = 60_000
 
 const fudge = 300 // seconds, RFC 8945 §10
 
+// The values for the parameter stream of respond.
+const (
+	overUDP = false
+	overTCP = true
+)
+
 func (s *Server) serveUDP(ctx context.Context) {
 	buf := make([]byte, dns.MaxMsgSize)
 	for {
@@ -26,7 +32,7 @@ func (s *Server) serveUDP(ctx context.Context) {
 		if err != nil {
 			continue // for example if a client's port is unreachable
 		}
-		s.respond(buf[:n], peer, false, func(b []byte) error {
+		s.respond(buf[:n], peer, overUDP, func(b []byte) error {
 			_, err := s.udp.WriteTo(b, peer)
 			return err
 		})
@@ -36,7 +42,7 @@ func (s *Server) serveUDP(ctx context.Context) {
 // serveConn responds to the messages of a TCP connection.
 func (s *Server) serveConn(ctx context.Context, conn net.Conn) {
 	defer conn.Close()
-	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
+	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) }) // a deadline in the past interrupts reads and writes
 	defer stop()
 	messages := dns.Conn{Conn: conn}
 	for ctx.Err() == nil {
@@ -45,7 +51,7 @@ func (s *Server) serveConn(ctx context.Context, conn net.Conn) {
 		if err != nil {
 			return
 		}
-		ok := s.respond(raw, conn.RemoteAddr(), true, func(b []byte) error {
+		ok := s.respond(raw, conn.RemoteAddr(), overTCP, func(b []byte) error {
 			_ = conn.SetWriteDeadline(time.Now().Add(ioTimeout))
 			_, err := messages.Write(b)
 			return err
@@ -69,21 +75,22 @@ func (s *Server) respond(raw []byte, peer net.Addr, stream bool, send func([]byt
 		return err == nil && send(b) == nil
 	}
 
-	t := q.IsTsig()
-	if q.Opcode != dns.OpcodeQuery || len(q.Question) != 1 || t == nil {
+	tsig := q.IsTsig()
+	if q.Opcode != dns.OpcodeQuery || len(q.Question) != 1 || tsig == nil {
 		return refuse("it is not a signed question")
 	}
-	offer, err := s.find(strings.TrimSuffix(dns.CanonicalName(q.Question[0].Name), "."), raw, t)
+	offer, err := s.find(strings.TrimSuffix(dns.CanonicalName(q.Question[0].Name), "."), raw, tsig)
 	if err != nil {
 		return refuse(err.Error())
 	}
 
+	soa := offer.records[:1]
 	switch typ := q.Question[0].Qtype; {
 	case typ == dns.TypeSOA, typ == dns.TypeIXFR && !stream:
 		// Over UDP, an incremental transfer gets only the SOA record, so that the client uses TCP.
-		return offer.send(&q, t, offer.records[:1], send) == nil
+		return offer.send(&q, tsig, soa, send) == nil
 	case stream && (typ == dns.TypeAXFR || typ == dns.TypeIXFR):
-		if err := offer.send(&q, t, slices.Concat(offer.records, offer.records[:1]), send); err != nil {
+		if err := offer.send(&q, tsig, slices.Concat(offer.records, soa), send); err != nil {
 			s.log.Warn("seed: transfer broke", "peer", peer.String(), "zone", offer.zone, "err", err)
 			return false
 		}
@@ -102,8 +109,8 @@ func describe(q *dns.Msg) string {
 }
 
 // send sends the records in as many messages as necessary. Each signature includes the previous one.
-func (o *Offer) send(q *dns.Msg, t *dns.TSIG, records []dns.RR, send func([]byte) error) error {
-	mac := t.MAC
+func (o *Offer) send(q *dns.Msg, tsig *dns.TSIG, records []dns.RR, send func([]byte) error) error {
+	mac := tsig.MAC
 	for sent := 0; sent < len(records); {
 		m := new(dns.Msg).SetReply(q)
 		m.Authoritative, m.Compress = true, true
@@ -120,7 +127,8 @@ func (o *Offer) send(q *dns.Msg, t *dns.TSIG, records []dns.RR, send func([]byte
 		m.Answer = records[first:sent]
 
 		m.SetTsig(dns.Fqdn(o.key.Name), dns.Fqdn(o.key.Algorithm), fudge, time.Now().Unix())
-		b, next, err := dns.TsigGenerate(m, o.key.Secret, mac, first > 0)
+		timersOnly := first > 0 // for all messages but the first (RFC 8945 §5.3.1)
+		b, next, err := dns.TsigGenerate(m, o.key.Secret, mac, timersOnly)
 		if err != nil {
 			return err
 		}

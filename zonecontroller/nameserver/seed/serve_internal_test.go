@@ -10,13 +10,13 @@ import (
 	"time"
 )
 
-// failing is a listener whose first calls of Accept fail.
-type failing struct {
+// failingListener is a listener whose first calls of Accept fail.
+type failingListener struct {
 	net.Listener
 	failures []error
 }
 
-func (s *failing) Accept() (net.Conn, error) {
+func (s *failingListener) Accept() (net.Conn, error) {
 	if len(s.failures) == 0 {
 		return s.Listener.Accept()
 	}
@@ -33,7 +33,7 @@ func serving(t *testing.T, failures ...error) (*Server, <-chan error) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.tcp = &failing{s.tcp, failures}
+	s.tcp = &failingListener{s.tcp, failures}
 	done, ended := make(chan error, 1), make(chan struct{})
 	go func() {
 		defer close(ended)
