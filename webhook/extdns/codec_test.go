@@ -28,7 +28,7 @@ func text() *rapid.Generator[string] {
 
 func endpoints() *rapid.Generator[[]*endpoint.Endpoint] {
 	one := rapid.Custom(func(t *rapid.T) *endpoint.Endpoint {
-		if rapid.IntRange(0, 50).Draw(t, "nil") == 50 {
+		if rapid.IntRange(0, 50).Draw(t, "nil") == 50 { // rarely
 			return nil
 		}
 		e := &endpoint.Endpoint{
@@ -67,12 +67,19 @@ func TestEncodeEqualsStandardLibrary(t *testing.T) {
 
 var sameEndpoints = cmpopts.IgnoreUnexported(endpoint.Endpoint{})
 
+func bothOrNeitherFail(a, b error) bool {
+	if a == nil {
+		return b == nil
+	}
+	return b != nil
+}
+
 // checkDecoding compares the results and errors of both decoders with those of encoding/json.
 func checkDecoding(t interface{ Fatalf(string, ...any) }, body []byte) {
 	var want []*endpoint.Endpoint
 	wantErr := json.Unmarshal(body, &want)
 	got, err := extdns.DecodeEndpoints(bytes.Clone(body))
-	if (err == nil) != (wantErr == nil) {
+	if !bothOrNeitherFail(err, wantErr) {
 		t.Fatalf("endpoints %q: error %v, encoding/json returns %v", body, err, wantErr)
 	}
 	if err == nil && !cmp.Equal(got, want, sameEndpoints) {
@@ -81,7 +88,7 @@ func checkDecoding(t interface{ Fatalf(string, ...any) }, body []byte) {
 	var wantChanges plan.Changes
 	wantErr = json.Unmarshal(body, &wantChanges)
 	changes, err := extdns.DecodeChanges(bytes.Clone(body))
-	if (err == nil) != (wantErr == nil) {
+	if !bothOrNeitherFail(err, wantErr) {
 		t.Fatalf("changes %q: error %v, encoding/json returns %v", body, err, wantErr)
 	}
 	if err == nil && !cmp.Equal(changes, &wantChanges, sameEndpoints) {
@@ -145,7 +152,7 @@ func TestDecodedTargetsDoNotOverlap(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_ = append(eps[0].Targets, "x")
+	_ = append(eps[0].Targets, "x") // would overwrite "b" if the slice had spare capacity
 	if eps[1].Targets[0] != "b" {
 		t.Errorf("the second endpoint has targets %q", eps[1].Targets)
 	}
@@ -158,7 +165,7 @@ func sample(n int) []byte {
 		resource := fmt.Sprintf("ingress/default/host-%06d", i/2)
 		if i%2 == 0 {
 			eps = append(eps, endpoint.NewEndpointWithTTL(fmt.Sprintf("host-%06d.bench.test", i/2), "A", 300,
-				fmt.Sprintf("192.0.%d.%d", i>>8&255, i&255)).WithLabel("resource", resource))
+				fmt.Sprintf("192.0.%d.%d", i/256%256, i%256)).WithLabel("resource", resource))
 			continue
 		}
 		eps = append(eps, endpoint.NewEndpoint(fmt.Sprintf("a-host-%06d.bench.test", i/2), "TXT",

@@ -40,10 +40,22 @@ func (s *scanner) endpoints() ([]*endpoint.Endpoint, bool) {
 	return eps, ok
 }
 
+// The sizes of the blocks in which a scanner allocates endpoints and targets.
+const (
+	smallEndpointSize   = 64 // bytes of JSON
+	maxEndpointsInBlock = 256
+	minTargetsInBlock   = 32
+	maxTargetsInBlock   = 1024
+	minFreeTargets      = 16 // a block with less room is replaced
+)
+
+// expectedEndpoints estimates how many endpoints the text has, so that a short text gets small blocks.
+func (s *scanner) expectedEndpoints() int { return len(s.text) / smallEndpointSize }
+
 // newEndpoint returns an endpoint from a block, because 100,000 small allocations would need more time than decoding.
 func (s *scanner) newEndpoint() *endpoint.Endpoint {
 	if len(s.block) == 0 {
-		s.block = make([]endpoint.Endpoint, min(256, 1+len(s.text)/64)) // a short text has few endpoints
+		s.block = make([]endpoint.Endpoint, min(maxEndpointsInBlock, s.expectedEndpoints()+1))
 	}
 	e := &s.block[0]
 	s.block = s.block[1:]
@@ -101,8 +113,8 @@ func (s *scanner) endpoint(e *endpoint.Endpoint) bool {
 
 // targets reads an array of strings into a part of a shared slice.
 func (s *scanner) targets() (endpoint.Targets, bool) {
-	if cap(s.values)-len(s.values) < 16 {
-		s.values = make([]string, 0, min(1024, 32+len(s.text)/64))
+	if cap(s.values)-len(s.values) < minFreeTargets {
+		s.values = make([]string, 0, min(maxTargetsInBlock, minTargetsInBlock+s.expectedEndpoints()))
 	}
 	from := len(s.values)
 	ok := s.array(func() bool {
@@ -111,7 +123,7 @@ func (s *scanner) targets() (endpoint.Targets, bool) {
 		return ok
 	})
 	found := s.values[from:]
-	return endpoint.Targets(found[:len(found):len(found)]), ok
+	return endpoint.Targets(found[:len(found):len(found)]), ok // without spare capacity, an append cannot overwrite the next targets
 }
 
 // labels reads an object into labels, or into a new map if labels is nil.

@@ -70,7 +70,7 @@ func appendEndpoint(b []byte, e *endpoint.Endpoint) []byte {
 
 // comma appends a comma, unless the object or array that begins at start is still empty.
 func comma(b []byte, start int) []byte {
-	if len(b) == start+1 {
+	if len(b) == start+1 { // only the opening bracket
 		return b
 	}
 	return append(b, ',')
@@ -88,8 +88,8 @@ func appendStrings(b []byte, ss []string) []byte {
 }
 
 func appendLabels(b []byte, labels endpoint.Labels) []byte {
-	var few [8]string
-	keys := few[:0]
+	var onStack [8]string // saves an allocation for the usual number of labels
+	keys := onStack[:0]
 	for k := range labels {
 		keys = append(keys, k)
 	}
@@ -135,7 +135,7 @@ func appendString(b []byte, s string) []byte {
 	for i := 0; i < len(s); {
 		c := s[i]
 		if c < utf8.RuneSelf {
-			if !special[c] {
+			if !needsEscape[c] {
 				i++
 				continue
 			}
@@ -147,7 +147,7 @@ func appendString(b []byte, s string) []byte {
 		}
 		r, size := utf8.DecodeRuneInString(s[i:])
 		switch {
-		case r == utf8.RuneError && size == 1:
+		case r == utf8.RuneError && size == 1: // invalid UTF-8
 			b = append(b, s[plain:i]...)
 			b = append(b, "\ufffd"...)
 			plain = i + size
@@ -181,10 +181,10 @@ func appendEscaped(b []byte, c byte) []byte {
 	return append(b, '\\', 'u', '0', '0', hex[c>>4], hex[c&0xf])
 }
 
-// special contains true for the ASCII characters that encoding/json escapes in strings.
+// needsEscape contains true for the ASCII characters that encoding/json escapes in strings.
 //
 //nolint:gochecknoglobals // a lookup table
-var special = func() (t [utf8.RuneSelf]bool) {
+var needsEscape = func() (t [utf8.RuneSelf]bool) {
 	for c := range t {
 		t[c] = c < ' '
 	}

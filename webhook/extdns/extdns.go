@@ -84,7 +84,7 @@ const (
 const (
 	defaultBudget  = 13 * time.Second
 	defaultMaxBody = 64 << 20
-	inParts        = 8 // factor by which the changes for a PartApplier may exceed MaxBody; enough for 100,000 names of any length
+	partsFactor    = 8 // factor by which the changes for a PartApplier may exceed MaxBody; enough for 100,000 names of any length
 	// grace is how long a provider may take to return its error after its context has ended.
 	grace = time.Second
 	// clientCap is the default size limit for responses in external-dns v0.23 and later, in bytes. external-dns exits if it is exceeded.

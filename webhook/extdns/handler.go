@@ -22,6 +22,11 @@ import (
 	"github.com/spokedns/spokedns/program/secret"
 )
 
+const (
+	maxErrorLength = 2000              // of the error text in a response
+	nearClientCap  = clientCap / 4 * 3 // responses of this size cause a warning
+)
+
 // Handler returns an HTTP handler that serves the webhook protocol for a provider.
 func Handler(p Provider, o Options, log *slog.Logger) http.Handler {
 	o.Budget = cmp.Or(o.Budget, defaultBudget)
@@ -99,8 +104,9 @@ func (h *handler) adjust(ctx context.Context, in *body) ([]byte, error) {
 func (h *handler) adjustParts(ctx context.Context, in *body) ([]byte, error) {
 	out := []byte("[")
 	err := h.options.AdjustParts(ctx, endpointParts(in), func(part []*endpoint.Endpoint) {
-		if len(out) == 1 {
-			out = slices.Grow(out, int(in.count+in.count/6)) // an endpoint can become longer, for example by a TTL
+		if len(out) == len("[") {
+			growth := in.count / 6 // an estimate: endpoints can become longer, for example by a TTL
+			out = slices.Grow(out, int(in.count+growth))
 		}
 		for _, e := range part {
 			out = appendEndpoint(comma(out, 0), e)
@@ -114,7 +120,7 @@ func (h *handler) adjustParts(ctx context.Context, in *body) ([]byte, error) {
 
 func (h *handler) apply(ctx context.Context, in *body) ([]byte, error) {
 	if p, ok := h.provider.(PartApplier); ok {
-		in.limit *= inParts
+		in.limit *= partsFactor
 		return nil, p.ApplyParts(ctx, parts(in))
 	}
 	text, err := in.all()
@@ -151,7 +157,7 @@ func (h *handler) serve(name string, do call) http.HandlerFunc {
 			if status == http.StatusUnauthorized {
 				w.Header().Set("WWW-Authenticate", `Basic realm="spokedns"`)
 			}
-			http.Error(w, secret.Clipped(err.Error(), 2000), status) // external-dns ignores the body
+			http.Error(w, secret.Clipped(err.Error(), maxErrorLength), status) // external-dns ignores the body
 		case answer == nil:
 			status = http.StatusNoContent
 			w.WriteHeader(status)
@@ -171,7 +177,7 @@ func (h *handler) serve(name string, do call) http.HandlerFunc {
 func (h *handler) writeAnswer(w http.ResponseWriter, r *http.Request, name string, answer []byte) {
 	w.Header().Set("Content-Type", MediaType)
 	w.Header().Set("Content-Length", strconv.Itoa(len(answer))) // otherwise net/http would use chunked encoding
-	if len(answer) >= clientCap/4*3 {
+	if len(answer) >= nearClientCap {
 		h.large.Do(func() {
 			h.log.WarnContext(r.Context(), "external-dns v0.23 and newer exit if a response is above their limit, "+
 				"and this one is near or above the default: "+
@@ -248,5 +254,5 @@ func (h *handler) authorized(r *http.Request) bool {
 		x, y := sha256.Sum256([]byte(a)), sha256.Sum256([]byte(b))
 		return subtle.ConstantTimeCompare(x[:], y[:])
 	}
-	return equal(user, h.options.User)&equal(password, h.options.Password) == 1
+	return equal(user, h.options.User)&equal(password, h.options.Password) == 1 // unlike &&, & always compares both
 }

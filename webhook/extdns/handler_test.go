@@ -186,7 +186,7 @@ func TestResponseIsSentBeforeExternalDNSTimesOut(t *testing.T) {
 				}}
 				start := time.Now()
 				w := do(handler(p, extdns.Options{}), request("GET", "/records", ""))
-				if took := time.Since(start); w.Code != 503 || took >= 15*time.Second {
+				if took := time.Since(start); w.Code != 503 || took >= 15*time.Second { // external-dns's timeout
 					t.Errorf("got %d after %v", w.Code, took)
 				}
 				if !strings.Contains(w.Body.String(), "13s") {
@@ -211,8 +211,11 @@ func TestBasicAuthRejectsWrongCredentials(t *testing.T) {
 		}
 		w := do(h, r)
 		asksForCredentials := w.Header().Get("WWW-Authenticate") != ""
-		if w.Code != c.status || (w.Code == 401) != asksForCredentials {
-			t.Errorf("%s:%s: got %d %v, want %d", c.user, c.password, w.Code, w.Header(), c.status)
+		if w.Code != c.status {
+			t.Errorf("%s:%s: got %d, want %d", c.user, c.password, w.Code, c.status)
+		}
+		if want := w.Code == http.StatusUnauthorized; asksForCredentials != want {
+			t.Errorf("%s:%s: got %d with the headers %v", c.user, c.password, w.Code, w.Header())
 		}
 	}
 }
@@ -247,7 +250,9 @@ func TestLabelledRecordsHaveTheirOwnPath(t *testing.T) {
 
 // The log has a warning before a response is too large for external-dns, which would exit.
 func TestLargeResponseIsLoggedOnce(t *testing.T) {
-	for size, want := range map[int]int{24<<20 - 1000: 0, 24 << 20: 1} {
+	const threshold = 24 << 20 // three quarters of external-dns's limit
+	warningsBySize := map[int]int{threshold - 1000: 0, threshold: 1}
+	for size, want := range warningsBySize {
 		records := []*endpoint.Endpoint{{DNSName: strings.Repeat("a", size)}}
 		var log bytes.Buffer
 		h := extdns.Handler(&fake{records: func(context.Context) ([]*endpoint.Endpoint, error) { return records, nil }},
@@ -318,7 +323,7 @@ func TestHugeBodyIsAnswered(t *testing.T) {
 	for _, chunked := range []bool{false, true} {
 		var body io.Reader = bytes.NewReader(make([]byte, 100<<20))
 		if chunked {
-			body = io.MultiReader(body)
+			body = io.MultiReader(body) // hides the length from net/http
 		}
 		answer, err := http.Post(server.URL+"/records", extdns.MediaType, body)
 		if err != nil {
@@ -326,8 +331,13 @@ func TestHugeBodyIsAnswered(t *testing.T) {
 		}
 		text, err := io.ReadAll(answer.Body)
 		answer.Body.Close()
-		if err != nil || answer.StatusCode != http.StatusServiceUnavailable || !strings.Contains(string(text), "104857600 bytes") {
-			t.Errorf("chunked %v: status %d, %q, %v", chunked, answer.StatusCode, text, err)
+		switch {
+		case err != nil:
+			t.Errorf("chunked %v: %v", chunked, err)
+		case answer.StatusCode != http.StatusServiceUnavailable:
+			t.Errorf("chunked %v: status %d", chunked, answer.StatusCode)
+		case !strings.Contains(string(text), "104857600 bytes"):
+			t.Errorf("chunked %v: %q lacks the size of the body", chunked, text)
 		}
 	}
 }
@@ -335,7 +345,7 @@ func TestHugeBodyIsAnswered(t *testing.T) {
 func TestLongErrorsAreShortened(t *testing.T) {
 	p := &fake{apply: func(context.Context, *plan.Changes) error { return errors.New(strings.Repeat("é", 100_000)) }}
 	w := do(handler(p, extdns.Options{}), request("POST", "/records", "{}"))
-	if w.Code != 503 || w.Body.Len() > 2100 {
+	if w.Code != 503 || w.Body.Len() > 2100 { // the text is cut at 2000
 		t.Errorf("status %d, %d bytes", w.Code, w.Body.Len())
 	}
 }

@@ -62,11 +62,11 @@ func (r *partReader) nextWindow() bool {
 	}
 	rest := r.text[r.at:]
 	var next []byte
-	if r.text == "" {
+	if r.text == "" { // the first read, which may get all of a small body
 		next = r.fill(make([]byte, 0, smallBody))
 	}
 	if r.err == nil {
-		larger := make([]byte, 0, max(window, 2*len(rest)))
+		larger := make([]byte, 0, max(window, 2*len(rest))) // grows for a value that is longer than a window
 		larger = append(larger, rest...)
 		next = r.fill(append(larger, next...))
 	}
@@ -106,7 +106,7 @@ func (r *partReader) expect(c byte) error {
 	return nil
 }
 
-// bodyError returns the error from reading the body if there is one. Otherwise the body is malformed.
+// bodyError returns the error from reading the body or, if reading has succeeded, err as a malformed body.
 func (r *partReader) bodyError(err error) error {
 	if r.err != nil && !errors.Is(r.err, io.EOF) {
 		return r.err
@@ -138,7 +138,7 @@ func valueSize(text string) int {
 	for i := 0; i < len(text); i++ {
 		switch c := text[i]; {
 		case c == '\\':
-			i++
+			i++ // skips the escaped character
 		case c == '"':
 			quoted = !quoted
 			if !quoted && depth == 0 {
@@ -149,7 +149,7 @@ func valueSize(text string) int {
 		case c == '{' || c == '[':
 			depth++
 		case depth == 0 && strings.IndexByte(",:]} \t\r\n", c) >= 0:
-			return max(i, 1) // the end of a number or literal
+			return max(i, 1) // the end of a number or literal; a stray delimiter counts as one byte
 		case c == '}' || c == ']':
 			depth--
 			if depth == 0 {

@@ -60,6 +60,7 @@ func post(body []byte) (status int, got *plan.Changes) {
 }
 
 // checkParts compares the combined parts with the result of encoding/json for the complete body.
+// space is the number of spaces after the opening brace, which shift the ends of the windows.
 func checkParts(t interface{ Fatalf(string, ...any) }, changes plan.Changes, space int) (body []byte) {
 	body, err := json.Marshal(changes)
 	if err != nil {
@@ -73,8 +74,13 @@ func checkParts(t interface{ Fatalf(string, ...any) }, changes plan.Changes, spa
 	status, got := post(body)
 	want, wantErr := json.Marshal(whole)
 	have, err := json.Marshal(got)
-	if err := errors.Join(wantErr, err); err != nil || status != http.StatusNoContent || !bytes.Equal(have, want) {
-		t.Fatalf("status %d, %v\ngot  %s\nwant %s", status, err, have, want)
+	switch err := errors.Join(wantErr, err); {
+	case err != nil:
+		t.Fatalf("%v", err)
+	case status != http.StatusNoContent:
+		t.Fatalf("status %d", status)
+	case !bytes.Equal(have, want):
+		t.Fatalf("got  %s\nwant %s", have, want)
 	}
 	return body
 }
@@ -92,6 +98,8 @@ func TestPartsEqualStandardLibrary(t *testing.T) {
 
 // In a large body, parts and windows end at any position.
 func TestLargeChangesAreDecodedInParts(t *testing.T) {
+	const onePart = 1024 // endpoints
+	const shift = 37     // bytes; an arbitrary number
 	for i := range 3 {
 		var many []*endpoint.Endpoint
 		for j := range 3000 {
@@ -99,7 +107,7 @@ func TestLargeChangesAreDecodedInParts(t *testing.T) {
 			e.Labels["resource"] = strings.Repeat("x", j%100)
 			many = append(many, e)
 		}
-		checkParts(t, plan.Changes{UpdateOld: many, UpdateNew: many[1:], Delete: many[:1024]}, 37*i)
+		checkParts(t, plan.Changes{UpdateOld: many, UpdateNew: many[1:], Delete: many[:onePart]}, shift*i)
 	}
 }
 
@@ -129,7 +137,7 @@ func TestUnreadRequestGetsAResponse(t *testing.T) {
 	server := httptest.NewServer(handler(failing, extdns.Options{MaxBody: 1 << 20}))
 	defer server.Close()
 	for size, want := range map[int]string{7 << 20: "not now", 9 << 20: "9437184 bytes, more than the 8388608 allowed"} {
-		failing.reads = size > 8<<20
+		failing.reads = size > 8<<20 // the limit for a PartApplier is eight times MaxBody
 		spaces := bytes.NewReader(bytes.Repeat([]byte{' '}, size))
 		answer, err := http.Post(server.URL+"/records", extdns.MediaType, io.MultiReader(spaces))
 		if err != nil {
@@ -137,8 +145,13 @@ func TestUnreadRequestGetsAResponse(t *testing.T) {
 		}
 		text, err := io.ReadAll(answer.Body)
 		answer.Body.Close()
-		if err != nil || answer.StatusCode != http.StatusServiceUnavailable || !strings.Contains(string(text), want) {
-			t.Errorf("%d bytes: status %d, %q, %v", size, answer.StatusCode, text, err)
+		switch {
+		case err != nil:
+			t.Errorf("%d bytes: %v", size, err)
+		case answer.StatusCode != http.StatusServiceUnavailable:
+			t.Errorf("%d bytes: status %d", size, answer.StatusCode)
+		case !strings.Contains(string(text), want):
+			t.Errorf("%d bytes: %q, want %q", size, text, want)
 		}
 	}
 }
@@ -185,7 +198,7 @@ func checkAdjustParts(t *testing.T, body []byte) {
 func TestAdjustingInPartsGivesTheSameResponse(t *testing.T) {
 	body := sample(10_000)
 	checkAdjustParts(t, body)
-	checkAdjustParts(t, body[:len(body)-2]) // many parts were already added to the response
+	checkAdjustParts(t, body[:len(body)-len("]\n")]) // many parts were already added to the response
 }
 
 func FuzzAdjustParts(f *testing.F) {

@@ -44,7 +44,7 @@ func refuse(status int) call {
 // checkMedia returns an error if a request's body does not have the media type of the protocol, or if the client accepts only other
 // versions.
 func checkMedia(r *http.Request) error {
-	if r.Method == http.MethodPost && !isOurs(r.Header.Get("Content-Type")) {
+	if r.Method == http.MethodPost && !isProtocolType(r.Header.Get("Content-Type")) {
 		return &statusError{http.StatusUnsupportedMediaType, fmt.Errorf(
 			"content type %q: must be %s", r.Header.Get("Content-Type"), MediaType)}
 	}
@@ -53,15 +53,15 @@ func checkMedia(r *http.Request) error {
 		return nil // browsers, curl, and POST /records of external-dns, which has no Accept header
 	}
 	for part := range strings.SplitSeq(accept, ",") {
-		if isOurs(part) || strings.HasPrefix(strings.TrimSpace(part), "*/*") {
+		if isProtocolType(part) || strings.HasPrefix(strings.TrimSpace(part), "*/*") {
 			return nil
 		}
 	}
 	return &statusError{http.StatusNotAcceptable, fmt.Errorf("accept %q: there is only %s", accept, MediaType)}
 }
 
-// isOurs reports whether a media type is equivalent to MediaType.
-func isOurs(mediaType string) bool {
+// isProtocolType reports whether a media type is equivalent to MediaType.
+func isProtocolType(mediaType string) bool {
 	kind, params, err := mime.ParseMediaType(mediaType)
 	return err == nil && kind == "application/external.dns.webhook+json" && params["version"] == "1"
 }
@@ -93,7 +93,8 @@ func newBody(w http.ResponseWriter, r *http.Request, limit int64, deadline time.
 func (b *body) Read(p []byte) (int, error) {
 	n, err := b.from.Read(p)
 	b.count += int64(n)
-	if max(b.count, b.size) > b.limit && err == nil {
+	isTooLarge := b.count > b.limit || b.size > b.limit
+	if isTooLarge && err == nil {
 		// The rest of the body must be read, because a client that is still sending gets a connection reset instead of the response.
 		var rest int64
 		rest, err = io.Copy(io.Discard, b.from)

@@ -32,6 +32,7 @@ func (s *scanner) space() {
 
 // take reads the byte c, after optional white space. It returns false if another byte follows.
 func (s *scanner) take(c byte) bool {
+	// A fast path: external-dns writes no white space between tokens.
 	if s.at < len(s.text) && s.text[s.at] == c {
 		s.at++
 		return true
@@ -114,7 +115,8 @@ func (s *scanner) str() (string, bool) {
 // escaped reads a string that begins at start and has its first backslash at i.
 func (s *scanner) escaped(start, i int) (string, bool) {
 	var b strings.Builder
-	b.Grow(i - start + 64)
+	const expectedRest = 64 // bytes after the first backslash
+	b.Grow(i - start + expectedRest)
 	b.WriteString(s.text[start:i])
 	for i < len(s.text) {
 		c := s.text[i]
@@ -141,32 +143,33 @@ func (s *scanner) escaped(start, i int) (string, bool) {
 
 // unescape decodes the escape sequence at the beginning of text. size is 0 for invalid sequences and surrogates.
 func unescape(text string) (r rune, size int) {
-	if len(text) < 2 {
+	const shortSize, unicodeSize = len(`\n`), len(`\u0000`)
+	if len(text) < shortSize {
 		return 0, 0
 	}
 	switch c := text[1]; c {
 	case '"', '\\', '/':
-		return rune(c), 2
+		return rune(c), shortSize
 	case 'b':
-		return '\b', 2
+		return '\b', shortSize
 	case 'f':
-		return '\f', 2
+		return '\f', shortSize
 	case 'n':
-		return '\n', 2
+		return '\n', shortSize
 	case 'r':
-		return '\r', 2
+		return '\r', shortSize
 	case 't':
-		return '\t', 2
+		return '\t', shortSize
 	case 'u':
-		if len(text) < 6 {
+		if len(text) < unicodeSize {
 			return 0, 0
 		}
-		n, err := strconv.ParseUint(text[2:6], 16, 16)
+		n, err := strconv.ParseUint(text[len(`\u`):unicodeSize], 16, 16)
 		isSurrogate := n >= 0xd800 && n < 0xe000
 		if err != nil || isSurrogate {
 			return 0, 0
 		}
-		return rune(n), 6
+		return rune(n), unicodeSize
 	}
 	return 0, 0
 }
