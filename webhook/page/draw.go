@@ -72,7 +72,7 @@ func breakAtDots(host string) template.HTML {
 func render(w io.Writer, source string, now time.Time, page any) error {
 	t, err := look.Page(source, now, template.FuncMap{
 		"mark": mark, "states": view.States, "kubectl": Kubectl, "part": part, "path": url.PathEscape,
-		"brief": brief, "doing": doing, "word": view.State.Text, "host": breakAtDots, "settings": settings, "ownerMark": ownerMark,
+		"brief": brief, "doing": describeCall, "word": view.State.Text, "host": breakAtDots, "settings": settings, "ownerMark": ownerMark,
 	})
 	if err != nil {
 		return err
@@ -82,9 +82,9 @@ func render(w io.Writer, source string, now time.Time, page any) error {
 
 // The colors of a state and of a page. States that need no attention have none.
 const (
-	good  = "good"
-	other = "other" // may need attention
-	bad   = "bad"
+	good    = "good"
+	warning = "other" // may need attention
+	bad     = "bad"
 )
 
 // mark returns the color of a state.
@@ -93,7 +93,7 @@ func mark(s view.State) string {
 	case view.Failed, view.Refused:
 		return bad
 	case view.Held, view.LeftAlone, view.Waiting, view.Leaving:
-		return other
+		return warning
 	case view.Published:
 		return good
 	}
@@ -106,7 +106,7 @@ func ownerMark(s view.OwnerState) string {
 	case view.OwnerRunning:
 		return good
 	case view.OwnerLate:
-		return other
+		return warning
 	case view.OwnerSilent:
 		return bad
 	}
@@ -115,7 +115,8 @@ func ownerMark(s view.OwnerState) string {
 
 // ShowsOwners reports whether there is more to say about owners than that all names are this cluster's.
 func (a All) ShowsOwners() bool {
-	return a.Query.Owner != "" || slices.ContainsFunc(a.Owners, func(o view.Owner) bool { return !o.Own || o.State != view.OwnerUnknown })
+	isOtherOrHasHeartbeat := func(o view.Owner) bool { return !o.Own || o.State != view.OwnerUnknown }
+	return a.Query.Owner != "" || slices.ContainsFunc(a.Owners, isOtherOrHasHeartbeat)
 }
 
 // maxSilence is the time without a request of external-dns after which the page shows a problem. The chart's alert uses the same time.
@@ -123,7 +124,11 @@ const maxSilence = 5 * time.Minute
 
 // Silent reports whether the last request of external-dns was too long ago.
 func (a All) Silent() bool {
-	return len(a.Health.Calls) == 0 || a.Now.Sub(a.Health.Calls[0].At) > maxSilence
+	if len(a.Health.Calls) == 0 {
+		return true
+	}
+	latest := a.Health.Calls[0]
+	return a.Now.Sub(latest.At) > maxSilence
 }
 
 // Mood returns the color of the page.
@@ -133,7 +138,7 @@ func (a All) Mood() string {
 	case a.Silent() || broken || len(a.Health.Stopped) > 0:
 		return bad
 	case len(a.Health.Notes) > 0 || a.Count("failed")+a.Count("refused") > 0:
-		return other
+		return warning
 	}
 	return good
 }
@@ -176,8 +181,8 @@ func (o One) Mood() string {
 		switch mark(n.State) {
 		case bad:
 			return bad
-		case other:
-			worst = other
+		case warning:
+			worst = warning
 		}
 	}
 	if o.Problem != "" {
@@ -209,8 +214,8 @@ func brief(records []view.Record) string {
 	return strings.Join(out, ", ")
 }
 
-// doing describes a call of external-dns.
-func doing(call string) string {
+// describeCall describes a call of external-dns.
+func describeCall(call string) string {
 	switch call {
 	case extdns.CallNegotiate:
 		return "requested the list of zones, as it does at startup"

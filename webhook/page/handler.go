@@ -57,10 +57,10 @@ func Handler(source func() Source, version string) http.Handler {
 	serve("/names", func(w http.ResponseWriter, r *http.Request, s Source) {
 		q, err := query(r.URL.Query())
 		if err != nil {
-			answer(w, http.StatusBadRequest, Problem{err.Error()})
+			sendJSON(w, http.StatusBadRequest, Problem{err.Error()})
 			return
 		}
-		answer(w, http.StatusOK, Names{s.Health(), s.Names(q)})
+		sendJSON(w, http.StatusOK, Names{s.Health(), s.Names(q)})
 	})
 	serve("/name/{name...}", func(w http.ResponseWriter, r *http.Request, s Source) {
 		status := http.StatusOK
@@ -75,19 +75,19 @@ func Handler(source func() Source, version string) http.Handler {
 	serve("/names/{name...}", func(w http.ResponseWriter, r *http.Request, s Source) {
 		e, err := explain(r, s)
 		if err != nil {
-			answer(w, statusOf(err), Problem{err.Error()})
+			sendJSON(w, statusOf(err), Problem{err.Error()})
 			return
 		}
-		answer(w, http.StatusOK, e)
+		sendJSON(w, http.StatusOK, e)
 	})
 	serve("/objects/{kind}/{namespace}/{name}", func(w http.ResponseWriter, r *http.Request, s Source) {
 		object := claim.Ref{Kind: kindOf(r.PathValue("kind")), Namespace: r.PathValue("namespace"), Name: r.PathValue("name")}
 		names, err := requested(r.Context(), s, object)
 		if err != nil {
-			answer(w, statusOf(err), Problem{err.Error()})
+			sendJSON(w, statusOf(err), Problem{err.Error()})
 			return
 		}
-		answer(w, http.StatusOK, names)
+		sendJSON(w, http.StatusOK, names)
 	})
 	serve("/zones", func(w http.ResponseWriter, r *http.Request, s Source) {
 		w.Header().Set("Vary", "Accept")
@@ -101,8 +101,8 @@ func Handler(source func() Source, version string) http.Handler {
 	return mux
 }
 
-// answer sends v as JSON.
-func answer(w http.ResponseWriter, status int, v any) {
+// sendJSON sends v as JSON.
+func sendJSON(w http.ResponseWriter, status int, v any) {
 	h := w.Header()
 	h.Set("Content-Type", "application/json")
 	h.Set("X-Content-Type-Options", "nosniff")
@@ -159,15 +159,15 @@ func requested(ctx context.Context, s Source, object claim.Ref) (names Hosts, er
 		names.Hosts = append(names.Hosts, host)
 	}
 	if len(names.Hosts) == 0 {
-		return names, outside(s, fmt.Sprintf("%s requests names that are in no zone of the views, %s", object, few(all)))
+		return names, errOutsideZones(s, fmt.Sprintf("%s requests names that are in no zone of the views, %s", object, shortList(all)))
 	}
 	return names, nil
 }
 
-// outside returns an error for names that are in no zone, with a list of the zones.
-func outside(s Source, what string) error {
+// errOutsideZones returns an error for names that are in no zone, with a list of the zones.
+func errOutsideZones(s Source, what string) error {
 	if zones := s.Zones(); len(zones) > 0 {
-		return NotFound(what + "; their zones are " + few(zones))
+		return NotFound(what + "; their zones are " + shortList(zones))
 	}
 	return errors.New("the zones of the views are unknown until external-dns's first synchronization, or no view has found one")
 }
@@ -220,7 +220,7 @@ func whyInNoView(s Source, host string, health view.Health) error {
 	case slices.ContainsFunc(s.Zones(), func(zone string) bool { return backend.InZone(host, zone) }):
 		return NotFound(host + " is in no zone of the views, because their domainFilter excludes it")
 	default:
-		return outside(s, host+" is in no zone of the views")
+		return errOutsideZones(s, host+" is in no zone of the views")
 	}
 }
 
@@ -237,8 +237,8 @@ func hostOf(typed string) (string, error) {
 	return name, nil
 }
 
-// few returns a list of the first ten names.
-func few(names []string) string {
+// shortList returns a list of the first ten names.
+func shortList(names []string) string {
 	const maxListed = 10
 	if len(names) > maxListed {
 		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxListed], ", "), len(names)-maxListed)

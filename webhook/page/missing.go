@@ -25,11 +25,11 @@ func (e Explanation) Missing() []string {
 		switch n.State {
 		case view.Published:
 			for _, a := range n.Answers {
-				if why := differs(n.Records, a); why != "" {
+				if why := mismatch(n.Records, a); why != "" {
 					missing = append(missing, "view "+n.View+": "+a.Server+" "+why)
 				}
 			}
-		case view.Dropped: // see Excluded
+		case view.Dropped: // only missing if all views drop the name, which Excluded reports below
 		default:
 			missing = append(missing, reason(n))
 		}
@@ -72,8 +72,8 @@ func reason(n view.Name) string {
 	return "view " + n.View + ": " + state + ": " + n.Why
 }
 
-// differs describes how the response of a DNS server differs from the records of a name. It returns "" if they are equal.
-func differs(records []view.Record, a view.Answer) string {
+// mismatch describes how the response of a DNS server differs from the records of a name. It returns "" if they are equal.
+func mismatch(records []view.Record, a view.Answer) string {
 	switch {
 	case a.Problem != "":
 		return "does not answer it: " + a.Problem

@@ -12,7 +12,8 @@ type nameServerAsker interface {
 	AskNameServers(ctx context.Context, names []view.Name)
 }
 
-// askNameServers only queries them if the URL has the parameter nameServers, because an unreachable server delays the response.
+// askNameServers queries the zones' name servers only if the URL has the parameter nameServers,
+// because an unreachable server delays the response.
 func askNameServers(r *http.Request, s Source, names []view.Name) {
 	if asker, ok := s.(nameServerAsker); ok && r.URL.Query().Has("nameServers") {
 		ctx, cancel := context.WithTimeout(r.Context(), queryTimeout)

@@ -34,14 +34,31 @@ func send(s *pagetest.Source, method, path string) *httptest.ResponseRecorder {
 
 func TestEveryAnswerHasItsStatus(t *testing.T) {
 	for request, want := range map[string]int{
-		"GET /": 200, "HEAD /": 200, "POST /": 405, "DELETE /names": 405, "GET /elsewhere": 404, "GET /zones": 200,
+		"GET /":          200,
+		"HEAD /":         200,
+		"POST /":         405,
+		"DELETE /names":  405,
+		"GET /elsewhere": 404,
+		"GET /zones":     200,
+
 		"GET /?q=www&view=public&zone=example.org&state=published&namespace=shop&after=a&limit=10": 200,
 		"GET /?q=&view=&zone=&state=&namespace=":                                                   200,
-		"GET /names?zone=EXAMPLE.org.":                                                             200, "GET /names?q=M%C3%BCnchen": 200,
-		"GET /?state=well": 400, "GET /names?state=well": 400, "GET /names?limit=0": 400, "GET /names?limit=1e9": 400,
-		"GET /names?names=x": 400, "GET /names?zone=a..b": 400,
-		"GET /name/www.example.org": 200, "GET /names/WWW.example.org.": 200, "GET /names/www.example.com": 404, "GET /name/www.example.com": 404,
-		"GET /names/a..b": 404, "GET /names/%00": 404, "GET /name/%3Cscript%3E": 404,
+
+		"GET /names?zone=EXAMPLE.org.": 200,
+		"GET /names?q=M%C3%BCnchen":    200,
+		"GET /?state=well":             400,
+		"GET /names?state=well":        400,
+		"GET /names?limit=0":           400,
+		"GET /names?limit=1e9":         400,
+		"GET /names?names=x":           400,
+		"GET /names?zone=a..b":         400,
+		"GET /name/www.example.org":    200,
+		"GET /names/WWW.example.org.":  200,
+		"GET /names/www.example.com":   404,
+		"GET /name/www.example.com":    404,
+		"GET /names/a..b":              404,
+		"GET /names/%00":               404,
+		"GET /name/%3Cscript%3E":       404,
 	} {
 		method, path, _ := strings.Cut(request, " ")
 		if got := send(pagetest.Site(moment()), method, path); got.Code != want {
@@ -96,10 +113,12 @@ func TestUntrustedTextIsEscaped(t *testing.T) {
 		Stopped: []string{evil}, Notes: []string{evil}, Backends: []view.BackendHealth{{View: evil, Kind: evil, Broken: evil, Why: evil}},
 	}
 	s.Served = []string{evil}
-	for path, least := range map[string]int{"/": 10, "/name/www.example.org": 18, "/name/%3Cscript%3Ealert(1)": 1} {
+	const rejectedByTemplate = "ZgotmplZ" // what html/template writes instead of an unsafe value
+	minTimesShown := map[string]int{"/": 10, "/name/www.example.org": 18, "/name/%3Cscript%3Ealert(1)": 1}
+	for path, least := range minTimesShown {
 		got := send(s, "GET", path)
 		body := got.Body.String()
-		if strings.Contains(body, "<script") || strings.Contains(body, "<svg onload") || strings.Contains(body, "ZgotmplZ") {
+		if strings.Contains(body, "<script") || strings.Contains(body, "<svg onload") || strings.Contains(body, rejectedByTemplate) {
 			t.Errorf("%s: untrusted text was not escaped:\n%s", path, body)
 		}
 		if shown := strings.Count(body, "alert(1)"); shown < least {
@@ -128,9 +147,9 @@ func TestLinksAreRelativeAndValid(t *testing.T) {
 	if got := send(s, "GET", "/name/%2A.0%2F25.example.org"); got.Code != http.StatusOK {
 		t.Errorf("%d %s", got.Code, got.Body)
 	}
-	for _, not := range []string{`href="/`, "http:", "https:", "<img", "src="} {
-		if strings.Contains(strings.ReplaceAll(body, "xmlns='http:", ""), not) {
-			t.Errorf("the page has %q", not)
+	for _, forbidden := range []string{`href="/`, "http:", "https:", "<img", "src="} {
+		if strings.Contains(strings.ReplaceAll(body, "xmlns='http:", ""), forbidden) {
+			t.Errorf("the page has %q", forbidden)
 		}
 	}
 }

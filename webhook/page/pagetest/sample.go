@@ -17,8 +17,8 @@ import (
 type Source struct {
 	Now    time.Time
 	Known  []view.Name // sorted by host
-	Is     view.Health
-	Served []string // zones
+	Is     view.Health // the result of Health
+	Served []string    // the result of Zones
 }
 
 var _ page.Source = (*Source)(nil)
