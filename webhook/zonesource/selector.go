@@ -56,7 +56,7 @@ func (f From) Validate() error {
 		if wrong := validation.IsQualifiedName(key); len(wrong) > 0 {
 			errs.Add(field, key, "must be the key of a label, like team or example.org/team")
 		}
-		errs = append(errs, labelValue(field, value))
+		errs = append(errs, checkLabelValue(field, value))
 	}
 	for i, r := range f.Selector.MatchExpressions {
 		errs = append(errs, setting.Under(fmt.Sprintf("selector.matchExpressions[%d]", i), r.validate()))
@@ -70,22 +70,22 @@ func (r Requirement) validate() error {
 		errs.Add("key", r.Key, "must be the key of a label, like team or example.org/team")
 	}
 	op := r.operator()
-	listed := op == selection.In || op == selection.NotIn
+	takesValues := op == selection.In || op == selection.NotIn
 	switch {
 	case op == "":
 		errs.Add("operator", r.Operator, "must be In, NotIn, Exists or DoesNotExist")
-	case listed && len(r.Values) == 0:
+	case takesValues && len(r.Values) == 0:
 		errs.Add("values", "", "must have at least one value with operator "+r.Operator)
-	case !listed && len(r.Values) > 0:
+	case !takesValues && len(r.Values) > 0:
 		errs.Add("values", strings.Join(r.Values, ", "), "must be empty with operator "+r.Operator)
 	}
 	for i, v := range r.Values {
-		errs = append(errs, labelValue(fmt.Sprintf("values[%d]", i), v))
+		errs = append(errs, checkLabelValue(fmt.Sprintf("values[%d]", i), v))
 	}
 	return errors.Join(errs...)
 }
 
-func labelValue(field, value string) error {
+func checkLabelValue(field, value string) error {
 	if len(validation.IsValidLabelValue(value)) == 0 {
 		return nil
 	}

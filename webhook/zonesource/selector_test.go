@@ -12,27 +12,28 @@ func withExpressions(requirements ...zonesource.Requirement) zonesource.From {
 }
 
 func TestSelects(t *testing.T) {
+	const selected, ignored = true, false
 	labels := map[string]string{"team": "shop", "tier": "a"}
 	for label, row := range map[string]struct {
 		from zonesource.From
 		want bool
 	}{
-		"everything":           {zonesource.From{}, true},
-		"a namespace":          {zonesource.From{Namespaces: []string{"other", "dns"}}, true},
-		"another namespace":    {zonesource.From{Namespaces: []string{"other"}}, false},
-		"labels":               {*withLabels("team=shop", "tier=a"), true},
-		"one label missing":    {*withLabels("team=shop", "stage=a"), false},
-		"in":                   {withExpressions(zonesource.Requirement{Key: "tier", Operator: "In", Values: []string{"a", "b"}}), true},
-		"in without label":     {withExpressions(zonesource.Requirement{Key: "stage", Operator: "In", Values: []string{"a"}}), false},
-		"not in":               {withExpressions(zonesource.Requirement{Key: "tier", Operator: "NotIn", Values: []string{"a"}}), false},
-		"not in without label": {withExpressions(zonesource.Requirement{Key: "stage", Operator: "NotIn", Values: []string{"a"}}), true},
-		"exists":               {withExpressions(zonesource.Requirement{Key: "team", Operator: "Exists"}), true},
-		"does not exist":       {withExpressions(zonesource.Requirement{Key: "team", Operator: "DoesNotExist"}), false},
+		"everything":           {zonesource.From{}, selected},
+		"a namespace":          {zonesource.From{Namespaces: []string{"other", "dns"}}, selected},
+		"another namespace":    {zonesource.From{Namespaces: []string{"other"}}, ignored},
+		"labels":               {*withLabels("team=shop", "tier=a"), selected},
+		"one label missing":    {*withLabels("team=shop", "stage=a"), ignored},
+		"in":                   {withExpressions(zonesource.Requirement{Key: "tier", Operator: "In", Values: []string{"a", "b"}}), selected},
+		"in without label":     {withExpressions(zonesource.Requirement{Key: "stage", Operator: "In", Values: []string{"a"}}), ignored},
+		"not in":               {withExpressions(zonesource.Requirement{Key: "tier", Operator: "NotIn", Values: []string{"a"}}), ignored},
+		"not in without label": {withExpressions(zonesource.Requirement{Key: "stage", Operator: "NotIn", Values: []string{"a"}}), selected},
+		"exists":               {withExpressions(zonesource.Requirement{Key: "team", Operator: "Exists"}), selected},
+		"does not exist":       {withExpressions(zonesource.Requirement{Key: "team", Operator: "DoesNotExist"}), ignored},
 		"only one of two expressions matches": {
 			withExpressions(zonesource.Requirement{Key: "team", Operator: "Exists"}, zonesource.Requirement{Key: "stage", Operator: "Exists"}),
-			false,
+			ignored,
 		},
-		"an invalid operator": {withExpressions(zonesource.Requirement{Key: "team", Operator: "Matches"}), false},
+		"an invalid operator": {withExpressions(zonesource.Requirement{Key: "team", Operator: "Matches"}), ignored},
 	} {
 		if got := row.from.Selects("dns", labels); got != row.want {
 			t.Errorf("%s: selected %t, want %t", label, got, row.want)
@@ -65,9 +66,13 @@ func TestFromValidate(t *testing.T) {
 		),
 	} {
 		err := from.Validate()
-		isOtherError := err != nil && !strings.Contains(err.Error(), want)
-		if (err == nil) != (want == "") || isOtherError {
-			t.Errorf("got %v, want %s", err, want)
+		switch {
+		case want == "":
+			if err != nil {
+				t.Errorf("unexpected error: %v", err)
+			}
+		case err == nil || !strings.Contains(err.Error(), want):
+			t.Errorf("got the error %v, want %q", err, want)
 		}
 	}
 }

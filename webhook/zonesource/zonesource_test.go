@@ -135,7 +135,10 @@ func TestAssign(t *testing.T) {
 				for _, z := range zones {
 					hasReason := z.Why != ""
 					needsReason := z.State == zonesource.Refused || z.State == zonesource.Unready
-					if hasReason != needsReason {
+					if needsReason && !hasReason {
+						t.Errorf("view %s: %s is %s without a reason", view, z.Name, z.State)
+					}
+					if hasReason && !needsReason {
 						t.Errorf("view %s: %s is %s with the reason %q", view, z.Name, z.State, z.Why)
 					}
 				}

@@ -90,7 +90,7 @@ func (s *Source) watch(ctx context.Context, version string, opened func()) (stri
 		defer s.mu.Unlock()
 		s.unknown = nil
 	}
-	return s.api.Watch(ctx, collection, nil, version, connected, func(kind string, read listwatch.Decode) {
+	return s.api.Watch(ctx, collection, nil, version, connected, func(event string, read listwatch.Decode) {
 		k, o, err := readObject(read)
 		if err != nil {
 			s.log.Warn("unreadable change of a DNSZone", "object", k.namespace+"/"+k.name, "error", err)
@@ -99,7 +99,7 @@ func (s *Source) watch(ctx context.Context, version string, opened func()) (stri
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.objects = nil
-		if kind == "DELETED" {
+		if event == "DELETED" {
 			delete(s.zones, k)
 		} else {
 			s.zones[k] = o

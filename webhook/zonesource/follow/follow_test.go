@@ -26,11 +26,16 @@ import (
 // server is an http.RoundTripper that simulates an API server with DNSZones.
 type server struct {
 	mu     sync.Mutex
-	code   int // the status of every response; 0 means 200
-	down   bool
+	fault  fault
 	zones  []v1alpha1.DNSZone
 	events chan string   // lines of the watch
 	cut    chan struct{} // closing it ends the watch
+}
+
+// fault is how a server fails. With the zero value, the server works.
+type fault struct {
+	code int  // the status of every response; 0 means 200
+	down bool // connections are refused
 }
 
 func newServer(zones ...v1alpha1.DNSZone) *server {
@@ -45,10 +50,11 @@ func (s *server) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 
 	switch {
-	case s.down:
+	case s.fault.down:
 		return nil, fmt.Errorf("connection refused")
-	case s.code != 0:
-		return answer(s.code, io.NopCloser(strings.NewReader(fmt.Sprintf(`{"message":"status %d","code":%d}`, s.code, s.code))))
+	case s.fault.code != 0:
+		status := fmt.Sprintf(`{"message":"status %d","code":%d}`, s.fault.code, s.fault.code)
+		return answer(s.fault.code, io.NopCloser(strings.NewReader(status)))
 	case r.URL.Path != "/apis/dns.spokedns.io/v1alpha1/dnszones":
 		return answer(http.StatusNotFound, io.NopCloser(strings.NewReader("")))
 	case r.URL.Query().Get("watch") == "":
@@ -78,10 +84,10 @@ func (s *server) RoundTrip(r *http.Request) (*http.Response, error) {
 	return answer(http.StatusOK, body)
 }
 
-func (s *server) set(code int, down bool) {
+func (s *server) set(f fault) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.code, s.down = code, down
+	s.fault = f
 }
 
 // disconnect ends the current watch. New watches can still be opened.
@@ -194,16 +200,16 @@ func TestObjectsExplainsWhyZonesAreUnknown(t *testing.T) {
 		down bool
 		want string
 	}{
-		"no CRD":       {http.StatusNotFound, false, "the API server has no CRD of DNSZones; install it with kubectl"},
-		"forbidden":    {http.StatusForbidden, false, "status 403 (needed: get, list and watch of dnszones.dns.spokedns.io)"},
-		"unauthorized": {http.StatusUnauthorized, false, "status 401 (needed"},
-		"broken":       {http.StatusInternalServerError, false, "cannot be read: status 500"},
-		"no answer":    {0, true, "connection refused"},
+		"no CRD":       {code: http.StatusNotFound, want: "the API server has no CRD of DNSZones; install it with kubectl"},
+		"forbidden":    {code: http.StatusForbidden, want: "status 403 (needed: get, list and watch of dnszones.dns.spokedns.io)"},
+		"unauthorized": {code: http.StatusUnauthorized, want: "status 401 (needed"},
+		"broken":       {code: http.StatusInternalServerError, want: "cannot be read: status 500"},
+		"no answer":    {down: true, want: "connection refused"},
 	} {
 		t.Run(label, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := newServer(zone("one"))
-				s.set(row.code, row.down)
+				s.set(fault{code: row.code, down: row.down})
 				source := startSource(t, s)
 				unknown := func(when string) {
 					t.Helper()
@@ -219,18 +225,18 @@ func TestObjectsExplainsWhyZonesAreUnknown(t *testing.T) {
 				}
 				time.Sleep(time.Second)
 				unknown("at first")
-				s.set(0, false)
+				s.set(fault{})
 				time.Sleep(2 * listwatch.LastRetry)
 				known("recovered")
-				s.set(row.code, row.down)
+				s.set(fault{code: row.code, down: row.down})
 				s.disconnect()
-				if row.down || row.code >= 500 {
+				if row.down || row.code >= http.StatusInternalServerError {
 					time.Sleep(listwatch.Patience / 2)
 					known("shortly after the connection was lost")
 				}
 				time.Sleep(listwatch.Patience + 2*listwatch.LastRetry)
 				unknown("lost")
-				s.set(0, false)
+				s.set(fault{})
 				time.Sleep(2 * listwatch.LastRetry)
 				known("recovered again")
 			})
@@ -247,7 +253,7 @@ func TestZonesStayKnownDuringABriefDenial(t *testing.T) {
 				source := startSource(t, s)
 				time.Sleep(time.Minute)
 
-				s.set(code, false)
+				s.set(fault{code: code})
 				s.disconnect()
 				time.Sleep(listwatch.Patience / 2)
 				if got, err := source.Objects(); err != nil || len(got) != 1 {
