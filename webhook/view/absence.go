@@ -25,7 +25,12 @@ func (k *knowledge) isExcluded(v *zones.View, host string) bool {
 	}
 	_, dangling := k.ruleEdits.get()
 	rules := k.config.Policy.InParts(policy.Facts{Claims: k.facts, NamespaceLabels: k.config.NamespaceLabels, Dangling: dangling})
-	return !slices.ContainsFunc(objects, func(c *claim.Claim) bool { return rules.Excludes(v.Name, c, host) != policy.ExcludedByRule })
+	for _, c := range objects {
+		if rules.Excludes(v.Name, c, host) != policy.ExcludedByRule {
+			return false
+		}
+	}
+	return true
 }
 
 // hasOwnRecord reports whether a name has a record that this external-dns may own.
@@ -33,7 +38,7 @@ func (k *knowledge) hasOwnRecord(v *zones.View, host string) bool {
 	return slices.ContainsFunc(k.existingRecords(v, host), func(e *endpoint.Endpoint) bool {
 		owner := k.snapshot.LabelsOf(v.Name, host, e.RecordType)[endpoint.OwnerLabelKey]
 		if !k.config.Registry.Written() {
-			return true
+			return true // the zone does not show who owns a record
 		}
 		return owner != "" && !k.config.Registry.Doubts(owner)
 	})
@@ -44,7 +49,8 @@ func (k *knowledge) hints(n *Name) (all []string) {
 	if n.State == Foreign && n.Owner == "" {
 		return []string{"it was created by hand, by a DNSRecord, by the nameServers of a DNSZone, or by another program: change it there"}
 	}
-	if n.State != Dropped && n.State != Unasked && n.State != Leaving {
+	isMissing := n.State == Dropped || n.State == Unasked || n.State == Leaving
+	if !isMissing {
 		return nil
 	}
 
@@ -78,7 +84,7 @@ func (k *knowledge) wildcardHint(n *Name) string {
 		return ""
 	}
 	for name := n.Host; name != n.Zone && name != ""; {
-		_, name, _ = strings.Cut(name, ".")
+		_, name, _ = strings.Cut(name, ".") // continues with the parent
 		if k.firstRecord(k.views.ByName[n.View], "*."+name) != nil {
 			return "the zone has the wildcard *." + name + ", which can answer for this name"
 		}

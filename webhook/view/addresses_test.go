@@ -62,8 +62,13 @@ func TestARecordThatWaitsForItsDeletionOnlyKeepsAllowedAddresses(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.records(t)
-	if got := r.adjust(t); len(got) != 1 || got[0].DNSName != "www.example.org" || got[0].Targets.String() != "198.51.100.1" {
-		t.Errorf("Adjust returns %v", got)
+	switch got := r.adjust(t); {
+	case len(got) != 1:
+		t.Errorf("Adjust returns %v, want one record", got)
+	case got[0].DNSName != "www.example.org":
+		t.Errorf("Adjust keeps %s", got[0].DNSName)
+	case got[0].Targets.String() != "198.51.100.1":
+		t.Errorf("Adjust keeps the addresses %s", got[0].Targets)
 	}
 	if why := r.Explain("db.example.org")[0].Why; !strings.Contains(why, "does not allow 10.0.0.1") {
 		t.Errorf("the reason for the deletion is %q", why)

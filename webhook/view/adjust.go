@@ -67,7 +67,7 @@ type adjusting struct {
 	round    *decisionRound
 	compare  bool // whether the existing records are compared with the requested ones
 
-	special     []policy.Decision // see isSpecial
+	special     []policy.Decision // the decisions that later steps need; see isSpecial
 	outside     []policy.Outside
 	policies    policiesByView
 	requested   []deletion.Key // the keys of the endpoints in the response
@@ -118,7 +118,8 @@ func (p *Provider) adjust(ctx context.Context, in *request, respond func([]*endp
 	if ctx.Err() == nil { // otherwise external-dns does not get the response
 		p.progress.noteAdjust(claims, names, outdated, time.Now())
 		p.viewsChanged.Store(false)
-		stable := !p.config.OtherSources && len(kept) == 0 && !a.awaitsDeletion && !slices.ContainsFunc(a.special, dependsOnMoreThanObjects)
+		hasPendingDeletions := len(kept) > 0 || a.awaitsDeletion
+		stable := !p.config.OtherSources && !hasPendingDeletions && !slices.ContainsFunc(a.special, dependsOnMoreThanObjects)
 		// Predictable and allDecided read all objects, so they run on demand, and external-dns does not have to wait for them.
 		settled := sync.OnceValue(func() bool { return stable && insync.Predictable(claims) && p.allDecided(claims) })
 		p.settled.Store(&settled)
@@ -174,7 +175,7 @@ func (a *adjusting) noteDecisions(result policy.Result) {
 	a.outside = append(a.outside, result.Outside...)
 }
 
-// isSpecial returns false for a name that this cluster alone publishes, with its own or with static addresses, and without any remark.
+// isSpecial reports whether a name is dropped, has a remark, depends on more than its objects, or is shared with other clusters.
 func (a *adjusting) isSpecial(d *policy.Decision) bool {
 	return d.Action == policy.Drop || d.Detail != nil || dependsOnMoreThanObjects(*d) ||
 		a.snapshot.SharedAt(a.views.ByName[d.View], d.Host) != nil
@@ -187,7 +188,7 @@ func (a *adjusting) publish(ctx context.Context, decided []*endpoint.Endpoint, l
 		return err
 	}
 	requested := a.requestedIn(converted, nil, nil)
-	if last { // see lastBucket
+	if last { // the last part has the names that may conflict with ownership records of all other parts
 		requested = a.requestedIn(converted, a.requested, a.refused)
 	}
 	out, notStorable, err := a.fitAll(converted, rejected, requested)
@@ -248,7 +249,7 @@ func (p *Provider) facts(claims claim.Facts, snapshot *zones.Snapshot) policy.Fa
 			return labels[endpoint.ResourceLabelKey], labels != nil
 		},
 	}
-	if len(snapshot.Zoning.Places) < len(snapshot.Zoning.Of) {
+	if hasUnusedZones(snapshot.Zoning) {
 		facts.Unreadable = func(view, name string) bool {
 			_, inUse := snapshot.Zoning.ZoneOf(p.views.ByName[view], name)
 			return !inUse
@@ -277,7 +278,7 @@ func (p *Provider) keepable(snapshot *zones.Snapshot) func(view, name string) []
 	if !p.config.Registry.Written() {
 		return snapshot.Published
 	}
-	told := snapshot.Told.Load()
+	isKnownToExternalDNS := snapshot.Told.Load()
 	return func(view, name string) []*endpoint.Endpoint {
 		hasOwner := func(e *endpoint.Endpoint) bool {
 			v, setID, _ := p.views.ViewOf(e.SetIdentifier)
@@ -287,7 +288,7 @@ func (p *Provider) keepable(snapshot *zones.Snapshot) func(view, name string) []
 		}
 		all := snapshot.Published(view, name)
 		mayDisplaceOwned := func() bool { return len(all) > 1 && slices.ContainsFunc(all, hasOwner) }
-		if told && !mayDisplaceOwned() {
+		if isKnownToExternalDNS && !mayDisplaceOwned() {
 			return all
 		}
 		return slices.DeleteFunc(all, func(e *endpoint.Endpoint) bool { return !hasOwner(e) })
@@ -297,12 +298,12 @@ func (p *Provider) keepable(snapshot *zones.Snapshot) func(view, name string) []
 // refusalsOf returns the objects that are not allowed to use their names, once for each name, even if the name is in several views.
 func refusalsOf(decisions []policy.Decision) []policy.Refusal {
 	var all []policy.Refusal
-	last := ""
+	lastHost := ""
 	for i := range decisions {
 		d := &decisions[i]
-		if d.Detail != nil && len(d.Detail.Refused) > 0 && d.Host != last {
+		if d.Detail != nil && len(d.Detail.Refused) > 0 && d.Host != lastHost {
 			all = append(all, d.Detail.Refused...)
-			last = d.Host
+			lastHost = d.Host
 		}
 	}
 	return all

@@ -114,8 +114,8 @@ func TestAdjustSkipsInvalidNames(t *testing.T) {
 func TestAdjustHoldsWhatItRefuses(t *testing.T) {
 	r := start(t, one())
 	r.backends[0].Put("example.org",
-		backend.RRset{Key: backend.Key{Name: "m.example.org", Type: "MX"}, TTL: 77e9, Values: []string{"10 mail.example.org"}})
-	for range 2 {
+		backend.RRset{Key: backend.Key{Name: "m.example.org", Type: "MX"}, TTL: 77 * time.Second, Values: []string{"10 mail.example.org"}})
+	for range 2 { // the second Adjust must log nothing
 		got := r.adjust(t,
 			record("MX", "M.example.org", "ten mail"), record("MX", "new.example.org", "nonsense"),
 			record("CAA", "caa.example.org", "0 issue x"), a("fine.example.org", "192.0.2.9"))
@@ -139,7 +139,8 @@ func TestAdjustHoldsWhatItRefuses(t *testing.T) {
 func TestAdjustHoldsAddressesForARefusedAlias(t *testing.T) {
 	r := start(t, one())
 	for typ, value := range map[string]string{"A": "192.0.2.1", "AAAA": "2001:db8::1", "MX": "10 mail.example.org"} {
-		r.backends[0].Put("example.org", backend.RRset{Key: backend.Key{Name: "example.org", Type: typ}, TTL: 77e9, Values: []string{value}})
+		r.backends[0].Put("example.org",
+			backend.RRset{Key: backend.Key{Name: "example.org", Type: typ}, TTL: 77 * time.Second, Values: []string{value}})
 	}
 	got := r.adjust(t, a("a.example.org", "192.0.2.9"),
 		record("CNAME", "example.org", "lb.example.net"), a("z.example.org", "192.0.2.9"))
@@ -178,7 +179,7 @@ func TestAdjustRewritesByClaim(t *testing.T) {
 
 func TestAdjustWithoutFactsFails(t *testing.T) {
 	s := hub()
-	x := &index{synced: errors.New("ingresses: forbidden")}
+	x := &index{syncErr: errors.New("ingresses: forbidden")}
 	s.change = func(c *view.Config) { c.Claims = x }
 	var down *flaky
 	s.wrap = func(b backend.Backend) backend.Backend {
@@ -189,15 +190,20 @@ func TestAdjustWithoutFactsFails(t *testing.T) {
 	want := func(what, part string) {
 		t.Helper()
 		out, err := r.Adjust(t.Context(), eps{a("www.example.org", "10.0.0.1")})
-		if err == nil || !strings.Contains(err.Error(), part) || out != nil {
-			t.Errorf("%s: got %v, %v", what, lines(out), err)
+		switch {
+		case err == nil:
+			t.Errorf("%s: got %v, want an error", what, lines(out))
+		case !strings.Contains(err.Error(), part):
+			t.Errorf("%s: got %v, want %q", what, err, part)
+		case out != nil:
+			t.Errorf("%s: got %v beside the error", what, lines(out))
 		}
 	}
 
 	want("claims not synced", "ingresses: forbidden")
-	down.set(errDown, nil)
+	down.failList(errDown)
 	r2 := start(t, setup{views: s.views, targets: s.targets, change: s.change, wrap: s.wrap})
-	down.set(errDown, nil)
+	down.failList(errDown) // the variable now holds the backend of r2
 	out, err := r2.Adjust(t.Context(), eps{a("www.example.org", "10.0.0.1")})
 	if err == nil || !strings.Contains(err.Error(), "connection refused") {
 		t.Errorf("with an unreadable zone: got %s, %v", lines(out), err)
@@ -205,7 +211,7 @@ func TestAdjustWithoutFactsFails(t *testing.T) {
 }
 
 func TestAdjustClonesIntoViews(t *testing.T) {
-	s := two()
+	s := twoViews()
 	s.views[0].Rules = []policy.Rule{{Action: policy.Rewrite, Target: "hub"}}
 	s.targets = map[string]policy.Target{"hub": {Static: []string{"203.0.113.10"}}}
 	r := start(t, s)

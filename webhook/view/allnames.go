@@ -27,8 +27,8 @@ func (p *Provider) allNames() [][]listed {
 		for i := range k.snapshot.Contents {
 			content := &k.snapshot.Contents[i]
 			existing := k.collectNames(len(content.RRsets), func(i int, add addName) {
-				if r := &content.RRsets[i]; k.firstRecord(content.View, r.Name) == r {
-					add(&content.ViewZone, r.Name, true)
+				if r := &content.RRsets[i]; k.firstRecord(content.View, r.Name) == r { // once for each name
+					add(&content.ViewZone, r.Name, withRecords)
 				}
 			})
 			names = append(names, existing...)
@@ -43,7 +43,7 @@ func (p *Provider) allNames() [][]listed {
 		for _, v := range k.views.All {
 			if zone, _ := zoning.ZoneOf(v, hosts[i]); zone != "" && k.firstRecord(v, hosts[i]) == nil {
 				at := v.In(zone)
-				add(&at, hosts[i], false)
+				add(&at, hosts[i], withoutRecords)
 			}
 		}
 	})
@@ -86,6 +86,12 @@ func (p *Provider) unpublishedOf(decisions []policy.Decision, refused []refusal)
 
 // addName adds a host name in a zone to a list. exists reports whether it has records.
 type addName func(at *zones.ViewZone, host string, exists bool)
+
+// The values for the parameter exists of addName.
+const (
+	withRecords    = true
+	withoutRecords = false
+)
 
 // collectNames calls visit for each index below n, in parallel, and returns the names that visit adds, with their states.
 func (k *knowledge) collectNames(n int, visit func(i int, add addName)) [][]listed {

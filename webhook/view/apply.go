@@ -86,14 +86,20 @@ func (p *Provider) apply(ctx context.Context, parts iter.Seq2[*plan.Changes, err
 	snapshot, outdated := p.refreshedFor(ctx, entries, snapshot)
 	p.refuseNamesOfOthers(entries, snapshot, outdated)
 	p.refuseWithoutOwnership(entries, snapshot)
-	return true, p.carryOut(ctx, entries, snapshot, true) // err is ignored: the last snapshot is sufficient to compare with
+	return true, p.carryOut(ctx, entries, snapshot, wholePlan) // the error of the listing is ignored: the last snapshot is sufficient
 }
 
-// carryOut makes the allowed changes, and returns an error that names the changes that were not made. all is true if entries is everything
-// that external-dns requests, so that earlier failures of other names can be forgotten.
-func (p *Provider) carryOut(ctx context.Context, entries []*entry, snapshot *zones.Snapshot, all bool) error {
-	out := outcome{all: all}
-	if !all {
+// The values for the parameter isWholePlan of carryOut.
+const (
+	wholePlan          = true
+	withoutExternalDNS = false
+)
+
+// carryOut makes the allowed changes, and returns an error that names the changes that were not made. isWholePlan is true if entries is
+// everything that external-dns requests, so that earlier failures of other names can be forgotten.
+func (p *Provider) carryOut(ctx context.Context, entries []*entry, snapshot *zones.Snapshot, isWholePlan bool) error {
+	out := outcome{isWholePlan: isWholePlan}
+	if !isWholePlan {
 		entries = append(entries, ownershipGuards(entries, snapshot)...)
 	}
 	entries = withoutImpliedOwnership(entries, p.config.Registry, snapshot)
@@ -103,12 +109,12 @@ func (p *Provider) carryOut(ctx context.Context, entries []*entry, snapshot *zon
 	jobs := p.jobsOf(entries, &out)
 	checkOwnership := checkOwnershipRecords(entries, snapshot)
 	checkNotOwned := func(x *entry) error { return x.notOwned }
-	hasOwnership := unitsWith(entries, func(x *entry) bool { return x.registry })
-	keepBackedOff(entries, jobs, &out)
-	keepForbidden(jobs, backend.Conflict, &out, p.checkOrigin)
-	keepForbidden(jobs, backend.Conflict, &out, func(*job) check { return checkOwnership })
-	keepForbidden(jobs, backend.Conflict, &out, func(*job) check { return checkNotOwned })
-	keepForbidden(jobs, backend.Rejected, &out, func(j *job) check { return p.checkDeletions(ctx, j, hasOwnership, snapshot) })
+	hasOwnership := unitsWith(entries, func(x *entry) bool { return x.isOwnership })
+	removeBackedOff(entries, jobs, &out)
+	removeForbidden(jobs, backend.Conflict, &out, p.checkOrigin)
+	removeForbidden(jobs, backend.Conflict, &out, func(*job) check { return checkOwnership })
+	removeForbidden(jobs, backend.Conflict, &out, func(*job) check { return checkNotOwned })
+	removeForbidden(jobs, backend.Rejected, &out, func(j *job) check { return p.checkDeletions(ctx, j, hasOwnership, snapshot) })
 
 	for _, j := range jobs {
 		j.useExistingOwnership(snapshot)
@@ -126,7 +132,7 @@ func (p *Provider) write(ctx context.Context, entries []*entry, jobs []*job, sna
 		done := p.zones.Writing()
 		p.runInOrder(ctx, jobs, snapshot, out)
 		done()
-		if p.config.Registry.IgnoresZones() && !out.merged {
+		if p.config.Registry.IgnoresZones() && !out.isSharedUpdate {
 			p.noteAttempts(entries, out, snapshot)
 		}
 	}
@@ -136,7 +142,7 @@ func (p *Provider) write(ctx context.Context, entries []*entry, jobs []*job, sna
 		if out.failed(x) {
 			return false
 		}
-		isSharedBookkeeping := out.merged && x.registry
+		isSharedBookkeeping := out.isSharedUpdate && x.isOwnership
 		return x.changesNothing() || isSharedBookkeeping
 	}
 	return p.report(ctx, slices.DeleteFunc(entries, unreported), out)
@@ -189,7 +195,7 @@ func (p *Provider) runJob(ctx context.Context, j *job, zone *share.Zone, out *ou
 		}
 		start := time.Now()
 		err := parallel.Caught(func() error {
-			if out.merged {
+			if out.isSharedUpdate {
 				return withoutConflicts(part, zone.Send(ctx, log, j.view.Backend, changes))
 			}
 			return zone.Apply(ctx, log, j.view.Backend, changes, policies)
@@ -220,23 +226,25 @@ func batches(entries []*entry) iter.Seq[[]*entry] {
 }
 
 // byUnit returns the entries so that the entries of each unit are adjacent. Units are in the order of their first entries.
+// This is a counting sort.
 func byUnit(entries []*entry) []*entry {
-	numbers := make(map[string]int, len(entries)/2)
+	numbers := make(map[string]int, len(entries)/2) // a unit usually has a record and its ownership record
 	unitOf := make([]int, len(entries))
-	var next []int // the size of each unit, and then the position of its next entry
+	var sizes []int // by the number of the unit
 	for i, x := range entries {
 		n, ok := numbers[x.unit]
 		if !ok {
-			n = len(next)
+			n = len(sizes)
 			numbers[x.unit] = n
-			next = append(next, 0)
+			sizes = append(sizes, 0)
 		}
 		unitOf[i] = n
-		next[n]++
+		sizes[n]++
 	}
 
+	next := make([]int, len(sizes)) // where the next entry of each unit belongs
 	position := 0
-	for n, size := range next {
+	for n, size := range sizes {
 		next[n] = position
 		position += size
 	}
@@ -293,11 +301,11 @@ func (p *Provider) report(ctx context.Context, entries []*entry, out *outcome) e
 	if !p.config.DryRun && len(entries) > 0 {
 		p.logMade(ctx, entries, out)
 	}
-	if !p.config.DryRun && !out.merged {
+	if !p.config.DryRun && !out.isSharedUpdate {
 		p.deletions.NoteChanges(recordChanges(entries, out))
 		p.repeats.note(ctx, p.log, p.config.Metrics, entries, out)
 	}
-	if !out.merged { // the decisionLog only explains changes of external-dns; the caller of UpdateSharedNames logs the error
+	if !out.isSharedUpdate { // the decisionLog only explains changes of external-dns; the caller of UpdateSharedNames logs the error
 		p.decisionLog.logFailures(ctx, p.log, entries, out)
 	}
 	for x, failed := range out.entries {
@@ -324,7 +332,7 @@ func (p *Provider) logMade(ctx context.Context, entries []*entry, out *outcome) 
 		if out.failed(x) {
 			continue
 		}
-		if !x.registry {
+		if !x.isOwnership {
 			p.history.Note(x.view.Name, x.unit, x.change(now, reasons.why(x)))
 		}
 		if logged {

@@ -90,7 +90,7 @@ func TestApplyIsolatesWhatItRefuses(t *testing.T) {
 func TestApplyReportsConflicts(t *testing.T) {
 	r := start(t, one())
 	r.backends[0].Put("example.org",
-		backend.RRset{Key: backend.Key{Name: "www.example.org", Type: "A"}, TTL: 300e9, Values: []string{"203.0.113.1"}})
+		backend.RRset{Key: backend.Key{Name: "www.example.org", Type: "A"}, TTL: 5 * time.Minute, Values: []string{"203.0.113.1"}})
 	err := r.Apply(t.Context(), &plan.Changes{
 		UpdateOld: eps{a("www.example.org", "192.0.2.1")}, UpdateNew: eps{a("www.example.org", "192.0.2.2")},
 		Create: eps{a("new.example.org", "192.0.2.1")},
@@ -112,7 +112,7 @@ func TestOrphanedOwnershipRecordIsReused(t *testing.T) {
 	r := start(t, one())
 	text := func(value string) {
 		r.backends[0].Put("example.org",
-			backend.RRset{Key: backend.Key{Name: "a-www.example.org", Type: "TXT"}, TTL: 300e9, Values: []string{value}})
+			backend.RRset{Key: backend.Key{Name: "a-www.example.org", Type: "TXT"}, TTL: 5 * time.Minute, Values: []string{value}})
 	}
 
 	text("heritage=external-dns,external-dns/owner=me,external-dns/resource=ingress/a/b")
@@ -146,7 +146,7 @@ func TestMissingOwnershipRecordIsCreated(t *testing.T) {
 }
 
 func TestViewsAreIndependent(t *testing.T) {
-	r := start(t, two())
+	r := start(t, twoViews())
 	r.apply(t, plan.Changes{Create: eps{
 		in("public", a("www.example.org", "192.0.2.1")), in("internal", a("www.example.org", "10.0.0.1"))}})
 	check(t, "records", lines(r.records(t)),
@@ -157,14 +157,14 @@ func TestViewsAreIndependent(t *testing.T) {
 
 func TestOneViewDownStopsNoOther(t *testing.T) {
 	var backends []*flaky
-	s := two()
+	s := twoViews()
 	s.wrap = func(b backend.Backend) backend.Backend {
 		f := &flaky{Backend: b}
 		backends = append(backends, f)
 		return f
 	}
 	r := start(t, s)
-	backends[0].set(nil, errDown)
+	backends[0].failApply(errDown)
 	err := r.Apply(t.Context(), &plan.Changes{Create: eps{
 		in("public", a("www.example.org", "192.0.2.1")), in("internal", a("www.example.org", "10.0.0.1"))}})
 	if err == nil ||
@@ -189,6 +189,7 @@ func TestDryRunChangesNothing(t *testing.T) {
 	}
 }
 
+// ownedRecords returns n addresses, each with its ownership record.
 func ownedRecords(n int, format string) eps {
 	var out eps
 	for i := range n {
@@ -223,7 +224,7 @@ func TestRepeatedChangeIsLogged(t *testing.T) {
 		r.backends[0].Remove("example.org", backend.Key{Name: "www.example.org", Type: "A"})
 	}
 	n := r.counter(t, "spokedns_repeated_changes_total")
-	if n != 1 || !strings.Contains(r.log.String(), "the same change again and again") {
+	if n != 1 || !strings.Contains(r.log.String(), "the same change again and again") { // only the third change is suspicious
 		t.Errorf("%v repeats are counted; log:\n%s", n, r.log)
 	}
 }
@@ -235,14 +236,16 @@ func TestRepeatsAreCountedForEachRecord(t *testing.T) {
 		r.apply(t, plan.Changes{UpdateOld: eps{a(name, from)}, UpdateNew: eps{a(name, to)}})
 	}
 	r.apply(t, plan.Changes{Create: eps{a("reverted.example.org", "192.0.2.66"), a("alternating.example.org", "192.0.2.0")}})
-	for i := range 8 {
+	from, to := "192.0.2.0", "192.0.2.1"
+	for range 8 {
 		update("reverted.example.org", "192.0.2.66", "192.0.2.1")
 		r.backends[0].Put("example.org", backend.RRset{
 			Key: backend.Key{Name: "reverted.example.org", Type: "A"}, TTL: time.Minute, Values: []string{"192.0.2.66"},
 		})
-		update("alternating.example.org", fmt.Sprintf("192.0.2.%d", i%2), fmt.Sprintf("192.0.2.%d", 1-i%2))
+		update("alternating.example.org", from, to)
+		from, to = to, from
 	}
-	if n := r.counter(t, "spokedns_repeated_changes_total"); n != 6 {
+	if n := r.counter(t, "spokedns_repeated_changes_total"); n != 6 { // of 8 equal changes, the first two are not suspicious
 		t.Errorf("%v repeats are counted, want 6", n)
 	}
 	if want := `record="reverted.example.org A" values=[192.0.2.1] old=[192.0.2.66] times=8`; !strings.Contains(r.log.String(), want) {
@@ -258,7 +261,7 @@ func TestTheSameFailureIsLoggedOnce(t *testing.T) {
 		return f
 	}
 	r := start(t, s)
-	f.set(nil, errDown)
+	f.failApply(errDown)
 	for range 3 {
 		if err := r.Apply(t.Context(), &plan.Changes{Create: ownedRecords(3, "h%d.example.org")}); err == nil {
 			t.Fatal("apply succeeds")
@@ -298,6 +301,7 @@ func TestApplyContinuesAfterOneTimeout(t *testing.T) {
 	}
 }
 
+// timingOut is a backend in which the first change of each Apply times out.
 type timingOut struct{ backend.Backend }
 
 func (b timingOut) Apply(ctx context.Context, zone string, changes []backend.Change) error {

@@ -14,9 +14,9 @@ func markBackedOff(entries []*entry) {
 	}
 }
 
-// keepBackedOff removes the marked changes, and reports their last errors. They must not be sent even if their delay has ended since,
+// removeBackedOff removes the marked changes, and reports their last errors. They must not be sent even if their delay has ended since,
 // because nobody has checked who has their names.
-func keepBackedOff(entries []*entry, jobs []*job, out *outcome) {
+func removeBackedOff(entries []*entry, jobs []*job, out *outcome) {
 	kinds := map[backend.Kind]bool{}
 	for _, x := range entries {
 		if x.backedOff != nil {
@@ -30,6 +30,6 @@ func keepBackedOff(entries []*entry, jobs []*job, out *outcome) {
 			}
 			return x.backedOff
 		}
-		keepForbidden(jobs, kind, out, func(*job) check { return lastError })
+		removeForbidden(jobs, kind, out, func(*job) check { return lastError })
 	}
 }

@@ -22,7 +22,7 @@ import (
 // manyIngresses returns the endpoints of n Ingresses, and an index with their claims.
 func manyIngresses(n int) (eps, *claim.Index) {
 	x := claim.NewIndex()
-	x.Watch("ingress", true, "")
+	x.Watch("ingress", kindIsRead, "")
 	out := make(eps, n)
 	for i := range n {
 		host := fmt.Sprintf("host-%06d.example.org", i)
@@ -78,7 +78,7 @@ func BenchmarkAdjust(b *testing.B) {
 	step("all", func(b *testing.B) {
 		decode(b)
 		adjusted := r.adjust(b, decoded...)
-		_ = extdns.AppendEndpoints(make([]byte, 0, len(body)), adjusted)
+		_ = extdns.AppendEndpoints(make([]byte, 0, len(body)), adjusted) // only the time of encoding matters
 		if len(adjusted) != n || adjusted[0].Targets[0] != "203.0.113.10" {
 			b.Fatalf("%d endpoints, the first %v", len(adjusted), adjusted[0])
 		}

@@ -14,8 +14,8 @@ import (
 // 100 of 120 objects are deleted by mistake, and the deletion limit keeps their names. While they are restored, the webhook restarts, its
 // view is renamed, or the DNS server is down. The remaining deletions stay blocked, although they are below the limit.
 func TestBlockedDeletionsStayBlocked(t *testing.T) {
-	restart := func(t *testing.T, l *externalDNS, s setup) {
-		state, err := json.Marshal(l.webhook.Provider().BlockedDeletions())
+	restart := func(t *testing.T, dns *externalDNS, s setup) {
+		state, err := json.Marshal(dns.webhook.Provider().BlockedDeletions())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -23,69 +23,69 @@ func TestBlockedDeletionsStayBlocked(t *testing.T) {
 		if err := json.Unmarshal(state, &before); err != nil {
 			t.Fatal(err)
 		}
-		l.webhook = view.Switch{}
-		l.configure(t, s)
-		l.webhook.Provider().RestoreBlockedDeletions(before)
+		dns.webhook = view.Switch{}
+		dns.configure(t, s)
+		dns.webhook.Provider().RestoreBlockedDeletions(before)
 	}
-	renamed := func(l *externalDNS, s setup) setup {
+	renamed := func(dns *externalDNS, s setup) setup {
 		s.views[0].Name = "world"
-		l.zones["world"] = l.zones["public"]
+		dns.zones["world"] = dns.zones["public"]
 		return s
 	}
 
 	for name, change := range map[string]func(*testing.T, *externalDNS, setup){
 		"restarted": restart,
-		"restarted twice": func(t *testing.T, l *externalDNS, s setup) {
-			restart(t, l, s)
-			l.synchronize(t)
-			restart(t, l, s)
+		"restarted twice": func(t *testing.T, dns *externalDNS, s setup) {
+			restart(t, dns, s)
+			dns.synchronize(t)
+			restart(t, dns, s)
 		},
-		"restarted twice in a row": func(t *testing.T, l *externalDNS, s setup) {
-			restart(t, l, s)
-			restart(t, l, s)
+		"restarted twice in a row": func(t *testing.T, dns *externalDNS, s setup) {
+			restart(t, dns, s)
+			restart(t, dns, s)
 		},
-		"renamed":                  func(t *testing.T, l *externalDNS, s setup) { l.configure(t, renamed(l, s)) },
+		"renamed":                  func(t *testing.T, dns *externalDNS, s setup) { dns.configure(t, renamed(dns, s)) },
 		"restarted, owner unknown": restart,
-		"renamed, owner unknown":   func(t *testing.T, l *externalDNS, s setup) { l.configure(t, renamed(l, s)) },
-		"restarted and renamed":    func(t *testing.T, l *externalDNS, s setup) { restart(t, l, renamed(l, s)) },
-		"reloaded":                 func(t *testing.T, l *externalDNS, s setup) { l.configure(t, s) },
-		"without its DNS server":   func(t *testing.T, l *externalDNS, _ setup) { l.simulateOutage(t) },
+		"renamed, owner unknown":   func(t *testing.T, dns *externalDNS, s setup) { dns.configure(t, renamed(dns, s)) },
+		"restarted and renamed":    func(t *testing.T, dns *externalDNS, s setup) { restart(t, dns, renamed(dns, s)) },
+		"reloaded":                 func(t *testing.T, dns *externalDNS, s setup) { dns.configure(t, s) },
+		"without its DNS server":   func(t *testing.T, dns *externalDNS, _ setup) { dns.simulateOutage(t) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var s setup
-				l, _ := withDefaultDelays(t, func(c *setup) { s = *c })
-				if strings.Contains(name, "owner") { // the webhook is configured with a different owner ID than external-dns
-					l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "default"})
-					l.configure(t, s)
+				dns, _ := withDefaultDelays(t, func(c *setup) { s = *c }) // keeps the setup for reloads and restarts
+				if strings.Contains(name, "owner") {                      // the webhook is configured with a different owner ID than external-dns
+					dns.webhookRegistry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "default"})
+					dns.configure(t, s)
 				}
 				kept, deleted := ingressesIn("a", 20), ingressesIn("b", 100)
-				l.setObjects(append(kept, deleted...))
-				l.settle(t)
-				l.setObjects(kept)
-				for range 40 {
-					l.synchronize(t)
+				dns.setObjects(append(kept, deleted...))
+				dns.settle(t)
+				dns.setObjects(kept)
+				for range 40 { // longer than deleteAfter
+					dns.synchronize(t)
 					time.Sleep(time.Second)
 				}
-				l.setObjects(append(kept, deleted[:60]...))
-				l.synchronize(t)
-				change(t, l, s)
+				dns.setObjects(append(kept, deleted[:60]...))
+				dns.synchronize(t)
+				change(t, dns, s)
 				for range 10 {
-					l.synchronize(t)
+					dns.synchronize(t)
 					time.Sleep(20 * time.Second)
 				}
-				if got := strings.Count(l.published(t), "\n") + 1; got != 120 {
+				if got := strings.Count(dns.published(t), "\n") + 1; got != 120 {
 					t.Errorf("%d names are left, want 120", got)
 				}
 
-				l.setObjects(append(kept, deleted...))
-				l.synchronize(t)
-				if left := l.webhook.Provider().BlockedDeletions(); len(left) > 0 {
+				dns.setObjects(append(kept, deleted...))
+				dns.synchronize(t)
+				if left := dns.webhook.Provider().BlockedDeletions(); len(left) > 0 {
 					t.Errorf("all are restored, and %v is blocked", left)
 				}
 
-				l.setObjects(append(kept, deleted[1:]...))
-				if got := l.publishedFor(t, "h0.b.example.org"); got > 2*time.Minute {
+				dns.setObjects(append(kept, deleted[1:]...))
+				if got := dns.publishedFor(t, "h0.b.example.org"); got > 2*time.Minute {
 					t.Errorf("a name that is deleted later stays for %v", got)
 				}
 			})
@@ -96,36 +96,36 @@ func TestBlockedDeletionsStayBlocked(t *testing.T) {
 // A webhook blocks deletions in its first minute, and the objects are restored. A later deletion in that namespace is not blocked.
 func TestRestoredObjectsBlockNoLaterDeletion(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, _ := withDefaultDelays(t, nil)
+		dns, _ := withDefaultDelays(t, nil)
 		all := ingressesIn("a", 120)
-		l.setObjects(all)
-		l.settle(t)
-		l.setObjects(all[:20])
-		l.synchronize(t)
-		if len(l.webhook.Provider().BlockedDeletions()) == 0 {
+		dns.setObjects(all)
+		dns.settle(t)
+		dns.setObjects(all[:20])
+		dns.synchronize(t)
+		if len(dns.webhook.Provider().BlockedDeletions()) == 0 {
 			t.Fatal("100 of 120 deletions are not blocked")
 		}
-		l.setObjects(all)
-		l.synchronize(t)
-		l.setObjects(all[1:])
-		if got := l.publishedFor(t, "h0.a.example.org"); got > 2*time.Minute {
+		dns.setObjects(all)
+		dns.synchronize(t)
+		dns.setObjects(all[1:])
+		if got := dns.publishedFor(t, "h0.a.example.org"); got > 2*time.Minute {
 			t.Errorf("the name is kept for %v", got)
 		}
 	})
 }
 
 // simulateOutage makes the DNS server unavailable for some synchronizations.
-func (l *externalDNS) simulateOutage(t *testing.T) {
-	server := &flaky{Backend: l.zones["public"]}
-	l.zones["public"] = server
+func (dns *externalDNS) simulateOutage(t *testing.T) {
+	server := &flaky{Backend: dns.zones["public"]}
+	dns.zones["public"] = server
 	s := one()
 	s.change = func(c *view.Config) { c.DeleteAfter, c.KeepAddresses = deleteAfter, keepAddresses }
-	l.configure(t, s)
-	l.synchronize(t)
-	server.set(errDown, errDown)
+	dns.configure(t, s)
+	dns.synchronize(t)
+	server.failAll(errDown)
 	for range 3 {
-		_, _ = l.trySynchronize(t)
+		_, _ = dns.trySynchronize(t) // expected to fail
 		time.Sleep(time.Second)
 	}
-	server.set(nil, nil)
+	server.repair()
 }

@@ -54,6 +54,9 @@ type chained struct {
 	peer *chaintest.Peer
 }
 
+// defaultChainTimeout selects the default of chain.Config.Timeout.
+const defaultChainTimeout = 0
+
 func startChained(t *testing.T, peer *chaintest.Peer, timeout time.Duration, views ...policy.View) *chained {
 	listener := make(pipes)
 	server := &http.Server{Handler: peer, ReadHeaderTimeout: time.Minute}
@@ -130,10 +133,14 @@ func (c *chained) synchronize(wanted eps) (planned []string, _ error) {
 // settle synchronizes until two plans in a row contain only invalid names. It gives up after 50 synchronizations.
 func (c *chained) settle(step string, wanted eps, invalid ...string) {
 	c.t.Helper()
-	const most, quiet, interval = 50, 2, 10 * time.Second
+	const (
+		maxSynchronizations = 50
+		neededInARow        = 2
+		interval            = 10 * time.Second
+	)
 	isValid := func(name string) bool { return !slices.Contains(invalid, name) }
 	inARow := 0
-	for n := 0; inARow < quiet; n++ {
+	for n := 0; inARow < neededInARow; n++ {
 		planned, err := c.synchronize(wanted)
 		hasPlanned := err == nil || len(planned) > 0
 		done := hasPlanned && !slices.ContainsFunc(planned, isValid)
@@ -142,7 +149,7 @@ func (c *chained) settle(step string, wanted eps, invalid ...string) {
 		} else {
 			inARow = 0
 		}
-		if !done && n >= most {
+		if !done && n >= maxSynchronizations {
 			c.t.Fatalf("%s: synchronization %d still plans %d changes: %v", step, n+1, len(planned), err)
 		}
 		time.Sleep(interval)
@@ -184,7 +191,7 @@ func TestViewsShareAProvider(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		peer := chaintest.New()
 		peer.NeedsListing, peer.ChangeTime = true, 10*time.Millisecond
-		c := startChained(t, peer, 0,
+		c := startChained(t, peer, defaultChainTimeout,
 			policy.View{Name: "org", Zones: []string{"example.org"}}, policy.View{Name: "net", Zones: []string{"example.net"}})
 		c.settle("publish", manyNames("A", "203.0.113.1"))
 		if got, want := c.held(), "map[203.0.113.1:1000 owner:1000]"; got != want {
@@ -199,7 +206,7 @@ func TestUnlistedTypeIsWrittenOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		peer := chaintest.New()
 		peer.Unlisted = "MX"
-		c := startChained(t, peer, 0, twoZones())
+		c := startChained(t, peer, defaultChainTimeout, twoZones())
 		for range 50 {
 			c.settle("publish", eps{endpoint.NewEndpoint("mail.example.org", "MX", "10 mx.example.org")}, "mail.example.org")
 		}

@@ -34,7 +34,9 @@ func proxied(p *chaintest.Peer) {
 		e.ProviderSpecific = append(e.ProviderSpecific, properties...)
 		return []chaintest.Endpoint{e}
 	}
-	storing(func(e *chaintest.Endpoint) { e.RecordTTL, e.ProviderSpecific = 1, properties })(p)
+	const automaticTTL = 1
+	storeAsProxied := storing(func(e *chaintest.Endpoint) { e.RecordTTL, e.ProviderSpecific = automaticTTL, properties })
+	storeAsProxied(p)
 }
 
 // With each behavior of real providers, 1,000 names are published, changed and deleted, and no record is written twice.
@@ -117,9 +119,9 @@ func TestInvalidRecordsBehindProviders(t *testing.T) {
 					if slices.Contains(invalid, e.DNSName) && e.Targets[0] == "203.0.113.2" {
 						return http.StatusInternalServerError
 					}
-					return 0
+					return 0 // the write is accepted
 				}
-				c := startChained(t, peer, 0, twoZones())
+				c := startChained(t, peer, defaultChainTimeout, twoZones())
 				c.settle("publish", manyNames("A", "203.0.113.1"))
 				c.settle("change", manyNames("A", "203.0.113.2"), invalid...)
 				time.Sleep(time.Minute)

@@ -19,29 +19,29 @@ import (
 
 // entry is a change of one RRset of a view. unit is a host name: the changes of its records and ownership records are made together.
 type entry struct {
-	view      *zones.View
-	zone      string
-	key       backend.Key
-	old, new  *backend.RRset
-	unit      string
-	owner     string // the owner label, if there is one
-	object    string // the resource label of a deleted record, if there is one: the object for which it was published
-	namespace string // that of the object that requests the record; only set with names.exclusive
-	takenOver bool   // external-dns took ownership of the record after another program had created it
-	registry  bool   // the RRset is an ownership record, or a TXT record of package share
-	removed   bool   // external-dns requests to delete the RRset; new may be set, too
-	refused   error
-	kept      bool   // the change is postponed; see errPostponed and withoutConflicts
-	guard     bool   // see backend.Change
-	why       string // the reason for the change, if it does not follow from the rules
-	notOwned  error  // why external-dns must not change the RRset, if external-dns cannot know that
+	view        *zones.View
+	zone        string
+	key         backend.Key
+	old, new    *backend.RRset
+	unit        string
+	owner       string // the owner label, if there is one
+	object      string // the resource label of a deleted record, if there is one: the object for which it was published
+	namespace   string // the namespace of the object that requests the record; only set with names.exclusive
+	takenOver   bool   // external-dns took ownership of the record after another program had created it
+	isOwnership bool   // the RRset is an ownership record, or a TXT record of package share
+	removed     bool   // external-dns requests to delete the RRset; new may be set, too
+	refused     error  // why the change is invalid
+	postponed   bool   // the change is not made now, which is no failure; see errPostponed and withoutConflicts
+	guard       bool   // the entry is only a precondition; see backend.Change
+	why         string // the reason for the change, if it does not follow from the rules
+	notOwned    error  // why external-dns must not change the RRset, if external-dns cannot know that
 
-	backedOff *backend.Error // see markBackedOff
+	backedOff *backend.Error // the last error of a creation that is not attempted now; see markBackedOff
 }
 
 // createsRecord reports whether the change is valid and due, and creates a record other than an ownership record.
 func (x *entry) createsRecord() bool {
-	return x.refused == nil && x.backedOff == nil && x.old == nil && x.new != nil && !x.registry
+	return x.refused == nil && x.backedOff == nil && x.old == nil && x.new != nil && !x.isOwnership
 }
 
 func (x *entry) op() string {
@@ -57,7 +57,7 @@ func (x *entry) op() string {
 // changesNothing reports whether the record is not changed: its deletion is postponed, or it already has its new state. With
 // --migrate-from-txt-owner, external-dns requests such updates of all its records.
 func (x *entry) changesNothing() bool {
-	if x.kept {
+	if x.postponed {
 		return true
 	}
 	if x.old == nil || !zones.Stored(x.old).Same(x.new) {
@@ -133,7 +133,7 @@ func (in *intake) add(e *endpoint.Endpoint, as role) {
 
 	r, err := v.RRsetOf(e, setID)
 	if err != nil {
-		if name, bad := backend.Name(r.Name); bad == nil {
+		if name, nameErr := backend.Name(r.Name); nameErr == nil {
 			r.Name = name
 		}
 	}
@@ -144,7 +144,7 @@ func (in *intake) add(e *endpoint.Endpoint, as role) {
 	x.removed = x.removed || as == roleDeleted
 
 	zone, inside := in.zoning.ZoneOf(v, r.Name)
-	if x.registry && v.Names.Match(x.unit) {
+	if x.isOwnership && v.Names.Match(x.unit) {
 		zone, inside = in.zoning.ZoneAround(v, r.Name)
 	}
 	x.zone = zone
@@ -153,7 +153,7 @@ func (in *intake) add(e *endpoint.Endpoint, as role) {
 		x.refused = err
 	case !inside && zone != "":
 		x.refused = fmt.Errorf("zone %s of view %s is not in use: %s", zone, v.Name, in.zoning.Of[v.In(zone)].Waits)
-	case !inside && x.registry && in.inZone(v, x.unit):
+	case !inside && x.isOwnership && in.inZone(v, x.unit):
 		x.refused = fmt.Errorf("the ownership record of %s %w", x.unit, errOutsideZone)
 	case !inside:
 		x.refused = fmt.Errorf("the name is in no zone of view %s", v)
@@ -176,7 +176,7 @@ func (in *intake) readLabels(x *entry, e *endpoint.Endpoint, as role) {
 		x.takenOver = x.takenOver || e.Labels[ownership.TakenOver] != ""
 		setClone(&x.object, e.Labels[endpoint.ResourceLabelKey])
 	}
-	x.registry = x.registry || e.Labels[endpoint.OwnedRecordLabelKey] != ""
+	x.isOwnership = x.isOwnership || e.Labels[endpoint.OwnedRecordLabelKey] != ""
 }
 
 func (in *intake) inZone(v *zones.View, name string) bool {
@@ -209,6 +209,7 @@ func (in *intake) detach(r *backend.RRset, x *entry) {
 	}
 }
 
+// setClone sets *to to a copy of text. It allocates nothing if they are equal already.
 func setClone(to *string, text string) {
 	if *to != text {
 		*to = strings.Clone(text)
@@ -225,7 +226,7 @@ func (in *intake) entry(v *zones.View, key backend.Key) *entry {
 		x = &entry{view: v, key: key}
 		if byName == nil {
 			byName = map[string]*entry{}
-			withoutName.Type, withoutName.SetID = key.Type, key.SetID
+			withoutName.Type, withoutName.SetID = key.Type, key.SetID // the copies, so that the map does not keep the request in memory
 			in.byKey[withoutName] = byName
 		}
 		byName[key.Name] = x
@@ -238,7 +239,7 @@ func (x *entry) setNew(r *backend.RRset) {
 	if x.new != nil && r.Type != endpoint.RecordTypeCNAME {
 		r.Values = union(x.new.Values, r.Values)
 	}
-	if x.registry { // external-dns adds ownership records after Adjust
+	if x.isOwnership { // external-dns adds ownership records after Adjust
 		r.TTL = x.view.Clamp(cmp.Or(r.TTL, x.view.Backend.Limits().OwnershipTTL))
 	}
 	r.TTL = x.view.ClampAdjusted(r.TTL)
@@ -268,20 +269,20 @@ var errCompanion = errors.New("not changed, because another change of the same n
 // refuseUnits refuses all entries of a unit if one of them is refused: external-dns could never change a record without an ownership
 // record.
 func refuseUnits(entries []*entry) {
-	var bad map[unitKey]error
+	var refusedUnits map[unitKey]error
 	for _, x := range entries {
 		if x.refused != nil {
-			if bad == nil {
-				bad = map[unitKey]error{}
+			if refusedUnits == nil {
+				refusedUnits = map[unitKey]error{}
 			}
-			bad[x.unitKey()] = fmt.Errorf("%w, %s: %w", errCompanion, x.key, x.refused)
+			refusedUnits[x.unitKey()] = fmt.Errorf("%w, %s: %w", errCompanion, x.key, x.refused)
 		}
 	}
-	if bad == nil {
+	if refusedUnits == nil {
 		return
 	}
 	for _, x := range entries {
-		if err := bad[x.unitKey()]; err != nil && x.refused == nil {
+		if err := refusedUnits[x.unitKey()]; err != nil && x.refused == nil {
 			x.refused = err
 		}
 	}

@@ -17,9 +17,9 @@ import (
 	"github.com/spokedns/spokedns/webhook/internal/publishing/zones"
 )
 
-// crdRegistry is the state for an external-dns that does not read the zones (--registry=crd). Without it, external-dns would take ownership
-// of existing records with the requested values, and delete them later. If one change of an Apply fails, external-dns also requests all
-// other changes again as creations.
+// crdRegistry is the state for an external-dns that does not read the zones (--registry=crd). Without this state, external-dns would
+// adopt existing records with the requested values, and delete them later. If one change of an Apply fails, external-dns also requests
+// all other changes again as creations.
 //
 // So external-dns only owns existing records that this process has written, or that have an ownership record. An Apply with other existing
 // records changes nothing. The next Adjust removes their names from the response, so the next Apply succeeds.
@@ -49,8 +49,8 @@ func contentOf(v *zones.View, r *backend.RRset) rrsetContent {
 }
 
 var (
-	errAfterAll = errors.New("the record could not be created at first, and exists now; it is deleted when external-dns requests that again")
-	errTaken    = errors.New("external-dns does not own the existing record, and requests the change again when that record changes")
+	errExistsNow = errors.New("the record could not be created at first, and exists now; it is deleted when external-dns requests that again")
+	errTaken     = errors.New("external-dns does not own the existing record, and requests the change again when that record changes")
 )
 
 // oldState returns the old state for a change, or why the change is refused. ours reports whether external-dns owns the existing RRset, and
@@ -58,7 +58,7 @@ var (
 func (x *entry) oldState(existing *backend.RRset, ours, refused bool) (old *backend.RRset, err error) {
 	switch {
 	case x.new == nil && refused:
-		return nil, errAfterAll
+		return nil, errExistsNow
 	case x.old == nil && existing != nil && !ours:
 		return nil, fmt.Errorf("%s already exists, and its owner is unknown", strings.Join(existing.Values, ", "))
 	}
@@ -92,7 +92,7 @@ func (p *Provider) withoutMade(entries []*entry, snapshot *zones.Snapshot) []*en
 		_, refused := p.crdRegistry.refusedCreates[id]
 		old, err := x.oldState(r, ours, refused)
 		switch {
-		case errors.Is(err, errAfterAll):
+		case errors.Is(err, errExistsNow):
 			delete(p.crdRegistry.refusedCreates, id)
 			x.notOwned = err
 		case err != nil:
@@ -104,8 +104,9 @@ func (p *Provider) withoutMade(entries []*entry, snapshot *zones.Snapshot) []*en
 			if old != nil && !isAlreadyDeleted {
 				p.crdRegistry.written[contentOf(x.view, old)] = true // if the call fails, external-dns requests the record as a creation
 			}
-			write, err := backend.Decide(r, backend.Change{Old: x.old, New: x.new})
-			return !write && err == nil
+			needsWrite, err := backend.Decide(r, backend.Change{Old: x.old, New: x.new})
+			isMade := err == nil && !needsWrite
+			return isMade
 		}
 		notOwned[hostKey{x.view.Name, x.unit}] = true
 		return false
@@ -114,14 +115,17 @@ func (p *Provider) withoutMade(entries []*entry, snapshot *zones.Snapshot) []*en
 	if !slices.ContainsFunc(entries, func(x *entry) bool { return x.notOwned != nil }) {
 		return entries
 	}
-	return slices.DeleteFunc(entries, func(x *entry) bool { return x.refused != nil || !notOwned[hostKey{x.view.Name, x.unit}] })
+	return slices.DeleteFunc(entries, func(x *entry) bool {
+		isOfForeignHost := x.refused == nil && notOwned[hostKey{x.view.Name, x.unit}]
+		return !isOfForeignHost
+	})
 }
 
 // existingRRsets returns the existing RRset of each change, which is nil if there is none.
 func existingRRsets(entries []*entry, snapshot *zones.Snapshot) map[rrsetKey]*backend.RRset {
 	existing := map[rrsetKey]*backend.RRset{}
 	for _, x := range entries {
-		existing[rrsetKey{x.view, x.key}] = nil
+		existing[rrsetKey{x.view, x.key}] = nil // marks the key for the search below
 	}
 	for i := range snapshot.Contents {
 		content := &snapshot.Contents[i]

@@ -31,15 +31,22 @@ func TestOldStateWithCRDRegistry(t *testing.T) {
 		{name: "an update", old: one, new: two, existing: one, want: one},
 		{name: "update of a manually changed record", old: one, new: two, existing: two, want: one},
 		{name: "a delete", old: one, existing: one, want: one},
-		{name: "delete of an unpublished record", old: one, existing: one, refused: true, err: errAfterAll.Error()},
+		{name: "delete of an unpublished record", old: one, existing: one, refused: true, err: errExistsNow.Error()},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			old, err := (&entry{old: c.old, new: c.new}).oldState(c.existing, c.ours, c.refused)
-			isOtherError := err != nil && !strings.HasPrefix(err.Error(), c.err)
-			if old != c.want || (err == nil) != (c.err == "") || isOtherError {
-				t.Errorf("old state %v, error %v; want %v, %q", old, err, c.want, c.err)
+			if old != c.want {
+				t.Errorf("old state %v, want %v", old, c.want)
 			}
-			if c.refused && c.new == nil && !errors.Is(err, errAfterAll) {
+			switch {
+			case c.err == "":
+				if err != nil {
+					t.Errorf("unexpected error: %v", err)
+				}
+			case err == nil || !strings.HasPrefix(err.Error(), c.err):
+				t.Errorf("got the error %v, want %q", err, c.err)
+			}
+			if c.refused && c.new == nil && !errors.Is(err, errExistsNow) {
 				t.Errorf("error %v", err)
 			}
 		})

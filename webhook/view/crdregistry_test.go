@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"pgregory.net/rapid"
 	"sigs.k8s.io/external-dns/endpoint"
@@ -64,11 +65,11 @@ func (c *crd) ApplyChanges(ctx context.Context, changes *plan.Changes) error {
 // newCRD starts an external-dns with the CRD registry, and its webhook.
 func newCRD(t *testing.T) (instance, *crd) {
 	config := externaldns.Config{TXTOwnerID: "spoke-1", ManagedDNSRecordTypes: []string{"A", "AAAA", "CNAME"}}
-	l := newExternalDNS(t, one(), config)
-	l.own = ownership.New(ownership.Config{Registry: "crd", TXTOwnerID: config.TXTOwnerID, TXTPrefix: "_owner-%{record_type}."})
-	customRegistry := &crd{externalDNS: l, stored: map[endpoint.EndpointKey]*endpoint.Endpoint{}}
-	l.customRegistry = customRegistry
-	in := instance{l, "shop"}
+	dns := newExternalDNS(t, one(), config)
+	dns.webhookRegistry = ownership.New(ownership.Config{Registry: "crd", TXTOwnerID: config.TXTOwnerID, TXTPrefix: "_owner-%{record_type}."})
+	customRegistry := &crd{externalDNS: dns, stored: map[endpoint.EndpointKey]*endpoint.Endpoint{}}
+	dns.customRegistry = customRegistry
+	in := instance{dns, "shop"}
 	in.restart(t)
 	return in, customRegistry
 }
@@ -81,7 +82,7 @@ func (in *instance) changeManually(t rapid.TB, c backend.Change) {
 }
 
 func address(name, address string) *backend.RRset {
-	return &backend.RRset{Key: backend.Key{Name: name, Type: "A"}, TTL: 300e9, Values: []string{address}}
+	return &backend.RRset{Key: backend.Key{Name: name, Type: "A"}, TTL: 5 * time.Minute, Values: []string{address}}
 }
 
 // A manual record is kept if objects request the same name and values, and are deleted later. All other names are created and deleted
@@ -153,7 +154,7 @@ func TestManualRecordIsHandedOver(t *testing.T) {
 		"deleted": {Old: address("x.example.org", "10.0.0.1")},
 		"handed over": {New: &backend.RRset{
 			Key:    backend.Key{Name: "_owner-a.x.example.org", Type: "TXT"},
-			TTL:    300e9,
+			TTL:    5 * time.Minute,
 			Values: []string{"heritage=external-dns,external-dns/owner=spoke-1"},
 		}},
 	} {

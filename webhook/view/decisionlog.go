@@ -28,7 +28,7 @@ const maxDroppedNotices = 1000
 // hostKey is a name in a view.
 type hostKey struct{ view, name string }
 
-func (p hostKey) hash(seed maphash.Seed) uint64 { return maphash.Comparable(seed, p) }
+func (k hostKey) hash(seed maphash.Seed) uint64 { return maphash.Comparable(seed, k) }
 
 // decisionLog stores the decisions of the last Adjust and the failures of the last Apply. So only changes are logged, and users can query
 // the reason for the state of each name (see Name).
@@ -162,7 +162,7 @@ func (round *decisionRound) sharedRuling(hash uint64, d *policy.Decision) *rulin
 			r.doubts = d.Detail.Ignored
 			r.hasConflict = d.Detail.Conflict != "" && len(d.Detail.Dropped) == 0 // an internal and a public object often have one name
 			for _, ref := range d.Detail.Dropped {
-				ref, _ = claim.ParseRef(strings.Clone(ref.String()))
+				ref, _ = claim.ParseRef(strings.Clone(ref.String())) // copies the strings of ref
 				r.dropped = append(r.dropped, ref)
 			}
 			for _, refused := range d.Detail.Refused {
@@ -191,7 +191,8 @@ func (round *decisionRound) add(ctx context.Context, log *slog.Logger, decisions
 		before, known := round.before.decision(key)
 		isNew := !known || before.contentHash != latest.contentHash
 		excludes := d.Action == policy.Drop || d.Rule == policy.NoAddress
-		if isNew && excludes && d.Rule != policy.Refused && len(round.dropped) < maxDroppedNotices {
+		needsNotice := isNew && excludes && d.Rule != policy.Refused
+		if needsNotice && len(round.dropped) < maxDroppedNotices {
 			round.dropped = append(round.dropped, *d)
 		}
 		if !isNew {
@@ -325,11 +326,11 @@ func (l *decisionLog) logFailures(ctx context.Context, log *slog.Logger, entries
 		log.WarnContext(ctx, "more changes failed than are shown", "failed", changed, "shown", maxLogLines)
 	}
 
-	if out.all || len(l.failedChanges) == 0 {
+	if out.isWholePlan || len(l.failedChanges) == 0 {
 		l.loggedFailures = current
 		l.failureNote = ""
 	}
-	l.applied = l.applied || out.all || len(failures) > 0
+	l.applied = l.applied || out.isWholePlan || len(failures) > 0
 	if len(failures) > 0 && !backend.IsOutage(failures[0].err) { // package zones reports outages
 		f := failures[0]
 		l.failureNote = fmt.Sprintf("%d changes failed in the last synchronization, such as to %s %s in view %s: %v",
@@ -341,7 +342,7 @@ func (l *decisionLog) logFailures(ctx context.Context, log *slog.Logger, entries
 func (l *decisionLog) noteFailedChanges(entries []*entry, out *outcome) {
 	earlier := l.failedChanges
 	l.failedChanges = make(map[uint64]string, len(out.entries))
-	if !out.all && len(earlier) > 0 {
+	if !out.isWholePlan && len(earlier) > 0 {
 		maps.Copy(l.failedChanges, earlier)
 		for _, x := range entries {
 			delete(l.failedChanges, l.hostHash(x.view.Name, x.unit))

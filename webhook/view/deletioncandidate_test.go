@@ -21,13 +21,14 @@ import (
 )
 
 const (
-	deleteAfter   = 30 * time.Second
-	keepAddresses = time.Hour
+	deleteAfter    = 30 * time.Second
+	keepAddresses  = time.Hour
+	keepUnreported = 5 * time.Minute // for names whose objects external-dns does not report
 )
 
 // withDefaultDelays starts an external-dns that synchronizes every second, and a webhook with the default delays. warnings records calls of
 // Config.Warn.
-func withDefaultDelays(t *testing.T, change func(*setup)) (l *externalDNS, warnings *[]string) {
+func withDefaultDelays(t *testing.T, change func(*setup)) (dns *externalDNS, warnings *[]string) {
 	warnings = &[]string{}
 	s := one()
 	s.change = func(c *view.Config) {
@@ -37,32 +38,32 @@ func withDefaultDelays(t *testing.T, change func(*setup)) (l *externalDNS, warni
 	if change != nil {
 		change(&s)
 	}
-	l = newExternalDNS(t, one(), externaldns.Config{
+	dns = newExternalDNS(t, one(), externaldns.Config{
 		TXTOwnerID:            "me",
 		ManagedDNSRecordTypes: []string{"A", "TXT"},
 		TXTPrefix:             "_owner-%{record_type}.",
 	})
-	l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me", TXTPrefix: "_owner-%{record_type}."})
-	l.configure(t, s)
-	return l, warnings
+	dns.webhookRegistry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me", TXTPrefix: "_owner-%{record_type}."})
+	dns.configure(t, s)
+	return dns, warnings
 }
 
 // isPublished reports whether a host has an address.
-func (l *externalDNS) isPublished(t *testing.T, host string) bool {
+func (dns *externalDNS) isPublished(t *testing.T, host string) bool {
 	t.Helper()
-	return strings.Contains("\n"+l.published(t), "\n"+host+" ")
+	return strings.Contains("\n"+dns.published(t), "\n"+host+" ")
 }
 
 // maxWait is how long publishedFor waits at most.
 const maxWait = 2 * time.Hour
 
 // publishedFor synchronizes until a host has no address any more, and returns how long that took.
-func (l *externalDNS) publishedFor(t *testing.T, host string) time.Duration {
+func (dns *externalDNS) publishedFor(t *testing.T, host string) time.Duration {
 	t.Helper()
 	step := time.Second
 	for begun := time.Now(); time.Since(begun) < maxWait; time.Sleep(step) {
-		l.synchronize(t)
-		if !l.isPublished(t, host) {
+		dns.synchronize(t)
+		if !dns.isPublished(t, host) {
 			return time.Since(begun)
 		}
 		if time.Since(begun) > 10*time.Minute {
@@ -135,27 +136,27 @@ func TestHowLongUnrequestedNamesAreKept(t *testing.T) {
 		},
 		"its kind is not served": {
 			change: func(object) []object { return nil },
-			watch:  func(x *claim.Index) { x.Watch("ingress", false, "") },
+			watch:  func(x *claim.Index) { x.Watch("ingress", kindIsUnread, "") },
 			want:   deleteAfter,
 			why:    "nor a known object requests it",
 		},
 		"its kind is not wanted": {
 			change: func(object) []object { return nil },
-			watch:  func(x *claim.Index) { x.Watch("ingress", false, claim.NotWanted) },
-			want:   5 * time.Minute,
+			watch:  func(x *claim.Index) { x.Watch("ingress", kindIsUnread, claim.NotWanted) },
+			want:   keepUnreported,
 			why:    "add the kind there, or its --source",
 		},
 		"its kind cannot be read": {
 			change: func(object) []object { return nil },
 			watch: func(x *claim.Index) {
-				x.Watch("ingress", false, "forbidden")
+				x.Watch("ingress", kindIsUnread, "forbidden")
 			},
 			want: maxWait,
 			why:  "cannot check whether ingress/shop/www still requests it: forbidden",
 		},
 		"external-dns does not see it": {
 			change: func(o object) []object { return []object{o.filteredOut()} },
-			want:   5 * time.Minute,
+			want:   keepUnreported,
 			why:    "ingress/shop/www requests the name, but external-dns does not report the object. Probable cause: a missing --source",
 		},
 		"its Route is not accepted": {
@@ -192,7 +193,7 @@ func TestHowLongUnrequestedNamesAreKept(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l, _ := withDefaultDelays(t, func(s *setup) {
+				dns, _ := withDefaultDelays(t, func(s *setup) {
 					s.views[0].Rules = []policy.Rule{{Match: policy.Match{IngressClasses: []string{"hidden"}}, Action: policy.Drop}}
 				})
 				www := ingressFor("", "www.example.org")
@@ -204,33 +205,33 @@ func TestHowLongUnrequestedNamesAreKept(t *testing.T) {
 					others[i].claim.Kind = "service"
 					others[i].endpoints[0].Labels[endpoint.ResourceLabelKey] = others[i].claim.Ref.String()
 				}
-				l.setObjects(slices.Concat(others, []object{www}))
-				l.settle(t)
-				if !l.isPublished(t, "www.example.org") {
+				dns.setObjects(slices.Concat(others, []object{www}))
+				dns.settle(t)
+				if !dns.isPublished(t, "www.example.org") {
 					t.Fatal("the name is not published")
 				}
 
-				l.setObjects(slices.Concat(others, c.change(www)))
+				dns.setObjects(slices.Concat(others, c.change(www)))
 				begun := time.Now()
 				if c.watch != nil {
-					c.watch(l.index)
+					c.watch(dns.index)
 				}
-				l.synchronize(t)
+				dns.synchronize(t)
 				time.Sleep(5 * time.Second) // until then external-dns may still apply changes
-				if c.want == 5*time.Minute {
+				if c.want == keepUnreported {
 					time.Sleep(time.Minute) // until then another external-dns may request it
 				}
-				if n := l.rig.Explain("www.example.org")[0]; !strings.Contains(n.Why, c.why) {
+				if n := dns.rig.Explain("www.example.org")[0]; !strings.Contains(n.Why, c.why) {
 					t.Errorf("it is %s: %q, want a reason with %q", n.State, n.Why, c.why)
 				}
-				if changes := l.synchronize(t); changes != nil && c.want > time.Second {
+				if changes := dns.synchronize(t); changes != nil && c.want > time.Second {
 					t.Errorf("external-dns plans\n%s", describe(changes))
 				}
 
 				waited := time.Since(begun)
-				got := min(waited+l.publishedFor(t, "www.example.org"), maxWait)
+				got := min(waited+dns.publishedFor(t, "www.example.org"), maxWait)
 				if got.Round(time.Minute/2) != c.want.Round(time.Minute/2) {
-					t.Errorf("the name is published for %v, want %v; log:\n%s", got, c.want, l.rig.log)
+					t.Errorf("the name is published for %v, want %v; log:\n%s", got, c.want, dns.rig.log)
 				}
 			})
 		})
@@ -240,43 +241,44 @@ func TestHowLongUnrequestedNamesAreKept(t *testing.T) {
 // A record that an object requests beside the address of another object is deleted after the same delay.
 func TestOtherRecordTypesAreKept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, _ := withDefaultDelays(t, nil)
+		dns, _ := withDefaultDelays(t, nil)
 		www := ingressFor("", "www.example.org")
 		spf := object{claim: &claim.Claim{
 			Ref: claim.Ref{Kind: "crd", Namespace: "shop", Name: "spf"}, Hosts: []string{"www.example.org"}, Beside: []string{"www.example.org"},
 			Others: map[string][]string{"www.example.org": {"TXT v=spf1 -all"}},
 		}}
 		spf.endpoints = eps{record("TXT", "www.example.org", "v=spf1 -all").WithLabel(endpoint.ResourceLabelKey, "crd/shop/spf")}
-		l.setObjects([]object{www, spf})
-		l.settle(t)
+		dns.setObjects([]object{www, spf})
+		dns.settle(t)
+		const exists, isGone = true, false
 		wantTXT := func(when string, want bool) {
 			t.Helper()
-			l.synchronize(t)
-			if got := strings.Contains(lines(l.rig.records(t)), "www.example.org TXT 5m0s v=spf1 -all"); got != want {
+			dns.synchronize(t)
+			if got := strings.Contains(lines(dns.rig.records(t)), "www.example.org TXT 5m0s v=spf1 -all"); got != want {
 				t.Errorf("%s: the TXT record exists: %t", when, got)
 			}
 		}
 
-		l.setObjects([]object{www})
-		wantTXT("its object is deleted", true)
+		dns.setObjects([]object{www})
+		wantTXT("its object is deleted", exists)
 		time.Sleep(deleteAfter - time.Second)
-		wantTXT("just before the delay ends", true)
+		wantTXT("just before the delay ends", exists)
 
-		l.setObjects([]object{www, spf})
-		wantTXT("its object is back", true)
-		l.setObjects([]object{spf})
+		dns.setObjects([]object{www, spf})
+		wantTXT("its object is back", exists)
+		dns.setObjects([]object{spf})
 		time.Sleep(deleteAfter)
-		wantTXT("the Ingress is deleted", true)
+		wantTXT("the Ingress is deleted", exists)
 		time.Sleep(deleteAfter)
-		wantTXT("the A record is deleted", true)
-		if l.isPublished(t, "www.example.org") {
+		wantTXT("the A record is deleted", exists)
+		if dns.isPublished(t, "www.example.org") {
 			t.Error("the A record still exists")
 		}
 
-		l.setObjects(nil)
-		wantTXT("all objects are deleted", true)
+		dns.setObjects(nil)
+		wantTXT("all objects are deleted", exists)
 		time.Sleep(deleteAfter)
-		wantTXT("after the delay", false)
+		wantTXT("after the delay", isGone)
 	})
 }
 
@@ -284,55 +286,56 @@ func TestOtherRecordTypesAreKept(t *testing.T) {
 // in one namespace do not block those in another.
 func TestMassDeletionIsBlocked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, warnings := withDefaultDelays(t, nil)
+		dns, warnings := withDefaultDelays(t, nil)
 		a, b := ingressesIn("a", 30), ingressesIn("b", 100)
 		count := func(when string, want int) {
 			t.Helper()
-			l.synchronize(t)
-			if strings.Count(l.published(t), "\n")+1 != want {
-				t.Errorf("%s: %d names exist, want %d; log:\n%s", when, strings.Count(l.published(t), "\n")+1, want, l.rig.log)
+			dns.synchronize(t)
+			if strings.Count(dns.published(t), "\n")+1 != want {
+				t.Errorf("%s: %d names exist, want %d; log:\n%s", when, strings.Count(dns.published(t), "\n")+1, want, dns.rig.log)
 			}
 		}
 
-		l.setObjects(slices.Concat(a, b))
-		l.settle(t)
-		l.setObjects(a[2:])
-		count("deleted", 130)
-		if len(*warnings) > 0 || len(l.rig.Health().Stopped) > 0 {
+		dns.setObjects(slices.Concat(a, b))
+		dns.settle(t)
+		dns.setObjects(a[2:])
+		count("deleted", len(a)+len(b))
+		if len(*warnings) > 0 || len(dns.rig.Health().Stopped) > 0 {
 			t.Errorf("warned at once: %q", *warnings)
 		}
 		time.Sleep(deleteAfter)
-		count("after the delay", 128)
+		count("after the delay", len(a[2:])+len(b))
 
 		const why = `refused to delete 100 records in view public, ` +
 			`zone example.org: that is more than 50% of the records of owner "me", for namespace b. `
-		if len(*warnings) != 1 || !strings.HasPrefix((*warnings)[0], "DeletionsRefused: "+why) || len(l.rig.Health().Stopped) != 1 {
+		if len(*warnings) != 1 || !strings.HasPrefix((*warnings)[0], "DeletionsRefused: "+why) || len(dns.rig.Health().Stopped) != 1 {
 			t.Errorf("the warnings are %q, want once %q", *warnings, why)
 		}
-		if n := l.rig.counter(t, "spokedns_deletions_refused_total", "object_namespace", "b"); n != 100 {
+		if n := dns.rig.counter(t, "spokedns_deletions_refused_total", "object_namespace", "b"); n != 100 {
 			t.Errorf("%v refused deletions are counted", n)
 		}
-		if n := l.rig.Explain("h7.b.example.org")[0]; n.State != view.Failed || !strings.Contains(n.Why, "rails.maxDeleteShare") {
+		if n := dns.rig.Explain("h7.b.example.org")[0]; n.State != view.Failed || !strings.Contains(n.Why, "rails.maxDeleteShare") {
 			t.Errorf("%+v, want advice in the reason", n)
 		}
 
 		more := ingressesIn("c", 40)
-		l.setObjects(slices.Concat(a[2:], more))
+		dns.setObjects(slices.Concat(a[2:], more))
 		time.Sleep(time.Minute)
-		count("another namespace adds names", 168)
+		count("another namespace adds names", len(a[2:])+len(more)+len(b))
 
-		for i := range 90 {
-			l.setObjects(slices.Concat(a[2:], more, b[:i+1]))
-			l.synchronize(t)
+		const restored = 90
+		for i := range restored {
+			dns.setObjects(slices.Concat(a[2:], more, b[:i+1]))
+			dns.synchronize(t)
 			time.Sleep(5 * time.Second)
 		}
-		count("restored one after the other", 168)
+		count("restored one after the other", len(a[2:])+len(more)+len(b))
 
 		s := one()
 		s.change = func(c *view.Config) { c.DeleteAfter, c.MaxDeleteShare = deleteAfter, 0.9 }
-		l.configure(t, s)
-		count("the share is raised", 158)
-		if stopped := l.rig.Health().Stopped; len(stopped) > 0 {
+		dns.configure(t, s)
+		count("the share is raised", len(a[2:])+len(more)+restored)
+		if stopped := dns.rig.Health().Stopped; len(stopped) > 0 {
 			t.Errorf("still reported: %q", stopped)
 		}
 	})
@@ -350,21 +353,22 @@ func TestNamesOfAMissingSource(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l, _ := withDefaultDelays(t, nil)
+				dns, _ := withDefaultDelays(t, nil)
 				a, b := ingressesIn("a", c.missing), ingressesIn("b", c.others)
-				l.setObjects(slices.Concat(a, b))
-				l.settle(t)
+				dns.setObjects(slices.Concat(a, b))
+				dns.settle(t)
 				for i := range a {
 					a[i] = a[i].filteredOut()
 				}
-				l.setObjects(slices.Concat(a, b))
-				lasted := l.publishedFor(t, "h0.a.example.org")
-				isKept := lasted == maxWait
-				hasWrongDelay := !c.kept && lasted.Round(time.Minute) != 5*time.Minute
-				if isKept != c.kept || hasWrongDelay {
-					t.Errorf("the names are kept for %v; log:\n%s", lasted, l.rig.log)
+				dns.setObjects(slices.Concat(a, b))
+				lasted := dns.publishedFor(t, "h0.a.example.org")
+				if c.kept && lasted != maxWait {
+					t.Errorf("the names are deleted after %v; log:\n%s", lasted, dns.rig.log)
 				}
-				log := l.rig.log.String()
+				if !c.kept && lasted.Round(time.Minute) != keepUnreported {
+					t.Errorf("the names are kept for %v; log:\n%s", lasted, dns.rig.log)
+				}
+				log := dns.rig.log.String()
 				if strings.Count(log, "external-dns no longer requests it") > c.missing || !strings.Contains(log, "Probable cause: ") {
 					t.Errorf("the message is missing or repeated:\n%s", log)
 				}
@@ -436,7 +440,7 @@ func TestRequestedNamesAreNeverDeleted(t *testing.T) {
 				}
 			}
 
-			l, _ := withDefaultDelays(t, change)
+			dns, _ := withDefaultDelays(t, change)
 			states := map[string]string{}
 			lastRequested := map[string]time.Time{}
 			existed := map[string]bool{}
@@ -445,27 +449,27 @@ func TestRequestedNamesAreNeverDeleted(t *testing.T) {
 			for i, now := range steps {
 				switch now.action {
 				case "forbid":
-					l.index.Watch("ingress", false, "forbidden")
+					dns.index.Watch("ingress", kindIsUnread, "forbidden")
 				case "allow":
-					l.index.Watch("ingress", true, "")
+					dns.index.Watch("ingress", kindIsRead, "")
 				case "API down":
 					facts.syncErr = errors.New("no answer")
 				case "API up":
 					facts.syncErr = nil
 				case "restart":
-					l.webhook = view.Switch{}
+					dns.webhook = view.Switch{}
 					lastUnreadable = time.Now()
 					s := one()
 					s.change = func(c *view.Config) { c.DeleteAfter, c.KeepAddresses = deleteAfter, keepAddresses }
 					change(&s)
-					l.configure(t, s)
+					dns.configure(t, s)
 				default:
 					if now.action == "unseen" && states[now.host] != "unseen" {
 						filteredSince[now.host] = time.Now()
 					}
 					states[now.host] = now.action
 				}
-				l.setObjects(objectsInStates(states))
+				dns.setObjects(objectsInStates(states))
 
 				for range now.seconds {
 					for host, state := range states {
@@ -473,13 +477,13 @@ func TestRequestedNamesAreNeverDeleted(t *testing.T) {
 							lastRequested[host] = time.Now()
 						}
 					}
-					if watched, _ := l.index.Snapshot().Watched("ingress"); !watched || facts.syncErr != nil {
+					if watched, _ := dns.index.Snapshot().Watched("ingress"); !watched || facts.syncErr != nil {
 						lastUnreadable = time.Now()
 					}
-					_, _ = l.trySynchronize(t) // while the API server is down, it fails
+					_, _ = dns.trySynchronize(t) // while the API server is down, it fails
 					for host, last := range lastRequested {
-						exists := l.isPublished(t, host+".example.org")
-						mayExpire := states[host] == "unseen" && time.Since(filteredSince[host]) >= 5*time.Minute
+						exists := dns.isPublished(t, host+".example.org")
+						mayExpire := states[host] == "unseen" && time.Since(filteredSince[host]) >= keepUnreported
 						mustStay := existed[host] && time.Since(last) < deleteAfter && !mayExpire
 						mustBeGone := time.Since(last) > deleteAfter+time.Second && time.Since(lastUnreadable) > deleteAfter+time.Second
 						switch {
@@ -490,7 +494,7 @@ func TestRequestedNamesAreNeverDeleted(t *testing.T) {
 						}
 						existed[host] = exists
 						if violation != "" {
-							violation += "\n" + l.rig.log.String()
+							violation += "\n" + dns.rig.log.String()
 							return
 						}
 					}
@@ -535,18 +539,18 @@ func TestANewAddressIsOnlyAwaitedUntilExternalDNSIsCurrent(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l, _ := withDefaultDelays(t, nil)
+				dns, _ := withDefaultDelays(t, nil)
 				for i, objects := range slices.Concat(c.before, c.after) {
-					l.setObjects(objects)
+					dns.setObjects(objects)
 					time.Sleep(time.Second)
 					if i < len(c.before) {
-						l.settle(t)
+						dns.settle(t)
 						time.Sleep(time.Second)
 					}
 				}
-				l.synchronizeFor(t, 2*time.Minute, 10*time.Second)
-				if got := strings.Contains(l.rig.log.String(), "has just got its address"); got != c.awaited {
-					t.Errorf("the address is awaited: %t, want %t; log:\n%s", got, c.awaited, l.rig.log)
+				dns.synchronizeFor(t, 2*time.Minute, 10*time.Second)
+				if got := strings.Contains(dns.rig.log.String(), "has just got its address"); got != c.awaited {
+					t.Errorf("the address is awaited: %t, want %t; log:\n%s", got, c.awaited, dns.rig.log)
 				}
 			})
 		})

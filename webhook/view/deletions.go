@@ -56,7 +56,7 @@ func (a *adjusting) recordsToKeep(ctx context.Context, began time.Time) (endpoin
 			if k.IsLeftOver() {
 				state = Leaving
 			}
-			notices = notice(notices, k.Object.String(), k.View, k.Name, state, k.Explanation())
+			notices = appendNotice(notices, k.Object.String(), k.View, k.Name, state, k.Explanation())
 		}
 		if k.First {
 			a.logKept(ctx, &k.Verdict)
@@ -91,7 +91,7 @@ func (p *Provider) leftOverNotes() []string {
 func (p *Provider) checkOrigin(j *job) check {
 	replaced := unitsWith(j.entries, func(x *entry) bool { return x.new != nil })
 	return func(x *entry) error {
-		if x.registry {
+		if x.isOwnership {
 			return nil
 		}
 		return p.deletions.CheckOrigin(x.forReview(), p.config.Registry, func() bool { return replaced()[x.unitKey()] })
@@ -100,20 +100,22 @@ func (p *Provider) checkOrigin(j *job) check {
 
 // checkDeletions returns a check that forbids the deletions of a job that are not due, or are blocked.
 func (p *Provider) checkDeletions(ctx context.Context, j *job, hasOwnership func() map[unitKey]bool, snapshot *zones.Snapshot) check {
-	candidates, undecided := p.deletions.DeletedBy(recordChanges(j.entries, &outcome{}), snapshot)
+	noFailures := &outcome{}
+	candidates, undecided := p.deletions.DeletedBy(recordChanges(j.entries, noFailures), snapshot)
 	var claims claim.Facts
 	if p.config.Claims != nil {
 		claims = p.config.Claims.Snapshot()
 	}
-	p.review(ctx, undecided, &request{registry: p.config.Registry}, p.facts(claims, snapshot), snapshot)
+	noEndpoints := &request{registry: p.config.Registry} // unlike an Adjust, an Apply does not say what the objects request
+	p.review(ctx, undecided, noEndpoints, p.facts(claims, snapshot), snapshot)
 	verdicts, refusals := p.deletions.ReviewChanges(p.deletionInput(snapshot), candidates)
 	p.reportRefusals(ctx, refusals)
 
-	reported := false
+	reported := false // only the first blocked deletion gets the full message
 	return func(x *entry) error {
 		v, isDeletion := verdicts[deletion.GroupOf(x.view, x.key)]
 		switch {
-		case x.registry:
+		case x.isOwnership:
 			return nil
 		case !isDeletion || v.Action == deletion.Delete:
 			return p.deletions.CheckCreation(x.forReview())
@@ -139,7 +141,10 @@ func (x *entry) forReview() deletion.Change {
 func recordChanges(entries []*entry, out *outcome) iter.Seq[deletion.Change] {
 	return func(yield func(deletion.Change) bool) {
 		for _, x := range entries {
-			if !x.registry && !out.failed(x) && !yield(x.forReview()) {
+			if x.isOwnership || out.failed(x) {
+				continue
+			}
+			if !yield(x.forReview()) {
 				return
 			}
 		}

@@ -19,9 +19,9 @@ func (p *Provider) Filter() (*endpoint.DomainFilter, error) {
 }
 
 // DomainFilterOutdated returns a message with the zones in which external-dns publishes nothing until it is restarted, or "".
-func (p *Provider) DomainFilterOutdated() string { return outdated(p.filtered()) }
+func (p *Provider) DomainFilterOutdated() string { return restartAdvice(p.zonesOutsideFilter()) }
 
-func outdated(zones []string) string {
+func restartAdvice(zones []string) string {
 	if len(zones) == 0 {
 		return ""
 	}
@@ -29,8 +29,8 @@ func outdated(zones []string) string {
 		strings.Join(zones, ", "))
 }
 
-// filtered returns the zones that were added after external-dns had started.
-func (p *Provider) filtered() []string {
+// zonesOutsideFilter returns the zones that were added after external-dns had started.
+func (p *Provider) zonesOutsideFilter() []string {
 	filter := p.externalDNS.zones()
 	if len(filter) == 0 {
 		return nil
@@ -38,7 +38,7 @@ func (p *Provider) filtered() []string {
 	all := p.filter
 	if p.config.Found != nil {
 		for _, place := range p.zones.Zoning().Places {
-			all = append(slices.Clip(all), place.Zone)
+			all = append(slices.Clip(all), place.Zone) // Clip protects the array of p.filter
 		}
 	}
 	return slices.DeleteFunc(slices.Clone(all), func(zone string) bool { return within(zone, filter) })

@@ -19,7 +19,7 @@ func TestAnAddedZoneWaitsForARestartOfExternalDNS(t *testing.T) {
 	var webhook view.Switch
 	use := func(r *rig) { webhook.Replace(r.Provider) }
 	use(with("example.org"))
-	if _, err := webhook.Filter(); err != nil {
+	if _, err := webhook.Filter(); err != nil { // external-dns starts with this call
 		t.Fatal(err)
 	}
 	more := with("example.org", "sub.example.org", "example.net", "example.com")
@@ -28,7 +28,7 @@ func TestAnAddedZoneWaitsForARestartOfExternalDNS(t *testing.T) {
 	if got := more.DomainFilterOutdated(); !strings.HasPrefix(got, want+",") || !slices.Contains(more.Notes(), got) {
 		t.Errorf("%q, want %q; the notes are %q", got, want, more.Notes())
 	}
-	if _, err := webhook.Filter(); err != nil {
+	if _, err := webhook.Filter(); err != nil { // external-dns starts with this call
 		t.Fatal(err)
 	}
 	if got := more.DomainFilterOutdated(); got != "" {

@@ -8,15 +8,16 @@ import (
 )
 
 func TestADroppedObjectBesideAPublishedOneIsNoConflict(t *testing.T) {
-	droppedByConflict := map[bool][]claim.Ref{
-		true:  nil,
-		false: {{Kind: "ingress", Namespace: "a", Name: "internal"}},
-	}
-	for want, dropped := range droppedByConflict {
+	hasConflict := func(dropped ...claim.Ref) bool {
+		const expectedNames, anyHash = 0, 0
 		d := &policy.Decision{Detail: &policy.Detail{Conflict: "they differ", Dropped: dropped}}
-		ruling := new(decisionLog).newRound(0).sharedRuling(0, d)
-		if got := ruling.hasConflict; got != want {
-			t.Errorf("dropped %v: got %t, want %t", dropped, got, want)
-		}
+		round := new(decisionLog).newRound(expectedNames)
+		return round.sharedRuling(anyHash, d).hasConflict
+	}
+	if !hasConflict() {
+		t.Error("published objects that differ are no conflict")
+	}
+	if hasConflict(claim.Ref{Kind: "ingress", Namespace: "a", Name: "internal"}) {
+		t.Error("a dropped object is a conflict")
 	}
 }

@@ -80,7 +80,7 @@ func (p *Provider) acceptEdits(ctx context.Context, claims claim.Facts) {
 	}
 }
 
-// saveRevertible stores which names a recent edit publishes. That precedes their creation, because the webhook may be killed.
+// saveRevertible stores which names a recent edit publishes. They are stored before they are created, because the webhook may be killed.
 func (p *Provider) saveRevertible(ctx context.Context, jobs []*job, snapshot *zones.Snapshot, out *outcome) {
 	hasNew := false
 	for _, j := range jobs {
@@ -101,7 +101,7 @@ func (p *Provider) danglingNotes() (notes []string) {
 	return slices.Compact(notes)
 }
 
-// danglingFilter returns deletion.Input.DanglingFilter.
+// danglingFilter describes the first edit of the filters that selects no object, or returns "".
 func (p *Provider) danglingFilter() string {
 	_, dangling := p.ruleEdits.get()
 	if i := slices.IndexFunc(dangling, ruleedit.Dangling.IsOfFilters); i >= 0 {

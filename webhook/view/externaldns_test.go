@@ -95,18 +95,18 @@ func union(a, b []string) []string { return slices.Sorted(slices.Values(slices.C
 
 // externalDNS is an external-dns with its own registry and plan, and a webhook whose configuration can change.
 type externalDNS struct {
-	webhook        view.Switch
-	rig            *rig // belongs to the current configuration
-	index          *claim.Index
-	zones          map[string]backend.Backend // by view; they outlive configurations
-	objects        []object
-	ofOtherKinds   eps                // from sources whose objects the webhook does not read
-	own            ownership.Registry // as configured in the webhook
-	random         *rand.Rand
-	config         externaldns.Config
-	customRegistry registry.Registry // nil means the TXT registry
-	plain          bool              // whether external-dns reads the ownership records itself
-	between        func()            // runs before AdjustEndpoints and ApplyChanges
+	webhook         view.Switch
+	rig             *rig // belongs to the current configuration
+	index           *claim.Index
+	zones           map[string]backend.Backend // by view; they outlive configurations
+	objects         []object
+	ofOtherKinds    eps                // from sources whose objects the webhook does not read
+	webhookRegistry ownership.Registry // as configured in the webhook
+	random          *rand.Rand
+	config          externaldns.Config
+	customRegistry  registry.Registry // nil means the TXT registry
+	readsOwnership  bool              // whether external-dns reads the ownership records itself
+	beforeCall      func()            // runs before AdjustEndpoints and ApplyChanges
 }
 
 // complete is an index that has read all objects.
@@ -116,64 +116,65 @@ func (complete) Resolve(context.Context, []claim.Ref) error { return nil }
 func (complete) Synced() error                              { return nil }
 
 func newExternalDNS(t *testing.T, s setup, config externaldns.Config) *externalDNS {
-	l := &externalDNS{
-		index: claim.NewIndex(), zones: map[string]backend.Backend{}, random: rand.New(rand.NewPCG(1, 2)), config: config, between: func() {},
+	dns := &externalDNS{
+		index: claim.NewIndex(), zones: map[string]backend.Backend{}, random: rand.New(rand.NewPCG(1, 2)), config: config,
+		beforeCall: func() {},
 	}
 	for _, kind := range claim.Kinds() {
-		l.index.Watch(kind, true, "")
+		dns.index.Watch(kind, kindIsRead, "")
 	}
-	l.configure(t, s)
-	return l
+	dns.configure(t, s)
+	return dns
 }
 
-func (l *externalDNS) configure(t *testing.T, s setup) {
-	n := 0
+func (dns *externalDNS) configure(t *testing.T, s setup) {
+	n := 0 // start calls wrap once for each view, in their order
 	s.wrap = func(backend.Backend) backend.Backend {
 		name := s.views[n].Name
 		n++
-		if l.zones[name] == nil {
+		if dns.zones[name] == nil {
 			zone, err := memory.New(memory.Config{Zones: []string{"example.org", "sub.example.org"}})
 			if err != nil {
 				t.Fatal(err)
 			}
-			l.zones[name] = zone
+			dns.zones[name] = zone
 		}
-		return l.zones[name]
+		return dns.zones[name]
 	}
 	change := s.change
 	s.change = func(c *view.Config) {
-		c.Claims = complete{l.index}
-		c.Registry = l.own
+		c.Claims = complete{dns.index}
+		c.Registry = dns.webhookRegistry
 		if change != nil {
 			change(c)
 		}
 	}
-	l.rig = start(t, s)
-	l.webhook.Replace(l.rig.Provider)
+	dns.rig = start(t, s)
+	dns.webhook.Replace(dns.rig.Provider)
 }
 
-func (l *externalDNS) setObjects(objects []object) {
-	for _, o := range l.objects {
-		l.index.Delete(o.claim.Ref)
+func (dns *externalDNS) setObjects(objects []object) {
+	for _, o := range dns.objects {
+		dns.index.Delete(o.claim.Ref)
 	}
 	for _, o := range objects {
-		l.index.Put(o.claim)
+		dns.index.Put(o.claim)
 	}
-	l.objects = objects
+	dns.objects = objects
 }
 
 // sourceEndpoints returns the endpoints from all sources. external-dns merges endpoints of one kind with the same name, type, set
 // identifier and TTL, and removes those with the same targets. Which labels, properties and TTL remain is random.
-func (l *externalDNS) sourceEndpoints() eps {
+func (dns *externalDNS) sourceEndpoints() eps {
 	var out eps
 	seen := map[string]bool{}
 	for _, kind := range []string{"service", "ingress", "crd", "httproute"} {
 		merged := map[endpoint.EndpointKey]*endpoint.Endpoint{}
-		for _, i := range l.random.Perm(len(l.objects)) {
-			if l.objects[i].claim.Kind != kind {
+		for _, i := range dns.random.Perm(len(dns.objects)) {
+			if dns.objects[i].claim.Kind != kind {
 				continue
 			}
-			for _, e := range clone(l.objects[i].endpoints) {
+			for _, e := range clone(dns.objects[i].endpoints) {
 				key := endpoint.EndpointKey{DNSName: e.DNSName, RecordType: e.RecordType, SetIdentifier: e.SetIdentifier, RecordTTL: e.RecordTTL}
 				if first := merged[key]; first != nil {
 					first.Targets = endpoint.NewTargets(append(first.Targets, e.Targets...)...)
@@ -191,16 +192,16 @@ func (l *externalDNS) sourceEndpoints() eps {
 			}
 		}
 	}
-	return append(out, clone(l.ofOtherKinds)...)
+	return append(out, clone(dns.ofOtherKinds)...)
 }
 
 // Records and the next three methods implement the provider for external-dns's registry, over the protocol's JSON.
-func (l *externalDNS) Records(ctx context.Context) ([]*endpoint.Endpoint, error) {
-	if l.plain {
-		out, err := l.webhook.Records(ctx)
+func (dns *externalDNS) Records(ctx context.Context) ([]*endpoint.Endpoint, error) {
+	if dns.readsOwnership {
+		out, err := dns.webhook.Records(ctx)
 		return throughJSON(out), err
 	}
-	labelled, err := l.webhook.Labelled(ctx) // as the chart configures it
+	labelled, err := dns.webhook.Labelled(ctx) // as the chart configures it
 	var out eps
 	for e := range labelled.All() {
 		out = append(out, e.DeepCopy())
@@ -208,8 +209,8 @@ func (l *externalDNS) Records(ctx context.Context) ([]*endpoint.Endpoint, error)
 	return throughJSON(out), err
 }
 
-func (l *externalDNS) AdjustEndpoints(in []*endpoint.Endpoint) ([]*endpoint.Endpoint, error) {
-	l.between()
+func (dns *externalDNS) AdjustEndpoints(in []*endpoint.Endpoint) ([]*endpoint.Endpoint, error) {
+	dns.beforeCall()
 	body, err := json.Marshal(in)
 	if err != nil {
 		return nil, err
@@ -217,12 +218,12 @@ func (l *externalDNS) AdjustEndpoints(in []*endpoint.Endpoint) ([]*endpoint.Endp
 	if in, err = extdns.DecodeEndpoints(body); err != nil {
 		return nil, err
 	}
-	out, err := l.webhook.Adjust(context.Background(), in)
+	out, err := dns.webhook.Adjust(context.Background(), in)
 	return throughJSON(out), err
 }
 
-func (l *externalDNS) ApplyChanges(ctx context.Context, changes *plan.Changes) error {
-	l.between()
+func (dns *externalDNS) ApplyChanges(ctx context.Context, changes *plan.Changes) error {
+	dns.beforeCall()
 	body, err := json.Marshal(changes)
 	if err != nil {
 		return err
@@ -230,10 +231,10 @@ func (l *externalDNS) ApplyChanges(ctx context.Context, changes *plan.Changes) e
 	if changes, err = extdns.DecodeChanges(body); err != nil {
 		return err
 	}
-	return l.webhook.Apply(ctx, changes)
+	return dns.webhook.Apply(ctx, changes)
 }
 
-func (l *externalDNS) GetDomainFilter() endpoint.DomainFilterInterface {
+func (dns *externalDNS) GetDomainFilter() endpoint.DomainFilterInterface {
 	return &endpoint.DomainFilter{}
 }
 
@@ -245,8 +246,8 @@ func throughJSON(in eps) (out eps) {
 }
 
 // synchronize runs one synchronization, and returns the planned changes, or nil if there are none.
-func (l *externalDNS) synchronize(t rapid.TB) *plan.Changes {
-	changes, err := l.trySynchronize(t)
+func (dns *externalDNS) synchronize(t rapid.TB) *plan.Changes {
+	changes, err := dns.trySynchronize(t)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -254,11 +255,11 @@ func (l *externalDNS) synchronize(t rapid.TB) *plan.Changes {
 }
 
 // trySynchronize is synchronize, and returns the error if the synchronization failed before the plan.
-func (l *externalDNS) trySynchronize(t rapid.TB) (*plan.Changes, error) {
-	registry := l.customRegistry
+func (dns *externalDNS) trySynchronize(t rapid.TB) (*plan.Changes, error) {
+	registry := dns.customRegistry
 	if registry == nil {
 		var err error
-		if registry, err = txt.New(&l.config, l); err != nil {
+		if registry, err = txt.New(&dns.config, dns); err != nil {
 			return nil, err
 		}
 	}
@@ -267,13 +268,13 @@ func (l *externalDNS) trySynchronize(t rapid.TB) (*plan.Changes, error) {
 		return nil, err
 	}
 
-	desired, err := registry.AdjustEndpoints(l.sourceEndpoints())
+	desired, err := registry.AdjustEndpoints(dns.sourceEndpoints())
 	if err != nil {
 		return nil, err
 	}
 	changes := (&plan.Plan{
 		Current: current, Desired: desired, Policies: []plan.Policy{&plan.SyncPolicy{}},
-		ManagedRecords: l.config.ManagedDNSRecordTypes, OwnerID: registry.OwnerID(), OldOwnerID: l.config.TXTOwnerOld,
+		ManagedRecords: dns.config.ManagedDNSRecordTypes, OwnerID: registry.OwnerID(), OldOwnerID: dns.config.TXTOwnerOld,
 	}).Calculate().Changes
 	if !changes.HasChanges() {
 		return nil, nil
@@ -285,18 +286,18 @@ func (l *externalDNS) trySynchronize(t rapid.TB) (*plan.Changes, error) {
 }
 
 // settle synchronizes until nothing is planned. The plans must be empty from the fourth synchronization on.
-func (l *externalDNS) settle(t rapid.TB) {
-	const few, more = 3, 4
-	for i := range few + more {
-		if changes := l.synchronize(t); changes != nil && i >= few {
-			t.Fatalf("synchronization %d still plans\n%s\nlog:\n%s", i+1, describe(changes), l.rig.log)
+func (dns *externalDNS) settle(t rapid.TB) {
+	const mayPlan, mustBeEmpty = 3, 4 // numbers of synchronizations
+	for i := range mayPlan + mustBeEmpty {
+		if changes := dns.synchronize(t); changes != nil && i >= mayPlan {
+			t.Fatalf("synchronization %d still plans\n%s\nlog:\n%s", i+1, describe(changes), dns.rig.log)
 		}
 	}
 }
 
 // published returns the existing records without TXT records.
-func (l *externalDNS) published(t *testing.T) string {
-	withoutTXT := slices.DeleteFunc(slices.Clone(l.rig.records(t)), func(e *endpoint.Endpoint) bool { return e.RecordType == "TXT" })
+func (dns *externalDNS) published(t *testing.T) string {
+	withoutTXT := slices.DeleteFunc(slices.Clone(dns.rig.records(t)), func(e *endpoint.Endpoint) bool { return e.RecordType == "TXT" })
 	return lines(withoutTXT)
 }
 
@@ -365,47 +366,47 @@ func checkConvergence(t *testing.T, rt *rapid.T) {
 	}
 
 	s := draw()
-	l := newExternalDNS(t, s, config)
+	dns := newExternalDNS(t, s, config)
 	var objects []object
 	for step := range rapid.IntRange(1, 4).Draw(rt, "steps") {
 		objects = slices.DeleteFunc(slices.Clone(objects), func(object) bool { return rapid.Bool().Draw(rt, "delete") })
 		for i := range rapid.IntRange(0, 4).Draw(rt, "new objects") {
-			objects = append(objects, drawObject(rt, 10*step+i))
+			objects = append(objects, drawObject(rt, 10*step+i)) // a number that no other step uses
 		}
-		l.setObjects(objects)
+		dns.setObjects(objects)
 		if rapid.Bool().Draw(rt, "reload") {
 			s = draw()
 			calls := rapid.IntRange(0, 3).Draw(rt, "after calls")
-			l.between = func() {
+			dns.beforeCall = func() {
 				calls--
 				if calls == 0 {
-					l.configure(t, s)
+					dns.configure(t, s)
 				}
 			}
-			l.synchronize(rt)
-			l.synchronize(rt)
-			l.between = func() {}
-			l.configure(t, s) // in case between has not reloaded it
+			dns.synchronize(rt)
+			dns.synchronize(rt)
+			dns.beforeCall = func() {}
+			dns.configure(t, s) // in case beforeCall has not reloaded it
 		}
-		l.settle(rt)
+		dns.settle(rt)
 		time.Sleep(wait)
-		l.settle(rt)
+		dns.settle(rt)
 	}
 
 	fresh := newExternalDNS(t, s, config)
 	fresh.setObjects(objects)
 	fresh.settle(rt)
-	got := uncontested(objects, l.published(t))
+	got := uncontested(objects, dns.published(t))
 	want := uncontested(objects, fresh.published(t))
 	if got != want {
-		rt.Errorf("the published records are\n%s\nbut a fresh installation publishes\n%s\nlog:\n%s", got, want, l.rig.log)
+		rt.Errorf("the published records are\n%s\nbut a fresh installation publishes\n%s\nlog:\n%s", got, want, dns.rig.log)
 	}
 
-	l.setObjects(nil)
-	l.settle(rt)
+	dns.setObjects(nil)
+	dns.settle(rt)
 	time.Sleep(wait)
-	l.settle(rt)
-	if left := lines(l.rig.records(t)); left != "" {
+	dns.settle(rt)
+	if left := lines(dns.rig.records(t)); left != "" {
 		rt.Errorf("left behind:\n%s", left)
 	}
 }

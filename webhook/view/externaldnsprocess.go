@@ -22,10 +22,10 @@ type externalDNSProcess struct {
 	migration
 }
 
-func (o *externalDNSProcess) zones() []string {
-	o.mu.RLock()
-	defer o.mu.RUnlock()
-	return o.domainFilter
+func (p *externalDNSProcess) zones() []string {
+	p.mu.RLock()
+	defer p.mu.RUnlock()
+	return p.domainFilter
 }
 
 // migration makes external-dns's flag --migrate-from-txt-owner work. With this flag, external-dns plans an update of each record that it
@@ -35,7 +35,7 @@ func (o *externalDNSProcess) zones() []string {
 type migration struct {
 	owners   map[string]bool // owner IDs that external-dns has used since it started
 	labelled *labelledNames  // nil if no record gets the label
-	chosen   time.Time       // when labelled was last computed; zero if labelled is outdated
+	chosenAt time.Time       // when labelled was last computed; zero if labelled is outdated
 }
 
 // labelledNames are the names whose records are reported with ownership.MayMigrate.
@@ -45,26 +45,26 @@ type labelledNames map[hostKey]bool
 const perOwner = 100
 
 // restarted is called when external-dns starts and reads its domain filter. It forgets the owner IDs, because they may have changed.
-func (o *externalDNSProcess) restarted(filter []string) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	o.domainFilter = filter
-	o.owners = nil
-	o.chosen = time.Time{}
+func (p *externalDNSProcess) restarted(filter []string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.domainFilter = filter
+	p.owners = nil
+	p.chosenAt = time.Time{}
 }
 
 // noteOwners stores the owner IDs in changes that external-dns requests, and warns of IDs that are probably mistakes. The next Adjust
 // chooses the labelled names again.
-func (o *externalDNSProcess) noteOwners(ctx context.Context, log *slog.Logger, entries []*entry) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	o.labelled = nil
-	o.chosen = time.Time{}
+func (p *externalDNSProcess) noteOwners(ctx context.Context, log *slog.Logger, entries []*entry) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.labelled = nil
+	p.chosenAt = time.Time{}
 	for _, x := range entries {
-		if x.owner != "" && !o.owners[x.owner] {
+		if x.owner != "" && !p.owners[x.owner] {
 			owners := map[string]bool{x.owner: true}
-			maps.Copy(owners, o.owners)
-			o.owners = owners
+			maps.Copy(owners, p.owners)
+			p.owners = owners
 			if why := ownership.DoubtfulID(x.owner); why != "" {
 				log.WarnContext(ctx, why)
 			}
@@ -90,10 +90,10 @@ func (p *Provider) knowsOwnID() bool {
 }
 
 // notes returns the problems with the owner IDs that external-dns uses.
-func (o *externalDNSProcess) notes() (notes []string) {
-	o.mu.RLock()
-	defer o.mu.RUnlock()
-	for _, owner := range slices.Sorted(maps.Keys(o.owners)) {
+func (p *externalDNSProcess) notes() (notes []string) {
+	p.mu.RLock()
+	defer p.mu.RUnlock()
+	for _, owner := range slices.Sorted(maps.Keys(p.owners)) {
 		if why := ownership.DoubtfulID(owner); why != "" {
 			notes = append(notes, why)
 		}
@@ -102,39 +102,39 @@ func (o *externalDNSProcess) notes() (notes []string) {
 }
 
 // toLabel returns the names whose records are reported with the label, or nil.
-func (o *externalDNSProcess) toLabel() *labelledNames {
-	o.mu.RLock()
-	defer o.mu.RUnlock()
-	return o.labelled
+func (p *externalDNSProcess) toLabel() *labelledNames {
+	p.mu.RLock()
+	defer p.mu.RUnlock()
+	return p.labelled
 }
 
 // mayMigrate chooses the records that are reported with the label: existing records that external-dns requests, and whose ownership records
 // have an owner ID that external-dns has not used since it started. It reports whether the choice has changed.
-func (o *externalDNSProcess) mayMigrate(snapshot *zones.Snapshot, isRequested func(deletion.Key) bool, now time.Time) bool {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if snapshot.Len() > manyRecords && now.Sub(o.chosen) < comparisonInterval {
+func (p *externalDNSProcess) mayMigrate(snapshot *zones.Snapshot, isRequested func(deletion.Key) bool, now time.Time) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if snapshot.Len() > manyRecords && now.Sub(p.chosenAt) < comparisonInterval {
 		return false
 	}
-	o.chosen = now
+	p.chosenAt = now
 
-	names := o.namesOfOtherOwners(snapshot, isRequested)
+	names := p.namesOfOtherOwners(snapshot, isRequested)
 	var before labelledNames
-	if o.labelled != nil {
-		before = *o.labelled
+	if p.labelled != nil {
+		before = *p.labelled
 	}
 	if maps.Equal(before, names) {
 		return false
 	}
-	o.labelled = nil
+	p.labelled = nil
 	if len(names) > 0 {
-		o.labelled = &names
+		p.labelled = &names
 	}
 	return true
 }
 
 // namesOfOtherOwners returns up to perOwner requested names for each owner ID that external-dns has not used. The caller must hold mu.
-func (o *externalDNSProcess) namesOfOtherOwners(snapshot *zones.Snapshot, isRequested func(deletion.Key) bool) labelledNames {
+func (p *externalDNSProcess) namesOfOtherOwners(snapshot *zones.Snapshot, isRequested func(deletion.Key) bool) labelledNames {
 	names := labelledNames{}
 	count := map[string]int{}
 	for i := range snapshot.Contents {
@@ -142,7 +142,7 @@ func (o *externalDNSProcess) namesOfOtherOwners(snapshot *zones.Snapshot, isRequ
 		for j := range content.RRsets {
 			text := &content.RRsets[j]
 			owner := zones.OwnerOf(text)
-			if owner == "" || o.owners[owner] || count[owner] == perOwner {
+			if owner == "" || p.owners[owner] || count[owner] == perOwner {
 				continue
 			}
 			for name, typ := range ownership.Records(text.Name) {

@@ -29,8 +29,8 @@ type Move struct {
 // Moves are the changes of a site's IPv4 and IPv6 address, and of the host name of a target that follows an object.
 type Moves struct{ V4, V6, Host Move }
 
-// of returns the Move for a record type.
-func (m Moves) of(typ string) Move {
+// forType returns the Move for a record type.
+func (m Moves) forType(typ string) Move {
 	switch typ {
 	case endpoint.RecordTypeA:
 		return m.V4
@@ -42,8 +42,8 @@ func (m Moves) of(typ string) Move {
 	return Move{}
 }
 
-// of returns the new values of an RRset, or nil if it does not change. A former address is only replaced if it is the only value.
-func (m Move) of(r *backend.RRset) []string {
+// newValues returns the new values of an RRset, or nil if it does not change. A former address is only replaced if it is the only value.
+func (m Move) newValues(r *backend.RRset) []string {
 	switch {
 	case m.Choose != nil:
 		if chosen := m.Choose(r.Values, r.TTL); !slices.Equal(chosen, r.Values) {
@@ -53,7 +53,9 @@ func (m Move) of(r *backend.RRset) []string {
 	case !m.To.IsValid() || len(r.Values) != 1:
 		return nil
 	}
-	if addr, err := netip.ParseAddr(r.Values[0]); err != nil || addr == m.To || !slices.Contains(m.From, addr) {
+	addr, err := netip.ParseAddr(r.Values[0])
+	isFormerAddress := err == nil && addr != m.To && slices.Contains(m.From, addr)
+	if !isFormerAddress {
 		return nil
 	}
 	return []string{m.To.String()}
@@ -82,23 +84,23 @@ func (t siteTargets) siteOf(d *policy.Decision) string {
 // siteNames returns the names with a site's address, or last if nothing has changed. The host names are copies, because decisions share the
 // memory of a request.
 func siteNames(decisions []policy.Decision, last siteTargets) siteTargets {
-	n, same := 0, 0
+	atSite, unchanged := 0, 0
 	for i := range decisions {
 		d := &decisions[i]
 		site := last.siteOf(d)
 		if site == "" {
 			continue
 		}
-		n++
+		atSite++
 		if last[hostKey{d.View, d.Host}] == site {
-			same++
+			unchanged++
 		}
 	}
-	if n == same && n == len(last) {
+	if atSite == unchanged && atSite == len(last) {
 		return last
 	}
 
-	names := make(siteTargets, n)
+	names := make(siteTargets, atSite)
 	for i := range decisions {
 		d := &decisions[i]
 		if last.siteOf(d) != "" {
@@ -112,7 +114,7 @@ func siteNames(decisions []policy.Decision, last siteTargets) siteTargets {
 func (p *Provider) siteTargetsOf(decisions []policy.Decision, snapshot *zones.Snapshot) siteTargets {
 	last := p.result.Load().siteTargets
 	names := siteNames(decisions, last)
-	if len(snapshot.Zoning.Places) < len(snapshot.Zoning.Of) {
+	if hasUnusedZones(snapshot.Zoning) {
 		all := maps.Clone(names)
 		for at, target := range last {
 			v := p.views.ByName[at.view]
@@ -155,7 +157,7 @@ func (p *Provider) failOver(ctx context.Context, allow func() bool) (Moved, erro
 		}
 	}
 
-	snapshot, listErr := p.listedWithZonesOf(ctx, names)
+	snapshot, listErr := p.snapshotWithZonesOf(ctx, names)
 	if snapshot == nil {
 		return Moved{}, listErr
 	}
@@ -165,31 +167,31 @@ func (p *Provider) failOver(ctx context.Context, allow func() bool) (Moved, erro
 	case len(entries) == 0:
 		return moved, listErr
 	case !allow():
-		moved.Put = true
+		moved.Put = true // postponed
 		return moved, nil
 	}
 
-	err := p.carryOut(ctx, entries, snapshot, false)
+	err := p.carryOut(ctx, entries, snapshot, withoutExternalDNS)
 	if p.config.DryRun {
 		moved.Records = 0
 	}
 	return moved, errors.Join(err, listErr)
 }
 
-// listed returns the current records, and takes at most half of the remaining time.
-func (p *Provider) listed(ctx context.Context) (*zones.Snapshot, error) {
+// currentSnapshot returns the current records, and takes at most half of the remaining time.
+func (p *Provider) currentSnapshot(ctx context.Context) (*zones.Snapshot, error) {
 	ctx, cancel := withHalfTime(ctx)
 	defer cancel()
 	return p.zones.Current(ctx)
 }
 
-// listedWithZonesOf is like listed. It also tries to read the zones of these names that are hidden from external-dns because they were
-// unreadable.
-func (p *Provider) listedWithZonesOf(ctx context.Context, names siteTargets) (*zones.Snapshot, error) {
+// snapshotWithZonesOf is like currentSnapshot. It also tries to read the zones of these names that are hidden from external-dns
+// because they were unreadable.
+func (p *Provider) snapshotWithZonesOf(ctx context.Context, names siteTargets) (*zones.Snapshot, error) {
 	ctx, cancel := withHalfTime(ctx)
 	defer cancel()
 	snapshot, listErr := p.zones.Current(ctx)
-	if snapshot == nil || len(snapshot.Zoning.Places) == len(snapshot.Zoning.Of) {
+	if snapshot == nil || !hasUnusedZones(snapshot.Zoning) {
 		return snapshot, listErr
 	}
 	zonesOfNames := map[zones.ViewZone]bool{}
@@ -219,8 +221,8 @@ func (p *Provider) recordsToMove(snapshot *zones.Snapshot, names siteTargets, mo
 		for j := range content.RRsets {
 			r := &content.RRsets[j]
 			target := names[hostKey{content.View.Name, r.Name}]
-			move := moves[target].of(r.Type)
-			values := move.of(r)
+			move := moves[target].forType(r.Type)
+			values := move.newValues(r)
 			values = p.config.Policy.Allowed(content.View.Name, r.Type, values)
 			if len(values) == 0 || slices.Equal(values, r.Values) {
 				continue

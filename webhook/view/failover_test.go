@@ -103,9 +103,11 @@ func (r *rig) plan(t testing.TB, sources ...*endpoint.Endpoint) (c plan.Changes)
 	return c
 }
 
+func alwaysAllow() bool { return true }
+
 func (r *rig) failOver(t testing.TB) view.Moved {
 	t.Helper()
-	moved, err := r.FailOver(t.Context(), func() bool { return true })
+	moved, err := r.FailOver(t.Context(), alwaysAllow)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -301,7 +303,7 @@ func TestAFailedFailoverIsReported(t *testing.T) {
 	r := start(t, s)
 	r.adjust(t, a("www.example.org", "10.0.0.1"))
 	w.v4 = append(w.v4, "9.9.9.9")
-	moved, err := r.FailOver(t.Context(), func() bool { return true })
+	moved, err := r.FailOver(t.Context(), alwaysAllow)
 	if err == nil || !strings.Contains(err.Error(), "failover: 0 of 1 changes made") || moved.Records != 1 {
 		t.Errorf("got %+v, %v", moved, err)
 	}
@@ -361,7 +363,9 @@ func TestFailoverTouchesNothingElse(t *testing.T) {
 				in = append(in, a(name, "10.0.0.1"))
 			}
 			want[name] = addr
-			if asked && id == "hub" && strings.HasPrefix(addr, "8.8.") && !strings.Contains(name, "internal") {
+			isAtSite := asked && !strings.Contains(name, "internal")
+			hasFormerAddress := strings.HasPrefix(addr, "8.8.")
+			if isAtSite && hasFormerAddress && id == "hub" {
 				want[name] = "9.9.9.9"
 			}
 		}
@@ -414,7 +418,7 @@ func TestAServiceThatHangsStopsNoOther(t *testing.T) {
 		s.change = func(c *view.Config) {
 			change(c)
 			c.Registry = ownership.New(ownership.Config{Registry: "noop"})
-			c.Views[0].Backend = c.Views[0].Backend.(hanging).Backend
+			c.Views[0].Backend = c.Views[0].Backend.(hanging).Backend // only the second view hangs
 		}
 		r := start(t, s)
 		r.apply(t, plan.Changes{Create: r.adjust(t, a("www.example.org", "10.0.0.1"))})
@@ -425,14 +429,14 @@ func TestAServiceThatHangsStopsNoOther(t *testing.T) {
 		down.Store(true)
 		ctx, cancel := context.WithTimeout(t.Context(), 15*time.Second)
 		defer cancel()
-		if _, err := r.FailOver(ctx, func() bool { return true }); err == nil || !strings.Contains(err.Error(), "1 of 2 changes made") {
+		if _, err := r.FailOver(ctx, alwaysAllow); err == nil || !strings.Contains(err.Error(), "1 of 2 changes made") {
 			t.Errorf("got %v, want one of two records to be updated", err)
 		}
 
 		// Completed changes are not repeated.
 		ctx, cancel = context.WithTimeout(t.Context(), 15*time.Second)
 		defer cancel()
-		if _, err := r.FailOver(ctx, func() bool { return true }); err == nil || !strings.Contains(err.Error(), "0 of 1 changes made") {
+		if _, err := r.FailOver(ctx, alwaysAllow); err == nil || !strings.Contains(err.Error(), "0 of 1 changes made") {
 			t.Errorf("got %v, want only the failed change to be retried", err)
 		}
 
@@ -466,15 +470,15 @@ func TestNamesMoveInAZoneThatCouldNotBeRead(t *testing.T) {
 	}
 
 	r.apply(t, plan.Changes{Create: created})
-	all[0].set(errDown, errDown)
+	all[0].failAll(errDown)
 	r.records(t)
 	r.adjust(t, www())
 	w.v4 = append(w.v4, "203.0.113.2")
-	if moved, err := r.FailOver(t.Context(), func() bool { return true }); err == nil {
+	if moved, err := r.FailOver(t.Context(), alwaysAllow); err == nil {
 		t.Errorf("got %+v while the server is down, want an error that causes a retry", moved)
 	}
 
-	all[0].set(nil, nil)
+	all[0].repair()
 	if moved := r.failOver(t); moved.Records != 1 {
 		t.Errorf("%+v, want the record of the public view", moved)
 	}
@@ -484,19 +488,20 @@ func TestNamesMoveInAZoneThatCouldNotBeRead(t *testing.T) {
 }
 
 func TestFailoverContinuesAfterAReload(t *testing.T) {
-	for server, want := range map[string]int{"": 1, "another server": 0} {
+	const sameServer = ""
+	for server, want := range map[string]int{sameServer: 1, "another server": 0} {
 		w := &wan{v4: []string{"203.0.113.1"}}
 		s := atSite(w)
-		l := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "hub", ManagedDNSRecordTypes: []string{"A"}})
-		l.rig.synchronizeAs(t, "hub", endpoint.NewEndpoint("www.example.org", "A", "10.0.0.1"))
+		dns := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "hub", ManagedDNSRecordTypes: []string{"A"}})
+		dns.rig.synchronizeAs(t, "hub", endpoint.NewEndpoint("www.example.org", "A", "10.0.0.1"))
 		s.views[0].TTL = time.Hour
 		s.change = func(c *view.Config) {
 			atSite(w).change(c)
 			c.Places = map[string]string{"public": server}
 		}
-		l.configure(t, s)
+		dns.configure(t, s)
 		w.v4 = append(w.v4, "203.0.113.2")
-		if moved := l.rig.failOver(t); moved.Records != want {
+		if moved := dns.rig.failOver(t); moved.Records != want {
 			t.Errorf("server %q: %+v, want %d records", server, moved, want)
 		}
 	}

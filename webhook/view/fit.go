@@ -47,8 +47,8 @@ func (a *adjusting) fitAll(
 
 	fitted = slices.DeleteFunc(fitted, func(e *endpoint.Endpoint) bool { return e == nil })
 	refused := slices.Concat(refusals...)
-	a.withoutExcluded(before)
-	a.withoutExcluded(refused)
+	a.removeExcluded(before)
+	a.removeExcluded(refused)
 	for _, r := range slices.Concat(before, refused) {
 		fitted = append(fitted, r.kept...)
 	}
@@ -83,7 +83,7 @@ func (a *adjusting) withoutDisplacedCNAMEs(eps []*endpoint.Endpoint) (out []*end
 
 // hasAddressBeside reports whether the endpoints that are sorted before a CNAME have an address with its name and set identifier.
 func hasAddressBeside(before []*endpoint.Endpoint, cname *endpoint.Endpoint) bool {
-	for _, e := range slices.Backward(before) {
+	for _, e := range slices.Backward(before) { // the endpoints with the CNAME's name are at the end
 		if e.DNSName != cname.DNSName {
 			break
 		}
@@ -108,6 +108,7 @@ func (a *adjusting) fit(e *endpoint.Endpoint, requested func() map[deletion.Key]
 		setID = ""
 	}
 
+	// The first check that fails determines the label of the refusal.
 	r, err := v.RRsetOf(e, setID)
 	label := "invalid"
 	if err == nil {
@@ -131,7 +132,7 @@ func (a *adjusting) fit(e *endpoint.Endpoint, requested func() map[deletion.Key]
 		return inStoredForm(e, &r, p.views.SetID(v, setID)), nil
 	}
 
-	if name, bad := backend.Name(r.Name); bad == nil {
+	if name, nameErr := backend.Name(r.Name); nameErr == nil {
 		r.Name = name
 		if _, inside := snapshot.Zoning.ZoneOf(v, name); !inside {
 			return nil, nil
@@ -172,7 +173,8 @@ func inStoredForm(e *endpoint.Endpoint, r *backend.RRset, setID string) *endpoin
 	if stored.Key() != e.Key() {
 		return new(stored)
 	}
-	e.RecordTTL, e.Targets, e.ProviderSpecific = stored.RecordTTL, stored.Targets, stored.ProviderSpecific // requestedIn may read e's key
+	// The fields of e's key are not written, because requestedIn may read them concurrently.
+	e.RecordTTL, e.Targets, e.ProviderSpecific = stored.RecordTTL, stored.Targets, stored.ProviderSpecific
 	return e
 }
 
@@ -215,7 +217,7 @@ func replaces(existing, requested string) bool {
 }
 
 // mergeDuplicates merges endpoints with the same key, which are adjacent. They have lost set identifiers that the view cannot store. A name
-// can only have one CNAME, so it stays with the one that has it, or gets the first one.
+// can only have one CNAME, so the endpoint that is most like the existing record wins, and then the first one.
 func (a *adjusting) mergeDuplicates(eps []*endpoint.Endpoint) []*endpoint.Endpoint {
 	out := eps[:0]
 	for _, e := range eps {

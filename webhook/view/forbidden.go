@@ -39,18 +39,18 @@ func unitsWith(entries []*entry, matches func(*entry) bool) func() map[unitKey]b
 	})
 }
 
-// keepForbidden removes the changes for which the check of their job returns an error. It also removes the related changes: of a record of
-// another type that would replace the kept record, and of the ownership record. It searches all jobs for them, because the ownership record
-// of a zone's apex can be in the parent zone.
-func keepForbidden(jobs []*job, kind backend.Kind, out *outcome, checkOf func(*job) check) {
+// removeForbidden removes the changes for which the check of their job returns an error. It also removes the related changes: of a record
+// of another type that would replace the kept record, and of the ownership record. It searches all jobs for them, because the ownership
+// record of a zone's apex can be in the parent zone.
+func removeForbidden(jobs []*job, kind backend.Kind, out *outcome, checkOf func(*job) check) {
 	type set struct {
 		unitKey
 		setID string
 	}
 	reasons := map[set]error{}
 	fail := func(x *entry, err error) {
-		x.kept = errors.Is(err, errPostponed)
-		if !x.kept {
+		x.postponed = errors.Is(err, errPostponed)
+		if !x.postponed {
 			out.fail(x, kind, err)
 		}
 	}

@@ -24,11 +24,11 @@ func jobOf(lines ...string) *job {
 	for _, line := range lines {
 		line, setID, _ := strings.Cut(strings.TrimSuffix(line, ")"), " (")
 		sign := line[0]
-		fields := append(strings.Fields(line[1:]), "")
+		fields := strings.Fields(line[1:])
 		name, typ := fields[0], fields[1]
 		x := &entry{key: backend.Key{Name: name, Type: typ, SetID: setID}, unit: name}
 		if typ == "TXT" {
-			x.registry, x.unit = true, fields[2]
+			x.isOwnership, x.unit = true, fields[2]
 		}
 		if sign != '+' {
 			x.old = &backend.RRset{Key: x.key}
@@ -86,7 +86,7 @@ func TestRelatedChangesAreKeptBack(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			j := jobOf(c.changes...)
-			keepForbidden([]*job{j}, backend.Conflict, &outcome{}, func(*job) check { return forbidDeleting(c.forbidden) })
+			removeForbidden([]*job{j}, backend.Conflict, &outcome{}, func(*job) check { return forbidDeleting(c.forbidden) })
 			signs := map[string]string{"create": "+", "delete": "-", "update": "~"}
 			var applied []string
 			for _, x := range j.entries {
@@ -118,19 +118,21 @@ func TestOnlyForbiddenDeletionsAreKeptBack(t *testing.T) {
 		j := jobOf(lines...)
 		out := &outcome{}
 		all := slices.Clone(j.entries)
-		keepForbidden([]*job{j}, backend.Conflict, out, func(*job) check { return forbidDeleting(forbidden...) })
+		removeForbidden([]*job{j}, backend.Conflict, out, func(*job) check { return forbidDeleting(forbidden...) })
 		for i, x := range all {
 			applied := slices.Contains(j.entries, x)
-			partner := all[i^1] // records and their ownership records alternate
+			record := all[i-i%2] // each record is followed by its ownership record
 			switch {
-			case applied == out.failed(x):
-				t.Errorf("%s is made: %t, and reported: %t", x.key, applied, out.failed(x))
+			case applied && out.failed(x):
+				t.Errorf("%s is made, but reported as failed", x.key)
+			case !applied && !out.failed(x):
+				t.Errorf("%s is neither made nor reported", x.key)
 			case applied && forbidDeleting(forbidden...)(x) != nil:
 				t.Errorf("%s is deleted", x.key)
 			case !applied && !held[x.unit]:
 				t.Errorf("%s is blocked", x.key)
-			case applied != slices.Contains(j.entries, partner):
-				t.Errorf("%s is separated from its ownership record", x.key)
+			case applied != slices.Contains(j.entries, record):
+				t.Errorf("%s is separated from its ownership record", record.key)
 			}
 		}
 	})
@@ -165,13 +167,14 @@ func TestOwnershipRecordOfAnAlias(t *testing.T) {
 		service.Put("example.org", backend.RRset{
 			Key: backend.Key{Name: "www.example.org", Type: "A"}, Values: []string{target}, Attrs: map[string]string{"alias": alias},
 		})
-		snapshot, err := p.zones.List(t.Context(), true)
+		snapshot, err := p.zones.List(t.Context(), renewZones)
 		if err != nil {
 			t.Fatal(err)
 		}
 		d := difference{view: p.views.All[0], existing: endpoint.NewEndpoint("www.example.org", "A", target).WithProviderSpecific("alias", alias)}
 		text, describesRecord, _ := d.ownershipRecord(snapshot, ownership.Registry{})
-		if text == nil || describesRecord != (alias == "true") {
+		want := alias == "true"
+		if text == nil || describesRecord != want {
 			t.Errorf("alias %s: the ownership record is %v, and describes the existing record: %t", alias, text, describesRecord)
 		}
 	}

@@ -25,9 +25,9 @@ type neighborhood int
 
 const (
 	unobstructed   neighborhood = iota // the record exists, or its name has no record of another program
-	firstAddress                       // it is an address that can coexist with them, and the name has no address yet
-	furtherAddress                     // it is an address that can coexist with them, and joins or replaces an address of ours
-	obstructed                         // external-dns does not create it, if it manages the type of the other record
+	firstAddress                       // an address that can coexist with those records, and the name has no address yet
+	furtherAddress                     // an address that can coexist with those records, and joins or replaces an address of ours
+	obstructed                         // external-dns does not create the record, if it manages the type of the other record
 )
 
 // neighborhoodOf returns the neighborhood of a requested record, and the record of another program that causes it.
@@ -72,9 +72,9 @@ func mayJoin(typ string, foreign *backend.RRset, zone string) bool {
 
 // separateFromForeign adds besideSuffix to the addresses that external-dns would not create otherwise.
 //
-// The first address of a name only gets it after external-dns has had one synchronization to create the record. Most installations never
-// need the suffix, and a registry outside the zone, which the configuration may fail to mention, would store it. A further address cannot
-// wait, because external-dns would delete the one that it replaces.
+// The first address of a name gets the suffix only after external-dns has had one synchronization to create the record.
+// Most installations never need the suffix, and a registry outside the zone, which the configuration may fail to mention, would store it.
+// A further address cannot wait, because external-dns would delete the one that it replaces.
 func (a *adjusting) separateFromForeign(out []*endpoint.Endpoint) error {
 	return parallel.InChunks(len(out), func(_, from, to int) {
 		for _, e := range out[from:to] {

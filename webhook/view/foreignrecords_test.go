@@ -17,26 +17,26 @@ import (
 
 // withForeignShop returns an external-dns that manages many types, in zones where another program has a record at shopHost.
 func withForeignShop(t *testing.T, s setup, record string) *externalDNS {
-	l := withOwnershipNames(t, ownership.Config{})
-	l.config.ManagedDNSRecordTypes = []string{"A", "AAAA", "CNAME", "TXT", "MX", "NS"}
-	l.configure(t, s)
+	dns := withOwnershipNames(t, ownership.Config{})
+	dns.config.ManagedDNSRecordTypes = []string{"A", "AAAA", "CNAME", "TXT", "MX", "NS"}
+	dns.configure(t, s)
 	typ, value, _ := strings.Cut(record, " ")
 	set := backend.RRset{Key: backend.Key{Name: shopHost, Type: typ}, TTL: time.Hour, Values: []string{value}}
-	for _, zone := range l.zones {
+	for _, zone := range dns.zones {
 		zone.(*memory.Backend).Put("example.org", set)
 	}
-	return l
+	return dns
 }
 
 // checkShopRecords checks that all views have exactly the foreign record, and our records with their ownership records.
-func (l *externalDNS) checkShopRecords(t *testing.T, foreign string, own ...string) {
+func (dns *externalDNS) checkShopRecords(t *testing.T, foreign string, own ...string) {
 	t.Helper()
 	want := []string{foreign}
 	for _, record := range own {
-		want = append(want, record, l.own.TextName(shopHost, strings.Fields(record)[0]))
+		want = append(want, record, dns.webhookRegistry.TextName(shopHost, strings.Fields(record)[0]))
 	}
 	slices.Sort(want)
-	for name, zone := range l.zones {
+	for name, zone := range dns.zones {
 		listed, err := zone.List(t.Context(), "example.org")
 		if err != nil {
 			t.Fatal(err)
@@ -51,14 +51,14 @@ func (l *externalDNS) checkShopRecords(t *testing.T, foreign string, own ...stri
 		}
 		slices.Sort(got)
 		if !slices.Equal(got, want) {
-			t.Errorf("view %s has %q, want %q\n%s", name, got, want, l.rig.log)
+			t.Errorf("view %s has %q, want %q\n%s", name, got, want, dns.rig.log)
 		}
 	}
 }
 
-func (l *externalDNS) checkShopState(t *testing.T, want view.State) {
+func (dns *externalDNS) checkShopState(t *testing.T, want view.State) {
 	t.Helper()
-	for _, n := range l.rig.Explain(shopHost) {
+	for _, n := range dns.rig.Explain(shopHost) {
 		if n.State != want {
 			t.Errorf("in view %s, the name is %s (%s), want %s", n.View, n.State, n.Why, want)
 		}
@@ -67,46 +67,46 @@ func (l *externalDNS) checkShopState(t *testing.T, want view.State) {
 
 func TestAddressesArePublishedBesideForeignRecords(t *testing.T) {
 	for foreign, s := range map[string]setup{"TXT v=spf1 -all": one(), "MX 10 mx.example.net": twoViewsWith(policy.Names{})} {
-		onBothPaths(t, foreign, func(t *testing.T, plain bool) {
-			l := withForeignShop(t, s, foreign)
-			l.plain = plain
-			l.setObjects([]object{shopOf("a", "A", "203.0.113.1")})
-			l.synchronize(t)
-			l.checkShopState(t, view.Waiting)
-			l.synchronize(t)
-			l.checkShopRecords(t, foreign, "A 203.0.113.1")
-			l.settle(t)
-			l.checkShopState(t, view.Published)
+		onBothPaths(t, foreign, func(t *testing.T, readsOwnership bool) {
+			dns := withForeignShop(t, s, foreign)
+			dns.readsOwnership = readsOwnership
+			dns.setObjects([]object{shopOf("a", "A", "203.0.113.1")})
+			dns.synchronize(t)
+			dns.checkShopState(t, view.Waiting)
+			dns.synchronize(t)
+			dns.checkShopRecords(t, foreign, "A 203.0.113.1")
+			dns.settle(t)
+			dns.checkShopState(t, view.Published)
 
-			l.setObjects([]object{shopOf("a", "AAAA", "2001:db8::1")})
-			l.synchronize(t)
-			l.checkShopRecords(t, foreign, "AAAA 2001:db8::1")
+			dns.setObjects([]object{shopOf("a", "AAAA", "2001:db8::1")})
+			dns.synchronize(t)
+			dns.checkShopRecords(t, foreign, "AAAA 2001:db8::1")
 
-			l.setObjects([]object{shopOf("a", "A", "203.0.113.1"), shopOf("a", strings.Fields(foreign)[0], "20 other.example.net")})
-			l.settle(t)
-			l.checkShopRecords(t, foreign, "A 203.0.113.1")
-			l.checkShopState(t, view.LeftAlone)
+			dns.setObjects([]object{shopOf("a", "A", "203.0.113.1"), shopOf("a", strings.Fields(foreign)[0], "20 other.example.net")})
+			dns.settle(t)
+			dns.checkShopRecords(t, foreign, "A 203.0.113.1")
+			dns.checkShopState(t, view.LeftAlone)
 
-			l.setObjects(nil)
-			l.settle(t)
-			l.checkShopRecords(t, foreign)
+			dns.setObjects(nil)
+			dns.settle(t)
+			dns.checkShopRecords(t, foreign)
 		})
 	}
 }
 
 func TestAddressBesideAForeignRecordSurvivesTheCacheOfExternalDNS(t *testing.T) {
 	const foreign = "TXT v=spf1 -all"
-	l := withForeignShop(t, one(), foreign)
-	l.config.TXTCacheInterval = time.Hour
+	dns := withForeignShop(t, one(), foreign)
+	dns.config.TXTCacheInterval = time.Hour
 	var err error
-	if l.customRegistry, err = txt.New(&l.config, l); err != nil {
+	if dns.customRegistry, err = txt.New(&dns.config, dns); err != nil {
 		t.Fatal(err)
 	}
-	l.setObjects([]object{shopOf("a", "A", "203.0.113.1")})
-	l.synchronize(t)
+	dns.setObjects([]object{shopOf("a", "A", "203.0.113.1")})
+	dns.synchronize(t)
 	for range 4 {
-		l.synchronize(t)
-		l.checkShopRecords(t, foreign, "A 203.0.113.1")
+		dns.synchronize(t)
+		dns.checkShopRecords(t, foreign, "A 203.0.113.1")
 	}
 }
 
@@ -121,13 +121,13 @@ func TestNamesThatForeignRecordsObstructAreLeft(t *testing.T) {
 		"NS ns.example.net":       {ipv4},
 		"TXT v=spf1 -all":         {shopOf("a", "CNAME", "lb.example.net")},
 	} {
-		onBothPaths(t, foreign, func(t *testing.T, plain bool) {
-			l := withForeignShop(t, one(), foreign)
-			l.plain = plain
-			l.setObjects(objects)
-			l.settle(t)
-			l.checkShopRecords(t, foreign)
-			l.checkShopState(t, view.LeftAlone)
+		onBothPaths(t, foreign, func(t *testing.T, readsOwnership bool) {
+			dns := withForeignShop(t, one(), foreign)
+			dns.readsOwnership = readsOwnership
+			dns.setObjects(objects)
+			dns.settle(t)
+			dns.checkShopRecords(t, foreign)
+			dns.checkShopState(t, view.LeftAlone)
 		})
 	}
 }
@@ -139,13 +139,13 @@ func TestObjectsCannotUseTheSetIdentifierForForeignRecords(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l := withOwnershipNames(t, ownership.Config{})
-	l.zones["public"] = zone
-	l.configure(t, one())
+	dns := withOwnershipNames(t, ownership.Config{})
+	dns.zones["public"] = zone
+	dns.configure(t, one())
 	o := shopOf("a", "A", "203.0.113.1")
 	o.claim.SetIDs = []string{"~spokedns-beside"}
 	o.endpoints[0].SetIdentifier = o.claim.SetIDs[0]
-	l.setObjects([]object{o})
-	l.settle(t)
-	l.checkShopState(t, view.Refused)
+	dns.setObjects([]object{o})
+	dns.settle(t)
+	dns.checkShopState(t, view.Refused)
 }

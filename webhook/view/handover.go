@@ -69,7 +69,7 @@ func (a *adjusting) hasOutdatedNamespace(e *endpoint.Endpoint) bool {
 // keptName is a name whose records are only in the response so that external-dns does not delete them.
 type keptName struct {
 	hostKey
-	namespace string // if it is set, this only applies to the records that are labelled with this namespace
+	namespace string // limits the entry to the records that are labelled with this namespace; "" means all records
 }
 
 // keptUnchanged returns the names that are held or refused.

@@ -35,24 +35,24 @@ func twoViewsWith(names policy.Names) setup {
 
 // withOldShop returns an external-dns that has published shopHost for namespace old.
 func withOldShop(t *testing.T, s setup) *externalDNS {
-	l := withOwnershipNames(t, ownership.Config{})
-	l.configure(t, s)
-	l.setObjects([]object{shopOf("old", "A", "203.0.113.1")})
-	l.settle(t)
-	return l
+	dns := withOwnershipNames(t, ownership.Config{})
+	dns.configure(t, s)
+	dns.setObjects([]object{shopOf("old", "A", "203.0.113.1")})
+	dns.settle(t)
+	return dns
 }
 
-func (l *externalDNS) checkShopNamespace(t *testing.T, want string) {
+func (dns *externalDNS) checkShopNamespace(t *testing.T, want string) {
 	t.Helper()
-	for _, n := range l.rig.Explain(shopHost) {
+	for _, n := range dns.rig.Explain(shopHost) {
 		if ownership.Namespace(n.Object) != want {
-			t.Errorf("view %s has the name for %q, want namespace %s\n%s", n.View, n.Object, want, l.rig.log)
+			t.Errorf("view %s has the name for %q, want namespace %s\n%s", n.View, n.Object, want, dns.rig.log)
 		}
 	}
 }
 
 // onBothPaths runs a test in simulated time, for an external-dns that receives labels, and for one that reads the ownership records.
-func onBothPaths(t *testing.T, name string, test func(t *testing.T, plain bool)) {
+func onBothPaths(t *testing.T, name string, test func(t *testing.T, readsOwnership bool)) {
 	for _, path := range []string{"/labels", "/records"} {
 		t.Run(name+path, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { test(t, path == "/records") })
@@ -88,45 +88,45 @@ func TestOwnershipRecordFollowsTheNamespace(t *testing.T) {
 		{name: "another owner", owner: "other", address: "203.0.113.1", setup: exclusive, want: "old"},
 		{name: "dry run", owner: "me", address: "203.0.113.1", setup: dryRun, want: "old"},
 	} {
-		onBothPaths(t, c.name, func(t *testing.T, plain bool) {
-			l := withOldShop(t, exclusive)
-			l.plain = plain
-			l.config.TXTOwnerID = c.owner
-			l.configure(t, c.setup)
-			l.setObjects([]object{shopOf("new", "A", c.address)})
-			l.settle(t)
-			l.checkShopNamespace(t, c.want)
+		onBothPaths(t, c.name, func(t *testing.T, readsOwnership bool) {
+			dns := withOldShop(t, exclusive)
+			dns.readsOwnership = readsOwnership
+			dns.config.TXTOwnerID = c.owner
+			dns.configure(t, c.setup)
+			dns.setObjects([]object{shopOf("new", "A", c.address)})
+			dns.settle(t)
+			dns.checkShopNamespace(t, c.want)
 		})
 	}
 }
 
 func TestRefusedNamespaceDoesNotGetTheOwnershipRecord(t *testing.T) {
-	l := withOldShop(t, twoViewsWith(policy.Names{}))
-	l.configure(t, twoViewsWith(policy.Names{Allow: []policy.Grant{}}))
-	l.setObjects([]object{shopOf("new", "A", "203.0.113.1"), shopOf("old", "A", "203.0.113.1")})
-	l.settle(t)
-	l.checkShopNamespace(t, "old")
+	dns := withOldShop(t, twoViewsWith(policy.Names{}))
+	dns.configure(t, twoViewsWith(policy.Names{Allow: []policy.Grant{}}))
+	dns.setObjects([]object{shopOf("new", "A", "203.0.113.1"), shopOf("old", "A", "203.0.113.1")})
+	dns.settle(t)
+	dns.checkShopNamespace(t, "old")
 }
 
 func TestFormerNamespaceDoesNotGetTheNameBack(t *testing.T) {
-	l := withOldShop(t, twoViewsWith(policy.Names{Exclusive: true}))
+	dns := withOldShop(t, twoViewsWith(policy.Names{Exclusive: true}))
 	former := shopOf("old", "A", "203.0.113.66")
 	current := shopOf("new", "A", "203.0.113.1")
-	l.setObjects([]object{current})
-	l.settle(t)
-	l.setObjects([]object{former, current})
-	l.settle(t)
-	l.checkShopNamespace(t, "new")
+	dns.setObjects([]object{current})
+	dns.settle(t)
+	dns.setObjects([]object{former, current})
+	dns.settle(t)
+	dns.checkShopNamespace(t, "new")
 }
 
 func TestOwnershipRecordDoesNotFollowUnwatchedObjects(t *testing.T) {
-	l := withOldShop(t, twoViewsWith(policy.Names{Allow: []policy.Grant{{Hosts: []string{"*"}}}}))
+	dns := withOldShop(t, twoViewsWith(policy.Names{Allow: []policy.Grant{{Hosts: []string{"*"}}}}))
 	o := shopOf("new", "A", "203.0.113.1")
 	o.claim.Hosts = nil
 	o.endpoints[0].Labels["resource"] = claim.Ref{Kind: "pod", Namespace: "new", Name: "shop"}.String()
-	l.setObjects([]object{o})
-	l.settle(t)
-	l.checkShopNamespace(t, "old")
+	dns.setObjects([]object{o})
+	dns.settle(t)
+	dns.checkShopNamespace(t, "old")
 }
 
 func TestClustersWithOneOwnerIDStopRewritingTheNamespace(t *testing.T) {
@@ -137,8 +137,8 @@ func TestClustersWithOneOwnerIDStopRewritingTheNamespace(t *testing.T) {
 	second.configure(t, s)
 	second.setObjects([]object{shopOf("new", "A", "203.0.113.1")})
 	for round := range 8 {
-		for _, l := range []*externalDNS{second, first} {
-			if changes := l.synchronize(t); changes != nil && round > 3 {
+		for _, dns := range []*externalDNS{second, first} {
+			if changes := dns.synchronize(t); changes != nil && round > 3 { // a webhook stops after it has made the same change three times
 				t.Fatalf("round %d still plans\n%s", round, describe(changes))
 			}
 		}
@@ -146,14 +146,14 @@ func TestClustersWithOneOwnerIDStopRewritingTheNamespace(t *testing.T) {
 }
 
 func TestOwnershipRecordOfASharedNameFollowsTheNamespace(t *testing.T) {
-	onBothPaths(t, "shared", func(t *testing.T, plain bool) {
+	onBothPaths(t, "shared", func(t *testing.T, readsOwnership bool) {
 		s := one()
 		s.names.Exclusive = true
 		s.views[0].Rules = []policy.Rule{{Action: policy.Keep, Share: &policy.Share{Mode: policy.ShareAll}}}
 		all := sharingClusters(t, "blue", "green")
 		for _, namespaces := range [][]string{{"old", "other"}, {"new", "other"}, {"new", "next"}} {
 			for i, address := range []string{"203.0.113.1", "203.0.113.2"} {
-				all[i].plain = plain
+				all[i].readsOwnership = readsOwnership
 				all[i].configure(t, s)
 				all[i].setObjects([]object{shopOf(namespaces[i], "A", address)})
 				all[i].runCycle(t)

@@ -48,16 +48,16 @@ func (p *Provider) Health() Health {
 	memberships := p.zones.Zoning().Of
 	for _, v := range p.views.All {
 		b := BackendHealth{View: v.Name, Kind: v.BackendName}
-		for at, m := range memberships {
+		for at, membership := range memberships {
 			if at.View != v {
 				continue
 			}
 			b.Zones++
-			if m.Waits != "" {
+			if membership.Waits != "" {
 				b.Waits++
 			}
 			since, why := p.zones.Trouble(at)
-			isEarliest := b.Broken == "" || since < b.Broken
+			isEarliest := b.Broken == "" || since < b.Broken // compares texts such as "unreachable since 2026-11-21 02:52:10 UTC"
 			if since != "" && isEarliest {
 				b.Broken, b.Why = since, why
 			}

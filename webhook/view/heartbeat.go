@@ -17,7 +17,7 @@ import (
 // heartbeats is the state of this installation's own heartbeats. The keys of its maps are a view and a zone.
 type heartbeats struct {
 	announcers map[hostKey]*share.Announcer
-	listAfter  time.Time // a failed listing is not repeated before
+	listAfter  time.Time // the earliest time at which a failed listing is repeated
 
 	mu       sync.Mutex
 	problems map[hostKey]string // why the heartbeat of a zone is not written
@@ -60,7 +60,7 @@ func (p *Provider) updateHeartbeats(ctx context.Context) error {
 
 	limited, cancel := withHalfTime(ctx)
 	defer cancel()
-	snapshot, err := p.zones.List(limited, false)
+	snapshot, err := p.zones.List(limited, sameZones)
 	if err != nil {
 		p.heartbeats.listAfter = time.Now().Add(time.Minute)
 	}
@@ -76,7 +76,8 @@ func (p *Provider) dueHeartbeats(ctx context.Context, snapshot *zones.Snapshot) 
 	cluster, err := p.config.Cluster(ctx)
 	own := share.Installation{Owner: p.config.Registry.Owner(), Cluster: cluster, Version: p.config.Version, LastSeen: time.Now()}
 	isDrained := p.config.rails().EmptiesZones() && p.recordsDrained() == nil
-	p.heartbeats.forget(func(zone hostKey) bool { return snapshot.At(p.views.ByName[zone.view].In(zone.name), 0) == nil })
+	isUnlisted := func(zone hostKey) bool { return listingOf(snapshot, p.views.ByName[zone.view].In(zone.name)) == nil }
+	p.heartbeats.forget(isUnlisted)
 
 	for i := range snapshot.Contents {
 		content := &snapshot.Contents[i]
@@ -93,7 +94,8 @@ func (p *Provider) dueHeartbeats(ctx context.Context, snapshot *zones.Snapshot) 
 		switch {
 		case len(changes) > 0:
 			updates = append(updates, &sharedUpdate{ViewZone: content.ViewZone, changes: changes})
-		case why != "", time.Since(existing.LastSeen) < share.ShortestInterval:
+		case why != "" || time.Since(existing.LastSeen) < share.ShortestInterval:
+			// With a recent heartbeat, an empty why clears the earlier problem.
 			p.noteHeartbeat(ctx, content.ViewZone, reasonOwnerIDInUse, why)
 		}
 	}

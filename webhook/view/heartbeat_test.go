@@ -10,6 +10,8 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
+const heartbeatOn, heartbeatOff = true, false
+
 func setHeartbeat(on bool, spokes ...*spoke) {
 	for _, s := range spokes {
 		s.heartbeat = on
@@ -17,6 +19,7 @@ func setHeartbeat(on bool, spokes ...*spoke) {
 	}
 }
 
+// owners returns a line for each owner in the internal view: its ID, number of names, state and version.
 func (s *spoke) owners() string {
 	var all []string
 	for _, o := range s.rig.Names(view.Query{View: "internal"}).Owners {
@@ -33,7 +36,7 @@ func TestEverySpokeListsAllOwners(t *testing.T) {
 			return fmt.Sprint(third.rig.counter(t, "spokedns_silent_owner_names", "view", "internal"))
 		}
 
-		setHeartbeat(true, first, second)
+		setHeartbeat(heartbeatOn, first, second)
 		first.request("a public www 10.1.0.1", "a internal wiki 10.1.0.1")
 		third.request("a internal old 10.3.0.1")
 		runSpokes(2*time.Hour, all...)
@@ -44,7 +47,7 @@ func TestEverySpokeListsAllOwners(t *testing.T) {
 			t.Errorf("%v heartbeats were written in two hours, want 6 to 8", n)
 		}
 
-		setHeartbeat(false, second)
+		setHeartbeat(heartbeatOff, second)
 		runSpokes(time.Hour, second, third)
 		check(t, "owners after an hour", third.owners(), "spoke-1 2 late 1.2.3", "spoke-3 1 unknown")
 		check(t, "silent names after an hour", silent(), "0")
@@ -63,7 +66,7 @@ func TestACopiedOwnerIDDeletesNothingWhileTheFirstClusterRuns(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			all := startSpokes(t, "spoke-1", "spoke-1")
 			first, copied := all[0], all[1]
-			setHeartbeat(true, first)
+			setHeartbeat(heartbeatOn, first)
 			setHeartbeat(copyHasTheSetting, copied)
 			first.request("a public www 10.1.0.1", "a public wiki 10.1.0.1", "a public old 10.1.0.1")
 			copied.request("a public new 10.2.0.1", "a internal wiki 10.1.0.1")
@@ -73,7 +76,7 @@ func TestACopiedOwnerIDDeletesNothingWhileTheFirstClusterRuns(t *testing.T) {
 			runSpokes(30*time.Minute, copied)
 			copied.expect("www", hubAddress, "10.1.0.1")
 			copied.expect("wiki", hubAddress, "10.1.0.1")
-			copied.expect("old", "", "")
+			copied.expect("old", noAddress, noAddress)
 			copied.expectNote(`another cluster has a heartbeat with the same owner ID "spoke-1"`)
 			check(t, "deletions", fmt.Sprint(copied.rig.counter(t, "spokedns_changes_total", "op", "delete")), "0")
 		})
@@ -84,27 +87,27 @@ func TestARebuiltClusterUpdatesAtOnceAndDeletesLater(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := startSpokes(t, "spoke-1", "spoke-1")
 		former, rebuilt := all[0], all[1]
-		setHeartbeat(true, all...)
+		setHeartbeat(heartbeatOn, all...)
 		former.request("a public www 10.1.0.1", "a public old 10.1.0.1")
 		rebuilt.request("a public www 10.2.0.1")
 		rebuilt.expect("www", hubAddress, "10.2.0.1")
 		rebuilt.expect("old", hubAddress, "10.1.0.1")
 		runSpokes(70*time.Minute, rebuilt)
-		rebuilt.expect("old", "", "")
-		rebuilt.expectNote("")
+		rebuilt.expect("old", noAddress, noAddress)
+		rebuilt.expectNote(noNotes)
 	})
 }
 
 func TestAFailingHeartbeatIsReported(t *testing.T) {
 	withTwoSpokes(t, func(_ *testing.T, s, _ *spoke) {
-		setHeartbeat(true, s)
+		setHeartbeat(heartbeatOn, s)
 		public := s.failIn("public")
-		public.set(nil, errDown)
+		public.failApply(errDown)
 		runSpokes(time.Minute, s)
 		s.expectNote("view public, zone example.org: the heartbeat _clusters.")
-		public.set(nil, nil)
+		public.repair()
 		runSpokes(3*time.Minute, s)
-		s.expectNote("")
+		s.expectNote(noNotes)
 	})
 }
 
@@ -115,7 +118,7 @@ func TestADrainEndsWithTheHeartbeat(t *testing.T) {
 		for _, s := range all {
 			s.change = func(c *view.Config) { c.MaxDeleteShare = 1 }
 		}
-		setHeartbeat(true, all...)
+		setHeartbeat(heartbeatOn, all...)
 		first.request("a public www 10.1.0.1")
 		copied.request()
 		if err := copied.rig.Drained(); err == nil || !strings.Contains(err.Error(), "nothing is deleted") {

@@ -16,7 +16,7 @@ import (
 // has.
 func TestApplyWhileAnotherViewIsDown(t *testing.T) {
 	var all []*flaky
-	s := two()
+	s := twoViews()
 	s.wrap = func(b backend.Backend) backend.Backend {
 		all = append(all, &flaky{Backend: b})
 		return all[len(all)-1]
@@ -25,13 +25,14 @@ func TestApplyWhileAnotherViewIsDown(t *testing.T) {
 	r.apply(t, plan.Changes{Create: eps{in("public", a("www.example.org", "192.0.2.1")), in("public", owner("them", "A", "www.example.org"))}})
 	r.records(t)
 	r.apply(t, plan.Changes{Create: eps{in("public", a("x.example.org", "192.0.2.1"))}})
-	all[1].set(errDown, errDown)
+	internal := all[1]
+	internal.failAll(errDown)
 	_ = r.Apply(t.Context(), &plan.Changes{
 		Create:    []*endpoint.Endpoint{in("public", a("new.example.org", "192.0.2.9"))},
 		UpdateOld: []*endpoint.Endpoint{in("public", owner("us", "A", "www.example.org"))},
 		UpdateNew: []*endpoint.Endpoint{in("public", owner("us", "A", "www.example.org"))},
 	}) // the ownership record causes a conflict
-	all[1].set(nil, nil)
+	internal.repair()
 	if got := lines(r.records(t)); !strings.Contains(got, "new.example.org") {
 		t.Errorf("the other changes were not made:\n%s", got)
 	}
@@ -40,8 +41,8 @@ func TestApplyWhileAnotherViewIsDown(t *testing.T) {
 // Addresses change twice while one view cannot be reached.
 func TestReaddressWhileAnotherViewIsDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		in := withReaddressingSetup(t, two())
-		s := two()
+		in := withReaddressingSetup(t, twoViews())
+		s := twoViews()
 		down := &flaky{Backend: in.zones["internal"]}
 		in.zones["internal"] = down
 		s.change = func(c *view.Config) {
@@ -53,12 +54,12 @@ func TestReaddressWhileAnotherViewIsDown(t *testing.T) {
 		in.readdress(t)
 		in.synchronize(t)
 		in.rig.records(t)
-		down.set(errDown, errDown)
+		down.failAll(errDown)
 		for _, address := range []string{"203.0.113.2", "203.0.113.3"} {
 			in.replace([]object{in.ingress("www", "www.example.org", address)})
 			_, _ = in.webhook.Readdress(t.Context()) // the error is about the other view
 		}
-		down.set(nil, nil)
+		down.repair()
 		if got := lines(in.rig.records(t)); !strings.Contains(got, "203.0.113.3 (public)") {
 			t.Errorf("the reachable view has\n%s", got)
 		}

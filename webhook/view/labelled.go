@@ -11,11 +11,11 @@ import (
 
 // Labelled are the existing records with the labels in their ownership records; see Provider.Labelled.
 type Labelled struct {
-	views    *zones.Views
-	records  *zones.Records
-	replaced *replaced
-	names    *labelledNames
-	plain    bool // see WithOwnershipRecords
+	views         *zones.Views
+	records       *zones.Records
+	replaced      *replaced      // the manually replaced records, or nil
+	names         *labelledNames // the names whose owner may have to be migrated, or nil
+	withOwnership bool           // All yields the ownership records instead of their labels
 }
 
 func (p *Provider) labelled(s *zones.Snapshot) Labelled {
@@ -30,7 +30,7 @@ func (l Labelled) label(e *endpoint.Endpoint) {
 
 // WithOwnershipRecords returns the same records as Provider.Records has them: with ownership records instead of their labels.
 func (l Labelled) WithOwnershipRecords() Labelled {
-	l.plain = true
+	l.withOwnership = true
 	return l
 }
 
@@ -48,7 +48,7 @@ func (l Labelled) Len() int {
 // FindOwners looks up the owners of the records in advance, so that later calls of All are faster.
 func (l Labelled) FindOwners() {
 	if l.records != nil {
-		l.records.Labelled()
+		l.records.Labelled() // remembers the owners
 	}
 }
 
@@ -60,8 +60,8 @@ func (l Labelled) All() iter.Seq[*endpoint.Endpoint] {
 	var all iter.Seq[*endpoint.Endpoint]
 	if l.replaced != nil {
 		all = slices.Values(l.records.Endpoints())
-	} else if !l.plain {
-		all = l.records.Labelled()
+	} else if !l.withOwnership {
+		all = l.records.Labelled() // nil if labels cannot replace the ownership records
 	}
 	if all == nil {
 		all = l.records.All()

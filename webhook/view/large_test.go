@@ -49,7 +49,7 @@ func TestMemoryOfALargeApply(t *testing.T) {
 	h := extdns.Handler(r, extdns.Options{Budget: time.Hour}, slog.New(slog.DiscardHandler))
 	labels := `"labels":{"owner":"me","resource":"` + strings.Repeat("x", 1600) + `","ownedRecord":"`
 	list := func(to io.Writer, name, address string) {
-		fmt.Fprintf(to, `%q:[null`, name)
+		fmt.Fprintf(to, `%q:[null`, name) // null is ignored, and lets each endpoint begin with a comma
 		for i := range names {
 			fmt.Fprintf(to, `,{"dnsName":"host%d.example.org","targets":[%q],"recordType":"A","recordTTL":300,%s"}}`, i, address, labels)
 		}
@@ -95,7 +95,8 @@ func TestMemoryOfALargeApply(t *testing.T) {
 		list(to, "updateNew", "203.0.113.20")
 		fmt.Fprint(to, "}")
 	})
-	if size <= 64<<20 {
+	const defaultMaxBody = 64 << 20
+	if size <= defaultMaxBody {
 		t.Errorf("the request has %d bytes only", size)
 	}
 	if got := (w.inUse - before) / names; w.inUse < before || got > maxBytes {

@@ -74,7 +74,7 @@ func TestSecondRunPlansNothing(t *testing.T) {
 	differentZones := func() setup {
 		return setup{views: []policy.View{{Name: "a", Zones: []string{"example.org"}}, {Name: "b", Zones: []string{"sub.example.org"}}}}
 	}
-	for name, s := range map[string]func() setup{"one view": one, "two views": two, "two zones": differentZones} {
+	for name, s := range map[string]func() setup{"one view": one, "two views": twoViews, "two zones": differentZones} {
 		t.Run(name, func(t *testing.T) {
 			rapid.Check(t, func(rt *rapid.T) {
 				r := start(t, s())
@@ -111,10 +111,10 @@ func TestAnAddressWaitsForItsReplacementButNotForAnUnmanagedFamily(t *testing.T)
 		record("CNAME", www, "lb.example.net"): {old},
 		record("AAAA", www, "2001:db8::1"):     nil,
 	} {
-		l := withExistingRecords(t, externaldns.Config{})
-		l.config.ManagedDNSRecordTypes = []string{"A"}
-		l.request(t, a(www, old))
-		l.request(t, requested)
-		l.wantRecord(t, requested.RecordType+" is requested", www, "A", want...)
+		dns := withExistingRecords(t, externaldns.Config{})
+		dns.config.ManagedDNSRecordTypes = []string{"A"}
+		dns.request(t, a(www, old))
+		dns.request(t, requested)
+		dns.wantRecord(t, requested.RecordType+" is requested", www, "A", want...)
 	}
 }

@@ -61,7 +61,7 @@ func (p *Provider) Names(q Query) Listing {
 		for i := range part {
 			n := &part[i]
 			total[n.state]++
-			if !k.fits(n, &q, named) {
+			if !k.matches(n, &q, named) {
 				continue
 			}
 			counts[n.state]++
@@ -102,9 +102,12 @@ type page struct {
 	found, before int
 	names         []*listed
 	last          string // the last host name that can still be on the page; "" if not known yet
-	room          int    // number of names after the last cut
+	lenAfterCut   int    // number of names after the last cut
 	more          bool   // there is a next page
 }
+
+// pagesBetweenCuts is how many pages of names add collects before it sorts them and discards the surplus.
+const pagesBetweenCuts = 4
 
 func (p *page) add(n *listed) {
 	p.found++
@@ -115,7 +118,7 @@ func (p *page) add(n *listed) {
 		p.more = true
 	default:
 		p.names = append(p.names, n)
-		if len(p.names) > p.room+4*p.limit {
+		if len(p.names) > p.lenAfterCut+pagesBetweenCuts*p.limit {
 			p.cut()
 		}
 	}
@@ -140,11 +143,11 @@ func (p *page) cut() {
 			break
 		}
 	}
-	p.room = len(p.names)
+	p.lenAfterCut = len(p.names)
 }
 
-// fits reports whether a name matches all fields of the query but State. named are the hosts that objects in Query.Namespace request.
-func (k *knowledge) fits(n *listed, q *Query, named map[string]bool) bool {
+// matches reports whether a name matches all fields of the query but State. named are the hosts that objects in Query.Namespace request.
+func (k *knowledge) matches(n *listed, q *Query, named map[string]bool) bool {
 	switch {
 	case !q.selectsZone(*n.ViewZone):
 		return false

@@ -75,12 +75,12 @@ func TestEveryNameIsOnExactlyOnePage(t *testing.T) {
 			},
 			change: func(c *view.Config) { c.Claims = complete{x} },
 		})
-		x.Watch("ingress", true, "")
+		x.Watch("ingress", kindIsRead, "")
 		type name struct{ view, host string }
-		want := map[name]view.Name{}
+		want := map[name]bool{}
 		add := func(views []string, host string) {
 			for _, v := range views {
-				want[name{v, host}] = view.Name{}
+				want[name{v, host}] = true
 			}
 		}
 
@@ -117,12 +117,13 @@ func TestEveryNameIsOnExactlyOnePage(t *testing.T) {
 		r.records(t)
 
 		all := r.pages(rt, view.Query{Limit: rapid.IntRange(1, 12).Draw(rt, "limit")})
+		seen := map[name]bool{}
 		for i, n := range all {
 			key := name{n.View, n.Host}
-			if _, expected := want[key]; !expected || want[key].Host != "" {
+			if !want[key] || seen[key] {
 				rt.Fatalf("%v is unexpected, or listed twice", key)
 			}
-			want[key] = n
+			seen[key] = true
 			if i > 0 && isListedTooLate(n, all[i-1]) {
 				rt.Fatalf("%v is listed after %s", key, all[i-1].Host)
 			}
@@ -175,11 +176,17 @@ func TestHealthReportsAnUnreachableBackend(t *testing.T) {
 			return down
 		}
 		r := start(t, s)
-		if h := r.Health(); len(h.Calls) != 0 || h.Backends[0].Broken != "" || h.Backends[0].Zones != 1 {
+		switch h := r.Health(); {
+		case len(h.Calls) != 0:
 			t.Errorf("%+v, want no recorded requests", h)
+		case h.Backends[0].Broken != "":
+			t.Errorf("%+v, want a working backend", h)
+		case h.Backends[0].Zones != 1:
+			t.Errorf("%+v, want one zone", h)
 		}
-		down.set(errDown, nil)
-		_, _ = r.Records(t.Context())
+		down.failList(errDown)
+		_, _ = r.Records(t.Context()) // fails, which Health must report
+		// Broken begins with "unreadable" or "unreachable".
 		if h := r.Health(); !strings.HasPrefix(h.Backends[0].Broken, "un") || !strings.Contains(h.Backends[0].Why, "connection refused") {
 			t.Errorf("%+v, want an unreachable backend", h)
 		}

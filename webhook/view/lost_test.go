@@ -26,15 +26,15 @@ import (
 )
 
 // putManually writes a record like another client of the zone.
-func (l *externalDNS) putManually(name, typ string, values ...string) {
-	l.zones["public"].(*memory.Backend).Put("example.org",
+func (dns *externalDNS) putManually(name, typ string, values ...string) {
+	dns.zones["public"].(*memory.Backend).Put("example.org",
 		backend.RRset{Key: backend.Key{Name: name, Type: typ}, TTL: 5 * time.Minute, Values: values})
 }
 
 // count returns how many published records contain a text.
-func (l *externalDNS) count(t *testing.T, text string) (n int) {
+func (dns *externalDNS) count(t *testing.T, text string) (n int) {
 	t.Helper()
-	for _, line := range strings.Split(l.published(t), "\n") {
+	for _, line := range strings.Split(dns.published(t), "\n") {
 		if strings.Contains(line, text) {
 			n++
 		}
@@ -43,15 +43,15 @@ func (l *externalDNS) count(t *testing.T, text string) (n int) {
 }
 
 // synchronizeFor synchronizes repeatedly for some time.
-func (l *externalDNS) synchronizeFor(t *testing.T, duration, step time.Duration) {
+func (dns *externalDNS) synchronizeFor(t *testing.T, duration, step time.Duration) {
 	t.Helper()
 	for begun := time.Now(); time.Since(begun) < duration; time.Sleep(step) {
-		l.synchronize(t)
+		dns.synchronize(t)
 	}
 }
 
 // restartWebhook starts the webhook again with another configuration.
-func (l *externalDNS) restartWebhook(t *testing.T, change func(*view.Config)) {
+func (dns *externalDNS) restartWebhook(t *testing.T, change func(*view.Config)) {
 	s := one()
 	s.change = func(c *view.Config) {
 		c.DeleteAfter, c.KeepAddresses = deleteAfter, keepAddresses
@@ -59,30 +59,30 @@ func (l *externalDNS) restartWebhook(t *testing.T, change func(*view.Config)) {
 			change(c)
 		}
 	}
-	l.webhook = view.Switch{}
-	l.configure(t, s)
+	dns.webhook = view.Switch{}
+	dns.configure(t, s)
 }
 
 // withDefaultDelaysAndFlags is withDefaultDelays with other flags of external-dns.
 func withDefaultDelaysAndFlags(t *testing.T, flags ownership.Config) *externalDNS {
 	flags.Registry, flags.TXTOwnerID = "txt", "me"
-	l, _ := withDefaultDelays(t, nil)
-	l.own = ownership.New(flags)
-	l.config.TXTPrefix = flags.TXTPrefix
-	l.config.TXTSuffix = flags.TXTSuffix
-	l.config.TXTWildcardReplacement = flags.TXTWildcardReplacement
-	l.restartWebhook(t, nil)
-	return l
+	dns, _ := withDefaultDelays(t, nil)
+	dns.webhookRegistry = ownership.New(flags)
+	dns.config.TXTPrefix = flags.TXTPrefix
+	dns.config.TXTSuffix = flags.TXTSuffix
+	dns.config.TXTWildcardReplacement = flags.TXTWildcardReplacement
+	dns.restartWebhook(t, nil)
+	return dns
 }
 
 // removeRegistry starts external-dns with --registry=noop. It only manages addresses.
-func (l *externalDNS) removeRegistry(t *testing.T) {
+func (dns *externalDNS) removeRegistry(t *testing.T) {
 	t.Helper()
-	l.config.ManagedDNSRecordTypes = []string{"A", "AAAA", "CNAME"}
-	l.own = ownership.New(ownership.Config{Registry: "noop"})
-	l.restartWebhook(t, nil)
+	dns.config.ManagedDNSRecordTypes = []string{"A", "AAAA", "CNAME"}
+	dns.webhookRegistry = ownership.New(ownership.Config{Registry: "noop"})
+	dns.restartWebhook(t, nil)
 	var err error
-	if l.customRegistry, err = noop.New(&l.config, l); err != nil {
+	if dns.customRegistry, err = noop.New(&dns.config, dns); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -118,24 +118,24 @@ func emptyZones(c *view.Config) {
 // not happen while records exist, even if their zones have just joined the view.
 func TestDrainedOnlyAfterAllRecordsAreDeleted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, _ := withDefaultDelays(t, nil)
+		dns, _ := withDefaultDelays(t, nil)
 		found := func(c *view.Config) {
 			c.Views[0].Zones = nil
 			c.Found = func() (map[string][]zonesource.Zone, error) {
 				return map[string][]zonesource.Zone{"public": {{Name: "example.org", Object: "dns/example", State: zonesource.Ready}}}, nil
 			}
 		}
-		l.restartWebhook(t, found)
-		l.setObjects(ingressesIn("a", 5))
-		l.settle(t)
+		dns.restartWebhook(t, found)
+		dns.setObjects(ingressesIn("a", 5))
+		dns.settle(t)
 		time.Sleep(time.Hour)
-		l.setObjects(nil)
-		l.restartWebhook(t, func(c *view.Config) {
+		dns.setObjects(nil)
+		dns.restartWebhook(t, func(c *view.Config) {
 			found(c)
 			emptyZones(c)
 		})
-		if changes := l.synchronize(t); changes == nil && l.count(t, "example.org") > 0 {
-			t.Errorf("external-dns finds nothing to do, and %d names exist", l.count(t, "example.org"))
+		if changes := dns.synchronize(t); changes == nil && dns.count(t, "example.org") > 0 {
+			t.Errorf("external-dns finds nothing to do, and %d names exist", dns.count(t, "example.org"))
 		}
 	})
 }
@@ -144,20 +144,20 @@ func TestDrainedOnlyAfterAllRecordsAreDeleted(t *testing.T) {
 func TestDrainDeletesAtOnce(t *testing.T) {
 	for name, before := range map[string]func(*externalDNS, []object) []object{
 		"no Gateway accepts the Routes": func(_ *externalDNS, all []object) []object { return notAccepted(all) },
-		"the kind cannot be read": func(l *externalDNS, _ []object) []object {
-			l.index.Watch("httproute", false, "forbidden")
+		"the kind cannot be read": func(dns *externalDNS, _ []object) []object {
+			dns.index.Watch("httproute", kindIsUnread, "forbidden")
 			return nil
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l, _ := withDefaultDelays(t, nil)
+				dns, _ := withDefaultDelays(t, nil)
 				all := withKind("httproute", ingressesIn("a", 3))
-				l.setObjects(all)
-				l.settle(t)
-				l.setObjects(before(l, all))
-				l.restartWebhook(t, emptyZones)
-				if got := l.publishedFor(t, "h0.a.example.org"); got > time.Minute {
+				dns.setObjects(all)
+				dns.settle(t)
+				dns.setObjects(before(dns, all))
+				dns.restartWebhook(t, emptyZones)
+				if got := dns.publishedFor(t, "h0.a.example.org"); got > time.Minute {
 					t.Errorf("a name is deleted after %v", got)
 				}
 			})
@@ -168,13 +168,13 @@ func TestDrainDeletesAtOnce(t *testing.T) {
 // A Gateway controller accepts no Route for longer than names keep their addresses. The deletion limit blocks the deletion of all of them.
 func TestMassDeletionOfRoutesThatNoGatewayAccepts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, _ := withDefaultDelays(t, nil)
+		dns, _ := withDefaultDelays(t, nil)
 		all := withKind("httproute", ingressesIn("a", 100))
-		l.setObjects(all)
-		l.settle(t)
-		l.setObjects(notAccepted(all))
-		l.synchronizeFor(t, 70*time.Minute, time.Minute)
-		if n := l.count(t, ".a.example.org"); n != 100 {
+		dns.setObjects(all)
+		dns.settle(t)
+		dns.setObjects(notAccepted(all))
+		dns.synchronizeFor(t, 70*time.Minute, time.Minute)
+		if n := dns.count(t, ".a.example.org"); n != 100 {
 			t.Errorf("%d names are left of 100", n)
 		}
 	})
@@ -183,15 +183,15 @@ func TestMassDeletionOfRoutesThatNoGatewayAccepts(t *testing.T) {
 // With --txt-suffix, deletions are compared with the records that external-dns owns, too, not with all records in the zone.
 func TestMassDeletionIsBlockedWithTXTSuffix(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := withDefaultDelaysAndFlags(t, ownership.Config{TXTSuffix: "-owner"})
+		dns := withDefaultDelaysAndFlags(t, ownership.Config{TXTSuffix: "-owner"})
 		for i := range 100 {
-			l.putManually(fmt.Sprintf("hand%d.example.org", i), "A", "10.9.9.9")
+			dns.putManually(fmt.Sprintf("hand%d.example.org", i), "A", "10.9.9.9")
 		}
-		l.setObjects(ingressesIn("a", 60))
-		l.settle(t)
-		l.setObjects(nil)
-		l.synchronizeFor(t, 2*time.Minute, time.Second)
-		if n := l.count(t, ".a.example.org"); n != 60 {
+		dns.setObjects(ingressesIn("a", 60))
+		dns.settle(t)
+		dns.setObjects(nil)
+		dns.synchronizeFor(t, 2*time.Minute, time.Second)
+		if n := dns.count(t, ".a.example.org"); n != 60 {
 			t.Errorf("%d names are left of 60", n)
 		}
 	})
@@ -201,15 +201,15 @@ func TestMassDeletionIsBlockedWithTXTSuffix(t *testing.T) {
 // objects.
 func TestNamesOfARemovedSourceAreKept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, _ := withDefaultDelays(t, nil)
+		dns, _ := withDefaultDelays(t, nil)
 		services := withKind("service", ingressesIn("a", 12))
 		ingresses := ingressesIn("b", 30)
-		l.setObjects(slices.Concat(services, ingresses))
-		l.settle(t)
-		l.setObjects(ingresses)
-		l.index.Watch("service", false, claim.NotWanted)
-		l.synchronizeFor(t, 2*time.Minute, time.Second)
-		if n := l.count(t, ".a.example.org"); n != 12 {
+		dns.setObjects(slices.Concat(services, ingresses))
+		dns.settle(t)
+		dns.setObjects(ingresses)
+		dns.index.Watch("service", kindIsUnread, claim.NotWanted)
+		dns.synchronizeFor(t, 2*time.Minute, time.Second)
+		if n := dns.count(t, ".a.example.org"); n != 12 {
 			t.Errorf("%d names are left of 12", n)
 		}
 	})
@@ -218,15 +218,15 @@ func TestNamesOfARemovedSourceAreKept(t *testing.T) {
 // Records with set identifiers are kept like all others, even if another record exists at their names.
 func TestMassDeletionOfRecordsWithSetIdentifiers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, _ := withDefaultDelays(t, nil)
+		dns, _ := withDefaultDelays(t, nil)
 		limits := memory.Everything()
 		limits.SetIDs = true
 		zone, err := memory.New(memory.Config{Zones: []string{"example.org"}, Limits: limits})
 		if err != nil {
 			t.Fatal(err)
 		}
-		l.zones["public"] = zone
-		l.restartWebhook(t, nil)
+		dns.zones["public"] = zone
+		dns.restartWebhook(t, nil)
 		var kept, deleted []object
 		for i := range 60 {
 			for _, id := range []string{"blue", "green", "grey"} {
@@ -241,11 +241,11 @@ func TestMassDeletionOfRecordsWithSetIdentifiers(t *testing.T) {
 			}
 		}
 
-		l.setObjects(slices.Concat(kept, deleted))
-		l.settle(t)
-		l.setObjects(kept)
-		l.synchronize(t)
-		if n := l.count(t, "10.0.0.1"); n != 180 {
+		dns.setObjects(slices.Concat(kept, deleted))
+		dns.settle(t)
+		dns.setObjects(kept)
+		dns.synchronize(t)
+		if n := dns.count(t, "10.0.0.1"); n != 180 {
 			t.Errorf("%d records are left of 180", n)
 		}
 	})
@@ -254,13 +254,13 @@ func TestMassDeletionOfRecordsWithSetIdentifiers(t *testing.T) {
 // With --txt-wildcard-replacement, the owner of a wildcard is found in its ownership record, too.
 func TestWildcardWithReplacementIsDeleted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := withDefaultDelaysAndFlags(t, ownership.Config{TXTPrefix: "_owner-%{record_type}.", TXTWildcardReplacement: "any"})
+		dns := withDefaultDelaysAndFlags(t, ownership.Config{TXTPrefix: "_owner-%{record_type}.", TXTWildcardReplacement: "any"})
 		wild := withKind("httproute", []object{ingressFor("", "*.apps.example.org")})
-		l.setObjects(slices.Concat(ingressesIn("a", 5), wild))
-		l.settle(t)
-		l.setObjects(ingressesIn("a", 5))
-		l.index.Watch("httproute", false, "")
-		if got := l.publishedFor(t, "*.apps.example.org"); got > 2*time.Minute {
+		dns.setObjects(slices.Concat(ingressesIn("a", 5), wild))
+		dns.settle(t)
+		dns.setObjects(ingressesIn("a", 5))
+		dns.index.Watch("httproute", kindIsUnread, "")
+		if got := dns.publishedFor(t, "*.apps.example.org"); got > 2*time.Minute {
 			t.Errorf("the name is deleted after %v", got)
 		}
 	})
@@ -269,15 +269,15 @@ func TestWildcardWithReplacementIsDeleted(t *testing.T) {
 // With --registry=noop, external-dns treats all records as its own. Records of types that it does not manage are not pending deletion.
 func TestUnmanagedTypesAreNotPendingDeletion(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, _ := withDefaultDelays(t, nil)
-		l.removeRegistry(t)
+		dns, _ := withDefaultDelays(t, nil)
+		dns.removeRegistry(t)
 		for i := range 25 {
-			l.putManually(fmt.Sprintf("hand%d.example.org", i), "TXT", "v=spf1 -all")
+			dns.putManually(fmt.Sprintf("hand%d.example.org", i), "TXT", "v=spf1 -all")
 		}
-		l.setObjects(ingressesIn("a", 5))
-		l.settle(t)
-		l.setObjects(ingressesIn("a", 4))
-		if got := l.publishedFor(t, "h4.a.example.org"); got == maxWait {
+		dns.setObjects(ingressesIn("a", 5))
+		dns.settle(t)
+		dns.setObjects(ingressesIn("a", 4))
+		if got := dns.publishedFor(t, "h4.a.example.org"); got == maxWait {
 			t.Error("the name is never deleted")
 		}
 	})
@@ -286,17 +286,17 @@ func TestUnmanagedTypesAreNotPendingDeletion(t *testing.T) {
 // Two external-dns instances with different owner IDs use one webhook. Each one's deletions are compared with its own records.
 func TestDeletionLimitForEachOwner(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, _ := withDefaultDelays(t, nil)
+		dns, _ := withDefaultDelays(t, nil)
 		both := func(a, b []object) {
-			l.setObjects(slices.Concat(a, b))
-			all := l.objects
-			l.config.TXTOwnerID = "other"
-			l.objects = b
-			l.synchronize(t)
-			l.config.TXTOwnerID = "me"
-			l.objects = a
-			l.synchronize(t)
-			l.objects = all
+			dns.setObjects(slices.Concat(a, b))
+			all := dns.objects
+			dns.config.TXTOwnerID = "other"
+			dns.objects = b
+			dns.synchronize(t)
+			dns.config.TXTOwnerID = "me"
+			dns.objects = a
+			dns.synchronize(t)
+			dns.objects = all
 		}
 
 		a, b := ingressesIn("a", 100), ingressesIn("z", 5)
@@ -307,7 +307,7 @@ func TestDeletionLimitForEachOwner(t *testing.T) {
 			both(a[25:], b[:4])
 			time.Sleep(time.Second)
 		}
-		if n := l.count(t, "example.org"); n != 79 {
+		if n := dns.count(t, "example.org"); n != 79 { // 75 of one owner, and 4 of the other
 			t.Errorf("%d names exist, want 79", n)
 		}
 	})
@@ -332,25 +332,25 @@ func TestOtherOwnersAreRespectedWhileAServerIsDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := one()
 		s.views = append(s.views, policy.View{Name: "second", Zones: []string{"example.org"}})
-		l, _ := withDefaultDelays(t, func(first *setup) { first.views = s.views })
-		second := &interruptible{Backend: l.zones["second"]}
-		l.zones["second"] = second
-		l.configure(t, s)
-		l.putManually("_owner-a.www.example.org", "TXT", "heritage=external-dns,external-dns/owner=old,external-dns/resource=ingress/shop/www")
-		l.setObjects([]object{ingressFor("", "www.example.org")})
+		dns, _ := withDefaultDelays(t, func(first *setup) { first.views = s.views })
+		second := &interruptible{Backend: dns.zones["second"]}
+		dns.zones["second"] = second
+		dns.configure(t, s)
+		dns.putManually("_owner-a.www.example.org", "TXT", "heritage=external-dns,external-dns/owner=old,external-dns/resource=ingress/shop/www")
+		dns.setObjects([]object{ingressFor("", "www.example.org")})
 		calls := 0
-		l.between = func() {
+		dns.beforeCall = func() {
 			calls++
 			if calls == 2 { // before Apply
 				other := endpoint.NewEndpoint("x.example.org", "A", "10.0.0.1").WithSetIdentifier("public")
-				if err := l.webhook.Apply(t.Context(), &plan.Changes{Create: eps{other}}); err != nil {
+				if err := dns.webhook.Apply(t.Context(), &plan.Changes{Create: eps{other}}); err != nil {
 					t.Fatal(err)
 				}
 				second.down = true
 			}
 		}
-		l.synchronize(t)
-		set, err := l.zones["public"].List(t.Context(), "example.org")
+		dns.synchronize(t)
+		set, err := dns.zones["public"].List(t.Context(), "example.org")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -363,16 +363,16 @@ func TestOtherOwnersAreRespectedWhileAServerIsDown(t *testing.T) {
 // With --policy=upsert-only, the names of deleted objects remain in the zone, and external-dns never requests their deletion.
 func TestNoWarningsWithUpsertOnly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, warnings := withDefaultDelays(t, nil)
-		l.setObjects(ingressesIn("a", 60))
-		l.settle(t)
-		l.setObjects(ingressesIn("a", 5))
-		upserts, err := txt.New(&l.config, l)
+		dns, warnings := withDefaultDelays(t, nil)
+		dns.setObjects(ingressesIn("a", 60))
+		dns.settle(t)
+		dns.setObjects(ingressesIn("a", 5))
+		upserts, err := txt.New(&dns.config, dns)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for range 40 {
-			if err := readAndAdjust(t.Context(), upserts, l.sourceEndpoints()); err != nil {
+			if err := readAndAdjust(t.Context(), upserts, dns.sourceEndpoints()); err != nil {
 				t.Fatal(err)
 			}
 			time.Sleep(time.Second)
@@ -397,7 +397,7 @@ func TestDeletionIsDelayedInEachView(t *testing.T) {
 		without := func(class string) []policy.Rule {
 			return []policy.Rule{{Match: policy.Match{IngressClasses: []string{class}}, Action: policy.Drop}}
 		}
-		l, _ := withDefaultDelays(t, func(s *setup) {
+		dns, _ := withDefaultDelays(t, func(s *setup) {
 			s.views = []policy.View{
 				{Name: "public", Zones: []string{"example.org"}, Rules: without("internal")},
 				{Name: "inside", Zones: []string{"example.org"}, Rules: without("public")},
@@ -407,15 +407,15 @@ func TestDeletionIsDelayedInEachView(t *testing.T) {
 		inside := ingressFor("internal", "www.example.org")
 		inside.claim.Name = "inside"
 		inside.endpoints[0].Labels[endpoint.ResourceLabelKey] = inside.claim.Ref.String()
-		l.setObjects([]object{public, inside})
-		l.settle(t)
-		if n := l.count(t, "(public)"); n != 1 {
-			t.Fatalf("the published records are\n%s", l.published(t))
+		dns.setObjects([]object{public, inside})
+		dns.settle(t)
+		if n := dns.count(t, "(public)"); n != 1 {
+			t.Fatalf("the published records are\n%s", dns.published(t))
 		}
 
-		l.setObjects([]object{inside})
-		l.synchronize(t)
-		if l.count(t, "(public)") != 1 {
+		dns.setObjects([]object{inside})
+		dns.synchronize(t)
+		if dns.count(t, "(public)") != 1 {
 			t.Error("the public name is gone at once")
 		}
 	})
@@ -430,13 +430,13 @@ func TestManualRecordsAreKept(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l, _ := withDefaultDelays(t, nil)
-				l.putManually("example.org", c.typ, c.value)
-				l.setObjects(append(ingressesIn("b", 5), ingressFor("", c.host)))
-				l.synchronizeFor(t, 2*time.Minute, time.Second)
-				l.setObjects(ingressesIn("b", 5))
-				l.synchronizeFor(t, 2*time.Minute, time.Second)
-				if !strings.Contains(lines(l.rig.records(t)), "example.org "+c.typ+" 5m0s "+c.value) {
+				dns, _ := withDefaultDelays(t, nil)
+				dns.putManually("example.org", c.typ, c.value)
+				dns.setObjects(append(ingressesIn("b", 5), ingressFor("", c.host)))
+				dns.synchronizeFor(t, 2*time.Minute, time.Second)
+				dns.setObjects(ingressesIn("b", 5))
+				dns.synchronizeFor(t, 2*time.Minute, time.Second)
+				if !strings.Contains(lines(dns.rig.records(t)), "example.org "+c.typ+" 5m0s "+c.value) {
 					t.Error("the record was deleted")
 				}
 			})
@@ -465,20 +465,20 @@ func TestDrainDeletesNamesOfObjectsWithoutAddress(t *testing.T) {
 			s.targets = map[string]policy.Target{"hub": {Static: []string{"203.0.113.10"}}}
 		}
 
-		l, _ := withDefaultDelays(t, hub)
+		dns, _ := withDefaultDelays(t, hub)
 		www := ingressFor("", "www.example.org")
-		l.setObjects([]object{www})
-		l.settle(t)
-		l.setObjects([]object{www.withoutAddress()})
+		dns.setObjects([]object{www})
+		dns.settle(t)
+		dns.setObjects([]object{www.withoutAddress()})
 		s := one()
 		hub(&s)
 		s.change = emptyZones
-		l.webhook = view.Switch{}
-		l.configure(t, s)
-		if changes := l.synchronize(t); changes == nil && l.isPublished(t, "www.example.org") {
-			t.Errorf("external-dns finds nothing to do, but the record exists:\n%s", l.published(t))
+		dns.webhook = view.Switch{}
+		dns.configure(t, s)
+		if changes := dns.synchronize(t); changes == nil && dns.isPublished(t, "www.example.org") {
+			t.Errorf("external-dns finds nothing to do, but the record exists:\n%s", dns.published(t))
 		}
-		if got := l.publishedFor(t, "www.example.org"); got > time.Minute {
+		if got := dns.publishedFor(t, "www.example.org"); got > time.Minute {
 			t.Errorf("the name is deleted after %v", got)
 		}
 	})
@@ -514,20 +514,20 @@ func TestAddressIsKeptInEachView(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l, _ := withDefaultDelays(t, inViews)
+				dns, _ := withDefaultDelays(t, inViews)
 				public := ingressFor("public", "www.example.org")
 				inside := ingressFor("internal", "www.example.org")
 				inside.claim.Name = "inside"
 				inside = inside.withAddress("A", "10.0.0.2")
-				l.setObjects([]object{public, inside})
-				l.settle(t)
-				if n := l.count(t, "(public)"); n != 1 {
-					t.Fatalf("the published records are\n%s", l.published(t))
+				dns.setObjects([]object{public, inside})
+				dns.settle(t)
+				if n := dns.count(t, "(public)"); n != 1 {
+					t.Fatalf("the published records are\n%s", dns.published(t))
 				}
-				l.setObjects([]object{change(public), inside})
-				l.synchronizeFor(t, 10*time.Minute, 10*time.Second)
-				if l.count(t, "(public)") != 1 {
-					t.Errorf("the public name is gone; log:\n%s", l.rig.log)
+				dns.setObjects([]object{change(public), inside})
+				dns.synchronizeFor(t, 10*time.Minute, 10*time.Second)
+				if dns.count(t, "(public)") != 1 {
+					t.Errorf("the public name is gone; log:\n%s", dns.rig.log)
 				}
 			})
 		})
@@ -543,22 +543,22 @@ func TestNamesOfFailedLoadBalancersAreKept(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l, _ := withDefaultDelays(t, nil)
+				dns, _ := withDefaultDelays(t, nil)
 				all := ingressesIn("a", 100)
 				if name == "Routes" {
 					all = withKind("httproute", all)
 				}
-				l.setObjects(all)
-				l.settle(t)
+				dns.setObjects(all)
+				dns.settle(t)
 				for i := range all {
 					all[i] = lose(all[i])
-					if i%10 == 9 {
-						l.setObjects(slices.Clone(all))
-						l.synchronizeFor(t, time.Minute, 10*time.Second)
+					if i%10 == 9 { // after every ten objects
+						dns.setObjects(slices.Clone(all))
+						dns.synchronizeFor(t, time.Minute, 10*time.Second)
 					}
 				}
-				l.synchronizeFor(t, 80*time.Minute, time.Minute)
-				if n := l.count(t, ".a.example.org"); n != 100 {
+				dns.synchronizeFor(t, 80*time.Minute, time.Minute)
+				if n := dns.count(t, ".a.example.org"); n != 100 {
 					t.Errorf("%d names are left of 100", n)
 				}
 			})
@@ -569,24 +569,24 @@ func TestNamesOfFailedLoadBalancersAreKept(t *testing.T) {
 // A name with a long label exists, and its ownership record is shorter than a new one would be: it has the format before v0.12, or another
 // prefix than configured. Its load balancer gets another address.
 func TestExistingLongNameIsUpdated(t *testing.T) {
-	host := strings.Repeat("x", 62) + ".example.org"
+	host := strings.Repeat("x", 62) + ".example.org" // with "a-", the label would exceed 63 characters
 	for name, c := range map[string]struct{ prefix, text string }{
 		"an ownership record from before v0.12": {"", host},
 		"a prefix that is not configured":       {"_owner-%{record_type}.", "_owner-a." + host},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l := withDefaultDelaysAndFlags(t, ownership.Config{})
-				l.config.TXTPrefix = c.prefix
+				dns := withDefaultDelaysAndFlags(t, ownership.Config{})
+				dns.config.TXTPrefix = c.prefix
 				www := ingressFor("", host)
-				l.putManually(host, "A", "10.0.0.1")
-				l.putManually(c.text, "TXT", ownershipValue(www.claim.Name))
-				l.setObjects([]object{www})
-				l.settle(t)
-				l.setObjects([]object{www.withAddress("A", "10.0.0.2")})
-				l.synchronizeFor(t, time.Minute, time.Second)
-				if l.count(t, "10.0.0.2") != 1 {
-					t.Errorf("the published records are\n%s\nlog:\n%s", l.published(t), l.rig.log)
+				dns.putManually(host, "A", "10.0.0.1")
+				dns.putManually(c.text, "TXT", ownershipValue(www.claim.Name))
+				dns.setObjects([]object{www})
+				dns.settle(t)
+				dns.setObjects([]object{www.withAddress("A", "10.0.0.2")})
+				dns.synchronizeFor(t, time.Minute, time.Second)
+				if dns.count(t, "10.0.0.2") != 1 {
+					t.Errorf("the published records are\n%s\nlog:\n%s", dns.published(t), dns.rig.log)
 				}
 			})
 		})
@@ -596,19 +596,19 @@ func TestExistingLongNameIsUpdated(t *testing.T) {
 // The load balancer of a name with a long label gets an address of the other family, whose ownership record would be too long.
 func TestLongNameIsKeptWithAnotherAddressFamily(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := withDefaultDelaysAndFlags(t, ownership.Config{})
-		l.config.ManagedDNSRecordTypes = []string{"A", "AAAA", "CNAME"}
-		host := strings.Repeat("x", 60) + ".example.org"
+		dns := withDefaultDelaysAndFlags(t, ownership.Config{})
+		dns.config.ManagedDNSRecordTypes = []string{"A", "AAAA", "CNAME"}
+		host := strings.Repeat("x", 60) + ".example.org" // a label of 63 characters has room for "a-", but not for "aaaa-"
 		www := ingressFor("", host)
-		l.setObjects([]object{www})
-		l.settle(t)
-		if !l.isPublished(t, host) {
+		dns.setObjects([]object{www})
+		dns.settle(t)
+		if !dns.isPublished(t, host) {
 			t.Fatal("the name is not published")
 		}
-		l.setObjects([]object{www.withAddress("AAAA", "fd00::1")})
-		l.synchronizeFor(t, 2*time.Minute, time.Second)
-		if !l.isPublished(t, host) {
-			t.Errorf("the record was deleted; log:\n%s", l.rig.log)
+		dns.setObjects([]object{www.withAddress("AAAA", "fd00::1")})
+		dns.synchronizeFor(t, 2*time.Minute, time.Second)
+		if !dns.isPublished(t, host) {
+			t.Errorf("the record was deleted; log:\n%s", dns.rig.log)
 		}
 	})
 }
@@ -626,13 +626,13 @@ func TestManualRecordsAreKeptWithOldOwnershipRecords(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l := withDefaultDelaysAndFlags(t, c.flags)
-				l.putManually("mail.example.org", "TXT", "v=spf1 -all")
-				l.putManually(c.text, "TXT", ownershipValue("txt"))
-				l.setObjects(ingressesIn("b", 5))
-				l.synchronizeFor(t, 2*time.Minute, time.Second)
-				if !strings.Contains(lines(l.rig.records(t)), "mail.example.org TXT 5m0s v=spf1 -all") {
-					t.Errorf("the record was deleted; log:\n%s", l.rig.log)
+				dns := withDefaultDelaysAndFlags(t, c.flags)
+				dns.putManually("mail.example.org", "TXT", "v=spf1 -all")
+				dns.putManually(c.text, "TXT", ownershipValue("txt"))
+				dns.setObjects(ingressesIn("b", 5))
+				dns.synchronizeFor(t, 2*time.Minute, time.Second)
+				if !strings.Contains(lines(dns.rig.records(t)), "mail.example.org TXT 5m0s v=spf1 -all") {
+					t.Errorf("the record was deleted; log:\n%s", dns.rig.log)
 				}
 			})
 		})
@@ -642,14 +642,14 @@ func TestManualRecordsAreKeptWithOldOwnershipRecords(t *testing.T) {
 // Only external-dns can read its encrypted ownership records. Its source is removed.
 func TestMassDeletionIsBlockedWithEncryption(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, _ := withDefaultDelays(t, nil)
-		l.config.TXTEncryptEnabled = true
-		l.config.TXTEncryptAESKey = "01234567890123456789012345678901"
-		l.setObjects(ingressesIn("a", 60))
-		l.settle(t)
-		l.setObjects(nil)
-		l.synchronizeFor(t, 2*time.Minute, 10*time.Second)
-		if n := l.count(t, ".a.example.org"); n != 60 {
+		dns, _ := withDefaultDelays(t, nil)
+		dns.config.TXTEncryptEnabled = true
+		dns.config.TXTEncryptAESKey = "01234567890123456789012345678901"
+		dns.setObjects(ingressesIn("a", 60))
+		dns.settle(t)
+		dns.setObjects(nil)
+		dns.synchronizeFor(t, 2*time.Minute, 10*time.Second)
+		if n := dns.count(t, ".a.example.org"); n != 60 {
 			t.Errorf("%d names are left of 60", n)
 		}
 	})
@@ -658,16 +658,16 @@ func TestMassDeletionIsBlockedWithEncryption(t *testing.T) {
 // Records of types that external-dns does not manage do not raise the deletion limit for the others.
 func TestMassDeletionIsBlockedWithoutRegistry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, _ := withDefaultDelays(t, nil)
-		l.removeRegistry(t)
+		dns, _ := withDefaultDelays(t, nil)
+		dns.removeRegistry(t)
 		for i := range 100 {
-			l.putManually(fmt.Sprintf("hand%d.example.org", i), "TXT", "v=spf1 -all")
+			dns.putManually(fmt.Sprintf("hand%d.example.org", i), "TXT", "v=spf1 -all")
 		}
-		l.setObjects(ingressesIn("a", 60))
-		l.settle(t)
-		l.setObjects(nil)
-		l.synchronizeFor(t, 2*time.Minute, time.Second)
-		if n := l.count(t, ".a.example.org"); n != 60 {
+		dns.setObjects(ingressesIn("a", 60))
+		dns.settle(t)
+		dns.setObjects(nil)
+		dns.synchronizeFor(t, 2*time.Minute, time.Second)
+		if n := dns.count(t, ".a.example.org"); n != 60 {
 			t.Errorf("%d names are left of 60", n)
 		}
 	})
@@ -676,18 +676,18 @@ func TestMassDeletionIsBlockedWithoutRegistry(t *testing.T) {
 // A name results from --fqdn-template, and the load balancer of its Service has no address for a while.
 func TestNameFromTemplateIsKeptWithoutAddress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, _ := withDefaultDelays(t, nil)
+		dns, _ := withDefaultDelays(t, nil)
 		shop := withKind("service", []object{ingressFor("", "shop.example.org")})[0]
 		shop.claim.Hosts = nil
-		l.setObjects(append(ingressesIn("a", 5), shop))
-		l.settle(t)
-		if !l.isPublished(t, "shop.example.org") {
+		dns.setObjects(append(ingressesIn("a", 5), shop))
+		dns.settle(t)
+		if !dns.isPublished(t, "shop.example.org") {
 			t.Fatal("the name is not published")
 		}
-		l.setObjects(append(ingressesIn("a", 5), shop.withoutAddress()))
-		l.synchronizeFor(t, 10*time.Minute, time.Second)
-		if !l.isPublished(t, "shop.example.org") {
-			t.Errorf("the record was deleted; log:\n%s", l.rig.log)
+		dns.setObjects(append(ingressesIn("a", 5), shop.withoutAddress()))
+		dns.synchronizeFor(t, 10*time.Minute, time.Second)
+		if !dns.isPublished(t, "shop.example.org") {
+			t.Errorf("the record was deleted; log:\n%s", dns.rig.log)
 		}
 	})
 }
@@ -696,7 +696,7 @@ func TestNameFromTemplateIsKeptWithoutAddress(t *testing.T) {
 func TestUnknownClassIsHeldWhileClassesCannotBeRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		classes := []string{"nginx", "internal"}
-		l, _ := withDefaultDelays(t, func(s *setup) {
+		dns, _ := withDefaultDelays(t, func(s *setup) {
 			s.names.KnownClasses = true
 			s.views[0].Rules = []policy.Rule{{Match: policy.Match{IngressClasses: []string{"internal"}}, Action: policy.Drop}}
 			first := s.change
@@ -705,15 +705,15 @@ func TestUnknownClassIsHeldWhileClassesCannotBeRead(t *testing.T) {
 				c.IngressClasses = func() []string { return classes }
 			}
 		})
-		l.setObjects([]object{ingressFor("nginx", "www.example.org"), ingressFor("internl", "secret.example.org")})
-		l.settle(t)
-		if l.isPublished(t, "secret.example.org") || !l.isPublished(t, "www.example.org") {
-			t.Fatalf("the published records are\n%s", l.published(t))
+		dns.setObjects([]object{ingressFor("nginx", "www.example.org"), ingressFor("internl", "secret.example.org")})
+		dns.settle(t)
+		if dns.isPublished(t, "secret.example.org") || !dns.isPublished(t, "www.example.org") {
+			t.Fatalf("the published records are\n%s", dns.published(t))
 		}
 
 		classes = nil
-		l.synchronize(t)
-		if l.isPublished(t, "secret.example.org") {
+		dns.synchronize(t)
+		if dns.isPublished(t, "secret.example.org") {
 			t.Error("the name is published")
 		}
 	})
@@ -728,21 +728,21 @@ func TestDeletionIsDelayedInEachViewWithoutClaims(t *testing.T) {
 				without := func(namespace string) []policy.Rule {
 					return []policy.Rule{{Match: policy.Match{Namespaces: []string{namespace}}, Action: policy.Drop}}
 				}
-				l, _ := withDefaultDelays(t, func(s *setup) {
+				dns, _ := withDefaultDelays(t, func(s *setup) {
 					s.views = []policy.View{
 						{Name: "public", Zones: []string{"example.org"}, Rules: without("internal")},
 						{Name: "inside", Zones: []string{"example.org"}, Rules: without("public")},
 					}
 				})
-				l.index.Watch("ingress", false, reason)
+				dns.index.Watch("ingress", kindIsUnread, reason)
 				public := (&instance{namespace: "public"}).ingress("www", "www.example.org", "10.0.0.1")
 				inside := (&instance{namespace: "internal"}).ingress("www", "www.example.org", "10.0.0.1")
-				l.objects = []object{public}
-				l.settle(t)
-				l.objects = []object{inside}
-				l.synchronize(t)
-				if l.count(t, "(public)") != 1 {
-					t.Errorf("the public name is gone at once; log:\n%s", l.rig.log)
+				dns.objects = []object{public}
+				dns.settle(t)
+				dns.objects = []object{inside}
+				dns.synchronize(t)
+				if dns.count(t, "(public)") != 1 {
+					t.Errorf("the public name is gone at once; log:\n%s", dns.rig.log)
 				}
 			})
 		})
@@ -752,20 +752,20 @@ func TestDeletionIsDelayedInEachViewWithoutClaims(t *testing.T) {
 // A CNAME cannot exist beside a TXT record. Another object requests a TXT record at the name of an Ingress.
 func TestAliasIsKeptBesideARequestedTXT(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, _ := withDefaultDelays(t, nil)
-		l.config.ManagedDNSRecordTypes = []string{"A", "AAAA", "CNAME", "TXT"}
+		dns, _ := withDefaultDelays(t, nil)
+		dns.config.ManagedDNSRecordTypes = []string{"A", "AAAA", "CNAME", "TXT"}
 		www := ingressFor("", "www.example.org").withAddress("CNAME", "lb.example.net")
 		spf := object{claim: &claim.Claim{
 			Ref: claim.Ref{Kind: "crd", Namespace: "mail", Name: "spf"}, Hosts: []string{"www.example.org"}, Beside: []string{"www.example.org"},
 			Others: map[string][]string{"www.example.org": {"TXT v=spf1 -all"}},
 		}}
 		spf.endpoints = eps{record("TXT", "www.example.org", "v=spf1 -all").WithLabel(endpoint.ResourceLabelKey, "crd/mail/spf")}
-		l.setObjects([]object{www})
-		l.settle(t)
-		l.setObjects([]object{www, spf})
-		l.synchronizeFor(t, time.Minute, time.Second)
-		if !l.isPublished(t, "www.example.org") {
-			t.Errorf("the record was deleted; log:\n%s", l.rig.log)
+		dns.setObjects([]object{www})
+		dns.settle(t)
+		dns.setObjects([]object{www, spf})
+		dns.synchronizeFor(t, time.Minute, time.Second)
+		if !dns.isPublished(t, "www.example.org") {
+			t.Errorf("the record was deleted; log:\n%s", dns.rig.log)
 		}
 	})
 }
@@ -786,7 +786,7 @@ func TestDeletionsWithCRDRegistry(t *testing.T) {
 			}
 			in.synchronizeFor(t, 2*time.Minute, time.Second)
 			want := 99
-			if n > 50 {
+			if n > 50 { // more than half, so the deletions are blocked
 				want = 100
 			}
 			if got := in.count(t, ".a.example.org"); got != want {
@@ -799,31 +799,31 @@ func TestDeletionsWithCRDRegistry(t *testing.T) {
 // The webhook restarts between two calls of a synchronization that deletes one name or all.
 func TestRestartBetweenAdjustAndApply(t *testing.T) {
 	for _, n := range []int{1, 60} {
-		for after := 1; after <= 2; after++ {
+		for _, restartsBeforeCalls := range [][]int{{1, 3, 5, 7}, {2, 4, 6}} {
 			synctest.Test(t, func(t *testing.T) {
-				l, _ := withDefaultDelays(t, nil)
+				dns, _ := withDefaultDelays(t, nil)
 				all := ingressesIn("a", 100)
-				l.setObjects(all)
-				l.settle(t)
-				l.setObjects(all[n:])
+				dns.setObjects(all)
+				dns.settle(t)
+				dns.setObjects(all[n:])
 				calls := 0
-				l.between = func() {
+				dns.beforeCall = func() {
 					calls++
-					if calls%2 == after%2 && calls < 8 {
-						l.restartWebhook(t, nil)
+					if slices.Contains(restartsBeforeCalls, calls) {
+						dns.restartWebhook(t, nil)
 					}
 				}
-				l.synchronizeFor(t, 25*time.Second, 5*time.Second)
-				if got := l.count(t, ".a.example.org"); got != 100 {
+				dns.synchronizeFor(t, 25*time.Second, 5*time.Second)
+				if got := dns.count(t, ".a.example.org"); got != 100 {
 					t.Errorf("%d names are left of 100 at first", got)
 				}
 
-				l.synchronizeFor(t, 5*time.Minute, 10*time.Second)
+				dns.synchronizeFor(t, 5*time.Minute, 10*time.Second)
 				want := 100
 				if n == 1 {
 					want = 99
 				}
-				if got := l.count(t, ".a.example.org"); got != want {
+				if got := dns.count(t, ".a.example.org"); got != want {
 					t.Errorf("%d names are left of 100, of which %d are not wanted", got, n)
 				}
 			})
@@ -836,22 +836,22 @@ func TestTheNameOfAZoneIsKeptLikeOtherNames(t *testing.T) {
 	for _, host := range []string{"www.sub.example.org", "sub.example.org"} {
 		t.Run(host, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l := withDefaultDelaysAndFlags(t, ownership.Config{TXTPrefix: "txt-"})
+				dns := withDefaultDelaysAndFlags(t, ownership.Config{TXTPrefix: "txt-"})
 				s := one()
 				s.views[0].Zones = []string{"example.org", "sub.example.org"}
 				s.change = func(c *view.Config) { c.DeleteAfter = deleteAfter }
-				l.configure(t, s)
-				l.setObjects([]object{ingressFor("", host), ingressFor("", "other.example.org")})
-				l.settle(t)
-				l.setObjects([]object{ingressFor("", "other.example.org")})
+				dns.configure(t, s)
+				dns.setObjects([]object{ingressFor("", host), ingressFor("", "other.example.org")})
+				dns.settle(t)
+				dns.setObjects([]object{ingressFor("", "other.example.org")})
 				for begun := time.Now(); time.Since(begun) < deleteAfter; time.Sleep(time.Second) {
-					if changes := l.synchronize(t); changes != nil {
+					if changes := dns.synchronize(t); changes != nil {
 						t.Fatalf("external-dns plans after %s:\n%s", time.Since(begun), describe(changes))
 					}
 				}
-				l.synchronize(t)
-				if n := l.count(t, host); n != 0 {
-					t.Errorf("the name is not deleted:\n%s", l.published(t))
+				dns.synchronize(t)
+				if n := dns.count(t, host); n != 0 {
+					t.Errorf("the name is not deleted:\n%s", dns.published(t))
 				}
 			})
 		})

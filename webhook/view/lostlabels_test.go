@@ -29,17 +29,17 @@ func TestManualRecordsAreKeptWithAnotherPrefix(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l := withDefaultDelaysAndFlags(t, ownership.Config{TXTPrefix: c.configured})
-				l.config.TXTPrefix = c.prefix
-				l.putManually(c.manual, "A", "10.9.9.9")
-				l.setObjects(append(ingressesIn("b", 5), ingressFor("", c.host)))
-				l.synchronizeFor(t, 2*time.Minute, time.Second)
-				if !l.isPublished(t, c.host) {
-					t.Fatalf("%s was never published:\n%s", c.host, l.published(t))
+				dns := withDefaultDelaysAndFlags(t, ownership.Config{TXTPrefix: c.configured})
+				dns.config.TXTPrefix = c.prefix
+				dns.putManually(c.manual, "A", "10.9.9.9")
+				dns.setObjects(append(ingressesIn("b", 5), ingressFor("", c.host)))
+				dns.synchronizeFor(t, 2*time.Minute, time.Second)
+				if !dns.isPublished(t, c.host) {
+					t.Fatalf("%s was never published:\n%s", c.host, dns.published(t))
 				}
-				l.setObjects(ingressesIn("b", 5))
-				l.synchronizeFor(t, 5*time.Minute, time.Second)
-				if !strings.Contains(lines(l.rig.records(t)), c.manual+" A 5m0s 10.9.9.9") {
+				dns.setObjects(ingressesIn("b", 5))
+				dns.synchronizeFor(t, 5*time.Minute, time.Second)
+				if !strings.Contains(lines(dns.rig.records(t)), c.manual+" A 5m0s 10.9.9.9") {
 					t.Error("the manual record was deleted")
 				}
 			})
@@ -50,14 +50,14 @@ func TestManualRecordsAreKeptWithAnotherPrefix(t *testing.T) {
 // An ownership record without its host remains from an external-dns with another prefix, and is deleted manually.
 func TestManualRecordsAreKeptWithoutAnOldOwnershipRecord(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := withDefaultDelaysAndFlags(t, ownership.Config{TXTPrefix: "_owner-%{record_type}."})
-		l.putManually("shop.example.org", "A", "10.9.9.9")
-		l.putManually("edns-a-a-shop.example.org", "TXT", ownershipValue("a"))
-		l.setObjects(ingressesIn("b", 5))
-		l.synchronizeFor(t, 2*time.Minute, time.Second)
-		l.zones["public"].(*memory.Backend).Remove("example.org", backend.Key{Name: "edns-a-a-shop.example.org", Type: "TXT"})
-		l.synchronizeFor(t, 5*time.Minute, time.Second)
-		if !strings.Contains(lines(l.rig.records(t)), "shop.example.org A 5m0s 10.9.9.9") {
+		dns := withDefaultDelaysAndFlags(t, ownership.Config{TXTPrefix: "_owner-%{record_type}."})
+		dns.putManually("shop.example.org", "A", "10.9.9.9")
+		dns.putManually("edns-a-a-shop.example.org", "TXT", ownershipValue("a"))
+		dns.setObjects(ingressesIn("b", 5))
+		dns.synchronizeFor(t, 2*time.Minute, time.Second)
+		dns.zones["public"].(*memory.Backend).Remove("example.org", backend.Key{Name: "edns-a-a-shop.example.org", Type: "TXT"})
+		dns.synchronizeFor(t, 5*time.Minute, time.Second)
+		if !strings.Contains(lines(dns.rig.records(t)), "shop.example.org A 5m0s 10.9.9.9") {
 			t.Error("the manual record was deleted")
 		}
 	})

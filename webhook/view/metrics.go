@@ -14,24 +14,24 @@ import (
 
 // Metrics are the webhook's metrics, see docs/metrics.md. When the configuration changes, the next Provider continues to use them.
 type Metrics struct {
-	zones           *zones.Metrics
-	requests        *prometheus.CounterVec
-	requestDuration *prometheus.HistogramVec
-	api             *prometheus.CounterVec
-	apiDuration     *prometheus.HistogramVec
-	changes         *prometheus.CounterVec
-	decisions       *prometheus.GaugeVec
-	refusedNow      *prometheus.GaugeVec
-	failing         *prometheus.GaugeVec
-	repeated        *prometheus.CounterVec
-	deletesStopped  *prometheus.CounterVec
-	success         *prometheus.GaugeVec
-	failovers       *prometheus.CounterVec
-	failover        *prometheus.HistogramVec
-	left            *prometheus.GaugeVec
-	leftAlone       *prometheus.GaugeVec
-	silentOwners    *prometheus.GaugeVec
-	calls           *calls
+	zones            *zones.Metrics
+	requests         *prometheus.CounterVec
+	requestDuration  *prometheus.HistogramVec
+	apiRequests      *prometheus.CounterVec
+	apiDuration      *prometheus.HistogramVec
+	changes          *prometheus.CounterVec
+	decisions        *prometheus.GaugeVec
+	refusedNow       *prometheus.GaugeVec
+	failing          *prometheus.GaugeVec
+	repeated         *prometheus.CounterVec
+	deletesStopped   *prometheus.CounterVec
+	lastSuccess      *prometheus.GaugeVec
+	failovers        *prometheus.CounterVec
+	failoverDuration *prometheus.HistogramVec
+	recordsNotMoved  *prometheus.GaugeVec
+	namesNotOwned    *prometheus.GaugeVec
+	silentOwners     *prometheus.GaugeVec
+	calls            *calls
 }
 
 // calls has the last call of each kind.
@@ -67,7 +67,7 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 		calls:           &calls{last: map[string]Call{}},
 		requests:        counter("requests_total", "Calls of external-dns, by call and status.", "call", "code"),
 		requestDuration: histogram("request_duration_seconds", "Time to answer a call of external-dns.", "call"),
-		api: counter("api_requests_total", "Requests to the APIs of DNS services, repeated ones included, by result.",
+		apiRequests: counter("api_requests_total", "Requests to the APIs of DNS services, repeated ones included, by result.",
 			"view", "backend", "operation", "result"),
 		apiDuration: histogram("api_request_duration_seconds", "Time of one such request.", "view", "backend", "operation"),
 		changes:     counter("changes_total", "Changes that external-dns requested, by result.", "view", "backend", "zone", "op", "result"),
@@ -79,13 +79,13 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 			"Changes that external-dns requested again at least twice in a row, although they were made.", "view", "zone"),
 		deletesStopped: counter("deletions_refused_total", "Deletions that were not made because there were too many at once.",
 			"view", "zone", "object_namespace"),
-		failovers: counter("failovers_total", "Updates of names to a site's new address, by result.", "result"),
-		failover:  histogram("failover_duration_seconds", "Time of updating the names to a site's new address."),
-		left: gauge("failover_records_left",
+		failovers:        counter("failovers_total", "Updates of names to a site's new address, by result.", "result"),
+		failoverDuration: histogram("failover_duration_seconds", "Time of updating the names to a site's new address."),
+		recordsNotMoved: gauge("failover_records_left",
 			"Records that still had a former address after the last update, because their owner or prefix does not match externalDNS."),
-		leftAlone:    gauge("names_left_alone", "Requested names with records that external-dns does not own, by reason.", "view", "reason"),
-		silentOwners: gauge("silent_owner_names", "Names of an owner that has written no heartbeat for a day.", "view", "zone", "owner"),
-		success:      gauge("last_success_timestamp_seconds", "When an operation last succeeded, in Unix time.", "operation"),
+		namesNotOwned: gauge("names_left_alone", "Requested names with records that external-dns does not own, by reason.", "view", "reason"),
+		silentOwners:  gauge("silent_owner_names", "Names of an owner that has written no heartbeat for a day.", "view", "zone", "owner"),
+		lastSuccess:   gauge("last_success_timestamp_seconds", "When an operation last succeeded, in Unix time.", "operation"),
 	}
 	for _, result := range []string{"success", "error", "put_off"} {
 		m.failovers.WithLabelValues(result) // Prometheus sees the first failover as an increase only if the series begins at 0
@@ -95,7 +95,7 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 
 // Forget resets the metrics about the last synchronization, because another replica is the leader now.
 func (m *Metrics) Forget() {
-	for _, g := range []*prometheus.GaugeVec{m.decisions, m.refusedNow, m.failing, m.leftAlone, m.left, m.silentOwners} {
+	for _, g := range []*prometheus.GaugeVec{m.decisions, m.refusedNow, m.failing, m.namesNotOwned, m.recordsNotMoved, m.silentOwners} {
 		g.Reset()
 	}
 }
@@ -112,7 +112,7 @@ func (m *Metrics) Request(call string, status int, took time.Duration) {
 // API returns the function that counts the requests of a view's backend to its service.
 func (m *Metrics) API(view, backendName string) apicall.Observer {
 	return func(operation string, result apicall.Result, took time.Duration) {
-		m.api.WithLabelValues(view, backendName, operation, string(result)).Inc()
+		m.apiRequests.WithLabelValues(view, backendName, operation, string(result)).Inc()
 		m.apiDuration.WithLabelValues(view, backendName, operation).Observe(took.Seconds())
 	}
 }
@@ -120,15 +120,15 @@ func (m *Metrics) API(view, backendName string) apicall.Observer {
 // changed counts changes by their result. v is nil for changes of names that are in no view.
 func (m *Metrics) changed(v *zones.View, zone, op, result string, n int) {
 	if v == nil {
-		v = &zones.View{}
+		v = &zones.View{} // the labels view and backend are empty
 	}
 	m.changes.WithLabelValues(v.Name, v.BackendName, zone, op, result).Add(float64(n))
 }
 
 func (m *Metrics) failedOver(moved Moved, took time.Duration, err error) {
-	m.left.WithLabelValues().Set(float64(moved.Left))
+	m.recordsNotMoved.WithLabelValues().Set(float64(moved.Left))
 	switch {
-	case moved.Put:
+	case moved.Put: // the failover was postponed
 		m.failovers.WithLabelValues("put_off").Inc()
 		return
 	case err != nil:
@@ -138,12 +138,12 @@ func (m *Metrics) failedOver(moved Moved, took time.Duration, err error) {
 	default:
 		m.failovers.WithLabelValues("success").Inc()
 	}
-	m.failover.WithLabelValues().Observe(took.Seconds())
+	m.failoverDuration.WithLabelValues().Observe(took.Seconds())
 }
 
 // ended stores the time of a successful operation.
 func (m *Metrics) ended(operation string, err error) {
 	if err == nil {
-		m.success.WithLabelValues(operation).SetToCurrentTime()
+		m.lastSuccess.WithLabelValues(operation).SetToCurrentTime()
 	}
 }

@@ -31,7 +31,7 @@ func TestMetricsAreDocumented(t *testing.T) {
 	s.views[0].Rules = []policy.Rule{{Action: policy.Keep}}
 	r := start(t, s)
 	www := eps{a("www.example.org", "192.0.2.1"), a("w2.example.org", "192.0.2.1")}
-	for range 3 {
+	for range 3 { // the third time counts as a repeated change
 		r.apply(t, plan.Changes{Create: www})
 	}
 	r.records(t)
@@ -40,7 +40,7 @@ func TestMetricsAreDocumented(t *testing.T) {
 		t.Error("the deletion of everything is allowed")
 	}
 
-	f.set(errDown, nil)
+	f.failList(errDown)
 	if _, err := r.Records(t.Context()); err == nil {
 		t.Error("Records succeeds although the backend is down")
 	}
@@ -56,7 +56,7 @@ func TestMetricsAreDocumented(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const registered = 15
+	const registered = 15 // the metrics to which the calls above give a value
 	if len(families) != registered {
 		t.Errorf("%d metrics have values, want all %d", len(families), registered)
 	}
@@ -104,7 +104,8 @@ func TestAReplicaThatStandsByForgetsItsDecisions(t *testing.T) {
 	s.change = func(c *view.Config) { metrics = c.Metrics }
 	r := start(t, s)
 	r.adjust(t, a("one.example.org", "10.0.0.1"), record("CAA", "caa.example.org", "x"))
-	for _, want := range []int{1, 0} {
+	const asLeader, afterForget = 1, 0 // series of each metric
+	for _, want := range []int{asLeader, afterForget} {
 		for _, name := range []string{"spokedns_decisions", "spokedns_endpoints_refused"} {
 			if n, err := testutil.GatherAndCount(r.registry, name); err != nil || n != want {
 				t.Errorf("%s has %d values (%v), want %d", name, n, err, want)

@@ -15,10 +15,10 @@ import (
 )
 
 // owners counts the ownership records of each owner.
-func (l *externalDNS) owners(t *testing.T) map[string]int {
+func (dns *externalDNS) owners(t *testing.T) map[string]int {
 	t.Helper()
 	all := map[string]int{}
-	for _, r := range l.rig.records(t) {
+	for _, r := range dns.rig.records(t) {
 		if owner := ownership.Of(r.Targets[0]); r.RecordType == endpoint.RecordTypeTXT && owner != "" {
 			all[owner]++
 		}
@@ -27,19 +27,19 @@ func (l *externalDNS) owners(t *testing.T) map[string]int {
 }
 
 // checkDeletionOfAll deletes all objects, and checks that their records are deleted after the delay, without an error.
-func (l *externalDNS) checkDeletionOfAll(t *testing.T) {
+func (dns *externalDNS) checkDeletionOfAll(t *testing.T) {
 	t.Helper()
-	before := len(l.rig.log.String())
-	l.setObjects(nil)
-	l.synchronizeFor(t, deleteAfter-time.Second, time.Second)
-	if l.published(t) == "" {
+	before := len(dns.rig.log.String())
+	dns.setObjects(nil)
+	dns.synchronizeFor(t, deleteAfter-time.Second, time.Second)
+	if dns.published(t) == "" {
 		t.Error("the records were deleted too early")
 	}
-	l.synchronizeFor(t, 5*time.Second, time.Second)
-	if left := lines(l.rig.records(t)); left != "" {
+	dns.synchronizeFor(t, 5*time.Second, time.Second)
+	if left := lines(dns.rig.records(t)); left != "" {
 		t.Errorf("left behind:\n%s", left)
 	}
-	for line := range strings.Lines(l.rig.log.String()[before:]) {
+	for line := range strings.Lines(dns.rig.log.String()[before:]) {
 		if !strings.Contains(line, "level=INFO") {
 			t.Error(line)
 		}
@@ -56,34 +56,34 @@ func TestExternalDNSMigratesFromAnotherOwnerID(t *testing.T) {
 						names = 5
 					}
 					unlimited := func(c *view.Config) { c.MinDeletes = 2 * names }
-					l, _ := withDefaultDelays(t, nil)
-					l.plain = path != "/labels"
+					dns, _ := withDefaultDelays(t, nil)
+					dns.readsOwnership = path != "/labels"
 					if strings.HasSuffix(path, "encryption") {
-						l.config.TXTEncryptEnabled = true
-						l.config.TXTEncryptAESKey = strings.Repeat("k", 32)
+						dns.config.TXTEncryptEnabled = true
+						dns.config.TXTEncryptAESKey = strings.Repeat("k", 32)
 					}
-					l.restartWebhook(t, unlimited)
-					l.setObjects(ingressesIn("a", names))
-					l.settle(t)
-					l.config.TXTOwnerID, l.config.TXTOwnerOld = "later", "me"
+					dns.restartWebhook(t, unlimited)
+					dns.setObjects(ingressesIn("a", names))
+					dns.settle(t)
+					dns.config.TXTOwnerID, dns.config.TXTOwnerOld = "later", "me"
 					if configured {
-						l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "later", TXTPrefix: l.config.TXTPrefix})
-						l.restartWebhook(t, unlimited)
+						dns.webhookRegistry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "later", TXTPrefix: dns.config.TXTPrefix})
+						dns.restartWebhook(t, unlimited)
 					}
-					if _, err := l.webhook.Filter(); err != nil { // external-dns starts with this call
+					if _, err := dns.webhook.Filter(); err != nil { // external-dns starts with this call
 						t.Fatal(err)
 					}
-					l.synchronizeFor(t, 4*time.Second, time.Second)
-					if !l.config.TXTEncryptEnabled { // with encryption, the labels always differ
-						l.settle(t)
+					dns.synchronizeFor(t, 4*time.Second, time.Second)
+					if !dns.config.TXTEncryptEnabled { // with encryption, the labels always differ
+						dns.settle(t)
 					}
-					got := l.owners(t)
+					got := dns.owners(t)
 					allAreMigrated := got["later"] == names && len(got) == 1
-					if !l.config.TXTEncryptEnabled && !allAreMigrated {
+					if !dns.config.TXTEncryptEnabled && !allAreMigrated {
 						t.Errorf("owners are %v", got)
 					}
-					l.config.TXTOwnerOld = ""
-					l.checkDeletionOfAll(t)
+					dns.config.TXTOwnerOld = ""
+					dns.checkDeletionOfAll(t)
 				})
 			})
 		}
@@ -106,15 +106,18 @@ func TestAnUpdateToTheSameStateIsNotLogged(t *testing.T) {
 func TestDoubtfulOwnerIDsAreReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for owner, want := range map[string]string{`"me"`: "--txt-owner-id=me without quotes", "me,too": "without a comma", "me": ""} {
-			l, _ := withDefaultDelays(t, nil)
-			l.config.TXTOwnerID = owner
-			l.setObjects(ingressesIn("a", 5))
-			l.synchronize(t)
-			notes := strings.Join(l.rig.Notes(), "\n")
-			if !strings.Contains(notes, want) || (notes == "") != (want == "") {
+			dns, _ := withDefaultDelays(t, nil)
+			dns.config.TXTOwnerID = owner
+			dns.setObjects(ingressesIn("a", 5))
+			dns.synchronize(t)
+			notes := strings.Join(dns.rig.Notes(), "\n")
+			if want == "" && notes != "" {
+				t.Errorf("%s: notes are %q, want none", owner, notes)
+			}
+			if !strings.Contains(notes, want) {
 				t.Errorf("%s: notes are %q, want %q", owner, notes, want)
 			}
-			if got := strings.Count(l.rig.log.String(), "level=WARN"); got != len(l.rig.Notes()) {
+			if got := strings.Count(dns.rig.log.String(), "level=WARN"); got != len(dns.rig.Notes()) {
 				t.Errorf("%s: %d warnings in the log", owner, got)
 			}
 		}
@@ -122,50 +125,50 @@ func TestDoubtfulOwnerIDsAreReported(t *testing.T) {
 }
 
 func TestExternalDNSWithOtherFlagsThanConfigured(t *testing.T) {
-	for name, change := range map[string]func(l *externalDNS, c *ownership.Config){
+	for name, change := range map[string]func(dns *externalDNS, c *ownership.Config){
 		"prefix instead of none": func(_ *externalDNS, c *ownership.Config) { c.TXTPrefix = "" },
-		"no prefix":              func(l *externalDNS, _ *ownership.Config) { l.config.TXTPrefix = "" },
-		"fixed prefix":           func(l *externalDNS, _ *ownership.Config) { l.config.TXTPrefix = "other." },
-		"type amid the prefix":   func(l *externalDNS, _ *ownership.Config) { l.config.TXTPrefix = "x-%{record_type}-y." },
-		"suffix": func(l *externalDNS, c *ownership.Config) {
+		"no prefix":              func(dns *externalDNS, _ *ownership.Config) { dns.config.TXTPrefix = "" },
+		"fixed prefix":           func(dns *externalDNS, _ *ownership.Config) { dns.config.TXTPrefix = "other." },
+		"type amid the prefix":   func(dns *externalDNS, _ *ownership.Config) { dns.config.TXTPrefix = "x-%{record_type}-y." },
+		"suffix": func(dns *externalDNS, c *ownership.Config) {
 			c.TXTPrefix = ""
-			l.config.TXTPrefix = ""
-			l.config.TXTSuffix = "-own"
+			dns.config.TXTPrefix = ""
+			dns.config.TXTSuffix = "-own"
 		},
-		"type in the suffix": func(l *externalDNS, _ *ownership.Config) {
-			l.config.TXTPrefix, l.config.TXTSuffix = "", "-own-%{record_type}"
+		"type in the suffix": func(dns *externalDNS, _ *ownership.Config) {
+			dns.config.TXTPrefix, dns.config.TXTSuffix = "", "-own-%{record_type}"
 		},
-		"wildcard replacement": func(l *externalDNS, _ *ownership.Config) { l.config.TXTWildcardReplacement = "any" },
-		"wildcard replacement without a prefix": func(l *externalDNS, c *ownership.Config) {
+		"wildcard replacement": func(dns *externalDNS, _ *ownership.Config) { dns.config.TXTWildcardReplacement = "any" },
+		"wildcard replacement without a prefix": func(dns *externalDNS, c *ownership.Config) {
 			c.TXTPrefix = ""
-			l.config.TXTPrefix = ""
-			l.config.TXTWildcardReplacement = "any"
+			dns.config.TXTPrefix = ""
+			dns.config.TXTWildcardReplacement = "any"
 		},
-		"owner ID":           func(l *externalDNS, _ *ownership.Config) { l.config.TXTOwnerID = "another" },
-		"owner ID in quotes": func(l *externalDNS, _ *ownership.Config) { l.config.TXTOwnerID = `"me"` },
-		"encryption": func(l *externalDNS, _ *ownership.Config) {
-			l.config.TXTEncryptEnabled = true
-			l.config.TXTEncryptAESKey = strings.Repeat("k", 32)
+		"owner ID":           func(dns *externalDNS, _ *ownership.Config) { dns.config.TXTOwnerID = "another" },
+		"owner ID in quotes": func(dns *externalDNS, _ *ownership.Config) { dns.config.TXTOwnerID = `"me"` },
+		"encryption": func(dns *externalDNS, _ *ownership.Config) {
+			dns.config.TXTEncryptEnabled = true
+			dns.config.TXTEncryptAESKey = strings.Repeat("k", 32)
 		},
 	} {
-		for _, plain := range []bool{true, false} {
-			t.Run(fmt.Sprintf("%s, path /records: %t", name, plain), func(t *testing.T) {
+		for _, readsOwnership := range []bool{true, false} {
+			t.Run(fmt.Sprintf("%s, path /records: %t", name, readsOwnership), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					l, _ := withDefaultDelays(t, nil)
-					l.plain = plain
-					own := ownership.Config{Registry: "txt", TXTOwnerID: "me", TXTPrefix: l.config.TXTPrefix}
-					change(l, &own)
-					l.own = ownership.New(own)
-					l.restartWebhook(t, func(c *view.Config) { c.MinDeletes = 100 })
+					dns, _ := withDefaultDelays(t, nil)
+					dns.readsOwnership = readsOwnership
+					own := ownership.Config{Registry: "txt", TXTOwnerID: "me", TXTPrefix: dns.config.TXTPrefix}
+					change(dns, &own)
+					dns.webhookRegistry = ownership.New(own)
+					dns.restartWebhook(t, func(c *view.Config) { c.MinDeletes = 100 })
 					in := instance{namespace: "a"}
-					l.setObjects(append(ingressesIn("a", 5), in.ingress("star", "*.example.org", "10.0.0.1")))
-					l.settle(t)
-					l.setObjects(append(ingressesIn("a", 5), in.ingress("star", "*.example.org", "10.0.0.2")))
-					l.settle(t)
-					if l.count(t, "10.0.0.2") != 1 {
+					dns.setObjects(append(ingressesIn("a", 5), in.ingress("star", "*.example.org", "10.0.0.1")))
+					dns.settle(t)
+					dns.setObjects(append(ingressesIn("a", 5), in.ingress("star", "*.example.org", "10.0.0.2")))
+					dns.settle(t)
+					if dns.count(t, "10.0.0.2") != 1 {
 						t.Error("an update is missing")
 					}
-					l.checkDeletionOfAll(t)
+					dns.checkDeletionOfAll(t)
 				})
 			})
 		}

@@ -15,44 +15,44 @@ import (
 
 // movedFrom returns an external-dns that manages addresses and CNAMEs with a --txt-prefix.
 func movedFrom(t *testing.T, prefix string) *externalDNS {
-	l := withDefaultDelaysAndFlags(t, ownership.Config{TXTPrefix: prefix})
-	l.config.ManagedDNSRecordTypes = []string{"A", "AAAA", "CNAME"}
-	return l
+	dns := withDefaultDelaysAndFlags(t, ownership.Config{TXTPrefix: prefix})
+	dns.config.ManagedDNSRecordTypes = []string{"A", "AAAA", "CNAME"}
+	return dns
 }
 
 const ownedByMe = "heritage=external-dns,external-dns/owner=me"
 
 func TestNamesOutsideTheDomainFilterAreNotTouched(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := movedFrom(t, "")
-		l.putManually("other.example.org", "A", "10.0.0.9")
-		l.putManually("a-other.example.org", "TXT", ownedByMe)
-		l.restartWebhook(t, func(c *view.Config) { c.Views[0].Names = endpoint.NewDomainFilter([]string{"dev.example.org"}) })
+		dns := movedFrom(t, "")
+		dns.putManually("other.example.org", "A", "10.0.0.9")
+		dns.putManually("a-other.example.org", "TXT", ownedByMe)
+		dns.restartWebhook(t, func(c *view.Config) { c.Views[0].Names = endpoint.NewDomainFilter([]string{"dev.example.org"}) })
 		for _, address := range []string{"10.0.0.1", "10.0.0.2"} {
-			l.setObjects([]object{host("a", "A", "dev.example.org", address), host("b", "A", "www.example.org", address)})
-			l.synchronizeFor(t, 2*time.Hour, 10*time.Minute)
-			l.wantRecord(t, "its ownership record is outside the filter", "dev.example.org", "A", address)
+			dns.setObjects([]object{host("a", "A", "dev.example.org", address), host("b", "A", "www.example.org", address)})
+			dns.synchronizeFor(t, 2*time.Hour, 10*time.Minute)
+			dns.wantRecord(t, "its ownership record is outside the filter", "dev.example.org", "A", address)
 		}
-		l.restartWebhook(t, nil)
-		l.wantRecord(t, "it has our owner ID", "other.example.org", "A", "10.0.0.9")
-		l.wantRecord(t, "it is requested", "www.example.org", "A")
+		dns.restartWebhook(t, nil)
+		dns.wantRecord(t, "it has our owner ID", "other.example.org", "A", "10.0.0.9")
+		dns.wantRecord(t, "it is requested", "www.example.org", "A")
 	})
 }
 
 func TestTheZonesOwnNameFollowsWithAnOldOwnershipRecord(t *testing.T) {
 	for _, prefix := range []string{"", "k8s."} {
 		synctest.Test(t, func(t *testing.T) {
-			l := movedFrom(t, prefix)
-			l.putManually("example.org", "A", "10.0.0.1")
-			l.putManually(prefix+"example.org", "TXT", ownedByMe)
+			dns := movedFrom(t, prefix)
+			dns.putManually("example.org", "A", "10.0.0.1")
+			dns.putManually(prefix+"example.org", "TXT", ownedByMe)
 			for _, addresses := range [][]string{{"10.0.0.2"}, nil, {"10.0.0.3"}} {
-				l.setObjects(nil)
+				dns.setObjects(nil)
 				if addresses != nil {
-					l.setObjects([]object{host("a", "A", "example.org", addresses[0])})
+					dns.setObjects([]object{host("a", "A", "example.org", addresses[0])})
 				}
-				l.synchronizeFor(t, 10*time.Minute, time.Minute)
-				l.settle(t)
-				l.wantRecord(t, "prefix "+prefix, "example.org", "A", addresses...)
+				dns.synchronizeFor(t, 10*time.Minute, time.Minute)
+				dns.settle(t)
+				dns.wantRecord(t, "prefix "+prefix, "example.org", "A", addresses...)
 			}
 		})
 	}
@@ -68,7 +68,7 @@ func shopAt(team, target string) object {
 func TestANameStaysWithItsLoadBalancer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const shop = "shop.example.org"
-		l := movedFrom(t, "")
+		dns := movedFrom(t, "")
 		rival := shopAt("a", "a.example.net")
 		for _, step := range []struct {
 			objects []object
@@ -80,9 +80,9 @@ func TestANameStaysWithItsLoadBalancer(t *testing.T) {
 			{[]object{shopAt("b", "z.example.net"), rival}, "z.example.net"},
 			{[]object{rival}, "a.example.net"},
 		} {
-			l.setObjects(step.objects)
-			l.settle(t)
-			l.wantRecord(t, "the object that has the name", shop, "CNAME", step.want)
+			dns.setObjects(step.objects)
+			dns.settle(t)
+			dns.wantRecord(t, "the object that has the name", shop, "CNAME", step.want)
 		}
 	})
 }
@@ -90,16 +90,16 @@ func TestANameStaysWithItsLoadBalancer(t *testing.T) {
 func TestANameStaysWithAnObjectThatTheWebhookDoesNotRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const shop = "shop.example.org"
-		l := movedFrom(t, "")
+		dns := movedFrom(t, "")
 		for i, target := range []string{"m.example.net", "y.example.net", "z.example.net"} {
 			o := shopAt("a", "a.example.net")
-			if i == 0 {
+			if i == 0 { // no rival yet, so that the RouteGroup gets the name
 				o = host("a", "A", "other.example.org", "10.0.0.1")
 			}
-			l.ofOtherKinds = eps{endpoint.NewEndpoint(shop, "CNAME", target).WithLabel(endpoint.ResourceLabelKey, "routegroup/a/z")}
-			l.setObjects([]object{o})
-			l.settle(t)
-			l.wantRecord(t, "the RouteGroup has the name", shop, "CNAME", target)
+			dns.ofOtherKinds = eps{endpoint.NewEndpoint(shop, "CNAME", target).WithLabel(endpoint.ResourceLabelKey, "routegroup/a/z")}
+			dns.setObjects([]object{o})
+			dns.settle(t)
+			dns.wantRecord(t, "the RouteGroup has the name", shop, "CNAME", target)
 		}
 	})
 }
@@ -119,12 +119,12 @@ func TestACNAMEFollowsItsObjectAmongSeveralOfAnUnwatchedKind(t *testing.T) {
 		of := func(name, target string) *endpoint.Endpoint {
 			return endpoint.NewEndpoint(shop, "CNAME", target).WithLabel(endpoint.ResourceLabelKey, "host/a/"+name)
 		}
-		l := movedFrom(t, "")
+		dns := movedFrom(t, "")
 		for _, all := range []eps{{of("z", "m.example.net")}, {of("z", "n.example.net"), of("a", "a.example.net")}} {
 			want := all[0].Targets[0]
-			l.ofOtherKinds = all
-			l.synchronizeFor(t, 10*time.Minute, time.Minute)
-			l.wantRecord(t, "host/a/z has the name", shop, "CNAME", want)
+			dns.ofOtherKinds = all
+			dns.synchronizeFor(t, 10*time.Minute, time.Minute)
+			dns.wantRecord(t, "host/a/z has the name", shop, "CNAME", want)
 		}
 	})
 }

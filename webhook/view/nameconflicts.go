@@ -66,8 +66,9 @@ func (p *Provider) nameConflict(v *zones.View, r *backend.RRset, snapshot *zones
 		return err
 	}
 
-	separate := p.config.Registry.HasUnderscoreNames()
-	if !separate && r.Type != endpoint.RecordTypeCNAME && r.Type != endpoint.RecordTypeTXT {
+	isAlwaysReserved := p.config.Registry.HasUnderscoreNames()
+	mayConflict := isAlwaysReserved || r.Type == endpoint.RecordTypeCNAME || r.Type == endpoint.RecordTypeTXT
+	if !mayConflict {
 		return nil
 	}
 	for name, typ := range p.config.Registry.NotedAt(r.Name) {
@@ -77,7 +78,7 @@ func (p *Provider) nameConflict(v *zones.View, r *backend.RRset, snapshot *zones
 			}
 			return snapshot.Has(v, name, typ) || requested()[deletion.Key{View: v.Name, Name: name, Type: typ}]
 		}
-		if separate || displacesOwnership() {
+		if isAlwaysReserved || displacesOwnership() {
 			return fmt.Errorf("the name is reserved for the ownership record of %s %s; choose another name", name, typ)
 		}
 	}
@@ -160,7 +161,7 @@ func (p *Provider) isForeignBesideOtherFamily(v *zones.View, k backend.Key, snap
 	}
 	for content, existing := range snapshot.RRsets(v, k.Name) {
 		if existing.Key == k {
-			return content.LostLabels[k] == nil
+			return content.LostLabels[k] == nil // a record whose ownership record was deleted stays owned
 		}
 	}
 	return false

@@ -25,14 +25,14 @@ func host(team, typ, name, target string) object {
 // withOwnershipNames starts an external-dns and a webhook that use the same names for ownership records.
 func withOwnershipNames(t *testing.T, names ownership.Config) *externalDNS {
 	t.Helper()
-	l := newExternalDNS(t, one(), externaldns.Config{
+	dns := newExternalDNS(t, one(), externaldns.Config{
 		TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A", "AAAA", "CNAME", "TXT"},
 		TXTPrefix: names.TXTPrefix, TXTSuffix: names.TXTSuffix, TXTWildcardReplacement: names.TXTWildcardReplacement,
 	})
 	names.Registry, names.TXTOwnerID = "txt", "me"
-	l.own = ownership.New(names)
-	l.configure(t, one())
-	return l
+	dns.webhookRegistry = ownership.New(names)
+	dns.configure(t, one())
+	return dns
 }
 
 func TestNamesOfOwnershipRecordsAreReserved(t *testing.T) {
@@ -182,28 +182,28 @@ func TestNamesOfOwnershipRecordsAreReserved(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			for _, before := range [][]object{nil, {c.teamA}} {
-				l := withOwnershipNames(t, c.names)
-				l.setObjects(before)
-				l.settle(t)
-				l.setObjects([]object{c.teamB, c.teamA})
-				l.settle(t)
-				got := lines(l.rig.records(t))
+				dns := withOwnershipNames(t, c.names)
+				dns.setObjects(before)
+				dns.settle(t)
+				dns.setObjects([]object{c.teamB, c.teamA})
+				dns.settle(t)
+				got := lines(dns.rig.records(t))
 				if !strings.Contains(got, c.teamA.endpoints[0].DNSName+" A ") {
 					t.Errorf("a's name is not published:\n%s", got)
 				}
 
 				e := c.teamB.endpoints[0]
 				published := strings.Contains(got, strings.ToLower(e.DNSName)+" "+e.RecordType+" 5m0s "+e.Targets[0])
-				if published == c.refused {
-					t.Errorf("b's name is published: %t\n%s\n%s", published, got, l.rig.log)
+				if want := !c.refused; published != want {
+					t.Errorf("b's name is published: %t\n%s\n%s", published, got, dns.rig.log)
 				}
 
 				wantLogged := 0
 				if c.refused {
 					wantLogged = 1
 				}
-				if n := strings.Count(l.rig.log.String(), "record not published"); n != wantLogged {
-					t.Errorf("it was logged %d times:\n%s", n, l.rig.log)
+				if n := strings.Count(dns.rig.log.String(), "record not published"); n != wantLogged {
+					t.Errorf("it was logged %d times:\n%s", n, dns.rig.log)
 				}
 			}
 		})
@@ -213,18 +213,18 @@ func TestNamesOfOwnershipRecordsAreReserved(t *testing.T) {
 // Existing records with the name of an ownership record are kept, and updated if hosts can have such names.
 func TestExistingRecordsWithReservedNamesAreUpdated(t *testing.T) {
 	for prefix, name := range map[string]string{"": "a-later.example.org", "_owner-%{record_type}.": "_owner-a.later.example.org"} {
-		l := newExternalDNS(t, one(), externaldns.Config{TXTOwnerID: "me", TXTPrefix: prefix, ManagedDNSRecordTypes: []string{"A", "CNAME"}})
-		l.setObjects([]object{host("b", "CNAME", name, "b.example.net")})
-		l.synchronize(t)
-		l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me", TXTPrefix: prefix})
-		l.configure(t, one())
-		l.setObjects([]object{host("b", "CNAME", name, "new.example.net"), host("a", "A", "later.example.org", "192.0.2.1")})
-		l.synchronize(t)
+		dns := newExternalDNS(t, one(), externaldns.Config{TXTOwnerID: "me", TXTPrefix: prefix, ManagedDNSRecordTypes: []string{"A", "CNAME"}})
+		dns.setObjects([]object{host("b", "CNAME", name, "b.example.net")})
+		dns.synchronize(t)
+		dns.webhookRegistry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me", TXTPrefix: prefix})
+		dns.configure(t, one())
+		dns.setObjects([]object{host("b", "CNAME", name, "new.example.net"), host("a", "A", "later.example.org", "192.0.2.1")})
+		dns.synchronize(t)
 		want := name + " CNAME 5m0s new.example.net"
 		if prefix != "" {
 			want = name + " CNAME 5m0s b.example.net"
 		}
-		if got := lines(l.rig.records(t)); !strings.Contains(got, want) {
+		if got := lines(dns.rig.records(t)); !strings.Contains(got, want) {
 			t.Errorf("the published records are\n%s\nwant %s", got, want)
 		}
 	}
@@ -232,19 +232,20 @@ func TestExistingRecordsWithReservedNamesAreUpdated(t *testing.T) {
 
 // A name whose ownership record would be too long could never be deleted.
 func TestNamesTooLongForTheirOwnershipRecord(t *testing.T) {
+	// A label has at most 63 characters, including the prefix "a-", "aaaa-" or "cname-".
 	for typ, maxLength := range map[string]int{"A": 61, "AAAA": 58, "CNAME": 57} {
 		target := map[string]string{"A": "192.0.2.1", "AAAA": "2001:db8::1", "CNAME": "a.example.net"}[typ]
 		fits := strings.Repeat("x", maxLength) + ".example.org"
 		long := strings.Repeat("x", maxLength+1) + ".example.org"
-		l := withOwnershipNames(t, ownership.Config{})
-		l.setObjects([]object{host("a", typ, fits, target), host("a", typ, long, target)})
-		l.settle(t)
-		got := lines(l.rig.records(t))
+		dns := withOwnershipNames(t, ownership.Config{})
+		dns.setObjects([]object{host("a", typ, fits, target), host("a", typ, long, target)})
+		dns.settle(t)
+		got := lines(dns.rig.records(t))
 		hasFittingName := strings.Contains(got, "\n"+fits+" "+typ) || strings.HasPrefix(got, fits+" "+typ)
 		if !hasFittingName || strings.Contains(got, long) {
 			t.Errorf("%s: want only the label with %d characters, got\n%s", typ, maxLength, got)
 		}
-		if log := l.rig.log.String(); !strings.Contains(log, "must have at most "+strconv.Itoa(maxLength)+" characters") {
+		if log := dns.rig.log.String(); !strings.Contains(log, "must have at most "+strconv.Itoa(maxLength)+" characters") {
 			t.Errorf("%s: the log is\n%s", typ, log)
 		}
 	}
@@ -252,16 +253,16 @@ func TestNamesTooLongForTheirOwnershipRecord(t *testing.T) {
 
 func TestACNAMEIsRefusedBesideAddressesWithoutTheirSetIdentifier(t *testing.T) {
 	const www = "www.example.org"
-	l := withExistingRecords(t, externaldns.Config{})
+	dns := withExistingRecords(t, externaldns.Config{})
 	alias := record("CNAME", www, "lb.example.net")
 	address := a(www, "192.0.2.1").WithSetIdentifier("blue")
 	for _, requested := range []eps{{alias}, {alias, address}} {
-		l.ofOtherKinds = requested
-		l.settle(t)
+		dns.ofOtherKinds = requested
+		dns.settle(t)
 	}
-	l.wantRecord(t, "preferred", www, "A", "192.0.2.1")
-	l.wantRecord(t, "replaced", www, "CNAME")
-	if got := l.rig.Explain(www)[0]; got.State != view.Refused || !strings.Contains(got.Why, "a CNAME cannot have addresses") {
+	dns.wantRecord(t, "preferred", www, "A", "192.0.2.1")
+	dns.wantRecord(t, "replaced", www, "CNAME")
+	if got := dns.rig.Explain(www)[0]; got.State != view.Refused || !strings.Contains(got.Why, "a CNAME cannot have addresses") {
 		t.Errorf("the name is %s: %s", got.State, got.Why)
 	}
 }
@@ -276,7 +277,7 @@ func TestACNAMEStaysWithItsObjectInAViewWithoutSetIdentifiers(t *testing.T) {
 		return o
 	}
 
-	l := withExistingRecords(t, externaldns.Config{})
+	dns := withExistingRecords(t, externaldns.Config{})
 	canary := weighted("canary", "canary.example.net")
 	for _, objects := range [][]object{
 		{weighted("stable", "old.example.net")},
@@ -284,8 +285,8 @@ func TestACNAMEStaysWithItsObjectInAViewWithoutSetIdentifiers(t *testing.T) {
 		{weighted("stable", "new.example.net"), canary},
 		{canary},
 	} {
-		l.setObjects(objects)
-		l.settle(t)
-		l.wantRecord(t, "of the first object", www, "CNAME", objects[0].claim.Targets...)
+		dns.setObjects(objects)
+		dns.settle(t)
+		dns.wantRecord(t, "of the first object", www, "CNAME", objects[0].claim.Targets...)
 	}
 }

@@ -167,28 +167,29 @@ type Change struct {
 type knowledge struct {
 	*Provider
 	reasons
-	mismatches map[uint64]string           // ownershipMismatches.reported
+	mismatches map[uint64]string           // why external-dns does not update a name
 	verdicts   map[uint64]deletion.Verdict // the pending deletion of each name; an address or CNAME takes precedence over other types
 	snapshot   *zones.Snapshot             // nil before the first list
 	facts      claim.Facts                 // the objects that request names; nil if the webhook does not watch them
 
 	publishedObjects claim.Facts         // the objects in external-dns's last complete synchronization
 	outdatedHosts    map[string]bool     // host names whose last change external-dns has not read yet
-	differingHosts   map[uint64]mismatch // ownershipMismatches.differing
+	differingHosts   map[uint64]mismatch // the names whose records differ from the requested ones
 	filteredZones    []string            // zones that external-dns's domain filter excludes until it restarts
 }
 
 func (p *Provider) knowledge() knowledge {
 	k := knowledge{
 		Provider: p, reasons: p.decisionLog.currentReasons(), snapshot: p.zones.Last(),
-		verdicts: map[uint64]deletion.Verdict{}, filteredZones: p.filtered(),
+		verdicts: map[uint64]deletion.Verdict{}, filteredZones: p.zonesOutsideFilter(),
 	}
 	for _, v := range p.deletions.Pending(time.Now()) {
 		if v.IsReplaced && v.Action == deletion.Delete && v.IsAttempted {
 			continue // the name has the state of the replacement
 		}
 		host := p.decisionLog.hostHash(v.View, v.Name)
-		if _, found := k.verdicts[host]; !found || v.Type == "" {
+		isAddressOrCNAME := v.Type == ""
+		if _, found := k.verdicts[host]; !found || isAddressOrCNAME {
 			k.verdicts[host] = v
 		}
 	}
@@ -268,7 +269,9 @@ func (k *knowledge) name(v *zones.View, zone, host string) Name {
 	if d, decided := k.decision(v, host); decided {
 		n.Since = time.Unix(d.since, 0).UTC()
 		n.Decision = d.outcome
-		n.Rule = max(d.rule, -1) + 1
+		if d.rule >= 0 { // negative values stand for decisions that no rule has made
+			n.Rule = d.rule + 1
+		}
 		n.Doubts = d.doubts
 		n.Denied = d.denied
 		n.Dropped = d.dropped
@@ -286,12 +289,15 @@ func (k *knowledge) name(v *zones.View, zone, host string) Name {
 		}
 	}
 	if k.snapshot != nil {
-		n.share(k.snapshot.SharedAt(v, host))
+		n.addSharedParts(k.snapshot.SharedAt(v, host))
 	}
 
 	if n.State == Published && n.Owner != "" && len(n.Parts) == 0 && k.config.Registry.Doubts(n.Owner) {
-		n.Why = strings.TrimPrefix(n.Why+"; only the external-dns with the owner ID "+n.Owner+" updates it. "+
-			"If that no longer runs, use `spokedns takeover --from-owner="+shell.Quote(n.Owner)+"`", "; ")
+		if n.Why != "" {
+			n.Why += "; "
+		}
+		n.Why += "only the external-dns with the owner ID " + n.Owner + " updates it. " +
+			"If that no longer runs, use `spokedns takeover --from-owner=" + shell.Quote(n.Owner) + "`"
 	}
 	if why := k.result.Load().contested[hostKey{v.Name, host}]; why != "" {
 		n.Doubts = append(slices.Clip(n.Doubts), why)
@@ -376,7 +382,7 @@ func (k *knowledge) stateByLastSynchronization(at zones.ViewZone, host string, e
 
 // stateByRules is like state, but ignores unreachable DNS servers.
 func (k *knowledge) stateByRules(v *zones.View, host string, exists bool) (s State, why string) {
-	if zoning := k.zones.Zoning(); len(zoning.Places) < len(zoning.Of) {
+	if zoning := k.zones.Zoning(); hasUnusedZones(zoning) {
 		if zone, serves := zoning.ZoneOf(v, host); !serves {
 			return Waiting, "zone " + zone + " waits: " + zoning.Of[v.In(zone)].Waits
 		}
@@ -432,7 +438,7 @@ func (k *knowledge) stateByDecision(v *zones.View, host string, key uint64, exis
 	case exists:
 		return Published, d.detail
 	case within(host, k.filteredZones):
-		return Waiting, outdated(k.filteredZones)
+		return Waiting, restartAdvice(k.filteredZones)
 	case d.action == policy.Keep && d.detail == "" && !k.isPublishable(v, host):
 		return k.stateOfUnrequested(v, host) // the decision is from an earlier synchronization
 	case !k.isPublishable(v, host):

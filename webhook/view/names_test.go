@@ -29,6 +29,11 @@ func ingressFor(class, host string) object {
 	}
 }
 
+// hasStateAndReason reports whether a name is in a state, with a reason that contains why.
+func hasStateAndReason(n view.Name, state view.State, why string) bool {
+	return n.State == state && strings.Contains(n.Why, why)
+}
+
 // rejectingName is a backend that rejects changes of a name.
 type rejectingName struct {
 	backend.Backend
@@ -47,7 +52,7 @@ func (s rejectingName) Apply(ctx context.Context, zone string, changes []backend
 }
 
 func TestStatesOfNames(t *testing.T) {
-	site := &wan{v4: []string{""}}
+	site := &wan{v4: []string{""}} // the address is unknown
 	s := setup{
 		views: []policy.View{{Name: "public", Zones: []string{"example.org"}, Rules: []policy.Rule{
 			{Match: policy.Match{IngressClasses: []string{"internal"}}, Action: policy.Drop},
@@ -57,12 +62,12 @@ func TestStatesOfNames(t *testing.T) {
 		targets: map[string]policy.Target{"hub": {Static: []string{"203.0.113.10"}}, "site": {WANIP: &policy.WANIP{Name: "x"}}},
 		change:  func(c *view.Config) { c.Site = site.site },
 	}
-	l := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A"}})
-	l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me"})
-	l.zones["public"] = rejectingName{l.zones["public"], "stuck.example.org"}
+	dns := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A"}})
+	dns.webhookRegistry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me"})
+	dns.zones["public"] = rejectingName{dns.zones["public"], "stuck.example.org"}
 	put := func(typ, name, value string) {
 		r := backend.RRset{Key: backend.Key{Name: name, Type: typ}, TTL: time.Minute, Values: []string{value}}
-		if err := l.zones["public"].Apply(t.Context(), "example.org", []backend.Change{{New: &r}}); err != nil {
+		if err := dns.zones["public"].Apply(t.Context(), "example.org", []backend.Change{{New: &r}}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -71,19 +76,19 @@ func TestStatesOfNames(t *testing.T) {
 	put("A", "other.example.org", "192.0.2.2")
 	put("A", "gone.example.org", "203.0.113.10")
 	put("TXT", "a-gone.example.org", heritage("me", "ingress/shop/gone"))
-	l.configure(t, s)
+	dns.configure(t, s)
 	idle := ingressFor("", "idle.example.org")
 	idle.endpoints = nil
-	l.setObjects([]object{
+	dns.setObjects([]object{
 		ingressFor("", "www.example.org"), ingressFor("internal", "admin.example.org"), ingressFor("site", "site.example.org"),
 		ingressFor("", "byhand.example.org"), ingressFor("", "stuck.example.org"), idle,
 	})
-	if n := l.rig.Explain("www.example.org"); len(n) != 1 || n[0].State != view.Waiting {
+	if n := dns.rig.Explain("www.example.org"); len(n) != 1 || n[0].State != view.Waiting {
 		t.Errorf("before the first synchronization: %+v, want the state Waiting", n)
 	}
 
 	for range 3 {
-		l.synchronize(t)
+		dns.synchronize(t)
 	}
 	for host, want := range map[string]struct {
 		state view.State
@@ -97,25 +102,42 @@ func TestStatesOfNames(t *testing.T) {
 		"idle.example.org":   {view.Unasked, "ingress/shop/idle requests the name, but external-dns does not report the object"},
 		"other.example.org":  {view.Foreign, "no ownership record"},
 	} {
-		n := l.rig.Explain(host)
-		if len(n) != 1 || n[0].State != want.state || !strings.Contains(n[0].Why, want.why) {
+		n := dns.rig.Explain(host)
+		if len(n) != 1 || !hasStateAndReason(n[0], want.state, want.why) {
 			t.Errorf("%s: %+v, want it to be %s, because %q", host, n, want.state, want.why)
 		}
 	}
 
-	www := l.rig.Explain("www.example.org")[0]
-	if www.Decision != "rewrite to hub by rule 3 (everything)" || www.Rule != 3 || www.Owner != "me" || www.Object != "ingress/shop/www" {
-		t.Errorf("%+v, want the rule, the owner and the object", www)
+	www := dns.rig.Explain("www.example.org")[0]
+	switch {
+	case www.Decision != "rewrite to hub by rule 3 (everything)":
+		t.Errorf("the decision is %q", www.Decision)
+	case www.Rule != 3:
+		t.Errorf("the rule is %d", www.Rule)
+	case www.Owner != "me":
+		t.Errorf("the owner is %q", www.Owner)
+	case www.Object != "ingress/shop/www":
+		t.Errorf("the object is %q", www.Object)
 	}
-	if len(www.History) != 1 || www.History[0].Op != "create" || www.History[0].New[0] != "203.0.113.10" {
-		t.Errorf("%+v, want one creation", www.History)
+	switch {
+	case len(www.History) != 1:
+		t.Errorf("%+v, want one change", www.History)
+	case www.History[0].Op != "create":
+		t.Errorf("%+v, want a creation", www.History)
+	case www.History[0].New[0] != "203.0.113.10":
+		t.Errorf("%+v, want the address of the hub", www.History)
 	}
 
-	gone := l.rig.Explain("gone.example.org")[0]
-	if len(gone.History) != 1 || gone.History[0].Op != "delete" || !strings.Contains(gone.History[0].Why, "nor a known object requests it") {
-		t.Errorf("%+v, want one deletion with its reason", gone)
+	gone := dns.rig.Explain("gone.example.org")[0]
+	switch {
+	case len(gone.History) != 1:
+		t.Errorf("%+v, want one change", gone)
+	case gone.History[0].Op != "delete":
+		t.Errorf("%+v, want a deletion", gone)
+	case !strings.Contains(gone.History[0].Why, "nor a known object requests it"):
+		t.Errorf("%+v, want the reason for the deletion", gone)
 	}
-	if outside := l.rig.Explain("www.example.net"); outside != nil {
+	if outside := dns.rig.Explain("www.example.net"); outside != nil {
 		t.Errorf("%+v, want no result for a name that is in no zone", outside)
 	}
 }
@@ -128,12 +150,12 @@ func TestNoticesAboutIgnoredSettings(t *testing.T) {
 		c.IngressClasses = func() []string { return []string{"nginx"} }
 		c.Tell = func(_ context.Context, notices []view.Notice) { all = notices }
 	}
-	l := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A"}})
-	l.setObjects([]object{
+	dns := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A"}})
+	dns.setObjects([]object{
 		ingressFor("nginx", "www.example.org"), ingressFor("nginks", "typo.example.org"), ingressFor("nginx", "else.example.net"),
 	})
-	l.synchronize(t)
-	l.synchronize(t)
+	dns.synchronize(t)
+	dns.synchronize(t)
 	got := map[string]view.State{}
 	for _, n := range all {
 		got[n.Host] = n.State
@@ -142,8 +164,13 @@ func TestNoticesAboutIgnoredSettings(t *testing.T) {
 		t.Error(diff)
 	}
 
-	n := l.rig.Explain("typo.example.org")[0]
-	if n.State != view.Published || len(n.Doubts) != 1 || !strings.Contains(n.Doubts[0], "did you mean nginx?") {
-		t.Errorf("%+v, want a published name with a warning", n)
+	n := dns.rig.Explain("typo.example.org")[0]
+	switch {
+	case n.State != view.Published:
+		t.Errorf("%+v, want a published name", n)
+	case len(n.Doubts) != 1:
+		t.Errorf("%+v, want one warning", n)
+	case !strings.Contains(n.Doubts[0], "did you mean nginx?"):
+		t.Errorf("%+v, want a suggestion", n)
 	}
 }

@@ -36,7 +36,7 @@ func noticesOf(decisions []policy.Decision, outside []policy.Outside, dropped []
 		}
 	}
 	for _, o := range outside {
-		notices = notice(notices, o.Object, "", strings.Clone(o.Host), Unasked, "add its zone to zones to publish it from here")
+		notices = appendNotice(notices, o.Object, "", strings.Clone(o.Host), Unasked, "add its zone to zones to publish it from here")
 	}
 	for i := range dropped {
 		d := &dropped[i]
@@ -52,13 +52,13 @@ func noticesOf(decisions []policy.Decision, outside []policy.Outside, dropped []
 func noticesOfRefusals(refused []refusal) (notices []Notice) {
 	for i := range refused {
 		r := &refused[i]
-		notices = notice(notices, r.object, r.view.Name, r.key.Name, Refused, r.key.Type+": "+r.err.Error())
+		notices = appendNotice(notices, r.object, r.view.Name, r.key.Name, Refused, r.key.Type+": "+r.err.Error())
 	}
 	return notices
 }
 
-// notice appends a notice. object is the value of a resource label, and is cloned because it shares the memory of a request.
-func notice(to []Notice, object, view, host string, s State, why string) []Notice {
+// appendNotice appends a notice. object is the value of a resource label, and is cloned because it shares the memory of a request.
+func appendNotice(to []Notice, object, view, host string, s State, why string) []Notice {
 	if ref, ok := claim.ParseRef(strings.Clone(object)); ok {
 		to = append(to, Notice{ref, view, host, s, why})
 	}

@@ -46,6 +46,7 @@ func annotationFacts(c *claim.Claim) (facts []string) {
 	if len(c.Annotations) == 0 { // plan explains every name, and most objects have none
 		return nil
 	}
+	// The annotations that affect records, each with an optional remark for the end of its sentence.
 	effects := map[string]string{
 		"target": ", which external-dns uses instead of its status. " +
 			"A rule with rewrite replaces it, unless the object has webhook-target=keep",
@@ -73,7 +74,7 @@ func annotationFacts(c *claim.Claim) (facts []string) {
 
 // undoneEdits describes the last change of a name, if it has replaced values that this process had not written.
 func undoneEdits(history []Change) []string {
-	if len(history) == 0 || len(history[0].New) == 0 {
+	if len(history) == 0 || len(history[0].New) == 0 { // the latest change is first, and a deletion has no new values
 		return nil
 	}
 	last, earlier := history[0], history[1:]

@@ -9,9 +9,10 @@ import (
 
 func TestOrigins(t *testing.T) {
 	const host = "www.example.org"
+	const noHint = ""
 	annotations := map[string]string{"external-dns.kubernetes.io/target": "10.0.0.1", "example.org/ttl": "confidential"}
 	for want, objects := range map[string][]*claim.Claim{
-		"": {{Ref: claim.Ref{Kind: "httproute"}, Annotations: annotations}, {}},
+		noHint: {{Ref: claim.Ref{Kind: "httproute"}, Annotations: annotations}, {}},
 		`target="10.0.0.1", which external-dns uses instead of its status`: {{Annotations: annotations}},
 		"until its finalizers are removed":                                 {{IsTerminating: true}},
 		"has this name only in spec.tls":                                   {{OnlyInTLS: []string{host}}},
@@ -20,7 +21,7 @@ func TestOrigins(t *testing.T) {
 		"is one of 2 objects with this name, and requests 10.0.0.2":        {{}, {Targets: []string{"10.0.0.2"}}},
 	} {
 		wantCount := 1
-		if want == "" {
+		if want == noHint {
 			wantCount = 0
 		}
 		got := origins(objects, host)

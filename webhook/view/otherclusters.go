@@ -61,7 +61,7 @@ func (o *otherClusters) checkRequested(record exclusive.Record, object string) e
 	return nil
 }
 
-// refuseNamesOfOthers refuses the changes that would create a name of another cluster. outdated is a result of refreshedFor.
+// refuseNamesOfOthers refuses the changes that would create a name of another cluster. outdated are the zones with an old listing.
 func (p *Provider) refuseNamesOfOthers(entries []*entry, snapshot *zones.Snapshot, outdated map[zones.ViewZone]error) {
 	o := p.otherClustersIn(snapshot)
 	if o == nil || !p.config.Policy.Exclusive() {
@@ -159,7 +159,7 @@ func (o *otherClusters) noteContested(record exclusive.Record, object string, ri
 	host := strings.Clone(record.Name)
 	why := fmt.Sprintf("%s. Remove the name from one of the two clusters", rival)
 	o.contested[hostKey{record.View, host}] = why
-	o.notices = notice(o.notices, object, record.View, host, Foreign, why)
+	o.notices = appendNotice(o.notices, object, record.View, host, Foreign, why)
 }
 
 // sortedNotices returns the notices in a fixed order, so that their Events have the same text in each synchronization.

@@ -49,7 +49,7 @@ func TestAnotherSpokeCannotMakeANamePublic(t *testing.T) {
 				second.encrypt(tt.secondKey, tt.secondKey)
 				first.request("hr internal payroll 10.1.0.1")
 				second.request("dev public payroll 10.2.0.1", "dev public own 10.2.0.1")
-				second.expect("payroll", "", "10.1.0.1")
+				second.expect("payroll", noAddress, "10.1.0.1")
 				second.expect("own", hubAddress, "10.2.0.1")
 				second.expectNotice(view.Refused, tt.owner)
 
@@ -94,7 +94,7 @@ func TestNamesAboutAHostBelongToItsSpoke(t *testing.T) {
 		second.names.Allow = []policy.Grant{{Hosts: []string{"*"}}, {Namespaces: []string{"mail"}, Hosts: []string{"_dmarc.*"}}}
 		second.reload()
 		second.request("dev public _acme-challenge.www 10.2.0.1", "mail public _dmarc.www 10.2.0.1")
-		second.expect("_acme-challenge.www", "", "")
+		second.expect("_acme-challenge.www", noAddress, noAddress)
 		second.expect("_dmarc.www", hubAddress, "10.2.0.1")
 	})
 }
@@ -104,16 +104,16 @@ func TestANewNameWaitsForTheViewThatMayShowItsOwner(t *testing.T) {
 		internal := second.failIn("internal")
 		first.request("shop public www 10.1.0.1")
 		second.request("dev public old 10.2.0.1")
-		internal.set(errDown, errDown)
+		internal.failAll(errDown)
 		first.request("hr internal payroll 10.1.0.1")
 		second.request("dev public payroll 10.2.0.1", "dev public old 10.2.0.1", "dev public new 10.2.0.1")
-		second.expect("payroll", "", "10.1.0.1")
+		second.expect("payroll", noAddress, "10.1.0.1")
 		second.expect("old", hubAddress, "10.2.0.1")
 		second.expectNotice(view.Refused, "waits until zone example.org can be read")
 
-		internal.set(nil, nil)
+		internal.repair()
 		runSpokes(time.Minute, second)
-		second.expect("payroll", "", "10.1.0.1")
+		second.expect("payroll", noAddress, "10.1.0.1")
 		second.expect("new", hubAddress, "10.2.0.1")
 	})
 }
@@ -169,10 +169,14 @@ func TestANewAddressIsNotWrittenAfterATakeover(t *testing.T) {
 			moved.Targets = []string{"10.1.0.2"}
 			changes.Version = 1
 			s.index.Put(&moved)
-			if _, err := s.webhook.Readdress(t.Context()); (err != nil) != isTakenOver {
-				t.Errorf("taken over: %t, but the error is %v", isTakenOver, err)
+			_, err := s.webhook.Readdress(t.Context())
+			if isTakenOver && err == nil {
+				t.Error("no error, although the name was taken over")
 			}
-			s.expect("www", "", want)
+			if !isTakenOver && err != nil {
+				t.Error(err)
+			}
+			s.expect("www", noAddress, want)
 		})
 	}
 }

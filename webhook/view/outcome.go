@@ -28,8 +28,8 @@ func (f *failure) viewName() string {
 
 // outcome collects the failures of an Apply.
 type outcome struct {
-	all    bool // the changes are everything that external-dns requests; false for a failover
-	merged bool // the changes come from writeShared, so they follow from the records of all clusters
+	isWholePlan    bool // the changes are everything that external-dns requests; false for a failover
+	isSharedUpdate bool // the changes come from writeShared, so they follow from the records of all clusters
 
 	mu       sync.Mutex
 	failures []*failure
@@ -62,11 +62,11 @@ func resultOf(kind backend.Kind) string {
 	return resultError
 }
 
-func (o *outcome) mark(x *entry, m failedChange) {
+func (o *outcome) mark(x *entry, failed failedChange) {
 	if o.entries == nil {
 		o.entries = map[*entry]failedChange{}
 	}
-	o.entries[x] = m
+	o.entries[x] = failed
 }
 
 // addLate adds entries for which there was no time left, as a single failure.

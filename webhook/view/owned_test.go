@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"pgregory.net/rapid"
 	"sigs.k8s.io/external-dns/endpoint"
@@ -25,6 +26,9 @@ type instance struct {
 	namespace string
 }
 
+// noConfiguredNamespace is a value for the parameter namespaceSet of twoInstances.
+const noConfiguredNamespace = false
+
 // twoInstances starts two instances with one owner ID and one zone. namespaceSet reports whether their webhooks have a configured
 // namespace.
 func twoInstances(t *testing.T, namespaceSet bool) [2]instance {
@@ -35,12 +39,12 @@ func twoInstances(t *testing.T, namespaceSet bool) [2]instance {
 		if namespaceSet {
 			own.Namespace = namespace
 		}
-		l := newExternalDNS(t, one(), config)
-		l.own = ownership.New(own)
+		dns := newExternalDNS(t, one(), config)
+		dns.webhookRegistry = ownership.New(own)
 		if i > 0 {
-			l.zones = both[0].zones
+			dns.zones = both[0].zones
 		}
-		both[i] = instance{l, namespace}
+		both[i] = instance{dns, namespace}
 		both[i].restart(t)
 	}
 	return both
@@ -147,8 +151,8 @@ func TestRecordsOfAnotherInstanceAreReported(t *testing.T) {
 	ours := published("a.example.org", "ingress/team-a/a")
 	put := func() {
 		for _, e := range theirs {
-			r.backends[0].Put("example.org",
-				backend.RRset{Key: backend.Key{Name: e.DNSName, Type: e.RecordType}, TTL: 300e9, Values: []string{backend.Text(e.Targets[0])}})
+			key := backend.Key{Name: e.DNSName, Type: e.RecordType}
+			r.backends[0].Put("example.org", backend.RRset{Key: key, TTL: 5 * time.Minute, Values: []string{backend.Text(e.Targets[0])}})
 		}
 	}
 
@@ -185,7 +189,7 @@ func TestRecordsOfAnotherInstanceAreReported(t *testing.T) {
 // Any replica of an instance can delete the names that another replica has written.
 func TestReplicasShareTheirRecords(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		both := twoInstances(t, false)
+		both := twoInstances(t, noConfiguredNamespace)
 		both[1].namespace = both[0].namespace
 		var objects []object
 		for range rapid.IntRange(1, 10).Draw(rt, "steps") {
@@ -195,7 +199,8 @@ func TestReplicasShareTheirRecords(t *testing.T) {
 				objects = append(objects, both[0].ingress(name, name+".example.org", address))
 			}
 			first := rapid.IntRange(0, 1).Draw(rt, "first")
-			for _, i := range []int{first, 1 - first} {
+			second := 1 - first
+			for _, i := range []int{first, second} {
 				both[i].setObjects(objects)
 				both[i].synchronize(rt)
 			}
@@ -226,7 +231,9 @@ func TestNamesOfARemovedInstance(t *testing.T) {
 		}
 		remaining.restart(t)
 		remaining.synchronize(rt)
-		if got := remaining.existingHosts(rt); (len(got) == 1) != namespaceSet {
+		got := remaining.existingHosts(rt)
+		isKept := len(got) == 1
+		if wantKept := namespaceSet; isKept != wantKept {
 			rt.Errorf("namespaces configured %t, the records after a restart are %v", namespaceSet, got)
 		}
 	})

@@ -57,7 +57,8 @@ func (p *Provider) ownersOf(content *zones.Content, snapshot *zones.Snapshot) (a
 	}
 	names := snapshot.NamesByOwner(content)
 	installations := content.Shared.Installations()
-	ids := slices.AppendSeq(slices.Collect(maps.Keys(names)), maps.Keys(installations))
+	ids := slices.Collect(maps.Keys(names))
+	ids = slices.AppendSeq(ids, maps.Keys(installations))
 	slices.Sort(ids)
 	for _, id := range slices.Compact(ids) {
 		last := installations[id]

@@ -42,13 +42,13 @@ const (
 )
 
 // comparisonDue reports whether the existing records should be compared with the requested records now. names is their number.
-func (u *ownershipMismatches) comparisonDue(names int, now time.Time) bool {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	if names > manyRecords && now.Sub(u.lastComparison) < comparisonInterval {
+func (o *ownershipMismatches) comparisonDue(names int, now time.Time) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if names > manyRecords && now.Sub(o.lastComparison) < comparisonInterval {
 		return false
 	}
-	u.lastComparison = now
+	o.lastComparison = now
 	return true
 }
 
@@ -63,7 +63,7 @@ type difference struct {
 	neighborhood  neighborhood // unobstructed if the requested record replaces the existing one
 }
 
-func (d *difference) id(seed maphash.Seed) uint64 {
+func (d *difference) hostHash(seed maphash.Seed) uint64 {
 	return hostKey{d.view.Name, d.existing.DNSName}.hash(seed)
 }
 
@@ -73,7 +73,7 @@ type mismatch struct {
 	requested []string // the types of the requested records that external-dns has not tried to write
 }
 
-func (d *difference) state(seed maphash.Seed) uint64 {
+func (d *difference) existingHash(seed maphash.Seed) uint64 {
 	return newHash(seed).add(d.existing.RecordType).add(d.existing.Targets...).Sum64()
 }
 
@@ -109,7 +109,7 @@ func (a *adjusting) differenceOf(e *endpoint.Endpoint) (d difference, differs bo
 	d = difference{view: v, setID: setID, object: e.Labels[endpoint.ResourceLabelKey], requestedType: e.RecordType}
 	for _, s := range published {
 		switch {
-		case s.SetIdentifier != e.SetIdentifier: // external-dns plans it separately
+		case s.SetIdentifier != e.SetIdentifier: // external-dns plans each set identifier separately
 		case s.RecordType == e.RecordType && s.Targets.Same(e.Targets) && !isOfOther:
 			return d, false
 		case replaces(s.RecordType, e.RecordType), replaces(e.RecordType, s.RecordType):
@@ -131,44 +131,44 @@ func (a *adjusting) differenceOf(e *endpoint.Endpoint) (d difference, differs bo
 }
 
 // report stores the differences, and reports those that already existed in the last Adjust and that external-dns has not changed since.
-func (u *ownershipMismatches) report(
+func (o *ownershipMismatches) report(
 	ctx context.Context, log *slog.Logger, m *Metrics, r ownership.Registry, differences []difference, snapshot *zones.Snapshot,
 ) (notices []Notice) {
-	u.mu.Lock()
-	defer u.mu.Unlock()
+	o.mu.Lock()
+	defer o.mu.Unlock()
 	differing := make(map[uint64]mismatch, len(differences))
-	reasons := make(map[uint64]string, len(u.reported))
+	reasons := make(map[uint64]string, len(o.reported))
 	var repeated []difference
 	for _, d := range differences {
-		id := d.id(u.seed)
-		state := d.state(u.seed)
-		first, again := differing[id]
-		differing[id] = mismatch{existing: cmp.Or(first.existing, state), requested: append(first.requested, strings.Clone(d.requestedType))}
-		if again {
+		host := d.hostHash(o.seed)
+		existing := d.existingHash(o.seed)
+		first, again := differing[host]
+		differing[host] = mismatch{existing: cmp.Or(first.existing, existing), requested: append(first.requested, strings.Clone(d.requestedType))}
+		if again { // only the first difference of a name is reported
 			continue
 		}
-		if u.differing[id].existing == state && d.neighborhood != firstAddress {
+		if o.differing[host].existing == existing && d.neighborhood != firstAddress {
 			repeated = append(repeated, d)
 		}
-		if why := u.reported[id]; why != "" && d.neighborhood != firstAddress {
-			reasons[id] = why
+		if why := o.reported[host]; why != "" && d.neighborhood != firstAddress {
+			reasons[host] = why
 		}
 	}
-	u.differing = differing
+	o.differing = differing
 
-	u.replaced = replaced{}
+	o.replaced = replaced{}
 	counts := map[[2]string]int{}
 	logged := 0
 	for _, d := range repeated {
 		reason, why, labels := d.explain(snapshot, r)
 		counts[[2]string{d.view.Name, reason}]++
 		if labels != nil {
-			u.replaced[hostKey{d.view.Name, d.existing.DNSName}] = labels
+			o.replaced[hostKey{d.view.Name, d.existing.DNSName}] = labels
 		}
-		id := d.id(u.seed)
-		notices = notice(notices, d.object, d.view.Name, d.existing.DNSName, LeftAlone, why)
-		reasons[id] = why
-		if u.reported[id] != "" {
+		host := d.hostHash(o.seed)
+		notices = appendNotice(notices, d.object, d.view.Name, d.existing.DNSName, LeftAlone, why)
+		reasons[host] = why
+		if o.reported[host] != "" {
 			continue
 		}
 		logged++
@@ -181,15 +181,15 @@ func (u *ownershipMismatches) report(
 		log.WarnContext(ctx, "more records that external-dns does not own are outdated than are shown", "names", logged, "shown", maxLogLines)
 	}
 
-	u.reported = reasons
-	u.notes = nil
+	o.reported = reasons
+	o.notes = nil
 	byName := func(a, b [2]string) int { return slices.Compare(a[:], b[:]) }
 	for _, key := range slices.SortedFunc(maps.Keys(counts), byName) {
 		view, reason := key[0], key[1]
-		u.notes = append(u.notes, fmt.Sprintf("view %s: %d names have records that external-dns does not own (%s). "+
+		o.notes = append(o.notes, fmt.Sprintf("view %s: %d names have records that external-dns does not own (%s). "+
 			"`spokedns explain NAME` says how to correct each one", view, counts[key], reason))
 	}
-	zones.Replace(m.leftAlone, counts)
+	zones.Replace(m.namesNotOwned, counts)
 	return notices
 }
 
@@ -201,7 +201,8 @@ func (d *difference) explain(snapshot *zones.Snapshot, r ownership.Registry) (re
 		return reason, why, labels
 	}
 	text := snapshot.OwnershipRecord(d.view, backend.Key{Name: d.existing.DNSName, Type: d.existing.RecordType, SetID: d.setID})
-	reason, _ = mismatchReason(text, true, false)
+	const matches, restored = true, false
+	reason, _ = mismatchReason(text, matches, restored)
 	why = fmt.Sprintf("external-dns creates no %[1]s record beside the %[2]s record, which it does not own. "+
 		"If %[1]s is in its --managed-record-types, delete the %[2]s record or choose another name", d.requestedType, d.existing.RecordType)
 	if text != nil {
@@ -230,32 +231,32 @@ func mismatchReason(text *backend.RRset, matches, restored bool) (reason, why st
 }
 
 // forgetRequested removes the records that external-dns requests to write, because it owns them.
-func (u *ownershipMismatches) forgetRequested(entries []*entry) {
-	u.mu.Lock()
-	defer u.mu.Unlock()
+func (o *ownershipMismatches) forgetRequested(entries []*entry) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
 	for _, x := range entries {
 		if x.view == nil {
 			continue
 		}
 		key := hostKey{x.view.Name, x.unit}
-		delete(u.replaced, key)
-		if x.new != nil && !x.registry {
-			u.forgetType(key.hash(u.seed), x.key.Type)
+		delete(o.replaced, key)
+		if x.new != nil && !x.isOwnership {
+			o.forgetType(key.hash(o.seed), x.key.Type)
 		}
 	}
 }
 
 // forgetType removes one difference of a name. Its other records can belong to another program, or be kept by --policy=create-only.
-func (u *ownershipMismatches) forgetType(id uint64, typ string) {
-	m := u.differing[id]
+func (o *ownershipMismatches) forgetType(host uint64, typ string) {
+	m := o.differing[host]
 	i := slices.Index(m.requested, typ)
 	switch {
 	case i < 0:
 		return
 	case len(m.requested) == 1:
-		delete(u.differing, id)
+		delete(o.differing, host)
 	default:
-		u.differing[id] = mismatch{m.existing, slices.Concat(m.requested[:i], m.requested[i+1:])}
+		o.differing[host] = mismatch{m.existing, slices.Concat(m.requested[:i], m.requested[i+1:])}
 	}
 }
 
@@ -270,7 +271,7 @@ func (p *Provider) Notes() []string {
 // Warnings returns the Notes that follow neither from the zones' records nor from the rules, so that doctor cannot find them itself.
 func (p *Provider) Warnings() []string {
 	notes := slices.Concat(
-		p.zones.Notes(), p.watches.Notes(), p.decisionLog.notes(), p.externalDNS.notes(), p.heartbeats.notes(), p.contestedNotes(),
+		p.zones.Notes(), p.monitors.Notes(), p.decisionLog.notes(), p.externalDNS.notes(), p.heartbeats.notes(), p.contestedNotes(),
 		p.leftOverNotes(), p.zonelessNotes(),
 	)
 	if outdated := p.DomainFilterOutdated(); outdated != "" {

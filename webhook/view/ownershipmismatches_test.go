@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"sigs.k8s.io/external-dns/endpoint"
 	"sigs.k8s.io/external-dns/pkg/apis/externaldns"
@@ -25,19 +26,20 @@ func withExistingRecords(t *testing.T, config externaldns.Config, records ...*en
 		config.TXTOwnerID = "hub"
 	}
 	config.ManagedDNSRecordTypes = []string{"A", "AAAA", "CNAME", "TXT"}
-	l := newExternalDNS(t, one(), config)
+	dns := newExternalDNS(t, one(), config)
 	for _, r := range records {
-		l.put(r.DNSName, r.RecordType, r.Targets...)
+		dns.put(r.DNSName, r.RecordType, r.Targets...)
 	}
-	return l
+	return dns
 }
 
-func (l *externalDNS) put(name, typ string, values ...string) {
-	l.zones["public"].(*memory.Backend).Put("example.org", backend.RRset{Key: backend.Key{Name: name, Type: typ}, TTL: 300e9, Values: values})
+func (dns *externalDNS) put(name, typ string, values ...string) {
+	dns.zones["public"].(*memory.Backend).Put("example.org",
+		backend.RRset{Key: backend.Key{Name: name, Type: typ}, TTL: 5 * time.Minute, Values: values})
 }
 
 // request changes what the objects request, and synchronizes several times.
-func (l *externalDNS) request(t *testing.T, records ...*endpoint.Endpoint) {
+func (dns *externalDNS) request(t *testing.T, records ...*endpoint.Endpoint) {
 	t.Helper()
 	var objects []object
 	for _, r := range records {
@@ -47,15 +49,16 @@ func (l *externalDNS) request(t *testing.T, records ...*endpoint.Endpoint) {
 			endpoints: eps{r.WithLabel(endpoint.ResourceLabelKey, ref.String())},
 		})
 	}
-	l.setObjects(objects)
+	dns.setObjects(objects)
 	for range 4 {
-		l.synchronize(t)
+		dns.synchronize(t)
 	}
 }
 
-func (l *externalDNS) wantRecord(t *testing.T, why, name, typ string, values ...string) {
+// wantRecord checks the values of a record. Without values, the record must not exist.
+func (dns *externalDNS) wantRecord(t *testing.T, why, name, typ string, values ...string) {
 	t.Helper()
-	sets, err := l.zones["public"].List(t.Context(), "example.org")
+	sets, err := dns.zones["public"].List(t.Context(), "example.org")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -76,68 +79,68 @@ func heritage(owner, resource string) string {
 
 // external-dns does not find the ownership records of TXT records by their names.
 func TestPublishedTXTRecordIsUpdated(t *testing.T) {
-	l := withExistingRecords(t, externaldns.Config{TXTPrefix: "_owner-%{record_type}."})
-	l.request(t, record("TXT", "_spf.example.org", "v=spf1 ip4:192.0.2.1 -all"))
-	l.wantRecord(t, "published", "_spf.example.org", "TXT", "v=spf1 ip4:192.0.2.1 -all")
-	l.request(t, record("TXT", "_spf.example.org", "v=spf1 ip4:192.0.2.2 -all"))
-	l.wantRecord(t, "changed", "_spf.example.org", "TXT", "v=spf1 ip4:192.0.2.2 -all")
-	l.request(t)
-	l.wantRecord(t, "removed", "_spf.example.org", "TXT")
-	l.wantRecord(t, "removed", "_owner-txt._spf.example.org", "TXT")
+	dns := withExistingRecords(t, externaldns.Config{TXTPrefix: "_owner-%{record_type}."})
+	dns.request(t, record("TXT", "_spf.example.org", "v=spf1 ip4:192.0.2.1 -all"))
+	dns.wantRecord(t, "published", "_spf.example.org", "TXT", "v=spf1 ip4:192.0.2.1 -all")
+	dns.request(t, record("TXT", "_spf.example.org", "v=spf1 ip4:192.0.2.2 -all"))
+	dns.wantRecord(t, "changed", "_spf.example.org", "TXT", "v=spf1 ip4:192.0.2.2 -all")
+	dns.request(t)
+	dns.wantRecord(t, "removed", "_spf.example.org", "TXT")
+	dns.wantRecord(t, "removed", "_owner-txt._spf.example.org", "TXT")
 }
 
 func TestOwnershipRecordWithOtherValues(t *testing.T) {
-	l := withExistingRecords(t, externaldns.Config{}, a("www.example.org", "192.0.2.1"),
+	dns := withExistingRecords(t, externaldns.Config{}, a("www.example.org", "192.0.2.1"),
 		record("TXT", "www.example.org", "google-site-verification=abc", heritage("hub", "crd/shop/www")))
-	l.request(t, a("www.example.org", "192.0.2.2"))
-	l.wantRecord(t, "changed", "www.example.org", "A", "192.0.2.2")
-	l.wantRecord(t, "unrelated value", "www.example.org", "TXT", "google-site-verification=abc", heritage("hub", "crd/shop/www"))
+	dns.request(t, a("www.example.org", "192.0.2.2"))
+	dns.wantRecord(t, "changed", "www.example.org", "A", "192.0.2.2")
+	dns.wantRecord(t, "unrelated value", "www.example.org", "TXT", "google-site-verification=abc", heritage("hub", "crd/shop/www"))
 }
 
 // No record is published if the ownership record of another owner exists: external-dns could never change the record.
 func TestNothingIsPublishedBesideAnotherOwner(t *testing.T) {
-	l := withExistingRecords(t, externaldns.Config{TXTPrefix: "_owner-%{record_type}."},
+	dns := withExistingRecords(t, externaldns.Config{TXTPrefix: "_owner-%{record_type}."},
 		record("TXT", "_owner-a.svc.example.org", heritage("cluster-a", "ingress/x/y")))
-	l.request(t, a("good.example.org", "192.0.2.5"), a("svc.example.org", "192.0.2.4"))
-	l.wantRecord(t, "unrelated name", "good.example.org", "A", "192.0.2.5")
-	l.wantRecord(t, "refused", "svc.example.org", "A")
-	if log := l.rig.log.String(); !strings.Contains(log, `_owner-a.svc.example.org already exists and names owner \"cluster-a\"`) {
+	dns.request(t, a("good.example.org", "192.0.2.5"), a("svc.example.org", "192.0.2.4"))
+	dns.wantRecord(t, "unrelated name", "good.example.org", "A", "192.0.2.5")
+	dns.wantRecord(t, "refused", "svc.example.org", "A")
+	if log := dns.rig.log.String(); !strings.Contains(log, `_owner-a.svc.example.org already exists and names owner \"cluster-a\"`) {
 		t.Errorf("the log does not say why:\n%s", log)
 	}
 }
 
 // With the default prefix, the ownership record of a zone's own name is outside the zone.
 func TestZoneNameNeedsAPrefixWithADot(t *testing.T) {
-	l := withExistingRecords(t, externaldns.Config{})
-	l.request(t, a("example.org", "192.0.2.1"))
-	if log := l.rig.log.String(); !strings.Contains(log, "set external-dns's --txt-prefix to a value that contains %{record_type}") {
+	dns := withExistingRecords(t, externaldns.Config{})
+	dns.request(t, a("example.org", "192.0.2.1"))
+	if log := dns.rig.log.String(); !strings.Contains(log, "set external-dns's --txt-prefix to a value that contains %{record_type}") {
 		t.Errorf("the log does not say what to do:\n%s", log)
 	}
-	l.config.TXTPrefix = "_owner-%{record_type}."
-	l.request(t, a("example.org", "192.0.2.1"))
-	l.wantRecord(t, "with a dot", "example.org", "A", "192.0.2.1")
+	dns.config.TXTPrefix = "_owner-%{record_type}."
+	dns.request(t, a("example.org", "192.0.2.1"))
+	dns.wantRecord(t, "with a dot", "example.org", "A", "192.0.2.1")
 }
 
 func TestRecordsMigrateToANewOwnerID(t *testing.T) {
-	l := withExistingRecords(t, externaldns.Config{TXTOwnerID: "old"})
-	l.request(t, a("www.example.org", "192.0.2.1"))
-	l.config.TXTOwnerID, l.config.TXTOwnerOld = "new", "old"
-	l.request(t, a("www.example.org", "192.0.2.2"))
-	l.wantRecord(t, "changed", "www.example.org", "A", "192.0.2.2")
-	l.wantRecord(t, "taken over", "a-www.example.org", "TXT", heritage("new", "crd/shop/www.example.org"))
+	dns := withExistingRecords(t, externaldns.Config{TXTOwnerID: "old"})
+	dns.request(t, a("www.example.org", "192.0.2.1"))
+	dns.config.TXTOwnerID, dns.config.TXTOwnerOld = "new", "old"
+	dns.request(t, a("www.example.org", "192.0.2.2"))
+	dns.wantRecord(t, "changed", "www.example.org", "A", "192.0.2.2")
+	dns.wantRecord(t, "taken over", "a-www.example.org", "TXT", heritage("new", "crd/shop/www.example.org"))
 }
 
 // A deleted ownership record is created again, and the record is deleted with its object.
 func TestDeletedOwnershipRecordIsRestored(t *testing.T) {
-	l := withExistingRecords(t, externaldns.Config{})
+	dns := withExistingRecords(t, externaldns.Config{})
 	remove := func(name string) {
-		sets, err := l.zones["public"].List(t.Context(), "example.org")
+		sets, err := dns.zones["public"].List(t.Context(), "example.org")
 		if err != nil {
 			t.Fatal(err)
 		}
 		for i := range sets {
 			if sets[i].Name == name {
-				if err := l.zones["public"].Apply(t.Context(), "example.org", []backend.Change{{Old: &sets[i]}}); err != nil {
+				if err := dns.zones["public"].Apply(t.Context(), "example.org", []backend.Change{{Old: &sets[i]}}); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -145,39 +148,39 @@ func TestDeletedOwnershipRecordIsRestored(t *testing.T) {
 	}
 
 	both := eps{a("www.example.org", "192.0.2.1"), a("api.example.org", "192.0.2.1")}
-	l.request(t, both...)
+	dns.request(t, both...)
 	remove("a-www.example.org")
 	remove("a-api.example.org")
-	l.synchronize(t)
-	l.request(t, a("www.example.org", "192.0.2.2"))
-	l.wantRecord(t, "changed", "www.example.org", "A", "192.0.2.2")
-	l.wantRecord(t, "written anew", "a-www.example.org", "TXT", heritage("hub", "crd/shop/www.example.org"))
-	l.wantRecord(t, "removed", "api.example.org", "A")
+	dns.synchronize(t)
+	dns.request(t, a("www.example.org", "192.0.2.2"))
+	dns.wantRecord(t, "changed", "www.example.org", "A", "192.0.2.2")
+	dns.wantRecord(t, "written anew", "a-www.example.org", "TXT", heritage("hub", "crd/shop/www.example.org"))
+	dns.wantRecord(t, "removed", "api.example.org", "A")
 }
 
 // A restored backup of the zone has names whose objects were deleted. They are deleted again.
 func TestNameRestoredFromBackupIsDeleted(t *testing.T) {
-	l := withExistingRecords(t, externaldns.Config{})
-	l.request(t, a("www.example.org", "192.0.2.1"))
-	l.request(t)
-	l.wantRecord(t, "deleted", "www.example.org", "A")
-	l.put("www.example.org", "A", "192.0.2.1")
-	l.put("a-www.example.org", "TXT", heritage("hub", "crd/shop/www.example.org"))
-	l.request(t)
-	l.wantRecord(t, "deleted again", "www.example.org", "A")
+	dns := withExistingRecords(t, externaldns.Config{})
+	dns.request(t, a("www.example.org", "192.0.2.1"))
+	dns.request(t)
+	dns.wantRecord(t, "deleted", "www.example.org", "A")
+	dns.put("www.example.org", "A", "192.0.2.1")
+	dns.put("a-www.example.org", "TXT", heritage("hub", "crd/shop/www.example.org"))
+	dns.request(t)
+	dns.wantRecord(t, "deleted again", "www.example.org", "A")
 }
 
 // Names that external-dns skips silently are logged once, counted, and added to the notes.
 func TestNamesOfOtherOwnersAreReported(t *testing.T) {
-	l := withExistingRecords(t, externaldns.Config{TXTPrefix: "_owner-%{record_type}."},
+	dns := withExistingRecords(t, externaldns.Config{TXTPrefix: "_owner-%{record_type}."},
 		a("nobodys.example.org", "192.0.2.1"),
 		a("moved.example.org", "192.0.2.1"), record("TXT", "a-moved.example.org", heritage("hub", "crd/shop/moved.example.org")),
 		record("CNAME", "alias.example.org", "elsewhere.example.net"))
-	l.request(t, a("nobodys.example.org", "192.0.2.2"), a("moved.example.org", "192.0.2.2"),
+	dns.request(t, a("nobodys.example.org", "192.0.2.2"), a("moved.example.org", "192.0.2.2"),
 		a("alias.example.org", "192.0.2.2"), a("good.example.org", "192.0.2.2"))
-	l.wantRecord(t, "left alone", "nobodys.example.org", "A", "192.0.2.1")
+	dns.wantRecord(t, "left alone", "nobodys.example.org", "A", "192.0.2.1")
 
-	log := l.rig.log.String()
+	log := dns.rig.log.String()
 	for _, want := range []string{
 		"run `spokedns takeover`\" view=public record=\"nobodys.example.org A\"", `record="alias.example.org CNAME"`,
 		`ownership record a-moved.example.org names owner \"hub\"`,
@@ -186,18 +189,18 @@ func TestNamesOfOtherOwnersAreReported(t *testing.T) {
 			t.Errorf("%q is in the log %d times", want, n)
 		}
 	}
-	if got := l.rig.counter(t, "spokedns_names_left_alone", "reason", "without owner"); got != 2 {
+	if got := dns.rig.counter(t, "spokedns_names_left_alone", "reason", "without owner"); got != 2 {
 		t.Errorf("%v names without an owner are counted", got)
 	}
 
-	got := strings.Join(l.rig.Notes(), "\n")
+	got := strings.Join(dns.rig.Notes(), "\n")
 	if !strings.Contains(got, "view public: 1 names have records that external-dns does not own (another owner or prefix). "+
 		"`spokedns explain NAME` says how to correct each one") {
 		t.Errorf("notes: %s", got)
 	}
 
-	l.request(t, a("nobodys.example.org", "192.0.2.1"), a("good.example.org", "192.0.2.2"))
-	if got := l.rig.Notes(); len(got) > 0 {
+	dns.request(t, a("nobodys.example.org", "192.0.2.1"), a("good.example.org", "192.0.2.2"))
+	if got := dns.rig.Notes(); len(got) > 0 {
 		t.Errorf("the notes remain although no record is outdated: %q", got)
 	}
 }
@@ -206,44 +209,44 @@ func TestNamesOfOtherOwnersAreReported(t *testing.T) {
 func TestThoroughComparesInEveryAdjust(t *testing.T) {
 	s := one()
 	s.change = func(c *view.Config) { c.Thorough = true }
-	l := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "hub", ManagedDNSRecordTypes: []string{"A"}})
-	l.put("nobodys.example.org", "A", "192.0.2.1")
+	dns := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "hub", ManagedDNSRecordTypes: []string{"A"}})
+	dns.put("nobodys.example.org", "A", "192.0.2.1")
 	all := eps{a("nobodys.example.org", "192.0.2.2")}
 	for i := range 10_000 {
 		all = append(all, a(fmt.Sprintf("n%d.example.org", i), "192.0.2.2"))
 	}
-	l.request(t, all...)
-	if got := l.rig.Explain("nobodys.example.org"); len(got) != 1 || got[0].State != view.LeftAlone {
+	dns.request(t, all...)
+	if got := dns.rig.Explain("nobodys.example.org"); len(got) != 1 || got[0].State != view.LeftAlone {
 		t.Errorf("got %+v, want it left alone", got)
 	}
 }
 
 // Names with ownership records of another prefix are reported at once, because external-dns would never find them.
 func TestAnotherPrefixIsReported(t *testing.T) {
-	l := withExistingRecords(t, externaldns.Config{})
-	l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "hub", TXTPrefix: "_owner-%{record_type}."})
-	l.configure(t, one())
-	l.request(t, a("www.example.org", "192.0.2.1"), a("api.example.org", "192.0.2.1"))
-	l.webhook = view.Switch{}
-	l.configure(t, one())
-	if _, err := l.webhook.Records(t.Context()); err != nil {
+	dns := withExistingRecords(t, externaldns.Config{})
+	dns.webhookRegistry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "hub", TXTPrefix: "_owner-%{record_type}."})
+	dns.configure(t, one())
+	dns.request(t, a("www.example.org", "192.0.2.1"), a("api.example.org", "192.0.2.1"))
+	dns.webhook = view.Switch{}
+	dns.configure(t, one())
+	if _, err := dns.webhook.Records(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	const want = `2 names have ownership records with another prefix, such as a-www.example.org`
-	if log := l.rig.log.String(); strings.Count(log, want) != 1 || !strings.Contains(log, `externalDNS.txtPrefix to \"\"`) {
+	if log := dns.rig.log.String(); strings.Count(log, want) != 1 || !strings.Contains(log, `externalDNS.txtPrefix to \"\"`) {
 		t.Errorf("the log does not say %q once:\n%s", want, log)
 	}
-	if notes := l.rig.Notes(); len(notes) != 1 || !strings.Contains(notes[0], want) {
+	if notes := dns.rig.Notes(); len(notes) != 1 || !strings.Contains(notes[0], want) {
 		t.Errorf("notes: %q", notes)
 	}
 
-	l.config.TXTPrefix = "_owner-%{record_type}."
-	l.put("_owner-a.www.example.org", "TXT", heritage("hub", "crd/shop/www.example.org"))
-	l.put("_owner-a.api.example.org", "TXT", heritage("hub", "crd/shop/api.example.org"))
-	if _, err := l.webhook.Records(t.Context()); err != nil {
+	dns.config.TXTPrefix = "_owner-%{record_type}."
+	dns.put("_owner-a.www.example.org", "TXT", heritage("hub", "crd/shop/www.example.org"))
+	dns.put("_owner-a.api.example.org", "TXT", heritage("hub", "crd/shop/api.example.org"))
+	if _, err := dns.webhook.Records(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if notes := l.rig.Notes(); len(notes) > 0 {
+	if notes := dns.rig.Notes(); len(notes) > 0 {
 		t.Errorf("the notes remain after the correction: %q", notes)
 	}
 }
@@ -302,50 +305,50 @@ func TestUnreadableServerIsInTheNotes(t *testing.T) {
 }
 
 // replace manually replaces a record with one of another type.
-func (l *externalDNS) replace(t *testing.T, name, typ, with, value string) {
+func (dns *externalDNS) replace(t *testing.T, name, typ, with, value string) {
 	t.Helper()
-	sets, err := l.zones["public"].List(t.Context(), "example.org")
+	sets, err := dns.zones["public"].List(t.Context(), "example.org")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for i := range sets {
 		if sets[i].Name == name && sets[i].Type == typ {
-			if err := l.zones["public"].Apply(t.Context(), "example.org", []backend.Change{{Old: &sets[i]}}); err != nil {
+			if err := dns.zones["public"].Apply(t.Context(), "example.org", []backend.Change{{Old: &sets[i]}}); err != nil {
 				t.Fatal(err)
 			}
 		}
 	}
-	l.put(name, with, value)
+	dns.put(name, with, value)
 }
 
 // A user replaces an address by a CNAME, or a CNAME by an address. That is reported once, and the requested record is restored if the
 // ownership record names its object. If no object requests the name any more, the new record is kept.
 func TestManuallyReplacedTypeIsRestored(t *testing.T) {
 	for _, restarted := range []bool{false, true} {
-		l := withExistingRecords(t, externaldns.Config{TXTPrefix: "_owner-%{record_type}."})
-		l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "hub", TXTPrefix: "_owner-%{record_type}."})
-		l.configure(t, one())
+		dns := withExistingRecords(t, externaldns.Config{TXTPrefix: "_owner-%{record_type}."})
+		dns.webhookRegistry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "hub", TXTPrefix: "_owner-%{record_type}."})
+		dns.configure(t, one())
 		host := a("host.example.org", "192.0.2.1")
 		alias := record("CNAME", "alias.example.org", "lb.example.net")
 		gone := a("gone.example.org", "192.0.2.1")
-		l.request(t, host, alias, gone)
-		l.replace(t, "host.example.org", "A", "CNAME", "elsewhere.example.net")
-		l.replace(t, "alias.example.org", "CNAME", "A", "192.0.2.9")
-		l.replace(t, "gone.example.org", "A", "CNAME", "elsewhere.example.net")
+		dns.request(t, host, alias, gone)
+		dns.replace(t, "host.example.org", "A", "CNAME", "elsewhere.example.net")
+		dns.replace(t, "alias.example.org", "CNAME", "A", "192.0.2.9")
+		dns.replace(t, "gone.example.org", "A", "CNAME", "elsewhere.example.net")
 		if restarted {
-			l.webhook = view.Switch{}
-			l.configure(t, one())
+			dns.webhook = view.Switch{}
+			dns.configure(t, one())
 		}
-		l.request(t, host, alias)
-		l.wantRecord(t, "restored", "host.example.org", "A", "192.0.2.1")
-		l.wantRecord(t, "deleted", "host.example.org", "CNAME")
-		l.wantRecord(t, "restored", "alias.example.org", "CNAME", "lb.example.net")
-		l.wantRecord(t, "deleted", "alias.example.org", "A")
-		l.wantRecord(t, "not requested", "gone.example.org", "CNAME", "elsewhere.example.net")
-		if n := strings.Count(l.rig.log.String(), "the record was replaced manually"); n != 2 {
-			t.Errorf("two replacements are logged %d times:\n%s", n, l.rig.log)
+		dns.request(t, host, alias)
+		dns.wantRecord(t, "restored", "host.example.org", "A", "192.0.2.1")
+		dns.wantRecord(t, "deleted", "host.example.org", "CNAME")
+		dns.wantRecord(t, "restored", "alias.example.org", "CNAME", "lb.example.net")
+		dns.wantRecord(t, "deleted", "alias.example.org", "A")
+		dns.wantRecord(t, "not requested", "gone.example.org", "CNAME", "elsewhere.example.net")
+		if n := strings.Count(dns.rig.log.String(), "the record was replaced manually"); n != 2 {
+			t.Errorf("two replacements are logged %d times:\n%s", n, dns.rig.log)
 		}
-		if notes := l.rig.Notes(); len(notes) > 0 {
+		if notes := dns.rig.Notes(); len(notes) > 0 {
 			t.Errorf("the notes remain after the correction: %q", notes)
 		}
 	}
@@ -353,41 +356,41 @@ func TestManuallyReplacedTypeIsRestored(t *testing.T) {
 
 // An object is deleted while external-dns takes ownership of a manual record. The record is not deleted.
 func TestManualRecordIsKeptWithoutObject(t *testing.T) {
-	l := withExistingRecords(t, externaldns.Config{TXTPrefix: "_owner-%{record_type}."})
-	l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "hub", TXTPrefix: "_owner-%{record_type}."})
-	l.configure(t, one())
-	l.request(t, a("host.example.org", "192.0.2.1"))
-	l.replace(t, "host.example.org", "A", "CNAME", "elsewhere.example.net")
-	l.synchronize(t)
-	l.synchronize(t)
-	l.request(t)
-	l.wantRecord(t, "made by hand", "host.example.org", "CNAME", "elsewhere.example.net")
-	if changes := l.synchronize(t); changes != nil {
+	dns := withExistingRecords(t, externaldns.Config{TXTPrefix: "_owner-%{record_type}."})
+	dns.webhookRegistry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "hub", TXTPrefix: "_owner-%{record_type}."})
+	dns.configure(t, one())
+	dns.request(t, a("host.example.org", "192.0.2.1"))
+	dns.replace(t, "host.example.org", "A", "CNAME", "elsewhere.example.net")
+	dns.synchronize(t)
+	dns.synchronize(t)
+	dns.request(t)
+	dns.wantRecord(t, "made by hand", "host.example.org", "CNAME", "elsewhere.example.net")
+	if changes := dns.synchronize(t); changes != nil {
 		t.Errorf("external-dns does not converge: %v", changes)
 	}
 }
 
 // An old ownership record does not allow replacing a manual record if another object requests the name now.
 func TestOldOwnershipRecordOfAnotherObject(t *testing.T) {
-	l := withExistingRecords(t, externaldns.Config{}, record("CNAME", "www.example.org", "elsewhere.example.net"),
+	dns := withExistingRecords(t, externaldns.Config{}, record("CNAME", "www.example.org", "elsewhere.example.net"),
 		record("TXT", "a-www.example.org", heritage("hub", "ingress/shop/gone")))
-	l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "hub"})
-	l.configure(t, one())
-	l.request(t, a("www.example.org", "192.0.2.1"))
-	l.wantRecord(t, "made by hand", "www.example.org", "CNAME", "elsewhere.example.net")
+	dns.webhookRegistry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "hub"})
+	dns.configure(t, one())
+	dns.request(t, a("www.example.org", "192.0.2.1"))
+	dns.wantRecord(t, "made by hand", "www.example.org", "CNAME", "elsewhere.example.net")
 }
 
 // An old ownership record does not allow replacing a record that another external-dns owns.
 func TestRecordOfAnotherInstanceIsNotReplaced(t *testing.T) {
-	l := withExistingRecords(t, externaldns.Config{},
+	dns := withExistingRecords(t, externaldns.Config{},
 		record("CNAME", "www.example.org", "lb.example.net"),
 		record("TXT", "cname-www.example.org", heritage("spoke", "crd/x/y")),
 		record("TXT", "a-www.example.org", heritage("hub", "crd/shop/www")))
-	l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "hub"})
-	l.configure(t, one())
-	l.request(t, a("www.example.org", "192.0.2.1"))
-	l.wantRecord(t, "foreign record", "www.example.org", "CNAME", "lb.example.net")
-	if log := l.rig.log.String(); !strings.Contains(log, `cname-www.example.org names owner \"spoke\"`) {
+	dns.webhookRegistry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "hub"})
+	dns.configure(t, one())
+	dns.request(t, a("www.example.org", "192.0.2.1"))
+	dns.wantRecord(t, "foreign record", "www.example.org", "CNAME", "lb.example.net")
+	if log := dns.rig.log.String(); !strings.Contains(log, `cname-www.example.org names owner \"spoke\"`) {
 		t.Errorf("the log does not name the owner:\n%s", log)
 	}
 }
@@ -409,11 +412,11 @@ func (r *reordering) List(ctx context.Context, zone string) ([]backend.RRset, er
 }
 
 func TestANameOfAnotherOwnerIsReportedInAnyOrderOfItsRecords(t *testing.T) {
-	l := withExistingRecords(t, externaldns.Config{}, a("www.example.org", "192.0.2.1"), record("AAAA", "www.example.org", "2001:db8::1"))
-	l.zones["public"] = &reordering{Backend: l.zones["public"]}
-	l.configure(t, one())
-	l.request(t, record("CNAME", "www.example.org", "lb.example.net"))
-	if got := l.rig.Explain("www.example.org"); got[0].State != view.LeftAlone {
+	dns := withExistingRecords(t, externaldns.Config{}, a("www.example.org", "192.0.2.1"), record("AAAA", "www.example.org", "2001:db8::1"))
+	dns.zones["public"] = &reordering{Backend: dns.zones["public"]}
+	dns.configure(t, one())
+	dns.request(t, record("CNAME", "www.example.org", "lb.example.net"))
+	if got := dns.rig.Explain("www.example.org"); got[0].State != view.LeftAlone {
 		t.Errorf("got %+v, want the name left alone", got)
 	}
 }

@@ -19,7 +19,7 @@ import (
 // record that external-dns has read is also replaced for another owner, which --migrate-from-txt-owner needs.
 func (j *job) useExistingOwnership(snapshot *zones.Snapshot) {
 	for _, x := range j.entries {
-		if !x.registry || x.key.Type != endpoint.RecordTypeTXT {
+		if !x.isOwnership || x.key.Type != endpoint.RecordTypeTXT {
 			continue
 		}
 		var existing *backend.RRset
@@ -51,19 +51,20 @@ func (x *entry) mayReplaceOwnership(existing *backend.RRset, snapshot *zones.Sna
 // checkOwnershipRecords returns a function that returns an error for new records with an existing ownership record of another owner:
 // external-dns would not replace the ownership record, and could never change the new records again.
 func checkOwnershipRecords(entries []*entry, snapshot *zones.Snapshot) check {
-	written := map[rrsetKey]bool{}
-	creates := slices.ContainsFunc(entries, func(x *entry) bool { return x.old == nil })
+	updatedOwnership := map[rrsetKey]bool{}
+	hasCreations := slices.ContainsFunc(entries, func(x *entry) bool { return x.old == nil })
 	for _, x := range entries {
-		if creates && x.registry && x.new != nil && x.old != nil {
-			written[rrsetKey{x.view, x.key}] = true
+		if hasCreations && x.isOwnership && x.op() == "update" {
+			updatedOwnership[rrsetKey{x.view, x.key}] = true
 		}
 	}
 	return func(x *entry) error {
-		if x.old != nil || x.new == nil || x.registry || x.owner == "" {
+		isCreation := x.old == nil && x.new != nil
+		if !isCreation || x.isOwnership || x.owner == "" {
 			return nil
 		}
 		text := snapshot.OwnershipRecord(x.view, x.key)
-		if text == nil || zones.OwnerOf(text) == x.owner || written[rrsetKey{x.view, text.Key}] {
+		if text == nil || zones.OwnerOf(text) == x.owner || updatedOwnership[rrsetKey{x.view, text.Key}] {
 			return nil
 		}
 		return fmt.Errorf("ownership record %s already exists and names owner %q. If that instance no longer publishes the name, "+

@@ -30,66 +30,66 @@ type progress struct {
 
 // noteAdjust stores the objects and the number of requested records of an Adjust. outdated are host names whose last change external-dns
 // has not read yet.
-func (g *progress) noteAdjust(facts claim.Facts, requested int, outdated []string, now time.Time) {
-	g.synchronizationStarted()
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	g.adjusted = facts
-	g.adjustedAt = now
-	g.requested = requested
-	g.hasChanges = false
-	g.outdatedHosts = map[string]bool{}
+func (p *progress) noteAdjust(facts claim.Facts, requested int, outdated []string, now time.Time) {
+	p.synchronizationStarted()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.adjusted = facts
+	p.adjustedAt = now
+	p.requested = requested
+	p.hasChanges = false
+	p.outdatedHosts = map[string]bool{}
 	for _, host := range outdated {
-		g.outdatedHosts[strings.Clone(host)] = true
+		p.outdatedHosts[strings.Clone(host)] = true
 	}
 }
 
 // synchronizationStarted is called when external-dns starts its next synchronization, so the last one has ended.
-func (g *progress) synchronizationStarted() {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if g.canComplete() {
-		g.published = g.adjusted
-		g.idle = g.requested == 0 && !g.hasChanges
+func (p *progress) synchronizationStarted() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.canComplete() {
+		p.published = p.adjusted
+		p.idle = p.requested == 0 && !p.hasChanges
 	}
 }
 
 // canComplete is false while changes are being made, or if it is unknown which changes were made.
-func (g *progress) canComplete() bool {
-	hasUnknownChanges := g.adjusted == nil && g.hasChanges
-	return g.applying == 0 && !g.adjustedAt.IsZero() && !hasUnknownChanges
+func (p *progress) canComplete() bool {
+	hasUnknownChanges := p.adjusted == nil && p.hasChanges
+	return p.applying == 0 && !p.adjustedAt.IsZero() && !hasUnknownChanges
 }
 
 // noteApply is called at the start of an Apply, and done at its end. failuresKnown reports whether the names of all failed changes are
 // known.
-func (g *progress) noteApply() (done func(failuresKnown bool)) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	g.applying++
-	g.hasChanges = true
-	g.idle = false
+func (p *progress) noteApply() (done func(failuresKnown bool)) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.applying++
+	p.hasChanges = true
+	p.idle = false
 	return func(failuresKnown bool) {
-		g.mu.Lock()
-		defer g.mu.Unlock()
-		g.applying--
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.applying--
 		if !failuresKnown {
-			g.adjusted = nil
+			p.adjusted = nil
 		}
-		if g.canComplete() {
-			g.published = g.adjusted
+		if p.canComplete() {
+			p.published = p.adjusted
 		}
 	}
 }
 
 // lastComplete returns the objects of the last complete synchronization, and the host names whose last change external-dns had not read
 // then.
-func (g *progress) lastComplete(now time.Time) (claim.Facts, map[string]bool) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if now.Sub(g.adjustedAt) >= planDuration && g.canComplete() {
-		return g.adjusted, g.outdatedHosts
+func (p *progress) lastComplete(now time.Time) (claim.Facts, map[string]bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if now.Sub(p.adjustedAt) >= planDuration && p.canComplete() {
+		return p.adjusted, p.outdatedHosts
 	}
-	return g.published, g.outdatedHosts
+	return p.published, p.outdatedHosts
 }
 
 // EndSynchronization tells the Provider that external-dns has requested the records again, and so has no more changes. Records implies

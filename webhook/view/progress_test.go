@@ -13,19 +13,19 @@ import (
 
 // A name is published when external-dns has published what the objects specify now, not what they specified before.
 func TestANameWaitsAfterItsObjectHasChanged(t *testing.T) {
-	l := newExternalDNS(t, one(), externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A"}})
+	dns := newExternalDNS(t, one(), externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A"}})
 	www := ingressFor("", "www.example.org")
 	other := ingressFor("", "other.example.org")
 	expect := func(host string, state view.State, why string) {
 		t.Helper()
-		if n := l.rig.Explain(host); len(n) != 1 || n[0].State != state || !strings.Contains(n[0].Why, why) {
+		if n := dns.rig.Explain(host); len(n) != 1 || !hasStateAndReason(n[0], state, why) {
 			t.Errorf("%s: %+v, want it %s, because %q", host, n, state, why)
 		}
 	}
 
-	l.setObjects([]object{www, other})
+	dns.setObjects([]object{www, other})
 	for range 3 {
-		l.synchronize(t)
+		dns.synchronize(t)
 	}
 	expect("www.example.org", view.Published, "")
 
@@ -34,79 +34,83 @@ func TestANameWaitsAfterItsObjectHasChanged(t *testing.T) {
 	moved.endpoints = eps{
 		endpoint.NewEndpoint("www.example.org", "A", "10.0.0.2").WithLabel(endpoint.ResourceLabelKey, moved.claim.Ref.String()),
 	}
-	l.setObjects([]object{moved, other})
+	dns.setObjects([]object{moved, other})
 	expect("www.example.org", view.Waiting, "an object that requests the name has changed")
 	expect("other.example.org", view.Published, "")
 
-	l.synchronize(t)
+	dns.synchronize(t)
 	expect("www.example.org", view.Published, "")
 
 	pending := ingressFor("", "www.example.org")
 	pending.claim.Targets = nil
 	pending.endpoints = nil
-	l.setObjects([]object{moved, other, {claim: pending.claim}})
-	l.setObjects([]object{moved}) // the other object is deleted, and external-dns has not deleted its name yet
+	dns.setObjects([]object{moved, other, {claim: pending.claim}})
+	dns.setObjects([]object{moved}) // the other object is deleted, and external-dns has not deleted its name yet
 	expect("www.example.org", view.Published, "")
 }
 
 // All records are deleted when external-dns requests nothing, finds nothing to delete, and could read all zones.
 func TestDrained(t *testing.T) {
-	l := newExternalDNS(t, one(), externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A"}})
+	dns := newExternalDNS(t, one(), externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A"}})
 	expect := func(want string) {
 		t.Helper()
-		err := l.rig.Drained()
-		isOtherError := err != nil && !strings.Contains(err.Error(), want)
-		if (err == nil) != (want == "") || isOtherError {
-			t.Errorf("%v, want %q", err, want)
+		err := dns.rig.Drained()
+		switch {
+		case want == "":
+			if err != nil {
+				t.Errorf("unexpected error: %v", err)
+			}
+		case err == nil || !strings.Contains(err.Error(), want):
+			t.Errorf("got the error %v, want %q", err, want)
 		}
 	}
 
 	expect("not deleted all its records yet")
-	l.setObjects([]object{ingressFor("", "www.example.org")})
+	dns.setObjects([]object{ingressFor("", "www.example.org")})
 	for range 3 {
-		l.synchronize(t)
+		dns.synchronize(t)
 	}
 	expect("not deleted all its records yet")
 
-	l.setObjects(nil)
-	if changes := l.synchronize(t); changes == nil || len(changes.Delete) == 0 {
+	dns.setObjects(nil)
+	if changes := dns.synchronize(t); changes == nil || len(changes.Delete) == 0 {
 		t.Fatalf("external-dns plans %v", changes)
 	}
 	expect("not deleted all its records yet")
 
-	l.synchronize(t)
-	l.synchronize(t) // the next synchronization begins
-	expect("")
+	dns.synchronize(t)
+	dns.synchronize(t) // the next synchronization begins
+	expect("")         // no error
 }
 
 // While all records are being deleted, the error explains why a deletion fails.
 func TestDrainedReportsFailedDeletions(t *testing.T) {
-	l := newExternalDNS(t, one(), externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A"}})
-	l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me"})
+	dns := newExternalDNS(t, one(), externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A"}})
+	dns.webhookRegistry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me"})
 	www := ingressFor("", "www.example.org")
 	stuck := ingressFor("", "stuck.example.org")
-	l.setObjects([]object{www, stuck})
+	dns.setObjects([]object{www, stuck})
 	for range 3 {
-		l.synchronize(t)
+		dns.synchronize(t)
 	}
-	l.zones["public"] = rejectingName{l.zones["public"], "stuck.example.org"}
+	dns.zones["public"] = rejectingName{dns.zones["public"], "stuck.example.org"}
 	drain := one()
 	drain.change = func(c *view.Config) { c.MaxDeleteShare = 1 }
-	l.configure(t, drain)
-	l.setObjects([]object{www.filteredOut(), stuck.filteredOut()})
+	dns.configure(t, drain)
+	dns.setObjects([]object{www.filteredOut(), stuck.filteredOut()})
 	for range 3 {
-		_, _ = l.trySynchronize(t)
+		_, _ = dns.trySynchronize(t) // the failure is checked below
 	}
-	err := l.rig.Drained()
+	err := dns.rig.Drained()
 	if err == nil || !strings.Contains(err.Error(), "not deleted all its records yet") || !strings.Contains(err.Error(), "refused") {
 		t.Errorf("%v, want it to say that the server refuses", err)
 	}
-	if n := l.rig.Explain("stuck.example.org"); len(n) != 1 || n[0].State != view.Failed || !strings.Contains(n[0].Why, "refused") {
+	if n := dns.rig.Explain("stuck.example.org"); len(n) != 1 || !hasStateAndReason(n[0], view.Failed, "refused") {
 		t.Errorf("%+v, want it to have failed, because the server refuses", n)
 	}
 
-	n := l.rig.Explain("www.example.org")
-	if len(n) != 1 || n[0].State != view.Unasked || !strings.Contains(n[0].Why, "all its records are being deleted") {
+	n := dns.rig.Explain("www.example.org")
+	if len(n) != 1 || !hasStateAndReason(n[0], view.Unasked, "all its records are being deleted") {
 		t.Errorf("%+v, want it to say that everything is to be deleted", n)
 	}
 }

@@ -25,7 +25,11 @@ func (p *Provider) Quiet(version uint64) bool {
 func (p *Provider) Settled() bool {
 	settled := p.settled.Load()
 	last := p.zones.Last()
-	return settled != nil && last != nil && last.Told.Load() && (*settled)()
+	if settled == nil || last == nil {
+		return false
+	}
+	isKnownToExternalDNS := last.Told.Load()
+	return isKnownToExternalDNS && (*settled)()
 }
 
 // dependsOnMoreThanObjects reports whether a decision can change while all objects and zones stay the same.
@@ -73,7 +77,7 @@ func (p *Provider) noteInSync(in iter.Seq[*insync.Endpoint], facts claim.Facts, 
 func (p *Provider) CheckZones(ctx context.Context) (changed bool, took time.Duration) {
 	start := time.Now()
 	last := p.zones.Last()
-	snapshot, err := p.zones.List(ctx, true)
+	snapshot, err := p.zones.List(ctx, renewZones)
 	p.config.Metrics.ended("list", err)
 	hasOtherZones := err == nil && last != nil && !slices.Equal(snapshot.Zoning.Places, last.Zoning.Places)
 	if hasOtherZones {

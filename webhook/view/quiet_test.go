@@ -25,6 +25,7 @@ func TestSettled(t *testing.T) {
 		}}
 	}
 
+	const settled, unsettled = true, false
 	ordinary := service("10.0.0.1", "10.0.0.1")
 	unreported := []object{ingressesIn("b", 1)[0].filteredOut()}
 	headless := []object{{claim: &claim.Claim{Ref: claim.Ref{Kind: "service", Namespace: "a", Name: "db"}, Hosts: []string{"db.example.org"}}}}
@@ -33,15 +34,15 @@ func TestSettled(t *testing.T) {
 		later   []object
 		settled bool
 	}{
-		"its own address":                     {policy.Rule{Action: policy.Keep}, ordinary, true},
-		"a static address":                    {policy.Rule{Action: policy.Rewrite, Target: "hub"}, ordinary, true},
-		"a headless Service without pods":     {policy.Rule{Action: policy.Keep}, append(headless, ordinary...), false},
-		"external-dns lacks an object":        {policy.Rule{Action: policy.Keep}, append(unreported, ordinary...), false},
-		"external-dns has another address":    {policy.Rule{Action: policy.Keep}, service("10.0.0.2", "10.0.0.1"), false},
-		"dropped":                             {policy.Rule{Action: policy.Drop}, ordinary, true},
-		"the address of a site":               {policy.Rule{Action: policy.Rewrite, Target: "site"}, ordinary, false},
-		"waits for its deletion":              {policy.Rule{Action: policy.Keep}, nil, false},
-		"a load balancer's name was resolved": {policy.Rule{Action: policy.Keep}, service("lb.example.net", "10.0.0.1"), false},
+		"its own address":                     {policy.Rule{Action: policy.Keep}, ordinary, settled},
+		"a static address":                    {policy.Rule{Action: policy.Rewrite, Target: "hub"}, ordinary, settled},
+		"a headless Service without pods":     {policy.Rule{Action: policy.Keep}, append(headless, ordinary...), unsettled},
+		"external-dns lacks an object":        {policy.Rule{Action: policy.Keep}, append(unreported, ordinary...), unsettled},
+		"external-dns has another address":    {policy.Rule{Action: policy.Keep}, service("10.0.0.2", "10.0.0.1"), unsettled},
+		"dropped":                             {policy.Rule{Action: policy.Drop}, ordinary, settled},
+		"the address of a site":               {policy.Rule{Action: policy.Rewrite, Target: "site"}, ordinary, unsettled},
+		"waits for its deletion":              {policy.Rule{Action: policy.Keep}, nil, unsettled},
+		"a load balancer's name was resolved": {policy.Rule{Action: policy.Keep}, service("lb.example.net", "10.0.0.1"), unsettled},
 	} {
 		s := one()
 		s.views[0].Rules = []policy.Rule{c.rule}
@@ -50,12 +51,12 @@ func TestSettled(t *testing.T) {
 			c.DeleteAfter = time.Hour
 			c.Registry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me"})
 		}
-		l := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: everyType})
+		dns := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: everyType})
 		for _, objects := range [][]object{ordinary, c.later} {
-			l.setObjects(objects)
-			l.settle(t)
+			dns.setObjects(objects)
+			dns.settle(t)
 		}
-		if got := l.rig.Settled(); got != c.settled {
+		if got := dns.rig.Settled(); got != c.settled {
 			t.Errorf("%s: Settled is %t, want %t", name, got, c.settled)
 		}
 	}
@@ -63,27 +64,27 @@ func TestSettled(t *testing.T) {
 
 // The webhook is not settled after another program has changed the zone, or after Adjust has failed.
 func TestUnsettledByWhatExternalDNSHasNotSeen(t *testing.T) {
-	l := withOwnershipNames(t, ownership.Config{})
+	dns := withOwnershipNames(t, ownership.Config{})
 	www := host("a", "A", "www.example.org", "192.0.2.1")
 	www.claim.Targets = []string{"192.0.2.1"}
-	l.setObjects([]object{www})
-	l.settle(t)
-	if !l.rig.Settled() {
+	dns.setObjects([]object{www})
+	dns.settle(t)
+	if !dns.rig.Settled() {
 		t.Fatal("not settled after several synchronizations")
 	}
 
 	other := &backend.RRset{Key: backend.Key{Name: "other.example.org", Type: "A"}, TTL: time.Minute, Values: []string{"192.0.2.2"}}
-	if err := l.zones["public"].Apply(t.Context(), "example.org", []backend.Change{{New: other}}); err != nil {
+	if err := dns.zones["public"].Apply(t.Context(), "example.org", []backend.Change{{New: other}}); err != nil {
 		t.Fatal(err)
 	}
-	l.rig.CheckZones(t.Context())
-	if l.rig.Settled() {
+	dns.rig.CheckZones(t.Context())
+	if dns.rig.Settled() {
 		t.Error("settled although the zone has changed")
 	}
 
-	l.settle(t)
+	dns.settle(t)
 	fails := func(yield func([]*endpoint.Endpoint, error) bool) { yield(nil, errors.New("interrupted")) }
-	if err := l.rig.AdjustParts(t.Context(), fails, nil); err == nil || l.rig.Settled() {
+	if err := dns.rig.AdjustParts(t.Context(), fails, nil); err == nil || dns.rig.Settled() {
 		t.Errorf("settled after an Adjust with the error %v", err)
 	}
 }
@@ -130,6 +131,7 @@ func TestAFailoverStartsNoSynchronizationBeforeItEnds(t *testing.T) {
 }
 
 func TestAZoneThatIsBackEndsTheQuiet(t *testing.T) {
+	const version = 0 // of the objects, which never change
 	server := &flaky{}
 	s := one()
 	s.views = append(s.views, policy.View{Name: "internal", Zones: []string{"example.org"}})
@@ -140,17 +142,17 @@ func TestAZoneThatIsBackEndsTheQuiet(t *testing.T) {
 		c.Changes = func() claim.Changes { return claim.Changes{} }
 	}
 	r := start(t, s)
-	server.set(errDown, nil)
+	server.failList(errDown)
 	r.records(t)
 	r.adjust(t)
 	r.CheckZones(t.Context())
-	if !r.Quiet(0) {
+	if !r.Quiet(version) {
 		t.Error("external-dns has something to do while the zone cannot be read")
 	}
 
-	server.set(nil, nil)
+	server.repair()
 	r.CheckZones(t.Context())
-	if r.Quiet(0) {
+	if r.Quiet(version) {
 		t.Error("external-dns has nothing to do, although it has not seen the zone yet")
 	}
 }

@@ -11,7 +11,7 @@ func (p *Provider) Readable() map[string]bool {
 		readable[zone.View.Name] = true
 	}
 	for _, zone := range zoning.Places {
-		if since, _ := p.zones.Trouble(zone); since != "" {
+		if since, _ := p.zones.Trouble(zone); since != "" { // the zone has been unreadable since that time
 			readable[zone.View.Name] = false
 		}
 	}

@@ -96,13 +96,14 @@ func (a *addresses) changedClaims(changes claim.Changes, facts claim.Facts) (bef
 	case before == nil: // there is nothing to compare with
 	case newChanges <= uint64(len(changes.Recent)):
 		refs := map[claim.Ref]bool{}
-		for _, c := range changes.Recent[len(changes.Recent)-int(newChanges):] {
+		firstNew := len(changes.Recent) - int(newChanges)
+		for _, c := range changes.Recent[firstNew:] {
 			if now := facts.ByRef(c.Ref); now != nil && !refs[c.Ref] {
 				refs[c.Ref] = true
 				add(now)
 			}
 		}
-	default:
+	default: // Recent does not reach back far enough
 		for now := range claim.All(facts) {
 			add(now)
 		}
@@ -126,7 +127,7 @@ func (p *Provider) Readdress(ctx context.Context) (int, error) {
 		return 0, nil
 	}
 
-	snapshot, err := p.listed(ctx)
+	snapshot, err := p.currentSnapshot(ctx)
 	if snapshot == nil {
 		return 0, err
 	}
@@ -134,7 +135,7 @@ func (p *Provider) Readdress(ctx context.Context) (int, error) {
 	if len(entries) == 0 || err != nil {
 		return 0, err
 	}
-	return len(entries), p.carryOut(ctx, entries, snapshot, false)
+	return len(entries), p.carryOut(ctx, entries, snapshot, withoutExternalDNS)
 }
 
 // canReaddress reports whether the configuration allows Readdress, and all objects have been read.
@@ -199,7 +200,7 @@ func sameAddressKind(from, to []string) bool {
 			if err != nil {
 				return nil
 			}
-			kinds = append(kinds, fmt.Sprint(addr.Is4(), privateip.Is(addr)))
+			kinds = append(kinds, fmt.Sprintf("IPv4: %t, private: %t", addr.Is4(), privateip.Is(addr)))
 		}
 		slices.Sort(kinds)
 		return slices.Compact(kinds)
@@ -207,11 +208,18 @@ func sameAddressKind(from, to []string) bool {
 	return len(kinds(from)) > 0 && slices.Equal(kinds(from), kinds(to))
 }
 
+func recordTypeOf(addr netip.Addr) string {
+	if addr.Is4() {
+		return endpoint.RecordTypeA
+	}
+	return endpoint.RecordTypeAAAA
+}
+
 func endpointsFor(ref claim.Ref, host string, targets []string) (eps []*endpoint.Endpoint) {
 	for _, typ := range []string{endpoint.RecordTypeA, endpoint.RecordTypeAAAA} {
 		var ofType []string
 		for _, t := range targets {
-			if netip.MustParseAddr(t).Is4() == (typ == endpoint.RecordTypeA) {
+			if recordTypeOf(netip.MustParseAddr(t)) == typ {
 				ofType = append(ofType, t)
 			}
 		}

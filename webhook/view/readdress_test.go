@@ -2,7 +2,6 @@ package view_test
 
 import (
 	"slices"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -23,11 +22,11 @@ func withReaddressing(t *testing.T, rules ...policy.Rule) *instance {
 }
 
 func withReaddressingSetup(t *testing.T, s setup) *instance {
-	l := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "default", ManagedDNSRecordTypes: []string{"A", "AAAA", "CNAME"}})
-	l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "default"})
-	in := &instance{l, "shop"}
+	dns := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "default", ManagedDNSRecordTypes: []string{"A", "AAAA", "CNAME"}})
+	dns.webhookRegistry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "default"})
+	in := &instance{dns, "shop"}
 	s.change = func(c *view.Config) {
-		c.Changes = l.index.Changes
+		c.Changes = dns.index.Changes
 		c.Moves = func(string) view.Moves { return view.Moves{} }
 	}
 	in.configure(t, s)
@@ -163,7 +162,8 @@ func TestAFlappingAddressIsRateLimited(t *testing.T) {
 			writes += in.readdress(t)
 			time.Sleep(time.Second)
 		}
-		if writes < 3 || writes > 13 {
+		const burst, minutes = 3, 10
+		if writes < burst || writes > burst+minutes {
 			t.Errorf("%d writes in ten minutes, want 3 at once and one a minute at most", writes)
 		}
 	})
@@ -188,12 +188,12 @@ func TestReaddressAgreesWithExternalDNS(t *testing.T) {
 	addresses := []string{"203.0.113.1", "203.0.113.2", "203.0.113.200", "10.0.0.1", "10.0.0.2"}
 	rapid.Check(t, func(rt *rapid.T) {
 		type step struct {
-			names        [3]int
-			synchronizes bool
+			addressIndexes [3]int // for the hosts a, b and c
+			synchronizes   bool
 		}
 		steps := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) (s step) {
-			for i := range s.names {
-				s.names[i] = rapid.IntRange(0, len(addresses)-1).Draw(t, "address")
+			for i := range s.addressIndexes {
+				s.addressIndexes[i] = rapid.IntRange(0, len(addresses)-1).Draw(t, "address")
 			}
 			s.synchronizes = rapid.Bool().Draw(t, "synchronizes")
 			return s
@@ -204,7 +204,7 @@ func TestReaddressAgreesWithExternalDNS(t *testing.T) {
 				policy.Rule{Match: policy.Match{TargetCIDRs: []string{"10.0.0.2"}}, Action: policy.Keep, Share: &policy.Share{Mode: policy.ShareAll}})
 			for _, s := range steps {
 				var objects []object
-				for i, a := range s.names {
+				for i, a := range s.addressIndexes {
 					name := string(rune('a' + i))
 					objects = append(objects, in.ingress(name, name+".example.org", addresses[a]))
 				}
@@ -216,11 +216,9 @@ func TestReaddressAgreesWithExternalDNS(t *testing.T) {
 				}
 				in.synchronize(t)
 				for host, address := range in.existingHosts(t) {
-					now := objects[strings.Index("abc", host[:1])].claim.Targets[0]
+					now := objects[host[0]-'a'].claim.Targets[0]
 					was := written[host]
-					if address == now && was != now && was != "" && slices.Contains(addresses, was) {
-						continue // it was left to external-dns
-					}
+					// Only an address that the webhook has written is checked. The others were left to external-dns.
 					if was == now && address != now {
 						t.Fatalf("%s was given %s, and external-dns makes it %s: %v", host, was, address, steps)
 					}

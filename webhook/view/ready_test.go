@@ -26,6 +26,8 @@ type site struct {
 
 const resolverTTL = time.Minute
 
+const podsReady, podsUnready = true, false
+
 func sites(t *testing.T, names ...string) []*site {
 	all := sharingClusters(t, names...)
 	var sites []*site
@@ -89,27 +91,27 @@ func TestAClusterWithoutReadyPodsLeavesTheAnswer(t *testing.T) {
 		}
 
 		want("all pods are ready", "203.0.113.1 203.0.113.2")
-		green.tracker.Record(false, time.Now())
+		green.tracker.Record(podsUnready, time.Now())
 		green.updateSharedNames(t)
 		want("green has no ready pods", "203.0.113.1")
 		if names := green.rig.Explain("www.example.org"); !strings.Contains(names[0].Why, "no ready endpoints: ingress/green/www") {
 			t.Errorf("the webhook reports %q", names[0].Why)
 		}
 
-		green.tracker.Record(true, time.Now())
+		green.tracker.Record(podsReady, time.Now())
 		green.updateSharedNames(t)
 		want("green's pods have just recovered", "203.0.113.1")
 		time.Sleep(resolverTTL)
 		green.updateSharedNames(t)
 		want("green's pods have been ready for one TTL", "203.0.113.1 203.0.113.2")
 
-		green.tracker.Record(false, time.Now())
+		green.tracker.Record(podsUnready, time.Now())
 		green.updateSharedNames(t)
-		blue.tracker.Record(false, time.Now())
+		blue.tracker.Record(podsUnready, time.Now())
 		blue.updateSharedNames(t)
 		want("no cluster has ready pods, so the last answer is kept", "203.0.113.1")
 
-		green.tracker.Record(true, time.Now())
+		green.tracker.Record(podsReady, time.Now())
 		green.updateSharedNames(t)
 		want("only green has ready pods, so it rejoins at once", "203.0.113.2")
 		green.apiReachable = false
@@ -129,7 +131,7 @@ func TestAClusterThatIsUninstalledDoesNotComeBack(t *testing.T) {
 			time.Sleep(10 * time.Second)
 		}
 
-		green.tracker.Record(false, time.Now())
+		green.tracker.Record(podsUnready, time.Now())
 		green.updateSharedNames(t)
 		green.setObjects(nil)
 		for range 10 {
@@ -151,13 +153,13 @@ func TestAFailedClusterStaysExcludedWhileOtherPodsRestart(t *testing.T) {
 		all := sites(t, "blue", "green")
 		blue, green := all[0], all[1]
 		for i := range 120 {
-			if i < 12 {
+			if i < 12 { // blue fails after two minutes
 				blue.runCycle(t)
 			}
 			green.runCycle(t)
 			time.Sleep(10 * time.Second)
 		}
-		for _, ready := range []bool{true, false, true} {
+		for _, ready := range []bool{podsReady, podsUnready, podsReady} {
 			green.tracker.Record(ready, time.Now())
 			green.updateSharedNames(t)
 			green.runCycle(t)

@@ -33,7 +33,7 @@ func (p *Provider) Labelled(ctx context.Context) (Labelled, error) {
 	if err != nil {
 		return Labelled{}, err
 	}
-	s.Told.Store(true)
+	s.Told.Store(true) // external-dns receives this snapshot
 	p.plannedWith.Store(s)
 	l := p.labelled(s)
 	l.replaced.protect(p.deletions, &p.views, s)

@@ -39,7 +39,7 @@ func TestRecordsOfAllTypes(t *testing.T) {
 
 // Unchanged records are the same object, so that a synchronization every second needs little time.
 func TestRecordsUnchangedAreTheSame(t *testing.T) {
-	r := start(t, two())
+	r := start(t, twoViews())
 	labelled := func() view.Labelled {
 		records, err := r.Labelled(t.Context())
 		if err != nil {
@@ -75,7 +75,7 @@ func TestNestedZonesListEachNameOnce(t *testing.T) {
 // The DNS server of one view is down. The other view continues, and names of the first one are neither changed nor deleted.
 func TestAViewThatCannotBeReadStopsNoOther(t *testing.T) {
 	var all []*flaky
-	s := two()
+	s := twoViews()
 	s.wrap = func(b backend.Backend) backend.Backend {
 		all = append(all, &flaky{Backend: b})
 		return all[len(all)-1]
@@ -84,7 +84,7 @@ func TestAViewThatCannotBeReadStopsNoOther(t *testing.T) {
 	www := []*endpoint.Endpoint{a("www.example.org", "192.0.2.1")}
 	r.apply(t, plan.Changes{Create: r.adjust(t, www...)})
 	both := lines(r.records(t))
-	all[1].set(errDown, errDown)
+	all[1].failAll(errDown)
 	if got := lines(r.records(t)); strings.Contains(got, "internal") || !strings.Contains(got, "public") {
 		t.Errorf("external-dns receives\n%s", got)
 	}
@@ -101,18 +101,23 @@ func TestAViewThatCannotBeReadStopsNoOther(t *testing.T) {
 	}
 
 	names := r.Explain("www.example.org")
-	if len(names) != 2 || names[1].State != view.Waiting || !strings.Contains(names[1].Why, "connection refused") {
+	if len(names) != 2 || !hasStateAndReason(names[1], view.Waiting, "connection refused") {
 		t.Errorf("the names are %+v", names)
 	}
 
-	all[0].set(errDown, errDown)
+	all[0].failAll(errDown)
 	eps, err := r.Records(t.Context())
-	if err == nil || eps != nil || !strings.Contains(err.Error(), "view internal: flaky: list example.org: connection refused") {
-		t.Errorf("without any zone external-dns receives %s, %v", lines(eps), err)
+	switch {
+	case err == nil:
+		t.Errorf("without any zone external-dns receives %s, want an error", lines(eps))
+	case eps != nil:
+		t.Errorf("external-dns receives %s beside the error", lines(eps))
+	case !strings.Contains(err.Error(), "view internal: flaky: list example.org: connection refused"):
+		t.Errorf("the error does not name the view and the cause: %v", err)
 	}
 
-	all[0].set(nil, nil)
-	all[1].set(nil, nil)
+	all[0].repair()
+	all[1].repair()
 	if got := lines(r.records(t)); got != both {
 		t.Errorf("both are back, and external-dns receives\n%s", got)
 	}
@@ -121,20 +126,20 @@ func TestAViewThatCannotBeReadStopsNoOther(t *testing.T) {
 // While a DNS server is unavailable, an ownership record is deleted there. external-dns can still change the record.
 func TestRecordStaysOwnedIfItsOwnershipRecordIsDeletedInAnOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := two()
+		s := twoViews()
 		s.change = func(c *view.Config) { c.DeleteAfter = time.Second }
-		l := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A"}})
-		l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me"})
-		zone := l.zones["internal"]
-		server := &flaky{Backend: l.zones["internal"]}
-		l.zones["internal"] = server
-		l.configure(t, s)
-		l.setObjects(ingressesIn("a", 5))
-		l.settle(t)
+		dns := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A"}})
+		dns.webhookRegistry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me"})
+		zone := dns.zones["internal"]
+		server := &flaky{Backend: dns.zones["internal"]}
+		dns.zones["internal"] = server
+		dns.configure(t, s)
+		dns.setObjects(ingressesIn("a", 5))
+		dns.settle(t)
 		time.Sleep(time.Hour)
-		server.set(errDown, errDown)
-		l.synchronize(t)
-		l.synchronize(t)
+		server.failAll(errDown)
+		dns.synchronize(t)
+		dns.synchronize(t)
 		all, err := zone.List(t.Context(), "example.org")
 		if err != nil {
 			t.Fatal(err)
@@ -148,11 +153,11 @@ func TestRecordStaysOwnedIfItsOwnershipRecordIsDeletedInAnOutage(t *testing.T) {
 			}
 		}
 
-		server.set(nil, nil)
-		l.settle(t)
+		server.repair()
+		dns.settle(t)
 		time.Sleep(time.Hour)
-		l.setObjects(ingressesIn("a", 5)[1:])
-		if got := l.publishedFor(t, "h0.a.example.org"); got > time.Minute {
+		dns.setObjects(ingressesIn("a", 5)[1:])
+		if got := dns.publishedFor(t, "h0.a.example.org"); got > time.Minute {
 			t.Errorf("the record without an ownership record is kept for %v", got)
 		}
 	})
@@ -161,7 +166,7 @@ func TestRecordStaysOwnedIfItsOwnershipRecordIsDeletedInAnOutage(t *testing.T) {
 // With --registry=dynamodb, external-dns deletes a record's owner from its table if the webhook does not list the record.
 func TestUnreadableZoneIsNotOmittedWithDynamoDBRegistry(t *testing.T) {
 	var all []*flaky
-	s := two()
+	s := twoViews()
 	s.wrap = func(b backend.Backend) backend.Backend {
 		all = append(all, &flaky{Backend: b})
 		return all[len(all)-1]
@@ -171,13 +176,13 @@ func TestUnreadableZoneIsNotOmittedWithDynamoDBRegistry(t *testing.T) {
 	}
 	r := start(t, s)
 	r.records(t)
-	all[1].set(errDown, errDown)
+	all[1].failAll(errDown)
 	for range 2 {
 		if eps, err := r.Records(t.Context()); err == nil {
 			t.Errorf("external-dns receives %s", lines(eps))
 		}
 	}
-	all[1].set(nil, nil)
+	all[1].repair()
 	r.records(t)
 }
 
@@ -195,11 +200,12 @@ func TestCanceledRequestMarksNoZoneUnreadable(t *testing.T) {
 		if canceled {
 			cancel()
 		}
-		last.set(errors.New("no answer"), nil)
+		last.failList(errors.New("no answer"))
 		if _, err := r.Records(ctx); err == nil {
 			t.Error("Records succeeds")
 		}
-		if reported := strings.Contains(strings.Join(r.Notes(), "\n"), "a zone cannot be read"); reported == canceled {
+		reported := strings.Contains(strings.Join(r.Notes(), "\n"), "a zone cannot be read")
+		if want := !canceled; reported != want {
 			t.Errorf("canceled: %t, and the notes are %q", canceled, r.Notes())
 		}
 		cancel()
@@ -224,8 +230,8 @@ func TestFilterNamesAllZones(t *testing.T) {
 	}
 }
 
-// two returns a setup with a public and an internal view of one zone, whose rules keep everything.
-func two() setup {
+// twoViews returns a setup with a public and an internal view of one zone, whose rules keep everything.
+func twoViews() setup {
 	return setup{views: []policy.View{
 		{Name: "public", Zones: []string{"example.org"}}, {Name: "internal", Zones: []string{"example.org"}}}}
 }

@@ -35,7 +35,7 @@ func (r refresh) add(zoning *zones.Zoning, v *zones.View, key backend.Key) {
 	switch {
 	case !hasZone:
 		r[v.In(zone)] = map[backend.Key]bool{key: true}
-	case keys != nil:
+	case keys != nil: // nil already covers the whole zone
 		keys[key] = true
 	}
 }
@@ -66,8 +66,8 @@ func (r refresh) run(ctx context.Context) map[zones.ViewZone]error {
 	return failed
 }
 
-// refreshedFor returns a snapshot that shows who has the new and the shared names among some changes now. outdated are the zones for which
-// it does not.
+// refreshedFor returns a snapshot that shows who has the new and the shared names among some changes now. outdated are the zones that
+// could not be read again.
 func (p *Provider) refreshedFor(
 	ctx context.Context, entries []*entry, snapshot *zones.Snapshot,
 ) (_ *zones.Snapshot, outdated map[zones.ViewZone]error) {
@@ -89,10 +89,11 @@ func (p *Provider) refreshedFor(
 
 	ctx, cancel := withHalfTime(ctx)
 	defer cancel()
-	listed, err := p.zones.List(ctx, false)
+	listed, err := p.zones.List(ctx, sameZones)
 	allZones := slices.AppendSeq(slices.Clone(snapshot.Zoning.Places), maps.Keys(needed))
 	for _, at := range allZones {
-		content := listed.At(at, 0)
+		content := listingOf(listed, at)
+		// List returns the old snapshot if it could not begin a new listing.
 		if listed == snapshot || content == nil || content.Failed {
 			outdated[at] = errors.Join(outdated[at], err)
 		}
@@ -145,7 +146,7 @@ func ownershipGuards(entries []*entry, snapshot *zones.Snapshot) (guards []*entr
 		}
 		isGuarded[text] = true
 		guards = append(guards, &entry{
-			view: x.view, zone: x.zone, key: text.Key, old: text, new: zones.Stored(text), unit: x.unit, registry: true, guard: true,
+			view: x.view, zone: x.zone, key: text.Key, old: text, new: zones.Stored(text), unit: x.unit, isOwnership: true, guard: true,
 		})
 	}
 	return guards

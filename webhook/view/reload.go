@@ -20,18 +20,18 @@ type lasting struct {
 	crdRegistry crdRegistry
 	addresses   addresses
 	history     *history.History
-	watches     *share.HeartbeatMonitors
+	monitors    *share.HeartbeatMonitors
 	resultMu    sync.Mutex // for the writers of Provider.result and Provider.successor
 
 	ruleEdits          ruleEdits
 	heartbeats         heartbeats
-	reportedSilent     []Owner // see countSilentOwners
+	reportedSilent     []Owner // the silent owners that the metric shows now
 	hasSeenOtherOwners atomic.Bool
 }
 
 func newLasting() *lasting {
 	return &lasting{
-		deletions: deletion.NewTracker(), history: history.New(), watches: share.NewHeartbeatMonitors(),
+		deletions: deletion.NewTracker(), history: history.New(), monitors: share.NewHeartbeatMonitors(),
 		heartbeats:  heartbeats{announcers: map[hostKey]*share.Announcer{}, problems: map[hostKey]string{}},
 		crdRegistry: crdRegistry{seed: maphash.MakeSeed(), written: map[rrsetContent]bool{}, refusedCreates: map[deletion.Key]uint64{}},
 	}
@@ -43,19 +43,19 @@ var errViewsChanged = errors.New("the views have changed during this synchroniza
 // succeed takes over the state that survives a reload. The state of a view's records is only kept if its DNS service is the same.
 func (p *Provider) succeed(old *Provider) {
 	p.lasting = old.lasting
-	moved := func(view string) bool {
+	hasNewService := func(view string) bool {
 		return p.views.ByName[view] != nil && p.config.Places[view] != old.config.Places[view]
 	}
 	old.passResultTo(p)
-	p.zones.Succeed(old.zones, moved)
+	p.zones.Succeed(old.zones, hasNewService)
 
 	// With a single view, set identifiers do not contain the view's name.
 	single := len(p.views.Names) == 1 || len(old.views.Names) == 1
 	setIDsChanged := single && !slices.Equal(p.views.Names, old.views.Names)
-	p.viewsChanged.Store(old.viewsChanged.Load() || slices.ContainsFunc(old.views.Names, moved) || setIDsChanged)
+	p.viewsChanged.Store(old.viewsChanged.Load() || slices.ContainsFunc(old.views.Names, hasNewService) || setIDsChanged)
 
 	for _, view := range old.views.Names {
-		if moved(view) || p.views.ByName[view] == nil {
+		if hasNewService(view) || p.views.ByName[view] == nil {
 			p.deletions.Forget(view)
 		}
 	}

@@ -56,7 +56,7 @@ func (r *repeats) note(ctx context.Context, log *slog.Logger, m *Metrics, entrie
 			delete(r.reverted, deletion.KeyOf(x.view, x.key))
 			continue
 		}
-		if x.registry && x.new != nil {
+		if x.isOwnership && x.new != nil {
 			r.reverted[deletion.KeyOf(x.view, x.key)] = zones.NamespaceOf(x.new)
 		}
 		m.repeated.WithLabelValues(x.view.Name, x.zone).Inc()
@@ -81,7 +81,10 @@ func (r *repeats) count(x *entry) uint16 {
 	record := uint32(maphash.Comparable(r.seed, deletion.KeyOf(x.view, x.key)))
 	current := repeat{hash: uint16(x.hash(r.seed)), times: 1}
 	if last := r.last[record]; last.hash == current.hash {
-		current.times += min(last.times, math.MaxUint16-1)
+		current.times = last.times
+		if current.times < math.MaxUint16 {
+			current.times++
+		}
 	}
 	r.last[record] = current
 	return current.times

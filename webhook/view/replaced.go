@@ -16,9 +16,9 @@ import (
 // /records reports the new record with the old one's labels. external-dns then restores what the objects request.
 type replaced map[hostKey]endpoint.Labels
 
-// types returns CNAME if alias is set, and otherwise A and AAAA. A name has either a CNAME or addresses.
-func types(alias bool) []string {
-	if alias {
+// typesReplacedBy returns A and AAAA for a CNAME, and CNAME for other types. A name has either a CNAME or addresses.
+func typesReplacedBy(typ string) []string {
+	if typ != endpoint.RecordTypeCNAME {
 		return []string{endpoint.RecordTypeCNAME}
 	}
 	return []string{endpoint.RecordTypeA, endpoint.RecordTypeAAAA}
@@ -36,7 +36,7 @@ func (d *difference) ownershipRecord(
 		return text, true, nil
 	}
 
-	replacedTypes := types(k.Type != endpoint.RecordTypeCNAME)
+	replacedTypes := typesReplacedBy(k.Type)
 	for _, typ := range replacedTypes {
 		k.Type = typ
 		text = snapshot.OwnershipRecord(d.view, k)
@@ -59,13 +59,13 @@ func (d *difference) ownershipRecord(
 }
 
 // currentReplaced returns a copy of the replaced names, or nil if there are none.
-func (u *ownershipMismatches) currentReplaced() *replaced {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	if len(u.replaced) == 0 {
+func (o *ownershipMismatches) currentReplaced() *replaced {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if len(o.replaced) == 0 {
 		return nil
 	}
-	return new(maps.Clone(u.replaced))
+	return new(maps.Clone(o.replaced))
 }
 
 // protect keeps external-dns from deleting manual records, except to restore the originals. The next response labels them as its own.

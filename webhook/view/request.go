@@ -52,11 +52,12 @@ func (r *request) add(endpoints []*endpoint.Endpoint) {
 			continue
 		}
 		host, _ := idn.ASCII(e.DNSName) // fit reports the error
+		firstTarget := len(targets)
 		targets = append(targets, e.Targets...)
 		x := reported{typ: e.RecordType, ttl: e.RecordTTL, bucket: r.bucketOf(host)}
 		x.Host = host
 		x.Object = e.Labels[endpoint.ResourceLabelKey]
-		x.Targets = slices.Clip(targets[len(targets)-len(e.Targets):])
+		x.Targets = slices.Clip(targets[firstTarget:])
 
 		hasOnlyObjectLabel := len(e.Labels) == 1 && x.Object != ""
 		hasOtherLabels := len(e.Labels) > 0 && !hasOnlyObjectLabel
@@ -82,12 +83,12 @@ func (r *request) bucketOf(host string) uint32 {
 		host = name
 	}
 	if !r.registry.HasUnderscoreNames() {
-		for range r.registry.NotedAt(host) {
+		for range r.registry.NotedAt(host) { // yields at least once if host could be the name of an ownership record
 			return lastBucket
 		}
 	}
-	hostBytes := unsafe.Slice(unsafe.StringData(host), len(host))
-	return max(crc32.ChecksumIEEE(hostBytes), lastBucket+1)
+	hostBytes := unsafe.Slice(unsafe.StringData(host), len(host)) // avoids a copy
+	return max(crc32.ChecksumIEEE(hostBytes), lastBucket+1)       // never lastBucket
 }
 
 // all yields the endpoints in the order of the request.
@@ -126,7 +127,7 @@ func (r *request) byHost(hosts []string) map[string][]*reported {
 func endpointsOf(all []*reported) (endpoints []*endpoint.Endpoint) {
 	for _, x := range all {
 		e := &reusedEndpoint{objectLabel: endpoint.Labels{}}
-		endpoints = append(endpoints, e.set(x))
+		endpoints = append(endpoints, e.fill(x))
 	}
 	return endpoints
 }
@@ -167,7 +168,7 @@ func (r *request) parts(size int, withoutAddress []string) iter.Seq[requestPart]
 					if len(reused) == len(endpoints) {
 						reused = append(reused, &reusedEndpoint{objectLabel: endpoint.Labels{}})
 					}
-					endpoints = append(endpoints, reused[len(endpoints)].set(&block[i]))
+					endpoints = append(endpoints, reused[len(endpoints)].fill(&block[i]))
 				}
 			}
 			if !yield(requestPart{endpoints: endpoints, withoutAddress: hosts[n], last: n == count-1}) {
@@ -183,8 +184,8 @@ type reusedEndpoint struct {
 	objectLabel endpoint.Labels
 }
 
-// set returns x as an endpoint.
-func (e *reusedEndpoint) set(x *reported) *endpoint.Endpoint {
+// fill overwrites the endpoint with x, and returns it.
+func (e *reusedEndpoint) fill(x *reported) *endpoint.Endpoint {
 	rare := cmp.Or(x.rare, &rareFields{})
 	e.Endpoint = endpoint.Endpoint{
 		DNSName: x.Host, Targets: x.Targets, RecordType: x.typ, RecordTTL: x.ttl,

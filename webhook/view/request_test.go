@@ -38,7 +38,7 @@ func encoded[T any](t rapid.TB, all []T) string {
 // Adjust processes a request in parts. Their size does not affect the response, the records, the explanations or the notices.
 func TestPartsChangeNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		rapid.Check(struct{ rapid.TB }{t}, func(rt *rapid.T) {
+		rapid.Check(struct{ rapid.TB }{t}, func(rt *rapid.T) { // the struct hides T.Deadline, which synctest forbids
 			s := drawSetup(rt)
 			var notices [2][]view.Notice
 			var both [2]*externalDNS
@@ -54,12 +54,12 @@ func TestPartsChangeNothing(t *testing.T) {
 			for range rapid.IntRange(1, 3).Draw(rt, "rounds") {
 				objects := drawObjectsForParts(rt)
 				var results [2]string
-				for i, l := range both {
-					l.setObjects(objects)
-					l.synchronize(rt)
-					response := l.rig.adjust(t, l.sourceEndpoints()...)
-					results[i] = strings.Join([]string{encoded(rt, response), encoded(rt, notices[i]), lines(l.rig.records(t))}, "\n")
-					for _, name := range l.rig.Names(view.Query{}).Names {
+				for i, dns := range both {
+					dns.setObjects(objects)
+					dns.synchronize(rt)
+					response := dns.rig.adjust(t, dns.sourceEndpoints()...)
+					results[i] = strings.Join([]string{encoded(rt, response), encoded(rt, notices[i]), lines(dns.rig.records(t))}, "\n")
+					for _, name := range dns.rig.Names(view.Query{}).Names {
 						results[i] += fmt.Sprintf("\n%s %s: %s, %s", name.View, name.Host, name.State, name.Decision)
 					}
 				}
@@ -99,7 +99,7 @@ func TestSpellingsOfANameAreDecidedTogether(t *testing.T) {
 			e.Labels = rapid.SampledFrom([]endpoint.Labels{nil, {"resource": "crd/a/b"}, {"x": "y"}, {"resource": "crd/a/b", "x": "y"}}).
 				Draw(rt, "labels")
 		}
-		whole, inParts := start(t, two()), start(t, two())
+		whole, inParts := start(t, twoViews()), start(t, twoViews())
 		inParts.SetPartSize(1)
 		got := encoded(rt, inParts.adjust(t, clone(in)...))
 		want := encoded(rt, whole.adjust(t, clone(in)...))
@@ -128,16 +128,17 @@ func TestIncompleteAdjustChangesNothing(t *testing.T) {
 
 // While it decides, the webhook uses a fraction of the memory that the decoded endpoints and their decisions would need: 1,100 bytes each.
 func TestMemoryOfALargeAdjust(t *testing.T) {
+	const partSize = 1000
 	const names, maxBytes = 50_000, 600 // the limit is per name, and includes the state for later synchronizations
 	r := start(t, one())
-	r.SetPartSize(1000)
+	r.SetPartSize(partSize)
 	before := inUse()
 	largest := uint64(0)
 	responses := 0
 	request := func(yield func([]*endpoint.Endpoint, error) bool) {
-		for first := 0; first < names; first += 1000 {
+		for first := 0; first < names; first += partSize {
 			var part eps
-			for i := range 1000 {
+			for i := range partSize {
 				part = append(part, endpoint.NewEndpoint(fmt.Sprintf("host%d.example.org", first+i), "A", "192.0.2.1").
 					WithLabel(endpoint.ResourceLabelKey, "ingress/a/b"))
 			}
@@ -148,13 +149,18 @@ func TestMemoryOfALargeAdjust(t *testing.T) {
 	}
 	respond := func(part []*endpoint.Endpoint) {
 		responses += len(part)
-		if responses > names-2000 {
+		if responses > names-2*partSize { // measures only near the end
 			largest = max(largest, inUse())
 		}
 	}
 
 	err := r.AdjustParts(t.Context(), request, respond)
-	if got := (largest - before) / names; err != nil || responses != names || got > maxBytes {
-		t.Errorf("%d endpoints, %v; %d bytes are in use for each, want at most %d", responses, err, got, maxBytes)
+	switch got := (largest - before) / names; {
+	case err != nil:
+		t.Errorf("AdjustParts: %v", err)
+	case responses != names:
+		t.Errorf("%d endpoints, want %d", responses, names)
+	case got > maxBytes:
+		t.Errorf("%d bytes are in use for each endpoint, want at most %d", got, maxBytes)
 	}
 }

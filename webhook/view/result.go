@@ -6,8 +6,8 @@ type result struct {
 	shares      policiesByView
 	// unpublished are the host names that external-dns requests and that are not published, if the webhook does not watch objects.
 	unpublished []string
-	contested   map[hostKey]string // see otherClusters
-	occupied    map[rrsetKey]bool  // likewise
+	contested   map[hostKey]string // a warning for each published name that another cluster has, too
+	occupied    map[rrsetKey]bool  // the records of other clusters that keep requested ones from being published
 	inherited   bool               // the result was decided with an earlier configuration
 }
 

@@ -15,10 +15,10 @@ import (
 func TestFailoverIncludesTheNamesOfAnAdjustDuringAReload(t *testing.T) {
 	for reloads := range 3 {
 		w := &wan{v4: []string{"203.0.113.1"}}
-		l := newExternalDNS(t, atSite(w), externaldns.Config{TXTOwnerID: "hub", ManagedDNSRecordTypes: []string{"A"}})
+		dns := newExternalDNS(t, atSite(w), externaldns.Config{TXTOwnerID: "hub", ManagedDNSRecordTypes: []string{"A"}})
 		reload := sync.OnceFunc(func() {
 			for range reloads {
-				l.configure(t, atSite(w))
+				dns.configure(t, atSite(w))
 			}
 		})
 		first := atSite(w)
@@ -30,10 +30,10 @@ func TestFailoverIncludesTheNamesOfAnAdjustDuringAReload(t *testing.T) {
 				return site(target)
 			}
 		}
-		l.configure(t, first)
-		l.rig.synchronizeAs(t, "hub", endpoint.NewEndpoint("www.example.org", "A", "10.0.0.1"))
+		dns.configure(t, first)
+		dns.rig.synchronizeAs(t, "hub", endpoint.NewEndpoint("www.example.org", "A", "10.0.0.1"))
 		w.v4 = append(w.v4, "203.0.113.2")
-		if moved := l.rig.failOver(t); moved.Records != 1 {
+		if moved := dns.rig.failOver(t); moved.Records != 1 {
 			t.Errorf("after %d reloads, the failover changed %d records, want 1", reloads, moved.Records)
 		}
 	}

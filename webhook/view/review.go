@@ -21,14 +21,14 @@ func (p *Provider) review(ctx context.Context, candidates []*deletion.Candidate,
 		return
 	}
 	hosts := make([]string, len(candidates))
-	for i, d := range candidates {
-		hosts[i] = d.Name
+	for i, candidate := range candidates {
+		hosts[i] = candidate.Name
 	}
 	reported := in.byHost(hosts)
 	rules := p.config.Policy.InParts(facts)
-	for _, d := range candidates {
-		d.Record.OwnerIDInUse = p.whyOwnerIDIsInUse(ctx, s.At(d.Zone(), 0))
-		d.SetFinding(rules.Review(&d.Record, endpointsOf(reported[d.Name])))
+	for _, candidate := range candidates {
+		candidate.Record.OwnerIDInUse = p.whyOwnerIDIsInUse(ctx, listingOf(s, candidate.Zone()))
+		candidate.SetFinding(rules.Review(&candidate.Record, endpointsOf(reported[candidate.Name])))
 	}
 }
 
@@ -44,39 +44,40 @@ func (a *adjusting) describe(candidates []*deletion.Candidate) {
 		sources.Add(e.Object)
 		read.Add(a.known.Claims, e.Object, e.Targets)
 	}
-	for _, d := range candidates {
-		d.Record.Progress = read
-		d.Record.Filter = sources.FilterOf(d.Label(), a.config.rails().EmptiesZones())
-		byName[hostKey{d.View, d.Name}] = append(byName[hostKey{d.View, d.Name}], d)
+	for _, candidate := range candidates {
+		candidate.Record.Progress = read
+		candidate.Record.Filter = sources.FilterOf(candidate.Label(), a.config.rails().EmptiesZones())
+		name := hostKey{candidate.View, candidate.Name}
+		byName[name] = append(byName[name], candidate)
 	}
 
 	for _, r := range a.refused {
-		for _, d := range byName[hostKey{r.view.Name, r.key.Name}] {
-			if r.wouldReplace(d) {
-				d.Record.Replacement = retention.ReplacementNotStorable
-				d.Record.Refusal = r.key.Type + ": " + r.err.Error()
+		for _, candidate := range byName[hostKey{r.view.Name, r.key.Name}] {
+			if r.wouldReplace(candidate) {
+				candidate.Record.Replacement = retention.ReplacementNotStorable
+				candidate.Record.Refusal = r.key.Type + ": " + r.err.Error()
 			}
 		}
 	}
 	for _, key := range a.requested {
-		for _, d := range byName[hostKey{key.View, key.Name}] {
-			if d.IsReplacedBy(key.Type, key.SetID) {
-				d.Record.Replacement = retention.ReplacementRequested
+		for _, candidate := range byName[hostKey{key.View, key.Name}] {
+			if candidate.IsReplacedBy(key.Type, key.SetID) {
+				candidate.Record.Replacement = retention.ReplacementRequested
 			}
 		}
 	}
 }
 
 // wouldReplace reports whether a refused record is the new form of an existing one.
-func (r *refusal) wouldReplace(d *deletion.Candidate) bool {
-	if errors.Is(r.err, errReserved) || deletion.GroupOf(r.view, r.key).Type != d.Type {
+func (r *refusal) wouldReplace(candidate *deletion.Candidate) bool {
+	if errors.Is(r.err, errReserved) || deletion.GroupOf(r.view, r.key).Type != candidate.Type {
 		return false
 	}
-	return r.object == d.Label() || d.IsReplacedBy(r.key.Type, r.key.SetID)
+	return r.object == candidate.Label() || candidate.IsReplacedBy(r.key.Type, r.key.SetID)
 }
 
-// withoutExcluded removes from the records that are kept in place of refused ones what the view excludes.
-func (a *adjusting) withoutExcluded(refused []refusal) {
+// removeExcluded checks the records that are kept in place of refused ones, and removes the records and values that the view excludes.
+func (a *adjusting) removeExcluded(refused []refusal) {
 	var hosts []string
 	for _, r := range refused {
 		if len(r.kept) > 0 {

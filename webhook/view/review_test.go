@@ -23,13 +23,13 @@ func dropsHidden(s *setup) {
 
 func TestAnExcludedRecordThatIsNeverDeletedIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, _ := withDefaultDelays(t, dropsHidden)
-		l.setObjects([]object{ingressFor("", "www.example.org")})
-		l.settle(t)
-		l.setObjects([]object{ingressFor("hidden", "www.example.org")})
-		upserts, err := txt.New(&l.config, l)
+		dns, _ := withDefaultDelays(t, dropsHidden)
+		dns.setObjects([]object{ingressFor("", "www.example.org")})
+		dns.settle(t)
+		dns.setObjects([]object{ingressFor("hidden", "www.example.org")})
+		upserts, err := txt.New(&dns.config, dns)
 		for range 20 {
-			err = errors.Join(err, readAndAdjust(t.Context(), upserts, l.sourceEndpoints()))
+			err = errors.Join(err, readAndAdjust(t.Context(), upserts, dns.sourceEndpoints()))
 			time.Sleep(5 * time.Second)
 		}
 		if err != nil {
@@ -37,16 +37,16 @@ func TestAnExcludedRecordThatIsNeverDeletedIsReported(t *testing.T) {
 		}
 
 		for place, text := range map[string]string{
-			"explain": l.rig.Explain("www.example.org")[0].Why, "notes": fmt.Sprint(l.rig.Notes()), "log": l.rig.log.String(),
+			"explain": dns.rig.Explain("www.example.org")[0].Why, "notes": fmt.Sprint(dns.rig.Notes()), "log": dns.rig.log.String(),
 		} {
 			if strings.Count(text, "upsert-only") != 1 {
 				t.Errorf("%s: want the policy named once in %q", place, text)
 			}
 		}
 
-		l.settle(t)
-		if l.isPublished(t, "www.example.org") || len(l.rig.Notes()) > 0 {
-			t.Errorf("with --policy=sync, the zone has %q, and the notes are %q", l.published(t), l.rig.Notes())
+		dns.settle(t)
+		if dns.isPublished(t, "www.example.org") || len(dns.rig.Notes()) > 0 {
+			t.Errorf("with --policy=sync, the zone has %q, and the notes are %q", dns.published(t), dns.rig.Notes())
 		}
 	})
 }
@@ -54,19 +54,19 @@ func TestAnExcludedRecordThatIsNeverDeletedIsReported(t *testing.T) {
 // external-dns does not manage CNAME records, so it only plans the deletion.
 func TestARecordStaysIfItsReplacementIsNotWritten(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, _ := withDefaultDelays(t, nil)
-		l.setObjects([]object{ingressFor("", "www.example.org")})
-		l.settle(t)
+		dns, _ := withDefaultDelays(t, nil)
+		dns.setObjects([]object{ingressFor("", "www.example.org")})
+		dns.settle(t)
 		alias := ingressFor("", "www.example.org")
 		alias.claim.Targets = []string{"lb.example.net"}
 		alias.endpoints[0].RecordType = "CNAME"
 		alias.endpoints[0].Targets = alias.claim.Targets
-		l.setObjects([]object{alias})
-		if got := l.publishedFor(t, "www.example.org"); got != maxWait {
+		dns.setObjects([]object{alias})
+		if got := dns.publishedFor(t, "www.example.org"); got != maxWait {
 			t.Errorf("the record is deleted after %v", got)
 		}
-		l.synchronize(t)
-		if why := l.rig.Explain("www.example.org")[0].Why; !strings.Contains(why, "--managed-record-types") {
+		dns.synchronize(t)
+		if why := dns.rig.Explain("www.example.org")[0].Why; !strings.Contains(why, "--managed-record-types") {
 			t.Errorf("the reason is %q", why)
 		}
 	})
@@ -74,17 +74,17 @@ func TestARecordStaysIfItsReplacementIsNotWritten(t *testing.T) {
 
 func TestDeletionsStayBlockedWhenTheirDefinitionReturns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, _ := withDefaultDelays(t, nil)
+		dns, _ := withDefaultDelays(t, nil)
 		all := ingressesIn("a", 40)
-		l.setObjects(all)
-		l.settle(t)
-		l.setObjects(nil)
-		l.index.Watch("ingress", false, "")
-		l.synchronizeFor(t, time.Minute, 10*time.Second)
-		l.index.Watch("ingress", true, "")
-		l.setObjects(all[:25])
-		l.synchronizeFor(t, 2*time.Minute, 10*time.Second)
-		if got := l.count(t, ".a.example.org"); got != 40 {
+		dns.setObjects(all)
+		dns.settle(t)
+		dns.setObjects(nil)
+		dns.index.Watch("ingress", kindIsUnread, "")
+		dns.synchronizeFor(t, time.Minute, 10*time.Second)
+		dns.index.Watch("ingress", kindIsRead, "")
+		dns.setObjects(all[:25])
+		dns.synchronizeFor(t, 2*time.Minute, 10*time.Second)
+		if got := dns.count(t, ".a.example.org"); got != 40 {
 			t.Errorf("%d of 40 names are left", got)
 		}
 	})
@@ -92,13 +92,13 @@ func TestDeletionsStayBlockedWhenTheirDefinitionReturns(t *testing.T) {
 
 func TestARouterDoesNotKeepTheAddressOfADeletedIngress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, _ := withDefaultDelays(t, nil)
+		dns, _ := withDefaultDelays(t, nil)
 		www := ingressFor("", "www.example.org")
 		router := www.withClaim(func(c *claim.Claim) { c.Kind, c.Targets = "ingressroute", nil })
-		l.setObjects([]object{www, router})
-		l.settle(t)
-		l.setObjects([]object{router})
-		if got := l.publishedFor(t, "www.example.org"); got != deleteAfter {
+		dns.setObjects([]object{www, router})
+		dns.settle(t)
+		dns.setObjects([]object{router})
+		if got := dns.publishedFor(t, "www.example.org"); got != deleteAfter {
 			t.Errorf("the address is kept for %v, want %v", got, deleteAfter)
 		}
 	})
@@ -125,13 +125,14 @@ func TestBothAliasesStayIfTheirChangeIsRefused(t *testing.T) {
 
 // Two clusters have the same owner ID and an object of the same name, which only one of them drops.
 func TestAnExcludedRecordThatReturnsIsLeftToItsPublisher(t *testing.T) {
-	both := twoInstances(t, false)
+	both := twoInstances(t, noConfiguredNamespace)
 	s := one()
 	dropsHidden(&s)
 	both[0].configure(t, s)
 	both[0].setObjects([]object{ingressFor("hidden", "www.example.org")})
 	both[1].setObjects([]object{ingressFor("", "www.example.org")})
 	both[0].synchronize(t)
+	// The record is deleted once. When it returns, it is recognized as that of the other cluster.
 	for round, want := range []int{0, 1, 1} {
 		both[1].synchronize(t)
 		both[0].synchronize(t)
@@ -141,22 +142,23 @@ func TestAnExcludedRecordThatReturnsIsLeftToItsPublisher(t *testing.T) {
 	}
 }
 
-// external-dns reports the address that another object has got later. Unless it can be an old one, external-dns is therefore not behind.
+// external-dns omits shop, but reports the address that blog has got later. So external-dns is up to date, and filters out shop.
+// That does not follow if blog had the same address before.
 func TestALaterAddressShowsThatAnObjectIsFilteredOut(t *testing.T) {
 	shop := ingressFor("", "www.example.org")
 	blog := ingressFor("", "blog.example.org")
 	for want, initial := range map[string][]object{"does not report the object": {shop}, "has just got its address": {shop, blog}} {
 		synctest.Test(t, func(t *testing.T) {
-			l, _ := withDefaultDelays(t, nil)
-			l.setObjects(initial)
-			l.settle(t)
+			dns, _ := withDefaultDelays(t, nil)
+			dns.setObjects(initial)
+			dns.settle(t)
 			for _, o := range []object{shop.withoutAddress(), blog.withoutAddress(), shop, blog} {
 				time.Sleep(time.Second)
-				l.index.Put(o.claim)
+				dns.index.Put(o.claim)
 			}
-			l.objects = []object{blog}
-			l.synchronizeFor(t, 2*time.Minute, 10*time.Second)
-			if why := l.rig.Explain("www.example.org")[0].Why; !strings.Contains(why, want) {
+			dns.objects = []object{blog}
+			dns.synchronizeFor(t, 2*time.Minute, 10*time.Second)
+			if why := dns.rig.Explain("www.example.org")[0].Why; !strings.Contains(why, want) {
 				t.Errorf("the reason is %q, want %q", why, want)
 			}
 		})

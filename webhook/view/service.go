@@ -62,8 +62,10 @@ type adjustment struct {
 	from     map[answerKey]*endpoint.Endpoint // the endpoints from which sets were made
 }
 
-// answerKey finds the endpoint of a returned RRset by name and type. With typ = "", it finds the first endpoint with the name.
+// answerKey finds the endpoint of a returned RRset by name and type. With anyType, it finds the first endpoint with the name.
 type answerKey struct{ name, setID, typ string }
+
+const anyType = ""
 
 // adjustments returns the necessary calls of backend.Adjuster, and the endpoints that need no call.
 func (p *Provider) adjustments(in []*endpoint.Endpoint, snapshot *zones.Snapshot) (pending []*adjustment, rest []*endpoint.Endpoint) {
@@ -99,7 +101,7 @@ func (p *Provider) adjustments(in []*endpoint.Endpoint, snapshot *zones.Snapshot
 			pending = append(pending, a)
 		}
 		a.sets = append(a.sets, r)
-		for _, typ := range []string{r.Type, ""} {
+		for _, typ := range []string{r.Type, anyType} {
 			if k := (answerKey{r.Name, r.SetID, typ}); a.from[k] == nil {
 				a.from[k] = e
 			}
@@ -113,7 +115,7 @@ func (a *adjustment) source(k backend.Key) *endpoint.Endpoint {
 	if e := a.from[answerKey{k.Name, k.SetID, k.Type}]; e != nil {
 		return e
 	}
-	return a.from[answerKey{k.Name, k.SetID, ""}]
+	return a.from[answerKey{k.Name, k.SetID, anyType}]
 }
 
 // endpoints converts the returned RRsets to endpoints, with the labels of the original ones.

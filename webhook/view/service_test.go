@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"time"
 
 	"sigs.k8s.io/external-dns/endpoint"
 	"sigs.k8s.io/external-dns/plan"
@@ -82,8 +83,9 @@ func TestAdjustUsesTheBackendsAdjustments(t *testing.T) {
 		"x.sub.example.org CNAME 5m0s lb.elb.example (internal)",
 	}
 	for _, w := range want {
-		name, typ := strings.Fields(w)[0], strings.Fields(w)[1]
-		id := w[strings.Index(w, "(")+1 : strings.Index(w, ")")]
+		fields := strings.Fields(w) // name, type, TTL, target, (set identifier), properties
+		name, typ := fields[0], fields[1]
+		id := strings.Trim(fields[4], "()")
 		if find(got, name, typ, id) == nil {
 			t.Errorf("missing %s in\n%s", w, lines(got))
 		}
@@ -93,8 +95,13 @@ func TestAdjustUsesTheBackendsAdjustments(t *testing.T) {
 	}
 
 	alias := find(got, "www.example.org", "AAAA", "public")
-	if alias == nil || alias.Labels["resource"] != "ingress/shop/front" || alias.Targets[0] != "lb.elb.example" {
-		t.Errorf("the alias is %v, want the labels of the original CNAME", alias)
+	switch {
+	case alias == nil:
+		t.Errorf("no alias in\n%s", lines(got))
+	case alias.Labels["resource"] != "ingress/shop/front":
+		t.Errorf("the alias has the labels %v, want those of the original CNAME", alias.Labels)
+	case alias.Targets[0] != "lb.elb.example":
+		t.Errorf("the alias points to %s", alias.Targets)
 	}
 	r.apply(t, plan.Changes{Create: got})
 	check(t, "records after Apply", lines(r.records(t)), lines(got))
@@ -114,7 +121,7 @@ func TestAdjustHoldsWhatTheServiceRefuses(t *testing.T) {
 	s.views = s.views[:1]
 	r := start(t, s)
 	r.backends[0].Put("example.org",
-		backend.RRset{Key: backend.Key{Name: "p.example.org", Type: "PTR"}, TTL: 77e9, Values: []string{"old.example.org"}})
+		backend.RRset{Key: backend.Key{Name: "p.example.org", Type: "PTR"}, TTL: 77 * time.Second, Values: []string{"old.example.org"}})
 	got := r.adjust(t, record("PTR", "p.example.org", "new.example.org"),
 		record("PTR", "q.example.org", "new.example.org"), a("z.example.org", "192.0.2.1"))
 	check(t, "adjusted", lines(got),

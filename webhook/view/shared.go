@@ -56,8 +56,9 @@ func (p *Provider) addSharePolicies(policies policiesByView, decisions []policy.
 			continue
 		}
 
-		sharePolicy := share.Policy{Share: d.Share != nil && v.Backend.Limits().Unshared == ""} // an annotation can set Share in any view
-		host := strings.Clone(d.Host)                                                           // d.Host shares the memory of a request
+		// An annotation can set Share in any view. Unshared is the reason why a backend cannot share names.
+		sharePolicy := share.Policy{Share: d.Share != nil && v.Backend.Limits().Unshared == ""}
+		host := strings.Clone(d.Host) // d.Host shares the memory of a request
 		if sharePolicy.Share {
 			sharePolicy.Priority = d.Share.Priority
 			sharePolicy.Ready = p.readinessOf(d.Behind, host)
@@ -84,8 +85,8 @@ func (p *Provider) readinessOf(refs []claim.Ref, host string) func(time.Duration
 	}
 }
 
-// share adds the records of each cluster to a shared name, and the answer that follows from them. z is nil if the name is not shared.
-func (n *Name) share(z *share.Zone) {
+// addSharedParts adds the records of each cluster to a shared name, and the resulting answer. z is nil if the name is not shared.
+func (n *Name) addSharedParts(z *share.Zone) {
 	if z == nil {
 		return
 	}
@@ -120,8 +121,8 @@ func (policies policiesByView) sharedByOthers(v *zones.View, host string, snapsh
 
 // sharedIn returns the shared names in the zone of a job. The result is empty if the zone could not be listed.
 func (p *Provider) sharedIn(snapshot *zones.Snapshot, j *job) *share.Zone {
-	if content := snapshot.At(j.view.In(j.zone), 0); content != nil && content.Shared != nil {
-		return content.Shared.WithPresence(p.watches.Presence(j.view.Name, j.zone, time.Now()))
+	if content := listingOf(snapshot, j.view.In(j.zone)); content != nil && content.Shared != nil {
+		return content.Shared.WithPresence(p.monitors.Presence(j.view.Name, j.zone, time.Now()))
 	}
 	return share.ReadZone(j.zone, nil, p.config.Registry, nil)
 }

@@ -23,12 +23,12 @@ import (
 func sharingClusters(t *testing.T, names ...string) []instance {
 	var all []instance
 	for _, name := range names {
-		l := newExternalDNS(t, one(), externaldns.Config{TXTOwnerID: name, ManagedDNSRecordTypes: []string{"A", "AAAA", "CNAME"}})
-		l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: name})
+		dns := newExternalDNS(t, one(), externaldns.Config{TXTOwnerID: name, ManagedDNSRecordTypes: []string{"A", "AAAA", "CNAME"}})
+		dns.webhookRegistry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: name})
 		if len(all) > 0 {
-			l.zones = all[0].zones
+			dns.zones = all[0].zones
 		}
-		all = append(all, instance{l, name})
+		all = append(all, instance{dns, name})
 		all[len(all)-1].setShare(t, &policy.Share{Mode: policy.ShareAll})
 	}
 	return all
@@ -121,7 +121,8 @@ func TestClustersShareAName(t *testing.T) {
 		blue.setShare(t, &policy.Share{Mode: policy.ShareFirst, Priority: 20})
 		want("red has priority", "203.0.113.3")
 
-		all = all[:2]
+		withRed := all
+		all = all[:2] // red fails, so its cycles no longer run
 		time.Sleep(time.Minute)
 		want("red's failure is not detected yet", "203.0.113.3")
 		for range 20 {
@@ -134,7 +135,7 @@ func TestClustersShareAName(t *testing.T) {
 			t.Errorf("the excluded cluster is not reported: %q", notes)
 		}
 
-		all = all[:3]
+		all = withRed
 		want("red recovers", "203.0.113.3")
 		request(red)
 		want("red deletes its object", "203.0.113.9")
@@ -254,7 +255,7 @@ func TestANameIsNotLeftToAFailedCluster(t *testing.T) {
 // A cluster stays in the answer while its webhook runs, even if other components there fail.
 func TestARunningWebhookWritesHeartbeats(t *testing.T) {
 	for name, disrupt := range map[string]func(t *testing.T, blue *instance, internal *flaky){
-		"another view is down": func(_ *testing.T, _ *instance, internal *flaky) { internal.set(errors.New("down"), nil) },
+		"another view is down": func(_ *testing.T, _ *instance, internal *flaky) { internal.failList(errors.New("down")) },
 		"a restart, and external-dns calls rarely": func(t *testing.T, blue *instance, _ *flaky) {
 			blue.webhook = view.Switch{}
 			blue.setShare(t, &policy.Share{Mode: policy.ShareAll})
@@ -282,7 +283,7 @@ func TestARunningWebhookWritesHeartbeats(t *testing.T) {
 				disrupt(t, blue, internal)
 				for range 240 {
 					time.Sleep(5 * time.Second)
-					_ = blue.webhook.UpdateSharedNames(t.Context())
+					_ = blue.webhook.UpdateSharedNames(t.Context()) // may fail for the other view
 					green.runCycle(t)
 					if got := green.answers(t, "www.example.org"); got != "203.0.113.1 203.0.113.2" {
 						t.Fatalf("the answer is %q", got)
@@ -378,7 +379,7 @@ func TestSharedNamesAreUpdatedRightAfterAnOutage(t *testing.T) {
 				t.Fatalf("%s: the update reports no error", name)
 			}
 
-			service.set(nil, nil)
+			service.repair()
 			err := blue.webhook.UpdateSharedNames(t.Context())
 			if got := blue.answers(t, "www.example.org"); err != nil || got != "203.0.113.1" {
 				t.Errorf("%s: after the outage, the answer is %q and the error is %v, want the cluster's address", name, got, err)
@@ -411,10 +412,11 @@ func TestClustersWithDifferentZonesShareAName(t *testing.T) {
 			all[i].configure(t, s)
 			all[i].setObjects([]object{all[i].ingress("www", "www.sub.example.org", fmt.Sprintf("203.0.113.%d", i))})
 		}
+		const lastJoiningRound = 3
 		for round := range 40 {
 			for i := range all {
 				all[i].runCycle(t)
-				if got := all[0].answers(t, "www.sub.example.org"); round > 3 && got != "203.0.113.0 203.0.113.1" {
+				if got := all[0].answers(t, "www.sub.example.org"); round > lastJoiningRound && got != "203.0.113.0 203.0.113.1" {
 					t.Fatalf("round %d: the answer is %q", round, got)
 				}
 			}

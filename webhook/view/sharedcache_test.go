@@ -42,7 +42,7 @@ func TestAClusterWithACacheWritesEachHeartbeat(t *testing.T) {
 			all[i].runCycle(t)
 		}
 		for range 3 {
-			time.Sleep(80 * time.Second)
+			time.Sleep(80 * time.Second) // until the next heartbeat is due
 			for i := range all {
 				if err := all[i].webhook.UpdateSharedNames(t.Context()); err != nil {
 					t.Fatal(err)

@@ -21,33 +21,39 @@ func (p *Provider) UpdateSharedNames(ctx context.Context) error {
 	return errors.Join(p.updateSharedNames(ctx), p.updateHeartbeats(ctx), p.refreshOccupied(ctx))
 }
 
+const (
+	// maxSharedRetries limits the retries after conflicts: clusters whose pods fail together write the same names at the same time.
+	maxSharedRetries = 5
+	// listingsPerTimeout is how often the zones are listed within the timeout of a heartbeat, at least.
+	listingsPerTimeout = 8
+)
+
 func (p *Provider) updateSharedNames(ctx context.Context) error {
-	const maxRetries = 5 // maximum number of retries: clusters whose pods fail together write the same names at the same time
-	overtaken, err := p.trySharedUpdate(ctx, false, maxRetries)
-	for attemptsLeft := maxRetries - 1; overtaken; attemptsLeft-- {
-		overtaken, err = p.trySharedUpdate(ctx, true, attemptsLeft)
+	for attempt := 0; ; attempt++ {
+		if overtaken, err := p.trySharedUpdate(ctx, attempt); !overtaken {
+			return err
+		}
 	}
-	return err
 }
 
-// trySharedUpdate is one attempt of UpdateSharedNames, with the last snapshot or, if relist is set, a new one. overtaken reports whether
-// another cluster has changed the same names in the meantime, so that another attempt is useful.
-func (p *Provider) trySharedUpdate(ctx context.Context, relist bool, attemptsLeft int) (overtaken bool, _ error) {
+// trySharedUpdate is one attempt of UpdateSharedNames, counted from 0. Only the first one may use the last snapshot. overtaken reports
+// whether another cluster has changed the same names in the meantime, and another attempt is useful and allowed.
+func (p *Provider) trySharedUpdate(ctx context.Context, attempt int) (overtaken bool, _ error) {
 	timeout := cmp.Or(p.config.LeaveOutAfter, share.DefaultTimeout)
 	snapshot := p.zones.Last()
-	interval := min(timeout, share.DefaultTimeout) / 8
+	interval := min(timeout, share.DefaultTimeout) / listingsPerTimeout
 	if p.config.DryRun || !p.mayShareNames(snapshot) {
 		return false, nil
 	}
 
 	var errs []error
-	isFirstAttempt := !relist
-	relist = relist || snapshot == nil || time.Since(snapshot.ListedAt) > interval ||
-		p.zones.Changed(snapshot) || p.watches.FailedRecently(time.Now())
+	isFirstAttempt := attempt == 0
+	relist := !isFirstAttempt || snapshot == nil || time.Since(snapshot.ListedAt) > interval ||
+		p.zones.Changed(snapshot) || p.monitors.FailedRecently(time.Now())
 	if relist {
 		begun := time.Now()
 		limited, cancel := withHalfTime(ctx)
-		listed, err := p.zones.List(limited, false)
+		listed, err := p.zones.List(limited, sameZones)
 		cancel()
 		errs = append(errs, err)
 		if listed == nil || listed.ListedAt.Before(begun) {
@@ -64,7 +70,7 @@ func (p *Provider) trySharedUpdate(ctx context.Context, relist bool, attemptsLef
 
 	for _, u := range updates {
 		errs = append(errs, u.err)
-		expectsConflicts := attemptsLeft > 0 && u.monitor.FailedRecently(time.Now())
+		expectsConflicts := attempt < maxSharedRetries && u.monitor.FailedRecently(time.Now())
 		wasCached := isFirstAttempt && usesCache(u.View)
 		wasOutdated := !relist || wasCached
 		mayRetry := wasOutdated || expectsConflicts
@@ -73,7 +79,7 @@ func (p *Provider) trySharedUpdate(ctx context.Context, relist bool, attemptsLef
 		case u.result == sharedOvertaken && mayRetry:
 			overtaken = true
 		default:
-			p.watches.Pause(u.View.Name, u.Zone, time.Now(), interval)
+			p.monitors.Pause(u.View.Name, u.Zone, time.Now(), interval)
 		}
 	}
 	return overtaken, errors.Join(errs...)
@@ -87,7 +93,7 @@ func (p *Provider) runSharedUpdate(ctx context.Context, u *sharedUpdate, snapsho
 		if err := zone.run(ctx)[u.ViewZone]; err != nil {
 			return err
 		}
-		u.result = sharedOvertaken
+		u.result = sharedOvertaken // causes another attempt, with the refreshed listing
 		return nil
 	}
 
@@ -128,7 +134,7 @@ func (p *Provider) dueSharedUpdates(ctx context.Context, snapshot *zones.Snapsho
 		if !p.updatesSharedNamesIn(content) {
 			continue
 		}
-		monitor := p.watches.Monitor(content.View.Name, content.Zone, timeout)
+		monitor := p.monitors.Monitor(content.View.Name, content.Zone, timeout)
 		monitor.IsCached = usesCache(content.View)
 		wasJustSilent := monitor.WasJustSilent(content.Shared, time.Now())
 		policies := p.sharePolicies(content.View)
@@ -137,7 +143,7 @@ func (p *Provider) dueSharedUpdates(ctx context.Context, snapshot *zones.Snapsho
 		}
 		monitor.IsUnwanted = p.unwantedIn(ctx, &content, snapshot, wasJustSilent)
 		changes := monitor.Due(content.Shared, policies, time.Now())
-		p.watches.Record(ctx, p.log, content.View.Name, content.Zone, monitor)
+		p.monitors.Record(ctx, p.log, content.View.Name, content.Zone, monitor)
 		if len(changes) > 0 {
 			updates = append(updates, &sharedUpdate{
 				ViewZone: content.ViewZone, monitor: monitor, changes: changes,
@@ -151,7 +157,7 @@ func (p *Provider) dueSharedUpdates(ctx context.Context, snapshot *zones.Snapsho
 // updatesSharedNamesIn reports whether a zone may have shared names, and they can be updated now.
 func (p *Provider) updatesSharedNamesIn(content zones.Content) bool {
 	readableSince := p.zones.Zoning().Of[content.ViewZone].Since
-	if content.Failed || p.watches.IsPaused(content.View.Name, content.Zone, readableSince, time.Now()) {
+	if content.Failed || p.monitors.IsPaused(content.View.Name, content.Zone, readableSince, time.Now()) {
 		return false
 	}
 	return len(p.sharePolicies(content.View)) > 0 || content.Shared.Shared()
@@ -161,7 +167,7 @@ func (p *Provider) updatesSharedNamesIn(content zones.Content) bool {
 // other clusters expect a heartbeat even if external-dns rarely calls.
 func (p *Provider) mayShareNames(snapshot *zones.Snapshot) bool {
 	if snapshot == nil {
-		return p.Ready() == nil && (p.config.Policy.Shares() || p.watches.Any())
+		return p.Ready() == nil && (p.config.Policy.Shares() || p.monitors.Any())
 	}
 	return slices.ContainsFunc(snapshot.Contents, p.updatesSharedNamesIn)
 }
@@ -172,19 +178,21 @@ func (p *Provider) writeShared(
 	ctx context.Context, at zones.ViewZone, changes []backend.Change, snapshot *zones.Snapshot,
 ) (sharedResult, error) {
 	entries := make([]*entry, len(changes))
-	out := &outcome{merged: true}
+	out := &outcome{isSharedUpdate: true}
 	for i, c := range changes {
 		r := cmp.Or(c.New, c.Old)
 		entries[i] = &entry{
 			view: at.View, zone: at.Zone, key: r.Key, old: c.Old, new: c.New, unit: c.Group(), guard: c.Guard,
-			registry: r.Name != c.Group() || backend.Reserved(r.Name), why: "the answer follows from the records and the health of all clusters",
+			// The TXT records of package share count as ownership records.
+			isOwnership: r.Name != c.Group() || backend.Reserved(r.Name),
+			why:         "the answer follows from the records and the health of all clusters",
 		}
 	}
 	err := p.write(ctx, slices.Clone(entries), p.jobsOf(entries, out), snapshot, out)
 	switch {
 	case out.isRefused():
 		return sharedRefused, err
-	case slices.ContainsFunc(entries, func(x *entry) bool { return x.kept }):
+	case slices.ContainsFunc(entries, func(x *entry) bool { return x.postponed }):
 		return sharedOvertaken, err
 	}
 	return sharedSent, err
@@ -204,7 +212,7 @@ func withoutConflicts(entries []*entry, errs []*backend.Error) error {
 		}
 	}
 	for _, x := range entries {
-		x.kept = conflicts[x.key] || conflicts[backend.Key{}]
+		x.postponed = conflicts[x.key] || conflicts[backend.Key{}] // an error without a key applies to all entries
 	}
 	return errors.Join(others...)
 }

@@ -78,7 +78,7 @@ func TestPauseEndsWhenTheZoneIsBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		blue, internal, damage := besideAFlakyView(t)
 		refused := errors.New("refused")
-		internal.set(nil, refused)
+		internal.failApply(refused)
 		damage()
 		if blue.webhook.UpdateSharedNames(t.Context()) == nil {
 			t.Fatal("the update reports no error")

@@ -40,7 +40,8 @@ func (p *Provider) runInOrder(ctx context.Context, jobs []*job, snapshot *zones.
 		mayUndo := err != nil && x.op() != "update" && !out.failed(x)
 		if mayUndo && !slices.ContainsFunc(records, mayBeMade) {
 			out.fail(x, backend.Conflict, err)
-			last = append(last, &entry{view: x.view, zone: x.zone, key: x.key, old: x.new, new: x.old, unit: x.unit, registry: true})
+			undo := &entry{view: x.view, zone: x.zone, key: x.key, old: x.new, new: x.old, unit: x.unit, isOwnership: true}
+			last = append(last, undo)
 		}
 	}
 	p.run(ctx, p.jobsOf(last, out), snapshot, out)
@@ -52,7 +53,7 @@ func takeSeparateOwnership(jobs []*job, zoning *zones.Zoning) (first, last []*en
 	var all []*entry
 	for _, j := range jobs {
 		j.entries = slices.DeleteFunc(j.entries, func(x *entry) bool {
-			if !x.registry || len(jobs) == 1 {
+			if !x.isOwnership || len(jobs) == 1 {
 				return false
 			}
 			zone, _ := zoning.ZoneOf(x.view, x.unit)
@@ -66,7 +67,7 @@ func takeSeparateOwnership(jobs []*job, zoning *zones.Zoning) (first, last []*en
 		writesSameName := func(other *entry) bool {
 			return other.new != nil && other.view == x.view && other.key.Name == x.key.Name
 		}
-		if slices.ContainsFunc(all, writesSameName) {
+		if slices.ContainsFunc(all, writesSameName) { // includes x itself, unless it is a deletion
 			first = append(first, x)
 		} else {
 			last = append(last, x)

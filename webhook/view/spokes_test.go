@@ -18,6 +18,8 @@ import (
 )
 
 const (
+	noAddress     = ""
+	noNotes       = ""
 	hubAddress    = "203.0.113.10"
 	encryptionKey = "01234567890123456789012345678901"
 )
@@ -57,7 +59,7 @@ func (s *spoke) reload() {
 	public := []policy.Rule{
 		{Match: policy.Match{IngressClasses: []string{"public"}}, Action: policy.Rewrite, Target: "hub"}, {Action: policy.Drop},
 	}
-	s.own = ownership.New(s.ownership)
+	s.webhookRegistry = ownership.New(s.ownership)
 	s.configure(s.t, setup{
 		views: []policy.View{
 			{Name: "public", Zones: []string{"example.org"}, Rules: public}, {Name: "internal", Zones: []string{"example.org"}},
@@ -151,13 +153,13 @@ func (s *spoke) expectNotice(state view.State, text string) {
 func (s *spoke) expectNote(text string) {
 	s.t.Helper()
 	notes := strings.Join(s.rig.Notes(), "\n")
-	hasUnwantedNotes := text == "" && notes != ""
+	hasUnwantedNotes := text == noNotes && notes != ""
 	if !strings.Contains(notes, text) || hasUnwantedNotes {
 		s.t.Errorf("got the notes %q, want %q", notes, text)
 	}
 }
 
-// failIn makes a view of this spoke fail when the result is told to.
+// failIn gives a view of this spoke a backend that can fail, and returns that backend.
 func (s *spoke) failIn(name string) *flaky {
 	server := &flaky{Backend: s.zones[name]}
 	s.wrap = func(v *view.View) {

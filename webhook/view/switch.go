@@ -37,7 +37,7 @@ func (s *Switch) Replace(p *Provider) (idle <-chan struct{}) {
 	if old != nil {
 		p.succeed(old.provider)
 	} else {
-		old = &activeProvider{idle: make(chan struct{})}
+		old = &activeProvider{idle: make(chan struct{})} // has no calls, so that the result is closed at once
 	}
 	old.replaced = true
 	old.endIfIdle()
@@ -54,9 +54,9 @@ func (s *Switch) Provider() *Provider {
 	return s.current.provider
 }
 
-func (u *activeProvider) endIfIdle() {
-	if u.replaced && u.calls == 0 {
-		close(u.idle)
+func (active *activeProvider) endIfIdle() {
+	if active.replaced && active.calls == 0 {
+		close(active.idle)
 	}
 }
 
@@ -64,16 +64,16 @@ func (u *activeProvider) endIfIdle() {
 func (s *Switch) begin() (p *Provider, done func(), err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	u := s.current
-	if u == nil {
+	active := s.current
+	if active == nil {
 		return nil, nil, errStarting
 	}
-	u.calls++
-	return u.provider, func() {
+	active.calls++
+	return active.provider, func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		u.calls--
-		u.endIfIdle()
+		active.calls--
+		active.endIfIdle()
 	}, nil
 }
 

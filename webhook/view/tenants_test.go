@@ -61,10 +61,10 @@ func TestATeamCannotChangeTheAnswersOfAnother(t *testing.T) {
 			return drawHostileObject(t, rapid.IntRange(0, 1e6).Draw(t, "number"))
 		})
 		hostile := rapid.SliceOfN(hostileObject, 1, 4).Draw(rt, "hostile objects")
-		before := rapid.Bool().Draw(rt, "before the others")
+		hostileFirst := rapid.Bool().Draw(rt, "before the others")
 		shares := rapid.Bool().Draw(rt, "with a rule that shares all")
 		var got string
-		synctest.Test(t, func(t *testing.T) { got = answersDespite(t, hostile, before, shares) })
+		synctest.Test(t, func(t *testing.T) { got = answersDespite(t, hostile, hostileFirst, shares) })
 		const want = "example.org MX 10 mx.example.org; example.org TXT v=spf1 -all; _dmarc.example.org TXT v=DMARC1; " +
 			"www.example.org A 203.0.113.1; shop.example.org A 203.0.113.2 203.0.113.3"
 		if got != want {
@@ -74,7 +74,7 @@ func TestATeamCannotChangeTheAnswersOfAnother(t *testing.T) {
 }
 
 // answersDespite returns the answers of a zone in which one team has www, two clusters share shop, and another team creates objects.
-func answersDespite(t *testing.T, hostile []object, before, sharesAll bool) string {
+func answersDespite(t *testing.T, hostile []object, hostileFirst, sharesAll bool) string {
 	all := sharingClusters(t, "blue", "green")
 	blue, green := &all[0], &all[1]
 	zone := blue.zones["public"].(*memory.Backend)
@@ -95,13 +95,14 @@ func answersDespite(t *testing.T, hostile []object, before, sharesAll bool) stri
 	for i := range all {
 		all[i].config.ManagedDNSRecordTypes = []string{"A", "AAAA", "CNAME", "TXT", "MX"}
 		all[i].config.TXTPrefix = "_owner-%{record_type}."
-		all[i].own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: all[i].config.TXTOwnerID, TXTPrefix: all[i].config.TXTPrefix})
+		flags := &all[i].config
+		all[i].webhookRegistry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: flags.TXTOwnerID, TXTPrefix: flags.TXTPrefix})
 		all[i].configure(t, s)
 	}
 
 	theirs := []object{blue.ingress("www", "www.example.org", "203.0.113.1"), blue.ingress("shop", "shop.example.org", "203.0.113.2")}
 	steps := [][]object{theirs, append(hostile, theirs...)}
-	if before {
+	if hostileFirst {
 		steps[0] = hostile
 	}
 	green.setObjects([]object{green.ingress("shop", "shop.example.org", "203.0.113.3")})
@@ -128,7 +129,7 @@ func answersDespite(t *testing.T, hostile []object, before, sharesAll bool) stri
 	for _, key := range keys {
 		for _, r := range listed {
 			if r.Key == key {
-				answers = append(answers, key.String()[:len(key.Name)]+" "+key.Type+" "+strings.Join(r.Values, " "))
+				answers = append(answers, key.Name+" "+key.Type+" "+strings.Join(r.Values, " "))
 			}
 		}
 	}

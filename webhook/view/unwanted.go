@@ -36,7 +36,7 @@ func (p *Provider) unwantedIn(
 		for i := range records {
 			r := &records[i]
 			switch {
-			case r.Name != host:
+			case r.Name != host: // an ownership record
 				labels := ownership.Labels(registry.Decrypt(r.Values[0]))
 				object, _ := claim.ParseRef(labels[endpoint.ResourceLabelKey])
 				objects = append(objects, object)
@@ -50,8 +50,12 @@ func (p *Provider) unwantedIn(
 		if isUnrequested {
 			return true
 		}
-		mayWant := func(object claim.Ref) bool { return !hasLostObject()(host, object) }
-		return len(objects) > 0 && !slices.ContainsFunc(objects, mayWant)
+		for _, object := range objects {
+			if !hasLostObject()(host, object) {
+				return false
+			}
+		}
+		return len(objects) > 0
 	}
 }
 
@@ -86,9 +90,10 @@ func (p *Provider) lostObjectIn(v *zones.View, snapshot *zones.Snapshot) lostObj
 		if own := facts.Claims.ByRef(object); own != nil && !own.Names(host) {
 			return false // the host may come from a template, which only external-dns knows
 		}
-		return !slices.ContainsFunc(facts.Claims.ByHost(host), func(c *claim.Claim) bool {
+		isStillWanted := slices.ContainsFunc(facts.Claims.ByHost(host), func(c *claim.Claim) bool {
 			requestsHost := c.Names(host) || c.Wants(host)
 			return requestsHost && rules.Excludes(v.Name, c, host) != policy.ExcludedByRule
 		})
+		return !isStillWanted
 	}
 }

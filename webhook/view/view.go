@@ -71,7 +71,7 @@ type Config struct {
 	Interrupted func() string
 	// OtherSources means that external-dns may read objects that Claims does not have, so that the Provider is never Settled.
 	OtherSources bool
-	// NamespaceLabels is a field of policy.Facts.
+	// NamespaceLabels returns the labels of a namespace; see policy.Facts.
 	NamespaceLabels func(namespace string) (labels map[string]string, known bool)
 	// Refused, if set, is called in every Adjust with the claims that are not allowed to use their names.
 	Refused func(ctx context.Context, refused []policy.Refusal)
@@ -79,11 +79,11 @@ type Config struct {
 	Tell func(ctx context.Context, notices []Notice)
 	// Site returns the site's public addresses for a target of kind wanIP. It is nil if they are unknown.
 	Site func(target string) policy.Site
-	// Addresses is a field of policy.Facts.
+	// Addresses returns the addresses of a target that follows an object; see policy.Facts.
 	Addresses func(target string) policy.ObjectAddresses
 	// Moves returns the changes of a site's addresses, for FailOver.
 	Moves func(target string) Moves
-	// Check and Ready are fields of policy.Facts.
+	// Check returns the health of a target's address, and Ready that of an object's endpoints; see policy.Facts.
 	Check func(target, address string, ttl time.Duration) (policy.Health, error)
 	Ready func(c *claim.Claim, host string, ttl time.Duration) policy.Health
 	// ReadyUnknown returns why Ready has no information, and the consequences. It is nil if Ready always has information.
@@ -130,7 +130,7 @@ type Provider struct {
 	filter []string // all zones, sorted; empty if Config.Found is set
 	log    *slog.Logger
 
-	partSize int // see defaultPartSize
+	partSize int // how many endpoints an Adjust decides at a time
 
 	*lasting
 
@@ -144,11 +144,16 @@ type Provider struct {
 	successor           atomic.Pointer[Provider]    // the Provider that has replaced this one in a reload
 	viewsChanged        atomic.Bool                 // the set identifiers in the last response to an Adjust have another meaning now
 	settled             atomic.Pointer[func() bool] // computes the result of Settled; nil means false
-	occupiedReadAt      map[rrsetKey]time.Time      // see refreshOccupied
+	occupiedReadAt      map[rrsetKey]time.Time      // when each record of another cluster was last read; see refreshOccupied
 
 	plannedWith atomic.Pointer[zones.Snapshot] // what external-dns has received last, until its next Apply
 	survey      parallel.Fresh[[][]listed]     // the states of all names
 }
+
+const (
+	defaultMaxDeleteShare = 0.5
+	defaultMinDeletes     = 20
+)
 
 // New returns a Provider. It does no network I/O.
 func New(c Config) (*Provider, error) {
@@ -159,8 +164,8 @@ func New(c Config) (*Provider, error) {
 		return nil, errors.New("view: Log, Metrics and Policy are needed")
 	}
 
-	c.MaxDeleteShare = cmp.Or(c.MaxDeleteShare, 0.5)
-	c.MinDeletes = cmp.Or(c.MinDeletes, 20)
+	c.MaxDeleteShare = cmp.Or(c.MaxDeleteShare, defaultMaxDeleteShare)
+	c.MinDeletes = cmp.Or(c.MinDeletes, defaultMinDeletes)
 	p := &Provider{
 		config: c, views: zones.Views{ByName: map[string]*zones.View{}}, log: c.Log,
 		lasting: newLasting(), partSize: defaultPartSize,

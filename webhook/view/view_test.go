@@ -119,7 +119,7 @@ func (r *rig) counter(t testing.TB, name string, labels ...string) float64 {
 				matches = matches && have[labels[i]] == labels[i+1]
 			}
 			if matches {
-				sum += m.GetCounter().GetValue() + m.GetGauge().GetValue()
+				sum += m.GetCounter().GetValue() + m.GetGauge().GetValue() // a metric is one of the two, and the other is 0
 			}
 		}
 	}
@@ -155,7 +155,8 @@ func (r *rig) apply(t testing.TB, c plan.Changes) {
 func lines(eps []*endpoint.Endpoint) string {
 	var out []string
 	for _, e := range eps {
-		s := e.DNSName + " " + e.RecordType + " " + time.Duration(e.RecordTTL*1e9).String() + " " + strings.Join(e.Targets, ",")
+		ttl := time.Duration(e.RecordTTL) * time.Second
+		s := e.DNSName + " " + e.RecordType + " " + ttl.String() + " " + strings.Join(e.Targets, ",")
 		if e.SetIdentifier != "" {
 			s += " (" + e.SetIdentifier + ")"
 		}
@@ -175,6 +176,7 @@ func check(t testing.TB, what, got string, want ...string) {
 	}
 }
 
+// a returns an A record.
 func a(name string, targets ...string) *endpoint.Endpoint {
 	return &endpoint.Endpoint{DNSName: name, RecordType: "A", Targets: targets}
 }
@@ -189,6 +191,12 @@ func owner(id, typ, name string) *endpoint.Endpoint {
 	e.Labels = endpoint.Labels{"ownedRecord": name}
 	return e
 }
+
+// The values for the parameter complete of claim.Index.Watch.
+const (
+	kindIsRead   = true
+	kindIsUnread = false
+)
 
 // facts implements claim.Facts with a fixed list of claims.
 type facts struct{ claims []*claim.Claim }
@@ -220,7 +228,7 @@ type index struct {
 	now      facts
 	late     []*claim.Claim
 	lookedUp []claim.Ref
-	synced   error
+	syncErr  error
 }
 
 func (x *index) Snapshot() claim.Facts {
@@ -229,7 +237,7 @@ func (x *index) Snapshot() claim.Facts {
 	return x.now
 }
 
-func (x *index) Synced() error { return x.synced }
+func (x *index) Synced() error { return x.syncErr }
 
 func (x *index) Resolve(_ context.Context, refs []claim.Ref) error {
 	x.mu.Lock()
@@ -248,6 +256,12 @@ type flaky struct {
 	list, apply error
 }
 
+func (f *flaky) failList(err error)  { f.set(err, nil) }
+func (f *flaky) failApply(err error) { f.set(nil, err) }
+func (f *flaky) failAll(err error)   { f.set(err, err) }
+func (f *flaky) repair()             { f.set(nil, nil) }
+
+// set replaces the errors of List and Apply. With nil, the method works.
 func (f *flaky) set(list, apply error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

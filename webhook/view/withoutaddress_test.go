@@ -33,44 +33,44 @@ func TestNameIsKeptWithoutAddress(t *testing.T) {
 			targets: map[string]policy.Target{"hub": {Static: []string{"203.0.113.10"}}},
 			change:  func(c *view.Config) { c.KeepAddresses = time.Hour },
 		}
-		l := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A"}})
-		l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me"})
-		l.configure(t, s)
+		dns := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A"}})
+		dns.webhookRegistry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me"})
+		dns.configure(t, s)
 		www := ingressFor("", "www.example.org")
 		gone := ingressFor("", "gone.example.org")
 		fresh := ingressFor("", "fresh.example.org")
-		l.setObjects([]object{www, gone})
-		l.settle(t)
+		dns.setObjects([]object{www, gone})
+		dns.settle(t)
 		expect := func(when string, want ...string) {
 			t.Helper()
-			l.settle(t)
-			check(t, when, l.published(t), want...)
+			dns.settle(t)
+			check(t, when, dns.published(t), want...)
 		}
 
 		hub := "www.example.org A 5m0s 203.0.113.10 (public)"
 		inside := "www.example.org A 5m0s 10.0.0.1 (inside)"
 
-		l.setObjects([]object{www.withoutAddress(), fresh.withoutAddress()}) // www loses its address, and fresh never had an address
+		dns.setObjects([]object{www.withoutAddress(), fresh.withoutAddress()}) // www loses its address, and fresh never had an address
 		expect("without an address", inside, hub)
-		n := l.rig.Explain("www.example.org")
-		if n[0].State != view.Published || n[1].State != view.Held || !strings.Contains(n[1].Why, "no usable address") {
+		n := dns.rig.Explain("www.example.org")
+		if n[0].State != view.Published || !hasStateAndReason(n[1], view.Held, "no usable address") {
 			t.Errorf("%+v, want the name to be held in view inside, with a reason", n)
 		}
 
 		s.targets = map[string]policy.Target{"hub": {Static: []string{"203.0.113.20"}}}
-		l.configure(t, s)
+		dns.configure(t, s)
 		hub = strings.Replace(hub, ".10", ".20", 1)
 		expect("when the hub moves", inside, hub)
 
 		time.Sleep(61 * time.Minute)
 		expect("after an hour", hub)
-		l.setObjects([]object{www})
+		dns.setObjects([]object{www})
 		expect("with its address again", inside, hub)
 
 		internal := ingressFor("internal", "www.example.org")
-		l.setObjects([]object{internal.withoutAddress()})
+		dns.setObjects([]object{internal.withoutAddress()})
 		expect("dropped by a rule", inside)
-		l.setObjects(nil)
+		dns.setObjects(nil)
 		expect("without the object")
 	})
 }
@@ -89,9 +89,9 @@ func TestNameIsPublishedWithoutAddress(t *testing.T) {
 			filters: policy.Filters{LabelFilter: "!private"},
 			change:  func(c *view.Config) { c.DeleteAfter, c.KeepAddresses = 30*time.Second, time.Hour },
 		}
-		l := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A"}})
-		l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me"})
-		l.configure(t, s)
+		dns := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A"}})
+		dns.webhookRegistry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me"})
+		dns.configure(t, s)
 		route := func(name string, labels map[string]string) object {
 			hosts := []string{name + ".example.org"}
 			return object{claim: &claim.Claim{
@@ -100,10 +100,10 @@ func TestNameIsPublishedWithoutAddress(t *testing.T) {
 		}
 		after := func(d time.Duration, when string, want ...string) {
 			t.Helper()
-			l.settle(t)
+			dns.settle(t)
 			time.Sleep(d)
-			l.settle(t)
-			check(t, when, l.published(t), want...)
+			dns.settle(t)
+			check(t, when, dns.published(t), want...)
 		}
 
 		const (
@@ -111,28 +111,33 @@ func TestNameIsPublishedWithoutAddress(t *testing.T) {
 			b = "b.example.org A 5m0s 203.0.113.10 (public)"
 			c = "c.example.org A 5m0s 203.0.113.10 (public)"
 		)
-		l.setObjects([]object{route("a", nil), route("b", nil), route("c", nil)})
+		dns.setObjects([]object{route("a", nil), route("b", nil), route("c", nil)})
 		after(24*time.Hour, "created", a, b, c)
-		n := l.rig.Explain("a.example.org")
-		if n[0].State != view.Published || n[0].Object != "ingressroute/shop/a" || !strings.Contains(n[1].Why, "evenWithoutAddress") {
-			t.Errorf("%+v, want the name published in view public, and a reason in view inside", n)
+		n := dns.rig.Explain("a.example.org")
+		switch {
+		case n[0].State != view.Published:
+			t.Errorf("%+v, want the name published in view public", n)
+		case n[0].Object != "ingressroute/shop/a":
+			t.Errorf("%+v, want the IngressRoute as the object", n)
+		case !strings.Contains(n[1].Why, "evenWithoutAddress"):
+			t.Errorf("%+v, want a reason in view inside", n)
 		}
-		if l.rig.Drained() == nil {
+		if dns.rig.Drained() == nil {
 			t.Error("the zone counts as emptied")
 		}
 
-		l.setObjects([]object{route("a", nil), route("b", nil), route("c", map[string]string{"private": "yes"})})
+		dns.setObjects([]object{route("a", nil), route("b", nil), route("c", map[string]string{"private": "yes"})})
 		after(time.Minute, "just filtered", a, b, c)
-		if why := l.rig.Explain("c.example.org")[0].Why; !strings.Contains(why, "externalDNSFilters.labelFilter excludes it") {
+		if why := dns.rig.Explain("c.example.org")[0].Why; !strings.Contains(why, "externalDNSFilters.labelFilter excludes it") {
 			t.Errorf("the reason is %q", why)
 		}
 
 		after(5*time.Minute, "filtered", a, b)
-		if n := l.rig.Explain("c.example.org")[0]; n.State != view.Dropped {
+		if n := dns.rig.Explain("c.example.org")[0]; n.State != view.Dropped {
 			t.Errorf("%+v, want the state Dropped", n)
 		}
 
-		l.setObjects([]object{route("a", nil)})
+		dns.setObjects([]object{route("a", nil)})
 		after(20*time.Second, "just deleted", a, b)
 		after(11*time.Second, "deleted", a)
 	})
@@ -164,10 +169,10 @@ func hubForAll(t *testing.T, names policy.Names, change func(*view.Config), firs
 			change(c)
 		}
 	}
-	l := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A"}})
-	l.own = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me"})
-	l.configure(t, s)
-	return l
+	dns := newExternalDNS(t, s, externaldns.Config{TXTOwnerID: "me", ManagedDNSRecordTypes: []string{"A"}})
+	dns.webhookRegistry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: "me"})
+	dns.configure(t, s)
+	return dns
 }
 
 // awaitingAddress is like withoutAddress, for a configuration in which a rule has evenWithoutAddress.
@@ -178,11 +183,11 @@ func (o object) awaitingAddress() object {
 }
 
 // publishes synchronizes the objects, and compares the published records.
-func (l *externalDNS) publishes(t *testing.T, when string, objects []object, want ...string) {
+func (dns *externalDNS) publishes(t *testing.T, when string, objects []object, want ...string) {
 	t.Helper()
-	l.setObjects(objects)
-	l.settle(t)
-	check(t, when, l.published(t), want...)
+	dns.setObjects(objects)
+	dns.settle(t)
+	check(t, when, dns.published(t), want...)
 }
 
 const wwwAtHub, wwwInside = "www.example.org A 5m0s 203.0.113.10 (public)", "www.example.org A 5m0s 10.0.0.1 (inside)"
@@ -190,22 +195,22 @@ const wwwAtHub, wwwInside = "www.example.org A 5m0s 203.0.113.10 (public)", "www
 func TestInternalNameStaysInternalWithoutAddress(t *testing.T) {
 	t.Run("dropped by its address", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			l := hubForAll(t, policy.Names{}, nil, policy.Rule{Match: policy.Match{TargetCIDRs: []string{"10.0.0.0/24"}}, Action: policy.Drop})
+			dns := hubForAll(t, policy.Names{}, nil, policy.Rule{Match: policy.Match{TargetCIDRs: []string{"10.0.0.0/24"}}, Action: policy.Drop})
 			www := ingressFor("", "www.example.org")
-			l.publishes(t, "new", []object{www.awaitingAddress()})
-			l.publishes(t, "with an address", []object{www}, wwwInside)
-			l.publishes(t, "status cleared", []object{www.awaitingAddress()}, wwwInside)
+			dns.publishes(t, "new", []object{www.awaitingAddress()})
+			dns.publishes(t, "with an address", []object{www}, wwwInside)
+			dns.publishes(t, "status cleared", []object{www.awaitingAddress()}, wwwInside)
 		})
 	})
 	t.Run("limited by its set identifier", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			l := hubForAll(t, policy.Names{}, nil)
+			dns := hubForAll(t, policy.Names{}, nil)
 			www := ingressFor("", "www.example.org")
 			www.claim.Annotations = map[string]string{"external-dns.kubernetes.io/set-identifier": "inside"}
 			www.endpoints[0].SetIdentifier = "inside"
-			l.publishes(t, "new", []object{www.awaitingAddress()})
-			l.publishes(t, "with an address", []object{www}, wwwInside)
-			l.publishes(t, "status cleared", []object{www.awaitingAddress()}, wwwInside)
+			dns.publishes(t, "new", []object{www.awaitingAddress()})
+			dns.publishes(t, "with an address", []object{www}, wwwInside)
+			dns.publishes(t, "status cleared", []object{www.awaitingAddress()}, wwwInside)
 		})
 	})
 }
@@ -217,11 +222,11 @@ func TestNameIsKeptWhileExternalDNSNoticesTheFirstAddress(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l := hubForAll(t, policy.Names{}, change)
+				dns := hubForAll(t, policy.Names{}, change)
 				www := ingressFor("", "www.example.org")
-				l.publishes(t, "new", []object{www.awaitingAddress()}, wwwAtHub)
-				l.publishes(t, "only the webhook has seen the address", []object{{claim: www.claim}}, wwwAtHub)
-				l.publishes(t, "both have seen it", []object{www}, wwwInside, wwwAtHub)
+				dns.publishes(t, "new", []object{www.awaitingAddress()}, wwwAtHub)
+				dns.publishes(t, "only the webhook has seen the address", []object{{claim: www.claim}}, wwwAtHub)
+				dns.publishes(t, "both have seen it", []object{www}, wwwInside, wwwAtHub)
 			})
 		})
 	}
@@ -231,21 +236,21 @@ func TestNoOtherTeamGetsTheNameOfAnUnreadableObject(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		other := ingressFor("", "www.example.org")
 		keep := policy.Rule{Match: policy.Match{Kinds: []string{"ingress"}}, Action: policy.Keep}
-		l := hubForAll(t, policy.Names{Exclusive: true}, nil, keep)
+		dns := hubForAll(t, policy.Names{Exclusive: true}, nil, keep)
 		route := object{claim: &claim.Claim{
 			Ref: claim.Ref{Kind: "ingressroute", Namespace: "a", Name: "www"}, Hosts: other.claim.Hosts, WithoutAddress: other.claim.Hosts,
 		}}
 		route.claim.Created = time.Now()
 		other.claim.Created = time.Now().Add(time.Hour)
-		l.publishes(t, "one team", []object{route}, wwwAtHub)
-		l.publishes(t, "the other team is refused", []object{route, other}, wwwAtHub)
-		l.index.Watch("ingressroute", false, "forbidden")
-		l.publishes(t, "unreadable", []object{other}, wwwAtHub)
-		if n := l.rig.Explain("www.example.org")[0]; n.State != view.Held || !strings.Contains(n.Why, "ingressroute/a/www") {
+		dns.publishes(t, "one team", []object{route}, wwwAtHub)
+		dns.publishes(t, "the other team is refused", []object{route, other}, wwwAtHub)
+		dns.index.Watch("ingressroute", kindIsUnread, "forbidden")
+		dns.publishes(t, "unreadable", []object{other}, wwwAtHub)
+		if n := dns.rig.Explain("www.example.org")[0]; n.State != view.Held || !strings.Contains(n.Why, "ingressroute/a/www") {
 			t.Errorf("%+v, want the name to be held for the IngressRoute", n)
 		}
-		l.index.Watch("ingressroute", true, "")
-		l.publishes(t, "readable again", []object{route, other}, wwwAtHub)
+		dns.index.Watch("ingressroute", kindIsRead, "")
+		dns.publishes(t, "readable again", []object{route, other}, wwwAtHub)
 	})
 }
 
@@ -257,15 +262,15 @@ func TestDroppedObjectDoesNotAffectHowLongALostAddressIsKept(t *testing.T) {
 	}
 	for first, want := range map[string]time.Duration{"prod": keepAddresses, "canary": 0} {
 		synctest.Test(t, func(t *testing.T) {
-			l, _ := withDefaultDelays(t, nil)
-			l.setObjects([]object{ingress(first)})
-			l.settle(t)
+			dns, _ := withDefaultDelays(t, nil)
+			dns.setObjects([]object{ingress(first)})
+			dns.settle(t)
 			s := one()
 			s.views[0].Rules = []policy.Rule{{Match: policy.Match{Namespaces: []string{"canary"}}, Action: policy.Drop}}
 			s.change = func(c *view.Config) { c.DeleteAfter, c.KeepAddresses = deleteAfter, keepAddresses }
-			l.configure(t, s)
-			l.setObjects([]object{ingress("canary"), ingress("prod").withoutAddress()})
-			if got := l.publishedFor(t, "www.example.org"); got < want || got > want+time.Minute {
+			dns.configure(t, s)
+			dns.setObjects([]object{ingress("canary"), ingress("prod").withoutAddress()})
+			if got := dns.publishedFor(t, "www.example.org"); got < want || got > want+time.Minute {
 				t.Errorf("published for %s: the record is kept for %v, want %v", first, got, want)
 			}
 		})

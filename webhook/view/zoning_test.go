@@ -32,62 +32,65 @@ type dynamicZones struct {
 	failing map[string]error // the error of List, by zone
 }
 
-func (l *dynamicZones) Found() (map[string][]zonesource.Zone, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+func (dynamic *dynamicZones) Found() (map[string][]zonesource.Zone, error) {
+	dynamic.mu.Lock()
+	defer dynamic.mu.Unlock()
 	var zones []zonesource.Zone
-	for _, name := range slices.Sorted(maps.Keys(l.found)) {
-		z := zonesource.Zone{Name: name, Object: "dns/" + name, State: l.found[name]}
+	for _, name := range slices.Sorted(maps.Keys(dynamic.found)) {
+		z := zonesource.Zone{Name: name, Object: "dns/" + name, State: dynamic.found[name]}
 		if z.State == zonesource.Unready || z.State == zonesource.Refused {
 			z.Why = "some reason"
 		}
 		zones = append(zones, z)
 	}
-	return map[string][]zonesource.Zone{"public": zones}, l.unknown
+	return map[string][]zonesource.Zone{"public": zones}, dynamic.unknown
 }
 
-func (l *dynamicZones) List(ctx context.Context, zone string) ([]backend.RRset, error) {
-	l.mu.Lock()
-	err := l.failing[zone]
-	l.mu.Unlock()
+func (dynamic *dynamicZones) List(ctx context.Context, zone string) ([]backend.RRset, error) {
+	dynamic.mu.Lock()
+	err := dynamic.failing[zone]
+	dynamic.mu.Unlock()
 	if err != nil {
 		return nil, err
 	}
-	return l.Backend.List(ctx, zone)
+	return dynamic.Backend.List(ctx, zone)
 }
 
-func (l *dynamicZones) set(zone string, state zonesource.State) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if state == "" {
-		delete(l.found, zone)
+// noDNSZone is the state of a zone whose DNSZone does not exist.
+const noDNSZone zonesource.State = ""
+
+func (dynamic *dynamicZones) set(zone string, state zonesource.State) {
+	dynamic.mu.Lock()
+	defer dynamic.mu.Unlock()
+	if state == noDNSZone {
+		delete(dynamic.found, zone)
 	} else {
-		l.found[zone] = state
+		dynamic.found[zone] = state
 	}
 }
 
-func (l *dynamicZones) fail(zone string, err error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.failing[zone] = err
+func (dynamic *dynamicZones) fail(zone string, err error) {
+	dynamic.mu.Lock()
+	defer dynamic.mu.Unlock()
+	dynamic.failing[zone] = err
 }
 
 // withDynamicZones returns a Provider with one view. Its only configured zone is static.test, but its server has more zones.
 func withDynamicZones(t testing.TB) (*rig, *dynamicZones) {
 	t.Helper()
-	l := &dynamicZones{found: map[string]zonesource.State{}, failing: map[string]error{}}
+	dynamic := &dynamicZones{found: map[string]zonesource.State{}, failing: map[string]error{}}
 	r := start(t, setup{
 		views: []policy.View{{Name: "public", Zones: []string{"static.test", "x.test", "sub.x.test", "y.test"}}},
 		wrap: func(b backend.Backend) backend.Backend {
-			l.Backend = b
-			return l
+			dynamic.Backend = b
+			return dynamic
 		},
 		change: func(c *view.Config) {
 			c.Views[0].Zones = []string{"static.test"}
-			c.Found = l.Found
+			c.Found = dynamic.Found
 		},
 	})
-	return r, l
+	return r, dynamic
 }
 
 func listError(kind backend.Kind, zone string) error {
@@ -108,18 +111,18 @@ func inZone(zone string) *endpoint.Endpoint { return endpoint.NewEndpoint("a."+z
 
 // After a restart, external-dns can send the changes that it has planned with the previous process.
 func TestApplyAsTheFirstRequestUsesFoundZones(t *testing.T) {
-	r, l := withDynamicZones(t)
-	l.set("x.test", zonesource.Ready)
+	r, dynamic := withDynamicZones(t)
+	dynamic.set("x.test", zonesource.Ready)
 	if err := r.Apply(t.Context(), &plan.Changes{Create: []*endpoint.Endpoint{inZone("x.test")}}); err != nil {
 		t.Fatal(err)
 	}
-	if got, err := l.List(t.Context(), "x.test"); err != nil || len(got) != 1 {
+	if got, err := dynamic.List(t.Context(), "x.test"); err != nil || len(got) != 1 {
 		t.Errorf("the zone has %v: %v", got, err)
 	}
 }
 
 func TestRecordsUpdatesTheListOfZones(t *testing.T) {
-	r, l := withDynamicZones(t)
+	r, dynamic := withDynamicZones(t)
 	if f, err := r.Filter(); err != nil || f.IsConfigured() {
 		t.Errorf("the domain filter is limited to %v: %v", f, err)
 	}
@@ -132,12 +135,12 @@ func TestRecordsUpdatesTheListOfZones(t *testing.T) {
 	}
 
 	adjusted("a.static.test")
-	l.set("x.test", zonesource.Ready)
+	dynamic.set("x.test", zonesource.Ready)
 	adjusted("a.static.test") // the new zone is only used after the next call of Records
 	r.records(t)
 	adjusted("a.static.test a.sub.x.test a.x.test")
-	l.set("sub.x.test", zonesource.Leaving)
-	l.set("y.test", zonesource.Refused)
+	dynamic.set("sub.x.test", zonesource.Leaving)
+	dynamic.set("y.test", zonesource.Refused)
 	r.records(t)
 	adjusted("a.static.test a.x.test") // names of a waiting zone are not written to its parent
 	if got := r.counter(t, "spokedns_zones", "state", "published"); got != 2 {
@@ -171,8 +174,8 @@ func TestRecordsUpdatesTheListOfZones(t *testing.T) {
 }
 
 func TestUnknownZonesAreAnError(t *testing.T) {
-	r, l := withDynamicZones(t)
-	l.unknown = errors.New("forbidden")
+	r, dynamic := withDynamicZones(t)
+	dynamic.unknown = errors.New("forbidden")
 	if _, err := r.Records(t.Context()); err == nil || !strings.Contains(err.Error(), "list of zones: forbidden") {
 		t.Errorf("Records returned %v", err)
 	}
@@ -182,9 +185,9 @@ func TestUnknownZonesAreAnError(t *testing.T) {
 	if err := r.Ready(); err == nil {
 		t.Error("the webhook reports that it is ready")
 	}
-	l.unknown = nil
+	dynamic.unknown = nil
 	r.records(t)
-	l.unknown = errors.New("gone")
+	dynamic.unknown = errors.New("gone")
 	if _, err := r.Records(t.Context()); err == nil {
 		t.Error("listed without knowing which zones there are")
 	}
@@ -197,18 +200,18 @@ func TestZoneThatCannotBeListed(t *testing.T) {
 		err   error
 		waits bool
 	}{
-		"unready, unreachable":  {zonesource.Unready, listError(backend.Temporary, "x.test"), true},
-		"unready, not served":   {zonesource.Unready, listError(backend.Denied, "x.test"), true},
-		"unready, served":       {zonesource.Unready, nil, false},
-		"ready, unreachable":    {zonesource.Ready, listError(backend.Temporary, "x.test"), true},
-		"ready, not served":     {zonesource.Ready, listError(backend.Denied, "x.test"), true},
-		"ready, not a primary":  {zonesource.Ready, listError(backend.Rejected, "x.test"), true},
-		"ready, another reason": {zonesource.Ready, errors.New("broken"), true},
+		"unready, unreachable":  {state: zonesource.Unready, err: listError(backend.Temporary, "x.test"), waits: true},
+		"unready, not served":   {state: zonesource.Unready, err: listError(backend.Denied, "x.test"), waits: true},
+		"unready, served":       {state: zonesource.Unready, err: nil, waits: false},
+		"ready, unreachable":    {state: zonesource.Ready, err: listError(backend.Temporary, "x.test"), waits: true},
+		"ready, not served":     {state: zonesource.Ready, err: listError(backend.Denied, "x.test"), waits: true},
+		"ready, not a primary":  {state: zonesource.Ready, err: listError(backend.Rejected, "x.test"), waits: true},
+		"ready, another reason": {state: zonesource.Ready, err: errors.New("broken"), waits: true},
 	} {
 		t.Run(label, func(t *testing.T) {
-			r, l := withDynamicZones(t)
-			l.set("x.test", row.state)
-			l.fail("x.test", row.err)
+			r, dynamic := withDynamicZones(t)
+			dynamic.set("x.test", row.state)
+			dynamic.fail("x.test", row.err)
 			_, err := r.Records(t.Context())
 			if err != nil {
 				t.Fatalf("Records returned %v", err)
@@ -223,11 +226,14 @@ func TestZoneThatCannotBeListed(t *testing.T) {
 			}
 
 			err = r.Apply(t.Context(), &plan.Changes{Create: []*endpoint.Endpoint{inZone("static.test"), inZone("x.test")}})
-			isOtherError := err != nil && !strings.Contains(err.Error(), "zone x.test of view public is not in use")
-			if row.waits != (err != nil) || isOtherError {
+			isNotInUse := err != nil && strings.Contains(err.Error(), "zone x.test of view public is not in use")
+			if row.waits && !isNotInUse {
+				t.Errorf("Apply returned %v, want that the zone is not in use", err)
+			}
+			if !row.waits && err != nil {
 				t.Errorf("Apply returned %v", err)
 			}
-			if got, err := l.Backend.List(t.Context(), "static.test"); err != nil || len(got) != 1 {
+			if got, err := dynamic.Backend.List(t.Context(), "static.test"); err != nil || len(got) != 1 {
 				t.Errorf("the other zone has %v: %v", got, err)
 			}
 		})
@@ -235,16 +241,17 @@ func TestZoneThatCannotBeListed(t *testing.T) {
 }
 
 func TestChangesOfAZoneThatLeftAreNotMade(t *testing.T) {
-	r, l := withDynamicZones(t)
-	l.set("x.test", zonesource.Ready)
+	r, dynamic := withDynamicZones(t)
+	dynamic.set("x.test", zonesource.Ready)
 	r.records(t)
-	for label, state := range map[string]zonesource.State{"gone": "", "being deleted": zonesource.Leaving, "refused": zonesource.Refused} {
-		l.set("x.test", state)
+	states := map[string]zonesource.State{"gone": noDNSZone, "being deleted": zonesource.Leaving, "refused": zonesource.Refused}
+	for label, state := range states {
+		dynamic.set("x.test", state)
 		err := r.Apply(t.Context(), &plan.Changes{Create: []*endpoint.Endpoint{inZone("static.test"), inZone("x.test")}})
 		if err == nil || !strings.Contains(err.Error(), "zone x.test has left view public") {
 			t.Errorf("%s: Apply returned %v", label, err)
 		}
-		if got, err := l.Backend.List(t.Context(), "x.test"); err != nil || len(got) > 0 {
+		if got, err := dynamic.Backend.List(t.Context(), "x.test"); err != nil || len(got) > 0 {
 			t.Errorf("%s: it has %v: %v", label, got, err)
 		}
 	}
@@ -253,8 +260,8 @@ func TestChangesOfAZoneThatLeftAreNotMade(t *testing.T) {
 // If external-dns called Adjust just before a zone joined, the response lacked that zone's names, so external-dns may try to delete them.
 func TestNothingIsDeletedInAZoneThatHasJustJoined(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, l := withDynamicZones(t)
-		l.set("x.test", zonesource.Ready)
+		r, dynamic := withDynamicZones(t)
+		dynamic.set("x.test", zonesource.Ready)
 		r.records(t)
 		create := &plan.Changes{Create: []*endpoint.Endpoint{inZone("static.test"), inZone("x.test")}}
 		remove := &plan.Changes{Delete: []*endpoint.Endpoint{inZone("static.test"), inZone("x.test")}}
@@ -267,9 +274,9 @@ func TestNothingIsDeletedInAZoneThatHasJustJoined(t *testing.T) {
 			t.Errorf("deleted at once: %v", err)
 		}
 		time.Sleep(time.Minute)
-		l.set("x.test", "")
+		dynamic.set("x.test", noDNSZone)
 		r.records(t)
-		l.set("x.test", zonesource.Ready)
+		dynamic.set("x.test", zonesource.Ready)
 		r.records(t)
 		time.Sleep(59 * time.Second)
 		if err := r.Apply(t.Context(), remove); err == nil {
@@ -302,18 +309,18 @@ func TestReloadDoesNotDelayDeletionsInAZoneThatStays(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l := &dynamicZones{found: map[string]zonesource.State{"x.test": zonesource.Ready}}
+				dynamic := &dynamicZones{found: map[string]zonesource.State{"x.test": zonesource.Ready}}
 				var current view.Switch
 				load := func(server string) *rig {
 					r := start(t, setup{
 						views: []policy.View{{Name: "public", Zones: []string{"static.test", "x.test"}}},
 						wrap: func(b backend.Backend) backend.Backend {
-							l.Backend = cmp.Or(l.Backend, b)
-							return l
+							dynamic.Backend = cmp.Or(dynamic.Backend, b) // all configurations use the first backend
+							return dynamic
 						},
 						change: func(c *view.Config) {
 							c.Views[0].Zones = []string{"static.test"}
-							c.Found = l.Found
+							c.Found = dynamic.Found
 							c.Places = map[string]string{"public": server}
 						},
 					})
@@ -329,9 +336,9 @@ func TestReloadDoesNotDelayDeletionsInAZoneThatStays(t *testing.T) {
 					r = load(server)
 				}
 				if c.leaves {
-					l.set("x.test", "")
+					dynamic.set("x.test", noDNSZone)
 					r.records(t)
-					l.set("x.test", zonesource.Ready)
+					dynamic.set("x.test", zonesource.Ready)
 				}
 				r.records(t)
 				r.adjust(t)
@@ -352,7 +359,7 @@ func TestReloadDoesNotDelayDeletionsInAZoneThatStays(t *testing.T) {
 func TestNothingIsDeletedInAZoneThatCanJustBeReadAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var all []*flaky
-		s := two()
+		s := twoViews()
 		s.wrap = func(b backend.Backend) backend.Backend {
 			all = append(all, &flaky{Backend: b})
 			return all[len(all)-1]
@@ -363,10 +370,10 @@ func TestNothingIsDeletedInAZoneThatCanJustBeReadAgain(t *testing.T) {
 		r.apply(t, plan.Changes{Create: r.adjust(t, www)})
 		time.Sleep(time.Hour)
 		current := r.records(t)
-		all[1].set(errDown, nil)
+		all[1].failList(errDown)
 		r.records(t) // called by the second instance
 		wanted := r.adjust(t, www)
-		all[1].set(nil, nil)
+		all[1].repair()
 		r.records(t) // called by the second instance
 		gone := slices.DeleteFunc(slices.Clone(current), func(e *endpoint.Endpoint) bool {
 			return slices.ContainsFunc(wanted, func(w *endpoint.Endpoint) bool { return w.Key() == e.Key() })
@@ -449,9 +456,10 @@ const (
 func events(t *rapid.T) []event {
 	zone := rapid.SampledFrom([]string{"x.test", "x.test", "sub.x.test", "y.test"})
 	state := rapid.SampledFrom([]zonesource.State{
-		"", "", zonesource.Ready, zonesource.Ready, zonesource.Ready, zonesource.Unready, zonesource.Leaving, zonesource.Refused,
+		noDNSZone, noDNSZone, zonesource.Ready, zonesource.Ready, zonesource.Ready, zonesource.Unready, zonesource.Leaving, zonesource.Refused,
 	})
-	kind := rapid.SampledFrom([]backend.Kind{-1, -1, backend.Temporary, backend.Denied})
+	const noError backend.Kind = -1
+	kind := rapid.SampledFrom([]backend.Kind{noError, noError, backend.Temporary, backend.Denied})
 	action := rapid.SampledFrom([]int{
 		zoneEventSet, zoneEventSet, zoneEventSet, zoneEventFail, zoneEventSleep,
 		zoneEventSync, zoneEventSync, zoneEventSync, zoneEventSync, zoneEventSync, zoneEventSync, zoneEventSync,
@@ -464,7 +472,7 @@ func events(t *rapid.T) []event {
 			zone:     zone.Draw(t, "zone"),
 			state:    state.Draw(t, "state"),
 		}
-		if k := kind.Draw(t, "kind"); k >= 0 {
+		if k := kind.Draw(t, "kind"); k != noError {
 			e.err = listError(k, e.zone)
 		}
 		return e
@@ -475,15 +483,15 @@ func events(t *rapid.T) []event {
 func play(t *testing.T, events []event) error {
 	zones := []string{"static.test", "x.test", "sub.x.test", "y.test"}
 	var want []*endpoint.Endpoint
-	r, l := withDynamicZones(t)
+	r, dynamic := withDynamicZones(t)
 	var loops [2]syncLoop
 	published := map[string]bool{}
 	for i, e := range events {
 		switch e.action {
 		case zoneEventSet:
-			l.set(e.zone, e.state)
+			dynamic.set(e.zone, e.state)
 		case zoneEventFail:
-			l.fail(e.zone, e.err)
+			dynamic.fail(e.zone, e.err)
 		case zoneEventSleep:
 			time.Sleep(time.Duration(e.seconds) * time.Second)
 		default:
@@ -498,7 +506,7 @@ func play(t *testing.T, events []event) error {
 			active.step(t.Context(), r, want)
 		}
 		for _, z := range zones {
-			sets, err := l.Backend.List(t.Context(), z)
+			sets, err := dynamic.Backend.List(t.Context(), z)
 			if err != nil {
 				return err
 			}
