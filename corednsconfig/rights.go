@@ -37,10 +37,11 @@ func rights(n need, namespaces ...string) []rbac.Right {
 	all := rbac.As[rbac.Right](dialect.ReadRights())
 	rules := rollout.ReadRules()
 	if n.Mode != string(v1alpha1.Plan) {
+		const withNodeCache = true
 		for _, kind := range []dialect.Kind{
 			dialect.Corefile, dialect.CustomConfigMap, dialect.OpenShift, dialect.StubDomains, dialect.HelmChartConfig,
 		} {
-			all = append(all, rbac.As[rbac.Right](dialect.WriteRights(kind, true))...)
+			all = append(all, rbac.As[rbac.Right](dialect.WriteRights(kind, withNodeCache))...)
 		}
 		rules = rollout.Rules()
 		if n.withoutTrials() {
@@ -53,7 +54,8 @@ func rights(n need, namespaces ...string) []rbac.Right {
 
 	merged := rbac.Merge(all...)
 	var out []rbac.Right
-	for _, namespace := range append([]string{""}, namespaces...) {
+	const clusterWide = ""
+	for _, namespace := range append([]string{clusterWide}, namespaces...) {
 		if i := slices.IndexFunc(merged, func(r rbac.Right) bool { return r.Namespace == namespace }); i >= 0 {
 			out = append(out, merged[i])
 		}

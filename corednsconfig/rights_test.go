@@ -31,6 +31,9 @@ func printed(t *testing.T, args ...string) (rules []rbacv1.PolicyRule, secrets [
 	return rules, secrets
 }
 
+// Values for the argument unnamed of allowed.
+const forAllObjects, forAnyObject = true, false
+
 // allowed reports whether rules allow a verb for a resource, and if unnamed is true, for all its objects.
 func allowed(rules []rbacv1.PolicyRule, verb, resource string, unnamed bool) bool {
 	return slices.ContainsFunc(rules, func(r rbacv1.PolicyRule) bool {
@@ -49,7 +52,7 @@ func TestPlanPermissionsAreReadOnly(t *testing.T) {
 	}
 	for _, args := range [][]string{{"--mode=Plan"}, {"--mode=Plan", "--load-gate=Off"}, {"--mode=Plan", "--forwarding=" + forwarding}} {
 		rules, secrets := printed(t, args...)
-		if len(rules) == 0 || len(secrets) > 0 || !allowed(rules, "get", "secrets", false) {
+		if len(rules) == 0 || len(secrets) > 0 || !allowed(rules, "get", "secrets", forAnyObject) {
 			t.Errorf("%q: %d rules, Secrets %q", args, len(rules), secrets)
 		}
 		for _, rule := range rules {
@@ -65,15 +68,15 @@ func TestPlanPermissionsAreReadOnly(t *testing.T) {
 // TestWithoutTrialPods checks that changes are possible without trial pods, but not the use of other ServiceAccounts.
 func TestWithoutTrialPods(t *testing.T) {
 	all, secrets := printed(t)
-	if !allowed(all, "create", "pods", true) || !allowed(all, "create", "secrets", true) || len(secrets) > 0 {
+	if !allowed(all, "create", "pods", forAllObjects) || !allowed(all, "create", "secrets", forAllObjects) || len(secrets) > 0 {
 		t.Errorf("with trial pods: %q, Secrets %q", all, secrets)
 	}
 	rules, secrets := printed(t, "--load-gate=Off")
-	if !allowed(rules, "update", "configmaps", false) || !allowed(rules, "update", "secrets", false) {
+	if !allowed(rules, "update", "configmaps", forAnyObject) || !allowed(rules, "update", "secrets", forAnyObject) {
 		t.Errorf("nothing can be written: %q", rules)
 	}
 	for _, resource := range []string{"pods", "secrets", "serviceaccounts", "serviceaccounts/token", "configmaps"} {
-		if allowed(rules, "create", resource, true) {
+		if allowed(rules, "create", resource, forAllObjects) {
 			t.Errorf("%s can be created", resource)
 		}
 	}

@@ -110,7 +110,7 @@ func (c *runCommand) setup(m manager.Manager, cfg *rest.Config, metrics promethe
 		sources = append(sources, v1alpha1.Source(source))
 	}
 
-	var reconciler *controller.Controller
+	var reconciler *controller.Controller // is set below; the fleet and the engine call it, and it needs both
 	clusters := fleet.New(fleet.Options{
 		Local: cfg, Client: direct, Sources: sources, Namespace: c.SecretsNamespace,
 		Annotation: c.Annotation, UserAgent: userAgent(),
