@@ -114,7 +114,8 @@ func TestEveryClusterWritesTheSharedZones(t *testing.T) {
 	if err := l.Validate(); err != nil {
 		t.Fatal(err)
 	}
-	for _, role := range l.Roles()[1:] {
+	clusterRoles := l.Roles()[1:] // the first role is CoreDNS's
+	for _, role := range clusterRoles {
 		if !slices.Contains(role.Grants, central.Grant{Prefix: "/live/cluster/openmcp/all/", Write: true}) {
 			t.Errorf("%s may not write the shared zone: %v", role.Name, role.Grants)
 		}
@@ -144,7 +145,8 @@ func TestKeys(t *testing.T) {
 			t.Errorf("%s is %s, want %s", key, got, want)
 		}
 	}
-	if len(keys) != 5*5+1 {
+	const zones, keysPerZone, namesBetweenZones = 5, 5, 1
+	if len(keys) != zones*keysPerZone+namesBetweenZones {
 		t.Errorf("%d keys, want five for each of five zones and one between them: %v", len(keys), keys)
 	}
 }
@@ -255,23 +257,25 @@ func TestLandscapeProperties(t *testing.T) {
 			t.Fatalf("%d roles for %d clusters, the first is %v", len(roles), len(l.Clusters), roles[0])
 		}
 
-		for i, role := range roles[1:] {
+		coreDNSRole, clusterRoles := roles[0], roles[1:]
+		for i, role := range clusterRoles {
 			for _, g := range role.Grants {
-				for j, other := range roles[1:] {
+				for j, other := range clusterRoles {
 					for _, o := range other.Grants {
 						if i != j && strings.HasPrefix(o.Prefix, g.Prefix) {
 							t.Fatalf("%s may write %s of %s", role.Name, o.Prefix, other.Name)
 						}
 					}
 				}
-				if !strings.HasPrefix(g.Prefix, roles[0].Grants[0].Prefix) || !strings.HasSuffix(g.Prefix, "/") {
+				if !strings.HasPrefix(g.Prefix, coreDNSRole.Grants[0].Prefix) || !strings.HasSuffix(g.Prefix, "/") {
 					t.Fatalf("%s is granted %s", role.Name, g.Prefix)
 				}
 			}
 		}
 
 		blocks, err := parse(text)
-		if err != nil || len(blocks) != 2 || len(blocks[0].Keys) != len(l.Zones) {
+		const wantBlocks = 2 // for the zones and for wildcards
+		if err != nil || len(blocks) != wantBlocks || len(blocks[0].Keys) != len(l.Zones) {
 			t.Fatalf("the Corefile reads back as %d blocks for zones %v: %v\n%s", len(blocks), l.Zones, err, text)
 		}
 	})
@@ -293,7 +297,8 @@ func FuzzServer(f *testing.F) {
 			return
 		}
 		blocks, err := parse(text)
-		if err != nil || len(blocks) != 3 {
+		const wantBlocks = 3 // for the zones, for wildcards and for upstreams
+		if err != nil || len(blocks) != wantBlocks {
 			t.Fatalf("%d blocks, %v:\n%s", len(blocks), err, text)
 		}
 
@@ -303,7 +308,7 @@ func FuzzServer(f *testing.F) {
 			"bind cache errors forward prometheus tls",
 		} {
 			for name := range blocks[i].Tokens {
-				if !strings.Contains(" "+want+" ", " "+name+" ") {
+				if !strings.Contains(" "+want+" ", " "+name+" ") { // as a whole word
 					t.Fatalf("directive %q in:\n%s", name, text)
 				}
 			}

@@ -22,7 +22,8 @@ type Config struct {
 func Parse(text []byte) (Config, error) {
 	c := Config{Landscape: Landscape{Path: "/skydns"}}
 	if err := yamltext.Unmarshal(text, &c, yaml.Strict()); err != nil {
-		return Config{}, errors.New(yaml.FormatError(err, false, false)) // without the surrounding lines, which may contain a password
+		const colored, withSource = false, false // the surrounding lines may contain a password
+		return Config{}, errors.New(yaml.FormatError(err, colored, withSource))
 	}
 	return c, errors.Join(
 		prefixErrors("landscape", c.Landscape.Validate()), prefixErrors("server", c.Server.Validate()),

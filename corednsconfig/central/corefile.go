@@ -158,9 +158,10 @@ func (f *corefileWriter) acme(zones []string, domain string) {
 
 // cache writes a larger cache than CoreDNS's default, because only cached names can be answered while etcd is down.
 func (f *corefileWriter) cache(s Server, maxTTL time.Duration) {
+	const maxDenialSeconds = 5
 	f.open("cache")
-	f.line("success 65536 %d", maxTTL/time.Second)
-	f.line("denial 9984 %d", min(maxTTL/time.Second, 5))
+	f.line("success 65536 %d", maxTTL/time.Second) // capacity and maximum TTL
+	f.line("denial 9984 %d", min(maxTTL/time.Second, maxDenialSeconds))
 	f.line("servfail 1s")
 	f.line("serve_stale %s verify 200ms 1s 1s", formatDuration(s.StaleFor)) // while etcd is down, only one query per second waits for it
 	f.close()

@@ -54,7 +54,7 @@ func (l Landscape) Keys() map[string]string {
 const nameServerPrefix = "/dns/ns/ns"
 
 // placeholder returns the value of a key without a record. CoreDNS omits an alias of a name to itself from answers with
-// addresses and texts, and port -1 from answers with services.
+// addresses and texts, and port -1 from answers with services. strip is the number of segments in the key after the path of the name.
 func placeholder(name string, strip int) string {
 	return encode(value{Host: name, Port: -1, Priority: -1, TargetStrip: strip, Group: name})
 }

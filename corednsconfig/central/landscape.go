@@ -101,9 +101,9 @@ func (l Landscape) Validate() error {
 }
 
 func (l Landscape) validateClusters() (errs fieldErrors) {
-	type clusterZone struct{ zone, by string }
+	type clusterZone struct{ zone, owner string }
 	var existing []clusterZone
-	addZone := func(field, zone, by string) {
+	addZone := func(field, zone, owner string) {
 		switch {
 		case !isZone(zone):
 			errs.add(field, zone, validZone)
@@ -118,12 +118,12 @@ func (l Landscape) validateClusters() (errs fieldErrors) {
 					field, zone,
 					fmt.Sprintf(
 						"a zone that neither contains %s of %s nor is in it, because permission to write a zone includes all zones below it",
-						o.zone, o.by,
+						o.zone, o.owner,
 					),
 				)
 			}
 		}
-		existing = append(existing, clusterZone{zone, by})
+		existing = append(existing, clusterZone{zone, owner})
 	}
 
 	for i, zone := range l.SharedZones {
@@ -158,11 +158,12 @@ func labelPattern() *regexp.Regexp { return regexp.MustCompile(`^[a-z0-9]([a-z0-
 
 // isZone reports whether the name is a valid zone. The label any is not, because CoreDNS interprets it as a wildcard.
 func isZone(name string) bool {
-	if len(name) > 253 {
+	const maxNameLength, maxLabelLength = 253, 63
+	if len(name) > maxNameLength {
 		return false
 	}
 	for label := range strings.SplitSeq(name, ".") {
-		if label == "" || len(label) > 63 || label == "any" || label == WildcardLabel {
+		if label == "" || len(label) > maxLabelLength || label == "any" || label == WildcardLabel {
 			return false
 		}
 		if strings.Trim(label, "abcdefghijklmnopqrstuvwxyz0123456789-_") != "" {

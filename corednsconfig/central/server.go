@@ -83,7 +83,7 @@ func (s Server) withDefaults() Server {
 func (s Server) Validate() error {
 	s = s.withDefaults()
 	errs := s.validatePorts()
-	if (s.TLS.CertFile == "") != (s.TLS.KeyFile == "") {
+	if isOnlyOneSet(s.TLS.CertFile, s.TLS.KeyFile) {
 		errs.add("tls.keyFile", s.TLS.KeyFile, "set together with its certificate")
 	}
 	if s.ACMEDomain != "" && !isZone(s.ACMEDomain) {
@@ -176,18 +176,22 @@ func (e Etcd) validate() (errs fieldErrors) {
 	if len(e.Endpoints) == 0 {
 		errs.add("etcd.endpoints", "", "at least one URL, for example https://etcd-0.etcd:2379")
 	}
+	firstScheme := "http"
+	if len(e.Endpoints) > 0 && strings.HasPrefix(e.Endpoints[0], "https://") {
+		firstScheme = "https"
+	}
 	for i, endpoint := range e.Endpoints {
 		field := fmt.Sprintf("endpoints[%d]", i)
 		u, err := url.Parse(endpoint)
 		switch {
 		case err != nil || !isEndpoint(u, endpoint):
 			errs.add("etcd."+field, endpoint, "http://host:port or https://host:port")
-		case strings.HasPrefix(e.Endpoints[0], "https://") != (u.Scheme == "https"):
+		case u.Scheme != firstScheme:
 			errs.add("etcd."+field, endpoint, "the same scheme as the first endpoint's")
 		}
 	}
 
-	if (e.CertFile == "") != (e.KeyFile == "") {
+	if isOnlyOneSet(e.CertFile, e.KeyFile) {
 		errs.add("etcd.keyFile", e.KeyFile, "set together with its certificate")
 	}
 	if e.CertFile != "" && e.CAFile == "" {
@@ -201,7 +205,7 @@ func (e Etcd) validate() (errs fieldErrors) {
 	}
 
 	password := secret.Shown("password", e.PasswordEnv) // the field may contain a password by mistake
-	if (e.User == "") != (e.PasswordEnv == "") {
+	if isOnlyOneSet(e.User, e.PasswordEnv) {
 		errs.add("etcd.passwordEnv", password, "set together with user")
 	}
 	if e.User != "" && !regexp.MustCompile(`^[A-Za-z0-9._@-]+$`).MatchString(e.User) {
@@ -220,6 +224,13 @@ func isEndpoint(u *url.URL, text string) bool {
 	}
 	hasOnlyHostAndPort := u.Port() != "" && u.Host == strings.TrimPrefix(text, u.Scheme+"://")
 	return hasOnlyHostAndPort && isHost(u.Hostname())
+}
+
+func isOnlyOneSet(a, b string) bool {
+	if a == "" {
+		return b != ""
+	}
+	return b == ""
 }
 
 func isHost(host string) bool {

@@ -27,10 +27,10 @@ func Apply(ctx context.Context, auth clientv3.Auth, l Landscape, passwords map[s
 	err := a.prune(l, roles)
 	for _, role := range roles {
 		if err == nil {
-			err = a.role(role)
+			err = a.applyRole(role)
 		}
 		if err == nil {
-			err = a.user(role.Name, passwords[role.Name], passwords != nil)
+			err = a.applyUser(role.Name, passwords[role.Name], passwords != nil)
 		}
 	}
 	if err != nil {
@@ -51,7 +51,7 @@ func Enable(ctx context.Context, auth clientv3.Auth, rootPassword string) (bool,
 	if err := a.createRole(root); err != nil {
 		return false, err
 	}
-	if err := a.user(root, rootPassword, rootPassword != ""); err != nil {
+	if err := a.applyUser(root, rootPassword, rootPassword != ""); err != nil {
 		return false, err
 	}
 	if _, err = auth.AuthEnable(ctx); err != nil {
@@ -107,8 +107,8 @@ func (a *applier) prune(l Landscape, roles []Role) error {
 	return nil
 }
 
-// role creates the role, and gives it exactly these permissions.
-func (a *applier) role(r Role) error {
+// applyRole creates the role, and gives it exactly these permissions.
+func (a *applier) applyRole(r Role) error {
 	if err := a.createRole(r.Name); err != nil {
 		return err
 	}
@@ -148,15 +148,15 @@ func (a *applier) createRole(name string) error {
 	return err
 }
 
-// user creates the user, and gives it only the role with its own name. The password of an existing user is changed only
+// applyUser creates the user, and gives it only the role with its own name. The password of an existing user is changed only
 // if setPassword is true.
-func (a *applier) user(name, password string, setPassword bool) error {
+func (a *applier) applyUser(name, password string, setPassword bool) error {
 	added, err := a.create("user "+name, rpctypes.ErrUserAlreadyExist, func() error { return a.addUser(name, password) })
 	if err != nil {
 		return err
 	}
 	if !added && setPassword {
-		if err := a.password(name, password); err != nil {
+		if err := a.applyPassword(name, password); err != nil {
 			return err
 		}
 	}
@@ -187,20 +187,21 @@ func (a *applier) addUser(name, password string) error {
 	return err
 }
 
-// password sets the password of an existing user; if it is empty, the user authenticates with a certificate. etcd
+// applyPassword sets the password of an existing user; if it is empty, the user authenticates with a certificate. etcd
 // defines this choice when a user is created, and ignores a password that is set later. So the user is replaced to
 // change it.
-func (a *applier) password(name, password string) error {
+func (a *applier) applyPassword(name, password string) error {
 	_, err := a.Authenticate(a.ctx, name, password)
-	noPassword := err != nil && strings.Contains(err.Error(), "no password user") // the client does not define this error
+	usesCertificate := err != nil && strings.Contains(err.Error(), "no password user") // the client does not define this error
 	authOff := isError(err, rpctypes.ErrAuthNotEnabled)
 	wrongPassword := isError(err, rpctypes.ErrAuthFailed)
+	isExpectedError := usesCertificate || authOff || wrongPassword
 	switch {
 	case err == nil && password != "":
 		return nil // it has this password
-	case noPassword && password == "":
+	case usesCertificate && password == "":
 		return nil // it already authenticates with a certificate
-	case err != nil && !noPassword && !authOff && !wrongPassword:
+	case err != nil && !isExpectedError:
 		return fmt.Errorf("try the password of user %s: %w", name, err)
 	case wrongPassword && password != "":
 		if _, err := a.UserChangePassword(a.ctx, name, password); err != nil {
@@ -210,8 +211,11 @@ func (a *applier) password(name, password string) error {
 		return nil
 	}
 
-	if err := a.replaceUser(name, password); err != nil || authOff { // while authentication is off, the old password cannot be checked
+	if err := a.replaceUser(name, password); err != nil {
 		return err
+	}
+	if authOff {
+		return nil // the old password cannot be checked, so no change is reported
 	}
 	method := "a certificate"
 	if password != "" {
