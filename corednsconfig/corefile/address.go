@@ -107,15 +107,17 @@ func reverseZones(name string) ([]string, error) {
 		labelBits = 4
 	}
 	ones, bits := network.Mask.Size()
-	zoneBits := (ones + labelBits - 1) / labelBits * labelBits
+	zoneLabels := (ones + labelBits - 1) / labelBits // rounded up
+	zoneBits := zoneLabels * labelBits
 
-	zones := make([]string, 1<<(zoneBits-ones))
+	zones := make([]string, 1<<(zoneBits-ones)) // one for each value of the bits that the rounding adds
 	for i := range zones {
 		ip := append(net.IP(nil), network.IP...)
 		if zoneBits > 0 {
 			// Increment the last octet or nibble.
 			lastBit := zoneBits - 1
-			ip[lastBit/8] |= byte(i << (7 - lastBit%8))
+			hostBitsInByte := 7 - lastBit%8
+			ip[lastBit/8] |= byte(i << hostBitsInByte)
 		}
 		name, err := dns.ReverseAddr(ip.String())
 		if err != nil {

@@ -46,7 +46,7 @@ func Check(src []byte, p Process, rules Rules) error {
 	if f.broken != nil {
 		c.faults = append(c.faults, f.broken)
 	}
-	c.duplicates()
+	c.checkDuplicates()
 	c.checkOwnBlocks()
 	c.checkClusterNames()
 	c.checkLoops()
@@ -69,28 +69,29 @@ func (c *checker) add(b Block, r Reason, format string, args ...any) {
 // unwritten returns the block for faults of forwarding rules that the file does not contain. It has no position.
 func unwritten() Block { return Block{Ours: true} }
 
-// duplicates finds zones that are served twice on one port and address, or once on one address and once on all. CoreDNS
+// checkDuplicates finds zones that are served twice on one port and address, or once on one address and once on all. CoreDNS
 // then fails with "already defined" or "zone overlap listener capacity". Blocks with the plugin view may share an
 // address.
-func (c *checker) duplicates() {
+func (c *checker) checkDuplicates() {
+	const allAddresses = ""
 	type listener struct {
 		Key
-		address string // "": all
+		address string
 		block   Block
 	}
 	var listeners []listener
 	for _, b := range c.file.blocks {
 		addresses := b.Bind
 		if len(addresses) == 0 {
-			addresses = []string{""}
+			addresses = []string{allAddresses}
 		}
 		for _, k := range b.Keys {
-			if k.Port == 0 {
+			if k.Port == 0 { // the port is unknown
 				continue
 			}
 			for _, a := range addresses {
 				i := slices.IndexFunc(listeners, func(l listener) bool {
-					sharesAddress := l.address == a || l.address == "" || a == ""
+					sharesAddress := l.address == a || l.address == allAddresses || a == allAddresses
 					return l.Key == k && sharesAddress
 				})
 				switch {
@@ -133,7 +134,7 @@ func (c *checker) checkOwnBlocks() {
 
 // checkBlock checks a block that is ours or has one of the specified zones. It adds the zones that are not missing to served.
 func (c *checker) checkBlock(b Block, site Site, zones []string, served map[string]bool) {
-	wanted := ""
+	specifiedZone := ""
 	onPort := false
 	for _, k := range b.Keys {
 		if k.Transport != "dns" {
@@ -141,13 +142,13 @@ func (c *checker) checkBlock(b Block, site Site, zones []string, served map[stri
 		}
 		onPort = onPort || k.Port == site.Port
 		if slices.Contains(zones, k.Zone) {
-			wanted = k.Zone
+			specifiedZone = k.Zone
 			served[k.Zone] = served[k.Zone] || k.Port == site.Port
 		}
 	}
 
 	mine := b.mine()
-	isUnrelated := !mine && wanted == ""
+	isUnrelated := !mine && specifiedZone == ""
 	switch {
 	case isUnrelated || site.Port == 0:
 		return
@@ -155,7 +156,7 @@ func (c *checker) checkBlock(b Block, site Site, zones []string, served map[stri
 		c.add(
 			b, UserZone,
 			"zone %q is served by a block that corednsconfig did not create: delete the block, or remove the zone from the DNSForwarding",
-			wanted,
+			specifiedZone,
 		)
 		return
 	case !mine:

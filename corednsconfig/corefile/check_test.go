@@ -34,21 +34,24 @@ func TestCheckFindsEveryFault(t *testing.T) {
 				t.Fatalf("first line %q does not match %s", first, header)
 			}
 
-			line, err := strconv.Atoi(m[2])
+			wantReason, lineText, release := m[1], m[2], m[3]
+			line, err := strconv.Atoi(lineText)
 			if err != nil {
 				t.Fatal(err)
 			}
 			rules := corefile.Rules{Site: corefile.Site{Version: version(t, "1.15.0")}}
-			if m[3] != "" {
-				rules.Site.Version = version(t, m[3])
+			if release != "" {
+				rules.Site.Version = version(t, release)
 			}
 			err = corefile.Check(src, corefile.Process{Imports: map[string][]byte{}}, rules)
 			faults := corefile.Faults(err)
 			if len(faults) != 1 {
 				t.Fatalf("got %d faults (%v), want one", len(faults), err)
 			}
-			if f := faults[0]; string(f.Reason) != m[1] || f.Line != line || f.Ours || f.File != "" {
-				t.Errorf("got %s in line %d (%v), want %s in line %d", f.Reason, f.Line, err, m[1], line)
+			f := faults[0]
+			isAtUsersLine := f.Line == line && !f.Ours && f.File == ""
+			if string(f.Reason) != wantReason || !isAtUsersLine {
+				t.Errorf("got %s in line %d (%v), want %s in line %d", f.Reason, f.Line, err, wantReason, line)
 			}
 		})
 	}

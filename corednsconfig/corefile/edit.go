@@ -204,13 +204,13 @@ func (f *File) candidates(blocks []rendered) [][]byte {
 	// block without braces, which would include them, add them at the start.
 	eol := lineEnd(f.src)
 	body := bytes.TrimPrefix(f.src, []byte(byteOrderMark))
-	mark := f.src[:len(f.src)-len(body)]
+	bom := f.src[:len(f.src)-len(body)]
 	ours := lines(blocks, eol)
 	atEnd := slices.Concat(f.src, []byte(eol+ours))
 	if len(body) == 0 || body[len(body)-1] == '\n' {
 		atEnd = slices.Concat(f.src, []byte(ours+eol))
 	}
-	return [][]byte{atEnd, slices.Concat(mark, []byte(ours+eol), body)}
+	return [][]byte{atEnd, slices.Concat(bom, []byte(ours+eol), body)}
 }
 
 // replace replaces the first of the old blocks by the new ones, and removes the others. A block is removed with the

@@ -41,6 +41,7 @@ func seeds(f *testing.F) [][]byte {
 	return all
 }
 
+// chooseForwards returns one rule for each of the lowest three bits that is set.
 func chooseForwards(choice byte) []corefile.Forward {
 	all := []corefile.Forward{
 		forward("openmcp.test", "10.0.0.1", "10.0.0.2"), forward("b.example", "2001:db8::1"), forward("corp.example", "10.0.0.1"),
@@ -54,16 +55,24 @@ func chooseForwards(choice byte) []corefile.Forward {
 	return picked
 }
 
+// The bits of the argument of chooseSite.
+const (
+	prometheusBit = 0b0001
+	bindBit       = 0b0010
+	versionBits   = 0b1100 // both: the newest version
+	versionShift  = 2
+)
+
 func chooseSite(choice byte) corefile.Site {
 	site := corefile.Site{Port: 53}
-	if choice&1 != 0 {
+	if choice&prometheusBit != 0 {
 		site.Prometheus = ":9153"
 	}
-	if choice&2 != 0 {
+	if choice&bindBit != 0 {
 		site.Bind = []string{"169.254.20.10", "{$POD_IP}"}
 	}
 	versions := []corefile.Version{{}, {Major: 1, Minor: 6, Patch: 7}, {Major: 1, Minor: 9, Patch: 3}, {Major: 1, Minor: 15}}
-	site.Version = versions[choice>>2&3]
+	site.Version = versions[(choice&versionBits)>>versionShift]
 	return site
 }
 
@@ -71,7 +80,7 @@ func chooseSite(choice byte) corefile.Site {
 // Unproven.
 func FuzzEdit(f *testing.F) {
 	for i, src := range seeds(f) {
-		f.Add(src, byte(1+i%7), byte(i), byte(i*3))
+		f.Add(src, byte(1+i%7), byte(i), byte(i*3)) // arbitrary choices; the first has at least one rule
 	}
 	f.Fuzz(func(t *testing.T, src []byte, first, second, siteChoice byte) {
 		one := chooseForwards(first)
@@ -96,7 +105,8 @@ func FuzzEdit(f *testing.F) {
 			t.Fatalf("the file without our blocks differs from the original: %s", cmp.Diff(string(src), string(back)))
 		}
 
-		changed, err := corefile.Edit(edited, other, chooseSite(siteChoice^0xff))
+		oppositeSite := chooseSite(^siteChoice)
+		changed, err := corefile.Edit(edited, other, oppositeSite)
 		if err != nil {
 			checkFaults(t, err)
 			return
@@ -136,8 +146,9 @@ func FuzzParse(f *testing.F) {
 // harmless reports whether CoreDNS's parser reads no files or variables of this machine for src.
 func harmless(src []byte) bool {
 	words := bytes.ReplaceAll(src, []byte("\r"), nil)
-	escaped := bytes.Contains(src, []byte("\\")) && bytes.Contains(src, []byte("mport"))
-	return !escaped && !bytes.Contains(words, []byte("import")) && !bytes.Contains(words, []byte("{$")) && !bytes.Contains(words, []byte("{%"))
+	mayHaveEscapedImport := bytes.Contains(src, []byte("\\")) && bytes.Contains(src, []byte("mport"))
+	hasVariable := bytes.Contains(words, []byte("{$")) || bytes.Contains(words, []byte("{%"))
+	return !mayHaveEscapedImport && !bytes.Contains(words, []byte("import")) && !hasVariable
 }
 
 // compare checks that Parse and CoreDNS's parser have the same result.
@@ -153,11 +164,11 @@ func compare(t interface {
 	if errors.As(parseErr, &fault) && fault.Reason == corefile.Address {
 		return // CoreDNS checks addresses after parsing
 	}
-	if (coreDNSErr == nil) != (parseErr == nil) {
-		t.Fatalf("CoreDNS returns %v, Parse returns %v\n%s", coreDNSErr, parseErr, src)
+	if coreDNSErr != nil && parseErr != nil {
+		return // both reject the file
 	}
-	if coreDNSErr != nil {
-		return
+	if coreDNSErr != nil || parseErr != nil {
+		t.Fatalf("CoreDNS returns %v, Parse returns %v\n%s", coreDNSErr, parseErr, src)
 	}
 	data, err := json.Marshal(blocks)
 	if err != nil {
@@ -184,7 +195,7 @@ func FuzzCheck(f *testing.F) {
 			Env: map[string]string{"POD_IP": value, "DNS_PORT": value},
 		}
 		err := corefile.Check(src, p, corefile.Rules{
-			Want: chooseForwards(1), Site: chooseSite(13), ClusterDNS: []netip.Addr{netip.MustParseAddr("10.0.0.2")},
+			Want: chooseForwards(1), Site: chooseSite(versionBits | prometheusBit), ClusterDNS: []netip.Addr{netip.MustParseAddr("10.0.0.2")},
 		})
 		if err != nil && len(corefile.Faults(err)) == 0 {
 			t.Fatalf("an error without a fault: %v", err)

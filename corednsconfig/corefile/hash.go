@@ -39,7 +39,8 @@ func (f *File) Hash(v Version) (algorithm, sum string, err error) {
 	if err != nil {
 		return "", "", err
 	}
-	if v.Known() && !v.AtLeast(Version{1, 9, 1}) {
+	firstWithSHA512 := Version{1, 9, 1}
+	if v.Known() && !v.AtLeast(firstWithSHA512) {
 		digest := md5.Sum(data)
 		return "md5", hex.EncodeToString(digest[:]), nil
 	}

@@ -11,29 +11,35 @@ type Line struct {
 	first token
 }
 
+// Where in a Corefile a line is.
+const (
+	atTopLevel  = true
+	insideBlock = false
+)
+
 // Lines returns the lines of a valid Corefile. Imports are not executed, and variables are not replaced. A line with
 // the addresses of a server block has them without commas.
 func Lines(src []byte) []Line {
-	lines, _ := nest(lex("", src), true)
+	lines, _ := nest(lex("", src), atTopLevel)
 	return lines
 }
 
-// nest reads lines up to the closing brace of this level, and returns the remaining tokens. If addresses is true, the
+// nest reads lines up to the closing brace of this level, and returns the remaining tokens. If topLevel is true, the
 // lines are those of server blocks, whose addresses can continue on the next line after a comma.
-func nest(tokens []token, addresses bool) (lines []Line, rest []token) {
+func nest(tokens []token, topLevel bool) (lines []Line, rest []token) {
 	newLine := true // the next word starts a line
 	var before token
 	for len(tokens) > 0 {
 		t := tokens[0]
 		tokens = tokens[1:]
-		continuesAddresses := addresses && strings.HasSuffix(before.text, ",")
+		continuesAddresses := topLevel && strings.HasSuffix(before.text, ",")
 		sameLine := t.follows(before) || continuesAddresses
 		switch {
 		case t.text == "}":
 			return lines, tokens
 		case t.text == "{" && len(lines) > 0:
 			last := &lines[len(lines)-1]
-			last.Inner, tokens = nest(tokens, false)
+			last.Inner, tokens = nest(tokens, insideBlock)
 			if last.Inner == nil {
 				last.Inner = []Line{}
 			}
@@ -44,7 +50,7 @@ func nest(tokens []token, addresses bool) (lines []Line, rest []token) {
 		}
 
 		word := t.text
-		if addresses {
+		if topLevel {
 			word = strings.TrimSuffix(word, ",")
 		}
 		last := &lines[len(lines)-1]

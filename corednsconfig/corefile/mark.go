@@ -16,7 +16,7 @@ const (
 // or at if there is none.
 func findMark(src []byte, at int) (start int, sum string, found bool) {
 	before := bytes.TrimRight(src[:at], " \t\r\n")
-	start = bytes.LastIndexByte(before, '\n') + 1
+	start = bytes.LastIndexByte(before, '\n') + 1 // 0 in the first line
 	if start == 0 && bytes.HasPrefix(before, []byte(byteOrderMark)) {
 		start = len(byteOrderMark)
 	}
@@ -57,5 +57,6 @@ func fingerprint(keys []Key, lines []string) string {
 	for _, line := range lines {
 		h.Write([]byte("\n" + line + " "))
 	}
-	return hex.EncodeToString(h.Sum(nil)[:8])
+	const bytesInMark = 8
+	return hex.EncodeToString(h.Sum(nil)[:bytesInMark])
 }

@@ -11,6 +11,8 @@ import (
 	"github.com/spokedns/spokedns/corednsconfig/corefile"
 )
 
+const migrateDeprecations = false
+
 // TestOurBlockSurvivesMigration checks that our blocks are still recognized, and can be removed, after
 // corefile-migration has rewritten the Corefile and removed all comments. kubeadm upgrade and Cluster API use it. The
 // test migrates from every version to the next one and to the last one.
@@ -26,14 +28,15 @@ func TestOurBlockSurvivesMigration(t *testing.T) {
 	for i, old := range versions {
 		site := corefile.Site{Port: 53, Prometheus: ":9153", Version: version(t, old)}
 		edited := mustEdit(t, src, want, site)
-		for j, next := range versions[i+1:] {
+		later := versions[i+1:]
+		for j, next := range later {
 			isNext := j == 0
-			isLast := i+1+j == len(versions)-1
+			isLast := j == len(later)-1
 			if !isNext && !isLast {
 				continue // only to the next and the last version
 			}
 			pairs++
-			migrated, err := migration.Migrate(old, next, string(edited), false)
+			migrated, err := migration.Migrate(old, next, string(edited), migrateDeprecations)
 			if err != nil {
 				t.Fatalf("%s to %s: %v", old, next, err)
 			}
@@ -63,7 +66,8 @@ func TestOurBlockSurvivesMigration(t *testing.T) {
 				}
 			}
 			bare := mustEdit(t, []byte(migrated), nil, site)
-			if strings.Contains(string(bare), "openmcp") || strings.Count(string(bare), "{") != strings.Count(mustMigrate(t, old, next, src), "{") {
+			wantBraces := strings.Count(mustMigrate(t, old, next, src), "{")
+			if strings.Contains(string(bare), "openmcp") || strings.Count(string(bare), "{") != wantBraces {
 				t.Fatalf("%s to %s: the migrated file without our blocks is:\n%s", old, next, bare)
 			}
 		}
@@ -105,7 +109,7 @@ func TestMigrationKnowsOurBlocks(t *testing.T) {
 
 func mustMigrate(t *testing.T, old, next string, src []byte) string {
 	t.Helper()
-	migrated, err := migration.Migrate(old, next, string(src), false)
+	migrated, err := migration.Migrate(old, next, string(src), migrateDeprecations)
 	if err != nil {
 		t.Fatal(fmt.Errorf("%s to %s: %w", old, next, err))
 	}
@@ -118,7 +122,7 @@ func TestMigratedFileIsNotWritten(t *testing.T) {
 	site := newest(t)
 	site.Version = version(t, "1.12.1")
 	edited := mustEdit(t, corpus(t)["kubeadm-1.34"], want, site)
-	migrated, err := migration.Migrate("1.12.1", "1.14.3", string(edited), false)
+	migrated, err := migration.Migrate("1.12.1", "1.14.3", string(edited), migrateDeprecations)
 	if err != nil {
 		t.Fatal(err)
 	}

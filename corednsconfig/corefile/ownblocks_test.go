@@ -93,8 +93,9 @@ func TestFaultsOfOwnBlocks(t *testing.T) {
 				rules.ClusterDNS = append(rules.ClusterDNS, netip.MustParseAddr(addr))
 			}
 			err := corefile.Check([]byte(c.src), corefile.Process{}, rules)
+			wantOurs := c.want != nil
 			found := slices.ContainsFunc(corefile.Faults(err), func(f *corefile.Fault) bool {
-				return f.Reason == c.reason && f.Line == c.line && f.Ours == (c.want != nil) && strings.Contains(f.Text, c.text)
+				return f.Reason == c.reason && f.Line == c.line && f.Ours == wantOurs && strings.Contains(f.Text, c.text)
 			})
 			if !found {
 				t.Errorf("got %v, want %s in line %d with %q", err, c.reason, c.line, c.text)

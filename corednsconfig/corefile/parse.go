@@ -33,7 +33,7 @@ func (d directive) args() []string { return d.line().Words[1:] }
 
 // line returns the directive with its options.
 func (d directive) line() Line {
-	lines, _ := nest(d.tokens, false)
+	lines, _ := nest(d.tokens, insideBlock)
 	return lines[0]
 }
 
@@ -98,8 +98,8 @@ func (p *parser) addresses() error {
 	afterComma := false
 	for len(p.rest) > 0 {
 		text := p.expand(p.rest[0].text)
-		if text == "import" && p.newLine() {
-			if err := p.doImport(true); err != nil {
+		if text == "import" && p.startsLine() {
+			if err := p.doImport(atTopLevel); err != nil {
 				return err
 			}
 			continue
@@ -123,7 +123,7 @@ func (p *parser) addresses() error {
 			}
 			p.block.keys = append(p.block.keys, text)
 		}
-		if len(p.rest) > 0 && !afterComma && p.newLine() {
+		if len(p.rest) > 0 && !afterComma && p.startsLine() {
 			return nil
 		}
 	}
@@ -194,7 +194,7 @@ func (p *parser) contents() error {
 			closed = true
 			p.read()
 		case "import":
-			err = p.doImport(false)
+			err = p.doImport(insideBlock)
 		default:
 			err = p.directive()
 		}
@@ -252,15 +252,15 @@ func (p *parser) directive() error {
 		switch {
 		case text == "{":
 			open++
-		case p.newLine() && open == 0:
+		case p.startsLine() && open == 0:
 			p.block.directives = append(p.block.directives, d)
 			return nil
 		case text == "}" && open > 0:
 			open--
 		case text == "}":
 			return faultAt(p.rest[0], Syntax, "unexpected }: no brace is open on this line")
-		case text == "import" && p.newLine():
-			if err := p.doImport(false); err != nil {
+		case text == "import" && p.startsLine():
+			if err := p.doImport(insideBlock); err != nil {
 				return err
 			}
 			continue
@@ -278,7 +278,7 @@ func (p *parser) directive() error {
 
 // doImport replaces an import directive by the imported tokens.
 func (p *parser) doImport(topLevel bool) error {
-	// This condition differs from newLine, as in CoreDNS. The results differ after a snippet.
+	// This condition differs from startsLine, as in CoreDNS. The results differ after a snippet.
 	hasArgument := func(i int) bool {
 		if i >= len(p.rest) {
 			return false
@@ -300,8 +300,8 @@ func (p *parser) doImport(topLevel bool) error {
 		)
 	}
 
-	known, isSnippet := p.snippets[pattern]
-	imported := slices.Clone(known.body)
+	declared, isSnippet := p.snippets[pattern]
+	imported := slices.Clone(declared.body)
 	for i := range imported {
 		imported[i].copied = true
 	}
@@ -369,8 +369,8 @@ func (p *parser) read() token {
 	return p.before
 }
 
-// newLine reports whether the current token starts a line.
-func (p *parser) newLine() bool { return !p.rest[0].follows(p.before) }
+// startsLine reports whether the current token starts a line.
+func (p *parser) startsLine() bool { return !p.rest[0].follows(p.before) }
 
 func faultAt(t token, r Reason, format string, args ...any) *Fault {
 	return &Fault{File: t.file, Line: t.line, Reason: r, Text: fmt.Sprintf(format, args...)}

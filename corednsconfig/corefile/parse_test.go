@@ -150,8 +150,12 @@ func TestBlockPositions(t *testing.T) {
 		first, _, _ := strings.Cut(text, "\n")
 		got = append(got, fmt.Sprintf("%s … %s ours=%v", first, text[len(text)-1:], b.Ours))
 	}
-	if len(got) != 3 || got[0] != ".:53 { … } ours=false" || got[1] != "corp.example:53 { # here … } ours=false" ||
-		!strings.HasPrefix(got[2], "# spokedns: ") || !strings.HasSuffix(got[2], " … } ours=true") {
+	if len(got) != 3 {
+		t.Fatalf("blocks are %q", got)
+	}
+	startsWithUsersBlocks := got[0] == ".:53 { … } ours=false" && got[1] == "corp.example:53 { # here … } ours=false"
+	endsWithOurs := strings.HasPrefix(got[2], "# spokedns: ") && strings.HasSuffix(got[2], " … } ours=true")
+	if !startsWithUsersBlocks || !endsWithOurs {
 		t.Errorf("blocks are %q", got)
 	}
 }
@@ -185,8 +189,11 @@ func TestParseVersion(t *testing.T) {
 		"1.12": "", "latest": "", "": "", "1.12.1x": "", "sha256:0123": "",
 	} {
 		v, err := corefile.ParseVersion(text)
-		isWrongVersion := err == nil && v.String() != want
-		if (err == nil) != (want != "") || isWrongVersion {
+		isExpected := err == nil && v.String() == want
+		if want == "" { // an invalid version
+			isExpected = err != nil
+		}
+		if !isExpected {
 			t.Errorf("ParseVersion(%q) is %v (%v), want %q", text, v, err, want)
 		}
 	}
@@ -204,7 +211,7 @@ func long(t testing.TB) []byte {
 			&b,
 			"zone-%d.corp.example:53 {\n    errors\n    cache 30 {\n        success 9984 30\n    }\n"+
 				"    forward . 10.1.%d.%d 10.2.0.1 {\n        policy sequential\n    }\n}\n",
-			i, i/250, i%250+1,
+			i, i/250, i%250+1, // a different address for each zone
 		)
 	}
 	return mustEdit(t, b.Bytes(), []corefile.Forward{forward("openmcp.test", "10.0.0.1")}, newest(t))

@@ -24,7 +24,11 @@ func PlacesOf(old, next []byte) Places {
 	for p.common < min(len(before), len(after)) && bytes.Equal(before[p.common], after[p.common]) {
 		p.common++
 	}
-	for n := len(before); n > p.common && p.lastChanged > p.common && bytes.Equal(before[n-1], after[p.lastChanged-1]); n-- {
+	// Skip the equal lines at the end.
+	for oldLine := len(before); oldLine > p.common && p.lastChanged > p.common; oldLine-- {
+		if !bytes.Equal(before[oldLine-1], after[p.lastChanged-1]) {
+			break
+		}
 		p.lastChanged--
 	}
 	return p

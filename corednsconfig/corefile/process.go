@@ -37,7 +37,7 @@ func (p *parser) replace(text, opening, closing string) string {
 			return text
 		}
 		length := strings.Index(text[start:], closing)
-		if length <= len(opening) {
+		if length <= len(opening) { // the reference is not closed, or has no name
 			return text
 		}
 		reference := text[start : start+length+len(closing)]

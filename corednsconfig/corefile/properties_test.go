@@ -25,6 +25,11 @@ func (l *layout) pick(label string, from ...string) string {
 	return rapid.SampledFrom(from).Draw(l.T, label)
 }
 
+// oneIn returns true for one of n possible draws.
+func (l *layout) oneIn(n int, label string) bool {
+	return rapid.IntRange(0, n-1).Draw(l.T, label) == 0
+}
+
 func (l *layout) endLine() {
 	l.b.WriteString(l.pick("tail", "", "", "", " ", "\t", " # comment { with } braces", " #", "\r"))
 	l.b.WriteString(l.eol)
@@ -38,7 +43,7 @@ func (l *layout) words(words ...string) {
 		if i > 0 {
 			l.b.WriteString(l.pick("gap", " ", "  ", "\t", " \r "))
 		}
-		if w != "{" && !strings.Contains(w, `"`) && rapid.IntRange(0, 5).Draw(l.T, "quoted") == 0 {
+		if w != "{" && !strings.Contains(w, `"`) && l.oneIn(6, "quoted") {
 			w = `"` + w + `"`
 		}
 		l.b.WriteString(w)
@@ -52,7 +57,7 @@ func (l *layout) directives(depth int) {
 			"import custom/*.override",
 			"{$EXTRA}", "template ANY ANY", `log . "a # b {"`, "log \"two\nlines\"", "reload", "bind 10.0.0.1")
 		l.words(directive)
-		if !strings.HasPrefix(directive, "import") && depth < 3 && rapid.IntRange(0, 3).Draw(l.T, "deeper") == 0 {
+		if !strings.HasPrefix(directive, "import") && depth < 3 && l.oneIn(4, "deeper") {
 			l.b.WriteString(" {")
 			l.endLine()
 			l.directives(depth + 1)
@@ -88,7 +93,7 @@ func (l *layout) file() []byte {
 			l.endLine()
 		}
 	}
-	if rapid.IntRange(0, 4).Draw(l.T, "bare server") == 0 {
+	if l.oneIn(5, "bare server") {
 		l.words("last.example:53")
 		l.b.WriteString(l.eol)
 		l.directives(0)

@@ -25,6 +25,7 @@ func cacheOptions(v Version) []string {
 		return formerCacheOptions(v)
 	}
 	afterDenial := formerCacheOptions(v)[1:]
+	// The numbers are the capacity, the maximum TTL and the minimum TTL.
 	return append([]string{"success 9984 30 1", "denial 9984 5 1"}, afterDenial...)
 }
 
@@ -126,8 +127,10 @@ func isRendered(keys []Key, lines []string) bool {
 	openPlugin := "" // the plugin whose options are being read
 	for _, line := range lines {
 		words := strings.Fields(line)
+		isAddedPlugin := openPlugin == "" && words[0] == "loop"
+		isAddedOption := openPlugin == "forward" && words[0] == "max_concurrent"
 		switch {
-		case openPlugin == "" && words[0] == "loop", openPlugin == "forward" && words[0] == "max_concurrent":
+		case isAddedPlugin, isAddedOption: // by corefile-migration
 			continue
 		case line == "log":
 			f.Log = true

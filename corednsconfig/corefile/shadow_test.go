@@ -96,38 +96,42 @@ func TestShadowedZonesOfAnyPlugin(t *testing.T) {
 }
 
 func TestLinesForAllZonesNoLongerApply(t *testing.T) {
-	for warns, lines := range map[bool][]string{
-		true: {
-			"template ANY AAAA {\nrcode NOERROR\n}", "template IN AAAA .", "template IN AAAA {\nmatch .*\n}",
-			"rewrite stop type AAAA A", "rewrite stop {\ntype AAAA A\n}", "rewrite ttl regex (.*) 5", "rewrite name prefix old- new-",
-			"rewrite edns0 subnet set 24 56", "acl {\nfilter type AAAA\n}", "dns64 64:ff9b::/96",
-		},
-		false: {
-			"template ANY AAAA other.test", "template IN A {\nmatch other[.]test\n}", "rewrite name regex (.*)[.]other[.]test {1}.example",
-			"rewrite name suffix .other.test .example", "acl other.test {\nblock\n}", "loadbalance", "log",
-		},
-	} {
-		for _, line := range lines {
-			got := strings.Join(shadowed(t, ".:53 {\n"+line+"\n}\n", "home.test"), "\n")
-			if strings.Contains(got, "no longer applies to home.test") != warns {
-				t.Errorf("%q: got %q, want a warning: %t", line, got, warns)
-			}
+	forAllZones := []string{
+		"template ANY AAAA {\nrcode NOERROR\n}", "template IN AAAA .", "template IN AAAA {\nmatch .*\n}",
+		"rewrite stop type AAAA A", "rewrite stop {\ntype AAAA A\n}", "rewrite ttl regex (.*) 5", "rewrite name prefix old- new-",
+		"rewrite edns0 subnet set 24 56", "acl {\nfilter type AAAA\n}", "dns64 64:ff9b::/96",
+	}
+	others := []string{
+		"template ANY AAAA other.test", "template IN A {\nmatch other[.]test\n}", "rewrite name regex (.*)[.]other[.]test {1}.example",
+		"rewrite name suffix .other.test .example", "acl other.test {\nblock\n}", "loadbalance", "log",
+	}
+	const warning = "no longer applies to home.test"
+	warningsFor := func(line string) string { return strings.Join(shadowed(t, ".:53 {\n"+line+"\n}\n", "home.test"), "\n") }
+	for _, line := range forAllZones {
+		if got := warningsFor(line); !strings.Contains(got, warning) {
+			t.Errorf("%q: got %q, want a warning", line, got)
+		}
+	}
+	for _, line := range others {
+		if got := warningsFor(line); strings.Contains(got, warning) {
+			t.Errorf("%q: got %q, want no warning", line, got)
 		}
 	}
 }
 
 func TestAutopathBypassesOurBlocks(t *testing.T) {
+	const warning, noWarning = true, false
 	const verified = "kubernetes cluster.local {\npods verified\n}\n"
 	for _, c := range []struct {
 		src, zone string
 		warns     bool
 	}{
-		{".:53 {\nautopath @kubernetes\n" + verified + "forward . 10.9.9.9\n}\n", "home.test", true},
-		{"cluster.local:53 {\nautopath @kubernetes\n" + verified + "forward . 10.9.9.9\n}\n", "home.test", true},
-		{".:53 {\nautopath /etc/resolv.conf\nforward . 10.9.9.9\n}\n", "home.test", true},
-		{".:53 {\nautopath @kubernetes\n" + verified + "}\n", "1.10.in-addr.arpa", false},
-		{".:53 {\nautopath @kubernetes\nkubernetes cluster.local {\npods insecure\n}\n}\n", "home.test", false},
-		{".:53 {\n" + verified + "}\n", "home.test", false},
+		{".:53 {\nautopath @kubernetes\n" + verified + "forward . 10.9.9.9\n}\n", "home.test", warning},
+		{"cluster.local:53 {\nautopath @kubernetes\n" + verified + "forward . 10.9.9.9\n}\n", "home.test", warning},
+		{".:53 {\nautopath /etc/resolv.conf\nforward . 10.9.9.9\n}\n", "home.test", warning},
+		{".:53 {\nautopath @kubernetes\n" + verified + "}\n", "1.10.in-addr.arpa", noWarning},
+		{".:53 {\nautopath @kubernetes\nkubernetes cluster.local {\npods insecure\n}\n}\n", "home.test", noWarning},
+		{".:53 {\n" + verified + "}\n", "home.test", noWarning},
 	} {
 		got := shadowed(t, c.src, c.zone)
 		isExpected := len(got) == 0
