@@ -122,7 +122,7 @@ type Owner struct {
 	Ref Ref
 	// Name of the field manager, or of the program in a label or annotation: "eks", "addon-manager", "helm-controller".
 	Name string
-	// Reverts: the program is known to restore its own text. Otherwise, it has written the object at least once.
+	// Reverts: the program is known to restore its own text. If false, it is only known to have written the object.
 	Reverts bool
 	// Evidence is where the owner was found, for example "label addonmanager.kubernetes.io/mode=Reconcile".
 	Evidence string

@@ -39,21 +39,21 @@ func (t *customTarget) plan(want []corefile.Forward) (targetChange, error) {
 		next = nil
 	}
 
-	var p targetChange
-	if p.candidate, p.findings, err = t.candidate(next, want); err != nil {
+	var change targetChange
+	if change.candidate, change.findings, err = t.candidate(next, want); err != nil {
 		return targetChange{}, err
 	}
 	if cm != nil {
-		p.owners = owners(t.source.ref(), cm, "f:data", "f:"+t.source.Key)
+		change.owners = owners(t.source.ref(), cm, "f:data", "f:"+t.source.Key)
 	}
 	if sameText(next, before) {
-		return p, nil
+		return change, nil
 	}
 
 	e := Edit{Ref: t.source.ref(), Key: t.source.Key, Before: before, After: next}
 	err = t.completeEdit(&e, cm)
-	p.edits = []Edit{e}
-	return p, err
+	change.edits = []Edit{e}
+	return change, err
 }
 
 // completeEdit specifies how our key is written. cm is nil if the ConfigMap does not exist.

@@ -30,7 +30,7 @@ func Detect(f Facts) (*Dialect, error) {
 		d.warnings = append(d.warnings, "the rules only apply to other nodes, because "+autoModeAdvice)
 	}
 	d.findNodeLocal()
-	if err := d.cloudDNS(); err != nil {
+	if err := d.rejectCloudDNS(); err != nil {
 		return nil, err
 	}
 
@@ -162,7 +162,9 @@ func (d *Dialect) findCustom() (*customTarget, bool) {
 			continue
 		}
 		for _, m := range proc.mounts() {
-			if found, ok := m.key(name); ok && found == key && m.isWhole() && m.configMap != d.Cluster.Source.Name {
+			found, ok := m.key(name)
+			mountsOurKey := ok && found == key && m.isWhole()
+			if mountsOurKey && m.configMap != d.Cluster.Source.Name {
 				return &customTarget{dialect: d, source: Source{d.Cluster.Namespace, m.configMap, key}, file: name}, true
 			}
 		}

@@ -282,11 +282,17 @@ func TestStubDomainsWithoutConfigMap(t *testing.T) {
 		t.Fatal(err)
 	}
 	before := contents(t, c)
-	for i, how := range []dialect.How{dialect.Apply, dialect.Update, dialect.Delete} {
-		want := [][]corefile.Forward{openmcp(), {forward("openmcp.cluster", "b.example")}, nil}[i]
-		change := mustPlan(t, mustDetect(t, c), want)
-		if len(change.Edits) != 1 || change.Edits[0].How != how {
-			t.Fatalf("%d: want one edit by %s:\n%s", i, how, show(change))
+	for i, step := range []struct {
+		forwards []corefile.Forward
+		how      dialect.How
+	}{
+		{openmcp(), dialect.Apply},
+		{[]corefile.Forward{forward("openmcp.cluster", "b.example")}, dialect.Update},
+		{nil, dialect.Delete},
+	} {
+		change := mustPlan(t, mustDetect(t, c), step.forwards)
+		if len(change.Edits) != 1 || change.Edits[0].How != step.how {
+			t.Fatalf("%d: want one edit by %s:\n%s", i, step.how, show(change))
 		}
 		write(t, c, change)
 	}

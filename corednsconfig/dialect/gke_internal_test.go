@@ -57,7 +57,9 @@ func TestGKEMark(t *testing.T) {
 			f := Facts{ConfigMaps: []corev1.ConfigMap{{ObjectMeta: metav1.ObjectMeta{
 				Namespace: "kube-system", Name: test.configMap, Annotations: test.annotations,
 			}}}}
-			if got := f.gkeMark(pod); !strings.HasPrefix(got, test.want) || (got == "") != (test.want == "") {
+			got := f.gkeMark(pod)
+			isUnwanted := test.want == "" && got != ""
+			if isUnwanted || !strings.HasPrefix(got, test.want) {
 				t.Errorf("got %q, want %q", got, test.want)
 			}
 		})

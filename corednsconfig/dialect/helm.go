@@ -205,9 +205,9 @@ func (t *helmTarget) copyOfChartServers() (string, error) {
 }
 
 // userServers returns the servers in the users' values, or nil, and all of these values.
-func userServers(user string) ([]any, map[string]any, error) {
+func userServers(userText string) ([]any, map[string]any, error) {
 	all := map[string]any{}
-	if err := yamltext.Unmarshal([]byte(user), &all); err != nil {
+	if err := yamltext.Unmarshal([]byte(userText), &all); err != nil {
 		return nil, nil, &corefile.Fault{Reason: corefile.Syntax, Text: "must be a YAML mapping: " + err.Error()}
 	}
 	value, ok := all["servers"]
@@ -222,20 +222,20 @@ func userServers(user string) ([]any, map[string]any, error) {
 }
 
 // insertServers adds our section before the first server in the users' list.
-func insertServers(user, text string) (string, error) {
+func insertServers(userText, text string) (string, error) {
 	offset := 0
-	for l := range strings.SplitAfterSeq(user, "\n") {
+	for l := range strings.SplitAfterSeq(userText, "\n") {
 		offset += len(l)
 		withoutComment, _, _ := strings.Cut(l, "#")
 		isTopLevelKey := strings.HasPrefix(l, "servers:") && strings.TrimSpace(withoutComment) == "servers:"
 		if !isTopLevelKey {
 			continue
 		}
-		for item := range strings.SplitAfterSeq(user[offset:], "\n") {
+		for item := range strings.SplitAfterSeq(userText[offset:], "\n") {
 			trimmed := strings.TrimLeft(item, " ")
 			if strings.HasPrefix(trimmed, "-") {
 				indent := item[:len(item)-len(trimmed)]
-				return user[:offset] + indented(valuesBegin+"\n"+text+valuesEnd+"\n", indent) + user[offset:], nil
+				return userText[:offset] + indented(valuesBegin+"\n"+text+valuesEnd+"\n", indent) + userText[offset:], nil
 			}
 		}
 	}
@@ -245,13 +245,13 @@ func insertServers(user, text string) (string, error) {
 	}
 }
 
-func appendSection(user, body string) string {
+func appendSection(userText, body string) string {
 	begin := valuesBegin
-	if user != "" && !strings.HasSuffix(user, "\n") {
-		user += "\n"
+	if userText != "" && !strings.HasSuffix(userText, "\n") {
+		userText += "\n"
 		begin += newlineAdded
 	}
-	return user + begin + "\n" + body + valuesEnd + "\n"
+	return userText + begin + "\n" + body + valuesEnd + "\n"
 }
 
 // proveValues parses the new text. It must contain our servers, those of the chart and of the users, and all other values

@@ -123,7 +123,7 @@ func render(lines []corefile.Line, indent string) []string {
 	return text
 }
 
-// section is our part of the values, with the offsets of its first and last byte.
+// section is our part of the values, from the offset start up to, but not including, end.
 type section struct {
 	start, end int
 	chart      string // the text after valuesChart
@@ -147,9 +147,9 @@ func findSection(values string) (section, bool, error) {
 	if strings.HasPrefix(values[s.end:], "\n") {
 		s.end++
 	}
-	s.start = strings.LastIndexByte(values[:start], '\n') + 1
+	s.start = strings.LastIndexByte(values[:start], '\n') + 1 // the start of the marker's line
 	if strings.HasPrefix(values[start+len(valuesBegin):], newlineAdded) && s.start > 0 {
-		s.start--
+		s.start-- // the newline before the section is ours, too
 	}
 	if offset := strings.Index(values[start:end], valuesChart); offset >= 0 {
 		s.hasChart = true

@@ -23,7 +23,9 @@ type firstPage struct {
 func (c *firstPage) List(ctx context.Context, l client.ObjectList, opts ...client.ListOption) error {
 	err := c.Client.List(ctx, l, opts...)
 	if pods, arePods := l.(*corev1.PodList); arePods {
-		if limit := int((&client.ListOptions{}).ApplyOptions(opts).Limit); len(pods.Items) > limit {
+		var options client.ListOptions
+		options.ApplyOptions(opts)
+		if limit := int(options.Limit); len(pods.Items) > limit {
 			pods.Items, pods.Continue = pods.Items[:limit], "more"
 		}
 		c.read += len(pods.Items)
@@ -43,8 +45,8 @@ func TestANodeCacheIsFoundByItsProgram(t *testing.T) {
 			}
 		}
 		for i := range others {
-			set := fmt.Sprint("agent", i%2)
-			other := metav1.ObjectMeta{Namespace: "kube-system", Name: fmt.Sprint(set, "-", i), Labels: map[string]string{revision: set}}
+			daemonSet := fmt.Sprint("agent", i%2)
+			other := metav1.ObjectMeta{Namespace: "kube-system", Name: fmt.Sprint(daemonSet, "-", i), Labels: map[string]string{revision: daemonSet}}
 			if err := c.Create(t.Context(), &corev1.Pod{ObjectMeta: other}); err != nil {
 				t.Fatal(err)
 			}
@@ -75,10 +77,12 @@ func TestEKSAutoModeIsNamed(t *testing.T) {
 		t.Errorf("without other nodes: %v", err)
 	}
 	plain := cluster(t, "eks-self-managed")
-	for warns, c := range map[bool]client.Client{false: plain, true: withNodeClasses{plain}} {
-		change := mustPlan(t, mustDetect(t, c), openmcp())
-		if len(change.Edits) != 1 || strings.Contains(fmt.Sprint(change.Warnings), advice) != warns {
-			t.Errorf("with Auto Mode %t: warnings %q, edits\n%s", warns, change.Warnings, show(change))
-		}
+	change := mustPlan(t, mustDetect(t, plain), openmcp())
+	if len(change.Edits) != 1 || strings.Contains(fmt.Sprint(change.Warnings), advice) {
+		t.Errorf("without Auto Mode: warnings %q, edits\n%s", change.Warnings, show(change))
+	}
+	change = mustPlan(t, mustDetect(t, withNodeClasses{plain}), openmcp())
+	if len(change.Edits) != 1 || !strings.Contains(fmt.Sprint(change.Warnings), advice) {
+		t.Errorf("with Auto Mode: warnings %q, edits\n%s", change.Warnings, show(change))
 	}
 }

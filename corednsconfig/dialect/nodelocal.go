@@ -33,8 +33,8 @@ func (d *Dialect) findNodeLocal() {
 	d.NodeLocal = server
 }
 
-// cloudDNS returns an error if the cache queries Google's Cloud DNS for the names of the cluster.
-func (d *Dialect) cloudDNS() error {
+// rejectCloudDNS returns an error if the cache queries Google's Cloud DNS for the names of the cluster.
+func (d *Dialect) rejectCloudDNS() error {
 	if d.NodeLocal == nil {
 		return nil
 	}
@@ -137,10 +137,11 @@ func (d *Dialect) nodeLocalUsesClusterDNS() bool {
 			continue
 		}
 		forward := forwardOf(b)
-		if len(forward) < 3 {
+		const firstUpstream = 2 // forward FROM TO...
+		if len(forward) <= firstUpstream {
 			return false
 		}
-		upstreams := forward[2:] // forward FROM TO...
+		upstreams := forward[firstUpstream:]
 		return !slices.ContainsFunc(upstreams, d.isOtherServer)
 	}
 	return false

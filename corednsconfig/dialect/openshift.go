@@ -46,8 +46,8 @@ func (t *openshiftTarget) forwarded() (zones []string) {
 }
 
 func (t *openshiftTarget) plan(want []corefile.Forward) (targetChange, error) {
-	var p targetChange
-	want, p.warnings = withoutLog(want, t.ref())
+	var change targetChange
+	want, change.warnings = withoutLog(want, t.ref())
 	settled, err := corefile.Settle(want)
 	if err != nil {
 		return targetChange{}, err
@@ -61,10 +61,10 @@ func (t *openshiftTarget) plan(want []corefile.Forward) (targetChange, error) {
 	if err != nil {
 		return targetChange{}, err
 	}
-	p.candidate = candidate
-	p.doubts = found.doubts
-	p.warnings = append(p.warnings, found.warnings...)
-	p.owners = owners(t.ref(), t.dns, "f:spec", "f:servers")
+	change.candidate = candidate
+	change.doubts = found.doubts
+	change.warnings = append(change.warnings, found.warnings...)
+	change.owners = owners(t.ref(), t.dns, "f:spec", "f:servers")
 
 	next, err := mergeServers(existing, settled)
 	if err != nil {
@@ -78,7 +78,7 @@ func (t *openshiftTarget) plan(want []corefile.Forward) (targetChange, error) {
 		return targetChange{}, err
 	}
 	if bytes.Equal(e.Before, e.After) {
-		return p, nil
+		return change, nil
 	}
 
 	e.Object = t.dns.DeepCopy()
@@ -87,8 +87,8 @@ func (t *openshiftTarget) plan(want []corefile.Forward) (targetChange, error) {
 	} else if err = unstructured.SetNestedSlice(e.Object.Object, next, "spec", "servers"); err != nil {
 		return targetChange{}, err
 	}
-	p.edits = []Edit{e}
-	return p, nil
+	change.edits = []Edit{e}
+	return change, nil
 }
 
 func (t *openshiftTarget) servers() ([]any, error) {
@@ -148,7 +148,7 @@ func openshiftServer(f corefile.Forward) map[string]any {
 		upstreams = append(upstreams, upstreamText(u))
 	}
 	return map[string]any{
-		"name":          serverPrefix + hex.EncodeToString(sum[:3]),
+		"name":          serverPrefix + hex.EncodeToString(sum[:3]), // 6 characters, see serverPrefix
 		"zones":         zones,
 		"forwardPlugin": map[string]any{"upstreams": upstreams, "policy": "Sequential"},
 	}
@@ -182,6 +182,7 @@ func (t *openshiftTarget) candidate(servers []any, want []corefile.Forward) (*Ca
 	}
 
 	text := s.Corefile
+	// From the end, so that a removal does not move the blocks that are still to be removed.
 	for _, b := range slices.Backward(s.file.Blocks()) {
 		if len(b.Keys) > 0 && isOurZone[b.Keys[0].Zone] && b.End > 0 {
 			text = slices.Concat(text[:b.Start], text[b.End:])

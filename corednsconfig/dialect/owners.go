@@ -73,14 +73,15 @@ func owns(m metav1.ManagedFieldsEntry, path []string) bool {
 	for i, name := range path {
 		next, ok := fields[name].(map[string]any)
 		if !ok {
-			return i > 0 && len(fields) == 0
+			ownsWholeParent := i > 0 && len(fields) == 0
+			return ownsWholeParent
 		}
 		fields = next
 	}
 	return true
 }
 
-// appliedByUs reports whether only this program has written the field, by apply. Otherwise an apply can cause a conflict.
+// appliedByUs reports whether only this program has written the field, by apply. If not, an apply can cause a conflict.
 func appliedByUs(o metav1.Object, path ...string) bool {
 	for _, m := range o.GetManagedFields() {
 		ours := m.Manager == FieldOwner && m.Operation == metav1.ManagedFieldsOperationApply

@@ -208,7 +208,12 @@ func textOf(cm *corev1.ConfigMap, key string) []byte {
 }
 
 // sameText compares two results of textOf. A missing text differs from an empty one.
-func sameText(a, b []byte) bool { return (a == nil) == (b == nil) && bytes.Equal(a, b) }
+func sameText(a, b []byte) bool {
+	if a == nil || b == nil {
+		return a == nil && b == nil
+	}
+	return bytes.Equal(a, b)
+}
 
 // onlyOurKey reports whether we created the ConfigMap, and it contains nothing but our key.
 func onlyOurKey(cm *corev1.ConfigMap) bool {
@@ -270,7 +275,7 @@ func (t *corefileTarget) plan(want []corefile.Forward) (targetChange, error) {
 	s := t.server
 	next, err := corefile.Edit(s.Corefile, want, s.Site)
 	if err != nil {
-		return targetChange{}, t.named(err)
+		return targetChange{}, t.withFileName(err)
 	}
 
 	p := targetChange{local: t.local, candidate: &Candidate{Corefile: next, Process: s.Process, Site: s.Site, Derived: t.local}}
@@ -284,7 +289,7 @@ func (t *corefileTarget) plan(want []corefile.Forward) (targetChange, error) {
 
 	places := corefile.PlacesOf(s.Corefile, next)
 	if p.findings, err = t.dialect.checkCorefile(expanded, s.Process, want, site); err != nil {
-		return targetChange{}, t.named(places.Faults(err))
+		return targetChange{}, t.withFileName(places.Faults(err))
 	}
 	for _, messages := range [][]string{p.warnings, p.doubts} {
 		for i := range messages {
@@ -320,7 +325,7 @@ func (t *corefileTarget) plan(want []corefile.Forward) (targetChange, error) {
 	return p, nil
 }
 
-func (t *corefileTarget) named(err error) error {
+func (t *corefileTarget) withFileName(err error) error {
 	if t.local {
 		return inFile(err, t.server.Source.String())
 	}

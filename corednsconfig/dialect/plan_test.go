@@ -101,7 +101,7 @@ func TestPlanIsIdempotentAndReversible(t *testing.T) {
 				checkEdits(t, change)
 				mentioned := strings.Contains(fmt.Sprint(change.Warnings), "not logged")
 				logsOrWarns := mentioned || logs(change)
-				if (key == "logged") != logsOrWarns {
+				if want := key == "logged"; logsOrWarns != want {
 					t.Errorf("%s: warnings %q, and\n%s", key, change.Warnings, show(change))
 				}
 				if !change.Writable() && name == "eks-addon" {

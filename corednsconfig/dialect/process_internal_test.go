@@ -115,8 +115,11 @@ func TestMounts(t *testing.T) {
 		},
 	} {
 		key, ok := test.mount.key(test.file)
-		isWrongKey := key != test.key && ok
-		if isWrongKey || ok != (test.key != "") {
+		isExpected := ok && key == test.key
+		if test.key == "" {
+			isExpected = !ok
+		}
+		if !isExpected {
 			t.Errorf("%s: key %q, %t", name, key, ok)
 		}
 		if diff := cmp.Diff(test.files, slices.Sorted(maps.Keys(test.mount.files(cm)))); diff != "" {
@@ -126,14 +129,14 @@ func TestMounts(t *testing.T) {
 }
 
 func TestImages(t *testing.T) {
-	for image, want := range map[string][2]string{
+	for image, want := range map[string]struct{ name, tag string }{
 		"registry.k8s.io/coredns/coredns:v1.12.1":                     {"coredns", "v1.12.1"},
 		"localhost:5000/coredns":                                      {"coredns", ""},
 		"localhost:5000/coredns:1.11.3@sha256:0123":                   {"coredns", "1.11.3"},
 		"quay.io/openshift-release-dev/ocp-v4.0-art-dev@sha256:01:23": {"ocp-v4.0-art-dev", ""},
 		"rancher/hardened-coredns:v1.12.3-build20250804":              {"hardened-coredns", "v1.12.3-build20250804"},
 	} {
-		if name, tag := imageOf(image); name != want[0] || tag != want[1] {
+		if name, tag := imageOf(image); name != want.name || tag != want.tag {
 			t.Errorf("%s: %q, %q", image, name, tag)
 		}
 	}
@@ -154,10 +157,11 @@ func TestEnvironment(t *testing.T) {
 	p := process{container: corev1.Container{Env: []corev1.EnvVar{
 		{Name: "PORT", Value: "53"}, {Name: "SELF", ValueFrom: &corev1.EnvVarSource{}}, {Name: "MADE", Value: "$(SELF)"},
 	}}}
-	for text, known := range map[string]bool{
+	for text, wantKnown := range map[string]bool{
 		".:{$PORT} {}": true, ".:53 {}": true, "{%PORT%}": true, "{$SELF}": false, "{$MADE}": false, "{$PORT}{$KUBERNETES_SERVICE_HOST}": false,
 	} {
-		if got := p.env([][]byte{[]byte(text)}); (got != nil) != known {
+		got := p.env([][]byte{[]byte(text)})
+		if known := got != nil; known != wantKnown {
 			t.Errorf("%s: %v", text, got)
 		}
 	}

@@ -90,7 +90,7 @@ func TestStubDomainProperties(t *testing.T) {
 		}
 
 		back, _, _, err := mergeStubs(text, record, nil)
-		if err != nil || !bytes.Equal(back, src) || (back == nil) != (src == nil) {
+		if err != nil || !reflect.DeepEqual(back, src) { // nil differs from empty
 			t.Fatalf("%q became %q (%v)", src, back, err)
 		}
 	})
@@ -206,8 +206,9 @@ func TestUsersChangeCopiedServers(t *testing.T) {
 	changed := strings.Replace(text, `. /etc/resolv.conf`, `. 10.3.3.3`, 1)
 	want[0].Zones = []string{"b.example"}
 	next, copied, err := target.values(changed, want)
-	if err != nil || copied || !strings.Contains(next, "10.3.3.3") || strings.Contains(next, "resolv.conf") ||
-		!strings.Contains(next, "b.example") {
+	keepsChange := strings.Contains(next, "10.3.3.3") && !strings.Contains(next, "resolv.conf")
+	hasNewZone := strings.Contains(next, "b.example")
+	if err != nil || copied || !keepsChange || !hasNewZone {
 		t.Errorf("%v, copied %t:\n%s", err, copied, next)
 	}
 }
@@ -215,6 +216,7 @@ func TestUsersChangeCopiedServers(t *testing.T) {
 // TestChartServersRoundTrip checks that a Corefile is not changed by the conversion to values and back, if values support
 // it.
 func TestChartServersRoundTrip(t *testing.T) {
+	const useTCP = true
 	for _, text := range []string{
 		stockCorefile,
 		". {\n errors\n}\n",
@@ -223,7 +225,7 @@ func TestChartServersRoundTrip(t *testing.T) {
 		"a.example, b.example {\n  template IN A {\n    answer \"{{ .Name }} 60 IN A 1.2.3.4\"\n  }\n}\n",
 		"(snip) {\n  errors\n}\nimport more/*.conf\na.example {\n  import snip\n}\n",
 	} {
-		servers, err := chartServers([]byte(text), true)
+		servers, err := chartServers([]byte(text), useTCP)
 		if strings.Contains(text, "snip") {
 			continue // must not panic; snippets and imports may be rejected
 		}
@@ -243,7 +245,7 @@ func TestChartServersRoundTrip(t *testing.T) {
 		}
 	}
 	for _, text := range []string{"a.example:53 b.example:54 {\n errors\n}\n"} {
-		if _, err := chartServers([]byte(text), true); err == nil {
+		if _, err := chartServers([]byte(text), useTCP); err == nil {
 			t.Errorf("%q: no error", text)
 		}
 	}

@@ -26,7 +26,7 @@ func Read(ctx context.Context, r client.Reader) (Facts, error) {
 	var f Facts
 	f.Services = rd.services(systemNamespace)
 	// There are no permissions in a missing namespace, so the namespace itself is read first.
-	if f.Service() == nil && rd.get(&corev1.Namespace{}, "", openshiftNamespace, "", "namespaces") {
+	if f.Service() == nil && rd.get(&corev1.Namespace{}, "", openshiftNamespace, corev1.GroupName, "namespaces") {
 		f.Services = append(f.Services, rd.services(openshiftNamespace)...)
 	}
 	f.HasEKSAutoMode = rd.hasEKSAutoMode()
@@ -37,8 +37,9 @@ func Read(ctx context.Context, r client.Reader) (Facts, error) {
 
 	f.Pods = rd.pods(service.Namespace, service.Spec.Selector)
 	f.NodeLocalPods = rd.nodeCachePods()
-	rd.configMaps(&f, f.Pods, false)
-	rd.configMaps(&f, f.NodeLocalPods, true)
+	const ofClusterDNS, ofNodeCache = false, true
+	rd.configMaps(&f, f.Pods, ofClusterDNS)
+	rd.configMaps(&f, f.NodeLocalPods, ofNodeCache)
 
 	if service.Namespace == openshiftNamespace {
 		f.DNSOperator = rd.object(dnsKind(), "", "default", "dnses")
@@ -147,7 +148,7 @@ func (r *reader) configMaps(f *Facts, pods []corev1.Pod, nodeLocal bool) {
 			}
 			seen[full] = true
 			var m corev1.ConfigMap
-			if r.get(&m, p.Namespace, name, "", "configmaps") {
+			if r.get(&m, p.Namespace, name, corev1.GroupName, "configmaps") {
 				f.ConfigMaps = append(f.ConfigMaps, m)
 			}
 			_, forbidden := errors.AsType[*Forbidden](r.err)
@@ -176,7 +177,7 @@ func (r *reader) get(o client.Object, namespace, name, group, resource string) b
 	if apierrors.IsNotFound(err) || meta.IsNoMatchError(err) {
 		return false
 	}
-	r.fail(err, namespace, rule([]string{"get"}, group, resource, name))
+	r.recordError(err, namespace, rule([]string{"get"}, group, resource, name))
 	return err == nil
 }
 
@@ -185,10 +186,10 @@ func (r *reader) list(l client.ObjectList, resource string, opts ...client.ListO
 		return
 	}
 	options := (&client.ListOptions{}).ApplyOptions(opts)
-	r.fail(r.List(r.ctx, l, opts...), options.Namespace, rule([]string{"list"}, "", resource))
+	r.recordError(r.List(r.ctx, l, opts...), options.Namespace, rule([]string{"list"}, "", resource))
 }
 
-func (r *reader) fail(err error, namespace string, needed rbacv1.PolicyRule) {
+func (r *reader) recordError(err error, namespace string, needed rbacv1.PolicyRule) {
 	switch {
 	case err == nil:
 		return

@@ -27,8 +27,8 @@ type restricted struct {
 	rights []dialect.Right
 }
 
-func (g restricted) allow(verb, namespace, name string, o client.Object) error {
-	kind, err := apiutil.GVKForObject(o, g.Scheme())
+func (limited restricted) allow(verb, namespace, name string, o client.Object) error {
+	kind, err := apiutil.GVKForObject(o, limited.Scheme())
 	if err != nil {
 		return err
 	}
@@ -41,7 +41,7 @@ func (g restricted) allow(verb, namespace, name string, o client.Object) error {
 		coversName := len(p.ResourceNames) == 0 || slices.Contains(p.ResourceNames, name)
 		return slices.Contains(p.Verbs, verb) && coversResource && coversName
 	}
-	for _, r := range g.rights {
+	for _, r := range limited.rights {
 		if r.Namespace != "" && r.Namespace != namespace {
 			continue
 		}
@@ -54,23 +54,23 @@ func (g restricted) allow(verb, namespace, name string, o client.Object) error {
 	)
 }
 
-func (g restricted) Get(ctx context.Context, key client.ObjectKey, o client.Object, opts ...client.GetOption) error {
-	if err := g.allow("get", key.Namespace, key.Name, o); err != nil {
+func (limited restricted) Get(ctx context.Context, key client.ObjectKey, o client.Object, opts ...client.GetOption) error {
+	if err := limited.allow("get", key.Namespace, key.Name, o); err != nil {
 		return err
 	}
-	return g.Client.Get(ctx, key, o, opts...)
+	return limited.Client.Get(ctx, key, o, opts...)
 }
 
-func (g restricted) List(ctx context.Context, l client.ObjectList, opts ...client.ListOption) error {
+func (limited restricted) List(ctx context.Context, l client.ObjectList, opts ...client.ListOption) error {
 	options := (&client.ListOptions{}).ApplyOptions(opts)
 	var one client.Object = &corev1.Pod{}
 	if _, ok := l.(*corev1.ServiceList); ok {
 		one = &corev1.Service{}
 	}
-	if err := g.allow("list", options.Namespace, "", one); err != nil {
+	if err := limited.allow("list", options.Namespace, "", one); err != nil {
 		return err
 	}
-	return g.Client.List(ctx, l, opts...)
+	return limited.Client.List(ctx, l, opts...)
 }
 
 // TestListedRightsSuffice checks for every distribution that ReadRights and WriteRights are sufficient.
@@ -92,9 +92,9 @@ func TestListedRightsSuffice(t *testing.T) {
 			for what, rights := range map[string][]dialect.Right{
 				"the dialect's rights": d.WriteRights(), "the rights of the kind": dialect.WriteRights(d.Kind, d.NodeLocal != nil),
 			} {
-				g := restricted{c, rights}
+				limited := restricted{c, rights}
 				verb := map[dialect.How]string{dialect.Update: "update", dialect.Apply: "patch"}[e.How]
-				if err := g.allow(verb, e.Ref.Namespace, e.Ref.Name, e.Object); err != nil {
+				if err := limited.allow(verb, e.Ref.Namespace, e.Ref.Name, e.Object); err != nil {
 					t.Errorf("%s: %s: %v", name, what, err)
 				}
 			}

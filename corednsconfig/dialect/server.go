@@ -62,6 +62,7 @@ func serverOf(f Facts, pods []corev1.Pod) (*Server, error) {
 	return server, nil
 }
 
+// isOlder reports whether v is older than w. An unknown version counts as the oldest.
 func isOlder(v, w corefile.Version) bool { return !v.AtLeast(w) && w.Known() }
 
 func serverOfPod(f Facts, pod corev1.Pod) (*Server, error) {

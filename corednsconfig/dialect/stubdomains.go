@@ -58,41 +58,42 @@ func (t *stubTarget) forwarded() []string {
 }
 
 func (t *stubTarget) plan(want []corefile.Forward) (targetChange, error) {
-	p := targetChange{}
-	want, p.warnings = withoutLog(want, t.source.ref())
+	change := targetChange{}
+	want, change.warnings = withoutLog(want, t.source.ref())
 	settled, err := t.validate(want)
 	if err != nil {
-		return p, err
+		return change, err
 	}
 	if len(want) > 0 {
-		p.warnings = append(p.warnings, "where Cloud DNS serves a GKE cluster, kube-dns runs without queries and stub domains have no effect: "+
-			"a zone that stays unresolved needs a forwarding zone in Cloud DNS")
+		change.warnings = append(change.warnings,
+			"where Cloud DNS serves a GKE cluster, kube-dns runs without queries and stub domains have no effect: "+
+				"a zone that stays unresolved needs a forwarding zone in Cloud DNS")
 	}
 
 	cm := t.configMap()
 	record, err := readManagedStubs(cm)
 	if err != nil {
-		return p, inFile(err, t.source.ref().String()+" annotation "+stubAnnotation)
+		return change, inFile(err, t.source.ref().String()+" annotation "+stubAnnotation)
 	}
 	before := textOf(cm, t.source.Key)
 	if cm != nil {
-		p.owners = owners(t.source.ref(), cm, "f:data", "f:"+t.source.Key)
+		change.owners = owners(t.source.ref(), cm, "f:data", "f:"+t.source.Key)
 	}
 	next, nextRecord, warnings, err := mergeStubs(before, record, settled)
 	if err != nil {
-		return p, inFile(err, t.source.String())
+		return change, inFile(err, t.source.String())
 	}
-	p.warnings = append(p.warnings, warnings...)
-	p.doubts = t.doubts(before)
+	change.warnings = append(change.warnings, warnings...)
+	change.doubts = t.doubts(before)
 
 	e := Edit{Ref: t.source.ref(), Key: t.source.Key, Before: before, After: next}
 	if err := t.completeEdit(&e, cm, nextRecord); err != nil {
-		return p, err
+		return change, err
 	}
 	if e.How != "" {
-		p.edits = []Edit{e}
+		change.edits = []Edit{e}
 	}
-	return p, nil
+	return change, nil
 }
 
 // validate rejects forwarding rules that are invalid in every cluster. kube-dns has no Corefile, so they are checked with
@@ -171,7 +172,7 @@ func (managed managedStubs) next(m stubMap, want []corefile.Forward) managedStub
 	if len(managed.Zones) == 0 {
 		nextManaged.Original = nil
 		nextManaged.Absent = m.text == nil
-		if m.text != nil && m.open < 0 {
+		if m.text != nil && m.open == noBraces {
 			nextManaged.Original = new(string(m.text))
 		}
 	}
@@ -188,7 +189,7 @@ func (managed managedStubs) next(m stubMap, want []corefile.Forward) managedStub
 
 // withSpecified adds or updates the entries of nextManaged. It returns an error if users have other servers for one of the zones.
 func (m stubMap) withSpecified(managed, nextManaged managedStubs) (stubMap, error) {
-	// Each new entry becomes the first one.
+	// Each new entry becomes the first one, so adding them backwards leaves them sorted.
 	for _, zone := range slices.Backward(slices.Sorted(maps.Keys(nextManaged.Zones))) {
 		servers := nextManaged.Zones[zone]
 		existing, exists := m.find(zone)

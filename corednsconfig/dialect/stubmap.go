@@ -30,9 +30,12 @@ type stubMap struct {
 	entries []stub
 }
 
-// parseStubs parses the text. An empty text is a map without braces, with open -1.
+// noBraces is stubMap.open for an empty text.
+const noBraces = -1
+
+// parseStubs parses the text. An empty text is a map without braces.
 func parseStubs(text []byte) (stubMap, error) {
-	m := stubMap{text: text, open: -1}
+	m := stubMap{text: text, open: noBraces}
 	if len(bytes.TrimSpace(text)) == 0 {
 		return m, nil
 	}
@@ -97,13 +100,17 @@ func (m stubMap) without(zone string) (stubMap, error) {
 	if i > 0 {
 		from = m.entries[i-1].end
 		if !last {
-			from += 1 + bytes.IndexByte(m.text[from:], ',')
+			from = m.afterNextComma(from)
 		}
 	}
 	if !last {
-		to += 1 + bytes.IndexByte(m.text[to:], ',')
+		to = m.afterNextComma(to)
 	}
 	return parseStubs(slices.Concat(m.text[:from], m.text[to:]))
+}
+
+func (m stubMap) afterNextComma(offset int) int {
+	return offset + bytes.IndexByte(m.text[offset:], ',') + 1
 }
 
 // with adds an entry before the others.
@@ -113,7 +120,7 @@ func (m stubMap) with(zone string, servers []string) (stubMap, error) {
 		return m, err
 	}
 	entry := fmt.Sprintf("\n  %q: %s", zone, bytes.ReplaceAll(list, []byte(`","`), []byte(`", "`)))
-	if m.open < 0 {
+	if m.open == noBraces {
 		return parseStubs([]byte("{" + entry + "\n}\n"))
 	}
 	if len(m.entries) > 0 {
