@@ -50,7 +50,7 @@ func Lint(l Layout, keys []Key) []Finding {
 	}
 
 	for _, k := range keys {
-		r.key(k)
+		r.checkKey(k)
 	}
 	r.checkNames()
 	r.checkZones()
@@ -101,8 +101,8 @@ func (r *linter) addParents(key string) {
 	}
 }
 
-// key checks a single key, and records what the checks of names and zones need.
-func (r *linter) key(k Key) {
+// checkKey checks a single key, and records what the checks of names and zones need.
+func (r *linter) checkKey(k Key) {
 	rest, below := strings.CutPrefix(k.Name, r.Path+"/")
 	if !below {
 		r.addFinding(k.Name, Outside, "it is not below "+r.Path)
@@ -120,7 +120,7 @@ func (r *linter) key(k Key) {
 	if fromWebhook {
 		labels = labels[1:]
 	}
-	if !r.path(k.Name, labels) || err != nil {
+	if !r.checkPath(k.Name, labels) || err != nil {
 		return
 	}
 
@@ -136,11 +136,11 @@ func (r *linter) key(k Key) {
 	if _, hidden := r.parents[k.Name]; hidden && !dnsname.Reverse(name) {
 		r.addFinding(k.Name, Hidden, "")
 	}
-	r.value(k.Name, name, zone, s, fromWebhook)
+	r.checkValue(k.Name, name, zone, s, fromWebhook)
 }
 
-// path checks the labels of a key, and reports whether clients can query its name.
-func (r *linter) path(key string, labels []string) bool {
+// checkPath checks the labels of a key, and reports whether clients can query its name.
+func (r *linter) checkPath(key string, labels []string) bool {
 	valid := true
 	length := -1 // the first label has no dot before it
 	for _, label := range labels {
@@ -167,16 +167,16 @@ func (r *linter) path(key string, labels []string) bool {
 	return valid
 }
 
-// value checks the value of a key. pathName is the name in the key's path, without the identifier that the webhook
+// checkValue checks the value of a key. pathName is the name in the key's path, without the identifier that the webhook
 // appends.
-func (r *linter) value(key, pathName, origin string, s service, fromWebhook bool) {
+func (r *linter) checkValue(key, pathName, origin string, s service, fromWebhook bool) {
 	owner := pathName
 	if !fromWebhook {
 		owner = strip(pathName, s.TargetStrip)
 	}
 	addr, addrErr := netip.ParseAddr(s.Host)
 	isAddress := addrErr == nil && addr.Zone() == ""
-	isAliasToItself := s.Port == -1 && !isAddress && s.Host == owner
+	isAliasToItself := s.Port == noService && !isAddress && s.Host == owner
 	isApexPlaceholder := fromWebhook && owner == "apex.dns."+origin && s.Host == origin
 	placeholder := isAliasToItself || isApexPlaceholder
 
@@ -193,7 +193,7 @@ func (r *linter) value(key, pathName, origin string, s service, fromWebhook bool
 		return
 	}
 	r.checkHostWithText(key, owner, s, isAddress)
-	if s.TTL == 0 && !placeholder && s.Priority != -1 {
+	if s.TTL == 0 && !placeholder && s.Priority != noService {
 		r.addFinding(key, NoTTL, "")
 	}
 	if !isAddress {
@@ -260,7 +260,7 @@ func (r *linter) add(owner, origin, key string, s service, isAddress bool) {
 	}
 	if n.alias != "" && n.address != "" {
 		r.addFinding(n.alias, AliasBeside, "beside "+n.address)
-		n.alias = ""
+		n.alias = "" // report it only once
 	}
 	if s.Group == "" && owner != origin {
 		r.ungrouped = append(r.ungrouped, ungrouped{owner, key})
@@ -312,6 +312,9 @@ func (r *linter) zoneOf(name string) string {
 	return longest
 }
 
+// noService is the port or priority of a value that is not meant as a service record.
+const noService = -1
+
 // service is the value of a key, as in the etcd plugin.
 type service struct {
 	Host        string `json:"host"`
@@ -327,11 +330,12 @@ type service struct {
 
 // belowAddress reports whether the name is below the reverse name of a single address.
 func belowAddress(name string) bool {
-	labels := strings.Count(name, ".") - 1
+	const ipv4Labels, ipv6Labels = 4, 32
+	labels := strings.Count(name, ".") - 1 // without the two of in-addr.arpa or ip6.arpa
 	if dnsname.InZone(name, "in-addr.arpa") {
-		return labels > 4
+		return labels > ipv4Labels
 	}
-	return dnsname.InZone(name, "ip6.arpa") && labels > 32
+	return dnsname.InZone(name, "ip6.arpa") && labels > ipv6Labels
 }
 
 // strip removes the first n labels of a name. A name with n labels or fewer is returned unchanged.

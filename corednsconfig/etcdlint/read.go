@@ -28,6 +28,6 @@ func Read(ctx context.Context, kv clientv3.KV, path string) (keys []Key, revisio
 		if !resp.More || len(resp.Kvs) == 0 {
 			return keys, revision, nil
 		}
-		start = string(resp.Kvs[len(resp.Kvs)-1].Key) + "\x00"
+		start = string(resp.Kvs[len(resp.Kvs)-1].Key) + "\x00" // the first possible key after this page
 	}
 }

@@ -38,15 +38,21 @@ func TestRunInvalidOptions(t *testing.T) {
 			tt.change(&o)
 			var out bytes.Buffer
 			err := etcdlint.Run(t.Context(), o, &out)
-			if err == nil || !strings.Contains(err.Error(), tt.want) || etcdlint.ExitCode(err) != 2 || out.Len() > 0 {
-				t.Errorf("the error is %v with exit code %d, want one with %q; it wrote %q", err, etcdlint.ExitCode(err), tt.want, &out)
+			if err == nil || !strings.Contains(err.Error(), tt.want) {
+				t.Errorf("the error is %v, want one with %q", err, tt.want)
+			}
+			if code := etcdlint.ExitCode(err); code != 2 {
+				t.Errorf("exit code %d, want 2", code)
+			}
+			if out.Len() > 0 {
+				t.Errorf("it wrote %q", &out)
 			}
 		})
 	}
 }
 
 func TestExitCode(t *testing.T) {
-	for want, err := range []error{nil, errors.Join(&etcdlint.Found{Findings: 3}), errors.New("etcd is down")} {
+	for want, err := range map[int]error{0: nil, 1: errors.Join(&etcdlint.Found{Findings: 3}), 2: errors.New("etcd is down")} {
 		if got := etcdlint.ExitCode(err); got != want {
 			t.Errorf("exit code of %v is %d, want %d", err, got, want)
 		}
