@@ -45,8 +45,9 @@ func clusterToRejoin(peerURL string, reports []report) ([]string, error) {
 	if count[unreadable] > 0 {
 		return nil, fmt.Errorf("a running member does not say whether a cluster exists: %w", errors.Join(errs...))
 	}
-	size := len(reports) + 1
-	if 2*count[unreachable] >= size {
+	size := len(reports) + 1 // with this member
+	reachesMajority := size-count[unreachable] > size/2
+	if !reachesMajority {
 		return nil, fmt.Errorf("%d of %d members are unreachable: %w", count[unreachable], size, errors.Join(errs...))
 	}
 	return nil, nil
