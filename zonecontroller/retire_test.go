@@ -30,20 +30,20 @@ func TestRetireWaitsForTheLeader(t *testing.T) {
 			t.Fatal(err)
 		}
 		const otherFinalizer = "example.org/theirs"
-		z, s := &v1alpha1.DNSZone{}, &v1alpha1.DNSServer{}
-		z.Namespace = "team"
-		z.Name = "zone"
-		z.Finalizers = []string{otherFinalizer, v1alpha1.Finalizer}
+		zone, s := &v1alpha1.DNSZone{}, &v1alpha1.DNSServer{}
+		zone.Namespace = "team"
+		zone.Name = "zone"
+		zone.Finalizers = []string{otherFinalizer, v1alpha1.Finalizer}
 		s.Namespace = "dns"
 		s.Name = "a"
 		s.Finalizers = []string{v1alpha1.Finalizer}
 		leader, seconds := "zones-1", int32(15)
 		l := &coordinationv1.Lease{Spec: coordinationv1.LeaseSpec{HolderIdentity: &leader, LeaseDurationSeconds: &seconds}}
 		l.Namespace, l.Name = "dns", "spokedns-zonecontroller"
-		api := fake.NewClientBuilder().WithScheme(scheme).WithObjects(z, s, l).Build()
+		api := fake.NewClientBuilder().WithScheme(scheme).WithObjects(zone, s, l).Build()
 		read := func() {
 			t.Helper()
-			for _, o := range []client.Object{z, s, l} {
+			for _, o := range []client.Object{zone, s, l} {
 				if err := api.Get(t.Context(), client.ObjectKeyFromObject(o), o); err != nil {
 					t.Fatal(err)
 				}
@@ -55,18 +55,18 @@ func TestRetireWaitsForTheLeader(t *testing.T) {
 		go func() {
 			done <- r.retire(t.Context(), api, process.Streams{Stdout: io.Discard, Log: slog.New(slog.DiscardHandler)})
 		}()
-		time.Sleep(14 * time.Second)
+		time.Sleep(14 * time.Second) // one second less than the leader's Lease
 		read()
-		if *l.Spec.HolderIdentity == leader || len(z.Finalizers) != 2 || len(s.Finalizers) != 1 {
-			t.Errorf("while the former leader may still work: %s has the Lease, %q, %q", *l.Spec.HolderIdentity, z.Finalizers, s.Finalizers)
+		if *l.Spec.HolderIdentity == leader || len(zone.Finalizers) != 2 || len(s.Finalizers) != 1 {
+			t.Errorf("while the former leader may still work: %s has the Lease, %q, %q", *l.Spec.HolderIdentity, zone.Finalizers, s.Finalizers)
 		}
 
 		if err := <-done; err != nil {
 			t.Fatal(err)
 		}
 		read()
-		if !slices.Equal(z.Finalizers, []string{otherFinalizer}) || len(s.Finalizers) != 0 {
-			t.Errorf("afterwards: %q, %q", z.Finalizers, s.Finalizers)
+		if !slices.Equal(zone.Finalizers, []string{otherFinalizer}) || len(s.Finalizers) != 0 {
+			t.Errorf("afterwards: %q, %q", zone.Finalizers, s.Finalizers)
 		}
 		if *l.Spec.HolderIdentity == leader || *l.Spec.LeaseDurationSeconds != int32(shutdownTimeout/time.Second) {
 			t.Errorf("%s has the Lease for %d s", *l.Spec.HolderIdentity, *l.Spec.LeaseDurationSeconds)

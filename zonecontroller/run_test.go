@@ -82,7 +82,8 @@ func TestPermissionsAreMinimal(t *testing.T) {
 			t.Errorf("Secrets: %s", rule.String())
 		}
 	}
-	for _, rule := range keyRules("control")[1:] {
+	rotationRules := keyRules("control")[1:] // the first rule is for reading
+	for _, rule := range rotationRules {
 		if strings.Join(rule.Verbs, " ") != "update" || strings.Join(rule.ResourceNames, " ") != "control" {
 			t.Errorf("Secrets whose key is changed: %s", rule.String())
 		}
