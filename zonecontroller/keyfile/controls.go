@@ -66,6 +66,7 @@ type edit struct {
 }
 
 func (c Controls) apply(edits []edit) Controls {
+	// From the end, so that an edit does not move the ranges of the remaining ones.
 	slices.SortFunc(edits, func(a, b edit) int { return b.begin - a.begin })
 	for _, e := range edits {
 		c = c[:e.begin] + Controls(e.text) + c[e.end:]
@@ -155,7 +156,7 @@ type keyFinder struct {
 func (f *keyFinder) openBlock(end int) {
 	f.depth++
 	inControls := len(f.statement) > 0 && strings.EqualFold(f.statement[0], "controls")
-	f.inList = inControls && f.depth == 2 && strings.EqualFold(f.lastWord, "keys")
+	f.inList = inControls && f.depth == 2 && strings.EqualFold(f.lastWord, "keys") // controls { … keys {
 	if f.inList {
 		f.found.lists = append(f.found.lists, list{begin: end})
 	}

@@ -64,7 +64,8 @@ controls { inet * allow { any ; } keys { a ; rndc ; } ; unix "/x" perm 0600 keys
 		c := keyfile.Controls(b.String())
 		next := keyfile.Key{Name: rapid.StringMatching(`[b-q][a-z0-9-]{0,9}`).Draw(t, "name"), Algorithm: "hmac-sha256", Secret: "bmV4dA=="}
 		with, err := c.With(next, "rndc")
-		if err != nil || strings.Count(string(with), next.Name) < 3 {
+		const mentions = 3 // in its key statement and in both lists
+		if err != nil || strings.Count(string(with), next.Name) < mentions {
 			t.Fatalf("%v\n%s", err, with)
 		}
 		words := func(text keyfile.Controls) string { return strings.Join(strings.Fields(string(text)), " ") }

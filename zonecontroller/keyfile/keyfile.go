@@ -63,8 +63,9 @@ func Parse(data map[string][]byte) (Key, error) {
 	}
 
 	name, err := backend.Name(k.Name)
+	hasOnlyOtherEntries := k == Key{} && len(data) > 0 && data[entryKey] == nil
 	switch {
-	case k == Key{} && len(data) > 0 && data[entryKey] == nil:
+	case hasOnlyOtherEntries:
 		return Key{}, &setting.Error{Field: entryName, Want: fmt.Sprintf(
 			"the Secret must have the entry key with a key statement, or the entries name and secret, but has %q", slices.Sorted(maps.Keys(data)),
 		)}

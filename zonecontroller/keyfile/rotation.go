@@ -55,7 +55,7 @@ func Rotate(data map[string][]byte, ages Ages) (*Turn, error) {
 	case data[entryNext] != nil:
 		next, parseErr := Parse(map[string][]byte{entryKey: data[entryNext]})
 		newControls, err = controls.With(next, key.Name)
-		if newControls == controls {
+		if newControls == controls { // the file already has the next key
 			t.Await = next
 			t.Changes = true
 			for _, entry := range []string{entryName, entryAlgorithm, entrySecret, entryNext} {
@@ -71,7 +71,7 @@ func Rotate(data map[string][]byte, ages Ages) (*Turn, error) {
 		}
 		previous, parseErr := Parse(map[string][]byte{entryKey: data[entryPrevious]})
 		newControls, err = controls.Without(previous.Name)
-		if newControls == controls {
+		if newControls == controls { // the file no longer has the previous key
 			t.Await = previous
 			t.Refused = true
 			delete(t.Data, entryPrevious)
@@ -99,9 +99,10 @@ func successor(key Key, now time.Time) Key {
 			key.Name = key.Name[:i]
 		}
 	}
-	secret := make([]byte, 32)
+	const secretBytes, maxPrefixLength = 32, 40
+	secret := make([]byte, secretBytes)
 	_, _ = rand.Read(secret) // never fails
-	key.Name = key.Name[:min(len(key.Name), 40)] + "-" + now.UTC().Format(stamp)
+	key.Name = key.Name[:min(len(key.Name), maxPrefixLength)] + "-" + now.UTC().Format(stamp)
 	key.Secret = base64.StdEncoding.EncodeToString(secret)
 	return key
 }
