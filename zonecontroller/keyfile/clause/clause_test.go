@@ -75,17 +75,18 @@ func TestSameIgnoresTheOrderOfOptions(t *testing.T) {
 		return all
 	}
 
+	const same, different = true, false
 	const base = `type primary; file "a"; allow-transfer { 10.0.0.0/8; !key "k"; };`
 	for _, tt := range []struct {
 		other string
 		want  bool
 	}{
-		{`allow-transfer { 10.0.0.0/8; !key k; }; file "a"; TYPE primary;`, true},
-		{`allow-transfer { !key "k"; 10.0.0.0/8; }; file "a"; type primary;`, false}, // the first match counts
-		{`type primary; file "b"; allow-transfer { 10.0.0.0/8; !key "k"; };`, false},
-		{`type primary; file "a"; allow-transfer { 10.0.0.0/8; };`, false},
-		{base + " notify no;", false},
-		{`type primary; file "a";`, false},
+		{`allow-transfer { 10.0.0.0/8; !key k; }; file "a"; TYPE primary;`, same},
+		{`allow-transfer { !key "k"; 10.0.0.0/8; }; file "a"; type primary;`, different}, // the first match counts
+		{`type primary; file "b"; allow-transfer { 10.0.0.0/8; !key "k"; };`, different},
+		{`type primary; file "a"; allow-transfer { 10.0.0.0/8; };`, different},
+		{base + " notify no;", different},
+		{`type primary; file "a";`, different},
 	} {
 		if got := clause.Same(parse(base), parse(tt.other)); got != tt.want {
 			t.Errorf("%q: %t, want %t", tt.other, got, tt.want)
@@ -95,7 +96,7 @@ func TestSameIgnoresTheOrderOfOptions(t *testing.T) {
 
 // TestRoundTrip checks that random statements are parsed as they were written.
 func TestRoundTrip(t *testing.T) {
-	word := rapid.StringMatching(`[ -!#-\[\]-~]{0,12}`)
+	word := rapid.StringMatching(`[ -!#-\[\]-~]{0,12}`) // printable ASCII without quotes and backslashes
 	var statement func(depth int) *rapid.Generator[clause.Statement]
 	statement = func(depth int) *rapid.Generator[clause.Statement] {
 		return rapid.Custom(func(r *rapid.T) clause.Statement {

@@ -17,7 +17,8 @@ func Parse(text string) ([]Statement, error) {
 // Same reports whether two configurations are equal. The order of statements is ignored, because named shows the
 // options of a zone sorted. The order of address lists matters, because named uses the first match.
 func Same(a, b []Statement) bool {
-	return slices.Equal(canonical(a, true), canonical(b, true))
+	const areOptions = true
+	return slices.Equal(canonical(a, areOptions), canonical(b, areOptions))
 }
 
 // canonical returns each statement as text with quoted words. Options are sorted.
@@ -73,7 +74,9 @@ func (p parser) statements(depth int) ([]Statement, error) {
 				s = Statement{}
 			}
 		case namedconf.Shut, namedconf.End:
-			if (kind == namedconf.End) != (depth == 0) {
+			isUnclosed := kind == namedconf.End && depth > 0
+			isUnopened := kind == namedconf.Shut && depth == 0
+			if isUnclosed || isUnopened {
 				return nil, errors.New("braces do not match")
 			}
 			if started {
