@@ -76,7 +76,7 @@ func TestOtherFileFormatsAreRecognized(t *testing.T) {
 }
 
 func TestWarningAboutJoinedStrings(t *testing.T) {
-	long := strings.Repeat("a", 254)
+	long := strings.Repeat("a", 254) // one byte less than a full string, after which a split is expected
 	for record, warns := range map[string]bool{
 		`web._http._tcp TXT "path=/" "u=guest"`:    true,
 		`www TXT two words`:                        true,

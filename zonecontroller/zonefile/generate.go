@@ -16,11 +16,12 @@ func parseRange(text string) (numberRange, error) {
 	if !hasStep {
 		step = "1"
 	}
+	const bits = 31 // the numbers must fit into an int32
 	var s numberRange
 	var errs [3]error
-	s.from, errs[0] = strconv.ParseUint(from, 10, 31)
-	s.to, errs[1] = strconv.ParseUint(to, 10, 31)
-	s.step, errs[2] = strconv.ParseUint(step, 10, 31)
+	s.from, errs[0] = strconv.ParseUint(from, 10, bits)
+	s.to, errs[1] = strconv.ParseUint(to, 10, bits)
+	s.step, errs[2] = strconv.ParseUint(step, 10, bits)
 	if errors.Join(errs[:]...) != nil || s.to < s.from || s.step == 0 {
 		return s, fmt.Errorf("%s: must be a range like 1-254 or 0-62/2", clipped(text))
 	}
@@ -75,7 +76,7 @@ func format(value int64, form string) (string, error) {
 	if !hasBase {
 		base = "d"
 	}
-	minWidth, err := strconv.ParseUint("0"+width, 10, 8)
+	minWidth, err := strconv.ParseUint("0"+width, 10, 8) // an empty width is 0
 	switch {
 	case err != nil || value < 0 || len(base) != 1:
 		return "", errModifier
@@ -97,7 +98,7 @@ func nibbles(value int64, width int, upper bool) string {
 	var b strings.Builder
 	needsMore := func() bool { return value != 0 || b.Len() < width }
 	for {
-		b.WriteByte(digits[value&15])
+		b.WriteByte(digits[value&0xf])
 		value >>= 4
 		if needsMore() {
 			b.WriteByte('.')

@@ -25,7 +25,8 @@ func objectName(name, typ string, part int) string {
 		return safe + suffix
 	}
 	digest := sha256.Sum256([]byte(name + " " + typ))
-	suffix += "-" + hex.EncodeToString(digest[:4])
+	const hashBytes = 4
+	suffix += "-" + hex.EncodeToString(digest[:hashBytes])
 	if excess := len(safe) + len(suffix) - maxLength; excess > 0 {
 		safe = strings.Trim(safe[excess:], ".-")
 	}

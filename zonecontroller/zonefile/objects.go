@@ -44,13 +44,13 @@ func Objects(zone string, sets []backend.RRset, o Options) (*v1alpha1.DNSZone, [
 		return nil, nil, nil, err
 	}
 
-	owned := content.ExternalDNS(sets)
+	checkOwner := content.ExternalDNS(sets)
 	records := make(map[backend.Key][]v1alpha1.DNSRecord, len(rest))
 	var left []Left
 	for key, set := range rest {
-		switch owner := owned(key); {
-		case owner != nil:
-			left = append(left, Left{key, owner.Error()})
+		switch err := checkOwner(key); {
+		case err != nil:
+			left = append(left, Left{key, err.Error()})
 		case !slices.Contains(content.Types(), key.Type):
 			left = append(left, Left{key, "there are no DNSRecords of the type"})
 		default:
@@ -150,7 +150,8 @@ func takeGlue(server *v1alpha1.NameServer, host string, ttl time.Duration, sets 
 		server.TTL = optionalTTL(a.TTL, ttl)
 		delete(sets, a.Key)
 	}
-	if len(aaaa.Values) > 0 && (len(a.Values) == 0 || a.TTL == aaaa.TTL) {
+	canShareTTL := len(a.Values) == 0 || a.TTL == aaaa.TTL
+	if len(aaaa.Values) > 0 && canShareTTL {
 		server.IPv6Addresses = aaaa.Values
 		server.TTL = optionalTTL(aaaa.TTL, ttl)
 		delete(sets, aaaa.Key)

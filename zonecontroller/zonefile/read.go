@@ -119,7 +119,7 @@ type fileError struct {
 }
 
 // Error returns for example "example.org.db:12: …".
-func (m *fileError) Error() string { return fmt.Sprintf("%s:%d: %v", m.file, m.line, m.err) }
+func (e *fileError) Error() string { return fmt.Sprintf("%s:%d: %v", e.file, e.line, e.err) }
 
 func (r *reader) read(p *position, text string, depth int) error {
 	s := scanner{rest: text, line: 1}
@@ -143,7 +143,7 @@ func (r *reader) read(p *position, text string, depth int) error {
 
 func (r *reader) entry(p *position, e entry, depth int) error {
 	directive, args := e.words[0].text, e.words[1:]
-	if e.blank || !strings.HasPrefix(directive, "$") {
+	if e.indented || !strings.HasPrefix(directive, "$") {
 		return r.record(p, e)
 	}
 	directive = strings.ToUpper(directive)
@@ -214,7 +214,8 @@ func (r *reader) beginGroup() {
 // generate adds a record for each number of a range. Each is a group of its own. The current group continues
 // afterwards.
 func (r *reader) generate(p *position, args []word) error {
-	if len(args) < 4 {
+	const minWords = 4 // range, name, type and value
+	if len(args) < minWords {
 		return errGenerate
 	}
 	numbers, err := parseRange(args[0].text)
@@ -228,7 +229,8 @@ func (r *reader) generate(p *position, args []word) error {
 	if len(values) != 1 {
 		return errGenerate
 	}
-	if err := r.size.Add((numbers.to-numbers.from)/numbers.step+1, 0); err != nil {
+	records := (numbers.to-numbers.from)/numbers.step + 1
+	if err := r.size.Add(records, 0); err != nil {
 		return fmt.Errorf("$GENERATE %s: %w", clipped(args[0].text), err)
 	}
 

@@ -288,7 +288,8 @@ func TestRecordsThatMeanSomethingElseGetAWarning(t *testing.T) {
 	} {
 		c, err := parse(start+lines+"\n", "example.org", nil)
 		got := strings.Join(c.Warnings, "\n")
-		if err != nil || !strings.Contains(got, want) || (got == "") != (want == "") {
+		isUnwanted := want == "" && got != ""
+		if err != nil || !strings.Contains(got, want) || isUnwanted {
 			t.Errorf("%s: got %q, %v; want %q", lines, got, err, want)
 		}
 	}

@@ -17,7 +17,7 @@ import (
 
 func (r *reader) record(p *position, e entry) error {
 	words := e.words
-	if !e.blank {
+	if !e.indented {
 		owner, err := r.absolute(words[0], p)
 		if err != nil {
 			return err
@@ -237,7 +237,8 @@ func (r *reader) updateLastTTL(h head, soa *dns.SOA) error {
 
 // clipped shortens and quotes text of the file for an error. The file may contain anything, even secrets.
 func clipped(text string) string {
-	return strconv.Quote(secret.Clipped(text, 60))
+	const maxLength = 60
+	return strconv.Quote(secret.Clipped(text, maxLength))
 }
 
 // reason returns the parser's error without its position, which refers to the line that parseValue has built.
@@ -252,7 +253,8 @@ func reason(err error) string {
 // parseTTL parses a number of seconds, or numbers with units. As in BIND, a value above the maximum TTL is 0.
 func parseTTL(text string) (uint32, bool) {
 	total, err := strconv.ParseUint(text, 10, 32)
-	for rest := text; err != nil && rest != ""; {
+	needsUnits := err != nil
+	for rest := text; needsUnits && rest != ""; {
 		i := strings.IndexAny(rest, "sSmMhHdDwW")
 		if i < 0 {
 			return 0, false
@@ -266,7 +268,8 @@ func parseTTL(text string) (uint32, bool) {
 		total += n * secondsOf[unit]
 		rest = rest[i+1:]
 	}
-	if total > 1<<31-1 {
+	const maxTTL = 1<<31 - 1 // RFC 2181
+	if total > maxTTL {
 		total = 0
 	}
 	return uint32(total), text != ""

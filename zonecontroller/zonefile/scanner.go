@@ -7,10 +7,10 @@ import (
 
 // entry is a line of a zone file, or several lines that parentheses join.
 type entry struct {
-	line    int  // number of its first line
-	blank   bool // it starts with white space, so its name is that of the previous entry
-	words   []word
-	comment string // the last one, with its semicolon
+	line     int  // number of its first line
+	indented bool // it starts with white space, so its name is that of the previous entry
+	words    []word
+	comment  string // the last one, with its semicolon
 }
 
 // word is a word or a quoted string, with its escapes.
@@ -42,7 +42,7 @@ var (
 // next returns the next entry with words, or an empty one at the end.
 func (s *scanner) next() (entry, error) {
 	for s.rest != "" {
-		e := entry{line: s.line, blank: s.rest[0] == ' ' || s.rest[0] == '\t'}
+		e := entry{line: s.line, indented: s.rest[0] == ' ' || s.rest[0] == '\t'}
 		if err := s.scan(&e); err != nil || len(e.words) > 0 {
 			return e, err
 		}
@@ -101,7 +101,7 @@ func (s *scanner) until(ends string) string {
 	i := 0
 	for ; i < len(s.rest) && strings.IndexByte(ends, s.rest[i]) < 0; i++ {
 		if s.rest[i] == '\\' && i+1 < len(s.rest) && s.rest[i+1] != '\n' {
-			i++
+			i++ // skip the escaped character
 		}
 	}
 	text := s.rest[:i]

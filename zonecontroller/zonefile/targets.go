@@ -18,11 +18,11 @@ type relativeTarget struct {
 func targetsIn(typ uint16, values []word) []word {
 	switch typ {
 	case dns.TypeCNAME, dns.TypeDNAME, dns.TypeMX, dns.TypeNAPTR, dns.TypeNS, dns.TypePTR, dns.TypeSRV:
-		return values[len(values)-1:]
+		return values[len(values)-1:] // the last word
 	case dns.TypeSOA:
-		return values[:min(2, len(values))]
+		return values[:min(2, len(values))] // the server and the mailbox
 	case dns.TypeHTTPS, dns.TypeSVCB:
-		return values[1:min(2, len(values))]
+		return values[1:min(2, len(values))] // the word after the priority
 	}
 	return nil
 }
