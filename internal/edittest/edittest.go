@@ -45,8 +45,8 @@ const (
 // Edit is one change of a setup.
 type Edit struct {
 	Operation Operation
-	Object    Object // as it was before; zero for Restore
-	Path      string // of the changed value, such as spec.upstreams[1]; for operations on objects, the order of the steps
+	Object    Object // the object before the edit; zero for Restore
+	Path      string // path of the changed value, such as spec.upstreams[1]; for operations on objects, the order of the steps
 	Field     string // Path without indexes and keys of labels, such as spec.upstreams[]
 	Old, New  any
 	Steps     []Setup // the setups to apply, one after the other. The revert applies the original setup again

@@ -13,7 +13,7 @@ func fieldEdits(setup Setup, index int, random *rand.Rand) (edits []Edit) {
 	for _, n := range nodesOf(object) {
 		add := func(operation Operation, value any) {
 			edited := object
-			edited.Fields, _ = n.with(value).(map[string]any)
+			edited.Fields, _ = n.fieldsWith(value).(map[string]any)
 			edits = append(edits, Edit{
 				Operation: operation, Object: object, Path: n.path, Field: n.field, Old: n.value, New: value,
 				Steps: []Setup{setup.replacing(index, edited)},
@@ -23,7 +23,7 @@ func fieldEdits(setup Setup, index int, random *rand.Rand) (edits []Edit) {
 		add(Remove, nil)
 		if labels, isMap := n.value.(map[string]any); isMap && n.hasFreeKeys() {
 			for _, key := range slices.Sorted(maps.Keys(labels)) {
-				otherLabels := withKey(labels, key, nil)
+				otherLabels := withKey(labels, key, nil) // nil removes the key
 				add(MisspellKey, withKey(otherLabels, misspelledWord(key, random), labels[key]))
 			}
 		}

@@ -11,13 +11,13 @@ import (
 type node struct {
 	path, field string // see Edit
 	value       any
-	// with returns a copy of the object's fields in which the node has another value. nil removes the node.
-	with func(value any) any
+	// fieldsWith returns a copy of the object's fields in which the node has another value. nil removes the node.
+	fieldsWith func(value any) any
 }
 
 // nodesOf returns all values of an object, each before those that it contains.
 func nodesOf(o Object) []node {
-	root := node{value: o.Fields, with: func(fields any) any { return fields }}
+	root := node{value: o.Fields, fieldsWith: func(fields any) any { return fields }}
 	return root.descendants()
 }
 
@@ -37,13 +37,13 @@ func (n node) children() (children []node) {
 			if n.hasFreeKeys() {
 				field = n.field + "[]"
 			}
-			with := func(value any) any { return n.with(withKey(parent, key, value)) }
-			children = append(children, node{join(n.path, key), field, parent[key], with})
+			fieldsWith := func(value any) any { return n.fieldsWith(withKey(parent, key, value)) }
+			children = append(children, node{path: join(n.path, key), field: field, value: parent[key], fieldsWith: fieldsWith})
 		}
 	case []any:
 		for i, item := range parent {
-			with := func(value any) any { return n.with(withItem(parent, i, value)) }
-			children = append(children, node{fmt.Sprintf("%s[%d]", n.path, i), n.field + "[]", item, with})
+			fieldsWith := func(value any) any { return n.fieldsWith(withItem(parent, i, value)) }
+			children = append(children, node{path: fmt.Sprintf("%s[%d]", n.path, i), field: n.field + "[]", value: item, fieldsWith: fieldsWith})
 		}
 	}
 	return children

@@ -15,9 +15,9 @@ func misspelled(value any, random *rand.Rand) any {
 	case bool:
 		return !v
 	case float64:
-		return v*10 + 1
+		return v*10 + 1 // one digit too many
 	case int64:
-		return v*10 + 1
+		return v*10 + 1 // one digit too many
 	case string:
 		return misspelledText(v, random)
 	}
@@ -32,7 +32,7 @@ func misspelledText(text string, random *rand.Rand) string {
 		return misspelledWord(text, random)
 	}
 	bytes := address.AsSlice()
-	bytes[len(bytes)-1] ^= byte(64 + random.IntN(32))
+	bytes[len(bytes)-1] ^= byte(64 + random.IntN(32)) // inverts bit 6, so that the byte always changes, and random lower bits
 	other, _ := netip.AddrFromSlice(bytes)
 	return strings.Replace(text, host, other.String(), 1)
 }
@@ -47,7 +47,9 @@ func misspelledWord(text string, random *rand.Rand) string {
 		}
 		before, after := text[:i], text[i+2:]
 		first, second := text[i:i+1], text[i+1:i+2]
-		typos = append(typos, before+second+first+after, before+first+after, before+first+first+second+after)
+		swapped := second + first
+		repeated := first + first + second
+		typos = append(typos, before+swapped+after, before+first+after, before+repeated+after)
 	}
 	if len(typos) == 0 {
 		return "1" + text
@@ -67,7 +69,7 @@ func otherForms(value any) (forms []string) {
 	switch {
 	case err == nil && port == "":
 		forms = []string{address.StringExpanded(), net.JoinHostPort(host, "53")}
-	case err == nil && (port == "53" || port == "953"):
+	case err == nil && (port == "53" || port == "953"): // the default ports of DNS and rndc
 		forms = []string{withHost(address.StringExpanded()), host}
 	case err == nil:
 		forms = []string{withHost(address.StringExpanded())}
