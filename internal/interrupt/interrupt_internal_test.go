@@ -34,7 +34,7 @@ func TestACommandThatIgnoresTheSignal(t *testing.T) {
 			if !errors.Is(err, c.want) {
 				t.Errorf("%+v: got %v", c, err)
 			}
-			time.Sleep(c.takes)
+			time.Sleep(c.takes) // lets an abandoned command end, which synctest requires
 		})
 	}
 }
