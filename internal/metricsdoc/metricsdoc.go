@@ -21,7 +21,8 @@ type recorder struct {
 func (r recorder) MustRegister(all ...prometheus.Collector) {
 	description := regexp.MustCompile(`fqName: "(spokedns_\w+)".*variableLabels: \{([^}]*)\}`)
 	for _, c := range all {
-		descs := make(chan *prometheus.Desc, 1000)
+		const maxMetrics = 1000 // of one collector; Describe would block on more
+		descs := make(chan *prometheus.Desc, maxMetrics)
 		c.Describe(descs)
 		close(descs)
 		for desc := range descs {
@@ -58,9 +59,10 @@ func Section(t testing.TB, page, heading string) string {
 	if !found {
 		t.Fatalf("%s has no %q", page, heading)
 	}
-	level, _, _ := strings.Cut(heading, " ")
-	for n := range len(level) {
-		out, _, _ = strings.Cut(out, "\n"+level[n:]+" ")
+	// The section ends at the next heading of the same or a higher level.
+	hashes, _, _ := strings.Cut(heading, " ")
+	for level := len(hashes); level > 0; level-- {
+		out, _, _ = strings.Cut(out, "\n"+strings.Repeat("#", level)+" ")
 	}
 	return out
 }
