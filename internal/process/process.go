@@ -41,7 +41,7 @@ func Run(ctx context.Context, commandLine interface{ Logger(io.Writer) *slog.Log
 	if err != nil || command == nil { // help or the version has been printed
 		return err
 	}
-	command.BindTo(ctx, (*context.Context)(nil))
+	command.BindTo(ctx, (*context.Context)(nil)) // kong identifies an interface type by a nil pointer to it
 	return command.Run(Streams{Stdout: f.Stdout, Log: commandLine.Logger(f.Stderr)})
 }
 
@@ -114,7 +114,7 @@ func (c Controller) Run(
 func (c Controller) managerOptions(logger logr.Logger) (manager.Options, error) {
 	o := c.Manager
 	o.Logger = logger
-	o.Metrics = server.Options{BindAddress: "0"}
+	o.Metrics = server.Options{BindAddress: "0"} // disables the manager's own server, because Status serves the metrics
 	o.Scheme = runtime.NewScheme()
 	for _, add := range c.Types {
 		if err := add(o.Scheme); err != nil {
