@@ -6,7 +6,8 @@ import "strings"
 // Quote returns a text as one word of a POSIX shell. It adds quotes only if they are needed.
 func Quote(text string) string {
 	const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./:@+,="
-	if text != "" && strings.Trim(text, plain) == "" {
+	hasOnlyPlainCharacters := strings.Trim(text, plain) == ""
+	if text != "" && hasOnlyPlainCharacters {
 		return text
 	}
 	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
