@@ -10,11 +10,11 @@ import (
 // Nearest returns the known word that is most similar to word, or "" if none is similar.
 func Nearest(word string, known []string) string {
 	nearest := ""
-	maxEdits := len(word)/3 + 1
+	maxEdits := len(word)/3 + 1 // about a third of the letters may differ
 	for _, k := range known {
 		if edits := Edits(strings.ToLower(word), strings.ToLower(k)); edits <= maxEdits {
 			nearest = k
-			maxEdits = edits - 1
+			maxEdits = edits - 1 // a later word must be more similar
 		}
 	}
 	return nearest
@@ -35,15 +35,17 @@ func Edits(a, b string) int {
 		row[j] = j
 	}
 	for i := range len(a) {
-		diagonal := row[0]
+		diagonal := row[0] // the distance between a[:i] and b[:j]
 		row[0] = i + 1
 		for j := range len(b) {
 			replaced := diagonal
 			if a[i] != b[j] {
 				replaced++
 			}
+			inserted := row[j] + 1
+			deleted := row[j+1] + 1
 			diagonal = row[j+1]
-			row[j+1] = min(replaced, row[j]+1, row[j+1]+1)
+			row[j+1] = min(replaced, inserted, deleted)
 		}
 	}
 	return row[len(b)]
