@@ -21,7 +21,8 @@ func CheckFormat(name, text string) error {
 // format returns what a text is and how to get a zone file instead, or "" if that is unknown.
 func format(text string) (what, remedy string) {
 	const export = "export the zone with the program that wrote it"
-	start := text[:min(len(text), 4096)]
+	const inspectedBytes = 4096
+	start := text[:min(len(text), inspectedBytes)]
 	for _, f := range []struct {
 		offset              int
 		magic, what, remedy string
@@ -38,19 +39,20 @@ func format(text string) (what, remedy string) {
 		{0, "SQLite format 3\x00", "an SQLite database", export},
 		{16, "\xde\xc0\xef\xbe", "an LMDB database, such as a journal of Knot", export},
 	} {
-		if strings.HasPrefix(start[min(len(start), f.offset):], f.magic) {
+		if f.offset < len(start) && strings.HasPrefix(start[f.offset:], f.magic) {
 			return f.what, f.remedy
 		}
 	}
 
 	letters := strings.ReplaceAll(start, "\x00", "")
-	hasManyZeros := len(letters) > 0 && 3*len(letters) <= 2*len(start)
+	zeros := len(start) - len(letters)
+	hasManyZeros := len(letters) > 0 && 3*zeros >= len(start) // at least a third of the bytes
 	switch {
 	case strings.ContainsFunc(letters, isControl):
 		return "binary data", export
-	case hasManyZeros && !strings.Contains(start, "\x00\x00\x00\x00"):
+	case hasManyZeros && !strings.Contains(start, "\x00\x00\x00\x00"): // wide ASCII characters have at most three zeros in a row
 		return "text in UTF-32, or in UTF-16 without a byte-order mark", "convert it to UTF-8"
-	case len(letters) < len(start):
+	case zeros > 0:
 		return "binary data", export
 	case markup.MatchString(start):
 		return "HTML or XML", export

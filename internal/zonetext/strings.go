@@ -17,7 +17,7 @@ func Joined(rr dns.RR) string {
 	}
 	name := strings.TrimSuffix(dns.CanonicalName(txt.Hdr.Name), ".")
 	last := len(txt.Txt) - 1
-	isShort := func(s string) bool { return len(escape.ReplaceAllString(s, ".")) < 255 }
+	isShort := func(s string) bool { return len(escape.ReplaceAllString(s, ".")) < 255 } // an escape sequence counts as one byte
 	staysTheSame := txt.Txt[last] != "" && !slices.ContainsFunc(txt.Txt[:last], isShort)
 	if staysTheSame || strings.Contains(name, "._domainkey.") || joinedByReaders.MatchString(strings.Join(txt.Txt, "")) {
 		return ""
