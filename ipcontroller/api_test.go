@@ -22,8 +22,8 @@ type apiServer struct {
 	version    int
 	objects    map[string]map[string]any // by "configmaps/name"
 	events     []map[string]any
-	writers    []string // holders in the ConfigMap, in the order of writes
-	changed    chan struct{}
+	writers    []string        // holders in the ConfigMap, in the order of writes
+	changed    chan struct{}   // closed and replaced at each write, to wake the watches
 	down       bool            // responds with 503 to all requests
 	unanswered map[string]bool // user agents that get no response
 }
@@ -38,7 +38,7 @@ func newAPIServer(t *testing.T) *apiServer {
 	return a
 }
 
-func (a *apiServer) set(f func()) {
+func (a *apiServer) withLock(f func()) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	f()
@@ -64,6 +64,7 @@ func (a *apiServer) remove(key string) {
 	a.store(key, nil)
 }
 
+// store writes an object, or deletes it if o is nil. The caller holds the lock.
 func (a *apiServer) store(key string, o map[string]any) {
 	a.version++
 	if o == nil {
@@ -154,7 +155,8 @@ func (a *apiServer) serveList(w http.ResponseWriter, r *http.Request, kind strin
 // serveEventCreation stores an Event if its name is valid. The caller holds the lock.
 func (a *apiServer) serveEventCreation(w http.ResponseWriter, event map[string]any) {
 	namePrefix := fmt.Sprint(valueAt(event, "metadata", "generateName"))
-	if wrong := validation.NameIsDNSSubdomain(namePrefix, true); len(wrong) > 0 {
+	const isPrefix = true
+	if wrong := validation.NameIsDNSSubdomain(namePrefix, isPrefix); len(wrong) > 0 {
 		refuse(w, http.StatusUnprocessableEntity, "Invalid: "+wrong[0])
 		return
 	}

@@ -41,8 +41,9 @@ func TestEnvironmentAndDefaults(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if c.Namespace != "dns" || c.Identity != "ipcontroller-0" || c.Detect.IPv4.Address != siteIP ||
-		c.ConfigMap != "spokedns-wan-ip" || !c.Events {
+	usesEnvironment := c.Namespace == "dns" && c.Identity == "ipcontroller-0" && c.Detect.IPv4.Address == siteIP
+	usesDefaults := c.ConfigMap == "spokedns-wan-ip" && c.Events
+	if !usesEnvironment || !usesDefaults {
 		t.Errorf("%+v", c)
 	}
 }

@@ -37,17 +37,19 @@ type controller struct {
 	events     *events
 	records    *records
 
-	epoch atomic.Int64 // 1 + the epoch, which numbers the leaders' terms; 0 if this replica is not the leader
+	epochPlusOne atomic.Int64 // the epoch numbers the leaders' terms; 1 is added so that 0 can mean that this replica does not lead
 }
 
-func newController(c *commandLine, cluster *rest.Config, log *slog.Logger) (*controller, error) {
+func newController(settings *commandLine, cluster *rest.Config, log *slog.Logger) (*controller, error) {
 	cluster = rest.CopyConfig(cluster)
-	reader, err := wanip.NewReader(wanip.ReaderConfig{Client: cluster, Namespace: c.Namespace, Name: c.ConfigMap, Logger: log})
+	reader, err := wanip.NewReader(wanip.ReaderConfig{
+		Client: cluster, Namespace: settings.Namespace, Name: settings.ConfigMap, Logger: log,
+	})
 	if err != nil {
 		return nil, err
 	}
 	cluster.ContentType = "application/json"
-	cluster.Timeout = c.RenewDeadline / 2 // leaves time for a second attempt before the Lease must be renewed
+	cluster.Timeout = settings.RenewDeadline / 2 // leaves time for a second attempt before the Lease must be renewed
 	core, err := coreclient.NewForConfig(cluster)
 	if err != nil {
 		return nil, err
@@ -57,31 +59,32 @@ func newController(c *commandLine, cluster *rest.Config, log *slog.Logger) (*con
 		return nil, err
 	}
 
-	plans, err := c.Detect.Plans(objects{core})
+	plans, err := settings.Detect.Plans(objects{core})
 	if err != nil {
 		return nil, err
 	}
-	queries, err := c.Records.queries()
+	queries, err := settings.Records.queries()
 	if err != nil {
 		return nil, err
 	}
 
 	p := &controller{
-		settings: c, log: log, reader: reader,
-		configMaps: core.ConfigMaps(c.Namespace),
+		settings: settings, log: log, reader: reader,
+		configMaps: core.ConfigMaps(settings.Namespace),
 		registry:   prometheus.NewRegistry(), records: &records{queries: queries},
 	}
 	p.election = election.New(election.Config{
-		Leases: leases.Leases(c.Namespace), Name: c.Lease, Identity: c.Identity, Times: c.Election, Lead: p.lead, Log: log,
+		Leases: leases.Leases(settings.Namespace), Name: settings.Lease, Identity: settings.Identity,
+		Times: settings.Election, Lead: p.lead, Log: log,
 	})
 	p.metrics = newMetrics(p.registry)
 	p.history = newHistory()
-	if c.Events {
+	if settings.Events {
 		client, err := eventsclient.NewForConfig(cluster)
 		if err != nil {
 			return nil, err
 		}
-		p.events = newEvents(client.Events(c.Namespace), p.configMaps, c, p.metrics, log)
+		p.events = newEvents(client.Events(settings.Namespace), p.configMaps, settings, p.metrics, log)
 	}
 	for _, plan := range plans {
 		p.detectors = append(p.detectors, detect.New(plan, p.observe))
@@ -123,7 +126,7 @@ func (p *controller) run(ctx context.Context) error {
 	return serveErr
 }
 
-func (p *controller) leading() bool { return p.epoch.Load() > 0 }
+func (p *controller) leading() bool { return p.epochPlusOne.Load() > 0 }
 
 // observe records a lookup in the metrics, and in the history if it failed. handleReport adds successful lookups to the history, because
 // only the comparison with other sources shows whether an address is right.

@@ -22,10 +22,10 @@ import (
 )
 
 const (
-	siteIP  = "5.9.10.11"
-	otherIP = "5.9.10.12"
-	cm      = "configmaps/spokedns-wan-ip"
-	lease   = "leases/spokedns-ipcontroller"
+	siteIP       = "5.9.10.11"
+	otherIP      = "5.9.10.12"
+	configMapKey = "configmaps/spokedns-wan-ip"
+	leaseKey     = "leases/spokedns-ipcontroller"
 )
 
 // site simulates address providers on the Internet, and has an API server.
@@ -65,15 +65,14 @@ func newSite(t *testing.T) *site {
 }
 
 // reportAddress changes the address that all providers report, or only those in the index range [from, to).
-func (s *site) reportAddress(a string, providers ...int) {
-	from, to := 0, len(s.providers)
-	if len(providers) > 0 {
-		from, to = providers[0], providers[1]
+func (s *site) reportAddress(a string, indexRange ...int) {
+	providers := s.providers
+	if len(indexRange) > 0 {
+		from, to := indexRange[0], indexRange[1]
+		providers = providers[from:to]
 	}
-	for i, o := range s.providers {
-		if from <= i && i < to {
-			o.Say(netip.MustParseAddr(a))
-		}
+	for _, o := range providers {
+		o.Say(netip.MustParseAddr(a))
 	}
 }
 
@@ -136,18 +135,18 @@ func (s *site) waitFor(what string, condition func() bool) {
 	limit := time.Now().Add(20 * time.Second)
 	for !condition() {
 		if time.Now().After(limit) {
-			s.t.Fatalf("timeout while waiting for: %s\n%v\n%v", what, s.api.object(cm), s.api.object(lease))
+			s.t.Fatalf("timeout while waiting for: %s\n%v\n%v", what, s.api.object(configMapKey), s.api.object(leaseKey))
 		}
 		time.Sleep(10 * time.Millisecond)
 	}
 }
 
 func (s *site) published(a string) func() bool {
-	return func() bool { return valueAt(s.api.object(cm), "data", "ipv4") == a }
+	return func() bool { return valueAt(s.api.object(configMapKey), "data", "ipv4") == a }
 }
 
 func (s *site) holder() string {
-	h, _ := valueAt(s.api.object(lease), "spec", "holderIdentity").(string)
+	h, _ := valueAt(s.api.object(leaseKey), "spec", "holderIdentity").(string)
 	return h
 }
 
@@ -199,7 +198,9 @@ func TestLeaderAndFollower(t *testing.T) {
 		Poll   time.Time      `json:"poll_date"`
 	}
 	err := json.Unmarshal([]byte(b.body("/raw")), &raw)
-	if err != nil || !raw.WAN.Usable || raw.WAN.IP != otherIP || raw.Record == nil || raw.Poll.IsZero() {
+	hasNewAddress := raw.WAN.Usable && raw.WAN.IP == otherIP
+	isComplete := raw.Record != nil && !raw.Poll.IsZero()
+	if err != nil || !hasNewAddress || !isComplete {
 		t.Errorf("%v: %+v", err, raw)
 	}
 }
@@ -220,7 +221,7 @@ func TestShutdownReleasesTheLease(t *testing.T) {
 	}
 	s.start("b")
 	s.waitFor("b writes", func() bool {
-		return valueAt(s.api.object(cm), "metadata", "annotations", "wan.spokedns.io/holder") == "b"
+		return valueAt(s.api.object(configMapKey), "metadata", "annotations", "wan.spokedns.io/holder") == "b"
 	})
 }
 
@@ -231,7 +232,7 @@ func TestDisconnectedLeaderIsReplaced(t *testing.T) {
 	s.waitFor("published", s.published(siteIP))
 	b := s.start("b")
 
-	s.api.set(func() { s.api.unanswered["a"] = true })
+	s.api.withLock(func() { s.api.unanswered["a"] = true })
 	s.waitFor("b leads", b.leading)
 	if a.leading() {
 		t.Error("both replicas lead")
@@ -239,15 +240,15 @@ func TestDisconnectedLeaderIsReplaced(t *testing.T) {
 	s.reportAddress(otherIP)
 	s.waitFor("b writes the change", s.published(otherIP))
 
-	s.api.set(func() { s.api.unanswered["a"] = false })
+	s.api.withLock(func() { s.api.unanswered["a"] = false })
 	s.waitFor("a follows", func() bool { return strings.Contains(a.body("/raw"), otherIP) })
 	if s.holder() != "b" {
 		t.Errorf("%q has the lease", s.holder())
 	}
 	s.api.mu.Lock()
 	defer s.api.mu.Unlock()
-	if text := strings.Join(s.api.writers, ""); strings.Contains(text, "ba") {
-		t.Errorf("a wrote after b: %s", text)
+	if writers := strings.Join(s.api.writers, ""); strings.Contains(writers, "ba") {
+		t.Errorf("a wrote after b: %s", writers)
 	}
 }
 
@@ -255,15 +256,15 @@ func TestUnavailableAPIServer(t *testing.T) {
 	s := newSite(t)
 	a := s.start("a")
 	s.waitFor("published", s.published(siteIP))
-	epoch := a.epoch.Load()
+	epoch := a.epochPlusOne.Load()
 
-	s.api.set(func() { s.api.down = true })
+	s.api.withLock(func() { s.api.down = true })
 	s.waitFor("a stops leading", func() bool { return !a.leading() })
 	s.reportAddress(otherIP)
-	s.api.set(func() { s.api.down = false })
+	s.api.withLock(func() { s.api.down = false })
 	s.waitFor("a leads again, and writes", s.published(otherIP))
-	if a.epoch.Load() <= epoch {
-		t.Errorf("epoch %d after %d", a.epoch.Load(), epoch)
+	if a.epochPlusOne.Load() <= epoch {
+		t.Errorf("epoch %d after %d", a.epochPlusOne.Load(), epoch)
 	}
 }
 
@@ -273,14 +274,15 @@ func TestLostLease(t *testing.T) {
 	a := s.start("a")
 	s.waitFor("published", s.published(siteIP))
 
-	takenOver := s.api.object(lease)
+	const otherEpoch = 40
+	takenOver := s.api.object(leaseKey)
 	spec := takenOver["spec"].(map[string]any)
 	spec["holderIdentity"] = "other"
-	spec["leaseTransitions"] = 40
-	s.api.put(lease, takenOver)
+	spec["leaseTransitions"] = otherEpoch
+	s.api.put(leaseKey, takenOver)
 	s.waitFor("a stops leading", func() bool { return !a.leading() })
 	s.waitFor("a leads again when the other holder does not renew the Lease", a.leading)
-	if e := a.epoch.Load() - 1; e <= 40 {
+	if e := a.epochPlusOne.Load() - 1; e <= otherEpoch {
 		t.Errorf("epoch %d", e)
 	}
 	s.reportAddress(otherIP)
@@ -293,20 +295,22 @@ func TestDeletedLease(t *testing.T) {
 	a := s.start("a")
 	s.waitFor("published", s.published(siteIP))
 
-	high := s.api.object(lease)
-	high["spec"].(map[string]any)["leaseTransitions"] = 70
+	const transitions = 70
+	const epochOfA = transitions + 1
+	high := s.api.object(leaseKey)
+	high["spec"].(map[string]any)["leaseTransitions"] = transitions
 	high["spec"].(map[string]any)["holderIdentity"] = ""
-	s.api.put(lease, high)
-	s.waitFor("a has a high epoch", func() bool { return a.epoch.Load() > 70 })
+	s.api.put(leaseKey, high)
+	s.waitFor("a has a high epoch", func() bool { return a.epochPlusOne.Load() > transitions })
 	s.waitFor("a has written the epoch", func() bool {
-		return valueAt(s.api.object(cm), "metadata", "annotations", "wan.spokedns.io/epoch") == fmt.Sprint(a.epoch.Load()-1)
+		return valueAt(s.api.object(configMapKey), "metadata", "annotations", "wan.spokedns.io/epoch") == fmt.Sprint(a.epochPlusOne.Load()-1)
 	})
 
 	a.end()
 	<-a.done
-	s.api.remove(lease)
+	s.api.remove(leaseKey)
 	b := s.start("b")
-	s.waitFor("b leads with a higher epoch", func() bool { return b.epoch.Load() > 72 })
+	s.waitFor("b leads with a higher epoch", func() bool { return b.epochPlusOne.Load()-1 > epochOfA })
 	s.reportAddress(otherIP)
 	s.waitFor("b writes", s.published(otherIP))
 }
@@ -315,11 +319,11 @@ func TestChangedConfigMapIsRestored(t *testing.T) {
 	s := newSite(t)
 	s.start("a")
 	s.waitFor("published", s.published(siteIP))
-	s.api.remove(cm)
+	s.api.remove(configMapKey)
 	s.waitFor("created again", s.published(siteIP))
-	edited := s.api.object(cm)
+	edited := s.api.object(configMapKey)
 	edited["data"].(map[string]any)["ipv4"] = "9.9.9.9"
-	s.api.put(cm, edited)
+	s.api.put(configMapKey, edited)
 	s.waitFor("restored", s.published(siteIP))
 }
 
@@ -328,13 +332,13 @@ func TestWithoutQuorum(t *testing.T) {
 	s := newSite(t)
 	a := s.start("a")
 	s.waitFor("published", s.published(siteIP))
-	s.reportAddress(otherIP, 0, 2)
-	s.waitFor("ambiguous", func() bool { return valueAt(s.api.object(cm), "data", "ipv4_status") == "Ambiguous" })
+	s.reportAddress(otherIP, 0, 2) // the first two providers
+	s.waitFor("ambiguous", func() bool { return valueAt(s.api.object(configMapKey), "data", "ipv4_status") == "Ambiguous" })
 	if !s.published(siteIP)() {
-		t.Errorf("published %v", s.api.object(cm))
+		t.Errorf("published %v", s.api.object(configMapKey))
 	}
 	s.reportAddress(siteIP)
-	s.waitFor("verified again", func() bool { return valueAt(s.api.object(cm), "data", "ipv4_status") == "Verified" })
+	s.waitFor("verified again", func() bool { return valueAt(s.api.object(configMapKey), "data", "ipv4_status") == "Verified" })
 	if !strings.Contains(a.body("/metrics"), `spokedns_wan_ip_rounds_total{family="ipv4",status="Ambiguous"}`) {
 		t.Error("no metric for the round")
 	}

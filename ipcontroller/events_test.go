@@ -12,7 +12,7 @@ func (s *site) eventCount(reason string) (n int) {
 	s.api.mu.Lock()
 	defer s.api.mu.Unlock()
 	for _, e := range s.api.events {
-		regardsConfigMap := valueAt(e, "regarding", "name") == "spokedns-wan-ip" && valueAt(e, "regarding", "uid") == "uid-of-"+cm
+		regardsConfigMap := valueAt(e, "regarding", "name") == "spokedns-wan-ip" && valueAt(e, "regarding", "uid") == "uid-of-"+configMapKey
 		if e["reason"] == reason && regardsConfigMap {
 			n++
 		}

@@ -56,7 +56,9 @@ func markOf(reported, expected netip.Addr) page.Mark {
 // reference returns the address with which the answers of a round are compared. If the providers agree on a new address, it returns the new
 // address, which is published only after another round.
 func reference(status wanip.Status, votes wanip.Votes, published netip.Addr) netip.Addr {
-	if status == wanip.Ambiguous || votes.Agree < min(3, votes.Asked/2+1) { // the lowest valid value of --need
+	majority := votes.Asked/2 + 1
+	minQuorum := min(3, majority) // the lowest valid value of --need
+	if status == wanip.Ambiguous || votes.Agree < minQuorum {
 		return published
 	}
 	providers := map[netip.Addr]map[string]bool{}
@@ -102,7 +104,8 @@ func (h *history) addMark(family wanip.Family, name string, at time.Time, mark p
 	if replacesMark(mark, h.marks[key][cell]) {
 		h.marks[key][cell] = mark
 	}
-	maps.DeleteFunc(h.marks[key], func(c int64, _ page.Mark) bool { return c <= cell-cells })
+	dayBefore := cell - cells
+	maps.DeleteFunc(h.marks[key], func(c int64, _ page.Mark) bool { return c <= dayBefore })
 }
 
 // cellOf returns the number of the cell that contains a time.

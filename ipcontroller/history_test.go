@@ -49,6 +49,7 @@ func TestMarksOfARound(t *testing.T) {
 	published := netip.MustParseAddr(siteIP)
 	addresses := map[rune]netip.Addr{'o': published, 'n': netip.MustParseAddr(otherIP)}
 	letters := map[page.Mark]string{page.Good: "+", page.Other: "x", page.Bad: "-"}
+	// Keys and values have one letter for each provider: its answer, and its expected mark.
 	for answers, want := range map[string]string{ // o: the old address, n: a new one, -: none
 		"ooooo": "+++++", "nnnnn": "+++++", "nnn--": "+++--", "n": "+",
 		"oooon": "++++x", "onnnn": "x++++", "n----": "x----", "nn---": "xx---", "nnnoo": "xxx++", "ooonn": "+++xx",
@@ -66,7 +67,9 @@ func TestMarksOfARound(t *testing.T) {
 		}
 
 		decision := detect.Agree(r.Answers, published, detect.Rules{Family: detect.IPv4, Need: min(3, len(answers))})
-		_, r.Decision = detect.Confirming{Current: published}.Next(decision, 2, netip.Addr{})
+		const rounds = 2
+		var noRouter netip.Addr
+		_, r.Decision = detect.Confirming{Current: published}.Next(decision, rounds, noRouter)
 		leader.addReport(r)
 		other.addFinding(detect.IPv4, wanip.Finding{Addr: published, Status: r.Status, Votes: r.WAN().Votes, VerifiedAt: now})
 

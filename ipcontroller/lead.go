@@ -31,8 +31,8 @@ func (p *controller) lead(ctx context.Context, epoch int64) error {
 		ConfigMaps: p.configMaps, Name: p.settings.ConfigMap, Leader: self, Families: families, Logger: p.log,
 	})
 
-	p.epoch.Store(epoch + 1)
-	defer p.epoch.Store(0)
+	p.epochPlusOne.Store(epoch + 1)
+	defer p.epochPlusOne.Store(0)
 	previous, err := p.claim(ctx, writer)
 	if err != nil {
 		return err

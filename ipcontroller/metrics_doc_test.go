@@ -50,7 +50,8 @@ func TestDocumentedMetrics(t *testing.T) {
 			}
 		}
 	}
-	if seen < 10 {
+	const minWithValues = 10 // shows that the loop has compared something
+	if seen < minWithValues {
 		t.Errorf("only %d metrics have values", seen)
 	}
 }
@@ -68,7 +69,7 @@ func TestMetricsOfESDDNS(t *testing.T) {
 		"endpoint_requests_total{method,endpoint,status}", "configmap_reads", "configmap_read_failures", "fallback_detections",
 		"stale_ip_warnings",
 	} {
-		tableRow := regexp.MustCompile("(?m)^\\| (`[^`]*`, )?`" + regexp.QuoteMeta(name) + "`")
+		tableRow := regexp.MustCompile("(?m)^\\| (`[^`]*`, )?`" + regexp.QuoteMeta(name) + "`") // first or second name in the first column
 		if !tableRow.MatchString(old) {
 			t.Errorf("docs/moving.md has no line for %s", name)
 		}
@@ -77,8 +78,8 @@ func TestMetricsOfESDDNS(t *testing.T) {
 	known := map[string][]string{}
 	for _, heading := range []string{"## The webhook", "## The ipcontroller"} {
 		labels, _ := metricsdoc.Explained(metricsdoc.Section(t, metricsPage, heading))
-		for name, of := range labels {
-			known[name] = append(known[name], of...)
+		for name, ofMetric := range labels {
+			known[name] = append(known[name], ofMetric...)
 		}
 	}
 	text := metricsdoc.Section(t, metricsPage, "## The webhook") +
@@ -100,7 +101,8 @@ func TestMetricsOfESDDNS(t *testing.T) {
 			}
 		}
 	}
-	if len(used) < 60 {
+	const minUses = 60 // shows that the pattern still matches the pages
+	if len(used) < minUses {
 		t.Errorf("only %d names found", len(used))
 	}
 }
@@ -122,7 +124,8 @@ func TestMetricsOfTheWebhook(t *testing.T) {
 		}
 		return err
 	})
-	if err != nil || len(labels) < 15 || len(missing) > 0 {
+	const minDocumented = 15 // shows that the tables were read
+	if err != nil || len(labels) < minDocumented || len(missing) > 0 {
 		t.Errorf("%d metrics are documented, and the code lacks %q (%v)", len(labels), slices.Collect(maps.Keys(missing)), err)
 	}
 }

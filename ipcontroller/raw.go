@@ -85,13 +85,13 @@ func rawOf(s wanip.Snapshot, family wanip.Family, now time.Time) rawFamily {
 	if out.Usable {
 		out.IP = new(reading.Addr.String())
 		out.At = new(reading.At.UTC())
-		out.Age = new(math.Round(now.Sub(reading.At).Seconds()*10) / 10)
+		out.Age = new(math.Round(now.Sub(reading.At).Seconds()*10) / 10) // rounded to tenths of a second
 	}
 	return out
 }
 
 func rawRecordsOf(records []page.Record) (out rawRecords) {
-	inSync := map[page.Mark]*bool{page.Good: new(true), page.Other: new(false)}
+	inSync := map[page.Mark]*bool{page.Good: new(true), page.Other: new(false)} // nil for an unknown mark
 	for i, r := range records {
 		addrs := append([]netip.Addr{}, r.Addrs...) // [] in JSON if there are none, not null
 		out.Names = append(out.Names, rawRecord{Name: r.Name, Server: r.Server, InSync: inSync[r.Mark], Addrs: addrs, Problem: r.Why})

@@ -138,12 +138,15 @@ func compare(r page.Record, responses map[wanip.Family]lookup, site wanip.Snapsh
 	}
 
 	switch {
-	case unknown && !wrong:
+	case wrong:
+		r.Mark = page.Other
+		r.Why = ""
+	case unknown:
 		r.Mark = ""
-	case right && !wrong:
+	case right:
 		r.Mark = page.Good
 		r.Why = ""
-	default:
+	default: // the name has no address
 		r.Mark = page.Other
 		r.Why = ""
 	}

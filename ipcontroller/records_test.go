@@ -33,7 +33,8 @@ func nameServer(t *testing.T, answer func(m *dns.Msg, q dns.Question, tcp bool))
 		s.Handler = dns.HandlerFunc(func(w dns.ResponseWriter, r *dns.Msg) {
 			m := new(dns.Msg).SetReply(r)
 			m.Authoritative = true
-			answer(m, r.Question[0], s.Listener != nil)
+			overTCP := s.Listener != nil
+			answer(m, r.Question[0], overTCP)
 			_ = w.WriteMsg(m)
 		})
 		started := make(chan struct{})
@@ -237,7 +238,14 @@ func TestWrongRecordSettings(t *testing.T) {
 	}
 
 	all, err := recordFlags{Names: []string{"a.example.org", "b.example.org"}, NameServers: []string{"127.0.0.1", "[::1]:5353"}}.queries()
-	if err != nil || len(all) != 4 || all[0].Server != "127.0.0.1:53" || all[3].Server != "[::1]:5353" || all[3].Name != "b.example.org" {
-		t.Errorf("%+v, %v", all, err)
+	if err != nil || len(all) != 4 {
+		t.Fatalf("%+v, %v; want each name at each server", all, err)
+	}
+	first, last := all[0], all[3]
+	if first.Server != "127.0.0.1:53" {
+		t.Errorf("the first query is %+v, want the default port", first)
+	}
+	if last.Server != "[::1]:5353" || last.Name != "b.example.org" {
+		t.Errorf("the last query is %+v", last)
 	}
 }

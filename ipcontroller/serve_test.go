@@ -165,7 +165,8 @@ func TestRawIsCompatibleWithESDDNS(t *testing.T) {
 	s.waitFor("known", func() bool { return valueAt(raw(), "wan_ip_state", "usable") == true })
 	after := raw()
 	date := valueAt(after, "poll_date")
-	if valueAt(after, "wan_ip_state", "IP") != siteIP || date == nil || date != valueAt(after, "wan_ip_state", "confirmed_at") {
+	hasDateOfConfirmation := date != nil && date == valueAt(after, "wan_ip_state", "confirmed_at")
+	if valueAt(after, "wan_ip_state", "IP") != siteIP || !hasDateOfConfirmation {
 		t.Errorf("after: %v", after)
 	}
 	if age, ok := valueAt(after, "wan_ip_state", "age_seconds").(float64); !ok || age < 0 {

@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"net/http"
+	"net/netip"
 	"strings"
 	"testing"
 )
@@ -12,7 +13,7 @@ func TestPageOfEveryReplica(t *testing.T) {
 	a, b := s.start("a"), s.start("b")
 	s.waitFor("published", s.published(siteIP))
 	s.providers[2].AnswerHTTP(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `<script>alert(1)</script>`) })
-	s.reportAddress(otherIP, 4, 5)
+	s.providers[4].Say(netip.MustParseAddr(otherIP))
 	for _, r := range []*replica{a, b} {
 		s.waitFor("the address", func() bool { return strings.Contains(r.body("/"), `<p class="addr">`+siteIP) })
 		code, body := r.get("/")
