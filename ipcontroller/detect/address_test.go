@@ -64,7 +64,7 @@ func TestParse(t *testing.T) {
 		if got := KindOf(err); got != tt.want {
 			t.Errorf("%q as %s: %v %v, want %q", tt.text, tt.family, a, err, tt.want)
 		}
-		if (err == nil) != a.IsValid() {
+		if wantAddress := err == nil; a.IsValid() != wantAddress {
 			t.Errorf("%q as %s: want either an address or an error: %v, %v", tt.text, tt.family, a, err)
 		}
 	}
@@ -114,7 +114,7 @@ func FuzzParse(f *testing.F) {
 func FuzzReaders(f *testing.F) {
 	f.Add([]byte("h=x\nip=93.184.215.14\n"))
 	f.Add([]byte(`{"ip":"93.184.215.14"}`))
-	f.Add([]byte{0, 128, 0, 0, 0, 0, 0, 1, 93, 184, 215, 14})
+	f.Add([]byte{0, 128, 0, 0, 0, 0, 0, 1, 93, 184, 215, 14}) // a NAT-PMP response
 	f.Add([]byte("<s:Envelope xmlns:s=\"x\"><s:Body></s:Body></s:Envelope>"))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		type result struct {
@@ -136,11 +136,11 @@ func FuzzReaders(f *testing.F) {
 
 		a, err = readSOAP(string(b))
 		fromRouters = append(fromRouters, result{a, err})
-		if len(b) >= 8 {
+		if len(b) >= natPMPHeaderSize {
 			a, err = readNATPMP(b)
 			fromRouters = append(fromRouters, result{a, err})
 		}
-		if len(b) >= 60 {
+		if len(b) >= pcpMapSize {
 			a, err = readPCP(b)
 			fromRouters = append(fromRouters, result{a, err})
 		}

@@ -271,7 +271,7 @@ func TestTwoOfFiveProvidersCannotVerifyAWrongAddress(t *testing.T) {
 		previous := addr("5.9.10.12")
 		d := detect.Agree(answers, previous, detect.Rules{Family: detect.IPv4, Need: 3})
 		want := detect.Verified
-		twoAgreeOnWrongAddress := count[reported[1]] == 2 || count[reported[2]] == 2
+		twoAgreeOnWrongAddress := count["8.26.56.26"] == 2 || count["8.26.56.27"] == 2
 		switch {
 		case twoAgreeOnWrongAddress:
 			want = detect.Holding
@@ -292,7 +292,12 @@ func TestTwoOfFiveProvidersCannotVerifyAWrongAddress(t *testing.T) {
 			verified++
 		}
 	}
-	if rounds != 32+5*3*16+10*9*8 || verified == 0 {
+	const ( // choices of the wrong providers, times their 3 answers each, times the 2 answers of each other provider
+		noneWrong = 2 * 2 * 2 * 2 * 2
+		oneWrong  = 5 * 3 * (2 * 2 * 2 * 2)
+		twoWrong  = 10 * (3 * 3) * (2 * 2 * 2)
+	)
+	if rounds != noneWrong+oneWrong+twoWrong || verified == 0 {
 		t.Errorf("%d rounds, %d verified: some were left out", rounds, verified)
 	}
 }

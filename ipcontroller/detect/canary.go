@@ -33,14 +33,14 @@ func (w *watch) nextCanaryTime(now time.Time) time.Time {
 func (s *source) fit(now time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.breaker.open(now) == 0 && !s.differs && s.failed < maxFailures
+	return s.breaker.remainingPause(now) == 0 && !s.differs && s.failed < maxFailures
 }
 
 // paused reports whether a source must not be queried now.
 func (s *source) paused(now time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.breaker.open(now) > 0
+	return s.breaker.remainingPause(now) > 0
 }
 
 // sendCanary queries a single source, to check whether the address is still the same. If it differs, a round starts at once. A canary alone
@@ -129,7 +129,8 @@ func (w *watch) nextWithBudget(now time.Time, isEligible func(*source) bool) (_ 
 
 // routerConfirms reports whether the latest answer of the router is recent and has the published address.
 func (w *watch) routerConfirms(now time.Time) bool {
-	return w.routerAnswer.Addr == w.state.Current && now.Sub(w.routerAnswer.At) <= 3*w.plan.RouterEvery
+	maxAge := 3 * w.plan.RouterEvery
+	return w.routerAnswer.Addr == w.state.Current && now.Sub(w.routerAnswer.At) <= maxAge
 }
 
 // askRouter queries the router. That needs no external query, so it is done more often than other canaries.
@@ -163,12 +164,13 @@ func (w *watch) interruptible(action func(context.Context)) func(context.Context
 		moved := make(chan Answer, 1)
 		go func() {
 			defer close(moved)
-			for ; sleep.For(ctx, wait) == nil; wait = w.plan.RouterEvery {
+			for sleep.For(ctx, wait) == nil {
 				if a := w.lookUpRouter(ctx); a.Err == nil && a.Addr != before {
 					moved <- a
 					cancel()
 					return
 				}
+				wait = w.plan.RouterEvery
 			}
 		}()
 		action(ctx)
@@ -199,8 +201,8 @@ func (w *watch) noteRouter(a Answer) {
 	moved := w.routerAddr.IsValid() && a.Addr != w.routerAddr
 	w.routerAddr = a.Addr
 	// If the router's address is not public, a change only shows that the site's address may have changed, too.
-	fresh := check(a.Addr, w.plan.Family) == nil && a.Addr != w.triedAddr
-	suggestsChange := fresh || moved
+	isUntriedPublic := check(a.Addr, w.plan.Family) == nil && a.Addr != w.triedAddr
+	suggestsChange := isUntriedPublic || moved
 	if a.Addr != w.state.Current && suggestsChange && !w.state.Waiting() {
 		w.triedAddr = a.Addr
 		w.roundNow()

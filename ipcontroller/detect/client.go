@@ -89,10 +89,12 @@ func refusal(resp *http.Response, now time.Time) error {
 // retryAfter parses the Retry-After header (RFC 9110, section 10.2.3), which contains seconds or a date.
 func retryAfter(header string, now time.Time) (time.Duration, bool) {
 	if s, err := strconv.ParseInt(header, 10, 64); err == nil && s >= 0 {
-		return time.Duration(min(s, int64(longestPause/time.Second))) * time.Second, true
+		const maxSeconds = int64(longestPause / time.Second)
+		return time.Duration(min(s, maxSeconds)) * time.Second, true
 	}
 	if at, err := http.ParseTime(header); err == nil {
-		return min(max(at.Sub(now), 0), longestPause), true
+		remaining := max(at.Sub(now), 0)
+		return min(remaining, longestPause), true
 	}
 	return 0, false
 }

@@ -59,10 +59,10 @@ type Cluster interface {
 type settingErrors []error
 
 // add adds an error with the field, its value and what would be valid.
-func (w *settingErrors) add(field, value, want string) {
+func (errs *settingErrors) add(field, value, want string) {
 	if value == "" {
-		*w = append(*w, fmt.Errorf("%s: %s", field, want))
+		*errs = append(*errs, fmt.Errorf("%s: %s", field, want))
 		return
 	}
-	*w = append(*w, fmt.Errorf("%s: %q: %s", field, secret.Shown(field, value), want))
+	*errs = append(*errs, fmt.Errorf("%s: %q: %s", field, secret.Shown(field, value), want))
 }

@@ -48,7 +48,9 @@ func TestDefaultsUseFiveProviders(t *testing.T) {
 			vias[s.Identity().Via] = true
 		}
 		want := map[string]bool{"cloudflare": true, "google": true, "cisco": true, "amazon": true, "ipify": true}
-		if p.Family != family || !cmp.Equal(providers, want) || len(p.Sources) != 5 || len(vias) != 3 {
+		hasDefaultSources := cmp.Equal(providers, want) && len(p.Sources) == 5
+		usesAllProtocols := len(vias) == 3 // HTTPS, DNS and STUN
+		if p.Family != family || !hasDefaultSources || !usesAllProtocols {
 			t.Errorf("%s: %v", family, providers)
 		}
 		hasDefaultQuorum := p.Need == 3 && p.Rounds == 2
@@ -87,8 +89,8 @@ func TestTheSettingsAreFlagsToo(t *testing.T) {
 
 func TestModes(t *testing.T) {
 	const text = `
-ipv4: {mode: %4}
-ipv6: {mode: %6}
+ipv4: {mode: IPV4_MODE}
+ipv6: {mode: IPV6_MODE}
 `
 	for _, tt := range []struct {
 		v4, v6 string
@@ -102,7 +104,7 @@ ipv6: {mode: %6}
 		{"off", "prefix, interface: lo, hostID: '::53'", []string{""}},
 	} {
 		var c detect.Config
-		settings := strings.NewReplacer("%4", tt.v4, "%6", tt.v6).Replace(text)
+		settings := strings.NewReplacer("IPV4_MODE", tt.v4, "IPV6_MODE", tt.v6).Replace(text)
 		if err := yaml.UnmarshalWithOptions([]byte(settings), &c, yaml.Strict()); err != nil {
 			t.Fatal(err)
 		}
@@ -285,7 +287,7 @@ func TestQuorumOfRealServersWithWrongAnswers(t *testing.T) {
 		0: detect.Verified, 1: detect.Verified, 2: detect.Ambiguous, 3: detect.Ambiguous, 4: detect.Verified, 5: detect.Verified,
 	}
 	for wrongProviders, want := range statusByWrongProviders {
-		for shift := range 5 {
+		for shift := range 5 { // rotates which providers are wrong
 			for i, o := range fakes {
 				o.Say(addr(siteIPv4))
 				if (i+shift)%5 < wrongProviders {
@@ -305,11 +307,11 @@ func TestQuorumOfRealServersWithWrongAnswers(t *testing.T) {
 
 // A source that is only reachable over the other family is valid, but reported by Doubts.
 func TestDoubts(t *testing.T) {
-	four := detect.FamilyConfig{Sources: []string{
+	ipv4 := detect.FamilyConfig{Sources: []string{
 		"a=https://a.example/", "f=stun://[2606:4700::1]:3478", "g=dns+udp://192.0.2.1#myaddr.example",
 	}}
-	six := detect.FamilyConfig{Mode: "echo", Sources: []string{"x=https://192.0.2.1/", "y=https://[2606:4700::1]/"}}
-	got := fmt.Sprint(detect.Config{IPv4: four}.Doubts(), detect.Config{IPv6: six}.Doubts())
+	ipv6 := detect.FamilyConfig{Mode: "echo", Sources: []string{"x=https://192.0.2.1/", "y=https://[2606:4700::1]/"}}
+	got := fmt.Sprint(detect.Config{IPv4: ipv4}.Doubts(), detect.Config{IPv6: ipv6}.Doubts())
 	want := `[ipv4.sources[1]: "f=stun://[2606:4700::1]:3478": never answers, because 2606:4700::1 is no address of ipv4; ` +
 		`must be a host name, or such an address] ` +
 		`[ipv6.sources[0]: "x=https://192.0.2.1/": never answers, because 192.0.2.1 is no address of ipv6; ` +

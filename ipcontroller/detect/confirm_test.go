@@ -49,7 +49,8 @@ func TestConfirming(t *testing.T) {
 			case "x":
 				d = detect.Decision{Status: detect.Ambiguous, Addr: c.Current}
 			}
-			c, d = c.Next(d, 2, addrs[tt.router])
+			const requiredRounds = 2
+			c, d = c.Next(d, requiredRounds, addrs[tt.router])
 
 			letter := "."
 			for l, a := range addrs {
@@ -86,6 +87,7 @@ func TestConfirmingProperties(t *testing.T) {
 			c.Current = all[0]
 		}
 
+		// Verified is repeated, so that runs of verified rounds are common.
 		statuses := rapid.SampledFrom([]detect.Status{detect.Verified, detect.Verified, detect.Verified, detect.Holding, detect.Ambiguous})
 		consecutive := 0
 		var last netip.Addr

@@ -45,7 +45,9 @@ func TestPackageWanipAcceptsEveryReport(t *testing.T) {
 		}
 		if out.Quorum {
 			quorums++
-			if len(out.Votes.Sources) < 4 || out.Votes.Asked < 4 || out.Votes.Agree < 3 {
+			const need = 3
+			moreAskedThanNeeded := len(out.Votes.Sources) > need && out.Votes.Asked > need
+			if !moreAskedThanNeeded || out.Votes.Agree < need {
 				t.Errorf("%s: votes %+v", r.At, out.Votes)
 			}
 		}
@@ -88,18 +90,19 @@ func TestThePrefixIsReported(t *testing.T) {
 		// The providers see different temporary addresses with the same prefix, and agree.
 		for i, s := range p.Sources {
 			seen := netip.MustParsePrefix("2606:2800:21f:cb00::/60").Addr().As16()
-			seen[15] = byte(i + 1)
+			seen[len(seen)-1] = byte(i + 1)
 			p.Sources[i] = &detect.HostID{Source: &detect.Static{ID: s.Identity(), Addr: netip.AddrFrom16(seen)}, Bits: 60, Host: addr("::53")}
 		}
 
 		ctx, cancel := context.WithCancel(t.Context())
 		var last wanip.Report
 		go detect.New(p, nil).Run(ctx, detect.Start{}, func(r detect.Report) { last = r.WAN() })
-		time.Sleep(6 * time.Second)
+		time.Sleep(6 * time.Second) // two rounds
 		cancel()
 		synctest.Wait()
-		if last.Status != wanip.Verified || last.Addr != addr("2606:2800:21f:cb00::53") || last.Mode != wanip.ModePrefixHostID ||
-			last.Prefix.String() != "2606:2800:21f:cb00::/60" {
+		hasAddress := last.Status == wanip.Verified && last.Addr == addr("2606:2800:21f:cb00::53")
+		hasPrefix := last.Mode == wanip.ModePrefixHostID && last.Prefix.String() == "2606:2800:21f:cb00::/60"
+		if !hasAddress || !hasPrefix {
 			t.Errorf("got %+v", last)
 		}
 	})

@@ -75,7 +75,7 @@ func (d *Detector) States() []State {
 	for _, s := range d.allSources() {
 		s.mu.Lock()
 		st := State{Source: s.Identity(), Last: s.last, Failed: s.failed, Differs: s.differs}
-		if s.breaker.open(time.Now()) > 0 {
+		if s.breaker.remainingPause(time.Now()) > 0 {
 			st.Suspended = s.breaker.until
 		}
 		s.mu.Unlock()
@@ -95,7 +95,7 @@ func (d *Detector) allSources() []*source {
 // ask queries a source, unless the source is paused because of a rate limit.
 func (d *Detector) ask(ctx context.Context, s *source) Answer {
 	s.mu.Lock()
-	left := s.breaker.open(time.Now())
+	left := s.breaker.remainingPause(time.Now())
 	s.mu.Unlock()
 	if left > 0 {
 		return Answer{Source: s.Identity(), At: time.Now(), Err: &Error{Kind: Suspended, RetryAfter: left}}
@@ -105,9 +105,10 @@ func (d *Detector) ask(ctx context.Context, s *source) Answer {
 	s.mu.Lock()
 	s.last = a
 	s.breaker.note(a.Err, a.At)
-	s.failed++
 	if a.Err == nil {
 		s.failed = 0
+	} else {
+		s.failed++
 	}
 	s.mu.Unlock()
 
@@ -138,7 +139,7 @@ func (d *Detector) round(ctx context.Context, all []*source, known []Answer, hur
 		answers = append(answers, <-results)
 		outstanding := len(all) + len(known) - len(answers)
 		if hurry && d.settled(answers, outstanding) {
-			hurry = false
+			hurry = false // one timer is enough
 			timer := time.AfterFunc(grace, func() { cancelRest(errors.New("not needed: the others agree")) })
 			defer timer.Stop()
 		}
@@ -173,7 +174,8 @@ func (d *Detector) markDissenters(decision Decision) {
 func (d *Detector) Settle(ctx context.Context) (decision Decision) {
 	var c Confirming
 	for range 2 * d.plan.Rounds { // if the results still differ after this many rounds, more will not help
-		answers := d.round(ctx, d.allSources(), nil, true)
+		const hurry = true
+		answers := d.round(ctx, d.allSources(), nil, hurry)
 		if d.plan.Static {
 			return d.fixed(answers)
 		}

@@ -14,15 +14,19 @@ func TestTheFirstAddressTakesTwoRounds(t *testing.T) {
 	w, fakes := newInternet(5)
 	run(t, w, plan(fakes), detect.Start{}, func(d *detect.Detector) {
 		time.Sleep(time.Second)
-		if r := w.last(); r.Status != detect.Holding || r.Addr.IsValid() || !r.Round || len(r.Answers) != 5 {
-			t.Errorf("after one round: %+v", r)
+		first := w.last()
+		awaitsConfirmation := first.Status == detect.Holding && !first.Addr.IsValid()
+		isFullRound := first.Round && len(first.Answers) == 5
+		if !awaitsConfirmation || !isFullRound {
+			t.Errorf("after one round: %+v", first)
 		}
 		time.Sleep(5 * time.Second)
-		if r := w.last(); r.Status != detect.Verified || r.Addr != addr(siteIPv4) || !r.Changed || len(r.Voters) != 5 {
+		if r := w.last(); !isVerifiedAs(r, siteIPv4) || !r.Changed || len(r.Voters) != 5 {
 			t.Errorf("after two rounds: %+v", r)
 		}
 		for _, s := range d.States() {
-			if s.Last.Addr != addr(siteIPv4) || s.Failed != 0 || s.Differs || !s.Suspended.IsZero() {
+			isHealthy := s.Failed == 0 && !s.Differs && s.Suspended.IsZero()
+			if s.Last.Addr != addr(siteIPv4) || !isHealthy {
 				t.Errorf("state: %+v", s)
 			}
 		}
@@ -43,11 +47,11 @@ func TestChangingAnInheritedAddressNeedsAnExtraRound(t *testing.T) {
 	w, fakes := newInternet(5)
 	run(t, w, plan(fakes), detect.Start{Addr: addr(otherIPv4), Inherited: true}, func(*detect.Detector) {
 		time.Sleep(7 * time.Second)
-		if r := w.last(); r.Addr != addr(otherIPv4) || r.Status != detect.Holding || len(w.since(time.Time{})) != 2 {
+		if r := w.last(); !isHoldingAt(r, otherIPv4) || len(w.since(time.Time{})) != 2 {
 			t.Errorf("after two rounds: %+v", r)
 		}
 		time.Sleep(3 * time.Second)
-		if r := w.last(); r.Addr != addr(siteIPv4) || r.Status != detect.Verified || r.Previous != addr(otherIPv4) {
+		if r := w.last(); !isVerifiedAs(r, siteIPv4) || r.Previous != addr(otherIPv4) {
 			t.Errorf("after three rounds: %+v", r)
 		}
 	})
@@ -76,16 +80,17 @@ func TestQuietDayStaysWithinTheBudget(t *testing.T) {
 	w.everyNth = 20
 	run(t, w, plan(fakes), detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) { time.Sleep(24 * time.Hour) })
 
-	all := w.hourlyPeak("")
-	t.Logf("%d queries in a day, at most %d in an hour", w.asked("", time.Time{}), all)
-	if all > 140 {
+	const minHourlyPerProvider, minHourly = 22, 110 // about 80 % of the budget
+	all := w.hourlyPeak(allProviders)
+	t.Logf("%d queries in a day, at most %d in an hour", w.asked(allProviders, time.Time{}), all)
+	if all > maxQueries {
 		t.Errorf("%d queries in an hour, want at most 140", all)
 	}
 	for _, f := range fakes {
-		if n := w.hourlyPeak(f.id.Operator); n > 28 {
+		if n := w.hourlyPeak(f.id.Operator); n > maxQueriesPerProvider {
 			t.Errorf("%d queries to %s in an hour, want at most 28", n, f.id.Operator)
 		}
-		if n := w.asked(f.id.Operator, time.Time{}); n < 24*22 {
+		if n := w.asked(f.id.Operator, time.Time{}); n < 24*minHourlyPerProvider {
 			t.Errorf("%d queries to %s in a day: the others get its share", n, f.id.Operator)
 		}
 	}
@@ -101,7 +106,7 @@ func TestQuietDayStaysWithinTheBudget(t *testing.T) {
 	}
 
 	// The Detector must also use the budget: without queries, it would never be exceeded.
-	if n := w.asked("", time.Time{}); n < 24*110 {
+	if n := w.asked(allProviders, time.Time{}); n < 24*minHourly {
 		t.Errorf("%d queries in a day: too few to detect changes quickly", n)
 	}
 
@@ -134,7 +139,7 @@ func TestWithARouterAChangeIsSeenAtOnce(t *testing.T) {
 		time.Sleep(3 * time.Hour)
 		from := time.Now()
 		time.Sleep(time.Hour)
-		if n := w.asked("", from) - w.asked("router", from); n > 25 {
+		if n := w.asked(allProviders, from) - w.asked("router", from); n > 25 {
 			t.Errorf("%d external queries in an hour, want the audits only", n)
 		}
 		lastReport := from
@@ -149,7 +154,7 @@ func TestWithARouterAChangeIsSeenAtOnce(t *testing.T) {
 			time.Sleep(10*time.Minute + 300*time.Millisecond)
 			w.set(next)
 			time.Sleep(2 * time.Second)
-			if r := w.last(); r.Addr != addr(next) || r.Status != detect.Verified {
+			if r := w.last(); !isVerifiedAs(r, next) {
 				t.Errorf("two seconds after the change: %+v", r)
 			}
 		}
@@ -170,6 +175,7 @@ func TestNewAddressIsDetectedRightAfterARouterOutage(t *testing.T) {
 		"no address since the start":        {err: disconnected, before: 0},
 		"no response":                       {err: silent, before: time.Minute},
 	} {
+		// With this uneven step, outages end at different times between two queries.
 		for outage := 4 * time.Second; outage < 2*time.Minute; outage += 2300 * time.Millisecond {
 			w, fakes := newInternet(5)
 			var down atomic.Bool
@@ -194,7 +200,7 @@ func TestNewAddressIsDetectedRightAfterARouterOutage(t *testing.T) {
 				w.setOffline(false)
 				down.Store(false)
 				time.Sleep(2 * time.Second)
-				if r := w.last(); r.Addr != addr(otherIPv4) || r.Status != detect.Verified {
+				if r := w.last(); !isVerifiedAs(r, otherIPv4) {
 					t.Errorf("%s for %s: two seconds later: %s %s, %s", name, outage, r.Status, r.Addr, r.Reason)
 				}
 			})
@@ -222,7 +228,7 @@ func TestDetectionRecoversAfterAnOutage(t *testing.T) {
 		time.Sleep(time.Hour)
 		w.setOffline(true)
 		time.Sleep(3 * time.Hour)
-		if r := w.last(); r.Status != detect.Holding || r.Addr != addr(siteIPv4) || len(r.Silent) != 5 {
+		if r := w.last(); !isHoldingAt(r, siteIPv4) || len(r.Silent) != 5 {
 			t.Errorf("cut off: %+v", r)
 		}
 
@@ -231,7 +237,7 @@ func TestDetectionRecoversAfterAnOutage(t *testing.T) {
 		reconnected := time.Now()
 		time.Sleep(time.Minute)
 		r := w.last()
-		if r.Status != detect.Verified || r.Addr != addr(otherIPv4) {
+		if !isVerifiedAs(r, otherIPv4) {
 			t.Fatalf("a minute after the outage: %+v", r)
 		}
 		for _, r := range w.since(reconnected) {
@@ -259,10 +265,10 @@ func TestAddressIsKeptWithTooFewAnswers(t *testing.T) {
 
 	run(t, w, plan(fakes), detect.Start{Addr: addr(otherIPv4)}, func(*detect.Detector) {
 		time.Sleep(2 * time.Hour)
-		if r := w.last(); r.Status != detect.Holding || r.Addr != addr(otherIPv4) || r.Agreed != 2 {
+		if r := w.last(); !isHoldingAt(r, otherIPv4) || r.Agreed != 2 {
 			t.Errorf("got %+v", r)
 		}
-		if n := w.hourlyPeak("op4"); n > 28 {
+		if n := w.hourlyPeak("op4"); n > maxQueriesPerProvider {
 			t.Errorf("%d queries to one provider in an hour", n)
 		}
 
@@ -270,7 +276,7 @@ func TestAddressIsKeptWithTooFewAnswers(t *testing.T) {
 		down = false
 		w.mu.Unlock()
 		time.Sleep(6 * time.Minute)
-		if r := w.last(); r.Status != detect.Verified || r.Addr != addr(siteIPv4) {
+		if r := w.last(); !isVerifiedAs(r, siteIPv4) {
 			t.Errorf("recovered: %+v", r)
 		}
 	})
@@ -284,7 +290,7 @@ func TestOneWrongProviderIsOutvoted(t *testing.T) {
 		time.Sleep(12 * time.Hour)
 		r := w.last()
 		onlyOp2Dissents := len(r.Dissenters) == 1 && r.Dissenters[0].Name == "op2"
-		if r.Status != detect.Verified || r.Addr != addr(siteIPv4) || !onlyOp2Dissents {
+		if !isVerifiedAs(r, siteIPv4) || !onlyOp2Dissents {
 			t.Errorf("got %+v", r)
 		}
 		if st := d.States()[2]; !st.Differs || st.Last.Addr != addr(otherIPv4) {
@@ -292,10 +298,10 @@ func TestOneWrongProviderIsOutvoted(t *testing.T) {
 		}
 	})
 
-	if n := w.hourlyPeak("op2"); n > 6 {
+	if n := w.hourlyPeak("op2"); n > 6 { // about once per audit
 		t.Errorf("the wrong provider was queried %d times in an hour", n)
 	}
-	if n := w.hourlyPeak(""); n > 140 {
+	if n := w.hourlyPeak(allProviders); n > maxQueries {
 		t.Errorf("%d queries in an hour", n)
 	}
 	for _, r := range w.reports {
@@ -320,7 +326,7 @@ func TestTwoWrongProvidersOnlyPreventAQuorum(t *testing.T) {
 			t.Errorf("%s: published %v", r.At, r.Addr)
 		}
 	}
-	if n := w.hourlyPeak("op0"); n > 28 {
+	if n := w.hourlyPeak("op0"); n > maxQueriesPerProvider {
 		t.Errorf("%d queries to a correct provider in an hour", n)
 	}
 }

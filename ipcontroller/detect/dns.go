@@ -58,7 +58,7 @@ func (s *DNS) Lookup(ctx context.Context, family Family) (netip.Addr, error) {
 		reply, err = s.overHTTPS(ctx, family, packed)
 	default:
 		reply, err = overUDP(ctx, family, s.Server, packed, time.Second, func(b []byte) bool {
-			_, err := answer(b, query)
+			_, err := parseReply(b, query)
 			return err == nil
 		})
 	}
@@ -66,7 +66,7 @@ func (s *DNS) Lookup(ctx context.Context, family Family) (netip.Addr, error) {
 		return netip.Addr{}, err
 	}
 
-	m, err := answer(reply, query)
+	m, err := parseReply(reply, query)
 	if err != nil {
 		return netip.Addr{}, err
 	}
@@ -103,7 +103,8 @@ func (s *DNS) overTLS(ctx context.Context, family Family, query []byte) ([]byte,
 		return nil, lookupError(ctx, err)
 	}
 	defer conn.Close()
-	defer interrupt(ctx, conn)()
+	stop := interrupt(ctx, conn)
+	defer stop()
 
 	framed := dns.Conn{Conn: conn}
 	if _, err := framed.Write(query); err != nil {
@@ -135,8 +136,8 @@ func (s *DNS) overHTTPS(ctx context.Context, family Family, query []byte) ([]byt
 	return []byte(body), nil
 }
 
-// answer parses a DNS message, and returns an error unless it is the response to query.
-func answer(reply []byte, query *dns.Msg) (*dns.Msg, error) {
+// parseReply parses a DNS message, and returns an error unless it is the response to query.
+func parseReply(reply []byte, query *dns.Msg) (*dns.Msg, error) {
 	m := new(dns.Msg)
 	if err := m.Unpack(reply); err != nil {
 		return nil, fail(Untrusted, "not a DNS message: %w", err)
@@ -235,5 +236,6 @@ func readValid(conn net.Conn, buf []byte, valid func([]byte) bool) ([]byte, erro
 
 // interrupt makes reads and writes of a connection fail when ctx ends, until stop is called.
 func interrupt(ctx context.Context, conn interface{ SetDeadline(time.Time) error }) (stop func() bool) {
-	return context.AfterFunc(ctx, func() { conn.SetDeadline(time.Unix(1, 0)) }) //nolint:errcheck // fails only if conn is closed
+	past := time.Unix(1, 0)
+	return context.AfterFunc(ctx, func() { conn.SetDeadline(past) }) //nolint:errcheck // fails only if conn is closed
 }

@@ -12,12 +12,12 @@ import (
 // With two Internet connections that are used at random, the published address is kept until its connection is lost.
 func TestAddressIsStableWithTwoConnections(t *testing.T) {
 	w, fakes := newInternet(5)
-	both := true
+	hasBothConnections := true // until the script below removes one
 	for _, f := range fakes {
 		f.respond = func() (netip.Addr, error) {
 			w.mu.Lock()
 			defer w.mu.Unlock()
-			if both && rand.N(2) == 0 {
+			if hasBothConnections && rand.N(2) == 0 {
 				return addr(siteIPv4), nil
 			}
 			return addr(otherIPv4), nil
@@ -39,10 +39,10 @@ func TestAddressIsStableWithTwoConnections(t *testing.T) {
 		}
 
 		w.mu.Lock()
-		both = false
+		hasBothConnections = false
 		w.mu.Unlock()
 		time.Sleep(time.Hour)
-		if r := w.last(); r.Addr != addr(otherIPv4) || r.Status != detect.Verified {
+		if r := w.last(); !isVerifiedAs(r, otherIPv4) {
 			t.Errorf("an hour after one connection was lost: %+v", r.Decision)
 		}
 	})
@@ -68,7 +68,7 @@ func TestFailoverAndFailbackAreDetected(t *testing.T) {
 // A change is also detected if it happens during a round.
 func TestChangeDuringARoundIsDetected(t *testing.T) {
 	w, fakes := newInternet(5)
-	changed := false
+	changed := false // set when the address changes; the first two providers notice that late
 	for _, f := range fakes[:2] {
 		staleLookups := 2 // lookups with the old address: as a canary, and in the round
 		f.respond = func() (netip.Addr, error) {
@@ -91,7 +91,7 @@ func TestChangeDuringARoundIsDetected(t *testing.T) {
 		changed = true
 		w.mu.Unlock()
 		time.Sleep(2 * time.Minute)
-		if r := w.last(); r.Addr != addr(otherIPv4) || r.Status != detect.Verified {
+		if r := w.last(); !isVerifiedAs(r, otherIPv4) {
 			t.Errorf("two minutes after the change: %+v", r.Decision)
 		}
 	})

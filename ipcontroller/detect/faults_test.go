@@ -12,6 +12,7 @@ import (
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
 )
 
+// traits returns the traits that a report has found and explained.
 func traits(r detect.Report) map[detect.Trait]bool {
 	m := map[detect.Trait]bool{}
 	for _, f := range r.Findings {
@@ -23,13 +24,13 @@ func traits(r detect.Report) map[detect.Trait]bool {
 // A source with a rate limit is not queried before the time in Retry-After, but later it is.
 func TestABreakerHonoursRetryAfter(t *testing.T) {
 	for _, tt := range []struct {
-		name        string
-		after       time.Duration // Retry-After; 0 if there is none
-		quiet, back time.Duration // not queried before quiet, queried again before back
+		name               string
+		after              time.Duration // Retry-After; 0 if there is none
+		minPause, maxPause time.Duration // not queried before minPause, queried again before maxPause
 	}{
-		{name: "ten minutes", after: 10 * time.Minute, quiet: 10 * time.Minute, back: 11*time.Minute + 30*time.Second},
-		{name: "an hour and more", after: 100 * time.Hour, quiet: time.Hour, back: time.Hour + 90*time.Second},
-		{name: "nothing", after: 0, quiet: time.Minute, back: 5 * time.Minute},
+		{name: "ten minutes", after: 10 * time.Minute, minPause: 10 * time.Minute, maxPause: 11*time.Minute + 30*time.Second},
+		{name: "an hour and more", after: 100 * time.Hour, minPause: time.Hour, maxPause: time.Hour + 90*time.Second},
+		{name: "nothing", after: 0, minPause: time.Minute, maxPause: 5 * time.Minute},
 	} {
 		w, fakes := newInternet(5)
 		throttling := true
@@ -60,7 +61,8 @@ func TestABreakerHonoursRetryAfter(t *testing.T) {
 			t.Fatalf("%s: never asked again", tt.name)
 		}
 		// After the next audit at the latest, a source that has failed is a canary again.
-		if gap := asked[1].Sub(asked[0]); gap < tt.quiet || gap > tt.back+17*time.Minute {
+		const maxAuditInterval = 17 * time.Minute
+		if gap := asked[1].Sub(asked[0]); gap < tt.minPause || gap > tt.maxPause+maxAuditInterval {
 			t.Errorf("%s: asked again after %s", tt.name, gap)
 		}
 	}
@@ -83,7 +85,7 @@ func TestABreakerWaitsLongerEachTime(t *testing.T) {
 	for i := 1; i < len(asked); i++ {
 		gap := asked[i].Sub(asked[i-1])
 		minGap := time.Minute
-		if i > 7 {
+		if i > 7 { // by now, the pause has doubled up to its maximum
 			minGap = time.Hour
 		}
 		if gap < minGap || gap > 80*time.Minute {
@@ -99,14 +101,19 @@ func TestCarrierGradeNATIsReported(t *testing.T) {
 	for _, tt := range []struct {
 		router string
 		want   bool
-	}{{"100.64.9.9", true}, {"192.168.178.2", true}, {otherIPv4, true}, {siteIPv4, false}} {
+	}{
+		{router: "100.64.9.9", want: true},
+		{router: "192.168.178.2", want: true},
+		{router: otherIPv4, want: true},
+		{router: siteIPv4, want: false},
+	} {
 		w, fakes := newInternet(5)
 		p := plan(fakes)
 		p.Router = w.router(always(tt.router))
 		run(t, w, p, detect.Start{}, func(*detect.Detector) {
 			time.Sleep(16 * time.Minute)
 			r := w.last()
-			if r.Addr != addr(siteIPv4) || r.Status != detect.Verified {
+			if !isVerifiedAs(r, siteIPv4) {
 				t.Errorf("%s: %+v", tt.router, r)
 			}
 			if got := traits(r)[detect.BehindCGNAT]; got != tt.want {
@@ -116,7 +123,7 @@ func TestCarrierGradeNATIsReported(t *testing.T) {
 			from := time.Now()
 			time.Sleep(time.Hour)
 			// A router that always reports another address does not cause rounds.
-			if n := w.asked("op0", from); n > 28 {
+			if n := w.asked("op0", from); n > maxQueriesPerProvider {
 				t.Errorf("%s: %d queries to a provider", tt.router, n)
 			}
 		})
@@ -241,12 +248,12 @@ func TestAddressFromTheClusterIsFollowed(t *testing.T) {
 		time.Sleep(time.Hour)
 		w.set(otherIPv4)
 		time.Sleep(45 * time.Second)
-		if r := w.last(); r.Status != detect.Verified || r.Addr != addr(otherIPv4) {
+		if r := w.last(); !isVerifiedAs(r, otherIPv4) {
 			t.Errorf("got %+v", r)
 		}
 		w.setOffline(true)
 		time.Sleep(time.Hour)
-		if r := w.last(); r.Status != detect.Holding || r.Addr != addr(otherIPv4) {
+		if r := w.last(); !isHoldingAt(r, otherIPv4) {
 			t.Errorf("cut off: %+v", r)
 		}
 	})
@@ -282,7 +289,7 @@ func TestSettle(t *testing.T) {
 			if got.Status != tt.want || got.Addr != wantAddr {
 				t.Errorf("%s: %+v", tt.name, got)
 			}
-			if n := w.asked("", time.Time{}); n != seen || n > 10 {
+			if n := w.asked(allProviders, time.Time{}); n != seen || n > 10 { // two rounds of five
 				t.Errorf("%s: %d queries, %d observed", tt.name, n, seen)
 			}
 		})
@@ -303,7 +310,7 @@ func TestSettleGivesUpIfTheAddressKeepsChanging(t *testing.T) {
 		if got := detect.New(p, nil).Settle(t.Context()); got.Status != detect.Holding || got.Addr.IsValid() {
 			t.Errorf("got %+v", got)
 		}
-		if n := w.asked("", time.Time{}); n != 12 {
+		if n := w.asked(allProviders, time.Time{}); n != 12 {
 			t.Errorf("%d queries, want 4 rounds of 3", n)
 		}
 	})
@@ -332,7 +339,7 @@ func TestFlappingLinkDoesNotUseUpTheBudget(t *testing.T) {
 		for i := range 5 {
 			w.setOffline(true)
 			time.Sleep(6 * time.Minute)
-			if r := w.last(); r.Status != detect.Holding || r.Addr != addr(siteIPv4) {
+			if r := w.last(); !isHoldingAt(r, siteIPv4) {
 				t.Errorf("during outage %d: %+v", i, r)
 			}
 			w.setOffline(false)

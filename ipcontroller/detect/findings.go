@@ -92,8 +92,8 @@ func (g *answerGroup) agrees() bool { return len(g.addrs) == 1 && len(g.provider
 type sightings []sighting
 
 type sighting struct {
-	at time.Time
-	by map[netip.Addr][]string // providers that reported the address
+	at        time.Time
+	providers map[netip.Addr][]string // providers that reported the address
 }
 
 const sightingRetention = 30 * time.Minute
@@ -101,39 +101,42 @@ const sightingRetention = 30 * time.Minute
 // add adds the answers of a round or canary, and removes old sightings. It ignores older answers that a periodic round has reused, because
 // they were added before.
 func (s sightings) add(at time.Time, answers []Answer) sightings {
-	n := sighting{at: at, by: map[netip.Addr][]string{}}
+	const maxAge = 2 * Timeout // a canary, and the round that it has started
+	entry := sighting{at: at, providers: map[netip.Addr][]string{}}
 	for _, a := range answers {
-		isNewSighting := a.Err == nil && a.Source.Via.external() && at.Sub(a.At) <= 2*Timeout
-		if isNewSighting && !slices.Contains(n.by[a.Addr], a.Source.Operator) {
-			n.by[a.Addr] = append(n.by[a.Addr], a.Source.Operator)
+		isNewSighting := a.Err == nil && a.Source.Via.external() && at.Sub(a.At) <= maxAge
+		if isNewSighting && !slices.Contains(entry.providers[a.Addr], a.Source.Operator) {
+			entry.providers[a.Addr] = append(entry.providers[a.Addr], a.Source.Operator)
 		}
 	}
 	s = slices.DeleteFunc(s, func(o sighting) bool { return at.Sub(o.at) > sightingRetention })
-	return append(s, n)
+	return append(s, entry)
 }
 
 // divided reports whether a and b were each reported by at least two providers in the same round.
 func (s sightings) divided(a, b netip.Addr) bool {
-	return slices.ContainsFunc(s, func(n sighting) bool { return len(n.by[a]) >= minDissenters && len(n.by[b]) >= minDissenters })
+	return slices.ContainsFunc(s, func(entry sighting) bool {
+		return len(entry.providers[a]) >= minDissenters && len(entry.providers[b]) >= minDissenters
+	})
 }
 
-// settled is the number of consecutive answers with the same address after which the site is assumed to have only one public address. With
-// the five default providers, a round and its confirmation have ten answers.
-const settled = 12
+// answersToSettle is the number of consecutive answers with the same address after which the site is assumed to have only one public
+// address. With the five default providers, a round and its confirmation have ten answers.
+const answersToSettle = 12
 
 // settled reports whether the latest answers all have the same address.
 func (s sightings) settled() bool {
 	answers := 0
 	only := netip.Addr{}
-	for _, n := range slices.Backward(s) {
-		for a, providers := range n.by {
+	for _, entry := range slices.Backward(s) {
+		for a, providers := range entry.providers {
 			if only.IsValid() && a != only {
 				return false
 			}
 			only = a
 			answers += len(providers)
 		}
-		if answers >= settled {
+		if answers >= answersToSettle {
 			return true
 		}
 	}
@@ -148,8 +151,8 @@ func (s sightings) findEgresses() []Finding {
 	}
 
 	providersOf := map[netip.Addr]map[string]bool{}
-	for _, n := range s {
-		for a, providers := range n.by {
+	for _, entry := range s {
+		for a, providers := range entry.providers {
 			if providersOf[a] == nil {
 				providersOf[a] = map[string]bool{}
 			}
@@ -181,8 +184,8 @@ func (s sightings) findEgresses() []Finding {
 // alternates reports whether a was reported, later b, and later a again.
 func (s sightings) alternates(a, b netip.Addr) bool {
 	pattern := []netip.Addr{a, b, a}
-	for _, n := range s {
-		if _, seen := n.by[pattern[0]]; seen {
+	for _, entry := range s {
+		if _, seen := entry.providers[pattern[0]]; seen {
 			pattern = pattern[1:]
 		}
 		if len(pattern) == 0 {

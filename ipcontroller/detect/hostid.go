@@ -38,9 +38,11 @@ func (s *HostID) Lookup(ctx context.Context, family Family) (netip.Addr, error) 
 func withHost(prefix netip.Addr, bits int, host netip.Addr) netip.Addr {
 	p, h := prefix.As16(), host.As16()
 	for i := range p {
-		keep := min(max(bits-8*i, 0), 8)
-		mask := byte(0xff << (8 - keep))
-		p[i] = p[i]&mask | h[i]&^mask
+		bitsLeft := max(bits-8*i, 0) // of the prefix, from this byte on
+		hostMask := byte(0xff) >> bitsLeft
+		fromPrefix := p[i] &^ hostMask
+		fromHost := h[i] & hostMask
+		p[i] = fromPrefix | fromHost
 	}
 	return netip.AddrFrom16(p)
 }

@@ -73,16 +73,16 @@ type device struct {
 
 // describe reads the device description, and returns the Internet connections in it.
 func (s *IGD) describe(ctx context.Context) ([]igdService, error) {
-	at := s.Description
-	if at == "" {
+	descriptionURL := s.Description
+	if descriptionURL == "" {
 		found, err := search(ctx, s.Search)
 		if err != nil {
 			return nil, err
 		}
-		at = found
+		descriptionURL = found
 	}
 
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, at, nil)
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, descriptionURL, nil)
 	if err != nil {
 		return nil, networkError(err)
 	}
@@ -107,7 +107,7 @@ func (s *IGD) describe(ctx context.Context) ([]igdService, error) {
 	}
 	found := connections(root.Device, base, req.URL.Hostname())
 	if len(found) == 0 {
-		return nil, fail(Refused, "%s describes no connection to the outside", at)
+		return nil, fail(Refused, "%s describes no connection to the outside", descriptionURL)
 	}
 	return found, nil
 }
@@ -143,9 +143,9 @@ func isWANConnection(serviceType string) bool {
 
 // ask calls GetExternalIPAddress of the service.
 func (s igdService) ask(ctx context.Context) (netip.Addr, error) {
-	const open = `<?xml version="1.0"?><s:Envelope xmlns:s="http://schemas.xmlsoap.org/soap/envelope/" ` +
+	const envelopeStart = `<?xml version="1.0"?><s:Envelope xmlns:s="http://schemas.xmlsoap.org/soap/envelope/" ` +
 		`s:encodingStyle="http://schemas.xmlsoap.org/soap/encoding/"><s:Body><u:GetExternalIPAddress xmlns:u="`
-	call := open + s.kind + `"></u:GetExternalIPAddress></s:Body></s:Envelope>`
+	call := envelopeStart + s.kind + `"></u:GetExternalIPAddress></s:Body></s:Envelope>`
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, s.control, strings.NewReader(call))
 	if err != nil {
 		return netip.Addr{}, networkError(err)

@@ -55,12 +55,13 @@ func (f *fake) Lookup(ctx context.Context, _ detect.Family) (netip.Addr, error) 
 	}
 	f.mu.Unlock()
 
+	const beyondTimeout = time.Hour
 	wait := f.rtt
 	mayTimeOut := !succeeds && !refusing
 	if offline {
-		wait = time.Hour
+		wait = beyondTimeout
 	} else if mayTimeOut && rand.N(2) == 0 {
-		wait = time.Hour
+		wait = beyondTimeout
 	}
 	select {
 	case <-time.After(wait):
@@ -114,13 +115,16 @@ func (w *internet) since(at time.Time) []detect.Report {
 	return slices.Clone(w.reports[i:])
 }
 
-// asked returns the number of queries to a provider since a time. "" means all providers.
+// allProviders selects the queries to every provider.
+const allProviders = ""
+
+// asked returns the number of queries to a provider since a time.
 func (w *internet) asked(provider string, from time.Time) int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	n := 0
 	for _, q := range w.queries {
-		selected := provider == "" || q.provider == provider
+		selected := provider == allProviders || q.provider == provider
 		if selected && !q.at.Before(from) {
 			n++
 		}
@@ -128,19 +132,20 @@ func (w *internet) asked(provider string, from time.Time) int {
 	return n
 }
 
-// hourlyPeak returns the largest number of queries to a provider in any hour. "" means all providers.
+// hourlyPeak returns the largest number of queries to a provider in any hour.
 func (w *internet) hourlyPeak(provider string) int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	var times []time.Time
 	for _, q := range w.queries {
-		selected := provider == "" || q.provider == provider
+		selected := provider == allProviders || q.provider == provider
 		if selected && !q.lost {
 			times = append(times, q.at)
 		}
 	}
 
-	most, from := 0, 0
+	most := 0
+	from := 0 // index of the first query in the hour that ends with query i
 	for i := range times {
 		for times[i].Sub(times[from]) >= time.Hour {
 			from++
@@ -177,6 +182,16 @@ func plan(fakes []*fake) detect.Plan {
 		p.Sources = append(p.Sources, f)
 	}
 	return p
+}
+
+// isVerifiedAs reports whether a report verifies the address a.
+func isVerifiedAs(r detect.Report, a string) bool {
+	return r.Status == detect.Verified && r.Addr == addr(a)
+}
+
+// isHoldingAt reports whether a report keeps the address a without verifying it.
+func isHoldingAt(r detect.Report, a string) bool {
+	return r.Status == detect.Holding && r.Addr == addr(a)
 }
 
 // always returns a function that always reports the same address.

@@ -34,7 +34,8 @@ func lifetimes() (map[netip.Addr]lifetime, error) {
 
 // readAddressAttributes returns the address in a netlink message, and its lifetime.
 func readAddressAttributes(attributes []syscall.NetlinkRouteAttr) (netip.Addr, lifetime) {
-	var own, peer netip.Addr // on a point-to-point link, IFA_ADDRESS is the address of the peer
+	const preferredAt, createdAt, createdEnd = 0, 8, 12 // offsets in struct ifa_cacheinfo of linux/if_addr.h
+	var own, peer netip.Addr                            // on a point-to-point link, IFA_ADDRESS is the address of the peer
 	var times lifetime
 	for _, a := range attributes {
 		switch {
@@ -42,10 +43,10 @@ func readAddressAttributes(attributes []syscall.NetlinkRouteAttr) (netip.Addr, l
 			own, _ = netip.AddrFromSlice(a.Value)
 		case a.Attr.Type == syscall.IFA_ADDRESS:
 			peer, _ = netip.AddrFromSlice(a.Value)
-		case a.Attr.Type == syscall.IFA_CACHEINFO && len(a.Value) >= 12:
+		case a.Attr.Type == syscall.IFA_CACHEINFO && len(a.Value) >= createdEnd:
 			times = lifetime{
-				learnt:    binary.NativeEndian.Uint32(a.Value[8:]), // cstamp in linux/if_addr.h
-				preferred: binary.NativeEndian.Uint32(a.Value),
+				learnt:    binary.NativeEndian.Uint32(a.Value[createdAt:]),
+				preferred: binary.NativeEndian.Uint32(a.Value[preferredAt:]),
 			}
 		}
 	}

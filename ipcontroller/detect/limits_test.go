@@ -29,7 +29,7 @@ func TestAChangeIsSeenSoon(t *testing.T) {
 	run(t, w, plan(fakes), detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) {
 		time.Sleep(time.Hour)
 		for i := range changes {
-			// With this period, changes happen at all times between two canaries.
+			// The prime number spreads the changes over all times between two canaries.
 			offset := (time.Duration(i) * 7919 * time.Millisecond) % (5 * time.Minute)
 			time.Sleep(20*time.Minute + offset)
 			now := time.Now()
@@ -67,7 +67,7 @@ func (w *internet) withinBudget(t interface {
 	Errorf(string, ...any)
 }, fakes []*fake) {
 	t.Helper()
-	all := w.hourlyPeak("")
+	all := w.hourlyPeak(allProviders)
 	t.Logf("at most %d queries in an hour", all)
 	if all > maxQueries {
 		t.Errorf("%d queries in an hour, want at most %d", all, maxQueries)
@@ -85,16 +85,16 @@ func TestNoHourExceedsTheBudget(t *testing.T) {
 		w, fakes := newInternet(5)
 		w.refusing = true // queries without any response do not count, so lookups must fail with an error
 		type event struct {
-			after time.Duration
-			kind  string
-			which int
+			after    time.Duration
+			kind     string
+			provider int
 		}
 		kinds := []string{"move", "move back", "cut off", "connect", "answer wrongly", "answer correctly", "fail", "recover", "throttle"}
 		events := rapid.Custom(func(t *rapid.T) event {
 			return event{
-				after: time.Duration(rapid.Int64Range(int64(time.Second), int64(20*time.Minute)).Draw(t, "after")),
-				kind:  rapid.SampledFrom(kinds).Draw(t, "kind"),
-				which: rapid.IntRange(0, 4).Draw(t, "which"),
+				after:    time.Duration(rapid.Int64Range(int64(time.Second), int64(20*time.Minute)).Draw(t, "after")),
+				kind:     rapid.SampledFrom(kinds).Draw(t, "kind"),
+				provider: rapid.IntRange(0, 4).Draw(t, "which"),
 			}
 		})
 		script := rapid.SliceOfN(events, 1, 40).Draw(rt, "script")
@@ -103,7 +103,7 @@ func TestNoHourExceedsTheBudget(t *testing.T) {
 			for _, e := range script {
 				time.Sleep(e.after)
 				w.mu.Lock()
-				f := fakes[e.which]
+				f := fakes[e.provider]
 				switch e.kind {
 				case "move":
 					w.addr = addr(otherIPv4)
@@ -116,7 +116,7 @@ func TestNoHourExceedsTheBudget(t *testing.T) {
 				case "answer wrongly":
 					f.respond = always("1.2.3.4")
 				case "throttle":
-					f.respond = func() (a netip.Addr, err error) { return a, &detect.Error{Kind: detect.Throttled} }
+					f.respond = func() (netip.Addr, error) { return netip.Addr{}, &detect.Error{Kind: detect.Throttled} }
 				case "answer correctly":
 					f.respond = nil
 				case "fail":
@@ -136,7 +136,7 @@ func TestNoHourExceedsTheBudget(t *testing.T) {
 			}
 			w.mu.Unlock()
 			time.Sleep(90 * time.Minute)
-			if r := w.last(); r.Addr != addr(otherIPv4) || r.Status != detect.Verified {
+			if r := w.last(); !isVerifiedAs(r, otherIPv4) {
 				rt.Errorf("90 minutes after the last fault: %+v", r.Decision)
 			}
 		})

@@ -98,7 +98,7 @@ func (s *Interface) Lookup(_ context.Context, family Family) (netip.Addr, error)
 		return netip.Addr{}, fail(NoAnswer, "interface %s has no stable public %s address", s.Name, family)
 	}
 
-	if family == IPv6 && len(found) > 1 && s.InetSix == "" {
+	if family == IPv6 && len(found) > 1 && s.InetSix == "" { // the kernel knows only the lifetimes of its own addresses
 		known, err := lifetimes()
 		if err != nil {
 			return netip.Addr{}, networkError(err)
@@ -120,7 +120,7 @@ func stable(found []ifaddr) netip.Addr {
 		if !known {
 			p = a.lifetime
 		}
-		prefixes[a.prefix()] = lifetime{min(p.learnt, a.learnt), max(p.preferred, a.preferred)}
+		prefixes[a.prefix()] = lifetime{learnt: min(p.learnt, a.learnt), preferred: max(p.preferred, a.preferred)}
 	}
 
 	best := slices.MinFunc(found, func(a, b ifaddr) int {
@@ -132,8 +132,8 @@ func stable(found []ifaddr) netip.Addr {
 		}
 		if !a.permanent {
 			pa, pb := prefixes[a.prefix()], prefixes[b.prefix()]
-			if newer := cmp.Or(cmp.Compare(pb.learnt, pa.learnt), cmp.Compare(pb.preferred, pa.preferred)); newer != 0 {
-				return newer
+			if newestFirst := cmp.Or(cmp.Compare(pb.learnt, pa.learnt), cmp.Compare(pb.preferred, pa.preferred)); newestFirst != 0 {
+				return newestFirst
 			}
 		}
 		return a.addr.Compare(b.addr)
@@ -212,7 +212,7 @@ func readInetSix(line, name string) (ifaddr, bool) {
 		return ifaddr{}, false
 	}
 	hexAddress, hexFlags, interfaceName := fields[0], fields[4], fields[5]
-	if interfaceName != name || len(hexAddress) != 32 {
+	if interfaceName != name || len(hexAddress) != hex.EncodedLen(net.IPv6len) {
 		return ifaddr{}, false
 	}
 

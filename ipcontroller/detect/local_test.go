@@ -178,7 +178,9 @@ func TestPrefixAndHostIDProperty(t *testing.T) {
 		}
 		out := got.Addr.As16()
 		for i := bits; i < 128; i++ {
-			if mask := byte(0x80 >> (i % 8)); out[i/8]&mask != hostBytes[i/8]&mask {
+			index := i / 8
+			mask := byte(0x80 >> (i % 8)) // selects bit i in its byte
+			if out[index]&mask != hostBytes[index]&mask {
 				t.Fatalf("bit %d of %v is not the host's", i, got.Addr)
 			}
 		}

@@ -59,13 +59,17 @@ func (p Plan) pace(providers int) time.Duration {
 	if providers == 0 {
 		providers = len(operators) // if no provider is suitable, all providers are used
 	}
-	reserved := min(changesPerHour*p.Rounds*maxSources, p.PerOperator/2)
-	left := max(p.PerOperator-reserved, 1) * providers
-	return max(p.Canary, time.Hour*11/10/time.Duration(left))
+	forChanges := changesPerHour * p.Rounds * maxSources
+	reserved := min(forChanges, p.PerOperator/2)
+	canariesPerHour := max(p.PerOperator-reserved, 1) * providers
+	const hourWithRetries = time.Hour + time.Hour/10
+	return max(p.Canary, hourWithRetries/time.Duration(canariesPerHour))
 }
 
 // recent returns how long the answer of a canary can be used in a round, which is a little longer than until the same source is queried
 // again.
 func (p Plan) recent() time.Duration {
-	return min(p.pace(0)*time.Duration(len(p.Sources))*3/2, p.Audit/2)
+	const allProviders = 0 // pace counts all providers if none is usable
+	cycle := p.pace(allProviders) * time.Duration(len(p.Sources))
+	return min(cycle+cycle/2, p.Audit/2)
 }

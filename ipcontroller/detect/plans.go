@@ -75,23 +75,23 @@ func (c Config) trust() (Trust, error) {
 
 // plans returns the plans, or an error with all invalid settings.
 func (c Config) plans(trust Trust, cluster Cluster) (plans []Plan, err error) {
-	var w settingErrors
+	var errs settingErrors
 	p := Plan{Need: c.Need, Rounds: c.Rounds, Canary: c.Canary, Audit: c.Audit, Confirm: c.Confirm, RouterEvery: c.RouterEvery,
 		PerOperator: c.PerOperator}.withDefaults()
-	p.checkTiming(&w)
+	p.checkTiming(&errs)
 	var router Source
 	if c.Router != "" {
 		if router, err = parseRouter(c.Router); err != nil {
-			w.add("router", c.Router, err.Error())
+			errs.add("router", c.Router, err.Error())
 		}
 	}
 
-	c.IPv4.needsMode(&w, IPv4)
-	c.IPv6.needsMode(&w, IPv6)
+	c.IPv4.needsMode(&errs, IPv4)
+	c.IPv6.needsMode(&errs, IPv6)
 	c.IPv4.Mode = cmp.Or(c.IPv4.Mode, ModeEcho)
 	c.IPv6.Mode = cmp.Or(c.IPv6.Mode, ModeOff)
 	if c.IPv4.Mode == ModeOff && c.IPv6.Mode == ModeOff {
-		w.add("ipv4.mode", c.IPv4.Mode, "must not be off for both families")
+		errs.add("ipv4.mode", c.IPv4.Mode, "must not be off for both families")
 	}
 
 	v4, v6 := p, p
@@ -101,8 +101,8 @@ func (c Config) plans(trust Trust, cluster Cluster) (plans []Plan, err error) {
 	if c.IPv4.Mode == ModeEcho {
 		v4.Router = router
 	}
-	c.IPv4.plan(&w, &v4, trust, cluster)
-	c.IPv6.plan(&w, &v6, trust, cluster)
+	c.IPv4.plan(&errs, &v4, trust, cluster)
+	c.IPv6.plan(&errs, &v6, trust, cluster)
 
 	if c.IPv4.Mode != ModeOff {
 		plans = append(plans, v4)
@@ -110,17 +110,17 @@ func (c Config) plans(trust Trust, cluster Cluster) (plans []Plan, err error) {
 	if c.IPv6.Mode != ModeOff {
 		plans = append(plans, v6)
 	}
-	if len(w) > 0 {
-		return nil, errors.Join(w...)
+	if len(errs) > 0 {
+		return nil, errors.Join(errs...)
 	}
 	return plans, nil
 }
 
 // checkTiming reports invalid intervals, and an invalid number of rounds.
-func (p Plan) checkTiming(w *settingErrors) {
+func (p Plan) checkTiming(errs *settingErrors) {
 	checkInterval := func(field string, d time.Duration) {
 		if d < 100*time.Millisecond {
-			w.add(field, d.String(), "must be at least 100ms")
+			errs.add(field, d.String(), "must be at least 100ms")
 		}
 	}
 	checkInterval("canary", p.Canary)
@@ -128,12 +128,12 @@ func (p Plan) checkTiming(w *settingErrors) {
 	checkInterval("confirm", p.Confirm)
 	checkInterval("routerEvery", p.RouterEvery)
 	if p.Rounds < 1 || p.Rounds > 10 {
-		w.add("rounds", strconv.Itoa(p.Rounds), "must be from 1 to 10")
+		errs.add("rounds", strconv.Itoa(p.Rounds), "must be from 1 to 10")
 	}
 }
 
 // needsMode reports a setting that requires a mode if no mode is set.
-func (c FamilyConfig) needsMode(w *settingErrors, f Family) {
+func (c FamilyConfig) needsMode(errs *settingErrors, f Family) {
 	if c.Mode != "" {
 		return
 	}
@@ -148,7 +148,7 @@ func (c FamilyConfig) needsMode(w *settingErrors, f Family) {
 		{"sources", ModeEcho, f == IPv6 && len(c.Sources) > 0},
 	} {
 		if s.given {
-			w.add(f.String()+".mode", "", fmt.Sprintf("must be %s, because %s.%s is set", s.mode, f, s.field))
+			errs.add(f.String()+".mode", "", fmt.Sprintf("must be %s, because %s.%s is set", s.mode, f, s.field))
 			return
 		}
 	}
@@ -168,40 +168,40 @@ func (c FamilyConfig) storedMode() wanip.Mode {
 }
 
 // plan sets the sources of a family's plan, and reports its invalid settings.
-func (c FamilyConfig) plan(w *settingErrors, p *Plan, trust Trust, cluster Cluster) {
-	at := p.Family.String() + "."
+func (c FamilyConfig) plan(errs *settingErrors, p *Plan, trust Trust, cluster Cluster) {
+	fieldPrefix := p.Family.String() + "."
 	id := Identity{Name: c.Mode, Operator: "site", Via: ViaLocal}
-	device := &Interface{ID: id, Name: c.Interface, Within: c.within(w, p.Family)}
+	device := &Interface{ID: id, Name: c.Interface, Within: c.within(errs, p.Family)}
 	switch c.Mode {
 	case ModeOff: // no sources
 	case ModeEcho:
-		p.Sources = c.providers(w, *p, trust)
+		p.Sources = c.providers(errs, *p, trust)
 	case ModeService:
-		p.Sources = []Source{c.serviceSource(w, p.Family, id, cluster)}
+		p.Sources = []Source{c.serviceSource(errs, p.Family, id, cluster)}
 	case ModeNode:
 		p.Sources = []Source{&Addresses{ID: id, List: func(ctx context.Context) ([]netip.Addr, error) {
 			return cluster.NodeAddresses(ctx)
 		}}}
 	case ModeInterface:
 		if c.Interface == "" {
-			w.add(at+"interface", "", "must be the name of the interface, for example eth0")
+			errs.add(fieldPrefix+"interface", "", "must be the name of the interface, for example eth0")
 		}
 		p.Sources = []Source{device}
 	case ModeStatic:
-		p.Sources = []Source{&Static{ID: id, Addr: c.staticAddress(w, p.Family)}}
+		p.Sources = []Source{&Static{ID: id, Addr: c.staticAddress(errs, p.Family)}}
 		p.Static = true
 	case ModePrefix:
-		host := c.hostID(w, p.Family)
+		host := c.hostID(errs, p.Family)
 		p.PrefixBits = cmp.Or(c.PrefixBits, 64) // the default is the prefix length of a subnet (RFC 4291)
 		p.Sources = []Source{device}
 		if c.Interface == "" {
-			p.Sources = c.providers(w, *p, trust)
+			p.Sources = c.providers(errs, *p, trust)
 		}
 		for i, s := range p.Sources {
 			p.Sources[i] = &HostID{Source: s, Bits: p.PrefixBits, Host: host}
 		}
 	default:
-		w.add(at+"mode", c.Mode, "must be echo, service, node, interface, prefix, static or off")
+		errs.add(fieldPrefix+"mode", c.Mode, "must be echo, service, node, interface, prefix, static or off")
 	}
 	if len(p.Sources) == 1 {
 		p.Need = 1 // a single source decides alone
@@ -209,22 +209,22 @@ func (c FamilyConfig) plan(w *settingErrors, p *Plan, trust Trust, cluster Clust
 }
 
 // within returns the prefix that interface addresses must be in, and reports an invalid one.
-func (c FamilyConfig) within(w *settingErrors, family Family) netip.Prefix {
+func (c FamilyConfig) within(errs *settingErrors, family Family) netip.Prefix {
 	if c.Within == "" {
 		return netip.Prefix{}
 	}
 	prefix, err := netip.ParsePrefix(c.Within)
 	if err != nil || !isOf(family, prefix.Addr()) {
-		w.add(family.String()+".within", c.Within, fmt.Sprintf("must be a prefix of %s addresses", family))
+		errs.add(family.String()+".within", c.Within, fmt.Sprintf("must be a prefix of %s addresses", family))
 	}
 	return prefix.Masked()
 }
 
 // serviceSource returns the source of mode service, and reports an invalid name.
-func (c FamilyConfig) serviceSource(w *settingErrors, family Family, id Identity, cluster Cluster) Source {
+func (c FamilyConfig) serviceSource(errs *settingErrors, family Family, id Identity, cluster Cluster) Source {
 	namespace, name, ok := strings.Cut(c.Service, "/")
 	if !ok || namespace == "" || name == "" || strings.Contains(name, "/") {
-		w.add(family.String()+".service", c.Service, "must be NAMESPACE/NAME, for example ingress/gateway")
+		errs.add(family.String()+".service", c.Service, "must be NAMESPACE/NAME, for example ingress/gateway")
 	}
 	return &Addresses{ID: id, List: func(ctx context.Context) ([]netip.Addr, error) {
 		return cluster.ServiceAddresses(ctx, namespace, name)
@@ -232,8 +232,8 @@ func (c FamilyConfig) serviceSource(w *settingErrors, family Family, id Identity
 }
 
 // staticAddress returns the address of mode static, and reports an invalid one.
-func (c FamilyConfig) staticAddress(w *settingErrors, family Family) netip.Addr {
-	at := family.String() + "."
+func (c FamilyConfig) staticAddress(errs *settingErrors, family Family) netip.Addr {
+	fieldPrefix := family.String() + "."
 	a, err := netip.ParseAddr(c.Address)
 	if err == nil {
 		err = check(a, family)
@@ -241,33 +241,33 @@ func (c FamilyConfig) staticAddress(w *settingErrors, family Family) netip.Addr 
 	prefix, prefixErr := netip.ParsePrefix(c.Address)
 	switch {
 	case c.Address == "":
-		w.add(at+"address", "", "must be the address, because the mode is static")
+		errs.add(fieldPrefix+"address", "", "must be the address, because the mode is static")
 	case prefixErr == nil:
-		w.add(at+"address", c.Address, fmt.Sprintf("must be the address alone, without /%d", prefix.Bits()))
+		errs.add(fieldPrefix+"address", c.Address, fmt.Sprintf("must be the address alone, without /%d", prefix.Bits()))
 	case err != nil:
-		w.add(at+"address", c.Address, fmt.Sprintf("must be a public %s address: %v", family, err))
+		errs.add(fieldPrefix+"address", c.Address, fmt.Sprintf("must be a public %s address: %v", family, err))
 	}
 	return a
 }
 
 // hostID returns the host part of the address in mode prefix, and reports the invalid settings of that mode.
-func (c FamilyConfig) hostID(w *settingErrors, family Family) netip.Addr {
-	at := family.String() + "."
+func (c FamilyConfig) hostID(errs *settingErrors, family Family) netip.Addr {
+	fieldPrefix := family.String() + "."
 	host, err := netip.ParseAddr(c.HostID)
 	switch {
 	case family != IPv6:
-		w.add(at+"mode", c.Mode, "must be another mode for IPv4, which has no host ids")
+		errs.add(fieldPrefix+"mode", c.Mode, "must be another mode for IPv4, which has no host ids")
 	case err != nil || !host.Is6() || host.Zone() != "":
-		w.add(at+"hostID", c.HostID, "must be the lower bits of an IPv6 address, for example ::53")
+		errs.add(fieldPrefix+"hostID", c.HostID, "must be the lower bits of an IPv6 address, for example ::53")
 	case c.PrefixBits < 0 || c.PrefixBits > 127:
-		w.add(at+"prefixBits", strconv.Itoa(c.PrefixBits), "must be from 1 to 127, for example 64")
+		errs.add(fieldPrefix+"prefixBits", strconv.Itoa(c.PrefixBits), "must be from 1 to 127, for example 64")
 	}
 	return host
 }
 
 // providers returns the external sources, and reports too few providers, duplicate names and an hourly query limit that is too low.
-func (c FamilyConfig) providers(w *settingErrors, p Plan, trust Trust) (sources []Source) {
-	at := p.Family.String() + "."
+func (c FamilyConfig) providers(errs *settingErrors, p Plan, trust Trust) (sources []Source) {
+	fieldPrefix := p.Family.String() + "."
 	texts := c.Sources
 	if len(texts) == 0 {
 		texts = defaultSources(p.Family)
@@ -275,17 +275,17 @@ func (c FamilyConfig) providers(w *settingErrors, p Plan, trust Trust) (sources 
 
 	names := map[string]bool{}
 	providers := map[string]int{}
-	maxSources := 0
+	maxSources := 0 // the highest number of sources of one provider
 	for i, text := range texts {
-		field := fmt.Sprintf("%ssources[%d]", at, i)
+		field := fmt.Sprintf("%ssources[%d]", fieldPrefix, i)
 		s, err := parseSource(text, trust)
 		if err != nil {
-			w.add(field, text, err.Error())
+			errs.add(field, text, err.Error())
 			continue
 		}
 		id := s.Identity()
 		if names[id.Name] {
-			w.add(field, text, "must have another name, because an earlier source has this one: "+id.Operator+"/NAME=URL")
+			errs.add(field, text, "must have another name, because an earlier source has this one: "+id.Operator+"/NAME=URL")
 		}
 		names[id.Name] = true
 		providers[id.Operator]++
@@ -293,22 +293,26 @@ func (c FamilyConfig) providers(w *settingErrors, p Plan, trust Trust) (sources 
 		sources = append(sources, s)
 	}
 
-	minNeed := min(3, len(providers)/2+1)
+	majority := len(providers)/2 + 1
+	minNeed := min(3, majority) // three providers that agree are enough, however many there are
 	switch {
 	case len(sources) < len(texts): // the number of providers is unknown until all sources are valid
 	case len(providers) < 3:
-		w.add(at+"sources", strings.Join(c.Sources, " "),
+		errs.add(fieldPrefix+"sources", strings.Join(c.Sources, " "),
 			"must be sources of at least 3 providers: if 2 of 2 differ, it is unknown which one is right")
 		return sources
 	case p.Need < minNeed || p.Need > len(providers):
-		w.add("need", strconv.Itoa(p.Need),
+		errs.add("need", strconv.Itoa(p.Need),
 			fmt.Sprintf("must be from %d to %d with the %d providers of %s", minNeed, len(providers), len(providers), p.Family))
 	}
 
-	audits := int(math.Ceil(float64(time.Hour) / float64(max(p.Audit, time.Second))))
-	minQueries := (audits+changesPerHour*p.Rounds)*maxSources + 2
+	const spareQueries = 2 // for canaries
+	auditInterval := max(p.Audit, time.Second)
+	auditsPerHour := int(math.Ceil(float64(time.Hour) / float64(auditInterval)))
+	roundsPerHour := auditsPerHour + changesPerHour*p.Rounds
+	minQueries := roundsPerHour*maxSources + spareQueries
 	if p.PerOperator < minQueries {
-		w.add("perOperator", strconv.Itoa(p.PerOperator),
+		errs.add("perOperator", strconv.Itoa(p.PerOperator),
 			fmt.Sprintf("must be at least %d with an audit every %s, or audits must be less frequent", minQueries, p.Audit))
 	}
 	return sources

@@ -35,9 +35,28 @@ const (
 
 	resultSuccess            = 0
 	resultUnsupportedVersion = 1
+	natPMPNotAuthorized      = 2
+	natPMPNetworkFailure     = 3
+	pcpNotAuthorized         = 2
+	pcpNetworkFailure        = 7
+	pcpAddressMismatch       = 12
+)
 
-	pcpHeaderSize = 24
-	pcpMapSize    = 60
+// Sizes of messages and offsets of their fields, in bytes.
+const (
+	minResponseSize    = 4
+	natPMPHeaderSize   = 8
+	natPMPResponseSize = 12
+	pcpHeaderSize      = 24
+	pcpMapSize         = 60
+
+	natPMPResultAt       = 2
+	pcpResultAt          = 3
+	pcpLifetimeAt        = 4
+	pcpClientAt          = 8
+	pcpProtocolAt        = 36
+	pcpInternalPortAt    = 40
+	pcpExternalAddressAt = 44
 )
 
 // Identity implements Source.
@@ -74,14 +93,14 @@ func (s *PortMap) Lookup(ctx context.Context, family Family) (netip.Addr, error)
 
 // answersNATPMP reports whether a packet is the response to a request for the address, even from a router that supports only PCP.
 func answersNATPMP(b []byte) bool {
-	if len(b) < 4 {
+	if len(b) < minResponseSize {
 		return false
 	}
-	version, opcode, result := b[0], b[1], b[3]
+	version, opcode, result := b[0], b[1], b[pcpResultAt]
 	if version == pcpVersion {
 		return result == resultUnsupportedVersion
 	}
-	return len(b) >= 8 && version == natPMPVersion && opcode == responseBit|natPMPAddress
+	return len(b) >= natPMPHeaderSize && version == natPMPVersion && opcode == responseBit|natPMPAddress
 }
 
 // answersMapping reports whether a packet is the response to the request for a port mapping.
@@ -89,7 +108,7 @@ func (s *PortMap) answersMapping(b []byte) bool {
 	if len(b) < pcpHeaderSize {
 		return false
 	}
-	version, opcode, result := b[0], b[1], b[3]
+	version, opcode, result := b[0], b[1], b[pcpResultAt]
 	if version != pcpVersion || opcode != responseBit|pcpMap {
 		return false
 	}
@@ -100,25 +119,25 @@ func (s *PortMap) answersMapping(b []byte) bool {
 
 // readNATPMP returns the address in a NAT-PMP response (RFC 6886, section 3.2).
 func readNATPMP(b []byte) (netip.Addr, error) {
-	switch code := binary.BigEndian.Uint16(b[2:4]); code {
+	switch code := binary.BigEndian.Uint16(b[natPMPResultAt:]); code {
 	case resultSuccess:
-	case 2:
+	case natPMPNotAuthorized:
 		return netip.Addr{}, fail(Refused, "the router has NAT-PMP switched off")
-	case 3:
+	case natPMPNetworkFailure:
 		return netip.Addr{}, fail(NoAnswer, "%w", errDisconnected)
 	default:
 		return netip.Addr{}, fail(Refused, "the router answers NAT-PMP with error %d", code)
 	}
-	if len(b) != 12 {
+	if len(b) != natPMPResponseSize {
 		return netip.Addr{}, fail(NotAddress, "expected a reply of 12 bytes, got %d", len(b))
 	}
-	return externalAddress(netip.AddrFrom4([4]byte(b[8:12])))
+	return externalAddress(netip.AddrFrom4([4]byte(b[natPMPHeaderSize:])))
 }
 
 // mapping returns the request for a port mapping (RFC 6887, section 11.1). It must contain this machine's address.
 func (s *PortMap) mapping(ctx context.Context) ([]byte, error) {
 	s.once.Do(func() { rand.Read(s.nonce[:]) })
-	conn, err := dialer().DialContext(ctx, "udp4", s.Server)
+	conn, err := dialer().DialContext(ctx, "udp4", s.Server) // sends nothing, but selects the local address
 	if err != nil {
 		return nil, lookupError(ctx, err)
 	}
@@ -130,35 +149,35 @@ func (s *PortMap) mapping(ctx context.Context) ([]byte, error) {
 	const (
 		discardPort = 9
 		udp         = 17
-		lifetime    = 120
+		lifetime    = 120 // seconds
 	)
 	b := make([]byte, pcpMapSize)
 	b[0], b[1] = pcpVersion, pcpMap
-	binary.BigEndian.PutUint32(b[4:], lifetime)
+	binary.BigEndian.PutUint32(b[pcpLifetimeAt:], lifetime)
 	client := own.As16()
 	anywhere := netip.IPv4Unspecified().As16()
-	copy(b[8:], client[:])
+	copy(b[pcpClientAt:], client[:])
 	copy(b[pcpHeaderSize:], s.nonce[:])
-	b[36] = udp
-	binary.BigEndian.PutUint16(b[40:], discardPort)
-	copy(b[44:], anywhere[:])
+	b[pcpProtocolAt] = udp
+	binary.BigEndian.PutUint16(b[pcpInternalPortAt:], discardPort)
+	copy(b[pcpExternalAddressAt:], anywhere[:])
 	return b, nil
 }
 
 // readPCP returns the address in a PCP response (RFC 6887, sections 7.2 and 11.1).
 func readPCP(b []byte) (netip.Addr, error) {
-	switch code := b[3]; code {
+	switch code := b[pcpResultAt]; code {
 	case resultSuccess:
-	case 2:
+	case pcpNotAuthorized:
 		return netip.Addr{}, fail(Refused, "the router does not allow port mappings (PCP error 2)")
-	case 7:
+	case pcpNetworkFailure:
 		return netip.Addr{}, fail(NoAnswer, "%w (PCP error 7)", errDisconnected)
-	case 12:
+	case pcpAddressMismatch:
 		return netip.Addr{}, fail(Refused, "there is another NAT before the router: use hostNetwork (PCP error 12)")
 	default:
 		return netip.Addr{}, fail(Refused, "the router answers PCP with error %d", code)
 	}
-	return externalAddress(netip.AddrFrom16([16]byte(b[44:60])).Unmap())
+	return externalAddress(netip.AddrFrom16([16]byte(b[pcpExternalAddressAt:pcpMapSize])).Unmap())
 }
 
 // externalAddress validates the address that a router reports. Any IPv4 address is valid except 0.0.0.0, which means "disconnected".

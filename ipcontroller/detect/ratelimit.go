@@ -20,8 +20,8 @@ type breaker struct {
 	strikes int // consecutive throttled queries
 }
 
-// open returns how long the source must not be queried, or 0 if it can be queried now.
-func (b *breaker) open(now time.Time) time.Duration { return max(b.until.Sub(now), 0) }
+// remainingPause returns how long the source must not be queried, or 0 if it can be queried now.
+func (b *breaker) remainingPause(now time.Time) time.Duration { return max(b.until.Sub(now), 0) }
 
 // note updates the breaker after a query.
 func (b *breaker) note(err error, now time.Time) {
@@ -35,24 +35,28 @@ func (b *breaker) note(err error, now time.Time) {
 	}
 	wait := e.RetryAfter
 	if wait <= 0 {
-		wait = firstPause << min(b.strikes, 6)
+		const maxDoublings = 6 // enough to reach longestPause
+		wait = firstPause << min(b.strikes, maxDoublings)
 	}
 	b.strikes++
-	b.until = now.Add(min(max(wait, time.Second), longestPause))
+	wait = max(wait, time.Second)
+	b.until = now.Add(min(wait, longestPause))
 }
 
 // jitter changes d randomly by up to 5 %, so that sites that started at the same time do not send their queries at the same time.
 func jitter(d time.Duration) time.Duration {
-	if d < 20 {
+	fivePercent, tenPercent := d/20, d/10
+	if fivePercent <= 0 {
 		return d
 	}
-	return d - d/20 + rand.N(d/10)
+	return d - fivePercent + rand.N(tenPercent)
 }
 
 // backoff returns the delay before a round that had no quorum is retried. last is the previous delay.
 func backoff(last time.Duration) time.Duration {
 	const first, longest = 5 * time.Second, 300 * time.Second
-	return min(max(2*last, first), longest)
+	next := max(2*last, first)
+	return min(next, longest)
 }
 
 // budget limits the external queries to each provider in an hour.

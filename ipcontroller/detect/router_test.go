@@ -66,7 +66,8 @@ func TestDisconnectedRouterReportsNoAddress(t *testing.T) {
 
 func TestPortMapFallsBackToPCP(t *testing.T) {
 	r := router(t, siteIPv4)
-	r.PCPOnly(0)
+	const success, notAuthorized, networkFailure, noResources, addressMismatch = 0, 2, 7, 8, 12 // result codes of PCP
+	r.PCPOnly(success)
 	s := &detect.PortMap{Server: r.PortMap(), ID: detect.Identity{Name: "router", Operator: "router", Via: detect.ViaRouter}}
 	for range 3 {
 		if got := detect.Ask(t.Context(), s, detect.IPv4); got.Addr != addr(siteIPv4) {
@@ -77,7 +78,9 @@ func TestPortMapFallsBackToPCP(t *testing.T) {
 		t.Errorf("%d mappings on the router, want the same one each time", n)
 	}
 
-	for code, want := range map[byte]detect.Kind{2: detect.Refused, 7: detect.NoAnswer, 12: detect.Refused, 8: detect.Refused} {
+	for code, want := range map[byte]detect.Kind{
+		notAuthorized: detect.Refused, networkFailure: detect.NoAnswer, addressMismatch: detect.Refused, noResources: detect.Refused,
+	} {
 		r.PCPOnly(code)
 		if got := detect.Ask(t.Context(), s, detect.IPv4); detect.KindOf(got.Err) != want {
 			t.Errorf("error %d: %v %v, want %s", code, got.Addr, got.Err, want)
@@ -142,7 +145,7 @@ func TestUPnPErrorsAreClassified(t *testing.T) {
 func TestSTUNErrorsAreClassified(t *testing.T) {
 	build := func(t *testing.T, reply []byte, setters ...stun.Setter) [][]byte {
 		t.Helper()
-		transactionID := stun.NewTransactionIDSetter([12]byte(reply[8:20]))
+		transactionID := stun.NewTransactionIDSetter([12]byte(reply[8:20])) // the last 12 bytes of the header
 		m, err := stun.Build(append([]stun.Setter{transactionID}, setters...)...)
 		if err != nil {
 			t.Error(err)

@@ -322,7 +322,7 @@ func TestDNSErrorsAreClassified(t *testing.T) {
 func TestForgedPacketsAreIgnored(t *testing.T) {
 	o, ca := provider(t, "127.0.0.1", siteIPv4)
 	forged := altered(t, func(m *dnsmessage.Message) {
-		m.ID ^= 0x5555
+		m.ID ^= 0x5555 // any other ID
 		m.Answers[0].Body = &dnsmessage.AResource{A: addr(otherIPv4).As4()}
 	})
 
@@ -334,8 +334,8 @@ func TestForgedPacketsAreIgnored(t *testing.T) {
 	}
 
 	o.AnswerPackets(func(reply []byte) [][]byte {
-		transactionID := [12]byte(reply[8:20])
-		transactionID[11] ^= 1
+		transactionID := [12]byte(reply[8:20]) // the last 12 bytes of the header
+		transactionID[11] ^= 1                 // differs only in the last bit
 		return [][]byte{{}, []byte("nonsense"), detecttest.STUNReply(transactionID, addr(otherIPv4)), reply}
 	})
 	if got := detect.Ask(t.Context(), sources(o, ca)["stun"], detect.IPv4); got.Addr != addr(siteIPv4) {

@@ -30,7 +30,9 @@ func parseSource(text string, trust Trust) (Source, error) {
 		name = provider
 	}
 	lower := strings.ToLower(fullName)
-	if ok && lower != fullName && validName.MatchString(strings.ReplaceAll(lower, "/", "")) {
+	hasUpperCase := lower != fullName
+	isValidInLowerCase := validName.MatchString(strings.ReplaceAll(lower, "/", ""))
+	if ok && hasUpperCase && isValidInLowerCase {
 		return nil, errors.New("must have the name in lower case: " + lower)
 	}
 	if !ok || !validName.MatchString(provider) || !validName.MatchString(name) {
@@ -72,7 +74,7 @@ func sourceAt(u *url.URL, id Identity, trust Trust) (Source, error) {
 	case "dns":
 		id.Via = ViaDNS
 		s := &DNS{ID: id, Carrier: Carrier(carrier), Trust: trust}
-		return s, s.read(u, fragment)
+		return s, s.configure(u, fragment)
 	case "stun":
 		id.Via = ViaSTUN
 		if carrier == "" && u.Path == "" {
@@ -86,8 +88,8 @@ func sourceAt(u *url.URL, id Identity, trust Trust) (Source, error) {
 	return nil, errors.New("must be a URL of https, json+https, trace+https, dns+https, dns+tls, dns+udp or stun")
 }
 
-// read sets the server from the URL, and the DNS question from its fragment, which has the form NAME[/TXT[/CH]].
-func (s *DNS) read(u *url.URL, question string) error {
+// configure sets the server from the URL, and the DNS question from its fragment, which has the form NAME[/TXT[/CH]].
+func (s *DNS) configure(u *url.URL, question string) error {
 	switch s.Carrier {
 	case HTTPS:
 		s.Server = u.String()
@@ -99,14 +101,14 @@ func (s *DNS) read(u *url.URL, question string) error {
 		return errors.New("must be dns+https, dns+tls or dns+udp")
 	}
 
-	name, kind, hasType := strings.Cut(question, "/")
+	name, typeAndClass, hasType := strings.Cut(question, "/")
 	s.Name = name
 	if hasType {
-		kind, class, hasClass := strings.Cut(kind, "/")
+		recordType, class, hasClass := strings.Cut(typeAndClass, "/")
 		s.Text = true
 		s.Chaos = hasClass
 		isUnknownClass := hasClass && class != "CH"
-		if kind != "TXT" || isUnknownClass {
+		if recordType != "TXT" || isUnknownClass {
 			return errors.New("must have the question as NAME, NAME/TXT or NAME/TXT/CH")
 		}
 	}

@@ -33,7 +33,8 @@ func search(ctx context.Context, address string) (string, error) {
 	if err := conn.SetReadDeadline(deadline); err != nil {
 		return "", networkError(err)
 	}
-	defer interrupt(ctx, conn)()
+	stop := interrupt(ctx, conn)
+	defer stop()
 
 	for _, version := range []string{"2", "1"} {
 		request := "M-SEARCH * HTTP/1.1\r\nHOST: " + address + "\r\nMAN: \"ssdp:discover\"\r\nMX: 1\r\n" +

@@ -35,13 +35,17 @@ func (s *STUN) Lookup(ctx context.Context, family Family) (netip.Addr, error) {
 	}
 
 	mapped, _ := attribute(raw, xorMappedAddress)
-	if len(mapped) != 8 && len(mapped) != 20 {
+	const addressAt = 4 // after the family and the port
+	const sizeForIPv4, sizeForIPv6 = addressAt + 4, addressAt + 16
+	if len(mapped) != sizeForIPv4 && len(mapped) != sizeForIPv6 {
 		return netip.Addr{}, fail(NotAddress, "expected an XOR-MAPPED-ADDRESS of 8 or 20 bytes, got %d", len(mapped))
 	}
-	for i := range mapped[4:] {
-		mapped[4+i] ^= request[4+i] // the magic cookie, followed by the transaction ID for IPv6
+	address := mapped[addressAt:]
+	mask := request[stunCookieAt:] // the magic cookie, followed by the transaction ID for IPv6
+	for i := range address {
+		address[i] ^= mask[i]
 	}
-	addr, _ := netip.AddrFromSlice(mapped[4:])
+	addr, _ := netip.AddrFromSlice(address)
 	if err := check(addr, family); err != nil {
 		return netip.Addr{}, err
 	}
@@ -54,7 +58,8 @@ func bindingRefusal(response []byte) error {
 	if !ok || len(code) < 4 {
 		return fail(Refused, "the server answers with an error it does not name")
 	}
-	class, number, reason := code[2]&7, code[3], code[4:]
+	// After reserved bits, the value has the hundreds of the code in three bits, the rest of the code in a byte, and a text.
+	class, number, reason := code[2]&0b111, code[3], code[4:]
 	return fail(Refused, "the server says %d %s", 100*int(class)+int(number), excerpt(string(reason)))
 }
 
@@ -68,35 +73,41 @@ const (
 	xorMappedAddress = 0x0020
 	legacyXORMapped  = 0x8020 // XOR-MAPPED-ADDRESS of servers that are older than RFC 5389
 	magicCookie      = 0x2112A442
-	stunHeader       = 20
+
+	stunHeader        = 20
+	attributeHeader   = 4
+	stunLengthAt      = 2 // offset in both headers
+	stunCookieAt      = 4
+	stunTransactionAt = 8
 )
 
 func bindingRequest() []byte {
 	request := make([]byte, stunHeader)
 	binary.BigEndian.PutUint16(request, binding)
-	binary.BigEndian.PutUint32(request[4:], magicCookie)
-	rand.Read(request[8:])
+	binary.BigEndian.PutUint32(request[stunCookieAt:], magicCookie)
+	rand.Read(request[stunTransactionAt:])
 	return request
 }
 
 // answersBinding reports whether a packet is a complete response to the request.
 func answersBinding(packet, request []byte) bool {
-	if len(packet) < stunHeader || !bytes.Equal(packet[4:stunHeader], request[4:stunHeader]) {
+	if len(packet) < stunHeader || !bytes.Equal(packet[stunCookieAt:stunHeader], request[stunCookieAt:stunHeader]) {
 		return false
 	}
 	typ := binary.BigEndian.Uint16(packet)
-	length := int(binary.BigEndian.Uint16(packet[2:]))
+	length := int(binary.BigEndian.Uint16(packet[stunLengthAt:]))
 	isResponse := typ == bindingSuccess || typ == bindingError
 	return isResponse && len(packet) >= stunHeader+length
 }
 
 // attribute returns the value of the first attribute with a type.
 func attribute(message []byte, wanted uint16) (value []byte, ok bool) {
-	rest := message[stunHeader : stunHeader+int(binary.BigEndian.Uint16(message[2:]))]
-	for len(rest) >= 4 {
+	bodyLength := int(binary.BigEndian.Uint16(message[stunLengthAt:]))
+	rest := message[stunHeader : stunHeader+bodyLength]
+	for len(rest) >= attributeHeader {
 		typ := binary.BigEndian.Uint16(rest)
-		length := int(binary.BigEndian.Uint16(rest[2:]))
-		rest = rest[4:]
+		length := int(binary.BigEndian.Uint16(rest[stunLengthAt:]))
+		rest = rest[attributeHeader:]
 		if length > len(rest) {
 			return nil, false
 		}
@@ -104,7 +115,7 @@ func attribute(message []byte, wanted uint16) (value []byte, ok bool) {
 		if typ == wanted || isLegacyForm {
 			return rest[:length], true
 		}
-		paddedLength := (length + 3) &^ 3
+		paddedLength := (length + 3) &^ 3 // rounded up to a multiple of four
 		rest = rest[min(len(rest), paddedLength):]
 	}
 	return nil, false

@@ -16,7 +16,7 @@ func FuzzSTUN(f *testing.F) {
 		{stun.BindingSuccess, stun.RawAttribute{Type: legacyXORMapped, Value: []byte{0, 1, 2, 3, 4, 5, 6, 7}}},
 		{stun.BindingSuccess},
 	} {
-		transactionID := stun.NewTransactionIDSetter([12]byte(request[8:]))
+		transactionID := stun.NewTransactionIDSetter([12]byte(request[stunTransactionAt:]))
 		m, err := stun.Build(append([]stun.Setter{transactionID}, setters...)...)
 		if err != nil {
 			f.Fatal(err)
@@ -26,13 +26,14 @@ func FuzzSTUN(f *testing.F) {
 
 	f.Fuzz(func(t *testing.T, packet []byte) {
 		if len(packet) >= stunHeader {
-			copy(packet[4:], request[4:stunHeader])
+			copy(packet[stunCookieAt:], request[stunCookieAt:stunHeader]) // random bytes would never match the request
 		}
 		m := new(stun.Message)
 		decodable := stun.Decode(packet, m) == nil
 		if !answersBinding(packet, request) {
+			const reservedBits = 0b1100_0000 // must be zero, but the other implementation ignores them
 			isBindingResponse := m.Type == stun.BindingSuccess || m.Type == stun.BindingError
-			if decodable && packet[0]>>6 == 0 && isBindingResponse {
+			if decodable && packet[0]&reservedBits == 0 && isBindingResponse {
 				t.Errorf("%x is an answer", packet)
 			}
 			return

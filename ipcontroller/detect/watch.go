@@ -46,7 +46,10 @@ type watch struct {
 // Run detects the address continuously until ctx ends. It calls report from one goroutine, after every round and whenever a single source
 // has confirmed the address. report must return quickly. After the first Report with an address, all later ones have an address, too.
 func (d *Detector) Run(ctx context.Context, from Start, report func(Report)) {
-	w := &watch{Detector: d, report: report, budget: budget{d.plan.PerOperator, map[string][]time.Time{}}, nextRound: time.Now()}
+	w := &watch{
+		Detector: d, report: report, nextRound: time.Now(),
+		budget: budget{limit: d.plan.PerOperator, spent: map[string][]time.Time{}},
+	}
 	if check(from.Addr, d.plan.Family) == nil {
 		w.state = Confirming{Current: from.Addr, Inherited: from.Inherited}
 	}
@@ -95,14 +98,15 @@ func (w *watch) makeRound(ctx context.Context) {
 		providers[id.Operator] = true
 		switch {
 		case slices.ContainsFunc(known, func(a Answer) bool { return a.Source == id }): // takes part without a new query
-		case s.paused(start) || w.budget.spend(start, id):
+		case s.paused(start) || w.budget.spend(start, id): // a paused source sends no query, so it needs no budget
 			ask = append(ask, s)
 		default:
 			continue
 		}
 		participants[id.Operator] = true
 	}
-	if len(participants) < min(w.plan.Need+1, len(providers)) {
+	minParticipants := min(w.plan.Need+1, len(providers))
+	if len(participants) < minParticipants {
 		w.budget.refund(start)
 		w.nextRound = start.Add(w.plan.Confirm) // checks the budget again, without any query
 		return
@@ -152,11 +156,11 @@ func (w *watch) decide(answers []Answer, start time.Time) {
 		}
 		w.published.Addr = w.state.Current
 	} else {
-		raw, rounds := w.keepIfBothInUse(Agree(answers, before, w.rules()), answers, before)
-		if raw.Status == Verified {
-			w.markDissenters(raw)
+		agreement, rounds := w.keepIfBothInUse(Agree(answers, before, w.rules()), answers, before)
+		if agreement.Status == Verified {
+			w.markDissenters(agreement)
 		}
-		w.state, w.published = w.state.Next(raw, rounds, router.Addr)
+		w.state, w.published = w.state.Next(agreement, rounds, router.Addr)
 	}
 
 	w.updateFindings(answers, router, now)
@@ -175,7 +179,8 @@ func (w *watch) scheduleAfterRound(answers []Answer, start, now time.Time) {
 		w.wait = 0
 		w.missed = 0
 		w.urgent = false
-		w.nextRound = now.Add(w.plan.Audit + rand.N(w.plan.Audit/10))
+		maxJitter := w.plan.Audit / 10
+		w.nextRound = now.Add(w.plan.Audit + rand.N(maxJitter))
 		if w.plan.Static { // no canary confirms a static address, so rounds must keep it from becoming stale
 			w.nextRound = now.Add(min(w.plan.Audit, wanip.Heartbeat/2))
 		}
