@@ -104,6 +104,17 @@ const (
 	opcodeAt  = 1
 	resultAt  = 3
 
+	natPMPResultAt  = 2
+	natPMPAddressAt = 8
+	pcpEpochAt      = 8
+	pcpNonceAt      = 24
+	pcpAddressAt    = 44
+
+	natPMPRequestSize  = 2
+	natPMPResponseSize = 12
+	pcpHeaderSize      = 24
+	pcpMapSize         = 60
+
 	pcpVersion         = 2
 	pcpMap             = 1
 	responseBit        = 0x80
@@ -115,32 +126,33 @@ const (
 func (r *Router) answerPortMap(b []byte) [][]byte {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	isNATPMP := len(b) == 2 && b[versionAt] == 0 && b[opcodeAt] == 0
-	isPCP := len(b) == 60 && b[versionAt] == pcpVersion && b[opcodeAt] == pcpMap
+	isNATPMP := len(b) == natPMPRequestSize && b[versionAt] == 0 && b[opcodeAt] == 0
+	isPCP := len(b) == pcpMapSize && b[versionAt] == pcpVersion && b[opcodeAt] == pcpMap
 	switch {
 	case isNATPMP && r.pcpOnly:
-		reply := make([]byte, 24)
+		reply := make([]byte, pcpHeaderSize)
 		reply[versionAt] = pcpVersion
 		reply[opcodeAt] = responseBit
 		reply[resultAt] = unsupportedVersion
 		return [][]byte{reply}
 	case isNATPMP:
-		reply := make([]byte, 12)
+		reply := make([]byte, natPMPResponseSize)
 		reply[opcodeAt] = responseBit
 		if r.addr.IsUnspecified() {
-			binary.BigEndian.PutUint16(reply[2:], networkFailure)
+			binary.BigEndian.PutUint16(reply[natPMPResultAt:], networkFailure)
 		}
 		a := r.addr.As4()
-		copy(reply[8:], a[:])
+		copy(reply[natPMPAddressAt:], a[:])
 		return [][]byte{reply}
 	case isPCP:
 		reply := append([]byte(nil), b...)
 		reply[opcodeAt] = responseBit | pcpMap
 		reply[resultAt] = r.pcpCode
-		clear(reply[8:24])
+		clear(reply[pcpEpochAt:pcpHeaderSize])
 		a := r.addr.As16()
-		copy(reply[44:60], a[:])
-		r.nonces[[12]byte(b[24:36])] = true
+		copy(reply[pcpAddressAt:], a[:])
+		nonce := [12]byte(b[pcpNonceAt:])
+		r.nonces[nonce] = true
 		return [][]byte{reply}
 	}
 	return nil
