@@ -58,6 +58,14 @@ const (
 	tickInterval = 6 * time.Hour
 	minWidth     = 0.7 // minimum width of a band, in percent
 
+	minBarWidth  = 0.3 // in percent
+	footBaseline = 16  // distance from the last row to the baseline of the hours, in pixels
+	labelPadding = 16  // around the address in a band, in pixels
+	tintCount    = 4   // number of colors for bands
+
+	minTickX, maxTickX             = 2, 94 // range in which hours are shown, in percent
+	minNarrowTickX, maxNarrowTickX = 8, 78 // the same on a phone
+
 	charWidth    = 7.4 // width of a character in a label, in pixels
 	narrowScreen = 230 // width of the chart on a phone, in pixels
 	wideScreen   = 880 // width of the chart on a wide screen, in pixels
@@ -66,10 +74,10 @@ const (
 // draw returns the layout of the chart.
 func draw(f Family, now time.Time) picture {
 	bottom := bandHeight + rowHeight*len(f.Sources)
-	p := picture{Foot: bottom + 16, Height: bottom + footHeight}
+	p := picture{Foot: bottom + footBaseline, Height: bottom + footHeight}
 	for at := now.UTC().Truncate(tickInterval); now.Sub(at) < Day; at = at.Add(-tickInterval) {
-		if x := place(now, at); x > 2 && x < 94 { // other labels would be cut off, or overlap with "now"
-			p.Ticks = append(p.Ticks, tick{X: x, Label: at.Format("15:04"), Wide: x < 8 || x > 78})
+		if x := place(now, at); x > minTickX && x < maxTickX { // other labels would be cut off, or overlap with "now"
+			p.Ticks = append(p.Ticks, tick{X: x, Label: at.Format("15:04"), Wide: x < minNarrowTickX || x > maxNarrowTickX})
 		}
 	}
 
@@ -77,7 +85,7 @@ func draw(f Family, now time.Time) picture {
 	var description []string
 	for i, s := range f.Spans {
 		if _, seen := tints[s.Addr]; !seen {
-			tints[s.Addr] = len(tints) % 4
+			tints[s.Addr] = len(tints) % tintCount
 		}
 		b := band{X: min(place(now, s.From), 100-minWidth), Tint: tints[s.Addr]}
 		b.W = max(round(place(now, s.To)-b.X), minWidth)
@@ -87,10 +95,11 @@ func draw(f Family, now time.Time) picture {
 		}
 		description = append(description, b.Title)
 
-		pixels := charWidth*float64(len(s.Addr)) + 16
-		if b.W*wideScreen >= 100*pixels {
+		labelWidth := charWidth*float64(len(s.Addr)) + labelPadding
+		fitsOn := func(screen float64) bool { return b.W*screen >= 100*labelWidth } // b.W is in percent
+		if fitsOn(wideScreen) {
 			b.Label = s.Addr
-			b.Wide = b.W*narrowScreen < 100*pixels
+			b.Wide = !fitsOn(narrowScreen)
 		}
 		p.Bands = append(p.Bands, b)
 		if i > 0 && b.X > 0 {
@@ -105,7 +114,7 @@ func draw(f Family, now time.Time) picture {
 		top := bandHeight + rowHeight*i
 		r := row{Y: top + rowHeight/2 - 1, Bars: bars(s.Cells, top, now)}
 		p.Rows = append(p.Rows, r)
-		description = append(description, s.Name+": "+day(s.Cells))
+		description = append(description, s.Name+": "+summarize(s.Cells))
 	}
 	p.Description = strings.Join(description, ". ") + "."
 	return p
@@ -131,9 +140,10 @@ func bars(cells []Mark, top int, now time.Time) (out []bar) {
 				to = now
 			}
 			x := place(now, from)
+			width := round(place(now, to) - x)
 			h := heights[mark]
 			out = append(out, bar{
-				X: x, W: max(round(place(now, to)-x), 0.3), Y: top + (rowHeight-h)/2, H: h, Mark: mark,
+				X: x, W: max(width, minBarWidth), Y: top + (rowHeight-h)/2, H: h, Mark: mark,
 				Title: fmt.Sprintf("%s, %s to %s UTC",
 					Source{Mark: mark}.word(), look.Minute(now, from), until(now, from, to)),
 			})
@@ -143,8 +153,8 @@ func bars(cells []Mark, top int, now time.Time) (out []bar) {
 	return out
 }
 
-// day summarizes the results of a source in words.
-func day(cells []Mark) string {
+// summarize describes the results of a source in words.
+func summarize(cells []Mark) string {
 	count := map[Mark]int{}
 	for _, m := range cells {
 		count[m]++
@@ -194,4 +204,5 @@ func place(now, at time.Time) float64 { return percent(1 - float64(now.Sub(at))/
 // percent clamps a fraction to the range from 0 to 1, and converts it to percent.
 func percent(share float64) float64 { return round(100 * min(max(share, 0), 1)) }
 
+// round rounds to two decimal places.
 func round(x float64) float64 { return math.Round(x*100) / 100 }

@@ -66,11 +66,12 @@ func TestDraw(t *testing.T) {
 // With any data, all elements are inside the chart, and later ones are further to the right.
 func TestElementsStayInsideTheChart(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		now := time.Unix(rapid.Int64Range(1.7e9, 1.8e9).Draw(t, "now"), 0)
+		now := time.Unix(rapid.Int64Range(1.7e9, 1.8e9).Draw(t, "now"), 0) // from 2023 to 2027
 		f := randomChartFamily(t, now)
 		p := draw(f, now)
 
-		inside := func(x, w float64) bool { return x >= 0 && w > 0 && x+w <= 100.71 }
+		const rightEdge = 100.71 // in percent; narrow elements are widened, and positions are rounded
+		inside := func(x, w float64) bool { return x >= 0 && w > 0 && x+w <= rightEdge }
 		for i, b := range p.Bands {
 			outOfOrder := i > 0 && b.X < p.Bands[i-1].X
 			if !inside(b.X, b.W) || outOfOrder {
@@ -120,12 +121,14 @@ func randomChartFamily(t *rapid.T, now time.Time) Family {
 func TestOnlyTheLatestChangesAreListed(t *testing.T) {
 	var f Family
 	now := at("2026-11-21 12:00")
-	for i := range 9 {
+	for i := range 9 { // the addresses "a" to "i", for an hour each
 		from := now.Add(time.Duration(i-9) * time.Hour)
 		f.Spans = append(f.Spans, Span{Addr: string(rune('a' + i)), From: from, To: from.Add(time.Hour)})
 	}
 	got := latest(f, draw(f, now))
-	if len(got.Shown) != maxChanges || got.Earlier != 4 || got.Shown[0].Addr != "i" || !got.Shown[0].Current || got.Shown[1].Current {
+	isFull := len(got.Shown) == maxChanges && got.Earlier == 4
+	beginsWithCurrent := isFull && got.Shown[0].Addr == "i" && got.Shown[0].Current
+	if !beginsWithCurrent || got.Shown[1].Current {
 		t.Errorf("%+v", got)
 	}
 	f.Spans = f.Spans[:1]

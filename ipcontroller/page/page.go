@@ -242,7 +242,7 @@ func milliseconds(d time.Duration) string {
 // until formats the end of a period, without the date if the period begins on the same day.
 func until(now, from, to time.Time) string {
 	if look.SameDay(from, to) {
-		now = to
+		return look.Minute(to, to) // Minute omits the date if its arguments are on the same day
 	}
 	return look.Minute(now, to)
 }

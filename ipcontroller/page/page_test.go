@@ -94,6 +94,7 @@ func TestStatesAreDescribedInWords(t *testing.T) {
 func TestPageLoadsNoExternalResources(t *testing.T) {
 	for name, v := range pagetest.Samples(moment()) {
 		got := strings.ReplaceAll(render(t, v), "xmlns='http://www.w3.org/2000/svg'", "") // an XML namespace, not a link
+		// html/template writes ZgotmplZ in place of an unsafe URL.
 		for _, forbidden := range []string{"http:", "https:", "<script", "url(", "@import", "<img", "src=", "ZgotmplZ"} {
 			if strings.Contains(got, forbidden) {
 				t.Errorf("%s has %q", name, forbidden)
