@@ -26,14 +26,14 @@ func Samples(now time.Time) map[string]page.View {
 	f.Agree = 1
 	f.Confirmed = now.Add(-7 * time.Minute)
 	f.Until = now.Add(3 * time.Minute)
-	for i := range f.Sources[1:] {
-		s := &f.Sources[i+1]
+	for i := 1; i < len(f.Sources); i++ { // only the first source still answers
+		s := &f.Sources[i]
 		s.Says = "no-answer: no answer within 3s"
 		s.Mark = page.Bad
 		s.RTT = 0
 		s.Resting = time.Time{}
 		s.At = now.Add(-4 * time.Second)
-		s.Cells = cells(map[int]page.Mark{95: page.Bad})
+		s.Cells = cells(map[int]page.Mark{95: page.Bad}) // the last of 96 quarters of an hour
 	}
 
 	ambiguous := Site(now)
@@ -143,9 +143,10 @@ func Site(now time.Time) page.View {
 
 // cells returns the results of a source for a day: unknown in the first hour, then Good, except for the given cells.
 func cells(except map[int]page.Mark) []page.Mark {
-	out := make([]page.Mark, 96)
+	const cellsPerHour = 4
+	out := make([]page.Mark, 24*cellsPerHour)
 	for i := range out {
-		if i >= 4 {
+		if i >= cellsPerHour {
 			out[i] = page.Good
 		}
 		if m, ok := except[i]; ok {
