@@ -58,7 +58,7 @@ type apiServer struct {
 	stalled    bool   // watches get no changes, and do not end
 	portal     string // response of a captive portal, which replaces all others
 	portalType string
-	slow       time.Duration // before every response
+	slow       time.Duration // delay before every response
 	cut        chan struct{} // closed and replaced to interrupt all watches
 	requests   []string
 }
@@ -100,7 +100,8 @@ func (a *apiServer) commit(kind string, cm *corev1.ConfigMap) *corev1.ConfigMap 
 	return cm.DeepCopy()
 }
 
-// request handles the common part of all requests of a Writer. It returns a fault that affects the response.
+// request handles the common part of all requests of a Writer. After err, the request must have no effect. responseErr
+// replaces the response after the request has taken effect.
 func (a *apiServer) request(ctx context.Context, call, name string) (responseErr error, err error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
@@ -235,8 +236,8 @@ func (a *apiServer) stored(name string) *corev1.ConfigMap {
 	return a.objects[name].DeepCopy()
 }
 
-// do changes how the server behaves.
-func (a *apiServer) do(f func()) {
+// withLock changes how the server behaves.
+func (a *apiServer) withLock(f func()) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	f()
@@ -340,7 +341,7 @@ func (a *apiServer) watch(w http.ResponseWriter, r *http.Request, name string) {
 			bookmarkDue = true
 		case <-cut:
 			a.mu.Lock()
-			panic(http.ErrAbortHandler)
+			panic(http.ErrAbortHandler) // breaks the connection
 		case <-end.C:
 			timedOut = true
 		case <-r.Context().Done():

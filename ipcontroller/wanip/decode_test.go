@@ -39,9 +39,10 @@ func rehash(cm *corev1.ConfigMap) {
 func TestDecodeRejectsInvalidConfigMaps(t *testing.T) {
 	const prefix = "wan.spokedns.io/"
 	for want, corrupt := range map[string]func(*corev1.ConfigMap){
-		"annotation wan.spokedns.io/schema is missing":        func(cm *corev1.ConfigMap) { delete(cm.Annotations, prefix+"schema") },
-		`schema: "2": must be "1"`:                            func(cm *corev1.ConfigMap) { cm.Annotations[prefix+"schema"] = "2" },
-		"annotation wan.spokedns.io/sha256 is missing":        func(cm *corev1.ConfigMap) { delete(cm.Annotations, prefix+"sha256") },
+		"annotation wan.spokedns.io/schema is missing": func(cm *corev1.ConfigMap) { delete(cm.Annotations, prefix+"schema") },
+		`schema: "2": must be "1"`:                     func(cm *corev1.ConfigMap) { cm.Annotations[prefix+"schema"] = "2" },
+		"annotation wan.spokedns.io/sha256 is missing": func(cm *corev1.ConfigMap) { delete(cm.Annotations, prefix+"sha256") },
+		// These three have the same error, cut at different places because keys must differ.
 		"edited by hand: it does not match its checksum":      func(cm *corev1.ConfigMap) { cm.Data["ipv4"] = "9.9.9.9" },
 		"edited by hand: it does not match its checksum in":   func(cm *corev1.ConfigMap) { delete(cm.Data, "ipv6_status") },
 		"edited by hand: it does not match its checksum in a": func(cm *corev1.ConfigMap) { cm.Data = nil },
@@ -102,9 +103,9 @@ func TestDecodeRejectsInvalidConfigMaps(t *testing.T) {
 				t.Errorf("%v with %q: %+v", f, want, s.Of(f))
 			}
 		}
-		r4, r6 := s.At(noon)
-		if r4.Kind != wanip.Unknown || r6.Kind != wanip.Unknown {
-			t.Errorf("with %q IPv4 is %v, IPv6 %v; want both unknown", want, r4, r6)
+		ipv4, ipv6 := s.At(noon)
+		if ipv4.Kind != wanip.Unknown || ipv6.Kind != wanip.Unknown {
+			t.Errorf("with %q IPv4 is %v, IPv6 %v; want both unknown", want, ipv4, ipv6)
 		}
 	}
 
@@ -183,13 +184,14 @@ func TestInvalidFamilyDoesNotAffectTheOther(t *testing.T) {
 
 // FuzzDecode checks that all valid addresses are public, not stale, and belong to their family.
 func FuzzDecode(f *testing.F) {
+	const newChecksum, oldChecksum = true, false
 	cm := encoded(f, example())
 	for k, v := range cm.Data {
-		f.Add(k, v, "ipv4", "10.0.0.1", true)
-		f.Add(k, "", k, v, true)
+		f.Add(k, v, "ipv4", "10.0.0.1", newChecksum)
+		f.Add(k, "", k, v, newChecksum)
 	}
 	for k, v := range cm.Annotations {
-		f.Add(k, v+"0", "current_ip", "8.8.8.8", false)
+		f.Add(k, v+"0", "current_ip", "8.8.8.8", oldChecksum)
 	}
 
 	f.Fuzz(func(t *testing.T, key1, value1, key2, value2 string, withChecksum bool) {
@@ -209,12 +211,12 @@ func FuzzDecode(f *testing.F) {
 		}
 
 		s, err := wanip.Decode(cm)
-		r4, r6 := s.At(noon)
-		bothUnknown := r4.Kind == wanip.Unknown && r6.Kind == wanip.Unknown
+		ipv4, ipv6 := s.At(noon)
+		bothUnknown := ipv4.Kind == wanip.Unknown && ipv6.Kind == wanip.Unknown
 		if err != nil && !bothUnknown {
-			t.Fatalf("%v, and yet IPv4 is %v, IPv6 %v", err, r4, r6)
+			t.Fatalf("%v, and yet IPv4 is %v, IPv6 %v", err, ipv4, ipv6)
 		}
-		for family, r := range map[wanip.Family]wanip.Reading{wanip.IPv4: r4, wanip.IPv6: r6} {
+		for family, r := range map[wanip.Family]wanip.Reading{wanip.IPv4: ipv4, wanip.IPv6: ipv6} {
 			text := cm.Data[family.String()]
 			if !withChecksum && err == nil && text != original[family.String()] {
 				t.Fatalf("%v was changed without a checksum, and read", family)

@@ -47,8 +47,8 @@ func (d *detector) detect(ctx context.Context, f wanip.Family) (netip.Addr, erro
 	return a, nil
 }
 
-// since returns the families that were requested since the last call.
-func (d *detector) since() []string {
+// takeCalls returns the recorded calls, forgets them, and restarts the clock for the next ones.
+func (d *detector) takeCalls() []string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	asked := d.asked
@@ -57,7 +57,7 @@ func (d *detector) since() []string {
 	return asked
 }
 
-func (d *detector) answer(f wanip.Family, address string) {
+func (d *detector) setAnswer(f wanip.Family, address string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.answers = map[wanip.Family]string{f: address}
@@ -67,12 +67,12 @@ func TestFallbackIsCalledOnlyWithoutAValidAddress(t *testing.T) {
 	d := &detector{delay: 2 * time.Second, answers: map[wanip.Family]string{wanip.IPv4: v4.String()}}
 	configure := func(c *wanip.ReaderConfig) { c.Fallback = d.detect }
 	before := func(s *site) {
-		d.since()
+		d.takeCalls() // starts a new recording
 		s.publish(v4, wanip.Finding{})
 	}
 	withReader(t, configure, before, func(t *testing.T, s *site) {
 		s.heartbeats(20 * time.Minute)
-		if asked := d.since(); len(asked) != 0 {
+		if asked := d.takeCalls(); len(asked) != 0 {
 			t.Errorf("Fallback was called while the address was valid: %v", asked)
 		}
 
@@ -81,16 +81,16 @@ func TestFallbackIsCalledOnlyWithoutAValidAddress(t *testing.T) {
 		s.expect(t, "deleted", wanip.Known, wanip.FromMemory, "there is no ConfigMap")
 		time.Sleep(10 * time.Second)
 		s.expect(t, "stale", wanip.Known, wanip.FromFallback, "there is no ConfigMap")
-		d.since()
+		d.takeCalls() // starts a new recording
 		time.Sleep(20 * time.Minute)
-		asked := d.since()
+		asked := d.takeCalls()
 		askedForOtherFamily := slices.ContainsFunc(asked, func(call string) bool { return !strings.HasPrefix(call, "ipv4 ") })
 		if len(asked) != 3 || askedForOtherFamily {
 			t.Errorf("calls in 20 minutes: %v, want every five minutes, for IPv4", asked)
 		}
 		s.expect(t, "20 minutes later", wanip.Known, wanip.FromFallback, "there is no ConfigMap")
 
-		d.answer(wanip.IPv4, "")
+		d.setAnswer(wanip.IPv4, "") // no quorum
 		time.Sleep(20 * time.Minute)
 		s.expect(t, "without a quorum", wanip.Unknown, "", "; detecting it here failed: no quorum")
 		s.publish(v4, wanip.Finding{})
@@ -128,17 +128,17 @@ func TestFallbackHasATimeLimitAndWaitsForTheFirstAnswer(t *testing.T) {
 		c.FallbackFamilies = wanip.Families()
 	}
 	before := func(s *site) {
-		d.since()
+		d.takeCalls() // starts a new recording
 		s.transport.setDown(true)
 	}
 	withReader(t, configure, before, func(t *testing.T, s *site) {
-		time.Sleep(29 * time.Second)
+		time.Sleep(29 * time.Second) // just within the grace period of 30 s
 		if d.busy.Load() != 0 {
 			t.Error("Fallback was called during the grace period for the API server")
 		}
 		time.Sleep(3 * time.Minute)
 		s.expect(t, "down", wanip.Unknown, "", "connection refused; detecting it here failed: context deadline exceeded")
-		if got := fmt.Sprint(d.since()); got != "[ipv4 at 30s ipv6 at 1m30s]" {
+		if got := fmt.Sprint(d.takeCalls()); got != "[ipv4 at 30s ipv6 at 1m30s]" {
 			t.Errorf("calls of Fallback: %s", got)
 		}
 	})

@@ -33,10 +33,10 @@ func (c *inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
 	w := &responder{header: http.Header{}, body: write, started: make(chan struct{})}
 	go func() {
 		defer func() {
-			if recover() != nil {
+			if recover() != nil { // handlers break a connection with a panic
 				_ = write.CloseWithError(errors.New("connection reset by peer"))
 			}
-			w.WriteHeader(http.StatusOK)
+			w.WriteHeader(http.StatusOK) // in case the handler has written nothing
 			_ = write.Close()
 		}()
 		c.handler.ServeHTTP(w, r)

@@ -65,7 +65,7 @@ func (s observation) at(f Family, now time.Time) Reading {
 	}
 	r := s.Finding.at(f, now)
 	if problem := s.clockProblem(now); s.renewed && problem != "" {
-		r = s.Finding.at(f, s.DetectedAt)
+		r = s.Finding.at(f, s.DetectedAt) // ignores the age by the writer's clock
 		if r.Kind == Known {
 			r.At = s.seen
 			r.Why = problem
@@ -80,7 +80,7 @@ func (s observation) at(f Family, now time.Time) Reading {
 // configMapRead stores a State that was read now.
 func (m *memory) configMapRead(s State, problem error, now time.Time) {
 	m.saveValid(now)
-	newer := s.Sequence == m.state.Sequence+1 && now.Sub(m.readAt) <= StaleAfter // false for a restored backup
+	isNextWrite := s.Sequence == m.state.Sequence+1 && now.Sub(m.readAt) <= StaleAfter // false for a restored backup
 	m.state = s
 	m.problem = ""
 	m.read = true
@@ -95,7 +95,7 @@ func (m *memory) configMapRead(s State, problem error, now time.Time) {
 		found := s.Of(f)
 
 		replaced := !old.DetectedAt.IsZero() && !found.DetectedAt.Equal(old.DetectedAt)
-		next := observation{Finding: found, seen: now, observed: true, renewed: newer && replaced}
+		next := observation{Finding: found, seen: now, observed: true, renewed: isNextWrite && replaced}
 		for _, known := range []*observation{old, lastValid} {
 			if known.observed && found.Addr == known.Addr && found.DetectedAt.Equal(known.DetectedAt) { // the same Finding as before
 				next.seen = known.seen
@@ -185,8 +185,11 @@ func (m *memory) reading(f Family, now time.Time) Reading {
 }
 
 func joinReasons(a, b string) string {
-	if a == "" || b == "" {
-		return a + b
+	if a == "" {
+		return b
+	}
+	if b == "" {
+		return a
 	}
 	return a + "; " + b
 }

@@ -23,7 +23,7 @@ func TestMemoryReturnsOnlyValidReadings(t *testing.T) {
 			addr     netip.Addr
 			detected time.Time
 		}
-		firstRead := map[seen]time.Time{} // when it was first read
+		firstRead := map[seen]time.Time{} // when each detection was first read
 		var last netip.Addr               // last valid address in a ConfigMap
 		lastUnmanaged := now.Add(-24 * time.Hour)
 		unmanaged := false // the current ConfigMap does not have IPv4
@@ -48,7 +48,7 @@ func TestMemoryReturnsOnlyValidReadings(t *testing.T) {
 				if _, ok := firstRead[seen{f.Addr, f.DetectedAt}]; !ok {
 					firstRead[seen{f.Addr, f.DetectedAt}] = now
 				}
-				firstRead[seen{f.Addr, now}] = now
+				firstRead[seen{f.Addr, now}] = now // if the clocks differ, a Reading has the time of reading
 				if f.Addr.Is4() && Public(f.Addr) == nil {
 					last = f.Addr
 				}
@@ -70,11 +70,11 @@ func TestMemoryReturnsOnlyValidReadings(t *testing.T) {
 				m.configMapMissing("gone", now)
 			},
 			"detected": func(t *rapid.T) {
-				a := addresses[rapid.IntRange(0, 1).Draw(t, "address")]
+				a := addresses[rapid.IntRange(0, 1).Draw(t, "address")] // one of the public IPv4 addresses
 				firstRead[seen{a, now}] = now
 				m.fallbackResult(IPv4, a, nil, now)
 			},
-			"": func(t *rapid.T) {
+			"": func(t *rapid.T) { // rapid runs this after every action
 				switch r := m.reading(IPv4, now); r.Kind {
 				case Known:
 					at, ok := firstRead[seen{r.Addr, r.At}]

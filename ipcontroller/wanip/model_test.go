@@ -48,6 +48,7 @@ func TestWritesStayConsistentUnderRandomFaults(t *testing.T) {
 				a.writes = nil
 			}
 
+			// Errors of the leaders are expected here. Only what they write is checked.
 			t.Repeat(map[string]func(*rapid.T){
 				"wait":  func(*rapid.T) { time.Sleep(40 * time.Second) },
 				"elect": func(*rapid.T) { leaders = append(leaders, writer(a, int64(len(leaders)), wanip.IPv4)) },
@@ -70,11 +71,12 @@ func TestWritesStayConsistentUnderRandomFaults(t *testing.T) {
 						a.edit(name, a.foreignEdit)
 					}
 				},
-				"": func(*rapid.T) { checkWrites() },
+				"": func(*rapid.T) { checkWrites() }, // rapid runs this after every action
 			})
 
 			a.faults = nil
-			w := writer(a, 1000, wanip.IPv4)
+			const finalEpoch = 1000 // higher than that of any leader above
+			w := writer(a, finalEpoch, wanip.IPv4)
 			if _, err := w.Claim(t.Context()); err != nil {
 				t.Fatal(err)
 			}
@@ -82,7 +84,7 @@ func TestWritesStayConsistentUnderRandomFaults(t *testing.T) {
 				t.Fatal(err)
 			}
 			checkWrites()
-			if r4, _ := last.At(time.Now()); r4.Addr != v4 || last.Epoch != 1000 {
+			if ipv4, _ := last.At(time.Now()); ipv4.Addr != v4 || last.Epoch != finalEpoch {
 				t.Fatalf("in the end the ConfigMap has %+v", last)
 			}
 

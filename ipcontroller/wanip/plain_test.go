@@ -15,10 +15,10 @@ import (
 
 // The ConfigMap of ESDDNS is valid while it is not stale and has a public address. A ConfigMap of the ipcontroller is read as usual.
 func TestDecodePlain(t *testing.T) {
-	for name, c := range map[string]struct{ ip, at, wrong string }{
+	for name, c := range map[string]struct{ ip, at, wantProblem string }{
 		"as Python writes it":  {"8.8.8.8", noon.Format("2006-01-02T15:04:05.000000"), ""},
 		"with a zone":          {"8.8.8.8", noon.Format("2006-01-02T15:04:05Z"), ""},
-		"stale":                {"8.8.8.8", noon.Add(-wanip.StaleAfter - 1e9).Format("2006-01-02T15:04:05"), "stale"},
+		"stale":                {"8.8.8.8", noon.Add(-wanip.StaleAfter - time.Second).Format("2006-01-02T15:04:05"), "stale"},
 		"of tomorrow":          {"8.8.8.8", noon.AddDate(0, 0, 1).Format("2006-01-02T15:04:05"), "in the future"},
 		"private":              {"10.0.0.1", noon.Format("2006-01-02T15:04:05"), "private"},
 		"IPv6":                 {"2a00::1", noon.Format("2006-01-02T15:04:05"), "no IPv4 address"},
@@ -26,16 +26,17 @@ func TestDecodePlain(t *testing.T) {
 		"no time":              {"8.8.8.8", "", `detected_at: "": must be a time`},
 		"nothing but a number": {"8.8.8.8", "1763632800", "must be a time"},
 	} {
+		// The error is also in the State, where it is checked.
 		s, _ := wanip.DecodePlain(&corev1.ConfigMap{Data: map[string]string{"current_ip": c.ip, "detected_at": c.at, "timestamp": "now"}})
 		v4, v6 := s.At(noon)
 		var asExpected bool
-		if c.wrong == "" {
+		if c.wantProblem == "" {
 			asExpected = v4.Addr == netip.MustParseAddr(c.ip) && v6.Kind == wanip.Absent
 		} else {
-			asExpected = v4.Kind == wanip.Unknown && strings.Contains(v4.Why, c.wrong)
+			asExpected = v4.Kind == wanip.Unknown && strings.Contains(v4.Why, c.wantProblem)
 		}
 		if !asExpected {
-			t.Errorf("%s: %+v and %+v, want %q", name, v4, v6, c.wrong)
+			t.Errorf("%s: %+v and %+v, want %q", name, v4, v6, c.wantProblem)
 		}
 	}
 
@@ -67,7 +68,7 @@ func TestReaderOfAPlainConfigMap(t *testing.T) {
 			synctest.Wait()
 			got := s.Snapshot(now)
 			accepted := got.IPv4.Addr == netip.MustParseAddr("8.8.8.8")
-			if accepted != plain {
+			if wantAccepted := plain; accepted != wantAccepted {
 				t.Errorf("plain %t: %+v", plain, got)
 			}
 		})

@@ -19,14 +19,15 @@ func Public(a netip.Addr) error {
 	}
 
 	var found special
-	narrowest := -1
+	const noBlock = -1
+	longestPrefix := noBlock
 	for _, r := range specials() { // blocks overlap, and the smallest is the most specific
 		p := netip.MustParsePrefix(r.block)
-		if p.Contains(a) && p.Bits() > narrowest {
-			found, narrowest = r, p.Bits()
+		if p.Contains(a) && p.Bits() > longestPrefix {
+			found, longestPrefix = r, p.Bits()
 		}
 	}
-	if narrowest >= 0 {
+	if longestPrefix != noBlock {
 		return fmt.Errorf("%s is %s (%s)", a, found.what, found.document)
 	}
 	if a.Is6() && !netip.MustParsePrefix("2000::/3").Contains(a) {

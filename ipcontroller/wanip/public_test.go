@@ -126,8 +126,9 @@ func TestPublicAgreesWithTheRows(t *testing.T) {
 		b := p.Addr().AsSlice()
 		noise := rapid.SliceOfN(rapid.Byte(), len(b), len(b)).Draw(t, "noise")
 		for i := range b {
-			prefixBits := min(max(p.Bits()-8*i, 0), 8)
-			b[i] |= noise[i] & (0xff >> prefixBits)
+			bitsLeft := max(p.Bits()-8*i, 0) // of the prefix, from this byte on
+			hostMask := byte(0xff) >> bitsLeft
+			b[i] |= noise[i] & hostMask
 		}
 		a, _ := netip.AddrFromSlice(b)
 		if wanip.Public(a) == nil {

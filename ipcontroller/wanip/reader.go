@@ -50,11 +50,11 @@ type ReaderConfig struct {
 // Reader watches the ConfigMap and returns the valid addresses. It needs permission to get, list and watch this ConfigMap, which can be
 // restricted by resourceNames, and never writes. It is safe for concurrent use.
 type Reader struct {
-	config   ReaderConfig
-	api      *listwatch.Client
-	path     string     // URL path of the ConfigMaps in the namespace
-	named    url.Values // selects the ConfigMap by its name, as a Role restricted by resourceNames requires
-	fullName string     // namespace and name of the ConfigMap: "dns/spokedns-wan-ip"
+	config       ReaderConfig
+	api          *listwatch.Client
+	path         string     // URL path of the ConfigMaps in the namespace
+	nameSelector url.Values // selects the ConfigMap by its name, as a Role restricted by resourceNames requires
+	fullName     string     // namespace and name of the ConfigMap: "dns/spokedns-wan-ip"
 
 	mu     sync.Mutex
 	memory memory
@@ -95,7 +95,7 @@ func NewReader(c ReaderConfig) (*Reader, error) {
 	}
 	return &Reader{
 		config: c, api: api, path: "/api/v1/namespaces/" + url.PathEscape(c.Namespace) + "/configmaps",
-		named: url.Values{"fieldSelector": {"metadata.name=" + c.Name}}, fullName: fullName,
+		nameSelector: url.Values{"fieldSelector": {"metadata.name=" + c.Name}}, fullName: fullName,
 		memory: memory{problem: "ConfigMap " + fullName + " has not been read yet"},
 	}, nil
 }
@@ -139,7 +139,7 @@ func (r *Reader) Run(ctx context.Context) error {
 
 func (r *Reader) list(ctx context.Context) (string, error) {
 	var found *corev1.ConfigMap
-	version, err := r.api.List(ctx, r.path, r.named, func(read listwatch.Decode) error {
+	version, err := r.api.List(ctx, r.path, r.nameSelector, func(read listwatch.Decode) error {
 		cm := &corev1.ConfigMap{}
 		err := read(cm)
 		if err == nil && cm.Name == r.config.Name {
@@ -159,7 +159,7 @@ func (r *Reader) watch(ctx context.Context, version string, opened func()) (stri
 		opened()
 		r.updateMemory(func(m *memory, _ time.Time) { m.watchProblem = "" })
 	}
-	return r.api.Watch(ctx, r.path, r.named, version, connected, func(kind string, read listwatch.Decode) {
+	return r.api.Watch(ctx, r.path, r.nameSelector, version, connected, func(kind string, read listwatch.Decode) {
 		cm := &corev1.ConfigMap{}
 		switch err := read(cm); {
 		case err != nil:

@@ -108,7 +108,9 @@ func TestReaderFollowsTheConfigMap(t *testing.T) {
 		s.publish(v4, wanip.Finding{})
 		s.expect(t, "with a ConfigMap", wanip.Known, wanip.FromConfigMap, "")
 		snap := s.Snapshot(time.Now())
-		if snap.Of(wanip.IPv6).Kind != wanip.Absent || snap.Problem != "" || snap.State.Sequence != 1 || snap.Of(wanip.IPv4) != snap.IPv4 {
+		hasOnlyIPv4 := snap.Of(wanip.IPv4) == snap.IPv4 && snap.Of(wanip.IPv6).Kind == wanip.Absent
+		hasFirstWrite := snap.Problem == "" && snap.State.Sequence == 1
+		if !hasOnlyIPv4 || !hasFirstWrite {
 			t.Errorf("the snapshot is %+v", snap)
 		}
 		if got := s.changes.Load(); got != 1 {
@@ -126,14 +128,14 @@ func TestReaderFollowsTheConfigMap(t *testing.T) {
 		if got := s.Snapshot(time.Now()).IPv4.Addr.String(); got != "9.9.9.9" || s.changes.Load() != 2 {
 			t.Errorf("after a change: %v with %d changes", got, s.changes.Load())
 		}
-		if lists := count(s.apiServer, "list"); lists != 1 {
+		if lists := countRequests(s.apiServer, "list"); lists != 1 {
 			t.Errorf("%d lists, want the watch to resume without another list", lists)
 		}
 	})
 }
 
-func count(a *apiServer, verb string) (n int) {
-	a.do(func() {
+func countRequests(a *apiServer, verb string) (n int) {
+	a.withLock(func() {
 		for _, r := range a.requests {
 			if r == verb {
 				n++
@@ -281,34 +283,34 @@ func TestReaderRecoversFromServerFailures(t *testing.T) {
 		},
 		"forbidden": {
 			disrupt: func(s *site) {
-				s.do(func() { s.forbidden = true })
+				s.withLock(func() { s.forbidden = true })
 				s.disconnect()
 			},
-			restore: func(s *site) { s.do(func() { s.forbidden = false }) },
+			restore: func(s *site) { s.withLock(func() { s.forbidden = false }) },
 			trouble: "configmaps is forbidden: User \"webhook\" cannot list resource (needed: get, list and watch of it by its name)",
 		},
 		"a portal": {
 			disrupt: func(s *site) {
-				s.do(func() { s.portal, s.portalType = "<html>please log in</html>", "text/html" })
+				s.withLock(func() { s.portal, s.portalType = "<html>please log in</html>", "text/html" })
 				s.disconnect()
 			},
-			restore: func(s *site) { s.do(func() { s.portal = "" }) },
+			restore: func(s *site) { s.withLock(func() { s.portal = "" }) },
 			trouble: "answered with text/html",
 		},
 		"a portal that returns JSON": {
 			disrupt: func(s *site) {
-				s.do(func() { s.portal, s.portalType = "{}", "application/json" })
+				s.withLock(func() { s.portal, s.portalType = "{}", "application/json" })
 				s.disconnect()
 			},
-			restore: func(s *site) { s.do(func() { s.portal = "" }) },
+			restore: func(s *site) { s.withLock(func() { s.portal = "" }) },
 			trouble: "",
 		},
 		"slow": {
 			disrupt: func(s *site) {
-				s.do(func() { s.slow = time.Hour })
+				s.withLock(func() { s.slow = time.Hour })
 				s.disconnect()
 			},
-			restore: func(s *site) { s.do(func() { s.slow = 0 }) },
+			restore: func(s *site) { s.withLock(func() { s.slow = 0 }) },
 			trouble: "context deadline exceeded",
 		},
 	} {
@@ -329,7 +331,7 @@ func TestReaderRecoversFromServerFailures(t *testing.T) {
 				time.Sleep(time.Second)
 				s.expect(t, "stale", wanip.Unknown, "", "8.9.10.11 is stale: last confirmed 10m1s ago (Verified); "+
 					"ConfigMap dns/spokedns-wan-ip cannot be followed: ")
-				requests := count(s.apiServer, "list") + count(s.apiServer, "watch")
+				requests := countRequests(s.apiServer, "list") + countRequests(s.apiServer, "watch")
 				if requests > 150 {
 					t.Errorf("%d requests in ten minutes", requests)
 				}
@@ -354,7 +356,7 @@ func TestReaderRetriesUntilItHasPermission(t *testing.T) {
 	withReader(t, nil, before, func(t *testing.T, s *site) {
 		s.expect(t, "forbidden", wanip.Unknown, "", "has not been read yet; "+
 			"ConfigMap dns/spokedns-wan-ip cannot be followed: configmaps is forbidden")
-		s.do(func() { s.forbidden = false })
+		s.withLock(func() { s.forbidden = false })
 		time.Sleep(20 * time.Second)
 		s.expect(t, "allowed", wanip.Known, wanip.FromConfigMap, "")
 	})
@@ -365,7 +367,7 @@ func TestReaderListsAgainAfterCompaction(t *testing.T) {
 		s.publish(v4, wanip.Finding{})
 		synctest.Wait()
 		for round := range 2 {
-			s.do(func() { s.compacted = s.version + 5 })
+			s.withLock(func() { s.compacted = s.version + 5 }) // the changes below go beyond this version
 			if round == 0 {
 				s.disconnect() // the next watch is refused; in the second round, the open watch gets an error
 			}
@@ -380,7 +382,7 @@ func TestReaderListsAgainAfterCompaction(t *testing.T) {
 				t.Errorf("round %d: sequence %d, want %d", round, got, s.published.Sequence)
 			}
 		}
-		if got := count(s.apiServer, "list"); got < 2 {
+		if got := countRequests(s.apiServer, "list"); got < 2 {
 			t.Errorf("%d lists", got)
 		}
 	})
@@ -396,7 +398,7 @@ func TestInterruptedWatchResumesWithoutAList(t *testing.T) {
 				t.Errorf("sequence %d, want %d", got, i+1)
 			}
 		}
-		if got := count(s.apiServer, "list"); got != 1 {
+		if got := countRequests(s.apiServer, "list"); got != 1 {
 			t.Errorf("%d lists, want 1", got)
 		}
 	})
@@ -406,10 +408,10 @@ func TestHangingWatchIsGivenUp(t *testing.T) {
 	withReader(t, nil, nil, func(t *testing.T, s *site) {
 		s.publish(v4, wanip.Finding{})
 		synctest.Wait()
-		s.do(func() { s.stalled = true })
+		s.withLock(func() { s.stalled = true })
 		time.Sleep(time.Minute)
 		s.publish(netip.MustParseAddr("9.9.9.9"), wanip.Finding{})
-		s.do(func() {
+		s.withLock(func() {
 			s.stalled = false
 			s.faults = nil
 			s.changed = make(chan struct{}) // does not wake the stalled watch

@@ -106,7 +106,9 @@ func Next(base State, found map[Family]Finding, cgnat bool, by Leader, now time.
 		}
 		next.set(f, finding)
 	}
-	next.History = next.History[max(0, len(next.History)-HistoryLength):]
+	if excess := len(next.History) - HistoryLength; excess > 0 {
+		next.History = next.History[excess:]
+	}
 	return next
 }
 
@@ -130,18 +132,18 @@ func Due(stored, next State) string {
 		return "claim"
 	}
 	for _, f := range Families() {
-		old, now := stored.Of(f), next.Of(f)
-		age := now.DetectedAt.Sub(old.DetectedAt)
+		old, latest := stored.Of(f), next.Of(f)
+		age := latest.DetectedAt.Sub(old.DetectedAt)
 		switch {
-		case old.Addr != now.Addr:
+		case old.Addr != latest.Addr:
 			return "address"
-		case old.Status != now.Status:
+		case old.Status != latest.Status:
 			return "status"
-		case old.Prefix != now.Prefix, old.Mode != now.Mode:
+		case old.Prefix != latest.Prefix, old.Mode != latest.Mode:
 			return "mode"
 		case age >= Heartbeat, age < -Skew: // age is negative if the previous writer's clock was ahead
 			return "heartbeat"
-		case now.Status != Verified && !old.Votes.sameResult(now.Votes): // users need the votes to find out why there is no quorum
+		case latest.Status != Verified && !old.Votes.sameResult(latest.Votes): // users need the votes to find out why there is no quorum
 			return "votes"
 		}
 	}

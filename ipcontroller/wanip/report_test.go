@@ -13,7 +13,7 @@ import (
 
 func TestAfterKeepsFieldsThatTheReportOmits(t *testing.T) {
 	old := example().IPv6
-	at := noon.Add(time.Minute + 123456789)
+	at := noon.Add(time.Minute + 123456789*time.Nanosecond)
 	rounded := noon.Add(time.Minute + 123*time.Millisecond)
 	report := func(change func(*wanip.Report)) wanip.Report {
 		r := wanip.Report{Family: wanip.IPv6, At: at, Status: wanip.Verified, Addr: old.Addr}
@@ -95,15 +95,16 @@ func TestAfterKeepsFieldsThatTheReportOmits(t *testing.T) {
 }
 
 func TestNextLosesNothing(t *testing.T) {
+	const behindCGNAT = true
 	base := example()
 	leader := wanip.Leader{Holder: "b", Epoch: 5}
 	none := wanip.Finding{Status: wanip.Holding}
 
 	// The leader has not detected an address yet.
-	got := wanip.Next(base, map[wanip.Family]wanip.Finding{wanip.IPv4: none, wanip.IPv6: none}, true, leader, noon.Add(time.Hour))
+	got := wanip.Next(base, map[wanip.Family]wanip.Finding{wanip.IPv4: none, wanip.IPv6: none}, behindCGNAT, leader, noon.Add(time.Hour))
 	want := base
 	want.Leader = leader
-	want.Sequence = 8
+	want.Sequence = base.Sequence + 1
 	want.WrittenAt = noon.Add(time.Hour)
 	want.IPv4.Status = wanip.Holding
 	if diff := cmp.Diff(want, got, equal()); diff != "" {
@@ -114,21 +115,21 @@ func TestNextLosesNothing(t *testing.T) {
 	found := base.IPv4
 	for i := range 40 {
 		found.Addr = netip.AddrFrom4([4]byte{8, 8, 8, byte(i)})
-		got = wanip.Next(got, map[wanip.Family]wanip.Finding{wanip.IPv4: found}, true, leader, noon)
+		got = wanip.Next(got, map[wanip.Family]wanip.Finding{wanip.IPv4: found}, behindCGNAT, leader, noon)
 		if last := got.History[len(got.History)-1]; last.Addr != found.Addr || last.Sequence != got.Sequence {
 			t.Fatalf("after change %d the last is %+v", i, last)
 		}
 	}
-	if len(got.History) != wanip.HistoryLength || got.History[0].Addr.String() != "8.8.8.8" {
+	if len(got.History) != wanip.HistoryLength || got.History[0].Addr.String() != "8.8.8.8" { // changes 8 to 39 remain
 		t.Errorf("%d changes from %v", len(got.History), got.History[0])
 	}
 
 	// Two States from the same base do not share memory.
-	base.History = append(make([]wanip.Change, 0, 8), base.History...)
+	base.History = append(make([]wanip.Change, 0, 8), base.History...) // with spare capacity, which append would reuse
 	found.Addr = netip.MustParseAddr("9.9.9.9")
-	one := wanip.Next(base, map[wanip.Family]wanip.Finding{wanip.IPv4: found}, true, leader, noon)
+	one := wanip.Next(base, map[wanip.Family]wanip.Finding{wanip.IPv4: found}, behindCGNAT, leader, noon)
 	found.Addr = netip.MustParseAddr("1.1.1.1")
-	two := wanip.Next(base, map[wanip.Family]wanip.Finding{wanip.IPv4: found}, true, leader, noon)
+	two := wanip.Next(base, map[wanip.Family]wanip.Finding{wanip.IPv4: found}, behindCGNAT, leader, noon)
 	if one.History[2].Addr.String() != "9.9.9.9" || two.History[2].Addr.String() != "1.1.1.1" || len(base.History) != 2 {
 		t.Error("the histories share memory")
 	}
@@ -136,10 +137,10 @@ func TestNextLosesNothing(t *testing.T) {
 
 func TestDueReturnsTheReason(t *testing.T) {
 	for want, change := range map[string]func(stored, next *wanip.State){
-		"": func(_, next *wanip.State) {
-			next.Sequence = 8
+		"": func(_, next *wanip.State) { // none of these changes is urgent
+			next.Sequence++
 			next.WrittenAt = noon.Add(time.Hour)
-			next.IPv4.DetectedAt = next.IPv4.DetectedAt.Add(wanip.Heartbeat - 1)
+			next.IPv4.DetectedAt = next.IPv4.DetectedAt.Add(wanip.Heartbeat - time.Nanosecond)
 			next.IPv4.VerifiedAt = noon.Add(time.Hour)
 			next.IPv4.Votes = wanip.Votes{}
 			next.IPv6.DetectedAt = next.IPv6.DetectedAt.Add(-wanip.Skew)
@@ -177,6 +178,7 @@ func TestDueReturnsTheReason(t *testing.T) {
 
 // Without a quorum, changed votes are written at once. With a quorum, they are written with the next heartbeat.
 func TestVotesAreDueWithoutAQuorum(t *testing.T) {
+	const fast, slow = time.Nanosecond, 2 * time.Nanosecond
 	votes := func(addr string, rtt time.Duration, why string) wanip.Votes {
 		s := wanip.Source{Name: "op0", Operator: "op0", RTT: rtt, Error: why}
 		if addr != "" {
@@ -190,11 +192,11 @@ func TestVotesAreDueWithoutAQuorum(t *testing.T) {
 		want        string
 	}{
 		"the first votes":    {wanip.Holding, wanip.Votes{}, votes("", 0, "throttled"), "votes"},
-		"another answer":     {wanip.Ambiguous, votes("1.2.3.4", 1, ""), votes("8.8.8.8", 1, ""), "votes"},
-		"no answer any more": {wanip.Holding, votes("1.2.3.4", 1, ""), votes("", 0, "timeout"), "votes"},
-		"just slower":        {wanip.Holding, votes("1.2.3.4", 1, ""), votes("1.2.3.4", 2, ""), ""},
-		"another error":      {wanip.Holding, votes("", 1, "port 1"), votes("", 2, "port 2"), ""},
-		"with a quorum":      {wanip.Verified, votes("1.2.3.4", 1, ""), votes("8.8.8.8", 1, ""), ""},
+		"another answer":     {wanip.Ambiguous, votes("1.2.3.4", fast, ""), votes("8.8.8.8", fast, ""), "votes"},
+		"no answer any more": {wanip.Holding, votes("1.2.3.4", fast, ""), votes("", 0, "timeout"), "votes"},
+		"just slower":        {wanip.Holding, votes("1.2.3.4", fast, ""), votes("1.2.3.4", slow, ""), ""},
+		"another error":      {wanip.Holding, votes("", fast, "port 1"), votes("", slow, "port 2"), ""},
+		"with a quorum":      {wanip.Verified, votes("1.2.3.4", fast, ""), votes("8.8.8.8", fast, ""), ""},
 	} {
 		stored, next := example(), example()
 		stored.IPv4.Status, next.IPv4.Status = c.status, c.status

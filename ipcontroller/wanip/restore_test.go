@@ -20,7 +20,8 @@ func TestDeletedConfigMapIsRestored(t *testing.T) {
 			t.Fatal(err)
 		}
 		s := storedState(t, a)
-		if s.IPv4.Addr != v4 || s.IPv6.Addr != v6 || s.Sequence != 3 || len(s.History) != 2 {
+		hasBothAddresses := s.IPv4.Addr == v4 && s.IPv6.Addr == v6 && len(s.History) == 2
+		if !hasBothAddresses || s.Sequence != 3 { // the claim, the addresses, and the repair
 			t.Errorf("after Check, the ConfigMap has %+v", s)
 		}
 
@@ -50,14 +51,17 @@ func TestEditedConfigMapIsRepaired(t *testing.T) {
 		t.Run(label, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				a := newAPIServer()
-				w := claimed(t, a, 5)
+				const epoch = 5
+				w := claimed(t, a, epoch)
 				write(t, w, quorum(v4), quorum(v6))
 				a.edit(name, edit)
 				if err := w.Check(t.Context()); err != nil {
 					t.Fatal(err)
 				}
 				s := storedState(t, a)
-				if s.IPv4.Addr != v4 || s.IPv6.Addr != v6 || s.Epoch != 5 || s.Sequence != 3 || len(s.History) != 2 {
+				hasBothAddresses := s.IPv4.Addr == v4 && s.IPv6.Addr == v6 && len(s.History) == 2
+				isOwnThirdWrite := s.Epoch == epoch && s.Sequence == 3
+				if !hasBothAddresses || !isOwnThirdWrite {
 					t.Errorf("the ConfigMap has %+v", s)
 				}
 				if changes := write(t, w); len(changes) != 0 {
@@ -72,21 +76,22 @@ func TestEditedConfigMapIsRepaired(t *testing.T) {
 func TestClaimDiscardsAManualEdit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newAPIServer()
-		write(t, claimed(t, a, 5), quorum(v4), quorum(v6))
+		const epoch = 5
+		write(t, claimed(t, a, epoch), quorum(v4), quorum(v6))
 		a.edit(name, func(cm *corev1.ConfigMap) {
 			cm.Data["ipv4"] = "9.9.9.9"
 			cm.Data["current_ip"] = "9.9.9.9"
 			cm.Annotations["wan.spokedns.io/epoch"] = "999"
 		})
 
-		w := claimed(t, a, 6)
+		w := claimed(t, a, epoch+1)
 		s := storedState(t, a)
-		if r4, _ := s.At(time.Now()); r4.Kind != wanip.Unknown || s.Sequence != 3 {
-			t.Errorf("IPv4 is %v in %+v", r4, s)
+		if ipv4, _ := s.At(time.Now()); ipv4.Kind != wanip.Unknown || s.Sequence != 3 { // the first claim, the addresses, and the second claim
+			t.Errorf("IPv4 is %v in %+v", ipv4, s)
 		}
 		write(t, w, quorum(v4), quorum(v6))
-		if r4, r6 := storedState(t, a).At(time.Now()); r4.Addr != v4 || r6.Addr != v6 {
-			t.Errorf("IPv4 is %v, IPv6 %v", r4, r6)
+		if ipv4, ipv6 := storedState(t, a).At(time.Now()); ipv4.Addr != v4 || ipv6.Addr != v6 {
+			t.Errorf("IPv4 is %v, IPv6 %v", ipv4, ipv6)
 		}
 	})
 }

@@ -105,17 +105,17 @@ func TestUnmanagedFamilyHasNoKeyAtAll(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r4, r6 := got.At(noon)
-	if r4.Kind != wanip.Absent || r6.Kind != wanip.Known {
-		t.Errorf("IPv4 is %v, IPv6 %v; want absent and known", r4, r6)
+	ipv4, ipv6 := got.At(noon)
+	if ipv4.Kind != wanip.Absent || ipv6.Kind != wanip.Known {
+		t.Errorf("IPv4 is %v, IPv6 %v; want absent and known", ipv4, ipv6)
 	}
 }
 
 func moments() *rapid.Generator[time.Time] {
 	return rapid.Custom(func(t *rapid.T) time.Time {
-		seconds := rapid.Int64Range(1, 4e9).Draw(t, "s")
+		seconds := rapid.Int64Range(1, 4e9).Draw(t, "s") // from 1970 to 2096
 		milliseconds := rapid.Int64Range(0, 999).Draw(t, "ms")
-		return time.Unix(seconds, milliseconds*1e6).UTC()
+		return time.Unix(seconds, milliseconds*int64(time.Millisecond)).UTC()
 	})
 }
 
@@ -129,9 +129,9 @@ func addresses(f wanip.Family, p netip.Prefix) *rapid.Generator[netip.Addr] {
 		b := [16]byte(rapid.SliceOfN(rapid.Byte(), 16, 16).Draw(t, "v6"))
 		if p.IsValid() {
 			head := p.Addr().As16()
-			copy(b[:8], head[:8])
+			copy(b[:8], head[:8]) // the prefixes have 64 bits
 		} else {
-			b[0] = 0x20 | b[0]&0x1f
+			b[0] = 0x20 | b[0]&0x1f // inside 2000::/3, the global unicast addresses
 		}
 		return netip.AddrFrom16(b)
 	}).Filter(func(a netip.Addr) bool { return wanip.Public(a) == nil })
@@ -177,17 +177,18 @@ func findings(f wanip.Family) *rapid.Generator[wanip.Finding] {
 }
 
 func states() *rapid.Generator[wanip.State] {
+	const maxCount = 1 << 53 // the highest valid sequence and epoch
 	return rapid.Custom(func(t *rapid.T) wanip.State {
 		s := wanip.State{
 			IPv4:        findings(wanip.IPv4).Draw(t, "ipv4"),
 			IPv6:        findings(wanip.IPv6).Draw(t, "ipv6"),
 			WrittenAt:   moments().Draw(t, "written"),
-			Sequence:    rapid.Int64Range(1, 1<<53).Draw(t, "sequence"),
+			Sequence:    rapid.Int64Range(1, maxCount).Draw(t, "sequence"),
 			BehindCGNAT: rapid.Bool().Draw(t, "cgnat"),
 			Leader: wanip.Leader{
 				Holder: rapid.String().Draw(t, "holder"),
 				Node:   rapid.String().Draw(t, "node"),
-				Epoch:  rapid.Int64Range(0, 1<<53).Draw(t, "epoch"),
+				Epoch:  rapid.Int64Range(0, maxCount).Draw(t, "epoch"),
 			},
 		}
 		for i := range rapid.IntRange(0, wanip.HistoryLength).Draw(t, "changes") {
@@ -276,8 +277,8 @@ func TestAtReturnsOnlyRecentAddresses(t *testing.T) {
 		{1000 * time.Hour, wanip.Unknown, "stale"},
 	} {
 		got, _ := s.At(noon.Add(row.after))
-		isKnown := got.Kind == wanip.Known
-		if got.Kind != row.kind || !strings.Contains(got.Why, row.why) || isKnown != got.Addr.IsValid() {
+		wantAddress := got.Kind == wanip.Known
+		if got.Kind != row.kind || !strings.Contains(got.Why, row.why) || got.Addr.IsValid() != wantAddress {
 			t.Errorf("after %v: %v, want %v %s", row.after, got, row.kind, row.why)
 		}
 	}

@@ -99,7 +99,8 @@ func (w *Writer) Claim(ctx context.Context) (State, error) {
 
 // inherit starts with the Findings of the previous leader.
 func (w *Writer) inherit() {
-	if w.previous == nil || w.known.Leader != w.config.Leader { // if equal, an earlier Claim succeeded but its response was lost
+	isOwnClaim := w.known.Leader == w.config.Leader // an earlier Claim succeeded, but its response was lost
+	if w.previous == nil || !isOwnClaim {
 		w.previous = new(w.known)
 	}
 	w.reported = w.known.Sequence
@@ -284,7 +285,7 @@ func (w *Writer) read(ctx context.Context) (*corev1.ConfigMap, State, error) {
 // sequence is invalid, too.
 func sequenceOf(cm *corev1.ConfigMap) int64 {
 	n, err := parseCount(cm.Data, keySequence)
-	if err != nil || n >= maxSequence/2 {
+	if err != nil || n >= maxSequence/2 { // such a high sequence would leave too little room for later writes
 		return 0
 	}
 	return n

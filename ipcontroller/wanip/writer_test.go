@@ -18,6 +18,7 @@ import (
 
 const name = wanip.DefaultName
 
+// writer returns a Writer whose holder is "a" for epoch 0, "b" for epoch 1, and so on. By default, it manages both families.
 func writer(a *apiServer, epoch int64, families ...wanip.Family) *wanip.Writer {
 	if len(families) == 0 {
 		families = wanip.Families()
@@ -81,7 +82,9 @@ func TestFirstLeaderCreatesAndWrites(t *testing.T) {
 			t.Fatalf("Claim = %+v, %v", before, err)
 		}
 		s := storedState(t, a)
-		if s.Holder != "a" || s.IPv4.Status != wanip.Holding || s.IPv6.Managed() || s.Sequence != 1 {
+		isFirstClaim := s.Holder == "a" && s.Sequence == 1
+		awaitsOnlyIPv4 := s.IPv4.Status == wanip.Holding && !s.IPv6.Managed()
+		if !isFirstClaim || !awaitsOnlyIPv4 {
 			t.Errorf("after the claim the ConfigMap has %+v", s)
 		}
 
@@ -89,8 +92,8 @@ func TestFirstLeaderCreatesAndWrites(t *testing.T) {
 		if len(changes) != 1 || changes[0].Addr != v4 || changes[0].Sequence != 2 {
 			t.Errorf("the changes are %+v", changes)
 		}
-		if r4, r6 := storedState(t, a).At(time.Now()); r4.Addr != v4 || r6.Kind != wanip.Absent {
-			t.Errorf("IPv4 is %v, IPv6 %v", r4, r6)
+		if ipv4, ipv6 := storedState(t, a).At(time.Now()); ipv4.Addr != v4 || ipv6.Kind != wanip.Absent {
+			t.Errorf("IPv4 is %v, IPv6 %v", ipv4, ipv6)
 		}
 		if again := write(t, w, quorum(v4)); len(again) != 0 || len(a.writes) != 2 {
 			t.Errorf("the same again: %v and %d writes", again, len(a.writes))
@@ -115,7 +118,8 @@ func TestOnlyHeartbeatsAreWrittenWhileNothingChanges(t *testing.T) {
 		if len(a.writes) != 24 {
 			t.Errorf("%d writes in an hour, want 24", len(a.writes))
 		}
-		if s := storedState(t, a); s.Sequence != 26 || len(s.History) != 2 || time.Since(s.IPv4.VerifiedAt) != time.Hour {
+		const allWrites = 2 + 24 // the claim and the addresses, then the heartbeats
+		if s := storedState(t, a); s.Sequence != allWrites || len(s.History) != 2 || time.Since(s.IPv4.VerifiedAt) != time.Hour {
 			t.Errorf("after an hour the ConfigMap has %+v", s)
 		}
 	})
@@ -258,9 +262,9 @@ func TestFamilyNoLongerConfiguredBecomesUnmanaged(t *testing.T) {
 func TestWriteRecoversFromServerFaults(t *testing.T) {
 	next := netip.MustParseAddr("9.9.9.9")
 	for label, row := range map[string]struct {
-		faults []fault
-		fails  bool // whether the call with the faults fails; the next one always succeeds
-		writes int  // number of writes that the server has received
+		faults []fault // one for each request; an attempt reads, then writes
+		fails  bool    // whether the call with the faults fails; the next one always succeeds
+		writes int     // number of writes that the server has received
 	}{
 		"nothing":        {faults: nil, writes: 1},
 		"a conflict":     {faults: []fault{none, conflict}, writes: 1},
@@ -285,7 +289,7 @@ func TestWriteRecoversFromServerFaults(t *testing.T) {
 				a.writes = nil
 				a.faults = row.faults
 				changes, err := w.Write(t.Context(), quorum(next))
-				if (err != nil) != row.fails {
+				if failed := err != nil; failed != row.fails {
 					t.Fatalf("Write = %v", err)
 				}
 				if err != nil {
@@ -296,7 +300,9 @@ func TestWriteRecoversFromServerFaults(t *testing.T) {
 					t.Errorf("the changes are %+v", changes)
 				}
 				s := storedState(t, a)
-				if s.IPv4.Addr != next || s.Sequence != 3 || len(s.History) != 2 || len(a.writes) != row.writes {
+				hasChangeOnce := s.IPv4.Addr == next && len(s.History) == 2
+				hasNoExtraWrite := s.Sequence == 3 && len(a.writes) == row.writes // the claim, and two addresses
+				if !hasChangeOnce || !hasNoExtraWrite {
 					t.Errorf("after %d writes the ConfigMap has %+v", len(a.writes), s)
 				}
 				if more := write(t, w); len(more) != 0 || len(a.writes) != row.writes {
@@ -333,7 +339,8 @@ func TestClaimOfAMissingConfigMapSurvivesALostReply(t *testing.T) {
 		a.faults = []fault{none, lost}
 		_, first := w.Claim(t.Context())
 		before, err := w.Claim(t.Context())
-		if first == nil || err != nil || before.Sequence != 0 || storedState(t, a).Sequence != 1 {
+		succeedsOnRetry := first != nil && err == nil
+		if !succeedsOnRetry || before.Sequence != 0 || storedState(t, a).Sequence != 1 {
 			t.Errorf("Claim = %v, then %+v, %v", first, before, err)
 		}
 	})
@@ -355,7 +362,7 @@ func TestConflictsEndWithTheContext(t *testing.T) {
 		a := newAPIServer()
 		w := claimed(t, a, 0, wanip.IPv4)
 		a.faults = []fault{none, conflict, none, conflict, none, conflict}
-		ctx, cancel := context.WithTimeout(t.Context(), 60*time.Millisecond)
+		ctx, cancel := context.WithTimeout(t.Context(), 60*time.Millisecond) // ends during the pauses after the conflicts
 		defer cancel()
 		if _, err := w.Write(ctx, quorum(v4)); !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("Write = %v", err)
