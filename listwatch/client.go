@@ -116,7 +116,7 @@ func (c *Client) page(ctx context.Context, path string, query url.Values, each f
 		case "items":
 			return elements(d, each)
 		}
-		return d.Decode(new(json.RawMessage))
+		return d.Decode(new(json.RawMessage)) // skips the value
 	})
 	if err != nil {
 		return page{}, fmt.Errorf("read %s: %w", path, err)
@@ -159,7 +159,7 @@ func (c *Client) Watch(
 			return version, fmt.Errorf("read the stream of changes: %w", err)
 		}
 		if e.Type == "ERROR" {
-			return version, refusal(0, e.Object)
+			return version, refusal(0, e.Object) // the code is in the object
 		}
 
 		var object struct { // a bookmark event contains only the resource version
@@ -214,13 +214,13 @@ func (c *Client) open(ctx context.Context, path string, query url.Values) (io.Re
 	}
 
 	// A captive portal or a proxy may respond to every request with 200 and a web page.
-	kind := resp.Header.Get("Content-Type")
-	if resp.StatusCode == http.StatusOK && strings.HasPrefix(kind, "application/json") {
+	contentType := resp.Header.Get("Content-Type")
+	if resp.StatusCode == http.StatusOK && strings.HasPrefix(contentType, "application/json") {
 		return resp.Body, nil
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode == http.StatusOK {
-		return nil, fmt.Errorf("answered with %s: this is no API server", kind)
+		return nil, fmt.Errorf("answered with %s: this is no API server", contentType)
 	}
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxErrorBody))
 	if err != nil {

@@ -47,7 +47,7 @@ func Follow(ctx context.Context, f Following) {
 		if open {
 			connected = time.Now()
 		}
-		if time.Since(started) > LastRetry {
+		if time.Since(started) > LastRetry { // a long attempt resets the backoff
 			retry = firstRetry
 		}
 
@@ -56,7 +56,7 @@ func Follow(ctx context.Context, f Following) {
 			return
 		case err == nil && (listing || time.Since(started) > time.Second):
 			continue
-		case err == nil: // the watch ended immediately, so the next one begins after a delay
+		case err == nil: // the watch ended within a second, so the next one begins after a delay
 		case Refused(err, http.StatusGone):
 			version = "" // the server no longer has the changes since that version
 		default:

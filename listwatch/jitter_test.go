@@ -31,11 +31,12 @@ func TestOnlyASeedMakesRetriesRepeatable(t *testing.T) {
 				t.Errorf("%s: the times are the same: %t, want %t", name, same, want)
 			}
 		}
+		const wantSame, wantDifferent = true, false
 		seeded := sleep.WithSeed(t.Context(), "1")
 		unseeded := sleep.WithOwnJitter(t.Context(), "ingresses")
-		check("one seed", seeded, seeded, true)
-		check("another seed", seeded, sleep.WithSeed(t.Context(), "2"), false)
-		check("another loop", seeded, sleep.WithOwnJitter(seeded, "ingresses"), false)
-		check("no seed", unseeded, unseeded, false)
+		check("one seed", seeded, seeded, wantSame)
+		check("another seed", seeded, sleep.WithSeed(t.Context(), "2"), wantDifferent)
+		check("another loop", seeded, sleep.WithOwnJitter(seeded, "ingresses"), wantDifferent)
+		check("no seed", unseeded, unseeded, wantDifferent)
 	})
 }

@@ -95,10 +95,13 @@ func TestIncompleteListIsAnError(t *testing.T) {
 			})
 			var got []string
 			version, err := c.List(t.Context(), path, nil, names(&got))
-			if err == nil || version != "" || !strings.Contains(err.Error(), row.want) || len(err.Error()) > 300 {
+			const maxErrorLength = 300
+			hasShortError := err != nil && strings.Contains(err.Error(), row.want) && len(err.Error()) <= maxErrorLength
+			if !hasShortError || version != "" {
 				t.Errorf("version %q and error %v, want one with %q", version, err, row.want)
 			}
-			if refused := listwatch.Refused(err, 400, row.status); refused != (row.status != 200) {
+			wantRefused := row.status != http.StatusOK
+			if refused := listwatch.Refused(err, http.StatusBadRequest, row.status); refused != wantRefused {
 				t.Errorf("refused with %d: %t", row.status, refused)
 			}
 		})
@@ -162,7 +165,8 @@ func TestWatchDeliversChanges(t *testing.T) {
 			if diff := cmp.Diff(row.events, events); diff != "" {
 				t.Error(diff)
 			}
-			if listwatch.Refused(err, http.StatusGone) != (label == "too old") {
+			wantGone := label == "too old"
+			if gone := listwatch.Refused(err, http.StatusGone); gone != wantGone {
 				t.Errorf("too old: %v", err)
 			}
 		})
@@ -186,7 +190,7 @@ type step func(ctx context.Context, opened func()) (string, error)
 type script struct {
 	steps []step
 	calls []string
-	brief []bool
+	brief []bool // the argument of each call of Failed
 }
 
 func (s *script) next(ctx context.Context, call string, opened func()) (string, error) {
@@ -290,7 +294,7 @@ func TestFollowBacksOff(t *testing.T) {
 				defer cancel()
 				s := &script{steps: []step{answer}}
 				listwatch.Follow(ctx, s.following())
-				if n := len(s.calls); n < 30 || n > 100 {
+				if n := len(s.calls); n < 30 || n > 100 { // about one in 10 to 15 s, the longest backoff
 					t.Errorf("%d calls in ten minutes", n)
 				}
 			})
