@@ -34,6 +34,7 @@ func hideSecrets(message string, args []string) string {
 	var replacements []string
 	hide := func(name, value string) {
 		if shown := secret.Shown(name, value); shown != value {
+			// The parser shows a value in quotes, or after "unexpected argument".
 			replacements = append(replacements, strconv.Quote(value), strconv.Quote(shown))
 			replacements = append(replacements, "argument "+value, "argument "+shown)
 		}

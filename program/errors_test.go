@@ -11,7 +11,8 @@ func TestPrintErrorShortensLongLines(t *testing.T) {
 	var b strings.Builder
 	program.PrintError(&b, "webhook", "a.yaml: "+strings.Repeat("ö", 50_000)+"\nwant YAML")
 	first, rest, _ := strings.Cut(b.String(), "\n")
-	shortened := len(first) <= 2010 && strings.HasPrefix(first, "webhook: a.yaml: öö") && strings.HasSuffix(first, "ö…")
+	const maxLength = 2000 + 10 // the limit for a line, with a margin
+	shortened := len(first) <= maxLength && strings.HasPrefix(first, "webhook: a.yaml: öö") && strings.HasSuffix(first, "ö…")
 	if !shortened || rest != "want YAML\n" {
 		t.Errorf("%d bytes %.50q, then %q", len(first), first, rest)
 	}

@@ -14,7 +14,8 @@ func TestLogsAndErrorsHideCredentialsInURLs(t *testing.T) {
 	var out strings.Builder
 	program.Logger(&out, "json", slog.LevelInfo).Info(message, "text", message, "error", errors.New(message))
 	program.PrintError(&out, "test", message)
-	if got := out.String(); strings.Contains(got, "hush") || strings.Count(got, "refused") != 4 {
+	const copies = 4 // three in the log, and one from PrintError
+	if got := out.String(); strings.Contains(got, "hush") || strings.Count(got, "refused") != copies {
 		t.Error(got)
 	}
 }

@@ -22,6 +22,7 @@ func Frugal(ctx context.Context, bytes uint64) {
 		return
 	}
 
+	const idleTicksToFree = 3
 	tick := time.NewTicker(2 * time.Second)
 	defer tick.Stop()
 	previous := measure()
@@ -42,7 +43,7 @@ func Frugal(ctx context.Context, bytes uint64) {
 			idleTicks = 0
 		}
 		afterStartup := ticks == 1
-		if afterStartup || idleTicks == 3 {
+		if afterStartup || idleTicks == idleTicksToFree {
 			idleTicks = 0
 			debug.FreeOSMemory()
 		}
@@ -52,7 +53,7 @@ func Frugal(ctx context.Context, bytes uint64) {
 
 // memoryLimit returns the heap limit. live is the number of bytes in use. granted is the container's memory limit, or 0 if it has no limit.
 func memoryLimit(minimum, granted, live uint64) int64 {
-	needed := live + live/3
+	needed := live + live/3 // a third more, for garbage between collections
 	if granted == 0 {
 		return int64(max(minimum, needed))
 	}
@@ -89,6 +90,7 @@ func measure() memory {
 func (m memory) hasIdleMemory(previous memory) bool {
 	const maxAllocated, minUnused = 2 << 20, 16 << 20
 	isIdle := m.allocated-previous.allocated < maxAllocated
-	hasUnused := m.held > m.live+m.live/4+minUnused
+	expected := m.live + m.live/4 // a quarter more, for fragmentation
+	hasUnused := m.held > expected+minUnused
 	return isIdle && hasUnused
 }

@@ -9,19 +9,29 @@ import (
 	"time"
 )
 
+const mb = 1 << 20
+
 func TestMemoryLimit(t *testing.T) {
+	const withoutGrant = 280
 	for _, row := range []struct{ granted, live, want uint64 }{ // in MiB
-		{0, 0, 280}, {0, 100, 280}, {0, 300, 400}, {0, 3072, 4096},
-		{512, 0, 384}, {512, 200, 384}, {512, 300, 400}, {512, 500, 480}, {128, 10, 96}, {4096, 300, 3072},
+		{granted: 0, live: 0, want: withoutGrant},
+		{granted: 0, live: 100, want: withoutGrant},
+		{granted: 0, live: 300, want: 400},
+		{granted: 0, live: 3072, want: 4096},
+		{granted: 512, live: 0, want: 384},
+		{granted: 512, live: 200, want: 384},
+		{granted: 512, live: 300, want: 400},
+		{granted: 512, live: 500, want: 480},
+		{granted: 128, live: 10, want: 96},
+		{granted: 4096, live: 300, want: 3072},
 	} {
-		if got := memoryLimit(280<<20, row.granted<<20, row.live<<20); got != int64(row.want<<20) {
-			t.Errorf("with %d MiB in use of %d the limit is %d MiB, want %d", row.live, row.granted, got>>20, row.want)
+		if got := memoryLimit(withoutGrant*mb, row.granted*mb, row.live*mb); got != int64(row.want*mb) {
+			t.Errorf("with %d MiB in use of %d the limit is %d MiB, want %d", row.live, row.granted, got/mb, row.want)
 		}
 	}
 }
 
 func TestHasIdleMemory(t *testing.T) {
-	const mb = 1 << 20
 	for name, row := range map[string]struct {
 		now  memory
 		want bool
@@ -41,12 +51,12 @@ func TestFrugalReturnsMemory(t *testing.T) {
 	t.Setenv("GOMEMLIMIT", "")
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
-		previousLimit := debug.SetMemoryLimit(-1)
+		previousLimit := debug.SetMemoryLimit(-1) // a negative argument only reads the limit
 		defer debug.SetMemoryLimit(previousLimit)
 		go Frugal(ctx, 1<<30)
 		time.Sleep(5 * time.Second) // the memory of the startup is returned
 
-		burst := make([]byte, 100<<20)
+		burst := make([]byte, 100*mb)
 		for i := range burst {
 			burst[i] = 1
 		}
@@ -54,11 +64,11 @@ func TestFrugalReturnsMemory(t *testing.T) {
 		runtime.KeepAlive(burst)
 		runtime.GC() // the runtime would do this after two minutes at the latest
 
-		time.Sleep(8 * time.Second)
+		time.Sleep(8 * time.Second) // one measurement that sees the burst, and three idle ones
 		cancel()
 		synctest.Wait()
-		if now := measure().held; now > held-90<<20 {
-			t.Errorf("%d MB are kept after a burst of %d MB", now>>20, held>>20)
+		if now := measure().held; now > held-90*mb {
+			t.Errorf("%d MB are kept after a burst of %d MB", now/mb, held/mb)
 		}
 	})
 }

@@ -38,7 +38,7 @@ type Flags struct {
 // Parser parses a command line.
 type Parser struct {
 	*kong.Kong
-	done bool
+	done bool // the help or the version has been printed
 }
 
 // Parser returns a parser for target, a pointer to a struct with kong's tags. The environment variable of a flag is its name in upper case:
@@ -101,7 +101,7 @@ func nameEnvironment(node *kong.Node) {
 		case !slices.Contains(flag.Envs, own):
 			flag.Envs = append([]string{own}, flag.Envs...)
 		}
-		flag.Tag.Envs = slices.DeleteFunc(slices.Clone(flag.Envs), isEmpty)
+		flag.Tag.Envs = slices.DeleteFunc(slices.Clone(flag.Envs), isEmpty) // kong reads these; the help shows flag.Envs
 	}
 	for _, child := range node.Children {
 		nameEnvironment(child)

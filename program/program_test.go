@@ -49,7 +49,9 @@ func TestPrecedenceOfFlagsAndVariables(t *testing.T) {
 	t.Setenv("QUIET", "true")
 	t.Setenv("LOG_LEVEL", "") // many deployments set empty variables
 	s, _, _, err := parse(t, "run")
-	if err != nil || s.Zone != "own.example" || s.Run.Every != 3*time.Second || s.Quiet || s.LogLevel != slog.LevelInfo {
+	usesOwnVariables := s.Zone == "own.example" && s.Run.Every == 3*time.Second
+	ignoresOthers := !s.Quiet && s.LogLevel == slog.LevelInfo
+	if err != nil || !usesOwnVariables || !ignoresOthers {
 		t.Errorf("%+v, %v", s, err)
 	}
 
@@ -92,7 +94,7 @@ func TestErrorsHideSecrets(t *testing.T) {
 		if _, _, _, err := parse(t, args...); err == nil || strings.Contains(err.Error(), "hush") {
 			t.Errorf("%q: %v", args, err)
 		}
-		t.Setenv("EVERY", "1s")
+		t.Setenv("EVERY", "1s") // only the first case has the secret in a variable
 	}
 
 	_, _, _, err := parse(t, "run", "--every=soon")
