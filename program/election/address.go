@@ -14,10 +14,12 @@ const maxAge = time.Minute
 // AddressIn returns the leader's address for a program that is not a candidate. It is "" if the leader has none.
 func AddressIn(lease *coordinationv1.Lease, now time.Time) (string, error) {
 	holder, renewed := lease.Spec.HolderIdentity, lease.Spec.RenewTime
-	if holder == nil || *holder == "" || renewed == nil || now.Sub(renewed.Time) > maxAge {
+	hasHolder := holder != nil && *holder != ""
+	isRenewed := renewed != nil && now.Sub(renewed.Time) <= maxAge
+	if !hasHolder || !isRenewed {
 		return "", fmt.Errorf("no replica renews the Lease %s", lease.Name)
 	}
-	address, isOfHolder := strings.CutPrefix(lease.Annotations[addressAnnotation], *holder+" ")
+	address, isOfHolder := strings.CutPrefix(lease.Annotations[addressAnnotation], *holder+" ") // the annotation is "IDENTITY ADDRESS"
 	if !isOfHolder {
 		return "", nil
 	}

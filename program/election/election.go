@@ -54,7 +54,7 @@ type Config struct {
 // (https://github.com/kubernetes/kubernetes/pull/139991). controller-runtime avoids that, because it stops all controllers first. Programs
 // without controller-runtime use Election. It also gives each term an epoch: a leaseTransitions higher than in all earlier terms.
 type Election struct {
-	c             Config
+	config        Config
 	minEpoch      int64                 // the lowest possible next epoch
 	lease         *coordinationv1.Lease // the last known version of the Lease
 	seen          time.Time             // when this version was first read
@@ -66,7 +66,7 @@ type Election struct {
 }
 
 // New returns an Election that does nothing until Run is called.
-func New(c Config) *Election { return &Election{c: c} }
+func New(c Config) *Election { return &Election{config: c} }
 
 // Run takes part in the election until ctx ends. When it returns, this replica is not the leader, and has released the Lease.
 func (e *Election) Run(ctx context.Context) {
@@ -77,11 +77,12 @@ func (e *Election) Run(ctx context.Context) {
 			e.leadTerm(ctx, epoch, began)
 		}
 
-		period := e.c.Times.RetryPeriod
+		period := e.config.Times.RetryPeriod
 		if err == nil && epoch == 0 {
 			period /= 2 // a standby polls twice as often, because after a release no replica leads until the next attempt
 		}
-		period -= sleep.Jitter(ctx, period/5+1)
+		maxJitter := period/5 + time.Nanosecond // 20 %, but never zero, which Jitter does not accept
+		period -= sleep.Jitter(ctx, maxJitter)
 		_ = sleep.For(ctx, e.wait(time.Now(), period))
 	}
 }
@@ -95,21 +96,21 @@ func (e *Election) wait(now time.Time, period time.Duration) time.Duration {
 	if left <= 0 {
 		return period
 	}
-	return min(period, left+time.Millisecond)
+	return min(period, left+time.Millisecond) // just after the expiry
 }
 
 // acquire takes the Lease, and returns the epoch of the new term, or 0 if another replica has the Lease.
 func (e *Election) acquire(ctx context.Context) (epoch int64, began time.Time, err error) {
-	ctx, cancel := context.WithTimeout(ctx, e.c.Times.RenewDeadline/2)
+	ctx, cancel := context.WithTimeout(ctx, e.config.Times.RenewDeadline/2) // leaves time for a second attempt
 	defer cancel()
 
-	lease, err := e.c.Leases.Get(ctx, e.c.Name, metav1.GetOptions{})
+	lease, err := e.config.Leases.Get(ctx, e.config.Name, metav1.GetOptions{})
 	began = time.Now()
 	if apierrors.IsNotFound(err) {
 		epoch = max(1, e.minEpoch)
-		lease = &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Name: e.c.Name}}
+		lease = &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Name: e.config.Name}}
 		e.setHolder(lease, epoch, began)
-		lease, err = e.c.Leases.Create(ctx, lease, metav1.CreateOptions{})
+		lease, err = e.config.Leases.Create(ctx, lease, metav1.CreateOptions{})
 	} else if err == nil {
 		e.storeLease(lease)
 		if !e.available(began) {
@@ -118,7 +119,7 @@ func (e *Election) acquire(ctx context.Context) (epoch int64, began time.Time, e
 		epoch = max(transitionsOf(lease)+1, e.minEpoch)
 		lease = lease.DeepCopy()
 		e.setHolder(lease, epoch, began)
-		lease, err = e.c.Leases.Update(ctx, lease, metav1.UpdateOptions{})
+		lease, err = e.config.Leases.Update(ctx, lease, metav1.UpdateOptions{})
 	}
 	if err != nil {
 		return 0, began, err
@@ -129,7 +130,7 @@ func (e *Election) acquire(ctx context.Context) (epoch int64, began time.Time, e
 
 // transitionsOf returns the leaseTransitions of a Lease, or 0 if the value is invalid or so high that later epochs would overflow.
 func transitionsOf(lease *coordinationv1.Lease) int64 {
-	if n := value(lease.Spec.LeaseTransitions); 0 <= n && n < maxTransitions {
+	if n := valueOrZero(lease.Spec.LeaseTransitions); 0 <= n && n < maxTransitions {
 		return int64(n)
 	}
 	return 0
@@ -138,13 +139,13 @@ func transitionsOf(lease *coordinationv1.Lease) int64 {
 // setHolder writes this replica into the Lease as its holder.
 func (e *Election) setHolder(lease *coordinationv1.Lease, epoch int64, now time.Time) {
 	at := metav1.NewMicroTime(now)
-	lease.Spec.HolderIdentity = &e.c.Identity
-	lease.Spec.LeaseDurationSeconds = new(int32(math.Ceil(e.c.Times.LeaseDuration.Seconds())))
+	lease.Spec.HolderIdentity = &e.config.Identity
+	lease.Spec.LeaseDurationSeconds = new(int32(math.Ceil(e.config.Times.LeaseDuration.Seconds())))
 	lease.Spec.AcquireTime = &at
 	lease.Spec.RenewTime = &at
 	lease.Spec.LeaseTransitions = new(int32(epoch))
-	if e.c.Address != "" {
-		metav1.SetMetaDataAnnotation(&lease.ObjectMeta, addressAnnotation, e.c.Identity+" "+e.c.Address)
+	if e.config.Address != "" {
+		metav1.SetMetaDataAnnotation(&lease.ObjectMeta, addressAnnotation, e.config.Identity+" "+e.config.Address)
 	}
 }
 
@@ -154,11 +155,12 @@ func (e *Election) storeLease(lease *coordinationv1.Lease) {
 		e.lease = lease
 		e.seen = time.Now()
 	}
-	holder := value(lease.Spec.HolderIdentity)
+	holder := valueOrZero(lease.Spec.HolderIdentity)
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if holder != e.leader && holder != "" && holder != e.c.Identity {
-		e.c.Log.Info("following", "leader", holder, "until", "it stops, or does not renew the Lease for "+e.c.Times.LeaseDuration.String())
+	if holder != e.leader && holder != "" && holder != e.config.Identity {
+		e.config.Log.Info("following", "leader", holder,
+			"until", "it stops, or does not renew the Lease for "+e.config.Times.LeaseDuration.String())
 	}
 	e.leader = holder
 	e.leaderAddress = lease.Annotations[addressAnnotation]
@@ -167,11 +169,11 @@ func (e *Election) storeLease(lease *coordinationv1.Lease) {
 // available reports whether the Lease can be taken: it has no holder, it has expired, or its holder is this replica before a restart.
 func (e *Election) available(now time.Time) bool {
 	hesitation := time.Duration(0)
-	if e.c.Hesitate != nil {
-		hesitation = e.c.Hesitate()
+	if e.config.Hesitate != nil {
+		hesitation = e.config.Hesitate()
 	}
-	switch holder := value(e.lease.Spec.HolderIdentity); holder {
-	case e.c.Identity:
+	switch holder := valueOrZero(e.lease.Spec.HolderIdentity); holder {
+	case e.config.Identity:
 		return true
 	case "":
 		return now.Sub(e.seen) >= hesitation
@@ -182,47 +184,53 @@ func (e *Election) available(now time.Time) bool {
 // duration returns how long the Lease is valid without a renewal. A very high value that a user wrote is limited, because a running leader
 // renews the Lease more often.
 func (e *Election) duration() time.Duration {
-	specified := time.Duration(value(e.lease.Spec.LeaseDurationSeconds)) * time.Second
-	return min(max(specified, time.Second), max(e.c.Times.LeaseDuration, maxLeaseDuration))
+	specified := time.Duration(valueOrZero(e.lease.Spec.LeaseDurationSeconds)) * time.Second
+	if specified < time.Second {
+		return time.Second
+	}
+	limit := max(e.config.Times.LeaseDuration, maxLeaseDuration)
+	return min(specified, limit)
 }
 
 // leadTerm leads until ctx ends, the Lease is lost, or Lead returns. It stops the work first, and then releases the Lease.
 func (e *Election) leadTerm(ctx context.Context, epoch int64, began time.Time) {
 	e.minEpoch = max(e.minEpoch, epoch+1) // epochs must increase even if a user deletes the Lease, and with it leaseTransitions
 	work, stop := context.WithCancelCause(ctx)
-	done := make(chan error, 1)
-	go func() { done <- e.c.Lead(work, epoch) }()
-	lost, err := e.renewUntilLost(work, epoch, began, done)
+	done := make(chan struct{})
+	var leadErr error
+	go func() {
+		leadErr = e.config.Lead(work, epoch)
+		close(done)
+	}()
+	lost := e.renewUntilLost(work, epoch, began, done)
 	stop(lost)
-	if lost != nil {
-		err = <-done
-	}
+	<-done
 
 	var later interface{ Term() int64 }
-	if errors.As(err, &later) {
+	if errors.As(leadErr, &later) {
 		e.minEpoch = max(e.minEpoch, later.Term()+1)
 	}
-	e.c.Log.Info("leading no longer", "epoch", epoch, "why", cmp.Or(err, lost))
+	e.config.Log.Info("leading no longer", "epoch", epoch, "why", cmp.Or(leadErr, lost))
 	e.release(context.WithoutCancel(ctx), epoch)
 }
 
-// renewUntilLost keeps renewing the Lease. If the term ends while Lead still runs, lost is the reason. Otherwise ended is Lead's result.
-func (e *Election) renewUntilLost(ctx context.Context, epoch int64, renewed time.Time, done <-chan error) (lost, ended error) {
-	ticker := time.NewTicker(e.c.Times.RetryPeriod)
+// renewUntilLost keeps renewing the Lease, and returns why the term has ended. It returns nil if done is closed first.
+func (e *Election) renewUntilLost(ctx context.Context, epoch int64, renewed time.Time, done <-chan struct{}) error {
+	ticker := time.NewTicker(e.config.Times.RetryPeriod)
 	defer ticker.Stop()
 	for {
 		select {
-		case ended = <-done:
-			return nil, ended
+		case <-done:
+			return nil
 		case <-ctx.Done():
-			return context.Cause(ctx), nil
+			return context.Cause(ctx)
 		case <-ticker.C:
 		}
 
 		now := time.Now()
-		deadline := renewed.Add(e.c.Times.RenewDeadline)
-		if e.c.Sole {
-			deadline = now.Add(e.c.Times.RenewDeadline)
+		deadline := renewed.Add(e.config.Times.RenewDeadline)
+		if e.config.Sole {
+			deadline = now.Add(e.config.Times.RenewDeadline)
 		}
 		request, cancel := context.WithDeadlineCause(ctx, deadline, errors.New("no response before the timeout"))
 		ours, err := e.renew(request, epoch, now)
@@ -230,12 +238,12 @@ func (e *Election) renewUntilLost(ctx context.Context, epoch int64, renewed time
 
 		switch {
 		case !ours:
-			return fmt.Errorf("the Lease now belongs to %q", value(e.lease.Spec.HolderIdentity)), nil
+			return fmt.Errorf("the Lease now belongs to %q", valueOrZero(e.lease.Spec.HolderIdentity))
 		case err == nil:
 			renewed = now
-		case e.c.Sole: // recordResult logs once that the Lease cannot be renewed
+		case e.config.Sole: // recordResult logs once that the Lease cannot be renewed
 		case ctx.Err() == nil && !time.Now().Before(deadline):
-			return fmt.Errorf("the lease could not be renewed for %s: %w", e.c.Times.RenewDeadline, err), nil
+			return fmt.Errorf("the lease could not be renewed for %s: %w", e.config.Times.RenewDeadline, err)
 		}
 		e.recordResult(err)
 	}
@@ -243,17 +251,17 @@ func (e *Election) renewUntilLost(ctx context.Context, epoch int64, renewed time
 
 // renew renews the Lease. ours is false if it does not belong to this term any more.
 func (e *Election) renew(ctx context.Context, epoch int64, now time.Time) (ours bool, err error) {
-	ctx, cancel := context.WithTimeout(ctx, e.c.Times.RenewDeadline/2)
+	ctx, cancel := context.WithTimeout(ctx, e.config.Times.RenewDeadline/2) // leaves time for a second attempt
 	defer cancel()
 	update := func() (*coordinationv1.Lease, error) {
 		lease := e.lease.DeepCopy()
 		lease.Spec.RenewTime = new(metav1.NewMicroTime(now))
-		return e.c.Leases.Update(ctx, lease, metav1.UpdateOptions{})
+		return e.config.Leases.Update(ctx, lease, metav1.UpdateOptions{})
 	}
 
 	lease, err := update()
 	if apierrors.IsConflict(err) { // the response to an earlier renewal was lost, or the Lease was annotated, or it has another holder
-		lease, err = e.c.Leases.Get(ctx, e.c.Name, metav1.GetOptions{})
+		lease, err = e.config.Leases.Get(ctx, e.config.Name, metav1.GetOptions{})
 		if err == nil {
 			e.storeLease(lease)
 			if !e.holds(epoch) {
@@ -264,7 +272,7 @@ func (e *Election) renew(ctx context.Context, epoch int64, now time.Time) (ours 
 	}
 
 	if apierrors.IsNotFound(err) {
-		e.lease = &coordinationv1.Lease{}
+		e.lease = &coordinationv1.Lease{} // a deleted Lease has no holder
 		return false, err
 	}
 	if err == nil {
@@ -275,26 +283,27 @@ func (e *Election) renew(ctx context.Context, epoch int64, now time.Time) (ours 
 
 // holds reports whether the Lease belongs to this replica and epoch, as far as is known.
 func (e *Election) holds(epoch int64) bool {
-	return value(e.lease.Spec.HolderIdentity) == e.c.Identity && int64(value(e.lease.Spec.LeaseTransitions)) == epoch
+	return valueOrZero(e.lease.Spec.HolderIdentity) == e.config.Identity && int64(valueOrZero(e.lease.Spec.LeaseTransitions)) == epoch
 }
 
 // release removes this replica from the Lease, so that another one does not have to wait until it expires.
 func (e *Election) release(ctx context.Context, epoch int64) {
-	ctx, cancel := context.WithTimeout(ctx, e.c.Times.RetryPeriod)
+	ctx, cancel := context.WithTimeout(ctx, e.config.Times.RetryPeriod)
 	defer cancel()
-	for range 2 {
-		if !e.holds(epoch) {
+	const attempts = 2 // after a conflict, the Lease is read again for one more attempt
+	for range attempts {
+		if !e.holds(epoch) { // released by the previous attempt, or lost
 			return
 		}
 		lease := e.lease.DeepCopy()
 		lease.Spec.HolderIdentity = new("")
 		lease.Spec.LeaseDurationSeconds = new(int32(1))
-		lease, err := e.c.Leases.Update(ctx, lease, metav1.UpdateOptions{})
+		lease, err := e.config.Leases.Update(ctx, lease, metav1.UpdateOptions{})
 		if apierrors.IsConflict(err) {
-			lease, err = e.c.Leases.Get(ctx, e.c.Name, metav1.GetOptions{})
+			lease, err = e.config.Leases.Get(ctx, e.config.Name, metav1.GetOptions{})
 		}
 		if err != nil {
-			e.c.Log.Warn("the Lease could not be released; it expires by itself", "error", err)
+			e.config.Log.Warn("the Lease could not be released; it expires by itself", "error", err)
 			return
 		}
 		e.storeLease(lease)
@@ -309,9 +318,11 @@ func (e *Election) recordResult(err error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.lastErr == nil && err != nil {
-		e.c.Log.Warn("leader election: cannot read or update the Lease; retrying", "lease", e.c.Name, "error", err)
+		e.config.Log.Warn("leader election: cannot read or update the Lease; retrying", "lease", e.config.Name, "error", err)
 	}
-	e.accessed = e.accessed || err == nil
+	if err == nil {
+		e.accessed = true
+	}
 	e.lastErr = err
 }
 
@@ -326,7 +337,7 @@ func (e *Election) Leader() string {
 func (e *Election) LeaderAddress() string {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if holder, address, _ := strings.Cut(e.leaderAddress, " "); holder == e.leader && holder != e.c.Identity {
+	if holder, address, _ := strings.Cut(e.leaderAddress, " "); holder == e.leader && holder != e.config.Identity {
 		return address
 	}
 	return ""
@@ -340,13 +351,13 @@ func (e *Election) Ready() error {
 	case e.accessed:
 		return nil
 	case e.lastErr != nil:
-		return fmt.Errorf("lease %s: %w", e.c.Name, e.lastErr)
+		return fmt.Errorf("lease %s: %w", e.config.Name, e.lastErr)
 	}
 	return errors.New("the API server has not answered yet")
 }
 
-// value returns what p points to, or the zero value.
-func value[T any](p *T) (v T) {
+// valueOrZero returns what p points to, or the zero value.
+func valueOrZero[T any](p *T) (v T) {
 	if p != nil {
 		v = *p
 	}

@@ -19,29 +19,31 @@ func leaseOf(holder string, seconds, transitions int32) *coordinationv1.Lease {
 
 // TestWaitForExpiry checks that a follower makes its next attempt when the Lease expires, not up to a period later.
 func TestWaitForExpiry(t *testing.T) {
+	const period = 2 * time.Second
+	const justExpired = 15*time.Second + time.Nanosecond
 	now := time.Now()
 	for name, c := range map[string]struct {
 		lease     *coordinationv1.Lease
-		seen      time.Duration // ago
+		seen      time.Duration // how long ago the Lease was read
 		want      time.Duration
 		available bool
 	}{
-		"unknown":                          {lease: nil, want: 2 * time.Second},
-		"just renewed":                     {lease: leaseOf("b", 15, 1), want: 2 * time.Second},
+		"unknown":                          {lease: nil, want: period},
+		"just renewed":                     {lease: leaseOf("b", 15, 1), want: period},
 		"about to expire":                  {lease: leaseOf("b", 15, 1), seen: 14 * time.Second, want: time.Second + time.Millisecond},
-		"expired":                          {lease: leaseOf("b", 15, 1), seen: 15*time.Second + 1, want: 2 * time.Second, available: true},
+		"expired":                          {lease: leaseOf("b", 15, 1), seen: justExpired, want: period, available: true},
 		"released":                         {lease: leaseOf("", 1, 1), want: time.Second + time.Millisecond, available: true},
-		"of this replica before a restart": {lease: leaseOf("a", 15, 1), want: 2 * time.Second, available: true},
+		"of this replica before a restart": {lease: leaseOf("a", 15, 1), want: period, available: true},
 		"without a duration":               {lease: leaseOf("b", 0, 1), want: time.Second + time.Millisecond},
 
-		"very long duration":          {lease: leaseOf("b", math.MaxInt32, 1), seen: 61 * time.Second, want: 2 * time.Second, available: true},
-		"very long duration, renewed": {lease: leaseOf("b", math.MaxInt32, 1), seen: 30 * time.Second, want: 2 * time.Second},
-		"negative duration":           {lease: leaseOf("b", -5, 1), seen: 2 * time.Second, want: 2 * time.Second, available: true},
+		"very long duration":          {lease: leaseOf("b", math.MaxInt32, 1), seen: 61 * time.Second, want: period, available: true},
+		"very long duration, renewed": {lease: leaseOf("b", math.MaxInt32, 1), seen: 30 * time.Second, want: period},
+		"negative duration":           {lease: leaseOf("b", -5, 1), seen: 2 * time.Second, want: period, available: true},
 	} {
 		e := New(Config{Identity: "a", Times: program.Election{LeaseDuration: 15 * time.Second}})
 		e.lease = c.lease
 		e.seen = now.Add(-c.seen)
-		if got := e.wait(now, 2*time.Second); got != c.want {
+		if got := e.wait(now, period); got != c.want {
 			t.Errorf("%s: wait %s, want %s", name, got, c.want)
 		}
 		if c.lease != nil && e.available(now) != c.available {
@@ -51,7 +53,8 @@ func TestWaitForExpiry(t *testing.T) {
 }
 
 func TestInvalidTransitions(t *testing.T) {
-	for in, want := range map[int32]int64{0: 0, 7: 7, 1<<30 - 1: 1<<30 - 1, 1 << 30: 0, math.MaxInt32: 0, -3: 0} {
+	const highest = 1<<30 - 1 // the highest valid number
+	for in, want := range map[int32]int64{0: 0, 7: 7, highest: highest, highest + 1: 0, math.MaxInt32: 0, -3: 0} {
 		if got := transitionsOf(leaseOf("b", 15, in)); got != want {
 			t.Errorf("%d: got %d, want %d", in, got, want)
 		}
@@ -62,7 +65,7 @@ func TestInvalidTransitions(t *testing.T) {
 // remove it.
 func TestLeaderAddress(t *testing.T) {
 	e := New(Config{Identity: "b", Times: program.Election{LeaseDuration: 15 * time.Second}, Log: slog.New(slog.DiscardHandler)})
-	leader := New(Config{Identity: "a", Address: "10.0.0.1:8080", Times: e.c.Times})
+	leader := New(Config{Identity: "a", Address: "10.0.0.1:8080", Times: e.config.Times})
 	lease := leaseOf("a", 15, 1)
 	leader.setHolder(lease, 2, time.Now())
 	for holder, want := range map[string]string{"a": "10.0.0.1:8080", "b": "", "c": "", "": ""} {
