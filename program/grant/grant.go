@@ -14,7 +14,7 @@ import (
 // Memory returns the memory limit of this process in bytes, from GOMEMLIMIT or its control groups, or 0 if there is none.
 func Memory() uint64 {
 	if os.Getenv("GOMEMLIMIT") != "" {
-		return uint64(debug.SetMemoryLimit(-1))
+		return uint64(debug.SetMemoryLimit(-1)) // a negative argument only reads the limit
 	}
 	return cgroupLimit(os.DirFS("/"))
 }
