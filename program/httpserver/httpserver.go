@@ -70,6 +70,7 @@ func isLocal(host string) bool {
 	if self, err := os.Hostname(); err == nil && strings.EqualFold(name, self) {
 		return true
 	}
-	suffix, known := publicsuffix.PublicSuffix(name)
-	return !known && !strings.Contains(suffix, ".")
+	suffix, isICANN := publicsuffix.PublicSuffix(name)
+	isPublic := isICANN || strings.Contains(suffix, ".") // other listed suffixes, such as github.io, have several labels
+	return !isPublic
 }

@@ -17,8 +17,8 @@ import (
 func TestRequests(t *testing.T) {
 	const loopback, loopback6, pod = "127.0.0.1", "::1", "10.0.7.3"
 	for name, c := range map[string]struct {
-		at, method, host, origin string
-		want                     int
+		listener, method, host, origin string
+		want                           int
 	}{
 		"external-dns in the same pod":                 {loopback, "POST", "127.0.0.1:8888", "", 204},
 		"external-dns in another pod":                  {pod, "POST", "webhook.dns.svc:8888", "", 204},
@@ -49,7 +49,7 @@ func TestRequests(t *testing.T) {
 			var log bytes.Buffer
 			noContent := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) })
 			server := httpserver.New(noContent, slog.New(slog.NewTextHandler(&log, nil)))
-			ctx := context.WithValue(t.Context(), http.LocalAddrContextKey, &net.TCPAddr{IP: net.ParseIP(c.at), Port: 8080})
+			ctx := context.WithValue(t.Context(), http.LocalAddrContextKey, &net.TCPAddr{IP: net.ParseIP(c.listener), Port: 8080})
 			request := httptest.NewRequestWithContext(ctx, c.method, "/records", nil)
 			request.Host = c.host
 			if c.origin != "" {
@@ -63,7 +63,8 @@ func TestRequests(t *testing.T) {
 			}
 			wantRefusal := c.want == http.StatusForbidden
 			loggedRefusal := strings.Contains(log.String(), "request refused")
-			if loggedRefusal != wantRefusal || log.Len() > 500 {
+			const maxLogSize = 500 // even with a very long host name
+			if loggedRefusal != wantRefusal || log.Len() > maxLogSize {
 				t.Errorf("the log has %.600q", log.String())
 			}
 		})
