@@ -31,7 +31,7 @@ func TestContrast(t *testing.T) {
 			t.Helper()
 			x, okX := colours[a]
 			y, okY := colours[b]
-			got := (max(x, y) + .05) / (min(x, y) + .05)
+			got := (max(x, y) + .05) / (min(x, y) + .05) // the contrast ratio of WCAG 2
 			if !okX || !okY || got < want {
 				t.Errorf("%s: %s on %s has a contrast of %.2f, want %.1f", name, a, b, got, want)
 			}
@@ -46,7 +46,7 @@ func TestContrast(t *testing.T) {
 			contrast(band, "card", 3)
 		}
 		for _, bar := range []string{"fgood", "fother", "fbad"} {
-			contrast(bar, "card", 2) // their height and text have the same meaning
+			contrast(bar, "card", 2) // less is enough, because height and text show the same as the color
 		}
 	}
 }
@@ -54,7 +54,7 @@ func TestContrast(t *testing.T) {
 // luminance returns the relative luminance of a color, as defined by WCAG 2.
 func luminance(t *testing.T, hex string) float64 {
 	t.Helper()
-	if len(hex) == 3 {
+	if len(hex) == 3 { // #abc means #aabbcc
 		hex = string([]byte{hex[0], hex[0], hex[1], hex[1], hex[2], hex[2]})
 	}
 	rgb, err := strconv.ParseUint(hex, 16, 24)
@@ -68,5 +68,6 @@ func luminance(t *testing.T, hex string) float64 {
 		}
 		return math.Pow((c+0.055)/1.055, 2.4)
 	}
-	return 0.2126*linear(16) + 0.7152*linear(8) + 0.0722*linear(0)
+	red, green, blue := linear(16), linear(8), linear(0)
+	return 0.2126*red + 0.7152*green + 0.0722*blue
 }
