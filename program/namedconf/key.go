@@ -53,7 +53,7 @@ type keyParser struct {
 func (p *keyParser) nextToken() (Kind, string, error) {
 	expectsSecret := p.inKey && len(p.statement) == 1 && strings.EqualFold(p.statement[0], "secret")
 	if expectsSecret {
-		return p.words.next() // two slashes in base64 do not start a comment
+		return p.words.next() // unlike Next, does not take two slashes in base64 for a comment
 	}
 	return p.words.Next()
 }
@@ -116,10 +116,11 @@ func (k *Key) set(option []string) {
 	if len(option) != 2 {
 		return
 	}
-	switch strings.ToLower(option[0]) {
+	name, value := option[0], option[1]
+	switch strings.ToLower(name) {
 	case "algorithm":
-		k.Algorithm = option[1]
+		k.Algorithm = value
 	case "secret":
-		k.Secret = option[1]
+		k.Secret = value
 	}
 }

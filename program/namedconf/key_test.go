@@ -33,7 +33,7 @@ func TestOneKey(t *testing.T) {
 		"two":                      {printed + printed, "2 keys"},
 		"without a name":           {`key { secret "c2Vj//cmV0"; };`, "names no key"},
 		"Knot's format":            {"key:\n  - id: k\n    secret: c2Vj//cmV0\n", "0 keys"},
-		"cut off":                  {printed[:len(printed)-4], "braces"},
+		"cut off":                  {strings.TrimSuffix(printed, "\n};\n"), "braces"},
 		"a brace too many":         {printed + "}", "braces"},
 		"a secret over two lines":  {strings.Replace(printed, "//", "\n", 1), "quote"},
 		"no semicolon in the key":  {strings.Replace(printed, "\";\n}", "\"\n}", 1), "semicolon"},

@@ -76,7 +76,7 @@ func (w *Words) quoted() (Kind, string, error) {
 			return Word, b.String(), nil
 		case c == '\n':
 			return End, "", errors.New("a quote does not end on its line")
-		case c == '\\' && i+1 < len(w.rest) && w.rest[i+1] == '"':
+		case strings.HasPrefix(w.rest[i:], `\"`):
 			i++
 			b.WriteByte('"')
 		default:
@@ -94,7 +94,7 @@ func (w *Words) skip() error {
 		case strings.HasPrefix(w.rest, "#"), strings.HasPrefix(w.rest, "//"):
 			_, w.rest, _ = strings.Cut(w.rest, "\n")
 		case strings.HasPrefix(w.rest, "/*"):
-			_, rest, ok := strings.Cut(w.rest[2:], "*/")
+			_, rest, ok := strings.Cut(w.rest[len("/*"):], "*/")
 			if !ok {
 				return errors.New("a comment does not end")
 			}
