@@ -9,16 +9,25 @@ import (
 func TestMatch(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
-		text, s string
-		want    bool
+		pattern, text string
+		want          bool
 	}{
-		{"a", "a", true}, {"a", "ab", false}, {"", "", true}, {"", "a", false},
-		{"*", "", true}, {"*", "a.b", true},
-		{"*.example.org", "a.b.example.org", true}, {"*.example.org", "example.org", false}, {"*.example.org", "*.example.org", true},
-		{"a*b*c", "abc", true}, {"a*b*c", "a-b-b-c", true}, {"a*b*c", "acb", false}, {"ab*ba", "aba", false},
+		{pattern: "a", text: "a", want: true},
+		{pattern: "a", text: "ab", want: false},
+		{pattern: "", text: "", want: true},
+		{pattern: "", text: "a", want: false},
+		{pattern: "*", text: "", want: true},
+		{pattern: "*", text: "a.b", want: true},
+		{pattern: "*.example.org", text: "a.b.example.org", want: true},
+		{pattern: "*.example.org", text: "example.org", want: false},
+		{pattern: "*.example.org", text: "*.example.org", want: true},
+		{pattern: "a*b*c", text: "abc", want: true},
+		{pattern: "a*b*c", text: "a-b-b-c", want: true},
+		{pattern: "a*b*c", text: "acb", want: false},
+		{pattern: "ab*ba", text: "aba", want: false},
 	} {
-		if got := pattern.Parse(c.text).Match(c.s); got != c.want {
-			t.Errorf("%q matches %q: %t, want %t", c.text, c.s, got, c.want)
+		if got := pattern.Parse(c.pattern).Match(c.text); got != c.want {
+			t.Errorf("%q matches %q: %t, want %t", c.pattern, c.text, got, c.want)
 		}
 	}
 	if !pattern.Parse("*").Everything() || pattern.Parse("*a").Everything() || pattern.Parse("").Everything() {
