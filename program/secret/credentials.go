@@ -28,13 +28,15 @@ func HideInURLs(message string) string {
 	if !strings.Contains(message, "://") {
 		return message
 	}
-	return credentialInURL.ReplaceAllString(message, "${1}${3}${4}"+Hidden+"${2}")
+	// Only one alternative of inURL matches, and the groups of the others are empty.
+	const before, after = "${1}${3}${4}", "${2}"
+	return credentialInURL.ReplaceAllString(message, before+Hidden+after)
 }
 
 // hideInCommand hides a command line from its first credential on, because only the shell knows where that ends.
 func hideInCommand(line string) string {
 	if at := credentialInCommand.FindStringSubmatchIndex(line); at != nil {
-		endOfGroup := at[3]
+		endOfGroup := at[3] // at has the start and end of the match, then those of the group
 		return line[:endOfGroup] + Hidden
 	}
 	return line

@@ -58,14 +58,15 @@ func TestPasswordsInURLs(t *testing.T) {
 
 func TestClipped(t *testing.T) {
 	for _, c := range []struct {
-		text string
-		most int
-		want string
+		text     string
+		maxBytes int
+		want     string
 	}{
 		{"short", 20, "short"}, {strings.Repeat("a", 20), 20, strings.Repeat("a", 20)},
+		// "…" has three bytes, and "ä" has two.
 		{strings.Repeat("a", 21), 20, strings.Repeat("a", 17) + "…"}, {strings.Repeat("ä", 11), 20, strings.Repeat("ä", 8) + "…"},
 	} {
-		if got := secret.Clipped(c.text, c.most); got != c.want || len(got) > c.most {
+		if got := secret.Clipped(c.text, c.maxBytes); got != c.want || len(got) > c.maxBytes {
 			t.Errorf("%q, want %q", got, c.want)
 		}
 	}
