@@ -16,6 +16,13 @@ import (
 // maxSize is the size limit in bytes. A ConfigMap or Secret has at most 1 MiB.
 const maxSize = 16 << 20
 
+// Byte-order marks.
+const (
+	bomUTF8    = "\xEF\xBB\xBF"
+	bomUTF16LE = "\xFF\xFE"
+	bomUTF16BE = "\xFE\xFF"
+)
+
 // ErrUnfit is wrapped by errors about files that exist, but are not read because of their type or size.
 var ErrUnfit = errors.New("must be a plain file of at most 16 MiB")
 
@@ -50,11 +57,11 @@ func isShellPipe(path string) bool {
 
 // Decode converts a text to UTF-8 with Unix line ends. A text without a byte-order mark must be UTF-8 already.
 func Decode(text []byte) []byte {
-	if rest, found := bytes.CutPrefix(text, []byte("\xEF\xBB\xBF")); found {
+	if rest, found := bytes.CutPrefix(text, []byte(bomUTF8)); found {
 		text = rest
-	} else if rest, found := bytes.CutPrefix(text, []byte("\xFF\xFE")); found {
+	} else if rest, found := bytes.CutPrefix(text, []byte(bomUTF16LE)); found {
 		text = fromUTF16(rest, binary.LittleEndian)
-	} else if rest, found := bytes.CutPrefix(text, []byte("\xFE\xFF")); found {
+	} else if rest, found := bytes.CutPrefix(text, []byte(bomUTF16BE)); found {
 		text = fromUTF16(rest, binary.BigEndian)
 	}
 	text = bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n"))
