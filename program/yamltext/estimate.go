@@ -18,6 +18,9 @@ type memory struct {
 // nodeSize is the memory for a value without its path.
 const nodeSize = 32
 
+// indexLength is what the index of a list is assumed to add to a path.
+const indexLength = len("[1000]")
+
 func (m memory) bytes() int { return m.paths + nodeSize*m.values }
 
 // level is a nesting level that has not ended yet: a list, a mapping, an entry of either, or a value with an anchor.
@@ -33,7 +36,15 @@ type level struct {
 const (
 	atBracket     = 0 // ends the level that a bracket has opened
 	insideBracket = 1 // ends all levels inside the innermost bracket
+
+	rightmost = math.MaxInt // a level at this column is ended by any column
 )
+
+// keyColumn returns level.column for a key. Levels count half columns, to leave room for dashColumn.
+func keyColumn(inText int) int { return 2 * inText }
+
+// dashColumn returns level.column for a dash. A list can start at the column of its key, and must still be inside the key's level.
+func dashColumn(inText int) int { return keyColumn(inText) + 1 }
 
 // estimator processes a text token by token.
 type estimator struct {
@@ -48,7 +59,7 @@ type estimator struct {
 
 // estimate returns the estimated memory for a text. It stops with an error at the limit.
 func estimate(text string, limit int) (int, *TooDeep) {
-	s := estimator{anchors: map[string]memory{}, last: &token.Token{Position: &token.Position{}}}
+	s := estimator{anchors: map[string]memory{}, last: &token.Token{Position: &token.Position{}}} // an empty token precedes the text
 	var scan scanner.Scanner
 	scan.Init(text)
 	for {
@@ -59,7 +70,7 @@ func estimate(text string, limit int) (int, *TooDeep) {
 		for _, t := range tokens {
 			s.add(t)
 			if s.total.bytes() > limit {
-				return s.total.bytes(), &TooDeep{t.Position.Line, len(s.open)}
+				return s.total.bytes(), &TooDeep{Line: t.Position.Line, Levels: len(s.open)}
 			}
 		}
 	}
@@ -80,7 +91,7 @@ func (s *estimator) add(t *token.Token) {
 
 	switch t.Type {
 	case token.SequenceStartType, token.MappingStartType:
-		s.begin(level{path: s.path() + len("[1000]")})
+		s.begin(level{column: atBracket, path: s.path() + indexLength})
 		s.brackets++
 	case token.SequenceEndType, token.MappingEndType:
 		s.end(insideBracket)
@@ -93,9 +104,10 @@ func (s *estimator) add(t *token.Token) {
 			s.end(insideBracket)
 		}
 	case token.SequenceEntryType:
-		s.beginEntry(2*t.Position.Column+1, len("[1000]")) // a list can start at the column of its key
+		s.beginEntry(dashColumn(t.Position.Column), indexLength)
 	case token.MappingValueType:
-		s.total.paths += s.beginEntry(2*s.entry, len(s.last.Value)+len(".")) // for each key, the parser copies the earlier keys
+		earlierKeys := s.beginEntry(keyColumn(s.entry), len(s.last.Value)+len("."))
+		s.total.paths += earlierKeys // for each key, the parser copies the earlier keys
 	case token.DocumentHeaderType:
 		s.open = nil
 		s.brackets = 0
@@ -116,7 +128,7 @@ func (s *estimator) add(t *token.Token) {
 func (s *estimator) beginEntry(column, pathLength int) (index int) {
 	if s.brackets > 0 {
 		s.end(insideBracket)
-		column = math.MaxInt
+		column = rightmost
 	} else if before := s.end(column); before.column == column {
 		index = before.index + 1
 	}
@@ -136,7 +148,7 @@ func (s *estimator) end(column int) (ended level) {
 		}
 		ended = last
 		if last.anchor != "" {
-			s.anchors[last.anchor] = memory{s.total.values - last.before.values, s.total.paths - last.before.paths}
+			s.anchors[last.anchor] = memory{values: s.total.values - last.before.values, paths: s.total.paths - last.before.paths}
 		}
 		s.open = s.open[:len(s.open)-1]
 		if column == atBracket {
@@ -156,7 +168,7 @@ func (s *estimator) path() int {
 
 func (s *estimator) column() int {
 	if s.brackets > 0 || len(s.open) == 0 {
-		return math.MaxInt
+		return rightmost
 	}
 	return s.open[len(s.open)-1].column
 }

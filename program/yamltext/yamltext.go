@@ -25,7 +25,8 @@ func Parse(text []byte) (*ast.File, error) {
 	if err := check(text); err != nil {
 		return nil, err
 	}
-	return parser.ParseBytes(text, 0)
+	const withoutComments parser.Mode = 0
+	return parser.ParseBytes(text, withoutComments)
 }
 
 // Unmarshal decodes a text with the library.

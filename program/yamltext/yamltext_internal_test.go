@@ -35,7 +35,7 @@ func keys(n int) string {
 func TestTooDeep(t *testing.T) {
 	for name, c := range map[string]struct {
 		text string
-		line int
+		line int // where the estimate reaches the limit
 	}{
 		"brackets":                  {"a: 1\nb: " + strings.Repeat("[", 50_000), 2},
 		"brackets that are closed":  {strings.Repeat("[", 50_000) + strings.Repeat("]", 50_000), 1},
@@ -47,7 +47,7 @@ func TestTooDeep(t *testing.T) {
 		"a hundred thousand keys":   {keys(100_000), 11_300},
 		"aliases of aliases":        {nestedAliases(9), 6},
 	} {
-		minLine, maxLine := c.line*9/10, c.line*11/10
+		minLine, maxLine := c.line*9/10, c.line*11/10 // a tolerance of 10 %
 		if c.line < 10 {
 			minLine, maxLine = c.line, c.line
 		}
@@ -138,14 +138,16 @@ func checkEstimate(t interface{ Errorf(string, ...any) }, text string) {
 			ast.Walk(&all, doc.Body)
 		}
 	}
-	if int(all) > 2*got+10*len(text)+100 {
+	margin := 10*len(text) + 100 // harmless, because it grows only linearly with the text
+	if int(all) > 2*got+margin {
 		t.Errorf("estimated %d bytes, the parser's paths need %d: %q", got, all, text)
 	}
 }
 
 func trees(depth int) *rapid.Generator[any] {
 	key := rapid.StringMatching(`[a-z]{1,40}|[a-z: \[{*&'"]{1,9}`)
-	leaf := rapid.Custom(func(r *rapid.T) any { return rapid.StringN(0, 9, -1).Draw(r, "text") })
+	const noByteLimit = -1
+	leaf := rapid.Custom(func(r *rapid.T) any { return rapid.StringN(0, 9, noByteLimit).Draw(r, "text") })
 	if depth == 0 {
 		return leaf
 	}
