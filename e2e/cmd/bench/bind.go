@@ -65,7 +65,7 @@ func (z zoneFile) write(path string) error {
 	}
 	w := bufio.NewWriter(f)
 	fmt.Fprintf(w, "$ORIGIN %s.\n$TTL 300\n@ SOA ns hostmaster 1 3600 600 86400 60\n@ NS ns\nns A 127.0.0.1\n", z.name)
-	for _, e := range hosts(z.name, z.hosts, 0) {
+	for _, e := range hosts(z.name, z.hosts, firstGeneration) {
 		if z.hub != "" && e.RecordType == endpoint.RecordTypeA {
 			e.Targets[0] = z.hub
 		}

@@ -26,7 +26,7 @@ func (b *bench) central(ctx context.Context) ([]row, error) {
 		return nil, err
 	}
 	defer ours.Close()
-	if err := apply(ctx, ours, centralZone, nil, hosts(centralZone, b.n, 0)); err != nil {
+	if err := apply(ctx, ours, centralZone, nil, hosts(centralZone, b.nameCount, firstGeneration)); err != nil {
 		return nil, err
 	}
 	hub, spoke, err := b.startCentralDNS(ctx, store)
@@ -40,7 +40,7 @@ func (b *bench) central(ctx context.Context) ([]row, error) {
 	}
 	r := row{
 		section: mainFigures,
-		work:    fmt.Sprintf("a cluster's name changes → another cluster's DNS answers it, %d names in the central DNS", b.n),
+		work:    fmt.Sprintf("a cluster's name changes → another cluster's DNS answers it, %d names in the central DNS", b.nameCount),
 		peers:   []cell{textCell("answers kept for 30 s", "up to 30 s")},
 		ours:    []cell{timeCell("slowest of 10", slowest)},
 	}
@@ -81,7 +81,7 @@ func (b *bench) startCentralDNS(ctx context.Context, store *stack.Etcd) (hub, sp
 func (b *bench) startCoreDNS(ctx context.Context, name, text string, port int) (*stack.CoreDNS, error) {
 	addr := fmt.Sprintf("127.0.0.1:%d", port)
 	part, err := b.stack.RunCoreDNS(ctx, "", name, text, func(ctx context.Context) error {
-		_, err := stack.Query(ctx, addr, host(centralZone, 0, 0)[0].DNSName, "A")
+		_, err := stack.Query(ctx, addr, addressRecord(centralZone, 0, firstGeneration).DNSName, "A")
 		return err
 	})
 	return &stack.CoreDNS{Part: part, Addr: addr}, err
@@ -90,10 +90,11 @@ func (b *bench) startCoreDNS(ctx context.Context, name, text string, port int) (
 // propagation changes a name ten times for each repeat, and returns the slowest time of each ten. Queries to both servers keep
 // their caches filled.
 func (b *bench) propagation(ctx context.Context, ours *etcd.Backend, hubAddr, spokeAddr string) (samples, error) {
+	const queriesPerSecond = 10_000
 	background, stop := context.WithCancel(ctx)
 	defer stop()
 	for _, addr := range []string{hubAddr, spokeAddr} {
-		go func() { _, _, _ = query(background, addr, 10_000, time.Hour) }()
+		go func() { _, _, _ = query(background, addr, queriesPerSecond, time.Hour) }() // only the load matters
 	}
 
 	const changes = 10

@@ -20,13 +20,16 @@ import (
 // appsZone is the zone of the Ingresses' hosts.
 const appsZone = "apps.test"
 
+// concurrentRequests is the number of objects that are created at a time.
+const concurrentRequests = 16
+
 // cluster is an API server with Ingresses, one host each, numbered from 0. It has no nodes.
 type cluster struct {
 	api                   *stack.APIServer
 	webhook               string // path of the program
 	webhookKubeconfig     string
 	externalDNSKubeconfig string
-	n                     int            // Ingresses
+	hostCount             int            // number of Ingresses
 	routeAnnotations      map[string]any // of new IngressRoutes
 
 	mu        sync.Mutex
@@ -99,16 +102,16 @@ func (c *cluster) host(k int) string { return fmt.Sprintf("app%06d.%s", k, appsZ
 
 // createIngresses creates Ingresses with addresses until the cluster has n.
 func (b *bench) createIngresses(ctx context.Context, c *cluster, n int) error {
-	b.logf("  creating %d Ingresses", n-c.n)
+	b.logf("  creating %d Ingresses", n-c.hostCount)
 	g, ctx := errgroup.WithContext(ctx)
-	g.SetLimit(16)
-	for ; c.n < n; c.n++ {
-		k := c.n
+	g.SetLimit(concurrentRequests)
+	for ; c.hostCount < n; c.hostCount++ {
+		k := c.hostCount
 		g.Go(func() error {
 			if err := c.createIngress(ctx, k); err != nil {
 				return err
 			}
-			return c.setAddress(ctx, k, fmt.Sprintf("10.%d.%d.%d", k>>16, k>>8&255, k&255))
+			return c.setAddress(ctx, k, hostAddress(k, firstGeneration))
 		})
 	}
 	return g.Wait()
@@ -145,21 +148,22 @@ func (c *cluster) awaitSample(ctx context.Context, addr string) error {
 
 // sample checks about a hundred Ingresses, including the first and the last.
 func (c *cluster) sample(check func(k int) error) error {
-	for k := 0; k < c.n; k += max(1, c.n/100) {
+	stride := max(1, c.hostCount/100)
+	for k := 0; k < c.hostCount; k += stride {
 		if err := check(k); err != nil {
 			return err
 		}
 	}
-	return check(c.n - 1)
+	return check(c.hostCount - 1)
 }
 
 // existingIngress returns a random Ingress.
-func (c *cluster) existingIngress(context.Context) (int, error) { return rand.IntN(c.n), nil }
+func (c *cluster) existingIngress(context.Context) (int, error) { return rand.IntN(c.hostCount), nil }
 
 // newIngress creates an Ingress without an address.
 func (c *cluster) newIngress(ctx context.Context) (int, error) {
-	k := c.n
-	c.n++
+	k := c.hostCount
+	c.hostCount++
 	return k, c.createIngress(ctx, k)
 }
 

@@ -31,7 +31,7 @@ func (b *bench) endToEnd(ctx context.Context) ([]row, error) {
 		return nil, err
 	}
 
-	few, many := b.n/10, b.n
+	few, many := b.nameCount/10, b.nameCount
 	if err := b.createIngresses(ctx, c, few); err != nil {
 		return nil, err
 	}
@@ -59,7 +59,7 @@ func (b *bench) endToEnd(ctx context.Context) ([]row, error) {
 	if err != nil {
 		return nil, err
 	}
-	_, externalDNSTimes, err := b.externalDNSPart(ctx, c, max(5, 3*b.repeats))
+	_, externalDNSTimes, err := b.externalDNSPart(ctx, c, b.fewSamples())
 	if err != nil {
 		return nil, err
 	}
@@ -79,7 +79,7 @@ func (b *bench) endToEnd(ctx context.Context) ([]row, error) {
 		ours:   []cell{timeCell("", large.added)},
 		notes:  []string{timeCell(fmt.Sprintf("%d names", few), small.added).String()},
 	}
-	added.targetNear(1.3, added.limits[0], added.ours[0])
+	added.targetMaxRatio(1.3, added.limits[0], added.ours[0])
 
 	plan, err := b.plan(ctx, c)
 	changed.section = mainFigures
@@ -101,7 +101,7 @@ func (b *bench) measureWebhook(ctx context.Context, c *cluster, names int) (m me
 		return m, err
 	}
 	defer in.stop()
-	times := max(5, 7*b.repeats)
+	times := b.manySamples()
 	if m.changed, err = c.latency(ctx, in.server.Addr, times, 3*time.Second, c.existingIngress); err != nil {
 		return m, in.withLogs(err)
 	}
@@ -113,8 +113,11 @@ func (b *bench) measureWebhook(ctx context.Context, c *cluster, names int) (m me
 		return m, in.withLogs(err)
 	}
 
-	b.logf("  %d names: another address %s, a new name %s", c.n, formatDuration(m.changed.median()), formatDuration(m.added.median()))
-	cpuPerName := [2]time.Duration{cpu[0] / time.Duration(times), cpu[1] / time.Duration(times)}
+	b.logf("  %d names: another address %s, a new name %s", c.hostCount, formatDuration(m.changed.median()), formatDuration(m.added.median()))
+	var cpuPerName [containers]time.Duration
+	for container, total := range cpu {
+		cpuPerName[container] = total / time.Duration(times)
+	}
 	m.resources, err = b.atRest(ctx, in, names, cpuPerName)
 	if err != nil {
 		return m, in.withLogs(err)
@@ -124,7 +127,7 @@ func (b *bench) measureWebhook(ctx context.Context, c *cluster, names int) (m me
 
 // plan compares `spokedns plan` for an empty zone with one synchronization of external-dns, through a webhook that writes nothing.
 func (b *bench) plan(ctx context.Context, c *cluster) (row, error) {
-	r := row{work: fmt.Sprintf("spokedns plan, %d names", c.n)}
+	r := row{work: fmt.Sprintf("spokedns plan, %d names", c.hostCount)}
 	addr, err := b.startZones(ctx, zoneFile{name: appsZone})
 	if err != nil {
 		return r, err
@@ -139,10 +142,10 @@ func (b *bench) plan(ctx context.Context, c *cluster) (row, error) {
 	}
 
 	flags := []string{"--source=ingress", "--policy=sync", "--txt-owner-id=bench", "--txt-prefix=_owner-%{record_type}."}
-	const changesFound = 2 // exit status of a plan
-	var configFile string
+	const success, changesFound = 0, 2 // exit statuses
+	var configFile string              // written by the first contender, and read by the second
 	var withStart samples
-	s, err := b.interleave(ctx, r.work,
+	timings, err := b.interleave(ctx, r.work,
 		contender{name: "external-dns --once", run: func(ctx context.Context) (time.Duration, error) {
 			// Each run has its own webhook, which would delay the response to a second run until something changes.
 			start := time.Now()
@@ -158,7 +161,7 @@ func (b *bench) plan(ctx context.Context, c *cluster) (row, error) {
 				"--once", "--provider=webhook", "--webhook-provider-url=" + webhook.API, "--kubeconfig=" + c.externalDNSKubeconfig,
 				fmt.Sprintf("--metrics-address=127.0.0.1:%d", port),
 			}, flags...)
-			took, err := runProgram(exec.CommandContext(ctx, program, args...), 0)
+			took, err := runProgram(exec.CommandContext(ctx, program, args...), success)
 			configFile = webhook.ConfigFile
 			withStart = append(withStart, time.Since(start))
 			return took, err
@@ -171,10 +174,10 @@ func (b *bench) plan(ctx context.Context, c *cluster) (row, error) {
 		return r, err
 	}
 
-	r.peers = []cell{timeCell("external-dns --once", s["external-dns --once"]), timeCell("with the start of its webhook", withStart)}
-	r.ours = []cell{timeCell("", s["spokedns"])}
+	r.peers = []cell{timeCell("external-dns --once", timings["external-dns --once"]), timeCell("with the start of its webhook", withStart)}
+	r.ours = []cell{timeCell("", timings["spokedns"])}
 	r.reason = "A plan runs both programs, checks its result in a second sync, and explains each name."
-	r.targetFaster(1, r.peers[0], r.ours[0])
+	r.targetMinSpeedup(1, r.peers[0], r.ours[0])
 	return r, nil
 }
 
@@ -183,7 +186,9 @@ func runProgram(cmd *exec.Cmd, status int) (time.Duration, error) {
 	start := time.Now()
 	out, err := cmd.CombinedOutput()
 	if cmd.ProcessState == nil || cmd.ProcessState.ExitCode() != status {
-		return 0, fmt.Errorf("%s: %w\n%s", cmd.Path, err, out[max(0, len(out)-1000):])
+		const tailBytes = 1000
+		tail := out[max(0, len(out)-tailBytes):]
+		return 0, fmt.Errorf("%s: %w\n%s", cmd.Path, err, tail)
 	}
 	return time.Since(start), nil
 }
@@ -215,6 +220,7 @@ func (b *bench) rawLatency(ctx context.Context, c *cluster) (samples, error) {
 		return nil, err
 	}
 	ingresses := c.api.Clientset.NetworkingV1().Ingresses("default")
+	// The list is needed only for the version at which the watch begins.
 	list, err := ingresses.List(ctx, metav1.ListOptions{ResourceVersion: "0", Limit: 1})
 	if err != nil {
 		return nil, err
@@ -234,11 +240,12 @@ func (b *bench) rawLatency(ctx context.Context, c *cluster) (samples, error) {
 	defer cancel(nil)
 	go func() {
 		for event := range events.ResultChan() {
-			i, ok := event.Object.(*networkingv1.Ingress)
-			if !ok || len(i.Status.LoadBalancer.Ingress) == 0 {
+			ingress, ok := event.Object.(*networkingv1.Ingress)
+			if !ok || len(ingress.Status.LoadBalancer.Ingress) == 0 {
 				continue
 			}
-			e := endpoint.NewEndpointWithTTL(i.Spec.Rules[0].Host, endpoint.RecordTypeA, 300, i.Status.LoadBalancer.Ingress[0].IP)
+			address := ingress.Status.LoadBalancer.Ingress[0].IP
+			e := endpoint.NewEndpointWithTTL(ingress.Spec.Rules[0].Host, endpoint.RecordTypeA, recordTTL, address)
 			if err := raw.update(appsZone, []*endpoint.Endpoint{e}); err != nil {
 				cancel(err)
 				return
@@ -246,6 +253,6 @@ func (b *bench) rawLatency(ctx context.Context, c *cluster) (samples, error) {
 		}
 	}()
 
-	all, err := c.latency(ctx, addr, max(5, 3*b.repeats), 100*time.Millisecond, c.existingIngress)
+	all, err := c.latency(ctx, addr, b.fewSamples(), 100*time.Millisecond, c.existingIngress)
 	return all, cmp.Or(context.Cause(ctx), err)
 }

@@ -21,7 +21,8 @@ import (
 
 // etcd measures an etcd that syncs to disk.
 func (b *bench) etcd(ctx context.Context) ([]row, error) {
-	server, err := b.stack.Etcd(ctx, stack.EtcdConfig{QuotaBytes: 8 << 30})
+	const gibibyte = 1 << 30
+	server, err := b.stack.Etcd(ctx, stack.EtcdConfig{QuotaBytes: 8 * gibibyte})
 	if err != nil {
 		return nil, err
 	}
@@ -41,13 +42,13 @@ func (b *bench) etcd(ctx context.Context) ([]row, error) {
 
 // etcdCreate fills an empty zone, a new one each time.
 func (b *bench) etcdCreate(ctx context.Context, server *stack.Etcd, raw rawEtcd) (row, error) {
-	r := row{work: fmt.Sprintf("etcd: create %d names", b.n)}
+	r := row{work: fmt.Sprintf("etcd: create %d names", b.nameCount)}
 	next := 0
 	inNewZone := func(create createFunc) func(context.Context) (time.Duration, error) {
 		return func(ctx context.Context) (time.Duration, error) {
 			zone := fmt.Sprintf("z%d.test", next)
 			next++
-			eps := hosts(zone, b.n, 0)
+			eps := hosts(zone, b.nameCount, firstGeneration)
 			took, err := elapsed(func() error { return create(ctx, zone, eps) })
 			if err != nil {
 				return took, err
@@ -65,8 +66,9 @@ func (b *bench) etcdCreate(ctx context.Context, server *stack.Etcd, raw rawEtcd)
 		return r, err
 	}
 	defer ours.Close()
-	s, err := b.interleave(ctx, r.work,
-		contender{name: "upstream", once: b.n >= 5000, run: inNewZone(func(ctx context.Context, zone string, eps []*endpoint.Endpoint) error {
+	peerIsSlow := b.nameCount >= 5000
+	timings, err := b.interleave(ctx, r.work,
+		contender{name: "upstream", once: peerIsSlow, run: inNewZone(func(ctx context.Context, zone string, eps []*endpoint.Endpoint) error {
 			p, err := upstreamEtcd(ctx, server, "/skydns/", zone)
 			if err != nil {
 				return err
@@ -84,14 +86,14 @@ func (b *bench) etcdCreate(ctx context.Context, server *stack.Etcd, raw rawEtcd)
 		return r, err
 	}
 
-	peer := timeCell("", s["upstream"])
-	result := timeCell("", s["spokedns"])
-	limit := timeCell("8 transactions at a time, 128 operations each", s["raw"])
+	peer := timeCell("", timings["upstream"])
+	result := timeCell("", timings["spokedns"])
+	limit := timeCell("8 transactions at a time, 128 operations each", timings["raw"])
 	r.peers = []cell{peer}
 	r.limits = []cell{limit}
 	r.ours = []cell{result}
 	r.reason = "The webhook also checks each change, and watches the keys that it writes."
-	r.targetNear(1.15, timeCell("the limit", limit.samples), result)
+	r.targetMaxRatio(1.15, timeCell("the limit", limit.samples), result)
 	return r, nil
 }
 
@@ -107,25 +109,25 @@ func (b *bench) etcdList(ctx context.Context, server *stack.Etcd, raw rawEtcd) (
 	r := row{work: fmt.Sprintf("etcd: list %d names", b.large), notes: notes}
 	err := errors.Join(
 		b.fillEtcd(ctx, server, zone),
-		raw.create(ctx, peerPrefix, hosts(peerZone, peerNames, 0)),
-		raw.create(ctx, rawPrefix, hosts(zone, b.large, 0)))
+		raw.create(ctx, peerPrefix, hosts(peerZone, peerNames, firstGeneration)),
+		raw.create(ctx, rawPrefix, hosts(zone, b.large, firstGeneration)))
 	if err != nil {
 		return r, err
 	}
 
-	s, err := b.interleave(ctx, r.work,
+	timings, err := b.interleave(ctx, r.work,
 		contender{name: "upstream", once: true, run: func(ctx context.Context) (time.Duration, error) {
 			p, err := upstreamEtcd(ctx, server, peerPrefix+"/", peerZone)
 			if err != nil {
 				return 0, err
 			}
-			return elapsed(func() error { return listUpstream(ctx, p, 2*peerNames) })
+			return elapsed(func() error { return listUpstream(ctx, p, recordsPerName*peerNames) })
 		}},
 		contender{name: "raw", run: func(ctx context.Context) (time.Duration, error) {
 			return elapsed(func() error {
 				count, err := raw.list(ctx, rawPrefix)
-				if err == nil && count != 2*b.large {
-					err = fmt.Errorf("%d records, must be %d", count, 2*b.large)
+				if err == nil && count != recordsPerName*b.large {
+					err = fmt.Errorf("%d records, must be %d", count, recordsPerName*b.large)
 				}
 				return err
 			})
@@ -136,16 +138,16 @@ func (b *bench) etcdList(ctx context.Context, server *stack.Etcd, raw rawEtcd) (
 				return 0, err
 			}
 			defer ours.Close()
-			return elapsed(func() error { return list(ctx, ours, zone, 2*b.large) })
+			return elapsed(func() error { return list(ctx, ours, zone, recordsPerName*b.large) })
 		}},
 	)
 	if err != nil {
 		return r, err
 	}
 
-	limit := timeCell("one range, merged into endpoints", s["raw"])
-	ours := timeCell("", s["spokedns"])
-	r.peers = []cell{timeCell(fmt.Sprintf("%d names", peerNames), s["upstream"])}
+	limit := timeCell("one range, merged into endpoints", timings["raw"])
+	ours := timeCell("", timings["spokedns"])
+	r.peers = []cell{timeCell(fmt.Sprintf("%d names", peerNames), timings["upstream"])}
 	r.limits = []cell{limit}
 	r.ours = []cell{ours}
 	r.targetWithin(800*time.Millisecond, ours)
@@ -160,7 +162,8 @@ func (b *bench) fillEtcd(ctx context.Context, server *stack.Etcd, zone string) e
 		return err
 	}
 	defer ours.Close()
-	for part := range slices.Chunk(hosts(zone, b.large, 0), 20_000) {
+	const recordsPerCall = 20_000
+	for part := range slices.Chunk(hosts(zone, b.large, firstGeneration), recordsPerCall) {
 		if err := apply(ctx, ours, zone, nil, part); err != nil {
 			return err
 		}

@@ -17,6 +17,12 @@ import (
 // wanChanges is the number of changes in a row that the webhook publishes itself, before it leaves them to external-dns.
 const wanChanges = 3
 
+// The webhook and the limits write different addresses, so that each write is a change. Their last octets count from these values.
+const (
+	firstWebhookOctet = 100
+	firstLimitOctet   = 200
+)
+
 // wanConfig returns a configuration that publishes the site's public address for every name.
 func wanConfig(backend string) string {
 	const targets = "targets: {site: {wanIP: {namespace: default}}}\n"
@@ -39,7 +45,7 @@ func (b *bench) failover(ctx context.Context) ([]row, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := b.createIngresses(ctx, c, b.n); err != nil {
+	if err := b.createIngresses(ctx, c, b.nameCount); err != nil {
 		return nil, err
 	}
 
@@ -50,7 +56,7 @@ func (b *bench) failover(ctx context.Context) ([]row, error) {
 			return nil, fmt.Errorf("%s: %w", s.name, err)
 		}
 		rows = append(rows, row{
-			work:  fmt.Sprintf("WAN address changes → DNS answers it, %d names, %s", b.n, s.name),
+			work:  fmt.Sprintf("WAN address changes → DNS answers it, %d names, %s", b.nameCount, s.name),
 			peers: []cell{textCell("", "its interval, 60 s by default")},
 			ours:  []cell{timeCell("", times)},
 		})
@@ -69,11 +75,11 @@ func (b *bench) failover(ctx context.Context) ([]row, error) {
 	bind, etcd := &rows[0], &rows[1]
 	bind.section = mainFigures
 	bind.limits = []cell{timeCell("a plain update", limit)}
-	bind.targetNear(1.3, bind.limits[0], bind.ours[0])
+	bind.targetMaxRatio(1.3, bind.limits[0], bind.ours[0])
 
 	etcd.limits = []cell{timeCell("overwriting the keys", etcdLimit)}
 	etcd.reason = "An address is part of its key, so each change creates a key and deletes another. The limit overwrites one."
-	etcd.targetNear(2, etcd.limits[0], etcd.ours[0])
+	etcd.targetMaxRatio(2, etcd.limits[0], etcd.ours[0])
 	return rows, nil
 }
 
@@ -98,7 +104,7 @@ func (b *bench) startDNSServices(ctx context.Context) ([]dnsService, error) {
 
 // changeWANAddress lets external-dns publish all names, with the settings of the chart, and then changes the address.
 func (b *bench) changeWANAddress(ctx context.Context, c *cluster, s dnsService) (samples, error) {
-	address := func(k int) string { return fmt.Sprintf("81.2.69.%d", 100+k) }
+	address := func(k int) string { return fmt.Sprintf("81.2.69.%d", firstWebhookOctet+k) }
 	if err := c.writeWANAddress(ctx, address(0)); err != nil {
 		return nil, err
 	}
@@ -147,10 +153,10 @@ func updateAll(ctx context.Context, c *cluster, addr string) (samples, error) {
 	defer raw.Close()
 	var all samples
 	for k := range wanChanges {
-		address := fmt.Sprintf("81.2.69.%d", 200+k)
+		address := fmt.Sprintf("81.2.69.%d", firstLimitOctet+k)
 		var eps []*endpoint.Endpoint
-		for i := range c.n {
-			eps = append(eps, endpoint.NewEndpointWithTTL(c.host(i), endpoint.RecordTypeA, 300, address))
+		for i := range c.hostCount {
+			eps = append(eps, endpoint.NewEndpointWithTTL(c.host(i), endpoint.RecordTypeA, recordTTL, address))
 		}
 		change := func() error { return raw.update(appsZone, eps) }
 		await := func() error { return c.awaitSame(ctx, addr, address) }
@@ -173,7 +179,7 @@ func overwriteAll(ctx context.Context, c *cluster, s dnsService) (samples, error
 	if err != nil {
 		return nil, err
 	}
-	address := func(k int) string { return fmt.Sprintf("81.2.69.%d", 200+k) }
+	address := func(k int) string { return fmt.Sprintf("81.2.69.%d", firstLimitOctet+k) }
 	if err := raw.overwrite(ctx, keys, address(0)); err != nil {
 		return nil, err
 	}

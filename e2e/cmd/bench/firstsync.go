@@ -14,11 +14,12 @@ import (
 
 // firstSync measures how long it takes to publish all Ingresses in an empty zone, from external-dns's first request for the records.
 func (b *bench) firstSync(ctx context.Context, c *cluster) (row, error) {
-	r := row{work: fmt.Sprintf("first sync, %d names", c.n)}
+	r := row{work: fmt.Sprintf("first sync, %d names", c.hostCount)}
 	var starts samples
-	s, err := b.interleave(ctx, r.work,
+	timings, err := b.interleave(ctx, r.work,
 		contender{name: "external-dns", run: func(ctx context.Context) (time.Duration, error) {
-			first, _, err := b.externalDNSPart(ctx, c, 0)
+			const namesAddedLater = 0
+			first, _, err := b.externalDNSPart(ctx, c, namesAddedLater)
 			return first, err
 		}},
 		contender{name: "raw", run: func(ctx context.Context) (time.Duration, error) { return b.rawFirstSync(ctx, c) }},
@@ -35,10 +36,10 @@ func (b *bench) firstSync(ctx context.Context, c *cluster) (row, error) {
 		return r, err
 	}
 
-	r.limits = []cell{timeCell("external-dns", s["external-dns"]), timeCell("plus a plain DNS update", s["raw"])}
-	r.ours = []cell{timeCell("", s["spokedns"]), timeCell("plus external-dns's start", starts)}
+	r.limits = []cell{timeCell("external-dns", timings["external-dns"]), timeCell("plus a plain DNS update", timings["raw"])}
+	r.ours = []cell{timeCell("", timings["spokedns"]), timeCell("plus external-dns's start", starts)}
 	r.reason = "The webhook decides all names and reads all changes before it writes, and BIND checks that each record is new."
-	r.targetNear(1.5, sumOf(r.limits), r.ours[0])
+	r.targetMaxRatio(1.5, sumOf(r.limits), r.ours[0])
 	return r, nil
 }
 
@@ -56,10 +57,10 @@ func (b *bench) rawFirstSync(ctx context.Context, c *cluster) (time.Duration, er
 	defer raw.Close()
 
 	var eps []*endpoint.Endpoint
-	for k := range c.n {
+	for k := range c.hostCount {
 		owner := fmt.Sprintf(`"heritage=external-dns,external-dns/owner=e2e,external-dns/resource=ingress/default/app%06d"`, k)
-		eps = append(eps, endpoint.NewEndpointWithTTL(c.host(k), endpoint.RecordTypeA, 300, c.addresses[k]),
-			endpoint.NewEndpointWithTTL("_owner-a."+c.host(k), endpoint.RecordTypeTXT, 300, owner))
+		eps = append(eps, endpoint.NewEndpointWithTTL(c.host(k), endpoint.RecordTypeA, recordTTL, c.addresses[k]),
+			endpoint.NewEndpointWithTTL("_owner-a."+c.host(k), endpoint.RecordTypeTXT, recordTTL, owner))
 	}
 	took, err := elapsed(func() error { return raw.create(appsZone, eps) })
 	return took, errors.Join(err, requireCount(server.Addr, appsZone, len(eps)))
@@ -96,7 +97,7 @@ func (b *bench) install(ctx context.Context, c *cluster) (*installation, error) 
 	if in.firstSync, err = elapsed(func() error { return in.awaitAll(ctx, c) }); err != nil {
 		return nil, in.withLogs(err)
 	}
-	return in, requireCount(server.Addr, appsZone, 2*c.n)
+	return in, requireCount(server.Addr, appsZone, recordsPerName*c.hostCount)
 }
 
 // awaitAll waits until DNS answers a sample of the hosts, and the webhook has made all changes. A zone transfer would add too much
@@ -108,8 +109,8 @@ func (in *installation) awaitAll(ctx context.Context, c *cluster) error {
 	return poll(ctx, func(ctx context.Context) error {
 		metrics, err := in.webhook.Metrics(ctx)
 		made := metrics.Sum("spokedns_changes_total")
-		if err == nil && made < float64(2*c.n) {
-			err = fmt.Errorf("%.0f changes, must be %d", made, 2*c.n)
+		if err == nil && made < float64(recordsPerName*c.hostCount) {
+			err = fmt.Errorf("%.0f changes, must be %d", made, recordsPerName*c.hostCount)
 		}
 		return err
 	})

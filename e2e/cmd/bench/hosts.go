@@ -11,9 +11,15 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
+const (
+	recordsPerName  = 2   // an address and its ownership record
+	recordTTL       = 300 // seconds
+	firstGeneration = 0   // of addresses, before any change
+)
+
 // hosts returns n names of a zone, each with an address and its ownership record, as external-dns creates them.
 func hosts(zone string, n, generation int) []*endpoint.Endpoint {
-	out := make([]*endpoint.Endpoint, 0, 2*n)
+	out := make([]*endpoint.Endpoint, 0, recordsPerName*n)
 	for i := range n {
 		out = append(out, host(zone, i, generation)...)
 	}
@@ -23,15 +29,27 @@ func hosts(zone string, n, generation int) []*endpoint.Endpoint {
 // host returns the endpoints of the i-th name. The address differs in each generation.
 func host(zone string, i, generation int) []*endpoint.Endpoint {
 	name := fmt.Sprintf("host%06d.%s", i, zone)
-	address := endpoint.NewEndpointWithTTL(name, endpoint.RecordTypeA, 300, fmt.Sprintf("10.%d.%d.%d", i>>16, i>>8&255, i&255))
-	if generation > 0 {
-		address.Targets[0] = fmt.Sprintf("172.%d.%d.%d", 16+generation+i>>16, i>>8&255, i&255)
-	}
+	address := endpoint.NewEndpointWithTTL(name, endpoint.RecordTypeA, recordTTL, hostAddress(i, generation))
 	address.Labels["resource"] = fmt.Sprintf("ingress/default/host%06d", i)
-	owner := endpoint.NewEndpointWithTTL("a-"+name, endpoint.RecordTypeTXT, 300,
+	owner := endpoint.NewEndpointWithTTL("a-"+name, endpoint.RecordTypeTXT, recordTTL,
 		fmt.Sprintf(`"heritage=external-dns,external-dns/owner=bench,external-dns/resource=ingress/default/host%06d"`, i))
 	owner.Labels["ownedRecord"] = name
 	return []*endpoint.Endpoint{address, owner}
+}
+
+// addressRecord returns the endpoint of the i-th name without its ownership record.
+func addressRecord(zone string, i, generation int) *endpoint.Endpoint {
+	return host(zone, i, generation)[0]
+}
+
+// hostAddress returns an address that is made of the bytes of i. The first generation counts from 10.0.0.0, the next from 172.17.0.0,
+// the third from 172.18.0.0, and so on.
+func hostAddress(i, generation int) string {
+	high, middle, low := i>>16, byte(i>>8), byte(i)
+	if generation > firstGeneration {
+		return fmt.Sprintf("172.%d.%d.%d", 16+generation+high, middle, low)
+	}
+	return fmt.Sprintf("10.%d.%d.%d", high, middle, low)
 }
 
 // changes returns what a view would pass to a backend to replace the old endpoints by the new ones, in the same order. Without old

@@ -57,7 +57,7 @@ func (b *bench) hub(ctx context.Context) ([]row, error) {
 		return nil, err
 	}
 	w, err := b.stack.Webhook(ctx, stack.WebhookConfig{
-		Name: "hub", Program: group.program, ConfigYAML: hubConfig(addr, 0), Args: []string{"--no-kubernetes"},
+		Name: "hub", Program: group.program, ConfigYAML: hubConfig(addr, firstGeneration), Args: []string{"--no-kubernetes"},
 	})
 	if err != nil {
 		return nil, err
@@ -72,7 +72,7 @@ func (b *bench) hub(ctx context.Context) ([]row, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := requireCount(addr, hubZone, 2*b.large); err != nil {
+	if err := requireCount(addr, hubZone, recordsPerName*b.large); err != nil {
 		return nil, err
 	}
 	w.Stop()
@@ -80,15 +80,18 @@ func (b *bench) hub(ctx context.Context) ([]row, error) {
 		return nil, err
 	}
 
-	r.ours = []cell{timeCell("", times), textCell("resident at most", "%.0f MB", m.peak)}
+	duration := timeCell("", times)
+	peakMemory := textCell("resident at most", "%.0f MB", m.peak)
+	r.ours = []cell{duration, peakMemory}
 	r.notes = []string{
 		fmt.Sprintf("the webhook has the %d MiB of the chart", limit>>20),
 		timeCell("CPU", cpu).String() + "; it includes listing, adjusting, and the last synchronization, which finds nothing to do",
 	}
 	r.reason = "The webhook reads all changes before it writes, and BIND checks each old address and ownership record."
-	r.targetNear(1.3, timeCell("a plain update", r.limits[1].samples), r.ours[0])
-	r.noteLimit(sumOf(r.limits), r.ours[0])
-	r.addTarget(m.peak <= 450, r.ours[1].text, "≤ 450 MB resident")
+	plainUpdate := r.limits[1]
+	r.targetMaxRatio(1.3, timeCell("a plain update", plainUpdate.samples), duration)
+	r.noteLimit(sumOf(r.limits), duration)
+	r.addTarget(m.peak <= 450, peakMemory.text, "≤ 450 MB resident")
 	return []row{r}, nil
 }
 
@@ -109,8 +112,8 @@ func (b *bench) hubLimits(ctx context.Context, addr string) ([]cell, error) {
 	}
 	defer raw.Close()
 
-	generation := 100
-	s, err := b.interleave(ctx, "the hub address changes",
+	generation := 100 // far above the generations that the webhook has published
+	timings, err := b.interleave(ctx, "the hub address changes",
 		contender{name: "external-dns", run: func(ctx context.Context) (time.Duration, error) {
 			return elapsed(func() error {
 				return dns.registry.ApplyChanges(ctx, &plan.Changes{UpdateOld: dns.desired, UpdateNew: dns.desired})
@@ -123,7 +126,7 @@ func (b *bench) hubLimits(ctx context.Context, addr string) ([]cell, error) {
 			}
 			return elapsed(func() error { return raw.update(hubZone, dns.desired) })
 		}})
-	return []cell{timeCell("external-dns", s["external-dns"]), timeCell("plus a plain DNS update", s["raw"])}, err
+	return []cell{timeCell("external-dns", timings["external-dns"]), timeCell("plus a plain DNS update", timings["raw"])}, err
 }
 
 // chartMemoryLimit returns the memory limit of the webhook's container in the chart, in bytes.
@@ -214,7 +217,7 @@ func newExternalDNS(ctx context.Context, url, zone string, n int) (*externalDNS,
 	d := &externalDNS{}
 	d.registry, err = txt.New(&externaldns.Config{TXTOwnerID: "bench", ManagedDNSRecordTypes: []string{endpoint.RecordTypeA}}, client)
 	for i := range n {
-		d.desired = append(d.desired, host(zone, i, 0)[0])
+		d.desired = append(d.desired, addressRecord(zone, i, firstGeneration))
 	}
 	return d, err
 }
@@ -222,7 +225,8 @@ func newExternalDNS(ctx context.Context, url, zone string, n int) (*externalDNS,
 // synchronize repeats synchronizations until nothing is left to change, and returns the time for the changes. Like external-dns, it
 // continues after soft errors, for example if the webhook needs more time, and returns all other errors.
 func (d *externalDNS) synchronize(ctx context.Context) (took time.Duration, err error) {
-	for range 20 {
+	const maxSynchronizations = 20
+	for range maxSynchronizations {
 		changes, err := d.plan(ctx)
 		if err == nil && !changes.HasChanges() {
 			return took, nil

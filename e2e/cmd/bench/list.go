@@ -14,12 +14,12 @@ import (
 
 // list measures how long external-dns's own client needs for the records of an unchanged zone, with their ownership records.
 func (b *bench) list(ctx context.Context) ([]row, error) {
-	r := row{work: fmt.Sprintf("the same %d names are listed again, without `/labels` in the webhook's URL", b.n)}
-	server, err := b.startBIND(ctx, zoneFile{name: hubZone, hosts: b.n})
+	r := row{work: fmt.Sprintf("the same %d names are listed again, without `/labels` in the webhook's URL", b.nameCount)}
+	server, err := b.startBIND(ctx, zoneFile{name: hubZone, hosts: b.nameCount})
 	if err != nil {
 		return nil, err
 	}
-	w, err := b.stack.Webhook(ctx, stack.WebhookConfig{ConfigYAML: hubConfig(server.Addr, 0), Args: []string{"--no-kubernetes"}})
+	w, err := b.stack.Webhook(ctx, stack.WebhookConfig{ConfigYAML: hubConfig(server.Addr, firstGeneration), Args: []string{"--no-kubernetes"}})
 	if err != nil {
 		return nil, err
 	}
@@ -37,17 +37,17 @@ func (b *bench) list(ctx context.Context) ([]row, error) {
 			return nil, err
 		}
 		contenders = append(contenders, contender{name: name, run: func(ctx context.Context) (time.Duration, error) {
-			return listRepeatedly(ctx, client, 2*b.n)
+			return listRepeatedly(ctx, client, recordsPerName*b.nameCount)
 		}})
 	}
-	s, err := b.interleave(ctx, r.work, contenders...)
+	timings, err := b.interleave(ctx, r.work, contenders...)
 	if err != nil {
 		return nil, err
 	}
 
-	r.limits = []cell{timeCell("prepared bytes", s["prepared"])}
-	r.ours = []cell{timeCell("", s["spokedns"])}
-	r.targetNear(1.15, r.limits[0], r.ours[0])
+	r.limits = []cell{timeCell("prepared bytes", timings["prepared"])}
+	r.ours = []cell{timeCell("", timings["spokedns"])}
+	r.targetMaxRatio(1.15, r.limits[0], r.ours[0])
 	return []row{r}, nil
 }
 

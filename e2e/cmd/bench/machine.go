@@ -53,7 +53,7 @@ func loadAverage() string {
 	if err != nil {
 		return "unknown"
 	}
-	return strings.Join(strings.Fields(string(load))[:3], ", ")
+	return strings.Join(strings.Fields(string(load))[:3], ", ") // over 1, 5 and 15 minutes
 }
 
 func moduleVersion(path string) string {
@@ -94,7 +94,7 @@ func firstLine(ctx context.Context, program, flag string) string {
 	}
 	out, _ := exec.CommandContext(ctx, path, flag).CombinedOutput()
 	line, _, _ := bytes.Cut(bytes.TrimSpace(out), []byte("\n"))
-	return strings.TrimSuffix(string(line), " <id:>")
+	return strings.TrimSuffix(string(line), " <id:>") // named prints an empty build ID
 }
 
 // fsyncTime returns the time for one write to the disk with the temporary directory.
@@ -107,7 +107,8 @@ func fsyncTime() time.Duration {
 	defer f.Close()
 	block := make([]byte, 4096)
 	var all samples
-	for range 50 {
+	const writes = 50
+	for range writes {
 		err := all.add(func() error {
 			if _, err := f.Write(block); err != nil {
 				return err

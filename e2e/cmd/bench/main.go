@@ -34,13 +34,13 @@ func main() {
 
 // bench is one run of the program.
 type bench struct {
-	n        int          // names in most rows; each has an address and an ownership record
-	large    int          // names in the rows about large zones
-	repeats  int          // of work that takes less than about ten seconds
-	full     bool         // external-dns's providers list the large zones, too, which takes minutes
-	stack    *stack.Stack // servers of the current subject
-	parts    int          // number of names that partName has returned
-	progress io.Writer
+	nameCount int          // names in most rows; each has an address and an ownership record
+	large     int          // names in the rows about large zones
+	repeats   int          // of work that takes less than about ten seconds
+	full      bool         // external-dns's providers list the large zones, too, which takes minutes
+	stack     *stack.Stack // servers of the current subject
+	parts     int          // number of names that partName has returned
+	progress  io.Writer
 }
 
 // subject is a group of rows that are measured on the same servers.
@@ -71,11 +71,11 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	b := &bench{progress: stderr}
 	fs := flag.NewFlagSet("bench", flag.ContinueOnError)
 	fs.SetOutput(stderr)
-	fs.IntVar(&b.n, "n", 10_000, "names in most rows")
+	fs.IntVar(&b.nameCount, "n", 10_000, "names in most rows")
 	fs.IntVar(&b.large, "large", 100_000, "names in the rows about large zones")
 	fs.IntVar(&b.repeats, "repeats", 3, "how often work is repeated that takes less than about ten seconds")
 	fs.BoolVar(&b.full, "full", false, "let external-dns's own providers list the large zones, too, which takes minutes")
-	only := fs.String("only", "", "comma-separated subjects to measure: "+strings.Join(names(), ", "))
+	only := fs.String("only", "", "comma-separated subjects to measure: "+strings.Join(subjectNames(), ", "))
 	quick := fs.Bool("quick", false, "measure a tenth of everything once, to test the benchmark")
 	out := fs.String("o", filepath.Join(stack.Root(), "docs", "performance.md"), "file for the result of a run of all subjects")
 	if err := fs.Parse(args); err != nil {
@@ -83,7 +83,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	}
 
 	if *quick {
-		b.n /= 10
+		b.nameCount /= 10
 		b.large /= 10
 		b.repeats = 1
 	}
@@ -142,10 +142,10 @@ func (b *bench) partName(kind string) string {
 // logf reports progress.
 func (b *bench) logf(format string, args ...any) {
 	now := time.Now().Format(time.TimeOnly)
-	fmt.Fprintf(b.progress, "%s  "+format+"\n", append([]any{now}, args...)...)
+	fmt.Fprintf(b.progress, "%s  %s\n", now, fmt.Sprintf(format, args...))
 }
 
-func names() []string {
+func subjectNames() []string {
 	var all []string
 	for _, s := range subjects() {
 		all = append(all, s.name)
@@ -159,9 +159,9 @@ func choose(only string) ([]subject, error) {
 	}
 	var chosen []subject
 	for name := range strings.SplitSeq(only, ",") {
-		i := slices.Index(names(), name)
+		i := slices.Index(subjectNames(), name)
 		if i < 0 {
-			return nil, fmt.Errorf("-only: no subject %q; must be one of: %s", name, strings.Join(names(), ", "))
+			return nil, fmt.Errorf("-only: no subject %q; must be one of: %s", name, strings.Join(subjectNames(), ", "))
 		}
 		chosen = append(chosen, subjects()[i])
 	}

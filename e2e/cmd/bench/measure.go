@@ -28,14 +28,29 @@ func (s samples) median() time.Duration {
 	return sorted[len(sorted)/2]
 }
 
+// minSamples is the number of samples that fewSamples and manySamples return at least.
+const minSamples = 5
+
+// fewSamples returns how often to measure the latency of a limit.
+func (b *bench) fewSamples() int {
+	const perRepeat = 3
+	return max(minSamples, perRepeat*b.repeats)
+}
+
+// manySamples returns how often to measure a latency if fewSamples is not precise enough.
+func (b *bench) manySamples() int {
+	const perRepeat = 7
+	return max(minSamples, perRepeat*b.repeats)
+}
+
 // peerNames returns how many names external-dns's own providers list, and notes why these are fewer.
 func (b *bench) peerNames() (n int, notes []string) {
-	const quick = 30_000
-	if b.full || b.large <= quick {
+	const maxPeerNames = 30_000
+	if b.full || b.large <= maxPeerNames {
 		return b.large, nil
 	}
 	const note = "the peer lists only %d names: its time grows with the square of the number; -full measures %d"
-	return quick, []string{fmt.Sprintf(note, quick, b.large)}
+	return maxPeerNames, []string{fmt.Sprintf(note, maxPeerNames, b.large)}
 }
 
 // interleave lets the contenders take turns, so that other load on the machine affects all of them. It returns the samples by

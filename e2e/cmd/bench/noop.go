@@ -20,7 +20,7 @@ import (
 // noopWebhook accepts all changes and publishes nothing, so that only external-dns's own time remains.
 type noopWebhook struct {
 	discards bool               // it does not even decode the changes
-	changed  chan time.Duration // from a response with the records to the next request for changes
+	changed  chan time.Duration // receives the durations from a response with the records to the next request for changes
 
 	mu      sync.Mutex
 	records []*endpoint.Endpoint
@@ -31,18 +31,18 @@ type noopWebhook struct {
 // ServeHTTP implements http.Handler.
 func (n *noopWebhook) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "application/external.dns.webhook+json;version=1")
-	switch r.Method + r.URL.Path {
-	case "GET/":
+	switch r.Method + " " + r.URL.Path {
+	case "GET /":
 		_, _ = io.WriteString(w, "{}")
-	case "GET/records":
+	case "GET /records":
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		n.listed = time.Now()
 		_, _ = w.Write(n.body)
-	case "POST/adjustendpoints":
+	case "POST /adjustendpoints":
 		_ = http.NewResponseController(w).EnableFullDuplex() // otherwise the first write discards the rest of a small request
 		_, _ = io.Copy(w, r.Body)
-	case "POST/records":
+	case "POST /records":
 		if n.discards {
 			_, _ = io.Copy(io.Discard, r.Body)
 			w.WriteHeader(http.StatusNoContent)

@@ -93,16 +93,24 @@ func (r report) markdown() string {
 // markdown returns the row as a line of its table.
 func (r row) markdown() string {
 	if r.section == resources || r.section == manySpokes {
-		return fmt.Sprintf("| %s | %s |\n", r.work, strings.ReplaceAll(figures(r.ours, false), "<br>", " | "))
+		columns := strings.ReplaceAll(figures(r.ours, withoutLabels), "<br>", " | ")
+		return fmt.Sprintf("| %s | %s |\n", r.work, columns)
 	}
-	ours := figures(r.ours, true)
+	ours := figures(r.ours, withLabels)
 	missesTarget := slices.ContainsFunc(r.targets, func(t target) bool { return !t.met })
 	if r.reason != "" && missesTarget {
 		ours += "<br>*" + r.reason + "*"
 	}
+	limitsNeedLabels := len(r.limits) > 1
 	return fmt.Sprintf("| %s | %s | %s | %s | %s |\n",
-		r.work, figures(r.peers, true), figures(r.limits, len(r.limits) > 1), ours, strings.Join(r.ratios(), "<br>"))
+		r.work, figures(r.peers, withLabels), figures(r.limits, limitsNeedLabels), ours, strings.Join(r.ratios(), "<br>"))
 }
+
+// Whether figures includes the cells' labels.
+const (
+	withLabels    = true
+	withoutLabels = false
+)
 
 // figures returns cells without ranges and details.
 func figures(cells []cell, labels bool) string {

@@ -10,6 +10,9 @@ import (
 	"github.com/spokedns/spokedns/internal/sleep"
 )
 
+// containers is the length of the arrays that have a value for the webhook, followed by one for external-dns.
+const containers = 2
+
 // process measures the webhook's memory and time, without names and with many.
 func (b *bench) process(ctx context.Context) ([]row, error) {
 	c, err := b.startCluster(ctx)
@@ -32,7 +35,7 @@ func (b *bench) process(ctx context.Context) ([]row, error) {
 	if err != nil {
 		return nil, err
 	}
-	_, own, err := b.externalDNSPart(ctx, c, max(5, 3*b.repeats))
+	_, own, err := b.externalDNSPart(ctx, c, b.fewSamples())
 	if err != nil {
 		return nil, err
 	}
@@ -43,13 +46,13 @@ func (b *bench) process(ctx context.Context) ([]row, error) {
 		ours:   []cell{timeCell("", m.added), timeCell("an Ingress's address changes", m.changed)},
 	}
 	added.reason = "The webhook decides all names again in each sync."
-	added.targetNear(1.2, added.limits[0], added.ours[0])
+	added.targetMaxRatio(1.2, added.limits[0], added.ours[0])
 	return append(m.resources, idle, first, added), nil
 }
 
 // atRest returns the rows about the resources of both containers. It measures the memory after each synchronization, beginning with that of
 // the last change, and the CPU usage from one synchronization to the next, once their interval has stopped growing.
-func (b *bench) atRest(ctx context.Context, in *installation, names int, perName [2]time.Duration) ([]row, error) {
+func (b *bench) atRest(ctx context.Context, in *installation, names int, perName [containers]time.Duration) ([]row, error) {
 	const (
 		longWait            = 30 * time.Second
 		maxSynchronizations = 7
@@ -58,8 +61,8 @@ func (b *bench) atRest(ctx context.Context, in *installation, names int, perName
 		return nil, err
 	}
 
-	var largest [2]memory
-	var cpu [2]time.Duration
+	var largest [containers]memory
+	var cpu [containers]time.Duration
 	var interval time.Duration
 	for n := 0; ; n++ {
 		for i, pid := range in.pids() {
@@ -88,10 +91,11 @@ func (b *bench) atRest(ctx context.Context, in *installation, names int, perName
 		}})
 	}
 
-	const webhook = 0 // among the containers
+	const webhook = 0 // index among the containers
 	const atRestColumn = 2
 	rows[webhook].addTarget(largest[webhook].resident <= 220, largest[webhook].String(), "≤ 220 MB after a sync")
-	rows[webhook].addTarget(200*cpu[webhook] <= interval, rows[webhook].ours[atRestColumn].text, "≤ 0.5 %%")
+	withinHalfPercent := cpu[webhook] <= interval/200
+	rows[webhook].addTarget(withinHalfPercent, rows[webhook].ours[atRestColumn].text, "≤ 0.5 %%")
 	return rows, nil
 }
 
@@ -99,10 +103,10 @@ func (b *bench) atRest(ctx context.Context, in *installation, names int, perName
 const untilWaiting = 2 * time.Second
 
 // pids returns the process IDs of the webhook and of external-dns.
-func (p *pod) pids() [2]int { return [2]int{p.webhook.PID(), p.dns.PID()} }
+func (p *pod) pids() [containers]int { return [containers]int{p.webhook.PID(), p.dns.PID()} }
 
 // cpuDuring returns the CPU times of the webhook and of external-dns during the work, and its duration.
-func (p *pod) cpuDuring(work func() error) (cpu [2]time.Duration, took time.Duration, err error) {
+func (p *pod) cpuDuring(work func() error) (cpu [containers]time.Duration, took time.Duration, err error) {
 	webhook, webhookErr := usageOf(p.webhook.PID())
 	dns, dnsErr := usageOf(p.dns.PID())
 	took, err = elapsed(work)

@@ -22,7 +22,7 @@ func (b *bench) queryRate(ctx context.Context, central *stack.CoreDNS) (row, err
 	r := row{work: "the central DNS: the highest rate at which one replica answers all queries"}
 	path := filepath.Join(b.stack.Dir, "zone.db")
 	port, err := stack.FreePort()
-	if err := errors.Join(err, zoneFile{name: centralZone, hosts: b.n}.write(path)); err != nil {
+	if err := errors.Join(err, zoneFile{name: centralZone, hosts: b.nameCount}.write(path)); err != nil {
 		return r, err
 	}
 	plain, err := b.startCoreDNS(ctx, "file", fmt.Sprintf("%s:%d {\nbind 127.0.0.1\nfile %s\n}\n", centralZone, port, path), port)
@@ -46,8 +46,11 @@ func (b *bench) highestRate(ctx context.Context, server *stack.CoreDNS) (int, er
 		before, beforeErr := droppedAt(server.Addr)
 		sent, answered, err := query(ctx, server.Addr, rate, 5*time.Second)
 		after, afterErr := droppedAt(server.Addr)
-		if err := errors.Join(beforeErr, err, afterErr, ctx.Err()); err != nil || answered == sent {
+		if err := errors.Join(beforeErr, err, afterErr, ctx.Err()); err != nil {
 			return rate, err
+		}
+		if answered == sent {
+			return rate, nil
 		}
 		b.logf("  %s, %d queries a second: %d unanswered, %d dropped at its socket", server.Name, rate, sent-answered, after-before)
 	}
@@ -74,11 +77,12 @@ func query(ctx context.Context, addr string, perSecond int, duration time.Durati
 	const (
 		connections = 4
 		names       = 1000
+		readBuffer  = 4 << 20 // bytes
 		pause       = time.Millisecond
 	)
 	queries := make([][]byte, names)
 	for i := range queries {
-		name := host(centralZone, i, 0)[0].DNSName
+		name := addressRecord(centralZone, i, firstGeneration).DNSName
 		m := new(dns.Msg).SetQuestion(dns.Fqdn(name), dns.TypeA)
 		if queries[i], err = m.Pack(); err != nil {
 			return 0, 0, err
@@ -95,7 +99,7 @@ func query(ctx context.Context, addr string, perSecond int, duration time.Durati
 		}
 		defer conn.Close()
 		// With a large buffer, this client loses no responses.
-		if err := errors.Join(conn.SetReadBuffer(4<<20), conn.SetReadDeadline(start.Add(duration+time.Second))); err != nil {
+		if err := errors.Join(conn.SetReadBuffer(readBuffer), conn.SetReadDeadline(start.Add(duration+time.Second))); err != nil {
 			return 0, 0, err
 		}
 
@@ -114,6 +118,7 @@ func query(ctx context.Context, addr string, perSecond int, duration time.Durati
 		g.Go(func() error {
 			n := 0
 			for ctx.Err() == nil && time.Since(start) < duration {
+				// The number of queries that this connection should have sent by now.
 				due := int(time.Since(start).Seconds() * float64(perSecond) / connections)
 				for ; n < due; n++ {
 					if _, err := conn.Write(queries[n%names]); err != nil {
@@ -135,7 +140,7 @@ func query(ctx context.Context, addr string, perSecond int, duration time.Durati
 func hasOneAnswerRecord(response []byte) bool {
 	const (
 		rcodeByte          = 3
-		rcodeMask          = 15
+		rcodeMask          = 0x0f
 		answerCountLowByte = 7
 	)
 	if len(response) <= answerCountLowByte {

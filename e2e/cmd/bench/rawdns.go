@@ -82,7 +82,10 @@ func (r *rawDNS) send(zone string, rrs []dns.RR) error {
 	return nil
 }
 
-func sign(m *dns.Msg) { m.SetTsig(tsigName+".", dns.HmacSHA256, 300, time.Now().Unix()) }
+func sign(m *dns.Msg) {
+	const allowedClockSkew = 300 // seconds
+	m.SetTsig(tsigName+".", dns.HmacSHA256, allowedClockSkew, time.Now().Unix())
+}
 
 func tsigSecrets() map[string]string { return map[string]string{tsigName + ".": tsigSecret} }
 

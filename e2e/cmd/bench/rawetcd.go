@@ -54,8 +54,9 @@ func (r rawEtcd) create(ctx context.Context, prefix string, eps []*endpoint.Endp
 				if err != nil {
 					return err
 				}
-				key := pathOf(prefix, e.DNSName) + "/0123abcd"
-				conditions = append(conditions, clientv3.Compare(clientv3.ModRevision(key), "=", 0))
+				key := pathOf(prefix, e.DNSName) + "/0123abcd" // the last element is an arbitrary record ID
+				isAbsent := clientv3.Compare(clientv3.ModRevision(key), "=", 0)
+				conditions = append(conditions, isAbsent)
 				puts = append(puts, clientv3.OpPut(key, string(value)))
 			}
 			response, err := r.client.Txn(ctx).If(conditions...).Then(puts...).Commit()
@@ -114,7 +115,7 @@ func (r rawEtcd) list(ctx context.Context, prefix string) (int, error) {
 			return 0, err
 		}
 		labels := strings.Split(strings.TrimPrefix(string(kv.Key), prefix+"/"), "/")
-		labels = labels[:len(labels)-1]
+		labels = labels[:len(labels)-1] // without the record ID
 		slices.Reverse(labels)
 		name := strings.Join(labels, ".")
 		typ, value := endpoint.RecordTypeA, s.Host

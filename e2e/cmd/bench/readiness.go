@@ -21,6 +21,12 @@ const (
 	otherAddress = "203.0.113.9" // of the cluster that keeps its pods
 )
 
+// The number of addresses in an answer.
+const (
+	otherClusterOnly = 1
+	bothClusters     = 2
+)
+
 func readyConfig(addr string) string {
 	rule := fmt.Sprintf("{action: keep, share: true, ready: true, ttl: %s}", readyTTL)
 	return viewConfig(appsZone, stack.RFC2136Backend(benchKey(), addr), rule) + "externalDNS: {txtOwnerID: e2e}\n"
@@ -34,7 +40,7 @@ func (b *bench) readiness(ctx context.Context) ([]row, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := b.createIngresses(ctx, c, b.n/10); err != nil {
+	if err := b.createIngresses(ctx, c, b.nameCount/10); err != nil {
 		return nil, err
 	}
 	addr, err := b.startZones(ctx, zoneFile{name: appsZone})
@@ -55,7 +61,7 @@ func (b *bench) readiness(ctx context.Context) ([]row, error) {
 		return nil, err
 	}
 	defer p.stop()
-	if err := c.awaitAddresses(ctx, addr, 2); err != nil {
+	if err := c.awaitAddresses(ctx, addr, bothClusters); err != nil {
 		return nil, p.withLogs(err)
 	}
 
@@ -67,15 +73,16 @@ func (b *bench) readiness(ctx context.Context) ([]row, error) {
 					return err
 				}
 				if ready {
-					return c.awaitAddresses(ctx, addr, 2)
+					return c.awaitAddresses(ctx, addr, bothClusters)
 				}
-				return c.awaitAddresses(ctx, addr, 1)
+				return c.awaitAddresses(ctx, addr, otherClusterOnly)
 			})
 			switch {
 			case err != nil:
 				return nil, p.withLogs(err)
 			case ready:
-				added = append(added, max(0, took-readyTTL<<k)) // the delay doubles each time
+				delay := readyTTL << k // before the webhook adds the address again; doubles each time
+				added = append(added, max(0, took-delay))
 			default:
 				removed = append(removed, took)
 			}
@@ -83,7 +90,7 @@ func (b *bench) readiness(ctx context.Context) ([]row, error) {
 	}
 
 	r := row{
-		work:  fmt.Sprintf("last ready pod gone → %d shared names answered without its cluster", c.n),
+		work:  fmt.Sprintf("last ready pod gone → %d shared names answered without its cluster", c.hostCount),
 		peers: []cell{textCell("the project k8gb", "its interval, 30 s by default")},
 		ours:  []cell{timeCell("", removed), timeCell("added again, after its delay", added)},
 	}
@@ -94,13 +101,14 @@ func (b *bench) readiness(ctx context.Context) ([]row, error) {
 
 // publishElsewhere publishes the hosts from another cluster, too.
 func publishElsewhere(ctx context.Context, c *cluster, addr string) error {
-	other, err := newPublisher(addr, appsZone, 1, &policy.Share{Mode: policy.ShareAll})
+	const clusterNumber = 1
+	other, err := newPublisher(addr, appsZone, clusterNumber, &policy.Share{Mode: policy.ShareAll})
 	if err != nil {
 		return err
 	}
 	defer other.backend.Close()
 	var eps []*endpoint.Endpoint
-	for k := range c.n {
+	for k := range c.hostCount {
 		owner := endpoint.NewEndpoint("a-"+c.host(k), endpoint.RecordTypeTXT, `"heritage=external-dns,external-dns/owner=cluster-1"`)
 		owner.Labels["ownedRecord"] = c.host(k)
 		address := endpoint.NewEndpointWithTTL(c.host(k), endpoint.RecordTypeA, endpoint.TTL(readyTTL/time.Second), otherAddress)

@@ -95,7 +95,8 @@ func cgroupParent() (dir, limitFile string, err error) {
 
 // remove removes the group as soon as its process has exited.
 func (c *cgroup) remove() {
-	for range 100 {
+	const maxAttempts = 100
+	for range maxAttempts {
 		if err := os.Remove(c.dir); err == nil || errors.Is(err, os.ErrNotExist) {
 			return
 		}

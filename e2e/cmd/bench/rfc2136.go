@@ -41,9 +41,10 @@ func (b *bench) rfc2136(ctx context.Context) ([]row, error) {
 
 // rfc2136Create fills an empty zone, a new one each time.
 func (b *bench) rfc2136Create(ctx context.Context) (row, error) {
-	r := row{work: fmt.Sprintf("rfc2136: create %d names", b.n)}
+	r := row{work: fmt.Sprintf("rfc2136: create %d names", b.nameCount)}
 	var zones []zoneFile
-	for i := range 4 * b.repeats {
+	const contenders = 4
+	for i := range contenders * b.repeats {
 		zones = append(zones, zoneFile{name: fmt.Sprintf("z%d.test", i)})
 	}
 	addr, err := b.startZones(ctx, zones...)
@@ -56,7 +57,7 @@ func (b *bench) rfc2136Create(ctx context.Context) (row, error) {
 		return func(ctx context.Context) (time.Duration, error) {
 			zone := zones[next].name
 			next++
-			eps := hosts(zone, b.n, 0)
+			eps := hosts(zone, b.nameCount, firstGeneration)
 			took, err := elapsed(func() error { return create(ctx, zone, eps) })
 			return took, errors.Join(err, requireCount(addr, zone, len(eps)))
 		}
@@ -76,7 +77,7 @@ func (b *bench) rfc2136Create(ctx context.Context) (row, error) {
 		return r, err
 	}
 	defer ours.Close()
-	s, err := b.interleave(ctx, r.work,
+	timings, err := b.interleave(ctx, r.work,
 		contender{name: "batch 50", run: inNewZone(upstream(defaultBatch))},
 		contender{name: "batch 780", run: inNewZone(upstream(bestBatch))},
 		contender{name: "raw", run: inNewZone(func(ctx context.Context, zone string, eps []*endpoint.Endpoint) error {
@@ -95,15 +96,15 @@ func (b *bench) rfc2136Create(ctx context.Context) (row, error) {
 		return r, err
 	}
 
-	byDefault := timeCell("default batch size", s["batch 50"])
-	atBest := timeCell("best batch size", s["batch 780"])
-	limit := timeCell("64 KiB messages without prerequisites", s["raw"])
-	result := timeCell("", s["spokedns"])
+	byDefault := timeCell("default batch size", timings["batch 50"])
+	atBest := timeCell("best batch size", timings["batch 780"])
+	limit := timeCell("64 KiB messages without prerequisites", timings["raw"])
+	result := timeCell("", timings["spokedns"])
 	r.peers = []cell{byDefault, atBest}
 	r.limits = []cell{limit}
 	r.ours = []cell{result}
-	r.targetFaster(3, byDefault, result)
-	r.targetFaster(1.5, atBest, result)
+	r.targetMinSpeedup(3, byDefault, result)
+	r.targetMinSpeedup(1.5, atBest, result)
 	r.noteLimit(limit, result)
 	return r, nil
 }
@@ -111,16 +112,16 @@ func (b *bench) rfc2136Create(ctx context.Context) (row, error) {
 func (b *bench) rfc2136List(ctx context.Context, addr, zone, peerZone string) (row, error) {
 	peerNames, notes := b.peerNames()
 	r := row{work: fmt.Sprintf("rfc2136: list %d names", b.large), notes: notes}
-	s, err := b.interleave(ctx, r.work,
+	timings, err := b.interleave(ctx, r.work,
 		contender{name: "upstream", once: true, run: func(ctx context.Context) (time.Duration, error) {
 			p, err := upstreamBIND(ctx, addr, defaultBatch, peerZone)
 			if err != nil {
 				return 0, err
 			}
-			return elapsed(func() error { return listUpstream(ctx, p, 2*peerNames) })
+			return elapsed(func() error { return listUpstream(ctx, p, recordsPerName*peerNames) })
 		}},
 		contender{name: "raw", run: func(context.Context) (time.Duration, error) {
-			return elapsed(func() error { return requireCount(addr, zone, 2*b.large) })
+			return elapsed(func() error { return requireCount(addr, zone, recordsPerName*b.large) })
 		}},
 		contender{name: "spokedns", run: func(ctx context.Context) (time.Duration, error) {
 			ours, err := ourBIND(addr)
@@ -128,16 +129,16 @@ func (b *bench) rfc2136List(ctx context.Context, addr, zone, peerZone string) (r
 				return 0, err
 			}
 			defer ours.Close()
-			return elapsed(func() error { return list(ctx, ours, zone, 2*b.large) })
+			return elapsed(func() error { return list(ctx, ours, zone, recordsPerName*b.large) })
 		}},
 	)
 	if err != nil {
 		return r, err
 	}
 
-	limit := timeCell("a transfer, merged into endpoints", s["raw"])
-	ours := timeCell("", s["spokedns"])
-	r.peers = []cell{timeCell(fmt.Sprintf("%d names", peerNames), s["upstream"])}
+	limit := timeCell("a transfer, merged into endpoints", timings["raw"])
+	ours := timeCell("", timings["spokedns"])
+	r.peers = []cell{timeCell(fmt.Sprintf("%d names", peerNames), timings["upstream"])}
 	r.limits = []cell{limit}
 	r.ours = []cell{ours}
 	r.targetWithin(450*time.Millisecond, ours)
@@ -152,10 +153,13 @@ func (b *bench) rfc2136Change(ctx context.Context, addr, zone string) (row, erro
 	nextChange := func(contender int) func() (old, desired []*endpoint.Endpoint) {
 		generation := 0
 		return func() (old, desired []*endpoint.Endpoint) {
-			first, last := 2*contender*changed, 2*(contender+1)*changed
-			old = hosts(zone, (contender+1)*changed, generation)[first:last]
+			// Skip the names of the earlier contenders.
+			firstName := contender * changed
+			firstRecord := recordsPerName * firstName
+			old = hosts(zone, firstName+changed, generation)[firstRecord:]
 			generation++
-			return old, hosts(zone, (contender+1)*changed, generation)[first:last]
+			desired = hosts(zone, firstName+changed, generation)[firstRecord:]
+			return old, desired
 		}
 	}
 
@@ -173,12 +177,12 @@ func (b *bench) rfc2136Change(ctx context.Context, addr, zone string) (row, erro
 		return r, err
 	}
 	defer ours.Close()
-	if err := list(ctx, ours, zone, 2*b.large); err != nil { // external-dns always lists before it changes
+	if err := list(ctx, ours, zone, recordsPerName*b.large); err != nil { // external-dns always lists before it changes
 		return r, err
 	}
 
 	peerChange, rawChange, ourChange := nextChange(0), nextChange(1), nextChange(2)
-	s, err := b.interleave(ctx, r.work,
+	timings, err := b.interleave(ctx, r.work,
 		contender{name: "upstream", run: func(ctx context.Context) (time.Duration, error) {
 			old, desired := peerChange()
 			return elapsed(func() error { return peer.ApplyChanges(ctx, &plan.Changes{UpdateOld: old, UpdateNew: desired}) })
@@ -196,9 +200,9 @@ func (b *bench) rfc2136Change(ctx context.Context, addr, zone string) (row, erro
 		return r, err
 	}
 
-	limit := timeCell("64 KiB messages without prerequisites", s["raw"])
-	result := timeCell("", s["spokedns"])
-	r.peers = []cell{timeCell("", s["upstream"])}
+	limit := timeCell("64 KiB messages without prerequisites", timings["raw"])
+	result := timeCell("", timings["spokedns"])
+	r.peers = []cell{timeCell("", timings["upstream"])}
 	r.limits = []cell{limit}
 	r.ours = []cell{result}
 	r.targetWithin(60*time.Millisecond, result)

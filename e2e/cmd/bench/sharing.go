@@ -51,7 +51,8 @@ func newPublisher(addr, zone string, number int, share *policy.Share) (*publishe
 
 // publish synchronizes as external-dns does, until all endpoints exist.
 func (p *publisher) publish(ctx context.Context, eps []*endpoint.Endpoint) error {
-	for range 2 * sharingClusters {
+	const maxSynchronizations = 2 * sharingClusters // a write can conflict with that of any other cluster
+	for range maxSynchronizations {
 		current, err := p.Records(ctx)
 		if err != nil {
 			return err
@@ -83,7 +84,8 @@ func (p *publisher) publish(ctx context.Context, eps []*endpoint.Endpoint) error
 // sharing compares clusters that publish the same names with clusters that publish their own.
 func (b *bench) sharing(ctx context.Context) ([]row, error) {
 	var zones []zoneFile
-	for i := range 2 * b.repeats {
+	const contenders = 2
+	for i := range contenders * b.repeats {
 		zones = append(zones, zoneFile{name: fmt.Sprintf("s%d.test", i)})
 	}
 	addr, err := b.startZones(ctx, zones...)
@@ -108,9 +110,10 @@ func (b *bench) sharing(ctx context.Context) ([]row, error) {
 			return elapsed(func() error {
 				var g errgroup.Group
 				for i, p := range publishers {
-					eps := hosts(zone, sharedNames, i+1)
+					generation := i + 1 // gives each cluster its own addresses
+					eps := hosts(zone, sharedNames, generation)
 					if share == nil {
-						eps = hosts(fmt.Sprintf("c%d.%s", i, zone), sharedNames, i+1)
+						eps = hosts(fmt.Sprintf("c%d.%s", i, zone), sharedNames, generation)
 					}
 					g.Go(func() error { return p.publish(ctx, eps) })
 				}
@@ -120,16 +123,16 @@ func (b *bench) sharing(ctx context.Context) ([]row, error) {
 	}
 
 	r := row{work: fmt.Sprintf("rfc2136: %d clusters publish the same %d names", sharingClusters, sharedNames)}
-	s, err := b.interleave(ctx, r.work,
+	timings, err := b.interleave(ctx, r.work,
 		contender{name: "own names", run: publishAll(nil)},
 		contender{name: "the same names", run: publishAll(&policy.Share{Mode: policy.ShareAll})})
 	if err != nil {
 		return nil, err
 	}
 
-	r.limits = []cell{timeCell("different names", s["own names"])}
-	r.ours = []cell{timeCell("", s["the same names"])}
+	r.limits = []cell{timeCell("different names", timings["own names"])}
+	r.ours = []cell{timeCell("", timings["the same names"])}
 	r.reason = "Each cluster reads the records of all others, and repeats the changes that conflict with theirs."
-	r.targetNear(2, r.limits[0], r.ours[0])
+	r.targetMaxRatio(2, r.limits[0], r.ours[0])
 	return []row{r}, nil
 }

@@ -26,9 +26,14 @@ func (b *bench) spokes(ctx context.Context) ([]row, error) {
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
 
-	spokes := max(b.n/250, 1)
-	names := 125 * spokes
-	changes := 5 * spokes
+	const (
+		scale           = 250 // the default of -n results in 40 spokes
+		namesPerSpoke   = 125
+		changesPerSpoke = 5
+	)
+	spokes := max(b.nameCount/scale, 1)
+	names := namesPerSpoke * spokes
+	changes := changesPerSpoke * spokes
 	test := exec.CommandContext(ctx, "go", "test", "-count=1", "-timeout=1h", "-run=TestSpokesWithTheExamples",
 		"./webhook/internal/simulation/manyspokes", "-args", "-results="+dir,
 		"-period=1h", fmt.Sprint("-spokes=", spokes), fmt.Sprint("-names=", names), fmt.Sprint("-changes=", changes))

@@ -58,8 +58,8 @@ func sumOf(cells []cell) cell {
 	return timeCell("the sum of the limits", samples{sum})
 }
 
-// targetFaster requires that ours is at least factor times as fast as the peer.
-func (r *row) targetFaster(factor float64, peer, ours cell) {
+// targetMinSpeedup requires that ours is at least factor times as fast as the peer.
+func (r *row) targetMinSpeedup(factor float64, peer, ours cell) {
 	got := peer.samples.median().Seconds() / ours.samples.median().Seconds()
 	r.addTarget(got >= factor, fmt.Sprintf("%.3g ×", got), "≥ %g × %s", factor, peer.label)
 }
@@ -70,8 +70,8 @@ func (r *row) targetWithin(longest time.Duration, ours cell) {
 	r.addTarget(got <= longest, formatDuration(got), "%s", strings.TrimSpace(ours.label+" ≤ "+longest.String()))
 }
 
-// targetNear requires that ours takes at most factor times as long as the other.
-func (r *row) targetNear(factor float64, other, ours cell) {
+// targetMaxRatio requires that ours takes at most factor times as long as the other.
+func (r *row) targetMaxRatio(factor float64, other, ours cell) {
 	got := ours.samples.median().Seconds() / other.samples.median().Seconds()
 	r.addTarget(got <= factor, fmt.Sprintf("%.2f ×", got), "≤ %g × %s", factor, other.label)
 }

@@ -44,10 +44,10 @@ func TestTextShowsRangesAndMissedTargets(t *testing.T) {
 	peer := timeCell("default", samples{600 * time.Millisecond, 500 * time.Millisecond, 700 * time.Millisecond})
 	ours := timeCell("", samples{100 * time.Millisecond})
 	r := row{work: "create 10 names", peers: []cell{peer}, limits: []cell{textCell("", "none")}, ours: []cell{ours}}
-	r.targetFaster(3, peer, ours)
-	r.targetFaster(8, peer, ours)
+	r.targetMinSpeedup(3, peer, ours)
+	r.targetMinSpeedup(8, peer, ours)
 	r.targetWithin(50*time.Millisecond, ours)
-	r.targetNear(1.15, timeCell("limit", samples{90 * time.Millisecond}), ours)
+	r.targetMaxRatio(1.15, timeCell("limit", samples{90 * time.Millisecond}), ours)
 	r.noteLimit(timeCell("limit", samples{50 * time.Millisecond}), ours)
 	text := report{rows: []row{r}}.text()
 	for _, want := range []string{
@@ -72,7 +72,7 @@ func TestPageHasNoDetails(t *testing.T) {
 		ours:   []cell{timeCell("", samples{100 * time.Millisecond}), textCell("resident", "18 MB (10 of them program file)")},
 		notes:  []string{"a note"},
 	}
-	r.targetFaster(1, r.peers[1], r.ours[0])
+	r.targetMinSpeedup(1, r.peers[1], r.ours[0])
 	page := report{rows: []row{r}}.markdown()
 	want := "\n| rfc2136: create 100,000 names | 3.00 s<br>best batch: 90.0 ms<br>its interval | 0.000 ms " +
 		"| 100 ms<br>resident: 18 MB | 30 ×<br>0.9 × |\n\n"
@@ -88,7 +88,8 @@ func TestPageHasTheReasonForAMissedTarget(t *testing.T) {
 		r.addTarget(met, "much", "little")
 		page := report{rows: []row{r}}.markdown()
 		showsReason := strings.Contains(page, "| much<br>*Why.* |")
-		if showsReason == met {
+		wantReason := !met
+		if showsReason != wantReason {
 			t.Errorf("met is %t, and the page is:\n%s", met, page)
 		}
 	}
@@ -97,7 +98,11 @@ func TestPageHasTheReasonForAMissedTarget(t *testing.T) {
 func TestHostsHaveAnAddressAndAnOwnershipRecord(t *testing.T) {
 	t.Parallel()
 	before, after := hosts("bench.test", 3, 0), hosts("bench.test", 3, 1)
-	if len(before) != 6 || before[2].DNSName != "host000001.bench.test" || before[3].DNSName != "a-host000001.bench.test" {
+	if len(before) != 3*recordsPerName {
+		t.Fatalf("hosts are %v", before)
+	}
+	secondAddress, secondOwner := before[2], before[3]
+	if secondAddress.DNSName != "host000001.bench.test" || secondOwner.DNSName != "a-host000001.bench.test" {
 		t.Fatalf("hosts are %v", before)
 	}
 	all, err := changes(before, after)
@@ -105,9 +110,11 @@ func TestHostsHaveAnAddressAndAnOwnershipRecord(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i, c := range all {
-		isAddress := i%2 == 0
-		hostName := before[i/2*2].DNSName
-		if c.Unit != hostName || c.Old.Same(c.New) == isAddress {
+		// Each address changes, and is followed by its ownership record, which does not.
+		addressIndex := i - i%recordsPerName
+		wantChanged := i == addressIndex
+		changed := !c.Old.Same(c.New)
+		if c.Unit != before[addressIndex].DNSName || changed != wantChanged {
 			t.Errorf("change %d of unit %s: %q becomes %q", i, c.Unit, c.Old.Values, c.New.Values)
 		}
 		if strings.HasPrefix(c.New.Values[0], `"`) {
@@ -121,10 +128,16 @@ func TestSubjectsAreChosenByName(t *testing.T) {
 	if all, err := choose(""); err != nil || len(all) != len(subjects()) {
 		t.Errorf("without a choice: %d subjects, %v", len(all), err)
 	}
-	if some, err := choose("etcd,hub"); err != nil || len(some) != 2 || some[0].name != "etcd" {
+	some, err := choose("etcd,hub")
+	bothInOrder := len(some) == 2 && some[0].name == "etcd"
+	if err != nil || !bothInOrder {
 		t.Errorf("two subjects: %v, %v", some, err)
 	}
-	if _, err := choose("ectd"); err == nil || !strings.Contains(err.Error(), `"ectd"`) || !strings.Contains(err.Error(), "etcd") {
+	_, err = choose("ectd")
+	if err == nil {
+		t.Fatal("a misspelt subject is accepted")
+	}
+	if !strings.Contains(err.Error(), `"ectd"`) || !strings.Contains(err.Error(), "etcd") {
 		t.Errorf("a misspelt subject: %v", err)
 	}
 }

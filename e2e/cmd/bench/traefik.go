@@ -32,7 +32,7 @@ func (b *bench) traefik(ctx context.Context) ([]row, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := b.createIngressRoutes(ctx, c, b.n/10); err != nil {
+	if err := b.createIngressRoutes(ctx, c, b.nameCount/10); err != nil {
 		return nil, err
 	}
 	addr, err := b.startZones(ctx, zoneFile{name: appsZone})
@@ -41,11 +41,11 @@ func (b *bench) traefik(ctx context.Context) ([]row, error) {
 	}
 
 	created := row{
-		work:  fmt.Sprintf("an IngressRoute is created → DNS answers it, %d names", c.n),
+		work:  fmt.Sprintf("an IngressRoute is created → DNS answers it, %d names", c.hostCount),
 		peers: []cell{textCell("", "only with a target annotation")},
 	}
 	followed := row{
-		work:  fmt.Sprintf("a load balancer's address changes → %d names follow", c.n),
+		work:  fmt.Sprintf("a load balancer's address changes → %d names follow", c.hostCount),
 		peers: []cell{textCell("", "only if each annotation is changed")},
 	}
 
@@ -57,7 +57,7 @@ func (b *bench) traefik(ctx context.Context) ([]row, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.n = b.n / 10 // only the names that followed
+	c.hostCount = b.nameCount / 10 // leave out the IngressRoutes that the measurements have added
 	update, err := updateAll(ctx, c, addr)
 	if err != nil {
 		return nil, err
@@ -68,7 +68,7 @@ func (b *bench) traefik(ctx context.Context) ([]row, error) {
 	followed.limits = []cell{timeCell("a plain update", update)}
 	followed.ours = []cell{timeCell("", allNames)}
 	created.reason = "The limit does not include the requests to the API server and to BIND."
-	created.targetNear(1.3, created.limits[0], created.ours[0])
+	created.targetMaxRatio(1.3, created.limits[0], created.ours[0])
 	followed.targetWithin(time.Second, followed.ours[0])
 	return []row{created, followed}, nil
 }
@@ -90,7 +90,7 @@ func (b *bench) measureTraefik(ctx context.Context, c *cluster, addr string) (cr
 	if err != nil {
 		return nil, nil, p.withLogs(err)
 	}
-	created, err = c.ingressRouteLatency(ctx, addr, max(5, 7*b.repeats))
+	created, err = c.ingressRouteLatency(ctx, addr, b.manySamples())
 	if err != nil {
 		return nil, nil, p.withLogs(err)
 	}
@@ -102,29 +102,31 @@ func (b *bench) externalDNSPartOfRoutes(ctx context.Context, c *cluster) (sample
 	if err := c.ingressRoutes().DeleteCollection(ctx, metav1.DeleteOptions{}, metav1.ListOptions{}); err != nil {
 		return nil, err
 	}
-	c.n = 0
+	c.hostCount = 0
 	c.routeAnnotations = map[string]any{"external-dns.kubernetes.io/target": loadBalancerAddress(0)}
-	if err := b.createIngressRoutes(ctx, c, b.n/10); err != nil {
+	if err := b.createIngressRoutes(ctx, c, b.nameCount/10); err != nil {
 		return nil, err
 	}
-	_, added, err := b.externalDNSPartOf(ctx, c, "traefik-proxy", max(5, 7*b.repeats), func() error {
-		c.n++
-		return c.createIngressRoute(ctx, c.host(c.n-1))
+	_, added, err := b.externalDNSPartOf(ctx, c, "traefik-proxy", b.manySamples(), func() error {
+		host := c.host(c.hostCount)
+		c.hostCount++
+		return c.createIngressRoute(ctx, host)
 	})
 	return added, err
 }
 
 // ingressRouteLatency creates one IngressRoute after the other, and measures the time until DNS answers it. It pauses as latency does.
 func (c *cluster) ingressRouteLatency(ctx context.Context, addr string, times int) (samples, error) {
+	currentAddress := loadBalancerAddress(wanChanges) // the last one that changeAddress has written
 	var all samples
 	for range times {
 		if err := sleep.For(ctx, rand.N(3*time.Second)); err != nil {
 			return nil, err
 		}
-		host := c.host(c.n)
-		c.n++
+		host := c.host(c.hostCount)
+		c.hostCount++
 		change := func() error { return c.createIngressRoute(ctx, host) }
-		await := func() error { return awaitAddress(ctx, addr, host, loadBalancerAddress(wanChanges)) }
+		await := func() error { return awaitAddress(ctx, addr, host, currentAddress) }
 		if err := all.add(change, await); err != nil {
 			return nil, err
 		}
@@ -148,9 +150,9 @@ func (b *bench) createIngressRoutes(ctx context.Context, c *cluster, n int) erro
 	}
 	b.logf("  creating %d IngressRoutes", n)
 	g, ctx := errgroup.WithContext(ctx)
-	g.SetLimit(16)
-	for ; c.n < n; c.n++ {
-		host := c.host(c.n)
+	g.SetLimit(concurrentRequests)
+	for ; c.hostCount < n; c.hostCount++ {
+		host := c.host(c.hostCount)
 		g.Go(func() error { return c.createIngressRoute(ctx, host) })
 	}
 	return g.Wait()

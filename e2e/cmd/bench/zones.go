@@ -197,7 +197,9 @@ func (z *zonesBench) manyRecords(ctx context.Context) (row, error) {
 		return r, err
 	}
 
-	rate := n / max(after.cpu-before.cpu, 10*time.Millisecond).Seconds()
+	const clockTick = 10 * time.Millisecond // the resolution of CPU times
+	cpu := max(after.cpu-before.cpu, clockTick)
+	rate := n / cpu.Seconds()
 	r.ours = []cell{timeCell("after the last is created", samples{answering}), textCell("", "%.0f records per second of CPU time", rate)}
 	r.notes = []string{"the API server needed " + formatDuration(creating) + " to create them"}
 	r.targetWithin(500*time.Millisecond, r.ours[0])
@@ -207,11 +209,11 @@ func (z *zonesBench) manyRecords(ctx context.Context) (row, error) {
 
 // process measures the controller's memory.
 func (z *zonesBench) process(ctx context.Context) (row, error) {
-	r := row{work: fmt.Sprintf("zonecontroller with these DNSRecords and %d more", z.n)}
+	r := row{work: fmt.Sprintf("zonecontroller with these DNSRecords and %d more", z.nameCount)}
 	if err := z.createZone(ctx, "large"); err != nil {
 		return r, err
 	}
-	objects, names := recordObjects("large", z.n)
+	objects, names := recordObjects("large", z.nameCount)
 	if err := z.create(ctx, objects...); err != nil {
 		return r, err
 	}
