@@ -54,15 +54,15 @@ func newEnvironment(dir string) *environment {
 	for _, g := range groups() {
 		primaries[g.name] = g.primaries
 	}
-	w := &environment{Stack: stack.New(dir), servers: map[string]*server{}, model: newModel(primaries), killed: map[*stack.Part]bool{}}
-	w.otherWriter = &otherWriter{environment: w, pending: map[rrsetRef]string{}}
-	return w
+	env := &environment{Stack: stack.New(dir), servers: map[string]*server{}, model: newModel(primaries), killed: map[*stack.Part]bool{}}
+	env.otherWriter = &otherWriter{environment: env, pending: map[rrsetRef]string{}}
+	return env
 }
 
 // start starts all processes, and creates the permanent zones.
-func (w *environment) start(ctx context.Context) error {
+func (env *environment) start(ctx context.Context) error {
 	steps := []func(context.Context) error{
-		w.startCluster, w.startServers, w.startFollower, w.startController, w.startZones, w.startWebhookAndExternalDNS,
+		env.startCluster, env.startServers, env.startFollower, env.startController, env.startZones, env.startWebhookAndExternalDNS,
 	}
 	for _, step := range steps {
 		if err := step(ctx); err != nil {
@@ -72,34 +72,35 @@ func (w *environment) start(ctx context.Context) error {
 	return nil
 }
 
-func (w *environment) startCluster(ctx context.Context) (err error) {
-	if w.api, err = w.APIServer(ctx, stack.APIServerConfig{CRDs: []string{stack.ZoneControllerCRDs()}}); err != nil {
+func (env *environment) startCluster(ctx context.Context) (err error) {
+	if env.api, err = env.APIServer(ctx, stack.APIServerConfig{CRDs: []string{stack.ZoneControllerCRDs()}}); err != nil {
 		return err
 	}
 	scheme := runtime.NewScheme()
 	if err := v1alpha1.AddToScheme(scheme); err != nil {
 		return err
 	}
-	if w.objects, err = client.New(w.api.Config, client.Options{Scheme: scheme}); err != nil {
+	if env.objects, err = client.New(env.api.Config, client.Options{Scheme: scheme}); err != nil {
 		return err
 	}
-	return w.api.ApplyYAML(ctx, "{apiVersion: v1, kind: Namespace, metadata: {name: "+namespace+"}}")
+	return env.api.ApplyYAML(ctx, "{apiVersion: v1, kind: Namespace, metadata: {name: "+namespace+"}}")
 }
 
 // startServers starts the primaries. The second of a group runs the latest BIND.
-func (w *environment) startServers(ctx context.Context) error {
+func (env *environment) startServers(ctx context.Context) error {
 	versions, err := stack.BINDVersions(ctx)
 	if err != nil {
 		return err
 	}
 	for _, g := range groups() {
 		for i, name := range g.primaries {
-			s, err := newServer(ctx, w.Stack, name, versions[min(i, len(versions)-1)])
+			version := versions[min(i, len(versions)-1)] // some systems have only one version
+			s, err := newServer(ctx, env.Stack, name, version)
 			if err != nil {
 				return err
 			}
-			w.servers[name] = s
-			err = w.api.ApplyPrimary(ctx, stack.Primary{
+			env.servers[name] = s
+			err = env.api.ApplyPrimary(ctx, stack.Primary{
 				Name: name, Namespace: namespace, Label: "home: " + g.name,
 				Key: s.Key, Address: s.dns.address(), TransferAddress: s.Addr, Control: s.control.address(),
 			})
@@ -111,14 +112,14 @@ func (w *environment) startServers(ctx context.Context) error {
 	return nil
 }
 
-func (w *environment) startFollower(ctx context.Context) (err error) {
+func (env *environment) startFollower(ctx context.Context) (err error) {
 	var primaries []string
 	for _, p := range []string{"one", "two"} {
-		host, port, _ := net.SplitHostPort(w.servers[p].Addr)
-		primaries = append(primaries, fmt.Sprintf("%s port %s key %q;", host, port, w.servers[p].Key.Name))
+		host, port, _ := net.SplitHostPort(env.servers[p].Addr)
+		primaries = append(primaries, fmt.Sprintf("%s port %s key %q;", host, port, env.servers[p].Key.Name))
 	}
 	from := strings.Join(primaries, " ")
-	w.follower, err = w.BIND(ctx, stack.BINDConfig{
+	env.follower, err = env.BIND(ctx, stack.BINDConfig{
 		Name:       "follower",
 		Options:    fmt.Sprintf(`catalog-zones { zone "catalog.pair" default-primaries { %s } min-update-interval 0; }; request-ixfr no;`, from),
 		Statements: fmt.Sprintf(`zone "catalog.pair" { type secondary; file "catalog.db"; primaries { %s }; };`, from),
@@ -126,7 +127,7 @@ func (w *environment) startFollower(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	return w.api.ApplyYAML(ctx, w.follower.Key.SecretYAML("follower", namespace)+fmt.Sprintf(`
+	return env.api.ApplyYAML(ctx, env.follower.Key.SecretYAML("follower", namespace)+fmt.Sprintf(`
 ---
 apiVersion: dns.spokedns.io/v1alpha1
 kind: DNSServer
@@ -136,21 +137,21 @@ spec:
   address: %q
   tsig: {name: follower}
   control: {catalog: {zone: catalog.pair}}
-`, namespace, w.follower.Addr))
+`, namespace, env.follower.Addr))
 }
 
-func (w *environment) startController(ctx context.Context) (err error) {
-	w.controller, err = w.ZoneController(ctx, stack.ZoneControllerConfig{
-		Cluster: w.api, Namespace: namespace, Args: []string{"--probe=1s", "--log-level=debug"},
+func (env *environment) startController(ctx context.Context) (err error) {
+	env.controller, err = env.ZoneController(ctx, stack.ZoneControllerConfig{
+		Cluster: env.api, Namespace: namespace, Args: []string{"--probe=1s", "--log-level=debug"},
 	})
 	return err
 }
 
 // startZones creates the permanent zones with records of other writers, and takes a first backup of each server.
-func (w *environment) startZones(ctx context.Context) error {
+func (env *environment) startZones(ctx context.Context) error {
 	for _, g := range groups() {
 		for _, zone := range g.zones {
-			if err := w.makeZone(ctx, zone, g.name); err != nil {
+			if err := env.makeZone(ctx, zone, g.name); err != nil {
 				return err
 			}
 		}
@@ -158,15 +159,15 @@ func (w *environment) startZones(ctx context.Context) error {
 	for _, g := range groups() {
 		for _, name := range g.primaries {
 			for _, zone := range g.zones {
-				err := stack.EventuallyAnswers(ctx, w.servers[name].Addr, "ns1."+zone, "A", "192.0.2.53")
+				err := stack.EventuallyAnswers(ctx, env.servers[name].Addr, "ns1."+zone, "A", "192.0.2.53")
 				if err != nil {
-					return fmt.Errorf("%w\n%s", err, w.controller.LogTail(20))
+					return fmt.Errorf("%w\n%s", err, env.controller.LogTail(20))
 				}
 			}
-			if err := w.otherWriter.populate(ctx, name, "big."+g.name+".example"); err != nil {
+			if err := env.otherWriter.populate(ctx, name, "big."+g.name+".example"); err != nil {
 				return err
 			}
-			if err := w.doOnServer(ctx, w.servers[name], "backup", ""); err != nil {
+			if err := env.doOnServer(ctx, env.servers[name], "backup", ""); err != nil {
 				return err
 			}
 		}
@@ -174,14 +175,14 @@ func (w *environment) startZones(ctx context.Context) error {
 	return nil
 }
 
-func (w *environment) startWebhookAndExternalDNS(ctx context.Context) (err error) {
+func (env *environment) startWebhookAndExternalDNS(ctx context.Context) (err error) {
 	config := "views:\n"
 	for _, g := range groups() {
 		var servers []string
 		for _, name := range g.primaries {
-			servers = append(servers, w.servers[name].dns.address())
+			servers = append(servers, env.servers[name].dns.address())
 		}
-		key := w.servers[g.primaries[0]].Key
+		key := env.servers[g.primaries[0]].Key
 		config += fmt.Sprintf(`- name: %s
   zones: [web.%[1]s.example]
   ttl: 1m
@@ -191,21 +192,21 @@ func (w *environment) startWebhookAndExternalDNS(ctx context.Context) (err error
 `, g.name, stack.RFC2136Backend(key, servers...))
 	}
 
-	w.webhookConfig = stack.WebhookConfig{Cluster: w.api, ConfigYAML: config}
-	if w.webhook, err = w.Webhook(ctx, w.webhookConfig); err != nil {
+	env.webhookConfig = stack.WebhookConfig{Cluster: env.api, ConfigYAML: config}
+	if env.webhook, err = env.Webhook(ctx, env.webhookConfig); err != nil {
 		return err
 	}
-	w.webhookConfig.APIPort = w.webhook.APIPort // a restarted webhook must listen on the same port
+	env.webhookConfig.APIPort = env.webhook.APIPort // a restarted webhook must listen on the same port
 
-	w.dnsConfig = stack.ExternalDNSConfig{Cluster: w.api, WebhookURL: w.webhook.Labelled, Sources: []string{"ingress"}}
-	w.dns, err = w.ExternalDNS(ctx, w.dnsConfig)
+	env.dnsConfig = stack.ExternalDNSConfig{Cluster: env.api, WebhookURL: env.webhook.Labelled, Sources: []string{"ingress"}}
+	env.dns, err = env.ExternalDNS(ctx, env.dnsConfig)
 	return err
 }
 
 // stop stops all processes and unmounts the servers' disks, so that the directory can be removed.
-func (w *environment) stop() {
-	w.Close()
-	for name := range w.servers {
-		_ = syscall.Unmount(filepath.Join(w.Dir, name), syscall.MNT_DETACH)
+func (env *environment) stop() {
+	env.Close()
+	for name := range env.servers {
+		_ = syscall.Unmount(filepath.Join(env.Dir, name), syscall.MNT_DETACH)
 	}
 }

@@ -29,7 +29,7 @@ func mistakes(zone, name string) map[string]func(*v1alpha1.DNSRecordSpec) {
 	}
 	if strings.HasPrefix(zone, "big.") {
 		all["foreign"] = func(s *v1alpha1.DNSRecordSpec) {
-			s.Name = "n1"
+			s.Name = "n1" // a record of the other writer
 			s.Type = "A"
 			s.Values = []string{"198.51.100.1"}
 		}
@@ -38,29 +38,29 @@ func mistakes(zone, name string) map[string]func(*v1alpha1.DNSRecordSpec) {
 }
 
 // edit changes an object of a zone.
-func edit[T client.Object](ctx context.Context, w *environment, zone, name string, o T, change func(T)) error {
-	if err := w.objects.Get(ctx, client.ObjectKey{Namespace: namespace, Name: objectOf(zone, name)}, o); err != nil {
+func edit[T client.Object](ctx context.Context, env *environment, zone, name string, o T, change func(T)) error {
+	if err := env.objects.Get(ctx, client.ObjectKey{Namespace: namespace, Name: objectOf(zone, name)}, o); err != nil {
 		return err
 	}
 	before, _ := o.DeepCopyObject().(client.Object)
 	change(o)
-	return w.objects.Patch(ctx, o, client.MergeFrom(before))
+	return env.objects.Patch(ctx, o, client.MergeFrom(before))
 }
 
 // mistake edits a DNSRecord so that it is refused. The model does not change, because DNS must not.
-func (w *environment) mistake(ctx context.Context, zone, name, kind string) error {
+func (env *environment) mistake(ctx context.Context, zone, name, kind string) error {
 	change := mistakes(zone, name)[kind]
 	if change == nil {
 		return fmt.Errorf("there is no mistake %q", kind)
 	}
-	w.model.zones[zone].mistaken[name] = true
-	return edit(ctx, w, zone, name, &v1alpha1.DNSRecord{}, func(r *v1alpha1.DNSRecord) { change(&r.Spec) })
+	env.model.zones[zone].mistaken[name] = true
+	return edit(ctx, env, zone, name, &v1alpha1.DNSRecord{}, func(r *v1alpha1.DNSRecord) { change(&r.Spec) })
 }
 
 // typo misspells a field of a DNSZone, "selector" or "policy". If field is empty, it corrects both.
-func (w *environment) typo(ctx context.Context, zone, field string) error {
-	e := w.model.zones[zone]
-	return edit(ctx, w, zone, "", &v1alpha1.DNSZone{}, func(z *v1alpha1.DNSZone) {
+func (env *environment) typo(ctx context.Context, zone, field string) error {
+	e := env.model.zones[zone]
+	return edit(ctx, env, zone, "", &v1alpha1.DNSZone{}, func(z *v1alpha1.DNSZone) {
 		misspelled := z.Spec.DNSSECPolicy != "" || z.Spec.ServerSelector.MatchLabels["home"] != e.group
 		reportsNoProblem := isTrue(z.Status.Conditions, v1alpha1.Ready, z) && !isTrue(z.Status.Conditions, v1alpha1.Degraded, z)
 		if misspelled && reportsNoProblem {
@@ -84,11 +84,11 @@ func isTrue(conditions []metav1.Condition, kind string, o metav1.Object) bool {
 }
 
 // checkStatuses returns an error if a status fails, or has failed, to report a problem.
-func (w *environment) checkStatuses(ctx context.Context, zone string, e *expected) error {
+func (env *environment) checkStatuses(ctx context.Context, zone string, e *expected) error {
 	errs := []error{e.statusErr}
 	for _, name := range slices.Sorted(maps.Keys(e.mistaken)) {
 		var r v1alpha1.DNSRecord
-		err := w.objects.Get(ctx, client.ObjectKey{Namespace: namespace, Name: objectOf(zone, name)}, &r)
+		err := env.objects.Get(ctx, client.ObjectKey{Namespace: namespace, Name: objectOf(zone, name)}, &r)
 		reportsProblem := r.Status.ObservedGeneration == r.Generation && !isTrue(r.Status.Conditions, v1alpha1.Ready, &r)
 		if err == nil && !reportsProblem {
 			err = fmt.Errorf("DNSRecord %s is invalid, but its status does not report that: %+v", name, r.Status)
@@ -99,20 +99,21 @@ func (w *environment) checkStatuses(ctx context.Context, zone string, e *expecte
 }
 
 // move makes a zone select the servers of another group.
-func (w *environment) move(ctx context.Context, zone, group string) error {
-	if err := w.otherWriter.retryPending(ctx); err != nil {
-		maps.DeleteFunc(w.otherWriter.pending, func(d rrsetRef, _ string) bool { return d.zone == zone })
+func (env *environment) move(ctx context.Context, zone, group string) error {
+	if err := env.otherWriter.retryPending(ctx); err != nil {
+		// Give up the updates that the zone's former servers have not accepted.
+		maps.DeleteFunc(env.otherWriter.pending, func(d rrsetRef, _ string) bool { return d.zone == zone })
 	}
-	w.model.moved(zone, group)
-	return edit(ctx, w, zone, "", &v1alpha1.DNSZone{}, func(z *v1alpha1.DNSZone) {
+	env.model.moved(zone, group)
+	return edit(ctx, env, zone, "", &v1alpha1.DNSZone{}, func(z *v1alpha1.DNSZone) {
 		z.Spec.ServerSelector.MatchLabels["home"] = group
 	})
 }
 
 // rebuild replaces all objects of the controller as a restore from a backup does: with new UIDs, in the reverse order of their age, and
 // without their statuses. The ConfigMaps are restored as they are.
-func (w *environment) rebuild(ctx context.Context) error {
-	w.kill(w.controller.Part)
+func (env *environment) rebuild(ctx context.Context) error {
+	env.kill(env.controller.Part)
 	for _, list := range []client.ObjectList{&v1alpha1.DNSRecordList{}, &v1alpha1.DNSServerList{}, &v1alpha1.DNSZoneList{}} {
 		var objects []client.Object
 		collect := func(item runtime.Object) error {
@@ -121,28 +122,29 @@ func (w *environment) rebuild(ctx context.Context) error {
 			}
 			return nil
 		}
-		err := w.objects.List(ctx, list)
+		err := env.objects.List(ctx, list)
 		err = errors.Join(err, meta.EachListItem(list, collect))
 
-		slices.SortFunc(objects, func(a, b client.Object) int { return b.GetCreationTimestamp().Compare(a.GetCreationTimestamp().Time) })
+		newestFirst := func(a, b client.Object) int { return b.GetCreationTimestamp().Compare(a.GetCreationTimestamp().Time) }
+		slices.SortFunc(objects, newestFirst)
 		for _, o := range objects {
-			err = errors.Join(err, w.recreate(ctx, o))
+			err = errors.Join(err, env.recreate(ctx, o))
 		}
 		if err != nil {
 			return err
 		}
 	}
-	return w.controller.Restart(ctx)
+	return env.controller.Restart(ctx)
 }
 
-func (w *environment) recreate(ctx context.Context, o client.Object) error {
+func (env *environment) recreate(ctx context.Context, o client.Object) error {
 	finalizers := o.GetFinalizers()
 	o.SetFinalizers(nil)
-	if err := errors.Join(w.objects.Update(ctx, o), w.objects.Delete(ctx, o)); err != nil {
+	if err := errors.Join(env.objects.Update(ctx, o), env.objects.Delete(ctx, o)); err != nil {
 		return err
 	}
 	o.SetFinalizers(finalizers)
 	o.SetUID("")
 	o.SetResourceVersion("")
-	return w.objects.Create(ctx, o) // the API server drops the status
+	return env.objects.Create(ctx, o) // the API server drops the status
 }

@@ -19,71 +19,81 @@ type link struct {
 }
 
 func newLink(ctx context.Context, to string) (*link, error) {
-	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", "127.0.0.1:0")
+	listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, err
 	}
-	k := &link{Listener: l, to: to, open: map[net.Conn]bool{}}
+	l := &link{Listener: listener, to: to, open: map[net.Conn]bool{}}
 	go func() {
 		for {
-			conn, err := l.Accept()
+			conn, err := listener.Accept()
 			if err != nil {
 				return
 			}
-			go k.proxy(ctx, conn)
+			go l.proxy(ctx, conn)
 		}
 	}()
-	return k, nil
+	return l, nil
 }
 
-func (k *link) address() string { return k.Addr().String() }
+func (l *link) address() string { return l.Addr().String() }
 
-// set changes the delay of all traffic from now on. A cut closes the open connections and rejects new ones.
-func (k *link) set(delay time.Duration, cut bool) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.delay, k.cut = delay, cut
-	if cut {
-		for conn := range k.open {
-			_ = conn.Close()
-		}
+// slowDown ends a cut, and delays all traffic from now on.
+func (l *link) slowDown(delay time.Duration) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.delay = delay
+	l.cut = false
+}
+
+// reset ends a delay or a cut.
+func (l *link) reset() { l.slowDown(0) }
+
+// disconnect closes the open connections and rejects new ones.
+func (l *link) disconnect() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.delay = 0
+	l.cut = true
+	for conn := range l.open {
+		_ = conn.Close()
 	}
 }
 
-func (k *link) proxy(ctx context.Context, client net.Conn) {
+func (l *link) proxy(ctx context.Context, client net.Conn) {
 	defer client.Close()
-	server, err := (&net.Dialer{}).DialContext(ctx, "tcp", k.to)
+	server, err := (&net.Dialer{}).DialContext(ctx, "tcp", l.to)
 	if err != nil {
 		return
 	}
 	defer server.Close()
 
-	k.mu.Lock()
-	if k.cut {
-		k.mu.Unlock()
+	l.mu.Lock()
+	if l.cut {
+		l.mu.Unlock()
 		return
 	}
-	k.open[client], k.open[server] = true, true
-	k.mu.Unlock()
+	l.open[client], l.open[server] = true, true
+	l.mu.Unlock()
 
-	go k.relay(client, server)
-	k.relay(server, client)
+	go l.relay(client, server)
+	l.relay(server, client)
 
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	delete(k.open, client)
-	delete(k.open, server)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	delete(l.open, client)
+	delete(l.open, server)
 }
 
 // relay copies data in one direction, and closes the destination at the end.
-func (k *link) relay(to, from net.Conn) {
+func (l *link) relay(to, from net.Conn) {
 	defer to.Close()
 	buffer := make([]byte, 64<<10)
 	for {
 		n, readErr := from.Read(buffer)
-		k.mu.Lock()
-		delay := k.delay
-		k.mu.Unlock()
+		l.mu.Lock()
+		delay := l.delay
+		l.mu.Unlock()
 		time.Sleep(delay)
 		_, writeErr := to.Write(buffer[:n])
 		if readErr != nil || writeErr != nil {

@@ -40,7 +40,7 @@ func main() {
 		os.Exit(1)
 	}
 	if *seed == 0 {
-		*seed = rand.Uint64N(1e9) + 1
+		*seed = rand.Uint64N(1e9) + 1 // short enough to type, and never 0
 	}
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
@@ -99,19 +99,22 @@ func rounds(seed uint64, file string) (func() []step, error) {
 		return nil, err
 	}
 
-	all := [][]step{nil}
+	var all [][]step
+	var current []step
 	for line := range strings.Lines(string(script)) {
 		line = strings.TrimSpace(line)
 		if line == "" {
-			all = append(all, nil)
+			all = append(all, current)
+			current = nil
 			continue
 		}
 		s, err := parseStep(line)
 		if err != nil {
 			return nil, err
 		}
-		all[len(all)-1] = append(all[len(all)-1], s)
+		current = append(current, s)
 	}
+	all = append(all, current)
 
 	return func() []step {
 		for len(all) > 0 {
@@ -147,7 +150,7 @@ func (c *campaign) run(ctx context.Context, next func() []step, duration time.Du
 		if steps == nil {
 			break
 		}
-		steps = slices.DeleteFunc(steps, func(s step) bool { return slices.Contains(c.without, s.do) })
+		steps = slices.DeleteFunc(steps, func(s step) bool { return slices.Contains(c.without, s.operation) })
 		loss, err := c.round(ctx, steps)
 		if err != nil {
 			return errors.Join(err, ctx.Err())
@@ -173,8 +176,8 @@ func (c *campaign) run(ctx context.Context, next func() []step, duration time.Du
 
 func (c *campaign) printSummary() {
 	var kinds []string
-	for _, do := range slices.Sorted(maps.Keys(c.counts)) {
-		kinds = append(kinds, fmt.Sprintf("%s %d", do, c.counts[do]))
+	for _, operation := range slices.Sorted(maps.Keys(c.counts)) {
+		kinds = append(kinds, fmt.Sprintf("%s %d", operation, c.counts[operation]))
 	}
 	fmt.Printf("\noperations: %s\nrounds %d, kills %d, losses %d, seed %d\n", strings.Join(kinds, ", "), c.rounds, c.kills, c.losses, c.seed)
 }

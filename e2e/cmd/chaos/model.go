@@ -14,6 +14,9 @@ type content map[string]string
 // uncertain: an update got no response, or a backup was restored while the servers differed.
 type allowedValues map[string][]string
 
+// absent is the value of an RRset that does not exist.
+const absent = ""
+
 // model is the state that the servers must reach after any sequence of faults.
 type model struct {
 	groups map[string][]string // the primaries of each group
@@ -28,15 +31,15 @@ type expected struct {
 	desired       content                  // the records that objects request; every primary must have them
 	formerDesired allowedValues            // values requested since the last successful check, which servers may still have
 	ignored       map[string]bool          // keys that are not compared, for example because they have more values than BIND accepts
-	on            map[string]allowedValues // unmanaged records, by server
+	unmanagedOn   map[string]allowedValues // unmanaged records, by server
 	lastWritten   content                  // by the other writer; "" is a deletion
 	stale         map[string]bool          // servers on which a backup restored the zone after its DNSZone was deleted
 	resurrected   map[string]bool          // keys of deleted objects that a backup restored; external-dns may delete them later
 	restoredFrom  map[string]allowedValues // by restored server: the backup's records, until the next successful check
 
-	former    []string        // servers from which it has moved
-	mistaken  map[string]bool // names of DNSRecords whose last edit must be refused
-	statusErr error           // a status failed to report a problem
+	formerServers []string        // servers from which the zone has moved
+	mistaken      map[string]bool // names of DNSRecords whose last edit must be refused
+	statusErr     error           // a status failed to report a problem
 }
 
 // backup is the model's state at the time of a server's backup, by zone.
@@ -55,7 +58,7 @@ func (m *model) add(zone, group string, desired content) {
 		desired:       desired,
 		formerDesired: allowedValues{},
 		ignored:       map[string]bool{},
-		on:            map[string]allowedValues{},
+		unmanagedOn:   map[string]allowedValues{},
 		lastWritten:   content{},
 		stale:         map[string]bool{},
 		resurrected:   map[string]bool{},
@@ -64,7 +67,7 @@ func (m *model) add(zone, group string, desired content) {
 		mistaken: map[string]bool{},
 	}
 	for _, server := range m.groups[group] {
-		e.on[server] = allowedValues{}
+		e.unmanagedOn[server] = allowedValues{}
 	}
 	m.zones[zone] = e
 }
@@ -73,23 +76,29 @@ func (m *model) add(zone, group string, desired content) {
 func (m *model) moved(zone, group string) {
 	e := m.zones[zone]
 	all := allowedValues{}
-	for _, unmanaged := range e.on {
+	for _, unmanaged := range e.unmanagedOn {
 		for key, values := range unmanaged {
 			all[key] = union(all[key], values)
 		}
 	}
-	e.former = m.groups[e.group]
+	e.formerServers = m.groups[e.group]
 	e.group = group
-	e.on = map[string]allowedValues{}
+	e.unmanagedOn = map[string]allowedValues{}
 	for _, server := range m.groups[group] {
-		e.on[server] = maps.Clone(all)
+		e.unmanagedOn[server] = maps.Clone(all)
 	}
 }
+
+// Whether the server has confirmed an update.
+const (
+	confirmedUpdate   = true
+	unconfirmedUpdate = false
+)
 
 // wrote records an update of an unmanaged RRset, where "" is a deletion. The old value stays acceptable if the update is unconfirmed, or if
 // the server was restored, because lost records may be copied from another primary at the same time.
 func (m *model) wrote(server, zone, key, value string, confirmed bool) {
-	unmanaged := m.zones[zone].on[server]
+	unmanaged := m.zones[zone].unmanagedOn[server]
 	m.zones[zone].lastWritten[key] = value
 	_, wasRestored := m.zones[zone].restoredFrom[server]
 	if confirmed && !wasRestored {
@@ -101,7 +110,7 @@ func (m *model) wrote(server, zone, key, value string, confirmed bool) {
 
 func orAbsent(values []string) []string {
 	if len(values) == 0 {
-		return []string{""}
+		return []string{absent}
 	}
 	return values
 }
@@ -116,7 +125,7 @@ func union(lists ...[]string) []string {
 func (m *model) snapshot(server string) backup {
 	b := backup{unmanaged: map[string]allowedValues{}, desired: map[string]allowedValues{}}
 	for name, e := range m.zones {
-		if unmanaged, has := e.on[server]; has { // also when its DNSZone has just been deleted: the server may still have the zone
+		if unmanaged, has := e.unmanagedOn[server]; has { // also when its DNSZone has just been deleted: the server may still have the zone
 			b.unmanaged[name] = e.withBackupValues(server, unmanaged)
 			b.desired[name] = allowedValues{}
 			for key, value := range e.desired {
@@ -135,7 +144,7 @@ func (m *model) snapshot(server string) backup {
 // objects no longer request.
 func (m *model) restored(server string, b backup) {
 	for name, e := range m.zones {
-		unmanaged, has := e.on[server]
+		unmanaged, has := e.unmanagedOn[server]
 		if !has {
 			continue
 		}
@@ -144,11 +153,11 @@ func (m *model) restored(server string, b backup) {
 			e.stale[server] = inBackup
 			continue
 		}
-		e.on[server] = e.afterRestore(server, unmanaged, backedUp)
+		e.unmanagedOn[server] = e.afterRestore(server, unmanaged, backedUp)
 		e.restoredFrom[server] = backedUp
 		for key, values := range b.desired[name] {
-			if e.desired[key] == "" {
-				e.on[server][key] = union(orAbsent(e.on[server][key]), []string{""}, values)
+			if e.desired[key] == absent {
+				e.unmanagedOn[server][key] = union(orAbsent(e.unmanagedOn[server][key]), []string{absent}, values)
 				e.resurrected[key] = true
 			}
 		}
@@ -159,8 +168,8 @@ func (m *model) restored(server string, b backup) {
 // reports that the primaries differ, so the backup's records may remain.
 func (m *model) overtaken(server string) {
 	for _, e := range m.zones {
-		if unmanaged, has := e.on[server]; has {
-			e.on[server] = e.withBackupValues(server, unmanaged)
+		if unmanaged, has := e.unmanagedOn[server]; has {
+			e.unmanagedOn[server] = e.withBackupValues(server, unmanaged)
 		}
 	}
 }
@@ -171,7 +180,7 @@ func (e *expected) setDesired(key, value string) {
 		e.formerDesired[key] = append(e.formerDesired[key], was)
 	}
 	e.desired[key] = value
-	if value == "" {
+	if value == absent {
 		delete(e.desired, key)
 	}
 }
@@ -190,21 +199,21 @@ func (e *expected) withBackupValues(server string, unmanaged allowedValues) allo
 // afterRestore returns the acceptable values on a server whose current records were replaced by those of a backup.
 func (e *expected) afterRestore(server string, current, backedUp allowedValues) allowedValues {
 	next := allowedValues{}
-	if len(e.on) == 1 {
+	if len(e.unmanagedOn) == 1 { // there is no peer to recover from
 		for key, values := range backedUp {
-			if e.desired[key] == "" {
+			if e.desired[key] == absent {
 				next[key] = values
 			}
 		}
 		return next
 	}
-	for key := range allKeys(current, backedUp, e.on) {
-		for peer, onPeer := range e.on {
+	for key := range allKeys(current, backedUp, e.unmanagedOn) {
+		for peer, onPeer := range e.unmanagedOn {
 			if peer != server {
 				next[key] = union(next[key], orAbsent(onPeer[key]))
 			}
 		}
-		fromBackup := slices.DeleteFunc(slices.Clone(backedUp[key]), func(v string) bool { return v == "" })
+		fromBackup := slices.DeleteFunc(slices.Clone(backedUp[key]), func(v string) bool { return v == absent })
 		next[key] = union(next[key], fromBackup)
 		if mine := orAbsent(current[key]); !slices.Equal(next[key], mine) { // the servers differ
 			next[key] = union(next[key], mine)
@@ -235,8 +244,8 @@ func (e *expected) compare(server string, actual content) []string {
 		}
 	}
 
-	comparedAsUnmanaged := func(key string) bool { return e.desired[key] == "" && !e.ignored[key] }
-	unmanaged := e.on[server]
+	comparedAsUnmanaged := func(key string) bool { return e.desired[key] == absent && !e.ignored[key] }
+	unmanaged := e.unmanagedOn[server]
 	for key, allowed := range unmanaged {
 		if got := actual[key]; comparedAsUnmanaged(key) && !slices.Contains(allowed, got) {
 			want := strings.Join(allowed, `" or "`)
@@ -253,8 +262,9 @@ func (e *expected) compare(server string, actual content) []string {
 }
 
 func clip(s string) string {
-	if len(s) > 160 {
-		return s[:160] + "…"
+	const maxLength = 160
+	if len(s) > maxLength {
+		return s[:maxLength] + "…"
 	}
 	return s
 }
@@ -263,13 +273,13 @@ func clip(s string) string {
 func (e *expected) learn(server string, actual content) {
 	delete(e.restoredFrom, server)
 	clear(e.formerDesired)
-	unmanaged := e.on[server]
+	unmanaged := e.unmanagedOn[server]
 	for key, allowed := range unmanaged {
 		switch got := actual[key]; {
-		case got == "" || e.desired[key] != "":
+		case got == absent || e.desired[key] != absent:
 			delete(unmanaged, key)
 		case e.resurrected[key]:
-			unmanaged[key] = []string{got, ""}
+			unmanaged[key] = []string{got, absent}
 		case len(allowed) > 1:
 			unmanaged[key] = []string{got}
 		}
@@ -283,12 +293,12 @@ func (e *expected) acceptLoss(server string, actual content) {
 			e.ignored[key] = true
 		}
 	}
-	unmanaged := e.on[server]
+	unmanaged := e.unmanagedOn[server]
 	for key := range unmanaged {
 		unmanaged[key] = []string{actual[key]}
 	}
 	for key, got := range actual {
-		if e.desired[key] == "" {
+		if e.desired[key] == absent {
 			unmanaged[key] = []string{got}
 		}
 	}
@@ -297,9 +307,9 @@ func (e *expected) acceptLoss(server string, actual content) {
 // divergent returns the last written value of each unmanaged RRset that differs between the primaries.
 func (e *expected) divergent() content {
 	differ := content{}
-	for server, unmanaged := range e.on {
+	for server, unmanaged := range e.unmanagedOn {
 		for key, allowed := range unmanaged {
-			for peer, onPeer := range e.on {
+			for peer, onPeer := range e.unmanagedOn {
 				if peer != server && !slices.Equal(orAbsent(onPeer[key]), allowed) {
 					differ[key] = e.lastWritten[key]
 				}

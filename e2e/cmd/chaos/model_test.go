@@ -18,7 +18,7 @@ func onePrimary(t *testing.T) *model {
 func withZone(m *model) *model {
 	m.add(zone, "main", content{"www A": "requested"})
 	for _, s := range m.groups["main"] {
-		m.wrote(s, zone, "old TXT", "1", true)
+		m.wrote(s, zone, "old TXT", "1", confirmedUpdate)
 	}
 	return m
 }
@@ -49,7 +49,7 @@ func TestCompareFindsEveryDifference(t *testing.T) {
 	} {
 		checkRejected(t, m, "one", actual)
 	}
-	m.wrote("one", zone, "old TXT", "2", false)
+	m.wrote("one", zone, "old TXT", "2", unconfirmedUpdate)
 	checkAccepted(t, m, "one", content{"www A": "requested", "old TXT": "1"})
 	checkAccepted(t, m, "one", content{"www A": "requested", "old TXT": "2"})
 	checkRejected(t, m, "one", content{"www A": "requested"})
@@ -62,8 +62,8 @@ func TestRestoredSinglePrimaryLosesLaterWrites(t *testing.T) {
 	m.zones[zone].setDesired("gone A", "") // the server still has the record
 	b := m.snapshot("one")
 	m.zones[zone].desired["late A"] = "late"
-	m.wrote("one", zone, "old TXT", "2", true)
-	m.wrote("one", zone, "new TXT", "3", true)
+	m.wrote("one", zone, "old TXT", "2", confirmedUpdate)
+	m.wrote("one", zone, "new TXT", "3", confirmedUpdate)
 	m.restored("one", b)
 	checkAccepted(t, m, "one", content{"www A": "requested", "late A": "late", "old TXT": "1"})
 	checkAccepted(t, m, "one", content{"www A": "requested", "late A": "late", "old TXT": "1", "gone A": "was"})
@@ -84,10 +84,10 @@ func TestRestoredPrimaryRecoversFromItsPeer(t *testing.T) {
 	m := twoPrimaries(t)
 	b := m.snapshot("one")
 	for _, s := range []string{"one", "two"} {
-		m.wrote(s, zone, "old TXT", "", true)
-		m.wrote(s, zone, "new TXT", "3", true)
+		m.wrote(s, zone, "old TXT", "", confirmedUpdate)
+		m.wrote(s, zone, "new TXT", "3", confirmedUpdate)
 	}
-	m.wrote("one", zone, "half TXT", "4", true) // two was down
+	m.wrote("one", zone, "half TXT", "4", confirmedUpdate) // two was down
 	m.restored("one", b)
 	for _, s := range []string{"one", "two"} {
 		checkAccepted(t, m, s, content{"www A": "requested", "new TXT": "3"})
@@ -107,7 +107,7 @@ func TestUndetectableRestoreMayLoseRecords(t *testing.T) {
 	m := twoPrimaries(t)
 	b := m.snapshot("one")
 	for _, s := range []string{"one", "two"} {
-		m.wrote(s, zone, "new TXT", "3", true)
+		m.wrote(s, zone, "new TXT", "3", confirmedUpdate)
 	}
 	m.restored("one", b)
 	m.snapshot("one") // another backup does not affect the result
@@ -128,7 +128,7 @@ func TestEmptiedPrimaryRecoversFromItsPeer(t *testing.T) {
 func TestLearnResolvesUncertainWrites(t *testing.T) {
 	m := twoPrimaries(t)
 	e := m.zones[zone]
-	m.wrote("one", zone, "old TXT", "2", false)
+	m.wrote("one", zone, "old TXT", "2", unconfirmedUpdate)
 	e.learn("one", content{"www A": "requested", "old TXT": "2"})
 	e.learn("two", content{"www A": "requested", "old TXT": "1"})
 	checkRejected(t, m, "one", content{"www A": "requested", "old TXT": "1"})

@@ -31,27 +31,27 @@ func (w *otherWriter) write(ctx context.Context, zone, name, value string) {
 	}
 }
 
-func (w *otherWriter) send(ctx context.Context, d rrsetRef, value string) {
-	err := w.update(ctx, d.server, d.zone, replacement(d.key, value))
-	w.model.wrote(d.server, d.zone, d.key, value, err == nil)
+func (w *otherWriter) send(ctx context.Context, ref rrsetRef, value string) {
+	err := w.update(ctx, ref.server, ref.zone, replacement(ref.key, value))
+	w.model.wrote(ref.server, ref.zone, ref.key, value, err == nil)
 	if err != nil {
-		w.pending[d] = value
+		w.pending[ref] = value
 		return
 	}
-	delete(w.pending, d)
+	delete(w.pending, ref)
 }
 
 // retryPending repeats the failed updates, and returns an error if one fails again.
 func (w *otherWriter) retryPending(ctx context.Context) error {
 	var failed error
-	for d, value := range maps.Clone(w.pending) {
-		if w.model.zones[d.zone].deleted {
-			delete(w.pending, d)
+	for ref, value := range maps.Clone(w.pending) {
+		if w.model.zones[ref.zone].deleted {
+			delete(w.pending, ref)
 			continue
 		}
-		w.send(ctx, d, value)
-		if _, stillPending := w.pending[d]; stillPending && !w.model.zones[d.zone].lossReported {
-			failed = fmt.Errorf("%s does not accept an update of the unmanaged record %s", d.server, d.key)
+		w.send(ctx, ref, value)
+		if _, stillPending := w.pending[ref]; stillPending && !w.model.zones[ref.zone].lossReported {
+			failed = fmt.Errorf("%s does not accept an update of the unmanaged record %s", ref.server, ref.key)
 		}
 	}
 	return failed
@@ -59,11 +59,13 @@ func (w *otherWriter) retryPending(ctx context.Context) error {
 
 // meddle changes a managed RRset without updating the model, because the controller must revert the change.
 func (w *otherWriter) meddle(ctx context.Context, zone, key string) {
-	server := w.model.groups[w.model.zones[zone].group][0]
+	group := w.model.zones[zone].group
+	server := w.model.groups[group][0]
 	value := `60 "meddled"`
 	if strings.HasSuffix(key, " A") {
 		value = "60 198.51.100.66"
 	}
+	// The update may fail, for example while the server is down. There is nothing to revert then.
 	_ = w.update(ctx, server, zone, func(m *dns.Msg) {
 		replacement(key, value)(m)
 		name, typ, _ := strings.Cut(key, " ")
@@ -90,7 +92,7 @@ func (w *otherWriter) update(ctx context.Context, server, zone string, change fu
 	s := w.servers[server]
 	m := new(dns.Msg).SetUpdate(dns.Fqdn(zone))
 	change(m)
-	m.SetTsig(dns.Fqdn(s.Key.Name), dns.Fqdn(s.Key.Algorithm), 300, time.Now().Unix())
+	m.SetTsig(dns.Fqdn(s.Key.Name), dns.Fqdn(s.Key.Algorithm), allowedClockSkew, time.Now().Unix())
 	c := dns.Client{Net: "tcp", Timeout: 3 * time.Second, TsigSecret: map[string]string{dns.Fqdn(s.Key.Name): s.Key.Secret}}
 	in, _, err := c.ExchangeContext(ctx, m, s.Addr)
 	if err == nil && in.Rcode != dns.RcodeSuccess {
@@ -111,7 +113,7 @@ func (w *otherWriter) populate(ctx context.Context, server, zone string) error {
 					A:   []byte{10, byte(i), byte(k), 1},
 				}
 				m.Insert([]dns.RR{rr})
-				w.model.wrote(server, zone, name+" A", "300 "+rr.A.String(), true)
+				w.model.wrote(server, zone, name+" A", "300 "+rr.A.String(), confirmedUpdate)
 			}
 		}
 		err := stack.Eventually(ctx, time.Minute, func(ctx context.Context) error { return w.update(ctx, server, zone, write) })
@@ -124,7 +126,7 @@ func (w *otherWriter) populate(ctx context.Context, server, zone string) error {
 
 // catchUp writes to the zones of a restored server until they reach their serials from before the restore.
 func (w *otherWriter) catchUp(ctx context.Context, server string) {
-	const limit = 600
+	const maxWrites = 600
 	s := w.servers[server]
 	for zone, before := range s.serials {
 		var serial uint32
@@ -132,7 +134,11 @@ func (w *otherWriter) catchUp(ctx context.Context, server string) {
 			serial, err = serialOf(ctx, s.Addr, zone)
 			return err
 		})
-		for i := 0; i < limit && err == nil && int32(before-serial) > 0; i++ { // serial arithmetic (RFC 1982)
+		for i := range maxWrites {
+			caughtUp := int32(before-serial) <= 0 // serial arithmetic (RFC 1982)
+			if err != nil || caughtUp {
+				break
+			}
 			w.write(ctx, zone, "tick", fmt.Sprintf("60 %q", fmt.Sprint(i)))
 			serial, err = serialOf(ctx, s.Addr, zone)
 		}

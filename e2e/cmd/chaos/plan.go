@@ -11,14 +11,14 @@ import (
 
 // step is one operation and how long to wait after it. It is printed as "write web.pair.example o3 17 +120ms".
 type step struct {
-	do    string
-	args  []string
-	pause time.Duration
+	operation string
+	args      []string
+	pause     time.Duration
 }
 
 // String returns the format that parseStep reads.
 func (s step) String() string {
-	return strings.Join(append([]string{s.do}, s.args...), " ") + " +" + s.pause.String()
+	return strings.Join(append([]string{s.operation}, s.args...), " ") + " +" + s.pause.String()
 }
 
 // describe explains an operation to the reader of the output.
@@ -70,7 +70,7 @@ func parseStep(line string) (step, error) {
 	if len(words) == 0 {
 		return step{}, fmt.Errorf("%q: no operation", line)
 	}
-	return step{do: words[0], args: append([]string(nil), words[1:]...), pause: pause}, nil
+	return step{operation: words[0], args: append([]string(nil), words[1:]...), pause: pause}, nil
 }
 
 // planner generates operations. They depend only on the seed, never on the results of earlier operations.
@@ -89,8 +89,8 @@ type planned struct {
 	permanent   bool
 	records     []string
 	ingresses   []string
-	others      []string
-	crowded     string
+	others      []string // names of unmanaged records
+	crowded     string   // the name with more values than BIND accepts, if any
 }
 
 func newPlanner(seed uint64) *planner {
@@ -105,24 +105,30 @@ func newPlanner(seed uint64) *planner {
 
 // round returns routine changes mixed with one or two server faults. All processes run when it begins.
 func (p *planner) round() []step {
-	sequences := [][]step{p.routineSteps(4 + p.rng.IntN(10))}
+	sequences := [][]step{p.routineSteps(p.between(4, 13))}
 	shuffledGroups := p.rng.Perm(len(groups()))
-	affected := shuffledGroups[:1+p.rng.IntN(2)]
+	affected := shuffledGroups[:p.between(1, 2)]
 	for _, i := range affected {
 		servers := groups()[i].primaries
 		sequences = append(sequences, p.serverFault(pick(p.rng, servers), len(servers) > 1))
 	}
-	if p.rng.IntN(2) == 0 {
+	if oneIn(p.rng, 2) {
 		sequences = append(sequences, p.kills("controller"))
 	}
-	if p.rng.IntN(3) == 0 {
+	if oneIn(p.rng, 3) {
 		sequences = append(sequences, p.kills("webhook"))
 	}
-	if p.rng.IntN(4) == 0 {
+	if oneIn(p.rng, 4) {
 		sequences = append(sequences, p.kills("follower"))
 	}
 	return p.merge(sequences)
 }
+
+// between returns a random number from lowest to highest, inclusive.
+func (p *planner) between(lowest, highest int) int { return lowest + p.rng.IntN(highest-lowest+1) }
+
+// oneIn returns true with a probability of 1/n.
+func oneIn(rng *rand.Rand, n int) bool { return rng.IntN(n) == 0 }
 
 // merge interleaves the sequences randomly, and keeps the order within each.
 func (p *planner) merge(sequences [][]step) []step {
@@ -138,22 +144,23 @@ func (p *planner) merge(sequences [][]step) []step {
 	}
 }
 
-func (p *planner) step(limit time.Duration, do string, args ...string) step {
-	pause := time.Duration(p.rng.Int64N(int64(limit))).Round(time.Millisecond)
-	return step{do: do, args: args, pause: pause}
+func (p *planner) step(maxPause time.Duration, operation string, args ...string) step {
+	pause := time.Duration(p.rng.Int64N(int64(maxPause))).Round(time.Millisecond)
+	return step{operation: operation, args: args, pause: pause}
 }
 
 func (p *planner) kills(program string) []step {
 	var all []step
-	for range 1 + p.rng.IntN(3) {
+	for range p.between(1, 3) {
 		all = append(all, p.step(time.Second, "kill", program), p.step(time.Second, "start", program))
 	}
 	return all
 }
 
 // serverFault returns a fault of one primary. A primary without peers is never emptied, because its unmanaged records would be lost.
-func (p *planner) serverFault(s string, peers bool) []step {
+func (p *planner) serverFault(s string, hasPeers bool) []step {
 	long, short := 3*time.Second, 500*time.Millisecond
+	// The more values of n a case covers, the more frequent its fault is.
 	switch n := p.rng.IntN(11); {
 	case n == 0:
 		return []step{p.step(long, "kill", s), p.step(short, "start", s)}
@@ -176,14 +183,14 @@ func (p *planner) serverFault(s string, peers bool) []step {
 		return []step{p.step(long, "fill", s), p.step(long, "kill", s), p.step(short, "start", s), p.step(short, "free", s)}
 	case n == 8:
 		return []step{
-			p.step(long, "slow", s, strconv.Itoa(10+p.rng.IntN(300))),
+			p.step(long, "slow", s, strconv.Itoa(p.between(10, 309))),
 			p.step(short, "kill", s),
 			p.step(long, "crawl", s),
 			p.step(short, "open", s),
 		}
 	case n == 9:
 		return []step{p.step(short, "cut", s), p.step(short, "open", s), p.step(long, "cut", s), p.step(short, "open", s)}
-	case peers:
+	case hasPeers:
 		return []step{p.step(long, "empty", s)}
 	}
 	return []step{p.step(long, "fill", s), p.step(short, "free", s)}
@@ -194,6 +201,7 @@ func (p *planner) name(letter string) string {
 	return letter + strconv.Itoa(p.lastNumber)
 }
 
+// value returns a number that can be the last octet of an address.
 func (p *planner) value() string { return strconv.Itoa(p.rng.IntN(250)) }
 
 // routineSteps returns up to n routine changes by users and programs.
@@ -202,7 +210,7 @@ func (p *planner) routineSteps(n int) []step {
 	for range n {
 		z := pick(p.rng, p.zones)
 		s := p.routineStep(z)
-		if s.do != "" {
+		if s.operation != "" {
 			all = append(all, s)
 		}
 	}
@@ -211,6 +219,7 @@ func (p *planner) routineSteps(n int) []step {
 
 func (p *planner) routineStep(z *planned) step {
 	short := 400 * time.Millisecond
+	// The more values of n a case covers, the more frequent its change is. If no case applies to the zone, a DNSRecord is written.
 	switch n := p.rng.IntN(24); {
 	case n < 5:
 		return p.step(short, "record", z.name, p.pickName(&z.records, "r"), p.value())
@@ -247,7 +256,7 @@ func (p *planner) routineStep(z *planned) step {
 
 // pickName returns one of the names, or a new one. Deleted names are not reused, because a backup may restore them without an owner.
 func (p *planner) pickName(names *[]string, letter string) string {
-	if len(*names) > 0 && p.rng.IntN(2) == 0 {
+	if len(*names) > 0 && oneIn(p.rng, 2) {
 		return pick(p.rng, *names)
 	}
 	name := p.name(letter)
@@ -255,14 +264,15 @@ func (p *planner) pickName(names *[]string, letter string) string {
 	return name
 }
 
-func (p *planner) drop(names *[]string, do, zone string) step {
+// drop returns a step that deletes one of the names, or an empty step if there is none.
+func (p *planner) drop(names *[]string, operation, zone string) step {
 	if len(*names) == 0 {
 		return step{}
 	}
 	i := p.rng.IntN(len(*names))
 	name := (*names)[i]
 	*names = slices.Delete(*names, i, i+1)
-	return p.step(400*time.Millisecond, do, zone, name)
+	return p.step(400*time.Millisecond, operation, zone, name)
 }
 
 // crowd alternates between requesting more values for an RRset than BIND accepts, and fewer.

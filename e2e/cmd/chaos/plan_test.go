@@ -11,12 +11,16 @@ func TestSeedDeterminesOperations(t *testing.T) {
 	rounds := func(seed uint64) []string {
 		p := newPlanner(seed)
 		var all []string
-		for range 200 {
+		const roundCount = 200
+		for range roundCount {
 			for _, s := range p.next() {
 				all = append(all, s.String())
-				printed := s.String() + " # " + describe(s.do)
-				if again, err := parseStep(printed); err != nil || !reflect.DeepEqual(again, s) || describe(s.do) == "" {
-					t.Fatalf("%q is read as %+v, %v; want %+v, with a description", printed, again, err, s)
+				if describe(s.operation) == "" {
+					t.Fatalf("%q has no description", s)
+				}
+				printed := s.String() + " # " + describe(s.operation)
+				if again, err := parseStep(printed); err != nil || !reflect.DeepEqual(again, s) {
+					t.Fatalf("%q is read as %+v, %v; want %+v", printed, again, err, s)
 				}
 				if again, err := parseStep(s.String()); err != nil || !reflect.DeepEqual(again, s) {
 					t.Fatalf("%q is read as %+v, %v; want %+v", s, again, err, s)
@@ -36,15 +40,16 @@ func TestSeedDeterminesOperations(t *testing.T) {
 
 // A backup may have restored the record of a deleted name.
 func TestDeletedNamesAreNotReused(t *testing.T) {
-	p := newPlanner(3)
+	const seed, rounds = 3, 300
+	p := newPlanner(seed)
 	gone := map[string]bool{}
-	for range 300 {
+	for range rounds {
 		for _, s := range p.next() {
 			what := fmt.Sprint(s.args)
 			if len(s.args) > 1 {
-				what = fmt.Sprint(s.args[:2])
+				what = fmt.Sprint(s.args[:2]) // the zone and the name, without a value
 			}
-			switch s.do {
+			switch s.operation {
 			case "unrecord", "erase", "uningress", "unzone":
 				gone[what] = true
 			case "record", "write", "ingress", "zone":

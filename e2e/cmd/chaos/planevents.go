@@ -11,23 +11,27 @@ import (
 // Events affect objects, not servers: typing errors, moves, and a cluster that is restored from a backup. They have their own random
 // numbers, so the other operations of a seed do not depend on them.
 
-// withEvents adds events to a round. settled contains the DNSRecords that were published before it, as zone and name.
-func (p *planner) withEvents(steps []step, settled [][2]string) []step {
+// recordName identifies a DNSRecord.
+type recordName struct{ zone, name string }
+
+// withEvents adds events to a round. settled contains the DNSRecords that were published before it.
+func (p *planner) withEvents(steps []step, settled []recordName) []step {
 	e := &planner{rng: p.events}
-	named := map[string]bool{}
+	touched := map[string]bool{}
 	for _, s := range steps {
-		named[strings.Join(s.args[:min(2, len(s.args))], " ")] = true
+		zoneAndName := s.args[:min(2, len(s.args))] // some steps have fewer arguments
+		touched[strings.Join(zoneAndName, " ")] = true
 	}
 
 	sequences := [][]step{steps}
-	for range e.rng.IntN(3) {
+	for range e.between(0, 2) {
 		if len(settled) == 0 {
 			break
 		}
 		// Skip records that this round changes, because the change may or may not be published before the mistake.
-		r := settled[e.rng.IntN(len(settled))]
-		zone, name := r[0], r[1]
-		if !named[zone+" "+name] && !named[zone] {
+		r := pick(e.rng, settled)
+		zone, name := r.zone, r.name
+		if !touched[zone+" "+name] && !touched[zone] {
 			kinds := slices.Sorted(maps.Keys(mistakes(zone, name)))
 			kind := pick(e.rng, kinds)
 			sequences = append(sequences, []step{e.step(time.Second, "mistake", zone, name, kind)})
@@ -35,13 +39,13 @@ func (p *planner) withEvents(steps []step, settled [][2]string) []step {
 	}
 
 	z := pick(e.rng, p.zones)
-	if e.rng.IntN(2) == 0 && !named[z.name] {
+	if oneIn(e.rng, 2) && !touched[z.name] {
 		field := pick(e.rng, []string{"selector", "policy"})
 		sequences = append(sequences, []step{e.step(3*time.Second, "typo", z.name, field), e.step(time.Second, "untypo", z.name)})
 	}
 
 	steps = e.merge(sequences)
-	if e.rng.IntN(4) == 0 {
+	if oneIn(e.rng, 4) {
 		steps = slices.Insert(steps, 0, e.step(time.Second, "rebuild"))
 	}
 	return steps
@@ -86,16 +90,16 @@ func (p *planner) next() []step {
 	// The webhook's zones cannot move, because its servers are fixed. A move also cannot finish while the new primary refuses an RRset.
 	z := pick(p.events, p.zones)
 	canMove := !z.web && z.crowded == ""
-	if p.events.IntN(3) == 0 && canMove {
+	if oneIn(p.events, 3) && canMove {
 		var steps []step
 		steps, p.pending = p.move(z)
 		return steps
 	}
 
-	var settled [][2]string
+	var settled []recordName
 	for _, z := range p.zones {
 		for _, name := range z.records {
-			settled = append(settled, [2]string{z.name, name})
+			settled = append(settled, recordName{zone: z.name, name: name})
 		}
 	}
 	return p.withEvents(p.round(), settled)

@@ -28,14 +28,15 @@ type campaign struct {
 	losses    int
 }
 
-// round executes the steps and ends all faults. It returns a loss if the servers do not converge in time.
+// round executes the steps and ends all faults. It returns a loss if the servers do not converge in time, and err if the
+// round could not be run.
 func (c *campaign) round(ctx context.Context, steps []step) (loss error, err error) {
 	c.rounds++
 	fmt.Printf("round %d\n", c.rounds)
 	for _, s := range steps {
-		fmt.Printf("  %-52s # %s\n", s, describe(s.do))
-		c.counts[s.do]++
-		if s.do == "kill" || s.do == "restore" || s.do == "empty" {
+		fmt.Printf("  %-52s # %s\n", s, describe(s.operation))
+		c.counts[s.operation]++
+		if s.operation == "kill" || s.operation == "restore" || s.operation == "empty" {
 			c.kills++
 		}
 		if err := c.do(ctx, s); err != nil {
@@ -80,14 +81,15 @@ func (c *campaign) verify(ctx context.Context) error {
 		}
 	}
 
+	// Prepare the next round: note the outcome of uncertain updates, and make the primaries agree again.
 	for name, e := range c.model.zones {
-		for server := range e.on {
+		for server := range e.unmanagedOn {
 			if actual, err := transfer(c.servers[server].BIND, name); err == nil && !e.deleted {
 				e.learn(server, actual)
 			}
 		}
 		for key, value := range e.divergent() {
-			for server := range e.on {
+			for server := range e.unmanagedOn {
 				c.otherWriter.send(ctx, rrsetRef{server, name, key}, value)
 			}
 		}
@@ -98,7 +100,7 @@ func (c *campaign) verify(ctx context.Context) error {
 // acceptLoss adapts the model to the servers. Zones that are not served are ignored until they are correct again.
 func (c *campaign) acceptLoss() {
 	for name, e := range c.model.zones {
-		for server := range e.on {
+		for server := range e.unmanagedOn {
 			actual, err := transfer(c.servers[server].BIND, name)
 			if err == nil && !e.deleted {
 				e.acceptLoss(server, actual)
@@ -141,19 +143,21 @@ func (c *campaign) compareZone(ctx context.Context, zone string, e *expected) er
 	if err := c.checkStatuses(ctx, zone, e); err != nil && !e.deleted {
 		wrong = append(wrong, fmt.Errorf("%s: %w", zone, err))
 	}
-	for _, server := range e.former {
+	for _, server := range e.formerServers {
 		if _, err := serialOf(ctx, c.servers[server].Addr, zone); err == nil {
 			wrong = append(wrong, fmt.Errorf("%s has moved to other servers, but %s still serves it", zone, server))
 		}
 	}
 
-	primaries := slices.Sorted(maps.Keys(e.on))
+	primaries := slices.Sorted(maps.Keys(e.unmanagedOn))
 	for _, server := range primaries {
 		if err := compare(ctx, c.servers[server].BIND, zone, e, server); err != nil {
 			wrong = append(wrong, fmt.Errorf("%s on %s: %w", zone, server, err))
 		}
 	}
-	if len(primaries) == 1 || len(wrong) > 0 || slices.Contains(c.without, "secondary") {
+	hasSecondary := len(primaries) != 1 // only the pair has one
+	skipSecondary := !hasSecondary || slices.Contains(c.without, "secondary")
+	if skipSecondary || len(wrong) > 0 {
 		return errors.Join(wrong...)
 	}
 

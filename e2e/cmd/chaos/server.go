@@ -48,7 +48,7 @@ func newServer(ctx context.Context, st *stack.Stack, name string, version stack.
 	var large strings.Builder
 	large.WriteString("$TTL 60\n@ SOA ns hostmaster 1 3600 600 604800 60\n@ NS ns\nns A 127.0.0.1\n")
 	for i := range staticZoneNames {
-		fmt.Fprintf(&large, "h%d A 10.0.%d.%d\n", i, i>>8&255, i&255)
+		fmt.Fprintf(&large, "h%d A 10.0.%d.%d\n", i, byte(i>>8), byte(i))
 	}
 	if err := os.WriteFile(filepath.Join(dir, "elsewhere.db"), []byte(large.String()), 0o600); err != nil {
 		return nil, err
@@ -152,6 +152,7 @@ func (s *server) fill() error {
 		return err
 	}
 	defer f.Close()
+	// Halve the block whenever it does not fit, until not even one byte does.
 	block := make([]byte, 1<<20)
 	for len(block) > 0 {
 		if _, err := f.Write(block); errors.Is(err, syscall.ENOSPC) {
@@ -175,7 +176,8 @@ func (s *server) startSlowly(ctx context.Context) error {
 	}
 	part := s.Part
 	go func() {
-		for range 60 {
+		const interruptions = 60
+		for range interruptions {
 			s.freezing.Lock()
 			_ = part.Signal(syscall.SIGSTOP)
 			time.Sleep(30 * time.Millisecond)

@@ -13,10 +13,13 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
+// allowedClockSkew is the tolerance of TSIG signatures, in seconds.
+const allowedClockSkew = 300
+
 // transfer reads a whole zone from a server.
 func transfer(b *stack.BIND, zone string) (content, error) {
 	m := new(dns.Msg).SetAxfr(dns.Fqdn(zone))
-	m.SetTsig(dns.Fqdn(b.Key.Name), dns.Fqdn(b.Key.Algorithm), 300, time.Now().Unix())
+	m.SetTsig(dns.Fqdn(b.Key.Name), dns.Fqdn(b.Key.Algorithm), allowedClockSkew, time.Now().Unix())
 	t := dns.Transfer{
 		DialTimeout: 2 * time.Second, ReadTimeout: 10 * time.Second,
 		TsigSecret: map[string]string{dns.Fqdn(b.Key.Name): b.Key.Secret},
@@ -34,7 +37,7 @@ func transfer(b *stack.BIND, zone string) (content, error) {
 			h := rr.Header()
 			key := h.Name + " " + dns.TypeToString[h.Rrtype]
 			ttl[key] = h.Ttl
-			values[key] = append(values[key], text(rr))
+			values[key] = append(values[key], recordValue(rr))
 		}
 	}
 	if err != nil {
@@ -49,7 +52,8 @@ func transfer(b *stack.BIND, zone string) (content, error) {
 	return all, nil
 }
 
-func text(rr dns.RR) string {
+// recordValue returns a record's data as text. It omits the serial of an SOA record.
+func recordValue(rr dns.RR) string {
 	if soa, ok := rr.(*dns.SOA); ok {
 		return fmt.Sprintf("%s %s %d %d %d %d", soa.Ns, soa.Mbox, soa.Refresh, soa.Retry, soa.Expire, soa.Minttl)
 	}
