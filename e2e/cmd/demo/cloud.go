@@ -62,7 +62,7 @@ func (c cloud) fill(ctx context.Context, resource schema.GroupVersionResource, s
 }
 
 func ingressStatus(o *unstructured.Unstructured) map[string]any {
-	if has(o, "status", "loadBalancer", "ingress") {
+	if hasItems(o, "status", "loadBalancer", "ingress") {
 		return nil
 	}
 	address := ingressAddress
@@ -74,7 +74,7 @@ func ingressStatus(o *unstructured.Unstructured) map[string]any {
 
 func serviceStatus(o *unstructured.Unstructured) map[string]any {
 	kind, _, _ := unstructured.NestedString(o.Object, "spec", "type")
-	if kind != "LoadBalancer" || has(o, "status", "loadBalancer", "ingress") {
+	if kind != "LoadBalancer" || hasItems(o, "status", "loadBalancer", "ingress") {
 		return nil
 	}
 	return map[string]any{"loadBalancer": map[string]any{"ingress": []any{
@@ -83,7 +83,7 @@ func serviceStatus(o *unstructured.Unstructured) map[string]any {
 }
 
 func gatewayStatus(o *unstructured.Unstructured) map[string]any {
-	if has(o, "status", "addresses") {
+	if hasItems(o, "status", "addresses") {
 		return nil
 	}
 	address := gatewayAddress
@@ -94,7 +94,7 @@ func gatewayStatus(o *unstructured.Unstructured) map[string]any {
 }
 
 func routeStatus(o *unstructured.Unstructured) map[string]any {
-	if has(o, "status", "parents") {
+	if hasItems(o, "status", "parents") {
 		return nil
 	}
 	refs, _, _ := unstructured.NestedSlice(o.Object, "spec", "parentRefs")
@@ -115,7 +115,7 @@ func routeStatus(o *unstructured.Unstructured) map[string]any {
 	return map[string]any{"parents": parents}
 }
 
-func has(o *unstructured.Unstructured, path ...string) bool {
+func hasItems(o *unstructured.Unstructured, path ...string) bool {
 	list, found, _ := unstructured.NestedSlice(o.Object, path...)
 	return found && len(list) > 0
 }

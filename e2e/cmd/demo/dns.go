@@ -21,26 +21,26 @@ func (d dnsService) port() string {
 
 const zone = "example.org"
 
-func (l *spoke) startPublic(ctx context.Context) error {
-	n, err := l.Named(ctx, stack.NamedConfig{Zones: []string{zone}})
+func (s *spoke) startPublic(ctx context.Context) error {
+	n, err := s.Named(ctx, stack.NamedConfig{Zones: []string{zone}})
 	if err != nil {
 		return err
 	}
-	l.public = dnsService{n.Addr, stack.RFC2136Backend(n.Key, n.Addr)}
-	l.processes = append(l.processes, n.Part)
+	s.public = dnsService{n.Addr, stack.RFC2136Backend(n.Key, n.Addr)}
+	s.processes = append(s.processes, n.Part)
 	return nil
 }
 
-func (l *spoke) startInternal(ctx context.Context) error {
-	e, err := l.Etcd(ctx, stack.EtcdConfig{})
+func (s *spoke) startInternal(ctx context.Context) error {
+	e, err := s.Etcd(ctx, stack.EtcdConfig{})
 	if err != nil {
 		return err
 	}
-	c, err := l.CoreDNS(ctx, stack.CoreDNSConfig{Tool: "coredns-small", Zones: []string{zone}, Etcd: e})
+	c, err := s.CoreDNS(ctx, stack.CoreDNSConfig{Tool: "coredns-small", Zones: []string{zone}, Etcd: e})
 	if err != nil {
 		return err
 	}
-	l.internal = dnsService{c.Addr, stack.EtcdBackend(e)}
-	l.processes = append(l.processes, e.Part, c.Part)
+	s.internal = dnsService{c.Addr, stack.EtcdBackend(e)}
+	s.processes = append(s.processes, e.Part, c.Part)
 	return nil
 }

@@ -115,6 +115,9 @@ func (r decision) summary(view, cluster string) string {
 	}
 }
 
+// answersPerRow is the number of answers in a row of each scene's table.
+const answersPerRow = 2
+
 // show prints the table, with the rules' decisions if there are any, and reports whether every answer is correct.
 func show(out *screen, rows []row) bool {
 	const rulesColumn = 3
@@ -127,8 +130,8 @@ func show(out *screen, rows []row) bool {
 	for _, r := range rows {
 		line := []cell{
 			{text: r.host}, {text: r.object}, {text: r.cluster, paint: out.dim},
-			answerCell(out, r.public, r.expectation.public, &correct),
-			answerCell(out, r.internal, r.expectation.internal, &correct),
+			answerCell(out, r.gotPublic, r.public, &correct),
+			answerCell(out, r.gotInternal, r.internal, &correct),
 		}
 		if r.decision != nil {
 			summary := r.decision.summary("public", r.cluster) + " | " + r.decision.summary("internal", r.cluster)
@@ -137,7 +140,7 @@ func show(out *screen, rows []row) bool {
 		cells = append(cells, line)
 	}
 	out.table(headings, cells)
-	return out.verdict(correct == 2*len(rows),
+	return out.verdict(correct == answersPerRow*len(rows),
 		"All answers are correct: public clients get the hub's address, internal clients the cluster's own, and no private address is public.")
 }
 

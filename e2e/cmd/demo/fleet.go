@@ -131,7 +131,8 @@ func (f *fleet) play(ctx context.Context, out *screen) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	return f.show(out, before, after, slices.Equal(originalFiles, finalFiles)), f.Apply(ctx)
+	correct := f.show(out, before, after, slices.Equal(originalFiles, finalFiles))
+	return correct, f.Apply(ctx) // again, for the user's own experiments
 }
 
 // scaled returns a step that scales west's pods for the shared name, and waits for the wanted answer in east.
@@ -141,7 +142,8 @@ func (f *fleet) scaled(pods int, want ...string) func(context.Context) error {
 			return err
 		}
 		return stack.Eventually(ctx, time.Minute, func(ctx context.Context) error {
-			for range 10 { // each replica has its own cache
+			const queries = 10 // to reach all replicas, each of which has its own cache
+			for range queries {
 				got, err := f.Resolve(ctx, landscape.East, sharedName)
 				slices.Sort(got)
 				if err == nil && !slices.Equal(got, want) {
@@ -176,13 +178,14 @@ func (f *fleet) corefiles(ctx context.Context) ([]string, error) {
 }
 
 // show prints the answers and reports whether all are correct.
-func (f *fleet) show(out *screen, before, after map[clusterQuery]string, same bool) bool {
+func (f *fleet) show(out *screen, before, after map[clusterQuery]string, corefilesRestored bool) bool {
 	var cells [][]cell
 	correct := 0
 	for _, q := range f.queries() {
 		wantBefore, want := "", f.names()[q.host]
 		if q.host == landscape.ClusterName {
-			wantBefore, want = "10.96.0.1", "10.96.0.1"
+			const apiServiceIP = "10.96.0.1"
+			wantBefore, want = apiServiceIP, apiServiceIP
 		}
 		cells = append(cells, []cell{
 			{text: q.host}, {text: q.cluster},
@@ -192,8 +195,8 @@ func (f *fleet) show(out *screen, before, after map[clusterQuery]string, same bo
 	}
 	out.table([]string{"HOST", "QUERIED IN", "BEFORE", "WITH THE DNSFORWARDING"}, cells)
 
-	allCorrect := correct == 2*len(cells)
-	if allCorrect && !same {
+	allCorrect := correct == answersPerRow*len(cells)
+	if allCorrect && !corefilesRestored {
 		out.printf("\n  %s\n\n", out.red("After the removal, a Corefile differs from the original."))
 		return false
 	}

@@ -19,23 +19,23 @@ func main() {
 	wan := flag.Bool("wan", os.Getenv("WAN") != "", "show a site whose address changes")
 	fleet := flag.Bool("fleet", os.Getenv("FLEET") != "", "show two clusters that resolve each other's names")
 	zones := flag.Bool("zones", os.Getenv("ZONES") != "", "show zones and records as objects on two servers, one of which is emptied")
-	inside := flag.Bool("cluster", os.Getenv("CLUSTER") != "", "show the default scene with running pods, installed by helm")
+	cluster := flag.Bool("cluster", os.Getenv("CLUSTER") != "", "show the default scene with running pods, installed by helm")
 	flag.Parse()
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
-	begin := hubAndSpoke
+	newScene := hubAndSpoke
 	switch {
 	case *wan:
-		begin = changingSite
+		newScene = changingSite
 	case *fleet:
-		begin = twoClusters
+		newScene = twoClusters
 	case *zones:
-		begin = zonesAsObjects
-	case *inside:
-		begin = inCluster
+		newScene = zonesAsObjects
+	case *cluster:
+		newScene = inCluster
 	}
 
-	err := run(ctx, newScreen(os.Stdout), *once, begin)
+	err := run(ctx, newScreen(os.Stdout), *once, newScene)
 	interrupted := ctx.Err() != nil
 	stop()
 	switch {
@@ -67,24 +67,24 @@ type scene interface {
 	Close()
 }
 
-func run(ctx context.Context, out *screen, once bool, begin func(dir string) (title string, s scene)) (err error) {
+func run(ctx context.Context, out *screen, once bool, newScene func(dir string) (title string, s scene)) (err error) {
 	dir, err := os.MkdirTemp("", "spokedns-demo-")
 	if err != nil {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
-	title, l := begin(dir)
+	title, s := newScene(dir)
 	out.printf("\n  %s  %s\n\n", out.bold("spokedns"), title)
 
 	// The simulated cloud always stops before the processes do.
 	ctx, cancel := context.WithCancel(ctx)
-	defer l.Close()
+	defer s.Close()
 	defer cancel()
 
-	if err := l.start(ctx, out); err != nil {
+	if err := s.start(ctx, out); err != nil {
 		return err
 	}
-	correct, err := l.play(ctx, out)
+	correct, err := s.play(ctx, out)
 	if err != nil {
 		return err
 	}
@@ -95,14 +95,14 @@ func run(ctx context.Context, out *screen, once bool, begin func(dir string) (ti
 		return nil
 	}
 
-	l.printNextSteps(out)
+	s.printNextSteps(out)
 	select {
 	case <-ctx.Done():
-	case err = <-l.exited():
+	case err = <-s.exited():
 	}
 	out.printf("\n  Stopping everything …")
 	cancel()
-	l.Close()
+	s.Close()
 	out.printf(" nothing is left running.\n")
 	return err
 }

@@ -24,6 +24,7 @@ func newScreen(out *os.File) *screen {
 
 func (s *screen) printf(format string, args ...any) { fmt.Fprintf(s, format, args...) }
 
+// paint gives the text the style of an ANSI code, if colours are on.
 func (s *screen) paint(code, text string) string {
 	if !s.colour {
 		return text
@@ -64,7 +65,8 @@ func (s *screen) step(what string, do func() error) error {
 		mark = s.red("✗")
 	}
 	if s.terminal {
-		s.printf("\r\x1b[K")
+		const eraseLine = "\r\x1b[K"
+		s.printf(eraseLine)
 	}
 	s.printf("  %s %-66s %s\n", mark, what, s.dim(fmt.Sprintf("%5.1f s", time.Since(began).Seconds())))
 	return err

@@ -34,71 +34,71 @@ func newSpoke(dir string) *spoke {
 	return &spoke{Stack: stack.New(dir), exits: make(chan error, 1)}
 }
 
-func (l *spoke) exited() <-chan error { return l.exits }
+func (s *spoke) exited() <-chan error { return s.exits }
 
 // start brings everything up, one visible step after the other.
-func (l *spoke) start(ctx context.Context, out *screen) error {
+func (s *spoke) start(ctx context.Context, out *screen) error {
 	err := out.steps(ctx, []step{
-		{"build the webhook from this checkout", l.build},
-		{"kube-apiserver with RBAC: the spoke's cluster", l.startCluster},
-		{"BIND: the public DNS of example.org", l.startPublic},
-		{"etcd and CoreDNS: the internal DNS of example.org", l.startInternal},
-		{"spokedns webhook: two views, its own read-only identity", l.startWebhook},
-		{"external-dns v0.24", l.externalDNS(stack.ExternalDNSConfig{Sources: []string{"ingress", "service", "gateway-httproute"}})},
+		{"build the webhook from this checkout", s.build},
+		{"kube-apiserver with RBAC: the spoke's cluster", s.startCluster},
+		{"BIND: the public DNS of example.org", s.startPublic},
+		{"etcd and CoreDNS: the internal DNS of example.org", s.startInternal},
+		{"spokedns webhook: two views, its own read-only identity", s.startWebhook},
+		{"external-dns v0.24", s.externalDNS(stack.ExternalDNSConfig{Sources: []string{"ingress", "service", "gateway-httproute"}})},
 	})
 	if err != nil {
 		return err
 	}
-	go cloud{l.api.Dynamic}.run(ctx)
-	l.watch(ctx)
+	go cloud{s.api.Dynamic}.run(ctx)
+	s.watch(ctx)
 	return nil
 }
 
-func (l *spoke) build(ctx context.Context) (err error) {
-	l.program, err = stack.Program(ctx, "webhook")
+func (s *spoke) build(ctx context.Context) (err error) {
+	s.program, err = stack.Program(ctx, "webhook")
 	return err
 }
 
-func (l *spoke) startCluster(ctx context.Context) error {
+func (s *spoke) startCluster(ctx context.Context) error {
 	gatewayAPI, err := stack.GatewayAPICRDs("standard")
 	if err != nil {
 		return err
 	}
-	l.api, err = l.APIServer(ctx, stack.APIServerConfig{CRDs: []string{gatewayAPI}})
+	s.api, err = s.APIServer(ctx, stack.APIServerConfig{CRDs: []string{gatewayAPI}})
 	return err
 }
 
-func (l *spoke) startWebhook(ctx context.Context) (err error) {
-	config, err := rules(l.public.backend, l.internal.backend)
+func (s *spoke) startWebhook(ctx context.Context) (err error) {
+	config, err := rules(s.public.backend, s.internal.backend)
 	if err != nil {
 		return err
 	}
-	l.webhook, err = l.Webhook(ctx, stack.WebhookConfig{Cluster: l.api, Patient: true, ConfigYAML: config})
+	s.webhook, err = s.Webhook(ctx, stack.WebhookConfig{Cluster: s.api, Patient: true, ConfigYAML: config})
 	return err
 }
 
 // externalDNS returns a step that starts external-dns for the spoke's cluster and webhook.
-func (l *spoke) externalDNS(c stack.ExternalDNSConfig) func(context.Context) error {
+func (s *spoke) externalDNS(c stack.ExternalDNSConfig) func(context.Context) error {
 	return func(ctx context.Context) (err error) {
 		c.Version = "small"
 		c.Owner = "demo"
-		c.Cluster = l.api
-		c.WebhookURL = l.webhook.Labelled
-		l.dns, err = l.ExternalDNS(ctx, c)
+		c.Cluster = s.api
+		c.WebhookURL = s.webhook.Labelled
+		s.dns, err = s.ExternalDNS(ctx, c)
 		return err
 	}
 }
 
 // watch reports the first process that exits while the demo runs.
-func (l *spoke) watch(ctx context.Context, controllers ...*stack.Part) {
-	for _, p := range slices.Concat(l.processes, controllers, []*stack.Part{l.api.Part, l.webhook.Part, l.dns.Part}) {
+func (s *spoke) watch(ctx context.Context, controllers ...*stack.Part) {
+	for _, p := range slices.Concat(s.processes, controllers, []*stack.Part{s.api.Part, s.webhook.Part, s.dns.Part}) {
 		go func() {
 			select {
 			case <-ctx.Done():
 			case <-p.Done():
 				select {
-				case l.exits <- fmt.Errorf("%s exited:\n%s", p.Name, p.LogTail(10)):
-				default:
+				case s.exits <- fmt.Errorf("%s exited:\n%s", p.Name, p.LogTail(10)):
+				default: // another exit has been reported already
 				}
 			}
 		}()
@@ -106,13 +106,13 @@ func (l *spoke) watch(ctx context.Context, controllers ...*stack.Part) {
 }
 
 // play deploys the samples, and shows the answers and the rules' decisions.
-func (l *spoke) play(ctx context.Context, out *screen) (bool, error) {
-	apply := func(manifests string) error { return l.api.ApplyYAML(ctx, manifests) }
-	rows, err := deploySamples(ctx, out, l.public.addr, l.internal.addr, 30*time.Second, apply)
+func (s *spoke) play(ctx context.Context, out *screen) (bool, error) {
+	apply := func(manifests string) error { return s.api.ApplyYAML(ctx, manifests) }
+	rows, err := deploySamples(ctx, out, s.public.addr, s.internal.addr, 30*time.Second, apply)
 	if err != nil {
-		return false, fmt.Errorf("%w\n%s\n%s", err, l.webhook.LogTail(10), l.dns.LogTail(10))
+		return false, fmt.Errorf("%w\n%s\n%s", err, s.webhook.LogTail(10), s.dns.LogTail(10))
 	}
-	if err := addDecisions(ctx, l.webhook.API, rows); err != nil {
+	if err := addDecisions(ctx, s.webhook.API, rows); err != nil {
 		return false, fmt.Errorf("fetch the decisions of the rules: %w", err)
 	}
 	return show(out, rows), nil
@@ -121,9 +121,9 @@ func (l *spoke) play(ctx context.Context, out *screen) (bool, error) {
 // row is an expectation with the actual answers.
 type row struct {
 	expectation
-	decision         decision
-	public, internal []string
-	correct          bool
+	decision               decision
+	gotPublic, gotInternal []string
+	correct                bool
 }
 
 // deploySamples deploys the samples and waits for the answers of both servers.
@@ -169,23 +169,23 @@ func queryBoth(ctx context.Context, publicDNS, internalDNS string) ([]row, error
 			return nil, err
 		}
 		correct := slices.Equal(public, strings.Fields(e.public)) && slices.Equal(internal, strings.Fields(e.internal))
-		rows = append(rows, row{expectation: e, public: public, internal: internal, correct: correct})
+		rows = append(rows, row{expectation: e, gotPublic: public, gotInternal: internal, correct: correct})
 	}
 	return rows, nil
 }
 
 // printNextSteps prints commands to try.
-func (l *spoke) printNextSteps(out *screen) {
-	kubeconfig, _ := filepath.Abs(l.api.Kubeconfig)
+func (s *spoke) printNextSteps(out *screen) {
+	kubeconfig, _ := filepath.Abs(s.api.Kubeconfig)
 	out.printf("  Everything runs until Ctrl-C. Publish a name of your own, and query the public DNS server for it:\n\n")
 	create := fmt.Sprintf("kubectl --kubeconfig=%s create ingress hello --class=public --rule='hello.example.org/*=hello:80'", kubeconfig)
 	out.printf("    %s\n", out.bold(create))
-	out.printf("    %s\n\n", out.bold(fmt.Sprintf("dig @127.0.0.1 -p %s +short hello.example.org", l.public.port())))
-	out.printf("  See the reasons for an answer, or all names on %s\n\n", out.bold(l.webhook.Status+"/"))
-	out.printf("    %s\n\n", out.bold(fmt.Sprintf("%s explain hello.example.org --url=%s", l.program, l.webhook.Status)))
-	out.printf("  Change a rule in %s, and first preview the result:\n\n", l.webhook.ConfigFile)
-	out.printf("    %s\n\n", out.bold(fmt.Sprintf("%s plan --config=%s --kubeconfig=%s", l.program, l.webhook.ConfigFile, kubeconfig)))
+	out.printf("    %s\n\n", out.bold(fmt.Sprintf("dig @127.0.0.1 -p %s +short hello.example.org", s.public.port())))
+	out.printf("  See the reasons for an answer, or all names on %s\n\n", out.bold(s.webhook.Status+"/"))
+	out.printf("    %s\n\n", out.bold(fmt.Sprintf("%s explain hello.example.org --url=%s", s.program, s.webhook.Status)))
+	out.printf("  Change a rule in %s, and first preview the result:\n\n", s.webhook.ConfigFile)
+	out.printf("    %s\n\n", out.bold(fmt.Sprintf("%s plan --config=%s --kubeconfig=%s", s.program, s.webhook.ConfigFile, kubeconfig)))
 	details := fmt.Sprintf("Internal DNS: port %s. Metrics of the webhook: %s/metrics. Logs and settings: %s",
-		l.internal.port(), l.webhook.Status, l.Dir)
+		s.internal.port(), s.webhook.Status, s.Dir)
 	out.printf("  %s\n", out.dim(details))
 }

@@ -130,7 +130,7 @@ func (w *wanSite) startController(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	_, err = w.quorum(ctx, firstWAN)
+	_, err = w.awaitQuorum(ctx, firstWAN)
 	return err
 }
 
@@ -152,26 +152,26 @@ func (w *wanSite) deploy(ctx context.Context) error {
 
 // wanQuery is a host to query at one server, with its expected answer.
 type wanQuery struct {
-	host   string
-	where  string
-	server *dnsService
-	site   bool   // the answer is the site's address
-	fixed  string // otherwise the answer is this; empty for none
+	host       string
+	serverName string
+	server     *dnsService
+	site       bool   // the answer is the site's address
+	fixed      string // the answer if site is false; empty for none
 }
 
 func (w *wanSite) queries() []wanQuery {
 	return []wanQuery{
-		{host: "shop.example.org", where: "BIND", server: &w.public, site: true},
-		{host: "shop.example.org", where: "CoreDNS", server: &w.internal, site: true},
-		{host: "example.org", where: "BIND", server: &w.public, site: true},
-		{host: "example.org", where: "CoreDNS", server: &w.internal, site: true},
-		{host: "admin.example.org", where: "BIND", server: &w.public, fixed: ""},
-		{host: "admin.example.org", where: "CoreDNS", server: &w.internal, fixed: internalAddress},
+		{host: "shop.example.org", serverName: "BIND", server: &w.public, site: true},
+		{host: "shop.example.org", serverName: "CoreDNS", server: &w.internal, site: true},
+		{host: "example.org", serverName: "BIND", server: &w.public, site: true},
+		{host: "example.org", serverName: "CoreDNS", server: &w.internal, site: true},
+		{host: "admin.example.org", serverName: "BIND", server: &w.public, fixed: ""},
+		{host: "admin.example.org", serverName: "CoreDNS", server: &w.internal, fixed: internalAddress},
 	}
 }
 
-// correct returns the expected answer while the site has the address.
-func (q wanQuery) correct(addr string) string {
+// want returns the expected answer while the site has the address.
+func (q wanQuery) want(addr string) string {
 	if q.site {
 		return addr
 	}
@@ -213,10 +213,10 @@ func (w *wanSite) play(ctx context.Context, out *screen) (bool, error) {
 
 // change is what was observed while the site's address changed.
 type change struct {
-	before, now map[wanQuery]string
-	found       time.Duration              // from the change to the quorum
-	after       map[wanQuery]time.Duration // from the quorum to the right answer
-	syncs       float64                    // synchronizations of external-dns meanwhile
+	before, now  map[wanQuery]string
+	untilQuorum  time.Duration              // from the change to the quorum
+	untilCorrect map[wanQuery]time.Duration // from the quorum to the right answer
+	syncs        float64                    // synchronizations of external-dns meanwhile
 }
 
 // changeAddress changes the site's address, and measures when each answer has it.
@@ -234,7 +234,7 @@ func (w *wanSite) changeAddress(ctx context.Context, queries []wanQuery, c *chan
 			if _, done := correctSince[q]; done {
 				continue
 			}
-			if got, err := q.query(ctx); err == nil && got == q.correct(secondWAN) {
+			if got, err := q.query(ctx); err == nil && got == q.want(secondWAN) {
 				correctSince[q] = time.Now()
 			}
 		}
@@ -244,7 +244,7 @@ func (w *wanSite) changeAddress(ctx context.Context, queries []wanQuery, c *chan
 		return nil
 	})
 
-	at, err := w.quorum(ctx, secondWAN)
+	at, err := w.awaitQuorum(ctx, secondWAN)
 	if err != nil {
 		return err
 	}
@@ -252,11 +252,11 @@ func (w *wanSite) changeAddress(ctx context.Context, queries []wanQuery, c *chan
 	if err != nil {
 		return err
 	}
-	c.found = at.Sub(began)
-	c.after = map[wanQuery]time.Duration{}
+	c.untilQuorum = at.Sub(began)
+	c.untilCorrect = map[wanQuery]time.Duration{}
 	c.syncs = syncsAfter.Begun - syncsBefore.Begun
 	for q, t := range correctSince {
-		c.after[q] = t.Sub(at)
+		c.untilCorrect[q] = t.Sub(at)
 	}
 	return waitErr
 }
@@ -269,8 +269,8 @@ func awaitFirstAddress(ctx context.Context, queries []wanQuery) error {
 			return err
 		}
 		for _, q := range queries {
-			if got[q] != q.correct(firstWAN) {
-				return fmt.Errorf("%s at %s is %q, want %q", q.host, q.where, got[q], q.correct(firstWAN))
+			if got[q] != q.want(firstWAN) {
+				return fmt.Errorf("%s at %s is %q, want %q", q.host, q.serverName, got[q], q.want(firstWAN))
 			}
 		}
 		return nil
@@ -292,8 +292,9 @@ func answersOf(ctx context.Context, queries []wanQuery) (map[wanQuery]string, er
 // lie makes two address providers return a false address until every provider has been queried again.
 func (w *wanSite) lie(ctx context.Context, queries []wanQuery) error {
 	before := w.internet.Asked()
-	w.internet.Lie(netip.MustParseAddr(falseWAN), 1, 3)
-	defer w.internet.Heal(1, 3)
+	liars := []int{1, 3} // indexes of providers
+	w.internet.Lie(netip.MustParseAddr(falseWAN), liars...)
+	defer w.internet.Heal(liars...)
 	err := stack.Eventually(ctx, 3*time.Minute, func(context.Context) error {
 		current := w.internet.Asked()
 		for k := range current {
@@ -309,8 +310,8 @@ func (w *wanSite) lie(ctx context.Context, queries []wanQuery) error {
 	return awaitFirstAddress(ctx, queries)
 }
 
-// quorum waits until the ConfigMap has the address, and returns the time of the change.
-func (w *wanSite) quorum(ctx context.Context, addr string) (at time.Time, err error) {
+// awaitQuorum waits until the ConfigMap has the address, and returns the time of the change.
+func (w *wanSite) awaitQuorum(ctx context.Context, addr string) (at time.Time, err error) {
 	err = stack.Eventually(ctx, 2*time.Minute, func(ctx context.Context) error {
 		cm, err := w.api.Clientset.CoreV1().ConfigMaps(wanNamespace).Get(ctx, wanip.DefaultName, metav1.GetOptions{})
 		if err != nil {
@@ -338,20 +339,20 @@ func (c *change) show(out *screen, queries []wanQuery) bool {
 	for _, q := range queries {
 		when := "as before"
 		if q.site {
-			when = fmt.Sprintf("%.2f s", c.after[q].Seconds())
-			slowest = max(slowest, c.after[q])
+			when = fmt.Sprintf("%.2f s", c.untilCorrect[q].Seconds())
+			slowest = max(slowest, c.untilCorrect[q])
 		}
 		cells = append(cells, []cell{
-			{text: q.host}, {text: q.where},
-			answerCell(out, strings.Fields(c.before[q]), q.correct(firstWAN), &correct),
-			answerCell(out, strings.Fields(c.now[q]), q.correct(secondWAN), &correct),
+			{text: q.host}, {text: q.serverName},
+			answerCell(out, strings.Fields(c.before[q]), q.want(firstWAN), &correct),
+			answerCell(out, strings.Fields(c.now[q]), q.want(secondWAN), &correct),
 			{text: when, paint: out.dim},
 		})
 	}
 	out.table([]string{"HOST", "SERVER", "BEFORE", "NOW", "AFTER THE QUORUM"}, cells)
 
-	summary := fmt.Sprintf("All answers are correct: a quorum after %.0f s, in DNS %.2f s later.", c.found.Seconds(), slowest.Seconds())
-	if !out.verdict(correct == 2*len(queries), summary) {
+	summary := fmt.Sprintf("All answers are correct: a quorum after %.0f s, in DNS %.2f s later.", c.untilQuorum.Seconds(), slowest.Seconds())
+	if !out.verdict(correct == answersPerRow*len(queries), summary) {
 		return false
 	}
 	intervals := fmt.Sprintf("One provider is queried every 5 s here, every 30 s by default. "+

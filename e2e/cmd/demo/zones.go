@@ -102,7 +102,7 @@ externalDNS: {txtOwnerID: demo, txtPrefix: "_owner-%%{record_type}.", txtWildcar
 }
 
 // desiredRecord is a record and the object that specifies it.
-type desiredRecord struct{ name, typ, want, by string }
+type desiredRecord struct{ name, typ, want, requestedBy string }
 
 func (z *zonesScene) desiredRecords() []desiredRecord {
 	return []desiredRecord{
@@ -137,19 +137,19 @@ func (z *zonesScene) play(ctx context.Context, out *screen) (bool, error) {
 
 	var cells [][]cell
 	correct := 0
-	for _, w := range z.desiredRecords() {
-		row := []cell{{text: w.name}, {text: w.typ}, {text: w.by, paint: out.dim}}
+	for _, record := range z.desiredRecords() {
+		row := []cell{{text: record.name}, {text: record.typ}, {text: record.requestedBy, paint: out.dim}}
 		for _, b := range z.binds {
 			var got []string
 			// A restored zone is first served from a copy, and then as a primary zone. In between there is no answer.
 			err := stack.Eventually(ctx, recoveryTimeout, func(ctx context.Context) (err error) {
-				got, err = b.Query(ctx, w.name, w.typ)
+				got, err = b.Query(ctx, record.name, record.typ)
 				return err
 			})
 			if err != nil {
 				return false, err
 			}
-			row = append(row, answerCell(out, []string{strings.Join(got, ", ")}, w.want, &correct))
+			row = append(row, answerCell(out, []string{strings.Join(got, ", ")}, record.want, &correct))
 		}
 		cells = append(cells, row)
 	}
@@ -157,14 +157,14 @@ func (z *zonesScene) play(ctx context.Context, out *screen) (bool, error) {
 	out.table([]string{"NAME", "TYPE", "REQUESTED BY", "FIRST SERVER", "SECOND SERVER, EMPTIED AND RESTORED"}, cells)
 	summary := fmt.Sprintf("All answers are correct. The emptied server had all records again %.1f s after its restart.",
 		recoveryTime.Seconds())
-	return out.verdict(correct == 2*len(cells), summary), nil
+	return out.verdict(correct == answersPerRow*len(cells), summary), nil
 }
 
 // await waits until both servers answer with all desired records.
 func (z *zonesScene) await(ctx context.Context) error {
 	for _, b := range z.binds {
-		for _, w := range z.desiredRecords() {
-			if err := stack.EventuallyAnswers(ctx, b.Addr, w.name, w.typ, w.want); err != nil {
+		for _, record := range z.desiredRecords() {
+			if err := stack.EventuallyAnswers(ctx, b.Addr, record.name, record.typ, record.want); err != nil {
 				return err
 			}
 		}
