@@ -62,6 +62,17 @@ type screen struct {
 
 func (s screen) String() string { return fmt.Sprintf("%d px, dark %t", s.width, s.dark) }
 
+const (
+	maxPhoneWidth = 400 // px
+
+	// A page with less height or fewer colours counts as blank.
+	minHeight  = 200 // px
+	minColours = 50
+)
+
+// desktop returns the screen for tests that need only one.
+func desktop() screen { return screen{width: 1200} }
+
 // screens returns the screens that the pages must support.
 func screens() []screen {
 	return []screen{
@@ -105,7 +116,7 @@ func (b browser) open(t *testing.T, url string, s screen) *tab {
 		step(audits.Enable, cdp.Empty{}),
 		step(log.Enable, cdp.Empty{}),
 		step(emulation.SetDeviceMetricsOverride, emulation.SetDeviceMetricsOverrideParams{
-			Width: s.width, Height: 900, DeviceScaleFactor: 1, Mobile: s.width <= 400}),
+			Width: s.width, Height: 900, DeviceScaleFactor: 1, Mobile: s.width <= maxPhoneWidth}),
 		step(emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{
 			Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}}),
 		chromedp.Navigate(url),
@@ -156,7 +167,8 @@ func (p *tab) recorded() (problems, requested []string) {
 func get[T any](p *tab, expression string) (out T) {
 	p.t.Helper()
 	var err error
-	for range 3 {
+	const attempts = 3
+	for range attempts {
 		if out, err = chromedp.Run(p.ctx, chromedp.Evaluate[T](expression)); err == nil {
 			return out
 		}
@@ -171,7 +183,7 @@ func (p *tab) text() string { return get[string](p, "document.body.innerText") }
 // picture is a screenshot of all of the page.
 func (p *tab) picture() image.Image {
 	p.t.Helper()
-	shot, err := chromedp.Run(p.ctx, chromedp.FullScreenshot(100)) // PNG, not JPEG
+	shot, err := chromedp.Run(p.ctx, chromedp.FullScreenshot(100)) // quality 100 selects PNG instead of JPEG
 	if err != nil {
 		p.t.Fatal(err)
 	}
@@ -235,19 +247,24 @@ func (p *tab) checkLayout(s screen) {
 	const height = "document.documentElement.scrollHeight"
 	want := get[int](p, height)
 	shot := p.picture()
-	for now := get[int](p, height); now != want; now = get[int](p, height) { // the page has refreshed meanwhile
+	for {
+		now := get[int](p, height)
+		if now == want {
+			break
+		}
+		// The page has refreshed meanwhile.
 		want = now
 		shot = p.picture()
 	}
 	if got := int64(shot.Bounds().Dx()); got != s.width {
 		p.t.Errorf("the screenshot is %d px wide", got)
 	}
-	if got := shot.Bounds().Dy(); got != want || got < 200 {
+	if got := shot.Bounds().Dy(); got != want || got < minHeight {
 		p.t.Errorf("the screenshot is %d px high, the page %d", got, want)
 	}
 
 	colours, dark := coloursOf(shot)
-	if colours < 50 {
+	if colours < minColours {
 		p.t.Errorf("%d colours: nearly blank", colours)
 	}
 	if dark != s.dark {
@@ -267,20 +284,23 @@ func coloursOf(shot image.Image) (colours int, dark bool) {
 			for end < len(row) && bytes.Equal(row[start:start+pixelSize], row[end:end+pixelSize]) {
 				end += pixelSize
 			}
-			count[[pixelSize]byte(row[start:])] += (end - start) / pixelSize
+			colour := [pixelSize]byte(row[start:])
+			count[colour] += (end - start) / pixelSize
 			start = end
 		}
 	}
 
 	darkPixels := 0
 	for c, n := range count {
-		brightness := int(c[0]) + int(c[1]) + int(c[2])
-		if brightness < 3*64 {
+		const darkBelow = 64 // of 255
+		red, green, blue := int(c[0]), int(c[1]), int(c[2])
+		brightness := (red + green + blue) / 3
+		if brightness < darkBelow {
 			darkPixels += n
 		}
 	}
 	pixels := len(flat.Pix) / pixelSize
-	return len(count), 2*darkPixels > pixels
+	return len(count), darkPixels > pixels/2
 }
 
 // checkNoProblems checks that the browser reported no problems and requested only the page itself.

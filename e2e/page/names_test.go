@@ -78,10 +78,10 @@ func TestTheNamesFitEveryScreen(t *testing.T) {
 func TestNamesCanBeSearchedAndFiltered(t *testing.T) {
 	b := startBrowser(t)
 	url := serveNames(t, names.Site(sampleTime()))
-	p := b.open(t, url, screens()[0])
-	click := func(on string, words ...string) {
+	p := b.open(t, url, desktop())
+	clickAndAwait := func(selector string, words ...string) {
 		t.Helper()
-		p.do(chromedp.Click(on))
+		p.do(chromedp.Click(selector))
 		err := stack.Eventually(p.ctx, time.Minute, func(context.Context) error {
 			text, err := chromedp.Run(p.ctx, chromedp.Evaluate[string]("document.body.innerText")) // fails while a page replaces another
 			for _, w := range words {
@@ -97,13 +97,13 @@ func TestNamesCanBeSearchedAndFiltered(t *testing.T) {
 	}
 
 	p.do(chromedp.SendKeys("[name=q]", "www"))
-	click("form button", "Names found", "1 to 2 of 2", names.Host)
+	clickAndAwait("form button", "Names found", "1 to 2 of 2", names.Host)
 	if text := p.text(); strings.Contains(text, "mail.example.org") {
 		t.Errorf("found too much:\n%s", text)
 	}
-	click("tbody a", "Records in zone example.org", "kubectl")
-	click("header a", "All names", "mail.example.org")
-	click(".chips a", "1 to 1 of 1", "old.example.org")
+	clickAndAwait("tbody a", "Records in zone example.org", "kubectl")
+	clickAndAwait("header a", "All names", "mail.example.org")
+	clickAndAwait(".chips a", "1 to 1 of 1", "old.example.org")
 	if problems, _ := p.recorded(); len(problems) > 0 {
 		t.Errorf("Chromium reports problems: %q", problems)
 	}

@@ -22,8 +22,14 @@ import (
 const (
 	former, present, next = "8.8.4.4", "9.9.9.10", "9.9.9.11"
 	wrongAddr             = "81.2.69.160"
-	inside                = "100.64.3.4" // what the carrier gave the router
+	routerAddr            = "100.64.3.4" // what the carrier gave the router
 	fixed6                = "2620:fe::10"
+)
+
+// The indexes of the faulty providers. Providers 0 to 2 work.
+const (
+	lyingProvider      = 3
+	throttlingProvider = 4
 )
 
 // startSite starts two replicas on a real API server, with several faults: one of five providers reports a wrong address, another one
@@ -42,12 +48,12 @@ func startSite(t *testing.T) (leader, follower *stack.IPController, providers *s
 		netip.MustParseAddr(present))
 	must(err)
 	t.Cleanup(providers.Close)
-	providers.Router.Say(netip.MustParseAddr(inside))
-	providers.Lie(netip.MustParseAddr(wrongAddr), 3)
+	providers.Router.Say(netip.MustParseAddr(routerAddr))
+	providers.Lie(netip.MustParseAddr(wrongAddr), lyingProvider)
 	providers.Answer(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Retry-After", "1800")
 		http.Error(w, "asked too often", http.StatusTooManyRequests)
-	}, 4)
+	}, throttlingProvider)
 
 	program, err := stack.Program(ctx, "ipcontroller")
 	must(err)
@@ -113,7 +119,8 @@ func TestLeaderAndFollowerShowTheCurrentState(t *testing.T) {
 			"op0", "op1", "op2", "op3", "op4", "ipcontroller-0 leads on node-of-ipcontroller-0",
 		}
 		if r == leader {
-			shown = append(shown, "this page is from that replica", "paused 2", "429", inside, "RFC 6598")
+			// "paused 2" matches the twenty-odd minutes that remain of the Retry-After.
+			shown = append(shown, "this page is from that replica", "paused 2", "429", routerAddr, "RFC 6598")
 		} else {
 			shown = append(shown, "another replica", "behind another NAT")
 		}
@@ -147,7 +154,7 @@ func TestLeaderAndFollowerShowTheCurrentState(t *testing.T) {
 		}
 	}
 
-	p := b.open(t, follower.URL+"/", screens()[0])
+	p := b.open(t, follower.URL+"/", desktop())
 	if strings.Contains(p.text(), next) {
 		t.Fatalf("%s is there already", next)
 	}
@@ -164,10 +171,10 @@ func TestLeaderAndFollowerShowTheCurrentState(t *testing.T) {
 	}
 	p.checkNoProblems(follower.URL + "/")
 
-	p = b.open(t, leader.URL+"/", screens()[0])
-	providers.Lie(netip.MustParseAddr(wrongAddr), 2, 3)
+	p = b.open(t, leader.URL+"/", desktop())
+	providers.Lie(netip.MustParseAddr(wrongAddr), 2, lyingProvider) // two votes against two
 	p.reloadUntil("Ambiguous", "Two addresses have votes. The previous one is kept.", next, "Held · "+next)
-	providers.Down(0, 1, 2, 3)
+	providers.Down(0, 1, 2, lyingProvider) // all that have reported an address
 	p.reloadUntil("Holding", "No quorum: the last confirmed address is used.", next, "no address", "Held · "+next)
 	p.checkNoProblems(leader.URL + "/")
 }

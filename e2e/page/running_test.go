@@ -47,7 +47,7 @@ func TestNamePageShowsLiveDNSResponses(t *testing.T) {
 	w, err := s.Webhook(t.Context(), stack.WebhookConfig{Program: program, Args: []string{"--no-kubernetes"}, ConfigYAML: config})
 	must(err)
 	b := startBrowser(t)
-	b.open(t, w.Status+"/", screens()[0]).reloadUntil("It has sent no request")
+	b.open(t, w.Status+"/", desktop()).reloadUntil("It has sent no request")
 
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, w.API+"/records", nil) // starts a synchronization
 	must(err)
@@ -57,15 +57,17 @@ func TestNamePageShowsLiveDNSResponses(t *testing.T) {
 	_, err = io.Copy(io.Discard, resp.Body)
 	must(err)
 	must(resp.Body.Close())
-	p := b.open(t, w.Status+"/", screens()[0])
+	p := b.open(t, w.Status+"/", desktop())
 	p.reloadUntil("Read the existing records", names.Host, "A 198.51.100.1")
 
 	put("198.51.100.2")
 	url := w.Status + "/name/" + names.Host
-	p = b.open(t, url, screens()[0])
+	p = b.open(t, url, desktop())
 	text := p.text()
-	lastRead, now, found := strings.Cut(text, "Current responses of its DNS servers")
-	if !found || !strings.Contains(lastRead, "198.51.100.1") || !strings.Contains(now, bind.Addr+" A 198.51.100.2") {
+	lastRead, now, _ := strings.Cut(text, "Current responses of its DNS servers")
+	showsLastRead := strings.Contains(lastRead, "198.51.100.1")
+	showsCurrent := strings.Contains(now, bind.Addr+" A 198.51.100.2")
+	if !showsLastRead || !showsCurrent {
 		t.Errorf("want what was read before, and what is answered now, in:\n%s", text)
 	}
 	if strings.Contains(text, bind.Key.Secret) {

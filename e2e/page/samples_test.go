@@ -60,7 +60,7 @@ func TestEveryStateFitsEveryScreen(t *testing.T) {
 					}
 				}
 				for _, note := range append(v.Notes, v.Problem) {
-					if note != "" && !strings.Contains(text, note[1:]) { // it begins with a capital
+					if note != "" && !strings.Contains(text, note[1:]) { // the page capitalizes the first letter
 						t.Errorf("no %q in:\n%s", note, text)
 					}
 				}
@@ -76,11 +76,12 @@ func TestEveryStateFitsEveryScreen(t *testing.T) {
 func (p *tab) checkAccessibility(v page.View) {
 	p.t.Helper()
 	nodes := p.accessibilityTree()
+	const pageTitles, headerRows, columnsPerTable = 1, 1, 6
 	tables, rows, pictures := 0, 0, 0
 	for _, f := range v.Families {
 		if len(f.Sources) > 0 {
 			tables++
-			rows += 1 + len(f.Sources)
+			rows += headerRows + len(f.Sources)
 		}
 		if len(f.Sources) > 0 || len(f.Spans) > 0 {
 			pictures++
@@ -88,14 +89,15 @@ func (p *tab) checkAccessibility(v page.View) {
 	}
 	if len(v.Records) > 0 {
 		tables++
-		rows += 1 + len(v.Records)
+		rows += headerRows + len(v.Records)
 	}
+	addressHeadings := max(len(v.Families), 1) // a page without families has one, too
 	for role, want := range map[string]int{
 		"table":        tables,
 		"row":          rows,
-		"columnheader": 6 * tables,
+		"columnheader": columnsPerTable * tables,
 		"rowheader":    rows - tables,
-		"heading":      1 + max(len(v.Families), 1) + pictures + tables,
+		"heading":      pageTitles + addressHeadings + pictures + tables,
 	} {
 		if got := countRole(nodes, role); got != want {
 			p.t.Errorf("%d of role %s, want %d", got, role, want)
@@ -157,12 +159,12 @@ func TestTheAddressIsTheLargestText(t *testing.T) {
 	url := serve(t, pagetest.Site(sampleTime()))
 	for _, s := range screens() {
 		p := b.open(t, url, s)
-		const size = `(() => { let most = 0, text = ""; for (const e of document.querySelectorAll("main *")) {
-			const own = [...e.childNodes].some(n => n.nodeType === 3 && n.textContent.trim());
+		const largestText = `(() => { let most = 0, text = ""; for (const e of document.querySelectorAll("main *")) {
+			const own = [...e.childNodes].some(n => n.nodeType === Node.TEXT_NODE && n.textContent.trim());
 			const px = parseFloat(getComputedStyle(e).fontSize);
 			if (own && px > most) { most = px; text = e.textContent; }
 		} return text; })()`
-		if got := get[string](p, size); got != pagetest.IPv4 {
+		if got := get[string](p, largestText); got != pagetest.IPv4 {
 			t.Errorf("%s: the largest text is %q", s, got)
 		}
 	}
@@ -180,9 +182,9 @@ func TestChromiumBlocksAndReportsPolicyViolations(t *testing.T) {
 		"a style attribute": `document.querySelector("main").setAttribute("style", "display:none")`,
 	} {
 		t.Run(what, func(t *testing.T) {
-			p := b.open(t, url, screens()[0])
+			p := b.open(t, url, desktop())
 			p.checkNoProblems(url)
-			get[int](p, script+"; 0")
+			get[int](p, script+"; 0") // runs the script; the 0 gives get a result to decode
 			deadline := time.Now().Add(10 * time.Second)
 			for {
 				problems, _ := p.recorded()

@@ -78,7 +78,8 @@ func checkPicture(t *testing.T, b browser, path string, draw func(*bytes.Buffer)
 	}
 	colours, dark := coloursOf(stored)
 	sameWidth := stored.Bounds().Dx() == current.Bounds().Dx()
-	if !sameWidth || colours < 50 || dark {
+	showsLightPage := colours >= minColours && !dark
+	if !sameWidth || !showsLightPage {
 		t.Errorf("%s: %s, %d colours, dark %t; the page is %s", path, stored.Bounds(), colours, dark, current.Bounds())
 	}
 	const maxSize = 200 << 10
@@ -98,9 +99,10 @@ func encode(t *testing.T, shot image.Image, hash string) []byte {
 		}
 	}
 
-	palette := color.Palette(slices.SortedFunc(maps.Keys(count), func(a, b color.Color) int {
-		return cmp.Or(count[b]-count[a], cmp.Compare(fmt.Sprint(a), fmt.Sprint(b)))
-	}))
+	mostFrequentFirst := func(a, b color.Color) int {
+		return cmp.Or(count[b]-count[a], cmp.Compare(fmt.Sprint(a), fmt.Sprint(b))) // ties have a fixed order
+	}
+	palette := color.Palette(slices.SortedFunc(maps.Keys(count), mostFrequentFirst))
 	paletted := image.NewPaletted(bounds, palette[:min(len(palette), 256)])
 	draw.Draw(paletted, bounds, shot, bounds.Min, draw.Src)
 
@@ -112,14 +114,23 @@ func encode(t *testing.T, shot image.Image, hash string) []byte {
 	return slices.Insert(b.Bytes(), afterHeader, chunk("tEXt", keyword+"\x00"+hash)...)
 }
 
-// afterHeader is where the first chunk after IHDR begins.
-const afterHeader = 8 + 4 + 4 + 13 + 4
+// The layout of a PNG file, in bytes: a signature, followed by chunks with a length, a kind, data and a checksum.
+const (
+	signatureSize  = 8
+	lengthSize     = 4
+	kindSize       = 4
+	checksumSize   = 4
+	dataOffset     = lengthSize + kindSize
+	chunkOverhead  = dataOffset + checksumSize
+	headerDataSize = 13 // of the first chunk, IHDR
+	afterHeader    = signatureSize + chunkOverhead + headerDataSize
+)
 
 // chunk encodes a PNG chunk.
 func chunk(kind, data string) []byte {
 	out := binary.BigEndian.AppendUint32(nil, uint32(len(data)))
 	out = append(out, kind+data...)
-	return binary.BigEndian.AppendUint32(out, crc32.ChecksumIEEE(out[4:]))
+	return binary.BigEndian.AppendUint32(out, crc32.ChecksumIEEE(out[lengthSize:]))
 }
 
 // fingerprint reads what encode has written.
@@ -127,17 +138,14 @@ func fingerprint(file []byte) (string, error) {
 	if len(file) < afterHeader {
 		return "", errors.New("no PNG")
 	}
-	const (
-		signatureSize = 8
-		chunkOverhead = 12 // length, kind and checksum, of four bytes each
-	)
 	rest := file[signatureSize:]
 	for len(rest) >= chunkOverhead {
 		n := int(binary.BigEndian.Uint32(rest))
 		if n > len(rest)-chunkOverhead {
 			break
 		}
-		kind, data := string(rest[4:8]), rest[8:8+n]
+		kind := string(rest[lengthSize:dataOffset])
+		data := rest[dataOffset : dataOffset+n]
 		if kind == "tEXt" {
 			if key, hash, _ := bytes.Cut(data, []byte{0}); string(key) == keyword {
 				return string(hash), nil
