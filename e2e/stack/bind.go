@@ -61,6 +61,7 @@ func (s *Stack) BIND(ctx context.Context, cfg BINDConfig) (*BIND, error) {
 		ready = servesAll(b.Addr, cfg.Zones)
 	}
 	b.start = func(ctx context.Context) (*Part, error) {
+		// Run in the foreground, with two worker threads.
 		cmd := exec.Command(program, "-g", "-n", "2", "-c", filepath.Join(b.Dir, "named.conf"))
 		cmd.Env = append(os.Environ(), cfg.Env...)
 		return s.Start(ctx, name, ready, cmd)
@@ -85,7 +86,7 @@ func (b *BIND) Configure(cfg BINDConfig) error {
 	host, port, _ := net.SplitHostPort(b.Addr)
 	_, control, _ := net.SplitHostPort(b.Control)
 	for _, fallback := range []string{"allow-new-zones yes;", "empty-zones-enable no;", "recursion no;"} {
-		if word, _, _ := strings.Cut(fallback, " "); !strings.Contains(cfg.Options, word) {
+		if optionName, _, _ := strings.Cut(fallback, " "); !strings.Contains(cfg.Options, optionName) {
 			cfg.Options += " " + fallback
 		}
 	}
@@ -103,6 +104,7 @@ controls { inet 127.0.0.1 port %[4]s allow { 127.0.0.1; } keys { %[5]q; }; };
 		conf.WriteString(cfg.Statements)
 	}
 	for i, v := range cfg.Views {
+		// The last view matches all clients. The views before it match one source address each: 127.0.0.2, 127.0.0.3, and so on.
 		match := "any;"
 		if i < len(cfg.Views)-1 {
 			match = fmt.Sprintf("127.0.0.%d;", i+2)

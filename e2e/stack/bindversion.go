@@ -58,6 +58,7 @@ func (v BINDVersion) Files(ctx context.Context) (map[string]string, error) {
 		"named": "bind9", "rndc": "bind9-utils", "sh": "dash",
 		"sleep": "coreutils", "head": "coreutils", "base64": "coreutils", "cat": "coreutils",
 	} {
+		// Prefer this version's own program, and fall back to the system's.
 		program := filepath.Join(v.dir, "usr", "sbin", name)
 		libraries := filepath.Join(v.dir, "usr", "lib", "*-linux-*")
 		if _, err := os.Stat(program); v.dir == "" || err != nil {
@@ -81,8 +82,9 @@ func (v BINDVersion) Files(ctx context.Context) (map[string]string, error) {
 		for line := range strings.Lines(string(out)) {
 			words := strings.Fields(line)
 			switch {
-			case len(words) > 2 && words[1] == "=>":
-				files["/lib/"+words[0]] = words[2]
+			case len(words) > 2 && words[1] == "=>": // name => path (address)
+				library, path := words[0], words[2]
+				files["/lib/"+library] = path
 			case strings.HasPrefix(words[0], "/"): // the loader
 				files[words[0]] = words[0]
 			}

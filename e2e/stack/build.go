@@ -72,7 +72,7 @@ func upToDate(program, checkout string) bool {
 		}
 		info, err := d.Info()
 		if err == nil && info.ModTime().After(built.ModTime()) {
-			err = errors.New("changed since")
+			err = errors.New("changed since") // ends the walk
 		}
 		return err
 	})

@@ -82,8 +82,9 @@ func ProgramWithClock(ctx context.Context, name string) (string, error) {
 		cmd.Path = filepath.Join(goroot, "bin", "go")
 		cmd.Env = append(cmd.Env, "GOROOT="+goroot, "GOTOOLCHAIN=local")
 		// Every package is compiled again, which takes much longer with optimizations.
-		cmd.Args = slices.Insert(cmd.Args, 2, "-gcflags=all=-N -l -dwarf=false")
-		cmd.Env = append(cmd.Env, "GOGC=400")
+		const afterGoBuild = 2 // the position after the words "go build"
+		cmd.Args = slices.Insert(cmd.Args, afterGoBuild, "-gcflags=all=-N -l -dwarf=false")
+		cmd.Env = append(cmd.Env, RareGC)
 		removeCopy := func() { _ = os.RemoveAll(goroot) }
 		return removeCopy, copyGo(strings.TrimSpace(string(original)), goroot)
 	})
@@ -95,8 +96,8 @@ func copyGo(original, to string) error {
 	if err != nil {
 		return err
 	}
-	const reads = "sec, nsec, mono := runtimeNow()\n"
-	if bytes.Count(source, []byte(reads)) != 1 {
+	const clockRead = "sec, nsec, mono := runtimeNow()\n"
+	if bytes.Count(source, []byte(clockRead)) != 1 {
 		return errors.New("cannot patch package time: this version of Go reads the clock differently")
 	}
 
@@ -111,7 +112,7 @@ func copyGo(original, to string) error {
 	}
 	for path, text := range map[string]string{
 		"VERSION":           string(version),
-		"src/time/time.go":  strings.Replace(string(source), reads, reads+"\tsec += wrong\n", 1),
+		"src/time/time.go":  strings.Replace(string(source), clockRead, clockRead+"\tsec += wrong\n", 1),
 		"src/time/wrong.go": wrongClock,
 	} {
 		_ = os.Remove(filepath.Join(to, path)) // copies from the module cache may be read-only

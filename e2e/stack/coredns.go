@@ -35,10 +35,9 @@ type CoreDNS struct {
 
 // CoreDNS starts CoreDNS and waits until it answers for its first zone.
 func (s *Stack) CoreDNS(ctx context.Context, cfg CoreDNSConfig) (*CoreDNS, error) {
-	hasEtcd := cfg.Etcd != nil
-	hasFiles := cfg.Files != ""
-	hasOneSource := hasEtcd != hasFiles
-	if len(cfg.Zones) == 0 || !hasOneSource {
+	noSource := cfg.Etcd == nil && cfg.Files == ""
+	bothSources := cfg.Etcd != nil && cfg.Files != ""
+	if len(cfg.Zones) == 0 || noSource || bothSources {
 		return nil, errors.New("coredns: want at least one zone, and an etcd or files")
 	}
 

@@ -24,10 +24,10 @@ type Divert struct {
 	URL    string // of the proxy
 	CAFile string // certificate of its authority, PEM
 
-	hosts   map[string]http.Handler
-	proxy   *http.Server
-	service *http.Server
-	inside  string // address of the TLS server at which CONNECT tunnels end
+	hosts       map[string]http.Handler
+	proxy       *http.Server
+	service     *http.Server
+	serviceAddr string // address of the TLS server at which CONNECT tunnels end
 
 	mu      sync.Mutex
 	refused []string
@@ -51,7 +51,7 @@ func NewDivert(dir string, hosts map[string]http.Handler) (*Divert, error) {
 	if err != nil {
 		return nil, err
 	}
-	secure := &tls.Config{Certificates: []tls.Certificate{cert}, MinVersion: tls.VersionTLS12, NextProtos: []string{"h2", "http/1.1"}}
+	tlsConfig := &tls.Config{Certificates: []tls.Certificate{cert}, MinVersion: tls.VersionTLS12, NextProtos: []string{"h2", "http/1.1"}}
 
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -62,11 +62,11 @@ func NewDivert(dir string, hosts map[string]http.Handler) (*Divert, error) {
 		return nil, errors.Join(err, listener.Close())
 	}
 	d.URL = "http://" + listener.Addr().String()
-	d.inside = tunnels.Addr().String()
+	d.serviceAddr = tunnels.Addr().String()
 
 	d.proxy = &http.Server{Handler: http.HandlerFunc(d.connect)}
 	quiet := slog.NewLogLogger(slog.DiscardHandler, slog.LevelError) // clients report failed handshakes themselves
-	d.service = &http.Server{Handler: http.HandlerFunc(d.serve), TLSConfig: secure, ErrorLog: quiet}
+	d.service = &http.Server{Handler: http.HandlerFunc(d.serve), TLSConfig: tlsConfig, ErrorLog: quiet}
 	go func() { _ = d.proxy.Serve(listener) }()
 	go func() { _ = d.service.ServeTLS(tunnels, "", "") }()
 	return d, nil
@@ -123,7 +123,7 @@ func (d *Divert) connect(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	service, err := net.Dial("tcp", d.inside)
+	service, err := net.Dial("tcp", d.serviceAddr)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadGateway)
 		return
@@ -155,6 +155,6 @@ func (d *Divert) serve(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "this proxy answers for its own hosts only", http.StatusForbidden)
 		return
 	}
-	r.URL.Scheme, r.URL.Host = "", "" // as a server gets it
+	r.URL.Scheme, r.URL.Host = "", "" // as in a request that was sent without a proxy
 	h.ServeHTTP(w, r)
 }

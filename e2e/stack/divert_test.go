@@ -69,7 +69,8 @@ func TestDivertAnswersForItsHostsAndNoOthers(t *testing.T) {
 		"http://two.example/latest/meta-data/": "two two.example /latest/meta-data/ HTTP/1.1",
 	} {
 		status, body, err := fetch(t, client, address)
-		if err != nil || status != http.StatusOK || !strings.EqualFold(body, want) {
+		succeeded := err == nil && status == http.StatusOK
+		if !succeeded || !strings.EqualFold(body, want) {
 			t.Errorf("%s: %d %q, %v; want %q", address, status, body, err, want)
 		}
 	}
@@ -109,7 +110,7 @@ func TestDivertCertificateNeedsItsCA(t *testing.T) {
 	t.Parallel()
 	d := newTestDivert(t)
 	client := d.client(t)
-	client.Transport.(*http.Transport).TLSClientConfig = nil
+	client.Transport.(*http.Transport).TLSClientConfig = nil // trust only the system's CAs
 	if _, _, err := fetch(t, client, "https://two.example/"); err == nil || !strings.Contains(err.Error(), "certificate") {
 		t.Errorf("an unknown authority: %v", err)
 	}

@@ -104,7 +104,7 @@ func (e *Etcd) Restart(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	e.Part, err = e.stack.Start(ctx, e.name, e.answers, exec.Command(program, e.args...))
+	e.Part, err = e.stack.Start(ctx, e.name, e.checkReady, exec.Command(program, e.args...))
 	return err
 }
 
@@ -149,8 +149,8 @@ func (e *Etcd) AddUser(ctx context.Context, user, password, prefix string) error
 	_, grantErr := client.RoleGrantPermission(ctx, user, prefix, clientv3.GetPrefixRangeEnd(prefix),
 		clientv3.PermissionType(clientv3.PermReadWrite))
 	_, userErr := client.UserAdd(ctx, user, password)
-	_, joinErr := client.UserGrantRole(ctx, user, user)
-	return errors.Join(roleErr, grantErr, userErr, joinErr)
+	_, assignErr := client.UserGrantRole(ctx, user, user)
+	return errors.Join(roleErr, grantErr, userErr, assignErr)
 }
 
 func (e *Etcd) enableAuth(ctx context.Context, password string) error {
@@ -160,8 +160,8 @@ func (e *Etcd) enableAuth(ctx context.Context, password string) error {
 	}
 	defer client.Close()
 	_, userErr := client.UserAdd(ctx, "root", password)
-	_, joinErr := client.UserGrantRole(ctx, "root", "root")
-	if err := errors.Join(userErr, joinErr); err != nil {
+	_, assignErr := client.UserGrantRole(ctx, "root", "root")
+	if err := errors.Join(userErr, assignErr); err != nil {
 		return err
 	}
 	if _, err := client.AuthEnable(ctx); err != nil {
@@ -171,7 +171,7 @@ func (e *Etcd) enableAuth(ctx context.Context, password string) error {
 	return nil
 }
 
-func (e *Etcd) answers(ctx context.Context) error {
+func (e *Etcd) checkReady(ctx context.Context) error {
 	client, err := e.Client()
 	if err != nil {
 		return err

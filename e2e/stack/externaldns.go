@@ -115,12 +115,12 @@ func (e *ExternalDNS) Loops(ctx context.Context) (Loops, error) {
 	if err != nil {
 		return Loops{}, err
 	}
-	const client = "external_dns_webhook_provider_"
+	const prefix = "external_dns_webhook_provider_"
 	return Loops{
-		Begun:   m.Sum(client + "records_requests_total"),
+		Begun:   m.Sum(prefix + "records_requests_total"),
 		Idle:    m.Sum("external_dns_controller_no_op_runs_total"),
-		Applies: m.Sum(client + "applychanges_requests_total"),
-		Errors: m.Sum(client+"records_errors_total") + m.Sum(client+"applychanges_errors_total") +
-			m.Sum(client+"adjustendpoints_errors_total"),
+		Applies: m.Sum(prefix + "applychanges_requests_total"),
+		Errors: m.Sum(prefix+"records_errors_total") + m.Sum(prefix+"applychanges_errors_total") +
+			m.Sum(prefix+"adjustendpoints_errors_total"),
 	}, nil
 }

@@ -31,6 +31,7 @@ func DocumentedRole(page, name string) (*rbacv1.Role, error) {
 	if err != nil {
 		return nil, err
 	}
+	// Between the fences, prose and code blocks alternate.
 	for i, block := range strings.Split(string(text), "```") {
 		code, isYAML := strings.CutPrefix(block, "yaml\n")
 		isProse := i%2 == 0
@@ -39,7 +40,10 @@ func DocumentedRole(page, name string) (*rbacv1.Role, error) {
 		}
 		for document := range strings.SplitSeq(code, "\n---\n") {
 			role := &rbacv1.Role{}
-			if err := yaml.Unmarshal([]byte(document), role); err == nil && role.Kind == "Role" && role.Name == name {
+			if err := yaml.Unmarshal([]byte(document), role); err != nil {
+				continue
+			}
+			if role.Kind == "Role" && role.Name == name {
 				return role, nil
 			}
 		}

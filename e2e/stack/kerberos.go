@@ -53,6 +53,7 @@ func (s *Stack) Kerberos(ctx context.Context, cfg KerberosConfig) (*Kerberos, er
 	k.Conf = filepath.Join(k.dir, "krb5.conf")
 	profile := filepath.Join(k.dir, "kdc.conf")
 	k.env = []string{"KRB5_CONFIG=" + k.Conf, "KRB5_KDC_PROFILE=" + profile, "KRB5RCACHEDIR=" + k.dir}
+	lifetime := cmp.Or(cfg.Lifetime, 24*time.Hour)
 	err = writeFiles(k.dir, map[string]string{
 		"krb5.conf": krb5Conf(k.Realm, k.KDC),
 		"kdc.conf": fmt.Sprintf(`[logging]
@@ -66,12 +67,13 @@ func (s *Stack) Kerberos(ctx context.Context, cfg KerberosConfig) (*Kerberos, er
 		max_life = %[4]ds
 		supported_enctypes = aes256-cts:normal aes128-cts:normal
 	}
-`, k.Realm, k.KDC, k.dir, int(cmp.Or(cfg.Lifetime, 24*time.Hour).Seconds())),
+`, k.Realm, k.KDC, k.dir, int(lifetime.Seconds())),
 	})
 	if err != nil {
 		return nil, err
 	}
 
+	// Create the realm's database, and store its master key in a file.
 	if _, err := k.run(ctx, "", "kdb5_util", "krb5-kdc", "create", "-s", "-P", "master"); err != nil {
 		return nil, err
 	}
@@ -91,7 +93,7 @@ func (s *Stack) Kerberos(ctx context.Context, cfg KerberosConfig) (*Kerberos, er
 	if err != nil {
 		return nil, err
 	}
-	cmd := exec.Command(program, "-n")
+	cmd := exec.Command(program, "-n") // stay in the foreground
 	cmd.Env = slices.Concat(os.Environ(), k.env, clock)
 	k.Part, err = s.Start(ctx, name, connects("tcp", k.KDC), cmd)
 	return k, err
@@ -115,7 +117,7 @@ func krb5Conf(realm, kdc string) string {
 // Admin runs commands of kadmin, "addprinc -pw secret svc-dns" for example.
 func (k *Kerberos) Admin(ctx context.Context, commands ...string) error {
 	out, err := k.run(ctx, strings.Join(commands, "\n")+"\n", "kadmin.local", "krb5-admin-server")
-	// kadmin prints errors, but still exits with status 0.
+	// kadmin prints errors, but still exits with status 0. Its errors have the form "<problem> while <action>".
 	for line := range strings.Lines(out) {
 		if err == nil && strings.Contains(line, " while ") {
 			err = fmt.Errorf("kadmin.local: %s", strings.TrimSpace(line))

@@ -108,7 +108,8 @@ func (a *APIServer) resource(u *unstructured.Unstructured) (dynamic.ResourceInte
 
 func parseManifest(manifest []byte) ([]*unstructured.Unstructured, error) {
 	var objects []*unstructured.Unstructured
-	documents := yaml.NewYAMLOrJSONDecoder(bytes.NewReader(manifest), 4096)
+	const lookAhead = 4096 // bytes that the decoder reads to tell JSON from YAML
+	documents := yaml.NewYAMLOrJSONDecoder(bytes.NewReader(manifest), lookAhead)
 	for {
 		u := &unstructured.Unstructured{}
 		err := documents.Decode(&u.Object)

@@ -55,7 +55,7 @@ func (a *APIServer) ApplyCRDs(ctx context.Context, paths ...string) error {
 			files = slices.DeleteFunc(files, func(file string) bool { return strings.Contains(file, ".x-k8s.io_") })
 		}
 		for _, file := range files {
-			applied, err := a.applyCRDs(ctx, file)
+			applied, err := a.applyCRDFile(ctx, file)
 			if err != nil {
 				return fmt.Errorf("%s: %w", file, err)
 			}
@@ -74,7 +74,7 @@ func (a *APIServer) ApplyCRDs(ctx context.Context, paths ...string) error {
 	return nil
 }
 
-func (a *APIServer) applyCRDs(ctx context.Context, file string) (definitions []*unstructured.Unstructured, err error) {
+func (a *APIServer) applyCRDFile(ctx context.Context, file string) (definitions []*unstructured.Unstructured, err error) {
 	manifest, err := os.ReadFile(file)
 	if err != nil {
 		return nil, err

@@ -19,6 +19,9 @@ import (
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
 )
 
+// unthrottled is the QPS that turns off client-side throttling.
+const unthrottled = -1
+
 // Identity creates a user with exactly these cluster-wide permissions, and returns the path of its kubeconfig file. A second call with
 // the same name replaces the permissions.
 func (a *APIServer) Identity(ctx context.Context, name string, rules []rbacv1.PolicyRule) (string, error) {
@@ -54,7 +57,7 @@ func ConfigFor(kubeconfig string) (*rest.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	cfg.QPS = -1
+	cfg.QPS = unthrottled
 	return cfg, nil
 }
 
@@ -86,7 +89,7 @@ func (a *APIServer) clientConfig(url string, subject pki.Subject) (*rest.Config,
 	return &rest.Config{
 		Host:            url,
 		TLSClientConfig: rest.TLSClientConfig{CAData: a.ca.PEM, CertData: pair.Cert, KeyData: pair.Key},
-		QPS:             -1,
+		QPS:             unthrottled,
 		WarningHandler:  rest.NoWarnings{}, // tests use deprecated APIs on purpose
 	}, nil
 }

@@ -31,6 +31,7 @@ func (m Metrics) Sum(name string, labels ...string) float64 {
 		if !hasLabels(sample, labels) {
 			continue
 		}
+		// A sample has only one of these types. The getters of the others return 0.
 		sum += sample.GetCounter().GetValue() + sample.GetGauge().GetValue() + sample.GetUntyped().GetValue() +
 			float64(sample.GetHistogram().GetSampleCount())
 	}

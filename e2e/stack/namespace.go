@@ -13,9 +13,9 @@ import (
 
 // namespace is a network namespace whose only connections are its veth pairs. It needs root, and is always removed with its stack.
 type namespace struct {
-	holder *Part
+	holder *Part  // a sleeping process that keeps the namespace alive
 	ip     string // path of ip(8)
-	links  int
+	links  int    // number of veth pairs so far
 }
 
 // vethPair connects the host to a namespace.
@@ -73,28 +73,36 @@ func (s *Stack) namespace(ctx context.Context, name string) (*namespace, error) 
 // 2544). They are derived from the process ID, so that concurrent namespaces do not collide.
 func (n *namespace) connect(name string) (vethPair, error) {
 	pid := n.holder.PID()
-	address := func(i int) string {
-		block := pid%(1<<14)*8 + 4*n.links + i
-		return netip.AddrFrom4([4]byte{198, byte(18 + block>>16), byte(block >> 8), byte(block)}).String()
+	const (
+		rangeSize  = 1 << 17        // addresses in a /15
+		subnetSize = 4              // addresses in a /30
+		blockSize  = 2 * subnetSize // addresses for one namespace
+		blocks     = rangeSize / blockSize
+	)
+	subnetOffset := (pid%blocks)*blockSize + n.links*subnetSize
+	address := func(host int) string {
+		offset := subnetOffset + host // from 198.18.0.0
+		return netip.AddrFrom4([4]byte{198, byte(18 + offset>>16), byte(offset >> 8), byte(offset)}).String()
 	}
-	c := vethPair{device: fmt.Sprintf("spk%d%c", pid, 'a'+n.links), outside: address(1), inside: address(2)}
+	letter := 'a' + n.links
+	pair := vethPair{device: fmt.Sprintf("spk%d%c", pid, letter), outside: address(1), inside: address(2)}
 	n.links++
 
 	for _, args := range []string{
-		fmt.Sprintf("link add %s type veth peer name %s netns %d", c.device, name, pid),
-		fmt.Sprintf("address add %s/30 dev %s", c.outside, c.device),
-		fmt.Sprintf("link set %s up", c.device),
+		fmt.Sprintf("link add %s type veth peer name %s netns %d", pair.device, name, pid),
+		fmt.Sprintf("address add %s/30 dev %s", pair.outside, pair.device),
+		fmt.Sprintf("link set %s up", pair.device),
 	} {
 		if err := run(exec.Command(n.ip, strings.Fields(args)...)); err != nil {
-			return c, err
+			return pair, err
 		}
 	}
-	for _, args := range []string{fmt.Sprintf("address add %s/30 dev %s", c.inside, name), fmt.Sprintf("link set %s up", name)} {
+	for _, args := range []string{fmt.Sprintf("address add %s/30 dev %s", pair.inside, name), fmt.Sprintf("link set %s up", name)} {
 		if err := run(n.Command(exec.Command(n.ip, strings.Fields(args)...))); err != nil {
-			return c, err
+			return pair, err
 		}
 	}
-	return c, nil
+	return pair, nil
 }
 
 func run(cmd *exec.Cmd) error {

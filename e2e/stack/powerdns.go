@@ -116,15 +116,16 @@ func createDatabase(ctx context.Context, p *Server, zones []string) error {
 	b.WriteString("\nPRAGMA journal_mode=WAL;\nBEGIN;\n")
 	fmt.Fprintf(&b, "INSERT INTO tsigkeys (name, algorithm, secret) VALUES ('%s', '%s', '%s');\n", p.Key.Name, p.Key.Algorithm, p.Key.Secret)
 	for i, zone := range zones {
-		fmt.Fprintf(&b, "INSERT INTO domains (id, name, type) VALUES (%d, '%s', 'NATIVE');\n", i+1, zone)
+		domainID := i + 1
+		fmt.Fprintf(&b, "INSERT INTO domains (id, name, type) VALUES (%d, '%s', 'NATIVE');\n", domainID, zone)
 		for typ, content := range map[string]string{
 			"SOA": "ns." + zone + " hostmaster." + zone + " 1 3600 600 604800 60", "NS": "ns.invalid",
 		} {
 			fmt.Fprintf(&b, "INSERT INTO records (domain_id, name, type, content, ttl, auth) VALUES (%d, '%s', '%s', '%s', 3600, 1);\n",
-				i+1, zone, typ, content)
+				domainID, zone, typ, content)
 		}
 		for _, kind := range []string{"TSIG-ALLOW-AXFR", "TSIG-ALLOW-DNSUPDATE"} {
-			fmt.Fprintf(&b, "INSERT INTO domainmetadata (domain_id, kind, content) VALUES (%d, '%s', '%s');\n", i+1, kind, p.Key.Name)
+			fmt.Fprintf(&b, "INSERT INTO domainmetadata (domain_id, kind, content) VALUES (%d, '%s', '%s');\n", domainID, kind, p.Key.Name)
 		}
 	}
 	b.WriteString("COMMIT;\n")

@@ -73,8 +73,13 @@ func Await(ctx context.Context, within time.Duration, ended <-chan struct{}, che
 // retryTimer fires when a failed check that started at began should be repeated, usually after 20 ms. Slow checks, such as those that start
 // a program, wait longer to leave CPU time to the process under test.
 func retryTimer(began time.Time) <-chan time.Time {
-	pause := max(20*time.Millisecond, 4*time.Since(began))
-	return time.After(min(pause, 500*time.Millisecond))
+	const (
+		shortestPause = 20 * time.Millisecond
+		longestPause  = 500 * time.Millisecond
+		pauseFactor   = 4 // times the duration of the check
+	)
+	pause := max(shortestPause, pauseFactor*time.Since(began))
+	return time.After(min(pause, longestPause))
 }
 
 // EventuallyAnswers waits until the server at addr answers name and type with exactly the values, which
@@ -96,7 +101,11 @@ func exchange(ctx context.Context, addr, name, typ string) (*dns.Msg, error) {
 		return nil, errors.New("unknown type")
 	}
 	m := new(dns.Msg).SetQuestion(dns.Fqdn(name), code)
-	m.SetEdns0(1232, false)
+	const (
+		udpSize    = 1232 // avoids IP fragmentation
+		wantDNSSEC = false
+	)
+	m.SetEdns0(udpSize, wantDNSSEC)
 	udp := &dns.Client{Timeout: 2 * time.Second}
 	in, _, err := udp.ExchangeContext(ctx, m, addr)
 	if err != nil || in.Truncated {
@@ -123,6 +132,7 @@ func records(in *dns.Msg, name, typ string) []dns.RR {
 		if rr.Header().Rrtype != dns.StringToType[typ] {
 			return true
 		}
+		// A referral also has records of other names, such as the addresses of name servers.
 		return referral && !strings.EqualFold(rr.Header().Name, dns.Fqdn(name))
 	})
 }
@@ -140,9 +150,10 @@ func valueOf(rr dns.RR) string {
 			case s[i] != '\\':
 				b.WriteByte(s[i])
 			case i+3 < len(s) && s[i+1] >= '0' && s[i+1] <= '9': // \DDD, a byte in decimal
-				b.WriteByte((s[i+1]-'0')*100 + (s[i+2]-'0')*10 + (s[i+3] - '0'))
+				hundreds, tens, ones := s[i+1]-'0', s[i+2]-'0', s[i+3]-'0'
+				b.WriteByte(100*hundreds + 10*tens + ones)
 				i += 3
-			case i+1 < len(s):
+			case i+1 < len(s): // \X, the character X itself
 				b.WriteByte(s[i+1])
 				i++
 			}

@@ -98,9 +98,10 @@ func sambaModule(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	found, err := filepath.Glob("/usr/lib/*/samba/bind9/dlz_bind9_" + strings.TrimPrefix(versions[0].Name, "9.") + ".so")
+	systemVersion := versions[0].Name
+	found, err := filepath.Glob("/usr/lib/*/samba/bind9/dlz_bind9_" + strings.TrimPrefix(systemVersion, "9.") + ".so")
 	if err == nil && len(found) == 0 {
-		err = errors.New("Samba has no module for BIND " + versions[0].Name +
+		err = errors.New("Samba has no module for BIND " + systemVersion +
 			": run `make packages`, or install the Debian package samba-dsdb-modules")
 	}
 	if err != nil {

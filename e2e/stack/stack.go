@@ -145,7 +145,8 @@ func (p *Part) Freeze() error {
 	if err := p.Signal(syscall.SIGSTOP); err != nil {
 		return err
 	}
-	for range 1000 {
+	const maxPolls = 1000
+	for range maxPolls {
 		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.PID()))
 		if err != nil {
 			return err
@@ -189,16 +190,21 @@ func LastLines(file string, n int) string {
 
 // Root is the top of the checkout that the process was started in.
 func Root() string {
+	const hint = "start this inside a checkout of spokedns"
 	dir, err := os.Getwd()
-	for ; err == nil; dir = filepath.Dir(dir) {
+	if err != nil {
+		panic(hint)
+	}
+	for {
 		if _, err := os.Stat(filepath.Join(dir, "e2e", "go.mod")); err == nil {
 			return dir
 		}
-		if dir == filepath.Dir(dir) {
-			break
+		parent := filepath.Dir(dir)
+		if parent == dir {
+			panic(hint)
 		}
+		dir = parent
 	}
-	panic("start this inside a checkout of spokedns")
 }
 
 // RareGC is an environment variable for Kubernetes and its clients, which would spend a third of their time collecting garbage. The
@@ -231,7 +237,8 @@ func System(name, debianPackage string) (string, error) {
 // outgoing connection uses it while its server starts or is down. It is also reserved against concurrent tests until this process exits.
 func FreePort() (int, error) {
 	const lowest, highest = 10_000, 32_000
-	for range 100 {
+	const maxAttempts = 100
+	for range maxAttempts {
 		port := lowest + rand.IntN(highest-lowest)
 		if !reserve(port) {
 			continue

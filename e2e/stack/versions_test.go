@@ -23,6 +23,7 @@ func TestVersionsAreDocumented(t *testing.T) {
 	}
 	version := regexp.MustCompile(`\d+\.\d+`)
 	documented := map[string][]string{}
+	// A row begins with a program's name, followed by a cell that starts with a digit.
 	rows := regexp.MustCompile(`(?m)^\| ([A-Z]\w+|Knot DNS|external-dns|etcd) \| (\d[^|]*) \|`)
 	for _, row := range rows.FindAllStringSubmatch(string(page), -1) {
 		program, versions := row[1], row[2]

@@ -22,7 +22,7 @@ type WebhookConfig struct {
 	Permissions []rbacv1.PolicyRule // more permissions in Cluster
 	Kubeconfig  string              // instead of Cluster
 	Args, Env   []string            // added to the defaults
-	Patient     bool                // keep the default --max-wait; otherwise a second, so that tests see many synchronizations
+	Patient     bool                // keep the default --max-wait instead of the 1s with which tests see many synchronizations
 	Unready     bool                // return as soon as it listens, for tests in which it cannot become ready
 	APIPort     int                 // 0 chooses a free port; a restarted webhook must reuse its previous port
 }

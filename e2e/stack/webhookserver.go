@@ -15,7 +15,7 @@ import (
 	"github.com/spokedns/spokedns/internal/sleep"
 )
 
-// WebhookServerURL is where external-dns serves the webhook protocol; it has no setting for it.
+// WebhookServerURL is where external-dns serves the webhook protocol. The address is not configurable.
 const WebhookServerURL = "http://" + webhookServerAddress
 
 const webhookServerAddress = "127.0.0.1:8888"
@@ -53,6 +53,7 @@ func (s *Stack) WebhookServer(ctx context.Context, c WebhookServerConfig) (*Part
 		return nil, err
 	}
 	defer lock.Close() // the child process inherits the lock
+	// Listen for a moment, to find out whether an unrelated program uses the port.
 	l, err := net.Listen("tcp", webhookServerAddress)
 	if err != nil {
 		return nil, fmt.Errorf("external-dns --webhook-server must listen on %s, which is in use: %w", webhookServerAddress, err)
@@ -70,8 +71,8 @@ func (s *Stack) WebhookServer(ctx context.Context, c WebhookServerConfig) (*Part
 	return s.Start(ctx, "webhook-server", AnswersOK(http.DefaultClient, WebhookServerURL+"/"), cmd)
 }
 
-// lockWebhookPort waits for the lock of the fixed port. It is free when the returned file is closed in every
-// process that has it.
+// lockWebhookPort waits for the lock of the fixed port. The lock is released when the returned file is closed in every
+// process that has the file open.
 func lockWebhookPort(ctx context.Context) (*os.File, error) {
 	path := filepath.Join(os.TempDir(), "spokedns-e2e-webhook-server.lock")
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o600)

@@ -50,7 +50,7 @@ func (s *Stack) ZoneController(ctx context.Context, c ZoneControllerConfig) (*Zo
 // Restart starts the program again, on other ports; it must have exited.
 func (z *ZoneController) Restart(ctx context.Context) error {
 	c := z.config
-	port, transfers, err := FreePorts()
+	port, transferPort, err := FreePorts()
 	if err != nil {
 		return err
 	}
@@ -58,7 +58,7 @@ func (z *ZoneController) Restart(ctx context.Context) error {
 	z.URL = "http://" + listen
 	args := []string{
 		"run", "--namespace=" + c.Namespace, "--kubeconfig=" + c.Kubeconfig, "--listen=" + listen,
-		fmt.Sprintf("--transfer-listen=127.0.0.1:%d", transfers),
+		fmt.Sprintf("--transfer-listen=127.0.0.1:%d", transferPort),
 		// A killed leader is replaced soon, but no leader loses its Lease on a busy machine.
 		"--lease-duration=10s", "--renew-deadline=8s", "--retry-period=200ms",
 	}
