@@ -15,12 +15,19 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// minutes is the simulated time after which an alert is checked.
-const minutes = 20
+// simulatedMinutes is the simulated time after which an alert is checked.
+const simulatedMinutes = 20
+
+// The results of the query whether the dashboard shows alerts.
+const (
+	noAlerts   = 0
+	someAlerts = 1
+)
 
 // Alert is an alert of a chart, with the programs that it is about.
 //
@@ -49,7 +56,7 @@ func Watch(t *testing.T, chart, name string, urls ...string) *Alert {
 
 	a := &Alert{t: t, chart: chart, rule: all[i], panel: queries[panel], job: chart, urls: urls}
 	if m := regexp.MustCompile(`job="([^"]+)"`).FindStringSubmatch(a.rule.Expr); m != nil {
-		a.job = m[1] // the tests of the charts compare it with the ServiceMonitors
+		a.job = m[1] // the tests of the charts compare this job with the ServiceMonitors
 	}
 	a.first = a.scrape(t.Context())
 	return a
@@ -58,30 +65,31 @@ func Watch(t *testing.T, chart, name string, urls ...string) *Alert {
 // Fires waits until the alert fires, and the dashboard counts it for the release's namespace. doctor must report it, too.
 func (a *Alert) Fires() {
 	a.t.Helper()
-	a.await(1, "does not fire")
-	a.awaitDoctor(true)
+	a.await(someAlerts, "does not fire")
+	a.awaitDoctor(reported)
 }
 
 // Silent waits until the alert does not fire.
 func (a *Alert) Silent() {
 	a.t.Helper()
-	a.await(0, "fires")
-	a.awaitDoctor(false)
+	a.await(noAlerts, "fires")
+	a.awaitDoctor(notReported)
 }
 
-func (a *Alert) await(want int, otherwise string) {
+func (a *Alert) await(want int, failure string) {
 	a.t.Helper()
 	var now map[string]float64
 	dir := a.t.TempDir()
 	err := stack.Eventually(a.t.Context(), stack.Patience, func(ctx context.Context) error {
 		now = a.scrape(ctx)
+		// Add the series that have just appeared, and keep the first values of the others.
 		first := maps.Clone(now)
 		maps.Copy(first, a.first)
 		a.first = first
 		return a.evaluate(ctx, dir, now, want)
 	})
 	if err != nil {
-		a.t.Fatalf("%s %s: %v\nrule: %s\nfirst: %v\nlast: %v", a.rule.Alert, otherwise, err, a.rule.Expr, a.first, now)
+		a.t.Fatalf("%s %s: %v\nrule: %s\nfirst: %v\nlast: %v", a.rule.Alert, failure, err, a.rule.Expr, a.first, now)
 	}
 	a.first = now
 }
@@ -109,26 +117,31 @@ func (a *Alert) scrape(ctx context.Context) map[string]float64 {
 	return out
 }
 
-// evaluate returns an error unless the dashboard shows alerts (want is 1) or none (0).
+// evaluate returns an error unless the dashboard shows what is wanted: someAlerts or noAlerts.
 func (a *Alert) evaluate(ctx context.Context, dir string, now map[string]float64, want int) error {
 	type object = map[string]any
 	var input []object
 	for series, value := range now {
-		step := 0.0
+		step := 0.0 // the increase in each simulated minute
 		name, _, _ := strings.Cut(series, "{")
 		switch {
 		case strings.HasSuffix(name, "_total"):
 			step = max(0, value-a.first[series])
 		case strings.HasSuffix(name, "_timestamp_seconds"):
 			if value > a.first[series] {
-				step = 60
+				step = time.Minute.Seconds()
 			}
 			value = 0 // the start of promtool's clock
 		}
-		input = append(input, object{"series": series, "values": fmt.Sprintf("%f+%fx%d", value, step, minutes)})
+		// promtool's notation for a series is start+step, followed by x and the number of steps.
+		input = append(input, object{"series": series, "values": fmt.Sprintf("%f+%fx%d", value, step, simulatedMinutes)})
 	}
 
-	check := object{"expr": "(" + a.panel + ") > bool 0", "eval_time": fmt.Sprint(minutes, "m"), "exp_samples": []object{{"value": want}}}
+	check := object{
+		"expr":        "(" + a.panel + ") > bool 0",
+		"eval_time":   fmt.Sprint(simulatedMinutes, "m"),
+		"exp_samples": []object{{"value": want}},
+	}
 	test := object{"interval": "1m", "input_series": input, "promql_expr_test": []object{check}}
 	for name, content := range map[string]object{
 		"rules.json": {"groups": []object{{"name": "chart", "rules": []rule{a.rule}}}},

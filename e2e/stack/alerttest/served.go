@@ -37,6 +37,7 @@ func Served(t *testing.T, chart, prefix, url string) {
 	must(t, stack.Eventually(t.Context(), stack.Patience, func(context.Context) error {
 		scraped, err := stack.Scrape(t.Context(), url+"/metrics") // also after the timeout, so that the error names only missing series
 		for _, s := range all {
+			// A scrape has the buckets of a histogram under the histogram's name.
 			series := scraped[strings.TrimSuffix(s.Name, "_bucket")].GetMetric()
 			if !slices.ContainsFunc(series, func(m *dto.Metric) bool { return selects(s, m) }) {
 				err = errors.Join(err, fmt.Errorf("the program does not serve %s", s))
@@ -71,11 +72,18 @@ func selectors(t *testing.T, query string) (out []*parser.VectorSelector) {
 
 // selects reports whether a series matches a selector. It ignores the labels that Prometheus adds.
 func selects(s *parser.VectorSelector, series *dto.Metric) bool {
-	added := []string{"__name__", "le", "namespace", "job", "instance", "pod", "container", "service"}
-	has := map[string]string{}
+	addedByPrometheus := []string{"__name__", "le", "namespace", "job", "instance", "pod", "container", "service"}
+	labelValues := map[string]string{}
 	for _, l := range series.GetLabel() {
-		has[l.GetName()] = l.GetValue()
+		labelValues[l.GetName()] = l.GetValue()
 	}
-	differs := func(m *labels.Matcher) bool { return !slices.Contains(added, m.Name) && !m.Matches(has[m.Name]) }
-	return !slices.ContainsFunc(s.LabelMatchers, differs)
+	for _, matcher := range s.LabelMatchers {
+		if slices.Contains(addedByPrometheus, matcher.Name) {
+			continue
+		}
+		if !matcher.Matches(labelValues[matcher.Name]) {
+			return false
+		}
+	}
+	return true
 }
