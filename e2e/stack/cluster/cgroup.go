@@ -31,8 +31,8 @@ func newCgroups(pid int) (*cgroups, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, h := range hierarchies {
-		dir := filepath.Join(h, g.name)
+	for _, hierarchy := range hierarchies {
+		dir := filepath.Join(hierarchy, g.name)
 		if err := os.Mkdir(dir, 0o755); err != nil {
 			return nil, errors.Join(g.remove(), withPrivilegeHint(err))
 		}
@@ -40,9 +40,9 @@ func newCgroups(pid int) (*cgroups, error) {
 
 		system := filepath.Join(dir, "system")
 		if unified {
-			err = errors.Join(delegate(h), delegate(dir), os.Mkdir(system, 0o755))
+			err = errors.Join(delegate(hierarchy), delegate(dir), os.Mkdir(system, 0o755))
 		} else {
-			err = errors.Join(inheritCPUs(h, dir), os.Mkdir(system, 0o755), inheritCPUs(dir, system))
+			err = errors.Join(inheritCPUs(hierarchy, dir), os.Mkdir(system, 0o755), inheritCPUs(dir, system))
 		}
 		err = errors.Join(err, raiseCPUWeight(dir), raiseCPUWeight(system))
 		if err != nil {
@@ -104,9 +104,10 @@ func delegate(dir string) error {
 	if err != nil {
 		return err
 	}
-	has := strings.Fields(string(enabled))
 	for _, controller := range []string{"cpu", "cpuset", "io", "memory", "pids"} {
-		if slices.Contains(has, controller) || !slices.Contains(strings.Fields(string(available)), controller) {
+		isEnabled := slices.Contains(strings.Fields(string(enabled)), controller)
+		isAvailable := slices.Contains(strings.Fields(string(available)), controller)
+		if isEnabled || !isAvailable {
 			continue // the kubelet reports missing controllers itself
 		}
 		if err := os.WriteFile(filepath.Join(dir, "cgroup.subtree_control"), []byte("+"+controller), 0o644); err != nil {
@@ -145,7 +146,8 @@ func (g *cgroups) procsFiles() []string {
 // remove deletes the groups. It retries while their killed processes are still exiting.
 func (g *cgroups) remove() error {
 	var err error
-	for range 100 {
+	const maxAttempts = 100
+	for range maxAttempts {
 		err = nil
 		for _, dir := range g.dirs {
 			err = errors.Join(err, removeCgroup(dir))
@@ -181,12 +183,12 @@ func sweepCgroups() error {
 	if err != nil {
 		return err
 	}
-	for _, h := range hierarchies {
-		left, err := filepath.Glob(filepath.Join(h, cgroupPrefix+"*"))
+	for _, hierarchy := range hierarchies {
+		groups, err := filepath.Glob(filepath.Join(hierarchy, cgroupPrefix+"*"))
 		if err != nil {
 			return err
 		}
-		for _, dir := range left {
+		for _, dir := range groups {
 			pid := strings.TrimPrefix(filepath.Base(dir), cgroupPrefix)
 			if _, err := os.Stat(filepath.Join("/proc", pid)); errors.Is(err, fs.ErrNotExist) {
 				_ = removeCgroup(dir) // fails if the group is still in use

@@ -11,15 +11,15 @@ import (
 	"testing"
 )
 
-// version2 is set for the child process of the test, which has its own mount namespace.
-const version2 = "SPOKEDNS_TEST_CGROUP_VERSION_2"
+// childVariable is set for the child process of the test, which has its own mount namespace.
+const childVariable = "SPOKEDNS_TEST_CGROUP_VERSION_2"
 
 // TestControlGroupsVersion2 mounts cgroup v2 at the cgroup root, in a child process. On a cgroup v1 machine, that hierarchy has no
 // controllers to delegate.
 func TestControlGroupsVersion2(t *testing.T) {
-	if os.Getenv(version2) == "" {
+	if os.Getenv(childVariable) == "" {
 		child := exec.Command(os.Args[0], "-test.run=^TestControlGroupsVersion2$", "-test.v")
-		child.Env = append(os.Environ(), version2+"=1")
+		child.Env = append(os.Environ(), childVariable+"=1")
 		child.SysProcAttr = &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNS}
 		if out, err := child.CombinedOutput(); err != nil {
 			t.Fatalf("%v\n%s", err, out)
@@ -74,7 +74,7 @@ func TestCPUWeightIsRaised(t *testing.T) {
 		path := filepath.Join(dir, file)
 		err := errors.Join(os.WriteFile(path, []byte("as it was"), 0o600), raiseCPUWeight(dir))
 		got, readErr := os.ReadFile(path)
-		if err != nil || readErr != nil || string(got) != want {
+		if errors.Join(err, readErr) != nil || string(got) != want {
 			t.Errorf("%s is %q (%v, %v), want %q", file, got, err, readErr, want)
 		}
 	}
@@ -86,14 +86,14 @@ func TestAvailableControllersAreDelegated(t *testing.T) {
 	for available, want := range map[string]string{
 		"cpuset cpu io memory hugetlb pids rdma": "+pids",
 		"cpu misc":                               "+cpu",
-		"misc":                                   "misc",
+		"misc":                                   "misc", // nothing is written, so the initial content remains
 	} {
 		dir := t.TempDir()
 		control := filepath.Join(dir, "cgroup.subtree_control")
 		err := errors.Join(os.WriteFile(filepath.Join(dir, "cgroup.controllers"), []byte(available+"\n"), 0o600),
 			os.WriteFile(control, []byte("misc"), 0o600), delegate(dir))
 		got, readErr := os.ReadFile(control)
-		if err != nil || readErr != nil || string(got) != want {
+		if errors.Join(err, readErr) != nil || string(got) != want {
 			t.Errorf("of %q the last written is %q (%v, %v), want %q", available, got, err, readErr, want)
 		}
 	}

@@ -131,12 +131,12 @@ func Up(ctx context.Context, dir string, opts Options) (*Cluster, error) {
 
 func (c *Cluster) up(ctx context.Context, opts Options) (err error) {
 	begin := time.Now()
-	step := func(name string) { c.Steps = append(c.Steps, Step{Name: name, After: time.Since(begin)}) }
-	init, err := Program(ctx, c.Dir, "./stack/cluster/pause")
+	reached := func(name string) { c.Steps = append(c.Steps, Step{Name: name, After: time.Since(begin)}) }
+	initProgram, err := Program(ctx, c.Dir, "./stack/cluster/pause")
 	if err != nil {
 		return err
 	}
-	images, err := systemImages(init)
+	images, err := systemImages(initProgram)
 	if err != nil {
 		return err
 	}
@@ -145,7 +145,7 @@ func (c *Cluster) up(ctx context.Context, opts Options) (err error) {
 	if err := sweepCgroups(); err != nil {
 		return err
 	}
-	if c.node, err = newNode(ctx, c.Dir, c.Name, init, opts.Detached); err != nil {
+	if c.node, err = newNode(ctx, c.Dir, c.Name, initProgram, opts.Detached); err != nil {
 		return err
 	}
 	if c.HostIP, c.NodeIP, err = c.node.connectToHost(ctx, c.ServiceCIDR); err != nil {
@@ -154,44 +154,47 @@ func (c *Cluster) up(ctx context.Context, opts Options) (err error) {
 	if err := c.writePKI(); err != nil {
 		return err
 	}
-	step("node sandbox")
+	reached("node sandbox")
 
-	var control, runtime, rest errgroup.Group
-	defer func() { _, _ = runtime.Wait(), rest.Wait() }() // leave no goroutine running after an error
+	var controlPlane, runtime, remaining errgroup.Group
+	defer func() { // leave no goroutine running after an error
+		_ = runtime.Wait()
+		_ = remaining.Wait()
+	}()
 	runtime.Go(func() error {
 		if err := c.startContainerd(ctx); err != nil {
 			return err
 		}
 		return errors.Join(c.Import(ctx, images...), c.ImportArchives(ctx, opts.Archives...))
 	})
-	control.Go(func() error { return c.startEtcd(ctx) })
-	control.Go(func() error { return c.startAPIServer(ctx) })
-	if err := control.Wait(); err != nil {
+	controlPlane.Go(func() error { return c.startEtcd(ctx) })
+	controlPlane.Go(func() error { return c.startAPIServer(ctx) })
+	if err := controlPlane.Wait(); err != nil {
 		return err
 	}
-	step("API server ready")
+	reached("API server ready")
 
 	volumes := func(ctx context.Context) error { return c.addVolumes(ctx, opts.Volumes) }
 	for _, start := range []func(context.Context) error{c.startControllerManager, c.startScheduler, c.applyDNS, volumes} {
-		rest.Go(func() error { return start(ctx) })
+		remaining.Go(func() error { return start(ctx) })
 	}
 	if err := runtime.Wait(); err != nil {
 		return err
 	}
-	step("images imported")
+	reached("images imported")
 
 	for _, start := range []func(context.Context) error{c.startKubelet, c.startKubeProxy} {
-		rest.Go(func() error { return start(ctx) })
+		remaining.Go(func() error { return start(ctx) })
 	}
-	if err := errors.Join(c.nodeReady(ctx), rest.Wait()); err != nil {
+	if err := errors.Join(c.nodeReady(ctx), remaining.Wait()); err != nil {
 		return err
 	}
-	step("node ready")
+	reached("node ready")
 
 	if err := c.dnsReady(ctx); err != nil {
 		return err
 	}
-	step("cluster DNS ready")
+	reached("cluster DNS ready")
 	return nil
 }
 

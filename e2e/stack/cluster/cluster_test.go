@@ -58,15 +58,15 @@ spec:
 func TestClusters(t *testing.T) {
 	settings := machineSettings(t)
 	image := probeImage(t)
-	a, b := startBoth(t, Options{Name: "hub", Images: []Image{image}}, Options{Name: "spoke", Images: []Image{image}})
-	t.Run("pods under the restricted standard become ready", func(t *testing.T) { deploys(t, a) })
-	t.Run("pods resolve", func(t *testing.T) { resolves(t, a) })
-	t.Run("services answer", func(t *testing.T) { servesServices(t, a) })
-	t.Run("pods reach servers of this machine", func(t *testing.T) { reachesHost(t, a) })
-	t.Run("pods reach nothing else", func(t *testing.T) { reachesNothingElse(t, a, b) })
-	t.Run("components can be killed and started again", func(t *testing.T) { survivesRestarts(t, a) })
+	hub, spoke := startBoth(t, Options{Name: "hub", Images: []Image{image}}, Options{Name: "spoke", Images: []Image{image}})
+	t.Run("pods under the restricted standard become ready", func(t *testing.T) { deploys(t, hub) })
+	t.Run("pods resolve", func(t *testing.T) { resolves(t, hub) })
+	t.Run("services answer", func(t *testing.T) { servesServices(t, hub) })
+	t.Run("pods reach servers of this machine", func(t *testing.T) { reachesHost(t, hub) })
+	t.Run("pods reach nothing else", func(t *testing.T) { reachesNothingElse(t, hub, spoke) })
+	t.Run("components can be killed and started again", func(t *testing.T) { survivesRestarts(t, hub) })
 	t.Run("nothing is left", func(t *testing.T) {
-		for _, c := range []*Cluster{a, b} {
+		for _, c := range []*Cluster{hub, spoke} {
 			if err := c.Close(); err != nil {
 				t.Error(err)
 			}
@@ -227,6 +227,7 @@ func survivesRestarts(t *testing.T, c *Cluster) {
 	})
 	kubectl(t, c, "", "--namespace", "strict", "rollout", "status", "deployment/probe", "--timeout=60s")
 
+	// The name is misspelled on purpose.
 	if err := c.Kill("kube-apiservre"); err == nil {
 		t.Error("Kill accepts an unknown component")
 	}
@@ -234,7 +235,8 @@ func survivesRestarts(t *testing.T, c *Cluster) {
 
 func TestInvalidClusterNamesAreRejected(t *testing.T) {
 	t.Parallel()
-	for _, name := range []string{"Hub", "a_b", "-a", "a-", strings.Repeat("a", 64)} {
+	tooLong := strings.Repeat("a", 64)
+	for _, name := range []string{"Hub", "a_b", "-a", "a-", tooLong} {
 		_, err := Up(t.Context(), t.TempDir(), Options{Name: name})
 		if err == nil || !strings.Contains(err.Error(), "want a DNS label") {
 			t.Errorf("%q: got %v", name, err)

@@ -112,6 +112,7 @@ func (c *Cluster) run(ctx context.Context, name Component, d *daemon) error {
 	}
 	defer log.Close()
 
+	// The shell joins the node's control groups, and then replaces itself with its arguments.
 	const enterGroups = `for file in $GROUPS_TO_ENTER; do echo $$ >"$file"; done; unset GROUPS_TO_ENTER; exec "$@"`
 	argv := append([]string{"-ec", enterGroups, string(name)}, c.node.enter(d.argv)...)
 	// The daemon must outlive ctx, and exits with the node.

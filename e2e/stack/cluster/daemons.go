@@ -12,17 +12,25 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
+// The default ports on which the daemons serve /healthz.
+const (
+	controllerManagerPort = "10257"
+	schedulerPort         = "10259"
+	kubeletHealthPort     = "10248"
+	kubeProxyHealthPort   = "10256"
+)
+
 // pki is the path of one of the files writePKI wrote.
 func (c *Cluster) pki(file string) string { return filepath.Join(c.Dir, "pki", file) }
 
-// config writes a daemon's configuration file and returns its path.
-func (c *Cluster) config(name, content string) (string, error) {
+// writeConfig writes a daemon's configuration file and returns its path.
+func (c *Cluster) writeConfig(name, content string) (string, error) {
 	path := filepath.Join(c.Dir, name)
 	return path, os.WriteFile(path, []byte(content), 0o644)
 }
 
-// tool starts a daemon that `make tools` built.
-func (c *Cluster) tool(ctx context.Context, name Component, ready func(context.Context) error, flags ...string) error {
+// startTool starts a daemon that `make tools` built.
+func (c *Cluster) startTool(ctx context.Context, name Component, ready func(context.Context) error, flags ...string) error {
 	program, err := stack.Tool(string(name))
 	if err != nil {
 		return err
@@ -33,7 +41,8 @@ func (c *Cluster) tool(ctx context.Context, name Component, ready func(context.C
 func (c *Cluster) startEtcd(ctx context.Context) error {
 	const client, peer = "http://127.0.0.1:2379", "http://127.0.0.1:2380"
 	metrics := "http://" + net.JoinHostPort(c.NodeIP.String(), "2381")
-	return c.tool(ctx, Etcd, stack.AnswersOK(http.DefaultClient, metrics+"/health"), "--data-dir", "/var/lib/etcd", "--log-level", "warn",
+	return c.startTool(ctx, Etcd, stack.AnswersOK(http.DefaultClient, metrics+"/health"),
+		"--data-dir", "/var/lib/etcd", "--log-level", "warn",
 		"--listen-client-urls", client, "--advertise-client-urls", client,
 		"--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", "default="+peer,
 		"--listen-metrics-urls", metrics,
@@ -41,7 +50,7 @@ func (c *Cluster) startEtcd(ctx context.Context) error {
 }
 
 func (c *Cluster) startAPIServer(ctx context.Context) error {
-	return c.tool(ctx, APIServer, c.apiServerReady,
+	return c.startTool(ctx, APIServer, c.apiServerReady,
 		"--etcd-servers=http://127.0.0.1:2379",
 		"--bind-address=0.0.0.0", "--advertise-address="+c.NodeIP.String(), "--secure-port=6443",
 		"--tls-cert-file="+c.pki("apiserver.crt"), "--tls-private-key-file="+c.pki("apiserver.key"),
@@ -55,7 +64,7 @@ func (c *Cluster) startAPIServer(ctx context.Context) error {
 }
 
 func (c *Cluster) startControllerManager(ctx context.Context) error {
-	return c.tool(ctx, ControllerManager, c.healthy("https", "10257"),
+	return c.startTool(ctx, ControllerManager, c.healthy("https", controllerManagerPort),
 		"--kubeconfig="+c.kubeconfig(string(ControllerManager)), "--use-service-account-credentials",
 		"--service-account-private-key-file="+c.pki("sa.key"), "--root-ca-file="+c.pki("ca.crt"),
 		"--cluster-signing-cert-file="+c.pki("ca.crt"), "--cluster-signing-key-file="+c.pki("ca.key"),
@@ -63,14 +72,14 @@ func (c *Cluster) startControllerManager(ctx context.Context) error {
 }
 
 func (c *Cluster) startScheduler(ctx context.Context) error {
-	return c.tool(ctx, Scheduler, c.healthy("https", "10259"),
+	return c.startTool(ctx, Scheduler, c.healthy("https", schedulerPort),
 		"--kubeconfig="+c.kubeconfig(string(Scheduler)), "--leader-elect=false", "--bind-address="+c.NodeIP.String(), "--cert-dir="+c.pki(""))
 }
 
 // startContainerd configures CNI and starts containerd. Every pod has a veth pair to the node, so that all its traffic passes kube-proxy's
 // rules in the node's packet filter.
 func (c *Cluster) startContainerd(ctx context.Context) error {
-	_, err := c.config("cni/10-pods.conflist", fmt.Sprintf(`{"cniVersion": "1.0.0", "name": "pods", "plugins": [
+	_, err := c.writeConfig("cni/10-pods.conflist", fmt.Sprintf(`{"cniVersion": "1.0.0", "name": "pods", "plugins": [
  {"type": "ptp", "ipMasq": true, "mtu": 1500,
   "ipam": {"type": "host-local", "ranges": [[{"subnet": %q}]], "routes": [{"dst": "0.0.0.0/0"}], "dataDir": "/var/lib/cni/networks"}},
  {"type": "portmap", "capabilities": {"portMappings": true}}
@@ -81,7 +90,7 @@ func (c *Cluster) startContainerd(ctx context.Context) error {
 	}
 	// restrict_oom_score_adj: runc may not lower a score without CAP_SYS_RESOURCE, and dies trying.
 	// disable_apparmor: loading a profile would change the machine.
-	path, err := c.config("containerd.toml", fmt.Sprintf(`version = 2
+	path, err := c.writeConfig("containerd.toml", fmt.Sprintf(`version = 2
 [plugins."io.containerd.grpc.v1.cri"]
   sandbox_image = %q
   enable_unprivileged_ports = true
@@ -111,11 +120,11 @@ func (c *Cluster) startContainerd(ctx context.Context) error {
 
 // startKubelet starts the kubelet without disk eviction and image garbage collection, because deleted images could not be pulled again.
 func (c *Cluster) startKubelet(ctx context.Context) error {
-	resolvConf, err := c.config("resolv.conf", "nameserver "+c.HostIP.String()+"\n")
+	resolvConf, err := c.writeConfig("resolv.conf", "nameserver "+c.HostIP.String()+"\n")
 	if err != nil {
 		return err
 	}
-	path, err := c.config("kubelet.yaml", fmt.Sprintf(`apiVersion: kubelet.config.k8s.io/v1beta1
+	path, err := c.writeConfig("kubelet.yaml", fmt.Sprintf(`apiVersion: kubelet.config.k8s.io/v1beta1
 kind: KubeletConfiguration
 failCgroupV1: false
 cgroupDriver: cgroupfs
@@ -139,13 +148,13 @@ fileCheckFrequency: 0s
 	if err != nil {
 		return err
 	}
-	return c.tool(ctx, Kubelet, c.healthy("http", "10248"), "--config="+path, "--kubeconfig="+c.kubeconfig(string(Kubelet)),
+	return c.startTool(ctx, Kubelet, c.healthy("http", kubeletHealthPort), "--config="+path, "--kubeconfig="+c.kubeconfig(string(Kubelet)),
 		"--hostname-override="+c.Name, "--node-ip="+c.NodeIP.String(), "--root-dir=/var/lib/kubelet")
 }
 
 // startKubeProxy starts kube-proxy. It must not change the conntrack settings, which apply to the whole machine.
 func (c *Cluster) startKubeProxy(ctx context.Context) error {
-	path, err := c.config("kube-proxy.yaml", fmt.Sprintf(`apiVersion: kubeproxy.config.k8s.io/v1alpha1
+	path, err := c.writeConfig("kube-proxy.yaml", fmt.Sprintf(`apiVersion: kubeproxy.config.k8s.io/v1alpha1
 kind: KubeProxyConfiguration
 clientConnection: {kubeconfig: %q}
 hostnameOverride: %s
@@ -158,7 +167,7 @@ conntrack: {maxPerCore: 0, min: 0, tcpEstablishedTimeout: 0s, tcpCloseWaitTimeou
 	if err != nil {
 		return err
 	}
-	return c.tool(ctx, KubeProxy, c.healthy("http", "10256"), "--config="+path)
+	return c.startTool(ctx, KubeProxy, c.healthy("http", kubeProxyHealthPort), "--config="+path)
 }
 
 // healthy returns a check of a daemon's /healthz on the node's address. It skips TLS verification, because the certificate is self-signed

@@ -43,7 +43,7 @@ func (c *Cluster) dnsReady(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	want := c.ServiceCIDR.Addr().Next().String()
+	want := c.ServiceCIDR.Addr().Next().String() // the API server's Service has the first address
 	return stack.Eventually(ctx, stack.Patience, func(ctx context.Context) error {
 		out, err := c.Exec(ctx, "dig", "+short", "+time=1", "+tries=1", "@"+c.DNSIP.String(), "kubernetes.default.svc."+Domain)
 		if err == nil && strings.TrimSpace(out) != want {

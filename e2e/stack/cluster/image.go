@@ -51,11 +51,11 @@ func Scratch(ref string, files map[string]string, entrypoint []string, user stri
 	if _, ok := files[entrypoint[0]]; !ok {
 		return image, fmt.Errorf("image %s: the entrypoint %s is none of its files", ref, entrypoint[0])
 	}
-	for inside, outside := range files {
-		if !path.IsAbs(inside) || path.Clean(inside) != inside {
-			return image, fmt.Errorf("image %s: %q is not a clean absolute path", ref, inside)
+	for imagePath, hostPath := range files {
+		if !path.IsAbs(imagePath) || path.Clean(imagePath) != imagePath {
+			return image, fmt.Errorf("image %s: %q is not a clean absolute path", ref, imagePath)
 		}
-		if err := checkStatic(outside); err != nil {
+		if err := checkStatic(hostPath); err != nil {
 			return image, fmt.Errorf("image %s: %w", ref, err)
 		}
 	}
@@ -97,16 +97,17 @@ func checkStatic(file string) error {
 // timestamps.
 func (i Image) Write(w io.Writer) error {
 	files := fstest.MapFS{}
-	for inside, outside := range i.Files {
-		info, err := os.Stat(outside)
+	for imagePath, hostPath := range i.Files {
+		info, err := os.Stat(hostPath)
 		if err != nil {
 			return fmt.Errorf("image %s: %w", i.Ref, err)
 		}
-		content, err := os.ReadFile(outside)
+		content, err := os.ReadFile(hostPath)
 		if err != nil {
 			return fmt.Errorf("image %s: %w", i.Ref, err)
 		}
-		files[inside[1:]] = &fstest.MapFile{Data: content, Mode: info.Mode().Perm()}
+		relativePath := imagePath[1:] // without the leading slash
+		files[relativePath] = &fstest.MapFile{Data: content, Mode: info.Mode().Perm()}
 	}
 
 	var layer bytes.Buffer

@@ -3,6 +3,7 @@ package cluster
 import (
 	"archive/tar"
 	"bytes"
+	"debug/elf"
 	"errors"
 	"fmt"
 	"io"
@@ -59,14 +60,19 @@ func TestScratchRejectsInvalidImages(t *testing.T) {
 
 // elfWithInterpreter is the head of a 64-bit little-endian program with one segment, PT_INTERP.
 func elfWithInterpreter() []byte {
-	const fileHeader, segment = 64, 56
-	b := make([]byte, fileHeader+segment)
-	copy(b, "\x7fELF\x02\x01\x01")
-	b[16], b[18], b[20] = 2, 62, 1 // an executable, for amd64, version 1
-	b[32], b[52] = fileHeader, 64  // where the segments are; size of this header
-	b[54], b[56] = segment, 1      // size and number of segments
-	b[58] = 64                     // size of a section header
-	b[fileHeader] = 3              // PT_INTERP
+	const headerSize, segmentSize = 64, 56
+	b := make([]byte, headerSize+segmentSize)
+	// The offsets are those of Elf64_Ehdr in elf(5).
+	copy(b, "\x7fELF\x02\x01\x01")      // magic number, 64 bits, little-endian, version 1
+	b[16] = byte(elf.ET_EXEC)           // file type
+	b[18] = byte(elf.EM_X86_64)         // machine
+	b[20] = byte(elf.EV_CURRENT)        // version
+	b[32] = headerSize                  // where the segments are
+	b[52] = headerSize                  // size of this header
+	b[54] = segmentSize                 // size of a segment's header
+	b[56] = 1                           // number of segments
+	b[58] = 64                          // size of a section header
+	b[headerSize] = byte(elf.PT_INTERP) // type of the segment
 	return b
 }
 
@@ -110,6 +116,7 @@ func TestImageHoldsItsFiles(t *testing.T) {
 		}
 		got = append(got, fmt.Sprintf("%s %o %d %d %s", header.Name, header.Mode, header.Uid, header.ModTime.Unix(), content))
 	}
+	// Each entry has a path, a mode, an owner, a modification time and the content.
 	want := []string{"bin 555 0 0 ", "bin/app 755 0 0 a program", "etc 555 0 0 ", "etc/app 555 0 0 ", "etc/app/conf 644 0 0 a: b"}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
@@ -130,10 +137,11 @@ func writtenImage(t *testing.T) (Image, []byte) {
 	t.Helper()
 	dir := t.TempDir()
 	app, conf := filepath.Join(dir, "app"), filepath.Join(dir, "conf")
+	arbitraryTime := time.Unix(int64(len(dir)), 0) // must not appear in the image
 	err := errors.Join(
 		os.WriteFile(app, []byte("a program"), 0o755),
 		os.WriteFile(conf, []byte("a: b"), 0o644),
-		os.Chtimes(app, time.Now(), time.Unix(int64(len(dir)), 0)),
+		os.Chtimes(app, time.Now(), arbitraryTime),
 	)
 	if err != nil {
 		t.Fatal(err)

@@ -90,7 +90,7 @@ func ChartImages(ctx context.Context, root string) ([]Image, error) {
 		Coredns     struct{ Image reference }
 		Etcd        struct{ Image reference }
 		Kubectl     struct{ Image reference }
-		Image       reference // of the chart that is read last
+		Image       reference // BIND's, from the chart nameserver, which is read last
 	}
 	for _, chart := range []string{"webhook", "central-dns", "nameserver"} {
 		text, err := os.ReadFile(filepath.Join(root, "charts", chart, "values.yaml"))
@@ -111,18 +111,20 @@ func ChartImages(ctx context.Context, root string) ([]Image, error) {
 	}
 	var images []Image
 	if values.Image.Tag != "" {
-		bind, err := BIND(ctx, values.Image.Repository+":"+values.Image.Tag, versions[len(versions)-1])
+		newest := versions[len(versions)-1]
+		bind, err := BIND(ctx, values.Image.Repository+":"+values.Image.Tag, newest)
 		if err != nil {
 			return nil, err
 		}
 		images = append(images, bind)
 	}
 
+	// The charts of earlier releases get the older build of external-dns.
 	externalDNS := "external-dns-v0.24"
 	if values.ExternalDNS.Image.Tag < "v0.23" {
 		externalDNS = "external-dns-v0.20"
 	}
-	for _, one := range []struct {
+	for _, program := range []struct {
 		ref        reference
 		tool, path string
 	}{
@@ -131,10 +133,10 @@ func ChartImages(ctx context.Context, root string) ([]Image, error) {
 		{values.Etcd.Image, "etcd-v3.6", "/usr/local/bin/etcd"},
 		{values.Kubectl.Image, "kubectl", "/usr/local/bin/kubectl"},
 	} {
-		if one.ref.Repository == "" { // the charts of an earlier release do not use it
+		if program.ref.Repository == "" { // the charts of an earlier release do not use it
 			continue
 		}
-		image, err := ToolImage(one.ref.Repository+":"+one.ref.Tag, one.tool, one.path)
+		image, err := ToolImage(program.ref.Repository+":"+program.ref.Tag, program.tool, program.path)
 		if err != nil {
 			return nil, err
 		}

@@ -20,9 +20,11 @@ const linkPrefix = "spokedns"
 //
 // Nothing else can be reached from the node: there is no route, whatever the machine would forward.
 func (n *node) connectToHost(ctx context.Context, services netip.Prefix) (host, inside netip.Addr, err error) {
-	first := rand.IntN(250)
-	for i := range 250 {
-		number := byte((first+i)%250 + 1)
+	// Try each N from 1 to subnets once, starting at a random one.
+	const subnets = 250
+	first := rand.IntN(subnets)
+	for i := range subnets {
+		number := byte((first+i)%subnets + 1)
 		link := fmt.Sprintf("%s%d", linkPrefix, number)
 		err = ip(ctx, "link", "add", link, "type", "veth", "peer", "name", "eth0", "netns", fmt.Sprint(n.PID))
 		if err != nil && strings.Contains(err.Error(), "File exists") {

@@ -112,6 +112,7 @@ func prepareDir(dir string) error {
 			return err
 		}
 	}
+	// The kernel settings that the kubelet expects.
 	for name, value := range map[string]string{
 		"vm.overcommit_memory": "1", "vm.panic_on_oom": "0", "kernel.panic": "10", "kernel.panic_on_oops": "1",
 		"kernel.keys.root_maxkeys": "1000000", "kernel.keys.root_maxbytes": "25000000",
@@ -158,7 +159,8 @@ func (n *node) alive() bool {
 	if err != nil {
 		return false
 	}
-	return n.Started == 0 || n.Started == started
+	startUnknown := n.Started == 0
+	return startUnknown || n.Started == started
 }
 
 // remove kills the owner, waits until it has exited, and deletes the network device and the control groups.
@@ -172,7 +174,8 @@ func (n *node) remove() error {
 		_ = n.cmd.Wait() // it was killed
 	}
 
-	for range 200 {
+	const maxPolls = 200
+	for range maxPolls {
 		if !n.alive() {
 			break
 		}
@@ -211,7 +214,7 @@ func (n *node) command(ctx context.Context, argv ...string) *exec.Cmd {
 	entered := n.enter(argv)
 	cmd := exec.CommandContext(ctx, entered[0], entered[1:]...)
 	cmd.Env = []string{"PATH=" + nodePath}
-	// The command is a child of nsenter, and would outlive it.
+	// The command is a child of nsenter, and would outlive it. The negative PID kills the process group of both.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	return cmd

@@ -18,6 +18,12 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
+// Whether a node outlives the process that has started it.
+const (
+	detached = true
+	attached = false
+)
+
 // ownerDir passes the working directory to the child process, which starts a node and is then killed.
 const ownerDir = "SPOKEDNS_TEST_OWNER_DIR"
 
@@ -73,7 +79,7 @@ func TestNodeEndsWithItsOwner(t *testing.T) {
 }
 
 func ownNode(t *testing.T, dir string) {
-	n, err := newNode(context.Background(), dir, "owned", filepath.Join(dir, "pause"), false)
+	n, err := newNode(context.Background(), dir, "owned", filepath.Join(dir, "pause"), attached)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -83,7 +89,7 @@ func ownNode(t *testing.T, dir string) {
 
 func TestDownRemovesADetachedNode(t *testing.T) {
 	dir := t.TempDir()
-	n, err := newNode(t.Context(), dir, "left", buildInit(t, dir), true)
+	n, err := newNode(t.Context(), dir, "left", buildInit(t, dir), detached)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -109,10 +115,12 @@ func TestAReusedPIDIsNotKilled(t *testing.T) {
 		_ = sleeper.Process.Kill()
 		_ = sleeper.Wait()
 	}()
-	n := &node{PID: sleeper.Process.Pid, Started: 1, dir: t.TempDir()}
+	const otherStartTime = 1 // one tick after boot, long before the sleeper's start
+	n := &node{PID: sleeper.Process.Pid, Started: otherStartTime, dir: t.TempDir()}
 	if err := n.remove(); err != nil {
 		t.Fatal(err)
 	}
+	// Signal 0 only checks that the process exists.
 	if err := sleeper.Process.Signal(syscall.Signal(0)); err != nil {
 		t.Errorf("the unrelated process was killed: %v", err)
 	}
@@ -136,7 +144,7 @@ func TestUnusableDirectoriesAreRejected(t *testing.T) {
 // Commands in the node are children of nsenter, not of the test.
 func TestCommandsEndWithTheirContext(t *testing.T) {
 	dir := t.TempDir()
-	n, err := newNode(t.Context(), dir, "commands", buildInit(t, dir), false)
+	n, err := newNode(t.Context(), dir, "commands", buildInit(t, dir), attached)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -166,7 +174,7 @@ func TestCommandsEndWithTheirContext(t *testing.T) {
 	_ = cmd.Wait()
 	eventually(t, "the command in the node ends", func() error {
 		out, err := output(n.command(t.Context(), "sh", "-c", "cat /proc/[0-9]*/cmdline"))
-		if err == nil && strings.Contains(out, "sleep\x003600") {
+		if err == nil && strings.Contains(out, "sleep\x003600") { // NUL separates the arguments
 			err = errors.New("sleep is still running")
 		}
 		return err

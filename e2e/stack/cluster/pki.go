@@ -26,9 +26,10 @@ func (c *Cluster) writePKI() error {
 		return err
 	}
 
+	apiServiceIP := c.ServiceCIDR.Addr().Next()
 	serving, err := ca.Issue(pki.Subject{Name: "kube-apiserver", Hosts: []string{
 		"kubernetes", "kubernetes.default", "kubernetes.default.svc", "kubernetes.default.svc." + Domain,
-		"localhost", "127.0.0.1", c.NodeIP.String(), c.ServiceCIDR.Addr().Next().String(),
+		"localhost", "127.0.0.1", c.NodeIP.String(), apiServiceIP.String(),
 	}})
 	if err != nil {
 		return err
