@@ -47,13 +47,13 @@ func run(ctx context.Context, name string, down bool) error {
 		_ = os.RemoveAll(dir)
 		return err
 	}
-	first, err := instructions()
+	firstSteps, err := instructions()
 	if err != nil {
 		return err
 	}
 	fmt.Printf("%s\n\n  export KUBECONFIG=%s\n  export PATH=%s:$PATH    # its kubectl, and helm\n\n"+
 		"  pods reach servers of this machine on %s; NodePorts are on %s\n  logs: %s\n\n%s",
-		c.Summary(), c.Kubeconfig, filepath.Join(stack.Root(), ".tools"), c.HostIP, c.NodeIP, filepath.Join(dir, "log"), first)
+		c.Summary(), c.Kubeconfig, filepath.Join(stack.Root(), ".tools"), c.HostIP, c.NodeIP, filepath.Join(dir, "log"), firstSteps)
 	return nil
 }
 
@@ -66,12 +66,12 @@ func up(ctx context.Context, dir, name string) (*cluster.Cluster, error) {
 	if len(archives) == 0 {
 		fmt.Println("  the images of spokedns are missing: run `make images` first")
 	}
-	others, err := cluster.ChartImages(ctx, stack.Root())
+	thirdParty, err := cluster.ChartImages(ctx, stack.Root())
 	if err != nil {
 		return nil, err
 	}
 	return cluster.Up(ctx, dir, cluster.Options{
-		Name: name, Detached: true, Archives: archives, Images: others,
+		Name: name, Detached: true, Archives: archives, Images: thirdParty,
 		Volumes: 5, // enough for an etcd, or for the servers of nothing-yet.yaml and one replacement
 	})
 }
