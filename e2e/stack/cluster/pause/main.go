@@ -21,12 +21,13 @@ func main() {
 
 // reapChildren reaps all children that have exited, because several SIGCHLDs may arrive as one.
 func reapChildren() {
+	const anyChild = -1
 	for {
-		pid, err := syscall.Wait4(-1, nil, syscall.WNOHANG, nil)
+		pid, err := syscall.Wait4(anyChild, nil, syscall.WNOHANG, nil)
 		if errors.Is(err, syscall.EINTR) {
 			continue
 		}
-		if pid <= 0 {
+		if pid <= 0 { // no further child has exited
 			return
 		}
 	}
