@@ -13,7 +13,7 @@ import (
 // outcome is what a view decides about one request.
 type outcome struct {
 	action Action
-	rank   int // the precedence, lowest first: Override, then the index of a rule, then the number of rules if none matches
+	rank   int // a lower rank wins: NoAddress, Refused, Override, a rule's index, or the number of rules if none matches
 	rule   *rule
 	answer *answer // the values for Rewrite
 	ttl    endpoint.TTL

@@ -32,7 +32,7 @@ func (r *reconciliation) reject(ctx context.Context, fault *content.Fault) resul
 	}
 	r.state.refused = true
 	r.writeStatus(status)
-	return result{incomplete: serversRemain} // without such servers, only an event causes the next reconciliation
+	return result{incomplete: serversRemain} // without such servers, it waits for an event or the next resync
 }
 
 // observe updates the states of the servers of a zone that is not accepted, and reports whether all primaries still answer.
