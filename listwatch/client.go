@@ -118,6 +118,9 @@ func (c *Client) page(ctx context.Context, path string, query url.Values, each f
 		}
 		return d.Decode(new(json.RawMessage)) // skips the value
 	})
+	if errors.Is(err, io.EOF) { // Go 1.26 reports an end between two values as a normal end
+		err = io.ErrUnexpectedEOF
+	}
 	if err != nil {
 		return page{}, fmt.Errorf("read %s: %w", path, err)
 	}
