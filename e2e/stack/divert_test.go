@@ -80,10 +80,10 @@ func TestDivertAnswersForItsHostsAndNoOthers(t *testing.T) {
 	if _, _, err := fetch(t, client, "https://www.example.org/"); err == nil || !strings.Contains(err.Error(), "Forbidden") {
 		t.Errorf("a host that is not diverted: %v", err)
 	}
-	if status, _, err := fetch(t, client, "http://169.254.169.254/token"); err != nil || status != http.StatusForbidden {
+	if status, _, err := fetch(t, client, "http://127.0.0.2:1/token"); err != nil || status != http.StatusForbidden {
 		t.Errorf("a plain request to a host that is not diverted: %d, %v", status, err)
 	}
-	if want := []string{"www.example.org:443", "169.254.169.254"}; !slices.Equal(d.Refused(), want) {
+	if want := []string{"www.example.org:443", "127.0.0.2:1"}; !slices.Equal(d.Refused(), want) {
 		t.Errorf("refused %v, want %v", d.Refused(), want)
 	}
 }

@@ -192,7 +192,7 @@ func reachesHost(t *testing.T, c *Cluster) {
 }
 
 func reachesNothingElse(t *testing.T, c, other *Cluster) {
-	for _, address := range []string{"192.0.2.1", other.NodeIP.String()} {
+	for _, address := range []string{"203.0.113.1", other.NodeIP.String()} {
 		status, body := callProbe(t, c, "/get", "url", "http://"+address+":30080/")
 		noRoute := strings.Contains(body, "no route to host") || strings.Contains(body, "network is unreachable")
 		if status != http.StatusBadGateway || !noRoute {
