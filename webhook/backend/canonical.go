@@ -56,7 +56,7 @@ func isLabelByte(c byte) bool {
 	case '"', '\'', '\\', ';', '(', ')', '@', '$', ',', '<', '>', '&':
 		return false
 	}
-	return ' ' < c && c < 0x7f
+	return ' ' < c && c < 0x7f // printable ASCII, except the space
 }
 
 // lower is for ASCII only: strings.ToLower turns the Kelvin sign into a k, and with it one name into
@@ -124,7 +124,11 @@ func canonicalValue(typ, v string) (string, error) {
 
 func canonicalAddr(typ, v string) (string, error) {
 	a, err := netip.ParseAddr(strings.TrimSpace(v))
-	if err != nil || a.Zone() != "" || a.Is4() != (typ == "A") || a.Is4In6() {
+	isRightFamily := a.Is4()
+	if typ != "A" {
+		isRightFamily = a.Is6() && !a.Is4In6()
+	}
+	if err != nil || a.Zone() != "" || !isRightFamily {
 		want := "an IPv4 address like 192.0.2.1"
 		if typ == "AAAA" {
 			want = "an IPv6 address like 2001:db8::1"
@@ -179,25 +183,27 @@ func canonicalNAPTR(v string) (string, error) {
 		return bad()
 	}
 
-	for i, f := range fields[:2] {
+	numbers := fields[:2] // order and preference
+	for i, f := range numbers {
 		u, err := strconv.ParseUint(f, 10, 16)
 		if err != nil {
 			return bad()
 		}
-		fields[i] = strconv.FormatUint(u, 10)
+		numbers[i] = strconv.FormatUint(u, 10)
 	}
-	for i, f := range fields[2:5] {
+	texts := fields[2:5] // flags, services and regexp
+	for i, f := range texts {
 		var text strings.Builder
 		if rest, ok := unquote(&text, `"`+f+`"`); !ok || rest != "" {
 			return bad()
 		}
-		fields[2+i] = quoteASCII(text.String())
+		texts[i] = quoteASCII(text.String())
 	}
 	host, err := nameOrRoot(fields[5])
 	if err != nil {
 		return bad()
 	}
-	return fmt.Sprintf(`%s %s %s %s %s %s`, fields[0], fields[1], fields[2], fields[3], fields[4], host), nil
+	return fmt.Sprintf("%s %s %s", strings.Join(numbers, " "), strings.Join(texts, " "), host), nil
 }
 
 // cutField cuts one field off a master-file line: a word without quotes or backslashes, or a quoted
@@ -213,7 +219,7 @@ func cutField(s string) (field, rest string, ok bool) {
 	for i := 1; i < len(s); i++ {
 		switch s[i] {
 		case '\\':
-			i++
+			i++ // skips the escaped byte
 		case '"':
 			return s[1:i], strings.TrimLeft(s[i+1:], " "), true
 		}

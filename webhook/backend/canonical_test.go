@@ -12,19 +12,20 @@ import (
 
 func TestName(t *testing.T) {
 	t.Parallel()
-	long := strings.Repeat("a", 63)
+	longestLabel := strings.Repeat("a", 63)
+	longestName := strings.Repeat("a.", 126) + "b" // 253 bytes
 	for in, want := range map[string]string{
-		"www.example.org":               "www.example.org",
-		"WWW.Example.ORG.":              "www.example.org",
-		"*.example.org":                 "*.example.org",
-		"a-*.example.org":               "a-*.example.org", // the wildcard's ownership record
-		"a.*.example.org":               "a.*.example.org",
-		`\052.example.org.`:             "*.example.org",
-		"_sip._tcp.example.org":         "_sip._tcp.example.org",
-		"xn--mnchen-3ya.example":        "xn--mnchen-3ya.example",
-		"0/25.2.0.192.in-addr.arpa":     "0/25.2.0.192.in-addr.arpa",
-		long + ".org":                   long + ".org",
-		strings.Repeat("a.", 126) + "b": strings.Repeat("a.", 126) + "b",
+		"www.example.org":           "www.example.org",
+		"WWW.Example.ORG.":          "www.example.org",
+		"*.example.org":             "*.example.org",
+		"a-*.example.org":           "a-*.example.org", // the wildcard's ownership record
+		"a.*.example.org":           "a.*.example.org",
+		`\052.example.org.`:         "*.example.org",
+		"_sip._tcp.example.org":     "_sip._tcp.example.org",
+		"xn--mnchen-3ya.example":    "xn--mnchen-3ya.example",
+		"0/25.2.0.192.in-addr.arpa": "0/25.2.0.192.in-addr.arpa",
+		longestLabel + ".org":       longestLabel + ".org",
+		longestName:                 longestName,
 	} {
 		if got, err := backend.Name(in); err != nil || got != want {
 			t.Errorf("Name(%q) = %q, %v; want %q", in, got, err, want)
@@ -35,7 +36,9 @@ func TestName(t *testing.T) {
 func TestNameRejectsInvalidNames(t *testing.T) {
 	t.Parallel()
 	for _, in := range []string{
-		"", ".", "..", "a..b", ".a", "a..", strings.Repeat("a", 64) + ".org", strings.Repeat("a.", 127) + "b",
+		"", ".", "..", "a..b", ".a", "a..",
+		strings.Repeat("a", 64) + ".org", // the label is too long
+		strings.Repeat("a.", 127) + "b",  // the name is too long
 		"a b.org", "a\tb", "münchen.de", `a\.b`, `"a"`, "a;b", "a(b)", "user@host",
 		"$ORIGIN", "a,b", "a\x00b", "a\x7fb", "\u212aey.example", // the Kelvin sign, whose lower case is k
 	} {
@@ -101,7 +104,8 @@ func TestCanonical(t *testing.T) {
 		{"CAA", []string{`0 issue "ca.example"`}, []string{`0 issue "ca.example"`}},
 	} {
 		got, err := backend.Canonical(backend.RRset{Key: backend.Key{Name: "WWW.example.org.", Type: c.typ}, Values: c.in})
-		if err != nil || got.Name != "www.example.org" || got.Type != strings.ToUpper(c.typ) || !slices.Equal(got.Values, c.want) {
+		hasCanonicalKey := got.Name == "www.example.org" && got.Type == strings.ToUpper(c.typ)
+		if err != nil || !hasCanonicalKey || !slices.Equal(got.Values, c.want) {
 			t.Errorf("Canonical of %s %q = %v %q, %v; want %q", c.typ, c.in, got.Key, got.Values, err, c.want)
 		}
 	}

@@ -28,8 +28,8 @@ func Decide(current *RRset, c Change) (write bool, err error) {
 
 // Coexist reports whether a name can have records of both types. flattened is true for the apex of a service that Limits.Flattens.
 func Coexist(a, b string, flattened bool) bool {
-	hasOneCNAME := (a == "CNAME") != (b == "CNAME")
-	if !hasOneCNAME {
+	hasCNAME := a == "CNAME" || b == "CNAME"
+	if a == b || !hasCNAME {
 		return true
 	}
 	isAddress := func(typ string) bool { return typ == "A" || typ == "AAAA" }

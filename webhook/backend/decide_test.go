@@ -48,10 +48,12 @@ func TestDecide(t *testing.T) {
 		{"delete where another exists", two, one, nil, conflict},
 	} {
 		got, err := backend.Decide(c.current, backend.Change{Old: c.old, New: c.new})
-		wantsWrite := c.want == write
-		wantsError := c.want == conflict
-		isOtherError := err != nil && !errors.Is(err, backend.ErrConflict)
-		if got != wantsWrite || (err != nil) != wantsError || isOtherError {
+		var wantErr error
+		if c.want == conflict {
+			wantErr = backend.ErrConflict
+		}
+		wantWrite := c.want == write
+		if got != wantWrite || !errors.Is(err, wantErr) {
 			t.Errorf("%s: %t, %v; want %s", c.name, got, err, c.want)
 		}
 	}
@@ -71,7 +73,10 @@ func TestDecideIsIdempotentAndOverwritesOnlyExpectedRecords(t *testing.T) {
 		if write {
 			after = change.New
 		}
-		if again, errAgain := backend.Decide(after, change); again || (errAgain != nil) != (err != nil) {
+		again, errAgain := backend.Decide(after, change)
+		failsOnlyFirst := err != nil && errAgain == nil
+		failsOnlySecond := err == nil && errAgain != nil
+		if again || failsOnlyFirst || failsOnlySecond {
 			t.Errorf("the second time: %t, %v after %t, %v", again, errAgain, write, err)
 		}
 		if err == nil && !after.Same(change.New) {

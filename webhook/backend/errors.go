@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"runtime/debug"
-	"slices"
 	"strings"
 )
 
@@ -92,10 +91,12 @@ func UnreachableIn(err error) map[string]error {
 // IsOutage reports whether err is not nil and all its failures are caused by unreachable servers.
 func IsOutage(err error) bool {
 	all := Errors(err)
-	return len(all) > 0 && !slices.ContainsFunc(all, func(e *Error) bool {
-		var u *Unreachable
-		return !errors.As(e, &u)
-	})
+	for _, e := range all {
+		if _, isUnreachable := errors.AsType[*Unreachable](e); !isUnreachable {
+			return false
+		}
+	}
+	return len(all) > 0
 }
 
 // Errors returns the outermost *Error values in err's tree, in order. If there are none, it wraps a non-nil err in a Temporary *Error.

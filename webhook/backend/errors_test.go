@@ -45,7 +45,7 @@ func TestErrorsFindsEveryOneInOrder(t *testing.T) {
 	three := &backend.Error{Kind: backend.Denied, Op: "three", Err: two}
 	tree := fmt.Errorf("view public: %w", errors.Join(one, fmt.Errorf("apply: %w", errors.Join(two, three)), io.EOF))
 	got := backend.Errors(tree)
-	if len(got) != 3 || got[0] != one || got[1] != two || got[2] != three {
+	if !slices.Equal(got, []*backend.Error{one, two, three}) {
 		t.Errorf("Errors = %v", got)
 	}
 	if k := backend.KindOf(tree); k != backend.Conflict {
@@ -76,10 +76,14 @@ func TestUnfinishedNamesTheNextChange(t *testing.T) {
 	err := backend.Unfinished(ctx, "etcd: apply", "example.org", []backend.Change{{New: &next}, {Old: &next}}, 40)
 	want := "etcd: apply example.org: next.example.org A: 40 of 42 changes were made before the timeout; " +
 		"this one is the next: context canceled"
-	if err.Error() != want || backend.KindOf(err) != backend.Temporary || !errors.Is(err, context.Canceled) {
+	if err.Error() != want {
+		t.Errorf("%v, want %s", err, want)
+	}
+	if backend.KindOf(err) != backend.Temporary || !errors.Is(err, context.Canceled) {
 		t.Errorf("%v", err)
 	}
-	if all := backend.Errors(err); len(all) != 1 || all[0].Key != next.Key || !slices.Equal(all[0].Rest, []backend.Key{next.Key}) {
+	all := backend.Errors(err)
+	if len(all) != 1 || all[0].Key != next.Key || !slices.Equal(all[0].Rest, []backend.Key{next.Key}) {
 		t.Errorf("the error is about %v", all)
 	}
 	if err := backend.Unfinished(ctx, "etcd: apply", "example.org", nil, 42); err != nil {

@@ -72,7 +72,8 @@ func (l Limits) Clamp(ttl time.Duration) time.Duration {
 	if high == 0 {
 		high = MaxTTL
 	}
-	return max(l.MinTTL, min(ttl, high))
+	ttl = min(ttl, high)
+	return max(ttl, l.MinTTL)
 }
 
 // Check returns an error if the service cannot store the RRset in the zone. The backend wraps it in an *Error of the kind Rejected. Check
@@ -139,10 +140,13 @@ func (l Limits) checkValueCount(r RRset) error {
 	return nil
 }
 
+// defaultMaxText replaces a Limits.MaxText of 0.
+const defaultMaxText = 65000
+
 func (l Limits) checkTextLength(r RRset) error {
 	limit := l.MaxText
 	if limit == 0 {
-		limit = 65000
+		limit = defaultMaxText
 	}
 	for _, v := range r.Values {
 		if len(v) > limit {

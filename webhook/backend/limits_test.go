@@ -77,9 +77,9 @@ func TestCheck(t *testing.T) {
 	blue := set("www.example.org", "A", "192.0.2.1")
 	blue.SetID = "blue"
 	weighted := set("www.example.org", "A", "192.0.2.1")
-	odd := set("www.example.org", "A", "192.0.2.1")
+	withUnknownProperty := set("www.example.org", "A", "192.0.2.1")
 	weighted.Attrs = map[string]string{"weight": "1"}
-	odd.Attrs = map[string]string{"mood": "good"}
+	withUnknownProperty.Attrs = map[string]string{"mood": "good"}
 	permissive := l
 	permissive.Wildcard = true
 	permissive.SetIDs = true
@@ -109,7 +109,7 @@ func TestCheck(t *testing.T) {
 		{"no values", l, set("www.example.org", "A"), "no values"},
 		{"too many values", l, set("www.example.org", "A", "1", "2", "3"), "3 values, at most 2"},
 		{"two CNAME values", l, set("www.example.org", "CNAME", "a", "b"), "one value, not 2"},
-		{"unknown property", l, odd, `"mood"`},
+		{"unknown property", l, withUnknownProperty, `"mood"`},
 		{"long text", l, set("www.example.org", "TXT", "ok", "01234567890"), "11 bytes, at most 10"},
 		{"refused text", l, set("www.example.org", "TXT", ""), "empty TXT value"},
 	} {
@@ -122,7 +122,9 @@ func TestCheck(t *testing.T) {
 		}
 	}
 
-	err := (backend.Limits{Types: []string{"TXT"}}).Check("example.org", set("a.example.org", "TXT", strings.Repeat("x", 65001)))
+	const defaultMaxText = 65000
+	withoutMaxText := backend.Limits{Types: []string{"TXT"}}
+	err := withoutMaxText.Check("example.org", set("a.example.org", "TXT", strings.Repeat("x", defaultMaxText+1)))
 	if err == nil {
 		t.Error("a TXT value above the default limit was accepted")
 	}

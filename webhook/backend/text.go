@@ -42,14 +42,14 @@ func unquote(b *strings.Builder, s string) (rest string, ok bool) {
 			return s[i+1:], true
 		case c != '\\':
 			b.WriteByte(c)
-		case i+3 < len(s) && isDigit(s[i+1]) && isDigit(s[i+2]) && isDigit(s[i+3]):
+		case i+3 < len(s) && isDigit(s[i+1]) && isDigit(s[i+2]) && isDigit(s[i+3]): // \DDD: a byte as three decimal digits
 			n := int(s[i+1]-'0')*100 + int(s[i+2]-'0')*10 + int(s[i+3]-'0')
 			if n > 255 {
 				return "", false
 			}
 			b.WriteByte(byte(n))
 			i += 3
-		case i+1 < len(s):
+		case i+1 < len(s): // any other escaped byte stands for itself
 			i++
 			b.WriteByte(s[i])
 		}
@@ -67,7 +67,7 @@ func quoteASCII(text string) string { return quote(text, false) }
 
 func quote(text string, keepUTF8 bool) string {
 	var b strings.Builder
-	b.Grow(len(text) + 8)
+	b.Grow(len(text) + 8) // room for the quotes and a few escapes
 	b.WriteByte('"')
 	for _, c := range []byte(text) {
 		switch {
@@ -76,7 +76,8 @@ func quote(text string, keepUTF8 bool) string {
 			b.WriteByte(c)
 		case c < ' ' || c == 0x7f, // control bytes
 			c >= utf8.RuneSelf && !keepUTF8:
-			b.Write([]byte{'\\', '0' + c/100, '0' + c/10%10, '0' + c%10})
+			hundreds, tens, ones := c/100, c/10%10, c%10
+			b.Write([]byte{'\\', '0' + hundreds, '0' + tens, '0' + ones})
 		default:
 			b.WriteByte(c)
 		}

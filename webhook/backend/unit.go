@@ -29,13 +29,13 @@ func Units(changes []Change) [][]Change {
 func Sequence(unit []Change) []Change {
 	swapped := map[string]bool{} // names at which a CNAME is created or deleted
 	for _, c := range unit {
-		createsOrDeletes := (c.Old == nil) != (c.New == nil)
+		createsOrDeletes := c.Old == nil || c.New == nil
 		if c.Key().Type == "CNAME" && createsOrDeletes {
 			swapped[c.Key().Name] = true
 		}
 	}
 
-	step := func(c Change) int {
+	step := func(c Change) int { // its number in the list above
 		ownership := c.Key().Type == "TXT" && c.Unit != "" && c.Key().Name != c.Unit
 		switch {
 		case ownership && c.New != nil:

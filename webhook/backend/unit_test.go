@@ -83,7 +83,7 @@ func TestSequence(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		unit []backend.Change
-		want string
+		want string // the changes in order: + creates, ~ updates, - deletes
 	}{
 		{"create", []backend.Change{create("www", "A"), create("a-www", "TXT")}, "+a-www TXT, +www A, "},
 		{"delete", []backend.Change{remove("a-www", "TXT"), remove("www", "A")}, "-www A, -a-www TXT, "},
@@ -113,7 +113,8 @@ func TestSequence(t *testing.T) {
 			t.Errorf("%s: %s, want %s", c.name, got, c.want)
 		}
 	}
-	if alone := backend.Sequence([]backend.Change{{New: set("a-www", "TXT")}, {Old: set("x", "A")}}); alone[0].New == nil {
+	withoutUnit := backend.Sequence([]backend.Change{{New: set("a-www", "TXT")}, {Old: set("x", "A")}})
+	if withoutUnit[0].New == nil {
 		t.Error("without a unit a TXT record is an ordinary record: want it created before the deletion")
 	}
 }
