@@ -11,17 +11,20 @@ import (
 	"github.com/spokedns/spokedns/program/grant"
 )
 
+const mebibyte = 1 << 20
+
 // maxResponse is the largest response in bytes: ten times a page of records with long TXT values.
-const maxResponse = 64 << 20
+const maxResponse = 64 * mebibyte
 
 // maxPages returns the largest size of all pages of a listing, for a program with this memory limit (0: none). A million records are
 // about 300 MB, and need half of that after parsing.
 func maxPages(granted uint64) int64 {
-	const least, most = 256 << 20, 1 << 30
+	const least, most = 256 * mebibyte, 1024 * mebibyte
 	if granted == 0 {
 		return most
 	}
-	return int64(min(max(granted/2, least), most))
+	limit := max(granted/2, least)
+	return int64(min(limit, most))
 }
 
 // Together returns a context for requests whose responses have a common size limit, such as the pages of a listing.
@@ -73,11 +76,11 @@ func (b *bounded) Read(p []byte) (int, error) {
 	b.read += int64(n)
 	if b.read > maxResponse {
 		return n, fmt.Errorf("the response of %s is longer than %d MiB: the URL must be that of the service itself, not of a proxy",
-			b.host, maxResponse>>20)
+			b.host, maxResponse/mebibyte)
 	}
 	if b.pages != nil && b.pages.read.Add(int64(n)) > b.pages.most {
 		return n, fmt.Errorf("the pages of %s are longer than %d MiB together: the URL must be that of the service itself, not of a proxy; "+
-			"if the zone is that large, give this program more memory", b.host, b.pages.most>>20)
+			"if the zone is that large, give this program more memory", b.host, b.pages.most/mebibyte)
 	}
 	return n, err
 }

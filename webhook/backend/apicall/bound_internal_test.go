@@ -1,9 +1,18 @@
 package apicall
 
-import "testing"
+import (
+	"math"
+	"testing"
+)
 
 func TestMaxPages(t *testing.T) {
-	for granted, want := range map[uint64]int64{0: 1 << 30, 128 << 20: 256 << 20, 1 << 30: 512 << 20, 1<<63 - 1: 1 << 30} {
+	const gibibyte = 1024 * mebibyte
+	for granted, want := range map[uint64]int64{
+		0:              gibibyte,       // no memory limit
+		128 * mebibyte: 256 * mebibyte, // the lower bound
+		gibibyte:       512 * mebibyte, // half of the memory
+		math.MaxInt64:  gibibyte,       // the upper bound
+	} {
 		if got := maxPages(granted); got != want {
 			t.Errorf("with %d bytes of memory, the limit of a listing is %d, want %d", granted, got, want)
 		}

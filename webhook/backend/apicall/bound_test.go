@@ -11,11 +11,11 @@ import (
 	"github.com/spokedns/spokedns/webhook/backend/apicall"
 )
 
-// endless is a service whose responses have this many bytes.
-type endless int64
+// fixedSize is a service whose responses have this many bytes.
+type fixedSize int64
 
-func (e endless) RoundTrip(r *http.Request) (*http.Response, error) {
-	return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(io.LimitReader(zeros{}, int64(e))), Request: r}, nil
+func (size fixedSize) RoundTrip(r *http.Request) (*http.Response, error) {
+	return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(io.LimitReader(zeros{}, int64(size))), Request: r}, nil
 }
 
 type zeros struct{}
@@ -24,27 +24,28 @@ func (zeros) Read(p []byte) (int, error) { return len(p), nil }
 
 func TestSizeLimits(t *testing.T) {
 	t.Setenv("GOMEMLIMIT", "512MiB")
-	defer debug.SetMemoryLimit(debug.SetMemoryLimit(512 << 20))
 	const mb = 1 << 20
+	previousLimit := debug.SetMemoryLimit(512 * mb)
+	defer debug.SetMemoryLimit(previousLimit)
 	for name, c := range map[string]struct {
-		ctx     context.Context
-		each    int64
-		pages   int // that are read
-		message string
+		ctx      context.Context
+		pageSize int64
+		readable int    // number of pages that are read without an error
+		message  string // start of the error; "": none is expected
 	}{
 		"a long answer": {
-			ctx:     t.Context(),
-			each:    1 << 40,
-			pages:   0,
-			message: "the response of service.invalid is longer than 64 MiB: the URL must be",
+			ctx:      t.Context(),
+			pageSize: 1 << 40,
+			readable: 0,
+			message:  "the response of service.invalid is longer than 64 MiB: the URL must be",
 		},
 		"pages without end": {
-			ctx:     apicall.Together(t.Context()),
-			each:    60 * mb,
-			pages:   4,
-			message: "the pages of service.invalid are longer than 256 MiB together: the URL must be",
+			ctx:      apicall.Together(t.Context()),
+			pageSize: 60 * mb,
+			readable: 4,
+			message:  "the pages of service.invalid are longer than 256 MiB together: the URL must be",
 		},
-		"independent responses": {ctx: t.Context(), each: 60 * mb, pages: 10},
+		"independent responses": {ctx: t.Context(), pageSize: 60 * mb, readable: 10},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for page := range 10 {
@@ -52,14 +53,14 @@ func TestSizeLimits(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				resp, err := apicall.Client(apicall.Options{Base: endless(c.each)}).Do(req)
+				resp, err := apicall.Client(apicall.Options{Base: fixedSize(c.pageSize)}).Do(req)
 				if err != nil {
 					t.Fatal(err)
 				}
 				_, err = io.Copy(io.Discard, resp.Body)
 				_ = resp.Body.Close()
 				if err != nil {
-					if page != c.pages || c.message == "" || !strings.HasPrefix(err.Error(), c.message) {
+					if page != c.readable || c.message == "" || !strings.HasPrefix(err.Error(), c.message) {
 						t.Errorf("page %d: %v", page, err)
 					}
 					return

@@ -87,14 +87,18 @@ func (o Options) shouldRetry(ctx context.Context, resp *http.Response, err error
 	}
 	switch o.Result(resp) {
 	case Throttled, Failed:
-		return resp.StatusCode != http.StatusNotImplemented && inTime(ctx, longest(resp, repeats(ctx))), nil
+		if resp.StatusCode == http.StatusNotImplemented {
+			return false, nil
+		}
+		wait := maxBackoff(resp, repeats(ctx))
+		return inTime(ctx, wait), nil
 	}
 	return false, nil
 }
 
 // backoff returns the wait before the next attempt, with jitter.
 func backoff(_, _ time.Duration, repeats int, resp *http.Response) time.Duration {
-	most := longest(resp, repeats)
+	most := maxBackoff(resp, repeats)
 	least := most / 2
 	if requested := retryAfter(resp); requested > 0 {
 		least = requested
@@ -102,12 +106,15 @@ func backoff(_, _ time.Duration, repeats int, resp *http.Response) time.Duration
 	return least + rand.N(most-least)
 }
 
-// longest returns the maximum backoff before the next attempt: a little more than Retry-After, or twice the previous maximum.
-func longest(resp *http.Response, repeats int) time.Duration {
+// maxBackoff returns the maximum backoff before the next attempt: a little more than Retry-After, or twice the previous maximum.
+func maxBackoff(resp *http.Response, repeats int) time.Duration {
 	if requested := retryAfter(resp); requested > 0 {
-		return requested + requested/10 + 100*time.Millisecond
+		roomForJitter := requested/10 + 100*time.Millisecond
+		return requested + roomForJitter
 	}
-	return min(firstWait<<min(repeats, 10), longestWait)
+	const maxDoublings = 10 // keeps the shift from overflowing
+	doublings := min(repeats, maxDoublings)
+	return min(firstWait<<doublings, longestWait)
 }
 
 // inTime reports whether a wait ends before the deadline of ctx.
@@ -140,7 +147,9 @@ func retryAfter(resp *http.Response) time.Duration {
 	}
 	v := resp.Header.Get("Retry-After")
 	if seconds, err := strconv.Atoi(v); err == nil {
-		return time.Duration(max(0, min(seconds, 3600))) * time.Second
+		const maxSeconds = 3600
+		seconds = min(seconds, maxSeconds)
+		return time.Duration(max(0, seconds)) * time.Second
 	}
 	if at, err := http.ParseTime(v); err == nil {
 		return max(0, time.Until(at))

@@ -18,10 +18,10 @@ import (
 
 // service responds with these statuses, and then with the last one.
 type service struct {
-	statuses []int
+	statuses []int // 0 resets the connection instead
 	header   http.Header
-	bodies   []string // of the requests
-	at       []time.Time
+	bodies   []string    // of the requests
+	arrivals []time.Time // when each request arrived
 }
 
 func (s *service) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -29,8 +29,10 @@ func (s *service) RoundTrip(r *http.Request) (*http.Response, error) {
 		b, _ := io.ReadAll(r.Body)
 		s.bodies = append(s.bodies, string(b))
 	}
-	status := s.statuses[min(len(s.at), len(s.statuses)-1)]
-	s.at = append(s.at, time.Now())
+	answered := len(s.arrivals)
+	last := len(s.statuses) - 1
+	status := s.statuses[min(answered, last)]
+	s.arrivals = append(s.arrivals, time.Now())
 	if status == 0 {
 		return nil, errors.New("connection reset")
 	}
@@ -76,8 +78,8 @@ func TestRepeatedRequests(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if len(s.at) != c.requests || !slices.Equal(results, c.results) {
-					t.Errorf("%d requests %v, want %d %v", len(s.at), results, c.requests, c.results)
+				if len(s.arrivals) != c.requests || !slices.Equal(results, c.results) {
+					t.Errorf("%d requests %v, want %d %v", len(s.arrivals), results, c.requests, c.results)
 				}
 				if want := c.statuses[len(c.statuses)-1]; status != want {
 					t.Errorf("got %d, want the last answer %d", status, want)
@@ -98,12 +100,12 @@ func TestRetryAfter(t *testing.T) {
 		if _, err := send(t.Context(), t, apicall.Options{Base: s}); err != nil {
 			t.Fatal(err)
 		}
-		if waited := s.at[1].Sub(s.at[0]); waited < 20*time.Second || waited > 23*time.Second {
+		if waited := s.arrivals[1].Sub(s.arrivals[0]); waited < 20*time.Second || waited > 23*time.Second {
 			t.Errorf("waited %s, want 20 s and a little", waited)
 		}
 
 		s = &service{statuses: []int{429, 200}, header: http.Header{"Retry-After": {"20"}}}
-		ctx, cancel := context.WithTimeout(t.Context(), 13*time.Second)
+		ctx, cancel := context.WithTimeout(t.Context(), 13*time.Second) // ends before Retry-After
 		defer cancel()
 		began := time.Now()
 		status, err := send(ctx, t, apicall.Options{Base: s})
@@ -148,7 +150,7 @@ func TestRequestsStayWithinTheRateLimit(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if took := s.at[10].Sub(s.at[0]); took != 2*time.Second {
+		if took := s.arrivals[10].Sub(s.arrivals[0]); took != 2*time.Second {
 			t.Errorf("11 requests at 5/s took %s, want 2 s", took)
 		}
 	})
@@ -157,7 +159,7 @@ func TestRequestsStayWithinTheRateLimit(t *testing.T) {
 func TestRateLimitBeyondTheDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &service{statuses: []int{200}}
-		o := apicall.Options{Base: s, Limiter: rate.NewLimiter(0.01, 1)}
+		o := apicall.Options{Base: s, Limiter: rate.NewLimiter(0.01, 1)} // one request in 100 s
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		defer cancel()
 		if _, err := send(ctx, t, o); err != nil {
@@ -167,8 +169,8 @@ func TestRateLimitBeyondTheDeadline(t *testing.T) {
 		if _, err := send(ctx, t, o); !errors.Is(err, apicall.ErrNoTime) {
 			t.Errorf("got %v, want ErrNoTime", err)
 		}
-		if waited := time.Since(began); waited > 0 || len(s.at) != 1 {
-			t.Errorf("%d requests, the last refused after %s; want one, and the other refused at once", len(s.at), waited)
+		if waited := time.Since(began); waited > 0 || len(s.arrivals) != 1 {
+			t.Errorf("%d requests, the last refused after %s; want one, and the other refused at once", len(s.arrivals), waited)
 		}
 	})
 }
