@@ -93,7 +93,8 @@ func faults() map[string]func(*faulty) {
 				for _, c := range changes {
 					label, _, _ := strings.Cut(c.Key().Name, ".")
 					for _, set := range listed {
-						sharesPrefix := len(label) > 2 && set.Name != c.Key().Name && strings.HasPrefix(set.Name, label)
+						const shortestPrefix = 3
+						sharesPrefix := len(label) >= shortestPrefix && set.Name != c.Key().Name && strings.HasPrefix(set.Name, label)
 						if c.New == nil && sharesPrefix {
 							f.Remove(zone, set.Key)
 						}

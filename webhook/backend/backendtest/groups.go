@@ -55,7 +55,7 @@ func (z *zone) requireAnswers(t *testing.T, answers []record) {
 		if len(r.values) == 0 {
 			set.Values = nil
 		}
-		set.TTL = 0
+		set.TTL = 0 // only the values are verified
 		z.Verify(t, z.Zone, []backend.RRset{set})
 	}
 }

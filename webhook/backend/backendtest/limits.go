@@ -36,7 +36,8 @@ func requireConsistentLimits(t *testing.T, l backend.Limits) {
 	if !slices.Contains([]backend.Atomicity{backend.AtomicRRset, backend.AtomicUnit, backend.AtomicBatch}, l.Atomic) {
 		t.Errorf("Atomic is %q", l.Atomic)
 	}
-	for _, ttl := range []time.Duration{0, 1, time.Second, time.Hour, backend.MaxTTL, 1 << 62} {
+	const farAboveMax = 1 << 62
+	for _, ttl := range []time.Duration{0, time.Nanosecond, time.Second, time.Hour, backend.MaxTTL, farAboveMax} {
 		if c := l.Clamp(ttl); l.Clamp(c) != c {
 			t.Errorf("Clamp(%s) is %s, but Clamp(%s) is %s", ttl, c, c, l.Clamp(c))
 		}

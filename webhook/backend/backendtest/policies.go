@@ -52,8 +52,8 @@ func runPolicies(t *testing.T, h Harness) {
 
 // policyScenarios are the tests of one sample.
 func policyScenarios(p Policy) []scenario {
-	one := p.record("www", 1, 1)
-	two := p.record("www", 1, 2)
+	one := p.record("www", "192.0.2.1", "blue", p.One)
+	two := p.record("www", "192.0.2.1", "blue", p.Two)
 	plain := a("www", "192.0.2.7")
 	var all []scenario
 	add := func(name string, steps ...[]record) {
@@ -71,7 +71,7 @@ func policyScenarios(p Policy) []scenario {
 		return all
 	}
 
-	other := p.record("www", 2, 2)
+	other := p.record("www", "192.0.2.2", "Green set", p.Two)
 	both := []record{one, other}
 	add("sets are created and deleted independently", both, []record{other}, both, []record{one}, []record{plain}, both)
 	add("sets change together", both, []record{one.seconds(90), other.seconds(90)}, both)
@@ -97,15 +97,8 @@ func policyScenarios(p Policy) []scenario {
 	}})
 }
 
-// record returns a sample RRset. set (1 or 2) selects its value and set identifier, and attrs (1 or 2) selects One or Two.
-func (p Policy) record(label string, set, attrs int) record {
-	address := "192.0.2.1"
-	setID := "blue"
-	if set == 2 {
-		address = "192.0.2.2"
-		setID = "Green set"
-	}
-
+// record returns a sample RRset. An alias ignores the address, and a policy without SetIDs ignores setID.
+func (p Policy) record(label, address, setID string, attrs map[string]string) record {
 	r := a(label, address)
 	if p.Alias {
 		r.values = []string{aliasTarget}
@@ -113,11 +106,7 @@ func (p Policy) record(label string, set, attrs int) record {
 	if p.SetIDs {
 		r = r.set(setID)
 	}
-	if attrs == 1 {
-		r.attrs = maps.Clone(p.One)
-	} else {
-		r.attrs = maps.Clone(p.Two)
-	}
+	r.attrs = maps.Clone(attrs)
 	return r
 }
 
@@ -172,7 +161,8 @@ func (z *zone) adjusted(t *testing.T, records ...record) map[backend.Key]backend
 		if err := z.limits.Check(z.Zone, set); err != nil {
 			t.Fatalf("%s with %v is a sample from Policies, but Limits excludes it: %v", set.Key, set.Attrs, err)
 		}
-		out[set.Key], z.units[set.Key] = set, unitOf[set.Name]
+		out[set.Key] = set
+		z.units[set.Key] = unitOf[set.Name]
 	}
 	return out
 }

@@ -55,7 +55,8 @@ func policyFaults() map[string]func(*faulty) {
 				listed, err := f.Backend.List(ctx, zone)
 				for _, c := range changes {
 					for _, set := range listed {
-						if c.New == nil && set.Name == c.Key().Name && set.Type == c.Key().Type && set.SetID != "" {
+						sharesNameAndType := set.Name == c.Key().Name && set.Type == c.Key().Type
+						if c.New == nil && sharesNameAndType && set.SetID != "" {
 							f.Remove(zone, set.Key)
 						}
 					}
@@ -85,7 +86,8 @@ const policyFaultVariable = "BACKENDTEST_POLICY_FAULT"
 // attributeHarness returns a harness for a memory backend that stores attributes and has the fault that the environment names.
 func attributeHarness(attrs []string, policies ...backendtest.Policy) backendtest.Harness {
 	limits := memory.Everything()
-	limits.SetIDs, limits.Attrs = true, attrs
+	limits.SetIDs = true
+	limits.Attrs = attrs
 	return backendtest.Harness{
 		Unknown: "unknown.example", Policies: policies,
 		Fresh: func(t *testing.T) backendtest.Subject {

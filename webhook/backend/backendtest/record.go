@@ -11,14 +11,14 @@ import (
 // record is an RRset in the notation of the tests: names are relative to the zone as in a zone file, "@" is the
 // zone itself, and a trailing dot makes a name absolute.
 type record struct {
-	label  string
-	typ    string
-	values []string
-	ttl    time.Duration
-	unit   string // the relative name for Change.Unit
-	long   int    // when not 0, labels are put before the name until it has this many bytes
-	setID  string
-	attrs  map[string]string
+	label      string
+	typ        string
+	values     []string
+	ttl        time.Duration
+	unit       string // the relative name for Change.Unit
+	nameLength int    // when not 0, labels are put before the name until it has this many bytes
+	setID      string
+	attrs      map[string]string
 }
 
 func a(label string, v ...string) record    { return record{label: label, typ: "A", values: v} }
@@ -41,7 +41,7 @@ func owner(label, typ string) record {
 
 func (r record) in(unit string) record            { r.unit = unit; return r }
 func (r record) seconds(n int) record             { r.ttl = time.Duration(n) * time.Second; return r }
-func (r record) longName(bytes int) record        { r.long = bytes; return r }
+func (r record) longName(bytes int) record        { r.nameLength = bytes; return r }
 func (r record) set(id string) record             { r.setID = id; return r }
 func (r record) attr(name, value string) record   { r.attrs = map[string]string{name: value}; return r }
 func (r record) withTTL(ttl time.Duration) record { r.ttl = ttl; return r }
@@ -62,10 +62,12 @@ func absolute(name, zone string) string {
 // rrset returns the record as the webhook would pass it to the backend: in canonical form and with a clamped TTL.
 func (r record) rrset(zone string, l backend.Limits) (set backend.RRset, unit string, err error) {
 	name := absolute(r.label, zone)
-	for missing := r.long - len(name); missing > 0; missing = r.long - len(name) {
+	for missing := r.nameLength - len(name); missing > 0; missing = r.nameLength - len(name) {
 		// A label and its dot need at least two bytes, so a remainder of one byte could not be filled.
-		n := min(missing-1, 63)
-		if missing-1-n == 1 {
+		const longestLabel = 63
+		withoutDot := missing - len(".")
+		n := min(withoutDot, longestLabel)
+		if remainder := withoutDot - n; remainder == 1 {
 			n--
 		}
 		name = strings.Repeat("x", n) + "." + name
@@ -76,8 +78,10 @@ func (r record) rrset(zone string, l backend.Limits) (set backend.RRset, unit st
 		values[i] = v
 		switch r.typ {
 		case "CNAME", "NS", "PTR", "MX", "SRV", "NAPTR":
-			cut := strings.LastIndexByte(v, ' ') + 1
-			values[i] = v[:cut] + absolute(v[cut:], zone)
+			fields := strings.Split(v, " ")
+			last := len(fields) - 1 // the host name
+			fields[last] = absolute(fields[last], zone)
+			values[i] = strings.Join(fields, " ")
 		}
 	}
 

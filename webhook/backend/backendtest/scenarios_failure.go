@@ -155,7 +155,7 @@ func checkResumeAfterTimeout(t *testing.T, _ Harness, z *zone) {
 	z.syncRRsets(t, want)
 }
 
-// hundredHosts returns the A records of a hundred hosts, and the key of the 38th.
+// hundredHosts returns the A records of a hundred hosts, and the key of host037, which the tests let fail.
 func (z *zone) hundredHosts(t *testing.T) (map[backend.Key]backend.RRset, backend.Key) {
 	t.Helper()
 	records := make([]record, 100)

@@ -24,13 +24,15 @@ func scaleScenarios() []scenario {
 
 func checkRandomContents(t *testing.T, _ Harness, z *zone) {
 	random := rand.New(rand.NewPCG(1, 1))
-	for range 12 {
+	const rounds = 12
+	for range rounds {
 		z.syncTo(t, randomRecords(random)...)
 	}
 }
 
 func checkManyNames(t *testing.T, h Harness, z *zone) {
-	n := cmp.Or(h.Names, 2000)
+	const defaultNames = 2000
+	n := cmp.Or(h.Names, defaultNames)
 	z.syncTo(t, hosts(n, 1)...)
 	z.syncTo(t, hosts(n, 2)...)
 	z.syncTo(t, hosts(n/2, 2)...)
@@ -127,12 +129,12 @@ func checkListDuringWrites(t *testing.T, _ Harness, z *zone) {
 	}
 }
 
-// hosts returns n records, half of them addresses and half of them their ownership records.
+// hosts returns n records, half of them addresses and half of them their ownership records. Each generation has other addresses.
 func hosts(n, generation int) []record {
 	out := make([]record, 0, n)
 	for i := range n / 2 {
 		label := fmt.Sprintf("host%04d", i)
-		out = append(out, a(label, fmt.Sprintf("10.%d.%d.%d", generation, i>>8, i&255)), owner(label, "A"))
+		out = append(out, a(label, fmt.Sprintf("10.%d.%d.%d", generation, i/256, i%256)), owner(label, "A"))
 	}
 	return out
 }
@@ -141,28 +143,35 @@ func hosts(n, generation int) []record {
 // may have an A record in addition to the ownership record of www.
 func randomRecords(random *rand.Rand) []record {
 	var out []record
-	add := func(r record) { out = append(out, r.seconds(60*(1+random.IntN(2)))) }
+	oneIn := func(n int) bool { return random.IntN(n) == 0 }
+	oneTo := func(n int) int { return 1 + random.IntN(n) }
+	targets := []string{"lb.example.net.", "lb2.example.net."}
+	texts := []string{"one", "two"}
+	add := func(r record) {
+		minutes := oneTo(2)
+		out = append(out, r.seconds(60*minutes))
+	}
 	maybe := func(r record) {
-		if random.IntN(4) == 0 {
+		if oneIn(4) {
 			add(r)
 		}
 	}
 	for _, label := range []string{"www", "a.www", "b.a.www", "*.www", "mail"} {
-		if random.IntN(4) == 0 {
-			add(cname(label, []string{"lb.example.net.", "lb2.example.net."}[random.IntN(2)]))
+		if oneIn(4) {
+			add(cname(label, targets[random.IntN(len(targets))]))
 			add(owner(label, "CNAME"))
 			continue
 		}
-		if random.IntN(2) == 0 {
-			add(a(label, addresses(1+random.IntN(3))...))
+		if oneIn(2) {
+			add(a(label, addresses(oneTo(3))...))
 			add(owner(label, "A"))
 		}
-		maybe(txt(label, []string{"one", "two"}[:1+random.IntN(2)]...))
+		maybe(txt(label, texts[:oneTo(len(texts))]...))
 		maybe(mx(label, fmt.Sprintf("%d mail", 10*random.IntN(3))))
 		maybe(srv(label, fmt.Sprintf("0 %d 80 mail", random.IntN(2))))
 	}
 	maybe(a("a-www", "192.0.2.7"))
-	maybe(aaaa("@", fmt.Sprintf("2001:db8::%d", 1+random.IntN(2))))
+	maybe(aaaa("@", fmt.Sprintf("2001:db8::%d", oneTo(2))))
 	maybe(txt("@", "one"))
 	return out
 }

@@ -24,7 +24,8 @@ type cluster struct {
 
 // publish sets the cluster's RRset, or withdraws it if want is nil. It retries after a conflict, as external-dns does.
 func (c *cluster) publish(t *testing.T, zone string, want *backend.RRset) (err error) {
-	for range 5 {
+	const attempts = 5
+	for range attempts {
 		err = c.try(t, zone, want)
 		if err == nil || backend.KindOf(err) != backend.Conflict {
 			break
@@ -77,16 +78,21 @@ func checkSharedAddressesAreKept(t *testing.T, _ Harness, z *zone) {
 		})
 	}
 
-	publishersByRound := [][]bool{
-		{true, true, true}, {true, true, true}, {false, true, true}, {true, false, true}, {false, false, false},
+	publishersByRound := [][]int{ // indexes of clusters
+		{0, 1, 2}, // all join
+		{0, 1, 2}, // all change their addresses
+		{1, 2},    // the first leaves
+		{0, 2},    // the first returns, and the second leaves
+		{},        // all leave
 	}
-	for round, publish := range publishersByRound {
+	for round, publishers := range publishersByRound {
 		var all errgroup.Group
 		want := backend.RRset{Key: backend.Key{Name: "www." + z.Zone, Type: "A"}, TTL: z.limits.Clamp(time.Hour)}
 		for i, c := range clusters {
 			var mine *backend.RRset
-			if publish[i] {
-				set := z.rrset(t, a("www", fmt.Sprintf("192.0.2.%d", 10*round+i)).seconds(3600))
+			if slices.Contains(publishers, i) {
+				address := fmt.Sprintf("192.0.2.%d", 10*round+i) // differs for each round and cluster
+				set := z.rrset(t, a("www", address).seconds(3600))
 				mine = &set
 				want.Values = append(want.Values, set.Values...)
 			}
@@ -115,8 +121,6 @@ func checkUnreadyClusterWithdraws(t *testing.T, _ Harness, z *zone) {
 		return
 	}
 	name := "www." + z.Zone
-	state := health.Up
-	sharing := map[string]share.Policy{name: {Share: true, Ready: func(time.Duration) health.State { return state }}}
 	clusters := []*cluster{{Backend: z.Backend}, {Backend: z.reopen(t)}}
 	for i, c := range clusters {
 		c.registry = ownership.New(ownership.Config{Registry: "txt", TXTOwnerID: fmt.Sprint("cluster-", i)})
@@ -135,7 +139,8 @@ func checkUnreadyClusterWithdraws(t *testing.T, _ Harness, z *zone) {
 		{health.Recovering, []string{"192.0.2.0"}},
 		{health.Up, []string{"192.0.2.0", "192.0.2.1"}},
 	} {
-		state = now.State
+		state := now.State
+		sharing := map[string]share.Policy{name: {Share: true, Ready: func(time.Duration) health.State { return state }}}
 		listed, err := clusters[1].List(t.Context(), z.Zone)
 		if err != nil {
 			t.Fatal(err)

@@ -84,7 +84,7 @@ func writerScenarios() []scenario {
 		{"a TTL that another writer reverted can be changed again", func(t *testing.T, _ Harness, z *zone) {
 			old := z.rrset(t, a("www", "192.0.2.1").seconds(600))
 			wanted := z.rrset(t, a("www", "192.0.2.1").seconds(300))
-			for range 2 {
+			for range 2 { // in the second round, put reverts the change of the first
 				z.put(t, old)
 				if err := z.Backend.Apply(t.Context(), z.Zone, []backend.Change{{Old: &old, New: &wanted}}); err != nil {
 					t.Fatalf("change the TTL: %v", err)

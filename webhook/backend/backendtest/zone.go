@@ -39,7 +39,8 @@ func (z *zone) rrsets(t *testing.T, records ...record) map[backend.Key]backend.R
 			z.requireRejected(t, set, why)
 			continue
 		}
-		out[set.Key], z.units[set.Key] = set, unit
+		out[set.Key] = set
+		z.units[set.Key] = unit
 	}
 	return out
 }
@@ -47,7 +48,7 @@ func (z *zone) rrsets(t *testing.T, records ...record) map[backend.Key]backend.R
 // rrset returns the RRset of a record that every backend can store.
 func (z *zone) rrset(t *testing.T, r record) backend.RRset {
 	t.Helper()
-	for _, set := range z.rrsets(t, r) {
+	for _, set := range z.rrsets(t, r) { // at most one
 		return set
 	}
 	t.Fatalf("%s %s is rejected, but every backend has to store it", r.label, r.typ)
@@ -97,7 +98,8 @@ func (z *zone) syncRRsets(t *testing.T, want map[backend.Key]backend.RRset) {
 	if err := z.Backend.Apply(t.Context(), z.Zone, changes); err != nil {
 		t.Fatalf("apply the same changes again: %v", err)
 	}
-	if again := z.plan(z.requireListed(t, "after repeating the apply"), want); len(again) != 0 {
+	listed := z.requireListed(t, "after repeating the apply")
+	if again := z.plan(listed, want); len(again) != 0 {
 		t.Fatalf("a second plan has %d changes, the first is %s", len(again), again[0].Key())
 	}
 	z.verify(t, previous)
@@ -179,7 +181,9 @@ func requireEqual(t *testing.T, when string, want, got map[backend.Key]backend.R
 	}
 	if len(wrong) > 0 {
 		slices.Sort(wrong)
-		t.Fatalf("%s the listed RRsets are wrong in %d places:\n\t%s", when, len(wrong), strings.Join(wrong[:min(len(wrong), 10)], "\n\t"))
+		const maxShown = 10
+		shown := wrong[:min(len(wrong), maxShown)]
+		t.Fatalf("%s the listed RRsets are wrong in %d places:\n\t%s", when, len(wrong), strings.Join(shown, "\n\t"))
 	}
 }
 
