@@ -77,7 +77,8 @@ func resourceOf(kind string) (group, plural string) {
 	if name, _, found := strings.Cut(apiVersion, "/"); found {
 		group = "/apis/" + name + "/"
 	}
-	return group, strings.NewReplacer("sss", "sses", "proxys", "proxies").Replace(plural)
+	irregularPlurals := strings.NewReplacer("sss", "sses", "proxys", "proxies") // as in ingresses and httpproxies
+	return group, irregularPlurals.Replace(plural)
 }
 
 // refusal returns the status with which a fault makes a request fail, or 0.
@@ -92,6 +93,7 @@ func (s *apiServer) refusal(requestPath string) (code int) {
 		group, plural := resourceOf(f.Subject)
 		parts := strings.Split(requestPath, "/")
 		isCollection := parts[len(parts)-1] == plural
+		// For namespaces, only the collection is refused.
 		isObject := !isCollection && plural != "namespaces" && parts[len(parts)-2] == plural
 		isOfKind := isCollection || isObject
 		if !isOfKind || !strings.HasPrefix(requestPath, group) {
@@ -111,7 +113,7 @@ func (s *apiServer) RoundTrip(r *http.Request) (*http.Response, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	code := s.refusal(r.URL.Path)
-	isGroupVersion := strings.HasPrefix(r.URL.Path, "/apis/") && strings.Count(r.URL.Path, "/") == 3
+	isGroupVersion := strings.HasPrefix(r.URL.Path, "/apis/") && strings.Count(r.URL.Path, "/") == 3 // /apis/GROUP/VERSION
 	switch {
 	case code == http.StatusServiceUnavailable:
 		return nil, errors.New("connection refused")
@@ -149,6 +151,7 @@ func (s *apiServer) discover(r *http.Request) *http.Response {
 			continue
 		}
 		if group, plural := resourceOf(f.Subject); strings.HasPrefix(r.URL.Path, group) {
+			// Renaming the resource hides it.
 			cached.body = bytes.ReplaceAll(cached.body, []byte(strconv.Quote(plural)), []byte(`"others"`))
 		}
 	}

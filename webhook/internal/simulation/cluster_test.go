@@ -91,7 +91,7 @@ func (c *cluster) connect(handler func() http.Handler, latency time.Duration) {
 	if c.Installation.Labelled {
 		c.client.base = "/labels"
 	}
-	must(c.client.Filter())
+	must(c.client.Filter()) // the first request of external-dns; the client keeps the result
 }
 
 // synchronize is the main loop of external-dns.
@@ -105,6 +105,9 @@ func (c *cluster) synchronize(ctx context.Context, interval time.Duration) {
 	}
 }
 
+// reuseBackends is the argument reopen of Server.Use for an ordinary reload.
+const reuseBackends = false
+
 // replica is a running webhook.
 type replica struct {
 	*server.Server
@@ -114,7 +117,8 @@ type replica struct {
 
 func (c *cluster) startWebhook(ctx context.Context, n *network, f *config.File, log *slog.Logger) *replica {
 	if c.lastNetwork != n {
-		c.lastNetwork, c.webhooks = n, 0
+		c.lastNetwork = n
+		c.webhooks = 0
 	}
 	c.webhooks++
 

@@ -14,8 +14,13 @@ import (
 	"github.com/spokedns/spokedns/webhook/view"
 )
 
-// classRule is the index of the public view's rule for the class nginx.
-const classRule = 2
+// Indexes in workingSetup.
+const (
+	publicViewIndex   = 0
+	internalViewIndex = 1
+	classRule         = 2 // the public view's rule for the class nginx
+	dnsLabelRule      = 5 // the public view's rule for the label dns
+)
 
 // commit applies workingSetup with some changes in a new pod, and waits.
 func (r *editRun) commit(ctx context.Context, edits ...func(*config.File)) {
@@ -23,23 +28,29 @@ func (r *editRun) commit(ctx context.Context, edits ...func(*config.File)) {
 	for _, edit := range edits {
 		edit(f)
 	}
-	must(0, r.apply(ctx, f, byRestart))
+	mustSucceed(r.apply(ctx, f, byRestart))
 	r.settle(ctx)
 }
 
 func withClasses(classes ...string) func(*config.File) {
-	return func(f *config.File) { f.Views[0].Rules[classRule].Match.IngressClasses = classes }
+	return func(f *config.File) { f.Views[publicViewIndex].Rules[classRule].Match.IngressClasses = classes }
 }
 
 func withFirstRule(view int, rule policy.Rule) func(*config.File) {
 	return func(f *config.File) { f.Views[view].Rules = slices.Insert(f.Views[view].Rules, 0, rule) }
 }
 
+// advanceWorld applies a step that creates no object to r.world.
+func (r *editRun) advanceWorld(s step) {
+	const unusedCreationTime = 0
+	r.world = r.world.after(s, unusedCreationTime)
+}
+
 // change changes the object of a host.
 func (r *editRun) change(host string, edit func(*object)) {
 	o := moment{world: r.world}.requesting(host)[0]
 	edit(&o)
-	r.world = r.world.after(step{Put: &o}, 0)
+	r.advanceWorld(step{Put: &o})
 	r.setWorld(r.world)
 }
 
@@ -66,7 +77,7 @@ func TestHeldNamesCanBeRemovedOnPurpose(t *testing.T) {
 		r.wantAnswer(t, "another Ingress has become internal", other, hubAddresses()...)
 
 		drop := policy.Rule{Match: policy.Match{Hosts: []string{other.host, "not-allowed.example.org"}}, Action: policy.Drop}
-		r.commit(ctx, withClasses("haproxy"), withFirstRule(0, drop))
+		r.commit(ctx, withClasses("haproxy"), withFirstRule(publicViewIndex, drop))
 		r.wantAnswer(t, "with a drop rule", other)
 		if notes := r.webhook.Current().Provider().Notes(); len(notes) > 0 {
 			t.Errorf("nothing is held, but the notes are %q", notes)
@@ -77,14 +88,14 @@ func TestHeldNamesCanBeRemovedOnPurpose(t *testing.T) {
 func TestANewLeaderHoldsNamesThatItCannotReadAtFirst(t *testing.T) {
 	withWorkingSetup(t, func(ctx context.Context, t *testing.T, r *editRun) {
 		denied := &fault{forbidden, "ingress"}
-		r.world = r.world.after(step{Begin: denied}, 0)
+		r.advanceWorld(step{Begin: denied})
 		r.setWorld(r.world)
 		r.commit(ctx, withClasses("ngnix"), func(f *config.File) {
 			f.Server.Lease = "leader"
-			f.Views[0].Rules[5].Match.Labels = map[string]string{"dsn": "public"}
+			f.Views[publicViewIndex].Rules[dnsLabelRule].Match.Labels = map[string]string{"dsn": "public"}
 		})
 
-		r.world = r.world.after(step{End: denied}, 0)
+		r.advanceWorld(step{End: denied})
 		r.settle(ctx)
 		notes := strings.Join(r.webhook.Current().Provider().Notes(), "\n")
 		changes := r.takeChanges()
@@ -115,10 +126,10 @@ func TestTheLimitOnlySparesWhatAnEditHasPublished(t *testing.T) {
 	withWorkingSetup(t, func(ctx context.Context, t *testing.T, r *editRun) {
 		const host = "app1.example.org"
 		r.commit(ctx, withClasses("nginx*"))
-		r.commit(ctx, withClasses("nginx*"))
+		r.commit(ctx, withClasses("nginx*")) // a restart without a further edit
 		r.wantAnswer(t, "the rule is too wide", name{publicServer, host}, hubAddresses()...)
 
-		r.commit(ctx, withFirstRule(1, policy.Rule{Match: policy.Match{Kinds: []string{"ingress"}}, Action: policy.Drop}))
+		r.commit(ctx, withFirstRule(internalViewIndex, policy.Rule{Match: policy.Match{Kinds: []string{"ingress"}}, Action: policy.Drop}))
 		r.wantAnswer(t, "the rule is corrected", name{publicServer, host})
 		r.wantAnswer(t, "the same commit drops most internal names", name{internalServer, host}, "10.1.0.1")
 	})
@@ -145,7 +156,7 @@ func TestAPausedNameKeepsManualChanges(t *testing.T) {
 
 		manual := backend.RRset{Key: backend.Key{Name: host, Type: "A"}, TTL: time.Minute, Values: []string{"10.9.9.9"}}
 		r.network.servers[internalServer].Put(parentZone, manual)
-		r.world = r.world.after(step{Move: &move{"site", []string{"93.184.216.99"}}}, 0)
+		r.advanceWorld(step{Move: &move{"site", []string{"93.184.216.99"}}})
 		r.change(host, func(o *object) { o.Addresses = []string{"10.1.0.2"} })
 		r.settle(ctx)
 		r.wantAnswer(t, "the object has a new address", internal, "10.9.9.9")

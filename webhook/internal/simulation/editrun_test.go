@@ -64,19 +64,21 @@ func withWorkingSetup(t *testing.T, test func(ctx context.Context, t *testing.T,
 
 		f := must(fileOf(workingSetup()))
 		h := &history{Installation: installation{Sources: []string{"ingress"}, Labelled: true}, Objects: workingObjects()}
-		h.Config = configuration{Targets: f.Targets, Views: []viewSettings{{ZonesFrom: f.Views[1].ZonesFrom}}} // for the objects of both
+		// With these settings, the cluster gets the objects to which the targets and zonesFrom refer.
+		internalView := f.Views[1]
+		h.Config = configuration{Targets: f.Targets, Views: []viewSettings{{ZonesFrom: internalView.ZonesFrom}}}
 		r := &editRun{cluster: newCluster(ctx, h, log), world: h.worlds()[0], network: newNetwork(h.Installation)}
-		for server := range 2 {
+		for _, server := range []int{internalServer, publicServer} {
 			r.network.servers[server].add(foreignRecord{server, "manual." + parentZone, "A", "198.18.0.1"})
 		}
 		r.setWorld(r.world)
 		hosts := h.hosts()
 		r.network.changed = func(server int, before, after records) { r.noteWrite(hosts, server, before, after) }
 
-		must(0, r.apply(ctx, f, byRestart))
+		mustSucceed(r.apply(ctx, f, byRestart))
 		defer func() { r.webhook.stop() }()
 		r.synchronizeAfter(ctx, 5*time.Second, time.Minute, time.Minute)
-		r.takeChanges()
+		r.takeChanges() // discards those of the first publication
 
 		for _, n := range r.explain() {
 			if !slices.Contains([]view.State{view.Published, view.Dropped, view.Unasked, view.Refused}, n.State) {
@@ -100,7 +102,7 @@ func (r *editRun) apply(ctx context.Context, f *config.File, how delivery) error
 
 	r.file = f
 	if how == byReload {
-		return r.webhook.Use(ctx, f, false)
+		return r.webhook.Use(ctx, f, reuseBackends)
 	}
 
 	if r.webhook != nil {

@@ -42,7 +42,7 @@ func TestEditsKeepAllProperties(t *testing.T) {
 		}
 
 		deliveries := []delivery{byReload, byRestart}
-		how := deliveries[(uint64(i)+seed)%2]
+		how := deliveries[(uint64(i)+seed)%2] // they alternate, and the seed decides which is first
 		t.Run(e.String()+" by "+string(how), func(t *testing.T) {
 			withWorkingSetup(t, func(ctx context.Context, t *testing.T, r *editRun) { checkEdit(ctx, t, r, e, files, how) })
 		})
@@ -59,7 +59,7 @@ func isEditOfFile(e edittest.Edit) bool {
 	return e.Operation != edittest.Restore && !changesSettingsAsAWhole
 }
 
-// validFiles returns the steps of an edit that the webhook accepts. It keeps its configuration in the others.
+// validFiles returns the steps of an edit that the webhook accepts. The other steps would not change its configuration.
 func validFiles(e edittest.Edit) (files []*config.File) {
 	for _, step := range e.Steps {
 		if f, err := fileOf(step); err == nil {

@@ -31,7 +31,7 @@ const unusedGateway = "network/external"
 func workingSetup() edittest.Setup {
 	part := func(kind, name, text string) edittest.Object {
 		o := edittest.Object{Kind: kind, Name: name}
-		must(0, json.Unmarshal(must(yaml.YAMLToJSON([]byte(text))), &o.Fields))
+		mustSucceed(json.Unmarshal(must(yaml.YAMLToJSON([]byte(text))), &o.Fields))
 		return o
 	}
 	return edittest.Setup{
@@ -87,11 +87,11 @@ heartbeat: false`),
 	}
 }
 
-// workingObjects returns so few public names that the limit on deletions protects none, and so many internal ones that it would keep them
-// in the public view.
+// workingObjects returns the objects for workingSetup. The public names are too few for the limit on deletions to protect them. The
+// internal names are so many that, once an edit has made them public, the limit would keep them in the public view.
 func workingObjects() []object {
 	var internal []string
-	for i := range 24 {
+	for i := range 24 { // more than rails.maxDeleteMin
 		internal = append(internal, fmt.Sprint("app", i))
 	}
 	type texts = map[string]string
@@ -116,7 +116,9 @@ func workingObjects() []object {
 		labels := texts{"managed": "dns"}
 		maps.Copy(labels, o.Labels)
 		o.Name = fmt.Sprint("o", i)
-		o.Namespace = max(o.Namespace, "a")
+		if o.Namespace == "" {
+			o.Namespace = "a"
+		}
 		o.Labels = labels
 		for j := range o.Hosts {
 			o.Hosts[j] += "." + parentZone

@@ -121,7 +121,7 @@ func (m moment) lacksAddress(o object, host string) bool {
 		isRejected := m.lost(o.Name+"/"+ref.gateway) || !slices.Contains(m.inStatus(o), ref)
 		return m.lost(ref.gateway) || m.lacks(ref.gateway) || isRejected || hasNoListener
 	}
-	return len(o.Addresses)+len(o.Gateways) == 0 || m.lost(o.Name) || slices.ContainsFunc(o.references(), isLost)
+	return !o.hasAddressOrGateway() || m.lost(o.Name) || slices.ContainsFunc(o.references(), isLost)
 }
 
 // lately reports whether something is true of a moment whose effects may last until now: it is recent, or has ended within this time.
@@ -132,6 +132,9 @@ func (r *run) lately(within time.Duration, is func(moment) bool) bool {
 	}
 	return slices.ContainsFunc(r.moments[first:r.now+1], is)
 }
+
+// inRecentMoment reports whether something is true of a moment that the webhook or external-dns may still treat as current.
+func (r *run) inRecentMoment(is func(moment) bool) bool { return r.lately(0, is) }
 
 // isExplainedAs reports whether a running webhook gives a name a certain state.
 func (r *run) isExplainedAs(at name, is func(view.Name) bool) bool {
@@ -151,7 +154,7 @@ func (r *run) isHeldAfterEdit(at name) bool {
 }
 
 func (r *run) wasJustHeld(at name) bool {
-	return r.lately(0, func(m moment) bool { return m.holds(at) })
+	return r.inRecentMoment(func(m moment) bool { return m.holds(at) })
 }
 
 func (m moment) holds(at name) bool {
@@ -171,11 +174,11 @@ func (r *run) hasLastAddressOfTarget(at name) bool {
 			continue
 		}
 		hadAddress := func(m moment) bool { return slices.Contains(values, m.addresses[source.Name][0]) }
-		denied := fault{forbidden, strings.Replace(kind, "gateway", "parent", 1)}
+		denied := fault{forbidden, strings.Replace(kind, "gateway", "parent", 1)} // in faults, "gateway" is the kind of Istio
 		isUnknown := func(m moment) bool {
 			return m.lacks(source.Name) || m.lost(source.Name) || m.faults[denied] || m.has(apiDown)
 		}
-		if r.lately(0, isUnknown) && slices.ContainsFunc(r.moments[:r.now+1], hadAddress) {
+		if r.inRecentMoment(isUnknown) && slices.ContainsFunc(r.moments[:r.now+1], hadAddress) {
 			return true
 		}
 	}
@@ -190,7 +193,7 @@ func (r *run) isUntraceable(at name) bool {
 			return slices.ContainsFunc(earlier.requesting(at.host), func(old object) bool { return old.Namespace != o.Namespace })
 		})
 	}
-	return r.lately(0, func(m moment) bool {
+	return r.inRecentMoment(func(m moment) bool {
 		return slices.ContainsFunc(m.requesting(at.host), func(o object) bool {
 			if !o.Templated || !m.lacksAddress(o, at.host) {
 				return false
@@ -204,7 +207,7 @@ func (r *run) isUntraceable(at name) bool {
 // the new address of its object at once, and external-dns may only report the other objects.
 func (r *run) isJustRefused(at name) bool {
 	hasRefusedObject := func(m moment) bool { return slices.ContainsFunc(m.requesting(at.host), object.isRefusedByService) }
-	return r.seen < r.now && r.lately(0, hasRefusedObject)
+	return r.seen < r.now && r.inRecentMoment(hasRefusedObject)
 }
 
 // hasJustMovedWhileRefused reports whether an object that the DNS service refuses has got other addresses. The name only gets them if no
@@ -233,7 +236,7 @@ func (r *run) hasJustChangedPods(at name) bool {
 
 // hasOnlyDroppedAddresses reports whether a view drops one object of a name, and all others lack their addresses.
 func (r *run) hasOnlyDroppedAddresses(at name) bool {
-	return r.lately(0, func(m moment) bool { return len(m.wanted.states[at].Dropped) > 0 && !m.actual.records[at].hasAddress() })
+	return r.inRecentMoment(func(m moment) bool { return len(m.wanted.states[at].Dropped) > 0 && !m.actual.records[at].hasAddress() })
 }
 
 // mayBeRecordOfDropped reports whether only a dropped object has an address for a name, and nothing shows that its records are another's.
@@ -243,13 +246,13 @@ func (r *run) mayBeRecordOfDropped(at name) bool {
 
 // isDroppedBesideIncomplete reports whether a change has excluded one object of a name, while all others lack their addresses.
 func (r *run) isDroppedBesideIncomplete(at name) bool {
-	hasChanged := r.lately(0, func(m moment) bool { return m.Put != nil || m.Reload != nil || m.Restore != nil || m.Move != nil })
+	hasChanged := r.inRecentMoment(func(m moment) bool { return m.Put != nil || m.Reload != nil || m.Restore != nil || m.Move != nil })
 	return hasChanged && r.hasOnlyDroppedAddresses(at)
 }
 
 // hasSeveralUnknownAddresses reports whether the webhook cannot tell which addresses are those of an excluded object.
 func (r *run) hasSeveralUnknownAddresses(at name) bool {
-	return r.lately(0, func(m moment) bool {
+	return r.inRecentMoment(func(m moment) bool {
 		unknown := slices.DeleteFunc(m.requesting(at.host), func(o object) bool { return !r.hasUnknownAddresses(o) })
 		return len(unknown) > 1 && slices.ContainsFunc(unknown, func(o object) bool { return o.Excluded })
 	})
@@ -257,7 +260,7 @@ func (r *run) hasSeveralUnknownAddresses(at name) bool {
 
 // getsNoDefaultTarget reports whether external-dns merges a DNSEndpoint without targets with an excluded one, and so adds no default.
 func (r *run) getsNoDefaultTarget(at name) bool {
-	return r.lately(0, func(m moment) bool {
+	return r.inRecentMoment(func(m moment) bool {
 		all := slices.DeleteFunc(m.requesting(at.host), func(o object) bool { return o.Kind != "crd" })
 		return slices.ContainsFunc(all, r.hasUnknownAddresses) && slices.ContainsFunc(all, func(o object) bool { return o.Excluded })
 	})
@@ -296,7 +299,7 @@ func (r *run) isIncomplete(at name) bool {
 
 // wasJustIncomplete reports whether a name was incomplete at a moment that the webhook may still treat as current.
 func (r *run) wasJustIncomplete(at name) bool {
-	return r.lately(0, func(m moment) bool { return r.isIncompleteAt(m, at) })
+	return r.inRecentMoment(func(m moment) bool { return r.isIncompleteAt(m, at) })
 }
 
 func (r *run) isIncompleteAt(m moment, at name) bool {
@@ -311,7 +314,7 @@ func (r *run) isIncompleteAt(m moment, at name) bool {
 func (r *run) followsTarget(at name) bool {
 	timeline := r.timelines[at]
 	existed := len(timeline) > 1 && timeline[len(timeline)-2].records.hasAddress()
-	reloaded := slices.ContainsFunc(r.recent()[1:], func(m moment) bool { return m.Reload != nil })
+	reloaded := slices.ContainsFunc(r.unprocessedMoments(), func(m moment) bool { return m.Reload != nil })
 	unsettled := func(m moment) bool {
 		if !m.actual.records[at].hasAddress() {
 			return true
@@ -336,13 +339,13 @@ func (r *run) followsTarget(at name) bool {
 // first synchronization after a reload.
 func (r *run) hasJustMovedWithTarget(at name) bool {
 	timeline := r.timelines[at]
-	isReloaded := slices.ContainsFunc(r.recent()[1:], func(m moment) bool { return m.Reload != nil })
+	isReloaded := slices.ContainsFunc(r.unprocessedMoments(), func(m moment) bool { return m.Reload != nil })
 	if !isReloaded || len(timeline) < 2 {
 		return false
 	}
 	isFrom := func(source string, c change) bool {
 		isOther := func(value string) bool {
-			return !r.lately(0, func(m moment) bool { return slices.Contains(m.addresses[source], value) })
+			return !r.inRecentMoment(func(m moment) bool { return slices.Contains(m.addresses[source], value) })
 		}
 		return c.records.hasAddress() && !slices.ContainsFunc(c.records.values(), isOther)
 	}
@@ -396,12 +399,14 @@ func (r *run) contests(m moment, host string) bool {
 	isIgnored := r.Exclusion == byRefusal || isByKnownFilter
 	all = slices.DeleteFunc(all, func(o object) bool { return o.Excluded && isIgnored })
 	return m.config.Names.Exclusive && slices.ContainsFunc(all, func(o object) bool {
-		return o.Namespace != all[0].Namespace || (o.Kind == "pod") != (all[0].Kind == "pod") // external-dns reports pods without a namespace
+		hasPod := o.Kind == "pod" || all[0].Kind == "pod" // external-dns reports pods without a namespace
+		isOnlyOneAPod := hasPod && o.Kind != all[0].Kind
+		return o.Namespace != all[0].Namespace || isOnlyOneAPod
 	})
 }
 
 func (r *run) isContested(at name) bool {
-	return r.lately(0, func(m moment) bool { return r.contests(m, at.host) })
+	return r.inRecentMoment(func(m moment) bool { return r.contests(m, at.host) })
 }
 
 // hasYoungerOwner reports whether a name is contested, and its history can give it another owner than the oldest object, whom a new webhook
@@ -457,21 +462,21 @@ func (r *run) mayBeRecordOfRefused(at name) bool {
 }
 
 func (r *run) hasExcludedObject(at name) bool {
-	return r.lately(0, func(m moment) bool {
+	return r.inRecentMoment(func(m moment) bool {
 		return slices.ContainsFunc(m.requesting(at.host), func(o object) bool { return o.Excluded })
 	})
 }
 
 // hasLostExcludedAddress reports whether an object of a name has lost the address by which a rule excludes it.
 func (r *run) hasLostExcludedAddress(at name) bool {
-	return r.Exclusion == byAddressRule && r.lately(0, func(m moment) bool {
+	return r.Exclusion == byAddressRule && r.inRecentMoment(func(m moment) bool {
 		return slices.ContainsFunc(m.requesting(at.host), func(o object) bool { return o.Excluded && m.lost(o.Name) })
 	})
 }
 
 // hasRouterWithoutTarget reports whether a router has lost its annotation target, and is therefore decided like one that never had it.
 func (r *run) hasRouterWithoutTarget(at name) bool {
-	return r.lately(0, func(m moment) bool {
+	return r.inRecentMoment(func(m moment) bool {
 		all := m.requesting(at.host)
 		hasLost := slices.ContainsFunc(all, func(o object) bool { return isRouter(o.Kind) && m.lost(o.Name) })
 		isByAddress := r.file(m.config).Policy().IncludesWithoutAddress() && r.hasRuleByAddress(m, at, policy.Keep, policy.Rewrite)
@@ -557,11 +562,11 @@ func (r *run) hasSeveralCNAMEs(at name) bool {
 		isConflict := strings.Contains(why, "a CNAME has one target") || strings.Contains(why, "until that object is deleted")
 		return isCNAME && (losesSetIDs || isConflict)
 	}
-	return r.lately(0, func(m moment) bool { return hasRivals(m.actual) || hasRivals(m.wanted) })
+	return r.inRecentMoment(func(m moment) bool { return hasRivals(m.actual) || hasRivals(m.wanted) })
 }
 
 func (r *run) hasMixedSetIDs(at name) bool {
-	return r.lately(0, func(m moment) bool { return r.mixesSetIDs(m.world, at.host) })
+	return r.inRecentMoment(func(m moment) bool { return r.mixesSetIDs(m.world, at.host) })
 }
 
 // mixesSetIDs reports whether objects may request a host with and without a set identifier, which the DNS service rejects.
@@ -572,14 +577,14 @@ func (h *history) mixesSetIDs(w world, host string) bool {
 
 // hasUnreadableObjects reports whether an object of an unreadable kind requests a name, whose records are labeled with another object.
 func (r *run) hasUnreadableObjects(at name) bool {
-	return r.lately(0, func(m moment) bool {
+	return r.inRecentMoment(func(m moment) bool {
 		unreadable := func(o object) bool {
 			hasUnreadableGateways := isRoute(o.Kind) && m.faults[fault{forbidden, "parent"}]
 			return m.faults[fault{forbidden, o.Kind}] || hasUnreadableGateways
 		}
 		all := m.requesting(at.host)
 		unreported := func(o object) bool {
-			return unreadable(o) && len(o.Addresses)+len(o.Gateways) == 0 && !strings.HasSuffix(m.actual.states[at].Object, "/"+o.Name)
+			return unreadable(o) && !o.hasAddressOrGateway() && !strings.HasSuffix(m.actual.states[at].Object, "/"+o.Name)
 		}
 		if len(all) > 1 && slices.ContainsFunc(all, unreported) {
 			return true
@@ -598,7 +603,13 @@ func (r *run) restartedWhileBehind(at name) bool {
 			read = m
 		}
 		lasts := func(kinds ...faultKind) bool {
-			return !slices.ContainsFunc(r.moments[i:max(i, r.seen)+1], func(later moment) bool { return !later.has(kinds...) })
+			lastProcessed := max(i, r.seen)
+			for _, later := range r.moments[i : lastProcessed+1] {
+				if !later.has(kinds...) {
+					return false
+				}
+			}
+			return true
 		}
 		hasNoClass := func(m moment) bool {
 			return slices.ContainsFunc(m.requesting(at.host), func(o object) bool { return o.Kind == "ingress" && o.Class == "" })
@@ -607,7 +618,7 @@ func (r *run) restartedWhileBehind(at name) bool {
 		if m.Restart && isUnread {
 			return true
 		}
-		if m.Restart && lasts(classMissing) && r.lately(0, hasNoClass) {
+		if m.Restart && lasts(classMissing) && r.inRecentMoment(hasNoClass) {
 			return true
 		}
 	}
@@ -629,7 +640,7 @@ func (r *run) reloadedWithFormerObjects(at name) bool {
 	if r.reloadedDuring(at, apiDown) {
 		return true
 	}
-	return r.lately(0, lacksCRD) && r.reloadedDuring(at, crdMissing)
+	return r.inRecentMoment(lacksCRD) && r.reloadedDuring(at, crdMissing)
 }
 
 // reloadedWhileBehind reports whether a reload happened while external-dns had not read a change of the objects of a name.
@@ -660,7 +671,7 @@ func (r *run) hasUnreadyObjects(at name) bool {
 // emptiesZones reports whether rails are set as before the removal of a cluster, while objects lack addresses or cannot be read.
 func (r *run) emptiesZones(at name) bool {
 	rails := r.file(r.moments[r.now].config).Rails
-	return rails.MaxDeleteShare == 1 && rails.DeleteAfter == 0 && r.lately(0, func(m moment) bool {
+	return rails.MaxDeleteShare == 1 && rails.DeleteAfter == 0 && r.inRecentMoment(func(m moment) bool {
 		isUnknown := func(o object) bool { return m.has(forbidden) || m.lacksAddress(o, at.host) }
 		return slices.ContainsFunc(m.requesting(at.host), isUnknown)
 	})

@@ -55,12 +55,15 @@ func (c *protocolClient) Filter() (*endpoint.DomainFilter, error) {
 }
 
 func (c *protocolClient) Records(ctx context.Context) (all []*endpoint.Endpoint, err error) {
-	return all, c.call(ctx, http.MethodGet, "/records", nil, &all)
+	err = c.call(ctx, http.MethodGet, "/records", nil, &all)
+	return all, err
 }
 
 func (c *protocolClient) Adjust(ctx context.Context, in []*endpoint.Endpoint) (out []*endpoint.Endpoint, err error) {
 	c.reported = in
-	return out, c.call(ctx, http.MethodPost, "/adjustendpoints", append([]*endpoint.Endpoint{}, in...), &out)
+	body := append([]*endpoint.Endpoint{}, in...) // nil would be encoded as null
+	err = c.call(ctx, http.MethodPost, "/adjustendpoints", body, &out)
+	return out, err
 }
 
 func (c *protocolClient) Apply(ctx context.Context, changes *plan.Changes) error {

@@ -25,8 +25,8 @@ type fleet struct {
 	mu        sync.Mutex
 	step      int
 	stored    map[name]storedName
-	signs     map[sign]time.Time
-	changedAt time.Time // when a name was last changed
+	signs     map[sign]time.Time // since when each server has had records of each cluster
+	changedAt time.Time          // when a name was last changed
 	failures  []violation
 }
 

@@ -16,7 +16,7 @@ func (f *fleet) isTaken(at name, s *spoke, shares bool) bool {
 	}
 
 	hasJustHad := func(host string) bool { return time.Since(s.releasedAt[host]) < time.Second }
-	inOtherView := f.stored[name{1 - at.server, at.host}]
+	inOtherView := f.stored[name{otherFleetServer(at.server), at.host}]
 	rivals := inOtherView.owners()
 	related := []storedName{inOtherView}
 	if at.host == challenge {
@@ -32,14 +32,26 @@ func (f *fleet) isTaken(at name, s *spoke, shares bool) bool {
 	if hasJustHad(at.host) || hasJustHadHostOfChallenge {
 		return false
 	}
-	return slices.ContainsFunc(rivals, func(rival string) bool {
-		return !slices.ContainsFunc(related, func(n storedName) bool { return n.has(rival) && n.has(s.Name) })
-	})
+	for _, rival := range rivals {
+		isSharedWithRival := func(n storedName) bool { return n.has(rival) && n.has(s.Name) }
+		if !slices.ContainsFunc(related, isSharedWithRival) {
+			return true
+		}
+	}
+	return false
+}
+
+// otherFleetServer returns the DNS server of the other view.
+func otherFleetServer(server int) int {
+	if server == internalServer {
+		return publicServer
+	}
+	return internalServer
 }
 
 // reliesOnHost reports whether a cluster cannot read the other view, and need not wait for it, because it has the host of a challenge.
 func (f *fleet) reliesOnHost(s *spoke, at name) bool {
-	lacksOtherView := func(state spokeState) bool { return slices.Contains(state.unreachable, 1-at.server) }
+	lacksOtherView := func(state spokeState) bool { return slices.Contains(state.unreachable, otherFleetServer(at.server)) }
 	return at.host == challenge && f.stored[name{at.server, www}].has(s.Name) && slices.ContainsFunc(s.recent(), lacksOtherView)
 }
 
@@ -65,7 +77,8 @@ func (f *fleet) noteSigns(server int) {
 // mayMissOthers reports whether a cluster may not have read any record of another one yet. It then works like a single cluster, which
 // neither waits for an unreadable view nor lists the zones again before it writes.
 func (f *fleet) mayMissOthers(s *spoke) bool {
-	readAt := time.Now().Add(-2*s.Latency - time.Millisecond)
+	sinceListing := 2*s.Latency + time.Millisecond // external-dns waits before it adjusts, and again before it applies
+	readAt := time.Now().Add(-sinceListing)
 	if s.Cached && s.state().unreachable != nil {
 		readAt = s.startedAt
 	}

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// withWWW returns a cluster with an internal Ingress for www.
+// withWWW returns a cluster with an internal Ingress for www. share is "true", "false", "" or a priority, of which the lowest is first.
 func withWWW(name string, share sharing) spokeSettings {
 	return spokeSettings{Name: name, Share: share, Apps: []app{{Host: www}}}
 }

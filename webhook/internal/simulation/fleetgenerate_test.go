@@ -22,7 +22,8 @@ type fleetGenerator struct {
 	states       map[string]spokeState
 }
 
-// generateFleet returns the history of a seed.
+// generateFleet returns the history of a seed. The numbers for maybe and chance are percentages, and repeating a value makes it more
+// likely.
 func generateFleet(seed uint64) *fleetHistory {
 	r := &generator{Rand: rand.New(rand.NewPCG(seed, 2))}
 	g := &fleetGenerator{random: r, names: some(r, pick(r, 2, 3), spokeNames()...), states: map[string]spokeState{}}
@@ -101,13 +102,15 @@ func (g *fleetGenerator) steps(in, other string) []fleetStep {
 	stop := fleetStep{In: in, Stop: true, Delete: maybe(r, 40, host), Wait: maybe(r, 60, untilLost)}
 	take := fleetStep{In: other, TakeOver: &takeOver{From: in, DeleteUnrequested: r.chance(40), Stopped: r.chance(80)}}
 
-	switch r.IntN(19) {
+	// The more numbers a case has, the more likely is its event. The remaining numbers are takeovers.
+	const totalWeight = 19
+	switch r.IntN(totalWeight) {
 	case 0, 1, 2:
 		return []fleetStep{put}
 	case 3, 4:
 		return []fleetStep{remove}
 	case 5, 6:
-		return some(r, 2, put, remove)
+		return some(r, 2, put, remove) // both, in random order
 	case 7:
 		return []fleetStep{remove, {In: other, Delete: host}}
 	case 8, 9, 10:

@@ -18,20 +18,20 @@ type fleetHistory struct {
 type fleetSettings struct {
 	Exclusive bool // names.exclusive
 	Heartbeat bool
-	Encrypted bool // ownership records
+	Encrypted bool // ownership records are encrypted
 	ToHub     bool // the public view rewrites names to the hub
-	Labelled  bool
+	Labelled  bool // external-dns requests the records below /labels
 	TXTPrefix string
 }
 
 // spokeSettings describe a cluster at the start.
 type spokeSettings struct {
 	Name             string `shrink:"never"`
-	Namespace        string // of its objects; "": a
+	Namespace        string // the namespace of its objects; the default is "a"
 	Cached           bool   // its backends list the zones from a cache
 	Latency, MaxWait time.Duration
 	Stopped          bool
-	Share            sharing // in its rules
+	Share            sharing // the setting share of its rules
 	Apps             []app
 }
 
@@ -43,7 +43,7 @@ type app struct {
 	Host    string  `shrink:"never"`
 	Class   string  // "": only the internal view publishes it
 	Address string  // the type of its addresses, see addressesOf
-	Share   sharing // in its annotation
+	Share   sharing // the value of its annotation webhook-share
 }
 
 const (
@@ -72,7 +72,7 @@ type fleetStep struct {
 type takeOver struct {
 	From              string `shrink:"never"`
 	DeleteUnrequested bool
-	Stopped           bool // with --stopped, if that is true
+	Stopped           bool // passes --stopped, provided that the cluster From has really stopped
 }
 
 // spokeState is the state of a cluster between two steps. It is immutable.
@@ -80,7 +80,7 @@ type spokeState struct {
 	since       time.Time
 	stopped     bool
 	paused      bool
-	unreachable []int // DNS servers
+	unreachable []int // the numbers of the DNS servers that it cannot reach
 	share       sharing
 	apps        []app
 }

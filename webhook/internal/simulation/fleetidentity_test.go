@@ -40,13 +40,16 @@ func (f *fleet) deleteFormerHeartbeats(s *spoke) {
 
 // runCopy runs a cluster with the owner ID of a working one, for longer than all delays of a deletion. It has no objects, and its changes
 // are checked as those of any other cluster. Only a heartbeat protects the first cluster, so nothing happens without one.
-func (f *fleet) runCopy(ctx context.Context, of *spoke) {
-	if !of.state().works() || len(f.heartbeatsOf(of, internalServer)) == 0 || len(f.heartbeatsOf(of, publicServer)) == 0 {
+func (f *fleet) runCopy(ctx context.Context, original *spoke) {
+	if !original.state().works() {
 		return
 	}
-	second := f.newSpoke(ctx, of.spokeSettings)
+	if len(f.heartbeatsOf(original, internalServer)) == 0 || len(f.heartbeatsOf(original, publicServer)) == 0 {
+		return
+	}
+	second := f.newSpoke(ctx, original.spokeSettings)
 	second.identity += "-copy"
-	second.enter(ctx, spokeState{share: of.state().share})
+	second.enter(ctx, spokeState{share: original.state().share})
 	f.wait(newZoneDelay)
 	second.stop()
 }

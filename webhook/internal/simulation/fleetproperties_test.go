@@ -47,8 +47,9 @@ func (f *fleet) checkChange(c nameChange) {
 // respects reports whether the writer has left the records of a cluster as they were, or was allowed to change them.
 func (c nameChange) respects(s *spoke) bool {
 	before, after := c.before.parts[s.Name], c.after.parts[s.Name]
+	hasRecords := c.before.has(s.Name) || c.after.has(s.Name)
 	switch {
-	case s == c.by.spoke, !c.before.has(s.Name) && !c.after.has(s.Name):
+	case s == c.by.spoke, !hasRecords:
 		return true
 	case c.by.takesFrom == s.Name:
 		heartbeats := strings.Join(c.by.hasRead[c.at.server].valuesOf("_clusters."+parentZone, "TXT"), " ")

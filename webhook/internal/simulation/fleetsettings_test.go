@@ -27,7 +27,7 @@ func (c fleetSettings) historyOf(s spokeSettings) *history {
 		Labelled: c.Labelled, Latency: s.Latency, MaxWait: s.MaxWait,
 	}
 	if c.Encrypted {
-		in.EncryptionKey = strings.Repeat("k", 32)
+		in.EncryptionKey = strings.Repeat("k", 32) // the length of an AES-256 key
 		in.Labelled = false
 	}
 	return &history{Installation: in}
@@ -90,7 +90,8 @@ func (s *spoke) addressesOf(a app) []string {
 func (s *spoke) world() (w world) {
 	w.identity = s.identity
 	for _, a := range s.state().apps {
-		o := ingress(strings.NewReplacer("*", "any", "_", "").Replace(a.Host), a.Host, s.addressesOf(a)...)
+		objectName := strings.NewReplacer("*", "any", "_", "").Replace(a.Host)
+		o := ingress(objectName, a.Host, s.addressesOf(a)...)
 		o.Namespace = cmp.Or(s.Namespace, "a")
 		o.Class = cmp.Or(a.Class, "internal")
 		if a.Share != "" {
@@ -112,6 +113,7 @@ func (r request) shares() bool { return r.share != nil }
 
 func (s *spoke) requestIn(state spokeState, at name) request {
 	i := slices.IndexFunc(state.apps, func(a app) bool { return a.Host == at.host })
+	// The internal view drops the class onlyPublic, and the public view drops apps without a class.
 	droppedClass := [fleetServers]string{internalServer: onlyPublic, publicServer: ""}
 	if i < 0 || state.apps[i].Class == droppedClass[at.server] {
 		return request{}

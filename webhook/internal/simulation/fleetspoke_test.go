@@ -15,7 +15,7 @@ type spoke struct {
 	*cluster
 	spokeSettings
 	common   fleetSettings
-	identity string
+	identity string // the UID of namespace kube-system
 	// formerHeartbeats are those that the cluster wrote before it was rebuilt.
 	formerHeartbeats [fleetServers]records
 	// releasedAt is when it last deleted its records of a host. The views of one synchronization are written in any order.
@@ -64,9 +64,10 @@ func (s *spoke) enter(ctx context.Context, next spokeState) {
 	switch {
 	case next.stopped: // the webhook was stopped above
 	case s.webhook == nil:
-		s.startedAt, s.webhook = time.Now(), s.startWebhook(ctx, s.network, s.configuration(), s.log)
+		s.startedAt = time.Now()
+		s.webhook = s.startWebhook(ctx, s.network, s.configuration(), s.log)
 	case next.share != last.share:
-		must(0, s.webhook.Use(ctx, s.configuration(), false))
+		mustSucceed(s.webhook.Use(ctx, s.configuration(), reuseBackends))
 	}
 
 	switch {
@@ -125,7 +126,7 @@ func (s *spoke) recent() []spokeState {
 // within returns the states that the cluster has had in the last period.
 func (s *spoke) within(period time.Duration) []spokeState {
 	all := s.allStates()
-	for len(all) > 1 && time.Since(all[1].since) > period {
+	for len(all) > 1 && time.Since(all[1].since) > period { // a state ends when the next one begins
 		all = all[1:]
 	}
 	return all
@@ -138,7 +139,12 @@ func (s *spoke) ever(states []spokeState, at name, condition func(request) bool)
 
 // always reports whether the cluster's request for a name meets a condition in all of the states.
 func (s *spoke) always(states []spokeState, at name, condition func(request) bool) bool {
-	return !s.ever(states, at, func(r request) bool { return !condition(r) })
+	for _, state := range states {
+		if !condition(s.requestIn(state, at)) {
+			return false
+		}
+	}
+	return true
 }
 
 // mayBeSilent reports whether other clusters may lack the cluster's heartbeats, because it has not worked all the time.

@@ -52,7 +52,11 @@ func (f *fleet) read(at name, zone records) (n storedName) {
 	for _, typ := range []string{"A", "AAAA", "CNAME"} {
 		values := zone.valuesOf(at.host, typ)
 		texts := zone.valuesOf(f.spokes[0].registry.TextName(at.host, typ), "TXT")
-		if len(texts) != min(1, len(values)) {
+		wantTexts := 0
+		if len(values) > 0 {
+			wantTexts = 1
+		}
+		if len(texts) != wantTexts {
 			f.violated(ownershipIntact, at, "has the %s records %v with the ownership records %v", typ, values, texts)
 		}
 		for _, text := range texts {
@@ -64,11 +68,15 @@ func (f *fleet) read(at name, zone records) (n storedName) {
 	}
 	slices.Sort(n.answer)
 
-	entries := zone.valuesOf(strings.Replace("_shared."+at.host, ".*", "-any", 1), "TXT")
+	entriesName := strings.Replace("_shared."+at.host, ".*", "-any", 1) // a wildcard has _shared-any
+	entries := zone.valuesOf(entriesName, "TXT")
 	n.shared = entries != nil
 	owners = slices.Compact(owners)
+	hasSharedOwner := slices.Contains(owners, share.Owner)
+	lacksSharedOwner := n.shared && !hasSharedOwner
+	lacksEntries := hasSharedOwner && !n.shared
 	switch {
-	case len(owners) > 1 || n.shared != slices.Contains(owners, share.Owner):
+	case len(owners) > 1 || lacksSharedOwner || lacksEntries:
 		f.violated(ownershipIntact, at, "has the owners %v, and the records of clusters %v", owners, entries)
 	case n.shared:
 		n.parts = f.readParts(at, entries)
@@ -97,16 +105,16 @@ func (f *fleet) readParts(at name, entries []string) map[string]part {
 		err := decoder.Decode(&entry)
 
 		p := part{Priority: entry.Priority, Away: entry.Away}
-		unowned := 0
+		var addressRecords, ownershipRecords int
 		for _, r := range entry.Records {
-			if r.Name == "" {
+			if r.Name == "" { // the record is at the shared name itself
 				p.Values = append(p.Values, r.Values...)
-				unowned++
+				addressRecords++
 			} else {
-				unowned--
+				ownershipRecords++
 			}
 		}
-		if err != nil || unowned != 0 {
+		if err != nil || addressRecords != ownershipRecords {
 			f.violated(ownershipIntact, at, "has the invalid entry %s (error: %v)", text, err)
 		}
 		slices.Sort(p.Values)

@@ -52,12 +52,13 @@ func (f *fleet) takeOver(ctx context.Context, t *testing.T, s *spoke, how takeOv
 	for server, dir := range dirs {
 		files := must(zonefile.New(zonefile.Config{Directory: dir}))
 		after[server] = must(files.List(ctx, parentZone))
-		must(0, files.Close())
+		mustSucceed(files.Close())
 		if err := n.servers[server].Apply(ctx, parentZone, differences(before[server], after[server])); err != nil {
 			s.log.Info("a webhook has changed the names during the takeover", "error", err)
 		}
 	}
-	f.checkTakeover(s, how, after, hasHeartbeat && !how.Stopped, err)
+	mustRefuse := hasHeartbeat && !how.Stopped
+	f.checkTakeover(s, how, after, mustRefuse, err)
 }
 
 // checkTakeover checks that the command has refused a cluster that may be running, or has left it only the names that it should.
@@ -110,7 +111,8 @@ func (s *spoke) takeoverConfiguration(dirs [fleetServers]string) []byte {
 
 func writeFile(dir, name string, content []byte) (path string) {
 	path = filepath.Join(dir, name)
-	return must(path, os.WriteFile(path, content, 0o600))
+	mustSucceed(os.WriteFile(path, content, 0o600))
+	return path
 }
 
 func zoneText(all records) []byte {
@@ -120,7 +122,8 @@ func zoneText(all records) []byte {
 			text = fmt.Appendf(text, "%s. %.0f %s ", r.Name, r.TTL.Seconds(), r.Type)
 			switch r.Type {
 			case "TXT":
-				for chunk := range slices.Chunk([]byte(value), 100) {
+				const stringLength = 100 // a string in a TXT record has at most 255 bytes
+				for chunk := range slices.Chunk([]byte(value), stringLength) {
 					text = fmt.Appendf(text, "%q ", chunk)
 				}
 			case "CNAME":
@@ -167,11 +170,12 @@ users: [{name: spoke, user: {auth-provider: {name: simulation, config: {key: %q}
 // apiServers returns the API servers of the plugin by their keys. client-go has one list of plugins for the process.
 var apiServers = sync.OnceValue(func() *sync.Map {
 	all := &sync.Map{}
-	return must(all, rest.RegisterAuthProviderPlugin("simulation",
+	mustSucceed(rest.RegisterAuthProviderPlugin("simulation",
 		func(_ string, settings map[string]string, _ rest.AuthProviderConfigPersister) (rest.AuthProvider, error) {
 			server, _ := all.Load(settings["key"])
 			return inProcess{server.(*apiServer)}, nil
 		}))
+	return all
 })
 
 // inProcess implements rest.AuthProvider.

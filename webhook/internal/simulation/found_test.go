@@ -92,7 +92,7 @@ func (h *history) then(steps ...step) *history {
 	return h
 }
 
-// reloads adds a step that reloads a changed configuration.
+// reloads adds a step that reloads a changed configuration. A wait of 0 selects the default of ten seconds.
 func (h *history) reloads(wait time.Duration, change func(*configuration)) *history {
 	c := clone(&h.Config)
 	change(c)
@@ -120,7 +120,9 @@ func viewHistories() map[string]*history {
 		}
 	}
 	highLatency := func(h *history) { h.Installation.Latency = 900 * time.Millisecond }
-	foreign := func(host, typ, value string) step { return step{Foreign: &foreignRecord{0, host, typ, value}} }
+	foreign := func(host, typ, value string) step {
+		return step{Foreign: &foreignRecord{Host: host, Type: typ, Value: value}}
+	}
 	return map[string]*history{
 		"a name for one view stays out of the other during an outage": withRules().
 			withView("internal").
@@ -189,7 +191,8 @@ func viewHistories() map[string]*history {
 		"a held name does not adopt a record that external-dns has not seen": withRules().
 			where(highLatency).
 			withObjects(ingress("o1", www, "10.1.0.1").annotated("webhook-view", "lab")).
-			then(step{Restart: true, Wait: 1100 * time.Millisecond}, step{Restart: true, Foreign: &foreignRecord{0, www, "A", "198.18.0.1"}}),
+			then(step{Restart: true, Wait: 1100 * time.Millisecond},
+				step{Restart: true, Foreign: &foreignRecord{Host: www, Type: "A", Value: "198.18.0.1"}}),
 
 		"an ownership record in the parent zone stays with its record": withRules().
 			withObjects(ingress("o1", childZone, "10.1.0.1")).
@@ -337,7 +340,7 @@ func objectHistories() map[string]*history {
 			where(exclude(byRefusal)).
 			withObjects(ingress("o1", www),
 				object{Name: "o2", Kind: "ingress", Namespace: excludedNamespace, Class: "nginx", Hosts: []string{www}}.excluded()).
-			then(step{Delete: "o1", Foreign: &foreignRecord{0, www, "AAAA", "2001:db8:f::1"}}),
+			then(step{Delete: "o1", Foreign: &foreignRecord{Host: www, Type: "AAAA", Value: "2001:db8:f::1"}}),
 
 		"the set identifier of a refused object is not published for another object with its address": withRules().
 			withSources("ingress", "crd").
@@ -461,7 +464,8 @@ func exposureHistories() map[string]*history {
 		"a name stays if only external-dns has read that its public Gateway rejects the route": withRules().
 			where(public).
 			where(func(h *history) {
-				h.Installation.Latency, h.Installation.MaxWait = 900*time.Millisecond, 10*time.Second
+				h.Installation.Latency = 900 * time.Millisecond
+				h.Installation.MaxWait = 10 * time.Second
 			}).
 			withSources("gateway-httproute").
 			withObjects(route).

@@ -149,7 +149,8 @@ func excludedHistories() map[string]*history {
 			withSources("gateway-httproute", "traefik-proxy").
 			withObjects(ingress("o2", www).ofKind("ingressroute")).
 			where(func(h *history) {
-				h.Installation.Latency, h.Installation.MaxWait = 900*time.Millisecond, 10*time.Second
+				h.Installation.Latency = 900 * time.Millisecond
+				h.Installation.MaxWait = 10 * time.Second
 			}).
 			then(step{Wait: 50 * time.Second}, step{Put: new(routeOn("inner")), Wait: 12 * time.Second},
 				step{Put: new(routeOn().annotated("set-identifier", "internal"))}),
@@ -157,7 +158,8 @@ func excludedHistories() map[string]*history {
 		"an object that cannot be read keeps the address of its annotation for scout": withRules().
 			withObjects(internal).
 			where(func(h *history) {
-				h.Config.Overrides.Scout, h.Objects[0].Annotations = new(true), map[string]string{"bindy.firestoned.io/ip": "198.51.100.98"}
+				h.Config.Overrides.Scout = new(true)
+				h.Objects[0].Annotations = map[string]string{"bindy.firestoned.io/ip": "198.51.100.98"}
 			}).
 			then(forAMinute(begin(forbidden, "ingress"))),
 
@@ -198,7 +200,10 @@ func excludedHistories() map[string]*history {
 			reloads(time.Minute, func(c *configuration) { c.Views[0].Rules = []policy.Rule{toHub()} }),
 
 		"a name with a record that create-only keeps is not called published": withRules().
-			where(func(h *history) { h.Installation.Policy, h.Installation.MaxWait = "create-only", 10*time.Second }).
+			where(func(h *history) {
+				h.Installation.Policy = "create-only"
+				h.Installation.MaxWait = 10 * time.Second
+			}).
 			withObjects(public).
 			then(step{Put: new(ingress("o1", www, "10.1.0.1", "2001:db8:1::1")), Wait: 6 * time.Second}),
 
@@ -206,8 +211,10 @@ func excludedHistories() map[string]*history {
 			withObjects(public).
 			where(deletesSoon).
 			where(func(h *history) {
-				h.Installation.Template, h.Objects[0].Templated = true, true
-				h.Config.Rails.DeleteAfter, h.Config.Rails.MaxDeleteShare = 0, 0.5
+				h.Installation.Template = true
+				h.Objects[0].Templated = true
+				h.Config.Rails.DeleteAfter = 0
+				h.Config.Rails.MaxDeleteShare = 0.5
 			}).
 			then(begin(addressLost, "o1"), begin(externalDNSLags, ""), step{End: &fault{addressLost, "o1"}}),
 
@@ -220,13 +227,19 @@ func excludedHistories() map[string]*history {
 		"an object that cannot be read is still preferred": withRules().
 			withSources("crd", "service").
 			withObjects(public.ofKind("service"), ingress("o2", www, "10.1.0.2").ofKind("crd")).
-			where(func(h *history) { h.Config.Views[0].Prefer, h.Objects[1].Text = []string{"service"}, "v=spf1 -all" }).
+			where(func(h *history) {
+				h.Config.Views[0].Prefer = []string{"service"}
+				h.Objects[1].Text = "v=spf1 -all"
+			}).
 			then(forAMinute(begin(forbidden, "service"))),
 
 		"a name is held while the rule of its preferred object is unknown": withRules(toHub()).
 			withSources("crd", "service").
 			withObjects(public.ofKind("service"), ingress("o2", www, "10.1.0.2").ofKind("crd")).
-			where(func(h *history) { h.Config.Views[0].Prefer, h.Objects[1].Text = []string{"service"}, "v=spf1 -all" }).
+			where(func(h *history) {
+				h.Config.Views[0].Prefer = []string{"service"}
+				h.Objects[1].Text = "v=spf1 -all"
+			}).
 			where(func(h *history) { h.Config.Views[0].Rules[0].Match.AnnotationFilter = "team!=red" }).
 			then(forAMinute(begin(forbidden, "service"))),
 
@@ -234,15 +247,19 @@ func excludedHistories() map[string]*history {
 			withObjects(public).
 			where(deletesSoon).
 			where(func(h *history) {
-				h.Installation.Template, h.Objects[0].Templated = true, true
-				h.Config.Rails.DeleteAfter, h.Config.Rails.MaxDeleteShare = 0, 0.5
+				h.Installation.Template = true
+				h.Objects[0].Templated = true
+				h.Config.Rails.DeleteAfter = 0
+				h.Config.Rails.MaxDeleteShare = 0.5
 			}).
 			then(step{Begin: &fault{forbidden, "ingress"}, Wait: time.Millisecond}, begin(addressLost, "o1")),
 
 		"a name from a template follows its object without waiting for maxWait": withRules().
 			withObjects(public).
 			where(func(h *history) {
-				h.Installation.Template, h.Installation.MaxWait, h.Objects[0].Templated = true, 10*time.Second, true
+				h.Installation.Template = true
+				h.Installation.MaxWait = 10 * time.Second
+				h.Objects[0].Templated = true
 			}).
 			reloads(2*time.Second, func(*configuration) {}).
 			then(step{Delete: "o1", Wait: 12 * time.Second}),
@@ -294,7 +311,10 @@ func excludedHistories() map[string]*history {
 		"a record that one view keeps does not give a name back to its former namespace": withRules().
 			withView("internal", toHubEvenWithoutAddress()).
 			withObjects(public, ingress("o2", www)).
-			where(func(h *history) { h.Config.Names.Exclusive, h.Objects[1].Namespace = true, "b" }).
+			where(func(h *history) {
+				h.Config.Names.Exclusive = true
+				h.Objects[1].Namespace = "b"
+			}).
 			then(step{Delete: "o1", Wait: time.Minute}, step{Put: new(ingress("o1", www))}),
 
 		"a CNAME stays beside a forbidden address until external-dns reports an allowed one": withRules().

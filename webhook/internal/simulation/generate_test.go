@@ -7,12 +7,13 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spokedns/spokedns/webhook/zonesource"
 )
 
-// generate returns the history of a seed.
+// generate returns the history of a seed. The numbers for maybe and chance are percentages, and repeating a value makes it more likely.
 func generate(seed uint64) *history {
 	g := &generator{
 		Rand:     rand.New(rand.NewPCG(seed, 0)),
@@ -28,7 +29,8 @@ func generate(seed uint64) *history {
 	}
 	for range pick(g, 1, 2, 2, 3, 3, 4, 5, 8) {
 		worlds := g.worlds()
-		g.Steps = append(g.Steps, g.step(worlds[len(worlds)-2]))
+		afterLastStep := worlds[len(worlds)-2] // in the last world, all faults have ended
+		g.Steps = append(g.Steps, g.step(afterLastStep))
 	}
 
 	g.Installation.ServerTimeout = maybe(g, 40, 5*time.Second, 5*time.Second, 30*time.Second)
@@ -115,7 +117,7 @@ func (g *generator) exclude(o *object) {
 	case byRefusal:
 		o.Namespace = excludedNamespace
 	case byAddressRule:
-		o.Addresses = []string{"10.66.0." + o.Name[1:]}
+		o.Addresses = []string{"10.66.0." + strings.TrimPrefix(o.Name, "o")}
 		o.Text = ""
 	default:
 		o.Labels[excludedLabel] = "true"
@@ -124,7 +126,7 @@ func (g *generator) exclude(o *object) {
 
 // change changes one thing about an object.
 func (g *generator) change(o *object) {
-	n, _ := strconv.Atoi(o.Name[1:])
+	n, _ := strconv.Atoi(strings.TrimPrefix(o.Name, "o"))
 	prefix := string(cmp.Or(g.Installation.Prefix, pick(g, newerPrefix, olderPrefix)))
 	if g.chance(15) {
 		prefix = string(pick(g, newerPrefix, olderPrefix))
@@ -185,7 +187,10 @@ func (g *generator) change(o *object) {
 func (g *generator) step(w world) step {
 	s := step{Wait: time.Duration(pick(g, 0, 1, 2, 6, 6, 12, 12, 25, 50)) * time.Second}
 	deleted := g.deleted(w)
-	switch n := g.IntN(108); {
+	// Each kind of event has a range of n, whose width is its weight. Faults have the rest.
+	const totalWeight = 108
+	n := g.IntN(totalWeight)
+	switch {
 	case len(w.faults) > 0 && g.chance(25):
 		active := slices.SortedFunc(maps.Keys(w.faults), func(a, b fault) int { return cmp.Compare(a.String(), b.String()) })
 		s.End = new(pick(g, active...))
@@ -279,7 +284,11 @@ func infrastructure(w world) (names []string) {
 
 func initialAddresses() map[string][]string {
 	return map[string][]string{
-		"outer": {"198.51.100.101"}, "inner": {"10.2.0.101"}, "edge": {"10.3.0.1"}, "pair": checkedAddresses()[2:], "site": {"93.184.216.1"},
+		"outer": {"198.51.100.101"},
+		"inner": {"10.2.0.101"},
+		"edge":  {"10.3.0.1"},
+		"pair":  checkedAddresses()[2:], // the first two belong to a static target
+		"site":  {"93.184.216.1"},
 	}
 }
 
@@ -323,7 +332,7 @@ func (g *generator) fault(w world) *fault {
 	}
 	for _, name := range slices.Sorted(maps.Keys(w.config.Targets)) {
 		if t := w.config.Targets[name]; t.Check != nil {
-			address := checkedAddresses()[2]
+			address := initialAddresses()["pair"][0]
 			if len(t.Static) > 0 {
 				address = t.Static[0]
 			}

@@ -26,6 +26,7 @@ type generator struct {
 // chance returns true with a probability in percent.
 func (g *generator) chance(percent int) bool { return g.IntN(100) < percent }
 
+// pick returns one of the values. Repeating a value makes it more likely.
 func pick[T any](g *generator, values ...T) T { return values[g.IntN(len(values))] }
 
 // maybe returns one of the values with a probability in percent, and otherwise the zero value.
@@ -116,7 +117,7 @@ func (g *generator) installation() {
 	g.hosts = some(g, pick(g, 1, 2, 2, 3), hosts...)
 }
 
-// checkedAddresses are the addresses that only targets with a health check have.
+// checkedAddresses are the addresses that only targets with a health check have: two static ones, and two of the Service pair.
 func checkedAddresses() []string {
 	return []string{"203.0.113.31", "203.0.113.32", "203.0.113.41", "203.0.113.42"}
 }
@@ -221,7 +222,8 @@ func (g *generator) addView(c *configuration) {
 		v.Server = pick(g, 1, 1, 2, 2, 3)
 	}
 
-	if len(zonesOn(v.Server)) == 2 && g.chance(6) {
+	hasBothZones := len(zonesOn(v.Server)) == 2
+	if hasBothZones && g.chance(6) {
 		v.ZonesFrom = &zonesource.From{Namespaces: []string{"infra"}, Selector: zonesource.Selector{
 			MatchLabels:      map[string]string{"audience": "all"},
 			MatchExpressions: []zonesource.Requirement{{Key: "audience", Operator: "NotIn", Values: []string{"none"}}},
@@ -243,6 +245,7 @@ func (g *generator) names() policy.Names {
 
 // configuration returns a valid configuration.
 func (g *generator) configuration() configuration {
+	const maxAttempts = 1000
 	for attempt := 0; ; attempt++ {
 		c := configuration{Targets: map[string]policy.Target{"hub": g.target()}, Names: g.names(), NoFailover: g.chance(10)}
 		if g.chance(35) {
@@ -251,8 +254,10 @@ func (g *generator) configuration() configuration {
 		for range pick(g, 1, 1, 1, 2, 2, 2, 2, 3) {
 			g.addView(&c)
 		}
-		on := func() *bool { return maybe(g, 20, new(true), new(true), new(false)) }
-		c.Overrides = policy.Overrides{Target: on(), View: on(), TTL: on(), Share: maybe(g, 5, new(true)), Prefer: on(), Scout: on()}
+		allow := func() *bool { return maybe(g, 20, new(true), new(true), new(false)) }
+		c.Overrides = policy.Overrides{
+			Target: allow(), View: allow(), TTL: allow(), Share: maybe(g, 5, new(true)), Prefer: allow(), Scout: allow(),
+		}
 		c.Rails = &config.Rails{
 			MaxDeleteShare: pick(g, 0.5, 0.5, 0.5, 1),
 			MaxDeleteMin:   pick(g, 20, 20, 20, 1),
@@ -265,7 +270,7 @@ func (g *generator) configuration() configuration {
 		if err == nil {
 			return c
 		}
-		if attempt == 1000 {
+		if attempt == maxAttempts {
 			panic(err)
 		}
 	}
@@ -283,7 +288,7 @@ func (g *generator) reloaded(before configuration) *configuration {
 			func() { swapTargets(c, "hub", "edge") },
 			func() { v.Name, other.Name = other.Name, v.Name },
 			func() { v.Name = pick(g, viewNames()...) },
-			func() { c.Views = c.Views[:max(1, len(c.Views)-1)] },
+			func() { c.Views = c.Views[:max(1, len(c.Views)-1)] }, // removes the last view, unless it is the only one
 			func() {
 				if len(c.Views) < len(viewNames()) {
 					g.addView(c)

@@ -182,9 +182,9 @@ func (f fault) String() string { return strings.TrimSpace(string(f.Kind) + " " +
 // world is the state of everything but the webhook and the zones, between two steps. It is immutable.
 type world struct {
 	config    configuration
-	identity  string   // the UID of namespace kube-system; "": it does not exist
-	objects   []object // the oldest first
-	created   map[string]int
+	identity  string              // the UID of namespace kube-system; "": it does not exist
+	objects   []object            // the oldest first
+	created   map[string]int      // the minute in which each object was created, by its name
 	addresses map[string][]string // by the name of a Gateway, a load balancer or the site
 	faults    map[fault]bool
 	// former are the objects when the fault statusLags or statusKeeps began.
@@ -234,6 +234,7 @@ func (w world) after(s step, number int) world {
 
 	beginsStatusFault := s.Begin != nil && (s.Begin.Kind == statusLags || s.Begin.Kind == statusKeeps)
 	if beginsStatusFault && !w.faults[*s.Begin] {
+		// A copy, because earlier worlds share the map.
 		w.former = map[faultKind][]object{statusLags: w.former[statusLags], statusKeeps: w.former[statusKeeps]}
 		w.former[s.Begin.Kind] = w.objects
 	}

@@ -12,22 +12,24 @@ import (
 
 // wants reports whether a name must keep its address at a moment: the settled state has one, or the DNS service refuses its only object.
 func (m moment) wants(at name) bool {
-	all := m.requesting(at.host)
-	isRefused := len(all) == 1 && all[0].isRefusedByService() && len(all[0].Addresses)+len(all[0].Gateways) > 0
+	requesters := m.requesting(at.host)
+	isRefused := len(requesters) == 1 && requesters[0].isRefusedByService() && requesters[0].hasAddressOrGateway()
 	state := m.wanted.states[at]
 	isAddressRefused := isRefused && state.State == view.Refused && isAddressRefusal(state.Why)
 	return m.wanted.records[at].hasAddress() || isAddressRefused
 }
 
-// isOfFormerSibling reports whether records have a set identifier that the refused object of their name has never had, although it has one.
-// Its record would exist beside them, and not replace them.
+func (o object) hasAddressOrGateway() bool { return len(o.Addresses) > 0 || len(o.Gateways) > 0 }
+
+// isOfFormerSibling reports whether the refused object of a name has a set identifier, and has never had those of the existing records.
+// The object's record would then exist beside these records, and not replace them.
 func (r *run) isOfFormerSibling(m moment, at name, existing records) bool {
-	all := m.requesting(at.host)
-	if len(all) != 1 || m.wanted.records[at].hasAddress() || len(all[0].setIDs()) == 0 {
+	requesters := m.requesting(at.host)
+	if len(requesters) != 1 || m.wanted.records[at].hasAddress() || len(requesters[0].setIDs()) == 0 {
 		return false
 	}
 	mayBeItsOwn := func(record backend.RRset) bool {
-		hasSetID := func(o object) bool { return o.Name == all[0].Name && slices.Contains(o.setIDs(), record.SetID) }
+		hasSetID := func(o object) bool { return o.Name == requesters[0].Name && slices.Contains(o.setIDs(), record.SetID) }
 		hadSetID := func(earlier moment) bool { return slices.ContainsFunc(earlier.objects, hasSetID) }
 		return record.SetID == "" || slices.ContainsFunc(r.moments[:r.now+1], hadSetID)
 	}
@@ -43,8 +45,8 @@ func isAddressRefusal(why string) bool {
 func (r *run) checkUnknown() {
 	for i, m := range r.moments {
 		for _, at := range namesIn(m.config, r.hosts) {
-			all := m.requesting(at.host)
-			isOneRoute := len(all) == 1 && isRoute(all[0].Kind)
+			requesters := m.requesting(at.host)
+			isOneRoute := len(requesters) == 1 && isRoute(requesters[0].Kind)
 			isDropped := strings.HasPrefix(m.wanted.states[at].Decision, "drop by")
 			if isOneRoute && isDropped && m.actual.records[at].hasAddress() && !r.hasRuleByAddress(m, at, policy.Keep, policy.Rewrite) {
 				r.fail(nothingNew, "after step %d, %s on server %d gets %v, although it is dropped", i, at.host, at.server, m.actual.records[at])
@@ -67,9 +69,9 @@ func (r *run) hasRuleByAddress(m moment, at name, actions ...policy.Action) bool
 // also applies while external-dns is behind, and if the object may not use the name. The caller must hold mu.
 func (r *run) checkExcluded(at name, explained view.Name) {
 	m := r.moments[r.now]
-	all := m.requesting(at.host)
-	isDropped := len(all) == 1 && strings.HasPrefix(m.unrestricted.states[at].Decision, "drop by")
-	if !isDropped || !strings.HasSuffix(explained.Object, "/"+all[0].Namespace+"/"+all[0].Name) {
+	requesters := m.requesting(at.host)
+	isDropped := len(requesters) == 1 && strings.HasPrefix(m.unrestricted.states[at].Decision, "drop by")
+	if !isDropped || !strings.HasSuffix(explained.Object, "/"+requesters[0].Namespace+"/"+requesters[0].Name) {
 		return
 	}
 
@@ -91,7 +93,7 @@ func (r *run) checkNamespace(at name, explained view.Name) {
 	}
 	for _, denied := range explained.Denied {
 		isDenied := func(o object) bool { return o.Name == denied.Object.Name }
-		for i := r.now; i > 0; i-- {
+		for i := r.now; i > 0; i-- { // back to the last event that may have given the name to another object
 			m, before := r.moments[i], r.moments[i-1]
 			isChanged := m.Put != nil && isDenied(*m.Put)
 			hasOtherEvent := m.Reload != nil || m.Restore != nil || m.Foreign != nil || m.Move != nil
@@ -100,9 +102,9 @@ func (r *run) checkNamespace(at name, explained view.Name) {
 				break
 			}
 
-			all := before.requesting(at.host)
+			requesters := before.requesting(at.host)
 			wasPublished := before.wasSeen && before.wanted.records[at].hasAddress() && r.recordsAt(at, m.start).hasAddress()
-			wasAlone := len(all) == 1 && isDenied(all[0])
+			wasAlone := len(requesters) == 1 && isDenied(requesters[0])
 			hasLasted := m.start-before.start > longestDeleteAfter+r.reactionTime()
 			if wasAlone && wasPublished && hasLasted {
 				r.violated(keepsNamespace, at, "is denied to %s: %s", denied.Object, denied.Why)

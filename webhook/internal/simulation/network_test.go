@@ -202,7 +202,7 @@ func (s *dnsServer) restore(from backup) {
 func zoneOf(server int, host string) (longest string) {
 	for _, zone := range zonesOn(server) {
 		if backend.InZone(host, zone) {
-			longest = zone
+			longest = zone // zonesOn lists the parent before the child
 		}
 	}
 	return longest
@@ -225,6 +225,7 @@ func (all records) at(host string) records {
 	})
 }
 
+// isForeign reports whether a value is one of those that other programs write in histories.
 func isForeign(value string) bool {
 	return value == "2001:db8:f::1" || value == "198.18.0.1" || value == "site-verification=1"
 }

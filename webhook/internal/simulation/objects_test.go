@@ -251,6 +251,12 @@ func (m *manifests) addSite(addresses []string) {
 	m.all = append(m.all, &unstructured.Unstructured{Object: must(runtime.DefaultUnstructuredConverter.ToUnstructured(configMap))})
 }
 
+func mustSucceed(err error) {
+	if err != nil {
+		panic(err)
+	}
+}
+
 func must[T any](value T, err error) T {
 	if err != nil {
 		panic(err)
@@ -305,9 +311,10 @@ func (m *manifests) specOf(o object, addresses []string, annotate func(name stri
 		return m.dnsEndpoint(o), nil
 	case "pod":
 		annotate("internal-hostname", o.Hosts)
-		return fields{"hostNetwork": true}, fields{"podIP": "10.9.0." + o.Name[1:]}
+		return fields{"hostNetwork": true}, fields{"podIP": "10.9.0." + o.Name[1:]} // the number in a name such as o1
 	case "route":
-		return fields{"to": fields{"name": o.Name}}, fields{"ingress": listOf(o.Hosts[:min(1, len(o.Hosts))], func(host string) any {
+		firstHost := o.Hosts[:min(1, len(o.Hosts))] // a Route has at most one
+		return fields{"to": fields{"name": o.Name}}, fields{"ingress": listOf(firstHost, func(host string) any {
 			router := fields{"host": host, "conditions": condition("Admitted", true)}
 			if len(addresses) > 0 {
 				router["routerCanonicalHostname"] = "router-" + o.Name + ".example.net"

@@ -47,6 +47,9 @@ func (r *run) violated(p property, at name, format string, args ...any) {
 // recent returns the moments that the webhook or external-dns may still treat as current.
 func (r *run) recent() []moment { return r.moments[r.seen : r.now+1] }
 
+// unprocessedMoments returns the moments after the last one that the webhook and external-dns have certainly processed.
+func (r *run) unprocessedMoments() []moment { return r.recent()[1:] }
+
 // allows reports whether a name has a value in a settled state of the moment.
 func (m moment) allows(at name, value string) bool {
 	return slices.Contains(m.actual.records[at].values(), value) || slices.Contains(m.wanted.records[at].values(), value)
@@ -83,8 +86,12 @@ func (c configuration) allows(server int, value string) bool {
 		return true
 	}
 	return slices.ContainsFunc(c.Views[i].Addresses, func(allowed string) bool {
-		if allowed == "public" || allowed == "private" {
-			return strings.HasPrefix(value, "10.") == (allowed == "private")
+		isPrivate := strings.HasPrefix(value, "10.")
+		switch allowed {
+		case "private":
+			return isPrivate
+		case "public":
+			return !isPrivate
 		}
 		return netip.MustParsePrefix(allowed).Contains(addr)
 	})
@@ -126,7 +133,7 @@ func (r *run) checkAfterStep() {
 
 // wasJustRestored reports whether the webhook may not have read the zones of a server since they were restored.
 func (r *run) wasJustRestored(server int) bool {
-	return slices.ContainsFunc(r.recent()[1:], func(m moment) bool { return m.Restore != nil && m.Restore.Server == server })
+	return slices.ContainsFunc(r.unprocessedMoments(), func(m moment) bool { return m.Restore != nil && m.Restore.Server == server })
 }
 
 func (r *run) checkOwnership(server int, all records) {
@@ -177,7 +184,8 @@ func (r *run) checkPublished(at name, explained view.Name) {
 		return !slices.ContainsFunc(r.recent(), func(m moment) bool { return m.allows(at, value) })
 	}
 	current := r.moments[r.now]
-	complete := r.seen < r.now || current.actual != current.wanted || slices.Equal(current.actual.records[at].values(), actual.values())
+	mayBeIncomplete := r.seen < r.now || current.actual != current.wanted
+	complete := mayBeIncomplete || slices.Equal(current.actual.records[at].values(), actual.values())
 	if !complete || slices.ContainsFunc(actual.values(), outdated) {
 		r.violated(truthful, at, "is reported as published, but has %v instead of %v", actual, r.moments[r.now].actual.records[at])
 	}
@@ -260,7 +268,9 @@ func (r *run) checkFinalState() {
 			r.checkAfterStep()
 			return
 		}
+		// The longer the wait, the rarer the checks.
 		thirdOfWait := (r.elapsed() - start) / 3
-		pause = max(pause, min(time.Minute, thirdOfWait))
+		longerPause := min(thirdOfWait, time.Minute)
+		pause = max(pause, longerPause)
 	}
 }

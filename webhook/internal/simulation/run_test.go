@@ -58,7 +58,10 @@ func (r *run) elapsed() time.Duration { return time.Since(r.started) }
 
 // reactionTime is the time in which a change has certainly been synchronized twice, unless a fault prevents that.
 func (r *run) reactionTime() time.Duration {
-	return 2*(r.Installation.interval()+2*r.Installation.Latency) + 2*time.Second
+	const margin = 2 * time.Second
+	requestDelays := 2 * r.Installation.Latency // before Adjust and before Apply
+	synchronization := r.Installation.interval() + requestDelays
+	return 2*synchronization + margin
 }
 
 // recoveryTime is the time that the webhook needs at most to notice the end of a fault.
@@ -129,7 +132,7 @@ func (r *run) executeStep(ctx context.Context, i int) {
 	r.setWorld(m.world)
 	if m.Reload != nil {
 		for _, webhook := range r.replicas {
-			must(0, webhook.Use(ctx, r.file(m.config), false))
+			mustSucceed(webhook.Use(ctx, r.file(m.config), reuseBackends))
 		}
 	}
 	if m.Restart {
@@ -142,7 +145,7 @@ func (r *run) executeStep(ctx context.Context, i int) {
 		r.mu.Unlock()
 	}
 	if m.Restore != nil {
-		backedUp := max(1, i-m.Restore.Age)
+		backedUp := max(1, i-m.Restore.Age) // the backups of moment 0 may lack the first publication
 		r.restore(m.Restore.Server, r.moments[backedUp].backups[m.Restore.Server])
 	}
 
@@ -193,7 +196,7 @@ func (r *run) wait(d time.Duration) {
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for i := r.now; i > r.seen; i-- {
+	for i := r.now; i > r.seen; i-- { // finds the latest processed moment; setting r.seen ends the loop
 		if r.undisturbedSince(i) && r.elapsed()-r.moments[i].start >= r.reactionTime()+r.recoveryAt(i) {
 			r.seen = i
 			r.moments[i].wasSeen = i == r.now

@@ -51,7 +51,7 @@ func collect(path string, v reflect.Value, values map[string]map[string]bool) {
 			collect(strings.Trim(path+"."+name, "."), value, values)
 		}
 	case hasElements && t.Elem().Kind() == reflect.Struct:
-		collect(path, reflect.Zero(t.Elem()), values)
+		collect(path, reflect.Zero(t.Elem()), values) // lists the settings even if there is no element
 		if t.Kind() == reflect.Pointer && !v.IsNil() {
 			collect(path, v.Elem(), values)
 		} else if t.Kind() != reflect.Pointer {
@@ -78,7 +78,7 @@ func TestEverySettingIsGenerated(t *testing.T) {
 		collect("", reflect.ValueOf(*several.Settings.fileOf(several.Spokes[0], "")), values)
 	}
 	for _, path := range slices.Sorted(maps.Keys(values)) {
-		if len(values[path]) < 2 {
+		if varies := len(values[path]) > 1; !varies {
 			t.Errorf("no history sets %s: add it to the generator, or to notGenerated", path)
 		}
 	}
@@ -108,6 +108,7 @@ func TestASeedAlwaysGivesTheSameHistory(t *testing.T) {
 
 func TestShrinkKeepsOnlyWhatFails(t *testing.T) {
 	restarts := func(h *history) bool { return slices.ContainsFunc(h.Steps, func(s step) bool { return s.Restart }) }
+	// Find a history with a restart and several other steps.
 	seed := uint64(1)
 	for len(generate(seed).Steps) < 4 || !restarts(generate(seed)) {
 		seed++

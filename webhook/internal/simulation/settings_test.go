@@ -21,6 +21,11 @@ const (
 	servers    = 4
 )
 
+const (
+	permanentServer = 0 // every configuration has a view on it
+	childZoneServer = 3 // it lacks the parent zone
+)
+
 // Reading the defaults from struct tags for each configuration would be slow.
 var (
 	defaultOptions = sync.OnceValue(config.Defaults)
@@ -171,8 +176,10 @@ func (h *history) filters() policy.Filters {
 	if in.Namespace != "" {
 		f.Namespaces = []string{in.Namespace}
 	}
-	if in.Prefix != customPrefix {
-		f.AnnotationPrefixes = slices.Compact([]string{string(cmp.Or(in.Prefix, newerPrefix)), string(cmp.Or(in.Prefix, olderPrefix))})
+	if in.Prefix == bothPrefixes {
+		f.AnnotationPrefixes = []string{string(newerPrefix), string(olderPrefix)}
+	} else if in.Prefix != customPrefix {
+		f.AnnotationPrefixes = []string{string(in.Prefix)}
 	}
 	return f
 }
@@ -184,7 +191,7 @@ func (h *history) view(v viewSettings) config.View {
 		View:      policy.View{Name: v.Name, Zones: zonesOn(v.Server), TTL: v.TTL, Rules: v.Rules, Prefer: v.Prefer, Addresses: v.Addresses},
 		ZonesFrom: v.ZonesFrom, Backend: config.Section{Kind: "rfc2136", Settings: settings},
 	}
-	if v.Server == 0 {
+	if v.Server == permanentServer {
 		out.DomainFilter = h.Installation.DomainFilter
 	}
 	if v.ZonesFrom != nil {
@@ -194,7 +201,7 @@ func (h *history) view(v viewSettings) config.View {
 		byLabelRule:   {Labels: map[string]string{excludedLabel: "*"}},
 		byAddressRule: {TargetCIDRs: []string{excludedRange}},
 	}
-	if match, found := drops[h.Exclusion]; found && v.Server == 0 {
+	if match, found := drops[h.Exclusion]; found && v.Server == permanentServer {
 		out.Rules = append([]policy.Rule{{Match: match, Action: policy.Drop}}, v.Rules...)
 	}
 	return out
@@ -207,9 +214,9 @@ func (h *history) check(c configuration) error {
 		return slices.ContainsFunc(c.Views, func(v viewSettings) bool { return v.Server == server })
 	}
 	switch {
-	case !hasViewOn(0):
+	case !hasViewOn(permanentServer):
 		return errors.New("external-dns would have to restart for other zones")
-	case hasViewOn(3) && !strings.HasSuffix(h.Installation.TXTPrefix, "."):
+	case hasViewOn(childZoneServer) && !strings.HasSuffix(h.Installation.TXTPrefix, "."):
 		return errors.New("the ownership record of the zone's own name would be outside the zone")
 	case f.Policy().Readies() && slices.ContainsFunc(c.Views, func(v viewSettings) bool { return v.TTL == 0 }):
 		return errors.New("a new webhook would need the default TTL of five minutes to settle")
@@ -248,5 +255,5 @@ func (h *history) excludes(o object) bool {
 
 // excludesOn reports whether the Exclusion applies to the view on a server.
 func (h *history) excludesOn(server int) bool {
-	return server == 0 || h.Exclusion == byLabelFilter || h.Exclusion == byRefusal
+	return server == permanentServer || h.Exclusion == byLabelFilter || h.Exclusion == byRefusal
 }

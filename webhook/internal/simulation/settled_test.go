@@ -80,7 +80,7 @@ const maxSynchronizations = 5
 
 func (s *settler) settle(ctx context.Context, w world) *settled {
 	if len(w.faults) == 0 {
-		w.faults = nil
+		w.faults = nil // DeepEqual distinguishes nil from an empty map
 	}
 	if i := slices.IndexFunc(s.known, func(known *settled) bool { return reflect.DeepEqual(known.world, w) }); i >= 0 {
 		return s.known[i]

@@ -19,16 +19,18 @@ type anyHistory[T any] interface {
 func shrink[T any, H anyHistory[T]](h H, fails func(H) bool) H {
 	for progress := true; progress; {
 		progress = false
-		for n := 0; ; {
+		needed := 0 // how many parts at the start cannot be removed
+		for {
 			smaller := H(clone(h))
-			remaining := n
-			if !removePart(reflect.ValueOf(smaller).Elem(), "", &remaining) {
+			skip := needed
+			if !removePart(reflect.ValueOf(smaller).Elem(), "", &skip) {
 				break
 			}
 			if smaller.valid() && fails(smaller) {
-				h, progress = smaller, true
+				h = smaller
+				progress = true
 			} else {
-				n++
+				needed++
 			}
 		}
 	}
@@ -50,6 +52,7 @@ func removePart(v reflect.Value, tag string, skip *int) bool {
 	if v.IsZero() || tag == "never" {
 		return false
 	}
+	// chosen counts one part, and reports whether it is the one to remove.
 	chosen := func() bool {
 		*skip--
 		return *skip < 0
@@ -81,7 +84,7 @@ func removePart(v reflect.Value, tag string, skip *int) bool {
 	case v.Kind() == reflect.Map:
 		for _, key := range sortedKeys(v) {
 			if chosen() {
-				v.SetMapIndex(key, reflect.Value{})
+				v.SetMapIndex(key, reflect.Value{}) // deletes the key
 				return true
 			}
 		}
@@ -111,7 +114,7 @@ func compact(value any) string {
 			isCollection := value.Kind() == reflect.Slice || value.Kind() == reflect.Map
 			hasNoElements := isCollection && value.Len() == 0
 			empty := value.IsZero() || hasNoElements
-			if !empty || field.Name == "Server" {
+			if !empty || field.Name == "Server" { // 0 is the number of a server
 				parts = append(parts, field.Name+": "+compact(value.Interface()))
 			}
 		}

@@ -28,7 +28,8 @@ func TestRandomHistoriesKeepAllProperties(t *testing.T) {
 }
 
 func TestRandomFleetsKeepAllProperties(t *testing.T) {
-	runSeeds(t, cmp.Or(*histories, defaultHistories/5), generateFleet, simulateFleet)
+	const defaultFleets = defaultHistories / 5
+	runSeeds(t, cmp.Or(*histories, defaultFleets), generateFleet, simulateFleet)
 }
 
 // runSeeds runs the histories of a number of seeds, and reports the failing ones after it has shrunk them.
@@ -37,8 +38,10 @@ func runSeeds[T any, H anyHistory[T]](
 ) {
 	t.Helper()
 	t.Setenv("POD_NAMESPACE", "dns")
-	defer debug.SetGCPercent(debug.SetGCPercent(400)) // the heap is small, and would be collected several times for each history
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))   // the goroutines mostly wait for each other
+	previousGCPercent := debug.SetGCPercent(400) // the heap is small, and would be collected several times for each history
+	defer debug.SetGCPercent(previousGCPercent)
+	previousProcs := runtime.GOMAXPROCS(1) // the goroutines mostly wait for each other
+	defer runtime.GOMAXPROCS(previousProcs)
 	silent := slog.New(slog.DiscardHandler)
 	reported := 0
 
@@ -85,7 +88,9 @@ func simulate(t *testing.T, h *history, log *slog.Logger) (found []violation) {
 
 		s := &settler{cluster: newCluster(ctx, h, log), hosts: h.hosts()}
 		r := &run{cluster: s.cluster, hosts: s.hosts}
-		steps := slices.Concat([]step{{Wait: 3 * time.Second}}, h.Steps, []step{{}})
+		start := step{Wait: 3 * time.Second}
+		endOfFaults := step{}
+		steps := slices.Concat([]step{start}, h.Steps, []step{endOfFaults})
 		for i, w := range h.worlds() {
 			unrestricted := w.withOnlyFaults(crdMissing)
 			unrestricted.config.Names.Allow = nil
@@ -98,7 +103,7 @@ func simulate(t *testing.T, h *history, log *slog.Logger) (found []violation) {
 		}
 
 		r.checkUnknown()
-		if len(h.Steps) <= 2 {
+		if isShort := len(h.Steps) <= 2; isShort {
 			s.checkAddressOnly(ctx, r.moments[len(h.Steps)].world)
 		}
 		r.execute(ctx, r.checkFinalState)

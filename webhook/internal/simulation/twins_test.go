@@ -48,7 +48,7 @@ func (r *run) compare(ctx context.Context, p property, without string, concerned
 
 	changedNames := slices.Concat(slices.Collect(maps.Keys(r.timelines)), slices.Collect(maps.Keys(twin.timelines)))
 	for _, at := range changedNames {
-		var since time.Duration
+		var since time.Duration // the last time at which the runs were equal, or allowed to differ
 		for now := time.Second; now < r.duration && concerned(at.server) && !r.hasFailed(); now += time.Second {
 			with := r.recordsAt(at, now).String()
 			other := twin.recordsAt(at, now).String()
@@ -78,7 +78,11 @@ func (r *run) followsBriefState(at name, when time.Duration, either ...string) b
 			last = i
 		}
 	}
-	if last < 1 || last+1 == len(r.moments) || r.moments[last+1].start > when {
+	if last < 1 { // never, or only before the first step
+		return false
+	}
+	hasEnded := last+1 < len(r.moments) && r.moments[last+1].start <= when
+	if !hasEnded {
 		return false
 	}
 
@@ -99,6 +103,7 @@ func (r *run) isBrieflyWithoutObject(at name, from int) bool {
 
 // hadException reports whether an exception applied when a difference began. The run must have ended.
 func (r *run) hadException(p property, at name, from, to time.Duration) bool {
+	// Exceptions apply to the current moment, so the run is set back to each moment in turn.
 	now, seen := r.now, r.seen
 	defer func() { r.now, r.seen = now, seen }()
 	for i, m := range r.moments {
@@ -162,7 +167,7 @@ func (s *settler) checkAddressOnly(ctx context.Context, w world) {
 	for _, subject := range o.Gateways {
 		w.faults[fault{addressLost, subject}] = true
 	}
-	w.faults[fault{addressLost, o.Name}] = !isRoute(o.Kind)
+	w.faults[fault{addressLost, o.Name}] = !isRoute(o.Kind) // for a route, this fault would mean that its Gateways reject it
 	without := s.settle(ctx, w)
 
 	for _, v := range s.file(w.config).Views {
@@ -178,6 +183,7 @@ func (s *settler) checkAddressOnly(ctx context.Context, w world) {
 			if explained.View != v.Name {
 				continue
 			}
+			// Rule counts from 1.
 			included := explained.State == view.Published && explained.Rule > 0 && v.Rules[explained.Rule-1].EvenWithoutAddress
 			a, b := with.records[at], without.records[at]
 			mustBeEqual := included || len(b) > 0
