@@ -36,16 +36,22 @@ const (
 	private = "private"
 )
 
+// The values of isLimited, which says whether a fake throttles requests.
+const (
+	withRateLimit    = true
+	withoutRateLimit = false
+)
+
 // cloud is a fake service with a public and a private zone.
 type cloud struct {
 	http.Handler
-	counts func() map[string]int
+	counts func() map[string]int // the number of requests by operation
 	put    func(kind string, r backend.RRset)
 	remove func(kind, host string)
 	hosts  func(kind string) map[string]bool // those with an A record
 	// opener returns how one spoke opens its backends. It adds only the endpoint and credentials to their settings.
 	opener func(http.RoundTripper, apicall.Observer) func(config.View) backend.Backend
-	peer   func(kind string, c *upstream.Config) provider.Provider
+	peer   func(kind string, c *upstream.Config) provider.Provider // external-dns's own provider
 }
 
 // requests returns the number of requests so far, except those for credentials.
@@ -101,7 +107,8 @@ func newRoute53With(t *testing.T, isLimited bool, o route53test.Options) *cloud 
 			}
 		},
 		peer: func(kind string, c *upstream.Config) provider.Provider {
-			c.AWSZoneType, c.AWSBatchChangeInterval = kind, 0
+			c.AWSZoneType = kind
+			c.AWSBatchChangeInterval = 0
 			return must(aws.New(t.Context(), c, &endpoint.DomainFilter{}))
 		},
 	}
@@ -176,7 +183,8 @@ func newGoogle(t *testing.T, _ bool) *cloud {
 			}
 		},
 		peer: func(kind string, c *upstream.Config) provider.Provider {
-			c.GoogleProject, c.GoogleBatchChangeInterval = projects[kind], 0
+			c.GoogleProject = projects[kind]
+			c.GoogleBatchChangeInterval = 0
 			ctx := context.WithValue(t.Context(), oauth2.HTTPClient, &http.Client{Transport: s.Transport()})
 			return must(google.New(ctx, c, &endpoint.DomainFilter{}))
 		},

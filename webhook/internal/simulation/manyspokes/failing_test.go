@@ -11,7 +11,7 @@ import (
 
 func TestANameThatKeepsFailingCausesFewRequests(t *testing.T) {
 	t.Setenv("POD_NAMESPACE", "dns")
-	c := newStrictRoute53(t, true)
+	c := newStrictRoute53(t, withRateLimit)
 	denied := ingress{spoke: 0, number: 1, address: "10.0.0.1"}
 	w := workload{existing: [][]ingress{{{spoke: 0, number: 0, address: "10.0.0.1"}}}}
 	w.fill(c)
@@ -31,7 +31,8 @@ func TestANameThatKeepsFailingCausesFewRequests(t *testing.T) {
 		time.Sleep(2 * time.Minute)
 		before := c.requests()
 		time.Sleep(5 * time.Minute)
-		if requests := c.requests() - before; requests > 30 {
+		const maxRequests = 30 // one in ten seconds
+		if requests := c.requests() - before; requests > maxRequests {
 			t.Errorf("%d requests in five minutes", requests)
 		}
 

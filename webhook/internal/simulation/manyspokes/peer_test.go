@@ -23,7 +23,8 @@ func peerRequests(t *testing.T, c *cloud, w workload) (requests int) {
 
 		provider := c.peer(kind, settings)
 		before := c.requests()
-		if listed := must(provider.Records(t.Context())); len(listed) < 2*len(c.hosts(kind)) {
+		const recordsPerHost = 2 // the address and its ownership record
+		if listed := must(provider.Records(t.Context())); len(listed) < recordsPerHost*len(c.hosts(kind)) {
 			t.Fatalf("the peer has listed only %d records", len(listed))
 		}
 		perListing := c.requests() - before

@@ -26,10 +26,10 @@ type protocol struct {
 	objectsChanged atomic.Bool
 
 	buffer            bytes.Buffer
-	records           []byte // the last response with the records
-	own               []*endpoint.Endpoint
-	desired, adjusted []byte // the last request to adjust endpoints, and its response
-	isIdle            bool   // the last plan was empty
+	records           []byte               // the last response with the records
+	own               []*endpoint.Endpoint // the records of the spoke's hosts in that response
+	desired, adjusted []byte               // the last request to adjust endpoints, and its response
+	isIdle            bool                 // the last plan was empty
 }
 
 // call returns the response, which is valid until the next call.
@@ -53,10 +53,10 @@ func (p *protocol) synchronize(ctx context.Context, e *externaldns.ExternalDNS) 
 		return err
 	}
 	if !bytes.Equal(records, p.records) {
-		p.records = append(p.records[:0], records...)
+		p.records = append(p.records[:0], records...) // a copy, because the next call reuses the buffer
 		p.isIdle = false
-		isOthers := func(e *endpoint.Endpoint) bool { return !strings.HasSuffix(e.DNSName, p.suffix) }
-		p.own = slices.DeleteFunc(must(extdns.DecodeEndpoints(p.records)), isOthers)
+		isOfOtherSpoke := func(e *endpoint.Endpoint) bool { return !strings.HasSuffix(e.DNSName, p.suffix) }
+		p.own = slices.DeleteFunc(must(extdns.DecodeEndpoints(p.records)), isOfOtherSpoke)
 	}
 
 	objectsChanged := p.objectsChanged.Swap(false)

@@ -44,14 +44,14 @@ func TestSpokesWithTheExamples(t *testing.T) {
 			example, _, _ := strings.Cut(name, "-")
 			var r result
 			w := newWorkload()
-			c := newCloud(t, true)
+			c := newCloud(t, withRateLimit)
 			w.fill(c)
 			synctest.Test(t, func(t *testing.T) { r = simulate(t, example, c, w) })
-			r.PeerRequests = peerRequests(t, newCloud(t, false), w)
+			r.PeerRequests = peerRequests(t, newCloud(t, withoutRateLimit), w)
 			t.Logf("%+v; with the start and the end: %v", r, c.counts())
 
 			if *results != "" {
-				must(0, os.WriteFile(filepath.Join(*results, name+".json"), must(json.Marshal(r)), 0o600))
+				mustSucceed(os.WriteFile(filepath.Join(*results, name+".json"), must(json.Marshal(r)), 0o600))
 				return
 			}
 			// A listing of these small zones is one request, so the peer needs few, too.
@@ -92,6 +92,7 @@ func simulate(t *testing.T, example string, c *cloud, w workload) (r result) {
 	}
 	for i, existing := range w.existing {
 		events.Go(func() {
+			// The deletions are spread evenly over the first half of the period.
 			time.Sleep(*period / 2 * time.Duration(i) / time.Duration(len(all)))
 			repairs[i] = n.timeToArrive(existing[0], func() { c.remove(private, existing[0].host()) })
 		})
@@ -156,6 +157,12 @@ func (w workload) requireHosts(t *testing.T, c *cloud) {
 		if got := c.hosts(kind); !maps.Equal(got, hosts) {
 			t.Errorf("the %d hosts of the %s zone differ from the %d of the objects", len(got), kind, len(hosts))
 		}
+	}
+}
+
+func mustSucceed(err error) {
+	if err != nil {
+		panic(err)
 	}
 }
 

@@ -45,7 +45,7 @@ func valuesOf(example string, spoke int) (*config.File, time.Duration) {
 	}
 	path := "../../../../charts/spokedns/examples/hub-and-spoke-" + example + ".yaml"
 	asJSON := must(yaml.YAMLToJSON(must(os.ReadFile(path))))
-	must(0, json.Unmarshal(asJSON, &values))
+	mustSucceed(json.Unmarshal(asJSON, &values))
 
 	c := values.Webhook.Config
 	sources := values.Webhook.ExternalDNS.Sources
@@ -123,7 +123,8 @@ func (s *spoke) run(ctx context.Context, example string, network server.Network,
 	defer stop()
 
 	isReady := false
-	for ticks := time.Tick(time.Second); ctx.Err() == nil; <-ticks {
+	ticks := time.Tick(time.Second)
+	for ctx.Err() == nil {
 		next := time.Now().Add(interval)
 		if err := s.protocol.synchronize(ctx, e); err == nil && !isReady && s.hasBothViews() {
 			if _, err := webhook.Ready(ctx); err == nil {
@@ -134,7 +135,8 @@ func (s *spoke) run(ctx context.Context, example string, network server.Network,
 		for time.Until(next) > time.Second {
 			<-ticks
 		}
-		_ = sleep.For(ctx, time.Until(next))
+		_ = sleep.For(ctx, time.Until(next)) // the loop checks ctx
+		<-ticks
 	}
 }
 

@@ -79,13 +79,19 @@ func newWorkload() workload {
 	for n := range *changes {
 		spoke := random.IntN(*spokes)
 		c := change{at: time.Duration(random.Int64N(int64(*period)))}
-		if n%2 == 0 {
+		isNewName := n%2 == 0
+		isNewAddress := n%4 == 1
+		if isNewName {
 			c.new = &ingress{spoke: spoke, number: *names + n, address: "10.0.0.1"}
 		} else {
-			c.old = &w.existing[spoke][1+5*changed[spoke]+n%5]
+			// Each change takes its Ingress from the next group, so that none is changed twice.
+			const groupSize = 5 // one of them is public
+			changeable := w.existing[spoke][1:]
+			group := changeable[groupSize*changed[spoke]:]
+			c.old = &group[n%groupSize]
 			changed[spoke]++
 		}
-		if n%4 == 1 {
+		if isNewAddress {
 			c.new = &ingress{spoke: spoke, number: c.old.number, address: "10.0.0.2"}
 		}
 		w.changes = append(w.changes, c)
