@@ -76,7 +76,7 @@ func TestPropertiesGoThroughTheChain(t *testing.T) {
 			if second := synchronize("10"); second.HasChanges() {
 				t.Errorf("the second synchronization plans %s", asJSON(t, second))
 			}
-			synchronize("20")
+			synchronize("20") // changes the weight
 			if fourth := synchronize("20"); fourth.HasChanges() {
 				t.Errorf("the synchronization after a change plans %s", asJSON(t, fourth))
 			}
@@ -140,7 +140,8 @@ func TestAViewsTTLGoesThroughTheChain(t *testing.T) {
 	}
 	for i := range 3 {
 		changes := syncEndpoints(t, r, []*endpoint.Endpoint{endpoint.NewEndpoint("www.example.org", "A", "192.0.2.1")})
-		if changes.HasChanges() != (i == 0) {
+		wantChanges := i == 0 // only the first one creates the record
+		if changes.HasChanges() != wantChanges {
 			t.Errorf("synchronization %d plans %s", i, asJSON(t, changes))
 		}
 	}

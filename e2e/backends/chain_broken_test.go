@@ -45,10 +45,11 @@ func TestABrokenPeerBreaksNothingElse(t *testing.T) {
 				return peerDown.Load()
 			}
 			url := serve(t, peer)
-			first := true
+			// inMemory calls the function once for each view, in order. Only the view "chained" gets the chain.
+			isFirstView := true
 			p := inMemory(t, func(healthy backend.Backend) backend.Backend {
-				if first {
-					first = false
+				if isFirstView {
+					isFirstView = false
 					return openChain(t, chain.Config{URL: url, Timeout: 300 * time.Millisecond})
 				}
 				return healthy

@@ -172,7 +172,7 @@ func (c *chained) swaps() {
 	address := set("www.swap.example", "A", time.Minute, "192.0.2.1")
 	text := set("a-www.swap.example", "TXT", time.Minute, owned)
 	alias := set("www.swap.example", "CNAME", time.Minute, "lb.example.net")
-	for range 2 {
+	for range 2 { // the second round also replaces the CNAME by the address
 		c.applyAndVerify(zone, address, text)
 		c.applyAndVerify(zone, alias, text)
 	}
@@ -188,10 +188,11 @@ func (c *chained) oneBadRecord() {
 		want = append(want, set(name, "A", time.Minute, "192.0.2.1"), set("a-"+name, "TXT", time.Minute, owned))
 	}
 	bad := set("_bad.bad.example", "A", time.Minute, "192.0.2.1")
-	for range 2 {
+	for range 2 { // the second round adds a valid record after the bad one has failed
 		err := c.Apply(c.Context(), zone, c.difference(zone, append(slices.Clone(want), bad)))
 		all := backend.Errors(err)
-		if len(all) != 1 || all[0].Key != bad.Key || all[0].Kind != backend.Temporary || !strings.Contains(err.Error(), "500") {
+		isOnlyAboutBad := len(all) == 1 && all[0].Key == bad.Key
+		if !isOnlyAboutBad || all[0].Kind != backend.Temporary || !strings.Contains(err.Error(), "500") {
 			c.Errorf("error %v, want one about %s", err, bad.Key)
 		}
 		if left := c.difference(zone, want); len(left) != 0 {
@@ -346,7 +347,7 @@ func checkNameLifecycle(t *testing.T, s *stack.Stack, addr string, near *stack.W
 func staysSettled(t *testing.T, dns *stack.ExternalDNS) {
 	t.Helper()
 	var last stack.Loops
-	quiet := -1
+	quiet := -1 // the first reading only shows earlier synchronizations, and must not count
 	err := stack.Eventually(t.Context(), stack.Patience, func(ctx context.Context) error {
 		now, err := dns.Loops(ctx)
 		if err != nil {

@@ -58,9 +58,9 @@ func azure(t *testing.T, kind azurednstest.Kind) *cloud {
 			subscription, kind, server.URL, server.URL, ca, auth),
 		env:     []string{"AZURE_TENANT_ID=" + azurednstest.Tenant, "AZURE_CLIENT_ID=" + azurednstest.ClientID},
 		records: func() []backend.RRset { return fake.Records(zone) },
-		throttle: injector.toggle("/subscriptions/", false, http.StatusTooManyRequests,
+		throttle: injector.toggle("/subscriptions/", allRequests, http.StatusTooManyRequests,
 			`{"error": {"code": "TooManyRequests", "message": "The request was throttled."}}`),
-		refuseWrites: injector.toggle("/subscriptions/", true, http.StatusForbidden,
+		refuseWrites: injector.toggle("/subscriptions/", onlyWrites, http.StatusForbidden,
 			`{"error": {"code": "AuthorizationFailed", "message": "The client does not have authorization."}}`),
 		deny: func(on bool) {
 			if on {
@@ -141,9 +141,9 @@ func aws(t *testing.T) *cloud {
 			}
 			return all
 		},
-		throttle:     injector.toggle("/2013-04-01/", false, http.StatusBadRequest, errorResponse("Throttling")),
-		refuseWrites: injector.toggle("/2013-04-01/", true, http.StatusForbidden, errorResponse("AccessDenied")),
-		deny:         injector.toggle("/2013-04-01/", false, http.StatusForbidden, errorResponse("AccessDenied")),
+		throttle:     injector.toggle("/2013-04-01/", allRequests, http.StatusBadRequest, errorResponse("Throttling")),
+		refuseWrites: injector.toggle("/2013-04-01/", onlyWrites, http.StatusForbidden, errorResponse("AccessDenied")),
+		deny:         injector.toggle("/2013-04-01/", allRequests, http.StatusForbidden, errorResponse("AccessDenied")),
 	}
 }
 
@@ -174,8 +174,8 @@ func gandi(t *testing.T) *cloud {
 			}
 			return all
 		},
-		throttle:     injector.toggle("/v5/", false, tooMany, limited),
-		refuseWrites: injector.toggle("/v5/", true, forbidden, refused),
+		throttle:     injector.toggle("/v5/", allRequests, tooMany, limited),
+		refuseWrites: injector.toggle("/v5/", onlyWrites, forbidden, refused),
 		deny:         fake.Expire,
 	}
 }
@@ -220,6 +220,12 @@ func (g *faultInjector) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(active.status)
 	_, _ = io.WriteString(w, active.body)
 }
+
+// The requests that a fault affects, as values of fault.writes.
+const (
+	allRequests = false
+	onlyWrites  = true
+)
 
 // toggle returns a function that turns this fault on or off.
 func (g *faultInjector) toggle(api string, writes bool, status int, body string) func(on bool) {

@@ -108,8 +108,8 @@ func wantedRecord(name, typ string, targets ...string) *endpoint.Endpoint {
 	return &endpoint.Endpoint{DNSName: name, RecordType: typ, Targets: targets}
 }
 
-// published waits until the cloud has exactly the requested records and their ownership records, and external-dns plans no changes.
-func (s *cloudSite) published() {
+// awaitPublished waits until the cloud has exactly the requested records and their ownership records, and external-dns plans no changes.
+func (s *cloudSite) awaitPublished() {
 	s.Helper()
 	want := map[backend.Key][]string{}
 	for _, e := range s.wanted.Endpoints() {
@@ -135,7 +135,7 @@ func (s *cloudSite) published() {
 		}
 		return nil
 	}))
-	s.must(s.idle(1))
+	s.must(s.awaitIdle(1))
 }
 
 // loops reads external-dns's counters.
@@ -146,8 +146,8 @@ func (s *cloudSite) loops() stack.Loops {
 	return l
 }
 
-// idle waits until external-dns has planned nothing for so many synchronizations after its last change or error.
-func (s *cloudSite) idle(loops float64) error {
+// awaitIdle waits until external-dns has planned nothing for so many synchronizations after its last change or error.
+func (s *cloudSite) awaitIdle(loops float64) error {
 	s.Helper()
 	base := s.loops()
 	return stack.Eventually(s.Context(), stack.Patience, func(ctx context.Context) error {
@@ -213,29 +213,29 @@ func secondRunChangesNothing(s *cloudSite) {
 	apex := wantedRecord(cloudZone, "A", "192.0.2.4")
 	onBIND := wantedRecord("www."+bindZone, "A", "192.0.2.9")
 	s.wanted.Serve(www, www6, alias, wildcard, apex, onBIND)
-	s.published()
+	s.awaitPublished()
 	s.awaitOnBIND("www", "192.0.2.9")
-	s.must(s.idle(3))
+	s.must(s.awaitIdle(3))
 
 	changed := wantedRecord("www."+cloudZone, "A", "192.0.2.5")
 	swapped := wantedRecord("alias."+cloudZone, "A", "192.0.2.6")
 	s.wanted.Serve(changed, www6, swapped, wildcard, apex, onBIND)
-	s.published()
+	s.awaitPublished()
 
 	second := s.config
 	second.Name = "external-dns-second"
 	var err error
 	s.dns, err = s.own.ExternalDNS(s.Context(), second)
 	s.must(err)
-	s.must(s.idle(2))
+	s.must(s.awaitIdle(2))
 	if l := s.loops(); l.Applies != 0 {
 		s.Errorf("the second external-dns requested %g changes:\n%s", l.Applies, s.dns.LogTail(30))
 	}
 
 	s.wanted.Serve(changed, onBIND)
-	s.published()
+	s.awaitPublished()
 	s.wanted.Serve(onBIND)
-	s.published()
+	s.awaitPublished()
 	s.awaitOnBIND("www", "192.0.2.9")
 }
 
@@ -245,20 +245,20 @@ func outageLosesNoRecords(s *cloudSite) {
 	first := wantedRecord("first."+cloudZone, "A", "192.0.2.1")
 	onBIND := wantedRecord("first."+bindZone, "A", "192.0.2.9")
 	s.wanted.Serve(first, onBIND)
-	s.published()
+	s.awaitPublished()
 	s.awaitOnBIND("first", "192.0.2.9")
 
 	denied := alerttest.Watch(s.T, "webhook", "SpokednsDenied", s.webhook.Status)
 	for _, c := range []struct {
-		kind  string
-		cause func(on bool)
-		next  string
+		kind     string
+		setFault func(on bool)
+		next     string
 	}{
-		{kind: "temporary", cause: s.throttle, next: "after-throttling"},
-		{kind: "denied", cause: s.deny, next: "after-denial"},
+		{kind: "temporary", setFault: s.throttle, next: "after-throttling"},
+		{kind: "denied", setFault: s.deny, next: "after-denial"},
 	} {
 		before := s.failures("cloud", c.kind)
-		c.cause(true)
+		c.setFault(true)
 		s.wanted.Serve(append(slices.Clone(s.wanted.Endpoints()), wantedRecord(c.next+"."+cloudZone, "A", "192.0.2.2"))...)
 		s.wanted.Serve(append(slices.Clone(s.wanted.Endpoints()), wantedRecord(c.next+"."+bindZone, "A", "192.0.2.9"))...)
 		s.awaitOnBIND(c.next, "192.0.2.9") // the other view continues
@@ -275,8 +275,8 @@ func outageLosesNoRecords(s *cloudSite) {
 			denied.Silent()
 		}
 
-		c.cause(false)
-		s.published()
+		c.setFault(false)
+		s.awaitPublished()
 	}
 	if n := s.failures("home", "temporary") + s.failures("home", "denied"); n != 0 {
 		s.Errorf("%g operations failed in the BIND view", n)
@@ -286,15 +286,15 @@ func outageLosesNoRecords(s *cloudSite) {
 // A read-only service blocks only its own view. Changes for BIND in the same synchronization are published.
 func refusedWritesBlockOneView(s *cloudSite) {
 	s.wanted.Serve(wantedRecord("first."+cloudZone, "A", "192.0.2.1"))
-	s.published()
+	s.awaitPublished()
 	s.refuseWrites(true)
 	s.wanted.Serve(wantedRecord("first."+cloudZone, "A", "192.0.2.2"), wantedRecord("later."+bindZone, "A", "192.0.2.9"))
 	s.awaitErrors()
 	s.awaitOnBIND("later", "192.0.2.9")
-	if len(s.records()) != 2 {
+	if len(s.records()) != 2 { // the first name and its ownership record
 		s.Errorf("the service holds %v", s.records())
 	}
 	s.refuseWrites(false)
-	s.published()
+	s.awaitPublished()
 	s.awaitOnBIND("later", "192.0.2.9")
 }

@@ -2,7 +2,6 @@ package backends_test
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -48,7 +47,7 @@ func TestEtcdZoneIsReadAgainAfterCompaction(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer client.Close()
-	resp, err := client.Get(t.Context(), "x")
+	resp, err := client.Get(t.Context(), "x") // the response for any key has the current revision
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -83,7 +82,7 @@ func TestEtcdCrashLeavesOnlyCompleteUnits(t *testing.T) {
 	<-written // the first transaction is committed
 	e.Kill()
 	err = <-failed
-	if err == nil || backend.KindOf(err) != backend.Temporary || !strings.Contains(err.Error(), e.Endpoint) {
+	if !isTemporaryWith(err, e.Endpoint) {
 		t.Fatalf("apply while etcd dies: %.300v, want a temporary error naming %s", err, e.Endpoint)
 	}
 	requireUnreachable(t, b, e.Endpoint)
@@ -229,8 +228,7 @@ func TestEtcdOverTLS(t *testing.T) {
 		"no answer":         {CAFile: e.CAFile},
 	} {
 		_, err := openEtcd(t, cfg(tls)).List(t.Context(), etcdZone)
-		if err == nil || backend.KindOf(err) != backend.Temporary || !strings.Contains(err.Error(), e.Endpoint) ||
-			!strings.Contains(err.Error(), mention) {
+		if !isTemporaryWith(err, e.Endpoint) || !strings.Contains(err.Error(), mention) {
 			t.Errorf("%v, want a temporary error naming %s and %q", err, e.Endpoint, mention)
 		}
 	}
@@ -240,15 +238,15 @@ func TestEtcdOverTLS(t *testing.T) {
 func TestEtcdStaysReadableWhenFull(t *testing.T) {
 	e := startEtcd(t, stack.EtcdConfig{NoSync: true, QuotaBytes: 1 << 20})
 	b := openEtcd(t, etcd.Config{Endpoints: []string{e.Endpoint}})
-	full := errors.New("never full")
+	var fullErr error
 	for i := range 100 {
 		set := recordSet(fmt.Sprintf("text-%d.%s", i, etcdZone), "TXT", 60, strings.Repeat("x", 50_000))
-		if full = b.Apply(t.Context(), etcdZone, []backend.Change{{New: &set}}); full != nil {
+		if fullErr = b.Apply(t.Context(), etcdZone, []backend.Change{{New: &set}}); fullErr != nil {
 			break
 		}
 	}
-	if full == nil || backend.KindOf(full) != backend.Temporary || !strings.Contains(full.Error(), "compact") {
-		t.Errorf("apply to a full etcd: %v, want a temporary error with a remedy", full)
+	if !isTemporaryWith(fullErr, "compact") {
+		t.Errorf("apply to a full etcd: %v, want a temporary error with a remedy", fullErr)
 	}
 	if sets, err := b.List(t.Context(), etcdZone); err != nil || len(sets) == 0 {
 		t.Errorf("list of a full etcd: %d RRsets, %v", len(sets), err)
@@ -258,7 +256,7 @@ func TestEtcdStaysReadableWhenFull(t *testing.T) {
 func etcdHosts(n int) (changes []backend.Change, sets []backend.RRset) {
 	for i := range n {
 		name := fmt.Sprintf("host-%d.%s", i, etcdZone)
-		a := recordSet(name, "A", 60, fmt.Sprintf("10.0.%d.%d", i>>8, i&255))
+		a := recordSet(name, "A", 60, fmt.Sprintf("10.0.%d.%d", i/256, i%256))
 		text := recordSet("a-"+name, "TXT", 60, "heritage=external-dns,external-dns/owner=hub")
 		changes = append(changes, backend.Change{New: &a, Unit: name}, backend.Change{New: &text, Unit: name})
 		sets = append(sets, a, text)
@@ -266,10 +264,15 @@ func etcdHosts(n int) (changes []backend.Change, sets []backend.RRset) {
 	return changes, sets
 }
 
+// isTemporaryWith reports whether err is a temporary error that contains the text.
+func isTemporaryWith(err error, text string) bool {
+	return err != nil && backend.KindOf(err) == backend.Temporary && strings.Contains(err.Error(), text)
+}
+
 func requireUnreachable(t *testing.T, b backend.Backend, endpoint string) {
 	t.Helper()
 	sets, err := b.List(t.Context(), etcdZone)
-	if err == nil || sets != nil || backend.KindOf(err) != backend.Temporary || !strings.Contains(err.Error(), endpoint) {
+	if sets != nil || !isTemporaryWith(err, endpoint) {
 		t.Errorf("list without etcd: %d RRsets and %v, want a temporary error naming %s", len(sets), err, endpoint)
 	}
 }

@@ -38,11 +38,11 @@ func TestEtcdAdoptsUpstreamsRecords(t *testing.T) {
 	}})
 	wwwA := recordSet(www, "A", 120, "192.0.2.1", "192.0.2.2")
 	textTXT := recordSet(text, "TXT", 300, owner)
-	aliasC := recordSet(alias, "CNAME", 60, "lb.example.net")
+	aliasCNAME := recordSet(alias, "CNAME", 60, "lb.example.net")
 	sharedA := recordSet(shared, "A", 60, "192.0.2.3")
 	sharedTXT := recordSet(shared, "TXT", 0, owner)
 	below := recordSet("below.www."+zone, "A", 60, "192.0.2.4")
-	requireZone(t, b, zone, wwwA, textTXT, aliasC, sharedA, sharedTXT, below)
+	requireZone(t, b, zone, wwwA, textTXT, aliasCNAME, sharedA, sharedTXT, below)
 
 	// Change one of two values and one RRset of a shared key, delete one RRset, and request the rest unchanged.
 	wwwNew := recordSet(www, "A", 120, "192.0.2.2", "192.0.2.9")
@@ -51,7 +51,7 @@ func TestEtcdAdoptsUpstreamsRecords(t *testing.T) {
 		{Old: &wwwA, New: &wwwNew, Unit: www},
 		{Old: &textTXT, New: &textTXT, Unit: www},
 		{Old: &sharedA, New: &sharedNew},
-		{Old: &aliasC},
+		{Old: &aliasCNAME},
 		{Old: &below, New: &below},
 	})
 	if err != nil {
@@ -62,7 +62,8 @@ func TestEtcdAdoptsUpstreamsRecords(t *testing.T) {
 	requireZone(t, b, zone, want...)
 	lab.verify(t, zone, append(want, recordSet(alias, "CNAME", 0)))
 	for key, value := range lab.keys(t, zone) {
-		if !strings.Contains(key, "/$") || !strings.Contains(value, `"group":`) {
+		hasOurFormat := strings.Contains(key, "/$") && strings.Contains(value, `"group":`)
+		if !hasOurFormat {
 			t.Errorf("a key in upstream's format still exists: %s = %s", key, value)
 		}
 	}

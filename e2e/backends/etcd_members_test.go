@@ -34,7 +34,8 @@ func TestEtcdMemberWithoutALeaderIsAvoided(t *testing.T) {
 				t.Errorf("apply %d to %s: %v", i, zone, err)
 			}
 			sets, err := b.List(t.Context(), zone)
-			if err != nil || len(sets) != 2*(i+1) {
+			want := 2 * (i + 1) // each round adds theirs and ours
+			if err != nil || len(sets) != want {
 				t.Errorf("list %d of %s: %d RRsets, %v", i, zone, len(sets), err)
 			}
 		}
@@ -106,9 +107,10 @@ func TestEtcdSlowZoneIsListedDespiteCallerTimeouts(t *testing.T) {
 	changes, _ := etcdHosts(2000)
 	write(t, openEtcd(t, etcd.Config{Endpoints: []string{e.Endpoint}}), changes...)
 	slow := startProxy(t, strings.TrimPrefix(e.Endpoint, "http://"))
-	slow.seen = func(int64) { time.Sleep(10 * time.Millisecond) }
+	slow.beforeForward = func(int64) { time.Sleep(10 * time.Millisecond) }
 	b := openEtcd(t, etcd.Config{Endpoints: []string{"http://" + slow.addr}, Timeout: 10 * time.Second})
-	for range 30 {
+	const attempts = 30
+	for range attempts {
 		ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
 		sets, err := b.List(ctx, etcdZone)
 		cancel()

@@ -21,7 +21,7 @@ import (
 type etcdLab struct {
 	etcd    *stack.Etcd
 	coredns *stack.CoreDNS
-	zones   *atomic.Int32
+	zones   *atomic.Int32 // how many zones the tests have taken
 }
 
 func newEtcdLab(t *testing.T) etcdLab {
@@ -32,7 +32,7 @@ func newEtcdLab(t *testing.T) etcdLab {
 		t.Fatal(err)
 	}
 	var zones []string
-	for i := range 400 {
+	for i := range conformanceZones {
 		zones = append(zones, fmt.Sprintf("z%d.lab.test", i))
 	}
 	c, err := s.CoreDNS(t.Context(), stack.CoreDNSConfig{Zones: append(zones, "in-addr.arpa"), Etcd: e})
@@ -42,6 +42,7 @@ func newEtcdLab(t *testing.T) etcdLab {
 	return etcdLab{etcd: e, coredns: c, zones: new(atomic.Int32)}
 }
 
+// zone returns the next unused zone. The first is z0.
 func (l etcdLab) zone() string { return fmt.Sprintf("z%d.lab.test", l.zones.Add(1)-1) }
 
 func (l etcdLab) open(t *testing.T) *etcd.Backend {
@@ -195,7 +196,7 @@ func TestEtcdAnswersReverseNamesAndLongTexts(t *testing.T) {
 	host := recordSet("1."+reverse, "PTR", 60, "www.example.net")
 	other := recordSet("1."+reverse, "PTR", 60, "ftp.example.net")
 	owner := recordSet("ptr-1."+reverse, "TXT", 60, "heritage=external-dns")
-	long := recordSet("long."+zone, "TXT", 60, strings.Repeat(`back\slash `, 5_400))
+	long := recordSet("long."+zone, "TXT", 60, strings.Repeat(`back\slash `, 5_400)) // 59,400 bytes
 	for _, c := range []struct {
 		zone string
 		backend.Change

@@ -112,14 +112,15 @@ func TestExternalDNSSurvivesOnlyErrors500To510(t *testing.T) {
 			w.WriteHeader(status)
 		}))
 		for call, err := range callAll(client) {
-			survives := status >= 500 && status <= 510
+			wantSoftError := status >= 500 && status <= 510
 			if status == http.StatusNoContent && call == "apply" {
 				if err != nil {
 					t.Errorf("apply answered with 204 fails: %v", err)
 				}
 				continue
 			}
-			if err == nil || errors.Is(err, provider.SoftError) != survives {
+			gotSoftError := errors.Is(err, provider.SoftError) // external-dns survives only these
+			if err == nil || gotSoftError != wantSoftError {
 				t.Errorf("%s answered with %d: %v", call, status, err)
 			}
 		}
@@ -230,7 +231,9 @@ func TestInvalidRequestsGetAStatusAndAMessage(t *testing.T) {
 		{"GET", "/applychanges", "", "", 404},
 	} {
 		w := sendRequest(h, c.method, c.path, c.contentType, c.body)
-		if w.Code != c.status || w.Body.Len() == 0 || w.Body.Len() > 2100 {
+		const longestMessage = 2100
+		hasShortMessage := w.Body.Len() > 0 && w.Body.Len() <= longestMessage
+		if w.Code != c.status || !hasShortMessage {
 			t.Errorf("%s %s %q as %q: %d %q, want %d", c.method, c.path, c.body, c.contentType, w.Code, w.Body, c.status)
 		}
 	}
@@ -364,12 +367,13 @@ func TestOwnersShareAZone(t *testing.T) {
 	}
 
 	for _, id := range slices.Sorted(maps.Keys(owners)) {
-		syncAsOwner(t, owners[id], id, endpoint.NewEndpoint("shared.example.org", "A", "192.0.2."+fmt.Sprint(len(id))),
+		syncAsOwner(t, owners[id], id, endpoint.NewEndpoint("shared.example.org", "A", "192.0.2.3"),
 			endpoint.NewEndpoint(id+".example.org", "A", "192.0.2.7"))
 	}
 	syncAsOwner(t, owners["two"], "two") // removes its own, and not the shared one, which it never had
 	left, err := p.Records(t.Context())
-	if err != nil || len(left) != 4 || strings.Contains(asJSON(t, left), "two.example.org") {
+	const wantLeft = 4 // the two names of owner one, and their ownership records
+	if err != nil || len(left) != wantLeft || strings.Contains(asJSON(t, left), "two.example.org") {
 		t.Errorf("left is %s, %v", asJSON(t, left), err)
 	}
 }

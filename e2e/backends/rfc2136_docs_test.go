@@ -42,11 +42,11 @@ func TestRFC2136DocumentedServersAreValid(t *testing.T) {
 	})
 }
 
-// runChecker runs a configuration checker. missing is the error from looking up the program.
-func runChecker(t *testing.T, missing error, program string, args ...string) {
+// runChecker runs a configuration checker. lookupErr is the error from looking up the program.
+func runChecker(t *testing.T, lookupErr error, program string, args ...string) {
 	t.Helper()
-	if missing != nil {
-		t.Fatal(missing)
+	if lookupErr != nil {
+		t.Fatal(lookupErr)
 	}
 	if out, err := exec.CommandContext(t.Context(), program, args...).CombinedOutput(); err != nil {
 		t.Errorf("%s: %v\n%s", program, err, out)

@@ -56,6 +56,7 @@ func mustApply(t *testing.T, b backend.Backend, changes ...backend.Change) {
 	}
 }
 
+// mustList lists faultZone, and requires that it has this number of RRsets.
 func mustList(t *testing.T, b backend.Backend, want int) []backend.RRset {
 	t.Helper()
 	sets, err := b.List(t.Context(), faultZone)
@@ -91,14 +92,14 @@ func TestRFC2136InterruptedAXFRIsATemporaryError(t *testing.T) {
 	p := startProxy(t, n.Addr)
 	b := s.open(t, rfc2136.Config{Servers: []string{p.addr}})
 	for _, cut := range []int64{0, 1, 2, 100, 5_000, 100_000} {
-		p.cut.Store(cut)
+		p.cutAfter.Store(cut)
 		sets, err := b.List(t.Context(), faultZone)
 		requireFailure(t, err, backend.Temporary, "rfc2136: list "+faultZone, "closed")
 		if sets != nil {
 			t.Errorf("a transfer cut after %d bytes lists %d RRsets", cut, len(sets))
 		}
 	}
-	p.cut.Store(-1)
+	p.cutAfter.Store(neverCut)
 	mustList(t, b, 4000)
 }
 
@@ -111,10 +112,10 @@ func TestRFC2136InterruptedIXFRIsATemporaryError(t *testing.T) {
 	mustList(t, b, 0)
 	mustApply(t, writer, creations(2000, "192.0.2.1")...)
 	p.hangUp()
-	p.cut.Store(100_000)
+	p.cutAfter.Store(100_000)
 	_, err := b.List(t.Context(), faultZone)
 	requireFailure(t, err, backend.Temporary, "closed")
-	p.cut.Store(-1)
+	p.cutAfter.Store(neverCut)
 	mustList(t, b, 4000)
 }
 
@@ -247,7 +248,7 @@ func TestRFC2136ReadsOnlyWhatChanged(t *testing.T) {
 	b := s.open(t, rfc2136.Config{Servers: []string{p.addr}})
 	mustApply(t, b, creations(2000, "192.0.2.1")...)
 	before := mustList(t, b, 4000)
-	full := p.down.Load()
+	full := p.forwarded.Load()
 
 	if again := mustList(t, b, 4000); &again[0] != &before[0] {
 		t.Error("an unchanged zone is listed as another slice")
@@ -258,7 +259,7 @@ func TestRFC2136ReadsOnlyWhatChanged(t *testing.T) {
 	if &after[0] == &before[0] {
 		t.Error("a changed zone is listed as the very same slice")
 	}
-	if got := p.down.Load() - full; got > 5000 {
+	if got := p.forwarded.Load() - full; got > 5000 {
 		t.Errorf("%d bytes were read for one changed record, the whole zone is %d", got, full)
 	}
 }
@@ -268,8 +269,8 @@ func TestRFC2136ApplyResumesAfterAServerCrash(t *testing.T) {
 	n, s := startBIND(t, stack.NamedConfig{})
 	p := startProxy(t, n.Addr)
 	var once sync.Once
-	p.seen = func(down int64) {
-		if down > 300 { // some messages are answered, most are still to come
+	p.beforeForward = func(forwardedBytes int64) {
+		if forwardedBytes > 300 { // some messages are answered, most are still to come
 			once.Do(n.Kill)
 		}
 	}
@@ -365,7 +366,7 @@ func TestRFC2136RefusalNamesAllRecordsOfTheUnit(t *testing.T) {
 		t.Fatalf("%d errors for %d RRsets: %v", len(all), len(changes), err)
 	}
 	for i, e := range all {
-		other := changes[1-i].Key().String()
+		other := changes[1-i].Key().String() // the unit has two changes
 		isRefusal := e.Kind == backend.Denied && strings.Contains(e.Error(), "REFUSED")
 		namesOther := strings.Contains(e.Error(), "cause may also be "+other)
 		if e.Key != changes[i].Key() || !isRefusal || !namesOther {
@@ -380,7 +381,7 @@ func TestRFC2136OversizedRRsetIsRejected(t *testing.T) {
 	b := s.open(t, rfc2136.Config{})
 	huge := backend.RRset{Key: backend.Key{Name: "huge." + faultZone, Type: "A"}}
 	for i := range 5000 {
-		huge.Values = append(huge.Values, fmt.Sprintf("10.0.%d.%d", i>>8, i&255))
+		huge.Values = append(huge.Values, fmt.Sprintf("10.0.%d.%d", i/256, i%256))
 	}
 	small := addressOf(1, "192.0.2.1")
 	err := b.Apply(t.Context(), faultZone, []backend.Change{{New: &huge}, {New: &small}})
@@ -457,7 +458,7 @@ func TestRFC2136UnresponsiveServerTimesOut(t *testing.T) {
 	t.Parallel()
 	n, s := startBIND(t, stack.NamedConfig{})
 	p := startProxy(t, n.Addr)
-	p.cut.Store(-1)
+	p.cutAfter.Store(neverCut)
 	b := s.open(t, rfc2136.Config{Servers: []string{p.addr}, Timeout: 200 * time.Millisecond})
 	mustList(t, b, 0)
 

@@ -23,7 +23,7 @@ type windowsProxy struct {
 	mu         sync.Mutex
 	maxUpdates int            // number of updates after which a context is forgotten
 	updates    map[string]int // the updates that each context has signed
-	forgotten  int            // updates that were refused
+	refused    int            // updates that were refused
 }
 
 func startWindowsProxy(t *testing.T, server string, maxUpdates int) *windowsProxy {
@@ -46,7 +46,7 @@ func (w *windowsProxy) serve(client net.Conn, server string) {
 	}()
 
 	for {
-		var size [2]byte
+		var size [2]byte // over TCP, each DNS message follows its length
 		if _, err := io.ReadFull(client, size[:]); err != nil {
 			return
 		}
@@ -79,7 +79,7 @@ func (w *windowsProxy) refuse(msg []byte) []byte {
 	if w.updates[name] <= w.maxUpdates {
 		return nil
 	}
-	w.forgotten++
+	w.refused++
 	m := new(dns.Msg).SetRcode(&q, dns.RcodeRefused)
 	m.Extra = []dns.RR{q.IsTsig()}
 	answer, err := m.Pack()
@@ -93,7 +93,7 @@ func (w *windowsProxy) refuse(msg []byte) []byte {
 func (w *windowsProxy) counts() (contexts, refused int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return len(w.updates), w.forgotten
+	return len(w.updates), w.refused
 }
 
 func TestActiveDirectoryForgottenContextIsReplaced(t *testing.T) {
@@ -109,7 +109,7 @@ func TestActiveDirectoryForgottenContextIsReplaced(t *testing.T) {
 		return w, s.open(t, rfc2136.Config{ActiveDirectory: "windows", GSSTSIG: userOf(k)})
 	}
 
-	w, b := open(1)
+	w, b := open(1) // each context is forgotten after one update
 	for i := range 2 {
 		mustList(t, b, i)
 		set := addressOf(i, "192.0.2.1")
@@ -120,7 +120,7 @@ func TestActiveDirectoryForgottenContextIsReplaced(t *testing.T) {
 	}
 
 	// REFUSED can also be a real denial, so the backend tries only one new context.
-	w, b = open(0)
+	w, b = open(0) // every update is refused
 	held := mustList(t, b, 2)
 	requireFailure(t, b.Apply(t.Context(), faultZone, []backend.Change{{Old: &held[0]}}), backend.Denied, "REFUSED", k.Principal())
 	if contexts, _ := w.counts(); contexts != 2 {

@@ -244,7 +244,7 @@ func TestRFC2136GSSTSIGSurvivesAServerRestart(t *testing.T) {
 		if err := n.Restart(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		mustList(t, b, 20)
+		mustList(t, b, 20) // ten hosts and their ownership records
 	}
 }
 

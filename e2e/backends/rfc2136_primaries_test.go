@@ -75,7 +75,8 @@ func TestRFC2136EmptiedPrimaryIsFilledAgain(t *testing.T) {
 	mustApply(t, b, changes...)
 	byHand := backend.RRset{Key: backend.Key{Name: "hand." + faultZone, Type: "A"}, TTL: time.Minute, Values: []string{"192.0.2.9"}}
 	serverOf(first).put(t, faultZone, byHand)
-	mustList(t, b, 101)
+	const allRRsets = 2*50 + 1 // the hosts, their ownership records, and byHand
+	mustList(t, b, allRRsets)
 
 	second.Stop()
 	if err := second.Wipe(); err != nil {
@@ -84,12 +85,12 @@ func TestRFC2136EmptiedPrimaryIsFilledAgain(t *testing.T) {
 	if err := second.Restart(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	mustList(t, b, 101) // detects the empty zone, if that has not happened yet
+	mustList(t, b, allRRsets) // detects the empty zone, if that has not happened yet
 	awaitAllPrimaries(t, b)
-	for _, listed := range mustList(t, b, 101) {
-		lacksTTL := listed.TTL == 0
-		isOnOnePrimary := listed.Key == byHand.Key
-		if lacksTTL != isOnOnePrimary {
+	for _, listed := range mustList(t, b, allRRsets) {
+		hasTTL := listed.TTL != 0
+		wantTTL := listed.Key != byHand.Key // an RRset that only one primary has is listed without a TTL
+		if hasTTL != wantTTL {
 			t.Errorf("%s is listed with TTL %s", listed.Key, listed.TTL)
 		}
 	}

@@ -10,13 +10,16 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
+// neverCut is the value of proxy.cutAfter that leaves connections open.
+const neverCut = -1
+
 // proxy injects network faults between a backend and a server.
 type proxy struct {
-	addr string
-	down atomic.Int64     // bytes the server sent so far
-	cut  atomic.Int64     // close a connection after so many bytes from the server; negative: never
-	mute atomic.Bool      // close a connection instead of passing on what the server sends
-	seen func(down int64) // called before bytes are passed on, with how many came before
+	addr          string
+	forwarded     atomic.Int64          // bytes the server sent so far
+	cutAfter      atomic.Int64          // close a connection after so many bytes from the server; negative: never
+	mute          atomic.Bool           // close a connection instead of passing on what the server sends
+	beforeForward func(forwarded int64) // called before bytes are passed on, with how many came before
 
 	mu    sync.Mutex
 	conns []net.Conn
@@ -24,8 +27,8 @@ type proxy struct {
 
 func startProxy(t *testing.T, server string) *proxy {
 	t.Helper()
-	p := &proxy{seen: func(int64) {}}
-	p.cut.Store(-1)
+	p := &proxy{beforeForward: func(int64) {}}
+	p.cutAfter.Store(neverCut)
 	p.addr = stack.Accept(t, func(client net.Conn) { p.serve(client, server) })
 	t.Cleanup(p.hangUp)
 	return p
@@ -60,18 +63,18 @@ func (p *proxy) serve(client net.Conn, server string) {
 	var sent int64
 	for {
 		n, err := upstream.Read(buf)
-		if cut := p.cut.Load(); cut >= 0 && sent+int64(n) > cut {
+		if cut := p.cutAfter.Load(); cut >= 0 && sent+int64(n) > cut {
 			_, _ = client.Write(buf[:max(0, cut-sent)])
 			return
 		}
 		if err != nil || p.mute.Load() {
 			return
 		}
-		p.seen(p.down.Load())
+		p.beforeForward(p.forwarded.Load())
 		if _, err := client.Write(buf[:n]); err != nil {
 			return
 		}
 		sent += int64(n)
-		p.down.Add(int64(n))
+		p.forwarded.Add(int64(n))
 	}
 }

@@ -95,7 +95,7 @@ func (s *dnsServer) harness(c rfc2136.Config) backendtest.Harness {
 				Reopen: func(t *testing.T) backend.Backend { return s.open(t, c) },
 				Verify: func(t *testing.T, zone string, want []backend.RRset) { s.verify(t, want) },
 			}
-			if s.key.Name != "" { // else only a backend can write
+			if s.key.Name != "" { // without a TSIG key, the suite writes through a second backend
 				subject.Put = func(t *testing.T, zone string, r backend.RRset) { s.put(t, zone, r) }
 				subject.Remove = func(t *testing.T, zone string, k backend.Key) { s.put(t, zone, backend.RRset{Key: k}) }
 			}
@@ -140,7 +140,8 @@ func (s *dnsServer) put(t *testing.T, zone string, r backend.RRset) {
 // update sends a signed UPDATE message.
 func (s *dnsServer) update(t *testing.T, m *dns.Msg) {
 	t.Helper()
-	m.SetTsig(dns.Fqdn(s.key.Name), dns.Fqdn(s.key.Algorithm), 300, time.Now().Unix())
+	const allowedSkewSeconds = 300
+	m.SetTsig(dns.Fqdn(s.key.Name), dns.Fqdn(s.key.Algorithm), allowedSkewSeconds, time.Now().Unix())
 	c := dns.Client{Net: "tcp", Timeout: 5 * time.Second, TsigSecret: map[string]string{dns.Fqdn(s.key.Name): s.key.Secret}}
 	in, _, err := c.ExchangeContext(t.Context(), m, s.addr)
 	if err != nil {

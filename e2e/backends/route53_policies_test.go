@@ -17,6 +17,7 @@ func TestRoutingPoliciesAndAliasesConverge(t *testing.T) {
 	t.Parallel()
 	c := aws(t)
 	s := newCloudSite(t, stack.WebhookProgram(t), c)
+	// with adds a set identifier, and properties as pairs of name and value.
 	with := func(e *endpoint.Endpoint, set string, properties ...string) *endpoint.Endpoint {
 		e.SetIdentifier = set
 		for i := 0; i < len(properties); i += 2 {
@@ -69,8 +70,8 @@ func TestRoutingPoliciesAndAliasesConverge(t *testing.T) {
 
 	for _, weight := range []string{"010", "20"} {
 		s.wanted.Serve(wanted(weight)...)
-		awaitRecords(19)
-		s.must(s.idle(3))
+		awaitRecords(19) // 16 endpoints; each of the three aliases of a load balancer also gets an AAAA record
+		s.must(s.awaitIdle(3))
 	}
 
 	second := s.config
@@ -78,7 +79,7 @@ func TestRoutingPoliciesAndAliasesConverge(t *testing.T) {
 	var err error
 	s.dns, err = s.own.ExternalDNS(t.Context(), second)
 	s.must(err)
-	s.must(s.idle(2))
+	s.must(s.awaitIdle(2))
 	if l := s.loops(); l.Applies != 0 {
 		t.Errorf("the second external-dns requested %g changes:\n%s", l.Applies, s.dns.LogTail(20))
 	}
