@@ -31,7 +31,7 @@ func TestAlertsForAConfigMapThatCannotBeWritten(t *testing.T) {
 			role.Rules[i].Verbs = []string{"get", "list", "watch"}
 		}
 	}
-	_, err = h.api.Account(h.ctx, h.ns, role)
+	_, err = h.api.Account(h.ctx, h.ns, role) // replaces the Role of the existing account
 	h.must(err)
 	remove := func() {
 		_ = h.client.CoreV1().ConfigMaps(h.ns).Delete(h.ctx, wanip.DefaultName, metav1.DeleteOptions{}) // it may be gone already

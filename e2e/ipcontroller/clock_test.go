@@ -12,12 +12,18 @@ import (
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
 )
 
+// The counters of the previous leader.
+const (
+	seededSequence = 70
+	seededEpoch    = 40
+)
+
 // seedConfigMap creates the ConfigMap as a previous leader would have written it at the given time.
 func (h *harness) seedConfigMap(at time.Time, epoch int64) {
 	h.Helper()
 	found := wanip.Finding{Status: wanip.Verified, Addr: first, DetectedAt: at, VerifiedAt: at, ChangedAt: at}
 	cm, err := wanip.Encode(wanip.State{
-		IPv4: found, WrittenAt: at, Sequence: 70, Leader: wanip.Leader{Holder: "gone", Node: "node-of-gone", Epoch: epoch},
+		IPv4: found, WrittenAt: at, Sequence: seededSequence, Leader: wanip.Leader{Holder: "gone", Node: "node-of-gone", Epoch: epoch},
 		History: []wanip.Change{{Sequence: 60, At: at, Family: wanip.IPv4, Addr: third}, {Sequence: 65, At: at, Family: wanip.IPv4, Addr: first}},
 	})
 	h.must(err)
@@ -35,7 +41,7 @@ func TestNewLeaderRecoversFromWrongClock(t *testing.T) {
 			t.Run(fmt.Sprintf("%s, moved %t", name, moved), func(t *testing.T) {
 				t.Parallel()
 				h := newHarness(t, stack.SiteConfig{})
-				h.seedConfigMap(time.Now().Add(offset), 40)
+				h.seedConfigMap(time.Now().Add(offset), seededEpoch)
 				current := first
 				if moved {
 					current = second
@@ -66,11 +72,12 @@ func TestNewLeaderRecoversFromWrongClock(t *testing.T) {
 						t.Errorf("history %+v", s.History)
 					}
 				}
-				if s.Sequence <= 70 || s.Epoch <= 40 {
-					t.Errorf("sequence %d after 70, epoch %d after 40", s.Sequence, s.Epoch)
+				if s.Sequence <= seededSequence || s.Epoch <= seededEpoch {
+					t.Errorf("sequence %d after %d, epoch %d after %d", s.Sequence, seededSequence, s.Epoch, seededEpoch)
 				}
 				h.awaitRaw(a, func(raw stack.Raw) bool {
-					return raw.IPv4.Usable && raw.IPv4.IP == current.String() && raw.IPv4.Age >= 0 && raw.IPv4.Age <= 60
+					isFromLastMinute := raw.IPv4.Age >= 0 && raw.IPv4.Age <= 60
+					return raw.IPv4.Usable && raw.IPv4.IP == current.String() && isFromLastMinute
 				})
 				h.checkOnlyPublished(wanip.IPv4, first, current)
 			})

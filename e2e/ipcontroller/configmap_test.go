@@ -26,7 +26,13 @@ type reader struct {
 	readings []wanip.Reading
 }
 
-func (h *harness) reader() *reader { return h.startReader(false) }
+// The ConfigMaps that a reader accepts, as arguments of startReader.
+const (
+	fromIPController = false
+	fromAnyProgram   = true
+)
+
+func (h *harness) reader() *reader { return h.startReader(fromIPController) }
 
 // startReader starts a reader. If plain is set, the reader also accepts a ConfigMap that another program wrote.
 func (h *harness) startReader(plain bool) *reader {
@@ -122,7 +128,7 @@ func TestTheConfigMapOfESDDNSIsTakenOver(t *testing.T) {
 		Data:       map[string]string{"current_ip": first.String(), "timestamp": now, "detected_at": now},
 	}, metav1.CreateOptions{})
 	h.must(err)
-	r := h.startReader(true)
+	r := h.startReader(fromAnyProgram)
 	h.site.Set(second)
 	h.replica("a")
 	h.awaitPublished(second)
@@ -172,7 +178,9 @@ func TestKeysOfOtherWritersAreKept(t *testing.T) {
 	if cm.Data["note"] == "" || cm.Labels["team"] != "net" || cm.Annotations["argocd.argoproj.io/tracking-id"] == "" {
 		t.Errorf("what others wrote is gone: %v %v", cm.Data, cm.Annotations)
 	}
-	if s.Holder != "a" || s.Epoch < 1 || len(s.History) != 5 {
+	isFromLeader := s.Holder == "a" && s.Epoch >= 1
+	const wantHistory = 5 // the first address and four changes
+	if !isFromLeader || len(s.History) != wantHistory {
 		t.Errorf("%+v", s)
 	}
 	// Each of the four changes may first be written as Holding, and each write may have one or two conflicts.
@@ -288,7 +296,7 @@ func TestCorruptConfigMapIsRepaired(t *testing.T) {
 		"another schema":    func(cm *corev1.ConfigMap) { cm.Annotations["wan.spokedns.io/schema"] = "2" },
 		"a higher epoch":    func(cm *corev1.ConfigMap) { cm.Annotations["wan.spokedns.io/epoch"] = "999999" },
 		"another holder":    func(cm *corev1.ConfigMap) { cm.Annotations["wan.spokedns.io/holder"] = "mallory" },
-		"maximum counter":   func(cm *corev1.ConfigMap) { cm.Data["sequence"] = "9007199254740992" },
+		"maximum counter":   func(cm *corev1.ConfigMap) { cm.Data["sequence"] = "9007199254740992" }, // 2^53
 		"an erased history": func(cm *corev1.ConfigMap) { cm.Data["history"] = "[]" },
 		"binary":            func(cm *corev1.ConfigMap) { cm.BinaryData = map[string][]byte{"ipv6": {0xff}} },
 		"a mebibyte": func(cm *corev1.ConfigMap) {

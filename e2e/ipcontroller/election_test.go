@@ -126,7 +126,7 @@ func TestDisconnectedLeaderIsReplaced(t *testing.T) {
 	h.site.Set(first)
 	h.awaitPublished(first)
 
-	writers := ""
+	writers := "" // one letter for each replica that has taken over
 	for _, cm := range h.seen() {
 		s, err := wanip.Decode(cm)
 		if err != nil {
@@ -153,39 +153,38 @@ func (h *harness) putLease(spec coordinationv1.LeaseSpec) {
 	}))
 }
 
-func to[T any](v T) *T { return &v }
-
 // A wrong clock, a user or another program may have left any values in the Lease. A replica must still become the leader, and the epoch
 // must keep increasing.
 func TestUnusualLeaseIsTakenOver(t *testing.T) {
 	t.Parallel()
-	at := func(d time.Duration) *metav1.MicroTime { return to(metav1.NewMicroTime(time.Now().Add(d))) }
+	const transitions = 7
+	at := func(d time.Duration) *metav1.MicroTime { return new(metav1.NewMicroTime(time.Now().Add(d))) }
 	for name, spec := range map[string]coordinationv1.LeaseSpec{
 		"in the future": {
-			HolderIdentity:       to("gone"),
-			LeaseDurationSeconds: to(int32(3)),
-			LeaseTransitions:     to(int32(7)),
+			HolderIdentity:       new("gone"),
+			LeaseDurationSeconds: new(int32(3)),
+			LeaseTransitions:     new(int32(transitions)),
 			RenewTime:            at(48 * time.Hour),
 			AcquireTime:          at(48 * time.Hour),
 		},
 		"in the far past": {
-			HolderIdentity:       to("gone"),
-			LeaseDurationSeconds: to(int32(3)),
-			LeaseTransitions:     to(int32(7)),
-			RenewTime:            to(metav1.NewMicroTime(time.Unix(0, 0))),
-			AcquireTime:          to(metav1.NewMicroTime(time.Unix(0, 0))),
+			HolderIdentity:       new("gone"),
+			LeaseDurationSeconds: new(int32(3)),
+			LeaseTransitions:     new(int32(transitions)),
+			RenewTime:            new(metav1.NewMicroTime(time.Unix(0, 0))),
+			AcquireTime:          new(metav1.NewMicroTime(time.Unix(0, 0))),
 		},
 		"empty": {},
 		"maximum counter": {
-			HolderIdentity:       to("gone"),
-			LeaseDurationSeconds: to(int32(3)),
-			LeaseTransitions:     to(int32(1<<31 - 1)),
+			HolderIdentity:       new("gone"),
+			LeaseDurationSeconds: new(int32(3)),
+			LeaseTransitions:     new(int32(1<<31 - 1)),
 			RenewTime:            at(0),
 		},
 		"maximum duration": {
-			HolderIdentity:       to("gone"),
-			LeaseDurationSeconds: to(int32(1<<31 - 1)),
-			LeaseTransitions:     to(int32(7)),
+			HolderIdentity:       new("gone"),
+			LeaseDurationSeconds: new(int32(1<<31 - 1)),
+			LeaseTransitions:     new(int32(transitions)),
 			RenewTime:            at(0),
 		},
 	} {
@@ -205,8 +204,9 @@ func TestUnusualLeaseIsTakenOver(t *testing.T) {
 			}
 
 			was := h.state().Epoch
-			if spec.LeaseTransitions != nil && *spec.LeaseTransitions == 7 && was < 8 {
-				t.Errorf("epoch %d after one of 7", was)
+			mustContinueCount := spec.LeaseTransitions != nil && *spec.LeaseTransitions == transitions
+			if mustContinueCount && was <= transitions {
+				t.Errorf("epoch %d after one of %d", was, transitions)
 			}
 
 			a.Stop()
@@ -260,7 +260,8 @@ func TestLeaseIsCompatibleWithClientGo(t *testing.T) {
 	h.awaitPublished(first)
 	lease, err := h.client.CoordinationV1().Leases(h.ns).Get(h.ctx, leaseName, metav1.GetOptions{})
 	h.must(err)
-	if lease.Spec.HolderIdentity == nil || *lease.Spec.HolderIdentity != "a" || h.state().Epoch != int64(*lease.Spec.LeaseTransitions) {
+	isHeldByReplica := lease.Spec.HolderIdentity != nil && *lease.Spec.HolderIdentity == "a"
+	if !isHeldByReplica || h.state().Epoch != int64(*lease.Spec.LeaseTransitions) {
 		t.Errorf("%+v, epoch %d", lease.Spec, h.state().Epoch)
 	}
 

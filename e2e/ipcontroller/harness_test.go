@@ -56,8 +56,8 @@ type harness struct {
 
 func newHarness(t *testing.T, c stack.SiteConfig, extra ...rbacv1.PolicyRule) *harness {
 	t.Helper()
-	p := shared(t)
-	return newHarnessIn(t, p.cluster, p.program, c, extra...)
+	env := shared(t)
+	return newHarnessIn(t, env.cluster, env.program, c, extra...)
 }
 
 // newHarnessIn is like newHarness, but uses the given API server.
@@ -65,7 +65,11 @@ func newHarnessIn(t *testing.T, in cluster, program string, c stack.SiteConfig, 
 	t.Helper()
 	h := &harness{T: t, ctx: t.Context(), program: program, cluster: in, own: stack.ForTest(t)}
 	name := strings.ToLower(regexp.MustCompile(`[^A-Za-z0-9]+`).ReplaceAllString(t.Name(), "-"))
-	h.ns = strings.Trim(name[max(0, len(name)-50):], "-")
+	const maxLength = 50 // the name of a namespace has at most 63 bytes
+	if len(name) > maxLength {
+		name = name[len(name)-maxLength:]
+	}
+	h.ns = strings.Trim(name, "-")
 
 	role, err := stack.DocumentedRole("wan-ip.md", "spokedns-ipcontroller")
 	h.must(err)
@@ -271,7 +275,8 @@ func (h *harness) awaitEvent(kind, reason string) (note string) {
 		}
 		for i := range events.Items {
 			e := &events.Items[i]
-			if e.Reason == reason && e.Type == kind && e.Regarding.Kind == "ConfigMap" && e.Regarding.Name == wanip.DefaultName {
+			isOnConfigMap := e.Regarding.Kind == "ConfigMap" && e.Regarding.Name == wanip.DefaultName
+			if isOnConfigMap && e.Reason == reason && e.Type == kind {
 				note = e.Note
 				return nil
 			}
@@ -299,7 +304,8 @@ func (h *harness) requests() (out []request) {
 	h.must(err)
 	defer f.Close()
 	lines := bufio.NewScanner(f)
-	lines.Buffer(nil, 1<<20)
+	const longestLine = 1 << 20
+	lines.Buffer(nil, longestLine)
 	for lines.Scan() {
 		if !strings.Contains(lines.Text(), "system:serviceaccount:"+h.ns+":spokedns-ipcontroller") {
 			continue

@@ -30,7 +30,9 @@ func TestChangeFromTheRouterIsPublished(t *testing.T) {
 	h.awaitPublished(first)
 	var took []time.Duration
 	for i := range 5 {
-		time.Sleep(time.Duration(1100+170*i) * time.Millisecond)
+		// The pauses differ, so that the changes are not in step with the replica's timers.
+		const firstPause, increase = 1100 * time.Millisecond, 170 * time.Millisecond
+		time.Sleep(firstPause + time.Duration(i)*increase)
 		next := second
 		if i%2 == 1 {
 			next = first
@@ -51,7 +53,7 @@ func TestHourlyQueriesStayWithinBudget(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, stack.SiteConfig{})
 	h.start(stack.IPControllerConfig{Name: "a", Args: []string{
-		"--canary=550ms", // 33 s
+		"--canary=550ms", // stands for 33 s
 		"--audit=15s", "--confirm=100ms", "--per-operator=100000",
 	}})
 	h.awaitPublished(first)

@@ -47,7 +47,8 @@ func TestMain(m *testing.M) {
 	if sharedEnv.environment != nil {
 		sharedEnv.Close()
 		if code != 0 {
-			sharedEnv.PrintLogs(os.Stderr, 15)
+			const lastLines = 15
+			sharedEnv.PrintLogs(os.Stderr, lastLines)
 		}
 		_ = os.RemoveAll(sharedEnv.Dir)
 	}
@@ -68,20 +69,20 @@ func startEnvironment() (*environment, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &environment{Stack: stack.New(dir)}
+	env := &environment{Stack: stack.New(dir)}
 	// The servers outlive the test that starts them, so they cannot use its context.
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
 	defer cancel()
-	p.program, err = stack.Program(ctx, "ipcontroller")
+	env.program, err = stack.Program(ctx, "ipcontroller")
 	if err == nil {
-		p.cluster, err = startCluster(ctx, p.Stack)
+		env.cluster, err = startCluster(ctx, env.Stack)
 	}
 	if err != nil {
-		p.Close()
+		env.Close()
 		_ = os.RemoveAll(dir)
 		return nil, err
 	}
-	return p, nil
+	return env, nil
 }
 
 // startCluster starts an API server.

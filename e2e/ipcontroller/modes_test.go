@@ -29,8 +29,8 @@ func (h *harness) join(paths ...string) string {
 	return path
 }
 
-// service makes the status of a Service of type LoadBalancer have these addresses.
-func (h *harness) service(addrs ...string) {
+// setServiceAddresses makes the status of a Service of type LoadBalancer have these addresses.
+func (h *harness) setServiceAddresses(addrs ...string) {
 	h.Helper()
 	s := &corev1.Service{
 		TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "Service"},
@@ -46,27 +46,31 @@ func (h *harness) service(addrs ...string) {
 func TestServiceModeFollowsTheLoadBalancer(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, stack.SiteConfig{}, rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"services"}, Verbs: []string{"get"}})
-	h.service("10.1.2.3", "2620:fe::10", first.String())
+	h.setServiceAddresses("10.1.2.3", "2620:fe::10", first.String())
 	a := h.replica("a", "--ipv4-mode=service", "--ipv4-service="+h.ns+"/gateway", "--ipv6-mode=service", "--ipv6-service="+h.ns+"/gateway")
 	h.awaitPublished(first)
 	h.awaitPublished(addr("2620:fe::10"))
 	h.awaitData("ipv6_mode", "service-status")
 
-	h.service(second.String(), "2620:fe::20")
+	h.setServiceAddresses(second.String(), "2620:fe::20")
 	h.awaitPublished(second)
 	h.awaitPublished(addr("2620:fe::20"))
 
-	for _, unusable := range [][]string{{}, {"10.1.2.3"}, {first.String(), third.String()}} {
-		h.service(unusable...)
+	for _, unusable := range [][]string{
+		{},                               // no address
+		{"10.1.2.3"},                     // private
+		{first.String(), third.String()}, // ambiguous
+	} {
+		h.setServiceAddresses(unusable...)
 		h.awaitStatus(second, "Holding")
-		h.service(second.String(), "2620:fe::20")
+		h.setServiceAddresses(second.String(), "2620:fe::20")
 		h.awaitPublished(second)
 	}
 
 	h.must(h.api.Delete(h.ctx, "apiVersion: v1\nkind: Service\nmetadata: {name: gateway, namespace: "+h.ns+"}"))
 	h.awaitStatus(second, "Holding")
 	h.awaitEvent("Warning", "QuorumLost")
-	h.service(third.String(), "2620:fe::20")
+	h.setServiceAddresses(third.String(), "2620:fe::20")
 	h.awaitPublished(third)
 
 	for k, n := range h.site.Asked() {
@@ -79,8 +83,8 @@ func TestServiceModeFollowsTheLoadBalancer(t *testing.T) {
 	h.checkOnlyPublished(wanip.IPv6, addr("2620:fe::10"), addr("2620:fe::20"))
 }
 
-// node makes a Node have this ExternalIP.
-func (h *harness) node(name, external string) {
+// setNodeAddress makes a Node have this ExternalIP.
+func (h *harness) setNodeAddress(name, external string) {
 	h.Helper()
 	h.must(h.api.Apply(h.ctx, &corev1.Node{
 		TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "Node"},
@@ -109,14 +113,14 @@ func TestNodeModeFollowsTheExternalIP(t *testing.T) {
 	}
 	h.must(h.api.Apply(h.ctx, role, binding))
 
-	h.node("edge", first.String())
+	h.setNodeAddress("edge", first.String())
 	h.replica("a", "--ipv4-mode=node")
 	h.awaitPublished(first)
-	h.node("edge", second.String())
+	h.setNodeAddress("edge", second.String())
 	h.awaitPublished(second)
-	h.node("other", third.String()) // two different addresses are ambiguous
+	h.setNodeAddress("other", third.String()) // two different addresses are ambiguous
 	h.awaitStatus(second, "Holding")
-	h.node("other", second.String())
+	h.setNodeAddress("other", second.String())
 	h.awaitPublished(second)
 	h.checkOnlyPublished(wanip.IPv4, first, second)
 }

@@ -15,13 +15,13 @@ import (
 // last address, and the change is written when the server is back.
 func TestReplicasSurviveAnAPIServerOutage(t *testing.T) {
 	t.Parallel()
-	p := shared(t)
+	env := shared(t)
 	own := stack.ForTest(t)
-	in, err := startCluster(t.Context(), own)
+	ownCluster, err := startCluster(t.Context(), own)
 	if err != nil {
 		t.Fatal(err)
 	}
-	h := newHarnessIn(t, in, p.program, stack.SiteConfig{})
+	h := newHarnessIn(t, ownCluster, env.program, stack.SiteConfig{})
 	replicas := []*stack.IPController{h.replica("a")}
 	h.awaitPublished(first)
 	replicas = append(replicas, h.replica("b"))
@@ -61,7 +61,8 @@ func TestReplicasSurviveAnAPIServerOutage(t *testing.T) {
 	if after.Epoch <= before.Epoch || after.Sequence <= before.Sequence {
 		t.Errorf("epoch %d after %d, sequence %d after %d", after.Epoch, before.Epoch, after.Sequence, before.Sequence)
 	}
-	if len(after.History) != 2 || after.History[0].Addr != first || after.History[1].Addr != second {
+	hasBothAddresses := len(after.History) == 2 && after.History[0].Addr == first && after.History[1].Addr == second
+	if !hasBothAddresses {
 		t.Errorf("history %+v", after.History)
 	}
 	for _, r := range replicas {
@@ -79,13 +80,13 @@ func TestReplicasSurviveAnAPIServerOutage(t *testing.T) {
 
 func TestReplicaIsUnreadyUntilTheAPIServerIsUp(t *testing.T) {
 	t.Parallel()
-	p := shared(t)
+	env := shared(t)
 	own := stack.ForTest(t)
-	in, err := startCluster(t.Context(), own)
+	ownCluster, err := startCluster(t.Context(), own)
 	if err != nil {
 		t.Fatal(err)
 	}
-	h := newHarnessIn(t, in, p.program, stack.SiteConfig{})
+	h := newHarnessIn(t, ownCluster, env.program, stack.SiteConfig{})
 	h.api.Kill()
 	a := h.start(stack.IPControllerConfig{Name: "a", Args: fastArgs(), Unready: true})
 	h.until("the replica reports the problem", func() error {

@@ -78,7 +78,7 @@ func TestTwoDifferentWrongAddressesDoNotBlockAChange(t *testing.T) {
 	h.checkOnlyPublished(wanip.IPv4, first, second)
 }
 
-// respondWith returns a handler with a fixed response.
+// respondWith returns a handler with a fixed response. headers are pairs of name and value.
 func respondWith(status int, body string, headers ...string) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		for i := 0; i < len(headers); i += 2 {
@@ -212,7 +212,7 @@ func TestBrokenSourcesAreIgnored(t *testing.T) {
 						inDNSID := i < 2
 						inSTUNID := i >= 8 && string(reply[4:8]) == stunMagicCookie
 						if inDNSID || inSTUNID {
-							reply[i] ^= 0x5a
+							reply[i] ^= 0x5a // any change will do
 						}
 					}
 					return [][]byte{reply}
@@ -225,11 +225,11 @@ func TestBrokenSourcesAreIgnored(t *testing.T) {
 			h := newHarness(t, stack.SiteConfig{Kinds: c.kinds})
 			a := h.replica("a")
 			h.awaitPublished(first)
-			c.corrupt(h, 0, 1)
+			c.corrupt(h, 0, 1) // the first two providers
 			h.site.Set(second)
 			h.awaitPublished(second)
 
-			c.corrupt(h)
+			c.corrupt(h) // all providers
 			h.awaitStatus(second, "Holding")
 			note := h.awaitEvent("Warning", "QuorumLost")
 			if !strings.Contains(note, "the address stays "+second.String()) {
@@ -260,18 +260,19 @@ func TestRetryAfterOfASourceIsRespected(t *testing.T) {
 	a := h.replica("a")
 	h.awaitPublished(first)
 
-	h.site.Answer(respondWith(429, "", "Retry-After", "8"), 2)
-	h.awaitMetric(a, positive, "spokedns_wan_ip_discovery_failures_total", "kind=throttled", "source="+h.site.Operator(2))
+	const throttled = 2 // the index of a provider
+	h.site.Answer(respondWith(http.StatusTooManyRequests, "", "Retry-After", "8"), throttled)
+	h.awaitMetric(a, positive, "spokedns_wan_ip_discovery_failures_total", "kind=throttled", "source="+h.site.Operator(throttled))
 	began := time.Now()
-	queries := h.site.Asked()[2]
-	h.site.Heal(2)
+	queries := h.site.Asked()[throttled]
+	h.site.Heal(throttled)
 	h.site.Set(second)
 	h.awaitPublished(second)
-	if n := h.site.Asked()[2] - queries; n > 0 && time.Since(began) < 6*time.Second {
+	if n := h.site.Asked()[throttled] - queries; n > 0 && time.Since(began) < 6*time.Second {
 		t.Errorf("the source was queried %d times before Retry-After had passed", n)
 	}
-	h.awaitMetric(a, is(1), "spokedns_wan_ip_source_healthy", "source="+h.site.Operator(2))
-	if h.site.Asked()[2] == queries {
+	h.awaitMetric(a, is(1), "spokedns_wan_ip_source_healthy", "source="+h.site.Operator(throttled))
+	if h.site.Asked()[throttled] == queries {
 		t.Error("the source is reported as healthy, but was not queried again")
 	}
 }
@@ -305,7 +306,8 @@ func TestIPv4AndIPv6HaveIndependentStatuses(t *testing.T) {
 	h.must(err)
 	t.Cleanup(six.Close)
 	// --ca-file must contain the CAs of both sites.
-	args := append(six.Args()[1:], "--ipv6-mode=echo", "--ca-file="+h.join(h.site.CAFile, six.CAFile))
+	args := six.Args()[1:] // without its own --ca-file
+	args = append(args, "--ipv6-mode=echo", "--ca-file="+h.join(h.site.CAFile, six.CAFile))
 	a := h.replica("a", args...)
 	h.awaitPublished(first)
 	h.awaitPublished(addr("2620:fe::10"))

@@ -19,6 +19,9 @@ import (
 	"github.com/spokedns/spokedns/ipcontroller/wanip"
 )
 
+// defaultProviders is the number of address providers of a site with the default configuration.
+const defaultProviders = 5
+
 // The ConfigMap gets all documented keys, and the address also appears on each replica's pages, in Events and in metrics.
 func TestFirstStartPublishesTheAddress(t *testing.T) {
 	t.Parallel()
@@ -48,7 +51,7 @@ func TestFirstStartPublishesTheAddress(t *testing.T) {
 	h.awaitMetric(a, is(1), "spokedns_wan_ip_leader")
 	h.awaitMetric(b, is(0), "spokedns_wan_ip_leader")
 	h.awaitMetric(a, is(1), "spokedns_wan_ip_changes_total", "family=ipv4")
-	for k := range 5 {
+	for k := range defaultProviders {
 		h.awaitMetric(a, is(1), "spokedns_wan_ip_source_healthy", "source="+h.site.Operator(k))
 	}
 
@@ -90,7 +93,8 @@ func checkFirstConfigMap(t *testing.T, h *harness, start time.Time) {
 	for _, key := range []string{"timestamp", "detected_at", "ipv4_detected_at", "ipv4_verified_at", "ipv4_changed_at"} {
 		at, err := time.Parse(time.RFC3339, cm.Data[key])
 		isUTC := strings.HasSuffix(cm.Data[key], "Z")
-		if err != nil || at.Before(start) || at.After(time.Now()) || !isUTC {
+		isOutsideTest := at.Before(start) || at.After(time.Now())
+		if err != nil || isOutsideTest || !isUTC {
 			t.Errorf("%s is %q (%v), want a time since the start in UTC", key, cm.Data[key], err)
 		}
 	}
@@ -110,11 +114,13 @@ func checkAllSourcesReportFirstAddress(t *testing.T, h *harness, sources string)
 		Sources      []struct{ Name, Operator, IP, RTT, Error string }
 	}
 	err := json.Unmarshal([]byte(sources), &votes)
-	if err != nil || votes.Agree != 5 || votes.Asked != 5 || len(votes.Sources) != 5 {
+	allAgree := votes.Agree == defaultProviders && votes.Asked == defaultProviders
+	if err != nil || !allAgree || len(votes.Sources) != defaultProviders {
 		t.Errorf("%v: sources %s", err, sources)
 	}
 	for k, s := range votes.Sources {
-		if s.Operator != h.site.Operator(k) || s.IP != first.String() || s.RTT == "" || s.Error != "" {
+		hasAnswered := s.RTT != "" && s.Error == ""
+		if !hasAnswered || s.Operator != h.site.Operator(k) || s.IP != first.String() {
 			t.Errorf("source %+v", s)
 		}
 	}
@@ -141,16 +147,15 @@ func TestDocumentedPermissionsMatchTheRequests(t *testing.T) {
 
 	role, err := stack.DocumentedRole("wan-ip.md", "spokedns-ipcontroller")
 	h.must(err)
-	documented := map[string]bool{}
+	documented := map[string]bool{} // by "GROUP/RESOURCE/NAME VERB"; NAME is empty if any name is allowed
 	for _, rule := range role.Rules {
 		for _, group := range rule.APIGroups {
 			for _, resource := range rule.Resources {
 				for _, verb := range rule.Verbs {
-					names := rule.ResourceNames
-					if len(names) == 0 {
-						names = []string{""}
+					if len(rule.ResourceNames) == 0 {
+						documented[group+"/"+resource+"/ "+verb] = true
 					}
-					for _, name := range names {
+					for _, name := range rule.ResourceNames {
 						documented[group+"/"+resource+"/"+name+" "+verb] = true
 					}
 				}
