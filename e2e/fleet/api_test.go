@@ -104,16 +104,17 @@ func rules(zones, upstreams string) string {
 func validSpecs() map[string]string {
 	const upstream = "10.0.0.53"
 	base := rules("openmcp.cluster", upstream)
-	many := "rules:\n"
-	for i := range 8 {
+	const maxRules, maxZones, maxUpstreams = 8, 16, 15
+	largest := "rules:\n"
+	for i := range maxRules {
 		var zones, upstreams []string
-		for j := range 16 {
+		for j := range maxZones {
 			zones = append(zones, fmt.Sprintf("%s%d-%d.example", strings.Repeat("a.", 100), i, j))
 		}
-		for j := range 15 {
+		for j := range maxUpstreams {
 			upstreams = append(upstreams, fmt.Sprintf(`"[2001:db8:1111:2222:3333:4444:5555:%d]:65535"`, j))
 		}
-		many += fmt.Sprintf("- {zones: [%s], upstreams: [%s]}\n", strings.Join(zones, ", "), strings.Join(upstreams, ", "))
+		largest += fmt.Sprintf("- {zones: [%s], upstreams: [%s]}\n", strings.Join(zones, ", "), strings.Join(upstreams, ", "))
 	}
 
 	return map[string]string{
@@ -129,7 +130,7 @@ func validSpecs() map[string]string {
 		"selector": base + "clusterSelector: {sources: [Local, OpenMCP], matchLabels: {landscape: live}, " +
 			"matchExpressions: [{key: purpose.dns.spokedns.io/mcp, operator: Exists}]}",
 		"roll-out":     base + "rollout: {canary: 3, percent: 25, loadGate: Require}\nmode: Apply\norphanAfter: 0s",
-		"maximum size": many,
+		"maximum size": largest,
 		"external-dns": base + "externalDNS: {installs: [{values: {any: [thing, {at: all}]}}]}",
 		"all external-dns fields": base + `externalDNS:
   environment: live

@@ -49,13 +49,17 @@ func TestGeneratedEditsLoseNoAnswer(t *testing.T) {
 		registerCluster(t, platform, i, c.url, c.caCert)
 
 		setup := workingSetup(fmt.Sprintf("c%03d", i))
-		edits := edittest.Generate(setup, 1)
+		const seed = 1
+		edits := edittest.Generate(setup, seed)
 		isSample := func(e edittest.Edit) bool { return strings.Contains(e.String(), sample.edit) }
 		edit := edits[slices.IndexFunc(edits, isSample)]
 
 		all.Go(func() {
 			t.Run(edit.String(), func(t *testing.T) {
-				original, edited := setup[0], edit.Steps[0][0]
+				// The setup has one object, and the edit has one step.
+				original := setup[0]
+				edited := edit.Steps[0][0]
+				// This call creates the DNSForwarding, so the zones cannot be checked yet.
 				replaceForwarding(t, platform, original, original, allResolve, func() {})
 				before := c.corefile()
 				replaceForwarding(t, platform, original, edited, sample.message, func() { c.mustResolveZones(t) })

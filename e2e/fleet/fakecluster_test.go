@@ -36,14 +36,17 @@ type fakeCluster struct {
 	failOnce    atomic.Bool      // the next query of a client for a forwarded zone fails
 
 	mu       sync.Mutex
-	unknown  []string // unsupported requests
-	file     string   // the current Corefile
-	changed  time.Time
-	refuses  string // unless empty, the replicas fail to load a Corefile that contains this text
+	unknown  []string  // unsupported requests
+	file     string    // the current Corefile
+	changed  time.Time // when the Corefile last changed
+	refuses  string    // unless empty, the replicas fail to load a Corefile that contains this text
 	replicas map[string]*coreDNS
 
 	upstreams []string // the addresses of the central DNS; nil: all
 }
+
+// fakeReplicas is the number of CoreDNS pods in a fakeCluster.
+const fakeReplicas = 2
 
 const clusterDNSAddress = "10.96.0.10"
 
@@ -65,7 +68,7 @@ func newFakeCluster(t *testing.T, token string, reload time.Duration) *fakeClust
 		&corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "coredns"}, Data: map[string]string{"Corefile": c.file}},
 	}
 
-	for i := range 2 {
+	for i := range fakeReplicas {
 		pod := &corev1.Pod{
 			ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "coredns-" + strconv.Itoa(i), UID: uuid.NewUUID(), Labels: dnsLabels},
 			Spec: corev1.PodSpec{
@@ -342,13 +345,16 @@ func (c *fakeCluster) checkClean(t *testing.T) error {
 		return err
 	}
 	var pods corev1.PodList
-	var files corev1.ConfigMapList
+	var configMaps corev1.ConfigMapList
 	var secrets corev1.SecretList
-	if err := errors.Join(c.api.List(t.Context(), &pods), c.api.List(t.Context(), &files), c.api.List(t.Context(), &secrets)); err != nil {
+	err := errors.Join(c.api.List(t.Context(), &pods), c.api.List(t.Context(), &configMaps), c.api.List(t.Context(), &secrets))
+	if err != nil {
 		return err
 	}
-	if len(pods.Items) != 2 || len(files.Items) != 1 || len(secrets.Items) > 1 {
-		return fmt.Errorf("%d pods, %d ConfigMaps, %d Secrets: want 2, 1, at most 1", len(pods.Items), len(files.Items), len(secrets.Items))
+	hasOnlyCoreDNS := len(pods.Items) == fakeReplicas && len(configMaps.Items) == 1
+	if !hasOnlyCoreDNS || len(secrets.Items) > 1 {
+		return fmt.Errorf("%d pods, %d ConfigMaps, %d Secrets: want 2, 1, at most 1",
+			len(pods.Items), len(configMaps.Items), len(secrets.Items))
 	}
 	return nil
 }

@@ -30,7 +30,7 @@ const corefilePath = "/etc/coredns/Corefile"
 // coreDNS simulates one replica of CoreDNS.
 type coreDNS struct {
 	read, hash string // the last Corefile and its hash; the hash is empty before the first reload
-	failed     int
+	failed     int    // number of failed reloads
 	loaded     []caddyfile.ServerBlock
 }
 
@@ -104,9 +104,9 @@ func (c *fakeCluster) answer(blocks []caddyfile.ServerBlock, question dns.Questi
 		replica := c.replicas["coredns-0"]
 		c.reloadIfDue(replica)
 		return c.answer(replica.loaded, question)
-	case longestZone == ".":
+	case longestZone == ".": // the node's resolver, which knows no name
 		return dns.RcodeNameError, nil
-	case c.upstreams != nil && !slices.ContainsFunc(plugins["forward"], c.isUpstream):
+	case c.upstreams != nil && !slices.ContainsFunc(plugins["forward"], c.isUpstream): // no upstream is the central DNS
 		return dns.RcodeServerFailure, nil
 	}
 	return dns.RcodeSuccess, nil

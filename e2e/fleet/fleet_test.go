@@ -61,6 +61,7 @@ metadata: {name: mcp, namespace: landscape, labels: {stage: live}}
 spec: {profile: kind, purposes: [mcp], tenancy: Exclusive}
 `)
 
+	const expiredToken = "e30.eyJleHAiOjE3MDAwMDAwMDB9.c2ln" // a JWT that expired in November 2023
 	good, err := os.ReadFile(spoke.Kubeconfig)
 	if err != nil {
 		t.Fatal(err)
@@ -68,7 +69,7 @@ spec: {profile: kind, purposes: [mcp], tenancy: Exclusive}
 	for name, text := range map[string]string{
 		"spoke":     string(good),
 		"malformed": "clusters: [",
-		"expired":   replaceUser(string(good), "token: e30.eyJleHAiOjE3MDAwMDAwMDB9.c2ln"),
+		"expired":   replaceUser(string(good), "token: "+expiredToken),
 		"program":   replaceUser(string(good), "exec: {apiVersion: client.authentication.k8s.io/v1, command: /bin/sh, interactiveMode: Never}"),
 		"dead":      strings.Replace(string(good), spoke.Config.Host, "https://127.0.0.1:9", 1),
 		"hung":      strings.Replace(string(good), spoke.Config.Host, "https://"+hangingServer(t), 1),
@@ -139,7 +140,7 @@ func checkPlanWithFailingClusters(t *testing.T, f *v1alpha1.DNSForwarding) {
 		}
 	}
 
-	for cluster, want := range map[string][2]string{
+	for cluster, want := range map[string]struct{ reason, message string }{
 		"kubeconfig/dns/malformed":   {"BadKubeconfig", "Secret dns/malformed, key kubeconfig: "},
 		"kubeconfig/dns/expired":     {"Expired", "was valid until 2023-11-14T22:13:20Z"},
 		"kubeconfig/dns/program":     {"Unsafe", "exec is set"},
@@ -147,14 +148,14 @@ func checkPlanWithFailingClusters(t *testing.T, f *v1alpha1.DNSForwarding) {
 		"kubeconfig/dns/hung":        {"Timeout", ""},
 		"clusterapi/landscape/young": {"NoKubeconfig", "landscape/young-kubeconfig"},
 	} {
-		wantReason, wantMessage := want[0], want[1]
 		c := condition(t, f, cluster, v1alpha1.Reachable)
-		if c.Status != metav1.ConditionFalse || c.Reason != wantReason || !strings.Contains(c.Message, wantMessage) {
+		if c.Status != metav1.ConditionFalse || c.Reason != want.reason || !strings.Contains(c.Message, want.message) {
 			t.Errorf("%s: Reachable is %s, %s: %s; want %v", cluster, c.Status, c.Reason, c.Message, want)
 		}
 	}
 
 	s := f.Status
+	// Six of the nine clusters are unreachable. The three planned ones count as progressing.
 	countsMatch := s.Ready == "0/9" && s.Summary.Failed == 6 && s.Summary.Progressing == 3
 	if !countsMatch || s.ObservedGeneration != f.Generation {
 		t.Errorf("%+v", s.Summary)

@@ -109,11 +109,11 @@ func setDNS(t *testing.T, api *stack.APIServer, corefile string) {
 // snapshot returns the resource versions of all objects except Leases, which the API server renews itself.
 func snapshot(t *testing.T, api *stack.APIServer) map[string]string {
 	t.Helper()
-	found, err := discovery.NewDiscoveryClientForConfig(api.Config)
+	discoverer, err := discovery.NewDiscoveryClientForConfig(api.Config)
 	if err != nil {
 		t.Fatal(err)
 	}
-	lists, err := found.ServerPreferredResources()
+	lists, err := discoverer.ServerPreferredResources()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -141,7 +141,8 @@ func snapshot(t *testing.T, api *stack.APIServer) map[string]string {
 		}
 	}
 
-	if len(versions) < 50 {
+	const minObjects = 50 // even a new API server has more
+	if len(versions) < minObjects {
 		t.Fatalf("%d objects: want all that an API server has", len(versions))
 	}
 	return versions

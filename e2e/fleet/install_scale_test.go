@@ -13,7 +13,7 @@ import (
 
 // By default, the controller works on 50 clusters at a time. Here, each is a namespace of one API server.
 func TestFiftyParallelInstallsFitInMemory(t *testing.T) {
-	b := newInstallFixture(t)
+	f := newInstallFixture(t)
 	const atOnce = 50
 	ended := make(chan struct{})
 	used := func() uint64 {
@@ -32,8 +32,9 @@ func TestFiftyParallelInstallsFitInMemory(t *testing.T) {
 			case <-ended:
 				return
 			case <-time.After(20 * time.Millisecond):
-				now := used()
-				peak = max(peak, now-min(before, now))
+				if now := used(); now > before {
+					peak = max(peak, now-before)
+				}
 			}
 		}
 	})
@@ -46,7 +47,7 @@ func TestFiftyParallelInstallsFitInMemory(t *testing.T) {
 		w.Secrets = []v1alpha1.SecretCopy{{Source: "etcd-of-spokes", Target: "etcd"}}
 		all.Go(func() {
 			for _, want := range []install.Step{install.DoNothing, install.Install} { // the first step creates the namespace
-				r, err := b.engine.Step(t.Context(), install.Cluster{Name: w.Namespace, Config: b.api.Config}, w)
+				r, err := f.engine.Step(t.Context(), install.Cluster{Name: w.Namespace, Config: f.api.Config}, w)
 				if err != nil || r.State != install.Installing || r.Did != want {
 					t.Errorf("%s: %+v, %v", w.Namespace, r, err)
 					return

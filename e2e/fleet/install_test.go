@@ -54,72 +54,72 @@ type installFixture struct {
 func newInstallFixture(t *testing.T) *installFixture {
 	t.Helper()
 	s := stack.ForTest(t)
-	b := &installFixture{T: t}
+	f := &installFixture{T: t}
 	var err error
-	if b.api, err = s.APIServer(t.Context(), stack.APIServerConfig{}); err != nil {
+	if f.api, err = s.APIServer(t.Context(), stack.APIServerConfig{}); err != nil {
 		t.Fatal(err)
 	}
-	if b.admin, err = kubernetes.NewForConfig(b.api.Config); err != nil {
+	if f.admin, err = kubernetes.NewForConfig(f.api.Config); err != nil {
 		t.Fatal(err)
 	}
-	if b.chart, err = install.OpenChart(charts.Webhook, "webhook"); err != nil {
+	if f.chart, err = install.OpenChart(charts.Webhook, "webhook"); err != nil {
 		t.Fatal(err)
 	}
 
-	platform, err := client.New(b.api.Config, client.Options{})
+	platform, err := client.New(f.api.Config, client.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	b.engine = install.New(install.Options{
-		Chart:     b.chart,
+	f.engine = install.New(install.Options{
+		Chart:     f.chart,
 		Platform:  platform,
 		Namespace: "dns",
-		Now:       func() time.Time { return time.Now().Add(b.clockOffset) },
+		Now:       func() time.Time { return time.Now().Add(f.clockOffset) },
 	})
-	b.namespace("dns")
-	b.setSecret("dns", "etcd-of-spokes", "first")
-	settle(t, b.api)
-	return b
+	f.namespace("dns")
+	f.setSecret("dns", "etcd-of-spokes", "first")
+	settle(t, f.api)
+	return f
 }
 
-func (b *installFixture) namespace(name string) {
-	b.Helper()
+func (f *installFixture) namespace(name string) {
+	f.Helper()
 	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}
-	if _, err := b.admin.CoreV1().Namespaces().Create(b.Context(), namespace, metav1.CreateOptions{}); err != nil {
-		b.Fatal(err)
+	if _, err := f.admin.CoreV1().Namespaces().Create(f.Context(), namespace, metav1.CreateOptions{}); err != nil {
+		f.Fatal(err)
 	}
 }
 
 // setSecret creates or updates a Secret with a password.
-func (b *installFixture) setSecret(namespace, name, password string) {
-	b.Helper()
+func (f *installFixture) setSecret(namespace, name, password string) {
+	f.Helper()
 	s := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}, Data: map[string][]byte{"password": []byte(password)}}
-	_, err := b.admin.CoreV1().Secrets(namespace).Create(b.Context(), s, metav1.CreateOptions{})
+	_, err := f.admin.CoreV1().Secrets(namespace).Create(f.Context(), s, metav1.CreateOptions{})
 	if apierrors.IsAlreadyExists(err) {
-		_, err = b.admin.CoreV1().Secrets(namespace).Update(b.Context(), s, metav1.UpdateOptions{})
+		_, err = f.admin.CoreV1().Secrets(namespace).Update(f.Context(), s, metav1.UpdateOptions{})
 	}
 	if err != nil {
-		b.Fatal(err)
+		f.Fatal(err)
 	}
 }
 
 // grant makes the engine act as a user with exactly the permissions that w needs.
-func (b *installFixture) grant(w install.Wish) {
-	b.Helper()
-	rights, err := b.engine.Rights(b.Context(), w)
+func (f *installFixture) grant(w install.Wish) {
+	f.Helper()
+	rights, err := f.engine.Rights(f.Context(), w)
 	if err != nil {
-		b.Fatal(err)
+		f.Fatal(err)
 	}
 
 	var clusterRules []rbacv1.PolicyRule
 	for _, r := range rights {
 		if r.Namespace == "" {
 			clusterRules = slices.DeleteFunc(r.Rules, func(rule rbacv1.PolicyRule) bool {
-				return b.withoutEvents && slices.Equal(rule.Resources, []string{"events"})
+				return f.withoutEvents && slices.Equal(rule.Resources, []string{"events"})
 			})
 			continue
 		}
-		if _, err := b.admin.CoreV1().Namespaces().Get(b.Context(), r.Namespace, metav1.GetOptions{}); err != nil {
+		if _, err := f.admin.CoreV1().Namespaces().Get(f.Context(), r.Namespace, metav1.GetOptions{}); err != nil {
 			continue // as with an AccessRequest, the Role is created once the namespace exists
 		}
 		name := metav1.ObjectMeta{Namespace: r.Namespace, Name: "installer"}
@@ -127,7 +127,7 @@ func (b *installFixture) grant(w install.Wish) {
 		kind := func(kind string) metav1.TypeMeta {
 			return metav1.TypeMeta{APIVersion: rbacv1.SchemeGroupVersion.String(), Kind: kind}
 		}
-		err := b.api.Apply(b.Context(), &rbacv1.Role{TypeMeta: kind("Role"), ObjectMeta: name, Rules: r.Rules},
+		err := f.api.Apply(f.Context(), &rbacv1.Role{TypeMeta: kind("Role"), ObjectMeta: name, Rules: r.Rules},
 			&rbacv1.RoleBinding{
 				TypeMeta:   kind("RoleBinding"),
 				ObjectMeta: name,
@@ -135,56 +135,56 @@ func (b *installFixture) grant(w install.Wish) {
 				RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "Role", Name: "installer"},
 			})
 		if err != nil {
-			b.Fatal(err)
+			f.Fatal(err)
 		}
 	}
 
-	kubeconfig, err := b.api.Identity(b.Context(), "installer", clusterRules)
+	kubeconfig, err := f.api.Identity(f.Context(), "installer", clusterRules)
 	if err != nil {
-		b.Fatal(err)
+		f.Fatal(err)
 	}
 	config, err := stack.ConfigFor(kubeconfig)
 	if err != nil {
-		b.Fatal(err)
+		f.Fatal(err)
 	}
-	b.spoke = install.Cluster{Name: "spoke-1", Config: config}
+	f.spoke = install.Cluster{Name: "spoke-1", Config: config}
 }
 
 // step runs one step of the engine, and requires this result.
-func (b *installFixture) step(w install.Wish, state install.State, did install.Step) install.Report {
-	b.Helper()
-	r, err := b.engine.Step(b.Context(), b.spoke, w)
+func (f *installFixture) step(w install.Wish, state install.State, did install.Step) install.Report {
+	f.Helper()
+	r, err := f.engine.Step(f.Context(), f.spoke, w)
 	if err != nil || r.State != state || r.Did != did {
-		b.Fatalf("%+v, %v: want %s, did %q", r, err, state, did)
+		f.Fatalf("%+v, %v: want %s, did %q", r, err, state, did)
 	}
-	b.Logf("%s %s: %s", r.State, r.Did, r.Message)
+	f.Logf("%s %s: %s", r.State, r.Did, r.Message)
 	return r
 }
 
 // checkPlan checks that planning writes nothing, and that the plan contains the texts. Without texts, the plan must be empty.
-func (b *installFixture) checkPlan(w install.Wish, wantText ...string) {
-	b.Helper()
-	before := snapshot(b.T, b.api)
-	text, err := b.engine.Plan(b.Context(), b.spoke, w)
+func (f *installFixture) checkPlan(w install.Wish, wantText ...string) {
+	f.Helper()
+	before := snapshot(f.T, f.api)
+	text, err := f.engine.Plan(f.Context(), f.spoke, w)
 	isEmpty := text == ""
 	wantEmpty := len(wantText) == 0
 	if err != nil || isEmpty != wantEmpty {
-		b.Fatalf("%v, %q", err, text)
+		f.Fatalf("%v, %q", err, text)
 	}
 	for _, want := range wantText {
 		if !strings.Contains(text, want) {
-			b.Errorf("the plan lacks %q:\n%s", want, text)
+			f.Errorf("the plan lacks %q:\n%s", want, text)
 		}
 	}
-	checkUnchanged(b.T, before, snapshot(b.T, b.api))
+	checkUnchanged(f.T, before, snapshot(f.T, f.api))
 }
 
 // markReady sets the status of the Deployment as the Deployment controller would.
-func (b *installFixture) markReady(namespace string) {
-	b.Helper()
-	list, err := b.admin.AppsV1().Deployments(namespace).List(b.Context(), metav1.ListOptions{})
+func (f *installFixture) markReady(namespace string) {
+	f.Helper()
+	list, err := f.admin.AppsV1().Deployments(namespace).List(f.Context(), metav1.ListOptions{})
 	if err != nil || len(list.Items) != 1 {
-		b.Fatalf("%v, %v", list, err)
+		f.Fatalf("%v, %v", list, err)
 	}
 	d := list.Items[0]
 	d.Status.ObservedGeneration = d.Generation
@@ -192,39 +192,39 @@ func (b *installFixture) markReady(namespace string) {
 	d.Status.UpdatedReplicas = 1
 	d.Status.AvailableReplicas = 1
 	d.Status.ReadyReplicas = 1
-	if _, err := b.admin.AppsV1().Deployments(namespace).UpdateStatus(b.Context(), &d, metav1.UpdateOptions{}); err != nil {
-		b.Fatal(err)
+	if _, err := f.admin.AppsV1().Deployments(namespace).UpdateStatus(f.Context(), &d, metav1.UpdateOptions{}); err != nil {
+		f.Fatal(err)
 	}
 }
 
 // mustInstall runs all steps until w is installed.
-func (b *installFixture) mustInstall(w install.Wish) {
-	b.Helper()
-	b.grant(w)
-	r := b.step(w, install.Installing, install.DoNothing)
+func (f *installFixture) mustInstall(w install.Wish) {
+	f.Helper()
+	f.grant(w)
+	r := f.step(w, install.Installing, install.DoNothing)
 	if !r.NamespaceReady {
-		b.Fatalf("%+v: want the namespace made", r)
+		f.Fatalf("%+v: want the namespace made", r)
 	}
-	b.grant(w)
-	b.step(w, install.Installing, install.Install)
-	b.step(w, install.Installing, install.DoNothing)
-	b.markReady(w.Namespace)
-	b.step(w, install.Installed, install.DoNothing)
+	f.grant(w) // again, for the Role in the new namespace
+	f.step(w, install.Installing, install.Install)
+	f.step(w, install.Installing, install.DoNothing)
+	f.markReady(w.Namespace)
+	f.step(w, install.Installed, install.DoNothing)
 }
 
 // The test covers installation, repair, upgrade and removal.
 func TestInstallNeedsOnlyRequestedPermissions(t *testing.T) {
-	b := newInstallFixture(t)
-	before := snapshot(t, b.api)
+	f := newInstallFixture(t)
+	before := snapshot(t, f.api)
 	w := desiredInstall(t, "west")
-	b.grant(w)
-	b.checkPlan(w, "+ namespace external-dns\n", "= Secret etcd-of-spokes as external-dns/etcd\n",
+	f.grant(w)
+	f.checkPlan(w, "+ namespace external-dns\n", "= Secret etcd-of-spokes as external-dns/etcd\n",
 		"install release", `+ externalDNS.txtOwnerId: "west-spoke-1"`)
-	b.mustInstall(w)
-	b.checkPlan(w)
+	f.mustInstall(w)
+	f.checkPlan(w)
 
 	copied := func() string {
-		s, err := b.admin.CoreV1().Secrets("external-dns").Get(t.Context(), "etcd", metav1.GetOptions{})
+		s, err := f.admin.CoreV1().Secrets("external-dns").Get(t.Context(), "etcd", metav1.GetOptions{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -235,76 +235,77 @@ func TestInstallNeedsOnlyRequestedPermissions(t *testing.T) {
 	}
 
 	// A step without changes writes no object.
-	installed := snapshot(t, b.api)
-	b.step(w, install.Installed, install.DoNothing)
-	checkUnchanged(t, installed, snapshot(t, b.api))
+	installed := snapshot(t, f.api)
+	f.step(w, install.Installed, install.DoNothing)
+	checkUnchanged(t, installed, snapshot(t, f.api))
 
 	// The copy of a Secret follows its source.
-	b.setSecret("dns", "etcd-of-spokes", "second")
-	b.step(w, install.Installed, install.DoNothing)
+	f.setSecret("dns", "etcd-of-spokes", "second")
+	f.step(w, install.Installed, install.DoNothing)
 	if copied() != "second" {
 		t.Errorf("the copy holds %q", copied())
 	}
 
 	// Manual changes and deletions are reverted. Additions are kept.
-	config, err := b.admin.CoreV1().ConfigMaps("external-dns").Get(t.Context(), "external-dns-webhook", metav1.GetOptions{})
+	config, err := f.admin.CoreV1().ConfigMaps("external-dns").Get(t.Context(), "external-dns-webhook", metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	original := config.Data["config.yaml"]
-	config.Labels["somebody"], config.Data["config.yaml"] = "was-here", "views: []"
-	if _, err := b.admin.CoreV1().ConfigMaps("external-dns").Update(t.Context(), config, metav1.UpdateOptions{}); err != nil {
+	config.Labels["somebody"] = "was-here"
+	config.Data["config.yaml"] = "views: []"
+	if _, err := f.admin.CoreV1().ConfigMaps("external-dns").Update(t.Context(), config, metav1.UpdateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	b.step(w, install.Installing, install.Repair)
-	b.markReady(w.Namespace)
-	b.step(w, install.Installed, install.DoNothing)
-	config, err = b.admin.CoreV1().ConfigMaps("external-dns").Get(t.Context(), "external-dns-webhook", metav1.GetOptions{})
+	f.step(w, install.Installing, install.Repair)
+	f.markReady(w.Namespace)
+	f.step(w, install.Installed, install.DoNothing)
+	config, err = f.admin.CoreV1().ConfigMaps("external-dns").Get(t.Context(), "external-dns-webhook", metav1.GetOptions{})
 	if err != nil || config.Data["config.yaml"] != original || config.Labels["somebody"] != "was-here" {
 		t.Errorf("%v, %+v", err, config)
 	}
-	if err := b.admin.CoreV1().Services("external-dns").Delete(t.Context(), "external-dns-webhook", metav1.DeleteOptions{}); err != nil {
+	if err := f.admin.CoreV1().Services("external-dns").Delete(t.Context(), "external-dns-webhook", metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	b.step(w, install.Installing, install.Repair)
+	f.step(w, install.Installing, install.Repair)
 
 	// New values cause an upgrade.
 	other := desiredInstall(t, "east")
-	b.checkPlan(other, "upgrade release", `~ externalDNS.txtOwnerId: "east-spoke-1"`)
-	b.step(other, install.Installing, install.Upgrade)
-	b.markReady(w.Namespace)
-	b.step(other, install.Installed, install.DoNothing)
+	f.checkPlan(other, "upgrade release", `~ externalDNS.txtOwnerId: "east-spoke-1"`)
+	f.step(other, install.Installing, install.Upgrade)
+	f.markReady(w.Namespace)
+	f.step(other, install.Installed, install.DoNothing)
 
 	// The removal first drains the records. No external-dns runs here to delete them, so the drain lasts until its deadline.
 	removal := install.Wish{Namespace: w.Namespace, Release: w.Release, DrainTimeout: time.Minute}
-	b.checkPlan(removal, "drain and uninstall release")
-	b.step(removal, install.Draining, install.Drain)
-	d, err := b.admin.AppsV1().Deployments("external-dns").Get(t.Context(), "external-dns-webhook", metav1.GetOptions{})
+	f.checkPlan(removal, "drain and uninstall release")
+	f.step(removal, install.Draining, install.Drain)
+	d, err := f.admin.AppsV1().Deployments("external-dns").Get(t.Context(), "external-dns-webhook", metav1.GetOptions{})
 	if err != nil || !slices.Contains(d.Spec.Template.Spec.Containers[0].Args, "--source=ingress") {
 		t.Errorf("%v: it does not drain: %+v", err, d)
 	}
-	b.step(removal, install.Draining, install.DoNothing)
-	b.clockOffset = time.Minute
-	if r := b.step(removal, install.Removing, install.Uninstall); !r.Left {
+	f.step(removal, install.Draining, install.DoNothing)
+	f.clockOffset = time.Minute
+	if r := f.step(removal, install.Removing, install.Uninstall); !r.Left {
 		t.Errorf("%+v: want a report that records may be left", r)
 	}
-	checkInstallLeavesNothing(t, b, before)
+	checkInstallLeavesNothing(t, f, before)
 }
 
 // checkInstallLeavesNothing compares the objects after a removal with the snapshot from before the installation.
-func checkInstallLeavesNothing(t *testing.T, b *installFixture, before map[string]string) {
+func checkInstallLeavesNothing(t *testing.T, f *installFixture, before map[string]string) {
 	// Namespaces are emptied by a controller that does not run here.
-	ns, err := b.admin.CoreV1().Namespaces().Get(t.Context(), "external-dns", metav1.GetOptions{})
+	ns, err := f.admin.CoreV1().Namespaces().Get(t.Context(), "external-dns", metav1.GetOptions{})
 	if err != nil || ns.DeletionTimestamp == nil {
 		t.Fatalf("%v: the namespace stays: %+v", err, ns)
 	}
 	for _, gone := range []string{"external-dns:external-dns-webhook", "external-dns:external-dns-webhook:external-dns"} {
-		if _, err := b.admin.RbacV1().ClusterRoles().Get(t.Context(), gone, metav1.GetOptions{}); !apierrors.IsNotFound(err) {
+		if _, err := f.admin.RbacV1().ClusterRoles().Get(t.Context(), gone, metav1.GetOptions{}); !apierrors.IsNotFound(err) {
 			t.Errorf("ClusterRole %s: %v", gone, err)
 		}
 	}
 
-	for what := range snapshot(t, b.api) {
+	for what := range snapshot(t, f.api) {
 		_, existedBefore := before[what]
 		isOfFixture := strings.Contains(what, "installer")
 		isTerminatingNamespace := strings.HasSuffix(what, "/external-dns")
@@ -316,10 +317,10 @@ func checkInstallLeavesNothing(t *testing.T, b *installFixture, before map[strin
 }
 
 func TestInstallerCannotEscalatePermissions(t *testing.T) {
-	b := newInstallFixture(t)
+	f := newInstallFixture(t)
 	w := desiredInstall(t, "west")
-	b.mustInstall(w)
-	user, err := kubernetes.NewForConfig(rest.CopyConfig(b.spoke.Config))
+	f.mustInstall(w)
+	user, err := kubernetes.NewForConfig(rest.CopyConfig(f.spoke.Config))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -384,7 +385,7 @@ func TestInstallerCannotEscalatePermissions(t *testing.T) {
 	more.Values["rbac"] = map[string]any{
 		"extraRules": []any{map[string]any{"apiGroups": []any{""}, "resources": []any{"secrets"}, "verbs": []any{"get"}}},
 	}
-	r, err := b.engine.Step(ctx, b.spoke, more)
+	r, err := f.engine.Step(ctx, f.spoke, more)
 	if err != nil || r.State != install.Failed || r.Reason != install.HelmFailed ||
 		!strings.Contains(r.Message, "attempting to grant RBAC permissions not currently held") {
 		t.Errorf("%+v, %v", r, err)
@@ -392,80 +393,81 @@ func TestInstallerCannotEscalatePermissions(t *testing.T) {
 	t.Log(r.Message)
 
 	// With the additional permissions, the upgrade succeeds.
-	b.grant(more)
-	b.step(more, install.Installing, install.Upgrade)
+	f.grant(more)
+	f.step(more, install.Installing, install.Upgrade)
 }
 
 // Publishing names does not need the permission for Events, so it is omitted while the installer cannot grant it.
 func TestOptionalPermissionIsGrantedOncePossible(t *testing.T) {
-	b := newInstallFixture(t)
+	f := newInstallFixture(t)
 	w := desiredInstall(t, "west")
 	canCreateEvents := func() bool {
 		t.Helper()
-		role, err := b.admin.RbacV1().ClusterRoles().Get(t.Context(), "external-dns:external-dns-webhook", metav1.GetOptions{})
+		role, err := f.admin.RbacV1().ClusterRoles().Get(t.Context(), "external-dns:external-dns-webhook", metav1.GetOptions{})
 		if err != nil || len(role.Rules) < 2 {
 			t.Fatalf("%v: %+v", err, role)
 		}
 		return slices.ContainsFunc(role.Rules, func(r rbacv1.PolicyRule) bool { return slices.Contains(r.Resources, "events") })
 	}
 
-	b.withoutEvents = true
-	b.mustInstall(w)
+	f.withoutEvents = true
+	f.mustInstall(w)
 	if canCreateEvents() {
 		t.Error("the webhook has a permission that the installer cannot grant")
 	}
-	b.step(w, install.Installed, install.DoNothing)
+	f.step(w, install.Installed, install.DoNothing)
 
-	b.withoutEvents = false
-	b.grant(w)
-	b.step(w, install.Installing, install.Repair)
+	f.withoutEvents = false
+	f.grant(w)
+	f.step(w, install.Installing, install.Repair)
 	if !canCreateEvents() {
 		t.Error("the permission for Events is still missing")
 	}
-	b.markReady(w.Namespace)
-	b.step(w, install.Installed, install.DoNothing)
+	f.markReady(w.Namespace)
+	f.step(w, install.Installed, install.DoNothing)
 }
 
 // The installer holds only the reduced permissions, because docs/landscape.md tells users to generate them again.
 func TestUpgradeCanReducePermissions(t *testing.T) {
-	b := newInstallFixture(t)
+	f := newInstallFixture(t)
 	more := desiredInstall(t, "west")
 	more.Values["rbac"] = map[string]any{
 		"extraRules": []any{map[string]any{"apiGroups": []any{""}, "resources": []any{"secrets"}, "verbs": []any{"get"}}},
 	}
-	b.mustInstall(more)
+	f.mustInstall(more)
 	w := desiredInstall(t, "west")
-	b.grant(w)
-	b.step(w, install.Installing, install.Upgrade)
+	f.grant(w)
+	f.step(w, install.Installing, install.Upgrade)
 }
 
 func TestForbiddenDrainEndsAtItsDeadline(t *testing.T) {
-	b := newInstallFixture(t)
+	f := newInstallFixture(t)
 	more := desiredInstall(t, "west")
 	more.Values["rbac"] = map[string]any{
 		"extraRules": []any{map[string]any{"apiGroups": []any{""}, "resources": []any{"secrets"}, "verbs": []any{"get"}}},
 	}
-	b.mustInstall(more)
-	b.grant(desiredInstall(t, "west"))
+	f.mustInstall(more)
+	f.grant(desiredInstall(t, "west"))
 	removal := install.Wish{Namespace: more.Namespace, Release: more.Release, DrainTimeout: time.Minute}
-	for range 5 {
-		r, err := b.engine.Step(t.Context(), b.spoke, removal)
+	const maxSteps = 5
+	for range maxSteps {
+		r, err := f.engine.Step(t.Context(), f.spoke, removal)
 		t.Logf("%+v, %v", r, err)
 		if r.Did == install.Uninstall {
 			return
 		}
-		b.clockOffset += time.Minute
+		f.clockOffset += time.Minute
 	}
 	t.Error("the drain never ends")
 }
 
 func TestInstallRecoversInterruptedReleases(t *testing.T) {
-	b := newInstallFixture(t)
+	f := newInstallFixture(t)
 	w := desiredInstall(t, "west")
-	b.mustInstall(w)
+	f.mustInstall(w)
 	interruptAt := func(status string) {
 		t.Helper()
-		list, err := b.admin.CoreV1().Secrets("external-dns").List(t.Context(), metav1.ListOptions{LabelSelector: "owner=helm"})
+		list, err := f.admin.CoreV1().Secrets("external-dns").List(t.Context(), metav1.ListOptions{LabelSelector: "owner=helm"})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -475,49 +477,51 @@ func TestInstallRecoversInterruptedReleases(t *testing.T) {
 				newest = s
 			}
 		}
-		setReleaseStatus(t, b.admin, &newest, status)
+		setReleaseStatus(t, f.admin, &newest, status)
 	}
+
+	const untilAbandoned = 6 * time.Minute // after this time, a pending operation counts as interrupted
 
 	// An interrupted first installation is retried without deleting its objects.
 	interruptAt("pending-install")
-	r, err := b.engine.Step(t.Context(), b.spoke, w)
+	r, err := f.engine.Step(t.Context(), f.spoke, w)
 	if err != nil || r.Reason != install.Busy {
 		t.Fatalf("%+v, %v: want reason Busy", r, err)
 	}
-	b.clockOffset = 6 * time.Minute
-	b.step(w, install.Installing, install.Release)
-	b.step(w, install.Installing, install.Retry)
-	b.clockOffset = 0
-	b.markReady(w.Namespace)
-	b.step(w, install.Installed, install.DoNothing)
+	f.clockOffset = untilAbandoned
+	f.step(w, install.Installing, install.Release)
+	f.step(w, install.Installing, install.Retry)
+	f.clockOffset = 0
+	f.markReady(w.Namespace)
+	f.step(w, install.Installed, install.DoNothing)
 
 	// An interrupted upgrade is rolled back and then repeated.
 	other := desiredInstall(t, "east")
-	b.step(other, install.Installing, install.Upgrade)
+	f.step(other, install.Installing, install.Upgrade)
 	interruptAt("pending-upgrade")
-	b.clockOffset = 6 * time.Minute
-	b.step(other, install.Installing, install.Rollback)
-	b.clockOffset = 0
-	b.step(other, install.Installing, install.Upgrade)
-	b.markReady(w.Namespace)
-	b.step(other, install.Installed, install.DoNothing)
+	f.clockOffset = untilAbandoned
+	f.step(other, install.Installing, install.Rollback)
+	f.clockOffset = 0
+	f.step(other, install.Installing, install.Upgrade)
+	f.markReady(w.Namespace)
+	f.step(other, install.Installed, install.DoNothing)
 
 	// An interrupted uninstallation is completed, and the release is installed again.
 	interruptAt("uninstalling")
-	b.step(other, install.Installing, install.Uninstall)
-	b.step(other, install.Installing, install.Install)
+	f.step(other, install.Installing, install.Uninstall)
+	f.step(other, install.Installing, install.Install)
 }
 
 // Invalid input and conflicts with unmanaged objects are reported before anything is written.
 func TestInstallKeepsUnmanagedObjects(t *testing.T) {
-	b := newInstallFixture(t)
+	f := newInstallFixture(t)
 	w := desiredInstall(t, "west")
-	b.namespace("external-dns")
-	b.grant(w)
+	f.namespace("external-dns")
+	f.grant(w)
 	fails := func(w install.Wish, reason install.Reason, wantText ...string) {
 		t.Helper()
-		before := snapshot(t, b.api)
-		r, err := b.engine.Step(t.Context(), b.spoke, w)
+		before := snapshot(t, f.api)
+		r, err := f.engine.Step(t.Context(), f.spoke, w)
 		if err != nil || r.State != install.Failed || r.Reason != reason {
 			t.Fatalf("%+v, %v: want %s", r, err, reason)
 		}
@@ -527,7 +531,7 @@ func TestInstallKeepsUnmanagedObjects(t *testing.T) {
 			}
 		}
 		t.Logf("%s: %s", r.Reason, r.Message)
-		checkUnchanged(t, before, snapshot(t, b.api))
+		checkUnchanged(t, before, snapshot(t, f.api))
 	}
 
 	bad := desiredInstall(t, "west")
@@ -538,40 +542,40 @@ func TestInstallKeepsUnmanagedObjects(t *testing.T) {
 	missing.Secrets = []v1alpha1.SecretCopy{{Source: "nowhere", Target: "etcd"}}
 	fails(missing, install.SecretMissing, "nowhere", "dns")
 
-	b.setSecret("external-dns", "etcd", "theirs")
+	f.setSecret("external-dns", "etcd", "theirs")
 	fails(w, install.SecretTaken, "external-dns/etcd")
-	if err := b.admin.CoreV1().Secrets("external-dns").Delete(t.Context(), "etcd", metav1.DeleteOptions{}); err != nil {
+	if err := f.admin.CoreV1().Secrets("external-dns").Delete(t.Context(), "etcd", metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
 
-	kubeconfig, err := b.admin.CoreV1().Secrets("dns").Get(t.Context(), "etcd-of-spokes", metav1.GetOptions{})
+	kubeconfig, err := f.admin.CoreV1().Secrets("dns").Get(t.Context(), "etcd-of-spokes", metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	kubeconfig.Labels = map[string]string{v1alpha1.KubeconfigLabel: "true"}
-	if _, err := b.admin.CoreV1().Secrets("dns").Update(t.Context(), kubeconfig, metav1.UpdateOptions{}); err != nil {
+	if _, err := f.admin.CoreV1().Secrets("dns").Update(t.Context(), kubeconfig, metav1.UpdateOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	fails(w, install.SecretRefused, "kubeconfig")
-	b.setSecret("dns", "etcd-of-spokes", "first") // without the label
+	f.setSecret("dns", "etcd-of-spokes", "first") // without the label
 
 	// Without the label, the release looks like one that a user installed with helm.
-	b.step(w, install.Installing, install.Install)
-	list, err := b.admin.CoreV1().Secrets("external-dns").List(t.Context(), metav1.ListOptions{LabelSelector: "owner=helm"})
+	f.step(w, install.Installing, install.Install)
+	list, err := f.admin.CoreV1().Secrets("external-dns").List(t.Context(), metav1.ListOptions{LabelSelector: "owner=helm"})
 	if err != nil || len(list.Items) != 1 {
 		t.Fatalf("%v, %v", list, err)
 	}
 	theirs := list.Items[0]
 	delete(theirs.Labels, "app.kubernetes.io/managed-by")
-	if _, err := b.admin.CoreV1().Secrets("external-dns").Update(t.Context(), &theirs, metav1.UpdateOptions{}); err != nil {
+	if _, err := f.admin.CoreV1().Secrets("external-dns").Update(t.Context(), &theirs, metav1.UpdateOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	fails(w, install.ForeignRelease, "releaseName")
 	removal := install.Wish{Namespace: w.Namespace, Release: w.Release, DrainTimeout: time.Minute}
-	if r := b.step(removal, install.Gone, install.DoNothing); !strings.Contains(r.Message, "did not create it") {
+	if r := f.step(removal, install.Gone, install.DoNothing); !strings.Contains(r.Message, "did not create it") {
 		t.Errorf("%+v", r)
 	}
-	if _, err := b.admin.AppsV1().Deployments("external-dns").Get(t.Context(), "external-dns-webhook", metav1.GetOptions{}); err != nil {
+	if _, err := f.admin.AppsV1().Deployments("external-dns").Get(t.Context(), "external-dns-webhook", metav1.GetOptions{}); err != nil {
 		t.Error(err)
 	}
 }

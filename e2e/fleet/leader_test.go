@@ -25,6 +25,7 @@ func TestStandbyReplacesKilledLeader(t *testing.T) {
 
 	flags := []string{"--source=Local", "--lease-duration=3s", "--renew-deadline=2s", "--retry-period=500ms"}
 	first, firstURL := start(t, s, "first", program, kubeconfig, flags...)
+	const standingBy, leading = 0, 1
 	awaitLeaderMetric := func(url string, want float64) {
 		t.Helper()
 		hasValue := func(ctx context.Context) error {
@@ -38,10 +39,10 @@ func TestStandbyReplacesKilledLeader(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	awaitLeaderMetric(firstURL, 1)
+	awaitLeaderMetric(firstURL, leading)
 
 	standby, secondURL := start(t, s, "second", program, kubeconfig, flags...)
-	awaitLeaderMetric(secondURL, 0)
+	awaitLeaderMetric(secondURL, standingBy)
 	noLeader := alerttest.Watch(t, "corednsconfig", "SpokednsForwardingLeaderAbsent", firstURL, secondURL)
 	noLeader.Silent()
 	apply(t, api, forwardingYAML("landscape", "Plan", "openmcp.cluster", "10.0.0.53"))
@@ -49,7 +50,7 @@ func TestStandbyReplacesKilledLeader(t *testing.T) {
 
 	killed := time.Now()
 	first.Kill()
-	awaitLeaderMetric(secondURL, 1)
+	awaitLeaderMetric(secondURL, leading)
 	apply(t, api, forwardingYAML("another", "Plan", "other.example", "10.0.0.53"))
 	await(t, api, "another", map[string]v1alpha1.State{"local": v1alpha1.StatePlanned})
 	await(t, api, "landscape", map[string]v1alpha1.State{"local": v1alpha1.StatePlanned})

@@ -46,6 +46,7 @@ func TestPlanPrintsDiffWithoutWriting(t *testing.T) {
 		if err := os.WriteFile(file, []byte(kubeadmCorefile("cluster.local")), 0o600); err != nil {
 			t.Fatal(err)
 		}
+		// -p3 strips the directories from the file name in the diff.
 		patch := exec.CommandContext(t.Context(), "git", "apply", "--unsafe-paths", "-p3", "--directory="+dir)
 		patch.Stdin = strings.NewReader(out)
 		patch.Dir = dir

@@ -19,6 +19,7 @@ import (
 )
 
 const (
+	// These are the indexes of the unreachable clusters.
 	hungAt    = 117
 	refusedAt = 42
 	// faultyAt is in the second step, which ends with the 21st cluster.
@@ -48,12 +49,12 @@ func newLargeFleet(t *testing.T, s *stack.Stack, name, program string, unreachab
 	}
 	apply(t, platform, "apiVersion: v1\nkind: Namespace\nmetadata: {name: dns}\n")
 
-	m := &largeFleet{platform: platform, clusters: map[int]*fakeCluster{}}
+	fleet := &largeFleet{platform: platform, clusters: map[int]*fakeCluster{}}
 	var caCert string
 	for i := range clusters {
 		if unreachableURLs[i] == "" {
 			c := newFakeCluster(t, fmt.Sprintf("of-%d", i), time.Second)
-			m.clusters[i] = c
+			fleet.clusters[i] = c
 			caCert = c.caCert
 			registerCluster(t, platform, i, c.url, c.caCert)
 		}
@@ -62,22 +63,22 @@ func newLargeFleet(t *testing.T, s *stack.Stack, name, program string, unreachab
 		registerCluster(t, platform, i, url, caCert)
 	}
 
-	m.part, m.url = start(t, s, "corednsconfig-"+name, program, platform.Kubeconfig,
+	fleet.part, fleet.url = start(t, s, "corednsconfig-"+name, program, platform.Kubeconfig,
 		"--source=Kubeconfig", "--call=10s", "--discover=30s", "--log-level=info")
-	return m
+	return fleet
 }
 
-func (m *largeFleet) setUpstream(t *testing.T, upstream string) {
+func (fleet *largeFleet) setUpstream(t *testing.T, upstream string) {
 	t.Helper()
-	apply(t, m.platform, forwardingYAML("landscape", "Apply", "openmcp.cluster", upstream))
+	apply(t, fleet.platform, forwardingYAML("landscape", "Apply", "openmcp.cluster", upstream))
 }
 
 // await waits until want accepts the status.
-func (m *largeFleet) await(t *testing.T, want func(f *v1alpha1.DNSForwarding) error) *v1alpha1.DNSForwarding {
+func (fleet *largeFleet) await(t *testing.T, want func(f *v1alpha1.DNSForwarding) error) *v1alpha1.DNSForwarding {
 	t.Helper()
 	var f *v1alpha1.DNSForwarding
 	hasWantedStatus := func(context.Context) error {
-		f = forwardingOf(t, m.platform, "landscape")
+		f = forwardingOf(t, fleet.platform, "landscape")
 		return want(f)
 	}
 	if err := stack.Eventually(t.Context(), 20*time.Minute, hasWantedStatus); err != nil {
@@ -127,8 +128,8 @@ func TestRolloutReaches200Clusters(t *testing.T) {
 
 	t.Run("a failed reload halts the rollout", func(t *testing.T) { testHaltAndRetry(t, degraded) })
 
-	for name, m := range map[string]*largeFleet{"healthy": healthy, "degraded": degraded} {
-		peak := peakMemory(t, m.part)
+	for name, fleet := range map[string]*largeFleet{"healthy": healthy, "degraded": degraded} {
+		peak := peakMemory(t, fleet.part)
 		t.Logf("%s: peak of memory %d MiB", name, peak>>20)
 		if peak > maxMemory {
 			t.Errorf("%s: peak memory is %d MiB, want at most %d", name, peak>>20, maxMemory>>20)
@@ -140,23 +141,25 @@ func TestRolloutReaches200Clusters(t *testing.T) {
 func converge(t *testing.T, all map[string]*largeFleet) {
 	t.Helper()
 	started := time.Now()
-	for _, m := range all {
-		m.setUpstream(t, first)
+	for _, fleet := range all {
+		fleet.setUpstream(t, first)
 	}
 
 	allAreReady := func(context.Context) error {
-		for name, m := range all {
-			if m.took != 0 {
+		for name, fleet := range all {
+			if fleet.took != 0 {
 				continue
 			}
-			f := forwardingOf(t, m.platform, "landscape")
-			if int(f.Status.Summary.Ready) == len(m.clusters) {
-				m.took = time.Since(started)
+			f := forwardingOf(t, fleet.platform, "landscape")
+			if int(f.Status.Summary.Ready) == len(fleet.clusters) {
+				fleet.took = time.Since(started)
 				continue
 			}
 			unready := slices.DeleteFunc(f.Status.Clusters, func(c v1alpha1.ClusterStatus) bool { return c.State == v1alpha1.StateReady })
-			return errors.Join(m.clusters[0].checkRequests(),
-				fmt.Errorf("%s: %s, %+v\n%+v", name, f.Status.Stage, f.Status.Summary, unready[:min(len(unready), 3)]))
+			const maxExamples = 3
+			examples := unready[:min(len(unready), maxExamples)]
+			return errors.Join(fleet.clusters[0].checkRequests(),
+				fmt.Errorf("%s: %s, %+v\n%+v", name, f.Status.Stage, f.Status.Summary, examples))
 		}
 		return nil
 	}
@@ -164,8 +167,8 @@ func converge(t *testing.T, all map[string]*largeFleet) {
 		t.Fatal(err)
 	}
 
-	for name, m := range all {
-		for i, c := range m.clusters {
+	for name, fleet := range all {
+		for i, c := range fleet.clusters {
 			if err := c.checkClean(t); err != nil {
 				t.Errorf("%s: cluster %d: %v", name, i, err)
 			}
@@ -177,20 +180,20 @@ func converge(t *testing.T, all map[string]*largeFleet) {
 }
 
 // testHaltAndRetry changes the rules. A cluster of the second step passes the load gate and then does not load them.
-func testHaltAndRetry(t *testing.T, m *largeFleet) {
-	rolledBack := alerttest.Watch(t, "corednsconfig", "SpokednsForwardingRolledBack", m.url)
+func testHaltAndRetry(t *testing.T, fleet *largeFleet) {
+	rolledBack := alerttest.Watch(t, "corednsconfig", "SpokednsForwardingRolledBack", fleet.url)
 	rolledBack.Silent()
-	faulty := m.clusters[faultyAt]
+	faulty := fleet.clusters[faultyAt]
 	faulty.refuse(second)
 	before, writes := map[int]string{}, map[int]int64{}
-	for i, c := range m.clusters {
+	for i, c := range fleet.clusters {
 		before[i] = c.corefile()
 		writes[i] = c.writes.Load()
 	}
 
 	began := time.Now()
-	m.setUpstream(t, second)
-	f := m.await(t, func(f *v1alpha1.DNSForwarding) error {
+	fleet.setUpstream(t, second)
+	f := fleet.await(t, func(f *v1alpha1.DNSForwarding) error {
 		for i := range secondStep {
 			want := v1alpha1.StateReady
 			if i == faultyAt {
@@ -210,7 +213,7 @@ func testHaltAndRetry(t *testing.T, m *largeFleet) {
 		t.Errorf("stage %s, %+v: want it halted, and cluster %s named", f.Status.Stage, halted, idOf(faultyAt))
 	}
 
-	for i, c := range m.clusters {
+	for i, c := range fleet.clusters {
 		switch {
 		case i < secondStep && i != faultyAt:
 			if !strings.Contains(c.corefile(), "forward . "+second) {
@@ -223,23 +226,24 @@ func testHaltAndRetry(t *testing.T, m *largeFleet) {
 		}
 	}
 	rolledBack.Fires()
-	alerttest.Served(t, "corednsconfig", "process_|spokedns_corednsconfig_(clusters|last|apply|drift|events|job|probe)", m.url)
+	alerttest.Served(t, "corednsconfig", "process_|spokedns_corednsconfig_(clusters|last|apply|drift|events|job|probe)", fleet.url)
 
 	faulty.refuse("")
-	retryHaltedRollout(t, m)
+	retryHaltedRollout(t, fleet)
 }
 
 // retryHaltedRollout sets the retry annotation, and waits until the rollout has reached its last step.
-func retryHaltedRollout(t *testing.T, m *largeFleet) {
+func retryHaltedRollout(t *testing.T, fleet *largeFleet) {
 	patch := []byte(`{"metadata":{"annotations":{"` + v1alpha1.RetryAnnotation + `":"healed"}}}`)
-	_, err := m.platform.Dynamic.Resource(forwardings()).Patch(t.Context(), "landscape", types.MergePatchType, patch, metav1.PatchOptions{})
+	objects := fleet.platform.Dynamic.Resource(forwardings())
+	_, err := objects.Patch(t.Context(), "landscape", types.MergePatchType, patch, metav1.PatchOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	m.await(t, func(f *v1alpha1.DNSForwarding) error {
+	fleet.await(t, func(f *v1alpha1.DNSForwarding) error {
 		moved := 0
-		for i, c := range m.clusters {
+		for i, c := range fleet.clusters {
 			if i >= secondStep && strings.Contains(c.corefile(), "forward . "+second) {
 				moved++
 			}

@@ -57,10 +57,11 @@ func TestPlanFor200ClustersFitsInMemory(t *testing.T) {
 	}
 	apply(t, platform, "apiVersion: v1\nkind: Namespace\nmetadata: {name: dns}\n")
 
+	const hungIndex = clusters / 2
 	hung := hangingServer(t)
 	for i := range clusters {
 		serverURL, caCert := startProxy(t, spoke)
-		if i == clusters/2 {
+		if i == hungIndex {
 			serverURL = "https://" + hung
 		}
 		registerCluster(t, platform, i, serverURL, caCert)
@@ -70,6 +71,7 @@ func TestPlanFor200ClustersFitsInMemory(t *testing.T) {
 	part, _ := start(t, s, "corednsconfig", build(t), platform.Kubeconfig, "--source=Kubeconfig", "--call=10s")
 	started := time.Now()
 	forwarding := forwardingYAML("landscape", "Plan", "openmcp.cluster", "10.0.0.53")
+	// "}]}" is the end of the spec, where externalDNS is inserted.
 	apply(t, platform, strings.Replace(forwarding, "}]}", "}], externalDNS: {installs: ["+installEverywhere+"]}}", 1))
 
 	await := func(within time.Duration, want int, state v1alpha1.State) {
@@ -111,14 +113,15 @@ func TestPlanFor200ClustersFitsInMemory(t *testing.T) {
 	}
 	t.Logf("all install diffs are shown within %s", time.Since(started).Round(100*time.Millisecond))
 
+	const defaultParallelism = 50
 	peak := peakMemory(t, part)
 	f := forwardingOf(t, platform, "landscape")
 	t.Logf("%d clusters, one hung: the others planned within %s, at %d at a time; peak of memory %d MiB",
-		clusters, planned.Round(100*time.Millisecond), 50, peak>>20)
+		clusters, planned.Round(100*time.Millisecond), defaultParallelism, peak>>20)
 	if peak > maxMemory {
 		t.Errorf("peak memory is %d MiB, want at most %d", peak>>20, maxMemory>>20)
 	}
-	if c := condition(t, f, "kubeconfig/dns/c100", v1alpha1.Reachable); c.Status != metav1.ConditionFalse || c.Reason != "Timeout" {
+	if c := condition(t, f, idOf(hungIndex), v1alpha1.Reachable); c.Status != metav1.ConditionFalse || c.Reason != "Timeout" {
 		t.Errorf("the hung one: %+v", c)
 	}
 	for name, version := range snapshot(t, spoke) {
@@ -208,9 +211,9 @@ func peakMemory(t *testing.T, p *stack.Part) int {
 	if !ok {
 		t.Fatalf("no VmHWM in %s", text)
 	}
-	n, err := strconv.Atoi(strings.Fields(rest)[0])
+	kibibytes, err := strconv.Atoi(strings.Fields(rest)[0])
 	if err != nil {
 		t.Fatal(err)
 	}
-	return n << 10
+	return kibibytes * 1024
 }

@@ -29,7 +29,7 @@ import (
 // chartServer serves a Helm repository, an OCI registry and plain files, with TLS and a password.
 type chartServer struct {
 	*httptest.Server
-	credentials string
+	credentials string // directory with the client's credentials
 	down        atomic.Bool
 	requests    atomic.Int32
 }
@@ -131,7 +131,7 @@ func TestCustomChartIsFetchedOnceFromEachSource(t *testing.T) {
 	t.Parallel()
 	s := newChartServer(t)
 	w := install.Wish{Namespace: "external-dns", Release: "external-dns", Values: map[string]any{"txtOwnerId": "spoke-1"}}
-	oci := "oci" + strings.TrimPrefix(s.URL, "https") + "/charts/external-dns"
+	oci := "oci://" + strings.TrimPrefix(s.URL, "https://") + "/charts/external-dns"
 	for name, c := range map[string]struct {
 		source  install.Source
 		wantErr string
@@ -160,8 +160,8 @@ func TestCustomChartIsFetchedOnceFromEachSource(t *testing.T) {
 		named := install.NamedChart(c.source)
 		made, err := named.Render(t.Context(), w)
 		if c.wantErr != "" {
-			var values *install.ValuesError
-			if err == nil || !strings.Contains(err.Error(), c.wantErr) || errors.As(err, &values) {
+			_, blamesValues := errors.AsType[*install.ValuesError](err)
+			if err == nil || !strings.Contains(err.Error(), c.wantErr) || blamesValues {
 				t.Errorf("%s: %v, want %q", name, err, c.wantErr)
 			}
 			continue
@@ -199,10 +199,10 @@ func TestCustomChartIsFetchedOnceFromEachSource(t *testing.T) {
 
 // The release is unchanged while the chart server is down. The removal reports that the records remain.
 func TestCustomChartIsInstalledAndRemoved(t *testing.T) {
-	b := newInstallFixture(t)
+	f := newInstallFixture(t)
 	s := newChartServer(t)
 	source := install.Source{Repository: s.URL + "/charts", Chart: "external-dns", Version: "1.2.3", Credentials: s.credentials}
-	restartEngine := func() { b.engine = install.New(install.Options{Chart: install.NamedChart(source), Namespace: "dns"}) }
+	restartEngine := func() { f.engine = install.New(install.Options{Chart: install.NamedChart(source), Namespace: "dns"}) }
 	restartEngine()
 	w := install.Wish{
 		Namespace:    "external-dns",
@@ -211,25 +211,25 @@ func TestCustomChartIsInstalledAndRemoved(t *testing.T) {
 		DrainTimeout: time.Minute,
 	}
 
-	b.grant(w)
-	b.step(w, install.Installing, install.DoNothing)
-	b.grant(w)
-	b.step(w, install.Installing, install.Install)
-	b.step(w, install.Installed, install.DoNothing)
-	args, err := b.admin.CoreV1().ConfigMaps("external-dns").Get(t.Context(), "args", metav1.GetOptions{})
+	f.grant(w)
+	f.step(w, install.Installing, install.DoNothing)
+	f.grant(w) // again, for the Role in the new namespace
+	f.step(w, install.Installing, install.Install)
+	f.step(w, install.Installed, install.DoNothing)
+	args, err := f.admin.CoreV1().ConfigMaps("external-dns").Get(t.Context(), "args", metav1.GetOptions{})
 	if err != nil || args.Data["owner"] != "spoke-1" {
 		t.Errorf("%v, %v", args, err)
 	}
 
 	s.down.Store(true)
 	restartEngine()
-	before := snapshot(t, b.api)
-	if r, err := b.engine.Step(t.Context(), b.spoke, w); err == nil || !strings.Contains(err.Error(), "fetch chart external-dns") {
+	before := snapshot(t, f.api)
+	if r, err := f.engine.Step(t.Context(), f.spoke, w); err == nil || !strings.Contains(err.Error(), "fetch chart external-dns") {
 		t.Errorf("%+v, %v", r, err)
 	}
-	checkUnchanged(t, before, snapshot(t, b.api))
+	checkUnchanged(t, before, snapshot(t, f.api))
 
-	r := b.step(install.Wish{Namespace: w.Namespace, Release: w.Release, DrainTimeout: time.Minute}, install.Removing, install.Uninstall)
+	r := f.step(install.Wish{Namespace: w.Namespace, Release: w.Release, DrainTimeout: time.Minute}, install.Removing, install.Uninstall)
 	if !r.Left {
 		t.Errorf("%+v: want a report that records may be left", r)
 	}
