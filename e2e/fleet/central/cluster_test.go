@@ -96,17 +96,18 @@ func (k *cluster) publish() {
 // settle waits for two synchronizations without changes.
 func (k *cluster) settle(dns *stack.ExternalDNS) {
 	k.Helper()
-	base := stack.Loops{Applies: -1}
+	atLastChange := stack.Loops{Applies: -1} // matches no real count, so the first reading replaces it
 	k.must(stack.Eventually(k.Context(), waitTimeout, func(ctx context.Context) error {
-		l, err := dns.Loops(ctx)
+		loops, err := dns.Loops(ctx)
 		if err != nil {
 			return err
 		}
-		if l.Applies != base.Applies || l.Errors != base.Errors {
-			base = l
+		if loops.Applies != atLastChange.Applies || loops.Errors != atLastChange.Errors {
+			atLastChange = loops
 		}
-		if l.Idle < base.Idle+2 || l.Applies == 0 {
-			return fmt.Errorf("%s is still busy: %+v:\n%s", dns.Name, l, dns.LogTail(10))
+		idleLoops := loops.Idle - atLastChange.Idle
+		if idleLoops < 2 || loops.Applies == 0 {
+			return fmt.Errorf("%s is still busy: %+v:\n%s", dns.Name, loops, dns.LogTail(10))
 		}
 		return nil
 	}))

@@ -17,16 +17,14 @@ import (
 // including wildcards.
 func TestBackendConformsWithClusterPermissions(t *testing.T) {
 	c := newStore(t)
-	var zones []string
 	c.landscape.Clusters = nil
-	const pairs = 170
+	const pairs = 170 // each test of the suite takes one cluster, with its pair of zones
 	for i := range pairs {
 		cluster := central.Cluster{
 			Name:  fmt.Sprintf("k%d", i),
 			Zones: []string{fmt.Sprintf("a.k%d.%s", i, base), fmt.Sprintf("b.k%d.%s", i, base)},
 		}
 		c.landscape.Clusters = append(c.landscape.Clusters, cluster)
-		zones = append(zones, cluster.Zones...)
 	}
 
 	authChanges, err := central.Apply(t.Context(), c.root, c.landscape, c.passwords())
@@ -41,11 +39,10 @@ func TestBackendConformsWithClusterPermissions(t *testing.T) {
 			t.Fatal("all clusters are taken: raise pairs")
 		}
 		name := fmt.Sprintf("k%d", next)
-		zone := zones[2*next]
-		other := zones[2*next+1]
+		zones := c.landscape.Clusters[next].Zones
 		next++
 		return backendtest.Subject{
-			Backend: c.backend(t, name), Zone: zone, Other: other, Verify: c.verify,
+			Backend: c.backend(t, name), Zone: zones[0], Other: zones[1], Verify: c.verify,
 			Reopen: func(t *testing.T) backend.Backend { return c.backend(t, name) },
 		}
 	}})
@@ -73,7 +70,7 @@ func (c *centralDNS) verify(t *testing.T, zone string, want []backend.RRset) {
 			slices.Sort(values)
 		}
 		if set.Name == "two.one.apps."+zone {
-			values = nil
+			values = nil // two labels below a wildcard
 		}
 
 		in := c.query(set.Name, query)
@@ -115,10 +112,11 @@ func unescape(s string) string {
 		switch {
 		case s[i] != '\\':
 			b.WriteByte(s[i])
-		case i+3 < len(s) && s[i+1] >= '0' && s[i+1] <= '9':
-			b.WriteByte((s[i+1]-'0')*100 + (s[i+2]-'0')*10 + s[i+3] - '0')
+		case i+3 < len(s) && s[i+1] >= '0' && s[i+1] <= '9': // \DDD is a byte in decimal
+			hundreds, tens, ones := s[i+1]-'0', s[i+2]-'0', s[i+3]-'0'
+			b.WriteByte(hundreds*100 + tens*10 + ones)
 			i += 3
-		case i+1 < len(s):
+		case i+1 < len(s): // \X is the character X
 			b.WriteByte(s[i+1])
 			i++
 		}

@@ -45,9 +45,10 @@ func TestDocumentedRows(t *testing.T) {
 	// cell formats an answer, and omits the owner name if it is the queried name.
 	cell := func(query, answer string) string {
 		name, _, _ := strings.Cut(query, " ")
+		owner := strings.TrimPrefix(name+".{} ", "@.") // {} is the zone, and @ its apex
 		records := strings.Split(answer, " | ")
 		for i, r := range records {
-			records[i] = strings.TrimPrefix(r, strings.TrimPrefix(name+".{} ", "@."))
+			records[i] = strings.TrimPrefix(r, owner)
 		}
 		return strings.Join(records, "<br>")
 	}
@@ -105,12 +106,14 @@ func TestDocumentedSetup(t *testing.T) {
 	c.must(err)
 	health, err := stack.FreePort()
 	c.must(err)
-	listen := func(n int) string { return fmt.Sprintf("127.0.0.1:%d", health+n) }
+	healthAddr := fmt.Sprintf("127.0.0.1:%d", health)
+	readyAddr := fmt.Sprintf("127.0.0.1:%d", health+1)
+	metricsAddr := fmt.Sprintf("127.0.0.1:%d", health+2)
 	text := strings.NewReplacer(
 		`["https://etcd-0.etcd:2379", "https://etcd-1.etcd:2379", "https://etcd-2.etcd:2379"]`, fmt.Sprintf("[%q]", e.Endpoint),
 		"/etc/etcd-client/ca.crt", e.CAFile, "/etc/etcd-client/tls.crt", e.CertFile,
 		"/etc/etcd-client/tls.key", e.KeyFile+"\n    user: skydns.coredns\n    passwordEnv: ETCD_PASSWORD",
-		`":8080"`, listen(0), `":8181"`, listen(1), `":9153"`, listen(2),
+		`":8080"`, healthAddr, `":8181"`, readyAddr, `":9153"`, metricsAddr,
 		"server:\n", fmt.Sprintf("server:\n  port: %d\n  wildcardPort: %d\n  bind: [127.0.0.1]\n", port, wildcards),
 	).Replace(documented(t, "yaml"))
 
@@ -174,8 +177,8 @@ func TestDocumentedSetup(t *testing.T) {
 		}
 	}
 
-	for i, path := range []string{"/health", "/ready"} {
-		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+listen(i)+path, nil)
+	for _, probe := range []struct{ addr, path string }{{healthAddr, "/health"}, {readyAddr, "/ready"}} {
+		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+probe.addr+probe.path, nil)
 		c.must(err)
 		c.must(stack.Eventually(t.Context(), waitTimeout, func(context.Context) error {
 			resp, err := http.DefaultClient.Do(req)
@@ -184,12 +187,13 @@ func TestDocumentedSetup(t *testing.T) {
 			}
 			defer resp.Body.Close()
 			if resp.StatusCode != http.StatusOK {
-				return fmt.Errorf("%s is %s", path, resp.Status)
+				return fmt.Errorf("%s is %s", probe.path, resp.Status)
 			}
 			return nil
 		}))
 	}
-	if m, err := stack.Scrape(t.Context(), "http://"+listen(2)+"/metrics"); err != nil || m.Sum("coredns_plugin_enabled", "name=etcd") == 0 {
+	m, err := stack.Scrape(t.Context(), "http://"+metricsAddr+"/metrics")
+	if err != nil || m.Sum("coredns_plugin_enabled", "name=etcd") == 0 {
 		t.Errorf("the metrics do not say that the etcd plugin is on: %v", err)
 	}
 }

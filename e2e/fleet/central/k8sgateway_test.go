@@ -173,7 +173,9 @@ func TestAnswersMatchK8sGateway(t *testing.T) {
 		if want == "" {
 			want = r.plugin
 		}
-		if (r.ours == "") != (r.why == "") {
+		lacksReason := r.ours != "" && r.why == ""
+		lacksDifference := r.why != "" && r.ours == ""
+		if lacksReason || lacksDifference {
 			t.Errorf("%s: a difference needs a reason, and a reason a difference", r.what)
 		}
 

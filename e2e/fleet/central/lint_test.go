@@ -199,7 +199,8 @@ func (c *centralDNS) requireTTL(name, want string) {
 	c.Helper()
 	ttl, err := stack.QueryTTL(c.Context(), c.addr, name, "A")
 	c.must(err)
-	bound, err := time.ParseDuration(want[strings.LastIndexByte(want, ' ')+1:])
+	words := strings.Fields(want)
+	bound, err := time.ParseDuration(words[len(words)-1])
 	c.must(err)
 	isTooLong := strings.HasPrefix(want, "at most") && ttl > bound
 	isTooShort := strings.HasPrefix(want, "at least") && ttl < bound
@@ -221,6 +222,7 @@ func TestLintFindsOnlyInvalidKeys(t *testing.T) {
 	for batch := range 250 {
 		var ops []clientv3.Op
 		for i := range 100 {
+			// Both counters are written as two letters, which makes each key unique.
 			key := "/skydns/example/lab/c1/h" + letter(batch%26) + "/" + letter(batch/26) + "/n" + letter(i/26) + "/" + letter(i%26) + "/1"
 			ops = append(ops, clientv3.OpPut(key, `{"host":"192.0.2.1","ttl":60,"group":"x"}`))
 		}

@@ -45,7 +45,7 @@ func TestCachedAnswersSurviveEtcdOutage(t *testing.T) {
 	fails := alerttest.Watch(t, "central-dns", "SpokednsCentralDNSFails", metrics)
 
 	www, wild := c.publishRecords("c1")
-	www2, _ := c.publishRecords("c2")
+	uncachedName, _ := c.publishRecords("c2")
 	for name, want := range map[string]string{www: www + " A 192.0.2.1", wild: wild + " A 192.0.2.2"} {
 		if got := answer(c.query(name, "A")); got != want {
 			t.Fatalf("%s is answered %s, want %s", name, got, want)
@@ -65,7 +65,7 @@ func TestCachedAnswersSurviveEtcdOutage(t *testing.T) {
 		}
 	}
 
-	for i, name := range []string{www2, "nobody.c1." + base} {
+	for i, name := range []string{uncachedName, "nobody.c1." + base} {
 		start := time.Now()
 		if got := answer(c.query(name, "A")); got != "SERVFAIL" {
 			t.Errorf("%s, which is not cached, is answered %s", name, got)
@@ -80,7 +80,7 @@ func TestCachedAnswersSurviveEtcdOutage(t *testing.T) {
 
 	c.must(c.etcd.Restart(t.Context()))
 	start := time.Now()
-	c.must(stack.EventuallyAnswers(t.Context(), c.addr, www2, "A", "192.0.2.1"))
+	c.must(stack.EventuallyAnswers(t.Context(), c.addr, uncachedName, "A", "192.0.2.1"))
 	t.Logf("answered again %s after etcd was back", time.Since(start).Round(time.Millisecond))
 	c.must(stack.EventuallyAnswers(t.Context(), c.addr, wild, "A", "192.0.2.2"))
 	c.must(stack.Eventually(t.Context(), waitTimeout, func(context.Context) error {
@@ -214,7 +214,7 @@ func TestLatency(t *testing.T) {
 	zone := c.zoneOf("c2")
 	var changes []backend.Change
 	for i := range 10_000 {
-		for typ, value := range map[string]string{"A": fmt.Sprintf("10.0.%d.%d", i>>8, i&255), "TXT": "heritage=external-dns"} {
+		for typ, value := range map[string]string{"A": fmt.Sprintf("10.0.%d.%d", i/256, i%256), "TXT": "heritage=external-dns"} {
 			name := fmt.Sprintf("h%d.%s", i, zone)
 			if typ == "TXT" {
 				name = "_owner-a." + name
@@ -267,7 +267,7 @@ func TestClusterMissingFromCorefileResolves(t *testing.T) {
 	c.landscape = all
 	www, wild := c.publishRecords("c1")
 
-	require := func(nameServers string) {
+	checkAnswersWithNS := func(nameServers string) {
 		t.Helper()
 		for query, want := range map[string]string{
 			www + " A": www + " A 192.0.2.1", wild + " A": wild + " A 192.0.2.2", zone + " A": zone + " A 192.0.2.9",
@@ -279,9 +279,9 @@ func TestClusterMissingFromCorefileResolves(t *testing.T) {
 			}
 		}
 	}
-	require("NODATA")
+	checkAnswersWithNS("NODATA")
 
 	c.coreDNS.Stop()
 	c.runCoreDNS()
-	require(zone + " NS ns1.ns.dns." + zone + " | " + zone + " NS ns2.ns.dns." + zone)
+	checkAnswersWithNS(zone + " NS ns1.ns.dns." + zone + " | " + zone + " NS ns2.ns.dns." + zone)
 }

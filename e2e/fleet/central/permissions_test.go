@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -39,27 +40,28 @@ func TestUsersReachTheirOwnKeysOnly(t *testing.T) {
 		t.Errorf("c1 applies the permissions: %q, %v", changed, err)
 	}
 
+	const allowed, denied = true, false
 	_, grantErr := c1.UserGrantRole(t.Context(), c.landscape.ClusterRole("c1"), "root")
 	for _, tt := range []struct {
 		what    string
 		err     error
 		allowed bool
 	}{
-		{"c1 writes its own", put(c1, "/skydns/example/lab/c1/www/x"), true},
-		{"c1 reads all of its own", get(c1, "/skydns/example/lab/c1/", clientv3.WithPrefix()), true},
-		{"c1 writes c2's", put(c1, "/skydns/example/lab/c2/www/x"), false},
-		{"c1 writes c10's", put(c1, "/skydns/example/lab/eu/c10/www/x"), false},
-		{"c1 writes the key that is its zone's path", put(c1, "/skydns/example/lab/c1"), false},
-		{"c1 writes what only begins like its path", put(c1, "/skydns/example/lab/c11/x"), false},
-		{"c1 writes the base domain's", put(c1, "/skydns/example/lab/dns/ns/ns1"), false},
-		{"c1 reads the landscape", get(c1, "/skydns/", clientv3.WithPrefix()), false},
-		{"c1 deletes the landscape", del(c1, "/skydns/"), false},
-		{"c1 grants itself a role", grantErr, false},
-		{"CoreDNS reads the landscape", get(reader, "/skydns/", clientv3.WithPrefix()), true},
-		{"CoreDNS reads the key that is a zone's path", get(reader, "/skydns/example"), true},
-		{"CoreDNS reads beside the landscape", get(reader, "/other/", clientv3.WithPrefix()), false},
-		{"CoreDNS writes", put(reader, "/skydns/example/lab/c1/www/x"), false},
-		{"CoreDNS deletes", del(reader, "/skydns/example/lab/c1/www/x"), false},
+		{"c1 writes its own", put(c1, "/skydns/example/lab/c1/www/x"), allowed},
+		{"c1 reads all of its own", get(c1, "/skydns/example/lab/c1/", clientv3.WithPrefix()), allowed},
+		{"c1 writes c2's", put(c1, "/skydns/example/lab/c2/www/x"), denied},
+		{"c1 writes c10's", put(c1, "/skydns/example/lab/eu/c10/www/x"), denied},
+		{"c1 writes the key that is its zone's path", put(c1, "/skydns/example/lab/c1"), denied},
+		{"c1 writes what only begins like its path", put(c1, "/skydns/example/lab/c11/x"), denied},
+		{"c1 writes the base domain's", put(c1, "/skydns/example/lab/dns/ns/ns1"), denied},
+		{"c1 reads the landscape", get(c1, "/skydns/", clientv3.WithPrefix()), denied},
+		{"c1 deletes the landscape", del(c1, "/skydns/"), denied},
+		{"c1 grants itself a role", grantErr, denied},
+		{"CoreDNS reads the landscape", get(reader, "/skydns/", clientv3.WithPrefix()), allowed},
+		{"CoreDNS reads the key that is a zone's path", get(reader, "/skydns/example"), allowed},
+		{"CoreDNS reads beside the landscape", get(reader, "/other/", clientv3.WithPrefix()), denied},
+		{"CoreDNS writes", put(reader, "/skydns/example/lab/c1/www/x"), denied},
+		{"CoreDNS deletes", del(reader, "/skydns/example/lab/c1/www/x"), denied},
 	} {
 		wronglyFails := tt.allowed && tt.err != nil
 		lacksDenial := !tt.allowed && !errors.Is(tt.err, rpctypes.ErrPermissionDenied)
@@ -80,9 +82,10 @@ func TestPermissionsConverge(t *testing.T) {
 	ctx := t.Context()
 	role := c.landscape.ClusterRole("c1")
 	working := c.backend(t, "c2")
-	www := backend.RRset{Key: backend.Key{Name: "www.c2." + base, Type: "A"}, TTL: 60e9, Values: []string{"192.0.2.2"}}
+	www := backend.RRset{Key: backend.Key{Name: "www.c2." + base, Type: "A"}, TTL: time.Minute, Values: []string{"192.0.2.2"}}
 	c.must(working.Apply(ctx, "c2."+base, []backend.Change{{New: &www}}))
 
+	// The range of a prefix that ends with "/" ends at "0", which is the next character.
 	readWrite := clientv3.PermissionType(clientv3.PermReadWrite)
 	_, err := c.root.RoleGrantPermission(ctx, role, "/skydns/", "/skydns0", readWrite)
 	c.must(err)
@@ -109,10 +112,10 @@ func TestPermissionsConverge(t *testing.T) {
 	}
 
 	first := c.backend(t, "c1")
-	own := backend.RRset{Key: backend.Key{Name: "www.c1." + base, Type: "A"}, TTL: 60e9, Values: []string{"192.0.2.1"}}
+	own := backend.RRset{Key: backend.Key{Name: "www.c1." + base, Type: "A"}, TTL: time.Minute, Values: []string{"192.0.2.1"}}
 	c.must(first.Apply(ctx, "c1."+base, []backend.Change{{New: &own}}))
 
-	c.landscape.Clusters = c.landscape.Clusters[1:]
+	c.landscape.Clusters = c.landscape.Clusters[1:] // removes c1
 	authChanges, _ = c.apply()
 	if want := []string{"deleted user " + role, "deleted role " + role}; !slices.Equal(authChanges, want) {
 		t.Errorf("without c1 it changed %q, want %q", authChanges, want)
@@ -143,7 +146,7 @@ func TestAuthenticationIsEnabledOnce(t *testing.T) {
 
 	l := central.Landscape{Path: "/skydns", Zones: []string{base}, Clusters: []central.Cluster{{Name: "c1"}}}
 	passwords := map[string]string{l.ClusterRole("c1"): clusterPassword}
-	for range 2 {
+	for range 2 { // Apply must be repeatable
 		if _, err := central.Apply(t.Context(), client, l, passwords); err != nil {
 			t.Fatal(err)
 		}
@@ -174,21 +177,22 @@ func TestPasswordsCanBeAddedAndRemoved(t *testing.T) {
 	c := newStore(t)
 	role := c.landscape.ClusterRole("c1")
 	ctx := t.Context()
-	login := func(want bool) {
+	checkLogin := func(wantSuccess bool) {
 		t.Helper()
 		client, err := c.etcd.ClientAs(role, clusterPassword)
 		if err == nil {
 			defer client.Close()
 			_, err = client.Put(ctx, "/skydns/example/lab/c1/www/x", "{}")
 		}
-		if (err == nil) != want {
-			t.Errorf("%s logs in and writes with its password: %v, want success: %t", role, err, want)
+		if succeeded := err == nil; succeeded != wantSuccess {
+			t.Errorf("%s logs in and writes with its password: %v, want success: %t", role, err, wantSuccess)
 		}
 	}
 
 	replaced := "replaced user " + role + ", which now authenticates with "
 	for _, authOff := range []bool{false, true} {
 		hadPassword := true
+		// The password is kept, removed, left absent, added, and kept again.
 		for _, hasPassword := range []bool{true, false, false, true, true} {
 			if authOff {
 				_, err := c.root.AuthDisable(ctx)
@@ -216,7 +220,7 @@ func TestPasswordsCanBeAddedAndRemoved(t *testing.T) {
 
 			_, err = central.Enable(ctx, c.root, rootPassword)
 			c.must(err)
-			login(hasPassword)
+			checkLogin(hasPassword)
 			if changed, err := central.Apply(ctx, c.root, c.landscape, passwords); err != nil || len(changed) > 0 {
 				t.Errorf("the second time it changed %q: %v", changed, err)
 			}
@@ -228,5 +232,6 @@ func TestPasswordsCanBeAddedAndRemoved(t *testing.T) {
 	if err != nil || len(changed) > 0 {
 		t.Errorf("without passwords it changed %q: %v", changed, err)
 	}
-	login(true)
+	const stillHasPassword = true
+	checkLogin(stillHasPassword)
 }

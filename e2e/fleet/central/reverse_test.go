@@ -11,6 +11,7 @@ import (
 func TestClusterOwnsItsReverseZone(t *testing.T) {
 	t.Parallel()
 	c := newStore(t)
+	// The landscape's reverse zone is widened, and cluster c1 gets a part of it.
 	c.landscape.Zones[1] = "0.192.in-addr.arpa"
 	c.landscape.Clusters[0].Zones = []string{"c1." + base, "2.0.192.in-addr.arpa"}
 	c.apply()
@@ -29,14 +30,14 @@ func TestClusterOwnsItsReverseZone(t *testing.T) {
 	}
 	c.must(c.backend(t, "c1").Apply(t.Context(), zone, change))
 
-	for query, want := range map[[2]string]string{
+	for query, want := range map[struct{ name, typ string }]string{
 		{name, "PTR"}:                      name + " PTR www.c1." + base,
 		{"11.2.0.192.in-addr.arpa", "PTR"}: "NXDOMAIN",
 		{zone, "A"}:                        "NODATA",
 		{zone, "NS"}:                       zone + " NS ns1.ns.dns." + zone + " | " + zone + " NS ns2.ns.dns." + zone,
 		{"www.c1." + base, "PTR"}:          "NODATA",
 	} {
-		if got := answer(c.query(query[0], query[1])); got != want {
+		if got := answer(c.query(query.name, query.typ)); got != want {
 			t.Errorf("%s is answered %s, want %s", query, got, want)
 		}
 	}

@@ -23,6 +23,7 @@ func TestCommandsNameAnInvalidCertificate(t *testing.T) {
 	etcd, err := c.Etcd(t.Context(), stack.EtcdConfig{TLS: true, NoSync: true})
 	c.must(err)
 
+	// Without a CA file, no command trusts etcd's certificate.
 	options := central.SetupOptions{
 		Config: filepath.Join(c.Dir, "central.yaml"), Timeout: time.Second,
 		Options: etcdclient.Options{Endpoints: []string{etcd.Endpoint}, CertFile: etcd.CertFile, KeyFile: etcd.KeyFile},
@@ -47,6 +48,7 @@ func TestCommandsNameAnInvalidCertificate(t *testing.T) {
 		}))
 	}
 
+	// Now etcd is trusted, but the client has no certificate.
 	options.CAFile = etcd.CAFile
 	options.CertFile = ""
 	options.KeyFile = ""

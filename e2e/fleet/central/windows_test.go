@@ -19,13 +19,13 @@ func TestSetupWithFilesSavedOnWindows(t *testing.T) {
 	t.Parallel()
 	c := newStore(t)
 	role := c.landscape.ClusterRole("c1")
-	text := func(file string) string {
+	read := func(file string) string {
 		b, err := os.ReadFile(file)
 		c.must(err)
 		return string(b)
 	}
 
-	for form, save := range map[string]func(string) []byte{
+	for form, encode := range map[string]func(string) []byte{
 		"byte-order mark": func(s string) []byte { return []byte("\uFEFF" + s) },
 		"CRLF":            func(s string) []byte { return []byte(strings.ReplaceAll(s, "\n", "\r\n")) },
 		"UTF-16": func(s string) (b []byte) {
@@ -42,14 +42,14 @@ func TestSetupWithFilesSavedOnWindows(t *testing.T) {
 				"landscape:\n  zones: [%s]\n  clusters:\n  - name: c1\nserver:\n  etcd:\n    endpoints: [%q]\n", base, c.etcd.Endpoint,
 			),
 			"root":              rootPassword + "\n",
-			"ca.crt":            text(c.etcd.CAFile),
-			"tls.crt":           text(c.etcd.CertFile),
-			"tls.key":           text(c.etcd.KeyFile),
+			"ca.crt":            read(c.etcd.CAFile),
+			"tls.crt":           read(c.etcd.CertFile),
+			"tls.key":           read(c.etcd.KeyFile),
 			"passwords/" + role: password + "\n",
 		} {
 			file := filepath.Join(dir, name)
 			c.must(os.MkdirAll(filepath.Dir(file), 0o700))
-			c.must(os.WriteFile(file, save(content), 0o600))
+			c.must(os.WriteFile(file, encode(content), 0o600))
 		}
 
 		err := central.Setup(t.Context(), central.SetupOptions{
