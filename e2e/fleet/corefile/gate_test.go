@@ -43,9 +43,11 @@ func TestCoreDNSAgreesWithTheStaticGate(t *testing.T) {
 				t.Fatalf("first line %q does not say what CoreDNS 1.15.0 does", first)
 			}
 
+			wantOutcome := m[1]
+			wantStarted := wantOutcome == "starts"
 			started, output := tryToStart(t, program, src)
-			if started != (m[1] == "starts") {
-				t.Errorf("CoreDNS started: %v, want that it %s\n%s", started, m[1], output)
+			if started != wantStarted {
+				t.Errorf("CoreDNS started: %v, want that it %s\n%s", started, wantOutcome, output)
 			}
 			if !started {
 				refused++

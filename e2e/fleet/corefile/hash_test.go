@@ -49,64 +49,64 @@ func start(t *testing.T) *coreDNS {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &coreDNS{dir: t.TempDir()}
-	for _, port := range []*int{&r.port, &r.metricsPort} {
+	c := &coreDNS{dir: t.TempDir()}
+	for _, port := range []*int{&c.port, &c.metricsPort} {
 		if *port, err = stack.FreePort(); err != nil {
 			t.Fatal(err)
 		}
 	}
-	r.path = filepath.Join(r.dir, "Corefile")
-	r.addr = fmt.Sprintf("127.0.0.1:%d", r.port)
-	r.metrics = fmt.Sprintf("127.0.0.1:%d", r.metricsPort)
+	c.path = filepath.Join(c.dir, "Corefile")
+	c.addr = fmt.Sprintf("127.0.0.1:%d", c.port)
+	c.metrics = fmt.Sprintf("127.0.0.1:%d", c.metricsPort)
 
-	if err := os.Mkdir(filepath.Join(r.dir, "custom"), 0o755); err != nil {
+	if err := os.Mkdir(filepath.Join(c.dir, "custom"), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	r.process = corefile.Process{
-		Path:    r.path,
+	c.process = corefile.Process{
+		Path:    c.path,
 		Imports: map[string][]byte{},
-		Env:     map[string]string{"METRICS": r.metrics},
+		Env:     map[string]string{"METRICS": c.metrics},
 	}
 	for name, text := range map[string]string{
-		"b.server":   fmt.Sprintf("corp.example:%d {\n    whoami\n}\n", r.port),
-		"a.server":   fmt.Sprintf("\nlab.example:%d {\n    import *.none\n    erratic\n}\n", r.port),
+		"b.server":   fmt.Sprintf("corp.example:%d {\n    whoami\n}\n", c.port),
+		"a.server":   fmt.Sprintf("\nlab.example:%d {\n    import *.none\n    erratic\n}\n", c.port),
 		"x.override": "bufsize 1232\n",
 	} {
-		path := filepath.Join(r.dir, "custom", name)
-		r.process.Imports[path] = []byte(text)
+		path := filepath.Join(c.dir, "custom", name)
+		c.process.Imports[path] = []byte(text)
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	r.write(t, fmt.Appendf(nil, original, r.port))
+	c.write(t, fmt.Appendf(nil, original, c.port))
 
 	s := stack.ForTest(t)
-	cmd := exec.Command(program, "-conf", r.path)
-	cmd.Env = append(os.Environ(), "METRICS="+r.metrics)
+	cmd := exec.Command(program, "-conf", c.path)
+	cmd.Env = append(os.Environ(), "METRICS="+c.metrics)
 	part, err := s.Start(t.Context(), "coredns", func(ctx context.Context) error {
-		_, err := stack.Query(ctx, r.addr, "anything.example.org", "A")
+		_, err := stack.Query(ctx, c.addr, "anything.example.org", "A")
 		return err
 	}, cmd)
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.log = part.Log
-	return r
+	c.log = part.Log
+	return c
 }
 
-func (r *coreDNS) write(t *testing.T, src []byte) {
+func (c *coreDNS) write(t *testing.T, src []byte) {
 	t.Helper()
-	if err := os.WriteFile(r.path+".new", src, 0o600); err != nil {
+	if err := os.WriteFile(c.path+".new", src, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Rename(r.path+".new", r.path); err != nil {
+	if err := os.Rename(c.path+".new", c.path); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func (r *coreDNS) predict(t *testing.T, src []byte) (algorithm, sum string) {
+func (c *coreDNS) predict(t *testing.T, src []byte) (algorithm, sum string) {
 	t.Helper()
-	file, err := corefile.Parse(src, r.process)
+	file, err := corefile.Parse(src, c.process)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,10 +118,10 @@ func (r *coreDNS) predict(t *testing.T, src []byte) (algorithm, sum string) {
 }
 
 // awaitHash waits until CoreDNS reports this hash for its configuration.
-func (r *coreDNS) awaitHash(t *testing.T, algorithm, sum string) {
+func (c *coreDNS) awaitHash(t *testing.T, algorithm, sum string) {
 	t.Helper()
 	err := stack.Eventually(t.Context(), stack.Patience, func(ctx context.Context) error {
-		m, err := stack.Scrape(ctx, "http://"+r.metrics+"/metrics")
+		m, err := stack.Scrape(ctx, "http://"+c.metrics+"/metrics")
 		if err != nil {
 			return err
 		}
@@ -155,16 +155,16 @@ func startUpstream(t *testing.T) netip.AddrPort {
 
 // The predicted hash must match for the original file, after adding our block, and after removing it. The block must forward its zone.
 func TestHashIsWhatCoreDNSReports(t *testing.T) {
-	r := start(t)
-	before, err := os.ReadFile(r.path)
+	c := start(t)
+	before, err := os.ReadFile(c.path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	algorithm, first := r.predict(t, before)
+	algorithm, originalHash := c.predict(t, before)
 	err = stack.Eventually(t.Context(), stack.Patience, func(context.Context) error { // CoreDNS answers before it logs the hash
-		log, err := os.ReadFile(r.log)
-		if err == nil && !strings.Contains(string(log), "Running configuration SHA512 = "+first) {
-			err = fmt.Errorf("CoreDNS does not log the hash %s %s:\n%s", algorithm, first, log)
+		log, err := os.ReadFile(c.log)
+		if err == nil && !strings.Contains(string(log), "Running configuration SHA512 = "+originalHash) {
+			err = fmt.Errorf("CoreDNS does not log the hash %s %s:\n%s", algorithm, originalHash, log)
 		}
 		return err
 	})
@@ -172,7 +172,7 @@ func TestHashIsWhatCoreDNSReports(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	file, err := corefile.Parse(before, r.process)
+	file, err := corefile.Parse(before, c.process)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -180,8 +180,8 @@ func TestHashIsWhatCoreDNSReports(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if site.Port != r.port || site.Prometheus != r.metrics {
-		t.Fatalf("site %+v, want port %d and prometheus %s", site, r.port, r.metrics)
+	if site.Port != c.port || site.Prometheus != c.metrics {
+		t.Fatalf("site %+v, want port %d and prometheus %s", site, c.port, c.metrics)
 	}
 
 	site.Version = corefile.Version{Major: 1, Minor: 15}
@@ -190,28 +190,28 @@ func TestHashIsWhatCoreDNSReports(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := corefile.Check(after, r.process, corefile.Rules{Want: want, Site: site}); err != nil {
+	if err := corefile.Check(after, c.process, corefile.Rules{Want: want, Site: site}); err != nil {
 		t.Fatal(err)
 	}
-	r.write(t, after)
-	algorithm, second := r.predict(t, after)
-	r.awaitHash(t, algorithm, second)
-	r.checkForwardsOurZone(t)
+	c.write(t, after)
+	algorithm, editedHash := c.predict(t, after)
+	c.awaitHash(t, algorithm, editedHash)
+	c.checkForwardsOurZone(t)
 
-	back, err := corefile.Edit(after, nil, site)
+	restored, err := corefile.Edit(after, nil, site)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if string(back) != string(before) {
-		t.Fatalf("after removing our block, the file is\n%s", back)
+	if string(restored) != string(before) {
+		t.Fatalf("after removing our block, the file is\n%s", restored)
 	}
-	r.write(t, back)
-	r.awaitHash(t, algorithm, first)
+	c.write(t, restored)
+	c.awaitHash(t, algorithm, originalHash)
 }
 
 // checkForwardsOurZone checks that our block shows in the metrics, the answers and the query log.
-func (r *coreDNS) checkForwardsOurZone(t *testing.T) {
-	m, err := stack.Scrape(t.Context(), "http://"+r.metrics+"/metrics")
+func (c *coreDNS) checkForwardsOurZone(t *testing.T) {
+	m, err := stack.Scrape(t.Context(), "http://"+c.metrics+"/metrics")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -220,13 +220,13 @@ func (r *coreDNS) checkForwardsOurZone(t *testing.T) {
 	}
 
 	for name, addr := range map[string]string{"svc.openmcp.test": "10.11.12.13", "elsewhere.example.org": "192.0.2.1"} {
-		if err := stack.EventuallyAnswers(t.Context(), r.addr, name, "A", addr); err != nil {
+		if err := stack.EventuallyAnswers(t.Context(), c.addr, name, "A", addr); err != nil {
 			t.Error(err)
 		}
 	}
 
 	logsOnlyOurZone := func(context.Context) error {
-		log, err := os.ReadFile(r.log)
+		log, err := os.ReadFile(c.log)
 		hasOurQuery := strings.Contains(string(log), "A IN svc.openmcp.test.")
 		hasOtherQuery := strings.Contains(string(log), "A IN elsewhere.example.org.")
 		if err != nil || !hasOurQuery || hasOtherQuery {
