@@ -62,14 +62,15 @@ func TestEveryDistributionIsChangedAndRestored(t *testing.T) {
 func testLifecycle(t *testing.T, api *stack.APIServer, distro distribution) {
 	ctx := t.Context()
 	createObjects(t, api, distro.name)
-	admin := clientOf(t, api, "")
+	admin := clientOf(t, api, asAdmin)
 	reader := clientWith(t, api, distro.name+"-reader", dialect.ReadRights())
 	d := detect(t, reader)
-	if d.Kind != distro.kind || (d.NodeLocal != nil) != distro.nodeLocal {
+	hasNodeLocal := d.NodeLocal != nil
+	if d.Kind != distro.kind || hasNodeLocal != distro.nodeLocal {
 		t.Fatalf("kind %s, node-local %v: want %+v", d.Kind, d.NodeLocal, distro)
 	}
 	writer := clientWith(t, api, distro.name+"-writer", slices.Concat(dialect.ReadRights(), d.WriteRights()))
-	byKind := clientWith(t, api, distro.name+"-by-kind",
+	writerOfKind := clientWith(t, api, distro.name+"-by-kind",
 		slices.Concat(dialect.ReadRights(), dialect.WriteRights(distro.kind, distro.nodeLocal)))
 
 	var before []string
@@ -94,11 +95,12 @@ func testLifecycle(t *testing.T, api *stack.APIServer, distro distribution) {
 			if err := e.Write(ctx, reader); !apierrors.IsForbidden(err) {
 				t.Errorf("%d: the read-only user's write is not forbidden: %v", i, err)
 			}
-			by := writer
+			// The steps alternate between the two users, because the permissions of each must suffice.
+			user := writer
 			if i%2 == 1 {
-				by = byKind
+				user = writerOfKind
 			}
-			if err := e.Write(ctx, by); err != nil {
+			if err := e.Write(ctx, user); err != nil {
 				t.Fatalf("%d: %v", i, err)
 			}
 		}
@@ -185,7 +187,7 @@ func checkOtherAccessIsForbidden(t *testing.T, c client.Client) {
 
 // testConflicts checks that another user's change between Plan and Write is kept.
 func testConflicts(t *testing.T, api *stack.APIServer) {
-	admin := clientOf(t, api, "")
+	admin := clientOf(t, api, asAdmin)
 	for name, concurrentEdit := range map[string]func(t *testing.T){
 		"kubeadm": func(t *testing.T) {
 			edit(t, admin, "coredns", func(m *corev1.ConfigMap) { m.Data["Corefile"] = "# mine\n" + m.Data["Corefile"] })

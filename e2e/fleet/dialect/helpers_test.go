@@ -65,7 +65,8 @@ func fixture(t *testing.T, name string) []*unstructured.Unstructured {
 	defer file.Close()
 
 	var objects []*unstructured.Unstructured
-	decoder := yaml.NewYAMLOrJSONDecoder(file, 1<<16)
+	const bufferSize = 64 << 10
+	decoder := yaml.NewYAMLOrJSONDecoder(file, bufferSize)
 	for {
 		var u unstructured.Unstructured
 		err := decoder.Decode(&u.Object)
@@ -90,7 +91,8 @@ func forServer(u *unstructured.Unstructured) *unstructured.Unstructured {
 	}
 	ip, _, _ := unstructured.NestedString(u.Object, "spec", "clusterIP")
 	if !strings.HasPrefix(ip, "10.96.") {
-		ip = "10.96.200." + ip[strings.LastIndex(ip, ".")+1:]
+		lastOctet := ip[strings.LastIndex(ip, ".")+1:]
+		ip = "10.96.200." + lastOctet
 		_ = unstructured.SetNestedField(u.Object, ip, "spec", "clusterIP")
 		_ = unstructured.SetNestedStringSlice(u.Object, []string{ip}, "spec", "clusterIPs")
 	}
@@ -116,7 +118,7 @@ func createObjects(t *testing.T, api *stack.APIServer, name string) {
 		t.Cleanup(func() {
 			ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 			defer cancel()
-			admin := clientOf(t, api, "")
+			admin := clientOf(t, api, asAdmin)
 			noGracePeriod := int64(0)
 			if u.GetKind() == "DNS" {
 				u.SetFinalizers(nil)
@@ -131,6 +133,7 @@ func createObjects(t *testing.T, api *stack.APIServer, name string) {
 	}
 }
 
+// namespace returns the Namespace to create for an object, or nil if none is needed.
 func namespace(name string) runtime.Object {
 	if name == "" || name == "kube-system" {
 		return nil
@@ -150,10 +153,13 @@ func account(u *unstructured.Unstructured) runtime.Object {
 	}
 }
 
-// clientOf is a client that caches nothing; kubeconfig "" is the administrator's.
+// asAdmin makes clientOf use the administrator's kubeconfig.
+const asAdmin = ""
+
+// clientOf is a client that caches nothing.
 func clientOf(t *testing.T, api *stack.APIServer, kubeconfig string) client.Client {
 	t.Helper()
-	if kubeconfig == "" {
+	if kubeconfig == asAdmin {
 		kubeconfig = api.Kubeconfig
 	}
 	cfg, err := stack.ConfigFor(kubeconfig)
@@ -209,7 +215,7 @@ func clientWith(t *testing.T, api *stack.APIServer, name string, permissions []d
 
 func namespaceExists(t *testing.T, api *stack.APIServer, namespace string) bool {
 	t.Helper()
-	err := clientOf(t, api, "").Get(t.Context(), client.ObjectKey{Name: namespace}, &corev1.Namespace{})
+	err := clientOf(t, api, asAdmin).Get(t.Context(), client.ObjectKey{Name: namespace}, &corev1.Namespace{})
 	if client.IgnoreNotFound(err) != nil {
 		t.Fatal(err)
 	}
