@@ -35,7 +35,7 @@ func TestOneClusterIsBroken(t *testing.T) {
 	f.awaitState(east, v1alpha1.StateReady, "")
 
 	f.Run("the management cluster is changed last even after a restart", func(t *testing.T) {
-		f := f.in(t)
+		f := f.forSubtest(t)
 		f.Controller.Kill()
 		f.must(f.RunController(t.Context()))
 		f.forwardZones(first, second)
@@ -56,7 +56,7 @@ func TestOneClusterIsBroken(t *testing.T) {
 	})
 
 	f.Run("a typo in a Corefile blocks only its cluster", func(t *testing.T) {
-		f := f.in(t)
+		f := f.forSubtest(t)
 		valid := corefile(t, f.Landscape, landscape.East)
 		f.setCorefile(landscape.East, strings.Replace(valid, "loadbalance", "loadbalanse", 1))
 		f.forwardZones(first, second, third)
@@ -72,7 +72,8 @@ func TestOneClusterIsBroken(t *testing.T) {
 
 		plan, err := f.Plan(t.Context(), landscape.East, third)
 		removesOtherZone := strings.Contains(plan, "\n-"+first)
-		if err != nil || !strings.Contains(plan, "not tested yet") || !strings.Contains(plan, "+") || removesOtherZone {
+		showsUntestedAddition := strings.Contains(plan, "not tested yet") && strings.Contains(plan, "+")
+		if err != nil || !showsUntestedAddition || removesOtherZone {
 			t.Errorf("the plan of one more zone removes others, or claims to be tested: %v\n%s", err, plan)
 		}
 
@@ -111,7 +112,7 @@ func newFleet(t *testing.T) *fleet {
 	return f
 }
 
-func (f *fleet) in(t *testing.T) *fleet {
+func (f *fleet) forSubtest(t *testing.T) *fleet {
 	return &fleet{T: t, Landscape: f.Landscape, lookups: f.lookups, clients: f.clients}
 }
 
@@ -139,17 +140,17 @@ func (f *fleet) awaitState(name string, state v1alpha1.State, message string) {
 		if err != nil {
 			return err
 		}
-		var now v1alpha1.DNSForwarding
-		if err := json.Unmarshal([]byte(out), &now); err != nil {
+		var current v1alpha1.DNSForwarding
+		if err := json.Unmarshal([]byte(out), &current); err != nil {
 			return err
 		}
 
-		at := slices.IndexFunc(now.Status.Clusters, func(c v1alpha1.ClusterStatus) bool { return c.Name == name })
-		if at < 0 || now.Status.ObservedGeneration != now.Generation {
+		at := slices.IndexFunc(current.Status.Clusters, func(c v1alpha1.ClusterStatus) bool { return c.Name == name })
+		if at < 0 || current.Status.ObservedGeneration != current.Generation {
 			return fmt.Errorf("the status does not include %s yet", name)
 		}
-		got := now.Status.Clusters[at]
-		matches := got.Revision == now.Status.Revision
+		got := current.Status.Clusters[at]
+		matches := got.Revision == current.Status.Revision
 		if message != "" {
 			matches = slices.ContainsFunc(got.Conditions, func(c metav1.Condition) bool { return strings.Contains(c.Message, message) })
 		}
@@ -167,9 +168,9 @@ func (f *fleet) awaitState(name string, state v1alpha1.State, message string) {
 func (f *fleet) awaitInCorefile(name, text string) {
 	f.Helper()
 	f.must(stack.Eventually(f.Context(), rolloutTimeout, func(ctx context.Context) error {
-		now, err := f.Corefile(ctx, name)
-		if err == nil && !strings.Contains(now, text) {
-			err = fmt.Errorf("the Corefile of %s has no %s:\n%s", name, text, now)
+		current, err := f.Corefile(ctx, name)
+		if err == nil && !strings.Contains(current, text) {
+			err = fmt.Errorf("the Corefile of %s has no %s:\n%s", name, text, current)
 		}
 		return err
 	}))
@@ -192,7 +193,7 @@ func (f *fleet) killCoreDNS(name string) {
 	f.must(err)
 	killed := 0
 	for task := range strings.Lines(out) {
-		pid := strings.Fields(task)[1]
+		pid := strings.Fields(task)[1] // the columns are TASK, PID and STATUS
 		cmdline, err := f.Clusters[name].Exec(f.Context(), "cat", "/proc/"+pid+"/cmdline")
 		if err == nil && strings.Contains(cmdline, "coredns") {
 			_, err := f.Clusters[name].Exec(f.Context(), "kill", "-KILL", pid)

@@ -35,26 +35,36 @@ func (l *Landscape) installs() string {
 	var b strings.Builder
 	b.WriteString("  externalDNS:\n    drainTimeout: 3m\n    installs:\n")
 	for _, name := range Names() {
-		fmt.Fprintf(&b, `      - clusterSelector: {matchLabels: {dns.spokedns.io/cluster: %[1]s}}
-        secrets: [{source: etcd-%[2]s, target: etcd}]
+		placeholders := strings.NewReplacer(
+			"$SELECTED", nameInController(name),
+			"$CLUSTER", name,
+			"$WEBHOOK_IMAGE", webhookImage,
+			"$EXTERNAL_DNS_IMAGE", externalDNSImage,
+			"$TAG", imageTag,
+			"$ZONE", Zone(name),
+			"$ENDPOINT", l.etcdFrom(name),
+			"$PREFIX", l.config.Path,
+			"$USER", l.config.ClusterRole(name),
+		)
+		b.WriteString(placeholders.Replace(`      - clusterSelector: {matchLabels: {dns.spokedns.io/cluster: $SELECTED}}
+        secrets: [{source: etcd-$CLUSTER, target: etcd}]
         values:
-          image: {repository: %[3]s, tag: %[5]s}
+          image: {repository: $WEBHOOK_IMAGE, tag: $TAG}
           secrets: [{secretName: etcd, mountPath: /etc/etcd}]
           externalDNS:
-            image: {repository: %[4]s, tag: %[5]s}
+            image: {repository: $EXTERNAL_DNS_IMAGE, tag: $TAG}
             sources: [service]
             serviceTypes: [LoadBalancer]
-            fqdnTemplate: "{{.Name}}.%[6]s"
+            fqdnTemplate: "{{.Name}}.$ZONE"
             txtOwnerId: <cluster.name>
           config:
             views:
               - name: internal
-                zones: [%[6]s]
+                zones: [$ZONE]
                 ttl: 1m
-                backend: {etcd: {endpoints: [%[7]q], prefix: %[8]s, username: %[9]s, passwordFile: /etc/etcd/password}}
+                backend: {etcd: {endpoints: ["$ENDPOINT"], prefix: $PREFIX, username: $USER, passwordFile: /etc/etcd/password}}
                 rules: [{action: keep}]
-`, nameInController(name), name, webhookImage, externalDNSImage, imageTag,
-			Zone(name), l.etcdFrom(name), l.config.Path, l.config.ClusterRole(name))
+`))
 	}
 	return b.String()
 }
@@ -66,7 +76,8 @@ func (l *Landscape) etcdFrom(name string) string {
 
 // prepareInstalls imports the images into the clusters, and stores the passwords in the management cluster.
 func (l *Landscape) prepareInstalls(ctx context.Context) error {
-	webhook, err := cluster.Scratch(webhookImage+":"+imageTag, map[string]string{"/webhook": l.webhook}, []string{"/webhook"}, "65532:65532")
+	const nonRootUser = "65532:65532"
+	webhook, err := cluster.Scratch(webhookImage+":"+imageTag, map[string]string{"/webhook": l.webhook}, []string{"/webhook"}, nonRootUser)
 	if err != nil {
 		return err
 	}

@@ -98,6 +98,7 @@ func TestClustersResolveEachOther(t *testing.T) {
 	ctx := t.Context()
 	const shop = "shop." + landscape.West + "." + landscape.Base
 	const bank = "bank." + landscape.East + "." + landscape.Base
+	// Before the rollout, the name has no address in either cluster.
 	resolves(t, l, landscape.West, shop)
 	resolves(t, l, landscape.East, shop)
 	before := map[string]string{}
