@@ -39,63 +39,64 @@ type podCluster struct {
 
 func newPodCluster(t *testing.T) *podCluster {
 	t.Helper()
-	h := &podCluster{Cluster: cluster.Start(t, cluster.Options{Name: "rollout"})}
-	t.Log(h.Summary())
+	pc := &podCluster{Cluster: cluster.Start(t, cluster.Options{Name: "rollout"})}
+	t.Log(pc.Summary())
 	var err error
-	if h.api, err = kubernetes.NewForConfig(h.Config); err != nil {
+	if pc.api, err = kubernetes.NewForConfig(pc.Config); err != nil {
 		t.Fatal(err)
 	}
-	h.account = account(t, h.Config, h.api, "corednsconfig", slices.Concat(dialect.ReadRights(),
-		dialect.WriteRights(dialect.Corefile, false),
-		dialect.WriteRights(dialect.CustomConfigMap, false),
+	const hasNodeLocal = false
+	pc.account = account(t, pc.Config, pc.api, "corednsconfig", slices.Concat(dialect.ReadRights(),
+		dialect.WriteRights(dialect.Corefile, hasNodeLocal),
+		dialect.WriteRights(dialect.CustomConfigMap, hasNodeLocal),
 		[]dialect.Right{inKubeSystem(rollout.Rules())}))
 
 	// This is the node's resolver. It makes queries for other names fail immediately.
-	startUpstream(t, netip.AddrPortFrom(h.HostIP, 53), nil)
-	h.upstream = startUpstream(t, netip.AddrPortFrom(h.HostIP, 10053), map[string]string{"app.w1." + baseDomain: "172.18.201.1"})
-	if h.lookups, err = cluster.Program(t.Context(), t.TempDir(), "./fleet/rollout/lookups"); err != nil {
+	startUpstream(t, netip.AddrPortFrom(pc.HostIP, 53), nil)
+	pc.upstream = startUpstream(t, netip.AddrPortFrom(pc.HostIP, 10053), map[string]string{"app.w1." + baseDomain: "172.18.201.1"})
+	if pc.lookups, err = cluster.Program(t.Context(), t.TempDir(), "./fleet/rollout/lookups"); err != nil {
 		t.Fatal(err)
 	}
-	return h
+	return pc
 }
 
-func (h *podCluster) cluster() rollout.Cluster {
-	return rollout.Cluster{Name: h.Name, Config: h.account}
+func (pc *podCluster) cluster() rollout.Cluster {
+	return rollout.Cluster{Name: pc.Name, Config: pc.account}
 }
 
-func (h *podCluster) desired() rollout.Wish {
+func (pc *podCluster) desired() rollout.Wish {
 	return rollout.Wish{
-		Forwards: []corefile.Forward{{Zones: []string{baseDomain}, Upstreams: []netip.AddrPort{h.upstream.addr}}},
+		Forwards: []corefile.Forward{{Zones: []string{baseDomain}, Upstreams: []netip.AddrPort{pc.upstream.addr}}},
 		Probe:    []string{"app.w1." + baseDomain},
 	}
 }
 
-func (h *podCluster) corefile(t *testing.T) string {
+func (pc *podCluster) corefile(t *testing.T) string {
 	t.Helper()
-	cm, err := h.api.CoreV1().ConfigMaps("kube-system").Get(t.Context(), "coredns", metav1.GetOptions{})
+	cm, err := pc.api.CoreV1().ConfigMaps("kube-system").Get(t.Context(), "coredns", metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	return cm.Data["Corefile"]
 }
 
-func (h *podCluster) setCorefile(t *testing.T, text string) {
+func (pc *podCluster) setCorefile(t *testing.T, text string) {
 	t.Helper()
-	maps := h.api.CoreV1().ConfigMaps("kube-system")
-	cm, err := maps.Get(t.Context(), "coredns", metav1.GetOptions{})
+	configMaps := pc.api.CoreV1().ConfigMaps("kube-system")
+	cm, err := configMaps.Get(t.Context(), "coredns", metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	cm.Data["Corefile"] = text
-	if _, err := maps.Update(t.Context(), cm, metav1.UpdateOptions{FieldManager: "kubectl-edit"}); err != nil {
+	if _, err := configMaps.Update(t.Context(), cm, metav1.UpdateOptions{FieldManager: "kubectl-edit"}); err != nil {
 		t.Fatal(err)
 	}
 }
 
 // startLookups queries cluster names continuously from the node.
-func (h *podCluster) startLookups(t *testing.T, options ...string) (stop func() cluster.Tally) {
+func (pc *podCluster) startLookups(t *testing.T, options ...string) (stop func() cluster.Tally) {
 	t.Helper()
-	lookups, err := h.AskNames(t.Context(), h.lookups, options...)
+	lookups, err := pc.AskNames(t.Context(), pc.lookups, options...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -110,8 +111,8 @@ func (h *podCluster) startLookups(t *testing.T, options ...string) (stop func() 
 }
 
 // resolve queries the cluster DNS from the node.
-func (h *podCluster) resolve(ctx context.Context, name string) (string, error) {
-	return h.Exec(ctx, "dig", "+short", "+time=2", "+tries=1", "@"+h.DNSIP.String(), name)
+func (pc *podCluster) resolve(ctx context.Context, name string) (string, error) {
+	return pc.Exec(ctx, "dig", "+short", "+time=2", "+tries=1", "@"+pc.DNSIP.String(), name)
 }
 
 // upstream is a DNS server with a few addresses, and a SOA for the base domain.
@@ -211,26 +212,26 @@ func want(t *testing.T, r rollout.Report, conditions map[string]string) {
 
 // TestCluster rolls out to a cluster with two replicas of CoreDNS and the stock reload interval.
 func TestCluster(t *testing.T) {
-	h := newPodCluster(t)
-	t.Run("no lookup fails during a valid edit and its removal", h.goodEdit)
-	t.Run("the load gate refuses", h.loadGateRefuses)
-	t.Run("rolls back", h.rollsBack)
-	t.Run("a broken Service is reported", h.clientsFail)
-	t.Run("an imported ConfigMap is edited instead of the Corefile", h.customKey)
+	pc := newPodCluster(t)
+	t.Run("no lookup fails during a valid edit and its removal", pc.goodEdit)
+	t.Run("the load gate refuses", pc.loadGateRefuses)
+	t.Run("rolls back", pc.rollsBack)
+	t.Run("a broken Service is reported", pc.clientsFail)
+	t.Run("an imported ConfigMap is edited instead of the Corefile", pc.customKey)
 }
 
-func (h *podCluster) goodEdit(t *testing.T) {
-	original := h.corefile(t)
+func (pc *podCluster) goodEdit(t *testing.T) {
+	original := pc.corefile(t)
 	e := newEngine(t, rollout.Options{})
-	p, err := e.Plan(t.Context(), h.cluster(), h.desired())
+	p, err := e.Plan(t.Context(), pc.cluster(), pc.desired())
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Logf("plan: %s\n%s", show(p.Report), p.Diff)
 
-	stop := h.startLookups(t, "-least=2000")
+	stop := pc.startLookups(t, "-least=2000")
 	start := time.Now()
-	r, err := e.Apply(t.Context(), h.cluster(), h.desired())
+	r, err := e.Apply(t.Context(), pc.cluster(), pc.desired())
 	if err != nil {
 		t.Fatalf("%v\n%s", err, show(r))
 	}
@@ -239,18 +240,18 @@ func (h *podCluster) goodEdit(t *testing.T) {
 		rollout.Detected: "True", rollout.Supported: "True", rollout.Validated: "True/LoadGate", rollout.Applied: "True",
 		rollout.Loaded: "True", rollout.Resolving: "True", rollout.Conflict: "False", rollout.Degraded: "False",
 	})
-	if got, err := h.resolve(t.Context(), "app.w1."+baseDomain); err != nil || got != "172.18.201.1\n" {
+	if got, err := pc.resolve(t.Context(), "app.w1."+baseDomain); err != nil || got != "172.18.201.1\n" {
 		t.Errorf("app.w1.%s: %q, %v", baseDomain, got, err)
 	}
 
-	r, err = e.Check(t.Context(), h.cluster(), h.desired())
+	r, err = e.Check(t.Context(), pc.cluster(), pc.desired())
 	if err != nil {
 		t.Fatal(err)
 	}
 	want(t, r, map[string]string{rollout.Applied: "True", rollout.Loaded: "True", rollout.Resolving: "True", rollout.Degraded: "False"})
 
 	start = time.Now()
-	r, err = e.Remove(t.Context(), h.cluster())
+	r, err = e.Remove(t.Context(), pc.cluster())
 	if err != nil {
 		t.Fatalf("%v\n%s", err, show(r))
 	}
@@ -262,26 +263,26 @@ func (h *podCluster) goodEdit(t *testing.T) {
 	if len(tally.Failed) > 0 {
 		t.Errorf("lookups failed: %v", tally.Failed)
 	}
-	if got := h.corefile(t); got != original {
+	if got := pc.corefile(t); got != original {
 		t.Errorf("the original was not restored:\n%s", got)
 	}
 }
 
 // clientsFail breaks the Service kube-dns, so that the replicas respond but pods cannot reach them.
-func (h *podCluster) clientsFail(t *testing.T) {
+func (pc *podCluster) clientsFail(t *testing.T) {
 	setTargetPort := func(target string) {
 		t.Helper()
 		patch := `[{"op":"replace","path":"/spec/ports/0/targetPort","value":` + target + `}]`
-		_, err := h.Kubectl(t.Context(), "", "--namespace", "kube-system", "patch", "service", "kube-dns", "--type=json", "--patch", patch)
+		_, err := pc.Kubectl(t.Context(), "", "--namespace", "kube-system", "patch", "service", "kube-dns", "--type=json", "--patch", patch)
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
 
-	e := newEngine(t, rollout.Options{Notify: onWritten(h.refreshMounts)})
-	setTargetPort("5399")
+	e := newEngine(t, rollout.Options{Notify: onWritten(pc.refreshMounts)})
+	setTargetPort("5399") // nothing listens there
 	defer setTargetPort("53")
-	r, err := e.Apply(t.Context(), h.cluster(), h.desired())
+	r, err := e.Apply(t.Context(), pc.cluster(), pc.desired())
 	if err != nil {
 		t.Fatalf("%v\n%s", err, show(r))
 	}
@@ -293,16 +294,16 @@ func (h *podCluster) clientsFail(t *testing.T) {
 		rollout.Degraded:  "False",
 	})
 
-	r, err = e.Check(t.Context(), h.cluster(), h.desired())
+	r, err = e.Check(t.Context(), pc.cluster(), pc.desired())
 	if err != nil {
 		t.Fatal(err)
 	}
 	want(t, r, map[string]string{rollout.Resolving: "False/ClientsFailing"})
 
 	setTargetPort("53")
-	h.answersFromElsewhere(t, e)
+	pc.answersFromElsewhere(t, e)
 	err = stack.Eventually(t.Context(), time.Minute, func(context.Context) error {
-		r, err = e.Apply(t.Context(), h.cluster(), h.desired())
+		r, err = e.Apply(t.Context(), pc.cluster(), pc.desired())
 		if err == nil && !r.Is(rollout.Resolving) {
 			err = errors.New(r.Condition(rollout.Resolving).Message)
 		}
@@ -312,29 +313,30 @@ func (h *podCluster) clientsFail(t *testing.T) {
 		t.Error(err)
 	}
 
-	r, err = e.Remove(t.Context(), h.cluster())
+	r, err = e.Remove(t.Context(), pc.cluster())
 	if err != nil {
 		t.Fatalf("%v\n%s", err, show(r))
 	}
 }
 
 // answersFromElsewhere sends the queries of pods to a server with the public zone, like an unknown cache on the node.
-func (h *podCluster) answersFromElsewhere(t *testing.T, e *rollout.Engine) {
+func (pc *podCluster) answersFromElsewhere(t *testing.T, e *rollout.Engine) {
 	t.Helper()
-	public := startUpstream(t, netip.AddrPortFrom(h.HostIP, 10054), map[string]string{
+	public := startUpstream(t, netip.AddrPortFrom(pc.HostIP, 10054), map[string]string{
 		"kubernetes.default.svc.cluster.local": "10.96.0.1", "app.w1." + baseDomain: "203.0.113.1",
 	})
 	nft := func(command string) {
-		if _, err := h.Exec(t.Context(), "nft", command); err != nil {
+		if _, err := pc.Exec(t.Context(), "nft", command); err != nil {
 			t.Fatal(err)
 		}
 	}
 	nft("add table ip elsewhere")
 	defer nft("delete table ip elsewhere")
+	// With priority -110, this chain runs before kube-proxy's, which has -100.
 	nft("add chain ip elsewhere queries { type nat hook prerouting priority -110; }")
-	nft(fmt.Sprintf("add rule ip elsewhere queries ip daddr %s udp dport 53 dnat to %s", h.DNSIP, public.addr))
+	nft(fmt.Sprintf("add rule ip elsewhere queries ip daddr %s udp dport 53 dnat to %s", pc.DNSIP, public.addr))
 
-	r, err := e.Apply(t.Context(), h.cluster(), h.desired())
+	r, err := e.Apply(t.Context(), pc.cluster(), pc.desired())
 	if err != nil {
 		t.Fatalf("%v\n%s", err, show(r))
 	}
@@ -343,22 +345,22 @@ func (h *podCluster) answersFromElsewhere(t *testing.T, e *rollout.Engine) {
 }
 
 // customKey uses a Corefile that imports coredns-custom. The Corefile itself must not change.
-func (h *podCluster) customKey(t *testing.T) {
-	h.setCorefile(t, strings.Replace(h.corefile(t), "    reload\n", "    reload 5s 1s\n", 1)+"import /etc/coredns/custom/*.server\n")
-	original := h.corefile(t)
+func (pc *podCluster) customKey(t *testing.T) {
+	pc.setCorefile(t, strings.Replace(pc.corefile(t), "    reload\n", "    reload 5s 1s\n", 1)+"import /etc/coredns/custom/*.server\n")
+	original := pc.corefile(t)
 	patch := `{"spec":{"template":{"spec":{
 		"volumes":[{"name":"custom","configMap":{"name":"coredns-custom","optional":true}}],
 		"containers":[{"name":"coredns","volumeMounts":[{"name":"custom","mountPath":"/etc/coredns/custom","readOnly":true}]}]}}}}`
-	if _, err := h.Kubectl(t.Context(), "", "--namespace", "kube-system", "patch", "deployment", "coredns", "--patch", patch); err != nil {
+	if _, err := pc.Kubectl(t.Context(), "", "--namespace", "kube-system", "patch", "deployment", "coredns", "--patch", patch); err != nil {
 		t.Fatal(err)
 	}
-	if err := h.awaitCoreDNS(t); err != nil {
+	if err := pc.awaitCoreDNS(t); err != nil {
 		t.Fatal(err)
 	}
 
-	e := newEngine(t, rollout.Options{Notify: onWritten(h.refreshMounts)})
-	stop := h.startLookups(t)
-	r, err := e.Apply(t.Context(), h.cluster(), h.desired())
+	e := newEngine(t, rollout.Options{Notify: onWritten(pc.refreshMounts)})
+	stop := pc.startLookups(t)
+	r, err := e.Apply(t.Context(), pc.cluster(), pc.desired())
 	if err != nil {
 		t.Fatalf("%v\n%s", err, show(r))
 	}
@@ -367,11 +369,11 @@ func (h *podCluster) customKey(t *testing.T) {
 		rollout.Supported: "True/custom-configmap", rollout.Validated: "True/LoadGate", rollout.Applied: "True",
 		rollout.Loaded: "True", rollout.Resolving: "True", rollout.Conflict: "False", rollout.Degraded: "False",
 	})
-	if h.corefile(t) != original {
+	if pc.corefile(t) != original {
 		t.Error("the owner's Corefile was touched")
 	}
 
-	r, err = e.Remove(t.Context(), h.cluster())
+	r, err = e.Remove(t.Context(), pc.cluster())
 	if err != nil {
 		t.Fatalf("%v\n%s", err, show(r))
 	}
@@ -382,7 +384,7 @@ func (h *podCluster) customKey(t *testing.T) {
 		t.Errorf("lookups failed: %v", tally.Failed)
 	}
 
-	cm, err := h.api.CoreV1().ConfigMaps("kube-system").Get(t.Context(), "coredns-custom", metav1.GetOptions{})
+	cm, err := pc.api.CoreV1().ConfigMaps("kube-system").Get(t.Context(), "coredns-custom", metav1.GetOptions{})
 	hasLeftovers := err == nil && len(cm.Data) > 0
 	isUnreadable := err != nil && !apierrors.IsNotFound(err)
 	if hasLeftovers || isUnreadable {

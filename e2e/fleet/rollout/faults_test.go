@@ -42,22 +42,25 @@ func faultyPlanner(corrupt func(text string) string) func(*dialect.Dialect, []co
 	}
 }
 
-// CoreDNS rejects the first of these faults. It loads the second, and then no longer answers cluster names.
+// withInvalidPolicy returns a Corefile that CoreDNS rejects.
 func withInvalidPolicy(text string) string {
 	return strings.Replace(text, "policy sequential", "policy no-such-policy", 1)
 }
 
+// withWrongPort returns a Corefile that CoreDNS loads, but that no longer answers cluster names.
 func withWrongPort(text string) string { return strings.Replace(text, ".:53 {", ".:5353 {", 1) }
 
 // refreshMounts annotates the CoreDNS pods, so that the kubelet updates their volumes before its next periodic sync.
-func (h *podCluster) refreshMounts() {
-	list, err := h.api.CoreV1().Pods("kube-system").List(context.Background(), metav1.ListOptions{LabelSelector: "k8s-app=kube-dns"})
+func (pc *podCluster) refreshMounts() {
+	list, err := pc.api.CoreV1().Pods("kube-system").List(context.Background(), metav1.ListOptions{LabelSelector: "k8s-app=kube-dns"})
 	if err != nil {
 		return
 	}
 	for _, p := range list.Items {
 		patch := fmt.Sprintf(`{"metadata":{"annotations":{"e2e/hurry":"%d"}}}`, time.Now().UnixNano())
-		_, _ = h.api.CoreV1().Pods("kube-system").Patch(context.Background(), p.Name, types.MergePatchType, []byte(patch), metav1.PatchOptions{})
+		// A failure only delays the update.
+		pods := pc.api.CoreV1().Pods("kube-system")
+		_, _ = pods.Patch(context.Background(), p.Name, types.MergePatchType, []byte(patch), metav1.PatchOptions{})
 	}
 }
 
@@ -70,8 +73,8 @@ func onWritten(f func()) func(string, rollout.Event) {
 	}
 }
 
-func (h *podCluster) loadGateRefuses(t *testing.T) {
-	original := h.corefile(t)
+func (pc *podCluster) loadGateRefuses(t *testing.T) {
+	original := pc.corefile(t)
 	for name, c := range map[string]struct {
 		corrupt func(string) string
 		message string
@@ -82,9 +85,9 @@ func (h *podCluster) loadGateRefuses(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			e := newEngine(t, rollout.Options{Planner: faultyPlanner(c.corrupt)})
 			start := time.Now()
-			desired := h.desired()
+			desired := pc.desired()
 			desired.Gate = rollout.GateRequire
-			r, err := e.Apply(t.Context(), h.cluster(), desired)
+			r, err := e.Apply(t.Context(), pc.cluster(), desired)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -94,7 +97,7 @@ func (h *podCluster) loadGateRefuses(t *testing.T) {
 			if !strings.Contains(r.Condition(rollout.Validated).Message, c.message) {
 				t.Errorf("want a message with %q, got %q", c.message, r.Condition(rollout.Validated).Message)
 			}
-			if r.Changed || h.corefile(t) != original {
+			if r.Changed || pc.corefile(t) != original {
 				t.Error("something was written")
 			}
 		})
@@ -102,15 +105,15 @@ func (h *podCluster) loadGateRefuses(t *testing.T) {
 }
 
 // rollsBack disables the load gate, so that the faults reach the cluster.
-func (h *podCluster) rollsBack(t *testing.T) {
-	original := h.corefile(t)
-	desired := h.desired()
+func (pc *podCluster) rollsBack(t *testing.T) {
+	original := pc.corefile(t)
+	desired := pc.desired()
 	desired.Gate = rollout.GateOff
 
 	t.Run("a rejected Corefile without failed lookups", func(t *testing.T) {
-		stop := h.startLookups(t)
-		e := newEngine(t, rollout.Options{Planner: faultyPlanner(withInvalidPolicy), Notify: onWritten(h.refreshMounts)})
-		r, err := e.Apply(t.Context(), h.cluster(), desired)
+		stop := pc.startLookups(t)
+		e := newEngine(t, rollout.Options{Planner: faultyPlanner(withInvalidPolicy), Notify: onWritten(pc.refreshMounts)})
+		r, err := e.Apply(t.Context(), pc.cluster(), desired)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -121,16 +124,16 @@ func (h *podCluster) rollsBack(t *testing.T) {
 		if len(tally.Failed) > 0 {
 			t.Errorf("lookups failed: %v", tally.Failed)
 		}
-		if h.corefile(t) != original {
-			t.Errorf("the original was not restored:\n%s", h.corefile(t))
+		if pc.corefile(t) != original {
+			t.Errorf("the original was not restored:\n%s", pc.corefile(t))
 		}
 	})
 
 	t.Run("a Corefile that breaks cluster names", func(t *testing.T) {
-		stop := h.startLookups(t)
-		e := newEngine(t, rollout.Options{Planner: faultyPlanner(withWrongPort), Notify: onWritten(h.refreshMounts)})
+		stop := pc.startLookups(t)
+		e := newEngine(t, rollout.Options{Planner: faultyPlanner(withWrongPort), Notify: onWritten(pc.refreshMounts)})
 		desired.Attempt = "second"
-		r, err := e.Apply(t.Context(), h.cluster(), desired)
+		r, err := e.Apply(t.Context(), pc.cluster(), desired)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -141,40 +144,40 @@ func (h *podCluster) rollsBack(t *testing.T) {
 		if r.RolledBack == "" || !r.Changed || r.Restored == 0 {
 			t.Errorf("want a rollback that restores cluster names")
 		}
-		if h.corefile(t) != original {
-			t.Errorf("the original was not restored:\n%s", h.corefile(t))
+		if pc.corefile(t) != original {
+			t.Errorf("the original was not restored:\n%s", pc.corefile(t))
 		}
-		if err := h.awaitCoreDNS(t); err != nil {
+		if err := pc.awaitCoreDNS(t); err != nil {
 			t.Error(err)
 		}
 	})
 
 	t.Run("and does not retry the same attempt", func(t *testing.T) {
 		e := newEngine(t, rollout.Options{})
-		r, err := e.Apply(t.Context(), h.cluster(), desired)
+		r, err := e.Apply(t.Context(), pc.cluster(), desired)
 		if err != nil {
 			t.Fatal(err)
 		}
 		want(t, r, map[string]string{rollout.Applied: "False/RolledBack"})
-		if r.Changed || h.corefile(t) != original {
+		if r.Changed || pc.corefile(t) != original {
 			t.Error("something was written")
 		}
 	})
 
-	if err := h.clearState(t); err != nil {
+	if err := pc.clearState(t); err != nil {
 		t.Fatal(err)
 	}
 }
 
 // awaitCoreDNS waits until all replicas are ready and the old pods are gone. A terminating pod refuses the queries that kube-proxy still
 // sends to it.
-func (h *podCluster) awaitCoreDNS(t *testing.T) error {
-	_, err := h.Kubectl(t.Context(), "", "--namespace", "kube-system", "rollout", "status", "deployment/coredns", "--timeout=120s")
+func (pc *podCluster) awaitCoreDNS(t *testing.T) error {
+	_, err := pc.Kubectl(t.Context(), "", "--namespace", "kube-system", "rollout", "status", "deployment/coredns", "--timeout=120s")
 	if err != nil {
 		return err
 	}
 	return stack.Eventually(t.Context(), time.Minute, func(ctx context.Context) error {
-		list, err := h.api.CoreV1().Pods("kube-system").List(ctx, metav1.ListOptions{LabelSelector: "k8s-app=kube-dns"})
+		list, err := pc.api.CoreV1().Pods("kube-system").List(ctx, metav1.ListOptions{LabelSelector: "k8s-app=kube-dns"})
 		if err == nil && len(list.Items) != 2 {
 			err = fmt.Errorf("%d pods, want 2", len(list.Items))
 		}
@@ -183,7 +186,7 @@ func (h *podCluster) awaitCoreDNS(t *testing.T) error {
 }
 
 // clearState deletes the engine's stored state, so that it does not affect the next subtest.
-func (h *podCluster) clearState(t *testing.T) error {
-	_, err := newEngine(t, rollout.Options{}).Remove(t.Context(), h.cluster())
+func (pc *podCluster) clearState(t *testing.T) error {
+	_, err := newEngine(t, rollout.Options{}).Remove(t.Context(), pc.cluster())
 	return err
 }

@@ -139,7 +139,8 @@ func (l *localCluster) migrated(t *testing.T) {
 	e := l.engine(t, rollout.Options{})
 	want(t, l.apply(t, e, l.desired()), healthyConditions())
 
-	migrated, err := migration.Migrate("1.8.6", "1.12.1", l.corefile(t), true)
+	const migrateDeprecations = true
+	migrated, err := migration.Migrate("1.8.6", "1.12.1", l.corefile(t), migrateDeprecations)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -186,7 +187,8 @@ func (l *localCluster) reverted(t *testing.T) {
 	}}
 	want(t, l.apply(t, l.engine(t, opts), l.desired()), healthyConditions())
 
-	for range 2 {
+	const toleratedReverts = 2
+	for range toleratedReverts {
 		l.write(t, "addon-manager", l.original)
 		r := l.apply(t, l.engine(t, opts), l.desired()) // a new engine must read the count from the cluster
 		want(t, r, healthyConditions())
@@ -197,7 +199,8 @@ func (l *localCluster) reverted(t *testing.T) {
 	t.Log(r.Condition(rollout.Conflict).Message)
 	want(t, r, map[string]string{rollout.Conflict: "True", rollout.Applied: "False/GivenWay", rollout.Degraded: "False"})
 	namesOtherWriter := strings.Contains(r.Condition(rollout.Conflict).Message, "addon-manager")
-	if r.Changed || l.corefile(t) != l.original || !namesOtherWriter || conflicts != 1 {
+	wasEdited := r.Changed || l.corefile(t) != l.original
+	if wasEdited || !namesOtherWriter || conflicts != 1 {
 		t.Errorf("want no edit and one conflict that names the other writer: %d conflicts, %s", conflicts, show(r))
 	}
 

@@ -28,15 +28,15 @@ import (
 // localCluster is an API server and a local CoreDNS process. The test simulates the kubelet: it copies the ConfigMap to the file that
 // CoreDNS watches, and restarts CoreDNS when its pod is deleted.
 type localCluster struct {
-	t        *testing.T // the parent test, which outlives the subtests
-	server   *stack.APIServer
-	api      kubernetes.Interface
-	stack    *stack.Stack
-	dir      string // what the pod mounts
-	port     int
-	metrics  int
-	upstream *upstream
-	original string
+	t           *testing.T // the parent test, which outlives the subtests
+	server      *stack.APIServer
+	api         kubernetes.Interface
+	stack       *stack.Stack
+	dir         string // what the pod mounts
+	port        int
+	metricsPort int
+	upstream    *upstream
+	original    string // the initial Corefile
 
 	mu      sync.Mutex
 	coredns *stack.Part
@@ -69,10 +69,10 @@ func newLocalCluster(t *testing.T) *localCluster {
 		t.Fatal(err)
 	}
 
-	l.port, l.metrics = freePort(t), freePort(t)
+	l.port, l.metricsPort = freePort(t), freePort(t)
 	upstreamAddr := netip.AddrPortFrom(netip.MustParseAddr("127.0.0.1"), uint16(freePort(t)))
 	l.upstream = startUpstream(t, upstreamAddr, map[string]string{"app.w1." + baseDomain: "172.18.201.1"})
-	l.original = strings.NewReplacer("PORT", strconv.Itoa(l.port), "METRICS", strconv.Itoa(l.metrics), "KUBECONFIG", l.server.Kubeconfig).
+	l.original = strings.NewReplacer("PORT", strconv.Itoa(l.port), "METRICS", strconv.Itoa(l.metricsPort), "KUBECONFIG", l.server.Kubeconfig).
 		Replace(localCorefile)
 	if err := os.MkdirAll(l.dir, 0o755); err != nil {
 		t.Fatal(err)
@@ -149,6 +149,7 @@ func (l *localCluster) install(t *testing.T) {
 	l.createPod(t.Context())
 }
 
+// createPod ignores errors, because sync calls it again while the pod is missing.
 func (l *localCluster) createPod(ctx context.Context) {
 	controlled := true
 	_, _ = l.api.CoreV1().Pods("kube-system").Create(ctx, &corev1.Pod{
@@ -175,7 +176,7 @@ func (l *localCluster) createPod(ctx context.Context) {
 func (l *localCluster) kubelet(ctx context.Context) {
 	running := runningPod{}
 	for ctx.Err() == nil {
-		_ = l.sync(ctx, &running)
+		_ = l.sync(ctx, &running) // the next round tries again
 		select {
 		case <-ctx.Done():
 		case <-time.After(100 * time.Millisecond):
@@ -314,13 +315,13 @@ func (l *localCluster) corefile(t *testing.T) string {
 // write replaces the Corefile, as another owner does.
 func (l *localCluster) write(t *testing.T, owner, text string) {
 	t.Helper()
-	maps := l.api.CoreV1().ConfigMaps("kube-system")
-	cm, err := maps.Get(t.Context(), "coredns", metav1.GetOptions{})
+	configMaps := l.api.CoreV1().ConfigMaps("kube-system")
+	cm, err := configMaps.Get(t.Context(), "coredns", metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	cm.Data["Corefile"] = text
-	if _, err := maps.Update(t.Context(), cm, metav1.UpdateOptions{FieldManager: owner}); err != nil {
+	if _, err := configMaps.Update(t.Context(), cm, metav1.UpdateOptions{FieldManager: owner}); err != nil {
 		t.Fatal(err)
 	}
 }

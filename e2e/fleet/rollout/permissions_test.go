@@ -87,7 +87,8 @@ func (l *localCluster) minimalPermissions(t *testing.T) {
 	if _, err := l.api.CoreV1().Secrets("kube-system").Create(t.Context(), state, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	write := slices.Concat(read, dialect.WriteRights(dialect.Corefile, false), []dialect.Right{inKubeSystem(rollout.WriteRules())})
+	const hasNodeLocal = false
+	write := slices.Concat(read, dialect.WriteRights(dialect.Corefile, hasNodeLocal), []dialect.Right{inKubeSystem(rollout.WriteRules())})
 	target.Config = account(t, l.server.Config, l.api, "writes", write)
 	r, err := e.Apply(t.Context(), target, l.desired())
 	if err != nil {

@@ -31,9 +31,9 @@ func TestConcurrentEditsAreNotLost(t *testing.T) {
 	)
 
 	stop := make(chan struct{})
-	var ours sync.WaitGroup
+	var engineLoop sync.WaitGroup
 	var written, conflicts atomic.Int64
-	ours.Go(func() {
+	engineLoop.Go(func() {
 		apply := true
 		for {
 			select {
@@ -88,7 +88,7 @@ func TestConcurrentEditsAreNotLost(t *testing.T) {
 		t.Fatal(err)
 	}
 	close(stop)
-	ours.Wait()
+	engineLoop.Wait()
 
 	e := l.engine(t, rollout.Options{})
 	l.apply(t, e, l.desired())
@@ -100,9 +100,9 @@ func TestConcurrentEditsAreNotLost(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	left := l.corefile(t)
-	lost, all := countLostEdits(left, made[:])
-	rest := withoutEdits(left)
+	afterRemoval := l.corefile(t)
+	lost, all := countLostEdits(afterRemoval, made[:])
+	rest := withoutEdits(afterRemoval)
 	t.Logf("%d edits of others beside %d of ours (%d given up after five tries): %d lost", all, written.Load(), conflicts.Load(), lost)
 	if lost != 0 || rest != l.original {
 		t.Errorf("%d edits lost; the Corefile without the edits is:\n%s", lost, rest)
@@ -127,14 +127,14 @@ func countLostEdits(text string, made []int) (lost, all int) {
 
 // addLine prepends a line to the Corefile, and retries on conflicts.
 func (l *localCluster) addLine(ctx context.Context, line string) error {
-	maps := l.api.CoreV1().ConfigMaps("kube-system")
+	configMaps := l.api.CoreV1().ConfigMaps("kube-system")
 	for {
-		cm, err := maps.Get(ctx, "coredns", metav1.GetOptions{})
+		cm, err := configMaps.Get(ctx, "coredns", metav1.GetOptions{})
 		if err != nil {
 			return err
 		}
 		cm.Data["Corefile"] = line + "\n" + cm.Data["Corefile"]
-		_, err = maps.Update(ctx, cm, metav1.UpdateOptions{})
+		_, err = configMaps.Update(ctx, cm, metav1.UpdateOptions{})
 		if !apierrors.IsConflict(err) {
 			return err
 		}
@@ -164,7 +164,7 @@ func TestCallsToAHungClusterTimeOut(t *testing.T) {
 			if err != nil {
 				return
 			}
-			defer conn.Close()
+			defer conn.Close() // stays open until the listener is closed
 		}
 	}()
 
