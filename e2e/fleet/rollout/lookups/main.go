@@ -23,7 +23,7 @@ type Tally struct {
 	Failed []string      // at most maxFailures
 	Worst  time.Duration // the longest response time
 
-	port int
+	portCounter int // selects the next source port
 }
 
 const (
@@ -48,7 +48,8 @@ func main() {
 		stop()
 	}()
 
-	t := Tally{port: int(time.Now().UnixMilli() / pause.Milliseconds())}
+	// The counter starts at the number of pauses since 1970, so that it is ahead of the previous client.
+	t := Tally{portCounter: int(time.Now().UnixMilli() / pause.Milliseconds())}
 	needsMoreQueries := func() bool { return t.Asked < *least && len(t.Failed) < maxFailures }
 	for i := 0; ctx.Err() == nil || needsMoreQueries(); i++ {
 		t.query(server, names[i%len(names)])
@@ -85,8 +86,9 @@ func (t *Tally) query(server, name string) {
 func (t *Tally) dial(server string) (*dns.Conn, error) {
 	const lowest, highest = 12_000, 32_000
 	for {
-		t.port++
-		dialer := net.Dialer{LocalAddr: &net.UDPAddr{Port: lowest + t.port%(highest-lowest)}}
+		t.portCounter++
+		port := lowest + t.portCounter%(highest-lowest)
+		dialer := net.Dialer{LocalAddr: &net.UDPAddr{Port: port}}
 		conn, err := dialer.Dial("udp", server)
 		if err == nil {
 			return &dns.Conn{Conn: conn}, nil
