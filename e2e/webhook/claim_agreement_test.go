@@ -25,8 +25,8 @@ type endpointRecorder struct {
 }
 
 func newEndpointRecorder(t *testing.T) *endpointRecorder {
-	l := &endpointRecorder{}
-	l.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	recorder := &endpointRecorder{}
+	recorder.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/external.dns.webhook+json;version=1")
 		switch r.Method + " " + r.URL.Path {
 		case "GET /":
@@ -38,16 +38,16 @@ func newEndpointRecorder(t *testing.T) *endpointRecorder {
 			if err := json.NewDecoder(r.Body).Decode(&wanted); err != nil {
 				t.Errorf("external-dns sent no endpoints: %v", err)
 			}
-			l.mu.Lock()
-			l.last = wanted
-			l.mu.Unlock()
+			recorder.mu.Lock()
+			recorder.last = wanted
+			recorder.mu.Unlock()
 			_ = json.NewEncoder(w).Encode(wanted)
 		default:
 			w.WriteHeader(http.StatusNoContent)
 		}
 	}))
-	t.Cleanup(l.Close)
-	return l
+	t.Cleanup(recorder.Close)
+	return recorder
 }
 
 // published contains targets by "resource" label and host.
@@ -61,11 +61,11 @@ func (p published) add(label, host string, targets []string) {
 	slices.Sort(p[label][host])
 }
 
-func (l *endpointRecorder) published() published {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+func (recorder *endpointRecorder) published() published {
+	recorder.mu.Lock()
+	defer recorder.mu.Unlock()
 	all := published{}
-	for _, e := range l.last {
+	for _, e := range recorder.last {
 		if slices.Contains([]string{"A", "AAAA", "CNAME"}, e.RecordType) {
 			all.add(e.Labels[endpoint.ResourceLabelKey], e.DNSName, e.Targets)
 		}
@@ -197,9 +197,9 @@ func TestClaimsAgreeWithExternalDNS(t *testing.T) {
 	manifest := strings.Join(append([]string{allKinds, plainIngress, subtleKinds}, acceptedRoutes()...), "\n---")
 	applyManifest(t, api, manifest)
 
-	l := newEndpointRecorder(t)
+	recorder := newEndpointRecorder(t)
 	_, err = s.ExternalDNS(t.Context(), stack.ExternalDNSConfig{
-		Kubeconfig: api.Kubeconfig, WebhookURL: l.URL, Registry: "noop",
+		Kubeconfig: api.Kubeconfig, WebhookURL: recorder.URL, Registry: "noop",
 		Sources: []string{
 			"ingress", "service", "crd", "gateway-httproute", "gateway-grpcroute", "gateway-tlsroute",
 			"gateway-tcproute", "gateway-udproute", "istio-gateway", "istio-virtualservice", "traefik-proxy",
@@ -220,8 +220,9 @@ func TestClaimsAgreeWithExternalDNS(t *testing.T) {
 		"virtualservice/default/split", "ingressroute/default/t", "ingressroute/default/rules",
 		"ingressroutetcp/default/t", "ingressrouteudp/default/t",
 	}
-	awaitCondition(t, "the same", func() string { return cmp.Diff(l.published(), claimed(w, labels)) })
-	if n := len(l.published()); n < 18 {
+	awaitCondition(t, "the same", func() string { return cmp.Diff(recorder.published(), claimed(w, labels)) })
+	const minPublished = 18 // two empty results would also agree
+	if n := len(recorder.published()); n < minPublished {
 		t.Errorf("external-dns published for %d objects only", n)
 	}
 }

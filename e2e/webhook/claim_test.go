@@ -86,7 +86,7 @@ func awaitCondition(t *testing.T, what string, wrong func() string) {
 	t.Fatalf("not %s: %s", what, last)
 }
 
-// awaitClaim waits until the object claims the hosts with the class and targets, as one line.
+// awaitClaim waits until the object claims the hosts with the class and targets. want is "[HOSTS] [CLASSES] [TARGETS]".
 func awaitClaim(t *testing.T, w *watch.Watcher, label, want string) {
 	t.Helper()
 	ref, _ := claim.ParseRef(label)
@@ -316,16 +316,15 @@ spec: {controller: example.org/controller}`
 	})
 
 	t.Run("looked up live", func(t *testing.T) {
-		refs := make([]claim.Ref, 50)
-		for i := range refs {
-			refs[i] = claim.Ref{Kind: "ingress", Namespace: "default", Name: fmt.Sprintf("burst-%d", i)}
-			rename := strings.NewReplacer("name: plain", "name: "+refs[i].Name, "plain.example", refs[i].Name+".example")
+		for i := range 50 {
+			ref := claim.Ref{Kind: "ingress", Namespace: "default", Name: fmt.Sprintf("burst-%d", i)}
+			rename := strings.NewReplacer("name: plain", "name: "+ref.Name, "plain.example", ref.Name+".example")
 			applyManifest(t, api, rename.Replace(plainIngress))
-			if err := w.Resolve(t.Context(), refs[i:i+1]); err != nil {
+			if err := w.Resolve(t.Context(), []claim.Ref{ref}); err != nil {
 				t.Fatal(err)
 			}
-			if w.Snapshot().ByRef(refs[i]) == nil {
-				t.Fatalf("%s is not known right after its creation", refs[i])
+			if w.Snapshot().ByRef(ref) == nil {
+				t.Fatalf("%s is not known right after its creation", ref)
 			}
 		}
 	})

@@ -99,8 +99,11 @@ func (p *program) publishes(address string) {
 	}
 }
 
-// reloads waits until the metrics of reloading are as given.
-func (p *program) reloads(success, failure, last float64) {
+// These are the values of spokedns_config_last_reload_success.
+const lastFailed, lastSucceeded = 0, 1
+
+// awaitReloads waits for the numbers of successful and failed reloads, and for the result of the last one.
+func (p *program) awaitReloads(success, failure, last float64) {
 	p.Helper()
 	err := stack.Eventually(p.Context(), stack.Patience, func(ctx context.Context) error {
 		m, err := p.webhook.Metrics(ctx)
@@ -188,13 +191,13 @@ kubernetes: {enabled: false}
 	})
 
 	p.publishes("203.0.113.10")
-	p.reloads(0, 0, 1)
+	p.awaitReloads(0, 0, lastSucceeded)
 	mounted.update(file("203.0.113.11"))
 	p.publishes("203.0.113.11")
-	p.reloads(1, 0, 1)
+	p.awaitReloads(1, 0, lastSucceeded)
 
-	mounted.update(file("203.0.113.300"))
-	p.reloads(1, 1, 0)
+	mounted.update(file("203.0.113.300")) // not a valid address
+	p.awaitReloads(1, 1, lastFailed)
 	p.publishes("203.0.113.11")
 	if err := p.webhook.Ready(t.Context()); err != nil {
 		t.Errorf("not ready although the old configuration serves: %v", err)
@@ -209,7 +212,7 @@ kubernetes: {enabled: false}
 
 	mounted.update(file("203.0.113.12"))
 	p.publishes("203.0.113.12")
-	p.reloads(2, 1, 1)
+	p.awaitReloads(2, 1, lastSucceeded)
 }
 
 // Only the secret file changes, not the configuration file that refers to it.
@@ -240,7 +243,7 @@ kubernetes: {enabled: false}
 		t.Fatal(err)
 	}
 	p.publishes("203.0.113.10")
-	p.reloads(1, 0, 1)
+	p.awaitReloads(1, 0, lastSucceeded)
 }
 
 func TestProgramChecksAConfiguration(t *testing.T) {
@@ -322,7 +325,7 @@ func TestProgramWritesAnEvent(t *testing.T) {
 
 	const good = "views: [{name: public, zones: [example.org], backend: {memory: {}}}]\nlog: {level: debug}\n"
 	path := stack.WebhookProgram(t)
-	refused := func(name, kubeconfig string) *stack.Webhook {
+	startAndBreakConfig := func(name, kubeconfig string) *stack.Webhook {
 		t.Helper()
 		w, err := s.Webhook(t.Context(), stack.WebhookConfig{
 			Name: name, Program: path, ConfigYAML: good, Kubeconfig: kubeconfig, Env: []string{"POD_NAME=" + name, "POD_NAMESPACE=default"},
@@ -336,7 +339,7 @@ func TestProgramWritesAnEvent(t *testing.T) {
 		return w
 	}
 
-	refused("with-right", with)
+	startAndBreakConfig("with-right", with)
 	cfg, err := stack.ConfigFor(api.Kubeconfig)
 	if err != nil {
 		t.Fatal(err)
@@ -360,7 +363,7 @@ func TestProgramWritesAnEvent(t *testing.T) {
 		t.Error(err)
 	}
 
-	w := refused("without-right", without)
+	w := startAndBreakConfig("without-right", without)
 	err = stack.Eventually(t.Context(), stack.Patience, func(context.Context) error {
 		if !strings.Contains(w.LogTail(1000), "no Kubernetes Event could be written") {
 			return errors.New("the missing permission is not logged")

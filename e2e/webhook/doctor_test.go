@@ -23,7 +23,7 @@ import (
 )
 
 const (
-	doctorProgram = "SPOKEDNS_TEST_DOCTOR" // is set in the process that has its own network namespace
+	doctorProgram = "SPOKEDNS_TEST_DOCTOR" // variable with the webhook's path; set only inside the network namespace
 	doctorSecret  = "c3Bva2VkbnMgc3Bva2VkbnMgc3Bva2VkbnMgc3Bva2U="
 	rootServer    = "198.51.100.1"
 	orgServer     = "198.51.100.2"
@@ -100,31 +100,31 @@ func startZonesForDoctor(t *testing.T, s *stack.Stack) {
 		}
 	}
 
-	const one, both, writable = "@ NS one.test.\n", "@ NS one.test.\n@ NS two.test.\n", "allow-update { key k; };"
+	const oneNS, bothNS, writable = "@ NS one.test.\n", "@ NS one.test.\n@ NS two.test.\n", "allow-update { key k; };"
 	const owned = "www A 10.0.0.1\na-www TXT heritage=external-dns,external-dns/owner=blue\n" +
 		"old A 10.0.0.2\nx-a-old TXT heritage=external-dns,external-dns/owner=default\n" +
 		"*.y A 10.0.0.3\nany.y A 10.0.0.4\na-any.y TXT heritage=external-dns,external-dns/owner=default\n"
 	const key = "@ DNSKEY 257 3 15 " + doctorSecret + "\n" // doctor compares digests, and checks no signatures
 	start(firstServer, map[string]doctorZone{
-		"good.org":     {writable, both},
-		"stale.org":    {writable, both},
-		"lame.org":     {writable, both},
-		"readonly.org": {"", one},
-		"moved.org":    {writable, one},
-		"unknown.org":  {writable, one},
-		"more.org":     {writable, both},
-		"owned.org":    {writable, one + owned},
+		"good.org":     {writable, bothNS},
+		"stale.org":    {writable, bothNS},
+		"lame.org":     {writable, bothNS},
+		"readonly.org": {"", oneNS},
+		"moved.org":    {writable, oneNS},
+		"unknown.org":  {writable, oneNS},
+		"more.org":     {writable, bothNS},
+		"owned.org":    {writable, oneNS + owned},
 		"glueless.org": {writable, "@ NS ns\nns A " + firstServer + "\n"},
-		"alias.org":    {writable, one},
-		"sub.more.org": {writable, one},
-		"limited.org":  {"update-policy { grant k subdomain apps.limited.org. ANY; };", one},
-		"signed.org":   {writable, one + key},
-		"bogus.org":    {writable, one + key},
-		"spokes.org":   {writable, one + recordsOfSpokes()},
+		"alias.org":    {writable, oneNS},
+		"sub.more.org": {writable, oneNS},
+		"limited.org":  {"update-policy { grant k subdomain apps.limited.org. ANY; };", oneNS},
+		"signed.org":   {writable, oneNS + key},
+		"bogus.org":    {writable, oneNS + key},
+		"spokes.org":   {writable, oneNS + recordsOfSpokes()},
 	})
 	start(secondServer, map[string]doctorZone{
 		"good.org":  {"type secondary; primaries { " + firstServer + "; };", ""},
-		"stale.org": {"", both},
+		"stale.org": {"", bothNS},
 	})
 
 	var ds *dns.DS
@@ -176,7 +176,7 @@ func wantDoctor(t *testing.T, cmd *exec.Cmd, want ...string) {
 	}
 
 	missing := slices.Clone(want)
-	fails := false
+	hasFailedCheck := false
 	for _, c := range report.Checks {
 		matches := func(expectation string) bool {
 			text, ok := strings.CutPrefix(expectation, c.Status+" "+c.Check+": ")
@@ -189,9 +189,10 @@ func wantDoctor(t *testing.T, cmd *exec.Cmd, want ...string) {
 			t.Errorf("unexpected, or without a fix: %+v", c)
 		}
 		missing = slices.DeleteFunc(missing, matches)
-		fails = fails || c.Status == "fail"
+		hasFailedCheck = hasFailedCheck || c.Status == "fail"
 	}
-	if len(missing) > 0 || fails != (err != nil) {
+	exitedWithError := err != nil
+	if len(missing) > 0 || exitedWithError != hasFailedCheck {
 		t.Errorf("got %v, and the report lacks %q", err, missing)
 	}
 }
@@ -233,6 +234,7 @@ func doctorChecksBIND(t *testing.T) {
 	config := doctorConfig(t, "public", "limited.org", doctorBIND, "")
 	wantDoctor(t, doctorCommand(t, config, "--below=Apps.limited.org."), "ok write: .apps.")
 
+	// This appends a second address to the list of servers.
 	twoPrimaries := strings.Replace(doctorBIND, `"]`, `", "`+secondServer+`:53"]`, 1)
 	config = doctorConfig(t, "private", "stale.org", twoPrimaries, "")
 	wantDoctor(t, doctorCommand(t, config, "--wait=0s"), "fail write: server "+secondServer, "fail answers: two.test")
@@ -243,6 +245,7 @@ func doctorChecksBIND(t *testing.T) {
 	config = doctorConfig(t, "public", "moved.org", doctorBIND, "dryRun: true")
 	wantDoctor(t, doctorCommand(t, config, "--resolver=127.0.0.1:1"), "skip delegation: cannot be checked", "skip write: dryRun")
 
+	// "c3B" is the beginning of doctorSecret.
 	wrongKey := strings.Replace(doctorBIND, "c3B", "AAA", 1)
 	config = doctorConfig(t, "public", "good.org", wrongKey, "")
 	wantDoctor(t, doctorCommand(t, config), "fail access: TSIG")
@@ -268,6 +271,7 @@ func doctorDeletesItsRecordAfterAnInterruption(t *testing.T) {
 			t.Errorf("%s: doctor reports success", signal)
 		}
 		if signal == os.Kill {
+			// A killed doctor cannot delete its record, so the next run must.
 			wantDoctor(t, doctorCommand(t, config, "--wait=0s"), "fail answers: two.test")
 		}
 		if exists(t.Context()) == nil {
@@ -421,12 +425,12 @@ func takeoverDeletesOnlyWhatIsCertain(t *testing.T, api *stack.APIServer) {
 			fmt.Fprintln(stdin, c.answer)
 		}}
 		cmd.Stdout, cmd.Stderr = out, out
-		status := cmd.Run()
-		left, err := stack.Query(t.Context(), firstServer+":53", "old.owned.org", "A")
-		isDeleted := len(left) == 0
+		runErr := cmd.Run()
+		remaining, err := stack.Query(t.Context(), firstServer+":53", "old.owned.org", "A")
+		isDeleted := len(remaining) == 0
 		wantDeleted := strings.HasPrefix(c.want, "Deleted")
 		if err != nil || isDeleted != wantDeleted || !bytes.Contains(out.text, []byte(c.want)) {
-			t.Errorf("%+v: the command returns %v, and the name has %v, %v:\n%s", c, status, left, err, out.text)
+			t.Errorf("%+v: the command returns %v, and the name has %v, %v:\n%s", c, runErr, remaining, err, out.text)
 		}
 	}
 }

@@ -26,8 +26,8 @@ const (
 // generatedServer is a name server in a generated delegation.
 type generatedServer struct {
 	inZone    bool   // its name is in the zone, and needs glue
-	addresses string // at the parent, or in the zone of its name
-	flaw      string
+	addresses string // separated by spaces; published as glue, or in the zone that has the server's name
+	flaw      string // empty for a healthy server
 }
 
 // generatedDelegations returns a zone for each kind of name server, and for each pair.
@@ -56,8 +56,8 @@ func generatedDelegations() map[string][]generatedServer {
 
 // addGeneratedDelegations adds the records of the generated delegations to the zones of a server.
 func addGeneratedDelegations(server string, zones map[string]doctorZone) {
-	add := func(at, zone, name, typ, value string) {
-		if at == server {
+	add := func(onServer, zone, name, typ, value string) {
+		if onServer == server {
 			zones[zone] = doctorZone{records: zones[zone].records + name + ". " + typ + " " + value + "\n"}
 		}
 	}
@@ -139,6 +139,7 @@ func doctorAgreesWithAResolver(t *testing.T, s *stack.Stack) {
 	startOutsideResolver(t, s)
 	zones := generatedDelegations()
 	config := doctorConfig(t, "public", strings.Join(slices.Sorted(maps.Keys(zones)), ","), doctorBIND, "")
+	// The command fails, because most delegations are flawed. Only its report matters.
 	out, _ := doctorCommand(t, config, "--write=false", "--output=json", startSiteResolver(t, rootServer)).CombinedOutput()
 	var report struct {
 		Checks []struct{ Status, Zone, Check, Message string }
@@ -149,13 +150,13 @@ func doctorAgreesWithAResolver(t *testing.T, s *stack.Stack) {
 
 	for zone, servers := range zones {
 		flaws := map[string]int{}
-		got := map[string][]string{}
+		messagesByStatus := map[string][]string{}
 		for _, server := range servers {
 			flaws[server.flaw]++
 		}
 		for _, c := range report.Checks {
 			if c.Zone == zone && c.Check == "delegation" {
-				got[c.Status] = append(got[c.Status], c.Message)
+				messagesByStatus[c.Status] = append(messagesByStatus[c.Status], c.Message)
 			}
 		}
 		err := resolveFromOutside(t.Context(), zone)
@@ -163,10 +164,10 @@ func doctorAgreesWithAResolver(t *testing.T, s *stack.Stack) {
 		isUnresolvable := err != nil && !mayBeFirewall
 		mustFail := flaws["lame"] > 0 || isUnresolvable
 		mustBeClean := flaws[""] == len(servers)
-		fails := got["fail"] != nil
-		isClean := got["ok"] != nil && !fails && got["warn"] == nil
+		fails := messagesByStatus["fail"] != nil
+		isClean := messagesByStatus["ok"] != nil && !fails && messagesByStatus["warn"] == nil
 		if fails != mustFail || isClean != mustBeClean {
-			t.Errorf("%s with %v: BIND returns %v, and doctor %q", zone, servers, err, got)
+			t.Errorf("%s with %v: BIND returns %v, and doctor %q", zone, servers, err, messagesByStatus)
 		}
 	}
 

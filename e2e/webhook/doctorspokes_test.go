@@ -14,18 +14,20 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
+// heartbeatLabels returns the name of an owner's heartbeat, relative to the zone. It contains the start of the owner's hash.
 func heartbeatLabels(owner string) string {
 	hash := sha256.Sum256([]byte(owner))
 	return fmt.Sprintf("_clusters._%x", hash[:6])
 }
 
-// recordsOfSpokes returns the records of zone spokes.org. Each owner has one name, which is called like its ID.
+// recordsOfSpokes returns the records of zone spokes.org. Each owner has one name, whose first label is the owner ID.
 func recordsOfSpokes() string {
 	var zone strings.Builder
 	for _, owner := range []string{"running", "silent", "older", "encrypted"} {
 		labels := endpoint.Labels{endpoint.OwnerLabelKey: owner, endpoint.ResourceLabelKey: "ingress/shop/" + owner}
 		isEncrypted := owner == "encrypted"
-		ownership := labels.Serialize(true, isEncrypted, []byte(ownershipKey))
+		const withQuotes = true
+		ownership := labels.Serialize(withQuotes, isEncrypted, []byte(ownershipKey))
 		fmt.Fprintf(&zone, "%s A 10.0.0.1\na-%[1]s TXT %s\n", owner, ownership)
 	}
 	for owner, age := range map[string]time.Duration{"running": 0, "silent": 25 * time.Hour} {
@@ -67,10 +69,10 @@ externalDNS: {txtOwnerID: new}
 targets: {hub: {static: [203.0.113.10]}}
 views: [{name: public, addresses: public, backend: {memory: {}}, %[1]s}, {name: internal, backend: {%s}, %[1]s}]`, view, doctorBIND))
 
-	out, status := exec.CommandContext(t.Context(), os.Getenv(doctorProgram), "takeover", "--kubeconfig="+api.Kubeconfig,
+	out, runErr := exec.CommandContext(t.Context(), os.Getenv(doctorProgram), "takeover", "--kubeconfig="+api.Kubeconfig,
 		"--from-owner=older", "--config="+config, "--", "--source=ingress").CombinedOutput()
 	if !strings.Contains(string(out), "1 name becomes PUBLIC") {
-		t.Errorf("the command returns %v, and does not warn:\n%s", status, out)
+		t.Errorf("the command returns %v, and does not warn:\n%s", runErr, out)
 	}
 }
 
@@ -78,26 +80,26 @@ func takeoverRefusesARunningSpoke(t *testing.T, api *stack.APIServer) {
 	config := doctorConfig(t, "private", "spokes.org", doctorBIND, "externalDNS: {txtOwnerID: new}")
 	for _, c := range []struct {
 		owner, flag, want string
-		left              int
+		wantRecords       int // how many remain of the address and the heartbeat
 	}{
-		{owner: "running", flag: "--stopped=false", want: "is still running", left: 2},
-		{owner: "running", flag: "--stopped", want: "Deleted 1 name", left: 0},
-		{owner: "silent", flag: "--stopped=false", want: "Deleted 1 name", left: 0},
-		{owner: "encrypted", flag: "--stopped=false", want: "No names", left: 1},
-		{owner: "encrypted", flag: "--external-dns-txt-encrypt-aes-key=" + ownershipKey, want: "Deleted 1 name", left: 0},
+		{owner: "running", flag: "--stopped=false", want: "is still running", wantRecords: 2},
+		{owner: "running", flag: "--stopped", want: "Deleted 1 name", wantRecords: 0},
+		{owner: "silent", flag: "--stopped=false", want: "Deleted 1 name", wantRecords: 0},
+		{owner: "encrypted", flag: "--stopped=false", want: "No names", wantRecords: 1},
+		{owner: "encrypted", flag: "--external-dns-txt-encrypt-aes-key=" + ownershipKey, want: "Deleted 1 name", wantRecords: 0},
 	} {
-		out, status := exec.CommandContext(t.Context(), os.Getenv(doctorProgram), "takeover", "--kubeconfig="+api.Kubeconfig,
+		out, runErr := exec.CommandContext(t.Context(), os.Getenv(doctorProgram), "takeover", "--kubeconfig="+api.Kubeconfig,
 			"--from-owner="+c.owner, "--delete-unrequested", "--yes", c.flag, config).CombinedOutput()
-		var left []string
+		var remaining []string
 		for typ, labels := range map[string]string{"A": c.owner, "TXT": heartbeatLabels(c.owner)} {
 			values, err := stack.Query(t.Context(), firstServer+":53", labels+".spokes.org", typ)
 			if err != nil {
 				t.Fatal(err)
 			}
-			left = append(left, values...)
+			remaining = append(remaining, values...)
 		}
-		if len(left) != c.left || !strings.Contains(string(out), c.want) {
-			t.Errorf("%+v: the command returns %v, and leaves %q:\n%s", c, status, left, out)
+		if len(remaining) != c.wantRecords || !strings.Contains(string(out), c.want) {
+			t.Errorf("%+v: the command returns %v, and leaves %q:\n%s", c, runErr, remaining, out)
 		}
 	}
 }

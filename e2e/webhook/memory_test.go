@@ -50,10 +50,11 @@ func TestEndlessZoneTransferFailsWithinTheMemoryLimit(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	served := &dns.Server{Listener: l, Handler: dns.HandlerFunc(endlessZone)}
-	go func() { _ = served.ActivateAndServe() }()
-	t.Cleanup(func() { _ = served.Shutdown() })
+	server := &dns.Server{Listener: l, Handler: dns.HandlerFunc(endlessZone)}
+	go func() { _ = server.ActivateAndServe() }()
+	t.Cleanup(func() { _ = server.Shutdown() })
 	output := runWithMemoryLimit(t, "zonecontroller", "import", "--server="+l.Addr().String(), "--zone=example.org", "--selector=a=b")
+	// 85 MiB is a third of GOMEMLIMIT.
 	if !strings.Contains(output, l.Addr().String()+" has sent ") || !strings.Contains(output, "a zone may use 85 MiB") {
 		t.Errorf("unexpected output: %.2000s", output)
 	}

@@ -131,19 +131,24 @@ func (o outage) watch(t *testing.T, s *stack.Stack, w *stack.Webhook) {
 		return string(text)
 	}
 
-	awaitOccurrences(20*time.Second, "msg=changed", 4, log)
+	const (
+		zoneCount   = 3
+		recordCount = 4 // two addresses and their ownership records
+		immediately = 0
+	)
+	awaitOccurrences(20*time.Second, "msg=changed", recordCount, log)
 
 	o.begin()
-	awaitOccurrences(10*time.Second, "unreachable since", 3, page("/zones"))
+	awaitOccurrences(10*time.Second, "unreachable since", zoneCount, page("/zones"))
 	awaitOccurrences(time.Second, o.address+" is unreachable since", 1, page("/readyz"))
 	time.Sleep(3 * time.Second) // for more synchronizations and checks
-	awaitOccurrences(0, "level=WARN", 1, log)
-	awaitOccurrences(0, "level=ERROR", 0, log)
+	awaitOccurrences(immediately, "level=WARN", 1, log)
+	awaitOccurrences(immediately, "level=ERROR", 0, log)
 
 	if err := o.end(); err != nil {
 		t.Fatal(err)
 	}
-	awaitOccurrences(10*time.Second, "published", 3, page("/zones"))
+	awaitOccurrences(10*time.Second, "published", zoneCount, page("/zones"))
 	awaitOccurrences(time.Second, "unreachable", 0, page("/readyz"))
 	awaitOccurrences(time.Second, "server answers again", 1, log)
 }

@@ -72,7 +72,7 @@ func (p *pullRequest) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer p.mu.Unlock()
 	var sent struct{ Body string }
 	_ = json.NewDecoder(r.Body).Decode(&sent) // GET has no body
-	list := func(object, field string) http.HandlerFunc {
+	list := func(authorKey, nameKey string) http.HandlerFunc {
 		return func(w http.ResponseWriter, r *http.Request) {
 			page, _ := strconv.Atoi(r.FormValue("page"))
 			found := []any{}
@@ -80,7 +80,7 @@ func (p *pullRequest) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			end := min(page*pageSize, len(p.comments))
 			for id := (page - 1) * pageSize; id < end; id++ {
 				comment := p.comments[id]
-				found = append(found, map[string]any{"id": id, "body": comment.body, object: map[string]any{field: comment.author}})
+				found = append(found, map[string]any{"id": id, "body": comment.body, authorKey: map[string]any{nameKey: comment.author}})
 			}
 			_ = json.NewEncoder(w).Encode(found)
 		}
@@ -142,6 +142,7 @@ func TestPlanInCI(t *testing.T) {
 		t.Run(service, func(t *testing.T) {
 			dir := t.TempDir()
 			pr := &pullRequest{}
+			// These comments fill more than one page of the API.
 			for range 60 {
 				pr.add(ciAuthor, "of another workflow")
 				pr.add("reviewer", "<!-- spokedns plan: dns --> quoted")
@@ -169,7 +170,7 @@ func TestPlanInCI(t *testing.T) {
 				}
 			}
 
-			write("", "")
+			write("", "") // the unchanged repository
 			checkout := `git init --quiet; git add .; git -c user.name=a -c user.email=a@example.org commit --quiet --message=old
 				mkdir -p .spokedns/bin; cp -R "$ROOT/charts" "$ROOT/docs" .spokedns; cp "$ROOT/docs/examples/ci/dns-plan.sh" .
 				ln -s ` + program + ` .spokedns/bin/webhook`
@@ -179,22 +180,22 @@ func TestPlanInCI(t *testing.T) {
 
 			for _, c := range []struct {
 				old, changed, comment string
-				fails                 bool
+				wantFailure           bool
 			}{
 				{old: "shop.example.org", changed: "new.example.org", comment: "1 to create, 1 to delete"},
 				{old: "wiki.example.org", changed: "new.example.org", comment: "1 to create, 1 to delete"},
 				{comment: "Nothing to do"},
 				{old: "zones:", changed: "ttl: 77s, zones:", comment: "2 to change"},
 				{old: "txtOwnerId:", changed: "labelFilter: a=b, txtOwnerId:", comment: "--label-filter excludes Ingress default/shop"},
-				{old: "txtOwnerId: one", changed: "txtOwnerId: two", comment: "spokedns takeover -n dns --from-owner=one", fails: true},
+				{old: "txtOwnerId: one", changed: "txtOwnerId: two", comment: "spokedns takeover -n dns --from-owner=one", wantFailure: true},
 				{
-					old:     "zones:",
-					changed: "rules: [{action: rewrite, target: none}], zones:",
-					comment: "**Error:** release.yaml: ConfigMap dns/dns-webhook",
-					fails:   true,
+					old:         "zones:",
+					changed:     "rules: [{action: rewrite, target: none}], zones:",
+					comment:     "**Error:** release.yaml: ConfigMap dns/dns-webhook",
+					wantFailure: true,
 				},
-				{old: "[shop.yaml]", changed: "[none.yaml]", comment: "could not be rendered", fails: true},
-				{old: "view: public", changed: "view: pubic", comment: "1 held", fails: true},
+				{old: "[shop.yaml]", changed: "[none.yaml]", comment: "could not be rendered", wantFailure: true},
+				{old: "view: public", changed: "view: pubic", comment: "1 held", wantFailure: true},
 			} {
 				write(c.old, c.changed)
 				out, err := run(planStep)
@@ -204,8 +205,9 @@ func TestPlanInCI(t *testing.T) {
 
 				pr.mu.Lock()
 				last := len(pr.comments) - 1
-				if (err != nil) != c.fails || !strings.Contains(pr.comments[last].body, c.comment) {
-					t.Errorf("%s: got %v, want an error: %t, and %q in the comment:\n%s", c.changed, err, c.fails, c.comment, out)
+				planFailed := err != nil
+				if planFailed != c.wantFailure || !strings.Contains(pr.comments[last].body, c.comment) {
+					t.Errorf("%s: got %v, want an error: %t, and %q in the comment:\n%s", c.changed, err, c.wantFailure, c.comment, out)
 				}
 				if !slices.Equal(pr.comments[:last], others) {
 					t.Errorf("%s: the job has changed another comment, or added a second one", c.changed)
