@@ -74,7 +74,8 @@ func (s *cloudflareSite) handler(call func(*http.Request) (any, error)) http.Han
 		response := fields{"success": true, "errors": list{}, "result": result}
 		if err != nil {
 			w.WriteHeader(http.StatusBadRequest)
-			response = fields{"success": false, "errors": list{fields{"code": 1004, "message": err.Error()}}}
+			const validationError = 1004
+			response = fields{"success": false, "errors": list{fields{"code": validationError, "message": err.Error()}}}
 		}
 		_ = json.NewEncoder(w).Encode(response) // the client reports an incomplete response
 	}
@@ -84,6 +85,7 @@ func cloudflareZone(name string) fields {
 	return fields{"id": name, "name": name, "plan": fields{"is_subscribed": false}}
 }
 
+// pageOf puts all items on the first page. It never returns nil, which JSON would encode as null.
 func pageOf[T any](r *http.Request, all []T) []T {
 	if page := r.FormValue("page"); page != "" && page != "1" {
 		return []T{}
@@ -108,6 +110,7 @@ func (s *cloudflareSite) changeBatch(r *http.Request) (any, error) {
 }
 
 func (s *cloudflareSite) changeOne(r *http.Request) (any, error) {
+	// The batch shares this slice, so the response has the ID that apply assigns. A DELETE has no body.
 	one := []cloudflareRecord{{ID: r.PathValue("id")}}
 	if err := json.NewDecoder(r.Body).Decode(&one[0]); err != nil && r.Method != http.MethodDelete {
 		return nil, err
@@ -126,6 +129,7 @@ func (s *cloudflareSite) changeOne(r *http.Request) (any, error) {
 
 func (s *cloudflareSite) apply(zone string, batch cloudflareBatch) error {
 	records := slices.Clone(s.byZone[zone])
+	// A put deletes the old record here, and adds the new one below.
 	for _, old := range slices.Concat(batch.Deletes, batch.Puts) {
 		i := slices.IndexFunc(records, func(r cloudflareRecord) bool { return r.ID == old.ID })
 		if i < 0 {

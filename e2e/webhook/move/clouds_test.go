@@ -28,8 +28,8 @@ type cloud struct {
 	t        *testing.T
 	zones    []zone
 	ids      []string // of the zones
-	file     string
-	platform []string
+	file     string   // path of the provider's configuration or key, if it has one
+	platform []string // environment variables that direct programs to the fake
 }
 
 type route53Site struct {
@@ -62,22 +62,24 @@ func (s *route53Site) access(visibility string) access {
 	}
 }
 
-var emptyField = regexp.MustCompile(`"\w+":(null|""),?|"`)
+// emptyFieldOrQuote matches the parts of JSON that the details of a record omit.
+var emptyFieldOrQuote = regexp.MustCompile(`"\w+":(null|""),?|"`)
 
 func (s *route53Site) records() (all []record) {
 	for i, z := range s.zones {
 		for _, r := range s.fake.Records(s.ids[i]) {
+			// The details are all fields except the name, the type and the values.
 			rest := r
 			values := r.Values
 			rest.Name, rest.Type, rest.Values = "", "", nil
 			if r.AliasTarget != nil {
-				rest.AliasTarget = new(*r.AliasTarget)
+				rest.AliasTarget = new(*r.AliasTarget) // a copy, so that the fake's record is unchanged
 				values = []string{r.AliasTarget.DNSName}
 				rest.AliasTarget.DNSName = ""
 			}
 			for _, value := range values {
 				encoded := must(json.Marshal(rest))(s.t)
-				details := emptyField.ReplaceAllString(string(encoded), "")
+				details := emptyFieldOrQuote.ReplaceAllString(string(encoded), "")
 				all = append(all, record{z, r.Name, r.Type, value, details})
 			}
 		}

@@ -44,11 +44,15 @@ func startCluster(t *testing.T) *cluster {
 
 // definition returns a CRD without a schema, because the validation of the real ones would take most of the test's time.
 func definition(group, kind string, versions ...string) string {
-	plural := strings.Replace(strings.ToLower(kind), "ingress", "ingresse", 1) + "s"
+	plural := strings.ToLower(kind) + "s"
+	if strings.HasSuffix(kind, "s") {
+		plural = strings.ToLower(kind) + "es"
+	}
 	var served []string
 	for i, version := range versions {
+		isStored := i == 0
 		served = append(served, fmt.Sprintf("{name: %s, served: true, storage: %t, "+
-			"schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}", version, i == 0))
+			"schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}", version, isStored))
 	}
 	return fmt.Sprintf(`---
 apiVersion: apiextensions.k8s.io/v1

@@ -67,14 +67,18 @@ func notGenerated() map[string]string {
 }
 
 func TestEveryFlagIsGeneratedOrListed(t *testing.T) {
+	const (
+		scenarios            = 2000 // enough for the rarest flag
+		seedsForAllProviders = 7
+	)
 	var args []string
-	for seed := range uint64(2000) {
+	for seed := range uint64(scenarios) {
 		s := generate(seed)
 		for _, in := range s.instances {
 			args = append(args, in.flags...)
 			args = append(args, in.ownership...)
 		}
-		if seed < 7 {
+		if seed < seedsForAllProviders {
 			args = append(args, newSite(t, s).access(public).flags...)
 		}
 	}
@@ -91,11 +95,14 @@ func TestEveryFlagIsGeneratedOrListed(t *testing.T) {
 
 	externalDNS := must(stack.Tool("external-dns-" + newerRelease))(t)
 	help := must(exec.CommandContext(t.Context(), externalDNS, "--help").CombinedOutput())(t)
+	// The help has an indented line for each flag: "--NAME" or "--[no-]NAME".
 	flags := regexp.MustCompile(`(?m)^ {2,6}--(?:\[no-])?([a-z0-9-]+)`).FindAllStringSubmatch(string(help), -1)
 	for _, flag := range flags {
 		name := flag[1]
 		isListed := slices.ContainsFunc(listed, func(pattern string) bool { return must(filepath.Match(pattern, name))(t) })
-		if isListed == generated[name] {
+		isBoth := isListed && generated[name]
+		isNeither := !isListed && !generated[name]
+		if isBoth || isNeither {
 			t.Errorf("--%s: generated: %t, listed: %t; want one of them", name, generated[name], isListed)
 		}
 	}

@@ -29,13 +29,16 @@ const (
 	byDomain
 )
 
+// pick returns a random choice. Callers repeat a choice to make it more likely.
 func pick[T any](g *generator, choices ...T) T { return choices[g.IntN(len(choices))] }
 
 func (g *generator) chance(percent int) bool { return g.IntN(100) < percent }
 
-func (g *generator) is(providers ...string) bool { return slices.Contains(providers, g.provider) }
+func (g *generator) providerIs(providers ...string) bool {
+	return slices.Contains(providers, g.provider)
+}
 
-// sometimes returns the flags in one of the choices, or none.
+// sometimes returns the flags of a random choice with a probability in percent, and no flags in the other cases.
 func (g *generator) sometimes(percent int, choices ...string) []string {
 	if !g.chance(percent) {
 		return nil
@@ -43,8 +46,8 @@ func (g *generator) sometimes(percent int, choices ...string) []string {
 	return strings.Fields(pick(g, choices...))
 }
 
-// has reports whether any instance has a flag that begins with this text.
-func (g *generator) has(text string) bool {
+// hasFlag reports whether the flags of any instance contain this text.
+func (g *generator) hasFlag(text string) bool {
 	return slices.ContainsFunc(g.instances, func(in instance) bool { return strings.Contains(strings.Join(in.flags, " "), text) })
 }
 
@@ -54,7 +57,7 @@ func generate(seed uint64) *scenario {
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0)), scenario: &scenario{provider: provider}}
 	g.release = pick(g, newerRelease, newerRelease, olderRelease)
 	g.layout = pick(g, oneInstance, oneInstance, byVisibility, byObjects, byDomain)
-	if g.is("cloudflare") { // it has no private zones, and the older release cannot be directed to the fake
+	if g.providerIs("cloudflare") { // it has no private zones, and the older release cannot be directed to the fake
 		g.release = newerRelease
 		g.layout = pick(g, oneInstance, oneInstance, byObjects, byDomain)
 	}
@@ -70,19 +73,19 @@ func generate(seed uint64) *scenario {
 func (g *generator) addZones() {
 	g.zones = []zone{{mainZone, public}, {otherZone, public}}
 	hasPrivateMain := g.layout == byVisibility
-	if !hasPrivateMain && !g.is("cloudflare") {
+	if !hasPrivateMain && !g.providerIs("cloudflare") {
 		hasPrivateMain = g.chance(35)
 	}
 	if hasPrivateMain {
 		g.zones = append(g.zones, zone{mainZone, private})
 	}
 
-	lacksChildZone := g.is("coredns") || g.chance(45)
+	lacksChildZone := g.providerIs("coredns") || g.chance(45)
 	if lacksChildZone {
 		return
 	}
 	visibility := public
-	if g.is("aws", "google") && !hasPrivateMain {
+	if g.providerIs("aws", "google") && !hasPrivateMain {
 		visibility = pick(g, public, private)
 	}
 	g.zones = append(g.zones, zone{childZone, visibility})
@@ -118,7 +121,7 @@ func (g *generator) addCommonFlags() {
 	if g.release == newerRelease && g.layout != byObjects { // both instances would publish the objects that have no class
 		g.common = append(g.common, g.sometimes(25, optionalSources)...)
 	}
-	if g.release == newerRelease && g.is("aws") {
+	if g.release == newerRelease && g.providerIs("aws") {
 		g.common = append(g.common, g.sometimes(10, "--prefer-alias")...)
 	}
 }
@@ -140,8 +143,8 @@ func (g *generator) providerFlags() []string {
 
 func (g *generator) addInstances() {
 	visibility := public
-	isGoogleWithOneMainZone := g.is("google") && !slices.Contains(g.zones, zone{mainZone, private})
-	if g.is("aws") || isGoogleWithOneMainZone {
+	isGoogleWithOneMainZone := g.providerIs("google") && !slices.Contains(g.zones, zone{mainZone, private})
+	if g.providerIs("aws") || isGoogleWithOneMainZone {
 		visibility = pick(g, "", "", public)
 	}
 
@@ -178,6 +181,7 @@ func (g *generator) addInstance(visibility string, domains, objects []string) {
 		affixFlag = "--txt-suffix=-owner"
 	}
 	in.ownership = []string{"--txt-owner-id=" + in.name, affixFlag, "--txt-wildcard-replacement=any"}
+	// Only the prefix "_owner-…" keeps the ownership record of the apex inside the zone. Every instance must have it.
 	g.hasApex = g.hasApex && strings.HasPrefix(prefix, "_")
 	g.instances = append(g.instances, in)
 }
@@ -189,10 +193,10 @@ func (g *generator) domainFlags(visibility string) []string {
 	if visibility != private {
 		choices = append(choices, main+" --domain-filter="+otherZone)
 	}
-	if slices.Contains(zoneNames(g.zones, visibility), childZone) || g.is("rfc2136", "coredns") {
+	if slices.Contains(zoneNames(g.zones, visibility), childZone) || g.providerIs("rfc2136", "coredns") {
 		choices = append(choices, child)
 	}
-	if g.is("aws", "azure", "google") {
+	if g.providerIs("aws", "azure", "google") {
 		choices = append(choices, "", "--exclude-domains="+otherZone, `--regex-domain-filter=\.org$ --domain-filter=null`,
 			`--regex-domain-filter=.* --regex-domain-exclusion=dev\.`)
 	}

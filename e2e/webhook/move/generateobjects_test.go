@@ -13,32 +13,32 @@ func (g *generator) addExisting() {
 		g.existing = append(g.existing, fields{"dnsName": name, "recordType": typ, "targets": list{value}, "recordTTL": 300})
 	}
 	addOwned := func(name, typ, owner string) {
-		text := strings.ReplaceAll(g.txtPrefix, "%{record_type}", typ)
+		ownershipPrefix := strings.ReplaceAll(g.txtPrefix, "%{record_type}", typ)
 		if typ != "" && !strings.Contains(g.txtPrefix, "%") {
-			text += typ + "-"
+			ownershipPrefix += typ + "-"
 		}
 		add(name, "A", "198.51.100.200")
-		add(text+name, "TXT", `"heritage=external-dns,external-dns/owner=`+owner+`,external-dns/resource=ingress/a/earlier"`)
+		add(ownershipPrefix+name, "TXT", `"heritage=external-dns,external-dns/owner=`+owner+`,external-dns/resource=ingress/a/earlier"`)
 	}
 
 	add("manual."+mainZone, "A", "198.51.100.201")
 	addOwned("foreign."+mainZone, "a", "another-cluster")
-	if g.layout == oneInstance || g.layout == byObjects { // the filters may protect it
+	if g.layout == oneInstance || g.layout == byObjects { // the domain filters may protect this record
 		addOwned("same-owner."+childZone, "a", "i1")
 	}
-	if !g.is("coredns") && !g.has("=MX") {
+	if !g.providerIs("coredns") && !g.hasFlag("=MX") {
 		add(mainZone, "MX", "10 mail.example.com")
 	}
 
 	// The provider rfc2136 fails if an ownership record is outside of its zones, and google if an updated one does not exist.
 	// aws cannot delete a record before it has the ownership record in the new format, so these objects are not filtered out.
-	selectsThem := !g.has("--ingress-class=b") && !g.has("--ignore-ingress-rules") && !g.has("-target-net")
+	selectsOldObjects := !g.hasFlag("--ingress-class=b") && !g.hasFlag("--ignore-ingress-rules") && !g.hasFlag("-target-net")
 	isInZone := g.txtPrefix == "" || g.txtPrefix == "k8s."
-	allowsOldOwnership := g.layout == oneInstance && selectsThem && isInZone && g.is("aws", "azure", "cloudflare")
+	allowsOldOwnership := g.layout == oneInstance && selectsOldObjects && isInZone && g.providerIs("aws", "azure", "cloudflare")
 	if allowsOldOwnership && g.chance(60) {
 		addOwned(mainZone, "", "i1")
 		g.history = [][]object{{g.withOldOwnership(mainZone)}}
-		if !g.is("cloudflare") {
+		if !g.providerIs("cloudflare") {
 			addOwned("oldest."+mainZone, "", "i1")
 			g.history[0] = append(g.history[0], g.withOldOwnership("oldest."+mainZone))
 		}
@@ -58,7 +58,7 @@ func (g *generator) withOldOwnership(host string) object {
 func (g *generator) addObjects() {
 	objects := slices.Concat(g.history...)
 	hosts := []string{"manual." + mainZone, "foreign." + mainZone}
-	if !g.is("coredns") {
+	if !g.providerIs("coredns") {
 		hosts = append(hosts, "*.apps."+mainZone)
 	}
 	if g.hasApex {
@@ -75,7 +75,8 @@ func (g *generator) addObjects() {
 		g.history = append(g.history, objects)
 	}
 
-	for range 3 { // the last one is for the way back
+	const futureSteps = 3
+	for range futureSteps { // the last step is for the way back
 		objects = g.changed(objects)
 		g.future = append(g.future, objects)
 	}
@@ -93,17 +94,17 @@ func (g *generator) newObject(kind, host string) object {
 	return o
 }
 
-// object returns a new object. If host is "", it gets one of its own.
+// object returns a new object. If host is "", the object gets a unique host name.
 func (g *generator) object(host string) object {
 	kinds := []string{"Ingress", "Ingress", "Ingress", "Service", "DNSEndpoint", "DNSEndpoint", "HTTPRoute"}
-	if g.has(optionalSources) {
+	if g.hasFlag(optionalSources) {
 		kinds = append(kinds, "RouteGroup", "RouteGroup", "TCPIngress", "TCPIngress", "Host", "Host")
 	}
 	o := g.newObject(pick(g, kinds...), host)
 	o.form = pick(g, ipv4, ipv4, dualStack, hostName, hostName)
 	o.hasTLSHost = host == "" && g.chance(15)
-	usesAliases := g.is("aws") && !g.has("--aws-prefer-cname")
-	allowsCNAME := g.is("cloudflare") || usesAliases
+	usesAliases := g.providerIs("aws") && !g.hasFlag("--aws-prefer-cname")
+	allowsCNAME := g.providerIs("cloudflare") || usesAliases
 	o.isFixed = host != ""
 	if host == mainZone && !allowsCNAME {
 		o.form = ipv4
@@ -152,10 +153,10 @@ func (g *generator) providerSettings(o object) map[string]string {
 
 // retargeted returns the object with new targets of its form.
 func (g *generator) retargeted(o object) object {
-	if g.is("coredns") && o.form == dualStack { // that provider lists IPv6 addresses as A records
+	if g.providerIs("coredns") && o.form == dualStack { // that provider lists IPv6 addresses as A records
 		o.form = ipv4
 	}
-	n := 1 + g.IntN(190)
+	n := 1 + g.IntN(190) // stays below the addresses of addExisting
 	address := fmt.Sprint(pick(g, "10.1.0.", "198.51.100."), n)
 	switch o.form {
 	case ipv4:
@@ -165,7 +166,8 @@ func (g *generator) retargeted(o object) object {
 	case hostName:
 		o.targets = []string{fmt.Sprintf("lb-%d.eu-west-1.elb.amazonaws.com", n)}
 	}
-	if o.form == dualStack && g.has("--nat64") {
+	if o.form == dualStack && g.hasFlag("--nat64") {
+		// This is 10.1.0.n in the NAT64 network.
 		o.targets = []string{fmt.Sprintf("64:ff9b::a01:%x", n)}
 	}
 	o.gateway = pick(g, "a", "b")
@@ -176,7 +178,7 @@ func (g *generator) retargeted(o object) object {
 func (g *generator) rivalOf(first object) (_ object, ok bool) {
 	g.count++
 	rival := g.retargeted(first)
-	rival.name = fmt.Sprint(pick(g, "a", "z"), g.count)
+	rival.name = fmt.Sprint(pick(g, "a", "z"), g.count) // sorts before or after the first object
 	rival.settings = maps.Clone(first.settings)
 	if rival.settings["set-identifier"] != "" && rival.settings["aws-weight"] != "" {
 		rival.settings["set-identifier"] = "green"
@@ -191,20 +193,21 @@ func (g *generator) changed(objects []object) (next []object) {
 	for _, o := range objects {
 		hasRival := slices.ContainsFunc(objects, func(other object) bool { return other.host == o.host && other.name != o.name })
 		o.settings = maps.Clone(o.settings)
-		n := g.IntN(100)
+		// Each case takes the rolls below its limit that the earlier cases have left.
+		roll := g.IntN(100)
 		switch {
-		case n < 12:
-			continue
-		case n < 45:
+		case roll < 12:
+			continue // the object is deleted
+		case roll < 45:
 			o = g.retargeted(o)
 		case hasRival || o.isFixed:
 			// Only its targets may change.
-		case n < 60:
+		case roll < 60:
 			g.changeSettings(o.settings)
-		case n < 70:
+		case roll < 70:
 			o.class = pick(g, "a", "b")
 			o.tier = pick(g, "a", "b")
-		case n < 78 && g.has("--policy=sync") && o.settings["set-identifier"] == "":
+		case roll < 78 && g.hasFlag("--policy=sync") && o.settings["set-identifier"] == "":
 			o.form = pick(g, ipv4, dualStack, hostName)
 			o = g.retargeted(o)
 		}
@@ -219,7 +222,7 @@ func (g *generator) changeSettings(settings map[string]string) {
 		settings["aws-weight"] = pick(g, "0", "50")
 	case settings["azure-tags"] != "":
 		settings["azure-tags"] = "team=payments"
-	case g.is("cloudflare"):
+	case g.providerIs("cloudflare"):
 		settings["cloudflare-proxied"] = pick(g, "true", "false")
 	default:
 		settings["ttl"] = pick(g, "180", "900")

@@ -49,8 +49,12 @@ func TestTheConvertedReleasePublishesWhatExternalDNSDoes(t *testing.T) {
 	for range *clusters {
 		api := startCluster(t)
 		workers.Go(func() {
-			for n := started.Add(1); n <= *seeds; n = started.Add(1) {
-				seed := *firstSeed + n - 1
+			for {
+				index := started.Add(1) - 1 // of the next scenario that no worker has taken
+				if index >= *seeds {
+					return
+				}
+				seed := *firstSeed + index
 				t.Run(fmt.Sprint(seed), func(t *testing.T) {
 					c := &comparison{t: t, scenario: generate(seed), cluster: api, program: webhook}
 					c.compare()
@@ -115,7 +119,7 @@ func (c *comparison) publishHistory() {
 	c.cluster.replace(c.t, dnsEndpoint("a", "existing", c.existing))
 	visibilities := []string{public, private}
 	if c.provider == "aws" || c.instances[0].visibility == "" {
-		visibilities = []string{""}
+		visibilities = []string{""} // one run for the zones of any visibility
 	}
 	for _, visibility := range visibilities {
 		if zoneNames(c.zones, visibility) != nil {
@@ -152,7 +156,7 @@ func (c *comparison) move(r *release) plan {
 	if after := recordsOf(c.ours); !slices.Equal(before, after) {
 		c.fail(changesNothing, "\nonly before: %v\nonly after: %v", onlyIn(before, after), onlyIn(after, before))
 	}
-	c.checkPlan(planned, before, before)
+	c.checkPlan(planned, before, before) // the plan must have no changes
 	return planned
 }
 
@@ -161,7 +165,8 @@ func (c *comparison) goBack(r *release, objects []object) {
 	r.webhook.Stop()
 	instances := slices.Clone(c.instances)
 	version := c.scenario.release
-	if !r.takeOver(wayBack, "# kubectl") {
+	hasTakenBack := r.takeOver(wayBack, "# kubectl") // the commands for the way back are printed as comments
+	if !hasTakenBack {
 		instances[len(instances)-1].ownership = instances[0].ownership
 	}
 	if keys, isEtcd := c.ours.(*etcdSite); isEtcd {
@@ -216,7 +221,8 @@ func (c *comparison) externalDNS(version string, env, args []string) result {
 	args = append(args, "--once", "--kubeconfig="+c.cluster.Kubeconfig, "--metrics-address=127.0.0.1:0")
 	path := must(stack.Tool("external-dns-" + version))(c.t)
 	r := c.run(env, path, args...)
-	for _, line := range loggedError.FindAllString(r.stderr, 2) {
+	const maxTracedErrors = 2
+	for _, line := range loggedError.FindAllString(r.stderr, maxTracedErrors) {
 		c.trace.WriteString(args[0] + ": " + line)
 	}
 	return r

@@ -119,7 +119,7 @@ func (o object) loadBalancer(field string) fields {
 func (o object) endpoints() (all []fields) {
 	properties := list{}
 	for _, name := range slices.Sorted(maps.Keys(o.settings)) {
-		property := strings.Replace(name, "-", "/", 1)
+		property := strings.Replace(name, "-", "/", 1) // aws-weight becomes aws/weight
 		if strings.HasPrefix(name, "cloudflare-") && o.prefix == olderPrefix {
 			property = o.prefix + name
 		}

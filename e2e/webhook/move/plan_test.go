@@ -30,19 +30,21 @@ type plannedRecord struct {
 
 // plan runs the printed plan command.
 func (r *release) plan() (p plan) {
-	planned := r.printed("kubectl", "plan", "--output=json", "--all")[0]
+	planned := r.runPrinted("kubectl", "plan", "--output=json", "--all")[0] // convert prints one such command
 	if err := json.Unmarshal([]byte(planned.stdout), &p); err != nil {
 		r.fail(planIsTrue, "plan has failed: %s", planned.stderr)
 	}
 	return p
 }
 
+type viewAndHost = [2]string
+
 // names returns the names that a plan has, by view and host.
-func (p plan) names() map[[2]string]plannedName {
-	all := map[[2]string]plannedName{}
+func (p plan) names() map[viewAndHost]plannedName {
+	all := map[viewAndHost]plannedName{}
 	for _, v := range p.Views {
 		for _, n := range v.Names {
-			all[[2]string{v.Name, n.Host}] = n
+			all[viewAndHost{v.Name, n.Host}] = n
 		}
 	}
 	return all

@@ -115,8 +115,8 @@ func (r *release) render(settings string) {
 	r.configFile = fileWith(r.t, "config.yaml", []byte(config))
 }
 
-// ofPod matches the flags that only work in a pod, or that package stack sets.
-var ofPod = regexp.MustCompile(`^--(webhook-provider-url|metrics-address|webhook-server)`)
+// podOnlyFlag matches the flags that only work in a pod, or that package stack sets.
+var podOnlyFlag = regexp.MustCompile(`^--(webhook-provider-url|metrics-address|webhook-server)`)
 
 // container returns the flags and the variables of a container, or nil if the pod lacks it.
 func (r *release) container(name string) (args, env []string) {
@@ -124,7 +124,7 @@ func (r *release) container(name string) (args, env []string) {
 		if c.Name != name {
 			continue
 		}
-		args = slices.DeleteFunc(slices.Clone(c.Args), ofPod.MatchString)
+		args = slices.DeleteFunc(slices.Clone(c.Args), podOnlyFlag.MatchString)
 		env = slices.Clone(r.ours.access(public).platform)
 		for _, e := range c.Env {
 			if e.ValueFrom != nil && e.ValueFrom.SecretKeyRef != nil {
@@ -164,12 +164,13 @@ func (r *release) synchronize() result {
 	return r.externalDNS(newerRelease, env, append(args, "--webhook-provider-url="+r.webhook.Labelled))
 }
 
-// printed runs the printed commands that begin with a text, with further flags, and returns their results.
-func (r *release) printed(begin, command string, flags ...string) (all []result) {
+// runPrinted runs the printed commands that begin with a text, with further flags, and returns their results.
+func (r *release) runPrinted(prefix, command string, flags ...string) (all []result) {
 	_, env := r.container("webhook")
 	for line := range strings.Lines(r.steps) {
 		_, rest, found := strings.Cut(line, "/spokedns "+command+" --config=/etc/spokedns/config.yaml")
-		if found && strings.HasPrefix(strings.TrimSpace(line), begin) {
+		if found && strings.HasPrefix(strings.TrimSpace(line), prefix) {
+			// The shell runs the local program with our flags, followed by the rest of the printed line.
 			args := []string{"-c", `exec "$0" "$@"` + rest, r.program, command, "--config=" + r.configFile, "--kubeconfig=" + r.cluster.Kubeconfig}
 			all = append(all, r.run(env, "sh", append(args, flags...)...))
 		}
@@ -178,10 +179,10 @@ func (r *release) printed(begin, command string, flags ...string) (all []result)
 }
 
 // takeOver runs the printed takeover commands that begin with a text, and reports whether there are any.
-func (r *release) takeOver(p property, begin string) bool {
-	results := r.printed(begin, "takeover", "--yes")
+func (r *release) takeOver(p property, prefix string) bool {
+	results := r.runPrinted(prefix, "takeover", "--yes")
 	for _, taken := range results {
-		hasNothingToDo := strings.Contains(taken.stderr, "no object requests a host name") // otherwise, a name would not follow later
+		hasNothingToDo := strings.Contains(taken.stderr, "no object requests a host name") // later steps would notice a missed name
 		if taken.status != 0 && !hasNothingToDo {
 			r.fail(p, "takeover has failed:\n%s%s", taken.stdout, taken.stderr)
 		}

@@ -28,7 +28,7 @@ type scenario struct {
 	instances []instance
 	existing  []fields   // endpoints of records that people, other clusters and earlier releases have created
 	history   [][]object // the objects at several times before the move
-	future    [][]object // and after it
+	future    [][]object // the objects at several times after the move
 }
 
 // zone is a zone at a DNS service. For BIND and etcd, public and private zones are on different servers.
@@ -38,8 +38,8 @@ type zone struct{ name, visibility string }
 type instance struct {
 	name       string
 	visibility string   // of its zones; "": any
-	ownership  []string // flags
-	flags      []string // all others, except those of site.access
+	ownership  []string // the flags about ownership records
+	flags      []string // all other flags, except those of site.access
 }
 
 // zoneNames returns the zones with a visibility; "" is any.

@@ -51,7 +51,8 @@ func (s *bindSite) access(visibility string) access {
 // sign signs a message for the server of a zone, and returns the secrets for its response.
 func (s *bindSite) sign(z zone, m *dns.Msg) map[string]string {
 	key := s.servers[z.visibility].Key
-	m.SetTsig(dns.Fqdn(key.Name), dns.Fqdn(key.Algorithm), 300, time.Now().Unix())
+	const allowedSkew = 300 // seconds
+	m.SetTsig(dns.Fqdn(key.Name), dns.Fqdn(key.Algorithm), allowedSkew, time.Now().Unix())
 	return map[string]string{dns.Fqdn(key.Name): key.Secret}
 }
 
@@ -121,6 +122,7 @@ func (s *etcdSite) records() (all []record) {
 			TTL, TargetStrip int
 		}
 		check(s.t, json.Unmarshal(kv.Value, &service))
+		// The path has the visibility, the labels in reverse order, and TargetStrip parts that are not in the name.
 		path := strings.Split(strings.TrimPrefix(string(kv.Key), s.root), "/")
 		labels := path[1 : len(path)-service.TargetStrip]
 		slices.Reverse(labels)

@@ -57,10 +57,13 @@ func (r record) String() string {
 	return fmt.Sprint(r.name, " ", r.typ, " ", r.value, " ", r.details, " in ", r.zone)
 }
 
+// escapedStar is how Route 53 writes the * of a wildcard.
+const escapedStar = `\052`
+
 // recordsOf returns the sorted records of a site, without SOA, NS and ownership records.
 func recordsOf(s site) (all []record) {
 	for _, r := range s.records() {
-		r.name = strings.TrimSuffix(strings.Replace(r.name, `\052`, "*", 1), ".")
+		r.name = strings.TrimSuffix(strings.Replace(r.name, escapedStar, "*", 1), ".")
 		r.value = strings.TrimSuffix(r.value, ".")
 		if r.typ != "SOA" && r.typ != "NS" && !strings.Contains(r.value, "heritage=external-dns") {
 			all = append(all, r)
