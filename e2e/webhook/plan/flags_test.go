@@ -22,7 +22,8 @@ func TestPlanAcceptsAllFlagsOfTheLatestRelease(t *testing.T) {
 	help, err := exec.Command(externalDNS, "--help").CombinedOutput()
 	must(t, err)
 	flags := flagInHelp.FindAllStringSubmatch(string(help), -1)
-	if len(flags) < 150 {
+	const minFlags = 150 // fewer mean that flagInHelp no longer fits the help
+	if len(flags) < minFlags {
 		t.Fatalf("found only %d flags in:\n%s", len(flags), help)
 	}
 
@@ -34,7 +35,7 @@ func TestPlanAcceptsAllFlagsOfTheLatestRelease(t *testing.T) {
 			args = append(args, "--"+name+equalsSign+valuesThatTheWebhookChecks[name])
 		}
 	}
-	out, _ := exec.Command(webhook, append(args, "--last-flag")...).CombinedOutput()
+	out, _ := exec.Command(webhook, append(args, "--last-flag")...).CombinedOutput() // fails because of --last-flag
 	if !strings.Contains(string(out), "unknown long flag '--last-flag'") {
 		t.Errorf("got %s, want only --last-flag to be unknown", out)
 	}

@@ -50,7 +50,7 @@ func TestPlanPredictsEachRelease(t *testing.T) {
 				config := stack.WebhookConfig{ConfigYAML: configuration, Kubeconfig: kubeconfig}
 				webhook, err := stack.ForTest(t).Webhook(t.Context(), config)
 				must(t, err)
-				r := run{webhook, kubeconfig, release, flags}
+				r := run{webhook: webhook, kubeconfig: kubeconfig, release: release, flags: flags}
 				published := r.published(t)
 				if len(published) == 0 {
 					t.Fatal("external-dns has published nothing")
