@@ -157,7 +157,7 @@ func TestKilledControllerConverges(t *testing.T) {
 		zones = append(zones, zone)
 		// The kill can come before the controller sees the objects, while it creates the zones, or afterwards.
 		time.Sleep(time.Duration(rand.IntN(400)) * time.Millisecond)
-		if i%2 == 1 {
+		if i%2 == 1 { // every second round also changes its record, and deletes the previous zone
 			change(s, record, func(r *v1alpha1.DNSRecord) { r.Spec.Values = []string{"192.0.2.2"} })
 			s.delete(zones[i-1])
 			time.Sleep(time.Duration(rand.IntN(100)) * time.Millisecond)
@@ -170,7 +170,7 @@ func TestKilledControllerConverges(t *testing.T) {
 	}
 
 	for i, zone := range zones {
-		if i%2 == 0 {
+		if wasDeleted := i%2 == 0; wasDeleted {
 			s.awaitNotServed(zone.Spec.ZoneName, a, b)
 			continue
 		}

@@ -68,7 +68,9 @@ func TestRevertedEdits(t *testing.T) {
 	awaitRecord()
 
 	setup := edittest.Setup{s.editable("DNSServer", "p"), s.editable("DNSServer", "s"), s.editable("DNSZone", "zone")}
-	edits := edittest.Generate(setup, 1)
+	const seed = 1
+	edits := edittest.Generate(setup, seed)
+	// Each edit begins with the name of its object: the secondary s, the primary p, or the zone.
 	for _, c := range []struct{ edit, degraded string }{
 		{edit: "/s misspell metadata.labels.site", degraded: "True Held"},
 		{edit: "/s from sibling spec.address", degraded: "True ServersFailing"},
@@ -103,7 +105,7 @@ func TestCopiedServer(t *testing.T) {
 	s := newFixture(t)
 	other := s.primary("other")
 	for name, addr := range map[string]string{"bind": s.primary("bind").Addr, "knot": s.knot("knot", v1alpha1.Primary).Addr} {
-		original := s.server(name, "", "")
+		original := s.server(name, "", "") // only the name; awaitCondition reads the rest
 		zone := s.dnszone(name, name+"."+s.zone)
 		zone.Spec.ServerSelector = s.selector(name)
 		s.create(zone)

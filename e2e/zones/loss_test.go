@@ -282,7 +282,8 @@ func (s *fixture) update(b *stack.BIND, zone, record string) {
 	s.must(err)
 	m := new(dns.Msg).SetUpdate(dns.Fqdn(zone))
 	m.Insert([]dns.RR{rr})
-	m.SetTsig(dns.Fqdn(b.Key.Name), dns.Fqdn(b.Key.Algorithm), 300, time.Now().Unix())
+	const allowedSkew = 300 // seconds
+	m.SetTsig(dns.Fqdn(b.Key.Name), dns.Fqdn(b.Key.Algorithm), allowedSkew, time.Now().Unix())
 	c := dns.Client{Net: "tcp", Timeout: 10 * time.Second, TsigSecret: map[string]string{dns.Fqdn(b.Key.Name): b.Key.Secret}}
 	in, _, err := c.ExchangeContext(s.ctx, m, b.Addr)
 	s.must(err)

@@ -51,7 +51,8 @@ func TestMain(m *testing.M) {
 	}
 	shared.stack.Close()
 	if code != 0 {
-		shared.stack.PrintLogs(os.Stderr, 60)
+		const lastLines = 60
+		shared.stack.PrintLogs(os.Stderr, lastLines)
 	}
 	_ = os.RemoveAll(shared.stack.Dir)
 }
@@ -116,7 +117,7 @@ type fixture struct {
 	st        *stack.Stack
 	ns        string
 	zone      string // DNS name of the first zone
-	bindCount int    // servers with a control channel
+	bindCount int    // number of servers that bind has started
 }
 
 func newFixture(t *testing.T) *fixture {

@@ -51,8 +51,9 @@ func (s *fixture) validates(name, zone string, ds []string, addrs ...string) {
 	s.must(err)
 	var anchors strings.Builder
 	for _, record := range ds {
-		digest := strings.LastIndexByte(record, ' ') + 1
-		fmt.Fprintf(&anchors, "%s. static-ds %s%q;\n", zone, record[:digest], record[digest:])
+		// delv needs the digest, which is the last field, in quotes.
+		digestStart := strings.LastIndexByte(record, ' ') + 1
+		fmt.Fprintf(&anchors, "%s. static-ds %s%q;\n", zone, record[:digestStart], record[digestStart:])
 	}
 	file := filepath.Join(s.TempDir(), "anchors")
 	s.must(os.WriteFile(file, []byte("trust-anchors {\n"+anchors.String()+"};\n"), 0o600))
@@ -132,7 +133,7 @@ func TestSignedZonesValidate(t *testing.T) {
 		s.awaitCondition(zone, v1alpha1.Degraded, "False AsWished")
 	}
 
-	zone := s.dnszone("knot", "")
+	zone := s.dnszone("knot", "") // only the name; change reads the rest
 	change(s, zone, func(z *v1alpha1.DNSZone) { z.Spec.DNSSECPolicy = "" })
 	s.mentions(s.awaitCondition(zone, v1alpha1.Degraded, "True Held"), "spec.dnssecPolicy was removed")
 	change(s, zone, func(z *v1alpha1.DNSZone) { z.Spec.DNSSECPolicy = "none" })
@@ -154,26 +155,26 @@ func TestMovedZoneStaysValid(t *testing.T) {
 	s.update(from, s.zone, "dhcp."+s.zone+". 60 A 192.0.2.99")
 	s.update(from, s.zone, "printer."+s.zone+`. 60 TXT "path=/" "u=guest"`)
 	s.update(from, s.zone, "private."+s.zone+`. 60 TYPE65280 \# 2 abcd`)
-	old := zone.Status.DSRecords
+	oldDS := zone.Status.DSRecords
 	selects := func(servers ...string) {
 		change(s, zone, func(z *v1alpha1.DNSZone) { z.Spec.ServerSelector = s.selector(servers...) })
 	}
 
 	selects("misspelled")
 	s.mentions(s.awaitCondition(zone, v1alpha1.Degraded, "True ServersFailing"), "matches no DNSServer", "keeps the zone")
-	s.validates("dhcp", s.zone, old, from.Addr, secondary.Addr)
+	s.validates("dhcp", s.zone, oldDS, from.Addr, secondary.Addr)
 
 	selects("to", "secondary")
 	s.mentions(s.awaitCondition(zone, v1alpha1.Degraded, "True ServersFailing"), "sign with other keys")
 	s.awaitAnswerAt(to.Addr, "dhcp."+s.zone, "A", "192.0.2.99")
-	s.validates("dhcp", s.zone, old, from.Addr, secondary.Addr)
+	s.validates("dhcp", s.zone, oldDS, from.Addr, secondary.Addr)
 
 	selects("from", "to", "secondary")
 	s.awaitCondition(zone, v1alpha1.Degraded, "False AsWished")
 	s.validates("dhcp", s.zone, zone.Status.DSRecords, from.Addr, to.Addr, secondary.Addr)
 	for _, name := range []string{"one", "two", "three"} { // the parent zone does not have the new DS record yet
 		s.create(s.dnsrecord(name, "zone", "A", "192.0.2.1"))
-		s.validates(name, s.zone, old, from.Addr, secondary.Addr)
+		s.validates(name, s.zone, oldDS, from.Addr, secondary.Addr)
 	}
 	time.Sleep(time.Duration(zone.Spec.TTL) * time.Second)
 
@@ -182,8 +183,8 @@ func TestMovedZoneStaysValid(t *testing.T) {
 	selects("to", "secondary")
 	s.awaitNotServed(s.zone, from)
 	s.awaitCondition(zone, v1alpha1.Degraded, "False AsWished")
-	fresh := slices.DeleteFunc(zone.Status.DSRecords, func(ds string) bool { return slices.Contains(old, ds) })
-	s.validates("late", s.zone, fresh, to.Addr, secondary.Addr)
+	newDS := slices.DeleteFunc(zone.Status.DSRecords, func(ds string) bool { return slices.Contains(oldDS, ds) })
+	s.validates("late", s.zone, newDS, to.Addr, secondary.Addr)
 	s.awaitAnswerAt(to.Addr, "printer."+s.zone, "TXT", `"path=/" "u=guest"`)
 	s.awaitAnswerAt(to.Addr, "later."+s.zone, "TXT", `"a=1" "b=2"`)
 	if got := s.dig(to.Addr, "private."+s.zone, "TYPE65280"); !slices.Equal(got, []string{`\# 2 ABCD`}) {
@@ -200,6 +201,7 @@ func TestRenamedServerKeepsZones(t *testing.T) {
 	s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
 	s.update(b, s.zone, "dhcp."+s.zone+". 60 A 192.0.2.99")
 
+	// Both objects start with an empty spec. awaitCondition reads the existing one.
 	before, after := s.server("before", "", ""), s.server("after", "", "")
 	s.awaitCondition(before, v1alpha1.Ready, "True Usable")
 	after.Spec = *before.Spec.DeepCopy()
@@ -236,6 +238,7 @@ func TestRoleSwapKeepsRecords(t *testing.T) {
 	s.update(a, s.zone, "dhcp."+s.zone+". 60 A 192.0.2.99")
 
 	for name, role := range map[string]v1alpha1.Role{"a": v1alpha1.Secondary, "b": v1alpha1.Primary} {
+		// Both objects start with an empty spec. awaitCondition reads the existing one.
 		before, after := s.server(name, "", ""), s.server(name+"2", "", "")
 		s.awaitCondition(before, v1alpha1.Ready, "True Usable")
 		after.Spec = before.Spec

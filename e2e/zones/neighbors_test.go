@@ -75,11 +75,12 @@ func TestLimitsAffectOneRRset(t *testing.T) {
 	s.create(z)
 	s.awaitCondition(z, v1alpha1.Ready, "True Serving")
 
+	// Two DNSRecords for the same name get half of these addresses each.
 	var addresses []string
 	for i := range 120 {
 		addresses = append(addresses, fmt.Sprint("198.51.100.", i))
 	}
-	printers := s.dnsrecord("_ipp._tcp", "zone", "PTR", `Front\032Desk._ipp._tcp.`+s.zone)
+	printers := s.dnsrecord("_ipp._tcp", "zone", "PTR", `Front\032Desk._ipp._tcp.`+s.zone) // \032 is a space
 	s.create(s.dnsrecord("many", "zone", "A", addresses[:60]...), printers)
 	s.awaitCondition(printers, v1alpha1.Ready, "True Answered")
 

@@ -63,19 +63,19 @@ func (s *fixture) retiresInADeletedNamespace() {
 	s.must(err)
 	_, err = api.CoreV1().Namespaces().Create(s.ctx, namespace, metav1.CreateOptions{})
 	s.must(err)
-	left := s.dnszone("left", "left."+s.zone)
-	left.Namespace = name
-	left.Finalizers = []string{v1alpha1.Finalizer}
-	s.must(shared.client.Create(s.ctx, left))
+	leftover := s.dnszone("left", "left."+s.zone)
+	leftover.Namespace = name
+	leftover.Finalizers = []string{v1alpha1.Finalizer}
+	s.must(shared.client.Create(s.ctx, leftover))
 	s.must(api.CoreV1().Namespaces().Delete(s.ctx, name, metav1.DeleteOptions{}))
-	s.must(shared.client.Delete(s.ctx, left))
+	s.must(shared.client.Delete(s.ctx, leftover))
 
 	retire := exec.CommandContext(s.ctx, shared.program, "retire", "--namespace="+name, "--kubeconfig="+shared.api.Kubeconfig)
 	if out, err := retire.CombinedOutput(); err != nil {
 		s.Fatalf("%v\n%s", err, out)
 	}
-	if err := shared.client.Get(s.ctx, client.ObjectKeyFromObject(left), left); !apierrors.IsNotFound(err) {
-		s.Errorf("the DNSZone keeps its namespace from being deleted: %v, %q", err, left.Finalizers)
+	if err := shared.client.Get(s.ctx, client.ObjectKeyFromObject(leftover), leftover); !apierrors.IsNotFound(err) {
+		s.Errorf("the DNSZone keeps its namespace from being deleted: %v, %q", err, leftover.Finalizers)
 	}
 }
 

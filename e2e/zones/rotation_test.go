@@ -77,7 +77,8 @@ func TestOldControlKeyIsRotated(t *testing.T) {
 			if err != nil {
 				return err
 			}
-			if current.Name == old.Name || len(secret.Data) != 2 {
+			const entriesAfterRotation = 2 // key and control.conf
+			if current.Name == old.Name || len(secret.Data) != entriesAfterRotation {
 				return fmt.Errorf("the key is %s, and there are %d entries", current.Name, len(secret.Data))
 			}
 			if err := rndcStatus(ctx, b, current); err != nil {

@@ -48,7 +48,7 @@ func TestCreationLatency(t *testing.T) {
 		s.create(zone)
 		creations = append(creations, s.awaitFirstAnswer(a, zone.Spec.ZoneName, "SOA").Sub(began))
 	}
-	s.Logf("create a zone: p50 %s, worst %s", median(creations), creations[len(creations)-1])
+	s.Logf("create a zone: p50 %s, worst %s", median(creations), slices.Max(creations))
 
 	for i := range 40 {
 		r := s.dnsrecord(fmt.Sprintf("r%d", i), "z0", "A", "192.0.2.1")
@@ -56,7 +56,7 @@ func TestCreationLatency(t *testing.T) {
 		s.create(r)
 		additions = append(additions, s.awaitFirstAnswer(a, r.Spec.Name+".z0."+s.zone, "A").Sub(began))
 	}
-	s.Logf("add an A record: p50 %s, worst %s", median(additions), additions[len(additions)-1])
+	s.Logf("add an A record: p50 %s, worst %s", median(additions), slices.Max(additions))
 }
 
 // The test creates 100 zones at once, and then 1,000 records.
@@ -110,7 +110,8 @@ func (s *fixture) createAll(objects []client.Object) {
 	var wait sync.WaitGroup
 	queue := make(chan client.Object)
 	errs := make(chan error, len(objects))
-	for range 8 {
+	const workers = 8
+	for range workers {
 		wait.Go(func() {
 			for o := range queue {
 				if err := shared.client.Create(s.ctx, o); err != nil {

@@ -18,8 +18,8 @@ import (
 // tenant is a user who can only manage zones and records, and only in one namespace.
 type tenant struct {
 	*fixture
-	as client.Client
-	ns string
+	user client.Client // has only the tenant's permissions
+	ns   string
 }
 
 func (s *fixture) tenant(name string) *tenant {
@@ -42,15 +42,15 @@ func (s *fixture) tenant(name string) *tenant {
 	cfg := rest.CopyConfig(shared.api.Config)
 	cfg.Impersonate.UserName = t.ns
 	var err error
-	t.as, err = client.New(cfg, client.Options{Scheme: shared.client.Scheme()})
+	t.user, err = client.New(cfg, client.Options{Scheme: shared.client.Scheme()})
 	s.must(err)
 
 	s.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 		defer cancel()
 		if err := errors.Join(
-			t.as.DeleteAllOf(ctx, &v1alpha1.DNSRecord{}, client.InNamespace(t.ns)),
-			t.as.DeleteAllOf(ctx, &v1alpha1.DNSZone{}, client.InNamespace(t.ns)),
+			t.user.DeleteAllOf(ctx, &v1alpha1.DNSRecord{}, client.InNamespace(t.ns)),
+			t.user.DeleteAllOf(ctx, &v1alpha1.DNSZone{}, client.InNamespace(t.ns)),
 		); err != nil {
 			s.Error(err)
 		}
@@ -62,10 +62,11 @@ func (s *fixture) tenant(name string) *tenant {
 func (t *tenant) createOwn(o client.Object) {
 	t.Helper()
 	o.SetNamespace(t.ns)
+	// The DNSZone named "zone" belongs to the platform, so a reference to it needs that namespace.
 	if r, ok := o.(*v1alpha1.DNSRecord); ok && r.Spec.Zone.Namespace == "" && r.Spec.Zone.Name == "zone" {
 		r.Spec.Zone.Namespace = t.fixture.ns
 	}
-	t.must(t.as.Create(t.ctx, o))
+	t.must(t.user.Create(t.ctx, o))
 }
 
 // The platform and its teams share a server. With name rules, each namespace gets only its own names, regardless of which requests them
@@ -75,7 +76,10 @@ func TestTenantsAreIsolated(t *testing.T) {
 	a := s.primary("a")
 	server := s.server("a", v1alpha1.Primary, a.Addr)
 	nameRules := []v1alpha1.NameRule{{Names: []string{"{{namespace}}." + s.zone, "*.{{namespace}}." + s.zone}}}
-	change(s, server, func(o *v1alpha1.DNSServer) { o.Spec.AllowedNamespaces, o.Spec.ZoneNames = []string{"*"}, nameRules })
+	change(s, server, func(o *v1alpha1.DNSServer) {
+		o.Spec.AllowedNamespaces = []string{"*"}
+		o.Spec.ZoneNames = nameRules
+	})
 	shop, bank := s.tenant("shop"), s.tenant("bank")
 
 	zone := s.dnszone("zone", s.zone)
@@ -89,7 +93,7 @@ func TestTenantsAreIsolated(t *testing.T) {
 	t.Log("a team has permissions only in its own namespace")
 	for _, o := range []client.Object{s.dnszone("mine", "mine."+s.zone), s.dnsrecord("mine", "zone", "A", "192.0.2.66"), server} {
 		o.SetResourceVersion("")
-		if err := bank.as.Create(s.ctx, o); !apierrors.IsForbidden(err) {
+		if err := bank.user.Create(s.ctx, o); !apierrors.IsForbidden(err) {
 			t.Errorf("%T in another namespace: %v, want it forbidden", o, err)
 		}
 	}
@@ -131,7 +135,7 @@ func TestTenantsAreIsolated(t *testing.T) {
 	s.awaitAnswer("www."+shop.ns+"."+s.zone, "A", []string{"192.0.2.80"}, a)
 
 	t.Log("without name rules, a team's zone hides a record, and the statuses report that")
-	s.must(bank.as.Delete(s.ctx, squat))
+	s.must(bank.user.Delete(s.ctx, squat))
 	change(s, server, func(o *v1alpha1.DNSServer) { o.Spec.ZoneNames = nil })
 	s.awaitCondition(own, v1alpha1.Ready, "True Serving")
 	s.awaitCondition(hijack, v1alpha1.Ready, "True Serving")
@@ -145,7 +149,7 @@ func TestTenantsAreIsolated(t *testing.T) {
 	}
 	s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
 
-	s.must(bank.as.Delete(s.ctx, hijack))
+	s.must(bank.user.Delete(s.ctx, hijack))
 	s.awaitAnswer("www."+s.zone, "A", []string{"192.0.2.1"}, a)
 	s.awaitCondition(www, v1alpha1.Ready, "True Answered")
 	s.awaitCondition(zone, v1alpha1.Ready, "True Serving")
