@@ -26,6 +26,8 @@ func TestAnswersReportsMismatches(t *testing.T) {
 			set("ns1.sub", "A", 60, "192.0.2.53"),
 		)...)
 
+		const anyMessage = " " // every message contains a space
+		// An RRset without values asks that the records are absent.
 		for _, c := range []struct {
 			what    string
 			want    backend.RRset
@@ -46,7 +48,7 @@ func TestAnswersReportsMismatches(t *testing.T) {
 			{"another delegation", set("sub", "NS", 60, "ns2.sub.zone.example"), "ns1.sub.zone.example"},
 			{"glue", set("ns1.sub", "A", 60, "192.0.2.53"), ""},
 			{"other glue", set("ns1.sub", "A", 60, "192.0.2.54"), "192.0.2.53"},
-			{"another zone", backend.RRset{Key: backend.Key{Name: "www.other.example", Type: "A"}, Values: []string{"192.0.2.1"}}, " "},
+			{"another zone", backend.RRset{Key: backend.Key{Name: "www.other.example", Type: "A"}, Values: []string{"192.0.2.1"}}, anyMessage},
 			{"no name", set("web", "A", 0), ""},
 			{"no type", set("www", "AAAA", 0), ""},
 			{"no address behind the alias", set("alias", "A", 0), ""},
@@ -57,7 +59,7 @@ func TestAnswersReportsMismatches(t *testing.T) {
 			{"nothing below a delegation", set("www.sub", "A", 0), ""},
 			{"answered by a wildcard only", set("gone.apps", "A", 0), ""},
 			{"no address under a wildcard", set("exact.apps", "A", 0), ""},
-			{"no answer in another zone", backend.RRset{Key: backend.Key{Name: "www.other.example", Type: "A"}}, " "},
+			{"no answer in another zone", backend.RRset{Key: backend.Key{Name: "www.other.example", Type: "A"}}, anyMessage},
 		} {
 			err := z.Answers(t.Context(), zone, []backend.RRset{c.want})[0]
 			if c.wantErr == "" {
@@ -85,18 +87,18 @@ func TestProbeChecksVersionAndKey(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		id, err := z.Probe(t.Context())
+		identity, err := z.Probe(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
-		if id.Skew != 0 {
-			t.Errorf("a clock of the same machine is %s ahead", id.Skew)
+		if identity.Skew != 0 {
+			t.Errorf("a clock of the same machine is %s ahead", identity.Skew)
 		}
-		if strings.HasSuffix(t.Name(), "/BIND") && !strings.HasPrefix(id.Version, "9.") {
-			t.Errorf("its version is %q", id.Version)
+		if strings.HasSuffix(t.Name(), "/BIND") && !strings.HasPrefix(identity.Version, "9.") {
+			t.Errorf("its version is %q", identity.Version)
 		}
-		if strings.HasSuffix(t.Name(), "/PowerDNS") && !strings.Contains(id.Version, "PowerDNS") {
-			t.Errorf("its version is %q", id.Version)
+		if strings.HasSuffix(t.Name(), "/PowerDNS") && !strings.Contains(identity.Version, "PowerDNS") {
+			t.Errorf("its version is %q", identity.Version)
 		}
 
 		unknownKey := openWith(t, s.addr, stack.TSIGKey{Name: "stranger", Algorithm: "hmac-sha256", Secret: "c3RyYW5nZXI="})
@@ -112,7 +114,8 @@ func TestProbeChecksVersionAndKey(t *testing.T) {
 				"probe": probeErr, "SOA": soaErr, "transfer": transferErr,
 				"apply": z.Apply(t.Context(), zone, create(set("www", "A", 60, "192.0.2.1"))),
 			} {
-				if backend.KindOf(err) != backend.Denied || err == nil || !strings.Contains(err.Error(), key) {
+				isDenied := err != nil && backend.KindOf(err) == backend.Denied
+				if !isDenied || !strings.Contains(err.Error(), key) {
 					t.Errorf("%s with a wrong key %s: want it denied, got %v", what, key, err)
 				}
 			}
@@ -133,7 +136,8 @@ func TestUnservedZonesAreReported(t *testing.T) {
 			if !errors.As(err, &notServed) || notServed.Zone != name {
 				t.Errorf("%s: want it reported as not served, got %v", name, err)
 			}
-			if _, err := z.DS(t.Context(), name); name != "www."+zone && !errors.As(err, &notServed) {
+			isInServedZone := name == "www."+zone
+			if _, err := z.DS(t.Context(), name); !isInServedZone && !errors.As(err, &notServed) {
 				t.Errorf("keys of %s: want it reported as not served, got %v", name, err)
 			}
 		}
@@ -159,7 +163,8 @@ func TestOutageIsATemporaryError(t *testing.T) {
 		"probe": probeErr, "SOA": soaErr, "transfer": transferErr, "answer": answers[0], "no answer": answers[1],
 	} {
 		var mismatch *rfc2136.Mismatch
-		if backend.KindOf(err) != backend.Temporary || err == nil || !strings.Contains(err.Error(), s.addr) || errors.As(err, &mismatch) {
+		isTemporary := err != nil && backend.KindOf(err) == backend.Temporary
+		if !isTemporary || !strings.Contains(err.Error(), s.addr) || errors.As(err, &mismatch) {
 			t.Errorf("%s: want a temporary error, got %v", what, err)
 		}
 	}
@@ -198,7 +203,8 @@ func TestSignedZoneCanBeManaged(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	soa.Retry, soa.Serial = 555, soa.Serial+100
+	soa.Retry = 555   // any other value
+	soa.Serial += 100 // signing may raise the serial meanwhile
 	desired := set("@", "SOA", 3600, soa.Value())
 	apply(t, z, backend.Change{Old: &live, New: &desired})
 	requireAnswers(t, z, desired)

@@ -247,16 +247,19 @@ func TestSOAAndNSCanBeChanged(t *testing.T) {
 			ns  []string
 			ttl int
 		}{
-			{[]string{"ns1.zone.example", "ns2.example.net"}, 300},
-			{[]string{"ns2.example.net", "ns3.example.net"}, 300},
-			{[]string{"ns2.example.net", "ns3.example.net"}, 600},
-			{[]string{"ns4.example.net"}, 600},
-			{[]string{"ns5.example.net"}, 300},
+			{ns: []string{"ns1.zone.example", "ns2.example.net"}, ttl: 300},
+			{ns: []string{"ns2.example.net", "ns3.example.net"}, ttl: 300},
+			{ns: []string{"ns2.example.net", "ns3.example.net"}, ttl: 600},
+			{ns: []string{"ns4.example.net"}, ttl: 600},
+			{ns: []string{"ns5.example.net"}, ttl: 300},
 		} {
 			newNS := set("@", "NS", c.ttl, c.ns...)
 			desired := live
-			desired.MName, desired.RName = newNS.Values[0], "hostmaster.example.org"
-			desired.Refresh, desired.Minimum = uint32(1000+step), uint32(30+step)
+			desired.MName = newNS.Values[0]
+			desired.RName = "hostmaster.example.org"
+			// The numbers are arbitrary, but differ in each step.
+			desired.Refresh = uint32(1000 + step)
+			desired.Minimum = uint32(30 + step)
 			desired.Serial = live.Serial + 1000
 			newSOA := set("@", "SOA", 900+step, desired.Value())
 			changes := []backend.Change{{Old: &oldNS, New: &newNS}, {Old: &oldSOA, New: &newSOA}}
@@ -306,16 +309,18 @@ func TestZonesLetALaterSerialWin(t *testing.T) {
 		}
 
 		desired := live
-		desired.Retry, desired.Serial = 77, 0
+		const newRetry = 77
+		desired.Retry = newRetry
+		desired.Serial = 0 // not later than the serial on the server
 		newSOA := set("@", "SOA", 3600, desired.Value())
 		apply(t, z, backend.Change{Old: &oldSOA, New: &newSOA})
 		_, now := transfer(t, z)
-		if now.Retry != 77 || !rfc2136.Newer(now.Serial, live.Serial) {
+		if now.Retry != newRetry || !rfc2136.Newer(now.Serial, live.Serial) {
 			t.Errorf("the SOA is %+v after %+v", now, live)
 		}
 
 		stale := now
-		stale.Retry = 78
+		stale.Retry = newRetry + 1
 		unseen := set("@", "SOA", 3600, stale.Value())
 		if err := z.Apply(t.Context(), zone, []backend.Change{{Old: &oldSOA, New: &unseen}}); backend.KindOf(err) != backend.Conflict {
 			t.Errorf("a change of an outdated SOA: want a conflict, got %v", err)

@@ -25,7 +25,8 @@ func (s *server) write(t *testing.T, record string) {
 	}
 	m := new(dns.Msg).SetUpdate(dns.Fqdn(zone))
 	m.Insert([]dns.RR{rr})
-	m.SetTsig(dns.Fqdn(s.key.Name), dns.Fqdn(s.key.Algorithm), 300, time.Now().Unix())
+	const allowedSkew = 300 // seconds
+	m.SetTsig(dns.Fqdn(s.key.Name), dns.Fqdn(s.key.Algorithm), allowedSkew, time.Now().Unix())
 	c := dns.Client{Net: "tcp", Timeout: waitTimeout, TsigSecret: map[string]string{dns.Fqdn(s.key.Name): s.key.Secret}}
 	in, _, err := c.ExchangeContext(t.Context(), m, s.addr)
 	if err != nil || in.Rcode != dns.RcodeSuccess {
@@ -57,7 +58,7 @@ func TestOtherSpellingsAreEqual(t *testing.T) {
 		requireAnswers(t, z, existing...)
 
 		svc := set("svc", "SVCB", 90, "2 lb2.example.net")
-		changes[0].New = &svc
+		changes[0].New = &svc // the first RRset is replaced, and the others are deleted
 		apply(t, z, changes...)
 		sets, _ = transfer(t, z)
 		if got := sets[svc.Key]; !got.Same(&svc) || len(sets) != 3 {
@@ -148,7 +149,7 @@ func TestManyZonesShareConnections(t *testing.T) {
 			www := backend.RRset{Key: backend.Key{Name: "www." + name, Type: "A"}, TTL: time.Minute, Values: []string{"192.0.2.1"}}
 			err := z.Apply(t.Context(), name, []backend.Change{{New: &www}})
 			sets, _, transferErr := z.Transfer(t.Context(), name)
-			if len(sets) != 3 {
+			if len(sets) != 3 { // SOA, NS and www
 				err = errors.Join(err, fmt.Errorf("%s has %d RRsets", name, len(sets)))
 			}
 			errs[i] = errors.Join(errs[i], err, transferErr, z.Answers(t.Context(), name, []backend.RRset{www})[0])
@@ -182,7 +183,7 @@ func TestZonesWorkOverTLS(t *testing.T) {
 	}
 	apply(t, z, create(hosts...)...)
 	requireAnswers(t, z, hosts...)
-	if sets, _ := transfer(t, z); len(sets) != len(hosts)+2 {
+	if sets, _ := transfer(t, z); len(sets) != len(hosts)+2 { // with SOA and NS
 		t.Errorf("%d RRsets are transferred", len(sets))
 	}
 

@@ -32,6 +32,7 @@ func speed(t *testing.T, typ string, n int) {
 		}
 		hosts[i] = set(fmt.Sprintf("host%05d", i), typ, 60, value)
 	}
+	wantSets := n + 2 // with SOA and NS
 	changes := create(hosts...)
 
 	began := time.Now()
@@ -47,8 +48,8 @@ func speed(t *testing.T, typ string, n int) {
 	answered := time.Since(began)
 
 	began = time.Now()
-	if sets, _ := transfer(t, z); len(sets) != n+2 {
-		t.Errorf("%d RRsets of %d are transferred", len(sets), n+2)
+	if sets, _ := transfer(t, z); len(sets) != wantSets {
+		t.Errorf("%d RRsets of %d are transferred", len(sets), wantSets)
 	}
 	transferred := time.Since(began)
 
