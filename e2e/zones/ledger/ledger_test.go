@@ -21,6 +21,7 @@ import (
 
 const namespace = "default"
 
+// hosts returns the keys of numbered hosts. The number "to" is excluded.
 func hosts(from, to int) []backend.Key {
 	keys := make([]backend.Key, 0, to-from)
 	for i := from; i < to; i++ {
@@ -80,8 +81,9 @@ func testLifecycle(t *testing.T, c client.Client) {
 	if got := loadKeys(t, c, zone); !slices.Equal(got, hosts(0, 1)) {
 		t.Errorf("%d keys are found, want one", len(got))
 	}
-	if n := len(configMaps(t, c, zone)); n != 16 {
-		t.Errorf("%d ConfigMaps, want 16", n)
+	const shards = 16 // their ConfigMaps remain even without keys
+	if n := len(configMaps(t, c, zone)); n != shards {
+		t.Errorf("%d ConfigMaps, want %d", n, shards)
 	}
 
 	if err := l.Drop(t.Context(), zone); err != nil {
@@ -100,8 +102,10 @@ func testTwoLeaders(t *testing.T, c client.Client) {
 	for n := range errs {
 		all.Go(func() {
 			l := ledger.New(c, namespace)
-			for i := n * 200; i < (n+1)*200; i += 20 {
-				errs[n] = errors.Join(errs[n], l.Add(t.Context(), zone, hosts(i, i+20)))
+			const keysPerLeader, batchSize = 200, 20
+			first := n * keysPerLeader
+			for i := first; i < first+keysPerLeader; i += batchSize {
+				errs[n] = errors.Join(errs[n], l.Add(t.Context(), zone, hosts(i, i+batchSize)))
 			}
 		})
 	}
@@ -132,7 +136,7 @@ func testCorruption(t *testing.T, c client.Client) {
 		t.Fatal(err)
 	}
 
-	cm := configMaps(t, c, zone)[3]
+	cm := configMaps(t, c, zone)[3] // any one of them
 	for k, v := range cm.BinaryData {
 		cm.BinaryData[k] = v[:len(v)/2]
 	}
@@ -151,7 +155,7 @@ func testCorruption(t *testing.T, c client.Client) {
 // logSpeed logs how long it takes to add, load and remove keys.
 func logSpeed(t *testing.T, c client.Client) {
 	for _, n := range []int{1, 1000, 10_000} {
-		zone := types.UID(fmt.Sprintf("6a1c7b5e-0000-4000-8000-%012d", n+100))
+		zone := types.UID(fmt.Sprintf("6a1c7b5e-0000-4000-8000-%012d", n+100)) // the offset avoids the UIDs of the other tests
 		l := ledger.New(c, namespace)
 		if err := l.Load(t.Context(), zone); err != nil {
 			t.Fatal(err)
