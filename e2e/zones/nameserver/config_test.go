@@ -64,7 +64,7 @@ func addresses() *rapid.Generator[netip.Addr] {
 			return netip.AddrFrom4([4]byte{127, rapid.Byte().Draw(r, "b"), rapid.Byte().Draw(r, "c"), 1})
 		}
 		b := [16]byte(rapid.SliceOfN(rapid.Byte(), 16, 16).Draw(r, "v6"))
-		b[0], b[1] = 0x20, 0x01
+		b[0], b[1] = 0x20, 0x01 // in 2001::/16
 		return netip.AddrFrom16(b)
 	})
 }
@@ -132,13 +132,12 @@ func testSigningFollowsThePolicy(t *testing.T, v stack.BINDVersion) {
 	b := startBIND(t, stack.ForTest(t), stack.BINDConfig{Version: v})
 	s := open(t, b, v1alpha1.Primary, startSeed(t))
 	z := nameserver.ZoneConfig{Zone: "example.org", DNSSECPolicy: "default"}
-	awaitSigned := func(want bool) []string {
+	awaitSigned := func() []string {
 		t.Helper()
 		var ds []string
 		err := stack.Eventually(ctx, stack.Patience, func(context.Context) (err error) {
 			ds, err = s.DNS().DS(ctx, z.Zone)
-			isSigned := len(ds) > 0
-			if err == nil && isSigned != want {
+			if err == nil && len(ds) == 0 {
 				err = fmt.Errorf("DS is %q", ds)
 			}
 			return err
@@ -152,7 +151,7 @@ func testSigningFollowsThePolicy(t *testing.T, v stack.BINDVersion) {
 	if _, err := s.Ensure(ctx, z, content(z.Zone, 1, 3)); err != nil {
 		t.Fatal(err)
 	}
-	before := awaitSigned(true)
+	before := awaitSigned()
 	if err := update(ctx, s, z.Zone); err != nil {
 		t.Error(err)
 	}
@@ -169,7 +168,7 @@ func testSigningFollowsThePolicy(t *testing.T, v stack.BINDVersion) {
 	if _, err := s.Ensure(ctx, z, content(z.Zone, 100, 4)); err != nil {
 		t.Fatal(err)
 	}
-	if after := awaitSigned(true); !slices.Equal(after, before) {
+	if after := awaitSigned(); !slices.Equal(after, before) {
 		t.Errorf("the keys changed when the zone was restored: DS %q, before %q", after, before)
 	}
 

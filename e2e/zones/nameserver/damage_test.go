@@ -173,12 +173,13 @@ func testZoneOverALimitIsKept(t *testing.T, v stack.BINDVersion) {
 		t.Errorf("Ensure: %t, %v; want the server's reason and nothing done", changed, err)
 	}
 
-	s = restart("max-records-per-type 0;")
+	s = restart("max-records-per-type 0;") // no limit
 	if changed, err := s.Ensure(ctx, z, noContent(t)); changed || err != nil {
 		t.Errorf("Ensure: %t, %v; want nothing to do", changed, err)
 	}
 	sets, _, err := s.DNS().Transfer(ctx, z.Zone)
-	if err != nil || len(sets) != 8 {
-		t.Errorf("%d RRsets, %v; want 8", len(sets), err)
+	const wantSets = rrsetsBesideHosts + 3 + 1 // three hosts, and many.example.org
+	if err != nil || len(sets) != wantSets {
+		t.Errorf("%d RRsets, %v; want %d", len(sets), err, wantSets)
 	}
 }

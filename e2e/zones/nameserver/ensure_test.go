@@ -25,12 +25,13 @@ func testEnsureCreatesAZoneOnce(t *testing.T, v stack.BINDVersion) {
 		t.Fatalf("before: %+v, %v; want absent", state, err)
 	}
 
-	changed, err := s.Ensure(ctx, z, content(z.Zone, 7, 5))
+	const serial, hosts = 7, 5
+	changed, err := s.Ensure(ctx, z, content(z.Zone, serial, hosts))
 	if err != nil || !changed {
 		t.Fatalf("Ensure: %t, %v; want true, nil", changed, err)
 	}
 	state, err = s.State(ctx, z.Zone)
-	if err != nil || state.Is != nameserver.Serving || state.SOA.Serial != 7 {
+	if err != nil || state.Is != nameserver.Serving || state.SOA.Serial != serial {
 		t.Fatalf("after: %+v, %v; want serving serial 7", state, err)
 	}
 	if err := stack.EventuallyAnswers(ctx, b.Addr, "host4.example.org", "A", "10.0.0.4"); err != nil {

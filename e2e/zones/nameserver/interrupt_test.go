@@ -23,24 +23,25 @@ type faultProxy struct {
 	addr, to string
 
 	mu        sync.Mutex
-	after     int  // number of commands that are forwarded
-	dropReply bool // the last of them is executed, but its reply is dropped
-	count     int
+	limit     int    // number of commands that are forwarded
+	dropReply bool   // the last of them is executed, but its reply is dropped
+	count     int    // number of commands received
 	cut       func() // called when the proxy interrupts a command
 }
 
 func newFaultProxy(t *testing.T, to string) *faultProxy {
 	t.Helper()
-	s := &faultProxy{to: to, after: 1 << 30}
+	const unlimited = 1 << 30
+	s := &faultProxy{to: to, limit: unlimited}
 	s.addr = stack.Accept(t, s.relay)
 	return s
 }
 
 // set makes the proxy forward this many more commands, and then call cut.
-func (s *faultProxy) set(after int, dropReply bool, cut func()) {
+func (s *faultProxy) set(limit int, dropReply bool, cut func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.after = after
+	s.limit = limit
 	s.dropReply = dropReply
 	s.count = 0
 	s.cut = cut
@@ -57,11 +58,11 @@ func (s *faultProxy) relay(conn net.Conn) {
 	s.mu.Lock()
 	s.count++
 	n := s.count
-	after := s.after
+	limit := s.limit
 	dropReply := s.dropReply
 	cut := s.cut
 	s.mu.Unlock()
-	if n > after {
+	if n > limit {
 		cut()
 		return
 	}
@@ -72,7 +73,7 @@ func (s *faultProxy) relay(conn net.Conn) {
 	}
 	defer server.Close()
 	go func() { _, _ = io.Copy(server, conn) }()
-	if n < after || !dropReply {
+	if n < limit || !dropReply {
 		_, _ = io.Copy(conn, server)
 		return
 	}
@@ -114,7 +115,8 @@ func createUnseededZone(t *testing.T, b *stack.BIND, s *nameserver.Server, z nam
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = c.DelZone(t.Context(), name, true)
+	const deleteFiles = true
+	err = c.DelZone(t.Context(), name, deleteFiles)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -149,7 +151,8 @@ func createSecondaryZone(t *testing.T, b *stack.BIND, s *nameserver.Server, z na
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = c.DelZone(t.Context(), name, false)
+	const deleteFiles = false
+	err = c.DelZone(t.Context(), name, deleteFiles)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -217,7 +220,7 @@ func testInterruptedOperationResumes(t *testing.T, v stack.BINDVersion) {
 			} {
 				for at := 0; ; at++ {
 					if how.dropReply && at == 0 {
-						continue
+						continue // no command is forwarded, so there is no reply to drop
 					}
 					zones++
 					z := nameserver.ZoneConfig{Zone: fmt.Sprintf("cut%d.test", zones)}
@@ -258,9 +261,9 @@ func interruptAndResume(
 
 	err := do(ctx, interrupted)
 	if dropReply {
-		completed = proxy.commands() < at
+		completed = proxy.commands() < at // the command whose reply would be dropped was never sent
 	} else if err == nil {
-		completed = proxy.commands() <= at
+		completed = proxy.commands() <= at // all commands were forwarded
 		if !completed {
 			t.Errorf("cut before command %d: no error", at)
 		}

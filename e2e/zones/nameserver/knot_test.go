@@ -128,7 +128,7 @@ func testKnotKeepsUnmanagedZone(ctx context.Context, t *testing.T, k *stack.Knot
 }
 
 func testKnotRemovesZone(ctx context.Context, t *testing.T, k *stack.Knot, s *nameserver.Server, z nameserver.ZoneConfig) {
-	for range 2 {
+	for range 2 { // removing an absent zone must succeed, too
 		if err := s.Remove(ctx, z.Zone); err != nil {
 			t.Errorf("Remove: %v", err)
 		}
@@ -136,7 +136,9 @@ func testKnotRemovesZone(ctx context.Context, t *testing.T, k *stack.Knot, s *na
 
 	files, err := filepath.Glob(filepath.Join(k.Dir, "spokedns.*"))
 	state, stateErr := s.State(ctx, z.Zone)
-	if stateErr != nil || state.Is != nameserver.Absent || err != nil || len(files) > 0 {
+	isAbsent := stateErr == nil && state.Is == nameserver.Absent
+	filesAreGone := err == nil && len(files) == 0
+	if !isAbsent || !filesAreGone {
 		t.Errorf("%+v, %v, files %q, %v; want nothing", state, stateErr, files, err)
 	}
 }
@@ -238,34 +240,34 @@ func TestInterruptedKnotEnsureResumes(t *testing.T) {
 		})
 	}
 
-	for at := 0; ; at++ {
+	for allowedRuns := 0; ; allowedRuns++ {
 		// The script counts its runs, and fails all runs after the allowed number.
 		dir := t.TempDir()
 		failingKnotc := filepath.Join(dir, "knotc")
 		script := fmt.Sprintf("#!/bin/sh\nread -r n < %[1]s/runs\necho $((n + 1)) > %[1]s/runs\n"+
-			"if [ $n -ge %[2]d ]; then echo 'error: failed to connect' >&2; exit 1; fi\nexec %[3]s \"$@\"\n", dir, at, knotc)
+			"if [ $n -ge %[2]d ]; then echo 'error: failed to connect' >&2; exit 1; fi\nexec %[3]s \"$@\"\n", dir, allowedRuns, knotc)
 		if err := errors.Join(
 			os.WriteFile(filepath.Join(dir, "runs"), []byte("0\n"), 0o600), os.WriteFile(failingKnotc, []byte(script), 0o700),
 		); err != nil {
 			t.Fatal(err)
 		}
 
-		z := nameserver.ZoneConfig{Zone: fmt.Sprintf("cut%d.test", at)}
+		z := nameserver.ZoneConfig{Zone: fmt.Sprintf("cut%d.test", allowedRuns)}
 		_, err := server(failingKnotc).Ensure(ctx, z, content(z.Zone, 3, 2))
 		done := err == nil
 
 		other := server(knotc)
 		if _, err := other.Ensure(ctx, z, content(z.Zone, 3, 2)); err != nil {
-			t.Fatalf("cut at %d: %v", at, err)
+			t.Fatalf("cut at %d: %v", allowedRuns, err)
 		}
 		if changed, err := other.Ensure(ctx, z, noContent(t)); changed || err != nil {
-			t.Errorf("cut at %d, again: %t, %v; want nothing to do", at, changed, err)
+			t.Errorf("cut at %d, again: %t, %v; want nothing to do", allowedRuns, changed, err)
 		}
 		if err := update(ctx, other, z.Zone); err != nil {
-			t.Errorf("cut at %d: update: %v", at, err)
+			t.Errorf("cut at %d: update: %v", allowedRuns, err)
 		}
 		if done {
-			t.Logf("%d cuts", at)
+			t.Logf("%d cuts", allowedRuns)
 			break
 		}
 	}

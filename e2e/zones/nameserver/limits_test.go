@@ -60,6 +60,7 @@ func testUnmanagedZonesAreKept(t *testing.T, v stack.BINDVersion) {
 		if err := s.Remove(ctx, zone); err != nil {
 			t.Errorf("Remove %s: %v", zone, err)
 		}
+		// staticZone has serial 4, and the update has raised it.
 		if state, err := s.State(ctx, zone); err != nil || state.Is != nameserver.Serving || state.SOA.Serial != 5 {
 			t.Errorf("%s: %+v, %v; want serial 5 served", zone, state, err)
 		}
@@ -92,7 +93,7 @@ func testUnusableServersAreReported(t *testing.T, v stack.BINDVersion) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	down := free.Addr().String()
+	closedAddr := free.Addr().String()
 	_ = free.Close()
 
 	var unsupported *nameserver.Unsupported
@@ -142,7 +143,7 @@ func testUnusableServersAreReported(t *testing.T, v stack.BINDVersion) {
 		},
 		{
 			name:     "unreachable control channel",
-			edit:     func(c *nameserver.Config) { c.Control.RNDC.Address = down },
+			edit:     func(c *nameserver.Config) { c.Control.RNDC.Address = closedAddr },
 			want:     &unreachable,
 			wantText: "is not reached",
 		},
@@ -156,14 +157,14 @@ func testUnusableServersAreReported(t *testing.T, v stack.BINDVersion) {
 	}
 
 	t.Run("Probe reports the control channel", func(t *testing.T) {
-		h, err := open(b, func(*nameserver.Config) {}).Probe(ctx)
-		controlWorks := h.Controlled && h.Control == nil
-		if err != nil || !controlWorks || !strings.HasPrefix(h.Version, "BIND 9") || h.Skew != 0 {
-			t.Errorf("%+v, %v", h, err)
+		health, err := open(b, func(*nameserver.Config) {}).Probe(ctx)
+		controlWorks := health.Controlled && health.Control == nil
+		if err != nil || !controlWorks || !strings.HasPrefix(health.Version, "BIND 9") || health.Skew != 0 {
+			t.Errorf("%+v, %v", health, err)
 		}
-		h, err = open(b, func(c *nameserver.Config) { c.Control.RNDC.Key.Secret = "YW5vdGhlcg==" }).Probe(ctx)
-		if err != nil || h.Controlled || !errors.As(h.Control, &denied) {
-			t.Errorf("another secret: %+v, %v", h, err)
+		health, err = open(b, func(c *nameserver.Config) { c.Control.RNDC.Key.Secret = "YW5vdGhlcg==" }).Probe(ctx)
+		if err != nil || health.Controlled || !errors.As(health.Control, &denied) {
+			t.Errorf("another secret: %+v, %v", health, err)
 		}
 	})
 

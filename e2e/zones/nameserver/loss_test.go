@@ -54,7 +54,7 @@ func testLostZoneIsRestored(t *testing.T, v stack.BINDVersion) {
 			}
 
 			s = open(t, b, v1alpha1.Primary, seeder) // a new client, because the server was killed
-			left := matches(t, b, "spokedns.*.db")
+			oldFiles := matches(t, b, "spokedns.*.db")
 			changed, err := s.Ensure(ctx, z, content(z.Zone, before.SOA.Serial+1, 4))
 			if err != nil || !changed {
 				t.Fatalf("Ensure: %t, %v; want true, nil", changed, err)
@@ -68,7 +68,7 @@ func testLostZoneIsRestored(t *testing.T, v stack.BINDVersion) {
 			if after, err := s.State(ctx, z.Zone); err != nil || after.SOA.Serial != 7 {
 				t.Errorf("%+v, %v; want serial 7", after, err)
 			}
-			for _, path := range left {
+			for _, path := range oldFiles {
 				if _, err := os.Stat(path); err != nil {
 					t.Errorf("the old file must be kept for manual recovery: %v", err)
 				}
@@ -229,8 +229,8 @@ func testLargeZonesAreComplete(t *testing.T, v stack.BINDVersion) {
 		}
 		t.Logf("%d records: %s", n, time.Since(start).Round(time.Millisecond))
 		sets, _, err := s.DNS().Transfer(ctx, z.Zone)
-		if err != nil || len(sets) != n+4 {
-			t.Errorf("%d RRsets, %v; want %d", len(sets), err, n+4)
+		if err != nil || len(sets) != n+rrsetsBesideHosts {
+			t.Errorf("%d RRsets, %v; want %d", len(sets), err, n+rrsetsBesideHosts)
 		}
 	}
 }

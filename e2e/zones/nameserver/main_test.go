@@ -72,6 +72,9 @@ func newServer(t *testing.T, cfg nameserver.Config) *nameserver.Server {
 	return s
 }
 
+// rrsetsBesideHosts is the number of RRsets that content always returns.
+const rrsetsBesideHosts = 4
+
 // content returns a zone with this serial and this number of hosts: host0, host1, …
 func content(zone string, serial uint32, hosts int) nameserver.Content {
 	return func(context.Context) ([]backend.RRset, error) {
@@ -85,7 +88,8 @@ func content(zone string, serial uint32, hosts int) nameserver.Content {
 			set("odd_name."+zone, "A", "127.0.0.2"), // a valid domain name, but not a valid host name
 		}
 		for i := range hosts {
-			all = append(all, set(fmt.Sprintf("host%d.%s", i, zone), "A", fmt.Sprintf("10.%d.%d.%d", i>>16, i>>8&255, i&255)))
+			address := net.IPv4(10, byte(i>>16), byte(i>>8), byte(i))
+			all = append(all, set(fmt.Sprintf("host%d.%s", i, zone), "A", address.String()))
 		}
 		return all, nil
 	}

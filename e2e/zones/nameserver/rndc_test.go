@@ -46,6 +46,7 @@ func testBINDAcceptsAllCommands(t *testing.T, v stack.BINDVersion) {
 		t.Errorf("status: %+v, %v", status, err)
 	}
 
+	const deleteFiles = false
 	typeAndFrozen := func() string {
 		fields, err := c.ZoneStatus(ctx, z)
 		if err != nil {
@@ -54,43 +55,43 @@ func testBINDAcceptsAllCommands(t *testing.T, v stack.BINDVersion) {
 		return fields["type"] + " " + fields["frozen"]
 	}
 	for _, step := range []struct {
-		name string
-		do   func() error
-		then func() string
-		want string
+		name    string
+		do      func() error
+		observe func() string
+		want    string
 	}{
-		{name: "addzone", do: func() error { return c.AddZone(ctx, z, conf()) }, then: typeAndFrozen, want: "primary no"},
-		{name: "freeze", do: func() error { return c.Freeze(ctx, z) }, then: typeAndFrozen, want: "primary yes"},
-		{name: "thaw", do: func() error { return c.Thaw(ctx, z) }, then: typeAndFrozen, want: "primary no"},
-		{name: "sync", do: func() error { return c.Sync(ctx, z) }, then: typeAndFrozen, want: "primary no"},
-		{name: "notify", do: func() error { return c.Notify(ctx, z) }, then: typeAndFrozen, want: "primary no"},
+		{name: "addzone", do: func() error { return c.AddZone(ctx, z, conf()) }, observe: typeAndFrozen, want: "primary no"},
+		{name: "freeze", do: func() error { return c.Freeze(ctx, z) }, observe: typeAndFrozen, want: "primary yes"},
+		{name: "thaw", do: func() error { return c.Thaw(ctx, z) }, observe: typeAndFrozen, want: "primary no"},
+		{name: "sync", do: func() error { return c.Sync(ctx, z) }, observe: typeAndFrozen, want: "primary no"},
+		{name: "notify", do: func() error { return c.Notify(ctx, z) }, observe: typeAndFrozen, want: "primary no"},
 		{
 			name: "modzone",
 			do:   func() error { return c.ModZone(ctx, z, conf(clause.Of("notify", "no"))) },
-			then: func() string {
+			observe: func() string {
 				s, err := c.ShowZone(ctx, z)
 				notify, _ := clause.Find(s, "notify")
 				return fmt.Sprint(notify.Value(), " ", err)
 			},
-			want: "no <nil>",
+			want: "no <nil>", // notify is off, and there is no error
 		},
-		{name: "reconfig", do: func() error { return c.Reconfig(ctx) }, then: typeAndFrozen, want: "primary no"},
+		{name: "reconfig", do: func() error { return c.Reconfig(ctx) }, observe: typeAndFrozen, want: "primary no"},
 		{
 			name: "delzone",
-			do:   func() error { return c.DelZone(ctx, z, false) },
-			then: func() string {
+			do:   func() error { return c.DelZone(ctx, z, deleteFiles) },
+			observe: func() string {
 				_, err := c.ShowZone(ctx, z)
 				_, statErr := os.Stat(filepath.Join(b.Dir, "zone.db"))
 				return fmt.Sprint(rndc.Is(err, rndc.NotFound), statErr)
 			},
-			want: "true <nil>",
+			want: "true <nil>", // the zone is not found, and its file still exists
 		},
 	} {
 		if err := step.do(); err != nil {
 			t.Errorf("%s: %v", step.name, err)
 		}
 		hasEffect := func(context.Context) error { // BIND responds to thaw before it has loaded the zone
-			if got := step.then(); got != step.want {
+			if got := step.observe(); got != step.want {
 				return fmt.Errorf("after %s: %q, want %q", step.name, got, step.want)
 			}
 			return nil
@@ -129,26 +130,27 @@ func TestAllControlKeyAlgorithmsWork(t *testing.T) {
 	}
 }
 
+// BIND accepts a difference of up to five minutes.
 func TestLargeClockSkewIsDenied(t *testing.T) {
 	b := startBIND(t, stack.ForTest(t), stack.BINDConfig{})
 	for _, tt := range []struct {
-		off  time.Duration
-		fine bool
+		skew       time.Duration
+		isAccepted bool
 	}{
-		{0, true},
-		{4 * time.Minute, true},
-		{-4 * time.Minute, true},
-		{6 * time.Minute, false},
-		{-6 * time.Minute, false},
+		{skew: 0, isAccepted: true},
+		{skew: 4 * time.Minute, isAccepted: true},
+		{skew: -4 * time.Minute, isAccepted: true},
+		{skew: 6 * time.Minute, isAccepted: false},
+		{skew: -6 * time.Minute, isAccepted: false},
 	} {
-		skewedClock := func() time.Time { return time.Now().Add(tt.off) }
+		skewedClock := func() time.Time { return time.Now().Add(tt.skew) }
 		_, err := rndcClient(t, b, key(b.ControlKey), skewedClock).Status(t.Context())
 		var denied *rndc.Denied
 		isDeniedForSkew := errors.As(err, &denied) && strings.Contains(err.Error(), "clocks")
-		wronglyFails := tt.fine && err != nil
-		lacksDenial := !tt.fine && !isDeniedForSkew
+		wronglyFails := tt.isAccepted && err != nil
+		lacksDenial := !tt.isAccepted && !isDeniedForSkew
 		if wronglyFails || lacksDenial {
-			t.Errorf("%s ahead: %v; want fine: %t", tt.off, err, tt.fine)
+			t.Errorf("%s ahead: %v; want fine: %t", tt.skew, err, tt.isAccepted)
 		}
 	}
 }
@@ -159,14 +161,15 @@ func TestConcurrentCommandsSucceed(t *testing.T) { stack.OnEachBIND(t, testConcu
 func testConcurrentCommandsSucceed(t *testing.T, v stack.BINDVersion) {
 	b := startBIND(t, stack.ForTest(t), stack.BINDConfig{Version: v})
 	c := rndcClient(t, b, key(b.ControlKey), nil)
+	const commands = 200
 	errs := make(chan error)
-	for range 200 {
+	for range commands {
 		go func() {
 			_, err := c.Status(context.WithoutCancel(t.Context()))
 			errs <- err
 		}()
 	}
-	for range 200 {
+	for range commands {
 		if err := <-errs; err != nil {
 			t.Error(err)
 		}

@@ -121,13 +121,13 @@ func TestRefreshUpdatesSecondaries(t *testing.T) {
 	if err := update(ctx, primary, zone); err != nil {
 		t.Fatal(err)
 	}
-	now, err := primary.State(ctx, zone)
+	primaryState, err := primary.State(ctx, zone)
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	for addr, s := range secondaries {
-		if state, err := s.State(ctx, zone); err != nil || state.SOA.Serial == now.SOA.Serial {
+		if state, err := s.State(ctx, zone); err != nil || state.SOA.Serial == primaryState.SOA.Serial {
 			t.Errorf("%s has the change before Refresh: %+v, %v", addr, state, err)
 		}
 		if err := s.Refresh(ctx, zone); err != nil {
@@ -149,16 +149,17 @@ func testSecondaryFollowsTwoPrimaries(t *testing.T, v stack.BINDVersion) {
 	st := stack.ForTest(t)
 	follower := startBIND(t, st, stack.BINDConfig{Version: v, Name: "secondary"})
 	const zone = "example.org"
-	follows := nameserver.ZoneConfig{Zone: zone}
+	secondaryConfig := nameserver.ZoneConfig{Zone: zone}
 	var primaries []*nameserver.Server
 	for _, name := range []string{"one", "two"} {
 		b := startBIND(t, st, stack.BINDConfig{Version: v, Name: name})
 		s := open(t, b, v1alpha1.Primary, startSeed(t))
-		if _, err := s.Ensure(ctx, nameserver.ZoneConfig{Zone: zone, AlsoNotify: []string{follower.Addr}}, content(zone, 1, 3)); err != nil {
+		config := nameserver.ZoneConfig{Zone: zone, AlsoNotify: []string{follower.Addr}}
+		if _, err := s.Ensure(ctx, config, content(zone, 1, 3)); err != nil {
 			t.Fatal(err)
 		}
 		primaries = append(primaries, s)
-		follows.Primaries = append(follows.Primaries, nameserver.Endpoint{Addr: b.Addr, Key: key(b.Key)})
+		secondaryConfig.Primaries = append(secondaryConfig.Primaries, nameserver.Endpoint{Addr: b.Addr, Key: key(b.Key)})
 	}
 
 	write := func(s *nameserver.Server, name string) {
@@ -175,7 +176,7 @@ func testSecondaryFollowsTwoPrimaries(t *testing.T, v stack.BINDVersion) {
 		}
 	}
 
-	if _, err := open(t, follower, v1alpha1.Secondary, nil).Ensure(ctx, follows, noContent(t)); err != nil {
+	if _, err := open(t, follower, v1alpha1.Secondary, nil).Ensure(ctx, secondaryConfig, noContent(t)); err != nil {
 		t.Fatal(err)
 	}
 	write(primaries[0], "a")
@@ -196,8 +197,9 @@ func TestRefreshOnPrimarySendsNotify(t *testing.T) {
 	if _, err := primary.Ensure(ctx, z, content(z.Zone, 1, 3)); err != nil {
 		t.Fatal(err)
 	}
-	follows := nameserver.ZoneConfig{Zone: z.Zone, Primaries: []nameserver.Endpoint{{Addr: primaryBIND.Addr, Key: key(primaryBIND.Key)}}}
-	if _, err := open(t, secondaryBIND, v1alpha1.Secondary, nil).Ensure(ctx, follows, noContent(t)); err != nil {
+	primaries := []nameserver.Endpoint{{Addr: primaryBIND.Addr, Key: key(primaryBIND.Key)}}
+	secondaryConfig := nameserver.ZoneConfig{Zone: z.Zone, Primaries: primaries}
+	if _, err := open(t, secondaryBIND, v1alpha1.Secondary, nil).Ensure(ctx, secondaryConfig, noContent(t)); err != nil {
 		t.Fatal(err)
 	}
 
@@ -285,12 +287,12 @@ func testSecondariesFollowACatalog(t *testing.T, v stack.BINDVersion) {
 		}
 	}
 
-	short := newServer(t, nameserver.Config{
+	withShortTimeout := newServer(t, nameserver.Config{
 		Name: "f", Role: v1alpha1.Secondary, Address: secondaryBIND.Addr,
 		Control: nameserver.Control{Catalog: catalog}, Timeout: 100 * time.Millisecond,
 	})
 	var unfetched *nameserver.Unfetched
-	if _, err := short.Ensure(ctx, nameserver.ZoneConfig{Zone: "other.test"}, noContent(t)); !errors.As(err, &unfetched) {
+	if _, err := withShortTimeout.Ensure(ctx, nameserver.ZoneConfig{Zone: "other.test"}, noContent(t)); !errors.As(err, &unfetched) {
 		t.Errorf("no member: %v; want *Unfetched", err)
 	}
 }

@@ -27,6 +27,7 @@ type sharedPrimary struct {
 	tool   func(args ...string) (string, error) // rndc or knotc
 }
 
+// namedKey derives the secret from the name. Any four letters are valid base64, and eleven such groups make 33 bytes.
 func namedKey(name string) stack.TSIGKey {
 	return stack.TSIGKey{Name: name, Algorithm: "hmac-sha256", Secret: strings.Repeat(name[:4], 11)}
 }
@@ -85,15 +86,16 @@ func testUpdateKeys(t *testing.T, p sharedPrimary) {
 	set := func(name, typ, value string) *backend.RRset {
 		return &backend.RRset{Key: backend.Key{Name: name + "." + zone, Type: typ}, TTL: time.Minute, Values: []string{value}}
 	}
-	check := func(keyName string, allowed bool, old, next *backend.RRset) {
+	const allowed, denied = true, false
+	check := func(keyName string, wantAllowed bool, old, next *backend.RRset) {
 		t.Helper()
 		change := backend.Change{Old: old, New: next}
 		err := p.client(t, keyName).DNS().Apply(t.Context(), zone, []backend.Change{change})
-		if allowed && err != nil {
+		if wantAllowed && err != nil {
 			t.Errorf("key %s cannot change %s: %v", keyName, change.Key(), err)
 		}
 		isRefused := backend.KindOf(err) == backend.Denied || strings.Contains(fmt.Sprint(err), "REFUSED")
-		if !allowed && !isRefused {
+		if !wantAllowed && !isRefused {
 			t.Errorf("key %s changes %s: %v, want it denied", keyName, change.Key(), err)
 		}
 	}
@@ -112,20 +114,20 @@ func testUpdateKeys(t *testing.T, p sharedPrimary) {
 
 	challenge := set("_acme-challenge.host0", "TXT", "token")
 	host := set("host0", "A", "10.0.0.0")
-	check("acme", true, nil, challenge)
-	check("acme", false, host, set("host0", "A", "10.0.0.9"))
-	check("acme", false, host, nil)
-	check("acme", false, nil, set("_acme-challenge", "A", "10.0.0.9"))
-	check("acme", false, nil, set("below._acme-challenge", "TXT", "token"))
+	check("acme", allowed, nil, challenge)
+	check("acme", denied, host, set("host0", "A", "10.0.0.9"))
+	check("acme", denied, host, nil)
+	check("acme", denied, nil, set("_acme-challenge", "A", "10.0.0.9"))
+	check("acme", denied, nil, set("below._acme-challenge", "TXT", "token"))
 	if err := errors.Join(p.DNS().Answers(t.Context(), zone, []backend.RRset{*challenge, *host})...); err != nil {
 		t.Error(err)
 	}
-	check("acme", true, challenge, nil)
+	check("acme", allowed, challenge, nil)
 
-	check("spoke", true, nil, set("spoke", "A", "10.0.0.9"))
-	check("spoke", true, nil, set("a.b.spoke", "TXT", "text"))
-	check("spoke", true, nil, set("1.0/25", "PTR", "host.example.net"))
-	check("spoke", false, nil, set("other-spoke", "A", "10.0.0.9"))
+	check("spoke", allowed, nil, set("spoke", "A", "10.0.0.9"))
+	check("spoke", allowed, nil, set("a.b.spoke", "TXT", "text"))
+	check("spoke", allowed, nil, set("1.0/25", "PTR", "host.example.net"))
+	check("spoke", denied, nil, set("other-spoke", "A", "10.0.0.9"))
 
 	before := set("c.spoke", "A", "10.0.0.9")
 	outside := set("d", "A", "10.0.0.9")
@@ -138,9 +140,10 @@ func testUpdateKeys(t *testing.T, p sharedPrimary) {
 		t.Errorf("a forbidden record affects others: %v", err)
 	}
 
-	for name, allowed := range map[string]bool{"acme": false, "spoke": true} {
-		if _, _, err := p.client(t, name).DNS().Transfer(t.Context(), zone); (err == nil) != allowed {
-			t.Errorf("transfer with key %s: %v, want allowed: %t", name, err, allowed)
+	for name, wantAllowed := range map[string]bool{"acme": denied, "spoke": allowed} {
+		_, _, err := p.client(t, name).DNS().Transfer(t.Context(), zone)
+		if succeeded := err == nil; succeeded != wantAllowed {
+			t.Errorf("transfer with key %s: %v, want allowed: %t", name, err, wantAllowed)
 		}
 	}
 	if err := update(t.Context(), p.Server, zone); err != nil {
@@ -150,7 +153,7 @@ func testUpdateKeys(t *testing.T, p sharedPrimary) {
 	removed := []string{"acme", "spoke", "misspelled"}
 	removed = slices.DeleteFunc(removed, func(name string) bool { return slices.Contains(report.Unknown, name) })
 	p.configure(t, nameserver.ZoneConfig{Zone: zone}, nameserver.KeyReport{Removed: removed})
-	check("acme", false, nil, challenge)
+	check("acme", denied, nil, challenge)
 }
 
 func TestFrozenZone(t *testing.T) { onEachPrimary(t, testFrozenZone) }
@@ -172,7 +175,8 @@ func testFrozenZone(t *testing.T, p sharedPrimary) {
 		t.Fatalf("got %v, want a frozen zone", err)
 	}
 
-	if out, err := p.tool(strings.Fields(frozen.Command)[1:]...); err != nil {
+	thawArgs := strings.Fields(frozen.Command)[1:] // without the name of the tool
+	if out, err := p.tool(thawArgs...); err != nil {
 		t.Fatalf("%s: %v: %s", frozen.Command, err, out)
 	}
 	thawed := func(ctx context.Context) error {
