@@ -107,7 +107,8 @@ func TestReasonsAreDocumented(t *testing.T) {
 			}
 		}
 	}
-	if found < 30 {
+	const minReasons = 30 // fewer mean that the pattern no longer fits the sources
+	if found < minReasons {
 		t.Errorf("%d reasons, want all of them", found)
 	}
 }
@@ -198,7 +199,8 @@ func TestQuickstartPublishesRecords(t *testing.T) {
 			}
 		}
 		out, err := kubectl(ctx, api, "--namespace=dns", "get", "dnszones,dnsrecords,dnsservers")
-		allAreReady := strings.Contains(out, "2/2") && strings.Count(out, "True") == 5
+		const records, servers = 3, 2
+		allAreReady := strings.Contains(out, "2/2") && strings.Count(out, "True") == records+servers
 		if err == nil && !allAreReady {
 			err = fmt.Errorf("kubectl shows\n%s\nwant the zone on 2/2 servers, and three records and two servers Ready", out)
 		}
@@ -244,7 +246,7 @@ func startNamed(t *testing.T, s *stack.Stack, v stack.BINDVersion, name string, 
 			t.Fatal(err)
 		}
 	}
-	dnsPort, controlPort := ports[0], ports[1]
+	dnsPort, controlPort, probePort := ports[0], ports[1], ports[2]
 
 	toLocal := strings.NewReplacer(
 		"/var/cache/bind", dir,
@@ -253,7 +255,7 @@ func startNamed(t *testing.T, s *stack.Stack, v stack.BINDVersion, name string, 
 		"listen-on port 5353 { any; };", fmt.Sprintf("listen-on port %d { 127.0.0.1; };", dnsPort),
 		"listen-on-v6 port 5353 { any; };", "listen-on-v6 { none; };",
 		"inet * port 9953 allow { any; }", fmt.Sprintf("inet 127.0.0.1 port %d allow { 127.0.0.1; }", controlPort),
-		"port 9954", fmt.Sprintf("port %d", ports[2]),
+		"port 9954", fmt.Sprintf("port %d", probePort),
 		`inet :: port 9953 allow { any; } keys { "control"; };`, "",
 	)
 	for file, text := range files {

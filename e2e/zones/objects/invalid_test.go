@@ -227,7 +227,7 @@ func invalidZones() map[string]invalidSpec {
 }
 
 func invalidRecords() map[string]invalidSpec {
-	values := "spec.values"
+	valuesPath := "spec.values"
 	cases := map[string]invalidSpec{
 		"zone without name": {"zone: {}\nname: www\ntype: A\nvalues: [192.0.2.1]", []string{"spec.zone.name", "Required"}},
 		"zone name": {
@@ -239,14 +239,14 @@ func invalidRecords() map[string]invalidSpec {
 			[]string{"spec.zone.namespace", `"b.c": must be the name of a namespace`},
 		},
 		"type":            {record("www", "SOA", "x"), []string{"spec.type", "SOA", "CNAME"}},
-		"no values":       {record("www", "A"), []string{values, "at least 1"}},
-		"too many values": {record("www", "TXT", strings.Split(strings.Repeat("x ", 101), " ")[:101]...), []string{values, "at most 100"}},
+		"no values":       {record("www", "A"), []string{valuesPath, "at least 1"}},
+		"too many values": {record("www", "TXT", strings.Fields(strings.Repeat("x ", 101))...), []string{valuesPath, "at most 100"}},
 		"value too long":  {record("www", "TXT", strings.Repeat("x", 4097)), []string{"spec.values[0]", "4096"}},
 		"TTL 0":           {record("www", "A", "192.0.2.1") + "ttl: 0", []string{"spec.ttl", "greater than or equal to 1"}},
 		"TTL":             {record("www", "A", "192.0.2.1") + "ttl: 2147483648", []string{"spec.ttl", "less than or equal to 2147483647"}},
 		"CNAME twice": {
 			record("www", "CNAME", "a.example.org", "b.example.org"),
-			[]string{values, "several values: must be one, because a CNAME has one value (RFC 1034 §3.6.2)"},
+			[]string{valuesPath, "several values: must be one, because a CNAME has one value (RFC 1034 §3.6.2)"},
 		},
 		"CNAME at the apex": {record("@", "CNAME", "a.example.org"), []string{"spec.name", `"@": must be A or AAAA`}},
 		"NS at the apex": {
@@ -266,11 +266,11 @@ func invalidRecords() map[string]invalidSpec {
 		},
 		"heritage": {
 			record("a-www", "TXT", "'heritage=external-dns,external-dns/owner=a'"),
-			[]string{values, "must not be specified, because external-dns marks its own records like this"},
+			[]string{valuesPath, "must not be specified, because external-dns marks its own records like this"},
 		},
 		"quoted heritage": {
 			record("a-www", "TXT", `'"heritage=external-dns,external-dns/owner=a"'`),
-			[]string{values, "must not be specified, because external-dns marks its own records like this"},
+			[]string{valuesPath, "must not be specified, because external-dns marks its own records like this"},
 		},
 	}
 	for _, n := range []string{"", "a..b", ".a", "-a", "a-", "a.*.b", "a*", "w w", "ü", "@.a", "a@b", "$a", strings.Repeat("a", 64)} {
@@ -280,6 +280,7 @@ func invalidRecords() map[string]invalidSpec {
 		}
 		cases["name "+n] = invalidSpec{record(n, "A", "192.0.2.1"), []string{"spec.name", wantErr}}
 	}
+	// For each type, the map has invalid values and a part of their error messages.
 	for typ, bad := range map[string]map[string]string{
 		"A": {
 			"host.example.org": "an IPv4 address",
@@ -335,7 +336,7 @@ func invalidRecords() map[string]invalidSpec {
 	} {
 		for v, wantErr := range bad {
 			shown := `"` + v + `"`
-			cases[typ+" "+v] = invalidSpec{record("www", typ, "'"+v+"'"), []string{values, shown, wantErr}}
+			cases[typ+" "+v] = invalidSpec{record("www", typ, "'"+v+"'"), []string{valuesPath, shown, wantErr}}
 		}
 	}
 	return cases

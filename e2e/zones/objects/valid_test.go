@@ -27,8 +27,9 @@ func primary(rest string) string { return "address: 10.0.0.53\nrole: Primary\n" 
 
 // validSpecs returns specs that the API server must accept, by kind.
 func validSpecs() map[string]map[string]string {
-	long := strings.Repeat("a", 63)
-	name := strings.Join([]string{long, long, long, strings.Repeat("b", 57)}, ".")
+	// The counts and lengths below are at or near the limits of DNS and of the CRDs.
+	longestLabel := strings.Repeat("a", 63)
+	longName := strings.Join([]string{longestLabel, longestLabel, longestLabel, strings.Repeat("b", 57)}, ".")
 	list := func(n int, format string) string {
 		var all []string
 		for i := range n {
@@ -36,7 +37,7 @@ func validSpecs() map[string]map[string]string {
 		}
 		return strings.Join(all, ", ")
 	}
-	const otherSOA = "zoneName: example.org\nnameServers: [{hostname: ns1.example.net}]\nserverSelector: {matchLabels: {dns: main}}\n"
+	const withoutSOA = "zoneName: example.org\nnameServers: [{hostname: ns1.example.net}]\nserverSelector: {matchLabels: {dns: main}}\n"
 	minimal := zone("example.org", "ns1.example.net")
 	return map[string]map[string]string{
 		"DNSServer": {
@@ -54,7 +55,7 @@ func validSpecs() map[string]map[string]string {
 			"zone names": primary(
 				"zoneNames: [{names: ['{{namespace}}.example.org', '*.{{namespace}}.example.org']}, {namespaces: [team-a, 'infra-*'], names: ['*']}]",
 			),
-			"many names": primary("zoneNames: [" + list(32, "{namespaces: [team-%d], names: [a"+long+"]}") + "]"),
+			"many names": primary("zoneNames: [" + list(32, "{namespaces: [team-%d], names: [a"+longestLabel+"]}") + "]"),
 		},
 		"DNSZone": {
 			"minimal": minimal,
@@ -67,10 +68,10 @@ func validSpecs() map[string]map[string]string {
 			"classless reverse": zone("0/25.2.0.192.in-addr.arpa", "ns1.example.net"),
 			"one label":         zone("corp", "ns1.example.net"),
 			"underscore":        zone("_tcp.example.org", "ns1.example.net"),
-			"longest name":      zone(name, "ns1.example.net"),
-			"SOA": otherSOA + "soa: {primaryNS: ns1.example.net., adminEmail: first.last@example.org, " +
+			"longest name":      zone(longName, "ns1.example.net"),
+			"SOA": withoutSOA + "soa: {primaryNS: ns1.example.net., adminEmail: first.last@example.org, " +
 				"serial: 4294967295, refresh: 7200, retry: 900, expire: 1209600, negativeTTL: 0, ttl: 3600}",
-			"mailbox as a name": otherSOA + `soa: {primaryNS: ns1.example.net, adminEmail: 'first\.last.example.org'}`,
+			"mailbox as a name": withoutSOA + `soa: {primaryNS: ns1.example.net, adminEmail: 'first\.last.example.org'}`,
 			"expressions": strings.Replace(minimal, "{matchLabels: {dns: main}}",
 				"{matchLabels: {a: b}, matchExpressions: [{key: a, operator: In, values: [b, c]}, "+
 					"{key: d, operator: NotIn, values: [e]}, {key: f, operator: Exists}, {key: g, operator: DoesNotExist}]}", 1),
@@ -116,7 +117,7 @@ func validSpecs() map[string]map[string]string {
 			"TTL, namespace":  "zone: {name: example.org, namespace: dns}\nname: a\ntype: A\nvalues: [192.0.2.1]\nttl: 2147483647",
 			"hundred values":  record("many", "A", list(100, "10.0.0.%d")),
 			"hundred long":    record("many", "TXT", list(100, strings.Repeat("x", 4000)+"%d")),
-			"hundred targets": record("many", "SRV", list(100, "1 1 %d "+name+".")),
+			"hundred targets": record("many", "SRV", list(100, "1 1 %d "+longName+".")),
 		},
 	}
 }
