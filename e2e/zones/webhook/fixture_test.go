@@ -57,6 +57,12 @@ func (f *fixture) must(err error) {
 	}
 }
 
+// These are the values for the parameter unready of start.
+const (
+	expectReady   = false
+	expectUnready = true
+)
+
 // start runs the webhook with the views, and external-dns. If unready is set, it does not wait for the webhook's readiness.
 func (f *fixture) start(views string, unready bool, permissions ...rbacv1.PolicyRule) {
 	f.Helper()
@@ -175,7 +181,8 @@ func (f *fixture) addUnmanaged(zone string, records ...string) {
 		m.Insert([]dns.RR{rr})
 	}
 	key := f.bind.Key
-	m.SetTsig(dns.Fqdn(key.Name), dns.Fqdn(key.Algorithm), 300, time.Now().Unix())
+	const allowedSkew = 300 // seconds
+	m.SetTsig(dns.Fqdn(key.Name), dns.Fqdn(key.Algorithm), allowedSkew, time.Now().Unix())
 	c := dns.Client{Net: "tcp", Timeout: 10 * time.Second, TsigSecret: map[string]string{dns.Fqdn(key.Name): key.Secret}}
 	in, _, err := c.ExchangeContext(f.Context(), m, f.bind.Addr)
 	f.must(err)
@@ -201,17 +208,17 @@ func (f *fixture) awaitSyncs(loops float64) {
 // awaitIdle waits for two synchronizations without changes.
 func (f *fixture) awaitIdle() {
 	f.Helper()
-	base, err := f.dns.Loops(f.Context())
+	atLastChange, err := f.dns.Loops(f.Context())
 	f.must(err)
 	f.must(stack.Eventually(f.Context(), waitTimeout, func(ctx context.Context) error {
 		now, err := f.dns.Loops(ctx)
 		if err != nil {
 			return err
 		}
-		if now.Applies != base.Applies || now.Errors != base.Errors {
-			base = now
+		if now.Applies != atLastChange.Applies || now.Errors != atLastChange.Errors {
+			atLastChange = now
 		}
-		if now.Idle < base.Idle+2 {
+		if now.Idle < atLastChange.Idle+2 {
 			return fmt.Errorf("external-dns is still busy: %+v", now)
 		}
 		return nil

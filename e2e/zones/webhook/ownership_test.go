@@ -47,7 +47,7 @@ func testUnownedRecords(t *testing.T, version string) {
 		f.checkExists("www.one.test", "SSHFP")
 	}
 
-	f.start(f.view("public", "zonesFrom: {}"), false, stack.ReadZones())
+	f.start(f.view("public", "zonesFrom: {}"), expectReady, stack.ReadZones())
 	f.apply(zone("one.test", "any: thing"))
 	endpoints := []string{
 		dnsEndpoint("mail.one.test", "A", "192.0.2.99"),

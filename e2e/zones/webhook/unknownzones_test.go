@@ -18,7 +18,7 @@ func TestNothingChangesWhileZonesAreUnknown(t *testing.T) {
 	f.addUnmanaged("one.test", "a.one.test. 60 A 192.0.2.2",
 		`_owner-a.a.one.test. 60 TXT "heritage=external-dns,external-dns/owner=e2e,external-dns/resource=crd/default/gone"`)
 	f.unchanged([]string{"fixed.test", "one.test"}, func() {
-		f.start(f.view("public", "zones: [fixed.test]\nzonesFrom: {}"), true)
+		f.start(f.view("public", "zones: [fixed.test]\nzonesFrom: {}"), expectUnready)
 		f.apply(dnsEndpoint("a.fixed.test", "A", "192.0.2.1"))
 		f.awaitUnready("needed: get, list and watch of dnszones.dns.spokedns.io")
 		f.awaitSyncs(3)

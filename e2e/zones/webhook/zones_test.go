@@ -11,7 +11,7 @@ import (
 func TestZonesAreAddedAndRemovedWithoutRestart(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, []string{"fixed.test", "one.test", "two.test", "deep.two.test"}, zoneCRD())
-	f.start(f.view("public", "zones: [fixed.test]\nzonesFrom: {selector: {matchLabels: {publish: public}}}"), false, stack.ReadZones())
+	f.start(f.view("public", "zones: [fixed.test]\nzonesFrom: {selector: {matchLabels: {publish: public}}}"), expectReady, stack.ReadZones())
 	f.apply(
 		dnsEndpoint("a.fixed.test", "A", "192.0.2.1"), dnsEndpoint("a.one.test", "A", "192.0.2.2"),
 		dnsEndpoint("a.two.test", "A", "192.0.2.3"), dnsEndpoint("a.deep.two.test", "A", "192.0.2.4"),
@@ -41,8 +41,8 @@ func TestZonesAreAddedAndRemovedWithoutRestart(t *testing.T) {
 	f.awaitIdle()
 
 	// A zone is deselected, and then its DNSEndpoints are changed or deleted.
-	others := []string{"fixed.test", "one.test", "two.test", "deep.two.test"}
-	f.unchanged(others, func() {
+	allZones := []string{"fixed.test", "one.test", "two.test", "deep.two.test"}
+	f.unchanged(allZones, func() {
 		f.apply(zone("one.test", "publish: internal"))
 		f.awaitZoneCount("public", "published", 3)
 		f.remove(dnsEndpoint("b.one.test", "A", "192.0.2.6"))
@@ -54,7 +54,7 @@ func TestZonesAreAddedAndRemovedWithoutRestart(t *testing.T) {
 	f.checkAnswer("b.one.test", "A", "192.0.2.6")
 
 	// The DNSZones are deleted.
-	f.unchanged(others, func() {
+	f.unchanged(allZones, func() {
 		f.remove(zone("one.test", "publish: internal"))
 		f.remove(zone("two.test", "publish: public"))
 		f.awaitZoneCount("public", "published", 2)
@@ -80,7 +80,7 @@ func TestTwoViewsDoNotShareAZone(t *testing.T) {
 	views := f.view("public", "zones: [fixed.test]") +
 		f.view("internal", "zonesFrom: {selector: {matchExpressions: [{key: publish, operator: Exists}]}, namespaces: [default]}") +
 		f.view("other", "zonesFrom: {selector: {matchLabels: {publish: both}}}")
-	f.start(views, false, stack.ReadZones())
+	f.start(views, expectReady, stack.ReadZones())
 
 	f.apply(dnsEndpoint("a.one.test", "A", "192.0.2.1"), dnsEndpoint("a.fixed.test", "A", "192.0.2.2"))
 	f.apply(zone("deep.fixed.test", "publish: internal"), zone("one.test", "publish: both"))
