@@ -26,6 +26,7 @@ func compiled(t *testing.T, text string) (records string, ok bool) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	// -i, -k and -n turn off the checks of integrity, names and NS records, so that only the syntax counts.
 	out, stderr, err := run(t, program, "-i", "none", "-k", "ignore", "-n", "ignore", "-s", "full", "-o", "-", zone, file)
 	if err != nil {
 		return stderr, false
@@ -69,7 +70,7 @@ func TestAZoneFileIsReadAsBINDDoes(t *testing.T) {
 func TestAnyZoneFileIsReadAsBINDDoes(t *testing.T) {
 	line := rapid.Custom(func(r *rapid.T) string {
 		pick := func(of ...string) string { return rapid.SampledFrom(of).Draw(r, "part") }
-		if rapid.IntRange(0, 3).Draw(r, "directive") == 0 {
+		if rapid.IntRange(0, 3).Draw(r, "directive") == 0 { // one of four choices
 			return pick("$TTL 5m", "$TTL 1w2d", "$ORIGIN a", "$ORIGIN a.example.org.", "$ORIGIN example.org.",
 				"$ORIGIN .", "; $TTL 1", "$INCLUDE testdata/found.inc", "$INCLUDE testdata/found.inc inc",
 				"$GENERATE 1-3 g$ A 192.0.2.$", "$GENERATE 0-9/4 g${3,2,x} 7 TXT \"a $ b\"", `$GENERATE 8-9 \$${0,5,n} IN CNAME x$$`)
@@ -82,12 +83,12 @@ func TestAnyZoneFileIsReadAsBINDDoes(t *testing.T) {
 		return owner + separator + ttlAndClass + data + "\n"
 	})
 
-	read := 0
+	compared := 0
 	rapid.Check(t, func(r *rapid.T) {
 		text := "@ 1h SOA ns1 root 1 2h 15m 2w 5m\n NS ns1.example.net.\n"
 		for _, l := range rapid.SliceOfN(line, 1, 12).Draw(r, "lines") {
 			if strings.Contains(l, " ( ") {
-				l += ")"
+				l += ")" // closes the separator on the next line
 			}
 			text += l + "\n"
 		}
@@ -96,7 +97,7 @@ func TestAnyZoneFileIsReadAsBINDDoes(t *testing.T) {
 		if !ok {
 			return
 		}
-		read++
+		compared++
 		ours, err := roundTrip("db", text)
 		if err != nil {
 			r.Fatalf("BIND reads it: %v\n%s", err, text)
@@ -105,7 +106,8 @@ func TestAnyZoneFileIsReadAsBINDDoes(t *testing.T) {
 			r.Errorf("(-BIND +ours):\n%s\n%s", cmp.Diff(want, got), text)
 		}
 	})
-	if read < 20 {
-		t.Errorf("BIND reads %d of the files: want more to compare", read)
+	const minCompared = 20
+	if compared < minCompared {
+		t.Errorf("BIND reads %d of the files: want more to compare", compared)
 	}
 }

@@ -55,13 +55,14 @@ func TestImportWarnsAboutDynamicZones(t *testing.T) {
 		}
 	}
 
-	if err := os.WriteFile(file+"2.jnl", []byte("something else"), 0o600); err != nil {
+	secondFile := file + "2"
+	if err := os.WriteFile(secondFile+".jnl", []byte("something else"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Link(file, file+"2"); err != nil {
+	if err := os.Link(file, secondFile); err != nil {
 		t.Fatal(err)
 	}
-	_, log, err = runImport("--file=" + file + "2")
+	_, log, err = runImport("--file=" + secondFile)
 	if err != nil || !strings.Contains(log, "the journal of the zone cannot be read") {
 		t.Errorf("beside a damaged journal: %v\n%s", err, log)
 	}
@@ -73,7 +74,8 @@ func addDNSSDRecord(t *testing.T, server string) {
 	update := new(dns.Msg).SetUpdate(zone + ".")
 	header := dns.RR_Header{Name: "web._http._tcp." + zone + ".", Rrtype: dns.TypeTXT, Class: dns.ClassINET, Ttl: 60}
 	update.Insert([]dns.RR{&dns.TXT{Hdr: header, Txt: []string{"path=/", "u=guest"}}})
-	update.SetTsig(keyName+".", dns.HmacSHA256, 300, time.Now().Unix())
+	const allowedSkew = 300 // seconds
+	update.SetTsig(keyName+".", dns.HmacSHA256, allowedSkew, time.Now().Unix())
 	client := dns.Client{Net: "tcp", Timeout: time.Minute, TsigSecret: map[string]string{keyName + ".": keySecret}}
 	if reply, _, err := client.ExchangeContext(t.Context(), update, server); err != nil || reply.Rcode != dns.RcodeSuccess {
 		t.Fatalf("%v\n%v", err, reply)

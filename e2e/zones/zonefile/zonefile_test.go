@@ -84,7 +84,8 @@ func transferred(t *testing.T, addr string) []string {
 	t.Helper()
 	m := new(dns.Msg)
 	m.SetAxfr(zone + ".")
-	m.SetTsig(keyName+".", dns.HmacSHA256, 300, time.Now().Unix())
+	const allowedSkew = 300 // seconds
+	m.SetTsig(keyName+".", dns.HmacSHA256, allowedSkew, time.Now().Unix())
 	tr := &dns.Transfer{TsigSecret: map[string]string{keyName + ".": keySecret}}
 	envelopes, err := tr.In(m, addr)
 	if err != nil {
@@ -157,9 +158,9 @@ func TestImportAndExportPreserveAZone(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v\n%s", err, stderr)
 	}
-	for _, left := range []string{"shop.example.org A", "a-shop.example.org TXT", "where.example.org LOC", "odd+name.example.org TXT"} {
-		if !strings.Contains(stderr, "record=\""+left+"\"") {
-			t.Errorf("import prints\n%swithout naming the skipped record %s", stderr, left)
+	for _, skipped := range []string{"shop.example.org A", "a-shop.example.org TXT", "where.example.org LOC", "odd+name.example.org TXT"} {
+		if !strings.Contains(stderr, "record=\""+skipped+"\"") {
+			t.Errorf("import prints\n%swithout naming the skipped record %s", stderr, skipped)
 		}
 	}
 	if n := strings.Count(stderr, "skipped"); n != 4 {
@@ -329,9 +330,10 @@ func TestSignedZoneCausesAWarning(t *testing.T) {
 		t.Fatal(err)
 	}
 
+	const dsAlgorithms = "13 2 " // ECDSA P-256 and SHA-256, as a DS record has them
 	for _, args := range [][]string{{"import", "--selector=dns=main"}, {"export"}} {
 		_, stderr, err := run(t, program, append(args, "--server="+addr, "--zone="+zone, "--tsig-file="+keyFile)...)
-		for _, part := range []string{"signed (DNSSEC)", "dnssecPolicy", "DS records", "13 2 "} {
+		for _, part := range []string{"signed (DNSSEC)", "dnssecPolicy", "DS records", dsAlgorithms} {
 			if err != nil || !strings.Contains(stderr, part) {
 				t.Errorf("%s: %v, %s\nwant %q", args[0], err, stderr, part)
 			}
