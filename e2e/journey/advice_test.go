@@ -25,7 +25,7 @@ func (s *site) paste(command string) string {
 	return string(out)
 }
 
-// awaitOutput repeats a command until its output matches an expression, and returns the last group of that.
+// awaitOutput repeats a command until its output matches an expression, and returns the expression's last group.
 func (s *site) awaitOutput(command, expression string) string {
 	s.Helper()
 	var match []string
@@ -56,9 +56,9 @@ func TestTheAdviceOfDoctorSolvesTheProblem(t *testing.T) {
 	}
 
 	s.nsupdate("A", "manual", "203.0.113.99")
-	rules := setup{views: []view{{name: "public", backend: s.bind(), rules: "- {action: keep}"}}}
+	config := setup{views: []view{{name: "public", backend: s.bind(), rules: "- {action: keep}"}}}
 	s.apply(ingress{name: "www", class: "nginx", hosts: []string{"www"}, at: []string{"10.1.0.9"}})
-	s.start(rules, stack.ExternalDNSConfig{Owner: "team a's $cluster", TXTPrefix: "k8s."})
+	s.start(config, stack.ExternalDNSConfig{Owner: "team a's $cluster", TXTPrefix: "k8s."})
 	dns.answers("www", "A", "10.1.0.9")
 
 	restart(stack.ExternalDNSConfig{Owner: "here", TXTPrefix: "k8s."})

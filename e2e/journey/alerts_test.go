@@ -26,7 +26,7 @@ func TestAlertsForAWrongKey(t *testing.T) {
 	alerttest.Served(t, "webhook", "external_dns_", s.dns.URL)
 	alerttest.Served(t, "webhook", "process_|spokedns_(last|config|records|changes|request|backend|failovers)", s.webhook.Status)
 
-	c.views[0].backend = strings.Replace(own.backend, own.secret, "d3Jvbmcgc2VjcmV0IHdyb25nIHNlY3JldCB3cm9uZyE=", 1)
+	c.views[0].backend = strings.Replace(own.backend, own.secret, wrongTSIGSecret, 1)
 	s.reload(c)
 	s.awaitErrors()
 	notSynced = alerttest.Watch(t, "webhook", "SpokednsNotSynced", s.webhook.Status) // begins after the last success

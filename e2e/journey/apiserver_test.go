@@ -30,7 +30,7 @@ func TestAPIServerHangKeepsPublishedRecords(t *testing.T) {
 
 	s.startWebhook(stack.WebhookConfig{Name: "webhook-late", ConfigYAML: c.yaml(s), Unready: true})
 	late := s.webhook
-	s.webhook = first
+	s.webhook = first // startWebhook has replaced the field
 	if late.Ready(s.ctx) == nil {
 		t.Error("the webhook is ready before it has read any objects")
 	}
@@ -47,7 +47,7 @@ func TestAPIServerHangKeepsPublishedRecords(t *testing.T) {
 		t.Errorf("it answers %s, want 503", resp.Status)
 	}
 
-	s.must(s.shared.api.Signal(syscall.SIGCONT))
+	s.must(s.shared.api.Signal(syscall.SIGCONT)) // ends the freeze
 	s.must(stack.Eventually(s.ctx, waitTimeout, func(ctx context.Context) error { return late.Ready(ctx) }))
 	s.apply(ingress{name: "later", class: "nginx", hosts: []string{"later"}, at: []string{"10.1.0.10"}})
 	dns.answers("later", "A", hub4)
@@ -57,9 +57,9 @@ func TestAPIServerHangKeepsPublishedRecords(t *testing.T) {
 // ownCluster gives the test an API server that nobody else uses.
 func (s *site) ownCluster() {
 	s.Helper()
-	p := *s.shared
-	p.Stack = s.own
-	s.must(p.startCluster(s.ctx))
-	s.shared = &p
-	s.must(p.api.ApplyYAML(s.ctx, "apiVersion: v1\nkind: Namespace\nmetadata: {name: "+s.ns+"}"))
+	env := *s.shared
+	env.Stack = s.own
+	s.must(env.startCluster(s.ctx))
+	s.shared = &env
+	s.must(env.api.ApplyYAML(s.ctx, "apiVersion: v1\nkind: Namespace\nmetadata: {name: "+s.ns+"}"))
 }

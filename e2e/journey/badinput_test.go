@@ -16,6 +16,8 @@ import (
 // For each fault in this file, the webhook must report what is wrong and where. external-dns must keep running, published records must be
 // kept, and unrelated changes must be applied.
 
+const wrongTSIGSecret = "d3Jvbmcgc2VjcmV0IHdyb25nIHNlY3JldCB3cm9uZyE="
+
 // shopIngress is what most of these tests publish.
 func shopIngress() ingress {
 	return ingress{name: "shop", class: "nginx", hosts: []string{"shop"}, at: []string{"10.1.0.10"}}
@@ -56,7 +58,7 @@ func TestWrongTSIGKeyIsNamed(t *testing.T) {
 	s := newSite(t)
 	own := s.ownBIND()
 	for what, backend := range map[string]string{
-		"secret":    strings.Replace(own.backend, own.secret, "d3Jvbmcgc2VjcmV0IHdyb25nIHNlY3JldCB3cm9uZyE=", 1),
+		"secret":    strings.Replace(own.backend, own.secret, wrongTSIGSecret, 1),
 		"name":      strings.Replace(own.backend, own.key, "nobody", 1),
 		"algorithm": strings.Replace(own.backend, "hmac-sha256", "hmac-sha512", 1),
 	} {
@@ -149,13 +151,16 @@ func TestInvalidEndpointsDoNotBlockValidOnes(t *testing.T) {
 	forEachDNSService(t, func(t *testing.T, s *site, svc dnsService, dns server) {
 		const keep = "- action: keep"
 		s.startWebhook(stack.WebhookConfig{ConfigYAML: setup{views: []view{{name: "public", backend: svc.backend(s), rules: keep}}}.yaml(s)})
+		// A label may have at most 63 characters.
+		longLabel := strings.Repeat("x", 64)
+		longTargetLabel := strings.Repeat("y", 70)
 		c := stack.NewConnector(s,
 			record(s, "good", "A", "10.1.0.1"),
-			record(s, strings.Repeat("x", 64), "A", "10.1.0.2"),
+			record(s, longLabel, "A", "10.1.0.2"),
 			record(s, "empty..label", "A", "10.1.0.3"),
 			record(s, "space in name", "A", "10.1.0.4"),
 			record(s, "strange", "TYPE65280", "\\# 1 00"),
-			record(s, "target", "CNAME", strings.Repeat("y", 70)+".example.net"),
+			record(s, "target", "CNAME", longTargetLabel+".example.net"),
 			record(s, "also-good", "CNAME", "lb.example.net"),
 		)
 		x := c.ExternalDNS()
@@ -164,7 +169,7 @@ func TestInvalidEndpointsDoNotBlockValidOnes(t *testing.T) {
 
 		dns.answers("good", "A", "10.1.0.1")
 		dns.answers("also-good", "CNAME", "lb.example.net")
-		for _, bad := range []string{strings.Repeat("x", 64), "empty..label", "space in name", strings.Repeat("y", 70), "TYPE65280"} {
+		for _, bad := range []string{longLabel, "empty..label", "space in name", longTargetLabel, "TYPE65280"} {
 			s.logged(s.webhook.Part, bad)
 		}
 
@@ -184,7 +189,7 @@ func TestBadConfigurationOnReloadKeepsTheOld(t *testing.T) {
 	s.apply(shopIngress())
 	dns.answers("shop", "A", hub4)
 
-	for i, bad := range []struct{ file, named string }{
+	for i, bad := range []struct{ file, wantInLog string }{
 		{strings.Replace(good.yaml(s), "action: keep", "action: kepe", 1), "views[0].rules[0].action"},
 		{strings.Replace(good.yaml(s), "target: hub", "target: hob", 1), "views[0].rules[1].target"},
 		{strings.Replace(good.yaml(s), hub4, "203.0.113.300", 1), "targets.hub"},
@@ -200,7 +205,7 @@ func TestBadConfigurationOnReloadKeepsTheOld(t *testing.T) {
 			}
 			return nil
 		}))
-		s.logged(s.webhook.Part, "is invalid", bad.named)
+		s.logged(s.webhook.Part, "is invalid", bad.wantInLog)
 	}
 	s.apply(ingress{name: "later", class: "nginx", hosts: []string{"later"}, at: []string{"10.1.0.10"}})
 	dns.answers("later", "A", hub4)

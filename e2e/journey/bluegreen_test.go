@@ -19,12 +19,14 @@ func TestNamesMoveToANewClusterWithoutAGap(t *testing.T) {
 	green.zone = blue.zone
 	dns := bind(blue)
 	hosts := []string{"shop", "api", "www"}
+	const notShared = "null"
 	config := func(s *site, owner, share, options string) setup {
 		// One API server simulates both clusters.
 		rules := "- {match: {namespaces: [" + s.ns + "]}, action: keep, share: " + share + "}\n- {action: drop}"
 		return setup{views: []view{{name: "public", backend: s.bind(), rules: rules}}, options: s.ownership(owner) + options}
 	}
-	first := func(priority int) string { return fmt.Sprintf("{mode: first, priority: %d}", priority) }
+	// The cluster with the lowest number has its address in the answer.
+	withPriority := func(priority int) string { return fmt.Sprintf("{mode: first, priority: %d}", priority) }
 	answered := func(address string) {
 		t.Helper()
 		for _, host := range hosts {
@@ -39,21 +41,21 @@ func TestNamesMoveToANewClusterWithoutAGap(t *testing.T) {
 	}
 
 	blue.apply(ingress{name: "apps", class: "nginx", hosts: slices.Concat(hosts, []string{"retired"}), at: []string{oldAddress}})
-	blue.start(config(blue, "blue", "null", ""), stack.ExternalDNSConfig{Owner: "blue"})
+	blue.start(config(blue, "blue", notShared, ""), stack.ExternalDNSConfig{Owner: "blue"})
 	answered(oldAddress)
 
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	queried := make(chan error, 1)
-	go func() { queried <- dns.oneOf(ctx, 0, hosts, oldAddress, newAddress) }()
+	go func() { queried <- dns.oneOf(ctx, noQueryPause, hosts, oldAddress, newAddress) }()
 
 	t.Log("1. blue shares its names")
-	blue.reload(config(blue, "blue", first(20), ""))
+	blue.reload(config(blue, "blue", withPriority(20), ""))
 	sharedBy("blue")
 
 	t.Log("2. green joins")
 	green.apply(ingress{name: "apps", class: "nginx", hosts: hosts, at: []string{newAddress}})
-	green.start(config(green, "green", first(30), ""), stack.ExternalDNSConfig{Owner: "green"})
+	green.start(config(green, "green", withPriority(30), ""), stack.ExternalDNSConfig{Owner: "green"})
 	sharedBy("blue", "green")
 	for _, host := range hosts {
 		dns.answersNow(host, "A", oldAddress)
@@ -64,20 +66,20 @@ func TestNamesMoveToANewClusterWithoutAGap(t *testing.T) {
 		priority int
 		address  string
 	}{{10, newAddress}, {30, oldAddress}, {10, newAddress}} {
-		green.reload(config(green, "green", first(step.priority), ""))
+		green.reload(config(green, "green", withPriority(step.priority), ""))
 		answered(step.address)
 	}
 
 	t.Log("4. blue is drained, with the settings of the chart, and uninstalled")
-	const nothing = "dns.spokedns.io/drain,!dns.spokedns.io/drain"
+	const matchesNoObject = "dns.spokedns.io/drain,!dns.spokedns.io/drain"
 	blue.dns.Stop()
 	blue.webhook.Stop()
 	blue.startWebhook(stack.WebhookConfig{
 		Name:       "webhook-drain",
-		ConfigYAML: config(blue, "blue", first(20), "rails: {maxDeleteShare: 1, deleteAfter: 0s, keepAddresses: 0s}\n").yaml(blue),
+		ConfigYAML: config(blue, "blue", withPriority(20), "rails: {maxDeleteShare: 1, deleteAfter: 0s, keepAddresses: 0s}\n").yaml(blue),
 	})
 	blue.startExternalDNS(stack.ExternalDNSConfig{
-		Name: "external-dns-drain", Owner: "blue", Sources: []string{"ingress"}, ExtraArgs: []string{"--label-filter=" + nothing},
+		Name: "external-dns-drain", Owner: "blue", Sources: []string{"ingress"}, ExtraArgs: []string{"--label-filter=" + matchesNoObject},
 	})
 	blue.must(stack.Eventually(ctx, waitTimeout, stack.AnswersOK(http.DefaultClient, blue.webhook.Status+"/readyz?require=drained")))
 	blue.dns.Stop()
@@ -86,8 +88,8 @@ func TestNamesMoveToANewClusterWithoutAGap(t *testing.T) {
 	dns.answersNow("retired", "A")
 
 	t.Log("5. green stops sharing")
-	green.reload(config(green, "green", "null", ""))
-	sharedBy()
+	green.reload(config(green, "green", notShared, ""))
+	sharedBy() // no cluster
 	for _, host := range hosts {
 		dns.ownedBy(host, "green", "ingress/"+green.ns+"/apps")
 	}

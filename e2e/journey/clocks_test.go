@@ -21,7 +21,7 @@ func (v server) recordAnswers(host string) (soFar func() []string) {
 	v.Cleanup(stop)
 	go func() {
 		var all []string
-		requested := false
+		requested := false // soFar waits for the result of the next query
 		for ctx.Err() == nil {
 			got, err := stack.Query(ctx, v.addr, v.name(host), "A")
 			answer := strings.Join(got, " ")
@@ -133,10 +133,10 @@ func TestDNSFollowsTheAddressDespiteWrongClocks(t *testing.T) {
 	answered := dns.recordAnswers("shop")
 	moveTo := func(i int) {
 		t.Helper()
-		answered() // On a busy machine, the address before would be missing otherwise.
+		answered() // forces a query, so that the current address is recorded even on a busy machine
 		internet.Set(netip.MustParseAddr(addresses[i]))
 	}
-	awaitClockWrong := func(want float64) {
+	awaitClockWrongGauge := func(want float64) {
 		t.Helper()
 		s.must(stack.Eventually(s.ctx, waitTimeout, func(context.Context) error {
 			if got := s.metric("spokedns_wan_ip_clock_wrong"); got != want {
@@ -168,16 +168,18 @@ func TestDNSFollowsTheAddressDespiteWrongClocks(t *testing.T) {
 	dns.answersNow("shop", "A", addresses[2])
 
 	// Only the clock of the ipcontroller is ahead, then behind.
-	for i, ahead := range []time.Duration{time.Hour, -time.Hour} {
+	next := 3 // index of the first unused address
+	for _, ahead := range []time.Duration{time.Hour, -time.Hour} {
 		setClock("ipcontroller", ahead)
-		moveTo(3 + i)
-		dns.answers("shop", "A", addresses[3+i])
+		moveTo(next)
+		dns.answers("shop", "A", addresses[next])
+		next++
 		if ahead > 0 {
-			awaitClockWrong(1)
+			awaitClockWrongGauge(1)
 			s.logged(s.webhook.Part, "level=WARN", "clock")
 		}
 		setClock("ipcontroller", 0)
-		awaitClockWrong(0)
+		awaitClockWrongGauge(0)
 	}
 	moveTo(5)
 	dns.answers("shop", "A", addresses[5])

@@ -15,17 +15,27 @@ import (
 func manyHosts(s *site, n int) []*endpoint.Endpoint {
 	all := make([]*endpoint.Endpoint, n)
 	for i := range all {
-		all[i] = record(s, fmt.Sprintf("h%06d", i), "A", fmt.Sprintf("10.%d.%d.%d", 100+i>>16, i>>8&255, i&255))
+		address := fmt.Sprintf("10.%d.%d.%d", 100+i/(256*256), i/256%256, i%256) // counts up from 10.100.0.0
+		all[i] = record(s, fmt.Sprintf("h%06d", i), "A", address)
 	}
 	return all
 }
 
-// countPublished queries 40 evenly spaced names of manyHosts, and returns how many of them resolve.
+// sampledNames is how many names of manyHosts a test queries.
+const sampledNames = 40
+
+// What awaitPublished can wait for.
+const (
+	anySample  = 1
+	allSamples = sampledNames
+)
+
+// countPublished queries evenly spaced names of manyHosts, and returns how many of them resolve.
 func (v server) countPublished(ctx context.Context, n int) (int, error) {
-	const samples = 40
 	arrived := 0
-	for k := range samples {
-		host := fmt.Sprintf("h%06d", k*(n-1)/(samples-1))
+	for k := range sampledNames {
+		index := k * (n - 1) / (sampledNames - 1) // from the first host to the last
+		host := fmt.Sprintf("h%06d", index)
 		got, err := stack.Query(ctx, v.addr, v.name(host), "A")
 		if err != nil {
 			return 0, err
@@ -35,21 +45,17 @@ func (v server) countPublished(ctx context.Context, n int) (int, error) {
 	return arrived, nil
 }
 
-// awaitPublished waits until at least one of the sampled names resolves, or all of them if all is set. It fails if no further name is
+// awaitPublished waits until the wanted number of samples from n hosts resolve. It fails if no further name is
 // published within the time. The total time is not limited, because it depends on the load of the machine.
-func (v server) awaitPublished(n int, all bool, within time.Duration) {
+func (v server) awaitPublished(n, wanted int, within time.Duration) {
 	v.Helper()
-	wanted := 1
-	if all {
-		wanted = 40
-	}
 	arrived := 0
 	for arrived < wanted {
 		before := arrived
 		v.must(stack.Eventually(v.ctx, within, func(ctx context.Context) (err error) {
 			arrived, err = v.countPublished(ctx, n)
 			if err == nil && arrived <= before {
-				err = fmt.Errorf("%d of 40 samples have arrived", arrived)
+				err = fmt.Errorf("%d of %d samples have arrived", arrived, sampledNames)
 			}
 			return err
 		}))
@@ -61,7 +67,7 @@ func (v server) checkIncomplete(n int) {
 	v.Helper()
 	arrived, err := v.countPublished(v.ctx, n)
 	v.must(err)
-	if arrived == 40 {
+	if arrived == sampledNames {
 		v.Error("all names are published: the apply was not interrupted")
 	}
 }
@@ -84,7 +90,7 @@ func TestApplyResumesAfterAWebhookCrash(t *testing.T) {
 			dns.answers("before", "A", "10.1.0.1")
 
 			c.Serve(append(manyHosts(s, n), record(s, "before", "A", "10.1.0.1"))...)
-			dns.awaitPublished(n, false, waitTimeout)
+			dns.awaitPublished(n, anySample, waitTimeout)
 			s.webhook.Kill()
 			s.dns.Stop()
 			dns.checkIncomplete(n)
@@ -96,7 +102,7 @@ func TestApplyResumesAfterAWebhookCrash(t *testing.T) {
 			again := c.ExternalDNS()
 			again.Name = "external-dns-again"
 			s.startExternalDNS(again)
-			dns.awaitPublished(n, true, 2*time.Minute)
+			dns.awaitPublished(n, allSamples, 2*time.Minute)
 			s.settle()
 			dns.answersNow("before", "A", "10.1.0.1")
 		})
@@ -116,11 +122,11 @@ func TestApplyResumesAfterADNSServerRestart(t *testing.T) {
 		own.answers("before", "A", "10.1.0.1")
 
 		c.Serve(append(manyHosts(s, n), before)...)
-		own.awaitPublished(n, false, waitTimeout)
+		own.awaitPublished(n, anySample, waitTimeout)
 		own.stop()
 		s.awaitErrors()
 		own.restart()
-		own.awaitPublished(n, true, 2*time.Minute)
+		own.awaitPublished(n, allSamples, 2*time.Minute)
 		own.answersNow("before", "A", "10.1.0.1")
 		s.settle()
 	}
@@ -149,7 +155,7 @@ func TestLargeApplyIsSpreadOverSynchronizations(t *testing.T) {
 			})
 			c := stack.NewConnector(s, manyHosts(s, n)...)
 			s.startExternalDNS(c.ExternalDNS())
-			dns.awaitPublished(n, true, 5*time.Minute)
+			dns.awaitPublished(n, allSamples, 5*time.Minute)
 			s.checkRunning()
 			s.settle()
 			l := s.loops()

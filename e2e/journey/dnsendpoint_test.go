@@ -15,10 +15,10 @@ func TestDNSEndpointRecordsArePublished(t *testing.T) {
 		// The crd source of v0.21 rejects SRV targets with a trailing dot, and a later step rejects those without one. The SRV record therefore
 		// comes from a connector source.
 		sip := stack.NewConnector(s, record(s, "_sip._tcp", "SRV", "10 60 5060 sip.example.net."))
-		x := sip.ExternalDNS()
-		x.Sources = append(x.Sources, "crd")
-		x.ExtraArgs = append(x.ExtraArgs, managed("A", "AAAA", "CNAME", "MX", "SRV", "TXT")...)
-		s.start(setup{views: []view{{name: "public", backend: svc.backend(s), rules: hubRules}}}, x)
+		externalDNS := sip.ExternalDNS()
+		externalDNS.Sources = append(externalDNS.Sources, "crd")
+		externalDNS.ExtraArgs = append(externalDNS.ExtraArgs, managed("A", "AAAA", "CNAME", "MX", "SRV", "TXT")...)
+		s.start(setup{views: []view{{name: "public", backend: svc.backend(s), rules: hubRules}}}, externalDNS)
 
 		mail := &endpoint.Endpoint{DNSName: "mail", RecordType: "MX", Targets: endpoint.Targets{"10 " + s.name("mx1"), "20 " + s.name("mx2")}}
 		s.apply(dnsEndpoint{name: "records", records: []*endpoint.Endpoint{
@@ -34,7 +34,7 @@ func TestDNSEndpointRecordsArePublished(t *testing.T) {
 
 		mail.Targets = endpoint.Targets{"10 " + s.name("mx3")}
 		s.apply(dnsEndpoint{name: "records", records: []*endpoint.Endpoint{mail}})
-		sip.Serve()
+		sip.Serve() // withdraws the SRV record
 		dns.answers("mail", "MX", "10 "+s.name("mx3"))
 		dns.answers("_sip._tcp", "SRV")
 		dns.answers("host", "A")

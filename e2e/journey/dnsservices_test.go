@@ -13,12 +13,14 @@ import (
 // dnsService is a real DNS service, with the webhook's backend configuration for it.
 type dnsService struct {
 	name      string
-	wildcards bool // the service can answer for *.name
-	in        func(*site) server
-	backend   func(*site) string
+	wildcards bool               // the service can answer for *.name
+	in        func(*site) server // returns the server to query
+	backend   func(*site) string // returns the backend section
 	address   func(*site) string // the server address in the backend section
 	slow      int                // bytes a second at which 100,000 names take longer than one call may
 }
+
+const mibPerSecond = 1 << 20
 
 // slowBackend is the backend section over a slow link.
 func (d dnsService) slowBackend(s *site) string {
@@ -33,11 +35,11 @@ func (d dnsService) backendVia(s *site, address string) string {
 func dnsServices() []dnsService {
 	return []dnsService{
 		{
-			name: "BIND", wildcards: true, in: bind, backend: (*site).bind, slow: 1 << 20,
+			name: "BIND", wildcards: true, in: bind, backend: (*site).bind, slow: mibPerSecond,
 			address: func(s *site) string { return s.shared.bind.Addr },
 		},
 		{
-			name: "etcd", in: coreDNS, backend: (*site).etcd, slow: 6 << 20,
+			name: "etcd", in: coreDNS, backend: (*site).etcd, slow: 6 * mibPerSecond,
 			address: func(s *site) string { return strings.TrimPrefix(s.shared.etcd.Endpoint, "http://") },
 		},
 	}
@@ -101,7 +103,7 @@ type ownServer struct {
 	slowBackend   string // the same over a slow link
 	key, secret   string // of TSIG
 	stop, restart func()
-	etcd          *stack.Etcd // nil when it is a BIND
+	etcd          *stack.Etcd // nil for BIND
 }
 
 func (s *site) ownBIND() *ownServer {
@@ -112,7 +114,7 @@ func (s *site) ownBIND() *ownServer {
 	return &ownServer{
 		server:      server{s, n.Addr},
 		backend:     section,
-		slowBackend: strings.Replace(section, n.Addr, slowLink(s, n.Addr, 1<<20), 1),
+		slowBackend: strings.Replace(section, n.Addr, slowLink(s, n.Addr, mibPerSecond), 1),
 		key:         n.Key.Name,
 		secret:      n.Key.Secret,
 		stop:        func() { n.Stop() },
@@ -139,7 +141,7 @@ func (s *site) ownEtcd(c stack.EtcdConfig) *ownServer {
 		server:      server{s, d.Addr},
 		backend:     section,
 		etcd:        e,
-		slowBackend: strings.Replace(section, address, slowLink(s, address, 4<<20), 1),
+		slowBackend: strings.Replace(section, address, slowLink(s, address, 4*mibPerSecond), 1),
 		stop:        func() { e.Stop() },
 		restart: func() {
 			s.Helper()

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// Each edit arrives in a new pod, so only the Lease has the rules from before it.
+// Each edit arrives in a new pod, so only the Lease has the rules from before the edit.
 func TestWrongEditsAndAPausedName(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -16,6 +16,7 @@ func TestWrongEditsAndAPausedName(t *testing.T) {
 	s.allow("spokedns-webhook", `
   - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, create, update]}`)
 	commits := 0
+	// commit replaces the pod by one whose rule publishes an Ingress class.
 	commit := func(class string) {
 		if commits > 0 {
 			s.dns.Stop()
@@ -38,12 +39,12 @@ func TestWrongEditsAndAPausedName(t *testing.T) {
 	commit("public")
 	dns.answers("shop", "A", hub4)
 
-	commit("pubilc")
+	commit("pubilc") // a typo
 	s.logged(s.webhook.Part, "shop", "hold", "selects no object")
 	s.wantFromDoctor("FAIL", `ingressClasses: "pubilc" selects no object (did you mean "public"?)`)
 	dns.answersNow("shop", "A", hub4)
 
-	commit("*")
+	commit("*") // publishes the internal names, too
 	dns.answers("tool29", "A", hub4)
 	commit("public")
 	for _, host := range internal.hosts {

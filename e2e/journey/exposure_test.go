@@ -38,8 +38,9 @@ func TestInternalNamesStayInternalWhileTheyMoveToHTTPRoutes(t *testing.T) {
 		}
 	}
 
+	const publicView, internalView = 0, 1
 	config := splitHorizon(s)
-	config.views[1].backend = own.backend
+	config.views[internalView].backend = own.backend
 	s.apply(ingresses...)
 	s.start(config, stack.ExternalDNSConfig{})
 	s.logged(s.webhook.Part, "view public drops Ingresses by class, but publishes all Services and all routes")
@@ -52,12 +53,12 @@ func TestInternalNamesStayInternalWhileTheyMoveToHTTPRoutes(t *testing.T) {
 	const pause = 5 * time.Millisecond // otherwise four clients would take the processors from other tests
 	var clients errgroup.Group
 	clients.Go(func() error { return public.oneOf(ctx, pause, shops, hub4) })
-	clients.Go(func() error { return public.oneOf(ctx, pause, admins) })
+	clients.Go(func() error { return public.oneOf(ctx, pause, admins) }) // never an address
 	clients.Go(func() error { return internal.oneOf(ctx, pause, shops, publicIngress, publicGateway) })
 	clients.Go(func() error { return internal.oneOf(ctx, pause, admins, internalIngress, internalGateway) })
 
-	config.views[0].addresses = "public"
-	config.views[0].rules = fmt.Sprintf(`
+	config.views[publicView].addresses = "public"
+	config.views[publicView].rules = fmt.Sprintf(`
 - {match: {gateways: [%s/external]}, action: rewrite, target: hub}
 - {match: {ingressClasses: [public]}, action: rewrite, target: hub}
 - {action: drop}`, s.ns)
@@ -76,10 +77,11 @@ func TestInternalNamesStayInternalWhileTheyMoveToHTTPRoutes(t *testing.T) {
 	awaitAll(internal, shops, publicGateway)
 	awaitAll(internal, admins, internalGateway)
 
-	s.remove(routes[:2]...)
+	firstRoutes := routes[:2] // of shop0 and admin0
+	s.remove(firstRoutes...)
 	internal.answers(shops[0], "A", publicIngress)
 	internal.answers(admins[0], "A", internalIngress)
-	s.apply(routes[:2]...)
+	s.apply(firstRoutes...)
 	internal.answers(shops[0], "A", publicGateway)
 	internal.answers(admins[0], "A", internalGateway)
 

@@ -11,27 +11,27 @@ import (
 
 const thirdWAN4 = "149.112.112.10"
 
-// onlyAtStart is an interval with which external-dns synchronizes only at its start. It cannot be the cause of later changes.
+// onlyAtStart is an interval with which external-dns synchronizes only at its start, and so cannot cause later changes.
 const onlyAtStart = time.Hour
 
 // hundredHosts is an Ingress with a hundred hosts.
 func hundredHosts(number int) ingress {
-	i := ingress{name: fmt.Sprintf("shops%d", number), class: "nginx", at: []string{"10.1.0.10"}}
+	shops := ingress{name: fmt.Sprintf("shops%d", number), class: "nginx", at: []string{"10.1.0.10"}}
 	for n := range 100 {
-		i.hosts = append(i.hosts, fmt.Sprintf("shop%d", 100*number+n))
+		shops.hosts = append(shops.hosts, fmt.Sprintf("shop%d", 100*number+n))
 	}
-	return i
+	return shops
 }
 
 // awaitSyncs waits until external-dns has had at least the given numbers of idle synchronizations and apply requests.
-func (s *site) awaitSyncs(idle, applies float64) {
+func (s *site) awaitSyncs(want stack.Loops) {
 	s.Helper()
 	s.must(stack.Eventually(s.ctx, waitTimeout, func(ctx context.Context) error {
 		l, err := s.dns.Loops(ctx)
 		if err != nil {
 			return err
 		}
-		if l.Idle < idle || l.Applies < applies {
+		if l.Idle < want.Idle || l.Applies < want.Applies {
 			return fmt.Errorf("external-dns has not synchronized yet: %+v", l)
 		}
 		return nil
@@ -66,7 +66,7 @@ func TestFailoverNeedsNoSynchronization(t *testing.T) {
 		for _, host := range []string{"shop0", last, "admin"} {
 			dns.answers(host, "A", firstWAN4)
 		}
-		s.awaitSyncs(0, 1)
+		s.awaitSyncs(stack.Loops{Applies: 1})
 
 		var all []string
 		for n := range names {
@@ -88,7 +88,7 @@ func TestFailoverNeedsNoSynchronization(t *testing.T) {
 		s.dns.Stop()
 		s.webhook.Kill()
 		s.startAtWAN(atWAN{backend: svc.backend(s)}, stack.ExternalDNSConfig{Name: "external-dns-again", Interval: onlyAtStart})
-		s.awaitSyncs(1, 0)
+		s.awaitSyncs(stack.Loops{Idle: 1})
 		if l := s.loops(); l.Applies != 0 {
 			t.Errorf("after the failover external-dns had %g changes to make, want none", l.Applies)
 		}

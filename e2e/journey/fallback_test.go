@@ -43,7 +43,8 @@ func TestWebhookDetectsTheAddressWithoutAConfigMap(t *testing.T) {
 	for _, n := range providers.Asked() {
 		queries += n
 	}
-	if rounds := queries / len(providers.Asked()); rounds > 3 {
+	const maxRounds = 3 // two for a first address, and one to spare
+	if rounds := queries / len(providers.Asked()); rounds > maxRounds {
 		t.Errorf("the providers were queried in %d rounds, want two for a first address", rounds)
 	}
 }

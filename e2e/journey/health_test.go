@@ -9,6 +9,9 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
+// The states for setPodsReady.
+const podsAreReady, podsAreNotReady = true, false
+
 // setPodsReady writes a Service's EndpointSlice, as the cluster's controllers would.
 func (s *site) setPodsReady(service string, ready bool) {
 	s.Helper()
@@ -46,23 +49,23 @@ func TestAnswersFollowReadiness(t *testing.T) {
 		}
 
 		link := newProxy(blue, svc.address(blue))
-		blue.setPodsReady("shop", true)
-		green.setPodsReady("shop", true)
+		blue.setPodsReady("shop", podsAreReady)
+		green.setPodsReady("shop", podsAreReady)
 		start(blue, "blue", "203.0.113.1", svc.backendVia(blue, link.address))
 		dns.answers("shop", "A", "203.0.113.1")
 		start(green, "green", "203.0.113.2", svc.backend(green))
 		dns.answers("shop", "A", "203.0.113.1", "203.0.113.2")
 
-		green.setPodsReady("shop", false)
+		green.setPodsReady("shop", podsAreNotReady)
 		dns.answers("shop", "A", "203.0.113.1")
-		green.setPodsReady("shop", true)
+		green.setPodsReady("shop", podsAreReady)
 		dns.answers("shop", "A", "203.0.113.1", "203.0.113.2")
 
-		red.setPodsReady("shop", false)
+		red.setPodsReady("shop", podsAreNotReady)
 		start(red, "red", "203.0.113.3", svc.backend(red))
-		red.awaitSyncs(0, 1)
+		red.awaitSyncs(stack.Loops{Applies: 1})
 		dns.answersNow("shop", "A", "203.0.113.1", "203.0.113.2")
-		red.setPodsReady("shop", true)
+		red.setPodsReady("shop", podsAreReady)
 		dns.answers("shop", "A", "203.0.113.1", "203.0.113.2", "203.0.113.3")
 
 		link.stalled.Store(true)
@@ -70,10 +73,10 @@ func TestAnswersFollowReadiness(t *testing.T) {
 		link.stalled.Store(false)
 		dns.answers("shop", "A", "203.0.113.1", "203.0.113.2", "203.0.113.3")
 
-		blue.setPodsReady("shop", false)
-		green.setPodsReady("shop", false)
+		blue.setPodsReady("shop", podsAreNotReady)
+		green.setPodsReady("shop", podsAreNotReady)
 		dns.answers("shop", "A", "203.0.113.3")
-		red.setPodsReady("shop", false)
+		red.setPodsReady("shop", podsAreNotReady)
 		for range 15 { // the answer must not be empty, although no cluster is ready
 			time.Sleep(time.Second)
 			if got, err := stack.Query(t.Context(), dns.addr, dns.name("shop"), "A"); err != nil || len(got) == 0 {

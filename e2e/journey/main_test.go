@@ -22,9 +22,9 @@ type environment struct {
 	bind     *stack.Named
 	etcd     *stack.Etcd
 	coreDNS  *stack.CoreDNS
-	program  string
-	zones    chan string
-	identity struct{ webhook, externalDNS string }
+	program  string                                // path of the webhook binary
+	zones    chan string                           // the zones that no test has taken
+	identity struct{ webhook, externalDNS string } // paths of kubeconfigs
 }
 
 // zoneCount is the size of the zone pool. It must exceed what all tests need together.
@@ -46,7 +46,8 @@ func TestMain(m *testing.M) {
 	if sharedEnv.environment != nil {
 		sharedEnv.Close()
 		if code != 0 {
-			sharedEnv.PrintLogs(os.Stderr, 15)
+			const lastLines = 15
+			sharedEnv.PrintLogs(os.Stderr, lastLines)
 		}
 		_ = os.RemoveAll(sharedEnv.Dir)
 	}
@@ -67,42 +68,42 @@ func startEnvironment() (*environment, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &environment{Stack: stack.New(dir), zones: make(chan string, zoneCount)}
+	env := &environment{Stack: stack.New(dir), zones: make(chan string, zoneCount)}
 	var zones []string
 	for i := range zoneCount {
 		zone := fmt.Sprintf("z%02d.example.org", i)
 		zones = append(zones, zone)
-		p.zones <- zone
+		env.zones <- zone
 	}
 	// The servers outlive the test that starts them, so they cannot use its context.
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
 	defer cancel()
-	if err := p.start(ctx, zones); err != nil {
-		p.Close()
+	if err := env.start(ctx, zones); err != nil {
+		env.Close()
 		_ = os.RemoveAll(dir)
 		return nil, err
 	}
-	return p, nil
+	return env, nil
 }
 
-func (p *environment) start(ctx context.Context, zones []string) (err error) {
-	if p.program, err = stack.Program(ctx, "webhook"); err != nil {
+func (env *environment) start(ctx context.Context, zones []string) (err error) {
+	if env.program, err = stack.Program(ctx, "webhook"); err != nil {
 		return err
 	}
-	if p.bind, err = p.Named(ctx, stack.NamedConfig{Zones: zones}); err != nil {
+	if env.bind, err = env.Named(ctx, stack.NamedConfig{Zones: zones}); err != nil {
 		return err
 	}
-	if p.etcd, err = p.Etcd(ctx, stack.EtcdConfig{}); err != nil {
+	if env.etcd, err = env.Etcd(ctx, stack.EtcdConfig{}); err != nil {
 		return err
 	}
-	if p.coreDNS, err = p.CoreDNS(ctx, stack.CoreDNSConfig{Zones: zones, Etcd: p.etcd}); err != nil {
+	if env.coreDNS, err = env.CoreDNS(ctx, stack.CoreDNSConfig{Zones: zones, Etcd: env.etcd}); err != nil {
 		return err
 	}
-	return p.startCluster(ctx)
+	return env.startCluster(ctx)
 }
 
-func (p *environment) startCluster(ctx context.Context) (err error) {
-	if p.api, err = p.APIServer(ctx, stack.APIServerConfig{}); err != nil {
+func (env *environment) startCluster(ctx context.Context) (err error) {
+	if env.api, err = env.APIServer(ctx, stack.APIServerConfig{}); err != nil {
 		return err
 	}
 	gatewayAPI, err := stack.GatewayAPICRDs("standard")
@@ -113,7 +114,7 @@ func (p *environment) startCluster(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	if err := p.api.ApplyCRDs(ctx, gatewayAPI, dnsEndpoint); err != nil {
+	if err := env.api.ApplyCRDs(ctx, gatewayAPI, dnsEndpoint); err != nil {
 		return err
 	}
 
@@ -123,17 +124,17 @@ func (p *environment) startCluster(ctx context.Context) (err error) {
 	writeLeases := rbacv1.PolicyRule{
 		APIGroups: []string{"coordination.k8s.io"}, Resources: []string{"leases"}, Verbs: []string{"get", "create", "update"},
 	}
-	if p.identity.webhook, err = p.api.WebhookIdentity(ctx, readEndpointSlices, writeLeases); err != nil {
+	if env.identity.webhook, err = env.api.WebhookIdentity(ctx, readEndpointSlices, writeLeases); err != nil {
 		return err
 	}
-	p.identity.externalDNS, err = p.api.ExternalDNSIdentity(ctx)
+	env.identity.externalDNS, err = env.api.ExternalDNSIdentity(ctx)
 	return err
 }
 
-func (p *environment) takeZone(t *testing.T) string {
+func (env *environment) takeZone(t *testing.T) string {
 	t.Helper()
 	select {
-	case zone := <-p.zones:
+	case zone := <-env.zones:
 		return zone
 	default:
 		t.Fatal("all zones are taken: raise zoneCount")

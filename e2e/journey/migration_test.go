@@ -45,8 +45,8 @@ func TestMigrationFromPlainExternalDNSKeepsNames(t *testing.T) {
 			options: fmt.Sprintf("externalDNS: {txtOwnerID: spoke-1, txtPrefix: '%s'}\n", prefix),
 		}
 	}
-	const ours = "_owner-%{record_type}."
-	s.start(withPrefix(ours), stack.ExternalDNSConfig{Owner: "spoke-1"})
+	const wrongPrefix = "_owner-%{record_type}."
+	s.start(withPrefix(wrongPrefix), stack.ExternalDNSConfig{Owner: "spoke-1"})
 	s.logged(s.webhook.Part, "12 names have ownership records with another prefix", `externalDNS.txtPrefix to \"\"`)
 	s.settle()
 	awaitAll("10.1.0.10")
@@ -64,8 +64,8 @@ func TestMigrationFromPlainExternalDNSKeepsNames(t *testing.T) {
 	s.webhook.Stop()
 	alone.Name = "external-dns-alone-again"
 	s.startExternalDNS(alone)
-	for i := range names - 1 {
-		dns.answers(fmt.Sprintf("n%02d", i+1), "A", "10.1.0.10")
+	for i := 1; i < names; i++ { // n00 is deleted
+		dns.answers(fmt.Sprintf("n%02d", i), "A", "10.1.0.10")
 	}
 	s.remove(ingress{name: "n01", class: "nginx", hosts: []string{"n01"}})
 	dns.answers("n01", "A")

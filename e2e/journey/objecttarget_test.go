@@ -12,9 +12,9 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack/alerttest"
 )
 
-// following returns a webhook whose target follows the Service or Gateway "edge". Of that kind, it may read only this object, as with
-// the chart's Role.
-func (s *site) following(kind, check string) stack.WebhookConfig {
+// followingEdge configures a webhook whose target follows the Service or Gateway "edge". Of that kind, the webhook may read only this
+// object, as with the chart's Role.
+func (s *site) followingEdge(kind, check string) stack.WebhookConfig {
 	s.Helper()
 	identity, err := s.shared.api.Identity(s.ctx, s.ns, []rbacv1.PolicyRule{
 		{APIGroups: []string{"networking.k8s.io"}, Resources: []string{"ingresses", "ingressclasses"}, Verbs: []string{"get", "list", "watch"}},
@@ -49,7 +49,7 @@ func TestATargetFollowsAnObject(t *testing.T) {
 			dns := bind(s)
 			hosts := []string{"shop", "bare"}
 			s.apply(edge("10.2.0.1"), shopIngress(), ingress{name: "bare", class: "nginx", hosts: []string{"bare"}})
-			config := s.following(kind, "")
+			config := s.followingEdge(kind, "")
 			config.Env = []string{"POD_NAME=" + podName, "POD_NAMESPACE=" + s.ns}
 			s.startWebhook(config)
 			s.startExternalDNS(stack.ExternalDNSConfig{Sources: []string{"ingress"}})
@@ -64,7 +64,7 @@ func TestATargetFollowsAnObject(t *testing.T) {
 				}
 			}
 
-			kept := func() {
+			checkAddressKept := func() {
 				t.Helper()
 				s.logged(s.webhook.Part, "edge does not exist")
 				s.settle()
@@ -76,7 +76,7 @@ func TestATargetFollowsAnObject(t *testing.T) {
 			unknown := alerttest.Watch(t, "webhook", "SpokednsTargetAddressUnknown", s.webhook.Status)
 			unknown.Silent()
 			s.remove(edge("10.2.0.3"))
-			kept()
+			checkAddressKept()
 			unknown.Fires()
 			s.awaitEvent("Warning", "TargetAddressUnknown", kind+"/"+s.ns+"/edge does not exist")
 
@@ -85,7 +85,7 @@ func TestATargetFollowsAnObject(t *testing.T) {
 			config.Name = "webhook-again"
 			s.startWebhook(config)
 			s.startExternalDNS(stack.ExternalDNSConfig{Name: "external-dns-again", Sources: []string{"ingress"}})
-			kept()
+			checkAddressKept()
 
 			s.apply(edge("10.2.0.4"))
 			for _, host := range hosts {
@@ -104,7 +104,7 @@ func TestFailedServiceAddressIsRemoved(t *testing.T) {
 	first := s.listen("127.0.0.2:0")
 	_, port, _ := net.SplitHostPort(first.Addr().String())
 	second, third := s.listen("127.0.0.3:"+port), s.listen("127.0.0.4:"+port)
-	probed := func(l net.Listener) {
+	awaitProbe := func(l net.Listener) {
 		t.Helper()
 		s.must(l.(*net.TCPListener).SetDeadline(time.Now().Add(waitTimeout)))
 		conn, err := l.Accept()
@@ -113,16 +113,16 @@ func TestFailedServiceAddressIsRemoved(t *testing.T) {
 	}
 
 	s.apply(service{name: "edge", at: []string{"127.0.0.2", "127.0.0.3"}}, shopIngress())
-	s.startWebhook(s.following("service", "{tcp: "+port+", every: 1s}"))
+	s.startWebhook(s.followingEdge("service", "{tcp: "+port+", every: 1s}"))
 	s.startExternalDNS(stack.ExternalDNSConfig{Sources: []string{"ingress"}})
 	dns.answers("shop", "A", "127.0.0.2", "127.0.0.3")
-	probed(second) // an address that has never passed its check is kept
+	awaitProbe(second) // an address that has never passed its check is kept
 	s.must(second.Close())
 	dns.answers("shop", "A", "127.0.0.2")
 
 	s.apply(service{name: "edge", at: []string{"127.0.0.2", "127.0.0.3", "127.0.0.4"}})
 	dns.answers("shop", "A", "127.0.0.2", "127.0.0.4")
-	probed(third)
+	awaitProbe(third)
 	s.must(third.Close())
 	dns.answers("shop", "A", "127.0.0.2")
 	s.checkRunning()

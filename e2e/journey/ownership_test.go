@@ -111,29 +111,29 @@ func TestDuplicateOwnerIDCausesNoDeletions(t *testing.T) {
 }
 
 // everyVersion runs a test with each supported external-dns, which reads its ownership records itself or has the webhook do so.
-func everyVersion(t *testing.T, test func(s *site, x stack.ExternalDNSConfig, readsItself bool)) {
+func everyVersion(t *testing.T, test func(s *site, config stack.ExternalDNSConfig, readsOwnership bool)) {
 	t.Parallel()
 	for _, version := range []string{"v0.20", "v0.24"} {
-		for _, readsItself := range []bool{true, false} {
-			t.Run(fmt.Sprintf("%s reads ownership records itself %t", version, readsItself), func(t *testing.T) {
+		for _, readsOwnership := range []bool{true, false} {
+			t.Run(fmt.Sprintf("%s reads ownership records itself %t", version, readsOwnership), func(t *testing.T) {
 				t.Parallel()
-				test(newSite(t), stack.ExternalDNSConfig{Version: version}, readsItself)
+				test(newSite(t), stack.ExternalDNSConfig{Version: version}, readsOwnership)
 			})
 		}
 	}
 }
 
 // restart starts another external-dns in the place of the one that runs, if any.
-func (s *site) restart(name string, x stack.ExternalDNSConfig, readsItself bool) {
+func (s *site) restart(name string, config stack.ExternalDNSConfig, readsOwnership bool) {
 	s.Helper()
 	if s.dns != nil {
 		s.dns.Stop()
 	}
-	x.Name = "external-dns-" + name
-	if readsItself {
-		x.WebhookURL = s.webhook.API
+	config.Name = "external-dns-" + name
+	if readsOwnership {
+		config.WebhookURL = s.webhook.API
 	}
-	s.startExternalDNS(x)
+	s.startExternalDNS(config)
 }
 
 // setupWithOwner is the configuration for an owner ID, with which internal names keep their addresses.
@@ -146,31 +146,31 @@ func (s *site) setupWithOwner(id string) setup {
 
 // A cluster gets another owner ID. external-dns replaces it in all ownership records, and the flag for that can be removed afterwards.
 func TestOwnerIDIsChanged(t *testing.T) {
-	everyVersion(t, func(s *site, x stack.ExternalDNSConfig, readsItself bool) {
+	everyVersion(t, func(s *site, config stack.ExternalDNSConfig, readsOwnership bool) {
 		dns := bind(s)
 		shop := ingress{name: "shop", class: "nginx-internal", hosts: []string{"shop", "*.shop"}, at: []string{"10.1.0.10"}}
-		owner := func(id string) string {
+		ownershipText := func(id string) string {
 			return "heritage=external-dns,external-dns/owner=" + id + ",external-dns/resource=ingress/" + s.ns + "/shop"
 		}
 		s.startWebhook(stack.WebhookConfig{ConfigYAML: s.setupWithOwner("blue").yaml(s)})
-		x.Owner = "blue"
-		s.restart("before", x, readsItself)
+		config.Owner = "blue"
+		s.restart("before", config, readsOwnership)
 		s.apply(shop)
-		dns.answers("_owner-a.shop", "TXT", owner("blue"))
+		dns.answers("_owner-a.shop", "TXT", ownershipText("blue"))
 		s.settle()
 
-		if readsItself { // else the webhook keeps the former owner ID
+		if readsOwnership { // in the other variant, the webhook keeps the former owner ID
 			s.reload(s.setupWithOwner("green"))
 		}
-		x.Owner = "green"
-		x.ExtraArgs = []string{"--migrate-from-txt-owner=blue"}
-		s.restart("migrating", x, readsItself)
-		dns.answers("_owner-a.shop", "TXT", owner("green"))
-		dns.answers("_owner-a.any.shop", "TXT", owner("green"))
+		config.Owner = "green"
+		config.ExtraArgs = []string{"--migrate-from-txt-owner=blue"}
+		s.restart("migrating", config, readsOwnership)
+		dns.answers("_owner-a.shop", "TXT", ownershipText("green"))
+		dns.answers("_owner-a.any.shop", "TXT", ownershipText("green"))
 		s.settle()
 
-		x.ExtraArgs = nil
-		s.restart("after", x, readsItself)
+		config.ExtraArgs = nil
+		s.restart("after", config, readsOwnership)
 		s.settle()
 		shop.at = []string{"10.1.0.11"}
 		s.apply(shop)
@@ -184,12 +184,12 @@ func TestOwnerIDIsChanged(t *testing.T) {
 
 // In the args of a Deployment, the quotes of --txt-owner-id="blue" are a part of the value.
 func TestQuotedOwnerIDWorksWithAWarning(t *testing.T) {
-	everyVersion(t, func(s *site, x stack.ExternalDNSConfig, readsItself bool) {
+	everyVersion(t, func(s *site, config stack.ExternalDNSConfig, readsOwnership bool) {
 		dns := bind(s)
 		shop := ingress{name: "shop", class: "nginx-internal", hosts: []string{"shop"}, at: []string{"10.1.0.10"}}
 		s.startWebhook(stack.WebhookConfig{ConfigYAML: s.setupWithOwner("blue").yaml(s)})
-		x.Owner = `"blue"`
-		s.restart("quoted", x, readsItself)
+		config.Owner = `"blue"`
+		s.restart("quoted", config, readsOwnership)
 		s.apply(shop)
 		dns.answers("shop", "A", "10.1.0.10")
 		s.logged(s.webhook.Part, "level=WARN", "write --txt-owner-id=blue without quotes")
@@ -205,12 +205,12 @@ func TestQuotedOwnerIDWorksWithAWarning(t *testing.T) {
 
 // external-dns has another --txt-prefix than the webhook is configured with. It gets no error when an object is deleted.
 func TestMismatchedTXTPrefixCausesNoErrors(t *testing.T) {
-	everyVersion(t, func(s *site, x stack.ExternalDNSConfig, readsItself bool) {
+	everyVersion(t, func(s *site, config stack.ExternalDNSConfig, readsOwnership bool) {
 		dns := bind(s)
 		shop := ingress{name: "shop", class: "nginx", hosts: []string{"shop", "*.shop"}, at: []string{"10.1.0.10"}}
 		s.startWebhook(stack.WebhookConfig{ConfigYAML: s.setupWithOwner("e2e").yaml(s)})
-		x.TXTPrefix, x.Wildcard = "x-%{record_type}-y.", "star"
-		s.restart("prefixed", x, readsItself)
+		config.TXTPrefix, config.Wildcard = "x-%{record_type}-y.", "star"
+		s.restart("prefixed", config, readsOwnership)
 		s.apply(shop)
 		dns.answers("shop", "A", hub4)
 		dns.answers("other.shop", "A", hub4)

@@ -36,7 +36,7 @@ func (s *site) plan() (p planned, status int) {
 	var stderr strings.Builder
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
-	if err != nil && cmd.ProcessState == nil {
+	if err != nil && cmd.ProcessState == nil { // the program has not started
 		s.Fatal(err)
 	}
 	if err := json.Unmarshal(out, &p); err != nil {
@@ -45,21 +45,22 @@ func (s *site) plan() (p planned, status int) {
 	return p, cmd.ProcessState.ExitCode()
 }
 
-// records returns the records of each name before or after the planned changes.
-func (p planned) records(after bool) map[string][]plannedRecord {
-	names := map[string][]plannedRecord{}
+// records returns the records of each name before and after the planned changes.
+func (p planned) records() (before, after map[string][]plannedRecord) {
+	before = map[string][]plannedRecord{}
+	after = map[string][]plannedRecord{}
 	for _, v := range p.Views {
 		for _, n := range v.Names {
-			records := n.Before
-			if after {
-				records = n.After
+			key := v.Name + " " + n.Host
+			if len(n.Before) > 0 {
+				before[key] = n.Before
 			}
-			if len(records) > 0 {
-				names[v.Name+" "+n.Host] = records
+			if len(n.After) > 0 {
+				after[key] = n.After
 			}
 		}
 	}
-	return names
+	return before, after
 }
 
 func (p planned) actions() map[string]string {
@@ -130,7 +131,9 @@ func TestPlanPredictsTheAppliedChanges(t *testing.T) {
 			if status != 0 {
 				t.Errorf("exit status %d, want 0: external-dns has done everything", status)
 			}
-			if diff := cmp.Diff(predicted.records(true), now.records(false)); diff != "" {
+			_, predictedRecords := predicted.records()
+			actualRecords, _ := now.records()
+			if diff := cmp.Diff(predictedRecords, actualRecords); diff != "" {
 				t.Errorf("the records differ from the plan (-planned +actual):\n%s", diff)
 			}
 		})
@@ -153,11 +156,11 @@ func TestExistingNamesFollowRulesOnlyAfterTakeover(t *testing.T) {
 	s := newSite(t)
 	dns := bind(s)
 	s.nsupdate("A", "byhand", "192.0.2.1")
-	rules := setup{views: []view{{name: "public", backend: s.bind(), rules: hubRules}}}
+	config := setup{views: []view{{name: "public", backend: s.bind(), rules: hubRules}}}
 	www := ingress{name: "www", class: "nginx", hosts: []string{"byhand", "alias", "inherited"}, at: []string{"10.1.0.10"}}
 	old := ingress{name: "old", class: "nginx", hosts: []string{"inherited"}, at: []string{"10.1.0.9"}}
 	s.apply(old)
-	s.start(rules, stack.ExternalDNSConfig{Owner: "gone"})
+	s.start(config, stack.ExternalDNSConfig{Owner: "gone"})
 	dns.answers("inherited", "A", hub4)
 	s.settle()
 	s.dns.Stop()
@@ -184,8 +187,8 @@ func TestExistingNamesFollowRulesOnlyAfterTakeover(t *testing.T) {
 	s.takeover("--from-owner=gone")
 	s.settle()
 
-	rules.hub = []string{"203.0.113.77"}
-	s.reload(rules)
+	config.hub = []string{"203.0.113.77"}
+	s.reload(config)
 	dns.answers("byhand", "A", "203.0.113.77")
 	dns.answers("inherited", "A", "203.0.113.77")
 	s.remove(www)

@@ -18,6 +18,7 @@ func TestNamesMoveToHTTPRoutes(t *testing.T) {
 	t.Parallel()
 	forEachDNSService(t, func(t *testing.T, s *site, svc dnsService, dns server) {
 		const old, moved = "10.1.0.10", "10.1.0.20"
+		const hostsOfIngress = 20
 		const hostsOfRoute = 16 // the Gateway API allows at most 16
 		var hosts []string
 		for i := range 200 {
@@ -31,7 +32,7 @@ func TestNamesMoveToHTTPRoutes(t *testing.T) {
 		}
 
 		var ingresses, routes []testObject
-		for some := range slices.Chunk(hosts, 20) {
+		for some := range slices.Chunk(hosts, hostsOfIngress) {
 			ingresses = append(ingresses, ingress{name: some[0], class: "nginx", hosts: some, at: []string{old}})
 		}
 		for some := range slices.Chunk(hosts, hostsOfRoute) {
@@ -45,7 +46,7 @@ func TestNamesMoveToHTTPRoutes(t *testing.T) {
 
 		ctx, stop := context.WithCancel(t.Context())
 		queried := make(chan error, 1)
-		go func() { queried <- dns.oneOf(ctx, 0, hosts, old, moved) }()
+		go func() { queried <- dns.oneOf(ctx, noQueryPause, hosts, old, moved) }()
 
 		s.apply(gateway{name: "edge", class: "envoy"}) // without an address
 		s.apply(routes...)
@@ -73,9 +74,17 @@ func TestNamesMoveToHTTPRoutes(t *testing.T) {
 	})
 }
 
+// noQueryPause makes oneOf query as fast as the server answers.
+const noQueryPause = 0
+
 // oneOf queries the hosts until ctx ends, with a pause before each query. It returns an error unless each answer is exactly one of the
 // addresses. If no addresses are given, the answers must be empty.
 func (v server) oneOf(ctx context.Context, pause time.Duration, hosts []string, addresses ...string) error {
+	wantRecords := 1
+	if len(addresses) == 0 {
+		wantRecords = 0
+	}
+
 	client := &dns.Client{}
 	for queries := 0; ctx.Err() == nil; queries++ {
 		time.Sleep(pause)
@@ -91,7 +100,7 @@ func (v server) oneOf(ctx context.Context, pause time.Duration, hosts []string, 
 			}
 		}
 		hasOtherAddress := len(got) > 0 && !slices.Contains(addresses, got[0])
-		if len(got) != min(1, len(addresses)) || hasOtherAddress {
+		if len(got) != wantRecords || hasOtherAddress {
 			return fmt.Errorf("query %d for %s was answered with %s and %q, must be one of %q",
 				queries, host, dns.RcodeToString[in.Rcode], got, addresses)
 		}

@@ -16,14 +16,17 @@ import (
 func TestEmptiedPrimaryIsRestored(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	var both [2]*stack.Named
-	for i, name := range []string{"first", "second"} {
-		var err error
-		both[i], err = s.own.Named(s.ctx, stack.NamedConfig{Name: name, Zones: []string{s.zone}})
+	startPrimary := func(name string) *stack.Named {
+		primary, err := s.own.Named(s.ctx, stack.NamedConfig{Name: name, Zones: []string{s.zone}})
 		s.must(err)
+		return primary
 	}
-	stays, leaves := server{s, both[0].Addr}, server{s, both[1].Addr}
-	section := strings.Replace(rfc2136Section(both[0]), fmt.Sprintf("[%q]", stays.addr), fmt.Sprintf("[%q, %q]", stays.addr, leaves.addr), 1)
+	first := startPrimary("first")
+	second := startPrimary("second")
+	stays, leaves := server{s, first.Addr}, server{s, second.Addr}
+	oneServer := fmt.Sprintf("[%q]", stays.addr)
+	bothServers := fmt.Sprintf("[%q, %q]", stays.addr, leaves.addr)
+	section := strings.Replace(rfc2136Section(first), oneServer, bothServers, 1)
 	config := stack.WebhookConfig{ConfigYAML: setup{views: []view{{name: "public", backend: section, rules: "- action: keep"}}}.yaml(s)}
 	s.startWebhook(config)
 
@@ -35,7 +38,7 @@ func TestEmptiedPrimaryIsRestored(t *testing.T) {
 		v.answers("deleted", "A", "10.1.0.3")
 	}
 
-	both[1].Kill()
+	second.Kill()
 	c.Serve(untouched, record(s, "moved", "A", "10.2.0.2"), record(s, "new", "A", "10.2.0.4"))
 	published := func(v server) {
 		t.Helper()
@@ -53,8 +56,8 @@ func TestEmptiedPrimaryIsRestored(t *testing.T) {
 	}
 	s.settle()
 
-	s.must(both[1].Wipe())
-	s.must(both[1].Restart(s.ctx))
+	s.must(second.Wipe())
+	s.must(second.Restart(s.ctx))
 	published(leaves)
 	published(stays)
 	s.logged(s.webhook.Part, "in use again", leaves.addr)
@@ -66,9 +69,9 @@ func TestEmptiedPrimaryIsRestored(t *testing.T) {
 	// The zone is lost again while no webhook runs, so the next webhook has not seen the outage.
 	s.dns.Stop()
 	s.webhook.Stop()
-	both[1].Kill()
-	s.must(both[1].Wipe())
-	s.must(both[1].Restart(s.ctx))
+	second.Kill()
+	s.must(second.Wipe())
+	s.must(second.Restart(s.ctx))
 	config.Name = "webhook-again"
 	s.startWebhook(config)
 	again := c.ExternalDNS()

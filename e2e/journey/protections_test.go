@@ -10,7 +10,7 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// Deletions are blocked, and an address of the hub is down. In the middle of it the webhook is killed, another replica becomes the leader,
+// Deletions are blocked, and an address of the hub is down. Meanwhile, the webhook is killed, another replica becomes the leader,
 // or the view gets another name. No blocked name is deleted, and no name gets the dead address back.
 func TestProtectionsOutlastRestarts(t *testing.T) {
 	t.Parallel()
@@ -30,7 +30,7 @@ func TestProtectionsOutlastRestarts(t *testing.T) {
 				check:   "{tcp: " + port + ", every: 1s, failures: 2}",
 				options: "externalDNS: {txtOwnerID: e2e, txtPrefix: '_owner-%{record_type}.'}\nrails: {deleteAfter: " + deleteAfter.String() + "}\n",
 			}
-			named := func(from, to int) (all []testObject) {
+			ingressesInRange := func(from, to int) (all []testObject) {
 				for i := from; i < to; i++ {
 					host := fmt.Sprint("h", i)
 					all = append(all, ingress{name: host, class: "nginx", hosts: []string{host}, at: []string{"10.1.0.10"}})
@@ -38,7 +38,7 @@ func TestProtectionsOutlastRestarts(t *testing.T) {
 				return all
 			}
 
-			s.apply(named(0, 50)...)
+			s.apply(ingressesInRange(0, 50)...)
 			first := s.startPod("a", c)
 			dns := server{s, s.shared.bind.Addr}
 			for _, host := range []string{"h0", "h49"} {
@@ -47,14 +47,14 @@ func TestProtectionsOutlastRestarts(t *testing.T) {
 
 			s.must(two.Close())
 			dns.answers("h0", "A", "127.0.0.2")
-			s.remove(named(10, 50)...)
+			s.remove(ingressesInRange(10, 50)...) // 40 of 50 exceed the deletion limit
 			s.must(stack.Eventually(s.ctx, time.Minute, func(context.Context) error {
 				if s.metric("spokedns_deletions_refused_total") == 0 {
 					return fmt.Errorf("no deletion is blocked")
 				}
 				return nil
 			}))
-			s.apply(named(10, 35)...) // the other 15 are few enough to be deleted
+			s.apply(ingressesInRange(10, 35)...) // the other 15 are few enough to be deleted
 			time.Sleep(2 * time.Second)
 
 			switch how {
@@ -66,8 +66,8 @@ func TestProtectionsOutlastRestarts(t *testing.T) {
 				second := s.startPod("b", c)
 				first.webhook.Kill()
 				first.dns.Kill()
-				s.awaitLeader(second, 1)
-			default:
+				s.awaitLeader(second, gaugeLeading)
+			case "another name of the view":
 				c.views[0].name = "world"
 				s.reload(c)
 			}

@@ -68,7 +68,8 @@ func (s *site) nsupdate(typ, host, value string) {
 	s.must(err)
 	m := new(dns.Msg).SetUpdate(dns.Fqdn(s.zone))
 	m.Insert([]dns.RR{rr})
-	m.SetTsig(dns.Fqdn(server.Key.Name), dns.Fqdn(server.Key.Algorithm), 300, time.Now().Unix())
+	const fudgeSeconds = 300 // the clock difference that the signature allows
+	m.SetTsig(dns.Fqdn(server.Key.Name), dns.Fqdn(server.Key.Algorithm), fudgeSeconds, time.Now().Unix())
 	c := dns.Client{Net: "tcp", Timeout: 5 * time.Second, TsigSecret: map[string]string{dns.Fqdn(server.Key.Name): server.Key.Secret}}
 	in, _, err := c.ExchangeContext(s.ctx, m, server.Addr)
 	s.must(err)

@@ -29,23 +29,23 @@ type proxy struct {
 
 func newProxy(s *site, server string) *proxy {
 	s.Helper()
-	l := &proxy{}
-	l.address = stack.Accept(s, func(client net.Conn) {
+	link := &proxy{}
+	link.address = stack.Accept(s, func(client net.Conn) {
 		upstream, err := net.Dial("tcp", server)
 		if err != nil {
 			_ = client.Close()
 			return
 		}
-		go l.copy(client, upstream)
-		l.copy(upstream, client)
+		go link.copy(client, upstream)
+		link.copy(upstream, client)
 	})
-	return l
+	return link
 }
 
-func (l *proxy) copy(to, from net.Conn) {
+func (link *proxy) copy(to, from net.Conn) {
 	defer to.Close()
 	stalling := writer(func(p []byte) (int, error) {
-		for l.stalled.Load() {
+		for link.stalled.Load() {
 			time.Sleep(10 * time.Millisecond)
 		}
 		return to.Write(p)
@@ -75,6 +75,9 @@ func (s *site) startPod(name string, c setup) *pod {
 	return p
 }
 
+// The values of the leader metric.
+const gaugeStandby, gaugeLeading = 0, 1
+
 // awaitLeader waits until a replica's leader metric has the wanted value.
 func (s *site) awaitLeader(p *pod, want float64) {
 	s.Helper()
@@ -100,7 +103,8 @@ func TestTwoReplicasOneWriter(t *testing.T) {
 		}
 		c := setup{views: []view{{name: "public", backend: svc.backend(s), rules: hubRules}}}
 		s.apply(named("steady"), named("old0"), named("old1"), named("old2"))
-		leader := s.startPod("a", c)
+		podNames := []string{"a", "b", "c", "d"} // in the order in which they lead
+		leader := s.startPod(podNames[0], c)
 		for _, host := range []string{"steady", "old0", "old1", "old2"} {
 			dns.answers(host, "A", hub4)
 		}
@@ -123,10 +127,11 @@ func TestTwoReplicasOneWriter(t *testing.T) {
 			}},
 			{"without the API server", func(p *pod) { p.api.stalled.Store(true) }},
 		} {
-			standby := s.startPod(string(rune('b'+i)), c)
-			s.awaitLeader(leader, 1)
-			s.awaitLeader(standby, 0)
-			s.logged(standby.webhook.Part, "following", "leader="+string(rune('a'+i)))
+			leaderName, standbyName := podNames[i], podNames[i+1]
+			standby := s.startPod(standbyName, c)
+			s.awaitLeader(leader, gaugeLeading)
+			s.awaitLeader(standby, gaugeStandby)
+			s.logged(standby.webhook.Part, "following", "leader="+leaderName)
 			// The old leader publishes this name, and the new leader must delete it.
 			between := named(fmt.Sprintf("between%d", i))
 			s.apply(between)
@@ -138,14 +143,14 @@ func TestTwoReplicasOneWriter(t *testing.T) {
 			end.do(leader)
 			s.apply(fresh)
 			s.remove(old, between)
-			s.awaitLeader(standby, 1)
+			s.awaitLeader(standby, gaugeLeading)
 			took := time.Since(start)
 			dns.answers(fresh.name, "A", hub4)
 			dns.answers(old.name, "A")
 			dns.answers(between.name, "A")
 			t.Logf("%s: a leader %s is replaced after %s, and changes are made after %s", svc.name, end.how, took, time.Since(start))
 			if end.how == "without the API server" {
-				s.awaitLeader(leader, 0)
+				s.awaitLeader(leader, gaugeStandby)
 				before := changes(s, leader)
 				later := named("later")
 				s.apply(later)
@@ -160,12 +165,12 @@ func TestTwoReplicasOneWriter(t *testing.T) {
 				standby.dns.Stop()
 				standby.webhook.Stop()
 				s.remove(later)
-				s.awaitLeader(leader, 1)
+				s.awaitLeader(leader, gaugeLeading)
 				dns.answers(later.name, "A")
-				standby = leader
 				s.webhook, s.dns = leader.webhook, leader.dns
+			} else {
+				leader = standby
 			}
-			leader = standby
 			s.checkRunning()
 		}
 

@@ -54,14 +54,14 @@ func TestThreeClustersShareAName(t *testing.T) {
 	}
 }
 
-// startSharing starts a cluster that writes shared names to the BIND at server. more contains additional settings for its rule. The rule
+// startSharing starts a cluster that writes shared names to the BIND at server. suffix ends the names of its processes. The rule
 // matches on the namespace, because one API server simulates all clusters.
-func (s *site) startSharing(owner, more, server, suffix string) {
+func (s *site) startSharing(owner, ruleSettings, server, suffix string) {
 	s.Helper()
 	config := setup{
 		views: []view{{
 			name: "public", backend: strings.Replace(s.bind(), s.shared.bind.Addr, server, 1),
-			rules: "- {match: {namespaces: [" + s.ns + "]}, action: keep, ttl: 2s, " + more + "}\n- {action: drop}",
+			rules: "- {match: {namespaces: [" + s.ns + "]}, action: keep, ttl: 2s, " + ruleSettings + "}\n- {action: drop}",
 		}},
 		options: "rails: {leaveOutAfter: 1m}\n" +
 			"externalDNS: {txtOwnerID: " + owner + ", txtPrefix: '_owner-%{record_type}.', txtWildcardReplacement: any}\n",
@@ -87,20 +87,20 @@ func TestLastWorkingAddressIsKeptWhilePodsRestart(t *testing.T) {
 			ips := []string{"203.0.113.1", "203.0.113.2"}
 			for i, s := range []*site{one, two} {
 				s.apply(service{name: "shop", hosts: []string{"shop"}, at: []string{ips[i]}})
-				s.setPodsReady("shop", true)
+				s.setPodsReady("shop", podsAreReady)
 				s.startSharing(owners[i], modes[i]+", ready: true", dns.addr, "")
 				s.settle()
 			}
 
-			one.setPodsReady("shop", false)
+			one.setPodsReady("shop", podsAreNotReady)
 			dns.answers("shop", "A", "203.0.113.2")
 			time.Sleep(12 * time.Second) // so that the clusters do not fail together
-			two.setPodsReady("shop", false)
-			for range 40 {
+			two.setPodsReady("shop", podsAreNotReady)
+			for range 40 { // ten seconds
 				dns.answersNow("shop", "A", "203.0.113.2")
 				time.Sleep(250 * time.Millisecond)
 			}
-			one.setPodsReady("shop", true)
+			one.setPodsReady("shop", podsAreReady)
 			dns.answers("shop", "A", "203.0.113.1")
 			one.checkRunning()
 			two.checkRunning()
@@ -115,11 +115,11 @@ func TestRecordsOfARemovedClusterAreCleanedUp(t *testing.T) {
 	one, two := newSite(t), newSite(t)
 	two.zone = one.zone
 	dns := bind(one)
-	at := func(name, address string) ingress {
+	ingressAt := func(name, address string) ingress {
 		return ingress{name: name, class: "nginx", hosts: []string{name}, at: []string{address}}
 	}
-	one.apply(at("both", "203.0.113.1"), at("again", "203.0.113.1"), at("alone", "203.0.113.1"))
-	two.apply(at("both", "203.0.113.2"), at("again", "203.0.113.2"))
+	one.apply(ingressAt("both", "203.0.113.1"), ingressAt("again", "203.0.113.1"), ingressAt("alone", "203.0.113.1"))
+	two.apply(ingressAt("both", "203.0.113.2"), ingressAt("again", "203.0.113.2"))
 	one.startSharing("one", "share: true", dns.addr, "")
 	dns.answers("alone", "A", "203.0.113.1") // if the name appeared later, the second webhook would delete it only after a restart
 	two.startSharing("two", "share: true", dns.addr, "")
@@ -143,7 +143,7 @@ func TestRecordsOfARemovedClusterAreCleanedUp(t *testing.T) {
 	if err == nil || !strings.Contains(string(out), "still running") {
 		t.Errorf("a moment after its last heartbeat: %v\n%s", err, out)
 	}
-	two.remove(at("both", "203.0.113.2")) // at once: it is not known yet that the other cluster is gone
+	two.remove(ingressAt("both", "203.0.113.2")) // at once: it is not known yet that the other cluster is gone
 	dns.answers("both", "A")
 	dns.answers("again", "A", "203.0.113.2")
 
@@ -153,7 +153,7 @@ func TestRecordsOfARemovedClusterAreCleanedUp(t *testing.T) {
 	}
 	dns.answers("alone", "A")
 	dns.answersNow("again", "A", "203.0.113.2")
-	two.remove(at("again", "203.0.113.2"))
+	two.remove(ingressAt("again", "203.0.113.2"))
 	dns.answers("again", "A")
 	two.checkRunning()
 }

@@ -99,16 +99,16 @@ subjects: [{apiGroup: rbac.authorization.k8s.io, kind: User, name: `+user+`}]
 // apply creates or updates the objects.
 func (s *site) apply(all ...testObject) {
 	s.Helper()
-	for _, c := range all {
-		s.must(s.shared.api.Apply(s.ctx, c.object(s)))
+	for _, o := range all {
+		s.must(s.shared.api.Apply(s.ctx, o.object(s)))
 	}
 }
 
 // remove deletes the objects.
 func (s *site) remove(all ...testObject) {
 	s.Helper()
-	for _, c := range all {
-		manifest, err := yaml.Marshal(c.object(s))
+	for _, o := range all {
+		manifest, err := yaml.Marshal(o.object(s))
 		s.must(err)
 		s.must(s.shared.api.Delete(s.ctx, string(manifest)))
 	}
@@ -127,8 +127,8 @@ type view struct {
 // setup describes the webhook's configuration.
 type setup struct {
 	views     []view
-	hub       []string // default hub4
-	check     string   // of hub, as YAML; empty: none
+	hub       []string // the hub's addresses; default: hub4
+	check     string   // the hub's health check, as YAML; empty: none
 	overrides string   // YAML mapping; empty leaves the default
 	options   string   // YAML of further settings, at top level
 }
@@ -217,7 +217,7 @@ func (s *site) settle() {
 			return err
 		}
 		if l.Applies != base.Applies || l.Errors != base.Errors {
-			base = l
+			base = l // the count of idle synchronizations starts again
 		}
 		if l.Idle < base.Idle+2 {
 			return fmt.Errorf("external-dns is still busy: %+v", l)

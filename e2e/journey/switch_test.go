@@ -14,25 +14,25 @@ import (
 // continuously must never get an empty answer.
 func TestSwitchBetweenAddressAndNameWithoutAGap(t *testing.T) {
 	t.Parallel()
-	forEachDNSService(t, func(t *testing.T, s *site, svc dnsService, at server) {
+	forEachDNSService(t, func(t *testing.T, s *site, svc dnsService, nameServer server) {
 		s.start(setup{views: []view{{name: "public", backend: svc.backend(s), rules: hubRules}}}, stack.ExternalDNSConfig{})
 		admin := ingress{name: "admin", class: "nginx-internal", hosts: []string{"admin"}, at: []string{"10.1.0.11"}}
 		s.apply(admin)
-		at.answers("admin", "A", "10.1.0.11")
+		nameServer.answers("admin", "A", "10.1.0.11")
 		s.settle()
 
 		ctx, stop := context.WithCancel(t.Context())
 		gap := make(chan error, 1)
-		go func() { gap <- at.watchForGap(ctx, "admin") }()
+		go func() { gap <- nameServer.watchForGap(ctx, "admin") }()
 		for range 3 {
 			admin.at = []string{"lb.cloud.example.net"}
 			s.apply(admin)
-			at.answers("admin", "CNAME", "lb.cloud.example.net")
-			at.answers("admin", "A")
+			nameServer.answers("admin", "CNAME", "lb.cloud.example.net")
+			nameServer.answers("admin", "A")
 			admin.at = []string{"10.1.0.11"}
 			s.apply(admin)
-			at.answers("admin", "A", "10.1.0.11")
-			at.answers("admin", "CNAME")
+			nameServer.answers("admin", "A", "10.1.0.11")
+			nameServer.answers("admin", "CNAME")
 		}
 		stop()
 		if err := <-gap; err != nil {

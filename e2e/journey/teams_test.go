@@ -50,11 +50,11 @@ func (s *site) client(kubeconfig string) client.Client {
 // create creates objects with the team's credentials, and then writes their status as a controller would.
 func (t *team) create(all ...testObject) {
 	t.Helper()
-	for _, c := range all {
-		content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(c.object(&t.site))
+	for _, o := range all {
+		content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(o.object(&t.site))
 		t.must(err)
 		t.must(t.api.Create(t.ctx, &unstructured.Unstructured{Object: content}))
-		t.apply(c)
+		t.apply(o)
 	}
 }
 
@@ -201,23 +201,24 @@ func TestTeamsCanPublishOnlyAllowedNames(t *testing.T) {
 	s.reload(c)
 
 	gate := gateway{name: "edge", class: "public", at: []string{"10.1.0.30"}}
-	for _, m := range []*team{a, b} {
-		m.create(gate,
-			ingress{name: "all", class: "nginx", hosts: []string{m.ns, "www." + m.ns, "*." + m.ns, "a", "*", "@"}, at: []string{"10.1.0.10"}},
-			service{name: "mqtt", hosts: []string{"mqtt." + m.ns, "b"}, at: []string{"10.1.0.20"}},
-			httpRoute{name: "api", gateway: "edge", hosts: []string{"api." + m.ns, "c"}},
+	for _, tenant := range []*team{a, b} {
+		tenant.create(gate,
+			ingress{name: "all", class: "nginx", hosts: []string{tenant.ns, "www." + tenant.ns, "*." + tenant.ns, "a", "*", "@"},
+				at: []string{"10.1.0.10"}},
+			service{name: "mqtt", hosts: []string{"mqtt." + tenant.ns, "b"}, at: []string{"10.1.0.20"}},
+			httpRoute{name: "api", gateway: "edge", hosts: []string{"api." + tenant.ns, "c"}},
 			dnsEndpoint{name: "records", records: []*endpoint.Endpoint{
-				{DNSName: "host." + m.ns, RecordType: "A", Targets: endpoint.Targets{"10.1.0.40"}},
+				{DNSName: "host." + tenant.ns, RecordType: "A", Targets: endpoint.Targets{"10.1.0.40"}},
 				{DNSName: "d", RecordType: "A", Targets: endpoint.Targets{"10.1.0.40"}},
 				{DNSName: "e", RecordType: "TXT", Targets: endpoint.Targets{"stolen"}},
 			}})
 	}
 
-	for _, m := range []*team{a, b} {
+	for _, tenant := range []*team{a, b} {
 		for _, host := range []string{"", "www.", "other.", "mqtt.", "api.", "host."} {
-			dns.answers(host+m.ns, "A", hub4)
+			dns.answers(host+tenant.ns, "A", hub4)
 		}
-		m.awaitIngressEvent("all", "NameRefused", s.name("a"))
+		tenant.awaitIngressEvent("all", "NameRefused", s.name("a"))
 	}
 	s.settle()
 	for _, host := range []string{"a", "b", "c", "d", "other", "@"} {
@@ -257,7 +258,7 @@ func TestMassDeletionDoesNotBlockOtherTeams(t *testing.T) {
 	s.checkRunning()
 }
 
-// A record at the name of an ownership record would block the record that the ownership record belongs to.
+// A team's record at _owner-a.HOST would take the place of an ownership record, and so keep HOST from being published.
 func TestNamesOfOwnershipRecordsAreReserved(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

@@ -36,8 +36,8 @@ type atWAN struct {
 	backend string
 	detect  string   // YAML of the target's detect setting; empty disables detection
 	options string   // YAML at top level; empty: those that fit the stack's external-dns
-	env     []string // added to the defaults
-	program string   // default: as the other tests
+	env     []string // further variables of the webhook
+	program string   // path of the webhook binary; default: the shared one
 }
 
 // startAtWAN starts external-dns, and a webhook that may read the ipcontroller's ConfigMap.
@@ -59,13 +59,13 @@ func (s *site) startWebhookAtWAN(c atWAN) {
 	})
 	s.must(err)
 
-	target := "{namespace: " + s.ns
+	target := "namespace: " + s.ns
 	if c.detect != "" {
 		target += ", detect: " + c.detect
 	}
 	options := cmp.Or(c.options, `externalDNS: {txtOwnerID: e2e, txtPrefix: "_owner-%{record_type}.", txtWildcardReplacement: any}`)
 	config := setup{views: []view{{name: "public", backend: c.backend, rules: toWAN}}, options: options}.yaml(s)
-	config = strings.Replace(config, "targets:\n", "targets:\n  wan: {wanIP: "+target+"}}\n", 1)
+	config = strings.Replace(config, "targets:\n", "targets:\n  wan: {wanIP: {"+target+"}}\n", 1)
 	s.startWebhook(stack.WebhookConfig{
 		Program:    c.program,
 		Kubeconfig: identity,

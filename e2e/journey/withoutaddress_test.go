@@ -2,7 +2,6 @@ package journey_test
 
 import (
 	"fmt"
-	"strings"
 	"testing"
 
 	rbacv1 "k8s.io/api/rbac/v1"
@@ -86,7 +85,7 @@ func TestObjectsWithoutAnAddressGetTheHubAddress(t *testing.T) {
 	for kind, o := range objects {
 		s.apply(public{o})
 		dns.answers(kind, "A", hub4)
-		dns.ownedBy(kind, "e2e", strings.Join([]string{kind, s.ns, kind}, "/"))
+		dns.ownedBy(kind, "e2e", kind+"/"+s.ns+"/"+kind)
 	}
 	s.settle()
 	s.staysSettled(2)

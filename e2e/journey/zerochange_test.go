@@ -49,7 +49,7 @@ func TestSecondRunChangesNothing(t *testing.T) {
 	})
 }
 
-// addresses counts from first up to last.
+// addresses returns one address in the format for each number from first to last.
 func addresses(format string, first, last int) []string {
 	var all []string
 	for i := first; i <= last; i++ {
