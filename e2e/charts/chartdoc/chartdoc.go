@@ -31,7 +31,10 @@ type Value struct {
 func (v Value) Group() bool { return len(v.Children) > 0 }
 
 // Name is the last part of the path.
-func (v Value) Name() string { return v.Path[strings.LastIndexByte(v.Path, '.')+1:] }
+func (v Value) Name() string {
+	parts := strings.Split(v.Path, ".")
+	return parts[len(parts)-1]
+}
 
 // Parse reads a values.yaml, and returns all errors joined.
 func Parse(source []byte) ([]Value, error) {
@@ -47,18 +50,19 @@ func Parse(source []byte) ([]Value, error) {
 
 func parse(prefix string, node *yaml.Node) (values []Value, err error) {
 	var errs []error
+	// The content of a mapping alternates between keys and values.
 	for i := 0; i+1 < len(node.Content); i += 2 {
 		key, content := node.Content[i], node.Content[i+1]
 		v := Value{Path: prefix + key.Value, Default: content}
-		if v.Help, v.Keywords, err = comment(key.HeadComment); err != nil {
+		if v.Help, v.Keywords, err = parseComment(key.HeadComment); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", v.Path, err))
 			continue
 		}
 
 		// A mapping with its own schema is a single value, not a group. Its content is an example or a default.
-		_, typed := v.Keywords["kubernetes"]
-		_, open := v.Keywords["additionalProperties"]
-		hasOwnSchema := typed || open
+		_, hasKubernetesType := v.Keywords["kubernetes"]
+		_, hasFreeKeys := v.Keywords["additionalProperties"]
+		hasOwnSchema := hasKubernetesType || hasFreeKeys
 		hasKeys := content.Kind == yaml.MappingNode && len(content.Content) > 0
 		if hasKeys && !hasOwnSchema {
 			if v.Children, err = parse(v.Path+".", content); err != nil {
@@ -72,8 +76,8 @@ func parse(prefix string, node *yaml.Node) (values []Value, err error) {
 	return values, errors.Join(errs...)
 }
 
-// comment splits a comment into the description and the schema keywords.
-func comment(text string) (help string, keywords map[string]any, err error) {
+// parseComment splits a comment into the description and the schema keywords.
+func parseComment(text string) (help string, keywords map[string]any, err error) {
 	var words []string
 	for line := range strings.Lines(text) {
 		line = strings.TrimSpace(strings.TrimPrefix(strings.TrimSpace(line), "#"))

@@ -58,7 +58,8 @@ func TestSchemaIsDerivedFromComments(t *testing.T) {
 		t.Error(diff)
 	}
 	toleration := got.Definitions["Toleration"]
-	if got.AdditionalProperties || toleration.AdditionalProperties || toleration.Properties["tolerationSeconds"] == nil {
+	allowsUnknown := got.AdditionalProperties || toleration.AdditionalProperties
+	if allowsUnknown || toleration.Properties["tolerationSeconds"] == nil {
 		t.Errorf("unknown values are allowed, or Toleration lacks its fields: %s", text)
 	}
 }

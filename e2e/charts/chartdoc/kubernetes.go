@@ -30,14 +30,14 @@ func (d definitions) ref(name string) (map[string]any, error) {
 		networkingv1.NetworkPolicyPeer{}, networkingv1.NetworkPolicyEgressRule{}, networkingv1.NetworkPolicyIngressRule{},
 	} {
 		if t := reflect.TypeOf(example); t.Name() == name {
-			return d.of(t), nil
+			return d.schemaOf(t), nil
 		}
 	}
 	return nil, fmt.Errorf("@schema: kubernetes: %q: is no type known here", name)
 }
 
-// of is the schema of a type. Structs are defined once and referred to.
-func (d definitions) of(t reflect.Type) map[string]any {
+// schemaOf returns the schema of a type. Structs are defined once and referred to.
+func (d definitions) schemaOf(t reflect.Type) map[string]any {
 	switch t {
 	case reflect.TypeFor[resource.Quantity]():
 		return map[string]any{"type": []string{"string", "number"}, "pattern": quantityPattern}
@@ -48,19 +48,19 @@ func (d definitions) of(t reflect.Type) map[string]any {
 	}
 	switch t.Kind() {
 	case reflect.Pointer:
-		return d.of(t.Elem())
+		return d.schemaOf(t.Elem())
 	case reflect.Struct:
 		if _, ok := d[t.Name()]; !ok {
 			d[t.Name()] = nil // stops the recursion for recursive types
 			properties := map[string]any{}
-			d.fields(t, properties)
+			d.addFields(t, properties)
 			d[t.Name()] = map[string]any{"type": "object", "additionalProperties": false, "properties": properties}
 		}
 		return map[string]any{"$ref": "#/definitions/" + t.Name()}
 	case reflect.Slice:
-		return map[string]any{"type": "array", "items": d.of(t.Elem())}
+		return map[string]any{"type": "array", "items": d.schemaOf(t.Elem())}
 	case reflect.Map:
-		return map[string]any{"type": "object", "additionalProperties": d.of(t.Elem())}
+		return map[string]any{"type": "object", "additionalProperties": d.schemaOf(t.Elem())}
 	case reflect.Bool:
 		return map[string]any{"type": "boolean"}
 	case reflect.String:
@@ -72,14 +72,15 @@ func (d definitions) of(t reflect.Type) map[string]any {
 	}
 }
 
-func (d definitions) fields(t reflect.Type, properties map[string]any) {
+// addFields adds the schemas of a struct's JSON fields to properties, including those of embedded structs.
+func (d definitions) addFields(t reflect.Type, properties map[string]any) {
 	for field := range t.Fields() {
 		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
 		switch {
 		case field.Anonymous && name == "":
-			d.fields(field.Type, properties)
+			d.addFields(field.Type, properties)
 		case name != "" && name != "-":
-			properties[name] = d.of(field.Type)
+			properties[name] = d.schemaOf(field.Type)
 		}
 	}
 }

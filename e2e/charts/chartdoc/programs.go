@@ -29,6 +29,7 @@ func Forwarding(ctx context.Context, root string) (map[string]string, error) {
 		return nil, err
 	}
 
+	// Each level lists only the rules that it adds to the levels before it.
 	permissions := map[string]Permissions{}
 	seen := map[string]bool{}
 	for _, level := range []struct{ name, flag string }{
@@ -88,9 +89,9 @@ func printedRoles(ctx context.Context, root, program string, args ...string) (ou
 
 // ZonePermissions are the RBAC rules that zonecontroller needs.
 type ZonePermissions struct {
-	Cluster []rbacv1.PolicyRule `json:"cluster"` // on the objects
-	Own     []rbacv1.PolicyRule `json:"own"`     // in its own namespace
-	Keys    []rbacv1.PolicyRule `json:"keys"`    // where servers' keys are
+	Cluster []rbacv1.PolicyRule `json:"cluster"` // in all namespaces
+	Own     []rbacv1.PolicyRule `json:"own"`     // in the controller's namespace
+	Keys    []rbacv1.PolicyRule `json:"keys"`    // in the namespaces with the servers' keys
 }
 
 // Zones returns the generated files of the chart zonecontroller, as content by path: its CRDs, and the RBAC rules that "zonecontroller

@@ -14,7 +14,7 @@ import (
 // values.yaml.
 func Schema(values []Value) ([]byte, error) {
 	types := definitions{}
-	root, err := object(values, types)
+	root, err := objectSchema(values, types)
 	if err != nil {
 		return nil, err
 	}
@@ -34,7 +34,7 @@ func Schema(values []Value) ([]byte, error) {
 	return out.Bytes(), err
 }
 
-func object(values []Value, types definitions) (map[string]any, error) {
+func objectSchema(values []Value, types definitions) (map[string]any, error) {
 	properties := map[string]any{}
 	for _, v := range values {
 		schema, err := v.schema(types)
@@ -48,25 +48,25 @@ func object(values []Value, types definitions) (map[string]any, error) {
 
 func (v Value) schema(types definitions) (map[string]any, error) {
 	if v.Group() {
-		return object(v.Children, types)
+		return objectSchema(v.Children, types)
 	}
 	schema := map[string]any{}
 	if v.Help != "" {
 		schema["description"] = v.Help
 	}
 
-	kubernetes, _ := v.Keywords["kubernetes"].(string)
-	element, list := strings.CutPrefix(kubernetes, "[]")
+	kubernetesType, _ := v.Keywords["kubernetes"].(string)
+	element, isList := strings.CutPrefix(kubernetesType, "[]")
 	switch {
-	case list:
+	case isList:
 		ref, err := types.ref(element)
 		if err != nil {
 			return nil, err
 		}
 		schema["type"] = "array"
 		schema["items"] = ref
-	case kubernetes != "":
-		ref, err := types.ref(kubernetes)
+	case kubernetesType != "":
+		ref, err := types.ref(kubernetesType)
 		if err != nil {
 			return nil, err
 		}
@@ -75,7 +75,7 @@ func (v Value) schema(types definitions) (map[string]any, error) {
 		schema["type"] = typeOf(v.Default)
 	}
 	maps.Copy(schema, v.Keywords)
-	delete(schema, "kubernetes")
+	delete(schema, "kubernetes") // not a keyword of JSON Schema
 	return schema, nil
 }
 

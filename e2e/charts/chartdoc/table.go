@@ -24,13 +24,13 @@ func README(page string, values []Value) (string, error) {
 	return before + begin + "\n" + table + "\n" + end + after, err
 }
 
-// withoutCommon replaces the rows that the page of common values also has with their names. A row that differs in any way is kept.
+// withoutCommon removes the rows that are identical in the page of common values, and lists their names below the table.
 func withoutCommon(page, common string) string {
 	var out strings.Builder
 	var names []string
 	for line := range strings.Lines(page) {
 		if strings.HasPrefix(line, "| `") && strings.Contains(common, "\n"+line) {
-			firstCell := strings.Fields(line)[1]
+			firstCell := strings.Fields(line)[1] // after the leading "|"
 			names = append(names, firstCell)
 			continue
 		}
@@ -51,11 +51,12 @@ func table(values []Value) (string, error) {
 		if err != nil {
 			return "", fmt.Errorf("%s: %w", v.Path, err)
 		}
-		fmt.Fprintf(&b, "| `%s` | %s | %s |\n", v.Path, text, cell(v.Help+choices(v.Keywords)))
+		fmt.Fprintf(&b, "| `%s` | %s | %s |\n", v.Path, text, escapeCell(v.Help+choices(v.Keywords)))
 	}
 	return b.String(), nil
 }
 
+// choices returns a sentence with the allowed values of a value or of its items, or "" if there is no enum.
 func choices(keywords map[string]any) string {
 	options, _ := keywords["enum"].([]any)
 	if items, ok := keywords["items"].(map[string]any); ok && len(options) == 0 {
@@ -71,7 +72,7 @@ func choices(keywords map[string]any) string {
 	return " One of " + strings.Join(words, ", ") + "."
 }
 
-func cell(text string) string { return strings.ReplaceAll(text, "|", `\|`) }
+func escapeCell(text string) string { return strings.ReplaceAll(text, "|", `\|`) }
 
 // inline is a default on one line.
 func inline(node *yaml.Node) (string, error) {
@@ -81,19 +82,19 @@ func inline(node *yaml.Node) (string, error) {
 	if node.Kind != yaml.ScalarNode && len(node.Content) == 0 {
 		return "", nil
 	}
-	plain := bare(node)
+	plain := flowCopy(node)
 	text, err := yaml.Marshal(plain)
-	return "`" + cell(strings.TrimSpace(string(text))) + "`", err
+	return "`" + escapeCell(strings.TrimSpace(string(text))) + "`", err
 }
 
-// bare is a copy without comments, in flow style.
-func bare(node *yaml.Node) *yaml.Node {
+// flowCopy is a copy without comments, in flow style.
+func flowCopy(node *yaml.Node) *yaml.Node {
 	out := &yaml.Node{Kind: node.Kind, Tag: node.Tag, Value: node.Value}
 	if node.Kind != yaml.ScalarNode {
 		out.Style = yaml.FlowStyle
 	}
 	for _, c := range node.Content {
-		out.Content = append(out.Content, bare(c))
+		out.Content = append(out.Content, flowCopy(c))
 	}
 	return out
 }
