@@ -40,7 +40,8 @@ func run() error {
 		}
 		maps.Copy(files, generated)
 	}
-	if err := write(files); err != nil { // helm refuses values that the schema does not know
+	// The schemas are written before the bases are rendered, because helm refuses values that a schema does not know.
+	if err := write(files); err != nil {
 		return err
 	}
 	base, err := chartdoc.Kustomize(context.Background(), stack.Root(), helm)
