@@ -3,7 +3,6 @@ package charts_test
 import (
 	"io/fs"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -61,16 +60,16 @@ func alertCharts() []string {
 func TestAlertsUseExistingSeries(t *testing.T) {
 	known := knownSeries(t)
 	names := []string{}
-	label := regexp.MustCompile(`\$labels\.(\w+)`)
+	const minSummaryLength = 20
 	for _, chart := range alertCharts() {
 		for _, a := range alerts(t, chart) {
 			resultLabels, err := known.check(a.Expr)
 			if err != nil {
 				t.Errorf("%s: %v", a.Alert, err)
 			}
-			for _, m := range label.FindAllStringSubmatch(a.Annotations["summary"], -1) {
-				if !slices.Contains(resultLabels, m[1]) {
-					t.Errorf("%s: the summary names %s; there is only %q", a.Alert, m[1], resultLabels)
+			for _, label := range submatches(`\$labels\.(\w+)`, a.Annotations["summary"]) {
+				if !slices.Contains(resultLabels, label) {
+					t.Errorf("%s: the summary names %s; there is only %q", a.Alert, label, resultLabels)
 				}
 			}
 
@@ -80,7 +79,7 @@ func TestAlertsUseExistingSeries(t *testing.T) {
 			names = append(names, a.Alert)
 
 			hasKnownSeverity := slices.Contains([]string{"info", "warning", "critical"}, a.Labels["severity"])
-			if !hasKnownSeverity || len(a.Annotations["summary"]) < 20 {
+			if !hasKnownSeverity || len(a.Annotations["summary"]) < minSummaryLength {
 				t.Errorf("%s: severity %q, summary %q", a.Alert, a.Labels["severity"], a.Annotations["summary"])
 			}
 			if a.Labels["namespace"] != namespace {

@@ -60,6 +60,7 @@ func startServer(t *testing.T) server {
 	return s
 }
 
+// on returns the same server for a subtest.
 func (s server) on(t *testing.T) server {
 	s.T = t
 	return s
@@ -239,7 +240,8 @@ func (s server) refusesUnknownFields(t *testing.T) {
 			t.Errorf("%s %s with an unknown field: %v", u.GetKind(), u.GetName(), err)
 		}
 	}
-	if tried < 6 {
+	const minObjects = 6 // fewer would mean that the loop skips too much
+	if tried < minObjects {
 		t.Errorf("only %d objects were tried", tried)
 	}
 }
@@ -308,6 +310,7 @@ func (s server) runsWebhookAndExternalDNS(t *testing.T) {
 	for _, source := range []string{
 		"service", "ingress", "node", "pod", "crd", "gateway-httproute", "gateway-grpcroute", "gateway-tlsroute",
 		"gateway-tcproute", "gateway-udproute", "istio-gateway", "istio-virtualservice", "traefik-proxy",
+		// After the colon is the only type of Service that is read.
 		"service:LoadBalancer", "service:ClusterIP", "service:NodePort",
 	} {
 		t.Run(source, func(t *testing.T) {
@@ -325,7 +328,8 @@ func (s server) runsWebhookAndExternalDNS(t *testing.T) {
 			args := slices.DeleteFunc(slices.Clone(pod.Containers[0].Args), func(a string) bool {
 				return strings.HasPrefix(a, "--webhook-") || strings.HasPrefix(a, "--metrics-")
 			})
-			args[slices.Index(args, "--provider=webhook")] = "--provider=inmemory"
+			providerFlag := slices.Index(args, "--provider=webhook")
+			args[providerFlag] = "--provider=inmemory"
 			args = append(args, "--kubeconfig="+kubeconfig, "--once", "--metrics-address=127.0.0.1:0", "--inmemory-zone=example.org")
 			log, err := exec.CommandContext(t.Context(), externalDNS, args...).CombinedOutput()
 			if err != nil || bytes.Contains(log, []byte("forbidden")) {
@@ -360,13 +364,14 @@ func expectReadPermissionsInUse(t *testing.T, r release, output string) {
 			continue
 		}
 		for _, permission := range flattenRules(role.Rules) {
+			// A permission is "verb resource.group name". The core group is empty.
 			verb, rest, _ := strings.Cut(permission, " ")
 			if verb == "create" {
 				continue
 			}
 			resource := strings.TrimSuffix(strings.Fields(rest)[0], ".")
-			defined := !strings.HasSuffix(resource, ".x-k8s.io") // the Gateway API has moved it
-			if defined && !strings.Contains(output, "resource="+resource+" state=") {
+			hasCRD := !strings.HasSuffix(resource, ".x-k8s.io") // the Gateway API has moved these kinds to another group
+			if hasCRD && !strings.Contains(output, "resource="+resource+" state=") {
 				t.Errorf("the webhook may read %s, and does not:\n%s", resource, output)
 			}
 		}

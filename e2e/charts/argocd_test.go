@@ -29,7 +29,8 @@ func TestHealthChecksForArgoCD(t *testing.T) {
 	defer state.Close()
 	lua.OpenBase(state)
 
-	for _, c := range []struct{ kind, conditions, want string }{ // a condition is generation/type/status/reason
+	// A condition is observedGeneration/type/status/reason. The object has generation 2, so a condition with 1 is outdated.
+	for _, c := range []struct{ kind, conditions, want string }{
 		{"DNSZone", "", "Progressing"},
 		{"DNSZone", "1/Ready/True/Serving", "Progressing"},
 		{"DNSZone", "2/Ready/True/Serving 2/Accepted/True/Accepted 2/Degraded/False/AsWished", "Healthy"},
@@ -55,11 +56,12 @@ func TestHealthChecksForArgoCD(t *testing.T) {
 			object += "obj.status = {conditions={" + strings.Join(conditions, ",") + "}}\n"
 		}
 
-		state.SetTop(0)
+		state.SetTop(0) // empties Lua's stack
 		if err := state.DoString(object + patch.Data["resource.customizations.health.dns.spokedns.io_"+c.kind]); err != nil {
 			t.Fatal(err)
 		}
-		if got := state.GetField(state.Get(-1), "status").String(); got != c.want {
+		result := state.Get(-1) // the top of the stack
+		if got := state.GetField(result, "status").String(); got != c.want {
 			t.Errorf("%+v: %s", c, got)
 		}
 	}

@@ -43,14 +43,15 @@ func TestTheCentralDNSWorksAsRendered(t *testing.T) {
 	tls.issue("etcd-root", "root")
 
 	ports := freePorts(t, 8)
-	etcdMetricsPort, dnsPort, readyPort := ports[2], ports[3], ports[7]
+	clientPort, peerPort, etcdMetricsPort := ports[0], ports[1], ports[2]
+	dnsPort, secondDNSPort, metricsPort, healthPort, readyPort := ports[3], ports[4], ports[5], ports[6], ports[7]
 	local := strings.NewReplacer(
 		"/etc/etcd-tls", dir+"/etcd-tls", "/etc/etcd-client", dir+"/etcd-client", "/etc/etcd-root", dir+"/etcd-root",
 		"/etc/etcd-passwords", dir+"/etcd-passwords",
 		"/etc/coredns", dir, "/etc/spokedns", dir, "/var/lib/etcd", dir,
 		"edge-central-dns-etcd-0.edge-central-dns-etcd-members.dns.svc", "127.0.0.1", "0.0.0.0", "127.0.0.1",
-		":2379", ports[0], ":2380", ports[1], ":2381", etcdMetricsPort,
-		":1053", dnsPort, ":5301", ports[4], ":9153", ports[5], ":8080", ports[6], ":8181", readyPort,
+		":2379", clientPort, ":2380", peerPort, ":2381", etcdMetricsPort,
+		":1053", dnsPort, ":5301", secondDNSPort, ":9153", metricsPort, ":8080", healthPort, ":8181", readyPort,
 	)
 	localArgs := func(args []string) (out []string) {
 		for _, a := range args {
@@ -78,7 +79,8 @@ func TestTheCentralDNSWorksAsRendered(t *testing.T) {
 	corefile := local.Replace(config["Corefile"])
 	write("Corefile", strings.ReplaceAll(corefile, "    errors\n    prometheus", "    bind 127.0.0.1\n    errors\n    prometheus"))
 
-	zoneFiles := get[appsv1.Deployment](r, "Deployment", "edge-central-dns").Spec.Template.Spec.Volumes[0].ConfigMap.Items[1:]
+	configVolume := get[appsv1.Deployment](r, "Deployment", "edge-central-dns").Spec.Template.Spec.Volumes[0]
+	zoneFiles := configVolume.ConfigMap.Items[1:] // the first item is the Corefile
 	for _, item := range zoneFiles {
 		if err := os.MkdirAll(filepath.Join(dir, filepath.Dir(item.Path)), 0o700); err != nil {
 			t.Fatal(err)
@@ -136,7 +138,8 @@ func TestTheCentralDNSWorksAsRendered(t *testing.T) {
 	}
 
 	reply, err := dns.Exchange(new(dns.Msg).SetQuestion("www.static.openmcp.cluster.", dns.TypeA), "127.0.0.1"+dnsPort)
-	if err != nil || len(reply.Answer) != 1 || !strings.HasSuffix(reply.Answer[0].String(), "\t192.0.2.80") {
+	hasAddress := err == nil && len(reply.Answer) == 1 && strings.HasSuffix(reply.Answer[0].String(), "\t192.0.2.80")
+	if !hasAddress {
 		t.Errorf("from the zone file: %v, %v", err, reply)
 	}
 }
@@ -168,10 +171,10 @@ func freePorts(t *testing.T, n int) (out []string) {
 // certificates is a CA that writes certificates in the layout of a TLS Secret.
 type certificates struct {
 	*testing.T
-	dir  string
-	ca   *x509.Certificate
-	key  *ecdsa.PrivateKey
-	next int64
+	dir        string
+	ca         *x509.Certificate
+	key        *ecdsa.PrivateKey
+	lastSerial int64
 }
 
 func newCertificates(t *testing.T, dir string) *certificates {
@@ -193,8 +196,8 @@ func (c *certificates) sign(template *x509.Certificate) (*x509.Certificate, *ecd
 	if err != nil {
 		c.Fatal(err)
 	}
-	c.next++
-	template.SerialNumber = big.NewInt(c.next)
+	c.lastSerial++
+	template.SerialNumber = big.NewInt(c.lastSerial)
 	template.NotBefore = time.Now().Add(-time.Hour)
 	template.NotAfter = time.Now().Add(time.Hour)
 	parent, signer := template, key

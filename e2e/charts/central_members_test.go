@@ -30,12 +30,13 @@ type etcdMembers struct {
 }
 
 func TestEtcdDoesNotDependOnAnImageThatMayBeOlder(t *testing.T) {
-	for values, rejoins := range map[string]bool{
+	for values, wantInitContainer := range map[string]bool{
 		"etcd.rejoin=Auto": true, "etcd.rejoin=Never": false, "setup.image.tag=0.1.0": false, "setup.image.tag=mine,etcd.rejoin=Always": true,
 	} {
 		text, err := manifest(t, chartDir(t, "central-dns"), "testdata/central-dns/least.yaml", "--set", values)
-		if err != nil || strings.Contains(text, "copy-program") != rejoins {
-			t.Errorf("%s: want the init container: %t (error: %v)", values, rejoins, err)
+		hasInitContainer := strings.Contains(text, "copy-program")
+		if err != nil || hasInitContainer != wantInitContainer {
+			t.Errorf("%s: want the init container: %t (error: %v)", values, wantInitContainer, err)
 		}
 	}
 }
@@ -67,9 +68,8 @@ func TestACentralEtcdMemberJoinsAgainWithoutItsData(t *testing.T) {
 	// Two empty members must not create a second cluster beside the one that has the data.
 	m.wipe(0)
 	m.wipe(1)
-	for i := range 2 {
-		m.start(i)
-	}
+	m.start(0)
+	m.start(1)
 	for _, member := range m.running[:2] {
 		m.eventually(func(context.Context) error {
 			if log := member.LogTail(1); !strings.Contains(log, "needs a quorum") {
@@ -137,7 +137,8 @@ func (m *etcdMembers) wipe(member int) {
 	m.must(os.RemoveAll(m.volume(member)))
 }
 
-// awaitReady waits for all members. Like the kubelet, it restarts those that exit: etcd does if a peer has not yet seen that it was added.
+// awaitReady waits for all members. Like the kubelet, it restarts those that exit. A new member exits if a peer has not yet seen
+// its addition.
 func (m *etcdMembers) awaitReady() {
 	m.Helper()
 	for i, port := range m.metricsPorts {

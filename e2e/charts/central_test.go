@@ -64,8 +64,8 @@ func TestCentralPasswordsAreSetOnlyWithASecret(t *testing.T) {
 		r := render(t, chartDir(t, "central-dns"), "testdata/central-dns/least.yaml", "--set", "setup.passwordsSecret="+secret)
 		args := get[batchv1.Job](r, "Job", "edge-central-dns-setup").Spec.Template.Spec.Containers[0].Args
 		setsPasswords := slices.Contains(args, "--passwords=/etc/etcd-passwords")
-		hasSecret := secret != ""
-		if setsPasswords != hasSecret {
+		wantPasswords := secret != ""
+		if setsPasswords != wantPasswords {
 			t.Errorf("%q: %q", secret, args)
 		}
 	}
@@ -75,17 +75,13 @@ func TestCentralPasswordsAreSetOnlyWithASecret(t *testing.T) {
 func TestTheCentralEtcdRequiresCertificates(t *testing.T) {
 	r := render(t, chartDir(t, "central-dns"), "testdata/central-dns/least.yaml")
 	args := get[appsv1.StatefulSet](r, "StatefulSet", "edge-central-dns-etcd").Spec.Template.Spec.Containers[0].Args
-	flags := map[string]bool{}
-	for _, a := range args {
-		flags[a] = true
-	}
-	const member = "edge-central-dns-etcd-0=https://edge-central-dns-etcd-0.edge-central-dns-etcd-members.dns.svc:2380," +
+	const members = "edge-central-dns-etcd-0=https://edge-central-dns-etcd-0.edge-central-dns-etcd-members.dns.svc:2380," +
 		"edge-central-dns-etcd-1=https://edge-central-dns-etcd-1.edge-central-dns-etcd-members.dns.svc:2380," +
 		"edge-central-dns-etcd-2=https://edge-central-dns-etcd-2.edge-central-dns-etcd-members.dns.svc:2380"
 	for _, want := range []string{
-		"--client-cert-auth", "--peer-client-cert-auth", "--trusted-ca-file=/etc/etcd-tls/ca.crt", "--initial-cluster=" + member,
+		"--client-cert-auth", "--peer-client-cert-auth", "--trusted-ca-file=/etc/etcd-tls/ca.crt", "--initial-cluster=" + members,
 	} {
-		if !flags[want] {
+		if !slices.Contains(args, want) {
 			t.Errorf("no %s in %q", want, args)
 		}
 	}

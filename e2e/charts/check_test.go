@@ -25,7 +25,8 @@ func (s server) refusesAWrongConfiguration(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer s.runJobs(program)()
+	stopJobs := s.runJobs(program)
+	defer stopJobs()
 
 	run := func(verb string, more ...string) error {
 		_, err := helm(t, append([]string{verb, "edge", chartDir(t, "webhook"), "--values", "testdata/webhook/least.yaml",
@@ -89,12 +90,13 @@ func (s server) refusesAWrongLandscape(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer s.runJobs(program)()
+	stopJobs := s.runJobs(program)
+	defer stopJobs()
 	for set, hook := range map[string]string{`[{"name":"a"},{"name":"a"}]`: "pre-install", `[{"name":"a"}]`: "post-install"} {
 		_, err := helm(t, "install", "edge", chartDir(t, "central-dns"),
 			"--values", "testdata/central-dns/least.yaml", "--set-json", "landscape.clusters="+set,
 			"--namespace", namespace, "--kubeconfig", s.api.Kubeconfig, "--timeout", "1m")
-		if err == nil || !strings.Contains(err.Error(), hook) { // the second has no etcd to set up
+		if err == nil || !strings.Contains(err.Error(), hook) { // a valid landscape fails later, because no etcd runs
 			t.Errorf("%s: %v, want %s to fail", set, err, hook)
 		}
 		_, err = s.client.AppsV1().Deployments(namespace).Get(t.Context(), "edge-central-dns", metav1.GetOptions{})
@@ -113,7 +115,12 @@ func (s server) refusesAWrongLandscape(t *testing.T) {
 func (s server) runJobs(program string) (stop func()) {
 	ctx, cancel := context.WithCancel(s.Context())
 	var ended sync.WaitGroup
-	ended.Go(func() { s.completeJobs(ctx, program) })
+	ended.Go(func() {
+		for ctx.Err() == nil {
+			s.completeJobs(ctx, program)
+			time.Sleep(50 * time.Millisecond)
+		}
+	})
 	return func() {
 		cancel()
 		ended.Wait()
@@ -121,33 +128,31 @@ func (s server) runJobs(program string) (stop func()) {
 }
 
 func (s server) completeJobs(ctx context.Context, program string) {
-	for ; ctx.Err() == nil; time.Sleep(50 * time.Millisecond) {
-		jobs, err := s.client.BatchV1().Jobs(namespace).List(ctx, metav1.ListOptions{})
-		if err != nil {
+	jobs, err := s.client.BatchV1().Jobs(namespace).List(ctx, metav1.ListOptions{})
+	if err != nil {
+		return // the caller tries again
+	}
+	for _, job := range jobs.Items {
+		if len(job.Status.Conditions) > 0 { // the Job has ended
 			continue
 		}
-		for _, job := range jobs.Items {
-			if len(job.Status.Conditions) > 0 {
-				continue
-			}
-			out, err := s.runJob(ctx, &job, program)
-			s.Logf("Job %s: %v\n%s", job.Name, err, out)
+		out, err := s.runJob(ctx, &job, program)
+		s.Logf("Job %s: %v\n%s", job.Name, err, out)
 
-			now := metav1.Now()
-			job.Status.StartTime = &now
-			conditions := []batchv1.JobConditionType{batchv1.JobFailureTarget, batchv1.JobFailed}
-			if err == nil {
-				conditions = []batchv1.JobConditionType{batchv1.JobSuccessCriteriaMet, batchv1.JobComplete}
-				job.Status.CompletionTime = &now
-				job.Status.Succeeded = 1
-			}
-			for _, condition := range conditions {
-				job.Status.Conditions = append(job.Status.Conditions,
-					batchv1.JobCondition{Type: condition, Status: corev1.ConditionTrue, LastTransitionTime: now, Reason: "Ended", Message: out})
-			}
-			if _, err := s.client.BatchV1().Jobs(namespace).UpdateStatus(ctx, &job, metav1.UpdateOptions{}); err != nil && ctx.Err() == nil {
-				s.Error(err)
-			}
+		now := metav1.Now()
+		job.Status.StartTime = &now
+		conditions := []batchv1.JobConditionType{batchv1.JobFailureTarget, batchv1.JobFailed}
+		if err == nil {
+			conditions = []batchv1.JobConditionType{batchv1.JobSuccessCriteriaMet, batchv1.JobComplete}
+			job.Status.CompletionTime = &now
+			job.Status.Succeeded = 1
+		}
+		for _, condition := range conditions {
+			job.Status.Conditions = append(job.Status.Conditions,
+				batchv1.JobCondition{Type: condition, Status: corev1.ConditionTrue, LastTransitionTime: now, Reason: "Ended", Message: out})
+		}
+		if _, err := s.client.BatchV1().Jobs(namespace).UpdateStatus(ctx, &job, metav1.UpdateOptions{}); err != nil && ctx.Err() == nil {
+			s.Error(err)
 		}
 	}
 }

@@ -57,7 +57,7 @@ func listeningPorts(c corev1.Container) []string {
 	}
 	ports := submatches(`(?im)(?:listen|addr|address|port)=(?:[0-9.]*:)?(\d+)$`, strings.Join(settings, "\n"))
 	if slices.Contains(c.Args, "--webhook-server") {
-		ports = append(ports, "8888")
+		ports = append(ports, "8888") // fixed in external-dns
 	}
 	for _, p := range c.Ports {
 		ports = append(ports, strconv.Itoa(int(p.ContainerPort)))
@@ -111,7 +111,8 @@ func selects(selector *metav1.LabelSelector, set labels.Set) bool {
 // policiesOf returns the NetworkPolicies that restrict a pod's connections in one direction.
 func policiesOf(r release, pod *corev1.Pod, direction networkingv1.PolicyType) []*networkingv1.NetworkPolicy {
 	return slices.DeleteFunc(all[networkingv1.NetworkPolicy](r, "NetworkPolicy"), func(p *networkingv1.NetworkPolicy) bool {
-		return !selects(&p.Spec.PodSelector, pod.Labels) || !slices.Contains(p.Spec.PolicyTypes, direction)
+		applies := selects(&p.Spec.PodSelector, pod.Labels) && slices.Contains(p.Spec.PolicyTypes, direction)
+		return !applies
 	})
 }
 
@@ -157,8 +158,9 @@ func expectConnection(r release, from, to *corev1.Pod, port int32) {
 
 // expectConnectionsOfWebhook checks the connections to the leader, and to the release's Services that the configuration names.
 func expectConnectionsOfWebhook(r release, webhook *corev1.Pod) {
-	expectConnection(r, webhook, webhook, 8080)
-	expectConnection(r, get[corev1.Pod](r, "Pod", "edge-webhook-test"), webhook, 8080)
+	const statusPort = 8080
+	expectConnection(r, webhook, webhook, statusPort)
+	expectConnection(r, get[corev1.Pod](r, "Pod", "edge-webhook-test"), webhook, statusPort)
 	config := get[corev1.ConfigMap](r, "ConfigMap", "edge-webhook").Data["config.yaml"]
 	for _, service := range all[corev1.Service](r, "Service") {
 		for _, port := range service.Spec.Ports {
@@ -173,6 +175,7 @@ func expectConnectionsOfWebhook(r release, webhook *corev1.Pod) {
 
 func podBehind(r release, service *corev1.Service) *corev1.Pod {
 	for _, pod := range pods(r) {
+		// The StatefulSet controller adds this label, by which a Service can select the first pod.
 		pod.Labels["statefulset.kubernetes.io/pod-name"] = pod.Name + "-0"
 		if matchesSelector(pod.Labels, service.Spec.Selector) {
 			return pod
@@ -191,10 +194,10 @@ func expectPermissionsForSources(r release, webhook *corev1.Pod) {
 			"ingress": "ingresses.networking.k8s.io", "service": "services.", "crd": "dnsendpoints.externaldns.k8s.io",
 			"gateway-httproute": "httproutes.gateway.networking.k8s.io", "traefik-proxy": "ingressroutes.traefik.io",
 		} {
-			isRead := slices.Contains(args, "--source="+source)
+			wantWatch := slices.Contains(args, "--source="+source)
 			mayWatch := slices.Contains(permissions, "watch "+resource+" *")
-			if isRead != mayWatch {
-				r.t.Errorf("source %s is read: %t, but %s has %q", source, isRead, role, permissions)
+			if wantWatch != mayWatch {
+				r.t.Errorf("source %s is read: %t, but %s has %q", source, wantWatch, role, permissions)
 			}
 		}
 	}
@@ -217,7 +220,9 @@ func TestReleasesSuitGitOpsAndOpenShift(t *testing.T) {
 			}
 		}
 		for _, pod := range pods(r) {
-			if c := pod.Spec.SecurityContext; c.RunAsUser != nil || c.FSGroup != nil || !*c.RunAsNonRoot {
+			c := pod.Spec.SecurityContext
+			hasFixedIDs := c.RunAsUser != nil || c.FSGroup != nil // OpenShift assigns them
+			if hasFixedIDs || !*c.RunAsNonRoot {
 				t.Errorf("%s has the security context %v", pod.Name, c)
 			}
 			for _, policy := range policiesOf(r, pod, networkingv1.PolicyTypeEgress) {

@@ -34,10 +34,16 @@ type migration struct {
 	flags       map[string][]string     // of the old instances
 	webhook     *stack.Webhook
 	externalDNS *stack.Part
-	starts      int
+	starts      int // how often external-dns was started, for unique process names
 }
 
-const migratedNames = 200
+// Ingresses and their names are numbered.
+const (
+	migratedNames = 200
+	publicNames   = 133               // how many of the migrated names the public view has
+	internalNames = 134               // how many the internal view has
+	addedName     = migratedNames + 1 // the number of a new name for both views
+)
 
 // The test runs the commands that convert prints, and then goes back as docs/guides/two-releases.md says.
 func TestTwoReleasesAreReplacedWithoutAChangedAnswer(t *testing.T) {
@@ -52,10 +58,11 @@ func TestTwoReleasesAreReplacedWithoutAChangedAnswer(t *testing.T) {
 	})
 	defer stopQueries()
 	queries.Go(func() {
-		for last := false; !last && !t.Failed(); {
+		isLastRound := false
+		for !isLastRound && !t.Failed() {
 			select {
 			case <-finished:
-				last = true
+				isLastRound = true
 			case <-time.After(200 * time.Millisecond):
 			}
 			if diff := cmp.Diff(before, m.answers()); diff != "" {
@@ -67,7 +74,7 @@ func TestTwoReleasesAreReplacedWithoutAChangedAnswer(t *testing.T) {
 	values, steps := m.run("convert", "--like=deployment/external-dns-public", "--like=deployment/external-dns-internal", "-n", namespace,
 		"--kubeconfig="+m.api.Kubeconfig)
 	m.follow(steps, valuesFile(t, values))
-	m.expectToFollow(migratedNames+1, "10.2.0.1")
+	m.expectToFollow(addedName, "10.2.0.1")
 	stopQueries()
 
 	m.expectToFollow(0, "10.2.0.2")
@@ -75,7 +82,7 @@ func TestTwoReleasesAreReplacedWithoutAChangedAnswer(t *testing.T) {
 		t.Errorf("the TTLs have changed: %s, %s", now["public 0"], now["internal 0"])
 	}
 	m.must(m.client.NetworkingV1().Ingresses(namespace).Delete(t.Context(), "n3", metav1.DeleteOptions{}))
-	m.await(3)
+	m.await(3)                      // until n3 has no address
 	m.expectToFollow(3, "10.2.0.4") // the former owner's ownership record would prevent this
 
 	m.externalDNS.Stop()
@@ -84,7 +91,7 @@ func TestTwoReleasesAreReplacedWithoutAChangedAnswer(t *testing.T) {
 	m.flags["internal"][ownerFlag] = "--txt-owner-id=public"
 	m.startExternalDNS(m.api.Kubeconfig, m.flags["public"]...)
 	m.startExternalDNS(m.api.Kubeconfig, append(m.flags["internal"], "--txt-prefix=public-%{record_type}.")...)
-	m.expectToFollow(migratedNames+1, "10.2.0.3")
+	m.expectToFollow(addedName, "10.2.0.3")
 }
 
 func TestTakeoverIgnoresTheFilterOfTheOtherInstance(t *testing.T) {
@@ -140,7 +147,7 @@ func startTwoReleases(t *testing.T) *migration {
 		}
 		return nil
 	}))
-	if published := len(m.answers()); published != 133+134 {
+	if published := len(m.answers()); published != publicNames+internalNames {
 		t.Fatalf("the old instances publish %d names", published)
 	}
 	return m
@@ -156,8 +163,13 @@ func (m *migration) must(err error) {
 // applyIngress applies an Ingress for both views, the internal one or the public one, by the remainder of i/3.
 func (m *migration) applyIngress(i int, address string) {
 	m.Helper()
-	label := []string{"all", "all", "public-only"}[i%3]
-	class := []string{"public", "internal", "public"}[i%3]
+	label, class := "all", "public"
+	switch i % 3 {
+	case 1:
+		class = "internal"
+	case 2:
+		label = "public-only"
+	}
 	m.must(m.api.ApplyYAML(m.Context(), fmt.Sprintf(`apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata: {name: n%d, namespace: dns, labels: {dns: %s}, annotations: {external-dns.kubernetes.io/target: %s}}
@@ -195,6 +207,7 @@ func (m *migration) answers() map[string]string {
 
 // follow runs the commands among the steps. plan fails if it finds a change.
 func (m *migration) follow(steps, values string) {
+	outputByCommand := map[string]string{"plan": "Nothing to do", "takeover": "134 names belong to owner public now"}
 	chart := chartDir(m.T, "spokedns")
 	for line := range strings.Lines(steps) {
 		_, inPod, _ := strings.Cut(line, "-- /spokedns ")
@@ -208,9 +221,10 @@ func (m *migration) follow(steps, values string) {
 		case inPod != "":
 			args := strings.Fields(inPod)
 			command := args[0]
+			// The first flag refers to the pod. Local files take its place.
 			args = slices.Replace(args, 1, 2, "--config="+m.webhook.ConfigFile, "--kubeconfig="+m.kubeconfig("edge-webhook"))
 			out, _ := m.run(args...)
-			want := map[string]string{"plan": "Nothing to do", "takeover": "134 names belong to owner public now"}[command]
+			want := outputByCommand[command]
 			if !strings.Contains(out, want) || strings.Contains(out, "WARNING") {
 				m.Fatalf("%s: want %q without a warning:\n%s", line, want, out)
 			}

@@ -33,9 +33,9 @@ func TestConvertedRulesSelectWhatTheFiltersSelect(t *testing.T) {
 		instances := []string{randomInstance(r, "a"), randomInstance(r, "b")}
 		values, err := exec.CommandContext(t.Context(), program, "convert", "--zone=example.org",
 			"--like="+valuesFile(t, instances[0]), "--like="+valuesFile(t, instances[1])).Output()
-		rendered, refusal := manifest(t, chart, valuesFile(t, string(values)))
-		if err != nil || refusal != nil {
-			t.Fatalf("%s: %v, %v", instances, err, refusal)
+		rendered, renderErr := manifest(t, chart, valuesFile(t, string(values)))
+		if err != nil || renderErr != nil {
+			t.Fatalf("%s: %v, %v", instances, err, renderErr)
 		}
 
 		views := plannedRecords(t, program, rendered, "--file="+objects)
@@ -47,7 +47,8 @@ func TestConvertedRulesSelectWhatTheFiltersSelect(t *testing.T) {
 			}
 		}
 	}
-	if compared < 30 {
+	const minCompared = 30
+	if compared < minCompared {
 		t.Errorf("the filters leave only %d names to compare", compared)
 	}
 }
@@ -56,7 +57,7 @@ func TestConvertedRulesSelectWhatTheFiltersSelect(t *testing.T) {
 func plannedRecords(t *testing.T, program, release string, args ...string) (views []map[string]string) {
 	t.Helper()
 	args = append([]string{"plan", "-ojson", "--like=" + valuesFile(t, release)}, args...)
-	out, _ := exec.CommandContext(t.Context(), program, args...).CombinedOutput()
+	out, _ := exec.CommandContext(t.Context(), program, args...).CombinedOutput() // a plan with changes has exit status 2
 	var plan struct {
 		Views []struct {
 			Names []struct {
@@ -84,18 +85,19 @@ func randomInstance(r *rand.Rand, name string) string {
 	args := []string{"--provider=inmemory"}
 	sources := []string{"ingress", "service", "gateway-httproute", "crd"}
 	order := r.Perm(len(sources))
-	count := 2 + r.IntN(3)
+	count := 2 + r.IntN(3) // two to four sources
 	for _, i := range order[:count] {
 		args = append(args, "--source="+sources[i])
 	}
 
+	// Each row is a flag, followed by its possible values. One flag in five is set.
 	for _, choices := range [][]string{
 		{"ingress-class", "a", "b"}, {"namespace", "a", "b"}, {"service-type-filter", "LoadBalancer", "ExternalName"},
 		{"label-filter", "tier=a", "tier notin (a)", "!tier"}, {"annotation-filter", "tier", "tier in (a, b)", "tier notin (b)"},
 		{"gateway-name", "a", "b"}, {"gateway-namespace", "a"}, {"gateway-label-filter", "tier=a", "tier notin (a)"},
 		{"domain-filter", "example.org", "sub.example.org", ".sub.example.org"}, {"exclude-domains", "sub.example.org"},
 		{"target-net-filter", "10.0.0.0/8"}, {"exclude-target-net", "10.1.0.0/16"},
-		{"default-targets", "203.0.113.10', '--force-default-targets"},
+		{"default-targets", "203.0.113.10', '--force-default-targets"}, // the quotes make this two arguments in the YAML below
 	} {
 		if r.IntN(5) == 0 {
 			filter, values := choices[0], choices[1:]
@@ -117,7 +119,8 @@ func randomObjects(r *rand.Rand) string {
 	}
 
 	const onA, onB = "{namespace: a, name: a}", "{namespace: b, name: b}"
-	for i := range 60 {
+	const objectCount, hostCount = 60, 40
+	for i := range objectCount {
 		kinds := []string{
 			"networking.k8s.io/v1, kind: Ingress, spec: {ingressClassName: " + oneOf(r, "a", "b") + ", rules: [{host: HOST}]}, " +
 				"status: {loadBalancer: {ingress: [{ip: ADDRESS}]}}",
@@ -126,7 +129,7 @@ func randomObjects(r *rand.Rand) string {
 			"externaldns.k8s.io/v1alpha1, kind: DNSEndpoint, spec: {endpoints: [{dnsName: HOST, recordType: A, targets: [ADDRESS]}]}",
 			"gateway.networking.k8s.io/v1, kind: HTTPRoute, spec: {hostnames: [HOST], parentRefs: [" + oneOf(r, onA, onB, onA+", "+onB) + "]}",
 		}
-		host := fmt.Sprintf("h%d.%sexample.org", i%40, oneOf(r, "", "sub."))
+		host := fmt.Sprintf("h%d.%sexample.org", i%hostCount, oneOf(r, "", "sub."))
 		address := fmt.Sprint(oneOf(r, "10.0.0.", "10.1.0.", "198.51.100."), i+2)
 		objectNamespace := oneOf(r, "a", "b")
 		label := oneOf(r, "", "tier: a", "tier: b")

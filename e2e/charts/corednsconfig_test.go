@@ -23,6 +23,7 @@ import (
 
 // Secrets in other namespaces are readable only for sources that store their kubeconfigs there.
 func TestSecretsAreReadableOnlyForTheirSource(t *testing.T) {
+	// A permission is "namespace: verb resource.group name". Without a namespace, it applies to the whole cluster.
 	for source, want := range map[string][]string{
 		"Local":      {"dns: get secrets. *"},
 		"Kubeconfig": {"dns: get secrets. *", "dns: list secrets. *"},
@@ -57,7 +58,8 @@ func TestKubeconfigsCanHaveTheirOwnNamespace(t *testing.T) {
 	r := render(t, chartDir(t, "corednsconfig"), "testdata/corednsconfig/least.yaml", "--set", "secretsNamespace=clusters")
 	for _, role := range all[rbacv1.Role](r, "Role") {
 		for _, permission := range flattenRules(role.Rules) {
-			if strings.Contains(permission, " secrets. *") && strings.HasPrefix(permission, "get") && role.Namespace != "clusters" {
+			getsAnySecret := strings.Contains(permission, " secrets. *") && strings.HasPrefix(permission, "get")
+			if getsAnySecret && role.Namespace != "clusters" {
 				t.Errorf("in %s: %s", role.Namespace, permission)
 			}
 		}
@@ -74,15 +76,16 @@ func TestKubeconfigsCanHaveTheirOwnNamespace(t *testing.T) {
 
 // The mode and the load gate determine whether corednsconfig may only read the cluster DNS, also write it, or also create pods.
 func TestPermissionsDependOnTheMode(t *testing.T) {
+	type abilities struct{ writes, creates, hasSecret bool }
 	for _, c := range []struct {
-		mode, gate                 string
-		writes, creates, hasSecret bool
+		mode, gate string
+		want       abilities
 	}{
 		{mode: "Plan", gate: "Auto"},
 		{mode: "Plan", gate: "Off"},
-		{mode: "Apply", gate: "Off", writes: true, hasSecret: true},
-		{mode: "Apply", gate: "Require", writes: true, creates: true},
-		{mode: "Apply", gate: "Auto", writes: true, creates: true},
+		{mode: "Apply", gate: "Off", want: abilities{writes: true, hasSecret: true}},
+		{mode: "Apply", gate: "Require", want: abilities{writes: true, creates: true}},
+		{mode: "Apply", gate: "Auto", want: abilities{writes: true, creates: true}},
 	} {
 		r := render(t, chartDir(t, "corednsconfig"), "testdata/corednsconfig/least.yaml", "--set", "local.mode="+c.mode+",local.loadGate="+c.gate)
 		role := get[rbacv1.Role](r, "Role", "edge-corednsconfig-dns")
@@ -93,7 +96,8 @@ func TestPermissionsDependOnTheMode(t *testing.T) {
 		})
 		creates := slices.Contains(permissions, "create pods. *") || slices.Contains(permissions, "create secrets. *")
 		hasSecret := slices.Contains(r.kinds(), "Secret spokedns-corednsconfig")
-		if writes != c.writes || creates != c.creates || hasSecret != c.hasSecret {
+		got := abilities{writes: writes, creates: creates, hasSecret: hasSecret}
+		if got != c.want {
 			t.Errorf("mode %s, load gate %s: writes %t, makes pods or Secrets %t, comes with the Secret %t:\n%s",
 				c.mode, c.gate, writes, creates, hasSecret, strings.Join(permissions, "\n"))
 		}
@@ -172,13 +176,15 @@ func (s server) runsCorednsconfig(t *testing.T) {
 	}
 	kind := schema.GroupVersionResource{Group: "dns.spokedns.io", Version: "v1alpha1", Resource: "dnsforwardings"}
 	reported := false
-	for deadline := time.Now().Add(time.Minute); !reported && time.Now().Before(deadline); time.Sleep(200 * time.Millisecond) {
+	deadline := time.Now().Add(time.Minute)
+	for !reported && time.Now().Before(deadline) {
 		u, err := s.api.Dynamic.Resource(kind).Get(t.Context(), "landscape", metav1.GetOptions{})
 		if err != nil {
 			t.Fatal(err)
 		}
 		clusters, _, _ := unstructured.NestedSlice(u.Object, "status", "clusters")
 		reported = len(clusters) > 0
+		time.Sleep(200 * time.Millisecond)
 	}
 
 	log, err := os.ReadFile(process.Log)
@@ -231,13 +237,13 @@ func TestTheChartGrantsThePermissionsToInstall(t *testing.T) {
 	}
 
 	r := render(t, chartDir(t, "corednsconfig"), "testdata/corednsconfig/least.yaml", "--values", valuesFile(t, printed("--chart-values")))
-	theirs := release{t: t}
+	printedRoles := release{t: t}
 	for _, u := range parsed(t, printed()).objects {
 		if u.GetKind() == "Role" && u.GetNamespace() == "external-dns" {
-			theirs.objects = append(theirs.objects, u)
+			printedRoles.objects = append(printedRoles.objects, u)
 		}
 	}
-	want := get[rbacv1.Role](theirs, "Role", "spokedns-corednsconfig")
+	want := get[rbacv1.Role](printedRoles, "Role", "spokedns-corednsconfig")
 	got := get[rbacv1.Role](r, "Role", "edge-corednsconfig-installs")
 	if diff := cmp.Diff(want.Rules, got.Rules); diff != "" || got.Namespace != want.Namespace {
 		t.Errorf("in %s: printed -, chart +\n%s", got.Namespace, diff)

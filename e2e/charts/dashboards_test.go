@@ -11,6 +11,13 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
+// Properties of Grafana.
+const (
+	maxUIDLength  = 40
+	schemaVersion = 39
+	gridColumns   = 24
+)
+
 // grafana is the part of a dashboard's JSON that the tests check.
 type grafana struct {
 	UID           string `json:"uid"`
@@ -53,7 +60,8 @@ func dashboards(t *testing.T) map[string]grafana {
 			if !ok {
 				continue
 			}
-			if cm.Labels["grafana_dashboard"] != "1" || cm.Labels["dashboards"] != "main" || cm.Annotations["grafana_folder"] != "DNS" {
+			hasLabels := cm.Labels["grafana_dashboard"] == "1" && cm.Labels["dashboards"] == "main"
+			if !hasLabels || cm.Annotations["grafana_folder"] != "DNS" {
 				t.Errorf("%s: labels %v, annotations %v", chart, cm.Labels, cm.Annotations)
 			}
 			var g grafana
@@ -113,8 +121,8 @@ func TestDashboardsQueryExistingSeries(t *testing.T) {
 		}
 	}
 
-	const least = 70
-	if queries < least {
+	const minQueries = 70
+	if queries < minQueries {
 		t.Errorf("only %d queries", queries)
 	}
 }
@@ -122,12 +130,14 @@ func TestDashboardsQueryExistingSeries(t *testing.T) {
 func TestGrafanaCanDrawTheDashboards(t *testing.T) {
 	uids := map[string]bool{}
 	for chart, g := range dashboards(t) {
-		hasWrongUID := g.UID != "spokedns-"+chart || uids[g.UID] || len(g.UID) > 40
-		if hasWrongUID || g.SchemaVersion != 39 || g.Title == "" {
+		hasWrongUID := g.UID != "spokedns-"+chart || uids[g.UID] || len(g.UID) > maxUIDLength
+		if hasWrongUID || g.SchemaVersion != schemaVersion || g.Title == "" {
 			t.Errorf("%s: uid %s, schema %d, title %q", chart, g.UID, g.SchemaVersion, g.Title)
 		}
 		uids[g.UID] = true
-		if len(g.Templating.List) == 0 || g.Templating.List[0].Name != "datasource" || g.Templating.List[0].Type != "datasource" {
+		variables := g.Templating.List
+		startsWithDataSource := len(variables) > 0 && variables[0].Name == "datasource" && variables[0].Type == "datasource"
+		if !startsWithDataSource {
 			t.Errorf("%s: the data source cannot be selected", chart)
 		}
 
@@ -150,7 +160,9 @@ func TestGrafanaCanDrawTheDashboards(t *testing.T) {
 func placeGrafanaPanel(t *testing.T, chart string, p grafanaPanel, taken map[[2]int]string) {
 	t.Helper()
 	at := p.GridPos
-	if at.X < 0 || at.W < 1 || at.H < 1 || at.X+at.W > 24 {
+	isEmpty := at.W < 1 || at.H < 1
+	isOutside := at.X < 0 || at.X+at.W > gridColumns
+	if isEmpty || isOutside {
 		t.Errorf("%s, %s: does not fit in: %+v", chart, p.Title, at)
 	}
 	for x := at.X; x < at.X+at.W; x++ {
@@ -168,23 +180,31 @@ func placeGrafanaPanel(t *testing.T, chart string, p grafanaPanel, taken map[[2]
 func checkGrafanaPanel(t *testing.T, chart string, p grafanaPanel) {
 	t.Helper()
 	hasKnownType := slices.Contains([]string{"stat", "timeseries", "state-timeline"}, p.Type)
-	if !hasKnownType || p.Title == "" || p.Description == "" || p.FieldConfig.Defaults.Unit == "" {
+	isExplained := p.Title != "" && p.Description != "" && p.FieldConfig.Defaults.Unit != ""
+	if !hasKnownType || !isExplained {
 		t.Errorf("%s, %s: %+v", chart, p.Title, p)
 	}
 
 	steps := p.FieldConfig.Defaults.Thresholds.Steps
 	for i, s := range steps {
-		isFirst := i == 0
-		isNull := s.Value == nil
-		descends := i > 1 && !isNull && *s.Value < *steps[i-1].Value
-		if isNull != isFirst || descends {
+		var isValid bool
+		switch i {
+		case 0:
+			isValid = s.Value == nil
+		case 1:
+			isValid = s.Value != nil
+		default:
+			isValid = s.Value != nil && *s.Value >= *steps[i-1].Value
+		}
+		if !isValid {
 			t.Errorf("%s, %s: the thresholds must start with null and ascend", chart, p.Title)
 		}
 	}
 
 	refs := map[string]bool{}
 	for _, q := range p.Targets {
-		if refs[q.RefID] || q.Instant == q.Range || q.Datasource.UID != "${datasource}" {
+		hasUnclearType := q.Instant == q.Range // exactly one must be set
+		if refs[q.RefID] || hasUnclearType || q.Datasource.UID != "${datasource}" {
 			t.Errorf("%s, %s: %+v", chart, p.Title, q)
 		}
 		refs[q.RefID] = true
@@ -208,7 +228,7 @@ func TestAnIdleClusterIsGreen(t *testing.T) {
 		if !strings.HasPrefix(p.Title, "Last loop") {
 			continue
 		}
-		greenUntil := *p.FieldConfig.Defaults.Thresholds.Steps[1].Value
+		greenUntil := *p.FieldConfig.Defaults.Thresholds.Steps[1].Value // where the second color begins
 		if greenUntil > (idleWait + time.Minute).Seconds() {
 			return
 		}

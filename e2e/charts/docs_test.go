@@ -34,8 +34,8 @@ func snippets(t *testing.T) (out []snippet) {
 		}
 		for i, block := range strings.Split(string(text), "```") {
 			head, code, _ := strings.Cut(block, "\n")
-			words := strings.Fields(head)
-			isCode := i%2 == 1
+			words := strings.Fields(head) // "yaml", "chart", and the words of the name
+			isCode := i%2 == 1            // prose and code alternate
 			if isCode && len(words) >= 3 && words[1] == "chart" {
 				out = append(out, snippet{page: strings.TrimPrefix(page, stack.Root()), chart: strings.Join(words[2:], " "), text: code})
 			}
@@ -102,8 +102,8 @@ func TestDocumentedExternalDNSCommandsHaveRequiredFlags(t *testing.T) {
 				t.Fatal(err)
 			}
 			for line := range strings.Lines(strings.ReplaceAll(string(text), "\\\n", " ")) {
-				flags, command := strings.CutPrefix(strings.TrimSpace(line), "external-dns --")
-				if !command || !strings.Contains(flags, " --") { // not a complete command
+				flags, isCommand := strings.CutPrefix(strings.TrimSpace(line), "external-dns --")
+				if !isCommand || !strings.Contains(flags, " --") { // not a complete command
 					continue
 				}
 				shown++
@@ -181,9 +181,9 @@ func rendered(t *testing.T, name, dir, values string) string {
 	return out
 }
 
-// after is the word after a text.
-func after(text, what string) string {
-	_, rest, _ := strings.Cut(text, what)
+// after returns the word that follows the marker in a text.
+func after(text, marker string) string {
+	_, rest, _ := strings.Cut(text, marker)
 	if words := strings.Fields(rest); len(words) > 0 {
 		return words[0]
 	}

@@ -33,9 +33,10 @@ func TestADrainWithdrawsEverything(t *testing.T) {
 	}
 
 	config := get[corev1.ConfigMap](r, "ConfigMap", "edge-webhook").Data["config.yaml"]
-	if !strings.Contains(config, "maxDeleteShare: 1\n") || !strings.Contains(config, "maxDeleteMin: 5\n") ||
-		!strings.Contains(config, "deleteAfter: 0s\n") {
-		t.Errorf("the deletion limits could block the drain:\n%s", config)
+	for _, want := range []string{"maxDeleteShare: 1\n", "maxDeleteMin: 5\n", "deleteAfter: 0s\n"} {
+		if !strings.Contains(config, want) {
+			t.Errorf("the deletion limits could block the drain:\n%s", config)
+		}
 	}
 
 	expectRejected(t, "webhook", "testdata/webhook/noop.yaml", []wrong{{"drain=true", "would delete those of others"}})

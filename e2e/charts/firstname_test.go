@@ -93,6 +93,7 @@ func (s server) runShell(lines []string) string {
 	if err != nil {
 		s.Fatal(err)
 	}
+	// "shift 7" drops kubectl's own arguments, which leaves the command for the pod.
 	script := `dig() { echo dig "$@"; }
 kubectl() { case "$*" in *" exec "*) shift 7; echo "$@";; *) "$KUBECTL" "$@";; esac; }
 ` + strings.Join(lines, "\n")

@@ -15,6 +15,9 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
+// exitChangesPlanned is the exit status of a plan that has changes.
+const exitChangesPlanned = 2
+
 func exampleFile(name string) string {
 	return filepath.Join(stack.Root(), "charts", "spokedns", "examples", name+".yaml")
 }
@@ -39,7 +42,7 @@ func TestTheGuidesLeadToAFirstName(t *testing.T) {
 		azure + exampleFile("environments/production"):  {"public-ingress.example.org", "203.0.113.10"},
 		home: {"hello.example.org", "93.184.215.14"},
 		home + "," + exampleFile("home-lab/adguard"): {"hello.example.org", "93.184.215.14"},
-		exampleFile("home-lab/pihole"):               {"hello.example.org", " 10."},
+		exampleFile("home-lab/pihole"):               {"hello.example.org", " 10."}, // any address in 10.0.0.0/8
 	} {
 		t.Run(caseName(values), func(t *testing.T) {
 			text, err := manifest(t, dir, values)
@@ -51,17 +54,18 @@ func TestTheGuidesLeadToAFirstName(t *testing.T) {
 
 			cmd := exec.CommandContext(t.Context(), program, "plan", "--like="+valuesFile(t, text), "--file=-")
 			cmd.Stdin = strings.NewReader(objectsFor(r, config) + "---\n" + string(route))
-			out, _ := cmd.CombinedOutput()
+			out, _ := cmd.CombinedOutput() // the exit status is checked below
 			planned := func(line string) bool {
 				return strings.Contains(line, want.name) && strings.Contains(line, want.address)
 			}
-			if cmd.ProcessState.ExitCode() != 2 || !slices.ContainsFunc(strings.Split(string(out), "\n"), planned) {
+			if cmd.ProcessState.ExitCode() != exitChangesPlanned || !slices.ContainsFunc(strings.Split(string(out), "\n"), planned) {
 				t.Errorf("want %v:\n%s", want, out)
 			}
 
 			if strings.HasPrefix(values, home) {
 				lan := container(t, get[appsv1.Deployment](r, "Deployment", "edge-webhook").Spec.Template.Spec, "provider-lan")
-				if !slices.Contains(lan.Env, corev1.EnvVar{Name: "SERVER_PORT", Value: after(config, "url: http://127.0.0.1:")}) {
+				port := after(config, "url: http://127.0.0.1:")
+				if !slices.Contains(lan.Env, corev1.EnvVar{Name: "SERVER_PORT", Value: port}) {
 					t.Errorf("the second provider listens on another port: %v\n%s", lan.Env, config)
 				}
 			}
@@ -94,10 +98,11 @@ func TestHomeLabMistakesAreReported(t *testing.T) {
 		{`webhook.config.views.public.backend.chain.provider="x"`, "config.views[public].backend.chain.provider"},
 	})
 	dir := chartDir(t, "spokedns")
-	for registry, warns := range map[string]bool{"txt": true, "noop": false} {
+	for registry, wantWarning := range map[string]bool{"txt": true, "noop": false} {
 		got := notes(t, "edge", dir, "--dry-run=client", "--values", exampleFile("home-lab/pihole"),
 			"--set", "webhook.externalDNS.txtOwnerId=a,webhook.externalDNS.registry="+registry)
-		if strings.Contains(got, "WARNING: "+pihole) != warns {
+		warned := strings.Contains(got, "WARNING: "+pihole)
+		if warned != wantWarning {
 			t.Errorf("registry %s:\n%s", registry, got)
 		}
 	}

@@ -20,12 +20,15 @@ func TestHelmTestRunsLikeTheWebhook(t *testing.T) {
 		test := get[corev1.Pod](r, "Pod", deployment.Name+"-test")
 		webhook := pod.Spec.InitContainers[len(pod.Spec.InitContainers)-1]
 		doctor := test.Spec.Containers[0]
+		// Only these labels differ in the pod of the test.
 		pod.Labels["app.kubernetes.io/name"] = "spokedns-webhook-check"
 		pod.Labels["sidecar.istio.io/inject"] = "false"
 
+		const mainContainers = 2 // the webhook and external-dns
+		otherContainers := len(pod.Spec.InitContainers) + len(pod.Spec.Containers) - mainContainers
 		want := []any{
 			append([]string{"doctor", "--write"}, webhook.Args...), webhook.Env, webhook.VolumeMounts, pod.Labels,
-			pod.Spec.ServiceAccountName, pod.Spec.Volumes, len(pod.Spec.InitContainers) + len(pod.Spec.Containers) - 2,
+			pod.Spec.ServiceAccountName, pod.Spec.Volumes, otherContainers,
 		}
 		got := []any{
 			doctor.Args, doctor.Env, doctor.VolumeMounts, test.Labels,
@@ -53,7 +56,9 @@ func TestTheCheckKnowsTheSecretsOfTheRelease(t *testing.T) {
 
 // Without a cluster, as in Argo CD, every release may be an existing one, whose objects must keep their names.
 func TestLongReleasesKeepTheirNames(t *testing.T) {
-	long := strings.Repeat("x", 53)
+	const maxReleaseName = 53 // Helm's limit
+	long := strings.Repeat("x", maxReleaseName)
+	// kept is how many characters of the release's name a chart uses.
 	for chart, kept := range map[string]int{
 		"webhook": 42, "ipcontroller": 37, "central-dns": 33, "corednsconfig": 31, "nameserver": 31, "zonecontroller": 31,
 	} {

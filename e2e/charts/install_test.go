@@ -63,7 +63,7 @@ func (s server) uninstallsCleanly(t *testing.T) {
 				t.Fatal("nothing was installed")
 			}
 
-			run("upgrade", "edge", dir, "--values", values, "--no-hooks", "--set", change(chart))
+			run("upgrade", "edge", dir, "--values", values, "--no-hooks", "--set", upgradeValue(chart))
 			run("rollback", "edge", "1", "--no-hooks")
 			if after := s.labelledObjects(); !slices.Equal(before, after) {
 				t.Errorf("installed %q, rolled back to %q", before, after)
@@ -84,7 +84,8 @@ func (s server) updatesCRDs(t *testing.T) {
 		t.Fatal(err)
 	}
 	lines := regexp.MustCompile(`(?m)^    (kubectl apply .* charts/(\w+)/crds)\b`).FindAllStringSubmatch(string(page), -1)
-	if len(lines) != 2 {
+	const chartsWithCRDs = 2
+	if len(lines) != chartsWithCRDs {
 		t.Fatalf("docs/upgrading.md shows %d lines that update CRDs: %q", len(lines), lines)
 	}
 
@@ -103,7 +104,8 @@ func (s server) updatesCRDs(t *testing.T) {
 		if err != nil || len(files) == 0 {
 			t.Fatalf("%s: %v, %v", name, files, err)
 		}
-		column := func(crd string) string {
+		// The older CRDs are recognized by their column Age, which the test renames to Older.
+		ageColumn := func(crd string) string {
 			t.Helper()
 			u, err := crds.Get(t.Context(), crd, metav1.GetOptions{})
 			if err != nil {
@@ -136,14 +138,14 @@ func (s server) updatesCRDs(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, crd := range installed {
-			if got := column(crd); got != `"name":"Older"` {
+			if got := ageColumn(crd); got != `"name":"Older"` {
 				t.Fatalf("helm installed no older %s: %s", crd, got)
 			}
 		}
 
 		s.on(t).runShell([]string{"cd " + stack.Root(), command})
 		for _, crd := range installed {
-			if got := column(crd); got != `"name":"Age"` {
+			if got := ageColumn(crd); got != `"name":"Age"` {
 				t.Errorf("%s: %s is still the older one: %s", command, crd, got)
 			}
 		}
@@ -205,7 +207,7 @@ func (s server) keepsAnnotations(t *testing.T) {
 		{"upgrade", "externalDNS.image.tag=v0.24.0", older},
 		{"upgrade", "drain=true", older},
 		{"upgrade", "", older},
-		{"upgrade", "externalDNS.sources={istio-gateway}", both}, // else it would not find the Ingress of a Gateway
+		{"upgrade", "externalDNS.sources={istio-gateway}", both}, // with one prefix, external-dns would not find the Ingress of a Gateway
 		{"upgrade", "externalDNS.annotationPrefix=dns.example.org/", []string{"--annotation-prefix=dns.example.org/"}},
 		{"upgrade", "", both},
 		{"upgrade", "", both},
@@ -233,8 +235,8 @@ func (s server) keepsAnnotations(t *testing.T) {
 	}
 }
 
-// change returns a value to set in an upgrade of the chart.
-func change(chart string) string {
+// upgradeValue returns a value to set in an upgrade of the chart.
+func upgradeValue(chart string) string {
 	return map[string]string{
 		"webhook": "config.dryRun=true", "ipcontroller": "replicas=3", "corednsconfig": "sources={Kubeconfig}",
 		"zonecontroller": "replicas=3", "nameserver": "replicas=3",

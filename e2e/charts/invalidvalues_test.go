@@ -6,7 +6,7 @@ import (
 )
 
 // wrong is an invalid value to set on top of a valid values file, and the text that the error must contain.
-type wrong struct{ set, named string }
+type wrong struct{ set, wantInError string }
 
 // expectRejected checks that rendering fails for each value, with an error that names it.
 func expectRejected(t *testing.T, chart, values string, table []wrong) {
@@ -17,7 +17,8 @@ func expectRejected(t *testing.T, chart, values string, table []wrong) {
 	}
 	for _, c := range table {
 		flag := "--set-json"
-		if !strings.ContainsAny(c.set, `"[{`) {
+		isJSON := strings.ContainsAny(c.set, `"[{`)
+		if !isJSON {
 			flag = "--set"
 		}
 		out, err := manifest(t, dir, values, flag, c.set)
@@ -25,8 +26,8 @@ func expectRejected(t *testing.T, chart, values string, table []wrong) {
 			t.Errorf("%s: accepted:\n%.300s", c.set, out)
 			continue
 		}
-		if !strings.Contains(err.Error(), c.named) {
-			t.Errorf("%s: the message does not name %s: %v", c.set, c.named, err)
+		if !strings.Contains(err.Error(), c.wantInError) {
+			t.Errorf("%s: the message does not name %s: %v", c.set, c.wantInError, err)
 		}
 	}
 }

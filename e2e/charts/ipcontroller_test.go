@@ -98,11 +98,13 @@ status: {addresses: [{type: ExternalIP, address: "%s"}]}
 	}
 
 	var cm *corev1.ConfigMap
-	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) {
+	deadline := time.Now().Add(time.Minute)
+	for time.Now().Before(deadline) {
 		cm, err = s.client.CoreV1().ConfigMaps(namespace).Get(t.Context(), "wan", metav1.GetOptions{})
 		if err == nil && cm.Data["ipv4"] == ipv4 && cm.Data["ipv6"] == ipv6 {
 			return
 		}
+		time.Sleep(100 * time.Millisecond)
 	}
 	t.Errorf("ConfigMap: %v, %v; want %s and %s", cm.Data, err, ipv4, ipv6)
 }

@@ -22,7 +22,8 @@ type openapi struct {
 // awaitOpenAPI polls until the OpenAPI document has all the kinds. Those of new CRDs appear with a delay.
 func (s server) awaitOpenAPI(kinds ...string) openapi {
 	s.Helper()
-	for end := time.Now().Add(time.Minute); ; time.Sleep(200 * time.Millisecond) {
+	deadline := time.Now().Add(time.Minute)
+	for {
 		text, err := s.client.RESTClient().Get().AbsPath("/openapi/v2").SetHeader("Accept", "application/json").DoRaw(s.Context())
 		if err != nil {
 			s.Fatal(err)
@@ -35,9 +36,10 @@ func (s server) awaitOpenAPI(kinds ...string) openapi {
 		if !slices.ContainsFunc(kinds, isMissing) {
 			return out
 		}
-		if time.Now().After(end) {
+		if time.Now().After(deadline) {
 			s.Fatalf("the API server does not describe %q", kinds)
 		}
+		time.Sleep(200 * time.Millisecond)
 	}
 }
 
@@ -67,36 +69,37 @@ func (o openapi) files(kind string) map[string]any {
 }
 
 // collect adds a definition and those it refers to.
-func (o openapi) collect(name string, to map[string]any) {
-	if _, have := to[name]; have {
+func (o openapi) collect(name string, collected map[string]any) {
+	if _, have := collected[name]; have {
 		return
 	}
-	to[name] = nil
-	strict := o.strict(o.Definitions[name], to)
-	typeName := name[strings.LastIndexByte(name, '.')+1:]
+	collected[name] = nil // stops the recursion for recursive types
+	strict := o.strict(o.Definitions[name], collected)
+	parts := strings.Split(name, ".")
+	typeName := parts[len(parts)-1]
 	switch typeName { // OpenAPI declares a string, but the server also accepts numbers
 	case "IntOrString", "Quantity":
 		strict = map[string]any{"type": []string{"string", "number"}}
 	}
-	to[name] = strict
+	collected[name] = strict
 }
 
-// strict returns a copy of the schema that rejects unknown fields.
-func (o openapi) strict(schema any, to map[string]any) any {
+// strict returns a copy of the schema that rejects unknown fields, and collects the definitions that the schema refers to.
+func (o openapi) strict(schema any, collected map[string]any) any {
 	switch v := schema.(type) {
 	case []any:
 		out := make([]any, len(v))
 		for i := range v {
-			out[i] = o.strict(v[i], to)
+			out[i] = o.strict(v[i], collected)
 		}
 		return out
 	case map[string]any:
 		out := map[string]any{}
 		for key, value := range v {
-			out[key] = o.strict(value, to)
+			out[key] = o.strict(value, collected)
 		}
 		if ref, ok := v["$ref"].(string); ok {
-			o.collect(strings.TrimPrefix(ref, "#/definitions/"), to)
+			o.collect(strings.TrimPrefix(ref, "#/definitions/"), collected)
 		}
 		_, hasFields := v["properties"].(map[string]any)
 		allowsOtherFields := v["additionalProperties"] != nil || v["x-kubernetes-preserve-unknown-fields"] == true

@@ -1,7 +1,6 @@
 package charts_test
 
 import (
-	"cmp"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -21,7 +20,10 @@ func TestLinkedFilesAndHeadingsExist(t *testing.T) {
 		for _, page := range pages {
 			for _, link := range submatches(`\]\(([^):]+)\)`, text(t, page)) { // a link with a colon leads to another site
 				path, anchor, _ := strings.Cut(link, "#")
-				path = filepath.Join(filepath.Dir(page), cmp.Or(path, filepath.Base(page)))
+				if path == "" { // a link within the page
+					path = filepath.Base(page)
+				}
+				path = filepath.Join(filepath.Dir(page), path)
 				if _, err := os.Stat(path); err != nil {
 					t.Errorf("%s: %v", page, err)
 				} else if anchor != "" && !slices.Contains(anchorsOf(text(t, path)), anchor) {

@@ -56,7 +56,8 @@ func TestExamplesRestrictAccessToMetrics(t *testing.T) {
 	if names := openPolicies(r); len(names) > 0 {
 		t.Errorf("production: every pod may reach %q", names)
 	}
-	if n := len(all[networkingv1.NetworkPolicy](r, "NetworkPolicy")); n != 6 {
+	const programs = 6 // our four, and the central CoreDNS and etcd
+	if n := len(all[networkingv1.NetworkPolicy](r, "NetworkPolicy")); n != programs {
 		t.Errorf("%d NetworkPolicies, want one for each program", n)
 	}
 }
@@ -64,7 +65,7 @@ func TestExamplesRestrictAccessToMetrics(t *testing.T) {
 // The warning appears only if the values do not restrict access.
 func TestNotesWarnOfUnrestrictedMetrics(t *testing.T) {
 	const everyPod = "Every pod in the cluster can read"
-	notes := func(dir, values string, args ...string) string {
+	notesOf := func(dir, values string, args ...string) string {
 		t.Helper()
 		return notes(t, append([]string{"edge", dir, "--namespace", namespace, "--dry-run=client", "--values", values}, args...)...)
 	}
@@ -78,11 +79,11 @@ func TestNotesWarnOfUnrestrictedMetrics(t *testing.T) {
 		if chart == "ipcontroller" {
 			key = "from"
 		}
-		output := notes(chartDir(t, chart), least)
+		output := notesOf(chartDir(t, chart), least)
 		if !strings.Contains(output, everyPod) || !strings.Contains(output, "networkPolicy (enabled, "+key+")") {
 			t.Errorf("%s: want it to say that every pod may read, and %s:\n%s", chart, key, output)
 		}
-		output = notes(chartDir(t, chart), least, "--set-json", "networkPolicy."+key+`=[{"podSelector":{}}]`)
+		output = notesOf(chartDir(t, chart), least, "--set-json", "networkPolicy."+key+`=[{"podSelector":{}}]`)
 		if strings.Contains(output, everyPod) {
 			t.Errorf("%s, with %s:\n%s", chart, key, output)
 		}
@@ -90,10 +91,10 @@ func TestNotesWarnOfUnrestrictedMetrics(t *testing.T) {
 
 	umbrella := chartDir(t, "spokedns")
 	example := filepath.Join(stack.Root(), "charts", "spokedns", "examples", "changing-address.yaml")
-	if output := notes(umbrella, example); strings.Contains(output, everyPod) {
+	if output := notesOf(umbrella, example); strings.Contains(output, everyPod) {
 		t.Errorf("the example:\n%s", output)
 	}
-	output := notes(umbrella, example, "--set", "ipcontroller.networkPolicy.from=null", "--set", "webhook.networkPolicy.enabled=false")
+	output := notesOf(umbrella, example, "--set", "ipcontroller.networkPolicy.from=null", "--set", "webhook.networkPolicy.enabled=false")
 	if !strings.Contains(output,
 		"monitoring, set: ipcontroller.networkPolicy (enabled, from), webhook.networkPolicy (enabled, metricsFrom).") {
 		t.Errorf("the example without its peers:\n%s", output)

@@ -41,8 +41,8 @@ func TestValuesSelectThePrimaryNameServer(t *testing.T) {
 		selector := get[corev1.Service](r, "Service", name).Spec.Selector
 		for _, pod := range pods(r) {
 			isSelected := matchesSelector(pod.Labels, selector)
-			isVisible := pod.Name == name
-			if isSelected != isVisible {
+			wantSelected := pod.Name == name // the hidden primary has another name
+			if isSelected != wantSelected {
 				t.Errorf("%s: the Service selects %s: %v", primary, pod.Name, isSelected)
 			}
 		}
@@ -90,12 +90,12 @@ func TestBINDAcceptsTheConfiguration(t *testing.T) {
 				"named.conf": get[corev1.ConfigMap](r, "ConfigMap", name).Data["named.conf"],
 				"more":       `key "company" { algorithm hmac-sha256; secret "cHJvYmU="; };`,
 			}
-			for use, entry := range map[string]string{"tsig": "key", "control": "control.conf"} {
-				secret := get[corev1.Secret](generatedKeys(r), "Secret", name+"-"+use)
-				if key, err := keyfile.Parse(map[string][]byte{"key": []byte(secret.StringData["key"])}); err != nil || key.Name != use {
-					t.Errorf("key %q, %v; want %s", key.Name, err, use)
+			for keyName, entry := range map[string]string{"tsig": "key", "control": "control.conf"} {
+				secret := get[corev1.Secret](generatedKeys(r), "Secret", name+"-"+keyName)
+				if key, err := keyfile.Parse(map[string][]byte{"key": []byte(secret.StringData["key"])}); err != nil || key.Name != keyName {
+					t.Errorf("key %q, %v; want %s", key.Name, err, keyName)
 				}
-				files[use] = secret.StringData[entry]
+				files[keyName] = secret.StringData[entry]
 			}
 
 			localPaths := strings.NewReplacer("/etc/nameserver/control/control.conf", dir+"/control", "/etc/nameserver/tsig/key", dir+"/tsig",
@@ -156,7 +156,7 @@ func TestTheNameServerProbeWaitsForAllZones(t *testing.T) {
 
 	var zone strings.Builder
 	zone.WriteString("$TTL 60\n@ SOA ns1 admin 1 3600 600 604800 60\n@ NS ns1\nns1 A 192.0.2.1\n")
-	for i := range 30_000 {
+	for i := range 30_000 { // so that loading takes a while
 		fmt.Fprintf(&zone, "h%d A 192.0.2.1\n", i)
 	}
 	if err := os.WriteFile(filepath.Join(dir, "zone"), []byte(zone.String()), 0o600); err != nil {

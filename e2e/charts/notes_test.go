@@ -40,7 +40,8 @@ func TestNotesWarnOfCredentialsInTheValues(t *testing.T) {
 			"--set-json", `config.views=[{"name":"public","zones":["example.org"],"backend":`+backend+`}]`)
 		for line := range strings.Lines(output) {
 			if rest, isWarning := strings.CutPrefix(line, "WARNING: "); isWarning {
-				lines = append(lines, strings.Fields(rest)[0])
+				setting := strings.Fields(rest)[0]
+				lines = append(lines, setting)
 			}
 		}
 		return lines
@@ -77,6 +78,7 @@ func TestNotesShowHowToInstallMissingCRDs(t *testing.T) {
 		return apply("https://raw.githubusercontent.com/kubernetes-sigs/external-dns/v0.24.0/config/crd/standard/" + name)
 	}
 
+	// nil stands for no warning, and an empty list for a warning without a command that installs CRDs.
 	for set, want := range map[string][]string{
 		"externalDNS.sources={ingress,service}":                     nil,
 		"externalDNS.sources={gateway-httproute,gateway-grpcroute}": {bundle("standard")},
@@ -89,10 +91,11 @@ func TestNotesShowHowToInstallMissingCRDs(t *testing.T) {
 		output := notes(t, "edge", chartDir(t, "webhook"), "--namespace", namespace,
 			"--dry-run=client", "--values", "testdata/webhook/least.yaml", "--set", set)
 		_, warning, warned := strings.Cut(output, "WARNING: ")
-		if warned != (want != nil) {
+		wantWarning := want != nil
+		if warned != wantWarning {
 			t.Errorf("%s: warned %t:\n%s", set, warned, output)
 		}
-		if want != nil {
+		if wantWarning {
 			want = append(want, "kubectl -n dns rollout restart deploy/edge-webhook")
 		}
 		if diff := cmp.Diff(want, commandsIn(warning)); diff != "" {

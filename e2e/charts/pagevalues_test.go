@@ -62,6 +62,7 @@ func pathsIn(document map[string]any) (paths []string) {
 // shownPaths returns the paths with a dot in a page's text, and the paths in its YAML blocks that begin like values.
 func shownPaths(t *testing.T, page string) []string {
 	t.Helper()
+	// For example, `webhook.replicas` or `webhook.replicas: 2`.
 	paths := submatches("`(\\w+(?:\\.\\w+)+)[`:]", page)
 	for _, block := range submatches("(?s)```yaml[^\n]*\n((?:install|webhook|image|config|secrets|providers):.*?)```", page) {
 		var document map[string]any

@@ -141,14 +141,14 @@ func TestPermissionsDependOnTheSources(t *testing.T) {
 		for _, role := range all[rbacv1.ClusterRole](r, "ClusterRole") {
 			got[role.Name] = flattenRules(role.Rules)
 		}
-		wanted := map[string][]string{"dns:edge-webhook:external-dns": want.externalDNS}
+		wantByRole := map[string][]string{"dns:edge-webhook:external-dns": want.externalDNS}
 		if want.webhook != nil {
-			wanted["dns:edge-webhook"] = append(want.webhook, "create events. *") // on what it reads
+			wantByRole["dns:edge-webhook"] = append(want.webhook, "create events. *") // on the objects that the webhook reads
 		}
-		for _, permissions := range wanted {
+		for _, permissions := range wantByRole {
 			slices.Sort(permissions)
 		}
-		if diff := cmp.Diff(wanted, got); diff != "" {
+		if diff := cmp.Diff(wantByRole, got); diff != "" {
 			t.Errorf("%s: want -, got +:\n%s", source, diff)
 		}
 	}
@@ -164,7 +164,9 @@ func TestPermissionsDependOnTheServiceTypes(t *testing.T) {
 	} {
 		r := render(t, chartDir(t, "webhook"), "testdata/webhook/least.yaml", "--set", "externalDNS.serviceTypes="+set)
 		got := flattenRules(get[rbacv1.ClusterRole](r, "ClusterRole", "dns:edge-webhook:external-dns").Rules)
-		if slices.Contains(got, "list pods. *") != want.pods || slices.Contains(got, "list nodes. *") != want.nodes {
+		listsPods := slices.Contains(got, "list pods. *")
+		listsNodes := slices.Contains(got, "list nodes. *")
+		if listsPods != want.pods || listsNodes != want.nodes {
 			t.Errorf("%s: %q, want %+v", set, got, want)
 		}
 	}

@@ -23,9 +23,9 @@ func container(t *testing.T, pod corev1.PodSpec, name string) corev1.Container {
 	return corev1.Container{}
 }
 
-func names[T any](of []T, name func(T) string) (out []string) {
-	for _, one := range of {
-		out = append(out, name(one))
+func names[T any](items []T, name func(T) string) (out []string) {
+	for _, item := range items {
+		out = append(out, name(item))
 	}
 	return out
 }
@@ -72,8 +72,9 @@ func TestProvidersHaveContainersOfTheirOwn(t *testing.T) {
 	}
 
 	config := get[corev1.ConfigMap](r, "ConfigMap", "edge-webhook").Data["config.yaml"]
-	if !strings.Contains(config, "provider: pdns\n") || !strings.Contains(config, "url: http://127.0.0.1:8889\n") ||
-		strings.Contains(config, "provider: unifi") {
+	hasPDNSByName := strings.Contains(config, "provider: pdns\n")
+	hasUnifiByURL := strings.Contains(config, "url: http://127.0.0.1:8889\n") && !strings.Contains(config, "provider: unifi")
+	if !hasPDNSByName || !hasUnifiByURL {
 		t.Errorf("the webhook has the wrong provider addresses:\n%s", config)
 	}
 }
@@ -118,6 +119,7 @@ func TestTheProvidersTimeoutFollowsTheViews(t *testing.T) {
 	view := func(timeout string) string {
 		return `config.views=[{"name":"public","zones":["example.org"],"backend":{"chain":{"provider":"pdns","timeout":"` + timeout + `"}}}]`
 	}
+	// The write timeout is 30 times the view's timeout, and at least 300 s. replicas=1 changes nothing.
 	for value, want := range map[string]string{
 		"replicas=1":  "300s",
 		view("2s"):    "300s",

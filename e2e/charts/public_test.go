@@ -66,7 +66,8 @@ func TestExamplesPublishOnlyWhatIsDeclaredPublic(t *testing.T) {
 				if isInCloud && !found {
 					t.Error("no internal view")
 				}
-				if found && args != nil {
+				hasAllSources := args != nil
+				if found && hasAllSources {
 					checkInternal(t, internal)
 				}
 			})
@@ -74,7 +75,7 @@ func TestExamplesPublishOnlyWhatIsDeclaredPublic(t *testing.T) {
 	}
 }
 
-// The same holds for the base and the overlays of kustomize.
+// The public view of the base and of each overlay has what its rules list, and nothing else.
 func TestKustomizePublishesOnlyWhatIsDeclaredPublic(t *testing.T) {
 	kubectl, err := stack.Tool("kubectl")
 	if err != nil {
@@ -181,7 +182,7 @@ func plannedNames(r release, config string, sources []string) map[string][]strin
 	cmd.Stdin = strings.NewReader(objectsFor(r, config))
 	cmd.Stderr = &stderr
 	out, err = cmd.Output()
-	if exit, ok := errors.AsType[*exec.ExitError](err); !ok || exit.ExitCode() != 2 {
+	if exit, ok := errors.AsType[*exec.ExitError](err); !ok || exit.ExitCode() != exitChangesPlanned {
 		t.Fatalf("plan: %v, want exit status 2:\n%s%s", err, out, &stderr)
 	}
 
@@ -201,7 +202,8 @@ func plannedNames(r release, config string, sources []string) map[string][]strin
 
 	views := map[string][]string{}
 	for _, v := range plan.Views {
-		if v.Public != (v.Name == "public") {
+		wantPublic := v.Name == "public"
+		if v.Public != wantPublic {
 			t.Errorf("view %s has addresses: public: %t", v.Name, v.Public)
 		}
 		var names []string

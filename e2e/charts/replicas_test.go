@@ -57,15 +57,15 @@ func TestANewPodIsReadyBeforeTheOldOneEnds(t *testing.T) {
 		{"providers", nil, appsv1.RollingUpdateDeploymentStrategyType},
 		{"least", []string{"--set-json", claim, "--set", "replicas=2"}, appsv1.RollingUpdateDeploymentStrategyType},
 		{"least", []string{"--set-json", claim}, appsv1.RecreateDeploymentStrategyType},
-		{"least", []string{"--set", "config.kubernetes.enabled=false"}, appsv1.RecreateDeploymentStrategyType}, // a Lease is in the cluster
+		{"least", []string{"--set", "config.kubernetes.enabled=false"}, appsv1.RecreateDeploymentStrategyType}, // there is no Lease
 		{"least", []string{"--set", "drain=true", "--set", "replicas=2"}, appsv1.RecreateDeploymentStrategyType},
 	} {
 		r := render(t, chartDir(t, "webhook"), "testdata/webhook/"+c.values+".yaml", c.set...)
 		d := get[appsv1.Deployment](r, "Deployment", name).Spec
 		webhook := container(t, d.Template.Spec, "webhook")
 		elects := slices.Contains(webhook.Args, "--lease="+name)
-		mustElect := c.want == appsv1.RollingUpdateDeploymentStrategyType
-		if d.Strategy.Type != c.want || elects != mustElect {
+		wantElection := c.want == appsv1.RollingUpdateDeploymentStrategyType
+		if d.Strategy.Type != c.want || elects != wantElection {
 			t.Errorf("%s %v: %s, elects %t; must be %s", c.values, c.set, d.Strategy.Type, elects, c.want)
 		}
 		if !slices.Contains(webhook.Env, corev1.EnvVar{Name: "STATE_LEASE", Value: name}) {

@@ -17,6 +17,8 @@ import (
 
 // alertCase has samples for which an alert fires, and samples for which it is silent, one per minute in promtool's notation. The chart's
 // common labels replace %s in the series. Empty samples are skipped.
+//
+// "7x120" stays at 7 for 120 minutes. "0+60x120" starts at 0 and grows by 60 each minute, like the time in seconds.
 type alertCase struct{ alert, series, fires, silent string }
 
 func TestAlertsFireWhenTheyShould(t *testing.T) {
@@ -111,9 +113,9 @@ func TestAlertsFireWhenTheyShould(t *testing.T) {
 			for _, a := range defined {
 				known = append(known, a.Alert)
 			}
-			for i, f := range c.table {
-				c.table[i].series = fmt.Sprintf(f.series, c.labels)
-				tried = append(tried, f.alert)
+			for i, tc := range c.table {
+				c.table[i].series = fmt.Sprintf(tc.series, c.labels)
+				tried = append(tried, tc.alert)
 			}
 			slices.Sort(known)
 			slices.Sort(tried)
@@ -135,8 +137,9 @@ func promtool(t *testing.T, rules []alert, table []alertCase) {
 	dir := t.TempDir()
 
 	var cases []any
-	for _, f := range table {
-		for values, count := range map[string]int{f.fires: 1, f.silent: 0} {
+	for _, tc := range table {
+		firingAlertsByValues := map[string]int{tc.fires: 1, tc.silent: 0}
+		for values, count := range firingAlertsByValues {
 			if values == "" {
 				continue
 			}
@@ -146,9 +149,9 @@ func promtool(t *testing.T, rules []alert, table []alertCase) {
 			}
 			cases = append(cases, map[string]any{
 				"interval":     "1m",
-				"input_series": []any{map[string]any{"series": f.series, "values": values}},
+				"input_series": []any{map[string]any{"series": tc.series, "values": values}},
 				"promql_expr_test": []any{map[string]any{
-					"expr": fmt.Sprintf(`count(ALERTS{alertname=%q, alertstate="firing"})`, f.alert), "eval_time": "2h", "exp_samples": samples,
+					"expr": fmt.Sprintf(`count(ALERTS{alertname=%q, alertstate="firing"})`, tc.alert), "eval_time": "2h", "exp_samples": samples,
 				}},
 			})
 		}

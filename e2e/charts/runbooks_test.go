@@ -66,7 +66,8 @@ func TestEveryAlertHasItsRunbook(t *testing.T) {
 
 		_, diagnosis, _ := strings.Cut(page, "## Diagnosis")
 		diagnosis, causes, _ := strings.Cut(diagnosis, "## Causes and fixes")
-		for i, block := range strings.Split(diagnosis, "\n    $ ")[1:] {
+		blocks := strings.Split(diagnosis, "\n    $ ")[1:] // without the text before the first prompt
+		for i, block := range blocks {
 			command, output, _ := strings.Cut(block, "\n")
 			if !strings.HasPrefix(output, "    ") {
 				t.Errorf("%s: command %d, %s, has no output to expect", name, i+1, command)
@@ -75,7 +76,8 @@ func TestEveryAlertHasItsRunbook(t *testing.T) {
 		if n := strings.Count(diagnosis, "\n    $ "); n < 2 {
 			t.Errorf("%s: %d commands, want two", name, n)
 		}
-		if n := strings.Count(causes, "\n| ") - 1; n < 2 {
+		const headerRows = 1
+		if n := strings.Count(causes, "\n| ") - headerRows; n < 2 {
 			t.Errorf("%s: %d causes", name, n)
 		}
 		if !strings.Contains(pages["README"], "]("+name+".md)") {
@@ -105,8 +107,10 @@ func TestRunbookReferencesExist(t *testing.T) {
 				t.Errorf("%s: %v", name, err)
 			}
 		}
+		// A setting is a path with dots in backquotes, such as `views[].ttl`.
 		for _, setting := range submatches("`([a-zA-Z\\[\\]]+(?:\\.[a-zA-Z<>\\[\\]]+)+)`", page) {
-			if !settings[setting] && !values.has(setting) && !strings.HasSuffix(setting, ".yaml") {
+			exists := settings[setting] || values.has(setting)
+			if !exists && !strings.HasSuffix(setting, ".yaml") {
 				t.Errorf("%s: there is no setting %s", name, setting)
 			}
 		}
@@ -120,9 +124,11 @@ func settings(t *testing.T) map[string]bool {
 	add := func(path string) {
 		for path != "" {
 			out[path] = true
-			path, _, _ = strings.Cut(path+"\n", "\n")
-			i := strings.LastIndexByte(path, '.')
-			path = path[:max(i, 0)]
+			lastDot := strings.LastIndexByte(path, '.')
+			if lastDot < 0 {
+				return
+			}
+			path = path[:lastDot]
 		}
 	}
 	for _, chart := range chartNames(t) {
@@ -167,7 +173,8 @@ func TestRunbooksQuoteExistingLogMessages(t *testing.T) {
 			}
 		}
 	}
-	if checked < 15 {
+	const minMessages = 15 // fewer means that the pages are no longer parsed correctly
+	if checked < minMessages {
 		t.Errorf("only %d lines", checked)
 	}
 }
@@ -229,7 +236,8 @@ func TestRunbooksUseFlagsThatExist(t *testing.T) {
 			}
 		}
 	}
-	if checked < 100 {
+	const minFlags = 100 // fewer means that the pages are no longer parsed correctly
+	if checked < minFlags {
 		t.Errorf("only %d flags", checked)
 	}
 }

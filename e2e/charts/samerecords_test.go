@@ -10,7 +10,8 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// The chart derives kubernetes.kinds from the sources. With each kind of condition, the records must be those of the default, all.
+// The chart derives kubernetes.kinds from the sources. For each condition of a rule, the records must be the same as when all kinds are
+// watched, which is the default.
 func TestTheChartGivesTheRecordsOfItsConfiguration(t *testing.T) {
 	program, err := stack.Program(t.Context(), "webhook")
 	if err != nil {
@@ -30,6 +31,7 @@ func TestTheChartGivesTheRecordsOfItsConfiguration(t *testing.T) {
 	file := valuesFile(t, strings.Join(objects, "\n---\n"))
 
 	planned := func(flag, content string) []string {
+		// The error is ignored, because a plan with changes has exit status 2.
 		out, _ := exec.CommandContext(t.Context(), program, "plan", flag+valuesFile(t, content), "--file="+file).CombinedOutput()
 		names := submatches(`\+ (\S+\.example\.org)`, string(out))
 		if len(names) == 0 {

@@ -33,21 +33,26 @@ func knownSeries(t *testing.T) series {
 
 	row := regexp.MustCompile("(?m)^\\| `(spokedns_\\w+)` \\| \\w+ \\|([^|]*)\\|")
 	for _, m := range row.FindAllStringSubmatch(text(t, stack.Root(), "docs", "metrics.md"), -1) {
-		known[m[1]] = append(known[m[1]], words(m[2])...)
+		name, labelList := m[1], m[2]
+		known[name] = append(known[name], words(labelList)...)
 	}
 
 	row = regexp.MustCompile(`(?m)^\| (\w+) +\| \w+ +\| (\w*) +\|([^|]*)\|`)
 	externalDNSMetrics := text(t, module(t, "", "sigs.k8s.io/external-dns"), "docs", "monitoring", "metrics.md")
 	for _, m := range row.FindAllStringSubmatch(externalDNSMetrics, -1) {
 		name, subsystem, labelList := m[1], m[2], m[3]
-		known["external_dns_"+strings.TrimPrefix(subsystem+"_", "_")+name] = words(labelList)
+		if subsystem != "" {
+			name = subsystem + "_" + name
+		}
+		known["external_dns_"+name] = words(labelList)
 	}
 
 	row = regexp.MustCompile("`(coredns_\\w+)\\{([^}]*)\\}`")
 	coredns := module(t, ".", "github.com/coredns/coredns")
 	for _, plugin := range []string{"metrics", "cache", "reload"} {
 		for _, m := range row.FindAllStringSubmatch(text(t, coredns, "plugin", plugin, "README.md"), -1) {
-			known[m[1]] = words(m[2])
+			name, labelList := m[1], m[2]
+			known[name] = words(labelList)
 		}
 	}
 
@@ -55,7 +60,8 @@ func knownSeries(t *testing.T) series {
 	certManager := module(t, "tools/crds", "github.com/cert-manager/cert-manager")
 	collector := text(t, certManager, "internal", "collectors", "certificate_collector.go")
 	for _, m := range row.FindAllStringSubmatch(collector, -1) {
-		known[m[1]] = words(m[2])
+		name, labelList := m[1], m[2]
+		known[name] = words(labelList)
 	}
 
 	etcd, err := stack.ForTest(t).Etcd(t.Context(), stack.EtcdConfig{NoSync: true})
@@ -94,14 +100,15 @@ func text(t *testing.T, elements ...string) string {
 // words are the names in a list of labels.
 func words(list string) []string { return regexp.MustCompile(`[a-z_]+`).FindAllString(list, -1) }
 
-// module returns the source directory of a module that e2e or one of its tools requires.
-func module(t *testing.T, of, path string) string {
+// module returns the source directory of a module that e2e or one of its tools requires. requiredIn is the directory of the go.mod,
+// relative to e2e. If requiredIn is empty, the module is not downloaded.
+func module(t *testing.T, requiredIn, path string) string {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "go", "mod", "download", "-json", path)
-	if of == "" {
+	if requiredIn == "" {
 		cmd = exec.CommandContext(t.Context(), "go", "list", "-m", "-json", path)
 	}
-	cmd.Dir = filepath.Join(stack.Root(), "e2e", of)
+	cmd.Dir = filepath.Join(stack.Root(), "e2e", requiredIn)
 	out, err := cmd.Output()
 	if err != nil {
 		t.Fatalf("find %s: %v", path, err)
@@ -114,6 +121,7 @@ func module(t *testing.T, of, path string) string {
 // labelsOf are the labels of a series, as a Prometheus that finds its targets by ServiceMonitors stores it.
 func (s series) labelsOf(name string) ([]string, error) {
 	found, ok := s[name]
+	// The series of a histogram are known under its base name.
 	for _, suffix := range []string{"_bucket", "_sum", "_count"} {
 		if base, cut := strings.CutSuffix(name, suffix); cut && !ok {
 			found, ok = s[base]
@@ -217,10 +225,14 @@ func (s series) combined(n *parser.BinaryExpr) ([]string, error) {
 		return nil, err
 	}
 	right, err := s.labels(n.RHS)
-	if err != nil || n.LHS.Type() == parser.ValueTypeScalar {
-		return right, err
+	if err != nil {
+		return nil, err
 	}
-	if n.VectorMatching != nil && !n.Op.IsSetOperator() && !slices.Equal(left, right) {
+	if n.LHS.Type() == parser.ValueTypeScalar {
+		return right, nil
+	}
+	needsSameLabels := n.VectorMatching != nil && !n.Op.IsSetOperator()
+	if needsSameLabels && !slices.Equal(left, right) {
 		return nil, fmt.Errorf("%s: the sides have not the same labels, %q and %q", n, left, right)
 	}
 	return left, nil
@@ -249,8 +261,8 @@ func TestInvalidExpressionsAreDetected(t *testing.T) {
 		`topk(3, max by (view) (b))`:                                      "view",
 		`absent(b)`:                                                       "",
 	} {
-		if of, err := s.check(expr); err != nil || strings.Join(of, " ") != want {
-			t.Errorf("%s: labels %q, %v, want %s", expr, of, err, want)
+		if got, err := s.check(expr); err != nil || strings.Join(got, " ") != want {
+			t.Errorf("%s: labels %q, %v, want %s", expr, got, err, want)
 		}
 	}
 }

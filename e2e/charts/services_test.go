@@ -28,7 +28,7 @@ func shownProviders(t *testing.T, page string) map[string]json.RawMessage {
 	out := map[string]json.RawMessage{}
 	for i, block := range strings.Split(page, "```") {
 		code, ok := strings.CutPrefix(block, "yaml\nwebhook:\n  providers:")
-		isCode := i%2 == 1
+		isCode := i%2 == 1 // prose and code alternate
 		if !isCode || !ok {
 			continue
 		}
@@ -41,7 +41,7 @@ func shownProviders(t *testing.T, page string) map[string]json.RawMessage {
 	return out
 }
 
-// The chart must also accept each of them, except aws-sd.
+// The chart must also accept each provider, except aws-sd.
 func TestEveryProviderOfExternalDNSIsDocumented(t *testing.T) {
 	text, err := os.ReadFile(servicesPage())
 	if err != nil {
@@ -58,8 +58,8 @@ func TestEveryProviderOfExternalDNSIsDocumented(t *testing.T) {
 		}
 		_, err := manifest(t, dir, "testdata/webhook/least.yaml", "--set-json", "providers."+name+"={}")
 		accepted := err == nil
-		isSupported := name != externaldns.ProviderAWSSD
-		if accepted != isSupported {
+		wantAccepted := name != externaldns.ProviderAWSSD
+		if accepted != wantAccepted {
 			t.Errorf("the chart accepts %s: %v, %v", name, accepted, err)
 		}
 	}
@@ -83,7 +83,7 @@ func TestDocumentedProviderValuesAreValid(t *testing.T) {
 		}
 
 		c := container(t, get[appsv1.Deployment](r, "Deployment", "edge-webhook").Spec.Template.Spec, "provider-"+name)
-		if !slices.Contains(externaldns.ProviderNames, name) {
+		if !slices.Contains(externaldns.ProviderNames, name) { // the provider is not a part of external-dns
 			continue
 		}
 		config := externaldns.NewConfig()

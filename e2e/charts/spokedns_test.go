@@ -14,10 +14,10 @@ import (
 
 func TestEachSwitchInstallsOnlyItsSubchart(t *testing.T) {
 	dir := chartDir(t, "spokedns")
-	images := `{"webhook":{"image":{"repository":"r/w"},"externalDNS":{"txtOwnerId":"a"},"config":{"views":[{"name":"a"}]}},` +
+	required := `"webhook":{"image":{"repository":"r/w"},"externalDNS":{"txtOwnerId":"a"},"config":{"views":[{"name":"a"}]}},` +
 		`"ipcontroller":{"image":{"repository":"r/i"}},"corednsconfig":{"image":{"repository":"r/c"}},` +
 		`"zonecontroller":{"image":{"repository":"r/z"}},` +
-		`"centralDNS":{"landscape":{"zones":["a.example"]},"setup":{"image":{"repository":"r/c"}}},"install":`
+		`"centralDNS":{"landscape":{"zones":["a.example"]},"setup":{"image":{"repository":"r/c"}}}`
 	for values, want := range map[string][]string{
 		`{}`:                                         {"edge-webhook"},
 		`{"webhook":false}`:                          nil,
@@ -30,7 +30,7 @@ func TestEachSwitchInstallsOnlyItsSubchart(t *testing.T) {
 		`{"webhook":false,"internalDNS":true}`:       {"edge-internal-dns"},
 	} {
 		var got []string
-		for _, u := range render(t, dir, valuesFile(t, images+values+"}")).objects {
+		for _, u := range render(t, dir, valuesFile(t, "{"+required+`,"install":`+values+"}")).objects {
 			if u.GetKind() == "Deployment" || u.GetKind() == "StatefulSet" {
 				got = append(got, u.GetName())
 			}
@@ -63,8 +63,8 @@ func TestOverlaysSetDryRunAndMonitoring(t *testing.T) {
 	for overlay, r := range map[string]release{"production": production, "development": development} {
 		env := get[appsv1.Deployment](r, "Deployment", "edge-webhook").Spec.Template.Spec.InitContainers[0].Env
 		hasPrivatePages := slices.Contains(env, corev1.EnvVar{Name: "PAGES_LISTEN", Value: "127.0.0.1:7981"})
-		isProduction := overlay == "production"
-		if hasPrivatePages != isProduction {
+		wantPrivatePages := overlay == "production"
+		if hasPrivatePages != wantPrivatePages {
 			t.Errorf("%s: the webhook has %v", overlay, env)
 		}
 	}

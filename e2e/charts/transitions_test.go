@@ -47,7 +47,8 @@ func (s server) changesValues(t *testing.T) {
 	}
 }
 
-// allTransitions returns a sequence in which each element directly follows every other element once.
+// allTransitions returns a sequence in which each element directly follows every other element once: for a, b and c, it is
+// a b a c b c a.
 func allTransitions(all []string) (sequence []string) {
 	for i, one := range all {
 		for _, other := range all[i+1:] {
@@ -57,28 +58,28 @@ func allTransitions(all []string) (sequence []string) {
 	return append(sequence, all[0])
 }
 
-// inProcess uses helm as a library, because hundreds of upgrades with the CLI take minutes.
-type inProcess struct {
+// helmLibrary uses helm as a library, because hundreds of upgrades with the CLI take minutes.
+type helmLibrary struct {
 	server
 	config *action.Configuration
 	chart  string
 }
 
-func (s server) helm(chart string) inProcess {
+func (s server) helm(chart string) helmLibrary {
 	s.Helper()
 	settings := cli.New()
 	settings.KubeConfig = s.api.Kubeconfig
 	settings.QPS = 1000
 	settings.BurstLimit = 1000
 	settings.SetNamespace(namespace)
-	h := inProcess{server: s, chart: chart, config: action.NewConfiguration(action.ConfigurationSetLogger(slog.DiscardHandler))}
+	h := helmLibrary{server: s, chart: chart, config: action.NewConfiguration(action.ConfigurationSetLogger(slog.DiscardHandler))}
 	if err := h.config.Init(settings.RESTClientGetter(), namespace, "secret"); err != nil {
 		s.Fatal(err)
 	}
 	return h
 }
 
-func (h inProcess) upgrade(file string) error {
+func (h helmLibrary) upgrade(file string) error {
 	chart, err := loader.Load(h.chart)
 	if err != nil {
 		return err
@@ -88,7 +89,7 @@ func (h inProcess) upgrade(file string) error {
 		return err
 	}
 
-	if _, err := h.config.Releases.Last("edge"); err != nil {
+	if _, err := h.config.Releases.Last("edge"); err != nil { // not installed yet
 		install := action.NewInstall(h.config)
 		install.ReleaseName = "edge"
 		install.Namespace = namespace
@@ -110,7 +111,7 @@ func (h inProcess) upgrade(file string) error {
 	return err
 }
 
-func (h inProcess) uninstall() error {
+func (h helmLibrary) uninstall() error {
 	uninstall := action.NewUninstall(h.config)
 	uninstall.DisableHooks = true
 	uninstall.WaitStrategy = kube.HookOnlyStrategy

@@ -86,19 +86,23 @@ func TestValuesMatchTemplates(t *testing.T) {
 		var known []string
 		for _, v := range chartdoc.Leaves(values) {
 			known = append(known, v.Path)
-			isUsed := slices.ContainsFunc(used, func(u string) bool { return u == v.Path || strings.HasPrefix(u, v.Path+".") })
+			isUsed := slices.ContainsFunc(used, func(usedPath string) bool { return isAtOrBelow(usedPath, v.Path) })
 			// A dependency's values are checked with its own chart.
-			if !isUsed && !dependency(t, dir, v.Path) {
+			if !isUsed && !isForSubchart(t, dir, v.Path) {
 				t.Errorf("%s: no template uses %s", chart, v.Path)
 			}
 		}
-		for _, u := range used {
-			isKnown := slices.ContainsFunc(known, func(k string) bool { return u == k || strings.HasPrefix(u, k+".") })
+		for _, usedPath := range used {
+			isKnown := slices.ContainsFunc(known, func(knownPath string) bool { return isAtOrBelow(usedPath, knownPath) })
 			if !isKnown {
-				t.Errorf("%s: a template uses %s, which values.yaml does not have", chart, u)
+				t.Errorf("%s: a template uses %s, which values.yaml does not have", chart, usedPath)
 			}
 		}
 	}
+}
+
+func isAtOrBelow(path, parent string) bool {
+	return path == parent || strings.HasPrefix(path, parent+".")
 }
 
 // sources returns a chart's templates and the files that they include.
@@ -120,8 +124,8 @@ func sources(t *testing.T, dir string) (texts []string) {
 	return texts
 }
 
-// dependency reports whether a value is passed to a subchart or enables one.
-func dependency(t *testing.T, dir, path string) bool {
+// isForSubchart reports whether a value is passed to a subchart or enables one.
+func isForSubchart(t *testing.T, dir, path string) bool {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(dir, "Chart.yaml"))
 	if err != nil {

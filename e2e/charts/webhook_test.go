@@ -144,8 +144,8 @@ func TestAChangedConfigurationRestartsNothing(t *testing.T) {
 		}
 		diff := cmp.Diff(u, after.objects[i])
 		changed := diff != ""
-		mustChange := u.GetKind() == "ConfigMap"
-		if changed != mustChange {
+		wantChanged := u.GetKind() == "ConfigMap"
+		if changed != wantChanged {
 			t.Errorf("%s %s: changed %v: %s", u.GetKind(), u.GetName(), changed, diff)
 		}
 	}
@@ -159,16 +159,16 @@ func TestOnlyStartupSettingsReplaceThePod(t *testing.T) {
 		return get[appsv1.Deployment](r, "Deployment", "edge-webhook").Spec.Template.Annotations["checksum/startup"]
 	}
 	before := checksum()
-	for set, changes := range map[string]bool{
+	for set, wantNewPod := range map[string]bool{
 		"config.views[0].zones={example.org,example.net}": true,
 		"config.log.format=json":                          true,
 		"config.kubernetes.kinds={Ingress}":               true,
 		"config.log.level=debug":                          false,
 		"config.targets.hub.static={203.0.113.77}":        false,
 	} {
-		got := checksum("--set", set) != before
-		if got != changes || before == "" {
-			t.Errorf("%s: a new pod: %t, must be %t", set, got, changes)
+		newPod := checksum("--set", set) != before
+		if newPod != wantNewPod || before == "" {
+			t.Errorf("%s: a new pod: %t, must be %t", set, newPod, wantNewPod)
 		}
 	}
 }
@@ -267,6 +267,7 @@ const toNameServers = " 5353 of spokedns-nameserver 5353 of spokedns-nameserver"
 
 // With egress on, the pod reaches what its backends need and nothing else.
 func TestEgressFollowsTheBackends(t *testing.T) {
+	// Each list begins with DNS (53, UDP and TCP) and the API server (443, 6443). 8080 is the port of the other replicas.
 	for values, want := range map[string]string{
 		"full":      "53 53 6443 8080 of spokedns-webhook 443 2379 8889 3128",
 		"companion": "53 53 443 6443 443 80 of 169.254.169.254/32 80 of 169.254.170.23/32 80 of fd00:ec2::23/128 80 of fd00:ec2::254/128",
@@ -318,7 +319,8 @@ func TestEgressDependsOnTheCredentials(t *testing.T) {
 		}
 		r := render(t, chartDir(t, "webhook"), "testdata/webhook/least.yaml", args...)
 		got := strings.Join(egress(r), " ")
-		if want := "53 53 443 6443 8080 of spokedns-webhook " + c.want; got != want {
+		const always = "53 53 443 6443 8080 of spokedns-webhook " // DNS, the API server and the other replicas
+		if want := always + c.want; got != want {
 			t.Errorf("%s %s: the pod reaches %s, want %s", c.backend, c.more, got, want)
 		}
 	}

@@ -40,7 +40,8 @@ func checkedConfig(r release) (w watched) {
 	return w
 }
 
-// The webhook gets the filters of external-dns, unless the values may not have them all. A drain excludes all objects.
+// The webhook gets the filters of external-dns, unless external-dns could have more than the chart knows of.
+// A drain excludes all objects.
 func TestWebhookGetsTheFiltersOfExternalDNS(t *testing.T) {
 	dir := chartDir(t, "webhook")
 	want := map[string]any{
@@ -97,6 +98,7 @@ func TestFiltersInExtraArgsAreRefused(t *testing.T) {
 	}
 	expectRejected(t, "webhook", filterValues, table)
 	dir := chartDir(t, "webhook")
+	// These are accepted; render fails the test if they are not.
 	render(t, dir, filterValues, "--set-json", `externalDNS.extraArgs=["--domain-filter=example.org"]`)
 	render(t, dir, filterValues, "--set", onlyWithAddress, "--set-json", `externalDNS.extraArgs=["--label-filter=a"]`)
 }
@@ -126,7 +128,7 @@ func TestOpenShiftAndContourFollowEvenWithoutAddress(t *testing.T) {
 // For a target that follows an object, the webhook may read only that object.
 func TestRolesOfTargetsThatFollowAnObject(t *testing.T) {
 	r := render(t, chartDir(t, "webhook"), filterValues)
-	checkedConfig(r)
+	checkedConfig(r) // fails the test if the webhook refuses the targets
 	for target, want := range map[string]struct{ namespace, object string }{
 		"edge": {"traefik", "services. traefik"}, "public": {"infra", "gateways.gateway.networking.k8s.io public"},
 	} {
@@ -138,7 +140,8 @@ func TestRolesOfTargetsThatFollowAnObject(t *testing.T) {
 			t.Errorf("%s in %s: want -, got +:\n%s", name, role.Namespace, diff)
 		}
 		subjects := []rbacv1.Subject{{Kind: "ServiceAccount", Name: "edge-webhook", Namespace: namespace}}
-		if binding.Namespace != want.namespace || binding.RoleRef.Name != name || !slices.Equal(binding.Subjects, subjects) {
+		bindsRole := binding.Namespace == want.namespace && binding.RoleRef.Name == name
+		if !bindsRole || !slices.Equal(binding.Subjects, subjects) {
 			t.Errorf("binding %+v", binding)
 		}
 	}

@@ -17,6 +17,7 @@ import (
 
 // Only the Secrets of rotated keys are writable.
 func TestKeysAreReadableOnlyInServerNamespaces(t *testing.T) {
+	// A permission is "namespace: verb resource.group name". The namespaces bind and knot have servers.
 	for values, want := range map[string][]string{
 		"least": {"dns: get secrets. *"},
 		"full":  {"bind: get secrets. *", "bind: update secrets. bind-control", "knot: get secrets. *", "knot: update secrets. bind-control"},
@@ -31,7 +32,7 @@ func TestKeysAreReadableOnlyInServerNamespaces(t *testing.T) {
 			}
 		}
 		for _, role := range all[rbacv1.ClusterRole](r, "ClusterRole") {
-			add("", role.Rules)
+			add("", role.Rules) // in all namespaces
 		}
 		for _, role := range all[rbacv1.Role](r, "Role") {
 			add(role.Namespace, role.Rules)
