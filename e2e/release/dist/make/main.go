@@ -40,7 +40,9 @@ func run(ctx context.Context, version string, platforms []string, registry strin
 	if err != nil {
 		return err
 	}
-	if err := cmp.Or(dist.CheckPlatforms(ctx, platforms), images.CheckRegistry(registry, push)); err != nil {
+	platformsErr := dist.CheckPlatforms(ctx, platforms)
+	registryErr := images.CheckRegistry(registry, push)
+	if err := cmp.Or(platformsErr, registryErr); err != nil {
 		return err
 	}
 	isLinux := func(platform string) bool { return strings.HasPrefix(platform, "linux/") }
@@ -87,7 +89,7 @@ func run(ctx context.Context, version string, platforms []string, registry strin
 
 // raise checks the release's version and writes it into the checkout.
 func raise(ctx context.Context, root, before, version string) error {
-	if os.Getenv("REVISION") == "" { // otherwise there is no history to compare with
+	if os.Getenv("REVISION") == "" { // REVISION is set where there is no git history to compare with
 		if err := dist.Newer(ctx, root, version); err != nil {
 			return err
 		}
