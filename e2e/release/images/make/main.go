@@ -22,7 +22,7 @@ func main() {
 	push := flag.Bool("push", false, "push the images to the registry, too")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := run(ctx, list(*programs), list(*architectures), *registry, *push)
+	err := run(ctx, splitList(*programs), splitList(*architectures), *registry, *push)
 	stop()
 	if err != nil {
 		fmt.Fprintf(os.Stderr, "images: %v\n", err)
@@ -30,7 +30,7 @@ func main() {
 	}
 }
 
-func list(text string) []string {
+func splitList(text string) []string {
 	return strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ' ' })
 }
 
@@ -58,8 +58,9 @@ func run(ctx context.Context, programs, architectures []string, registry string,
 		return err
 	}
 	for _, image := range built {
-		fmt.Printf("%s\n", image.Refs[0])
-		fmt.Printf("    also %s\n    %s\n", image.Refs[1], image.Digest)
+		releaseRef, versionRef := image.Refs[0], image.Refs[1]
+		fmt.Printf("%s\n", releaseRef)
+		fmt.Printf("    also %s\n    %s\n", versionRef, image.Digest)
 		for _, arch := range architectures {
 			fmt.Printf("    %-6s %5.1f MB compressed\n", arch, float64(image.Sizes[arch])/1e6)
 		}
@@ -70,10 +71,11 @@ func run(ctx context.Context, programs, architectures []string, registry string,
 		return nil
 	}
 	for _, image := range built {
+		releaseRef, versionRef := image.Refs[0], image.Refs[1]
 		if err := image.Push(ctx); err != nil {
 			return err
 		}
-		fmt.Printf("pushed %s and %s\n", image.Refs[0], image.Refs[1])
+		fmt.Printf("pushed %s and %s\n", releaseRef, versionRef)
 	}
 	return nil
 }
