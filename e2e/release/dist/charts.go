@@ -24,7 +24,7 @@ func versionFields() map[string]string {
 	}
 }
 
-// CheckVersionFiles returns an error if a checkout lacks a file that contains the version. If it was renamed, it would keep an old version.
+// CheckVersionFiles returns an error if a checkout lacks a file that contains the version. A renamed file would keep an old version.
 func CheckVersionFiles(root string) error {
 	for pattern := range versionFields() {
 		files, err := filepath.Glob(filepath.Join(root, pattern))
@@ -92,8 +92,8 @@ func Raise(ctx context.Context, root, version string) error {
 	return nil
 }
 
-// charts packages every chart. It repacks each archive to make it reproducible, because helm adds subcharts in random order.
-func (o Options) charts(ctx context.Context, work string) error {
+// packageCharts packages every chart. It repacks each archive to make it reproducible, because helm adds subcharts in random order.
+func (o Options) packageCharts(ctx context.Context, work string) error {
 	helm, err := stack.Tool("helm")
 	if err != nil {
 		return err

@@ -36,17 +36,19 @@ func Make(ctx context.Context, o Options) ([]images.Image, error) {
 	if err := CheckPlatforms(ctx, o.Platforms); err != nil {
 		return nil, err
 	}
-	dir := o.Dir
-	o.Dir += ".new"
-	defer func() { _ = os.RemoveAll(o.Dir) }() // after a failure
-	built, err := o.make(ctx)
+
+	// The release is built beside its directory, so that a failure keeps the earlier release.
+	staging := o
+	staging.Dir += ".new"
+	defer func() { _ = os.RemoveAll(staging.Dir) }() // after a failure
+	built, err := staging.build(ctx)
 	if err != nil {
 		return nil, err
 	}
 	for i := range built {
-		built[i].Archive = filepath.Join(dir, "images", filepath.Base(built[i].Archive))
+		built[i].Archive = filepath.Join(o.Dir, "images", filepath.Base(built[i].Archive))
 	}
-	return built, errors.Join(os.RemoveAll(dir), os.Rename(o.Dir, dir))
+	return built, errors.Join(os.RemoveAll(o.Dir), os.Rename(staging.Dir, o.Dir))
 }
 
 // CheckPlatforms reports platforms for which Go cannot build.
@@ -66,7 +68,7 @@ func CheckPlatforms(ctx context.Context, platforms []string) error {
 	return nil
 }
 
-func (o Options) make(ctx context.Context) ([]images.Image, error) {
+func (o Options) build(ctx context.Context) ([]images.Image, error) {
 	work := filepath.Join(o.Dir, "work")
 	if err := errors.Join(os.RemoveAll(o.Dir), os.MkdirAll(work, 0o755)); err != nil {
 		return nil, err
@@ -77,7 +79,7 @@ func (o Options) make(ctx context.Context) ([]images.Image, error) {
 	if err := relocate(work, o.Registry); err != nil {
 		return nil, err
 	}
-	if err := o.charts(ctx, work); err != nil {
+	if err := o.packageCharts(ctx, work); err != nil {
 		return nil, err
 	}
 
@@ -91,11 +93,11 @@ func (o Options) make(ctx context.Context) ([]images.Image, error) {
 			build.Architectures = append(build.Architectures, arch)
 		}
 	}
-	built, err := o.images(ctx, build)
+	built, err := o.buildImages(ctx, build)
 	if err != nil {
 		return nil, err
 	}
-	executables, err := o.programs(ctx, build)
+	executables, err := o.archivePrograms(ctx, build)
 	if err != nil {
 		return nil, err
 	}
@@ -182,8 +184,8 @@ func copyFile(from, to string) error {
 // withVersion appends the release's version to a file name.
 func (o Options) withVersion(name string) string { return name + "-" + o.Source.Release }
 
-// images builds the images, if there are any for these platforms.
-func (o Options) images(ctx context.Context, build images.Options) ([]images.Image, error) {
+// buildImages builds the images, if there are any for these platforms.
+func (o Options) buildImages(ctx context.Context, build images.Options) ([]images.Image, error) {
 	if len(build.Architectures) == 0 {
 		return nil, nil
 	}
@@ -204,9 +206,9 @@ func (o Options) images(ctx context.Context, build images.Options) ([]images.Ima
 	return built, nil
 }
 
-// programs writes an archive for each program and platform, and returns the paths of the executables. Those for Linux are the same
+// archivePrograms writes an archive for each program and platform, and returns the paths of the executables. Those for Linux are the same
 // files as in the images.
-func (o Options) programs(ctx context.Context, build images.Options) (executables []string, err error) {
+func (o Options) archivePrograms(ctx context.Context, build images.Options) (executables []string, err error) {
 	for _, platform := range o.Platforms {
 		system, arch, _ := strings.Cut(platform, "/")
 		for _, program := range build.Programs {

@@ -107,7 +107,8 @@ func verifyPushedRelease(t *testing.T, dir string, built []images.Image) {
 			t.Error(err)
 		}
 		digest, err := index.Digest()
-		if err != nil || digest != image.Digest || !slices.Contains(refs, ref.Name()+"@"+digest.String()) {
+		isReported := digest == image.Digest && slices.Contains(refs, ref.Name()+"@"+digest.String())
+		if err != nil || !isReported {
 			t.Errorf("%s has digest %s, %v; want %s in %q", ref, digest, err, image.Digest, refs)
 		}
 	}
@@ -208,6 +209,7 @@ func read(t *testing.T, elements ...string) []byte {
 }
 
 func TestFailedBuildKeepsTheEarlierRelease(t *testing.T) {
+	// The first platform is misspelled. With the second, the build fails because the checkout does not exist.
 	for platform, want := range map[string]string{"linux/amd46": `PLATFORMS: "linux/amd46"`, "linux/amd64": "nowhere"} {
 		dir := filepath.Join(t.TempDir(), "dist")
 		if err := errors.Join(os.Mkdir(dir, 0o755), os.WriteFile(filepath.Join(dir, "SHA256SUMS"), []byte("sums"), 0o600)); err != nil {
@@ -254,6 +256,7 @@ func TestChangesSinceTheLastReleaseNeedANewVersion(t *testing.T) {
 
 func TestVersionedAcceptsOnlyValidVersions(t *testing.T) {
 	source := images.Source{Release: "0.1.0", Version: "0.1.0-3209993aabbc-dirty", Revision: "3209993aabbccddeeff00112233445566778899a-dirty"}
+	// An empty result means that the version is refused.
 	for given, want := range map[string]string{
 		"1.2.3": "1.2.3", "v1.2.3": "1.2.3", "v1.2.3-rc.1": "1.2.3-rc.1",
 		"v1.2.3-4-g3209993-dirty": "1.2.3-4-g3209993-dirty", // git describe after a tag

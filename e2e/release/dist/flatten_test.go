@@ -25,7 +25,8 @@ func verifyFlat(t *testing.T, dir string) []string {
 	run(t, "", "./flatten", dir, flat)
 	out := run(t, flat, "env", "LC_ALL=C", "sha256sum", "--check", "--strict", "SHA256SUMS")
 	verified := strings.Fields(strings.ReplaceAll(out, ": OK", ""))
-	if files := strings.Fields(run(t, flat, "ls")); len(files) != len(verified)+1 {
+	wantFiles := len(verified) + 1 // SHA256SUMS does not list itself
+	if files := strings.Fields(run(t, flat, "ls")); len(files) != wantFiles {
 		t.Errorf("the files are %q, want SHA256SUMS and %q", files, verified)
 	}
 	return verified

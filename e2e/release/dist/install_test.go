@@ -33,7 +33,8 @@ func TestGoInstallWorksWithTheInstalledGo(t *testing.T) {
 		t.Fatalf("%s: %v:\n%s", cmd.Path, err, out)
 	}
 
-	if out := run(t, dir, "./ipcontroller", "--version"); !strings.HasSuffix(out, "-"+commit[:12]+"\n") {
+	shortCommit := commit[:12] // as in Go's pseudo-versions
+	if out := run(t, dir, "./ipcontroller", "--version"); !strings.HasSuffix(out, "-"+shortCommit+"\n") {
 		t.Errorf("--version prints %q, want commit %s", out, commit)
 	}
 	t.Logf("%s", run(t, dir, cmd.Path, "version", "ipcontroller"))
@@ -43,5 +44,8 @@ func TestGoInstallWorksWithTheInstalledGo(t *testing.T) {
 func installedGo(t *testing.T) string {
 	t.Helper()
 	all := strings.Fields(run(t, "", "which", "-a", "go"))
-	return all[min(1, len(all)-1)]
+	if len(all) == 1 {
+		return all[0]
+	}
+	return all[1]
 }

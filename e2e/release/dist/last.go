@@ -37,12 +37,16 @@ func Newer(ctx context.Context, root, version string) error {
 		return fmt.Errorf("version %q: %w", version, err)
 	}
 	before, err := semver.StrictNewVersion(last.Version)
-	if err != nil || now.GreaterThan(before) {
+	if err != nil {
 		return err
 	}
+	if now.GreaterThan(before) {
+		return nil
+	}
 
+	const exitFilesDiffer = 1
 	_, err = images.Git(ctx, root, "diff", "--quiet", Last, "--", ".", ":!e2e", ":!docs", ":!*_test.go", ":!*.md")
-	if changed, ok := errors.AsType[*exec.ExitError](err); ok && changed.ExitCode() == 1 {
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == exitFilesDiffer {
 		return fmt.Errorf("version %s: programs or charts have changed since release %s (%.7s); want a higher one: make dist VERSION=%s",
 			version, before, Last, before.IncMinor())
 	}

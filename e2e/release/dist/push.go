@@ -22,7 +22,8 @@ func Push(ctx context.Context, dir, to string, built []images.Image, source imag
 	for _, image := range built {
 		image.Refs = slices.Clone(image.Refs)
 		for i, ref := range image.Refs {
-			image.Refs[i] = to + ref[strings.LastIndex(ref, "/"):]
+			nameAndTag := ref[strings.LastIndex(ref, "/"):] // such as "/webhook:1.2.3"
+			image.Refs[i] = to + nameAndTag
 		}
 		if err := image.Push(ctx); err != nil {
 			return refs, err
@@ -33,8 +34,8 @@ func Push(ctx context.Context, dir, to string, built []images.Image, source imag
 	return append(refs, charts...), err
 }
 
-// pushCharts pushes the charts as OCI artifacts, with the login that the images use. They are below charts/, because a chart and an image
-// can have the same name.
+// pushCharts pushes the charts as OCI artifacts, with the login that the images use. Their path has charts/, because a chart and an
+// image can have the same name.
 func pushCharts(dir, to string, source images.Source) (refs []string, err error) {
 	repository, err := name.NewRepository(to + "/charts")
 	if err != nil {

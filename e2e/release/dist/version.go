@@ -22,7 +22,8 @@ func Versioned(source images.Source, version string) (images.Source, error) {
 		return source, fmt.Errorf("VERSION: %q: %w; must be a version such as 1.2.3", version, err)
 	}
 
-	release := semver.New(next.Major(), next.Minor(), next.Patch(), "", "") // after a tag, git describe adds a suffix
+	// The comparison ignores the suffix that git describe adds after a tag, which would count as an earlier prerelease.
+	release := semver.New(next.Major(), next.Minor(), next.Patch(), "", "")
 	if charts, err := semver.StrictNewVersion(source.Release); err == nil && release.LessThan(charts) {
 		return source, fmt.Errorf("VERSION: %q: must not be lower than %s, the version of the charts", version, charts)
 	}
