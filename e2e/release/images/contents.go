@@ -2,7 +2,6 @@ package images
 
 import (
 	"bytes"
-	"cmp"
 	"crypto/sha256"
 	"debug/buildinfo"
 	"encoding/base64"
@@ -20,9 +19,9 @@ import (
 	"github.com/spokedns/spokedns/e2e/stack"
 )
 
-// authorities returns Mozilla's root certificates as PEM. As in Linux distributions, this includes roots that are trusted only for old
+// rootCertificates returns Mozilla's root certificates as PEM. As in Linux distributions, this includes roots that are trusted only for old
 // certificates, because PEM cannot express that constraint.
-func authorities() []byte {
+func rootCertificates() []byte {
 	var out bytes.Buffer
 	for root := range bundle.Roots() {
 		_ = pem.Encode(&out, &pem.Block{Type: "CERTIFICATE", Bytes: root.Certificate}) // writing to a buffer cannot fail
@@ -49,7 +48,7 @@ func authoritiesVersion() (string, error) {
 
 // imageSBOM is the bill of materials of an image.
 func imageSBOM(executable, program string, source Source) ([]byte, error) {
-	bom, err := materials(source, executable)
+	bom, err := newBOM(source, executable)
 	if err != nil {
 		return nil, err
 	}
@@ -68,15 +67,15 @@ func imageSBOM(executable, program string, source Source) ([]byte, error) {
 
 // Materials returns the bill of materials for all programs of a release.
 func Materials(source Source, executables ...string) ([]byte, error) {
-	bom, err := materials(source, executables...)
+	bom, err := newBOM(source, executables...)
 	if err != nil {
 		return nil, err
 	}
 	return encoded(bom)
 }
 
-// materials lists the modules in the programs' build information, Go itself, and the certificate authorities.
-func materials(source Source, executables ...string) (*cdx.BOM, error) {
+// newBOM lists the modules in the programs' build information, Go itself, and the certificate authorities.
+func newBOM(source Source, executables ...string) (*cdx.BOM, error) {
 	var list []cdx.Component
 	var module string
 	for _, executable := range executables {
@@ -87,7 +86,9 @@ func materials(source Source, executables ...string) (*cdx.BOM, error) {
 		module = info.Main.Path
 		list = append(list, library("stdlib", strings.TrimPrefix(info.GoVersion, "go"), ""))
 		for _, m := range info.Deps {
-			m = cmp.Or(m.Replace, m)
+			if m.Replace != nil {
+				m = m.Replace
+			}
 			list = append(list, library(m.Path, m.Version, m.Sum))
 		}
 	}

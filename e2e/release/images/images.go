@@ -85,7 +85,7 @@ func Build(ctx context.Context, o Options) ([]Image, error) {
 }
 
 func (o Options) build(ctx context.Context, program string) (Image, error) {
-	image := Image{Program: program, Archive: filepath.Join(o.out(), program+".tar"), Sizes: map[string]int64{}}
+	image := Image{Program: program, Archive: filepath.Join(o.outputDir(), program+".tar"), Sizes: map[string]int64{}}
 	for _, tag := range o.Source.tags() {
 		image.Refs = append(image.Refs, fmt.Sprintf("%s/%s:%s", o.Registry, program, tag))
 	}
@@ -98,14 +98,14 @@ func (o Options) build(ctx context.Context, program string) (Image, error) {
 		if err := o.prepare(ctx, program, arch); err != nil {
 			return image, err
 		}
-		one, err := o.assemble(ctx, program, arch)
+		archImage, err := o.assemble(ctx, program, arch)
 		if err != nil {
 			return image, err
 		}
-		if image.Sizes[arch], err = compressedSize(one); err != nil {
+		if image.Sizes[arch], err = compressedSize(archImage); err != nil {
 			return image, err
 		}
-		built[arch] = one
+		built[arch] = archImage
 	}
 
 	index := indexOf(built)
@@ -116,8 +116,7 @@ func (o Options) build(ctx context.Context, program string) (Image, error) {
 	return image, writeArchive(image, index, o.Source.Time)
 }
 
-// out returns the output directory.
-func (o Options) out() string { return filepath.Join(o.Dir, "bin", "images") }
+func (o Options) outputDir() string { return filepath.Join(o.Dir, "bin", "images") }
 
 // prepare writes an image's files to rootfs/PROGRAM-ARCHITECTURE.
 func (o Options) prepare(ctx context.Context, program, arch string) error {
@@ -139,9 +138,9 @@ func (o Options) prepare(ctx context.Context, program, arch string) error {
 		return err
 	}
 	files := map[string][]byte{
-		filepath.Join(certs, "ca-certificates.crt"):          authorities(),
-		filepath.Join(root, "sbom.cdx.json"):                 bom,
-		filepath.Join(o.out(), program+"-"+arch+".cdx.json"): bom,
+		filepath.Join(certs, "ca-certificates.crt"):                rootCertificates(),
+		filepath.Join(root, "sbom.cdx.json"):                       bom,
+		filepath.Join(o.outputDir(), program+"-"+arch+".cdx.json"): bom,
 	}
 	for path, content := range files {
 		if err := os.WriteFile(path, content, 0o644); err != nil {
@@ -153,7 +152,7 @@ func (o Options) prepare(ctx context.Context, program, arch string) error {
 
 // Executable is the path of the program that Build puts into the image for the architecture.
 func (o Options) Executable(program, arch string) string {
-	return filepath.Join(o.out(), "rootfs", program+"-"+arch, "spokedns")
+	return filepath.Join(o.outputDir(), "rootfs", program+"-"+arch, "spokedns")
 }
 
 // Compile builds a program for an operating system and an architecture, as those in the images are built.
@@ -189,7 +188,7 @@ func (o Options) assemble(ctx context.Context, program, arch string) (v1.Image, 
 		return nil, err
 	}
 	defer func() { _ = os.RemoveAll(work) }()
-	layout := filepath.Join(o.out(), "layout", program+"-"+arch)
+	layout := filepath.Join(o.outputDir(), "layout", program+"-"+arch)
 	if err := os.RemoveAll(layout); err != nil {
 		return nil, err
 	}

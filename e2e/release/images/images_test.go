@@ -87,7 +87,8 @@ func checkImage(t *testing.T, image images.Image, source images.Source) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if config.Config.User != "65532:65532" {
+	const nonRootUser = "65532:65532"
+	if config.Config.User != nonRootUser {
 		t.Errorf("user %q", config.Config.User)
 	}
 	if diff := cmp.Diff([]string{"/spokedns"}, config.Config.Entrypoint); diff != "" || len(config.Config.Cmd) > 0 {
@@ -115,7 +116,8 @@ func checkImage(t *testing.T, image images.Image, source images.Source) {
 		t.Errorf("files: %s", diff)
 	}
 	bundle := files["etc/ssl/certs/ca-certificates.crt"]
-	if !x509.NewCertPool().AppendCertsFromPEM(bundle) || strings.Count(string(bundle), "BEGIN CERTIFICATE") < 100 {
+	const minAuthorities = 100
+	if !x509.NewCertPool().AppendCertsFromPEM(bundle) || strings.Count(string(bundle), "BEGIN CERTIFICATE") < minAuthorities {
 		t.Error("the CA bundle is invalid or incomplete")
 	}
 
@@ -147,17 +149,17 @@ func checkSBOM(t *testing.T, bom []byte, executable string) {
 	}
 
 	var have []string
-	roots := false
+	hasAuthorities := false
 	for _, c := range *got.Components {
 		if strings.HasPrefix(c.PackageURL, "pkg:golang/golang.org/x/crypto/x509roots/fallback@v0.0.0-") {
-			roots = true
+			hasAuthorities = true
 			continue
 		}
 		have = append(have, c.PackageURL)
 	}
 	slices.Sort(want)
-	if diff := cmp.Diff(want, have); diff != "" || !roots {
-		t.Errorf("components: %s; certificate authorities %t", diff, roots)
+	if diff := cmp.Diff(want, have); diff != "" || !hasAuthorities {
+		t.Errorf("components: %s; certificate authorities %t", diff, hasAuthorities)
 	}
 }
 
@@ -227,7 +229,9 @@ func contents(t *testing.T, image v1.Image) map[string][]byte {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if header.Uid != 0 || header.Gid != 0 || header.Mode&0o022 != 0 {
+		belongsToRoot := header.Uid == 0 && header.Gid == 0
+		othersCanWrite := header.Mode&0o022 != 0
+		if !belongsToRoot || othersCanWrite {
 			t.Errorf("%s: of %d:%d, mode %o", header.Name, header.Uid, header.Gid, header.Mode)
 		}
 		switch header.Typeflag {

@@ -1,7 +1,6 @@
 package images
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -61,7 +60,7 @@ func (i Image) Push(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if err := replaceable(ctx, to, i.Digest); err != nil {
+		if err := checkReplaceable(ctx, to, i.Digest); err != nil {
 			return err
 		}
 		if err := remote.WriteIndex(to, index, remote.WithContext(ctx), remote.WithAuthFromKeychain(authn.DefaultKeychain)); err != nil {
@@ -71,10 +70,10 @@ func (i Image) Push(ctx context.Context) error {
 	return nil
 }
 
-// replaceable returns an error if a tag belongs to a release that is not the image with the digest.
-func replaceable(ctx context.Context, tag name.Reference, digest v1.Hash) error {
+// checkReplaceable returns an error if a tag belongs to a release that is not the image with the digest.
+func checkReplaceable(ctx context.Context, tag name.Reference, digest v1.Hash) error {
 	existing, err := remote.Get(tag, remote.WithContext(ctx), remote.WithAuthFromKeychain(authn.DefaultKeychain))
-	if missing, ok := errors.AsType[*transport.Error](err); ok && missing.StatusCode == http.StatusNotFound {
+	if response, ok := errors.AsType[*transport.Error](err); ok && response.StatusCode == http.StatusNotFound {
 		return nil
 	}
 	if err != nil {
@@ -92,7 +91,8 @@ func replaceable(ctx context.Context, tag name.Reference, digest v1.Hash) error 
 	if err != nil {
 		return fmt.Errorf("read the existing %s: %w", tag, err)
 	}
-	if config.Config.Labels[versionLabel] == tag.Identifier() {
+	isRelease := config.Config.Labels[versionLabel] == tag.Identifier()
+	if isRelease {
 		return fmt.Errorf("%s is a release already, with other content: choose another VERSION", tag)
 	}
 	return nil
@@ -108,8 +108,11 @@ func anyImage(existing *remote.Descriptor) (v1.Image, error) {
 		return nil, err
 	}
 	manifest, err := index.IndexManifest()
-	if err != nil || len(manifest.Manifests) == 0 {
-		return nil, cmp.Or(err, errors.New("it contains no image"))
+	if err != nil {
+		return nil, err
+	}
+	if len(manifest.Manifests) == 0 {
+		return nil, errors.New("it contains no image")
 	}
 	return index.Image(manifest.Manifests[0].Digest)
 }

@@ -26,7 +26,7 @@ type Source struct {
 // developmentVersion returns the version between releases: the next release and the first twelve digits of the revision.
 func developmentVersion(release, revision string) string {
 	commit, dirty, _ := strings.Cut(revision, "-")
-	version := release + "-" + commit[:min(12, len(commit))]
+	version := fmt.Sprintf("%s-%.12s", release, commit)
 	if dirty != "" {
 		version += "-" + dirty
 	}
@@ -49,7 +49,7 @@ func (s Source) check() error {
 }
 
 // SourceOf reads a checkout's version, commit and time. The variables REVISION and SOURCE_DATE_EPOCH (in seconds, see
-// reproducible-builds.org) take precedence over git, and are required without it.
+// reproducible-builds.org) take precedence over git, and are required outside a git checkout.
 func SourceOf(ctx context.Context, root string, env func(string) string) (Source, error) {
 	release, err := appVersion(filepath.Join(root, "charts", "spokedns", "Chart.yaml"))
 	if err != nil {
@@ -58,6 +58,7 @@ func SourceOf(ctx context.Context, root string, env func(string) string) (Source
 
 	s := Source{Release: release, Revision: env("REVISION")}
 	if s.Revision == "" {
+		// With all tags excluded, git describe prints the full commit, and "-dirty" if there are changes.
 		if s.Revision, err = Git(ctx, root, "describe", "--always", "--dirty", "--abbrev=40", "--exclude=*"); err != nil {
 			return s, fmt.Errorf("revision: %w; outside of a git checkout give REVISION", err)
 		}

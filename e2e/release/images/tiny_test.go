@@ -76,7 +76,7 @@ func TestImagesOfSeveralArchitecturesArePushed(t *testing.T) {
 	if diff := cmp.Diff(want, built[0].Refs); diff != "" {
 		t.Fatal(diff)
 	}
-	for range 2 {
+	for range 2 { // the second push must succeed, too
 		if err := built[0].Push(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -130,17 +130,17 @@ func TestBuildErrorsNameTheCause(t *testing.T) {
 		Registry:      images.Registry,
 		Source:        tinySource(t, root),
 	}
-	wrong := func(change func(*images.Options), words ...string) {
+	expectError := func(change func(*images.Options), words ...string) {
 		t.Helper()
 		changed := o
 		change(&changed)
 		failsWith(t.Context(), t, changed, words...)
 	}
-	wrong(func(o *images.Options) { o.Programs = []string{"huge"} }, "huge", "must be one of tiny")
-	wrong(func(o *images.Options) { o.Root = t.TempDir() }, "main.go")
-	wrong(func(o *images.Options) { o.Architectures = nil }, "architecture")
-	wrong(func(o *images.Options) { o.Architectures = []string{"pdp11"} }, "tiny", "pdp11")
-	wrong(func(o *images.Options) { o.Source.Release = "1.2.3+x" }, "1.2.3+x", "tag")
+	expectError(func(o *images.Options) { o.Programs = []string{"huge"} }, "huge", "must be one of tiny")
+	expectError(func(o *images.Options) { o.Root = t.TempDir() }, "main.go")
+	expectError(func(o *images.Options) { o.Architectures = nil }, "architecture")
+	expectError(func(o *images.Options) { o.Architectures = []string{"pdp11"} }, "tiny", "pdp11")
+	expectError(func(o *images.Options) { o.Source.Release = "1.2.3+x" }, "1.2.3+x", "tag")
 }
 
 func TestSourceIsReadFromTheEnvironmentWithoutGit(t *testing.T) {
@@ -184,12 +184,12 @@ func TestReleasesAreNotReplaced(t *testing.T) {
 		return built[0].Push(t.Context())
 	}
 	for _, c := range []struct{ version, revision, want string }{
-		{"1.2.3-aaa", "aaa", ""},
-		{"1.2.3-bbb", "bbb", ""},
-		{"1.2.3", "ccc", ""},
-		{"1.2.3", "ccc", ""},
-		{"1.2.3", "ddd", "is a release already"},
-		{"1.2.3-eee", "eee", "is a release already"},
+		{version: "1.2.3-aaa", revision: "aaa"}, // a development version
+		{version: "1.2.3-bbb", revision: "bbb"}, // the next one moves the tag 1.2.3
+		{version: "1.2.3", revision: "ccc"},     // the release
+		{version: "1.2.3", revision: "ccc"},     // the same release again
+		{version: "1.2.3", revision: "ddd", want: "is a release already"},
+		{version: "1.2.3-eee", revision: "eee", want: "is a release already"},
 	} {
 		if err := push(c.version, c.revision); !isWantedImageError(err, c.want) {
 			t.Errorf("push %s of %s: %v, want %q", c.version, c.revision, err, c.want)
