@@ -64,17 +64,17 @@ func (h *suite) awaitHealthyLeader(namespace string) {
 
 // newOwnerID checks that plan and takeover find the release, and that the printed command takes over the names of its former owner ID.
 func (h *suite) newOwnerID() {
-	const in = " -n " + release.OnPremises
+	const namespaceFlag = " -n " + release.OnPremises
 	h.helm(h.Args("upgrade", h.scenarios[release.OnPremises], "--wait", "--set", "webhook.externalDNS.txtOwnerId=renamed")...)
 	h.awaitReady(release.OnPremises)
-	const takeover = "spokedns takeover" + in + " --from-owner=datacenter-1"
-	h.contains(h.spokedns("spokedns plan"+in), "run: "+takeover+"\n")
+	const takeover = "spokedns takeover" + namespaceFlag + " --from-owner=datacenter-1"
+	h.contains(h.spokedns("spokedns plan"+namespaceFlag), "run: "+takeover+"\n")
 	h.contains(h.spokedns(takeover), "to owner renamed now", "exit status 0")
-	h.contains(h.spokedns("spokedns explain --wait=5m "+shop+in), "renamed, for", "exit status 0")
+	h.contains(h.spokedns("spokedns explain --wait=5m "+shop+namespaceFlag), "renamed, for", "exit status 0")
 
 	h.helm(h.Args("upgrade", h.scenarios[release.OnPremises], "--wait")...) // later subtests use the former ID
 	h.awaitReady(release.OnPremises)
-	h.contains(h.spokedns("spokedns takeover --from-owner=renamed"+in), "to owner datacenter-1 now")
+	h.contains(h.spokedns("spokedns takeover --from-owner=renamed"+namespaceFlag), "to owner datacenter-1 now")
 }
 
 // childZoneAndEditedRole makes two mistakes that the running webhook cannot notice, and undoes them.

@@ -18,26 +18,27 @@ import (
 
 // replacesCentralCA follows the three steps of the runbook.
 func (h *suite) replacesCentralCA() {
-	next, err := pki.New("next", pki.PerTest)
+	nextCA, err := pki.New("next", pki.PerTest)
 	h.must(err)
-	both := slices.Concat(h.secretFiles(release.Workload, "etcd-client")["ca.crt"], next.PEM)
+	both := slices.Concat(h.secretFiles(release.Workload, "etcd-client")["ca.crt"], nextCA.PEM)
 	h.trustCentrally(both)
 	h.publishCentrally("both-cas")
 
-	h.renew(release.Workload, "etcd-client", next, both)
+	h.renew(release.Workload, "etcd-client", nextCA, both)
 	for _, holder := range []string{"etcd", "root", "coredns"} {
-		h.renew(release.Center, "dns-central-dns-"+holder, next, next.PEM) // as cert-manager does
+		h.renew(release.Center, "dns-central-dns-"+holder, nextCA, nextCA.PEM) // as cert-manager does
 	}
 	h.eventually(func(context.Context) error {
 		logs := h.kubectl(release.Center, "logs", "--selector=app.kubernetes.io/component=coredns", "--tail=-1")
-		if strings.Count(logs, "Reloading complete") < 2 {
+		const coreDNSReplicas = 2
+		if strings.Count(logs, "Reloading complete") < coreDNSReplicas {
 			return fmt.Errorf("CoreDNS has not loaded its certificate:\n%s", logs)
 		}
 		return nil
 	})
 	h.publishCentrally("renewed")
 
-	h.trustCentrally(next.PEM)
+	h.trustCentrally(nextCA.PEM)
 }
 
 // trustCentrally makes the webhook and the central DNS trust these CAs.

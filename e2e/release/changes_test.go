@@ -96,5 +96,6 @@ func (h *suite) checkNewPodCrashed(ctx context.Context, namespace, oldPod string
 			return nil
 		}
 	}
-	return fmt.Errorf("no container has exited in any of %d pods", len(pods.Items)-1)
+	newPods := len(pods.Items) - 1
+	return fmt.Errorf("no container has exited in any of %d pods", newPods)
 }

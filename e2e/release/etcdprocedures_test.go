@@ -27,7 +27,7 @@ func (h *suite) lintsEtcd() {
 	t := h.centralTerminal()
 	t.run("etcdctl put " + key + " text")
 	defer t.run("etcdctl del " + key)
-	// The command fails because of the finding.
+	// The command fails because of the finding, which the shell's "!" expects.
 	h.contains(t.run("! "+h.documented(centralRunbook("DNSFails"), command)), "error: malformed", key)
 	h.contains(t.run("! "+h.documented(centralRunbook("EtcdFull"), command)), " keys")
 }
@@ -68,7 +68,7 @@ func (h *suite) changesEtcdUsers() {
 
 func (h *suite) deletesGuards() {
 	const list = "etcdctl get --prefix --keys-only /skydns/"
-	const guard = "/$\n"
+	const guard = "/$\n" // how the key of a guard ends in the list
 	t := h.centralTerminal()
 	startWebhook := h.newTerminal(release.Workload).stop("webhook")
 	defer startWebhook()
@@ -87,11 +87,12 @@ func (h *suite) rollsBackCorefile() {
 	page := centralRunbook("DNSConfigurationRefused")
 	before := t.follow(page, show)
 	var upstreams []string
-	for i := range 16 {
+	const maxUpstreams = 15
+	for i := range maxUpstreams + 1 {
 		upstreams = append(upstreams, fmt.Sprintf("127.0.1.%d", i+1))
 	}
 	h.upgradeCenter("--no-hooks --set 'centralDNS.server.upstreams={" + strings.Join(upstreams, ",") + "}'")
-	func() {
+	func() { // a function, so that the rollback also runs after a failure
 		defer t.follow(page, "`(helm rollback.*?)`")
 		t.awaitOutput("reload failed", "logs", "--selector=app.kubernetes.io/component=coredns")
 		h.contains(t.follow(page, `\$ (kubectl .* logs .*)`), "reload failed")
@@ -109,7 +110,8 @@ func (h *suite) replacesEtcdMemberManually() {
 	h.upgradeCenter("--set centralDNS.etcd.rejoin=Never --wait")
 	defer h.upgradeCenter("--set centralDNS.etcd.rejoin=Auto --wait")
 	t.follow(page, "`(kubectl .* delete .*?)`")
-	t.awaitOutput("[1-9]", "get", "pod/dns-central-dns-etcd-2", "--output=jsonpath={.status.containerStatuses[0].restartCount}")
+	const notZero = "[1-9]"
+	t.awaitOutput(notZero, "get", "pod/dns-central-dns-etcd-2", "--output=jsonpath={.status.containerStatuses[0].restartCount}")
 	t.follow(page, `(kubectl .* create configmap .*(?:\n .*)+)`)
 	h.awaitReady(release.Center)
 	t.kube("delete", "configmap", "dns-central-dns-etcd-join")

@@ -72,7 +72,8 @@ func (h *suite) reloadsConfiguration() {
 	h.awaitAnswer(h.Public.Addr, shop, "A", other)
 	h.awaitAnswer(h.centralAddr(), shop, "A", "10.1.0.10")
 
-	_, err = h.Helm(h.Context(), "rollback", release.Release, "1", "--namespace", release.Spoke)
+	const firstRevision = "1"
+	_, err = h.Helm(h.Context(), "rollback", release.Release, firstRevision, "--namespace", release.Spoke)
 	h.must(err)
 	h.awaitAnswer(h.Public.Addr, shop, "A", hub)
 	if after := h.pod(release.Spoke, "webhook"); after.UID != before.UID || restarts(after) != restarts(before) {
@@ -95,7 +96,7 @@ func (h *suite) ipControllerFailsOver() {
 		return cm.Annotations["wan.spokedns.io/epoch"], cm.Data["ipv4"]
 	}
 
-	first, err := leader(h.Context())
+	oldLeader, err := leader(h.Context())
 	h.must(err)
 	before, _ := state(h.Context())
 	pods, err := h.api.CoreV1().Pods(release.Home).List(h.Context(),
@@ -104,18 +105,19 @@ func (h *suite) ipControllerFailsOver() {
 	var names []string
 	for _, pod := range pods.Items {
 		names = append(names, pod.Name)
-		if strings.HasPrefix(first, pod.Name) {
+		if strings.HasPrefix(oldLeader, pod.Name) {
 			h.kill(release.Home, pod.Name)
 		}
 	}
-	if len(names) != 2 || !slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(first, name) }) {
-		h.Fatalf("%s leads, pods are %v; want it to be one of two", first, names)
+	hasLeader := slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(oldLeader, name) })
+	if len(names) != 2 || !hasLeader {
+		h.Fatalf("%s leads, pods are %v; want it to be one of two", oldLeader, names)
 	}
 
 	h.eventually(func(ctx context.Context) error {
 		now, err := leader(ctx)
-		if err == nil && now == first {
-			err = fmt.Errorf("%s is still the leader", first)
+		if err == nil && now == oldLeader {
+			err = fmt.Errorf("%s is still the leader", oldLeader)
 		}
 		return err
 	})

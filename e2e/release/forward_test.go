@@ -75,28 +75,28 @@ func (h *suite) startLookupsInPod() (stop func() cluster.Tally) {
 		"run", pod, "--namespace=default", "--image="+lookupsRef,
 		"--restart=Never", "--stdin", "--quiet", "--pod-running-timeout=2m", "--", minLookupsFlag,
 		h.Cluster.DNSIP.String()+":53", "kubernetes.default.svc."+cluster.Domain, "kube-dns.kube-system.svc."+cluster.Domain)
-	in, err := cmd.StdinPipe()
+	stdin, err := cmd.StdinPipe()
 	h.must(err)
 	h.must(cmd.Start())
 
-	phase := func(ctx context.Context, want corev1.PodPhase) error {
+	checkPhase := func(ctx context.Context, want corev1.PodPhase) error {
 		now, err := h.api.CoreV1().Pods("default").Get(ctx, pod, metav1.GetOptions{})
 		if err == nil && now.Status.Phase != want {
 			err = fmt.Errorf("pod %s is %s, want %s", pod, now.Status.Phase, want)
 		}
 		return err
 	}
-	h.eventually(func(ctx context.Context) error { return phase(ctx, corev1.PodRunning) })
+	h.eventually(func(ctx context.Context) error { return checkPhase(ctx, corev1.PodRunning) })
 
 	return func() cluster.Tally {
 		h.Helper()
-		h.must(in.Close())
-		_ = cmd.Wait() // the result is read from the pod's log
-		h.eventually(func(ctx context.Context) error { return phase(ctx, corev1.PodSucceeded) })
+		h.must(stdin.Close()) // tells the client to stop
+		_ = cmd.Wait()        // the result is read from the pod's log
+		h.eventually(func(ctx context.Context) error { return checkPhase(ctx, corev1.PodSucceeded) })
 		text, err := h.Kubectl(h.Context(), "logs", pod, "--namespace=default")
 		h.must(err)
-		var t cluster.Tally
-		h.must(json.Unmarshal([]byte(text), &t))
-		return t
+		var tally cluster.Tally
+		h.must(json.Unmarshal([]byte(text), &tally))
+		return tally
 	}
 }

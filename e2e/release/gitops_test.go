@@ -19,7 +19,8 @@ func (h *suite) gitOps() {
 		}
 		var objects []string
 		for object := range strings.SplitSeq(h.helm(args...), "\n---\n") {
-			for _, file := range []string{"secrets", "configmap", "statefulset"} { // the other release's controllers would manage the zones
+			// The zones and DNSServers are left out, because another release's controller would manage them.
+			for _, file := range []string{"secrets", "configmap", "statefulset"} {
 				if strings.Contains(object, "publicDNS/templates/"+file) {
 					objects = append(objects, object)
 				}
@@ -41,7 +42,7 @@ func (h *suite) gitOps() {
 }
 
 // correctsASecret makes the release's key invalid. The check fails, but the rollback does not. If the Secret belongs to the release, as
-// that of a parent chart does, the check lets the upgrade correct it.
+// that of a parent chart does, the check lets the upgrade correct the key.
 func (h *suite) correctsASecret(s release.Scenario) {
 	h.must(h.Secret(h.Context(), s.Namespace, "tsig", map[string][]byte{"secret": []byte("no base64")}))
 	h.helmFails("has been rolled back", h.Args("upgrade", s, "--rollback-on-failure")...)

@@ -126,25 +126,25 @@ func (h *suite) helmReportsProblems() {
 func (h *suite) wrongKey() {
 	s := h.scenarios[release.Spoke]
 	before := h.pod(release.Spoke, "webhook")
-	in := "--namespace=" + s.Namespace
-	good := h.helm("get", "all", release.Release, in, "--template={{.Release.Version}}")
+	namespaceFlag := "--namespace=" + s.Namespace
+	goodRevision := h.helm("get", "all", release.Release, namespaceFlag, "--template={{.Release.Version}}")
 	h.helmFails("config: must be", h.Args("upgrade", s, "--set", "webhook.config=null")...)
 	h.must(h.Secret(h.Context(), s.Namespace, "wrong", map[string][]byte{"secret": []byte(otherKey)}))
 	h.helmFails("BADSIG", h.Args("upgrade", s, "--set", "webhook.secrets[0].secretName=wrong")...)
 	h.helmFails("does not accept the user", h.Args("upgrade", s, "--set", "webhook.config.views[1].backend.etcd.username=nobody")...)
-	h.helm("rollback", release.Release, good, in)
+	h.helm("rollback", release.Release, goodRevision, namespaceFlag)
 	h.correctsASecret(s)
 
 	unreachable := fmt.Sprintf("webhook.config.views[0].backend.rfc2136.servers={%s:1}", h.Cluster.HostIP)
 	h.contains(h.helm(h.Args("upgrade", s, "--set", unreachable)...), "view public were not checked")
-	h.helm("rollback", release.Release, in)
+	h.helm("rollback", release.Release, namespaceFlag)
 	h.kubectl(s.Namespace, "delete", "secret", "wrong")
 	if after := h.pod(s.Namespace, "webhook"); after.UID != before.UID || restarts(after) != restarts(before) {
 		h.Errorf("pod %s was replaced or restarted", before.Name)
 	}
 }
 
-// newKey replaces the TSIG key of the release's own name servers. Until they restart, helm test fails, but an upgrade only warns.
+// newKey replaces the TSIG key of the release's own name servers. Until the servers restart, helm test fails, but an upgrade only warns.
 func (h *suite) newKey() {
 	key := fmt.Appendf(nil, `key "tsig" { algorithm hmac-sha256; secret %q; };`, otherKey)
 	h.must(h.Secret(h.Context(), release.Fresh, "public-dns-tsig", map[string][]byte{"key": key}))
@@ -195,15 +195,17 @@ func (h *suite) quota() {
 // longNames installs two releases whose names differ at the end. The second keeps its objects when the first is gone.
 func (h *suite) longNames() {
 	s := h.scenarios[release.OnPremises]
-	long := strings.Repeat("x", 52)
+	const maxReleaseName = 53 // Helm's limit
+	const keptByChart = 42    // characters of the release's name in the names of objects
+	long := strings.Repeat("x", maxReleaseName-1)
 	s.Namespace = limited
 	deployment := func(name string) string {
 		args := h.Args("upgrade", s, "--install", "--no-hooks")
-		args[1] = name
+		args[1] = name // the release's name follows the verb
 		h.helm(args...)
 		return h.kubectl(limited, "get", "deployments", "--output=name", "--selector=app.kubernetes.io/instance="+name)
 	}
-	h.contains(deployment(long+"a"), "/"+long[:42]+"-webhook")
+	h.contains(deployment(long+"a"), "/"+long[:keptByChart]+"-webhook")
 	second := deployment(long + "b")
 	h.helm("uninstall", long+"a", "--namespace", limited)
 	if now := deployment(long + "b"); now == "" || now != second {

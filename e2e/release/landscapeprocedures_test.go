@@ -31,19 +31,19 @@ func landscapeProcedures() []procedure {
 // landscapeTest is a corednsconfig that manages its own cluster by a kubeconfig, and forwards a zone to BIND.
 type landscapeTest struct {
 	*terminal
-	original string // the cluster's Corefile
+	originalCorefile string // from before the procedure
 }
 
 func withLandscape(do func(*landscapeTest)) func(*suite) {
 	return func(h *suite) {
-		l := &landscapeTest{terminal: h.newTerminal("landscape"), original: h.corefile()}
+		l := &landscapeTest{terminal: h.newTerminal("landscape"), originalCorefile: h.corefile()}
 		if !h.isInstalled(l.namespace, "forwarding") {
 			l.write(valuesFile, "image: {repository: registry.example.org/spokedns/corednsconfig}\n"+
 				"replicas: 1\nfullnameOverride: dns-corednsconfig\nsources: [Kubeconfig]\ndiscover: 5s\nresync: 30s\nextraArgs: [--drift=5s]")
 			l.follow(landscapePage, `(helm install forwarding .*)`)
 		}
 
-		lookups, err := h.Cluster.AskNames(h.Context(), h.lookups, minLookupsFlag)
+		lookups, err := h.Cluster.AskNames(h.Context(), h.lookupsProgram, minLookupsFlag)
 		h.must(err)
 		defer l.reset()
 		defer h.describeFailure(l.namespace)
@@ -66,7 +66,7 @@ func (l *landscapeTest) reset() {
 }
 
 func (l *landscapeTest) deleteRules() {
-	l.kubectl("kube-system", "patch", "configmap/coredns", fmt.Sprintf(`--patch={"data":{"Corefile":%q}}`, l.original))
+	l.kubectl("kube-system", "patch", "configmap/coredns", fmt.Sprintf(`--patch={"data":{"Corefile":%q}}`, l.originalCorefile))
 }
 
 func (l *landscapeTest) awaitState(state string) {
@@ -116,7 +116,7 @@ func (l *landscapeTest) renewsKubeconfig() {
 	})
 
 	l.follow(landscapePage, `(kubectl delete dnsforwarding .*)`, "delete", "delete --timeout="+waitTimeout.String())
-	if l.corefile() != l.original {
+	if l.corefile() != l.originalCorefile {
 		l.Error("the Corefile is not restored")
 	}
 }
@@ -157,6 +157,7 @@ func (l *landscapeTest) rollsBackInterruptedRelease() {
 	ctx, kill := context.WithCancel(l.Context())
 	defer kill()
 	go func() {
+		// helm waits for a pod that no node can run, and fails when it is killed.
 		_, _ = l.Helm(ctx, "upgrade", name, l.dir+"/charts/webhook", "--namespace", name,
 			"--reuse-values", "--set=nodeSelector.node=missing", "--no-hooks", "--force-conflicts", "--wait")
 	}()

@@ -42,10 +42,11 @@ func (h *suite) publishesManyNames() {
 		h.must(err)
 		missing := hosts
 		h.eventually(func(ctx context.Context) error {
-			for ; len(missing) > 0; missing = missing[1:] {
+			for len(missing) > 0 {
 				if got, err := stack.Query(ctx, h.PowerDNS.Addr, missing[0], "A"); err != nil || strings.Join(got, " ") != address {
 					return fmt.Errorf("%s is %q (%w), want %s", missing[0], got, err, address)
 				}
+				missing = missing[1:] // the next attempt skips this host
 			}
 			return nil
 		})
@@ -64,6 +65,6 @@ func (h *suite) publishesManyNames() {
 	h.must(api.DeleteCollection(h.Context(), metav1.DeleteOptions{}, metav1.ListOptions{LabelSelector: selector}))
 	h.awaitAnswer(h.PowerDNS.Addr, shop, "A", hub)
 	h.awaitReady(release.PowerDNS)
-	// The provider lists all zones. On a busy machine, this one would make its listings time out during the later tests.
+	// The provider lists all zones. On a busy machine, the large zone would make the listings time out during the later tests.
 	h.eventually(func(ctx context.Context) error { return h.PowerDNS.DeleteZone(ctx, release.ManyNamesZone) })
 }

@@ -148,6 +148,7 @@ func (s *spoke) movesToGatewayAPI() {
 
 func (s *spoke) movesToNextCluster() {
 	const rule = "evenWithoutAddress: true"
+	// share returns the rule with the page's setting, whose priority is 20, for a given priority. The lowest number wins.
 	share := func(priority string) string {
 		return rule + ", " + strings.Replace(s.documented(movingPage, "`(share: .*?)`"), "20", priority, 1)
 	}
@@ -169,7 +170,7 @@ func (s *spoke) movesToNextCluster() {
 	s.resolves(www, otherHub)
 
 	s.follow("docs/operating.md", `(helm upgrade .*drain=true.*\n.*)`)
-	s.expectAnswer(s.bind.Addr, old)
+	s.expectAnswer(s.bind.Addr, old) // no address
 	green.upgrade(share("10"), rule)
 	s.requireAnswer(s.bind.Addr, "_shared."+www, "TXT")
 	s.awaitText("_owner-a."+www, "owner=green")

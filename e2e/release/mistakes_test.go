@@ -92,7 +92,8 @@ func (h *suite) wrongView() {
 	wrong := []string{"--set-json", `webhook.config.views[0].name="Public View"`}
 	out, err := h.Helm(h.Context(), h.Args("upgrade", h.scenarios[release.Spoke], wrong...)...)
 	text := fmt.Sprint(out, err)
-	if err == nil || !strings.Contains(text, "views[0].name") || !strings.Contains(text, "lower-case") {
+	namesMistake := strings.Contains(text, "views[0].name") && strings.Contains(text, "lower-case")
+	if err == nil || !namesMistake {
 		h.Errorf("want helm to fail with the webhook's error:\n%s", text)
 	}
 
@@ -104,7 +105,8 @@ func (h *suite) wrongView() {
 	_, err = h.Helm(h.Context(), h.Args("upgrade", h.scenarios[release.Spoke])...)
 	h.must(err)
 	after := h.pod(release.Spoke, "webhook")
-	if !isReady(after) || after.UID != before.UID || restarts(after) != restarts(before) {
+	wasInterrupted := after.UID != before.UID || restarts(after) != restarts(before)
+	if !isReady(after) || wasInterrupted {
 		h.Errorf("pod %s was replaced or restarted, or is not ready", after.Name)
 	}
 }

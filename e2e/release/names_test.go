@@ -83,7 +83,7 @@ func (h *suite) publishesNames() {
 	}
 	for _, server := range public {
 		h.awaitAnswer(server, shop, "A", hub)
-		h.awaitAnswer(server, "admin.example.org", "A")
+		h.awaitAnswer(server, "admin.example.org", "A") // no address
 	}
 	for _, server := range append(h.nameServerAddrs("internal-dns"), h.centralAddr()) {
 		h.awaitAnswer(server, shop, "A", "10.1.0.10")
@@ -100,24 +100,24 @@ const minLookupsFlag = "-least=2000"
 func (h *suite) startLookups(server string, names ...string) *cluster.Lookups {
 	h.Helper()
 	args := append([]string{minLookupsFlag, server}, names...)
-	lookups, err := cluster.StartLookups(exec.CommandContext(h.Context(), h.lookups, args...))
+	lookups, err := cluster.StartLookups(exec.CommandContext(h.Context(), h.lookupsProgram, args...))
 	h.must(err)
 	return lookups
 }
 
 func (h *suite) stopLookups(lookups *cluster.Lookups) cluster.Tally {
 	h.Helper()
-	t, err := lookups.Stop()
+	tally, err := lookups.Stop()
 	h.must(err)
-	return t
+	return tally
 }
 
 // expectNoFailures fails the test if any lookup failed.
-func (h *suite) expectNoFailures(what string, t cluster.Tally) {
+func (h *suite) expectNoFailures(what string, tally cluster.Tally) {
 	h.Helper()
-	h.Logf("%s: %d lookups, %d failed, slowest %s", what, t.Asked, len(t.Failed), t.Worst.Round(time.Microsecond))
-	if len(t.Failed) > 0 {
-		h.Errorf("%s: lookups failed: %v", what, t.Failed)
+	h.Logf("%s: %d lookups, %d failed, slowest %s", what, tally.Asked, len(tally.Failed), tally.Worst.Round(time.Microsecond))
+	if len(tally.Failed) > 0 {
+		h.Errorf("%s: lookups failed: %v", what, tally.Failed)
 	}
 }
 
@@ -126,11 +126,11 @@ func (h *suite) gandiHas(name, address string) {
 	h.Helper()
 	want := strings.TrimSuffix(name, ".example.org")
 	h.eventually(func(context.Context) error {
-		for _, r := range h.fake.Records("example.org") {
+		for _, r := range h.gandi.Records("example.org") {
 			if r.Name == want && r.Type == "A" && slices.Equal(r.Values, []string{address}) {
 				return nil
 			}
 		}
-		return fmt.Errorf("%s is not %s at Gandi: %v", name, address, h.fake.Records("example.org"))
+		return fmt.Errorf("%s is not %s at Gandi: %v", name, address, h.gandi.Records("example.org"))
 	})
 }

@@ -50,7 +50,7 @@ func (h *suite) survivesNameServerReplacement() {
 	}
 }
 
-// kubectlInFresh runs kubectl in the namespace of nothing-yet.
+// kubectlInFresh runs kubectl in the namespace of the scenario nothing-yet.
 func (h *suite) kubectlInFresh(args ...string) string {
 	h.Helper()
 	out, err := h.Kubectl(h.Context(), append([]string{"--namespace", release.Fresh}, args...)...)
@@ -59,9 +59,9 @@ func (h *suite) kubectlInFresh(args ...string) string {
 }
 
 // eachAnswers returns an error unless both pods of the StatefulSet resolve shop to the address.
-func (h *suite) eachAnswers(ctx context.Context, set, address string) error {
+func (h *suite) eachAnswers(ctx context.Context, statefulSet, address string) error {
 	for i := range 2 {
-		if err := h.podAnswers(ctx, fmt.Sprintf("%s-%d", set, i), shop, address); err != nil {
+		if err := h.podAnswers(ctx, fmt.Sprintf("%s-%d", statefulSet, i), shop, address); err != nil {
 			return err
 		}
 	}
@@ -87,11 +87,11 @@ func (h *suite) survivesFullVolume() {
 	const pod, zone = "tiny-nameserver-0", "tiny.example"
 	dir := filepath.Join(h.Cluster.Dir, "volumes", "tiny")
 	h.must(os.Mkdir(dir, 0o755))
-	node := func(argv ...string) error {
+	runOnNode := func(argv ...string) error {
 		_, err := h.Cluster.Exec(h.Context(), argv...)
 		return err
 	}
-	h.must(node("mount", "-t", "tmpfs", "-o", "size=256k", "tmpfs", dir))
+	h.must(runOnNode("mount", "-t", "tmpfs", "-o", "size=256k", "tmpfs", dir))
 	h.must(h.Apply(h.Context(), fmt.Sprintf(`apiVersion: v1
 kind: PersistentVolume
 metadata: {name: tiny}
@@ -107,20 +107,21 @@ spec:
 		"--set-json", `zones={"tiny.example":{"nameServers":[{"hostname":"ns1.example.net"}]}}`)
 	h.must(err)
 
-	record := func(name, typ, value string) {
+	applyRecord := func(name, typ, value string) {
 		h.must(h.Apply(h.Context(), fmt.Sprintf("apiVersion: dns.spokedns.io/v1alpha1\nkind: DNSRecord\nmetadata: {name: %s, namespace: %s}\n"+
 			"spec: {zone: {name: tiny-nameserver-%s}, name: %s, type: %s, values: [%q]}\n", name, release.Fresh, zone, name, typ, value)))
 	}
 	answered := func(name, address string) {
 		h.eventually(func(ctx context.Context) error { return h.podAnswers(ctx, pod, name+"."+zone, address) })
 	}
-	record("before", "A", "10.1.0.1")
+	applyRecord("before", "A", "10.1.0.1")
 	answered("before", "10.1.0.1")
 
-	if node("dd", "if=/dev/zero", "of="+dir+"/ballast", "bs=1k", "count=300") == nil {
+	// dd must fail, because it writes more than the volume holds.
+	if runOnNode("dd", "if=/dev/zero", "of="+dir+"/ballast", "bs=1k", "count=300") == nil {
 		h.Fatal("the volume does not get full")
 	}
-	record("large", "TXT", strings.Repeat("x", 4000))
+	applyRecord("large", "TXT", strings.Repeat("x", 4000))
 	h.eventually(func(context.Context) error {
 		output := h.kubectlInFresh("get", "dnsrecord", "large", "--output=jsonpath={.status.conditions[*].message}")
 		if !strings.Contains(output, "refused by") {
@@ -131,7 +132,7 @@ spec:
 	h.kubectlInFresh("delete", "pod", pod)
 	answered("before", "10.1.0.1")
 
-	h.must(node("rm", dir+"/ballast"))
+	h.must(runOnNode("rm", dir+"/ballast"))
 	h.kubectlInFresh("wait", "--for=condition=Ready", "dnsrecord/large", "--timeout=2m")
 
 	h.kubectlInFresh("delete", "dnszone", "--selector=dns.spokedns.io/nameserver=tiny-nameserver")

@@ -70,7 +70,7 @@ func centralProcedures() []procedure {
 func withCentralDNS(do func(*suite)) func(*suite) {
 	return func(h *suite) {
 		center := h.scenarios[release.Center]
-		center.Set = append(slices.Clip(center.Set), "install.corednsconfig=false") // landscapeProcedures have their own
+		center.Set = slices.Concat(center.Set, []string{"install.corednsconfig=false"}) // landscapeProcedures have their own
 		h.scenarios = map[string]release.Scenario{release.Center: center, release.Workload: h.scenarios[release.Workload]}
 		defer h.describeFailure(release.Center, release.Workload)
 		if !h.isInstalled(release.Center, release.Release) {
@@ -129,11 +129,12 @@ func (h *suite) publishCentrally(label string) {
 	h.awaitAnswer(h.centralAddr(), label+"."+workloadZone, "A", frontAddress)
 }
 
-// awaitSteadyAnswers waits until no replica of CoreDNS has a denial of frontHost in its cache. Each query reaches a random one.
+// awaitSteadyAnswers waits until no replica of CoreDNS has a denial of frontHost in its cache. Each query reaches a random replica.
 func (h *suite) awaitSteadyAnswers() {
 	server := h.centralAddr()
 	h.eventually(func(ctx context.Context) error {
-		for range 30 {
+		const queries = 30 // enough to reach every replica
+		for range queries {
 			addresses, err := stack.Query(ctx, server, frontHost, "A")
 			if len(addresses) == 0 {
 				return errors.Join(err, errors.New(frontHost+" has no address"))

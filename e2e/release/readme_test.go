@@ -47,8 +47,9 @@ func (h *suite) runsReadmeCommands() {
 	}
 
 	_, notes, _ := strings.Cut(out, "\nNOTES:")
-	printed := regexp.MustCompile(`(?m)^  .*\n`).FindAllString(notes, -1)
-	h.contains(h.shell(checkout, strings.Join(printed, "")), "\n10.0.0.80\n")
+	commandsInNotes := regexp.MustCompile(`(?m)^  .*\n`).FindAllString(notes, -1)
+	const firstAnswer = "\n10.0.0.80\n" // the address of the Ingress that the notes create
+	h.contains(h.shell(checkout, strings.Join(commandsInNotes, "")), firstAnswer)
 	h.awaitReady("dns")
 	h.passesHelmTest("dns")
 }

@@ -23,7 +23,7 @@ func (e *Environment) publish(ctx context.Context) error {
 	if err := os.Mkdir(dir, 0o755); err != nil {
 		return err
 	}
-	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", net.JoinHostPort(e.Cluster.HostIP.String(), "0"))
+	listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp", net.JoinHostPort(e.Cluster.HostIP.String(), "0"))
 	if err != nil {
 		return err
 	}
@@ -32,15 +32,15 @@ func (e *Environment) publish(ctx context.Context) error {
 		Handler:           ociregistry.New(ociregistry.WithBlobHandler(blobs), ociregistry.Logger(log.New(io.Discard, "", 0))),
 		ReadHeaderTimeout: time.Minute,
 	}
-	go func() { _ = e.registry.Serve(l) }()
+	go func() { _ = e.registry.Serve(listener) }()
 
 	host, path, _ := strings.Cut(images.Registry, "/")
-	if err := e.Cluster.Mirror(host, l.Addr().String()); err != nil {
+	if err := e.Cluster.Mirror(host, listener.Addr().String()); err != nil {
 		return err
 	}
-	e.charts = l.Addr().String() + "/" + path + "/charts/"
+	e.chartPrefix = listener.Addr().String() + "/" + path + "/charts/"
 	for _, b := range e.built {
-		if _, err := dist.Push(ctx, b.dir, l.Addr().String()+"/"+path, b.images, b.source); err != nil {
+		if _, err := dist.Push(ctx, b.dir, listener.Addr().String()+"/"+path, b.images, b.source); err != nil {
 			return err
 		}
 	}

@@ -34,11 +34,11 @@ type Environment struct {
 	// Package is the chart that is installed next.
 	Package Package
 
-	built     []built
-	registry  *http.Server
-	charts    string          // prefix of the charts' references in the registry
-	others    []cluster.Image // third-party images that the charts use
-	authority *pki.Authority  // of the central etcd
+	built       []built
+	registry    *http.Server
+	chartPrefix string          // prefix of the charts' references in the registry
+	thirdParty  []cluster.Image // third-party images that the charts use
+	authority   *pki.Authority  // of the central etcd
 }
 
 // Package is the umbrella chart of a release.
@@ -103,12 +103,12 @@ func (e *Environment) build(ctx context.Context, root string, source images.Sour
 	if err != nil {
 		return err
 	}
-	others, err := cluster.ChartImages(ctx, root)
+	thirdParty, err := cluster.ChartImages(ctx, root)
 	if err != nil {
 		return err
 	}
 	e.built = append(e.built, built{dir: dir, images: made, source: source})
-	e.others = append(e.others, others...)
+	e.thirdParty = append(e.thirdParty, thirdParty...)
 
 	unpacked := filepath.Join(dir, "unpacked")
 	e.Package = Package{Dir: filepath.Join(unpacked, "spokedns"), Version: source.Release}
@@ -129,9 +129,12 @@ func (e *Environment) StartCluster(ctx context.Context, more ...cluster.Image) e
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return err
 	}
+	// The tests install the name servers twice: as a scenario, and with the README's commands.
+	const spareVolumes = 2
+	const volumes = etcdMembers + 2*nameServers + spareVolumes
 	var err error
 	e.Cluster, err = cluster.Up(ctx, dir, cluster.Options{
-		Name: "release", Images: append(e.others, more...), Volumes: etcdMembers + 2*nameServers + 2,
+		Name: "release", Images: append(e.thirdParty, more...), Volumes: volumes,
 	})
 	if err != nil {
 		return err

@@ -23,8 +23,8 @@ func (h *suite) standbyTakesOver() {
 	h.awaitReady(release.OnPremises)
 	lookups := h.startLookups(h.OnPremises.Addr, shop)
 	for i, c := range []struct {
-		end   string
-		grace []string
+		how         string
+		deleteFlags []string
 	}{
 		{"killed", []string{"--force", "--grace-period=0"}},
 		{"deleted", nil},
@@ -44,12 +44,12 @@ func (h *suite) standbyTakesOver() {
 
 		began := time.Now()
 		_, err := h.Kubectl(h.Context(),
-			append([]string{"delete", "pod", leader, "--wait=false", "--namespace", release.OnPremises}, c.grace...)...)
+			append([]string{"delete", "pod", leader, "--wait=false", "--namespace", release.OnPremises}, c.deleteFlags...)...)
 		h.must(err)
 		host := fmt.Sprintf("after%d", i)
 		h.ingress(host, "public", host+".example.org", "10.1.0.30")
 		h.awaitAnswer(h.OnPremises.Addr, host+".example.org", "A", hub)
-		h.Logf("the pod that writes is %s: a new name is published after %s", c.end, time.Since(began).Round(100*time.Millisecond))
+		h.Logf("the pod that writes is %s: a new name is published after %s", c.how, time.Since(began).Round(100*time.Millisecond))
 		h.awaitReady(release.OnPremises)
 	}
 	h.expectNoFailures("BIND", h.stopLookups(lookups))
@@ -61,21 +61,22 @@ func (h *suite) privatePages() {
 	h.helm(h.Args("upgrade", h.scenarios[release.OnPremises], "--wait",
 		"--set", "webhook.replicas=2,webhook.webhook.pagesListen=127.0.0.1:8081")...)
 	h.awaitReady(release.OnPremises)
-	in := " --namespace=" + release.OnPremises
+	namespaceFlag := " --namespace=" + release.OnPremises
 	program, err := stack.Program(h.Context(), "webhook")
 	h.must(err)
 	dir := h.TempDir()
 	h.must(os.Symlink(program, filepath.Join(dir, "kubectl-dns")))
 
-	pods := strings.Fields(h.shell(dir, "kubectl get pods --output=name --selector=app.kubernetes.io/name=spokedns-webhook"+in))
+	pods := strings.Fields(h.shell(dir, "kubectl get pods --output=name --selector=app.kubernetes.io/name=spokedns-webhook"+namespaceFlag))
 	if len(pods) != 2 {
 		h.Errorf("pods %q, want 2", pods)
 	}
 	for _, pod := range pods {
-		h.contains(h.shell(dir, "kubectl exec "+pod+in+" --container=webhook -- /spokedns explain ingress/default/shop --wait=5m"), hub)
+		explain := "kubectl exec " + pod + namespaceFlag + " --container=webhook -- /spokedns explain ingress/default/shop --wait=5m"
+		h.contains(h.shell(dir, explain), hub)
 	}
-	h.contains(h.shell(dir, "kubectl dns explain "+shop+in), "published", hub)
-	h.expectHealthy(h.shell(dir, "kubectl dns doctor"+in))
+	h.contains(h.shell(dir, "kubectl dns explain "+shop+namespaceFlag), "published", hub)
+	h.expectHealthy(h.shell(dir, "kubectl dns doctor"+namespaceFlag))
 }
 
 // checkBothReplicas checks that both pods report a name as published, and that external-dns logs no error in either.

@@ -36,7 +36,7 @@ const SiteAddress = "93.184.215.14"
 
 const (
 	etcdMembers = 3
-	nameServers = 4 // of nothing-yet
+	nameServers = 4 // pods in the scenario nothing-yet
 	spokeUser   = "skydns.cluster.spoke-1"
 	password    = "of-the-house"
 )
@@ -45,12 +45,12 @@ const (
 // on unavailable services.
 type Scenario struct {
 	Namespace, Example string
-	Set                []string // of --set-json
-	secrets            func(ctx context.Context) error
+	Set                []string                        // values for --set-json
+	secrets            func(ctx context.Context) error // creates the Secrets; nil if there are none
 }
 
-// Scenarios returns the scenarios that need no cloud, given the URL and CA certificate of a fake Gandi API. The first must be installed
-// before the next two.
+// Scenarios returns the scenarios that need no cloud, given the URL and CA certificate of a fake Gandi API. Center must be installed
+// before Workload and Spoke.
 func (e *Environment) Scenarios(gandi string, authority []byte) []Scenario {
 	etcd := fmt.Sprintf(`["https://%s-central-dns-etcd.%s.svc:2379"]`, Release, Center)
 	return []Scenario{
@@ -131,7 +131,7 @@ const GandiToken = "token-of-the-house"
 
 // Args returns helm's arguments for a verb such as "install" or "upgrade", followed by more.
 func (e *Environment) Args(verb string, s Scenario, more ...string) []string {
-	args := []string{verb, Release, "oci://" + e.charts + "spokedns", "--version", e.Package.Version, "--plain-http",
+	args := []string{verb, Release, "oci://" + e.chartPrefix + "spokedns", "--version", e.Package.Version, "--plain-http",
 		"--namespace", s.Namespace, "--values", filepath.Join(e.Package.Dir, "examples", s.Example+".yaml")}
 	for _, set := range s.Set {
 		args = append(args, "--set-json", set)
@@ -198,7 +198,7 @@ func (e *Environment) centerSecrets(ctx context.Context) (err error) {
 }
 
 func (e *Environment) spokeSecrets(ctx context.Context) error {
-	if err := e.tsig(ctx, Spoke, e.Public); err != nil {
+	if err := e.tsigSecret(ctx, Spoke, e.Public); err != nil {
 		return err
 	}
 	pair, err := e.authority.Issue(pki.Subject{Name: spokeUser})
@@ -211,7 +211,7 @@ func (e *Environment) spokeSecrets(ctx context.Context) error {
 }
 
 func (e *Environment) onPremisesSecrets(ctx context.Context) error {
-	if err := e.tsig(ctx, OnPremises, e.OnPremises); err != nil {
+	if err := e.tsigSecret(ctx, OnPremises, e.OnPremises); err != nil {
 		return err
 	}
 	ca, err := os.ReadFile(e.OnPremises.CAFile)
@@ -221,6 +221,6 @@ func (e *Environment) onPremisesSecrets(ctx context.Context) error {
 	return e.Secret(ctx, OnPremises, "dns-ca", map[string][]byte{"ca.crt": ca})
 }
 
-func (e *Environment) tsig(ctx context.Context, namespace string, bind *stack.Named) error {
+func (e *Environment) tsigSecret(ctx context.Context, namespace string, bind *stack.Named) error {
 	return e.Secret(ctx, namespace, "tsig", map[string][]byte{"secret": []byte(bind.Key.Secret)})
 }

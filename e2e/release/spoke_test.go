@@ -35,6 +35,7 @@ func (h *suite) newSpoke(namespace string, bind *stack.Named) *spoke {
 	s.edit(valuesFile, "192.0.2.53:53", bind.Addr,
 		"  externalDNS:\n", "  externalDNS:\n    namespace: "+namespace+"\n",
 		"  config:\n", "  config:\n    rails: {deleteAfter: 1s}\n")
+	// The page has three lines of commands here, which get this namespace and key file.
 	s.follow(quickstartPage, `(kubectl create namespace .*\n.*\n.*)`,
 		"create namespace dns", "create namespace "+namespace, "externaldns.key", "tsig.key")
 	return s
@@ -82,6 +83,12 @@ func (s *spoke) publish(label string) string {
 func (s *spoke) resolves(host string, addresses ...string) {
 	s.Helper()
 	s.requireAnswer(s.bind.Addr, host, "A", addresses...)
+}
+
+// awaitDeleted waits until the host has no address.
+func (s *spoke) awaitDeleted(host string) {
+	s.Helper()
+	s.resolves(host)
 }
 
 // writeViews writes the configuration for commands that run outside the cluster.

@@ -73,12 +73,14 @@ func (s *spoke) awaitHeartbeat() (name, text string) {
 // rebuildsCluster changes the cluster's identity in the old heartbeat, because the test has only one cluster.
 func (s *spoke) rebuildsCluster() {
 	s.install()
-	defer s.keepsAnswering(s.bind.Addr, s.publish("www"))()
+	www := s.publish("www")
+	defer s.keepsAnswering(s.bind.Addr, www)()
 	lost := s.publish("lost")
 	name, text := s.awaitHeartbeat()
 	s.uninstall()
 	s.kube("delete", "ingress/lost", "lease/dns-webhook")
-	text = regexp.MustCompile(`cluster=\w+`).ReplaceAllString(text, "cluster=5f0c1e9a7b34")
+	const otherCluster = "cluster=5f0c1e9a7b34"
+	text = regexp.MustCompile(`cluster=\w+`).ReplaceAllString(text, otherCluster)
 	s.nsupdate(s.bind.Addr, "example.org", "delete "+name+" TXT", fmt.Sprintf("add %s 60 TXT %q", name, text))
 
 	s.install()
@@ -86,7 +88,7 @@ func (s *spoke) rebuildsCluster() {
 	record := s.awaitOutput(`when you delete (\S+ TXT)`, "get", "events", "--field-selector=reason=OwnerIDInUse")
 	s.expectAnswer(s.bind.Addr, lost, hub)
 	s.nsupdate(s.bind.Addr, "example.org", "delete "+record)
-	s.resolves(lost)
+	s.awaitDeleted(lost)
 }
 
 // removesCluster takes over one name of a cluster that is gone, and deletes the other.
@@ -105,7 +107,7 @@ func (s *spoke) removesCluster() {
 	s.follow("docs/shared-names.md", `(spokedns takeover .*)`,
 		"deployment/external-dns", "deployment/dns-webhook", "=blue", "=spoke-1 --stopped --delete-unrequested <<<y")
 	s.resolves(www, otherHub)
-	s.resolves(unwanted)
+	s.awaitDeleted(unwanted)
 }
 
 // separatesInstalls gives one of two installations a new owner ID, with which it takes over only its own name.
@@ -128,7 +130,7 @@ func (s *spoke) separatesInstalls() {
 
 // ownRegistry returns the replacements for commands that use the reader's registry.
 func (h *suite) ownRegistry() []string {
-	chartURL := h.Args("install", release.Scenario{})[2]
+	chartURL := h.Args("install", release.Scenario{})[2] // after the verb and the release's name
 	registry := strings.TrimSuffix(chartURL, "/charts/spokedns")
 	return []string{"1.2.3", h.Package.Version + " --plain-http", "oci://REGISTRY", registry}
 }
@@ -151,8 +153,9 @@ func (s *spoke) upgradesAndRollsBack() {
 
 func (s *spoke) revertsAnEdit() {
 	s.install()
-	defer s.keepsAnswering(s.bind.Addr, s.publish("www"))()
-	s.upgrade("[public]", "[publik]")
+	www := s.publish("www")
+	defer s.keepsAnswering(s.bind.Addr, www)()
+	s.upgrade("[public]", "[publik]") // a typo in the Ingress class
 	s.awaitOutput("EditSelectsNothing", "get", "events")
 	s.follow(upgradingPage, `(helm rollback .*)`)
 	s.publish("after")
@@ -161,15 +164,17 @@ func (s *spoke) revertsAnEdit() {
 func (s *spoke) raisesDeletionLimit() {
 	const runbook = "docs/runbooks/SpokednsDeletionsRefused.md"
 	s.install()
-	defer s.keepsAnswering(s.bind.Addr, s.publish("www"))()
+	www := s.publish("www")
+	defer s.keepsAnswering(s.bind.Addr, www)()
 	s.run("kubectl -n dns create ingress many --class=public --rule=n{1..30}.example.org/=web:80")
 	s.resolves("n30.example.org", hub)
 	s.kube("delete", "ingress/many")
 	s.awaitOutput("DeletionsRefused", "get", "events")
 	s.follow(runbook, `\$ (kubectl .* logs .*)`)
 	s.expectAnswer(s.bind.Addr, "n30.example.org", hub)
-	s.upgrade("rails: {", "rails: {"+s.documented(runbook, "set `rails.(\\w+)` to `1`")+": 1, ")
-	s.resolves("n30.example.org")
+	limit := s.documented(runbook, "set `rails.(\\w+)` to `1`")
+	s.upgrade("rails: {", "rails: {"+limit+": 1, ")
+	s.awaitDeleted("n30.example.org")
 }
 
 // appliesOverlays applies the overlay for development, and then that for production, which publishes names.
@@ -185,7 +190,7 @@ func (h *suite) appliesOverlays() {
 	www := s.request("www")
 	s.await("condition=Available", "deploy/spokedns-webhook")
 	s.awaitOutput(www, "logs", "deploy/spokedns-webhook", "--container=webhook")
-	s.expectAnswer(s.bind.Addr, www)
+	s.expectAnswer(s.bind.Addr, www) // no address, because of the dry run
 	s.follow(page, `(kubectl apply .*)`, "development", "production")
 	s.resolves(www, hub)
 	s.awaitOutput("ipcontroller", "get", "lease/spokedns-ipcontroller", "--output=jsonpath={.spec.holderIdentity}")

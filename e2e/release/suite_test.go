@@ -32,14 +32,15 @@ const lookupsRef = "localhost/lookups:1"
 type suite struct {
 	*testing.T
 	*release.Environment
-	api       kubernetes.Interface
-	fake      *ganditest.Server
-	lookups   string // path of the program
-	scenarios map[string]release.Scenario
-	order     []string          // the scenarios' namespaces, in installation order
-	earlier   []release.Package // of earlier commits
+	api            kubernetes.Interface
+	gandi          *ganditest.Server
+	lookupsProgram string // path of the client that queries continuously
+	scenarios      map[string]release.Scenario
+	order          []string          // the scenarios' namespaces, in installation order
+	earlier        []release.Package // the charts of earlier commits
 }
 
+// on returns the same suite for a subtest.
 func (h *suite) on(t *testing.T) *suite {
 	copied := *h
 	copied.T = t
@@ -94,13 +95,15 @@ func newSuite(t *testing.T, commits ...string) *suite {
 	h.must(h.Build(t.Context()))
 
 	var err error
-	h.lookups, err = cluster.Program(t.Context(), t.TempDir(), "./fleet/rollout/lookups")
+	h.lookupsProgram, err = cluster.Program(t.Context(), t.TempDir(), "./fleet/rollout/lookups")
 	h.must(err)
-	lookups, err := cluster.Scratch(lookupsRef, map[string]string{"/lookups": h.lookups}, []string{"/lookups"}, "65532:65532")
+	const nonRootUser = "65532:65532"
+	lookups, err := cluster.Scratch(lookupsRef, map[string]string{"/lookups": h.lookupsProgram}, []string{"/lookups"}, nonRootUser)
 	h.must(err)
 	versions, err := stack.BINDVersions(t.Context())
 	h.must(err)
-	bind, err := cluster.BIND(t.Context(), otherBINDRef, versions[0])
+	oldest := versions[0]
+	bind, err := cluster.BIND(t.Context(), otherBINDRef, oldest)
 	h.must(err)
 
 	h.must(h.StartCluster(t.Context(), lookups, bind))
@@ -126,9 +129,9 @@ func (h *suite) must(err error) {
 func (h *suite) startGandi() (at string, authority []byte) {
 	h.Helper()
 	var err error
-	h.fake, err = ganditest.New(ganditest.Options{Domains: []string{"example.org"}, Token: release.GandiToken})
+	h.gandi, err = ganditest.New(ganditest.Options{Domains: []string{"example.org"}, Token: release.GandiToken})
 	h.must(err)
-	h.Cleanup(func() { _ = h.fake.Close() })
+	h.Cleanup(func() { _ = h.gandi.Close() })
 
 	ca, err := pki.New("outside", pki.PerTest)
 	h.must(err)
@@ -138,7 +141,7 @@ func (h *suite) startGandi() (at string, authority []byte) {
 	certificate, err := tls.X509KeyPair(pair.Cert, pair.Key)
 	h.must(err)
 
-	server := httptest.NewUnstartedServer(h.fake)
+	server := httptest.NewUnstartedServer(h.gandi)
 	h.must(server.Listener.Close())
 	server.Listener, err = (&net.ListenConfig{}).Listen(h.Context(), "tcp", host+":0")
 	h.must(err)
@@ -191,7 +194,7 @@ func (h *suite) checkReady(ctx context.Context, namespace string) error {
 		return err
 	}
 	ready := 0
-	var missing []string
+	var notReady []string
 	for _, pod := range pods.Items {
 		switch {
 		case pod.Status.Phase == corev1.PodSucceeded:
@@ -199,11 +202,11 @@ func (h *suite) checkReady(ctx context.Context, namespace string) error {
 		case isReady(pod):
 			ready++
 		default:
-			missing = append(missing, pod.Name)
+			notReady = append(notReady, pod.Name)
 		}
 	}
-	if ready == 0 || ready != want || len(missing) > 0 {
-		return fmt.Errorf("%d of %d pods in %s are ready, not ready: %s", ready, want, namespace, strings.Join(missing, ", "))
+	if ready == 0 || ready != want || len(notReady) > 0 {
+		return fmt.Errorf("%d of %d pods in %s are ready, not ready: %s", ready, want, namespace, strings.Join(notReady, ", "))
 	}
 	return nil
 }
@@ -236,10 +239,10 @@ func (h *suite) pod(namespace, component string) corev1.Pod {
 // kill deletes a pod without a grace period, and waits until it is gone or replaced.
 func (h *suite) kill(namespace, pod string) {
 	h.Helper()
-	none := int64(0)
+	noGrace := int64(0)
 	before, err := h.api.CoreV1().Pods(namespace).Get(h.Context(), pod, metav1.GetOptions{})
 	h.must(err)
-	h.must(h.api.CoreV1().Pods(namespace).Delete(h.Context(), pod, metav1.DeleteOptions{GracePeriodSeconds: &none}))
+	h.must(h.api.CoreV1().Pods(namespace).Delete(h.Context(), pod, metav1.DeleteOptions{GracePeriodSeconds: &noGrace}))
 	h.eventually(func(ctx context.Context) error {
 		now, err := h.api.CoreV1().Pods(namespace).Get(ctx, pod, metav1.GetOptions{})
 		if apierrors.IsNotFound(err) {

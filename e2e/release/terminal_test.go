@@ -30,6 +30,7 @@ func (h *suite) newTerminal(namespace string) *terminal {
 func (t *terminal) run(commands string, replacements ...string) string {
 	t.Helper()
 	commands = t.replaced(commands, replacements...)
+	// The manual's namespaces, dns and network, become the terminal's.
 	commands = regexp.MustCompile(`( -n | --namespace[ =]|/namespaces/)(dns|network)\b`).ReplaceAllString(commands, "${1}"+t.namespace)
 	commands = strings.ReplaceAll(commands, ".dns.svc", "."+t.namespace+".svc")
 	t.Log(commands)
@@ -39,7 +40,8 @@ func (t *terminal) run(commands string, replacements ...string) string {
 // follow runs the commands that are the first group of a pattern in a page.
 func (t *terminal) follow(page, pattern string, replacements ...string) string {
 	t.Helper()
-	return t.run(strings.ReplaceAll(t.documented(page, pattern), "\n    ", "\n"), replacements...)
+	unindented := strings.ReplaceAll(t.documented(page, pattern), "\n    ", "\n")
+	return t.run(unindented, replacements...)
 }
 
 // replaced replaces pairs of old and new text. The old text must exist, so that no command uses the address of a changed example.
@@ -58,7 +60,8 @@ func (h *suite) replaced(text string, replacements ...string) string {
 // example returns a file of the checkout, with replacements.
 func (h *suite) example(file string, replacements ...string) string {
 	h.Helper()
-	return h.replaced(h.documented(file, `(?s)(.*)`), replacements...)
+	const wholeFile = `(?s)(.*)`
+	return h.replaced(h.documented(file, wholeFile), replacements...)
 }
 
 func (t *terminal) write(file, text string) {

@@ -12,7 +12,7 @@ import (
 )
 
 // followsAService publishes IngressRoutes without annotations: one with the hub's address, and one with 1,000 names that follow the
-// address of a Service. That address is public, because the example's view has no others.
+// address of a Service. That address is public, because the example's view publishes no private ones.
 func (h *suite) followsAService() {
 	const names = 1000
 	const zone = "traefik.example.org"
@@ -56,7 +56,7 @@ func (h *suite) followsAService() {
 
 	_, err = h.Kubectl(h.Context(), "delete", "--namespace=default", "ingressroute/many", "ingressroute/whoami")
 	h.must(err)
-	h.allAnswer(server, append(hosts, "whoami.example.org"))
+	h.allAnswer(server, append(hosts, "whoami.example.org")) // with no address
 	_, err = h.Helm(h.Context(), h.Args("upgrade", scenario, "--wait")...)
 	h.must(err)
 	h.awaitReady(release.OnPremises)
@@ -79,10 +79,11 @@ func (h *suite) ingressRoute(name string, hosts ...string) {
 func (h *suite) allAnswer(server string, hosts []string, addresses ...string) {
 	h.Helper()
 	h.eventually(func(ctx context.Context) error {
-		for ; len(hosts) > 0; hosts = hosts[1:] {
+		for len(hosts) > 0 {
 			if got, err := stack.Query(ctx, server, hosts[0], "A"); err != nil || !slices.Equal(got, addresses) {
 				return fmt.Errorf("%s is %q (%w), want %q", hosts[0], got, err, addresses)
 			}
+			hosts = hosts[1:] // the next attempt skips this host
 		}
 		return nil
 	})

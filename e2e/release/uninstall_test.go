@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/google/go-cmp/cmp"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -46,8 +45,9 @@ func (h *suite) uninstalls() {
 
 	_, err := h.Helm(h.Context(), h.Args("upgrade", h.scenarios[release.OnPremises], "--set", "webhook.drain=true", "--wait")...)
 	h.must(err)
-	h.expectAnswer(h.OnPremises.Addr, shop)
+	h.expectAnswer(h.OnPremises.Addr, shop) // no address after the drain
 
+	// In reverse order, because later releases depend on earlier ones.
 	for _, namespace := range slices.Backward(h.order) {
 		_, err := h.Helm(h.Context(), "uninstall", release.Release, "--ignore-not-found", "--namespace", namespace)
 		h.must(err)
@@ -96,8 +96,8 @@ func (h *suite) objects(ctx context.Context, namespace, selector string) []strin
 			h.must(err)
 			for _, u := range found.Items {
 				name := u.GetName()
-				if namespace == "" {
-					name = strings.TrimPrefix(u.GetNamespace()+"/"+name, "/")
+				if namespace == "" && u.GetNamespace() != "" {
+					name = u.GetNamespace() + "/" + name
 				}
 				out = append(out, kind.GroupResource().String()+" "+name)
 			}

@@ -16,7 +16,8 @@ kind: StorageClass
 metadata: {name: expandable, annotations: {storageclass.kubernetes.io/is-default-class: "true"}}
 provisioner: kubernetes.io/no-provisioner
 allowVolumeExpansion: true`}
-	for i := range 20 {
+	const volumes = 20 // enough for all procedures
+	for i := range volumes {
 		name := fmt.Sprintf("expandable-%d", i)
 		dir := filepath.Join(h.Cluster.Dir, "volumes", name)
 		h.must(os.Mkdir(dir, 0o755))
@@ -34,10 +35,10 @@ spec:
 }
 
 // enlargeClaims enlarges the volume claims of a release, and checks that an upgrade with the new size works and keeps them.
-func (t *terminal) enlargeClaims(name, chart, value string) {
+func (t *terminal) enlargeClaims(name, chart, storagePath string) {
 	claims := strings.Fields(t.kube("get", "pvc", "--selector=app.kubernetes.io/instance="+name, "--output=name"))
 	t.kube(append([]string{"patch", `--patch={"spec":{"resources":{"requests":{"storage":"16Gi"}}}}`}, claims...)...)
-	t.run(fmt.Sprintf("helm upgrade %s %s -n dns --reuse-values --set %s.resources.requests.storage=16Gi --wait", name, chart, value))
+	t.run(fmt.Sprintf("helm upgrade %s %s -n dns --reuse-values --set %s.resources.requests.storage=16Gi --wait", name, chart, storagePath))
 	t.await("jsonpath={.spec.resources.requests.storage}=16Gi", claims...)
 }
 

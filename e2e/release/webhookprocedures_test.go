@@ -24,11 +24,11 @@ func (h *suite) pausesAName() {
 	})
 
 	h.must(h.Address(h.Context(), "default", "ingress/front", otherAddress))
-	h.publishCentrally("during-pause")
+	h.publishCentrally("during-pause") // shows that a synchronization has run since the change
 	h.expectAnswer(h.centralAddr(), frontHost, frontAddress)
 	h.shell(h.Dir, "kubectl "+h.documented(page, `kubectl --namespace shop (annotate .*webhook-pause-.*)`))
 	h.awaitAnswer(h.centralAddr(), frontHost, "A", otherAddress)
-	h.publishCentrally("front")
+	h.publishCentrally("front") // restores the address for later procedures
 }
 
 // encryptsOwnership turns on encryption, and changes the TTL so that existing ownership records are written again.

@@ -35,8 +35,10 @@ func zoneProcedures() []procedure {
 // zoneTest is the quickstart of docs/zones.md, with a zone that is named after the procedure.
 type zoneTest struct {
 	*terminal
-	zone, object, www string
-	server            string // of release bind
+	zone   string
+	object string // the DNSZone, as an argument of kubectl
+	www    string // the example's host
+	server string // the address that clients query, at first that of release bind
 }
 
 func withZone(do func(*zoneTest)) func(*suite) {
@@ -251,7 +253,8 @@ func (z *zoneTest) restoresDNSSECKeys() {
 	defer z.keepsAnswering(z.server, z.www)()
 	ds := z.sign()
 	key := z.dig(primaryPod, "+short", z.zone, "DNSKEY")
-	z.contains(key, "257 3 ")
+	const keySigningKey = "257 3 " // flags and protocol of the DNSKEY record
+	z.contains(key, keySigningKey)
 	z.awaitDig(key, "+short", z.zone, "DNSKEY")
 	pattern := z.documented(zonesPage, "a new volume at `(.*?)`") + "/K" + z.zone + "*"
 	files := map[string]string{}
@@ -262,7 +265,7 @@ func (z *zoneTest) restoresDNSSECKeys() {
 	z.awaitOutput("NewKeys", "get", "events", "--field-selector=involvedObject.name="+z.zone)
 	z.awaitServers("2/2")
 
-	func() {
+	func() { // a function, so that the controller also starts again after a failure
 		startController := z.stop("zonecontroller")
 		defer startController()
 		z.kube("delete", "pvc/zones-"+primaryPod, "pod/"+primaryPod)
