@@ -146,7 +146,7 @@ func compare(r page.Record, responses map[wanip.Family]lookup, site wanip.Snapsh
 	case right:
 		r.Mark = page.Good
 		r.Why = ""
-	default: // the name has no address
+	default: // the name has no address of a family that the site has
 		r.Mark = page.Other
 		r.Why = ""
 	}

@@ -44,14 +44,14 @@ func TestTheCentralDNSWorksAsRendered(t *testing.T) {
 
 	ports := freePorts(t, 8)
 	clientPort, peerPort, etcdMetricsPort := ports[0], ports[1], ports[2]
-	dnsPort, secondDNSPort, metricsPort, healthPort, readyPort := ports[3], ports[4], ports[5], ports[6], ports[7]
+	dnsPort, wildcardPort, metricsPort, healthPort, readyPort := ports[3], ports[4], ports[5], ports[6], ports[7]
 	local := strings.NewReplacer(
 		"/etc/etcd-tls", dir+"/etcd-tls", "/etc/etcd-client", dir+"/etcd-client", "/etc/etcd-root", dir+"/etcd-root",
 		"/etc/etcd-passwords", dir+"/etcd-passwords",
 		"/etc/coredns", dir, "/etc/spokedns", dir, "/var/lib/etcd", dir,
 		"edge-central-dns-etcd-0.edge-central-dns-etcd-members.dns.svc", "127.0.0.1", "0.0.0.0", "127.0.0.1",
 		":2379", clientPort, ":2380", peerPort, ":2381", etcdMetricsPort,
-		":1053", dnsPort, ":5301", secondDNSPort, ":9153", metricsPort, ":8080", healthPort, ":8181", readyPort,
+		":1053", dnsPort, ":5301", wildcardPort, ":9153", metricsPort, ":8080", healthPort, ":8181", readyPort,
 	)
 	localArgs := func(args []string) (out []string) {
 		for _, a := range args {
