@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -59,10 +60,16 @@ func TestEncodeEqualsStandardLibrary(t *testing.T) {
 		if err := json.NewEncoder(&want).Encode(eps); err != nil {
 			t.Fatal(err)
 		}
-		if got := extdns.AppendEndpoints(nil, eps); string(got) != want.String() {
+		if got := extdns.AppendEndpoints(nil, eps); string(got) != unescapeReplacements(want.String()) {
 			t.Fatalf("got  %q\nwant %q", got, want.String())
 		}
 	})
+}
+
+// unescapeReplacements writes the character that replaces invalid UTF-8 in JSON as Go 1.27 does. Go 1.26 escapes it.
+func unescapeReplacements(encoded string) string {
+	const backslash = `\\` // matched first, so that its second half does not begin an escape
+	return strings.NewReplacer(backslash, backslash, `\ufffd`, "\ufffd").Replace(encoded)
 }
 
 var sameEndpoints = cmpopts.IgnoreUnexported(endpoint.Endpoint{})
