@@ -58,8 +58,9 @@ func (t table) text(path ...string) string {
 	return ""
 }
 
-// appendTable appends the encoded table. Keys must be shorter than 256 bytes.
-func appendTable(b []byte, t table) []byte {
+// encodeTable encodes a table. Keys must be shorter than 256 bytes.
+func encodeTable(t table) []byte {
+	var b []byte
 	for _, e := range t {
 		b = appendKey(b, e.key)
 		switch v := e.value.(type) {
@@ -67,7 +68,7 @@ func appendTable(b []byte, t table) []byte {
 			b = binary.BigEndian.AppendUint32(append(b, kindBytes), uint32(len(v)))
 			b = append(b, v...)
 		case table:
-			body := appendTable(nil, v)
+			body := encodeTable(v)
 			b = binary.BigEndian.AppendUint32(append(b, kindTable), uint32(len(body)))
 			b = append(b, body...)
 		}
@@ -182,7 +183,7 @@ func (s *signer) signature(signed []byte) []byte {
 
 // message returns the signed message with its length.
 func (s *signer) message(t table) []byte {
-	body := appendTable(nil, t)
+	body := encodeTable(t)
 	b := binary.BigEndian.AppendUint32(make([]byte, uint32Size), version) // the length is filled in last
 	b = append(b, authHead()...)
 	b = append(b, s.signature(body)...)

@@ -87,7 +87,7 @@ func TestInvalidKeysAreRejected(t *testing.T) {
 
 // FuzzReadTable checks that decoded tables can be encoded and decoded again.
 func FuzzReadTable(f *testing.F) {
-	f.Add(appendTable(nil, table{{"_ctrl", table{{"_ser", "1"}}}, {"_data", table{{"type", "null"}}}}))
+	f.Add(encodeTable(table{{"_ctrl", table{{"_ser", "1"}}}, {"_data", table{{"type", "null"}}}}))
 	f.Add([]byte{1, 'a', kindList, 0, 0, 0, 6, kindBytes, 0, 0, 0, 1, 'x'})
 	f.Add([]byte{1, 'a', kindTable, 255, 255, 255, 255})
 	f.Fuzz(func(t *testing.T, b []byte) {
@@ -95,7 +95,7 @@ func FuzzReadTable(f *testing.F) {
 		if err != nil {
 			return
 		}
-		again, err := readTable(appendTable(nil, got), 0)
+		again, err := readTable(encodeTable(got), 0)
 		if diff := cmp.Diff(got, again, cmp.AllowUnexported(entry{})); err != nil || diff != "" {
 			t.Errorf("%v\n%s", err, diff)
 		}
@@ -103,7 +103,7 @@ func FuzzReadTable(f *testing.F) {
 }
 
 func TestReadInvalidTables(t *testing.T) {
-	deep := appendTable(nil, table{{"a", "b"}})
+	deep := encodeTable(table{{"a", "b"}})
 	for range maxDepth + 1 {
 		deep = append(binary.BigEndian.AppendUint32([]byte{1, 'a', kindTable}, uint32(len(deep))), deep...)
 	}
