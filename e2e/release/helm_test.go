@@ -151,6 +151,7 @@ func (h *suite) newKey() {
 	h.contains(h.helm(h.Args("upgrade", h.scenarios[release.Fresh])...), "WARNING: view public", "BADSIG")
 	h.helmFails("BADSIG", "test", release.Release, "--namespace", release.Fresh)
 
+	// Scaling to 0 provokes the advice for a stopped zonecontroller. Its command must start the controller again.
 	h.kubectlInFresh("scale", "deploy/dns-zonecontroller", "--replicas=0")
 	h.paste(release.Fresh, h.adviceOf(release.Fresh, "zonecontroller is scaled to 0"))
 
@@ -199,16 +200,16 @@ func (h *suite) longNames() {
 	const keptByChart = 42    // characters of the release's name in the names of objects
 	long := strings.Repeat("x", maxReleaseName-1)
 	s.Namespace = limited
-	deployment := func(name string) string {
+	installAndListDeployments := func(name string) string {
 		args := h.Args("upgrade", s, "--install", "--no-hooks")
 		args[1] = name // the release's name follows the verb
 		h.helm(args...)
 		return h.kubectl(limited, "get", "deployments", "--output=name", "--selector=app.kubernetes.io/instance="+name)
 	}
-	h.contains(deployment(long+"a"), "/"+long[:keptByChart]+"-webhook")
-	second := deployment(long + "b")
+	h.contains(installAndListDeployments(long+"a"), "/"+long[:keptByChart]+"-webhook")
+	second := installAndListDeployments(long + "b")
 	h.helm("uninstall", long+"a", "--namespace", limited)
-	if now := deployment(long + "b"); now == "" || now != second {
+	if now := installAndListDeployments(long + "b"); now == "" || now != second {
 		h.Errorf("%q became %q", second, now)
 	}
 	h.helm("uninstall", long+"b", "--namespace", limited)
