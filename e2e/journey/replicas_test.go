@@ -146,28 +146,29 @@ func TestTwoReplicasOneWriter(t *testing.T) {
 			s.awaitLeader(standby, gaugeLeading)
 			took := time.Since(start)
 			dns.answers(fresh.name, "A", hub4)
-			dns.answers(old.name, "A")
-			dns.answers(between.name, "A")
+			dns.answers(old.name, "A")     // no values: the record is deleted
+			dns.answers(between.name, "A") // no values: the record is deleted
 			t.Logf("%s: a leader %s is replaced after %s, and changes are made after %s", svc.name, end.how, took, time.Since(start))
 			if end.how == "without the API server" {
-				s.awaitLeader(leader, gaugeStandby)
-				before := changes(s, leader)
+				formerLeader, newLeader := leader, standby
+				s.awaitLeader(formerLeader, gaugeStandby)
+				before := changes(s, formerLeader)
 				later := named("later")
 				s.apply(later)
 				dns.answers(later.name, "A", hub4)
 				s.settle()
-				if after := changes(s, leader); after != before {
+				if after := changes(s, formerLeader); after != before {
 					t.Errorf("the former leader has continued to write: %g changes, then %g", before, after)
 				}
 				// The former leader reconnects, and leads again.
-				leader.api.stalled.Store(false)
-				s.must(stack.Eventually(s.ctx, waitTimeout, leader.webhook.Ready))
-				standby.dns.Stop()
-				standby.webhook.Stop()
+				formerLeader.api.stalled.Store(false)
+				s.must(stack.Eventually(s.ctx, waitTimeout, formerLeader.webhook.Ready))
+				newLeader.dns.Stop()
+				newLeader.webhook.Stop()
 				s.remove(later)
-				s.awaitLeader(leader, gaugeLeading)
-				dns.answers(later.name, "A")
-				s.webhook, s.dns = leader.webhook, leader.dns
+				s.awaitLeader(formerLeader, gaugeLeading)
+				dns.answers(later.name, "A") // no values: the record is deleted
+				s.webhook, s.dns = formerLeader.webhook, formerLeader.dns
 			} else {
 				leader = standby
 			}
