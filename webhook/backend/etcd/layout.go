@@ -17,7 +17,8 @@ import (
 //
 // An ID consists of the type and a hash of the value. Writing a value twice therefore writes the same key, and different values have
 // different keys. No label begins with the ID's first byte, so IDs and names cannot be confused. This byte sorts before letters, digits
-// and "-", so the keys of a name are before those of the names below it. In another order, CoreDNS would use a lower name's group.
+// and "-", so the keys of a name are before those of the names below it. The order matters: CoreDNS also reads the keys of
+// subdomains, and filters them by the field "group" of the first entry, which must therefore belong to the queried name.
 const (
 	idMark   = "$"
 	idEnd    = "%" // the byte after idMark: IDs are the keys from "$" up to here
@@ -180,7 +181,7 @@ func (l layout) pathName(name string) string {
 	return name
 }
 
-// isReverse reports whether the name is in a zone for reverse lookups, where a host is a PTR record.
+// isReverse reports whether the name is in a zone for reverse lookups, where the field "host" of an etcd entry is a PTR record's value.
 func isReverse(name string) bool {
 	return backend.InZone(name, "in-addr.arpa") || backend.InZone(name, "ip6.arpa")
 }
