@@ -49,7 +49,7 @@ const (
 // empty.
 func Parse(data map[string][]byte) (Key, error) {
 	k := Key{Name: text(data[entryName]), Algorithm: text(data[entryAlgorithm]), Secret: text(data[entrySecret])}
-	field := func(entry string) string { return entry }
+	nameField, algorithmField, secretField := entryName, entryAlgorithm, entrySecret // for errors
 	if raw, ok := data[entryKey]; ok {
 		if k != (Key{}) {
 			return Key{}, &setting.Error{Field: entryKey, Want: "set either key, or name, algorithm and secret, not both"}
@@ -59,10 +59,9 @@ func Parse(data map[string][]byte) (Key, error) {
 			return Key{}, &setting.Error{Want: fmt.Sprintf("must be one key statement as tsig-keygen prints it: %v", err)}
 		}
 		k = Key(parsed)
-		field = func(string) string { return "" }
+		nameField, algorithmField, secretField = "", "", "" // a statement has no entries
 	}
 
-	name, err := backend.Name(k.Name)
 	hasOnlyOtherEntries := k == Key{} && len(data) > 0 && data[entryKey] == nil
 	switch {
 	case hasOnlyOtherEntries:
@@ -71,12 +70,15 @@ func Parse(data map[string][]byte) (Key, error) {
 		)}
 	case k.Name == "":
 		return Key{}, &setting.Error{
-			Field: field(entryName),
+			Field: nameField,
 			Want:  "must be the key's name as in the server's configuration, or use the entry key with a key statement",
 		}
-	case err != nil || !clause.Plain(k.Name):
+	}
+
+	name, err := backend.Name(k.Name)
+	if err != nil || !clause.Plain(k.Name) {
 		return Key{}, &setting.Error{
-			Field: field(entryName), Value: k.Name,
+			Field: nameField, Value: k.Name,
 			Want: "must be a domain name of letters, digits, dots, dashes and underscores",
 		}
 	}
@@ -85,10 +87,10 @@ func Parse(data map[string][]byte) (Key, error) {
 	k.Algorithm = cmp.Or(k.Algorithm, defaultAlgorithm)
 	k.Algorithm = strings.ToLower(strings.TrimSuffix(k.Algorithm, "."))
 	if !slices.Contains(Algorithms(), k.Algorithm) {
-		return Key{}, &setting.Error{Field: field(entryAlgorithm), Value: k.Algorithm, Want: "must be one of " + strings.Join(Algorithms(), ", ")}
+		return Key{}, &setting.Error{Field: algorithmField, Value: k.Algorithm, Want: "must be one of " + strings.Join(Algorithms(), ", ")}
 	}
 	if secret, err := base64.StdEncoding.DecodeString(k.Secret); err != nil || len(secret) == 0 {
-		return Key{}, &setting.Error{Field: field(entrySecret), Want: "must be the secret in base64, as tsig-keygen prints it"}
+		return Key{}, &setting.Error{Field: secretField, Want: "must be the secret in base64, as tsig-keygen prints it"}
 	}
 	return k, nil
 }
