@@ -287,7 +287,8 @@ func TestBadValuesTouchNothing(t *testing.T) {
 	})
 }
 
-// Permissions in the release's namespace are requested once it exists. During a removal they are unknown, so the fleet keeps the old ones.
+// Permissions in the release's namespace are requested once that namespace exists. While external-dns is being uninstalled, the
+// controller reports the required permissions as unknown, so that the granted ones are kept.
 func TestInstallPermissionsAreKeptUntilUninstalled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newInstallFixture(t, "openmcp/x/m")
@@ -302,15 +303,19 @@ func TestInstallPermissionsAreKeptUntilUninstalled(t *testing.T) {
 			}
 		}
 		time.Sleep(5 * time.Minute)
-		wantPermissions("true [:x external-dns:secrets]")
+		wantPermissions("true [:x external-dns:secrets]") // known: x in the whole cluster, and secrets in external-dns
+
+		// Uninstalling from cluster m first fails, and then hangs.
 		w.helm.setBehavior("m", "fail")
 		w.change("landscape", func(f *v1alpha1.DNSForwarding) { f.Spec.ExternalDNS = nil })
 		time.Sleep(3 * time.Minute)
 		w.helm.setBehavior("m", "hang")
 		time.Sleep(time.Minute)
-		wantPermissions("false []")
+		wantPermissions("false []") // unknown
+
+		// Helm works again, and uninstalls the release.
 		w.helm.setBehavior("m", "")
 		time.Sleep(30 * time.Minute)
-		wantPermissions("true []")
+		wantPermissions("true []") // known: none are required
 	})
 }
