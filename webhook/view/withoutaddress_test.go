@@ -122,8 +122,8 @@ func TestNameIsPublishedWithoutAddress(t *testing.T) {
 		case !strings.Contains(n[1].Why, "evenWithoutAddress"):
 			t.Errorf("%+v, want a reason in view inside", n)
 		}
-		if dns.rig.Drained() == nil {
-			t.Error("the zone counts as emptied")
+		if err := dns.rig.Drained(); err == nil {
+			t.Error("Drained returns no error, although records are still published")
 		}
 
 		dns.setObjects([]object{route("a", nil), route("b", nil), route("c", map[string]string{"private": "yes"})})
@@ -175,7 +175,7 @@ func hubForAll(t *testing.T, names policy.Names, change func(*view.Config), firs
 	return dns
 }
 
-// awaitingAddress is like withoutAddress, for a configuration in which a rule has evenWithoutAddress.
+// awaitingAddress returns the object without its address, and marks its hosts as candidates for rules with evenWithoutAddress.
 func (o object) awaitingAddress() object {
 	o = o.withoutAddress()
 	o.claim.WithoutAddress = o.claim.Hosts
@@ -254,12 +254,13 @@ func TestNoOtherTeamGetsTheNameOfAnUnreadableObject(t *testing.T) {
 	})
 }
 
-// Objects of two namespaces have the same host and load balancer. The view drops one of them, and the other one loses its address. Its
-// record is kept for the usual time, unless it was published for the dropped object.
+// Objects of two namespaces have the same host and load balancer. The view drops the object in canary, and the object in prod loses
+// its address. The record is kept for the usual time if it was published for prod, and not at all if it was published for canary.
 func TestDroppedObjectDoesNotAffectHowLongALostAddressIsKept(t *testing.T) {
 	ingress := func(namespace string) object {
 		return (&instance{namespace: namespace}).ingress("front", "www.example.org", "10.0.0.1")
 	}
+	// first is the namespace whose object is published first. want is how long the record is kept.
 	for first, want := range map[string]time.Duration{"prod": keepAddresses, "canary": 0} {
 		synctest.Test(t, func(t *testing.T) {
 			dns, _ := withDefaultDelays(t, nil)
