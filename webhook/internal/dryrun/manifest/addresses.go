@@ -46,7 +46,7 @@ func (o *Objects) gatewayAddresses(u *unstructured.Unstructured) (all []string) 
 			all = append(all, addressesIn(textOf(reserved, "spec", "address"))...)
 		case a["type"] != "Hostname":
 			all = append(all, addressesIn(value)...)
-		case strings.Contains(value, ".") && !strings.Contains(value, ".svc."): // Istio selects a Service in this way
+		case strings.Contains(value, ".") && !strings.Contains(value, ".svc."): // an external name; for Istio, other names refer to a Service
 			all = append(all, value)
 		}
 	}
@@ -74,8 +74,8 @@ func (o *Objects) gatewayService(u *unstructured.Unstructured) (spec, annotation
 	return spec, annotations
 }
 
-// AssumeAddresses gives an address to each object that would get one in a cluster. address returns it for a description such as "address
-// of Gateway network/external". Objects behind the same load balancer have the same description.
+// AssumeAddresses gives an address to each object that would get one in a cluster. The function address maps a description, such as
+// "address of Gateway network/external", to an address. Objects behind the same load balancer have the same description.
 func (o *Objects) AssumeAddresses(address func(description string) netip.Addr) {
 	defaultClass := "the default ingress class"
 	for _, u := range o.OfKind("IngressClass") {
@@ -128,24 +128,14 @@ func describeGateway(u *unstructured.Unstructured) string {
 	return text
 }
 
-// assumeServiceAddresses reports whether a Service publishes an assumed address.
+// assumeServiceAddresses fills in the missing addresses of a Service, and reports whether the Service publishes one of them.
 func (o *Objects) assumeServiceAddresses(u *unstructured.Unstructured, hasPods bool, addressOf func(string) string) (assumed bool) {
 	kind := textOf(u.Object, "spec", "type")
 	subject := refOf(u).String()
 	headless := textOf(u.Object, "spec", "clusterIP") == "None"
 	publishesPodsOrNodes := headless || kind == "NodePort"
 	if key := annotationKey(u, "hostname"); key != "" && !hasPods && publishesPodsOrNodes {
-		// external-dns would publish the addresses of pods or nodes, which no manifest has.
-		if annotated(u, "target") {
-			return false
-		}
-		if headless {
-			subject = "the pods of " + subject
-		} else {
-			subject = "the nodes"
-		}
-		targetKey := strings.TrimSuffix(key, "hostname") + "target"
-		return setDefault(u, addressOf(subject), "metadata", "annotations", targetKey)
+		return assumePodOrNodeAddress(u, key, headless, addressOf)
 	}
 
 	if kind != "ExternalName" && setDefault(u, addressOf(subject+" in the cluster"), "spec", "clusterIP") {
@@ -153,6 +143,7 @@ func (o *Objects) assumeServiceAddresses(u *unstructured.Unstructured, hasPods b
 		assumed = annotated(u, "internal-hostname") || hostnameGetsClusterIP // only these annotations publish the cluster IP
 	}
 
+	// The Service of a Gateway shares that Gateway's load balancer, and therefore its description.
 	if name := u.GetLabels()[gatewayLabel]; name != "" {
 		if gateway := o.fieldsOf("Gateway", u.GetNamespace(), name); gateway != nil {
 			subject = describeGateway(&unstructured.Unstructured{Object: gateway})
@@ -166,6 +157,20 @@ func (o *Objects) assumeServiceAddresses(u *unstructured.Unstructured, hasPods b
 		return true
 	}
 	return assumed
+}
+
+// assumePodOrNodeAddress adds a target annotation to a Service that has none, and reports whether it did. The annotation replaces the
+// addresses of pods or nodes, which external-dns would publish, but which no manifest has.
+func assumePodOrNodeAddress(u *unstructured.Unstructured, hostnameKey string, headless bool, addressOf func(string) string) bool {
+	if annotated(u, "target") {
+		return false
+	}
+	subject := "the nodes"
+	if headless {
+		subject = "the pods of " + refOf(u).String()
+	}
+	targetKey := strings.TrimSuffix(hostnameKey, "hostname") + "target"
+	return setDefault(u, addressOf(subject), "metadata", "annotations", targetKey)
 }
 
 func getsLoadBalancer(service *unstructured.Unstructured) bool {
