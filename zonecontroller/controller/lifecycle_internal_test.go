@@ -64,6 +64,7 @@ func TestTheLastCopyIsKept(t *testing.T) {
 		w.selectServers("misspelled")
 		time.Sleep(2 * orphanAfter)
 		w.want(all, a, c)
+		// Each string is the status and the reason of one of the zone's conditions.
 		w.wantZone("zone", "False NoServers", "True Accepted", "True ServersFailing")
 
 		w.selectServers("c")
@@ -103,7 +104,8 @@ func TestDeselectedPrimaryHandsOverRecordsWhenItReturns(t *testing.T) {
 		w.want("dhcp A=192.0.2.9; pc A=192.0.2.8; www A=192.0.2.1", b)
 		w.wantDegraded("pc.example.org A")
 
-		b.write(example, "dhcp."+example, "A") // it has arrived, so it is not copied again
+		// A write without values deletes the record.
+		b.write(example, "dhcp."+example, "A") // dhcp was already copied to b, and is not copied again
 		a.write(example, "pc."+example, "A")
 		time.Sleep(2 * settled)
 		w.want("pc A=192.0.2.8; www A=192.0.2.1", b)
@@ -336,7 +338,8 @@ func TestCheckpointFailureDoesNotBlockPublishing(t *testing.T) {
 func TestSecondaryKeepsTheZoneWhenTheOnlyPrimaryIsDeleted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, _, c := newServedFixture(t)
-		w.delete(&v1alpha1.DNSServer{ObjectMeta: zoneObject("a", example).ObjectMeta})
+		primaryMeta := zoneObject("a", example).ObjectMeta // only for the name and the namespace
+		w.delete(&v1alpha1.DNSServer{ObjectMeta: primaryMeta})
 		time.Sleep(settled)
 		w.want("www A=192.0.2.1", c)
 		w.wantZone("zone", "False NoPrimary", "True Accepted", "True ServersFailing")
@@ -395,8 +398,10 @@ func TestPromotedServerGetsItsOwnKeysLater(t *testing.T) {
 		change(w, zoneObject("zone", example), func(z *v1alpha1.DNSZone) { z.Spec.DNSSECPolicy = "default" })
 		w.selectServers("a")
 		b := w.server("b", v1alpha1.Primary)
+		// Shortly after its promotion, b reports the DS record of a new key.
 		time.AfterFunc(3*time.Second, func() { b.withLock(func() { b.ds = []string{"2 13 2 CD"} }) })
 		w.selectServers("b")
+		// The former primary a keeps the zone, because b now signs with other keys.
 		w.want("www A=192.0.2.1", a, b)
 	})
 }
