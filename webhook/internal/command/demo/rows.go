@@ -17,13 +17,14 @@ func (t *Table) Add(host string, claims []*claim.Claim, names []view.Name, stopp
 	targets := map[string][]string{} // by record type
 	objects := []string{}
 	for _, c := range claims {
-		if !c.Names(host) { // a wildcard
+		if !c.Names(host) { // the object only covers the host with a wildcard
 			continue
 		}
 		objects = append(objects, describe(c, host))
 		for _, target := range c.TargetsOf(host) {
 			targets[typeOf(target)] = append(targets[typeOf(target)], target)
 		}
+		// Others contains the remaining records of the host, each as "TYPE value".
 		for _, other := range c.Others[host] {
 			typ, value, _ := strings.Cut(other, " ")
 			targets[typ] = append(targets[typ], value)
@@ -81,6 +82,7 @@ func explain(viewName string, names []view.Name, stopped []string) Answer {
 	case n.Decision == preview.Excluded:
 		return Answer{Rule: n.Decision, Why: n.Decision + ": " + n.Why}
 	case n.State == view.Published || n.State == view.Dropped:
+		// The short form is the action with which the decision begins, before " by " or a comma.
 		short, _, _ := strings.Cut(n.Decision, " by ")
 		short, _, _ = strings.Cut(short, ",") // as in "keep, no rule matches"
 		if len(n.Doubts) > 0 {
