@@ -59,6 +59,7 @@ func TestOverrides(t *testing.T) {
 		{"the hub operator's address is rewritten", www(hubTargetKey, "10.0.0.7"), wants(rewritten), ""},
 		{"the hub operator's type", www(hubTypeKey, "cname"), wants(rewritten), "record-type"},
 		{"the hub operator's type with an address", www(hubTypeKey, "CNAME", hubTargetKey, "10.0.0.7"), wants(rewritten), "record-type"},
+		// Scout is bindy's controller for Ingresses. Its annotations begin with bindy.firestoned.io.
 		{"scout's addresses", www("bindy.firestoned.io/ip", "192.0.2.1,192.0.2.2"), wants("A 192.0.2.1 192.0.2.2"), ""},
 		{"scout's address is wrong", www("bindy.firestoned.io/ip", "192.0.2.300"), wants(rewritten), `bindy.firestoned.io/ip "192.0.2.300"`},
 		{"our override before scout's", www(newer+"webhook-target", "other", "bindy.firestoned.io/ip", "192.0.2.1"), wants("A 198.51.100.7"), ""},
@@ -172,7 +173,7 @@ func TestHubOperatorAnnotationsOnKeptObjects(t *testing.T) {
 	r := adjust(t, config, policy.Facts{Claims: objects(www(hubTargetKey, "10.0.0.7"))}, in)
 	same(t, r.Endpoints, wants("A 10.0.0.7"))
 	scout := objects(www("bindy.firestoned.io/ttl", "60"))
-	same(t, adjust(t, config, policy.Facts{Claims: scout}, in).Endpoints, eps(in)) // ignored by default: it may be left over
+	same(t, adjust(t, config, policy.Facts{Claims: scout}, in).Endpoints, eps(in)) // by default, scout's annotation is ignored
 	config.Overrides.Scout = new(true)
 	r = adjust(t, config, policy.Facts{Claims: scout}, in)
 	same(t, r.Endpoints, eps(ep("www.example.org A 10.0.0.1", from("ingress/a/www"), ttl(60))))
@@ -191,11 +192,14 @@ func TestOverridesByProperty(t *testing.T) {
 	withoutOverrides := func(s, ref string, seconds int64) *endpoint.Endpoint {
 		return ep("www.example.org "+s, from(ref), ttl(seconds), prop("webhook/weight", "1"))
 	}
+	// A DNSEndpoint with no further settings: the properties keep the address and set the TTL.
 	crd := object("crd/a/x", "www.example.org", func(*claim.Claim) {})
 	r := adjust(t, hubAndSpoke(), policy.Facts{Claims: objects(crd)}, withOverrides("crd/a/x"))
 	same(t, r.Endpoints, eps(withoutOverrides("A 10.0.0.1", "crd/a/x", 90)))
+	// An unknown object: the properties apply too.
 	r = adjust(t, hubAndSpoke(), policy.Facts{}, withOverrides("route/a/x"))
 	same(t, r.Endpoints, eps(withoutOverrides("A 10.0.0.1", "route/a/x", 90)))
+	// The annotations of this Ingress are known, so the properties override neither the address nor the TTL.
 	r = adjust(t, hubAndSpoke(), policy.Facts{Claims: objects(www())}, withOverrides("ingress/a/www"))
 	same(t, r.Endpoints, eps(withoutOverrides("A 203.0.113.10", "ingress/a/www", 0)))
 }
@@ -271,6 +275,7 @@ func TestMistakesInTheViewOverridePublishNothing(t *testing.T) {
 
 // An unknown view holds the name, even if another object decides the address of its host.
 func TestUnknownViewHoldsRecordsBesideAnAddress(t *testing.T) {
+	// This object requests no address for its host, only another record beside the address.
 	text := object("crd/a/text", "www.example.org", func(c *claim.Claim) { c.Beside = c.Hosts })
 	r := adjust(t, hubAndSpoke(), policy.Facts{Claims: objects(www(), text), Published: records(wants("A 203.0.113.10")...)},
 		ep("www.example.org A 10.0.0.1", from("ingress/a/www")),
