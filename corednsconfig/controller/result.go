@@ -95,6 +95,7 @@ func (c *Controller) recordRevisions(j *job, s *clusterState) bool {
 			continue
 		}
 		if awaitsRemoval(rec) {
+			// The job has reached the cluster, so a pending removal no longer counts it as unreachable.
 			fwd.setReachable(rec)
 		}
 		isCurrent := rec.Revision == revision && rec.LeavingSince == nil
@@ -150,8 +151,8 @@ func (c *Controller) recordWithdrawals(j *job, s *clusterState) (rulesRemain boo
 	return rulesRemain
 }
 
-// untilCorrectionIsNoticed returns the longest time until a job is repeated, if somebody has to correct the cluster first. That time is
-// short if the job only reads a few objects.
+// untilCorrectionIsNoticed limits the delay before a refused job is repeated, so that a manual correction of the cluster is noticed.
+// Jobs that only read a few objects are cheap, and get the short limit correctionRetry. Jobs that were not refused have no limit.
 func (j *job) untilCorrectionIsNoticed() time.Duration {
 	isRefused := false
 	for _, plan := range j.plans {
@@ -162,7 +163,7 @@ func (j *job) untilCorrectionIsNoticed() time.Duration {
 	switch {
 	case j.report != nil && j.report.Condition(rollout.Validated).Reason == rollout.KeptElsewhere:
 		return correctionRetry
-	case isRefused && len(j.revisions) == 0:
+	case isRefused && len(j.revisions) == 0: // the job has no revision to apply
 		return correctionRetry
 	case isRefused:
 		return longestRetry
@@ -229,7 +230,8 @@ func stateOf(r rollout.Report) v1alpha1.State {
 	return v1alpha1.StateUnresolved
 }
 
-// rulesAreGone reports whether all rules that should be removed are gone. Text that others have changed is no longer ours.
+// rulesAreGone reports whether all rules that should be removed are gone. A rule that somebody else has edited counts as gone,
+// because the controller no longer owns it.
 func rulesAreGone(r rollout.Report) bool {
 	if isFalse(r, rollout.Detected) || isFalse(r, rollout.Supported) {
 		return false // the cluster was not checked
