@@ -33,9 +33,9 @@ func Forwarding(ctx context.Context, root string) (map[string]string, error) {
 	permissions := map[string]Permissions{}
 	seen := map[string]bool{}
 	for _, level := range []struct{ name, flag string }{
-		{"plan", "--mode=Plan"},
-		{"write", "--load-gate=Off"},
-		{"trial", "--mode=Apply"},
+		{"plan", "--mode=Plan"},      // only plans a configuration
+		{"write", "--load-gate=Off"}, // also writes it, but without the load gate, which is a trial in a pod
+		{"trial", "--mode=Apply"},    // also runs that trial, because the load gate is on by default
 	} {
 		roles, err := printedRoles(ctx, root, "corednsconfig", level.flag, "--dns-namespace=kube-system", "--dns-namespace=openshift-dns")
 		if err != nil {
@@ -61,11 +61,12 @@ func Forwarding(ctx context.Context, root string) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
+	// The header describes the three levels: plan, write and trial.
+	const header = "# What \"corednsconfig rights\" prints: to plan, besides to write, besides to try it in a pod before.\n"
 	dir := filepath.Join(root, "charts", "corednsconfig")
 	return map[string]string{
 		filepath.Join(dir, "crds", "dnsforwardings.yaml"): string(crd),
-		filepath.Join(dir, "files", "rights.yaml"): "# What \"corednsconfig rights\" prints: " +
-			"to plan, besides to write, besides to try it in a pod before.\n" + string(text),
+		filepath.Join(dir, "files", "rights.yaml"):        header + string(text),
 	}, nil
 }
 
