@@ -97,7 +97,8 @@ func (b *bench) measureTraefik(ctx context.Context, c *cluster, addr string) (cr
 	return created, followed, nil
 }
 
-// externalDNSPartOfRoutes is externalDNSPart for IngressRoutes. It creates them again with a target, without which external-dns skips them.
+// externalDNSPartOfRoutes measures how long external-dns itself takes to request the records of a new IngressRoute.
+// external-dns skips IngressRoutes without a target annotation, so the existing ones are first replaced with annotated ones.
 func (b *bench) externalDNSPartOfRoutes(ctx context.Context, c *cluster) (samples, error) {
 	if err := c.ingressRoutes().DeleteCollection(ctx, metav1.DeleteOptions{}, metav1.ListOptions{}); err != nil {
 		return nil, err
@@ -115,7 +116,8 @@ func (b *bench) externalDNSPartOfRoutes(ctx context.Context, c *cluster) (sample
 	return added, err
 }
 
-// ingressRouteLatency creates one IngressRoute after the other, and measures the time until DNS answers it. It pauses as latency does.
+// ingressRouteLatency creates one IngressRoute after the other, and measures the time until DNS answers it.
+// Random pauses spread the changes over the intervals of the programs.
 func (c *cluster) ingressRouteLatency(ctx context.Context, addr string, times int) (samples, error) {
 	currentAddress := loadBalancerAddress(wanChanges) // the last one that changeAddress has written
 	var all samples
