@@ -101,26 +101,42 @@ func startZonesForDoctor(t *testing.T, s *stack.Stack) {
 	}
 
 	const oneNS, bothNS, writable = "@ NS one.test.\n", "@ NS one.test.\n@ NS two.test.\n", "allow-update { key k; };"
+	// www belongs to blue, the ownership record of old has the prefix "x-", and that of any.y could also mean the wildcard.
 	const owned = "www A 10.0.0.1\na-www TXT heritage=external-dns,external-dns/owner=blue\n" +
 		"old A 10.0.0.2\nx-a-old TXT heritage=external-dns,external-dns/owner=default\n" +
 		"*.y A 10.0.0.3\nany.y A 10.0.0.4\na-any.y TXT heritage=external-dns,external-dns/owner=default\n"
 	const key = "@ DNSKEY 257 3 15 " + doctorSecret + "\n" // doctor compares digests, and checks no signatures
 	start(firstServer, map[string]doctorZone{
-		"good.org":     {writable, bothNS},
-		"stale.org":    {writable, bothNS},
-		"lame.org":     {writable, bothNS},
+		// no fault
+		"good.org": {writable, bothNS},
+		// the second server has a copy that is never updated
+		"stale.org": {writable, bothNS},
+		// the second server does not serve it
+		"lame.org": {writable, bothNS},
+		// allows no updates
 		"readonly.org": {"", oneNS},
-		"moved.org":    {writable, oneNS},
-		"unknown.org":  {writable, oneNS},
-		"more.org":     {writable, bothNS},
-		"owned.org":    {writable, oneNS + owned},
+		// org delegates it to the second server only
+		"moved.org": {writable, oneNS},
+		// org does not delegate it
+		"unknown.org": {writable, oneNS},
+		// has more NS records than its delegation
+		"more.org": {writable, bothNS},
+		// has records of other owners
+		"owned.org": {writable, oneNS + owned},
+		// org lacks the address of ns
 		"glueless.org": {writable, "@ NS ns\nns A " + firstServer + "\n"},
-		"alias.org":    {writable, oneNS},
+		// org delegates it to a CNAME
+		"alias.org": {writable, oneNS},
+		// more.org does not delegate it
 		"sub.more.org": {writable, oneNS},
-		"limited.org":  {"update-policy { grant k subdomain apps.limited.org. ANY; };", oneNS},
-		"signed.org":   {writable, oneNS + key},
-		"bogus.org":    {writable, oneNS + key},
-		"spokes.org":   {writable, oneNS + recordsOfSpokes()},
+		// writable only below apps
+		"limited.org": {"update-policy { grant k subdomain apps.limited.org. ANY; };", oneNS},
+		// no fault: the DS record matches
+		"signed.org": {writable, oneNS + key},
+		// its DS record has the digest of signed.org
+		"bogus.org": {writable, oneNS + key},
+
+		"spokes.org": {writable, oneNS + recordsOfSpokes()},
 	})
 	start(secondServer, map[string]doctorZone{
 		"good.org":  {"type secondary; primaries { " + firstServer + "; };", ""},
@@ -139,6 +155,7 @@ func startZonesForDoctor(t *testing.T, s *stack.Stack) {
 		t.Fatal(err)
 	}
 
+	// The parent zone has the delegations and DS records. one.test is the first server, and two.test is the second.
 	org := "@ NS org.test.\nglueless NS ns.glueless\nalias NS alias.test.\nlimited NS one.test.\n" +
 		ds.String() + "\n" + strings.Replace(ds.String(), "signed", "bogus", 1) + "\n"
 	delegated := map[string]string{"one": "good stale lame readonly more owned signed bogus", "two": "good stale lame moved"}
@@ -147,7 +164,7 @@ func startZonesForDoctor(t *testing.T, s *stack.Stack) {
 			org += zone + " NS " + server + ".test.\n"
 		}
 	}
-	org += "example NS ns1-01.azure-dns.com.\nexample NS ns2-01.azure-dns.net.\n"
+	org += "example NS ns1-01.azure-dns.com.\nexample NS ns2-01.azure-dns.net.\n" // for doctorChecksClouds
 	start(orgServer, map[string]doctorZone{"org": {records: org}})
 
 	root := fmt.Sprintf(
@@ -252,9 +269,10 @@ func doctorChecksBIND(t *testing.T) {
 }
 
 func doctorDeletesItsRecordAfterAnInterruption(t *testing.T) {
+	const testRecord = "_spokedns-doctor-37a8eec1.stale.org" // 37a8eec1 begins the SHA-256 hash of the owner ID "default"
 	config := doctorConfig(t, "public", "stale.org", doctorBIND, "")
 	exists := func(ctx context.Context) error {
-		if values, err := stack.Query(ctx, firstServer+":53", "_spokedns-doctor-37a8eec1.stale.org", "TXT"); len(values) == 0 {
+		if values, err := stack.Query(ctx, firstServer+":53", testRecord, "TXT"); len(values) == 0 {
 			return errors.Join(err, errors.New("the test record does not exist"))
 		}
 		return nil
@@ -404,6 +422,7 @@ func takeoverDeletesOnlyWhatIsCertain(t *testing.T, api *stack.APIServer) {
 			t.Error(err)
 		}
 	}
+	const neutralFlag = "--policy=sync" // avoids an empty argument in cases without a flag
 	for _, c := range []struct{ config, flag, hostAtPrompt, answer, want string }{
 		{hostAtPrompt: "new", answer: "n", want: "nothing was written"},
 		{hostAtPrompt: "old", answer: "y", want: "have changed meanwhile"},
@@ -415,7 +434,7 @@ func takeoverDeletesOnlyWhatIsCertain(t *testing.T, api *stack.APIServer) {
 		ingress("new")
 		config := doctorConfig(t, "public", "owned.org", doctorBIND, "externalDNS: {txtOwnerID: green, txtWildcardReplacement: any}\n"+c.config)
 		cmd := exec.CommandContext(t.Context(), os.Getenv(doctorProgram), "takeover", "--kubeconfig="+api.Kubeconfig, "--from-owner=default",
-			"--delete-unrequested", config, "--", "--source=ingress", cmp.Or(c.flag, "--policy=sync"))
+			"--delete-unrequested", config, "--", "--source=ingress", cmp.Or(c.flag, neutralFlag))
 		stdin, err := cmd.StdinPipe()
 		if err != nil {
 			t.Fatal(err)
