@@ -18,6 +18,7 @@ import (
 )
 
 // base is what --diff compares with: old manifests, an old configuration or release, both or neither.
+// Everything that belongs to the base is called old, as opposed to current.
 type base struct {
 	manifests, config *oldPath // nil if they are not given
 	settings          dryrun.Settings
@@ -52,7 +53,7 @@ var manifestField = regexp.MustCompile(`\bapiVersion"?\s*:`)
 // classifyDiff classifies the paths of --diff by their content. current is the release of --like, or nil.
 func (own *flags) classifyDiff(current *release.Release) (*base, error) {
 	var paths []*oldPath
-	old := &base{}
+	b := &base{}
 	for _, name := range own.Diff {
 		p := own.readOldPath(name, current)
 		paths = append(paths, p)
@@ -60,31 +61,39 @@ func (own *flags) classifyDiff(current *release.Release) (*base, error) {
 			continue
 		}
 		// The manifests of a whole cluster contain the release, too, so the file with the fewest objects is taken as the release.
-		if old.config == nil || p.release.Objects.Count < old.config.release.Objects.Count {
-			old.config = p
+		if b.config == nil || p.release.Objects.Count < b.config.release.Objects.Count {
+			b.config = p
 		}
 	}
 
 	// An empty file comes last, and is taken as the configuration or the manifests, whichever is still missing.
-	slices.SortStableFunc(paths, func(a, b *oldPath) int { return len(b.content) - len(a.content) })
+	longestFirst := func(p, q *oldPath) int { return len(q.content) - len(p.content) }
+	slices.SortStableFunc(paths, longestFirst)
 	for _, p := range paths {
-		if p == old.config {
+		if p == b.config { // already taken as the release
 			alsoHasManifests := len(paths) == 1 && own.hasManifests(p.release, current)
 			if !alsoHasManifests {
 				continue
 			}
 		}
-		slot, kind := &old.config, "configuration files"
-		if len(own.File) > 0 && old.takesAsManifests(p) {
-			slot, kind = &old.manifests, "manifests"
+		if len(own.File) > 0 && b.takesAsManifests(p) {
+			if b.manifests != nil {
+				return nil, sameKindError(b.manifests, p, "manifests")
+			}
+			b.manifests = p
+			continue
 		}
-		if *slot != nil {
-			return nil, fmt.Errorf("--diff: %s and %s are both taken for %s: must be one configuration file or, with --like=FILE, one release, "+
-				"and with --file one existing folder or file with manifests", (*slot).name, p.name, kind)
+		if b.config != nil {
+			return nil, sameKindError(b.config, p, "configuration files")
 		}
-		*slot = p
+		b.config = p
 	}
-	return old, nil
+	return b, nil
+}
+
+func sameKindError(first, second *oldPath, kind string) error {
+	return fmt.Errorf("--diff: %s and %s are both taken for %s: must be one configuration file or, with --like=FILE, one release, "+
+		"and with --file one existing folder or file with manifests", first.name, second.name, kind)
 }
 
 // readOldPath reads one path of --diff.
@@ -109,7 +118,8 @@ func (b *base) takesAsManifests(p *oldPath) bool {
 
 // hasManifests reports whether the file with an old release also has the old manifests.
 func (own *flags) hasManifests(old, current *release.Release) bool {
-	if slices.Contains(own.File, own.Object) {
+	currentFileHasBoth := slices.Contains(own.File, own.Object) // --file and --like name the same file
+	if currentFileHasBoth {
 		return true
 	}
 	isOutsideRelease := func(ref manifest.Ref) bool { return current.Objects.Find(ref) == nil && ref.Namespace != old.Namespace }
@@ -118,27 +128,27 @@ func (own *flags) hasManifests(old, current *release.Release) bool {
 
 // readOld reads what --diff names. For the rest, the base has the current settings and configuration.
 func (own *flags) readOld(settings *dryrun.Settings, f *config.File) (*base, error) {
-	old, err := own.classifyDiff(settings.Release)
+	b, err := own.classifyDiff(settings.Release)
 	if err != nil {
 		return nil, err
 	}
-	old.settings = *settings
-	old.file = f
-	if err := old.readConfiguration(); err != nil {
-		return nil, fmt.Errorf("--diff=%s: %w", old.config.name, err)
+	b.settings = *settings
+	b.file = f
+	if err := b.readConfiguration(); err != nil {
+		return nil, fmt.Errorf("--diff=%s: %w", b.config.name, err)
 	}
-	if old.manifests == nil {
-		return old, nil
+	if b.manifests == nil {
+		return b, nil
 	}
 
-	input := own.input(&old.settings)
+	input := own.input(&b.settings)
 	input.Previous = &manifest.Objects{} // a folder may have been empty
 	var problems []manifest.Problem
-	old.objects, problems = old.manifests.read(input)
+	b.objects, problems = b.manifests.read(input)
 	for _, problem := range problems {
-		old.errors = append(old.errors, "--diff: "+problem.Error())
+		b.errors = append(b.errors, "--diff: "+problem.Error())
 	}
-	return old, nil
+	return b, nil
 }
 
 func (b *base) readConfiguration() (err error) {
@@ -147,7 +157,7 @@ func (b *base) readConfiguration() (err error) {
 		return nil
 	case b.config.err != nil:
 		return b.config.err
-	case b.config.release == nil:
+	case b.config.release == nil: // a plain configuration file
 		b.file, err = b.settings.Invocation.OtherFile(b.config.name, b.config.content)
 	default:
 		b.settings.Release = b.config.release
@@ -180,22 +190,28 @@ func (b *base) complete(ctx context.Context, like dryrun.Like, current *dryrun.S
 	if b.settings.UseFlagsOf(ctx, like) != nil { // the change may add external-dns
 		b.settings.Flags = current.Flags
 	}
-	if b.file != nil {
+	if b.hasValidConfiguration() {
 		b.file.Kubernetes.Enabled = true
 	}
 }
 
-// publish publishes the base in empty zones, with which the dry run of f then continues. If only rules are compared, it instead returns
-// the zones that result from the old rules.
+// isAbsent reports whether --diff names nothing to compare with.
+func (b *base) isAbsent() bool { return b.manifests == nil && b.config == nil }
+
+// hasValidConfiguration reports whether the configuration of the base is neither empty nor invalid.
+func (b *base) hasValidConfiguration() bool { return b.file != nil }
+
+// publish simulates the base. If only rules are compared, it returns the zones that result from the old rules.
+// For any other comparison it returns no zones, and changes settings so that the dry run of f starts from what the base has published.
 func (b *base) publish(ctx context.Context, f *config.File, settings *dryrun.Settings) (map[string]dryrun.Zones, error) {
 	switch {
-	case b.manifests == nil && b.config == nil:
+	case b.isAbsent():
 		return nil, nil
 	case b.comparesOnlyRules():
 		zones, p, err := b.settings.ResultOf(ctx, b.file)
 		b.plan = p
 		return zones, err
-	case b.file == nil:
+	case !b.hasValidConfiguration():
 		settings.EmptyZones = true
 		return nil, nil
 	}
@@ -215,9 +231,9 @@ func (b *base) markPreexisting(ctx context.Context, p *preview.Plan, current *dr
 
 // changedProviders returns a warning for each provider that has other flags than in the base. It omits the flags, which can be secret.
 func (b *base) changedProviders(current *release.Release) (warnings []string) {
-	before := b.settings.Release.ProviderFlags()
+	oldFlags := b.settings.Release.ProviderFlags()
 	for name, flags := range current.ProviderFlags() {
-		if old, existed := before[name]; existed && !slices.Equal(old, flags) {
+		if old, existed := oldFlags[name]; existed && !slices.Equal(old, flags) {
 			warnings = append(warnings, "the flags of container "+name+" change, and this plan cannot show the effect. "+
 				"A provider's default, such as --cloudflare-proxied, applies to all its names")
 		}
@@ -229,9 +245,10 @@ func (b *base) changedProviders(current *release.Release) (warnings []string) {
 // hasMistake reports whether the old manifests have the same mistake. Unrendered manifests do not count, because they hide what changes.
 func (b *base) hasMistake(mistake manifest.Problem) bool {
 	if b.objects == nil {
-		keepsManifests := b.config != nil && b.file != nil
+		keepsManifests := b.config != nil && b.hasValidConfiguration() // only the configuration changes
 		return keepsManifests && !mistake.Unrendered
 	}
+	// More counts the other objects with the mistake. A mistake that has become more frequent is new.
 	isSame := func(old manifest.Problem) bool { return old.What == mistake.What && old.More >= mistake.More }
 	return !mistake.Unrendered && slices.ContainsFunc(b.objects.Warnings, isSame)
 }
