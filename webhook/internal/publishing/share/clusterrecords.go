@@ -76,7 +76,7 @@ func merge(host string, answer, records []backend.RRset) (merged []backend.RRset
 			merged = append(merged, r)
 			continue
 		case merged[i].Same(&r): // only the TTL can differ
-		case r.Type == "CNAME" || r.Attrs != nil || merged[i].Attrs != nil:
+		case !canJoinValues(&r, &merged[i]):
 			return nil, false
 		default:
 			values := slices.Concat(merged[i].Values, r.Values)
@@ -91,6 +91,12 @@ func merge(host string, answer, records []backend.RRset) (merged []backend.RRset
 	return merged, true
 }
 
+// canJoinValues reports whether two records with the same key can become one. A CNAME has only one value, and a provider's attributes,
+// such as those of an alias, would apply to the other record's values, too.
+func canJoinValues(a, b *backend.RRset) bool {
+	return a.Type != "CNAME" && a.Attrs == nil && b.Attrs == nil
+}
+
 // InAnswer reports whether the answer has all records of a cluster.
 func (n *Name) InAnswer(cluster string) bool {
 	for _, r := range n.recordsOf(cluster).Records {
@@ -98,8 +104,11 @@ func (n *Name) InAnswer(cluster string) bool {
 		if i < 0 {
 			return false
 		}
+		if r.Name != n.Host {
+			continue // an ownership record only has to exist, because merge replaces its value
+		}
 		missing := func(value string) bool { return !slices.Contains(n.Answer[i].Values, value) }
-		if r.Name == n.Host && slices.ContainsFunc(r.Values, missing) {
+		if slices.ContainsFunc(r.Values, missing) {
 			return false
 		}
 	}
