@@ -9,16 +9,17 @@ import (
 	"github.com/spokedns/spokedns/webhook/ownership"
 )
 
-// decrypted returns the records with readable ownership records. It reuses the values of before, its last result for the zone, because
-// decrypting takes much longer than listing.
-func decrypted(records, before []backend.RRset, registry ownership.Registry) []backend.RRset {
+// decrypted returns the records of a zone, with the ownership records decrypted. Decrypting takes much longer than listing, so values
+// are reused from previous, which is the result of the last call for the zone.
+func decrypted(records, previous []backend.RRset, registry ownership.Registry) []backend.RRset {
 	if !registry.HasKey() {
 		return records
 	}
 	known := map[string]string{}
-	for i := range before {
-		if OwnerOf(&before[i]) != "" {
-			known[ownership.Stored(before[i].Values[0])] = before[i].Values[0]
+	for i := range previous {
+		if OwnerOf(&previous[i]) != "" {
+			readable := previous[i].Values[0]
+			known[ownership.Stored(readable)] = readable
 		}
 	}
 	decrypt := func(value string) string {
@@ -47,9 +48,10 @@ func Stored(r *backend.RRset) *backend.RRset {
 	return &stored
 }
 
+// isDecrypted reports whether the webhook has decrypted a value of r. Only such a value differs from its stored form.
 func isDecrypted(r *backend.RRset) bool {
-	hasCiphertext := func(value string) bool { return ownership.Stored(value) != value }
-	return r.Type == endpoint.RecordTypeTXT && slices.ContainsFunc(r.Values, hasCiphertext)
+	differsFromStored := func(value string) bool { return ownership.Stored(value) != value }
+	return r.Type == endpoint.RecordTypeTXT && slices.ContainsFunc(r.Values, differsFromStored)
 }
 
 func isEncrypted(r *backend.RRset) bool {
