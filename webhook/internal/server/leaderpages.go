@@ -45,7 +45,8 @@ func (l *leadership) leaderPages(own http.Handler) http.Handler {
 
 // leaderAddress returns the address of the leader's web pages, or "" if it is unknown or this replica is the leader.
 func (l *leadership) leaderAddress() string {
-	if l.election == nil || l.standby() == nil {
+	isLeader := l.election == nil || l.standby() == nil // standby returns why this replica may not write
+	if isLeader {
 		return ""
 	}
 	return l.election.LeaderAddress()
