@@ -10,6 +10,7 @@ import (
 )
 
 // classify returns the state of an object for the current host. All later steps use this state, and do not derive their own.
+// The first match counts: an object that is excluded, requests no address or is outdated must not count as reported.
 func (r *run) classify(req *request) retention.State {
 	c, host := req.claim, r.name
 	switch {
@@ -23,16 +24,10 @@ func (r *run) classify(req *request) retention.State {
 		return retention.Outdated
 	case r.reportsAddressOf(req):
 		return retention.Reported
-	case isUnserved(c, host) && c.Unknown != "" && !c.Unconfirmed:
-		return retention.Unreadable
 	case isUnserved(c, host):
-		return retention.AwaitsGateway
-	case req.targets != nil && req.awaitsGateway():
-		return retention.AwaitsGateway // external-dns may only read that Gateway
-	case req.targets != nil && r.mayBeUnread(c):
-		return retention.NotReportedYet
+		return classifyUnserved(c)
 	case req.targets != nil:
-		return retention.Omitted
+		return r.classifyUnreportedAddress(req)
 	case c.Pending:
 		return retention.AwaitsAddress
 	case c.LacksAddress(host), claim.Source(c.Kind) == "traefik-proxy":
@@ -41,13 +36,35 @@ func (r *run) classify(req *request) retention.State {
 	return retention.AddressUnknown
 }
 
+// classifyUnserved returns the state of a route for which no Gateway serves the host.
+func classifyUnserved(c *claim.Claim) retention.State {
+	isGatewayUnreadable := c.Unknown != "" && !c.Unconfirmed // an unconfirmed Gateway probably does not exist
+	if isGatewayUnreadable {
+		return retention.Unreadable
+	}
+	return retention.AwaitsGateway
+}
+
+// classifyUnreportedAddress returns the state of an object that has an address, which external-dns does not report.
+// The object only counts as omitted if no temporary cause explains this.
+func (r *run) classifyUnreportedAddress(req *request) retention.State {
+	switch {
+	case req.awaitsGateway(): // the awaited Gateway may be the only one that external-dns reads
+		return retention.AwaitsGateway
+	case r.mayBeUnread(req.claim):
+		return retention.NotReportedYet
+	}
+	return retention.Omitted
+}
+
 // classifyByLabel returns the state of an object that is only known from the label of an endpoint, or from an ownership record.
 func (r *run) classifyByLabel(req *request) retention.State {
 	// external-dns only merges endpoints of one kind.
 	mayHaveAddress := func(rc rec) bool {
 		return rc.isAddressOrCNAME() && req.claim.MergedWith(kindOf(rc.labels[endpoint.ResourceLabelKey]))
 	}
-	isReported := req.claim.Kind == "" || slices.ContainsFunc(r.reported, req.isInLabelOf)
+	isAnonymous := req.claim.Kind == "" // there is no object to look for in the labels
+	isReported := isAnonymous || slices.ContainsFunc(r.reported, req.isInLabelOf)
 	switch {
 	case isReported && len(r.requests) > 1 && !slices.ContainsFunc(r.reported, mayHaveAddress):
 		return retention.OnlyOtherRecords
@@ -55,7 +72,7 @@ func (r *run) classifyByLabel(req *request) retention.State {
 		return retention.Outdated
 	case isReported:
 		return retention.Reported
-	case req.missingReason == claim.NotWanted:
+	case req.missingReason == claim.NotWanted: // kubernetes.kinds excludes its kind, so this is no failure to read it
 		return retention.Omitted
 	case req.missing == objectMissing:
 		return retention.Unreadable
@@ -89,7 +106,8 @@ func isUnserved(c *claim.Claim, host string) bool {
 	if len(c.Unserved) == 0 || c.Names(host) {
 		return false
 	}
-	return c.Wants(host) || slices.Contains(c.Unserved, "")
+	const hostsOfListeners = "" // the entry of a route without host names of its own
+	return c.Wants(host) || slices.Contains(c.Unserved, hostsOfListeners)
 }
 
 // isAbsent reports whether it is certain that none of the addresses that external-dns reports is the object's.
