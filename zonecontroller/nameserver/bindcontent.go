@@ -80,7 +80,8 @@ func (t *contentTransfer) promote(ctx context.Context, conf []clause.Statement) 
 	if err := t.awaitFile(ctx, file); err != nil {
 		return err
 	}
-	if t.offered == nil { // the file may be the only copy of the content
+	isFromEarlierAttempt := t.offered == nil
+	if isFromEarlierAttempt { // the file may be the only copy of the content, so the zone must not be deleted
 		return t.reopen(ctx, conf)
 	}
 	if err := t.delete(ctx, zone, keepFiles); err != nil {
@@ -88,10 +89,12 @@ func (t *contentTransfer) promote(ctx context.Context, conf []clause.Statement) 
 	}
 	err := t.rndc.AddZone(ctx, zone, t.desired(file))
 	var refused *rndc.Error
-	if errors.As(err, &refused) {
-		t.removeFile(ctx, zone, file)
+	if !errors.As(err, &refused) {
+		return err
 	}
-	if refused != nil && refused.Result != rndc.NotFound && refused.Result != rndc.FileNotFound {
+	t.removeFile(ctx, zone, file)
+	isFileMissing := refused.Result == rndc.NotFound || refused.Result == rndc.FileNotFound
+	if !isFileMissing {
 		return fmt.Errorf("%s does not accept the content of zone %s; its log names the record: %w", t.server.cfg.Name, t.config.Zone, err)
 	}
 	return err
