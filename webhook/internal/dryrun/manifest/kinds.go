@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"reflect"
 	"regexp"
 	"slices"
@@ -164,11 +165,31 @@ func validate(scheme *runtime.Scheme, gvk schema.GroupVersionKind, text []byte) 
 		err = json.Unmarshal(text, typed)
 	}
 	if typeError, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		// The parser writes a key with a slash as in a JSON pointer.
-		path := strings.NewReplacer("~1", "/", "~0", "~").Replace(typeError.Field)
-		return &typeMistake{path, describeType(typeError)}
+		return &typeMistake{pathOfMistake(typeError, text), describeType(typeError)}
 	}
 	return err
+}
+
+// pathOfMistake returns the path of the value that has the wrong type in the JSON text of an object.
+func pathOfMistake(typeError *json.UnmarshalTypeError, text []byte) string {
+	// The parser writes a key with a slash as in a JSON pointer.
+	path := strings.NewReplacer("~1", "/", "~0", "~").Replace(typeError.Field)
+	if typeError.Type.Kind() != reflect.String || typeError.Value == "object" {
+		return path
+	}
+
+	// Go 1.26 ends the path at a map, such as the annotations, and omits the key.
+	var object map[string]any
+	if err := json.Unmarshal(text, &object); err != nil {
+		return path
+	}
+	entries, _, _ := unstructured.NestedMap(object, strings.Split(path, ".")...) // nil if the path does not lead to a map
+	for _, key := range slices.Sorted(maps.Keys(entries)) {
+		if _, isText := entries[key].(string); !isText && entries[key] != nil {
+			return path + "." + key
+		}
+	}
+	return path
 }
 
 // typeMistake is a value of the wrong type.
