@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"sync"
 	"time"
 
@@ -190,6 +191,9 @@ func (s *Server) saveState(ctx context.Context) {
 		s.state.syncedAt = time.Now()
 		s.state.failedAt = time.Time{}
 		return
+	}
+	if errors.Is(ctx.Err(), context.Canceled) {
+		return // the API server has not failed, and a delay would prevent the last save before the program exits
 	}
 	if s.state.failedAt.IsZero() {
 		s.log.WarnContext(ctx, "blocked deletions and unstable addresses could not be saved", "lease", s.state.Name, "error", err)

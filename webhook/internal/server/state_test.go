@@ -1,6 +1,7 @@
 package server
 
 import (
+	"context"
 	"fmt"
 	"log/slog"
 	"testing"
@@ -60,6 +61,25 @@ func TestLargeStateFitsIntoTheLease(t *testing.T) {
 				t.Errorf("annotation %s has %d bytes, want at most 200 KiB", name, len(value))
 			}
 		}
+	})
+}
+
+// SIGTERM cancels a periodic save. The last save follows at once, so it must not wait for the delay after a failure.
+func TestStateIsSavedAfterACanceledSave(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		leases := &leaseServer{}
+		client := &leaseClient{leaseServer: leases}
+		s := serverWithBlockedDeletions(t, leases, 1)
+		s.state.Leases = client
+
+		running, terminate := context.WithCancel(t.Context())
+		time.AfterFunc(time.Millisecond, terminate)
+		client.disconnected.Store(true) // the request is still open at the signal
+		s.saveState(running)
+		client.disconnected.Store(false)
+
+		s.saveState(t.Context())
+		expectStored(t, serverWithBlockedDeletions(t, leases, 0), 1)
 	})
 }
 
