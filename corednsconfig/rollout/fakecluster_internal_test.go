@@ -131,9 +131,13 @@ func (spoke *fakeCluster) engine(opts Options) *Engine {
 }
 
 func (spoke *fakeCluster) mutating(ctx context.Context) error {
+	spoke.mu.Lock() // trial pods are created concurrently
 	spoke.writes++
+	n := spoke.writes
+	spoke.mu.Unlock()
+
 	if spoke.beforeWrite != nil {
-		if err := spoke.beforeWrite(spoke.writes); err != nil {
+		if err := spoke.beforeWrite(n); err != nil {
 			return err
 		}
 	}
