@@ -97,10 +97,10 @@ func writeCertificates(dir, name string, hosts ...string) error {
 	return writeFiles(dir, map[string][]byte{"ca.crt": ca.PEM, "tls.crt": pair.Cert, "tls.key": pair.Key})
 }
 
-// servesAll returns a readiness check that queries the first and the last zone.
+// servesAll returns a readiness check that queries every zone, because servers load their zones in no fixed order.
 func servesAll(addr string, zones []string) func(context.Context) error {
 	return func(ctx context.Context) error {
-		for _, zone := range []string{zones[0], zones[len(zones)-1]} {
+		for _, zone := range zones {
 			soa, err := Query(ctx, addr, zone, "SOA")
 			if err == nil && len(soa) == 0 {
 				err = fmt.Errorf("%s does not serve %s", addr, zone)
