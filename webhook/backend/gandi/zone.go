@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
+	"github.com/spokedns/spokedns/internal/dnsname"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/backend/internal/batchwrite"
 )
@@ -22,7 +23,7 @@ import (
 func (a *account) Find(ctx context.Context, zone string) (string, error) {
 	return a.domains.Get(ctx, zone, func(ctx context.Context, _ string) (string, error) {
 		var denied error
-		for name := zone; strings.Contains(name, "."); name = parentOf(name) {
+		for name := zone; strings.Contains(name, "."); name = dnsname.Parent(name) {
 			err := a.client.checkDomain(ctx, name)
 			switch {
 			case isNotFound(err):
@@ -36,11 +37,6 @@ func (a *account) Find(ctx context.Context, zone string) (string, error) {
 		}
 		return "", cmp.Or[error](denied, noDomainError(zone))
 	})
-}
-
-func parentOf(name string) string {
-	_, parent, _ := strings.Cut(name, ".")
-	return parent
 }
 
 // noDomainError is about a zone that is in no domain of the account.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/miekg/dns"
 
+	"github.com/spokedns/spokedns/internal/dnsname"
 	"github.com/spokedns/spokedns/webhook/backend"
 )
 
@@ -56,7 +57,7 @@ func (s *Server) Addr() netip.AddrPort { return s.tcp.Addr().(*net.TCPAddr).Addr
 func (s *Server) Replace(zones []string, records []backend.RRset) {
 	c := &content{zones: zones, names: map[string]map[string]backend.RRset{}}
 	for _, r := range records {
-		for name := r.Name; c.zone(name) != ""; name = parentOf(name) {
+		for name := r.Name; c.zone(name) != ""; name = dnsname.Parent(name) {
 			if c.names[name] == nil {
 				c.names[name] = map[string]backend.RRset{}
 			}
@@ -182,7 +183,7 @@ func (c *content) lookup(name string) map[string]backend.RRset {
 	if records, ok := c.names[name]; ok {
 		return records
 	}
-	for parent := parentOf(name); parent != ""; parent = parentOf(parent) {
+	for parent := dnsname.Parent(name); parent != ""; parent = dnsname.Parent(parent) {
 		if records, ok := c.names["*."+parent]; ok {
 			return records
 		}
@@ -191,12 +192,6 @@ func (c *content) lookup(name string) map[string]backend.RRset {
 		}
 	}
 	return nil
-}
-
-// parentOf returns a name without its first label.
-func parentOf(name string) string {
-	_, parent, _ := strings.Cut(name, ".")
-	return parent
 }
 
 func soa(zone string) dns.RR {

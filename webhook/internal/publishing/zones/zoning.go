@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spokedns/spokedns/internal/dnsname"
 	"github.com/spokedns/spokedns/webhook/backend"
 	"github.com/spokedns/spokedns/webhook/zonesource"
 )
@@ -120,7 +121,7 @@ func (z *Zoning) order(views []*View) {
 		if m.Waits == "" {
 			z.Places = append(z.Places, viewZone)
 		}
-		for rest := parentOf(viewZone.Zone); rest != ""; rest = parentOf(rest) {
+		for rest := dnsname.Parent(viewZone.Zone); rest != ""; rest = dnsname.Parent(rest) {
 			if around := (ViewZone{viewZone.View, rest}); z.has(around) {
 				z.inside[around] = append(z.inside[around], viewZone.Zone)
 			}
@@ -138,12 +139,6 @@ func byViewAndName(views []*View) func(a, b ViewZone) int {
 		byView := cmp.Compare(slices.Index(views, a.View), slices.Index(views, b.View))
 		return cmp.Or(byView, strings.Compare(a.Zone, b.Zone))
 	}
-}
-
-// parentOf returns a name without its first label.
-func parentOf(name string) string {
-	_, parent, _ := strings.Cut(name, ".")
-	return parent
 }
 
 // with returns a Zoning in which found, by the name of the view, replaces the zones that were found before.
@@ -260,7 +255,7 @@ func (z *Zoning) ZoneOf(v *View, name string) (zone string, ok bool) {
 
 // content returns a zone without its records.
 func (z *Zoning) content(zone ViewZone) Content {
-	above := parentOf(zone.Zone)
+	above := dnsname.Parent(zone.Zone)
 	parent, _ := z.ZoneAround(zone.View, above)
 	return Content{ViewZone: zone, below: z.inside[zone], hasParent: parent != ""}
 }
@@ -268,7 +263,7 @@ func (z *Zoning) content(zone ViewZone) Content {
 // ZoneAround returns the longest zone of the view that contains name. ok is false if there is none, or if that zone is not updated: the
 // name does not belong to the parent zone then.
 func (z *Zoning) ZoneAround(v *View, name string) (zone string, ok bool) {
-	for rest := name; rest != ""; rest = parentOf(rest) {
+	for rest := name; rest != ""; rest = dnsname.Parent(rest) {
 		if m, isZone := z.Of[ViewZone{v, rest}]; isZone {
 			return rest, m.Waits == ""
 		}
