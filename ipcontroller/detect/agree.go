@@ -51,39 +51,19 @@ type Decision struct {
 //
 // Addr is the previous address unless another one is verified, so a decision never removes an address.
 func Agree(answers []Answer, previous netip.Addr, rules Rules) Decision {
-	d := Decision{Status: Holding, Addr: previous, Need: rules.Need}
-	reported := map[string][]netip.Addr{} // the distinct addresses that each provider has reported
-	asked := map[string]bool{}
-	for _, a := range answers {
-		if a.Source.Via == ViaRouter {
-			continue
-		}
-		asked[a.Source.Operator] = true
-		if hasValidAddress(a, rules.Family) && !slices.Contains(reported[a.Source.Operator], a.Addr) {
-			reported[a.Source.Operator] = append(reported[a.Source.Operator], a.Addr)
-		}
-	}
-	d.Asked = len(asked)
-
+	reported := addressesByProvider(answers, rules.Family)
 	tallies := count(reported)
-	var lead, other tally // the leading address, and the most reported other address
-	for i, t := range tallies {
-		if i == 0 {
-			lead = t
-		} else if t.reported > other.reported {
-			other = t
-		}
-	}
-	d.Agreed = lead.votes
-	d.sortSources(answers, reported, rules.Family, lead.addr)
+	lead, rival := leadAndRival(tallies)
+	d := Decision{Status: Holding, Addr: previous, Need: rules.Need, Agreed: lead.votes, Asked: len(reported)}
+	d.classifySources(answers, reported, rules.Family, lead.addr)
 
 	switch {
 	case len(tallies) == 0:
 		d.Reason = fmt.Sprintf("none of %d providers reported an address", d.Asked)
-	case other.reported >= minDissenters:
+	case rival.reported >= minDissenters:
 		d.Status = Ambiguous
 		d.Reason = fmt.Sprintf("%d of %d providers report %s, but %d report %s",
-			lead.reported, d.Asked, lead.addr, other.reported, other.addr)
+			lead.reported, d.Asked, lead.addr, rival.reported, rival.addr)
 	case lead.votes < rules.Need:
 		d.Reason = fmt.Sprintf("%d of %d providers agree on %s, and %d are needed", lead.votes, d.Asked, lead.addr, rules.Need)
 	default:
@@ -94,8 +74,38 @@ func Agree(answers []Answer, previous netip.Addr, rules Rules) Decision {
 	return d
 }
 
-// sortSources adds each source that can vote to Voters, Dissenters or Silent.
-func (d *Decision) sortSources(answers []Answer, reported map[string][]netip.Addr, family Family, lead netip.Addr) {
+// addressesByProvider returns the distinct valid addresses that each provider has reported. Every queried provider has an entry, even if it
+// has reported no address. The router is not a provider.
+func addressesByProvider(answers []Answer, family Family) map[string][]netip.Addr {
+	reported := map[string][]netip.Addr{}
+	for _, a := range answers {
+		if a.Source.Via == ViaRouter {
+			continue
+		}
+		addrs := reported[a.Source.Operator]
+		if hasValidAddress(a, family) && !slices.Contains(addrs, a.Addr) {
+			addrs = append(addrs, a.Addr)
+		}
+		reported[a.Source.Operator] = addrs
+	}
+	return reported
+}
+
+// leadAndRival returns the first tally, which has the most votes, and the most reported of the others. A missing tally is zero.
+func leadAndRival(tallies []tally) (lead, rival tally) {
+	if len(tallies) == 0 {
+		return tally{}, tally{}
+	}
+	for _, t := range tallies[1:] {
+		if t.reported > rival.reported {
+			rival = t
+		}
+	}
+	return tallies[0], rival
+}
+
+// classifySources adds each source that can vote to Voters, Dissenters or Silent.
+func (d *Decision) classifySources(answers []Answer, reported map[string][]netip.Addr, family Family, lead netip.Addr) {
 	for _, a := range answers {
 		switch {
 		case a.Source.Via == ViaRouter:

@@ -55,7 +55,7 @@ func TestAgree(t *testing.T) {
 	}
 	for _, tt := range []struct {
 		name    string
-		answers string
+		answers string // "a=A b/b1=-": provider a reports address A, and source b1 of provider b reports none
 		need    int
 		want    want
 	}{
@@ -251,39 +251,25 @@ func TestAgree(t *testing.T) {
 // The test covers all 3,125 combinations of five providers that report the right address, one of three wrong ones, or none. With up to
 // two wrong providers, no wrong address is verified. Two that report the same wrong address can only prevent a quorum.
 func TestTwoOfFiveProvidersCannotVerifyAWrongAddress(t *testing.T) {
-	reported := []string{siteIPv4, "8.26.56.26", "8.26.56.27", "10.0.0.1", "-"}
+	const wrongA, wrongB, private, noAddress = "8.26.56.26", "8.26.56.27", "10.0.0.1", "-"
+	choices := [5]string{siteIPv4, wrongA, wrongB, private, noAddress}
 	rounds, verified := 0, 0
-	for code := range 3125 {
-		var answers []detect.Answer
-		count := map[string]int{}
-		digits := code // in base 5, one for each provider
-		for i := range 5 {
-			address := reported[digits%5]
-			digits /= 5
-			count[address]++
-			answers = append(answers, answer(fmt.Sprintf("op%d=%s", i, address)))
-		}
-		if wrongProviders := 5 - count[siteIPv4] - count["-"]; wrongProviders > 2 {
+	for combination := range 3125 {
+		answers, count := answersOfCombination(combination, choices)
+		if wrongProviders := 5 - count[siteIPv4] - count[noAddress]; wrongProviders > 2 {
 			continue
 		}
 
 		rounds++
 		previous := addr("5.9.10.12")
 		d := detect.Agree(answers, previous, detect.Rules{Family: detect.IPv4, Need: 3})
-		want := detect.Verified
-		twoAgreeOnWrongAddress := count["8.26.56.26"] == 2 || count["8.26.56.27"] == 2
+		twoAgreeOnWrongAddress := count[wrongA] == 2 || count[wrongB] == 2
+		want, wantAddr := detect.Holding, previous
 		switch {
-		case twoAgreeOnWrongAddress:
-			want = detect.Holding
-			if count[siteIPv4] >= 2 {
-				want = detect.Ambiguous
-			}
-		case count[siteIPv4] < 3:
-			want = detect.Holding
-		}
-		wantAddr := previous
-		if want == detect.Verified {
-			wantAddr = addr(siteIPv4)
+		case twoAgreeOnWrongAddress && count[siteIPv4] >= 2: // two addresses have several votes
+			want = detect.Ambiguous
+		case count[siteIPv4] >= 3:
+			want, wantAddr = detect.Verified, addr(siteIPv4)
 		}
 		if d.Status != want || d.Addr != wantAddr {
 			t.Fatalf("%v: %s %v, want %s", count, d.Status, d.Addr, want)
@@ -292,14 +278,31 @@ func TestTwoOfFiveProvidersCannotVerifyAWrongAddress(t *testing.T) {
 			verified++
 		}
 	}
-	const ( // choices of the wrong providers, times their 3 answers each, times the 2 answers of each other provider
-		noneWrong = 2 * 2 * 2 * 2 * 2
-		oneWrong  = 5 * 3 * (2 * 2 * 2 * 2)
-		twoWrong  = 10 * (3 * 3) * (2 * 2 * 2)
+
+	// The loop must have checked every combination with up to two wrong providers.
+	const (
+		wrong     = 3 // possible answers of a wrong provider
+		honest    = 2 // possible answers of another provider: the right address, or none
+		noneWrong = honest * honest * honest * honest * honest
+		oneWrong  = 5 * wrong * honest * honest * honest * honest // any of 5 providers
+		twoWrong  = 10 * wrong * wrong * honest * honest * honest // any of 10 pairs
 	)
 	if rounds != noneWrong+oneWrong+twoWrong || verified == 0 {
 		t.Errorf("%d rounds, %d verified: some were left out", rounds, verified)
 	}
+}
+
+// answersOfCombination returns the answers of five providers, and how often each choice occurs. Written in base 5, combination has one
+// digit for each provider, which is the index of its choice.
+func answersOfCombination(combination int, choices [5]string) (answers []detect.Answer, count map[string]int) {
+	count = map[string]int{}
+	for i := range 5 {
+		choice := choices[combination%5]
+		combination /= 5
+		count[choice]++
+		answers = append(answers, answer(fmt.Sprintf("op%d=%s", i, choice)))
+	}
+	return answers, count
 }
 
 // With any number of providers and sources, a wrong address is not verified if fewer providers report it than must agree.

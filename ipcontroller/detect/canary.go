@@ -2,11 +2,8 @@ package detect
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"time"
-
-	"github.com/spokedns/spokedns/internal/sleep"
 )
 
 const (
@@ -53,7 +50,7 @@ func (w *watch) sendCanary(ctx context.Context) {
 		return
 	}
 
-	s := w.pick(now)
+	s := w.reserveCanary(now)
 	if s == nil {
 		w.nextCanary = w.nextCanaryTime(now)
 		return
@@ -63,30 +60,43 @@ func (w *watch) sendCanary(ctx context.Context) {
 	defer cancel()
 	a := w.ask(ctx, s)
 	switch {
-	case a.Err == nil && verified && a.Addr == w.state.Current:
-		w.seen = w.seen.add(a.At, []Answer{a})
-		if w.seen.settled() {
-			w.findings = slices.DeleteFunc(slices.Clone(w.findings), func(f Finding) bool { return f.Trait == SeveralEgresses })
-		}
-		w.confirm(a)
 	case a.Err == nil:
-		w.seen = w.seen.add(a.At, []Answer{a})
-		w.roundNow(a)
-	case !verified && KindOf(a.Err) != NoAnswer:
-		w.roundNow() // no address, but the site is online again
-	case !verified:
-		// The site is still offline. The query has reached no provider, so it does not count against the hourly query budget.
+		w.handleCanaryAddress(a)
+	case verified:
+		w.handleMissedCanary(a)
+	case KindOf(a.Err) == NoAnswer:
+		// Without a verified address, canaries only probe whether the site is online. This one has reached no provider, so it does not
+		// count against the hourly query budget.
 		w.budget.refund(now)
 		w.nextCanary = w.nextCanaryTime(a.At)
 	default:
-		w.missed++
-		if w.missed >= min(maxMissed, len(w.sources)) {
-			w.missed = 0
-			w.roundNow()
-			return
-		}
-		w.nextCanary = a.At.Add(nextCanaryIn)
+		w.roundNow() // an error response has no address, but shows that the site is online again
 	}
+}
+
+// handleCanaryAddress confirms the verified address if a canary has reported it. Otherwise it starts a round.
+func (w *watch) handleCanaryAddress(a Answer) {
+	w.seen = w.seen.add(a.At, []Answer{a})
+	if w.published.Status != Verified || a.Addr != w.state.Current {
+		w.roundNow(a)
+		return
+	}
+	if w.seen.endsWithOneAddress() { // the site does not alternate between several Internet connections any more
+		findings := slices.Clone(w.findings) // earlier reports share the slice
+		w.findings = slices.DeleteFunc(findings, func(f Finding) bool { return f.Trait == SeveralEgresses })
+	}
+	w.confirm(a)
+}
+
+// handleMissedCanary schedules another canary soon after one has failed. After too many failures, it starts a round instead.
+func (w *watch) handleMissedCanary(a Answer) {
+	w.missed++
+	if w.missed >= min(maxMissed, len(w.sources)) {
+		w.missed = 0
+		w.roundNow()
+		return
+	}
+	w.nextCanary = a.At.Add(nextCanaryIn)
 }
 
 // confirm reports that a single source has confirmed the address.
@@ -100,19 +110,20 @@ func (w *watch) confirm(a Answer) {
 	})
 }
 
-// pick returns the next source that is fit and whose provider has query budget left. If no source is fit, it chooses among all sources that
-// are not paused. It returns nil if no source can be queried now.
-func (w *watch) pick(now time.Time) *source {
+// reserveCanary returns the source for the next canary, and counts the query against its provider's budget. It prefers fit sources. If none
+// is fit, it chooses among all sources that are not paused. It returns nil if no source can be queried now.
+func (w *watch) reserveCanary(now time.Time) *source {
 	isFit := func(s *source) bool { return s.fit(now) }
-	if s, anyFit := w.nextWithBudget(now, isFit); anyFit {
-		return s // waits until a fit source has budget again, instead of using an unfit source
+	if s, anyFit := w.reserveNext(now, isFit); anyFit {
+		return s // nil if no fit source has budget left: then the canary waits, instead of using an unfit source
 	}
-	s, _ := w.nextWithBudget(now, func(s *source) bool { return !s.paused(now) })
+	s, _ := w.reserveNext(now, func(s *source) bool { return !s.paused(now) })
 	return s
 }
 
-// nextWithBudget returns the next eligible source whose provider has query budget left, or nil. It counts the query.
-func (w *watch) nextWithBudget(now time.Time, isEligible func(*source) bool) (_ *source, anyEligible bool) {
+// reserveNext advances round-robin to the next eligible source whose provider has query budget left, and counts the query. It returns nil
+// if there is no such source.
+func (w *watch) reserveNext(now time.Time, isEligible func(*source) bool) (_ *source, anyEligible bool) {
 	for range w.sources {
 		s := w.sources[w.canaryIndex%len(w.sources)]
 		w.canaryIndex++
@@ -125,86 +136,4 @@ func (w *watch) nextWithBudget(now time.Time, isEligible func(*source) bool) (_ 
 		anyEligible = true
 	}
 	return nil, anyEligible
-}
-
-// routerConfirms reports whether the latest answer of the router is recent and has the published address.
-func (w *watch) routerConfirms(now time.Time) bool {
-	maxAge := 3 * w.plan.RouterEvery
-	return w.routerAnswer.Addr == w.state.Current && now.Sub(w.routerAnswer.At) <= maxAge
-}
-
-// askRouter queries the router. That needs no external query, so it is done more often than other canaries.
-func (w *watch) askRouter(ctx context.Context) { w.noteRouter(w.lookUpRouter(ctx)) }
-
-func (w *watch) lookUpRouter(ctx context.Context) Answer {
-	ctx, cancel := context.WithTimeout(ctx, w.plan.RouterEvery)
-	defer cancel()
-	return w.ask(ctx, w.router)
-}
-
-// routerDown reports whether the router supports our queries, but has no address or does not respond now. Both usually end with a new
-// address.
-func (w *watch) routerDown() bool {
-	if w.routerAnswer.Err == nil {
-		return false
-	}
-	return w.routerAddr.IsValid() || errors.Is(w.routerAnswer.Err, errDisconnected)
-}
-
-// interruptible returns an action that ends early if a router that is down reports a new address. Without a connection, queries to
-// providers last until their timeout, which would delay the round for that address.
-func (w *watch) interruptible(action func(context.Context)) func(context.Context) {
-	if !w.routerDown() {
-		return action
-	}
-	return func(ctx context.Context) {
-		ctx, cancel := context.WithCancel(ctx)
-		before := w.routerAddr
-		wait := time.Until(w.nextRouter)
-		moved := make(chan Answer, 1)
-		go func() {
-			defer close(moved)
-			for sleep.For(ctx, wait) == nil {
-				if a := w.lookUpRouter(ctx); a.Err == nil && a.Addr != before {
-					moved <- a
-					cancel()
-					return
-				}
-				wait = w.plan.RouterEvery
-			}
-		}()
-		action(ctx)
-		cancel()
-		if a, ok := <-moved; ok {
-			w.noteRouter(a)
-		}
-	}
-}
-
-// noteRouter schedules the next query of the router. If the router reports a new address, a round starts at once, but only once for each
-// address.
-func (w *watch) noteRouter(a Answer) {
-	const maxWait = time.Minute
-	w.routerAnswer = a
-	if a.Err != nil && !w.routerDown() { // the router may not support our queries, so back off
-		doubled := min(2*w.routerWait, maxWait)
-		w.routerWait = max(doubled, w.plan.RouterEvery)
-		w.nextRouter = a.At.Add(w.routerWait)
-		return
-	}
-	w.routerWait = 0
-	w.nextRouter = a.At.Add(w.plan.RouterEvery)
-	if a.Err != nil {
-		return
-	}
-
-	moved := w.routerAddr.IsValid() && a.Addr != w.routerAddr
-	w.routerAddr = a.Addr
-	// If the router's address is not public, a change only shows that the site's address may have changed, too.
-	isUntriedPublic := check(a.Addr, w.plan.Family) == nil && a.Addr != w.triedAddr
-	suggestsChange := isUntriedPublic || moved
-	if a.Addr != w.state.Current && suggestsChange && !w.state.Waiting() {
-		w.triedAddr = a.Addr
-		w.roundNow()
-	}
 }

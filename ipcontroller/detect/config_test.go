@@ -88,23 +88,32 @@ func TestTheSettingsAreFlagsToo(t *testing.T) {
 }
 
 func TestModes(t *testing.T) {
-	const text = `
-ipv4: {mode: IPV4_MODE}
-ipv6: {mode: IPV6_MODE}
-`
+	const noAddress = ""
 	for _, tt := range []struct {
-		v4, v6 string
-		want   []string // the addresses; "" for an error
+		v4, v6 string   // the settings of each family, in YAML
+		want   []string // the detected address of each family that is not off
 	}{
-		{"static, address: " + siteIPv4, "static, address: '" + siteIPv6 + "'", []string{siteIPv4, siteIPv6}},
-		{"service, service: ingress/gateway", "service, service: ingress/gateway", []string{siteIPv4, siteIPv6}},
-		{"service, service: ingress/other", "off", []string{""}},
-		{"node", "off", []string{otherIPv4}},
-		{"interface, interface: lo", "interface, interface: lo, within: '2000::/3'", []string{"", ""}},
-		{"off", "prefix, interface: lo, hostID: '::53'", []string{""}},
+		{
+			v4:   "{mode: static, address: " + siteIPv4 + "}",
+			v6:   "{mode: static, address: '" + siteIPv6 + "'}",
+			want: []string{siteIPv4, siteIPv6},
+		},
+		{
+			v4:   "{mode: service, service: ingress/gateway}",
+			v6:   "{mode: service, service: ingress/gateway}",
+			want: []string{siteIPv4, siteIPv6},
+		},
+		{v4: "{mode: service, service: ingress/other}", v6: "{mode: off}", want: []string{noAddress}},
+		{v4: "{mode: node}", v6: "{mode: off}", want: []string{otherIPv4}},
+		{
+			v4:   "{mode: interface, interface: lo}",
+			v6:   "{mode: interface, interface: lo, within: '2000::/3'}",
+			want: []string{noAddress, noAddress},
+		},
+		{v4: "{mode: off}", v6: "{mode: prefix, interface: lo, hostID: '::53'}", want: []string{noAddress}},
 	} {
 		var c detect.Config
-		settings := strings.NewReplacer("IPV4_MODE", tt.v4, "IPV6_MODE", tt.v6).Replace(text)
+		settings := fmt.Sprintf("ipv4: %s\nipv6: %s\n", tt.v4, tt.v6)
 		if err := yaml.UnmarshalWithOptions([]byte(settings), &c, yaml.Strict()); err != nil {
 			t.Fatal(err)
 		}
@@ -118,7 +127,7 @@ ipv6: {mode: IPV6_MODE}
 			p.Confirm = time.Millisecond
 			got := detect.New(p, nil).Settle(t.Context())
 			var want netip.Addr
-			if tt.want[i] != "" {
+			if tt.want[i] != noAddress {
 				want = addr(tt.want[i])
 			}
 			if got.Addr != want {
@@ -137,6 +146,7 @@ ipv6: {mode: IPV6_MODE}
 func TestValidate(t *testing.T) {
 	five := []string{"a=https://a.example/", "b=https://b.example/", "c=https://c.example/", "d=https://d.example/", "e=https://e.example/"}
 	v4 := func(f detect.FamilyConfig) detect.Config { return detect.Config{IPv4: f} }
+	// with puts sources before five valid ones, so that there are always enough providers.
 	with := func(sources ...string) detect.Config {
 		return v4(detect.FamilyConfig{Sources: append(sources, five...)})
 	}
@@ -283,6 +293,7 @@ func TestQuorumOfRealServersWithWrongAnswers(t *testing.T) {
 		t.Fatal(err)
 	}
 
+	// A single provider is outvoted, even if it is right. So four or five wrong providers verify their wrong address.
 	statusByWrongProviders := []detect.Status{
 		0: detect.Verified, 1: detect.Verified, 2: detect.Ambiguous, 3: detect.Ambiguous, 4: detect.Verified, 5: detect.Verified,
 	}

@@ -10,14 +10,39 @@ import (
 	"github.com/spokedns/spokedns/ipcontroller/detect"
 )
 
+// Each case is a series of rounds. With the current address A, the rounds "B B" publish "a B": after the first round that agrees on B, A is
+// kept without being verified. After the second one, B is published.
 func TestConfirming(t *testing.T) {
-	const A, B, C = "8.26.56.26", "93.184.215.14", "5.9.10.11"
+	const requiredRounds = 2
+	addrs := map[string]netip.Addr{"A": addr("8.26.56.26"), "B": addr("93.184.215.14"), "C": addr("5.9.10.11")}
+	decisionOf := func(round string, current netip.Addr) detect.Decision {
+		switch round {
+		case "holding":
+			return detect.Decision{Status: detect.Holding, Addr: current}
+		case "ambiguous":
+			return detect.Decision{Status: detect.Ambiguous, Addr: current}
+		}
+		return detect.Decision{Status: detect.Verified, Addr: addrs[round], Reason: "a reason"}
+	}
+	letterOf := func(d detect.Decision) string {
+		for letter, a := range addrs {
+			if a != d.Addr {
+				continue
+			}
+			if d.Status != detect.Verified {
+				return strings.ToLower(letter)
+			}
+			return letter
+		}
+		return "."
+	}
+
 	for _, tt := range []struct {
 		name      string
 		current   string // "" if unknown
 		inherited bool
 		router    string
-		rounds    string // A, B, C: verified; h: holding; x: ambiguous
+		rounds    string // result of each round: the verified address, "holding" or "ambiguous"
 		published string // address after each round; "." for none, lower case if not verified
 	}{
 		{name: "the same address", current: "A", rounds: "A A", published: "A A"},
@@ -25,51 +50,33 @@ func TestConfirming(t *testing.T) {
 		{name: "a change", current: "A", rounds: "B B B", published: "a B B"},
 		{name: "a change seen once", current: "A", rounds: "B A B A", published: "a A a A"},
 		{name: "two new addresses alternate", current: "A", rounds: "B C B C C", published: "a a a a C"},
-		{name: "a change interrupted by a round without a quorum", current: "A", rounds: "B h B B", published: "a a a B"},
-		{name: "a change interrupted by an ambiguous round", current: "A", rounds: "B x B B", published: "a a a B"},
-		{name: "no quorum ever", current: "A", rounds: "h x h", published: "a a a"},
-		{name: "nothing known and no quorum", rounds: "h x", published: ". ."},
+		{name: "a change interrupted by a round without a quorum", current: "A", rounds: "B holding B B", published: "a a a B"},
+		{name: "a change interrupted by an ambiguous round", current: "A", rounds: "B ambiguous B B", published: "a a a B"},
+		{name: "no quorum ever", current: "A", rounds: "holding ambiguous holding", published: "a a a"},
+		{name: "nothing known and no quorum", rounds: "holding ambiguous", published: ". ."},
 		{name: "another leader's address", current: "A", inherited: true, rounds: "A B B", published: "A a B"},
 		{name: "another leader's address differs", current: "A", inherited: true, rounds: "B B B", published: "a a B"},
-		{name: "another leader's address, no quorum first", current: "A", inherited: true, rounds: "h B B B", published: "a a a B"},
+		{name: "another leader's address, no quorum first", current: "A", inherited: true, rounds: "holding B B B", published: "a a a B"},
 		{name: "no address of another leader", inherited: true, rounds: "B B", published: ". B"},
 		{name: "the router agrees", current: "A", router: "B", rounds: "B", published: "B"},
 		{name: "the router reports a third address", current: "A", router: "C", rounds: "B B", published: "a B"},
 		{name: "the router agrees, another leader's address", current: "A", inherited: true, router: "B", rounds: "B B", published: "a B"},
-		{name: "the router alone decides nothing", current: "A", router: "B", rounds: "h h", published: "a a"},
+		{name: "the router alone decides nothing", current: "A", router: "B", rounds: "holding holding", published: "a a"},
 	} {
-		addrs := map[string]netip.Addr{"A": addr(A), "B": addr(B), "C": addr(C), "": {}}
 		c := detect.Confirming{Current: addrs[tt.current], Inherited: tt.inherited}
 		var published []string
 		for r := range strings.FieldsSeq(tt.rounds) {
-			d := detect.Decision{Status: detect.Verified, Addr: addrs[r], Reason: "a reason"}
-			switch r {
-			case "h":
-				d = detect.Decision{Status: detect.Holding, Addr: c.Current}
-			case "x":
-				d = detect.Decision{Status: detect.Ambiguous, Addr: c.Current}
-			}
-			const requiredRounds = 2
+			d := decisionOf(r, c.Current)
 			c, d = c.Next(d, requiredRounds, addrs[tt.router])
-
-			letter := "."
-			for l, a := range addrs {
-				if a == d.Addr && a.IsValid() {
-					letter = l
-				}
-			}
-			if d.Status != detect.Verified {
-				letter = strings.ToLower(letter)
-			}
 			if d.Addr != c.Current {
 				t.Errorf("%s: published %v, current %v", tt.name, d.Addr, c.Current)
 			}
-			wantAmbiguous := r == "x"
+			wantAmbiguous := r == "ambiguous"
 			isAmbiguous := d.Status == detect.Ambiguous
 			if isAmbiguous != wantAmbiguous {
 				t.Errorf("%s: %s became %s", tt.name, r, d.Status)
 			}
-			published = append(published, letter)
+			published = append(published, letterOf(d))
 		}
 		if got := strings.Join(published, " "); got != tt.published {
 			t.Errorf("%s: published %s, want %s", tt.name, got, tt.published)
@@ -89,8 +96,8 @@ func TestConfirmingProperties(t *testing.T) {
 
 		// Verified is repeated, so that runs of verified rounds are common.
 		statuses := rapid.SampledFrom([]detect.Status{detect.Verified, detect.Verified, detect.Verified, detect.Holding, detect.Ambiguous})
-		consecutive := 0
-		var last netip.Addr
+		var last netip.Addr // the address that the previous round has verified, if any
+		consecutive := 0    // rounds in a row that have verified it
 		for range rapid.IntRange(1, 30).Draw(t, "n") {
 			d := detect.Decision{Status: statuses.Draw(t, "status")}
 			if d.Status == detect.Verified {
@@ -104,14 +111,15 @@ func TestConfirmingProperties(t *testing.T) {
 			}
 
 			before := c
-			var out detect.Decision
-			c, out = c.Next(d, rounds, netip.Addr{})
+			var published detect.Decision
+			var noRouter netip.Addr
+			c, published = c.Next(d, rounds, noRouter)
 			need := rounds
 			if before.Inherited && before.Current.IsValid() {
-				need++
+				need++ // replacing another leader's address takes one more round
 			}
 			confirmed := d.Status == detect.Verified && consecutive >= need
-			verifiesAnotherAddress := out.Status == detect.Verified && out.Addr != d.Addr
+			verifiesAnotherAddress := published.Status == detect.Verified && published.Addr != d.Addr
 			switch {
 			case before.Current.IsValid() && !c.Current.IsValid():
 				t.Fatal("a known address got lost")
@@ -119,8 +127,8 @@ func TestConfirmingProperties(t *testing.T) {
 				t.Fatalf("changed after %d rounds of %d", consecutive, need)
 			case confirmed && d.Addr != before.Current && c.Current != d.Addr:
 				t.Fatalf("not changed after %d rounds", consecutive)
-			case out.Addr != c.Current || verifiesAnotherAddress:
-				t.Fatalf("published %+v with %+v", out, c)
+			case published.Addr != c.Current || verifiesAnotherAddress:
+				t.Fatalf("published %+v with %+v", published, c)
 			}
 		}
 	})

@@ -14,10 +14,10 @@ import (
 // Package wanip accepts every report of a day with many errors, and its State has the same address as the Detector.
 func TestPackageWanipAcceptsEveryReport(t *testing.T) {
 	w, fakes := newInternet(5)
-	w.failing = 0.05
-	fakes[3].respond = always(otherIPv4)
+	w.failing = 0.05                     // the fraction of lookups that fail
+	fakes[3].respond = always(otherIPv4) // one provider is always wrong
 	p := plan(fakes)
-	p.Router = w.router(always("100.64.1.1"))
+	p.Router = w.router(always("100.64.1.1")) // an address of carrier-grade NAT
 	run(t, w, p, detect.Start{}, func(*detect.Detector) {
 		time.Sleep(time.Hour)
 		w.setOffline(true)
@@ -26,35 +26,36 @@ func TestPackageWanipAcceptsEveryReport(t *testing.T) {
 		w.set("5.9.10.11")
 		time.Sleep(30 * time.Minute)
 		w.mu.Lock()
-		w.failing = 0 // the last report is checked below
+		w.failing = 0 // so that the last report, which is checked below, does not depend on chance
 		w.mu.Unlock()
 		time.Sleep(30 * time.Minute)
 	})
 
-	var f wanip.Finding
+	// Apply the reports one by one, as the writer of the ConfigMap does.
+	var stored wanip.Finding
 	quorums := 0
 	for _, r := range w.reports {
-		out := r.WAN()
-		next, err := f.After(out)
+		converted := r.WAN()
+		next, err := stored.After(converted)
 		if err != nil {
-			t.Fatalf("%s: %v: %+v", r.At, err, out)
+			t.Fatalf("%s: %v: %+v", r.At, err, converted)
 		}
-		f = next
-		if f.Addr != r.Addr || f.Status != r.Status {
-			t.Fatalf("%s: the Finding has %v (%s), but the report has %v (%s)", r.At, f.Addr, f.Status, r.Addr, r.Status)
+		stored = next
+		if stored.Addr != r.Addr || stored.Status != r.Status {
+			t.Fatalf("%s: the Finding has %v (%s), but the report has %v (%s)", r.At, stored.Addr, stored.Status, r.Addr, r.Status)
 		}
-		if out.Quorum {
+		if converted.Quorum {
 			quorums++
 			const need = 3
-			moreAskedThanNeeded := len(out.Votes.Sources) > need && out.Votes.Asked > need
-			if !moreAskedThanNeeded || out.Votes.Agree < need {
-				t.Errorf("%s: votes %+v", r.At, out.Votes)
+			moreAskedThanNeeded := len(converted.Votes.Sources) > need && converted.Votes.Asked > need
+			if !moreAskedThanNeeded || converted.Votes.Agree < need {
+				t.Errorf("%s: votes %+v", r.At, converted.Votes)
 			}
 		}
 	}
 	onlyBehindCGNAT := w.last().Behind(detect.BehindCGNAT) && !w.last().Behind(detect.BehindProxy)
-	if f.Addr != addr("5.9.10.11") || quorums < 5 || !onlyBehindCGNAT {
-		t.Errorf("in the end %+v after %d quorums, %v", f, quorums, w.last().Findings)
+	if stored.Addr != addr("5.9.10.11") || quorums < 5 || !onlyBehindCGNAT {
+		t.Errorf("in the end %+v after %d quorums, %v", stored, quorums, w.last().Findings)
 	}
 }
 

@@ -123,23 +123,25 @@ const grace = 250 * time.Millisecond
 
 // round queries the sources concurrently, for at most Timeout, and returns their answers appended to known. If hurry is true and the
 // outstanding answers can no longer change the result, it waits for them only for the duration grace.
-func (d *Detector) round(ctx context.Context, all []*source, known []Answer, hurry bool) []Answer {
+func (d *Detector) round(ctx context.Context, toQuery []*source, known []Answer, hurry bool) []Answer {
 	ctx, cancel := context.WithTimeoutCause(ctx, Timeout, errors.New("no answer within "+Timeout.String()))
 	defer cancel()
 	ctx, cancelRest := context.WithCancelCause(ctx)
 	defer cancelRest(nil)
 
-	results := make(chan Answer, len(all))
-	for _, s := range all {
+	results := make(chan Answer, len(toQuery))
+	for _, s := range toQuery {
 		go func() { results <- d.ask(ctx, s) }()
 	}
 
 	answers := slices.Clone(known)
-	for range all {
+	outstanding := len(toQuery)
+	graceStarted := false
+	for outstanding > 0 { // canceled lookups also send an answer, with an error
 		answers = append(answers, <-results)
-		outstanding := len(all) + len(known) - len(answers)
-		if hurry && d.settled(answers, outstanding) {
-			hurry = false // one timer is enough
+		outstanding--
+		if hurry && !graceStarted && d.isResultCertain(answers, outstanding) {
+			graceStarted = true
 			timer := time.AfterFunc(grace, func() { cancelRest(errors.New("not needed: the others agree")) })
 			defer timer.Stop()
 		}
@@ -147,10 +149,16 @@ func (d *Detector) round(ctx context.Context, all []*source, known []Answer, hur
 	return answers
 }
 
-// settled reports whether the address is verified regardless of the answers that are still outstanding.
-func (d *Detector) settled(answers []Answer, outstanding int) bool {
-	decision := Agree(answers, netip.Addr{}, d.rules())
-	return decision.Status == Verified && len(decision.Dissenters)+outstanding < minDissenters
+// isResultCertain reports whether the address is verified regardless of the answers that are still outstanding.
+func (d *Detector) isResultCertain(answers []Answer, outstanding int) bool {
+	decision := d.agreeWithoutPrevious(answers)
+	possibleDissenters := len(decision.Dissenters) + outstanding
+	return decision.Status == Verified && possibleDissenters < minDissenters
+}
+
+// agreeWithoutPrevious decides on answers as if no address were known yet.
+func (d *Detector) agreeWithoutPrevious(answers []Answer) Decision {
+	return Agree(answers, netip.Addr{}, d.rules())
 }
 
 func (d *Detector) rules() Rules { return Rules{Family: d.plan.Family, Need: d.plan.Need} }
@@ -172,16 +180,17 @@ func (d *Detector) markDissenters(decision Decision) {
 // Settle detects the address once, without Run. It makes as many rounds as a first address needs, with the plan's Confirm between them. The
 // decision is Verified, or has no address and the reason.
 func (d *Detector) Settle(ctx context.Context) (decision Decision) {
-	var c Confirming
+	var state Confirming
 	for range 2 * d.plan.Rounds { // if the results still differ after this many rounds, more will not help
 		const hurry = true
 		answers := d.round(ctx, d.allSources(), nil, hurry)
 		if d.plan.Static {
 			return d.fixed(answers)
 		}
-		agreement := Agree(answers, netip.Addr{}, d.rules())
-		c, decision = c.Next(agreement, d.plan.Rounds, routerAnswer(answers).Addr)
-		if !c.Waiting() || sleep.For(ctx, d.plan.Confirm) != nil {
+		agreement := d.agreeWithoutPrevious(answers)
+		state, decision = state.Next(agreement, d.plan.Rounds, routerAnswer(answers).Addr)
+		needsAnotherRound := state.Waiting()
+		if !needsAnotherRound || sleep.For(ctx, d.plan.Confirm) != nil {
 			break
 		}
 	}
@@ -190,7 +199,7 @@ func (d *Detector) Settle(ctx context.Context) (decision Decision) {
 
 // fixed returns the decision for a configured address.
 func (d *Detector) fixed(answers []Answer) Decision {
-	decision := Agree(answers, netip.Addr{}, d.rules())
+	decision := d.agreeWithoutPrevious(answers)
 	if decision.Status == Verified {
 		decision.Status = Fixed
 		decision.Reason = "configured, not detected"

@@ -10,6 +10,7 @@ import (
 	"github.com/spokedns/spokedns/ipcontroller/detect"
 )
 
+// A round queries all providers. The first one starts at once, and rounds that confirm a new address follow every four seconds.
 func TestTheFirstAddressTakesTwoRounds(t *testing.T) {
 	w, fakes := newInternet(5)
 	run(t, w, plan(fakes), detect.Start{}, func(d *detect.Detector) {
@@ -47,7 +48,7 @@ func TestChangingAnInheritedAddressNeedsAnExtraRound(t *testing.T) {
 	w, fakes := newInternet(5)
 	run(t, w, plan(fakes), detect.Start{Addr: addr(otherIPv4), Inherited: true}, func(*detect.Detector) {
 		time.Sleep(7 * time.Second)
-		if r := w.last(); !isHoldingAt(r, otherIPv4) || len(w.since(time.Time{})) != 2 {
+		if r := w.last(); !isHoldingAt(r, otherIPv4) || len(w.allReports()) != 2 {
 			t.Errorf("after two rounds: %+v", r)
 		}
 		time.Sleep(3 * time.Second)
@@ -82,7 +83,7 @@ func TestQuietDayStaysWithinTheBudget(t *testing.T) {
 
 	const minHourlyPerProvider, minHourly = 22, 110 // about 80 % of the budget
 	all := w.hourlyPeak(allProviders)
-	t.Logf("%d queries in a day, at most %d in an hour", w.asked(allProviders, time.Time{}), all)
+	t.Logf("%d queries in a day, at most %d in an hour", w.totalQueries(allProviders), all)
 	if all > maxQueries {
 		t.Errorf("%d queries in an hour, want at most 140", all)
 	}
@@ -90,12 +91,12 @@ func TestQuietDayStaysWithinTheBudget(t *testing.T) {
 		if n := w.hourlyPeak(f.id.Operator); n > maxQueriesPerProvider {
 			t.Errorf("%d queries to %s in an hour, want at most 28", n, f.id.Operator)
 		}
-		if n := w.asked(f.id.Operator, time.Time{}); n < 24*minHourlyPerProvider {
+		if n := w.totalQueries(f.id.Operator); n < 24*minHourlyPerProvider {
 			t.Errorf("%d queries to %s in a day: the others get its share", n, f.id.Operator)
 		}
 	}
 
-	audits := 0
+	audits := 0 // periodic rounds, with answers of all five providers
 	for _, r := range w.reports {
 		if r.Round && len(r.Answers) == 5 {
 			audits++
@@ -106,13 +107,22 @@ func TestQuietDayStaysWithinTheBudget(t *testing.T) {
 	}
 
 	// The Detector must also use the budget: without queries, it would never be exceeded.
-	if n := w.asked(allProviders, time.Time{}); n < 24*minHourly {
+	if n := w.totalQueries(allProviders); n < 24*minHourly {
 		t.Errorf("%d queries in a day: too few to detect changes quickly", n)
 	}
 
+	longest := longestTimeUnconfirmed(w.reports)
+	t.Logf("the address was confirmed every %s at least", longest)
+	if longest > 3*time.Minute {
+		t.Errorf("not confirmed for %s", longest)
+	}
+}
+
+// longestTimeUnconfirmed returns the longest time between two reports that verify the address.
+func longestTimeUnconfirmed(reports []detect.Report) time.Duration {
 	var lastVerified time.Time
 	var longest time.Duration
-	for _, r := range w.reports {
+	for _, r := range reports {
 		if r.Status == detect.Verified {
 			if !lastVerified.IsZero() {
 				longest = max(longest, r.At.Sub(lastVerified))
@@ -120,12 +130,10 @@ func TestQuietDayStaysWithinTheBudget(t *testing.T) {
 			lastVerified = r.At
 		}
 	}
-	t.Logf("the address was confirmed every %s at least", longest)
-	if longest > 3*time.Minute {
-		t.Errorf("not confirmed for %s", longest)
-	}
+	return longest
 }
 
+// A router that knows the address replaces the queries to providers between the periodic rounds, and reveals a change within seconds.
 func TestWithARouterAChangeIsSeenAtOnce(t *testing.T) {
 	w, fakes := newInternet(5)
 	p := plan(fakes)
@@ -163,7 +171,10 @@ func TestWithARouterAChangeIsSeenAtOnce(t *testing.T) {
 
 // A router that has no address or restarts is queried as often as before, and queries to unreachable providers do not delay that.
 func TestNewAddressIsDetectedRightAfterARouterOutage(t *testing.T) {
-	disconnected := detect.Ask(t.Context(), routers(router(t, "0.0.0.0"))["port map"], detect.IPv4).Err
+	// The error of a disconnected router is not exported, so the test gets it from a NAT-PMP lookup at a router without an address.
+	routerWithoutAddress := router(t, "0.0.0.0")
+	natPMP := routers(routerWithoutAddress)["port map"]
+	disconnected := detect.Ask(t.Context(), natPMP, detect.IPv4).Err
 	silent := &detect.Error{Kind: detect.NoAnswer, Err: context.DeadlineExceeded}
 	for name, c := range map[string]struct {
 		err       error
@@ -189,13 +200,16 @@ func TestNewAddressIsDetectedRightAfterARouterOutage(t *testing.T) {
 				defer w.mu.Unlock()
 				return w.addr, nil
 			})
-			down.Store(c.before == 0)
+			startsDuringOutage := c.before == 0
+			down.Store(startsDuringOutage)
 
 			run(t, w, p, detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) {
 				time.Sleep(c.before)
 				down.Store(true)
 				w.setOffline(!c.reachable)
 				time.Sleep(outage)
+
+				// The site comes back with a new address.
 				w.set(otherIPv4)
 				w.setOffline(false)
 				down.Store(false)

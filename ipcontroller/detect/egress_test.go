@@ -24,7 +24,7 @@ func TestAddressIsStableWithTwoConnections(t *testing.T) {
 		}
 	}
 	changes := func() (n int) {
-		for _, r := range w.since(time.Time{}) {
+		for _, r := range w.allReports() {
 			if r.Changed {
 				n++
 			}

@@ -26,21 +26,19 @@ func TestABreakerHonoursRetryAfter(t *testing.T) {
 	for _, tt := range []struct {
 		name               string
 		after              time.Duration // Retry-After; 0 if there is none
-		minPause, maxPause time.Duration // not queried before minPause, queried again before maxPause
+		minPause, maxPause time.Duration // the range for the length of the pause
 	}{
 		{name: "ten minutes", after: 10 * time.Minute, minPause: 10 * time.Minute, maxPause: 11*time.Minute + 30*time.Second},
 		{name: "an hour and more", after: 100 * time.Hour, minPause: time.Hour, maxPause: time.Hour + 90*time.Second},
 		{name: "nothing", after: 0, minPause: time.Minute, maxPause: 5 * time.Minute},
 	} {
 		w, fakes := newInternet(5)
-		throttling := true
 		var asked []time.Time
 		fakes[1].respond = func() (netip.Addr, error) {
 			w.mu.Lock()
 			defer w.mu.Unlock()
 			asked = append(asked, time.Now())
-			if throttling {
-				throttling = false
+			if len(asked) == 1 { // only the first query is throttled
 				return netip.Addr{}, &detect.Error{Kind: detect.Throttled, RetryAfter: tt.after}
 			}
 			return w.addr, nil
@@ -60,7 +58,7 @@ func TestABreakerHonoursRetryAfter(t *testing.T) {
 		if len(asked) < 2 {
 			t.Fatalf("%s: never asked again", tt.name)
 		}
-		// After the next audit at the latest, a source that has failed is a canary again.
+		// After its pause, a source may have to wait for the next audit, the periodic round that queries all sources.
 		const maxAuditInterval = 17 * time.Minute
 		if gap := asked[1].Sub(asked[0]); gap < tt.minPause || gap > tt.maxPause+maxAuditInterval {
 			t.Errorf("%s: asked again after %s", tt.name, gap)
@@ -97,6 +95,7 @@ func TestABreakerWaitsLongerEachTime(t *testing.T) {
 	}
 }
 
+// The site is behind another NAT whenever the router's address differs from the one that the providers see.
 func TestCarrierGradeNATIsReported(t *testing.T) {
 	for _, tt := range []struct {
 		router string
@@ -179,6 +178,7 @@ func TestACleanChangeIsNoSecondEgress(t *testing.T) {
 }
 
 func TestProxyIsReported(t *testing.T) {
+	// The first three providers use HTTPS, and see the address of a proxy. The others use DNS, and see that of the site.
 	w, fakes := newInternet(5)
 	for _, f := range fakes[:3] {
 		f.respond = always(otherIPv4)
@@ -190,6 +190,7 @@ func TestProxyIsReported(t *testing.T) {
 		}
 	})
 
+	// One provider reports the proxy itself. The other four still verify the address.
 	w, fakes = newInternet(5)
 	fakes[0].respond = func() (netip.Addr, error) { return netip.Addr{}, &detect.Error{Kind: detect.Proxied} }
 	run(t, w, plan(fakes), detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) {
@@ -206,7 +207,8 @@ func TestASilentSourceIsNotWaitedFor(t *testing.T) {
 	fakes[4].rtt = time.Hour
 	run(t, w, plan(fakes), detect.Start{}, func(*detect.Detector) {
 		time.Sleep(6 * time.Second)
-		if r := w.last(); r.Status != detect.Verified || r.At.Sub(w.reports[0].At) > 5*time.Second+100*time.Millisecond {
+		const maxConfirmationTime = 5*time.Second + 100*time.Millisecond // from the first round to the one that verifies the address
+		if r := w.last(); r.Status != detect.Verified || r.At.Sub(w.reports[0].At) > maxConfirmationTime {
 			t.Errorf("got %+v", r)
 		}
 	})
@@ -226,7 +228,7 @@ func TestStaticAddressIsPublishedAtOnce(t *testing.T) {
 		}
 
 		time.Sleep(time.Hour)
-		if n := len(w.since(time.Time{})); n < 3 {
+		if n := len(w.allReports()); n < 3 {
 			t.Errorf("%d reports in an hour", n)
 		}
 		for range 60 {
@@ -289,7 +291,7 @@ func TestSettle(t *testing.T) {
 			if got.Status != tt.want || got.Addr != wantAddr {
 				t.Errorf("%s: %+v", tt.name, got)
 			}
-			if n := w.asked(allProviders, time.Time{}); n != seen || n > 10 { // two rounds of five
+			if n := w.totalQueries(allProviders); n != seen || n > 10 { // two rounds of five
 				t.Errorf("%s: %d queries, %d observed", tt.name, n, seen)
 			}
 		})
@@ -310,7 +312,7 @@ func TestSettleGivesUpIfTheAddressKeepsChanging(t *testing.T) {
 		if got := detect.New(p, nil).Settle(t.Context()); got.Status != detect.Holding || got.Addr.IsValid() {
 			t.Errorf("got %+v", got)
 		}
-		if n := w.asked(allProviders, time.Time{}); n != 12 {
+		if n := w.totalQueries(allProviders); n != 12 {
 			t.Errorf("%d queries, want 4 rounds of 3", n)
 		}
 	})
@@ -368,12 +370,12 @@ func TestDetectionContinuesAfterSeveralChanges(t *testing.T) {
 	})
 }
 
-// Canaries that always fail and are repeated do not use up the budget of the audits.
+// Failed canaries, the queries of single sources, are repeated. That must leave enough of the budget for audits, the periodic rounds.
 func TestAuditsAreNotStarved(t *testing.T) {
 	w, fakes := newInternet(5)
-	w.everyNth = 3
+	w.everyNth = 3 // every third lookup fails
 	p := plan(fakes)
-	p.PerOperator = 8
+	p.PerOperator = 8 // a tight budget of queries to each provider in an hour
 	run(t, w, p, detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) { time.Sleep(24 * time.Hour) })
 
 	last := w.reports[0].At

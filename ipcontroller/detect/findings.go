@@ -2,7 +2,6 @@ package detect
 
 import (
 	"fmt"
-	"maps"
 	"net/netip"
 	"slices"
 	"time"
@@ -124,8 +123,8 @@ func (s sightings) divided(a, b netip.Addr) bool {
 // address. With the five default providers, a round and its confirmation have ten answers.
 const answersToSettle = 12
 
-// settled reports whether the latest answers all have the same address.
-func (s sightings) settled() bool {
+// endsWithOneAddress reports whether the latest answersToSettle answers all have the same address.
+func (s sightings) endsWithOneAddress() bool {
 	answers := 0
 	only := netip.Addr{}
 	for _, entry := range slices.Backward(s) {
@@ -146,10 +145,34 @@ func (s sightings) settled() bool {
 // findEgresses detects several Internet connections: an address is reported, then another one, then the first one again, each by at least
 // two providers. After a normal change, the old address does not return.
 func (s sightings) findEgresses() []Finding {
-	if s.settled() {
+	if s.endsWithOneAddress() {
 		return nil
 	}
 
+	candidates := s.reportedBySeveralProviders()
+	var several []netip.Addr
+	for _, a := range candidates {
+		alternatesWithA := func(b netip.Addr) bool {
+			if b == a {
+				return false
+			}
+			return s.alternates(a, b) || s.alternates(b, a)
+		}
+		if slices.ContainsFunc(candidates, alternatesWithA) {
+			several = append(several, a)
+		}
+	}
+	if len(several) == 0 {
+		return nil
+	}
+	several = sorted(several...)
+	return []Finding{{Trait: SeveralEgresses, Addrs: several,
+		Detail: "the Internet sees in turn " + join(several) +
+			": the site has several Internet connections, or providers report wrong addresses"}}
+}
+
+// reportedBySeveralProviders returns the addresses that at least two providers have reported, at any time, in no particular order.
+func (s sightings) reportedBySeveralProviders() []netip.Addr {
 	providersOf := map[netip.Addr]map[string]bool{}
 	for _, entry := range s {
 		for a, providers := range entry.providers {
@@ -161,24 +184,14 @@ func (s sightings) findEgresses() []Finding {
 			}
 		}
 	}
-	maps.DeleteFunc(providersOf, func(_ netip.Addr, providers map[string]bool) bool { return len(providers) < minDissenters })
 
-	var several []netip.Addr
-	for a := range providersOf {
-		for b := range providersOf {
-			if b != a && (s.alternates(a, b) || s.alternates(b, a)) {
-				several = append(several, a)
-				break
-			}
+	var addrs []netip.Addr
+	for a, providers := range providersOf {
+		if len(providers) >= minDissenters {
+			addrs = append(addrs, a)
 		}
 	}
-	if len(several) == 0 {
-		return nil
-	}
-	several = sorted(several...)
-	return []Finding{{Trait: SeveralEgresses, Addrs: several,
-		Detail: "the Internet sees in turn " + join(several) +
-			": the site has several Internet connections, or providers report wrong addresses"}}
+	return addrs
 }
 
 // alternates reports whether a was reported, later b, and later a again.

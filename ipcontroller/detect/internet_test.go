@@ -42,26 +42,36 @@ type fake struct {
 
 func (f *fake) Identity() detect.Identity { return f.id }
 
-func (f *fake) Lookup(ctx context.Context, _ detect.Family) (netip.Addr, error) {
-	f.mu.Lock()
-	f.queries = append(f.queries, query{at: time.Now(), provider: f.id.Operator, lost: f.offline})
-	addr := f.addr
-	respond := f.respond
-	offline := f.offline
-	succeeds := rand.Float64() >= f.failing
-	refusing := f.refusing
-	if f.everyNth > 0 && len(f.queries)%f.everyNth == 0 {
-		succeeds = false
-	}
-	f.mu.Unlock()
+// lookupOutcome is what happens to one query.
+type lookupOutcome struct {
+	addr     netip.Addr                 // the right address at the time of the query
+	respond  func() (netip.Addr, error) // replaces the response, if set
+	fails    bool
+	timesOut bool
+}
 
-	const beyondTimeout = time.Hour
+// recordQuery adds a query to the log, and decides its outcome.
+func (f *fake) recordQuery() lookupOutcome {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.queries = append(f.queries, query{at: time.Now(), provider: f.id.Operator, lost: f.offline})
+
+	failsByChance := rand.Float64() < f.failing
+	isNthQuery := f.everyNth > 0 && len(f.queries)%f.everyNth == 0
+	outcome := lookupOutcome{addr: f.addr, respond: f.respond, fails: failsByChance || isNthQuery}
+	if f.offline {
+		outcome.timesOut = true
+	} else if outcome.fails && !f.refusing {
+		outcome.timesOut = rand.N(2) == 0
+	}
+	return outcome
+}
+
+func (f *fake) Lookup(ctx context.Context, _ detect.Family) (netip.Addr, error) {
+	outcome := f.recordQuery()
 	wait := f.rtt
-	mayTimeOut := !succeeds && !refusing
-	if offline {
-		wait = beyondTimeout
-	} else if mayTimeOut && rand.N(2) == 0 {
-		wait = beyondTimeout
+	if outcome.timesOut {
+		wait = time.Hour // longer than any timeout
 	}
 	select {
 	case <-time.After(wait):
@@ -69,13 +79,13 @@ func (f *fake) Lookup(ctx context.Context, _ detect.Family) (netip.Addr, error) 
 		return netip.Addr{}, &detect.Error{Kind: detect.NoAnswer, Err: context.Cause(ctx)}
 	}
 
-	if respond != nil {
-		return respond()
+	if outcome.respond != nil {
+		return outcome.respond()
 	}
-	if !succeeds {
+	if outcome.fails {
 		return netip.Addr{}, &detect.Error{Kind: detect.Refused}
 	}
-	return addr, nil
+	return outcome.addr, nil
 }
 
 // set changes the address of the site.
@@ -115,6 +125,9 @@ func (w *internet) since(at time.Time) []detect.Report {
 	return slices.Clone(w.reports[i:])
 }
 
+// allReports returns all reports so far.
+func (w *internet) allReports() []detect.Report { return w.since(time.Time{}) }
+
 // allProviders selects the queries to every provider.
 const allProviders = ""
 
@@ -131,6 +144,9 @@ func (w *internet) asked(provider string, from time.Time) int {
 	}
 	return n
 }
+
+// totalQueries returns the number of all queries to a provider so far.
+func (w *internet) totalQueries(provider string) int { return w.asked(provider, time.Time{}) }
 
 // hourlyPeak returns the largest number of queries to a provider in any hour.
 func (w *internet) hourlyPeak(provider string) int {
@@ -214,13 +230,14 @@ func run(t *testing.T, w *internet, p detect.Plan, from detect.Start, script fun
 		cancel()
 		<-done
 	})
+	checkReportsAreContinuous(t, from.Addr, w.reports)
+}
 
-	// In all tests, a known address is never lost, and a new one needs two rounds.
-	known := netip.Addr{}
-	if from.Addr.IsValid() {
-		known = from.Addr
-	}
-	for _, r := range w.reports {
+// checkReportsAreContinuous checks that a known address is never lost, and that Changed and Previous match the preceding report.
+func checkReportsAreContinuous(t *testing.T, initial netip.Addr, reports []detect.Report) {
+	t.Helper()
+	known := initial
+	for _, r := range reports {
 		if known.IsValid() && !r.Addr.IsValid() {
 			t.Errorf("%s: the address was removed", r.At)
 		}

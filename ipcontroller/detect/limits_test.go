@@ -60,12 +60,15 @@ func TestAChangeIsSeenSoon(t *testing.T) {
 	w.withinBudget(t, fakes)
 }
 
-// withinBudget fails the test if there are more queries in any hour than promised.
-func (w *internet) withinBudget(t interface {
+// budgetReporter is a *testing.T or a *rapid.T.
+type budgetReporter interface {
 	Helper()
 	Logf(string, ...any)
 	Errorf(string, ...any)
-}, fakes []*fake) {
+}
+
+// withinBudget fails the test if there are more queries in any hour than promised.
+func (w *internet) withinBudget(t budgetReporter, fakes []*fake) {
 	t.Helper()
 	all := w.hourlyPeak(allProviders)
 	t.Logf("at most %d queries in an hour", all)
@@ -83,7 +86,8 @@ func (w *internet) withinBudget(t interface {
 func TestNoHourExceedsTheBudget(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		w, fakes := newInternet(5)
-		w.refusing = true // queries without any response do not count, so lookups must fail with an error
+		// Lookups fail with error responses instead of timeouts, because the Detector does not count queries without any response.
+		w.refusing = true
 		type event struct {
 			after    time.Duration
 			kind     string
@@ -102,39 +106,10 @@ func TestNoHourExceedsTheBudget(t *testing.T) {
 		run(t, w, plan(fakes), detect.Start{Addr: addr(siteIPv4)}, func(*detect.Detector) {
 			for _, e := range script {
 				time.Sleep(e.after)
-				w.mu.Lock()
-				f := fakes[e.provider]
-				switch e.kind {
-				case "move":
-					w.addr = addr(otherIPv4)
-				case "move back":
-					w.addr = addr(siteIPv4)
-				case "cut off":
-					w.offline = true
-				case "connect":
-					w.offline = false
-				case "answer wrongly":
-					f.respond = always("1.2.3.4")
-				case "throttle":
-					f.respond = func() (netip.Addr, error) { return netip.Addr{}, &detect.Error{Kind: detect.Throttled} }
-				case "answer correctly":
-					f.respond = nil
-				case "fail":
-					w.failing = 0.3
-				case "recover":
-					w.failing = 0
-				}
-				w.mu.Unlock()
+				w.simulate(e.kind, fakes[e.provider])
 			}
 
-			w.mu.Lock()
-			w.offline = false
-			w.failing = 0
-			w.addr = addr(otherIPv4)
-			for _, f := range fakes {
-				f.respond = nil
-			}
-			w.mu.Unlock()
+			w.recoverAt(otherIPv4, fakes)
 			time.Sleep(90 * time.Minute)
 			if r := w.last(); !isVerifiedAs(r, otherIPv4) {
 				rt.Errorf("90 minutes after the last fault: %+v", r.Decision)
@@ -142,4 +117,42 @@ func TestNoHourExceedsTheBudget(t *testing.T) {
 		})
 		w.withinBudget(rt, fakes)
 	})
+}
+
+// simulate makes an event happen to the site, or to the provider f.
+func (w *internet) simulate(kind string, f *fake) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	switch kind {
+	case "move":
+		w.addr = addr(otherIPv4)
+	case "move back":
+		w.addr = addr(siteIPv4)
+	case "cut off":
+		w.offline = true
+	case "connect":
+		w.offline = false
+	case "answer wrongly":
+		f.respond = always("1.2.3.4")
+	case "throttle":
+		f.respond = func() (netip.Addr, error) { return netip.Addr{}, &detect.Error{Kind: detect.Throttled} }
+	case "answer correctly":
+		f.respond = nil
+	case "fail":
+		w.failing = 0.3 // the fraction of lookups that fail
+	case "recover":
+		w.failing = 0
+	}
+}
+
+// recoverAt ends all faults of the site and the providers, and gives the site an address.
+func (w *internet) recoverAt(address string, fakes []*fake) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.offline = false
+	w.failing = 0
+	w.addr = addr(address)
+	for _, f := range fakes {
+		f.respond = nil
+	}
 }

@@ -45,15 +45,18 @@ func (s *Addresses) Lookup(ctx context.Context, family Family) (netip.Addr, erro
 	}
 
 	var public []netip.Addr
-	var refused error
+	var notPublicErr error
 	for _, a := range all {
 		a = a.Unmap()
-		if err := check(a, family); err == nil {
-			if !slices.Contains(public, a) {
-				public = append(public, a)
-			}
-		} else if isOf(family, a) {
-			refused = err
+		if !isOf(family, a) {
+			continue
+		}
+		if err := check(a, family); err != nil {
+			notPublicErr = err
+			continue
+		}
+		if !slices.Contains(public, a) {
+			public = append(public, a)
 		}
 	}
 
@@ -62,8 +65,8 @@ func (s *Addresses) Lookup(ctx context.Context, family Family) (netip.Addr, erro
 		return public[0], nil
 	case len(public) > 1:
 		return netip.Addr{}, fail(NotAddress, "expected one public address, got %s", join(sorted(public...)))
-	case refused != nil:
-		return netip.Addr{}, refused
+	case notPublicErr != nil:
+		return netip.Addr{}, notPublicErr
 	}
 	return netip.Addr{}, fail(NoAnswer, "no %s address", family)
 }
@@ -98,7 +101,9 @@ func (s *Interface) Lookup(_ context.Context, family Family) (netip.Addr, error)
 		return netip.Addr{}, fail(NoAnswer, "interface %s has no stable public %s address", s.Name, family)
 	}
 
-	if family == IPv6 && len(found) > 1 && s.InetSix == "" { // the kernel knows only the lifetimes of its own addresses
+	// To choose among IPv6 addresses, stable needs their lifetimes. The kernel does not know those of addresses from another file.
+	fromKernel := s.InetSix == ""
+	if family == IPv6 && len(found) > 1 && fromKernel {
 		known, err := lifetimes()
 		if err != nil {
 			return netip.Addr{}, networkError(err)
@@ -114,31 +119,37 @@ func (s *Interface) Lookup(_ context.Context, family Family) (netip.Addr, error)
 // the latest prefix: routers often do not withdraw the previous prefix, whose addresses then exist for hours without working. In a tie, it
 // returns the lowest address, so that the result is always the same.
 func stable(found []ifaddr) netip.Addr {
-	prefixes := map[netip.Prefix]lifetime{}
+	var configured []netip.Addr
 	for _, a := range found {
-		p, known := prefixes[a.prefix()]
-		if !known {
-			p = a.lifetime
+		if a.permanent {
+			configured = append(configured, a.addr)
 		}
-		prefixes[a.prefix()] = lifetime{learnt: min(p.learnt, a.learnt), preferred: max(p.preferred, a.preferred)}
+	}
+	if len(configured) > 0 {
+		return slices.MinFunc(configured, netip.Addr.Compare)
 	}
 
+	byPrefix := lifetimesOfPrefixes(found)
 	best := slices.MinFunc(found, func(a, b ifaddr) int {
-		if a.permanent != b.permanent {
-			if a.permanent {
-				return -1
-			}
-			return 1
-		}
-		if !a.permanent {
-			pa, pb := prefixes[a.prefix()], prefixes[b.prefix()]
-			if newestFirst := cmp.Or(cmp.Compare(pb.learnt, pa.learnt), cmp.Compare(pb.preferred, pa.preferred)); newestFirst != 0 {
-				return newestFirst
-			}
-		}
-		return a.addr.Compare(b.addr)
+		prefixA, prefixB := byPrefix[a.prefix()], byPrefix[b.prefix()]
+		newestFirst := cmp.Compare(prefixB.learnt, prefixA.learnt)
+		longestPreferredFirst := cmp.Compare(prefixB.preferred, prefixA.preferred)
+		return cmp.Or(newestFirst, longestPreferredFirst, a.addr.Compare(b.addr))
 	})
 	return best.addr
+}
+
+// lifetimesOfPrefixes returns the lifetime of each prefix: it began with its oldest address, and lasts as long as any address is preferred.
+func lifetimesOfPrefixes(addrs []ifaddr) map[netip.Prefix]lifetime {
+	byPrefix := map[netip.Prefix]lifetime{}
+	for _, a := range addrs {
+		combined := a.lifetime
+		if others, ok := byPrefix[a.prefix()]; ok {
+			combined = lifetime{learnt: min(others.learnt, a.learnt), preferred: max(others.preferred, a.preferred)}
+		}
+		byPrefix[a.prefix()] = combined
+	}
+	return byPrefix
 }
 
 // ifaddr is an address of an interface that is not temporary.
@@ -156,7 +167,7 @@ type lifetime struct {
 
 // prefix returns the /64 network of an IPv6 address.
 func (a *ifaddr) prefix() netip.Prefix {
-	p, _ := a.addr.Prefix(64)
+	p, _ := a.addr.Prefix(64) // fails for IPv4 addresses, which then all have the zero prefix
 	return p
 }
 
@@ -221,8 +232,11 @@ func readInetSix(line, name string) (ifaddr, bool) {
 		return ifaddr{}, false
 	}
 	raw, err := hex.DecodeString(hexAddress)
-	addr, _ := netip.AddrFromSlice(raw)
-	return ifaddr{addr: addr, permanent: flags&permanent != 0}, err == nil
+	if err != nil {
+		return ifaddr{}, false
+	}
+	addr, _ := netip.AddrFromSlice(raw) // the length was checked above
+	return ifaddr{addr: addr, permanent: flags&permanent != 0}, true
 }
 
 // join formats a list of addresses for messages.

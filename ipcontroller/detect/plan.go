@@ -43,33 +43,41 @@ const changesPerHour = 2
 // pace returns the interval between canaries, which are queries of a single source, given the number of usable providers. The interval is
 // at least Canary, and longer if the budget requires it. The budget reserves queries for rounds that confirm a change, and a tenth of the
 // rest for retrying failed canaries with another source.
-func (p Plan) pace(providers int) time.Duration {
-	operators := map[string]int{} // number of sources by external provider
-	maxSources := 0               // the highest such number
-	for _, s := range p.Sources {
-		if id := s.Identity(); id.Via.external() {
-			operators[id.Operator]++
-			maxSources = max(maxSources, operators[id.Operator])
-		}
+func (p Plan) pace(usableProviders int) time.Duration {
+	providers, maxSourcesPerProvider := countExternalProviders(p.Sources)
+	if providers == 0 {
+		return p.Canary // local sources have no budget
 	}
-	if maxSources == 0 {
-		return p.Canary
+	if usableProviders == 0 {
+		usableProviders = providers // if no provider is usable, canaries go to all of them
 	}
 
-	if providers == 0 {
-		providers = len(operators) // if no provider is suitable, all providers are used
-	}
-	forChanges := changesPerHour * p.Rounds * maxSources
-	reserved := min(forChanges, p.PerOperator/2)
-	canariesPerHour := max(p.PerOperator-reserved, 1) * providers
-	const hourWithRetries = time.Hour + time.Hour/10
+	// These are queries to one provider in an hour. With the defaults, 4 of 28 are reserved, and 24 are left.
+	neededForChanges := changesPerHour * p.Rounds * maxSourcesPerProvider
+	reserved := min(neededForChanges, p.PerOperator/2)
+	leftForCanaries := max(p.PerOperator-reserved, 1)
+
+	canariesPerHour := leftForCanaries * usableProviders
+	const hourWithRetries = time.Hour + time.Hour/10 // spreading the canaries over 66 minutes leaves the tenth for retries
 	return max(p.Canary, hourWithRetries/time.Duration(canariesPerHour))
 }
 
-// recent returns how long the answer of a canary can be used in a round, which is a little longer than until the same source is queried
-// again.
-func (p Plan) recent() time.Duration {
-	const allProviders = 0 // pace counts all providers if none is usable
-	cycle := p.pace(allProviders) * time.Duration(len(p.Sources))
+// countExternalProviders returns the number of providers outside the site, and the highest number of sources that one of them has.
+func countExternalProviders(sources []Source) (providers, maxSourcesPerProvider int) {
+	sourceCounts := map[string]int{}
+	for _, s := range sources {
+		if id := s.Identity(); id.Via.external() {
+			sourceCounts[id.Operator]++
+			maxSourcesPerProvider = max(maxSourcesPerProvider, sourceCounts[id.Operator])
+		}
+	}
+	return len(sourceCounts), maxSourcesPerProvider
+}
+
+// maxReusableAge returns how long the answer of a canary can be used in a round: one and a half times as long as until the same source is
+// queried again, but at most half the time between audits.
+func (p Plan) maxReusableAge() time.Duration {
+	providers, _ := countExternalProviders(p.Sources)
+	cycle := p.pace(providers) * time.Duration(len(p.Sources))
 	return min(cycle+cycle/2, p.Audit/2)
 }

@@ -19,7 +19,7 @@ import (
 
 // Validate reports every invalid setting with its field, its value and what would be valid. It does no I/O.
 func (c Config) Validate() error {
-	_, err := c.plans(nil, nil)
+	_, err := c.plans(nil, nil) // only lookups need certificate authorities and a cluster
 	return err
 }
 
@@ -30,7 +30,7 @@ func (c Config) Doubts() (doubts []error) {
 			_, where, _ := strings.Cut(text, "=")
 			u, err := url.Parse(where)
 			if err != nil {
-				continue
+				continue // Validate reports invalid URLs
 			}
 			if host, err := netip.ParseAddr(u.Hostname()); err == nil && !isOf(family, host) {
 				doubts = append(doubts, fmt.Errorf(
@@ -86,8 +86,8 @@ func (c Config) plans(trust Trust, cluster Cluster) (plans []Plan, err error) {
 		}
 	}
 
-	c.IPv4.needsMode(&errs, IPv4)
-	c.IPv6.needsMode(&errs, IPv6)
+	c.IPv4.checkMissingMode(&errs, IPv4)
+	c.IPv6.checkMissingMode(&errs, IPv6)
 	c.IPv4.Mode = cmp.Or(c.IPv4.Mode, ModeEcho)
 	c.IPv6.Mode = cmp.Or(c.IPv6.Mode, ModeOff)
 	if c.IPv4.Mode == ModeOff && c.IPv6.Mode == ModeOff {
@@ -101,8 +101,8 @@ func (c Config) plans(trust Trust, cluster Cluster) (plans []Plan, err error) {
 	if c.IPv4.Mode == ModeEcho {
 		v4.Router = router
 	}
-	c.IPv4.plan(&errs, &v4, trust, cluster)
-	c.IPv6.plan(&errs, &v6, trust, cluster)
+	c.IPv4.setSources(&errs, &v4, trust, cluster)
+	c.IPv6.setSources(&errs, &v6, trust, cluster)
 
 	if c.IPv4.Mode != ModeOff {
 		plans = append(plans, v4)
@@ -132,8 +132,8 @@ func (p Plan) checkTiming(errs *settingErrors) {
 	}
 }
 
-// needsMode reports a setting that requires a mode if no mode is set.
-func (c FamilyConfig) needsMode(errs *settingErrors, f Family) {
+// checkMissingMode reports a setting that requires a mode if no mode is set.
+func (c FamilyConfig) checkMissingMode(errs *settingErrors, f Family) {
 	if c.Mode != "" {
 		return
 	}
@@ -145,7 +145,7 @@ func (c FamilyConfig) needsMode(errs *settingErrors, f Family) {
 		{"service", ModeService, c.Service != ""},
 		{"hostID", ModePrefix, c.HostID != ""},
 		{"interface", ModeInterface, c.Interface != ""},
-		{"sources", ModeEcho, f == IPv6 && len(c.Sources) > 0},
+		{"sources", ModeEcho, f == IPv6 && len(c.Sources) > 0}, // for IPv4, echo is the default
 	} {
 		if s.given {
 			errs.add(f.String()+".mode", "", fmt.Sprintf("must be %s, because %s.%s is set", s.mode, f, s.field))
@@ -167,15 +167,15 @@ func (c FamilyConfig) storedMode() wanip.Mode {
 	return wanip.Mode(c.Mode) // the other modes have the same name in both packages
 }
 
-// plan sets the sources of a family's plan, and reports its invalid settings.
-func (c FamilyConfig) plan(errs *settingErrors, p *Plan, trust Trust, cluster Cluster) {
+// setSources sets the sources of a family's plan, and reports its invalid settings.
+func (c FamilyConfig) setSources(errs *settingErrors, p *Plan, trust Trust, cluster Cluster) {
 	fieldPrefix := p.Family.String() + "."
 	id := Identity{Name: c.Mode, Operator: "site", Via: ViaLocal}
 	device := &Interface{ID: id, Name: c.Interface, Within: c.within(errs, p.Family)}
 	switch c.Mode {
 	case ModeOff: // no sources
 	case ModeEcho:
-		p.Sources = c.providers(errs, *p, trust)
+		p.Sources = c.externalSources(errs, *p, trust)
 	case ModeService:
 		p.Sources = []Source{c.serviceSource(errs, p.Family, id, cluster)}
 	case ModeNode:
@@ -193,9 +193,10 @@ func (c FamilyConfig) plan(errs *settingErrors, p *Plan, trust Trust, cluster Cl
 	case ModePrefix:
 		host := c.hostID(errs, p.Family)
 		p.PrefixBits = cmp.Or(c.PrefixBits, 64) // the default is the prefix length of a subnet (RFC 4291)
-		p.Sources = []Source{device}
 		if c.Interface == "" {
-			p.Sources = c.providers(errs, *p, trust)
+			p.Sources = c.externalSources(errs, *p, trust)
+		} else {
+			p.Sources = []Source{device}
 		}
 		for i, s := range p.Sources {
 			p.Sources[i] = &HostID{Source: s, Bits: p.PrefixBits, Host: host}
@@ -265,19 +266,33 @@ func (c FamilyConfig) hostID(errs *settingErrors, family Family) netip.Addr {
 	return host
 }
 
-// providers returns the external sources, and reports too few providers, duplicate names and an hourly query limit that is too low.
-func (c FamilyConfig) providers(errs *settingErrors, p Plan, trust Trust) (sources []Source) {
-	fieldPrefix := p.Family.String() + "."
+// externalSources returns the sources of the providers. It reports invalid sources, too few providers, and a quorum or an hourly query
+// limit that does not fit the providers.
+func (c FamilyConfig) externalSources(errs *settingErrors, p Plan, trust Trust) []Source {
 	texts := c.Sources
 	if len(texts) == 0 {
 		texts = defaultSources(p.Family)
 	}
+	sources := parseSourceList(errs, p.Family, texts, trust)
+	providers, maxSourcesPerProvider := countExternalProviders(sources)
 
+	if allValid := len(sources) == len(texts); allValid { // otherwise the intended number of providers is unknown
+		if providers < 3 {
+			errs.add(p.Family.String()+".sources", strings.Join(c.Sources, " "),
+				"must be sources of at least 3 providers: if 2 of 2 differ, it is unknown which one is right")
+			return sources
+		}
+		p.checkQuorum(errs, providers)
+	}
+	p.checkQueryLimit(errs, maxSourcesPerProvider)
+	return sources
+}
+
+// parseSourceList returns the sources that can be parsed. It reports the others, and duplicate names.
+func parseSourceList(errs *settingErrors, family Family, texts []string, trust Trust) (sources []Source) {
 	names := map[string]bool{}
-	providers := map[string]int{}
-	maxSources := 0 // the highest number of sources of one provider
 	for i, text := range texts {
-		field := fmt.Sprintf("%ssources[%d]", fieldPrefix, i)
+		field := fmt.Sprintf("%s.sources[%d]", family, i)
 		s, err := parseSource(text, trust)
 		if err != nil {
 			errs.add(field, text, err.Error())
@@ -288,32 +303,31 @@ func (c FamilyConfig) providers(errs *settingErrors, p Plan, trust Trust) (sourc
 			errs.add(field, text, "must have another name, because an earlier source has this one: "+id.Operator+"/NAME=URL")
 		}
 		names[id.Name] = true
-		providers[id.Operator]++
-		maxSources = max(maxSources, providers[id.Operator])
 		sources = append(sources, s)
 	}
+	return sources
+}
 
-	majority := len(providers)/2 + 1
+// checkQuorum reports if Need, the number of providers that must agree, is too low or cannot be reached.
+func (p Plan) checkQuorum(errs *settingErrors, providers int) {
+	majority := providers/2 + 1
 	minNeed := min(3, majority) // three providers that agree are enough, however many there are
-	switch {
-	case len(sources) < len(texts): // the number of providers is unknown until all sources are valid
-	case len(providers) < 3:
-		errs.add(fieldPrefix+"sources", strings.Join(c.Sources, " "),
-			"must be sources of at least 3 providers: if 2 of 2 differ, it is unknown which one is right")
-		return sources
-	case p.Need < minNeed || p.Need > len(providers):
+	if p.Need < minNeed || p.Need > providers {
 		errs.add("need", strconv.Itoa(p.Need),
-			fmt.Sprintf("must be from %d to %d with the %d providers of %s", minNeed, len(providers), len(providers), p.Family))
+			fmt.Sprintf("must be from %d to %d with the %d providers of %s", minNeed, providers, providers, p.Family))
 	}
+}
 
-	const spareQueries = 2 // for canaries
+// checkQueryLimit reports if PerOperator, the hourly limit of queries to a provider, is too low for the rounds of an hour. A round queries
+// all sources, either periodically as an audit, or to confirm an address change.
+func (p Plan) checkQueryLimit(errs *settingErrors, maxSourcesPerProvider int) {
+	const spareQueries = 2 // for checks between the rounds
 	auditInterval := max(p.Audit, time.Second)
 	auditsPerHour := int(math.Ceil(float64(time.Hour) / float64(auditInterval)))
 	roundsPerHour := auditsPerHour + changesPerHour*p.Rounds
-	minQueries := roundsPerHour*maxSources + spareQueries
+	minQueries := roundsPerHour*maxSourcesPerProvider + spareQueries
 	if p.PerOperator < minQueries {
 		errs.add("perOperator", strconv.Itoa(p.PerOperator),
 			fmt.Sprintf("must be at least %d with an audit every %s, or audits must be less frequent", minQueries, p.Audit))
 	}
-	return sources
 }

@@ -24,21 +24,10 @@ import (
 
 // parseSource parses the configuration of a source.
 func parseSource(text string, trust Trust) (Source, error) {
-	fullName, rawURL, ok := strings.Cut(text, "=")
-	provider, name, named := strings.Cut(fullName, "/")
-	if !named {
-		name = provider
+	provider, name, rawURL, err := splitSourceSetting(text)
+	if err != nil {
+		return nil, err
 	}
-	lower := strings.ToLower(fullName)
-	hasUpperCase := lower != fullName
-	isValidInLowerCase := validName.MatchString(strings.ReplaceAll(lower, "/", ""))
-	if ok && hasUpperCase && isValidInLowerCase {
-		return nil, errors.New("must have the name in lower case: " + lower)
-	}
-	if !ok || !validName.MatchString(provider) || !validName.MatchString(name) {
-		return nil, errors.New("must be PROVIDER=URL or PROVIDER/NAME=URL, for example ipify=https://api.ipify.org/")
-	}
-
 	u, err := url.Parse(rawURL)
 	if err != nil || u.Hostname() == "" || u.User != nil {
 		return nil, errors.New("must have a URL after the =, for example https://api.ipify.org/")
@@ -49,14 +38,38 @@ func parseSource(text string, trust Trust) (Source, error) {
 	return sourceAt(u, Identity{Name: name, Operator: provider, Via: ViaHTTPS}, trust)
 }
 
+// splitSourceSetting splits PROVIDER[/NAME]=URL, and validates both names. The default name is that of the provider.
+func splitSourceSetting(text string) (provider, name, rawURL string, err error) {
+	const wantFormat = "must be PROVIDER=URL or PROVIDER/NAME=URL, for example ipify=https://api.ipify.org/"
+	fullName, rawURL, hasURL := strings.Cut(text, "=")
+	if !hasURL {
+		return "", "", "", errors.New(wantFormat)
+	}
+
+	lower := strings.ToLower(fullName)
+	hasOnlyWrongCase := lower != fullName && validName.MatchString(strings.ReplaceAll(lower, "/", ""))
+	if hasOnlyWrongCase {
+		return "", "", "", errors.New("must have the name in lower case: " + lower)
+	}
+
+	provider, name, hasName := strings.Cut(fullName, "/")
+	if !hasName {
+		name = provider
+	}
+	if !validName.MatchString(provider) || !validName.MatchString(name) {
+		return "", "", "", errors.New(wantFormat)
+	}
+	return provider, name, rawURL, nil
+}
+
 // sourceAt returns the type of source that the scheme of a URL selects. It modifies the URL.
 func sourceAt(u *url.URL, id Identity, trust Trust) (Source, error) {
 	fragment := u.Fragment
 	u.Fragment, u.RawFragment = "", ""
-	kind, carrier, _ := strings.Cut(u.Scheme, "+")
+	kind, carrier, _ := strings.Cut(u.Scheme, "+") // for example "dns" and "tls"
 	switch u.Scheme {
 	case "https", "json+https", "trace+https", "dns+https":
-		u.Scheme = "https"
+		u.Scheme = "https" // u is now the URL to request
 	}
 
 	switch kind {
@@ -68,24 +81,30 @@ func sourceAt(u *url.URL, id Identity, trust Trust) (Source, error) {
 		}
 		return &JSON{ID: id, URL: u.String(), Path: fragment, Trust: trust}, nil
 	case "trace":
-		if u.Scheme == "https" {
-			return &Trace{ID: id, URL: u.String(), Trust: trust}, nil
+		if u.Scheme != "https" {
+			return nil, unsupportedURLError(u)
 		}
+		return &Trace{ID: id, URL: u.String(), Trust: trust}, nil
 	case "dns":
 		id.Via = ViaDNS
 		s := &DNS{ID: id, Carrier: Carrier(carrier), Trust: trust}
 		return s, s.configure(u, fragment)
 	case "stun":
 		id.Via = ViaSTUN
-		if carrier == "" && u.Path == "" {
-			return &STUN{ID: id, Server: withPort(u, "3478")}, nil
+		if carrier != "" || u.Path != "" {
+			return nil, unsupportedURLError(u)
 		}
+		return &STUN{ID: id, Server: withPort(u, "3478")}, nil
 	}
+	return nil, unsupportedURLError(u)
+}
 
+// unsupportedURLError returns the error for a URL that fits no type of source.
+func unsupportedURLError(u *url.URL) error {
 	if u.Scheme == "http" || strings.HasSuffix(u.Scheme, "+http") {
-		return nil, errors.New("must be https: with http, any machine on the way could change the answer")
+		return errors.New("must be https: with http, any machine on the way could change the answer")
 	}
-	return nil, errors.New("must be a URL of https, json+https, trace+https, dns+https, dns+tls, dns+udp or stun")
+	return errors.New("must be a URL of https, json+https, trace+https, dns+https, dns+tls, dns+udp or stun")
 }
 
 // configure sets the server from the URL, and the DNS question from its fragment, which has the form NAME[/TXT[/CH]].
@@ -121,24 +140,29 @@ func (s *DNS) configure(u *url.URL, question string) error {
 // parseRouter parses the URL of the router: natpmp://192.168.1.1 for NAT-PMP and PCP, upnp+http://192.168.1.1:5000/rootDesc.xml for UPnP,
 // or ssdp://239.255.255.250:1900 to find the URL for UPnP.
 func parseRouter(text string) (Source, error) {
-	id := Identity{Name: "router", Operator: "router", Via: ViaRouter}
+	const wantFormat = "must be natpmp://ADDRESS, upnp+http://ADDRESS:PORT/PATH or ssdp://ADDRESS:1900, for example natpmp://192.168.1.1"
 	u, err := url.Parse(text)
-	if err == nil && u.Hostname() != "" && u.User == nil && u.Fragment == "" {
-		bare := u.Path == "" && u.RawQuery == ""
-		switch {
-		case u.Scheme == "natpmp" && bare:
-			return &PortMap{ID: id, Server: withPort(u, "5351")}, nil
-		case u.Scheme == "ssdp" && bare:
-			return &IGD{ID: id, Search: withPort(u, "1900")}, nil
-		case u.Scheme == "upnp+http":
-			u.Scheme = "http"
-			return &IGD{ID: id, Description: u.String()}, nil
-		}
-	}
-	if err == nil && u.Scheme == "stun" {
+	switch {
+	case err != nil:
+		return nil, errors.New(wantFormat)
+	case u.Scheme == "stun":
 		return nil, errors.New("must be a router; a STUN server is a source: --ipv4-sources=NAME=" + text)
+	case u.Hostname() == "" || u.User != nil || u.Fragment != "":
+		return nil, errors.New(wantFormat)
 	}
-	return nil, errors.New("must be natpmp://ADDRESS, upnp+http://ADDRESS:PORT/PATH or ssdp://ADDRESS:1900, for example natpmp://192.168.1.1")
+
+	id := Identity{Name: "router", Operator: "router", Via: ViaRouter}
+	hasOnlyHost := u.Path == "" && u.RawQuery == ""
+	switch {
+	case u.Scheme == "natpmp" && hasOnlyHost:
+		return &PortMap{ID: id, Server: withPort(u, "5351")}, nil
+	case u.Scheme == "ssdp" && hasOnlyHost:
+		return &IGD{ID: id, Search: withPort(u, "1900")}, nil
+	case u.Scheme == "upnp+http":
+		u.Scheme = "http"
+		return &IGD{ID: id, Description: u.String()}, nil
+	}
+	return nil, errors.New(wantFormat)
 }
 
 // withPort returns host:port of a URL, with a default port.

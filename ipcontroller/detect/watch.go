@@ -25,10 +25,10 @@ type watch struct {
 	report func(Report)
 	budget budget
 
-	state     Confirming
-	published Decision
-	findings  []Finding
-	seen      sightings
+	state     Confirming // the current address, and a new one that is not confirmed yet
+	published Decision   // the result of the last round
+	findings  []Finding  // properties of the Internet connection
+	seen      sightings  // the recently reported addresses
 
 	nextRound, nextCanary, nextRouter time.Time     // zero if not scheduled
 	urgent                            bool          // the next round is not a periodic audit
@@ -91,39 +91,47 @@ func (w *watch) roundNow(answers ...Answer) {
 func (w *watch) makeRound(ctx context.Context) {
 	start := time.Now()
 	known := w.reusable(start)
-	var ask []*source
-	providers, participants := map[string]bool{}, map[string]bool{} // all providers, and those that take part
-	for _, s := range w.sources {
-		id := s.Identity()
-		providers[id.Operator] = true
-		switch {
-		case slices.ContainsFunc(known, func(a Answer) bool { return a.Source == id }): // takes part without a new query
-		case s.paused(start) || w.budget.spend(start, id): // a paused source sends no query, so it needs no budget
-			ask = append(ask, s)
-		default:
-			continue
-		}
-		participants[id.Operator] = true
-	}
-	minParticipants := min(w.plan.Need+1, len(providers))
-	if len(participants) < minParticipants {
+	toQuery, enough := w.reserveQueries(known, start)
+	if !enough {
 		w.budget.refund(start)
 		w.nextRound = start.Add(w.plan.Confirm) // checks the budget again, without any query
 		return
 	}
 
 	if w.router != nil {
-		ask = append(ask, w.router)
+		toQuery = append(toQuery, w.router)
 	}
 	w.canaryAnswers = nil
-	answers := w.round(ctx, ask, known, w.urgent)
+	answers := w.round(ctx, toQuery, known, w.urgent)
 	if noResponse(answers) {
-		w.budget.refund(start)
+		w.budget.refund(start) // the site is probably offline, so the queries have reached no provider
 	}
 	if ctx.Err() != nil {
 		return // an interrupted round has no result
 	}
 	w.decide(answers, start)
+}
+
+// reserveQueries returns the sources that a round queries in addition to the known answers, and counts the queries against the budget.
+// enough reports whether more providers take part than must agree, or all of them.
+func (w *watch) reserveQueries(known []Answer, now time.Time) (toQuery []*source, enough bool) {
+	providers := map[string]bool{}
+	participants := map[string]bool{}
+	for _, s := range w.sources {
+		id := s.Identity()
+		providers[id.Operator] = true
+		hasAnswered := slices.ContainsFunc(known, func(a Answer) bool { return a.Source == id })
+		if hasAnswered {
+			participants[id.Operator] = true
+			continue
+		}
+		if s.paused(now) || w.budget.spend(now, id) { // a paused source fails without sending a query, so it needs no budget
+			participants[id.Operator] = true
+			toQuery = append(toQuery, s)
+		}
+	}
+	minParticipants := min(w.plan.Need+1, len(providers))
+	return toQuery, len(participants) >= minParticipants
 }
 
 // reusable returns answers that a round can use without new queries. If a canary is the reason for the round, that is the canary's answer.
@@ -136,7 +144,7 @@ func (w *watch) reusable(now time.Time) (out []Answer) {
 		s.mu.Lock()
 		a := s.last
 		confirmsAddress := a.Err == nil && !a.At.IsZero() && a.Addr == w.state.Current
-		if confirmsAddress && now.Sub(a.At) <= w.plan.recent() {
+		if confirmsAddress && now.Sub(a.At) <= w.plan.maxReusableAge() {
 			out = append(out, a)
 		}
 		s.mu.Unlock()
@@ -150,23 +158,61 @@ func (w *watch) decide(answers []Answer, start time.Time) {
 	before := w.state.Current
 	router := routerAnswer(answers)
 	if w.plan.Static {
-		w.published = w.fixed(answers)
-		if w.published.Status == Fixed {
-			w.state = Confirming{Current: w.published.Addr}
-		}
-		w.published.Addr = w.state.Current
+		w.applyStaticAddress(answers)
 	} else {
-		agreement, rounds := w.keepIfBothInUse(Agree(answers, before, w.rules()), answers, before)
-		if agreement.Status == Verified {
-			w.markDissenters(agreement)
-		}
-		w.state, w.published = w.state.Next(agreement, rounds, router.Addr)
+		w.applyVotes(answers, router.Addr)
 	}
 
+	w.routerAnswer = router
+	if router.Addr.IsValid() {
+		w.routerAddr, w.triedAddr = router.Addr, router.Addr
+	}
 	w.updateFindings(answers, router, now)
 	w.scheduleAfterRound(answers, start, now)
 	w.report(Report{Decision: w.published, Family: w.plan.Family, At: now, Round: true, Answers: answers, Findings: w.findings,
 		Changed: w.state.Current != before, Previous: before, plan: w.plan})
+}
+
+// applyStaticAddress publishes the configured address without any confirmation. If that is invalid, the current address is kept.
+func (w *watch) applyStaticAddress(answers []Answer) {
+	w.published = w.fixed(answers)
+	if w.published.Status == Fixed {
+		w.state = Confirming{Current: w.published.Addr}
+	}
+	w.published.Addr = w.state.Current
+}
+
+// applyVotes counts the votes of a round. A new address is published once enough consecutive rounds have agreed on it.
+//
+// If providers were recently divided between the old and the new address, the site may have two Internet connections, whose addresses both
+// stay valid. An address change during a round looks the same. In both cases, a change needs additional rounds, in which no provider
+// reports the old address.
+func (w *watch) applyVotes(answers []Answer, routerAddr netip.Addr) {
+	const extraRounds = 2
+	old := w.state.Current
+	decision := Agree(answers, old, w.rules())
+	requiredRounds := w.plan.Rounds
+	isNewAddress := decision.Status == Verified && decision.Addr != old
+	if isNewAddress && w.seen.divided(old, decision.Addr) {
+		requiredRounds += extraRounds
+		decision = keepIfStillReported(decision, answers, old)
+	}
+
+	if decision.Status == Verified {
+		w.markDissenters(decision)
+	}
+	w.state, w.published = w.state.Next(decision, requiredRounds, routerAddr)
+}
+
+// keepIfStillReported makes the decision for a new address ambiguous if any provider still reports the old address.
+func keepIfStillReported(d Decision, answers []Answer, old netip.Addr) Decision {
+	reportsOldAddress := func(a Answer) bool { return a.Err == nil && a.Addr == old && a.Source.Via.external() }
+	if slices.ContainsFunc(answers, reportsOldAddress) {
+		d.Reason += fmt.Sprintf(", but the site has %s as well", old)
+		d.Status = Ambiguous
+		d.Addr = old
+	}
+	return d
 }
 
 // scheduleAfterRound schedules the next round and canary, after a round that began at start.
@@ -184,12 +230,12 @@ func (w *watch) scheduleAfterRound(answers []Answer, start, now time.Time) {
 		if w.plan.Static { // no canary confirms a static address, so rounds must keep it from becoming stale
 			w.nextRound = now.Add(min(w.plan.Audit, wanip.Heartbeat/2))
 		}
-	case w.state.Waiting():
+	case w.state.Waiting(): // a new address needs another round
 		w.wait = 0
 		w.urgent = true
 		w.nextRound = start.Add(w.plan.Confirm)
 		w.nextCanary = time.Time{}
-	default:
+	default: // no quorum
 		w.wait = backoff(w.wait)
 		w.urgent = true
 		w.nextRound = now.Add(jitter(w.wait))
@@ -201,42 +247,21 @@ func (w *watch) scheduleAfterRound(answers []Answer, start, now time.Time) {
 	}
 }
 
-// keepIfBothInUse keeps the old address if the site uses both the old and the new address. With two Internet connections, each provider
-// sees either address, and both stay valid. An address change during a round looks the same. In both cases, a change needs additional
-// rounds in which no provider reports the old address.
-func (w *watch) keepIfBothInUse(d Decision, answers []Answer, before netip.Addr) (_ Decision, rounds int) {
-	const extraRounds = 2
-	if d.Status != Verified || d.Addr == before || !w.seen.divided(before, d.Addr) {
-		return d, w.plan.Rounds
-	}
-	reportsOldAddress := func(a Answer) bool { return a.Err == nil && a.Addr == before && a.Source.Via.external() }
-	if slices.ContainsFunc(answers, reportsOldAddress) {
-		d.Reason += fmt.Sprintf(", but the site has %s as well", before)
-		d.Status = Ambiguous
-		d.Addr = before
-	}
-	return d, w.plan.Rounds + extraRounds
-}
-
 // updateFindings detects NAT, a proxy and several Internet connections from the answers of a round.
 func (w *watch) updateFindings(answers []Answer, router Answer, now time.Time) {
-	w.routerAnswer = router
-	if router.Addr.IsValid() {
-		w.routerAddr, w.triedAddr = router.Addr, router.Addr
-	}
 	w.seen = w.seen.add(now, answers)
-	egresses := append(w.seen.findEgresses(), findProxy(answers)...)
+	findings := append(w.seen.findEgresses(), findProxy(answers)...)
 	if w.published.Status == Verified {
-		w.findings = append(findNAT(router.Addr, w.published.Addr), egresses...)
+		w.findings = append(findNAT(router.Addr, w.published.Addr), findings...)
 		return
 	}
 	// Without a quorum, there is no verified address to compare with the router's address, so an earlier BehindCGNAT finding is kept.
 	for _, f := range w.findings {
 		if f.Trait == BehindCGNAT {
-			egresses = append([]Finding{f}, egresses...)
+			findings = append([]Finding{f}, findings...)
 		}
 	}
-	w.findings = egresses
+	w.findings = findings
 }
 
 // noResponse reports whether all external sources were queried without any response.
