@@ -74,83 +74,134 @@ const (
 // draw returns the layout of the chart.
 func draw(f Family, now time.Time) picture {
 	bottom := bandHeight + rowHeight*len(f.Sources)
-	p := picture{Foot: bottom + footBaseline, Height: bottom + footHeight}
+	bands := addressBands(f.Spans, now)
+	return picture{
+		Height:      bottom + footHeight,
+		Foot:        bottom + footBaseline,
+		Ticks:       hourTicks(now),
+		Bands:       bands,
+		Moves:       changePositions(bands),
+		Rows:        sourceRows(f.Sources, now),
+		Description: describeChart(bands, f.Sources),
+	}
+}
+
+// hourTicks returns the labels of the time axis, latest first.
+func hourTicks(now time.Time) (ticks []tick) {
 	for at := now.UTC().Truncate(tickInterval); now.Sub(at) < Day; at = at.Add(-tickInterval) {
 		if x := place(now, at); x > minTickX && x < maxTickX { // other labels would be cut off, or overlap with "now"
-			p.Ticks = append(p.Ticks, tick{X: x, Label: at.Format("15:04"), Wide: x < minNarrowTickX || x > maxNarrowTickX})
+			ticks = append(ticks, tick{X: x, Label: at.Format("15:04"), Wide: x < minNarrowTickX || x > maxNarrowTickX})
 		}
 	}
+	return ticks
+}
 
+// addressBands returns a band for each span. Bands of the same address have the same color.
+func addressBands(spans []Span, now time.Time) (bands []band) {
 	tints := map[string]int{}
-	var description []string
-	for i, s := range f.Spans {
+	for i, s := range spans {
 		if _, seen := tints[s.Addr]; !seen {
 			tints[s.Addr] = len(tints) % tintCount
 		}
-		b := band{X: min(place(now, s.From), 100-minWidth), Tint: tints[s.Addr]}
-		b.W = max(round(place(now, s.To)-b.X), minWidth)
-		b.Title = fmt.Sprintf("%s from %s to %s UTC", s.Addr, look.Clock(now, s.From), until(now, s.From, s.To))
-		if i == len(f.Spans)-1 {
+		b := placeBand(s, now)
+		b.Tint = tints[s.Addr]
+		if isCurrent := i == len(spans)-1; isCurrent {
 			b.Title = fmt.Sprintf("%s since %s UTC", s.Addr, look.Clock(now, s.From))
+		} else {
+			b.Title = fmt.Sprintf("%s from %s to %s UTC", s.Addr, look.Clock(now, s.From), until(now, s.From, s.To))
 		}
-		description = append(description, b.Title)
-
-		labelWidth := charWidth*float64(len(s.Addr)) + labelPadding
-		fitsOn := func(screen float64) bool { return b.W*screen >= 100*labelWidth } // b.W is in percent
-		if fitsOn(wideScreen) {
-			b.Label = s.Addr
-			b.Wide = !fitsOn(narrowScreen)
-		}
-		p.Bands = append(p.Bands, b)
-		if i > 0 && b.X > 0 {
-			p.Moves = append(p.Moves, b.X)
-		}
+		bands = append(bands, b)
 	}
-	if len(f.Spans) == 0 {
-		description = append(description, "No address yet")
-	}
-
-	for i, s := range f.Sources {
-		top := bandHeight + rowHeight*i
-		r := row{Y: top + rowHeight/2 - 1, Bars: bars(s.Cells, top, now)}
-		p.Rows = append(p.Rows, r)
-		description = append(description, s.Name+": "+summarize(s.Cells))
-	}
-	p.Description = strings.Join(description, ". ") + "."
-	return p
+	return bands
 }
 
-// bars joins consecutive cells with the same result.
+// placeBand returns a band with the position and width of a span, and with its address as the label if that fits.
+func placeBand(s Span, now time.Time) band {
+	x := min(place(now, s.From), 100-minWidth) // leaves room for a span that has just begun
+	b := band{X: x, W: max(round(place(now, s.To)-x), minWidth)}
+
+	labelWidth := charWidth*float64(len(s.Addr)) + labelPadding
+	fitsOn := func(screen float64) bool { return b.W*screen >= 100*labelWidth } // b.W is in percent
+	if fitsOn(wideScreen) {
+		b.Label = s.Addr
+		b.Wide = !fitsOn(narrowScreen)
+	}
+	return b
+}
+
+// changePositions returns where one band follows another, except at the left edge of the chart.
+func changePositions(bands []band) (positions []float64) {
+	for i, b := range bands {
+		if i > 0 && b.X > 0 {
+			positions = append(positions, b.X)
+		}
+	}
+	return positions
+}
+
+// sourceRows returns a row for each source, below the bands.
+func sourceRows(sources []Source, now time.Time) (rows []row) {
+	for i, s := range sources {
+		top := bandHeight + rowHeight*i
+		rows = append(rows, row{Y: top + rowHeight/2 - 1, Bars: bars(s.Cells, top, now)})
+	}
+	return rows
+}
+
+// bars joins consecutive cells with the same result. The cells divide the last day into equal periods, and the last cell contains now.
 func bars(cells []Mark, top int, now time.Time) (out []bar) {
 	if len(cells) == 0 {
 		return nil
 	}
-	length := Day / time.Duration(len(cells))
-	first := now.Truncate(length).Add(-length * time.Duration(len(cells)-1))
-	heights := map[Mark]int{Good: 8, Other: 14, Bad: 20}
-	for i := 0; i < len(cells); {
-		end := i
-		for end < len(cells) && cells[end] == cells[i] {
+	cellLength := Day / time.Duration(len(cells))
+	startOf := func(cell int) time.Time {
+		laterCells := len(cells) - 1 - cell
+		return now.Truncate(cellLength).Add(-cellLength * time.Duration(laterCells))
+	}
+
+	for start := 0; start < len(cells); {
+		mark := cells[start]
+		end := start
+		for end < len(cells) && cells[end] == mark {
 			end++
 		}
-		if mark := cells[i]; mark != "" {
-			from := first.Add(length * time.Duration(i))
-			to := first.Add(length * time.Duration(end))
-			if to.After(now) {
-				to = now
-			}
-			x := place(now, from)
-			width := round(place(now, to) - x)
-			h := heights[mark]
-			out = append(out, bar{
-				X: x, W: max(width, minBarWidth), Y: top + (rowHeight-h)/2, H: h, Mark: mark,
-				Title: fmt.Sprintf("%s, %s to %s UTC",
-					Source{Mark: mark}.word(), look.Minute(now, from), until(now, from, to)),
-			})
+		if isKnown := mark != ""; isKnown {
+			out = append(out, newBar(mark, top, startOf(start), startOf(end), now))
 		}
-		i = end
+		start = end
 	}
 	return out
+}
+
+// newBar returns the bar for a period, centered in the row that begins at top. It ends now at the latest.
+func newBar(mark Mark, top int, from, to, now time.Time) bar {
+	if to.After(now) {
+		to = now
+	}
+	x := place(now, from)
+	width := max(round(place(now, to)-x), minBarWidth)
+	heights := map[Mark]int{Good: 8, Other: 14, Bad: 20}
+	height := heights[mark]
+	result := Source{Mark: mark}.word() // for example "agrees"
+	return bar{
+		X: x, W: width, Y: top + (rowHeight-height)/2, H: height, Mark: mark,
+		Title: fmt.Sprintf("%s, %s to %s UTC", result, look.Minute(now, from), until(now, from, to)),
+	}
+}
+
+// describeChart returns the content of the chart in words.
+func describeChart(bands []band, sources []Source) string {
+	var sentences []string
+	for _, b := range bands {
+		sentences = append(sentences, b.Title)
+	}
+	if len(bands) == 0 {
+		sentences = append(sentences, "No address yet")
+	}
+	for _, s := range sources {
+		sentences = append(sentences, s.Name+": "+summarize(s.Cells))
+	}
+	return strings.Join(sentences, ". ") + "."
 }
 
 // summarize describes the results of a source in words.
