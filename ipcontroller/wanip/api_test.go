@@ -100,9 +100,9 @@ func (a *apiServer) commit(kind string, cm *corev1.ConfigMap) *corev1.ConfigMap 
 	return cm.DeepCopy()
 }
 
-// request handles the common part of all requests of a Writer. After err, the request must have no effect. responseErr
-// replaces the response after the request has taken effect.
-func (a *apiServer) request(ctx context.Context, call, name string) (responseErr error, err error) {
+// beginRequest records a request of a Writer, and simulates the next fault. If err is set, the request must fail without any effect. If
+// responseErr is set, the request must take effect, and then fail. The caller holds the lock.
+func (a *apiServer) beginRequest(ctx context.Context, call, name string) (responseErr error, err error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -117,9 +117,7 @@ func (a *apiServer) request(ctx context.Context, call, name string) (responseErr
 	case lost:
 		return errors.New("connection reset by peer"), nil
 	case hangs:
-		a.mu.Unlock()
-		<-ctx.Done()
-		a.mu.Lock()
+		a.withoutLock(func() { <-ctx.Done() })
 		return nil, ctx.Err()
 	case conflict:
 		if cm, ok := a.objects[name]; ok {
@@ -136,7 +134,7 @@ func (a *apiServer) request(ctx context.Context, call, name string) (responseErr
 func (a *apiServer) Get(ctx context.Context, name string, _ metav1.GetOptions) (*corev1.ConfigMap, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if responseErr, err := a.request(ctx, "get", name); err != nil || responseErr != nil {
+	if responseErr, err := a.beginRequest(ctx, "get", name); err != nil || responseErr != nil {
 		return nil, errors.Join(responseErr, err)
 	}
 	cm, ok := a.objects[name]
@@ -149,7 +147,7 @@ func (a *apiServer) Get(ctx context.Context, name string, _ metav1.GetOptions) (
 func (a *apiServer) Create(ctx context.Context, cm *corev1.ConfigMap, _ metav1.CreateOptions) (*corev1.ConfigMap, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	responseErr, err := a.request(ctx, "create", cm.Name)
+	responseErr, err := a.beginRequest(ctx, "create", cm.Name)
 	if err != nil {
 		return nil, err
 	}
@@ -172,7 +170,7 @@ func (a *apiServer) Create(ctx context.Context, cm *corev1.ConfigMap, _ metav1.C
 func (a *apiServer) Update(ctx context.Context, cm *corev1.ConfigMap, _ metav1.UpdateOptions) (*corev1.ConfigMap, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	responseErr, err := a.request(ctx, "update", cm.Name)
+	responseErr, err := a.beginRequest(ctx, "update", cm.Name)
 	if err != nil {
 		return nil, err
 	}
@@ -243,6 +241,13 @@ func (a *apiServer) withLock(f func()) {
 	f()
 }
 
+// withoutLock releases the lock, which the caller holds, while wait blocks.
+func (a *apiServer) withoutLock(wait func()) {
+	a.mu.Unlock()
+	defer a.mu.Lock()
+	wait()
+}
+
 // disconnect interrupts all watches.
 func (a *apiServer) disconnect() {
 	a.mu.Lock()
@@ -255,13 +260,13 @@ func (a *apiServer) disconnect() {
 func (a *apiServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	slow := a.slow
-	a.mu.Unlock()
-	select {
-	case <-time.After(slow):
-	case <-r.Context().Done():
-	}
-	a.mu.Lock()
+	delay := a.slow
+	a.withoutLock(func() {
+		select {
+		case <-time.After(delay):
+		case <-r.Context().Done():
+		}
+	})
 	if r.Context().Err() != nil {
 		return
 	}
@@ -311,8 +316,13 @@ func (a *apiServer) watch(w http.ResponseWriter, r *http.Request, name string) {
 		return
 	}
 
+	a.streamChanges(r.Context(), w, name, from, time.Duration(seconds)*time.Second)
+}
+
+// streamChanges sends the changes of an object after the version from, and a bookmark every minute. The caller holds the lock.
+func (a *apiServer) streamChanges(ctx context.Context, w http.ResponseWriter, name string, from int, timeout time.Duration) {
 	flush := http.NewResponseController(w)
-	end := time.NewTimer(time.Duration(seconds) * time.Second)
+	end := time.NewTimer(timeout)
 	bookmark := time.NewTicker(time.Minute)
 	defer end.Stop()
 	defer bookmark.Stop()
@@ -333,32 +343,30 @@ func (a *apiServer) watch(w http.ResponseWriter, r *http.Request, name string) {
 		_ = flush.Flush()
 
 		changed := a.changed
-		a.mu.Unlock()
-		var timedOut, bookmarkDue bool
-		select {
-		case <-changed:
-		case <-bookmark.C:
-			bookmarkDue = true
-		case <-cut:
-			a.mu.Lock()
-			panic(http.ErrAbortHandler) // breaks the connection
-		case <-end.C:
-			timedOut = true
-		case <-r.Context().Done():
-			a.mu.Lock()
-			return
-		}
+		var bookmarkDue, timedOut, clientGone bool
+		a.withoutLock(func() {
+			select {
+			case <-changed:
+			case <-bookmark.C:
+				bookmarkDue = true
+			case <-cut:
+				panic(http.ErrAbortHandler) // breaks the connection
+			case <-end.C:
+				timedOut = true
+			case <-ctx.Done():
+				clientGone = true
+			}
+		})
 
-		a.mu.Lock()
-		if a.stalled {
-			continue
-		}
-		if bookmarkDue && from == a.version { // otherwise the client would miss changes
+		switch {
+		case clientGone:
+			return
+		case a.stalled: // sends no bookmarks, and ignores the timeout
+		case timedOut:
+			return
+		case bookmarkDue && from == a.version: // only when all changes have been sent
 			metadata := map[string]string{"resourceVersion": strconv.Itoa(from)}
 			answer(w, map[string]any{"type": "BOOKMARK", "object": map[string]any{"metadata": metadata}})
-		}
-		if timedOut {
-			return
 		}
 	}
 }

@@ -119,12 +119,12 @@ func TestDecodeRejectsInvalidConfigMaps(t *testing.T) {
 }
 
 func TestInvalidFamilyDoesNotAffectTheOther(t *testing.T) {
-	set := func(pairs ...string) func(map[string]string) {
-		return func(data map[string]string) {
-			for i := 0; i < len(pairs); i += 2 {
-				data[pairs[i]] = pairs[i+1]
-			}
-		}
+	set := func(key, value string) func(map[string]string) {
+		return func(data map[string]string) { data[key] = value }
+	}
+	// The IPv4 address and its time are stored twice. setBoth changes both keys, so that they do not contradict each other.
+	setBoth := func(key, duplicateKey, value string) func(map[string]string) {
+		return func(data map[string]string) { data[key], data[duplicateKey] = value, value }
 	}
 	remove := func(key string) func(map[string]string) {
 		return func(data map[string]string) { delete(data, key) }
@@ -134,18 +134,18 @@ func TestInvalidFamilyDoesNotAffectTheOther(t *testing.T) {
 		corrupt func(map[string]string)
 		want    string
 	}{
-		{wanip.IPv4, set("ipv4", "10.1.2.3", "current_ip", "10.1.2.3"), "ipv4: 10.1.2.3 is private (RFC 1918)"},
-		{wanip.IPv4, set("ipv4", "100.64.3.4", "current_ip", "100.64.3.4"), "carrier-grade NAT"},
-		{wanip.IPv4, set("ipv4", "", "current_ip", ""), `ipv4: "": must be an address`},
+		{wanip.IPv4, setBoth("ipv4", "current_ip", "10.1.2.3"), "ipv4: 10.1.2.3 is private (RFC 1918)"},
+		{wanip.IPv4, setBoth("ipv4", "current_ip", "100.64.3.4"), "carrier-grade NAT"},
+		{wanip.IPv4, setBoth("ipv4", "current_ip", ""), `ipv4: "": must be an address`},
 		{wanip.IPv4, set("ipv4", "<html>503</html>"), `ipv4: "<html>503</html>": must be an address`},
 		{wanip.IPv4, set("ipv4", "8.9.10.11,8.8.8.8"), "must be an address"},
 		{wanip.IPv4, set("ipv4", "8.9.10.011"), "must be an address"},
-		{wanip.IPv4, set("ipv4", "2a00::1", "current_ip", "2a00::1"), "ipv4: 2a00::1 is no IPv4 address"},
-		{wanip.IPv4, set("ipv4", "::ffff:8.8.8.8", "current_ip", "::ffff:8.8.8.8"), "is no IPv4 address"},
+		{wanip.IPv4, setBoth("ipv4", "current_ip", "2a00::1"), "ipv4: 2a00::1 is no IPv4 address"},
+		{wanip.IPv4, setBoth("ipv4", "current_ip", "::ffff:8.8.8.8"), "is no IPv4 address"},
 		{wanip.IPv4, set("current_ip", "9.9.9.9"), "current_ip and detected_at contradict"},
 		{wanip.IPv4, set("detected_at", "2026-11-21T12:00:01Z"), "current_ip and detected_at contradict"},
 		{wanip.IPv4, remove("current_ip"), "contradict"},
-		{wanip.IPv4, set("ipv4_detected_at", "yesterday", "detected_at", "yesterday"), `ipv4_detected_at: "yesterday": must be a time in UTC`},
+		{wanip.IPv4, setBoth("ipv4_detected_at", "detected_at", "yesterday"), `ipv4_detected_at: "yesterday": must be a time in UTC`},
 		{wanip.IPv4, set("ipv4_verified_at", "2026-11-21 12:00:00"), "ipv4_verified_at"},
 		{wanip.IPv4, set("ipv4_changed_at", ""), `ipv4_changed_at: "": must be a time`},
 		{wanip.IPv4, remove("ipv4_changed_at"), "ipv4_changed_at is missing"},
@@ -168,21 +168,25 @@ func TestInvalidFamilyDoesNotAffectTheOther(t *testing.T) {
 			t.Errorf("%s: %v", row.want, err)
 			continue
 		}
-		for _, f := range wanip.Families() {
-			got := s.Of(f)
-			if f == row.family {
-				diff := cmp.Diff(wanip.Finding{Problem: got.Problem}, got, equal())
-				if diff != "" || !strings.Contains(got.Problem, row.want) {
-					t.Errorf("%v with %q: %q %s", f, row.want, got.Problem, diff)
-				}
-			} else if diff := cmp.Diff(example().Of(f), got, equal()); diff != "" {
-				t.Errorf("%v with %q: %s", f, row.want, diff)
-			}
+
+		broken := s.Of(row.family)
+		onlyProblem := wanip.Finding{Problem: broken.Problem} // all other fields must be zero
+		if diff := cmp.Diff(onlyProblem, broken, equal()); diff != "" || !strings.Contains(broken.Problem, row.want) {
+			t.Errorf("%v with %q: %q %s", row.family, row.want, broken.Problem, diff)
+		}
+
+		other := wanip.IPv4
+		if row.family == wanip.IPv4 {
+			other = wanip.IPv6
+		}
+		if diff := cmp.Diff(example().Of(other), s.Of(other), equal()); diff != "" {
+			t.Errorf("%v with %q: %s", other, row.want, diff)
 		}
 	}
 }
 
-// FuzzDecode checks that all valid addresses are public, not stale, and belong to their family.
+// FuzzDecode overwrites two keys or annotations of a valid ConfigMap, with or without updating its checksum.
+// It checks that all valid addresses are public, not stale, and belong to their family.
 func FuzzDecode(f *testing.F) {
 	const newChecksum, oldChecksum = true, false
 	cm := encoded(f, example())
@@ -198,7 +202,7 @@ func FuzzDecode(f *testing.F) {
 		cm := encoded(t, example())
 		original := maps.Clone(cm.Data)
 		set := func(key, value string) {
-			if strings.Contains(key, "/") {
+			if isAnnotation := strings.Contains(key, "/"); isAnnotation {
 				cm.Annotations[key] = value
 			} else {
 				cm.Data[key] = value

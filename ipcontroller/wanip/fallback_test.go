@@ -47,14 +47,19 @@ func (d *detector) detect(ctx context.Context, f wanip.Family) (netip.Addr, erro
 	return a, nil
 }
 
-// takeCalls returns the recorded calls, forgets them, and restarts the clock for the next ones.
-func (d *detector) takeCalls() []string {
+// startRecording forgets the recorded calls. The times of the next ones count from now.
+func (d *detector) startRecording() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	asked := d.asked
 	d.asked = nil
 	d.start = time.Now()
-	return asked
+}
+
+// recordedCalls returns the calls since startRecording, such as "ipv4 at 30s".
+func (d *detector) recordedCalls() []string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return slices.Clone(d.asked)
 }
 
 func (d *detector) setAnswer(f wanip.Family, address string) {
@@ -67,23 +72,24 @@ func TestFallbackIsCalledOnlyWithoutAValidAddress(t *testing.T) {
 	d := &detector{delay: 2 * time.Second, answers: map[wanip.Family]string{wanip.IPv4: v4.String()}}
 	configure := func(c *wanip.ReaderConfig) { c.Fallback = d.detect }
 	before := func(s *site) {
-		d.takeCalls() // starts a new recording
-		s.publish(v4, wanip.Finding{})
+		d.startRecording()
+		s.publish(v4)
 	}
 	withReader(t, configure, before, func(t *testing.T, s *site) {
 		s.heartbeats(20 * time.Minute)
-		if asked := d.takeCalls(); len(asked) != 0 {
+		if asked := d.recordedCalls(); len(asked) != 0 {
 			t.Errorf("Fallback was called while the address was valid: %v", asked)
 		}
 
+		// The last heartbeat is one interval old. Without the ConfigMap, the Reader remembers the address until it is stale.
 		s.remove(name)
 		time.Sleep(wanip.StaleAfter - wanip.Heartbeat)
 		s.expect(t, "deleted", wanip.Known, wanip.FromMemory, "there is no ConfigMap")
 		time.Sleep(10 * time.Second)
 		s.expect(t, "stale", wanip.Known, wanip.FromFallback, "there is no ConfigMap")
-		d.takeCalls() // starts a new recording
+		d.startRecording()
 		time.Sleep(20 * time.Minute)
-		asked := d.takeCalls()
+		asked := d.recordedCalls()
 		askedForOtherFamily := slices.ContainsFunc(asked, func(call string) bool { return !strings.HasPrefix(call, "ipv4 ") })
 		if len(asked) != 3 || askedForOtherFamily {
 			t.Errorf("calls in 20 minutes: %v, want every five minutes, for IPv4", asked)
@@ -92,9 +98,9 @@ func TestFallbackIsCalledOnlyWithoutAValidAddress(t *testing.T) {
 
 		d.setAnswer(wanip.IPv4, "") // no quorum
 		time.Sleep(20 * time.Minute)
-		s.expect(t, "without a quorum", wanip.Unknown, "", "; detecting it here failed: no quorum")
-		s.publish(v4, wanip.Finding{})
-		s.expect(t, "with a ConfigMap again", wanip.Known, wanip.FromConfigMap, "")
+		s.expectUnknown(t, "without a quorum", "; detecting it here failed: no quorum")
+		s.publish(v4)
+		s.expectFromConfigMap(t, "with a ConfigMap again")
 		s.expectUntouched(t)
 	})
 }
@@ -116,7 +122,7 @@ func TestResultOfFallbackIsValidated(t *testing.T) {
 		d := &detector{answers: map[wanip.Family]string{wanip.IPv4: answer}}
 		withReader(t, func(c *wanip.ReaderConfig) { c.Fallback = d.detect }, nil, func(t *testing.T, s *site) {
 			time.Sleep(time.Minute)
-			s.expect(t, answer, wanip.Unknown, "", why)
+			s.expectUnknown(t, answer, why)
 		})
 	}
 }
@@ -128,7 +134,7 @@ func TestFallbackHasATimeLimitAndWaitsForTheFirstAnswer(t *testing.T) {
 		c.FallbackFamilies = wanip.Families()
 	}
 	before := func(s *site) {
-		d.takeCalls() // starts a new recording
+		d.startRecording()
 		s.transport.setDown(true)
 	}
 	withReader(t, configure, before, func(t *testing.T, s *site) {
@@ -137,8 +143,9 @@ func TestFallbackHasATimeLimitAndWaitsForTheFirstAnswer(t *testing.T) {
 			t.Error("Fallback was called during the grace period for the API server")
 		}
 		time.Sleep(3 * time.Minute)
-		s.expect(t, "down", wanip.Unknown, "", "connection refused; detecting it here failed: context deadline exceeded")
-		if got := fmt.Sprint(d.takeCalls()); got != "[ipv4 at 30s ipv6 at 1m30s]" {
+		s.expectUnknown(t, "down", "connection refused; detecting it here failed: context deadline exceeded")
+		// The call for IPv4 times out after a minute. Only then is IPv6 detected.
+		if got := fmt.Sprint(d.recordedCalls()); got != "[ipv4 at 30s ipv6 at 1m30s]" {
 			t.Errorf("calls of Fallback: %s", got)
 		}
 	})

@@ -24,11 +24,12 @@ type memory struct {
 // observation is a Finding, the state of one address family, with the time at which the Reader has read it.
 type observation struct {
 	Finding
-	seen     time.Time // when this value of DetectedAt was first read; there was no heartbeat since
-	until    time.Time // when the Finding was last in the ConfigMap; only set in memory.lastValid
-	observed bool      // false for the zero value
-	// renewed is true if the Finding replaced a Finding that was read shortly before. It is recent then, even if the machines' clocks differ.
-	renewed bool
+	firstRead time.Time // when this value of DetectedAt was first read; there was no heartbeat since
+	until     time.Time // when the Finding was last in the ConfigMap; only set in memory.lastValid
+	observed  bool      // false for the zero value
+	// witnessed is true if the Reader has seen DetectedAt change from one write to the next. So the Finding was new when it was read,
+	// whatever the writer's clock shows.
+	witnessed bool
 }
 
 // clockProblem returns why the time of detection contradicts this machine's clock, or "".
@@ -38,7 +39,7 @@ func (s observation) clockProblem(now time.Time) string {
 		return ""
 	case s.DetectedAt.Sub(now) > Skew:
 		return clockAhead
-	case s.renewed && s.seen.Sub(s.DetectedAt) > StaleAfter:
+	case s.witnessed && s.firstRead.Sub(s.DetectedAt) > StaleAfter:
 		return clockBehind
 	}
 	return ""
@@ -58,23 +59,37 @@ func index(f Family) int {
 	return 1
 }
 
-// at is like Finding.at, but also uses the local time at which the Finding was read.
+// at returns whether the observed address is valid now. It must be recent both by the time of detection that the writer has stored, and by
+// the local time at which it was first read.
 func (s observation) at(f Family, now time.Time) Reading {
 	if !s.observed {
 		return Reading{}
 	}
-	r := s.Finding.at(f, now)
-	if problem := s.clockProblem(now); s.renewed && problem != "" {
-		r = s.Finding.at(f, s.DetectedAt) // ignores the age by the writer's clock
-		if r.Kind == Known {
-			r.At = s.seen
-			r.Why = problem
-		}
-	}
-	if age := now.Sub(s.seen); r.Kind == Known && age > StaleAfter {
+	r := s.byTimeOfDetection(f, now)
+	if age := now.Sub(s.firstRead); r.Kind == Known && age > StaleAfter {
 		return Reading{Why: s.Addr.String() + " is stale: it has not been confirmed for " + rounded(age).String()}
 	}
 	return r
+}
+
+// byTimeOfDetection returns whether the address is valid now according to DetectedAt. If the Reader has witnessed the write, an implausible
+// DetectedAt only shows that a clock is wrong. Then the time of reading replaces it, and the Reading has a warning.
+func (s observation) byTimeOfDetection(f Family, now time.Time) Reading {
+	warning := s.clockProblem(now)
+	if warning == "" || !s.witnessed {
+		return s.Finding.at(f, now)
+	}
+	r := s.Finding.at(f, s.DetectedAt) // checks everything except the age
+	if r.Kind == Known {
+		r.At = s.firstRead
+		r.Why = warning
+	}
+	return r
+}
+
+// isSameDetection reports whether found has the same address and time of detection as the observation.
+func (s observation) isSameDetection(found Finding) bool {
+	return s.observed && found.Addr == s.Addr && found.DetectedAt.Equal(s.DetectedAt)
 }
 
 // configMapRead stores a State that was read now.
@@ -90,32 +105,45 @@ func (m *memory) configMapRead(s State, problem error, now time.Time) {
 	}
 
 	for _, f := range Families() {
-		old := &m.current[index(f)]
-		lastValid := &m.lastValid[index(f)]
-		found := s.Of(f)
+		m.observe(f, s.Of(f), isNextWrite, now)
+		m.forgetReplacedAddress(f, s.Of(f).Addr)
+	}
+}
 
-		replaced := !old.DetectedAt.IsZero() && !found.DetectedAt.Equal(old.DetectedAt)
-		next := observation{Finding: found, seen: now, observed: true, renewed: isNextWrite && replaced}
-		for _, known := range []*observation{old, lastValid} {
-			if known.observed && found.Addr == known.Addr && found.DetectedAt.Equal(known.DetectedAt) { // the same Finding as before
-				next.seen = known.seen
-				next.renewed = known.renewed
-				break
-			}
-		}
-		*old = next
+// observe makes found the current Finding of a family. isNextWrite is true if its ConfigMap directly follows one that was read recently.
+func (m *memory) observe(f Family, found Finding, isNextWrite bool, now time.Time) {
+	previous, lastValid := m.current[index(f)], m.lastValid[index(f)]
+	next := observation{Finding: found, observed: true}
+	// Reading a detection again does not make it younger, even if the ConfigMap was deleted and restored in between.
+	switch {
+	case previous.isSameDetection(found):
+		next.firstRead, next.witnessed = previous.firstRead, previous.witnessed
+	case lastValid.isSameDetection(found):
+		next.firstRead, next.witnessed = lastValid.firstRead, lastValid.witnessed
+	default:
+		hasNewTime := !previous.DetectedAt.IsZero() && !found.DetectedAt.Equal(previous.DetectedAt)
+		next.firstRead = now
+		next.witnessed = isNextWrite && hasNewTime
+	}
+	m.current[index(f)] = next
+}
 
-		isNewAddress := found.Addr.IsValid() && found.Addr != lastValid.Addr
-		if isNewAddress && FamilyOf(found.Addr) == f && Public(found.Addr) == nil {
-			*lastValid = observation{} // the site no longer has the last valid address, even if the clocks differ
-		}
+// forgetReplacedAddress forgets the last valid address of a family if the ConfigMap now has another public one. The site no longer has the
+// old address, even if the new one cannot be used because the clocks differ.
+func (m *memory) forgetReplacedAddress(f Family, latest netip.Addr) {
+	isNewAddress := latest.IsValid() && latest != m.lastValid[index(f)].Addr
+	if isNewAddress && FamilyOf(latest) == f && Public(latest) == nil {
+		m.lastValid[index(f)] = observation{}
 	}
 }
 
 // clockProblem returns why a time in the ConfigMap contradicts this machine's clock, or "".
 func (m *memory) clockProblem(now time.Time) string {
+	if m.problem != "" {
+		return "" // there is no valid ConfigMap
+	}
 	for _, f := range Families() {
-		if problem := m.current[index(f)].clockProblem(now); m.problem == "" && problem != "" {
+		if problem := m.current[index(f)].clockProblem(now); problem != "" {
 			return problem
 		}
 	}
@@ -148,7 +176,7 @@ func (m *memory) fallbackResult(f Family, a netip.Addr, err error, now time.Time
 	}
 	m.fallbackErrors[index(f)] = ""
 	found := Finding{Status: Verified, Addr: a, DetectedAt: now, VerifiedAt: now, ChangedAt: now}
-	m.fallback[index(f)] = observation{Finding: found, seen: now, observed: true}
+	m.fallback[index(f)] = observation{Finding: found, firstRead: now, observed: true}
 }
 
 // reading returns the valid address of a family. It prefers the current ConfigMap, then the last valid address from the ConfigMap unless it
@@ -165,12 +193,13 @@ func (m *memory) reading(f Family, now time.Time) Reading {
 	why = joinReasons(why, m.watchProblem)
 
 	last := m.lastValid[index(f)]
-	old := last.at(f, now)
-	wasRecentlyAbsent := old.Kind == Absent && now.Sub(last.until) <= StaleAfter
-	if old.Kind == Known || wasRecentlyAbsent {
-		old.Origin = FromMemory
-		old.Why = why
-		return old
+	remembered := last.at(f, now)
+	// An absent family has no time of detection that could become stale, so its age counts from when it was last in the ConfigMap.
+	wasRecentlyAbsent := remembered.Kind == Absent && now.Sub(last.until) <= StaleAfter
+	if remembered.Kind == Known || wasRecentlyAbsent {
+		remembered.Origin = FromMemory
+		remembered.Why = why
+		return remembered
 	}
 
 	if own := m.fallback[index(f)].at(f, now); own.Kind == Known {

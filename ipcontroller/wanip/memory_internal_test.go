@@ -13,95 +13,126 @@ import (
 // of detection and the time at which it was first read are at most StaleAfter ago. A family is only absent if a ConfigMap did not have
 // it.
 func TestMemoryReturnsOnlyValidReadings(t *testing.T) {
-	addresses := []netip.Addr{
-		netip.MustParseAddr("8.8.8.8"), netip.MustParseAddr("9.9.9.9"), netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("2a00::1"), {},
-	}
 	rapid.Check(t, func(t *rapid.T) {
-		var m memory
-		now := time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC)
-		type seen struct {
-			addr     netip.Addr
-			detected time.Time
-		}
-		firstRead := map[seen]time.Time{} // when each detection was first read
-		var last netip.Addr               // last valid address in a ConfigMap
-		lastUnmanaged := now.Add(-24 * time.Hour)
-		unmanaged := false // the current ConfigMap does not have IPv4
-		endUnmanaged := func() {
-			if unmanaged {
-				lastUnmanaged = now
-				unmanaged = false
-			}
-		}
-
+		noon := time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC)
+		m := &memoryModel{now: noon, firstRead: map[detection]time.Time{}, lastUnmanaged: noon.Add(-24 * time.Hour)}
 		t.Repeat(map[string]func(*rapid.T){
-			"time": func(t *rapid.T) {
-				now = now.Add(time.Duration(rapid.IntRange(1, 700).Draw(t, "seconds")) * time.Second)
-			},
-			"read": func(t *rapid.T) {
-				f := Finding{
-					Status: rapid.SampledFrom([]Status{Verified, Holding, Ambiguous, Static}).Draw(t, "status"),
-					Addr:   rapid.SampledFrom(addresses).Draw(t, "address"),
-					// Whole minutes, so that some times occur twice.
-					DetectedAt: now.Truncate(time.Minute).Add(time.Duration(rapid.IntRange(-15, 3).Draw(t, "minutes")) * time.Minute),
-				}
-				if _, ok := firstRead[seen{f.Addr, f.DetectedAt}]; !ok {
-					firstRead[seen{f.Addr, f.DetectedAt}] = now
-				}
-				firstRead[seen{f.Addr, now}] = now // if the clocks differ, a Reading has the time of reading
-				if f.Addr.Is4() && Public(f.Addr) == nil {
-					last = f.Addr
-				}
-				endUnmanaged()
-				sequence := int64(rapid.IntRange(0, 100).Draw(t, "sequence"))
-				m.configMapRead(State{IPv4: f, Sequence: sequence}, nil, now)
-			},
-			"unmanaged": func(*rapid.T) {
-				m.configMapRead(State{}, nil, now)
-				unmanaged = true
-			},
-			"garbage": func(*rapid.T) {
-				endUnmanaged()
-				broken := Finding{Problem: "garbage"}
-				m.configMapRead(State{IPv4: broken, IPv6: broken}, errors.New("garbage"), now)
-			},
-			"lost": func(*rapid.T) {
-				endUnmanaged()
-				m.configMapMissing("gone", now)
-			},
-			"detected": func(t *rapid.T) {
-				a := addresses[rapid.IntRange(0, 1).Draw(t, "address")] // one of the public IPv4 addresses
-				firstRead[seen{a, now}] = now
-				m.fallbackResult(IPv4, a, nil, now)
-			},
-			"": func(t *rapid.T) { // rapid runs this after every action
-				switch r := m.reading(IPv4, now); r.Kind {
-				case Known:
-					at, ok := firstRead[seen{r.Addr, r.At}]
-					if !ok || Public(r.Addr) != nil || !r.Addr.Is4() {
-						t.Fatalf("%+v was never seen", r)
-					}
-					if r.Origin != FromFallback && r.Addr != last {
-						t.Fatalf("%+v was replaced by %s", r, last)
-					}
-					if now.Sub(r.At) > StaleAfter || r.At.Sub(now) > Skew {
-						t.Fatalf("%+v at %v", r, now)
-					}
-					if r.Origin == FromFallback && now.Sub(at) > StaleAfter {
-						t.Fatalf("%+v was detected at %v, and now it is %v", r, at, now)
-					}
-				case Absent:
-					if !unmanaged && now.Sub(lastUnmanaged) > StaleAfter {
-						t.Fatalf("absent at %v, but the family was last unmanaged at %v", now, lastUnmanaged)
-					}
-				case Unknown:
-					if r.Addr.IsValid() {
-						t.Fatalf("%+v", r)
-					}
-				}
-			},
+			"time":      m.passTime,
+			"read":      m.readAddress,
+			"unmanaged": m.readWithoutIPv4,
+			"garbage":   m.readGarbage,
+			"lost":      m.loseConfigMap,
+			"detected":  m.detectLocally,
+			"":          m.checkReading, // rapid runs this after every action
 		})
 	})
+}
+
+// detection is an address with the time at which it was detected.
+type detection struct {
+	addr netip.Addr
+	at   time.Time
+}
+
+// memoryModel passes events to a memory, and records which Readings of IPv4 they justify.
+type memoryModel struct {
+	tested memory
+	now    time.Time
+
+	firstRead     map[detection]time.Time // when each detection was first read
+	lastPublic    netip.Addr              // the last public IPv4 address in a ConfigMap
+	unmanaged     bool                    // the current ConfigMap does not have IPv4
+	lastUnmanaged time.Time               // when such a ConfigMap was last replaced or lost
+}
+
+func publicTestAddresses() []netip.Addr {
+	return []netip.Addr{netip.MustParseAddr("8.8.8.8"), netip.MustParseAddr("9.9.9.9")}
+}
+
+func (m *memoryModel) passTime(t *rapid.T) {
+	m.now = m.now.Add(time.Duration(rapid.IntRange(1, 700).Draw(t, "seconds")) * time.Second)
+}
+
+// readAddress reads a ConfigMap whose address may be invalid, stale, or from the future.
+func (m *memoryModel) readAddress(t *rapid.T) {
+	addresses := append(publicTestAddresses(), netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("2a00::1"), netip.Addr{})
+	status := rapid.SampledFrom([]Status{Verified, Holding, Ambiguous, Static}).Draw(t, "status")
+	addr := rapid.SampledFrom(addresses).Draw(t, "address")
+	offset := time.Duration(rapid.IntRange(-15, 3).Draw(t, "minutes")) * time.Minute
+	detectedAt := m.now.Truncate(time.Minute).Add(offset) // whole minutes, so that some times occur twice
+
+	if _, ok := m.firstRead[detection{addr, detectedAt}]; !ok {
+		m.firstRead[detection{addr, detectedAt}] = m.now
+	}
+	m.firstRead[detection{addr, m.now}] = m.now // if the clocks differ, a Reading has the time of reading instead of detectedAt
+	if addr.Is4() && Public(addr) == nil {
+		m.lastPublic = addr
+	}
+	m.endUnmanaged()
+
+	sequence := int64(rapid.IntRange(0, 100).Draw(t, "sequence"))
+	found := Finding{Status: status, Addr: addr, DetectedAt: detectedAt}
+	m.tested.configMapRead(State{IPv4: found, Sequence: sequence}, nil, m.now)
+}
+
+func (m *memoryModel) readWithoutIPv4(*rapid.T) {
+	m.tested.configMapRead(State{}, nil, m.now)
+	m.unmanaged = true
+}
+
+func (m *memoryModel) readGarbage(*rapid.T) {
+	m.endUnmanaged()
+	broken := Finding{Problem: "garbage"}
+	m.tested.configMapRead(State{IPv4: broken, IPv6: broken}, errors.New("garbage"), m.now)
+}
+
+func (m *memoryModel) loseConfigMap(*rapid.T) {
+	m.endUnmanaged()
+	m.tested.configMapMissing("gone", m.now)
+}
+
+func (m *memoryModel) detectLocally(t *rapid.T) {
+	addr := publicTestAddresses()[rapid.IntRange(0, 1).Draw(t, "address")]
+	m.firstRead[detection{addr, m.now}] = m.now
+	m.tested.fallbackResult(IPv4, addr, nil, m.now)
+}
+
+func (m *memoryModel) endUnmanaged() {
+	if m.unmanaged {
+		m.lastUnmanaged = m.now
+		m.unmanaged = false
+	}
+}
+
+func (m *memoryModel) checkReading(t *rapid.T) {
+	switch r := m.tested.reading(IPv4, m.now); r.Kind {
+	case Known:
+		m.checkKnownAddress(t, r)
+	case Absent:
+		if !m.unmanaged && m.now.Sub(m.lastUnmanaged) > StaleAfter {
+			t.Fatalf("absent at %v, but the family was last unmanaged at %v", m.now, m.lastUnmanaged)
+		}
+	case Unknown:
+		if r.Addr.IsValid() {
+			t.Fatalf("%+v", r)
+		}
+	}
+}
+
+func (m *memoryModel) checkKnownAddress(t *rapid.T, r Reading) {
+	readAt, wasRead := m.firstRead[detection{r.Addr, r.At}]
+	if !wasRead || Public(r.Addr) != nil || !r.Addr.Is4() {
+		t.Fatalf("%+v was never seen", r)
+	}
+	if r.Origin != FromFallback && r.Addr != m.lastPublic {
+		t.Fatalf("%+v was replaced by %s", r, m.lastPublic)
+	}
+	if m.now.Sub(r.At) > StaleAfter || r.At.Sub(m.now) > Skew {
+		t.Fatalf("%+v at %v", r, m.now)
+	}
+	if r.Origin == FromFallback && m.now.Sub(readAt) > StaleAfter {
+		t.Fatalf("%+v was detected at %v, and now it is %v", r, readAt, m.now)
+	}
 }
 
 // An address that was replaced is never used again, even if the clocks of both machines are changed.
@@ -109,6 +140,7 @@ func TestAReplacedAddressNeverReturns(t *testing.T) {
 	noon := time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC)
 	first, second, third := netip.MustParseAddr("8.8.8.8"), netip.MustParseAddr("9.9.9.9"), netip.MustParseAddr("1.1.1.1")
 	var m memory
+	// configMapRead reads the next write of a writer whose clock is ahead by a duration.
 	configMapRead := func(a netip.Addr, at time.Time, ahead time.Duration) {
 		m.configMapRead(State{Sequence: m.state.Sequence + 1, IPv4: Finding{Status: Verified, Addr: a, DetectedAt: at.Add(ahead)}}, nil, at)
 	}
@@ -116,18 +148,18 @@ func TestAReplacedAddressNeverReturns(t *testing.T) {
 	configMapRead(first, noon, 0)
 	configMapRead(second, noon.Add(time.Minute), 0)
 	configMapRead(third, noon.Add(2*time.Minute), time.Hour)
-	corrected := noon.Add(2 * time.Minute)
-	if r := m.reading(IPv4, corrected); r.Addr != third || r.Why != clockAhead || m.clockProblem(corrected) != clockAhead {
+	now := noon.Add(2 * time.Minute)
+	if r := m.reading(IPv4, now); r.Addr != third || r.Why != clockAhead || m.clockProblem(now) != clockAhead {
 		t.Errorf("%+v, want the address that was written last, and a warning", r)
 	}
 
-	m.configMapMissing("gone", corrected)
-	if r := m.reading(IPv4, corrected); r.Addr != third {
+	m.configMapMissing("gone", now)
+	if r := m.reading(IPv4, now); r.Addr != third {
 		t.Errorf("without the ConfigMap: %+v", r)
 	}
 
-	configMapRead(third, corrected.Add(time.Minute), 0)
-	if r := m.reading(IPv4, corrected.Add(time.Minute)); r.Addr != third || r.Why != "" {
+	configMapRead(third, now.Add(time.Minute), 0)
+	if r := m.reading(IPv4, now.Add(time.Minute)); r.Addr != third || r.Why != "" {
 		t.Errorf("with the right time: %+v", r)
 	}
 }

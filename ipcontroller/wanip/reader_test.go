@@ -26,7 +26,13 @@ type site struct {
 	published wanip.State // the State that store writes
 }
 
-// withReader runs a test with a running Reader.
+// withDefaultReader runs a test with a running Reader that has the default configuration. There is no ConfigMap yet.
+func withDefaultReader(t *testing.T, test func(*testing.T, *site)) {
+	t.Helper()
+	withReader(t, nil, nil, test)
+}
+
+// withReader runs a test with a running Reader. configure and before are optional, and are called before the Reader starts.
 func withReader(t *testing.T, configure func(*wanip.ReaderConfig), before func(*site), test func(*testing.T, *site)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -62,14 +68,13 @@ func withReader(t *testing.T, configure func(*wanip.ReaderConfig), before func(*
 	})
 }
 
-// publish stores an IPv4 address that was detected now, and the given state of IPv6.
-func (s *site) publish(a netip.Addr, ipv6 wanip.Finding) {
+// publish stores an IPv4 address that was detected now. IPv6 is not managed.
+func (s *site) publish(a netip.Addr) {
 	s.published.Sequence++
 	s.published.WrittenAt = time.Now().UTC()
 	s.published.IPv4 = wanip.Finding{
 		Status: wanip.Verified, Addr: a, DetectedAt: s.published.WrittenAt, VerifiedAt: s.published.WrittenAt, ChangedAt: s.published.WrittenAt,
 	}
-	s.published.IPv6 = ipv6
 	s.store()
 }
 
@@ -94,19 +99,33 @@ func (s *site) expect(t *testing.T, when string, kind wanip.Kind, origin wanip.O
 	}
 }
 
+// expectFromConfigMap checks that the Reader has the address v4 from the current ConfigMap, without any warning.
+func (s *site) expectFromConfigMap(t *testing.T, when string) {
+	t.Helper()
+	const noWarning = ""
+	s.expect(t, when, wanip.Known, wanip.FromConfigMap, noWarning)
+}
+
+// expectUnknown checks that the Reader has no IPv4 address. why is a part of the reason.
+func (s *site) expectUnknown(t *testing.T, when, why string) {
+	t.Helper()
+	const noOrigin = ""
+	s.expect(t, when, wanip.Unknown, noOrigin, why)
+}
+
 // heartbeats updates the ConfigMap like an ipcontroller, for a period.
 func (s *site) heartbeats(d time.Duration) {
 	for ; d > 0; d -= wanip.Heartbeat {
-		s.publish(v4, wanip.Finding{})
+		s.publish(v4)
 		time.Sleep(wanip.Heartbeat)
 	}
 }
 
 func TestReaderFollowsTheConfigMap(t *testing.T) {
-	withReader(t, nil, nil, func(t *testing.T, s *site) {
-		s.expect(t, "without a ConfigMap", wanip.Unknown, "", "there is no ConfigMap dns/spokedns-wan-ip")
-		s.publish(v4, wanip.Finding{})
-		s.expect(t, "with a ConfigMap", wanip.Known, wanip.FromConfigMap, "")
+	withDefaultReader(t, func(t *testing.T, s *site) {
+		s.expectUnknown(t, "without a ConfigMap", "there is no ConfigMap dns/spokedns-wan-ip")
+		s.publish(v4)
+		s.expectFromConfigMap(t, "with a ConfigMap")
 		snap := s.Snapshot(time.Now())
 		hasOnlyIPv4 := snap.Of(wanip.IPv4) == snap.IPv4 && snap.Of(wanip.IPv6).Kind == wanip.Absent
 		hasFirstWrite := snap.Problem == "" && snap.State.Sequence == 1
@@ -118,12 +137,12 @@ func TestReaderFollowsTheConfigMap(t *testing.T) {
 		}
 
 		s.heartbeats(20 * time.Minute)
-		s.expect(t, "20 minutes later", wanip.Known, wanip.FromConfigMap, "")
+		s.expectFromConfigMap(t, "20 minutes later")
 		if got := s.changes.Load(); got != 1 {
 			t.Errorf("%d changes with heartbeats only, want 1", got)
 		}
 
-		s.publish(netip.MustParseAddr("9.9.9.9"), wanip.Finding{})
+		s.publish(netip.MustParseAddr("9.9.9.9"))
 		synctest.Wait()
 		if got := s.Snapshot(time.Now()).IPv4.Addr.String(); got != "9.9.9.9" || s.changes.Load() != 2 {
 			t.Errorf("after a change: %v with %d changes", got, s.changes.Load())
@@ -191,8 +210,8 @@ func TestLastGoodAddressIsKeptUntilItIsStale(t *testing.T) {
 		},
 	} {
 		t.Run(label, func(t *testing.T) {
-			withReader(t, nil, nil, func(t *testing.T, s *site) {
-				s.publish(v4, wanip.Finding{})
+			withDefaultReader(t, func(t *testing.T, s *site) {
+				s.publish(v4)
 				time.Sleep(time.Minute)
 
 				row.disrupt(s)
@@ -200,26 +219,26 @@ func TestLastGoodAddressIsKeptUntilItIsStale(t *testing.T) {
 				time.Sleep(wanip.StaleAfter - time.Minute)
 				s.expect(t, "nearly stale", wanip.Known, wanip.FromMemory, row.why)
 				time.Sleep(time.Second)
-				s.expect(t, "stale", wanip.Unknown, "", row.why)
+				s.expectUnknown(t, "stale", row.why)
 				time.Sleep(10 * time.Second)
 				if got := s.changes.Load(); got != 2 {
 					t.Errorf("%d changes, want 2: to known, and back to unknown", got)
 				}
 
-				s.publish(v4, wanip.Finding{})
-				s.expect(t, "repaired", wanip.Known, wanip.FromConfigMap, "")
+				s.publish(v4)
+				s.expectFromConfigMap(t, "repaired")
 			})
 		})
 	}
 }
 
 func TestUnmanagedStaysAbsentForAWhile(t *testing.T) {
-	withReader(t, nil, nil, func(t *testing.T, s *site) {
+	withDefaultReader(t, func(t *testing.T, s *site) {
 		ipv6 := func() wanip.Reading {
 			synctest.Wait()
 			return s.Snapshot(time.Now()).IPv6
 		}
-		s.publish(v4, wanip.Finding{})
+		s.publish(v4)
 		if got := ipv6(); got.Kind != wanip.Absent || got.Origin != wanip.FromConfigMap {
 			t.Errorf("while IPv6 is unmanaged, it is %v", got)
 		}
@@ -239,8 +258,8 @@ func TestUnmanagedStaysAbsentForAWhile(t *testing.T) {
 }
 
 func TestAgeIsAlsoMeasuredWithTheLocalClock(t *testing.T) {
-	withReader(t, nil, nil, func(t *testing.T, s *site) {
-		s.publish(v4, wanip.Finding{})
+	withDefaultReader(t, func(t *testing.T, s *site) {
+		s.publish(v4)
 		s.published.IPv4.DetectedAt = time.Now().UTC().Add(50 * time.Second) // the writer's clock is ahead
 		s.store()
 		synctest.Wait()
@@ -250,28 +269,28 @@ func TestAgeIsAlsoMeasuredWithTheLocalClock(t *testing.T) {
 		time.Sleep(wanip.StaleAfter / 2)
 		s.published.IPv4.Status = wanip.Ambiguous // a new status does not confirm the address either
 		s.store()
-		s.expect(t, "10 minutes later", wanip.Known, wanip.FromConfigMap, "")
+		s.expectFromConfigMap(t, "10 minutes later")
 		time.Sleep(time.Second)
-		s.expect(t, "another second later", wanip.Unknown, "", "8.9.10.11 is stale: it has not been confirmed for 10m1s")
+		s.expectUnknown(t, "another second later", "8.9.10.11 is stale: it has not been confirmed for 10m1s")
 	})
 }
 
 func TestFutureTimeBecomesValidWithinTheSkew(t *testing.T) {
-	withReader(t, nil, nil, func(t *testing.T, s *site) {
-		s.publish(v4, wanip.Finding{})
+	withDefaultReader(t, func(t *testing.T, s *site) {
+		s.publish(v4)
 		s.published.IPv4.DetectedAt = time.Now().UTC().Add(2 * time.Minute)
 		s.store()
 		s.remove(name) // the next ConfigMap is read as a new one
 		s.store()
 		time.Sleep(time.Minute)
-		s.expect(t, "once the time is within the skew", wanip.Known, wanip.FromConfigMap, "")
+		s.expectFromConfigMap(t, "once the time is within the skew")
 	})
 }
 
 func TestReaderRecoversFromServerFailures(t *testing.T) {
 	for label, row := range map[string]struct {
 		disrupt, restore func(*site)
-		trouble          string
+		trouble          string // a part of the problem that the Reader reports; empty to accept any
 	}{
 		"down": {
 			disrupt: func(s *site) {
@@ -315,31 +334,31 @@ func TestReaderRecoversFromServerFailures(t *testing.T) {
 		},
 	} {
 		t.Run(label, func(t *testing.T) {
-			withReader(t, nil, nil, func(t *testing.T, s *site) {
-				s.publish(v4, wanip.Finding{})
+			withDefaultReader(t, func(t *testing.T, s *site) {
+				s.publish(v4)
 				synctest.Wait()
 
 				row.disrupt(s)
 				time.Sleep(wanip.StaleAfter)
-				s.expect(t, "disrupted", wanip.Known, wanip.FromConfigMap, "")
+				s.expectFromConfigMap(t, "disrupted")
 				problem := s.Snapshot(time.Now()).Problem
-				troubleOfWatch := strings.Replace(row.trouble, "list", "watch", 1)
+				troubleOfWatch := strings.Replace(row.trouble, "list", "watch", 1) // either request can be the last one that failed
 				if !strings.Contains(problem, row.trouble) && !strings.Contains(problem, troubleOfWatch) {
 					t.Errorf("the problem is %q, want %q", problem, row.trouble)
 				}
 
 				time.Sleep(time.Second)
-				s.expect(t, "stale", wanip.Unknown, "", "8.9.10.11 is stale: last confirmed 10m1s ago (Verified); "+
+				s.expectUnknown(t, "stale", "8.9.10.11 is stale: last confirmed 10m1s ago (Verified); "+
 					"ConfigMap dns/spokedns-wan-ip cannot be followed: ")
 				requests := countRequests(s.apiServer, "list") + countRequests(s.apiServer, "watch")
 				if requests > 150 {
 					t.Errorf("%d requests in ten minutes", requests)
 				}
 
-				s.publish(v4, wanip.Finding{})
+				s.publish(v4)
 				row.restore(s)
 				time.Sleep(5 * time.Minute) // a slow request first has to end
-				s.expect(t, "recovered", wanip.Known, wanip.FromConfigMap, "")
+				s.expectFromConfigMap(t, "recovered")
 				if got := s.Snapshot(time.Now()).Problem; got != "" {
 					t.Errorf("a problem remains after the recovery: %s", got)
 				}
@@ -351,33 +370,34 @@ func TestReaderRecoversFromServerFailures(t *testing.T) {
 func TestReaderRetriesUntilItHasPermission(t *testing.T) {
 	before := func(s *site) {
 		s.forbidden = true
-		s.publish(v4, wanip.Finding{})
+		s.publish(v4)
 	}
 	withReader(t, nil, before, func(t *testing.T, s *site) {
-		s.expect(t, "forbidden", wanip.Unknown, "", "has not been read yet; "+
+		s.expectUnknown(t, "forbidden", "has not been read yet; "+
 			"ConfigMap dns/spokedns-wan-ip cannot be followed: configmaps is forbidden")
 		s.withLock(func() { s.forbidden = false })
 		time.Sleep(20 * time.Second)
-		s.expect(t, "allowed", wanip.Known, wanip.FromConfigMap, "")
+		s.expectFromConfigMap(t, "allowed")
 	})
 }
 
 func TestReaderListsAgainAfterCompaction(t *testing.T) {
-	withReader(t, nil, nil, func(t *testing.T, s *site) {
-		s.publish(v4, wanip.Finding{})
+	withDefaultReader(t, func(t *testing.T, s *site) {
+		s.publish(v4)
 		synctest.Wait()
 		for round := range 2 {
-			s.withLock(func() { s.compacted = s.version + 5 }) // the changes below go beyond this version
+			// The server rejects watches from the Reader's version. After the twelve changes below, a new list has a version that it accepts.
+			s.withLock(func() { s.compacted = s.version + 5 })
 			if round == 0 {
 				s.disconnect() // the next watch is refused; in the second round, the open watch gets an error
 			}
 			s.remove(name)
 			for range 10 {
-				s.publish(netip.MustParseAddr("9.9.9.9"), wanip.Finding{})
+				s.publish(netip.MustParseAddr("9.9.9.9"))
 			}
-			s.publish(v4, wanip.Finding{})
+			s.publish(v4)
 			time.Sleep(10 * time.Second)
-			s.expect(t, "listed again", wanip.Known, wanip.FromConfigMap, "")
+			s.expectFromConfigMap(t, "listed again")
 			if got := s.Snapshot(time.Now()).State.Sequence; got != s.published.Sequence {
 				t.Errorf("round %d: sequence %d, want %d", round, got, s.published.Sequence)
 			}
@@ -389,10 +409,10 @@ func TestReaderListsAgainAfterCompaction(t *testing.T) {
 }
 
 func TestInterruptedWatchResumesWithoutAList(t *testing.T) {
-	withReader(t, nil, nil, func(t *testing.T, s *site) {
+	withDefaultReader(t, func(t *testing.T, s *site) {
 		for i := range 20 {
 			s.disconnect()
-			s.publish(v4, wanip.Finding{})
+			s.publish(v4)
 			time.Sleep(time.Minute)
 			if got := s.Snapshot(time.Now()).State.Sequence; got != int64(i+1) {
 				t.Errorf("sequence %d, want %d", got, i+1)
@@ -405,12 +425,12 @@ func TestInterruptedWatchResumesWithoutAList(t *testing.T) {
 }
 
 func TestHangingWatchIsGivenUp(t *testing.T) {
-	withReader(t, nil, nil, func(t *testing.T, s *site) {
-		s.publish(v4, wanip.Finding{})
+	withDefaultReader(t, func(t *testing.T, s *site) {
+		s.publish(v4)
 		synctest.Wait()
 		s.withLock(func() { s.stalled = true })
 		time.Sleep(time.Minute)
-		s.publish(netip.MustParseAddr("9.9.9.9"), wanip.Finding{})
+		s.publish(netip.MustParseAddr("9.9.9.9"))
 		s.withLock(func() {
 			s.stalled = false
 			s.faults = nil
@@ -442,7 +462,7 @@ func TestReaderOverARealConnection(t *testing.T) {
 
 	s := &site{apiServer: a}
 	for _, address := range []string{"8.8.8.8", "9.9.9.9", "1.1.1.1"} {
-		s.publish(netip.MustParseAddr(address), wanip.Finding{})
+		s.publish(netip.MustParseAddr(address))
 		for r.Snapshot(time.Now()).IPv4.Addr.String() != address {
 			<-changed
 		}

@@ -29,7 +29,6 @@ const maxError = 200
 // After applies a report to f, the state of an address family, and returns the new state, or an error if the report is invalid. A report
 // can replace the address, but cannot remove it.
 func (f Finding) After(r Report) (Finding, error) {
-	at := r.At.UTC().Truncate(time.Millisecond)
 	f.Status = r.Status
 	f.Problem = ""
 	if r.Family == IPv6 && r.Mode != "" {
@@ -41,23 +40,8 @@ func (f Finding) After(r Report) (Finding, error) {
 
 	switch r.Status {
 	case Verified, Static:
-		proven := r.Quorum || r.Status == Static
-		switch {
-		case !r.Addr.IsValid():
-			return f, fmt.Errorf("%s: a report that it is %s has no address", r.Family, r.Status)
-		case r.Addr != f.Addr && !proven:
-			return f, fmt.Errorf("%s: %s is new and has no quorum", r.Family, r.Addr)
-		case r.Addr != f.Addr:
-			f.Addr = r.Addr
-			f.ChangedAt = at
-			f.Prefix = netip.Prefix{}
-		}
-		if r.Family == IPv6 && r.Prefix.IsValid() {
-			f.Prefix = r.Prefix
-		}
-		f.DetectedAt = at
-		if proven {
-			f.VerifiedAt = at
+		if err := f.confirmAddress(r); err != nil {
+			return f, err
 		}
 	case Holding, Ambiguous:
 		if r.Addr.IsValid() {
@@ -65,6 +49,34 @@ func (f Finding) After(r Report) (Finding, error) {
 		}
 	}
 	return f, f.validate(r.Family)
+}
+
+// confirmAddress stores the address and the time of a report that is Verified or Static. A single source can confirm the current address,
+// but only a quorum or the configuration can change it.
+func (f *Finding) confirmAddress(r Report) error {
+	if !r.Addr.IsValid() {
+		return fmt.Errorf("%s: a report that it is %s has no address", r.Family, r.Status)
+	}
+	isNew := r.Addr != f.Addr
+	isProven := r.Quorum || r.Status == Static
+	if isNew && !isProven {
+		return fmt.Errorf("%s: %s is new and has no quorum", r.Family, r.Addr)
+	}
+
+	at := r.At.UTC().Truncate(time.Millisecond)
+	f.DetectedAt = at
+	if isProven {
+		f.VerifiedAt = at
+	}
+	if isNew {
+		f.Addr = r.Addr
+		f.ChangedAt = at
+		f.Prefix = netip.Prefix{} // it was the prefix of the old address
+	}
+	if r.Family == IPv6 && r.Prefix.IsValid() {
+		f.Prefix = r.Prefix
+	}
+	return nil
 }
 
 // sanitizeVotes replaces invalid UTF-8 and shortens long errors, because both come from servers on the Internet.
@@ -97,9 +109,9 @@ func Next(base State, found map[Family]Finding, cgnat bool, by Leader, now time.
 		}
 		stored := base.Of(f)
 		if !finding.Addr.IsValid() && stored.Addr.IsValid() {
-			status := finding.Status
-			finding = stored
-			finding.Status = status
+			stored.Status = finding.Status // only the status changes
+			next.set(f, stored)
+			continue
 		}
 		if finding.Addr.IsValid() && finding.Addr != stored.Addr {
 			next.History = append(next.History, Change{Sequence: next.Sequence, At: finding.ChangedAt, Family: f, Addr: finding.Addr})

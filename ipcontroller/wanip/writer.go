@@ -48,7 +48,7 @@ type Writer struct {
 
 	mu       sync.Mutex
 	claimed  bool
-	fenced   error
+	fenced   error              // a *FencedError once another leader has written
 	found    map[Family]Finding // latest detected state of each managed address family
 	cgnat    bool
 	known    State     // last State read or written; an invalid family keeps its last valid Finding
@@ -97,15 +97,16 @@ func (w *Writer) Claim(ctx context.Context) (State, error) {
 	return *w.previous, nil
 }
 
-// inherit starts with the Findings of the previous leader.
+// inherit takes the State that was just read as that of the previous leader, and starts with its Findings.
 func (w *Writer) inherit() {
-	isOwnClaim := w.known.Leader == w.config.Leader // an earlier Claim succeeded, but its response was lost
+	// If the response to an earlier Claim was lost, this Writer has read its own write. Then it keeps the State from before that write.
+	isOwnClaim := w.known.Leader == w.config.Leader
 	if w.previous == nil || !isOwnClaim {
 		w.previous = new(w.known)
 	}
 	w.reported = w.known.Sequence
 	for f := range w.found {
-		if stored := w.previous.Of(f); stored.Status != "" {
+		if stored := w.previous.Of(f); stored.Status != "" { // the previous leader has managed the family, too
 			w.found[f] = stored
 		}
 	}
@@ -141,7 +142,7 @@ func (w *Writer) Write(ctx context.Context, reports ...Report) ([]Change, error)
 	if err := w.writeIfDue(ctx); err != nil {
 		return nil, errors.Join(append(rejected, err)...)
 	}
-	return w.changes(), errors.Join(rejected...)
+	return w.takeNewChanges(), errors.Join(rejected...)
 }
 
 // Check writes the ConfigMap again if it has been edited or deleted manually.
@@ -170,8 +171,8 @@ func (w *Writer) State() State {
 	return w.known
 }
 
-// changes returns the address changes that were not returned before.
-func (w *Writer) changes() (out []Change) {
+// takeNewChanges returns the address changes that were not returned before, and marks them as returned.
+func (w *Writer) takeNewChanges() (out []Change) {
 	for _, c := range w.known.History {
 		if c.Sequence > w.reported {
 			out = append(out, c)
@@ -193,13 +194,13 @@ func (w *Writer) writeIfDue(ctx context.Context) error {
 			return fmt.Errorf("%w (%d times in a row)", err, conflicts+1)
 		}
 		pause := conflictPause << conflicts
-		_ = sleep.For(ctx, pause+rand.N(pause))
+		_ = sleep.For(ctx, pause+rand.N(pause)) // if ctx ends, the next attempt returns its error
 	}
 }
 
 // attempt reads the ConfigMap, and writes it if that is due. It reports whether the write failed because of a conflict.
 func (w *Writer) attempt(ctx context.Context) (conflict bool, err error) {
-	cm, stored, err := w.read(ctx)
+	cm, stored, err := w.refresh(ctx)
 	if err != nil {
 		return false, err
 	}
@@ -213,25 +214,17 @@ func (w *Writer) attempt(ctx context.Context) (conflict bool, err error) {
 	next := Next(base, w.found, w.cgnat, w.config.Leader, now)
 	why := Due(stored, next)
 	if why == repair && now.Sub(w.repaired) < repairPause {
-		why = Due(base, next) // changes are written at once, even if repairs are paused
+		// It is too early for another repair. But a real change is written at once, so compare with the last valid State instead.
+		why = Due(base, next)
 	}
-	if why == "" {
+	if why == "" { // no write is due
 		return false, nil
 	}
 
 	if err := encodeInto(cm, next); err != nil {
 		return false, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
-	if cm.ResourceVersion == "" {
-		_, err = w.config.ConfigMaps.Create(ctx, cm, metav1.CreateOptions{})
-		conflict = apierrors.IsAlreadyExists(err)
-	} else {
-		_, err = w.config.ConfigMaps.Update(ctx, cm, metav1.UpdateOptions{})
-		conflict = apierrors.IsConflict(err) || apierrors.IsNotFound(err)
-	}
-	if err != nil {
+	if conflict, err := w.createOrUpdate(ctx, cm); err != nil {
 		return conflict, fmt.Errorf("wanip: write %s: %w", w.config.Name, err)
 	}
 
@@ -244,9 +237,21 @@ func (w *Writer) attempt(ctx context.Context) (conflict bool, err error) {
 	return false, nil
 }
 
-// read reads the ConfigMap, and returns a FencedError if another leader has written it. If the ConfigMap is missing, it returns a new one
-// without a resource version.
-func (w *Writer) read(ctx context.Context) (*corev1.ConfigMap, State, error) {
+// createOrUpdate sends the ConfigMap. conflict is true if another program has created, changed or deleted it since it was read.
+func (w *Writer) createOrUpdate(ctx context.Context, cm *corev1.ConfigMap) (conflict bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	if cm.ResourceVersion == "" {
+		_, err = w.config.ConfigMaps.Create(ctx, cm, metav1.CreateOptions{})
+		return apierrors.IsAlreadyExists(err), err
+	}
+	_, err = w.config.ConfigMaps.Update(ctx, cm, metav1.UpdateOptions{})
+	return apierrors.IsConflict(err) || apierrors.IsNotFound(err), err
+}
+
+// refresh reads the ConfigMap, and updates w.known from its valid parts. If a later leader has written it, refresh fences the Writer.
+// If the ConfigMap is missing, refresh returns a new one without a resource version.
+func (w *Writer) refresh(ctx context.Context) (*corev1.ConfigMap, State, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	cm, err := w.config.ConfigMaps.Get(ctx, w.config.Name, metav1.GetOptions{})
@@ -263,10 +268,9 @@ func (w *Writer) read(ctx context.Context) (*corev1.ConfigMap, State, error) {
 	stored, err := Decode(cm)
 	if err != nil {
 		w.config.Logger.Warn("the ConfigMap is invalid or was edited manually; writing it again", "configmap", w.config.Name, "error", err)
-		return cm, stored, nil
+		return cm, stored, nil // stored has the error as its Problem, which makes a repair due
 	}
-	replaced := stored.Epoch == w.config.Leader.Epoch && stored.Holder != w.config.Leader.Holder && w.claimed
-	if stored.Epoch > w.config.Leader.Epoch || replaced {
+	if w.isDeposedBy(stored.Leader) {
 		w.fenced = &FencedError{Own: w.config.Leader, Stored: stored.Leader}
 		return nil, State{}, w.fenced
 	}
@@ -279,6 +283,16 @@ func (w *Writer) read(ctx context.Context) (*corev1.ConfigMap, State, error) {
 		}
 	}
 	return cm, stored, nil
+}
+
+// isDeposedBy reports whether the leader in the ConfigMap has replaced this one. The higher epoch wins. In the same epoch, the later claim
+// wins, so another holder counts only after this Writer has made its own claim.
+func (w *Writer) isDeposedBy(stored Leader) bool {
+	own := w.config.Leader
+	if stored.Epoch != own.Epoch {
+		return stored.Epoch > own.Epoch
+	}
+	return w.claimed && stored.Holder != own.Holder
 }
 
 // sequenceOf returns the sequence of a ConfigMap even if the rest is invalid, because the next sequence must be higher. It returns 0 if the

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -40,10 +41,12 @@ func claimed(t *testing.T, a *apiServer, epoch int64, families ...wanip.Family) 
 	return w
 }
 
+// quorum returns a report in which enough providers agree on the address.
 func quorum(a netip.Addr) wanip.Report {
 	return wanip.Report{Family: wanip.FamilyOf(a), At: time.Now(), Status: wanip.Verified, Addr: a, Quorum: true}
 }
 
+// canary returns a report in which a single source confirms the address.
 func canary(a netip.Addr) wanip.Report {
 	r := quorum(a)
 	r.Quorum = false
@@ -138,6 +141,7 @@ func TestNoReportRemovesAnAddress(t *testing.T) {
 			}
 		}
 
+		// Invalid reports are rejected. Each key is a part of the error.
 		for want, r := range map[string]wanip.Report{
 			"has no address":      {Family: wanip.IPv4, Status: wanip.Verified, Quorum: true},
 			"and has no quorum":   canary(netip.MustParseAddr("9.9.9.9")),
@@ -147,13 +151,10 @@ func TestNoReportRemovesAnAddress(t *testing.T) {
 			`ipv4_status: "Good"`: {Family: wanip.IPv4, At: time.Now(), Status: "Good", Addr: v4},
 			"ipv4_status is":      {Family: wanip.IPv4, At: time.Now()},
 			"is not managed":      quorum(v6),
-			"detected_at is miss": {Family: wanip.IPv4, Status: wanip.Static, Addr: v4},
+			"is missing":          {Family: wanip.IPv4, Status: wanip.Static, Addr: v4}, // without At; the error names any of the missing times
 		} {
 			_, err := w.Write(t.Context(), r)
-			errorContains := func(text string) bool { return err != nil && strings.Contains(err.Error(), text) }
-			// If several times are missing, the error contains any of them.
-			namesAnyMissingTime := want == "detected_at is miss" && errorContains("is missing")
-			if !errorContains(want) && !namesAnyMissingTime {
+			if err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("a report that %q: %v", want, err)
 			}
 		}
@@ -259,6 +260,9 @@ func TestFamilyNoLongerConfiguredBecomesUnmanaged(t *testing.T) {
 	})
 }
 
+// conflictingAttempts returns the faults for n attempts, in each of which the read succeeds and the write has a conflict.
+func conflictingAttempts(n int) []fault { return slices.Repeat([]fault{none, conflict}, n) }
+
 func TestWriteRecoversFromServerFaults(t *testing.T) {
 	next := netip.MustParseAddr("9.9.9.9")
 	for label, row := range map[string]struct {
@@ -268,9 +272,9 @@ func TestWriteRecoversFromServerFaults(t *testing.T) {
 	}{
 		"nothing":        {faults: nil, writes: 1},
 		"a conflict":     {faults: []fault{none, conflict}, writes: 1},
-		"five conflicts": {faults: []fault{none, conflict, none, conflict, none, conflict, none, conflict, none, conflict}, writes: 1},
+		"five conflicts": {faults: conflictingAttempts(5), writes: 1},
 		"too many conflicts": {
-			faults: []fault{none, conflict, none, conflict, none, conflict, none, conflict, none, conflict, none, conflict},
+			faults: conflictingAttempts(6),
 			fails:  true, writes: 1,
 		},
 		"unreadable":                    {faults: []fault{refused}, fails: true, writes: 1},
@@ -318,7 +322,7 @@ func TestClaimSurvivesALostReply(t *testing.T) {
 		a := newAPIServer()
 		write(t, claimed(t, a, 0), quorum(v4), quorum(v6))
 		w := writer(a, 1)
-		a.faults = []fault{none, lost}
+		a.faults = []fault{none, lost} // the read succeeds, and the reply to the write is lost
 		if _, err := w.Claim(t.Context()); err == nil {
 			t.Fatal("the reply was not lost")
 		}
@@ -336,7 +340,7 @@ func TestClaimOfAMissingConfigMapSurvivesALostReply(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newAPIServer()
 		w := writer(a, 1)
-		a.faults = []fault{none, lost}
+		a.faults = []fault{none, lost} // the read succeeds, and the reply to the write is lost
 		_, first := w.Claim(t.Context())
 		before, err := w.Claim(t.Context())
 		succeedsOnRetry := first != nil && err == nil
@@ -349,7 +353,7 @@ func TestClaimOfAMissingConfigMapSurvivesALostReply(t *testing.T) {
 func TestClaimUpdatesAConcurrentlyCreatedConfigMap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newAPIServer()
-		a.faults = []fault{none, conflict}
+		a.faults = conflictingAttempts(1) // another writer creates the ConfigMap first, with the UID "foreign"
 		claimed(t, a, 1)
 		if cm := a.stored(name); cm.UID != "foreign" || storedState(t, a).Holder != "b" {
 			t.Errorf("the ConfigMap has %+v", cm)
@@ -361,7 +365,7 @@ func TestConflictsEndWithTheContext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newAPIServer()
 		w := claimed(t, a, 0, wanip.IPv4)
-		a.faults = []fault{none, conflict, none, conflict, none, conflict}
+		a.faults = conflictingAttempts(3)
 		ctx, cancel := context.WithTimeout(t.Context(), 60*time.Millisecond) // ends during the pauses after the conflicts
 		defer cancel()
 		if _, err := w.Write(ctx, quorum(v4)); !errors.Is(err, context.DeadlineExceeded) {
