@@ -30,45 +30,65 @@ type Following struct {
 
 // Follow lists all objects, then watches them, until the context ends. It retries failed attempts.
 func Follow(ctx context.Context, f Following) {
-	retry := firstRetry
-	version := ""
-	var connected time.Time // when a watch was last known to be open
+	state := follower{Following: f}
+	backoff := firstRetry
 	for ctx.Err() == nil {
-		var err error
-		open := false
-		listing := version == ""
+		isList := state.needsList()
 		started := time.Now()
-		if listing {
-			version, err = f.List(ctx)
-		} else {
-			version, err = f.Watch(ctx, version, func() { open = true })
-		}
-
-		if open {
-			connected = time.Now()
-		}
-		if time.Since(started) > LastRetry { // a long attempt resets the backoff
-			retry = firstRetry
-		}
-
-		switch {
-		case ctx.Err() != nil:
+		err := state.listOrWatch(ctx)
+		took := time.Since(started)
+		if ctx.Err() != nil {
 			return
-		case err == nil && (listing || time.Since(started) > time.Second):
-			continue
-		case err == nil: // the watch ended within a second, so the next one begins after a delay
-		case Refused(err, http.StatusGone):
-			version = "" // the server no longer has the changes since that version
-		default:
-			brief := !connected.IsZero() && time.Since(connected) < Patience
-			f.Failed(err, brief)
-			if Refused(err, http.StatusForbidden, http.StatusUnauthorized) {
-				version = "" // objects may have been deleted while they could not be read
-			}
+		}
+		if took > LastRetry { // a long attempt resets the backoff
+			backoff = firstRetry
 		}
 
-		Wait(ctx, retry+sleep.Jitter(ctx, retry/2))
-		retry = min(2*retry, LastRetry)
+		// A server that ends every watch at once gets the same backoff as one that fails.
+		watchEndedAtOnce := !isList && took <= time.Second
+		if err != nil {
+			state.handleError(err)
+		}
+		if err != nil || watchEndedAtOnce {
+			Wait(ctx, backoff+sleep.Jitter(ctx, backoff/2))
+			backoff = min(2*backoff, LastRetry)
+		}
+	}
+}
+
+// follower is the state of Follow between its attempts.
+type follower struct {
+	Following
+	version   string    // from which to watch; empty if the objects must be listed first
+	connected time.Time // when a watch was last known to be open; zero before the first one
+}
+
+func (f *follower) needsList() bool { return f.version == "" }
+
+// listOrWatch makes one attempt, and stores the version from which to continue.
+func (f *follower) listOrWatch(ctx context.Context) (err error) {
+	if f.needsList() {
+		f.version, err = f.List(ctx)
+		return err
+	}
+	wasOpen := false
+	f.version, err = f.Watch(ctx, f.version, func() { wasOpen = true })
+	if wasOpen {
+		f.connected = time.Now()
+	}
+	return err
+}
+
+// handleError reports a failed attempt, and discards the version if the objects must be listed again.
+func (f *follower) handleError(err error) {
+	if Refused(err, http.StatusGone) { // not a failure: the server no longer has the changes since that version
+		f.version = ""
+		return
+	}
+	brief := !f.connected.IsZero() && time.Since(f.connected) < Patience
+	f.Failed(err, brief)
+	if Refused(err, http.StatusForbidden, http.StatusUnauthorized) {
+		f.version = "" // objects may have been deleted while they could not be read
 	}
 }
 
