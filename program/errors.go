@@ -13,10 +13,11 @@ import (
 // maxLine is the limit for a printed line, in bytes, because an error can quote a file with a single long line.
 const maxLine = 2000
 
-// PrintError prints the error with which a program exits.
+// PrintError prints the error with which a program exits. It hides secrets, and shortens long lines.
 func PrintError(w io.Writer, name, message string) {
 	for _, arg := range os.Args {
-		if strings.HasPrefix(arg, "-") && strings.Contains(arg, " ") { // parsers take a flag with a space instead of = for a name
+		// If "--password hush" is passed as one argument, a parser quotes all of it as the name of an unknown flag.
+		if strings.HasPrefix(arg, "-") && strings.Contains(arg, " ") {
 			message = strings.ReplaceAll(message, arg, secret.Shown("", arg))
 		}
 	}
@@ -31,32 +32,40 @@ func PrintError(w io.Writer, name, message string) {
 // hideSecrets hides secrets in an error about the command line: in URLs, and in passwords that start with a dash or have a
 // space, so that they were parsed as other arguments.
 func hideSecrets(message string, args []string) string {
-	var replacements []string
+	var replacements []string // pairs of old and new text
 	hide := func(name, value string) {
-		if shown := secret.Shown(name, value); shown != value {
+		if redacted := secret.Shown(name, value); redacted != value {
 			// The parser shows a value in quotes, or after "unexpected argument".
-			replacements = append(replacements, strconv.Quote(value), strconv.Quote(shown))
-			replacements = append(replacements, "argument "+value, "argument "+shown)
+			replacements = append(replacements, strconv.Quote(value), strconv.Quote(redacted))
+			replacements = append(replacements, "argument "+value, "argument "+redacted)
 		}
 	}
 
-	lastFlag := ""
-	nextIsSecret := false
-	for _, arg := range args {
-		if nextIsSecret || !strings.HasPrefix(arg, "--") {
-			hide(lastFlag, arg)
-			nextIsSecret = false
-			continue
-		}
-		name, value, hasValue := strings.Cut(arg, "=")
-		hide(name, value)
-		lastFlag = name
-		nextIsSecret = !hasValue && secret.Named(name)
-	}
-
+	forEachFlagValue(args, hide)
 	for _, variable := range os.Environ() {
 		name, value, _ := strings.Cut(variable, "=")
 		hide(name, value)
 	}
 	return strings.NewReplacer(replacements...).Replace(message)
+}
+
+// forEachFlagValue calls visit for everything that a user may have meant as the value of a long flag:
+//
+//	--password=hush      the text after the equals sign
+//	--password my hush   each argument up to the next long flag
+//	--password --hush    even a long flag, if it directly follows the flag of a secret
+func forEachFlagValue(args []string, visit func(flag, value string)) {
+	lastFlag := ""
+	awaitsSecret := false
+	for _, arg := range args {
+		if isValue := awaitsSecret || !strings.HasPrefix(arg, "--"); isValue {
+			visit(lastFlag, arg)
+			awaitsSecret = false
+			continue
+		}
+		flag, value, hasValue := strings.Cut(arg, "=")
+		visit(flag, value)
+		lastFlag = flag
+		awaitsSecret = !hasValue && secret.Named(flag)
+	}
 }

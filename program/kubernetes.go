@@ -34,28 +34,33 @@ func (k Kubernetes) Config(userAgent string) (*rest.Config, error) {
 	return cfg, nil
 }
 
+// load uses the first of these that exists: the flag --kubeconfig, the pod's service account, and ~/.kube/config.
 func (k Kubernetes) load() (*rest.Config, error) {
-	if k.Kubeconfig == "" {
-		cfg, err := rest.InClusterConfig()
-		outsidePod := errors.Is(err, rest.ErrNotInCluster)
-		file, exists := homeKubeconfig()
-		if !outsidePod || !exists {
-			return cfg, err
-		}
-		k.Kubeconfig = file
+	if k.Kubeconfig != "" {
+		return k.loadFiles(k.Kubeconfig)
 	}
+	cfg, err := rest.InClusterConfig()
+	outsidePod := errors.Is(err, rest.ErrNotInCluster)
+	if file, exists := homeKubeconfig(); outsidePod && exists {
+		return k.loadFiles(file)
+	}
+	return cfg, err
+}
 
-	rules := &clientcmd.ClientConfigLoadingRules{Precedence: filepath.SplitList(k.Kubeconfig)}
-	for _, file := range rules.Precedence {
+// loadFiles reads one kubeconfig, or merges a list of them, such as "a.yaml:b.yaml".
+func (k Kubernetes) loadFiles(pathList string) (*rest.Config, error) {
+	files := filepath.SplitList(pathList)
+	for _, file := range files {
 		const maxSize = 16 << 20 // sufficient for thousands of clusters
 		if info, err := os.Stat(file); err == nil && info.Size() > maxSize {
 			return nil, fmt.Errorf("%s: longer than %d MiB: must be a kubeconfig", file, maxSize>>20)
 		}
 	}
-	if len(rules.Precedence) == 1 { // in a list, missing files are ignored
-		rules = &clientcmd.ClientConfigLoadingRules{ExplicitPath: k.Kubeconfig}
-	}
 
+	rules := &clientcmd.ClientConfigLoadingRules{Precedence: files} // ignores missing files
+	if len(files) == 1 {
+		rules = &clientcmd.ClientConfigLoadingRules{ExplicitPath: pathList} // fails if the file is missing
+	}
 	overrides := &clientcmd.ConfigOverrides{CurrentContext: k.Context}
 	return clientcmd.NewNonInteractiveDeferredLoadingClientConfig(rules, overrides).ClientConfig()
 }
