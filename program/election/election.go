@@ -73,12 +73,12 @@ func (e *Election) Run(ctx context.Context) {
 	for ctx.Err() == nil {
 		epoch, began, err := e.acquire(ctx)
 		e.recordResult(err)
-		if epoch > 0 {
+		if elected := epoch > 0; elected {
 			e.leadTerm(ctx, epoch, began)
 		}
 
 		period := e.config.Times.RetryPeriod
-		if err == nil && epoch == 0 {
+		if isStandby := err == nil && epoch == 0; isStandby {
 			period /= 2 // a standby polls twice as often, because after a release no replica leads until the next attempt
 		}
 		maxJitter := period/5 + time.Nanosecond // 20 %, but never zero, which Jitter does not accept
@@ -107,25 +107,63 @@ func (e *Election) acquire(ctx context.Context) (epoch int64, began time.Time, e
 	lease, err := e.config.Leases.Get(ctx, e.config.Name, metav1.GetOptions{})
 	began = time.Now()
 	if apierrors.IsNotFound(err) {
-		epoch = max(1, e.minEpoch)
-		lease = &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Name: e.config.Name}}
-		e.setHolder(lease, epoch, began)
-		lease, err = e.config.Leases.Create(ctx, lease, metav1.CreateOptions{})
-	} else if err == nil {
-		e.storeLease(lease)
-		if !e.available(began) {
-			return 0, began, nil
-		}
-		epoch = max(transitionsOf(lease)+1, e.minEpoch)
-		lease = lease.DeepCopy()
-		e.setHolder(lease, epoch, began)
-		lease, err = e.config.Leases.Update(ctx, lease, metav1.UpdateOptions{})
+		epoch, err = e.createLease(ctx, began)
+		return epoch, began, err
 	}
 	if err != nil {
 		return 0, began, err
 	}
+
 	e.storeLease(lease)
-	return epoch, began, nil
+	if !e.available(began) {
+		return 0, began, nil
+	}
+	epoch, err = e.takeOver(ctx, lease, began)
+	return epoch, began, err
+}
+
+// createLease creates the Lease with this replica as its holder, and returns the epoch of the new term.
+func (e *Election) createLease(ctx context.Context, now time.Time) (int64, error) {
+	epoch := max(1, e.minEpoch)
+	lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Name: e.config.Name}}
+	e.setHolder(lease, epoch, now)
+	created, err := e.config.Leases.Create(ctx, lease, metav1.CreateOptions{})
+	if err != nil {
+		return 0, err
+	}
+	e.storeLease(created)
+	return epoch, nil
+}
+
+// takeOver makes this replica the holder of an existing Lease, and returns the epoch of the new term.
+func (e *Election) takeOver(ctx context.Context, lease *coordinationv1.Lease, now time.Time) (int64, error) {
+	epoch := max(transitionsOf(lease)+1, e.minEpoch)
+	lease = lease.DeepCopy()
+	e.setHolder(lease, epoch, now)
+	if err := e.updateLease(ctx, lease); err != nil {
+		return 0, err
+	}
+	return epoch, nil
+}
+
+// updateLease writes the Lease, and stores its new version.
+func (e *Election) updateLease(ctx context.Context, lease *coordinationv1.Lease) error {
+	updated, err := e.config.Leases.Update(ctx, lease, metav1.UpdateOptions{})
+	if err != nil {
+		return err
+	}
+	e.storeLease(updated)
+	return nil
+}
+
+// refreshLease reads and stores the current version of the Lease.
+func (e *Election) refreshLease(ctx context.Context) error {
+	lease, err := e.config.Leases.Get(ctx, e.config.Name, metav1.GetOptions{})
+	if err != nil {
+		return err
+	}
+	e.storeLease(lease)
+	return nil
 }
 
 // transitionsOf returns the leaseTransitions of a Lease, or 0 if the value is invalid or so high that later epochs would overflow.
@@ -206,9 +244,10 @@ func (e *Election) leadTerm(ctx context.Context, epoch int64, began time.Time) {
 	stop(lost)
 	<-done
 
-	var later interface{ Term() int64 }
-	if errors.As(leadErr, &later) {
-		e.minEpoch = max(e.minEpoch, later.Term()+1)
+	// Lead may have found data that a leader with a higher epoch has written. The next term must exceed that epoch, too.
+	var laterLeader interface{ Term() int64 }
+	if errors.As(leadErr, &laterLeader) {
+		e.minEpoch = max(e.minEpoch, laterLeader.Term()+1)
 	}
 	e.config.Log.Info("leading no longer", "epoch", epoch, "why", cmp.Or(leadErr, lost))
 	e.release(context.WithoutCancel(ctx), epoch)
@@ -229,7 +268,7 @@ func (e *Election) renewUntilLost(ctx context.Context, epoch int64, renewed time
 
 		now := time.Now()
 		deadline := renewed.Add(e.config.Times.RenewDeadline)
-		if e.config.Sole {
+		if e.config.Sole { // the term outlasts failed renewals, so each attempt gets the full time
 			deadline = now.Add(e.config.Times.RenewDeadline)
 		}
 		request, cancel := context.WithDeadlineCause(ctx, deadline, errors.New("no response before the timeout"))
@@ -241,7 +280,7 @@ func (e *Election) renewUntilLost(ctx context.Context, epoch int64, renewed time
 			return fmt.Errorf("the Lease now belongs to %q", valueOrZero(e.lease.Spec.HolderIdentity))
 		case err == nil:
 			renewed = now
-		case e.config.Sole: // recordResult logs once that the Lease cannot be renewed
+		case e.config.Sole: // keeps leading; recordResult logs the failure
 		case ctx.Err() == nil && !time.Now().Before(deadline):
 			return fmt.Errorf("the lease could not be renewed for %s: %w", e.config.Times.RenewDeadline, err)
 		}
@@ -253,21 +292,20 @@ func (e *Election) renewUntilLost(ctx context.Context, epoch int64, renewed time
 func (e *Election) renew(ctx context.Context, epoch int64, now time.Time) (ours bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, e.config.Times.RenewDeadline/2) // leaves time for a second attempt
 	defer cancel()
-	update := func() (*coordinationv1.Lease, error) {
+	update := func() error {
 		lease := e.lease.DeepCopy()
 		lease.Spec.RenewTime = new(metav1.NewMicroTime(now))
-		return e.config.Leases.Update(ctx, lease, metav1.UpdateOptions{})
+		return e.updateLease(ctx, lease)
 	}
 
-	lease, err := update()
+	err = update()
 	if apierrors.IsConflict(err) { // the response to an earlier renewal was lost, or the Lease was annotated, or it has another holder
-		lease, err = e.config.Leases.Get(ctx, e.config.Name, metav1.GetOptions{})
+		err = e.refreshLease(ctx)
 		if err == nil {
-			e.storeLease(lease)
 			if !e.holds(epoch) {
 				return false, errors.New("another program has written it")
 			}
-			lease, err = update()
+			err = update()
 		}
 	}
 
@@ -275,10 +313,7 @@ func (e *Election) renew(ctx context.Context, epoch int64, now time.Time) (ours 
 		e.lease = &coordinationv1.Lease{} // a deleted Lease has no holder
 		return false, err
 	}
-	if err == nil {
-		e.storeLease(lease)
-	}
-	return true, err
+	return true, err // after other errors, the Lease is still ours as far as is known
 }
 
 // holds reports whether the Lease belongs to this replica and epoch, as far as is known.
@@ -298,15 +333,14 @@ func (e *Election) release(ctx context.Context, epoch int64) {
 		lease := e.lease.DeepCopy()
 		lease.Spec.HolderIdentity = new("")
 		lease.Spec.LeaseDurationSeconds = new(int32(1))
-		lease, err := e.config.Leases.Update(ctx, lease, metav1.UpdateOptions{})
+		err := e.updateLease(ctx, lease)
 		if apierrors.IsConflict(err) {
-			lease, err = e.config.Leases.Get(ctx, e.config.Name, metav1.GetOptions{})
+			err = e.refreshLease(ctx)
 		}
 		if err != nil {
 			e.config.Log.Warn("the Lease could not be released; it expires by itself", "error", err)
 			return
 		}
-		e.storeLease(lease)
 	}
 }
 
