@@ -31,17 +31,21 @@ func New(handler http.Handler, log *slog.Logger) *http.Server {
 	}
 }
 
-// check returns why a request is rejected. Browsers send the page's origin with all writes, and with reads from another host. With DNS
-// rebinding, a page can resolve its own host name to this server, and then reads without an origin. So on loopback, the Host header must be
-// a local name. Other listeners accept any name, for example the host of an Ingress.
+// check returns an error if a web page of another site may have sent the request.
 func check(r *http.Request) error {
-	local := onLoopback(r)
-	reads := r.Method == http.MethodGet || r.Method == http.MethodHead
-	allowsOrigin := reads && !local
+	loopback := onLoopback(r)
+
+	// Browsers send the header Origin with all writes, and with reads from another host. Only reads through the network may have it, for
+	// example from a browser that a login page has sent back to an Ingress.
+	isRead := r.Method == http.MethodGet || r.Method == http.MethodHead
+	allowsOrigin := isRead && !loopback
 	if origin := r.Header.Get("Origin"); origin != "" && !allowsOrigin {
 		return fmt.Errorf("the request was sent by the web page %.100q: requests with the header Origin are not allowed", origin)
 	}
-	if local && !isLocal(r.Host) {
+
+	// With DNS rebinding, a page resolves its own public host name to 127.0.0.1, and then reads without an Origin. Only the header Host
+	// reveals that. Other listeners must accept public names, for example the host of an Ingress.
+	if loopback && !isPrivateHost(r.Host) {
 		return fmt.Errorf(
 			"host name %.100q is not allowed on the loopback address. Use localhost, the IP address, or a name of this network only",
 			r.Host,
@@ -56,21 +60,26 @@ func onLoopback(r *http.Request) bool {
 	return ok && address.IP.IsLoopback()
 }
 
-// isLocal reports whether public DNS cannot resolve the host of a request: addresses, and names with one label or below a
-// private domain, such as localhost or dns1.lan. HTTP/1.0 clients send no host.
-func isLocal(host string) bool {
+// isPrivateHost reports whether the host of a request cannot be the name of a public web site. That is true for IP addresses, for this
+// machine's name, and for names outside the public top-level domains, such as localhost or dns1.lan.
+func isPrivateHost(host string) bool {
+	if host == "" { // HTTP/1.0 clients send no host
+		return true
+	}
 	name := host
 	if h, _, err := net.SplitHostPort(host); err == nil {
 		name = h
 	}
-	if _, err := netip.ParseAddr(strings.Trim(name, "[]")); err == nil || host == "" {
+	if _, err := netip.ParseAddr(strings.Trim(name, "[]")); err == nil {
 		return true
 	}
 	name = strings.ToLower(strings.TrimSuffix(name, "."))
 	if self, err := os.Hostname(); err == nil && strings.EqualFold(name, self) {
 		return true
 	}
+
+	// The suffix is of ICANN ("org"), of a company ("github.io"), or not listed. In the last case, it is the last label alone ("lan").
 	suffix, isICANN := publicsuffix.PublicSuffix(name)
-	isPublic := isICANN || strings.Contains(suffix, ".") // other listed suffixes, such as github.io, have several labels
+	isPublic := isICANN || strings.Contains(suffix, ".")
 	return !isPublic
 }
