@@ -9,11 +9,15 @@ import (
 const (
 	// names are the endings of the names of settings, flags and variables.
 	names = `(?:password|passwd|passphrase|secret|token|(?:api|secret|private|access|auth|aes)[-_]?key|[-_]pass|[-_]pat)`
-	// inURL matches a login, a parameter, and the path of a chat's webhook. The groups are not secret.
-	inURL = `(://)[^/\s"]+(@)|` +
-		`([?&][\w-]*(?:` + names + `|key|auth|sig|signature)=)[^&\s"]+|` +
-		`(://(?:hooks\.[^/\s]+|[^\s"]+/(?:web)?hooks?)/)[\w/-]*\w{12}[\w/-]*`
-	// inCommand matches a flag, variable or HTTP header in a command line. The value begins after the group.
+
+	// In these parts of URLs, everything outside the capturing groups is secret.
+	login     = `(://)[^/\s"]+(@)`                                                    // ://SECRET@
+	parameter = `([?&][\w-]*(?:` + names + `|key|auth|sig|signature)=)[^&\s"]+`       // ?api-key=SECRET
+	chatHook  = `(://(?:hooks\.[^/\s]+|[^\s"]+/(?:web)?hooks?)/)[\w/-]*\w{12}[\w/-]*` // ://example.org/hooks/SECRET
+	inURL     = login + `|` + parameter + `|` + chatHook
+
+	// inCommand matches a flag, variable or HTTP header in a command line: "--token x", "API_KEY=x" or "Authorization: x".
+	// The value begins after the group.
 	inCommand = `((?:^|[\s"'])(?:-[\w.-]*` + names + `[=\s]|\w*` + names + `=|[\w-]*(?:authorization|-api-key|-token):)\s*)\S`
 )
 
@@ -29,8 +33,8 @@ func HideInURLs(message string) string {
 		return message
 	}
 	// Only one alternative of inURL matches, and the groups of the others are empty.
-	const before, after = "${1}${3}${4}", "${2}"
-	return credentialInURL.ReplaceAllString(message, before+Hidden+after)
+	const beforeLogin, afterLogin, beforeParameter, beforeHook = "${1}", "${2}", "${3}", "${4}"
+	return credentialInURL.ReplaceAllString(message, beforeLogin+beforeParameter+beforeHook+Hidden+afterLogin)
 }
 
 // hideInCommand hides a command line from its first credential on, because only the shell knows where that ends.
