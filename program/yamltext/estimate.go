@@ -25,19 +25,17 @@ func (m memory) bytes() int { return m.paths + nodeSize*m.values }
 
 // level is a nesting level that has not ended yet: a list, a mapping, an entry of either, or a value with an anchor.
 type level struct {
-	column int    // a token at this column or further left ends the level; 0 if a bracket has opened the level
+	column int    // an entry at this column or further left ends the level
 	path   int    // path length of the values in the level
 	index  int    // for an entry, the number of earlier entries in its list or mapping
 	anchor string // name of the anchor
 	before memory // estimate for the text before the anchor
 }
 
-// Columns with a special meaning for estimator.end.
+// Special values of level.column.
 const (
-	atBracket     = 0 // ends the level that a bracket has opened
-	insideBracket = 1 // ends all levels inside the innermost bracket
-
-	rightmost = math.MaxInt // a level at this column is ended by any column
+	atBracket = 0           // a bracket has opened the level; it is left of all tokens, so only the closing bracket ends it
+	rightmost = math.MaxInt // the level ends with the next entry, whatever its column
 )
 
 // keyColumn returns level.column for a key. Levels count half columns, to leave room for dashColumn.
@@ -53,8 +51,8 @@ type estimator struct {
 	total    memory
 	anchors  map[string]memory
 
-	last  *token.Token
-	entry int // column of the current entry, after any dashes
+	last     *token.Token
+	keyStart int // column in the text where the current key begins, with its anchor or tag
 }
 
 // estimate returns the estimated memory for a text. It stops with an error at the limit.
@@ -77,60 +75,87 @@ func estimate(text string, limit int) (int, *TooDeep) {
 }
 
 func (s *estimator) add(t *token.Token) {
-	switch s.last.Type {
-	case token.SequenceEntryType, token.MappingKeyType, token.MappingValueType:
-		s.entry = t.Position.Column
-	default:
-		if t.Position.Line != s.last.Position.Line {
-			s.entry = t.Position.Column
-		}
+	if s.canBeginKey(t) {
+		s.keyStart = t.Position.Column
 	}
-
 	s.total.values++
 	s.total.paths += s.path()
+	s.updateLevels(t)
 
-	switch t.Type {
-	case token.SequenceStartType, token.MappingStartType:
-		s.begin(level{column: atBracket, path: s.path() + indexLength})
-		s.brackets++
-	case token.SequenceEndType, token.MappingEndType:
-		s.end(insideBracket)
-		if s.brackets > 0 {
-			s.brackets--
-			s.end(atBracket)
-		}
-	case token.CollectEntryType:
-		if s.brackets > 0 {
-			s.end(insideBracket)
-		}
-	case token.SequenceEntryType:
-		s.beginEntry(dashColumn(t.Position.Column), indexLength)
-	case token.MappingValueType:
-		earlierKeys := s.beginEntry(keyColumn(s.entry), len(s.last.Value)+len("."))
-		s.total.paths += earlierKeys // for each key, the parser copies the earlier keys
-	case token.DocumentHeaderType:
-		s.open = nil
-		s.brackets = 0
-	}
-
+	// The name of an anchor or alias is the token after the & or *.
 	switch s.last.Type {
 	case token.AnchorType:
-		s.begin(level{column: s.column(), path: s.path(), anchor: t.Value, before: s.total})
+		s.beginAnchor(t.Value)
 	case token.AliasType:
-		value := s.anchors[t.Value]
-		s.total.values += value.values
-		s.total.paths += value.paths + value.values*s.path()
+		s.addAlias(t.Value)
 	}
 	s.last = t
 }
 
-// beginEntry ends the previous entry of a list or mapping, and begins the next entry. It returns the number of earlier entries.
+// canBeginKey reports whether a token follows "-", "?" or ":", or is the first of its line.
+func (s *estimator) canBeginKey(t *token.Token) bool {
+	switch s.last.Type {
+	case token.SequenceEntryType, token.MappingKeyType, token.MappingValueType:
+		return true
+	}
+	return t.Position.Line != s.last.Position.Line
+}
+
+// updateLevels begins and ends the levels that a token delimits.
+func (s *estimator) updateLevels(t *token.Token) {
+	switch t.Type {
+	case token.SequenceStartType, token.MappingStartType: // "[" or "{"
+		s.begin(level{column: atBracket, path: s.path() + indexLength})
+		s.brackets++
+	case token.SequenceEndType, token.MappingEndType: // "]" or "}"
+		s.endInsideBracket()
+		if s.brackets > 0 {
+			s.brackets--
+			s.endFrom(atBracket)
+		}
+	case token.CollectEntryType: // ","
+		if s.brackets > 0 {
+			s.endInsideBracket()
+		}
+	case token.SequenceEntryType: // "-"
+		s.beginEntry(dashColumn(t.Position.Column), indexLength)
+	case token.MappingValueType: // ":"
+		key := s.last.Value
+		earlierKeys := s.beginEntry(keyColumn(s.keyStart), len(key)+len("."))
+		s.total.paths += earlierKeys // for each key, the parser copies the earlier keys
+	case token.DocumentHeaderType: // "---"
+		s.open = nil
+		s.brackets = 0
+	}
+}
+
+// beginAnchor begins the level of a value with an anchor. It ends with the entry that contains the value.
+func (s *estimator) beginAnchor(name string) {
+	column := rightmost
+	if s.brackets == 0 && len(s.open) > 0 {
+		column = s.innermost().column
+	}
+	s.begin(level{column: column, path: s.path(), anchor: name, before: s.total})
+}
+
+// addAlias counts the values of an anchor once more, each with the current path before its own.
+func (s *estimator) addAlias(name string) {
+	anchored := s.anchors[name]
+	s.total.values += anchored.values
+	s.total.paths += anchored.paths + anchored.values*s.path()
+}
+
+// beginEntry ends the previous entry of a list or mapping, and begins the next entry. It returns the number of earlier entries, which
+// are only counted outside brackets.
 func (s *estimator) beginEntry(column, pathLength int) (index int) {
-	if s.brackets > 0 {
-		s.end(insideBracket)
-		column = rightmost
-	} else if before := s.end(column); before.column == column {
-		index = before.index + 1
+	if s.brackets > 0 { // columns have no meaning in brackets
+		s.endInsideBracket()
+		s.begin(level{column: rightmost, path: s.path() + pathLength})
+		return 0
+	}
+	previous := s.endFrom(column)
+	if isSibling := previous.column == column; isSibling {
+		index = previous.index + 1
 	}
 	s.begin(level{column: column, path: s.path() + pathLength, index: index})
 	return index
@@ -138,24 +163,29 @@ func (s *estimator) beginEntry(column, pathLength int) (index int) {
 
 func (s *estimator) begin(l level) { s.open = append(s.open, l) }
 
-// end closes levels down to the column, or up to the innermost bracket if column is 0. It returns the last closed
-// level.
-func (s *estimator) end(column int) (ended level) {
-	for len(s.open) > 0 {
-		last := s.open[len(s.open)-1]
-		if last.column < column {
-			break
-		}
-		ended = last
-		if last.anchor != "" {
-			s.anchors[last.anchor] = memory{values: s.total.values - last.before.values, paths: s.total.paths - last.before.paths}
-		}
-		s.open = s.open[:len(s.open)-1]
-		if column == atBracket {
+func (s *estimator) innermost() level { return s.open[len(s.open)-1] }
+
+// endInsideBracket ends all levels inside the innermost bracket.
+func (s *estimator) endInsideBracket() { s.endFrom(atBracket + 1) }
+
+// endFrom ends the levels at the column and further right. It returns the outermost of them, or the zero value.
+func (s *estimator) endFrom(column int) (outermost level) {
+	for len(s.open) > 0 && s.innermost().column >= column {
+		outermost = s.innermost()
+		s.endInnermost()
+		if column == atBracket { // a closing bracket ends only its own level
 			break
 		}
 	}
-	return ended
+	return outermost
+}
+
+// endInnermost ends one level. If it has an anchor, its memory is stored for the aliases.
+func (s *estimator) endInnermost() {
+	if l := s.innermost(); l.anchor != "" {
+		s.anchors[l.anchor] = memory{values: s.total.values - l.before.values, paths: s.total.paths - l.before.paths}
+	}
+	s.open = s.open[:len(s.open)-1]
 }
 
 // path returns the length of the path of the next value.
@@ -163,12 +193,5 @@ func (s *estimator) path() int {
 	if len(s.open) == 0 {
 		return len("$")
 	}
-	return s.open[len(s.open)-1].path
-}
-
-func (s *estimator) column() int {
-	if s.brackets > 0 || len(s.open) == 0 {
-		return rightmost
-	}
-	return s.open[len(s.open)-1].column
+	return s.innermost().path
 }
