@@ -57,7 +57,7 @@ func Bound(resp *http.Response) {
 	b := &bounded{ReadCloser: resp.Body}
 	if resp.Request != nil {
 		b.host = resp.Request.URL.Host
-		b.pages, _ = resp.Request.Context().Value(pagesKey{}).(*pages)
+		b.pages, _ = resp.Request.Context().Value(pagesKey{}).(*pages) // nil unless the context is from Together
 	}
 	resp.Body = b
 }

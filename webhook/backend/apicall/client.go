@@ -63,6 +63,10 @@ func Client(o Options) *http.Client {
 	return &http.Client{Transport: transport}
 }
 
+// repeatsKey is the context key of an *int that counts the retries of a request. retryablehttp passes that number to its log hook, but not
+// to shouldRetry. So counting adds the counter, noteAttempt sets it, and repeats reads it.
+type repeatsKey struct{}
+
 // noteAttempt stores the number of retries in the context of a request, and logs a retry.
 func (o Options) noteAttempt(_ retryablehttp.Logger, req *http.Request, repeats int) {
 	if n, ok := req.Context().Value(repeatsKey{}).(*int); ok {
@@ -131,8 +135,6 @@ type counting struct {
 
 // CloseIdleConnections is called by http.Client.CloseIdleConnections.
 func (c counting) CloseIdleConnections() { c.base.CloseIdleConnections() }
-
-type repeatsKey struct{}
 
 // RoundTrip implements http.RoundTripper.
 func (c counting) RoundTrip(req *http.Request) (*http.Response, error) {
