@@ -41,7 +41,7 @@ type writer struct {
 // Encode implements batchwrite.Service. A record set gets its ETag when it is written.
 func (w writer) Encode(*backend.RRset) stored { return stored{} }
 
-// At implements batchwrite.Service.
+// At implements batchwrite.Service. It reads the record sets of a name that have one of the types, or the type of a known record.
 func (w writer) At(ctx context.Context, name string, types []string, known []record) ([]record, error) {
 	for _, r := range known {
 		if !slices.Contains(types, r.Type) {
@@ -64,7 +64,7 @@ func (w writer) At(ctx context.Context, name string, types []string, known []rec
 // Send implements batchwrite.Service. It writes one record set if the existing one still has the known ETag, or still does not exist.
 func (w writer) Send(ctx context.Context, edits []edit) (err error) {
 	e := edits[0] // with the scope RRset, a request has one edit
-	etag := ""
+	etag := ""    // the record set must not exist
 	if e.Before != nil {
 		etag = e.Before.Raw.etag
 		if etag == "" {
@@ -84,40 +84,49 @@ func (w writer) Send(ctx context.Context, edits []edit) (err error) {
 
 // put writes the new record set of an edit, and stores its metadata and its new ETag in e.After.
 func (w writer) put(ctx context.Context, e edit, etag string) (err error) {
-	after := *e.After // a copy, so that an empty record set gets its RRset only for this request
-	switch {
-	case after.Set == nil: // an empty record set is restored
-		after.Set = &backend.RRset{Key: after.Key, TTL: after.Raw.emptyTTL}
-	case w.service.config.Tags:
-		e.After.Raw.metadata = metadataOf(after.Set)
-	case e.Before != nil:
-		e.After.Raw.metadata = e.Before.Raw.metadata
+	isEmpty := e.After.Set == nil // an undo restores a record set without values, which has its metadata already
+	if !isEmpty {
+		e.After.Raw.metadata = w.metadataAfter(e)
 	}
-	after.Raw = e.After.Raw
-	e.After.Raw.etag, err = w.service.client.put(ctx, w.ID, after, etag)
+	request := *e.After
+	if isEmpty {
+		request.Set = &backend.RRset{Key: request.Key, TTL: request.Raw.emptyTTL}
+	}
+	e.After.Raw.etag, err = w.service.client.put(ctx, w.ID, request, etag)
 	return err
+}
+
+// metadataAfter returns the metadata to write: the tags of the RRset if the settings manage them, and otherwise the existing metadata.
+func (w writer) metadataAfter(e edit) map[string]*string {
+	switch {
+	case w.service.config.Tags:
+		return metadataOf(e.After.Set)
+	case e.Before != nil:
+		return e.Before.Raw.metadata
+	}
+	return e.After.Raw.metadata
 }
 
 // errUnguarded means that a write could overwrite changes of other programs.
 var errUnguarded = errors.New("the record set has no ETag that identifies its version, so it is not changed until it has one")
 
-// Refusal implements batchwrite.Service.
+// Refusal implements batchwrite.Service. It classifies an error of Send.
 func (w writer) Refusal(err error, _ []edit) batchwrite.Refusal {
 	var throttled *throttledError
 	var identity *azidentity.AuthenticationFailedError
 	r := batchwrite.Refusal{Reason: batchwrite.Failed, Kind: kindOf(err), Err: err}
 	switch {
 	case errors.As(err, &throttled):
-		r.Reason = batchwrite.Late
+		r.Reason = batchwrite.Late // the next request is allowed only after the deadline
 	case hasStatus(err, http.StatusNotFound): // the zone, its resource group or its subscription does not exist
-		w.service.Forget()
-		r.Reason = batchwrite.Closed
+		w.service.Forget()           // the zone is searched again next time
+		r.Reason = batchwrite.Closed // every request to the zone would fail
 	case hasStatus(err, http.StatusUnauthorized), errors.As(err, &identity):
 		r.Reason = batchwrite.Closed
 	case r.Kind == backend.Conflict, errors.Is(err, errUnguarded):
-		r.Reason = batchwrite.Stale
+		r.Reason = batchwrite.Stale // the record set must be read again
 	case r.Kind == backend.Rejected:
-		r.Reason = batchwrite.Unfit
+		r.Reason = batchwrite.Unfit // Azure cannot store the record set
 	case r.Kind == backend.Denied:
 		r.Reason = batchwrite.Forbidden
 	}

@@ -27,6 +27,7 @@ type Backend struct {
 	service *service
 }
 
+// driver implements backend.Backend by calling service.
 type driver = hosted.Backend[zoneID, stored]
 
 var (
@@ -68,7 +69,7 @@ func open(c Config, through http.RoundTripper, observe apicall.Observer, log *sl
 	client.managesTags = c.Tags
 
 	s := &service{config: c, client: client, transport: transport, log: log}
-	s.Zones = hosted.NewZones(c.ZoneCache, s.list, s.choose)
+	s.Zones = hosted.NewZones(c.ZoneCache, s.listZones, s.chooseZone)
 	isPrivate := func(zone string) bool { return s.Found(zone).kind == private }
 	ops := hosted.Ops{List: "azuredns: list", Read: "azuredns: list", Apply: "azuredns: update"}
 	return &Backend{hosted.New(s, ops, c.limits(isPrivate), c.Cache), s}, nil
@@ -98,7 +99,7 @@ func (s *service) Close() error {
 // Read implements hosted.Service. Every write changes ETags, so only the RRsets are compared with the last listing.
 func (s *service) Read(ctx context.Context, zone string, last *batchwrite.Content[stored]) (zoneID, *batchwrite.Content[stored], error) {
 	began := time.Now()
-	z, records, err := s.read(ctx, zone)
+	z, records, err := s.findAndList(ctx, zone)
 	if err != nil {
 		return z, nil, err
 	}
@@ -108,7 +109,7 @@ func (s *service) Read(ctx context.Context, zone string, last *batchwrite.Conten
 	}
 	sameWithTTL := func(a, b backend.RRset) bool { return a.TTL == b.TTL && a.Same(&b) }
 	if last != nil && slices.EqualFunc(c.Sets, last.Sets, sameWithTTL) {
-		c.Sets = last.Sets
+		c.Sets = last.Sets // callers recognize an unchanged zone by the same slice
 	}
 	if s.log != nil {
 		s.log.Debug("listed a zone", "zone", z.id, "record_sets", len(records), "took", time.Since(began))
@@ -116,9 +117,9 @@ func (s *service) Read(ctx context.Context, zone string, last *batchwrite.Conten
 	return z, c, nil
 }
 
-// read finds a zone and reads its record sets. If the zone no longer exists, it is searched again, because it can be in another resource
-// group.
-func (s *service) read(ctx context.Context, zone string) (zoneID, []record, error) {
+// findAndList finds a zone and reads its record sets. If the zone no longer exists, it is searched again, because it can be in another
+// resource group.
+func (s *service) findAndList(ctx context.Context, zone string) (zoneID, []record, error) {
 	const maxAttempts = 2
 	for attempt := 1; ; attempt++ {
 		z, err := s.Find(ctx, zone)
@@ -129,6 +130,6 @@ func (s *service) read(ctx context.Context, zone string) (zoneID, []record, erro
 		if !hasStatus(err, http.StatusNotFound) || attempt == maxAttempts {
 			return z, records, err
 		}
-		s.Forget()
+		s.Forget() // makes Find read the lists of zones again
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/cloud"
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/runtime"
 	"github.com/google/go-cmp/cmp"
+	"golang.org/x/time/rate"
 	"pgregory.net/rapid"
 
 	"github.com/spokedns/spokedns/webhook/backend"
@@ -43,6 +44,7 @@ func apiError(status int, body string, header ...string) error {
 
 func TestErrorsHaveAKindAndAShortMessage(t *testing.T) {
 	t.Parallel()
+	// Resource Manager and the DNS services have different bodies for errors.
 	arm := func(code, message string) string {
 		return fmt.Sprintf(`{"error":{"code":%q,"message":%q}}`, code, message)
 	}
@@ -121,16 +123,27 @@ func TestRequestsStayWithinTheRateLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPace(Config{ReadsPerSecond: 25, WritesPerSecond: 10, Burst: 200})
 		bucket := p.bucket("sub writes", "writes")
-		began := time.Now()
-		for range 300 {
-			if err := p.wait(t.Context(), bucket, "zone writes"); err != nil {
-				t.Fatal(err)
+		var noBucket *rate.Limiter // only the throttling of a zone delays a request
+		timeWrites := func(n int) time.Duration {
+			began := time.Now()
+			for range n {
+				if err := p.wait(t.Context(), bucket, "zone writes"); err != nil {
+					t.Fatal(err)
+				}
 			}
+			return time.Since(began)
 		}
-		if took := time.Since(began); took != 10*time.Second {
+		respondToWrite := func(status int, header, value string) {
+			resp := response(status, "", header, value)
+			defer resp.Body.Close()
+			p.learn(resp, bucket, "zone writes", "writes")
+		}
+
+		if took := timeWrites(300); took != 10*time.Second {
 			t.Errorf("300 writes took %s, want 200 at once and 100 in 10 s", took)
 		}
 
+		// The next write is allowed in 100 ms, which is after the deadline.
 		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 		defer cancel()
 		var throttled *throttledError
@@ -139,27 +152,17 @@ func TestRequestsStayWithinTheRateLimit(t *testing.T) {
 		}
 
 		// The service reports that other clients have used most of the quota.
-		time.Sleep(time.Minute)
-		left := response(200, "", "x-ms-ratelimit-remaining-subscription-resource-requests", "5")
-		defer left.Body.Close()
-		p.learn(left, bucket, "zone writes", "writes")
-		began = time.Now()
-		for range 25 {
-			if err := p.wait(t.Context(), bucket, "zone writes"); err != nil {
-				t.Fatal(err)
-			}
-		}
-		if took := time.Since(began); took != 2*time.Second {
+		time.Sleep(time.Minute) // refills the bucket
+		respondToWrite(200, "x-ms-ratelimit-remaining-subscription-resource-requests", "5")
+		if took := timeWrites(25); took != 2*time.Second {
 			t.Errorf("25 writes with 5 left took %s, want 2 s", took)
 		}
 
 		// A zone that was throttled waits, its reads and other zones do not.
-		throttling := response(429, "", "Retry-After", "30")
-		defer throttling.Body.Close()
-		p.learn(throttling, bucket, "zone writes", "writes")
-		began = time.Now()
+		respondToWrite(429, "Retry-After", "30")
+		began := time.Now()
 		for zone, want := range map[string]time.Duration{"zone reads": 0, "other writes": 0, "zone writes": 30 * time.Second} {
-			err := p.wait(t.Context(), nil, zone)
+			err := p.wait(t.Context(), noBucket, zone)
 			// The order of the map is random, so the time is only known for the zone that waits.
 			isWrongWait := want > 0 && time.Since(began) != want
 			if err != nil || isWrongWait {
@@ -168,11 +171,9 @@ func TestRequestsStayWithinTheRateLimit(t *testing.T) {
 		}
 
 		// An absurd wait does not keep the zone closed for years.
-		absurd := response(429, "", "Retry-After", "999999999")
-		defer absurd.Body.Close()
-		p.learn(absurd, bucket, "zone writes", "writes")
+		respondToWrite(429, "Retry-After", "999999999")
 		began = time.Now()
-		if err := p.wait(t.Context(), nil, "zone writes"); err != nil || time.Since(began) != time.Hour {
+		if err := p.wait(t.Context(), noBucket, "zone writes"); err != nil || time.Since(began) != time.Hour {
 			t.Errorf("the zone was closed for %s, %v; want an hour", time.Since(began), err)
 		}
 	})

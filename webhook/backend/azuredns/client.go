@@ -46,31 +46,12 @@ func (c Config) connect(transport policy.Transporter, observe apicall.Observer) 
 		Telemetry: policy.TelemetryOptions{ApplicationID: application},
 	}
 
-	tokens := base
-	tokens.Retry = policy.RetryOptions{TryTimeout: c.Timeout, ShouldRetry: shouldRetryToken}
-	if c.Auth.method() != managedIdentity { // the SDK has its own backoff for managed identity
-		tokens.Retry.MaxRetries = maxTokenRetries
-		tokens.Retry.RetryDelay = firstWait
-	}
-	tokens.PerRetryPolicies = []policy.Policy{&observed{observe: observe, operation: "Token"}}
-	credential, err := c.Auth.identity(tokens, azureCloud.customAuthority)
+	credential, err := c.Auth.identity(c.tokenOptions(base, observe), azureCloud.customAuthority)
 	if err != nil {
 		return nil, err
 	}
 
-	p := newPace(c)
-	base.PerCallPolicies = []policy.Policy{trackAttempts{}, p}
-	base.PerRetryPolicies = []policy.Policy{rejectPages{}, learning{p}, &observed{observe: observe}}
-	base.Retry = policy.RetryOptions{
-		MaxRetries:    maxRetries,
-		TryTimeout:    c.Timeout,
-		RetryDelay:    firstWait,
-		MaxRetryDelay: longestWait,
-		ShouldRetry:   shouldRetry,
-	}
-
-	// Registering resource providers needs permissions for the subscription, and is not necessary where zones exist.
-	options := &arm.ClientOptions{ClientOptions: base, DisableRPRegistration: true}
+	options := c.apiOptions(base, observe)
 	lists, err := arm.NewClient(application, "v1.0.0", credential, options)
 	if err != nil {
 		return nil, err
@@ -79,12 +60,40 @@ func (c Config) connect(transport policy.Transporter, observe apicall.Observer) 
 	return &client{Client: lists, recordSets: recordSets}, err
 }
 
-// rejectPages rejects successful responses that are a web page, for example the login page of a proxy. If no content is expected, the SDK
-// checks only the status, so a record set would seem to be deleted.
-type rejectPages struct{}
+// tokenOptions completes the options for the requests of tokens.
+func (c Config) tokenOptions(o azcore.ClientOptions, observe apicall.Observer) azcore.ClientOptions {
+	o.Retry = policy.RetryOptions{TryTimeout: c.Timeout, ShouldRetry: shouldRetryToken}
+	if c.Auth.method() != managedIdentity { // the SDK has its own backoff for managed identity
+		o.Retry.MaxRetries = maxTokenRetries
+		o.Retry.RetryDelay = firstWait
+	}
+	o.PerRetryPolicies = []policy.Policy{&observed{observe: observe, operation: "Token"}}
+	return o
+}
+
+// apiOptions completes the options for the requests to Resource Manager.
+func (c Config) apiOptions(o azcore.ClientOptions, observe apicall.Observer) *arm.ClientOptions {
+	rateLimits := newPace(c)
+	o.PerCallPolicies = []policy.Policy{trackAttempts{}, rateLimits}
+	o.PerRetryPolicies = []policy.Policy{rejectWebPages{}, limitUpdater{rateLimits}, &observed{observe: observe}}
+	o.Retry = policy.RetryOptions{
+		MaxRetries:    maxRetries,
+		TryTimeout:    c.Timeout,
+		RetryDelay:    firstWait,
+		MaxRetryDelay: longestWait,
+		ShouldRetry:   shouldRetry,
+	}
+
+	// Registering resource providers needs permissions for the subscription, and is not necessary where zones exist.
+	return &arm.ClientOptions{ClientOptions: o, DisableRPRegistration: true}
+}
+
+// rejectWebPages rejects successful responses that are a web page, for example the login page of a proxy. If no content is expected, the
+// SDK checks only the status, so a record set would seem to be deleted.
+type rejectWebPages struct{}
 
 // Do implements policy.Policy.
-func (rejectPages) Do(req *policy.Request) (*http.Response, error) {
+func (rejectWebPages) Do(req *policy.Request) (*http.Response, error) {
 	resp, err := req.Next()
 	if err != nil || resp.StatusCode >= http.StatusMultipleChoices {
 		return resp, err
@@ -112,7 +121,7 @@ func (o *observed) Do(req *policy.Request) (*http.Response, error) {
 	}
 	result := apicall.ResultOf(status, err)
 	if resp != nil && isBusy(resp) {
-		result = apicall.Failed // no conflict with a record
+		result = apicall.Failed // the status is 409, but no record is in the way
 	}
 	name, _ := req.Raw().Context().Value(runtime.CtxAPINameKey{}).(string)
 	name = strings.Replace(name, "Client.", "_", 1) // the SDK's "RecordSetsClient.Get" is "RecordSets_Get" in the REST reference
@@ -155,13 +164,17 @@ func shouldRetry(resp *http.Response, err error) bool {
 		return true
 	}
 	a.failed++
-	wait := retryAfter(resp)
-	if wait == 0 {
-		// The SDK waits 1, 3, 7, … times firstWait, and its jitter adds up to 30 %.
-		backoff := firstWait * time.Duration(1<<a.failed-1)
-		wait = backoff * 13 / 10
+	return time.Until(a.deadline) > maxRetryWait(resp, a.failed)
+}
+
+// maxRetryWait returns how long the SDK waits at most before the next attempt.
+func maxRetryWait(resp *http.Response, failedAttempts int) time.Duration {
+	if requested := retryAfter(resp); requested != 0 {
+		return requested
 	}
-	return time.Until(a.deadline) > wait
+	// The SDK waits 1, 3, 7, … times firstWait, and its jitter adds up to 30 %.
+	backoff := firstWait * time.Duration(1<<failedAttempts-1)
+	return backoff * 13 / 10
 }
 
 // isTransient reports whether a response is an error that another attempt may not get.

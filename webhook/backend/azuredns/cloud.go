@@ -23,8 +23,11 @@ const (
 // cloudName returns the SDK's name of a cloud. s can also be the name in Azure's older tools and external-dns ("AzurePublicCloud",
 // "AZURESTACKCLOUD"), or "".
 func cloudName(s string) (string, error) {
+	if s == "" {
+		return "", nil
+	}
 	switch strings.TrimSuffix(strings.TrimPrefix(strings.ToLower(s), "azure"), "cloud") {
-	case "public":
+	case "public", "": // nothing is left of "AzureCloud"
 		return publicCloud, nil
 	case "china":
 		return chinaCloud, nil
@@ -32,11 +35,6 @@ func cloudName(s string) (string, error) {
 		return governmentCloud, nil
 	case "custom", "stack":
 		return customCloud, nil
-	case "":
-		if s == "" {
-			return "", nil
-		}
-		return publicCloud, nil // for example "AzureCloud"
 	}
 	return "", &setting.Error{Field: "cloud", Value: s, Want: "must be AzurePublic, AzureChina, AzureUSGovernment or Custom"}
 }
@@ -56,29 +54,48 @@ func (c Config) cloudSettings() (cloudSettings, error) {
 		return cloudSettings{}, err
 	}
 	name = cmp.Or(name, cloudOf(c.Authority))
-	var known cloud.Configuration
-	switch name {
-	case chinaCloud:
-		known = cloud.AzureChina
-	case governmentCloud:
-		known = cloud.AzureGovernment
-	case publicCloud:
-		known = cloud.AzurePublic
+	defaults := defaultsOf(name)
+
+	authority := defaults.ActiveDirectoryAuthorityHost
+	overridesAuthority := c.Authority != "" && hostOf(c.Authority) != hostOf(authority)
+	if overridesAuthority {
+		authority = c.Authority
 	}
 
-	settings := cloudSettings{name: name, configuration: cloud.Configuration{ActiveDirectoryAuthorityHost: known.ActiveDirectoryAuthorityHost}}
-	if c.Authority != "" && hostOf(c.Authority) != hostOf(known.ActiveDirectoryAuthorityHost) {
-		settings.configuration.ActiveDirectoryAuthorityHost = c.Authority
-		isNational := cloudOf(c.Authority) != publicCloud
-		isPublic := hostOf(c.Authority) == hostOf(cloud.AzurePublic.ActiveDirectoryAuthorityHost)
-		settings.customAuthority = !isNational && !isPublic
-	}
-
-	manager := known.Services[cloud.ResourceManager]
+	manager := defaults.Services[cloud.ResourceManager]
 	manager.Endpoint = cmp.Or(c.Endpoint, manager.Endpoint)
 	manager.Audience = cmp.Or(c.Audience, manager.Audience, manager.Endpoint)
-	settings.configuration.Services = map[cloud.ServiceName]cloud.ServiceConfiguration{cloud.ResourceManager: manager}
-	return settings, nil
+
+	return cloudSettings{
+		name: name,
+		configuration: cloud.Configuration{
+			ActiveDirectoryAuthorityHost: authority,
+			Services:                     map[cloud.ServiceName]cloud.ServiceConfiguration{cloud.ResourceManager: manager},
+		},
+		customAuthority: overridesAuthority && !isKnownAuthority(authority),
+	}, nil
+}
+
+// defaultsOf returns the SDK's URLs for a cloud. A custom cloud has none.
+func defaultsOf(name string) cloud.Configuration {
+	switch name {
+	case chinaCloud:
+		return cloud.AzureChina
+	case governmentCloud:
+		return cloud.AzureGovernment
+	case publicCloud:
+		return cloud.AzurePublic
+	}
+	return cloud.Configuration{}
+}
+
+// isKnownAuthority reports whether an authority is that of the public cloud or of a national one.
+func isKnownAuthority(authority string) bool {
+	switch cloudOf(authority) {
+	case chinaCloud, governmentCloud:
+		return true
+	}
+	return hostOf(authority) == hostOf(cloud.AzurePublic.ActiveDirectoryAuthorityHost)
 }
 
 // cloudOf returns the cloud of an authority. Unknown authorities belong to the public cloud.

@@ -18,7 +18,7 @@ const zoneID = "/subscriptions/s/resourceGroups/g/providers/Microsoft.Network/dn
 
 func TestErrorsAboutSettings(t *testing.T) {
 	t.Parallel()
-	const valid = "must be the resource ID of a zone: " +
+	const mustBeZoneID = "must be the resource ID of a zone: " +
 		"/subscriptions/…/resourceGroups/…/providers/Microsoft.Network/dnsZones/example.org, or privateDnsZones"
 	for _, c := range []struct {
 		change func(*azuredns.Config)
@@ -41,12 +41,12 @@ func TestErrorsAboutSettings(t *testing.T) {
 			want:   []string{`resourceGroups[0]: "a/b": must be the name of a resource group`},
 		},
 		{change: func(c *azuredns.Config) { c.Type = "internal" }, want: []string{`type: "internal": must be public or private`}},
-		{change: func(c *azuredns.Config) { c.Zones = []string{"example.org"} }, want: []string{`zones[0]: "example.org": ` + valid}},
+		{change: func(c *azuredns.Config) { c.Zones = []string{"example.org"} }, want: []string{`zones[0]: "example.org": ` + mustBeZoneID}},
 		{
 			change: func(c *azuredns.Config) {
 				c.Zones = []string{strings.Replace(zoneID, "dnsZones", "virtualNetworks", 1)}
 			},
-			want: []string{`zones[0]: "/subscriptions/s/resourceGroups/g/providers/Microsoft.Network/virtualNetworks/example.org": ` + valid},
+			want: []string{`zones[0]: "/subscriptions/s/resourceGroups/g/providers/Microsoft.Network/virtualNetworks/example.org": ` + mustBeZoneID},
 		},
 		{
 			change: func(c *azuredns.Config) { c.Type, c.Zones = "private", []string{zoneID} },
@@ -155,54 +155,45 @@ func TestLimitsFollowTheConfiguration(t *testing.T) {
 		t.Cleanup(func() { _ = b.Close() })
 		return b.Limits()
 	}
-	l := limits(azuredns.Config{})
-	if !slices.Contains(l.Types, "NS") {
-		t.Errorf("public: %+v", l)
+	public := limits(azuredns.Config{})
+	if !slices.Contains(public.Types, "NS") || public.MaxText != 4096 {
+		t.Errorf("public: %+v, want NS records and texts of 4096 bytes", public)
 	}
-	if l.MaxText != 4096 {
-		t.Errorf("public: %+v", l)
-	}
-	if l.MaxValues != 20 {
-		t.Errorf("public: %+v", l)
-	}
-	if l.DefaultTTL != 5*time.Minute {
-		t.Errorf("public: %+v", l)
+	if public.MaxValues != 20 || public.DefaultTTL != 5*time.Minute {
+		t.Errorf("public: %+v, want the defaults of the settings", public)
 	}
 
-	l = limits(azuredns.Config{Type: "private", MaxRecords: 100, DefaultTTL: time.Minute})
-	if slices.Contains(l.Types, "NS") {
-		t.Errorf("private: %+v", l)
+	private := limits(azuredns.Config{Type: "private", MaxRecords: 100, DefaultTTL: time.Minute})
+	if slices.Contains(private.Types, "NS") || private.Missing["NS"] == "" {
+		t.Errorf("private: %+v, want no NS records, and a reason for that", private)
 	}
-	if l.Missing["NS"] == "" {
-		t.Errorf("private: %+v", l)
-	}
-	if l.MaxValues != 100 {
-		t.Errorf("private: %+v", l)
-	}
-	if l.DefaultTTL != time.Minute {
-		t.Errorf("private: %+v", l)
-	}
-	l = limits(azuredns.Config{Cloud: "AzureUSGovernment"})
-	if l.MaxText != 1024 {
-		t.Errorf("a national cloud: %+v", l)
+	if private.MaxValues != 100 || private.DefaultTTL != time.Minute {
+		t.Errorf("private: %+v, want the configured values", private)
 	}
 
-	check := func(r backend.RRset) error { return limits(azuredns.Config{}).Check("zone.example", r) }
+	if national := limits(azuredns.Config{Cloud: "AzureUSGovernment"}); national.MaxText != 1024 {
+		t.Errorf("a national cloud: %+v", national)
+	}
+
+	requireRestrictions(t, public)
+}
+
+// requireRestrictions checks which names and texts the default limits reject.
+func requireRestrictions(t *testing.T, defaults backend.Limits) {
+	t.Helper()
+	check := func(r backend.RRset) error { return defaults.Check("zone.example", r) }
 	for name, message := range map[string]string{
-		"a-*.apps.zone.example":  "start external-dns with --txt-wildcard-replacement",
-		"apps.*.zone.example":    "only letters, digits, hyphens and underscores",
-		"0/25.zone.example":      "only letters",
-		"*.apps.zone.example":    "",
-		"_a-b.3com.zone.example": "",
-		"zone.example":           "",
+		"a-*.apps.zone.example": "start external-dns with --txt-wildcard-replacement",
+		"apps.*.zone.example":   "only letters, digits, hyphens and underscores",
+		"0/25.zone.example":     "only letters",
 	} {
-		err := check(rrset(name, "TXT", "x"))
-		isAsWanted := err == nil
-		if message != "" {
-			isAsWanted = err != nil && strings.Contains(err.Error(), message)
-		}
-		if !isAsWanted {
+		if err := check(rrset(name, "TXT", "x")); err == nil || !strings.Contains(err.Error(), message) {
 			t.Errorf("%s: %v, want %q", name, err, message)
+		}
+	}
+	for _, name := range []string{"*.apps.zone.example", "_a-b.3com.zone.example", "zone.example"} {
+		if err := check(rrset(name, "TXT", "x")); err != nil {
+			t.Errorf("%s: %v, want no error", name, err)
 		}
 	}
 
@@ -230,5 +221,5 @@ func TestNSInAZoneThatTurnsOutToBePrivate(t *testing.T) {
 	if !strings.Contains(err.Error(), "a private zone has no NS records") {
 		t.Errorf("got %v", err)
 	}
-	a.requireRecords(t, id)
+	a.requireRecords(t, id) // none
 }

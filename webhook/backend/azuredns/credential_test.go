@@ -54,6 +54,7 @@ func certificate(t *testing.T) string {
 // All methods use the real credentials of the SDK, which request tokens from the fake.
 func TestWaysToAuthenticate(t *testing.T) {
 	a := start(t, azurednstest.Options{})
+	// A backend that can read the mark, a TXT record, has authenticated.
 	a.withMark(a.AddZone(sub, group, "zone.example", azurednstest.Public), "seen")
 	principal := azuredns.Auth{TenantID: azurednstest.Tenant, ClientID: azurednstest.ClientID}
 	with := func(change func(*azuredns.Auth)) azuredns.Auth {
@@ -104,7 +105,7 @@ func TestWaysToAuthenticate(t *testing.T) {
 			config := a.config()
 			config.Auth = c.auth
 			if c.env["AZURE_AUTHORITY_HOST"] != "" {
-				config.Authority = ""
+				config.Authority = "" // the setting would override the variable
 			}
 			requireMark(t, a.open(t, config), "seen")
 		})
@@ -117,14 +118,14 @@ func TestCorrectedFilesAreReadAgain(t *testing.T) {
 	a.AddZone(sub, group, "zone.example", azurednstest.Public)
 	for _, c := range []struct {
 		name         string
-		path         func(*azuredns.Auth) *string
+		setPath      func(a *azuredns.Auth, path string)
 		opened       string // the content when the backend is opened
-		wrong, right string
-		message      string
+		wrong, right string // the next two contents
+		message      string // of the error about the wrong content
 	}{
 		{
 			name:    "secret",
-			path:    func(a *azuredns.Auth) *string { return &a.ClientSecretFile },
+			setPath: func(a *azuredns.Auth, path string) { a.ClientSecretFile = path },
 			opened:  "former",
 			wrong:   "wrong",
 			right:   azurednstest.ClientSecret,
@@ -132,7 +133,7 @@ func TestCorrectedFilesAreReadAgain(t *testing.T) {
 		},
 		{
 			name:    "secret that was missing",
-			path:    func(a *azuredns.Auth) *string { return &a.ClientSecretFile },
+			setPath: func(a *azuredns.Auth, path string) { a.ClientSecretFile = path },
 			opened:  "former",
 			wrong:   "",
 			right:   azurednstest.ClientSecret,
@@ -140,7 +141,7 @@ func TestCorrectedFilesAreReadAgain(t *testing.T) {
 		},
 		{
 			name:    "certificate",
-			path:    func(a *azuredns.Auth) *string { return &a.ClientCertificateFile },
+			setPath: func(a *azuredns.Auth, path string) { a.ClientCertificateFile = path },
 			opened:  certificate(t),
 			wrong:   "none",
 			right:   certificate(t),
@@ -148,7 +149,7 @@ func TestCorrectedFilesAreReadAgain(t *testing.T) {
 		},
 		{
 			name:    "token",
-			path:    func(a *azuredns.Auth) *string { return &a.TokenFile },
+			setPath: func(a *azuredns.Auth, path string) { a.TokenFile = path },
 			opened:  "former",
 			wrong:   "forged",
 			right:   azurednstest.FederatedToken,
@@ -158,19 +159,18 @@ func TestCorrectedFilesAreReadAgain(t *testing.T) {
 		config := a.config()
 		config.Auth = azuredns.Auth{TenantID: azurednstest.Tenant, ClientID: azurednstest.ClientID}
 		path := file(t, c.opened)
-		*c.path(&config.Auth) = path
+		c.setPath(&config.Auth, path)
 		b := a.open(t, config)
-		for _, content := range []string{c.wrong, c.right} {
+		listWithContent := func(content string) error {
 			if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
 				t.Fatal(err)
 			}
 			_, err := b.List(t.Context(), "zone.example")
-			if content == c.right && err != nil {
-				t.Errorf("%s: error after the file was corrected: %v", c.name, err)
-			}
-			if content == c.wrong {
-				requireZoneError(t, err, backend.Denied, c.message)
-			}
+			return err
+		}
+		requireZoneError(t, listWithContent(c.wrong), backend.Denied, c.message)
+		if err := listWithContent(c.right); err != nil {
+			t.Errorf("%s: error after the file was corrected: %v", c.name, err)
 		}
 	}
 }
@@ -265,7 +265,7 @@ func TestRevokedTokensAreDenied(t *testing.T) {
 	for _, r := range hosts(1000) {
 		changes = append(changes, backend.Change{New: &r})
 	}
-	a.Forget()
+	a.Forget() // resets the counts of requests
 	err = b.Apply(t.Context(), "zone.example", changes)
 	if err == nil || backend.KindOf(err) != backend.Denied {
 		t.Errorf("got %v", err)
@@ -273,7 +273,7 @@ func TestRevokedTokensAreDenied(t *testing.T) {
 	if n := a.Counts()["RecordSets_CreateOrUpdate"]; n > 50 { // only the first concurrent requests, with some room
 		t.Errorf("%d of 1000 changes were tried without a valid token", n)
 	}
-	a.requireRecords(t, id)
+	a.requireRecords(t, id) // none
 }
 
 func TestMissingPermissionsOnAZone(t *testing.T) {
@@ -293,6 +293,7 @@ func TestMissingPermissionsOnAZone(t *testing.T) {
 	}
 }
 
+// The backend trusts only an unrelated certificate, not that of the fake.
 func TestBrokenTLSIsDeniedAtOnce(t *testing.T) {
 	a := start(t, azurednstest.Options{})
 	other, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)

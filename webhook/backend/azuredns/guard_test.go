@@ -94,6 +94,8 @@ func TestOwnershipRecordsInQuotes(t *testing.T) {
 			apply(t.Context(), t, b, backend.Change{Old: &old, New: &wanted})
 		})
 		a.requireRecords(t, id, "a-www TXT "+wanted.Values[0])
+
+		// Quotes in the values that the backend writes itself are kept.
 		quoted := rrset("note.zone.example", "TXT", `"said"`, `""`, `"`, `said`)
 		apply(t.Context(), t, b, backend.Change{New: &quoted})
 		if got := list(t, b, "zone.example")[quoted.Key]; !got.Same(&quoted) {
@@ -222,50 +224,50 @@ func TestConflictsWithOtherClients(t *testing.T) {
 	three := rrset("www.zone.example", "A", "192.0.2.3")
 	for _, c := range []struct {
 		name           string
-		listed, actual *backend.RRset
+		listed, actual *backend.RRset // in the zone at the listing, and at the change
 		change         backend.Change
 		conflict       bool
-		held           string
+		wantRecords    []string
 	}{
 		{
 			name: "another client created the same record", listed: nil, actual: &one,
-			change: backend.Change{New: &one}, conflict: false, held: "www A 192.0.2.1",
+			change: backend.Change{New: &one}, conflict: false, wantRecords: []string{"www A 192.0.2.1"},
 		},
 		{
 			name: "another client created a different record", listed: nil, actual: &two,
-			change: backend.Change{New: &one}, conflict: true, held: "www A 192.0.2.2",
+			change: backend.Change{New: &one}, conflict: true, wantRecords: []string{"www A 192.0.2.2"},
 		},
 		{
 			name: "another client made the same update", listed: &one, actual: &two,
-			change: backend.Change{Old: &one, New: &two}, conflict: false, held: "www A 192.0.2.2",
+			change: backend.Change{Old: &one, New: &two}, conflict: false, wantRecords: []string{"www A 192.0.2.2"},
 		},
 		{
 			name: "another client made a different update", listed: &one, actual: &three,
-			change: backend.Change{Old: &one, New: &two}, conflict: true, held: "www A 192.0.2.3",
+			change: backend.Change{Old: &one, New: &two}, conflict: true, wantRecords: []string{"www A 192.0.2.3"},
 		},
 		{
 			name: "another client rewrote the old value", listed: &one, actual: &one,
-			change: backend.Change{Old: &one, New: &two}, conflict: false, held: "www A 192.0.2.2",
+			change: backend.Change{Old: &one, New: &two}, conflict: false, wantRecords: []string{"www A 192.0.2.2"},
 		},
 		{
 			name: "another client restored the old value", listed: &two, actual: &one,
-			change: backend.Change{Old: &one, New: &two}, conflict: false, held: "www A 192.0.2.2",
+			change: backend.Change{Old: &one, New: &two}, conflict: false, wantRecords: []string{"www A 192.0.2.2"},
 		},
 		{
 			name: "another client deleted the record before our update", listed: &one, actual: nil,
-			change: backend.Change{Old: &one, New: &two}, conflict: true, held: "",
+			change: backend.Change{Old: &one, New: &two}, conflict: true, wantRecords: nil,
 		},
 		{
 			name: "another client deleted the record before our delete", listed: &one, actual: nil,
-			change: backend.Change{Old: &one}, conflict: false, held: "",
+			change: backend.Change{Old: &one}, conflict: false, wantRecords: nil,
 		},
 		{
 			name: "another client changed the record before our delete", listed: &one, actual: &two,
-			change: backend.Change{Old: &one}, conflict: true, held: "www A 192.0.2.2",
+			change: backend.Change{Old: &one}, conflict: true, wantRecords: []string{"www A 192.0.2.2"},
 		},
 		{
 			name: "another client rewrote the record before our delete", listed: &one, actual: &one,
-			change: backend.Change{Old: &one}, conflict: false, held: "",
+			change: backend.Change{Old: &one}, conflict: false, wantRecords: nil,
 		},
 	} {
 		a, b, id := startWithZone(t, azurednstest.Public)
@@ -287,12 +289,8 @@ func TestConflictsWithOtherClients(t *testing.T) {
 			t.Errorf("%s: %v", c.name, err)
 		}
 
-		var held []string
-		if c.held != "" {
-			held = []string{c.held}
-		}
 		t.Log(c.name)
-		a.requireRecords(t, id, held...)
+		a.requireRecords(t, id, c.wantRecords...)
 	}
 }
 
@@ -315,55 +313,61 @@ func TestLostResponsesAreNoConflict(t *testing.T) {
 // A CNAME replaces an address, but cannot be created.
 func TestFailedReplacementIsUndone(t *testing.T) {
 	t.Parallel()
+	address := rrset("www.zone.example", "A", "192.0.2.1")
+	addressOwner := rrset("a-www.zone.example", "TXT", "owner")
+	cname := rrset("www.zone.example", "CNAME", "lb.example.net")
+	cnameOwner := rrset("cname-www.zone.example", "TXT", "owner")
+	changes := func() []backend.Change {
+		return []backend.Change{
+			{Old: &address, Unit: address.Name},
+			{New: &cname, Unit: address.Name},
+			{New: &cnameOwner, Unit: address.Name},
+			{Old: &addressOwner, Unit: address.Name},
+		}
+	}
+
 	for _, c := range []struct {
 		name        string
-		injectFault func(a *azure)
-		kind        backend.Kind
-		held        []string // the ownership records that remain
+		status      int // of the writes of the CNAME
+		wantKind    backend.Kind
+		wantFailed  []backend.Key
+		wantRecords []string
 	}{
 		{
 			name:        "refused",
-			injectFault: func(a *azure) { a.Refuse("CNAME/www", http.StatusBadRequest) },
-			kind:        backend.Rejected,
-			held:        []string{"a-www TXT owner"},
+			status:      http.StatusBadRequest,
+			wantKind:    backend.Rejected,
+			wantFailed:  []backend.Key{cname.Key, address.Key, addressOwner.Key, cnameOwner.Key},
+			wantRecords: []string{"a-www TXT owner", "www A 192.0.2.1"},
 		},
 		{
+			// After a temporary failure, the new ownership record stays, because the next synchronization requests it again.
 			name:        "unavailable",
-			injectFault: func(a *azure) { a.Refuse("CNAME/www", http.StatusServiceUnavailable) },
-			kind:        backend.Temporary,
-			held:        []string{"a-www TXT owner", "cname-www TXT owner"},
+			status:      http.StatusServiceUnavailable,
+			wantKind:    backend.Temporary,
+			wantFailed:  []backend.Key{cname.Key, address.Key, addressOwner.Key},
+			wantRecords: []string{"a-www TXT owner", "cname-www TXT owner", "www A 192.0.2.1"},
 		},
 	} {
 		a, b, id := startWithZone(t, azurednstest.Public)
 		a.PutRaw(id, "www", "A", `{"TTL":300,"ARecords":[{"ipv4Address":"192.0.2.1"}],"metadata":{"team":"shop"}}`)
-		old := rrset("www.zone.example", "A", "192.0.2.1")
-		owner := rrset("a-www.zone.example", "TXT", "owner")
-		alias := rrset("www.zone.example", "CNAME", "lb.example.net")
-		aliasOwner := rrset("cname-www.zone.example", "TXT", "owner")
-		a.Put(id, owner)
+		a.Put(id, addressOwner)
 		list(t, b, "zone.example")
 
-		c.injectFault(a)
+		a.Refuse("CNAME/www", c.status)
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
-		err := b.Apply(ctx, "zone.example", []backend.Change{
-			{Old: &old, Unit: old.Name}, {New: &alias, Unit: old.Name}, {New: &aliasOwner, Unit: old.Name}, {Old: &owner, Unit: old.Name}})
+		err := b.Apply(ctx, "zone.example", changes())
 		cancel()
 		t.Log(c.name, err)
-		failedKeys := []backend.Key{alias.Key, old.Key, owner.Key}
-		if c.kind != backend.Temporary {
-			failedKeys = append(failedKeys, aliasOwner.Key)
-		}
-		requireErrors(t, err, c.kind, failedKeys...)
-		a.requireRecords(t, id, append(c.held, "www A 192.0.2.1")...)
+		requireErrors(t, err, c.wantKind, c.wantFailed...)
+		a.requireRecords(t, id, c.wantRecords...)
 		if raw := a.Raw(id, "www", "A"); !strings.Contains(raw, `"team":"shop"`) {
 			t.Errorf("%s: the restored record set is %s", c.name, raw)
 		}
 
 		a.Refuse("", 0) // ends the fault
 		list(t, b, "zone.example")
-		changes := []backend.Change{{Old: &old, Unit: old.Name}, {New: &alias, Unit: old.Name}, {New: &aliasOwner, Unit: old.Name},
-			{Old: &owner, Unit: old.Name}}
-		apply(t.Context(), t, b, changes...)
+		apply(t.Context(), t, b, changes()...)
 		a.requireRecords(t, id, "cname-www TXT owner", "www CNAME lb.example.net")
 	}
 }

@@ -38,7 +38,7 @@ func newPace(c Config) *pace {
 	}
 }
 
-// classOf returns the limit of Resource Manager that applies to a method.
+// classOf returns the class of a request. Resource Manager has a bucket for each class.
 func classOf(method string) string {
 	switch method {
 	case http.MethodPut:
@@ -58,7 +58,7 @@ func throttleKey(zone, class string) string {
 	return zone + " changes"
 }
 
-// Do implements policy.Policy. It delays each call once, because the SDK retries requests rarely and more slowly.
+// Do implements policy.Policy. It delays only the first attempt of a call, because retries are rare, and the SDK delays them itself.
 func (p *pace) Do(req *policy.Request) (*http.Response, error) {
 	class := classOf(req.Raw().Method)
 	subscription, zone := subscriptionAndZone(req.Raw().URL.Path)
@@ -71,15 +71,29 @@ func (p *pace) Do(req *policy.Request) (*http.Response, error) {
 
 // wait waits until a request is allowed. If that is after the deadline of ctx, it returns an error at once.
 func (p *pace) wait(ctx context.Context, bucket *rate.Limiter, key string) error {
-	if bucket != nil {
-		r := bucket.Reserve()
-		if delay := r.Delay(); delay > 0 {
-			if err := waitInTime(ctx, delay); err != nil {
-				r.Cancel()
-				return err
-			}
+	if err := waitForToken(ctx, bucket); err != nil {
+		return err
+	}
+	return p.waitWhileBlocked(ctx, key)
+}
+
+// waitForToken takes a token from a bucket. A nil bucket has no limit.
+func waitForToken(ctx context.Context, bucket *rate.Limiter) error {
+	if bucket == nil {
+		return nil
+	}
+	reservation := bucket.Reserve()
+	if delay := reservation.Delay(); delay > 0 {
+		if err := waitInTime(ctx, delay); err != nil {
+			reservation.Cancel()
+			return err
 		}
 	}
+	return nil
+}
+
+// waitWhileBlocked waits until the requests with this key are no longer throttled. Other responses can extend that time meanwhile.
+func (p *pace) waitWhileBlocked(ctx context.Context, key string) error {
 	for {
 		p.mu.Lock()
 		remaining := time.Until(p.blockedUntil[key])
@@ -101,11 +115,11 @@ func waitInTime(ctx context.Context, wait time.Duration) error {
 	return sleep.For(ctx, wait)
 }
 
-// learning adjusts the rate limits to the headers of every response.
-type learning struct{ *pace }
+// limitUpdater adjusts the rate limits to the headers of every response.
+type limitUpdater struct{ *pace }
 
 // Do implements policy.Policy.
-func (p learning) Do(req *policy.Request) (*http.Response, error) {
+func (p limitUpdater) Do(req *policy.Request) (*http.Response, error) {
 	resp, err := req.Next()
 	if err == nil {
 		class := classOf(req.Raw().Method)
@@ -119,27 +133,37 @@ func (p learning) Do(req *policy.Request) (*http.Response, error) {
 	return resp, err
 }
 
-// learn reads the limits in a response.
+// learn blocks the requests with this key if the response is a 429. Otherwise it lowers the bucket to the tokens that Azure reports.
 func (p *pace) learn(resp *http.Response, bucket *rate.Limiter, key, class string) {
 	if resp.StatusCode == http.StatusTooManyRequests {
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		wait := min(retryAfter(resp), maxRetryAfter)
-		if until := time.Now().Add(wait); until.After(p.blockedUntil[key]) {
-			p.blockedUntil[key] = until
-		}
+		p.block(key, min(retryAfter(resp), maxRetryAfter))
 		return
 	}
-	// For services with their own limits, such as DNS, Resource Manager sends the "resource-" headers instead of the header for class.
-	remaining := func(suffix string) string { return resp.Header.Get("x-ms-ratelimit-remaining-subscription-" + suffix) }
-	left, err := strconv.Atoi(cmp.Or(remaining("resource-requests"), remaining("resource-entities-read"), remaining(class)))
-	if err != nil || bucket == nil {
+	left, isReported := tokensLeft(resp, class)
+	if !isReported || bucket == nil {
 		return
 	}
 	// Other clients with the same credentials share the bucket.
 	if usedByOthers := int(bucket.Tokens()) - left; usedByOthers > 0 {
 		bucket.AllowN(time.Now(), usedByOthers) // removes these tokens
 	}
+}
+
+// block makes the requests with this key wait. It never shortens an earlier wait.
+func (p *pace) block(key string, wait time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if until := time.Now().Add(wait); until.After(p.blockedUntil[key]) {
+		p.blockedUntil[key] = until
+	}
+}
+
+// tokensLeft returns how many more requests of a class Resource Manager allows, according to a response.
+func tokensLeft(resp *http.Response, class string) (left int, isReported bool) {
+	// For services with their own limits, such as DNS, Resource Manager sends the "resource-" headers instead of the header for class.
+	header := func(suffix string) string { return resp.Header.Get("x-ms-ratelimit-remaining-subscription-" + suffix) }
+	left, err := strconv.Atoi(cmp.Or(header("resource-requests"), header("resource-entities-read"), header(class)))
+	return left, err == nil
 }
 
 // bucket returns the bucket of a subscription and class, nil when there is no limit.

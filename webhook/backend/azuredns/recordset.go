@@ -61,6 +61,7 @@ func (s *recordSet) recordType() string {
 }
 
 // record converts a record set. ok is false for the SOA and NS records of the apex.
+// The result has Set if the webhook can manage the record set, Foreign if it must not be changed, and neither if it has no values.
 func (z zoneID) record(s *recordSet) (r record, ok bool) {
 	typ := s.recordType()
 	isApexNS := typ == "NS" && s.Name == "@"
@@ -69,9 +70,9 @@ func (z zoneID) record(s *recordSet) (r record, ok bool) {
 	}
 
 	set := backend.RRset{Key: backend.Key{Name: z.absolute(s.Name), Type: typ}, TTL: seconds(s.Properties.TTL), Values: s.values()}
-	canonical, err := backend.Canonical(set)
+	canonical, errInvalid := backend.Canonical(set)
 	r = record{Key: canonical.Key, Raw: stored{etag: s.Etag, metadata: s.Properties.Metadata}}
-	if err != nil {
+	if errInvalid != nil { // there is no canonical key
 		r.Key = backend.Key{Name: strings.ToLower(set.Name), Type: typ}
 	}
 
@@ -80,14 +81,14 @@ func (z zoneID) record(s *recordSet) (r record, ok bool) {
 		r.Foreign = foreign("it is an alias of " + s.Properties.TargetResource.ID)
 	case s.Properties.IsAutoRegistered:
 		r.Foreign = foreign("it was registered automatically for a virtual machine")
-	case err != nil:
-		r.Foreign = foreign("it cannot be read: " + err.Error())
+	case errInvalid != nil:
+		r.Foreign = foreign("it cannot be read: " + errInvalid.Error())
 	case !slices.Contains(types(), typ):
 		r.Foreign = foreign("this webhook does not support it; existing records of this type are kept unchanged")
 	case len(set.Values) > 0:
 		r.Set = &canonical
 	default:
-		r.Raw.emptyTTL = set.TTL
+		r.Raw.emptyTTL = set.TTL // an undo needs it to restore the empty record set
 	}
 	return r, true
 }

@@ -36,6 +36,7 @@ func pages[T any](ctx context.Context, c *client, k kind, operation, path string
 func pagesFrom[T any](ctx context.Context, c *client, operation, next string) (all []*T, err error) {
 	ctx = context.WithValue(ctx, runtime.CtxAPINameKey{}, operation)
 	for next != "" {
+		// hosted.Page may repeat a throttled request, so that the listing need not begin again.
 		request := func() (*http.Response, error) { return runtime.FetcherForNextLink(ctx, c.Pipeline(), next, nil, nil) }
 		resp, err := hosted.Page(ctx, isThrottled, request) //nolint:bodyclose // the pipeline has read and closed it
 		if err != nil {
@@ -73,14 +74,17 @@ func (c *client) zonesIn(ctx context.Context, k kind, subscription, group string
 		Properties struct{ ZoneType string }
 	}
 	found, err := pages[resource](ctx, c, k, operation, k.path(subscription, group))
+	if err != nil {
+		return nil, err
+	}
 	for _, r := range found {
-		// Azure DNS could contain private zones before Azure Private DNS existed.
-		if z, err := parseZoneID(r.ID); err == nil && r.Properties.ZoneType != "Private" {
-			z.subscription = subscription // as in the settings, which the SDK's clients were created for
+		isLegacyPrivate := r.Properties.ZoneType == "Private" // from the time before Azure Private DNS existed
+		if z, err := parseZoneID(r.ID); err == nil && !isLegacyPrivate {
+			z.subscription = subscription // c.recordSets is keyed by the spelling in the settings
 			zones = append(zones, z)
 		}
 	}
-	return zones, err
+	return zones, nil
 }
 
 // list returns every record set of a zone except its SOA and NS records.
@@ -114,7 +118,7 @@ func (c *client) get(ctx context.Context, z zoneID, key backend.Key) (*record, e
 	if err != nil {
 		return nil, err
 	}
-	r, _ := z.record(s)
+	r, _ := z.record(s) // only the SOA and NS records of the apex are not converted, and they are never changed
 	return new(c.withTags(r)), nil
 }
 

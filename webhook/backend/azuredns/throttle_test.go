@@ -57,7 +57,7 @@ func TestLongThrottlingFailsBeforeTheDeadline(t *testing.T) {
 	list(t, b, "other.example")
 	const concurrency = 16 // the default
 	a.Throttle(concurrency, time.Minute)
-	a.Forget()
+	a.Forget() // resets the counts of requests
 	ctx, cancel := context.WithTimeout(t.Context(), 13*time.Second)
 	defer cancel()
 	err := b.Apply(ctx, "zone.example", creates(hosts(500)))
@@ -78,7 +78,8 @@ func TestLongThrottlingFailsBeforeTheDeadline(t *testing.T) {
 		t.Errorf("%d record sets exist", got)
 	}
 
-	a.Throttle(0, 0) // ends the fault
+	// The fake stops throttling. Other zones and reads work at once.
+	a.Throttle(0, 0)
 	www := rrset("www.other.example", "A", "192.0.2.1")
 	if err := b.Apply(ctx, "other.example", []backend.Change{{New: &www}}); err != nil || len(a.Records(other)) != 1 {
 		t.Errorf("the other zone: %v", err)
@@ -87,6 +88,7 @@ func TestLongThrottlingFailsBeforeTheDeadline(t *testing.T) {
 		t.Errorf("reads of the zone: %v", err)
 	}
 
+	// For writes to the zone, the backend still obeys the earlier Retry-After.
 	err = b.Apply(ctx, "zone.example", creates(hosts(1)))
 	var e *backend.Error
 	isTemporary = errors.As(err, &e) && e.Kind == backend.Temporary
@@ -185,9 +187,12 @@ func TestServiceWithoutResponses(t *testing.T) {
 func TestFiftySpokesWithTheChartsExample(t *testing.T) {
 	t.Parallel()
 	example, err := os.ReadFile("../../../charts/spokedns/examples/hub-and-spoke-azure.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
 	caches := regexp.MustCompile(`cache: (\w+)`).FindAllSubmatch(example, -1)
 	if len(caches) != 2 {
-		t.Fatalf("both views must have a cache: %q, %v", caches, err)
+		t.Fatalf("both views must have a cache: %q", caches)
 	}
 
 	a := start(t, azurednstest.Options{ListingsPerMinute: 60})
@@ -195,17 +200,18 @@ func TestFiftySpokesWithTheChartsExample(t *testing.T) {
 	c := a.config()
 	firstDuration := string(caches[0][1])
 	c.Cache, err = time.ParseDuration(firstDuration)
-	if c.Cache < time.Minute {
+	if err != nil || c.Cache < time.Minute {
 		t.Fatalf("cache: %s, %v", c.Cache, err)
 	}
 
-	for range 50 {
+	const spokes, synchronizations = 50, 6
+	for range spokes {
 		b := a.open(t, c)
-		for range 6 {
+		for range synchronizations {
 			list(t, b, "zone.example")
 		}
 	}
-	if n := a.Counts()["RecordSets_ListAllByDNSZone"]; n != 50 {
+	if n := a.Counts()["RecordSets_ListAllByDNSZone"]; n != spokes {
 		t.Errorf("%d listings, want one for each spoke", n)
 	}
 }

@@ -21,15 +21,10 @@ type zoneList struct {
 
 // FindZones implements backend.ZoneFinder.
 func (b *Backend) FindZones(ctx context.Context, selects func(name string) bool) (found []backend.HostedZone, _ error) {
-	var zones []zoneID
-	for _, id := range b.service.config.Zones {
-		if z, err := parseZoneID(id); err == nil {
-			zones = append(zones, z)
-		}
-	}
+	zones := b.service.configuredZones()
 	for _, k := range b.service.kinds() {
 		listed, err := b.service.List(ctx, string(k))
-		err = cmp.Or(err, listed.denied)
+		err = cmp.Or(err, listed.denied) // the result must never be a partial list
 		if err != nil {
 			return nil, fmt.Errorf("azuredns: find zones: %w", err)
 		}
@@ -37,12 +32,23 @@ func (b *Backend) FindZones(ctx context.Context, selects func(name string) bool)
 	}
 
 	for _, z := range zones {
-		hasSameName := func(earlier backend.HostedZone) bool { return earlier.Name == z.name } // the first one wins, as in choose
+		hasSameName := func(earlier backend.HostedZone) bool { return earlier.Name == z.name } // the first one wins, as in chooseZone
 		if selects(z.name) && !slices.ContainsFunc(found, hasSameName) {
 			found = append(found, backend.HostedZone{Name: z.name, ID: b.service.config.Endpoint + strings.ToLower(z.id)})
 		}
 	}
 	return found, nil
+}
+
+// configuredZones returns the zones whose IDs are in the settings. Validate ensures that the IDs are valid, and that the names differ.
+func (s *service) configuredZones() []zoneID {
+	var zones []zoneID
+	for _, id := range s.config.Zones {
+		if z, err := parseZoneID(id); err == nil {
+			zones = append(zones, z)
+		}
+	}
+	return zones
 }
 
 // kinds returns the kinds of zones that are searched, the preferred one first.
@@ -53,9 +59,9 @@ func (s *service) kinds() []kind {
 	return []kind{public, private}
 }
 
-// choose returns the zone whose ID is in the settings, or the only one of this name. Public zones are preferred to private ones. Two zones
-// of a kind are an error that names both.
-func (s *service) choose(_ context.Context, name string, list func(id string) (zoneList, error)) (zoneID, error) {
+// chooseZone returns the zone whose ID is in the settings, or the only one of this name. Public zones are preferred to private ones. Two
+// zones of a kind are an error that names both. cachedList is listZones behind a cache.
+func (s *service) chooseZone(_ context.Context, name string, cachedList func(zoneKind string) (zoneList, error)) (zoneID, error) {
 	for _, id := range s.config.Zones { // Validate ensures that their names differ
 		if z, err := parseZoneID(id); err == nil && z.name == name {
 			return z, nil
@@ -68,7 +74,7 @@ func (s *service) choose(_ context.Context, name string, list func(id string) (z
 
 	var denied error
 	for _, k := range s.kinds() {
-		all, err := list(string(k))
+		all, err := cachedList(string(k))
 		if err != nil {
 			return zoneID{}, err
 		}
@@ -83,11 +89,12 @@ func (s *service) choose(_ context.Context, name string, list func(id string) (z
 			return zoneID{}, ambiguous(found)
 		}
 	}
+	// If a list was forbidden, the zone may exist, so that error is reported instead.
 	return zoneID{}, &hosted.NotListed{Err: cmp.Or(denied, s.notFound())}
 }
 
-// list reads the zones of a kind.
-func (s *service) list(ctx context.Context, id string) (all zoneList, err error) {
+// listZones reads the zones of a kind in all configured subscriptions and resource groups.
+func (s *service) listZones(ctx context.Context, zoneKind string) (all zoneList, err error) {
 	groups := s.config.ResourceGroups
 	if len(groups) == 0 {
 		const wholeSubscription = ""
@@ -96,23 +103,25 @@ func (s *service) list(ctx context.Context, id string) (all zoneList, err error)
 	hasSeveralPlaces := len(s.config.Subscriptions)*len(groups) > 1
 	for _, subscription := range s.config.Subscriptions {
 		for _, group := range groups {
-			found, err := s.client.zonesIn(ctx, kind(id), subscription, group)
+			found, err := s.client.zonesIn(ctx, kind(zoneKind), subscription, group)
 			switch {
 			case notFoundCode(err) != "" && hasSeveralPlaces:
 				// Not every subscription has every resource group.
+			case hasStatus(err, http.StatusForbidden): // the other places may be allowed
+				all.denied = searchError(ctx, zoneKind, place(subscription, group), err)
 			case err != nil:
-				cause := hosted.Reword(err, explained(ctx, err).Error())
-				withPlace := fmt.Errorf("look for %s zones in %s: %w", id, place(subscription, group), cause)
-				failure := &backend.Error{Kind: kindOf(err), Err: withPlace}
-				if !hasStatus(err, http.StatusForbidden) {
-					return zoneList{}, failure
-				}
-				all.denied = failure
+				return zoneList{}, searchError(ctx, zoneKind, place(subscription, group), err)
 			}
 			all.zones = append(all.zones, found...)
 		}
 	}
 	return all, nil
+}
+
+// searchError shortens an error of the SDK, and adds what was searched where.
+func searchError(ctx context.Context, zoneKind, where string, err error) error {
+	cause := hosted.Reword(err, explained(ctx, err).Error())
+	return &backend.Error{Kind: kindOf(err), Err: fmt.Errorf("look for %s zones in %s: %w", zoneKind, where, cause)}
 }
 
 func place(subscription, group string) string {
