@@ -19,13 +19,17 @@ type fault struct {
 	loseReply bool
 }
 
+// requests counts the requests. Its method Plan adds a fault, and Meet returns the fault for a request.
 type requests = apicalltest.Requests[fault]
 
-// writesOf selects the writes of a record set, for example "CNAME/www", or all writes if it is "".
+const anyRecordSet = ""
+
+// writesOf selects the writes of a record set, for example "CNAME/www", or of anyRecordSet.
 func writesOf(recordSet string) func(operation, subject string) bool {
 	return func(operation, subject string) bool {
 		writes := operation == "RecordSets_CreateOrUpdate" || operation == "RecordSets_Delete"
-		return writes && (recordSet == "" || recordSet == subject)
+		isSelected := recordSet == anyRecordSet || recordSet == subject
+		return writes && isSelected
 	}
 }
 
@@ -42,10 +46,11 @@ func (s *Server) Fail(n, status int) {
 
 // LoseReplies makes the next n writes and closes their connections instead of responding.
 func (s *Server) LoseReplies(n int) {
-	s.Plan(apicalltest.When{Name: "lost", Times: n, Hits: writesOf("")}, fault{loseReply: true})
+	s.Plan(apicalltest.When{Name: "lost", Times: n, Hits: writesOf(anyRecordSet)}, fault{loseReply: true})
 }
 
 // Refuse responds to every write of a record set, for example "CNAME/www", with a status, until it is called again.
+// An empty recordSet ends the fault.
 func (s *Server) Refuse(recordSet string, status int) {
 	w := apicalltest.When{Name: "refused", Hits: writesOf(recordSet)}
 	if recordSet != "" {
@@ -74,9 +79,9 @@ func (s *Server) Delay(d time.Duration) { s.delay.Store(int64(d)) }
 
 // receive counts and delays a request, and returns what happens to it.
 func (s *Server) receive(ctx context.Context, operation, recordSet string) fault {
-	f := s.Meet(operation, recordSet)
+	planned := s.Meet(operation, recordSet)
 	apicalltest.Wait(ctx, time.Duration(s.delay.Load()))
-	return f
+	return planned
 }
 
 func throttled(retryAfter time.Duration) error {

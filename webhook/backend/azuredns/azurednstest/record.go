@@ -100,14 +100,25 @@ func recordKey(typ string) string {
 
 // privateKey returns the key in the private API, for example "aaaaRecords" for "AAAARecords".
 func privateKey(key string) string {
-	typ, isRecord := strings.CutSuffix(strings.TrimSuffix(key, "s"), "Record")
-	switch {
-	case key == "TTL":
+	if key == "TTL" {
 		return "ttl"
-	case isRecord:
-		return strings.ToLower(typ) + key[len(typ):]
+	}
+	for _, suffix := range []string{"Record", "Records"} {
+		if typ, found := strings.CutSuffix(key, suffix); found {
+			return strings.ToLower(typ) + suffix
+		}
 	}
 	return key
+}
+
+// publicKeys returns the keys of the public API, by those of the private API.
+func publicKeys() map[string]string {
+	keys := map[string]string{"ttl": "TTL"}
+	for typ := range recordTypes() {
+		key := recordKey(typ)
+		keys[privateKey(key)] = key
+	}
+	return keys
 }
 
 // recordTypes returns the types that record sets can have, with the fields of their records in the order of zone files.
@@ -126,17 +137,14 @@ func parseRecordSet(name, typ string, properties []byte) (*recordSet, error) {
 	if err := json.Unmarshal(properties, &raw); err != nil {
 		return nil, err
 	}
-	public := map[string]string{"ttl": "TTL"}
-	for typ := range recordTypes() {
-		public[privateKey(recordKey(typ))] = recordKey(typ)
-	}
+	public := publicKeys()
 	for key, value := range raw {
 		if known, ok := public[key]; ok {
 			key = known
 		}
 		set.properties[key] = value
 	}
-	_, err := set.records(typ)
+	_, err := set.records(typ) // checks that they can be decoded
 	return set, err
 }
 
@@ -211,13 +219,14 @@ func newRecordSet(name, typ string, ttl int64, values ...string) *recordSet {
 // newRecord returns the fields of a record with this value.
 func newRecord(typ, value string) map[string]any {
 	fields := recordTypes()[typ]
-	record := map[string]any{fields[0]: value}
 	if typ == "TXT" {
-		record[fields[0]] = chunks(value, maxStringLength)
+		return map[string]any{"value": chunks(value, maxStringLength)}
 	}
+	record := map[string]any{fields[0]: value}
 	if len(fields) == 1 {
 		return record
 	}
+	// Each word is a field, such as the preference and the exchange in "10 mail.example.org".
 	for i, word := range strings.Fields(value) {
 		record[fields[i]] = word
 		if n, err := strconv.Atoi(word); err == nil {

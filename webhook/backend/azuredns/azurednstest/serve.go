@@ -3,6 +3,7 @@ package azurednstest
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"slices"
@@ -145,44 +146,58 @@ func writeError(w http.ResponseWriter, err error) {
 		w.Header().Set("Content-Type", "text/html; charset=utf-8")
 		w.WriteHeader(r.status)
 		_, _ = io.WriteString(w, r.page)
-	case r.bare:
+	case r.bare: // from a DNS service
 		apicalltest.WriteJSON(w, r.status, body)
-	default:
+	default: // from Resource Manager
 		apicalltest.WriteJSON(w, r.status, map[string]any{"error": body})
 	}
 }
 
 // execute carries out a request and returns the status and the content of the response. mu is locked.
 func (s *Server) execute(c call) (status int, content any, err error) {
-	z := s.zones.Get(c.scope())
-	switch {
-	case c.zone == "":
+	if c.zone == "" {
 		content, err = s.listZones(c)
-	case z == nil && c.relativeName == "":
-		err = &refusal{status: http.StatusNotFound, code: "ResourceNotFound", message: "The Resource '" + c.kind.provider() + "/" + c.zone +
-			"' under resource group '" + c.group + "' was not found."}
-	case z == nil: // "Common deployment errors", ParentResourceNotFound
-		err = &refusal{status: http.StatusNotFound, code: "ParentResourceNotFound", message: "Failed to perform '" + c.operation +
-			"' on resource(s) of type '" + c.kind.provider() + "/" + c.typ + "', because the parent resource '" + c.scope() +
-			"' could not be found."}
-	case c.operation == "RecordSets_CreateOrUpdate":
+		return http.StatusOK, content, err
+	}
+	z := s.zones.Get(c.scope())
+	if z == nil {
+		return 0, nil, zoneNotFound(c)
+	}
+	switch c.operation {
+	case "RecordSets_CreateOrUpdate":
 		return s.put(z, c)
-	case c.operation == "RecordSets_Delete":
+	case "RecordSets_Delete":
 		status, err = remove(z, c)
 		return status, nil, err
-	case c.operation == "RecordSets_Get":
-		set := z.get(c.relativeName, c.typ)
-		if set != nil {
-			return http.StatusOK, set.json, nil
-		}
-		err = refused(http.StatusNotFound, "NotFound", "The resource record '%s' does not exist in resource group '%s' of subscription '%s'.",
-			c.relativeName, c.group, c.subscription)
-	case strings.HasSuffix(c.operation, "_Get"): // of a zone
-		content = z.json()
+	case "RecordSets_Get":
+		return get(z, c)
+	case "Zones_Get", "PrivateZones_Get":
+		return http.StatusOK, z.json(), nil
 	default: // the list of record sets
 		content, err = list(s, c, z.sets, func(set *recordSet) json.RawMessage { return set.json })
+		return http.StatusOK, content, err
 	}
-	return http.StatusOK, content, err
+}
+
+// zoneNotFound returns the error for a missing zone. For a record set, the zone is the parent resource ("Common deployment errors").
+func zoneNotFound(c call) error {
+	if c.relativeName == "" {
+		message := fmt.Sprintf("The Resource '%s/%s' under resource group '%s' was not found.", c.kind.provider(), c.zone, c.group)
+		return &refusal{status: http.StatusNotFound, code: "ResourceNotFound", message: message}
+	}
+	message := fmt.Sprintf("Failed to perform '%s' on resource(s) of type '%s/%s', because the parent resource '%s' could not be found.",
+		c.operation, c.kind.provider(), c.typ, c.scope())
+	return &refusal{status: http.StatusNotFound, code: "ParentResourceNotFound", message: message}
+}
+
+// get reads a record set.
+func get(z *zone, c call) (status int, content any, err error) {
+	set := z.get(c.relativeName, c.typ)
+	if set == nil {
+		return 0, nil, refused(http.StatusNotFound, "NotFound",
+			"The resource record '%s' does not exist in resource group '%s' of subscription '%s'.", c.relativeName, c.group, c.subscription)
+	}
+	return http.StatusOK, set.json, nil
 }
 
 // put creates or replaces a record set.
